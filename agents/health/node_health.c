@@ -7,6 +7,8 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "agents/health/node_health_record.h"
@@ -17,7 +19,7 @@
 #include "config.h"
 #include "ocf/agent.h"
 
-enum { REPEAT_MS = 300000, TOOL_MS_MAX = 10000 };
+enum { REPEAT_MS = 300000, TOOL_MS_MAX = 10000, RESTART_S_MAX = 600 };
 
 struct health_config {
 #define FIELD(NAME, name, limits, counted, what) const char *name;
@@ -180,6 +182,7 @@ struct look {
 	const struct health_config *config;
 	struct vrms_health_memory memory;
 	char path[PATH_MAX]; /* of the memory */
+	char stopped_path[PATH_MAX + 8]; /* where a stop leaves it */
 };
 
 static void look_init(struct look *look, const struct vrms_ocf_call *call, const void *config)
@@ -192,15 +195,20 @@ static void look_init(struct look *look, const struct vrms_ocf_call *call, const
 	(void)snprintf(look->path, sizeof(look->path), "%s/NodeHealth-%s.json",
 		       folder != NULL && folder[0] != '\0' ? folder : "/run/resource-agents",
 		       call->instance);
+	(void)snprintf(look->stopped_path, sizeof(look->stopped_path), "%s.stopped", look->path);
 }
 
 static int run_tool(const struct look *look, const char *const argv[])
 {
 	struct vrms_error error = {.text = ""};
-	int64_t left_ms = vrms_ocf_call_left_ms(look->call, 500);
+	int64_t left_ms = vrms_ocf_call_left_ms(look->call, 1500);
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .timeout_ms =
 						 left_ms < TOOL_MS_MAX ? left_ms + 1 : TOOL_MS_MAX};
+
+	if (left_ms == 0) {
+		return -ETIMEDOUT;
+	}
 	int rc = vrms_child_check(&spec, &error);
 
 	if (rc < 0) {
@@ -254,7 +262,8 @@ static void withdraw(struct look *look, enum vrms_health_signal signal)
 	look->memory.states[signal] = (struct vrms_health_state){.colour = VRMS_HEALTH_GREEN};
 }
 
-static void sample(struct look *look, const struct vrms_health_sources *sources,
+/* False: the signal has no colour to tell. */
+static bool sample(struct look *look, const struct vrms_health_sources *sources,
 		   enum vrms_health_signal signal, const struct vrms_health_limits *limits)
 {
 	double value = 0;
@@ -265,7 +274,10 @@ static void sample(struct look *look, const struct vrms_health_sources *sources,
 	    .fall = (int)look->config->fall,
 	    .clear_pct = (double)look->config->clear_pct,
 	};
-	int rc = vrms_health_read(sources, signal, &value, &error);
+	struct vrms_health_counters counters = {.count = 0};
+	int rc = vrms_health_is_counted(signal)
+		     ? vrms_health_read_counters(sources, signal, &counters, &error)
+		     : vrms_health_read(sources, signal, &value, &error);
 
 	if (rc < 0) { /* nothing is known now: the colour stays */
 		vrms_log(LOG_DEBUG, "%s: %s", vrms_health_name(signal), error.text);
@@ -273,10 +285,11 @@ static void sample(struct look *look, const struct vrms_health_sources *sources,
 		    look->memory.told[signal] >= 0) { /* it is not asked any more */
 			withdraw(look, signal);
 		}
-		return;
+		return rc != -ENOENT && look->memory.told[signal] >= 0;
 	}
 	if (vrms_health_is_counted(signal)) {
-		value = vrms_health_count(state, value, vrms_clock_now_ms(look->call->clock));
+		value = vrms_health_count(state, signal, &counters,
+					  vrms_clock_now_ms(look->call->clock));
 	}
 	enum vrms_health_colour before = state->colour;
 	vrms_health_step(state, limits, &damping, value);
@@ -284,7 +297,7 @@ static void sample(struct look *look, const struct vrms_health_sources *sources,
 		vrms_log(LOG_NOTICE, "%s: %.1f, %s after %s", vrms_health_name(signal), value,
 			 vrms_health_colour_name(state->colour), vrms_health_colour_name(before));
 	}
-	publish(look, signal);
+	return true;
 }
 
 static void publish_capacity(struct look *look, const struct vrms_health_sources *sources)
@@ -326,6 +339,7 @@ static void take_all(struct look *look)
 	    .clock = look->call->clock,
 	    .deadline_ms = look->call->deadline_ms - 1000,
 	};
+	bool is_known[VRMS_HEALTH_COUNT] = {false};
 
 	for (int i = 0; i < VRMS_HEALTH_COUNT; i++) {
 		enum vrms_health_signal signal = (enum vrms_health_signal)i;
@@ -333,9 +347,15 @@ static void take_all(struct look *look)
 
 		if (vrms_health_limits_parse(limits_text(config, signal), &limits, NULL) == 0 &&
 		    !limits.is_off) {
-			sample(look, &sources, signal, &limits);
+			is_known[i] = sample(look, &sources, signal, &limits);
 		} else if (look->memory.told[signal] >= 0) {
 			withdraw(look, signal);
+		}
+	}
+	/* Afterwards: a slow Pacemaker must not use up the time that the SAN has for its answer. */
+	for (int i = 0; i < VRMS_HEALTH_COUNT; i++) {
+		if (is_known[i]) {
+			publish(look, (enum vrms_health_signal)i);
 		}
 	}
 	if (config->set_utilization && look->call->node[0] != '\0') {
@@ -345,6 +365,53 @@ static void take_all(struct look *look)
 
 /* --- Actions ------------------------------------------------------------------------------- */
 
+/* A failure would have Pacemaker restart the agent, which mends no full file system. */
+static int remember(const struct look *look, struct vrms_error *error)
+{
+	int rc = vrms_health_memory_write(look->path, &look->memory, error);
+
+	if (rc < 0 && access(look->path, F_OK) == 0) {
+		vrms_log(LOG_INFO, "%s", error->text);
+		vrms_error_clear(error);
+		return 0;
+	}
+	return rc;
+}
+
+static void make_all_due(struct look *look)
+{
+	for (int i = 0; i < VRMS_HEALTH_COUNT; i++) {
+		look->memory.told_ms[i] = vrms_clock_now_ms(look->call->clock) - REPEAT_MS;
+	}
+	look->memory.told_cpu_count = look->memory.told_memory_mib = 0;
+}
+
+/* A probe follows a start of Pacemaker, which clears the node's transient attributes (Pacemaker
+ * Explained, "Node Attributes"): the probe tells the colours, and the first monitor once more. */
+static void tell_again(struct look *look)
+{
+	make_all_due(look);
+	for (int i = 0; i < VRMS_HEALTH_COUNT; i++) {
+		if (look->memory.told[i] >= 0) {
+			publish(look, (enum vrms_health_signal)i);
+		}
+	}
+	make_all_due(look);
+}
+
+/* A restart of the agent heals no host. */
+static void resume(struct look *look)
+{
+	struct stat about;
+
+	if (stat(look->stopped_path, &about) == 0 && time(NULL) - about.st_mtime <= RESTART_S_MAX) {
+		(void)rename(look->stopped_path, look->path);
+	}
+	if (vrms_health_memory_read(look->path, &look->memory, NULL) == 0) {
+		make_all_due(look);
+	}
+}
+
 static int run_start(const struct vrms_ocf_call *call, const void *config,
 		     enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
@@ -352,8 +419,9 @@ static int run_start(const struct vrms_ocf_call *call, const void *config,
 
 	(void)ret_exit;
 	look_init(&look, call, config);
+	resume(&look);
 	take_all(&look);
-	return vrms_health_memory_write(look.path, &look.memory, error);
+	return remember(&look, error);
 }
 
 static int run_monitor(const struct vrms_ocf_call *call, const void *config,
@@ -369,14 +437,15 @@ static int run_monitor(const struct vrms_ocf_call *call, const void *config,
 	}
 	if (call->is_probe) {
 		vrms_error_clear(error);
-		return 0;
+		tell_again(&look);
+		return remember(&look, error);
 	}
 	if (rc < 0) { /* the past is lost, nothing more */
 		vrms_log(LOG_WARNING, "%s", error->text);
 		vrms_error_clear(error);
 	}
 	take_all(&look);
-	return vrms_health_memory_write(look.path, &look.memory, error);
+	return remember(&look, error);
 }
 
 static int run_stop(const struct vrms_ocf_call *call, const void *config,
@@ -393,7 +462,8 @@ static int run_stop(const struct vrms_ocf_call *call, const void *config,
 			}
 		}
 	}
-	return unlink(look.path) == 0 || errno == ENOENT
+	return rename(look.path, look.stopped_path) == 0 || unlink(look.path) == 0 ||
+		       errno == ENOENT
 		   ? 0
 		   : vrms_error_errno(error, -errno, "%s", look.path);
 }
@@ -429,7 +499,8 @@ static const struct vrms_ocf_agent agent = {
     .version = PACKAGE_VERSION,
     .shortdesc = "Colours a node by signs of coming trouble for its guests",
     .longdesc =
-	"Watches signs that tend to precede the death of a host, and publishes a colour for each signal "
+	"Watches signs that tend to precede the death of a host, and publishes a colour for each "
+	"signal "
 	"as node attribute #health-vrms-SIGNAL (green, yellow, red). With the cluster property "
 	"node-health-strategy=migrate-on-red Pacemaker then moves the guests away live while the "
 	"host still works.\n"
@@ -438,7 +509,11 @@ static const struct vrms_ocf_agent agent = {
 	"would be stopped otherwise, and with it the attributes would go.\n"
 	"\n"
 	"Counters of the hardware are taken from the start of the agent on; half of each count is "
-	"forgotten in ten minutes. A signal without a source on this node stays green. "
+	"forgotten in ten minutes. A start within ten minutes of a stop goes on with the colours "
+	"and counts of before. Linux counts a disk's answers to SMART as errors, so four errors of "
+	"a disk in ten seconds are left out, as are drives for removable media and paths to a SAN "
+	"over Fibre Channel or iSCSI. "
+	"A signal without a source on this node stays green. "
 	"libvirtd and failover_memory never get red by default: without libvirtd guests cannot be "
 	"migrated, and moving guests away does not make room elsewhere.",
     .params = params,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 static const double HALF_LIFE_MS = 600000.0;
+static const double SMART_ANSWERS = 4, SMART_EVERY_MS = 10000;
 
 static const struct {
 	const char *name, *limits;
@@ -113,17 +114,42 @@ void vrms_health_step(struct vrms_health_state *state, const struct vrms_health_
 	state->all_wanted = wanted;
 }
 
-double vrms_health_count(struct vrms_health_state *state, double counter, int64_t now_ms)
+static double growth_of(const struct vrms_health_counter *now,
+			const struct vrms_health_counters *before)
 {
-	double grown = 0;
-
-	if (state->has_counter) {
-		grown = counter >= state->counter ? counter - state->counter : counter;
-		state->recent *= exp2(-(double)(now_ms - state->counter_ms) / HALF_LIFE_MS);
+	for (size_t i = 0; i < before->count; i++) {
+		if (before->of[i].source == now->source) {
+			return now->value -
+			       (now->value >= before->of[i].value ? before->of[i].value : 0);
+		}
 	}
-	state->recent += grown;
-	state->has_counter = true;
-	state->counter = counter;
+	return 0;
+}
+
+/* What a healthy source counts in that time.  Linux counts every command that ends with sense data
+ * in ioerr_cnt (scsi_lib.c, scsi_complete()), and that is how a SATA disk answers a question for
+ * SMART (libata-scsi.c, ata_scsi_qc_complete()). */
+static double harmless_in(enum vrms_health_signal signal, double elapsed_ms)
+{
+	if (signal != VRMS_HEALTH_DISK_ERRORS) {
+		return 0;
+	}
+	return SMART_ANSWERS * (elapsed_ms > SMART_EVERY_MS ? elapsed_ms / SMART_EVERY_MS : 1);
+}
+
+double vrms_health_count(struct vrms_health_state *state, enum vrms_health_signal signal,
+			 const struct vrms_health_counters *counters, int64_t now_ms)
+{
+	double elapsed_ms = now_ms > state->counter_ms ? (double)(now_ms - state->counter_ms) : 0;
+
+	state->recent *= exp2(-elapsed_ms / HALF_LIFE_MS);
+	for (size_t i = 0; i < counters->count; i++) {
+		double grown =
+		    growth_of(&counters->of[i], &state->counters) - harmless_in(signal, elapsed_ms);
+
+		state->recent += grown > 0 ? grown : 0;
+	}
+	state->counters = *counters;
 	state->counter_ms = now_ms;
 	return state->recent;
 }

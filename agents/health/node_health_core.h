@@ -56,14 +56,24 @@ struct vrms_health_damping {
 	double clear_pct; /* a limit is left only below this part of it; 1..100 */
 };
 
+enum { VRMS_HEALTH_COUNTERS_MAX = 1024 };
+
+/* The counters of one signal: one for each disk, processor or memory controller. */
+struct vrms_health_counters {
+	size_t count;
+	struct vrms_health_counter {
+		uint32_t source; /* a hash of its name */
+		double value;
+	} of[VRMS_HEALTH_COUNTERS_MAX];
+};
+
 /* Of one signal, from one sample to the next. */
 struct vrms_health_state {
 	enum vrms_health_colour colour;
 	int worse_count, better_count;      /* of samples in a row */
 	enum vrms_health_colour all_wanted; /* the smallest change that all of them wanted */
-	bool has_counter;                   /* `counter` was read at `counter_ms` */
-	double counter;
-	double recent; /* its growth of late */
+	struct vrms_health_counters counters; /* as read at `counter_ms` */
+	double recent;                        /* their growth of late */
 	int64_t counter_ms;
 };
 
@@ -81,9 +91,10 @@ VRMS_MUST_CHECK int vrms_health_limits_parse(const char *text,
 void vrms_health_step(struct vrms_health_state *state, const struct vrms_health_limits *limits,
 		      const struct vrms_health_damping *damping, double value);
 
-/* Takes the reading of a counter and returns the value to step with.  A counter that has gone back
- * was reset: it counts from 0. */
-double vrms_health_count(struct vrms_health_state *state, double counter, int64_t now_ms);
+/* Takes a reading of the signal's counters and returns the value to step with.  A counter that has
+ * gone back was reset: it counts from 0.  One that appears or vanishes counts nothing. */
+double vrms_health_count(struct vrms_health_state *state, enum vrms_health_signal signal,
+			 const struct vrms_health_counters *counters, int64_t now_ms);
 
 /* The sources' texts.  -EPROTO when they are not what they should be. */
 

@@ -41,45 +41,104 @@ static int read_pressure(const struct vrms_health_sources *sources, const char *
 	return rc == -EOPNOTSUPP ? -ENOENT : rc; /* psi=0 */
 }
 
-/* The sum of numbers, one a file, decimal or "0x" hexadecimal. */
-static int sum_files(const char *root, const char *pattern, double *ret_sum,
-		     struct vrms_error *error)
+static void add_counter(struct vrms_health_counters *counters, const char *name, size_t size,
+			double value)
+{
+	uint32_t source = 0;
+
+	for (size_t i = 0; i < size; i++) {
+		source = source * 131 + (unsigned char)name[i];
+	}
+	if (counters->count < VRMS_HEALTH_COUNTERS_MAX) {
+		counters->of[counters->count++] = (struct vrms_health_counter){source, value};
+	}
+}
+
+static bool is_set(const char *folder, const char *name)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	return read_text(folder, name, &text, NULL) == 0 && strtol(text, NULL, 0) != 0;
+}
+
+/* A drive without a medium answers each poll with an error; so does a standby path to a SAN, on all
+ * hosts alike.  Sources: SPC-4, peripheral device type 0; the names that Linux's transport classes
+ * give to a port of Fibre Channel and a session of iSCSI. */
+static bool is_local_disk(const char *folder)
+{
+	char device[PATH_MAX], real[PATH_MAX];
+
+	if (is_set(folder, "device/type") || is_set(folder, "removable")) {
+		return false;
+	}
+	(void)snprintf(device, sizeof(device), "%s/device", folder);
+	return realpath(device, real) != NULL && strstr(real, "/rport-") == NULL &&
+	       strstr(real, "/session") == NULL;
+}
+
+static const struct counter_files {
+	const char *folders, *file; /* a number in it, decimal or "0x" hexadecimal */
+	bool (*counts)(const char *folder);
+} counter_files[VRMS_HEALTH_COUNT] = {
+    [VRMS_HEALTH_EDAC_CORRECTED] = {"devices/system/edac/mc/mc*", "ce_count", NULL},
+    [VRMS_HEALTH_EDAC_UNCORRECTED] = {"devices/system/edac/mc/mc*", "ue_count", NULL},
+    [VRMS_HEALTH_THERMAL_THROTTLE] = {"devices/system/cpu/cpu*",
+				      "thermal_throttle/core_throttle_count", NULL},
+    [VRMS_HEALTH_DISK_ERRORS] = {"block/*", "device/ioerr_cnt", is_local_disk},
+};
+
+static int read_files(const char *root, const struct counter_files *files,
+		      struct vrms_health_counters *counters, struct vrms_error *error)
 {
 	char path[PATH_MAX];
 	glob_t found;
-	double sum = 0;
-	size_t count = 0;
 
-	(void)snprintf(path, sizeof(path), "%s/%s", root, pattern);
+	(void)snprintf(path, sizeof(path), "%s/%s", root, files->folders);
 	if (glob(path, 0, NULL, &found) != 0) {
 		return vrms_error_set(error, -ENOENT, "there is no %s", path);
 	}
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		const char *folder = found.gl_pathv[i];
 
-		if (vrms_file_read(found.gl_pathv[i], 64, &text, NULL, error) == 0) {
-			sum += (double)strtoull(text, NULL, 0);
-			count++;
+		if (read_text(folder, files->file, &text, NULL) == 0 &&
+		    (files->counts == NULL || files->counts(folder))) {
+			add_counter(counters, folder, strlen(folder),
+				    (double)strtoull(text, NULL, 0));
 		}
 	}
 	globfree(&found);
-	if (count == 0) {
-		return -EIO;
-	}
-	*ret_sum = sum;
-	return 0;
+	return counters->count > 0
+		   ? 0
+		   : vrms_error_set(error, -ENOENT, "there is no %s/%s", path, files->file);
 }
 
-static int read_machine_checks(const struct vrms_health_sources *sources, double *ret_value,
+static int read_machine_checks(const char *root, struct vrms_health_counters *counters,
 			       struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = read_text(sources->proc_root, "interrupts", &text, error);
+	double sum;
+	int rc = read_text(root, "interrupts", &text, error);
 
-	if (rc == 0 && vrms_health_interrupts_parse(text, "MCE", ret_value) < 0) {
-		rc = vrms_error_set(error, -ENOENT, "interrupts: no row \"MCE\"");
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	if (vrms_health_interrupts_parse(text, "MCE", &sum) < 0) {
+		return vrms_error_set(error, -ENOENT, "interrupts: no row \"MCE\"");
+	}
+	/* The first line names the processors that are on: with others the sum is another counter.
+	 */
+	add_counter(counters, text, strcspn(text, ":\n"), sum);
+	return 0;
+}
+
+int vrms_health_read_counters(const struct vrms_health_sources *sources,
+			      enum vrms_health_signal signal, struct vrms_health_counters *counters,
+			      struct vrms_error *error)
+{
+	return signal == VRMS_HEALTH_MACHINE_CHECKS
+		   ? read_machine_checks(sources->proc_root, counters, error)
+		   : read_files(sources->sys_root, &counter_files[signal], counters, error);
 }
 
 /* --- The SAN: a read that may never return --------------------------------------------------- */
@@ -202,25 +261,11 @@ static int read_failover(const struct vrms_health_sources *sources, double *ret_
 int vrms_health_read(const struct vrms_health_sources *sources, enum vrms_health_signal signal,
 		     double *ret_value, struct vrms_error *error)
 {
-	const char *sys = sources->sys_root;
-
 	switch (signal) {
 	case VRMS_HEALTH_MEMORY_PRESSURE:
 		return read_pressure(sources, "pressure/memory", ret_value, error);
 	case VRMS_HEALTH_IO_PRESSURE:
 		return read_pressure(sources, "pressure/io", ret_value, error);
-	case VRMS_HEALTH_EDAC_CORRECTED:
-		return sum_files(sys, "devices/system/edac/mc/mc*/ce_count", ret_value, error);
-	case VRMS_HEALTH_EDAC_UNCORRECTED:
-		return sum_files(sys, "devices/system/edac/mc/mc*/ue_count", ret_value, error);
-	case VRMS_HEALTH_MACHINE_CHECKS:
-		return read_machine_checks(sources, ret_value, error);
-	case VRMS_HEALTH_THERMAL_THROTTLE:
-		return sum_files(sys,
-				 "devices/system/cpu/cpu*/thermal_throttle/core_throttle_count",
-				 ret_value, error);
-	case VRMS_HEALTH_DISK_ERRORS:
-		return sum_files(sys, "block/*/device/ioerr_cnt", ret_value, error);
 	case VRMS_HEALTH_SAN_LATENCY:
 		return read_san_latency(sources, ret_value, error);
 	case VRMS_HEALTH_LIBVIRTD:

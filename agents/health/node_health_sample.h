@@ -17,7 +17,7 @@ struct vrms_health_sources {
 	int64_t deadline_ms;
 };
 
-/* Reads the source of one signal: its value, or its counter.
+/* Reads the source of a signal that is not counted.
  *
  * Returns 0, -ENOENT (this node has no such source), or another -errno; the text says what of.
  * A read of the SAN that hangs is left behind in its thread: leave by _exit().
@@ -25,6 +25,12 @@ struct vrms_health_sources {
 VRMS_MUST_CHECK int vrms_health_read(const struct vrms_health_sources *sources,
 				     enum vrms_health_signal signal, double *ret_value,
 				     struct vrms_error *error);
+
+/* The same for a signal that is counted; `counters` begins empty. */
+VRMS_MUST_CHECK int vrms_health_read_counters(const struct vrms_health_sources *sources,
+					      enum vrms_health_signal signal,
+					      struct vrms_health_counters *counters,
+					      struct vrms_error *error);
 
 /* What this node can carry: processors that are on, and memory in MiB. */
 VRMS_MUST_CHECK int vrms_health_capacity(const struct vrms_health_sources *sources,

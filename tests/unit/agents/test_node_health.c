@@ -97,14 +97,23 @@ START_TEST(random_samples_never_flicker)
 }
 END_TEST
 
+static double count(struct vrms_health_state *state, uint32_t source, double value, int64_t now_ms)
+{
+	const struct vrms_health_counters counters = {2, {{0, 500}, {source, value}}};
+
+	return vrms_health_count(state, VRMS_HEALTH_EDAC_CORRECTED, &counters, now_ms);
+}
+
 START_TEST(counters_count_from_the_start_and_are_forgotten)
 {
 	struct vrms_health_state state = {0};
 
-	ck_assert_double_eq(vrms_health_count(&state, 1000, 0), 0);
-	ck_assert_double_eq(vrms_health_count(&state, 1008, 0), 8);
-	ck_assert_double_eq_tol(vrms_health_count(&state, 1008, 600000), 4, 1e-9);
-	ck_assert_double_eq_tol(vrms_health_count(&state, 3, 600000), 7, 1e-9); /* was reset */
+	ck_assert_double_eq(count(&state, 1, 1000, 0), 0);
+	ck_assert_double_eq(count(&state, 1, 1008, 0), 8);
+	ck_assert_double_eq_tol(count(&state, 1, 1008, 600000), 4, 1e-9);
+	ck_assert_double_eq_tol(count(&state, 1, 3, 600000), 7, 1e-9); /* was reset */
+	ck_assert_double_eq_tol(count(&state, 2, 900, 600000), 7,
+				1e-9); /* one went, another came */
 }
 END_TEST
 
@@ -185,7 +194,8 @@ static void be_at_pressure(const char *percent)
 static void begin(void)
 {
 	static const char *const folders[] = {"proc/pressure", "sys/devices/system/edac/mc/mc0",
-					      "sys/devices/system/cpu"};
+					      "sys/devices/system/cpu", "sys/block/sda/device",
+					      "sys/block/sr0/device"};
 	char text[256];
 
 	strcpy(root, "/tmp/vrms-health-XXXXXX");
@@ -348,8 +358,49 @@ START_TEST(a_san_that_cannot_be_read_is_red)
 }
 END_TEST
 
-UNIT_MAIN("node_health", one_bad_sample_changes_nothing,
-	  a_colour_is_reached_only_by_as_many_samples_of_it,
+START_TEST(answers_to_smart_and_an_empty_drive_are_no_errors_of_disks)
+{
+	begin();
+	set("OCF_RESKEY_rise", "1");
+	put("sys/block/sr0/device/type", "5\n", 0600);
+	for (unsigned int i = 0; i < 10; i++) {
+		char text[16];
+
+		(void)snprintf(text, sizeof(text), "0x%x\n", 3 * i);
+		put("sys/block/sda/device/ioerr_cnt", text, 0600);
+		(void)snprintf(text, sizeof(text), "0x%x\n", 50 * i);
+		put("sys/block/sr0/device/ioerr_cnt", text, 0600);
+		ck_assert_int_eq(agent(i == 0 ? "start" : "monitor"), 0);
+		expect_told(i == 0 ? "disk-errors --update green\n" : NULL);
+	}
+	put("sys/block/sda/device/ioerr_cnt", "0x50\n", 0600);
+	ck_assert_int_eq(agent("monitor"), 0);
+	expect_told("disk-errors --update red\n");
+	end();
+}
+END_TEST
+
+START_TEST(a_red_host_is_red_after_a_restart_of_pacemaker_or_of_the_agent)
+{
+	begin();
+	set("OCF_RESKEY_rise", "1");
+	ck_assert_int_eq(agent("start"), 0);
+	put("sys/devices/system/edac/mc/mc0/ue_count", "6\n", 0600);
+	for (int i = 0; i < 3; i++) {
+		set("OCF_RESKEY_CRM_meta_interval", i == 1 ? "0" : "10000");
+		ck_assert_int_eq(agent("monitor"), 0);
+		expect_told("edac-uncorrected --update red\n");
+	}
+	ck_assert_int_eq(agent("stop"), 0);
+	ck_assert_int_eq(agent("start"), 0);
+	expect_told("edac-uncorrected --update red\n");
+	end();
+}
+END_TEST
+
+UNIT_MAIN("node_health", answers_to_smart_and_an_empty_drive_are_no_errors_of_disks,
+	  a_red_host_is_red_after_a_restart_of_pacemaker_or_of_the_agent,
+	  one_bad_sample_changes_nothing, a_colour_is_reached_only_by_as_many_samples_of_it,
 	  a_limit_is_left_well_below_it_and_slowly, random_samples_never_flicker,
 	  counters_count_from_the_start_and_are_forgotten, limits_are_two_numbers_or_off,
 	  sources_are_read_strictly, pressure_that_lasts_turns_the_node_red_and_back,
