@@ -10,12 +10,14 @@
 #include <string.h>
 
 #include "agents/drbd/drbd_node.h"
+#include "agents/drbd/drbd_told.h"
 #include "common/log.h"
 #include "config.h"
 
 enum {
 	POLL_MS = 200,
 	RETRY_MS = 500,
+	ADJUST_ATTEMPTS = 5,
 	END_RESERVE_MS = 2000,
 	EXIT_REFUSED = 17, /* drbdsetup's: "State change failed" that will not get better */
 };
@@ -85,6 +87,7 @@ static int look(struct view *view, struct vrms_error *error)
 	int rc = vrms_drbd_look(&view->node, &view->state, error);
 
 	if (rc == 0) {
+		vrms_drbd_recall_left_behind(view->node.call->instance, &view->state);
 		vrms_drbd_judge_here(&view->node, &view->state, &view->judgement);
 	}
 	return rc;
@@ -125,8 +128,13 @@ static int run_monitor(const struct vrms_ocf_call *call, const void *config,
 	if (rc < 0) {
 		return rc;
 	}
-	if (view.state.exists) {
-		vrms_drbd_publish_score(&view.node, (int)view.judgement.score, false);
+	if (view.state.exists || !call->is_probe) {
+		vrms_drbd_publish_score(&view.node, (int)view.judgement.score, call->is_probe);
+	}
+	/* A probe follows a start of Pacemaker, which clears the node's transient attributes
+	 * (Pacemaker Explained, "Node Attributes"): the first monitor tells the score once more. */
+	if (call->is_probe) {
+		(void)vrms_drbd_remember_told(call->instance, -1, NULL);
 	}
 	*ret_exit = call->is_probe ? plain_code(view.judgement.code) : view.judgement.code;
 	if (call->is_probe || *ret_exit != plain_code(*ret_exit) ||
@@ -228,11 +236,51 @@ static int settle(struct view *view, int64_t wfc_timeout_ms, struct vrms_error *
 	return rc;
 }
 
+static bool has_its_disks(const struct vrms_drbd_resource *state)
+{
+	for (size_t i = 0; i < state->volume_count; i++) {
+		if (state->volumes[i].disk == VRMS_DRBD_DISKLESS && !state->volumes[i].is_client) {
+			return false;
+		}
+	}
+	return state->volume_count > 0;
+}
+
+/* A start that fails bars the node.  While a host boots, udev holds the volume for a moment, and
+ * the replication's address may be late.  Source: drbd-utils, drbd.ocf, drbd_start(). */
+static int bring_up(struct view *view, struct vrms_error *error)
+{
+	const struct vrms_ocf_call *call = view->node.call;
+	int code = 0;
+	/* Moves internal meta data to the end of a volume that has grown while DRBD was down. */
+	int rc = vrms_drbd_adm(&view->node, "check-resize", &code, error);
+
+	for (int attempt = 1; rc == 0; attempt++) {
+		vrms_error_clear(error);
+		rc = vrms_drbd_adm(&view->node, "adjust", &code, error);
+		if (code == 0 || attempt == ADJUST_ATTEMPTS ||
+		    vrms_ocf_call_left_ms(call, END_RESERVE_MS) == 0) {
+			break;
+		}
+		vrms_clock_sleep_ms(call->clock, RETRY_MS);
+	}
+	if (rc < 0 || code == 0) {
+		return rc;
+	}
+	struct vrms_error lost = {.text = ""};
+	/* Without a connection on record nothing would keep stale data from a promotion. */
+	if (look(view, &lost) < 0 || !has_its_disks(&view->state) || view->state.peer_count == 0) {
+		return -EIO;
+	}
+	vrms_log(LOG_WARNING, "%s; started without that", error->text);
+	vrms_error_clear(error);
+	return 0;
+}
+
 static int run_start(const struct vrms_ocf_call *call, const void *config,
 		     enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct view view = {.node = node_of(call, config)};
-	int code = 0;
 	int rc = vrms_drbd_load_module(&view.node, error);
 
 	(void)ret_exit;
@@ -240,10 +288,10 @@ static int run_start(const struct vrms_ocf_call *call, const void *config,
 		rc = vrms_drbd_check_installed(&view.node, error);
 	}
 	if (rc == 0) {
-		rc = vrms_drbd_adm(&view.node, "adjust", &code, error);
+		rc = bring_up(&view, error);
 	}
-	if (rc < 0 || code != 0) {
-		return rc < 0 ? rc : -EIO;
+	if (rc < 0) {
+		return rc;
 	}
 	rc = settle(&view, ((const struct drbd_config *)config)->wfc_timeout_ms, error);
 	if (rc == 0 && is_primary(&view)) { /* a clone starts unpromoted */
@@ -264,19 +312,31 @@ static int demote(struct view *view, struct vrms_error *error)
 	return rc < 0 ? vrms_error_wrap(error, rc, "not demoted; is it in use") : 0;
 }
 
+/* What runs is demoted and stopped, even when somebody has removed or broken its configuration. */
+static int look_to_end(struct view *view, struct vrms_error *error)
+{
+	int code = 0;
+	int rc = look(view, error);
+
+	if (rc < 0 || !view->state.exists) {
+		return rc;
+	}
+	rc = vrms_drbd_adm(&view->node, "sh-dev", &code, error);
+	if (rc < 0) {
+		return rc;
+	}
+	view->node.is_orphan = code != 0;
+	vrms_error_clear(error);
+	return 0;
+}
+
 static int run_stop(const struct vrms_ocf_call *call, const void *config,
 		    enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct view view = {.node = node_of(call, config)};
-	int code = 0;
-	int rc = look(&view, error);
+	int rc = look_to_end(&view, error);
 
 	(void)ret_exit;
-	/* What runs is stopped, even when somebody has removed its configuration. */
-	if (rc == 0 && view.state.exists) {
-		rc = vrms_drbd_adm(&view.node, "sh-dev", &code, error);
-		view.node.is_orphan = code != 0;
-	}
 	if (rc == 0 && is_primary(&view)) {
 		rc = demote(&view, error);
 	}
@@ -315,6 +375,9 @@ static int run_promote(const struct vrms_ocf_call *call, const void *config,
 	int rc = look(&view, error);
 
 	(void)ret_exit;
+	if (rc == 0 && is_attaching(&view.state)) {
+		rc = settle(&view, 0, error);
+	}
 	if (rc == 0 && !is_primary(&view)) {
 		rc = check_promotable(&view, error);
 		if (rc == 0) {
@@ -331,7 +394,7 @@ static int run_demote(const struct vrms_ocf_call *call, const void *config,
 		      enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct view view = {.node = node_of(call, config)};
-	int rc = look(&view, error);
+	int rc = look_to_end(&view, error);
 
 	if (rc == 0 && !view.state.exists) {
 		*ret_exit = VRMS_OCF_NOT_RUNNING;
@@ -347,17 +410,48 @@ static int run_demote(const struct vrms_ocf_call *call, const void *config,
 	return rc;
 }
 
+static bool is_notified(const struct vrms_ocf_call *call, const char *name, const char *value)
+{
+	const char *given = call->lookup(call->lookup_context, name);
+
+	return given != NULL && strcmp(given, value) == 0;
+}
+
+/* A peer that starts cannot mend a connection that this node has given up.  After a split brain
+ * DRBD refuses again.  Source: drbd-utils, drbd.ocf, drbd_notify(). */
+static void reconnect(struct view *view, int64_t wait_ms)
+{
+	struct vrms_error error = {.text = ""};
+	int code = 0;
+
+	if (look(view, &error) < 0 || !view->state.exists ||
+	    (view->state.peer_count > 0 && !vrms_drbd_is_standalone(&view->state))) {
+		return;
+	}
+	if (vrms_drbd_adm(&view->node, "adjust", &code, &error) < 0 || code != 0 ||
+	    settle(view, wait_ms, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
+	}
+}
+
 /* Something has just happened to a peer: the score is made anew at once, not at the next monitor.
  */
 static int run_notify(const struct vrms_ocf_call *call, const void *config,
 		      enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct view view = {.node = node_of(call, config)};
-	const char *type = call->lookup(call->lookup_context, "CRM_meta_notify_type");
+	bool is_post = is_notified(call, "CRM_meta_notify_type", "post");
 
 	(void)ret_exit;
-	if (type == NULL || strcmp(type, "post") != 0) {
+	if (is_notified(call, "CRM_meta_notify_operation", "start")) {
+		reconnect(&view,
+			  is_post ? ((const struct drbd_config *)config)->wfc_timeout_ms : 0);
+	}
+	if (!is_post) {
 		return 0;
+	}
+	if (is_notified(call, "CRM_meta_notify_operation", "promote")) {
+		vrms_drbd_forget_left_behind(call->instance);
 	}
 	if (look(&view, error) == 0 && view.state.exists) {
 		vrms_drbd_publish_score(&view.node, (int)view.judgement.score, false);
@@ -455,8 +549,11 @@ static const struct vrms_ocf_agent agent = {
 	"\n"
 	"The promotion score comes from the disks and the connections. A node whose data are "
 	"Inconsistent, Outdated or missing has a score only while a connected peer has UpToDate "
-	"data; one whose connection is StandAlone has none unless it is Primary or knows that the "
-	"peer's data are worse, for its data may have diverged; one without quorum has none.\n"
+	"data; one whose connection is StandAlone has none, for its data may have diverged, "
+	"unless it is Primary, knows that the peer's data are worse, or has followed a Primary "
+	"since the connection broke; one without quorum has none. A client, which has no disk on "
+	"purpose, has one point less than a node with a disk. With notify=true a StandAlone "
+	"connection is tried again whenever a peer starts.\n"
 	"\n"
 	"A split brain, a missing, failed or outdated disk and suspended I/O are reported as a "
 	"degraded resource with the reason; a Primary that cannot reach UpToDate data or has lost "

@@ -18,6 +18,7 @@
 #include "agents/drbd/drbd_version.h"
 #include "agents/libexec.h"
 #include "common/child.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "ocf/exit.h"
 
@@ -71,6 +72,7 @@ static int quick_monitor(void)
 	    result.exit_code != 0 || vrms_drbd_events2_parse(result.output, &state, NULL) < 0) {
 		return -1;
 	}
+	vrms_drbd_recall_left_behind(getenv("OCF_RESOURCE_INSTANCE"), &state);
 	vrms_drbd_judge(&state, false, &judgement);
 	bool is_well =
 	    judgement.code == VRMS_OCF_SUCCESS || judgement.code == VRMS_OCF_RUNNING_PROMOTED;
@@ -82,11 +84,13 @@ static int quick_monitor(void)
 int main(int argc, char **argv)
 {
 	if (is_plain_monitor(argc, argv)) {
+		int64_t start_ms = vrms_clock_now_ms(vrms_clock_system());
 		int code = quick_monitor();
 
 		if (code >= 0) {
 			return code;
 		}
+		vrms_libexec_shorten_timeout(vrms_clock_now_ms(vrms_clock_system()) - start_ms);
 	}
 	return vrms_libexec_become(FULL_AGENT, argv);
 }

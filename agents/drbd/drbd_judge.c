@@ -71,12 +71,37 @@ static bool is_behind(const struct vrms_drbd_resource *resource, int number)
 	return false;
 }
 
-/* A connection that was broken off: the peer may have gone its own way. */
-static bool may_have_diverged(const struct vrms_drbd_resource *resource)
+static unsigned int bit_of(const struct vrms_drbd_peer *peer)
 {
+	return peer->node_id >= 0 && peer->node_id < 32 ? 1U << peer->node_id : 0;
+}
+
+unsigned int vrms_drbd_left_behind(const struct vrms_drbd_resource *resource)
+{
+	unsigned int alone = 0;
+	bool follows = false;
+
 	for (size_t i = 0; i < resource->peer_count; i++) {
 		const struct vrms_drbd_peer *peer = &resource->peers[i];
 
+		alone |= peer->connection == VRMS_DRBD_STANDALONE ? bit_of(peer) : 0;
+		follows |=
+		    peer->connection == VRMS_DRBD_CONNECTED && peer->role == VRMS_DRBD_PRIMARY;
+	}
+	return follows ? alone : alone & resource->left_behind;
+}
+
+/* A connection that was broken off: the peer may have gone its own way. */
+static bool may_have_diverged(const struct vrms_drbd_resource *resource)
+{
+	unsigned int left_behind = vrms_drbd_left_behind(resource);
+
+	for (size_t i = 0; i < resource->peer_count; i++) {
+		const struct vrms_drbd_peer *peer = &resource->peers[i];
+
+		if ((left_behind & bit_of(peer)) != 0) {
+			continue;
+		}
 		for (size_t k = 0; k < resource->volume_count; k++) {
 			enum vrms_drbd_disk disk = peer_disk(peer, resource->volumes[k].number);
 
@@ -94,24 +119,30 @@ static enum vrms_drbd_score score_of_volume(const struct vrms_drbd_resource *res
 					    const struct vrms_drbd_volume *volume)
 {
 	int number = volume->number;
+	bool is_sure = resource->role == VRMS_DRBD_PRIMARY || !has_unknown_peer(resource, number);
 
+	if (volume->is_client && volume->disk == VRMS_DRBD_DISKLESS &&
+	    has_good_peer(resource, number)) {
+		return is_sure ? VRMS_DRBD_SCORE_CLIENT_BEST : VRMS_DRBD_SCORE_CLIENT_ALONE;
+	}
 	switch (volume->disk) {
 	case VRMS_DRBD_UPTODATE:
 		if (is_behind(resource, number)) {
 			return VRMS_DRBD_SCORE_NONE;
 		}
-		return resource->role == VRMS_DRBD_PRIMARY || !has_unknown_peer(resource, number)
-			   ? VRMS_DRBD_SCORE_BEST
-			   : VRMS_DRBD_SCORE_ALONE;
+		return is_sure ? VRMS_DRBD_SCORE_BEST : VRMS_DRBD_SCORE_ALONE;
 	case VRMS_DRBD_CONSISTENT:
 		return VRMS_DRBD_SCORE_CONSISTENT;
 	case VRMS_DRBD_DISKLESS:
+	case VRMS_DRBD_ATTACHING:
+	case VRMS_DRBD_DETACHING:
+	case VRMS_DRBD_NEGOTIATING:
 	case VRMS_DRBD_FAILED:
 	case VRMS_DRBD_INCONSISTENT:
 	case VRMS_DRBD_OUTDATED:
 		return has_good_peer(resource, number) ? VRMS_DRBD_SCORE_REMOTE
 						       : VRMS_DRBD_SCORE_NONE;
-	default: /* on its way, or not known: the next look will tell */
+	default: /* not known: the next look will tell */
 		return VRMS_DRBD_SCORE_NONE;
 	}
 }

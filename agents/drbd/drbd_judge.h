@@ -15,7 +15,11 @@ enum vrms_drbd_score {
 	VRMS_DRBD_SCORE_NONE = 0, /* the attribute is removed */
 	/* Consistent: perhaps not the newest.  The kernel first has the peer outdated. */
 	VRMS_DRBD_SCORE_CONSISTENT = 5,
-	VRMS_DRBD_SCORE_REMOTE = 10,  /* the good data are reached through a connected peer */
+	VRMS_DRBD_SCORE_REMOTE = 10, /* the good data are reached through a connected peer */
+	/* Clients, without a disk on purpose: so little less than a node with a disk that any
+	 * stickiness holds a VM there. */
+	VRMS_DRBD_SCORE_CLIENT_ALONE = 999,
+	VRMS_DRBD_SCORE_CLIENT_BEST = 9999,
 	VRMS_DRBD_SCORE_ALONE = 1000, /* UpToDate; some peer's data are not known */
 	VRMS_DRBD_SCORE_BEST = 10000, /* UpToDate, and every peer's data known, or Primary now */
 };
@@ -62,6 +66,11 @@ void vrms_drbd_judge(const struct vrms_drbd_resource *resource, bool split_brain
 
 /* The score alone; see the table in drbd_judge.c. */
 enum vrms_drbd_score vrms_drbd_score_of(const struct vrms_drbd_resource *resource);
+
+/* The peers, as bits 1 << node id, whose connection is StandAlone while this node follows a
+ * Primary, or has been so since it did.  The data that count are the Primary's, so these peers bar
+ * no promotion. */
+unsigned int vrms_drbd_left_behind(const struct vrms_drbd_resource *resource);
 
 /* True when some connection is StandAlone: then the kernel's log is worth a look. */
 bool vrms_drbd_is_standalone(const struct vrms_drbd_resource *resource);

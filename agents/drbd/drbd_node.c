@@ -13,7 +13,9 @@
 #include "common/log.h"
 
 enum {
-	RESERVE_MS = 500,         /* kept for what comes after a tool that hangs */
+	RESERVE_MS = 500,       /* kept for what comes after a tool that hangs */
+	TELL_RESERVE_MS = 1700, /* the same, and the second in which a child may ignore SIGTERM */
+	TELL_MS_MAX = 10000,
 	PROC_BYTES_MAX = 4 << 20, /* of /proc/drbd */
 	LOG_BYTES_MAX = 4 << 20,  /* of /dev/kmsg */
 };
@@ -286,7 +288,11 @@ void vrms_drbd_publish_score(const struct vrms_drbd_node *node, int score, bool 
 	if (!always && vrms_drbd_was_told(node->call->instance, score)) {
 		return;
 	}
-	int rc = run(node, score > 0 ? set : delete, &result, &error);
+	int64_t left_ms = vrms_ocf_call_left_ms(node->call, TELL_RESERVE_MS);
+	const struct vrms_child_spec spec = {.argv = score > 0 ? set : delete,
+					     .timeout_ms = left_ms < TELL_MS_MAX ? left_ms + 200
+										 : TELL_MS_MAX};
+	int rc = vrms_child_run(&spec, &result, &error);
 	if (rc < 0 || result.exit_code != 0) {
 		(void)vrms_drbd_remember_told(node->call->instance, -1, NULL);
 		vrms_log(LOG_WARNING, "%s: the promotion score %d could not be published: %s",

@@ -55,7 +55,7 @@ VRMS_MUST_CHECK int vrms_drbd_load_module(const struct vrms_drbd_node *node,
 
 /* Tells Pacemaker the promotion score; 0 removes it.
  *
- * always: false: only when it differs from what was told within the last minutes.
+ * always: false: only when it differs from what was told within the last minute.
  * Failures are logged: a monitor that sees the data well must not fail for them.
  */
 void vrms_drbd_publish_score(const struct vrms_drbd_node *node, int score, bool always);

@@ -107,6 +107,8 @@ struct vrms_drbd_resource {
 	bool exists; /* false: the kernel knows no such resource */
 	enum vrms_drbd_role role;
 	unsigned int suspended; /* bits of vrms_drbd_suspended */
+	/* Not the kernel's word: vrms_drbd_left_behind() of the look before. */
+	unsigned int left_behind;
 	size_t volume_count, peer_count;
 	struct vrms_drbd_volume volumes[VRMS_DRBD_VOLUMES_MAX]; /* by number */
 	struct vrms_drbd_peer peers[VRMS_DRBD_PEERS_MAX];       /* by node id */

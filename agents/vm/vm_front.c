@@ -109,18 +109,6 @@ static bool runs_well(const struct vrms_clock *clock, int64_t deadline_ms)
 	return vrms_vm_health_from(answer.state, answer.reason) == VRMS_VM_HEALTHY;
 }
 
-/* The full agent counts its time from its own start: it must not count on what is gone. */
-static void shorten_timeout(int64_t spent_ms)
-{
-	char text[32];
-	int64_t left_ms = action_timeout_ms() - spent_ms;
-
-	if (spent_ms > 0 && getenv(TIMEOUT) != NULL) {
-		(void)snprintf(text, sizeof(text), "%" PRId64, left_ms > 1 ? left_ms : 1);
-		(void)setenv(TIMEOUT, text, 1);
-	}
-}
-
 int main(int argc, char **argv)
 {
 	if (is_plain_monitor(argc, argv)) {
@@ -130,7 +118,7 @@ int main(int argc, char **argv)
 		if (runs_well(clock, start_ms + quick_ms())) {
 			return VRMS_OCF_SUCCESS;
 		}
-		shorten_timeout(vrms_clock_now_ms(clock) - start_ms);
+		vrms_libexec_shorten_timeout(vrms_clock_now_ms(clock) - start_ms);
 	}
 	return vrms_libexec_become(FULL_AGENT, argv);
 }

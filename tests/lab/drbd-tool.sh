@@ -69,6 +69,7 @@ case $1 in
 sh-dev) echo /dev/drbd0 ;;
 sh-minor) echo 0 ;;
 events2) events ;;
+check-resize) ;;
 adjust | up)
 	is_up "$me" || put "$me.role" Secondary
 	[ -e "$state/$me.disk" ] || put "$me.disk" UpToDate

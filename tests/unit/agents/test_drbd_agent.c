@@ -55,9 +55,11 @@ static const char drbdadm[] =
     "case $1 in\n"
     "--version) echo DRBDADM_VERSION=$(cat $ROOT/tools) ;;\n"
     "sh-minor) echo 0 ;;\n"
+    "check-resize) ;;\n"
     "sh-dev) [ $2 = r0 ] || { echo \"'$2' not defined in your config (for this host).\" >&2; "
     "exit 10; } ;;\n"
     "*) [ ! -e $ROOT/says ] || cat $ROOT/says >&2\n"
+    "   [ ! -e $ROOT/busy ] || { rm $ROOT/busy; exit 10; }\n"
     "   [ ! -e $ROOT/after-$1 ] || cp $ROOT/after-$1 $ROOT/state\n"
     "   [ ! -e $ROOT/code ] || exit $(cat $ROOT/code) ;;\n"
     "esac\n";
@@ -343,9 +345,95 @@ START_TEST(a_split_brain_is_told_from_a_disconnect_by_the_log)
 }
 END_TEST
 
-UNIT_MAIN("drbd_agent", a_quiet_monitor_is_one_child, a_score_that_changes_is_told_at_once,
-	  a_probe_asks_only_what_runs, without_the_module_nothing_runs,
-	  an_output_that_cannot_be_read_has_a_second_source,
+START_TEST(a_probe_and_the_monitor_after_it_tell_the_score_again)
+{
+	begin("84/05-Connected-UpToDate-Primary-Secondary/node1");
+	for (int i = 0; i < 3; i++) {
+		put("calls", "", 0600);
+		set("OCF_RESKEY_CRM_meta_interval", i == 1 ? "0" : "10000");
+		ck_assert_int_eq(agent("monitor"), 8);
+		expect_call("--update 10000\n", true);
+	}
+	be_in("84/01-Unconfigured/node1");
+	ck_assert_int_eq(agent("monitor"), 7);
+	expect_call("--delete\n", true);
+	end();
+}
+END_TEST
+
+static void notify(const char *operation)
+{
+	set("OCF_RESKEY_CRM_meta_notify_type", "post");
+	set("OCF_RESKEY_CRM_meta_notify_operation", operation);
+	ck_assert_int_eq(agent("notify"), 0);
+}
+
+/* An UpToDate Secondary whose second connection stands alone. */
+static void be_one_of_three(const char *first_connection)
+{
+	char text[512];
+
+	(void)
+	    snprintf(text, sizeof(text),
+		     "\nexists resource name:r0 role:Secondary suspended:no\n"
+		     "exists device name:r0 volume:0 minor:0 disk:UpToDate\n"
+		     "exists connection name:r0 peer-node-id:1 conn-name:a connection:%s\n"
+		     "exists connection name:r0 peer-node-id:2 conn-name:b connection:StandAlone\n"
+		     "exists -\n",
+		     first_connection);
+	put("events.txt", text, 0600);
+	put("state", root, 0600);
+	put("calls", "", 0600);
+	ck_assert_int_eq(agent("monitor"), 190);
+}
+
+START_TEST(a_peer_that_stands_alone_bars_nobody_who_has_followed_the_primary_since)
+{
+	begin("84/01-Unconfigured/node1");
+	be_one_of_three("Connecting");
+	expect_call("--delete\n", true);
+	be_one_of_three("Connected role:Primary");
+	expect_call("--update 1000\n", true);
+	be_one_of_three("Connecting");
+	expect_call("--delete\n", false);
+	notify("promote"); /* of a node that this one does not see */
+	expect_call("--delete\n", true);
+	be_one_of_three("Connected role:Primary");
+	be_one_of_three("StandAlone");
+	expect_call("--delete\n", true);
+	end();
+}
+END_TEST
+
+START_TEST(a_connection_that_was_given_up_is_tried_again_when_a_peer_starts)
+{
+	begin("84/07-StandAlone-by-disconnect/node2");
+	notify("stop");
+	expect_call("drbdadm adjust", false);
+	notify("start");
+	expect_call("drbdadm adjust", true);
+	end();
+}
+END_TEST
+
+START_TEST(a_volume_that_is_busy_for_a_moment_fails_no_start)
+{
+	begin("84/01-Unconfigured/node1");
+	set("OCF_RESKEY_CRM_meta_timeout", "20000");
+	put("busy", "", 0600);
+	put_after("adjust", "84/05-Connected-UpToDate-Primary-Secondary/node2");
+	ck_assert_int_eq(agent("start"), 0);
+	expect_call("drbdadm check-resize r0\ndrbdadm adjust r0\ndrbdadm adjust r0\n", true);
+	end();
+}
+END_TEST
+
+UNIT_MAIN("drbd_agent", a_probe_and_the_monitor_after_it_tell_the_score_again,
+	  a_peer_that_stands_alone_bars_nobody_who_has_followed_the_primary_since,
+	  a_connection_that_was_given_up_is_tried_again_when_a_peer_starts,
+	  a_volume_that_is_busy_for_a_moment_fails_no_start, a_quiet_monitor_is_one_child,
+	  a_score_that_changes_is_told_at_once, a_probe_asks_only_what_runs,
+	  without_the_module_nothing_runs, an_output_that_cannot_be_read_has_a_second_source,
 	  an_unknown_resource_and_versions_that_do_not_fit_are_not_installed,
 	  a_start_waits_a_while_for_the_peer, promote_waits_for_a_peer_that_is_still_primary,
 	  stale_data_are_not_promoted_even_when_ordered,

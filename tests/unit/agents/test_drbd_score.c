@@ -68,6 +68,17 @@ static bool served(const struct vrms_drbd_resource *state, size_t volume)
 	return false;
 }
 
+static bool follows_a_primary(const struct vrms_drbd_resource *state)
+{
+	for (size_t i = 0; i < state->peer_count; i++) {
+		if (state->peers[i].connection == VRMS_DRBD_CONNECTED &&
+		    state->peers[i].role == VRMS_DRBD_PRIMARY) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Empty: the score is allowed. */
 static const char *broken_rule(const struct vrms_drbd_resource *state, int score)
 {
@@ -86,7 +97,8 @@ static const char *broken_rule(const struct vrms_drbd_resource *state, int score
 		/* Consistent: DRBD itself refuses until the peer is outdated by the handler. */
 		bool by_kernel =
 		    volume->disk == VRMS_DRBD_CONSISTENT && score <= VRMS_DRBD_SCORE_CONSISTENT;
-		bool by_peer = served(state, i) && score <= VRMS_DRBD_SCORE_REMOTE;
+		bool by_peer =
+		    served(state, i) && (volume->is_client || score <= VRMS_DRBD_SCORE_REMOTE);
 
 		if (volume->disk != VRMS_DRBD_UPTODATE && !by_kernel && !by_peer) {
 			return "stale data";
@@ -101,7 +113,7 @@ static const char *broken_rule(const struct vrms_drbd_resource *state, int score
 			    theirs == VRMS_DRBD_NEGOTIATING;
 
 			if (peer->connection == VRMS_DRBD_STANDALONE && !is_worse &&
-			    state->role != VRMS_DRBD_PRIMARY) {
+			    state->role != VRMS_DRBD_PRIMARY && !follows_a_primary(state)) {
 				return "may have diverged";
 			}
 			if (peer->volumes[i].replication == VRMS_DRBD_BEHIND &&
@@ -146,7 +158,8 @@ START_TEST(good_data_of_its_own_always_beat_those_of_a_peer)
 		bool has_bad_disk = false;
 
 		for (size_t k = 0; k < other.volume_count; k++) {
-			has_bad_disk |= other.volumes[k].disk != VRMS_DRBD_UPTODATE;
+			has_bad_disk |= other.volumes[k].disk != VRMS_DRBD_UPTODATE &&
+					!other.volumes[k].is_client;
 		}
 		bool has_good_disks = good >= VRMS_DRBD_SCORE_ALONE;
 		ck_assert(!has_good_disks || !has_bad_disk || good > bad);
@@ -234,6 +247,18 @@ START_TEST(the_table_of_scores)
 }
 END_TEST
 
-UNIT_MAIN("drbd_score", stale_data_are_never_promoted,
-	  good_data_of_its_own_always_beat_those_of_a_peer,
+START_TEST(a_client_has_one_point_less_than_a_node_with_a_disk)
+{
+	struct vrms_drbd_resource state = two_nodes(VRMS_DRBD_PRIMARY, VRMS_DRBD_DISKLESS,
+						    VRMS_DRBD_CONNECTED, VRMS_DRBD_UPTODATE);
+
+	state.volumes[0].is_client = true;
+	ck_assert_int_eq(vrms_drbd_score_of(&state), 9999);
+	state.peers[0].connection = VRMS_DRBD_CONNECTING;
+	ck_assert_int_eq(vrms_drbd_score_of(&state), 0);
+}
+END_TEST
+
+UNIT_MAIN("drbd_score", a_client_has_one_point_less_than_a_node_with_a_disk,
+	  stale_data_are_never_promoted, good_data_of_its_own_always_beat_those_of_a_peer,
 	  every_judgement_of_a_failure_has_its_reason, the_table_of_scores)
