@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Bytes of strangers, a second for each target where clang is there.
+# Bytes of strangers, ten seconds for each target where clang is there.
 
 TESTS      += tests/fuzz/run.sh
 EXTRA_DIST += tests/fuzz/run.sh tests/fuzz/one_file.c tests/fuzz/one_file.h tests/fuzz/fuzz_document.c \
-	tests/fuzz/fuzz_index.c tests/fuzz/fuzz_libvirt.c tests/fuzz/fuzz_pack.c
+	tests/fuzz/fuzz_index.c tests/fuzz/fuzz_libvirt.c tests/fuzz/fuzz_pack.c tests/fuzz/targets.mk

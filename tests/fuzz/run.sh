@@ -1,52 +1,34 @@
 #!/bin/bash
-# What strangers wrote, and what a libvirtd answers, by libFuzzer: each target for $FUZZ_SECONDS (1),
-# from seeds that our own programs wrote. By hand for longer: FUZZ_SECONDS=3600 tests/fuzz/run.sh;
+# What strangers wrote, and what a libvirtd answers, by libFuzzer: all targets side by side for
+# $FUZZ_SECONDS (10), from seeds that our own programs wrote. They give way to other tests.
+# By hand for longer, in the build folder: srcdir=.. FUZZ_SECONDS=3600 ../tests/fuzz/run.sh;
 # FUZZ_ONLY=pack runs one. What ends a target lies in tests/fuzz/found in the build folder.
 #
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 src=$(cd "${srcdir:-.}" && pwd)
-skip() { echo "skipped: $*"; exit 77; }
-command -v clang >/dev/null || skip "no clang (Debian package: clang)"
-mkdir -p tests/fuzz/found
-echo 'int LLVMFuzzerTestOneInput(const unsigned char *d, unsigned long n) { (void)d; (void)n; return 0; }' |
-	clang -x c - -fsanitize=fuzzer -o tests/fuzz/none 2>/dev/null || skip "clang has no libFuzzer"
+# shellcheck source=tests/cli/lib.sh
+. "$src/tests/cli/lib.sh"
+needs "clang xz python3" "clang xz-utils python3"
+work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt}
+mkdir -p $work/found
+echo 'int LLVMFuzzerTestOneInput(const char *data, unsigned long size) { return 0; }' |
+	clang -x c - -fsanitize=fuzzer -o $work/none 2>/dev/null || skip "clang has no libFuzzer"
+MAKEFLAGS='' make -s -j2 -f "$src/tests/fuzz/targets.mk" src="$src"
 
-flags="-g -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined -I$src -I."
-repository=$(cd "$src" && echo common/{error,parse,bytes,random,file,utf8}.c backup/repository/{format,crypto,store,coder,document,behind,pack_read,pack_write,pack_window,index_segment,point,point_name,repository_config}.c)
-
-compile() { # SOURCE...: the object of each that is newer than it, into $objects
-	objects=()
-	for source; do
-		[ -e "$src/$source" ] || continue
-		object=tests/fuzz/$(echo "${source%.c}" | tr / -).o
-		objects+=("$object")
-		if [ ! "$object" -nt "$src/$source" ]; then
-			# shellcheck disable=SC2086 # flags are words
-			clang $flags -c "$src/$source" -o "$object" &
-		fi
-	done
-	wait
-}
-
-seeds=tests/fuzz/seeds
 rm -rf $seeds
-mkdir -p $seeds/{document,index,pack,libvirt}
-if command -v xz >/dev/null; then
-	tar xJf "$src/tests/cli/repositories.tar.xz" -C $seeds
-	number=0
-	for file in $(find $seeds/plain $seeds/bare -type f | sed 's/ /?/g'); do
-		number=$((number + 1))
-		case $file in
-		*/index/*) cp $file $seeds/index/$number ;;
-		*/packs/*) cp $file $seeds/pack/$number ;;
-		*/points/* | */repository | */status) tail -c +57 $file >$seeds/document/$number ;;
-		esac
-	done
-	rm -rf $seeds/{plain,bare,fast,encrypted,key}
-fi
+mkdir -p $seeds/{document,index,pack,libvirt,old}
+tar xJf "$src/tests/cli/repositories.tar.xz" -C $seeds/old
+find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
+	case $file in
+	*/index/*) cp "$file" "$seeds/index/$number" ;;
+	*/packs/*) cp "$file" "$seeds/pack/$number" ;;
+	*/points/* | */repository | */status) tail -c +57 "$file" >"$seeds/document/$number" ;;
+	esac
+done
+rm -r $seeds/old
 # Four good answers: no log-in, open, look-up, state.
-python3 - "$seeds/libvirt/answers" 2>/dev/null <<'P' || :
+python3 - "$seeds/libvirt/answers" <<'P'
 import struct, sys
 def reply(procedure, serial, payload):
     return struct.pack('>7I', 28 + len(payload), 0x20008086, 1, procedure, 1, serial, 0) + payload
@@ -55,24 +37,20 @@ open(sys.argv[1], 'wb').write(reply(66, 1, struct.pack('>2I', 1, 0)) + reply(1, 
                               reply(212, 4, struct.pack('>2i', 1, 1)))
 P
 
-failed=0
-for target in document index pack libvirt; do
-	[ "${FUZZ_ONLY:-$target}" = $target ] || continue
-	case $target in
-	# shellcheck disable=SC2086 # names
-	libvirt) compile common/{error,clock,utf8,file,random}.c hypervisor/libvirt_rpc.c tests/fuzz/one_file.c tests/fuzz/fuzz_libvirt.c ;;
-	*) compile $repository tests/fuzz/one_file.c tests/fuzz/fuzz_$target.c ;;
-	esac
-	clang -fsanitize=fuzzer,address,undefined "${objects[@]}" -o tests/fuzz/fuzz_$target \
-		$([ $target = libvirt ] || echo -ljansson -lcrypto -lzstd -lxxhash) || exit 1
-	log=tests/fuzz/$target.log
-	if tests/fuzz/fuzz_$target -max_total_time="${FUZZ_SECONDS:-1}" -timeout=10 -rss_limit_mb=1024 -max_len=65536 \
-		-artifact_prefix=tests/fuzz/found/$target- $seeds/$target >$log 2>&1; then
-		echo "$target: $(tail -n 1 $log)"
+declare -A pids
+trap 'kill "${pids[@]}"; exit 1' INT TERM
+for target in $targets; do
+	nice "$work/fuzz_$target" -max_total_time="${FUZZ_SECONDS:-10}" -timeout=120 -rss_limit_mb=1024 \
+		-max_len=65536 -artifact_prefix="$work/found/$target-" "$seeds/$target" >"$work/$target.log" 2>&1 &
+	pids[$target]=$!
+done
+for target in $targets; do
+	if wait "${pids[$target]}"; then
+		echo "$target: $(tail -n 1 "$work/$target.log")"
 	else
-		failed=1
+		failures=$((failures + 1))
 		echo "FAILED: $target:"
-		grep -E 'ERROR|SUMMARY|runtime error|written to' $log
+		tail -n 60 "$work/$target.log"
 	fi
 done
-exit $failed
+[ $failures = 0 ]

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# Read by run.sh, not by automake: the targets need clang, whatever compiles the rest.
+
+out   = tests/fuzz/objects
+parts = $(addprefix common/,clock error file parse random utf8) hypervisor/libvirt_rpc tests/fuzz/one_file \
+	$(addprefix backup/repository/,behind coder crypto document format index_segment pack_read pack_window \
+		pack_write point point_name repository_config store)
+
+all: $(addprefix tests/fuzz/fuzz_,document index libvirt pack)
+
+tests/fuzz/fuzz_%: $(out)/tests/fuzz/fuzz_%.o $(parts:%=$(out)/%.o)
+	clang -fsanitize=fuzzer,address,undefined $^ -o $@ -ljansson -lcrypto -lzstd -lxxhash
+
+$(out)/%.o: $(src)/%.c
+	mkdir -p $(@D)
+	clang -gline-tables-only -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined \
+		-fno-sanitize-recover=undefined -I$(src) -I. -MMD -MP -c $< -o $@
+
+.SUFFIXES:
+.SECONDARY:
+-include $(wildcard $(out)/*/*.d $(out)/*/*/*.d)
