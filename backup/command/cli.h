@@ -20,12 +20,12 @@ struct vrms_cli {
 	const char *repository, *key_file, *key_command;
 	const char *new_key_file, *new_key_command;
 	const char *mode, *hash, *compression, *format, *name, *output, *to, *to_key_file;
-	const char *connect, *scratch, *config, *socket, *wait_for;
+	const char *connect, *scratch, *config, *socket, *wait_for, *note;
 	struct vrms_texts images, files, disks, excluded;
 	uint64_t block_bytes, pack_bytes, rate_bytes, budget_bytes;
 	int64_t level, threads, lock_wait_ms, timeout_ms, keep[VRMS_KEEP_COUNT], live_pct;
 	bool encrypt, fast, self_contained, json, dry_run, overwrite, only_new, chain, force,
-	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage;
+	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage, is_kept;
 	char **arguments;
 	int argument_count;
 	const atomic_bool *stop;

@@ -129,14 +129,14 @@ static void print_reasons(const struct vrms_point *point, uint32_t reasons)
 {
 	char time[24];
 
-	printf("%-6s %s@%" PRIu64 "  %s ", reasons != 0 ? "keep" : "remove", point->vm,
-	       point->sequence, vrms_time_print(point->time_s, time));
+	printf("%-6s %s@%" PRIu64 "  %s ", reasons != 0 || point->is_kept ? "keep" : "remove",
+	       point->vm, point->sequence, vrms_time_print(point->time_s, time));
 	for (enum vrms_keep rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
 		if ((reasons & 1U << rule) != 0) {
 			printf(" %s", vrms_keep_name(rule));
 		}
 	}
-	printf("\n");
+	printf("%s\n", point->is_kept ? " kept" : "");
 }
 
 /* The command line's rules, or those of the VM's policy: without one everything stays. */
@@ -172,7 +172,7 @@ static int judge_vm(const struct vrms_retention *retention, const struct vrms_po
 	}
 	vrms_retention_apply(retention, vrms_zone_here(), rows, count);
 	for (size_t i = 0; i < count; i++) {
-		ret_removes[i] = rows[i].reasons == 0;
+		ret_removes[i] = rows[i].reasons == 0 && !points[i].is_kept;
 		if (tells_all || ret_removes[i]) {
 			print_reasons(&points[i], rows[i].reasons);
 		}

@@ -90,13 +90,15 @@ static void list_text(const struct vrms_point_list *list)
 		char name[256], time[24], disks[16], stored[16];
 
 		snprintf(name, sizeof(name), "%s@%" PRIu64, point->vm, point->sequence);
-		printf("%-24s %-19s %-12s %-11s %10s %10s%s%s%s\n", name,
+		printf("%-24s %-19s %-12s %-11s %10s %10s%s%s%s", name,
 		       vrms_time_print(point->time_s, time), overall_mode(point),
 		       point->consistency, vrms_size_print(disk_bytes(point), disks),
 		       vrms_size_print(point->stored_bytes, stored),
 		       point->is_self_contained ? "  self-contained" : "",
 		       vrms_point_gaps_matter(&point->gaps) ? "  INCOMPLETE" : "",
 		       trial_word(point));
+		printf("%s%s%s\n", point->is_kept ? "  kept" : "",
+		       point->note[0] != '\0' ? "  # " : "", point->note);
 	}
 }
 
@@ -191,6 +193,12 @@ int vrms_command_show(const struct vrms_cli *cli, struct vrms_error *error)
 	printf("%s@%" PRIu64 "\n", point.vm, point.sequence);
 	printf("  taken         %s on %s, %s consistent\n", vrms_time_print(point.time_s, time),
 	       point.host, point.consistency);
+	if (point.note[0] != '\0') {
+		printf("  note          %s\n", point.note);
+	}
+	if (point.is_kept) {
+		printf("  kept          until it is removed by name\n");
+	}
 	printf("  asked for     %s%s\n", vrms_mode_name(point.mode),
 	       point.is_self_contained ? ", self-contained" : "");
 	printf("  base          %" PRIu64 ", last full %" PRIu64 "\n", point.base_sequence,

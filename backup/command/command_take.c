@@ -244,6 +244,8 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_take take = {
 	    .vm = cli->arguments[0],
 	    .is_self_contained = cli->self_contained,
+	    .note = cli->note,
+	    .is_kept = cli->is_kept,
 	    .thread_count = vrms_take_thread_count(cli),
 	    .rate_bytes = cli->rate_bytes,
 	    .stop = cli->stop,
@@ -255,6 +257,10 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 	    take.mode != VRMS_MODE_FULL) {
 		rc = vrms_error_set(error, -EINVAL,
 				    "--self-contained is a full: not with --mode %s", cli->mode);
+	}
+	if (rc == 0 && cli->note != NULL && !vrms_point_is_note(cli->note)) {
+		rc = vrms_error_set(error, -EINVAL, "--note: one line of UTF-8, %d bytes at most",
+				    VRMS_NOTE_BYTES_MAX);
 	}
 	if (rc == 0) {
 		rc = read_inputs(cli, &inputs, error);

@@ -264,11 +264,13 @@ static int describe(struct run *run)
 	point->time_s = job->time_s;
 	point->generation = job->generation;
 	point->is_self_contained = job->is_self_contained;
+	point->is_kept = job->is_kept;
 	point->mode = job->mode;
 	point->base_sequence = job->base_sequence;
 	point->full_sequence = job->full_sequence;
 	return take_text(&point->vm, job->vm) < 0 || take_text(&point->uuid, job->uuid) < 0 ||
 		       take_text(&point->host, job->host) < 0 ||
+		       take_text(&point->note, job->note) < 0 ||
 		       take_text(&point->consistency, job->consistency) < 0 ||
 		       take_text(&point->checkpoint, job->checkpoint) < 0
 		   ? -ENOMEM

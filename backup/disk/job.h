@@ -39,6 +39,8 @@ struct vrms_job {
 	int64_t time_s;
 	uint32_t generation;
 	bool is_self_contained;
+	const char *note; /* NULL none */
+	bool is_kept;
 	uint64_t base_sequence,
 	    full_sequence; /* 0: none; a full_sequence of 0 becomes this point's */
 	const struct vrms_job_disk *disks;

@@ -111,6 +111,8 @@ int vrms_take_run(struct vrms_repository *repository, const struct vrms_take_pla
 	    .mode = take->mode,
 	    .time_s = time(NULL),
 	    .is_self_contained = take->is_self_contained,
+	    .note = take->note,
+	    .is_kept = take->is_kept,
 	    .disks = plan->disks,
 	    .disk_count = plan->disk_count,
 	    .files = take->files,

@@ -19,6 +19,8 @@ struct vrms_take {
 	const char *consistency; /* of a VM that is off; NULL: "offline" */
 	enum vrms_mode mode;
 	bool is_self_contained;
+	const char *note; /* NULL none */
+	bool is_kept;
 	const struct vrms_job_file *files;
 	size_t file_count;
 	/* Called once, before the job: for files that are gathered while the backup begins.

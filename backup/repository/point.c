@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/utf8.h"
+
 static const char *const modes[] = {
     [VRMS_MODE_AUTO] = "auto",
     [VRMS_MODE_FULL] = "full",
@@ -64,6 +66,34 @@ bool vrms_point_gaps_matter(const struct vrms_point_gaps *gaps)
 	return false;
 }
 
+/* Bytes of the character here when a terminal would obey it (ECMA-48: C0 but the tab, DEL, C1). */
+static size_t control_bytes(const char *text)
+{
+	const unsigned char *at = (const unsigned char *)text;
+
+	if (at[0] == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0) {
+		return 2;
+	}
+	return (at[0] < ' ' && at[0] != '\t') || at[0] == 0x7f;
+}
+
+void vrms_point_disarm(char *text)
+{
+	for (; *text != '\0'; text++) {
+		memset(text, '?', control_bytes(text));
+	}
+}
+
+bool vrms_point_is_note(const char *text)
+{
+	for (const char *at = text; *at != '\0'; at++) {
+		if (control_bytes(at) > 0) {
+			return false;
+		}
+	}
+	return strlen(text) <= VRMS_NOTE_BYTES_MAX && vrms_utf8_is(text);
+}
+
 void vrms_point_init(struct vrms_point *point)
 {
 	memset(point, 0, sizeof(*point));
@@ -87,6 +117,7 @@ void vrms_point_done(struct vrms_point *point)
 	free(point->uuid);
 	free(point->consistency);
 	free(point->host);
+	free(point->note);
 	free(point->checkpoint);
 	vrms_point_init(point);
 }
@@ -178,6 +209,10 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 			return NULL;
 		}
 	}
+	if (json_object_set_new(value, "note", json_string(or_empty(point->note))) != 0 ||
+	    json_object_set_new(value, "keep", json_boolean(point->is_kept)) != 0) {
+		return NULL;
+	}
 	if (point->fetched_s > 0 &&
 	    (json_object_set_new(value, "fetched", json_integer(point->fetched_s)) != 0 ||
 	     json_object_set_new(value, "origin", json_string(point->origin)) != 0)) {
@@ -230,7 +265,7 @@ static int decode_part(json_t *value, struct vrms_point *point, struct vrms_erro
 }
 
 struct texts {
-	const char *vm, *uuid, *mode, *consistency, *host, *checkpoint;
+	const char *vm, *uuid, *mode, *consistency, *host, *checkpoint, *note;
 };
 
 static int take_texts(struct vrms_point *point, const struct texts *texts)
@@ -238,6 +273,7 @@ static int take_texts(struct vrms_point *point, const struct texts *texts)
 	return take_text(&point->vm, texts->vm) < 0 || take_text(&point->uuid, texts->uuid) < 0 ||
 		       take_text(&point->consistency, texts->consistency) < 0 ||
 		       take_text(&point->host, texts->host) < 0 ||
+		       take_text(&point->note, texts->note) < 0 ||
 		       take_text(&point->checkpoint, texts->checkpoint) < 0
 		   ? -ENOMEM
 		   : 0;
@@ -284,6 +320,7 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 			   &parts) != 0) {
 		return vrms_error_set(error, -EBADMSG, "%s", problem.text);
 	}
+	texts.note = or_empty(json_string_value(json_object_get(value, "note")));
 	if (take_texts(point, &texts) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
@@ -300,6 +337,7 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 	point->full_sequence = (uint64_t)full;
 	point->stored_bytes = (uint64_t)stored;
 	point->duration_ms = duration;
+	point->is_kept = json_is_true(json_object_get(value, "keep"));
 	point->fetched_s = json_integer_value(json_object_get(value, "fetched"));
 	origin = json_string_value(json_object_get(value, "origin"));
 	snprintf(point->origin, sizeof(point->origin), "%s", origin != NULL ? origin : "");
@@ -312,12 +350,35 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 	return rc == 0 ? decode_gaps(value, point, error) : rc;
 }
 
+/* All texts that commands print. */
+static void disarm_texts(struct vrms_point *point)
+{
+	char *const own[] = {point->vm,   point->uuid, point->consistency,
+			     point->host, point->note, point->checkpoint};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(own); i++) {
+		vrms_point_disarm(own[i]);
+	}
+	for (size_t i = 0; i < point->part_count; i++) {
+		vrms_point_disarm(point->parts[i].name);
+		vrms_point_disarm(point->parts[i].reason);
+		vrms_point_disarm(point->parts[i].format);
+		vrms_point_disarm(point->parts[i].source);
+		vrms_point_disarm(point->parts[i].bitmap);
+	}
+	for (size_t i = 0; i < point->gaps.count; i++) {
+		vrms_point_disarm(point->gaps.rows[i].name);
+		vrms_point_disarm(point->gaps.rows[i].reason);
+	}
+}
+
 int vrms_point_decode(const json_t *value, struct vrms_point *ret_point, struct vrms_error *error)
 {
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
 	int rc = decode((json_t *)(uintptr_t)value, &point, error);
 
 	if (rc == 0) {
+		disarm_texts(&point);
 		*ret_point = point;
 		vrms_point_init(&point);
 	}

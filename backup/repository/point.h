@@ -78,6 +78,8 @@ struct vrms_point {
 	enum vrms_mode mode; /* asked for */
 	char *consistency;   /* "application", "filesystem", "crash", "offline" */
 	char *host;
+	char *note;             /* the admin's, "" none */
+	bool is_kept;           /* no prune removes it */
 	char *checkpoint;       /* libvirt's, "" none */
 	uint64_t base_sequence; /* 0 none */
 	uint64_t full_sequence; /* of the last full, itself when it is one */
@@ -90,6 +92,12 @@ struct vrms_point {
 	struct vrms_point_gaps gaps;
 	struct vrms_trial trial; /* beside its document: not set by _decode */
 };
+
+enum { VRMS_NOTE_BYTES_MAX = 1000 };
+/* Whether a text can be a point's note: one line of whole characters, and not too long. */
+bool vrms_point_is_note(const char *text);
+/* Puts question marks for the control characters of a text that came out of a repository. */
+void vrms_point_disarm(char *text);
 
 void vrms_point_init(struct vrms_point *point);
 void vrms_point_done(struct vrms_point *point); /* for VRMS_CLEANUP; accepts a zeroed one */

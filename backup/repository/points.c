@@ -113,6 +113,8 @@ static void read_trial(struct vrms_repository *repository, const char *path,
 	    (struct vrms_trial){.time_s = time_s, .is_passed = is_passed != 0, .took_ms = took_ms};
 	snprintf(trial->text, sizeof(trial->text), "%s", text);
 	snprintf(trial->host, sizeof(trial->host), "%s", host);
+	vrms_point_disarm(trial->text);
+	vrms_point_disarm(trial->host);
 }
 
 static bool is_sequence(const char *name)

@@ -123,4 +123,12 @@ says "1 rewritten" "$backup" prune --keep-last 9 --min-live 0
 says "0 damaged" "$backup" verify
 restores two@latest "$work/two.raw"
 restores one@latest "$work/one.raw"
+
+# A point with a note that is to be kept outlives every rule.
+refused "one line" "$backup" take two --image "vda=$work/two.raw" --note "$(printf 'a\033[2J')"
+"$backup" take two --image "vda=$work/two.raw" --note 'before "12 → 13"' --keep >/dev/null
+take two
+says "keep  *two@4 .* kept" "$backup" prune two --keep-last 1
+says 'two@4 .* kept  # before "12 → 13"' "$backup" list two
+says "removed" "$backup" remove two@4
 echo "cared for"
