@@ -6,6 +6,7 @@ vrms_SOURCES = \
 	cli/daemon.c \
 	cli/desk.c cli/desk.h cli/desk_table.c \
 	cli/events.c \
+	cli/gather.c cli/gather.h \
 	cli/keep.c cli/keep.h \
 	cli/live.c cli/live.h \
 	cli/main.c \

@@ -116,6 +116,13 @@ static int spawn(const struct vrms_child_spec *spec, const int fds[3], pid_t *re
 	return -rc;
 }
 
+int vrms_child_start(const struct vrms_child_spec *spec, int output_fd, pid_t *ret_pid)
+{
+	int input VRMS_CLEANUP(vrms_closep) = open_input(spec->input);
+
+	return input < 0 ? -errno : spawn(spec, (const int[]){input, output_fd, -1}, ret_pid);
+}
+
 /* Starts the program with its pipes; the far ends are closed here. */
 static int start(struct child *child, const struct vrms_child_spec *spec)
 {

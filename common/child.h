@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "common/error.h"
 
@@ -42,5 +43,10 @@ VRMS_MUST_CHECK int vrms_child_run(const struct vrms_child_spec *spec,
 
 /* As vrms_child_run(), and a non-zero exit is -EIO with the last line of its stderr as text. */
 VRMS_MUST_CHECK int vrms_child_check(const struct vrms_child_spec *spec, struct vrms_error *error);
+
+/* Starts the program in a process group of its own and returns at once; the caller ends and reaps
+ * it.  Of `spec`, argv, envp and input count.  output_fd: becomes its standard output. */
+VRMS_MUST_CHECK int vrms_child_start(const struct vrms_child_spec *spec, int output_fd,
+				     pid_t *ret_pid);
 
 #endif

@@ -31,6 +31,7 @@ struct vrms_daemon {
 	qb_loop_t *loop;
 	struct vrms_journal *journal;
 	struct vrms_ipc_server *server;
+	struct vrms_daemon_gather *gather; /* quorum/daemon_gather.h */
 	char node_name[VRMS_COROSYNC_NAME_BYTES];
 	uint64_t boot; /* digest of this host's boot id */
 

@@ -7,6 +7,7 @@
 
 #include "common/log.h"
 #include "quorum/daemon.h"
+#include "quorum/daemon_gather.h"
 #include "quorum/plan_child.h"
 #include "quorum/vms.h"
 
@@ -192,6 +193,8 @@ static const struct {
 	json_t *(*answer)(struct vrms_daemon *daemon, const json_t *request);
 } commands[] = {
     {"status", answer_status},
+    {"gather", vrms_daemon_gather_begin},
+    {"gathered", vrms_daemon_gather_collect},
     {"tune", answer_tune},
     {"announce", answer_announce},
 };

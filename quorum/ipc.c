@@ -79,7 +79,9 @@ static int32_t on_accept(qb_ipcs_connection_t *connection, uid_t uid, gid_t gid)
 	if (is_full(connection)) {
 		return -EBUSY;
 	}
-	if (find_group(&group)) {
+	qb_ipcs_context_set(connection, (void *)(uintptr_t)uid);
+	/* Root's shared memory stays root's: the group could write requests into it. */
+	if (uid != 0 && find_group(&group)) {
 		qb_ipcs_connection_auth_set(connection, 0, group, 0660);
 	}
 	return 0;
@@ -112,6 +114,10 @@ static int32_t on_message(qb_ipcs_connection_t *connection, void *data, size_t s
 	}
 	json_t *request =
 	    json_loadb((const char *)(header + 1), size - sizeof(*header) - 1, 0, NULL);
+	uintptr_t uid = (uintptr_t)qb_ipcs_context_get(connection);
+
+	json_object_del(request, "uid");
+	json_object_set_new(request, "uid", json_integer((json_int_t)uid));
 	json_t *reply = request == NULL ? json_pack("{s:b, s:s}", "ok", 0, "error",
 						    "the request is no JSON object")
 					: server->answer(server->context, request);

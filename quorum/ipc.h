@@ -1,7 +1,8 @@
 /* ipc.h - questions to vrmsd: one JSON object there, one back, over libqb.
  *
  * Who may ask: root and members of the group haclient.  A request has "command" and
- * the command's own members; a reply has "ok", and "error" when that is false.
+ * the command's own members; a reply has "ok", and "error" when that is false.  The server
+ * sets "uid" in each request to the asker's, as the kernel tells it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

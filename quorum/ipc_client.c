@@ -56,7 +56,8 @@ static int read_reply(const char *text, json_t **ret_reply, struct vrms_error *e
 
 int vrms_ipc_ask(json_t *request, json_t **ret_reply, struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = request == NULL ? NULL : json_dumps(request, 0);
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    request == NULL ? NULL : json_dumps(request, JSON_COMPACT);
 	char *answer VRMS_CLEANUP(vrms_freep) = malloc(VRMS_IPC_BYTES_MAX);
 
 	json_decref(request);

@@ -88,10 +88,15 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/corosync_conf.c quorum/corosync_conf.h \
 	quorum/daemon.c quorum/daemon.h \
 	quorum/daemon_cluster.c \
+	quorum/daemon_gather.c quorum/daemon_gather.h \
 	quorum/daemon_patience.c \
 	quorum/daemon_ring.c \
 	quorum/daemon_serve.c \
 	quorum/daemon_verdict.c \
+	quorum/gather.c quorum/gather.h \
+	quorum/gather_child.c quorum/gather_child.h \
+	quorum/gather_group.c quorum/gather_group.h \
+	quorum/gather_questions.c \
 	quorum/guardian.c quorum/guardian.h \
 	quorum/ipc.c quorum/ipc.h \
 	quorum/journal.c quorum/journal.h \

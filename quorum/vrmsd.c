@@ -19,6 +19,7 @@
 #include "common/log.h"
 #include "config.h"
 #include "quorum/daemon.h"
+#include "quorum/daemon_gather.h"
 #include "quorum/guardian.h"
 #include "quorum/notify.h"
 #include "quorum/plan_child.h"
@@ -148,6 +149,7 @@ static void on_tick(void *context)
 		vrms_notify("WATCHDOG=1");
 	}
 	check_probe(daemon, now_ms);
+	vrms_daemon_gather_tick(daemon);
 	vrms_vms_tick(daemon);
 	vrms_plan_child_tick(daemon);
 	check_leaving(daemon, now_ms);
@@ -291,6 +293,7 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 static void finish(struct vrms_daemon *daemon)
 {
 	vrms_ipc_server_free(daemon->server);
+	vrms_daemon_gather_stop(daemon);
 	vrms_vms_stop(daemon);
 	vrms_plan_child_stop(daemon);
 	vrms_daemon_hear_no_verdicts(daemon);

@@ -5,6 +5,7 @@ quorum_tests = \
 	tests/unit/quorum/test_beat \
 	tests/unit/quorum/test_cib_fencing \
 	tests/unit/quorum/test_daemon \
+	tests/unit/quorum/test_gather \
 	tests/unit/quorum/test_ipc \
 	tests/unit/quorum/test_judge \
 	tests/unit/quorum/test_keeper \
