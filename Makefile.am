@@ -1,18 +1,18 @@
 # One Makefile for the whole tree; each folder adds its part in local.mk.
 # SPDX-License-Identifier: GPL-2.0-or-later
 
-AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) $(PACKAGE_CFLAGS)
+AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) $(FOLDER_CPPFLAGS) $(PACKAGE_CFLAGS)
+# VRMS's own folders.  Those of Pacemaker, corosync and libvirt, and /run, do not follow configure.
+vrmsconfdir = $(sysconfdir)/vrms
+FOLDER_CPPFLAGS = -DVRMS_CONFDIR='"$(vrmsconfdir)"' -DVRMS_LOGDIR='"$(localstatedir)/log/vrms"' \
+	-DVRMS_STATEDIR='"$(localstatedir)/lib/vrms"'
 # Where the headers of all packages are, so that no target lists its own.
 PACKAGE_CFLAGS = $(QB_CFLAGS) $(XML_CFLAGS) $(JANSSON_CFLAGS) $(COROSYNC_CFLAGS) $(CMAP_CFLAGS) \
 	$(CPG_CFLAGS) $(QUORUM_CFLAGS) $(ZLIB_CFLAGS) $(CHECK_CFLAGS) $(PACEMAKER_CFLAGS) \
 	$(FENCING_CFLAGS) $(LIBVIRT_CFLAGS) $(LIBVIRT_QEMU_CFLAGS) $(NBD_CFLAGS) $(NBDKIT_CFLAGS) \
 	$(ZSTD_CFLAGS) $(CRYPTO_CFLAGS) $(ISCSI_CFLAGS) $(XXHASH_CFLAGS)
-AM_CFLAGS   = -std=gnu11 $(WARN_CFLAGS) $(SANITIZE_CFLAGS) $(COVERAGE_CFLAGS)
-AM_LDFLAGS  = $(SANITIZE_CFLAGS) $(COVERAGE_CFLAGS) -Wl,--as-needed
-
-# Folders that do not follow --prefix.
-AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocfdir='$$dc_install_base/lib/ocf' \
-	--with-systemdsystemunitdir='$$dc_install_base/lib/systemd/system'
+AM_CFLAGS   = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SANITIZE_CFLAGS) $(COVERAGE_CFLAGS)
+AM_LDFLAGS  = $(HARDEN_LDFLAGS) $(SANITIZE_CFLAGS) $(COVERAGE_CFLAGS) -Wl,--as-needed
 
 noinst_LIBRARIES =
 noinst_PROGRAMS  =

@@ -56,16 +56,25 @@ VRMS_PROGRAM([MANDOC], [mandoc], [mandoc])
 VRMS_PROGRAM([XMLLINT], [xmllint], [libxml2-utils])
 
 AS_IF([test -n "$vrms_missing"], [AC_MSG_ERROR([these are missing:$vrms_missing
-  "./autogen.sh check" as root installs them all on Debian 12])])
+  "./autogen.sh check" as root installs them all on Debian 12 and 13])])
 
-AC_ARG_WITH([ocfdir], [AS_HELP_STRING([--with-ocfdir=DIR], [OCF root (default: /usr/lib/ocf)])],
- [ocfdir=$withval], [ocfdir=/usr/lib/ocf])
+dnl Pacemaker and systemd look in their own folders only, which are those of --prefix=/usr.  Under
+dnl any other prefix nothing is written outside it.
+AC_PREFIX_DEFAULT([/usr])
+AS_CASE([$prefix], [NONE | /usr | /usr/],
+ [AS_IF([test "x$sysconfdir" = 'x${prefix}/etc'], [sysconfdir=/etc])
+  AS_IF([test "x$localstatedir" = 'x${prefix}/var'], [localstatedir=/var])
+  vrms_unitdir=`$PKG_CONFIG --variable=systemdsystemunitdir systemd 2>/dev/null`])
+AS_IF([test -z "$vrms_unitdir"], [vrms_unitdir='${prefix}/lib/systemd/system'])
+
+AC_ARG_WITH([ocfdir], [AS_HELP_STRING([--with-ocfdir=DIR], [OCF root (default: PREFIX/lib/ocf)])],
+ [ocfdir=$withval], [ocfdir='${prefix}/lib/ocf'])
 AC_ARG_WITH([fencedir], [AS_HELP_STRING([--with-fencedir=DIR], [folder of fence agents (default: SBINDIR)])],
  [fencedir=$withval], [fencedir='${sbindir}'])
 AC_ARG_WITH([systemdsystemunitdir],
- [AS_HELP_STRING([--with-systemdsystemunitdir=DIR], [folder of systemd units, or "no" (default: as systemd says)])],
- [], [with_systemdsystemunitdir=`$PKG_CONFIG --variable=systemdsystemunitdir systemd 2>/dev/null`
-      AS_IF([test -z "$with_systemdsystemunitdir"], [with_systemdsystemunitdir=/lib/systemd/system])])
+ [AS_HELP_STRING([--with-systemdsystemunitdir=DIR],
+  [folder of systemd units, or "no" (default: as systemd says for /usr, else PREFIX/lib/systemd/system)])],
+ [], [with_systemdsystemunitdir=$vrms_unitdir])
 AS_IF([test "x$with_systemdsystemunitdir" = xno], [with_systemdsystemunitdir=])
 AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 AC_SUBST([ocfdir])
@@ -83,6 +92,21 @@ AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build with gcov 
  [], [enable_coverage=no])
 AS_IF([test "x$enable_coverage" != xno], [COVERAGE_CFLAGS="--coverage -O0"])
 AC_SUBST([COVERAGE_CFLAGS])
+
+AC_ARG_ENABLE([hardening],
+ [AS_HELP_STRING([--disable-hardening], [no stack protector, FORTIFY or full RELRO])], [], [enable_hardening=yes])
+AS_IF([test "x$enable_hardening" != xno],
+ [HARDEN_CFLAGS=-fstack-protector-strong
+  HARDEN_LDFLAGS=-Wl,-z,relro,-z,now
+  dnl FORTIFY needs the optimiser and hides calls from ASan; a level that the builder has chosen stands.
+  AS_IF([test "x$enable_sanitize$enable_coverage" = xnono],
+   [AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
+#if !defined __OPTIMIZE__ || defined _FORTIFY_SOURCE
+#error not here
+#endif
+]])], [HARDEN_CFLAGS="$HARDEN_CFLAGS -D_FORTIFY_SOURCE=2"])])])
+AC_SUBST([HARDEN_CFLAGS])
+AC_SUBST([HARDEN_LDFLAGS])
 
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--disable-werror], [let warnings pass])], [], [enable_werror=yes])
 WARN_CFLAGS="-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition \

@@ -205,7 +205,7 @@ static const struct vrms_param table[] = {
 	.name = "journal",
 	.type = VRMS_PARAM_STRING,
 	.offset = FIELD(journal, const char *),
-	.fallback = "/var/log/vrms/journal.jsonl",
+	.fallback = VRMS_LOGDIR "/journal.jsonl",
 	.shortdesc = "Flight recorder",
 	.longdesc = "One JSON object a line.",
     },

@@ -12,7 +12,7 @@
 #include "common/error.h"
 #include "common/param.h"
 
-#define VRMS_SETTINGS_PATH "/etc/vrms/vrmsd.conf"
+#define VRMS_SETTINGS_PATH VRMS_CONFDIR "/vrmsd.conf"
 
 /* What vrmsd does about the token. */
 enum vrms_settings_tuning {

@@ -294,7 +294,7 @@ static int name_config(const struct request *request, char **ret_path)
 					     : 0;
 
 	if (length == 0 || strncmp(folder, "/dev/", 5) == 0) {
-		folder = "/etc/vrms";
+		folder = VRMS_CONFDIR;
 		length = (int)strlen(folder);
 	}
 	return asprintf(ret_path, "%.*s/%s.xml", length, folder, request->point->vm) < 0 ? -ENOMEM
