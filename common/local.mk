@@ -15,6 +15,7 @@ common_libvrms_base_a_SOURCES = \
 	common/row.c common/row.h \
 	common/table.c common/table.h \
 	common/utf8.c common/utf8.h \
+	common/field.h \
 	common/xml.h
 common_libvrms_base_a_CFLAGS = $(AM_CFLAGS) -fPIC
 PURE_ARCHIVES += common/libvrms-base.a

@@ -1,0 +1,97 @@
+/* field.h - members of JSON objects.  What is missing or of another type reads as "", 0 or false.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_COMMON_FIELD_H
+#define VRMS_COMMON_FIELD_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+static inline const char *vrms_field_text(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text != NULL ? text : "";
+}
+
+static inline bool vrms_field_is(const json_t *object, const char *key, const char *text)
+{
+	return strcmp(vrms_field_text(object, key), text) == 0;
+}
+
+static inline json_int_t vrms_field_int(const json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}
+
+static inline double vrms_field_real(const json_t *object, const char *key)
+{
+	return json_number_value(json_object_get(object, key));
+}
+
+static inline bool vrms_field_true(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+/* Is it there, and not null? */
+static inline bool vrms_field_has(const json_t *object, const char *key)
+{
+	const json_t *value = json_object_get(object, key);
+
+	return value != NULL && !json_is_null(value);
+}
+
+static inline void vrms_field_set_int(json_t *object, const char *key, json_int_t number)
+{
+	json_object_set_new(object, key, json_integer(number));
+}
+
+static inline void vrms_field_add(json_t *object, const char *key, json_int_t number)
+{
+	vrms_field_set_int(object, key, vrms_field_int(object, key) + number);
+}
+
+/* text: NULL is null. */
+static inline void vrms_field_set_text(json_t *object, const char *key, const char *text)
+{
+	json_object_set_new(object, key, text == NULL ? json_null() : json_string(text));
+}
+
+/* Takes a member of another object over, if that has it. */
+static inline void vrms_field_copy(json_t *to, const json_t *from, const char *key)
+{
+	json_object_set(to, key, json_object_get(from, key));
+}
+
+/* The member, borrowed; a missing one is made by json_object() or json_array(). */
+static inline json_t *vrms_field_need(json_t *object, const char *key, json_t *(*make)(void))
+{
+	if (json_object_get(object, key) == NULL) {
+		json_object_set_new(object, key, make());
+	}
+	return json_object_get(object, key);
+}
+
+/* Declares `row` and lets it be each element of an array, which may be NULL; `row`_at is its index.
+ * A break leaves `row`_in set, which ends the outer loop too. */
+#define VRMS_EACH(row, array)                                                                   \
+	for (size_t row##_at = 0, row##_in = 0; !row##_in && row##_at < json_array_size(array); \
+	     row##_at++)                                                                        \
+		for (json_t *row = json_array_get(array, row##_at); (row##_in = !row##_in);)
+
+/* The first object of an array whose member is that text; NULL: none. */
+static inline json_t *vrms_field_find(const json_t *array, const char *key, const char *text)
+{
+	VRMS_EACH (row, array) {
+		if (vrms_field_is(row, key, text)) {
+			return row;
+		}
+	}
+	return NULL;
+}
+
+#endif
