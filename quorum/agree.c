@@ -21,6 +21,7 @@ struct vrms_agree {
 	struct peer peers[VRMS_AGREE_NODES_MAX]; /* the group, as CPG gives it */
 	unsigned peer_count;
 	bool is_proposed; /* a step is on its way */
+	bool is_at_rest;  /* time alone changes nothing */
 	int64_t proposed_ms;
 	int64_t stepped_ms;     /* when the last step was sent, or applied alone */
 	int64_t alone_since_ms; /* -1: not alone */
@@ -334,8 +335,9 @@ static void lead(struct vrms_agree *agree, int64_t now_ms, struct vrms_agree_pla
 	int64_t target_ms = vrms_agree_target_ms(agree, &reason);
 	int64_t low_ms, high_ms;
 
-	if (leader_of(agree) != agree->config.self || 
+	if (leader_of(agree) != agree->config.self ||
 	    !find_span(agree, target_ms, &low_ms, &high_ms)) {
+		agree->is_at_rest = true;
 		return;
 	}
 	/* The ring and the group change one after the other, and a new member needs a moment to
@@ -351,6 +353,7 @@ static void lead(struct vrms_agree *agree, int64_t now_ms, struct vrms_agree_pla
 	bool is_held = target_ms < low_ms && now_ms - agree->stepped_ms < low_ms / 2;
 
 	if (is_settled && low_ms == target_ms) {
+		agree->is_at_rest = true;
 		agree->is_proposed = false;
 		return;
 	}
@@ -391,6 +394,7 @@ void vrms_agree_step(struct vrms_agree *agree, const struct vrms_agree_event *ev
 	enum vrms_reason reason;
 
 	plan->count = 0;
+	agree->is_at_rest = false;
 	absorb(agree, event, plan);
 	watch_gap(agree, event->now_ms);
 	if (is_alone(agree, &reason)) {
@@ -403,4 +407,9 @@ void vrms_agree_step(struct vrms_agree *agree, const struct vrms_agree_event *ev
 		agree->alone_since_ms = -1;
 		lead(agree, event->now_ms, plan);
 	}
+}
+
+bool vrms_agree_is_at_rest(const struct vrms_agree *agree)
+{
+	return agree->is_at_rest;
 }

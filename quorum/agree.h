@@ -120,4 +120,7 @@ int64_t vrms_agree_target_ms(const struct vrms_agree *agree, enum vrms_reason *r
  */
 int64_t vrms_agree_rung_ms(int64_t low_ms, int64_t high_ms, int64_t target_ms);
 
+/* Would a tick change nothing, whenever it came?  Holds until the next event. */
+bool vrms_agree_is_at_rest(const struct vrms_agree *agree);
+
 #endif

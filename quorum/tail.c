@@ -10,12 +10,31 @@ static const double shape_prior_peaks = 30;
 static const double shape_max = 0.5; /* beyond, the moments do not exist */
 static const double year_ms = 365.25 * 86400e3;
 
+/* Twice what a fit needs: peaks that grow too old are seldom missed. */
+enum { PEAKS_KEPT = 2 * VRMS_TAIL_PEAKS };
+
+/* The `count` largest block maxima, in rising order. */
+struct peaks {
+	int64_t count;
+	uint32_t values[PEAKS_KEPT];
+};
+
+/* The largest maximum from block `oldest` on, and the last block that has it. */
+struct recent {
+	int64_t oldest, block;
+	uint32_t value;
+};
+
 struct vrms_tail {
 	int64_t block_ms;
 	int64_t block_count;
 	int64_t first_block; /* -1: nothing measured yet */
 	int64_t last_block;
-	uint32_t maxima[]; /* ring: block b is at b % block_count */
+	int64_t last_slot;
+	struct peaks peaks;
+	struct recent recent;
+	struct vrms_tail_fit fit; /* of these peaks; block_count 0: there is none */
+	uint32_t maxima[];        /* ring: the last block is at last_slot */
 };
 
 struct vrms_tail *vrms_tail_new(int64_t block_ms, int64_t block_count)
@@ -28,6 +47,7 @@ struct vrms_tail *vrms_tail_new(int64_t block_ms, int64_t block_count)
 		tail->block_ms = block_ms;
 		tail->block_count = block_count;
 		tail->first_block = -1;
+		tail->recent.block = -1;
 	}
 	return tail;
 }
@@ -37,31 +57,90 @@ void vrms_tail_free(struct vrms_tail *tail)
 	free(tail);
 }
 
-static void roll(struct vrms_tail *tail, int64_t block)
+static void drop_peak(struct peaks *peaks, uint32_t value)
+{
+	int64_t at = 0;
+
+	while (peaks->values[at] < value) {
+		at++;
+	}
+	peaks->count--;
+	memmove(&peaks->values[at], &peaks->values[at + 1],
+		(size_t)(peaks->count - at) * sizeof(value));
+}
+
+static void keep_peak(struct peaks *peaks, uint32_t value)
+{
+	int64_t at = 0;
+
+	if (peaks->count == PEAKS_KEPT) {
+		if (value <= peaks->values[0]) {
+			return;
+		}
+		drop_peak(peaks, peaks->values[0]);
+	}
+	while (at < peaks->count && peaks->values[at] < value) {
+		at++;
+	}
+	memmove(&peaks->values[at + 1], &peaks->values[at],
+		(size_t)(peaks->count - at) * sizeof(value));
+	peaks->values[at] = value;
+	peaks->count++;
+}
+
+static bool is_peak(const struct peaks *peaks, uint32_t value)
+{
+	return peaks->count > 0 && value >= peaks->values[0];
+}
+
+/* Changes the last block's maximum; the peaks stay the largest, but may become fewer. */
+static inline void set_last(struct vrms_tail *tail, uint32_t value)
+{
+	uint32_t old = tail->maxima[tail->last_slot];
+
+	tail->maxima[tail->last_slot] = value;
+	if (is_peak(&tail->peaks, old)) {
+		drop_peak(&tail->peaks, old);
+		tail->fit.block_count = 0;
+	}
+	if (is_peak(&tail->peaks, value)) {
+		keep_peak(&tail->peaks, value);
+		tail->fit.block_count = 0;
+	}
+}
+
+static void roll(struct vrms_tail *tail, int64_t now_ms)
 {
 	if (tail->first_block < 0) {
-		tail->first_block = block;
-		tail->last_block = block;
+		tail->first_block = now_ms / tail->block_ms;
+		tail->last_block = tail->first_block;
 	}
-	if (block - tail->last_block >= tail->block_count) {
+	if (now_ms >= (tail->last_block + tail->block_count) * tail->block_ms) {
 		memset(tail->maxima, 0, (size_t)tail->block_count * sizeof(tail->maxima[0]));
-		tail->last_block = block;
+		tail->last_block = now_ms / tail->block_ms;
+		tail->peaks.count = 0;
+		tail->fit.block_count = 0;
 	}
-	while (tail->last_block < block) {
+	while (now_ms >= (tail->last_block + 1) * tail->block_ms) {
 		tail->last_block++;
-		tail->maxima[tail->last_block % tail->block_count] = 0;
+		tail->last_slot = tail->last_slot + 1 < tail->block_count ? tail->last_slot + 1 : 0;
+		set_last(tail, 0);
+		/* Last touched hours ago, the next blocks are in no cache. */
+		__builtin_prefetch(
+		    &tail->maxima[tail->last_slot + 16 < tail->block_count ? tail->last_slot + 16
+									   : 0]);
 	}
 }
 
 void vrms_tail_add(struct vrms_tail *tail, int64_t now_ms, uint32_t value_us)
 {
-	int64_t block = now_ms / tail->block_ms;
-
-	roll(tail, block);
-	uint32_t *maximum = &tail->maxima[tail->last_block % tail->block_count];
-
-	if (value_us > *maximum) {
-		*maximum = value_us;
+	roll(tail, now_ms);
+	if (value_us > tail->maxima[tail->last_slot]) {
+		set_last(tail, value_us);
+	}
+	if (value_us >= tail->recent.value && tail->last_block >= tail->recent.oldest) {
+		tail->recent.value = value_us;
+		tail->recent.block = tail->last_block;
 	}
 }
 
@@ -75,57 +154,51 @@ int64_t vrms_tail_block_count(const struct vrms_tail *tail)
 	return count < tail->block_count ? count : tail->block_count;
 }
 
-uint32_t vrms_tail_recent_max_us(const struct vrms_tail *tail, int64_t now_ms, int64_t window_ms)
+static struct recent find_recent(const struct vrms_tail *tail, int64_t oldest)
 {
-	int64_t count = vrms_tail_block_count(tail);
-	int64_t oldest = (now_ms - window_ms) / tail->block_ms;
-	uint32_t maximum = 0;
+	struct recent recent = {.oldest = oldest, .block = tail->last_block};
+	int64_t count = vrms_tail_block_count(tail), slot = tail->last_slot;
 
 	for (int64_t i = 0; i < count && tail->last_block - i >= oldest; i++) {
-		uint32_t value = tail->maxima[(tail->last_block - i) % tail->block_count];
-
-		maximum = value > maximum ? value : maximum;
-	}
-	return maximum;
-}
-
-/* The largest block maxima, in rising order; peaks[0] becomes the threshold. */
-struct peaks {
-	int64_t count;
-	uint32_t values[VRMS_TAIL_PEAKS + 1];
-};
-
-static void keep_peak(struct peaks *peaks, int64_t count_max, uint32_t value)
-{
-	int64_t at = 0;
-
-	if (peaks->count == count_max) {
-		if (value <= peaks->values[0]) {
-			return;
+		if (tail->maxima[slot] > recent.value) {
+			recent.value = tail->maxima[slot];
+			recent.block = tail->last_block - i;
 		}
-		memmove(&peaks->values[0], &peaks->values[1],
-			(size_t)(count_max - 1) * sizeof(value));
-		peaks->count--;
+		slot = (slot > 0 ? slot : tail->block_count) - 1;
 	}
-	while (at < peaks->count && peaks->values[at] < value) {
-		at++;
-	}
-	memmove(&peaks->values[at + 1], &peaks->values[at],
-		(size_t)(peaks->count - at) * sizeof(value));
-	peaks->values[at] = value;
-	peaks->count++;
+	return recent;
 }
 
-static void find_peaks(const struct vrms_tail *tail, int64_t block_count, struct peaks *peaks)
+uint32_t vrms_tail_recent_max_us(struct vrms_tail *tail, int64_t now_ms, int64_t window_ms)
+{
+	const struct recent *recent = &tail->recent;
+	int64_t from_ms = now_ms > window_ms ? now_ms - window_ms : 0;
+
+	if (tail->first_block < 0) {
+		return 0;
+	}
+	if (from_ms < recent->oldest * tail->block_ms ||
+	    from_ms >= (recent->block + 1) * tail->block_ms ||
+	    tail->last_block - recent->block >= tail->block_count) {
+		tail->recent = find_recent(tail, from_ms / tail->block_ms);
+	}
+	return recent->value;
+}
+
+/* The peaks that a fit rests on; the first becomes the threshold. */
+static void find_peaks(struct vrms_tail *tail, int64_t block_count, struct peaks *peaks)
 {
 	int64_t wanted = block_count / 10;
 
-	wanted = wanted < VRMS_TAIL_PEAKS ? wanted : VRMS_TAIL_PEAKS;
-	peaks->count = 0;
-	for (int64_t i = 0; i < block_count; i++) {
-		keep_peak(peaks, wanted + 1,
-			  tail->maxima[(tail->last_block - i) % tail->block_count]);
+	peaks->count = 1 + (wanted < VRMS_TAIL_PEAKS ? wanted : VRMS_TAIL_PEAKS);
+	if (tail->peaks.count < peaks->count) {
+		tail->peaks.count = 0;
+		for (int64_t slot = 0; slot < tail->block_count; slot++) {
+			keep_peak(&tail->peaks, tail->maxima[slot]);
+		}
 	}
+	memcpy(peaks->values, &tail->peaks.values[tail->peaks.count - peaks->count],
+	       (size_t)peaks->count * sizeof(peaks->values[0]));
 }
 
 /* Hosking and Wallis (1987), section 2, with plotting position (i - 0.35) / n. */
@@ -161,7 +234,7 @@ static double cautious_shape(double shape, double count)
 	return raised < 0 ? 0 : raised > shape_max ? shape_max : raised;
 }
 
-bool vrms_tail_fit(const struct vrms_tail *tail, struct vrms_tail_fit *ret_fit)
+bool vrms_tail_fit(struct vrms_tail *tail, struct vrms_tail_fit *ret_fit)
 {
 	int64_t block_count = vrms_tail_block_count(tail);
 	struct peaks peaks;
@@ -169,6 +242,10 @@ bool vrms_tail_fit(const struct vrms_tail *tail, struct vrms_tail_fit *ret_fit)
 
 	if (block_count < VRMS_TAIL_BLOCKS_MIN) {
 		return false;
+	}
+	if (tail->fit.block_count == block_count) {
+		*ret_fit = tail->fit;
+		return true;
 	}
 	find_peaks(tail, block_count, &peaks);
 	fit_moments(&peaks, &ret_fit->scale_us, &shape);
@@ -187,6 +264,7 @@ bool vrms_tail_fit(const struct vrms_tail *tail, struct vrms_tail_fit *ret_fit)
 	ret_fit->block_count = block_count;
 	ret_fit->exceed_share = (double)(peaks.count - 1) / (double)block_count;
 	ret_fit->blocks_per_year = year_ms / (double)tail->block_ms;
+	tail->fit = *ret_fit;
 	return true;
 }
 

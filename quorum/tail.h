@@ -22,6 +22,9 @@
  * What it cannot know: a cause that has never acted in the time observed.  The
  * floor, the reaction to recent stalls and the announced load are for that.
  *
+ * A tail remembers its last answers, so that asking every second costs no walk over the blocks:
+ * the simulator runs years of them.
+ *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_QUORUM_TAIL_H
@@ -59,10 +62,10 @@ void vrms_tail_add(struct vrms_tail *tail, int64_t now_ms, uint32_t value_us);
 int64_t vrms_tail_block_count(const struct vrms_tail *tail);
 
 /* The largest measurement of the last `window_ms` milliseconds before now_ms; 0 when none. */
-uint32_t vrms_tail_recent_max_us(const struct vrms_tail *tail, int64_t now_ms, int64_t window_ms);
+uint32_t vrms_tail_recent_max_us(struct vrms_tail *tail, int64_t now_ms, int64_t window_ms);
 
 /* Fits the model; false when there are fewer than VRMS_TAIL_BLOCKS_MIN blocks. */
-bool vrms_tail_fit(const struct vrms_tail *tail, struct vrms_tail_fit *ret_fit);
+bool vrms_tail_fit(struct vrms_tail *tail, struct vrms_tail_fit *ret_fit);
 
 /* Expected number of blocks per year with a stall longer than x_us;
  * 0 when that is too small for a double. */

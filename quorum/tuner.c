@@ -53,6 +53,9 @@ struct vrms_tuner {
 	int64_t lines_ms; /* and that corosync.conf leaves room for */
 	enum vrms_reason held;
 	struct day days[PAUSE_DAYS];
+	int64_t pause_ms, pause_day; /* the longest of them, as seen from that day */
+	int64_t solved_ms;           /* the last solution before it was rounded */
+	int64_t predicted_ms; /* the token that the predictions are for; 0: they are out of date */
 	int64_t load_until_ms;
 	int64_t knock_until_ms;
 	int64_t penalty_until_ms, penalty_token_ms;
@@ -116,14 +119,7 @@ static bool source_is_used(const struct vrms_tuner *tuner, unsigned index)
 
 static double rotation_us(const struct vrms_tuner *tuner)
 {
-	double longest_us = 0;
-
-	for (unsigned i = 0; i < VRMS_TUNER_SOURCE_COUNT; i++) {
-		if (uses[i] == VRMS_TUNER_ROTATION && tuner->sources[i].last_us > longest_us) {
-			longest_us = tuner->sources[i].last_us;
-		}
-	}
-	return longest_us;
+	return tuner->sources[VRMS_TUNER_LINK].last_us;
 }
 
 /* By how much a stall may have been longer than what was measured of it. */
@@ -190,17 +186,24 @@ static double allowed_loss(const struct vrms_tuner *tuner, int64_t now_ms)
 /* A fit wavers by a few percent every time: not worth a change of the whole cluster's token. */
 static int64_t round_up(int64_t token_ms)
 {
-	int64_t grid_ms = token_ms < 400 ? 20 : token_ms < 1000 ? 50 : 100;
-
-	return (token_ms + grid_ms - 1) / grid_ms * grid_ms;
+	if (token_ms < 400) {
+		return (token_ms + 19) / 20 * 20;
+	}
+	return token_ms < 1000 ? (token_ms + 49) / 50 * 50 : (token_ms + 99) / 100 * 100;
 }
 
 /* The shortest token within the budget: the rates fall as the token grows. */
-static int64_t solve(const struct vrms_tuner *tuner)
+static int64_t solve(struct vrms_tuner *tuner)
 {
 	int64_t low = tuner->config.floor_ms;
 	int64_t high = tuner->config.configured_ms;
+	int64_t last = tuner->solved_ms;
 
+	/* Mostly the last solution still is the one. */
+	if (last >= low && last <= high && (last == high || is_within_budget(tuner, last)) &&
+	    (last == low || !is_within_budget(tuner, last - 1))) {
+		low = high = last;
+	}
 	while (low < high) {
 		int64_t middle = low + (high - low) / 2;
 
@@ -210,6 +213,7 @@ static int64_t solve(const struct vrms_tuner *tuner)
 			low = middle + 1;
 		}
 	}
+	tuner->solved_ms = low;
 	if (low == tuner->config.floor_ms) {
 		return low;
 	}
@@ -232,6 +236,7 @@ static void fit(struct vrms_tuner *tuner, int64_t now_ms)
 	tuner->need.allowed_loss_per_year = allowed_loss(tuner, now_ms);
 	tuner->model_ms = all ? solve(tuner) : -1;
 	tuner->fitted_ms = now_ms;
+	tuner->predicted_ms = 0;
 }
 
 /* Is every source measured, and for long enough? */
@@ -284,10 +289,10 @@ static void remember_pause(struct vrms_tuner *tuner, int64_t at_ms, uint32_t val
 	if (number < 0 || number < day->number) {
 		return;
 	}
-	if (day->number != number) {
-		*day = (struct day){.number = number};
+	if (day->number != number || value_us > day->longest_us) {
+		*day = (struct day){.number = number, .longest_us = value_us};
+		tuner->pause_day = 0;
 	}
-	day->longest_us = value_us > day->longest_us ? value_us : day->longest_us;
 }
 
 int64_t vrms_tuner_pause_ms(const struct vrms_tuner *tuner, int64_t now_ms)
@@ -304,9 +309,9 @@ int64_t vrms_tuner_pause_ms(const struct vrms_tuner *tuner, int64_t now_ms)
 	return (longest_us + 999) / 1000;
 }
 
-static int64_t pause_need_ms(const struct vrms_tuner *tuner, int64_t now_ms)
+static int64_t pause_need_ms(const struct vrms_tuner *tuner)
 {
-	int64_t seen_ms = vrms_tuner_pause_ms(tuner, now_ms);
+	int64_t seen_ms = tuner->pause_ms;
 	int64_t pause_ms = seen_ms > tuner->config.pause_ms ? seen_ms : tuner->config.pause_ms;
 	double whole_ms = (double)pause_ms + rotation_us(tuner) / 1000;
 
@@ -341,7 +346,7 @@ static struct wish find_wish(const struct vrms_tuner *tuner, int64_t now_ms)
 	}
 	want(&wish, tuner->model_ms, VRMS_REASON_TUNER_BUDGET);
 	want(&wish, recent_need_ms(tuner, now_ms), VRMS_REASON_TUNER_RECENT_STALL);
-	want(&wish, pause_need_ms(tuner, now_ms), VRMS_REASON_TUNER_PAUSE);
+	want(&wish, pause_need_ms(tuner), VRMS_REASON_TUNER_PAUSE);
 	want(&wish, tuner->links_ms, VRMS_REASON_TUNER_LINKS);
 	want(&wish, tuner->lines_ms, VRMS_REASON_TUNER_LINES);
 	if (now_ms < tuner->load_until_ms) {
@@ -362,6 +367,10 @@ static struct wish find_wish(const struct vrms_tuner *tuner, int64_t now_ms)
 /* The same, unless somebody wants the configured value whatever is measured. */
 static struct wish choose(struct vrms_tuner *tuner, int64_t now_ms)
 {
+	if (tuner->pause_day != day_of(now_ms)) {
+		tuner->pause_day = day_of(now_ms);
+		tuner->pause_ms = vrms_tuner_pause_ms(tuner, now_ms);
+	}
 	struct wish wish = find_wish(tuner, now_ms);
 
 	tuner->need.wish_ms = wish.token_ms;
@@ -423,6 +432,9 @@ static void absorb_sample(struct vrms_tuner *tuner, const struct vrms_tuner_even
 		source->first_ms = event->now_ms; /* after a gap it must prove itself again */
 	}
 	source->last_ms = event->now_ms;
+	if (uses[event->source] == VRMS_TUNER_ROTATION && source->last_us != event->value_us) {
+		tuner->predicted_ms = 0;
+	}
 	source->last_us = event->value_us;
 	if (event->source == VRMS_TUNER_SCHEDULING) {
 		remember_pause(tuner, event->now_ms, event->value_us);
@@ -503,9 +515,13 @@ static void count(struct vrms_tuner *tuner, int64_t now_ms)
 	if (tuner->model_ms >= 0) {
 		struct vrms_tuner_need *need = &tuner->need;
 
-		need->predicted_loss_per_year = rate_per_year(tuner, loss_factor, need->token_ms);
-		need->predicted_disturbances_per_year =
-		    rate_per_year(tuner, disturbance_factor, need->token_ms);
+		if (tuner->predicted_ms != need->token_ms) {
+			tuner->predicted_ms = need->token_ms;
+			need->predicted_loss_per_year =
+			    rate_per_year(tuner, loss_factor, need->token_ms);
+			need->predicted_disturbances_per_year =
+			    rate_per_year(tuner, disturbance_factor, need->token_ms);
+		}
 		tuner->observed.expected_losses +=
 		    need->predicted_loss_per_year * passed_ms / year_ms;
 		tuner->observed.expected_disturbances +=

@@ -121,7 +121,9 @@ static void feed_agree(struct vrms_sim_world *world, int node, struct vrms_agree
 	}
 }
 
-static void feed_tuner(struct vrms_sim_world *world, int node, struct vrms_tuner_event event)
+/* Inline: a copy of the event, three times a second and node, is a tenth of a long run. */
+static inline __attribute__((always_inline)) void feed_tuner(struct vrms_sim_world *world, int node,
+							     struct vrms_tuner_event event)
 {
 	struct vrms_sim_daemon *daemon = world->node[node].daemon;
 	enum vrms_reason old_reason = daemon->need.reason;
@@ -226,14 +228,23 @@ void vrms_sim_daemon_message(struct vrms_sim_world *world, const struct vrms_sim
 
 /* ---- measurements */
 
-static double lateness_us(struct vrms_sim_world *world)
+/* One or two lognormal values (Box and Muller 1958), step by step for both, so that the processor
+ * works on them side by side. */
+static void draw_lateness(struct vrms_sim_world *world, int count, double ret_us[2])
 {
-	/* Box and Muller 1958. */
-	double radius = sqrt(-2 * log1p(-vrms_random_unit(&world->sampler)));
-	double normal =
-	    radius * cos(2 * 3.14159265358979323846 * vrms_random_unit(&world->sampler));
+	double radius[2], angle[2];
 
-	return (double)world->settings->lateness_us * exp(world->settings->lateness_sigma * normal);
+	for (int i = 0; i < count; i++) {
+		radius[i] = sqrt(-2 * log(1 - vrms_random_unit(&world->sampler)));
+		angle[i] = 2 * 3.14159265358979323846 * vrms_random_unit(&world->sampler);
+	}
+	for (int i = 0; i < count; i++) {
+		radius[i] *= cos(angle[i]);
+	}
+	for (int i = 0; i < count; i++) {
+		ret_us[i] = (double)world->settings->lateness_us *
+			    exp(world->settings->lateness_sigma * radius[i]);
+	}
 }
 
 static void sample(struct vrms_sim_world *world, int node, enum vrms_tuner_source source,
@@ -243,7 +254,8 @@ static void sample(struct vrms_sim_world *world, int node, enum vrms_tuner_sourc
 		   (struct vrms_tuner_event){.now_ms = at_us / 1000,
 					     .kind = VRMS_TUNER_SAMPLE,
 					     .source = source,
-					     .value_us = (uint32_t)fmin(value_us, 4e9)});
+					     .value_us =
+						 (uint32_t)(value_us < 4e9 ? value_us : 4e9)});
 }
 
 /* What one second without a stall shows. */
@@ -253,10 +265,13 @@ static void measure(struct vrms_sim_world *world, int index, int64_t at_us)
 	double latency_us = (double)world->settings->latency_us +
 			    vrms_random_unit(&world->sampler) * (double)world->settings->jitter_us;
 	int count = node->ring >= 0 ? world->ring[node->ring].count : 1;
+	bool is_settled = at_us - node->daemon->ring_us >= SETTLE_US;
+	double late_us[2];
 
-	sample(world, index, VRMS_TUNER_SCHEDULING, at_us, lateness_us(world));
-	if (at_us - node->daemon->ring_us >= SETTLE_US) {
-		sample(world, index, VRMS_TUNER_RING, at_us, lateness_us(world) + latency_us);
+	draw_lateness(world, is_settled ? 2 : 1, late_us);
+	sample(world, index, VRMS_TUNER_SCHEDULING, at_us, late_us[0]);
+	if (is_settled) {
+		sample(world, index, VRMS_TUNER_RING, at_us, late_us[1] + latency_us);
 	}
 	if (at_us / 1000000 % LINK_EVERY == 0) {
 		sample(world, index, VRMS_TUNER_LINK, at_us, 2 * latency_us * count);
@@ -281,7 +296,9 @@ void vrms_sim_daemon_look(struct vrms_sim_world *world, const struct vrms_sim_ev
 		measure(world, index, node->daemon->measured_us);
 	}
 	feed_tuner(world, index, (struct vrms_tuner_event){.kind = VRMS_TUNER_TICK});
-	feed_agree(world, index, (struct vrms_agree_event){.kind = VRMS_AGREE_TICK});
+	if (!vrms_agree_is_at_rest(node->daemon->agree)) {
+		feed_agree(world, index, (struct vrms_agree_event){.kind = VRMS_AGREE_TICK});
+	}
 }
 
 void vrms_sim_daemon_stalled(struct vrms_sim_world *world, int index, int64_t for_us)

@@ -110,7 +110,14 @@ int vrms_sim_queue_push(struct vrms_sim_queue *queue, const struct vrms_sim_even
 	if (index == NONE) {
 		return -ENOMEM;
 	}
-	queue->entry[index].event = *event;
+	struct vrms_sim_event *copy = &queue->entry[index].event;
+
+	/* As the caller has just written it: a wider read would wait for those writes. */
+	copy->at_us = event->at_us;
+	copy->kind = event->kind;
+	copy->extra = event->extra;
+	copy->subject = event->subject;
+	copy->stamp = event->stamp;
 	file_entry(queue, index);
 	queue->count++;
 	return 0;

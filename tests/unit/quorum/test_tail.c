@@ -175,7 +175,56 @@ START_TEST(a_constant_series_still_gets_a_tail)
 }
 END_TEST
 
-UNIT_MAIN("quorum_tail", a_quantile_is_never_too_small_and_at_most_a_sixteenth_too_large,
+enum { SERIES = 4000, KEPT = 700 };
+
+/* Against a tail that was never asked before, and against a walk over the series. */
+static void compare_with_fresh(struct vrms_tail *tail, const int64_t *at_ms, const uint32_t *value,
+			       int last)
+{
+	struct vrms_tail *fresh VRMS_CLEANUP(vrms_tail_freep) = vrms_tail_new(1000, KEPT);
+	struct vrms_tail_fit one = {0}, other = {0};
+	uint32_t most = 0;
+
+	for (int i = 0; i <= last; i++) {
+		vrms_tail_add(fresh, at_ms[i], value[i]);
+		if (at_ms[i] / 1000 >= (at_ms[last] - 60000) / 1000 && value[i] > most) {
+			most = value[i];
+		}
+	}
+	ck_assert(vrms_tail_fit(tail, &one) == vrms_tail_fit(fresh, &other));
+	ck_assert_mem_eq(&one, &other, sizeof(one));
+	ck_assert_uint_eq(vrms_tail_recent_max_us(tail, at_ms[last], 60000), most);
+}
+
+START_TEST(remembered_answers_are_those_worked_out_anew)
+{
+	static int64_t at_ms[SERIES];
+	static uint32_t value[SERIES];
+	struct vrms_random random;
+
+	vrms_random_init(&random, 1);
+	/* From many equal values to hardly any; they fall, so that the peaks grow old. */
+	for (uint64_t kinds = 3; kinds < 100000; kinds *= 100) {
+		struct vrms_tail *tail VRMS_CLEANUP(vrms_tail_freep) = vrms_tail_new(1000, KEPT);
+
+		for (int i = 1; i < SERIES; i++) {
+			at_ms[i] = at_ms[i - 1] +
+				   (i == 3000 ? 900000 : (int64_t)vrms_random_below(&random, 2000));
+			value[i] =
+			    (uint32_t)(vrms_random_below(&random, kinds) * (uint64_t)(5 - i / 900));
+		}
+		for (int i = 0; i < SERIES; i++) {
+			vrms_tail_add(tail, at_ms[i], value[i]);
+			if (i % 20 == 0) {
+				compare_with_fresh(tail, at_ms, value, i);
+			}
+		}
+	}
+}
+END_TEST
+
+UNIT_MAIN("quorum_tail", remembered_answers_are_those_worked_out_anew,
+	  a_quantile_is_never_too_small_and_at_most_a_sixteenth_too_large,
 	  an_empty_sketch_has_quantile_zero, the_largest_value_is_exact,
 	  the_minutes_forget_what_the_hours_remember, sixty_blocks_are_needed_for_a_fit,
 	  a_recent_maximum_covers_its_window_only, the_rate_falls_as_the_stall_grows,
