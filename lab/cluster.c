@@ -224,9 +224,9 @@ static int detection_s(const struct vrms_lab *lab)
 }
 
 /* The second opinion; a refusal is an answer, not a failure to be tried again. */
-static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab, const char *id)
 {
-	char hosts[HOSTS_SIZE], grace[16], timeout[16];
+	char hosts[HOSTS_SIZE], grace[16], timeout[16], set[64];
 	const struct setting params[] = {
 	    {"pcmk_host_list", hosts}, /* else each fence waits for its status on every node */
 	    {"device", VRMS_LAB_BEAT_AREA},
@@ -241,9 +241,10 @@ static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 	list_hosts(lab, hosts);
 	snprintf(grace, sizeof(grace), "%ds", detection_s(lab));
 	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + 60);
-	vrms_xml_text_begin(xml, "primitive", "id", "verdict", "class", "stonith", "type",
+	snprintf(set, sizeof(set), "%s-params", id);
+	vrms_xml_text_begin(xml, "primitive", "id", id, "class", "stonith", "type",
 			    "fence_vrms_verdict", NULL);
-	add_settings(xml, "instance_attributes", "verdict-params", params, VRMS_COUNT_OF(params));
+	add_settings(xml, "instance_attributes", set, params, VRMS_COUNT_OF(params));
 	vrms_xml_text_end(xml);
 }
 
@@ -269,32 +270,43 @@ static void add_san(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 	vrms_xml_text_end(xml);
 }
 
-static void add_level(struct vrms_xml_text *xml, const char *node, int level, const char *devices)
+/* The fence devices in the order of their levels, which count from 0 here; NULL behind the last. */
+static const char *device_of(const struct vrms_lab *lab, int level)
 {
-	char id[64], index[8];
+	static const char *const devices[] = {"san", "fence", NULL};
 
-	snprintf(id, sizeof(id), "level-%s-%d", node, level);
-	snprintf(index, sizeof(index), "%d", level);
+	return devices[vrms_lab_has_iscsi(lab) ? level : level + 1];
+}
+
+/* Each level has a second opinion of its own: fence_vrms_verdict(8). */
+static const char *verdict_of(int level)
+{
+	return level == 0 ? "verdict" : "verdict2";
+}
+
+static void add_level(struct vrms_xml_text *xml, const struct vrms_lab *lab, const char *node,
+		      int level)
+{
+	char id[64], index[16], both[64];
+
+	snprintf(id, sizeof(id), "level-%s-%d", node, level + 1);
+	snprintf(index, sizeof(index), "%d", level + 1);
+	snprintf(both, sizeof(both), "%s,%s", verdict_of(level), device_of(lab, level));
 	vrms_xml_text_empty(xml, "fencing-level", "id", id, "target", node, "index", index,
-			    "devices", devices, NULL);
+			    "devices", vrms_lab_has_vrmsd(lab) ? both : device_of(lab, level),
+			    NULL);
 }
 
 static void add_topology(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 {
-	const char *power = vrms_lab_has_vrmsd(lab) ? "verdict,fence" : "fence";
-	bool has_iscsi = vrms_lab_has_iscsi(lab);
-
-	if (!has_iscsi && !vrms_lab_has_vrmsd(lab)) {
+	if (!vrms_lab_has_iscsi(lab) && !vrms_lab_has_vrmsd(lab)) {
 		return;
 	}
 	vrms_xml_text_begin(xml, "fencing-topology", NULL);
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
-		const char *node = vrms_lab_node_name(lab, i);
-
-		if (has_iscsi) {
-			add_level(xml, node, 1, vrms_lab_has_vrmsd(lab) ? "verdict,san" : "san");
+		for (int level = 0; device_of(lab, level) != NULL; level++) {
+			add_level(xml, lab, vrms_lab_node_name(lab, i), level);
 		}
-		add_level(xml, node, has_iscsi ? 2 : 1, power);
 	}
 	vrms_xml_text_end(xml);
 }
@@ -317,21 +329,37 @@ static void add_nodes(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 	vrms_xml_text_end(xml);
 }
 
-/* Behind a second opinion both devices are clones.  In a level of two devices Pacemaker's fencer
- * goes on to the second only when a node has answered that holds it verified, and does not look
- * again when that answer comes after the first device is through: with a device on one node only
- * and a verdict of milliseconds a fence can hang until its time-out. */
-static void add_power(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_devices(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 {
-	if (!vrms_lab_has_vrmsd(lab)) {
-		add_fence(xml, lab);
-		return;
-	}
-	vrms_xml_text_begin(xml, "clone", "id", "fences", NULL);
+	vrms_xml_text_begin(xml, "resources", NULL);
 	add_fence(xml, lab);
+	if (vrms_lab_has_iscsi(lab)) {
+		add_san(xml, lab);
+	}
+	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
+		add_verdict(xml, lab, verdict_of(level));
+	}
 	vrms_xml_text_end(xml);
-	vrms_xml_text_begin(xml, "clone", "id", "verdicts", NULL);
-	add_verdict(xml, lab);
+}
+
+/* A second opinion is started only where the device behind it is.  Pacemaker's fencer begins a
+ * level as soon as a node has answered on which the first device is started, or else when all have
+ * answered.  For the second device it waits likewise, but no later answer wakes it any more
+ * (stonith_choose_peer() and process_remote_stonith_query() in fenced_remote.c). */
+static void add_ties(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	vrms_xml_text_begin(xml, "constraints", NULL);
+	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
+		const char *verdict = verdict_of(level), *device = device_of(lab, level);
+		char id[64];
+
+		snprintf(id, sizeof(id), "%s-with-%s", verdict, device);
+		vrms_xml_text_empty(xml, "rsc_colocation", "id", id, "rsc", verdict, "with-rsc",
+				    device, "score", "INFINITY", NULL);
+		snprintf(id, sizeof(id), "%s-after-%s", verdict, device);
+		vrms_xml_text_empty(xml, "rsc_order", "id", id, "first", device, "then", verdict,
+				    NULL);
+	}
 	vrms_xml_text_end(xml);
 }
 
@@ -345,12 +373,8 @@ static char *configuration_xml(const struct vrms_lab *lab)
 	add_properties(&xml, lab);
 	vrms_xml_text_end(&xml);
 	add_nodes(&xml, lab);
-	vrms_xml_text_begin(&xml, "resources", NULL);
-	add_power(&xml, lab);
-	if (vrms_lab_has_iscsi(lab)) {
-		add_san(&xml, lab);
-	}
-	vrms_xml_text_end(&xml);
+	add_devices(&xml, lab);
+	add_ties(&xml, lab);
 	add_topology(&xml, lab);
 	vrms_xml_text_begin(&xml, "rsc_defaults", NULL);
 	add_settings(&xml, "meta_attributes", "rsc-options", resource_defaults,

@@ -217,6 +217,8 @@ int vrms_lab_vm_complete(const struct vrms_lab *lab, const char *name, struct vr
 int vrms_lab_vm_add(const struct vrms_lab *lab, const struct vrms_lab_vm *vm,
 		    struct vrms_error *error)
 {
+	/* What "--modify --allow-create" adds, Pacemaker 2.1.5 writes to no disk by itself. */
+	const char *create[] = {"cibadmin", "--create", "--scope", "resources", "--xml-pipe", NULL};
 	char *xml VRMS_CLEANUP(vrms_freep) = vrms_lab_vm_primitive_xml(vm);
 
 	if (xml == NULL) {
@@ -226,5 +228,5 @@ int vrms_lab_vm_add(const struct vrms_lab *lab, const struct vrms_lab_vm *vm,
 	if (rc == 0) {
 		rc = vrms_lab_cluster_configure(lab, error);
 	}
-	return rc < 0 ? rc : vrms_lab_cluster_modify(lab, "resources", xml, error);
+	return rc < 0 ? rc : vrms_lab_cluster_run(lab, create, xml, NULL, error);
 }
