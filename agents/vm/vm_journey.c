@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <libvirt/libvirt.h>
+#include <string.h>
 
 #include "common/log.h"
 
@@ -13,6 +14,10 @@ enum {
 	POLL_MS_MIN = 50,
 	POLL_MS_MAX = 500,
 	LOG_EVERY_MS = 10000,
+	KEEPALIVE_MS = 2000, /* without progress, before the target is asked for a sign of life */
+	SILENT_MS = 15000,   /* outlasts a switch's restart: a failed migration restarts the VM */
+	ASK_SITE_MS = 3000,
+	GIVE_UP_MS = 3000, /* for the end of an aborted one; a dead target never confirms it */
 	EXIT_RESERVE_MS = 500,
 };
 
@@ -58,6 +63,8 @@ static int begin(struct vrms_journey *journey, struct vrms_error *error)
 		 migration.migrate_uri == NULL ? "" : migration.migrate_uri);
 	journey->started_ms = now_ms(vm);
 	journey->logged_ms = journey->started_ms;
+	journey->alive_ms = journey->started_ms;
+	journey->asked_site_ms = journey->started_ms;
 
 	int rc = hypervisor->migration->begin(hypervisor, &migration, error);
 	journey->is_underway = rc == 0;
@@ -133,6 +140,71 @@ static void help_it_converge(struct vrms_journey *journey,
 	}
 }
 
+/* The keepalive.  Not libvirt's own, which needs an event loop and covers neither a connection that
+ * is being opened nor the one that libvirtd makes for a peer-to-peer migration. */
+static bool is_target_silent(struct vrms_journey *journey,
+			     const struct vrms_migration_progress *progress)
+{
+	struct vrms_error ignored;
+	struct vrms_domain_view domain;
+
+	if (progress->remaining_bytes != 0 &&
+	    progress->remaining_bytes != journey->remaining_bytes) {
+		journey->remaining_bytes = progress->remaining_bytes;
+		journey->alive_ms = now_ms(journey->vm);
+	}
+	if (now_ms(journey->vm) - journey->alive_ms < KEEPALIVE_MS) {
+		return false;
+	}
+	vrms_journey_limit_call(journey->vm, journey->target);
+	int rc = journey->target->ops->find(journey->target, journey->id->name, &domain, &ignored);
+
+	/* A refusal is a sign of life, too. */
+	if (rc != -ETIMEDOUT && rc != -ENOTCONN) {
+		journey->alive_ms = now_ms(journey->vm);
+	}
+	return now_ms(journey->vm) - journey->alive_ms >= SILENT_MS;
+}
+
+/* Of a <node_state>; since Pacemaker 2.1.7 "crmd" is a time. */
+#define LEAVES    "transient_attributes/*/nvpair[@name='shutdown' and @value!='0']"
+#define IS_ONLINE "@crmd='online' or @crmd>0 or (@remote_node='true' and @in_ccm='true')"
+
+/* While one host stays, the VM can go on to that one, and is not to be restarted. */
+static bool is_site_leaving(struct vrms_journey *journey)
+{
+	static const char nobody_stays[] =
+	    "/cib/status[node_state[" LEAVES "] and not(node_state[" IS_ONLINE "][not(" LEAVES ")])]";
+	const char *const argv[] = {"cibadmin", "--query",    "--no-children",
+				    "--xpath",  nobody_stays, NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_SITE_MS};
+	const struct vrms_vm_host *host = journey->vm->host;
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_error ignored;
+
+	if (journey->is_post_copy || now_ms(journey->vm) - journey->asked_site_ms < ASK_SITE_MS) {
+		return false;
+	}
+	int rc = host->run_program(host->context, &spec, &result, &ignored);
+
+	journey->asked_site_ms = now_ms(journey->vm);
+	return rc == 0 && result.exit_code == 0 && strstr(result.output, "<status") != NULL;
+}
+
+static bool becomes_hopeless(struct vrms_journey *journey,
+			     const struct vrms_migration_progress *progress)
+{
+	if (journey->is_ending) {
+		return false;
+	}
+	if (is_target_silent(journey, progress)) {
+		journey->hopeless = "the target does not answer";
+	} else if (is_site_leaving(journey)) {
+		journey->hopeless = "all hosts are shutting down";
+	}
+	return journey->hopeless != NULL;
+}
+
 /* When a migration that is still under way has to be ended. */
 static int64_t abort_at_ms(const struct vrms_vm *vm)
 {
@@ -159,10 +231,10 @@ static int follow(struct vrms_journey *journey, int64_t until_ms, struct vrms_er
 			journey->is_underway = false;
 			return progress.phase == VRMS_MIGRATION_FAILED ? progress.failure : 0;
 		}
-		if (now_ms(vm) >= until_ms) {
+		if (now_ms(vm) >= until_ms || becomes_hopeless(journey, &progress)) {
 			return -EINPROGRESS;
 		}
-		if (rc == 0) {
+		if (rc == 0 && journey->hopeless == NULL) {
 			log_progress(journey, &progress);
 			help_it_converge(journey, &progress);
 		}
@@ -207,6 +279,17 @@ static int end_in_time(struct vrms_journey *journey, struct vrms_error *error)
 	return rc;
 }
 
+static int give_up(struct vrms_journey *journey, struct vrms_error *error)
+{
+	if (!journey->is_post_copy) {
+		(void)ask_to_abort(journey); /* else the stop that follows ends it */
+	}
+	if (follow(journey, now_ms(journey->vm) + GIVE_UP_MS, error) == 0) {
+		return 0;
+	}
+	return vrms_error_set(error, -ETIMEDOUT, "given up: %s", journey->hopeless);
+}
+
 int vrms_journey_travel(struct vrms_journey *journey, struct vrms_error *error)
 {
 	int rc = begin(journey, error);
@@ -214,5 +297,9 @@ int vrms_journey_travel(struct vrms_journey *journey, struct vrms_error *error)
 	if (rc == 0) {
 		rc = follow(journey, abort_at_ms(journey->vm), error);
 	}
-	return rc == -EINPROGRESS ? end_in_time(journey, error) : rc;
+	if (rc != -EINPROGRESS) {
+		return rc;
+	}
+	journey->is_ending = true;
+	return journey->hopeless != NULL ? give_up(journey, error) : end_in_time(journey, error);
 }

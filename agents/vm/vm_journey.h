@@ -23,6 +23,11 @@ struct vrms_journey {
 
 	int64_t started_ms;
 	int64_t logged_ms;
+	int64_t alive_ms;         /* the target's last sign of life */
+	int64_t asked_site_ms;    /* whether all hosts shut down */
+	uint64_t remaining_bytes; /* at the last look */
+	bool is_ending;           /* only its outcome is waited for */
+	const char *hopeless; /* why it is given up before its time; NULL: it is not */
 	bool is_underway; /* begun, and its outcome is not known */
 	bool is_post_copy;
 	bool is_suspended;
@@ -34,7 +39,8 @@ void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *h
 /* Begins the migration and follows it to its end.
  *
  * Ends a pre-copy that is too slow early enough to see it ended.  A post-copy
- * cannot turn back and is only waited for.
+ * cannot turn back and is only waited for.  Gives up when the target has shown no life for
+ * 15 s, or when all hosts shut down: Pacemaker begins nothing, not even a fence, meanwhile.
  * Returns 0 when the machine has left, or what it failed of: -ETIMEDOUT also
  * when it may still be under way (see is_underway).
  */

@@ -19,6 +19,8 @@ enum {
 	START_PERCENT = 90, /* ... for the start itself */
 	RUN_STEP_MS = 100,  /* between looks at a machine that was just started */
 	RUN_RESERVE_MS = 1000,
+	LOCK_STEP_MS = 2000,    /* between attempts at a disk that is locked */
+	LOCK_RESERVE_MS = 5000, /* for the last one, besides what the one before it took */
 	ATTEMPTS_MAX = 2, /* more, when libvirtd is restarted in the middle of one */
 };
 
@@ -236,6 +238,43 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_id *ret_id,
 	}
 }
 
+static int attempt(struct vrms_vm *vm, const struct vrms_domain_view *defined,
+		   struct vrms_error *error)
+{
+	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
+	int rc = restore_state(vm, error);
+
+	if (rc != 0) {
+		return rc;
+	}
+	rc = defined == NULL ? 0 : vrms_vm_undefine(vm, defined, error);
+	return rc < 0 ? rc : boot(vm, error);
+}
+
+/* A file server keeps the locks of a dead host until their lease is over (nfsd(7), nfsv4leasetime),
+ * and one failed start bars this host for good (Pacemaker Explained, start-failure-is-fatal).  The
+ * lock is never broken, and the last refusal comes in time to be the start's answer. */
+static int outwait_locks(struct vrms_vm *vm, const struct vrms_vm_look *look,
+			 struct vrms_error *error)
+{
+	for (bool is_first = true;; is_first = false) {
+		int64_t begin_ms = vrms_clock_now_ms(vm->call->clock);
+		int rc = attempt(vm, is_first ? &look->domain : NULL, error);
+		int64_t took_ms = vrms_clock_now_ms(vm->call->clock) - begin_ms;
+		int64_t left_ms = vrms_ocf_call_left_ms(vm->call, LOCK_RESERVE_MS + took_ms);
+
+		if (rc != -EBUSY || left_ms < LOCK_STEP_MS) {
+			return rc;
+		}
+		if (is_first) {
+			vrms_log(LOG_WARNING, "%s: waiting up to %lld s for a lock: %s",
+				 wanted(vm)->name, (long long)left_ms / 1000, error->text);
+		}
+		vrms_error_clear(error);
+		vrms_clock_sleep_ms(vm->call->clock, LOCK_STEP_MS);
+	}
+}
+
 static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)
 {
 	int rc = refuse_image_below(vm, error);
@@ -247,12 +286,7 @@ static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct 
 		return rc;
 	}
 	vrms_vm_remember_start(vm, wanted(vm));
-	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
-	rc = restore_state(vm, error);
-	if (rc == 0) {
-		rc = vrms_vm_undefine(vm, &look->domain, error);
-		rc = rc < 0 ? rc : boot(vm, error);
-	}
+	rc = outwait_locks(vm, look, error);
 	if (rc < 0 && !may_still_happen(rc)) {
 		vrms_vm_forget(vm); /* libvirt's own word: nothing is under way any more */
 	}

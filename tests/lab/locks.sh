@@ -10,7 +10,7 @@ type tgtd >/dev/null 2>&1 || [ -x /usr/sbin/tgtd ] || skip_all "tgtd is not inst
 
 set_up() {
 	online 90
-	lab vm add one
+	lab vm add one --deadline 25s
 	wait_until 120 "one runs" vm_is one "" Started
 	wait_until 60 "one counts" counts one 2
 }

@@ -208,7 +208,7 @@ never_two() {
 	node=$(vm_node vm1)
 	other=$(node_of_others "$node")
 	before=$(boots vm1)
-	agent "$other" start vm1 30000
+	agent "$other" start vm1 12000 # waits for the lock nearly that long
 	[ "$rc" != 0 ] || fail "start on $other succeeded while vm1 runs on $node"
 	say "exit code $rc: $words"
 	is_gone vm1 "$other" || fail "a second QEMU runs on $other"

@@ -35,6 +35,36 @@ START_TEST(machine_leaves_for_the_target)
 }
 END_TEST
 
+static void is_given_up_early(struct fake_world *world, const char *why)
+{
+	int64_t begin_ms = world->now_ms;
+
+	fake_world_boot(world);
+	world->migration_ms = FAKE_NEVER;
+	ck_assert_int_eq(fake_world_run(world, "migrate_to", 3600000), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, why);
+	ck_assert(fake_world_has_called(&world->local, "abort"));
+	ck_assert_int_lt(world->now_ms - begin_ms, 60000);
+}
+
+START_TEST(dead_target_is_not_waited_for)
+{
+	WORLD;
+
+	world->target.is_stuck = true;
+	is_given_up_early(world, "the target does not answer");
+}
+END_TEST
+
+START_TEST(site_that_shuts_down_is_not_held_up)
+{
+	WORLD;
+
+	world->program_output = "<status/>\n";
+	is_given_up_early(world, "all hosts are shutting down");
+}
+END_TEST
+
 START_TEST(parameters_reach_the_migration)
 {
 	WORLD;
@@ -546,7 +576,8 @@ START_TEST(uris_that_do_not_fit_are_errors)
 }
 END_TEST
 
-UNIT_MAIN("vm_migrate", machine_leaves_for_the_target, parameters_reach_the_migration,
+UNIT_MAIN("vm_migrate", machine_leaves_for_the_target, dead_target_is_not_waited_for,
+	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
 	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,
 	  rest_on_the_target_stays_unless_the_source_runs, running_target_is_never_destroyed,

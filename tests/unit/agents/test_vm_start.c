@@ -183,6 +183,18 @@ START_TEST(disk_in_use_elsewhere_is_the_reason)
 	fake_world_fail(&world->local, "create", -EBUSY, "a disk is in use: lock");
 	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "start of \"web\": a disk is in use: lock");
+	ck_assert_int_lt(world->now_ms, world->call.deadline_ms);
+}
+END_TEST
+
+START_TEST(lock_of_a_dead_host_is_waited_for)
+{
+	WORLD;
+
+	world->local.faults[0] =
+	    (struct fake_fault){.operation = "create", .rc = -EBUSY, .text = "lock", .count = 45};
+	ck_assert_int_eq(fake_world_run(world, "start", 120000), VRMS_OCF_SUCCESS);
+	ck_assert(world->has_process);
 }
 END_TEST
 
@@ -540,7 +552,8 @@ UNIT_MAIN("vm_start", start_creates_and_remembers, what_runs_is_left_alone,
 	  a_copy_with_the_same_uuid_is_another_machine, an_old_definition_goes_before_the_start,
 	  old_memory_that_cannot_be_removed_is_a_refusal, the_image_below_a_snapshot_is_not_started,
 	  a_merged_snapshot_stops_no_start, process_that_libvirt_forgot_is_a_refusal,
-	  disk_in_use_elsewhere_is_the_reason, peers_are_asked,
+	  disk_in_use_elsewhere_is_the_reason, lock_of_a_dead_host_is_waited_for,
+	  peers_are_asked,
 	  peers_that_do_not_answer_are_not_waited_for, peers_need_a_uri,
 	  persistent_definition_is_removed_and_its_file_kept,
 	  definition_that_must_stay_does_not_hinder, libvirt_that_comes_back_is_waited_for,
