@@ -10,6 +10,7 @@ vrms_SOURCES = \
 	cli/keep.c cli/keep.h \
 	cli/live.c cli/live.h \
 	cli/main.c \
+	cli/mover.c cli/mover.h \
 	cli/moves.c \
 	cli/plan.c \
 	cli/plain.c cli/plain.h \

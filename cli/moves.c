@@ -194,10 +194,7 @@ static int rehearse(struct vrms_desk *desk, const struct job *job,
 	int rc = -ECANCELED;
 
 	if (vrms_steer_is_busy(&desk->facts)) {
-		return vrms_error_set(error, -EBUSY,
-				      "VMs are being moved already (until %s at most); \"vrms plan "
-				      "--clear\" forgets moves that nobody waits for",
-				      desk->facts.until);
+		return vrms_steer_refuse(&desk->facts, error);
 	}
 	for (int tries = 0; ahead->holds && rc == -ECANCELED && tries < REHEARSALS; tries++) {
 		size_t fixed = json_object_size(options->fixed);

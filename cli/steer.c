@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "cli/live.h"
+#include "cli/mover.h"
 #include "cli/proof.h"
 #include "cli/shown.h"
 #include "common/clock.h"
@@ -60,7 +61,17 @@ bool vrms_steer_is_busy(const struct vrms_cib_facts *facts)
 	char now[32];
 
 	now_plus(0, now);
-	return facts->moves > 0 && strcmp(facts->until, now) > 0;
+	return facts->moves > 0 && strcmp(facts->until, now) > 0 &&
+	       !(facts->mover[0] != '\0' && vrms_mover_is_gone(facts->mover));
+}
+
+int vrms_steer_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error)
+{
+	return vrms_error_set(error, -EBUSY,
+			      "VMs are being moved already (until %s at most); if nobody waits for "
+			      "that any more: cibadmin --delete-all --force --xpath "
+			      "\"//rsc_location[starts-with(@id,'" VRMS_CIB_MOVE_PREFIX "')]\"",
+			      facts->until);
 }
 
 static void forget(struct course *course)
@@ -322,6 +333,10 @@ static int write_batch(const struct vrms_desk *desk, struct course *course, int6
 	int rc;
 
 	now_plus(timeout_ms / 1000 + LIFE_SPARE_S, until);
+	char *mover VRMS_CLEANUP(vrms_freep) =
+	    course->scene->cib == NULL ? vrms_mover_vouch() : NULL;
+
+	steering.mover = mover;
 	rc = vrms_cib_steer(desk->text, &steering, &after, error);
 	if (rc == 0 && after != NULL) {
 		rc = vrms_scene_change(course->scene, desk->text, after, error);
@@ -339,11 +354,8 @@ static int check_peace(const struct vrms_desk *desk, const struct course *course
 		return vrms_error_set(error, -ENOTCONN,
 				      "this partition has no quorum: nothing is changed");
 	}
-	if (vrms_steer_is_busy(&desk->facts) && strcmp(desk->facts.until, course->until) != 0) {
-		return vrms_error_set(error, -EBUSY,
-				      "VMs are being moved already (until %s at most); \"vrms plan "
-				      "--clear\" forgets moves that nobody waits for",
-				      desk->facts.until);
+	if (strcmp(desk->facts.until, course->until) != 0 && vrms_steer_is_busy(&desk->facts)) {
+		return vrms_steer_refuse(&desk->facts, error);
 	}
 	return 0;
 }

@@ -47,4 +47,7 @@ VRMS_MUST_CHECK int vrms_steer_rehearse(const struct vrms_steer *steer, const ch
 /* Is somebody moving VMs right now? */
 bool vrms_steer_is_busy(const struct vrms_cib_facts *facts);
 
+/* Says so, and how to go on.  Returns -EBUSY. */
+int vrms_steer_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error);
+
 #endif

@@ -9,6 +9,9 @@
 #include "pacemaker/cib_edit.h"
 #include "placement/cib_write.h"
 
+/* The rule of a move that is vouched for has the id PREFIX NUMBER-NODE. */
+#define MOVER_PREFIX "vrms-mover-"
+
 static void set_expression(xmlNode *rule, const char *kind, const char *id, const char *operation)
 {
 	xmlNode *expression = vrms_cib_edit_add(rule, kind, id);
@@ -16,7 +19,8 @@ static void set_expression(xmlNode *rule, const char *kind, const char *id, cons
 	vrms_cib_edit_set(expression, "operation", operation);
 }
 
-static void write_move(xmlNode *constraints, const struct vrms_cib_move *move, const char *until)
+static void write_move(xmlNode *constraints, const struct vrms_cib_move *move,
+		       const struct vrms_cib_steering *steering)
 {
 	char id[512];
 	xmlNode *location, *rule;
@@ -25,6 +29,10 @@ static void write_move(xmlNode *constraints, const struct vrms_cib_move *move, c
 	location = vrms_cib_edit_add(constraints, "rsc_location", id);
 	vrms_cib_edit_set(location, "rsc", move->vm);
 	snprintf(id, sizeof(id), "%s%s-rule", VRMS_CIB_MOVE_PREFIX, move->vm);
+	if (steering->mover != NULL) {
+		snprintf(id, sizeof(id), MOVER_PREFIX "%td-%s", move - steering->moves,
+			 steering->mover);
+	}
 	rule = vrms_cib_edit_add(location, "rule", id);
 	vrms_cib_edit_set(rule, "score", "INFINITY");
 	vrms_cib_edit_set(rule, "boolean-op", "and");
@@ -34,7 +42,7 @@ static void write_move(xmlNode *constraints, const struct vrms_cib_move *move, c
 	vrms_cib_edit_set(rule->last, "value", move->node);
 	snprintf(id, sizeof(id), "%s%s-end", VRMS_CIB_MOVE_PREFIX, move->vm);
 	set_expression(rule, "date_expression", id, "lt");
-	vrms_cib_edit_set(rule->last, "end", until);
+	vrms_cib_edit_set(rule->last, "end", steering->until);
 }
 
 static xmlNode *find_node(struct vrms_cib_edit *edit, const char *uname)
@@ -106,7 +114,7 @@ static int write_moves(struct vrms_cib_edit *edit, const struct vrms_cib_steerin
 
 	vrms_cib_edit_remove(constraints, VRMS_CIB_MOVE_PREFIX);
 	for (int i = 0; i < steering->move_count; i++) {
-		write_move(constraints, &steering->moves[i], steering->until);
+		write_move(constraints, &steering->moves[i], steering);
 	}
 	after = vrms_cib_edit_text_of(constraints, VRMS_CIB_MOVE_PREFIX);
 	if (before == NULL || after == NULL) {
@@ -148,6 +156,11 @@ static void read_location(const xmlNode *location, struct vrms_cib_facts *facts)
 	facts->moves++;
 	if (until != NULL && strcmp(until, facts->until) > 0) {
 		snprintf(facts->until, sizeof(facts->until), "%s", until);
+		const char *rule = vrms_xml_get(vrms_xml_child(location, "rule"), "id");
+
+		if (rule == NULL || sscanf(rule, MOVER_PREFIX "%*d-%255s", facts->mover) != 1) {
+			facts->mover[0] = '\0';
+		}
 	}
 }
 

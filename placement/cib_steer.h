@@ -22,6 +22,7 @@ struct vrms_cib_steering {
 	const struct vrms_cib_move *moves; /* all there are to be; those of before are taken out */
 	int move_count;
 	const char *until;  /* ISO 8601 with zone: when the moves end by themselves */
+	const char *mover;  /* node that vouches for the moves (cli/mover.h); NULL: none */
 	const char *close;  /* node that goes into standby, or NULL */
 	const char *reopen; /* node that leaves it, or NULL */
 };
@@ -40,6 +41,7 @@ struct vrms_cib_facts {
 	bool has_exclusive;  /* written with `exclusive` */
 	int moves;           /* move constraints in it */
 	char until[32];      /* when the last of them ends; "" when there are none */
+	char mover[256];     /* as in struct vrms_cib_steering; "" when there is none */
 	char controller[64]; /* uname of the designated controller; "" when there is none */
 };
 

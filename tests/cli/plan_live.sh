@@ -37,7 +37,11 @@ cat >"$work/bin/crmadmin" <<'END'
 }
 [ -e "$IDLE" ] && echo "Controller on $2 in state S_IDLE: ok" || echo "Controller on $2 in state S_TRANSITION_ENGINE: ok"
 END
-chmod +x "$work/bin/cibadmin" "$work/bin/crmadmin"
+cat >"$work/bin/attrd_updater" <<'END'
+#!/bin/sh
+[ "$3" != --node ] || cat "$CIB.vouched" || { echo "attribute does not exist" >&2; exit 78; }
+END
+chmod +x "$work/bin/attrd_updater" "$work/bin/cibadmin" "$work/bin/crmadmin"
 PATH="$work/bin:$PATH"
 
 # make_cib QUORUM: three nodes of 100, six VMs of 20, two on each node.
@@ -169,6 +173,15 @@ make_cib 1
 sed -i 's|</constraints>|<rsc_location id="vrms-move-vm1" rsc="vm1"><rule id="rr" score="INFINITY"><expression id="ee" attribute="#uname" operation="eq" value="n1"/><date_expression id="dd" operation="lt" end="2999-01-01T00:00:00Z"/></rule></rsc_location></constraints>|' "$CIB"
 expect 1 'being moved already' -- "$vrms" drain n2
 expect 0 'being moved' -- "$vrms" plan --keep
+# They bar nobody once the host that vouched for them has left.
+sed -i 's/id="rr"/id="vrms-mover-0-n1"/' "$CIB"
+echo 'name="vrms-mover" host="n1" value="77"' >"$CIB.vouched"
+expect 1 'being moved already' -- "$vrms" drain n2
+rm "$CIB.vouched"
+cp "$CIB" "$CIB.moving"
+expect 0 -- "$vrms" drain n2
+cib_has 0 vrms-move-
+mv "$CIB.moving" "$CIB"
 expect 0 -- "$vrms" plan --clear
 cib_has 0 vrms-move-
 
