@@ -44,9 +44,6 @@ static void place(struct vrms_failover *failover, struct vrms_case *found, int u
 	if (to >= 0 && (lost || to != from)) {
 		vrms_state_put(failover->state, unit, to);
 	}
-	if (to < 0) {
-		found->down += failover->model->unit[unit].vm_count;
-	}
 	if (to < 0 || to != (lost ? expected_host(failover, found, unit) : from)) {
 		found->by_list = false;
 		add_detail(failover, found, unit, to);
@@ -83,7 +80,8 @@ void vrms_failover_amend(struct vrms_failover *failover, int index, const int *w
 	vrms_failover_fail(failover, found->node[0], found->node[1]);
 	for (int u = 0; u < model->unit_count; u++) {
 		if (failover->host[u] >= 0) {
-			place(failover, found, u, where[model->unit_vm[model->unit[u].vm_first]]);
+			place(failover, found, u, vrms_unit_where(model, u, where));
+			found->down += vrms_unit_count_down(model, u, where);
 		}
 	}
 	for (int d = 0; d < model->dim_count; d++) {

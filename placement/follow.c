@@ -29,7 +29,7 @@ void vrms_planner_follow(struct vrms_planner *planner, const int *where, int clo
 
 	vrms_planner_open_outcome(planner, outcome);
 	for (int u = 0; u < model->unit_count; u++) {
-		int from = state->where[u], to = where[model->unit_vm[model->unit[u].vm_first]];
+		int from = state->where[u], to = vrms_unit_where(model, u, where);
 
 		if (from == to && (to >= 0 || (closed >= 0 && planner->last[u] < 0))) {
 			continue; /* who was down before is not down because of a drain */

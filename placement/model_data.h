@@ -118,6 +118,26 @@ static inline bool vrms_unit_allowed(const struct vrms_model *model, int unit, i
 	return set < 0 || vrms_set_has(&model->set[(size_t)set * model->set_words], node);
 }
 
+/* How many VMs of the unit run nowhere by where[vm]?  Pacemaker may start a VM without the one that
+ * has to be with it. */
+static inline int vrms_unit_count_down(const struct vrms_model *model, int unit, const int *where)
+{
+	int down = 0;
+
+	for (int i = 0; i < model->unit[unit].vm_count; i++) {
+		down += where[model->unit_vm[model->unit[unit].vm_first + i]] < 0;
+	}
+	return down;
+}
+
+/* The unit's node by where[vm]; none unless all its VMs run. */
+static inline int vrms_unit_where(const struct vrms_model *model, int unit, const int *where)
+{
+	return vrms_unit_count_down(model, unit, where) > 0
+		   ? VRMS_NODE_NONE
+		   : where[model->unit_vm[model->unit[unit].vm_first]];
+}
+
 /* The domain of a group that a node is in; -1: none. */
 static inline int vrms_group_value(const struct vrms_model *model, const struct vrms_group *group,
 				   int node)

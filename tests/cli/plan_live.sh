@@ -226,6 +226,13 @@ sed -i 's|<constraints></constraints>|<constraints><rsc_location id="l2" rsc="vm
 expect 2 'Does not survive' -- "$vrms" plan
 expect 2 'Stay down (1): vm1' -- "$vrms" plan --fail n1
 
+# Pacemaker starts a VM without its partner when there is room for one only.
+make_cib 1
+sed -i -e 's|<constraints></constraints>|<constraints><rsc_colocation id="c" rsc="vm2" with-rsc="vm1" score="INFINITY"/></constraints>|' \
+	-e 's|name="memory" value="100"|name="memory" value="60"|; s|name="allow-migrate" value="true"|name="allow-migrate" value="false"|' "$CIB"
+expect 2 'Does not survive' -- "$vrms" plan
+expect 2 'Stay down' -- "$vrms" plan --fail n1
+
 # It belongs there for good, and leaves all the same when the host is drained.
 make_cib 1
 sed -i 's|<constraints></constraints>|<constraints><rsc_location id="l1" rsc="vm1" node="n1" score="INFINITY"/></constraints>|' "$CIB"
