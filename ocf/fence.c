@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "ocf/fence.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,15 +11,21 @@
 #include "ocf/fence_options.h"
 #include "ocf/fence_power.h"
 
-/* Names by which other agents' users and older clusters call the same thing. */
-static const char *without_alias(const char *action)
+/* Names by which other agents' users and older clusters call the same thing.  Capitals mean
+ * nothing: fence-agents, fencing.py.py, check_input(). */
+static const char *without_alias(const char *given)
 {
 	static const char *const aliases[][2] = {
 	    {"meta-data", "metadata"},
 	    {"enable", "on"},
 	    {"disable", "off"},
 	};
+	static char action[64];
 
+	(void)snprintf(action, sizeof(action), "%s", given);
+	for (char *at = action; *at != '\0'; at++) {
+		*at = (char)tolower((unsigned char)*at);
+	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(aliases); i++) {
 		if (strcmp(action, aliases[i][0]) == 0) {
 			return aliases[i][1];

@@ -113,7 +113,7 @@ END_TEST
 START_TEST(an_admin_uses_options)
 {
 	begin();
-	ck_assert_int_eq(WITH_ARGS("-o", "off", "-n", "n1", "-f", folder), VRMS_FENCE_OK);
+	ck_assert_int_eq(WITH_ARGS("-o", "OFF", "-n", "n1", "-f", folder), VRMS_FENCE_OK);
 	ck_assert(!is_on("n1"));
 	ck_assert_int_eq(WITH_ARGS("--action=enable", "--plug", "n1", "--directory", folder),
 			 VRMS_FENCE_OK);
