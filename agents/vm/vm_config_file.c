@@ -2,12 +2,13 @@
  *
  * One of them decides what is started: config.
  *
- *     config                  is what the admin and all hosts have; a start begins from it, and
- * only save_config_on_stop writes it. libvirt's definition    is this host's alone and may be years
- * old.  It is removed before a start and before the machine arrives; while one runs beside it, what
- * runs counts. managed save            is memory from before; the disks may have gone on at another
- * host. It is removed, never resumed. an external snapshot    has moved the machine to another
- * image.  A config that names the one below it is not started (vm_overlay.c).
+ * - Config is what the admin and all hosts have; only save_config_on_stop writes it.
+ * - Libvirt's definition is this host's alone and may be years old.  It is removed before a start
+ *   and before the machine arrives; while a machine runs beside it, what runs counts.
+ * - A managed save is memory from before; the disks may have gone on at another host.  It is
+ *   removed, never resumed.
+ * - An external snapshot has moved the machine to another image.  A config that names the image
+ *   below is not started (vm_overlay.c).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -148,13 +149,24 @@ void vrms_vm_save_config(struct vrms_vm *vm, const char *uuid)
 
 /* --- Libvirt's definition ------------------------------------------------------------------- */
 
+static bool lies_in(const char *path, const char *folder)
+{
+	if (path == NULL || folder == NULL) {
+		return false;
+	}
+	size_t size = strlen(folder);
+
+	return strncmp(path, folder, size) == 0 && path[size] == '/' &&
+	       strchr(path + size + 1, '/') == NULL;
+}
+
 bool vrms_vm_config_is_libvirts(const struct vrms_vm *vm)
 {
-	size_t size = sizeof(libvirt_folder) - 1;
 	const char *path = vm->config->config;
+	char *real_path VRMS_CLEANUP(vrms_freep) = path == NULL ? NULL : realpath(path, NULL);
+	char *real_folder VRMS_CLEANUP(vrms_freep) = realpath(libvirt_folder, NULL);
 
-	return path != NULL && strncmp(path, libvirt_folder, size) == 0 && path[size] == '/' &&
-	       strchr(path + size + 1, '/') == NULL;
+	return lies_in(path, libvirt_folder) || lies_in(real_path, real_folder);
 }
 
 /* Undefining removes the file that libvirt keeps the definition in.  Config may be that file. */

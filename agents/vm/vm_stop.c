@@ -10,10 +10,11 @@
 #include "common/log.h"
 
 enum {
-	LOOK_PERCENT = 25,   /* of the time left: libvirt's share for a first answer ... */
-	START_PERCENT = 50,  /* ... and for its word about a start that was cut off */
-	REACH_MS_MAX = 5000, /* how long a restarting libvirtd is waited for */
-	POLL_MS_MIN = 50,    /* between looks at a guest that shuts down ... */
+	LOOK_PERCENT = 25,  /* of the time left: libvirt's share for a first answer ... */
+	START_PERCENT = 50, /* ... and for its word about a start that was cut off */
+	REACH_PERCENT = 40, /* ... and for its return, without which no guest can be asked */
+	REACH_MS_MAX = 60000,
+	POLL_MS_MIN = 50, /* between looks at a guest that shuts down ... */
 	POLL_MS_MAX = 500,
 	REQUEST_MS_MAX = 2000,   /* for libvirt's word about a request; it goes on without us */
 	RETRY_MS = 1000,         /* after a request that was refused */
@@ -316,7 +317,9 @@ static int first_look(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms
 	}
 	int rc = vrms_vm_look_steadily(vm, until_ms, look, error);
 	if (rc == 0 && look->source == VRMS_VM_BY_PROCESS && look->is_active) {
-		rc = vrms_vm_look_patiently(vm, earlier_ms(until_ms, now_ms(vm) + REACH_MS_MAX),
+		rc = vrms_vm_look_patiently(vm,
+					    earlier_ms(vrms_vm_share_ms(vm, REACH_PERCENT),
+						       now_ms(vm) + REACH_MS_MAX),
 					    look, error);
 	}
 	return rc;

@@ -254,8 +254,8 @@ START_TEST(libvirt_down_ends_the_process_after_a_moment)
 	world->local.is_down = true;
 	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
 	ck_assert_int_eq(world->end_process_count, 1);
-	ck_assert_int_ge(world->now_ms - start_ms, 4000);
-	ck_assert_int_le(world->now_ms - start_ms, 6000);
+	ck_assert_int_ge(world->now_ms - start_ms, 20000);
+	ck_assert_int_le(world->now_ms - start_ms, 61000);
 }
 END_TEST
 
@@ -265,7 +265,7 @@ START_TEST(restarting_libvirt_is_waited_for)
 
 	fake_world_boot(world);
 	world->local.is_down = true;
-	world->local.back_at_ms = world->now_ms + 3000;
+	world->local.back_at_ms = world->now_ms + 15000;
 	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
 	ck_assert(fake_world_has_called(&world->local, "shutdown"));
 	ck_assert_int_eq(world->end_process_count, 0);
