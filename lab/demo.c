@@ -11,6 +11,7 @@
 #include "common/file.h"
 #include "common/parse.h"
 #include "lab/awake.h"
+#include "lab/demo_outage.h"
 #include "lab/demo_run.h"
 #include "lab/demo_san.h"
 
@@ -281,7 +282,8 @@ static int run_demo(const struct vrms_call *call, struct vrms_error *error)
 
 	json_decref(run->stories);
 	if (rc == 0 && all_recovered && is_plain(call->settings)) {
-		rc = vrms_demo_san_play_if_possible(&own, &run->style, error);
+		rc = vrms_demo_outage_play(&own, &run->style, true, false, error);
+		rc = rc < 0 ? rc : vrms_demo_san_play_if_possible(&own, &run->style, error);
 	}
 	return rc == 0 && all_recovered ? VRMS_LAB_EXIT_OK : VRMS_LAB_EXIT_FAILED;
 }

@@ -20,6 +20,9 @@ enum {
 	WATCH_MS = 15000, /* what an outage leads to has begun by then */
 	BACK_MS = 120000,
 	ASK_MS = 20000,
+	BUSY_BEFORE_MS = 3000,
+	COUNT_MS = 2500, /* a guest that runs has counted on by then */
+	DEFAULT_DETECTION_MS = 8000,
 };
 
 enum trouble { DEATH, DEATH_BUSY, BOND, SWITCH, PAUSE };
@@ -99,24 +102,27 @@ static bool is_deadly(const struct scene *scene)
 	return scene->trouble == DEATH || scene->trouble == DEATH_BUSY;
 }
 
-static int begin(struct act *act, const struct scene *scene, struct vrms_error *error)
+static int keep_disks_busy(struct act *act, struct vrms_error *error)
 {
 	static const char busy[] = "setsid timeout 20 sh -c 'while :; do dd if=/dev/zero "
 				   "of=/var/lib/corosync/busy bs=1M count=64 conv=fsync; done' "
 				   "</dev/null >/dev/null 2>&1 &";
-	struct vrms_lab *lab = act->run.lab;
 	int rc = 0;
+
+	for (int node = 0; rc == 0 && node < NODES; node++) {
+		rc = node == act->victim ? 0 : run_on(act, node, busy, error);
+	}
+	return rc < 0 ? rc : vrms_demo_pause(&act->run, BUSY_BEFORE_MS, error);
+}
+
+static int begin(struct act *act, const struct scene *scene, struct vrms_error *error)
+{
+	struct vrms_lab *lab = act->run.lab;
 
 	switch (scene->trouble) {
 	case DEATH_BUSY:
-		for (int node = 0; rc == 0 && node < NODES; node++) {
-			rc = node == act->victim ? 0 : run_on(act, node, busy, error);
-		}
-		rc = rc < 0 ? rc : vrms_demo_pause(&act->run, 3000, error);
-		/* fall through */
 	case DEATH:
-		return rc < 0 ? rc
-			      : vrms_lab_power(lab, act->victim, VRMS_LAB_POWER_OFF, NULL, error);
+		return vrms_lab_power(lab, act->victim, VRMS_LAB_POWER_OFF, NULL, error);
 	case BOND:
 		return vrms_lab_partition(lab, vrms_lab_node_name(lab, act->victim), -1, error);
 	case SWITCH:
@@ -132,9 +138,12 @@ static int end(struct act *act, const struct scene *scene, struct vrms_error *er
 	if (is_deadly(scene)) {
 		return 0;
 	}
+	if (scene->trouble != PAUSE) {
+		return vrms_lab_heal(act->run.lab, error);
+	}
 	/* A host that was fenced meanwhile cannot be thawed, which is told below. */
-	return scene->trouble == PAUSE ? (void)!vrms_lab_thaw(act->run.lab, act->victim, NULL),
-	       0                       : vrms_lab_heal(act->run.lab, error);
+	(void)!vrms_lab_thaw(act->run.lab, act->victim, NULL);
+	return 0;
 }
 
 /* Until the dead host's machines count again, or for as long as an outage may have consequences. */
@@ -165,15 +174,31 @@ static int watch(struct act *act, const struct scene *scene, int64_t began_ms,
 		   : vrms_error_set(error, -ETIMEDOUT, "%d machines did not come back", missing);
 }
 
-static void count_harm(struct act *act, const struct scene *scene, struct outcome *outcome)
+/* A machine has run on when it still counts, in the boot of before. */
+static int count_stopped(struct act *act, const struct scene *scene, struct outcome *outcome,
+			 struct vrms_error *error)
 {
+	struct vrms_guest_record earlier[VMS] = {{0}};
+
+	for (int vm = 0; vm < VMS; vm++) {
+		(void)!read_vm(act, vm, &earlier[vm]);
+	}
+	int rc = vrms_demo_pause(&act->run, COUNT_MS, error);
+
 	for (int vm = 0; vm < VMS; vm++) {
 		struct vrms_guest_record now;
 		bool was_dead = is_deadly(scene) && runs_on_victim(act, vm);
+		bool runs_on = read_vm(act, vm, &now) == 0 &&
+			       now.tick_count > earlier[vm].tick_count &&
+			       !vrms_guest_record_is_restart(&act->before[vm], &now);
 
-		outcome->stopped += !was_dead && read_vm(act, vm, &now) == 0 &&
-				    vrms_guest_record_is_restart(&act->before[vm], &now);
+		outcome->stopped += !was_dead && !runs_on;
 	}
+	return rc;
+}
+
+static void revive_hosts(struct act *act, const struct scene *scene, struct outcome *outcome)
+{
 	for (int node = 0; node < NODES; node++) {
 		enum vrms_lab_node_state state = VRMS_LAB_NODE_ON;
 		bool was_dead = is_deadly(scene) && node == act->victim;
@@ -206,9 +231,9 @@ static int play(struct act *act, const struct scene *scene, enum vrms_figures_se
 {
 	bool is_tuned = setting == VRMS_FIGURES_TUNED;
 	char text[200];
-	int rc = is_tuned ? forget_losses(act, error) : 0;
+	int rc = vrms_demo_settle(&act->run, error);
 
-	rc = rc < 0 ? rc : vrms_demo_settle(&act->run, error);
+	rc = rc < 0 ? rc : forget_losses(act, error);
 	rc = rc < 0 ? rc : vrms_demo_tune(&act->run, setting, &outcome->token_ms, error);
 	if (rc < 0) {
 		return rc;
@@ -219,18 +244,20 @@ static int play(struct act *act, const struct scene *scene, enum vrms_figures_se
 	for (int vm = 0; vm < VMS; vm++) {
 		(void)!read_vm(act, vm, &act->before[vm]);
 	}
+	rc = scene->trouble == DEATH_BUSY ? keep_disks_busy(act, error) : 0;
 	int64_t began_ms = vrms_demo_now_ms();
 
-	rc = begin(act, scene, error);
+	rc = rc < 0 ? rc : begin(act, scene, error);
 	rc = rc < 0 ? rc : vrms_demo_pause(&act->run, scene->ms, error);
 	rc = rc < 0 ? rc : end(act, scene, error);
 	rc = rc < 0 ? rc : watch(act, scene, began_ms, outcome, error);
+	rc = rc < 0 ? rc : count_stopped(act, scene, outcome, error);
 	if (rc < 0) {
 		return rc;
 	}
-	count_harm(act, scene, outcome);
+	revive_hosts(act, scene, outcome);
 	tell(act, scene, outcome);
-	act->is_held = act->is_held || (is_tuned && !is_deadly(scene));
+	act->is_held = !is_deadly(scene) && (is_tuned || scene->ms > DEFAULT_DETECTION_MS);
 	return 0;
 }
 
