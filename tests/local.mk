@@ -28,3 +28,7 @@ every_program = $(bin_PROGRAMS) $(sbin_PROGRAMS) $(fence_PROGRAMS) $(vrmsagent_P
 $(CLI_TESTS:.sh=.log): $(every_program) tests/cli/lib.sh
 $(HYGIENE_TESTS:.sh=.log): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
 tests/scenario/run.log: tests/scenario/replay $(SCENARIOS:=.events) $(SCENARIOS:=.expected)
+
+# Without a -j of the caller's, "make check" takes all processors; many tests only wait.
+parallel_goal = check
+$(parallel_goal): AM_MAKEFLAGS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$$((2 * $$(nproc))))

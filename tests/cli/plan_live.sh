@@ -8,6 +8,7 @@ set -eu
 needs "crm_diff crm_simulate cibadmin" "pacemaker pacemaker-cli-utils"
 vrms=$(command -v "${VRMS:-./vrms}")
 vrms=$(cd "$(dirname "$vrms")" && pwd)/$(basename "$vrms")
+export GLIBC_TUNABLES=glibc.malloc.tcache_count=60000 # a fifth of crm_simulate's time is malloc()
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export CIB_shadow_dir="$work" CIB="$work/cib.xml" IDLE="$work/idle" RACE="$work/race" MUTE="$work/mute" HANG="$work/hang"
@@ -17,7 +18,10 @@ cat >"$work/bin/cibadmin" <<END
 #!/bin/sh
 case \$1 in
 --query)
-	[ -e "$MUTE" ] || crm_simulate -x "$CIB" -X >"$work/simulated" 2>&1
+	if [ ! -e "$MUTE" ] && ! cmp -s "$CIB" "$CIB.before"; then # else it is at rest
+		cp "$CIB" "$CIB.before"
+		crm_simulate -x "$CIB" -X >"$work/simulated" 2>&1
+	fi
 	cat "$CIB" ;;
 --patch)
 	cat >"$CIB.patch"
@@ -67,7 +71,7 @@ for i, node in enumerate(nodes, 1):
     print("</lrm_resources></lrm></node_state>")
 print("</status></cib>")
 END
-	rm -f "$RACE" "$MUTE"
+	rm -f "$RACE" "$MUTE" "$CIB.before"
 	: >"$IDLE"
 }
 

@@ -5,6 +5,7 @@
 set -u
 
 command -v crm_simulate >/dev/null || { echo "skipped: there is no crm_simulate (package pacemaker-cli-utils)"; exit 77; }
+export GLIBC_TUNABLES=glibc.malloc.tcache_count=60000 # a fifth of crm_simulate's time is malloc()
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 failed=0

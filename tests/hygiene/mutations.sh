@@ -11,11 +11,17 @@ failures=0
 count=0
 
 # trim TEXT: without spaces around it; a tab is part of an expression.
-trim() { printf '%s' "$1" | sed 's/^ *//; s/ *$//'; }
+trim() {
+	set -- "${1#"${1%%[! ]*}"}"
+	printf %s "${1%"${1##*[! ]}"}"
+}
 
-cflags="-D_GNU_SOURCE -std=gnu11 -O1 -w ${SANITIZE_CFLAGS:-} -I. -I$srcdir $(pkg-config --cflags libxml-2.0)"
-libs="quorum/libvrms-quorum-core.a common/libvrms-system.a common/libvrms-base.a
+cflags="-D_GNU_SOURCE -std=gnu11 -O0 -w ${SANITIZE_CFLAGS:-} -I. -I$srcdir $(pkg-config --cflags libxml-2.0)"
+libs="quorum/libvrms-quorum-core.a pacemaker/libvrms-pacemaker.a common/libvrms-system.a common/libvrms-base.a
 	$(pkg-config --libs check libqb libxml-2.0) -lm"
+
+# Most of the time goes into linking, which gold does in a third of it.
+! command -v ld.gold >/dev/null || libs="-fuse-ld=gold $libs"
 
 # build FILE TEST PROGRAM: links the test with that file instead of the archive's.
 build() {

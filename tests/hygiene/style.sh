@@ -27,35 +27,24 @@ check() {
 		echo "no source files in $1"
 		return 1
 	fi
-	wrong=0
-	while read -r file; do
-		path=$1/$file
-		grep -q 'SPDX-License-Identifier: GPL-2.0-or-later' "$path" ||
-			{ echo "$file: no SPDX line"; wrong=1; }
-		lines=$(wc -l <"$path")
-		[ "$lines" -le $lines_max ] || { echo "$file: $lines lines, at most $lines_max"; wrong=1; }
-		if grep -nHE "$words" "$path"; then
-			wrong=1
-		fi
-		case $file in
-		*.sh | *.mk)
-			if grep -nHE "$hidden" "$path"; then
-				echo "$file: hides a failure (or say why in a comment on that line)"
-				wrong=1
-			fi
-			;;
-		esac
-		case $file in
-		*.sh)
-			bash -n "$path" || { echo "$file: bash does not understand it"; wrong=1; }
-			if [ "$(head -c 2 "$path")" = '#!' ] && [ ! -x "$path" ]; then
+	# One run of each program for all files.
+	(
+		cd "$1"
+		set +e
+		xargs grep -L 'SPDX-License-Identifier: GPL-2.0-or-later' <"$work/files" | sed 's/$/: no SPDX line/'
+		xargs wc -l <"$work/files" |
+			awk -v most=$lines_max '$2 != "total" && $1 > most { print $2 ": " $1 " lines, at most " most }'
+		LC_ALL=C xargs grep -nHE "$words" <"$work/files"
+		grep -E '\.(sh|mk)$' "$work/files" | xargs -r grep -nHE "$hidden" |
+			sed 's/$/: hides a failure (or say why in a comment on that line)/'
+		grep '\.sh$' "$work/files" | while read -r file; do
+			bash -n "$file" || echo "$file: bash does not understand it"
+			[ -x "$file" ] || [ "$(head -c 2 "$file")" != '#!' ] ||
 				echo "$file: is a program, and not executable"
-				wrong=1
-			fi
-			;;
-		esac
-	done <"$work/files"
-	return $wrong
+		done
+	) >"$work/wrong"
+	cat "$work/wrong"
+	[ ! -s "$work/wrong" ]
 }
 
 must_refuse() { # what, file, text

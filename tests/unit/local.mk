@@ -22,3 +22,6 @@ include tests/unit/simulator.mk
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS          += $(UNIT_TESTS)
 EXTRA_DIST     += tests/unit/unit.h
+
+# Optimising the tests' own code takes longer than running it.
+tests/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
