@@ -29,11 +29,11 @@ BUILT_SOURCES    =
 CLEANFILES       =
 dist_man_MANS    =
 nodist_man_MANS  =
-nodist_doc_DATA  =
 EXTRA_DIST       = autogen.sh README.md HACKING.md COPYING .clang-format .ci/run
 # Archives that may call memory and string functions only (tests/hygiene/pure.sh).
 PURE_ARCHIVES    =
 
+exampledir = $(docdir)/examples
 vrmsagent_PROGRAMS =
 fence_PROGRAMS =
 vrmslibexecdir = $(libexecdir)/vrms
@@ -52,4 +52,5 @@ include backup/local.mk
 include cli/local.mk
 include lab/guest/local.mk
 include lab/local.mk
+include packaging/local.mk
 include tests/local.mk

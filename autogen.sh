@@ -1,5 +1,5 @@
 #!/bin/sh
-# autogen.sh - bootstrap; or, as root on Debian 12, everything up to the demo or the tests.
+# autogen.sh - bootstrap; or, as root on Debian 12 or 13, everything up to demo, tests or packages.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 cd "$(dirname "$0")"
@@ -7,12 +7,13 @@ cd "$(dirname "$0")"
 usage() {
 	cat <<'EOF'
 usage: ./autogen.sh            make ./configure (needs autoconf and automake)
-       ./autogen.sh deps       install the packages this needs (root, Debian 12)
+       ./autogen.sh deps       install the packages this needs (root, Debian 12 or 13)
        ./autogen.sh build      deps, bootstrap, configure and build in ./build
        ./autogen.sh demo [OPTION...]
                                build, then the fail-over demo on a three-node lab (root); with
                                --full many cuts at 3 and 8 nodes: medians and goals (25 minutes)
        ./autogen.sh check      build, then all tests: unit, CLI, lab (root)
+       ./autogen.sh deb        Debian packages, in ./build/deb
 
 Environment: CC (compiler), VRMS_CONFIGURE (more arguments for configure),
 VRMS_BUILD (build folder; default "build"), JOBS (default: number of cores).
@@ -21,12 +22,13 @@ EOF
 
 BUILD=${VRMS_BUILD:-build}
 JOBS=${JOBS:-$(nproc)}
-PACKAGES=packaging/debian-12.packages
+NEEDS="build unit run test" # see packaging/debian.packages
+# shellcheck source=/dev/null
+RELEASE=$([ ! -r /etc/os-release ] || . /etc/os-release; [ "${ID:-}" != debian ] || echo "${VERSION_ID:-}")
 
 say() { printf '== %s\n' "$*"; }
 die() { printf 'autogen.sh: %s\n' "$*" >&2; exit 1; }
-# Without what only "check" needs, so that the demo begins sooner.
-package_names() { awk -v all="${WITH_CHECK:-}" '/^[a-z0-9]/ && (all || $2 != "check") { print $1 }' "$PACKAGES"; }
+package_names() { packaging/packages.sh "$RELEASE" "$NEEDS"; }
 
 # What the user owns is built as the user, also under sudo.
 as_owner() {
@@ -41,12 +43,6 @@ need_root() {
 	[ "$(id -u)" = 0 ] || die "'$1' needs root: it installs packages and makes namespaces; try: sudo ./autogen.sh $1"
 }
 
-known_distribution() {
-	[ -r /etc/os-release ] || return 1
-	# shellcheck source=/dev/null
-	( . /etc/os-release; [ "${ID:-}" = debian ] && [ "${VERSION_ID:-}" = 12 ] )
-}
-
 missing_packages() {
 	for name in $(package_names); do
 		dpkg-query -W -f '${Status}' "$name" 2>/dev/null | grep -q '^install ok installed$' || echo "$name"
@@ -56,8 +52,8 @@ missing_packages() {
 # Installs without starting the services that the packages bring: the lab has its own,
 # and a cluster node is not made by a build.
 deps() {
-	if ! known_distribution; then
-		echo "autogen.sh: this is not Debian 12; install the equivalents of these, then run ./autogen.sh, configure and make by hand:" >&2
+	if [ "$RELEASE" != 12 ] && [ "$RELEASE" != 13 ]; then
+		echo "autogen.sh: this is neither Debian 12 nor 13; install the equivalents of these, then run ./autogen.sh, configure and make by hand:" >&2
 		package_names | sed 's/^/  /' >&2
 		exit 1
 	fi
@@ -89,7 +85,7 @@ install_quietly() (
 		DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
 )
 
-build() {
+prepare() {
 	deps
 	if [ ! -x configure ] || [ configure.ac -nt configure ]; then
 		say "bootstrapping"
@@ -102,8 +98,19 @@ build() {
 		(cd "$BUILD" && as_owner "$OLDPWD/configure" -q --prefix=/usr --sysconfdir=/etc \
 			--localstatedir=/var ${VRMS_CONFIGURE:-})
 	fi
+}
+
+build() {
+	prepare
 	say "building"
 	as_owner make -s -C "$BUILD" -j "$JOBS"
+}
+
+deb() {
+	NEEDS="build deb"
+	prepare
+	say "building packages"
+	as_owner make -s -C "$BUILD" deb JOBS="$JOBS"
 }
 
 stage() {
@@ -129,7 +136,7 @@ tier() {
 
 check() {
 	need_root check
-	WITH_CHECK=yes
+	NEEDS="$NEEDS check"
 	build
 	failed=0
 	say "clang-format, cppcheck, shellcheck (make lint)"
@@ -148,6 +155,7 @@ deps) deps ;;
 build) build ;;
 demo) shift; demo "$@" ;;
 check) check ;;
+deb) deb ;;
 -h | --help | help) usage ;;
 *) usage >&2; die "unknown command '$1'" ;;
 esac

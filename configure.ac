@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.71])
-AC_INIT([vrms], [0.1.0], [], [vrms])
+AC_INIT([vrms], [0.2.0], [], [vrms])
 AC_CONFIG_SRCDIR([common/error.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
-AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-dist-gzip dist-xz -Wall -Werror -Wno-portability -Wno-override])
+AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-dist-gzip dist-xz tar-ustar -Wall -Werror -Wno-portability -Wno-override])
 AM_SILENT_RULES([yes])
 
 AC_PROG_CC

@@ -137,12 +137,4 @@ vrms_backup_LDADD  = $(BACKUP_LIVE_LIBS)
 
 dist_man_MANS += backup/vrms-backup.8 backup/vrms_backup.conf.5 backup/vrms_backup_repository.5
 
-# The service and its timer; the timer is switched on by "vrms-backup schedule install-timers".
-systemdsystemunit_DATA += backup/vrms-backup.service backup/vrms-backup.timer
-CLEANFILES += backup/vrms-backup.service backup/vrms-backup.timer
-EXTRA_DIST += backup/vrms-backup.service.in backup/vrms-backup.timer.in backup/backup.conf.example
-backup/vrms-backup.service: backup/vrms-backup.service.in Makefile
-	$(AM_V_GEN)$(MKDIR_P) backup && sed 's|@bindir[@]|$(bindir)|g' $(srcdir)/backup/vrms-backup.service.in > $@.tmp && mv $@.tmp $@
-backup/vrms-backup.timer: backup/vrms-backup.timer.in Makefile
-	$(AM_V_GEN)$(MKDIR_P) backup && cp $(srcdir)/backup/vrms-backup.timer.in $@.tmp && mv $@.tmp $@
-dist_doc_DATA = backup/backup.conf.example doc/backup-checkpoints.md
+dist_doc_DATA = doc/backup-checkpoints.md

@@ -122,17 +122,10 @@ vrmsd_LDADD   = $(QUORUM_DAEMON_LIBS)
 
 dist_man_MANS   += quorum/vrmsd.8
 nodist_man_MANS += quorum/vrmsd.conf.5
-nodist_doc_DATA += quorum/vrmsd.conf.example
-CLEANFILES      += quorum/vrmsd.conf.5 quorum/vrmsd.conf.example quorum/vrmsd.service
-EXTRA_DIST      += quorum/vrmsd.service.in
+CLEANFILES      += quorum/vrmsd.conf.5 quorum/vrmsd.conf.example
 
 quorum/vrmsd.conf.5: vrmsd$(EXEEXT)
 	$(AM_V_GEN)./vrmsd$(EXEEXT) --man > $@.tmp && mv $@.tmp $@
 
 quorum/vrmsd.conf.example: vrmsd$(EXEEXT)
 	$(AM_V_GEN)./vrmsd$(EXEEXT) --example > $@.tmp && mv $@.tmp $@
-
-# Empty without systemd.
-systemdsystemunit_DATA = quorum/vrmsd.service
-quorum/vrmsd.service: quorum/vrmsd.service.in Makefile
-	$(AM_V_GEN)$(MKDIR_P) quorum && sed 's|@sbindir[@]|$(sbindir)|g' $(srcdir)/quorum/vrmsd.service.in > $@.tmp && mv $@.tmp $@

@@ -10,7 +10,7 @@ include tests/drbd/local.mk
 include tests/lab/local.mk
 include tests/bench/local.mk
 
-EXTRA_DIST += tests/summary.sh packaging/debian-12.packages
+EXTRA_DIST += tests/summary.sh
 
 # What all tiers that ran left behind, in one table.
 .PHONY: check-summary

@@ -25,3 +25,7 @@ EXTRA_DIST     += tests/unit/unit.h
 
 # Optimising the tests' own code takes longer than running it.
 tests/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+
+.PHONY: check-unit
+check-unit: all
+	+$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(UNIT_TESTS)'

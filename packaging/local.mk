@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+EXTRA_DIST += doc packaging/debian packaging/debian.packages packaging/deb.sh packaging/packages.sh \
+	packaging/root.sh packaging/try.sh
+
+# Not installed where configure was given no folder for them.
+systemdsystemunit_DATA = quorum/vrmsd.service backup/vrms-backup.service backup/vrms-backup.timer
+EXTRA_DIST += $(systemdsystemunit_DATA:=.in)
+CLEANFILES += $(systemdsystemunit_DATA)
+$(systemdsystemunit_DATA): %: %.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(SED) -e 's|@bindir[@]|$(bindir)|g' -e 's|@sbindir[@]|$(sbindir)|g' \
+		-e 's|@vrmsconfdir[@]|$(vrmsconfdir)|g' -e 's|@localstatedir[@]|$(localstatedir)|g' $< >$@.tmp && mv $@.tmp $@
+
+nodist_example_DATA = quorum/vrmsd.conf.example
+dist_example_DATA   = backup/backup.conf.example
+
+install-data-local: install-confdir
+install-confdir:
+	$(MKDIR_P) "$(DESTDIR)$(vrmsconfdir)"
+
+# All from the tarball, so that a file which it lacks is noticed.
+DEBIAN = 13
+.PHONY: install-confdir deb check-debian-unit check-debian-all check-debian-packages
+deb: dist
+	$(top_srcdir)/packaging/deb.sh $(distdir).tar.xz deb
+check-debian-unit check-debian-all check-debian-packages: check-debian-%: dist
+	$(top_srcdir)/packaging/try.sh $* $(DEBIAN) $(distdir).tar.xz
+
+clean-local: clean-deb
+.PHONY: clean-deb
+clean-deb:
+	rm -rf deb

@@ -1,0 +1,43 @@
+#!/bin/sh
+# try.sh WHAT RELEASE TARBALL - tries a tarball in a clean Debian 12 or 13.  Needs root.
+#   unit       the build and the unit tests
+#   all        "./autogen.sh check", with the lab tests
+#   packages   the packages and lintian; in a second root their installation, demo and removal
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+[ $# = 3 ] || { echo "usage: try.sh unit|all|packages 12|13 TARBALL" >&2; exit 2; }
+here=$(dirname "$0") what=$1 release=$2 tarball=$3 jobs=${JOBS:-$(nproc)}
+work=$(mktemp -d /var/tmp/vrms-debian.XXXXXX)
+trap 'rm -rf --one-file-system "$work"' EXIT
+trap 'exit 130' HUP INT TERM
+chmod 755 "$work" # apt downloads as a user of its own
+
+new() { # ROOT PACKAGES: with the sources in /src
+	"$here/root.sh" new "$release" "$work/$1" "$2"
+	mkdir "$work/$1/src"
+	tar -xf "$tarball" -C "$work/$1/src" --strip-components=1
+}
+inside() { "$here/root.sh" run "$work/$1" env JOBS="$jobs" sh -ec "cd /src; $2"; } # ROOT COMMANDS
+
+case $what in
+unit)
+	new build "$("$here/packages.sh" "$release" build unit)"
+	inside build "mkdir build; cd build; ../configure -q --disable-dependency-tracking CFLAGS=-O2
+		make -s -j$jobs check-unit VERBOSE=1"
+	;;
+all)
+	new build ""
+	inside build "./autogen.sh check"
+	;;
+packages)
+	new build lintian
+	inside build "./autogen.sh deb; lintian --fail-on error,warning build/deb/*.changes"
+	new host ""
+	cp "$work"/build/src/build/deb/*.deb "$work/host/src"
+	inside host "apt-get install -qy ./*.deb </dev/null; vrms-lab demo; packaging/debian/tests/removal"
+	;;
+*)
+	echo "try.sh: '$what' is not unit, all or packages" >&2
+	exit 2
+	;;
+esac
