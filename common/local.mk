@@ -12,6 +12,7 @@ common_libvrms_base_a_SOURCES = \
 	common/param.c common/param.h \
 	common/parse.c common/parse.h \
 	common/random.c common/random.h \
+	common/repeats.c common/repeats.h \
 	common/row.c common/row.h \
 	common/table.c common/table.h \
 	common/utf8.c common/utf8.h \
@@ -32,7 +33,7 @@ common_libvrms_system_a_SOURCES = \
 	common/command_words.c \
 	common/file.c common/file.h \
 	common/fork.c common/fork.h \
-	common/log.c common/log.h \
+	common/log.c common/log.h common/log_lasting.h \
 	common/progress.c common/progress.h \
 	common/text.c common/text.h \
 	common/thread.c common/thread.h \

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "common/log.h"
 
+#include <inttypes.h>
+#include <pthread.h>
 #include <qb/qblog.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -11,9 +13,15 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "common/clock.h"
+#include "common/log_lasting.h"
 #include "common/parse.h"
 
-enum { LINE_BYTES_MAX = 2048 };
+enum { LINE_BYTES_MAX = 2048, CALM_MS = 300000 };
+
+/* A process has one log. */
+static struct vrms_repeats *folded;
+static pthread_mutex_t repeats_mutex = PTHREAD_MUTEX_INITIALIZER;
 
 /* The first of the variables that is set and not empty.  Pacemaker exports its settings under
  * the first name, older releases and resource-agents read the others.
@@ -143,18 +151,75 @@ void vrms_log_close(void)
 	qb_log_fini();
 }
 
-void vrms_log(int priority, const char *format, ...)
+static uint64_t count_line(struct vrms_repeats *repeats, const char *line)
+{
+	pthread_mutex_lock(&repeats_mutex);
+	uint64_t count = vrms_repeats_take(repeats, line, vrms_clock_now_ms(vrms_clock_system()));
+
+	pthread_mutex_unlock(&repeats_mutex);
+	return count;
+}
+
+VRMS_PRINTF(3, 0)
+static void write_line(struct vrms_repeats *repeats, int priority, const char *format, va_list args)
 {
 	char line[LINE_BYTES_MAX];
-	va_list args;
 
-	va_start(args, format);
 	vsnprintf(line, sizeof(line), format, args);
-	va_end(args);
+	uint64_t count = repeats != NULL ? count_line(repeats, line) : 1;
+	size_t length = strlen(line);
+
+	if (count == 0) {
+		return;
+	}
+	if (count > 1) {
+		snprintf(line + length, sizeof(line) - length,
+			 " (%" PRIu64 " times since it was logged last)", count);
+	}
 	/* One message is one line: texts of libraries may hold several. */
 	for (char *at = line; (at = strchr(at, '\n')) != NULL; at++) {
 		*at = ' ';
 	}
 	qb_log_from_external_source(__func__, __FILE__, "%s", (uint8_t)priority, (uint32_t)priority,
 				    0, line);
+}
+
+void vrms_log(int priority, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	write_line(priority < LOG_DEBUG ? folded : NULL, priority, format, args);
+	va_end(args);
+}
+
+void vrms_log_fold(struct vrms_repeats *repeats)
+{
+	folded = repeats;
+}
+
+void vrms_log_trouble(struct vrms_log_trouble *trouble, const char *format, ...)
+{
+	va_list args;
+
+	trouble->seen_ms = vrms_clock_now_ms(vrms_clock_system());
+	if (!trouble->is_on) {
+		trouble->is_on = true;
+		trouble->comes_and_goes =
+		    trouble->ended_ms != 0 && trouble->seen_ms - trouble->ended_ms < CALM_MS;
+	}
+	va_start(args, format);
+	write_line(&trouble->repeats, LOG_WARNING, format, args);
+	va_end(args);
+}
+
+void vrms_log_no_trouble(struct vrms_log_trouble *trouble, const char *text)
+{
+	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+
+	if (!trouble->is_on || (trouble->comes_and_goes && now_ms - trouble->seen_ms < CALM_MS)) {
+		return;
+	}
+	*trouble = (struct vrms_log_trouble){.ended_ms = now_ms};
+	vrms_log(LOG_NOTICE, "%s", text);
 }

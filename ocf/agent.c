@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "common/parse.h"
+#include "ocf/said.h"
 
 int64_t vrms_ocf_call_left_ms(const struct vrms_ocf_call *call, int64_t reserve_ms)
 {
@@ -202,8 +203,10 @@ static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_act
 {
 	enum vrms_ocf_exit code = VRMS_OCF_SUCCESS;
 	struct vrms_error error = {""};
+	struct vrms_ocf_said said;
 
 	open_log(agent, call->instance);
+	vrms_ocf_said_begin(&said, call);
 	int rc = run_action(agent, action, call, &code, &error);
 	if (rc < 0) {
 		code = vrms_ocf_exit_from_errno(rc);
@@ -212,6 +215,7 @@ static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_act
 		}
 	}
 	report(call, code, &error);
+	vrms_ocf_said_end(&said);
 	vrms_log_close();
 	return code;
 }

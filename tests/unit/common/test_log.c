@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/log_lasting.h"
 #include "tests/unit/unit.h"
 
 static char path[] = "/tmp/vrms-test-log.XXXXXX";
@@ -96,5 +97,39 @@ START_TEST(long_messages_keep_two_kilobytes)
 }
 END_TEST
 
-UNIT_MAIN("log", lines_look_like_pacemakers, a_message_is_one_line, debug_lines_only_when_asked,
-	  debug_lines_when_asked, long_messages_keep_two_kilobytes)
+START_TEST(a_line_comes_again_after_an_hour_with_its_count)
+{
+	struct vrms_repeats repeats = {0};
+
+	ck_assert_uint_eq(vrms_repeats_take(&repeats, "LUN 1 stalls for 5 ms", 0), 1);
+	for (int64_t ms = 10000; ms < 3600000; ms += 10000) {
+		ck_assert_uint_eq(vrms_repeats_take(&repeats, "LUN 1 stalls for 70.5 ms", ms), 0);
+	}
+	ck_assert_uint_eq(vrms_repeats_take(&repeats, "LUN 2 stalls for 5 ms", 3599999), 1);
+	ck_assert_uint_eq(vrms_repeats_take(&repeats, "LUN 1 stalls for 5 ms", 3600000), 360);
+	ck_assert(vrms_repeats_keep_since(&repeats, 3600000));
+	ck_assert_uint_eq(vrms_repeats_take(&repeats, "LUN 1 stalls for 5 ms", 3600001), 0);
+	ck_assert_uint_eq(vrms_repeats_take(&repeats, "LUN 2 stalls for 5 ms", 3600001), 1);
+}
+END_TEST
+
+START_TEST(trouble_that_comes_and_goes_is_three_lines)
+{
+	struct vrms_log_trouble trouble = {0};
+
+	open_log("0");
+	for (int i = 0; i < 100; i++) {
+		vrms_log_no_trouble(&trouble, "well");
+		vrms_log_trouble(&trouble, "late");
+		vrms_log_trouble(&trouble, "late");
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = close_log();
+
+	assert_matches(text, "^[^\n]*late\n[^\n]*well\n[^\n]*late\n$");
+}
+END_TEST
+
+UNIT_MAIN("log", a_line_comes_again_after_an_hour_with_its_count,
+	  trouble_that_comes_and_goes_is_three_lines, lines_look_like_pacemakers,
+	  a_message_is_one_line, debug_lines_only_when_asked, debug_lines_when_asked,
+	  long_messages_keep_two_kilobytes)
