@@ -26,6 +26,7 @@ struct vrms_cli {
 	int64_t level, threads, lock_wait_ms, timeout_ms, keep[VRMS_KEEP_COUNT], live_pct;
 	bool encrypt, fast, self_contained, json, dry_run, overwrite, only_new, chain, force,
 	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage, is_kept;
+	bool nagios;
 	char **arguments;
 	int argument_count;
 	const atomic_bool *stop;

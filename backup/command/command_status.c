@@ -16,6 +16,9 @@
 
 enum { EXIT_ALARMS = 3 };
 
+/* Source: Monitoring Plugins Development Guidelines, "Plugin Return Codes". */
+enum level { LEVEL_OK, LEVEL_WARNING, LEVEL_CRITICAL, LEVEL_UNKNOWN };
+
 struct report {
 	const struct vrms_policy_world *world;
 	const struct vrms_point_list *list; /* of all VMs */
@@ -23,6 +26,8 @@ struct report {
 	json_t *rows; /* NULL: for people */
 	int64_t now_s;
 	size_t alarm_count, row_count;
+	enum level level; /* with --nagios: of the first of the worst alarms */
+	char worst[400];
 };
 
 /* One VM. */
@@ -222,6 +227,41 @@ static int row_json(const struct report *report, const struct row *row)
 	return value != NULL && json_array_append_new(report->rows, value) == 0 ? 0 : -ENOMEM;
 }
 
+static void note_worst(struct report *report, const char *name, uint32_t alarms)
+{
+	for (int i = 0; i < VRMS_STATUS_ALARM_COUNT; i++) {
+		enum level level =
+		    vrms_status_is_critical(1U << i) ? LEVEL_CRITICAL : LEVEL_WARNING;
+
+		if ((alarms & 1U << i) != 0 && level > report->level) {
+			report->level = level;
+			snprintf(report->worst, sizeof(report->worst), "%.255s: %s", name,
+				 vrms_status_alarm_text((enum vrms_status_alarm)i));
+		}
+	}
+}
+
+/* Without the end of the line.  A '|' would begin the figures. */
+static void print_level(enum level level, const char *text)
+{
+	static const char *const words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+
+	printf("VRMS BACKUP %s - ", words[level]);
+	for (const char *at = text; *at != '\0'; at++) {
+		putchar(*at == '|' || (unsigned char)*at < ' ' ? '?' : *at);
+	}
+}
+
+static int print_worst(struct report *report)
+{
+	if (report->list->damaged_count > 0) {
+		note_worst(report, report->list->damaged[0], 1U << VRMS_STATUS_DAMAGED);
+	}
+	print_level(report->level, report->level == LEVEL_OK ? "no alarms" : report->worst);
+	printf(" | vms=%zu alarms=%zu\n", report->row_count, report->alarm_count);
+	return (int)report->level;
+}
+
 static int report_vm(struct report *report, const char *vm, const struct vrms_point *points,
 		     size_t count, struct vrms_error *error)
 {
@@ -234,6 +274,10 @@ static int report_vm(struct report *report, const char *vm, const struct vrms_po
 	fill_row(report, &row);
 	report->row_count++;
 	report->alarm_count += row.alarms != 0;
+	if (cli->nagios) {
+		note_worst(report, vm, row.alarms);
+		return 0;
+	}
 	if (report->rows == NULL) {
 		print_row(report, &row);
 		return 0;
@@ -284,7 +328,7 @@ static int report_all(struct report *report, struct vrms_error *error)
 	return rc;
 }
 
-int vrms_command_status(const struct vrms_cli *cli, struct vrms_error *error)
+static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
@@ -310,7 +354,7 @@ int vrms_command_status(const struct vrms_cli *cli, struct vrms_error *error)
 		return rc;
 	}
 	report.record = record;
-	if (rows == NULL) {
+	if (rows == NULL && !cli->nagios) {
 		printf("%-20s %6s %-8s %-11s %10s %10s %-8s %-8s %s\n", "VM", "POINTS", "AGE",
 		       "CONSISTENCY", "DISKS", "STORED", "VERIFIED", "TESTED", "STATE");
 	}
@@ -321,9 +365,26 @@ int vrms_command_status(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	vrms_cli_tell_damaged(&list);
 	report.alarm_count += list.damaged_count;
+	if (rc == 0 && cli->nagios) {
+		return print_worst(&report);
+	}
 	if (rc == 0 && rows != NULL) {
 		json_dumpf(rows, stdout, JSON_INDENT(1));
 		printf("\n");
 	}
 	return rc < 0 ? rc : report.alarm_count > 0 ? EXIT_ALARMS : 0;
+}
+
+int vrms_command_status(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	int rc = cli->nagios && cli->json
+		     ? vrms_error_set(error, -EINVAL, "give --nagios or --json, not both")
+		     : tell_status(cli, error);
+
+	if (rc >= 0 || !cli->nagios) {
+		return rc;
+	}
+	print_level(LEVEL_UNKNOWN, error->text);
+	putchar('\n');
+	return LEVEL_UNKNOWN;
 }

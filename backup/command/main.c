@@ -27,6 +27,10 @@ static const char *const formats[] = {"qcow2", "raw", NULL};
 
 static const struct vrms_param options[] = {
     {.name = "json", FLAG(json), .shortdesc = "print JSON"},
+    {.name = "nagios",
+     FLAG(nagios),
+     .later = true,
+     .shortdesc = "one line; exit status 0 good, 1 warning, 2 critical, 3 unknown"},
     {.name = "encrypt", FLAG(encrypt), .shortdesc = "encrypt with AES-256-GCM; needs a key"},
     {.name = "fast", FLAG(fast), .shortdesc = "hash with XXH3-128 and compress with zstd -2"},
     {.name = "hash",
@@ -309,7 +313,7 @@ static const struct vrms_command commands[] = {
     {"schedule", "run|next|install-timers", "Take the backups that the policies have due",
      .run = run_schedule, OPTIONS("config connect scratch dry-run json output")},
     {"status", "[VM]", "Ages, sizes, verification and alarms per VM", .run = run_status,
-     OPTIONS("config connect json")},
+     OPTIONS("config connect json nagios")},
     {"stats", "", "Sizes and savings", .run = run_stats, OPTIONS("json")},
     {"rekey", "", "Replace the key", .run = run_rekey, OPTIONS("new-key-file new-key-command")},
     {"unlock", "", "Remove the locks of the dead; with --force all locks", .run = run_unlock,

@@ -23,6 +23,15 @@ const char *vrms_status_alarm_text(enum vrms_status_alarm alarm)
 	return texts[alarm];
 }
 
+bool vrms_status_is_critical(uint32_t alarms)
+{
+	const uint32_t warnings = 1U << VRMS_STATUS_PRUNE_LATE | 1U << VRMS_STATUS_FAILED |
+				  1U << VRMS_STATUS_CONSISTENCY | 1U << VRMS_STATUS_VERIFY_OLD |
+				  1U << VRMS_STATUS_TEST_OLD;
+
+	return (alarms & ~warnings) != 0;
+}
+
 static uint32_t when(bool is_so, enum vrms_status_alarm alarm)
 {
 	return is_so ? 1U << alarm : 0;

@@ -50,6 +50,9 @@ struct vrms_status_facts {
 /* Bit i: alarm i.  policy: NULL for a VM without one, of which only damage is told. */
 uint32_t vrms_status_judge(const struct vrms_policy *policy, const struct vrms_status_facts *facts);
 
+/* Does one of these alarms mean that a restore would fail, or bring back too old a state? */
+bool vrms_status_is_critical(uint32_t alarms);
+
 const char *vrms_status_alarm_name(enum vrms_status_alarm alarm);
 const char *vrms_status_alarm_text(enum vrms_status_alarm alarm);
 

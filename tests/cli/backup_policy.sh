@@ -50,11 +50,16 @@ qemu-img create -q -f qcow2 "$work/vda.qcow2" 16M
 # Nothing yet: both VMs are told of.
 status 3
 grep -q "there is no backup" "$work/out" || fail "a missing backup is not told"
+status 2 --nagios
+[ "$(cat "$work/out")" = "VRMS BACKUP CRITICAL - vm1: there is no backup | vms=2 alarms=2" ] || fail "not the one line"
+status 3 --nagios --repository "$work/none"
+grep -q "^VRMS BACKUP UNKNOWN - .*none" "$work/out" || fail "the monitor is not told why"
 
 for vm in vm1 vm2; do
 	"$backup" take "$vm" --repository "$work/repository" --image "vda=$work/vda.qcow2" >/dev/null
 done
 status 0
+status 0 --nagios
 status 0 --json
 [ "$(alarms vm1)" = "" ] || fail "vm1 has alarms"
 [ "$(jq length "$work/out")" = 2 ] || fail "not two VMs"
