@@ -42,6 +42,11 @@ struct vrms_agree *vrms_agree_new(const struct vrms_agree_config *config)
 	return agree;
 }
 
+void vrms_agree_set_floor(struct vrms_agree *agree, int64_t floor_ms)
+{
+	agree->config.floor_ms = floor_ms;
+}
+
 void vrms_agree_free(struct vrms_agree *agree)
 {
 	free(agree);

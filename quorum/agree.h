@@ -109,6 +109,9 @@ struct vrms_agree *vrms_agree_new(const struct vrms_agree_config *config);
 void vrms_agree_free(struct vrms_agree *agree); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_agree *, vrms_agree_free);
 
+/* Another floor_ms from the next step on. */
+void vrms_agree_set_floor(struct vrms_agree *agree, int64_t floor_ms);
+
 void vrms_agree_step(struct vrms_agree *agree, const struct vrms_agree_event *event,
 		     struct vrms_agree_plan *plan);
 

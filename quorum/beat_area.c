@@ -293,7 +293,7 @@ static int read_header(struct vrms_beat_area *san, const char *cluster, struct v
 }
 
 int vrms_beat_area_open(const char *path, const char *cluster, bool for_writing,
-		  struct vrms_beat_area **ret_san, struct vrms_error *error)
+			struct vrms_beat_area **ret_san, struct vrms_error *error)
 {
 	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = calloc(1, sizeof(*san));
 
@@ -341,7 +341,8 @@ static enum vrms_slot_state decode_slot(const struct vrms_beat_area *san, const 
 		   : VRMS_SLOT_FOREIGN;
 }
 
-int vrms_beat_area_read(struct vrms_beat_area *san, struct vrms_beat_area_view *view, struct vrms_error *error)
+int vrms_beat_area_read(struct vrms_beat_area *san, struct vrms_beat_area_view *view,
+			struct vrms_error *error)
 {
 	uint32_t block_bytes = san->header.block_bytes;
 	struct vrms_beat_header header;
@@ -368,8 +369,8 @@ int vrms_beat_area_read(struct vrms_beat_area *san, struct vrms_beat_area_view *
 	return 0;
 }
 
-int vrms_beat_area_find_slot(const struct vrms_beat_area_view *view, uint32_t node_id, unsigned *ret_slot,
-		       struct vrms_error *error)
+int vrms_beat_area_find_slot(const struct vrms_beat_area_view *view, uint32_t node_id,
+			     unsigned *ret_slot, struct vrms_error *error)
 {
 	unsigned free_slot = VRMS_BEAT_SLOTS;
 
@@ -393,7 +394,7 @@ int vrms_beat_area_find_slot(const struct vrms_beat_area_view *view, uint32_t no
 }
 
 int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_beat *beat,
-		   int64_t *ret_latency_us, struct vrms_error *error)
+			 int64_t *ret_latency_us, struct vrms_error *error)
 {
 	uint32_t block_bytes = san->header.block_bytes;
 
@@ -414,4 +415,14 @@ int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_
 	}
 	*ret_latency_us = now_us() - begin_us;
 	return 0;
+}
+
+int vrms_beat_area_clear(struct vrms_beat_area *san, unsigned slot, struct vrms_error *error)
+{
+	uint32_t bytes = san->header.block_bytes;
+
+	memset(san->block, 0, bytes);
+	return write_all(san->fd, san->path,
+			 (struct piece){san->block, bytes, (off_t)bytes * (1 + (off_t)slot)},
+			 error);
 }

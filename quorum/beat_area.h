@@ -1,5 +1,5 @@
-/* beat_area.h - the beat area on a LUN, a partition or a file: O_DIRECT, one write a beat, one read for
- * all.
+/* beat_area.h - the beat area on a LUN, a partition or a file: O_DIRECT, one write a beat, one read
+ * for all.
  *
  * Not thread-safe: one handle belongs to one thread.  Reads and writes may
  * block for as long as the storage does; who cannot wait uses a thread or a
@@ -31,7 +31,7 @@ uint64_t vrms_beat_area_bytes(uint32_t block_bytes);
  * device is mounted or held by the device mapper; -ENOSPC: too small; -EINVAL.
  */
 VRMS_MUST_CHECK int vrms_beat_area_init(const char *path, const char *cluster, bool force,
-				  struct vrms_error *error);
+					struct vrms_error *error);
 
 /* Opens an area.
  *
@@ -40,7 +40,7 @@ VRMS_MUST_CHECK int vrms_beat_area_init(const char *path, const char *cluster, b
  * -errno.
  */
 VRMS_MUST_CHECK int vrms_beat_area_open(const char *path, const char *cluster, bool for_writing,
-				  struct vrms_beat_area **ret_san, struct vrms_error *error);
+					struct vrms_beat_area **ret_san, struct vrms_error *error);
 void vrms_beat_area_free(struct vrms_beat_area *san); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_beat_area *, vrms_beat_area_free);
 
@@ -62,19 +62,25 @@ struct vrms_beat_area_view {
 /* Reads header and all slots in one I/O.  The header must be the one of _open(): -ESTALE when the
  * area was made anew meanwhile.
  */
-VRMS_MUST_CHECK int vrms_beat_area_read(struct vrms_beat_area *san, struct vrms_beat_area_view *view,
-				  struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_beat_area_read(struct vrms_beat_area *san,
+					struct vrms_beat_area_view *view, struct vrms_error *error);
 
 /* Finds the slot of a node, or the one it should take.
  *
  * Its own (by node id) first, else the first that holds no valid beat.  -ENOSPC: all 64 are
  * taken by others.
  */
-VRMS_MUST_CHECK int vrms_beat_area_find_slot(const struct vrms_beat_area_view *view, uint32_t node_id,
-				       unsigned *ret_slot, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_beat_area_find_slot(const struct vrms_beat_area_view *view,
+					     uint32_t node_id, unsigned *ret_slot,
+					     struct vrms_error *error);
 
 /* Writes a beat into a slot; fills in area id.  ret_latency_us: how long it took. */
-VRMS_MUST_CHECK int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_beat *beat,
-				   int64_t *ret_latency_us, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot,
+					 struct vrms_beat *beat, int64_t *ret_latency_us,
+					 struct vrms_error *error);
+
+/* Makes a slot free.  A node that still beats takes one again with its next beat. */
+VRMS_MUST_CHECK int vrms_beat_area_clear(struct vrms_beat_area *san, unsigned slot,
+					 struct vrms_error *error);
 
 #endif

@@ -18,7 +18,7 @@ void vrms_daemon_record(struct vrms_daemon *daemon, const char *event, json_t *f
 		json_decref(fields);
 		return;
 	}
-	/* A full disk must not stop the daemon; the gap in "seq" tells of it. */
+	/* A full disk must not stop the daemon; quorum/upkeep.c tells of it. */
 	(void)vrms_journal_write(daemon->journal, vrms_daemon_now_ms(), event, fields);
 }
 
@@ -37,7 +37,8 @@ static void apply(struct vrms_daemon *daemon, const struct vrms_agree_step *step
 	}
 	daemon->expected_ms = step->token_ms;
 	if (vrms_corosync_apply_token(daemon->cluster, step->token_ms, &error) < 0) {
-		vrms_log(LOG_WARNING, "token %" PRId64 " ms: %s", step->token_ms, error.text);
+		vrms_log_trouble(&daemon->upkeep.token, "token %" PRId64 " ms: %s", step->token_ms,
+				 error.text);
 		return;
 	}
 	vrms_log(LOG_NOTICE, "token %" PRId64 " ms (was %" PRId64 "): %s", step->token_ms, from_ms,
@@ -76,7 +77,8 @@ static void send(struct vrms_daemon *daemon, const struct vrms_agree_step *step)
 		};
 	}
 	if (vrms_corosync_send(daemon->cluster, &message) < 0) {
-		vrms_log(LOG_WARNING, "corosync does not take messages: one is lost");
+		vrms_log_trouble(&daemon->upkeep.messages,
+				 "corosync does not take messages: one is lost");
 	}
 }
 
@@ -101,12 +103,12 @@ void vrms_daemon_feed_agree(struct vrms_daemon *daemon, struct vrms_agree_event 
 void vrms_daemon_tell_need(struct vrms_daemon *daemon)
 {
 	vrms_daemon_feed_agree(
-	    daemon, (struct vrms_agree_event){
-			.kind = VRMS_AGREE_OWN,
-			.report = {.need_ms = daemon->need.token_ms,
-				   .configured_ms = daemon->configured_ms,
-				   .observes = daemon->mode == VRMS_SETTINGS_TUNING_OBSERVE,
-				   .reason = daemon->need.reason}});
+	    daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_OWN,
+					      .report = {.need_ms = daemon->need.token_ms,
+							 .configured_ms = daemon->configured_ms,
+							 .observes = daemon->mode ==
+								     VRMS_SETTINGS_TUNING_OBSERVE,
+							 .reason = daemon->need.reason}});
 }
 
 void vrms_daemon_feed_tuner(struct vrms_daemon *daemon, struct vrms_tuner_event event)
@@ -131,22 +133,33 @@ void vrms_daemon_feed_tuner(struct vrms_daemon *daemon, struct vrms_tuner_event 
 	vrms_daemon_tell_need(daemon);
 }
 
+/* An attempt that takes long after one that failed is the same outage. */
+static const char *word_of_beats(const struct vrms_beater_state *state, bool are_late)
+{
+	if (!state->is_open && state->error.text[0] != '\0') {
+		return "failed";
+	}
+	return are_late ? "late" : state->is_contested ? "contested" : state->is_open ? "open" : "";
+}
+
 /* Says what has changed since the last look; the state itself is for `vrms status`. */
 static void compare_beats(struct vrms_daemon *daemon, const struct vrms_beater_state *now,
 			  bool are_late)
 {
 	const struct vrms_beater_state *old = &daemon->beats;
+	const char *state = word_of_beats(now, are_late);
 
-	if (are_late != daemon->beats_are_late || now->is_open != old->is_open ||
-	    now->is_contested != old->is_contested ||
+	if (state[0] == '\0') {
+		return; /* the first attempt is under way */
+	}
+	if (strcmp(state, "open") == 0) {
+		vrms_log_no_trouble(&daemon->upkeep.beats, "beats: open again");
+	} else {
+		vrms_log_trouble(&daemon->upkeep.beats, "beats: %s%s%s", state,
+				 now->error.text[0] == '\0' ? "" : ": ", now->error.text);
+	}
+	if (strcmp(state, word_of_beats(old, daemon->beats_are_late)) != 0 ||
 	    strcmp(now->error.text, old->error.text) != 0) {
-		const char *state = are_late            ? "late"
-				    : now->is_contested ? "contested"
-				    : now->is_open      ? "open"
-							: "failed";
-
-		vrms_log(now->is_open && !are_late ? LOG_NOTICE : LOG_WARNING, "beats: %s%s%s",
-			 state, now->error.text[0] == '\0' ? "" : ": ", now->error.text);
 		vrms_daemon_record(daemon, "beats",
 				   json_pack("{s:s, s:s, s:i, s:i, s:i}", "state", state, "text",
 					     now->error.text, "slot", (int)now->slot, "write_us",

@@ -20,6 +20,7 @@
 #include "quorum/settings.h"
 #include "quorum/stall.h"
 #include "quorum/tuner.h"
+#include "quorum/upkeep.h"
 
 /* Samples of the ring wait for two and a half tokens: corosync's default is 43.3 s at 64 nodes. */
 enum { VRMS_DAEMON_PENDING_MAX = 256 };
@@ -30,13 +31,14 @@ struct vrms_daemon {
 	const struct vrms_settings *settings;
 	qb_loop_t *loop;
 	struct vrms_journal *journal;
+	struct vrms_upkeep upkeep;
 	struct vrms_ipc_server *server;
 	struct vrms_daemon_gather *gather; /* quorum/daemon_gather.h */
 	char node_name[VRMS_COROSYNC_NAME_BYTES];
 	uint64_t boot; /* digest of this host's boot id */
 
 	struct vrms_corosync *cluster; /* NULL: not connected */
-	struct vrms_agree *agree;     /* made at the first connection */
+	struct vrms_agree *agree;      /* made at the first connection */
 	struct vrms_tuner *tuner;
 	struct vrms_members *members;
 	struct vrms_stall *stall;
@@ -73,14 +75,14 @@ struct vrms_daemon {
 	enum vrms_reason held; /* why the token stays as configured */
 	int64_t held_since_ms;
 	bool is_hold_said;
-	int64_t beats_ms;                      /* when they were last in order; 0: never */
-	int64_t lost_token_ms;                 /* in force when a member was lost last */
+	int64_t beats_ms;                     /* when they were last in order; 0: never */
+	int64_t lost_token_ms;                /* in force when a member was lost last */
 	int64_t reloaded_ms, asked_reload_ms; /* corosync.conf; 0: never */
-	struct vrms_pauses *pauses;            /* NULL: not remembered */
-	bool is_virtual;                       /* this host */
-	struct vrms_vms *vms;         /* NULL: not watching machines */
-	struct vrms_plan_child *plan; /* NULL: not looking at plans */
-	int verdict_fd;               /* fence_vrms_verdict tells what it sees; -1: it cannot */
+	struct vrms_pauses *pauses;           /* NULL: not remembered */
+	bool is_virtual;                      /* this host */
+	struct vrms_vms *vms;                 /* NULL: not watching machines */
+	struct vrms_plan_child *plan;         /* NULL: not looking at plans */
+	int verdict_fd; /* fence_vrms_verdict tells what it sees; -1: it cannot */
 	bool is_leaving;
 	int64_t leave_by_ms;
 	int64_t connect_after_ms;
@@ -99,10 +101,14 @@ void vrms_daemon_feed_members(struct vrms_daemon *daemon, struct vrms_members_ev
 /* Connects to corosync when it is not connected and the time has come. */
 void vrms_daemon_connect(struct vrms_daemon *daemon);
 
+/* Hands changed settings to the cores, which keep what they have measured. */
+void vrms_daemon_retune(struct vrms_daemon *daemon);
+
 /* Has somebody else set corosync's token? */
 void vrms_daemon_check_token(struct vrms_daemon *daemon);
 
-/* The same, of corosync itself, before this daemon sets it.  True: the admin's new one counts now. */
+/* The same, of corosync itself, before this daemon sets it.  True: the admin's new one counts now.
+ */
 bool vrms_daemon_finds_foreign_token(struct vrms_daemon *daemon);
 
 /* Takes in what the thread has seen of the ring; believes what is old enough. */

@@ -320,14 +320,12 @@ static void take_pause(void *context, int64_t age_ms, uint32_t us)
 								  .value_us = us});
 }
 
-static int make_cores(struct vrms_daemon *daemon)
+static struct vrms_tuner_config tuner_config(const struct vrms_daemon *daemon)
 {
 	const struct vrms_settings *settings = daemon->settings;
 	const double year_ms = 365.25 * 86400e3;
-	struct vrms_agree_config agree = {.self = vrms_corosync_self(daemon->cluster),
-					  .floor_ms = settings->token_floor_ms,
-					  .step_timeout_ms = STEP_TIMEOUT_MS};
-	struct vrms_tuner_config tuner = {
+
+	return (struct vrms_tuner_config){
 	    .configured_ms = daemon->configured_ms,
 	    .floor_ms = settings->token_floor_ms,
 	    .load_floor_ms = settings->token_load_floor_ms,
@@ -345,13 +343,38 @@ static int make_cores(struct vrms_daemon *daemon)
 	    .sampling_us = VRMS_STALL_PERIOD_US,
 	    .source_bits = 1 << VRMS_TUNER_SCHEDULING | 1 << VRMS_TUNER_RING,
 	};
+}
+
+void vrms_daemon_retune(struct vrms_daemon *daemon)
+{
+	struct vrms_tuner_config tuner = tuner_config(daemon);
+	bool is_on = daemon->mode != VRMS_SETTINGS_TUNING_NO;
+
+	if (daemon->tuner == NULL || daemon->agree == NULL) {
+		return;
+	}
+	vrms_tuner_configure(daemon->tuner, &tuner);
+	vrms_agree_set_floor(daemon->agree, tuner.floor_ms);
+	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
+								 .value_ms = is_on});
+	vrms_daemon_check_patience(daemon);
+	vrms_daemon_tell_need(daemon);
+}
+
+static int make_cores(struct vrms_daemon *daemon)
+{
+	const struct vrms_settings *settings = daemon->settings;
+	struct vrms_agree_config agree = {.self = vrms_corosync_self(daemon->cluster),
+					  .floor_ms = settings->token_floor_ms,
+					  .step_timeout_ms = STEP_TIMEOUT_MS};
+	struct vrms_tuner_config tuner = tuner_config(daemon);
 
 	vrms_agree_free(daemon->agree);
 	daemon->agree = vrms_agree_new(&agree);
 	if (daemon->tuner == NULL) {
 		daemon->tuner = vrms_tuner_new(&tuner);
-		daemon->pauses = vrms_pauses_open(settings->journal, daemon->node_name, take_pause,
-						  daemon);
+		daemon->pauses =
+		    vrms_pauses_open(settings->journal, daemon->node_name, take_pause, daemon);
 	}
 	return daemon->agree == NULL || daemon->tuner == NULL ? -ENOMEM : 0;
 }
@@ -367,9 +390,10 @@ static void introduce(struct vrms_daemon *daemon)
 	vrms_daemon_take_conf(daemon);
 	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_GUARD,
 								 .value_ms = daemon->is_guarded});
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
-								 .value_ms = daemon->mode !=
-									     VRMS_SETTINGS_TUNING_NO});
+	vrms_daemon_feed_tuner(daemon,
+			       (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
+							 .value_ms = daemon->mode !=
+								     VRMS_SETTINGS_TUNING_NO});
 	vrms_daemon_check_patience(daemon);
 	vrms_daemon_tell_need(daemon);
 }
@@ -395,21 +419,20 @@ void vrms_daemon_connect(struct vrms_daemon *daemon)
 
 	rc = rc < 0 ? rc
 		    : vrms_corosync_tokens(daemon->cluster, &daemon->applied_ms,
-					  &daemon->configured_ms, &error);
+					   &daemon->configured_ms, &error);
 	rc = rc < 0 ? rc : make_cores(daemon);
 	if (rc < 0) {
-		if (daemon->connect_after_ms == 0) {
-			vrms_log(LOG_WARNING, "waiting for corosync: %s", error.text);
-		}
+		vrms_log_trouble(&daemon->upkeep.corosync, "waiting for corosync: %s", error.text);
 		vrms_corosync_free(daemon->cluster);
 		daemon->cluster = NULL;
 		daemon->connect_after_ms = vrms_daemon_now_ms() + CONNECT_EVERY_MS;
 		return;
 	}
+	daemon->upkeep.corosync = (struct vrms_log_trouble){0};
 	daemon->expected_ms = daemon->applied_ms;
 	daemon->reported_ms = 0;
 	vrms_corosync_node_name(daemon->cluster, vrms_corosync_self(daemon->cluster),
-			       daemon->node_name);
+				daemon->node_name);
 	vrms_log(LOG_NOTICE,
 		 "node %" PRIu32 " \"%s\": token %" PRId64 " ms, configured %" PRId64 " ms",
 		 vrms_corosync_self(daemon->cluster), daemon->node_name, daemon->applied_ms,

@@ -35,6 +35,7 @@ struct vrms_journal {
 	char *queue[QUEUE_MAX];
 	unsigned first, count;
 	bool is_ending;
+	struct vrms_journal_loss loss;
 
 	int fd; /* the thread's own */
 };
@@ -54,7 +55,15 @@ static void end_torn_line(int fd)
 static int open_file(struct vrms_journal *journal, struct vrms_error *error)
 {
 	const struct group *group = getgrnam(READERS);
+	char folder[4096];
 
+	journal->fd = -1;
+	snprintf(folder, sizeof(folder), "%s", journal->path);
+	int rc = vrms_file_mkdir_all(dirname(folder), 0755, error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	journal->fd = open(journal->path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 	if (journal->fd < 0) {
 		return vrms_error_errno(error, -errno, "%s", journal->path);
@@ -67,7 +76,16 @@ static int open_file(struct vrms_journal *journal, struct vrms_error *error)
 	return 0;
 }
 
-static void write_line(struct vrms_journal *journal, char *text);
+static int write_line(struct vrms_journal *journal, char *text);
+
+/* With the mutex held. */
+static void note_result(struct vrms_journal *journal, int rc)
+{
+	if (rc < 0) {
+		journal->loss.rc = rc;
+		journal->loss.count++;
+	}
+}
 
 static void *run(void *context)
 {
@@ -84,9 +102,11 @@ static void *run(void *context)
 		journal->first = (journal->first + 1) % QUEUE_MAX;
 		journal->count--;
 		pthread_mutex_unlock(&journal->mutex);
-		write_line(journal, text);
+		int rc = write_line(journal, text);
+
 		free(text);
 		pthread_mutex_lock(&journal->mutex);
+		note_result(journal, rc);
 	}
 	pthread_mutex_unlock(&journal->mutex);
 	return NULL;
@@ -110,9 +130,8 @@ int vrms_journal_open(const struct vrms_journal_config *config, struct vrms_jour
 		      struct vrms_error *error)
 {
 	struct vrms_journal *journal VRMS_CLEANUP(vrms_journal_freep) = calloc(1, sizeof(*journal));
-	char *folder VRMS_CLEANUP(vrms_freep) = strdup(config->path);
 
-	if (journal == NULL || folder == NULL) {
+	if (journal == NULL) {
 		return vrms_error_set(error, -ENOMEM, "%s: out of memory", config->path);
 	}
 	journal->fd = -1;
@@ -123,9 +142,8 @@ int vrms_journal_open(const struct vrms_journal_config *config, struct vrms_jour
 	if (journal->path == NULL || journal->node == NULL) {
 		return vrms_error_set(error, -ENOMEM, "%s: out of memory", config->path);
 	}
-	int rc = vrms_file_mkdir_all(dirname(folder), 0755, error);
+	int rc = open_file(journal, error);
 
-	rc = rc < 0 ? rc : open_file(journal, error);
 	rc = rc < 0 ? rc : start_thread(journal, error);
 	if (rc < 0) {
 		return rc;
@@ -163,13 +181,13 @@ void vrms_journal_free(struct vrms_journal *journal)
 }
 
 /* Old ones move up by one; the last falls off.  A failure leaves a larger file, nothing worse. */
-static void rotate(struct vrms_journal *journal)
+static int rotate(struct vrms_journal *journal)
 {
 	struct stat status;
 	char from[4096], to[4096];
 
 	if (fstat(journal->fd, &status) < 0 || (uint64_t)status.st_size < journal->size_max) {
-		return;
+		return 0;
 	}
 	for (unsigned number = journal->keep; number > 0; number--) {
 		snprintf(to, sizeof(to), "%s.%u", journal->path, number);
@@ -181,7 +199,7 @@ static void rotate(struct vrms_journal *journal)
 		(void)rename(from, to);
 	}
 	vrms_closep(&journal->fd);
-	(void)open_file(journal, NULL);
+	return open_file(journal, NULL);
 }
 
 static void format_wall(char text[WALL_BYTES])
@@ -219,7 +237,9 @@ int vrms_journal_write(struct vrms_journal *journal, int64_t now_ms, const char 
 	pthread_mutex_lock(&journal->mutex);
 	bool is_full = journal->count == QUEUE_MAX;
 
-	if (!is_full) {
+	if (is_full) {
+		note_result(journal, -ENOBUFS);
+	} else {
 		journal->queue[(journal->first + journal->count++) % QUEUE_MAX] = VRMS_TAKE(text);
 		pthread_cond_signal(&journal->wake);
 	}
@@ -227,16 +247,39 @@ int vrms_journal_write(struct vrms_journal *journal, int64_t now_ms, const char 
 	return is_full ? -ENOBUFS : 0;
 }
 
+struct vrms_journal_loss vrms_journal_loss(struct vrms_journal *journal)
+{
+	pthread_mutex_lock(&journal->mutex);
+	struct vrms_journal_loss loss = journal->loss;
+
+	pthread_mutex_unlock(&journal->mutex);
+	return loss;
+}
+
+/* logrotate, or an admin who needs the space, may have renamed or removed the file. */
+static int follow_name(struct vrms_journal *journal)
+{
+	struct stat ours, named;
+
+	if (fstat(journal->fd, &ours) == 0 && stat(journal->path, &named) == 0 &&
+	    ours.st_dev == named.st_dev && ours.st_ino == named.st_ino) {
+		return 0;
+	}
+	vrms_closep(&journal->fd);
+	return open_file(journal, NULL);
+}
+
 /* A failure loses the line: its number shows.  The part of it that a full disk took is taken back,
  * or it would spoil the next one. */
-static void write_line(struct vrms_journal *journal, char *text)
+static int write_line(struct vrms_journal *journal, char *text)
 {
 	size_t length = strlen(text);
 	struct stat status;
+	int rc = follow_name(journal);
 
-	rotate(journal);
-	if (journal->fd < 0 && open_file(journal, NULL) < 0) {
-		return;
+	rc = rc < 0 ? rc : rotate(journal);
+	if (rc < 0) {
+		return rc;
 	}
 	text[length] = '\n'; /* over the NUL: one write, so that lines never mix */
 	ssize_t put = write(journal->fd, text, length + 1);
@@ -244,4 +287,5 @@ static void write_line(struct vrms_journal *journal, char *text)
 	if (put > 0 && (size_t)put <= length && fstat(journal->fd, &status) == 0) {
 		(void)!ftruncate(journal->fd, status.st_size - put);
 	}
+	return put < 0 ? -errno : (size_t)put <= length ? -ENOSPC : 0;
 }

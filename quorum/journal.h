@@ -46,4 +46,12 @@ VRMS_DEFINE_CLEANUP(struct vrms_journal *, vrms_journal_free);
 int vrms_journal_write(struct vrms_journal *journal, int64_t now_ms, const char *event,
 		       json_t *fields);
 
+struct vrms_journal_loss {
+	uint64_t count; /* of all lines that were not written */
+	int rc;         /* why the last of them was not, a negative errno */
+};
+
+/* Never waits for the disk. */
+struct vrms_journal_loss vrms_journal_loss(struct vrms_journal *journal);
+
 #endif

@@ -108,6 +108,7 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/settings_print.c \
 	quorum/stall.c quorum/stall.h \
 	quorum/totem.c quorum/totem.h \
+	quorum/upkeep.c quorum/upkeep.h \
 	quorum/vm_row.c quorum/vm_row.h \
 	quorum/vms.c quorum/vms.h
 quorum_libvrms_quorum_daemon_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"' \

@@ -236,8 +236,8 @@ void vrms_plan_child_tick(struct vrms_daemon *daemon)
 	case VRMS_KEEPER_BEGIN:
 		rc = begin(plan, writes);
 		if (rc < 0) {
-			vrms_log(LOG_WARNING, "plan: %s/vrms: %s", VRMS_BINDIR,
-				 strerrordesc_np(-rc));
+			vrms_log_trouble(&daemon->upkeep.plan, "plan: %s/vrms: %s", VRMS_BINDIR,
+					 strerrordesc_np(-rc));
 			vrms_keeper_ended(&plan->keeper);
 		}
 		return;

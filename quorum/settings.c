@@ -21,34 +21,39 @@ static const char *const plan_words[] = {"off", "advise", "keep", NULL};
 static const struct vrms_param table[] = {
     {
 	.name = "tuning",
+	.reloadable = true,
 	.type = VRMS_PARAM_CHOICE,
 	.offset = FIELD(tuning, int),
 	.choices = tuning_words,
 	.fallback = "yes",
 	.shortdesc = "Tune corosync's token: yes, observe, always or no",
-	.longdesc = "With yes, the token is shortened where that costs hosts that live nothing: they "
-		    "write beats to the SAN (beat_device), each fencing level begins with "
-		    "fence_vrms_verdict, whose grace is as long as the configured token takes to "
-		    "notice a loss, and no-quorum-policy is freeze. vrms status says what is missing "
-		    "and which line to write. With observe, a node measures and shows what it would "
-		    "do, and does as the others do when one of them tunes. With always, measurements "
-		    "alone decide: a network that is away for two seconds may then cost machines. "
-		    "With no, every node of the cluster keeps the token of corosync.conf.",
+	.longdesc =
+	    "With yes, the token is shortened where that costs hosts that live nothing: they "
+	    "write beats to the SAN (beat_device), each fencing level begins with "
+	    "fence_vrms_verdict, whose grace is as long as the configured token takes to "
+	    "notice a loss, and no-quorum-policy is freeze. vrms status says what is missing "
+	    "and which line to write. With observe, a node measures and shows what it would "
+	    "do, and does as the others do when one of them tunes. With always, measurements "
+	    "alone decide: a network that is away for two seconds may then cost machines. "
+	    "With no, every node of the cluster keeps the token of corosync.conf.",
     },
     {
 	.name = "longest_pause",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(longest_pause_ms, int64_t),
 	.fallback = "0",
 	.minimum = 0,
 	.maximum = 600000,
 	.shortdesc = "Longest pause that a host must survive",
-	.longdesc = "For hosts that are virtual machines themselves and stand still while they are "
-		    "moved, saved or backed up: their beats stand still, too, so only the token can "
-		    "bear it. Pauses of the last four weeks are remembered and borne without it.",
+	.longdesc =
+	    "For hosts that are virtual machines themselves and stand still while they are "
+	    "moved, saved or backed up: their beats stand still, too, so only the token can "
+	    "bear it. Pauses of the last four weeks are remembered and borne without it.",
     },
     {
 	.name = "token_floor",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(token_floor_ms, int64_t),
 	.fallback = "200ms",
@@ -59,6 +64,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "token_load_floor",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(token_load_floor_ms, int64_t),
 	.fallback = "1s",
@@ -69,6 +75,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "warmup",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(warmup_ms, int64_t),
 	.fallback = "45s",
@@ -79,6 +86,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "shorten_after",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(shorten_after_ms, int64_t),
 	.fallback = "15s",
@@ -89,6 +97,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "hysteresis",
+	.reloadable = true,
 	.type = VRMS_PARAM_INTEGER,
 	.offset = FIELD(hysteresis_pct, int64_t),
 	.fallback = "15",
@@ -99,6 +108,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "false_loss_every",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(false_loss_every_ms, int64_t),
 	.fallback = "87660h",
@@ -109,6 +119,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "false_loss_start",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(false_loss_start_ms, int64_t),
 	.fallback = "720h",
@@ -121,17 +132,20 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "second_opinion",
+	.reloadable = true,
 	.type = VRMS_PARAM_BOOLEAN,
 	.offset = FIELD(second_opinion, bool),
 	.fallback = "no",
 	.shortdesc = "fence_vrms_verdict stands before the fence devices",
-	.longdesc = "vrmsd sees that in the CIB; yes says it where vm_watch is no. Say it only when "
-		    "each level of this node's fencing topology begins with it: then a live node "
-		    "that is dropped comes back without a reboot, and false_loss_every_guarded is "
-		    "the budget, as long as this node's beats are written.",
+	.longdesc =
+	    "vrmsd sees that in the CIB; yes says it where vm_watch is no. Say it only when "
+	    "each level of this node's fencing topology begins with it: then a live node "
+	    "that is dropped comes back without a reboot, and false_loss_every_guarded is "
+	    "the budget, as long as this node's beats are written.",
     },
     {
 	.name = "false_loss_every_guarded",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(false_loss_every_guarded_ms, int64_t),
 	.fallback = "720h",
@@ -142,6 +156,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "disturbance_every",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(disturbance_every_ms, int64_t),
 	.fallback = "1h",
@@ -153,6 +168,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "probe_interval",
+	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(probe_interval_ms, int64_t),
 	.fallback = "3s",

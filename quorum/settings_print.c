@@ -13,14 +13,15 @@ void vrms_settings_print_example(void)
 	puts("# " VRMS_SETTINGS_PATH " - settings of vrmsd(8); every one has a default.\n"
 	     "# The same file on every node.");
 	for (size_t i = 0; i < count; i++) {
-		/* Nothing surprising for who installs it: it measures and shows until he says yes. */
+		/* Nothing surprising for who installs it: it measures and shows until he says yes.
+		 */
 		bool is_first = strcmp(table[i].name, "tuning") == 0;
 
 		printf("\n# %s.\n# %s\n%s%s = %s\n", table[i].shortdesc, table[i].longdesc,
 		       is_first ? "" : "#", table[i].name,
-		       is_first                     ? "observe"
+		       is_first                    ? "observe"
 		       : table[i].fallback != NULL ? table[i].fallback
-						    : "");
+						   : "");
 	}
 }
 
@@ -66,6 +67,9 @@ void vrms_settings_print_man(void)
 		print_sentences(table[i].longdesc);
 		if (table[i].fallback != NULL) {
 			printf("Default: %s.\n", table[i].fallback);
+		}
+		if (table[i].reloadable) {
+			puts("A reload changes it in place.");
 		}
 	}
 	puts(".El\n"

@@ -101,6 +101,12 @@ struct vrms_tuner *vrms_tuner_new(const struct vrms_tuner_config *config)
 	return VRMS_TAKE(tuner);
 }
 
+void vrms_tuner_configure(struct vrms_tuner *tuner, const struct vrms_tuner_config *config)
+{
+	tuner->config = *config;
+	tuner->fitted_ms = 0;
+}
+
 void vrms_tuner_free(struct vrms_tuner *tuner)
 {
 	if (tuner == NULL) {

@@ -174,6 +174,9 @@ struct vrms_tuner *vrms_tuner_new(const struct vrms_tuner_config *config);
 void vrms_tuner_free(struct vrms_tuner *tuner); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_tuner *, vrms_tuner_free);
 
+/* Other limits and budgets from the next step on; what was measured stays. */
+void vrms_tuner_configure(struct vrms_tuner *tuner, const struct vrms_tuner_config *config);
+
 /* Takes in one event and says what this node needs from now on. */
 void vrms_tuner_step(struct vrms_tuner *tuner, const struct vrms_tuner_event *event,
 		     struct vrms_tuner_need *need);

@@ -253,7 +253,7 @@ static int32_t on_words(int32_t fd, int32_t revents, void *context)
 		vrms_vms_take_word(daemon, &word);
 	}
 	if (rc != -EAGAIN) {
-		vrms_log(LOG_WARNING, "vm-watch has ended; starting it again");
+		vrms_log_trouble(&daemon->upkeep.helper, "vm-watch has ended; starting it again");
 		vrms_daemon_record(daemon, "vm-watch", json_pack("{s:s}", "state", "ended"));
 		end_helper(daemon);
 	}
@@ -268,19 +268,16 @@ static void start_helper(struct vrms_daemon *daemon)
 	vms->started_ms = vrms_daemon_now_ms();
 	if (vrms_vm_line_start(VRMS_LIBEXECDIR "/vm-watch", daemon->settings->hypervisor,
 			       &vms->helper, &vms->fd, &error) < 0) {
-		if (!vms->was_helper_missed) {
-			vrms_log(LOG_ERR, "VMs are not watched: %s", error.text);
-		}
-		vms->was_helper_missed = true;
+		vrms_log_trouble(&daemon->upkeep.helper, "VMs are not watched: %s", error.text);
 		vms->fd = -1;
 		vms->helper = 0;
 		return;
 	}
 	if (qb_loop_poll_add(daemon->loop, QB_LOOP_HIGH, vms->fd, POLLIN, daemon, on_words) < 0) {
-		vrms_log(LOG_ERR, "VMs are not watched: the event loop refused another file descriptor");
+		vrms_log(LOG_ERR,
+			 "VMs are not watched: the event loop refused another file descriptor");
 		end_helper(daemon);
 	}
-	vms->was_helper_missed = false;
 }
 
 /* ---- the daemon's side */

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -34,14 +35,17 @@ enum {
 	NICE = -20, /* as corosync with "priority: max" */
 	BEATER_STOP_MS = 500,
 	RESTORE_STEP_MS = 1000,
-	JOURNAL_AGAIN_MS = 2000,
+	REAP_MS = 3000,
+	REAP_STEP_MS = 20,
 };
 
 /* One daemon a process; here, where main() is. */
 static struct vrms_daemon daemon_ = {.verdict_fd = -1};
 static int64_t watchdog_ms, watchdog_last_ms;
-static int64_t tuner_last_ms, probe_last_ms, journal_last_ms;
-static bool is_journal_missed; /* which was said */
+static int64_t tuner_last_ms, probe_last_ms;
+static struct vrms_settings settings_;
+static const char *settings_path;
+static bool begins_anew; /* when it has left */
 
 static void every(qb_loop_t *loop, int64_t ms, qb_loop_timer_dispatch_fn function)
 {
@@ -77,7 +81,7 @@ static void start_beater(struct vrms_daemon *daemon)
 	struct vrms_error error;
 
 	if (vrms_beater_start(&config, &daemon->beater, &error) < 0) {
-		vrms_log(LOG_ERR, "beats: %s", error.text);
+		vrms_log_trouble(&daemon->upkeep.beats, "beats: %s", error.text);
 	}
 }
 
@@ -94,32 +98,6 @@ static void check_leaving(struct vrms_daemon *daemon, int64_t now_ms)
 	}
 }
 
-/* A full or read-only disk keeps nobody from noticing a dead host: what can be recorded, is. */
-static void open_journal(struct vrms_daemon *daemon, int64_t now_ms)
-{
-	struct vrms_journal_config config = {
-	    .path = daemon->settings->journal,
-	    .node = daemon->node_name,
-	    .size_max = (uint64_t)daemon->settings->journal_mib << 20,
-	    .keep = (unsigned)daemon->settings->journal_keep,
-	};
-	struct vrms_error error;
-
-	if (daemon->journal != NULL ||
-	    (is_journal_missed && now_ms - journal_last_ms < JOURNAL_AGAIN_MS)) {
-		return;
-	}
-	journal_last_ms = now_ms;
-	if (vrms_journal_open(&config, &daemon->journal, &error) == 0) {
-		vrms_daemon_record(daemon, "start",
-				   json_pack("{s:s, s:i}", "version", PACKAGE_VERSION, "pid",
-					     (int)getpid()));
-	} else if (!is_journal_missed) {
-		vrms_log(LOG_ERR, "nothing is recorded: %s", error.text);
-		is_journal_missed = true;
-	}
-}
-
 static void on_tick(void *context)
 {
 	struct vrms_daemon *daemon = context;
@@ -129,7 +107,7 @@ static void on_tick(void *context)
 
 	/* libqb spins for up to a millisecond before a timer is due: few timers, few ticks. */
 	every(daemon->loop, wait_ms < TICK_MS ? wait_ms : TICK_MS, on_tick);
-	open_journal(daemon, now_ms);
+	vrms_upkeep_check_journal(daemon, now_ms);
 	vrms_daemon_connect(daemon);
 	vrms_daemon_check_token(daemon);
 	if (daemon->beater == NULL && daemon->cluster != NULL &&
@@ -174,23 +152,43 @@ static int32_t on_stall(int32_t fd, int32_t revents, void *context)
 	return 0;
 }
 
-static int32_t on_signal(int32_t number, void *context)
+static void leave(struct vrms_daemon *daemon)
 {
-	struct vrms_daemon *daemon = context;
 	struct vrms_message bye = {.kind = VRMS_MESSAGE_BYE};
 
-	if (daemon->is_leaving) {
-		qb_loop_stop(daemon->loop); /* asked twice: now */
-		return 0;
-	}
-	vrms_log(LOG_NOTICE, "stopping (%s)", strsignal(number));
-	vrms_notify("STOPPING=1");
 	daemon->is_leaving = true;
 	daemon->leave_by_ms = vrms_daemon_now_ms() + LEAVE_MS;
 	if (daemon->cluster != NULL) {
 		(void)vrms_corosync_send(daemon->cluster, &bye);
 	}
 	vrms_daemon_feed_agree(daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_LEAVING});
+}
+
+static int32_t on_signal(int32_t number, void *context)
+{
+	struct vrms_daemon *daemon = context;
+
+	begins_anew = false;
+	if (daemon->is_leaving) {
+		qb_loop_stop(daemon->loop); /* asked twice: now */
+		return 0;
+	}
+	vrms_log(LOG_NOTICE, "stopping (%s)", strsignal(number));
+	vrms_notify("STOPPING=1");
+	leave(daemon);
+	return 0;
+}
+
+static int32_t on_hangup(int32_t number, void *context)
+{
+	struct vrms_daemon *daemon = context;
+
+	(void)number;
+	if (!daemon->is_leaving && vrms_upkeep_reload(daemon, &settings_, settings_path)) {
+		vrms_log(LOG_NOTICE, "beginning anew with the changed settings");
+		begins_anew = true;
+		leave(daemon);
+	}
 	return 0;
 }
 
@@ -287,6 +285,9 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 	rc = rc < 0 ? rc
 		    : qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGINT, daemon, on_signal,
 					 &handle);
+	rc = rc < 0 ? rc
+		    : qb_loop_signal_add(daemon->loop, QB_LOOP_LOW, SIGHUP, daemon, on_hangup,
+					 &handle);
 	return rc < 0 ? vrms_error_errno(error, rc, "main loop") : 0;
 }
 
@@ -333,7 +334,7 @@ static int run(const struct vrms_settings *settings)
 		}
 		return EXIT_FAILURE;
 	}
-	open_journal(&daemon_, vrms_daemon_now_ms());
+	vrms_upkeep_check_journal(&daemon_, vrms_daemon_now_ms());
 	watchdog_ms = vrms_notify_watchdog_ms();
 	if (settings->vm_watch && vrms_vms_start(&daemon_, &error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text); /* the token is tuned all the same */
@@ -344,6 +345,11 @@ static int run(const struct vrms_settings *settings)
 	on_tick(&daemon_);
 	vrms_notify("READY=1");
 	qb_loop_run(daemon_.loop);
+	if (begins_anew) { /* no loop hears a stop any more, and it must not get lost */
+		signal(SIGTERM, SIG_DFL);
+		signal(SIGINT, SIG_DFL);
+		vrms_notify("WATCHDOG=1");
+	}
 	bool is_clean = daemon_.cluster == NULL || daemon_.applied_ms == daemon_.configured_ms;
 
 	finish(&daemon_);
@@ -351,6 +357,25 @@ static int run(const struct vrms_settings *settings)
 		vrms_guardian_dismiss(guardian_fd);
 	}
 	return EXIT_SUCCESS;
+}
+
+/* Under the same pid, so that systemd sees no end.  Returns only when that fails. */
+static int begin_anew(char **argv)
+{
+	const struct sched_param ordinary = {0};
+	int64_t until_ms = vrms_daemon_now_ms() + REAP_MS;
+
+	signal(SIGHUP, SIG_IGN);
+	vrms_notify("WATCHDOG=1");
+	/* The next program would know nothing of the guardian and the helpers. */
+	while (waitpid(-1, NULL, WNOHANG) >= 0 && vrms_daemon_now_ms() < until_ms) {
+		vrms_clock_sleep_ms(vrms_clock_system(), REAP_STEP_MS);
+	}
+	(void)sched_setscheduler(0, SCHED_OTHER, &ordinary);
+	(void)close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+	execvp(argv[0], argv);
+	fprintf(stderr, "vrmsd: %s: %s\n", argv[0], strerrordesc_np(errno));
+	return EXIT_FAILURE;
 }
 
 static int restore(void)
@@ -451,7 +476,6 @@ static int take_options(int argc, char **argv, struct call *call)
 int main(int argc, char **argv)
 {
 	struct call call = {.path = VRMS_SETTINGS_PATH};
-	struct vrms_settings settings;
 	struct vrms_error error;
 	int status = take_options(argc, argv, &call);
 
@@ -464,17 +488,19 @@ int main(int argc, char **argv)
 		vrms_log_close();
 		return status;
 	}
-	if (vrms_settings_load(call.path, &settings, &error) < 0) {
+	if (vrms_settings_load(call.path, &settings_, &error) < 0) {
 		fprintf(stderr, "vrmsd: %s\n", error.text);
 		return 2;
 	}
 	if (call.is_test) {
-		vrms_settings_done(&settings);
+		vrms_settings_done(&settings_);
 		return EXIT_SUCCESS;
 	}
 	vrms_log_open("vrmsd", call.is_verbose);
-	status = run(&settings);
+	settings_path = call.path;
+	signal(SIGHUP, SIG_IGN); /* until the loop hears it */
+	status = run(&settings_);
 	vrms_log_close();
-	vrms_settings_done(&settings);
-	return status;
+	vrms_settings_done(&settings_);
+	return begins_anew ? begin_anew(argv) : status;
 }
