@@ -21,6 +21,7 @@ struct up_settings {
 	int64_t boot_delay_ms;        /* -1: not given */
 	int64_t timeout_ms;           /* 0: not given */
 	int san;                      /* index into `sans` */
+	struct vrms_texts stages_of;
 	bool without_libvirt;
 	bool with_vrmsd;
 	bool with_locks;
@@ -45,6 +46,11 @@ static const struct vrms_param up_options[] = {
      .minimum = VRMS_LAB_TOKEN_MS_MIN,
      .maximum = VRMS_LAB_TOKEN_MS_MAX,
      .shortdesc = "corosync's token time-out, with token_coefficient 0"},
+    {.name = "stage-of",
+     VRMS_LIST_IN(struct up_settings, stages_of),
+     .value = "NODE=DIR",
+     .later = true,
+     .shortdesc = "this node runs another staged version"},
     {.name = "no-libvirt",
      VRMS_FLAG_IN(struct up_settings, without_libvirt),
      .shortdesc = "nodes without libvirtd, for many of them"},
@@ -116,6 +122,8 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	vrms_lab_options_init(&options);
 	options.place = context->place;
 	options.node_count = up->node_count > 0 ? (int)up->node_count : options.node_count;
+	options.stages_of = up->stages_of.rows;
+	options.stage_of_count = up->stages_of.count;
 	options.token_ms = up->token_ms;
 	options.boot_delay_ms = up->boot_delay_ms >= 0 ? up->boot_delay_ms : options.boot_delay_ms;
 	options.timeout_ms = up->timeout_ms > 0 ? up->timeout_ms : options.timeout_ms;

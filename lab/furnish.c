@@ -140,17 +140,18 @@ static int bind_disk(const struct vrms_lab *lab, int index, struct vrms_error *e
 
 /* The stage over the installed programs: read-only, so no upper layer is needed and any
  * file system will do. */
-static int lay_stage(const struct vrms_lab *lab, struct vrms_error *error)
+static int lay_stage(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
+	const char *own = lab->setup.stage_of[index];
+	const char *stage = own[0] != '\0' ? own : lab->setup.stage;
 	char options[VRMS_LAB_DIR_SIZE + 32];
 
-	if (lab->setup.stage[0] == '\0') {
+	if (stage[0] == '\0') {
 		return 0;
 	}
-	snprintf(options, sizeof(options), "lowerdir=%s/usr:/usr", lab->setup.stage);
+	snprintf(options, sizeof(options), "lowerdir=%s/usr:/usr", stage);
 	if (mount("vrms-lab-stage", "/usr", "overlay", MS_RDONLY, options) < 0) {
-		return vrms_error_errno(error, -errno, "overlay of %s/usr on /usr",
-					lab->setup.stage);
+		return vrms_error_errno(error, -errno, "overlay of %s/usr on /usr", stage);
 	}
 	return 0;
 }
@@ -189,7 +190,7 @@ int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *e
 		return vrms_error_errno(error, -errno, "private mounts");
 	}
 	int rc = drop_namespace_mounts(error);
-	rc = rc < 0 ? rc : lay_stage(lab, error);
+	rc = rc < 0 ? rc : lay_stage(lab, index, error);
 	rc = rc < 0 ? rc : mount_filesystems(error);
 	rc = rc < 0 ? rc : cover_sysrq(error);
 	rc = rc < 0 ? rc : make_run_folders(error);

@@ -33,6 +33,8 @@ struct vrms_lab_place {
 
 struct vrms_lab_options {
 	struct vrms_lab_place place;
+	const char *const *stages_of; /* "NODE=DIR": a stage in place of the lab's */
+	size_t stage_of_count;
 	int node_count;        /* 1..VRMS_LAB_NODES_MAX */
 	int64_t token_ms;      /* 0: corosync's default; else token, with token_coefficient 0 */
 	int64_t boot_delay_ms; /* between the two halves of a power cycle, as a real machine has */

@@ -80,6 +80,37 @@ int vrms_lab_node_name_parse(const char *name, int node_count, int *ret_index,
 			      node_count);
 }
 
+static json_t *stages_json(const struct vrms_lab_setup *setup)
+{
+	json_t *stages = json_array();
+
+	for (int i = 0; i < setup->node_count && i < VRMS_LAB_NODES_MAX; i++) {
+		if (json_array_append_new(stages, json_string(setup->stage_of[i])) < 0) {
+			json_decref(stages);
+			return NULL;
+		}
+	}
+	return stages;
+}
+
+static int read_stages(const json_t *stages, struct vrms_lab_setup *setup, struct vrms_error *error)
+{
+	for (size_t i = 0; i < VRMS_LAB_NODES_MAX; i++) {
+		const char *stage = json_string_value(json_array_get(stages, i));
+
+		if (stage == NULL || stage[0] == '\0') {
+			continue;
+		}
+		int rc = vrms_lab_dir_check(stage, "stage", error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		strcpy(setup->stage_of[i], stage);
+	}
+	return 0;
+}
+
 char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 {
 	json_t *json VRMS_CLEANUP(json_decrefp) =
@@ -90,7 +121,10 @@ char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 		      setup->has_vrmsd, "iscsi", setup->has_iscsi, "locks", setup->has_locks,
 		      "shared", setup->is_shared, "no_sizes", setup->without_sizes);
 
-	return json != NULL ? json_dumps(json, JSON_INDENT(2)) : NULL;
+	if (json_object_set_new(json, "stage_of", stages_json(setup)) < 0) {
+		return NULL;
+	}
+	return json_dumps(json, JSON_INDENT(2));
 }
 
 static int check_id(const char *id, struct vrms_error *error)
@@ -182,9 +216,8 @@ int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 	setup.is_shared = is_shared != 0;
 	setup.without_sizes = without_sizes != 0;
 	int rc = check_texts(&texts, error);
-	if (rc == 0) {
-		rc = check_numbers(&setup, error);
-	}
+	rc = rc < 0 ? rc : check_numbers(&setup, error);
+	rc = rc < 0 ? rc : read_stages(json_object_get(json, "stage_of"), &setup, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -23,6 +23,7 @@ struct vrms_lab_setup {
 	char name[VRMS_LAB_NAME_MAX + 1];
 	char id[VRMS_LAB_ID_SIZE];     /* random; tells this lab's processes from another's */
 	char stage[VRMS_LAB_DIR_SIZE]; /* "": none */
+	char stage_of[VRMS_LAB_NODES_MAX][VRMS_LAB_DIR_SIZE]; /* "": the lab's */
 	int node_count;
 	int64_t token_ms; /* 0: corosync's default */
 	int64_t boot_delay_ms;

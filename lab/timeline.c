@@ -163,7 +163,8 @@ static const char *match(const struct rule *rule, const char *line)
 		return NULL;
 	}
 	marker += strlen(rule->marker);
-	return strstr(marker, rule->also) != NULL ? marker : NULL;
+	/* A start is "ok" until Pacemaker 2.1, and "OK" since 3.0. */
+	return strcasestr(marker, rule->also) != NULL ? marker : NULL;
 }
 
 /* Copies the word that stands behind `key`. */

@@ -59,6 +59,26 @@ static int check_stage(const char *stage, struct vrms_error *error)
 	return 0;
 }
 
+static int take_stage_of(const char *text, struct vrms_lab_setup *setup, struct vrms_error *error)
+{
+	const char *equals = strchr(text, '=');
+	char node[64];
+	int index = 0;
+
+	if (equals == NULL) {
+		return vrms_error_set(error, -EINVAL, "--stage-of \"%s\" is not NODE=DIR", text);
+	}
+	snprintf(node, sizeof(node), "%.*s", (int)(equals - text), text);
+	int rc = vrms_lab_node_name_parse(node, setup->node_count, &index, error);
+
+	rc = rc < 0 ? rc : check_stage(equals + 1, error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "--stage-of");
+	}
+	snprintf(setup->stage_of[index], VRMS_LAB_DIR_SIZE, "%s", equals + 1);
+	return 0;
+}
+
 /* What the options ask for; checked by the same function that reads lab.json. */
 static int make_setup(const struct vrms_lab_options *options, const char *name,
 		      struct vrms_lab_setup *ret_setup, struct vrms_error *error)
@@ -80,6 +100,9 @@ static int make_setup(const struct vrms_lab_options *options, const char *name,
 	if (rc == 0 && stage != NULL && stage[0] != '\0') {
 		rc = check_stage(stage, error);
 		snprintf(setup.stage, sizeof(setup.stage), "%s", stage);
+	}
+	for (size_t i = 0; rc == 0 && i < options->stage_of_count; i++) {
+		rc = take_stage_of(options->stages_of[i], &setup, error);
 	}
 	snprintf(setup.name, sizeof(setup.name), "%s", name);
 	char *text VRMS_CLEANUP(vrms_freep) = rc == 0 ? vrms_lab_setup_print(&setup) : NULL;

@@ -62,7 +62,7 @@ static const struct marker *find_marker(const char *line, int trial, const char 
 		const char *at = strstr(line, markers[i].first);
 
 		if (at != NULL && (markers[i].trial_bits >> trial & 1) != 0 &&
-		    strstr(at + strlen(markers[i].first), markers[i].also) != NULL) {
+		    strcasestr(at + strlen(markers[i].first), markers[i].also) != NULL) {
 			*ret_rest = at + strlen(markers[i].first);
 			return &markers[i];
 		}
