@@ -8,6 +8,7 @@ vrms_SOURCES = \
 	cli/events.c \
 	cli/gather.c cli/gather.h \
 	cli/keep.c cli/keep.h \
+	cli/leave.c cli/leave_cib.c cli/leave_cib.h \
 	cli/live.c cli/live.h \
 	cli/main.c \
 	cli/mover.c cli/mover.h \
@@ -25,6 +26,7 @@ vrms_SOURCES = \
 	cli/steer.c cli/steer.h
 vrms_LDADD  = $(QUORUM_CLIENT_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
+dist_man_MANS += cli/vrms-leave.8
 
 # bash looks for a file with the program's name.
 bashcompletiondir   = $(datadir)/bash-completion/completions

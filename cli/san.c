@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms san init, show: the area that the nodes beat in. */
+/* vrms san init, show, free: the area that the nodes beat in. */
 #include <corosync/cmap.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -7,7 +7,10 @@
 #include <string.h>
 
 #include "cli/command.h"
+#include "common/clock.h"
 #include "quorum/beat_area.h"
+
+enum { SILENT_INTERVALS = 10 }; /* before a slot is freed */
 
 struct settings {
 	const char *cluster;
@@ -92,17 +95,104 @@ static int show(const char *device, struct vrms_error *error)
 	return 0;
 }
 
+/* Does the corosync of this host have the node in its nodelist?  Source: cmap_keys(7). */
+static bool is_configured(uint32_t node_id)
+{
+	cmap_handle_t cmap;
+	bool is_there = false;
+
+	if (cmap_initialize(&cmap) != CS_OK) {
+		return false;
+	}
+	for (unsigned i = 0; i < VRMS_BEAT_SLOTS && !is_there; i++) {
+		char key[64];
+		uint32_t id;
+
+		snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", i);
+		is_there = cmap_get_uint32(cmap, key, &id) == CS_OK && id == node_id;
+	}
+	cmap_finalize(cmap);
+	return is_there;
+}
+
+/* The slot of a node, by its name or id; or a negative errno. */
+static int find_node(const struct vrms_beat_area_view *view, const char *node,
+		     struct vrms_error *error)
+{
+	int found = -ENOENT;
+
+	for (int slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
+		char id[16];
+
+		snprintf(id, sizeof(id), "%" PRIu32, view->beats[slot].node_id);
+		if (view->states[slot] != VRMS_SLOT_VALID ||
+		    (strcmp(view->beats[slot].name, node) != 0 && strcmp(id, node) != 0)) {
+			continue;
+		}
+		if (found >= 0) {
+			return vrms_error_set(error, -EINVAL,
+					      "'%s' has more than one slot: give the node's id",
+					      node);
+		}
+		found = slot;
+	}
+	return found >= 0 ? found : vrms_error_set(error, found, "'%s' has no slot", node);
+}
+
+static int free_slot(const char *device, const char *node, bool force, struct vrms_error *error)
+{
+	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
+	struct vrms_beat_area_view view = {0};
+	int rc = vrms_beat_area_open(device, NULL, true, &san, error);
+
+	rc = rc < 0 ? rc : vrms_beat_area_read(san, &view, error);
+	int slot = rc < 0 ? rc : find_node(&view, node, error);
+
+	if (slot < 0) {
+		return slot;
+	}
+	const struct vrms_beat before = view.beats[slot];
+
+	if (!force && is_configured(before.node_id)) {
+		return vrms_error_set(
+		    error, -EBUSY,
+		    "'%s' is still in corosync's nodelist; --force frees its slot "
+		    "all the same",
+		    node);
+	}
+	vrms_clock_sleep_ms(vrms_clock_system(), SILENT_INTERVALS * before.interval_ms);
+	rc = vrms_beat_area_read(san, &view, error);
+	if (rc == 0 && (view.states[slot] != VRMS_SLOT_VALID ||
+			view.beats[slot].sequence != before.sequence)) {
+		return vrms_error_set(error, -EBUSY, "'%s' still beats: stop its vrmsd first",
+				      node);
+	}
+	rc = rc < 0 ? rc : vrms_beat_area_clear(san, (unsigned)slot, error);
+	if (rc == 0) {
+		printf("%s: slot %d of node %" PRIu32 " is free\n", device, slot, before.node_id);
+	}
+	return rc;
+}
+
 static int run_san(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct settings *settings = call->settings;
+	bool frees = strcmp(call->argv[0], "free") == 0;
 
+	if (frees != (call->argc == 3)) {
+		return vrms_error_set(error, -EINVAL,
+				      "free takes DEVICE NODE; init and show take DEVICE");
+	}
+	if (frees) {
+		return free_slot(call->argv[1], call->argv[2], settings->force, error);
+	}
 	if (strcmp(call->argv[0], "init") == 0) {
 		return init(call->argv[1], settings->cluster, settings->force, error);
 	}
 	if (strcmp(call->argv[0], "show") == 0) {
 		return show(call->argv[1], error);
 	}
-	return vrms_error_set(error, -EINVAL, "'%s' is not init or show", call->argv[0]);
+	return vrms_error_set(error, -EINVAL, "'%s' is not init, show or free", call->argv[0]);
 }
 
 const struct vrms_command *vrms_san_rows(void)
@@ -114,12 +204,13 @@ const struct vrms_command *vrms_san_rows(void)
 	     .shortdesc = "with init: whose area it is; without it the name in corosync"},
 	    {.name = "force",
 	     VRMS_FLAG_IN(struct settings, force),
-	     .shortdesc = "with init: write over the present content"},
+	     .shortdesc =
+		 "with init: write over the present content; with free: also of a configured node"},
 	};
 	static const struct vrms_command rows[] = {
-	    {"san", "init|show DEVICE", "make or look at the area that the nodes beat in",
-	     .run = run_san, .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings)},
+	    {"san", "init|show|free DEVICE [NODE]",
+	     "make or look at the area that the nodes beat in", .run = run_san, .options = options,
+	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings)},
 	    {NULL},
 	};
 

@@ -19,12 +19,14 @@ CLI_TESTS = \
 	tests/cli/backup_walk.sh \
 	tests/cli/command_line.sh \
 	tests/cli/events.sh \
+	tests/cli/leave.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_fuzz.sh \
 	tests/cli/sim_html.sh \
 	tests/cli/sim_pacemaker.sh \
+	tests/cli/upkeep.sh \
 	tests/cli/verdict.sh \
 	tests/cli/vrmsd.sh
 

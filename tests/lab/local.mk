@@ -34,6 +34,7 @@ LAB_ALONE = tests/lab/tuning.sh
 # What measures for minutes; run by hand: "make check-lab-more".
 LAB_MORE_TESTS = \
 	tests/lab/calibrate.sh \
+	tests/lab/lifetime.sh \
 	tests/lab/load.sh
 
 EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \

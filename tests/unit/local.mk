@@ -27,5 +27,5 @@ EXTRA_DIST     += tests/unit/unit.h
 tests/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
 
 .PHONY: check-unit
-check-unit: all
-	+$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(UNIT_TESTS)'
+check-unit:
+	+$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(UNIT_TESTS)'

@@ -1,0 +1,72 @@
+#!/bin/sh
+# vrms leave on a CIB in a file, with Pacemaker's real cibadmin and scheduler.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+. "${srcdir:-.}/tests/cli/lib.sh"
+
+needs "crm_diff crm_simulate cibadmin xmllint" "pacemaker-cli-utils libxml2-utils"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+export CIB_shadow_dir="$work" CIB_file="$work/cib.xml" PATH="$work:$PATH"
+
+# After --refresh the history is the new agent's.
+cat >"$work/crm_resource" <<'END'
+#!/bin/sh
+[ "$1" = --refresh ] || exit 0
+[ ! -e "$CIB_file.fails" ] || exit 1
+sed '/<lrm /,/<\/lrm>/d; s/name="maintenance-mode"/name="paused"/' "$CIB_file" >"$CIB_file.new"
+crm_simulate -x "$CIB_file.new" -X >/dev/null
+sed 's/name="paused"/name="maintenance-mode"/' "$CIB_file.new" >"$CIB_file"
+END
+chmod +x "$work/crm_resource"
+
+cluster() { # CONSTRAINT
+	cat >"$CIB_file" <<END
+<cib validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration>
+<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="m" name="maintenance-mode" value="false"/>
+ <nvpair id="o" name="vrms-overcommit-cpu" value="4"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="n1"><instance_attributes id="n"><nvpair id="g" name="vrms-good" value="1"/></instance_attributes></node></nodes>
+<resources>
+ <clone id="verdicts"><primitive id="verdict" class="stonith" type="fence_vrms_verdict"/></clone>
+ <primitive id="verdict-power" class="stonith" type="fence_vrms_libvirt"/>
+ <clone id="healths"><primitive id="health" class="ocf" provider="vrms" type="NodeHealth"/></clone>
+ <template id="kind" class="ocf" provider="vrms" type="VirtualMachine"><instance_attributes id="k">
+  <nvpair id="k1" name="migrate_options" value="--p2p"/><nvpair id="k2" name="migration_tunnelled" value="yes"/>
+ </instance_attributes></template>
+ <primitive id="web" template="kind"><instance_attributes id="w">
+  <nvpair id="w1" name="migration_tls" value="true"/><nvpair id="w2" name="on_io_error" value="ignore"/>
+ </instance_attributes></primitive>
+</resources>
+<constraints>$1
+ <rsc_location id="theirs" rsc="web" node="n1" score="5"/><rsc_location id="vrms-plan-n1-1" rsc="web" node="n1" score="80"/>
+ <rsc_order id="order" first="verdict-power" then="verdicts"/>
+ <rsc_location id="set" node="n1" score="1"><resource_set id="s"><resource_ref id="healths"/></resource_set></rsc_location>
+</constraints>
+<fencing-topology><fencing-level id="l1" target="n1" index="1" devices="verdict,verdict-power"/>
+ <fencing-level id="l2" target="n1" index="2" devices="verdict"/></fencing-topology>
+</configuration><status/></cib>
+END
+	crm_simulate -x "$CIB_file" --node-up n1 -X >/dev/null
+}
+holds() { [ "$(xmllint --xpath "boolean($1)" "$CIB_file")" = true ] || fail "not so: $1"; }
+
+# A VM that would stop without an attribute keeps it.
+cluster '<rsc_location id="r" rsc="web"><rule id="r1" score="-INFINITY"><expression id="r2" attribute="vrms-good" operation="not_defined"/></rule></rsc_location>'
+expect 1 "Pacemaker would stop web" -- ./vrms leave cluster
+holds '//nvpair[@name="vrms-good"] and //template[@provider="vrms"]'
+
+cluster ''
+cp "$CIB_file" "$work/before"
+expect 2 "remove verdict" "kind: change to" "end maintenance-mode" -- ./vrms leave cluster --dry-run
+cmp "$CIB_file" "$work/before"
+expect 0 "remove verdict" -- ./vrms leave fencing
+holds 'count(//fencing-level)=1 and //fencing-level[@devices="verdict-power"] and //clone[@id="healths"]'
+
+touch "$CIB_file.fails"
+expect 1 "web: drop on_io_error" "stays in maintenance-mode" -- ./vrms leave cluster
+rm "$CIB_file.fails"
+expect 2 "end maintenance-mode" "replace verdict-power (fence_vrms_libvirt)" -- ./vrms leave cluster
+holds 'count(//constraints/*)=1 and //rsc_location[@id="theirs"] and not(//clone | //crm_config//nvpair)'
+holds '//template[@type="VirtualDomain"]//nvpair[@value="--p2p --tunnelled"]'
+holds '//primitive//nvpair[@name="migrate_options" and @value="--p2p --tls --tunnelled"]'
+[ "$failures" = 0 ]
