@@ -23,8 +23,12 @@ DEBIAN = 13
 .PHONY: install-confdir deb check-debian-unit check-debian-all check-debian-packages
 deb: dist
 	$(top_srcdir)/packaging/deb.sh $(distdir).tar.xz deb
-check-debian-unit check-debian-all check-debian-packages: check-debian-%: dist
-	$(top_srcdir)/packaging/try.sh $* $(DEBIAN) $(distdir).tar.xz
+check-debian-unit: dist
+	$(top_srcdir)/packaging/try.sh unit $(DEBIAN) $(distdir).tar.xz
+check-debian-all: dist
+	$(top_srcdir)/packaging/try.sh all $(DEBIAN) $(distdir).tar.xz
+check-debian-packages: dist
+	$(top_srcdir)/packaging/try.sh packages $(DEBIAN) $(distdir).tar.xz
 
 clean-local: clean-deb
 .PHONY: clean-deb

@@ -25,7 +25,7 @@ new() {
 	mirror=${VRMS_MIRROR:-$(own_mirror)}
 	[ -n "$mirror" ] || die "this machine's apt knows no mirror of Debian: set VRMS_MIRROR"
 	if ! unshare --mount --pid --fork --kill-child mmdebstrap --mode=root --variant=apt --skip=cleanup/apt/lists \
-		--dpkgopt=force-unsafe-io --include="$*" "$suite" "$root" "$mirror" >"$root.log" 2>&1 </dev/null; then
+		--dpkgopt=force-unsafe-io --include="mount $*" "$suite" "$root" "$mirror" >"$root.log" 2>&1 </dev/null; then
 		tail -n 20 "$root.log" >&2
 		die "mmdebstrap failed; its whole output is in $root.log"
 	fi
