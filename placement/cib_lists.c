@@ -53,18 +53,13 @@ static void close_holes(const struct vrms_model *model, int *lists)
 	}
 }
 
-int vrms_cib_read_lists(const char *cib_text, const struct vrms_model *model, int *lists,
-			struct vrms_error *error)
+void vrms_cib_look_at_lists(const xmlNode *constraints, const struct vrms_model *model, int *lists)
 {
-	struct vrms_cib_edit edit;
-	int rc = vrms_cib_edit_open(&edit, cib_text, error);
-
 	for (size_t i = 0; i < (size_t)vrms_model_vm_count(model) * VRMS_LIST_MAX; i++) {
 		lists[i] = VRMS_NODE_NONE;
 	}
-	for (xmlNode *at =
-		 vrms_cib_child(vrms_cib_child(edit.configuration, "constraints"), "rsc_location");
-	     at != NULL; at = vrms_cib_next(at, "rsc_location")) {
+	for (xmlNode *at = vrms_cib_child(constraints, "rsc_location"); at != NULL;
+	     at = vrms_cib_next(at, "rsc_location")) {
 		const char *name = vrms_cib_peek(at, "node");
 		int node = name == NULL ? -ENOENT : vrms_model_find_node(model, name);
 
@@ -73,6 +68,15 @@ int vrms_cib_read_lists(const char *cib_text, const struct vrms_model *model, in
 		}
 	}
 	close_holes(model, lists);
+}
+
+int vrms_cib_read_lists(const char *cib_text, const struct vrms_model *model, int *lists,
+			struct vrms_error *error)
+{
+	struct vrms_cib_edit edit;
+	int rc = vrms_cib_edit_open(&edit, cib_text, error);
+
+	vrms_cib_look_at_lists(vrms_cib_child(edit.configuration, "constraints"), model, lists);
 	vrms_cib_edit_done(&edit);
 	return rc;
 }

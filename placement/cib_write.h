@@ -10,6 +10,8 @@
 #ifndef VRMS_PLACEMENT_CIB_WRITE_H
 #define VRMS_PLACEMENT_CIB_WRITE_H
 
+#include <libxml/tree.h>
+
 #include "placement/planner.h"
 
 /* Everything that this program writes into a CIB has an id that begins like this. */
@@ -48,5 +50,8 @@ VRMS_MUST_CHECK int vrms_cib_write(const char *cib_text, const struct vrms_model
  */
 VRMS_MUST_CHECK int vrms_cib_read_lists(const char *cib_text, const struct vrms_model *model,
 					int *lists, struct vrms_error *error);
+
+/* The same of the <constraints> of a CIB that has been read. */
+void vrms_cib_look_at_lists(const xmlNode *constraints, const struct vrms_model *model, int *lists);
 
 #endif

@@ -94,4 +94,10 @@ VRMS_MUST_CHECK int vrms_import_cib(struct vrms_draft *draft, const char *text,
 VRMS_MUST_CHECK int vrms_import_ganeti(struct vrms_draft *draft, const char *text,
 				       struct vrms_error *error);
 
+/* The parts of vrms_import_look(). */
+VRMS_MUST_CHECK int vrms_draft_add_cib(struct vrms_draft *draft, const struct vrms_cib *cib,
+				       struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_draft_add_load(struct vrms_draft *draft, const struct json_t *load,
+					struct vrms_error *error);
+
 #endif

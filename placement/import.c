@@ -49,6 +49,26 @@ int vrms_import_text(const char *text, const char *name, struct vrms_import_note
 	return rc;
 }
 
+int vrms_import_look(const struct vrms_cib *cib, const struct json_t *load,
+		     struct vrms_import_notes *ret_notes, struct vrms_model **ret_model,
+		     struct vrms_error *error)
+{
+	struct vrms_draft draft;
+
+	vrms_draft_init(&draft, "live CIB");
+	draft.notes = ret_notes;
+	if (ret_notes != NULL) {
+		*ret_notes = (struct vrms_import_notes){0};
+	}
+	int rc = vrms_draft_add_cib(&draft, cib, error);
+
+	rc = rc < 0 ? rc : vrms_draft_check_declared(&draft, error);
+	rc = rc < 0 || load == NULL ? rc : vrms_draft_add_load(&draft, load, error);
+	rc = rc < 0 ? rc : vrms_draft_build(&draft, ret_model, error);
+	vrms_draft_done(&draft);
+	return rc;
+}
+
 int vrms_import_file(const char *path, struct vrms_import_notes *ret_notes,
 		     struct vrms_model **ret_model, struct vrms_error *error)
 {

@@ -11,6 +11,9 @@
 
 #include "placement/model.h"
 
+struct json_t;
+struct vrms_cib;
+
 /* What of the input could not be taken into account, for people; beyond the table: counted. */
 enum { VRMS_IMPORT_NOTES_MAX = 16 };
 struct vrms_import_notes {
@@ -31,6 +34,15 @@ VRMS_MUST_CHECK int vrms_import_file(const char *path, struct vrms_import_notes 
 
 /* The same from memory; text is NUL-terminated.  name: for error texts. */
 VRMS_MUST_CHECK int vrms_import_text(const char *text, const char *name,
+				     struct vrms_import_notes *ret_notes,
+				     struct vrms_model **ret_model, struct vrms_error *error);
+
+/* The same of a running cluster's CIB that has been read.
+ *
+ * load: NULL, or what becomes VRMS_DIM_LOAD: {"processors": {host: count}, "vms": {vm: load},
+ *       "other": {host: load of VMs outside the cluster}}.  What is missing counts as the mean.
+ */
+VRMS_MUST_CHECK int vrms_import_look(const struct vrms_cib *cib, const struct json_t *load,
 				     struct vrms_import_notes *ret_notes,
 				     struct vrms_model **ret_model, struct vrms_error *error);
 

@@ -357,20 +357,23 @@ static int read_overcommit(const struct vrms_cib_import *import)
 	return 0;
 }
 
-int vrms_import_cib(struct vrms_draft *draft, const char *text, struct vrms_error *error)
+int vrms_draft_add_cib(struct vrms_draft *draft, const struct vrms_cib *cib,
+		       struct vrms_error *error)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct vrms_cib_import import = {.draft = draft, .error = error};
-	int rc = vrms_cib_read(text, strlen(text), draft->source, &cib, error);
+	struct vrms_cib_import import = {.cib = cib, .draft = draft, .error = error};
+	int rc = read_all(&import);
 
-	if (rc < 0) {
-		return rc;
-	}
-	import.cib = cib;
-	rc = read_all(&import);
 	rc = rc < 0 ? rc : read_overcommit(&import);
 	free(import.place);
 	free(import.vm);
 	free(import.reach);
 	return rc;
+}
+
+int vrms_import_cib(struct vrms_draft *draft, const char *text, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_cib_read(text, strlen(text), draft->source, &cib, error);
+
+	return rc < 0 ? rc : vrms_draft_add_cib(draft, cib, error);
 }

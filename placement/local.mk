@@ -14,6 +14,7 @@ placement_libvrms_placement_a_SOURCES = \
 	placement/failover.c placement/failover.h placement/failover_data.h \
 	placement/follow.c \
 	placement/growth.c placement/growth.h \
+	placement/guard.c placement/guard.h \
 	placement/keep.c placement/keep.h \
 	placement/model.c placement/model.h placement/model_data.h placement/model_get.c \
 	placement/branches.c \
@@ -50,7 +51,8 @@ placement_libvrms_placement_io_a_SOURCES = \
 	placement/import.c placement/import.h \
 	placement/import_cib.c \
 	placement/import_ganeti.c \
-	placement/import_json.c
+	placement/import_json.c \
+	placement/load.c
 
 PLACEMENT_LIBS    = placement/libvrms-placement.a
 PLACEMENT_IO_LIBS = placement/libvrms-placement-io.a $(PLACEMENT_LIBS) $(PACEMAKER_CIB_LIBS)

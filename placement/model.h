@@ -26,6 +26,10 @@ enum {
 	VRMS_VM_LIMIT = 1000000 /* and VMs */
 };
 
+/* The dimension of measured processor time, in thousandths of a processor.  VMs weigh in it and
+ * demand nothing. */
+#define VRMS_DIM_LOAD "cpu load"
+
 /* Largest amount of anything: whole numbers up to here are exact in a double. */
 #define VRMS_AMOUNT_MAX ((int64_t)1 << 53)
 

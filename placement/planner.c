@@ -85,6 +85,18 @@ void vrms_planner_set_effort(struct vrms_planner *planner, int64_t steps, int sh
 	planner->effort = (struct vrms_effort){.steps = steps, .shifts_max = shifts_max};
 }
 
+static void note_loads(const struct vrms_planner *planner, int64_t *loads)
+{
+	const struct vrms_model *model = planner->model;
+	size_t cells = (size_t)model->node_count * model->dim_count;
+	int dim = model->measured ? vrms_model_find_dim(model, VRMS_DIM_LOAD) : -1;
+
+	memcpy(loads, planner->state->used, cells * sizeof(*loads));
+	for (size_t at = (size_t)dim; dim >= 0 && at < cells; at += (size_t)model->dim_count) {
+		loads[at] = planner->state->weight[at];
+	}
+}
+
 void vrms_planner_open_outcome(struct vrms_planner *planner, struct vrms_outcome *outcome)
 {
 	const struct vrms_model *model = planner->model;
@@ -93,8 +105,7 @@ void vrms_planner_open_outcome(struct vrms_planner *planner, struct vrms_outcome
 	outcome->move_count = outcome->stopped_count = 0;
 	outcome->fewest = outcome->ordered = true;
 	memset(outcome->bound, 0, sizeof(outcome->bound));
-	memcpy(outcome->before, planner->state->used,
-	       (size_t)model->node_count * model->dim_count * sizeof(*outcome->before));
+	note_loads(planner, outcome->before);
 	for (int d = 0; d < model->dim_count; d++) {
 		outcome->highest_before[d] = vrms_state_highest(planner->state, d);
 	}
@@ -139,8 +150,7 @@ void vrms_planner_close_outcome(struct vrms_planner *planner, struct vrms_outcom
 		}
 		planner->last[step->unit] = step->to;
 	}
-	memcpy(outcome->after, planner->state->used,
-	       (size_t)model->node_count * model->dim_count * sizeof(*outcome->after));
+	note_loads(planner, outcome->after);
 	for (int d = 0; d < model->dim_count; d++) {
 		outcome->highest_after[d] = vrms_state_highest(planner->state, d);
 	}

@@ -40,6 +40,8 @@ struct vrms_rebalance_config {
 	double gain_min; /* what a move of mean cost must gain, see rebalance.c; 0.2 is good */
 	int only_to;     /* fill up this node only; VRMS_NODE_NONE: level all */
 	const bool *fixed; /* [vm]: it stays where it is; NULL: none does */
+	/* Where loads are measured, no move for the balance may cost a loss (placement/guard.h). */
+	bool keeps_survival;
 };
 
 /* Levels the load by live migrations, the most useful first; mends broken rules and overloads

@@ -5,14 +5,29 @@
  * highest load)^16: the fullest nodes dominate, a node at the bound counts 1,
  * and it depends only on where VMs are.  Every move lowers it by at least what
  * the move costs, so a state that was left is never reached again.
+ *
+ * A measured load wavers.  So a move has to gain even if the VM weighs a little less where it
+ * leaves and a little more where it arrives; and by a wider margin to begin than to go on, so that
+ * a second run, with slightly other numbers, finds nothing to do.
  */
+#include "placement/guard.h"
 #include "placement/planner_data.h"
 
 enum { SOURCES = 6 /* fullest nodes looked at in each step */ };
 
+enum { REFUSALS = 16 /* moves, and as many exchanges, put to the guard in each step */ };
+
+static const double DOUBT_TO_BEGIN = 0.2, DOUBT_TO_GO_ON = 0.05;
 static const double SCALE_MIN = 1e-6;
 /* Moving something tiny is not free either. */
 static const double COST_MIN = 0.25;
+
+struct exchange {
+	int unit, to;    /* unit -1: none found */
+	int back;        /* another unit that goes the other way, -1: none */
+	bool back_first; /* it has to go first */
+	double gain;
+};
 
 struct levelling {
 	struct vrms_planner *planner;
@@ -23,13 +38,12 @@ struct levelling {
 	double mean_cost;
 	int *units, *others; /* scratch: those of two nodes */
 	int left;            /* moves */
-};
-
-struct exchange {
-	int unit, to;    /* unit -1: none found */
-	int back;        /* another unit that goes the other way, -1: none */
-	bool back_first; /* it has to go first */
-	double gain;
+	int load_dim;        /* VRMS_DIM_LOAD, or below 0 */
+	double doubt;        /* share of a VM's load */
+	bool is_guarded;
+	struct vrms_failover *guard; /* the cluster before the first move for the balance */
+	struct exchange refused[2 * REFUSALS];
+	int refused_count;
 };
 
 /* May it be moved at all? */
@@ -54,12 +68,12 @@ static double unevenness(const struct levelling *levelling, int node, int plus, 
 
 	for (int d = 0; d < dims; d++) {
 		size_t at = (size_t)node * dims + d;
-		int64_t weight = levelling->state->weight[at];
-		double x;
+		int64_t comes = plus >= 0 ? model->unit_weight[(size_t)plus * dims + d] : 0;
+		int64_t goes = minus >= 0 ? model->unit_weight[(size_t)minus * dims + d] : 0;
+		double x = (double)(levelling->state->weight[at] + comes - goes);
 
-		weight += plus >= 0 ? model->unit_weight[(size_t)plus * dims + d] : 0;
-		weight -= minus >= 0 ? model->unit_weight[(size_t)minus * dims + d] : 0;
-		x = (double)weight * model->inverse[at] * levelling->scale[d];
+		x += d == levelling->load_dim ? levelling->doubt * (double)(comes + goes) : 0;
+		x = x * model->inverse[at] * levelling->scale[d];
 		x *= x;
 		x *= x;
 		x *= x;
@@ -96,6 +110,18 @@ static bool may_go(const struct levelling *levelling, int unit, int to)
 	return may;
 }
 
+static bool is_refused(const struct levelling *levelling, int unit, int to, int back)
+{
+	for (int i = 0; i < levelling->refused_count; i++) {
+		const struct exchange *refused = &levelling->refused[i];
+
+		if (refused->unit == unit && refused->to == to && refused->back == back) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void find_move(const struct levelling *levelling, int from, struct exchange *best)
 {
 	const struct vrms_state *state = levelling->state;
@@ -117,7 +143,8 @@ static void find_move(const struct levelling *levelling, int from, struct exchan
 			}
 			gain = relief - unevenness(levelling, n, u, -1) +
 			       unevenness(levelling, n, -1, -1);
-			if (gain >= worth && gain > best->gain && may_go(levelling, u, n)) {
+			if (gain >= worth && gain > best->gain &&
+			    !is_refused(levelling, u, n, -1) && may_go(levelling, u, n)) {
 				*best =
 				    (struct exchange){.unit = u, .to = n, .back = -1, .gain = gain};
 			}
@@ -174,6 +201,7 @@ static void find_exchange(const struct levelling *levelling, int from, struct ex
 
 				if (gain > best->gain && is_movable(levelling, v) &&
 				    gain >= price(levelling, u) + price(levelling, v) &&
+				    !is_refused(levelling, u, n, v) &&
 				    can_exchange(levelling, u, v, &back_first)) {
 					*best = (struct exchange){.unit = u,
 								  .to = n,
@@ -225,19 +253,63 @@ static int find_sources(const struct levelling *levelling, int sources[SOURCES])
 	return count;
 }
 
+static void shift(struct vrms_state *state, int unit, int to)
+{
+	if (unit >= 0) {
+		vrms_state_take(state, unit);
+		vrms_state_put(state, unit, to);
+	}
+}
+
+static bool is_safe(struct levelling *levelling, const struct exchange *exchange)
+{
+	int from = levelling->state->where[exchange->unit];
+
+	if (!levelling->is_guarded) {
+		return true;
+	}
+	if (levelling->guard == NULL) {
+		levelling->guard = vrms_guard_new(levelling->planner);
+	}
+	shift(levelling->state, exchange->unit, exchange->to);
+	shift(levelling->state, exchange->back, from);
+	bool holds = vrms_guard_holds(levelling->planner, levelling->guard);
+
+	shift(levelling->state, exchange->back, exchange->to);
+	shift(levelling->state, exchange->unit, from);
+	return holds;
+}
+
+/* The best that find() offers and the guard lets pass. */
+static struct exchange choose(struct levelling *levelling,
+			      void (*find)(const struct levelling *, int, struct exchange *))
+{
+	int sources[SOURCES], count = find_sources(levelling, sources);
+
+	for (int tries = 0; tries < REFUSALS; tries++) {
+		struct exchange best = {.unit = -1};
+
+		/* Exchanges are many: the fullest node that has one is enough. */
+		for (int i = 0; i < count && (best.unit < 0 || best.back < 0); i++) {
+			find(levelling, sources[i], &best);
+		}
+		if (best.unit < 0 || is_safe(levelling, &best)) {
+			return best;
+		}
+		levelling->refused[levelling->refused_count++] = best;
+	}
+	return (struct exchange){.unit = -1};
+}
+
 static bool level_once(struct levelling *levelling)
 {
-	int sources[SOURCES], count = find_sources(levelling, sources), to_back;
-	struct exchange best = {.unit = -1};
+	struct exchange best = choose(levelling, find_move);
+	int to_back;
 
-	for (int i = 0; i < count; i++) {
-		find_move(levelling, sources[i], &best);
+	if (best.unit < 0 && levelling->left >= 2 && levelling->config->only_to < 0) {
+		best = choose(levelling, find_exchange);
 	}
-	for (int i = 0;
-	     i < count && best.unit < 0 && levelling->left >= 2 && levelling->config->only_to < 0;
-	     i++) {
-		find_exchange(levelling, sources[i], &best);
-	}
+	levelling->refused_count = 0;
 	if (best.unit < 0) {
 		return false;
 	}
@@ -332,6 +404,9 @@ void vrms_planner_rebalance(struct vrms_planner *planner,
 	    .model = planner->model,
 	    .state = planner->state,
 	    .config = config,
+	    .load_dim = vrms_model_find_dim(planner->model, VRMS_DIM_LOAD),
+	    .doubt = DOUBT_TO_BEGIN,
+	    .is_guarded = config->keeps_survival && planner->model->measured,
 	    .units = planner->solver->unit,
 	    .others = planner->solver->cut,
 	    .left = config->moves_max < planner->step_max ? config->moves_max : planner->step_max,
@@ -342,7 +417,9 @@ void vrms_planner_rebalance(struct vrms_planner *planner,
 	begin(&levelling);
 	mend(&levelling);
 	while (levelling.left > 0 && level_once(&levelling)) {
+		levelling.doubt = DOUBT_TO_GO_ON;
 	}
+	vrms_failover_free(levelling.guard);
 	outcome->ordered = vrms_batches_form(planner, planner->before, config->parallel);
 	for (int d = 0; d < planner->model->dim_count; d++) {
 		outcome->bound[d] = planner->solver->bound[d];
