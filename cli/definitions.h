@@ -14,7 +14,7 @@
 
 #include "common/error.h"
 
-#define VRMS_DEFINITIONS_FOLDER "/etc/vrms/vm"
+#define VRMS_DEFINITIONS_FOLDER VRMS_CONFDIR "/vm"
 
 /* Makes a domain's XML (256 KiB at most) the definition of that name.
  *

@@ -9,6 +9,7 @@
 #include "cli/proof.h"
 #include "cli/shown.h"
 #include "common/text.h"
+#include "pacemaker/cib.h"
 #include "placement/cib_write.h"
 #include "placement/import.h"
 
@@ -31,7 +32,8 @@ void vrms_desk_options_init(struct vrms_desk_options *options, const struct vrms
 void vrms_desk_options_done(struct vrms_desk_options *options)
 {
 	json_decref(options->fixed);
-	options->fixed = NULL;
+	json_decref(options->load);
+	options->fixed = options->load = NULL;
 }
 
 void vrms_desk_close(struct vrms_desk *desk)
@@ -63,6 +65,7 @@ static int keep_cib(struct vrms_desk *desk, const char *path, struct vrms_error 
 static int load(struct vrms_desk *desk, const struct vrms_desk_options *options,
 		struct vrms_error *error)
 {
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc;
 
 	if (options->state != NULL) {
@@ -72,8 +75,9 @@ static int load(struct vrms_desk *desk, const struct vrms_desk_options *options,
 	rc = vrms_scene_query(options->scene, &desk->text, error);
 	desk->cib = desk->text;
 	rc = rc < 0 ? rc : vrms_cib_facts_read(desk->text, &desk->facts, error);
+	rc = rc < 0 ? rc : vrms_cib_read(desk->text, strlen(desk->text), "live CIB", &cib, error);
 	return rc < 0 ? rc
-		      : vrms_import_text(desk->text, "live CIB", &desk->notes, &desk->model, error);
+		      : vrms_import_look(cib, options->load, &desk->notes, &desk->model, error);
 }
 
 int vrms_desk_open(struct vrms_desk *desk, const struct vrms_desk_options *options,

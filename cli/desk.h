@@ -26,6 +26,7 @@ struct vrms_desk_options {
 	bool json, exclusive, clear, apply, keep, dry_run;
 	bool next_only; /* losses of one node are all that is asked about */
 	json_t *fixed;  /* names of VMs that are not to be moved */
+	json_t *load;   /* measured, as vrms_import_look() takes it; NULL: sizes alone count */
 	char **names;   /* the arguments that are no options */
 	int name_count;
 	struct vrms_scene live; /* the running cluster */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
+#include "cli/status/answers.h"
 #include "common/clock.h"
 #include "common/utf8.h"
 #include "quorum/gather.h"
@@ -21,6 +22,10 @@ static const struct {
 	const char *name;
 	vrms_gather_answer_fn *answer;
 } questions[] = {
+    {"definitions", vrms_answer_definitions},
+    {"host", vrms_answer_host},
+    {"links", vrms_answer_links},
+    {"losses", vrms_answer_losses},
     {NULL, NULL},
 };
 

@@ -28,6 +28,8 @@ vrms_LDADD  = $(QUORUM_CLIENT_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LI
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
 dist_man_MANS += cli/vrms-leave.8
 
+include cli/status/local.mk
+
 # bash looks for a file with the program's name.
 bashcompletiondir   = $(datadir)/bash-completion/completions
 BASH_COMPLETIONS    = cli/completion/vrms cli/completion/vrms-backup cli/completion/vrms-lab \

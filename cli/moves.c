@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "cli/shown.h"
+#include "cli/status/rows.h"
 #include "cli/steer.h"
+#include "quorum/ipc.h"
 
 enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6 };
 
@@ -52,6 +54,7 @@ static int rebalance(struct vrms_desk *desk, const struct vrms_desk_options *opt
 	    .parallel = parallel_of(options),
 	    .gain_min = GAIN_MIN,
 	    .only_to = VRMS_NODE_NONE,
+	    .keeps_survival = true,
 	};
 	bool *fixed VRMS_CLEANUP(vrms_freep) =
 	    calloc((size_t)vrms_model_vm_count(desk->model) + 1, sizeof(*fixed));
@@ -285,12 +288,28 @@ static int preview(const struct job *job, const struct vrms_desk_options *option
 	return rc;
 }
 
+/* Once for the whole command: rehearsal and moves go by the same numbers.  NULL: nobody measures.
+ */
+static json_t *measure(void)
+{
+	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
+	json_auto_t *status = NULL;
+	struct vrms_error error;
+
+	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, &error) < 0 ||
+	    vrms_overview_read(&overview, &error) < 0) {
+		return NULL;
+	}
+	return vrms_rows_load(&overview);
+}
+
 static int run(const struct vrms_call *call, const struct job *job, struct vrms_error *error)
 {
 	struct vrms_desk_options options;
 	struct course_ahead ahead = {0};
 
 	vrms_desk_options_init(&options, call);
+	options.load = job->decide == rebalance && options.state == NULL ? measure() : NULL;
 	int rc = preview(job, &options, &ahead, error);
 
 	vrms_scene_done(&ahead.scene);

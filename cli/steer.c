@@ -445,6 +445,7 @@ static int refresh_lists(const struct vrms_steer *steer, struct vrms_error *erro
 	struct vrms_desk_options options = *steer->options;
 	int rc = -ESTALE;
 
+	options.load = NULL; /* lists go by sizes, as those of "vrms plan" */
 	options.keep = true; /* in the form in which they are there */
 	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_DESK_TRIES; tries++) {
 		struct vrms_desk desk = {0};

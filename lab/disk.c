@@ -28,6 +28,7 @@ static const struct folder folders[] = {
     {"etc/corosync/uidgid.d", 0755, ROOT},
     {"etc/pacemaker", 0755, ROOT},
     {"etc/libvirt", 0755, ROOT},
+    {"etc/vrms", 0755, ROOT},
     {"root", 0700, ROOT},
     {"var/lib/corosync", 0755, ROOT},
     {"var/lib/pacemaker", 0755, ROOT},
@@ -76,6 +77,7 @@ static const struct vrms_lab_disk_mount mounts[] = {
     {"etc/hosts", false},      {"etc/hostname", true},      {"etc/machine-id", true},
     {"root", false},           {"var/lib/corosync", false}, {"var/lib/pacemaker", false},
     {"var/lib/libvirt", true}, {"var/cache/libvirt", true}, {"var/log", false},
+    {"etc/vrms", false},
 };
 
 const struct vrms_lab_disk_mount *vrms_lab_disk_mounts(size_t *ret_count)

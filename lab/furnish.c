@@ -124,7 +124,8 @@ static int bind_disk(const struct vrms_lab *lab, int index, struct vrms_error *e
 {
 	size_t count = 0;
 	const struct vrms_lab_disk_mount *mounts = vrms_lab_disk_mounts(&count);
-	int rc = 0;
+	/* Something to mount on, where VRMS is not installed. */
+	int rc = vrms_file_mkdir_all("/etc/vrms", 0755, error);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		char target[64];

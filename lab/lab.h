@@ -91,7 +91,7 @@ bool vrms_lab_has_vrmsd(const struct vrms_lab *lab);
 bool vrms_lab_has_iscsi(const struct vrms_lab *lab);
 bool vrms_lab_has_locks(const struct vrms_lab *lab);
 
-/* The settings of a node's vrmsd: in a folder that is the node's own, as /etc/vrms is not. */
+/* The settings of a node's vrmsd. */
 #define VRMS_LAB_VRMSD_SETTINGS "/etc/corosync/vrmsd.conf"
 
 /* Where the nodes see the beat area. */

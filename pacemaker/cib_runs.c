@@ -78,6 +78,9 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 		if (id == NULL || operation == NULL || strstr(id, "_last_failure_0") != NULL) {
 			continue;
 		}
+		if (!vrms_xml_has(at, "rc-code", "7") && vrms_xml_has(at, "interval", "0")) {
+			run.since_s = number_of(at, "last-rc-change", 0);
+		}
 		if (vrms_xml_has(at, "op-status", "-1")) {
 			run.is_busy = run.is_busy || is_one_of(operation, changes);
 			run.is_moving = run.is_moving || is_one_of(operation, moves);

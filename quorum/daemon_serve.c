@@ -150,6 +150,14 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 			 "problems", vrms_upkeep_add_problems(&daemon->upkeep, json_array()));
 }
 
+/* Where this daemon looks, which "-c FILE" may have changed. */
+static json_t *answer_settings(struct vrms_daemon *daemon, const json_t *request)
+{
+	(void)request;
+	return json_pack("{s:b, s:s, s:s}", "ok", 1, "journal", daemon->settings->journal,
+			 "hypervisor", daemon->settings->hypervisor);
+}
+
 static json_t *answer_tune(struct vrms_daemon *daemon, const json_t *request)
 {
 	const json_t *on = json_object_get(request, "on");
@@ -196,6 +204,7 @@ static const struct {
     {"status", answer_status},
     {"gather", vrms_daemon_gather_begin},
     {"gathered", vrms_daemon_gather_collect},
+    {"settings", answer_settings},
     {"tune", answer_tune},
     {"announce", answer_announce},
 };

@@ -8,7 +8,11 @@
 #include "quorum/daemon_gather.h"
 
 static const struct vrms_gather_row rows[] = {
+    {.name = "definitions", .is_roots = true},
     {.name = "facts"},
+    {.name = "host"},
+    {.name = "links"},
+    {.name = "losses"},
 };
 
 int vrms_gather_find_row(const char *name, bool is_root, const struct vrms_gather_row **ret_row,

@@ -64,7 +64,10 @@ QUORUM_CLIENT_LIBS = quorum/libvrms-quorum-client.a $(QUORUM_BEAT_LIBS) $(OCF_LI
 noinst_LIBRARIES += quorum/libvrms-quorum-vm.a
 quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/cib_fencing.c quorum/cib_fencing.h \
+	quorum/cib_copy.c quorum/cib_copy.h \
+	quorum/cib_losses.c quorum/cib_losses.h \
 	quorum/cib_vms.c quorum/cib_vms.h \
+	quorum/load.c quorum/load.h \
 	quorum/vm_line.c quorum/vm_line.h \
 	quorum/vm_sign.c quorum/vm_sign.h \
 	quorum/vm_word.h
@@ -74,11 +77,12 @@ QUORUM_VM_LIBS = quorum/libvrms-quorum-vm.a $(HOST_LIBS) $(PACEMAKER_CIB_LIBS)
 vrmslibexec_PROGRAMS += quorum/vm-watch
 quorum_vm_watch_SOURCES = \
 	quorum/fencer.c quorum/fencer.h \
+	quorum/load_watch.c quorum/load_watch.h \
 	quorum/pacemaker.c quorum/pacemaker.h quorum/pacemaker_versions.h \
 	quorum/vm_watch.c quorum/vm_watch.h \
 	quorum/vm_watch_main.c
 quorum_vm_watch_LDADD = hypervisor/libvrms-libvirt.a hypervisor/libvrms-domain-xml.a $(QUORUM_VM_LIBS) $(LIBVIRT_LIBS) $(PACEMAKER_LIBS) \
-	$(FENCING_LIBS) $(XML_LIBS) $(QB_LIBS) -lpthread
+	$(FENCING_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS) -lpthread
 
 # What the daemon is made of.
 noinst_LIBRARIES += quorum/libvrms-quorum-daemon.a
@@ -93,6 +97,7 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon_ring.c \
 	quorum/daemon_serve.c \
 	quorum/daemon_verdict.c \
+	quorum/definitions_child.c quorum/definitions_child.h \
 	quorum/gather.c quorum/gather.h \
 	quorum/gather_child.c quorum/gather_child.h \
 	quorum/gather_group.c quorum/gather_group.h \

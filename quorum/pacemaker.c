@@ -13,6 +13,7 @@
 #include "hypervisor/domain_xml.h"
 #include "common/file.h"
 #include "quorum/cib_fencing.h"
+#include "quorum/cib_losses.h"
 #include "quorum/cib_vms.h"
 #include "quorum/pacemaker_versions.h"
 #include "quorum/vm_line.h"
@@ -39,6 +40,7 @@ struct vrms_pacemaker {
 	char node[VRMS_VM_RESOURCE_MAX]; /* this one's name; "": not known yet */
 	bool is_retrying;
 	struct vrms_patience_cluster fencing; /* as vrmsd was told */
+	json_t *online; /* hosts: quorum/cib_losses.h */
 	GArray *rows; /* of struct row */
 	guint next;   /* where the next resource is likely to be */
 };
@@ -170,12 +172,28 @@ static void tell_fencing(struct vrms_pacemaker *pacemaker)
 	}
 }
 
+static void tell_displaced(void *context, const char *host, const char *resource)
+{
+	const struct vrms_pacemaker *pacemaker = context;
+	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_DISPLACED};
+
+	snprintf(word.domain, sizeof(word.domain), "%s", host);
+	snprintf(word.resource.id, sizeof(word.resource.id), "%s", resource);
+	(void)vrms_vm_line_send(pacemaker->fd, &word);
+}
+
+xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker)
+{
+	return pacemaker->is_retrying ? NULL : pacemaker->tree;
+}
+
 static void look_again(struct vrms_pacemaker *pacemaker)
 {
 	if (pacemaker->tree == NULL || pacemaker->node[0] == '\0') {
 		return;
 	}
 	tell_fencing(pacemaker);
+	vrms_cib_losses_each(pacemaker->tree, pacemaker->online, tell_displaced, pacemaker);
 	for (guint i = 0; i < pacemaker->rows->len; i++) {
 		row_at(pacemaker, i)->is_there = false;
 	}
@@ -430,6 +448,7 @@ int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct v
 	/* Its trees need Pacemaker's mark on each node, and libxml2 keeps that hook by thread. */
 	crm_xml_init();
 	pacemaker->fd = fd;
+	pacemaker->online = json_object();
 	pacemaker->rows = g_array_new(FALSE, TRUE, sizeof(struct row));
 	listener = pacemaker;
 	g_idle_add(on_connect_time, pacemaker);

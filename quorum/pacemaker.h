@@ -9,6 +9,8 @@
 #ifndef VRMS_QUORUM_PACEMAKER_H
 #define VRMS_QUORUM_PACEMAKER_H
 
+#include <libxml/tree.h>
+
 #include "common/error.h"
 #include "quorum/vm_word.h"
 
@@ -30,5 +32,8 @@ VRMS_MUST_CHECK int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pac
  *           time would count against the resource's migration-threshold.
  */
 void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const char *domain, unsigned incident);
+
+/* The CIB as it is now, borrowed until the main loop goes on; NULL: not connected. */
+xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker);
 
 #endif

@@ -14,7 +14,9 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "quorum/cib_copy.h"
 #include "quorum/fencer.h"
+#include "quorum/load_watch.h"
 #include "quorum/pacemaker.h"
 #include "quorum/vm_line.h"
 #include "quorum/vm_watch.h"
@@ -35,6 +37,40 @@ static gboolean on_word(gint fd, GIOCondition condition, gpointer context)
 	return G_SOURCE_CONTINUE;
 }
 
+static void on_copy_written(GPid pid, gint status, gpointer context)
+{
+	(void)status;
+	(void)context;
+	g_spawn_close_pid(pid);
+}
+
+static gboolean on_copy_wanted(gint fd, GIOCondition condition, gpointer pacemaker)
+{
+	pid_t pid = vrms_cib_copy_serve(fd, vrms_pacemaker_cib(pacemaker));
+
+	(void)condition;
+	if (pid > 0) {
+		g_child_watch_add(pid, on_copy_written, NULL);
+	}
+	return G_SOURCE_CONTINUE;
+}
+
+/* What only "vrms status" and its like need: failures are reported without it. */
+static void start_for_people(const char *uri, struct vrms_pacemaker *pacemaker)
+{
+	struct vrms_error error;
+	int fd = vrms_cib_copy_listen(&error);
+
+	if (fd < 0) {
+		vrms_log(LOG_WARNING, "no copies of the CIB are handed out: %s", error.text);
+	} else { /* behind the changes of the CIB that have come already */
+		g_unix_fd_add_full(G_PRIORITY_LOW, fd, G_IO_IN, on_copy_wanted, pacemaker, NULL);
+	}
+	if (vrms_load_watch_start(uri, &error) < 0) {
+		vrms_log(LOG_WARNING, "the load of VMs is not measured: %s", error.text);
+	}
+}
+
 static int start(const char *uri, struct vrms_error *error)
 {
 	struct vrms_pacemaker *pacemaker;
@@ -43,6 +79,7 @@ static int start(const char *uri, struct vrms_error *error)
 	rc = rc < 0 ? rc : vrms_pacemaker_start(VRMS_VM_LINE_FD, &pacemaker, error);
 	if (rc == 0) {
 		vrms_fencer_start(VRMS_VM_LINE_FD);
+		start_for_people(uri, pacemaker);
 		g_unix_fd_add(VRMS_VM_LINE_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
 	}
 	return rc;

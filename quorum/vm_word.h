@@ -32,6 +32,8 @@ enum vrms_vm_word_kind {
 	VRMS_VM_WORD_FENCED,   /* node `domain` was fenced; yes: with success; text */
 	/* to Pacemaker */
 	VRMS_VM_WORD_FAIL, /* the resource that runs `domain` has failed */
+	/* from Pacemaker: node `domain` is offline, and ran `resource`, if that has an id */
+	VRMS_VM_WORD_DISPLACED,
 };
 
 enum vrms_vm_io_policy {

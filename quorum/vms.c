@@ -198,6 +198,11 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 	case VRMS_VM_WORD_FENCING:
 		daemon->fencing = word->fencing;
 		break;
+	case VRMS_VM_WORD_DISPLACED:
+		vrms_daemon_record(daemon, "displaced",
+				   json_pack("{s:s, s:s}", "name", word->domain, "resource",
+					     word->resource.id));
+		break;
 	case VRMS_VM_WORD_FENCED:
 		if (word->yes) {
 			vrms_daemon_take_fence(daemon, word->domain);

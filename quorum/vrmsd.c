@@ -21,6 +21,7 @@
 #include "config.h"
 #include "quorum/daemon.h"
 #include "quorum/daemon_gather.h"
+#include "quorum/definitions_child.h"
 #include "quorum/guardian.h"
 #include "quorum/notify.h"
 #include "quorum/plan_child.h"
@@ -41,6 +42,7 @@ enum {
 
 /* One daemon a process; here, where main() is. */
 static struct vrms_daemon daemon_ = {.verdict_fd = -1};
+static struct vrms_definitions_child definitions;
 static int64_t watchdog_ms, watchdog_last_ms;
 static int64_t tuner_last_ms, probe_last_ms;
 static struct vrms_settings settings_;
@@ -130,6 +132,9 @@ static void on_tick(void *context)
 	vrms_daemon_gather_tick(daemon);
 	vrms_vms_tick(daemon);
 	vrms_plan_child_tick(daemon);
+	if (vrms_definitions_child_tick(&definitions, daemon)) {
+		vrms_notify("READY=1");
+	}
 	check_leaving(daemon, now_ms);
 }
 
@@ -297,6 +302,7 @@ static void finish(struct vrms_daemon *daemon)
 	vrms_daemon_gather_stop(daemon);
 	vrms_vms_stop(daemon);
 	vrms_plan_child_stop(daemon);
+	vrms_definitions_child_stop(&definitions);
 	vrms_daemon_hear_no_verdicts(daemon);
 	vrms_beater_stop(daemon->beater, BEATER_STOP_MS);
 	vrms_stall_free(daemon->stall);
@@ -343,7 +349,6 @@ static int run(const struct vrms_settings *settings)
 		vrms_log(LOG_ERR, "%s", error.text);
 	}
 	on_tick(&daemon_);
-	vrms_notify("READY=1");
 	qb_loop_run(daemon_.loop);
 	if (begins_anew) { /* no loop hears a stop any more, and it must not get lost */
 		signal(SIGTERM, SIG_DFL);

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/answers.h"
+
+#include <errno.h>
+#include <libvirt/virterror.h>
+
+#include "cli/definitions.h"
+#include "cli/status/losses.h"
+#include "cli/status/store.h"
+#include "common/child.h"
+#include "common/clock.h"
+#include "common/field.h"
+#include "common/thread.h"
+#include "hypervisor/census.h"
+#include "hypervisor/libvirt_connect.h"
+#include "quorum/gather.h"
+#include "quorum/ipc.h"
+#include "quorum/load.h"
+#include "quorum/settings.h"
+
+enum { LIBVIRT_MS = 2000, JOBS_MS = 700, LINKS_MS = 2000, LAST_LOSSES = 3, STACK_BYTES = 2 << 20 };
+
+struct errand {
+	json_t *(*work)(json_t *argument);
+	json_t *argument, *result;
+};
+
+static void *run_errand(void *context)
+{
+	struct errand *errand = context;
+
+	errand->result = errand->work(errand->argument);
+	return NULL;
+}
+
+json_t *vrms_answer_within(json_t *(*work)(json_t *argument), const json_t *argument,
+			   int64_t timeout_ms)
+{
+	struct errand *errand VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*errand));
+	const struct vrms_thread_job job = {run_errand, errand, STACK_BYTES};
+	pthread_t thread;
+
+	if (errand == NULL) {
+		return NULL;
+	}
+	*errand = (struct errand){.work = work, .argument = json_deep_copy(argument)};
+	if (vrms_thread_start(&job, NULL, &thread, NULL) == 0 &&
+	    vrms_thread_join_within(thread, timeout_ms) < 0) {
+		(void)VRMS_TAKE(errand); /* it stays the thread's */
+		return NULL;
+	}
+	json_decref(errand->argument);
+	return errand->result;
+}
+
+static void be_silent(void *context, virErrorPtr error)
+{
+	(void)context;
+	(void)error;
+}
+
+static json_t *count_domains(json_t *uri)
+{
+	virNodeInfo node;
+	json_t *answer = NULL;
+
+	virSetErrorFunc(NULL, be_silent);
+	virConnectPtr connection = vrms_libvirt_connect_reader(json_string_value(uri));
+
+	if (connection != NULL && virNodeGetInfo(connection, &node) == 0) {
+		answer = json_pack("{s:i, s:I, s:o}", "processors", (int)node.cpus, "memory_bytes",
+				   (json_int_t)node.memory * 1024, "domains",
+				   vrms_census_domains(connection, 0));
+	}
+	if (answer == NULL) {
+		answer = json_pack("{s:s+}", "no_libvirt", "libvirt: ", virGetLastErrorMessage());
+	}
+	if (connection != NULL) {
+		virConnectClose(connection);
+	}
+	return answer;
+}
+
+static json_t *count_jobs(json_t *uri)
+{
+	virConnectPtr connection = vrms_libvirt_connect_reader(json_string_value(uri));
+
+	if (connection == NULL) {
+		return NULL;
+	}
+	json_t *jobs = vrms_census_jobs(connection);
+
+	virConnectClose(connection);
+	return jobs;
+}
+
+static json_t *ask_daemon(const char *command)
+{
+	json_t *status = NULL;
+
+	return vrms_ipc_ask(json_pack("{s:s}", "command", command), &status, NULL) < 0 ? NULL
+										       : status;
+}
+
+/* {journal, hypervisor}: as the running vrmsd has them, or else as its file says. */
+static json_t *find_settings(bool asks_daemon)
+{
+	json_t *told = asks_daemon ? ask_daemon("settings") : NULL;
+	const char *uri = getenv("LIBVIRT_DEFAULT_URI");
+	struct vrms_settings settings;
+	struct vrms_error error;
+
+	if (told != NULL) {
+		return told;
+	}
+	if (vrms_settings_load(VRMS_SETTINGS_PATH, &settings, &error) < 0) {
+		return json_pack("{s:s}", "error", error.text);
+	}
+	json_t *found = json_pack("{s:s, s:s}", "journal", settings.journal, "hypervisor",
+				  uri != NULL ? uri : settings.hypervisor);
+
+	vrms_settings_done(&settings);
+	return found;
+}
+
+/* Without what every host says alike, and without the VMs that are well. */
+static void add_daemon(json_t *answer, json_t *status)
+{
+	json_t *resources = vrms_field_need(answer, "resources", json_object);
+	json_t *machines = json_object_get(status, "machines"), *limited = json_array();
+
+	VRMS_EACH (vm, json_object_get(machines, "vms")) {
+		if (vrms_field_true(vm, "managed")) {
+			json_object_set(resources, vrms_field_text(vm, "resource"),
+					json_object_get(vm, "vm"));
+		}
+		if (vrms_field_int(vm, "limited_ms") > 0) {
+			json_array_append(limited, vm);
+		}
+	}
+	json_object_set_new(machines, "vms", limited);
+	json_object_del(status, "members");
+	json_object_del(json_object_get(status, "beats"), "slots");
+	json_object_del(json_object_get(status, "tuning"), "measured");
+	json_object_set(answer, "daemon", status);
+}
+
+int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+{
+	json_auto_t *status = vrms_field_true(arguments, "no_daemon") ? NULL : ask_daemon("status");
+	json_auto_t *settings = find_settings(status != NULL);
+	json_auto_t *memory = json_load_file(VRMS_LOAD_PATH, 0, NULL);
+	const json_t *uri = json_object_get(settings, "hypervisor");
+	json_t *answer = vrms_answer_within(count_domains, uri, LIBVIRT_MS), *losses = NULL;
+	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+
+	answer =
+	    answer != NULL ? answer : json_pack("{s:s}", "no_libvirt", "libvirt does not answer");
+	if (answer == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	if (vrms_field_true(arguments, "jobs") && vrms_field_has(answer, "domains")) {
+		json_object_set_new(answer, "jobs", vrms_answer_within(count_jobs, uri, JOBS_MS));
+	}
+	if (vrms_field_true(arguments, "losses") &&
+	    vrms_losses_read(vrms_field_text(settings, "journal"), 1, &losses, NULL) == 0) {
+		while (json_array_size(losses) > LAST_LOSSES) {
+			json_array_remove(losses, 0);
+		}
+		json_object_set_new(answer, "losses", losses);
+	}
+	json_object_set_new(answer, "load", vrms_load_hour(memory, now_ms));
+	json_object_set_new(answer, "history", vrms_load_history(memory, now_ms));
+	vrms_field_set_int(answer, "definitions_s",
+			   vrms_store_confirmed_s(VRMS_DEFINITIONS_FOLDER));
+	add_daemon(answer, status);
+	*ret_answer = answer;
+	return 0;
+}
+
+int vrms_answer_losses(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+{
+	json_auto_t *settings = find_settings(true);
+	json_t *losses = NULL;
+
+	(void)arguments;
+	if (vrms_field_has(settings, "error")) {
+		return vrms_error_set(error, -EINVAL, "%s", vrms_field_text(settings, "error"));
+	}
+	int rc = vrms_losses_read(vrms_field_text(settings, "journal"), VRMS_LOSSES_ALL_FILES,
+				  &losses, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_answer = json_pack("{s:o}", "losses", losses);
+	while (json_dumpb(*ret_answer, NULL, 0, JSON_COMPACT) > VRMS_GATHER_BYTES_MAX) {
+		json_array_remove(losses, 0);
+	}
+	return 0;
+}
+
+/* "stats.knet.node2.link0.connected (u8) = 1", in the order of the keys.  Source: cmap_keys(7). */
+int vrms_answer_links(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+{
+	static const char *const argv[] = {"corosync-cmapctl", "-m", "stats", "stats.knet.node",
+					   NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = LINKS_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_child_run(&spec, &result, error);
+
+	(void)arguments;
+	if (rc < 0 || result.exit_code != 0) {
+		return rc < 0 ? rc : vrms_error_set(error, -ENOTCONN, "corosync does not answer");
+	}
+	json_t *links = json_array();
+
+	for (char *rest = result.output, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		json_int_t node, link, value;
+		char key[32];
+
+		if (sscanf(line, "stats.knet.node%lld.link%lld.%31s %*s = %lld", &node, &link, key,
+			   &value) != 4) {
+			continue;
+		}
+		if (strcmp(key, "connected") == 0) {
+			json_array_append_new(links,
+					      json_pack("{s:I, s:I, s:b}", "node", node, "link",
+							link, "connected", value != 0));
+		} else if (strcmp(key, "latency_ave") == 0) {
+			vrms_field_set_int(json_array_get(links, json_array_size(links) - 1),
+					   "latency_us", value);
+		}
+	}
+	*ret_answer = json_pack("{s:o}", "links", links);
+	return 0;
+}

@@ -1,0 +1,36 @@
+/* answers.h - what a host answers for status, failovers and the definitions (cli/gather.h).
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_STATUS_ANSWERS_H
+#define VRMS_CLI_STATUS_ANSWERS_H
+
+#include "cli/gather.h"
+#include "cli/overview.h"
+
+/* "host": {processors, memory_bytes, domains (hypervisor/census.h) or no_libvirt, load and history
+ * (quorum/load.h), resources: {id: domain}, daemon: of vrmsd's status, definitions_s}, and when an
+ * argument of that name is true: jobs, losses (the last few).  Waits two seconds at most for
+ * libvirt.
+ */
+vrms_gather_answer_fn vrms_answer_host;
+
+/* "losses": {losses: cli/status/losses.h, the newest that fit}. */
+vrms_gather_answer_fn vrms_answer_losses;
+
+/* "links": {links: [{node, link, connected, latency_us}]}, corosync's to the other nodes. */
+vrms_gather_answer_fn vrms_answer_links;
+
+/* "definitions": cli/status/spread.h. */
+vrms_gather_answer_fn vrms_answer_definitions;
+
+/* Runs work(argument) in a thread and gives it up after that time: then NULL.  For what has no
+ * time-out of its own, in a process that ends soon.  argument: borrowed. */
+json_t *vrms_answer_within(json_t *(*work)(json_t *argument), const json_t *argument,
+			   int64_t timeout_ms);
+
+/* vrms_overview_read(), with these arguments for the question "host". */
+VRMS_MUST_CHECK int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
+				      struct vrms_error *error);
+
+#endif

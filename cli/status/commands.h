@@ -1,0 +1,19 @@
+/* commands.h - the commands that show the cluster; their table is cli/status/table.c.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_STATUS_COMMANDS_H
+#define VRMS_CLI_STATUS_COMMANDS_H
+
+#include "cli/command.h"
+
+struct vrms_status_options {
+	bool json, follow, nagios, read_only;
+	int64_t since_ms; /* ago; -1: from the beginning */
+	struct vrms_texts files;
+};
+
+vrms_command_run vrms_command_status, vrms_command_failovers, vrms_command_node_list,
+    vrms_command_node_show, vrms_command_top, vrms_command_compare_definitions;
+
+#endif

@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/losses.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <time.h>
+
+#include "common/field.h"
+
+enum {
+	SIGHTINGS_MAX = 200,
+	FENCE_MS = 5000,  /* from asking for a fence to the silence of its target */
+	QUORUM_MS = 2000, /* its loss is told so soon after the ring's change */
+	GUESS_MS = 60000, /* where nobody noted the host's VMs, those count that start so soon */
+	STARTS_MS = 86400000, /* and else those of them that start within this */
+
+};
+
+struct reader {
+	json_t *all;
+	json_t *open;    /* {host: its last sighting}, since vrmsd's start */
+	json_t *silent;  /* {host: when it wrote its last beat} */
+	json_t *running; /* {domain: when it began to run here} */
+	json_t *early;   /* {host: [lines]}: a member that is fenced is lost only afterwards */
+	json_t *ring;    /* the line of the last one */
+	json_int_t token_ms, now_ms;
+	bool has_no_quorum;
+};
+
+static json_int_t wall_ms_of(const json_t *line)
+{
+	struct tm parts = {0};
+	const char *rest = strptime(vrms_field_text(line, "wall"), "%Y-%m-%dT%H:%M:%S", &parts);
+
+	return rest == NULL ? 0
+			    : (json_int_t)timegm(&parts) * 1000 +
+				  (*rest == '.' ? strtol(rest + 1, NULL, 10) % 1000 : 0);
+}
+
+static json_t *step_of(const json_t *sighting, const char *name)
+{
+	return json_object_get(json_object_get(sighting, "steps"), name);
+}
+
+/* The first of each kind counts. */
+static void add_step(json_t *sighting, const char *name, json_int_t mono_ms, const json_t *line)
+{
+	const json_t *back = step_of(sighting, "back");
+	json_int_t after_ms = mono_ms - vrms_field_int(sighting, "mono_ms");
+
+	if (step_of(sighting, name) != NULL ||
+	    (back != NULL && after_ms > vrms_field_int(back, "after_ms") + GUESS_MS)) {
+		return;
+	}
+	json_object_set_new(json_object_get(sighting, "steps"), name,
+			    json_pack("{s:I, s:s, s:s}", "after_ms", after_ms, "text",
+				      vrms_field_text(line, "text"), "reason",
+				      vrms_field_text(line, "reason")));
+}
+
+/* A line of the second opinion, of the fencer, or about the host's VMs. */
+static void add_recovery(json_t *sighting, const json_t *line)
+{
+	static const char *const steps[][2] = {
+	    {"asked", "asked"},   {"done", "verdict"},        {"refused", "verdict"},
+	    {"fenced", "fenced"}, {"failed", "fence-failed"},
+	};
+	bool is_unfencing = strncmp(vrms_field_text(line, "text"), "on by ", strlen("on by ")) == 0;
+
+	if (vrms_field_is(line, "event", "displaced")) {
+		json_t *had = vrms_field_need(sighting, "had", json_object);
+
+		if (!vrms_field_is(line, "resource", "")) {
+			json_object_set_new(had, vrms_field_text(line, "resource"), json_true());
+		}
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(steps) && !is_unfencing; i++) {
+		if (vrms_field_is(line, "state", steps[i][0])) {
+			add_step(sighting, steps[i][1], vrms_field_int(line, "mono_ms"), line);
+		}
+	}
+}
+
+static void open_sighting(struct reader *reader, const json_t *line)
+{
+	const char *host = vrms_field_text(line, "name");
+	json_t *sighting =
+	    json_pack("{s:s, s:s, s:[I, I], s:i, s:b, s:b, s:I, s:I, s:I, s:{}, s:{}}", "host",
+		      host, "witness", vrms_field_text(line, "node"), "ring",
+		      vrms_field_int(reader->ring, "representative"),
+		      vrms_field_int(reader->ring, "ring"), "members",
+		      (int)json_array_size(json_object_get(reader->ring, "members")), "quorate",
+		      !reader->has_no_quorum, "said_bye",
+		      vrms_field_is(line, "reason", "MEMBER_LEFT"), "at_ms", wall_ms_of(line),
+		      "mono_ms", reader->now_ms, "token_ms", reader->token_ms, "steps", "started");
+	json_int_t beat_ms = vrms_field_int(reader->silent, host);
+
+	/* Beats that ended long before are another story. */
+	if (beat_ms != 0 && reader->now_ms - beat_ms < 3 * reader->token_ms + GUESS_MS) {
+		add_step(sighting, "silent", beat_ms, NULL);
+	}
+	VRMS_EACH (early, json_object_get(reader->early, host)) {
+		if (reader->now_ms - vrms_field_int(early, "mono_ms") <
+			3 * reader->token_ms + FENCE_MS &&
+		    !vrms_field_is(early, "state", "refused")) {
+			add_recovery(sighting, early);
+		}
+	}
+	json_object_del(reader->early, host);
+	json_object_set(reader->open, host, sighting);
+	json_array_append_new(reader->all, sighting);
+}
+
+static void take_member(struct reader *reader, json_t *line)
+{
+	json_t *sighting = json_object_get(reader->open, vrms_field_text(line, "name"));
+	const char *reason = vrms_field_text(line, "reason"), *host;
+
+	if (strcmp(reason, "MEMBER_LOST") == 0 || strcmp(reason, "MEMBER_LEFT") == 0) {
+		open_sighting(reader, line);
+	} else if (strcmp(reason, "MEMBER_JOINED") == 0) {
+		add_step(sighting, "back", reader->now_ms, line);
+	} else if (strncmp(reason, "MEMBER_BACK_", strlen("MEMBER_BACK_")) == 0) {
+		vrms_field_copy(step_of(sighting, "back"), line, "text");
+		vrms_field_copy(step_of(sighting, "back"), line, "reason");
+	} else if (strcmp(reason, "QUORUM_GAINED") == 0) {
+		reader->has_no_quorum = false;
+	} else if (strcmp(reason, "QUORUM_LOST") == 0) {
+		reader->has_no_quorum = true;
+		json_object_foreach(reader->open, host, sighting)
+		{
+			if (reader->now_ms - vrms_field_int(sighting, "mono_ms") < QUORUM_MS) {
+				json_object_set_new(sighting, "quorate", json_false());
+			}
+		}
+	}
+}
+
+static void take_beat(struct reader *reader, json_t *line)
+{
+	const char *host = vrms_field_text(line, "name");
+	json_t *sighting = json_object_get(reader->open, host);
+	json_int_t last_ms = reader->now_ms - vrms_field_int(line, "unchanged_ms");
+
+	if (!vrms_field_is(line, "state", "silent")) {
+		json_object_del(reader->silent, host);
+		return;
+	}
+	vrms_field_set_int(reader->silent, host, last_ms);
+	if (step_of(sighting, "back") == NULL) {
+		add_step(sighting, "silent", last_ms, NULL);
+	}
+}
+
+static void take_recovery(struct reader *reader, json_t *line)
+{
+	bool is_displaced = vrms_field_is(line, "event", "displaced");
+	const char *host = vrms_field_text(line, is_displaced ? "name" : "target");
+	json_t *sighting = json_object_get(reader->open, host);
+	bool is_member = sighting == NULL || step_of(sighting, "back") != NULL;
+
+	if (is_member) {
+		json_array_append(vrms_field_need(reader->early, host, json_array), line);
+	}
+	/* The verdict on a host that has come back follows its return. */
+	if (!is_member || vrms_field_is(line, "state", "refused")) {
+		add_recovery(sighting, line);
+	}
+}
+
+/* libvirt says when a domain runs, Pacemaker which resource that is; in either order. */
+static void take_vm(struct reader *reader, json_t *line)
+{
+	const char *vm = vrms_field_text(line, "vm"), *resource = vrms_field_text(line, "resource"),
+		   *host;
+	json_t *sighting;
+
+	if (vrms_field_is(line, "state", "VM_RUNNING")) {
+		vrms_field_set_int(reader->running, vm, reader->now_ms);
+	}
+	json_object_foreach(reader->open, host, sighting)
+	{
+		json_int_t after_ms =
+		    vrms_field_int(reader->running, vm) - vrms_field_int(sighting, "mono_ms");
+		json_t *had = json_object_get(sighting, "had"),
+		       *started = json_object_get(sighting, "started");
+		bool counts =
+		    had != NULL
+			? vrms_field_has(had, resource) && after_ms < STARTS_MS
+			: resource[0] != '\0' && step_of(sighting, "back") == NULL &&
+			      after_ms < vrms_field_int(step_of(sighting, "fenced"), "after_ms") +
+					     GUESS_MS;
+
+		if (counts && after_ms > 0 && !vrms_field_has(started, resource)) {
+			json_object_set_new(started, resource,
+					    json_pack("{s:s, s:I}", "vm", vm, "after_ms",
+						      after_ms));
+		}
+	}
+}
+
+static void take_ring(struct reader *reader, json_t *line)
+{
+	json_decref(reader->ring);
+	reader->ring = json_incref(line);
+}
+
+static void take_token(struct reader *reader, json_t *line)
+{
+	reader->token_ms = vrms_field_int(line, "token_ms");
+}
+
+/* The clock may be that of another boot from here on. */
+static void take_start(struct reader *reader, json_t *line)
+{
+	(void)line;
+	json_object_clear(reader->open);
+	json_object_clear(reader->early);
+	json_object_clear(reader->silent);
+	json_object_clear(reader->running);
+}
+
+static const struct {
+	const char *event; /* with the quote that ends it */
+	void (*take)(struct reader *reader, json_t *line);
+} events[] = {
+    {"member\"", take_member},    {"beat\"", take_beat},          {"verdict\"", take_recovery},
+    {"fence\"", take_recovery},   {"displaced\"", take_recovery}, {"vm\"", take_vm},
+    {"ring\"", take_ring},        {"token\"", take_token},        {"attached\"", take_token},
+    {"configured\"", take_token}, {"start\"", take_start},
+};
+
+/* Most lines are of no interest, and are not parsed.  False: it is no line of a journal. */
+static bool take_line(struct reader *reader, const char *text)
+{
+	const char *event = strstr(text, "\"event\"");
+	size_t at = 0;
+
+	if (event == NULL) {
+		return false;
+	}
+	event += strlen("\"event\"");
+	event += strspn(event, " \t:\"");
+	while (at < VRMS_COUNT_OF(events) &&
+	       strncmp(event, events[at].event, strlen(events[at].event)) != 0) {
+		at++;
+	}
+	if (at == VRMS_COUNT_OF(events) ||
+	    (events[at].take == take_vm && strstr(text, "\"VM_RUNNING\"") == NULL &&
+	     strstr(text, "\"managed\"") == NULL)) {
+		return true;
+	}
+	json_auto_t *line = json_loads(text, 0, NULL); /* NULL: cut off by a crash */
+
+	if (line != NULL) {
+		reader->now_ms = vrms_field_int(line, "mono_ms");
+		events[at].take(reader, line);
+	}
+	return line != NULL;
+}
+
+static int read_file(struct reader *reader, const char *path, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	bool is_journal = false, is_empty = true;
+	FILE *in = fopen(path, "re");
+	size_t room = 0;
+
+	if (in == NULL) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	while (getline(&text, &room, in) > 0) {
+		is_journal = take_line(reader, text + strcspn(text, "{")) || is_journal;
+		is_empty = false;
+	}
+	int rc = ferror(in) != 0 ? vrms_error_errno(error, -errno, "%s", path) : 0;
+
+	fclose(in);
+	return rc < 0 || is_journal || is_empty
+		   ? rc
+		   : vrms_error_set(error, -EINVAL, "%s: no journal of vrmsd (JSON lines in UTF-8)",
+				    path);
+}
+
+int vrms_losses_read(const char *path, int old_files, json_t **ret_sightings,
+		     struct vrms_error *error)
+{
+	json_auto_t *all = json_array(), *open = json_object(), *silent = json_object();
+	json_auto_t *running = json_object(), *early = json_object();
+	struct reader reader = {
+	    .all = all, .open = open, .silent = silent, .running = running, .early = early};
+
+	for (int number = old_files; number > 0; number--) {
+		char old[PATH_MAX];
+
+		snprintf(old, sizeof(old), "%s.%d", path, number);
+		(void)read_file(&reader, old, NULL); /* there need not be one */
+	}
+	int rc = read_file(&reader, path, error);
+
+	json_decref(reader.ring);
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_sightings = json_array();
+	VRMS_EACH (sighting, all) {
+		/* A host that was shut down in good order is no loss. */
+		if (!vrms_field_true(sighting, "said_bye") || step_of(sighting, "fenced") != NULL ||
+		    json_object_size(json_object_get(sighting, "had")) > 0) {
+			json_array_append(*ret_sightings, sighting);
+		}
+		if (json_array_size(*ret_sightings) > SIGHTINGS_MAX) {
+			json_array_remove(*ret_sightings, 0);
+		}
+	}
+	return 0;
+}

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* From what each member saw of a loss to one story. */
+#include "cli/status/losses.h"
+#include "cli/status/words.h"
+#include "common/field.h"
+
+enum {
+	SAME_RING_MS = 86400000, /* a cluster that is set up anew counts its rings anew */
+	SAME_CUT_MS = 120000,
+};
+
+static void insert_by(json_t *array, json_t *row, const char *key)
+{
+	size_t at = json_array_size(array);
+
+	while (at > 0 &&
+	       vrms_field_int(json_array_get(array, at - 1), key) > vrms_field_int(row, key)) {
+		at--;
+	}
+	json_array_insert_new(array, at, row);
+}
+
+static bool are_within(const json_t *one, const json_t *other, json_int_t ms)
+{
+	return llabs(vrms_field_int(one, "at_ms") - vrms_field_int(other, "at_ms")) < ms;
+}
+
+static json_t *find_loss(json_t *losses, const json_t *sighting)
+{
+	VRMS_EACH (loss, losses) {
+		if (vrms_field_is(loss, "host", vrms_field_text(sighting, "host")) &&
+		    json_equal(json_object_get(loss, "ring"), json_object_get(sighting, "ring")) &&
+		    are_within(loss, sighting, SAME_RING_MS)) {
+			return loss;
+		}
+	}
+	json_array_append_new(losses, json_deep_copy(sighting));
+	return json_array_get(losses, json_array_size(losses) - 1);
+}
+
+static void keep_earliest(json_t *loss, const json_t *sighting, const char *key)
+{
+	json_t *known = json_object_get(loss, key), *row;
+	const char *name;
+
+	json_object_foreach(json_object_get(sighting, key), name, row)
+	{
+		if (!vrms_field_has(known, name) ||
+		    vrms_field_int(row, "after_ms") <=
+			vrms_field_int(json_object_get(known, name), "after_ms")) {
+			json_object_set_new(known, name, json_copy(row));
+			vrms_field_copy(json_object_get(known, name), sighting, "witness");
+		}
+	}
+}
+
+static const json_t *step_of(const json_t *loss, const char *name)
+{
+	return json_object_get(json_object_get(loss, "steps"), name);
+}
+
+/* A host that is cut off sees all others go.  That is its loss, not theirs. */
+static bool is_mirrored(const json_t *losses, const json_t *loss)
+{
+	if (step_of(loss, "fenced") != NULL) {
+		return false;
+	}
+	VRMS_EACH (other, losses) {
+		bool has_won =
+		    step_of(other, "fenced") != NULL ||
+		    (vrms_field_true(other, "quorate") && !vrms_field_true(loss, "quorate"));
+
+		if (has_won && vrms_field_is(other, "host", vrms_field_text(loss, "witness")) &&
+		    vrms_field_has(json_object_get(other, "witnesses"),
+				   vrms_field_text(loss, "host")) &&
+		    are_within(loss, other, SAME_CUT_MS)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool has_beaten_on(const json_t *loss)
+{
+	return vrms_field_int(step_of(loss, "silent"), "after_ms") > 0 ||
+	       vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_GRACE_OVER");
+}
+
+static const char *find_why(const json_t *loss)
+{
+	if (vrms_field_int(step_of(loss, "fenced"), "after_ms") < 0 ||
+	    vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_MEMBER")) {
+		return "was fenced while it was a member";
+	}
+	if (step_of(loss, "fenced") == NULL &&
+	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
+		return "was away and came back alive";
+	}
+	if (has_beaten_on(loss)) {
+		return "was cut off, alive on the SAN";
+	}
+	return step_of(loss, "silent") != NULL ? "fell silent on network and SAN"
+					       : "fell silent on the network";
+}
+
+static void add_step(json_t *story, const char *name, json_int_t after_ms, const char *text)
+{
+	insert_by(json_object_get(story, "steps"),
+		  json_pack("{s:s, s:I, s:s}", "step", name, "after_ms", after_ms, "text", text),
+		  "after_ms");
+}
+
+/* Returns the first silence, counted from the new ring.  Without a last beat it is reckoned:
+ * token and consensus, 2.2 tokens by default, go by until the ring forms (corosync.conf(5)). */
+static json_int_t add_steps(json_t *story, const json_t *loss)
+{
+	static const char *const words[][2] = {
+	    {"asked", "a second opinion is asked for"},
+	    {"verdict", "second opinion"},
+	    {"fence-failed", "fencing failed"},
+	    {"fenced", "fenced"},
+	    {"back", "back"},
+	};
+	const json_t *beat = step_of(loss, "silent");
+	bool is_seen = beat != NULL && !has_beaten_on(loss);
+	json_int_t zero_ms = is_seen ? vrms_field_int(beat, "after_ms")
+				     : -vrms_field_int(loss, "token_ms") * 22 / 10;
+
+	add_step(story, "silent", 0,
+		 is_seen ? "last beat on the SAN"
+			 : "silent on the network (reckoned from the token)");
+	add_step(story, "noticed", -zero_ms,
+		 vrms_field_true(loss, "quorate") ? "lost from the membership"
+						  : "lost from the membership, and quorum with it");
+	if (beat != NULL && !is_seen) {
+		add_step(story, "last-beat", vrms_field_int(beat, "after_ms") - zero_ms,
+			 "last beat on the SAN");
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
+		const json_t *step = step_of(loss, words[i][0]);
+		const char *text = i == 0 ? "" : vrms_field_text(step, "text");
+
+		if (step != NULL) {
+			add_step(story, words[i][0], vrms_field_int(step, "after_ms") - zero_ms,
+				 vrms_words("%s%s%s", words[i][1], text[0] != '\0' ? ": " : "",
+					    text)
+				     .text);
+		}
+	}
+	return zero_ms;
+}
+
+/* Returns how many were not seen to start. */
+static int add_vms(json_t *story, const json_t *loss, json_int_t zero_ms)
+{
+	json_t *vms = json_object_get(story, "vms"), *had = json_object_get(loss, "had");
+	json_t *started = json_object_get(loss, "started"), *row;
+	const char *resource, *from = had != NULL ? vrms_field_text(loss, "host") : NULL;
+	int missing = 0;
+
+	if (step_of(loss, "fenced") == NULL &&
+	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
+		json_object_clear(had); /* they have run on */
+	}
+	json_object_foreach(started, resource, row)
+	{
+		if (had == NULL || vrms_field_has(had, resource)) {
+			insert_by(vms,
+				  json_pack("{s:s, s:s, s:s?, s:s, s:I}", "name",
+					    vrms_field_text(row, "vm"), "resource", resource,
+					    "from", from, "to", vrms_field_text(row, "witness"),
+					    "down_ms", vrms_field_int(row, "after_ms") - zero_ms),
+				  "down_ms");
+		}
+	}
+	row = json_array_get(vms, json_array_size(vms) - 1);
+	if (row != NULL) {
+		vrms_field_copy(story, row, "down_ms");
+		add_step(story, "started", vrms_field_int(row, "down_ms"),
+			 "the last VM has started");
+	}
+	json_object_foreach(had, resource, row)
+	{
+		if (!vrms_field_has(started, resource)) {
+			json_array_append_new(vms, json_pack("{s:s, s:s, s:s, s:n, s:n}", "name",
+							     resource, "resource", resource, "from",
+							     from, "to", "down_ms"));
+			missing++;
+		}
+	}
+	return missing;
+}
+
+static json_t *tell(const json_t *loss)
+{
+	json_int_t unheard = vrms_field_int(loss, "members") -
+			     (json_int_t)json_object_size(json_object_get(loss, "witnesses"));
+	json_t *story = json_pack("{s:s, s:s, s:b, s:n, s:I, s:[], s:[]}", "host",
+				  vrms_field_text(loss, "host"), "why", find_why(loss), "fenced",
+				  step_of(loss, "fenced") != NULL, "down_ms", "journals_missing",
+				  unheard > 0 ? unheard : 0, "steps", "vms");
+	json_int_t zero_ms = add_steps(story, loss);
+	int missing = add_vms(story, loss, zero_ms);
+	int again = (int)json_array_size(json_object_get(story, "vms")) - missing;
+	struct vrms_words text = vrms_words("%s %s", vrms_field_text(loss, "host"), find_why(loss));
+
+	if (again > 0) {
+		text =
+		    vrms_words("%s; %s ran again after %s", text.text, vrms_words_vms(again).text,
+			       vrms_words_span(vrms_field_int(story, "down_ms")).text);
+	}
+	if (missing > 0) {
+		text =
+		    vrms_words("%s; %s not seen to start", text.text, vrms_words_vms(missing).text);
+	}
+	vrms_field_set_int(story, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);
+	vrms_field_set_text(story, "text", text.text);
+	return story;
+}
+
+json_t *vrms_losses_merge(const json_t *sightings)
+{
+	json_auto_t *losses = json_array();
+	json_t *stories = json_array();
+
+	VRMS_EACH (sighting, sightings) {
+		json_t *loss = find_loss(losses, sighting);
+
+		keep_earliest(loss, sighting, "steps");
+		keep_earliest(loss, sighting, "started");
+		if (vrms_field_has(sighting, "had")) {
+			json_object_update(vrms_field_need(loss, "had", json_object),
+					   json_object_get(sighting, "had"));
+		}
+		json_object_set_new(vrms_field_need(loss, "witnesses", json_object),
+				    vrms_field_text(sighting, "witness"), json_true());
+	}
+	VRMS_EACH (loss, losses) {
+		if (!is_mirrored(losses, loss)) {
+			insert_by(stories, tell(loss), "at_ms");
+		}
+	}
+	return stories;
+}

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Hosts and VMs as libvirt knows them. */
+#include "cli/status/rows.h"
+#include "common/field.h"
+
+static void take_facts(json_t *vm, const json_t *domain, const json_t *load)
+{
+	vrms_field_copy(vm, domain, "memory_bytes");
+	vrms_field_copy(vm, domain, "cpus");
+	vrms_field_copy(vm, domain, "trouble");
+	if (vrms_field_has(load, "now") && !vrms_field_is(domain, "state", "stopped")) {
+		json_object_set_new(vm, "load", json_real(vrms_field_real(load, "now") / 1000));
+	}
+}
+
+/* of_domain: {domain: the VM of the cluster that it is} */
+static void take_domains(struct vrms_overview *overview, const char *host, const json_t *answer,
+			 const json_t *of_domain)
+{
+	const char *name;
+	json_t *domain;
+
+	json_object_foreach(json_object_get(answer, "domains"), name, domain)
+	{
+		const json_t *load = json_object_get(json_object_get(answer, "load"), name);
+		json_t *vm = json_object_get(of_domain, name);
+
+		if (vm == NULL) {
+			vm = json_pack("{s:s, s:n, s:s, s:s, s:s, s:b, s:b}", "name", name,
+				       "resource", "domain", name, "state",
+				       vrms_field_text(domain, "state"), "host", host, "protected",
+				       false, "managed", false);
+			take_facts(vm, domain, load);
+			json_array_append_new(overview->vms, vm);
+		} else if (vrms_field_is(vm, "host", host)) {
+			take_facts(vm, domain, load);
+			if (vrms_field_is(vm, "state", "running") &&
+			    !vrms_field_is(domain, "state", "stopped")) {
+				vrms_field_copy(vm, domain, "state");
+			}
+		} else if (vrms_field_is(domain, "state", "running") &&
+			   !vrms_field_is(vm, "state", "migrating")) {
+			json_array_append_new(vrms_field_need(vm, "also_on", json_array),
+					      json_string(host));
+		}
+	}
+}
+
+/* A VM that has moved within the hour was measured on several hosts. */
+static void add_hour(struct vrms_overview *overview)
+{
+	json_auto_t *sums = json_object();
+	const char *host, *name;
+	json_t *answer, *load;
+
+	json_object_foreach(overview->answers, host, answer)
+	{
+		json_object_foreach(json_object_get(answer, "load"), name, load)
+		{
+			json_t *sum = vrms_field_need(sums, name, json_object);
+
+			vrms_field_add(sum, "used_ms", vrms_field_int(load, "used_ms"));
+			vrms_field_add(sum, "ran_ms", vrms_field_int(load, "ran_ms"));
+		}
+	}
+	VRMS_EACH (vm, overview->vms) {
+		answer = json_object_get(overview->answers, vrms_field_text(vm, "host"));
+		load = json_object_get(vrms_field_true(vm, "protected")
+					   ? sums
+					   : json_object_get(answer, "load"),
+				       vrms_field_text(vm, "name"));
+		if (vrms_field_int(load, "ran_ms") > 0) {
+			json_object_set_new(vm, "load_hour",
+					    json_real(vrms_field_real(load, "used_ms") /
+						      vrms_field_real(load, "ran_ms")));
+		}
+	}
+}
+
+static void take_host(struct vrms_overview *overview, const char *name, const json_t *answer)
+{
+	json_t *host = vrms_field_find(overview->hosts, "name", name);
+
+	if (host == NULL && overview->cib == NULL) {
+		json_array_append_new(overview->hosts,
+				      json_pack("{s:s, s:s, s:b, s:i}", "name", name, "state",
+						"online", "online", true, "vms", 0));
+		host = vrms_field_find(overview->hosts, "name", name);
+	}
+	if (vrms_field_int(answer, "processors") <= 0) {
+		return;
+	}
+	json_object_set(host, "cpus", json_object_get(answer, "processors"));
+	/* What the admin has declared is what VMs may fill. */
+	if (!vrms_field_has(host, "memory_bytes")) {
+		vrms_field_copy(host, answer, "memory_bytes");
+	}
+	if (vrms_field_has(json_object_get(answer, "daemon"), "machines")) {
+		json_object_set_new(host, "cpu", json_real(0));
+		json_object_set_new(host, "cpu_hour", json_real(0));
+	}
+	VRMS_EACH (slot, json_object_get(answer, "history")) {
+		json_array_append_new(vrms_field_need(host, "cpu_history", json_array),
+				      json_real(json_number_value(slot) / 1000 /
+						vrms_field_real(answer, "processors")));
+	}
+}
+
+static void add_share(json_t *host, const char *key, const json_t *part, const char *whole)
+{
+	if (json_is_number(part) && vrms_field_real(host, whole) > 0) {
+		json_object_set_new(host, key,
+				    json_real(vrms_field_real(host, key) +
+					      json_number_value(part) /
+						  vrms_field_real(host, whole)));
+	}
+}
+
+static void add_sums(struct vrms_overview *overview)
+{
+	json_auto_t *of_name = json_object();
+
+	VRMS_EACH (host, overview->hosts) {
+		json_object_set(of_name, vrms_field_text(host, "name"), host);
+		if (vrms_field_true(host, "online") && vrms_field_has(host, "memory_bytes")) {
+			json_object_set_new(host, "memory", json_real(0));
+		}
+	}
+	VRMS_EACH (vm, overview->vms) {
+		json_t *host = json_object_get(of_name, vrms_field_text(vm, "host"));
+
+		if (host != NULL && !vrms_field_is(vm, "state", "stopped")) {
+			vrms_field_add(host, "vms", 1);
+			add_share(host, "memory", json_object_get(vm, "memory_bytes"),
+				  "memory_bytes");
+			add_share(host, "cpu", json_object_get(vm, "load"), "cpus");
+			add_share(host, "cpu_hour", json_object_get(vm, "load_hour"), "cpus");
+		}
+	}
+}
+
+void vrms_rows_add_answers(struct vrms_overview *overview)
+{
+	json_auto_t *of_domain = json_object();
+	const char *host;
+	json_t *answer;
+
+	VRMS_EACH (vm, overview->vms) {
+		if (vrms_field_has(vm, "domain")) {
+			json_object_set(vm, "name", json_object_get(vm, "domain"));
+		}
+		json_object_set(of_domain, vrms_field_text(vm, "name"), vm);
+	}
+	json_object_foreach(overview->answers, host, answer)
+	{
+		take_host(overview, host, answer);
+		take_domains(overview, host, answer, of_domain);
+	}
+	add_hour(overview);
+	add_sums(overview);
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Hosts and VMs as Pacemaker knows them. */
+#include "cli/status/rows.h"
+#include "common/field.h"
+#include "common/xml.h"
+
+/* Source: determine_online_status_fencing() of Pacemaker: gone, and still expected as a member. */
+static const char *state_of_host(const struct vrms_cib *cib, int number)
+{
+	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
+
+	if (!node->is_online) {
+		bool fences = vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
+
+		return fences && !node->is_leaving &&
+			       vrms_xml_has(node->state, "expected", "member")
+			   ? "lost"
+			   : "offline";
+	}
+	if (node->is_maintenance) {
+		return "maintenance";
+	}
+	if (node->is_standby) {
+		const char *told = vrms_cib_node_attribute(cib, number, "standby");
+
+		return vrms_cib_is_true(told, told != NULL) ? "drained" : "joining";
+	}
+	return node->is_leaving ? "leaving" : node->is_ill ? "ill" : "online";
+}
+
+static const char *state_of_vm(const struct vrms_cib *cib, int resource, int host)
+{
+	if (host < 0) {
+		return vrms_cib_is_stopped(cib, resource) ? "stopped" : "down";
+	}
+	struct vrms_cib_run run = vrms_cib_run(cib, resource, host);
+
+	if (!vrms_cib_node(cib, host)->is_online) {
+		return "lost";
+	}
+	if (run.is_moving || run.is_leaving) {
+		return "migrating";
+	}
+	if (run.is_busy) {
+		return run.is_running ? "stopping" : "starting";
+	}
+	return run.is_stuck ? "failed" : "running";
+}
+
+/* Since when it runs on its host, or since its last stop. */
+static json_t *find_since(const struct vrms_cib *cib, int resource, int host)
+{
+	long since_s = host < 0 ? 0 : vrms_cib_run(cib, resource, host).since_s;
+
+	for (int node = 0; host < 0 && node < vrms_cib_node_count(cib); node++) {
+		long there_s = vrms_cib_run(cib, resource, node).since_s;
+
+		since_s = there_s > since_s ? there_s : since_s;
+	}
+	return since_s > 0 ? json_integer(since_s) : json_null();
+}
+
+/* As the agents declare them, in MiB; libvirt's word replaces them. */
+static int take_size(void *row, const char *name, const char *value, int line)
+{
+	json_int_t amount = strtoll(value, NULL, 10);
+
+	(void)line;
+	if (amount <= 0 || amount > INT32_MAX) {
+		return 0;
+	}
+	if (strcmp(name, "cpu") == 0) {
+		vrms_field_set_int(row, "cpus", amount);
+	} else if (strcmp(name, "hv_memory") == 0 || strcmp(name, "host_memory") == 0 ||
+		   strcmp(name, "memory") == 0) {
+		vrms_field_set_int(row, "memory_bytes", amount << 20);
+	}
+	return 0;
+}
+
+static json_t *describe_vm(const struct vrms_overview *overview, int resource)
+{
+	const struct vrms_cib *cib = overview->cib;
+	const char *id = vrms_cib_resource(cib, resource)->id;
+	int host = vrms_cib_host(cib, resource);
+	const char *name = host < 0 ? NULL : vrms_cib_node(cib, host)->name;
+	const json_t *domains =
+	    json_object_get(json_object_get(overview->answers, name), "resources");
+	json_t *vm =
+	    json_pack("{s:s, s:s, s:O?, s:s?, s:s, s:s?, s:n, s:b, s:b, s:o}", "name", id,
+		      "resource", id, "domain", json_object_get(domains, id), "config",
+		      vrms_cib_param(cib, resource, host, "config"), "state",
+		      state_of_vm(cib, resource, host), "host", name, "next_host", "protected",
+		      true, "managed", vrms_cib_is_managed(cib, resource, host), "since_s",
+		      find_since(cib, resource, host));
+
+	(void)!vrms_cib_resource_sizes(cib, resource, take_size, vm);
+	return vm;
+}
+
+void vrms_rows_of_cib(struct vrms_overview *overview)
+{
+	const struct vrms_cib *cib = overview->cib;
+
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+
+		if (node->kind == VRMS_CIB_NODE_GUEST) {
+			continue;
+		}
+		json_t *host =
+		    json_pack("{s:s, s:s?, s:s, s:b, s:b, s:b, s:i}", "name", node->name, "id",
+			      node->id, "state", state_of_host(cib, i), "online", node->is_online,
+			      "remote", node->kind == VRMS_CIB_NODE_REMOTE, "controller",
+			      vrms_cib_controller(cib) == i, "vms", 0);
+
+		(void)!vrms_cib_node_sizes(cib, i, take_size, host);
+		json_array_append_new(overview->hosts, host);
+	}
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_cib_is_vm(cib, i)) {
+			json_array_append_new(overview->vms, describe_vm(overview, i));
+		}
+	}
+}

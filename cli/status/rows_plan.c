@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Between the overview and the planner. */
+#include <errno.h>
+
+#include "cli/status/rows.h"
+#include "common/field.h"
+#include "placement/cib_write.h"
+#include "placement/import.h"
+
+/* The planner knows a VM in a group by the group's name. */
+static const char *planned_as(const struct vrms_cib *cib, const json_t *vm)
+{
+	int resource = vrms_cib_find_resource(cib, vrms_field_text(vm, "resource"));
+
+	return resource < 0 ? ""
+			    : vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->id;
+}
+
+/* to: [vm] gets the new host of each VM of the node, where it finds one. */
+static void lose(struct vrms_planner *planner, const struct vrms_model *model,
+		 const struct vrms_failover *lists, int node, int *to)
+{
+	struct vrms_outcome *outcome VRMS_CLEANUP(vrms_outcome_freep) = vrms_outcome_new(model);
+
+	if (outcome == NULL) {
+		return;
+	}
+	vrms_planner_reset(planner);
+	vrms_planner_decide(planner, lists, &node, 1, outcome);
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		if (vrms_model_vm_host(model, vm) == node) {
+			to[vm] = vrms_planner_where(planner, vm);
+		}
+	}
+}
+
+/* What stands in the CIB is what Pacemaker goes by. */
+static int first_listed(const struct vrms_model *model, const int *written, int vm)
+{
+	const int *list = &written[(size_t)vm * VRMS_LIST_MAX];
+
+	for (int i = 0; i < VRMS_LIST_MAX && list[i] >= 0; i++) {
+		if (list[i] != vrms_model_vm_host(model, vm) &&
+		    vrms_model_node_state(model, list[i]) == VRMS_NODE_ONLINE) {
+			return list[i];
+		}
+	}
+	return VRMS_NODE_NONE;
+}
+
+static void tell_vms(struct vrms_overview *overview, const struct vrms_model *model, const int *to,
+		     const int *written)
+{
+	VRMS_EACH (row, overview->vms) {
+		int vm = vrms_model_find_vm(model, planned_as(overview->cib, row));
+		json_t *loss = json_object_get(vrms_field_find(overview->hosts, "name",
+							       vrms_field_text(row, "host")),
+					       "if_lost");
+
+		if (vm < 0 || loss == NULL) {
+			continue;
+		}
+		if (to[vm] < 0 || !vrms_field_true(row, "managed")) {
+			json_array_append(json_object_get(loss, "down"),
+					  json_object_get(row, "name"));
+			continue;
+		}
+		int listed = first_listed(model, written, vm);
+
+		vrms_field_set_text(row, "next_host",
+				    vrms_model_node_name(model, listed >= 0 ? listed : to[vm]));
+		json_object_set_new(row, "listed", json_boolean(listed >= 0));
+		vrms_field_add(loss, "restart", 1);
+	}
+}
+
+static int plan(struct vrms_overview *overview, const struct vrms_model *model)
+{
+	size_t count = (size_t)vrms_model_vm_count(model) + 1;
+	struct vrms_planner *planner VRMS_CLEANUP(vrms_planner_freep) = vrms_planner_new(model);
+	struct vrms_failover *lists VRMS_CLEANUP(vrms_failover_freep) = NULL;
+	int *to VRMS_CLEANUP(vrms_freep) = calloc(count, sizeof(int));
+	int *written VRMS_CLEANUP(vrms_freep) = calloc(count * VRMS_LIST_MAX, sizeof(int));
+	struct vrms_failover_config config;
+
+	vrms_failover_config_default(&config, model);
+	config.losses = 1;
+	lists = planner == NULL ? NULL : vrms_planner_lists(planner, &config);
+	if (lists == NULL || to == NULL || written == NULL) {
+		return -ENOMEM;
+	}
+	for (size_t vm = 0; vm < count; vm++) {
+		to[vm] = VRMS_NODE_NONE;
+	}
+	VRMS_EACH (host, overview->hosts) {
+		int node = vrms_model_find_node(model, vrms_field_text(host, "name"));
+
+		if (node >= 0 && vrms_field_true(host, "online")) {
+			const struct vrms_case *found =
+			    vrms_failover_find(lists, node, VRMS_NODE_NONE);
+
+			lose(planner, model, lists, node, to);
+			json_object_set_new(host, "if_lost",
+					    json_pack("{s:i, s:[], s:i}", "restart", 0, "down",
+						      "migrations",
+						      found != NULL ? found->shifts : 0));
+		}
+	}
+	vrms_cib_look_at_lists(vrms_cib_section(overview->cib, "constraints"), model, written);
+	tell_vms(overview, model, to, written);
+	return 0;
+}
+
+void vrms_rows_add_plan(struct vrms_overview *overview)
+{
+	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
+	struct vrms_error error;
+
+	if (vrms_import_look(overview->cib, NULL, NULL, &model, &error) < 0) {
+		overview->no_plan = error;
+	} else if (plan(overview, model) < 0) {
+		vrms_error_set(&overview->no_plan, -ENOMEM, "out of memory");
+	}
+}
+
+json_t *vrms_rows_load(const struct vrms_overview *overview)
+{
+	json_auto_t *processors = json_object(), *other = json_object(), *vms = json_object();
+	const char *host;
+	json_t *answer;
+
+	json_object_foreach(overview->answers, host, answer)
+	{
+		json_object_set(processors, host, json_object_get(answer, "processors"));
+	}
+	VRMS_EACH (vm, overview->vms) {
+		json_int_t load = (json_int_t)(1000 * vrms_field_real(vm, "load_hour"));
+
+		if (vrms_field_true(vm, "protected") && vrms_field_has(vm, "load_hour")) {
+			vrms_field_add(vms, planned_as(overview->cib, vm), load);
+		} else if (vrms_field_is(vm, "state", "running")) {
+			vrms_field_add(other, vrms_field_text(vm, "host"), load);
+		}
+	}
+	if (json_object_size(vms) == 0 || json_object_size(processors) == 0) {
+		return NULL;
+	}
+	return json_pack("{s:O, s:O, s:O}", "processors", processors, "other", other, "vms", vms);
+}
