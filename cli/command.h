@@ -15,7 +15,7 @@ enum {
 
 vrms_command_rows vrms_desk_rows;   /* plan, drain, undrain, rebalance, place */
 vrms_command_rows vrms_status_rows; /* status, failovers, node, top */
-vrms_command_rows vrms_daemon_rows; /* status, tune, announce */
+vrms_command_rows vrms_daemon_rows; /* tune, announce */
 vrms_command_rows vrms_events_rows; /* events, explain */
 vrms_command_rows vrms_leave_rows;  /* leave */
 vrms_command_rows vrms_san_rows;    /* san */

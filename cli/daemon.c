@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms status, tune, announce: questions to vrmsd. */
+/* vrms tune, announce: questions to vrmsd. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,12 +7,9 @@
 #include <string.h>
 
 #include "cli/command.h"
+#include "cli/status/words.h"
 #include "common/parse.h"
 #include "quorum/ipc.h"
-
-struct settings {
-	bool json;
-};
 
 static const char *text_of(const json_t *object, const char *key)
 {
@@ -55,7 +52,8 @@ static void print_patience(const json_t *tuning)
 	}
 	json_array_foreach(json_object_get(patience, "missing"), i, row)
 	{
-		printf("missing    %s\n           %s\n", text_of(row, "text"), text_of(row, "line"));
+		printf("missing    %s\n           %s\n", text_of(row, "text"),
+		       text_of(row, "line"));
 	}
 	json_array_foreach(json_object_get(patience, "remarks"), i, row)
 	{
@@ -83,9 +81,9 @@ static void print_tuning(const json_t *tuning)
 	       number_of(tuning, "token_ms"), text_of(tuning, "reason"));
 	printf("           %" JSON_INTEGER_FORMAT " ms configured; tuning %s here\n",
 	       number_of(tuning, "configured_ms"),
-	       strcmp(text_of(tuning, "mode"), "observe") == 0     ? "observes"
-	       : json_is_true(json_object_get(tuning, "on")) ? "on"
-								   : "off");
+	       strcmp(text_of(tuning, "mode"), "observe") == 0 ? "observes"
+	       : json_is_true(json_object_get(tuning, "on"))   ? "on"
+							       : "off");
 	printf("need       %" JSON_INTEGER_FORMAT " ms: %s\n", number_of(tuning, "need_ms"),
 	       text_of(tuning, "need_reason"));
 	print_patience(tuning);
@@ -156,24 +154,9 @@ static void print_beats(const json_t *beats)
 	}
 }
 
-/* "5 ms", "5.0 s", "5 min", "5.0 h", "5.0 d" */
 static void print_age(json_int_t ms)
 {
-	static const struct {
-		json_int_t below_ms;
-		double unit_ms;
-		int digits;
-		const char *name;
-	} units[] = {
-	    {1000, 1, 0, "ms"},          {120000, 1e3, 1, "s"},        {7200000, 60e3, 0, "min"},
-	    {172800000, 3600e3, 1, "h"}, {INT64_MAX, 86400e3, 1, "d"},
-	};
-	size_t at = 0;
-
-	while (ms >= units[at].below_ms) {
-		at++;
-	}
-	printf("%.*f %s", units[at].digits, (double)ms / units[at].unit_ms, units[at].name);
+	fputs(vrms_words_span(ms).text, stdout);
 }
 
 /* Not those that only once were here. */
@@ -192,8 +175,9 @@ static void print_machine(const json_t *row)
 	if (strcmp(text_of(row, "state"), "running") != 0) {
 		printf(": %s", text_of(row, "text"));
 	}
-	printf("; %s\n", json_is_true(json_object_get(row, "managed")) ? text_of(row, "resource")
-								       : "not managed by the cluster on this node");
+	printf("; %s\n", json_is_true(json_object_get(row, "managed"))
+			     ? text_of(row, "resource")
+			     : "not managed by the cluster on this node");
 	if (limited_ms > 0) {
 		printf("           %-12s has failed too often: left to its monitor for another ",
 		       "");
@@ -230,6 +214,7 @@ static void print_status(const json_t *reply)
 								: "not connected to corosync",
 	       json_is_true(json_object_get(reply, "quorate")) ? "with quorum" : "without quorum");
 	if (!json_is_true(json_object_get(reply, "attached"))) {
+		print_tuning(json_object_get(reply, "tuning"));
 		print_machines(json_object_get(reply, "machines"));
 		return;
 	}
@@ -241,27 +226,6 @@ static void print_status(const json_t *reply)
 	print_members(json_object_get(reply, "members"));
 	print_beats(json_object_get(reply, "beats"));
 	print_machines(json_object_get(reply, "machines"));
-}
-
-static int run_status(const struct vrms_call *call, struct vrms_error *error)
-{
-	const struct settings *settings = call->settings;
-	json_t *reply = NULL;
-	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &reply, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	if (settings->json) {
-		json_dumpf(reply, stdout, JSON_INDENT(2));
-		putchar('\n');
-	} else {
-		print_status(reply);
-	}
-	bool is_quorate = json_is_true(json_object_get(reply, "quorate"));
-
-	json_decref(reply);
-	return is_quorate ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
 static int run_tune(const struct vrms_call *call, struct vrms_error *error)
@@ -285,7 +249,7 @@ static int run_tune(const struct vrms_call *call, struct vrms_error *error)
 	const json_t *tuning = json_object_get(reply, "tuning");
 
 	if (tuning != NULL) {
-		print_tuning(tuning);
+		print_status(reply);
 	} else {
 		printf("tuning is %s on this node\n", is_on ? "on" : "off");
 	}
@@ -316,15 +280,9 @@ static int run_announce(const struct vrms_call *call, struct vrms_error *error)
 
 const struct vrms_command *vrms_daemon_rows(void)
 {
-	static const struct vrms_param options[] = {
-	    {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
-	};
 	static const struct vrms_command rows[] = {
-	    {"status", "",
-	     "this node's vrmsd: membership, quorum, token in force and why, beats, VMs",
-	     .run = run_status, .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings)},
-	    {"tune", "on|off|status", "switch the tuning of corosync's token on or off",
+	    {"tune", "on|off|status",
+	     "the tuning of corosync's token: switch it, or see all that this vrmsd knows",
 	     .run = run_tune},
 	    {"announce", "TIME WHAT", "lengthen the token ahead of load for a time; 0: it is over",
 	     .run = run_announce, .ends_at_argument = true},

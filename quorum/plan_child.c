@@ -31,6 +31,7 @@ struct vrms_plan_child {
 	char said[SAID_BYTES];
 	size_t said_bytes;
 	json_t *found; /* by the last look */
+	int64_t found_ms;
 };
 
 int vrms_plan_child_start(struct vrms_daemon *daemon, struct vrms_error *error)
@@ -191,6 +192,7 @@ static void take(struct vrms_daemon *daemon, json_t *found)
 	}
 	json_decref(plan->found);
 	plan->found = found;
+	plan->found_ms = vrms_daemon_now_ms();
 }
 
 static void reap(struct vrms_daemon *daemon)
@@ -274,7 +276,11 @@ void vrms_plan_child_stop(struct vrms_daemon *daemon)
 
 json_t *vrms_plan_child_describe(const struct vrms_daemon *daemon)
 {
-	return daemon->plan == NULL || daemon->plan->found == NULL
-		   ? NULL
-		   : json_deep_copy(daemon->plan->found);
+	json_t *found = daemon->plan == NULL ? NULL : json_deep_copy(daemon->plan->found);
+
+	/* What was found with other members, or is another daemon's to find now, is history. */
+	if (found != NULL && is_chosen(daemon) && daemon->plan->found_ms > daemon->ring_ms) {
+		json_object_set_new(found, "current", json_true());
+	}
+	return found;
 }

@@ -5,15 +5,28 @@ vrms_SOURCES += \
 	cli/overview.c cli/overview.h \
 	cli/status/answers.c cli/status/answers.h \
 	cli/status/commands.h \
+	cli/status/failovers.c \
+	cli/status/feed.c cli/status/feed.h \
+	cli/status/health.c cli/status/health.h \
+	cli/status/look.c cli/status/look.h \
 	cli/status/losses.c cli/status/losses.h \
 	cli/status/losses_merge.c \
+	cli/status/node.c \
+	cli/status/page.c cli/status/page.h \
+	cli/status/problems.c \
 	cli/status/rows.h \
 	cli/status/rows_answers.c \
 	cli/status/rows_cib.c \
 	cli/status/rows_plan.c \
+	cli/status/screen.c cli/status/screen.h \
+	cli/status/screen_tables.c \
 	cli/status/spread.c cli/status/spread.h \
+	cli/status/status.c \
 	cli/status/store.c cli/status/store.h \
 	cli/status/table.c \
+	cli/status/terminal.c cli/status/terminal.h \
+	cli/status/top.c \
 	cli/status/words.c cli/status/words.h
 vrms_LDADD += hypervisor/libvrms-libvirt.a $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
-	$(XXHASH_LIBS) $(JANSSON_LIBS)
+	$(CURSES_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
+dist_man_MANS += cli/status/vrms-status.8

@@ -20,6 +20,11 @@ static const char *state_of_host(const struct vrms_cib *cib, int number)
 	if (node->is_maintenance) {
 		return "maintenance";
 	}
+	const char *storage = vrms_cib_node_attribute(cib, number, "vrms-storage");
+
+	if (storage != NULL && strcmp(storage, "waiting") == 0) {
+		return "waiting";
+	}
 	if (node->is_standby) {
 		const char *told = vrms_cib_node_attribute(cib, number, "standby");
 

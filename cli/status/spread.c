@@ -152,6 +152,10 @@ static int choose_version(const struct vrms_spread *spread, json_t *record,
 	{
 		json_int_t has = strtoll(vrms_field_text(said(body, "have"), name), NULL, 10);
 
+		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer")) {
+			return vrms_error_set(error, -EIO, "%s: %s", host,
+					      vrms_field_text(body, "error"));
+		}
 		version = has >= version && has < INT64_MAX ? has + 1 : version;
 	}
 	vrms_field_set_int(record, "version", version);

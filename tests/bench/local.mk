@@ -24,12 +24,12 @@ tests_bench_drbd_tool_SOURCES = tests/bench/drbd_tool.c
 tests_bench_drbd_tool_LDADD = $(COMMON_LIBS)
 
 BENCHES += tests/bench/agents.sh tests/bench/detection.sh tests/bench/drbd.sh \
-	tests/bench/recovery.sh tests/bench/san.sh
+	tests/bench/recovery.sh tests/bench/san.sh tests/bench/status.sh
 EXTRA_DIST += $(BENCHES) tests/bench/fence_scsi_off.sh
 
 # One after the other: they measure time.  BENCH_FLAGS=--json for programs.
 .PHONY: bench
-bench: lab-stage $(bench_programs)
+bench: lab-stage $(bench_programs) tests/fakes/vrmsd_stand_in
 	@for bench in $(BENCHES); do \
 		echo "== $$bench"; \
 		VRMS_LAB_STAGE=$(LAB_STAGE) VRMS_BENCH_DIR=$(abs_builddir)/tests/bench \

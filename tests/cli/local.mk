@@ -20,6 +20,7 @@ CLI_TESTS = \
 	tests/cli/command_line.sh \
 	tests/cli/events.sh \
 	tests/cli/leave.sh \
+	tests/cli/failovers.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
 	tests/cli/sim.sh \
@@ -27,6 +28,7 @@ CLI_TESTS = \
 	tests/cli/sim_html.sh \
 	tests/cli/sim_pacemaker.sh \
 	tests/cli/upkeep.sh \
+	tests/cli/status.sh \
 	tests/cli/verdict.sh \
 	tests/cli/vrmsd.sh
 

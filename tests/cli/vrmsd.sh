@@ -34,8 +34,7 @@ if [ "${1:-}" = inside ]; then
 	pid=$!
 	trap 'kill "$pid" 2>/dev/null || :' EXIT
 	for _ in $(seq 100); do
-		! "$vrms" status >"$work/status" 2>&1 || break
-		! grep -q '^node' "$work/status" || break
+		! "$vrms" tune status >"$work/status" 2>&1 || break
 		sleep 0.1
 	done
 	got=0

@@ -10,3 +10,9 @@ tests_fakes_ocf_dummy_LDADD     = $(OCF_LIBS)
 
 # Preloaded, and built, by tests/lab/verdict.sh and tests/cli/backup_care.sh.
 EXTRA_DIST += tests/fakes/clock_step.c tests/fakes/bad_disk.c
+
+check_PROGRAMS += tests/fakes/vrmsd_stand_in
+tests_fakes_vrmsd_stand_in_LDADD = $(QUORUM_DAEMON_LIBS)
+EXTRA_DIST += tests/fakes/cluster.py tests/fakes/stand_in.sh
+stand_in_tests = tests/cli/status.log
+$(stand_in_tests): tests/fakes/vrmsd_stand_in

@@ -34,6 +34,7 @@ LAB_ALONE = tests/lab/tuning.sh
 # What measures for minutes; run by hand: "make check-lab-more".
 LAB_MORE_TESTS = \
 	tests/lab/calibrate.sh \
+	tests/lab/status.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/load.sh
 

@@ -112,7 +112,7 @@ diagnose() { # why a token is what it is
 	local node
 	for node in $NODES; do
 		echo "# --- $node"
-		in_node "$node" vrms status 2>&1 | sed 's/^/# /'
+		in_node "$node" vrms tune status 2>&1 | sed 's/^/# /'
 		in_node "$node" vrms events --since 5min 2>&1 | grep -v ' need ' | tail -n 15 | sed 's/^/# /'
 	done
 }

@@ -178,7 +178,7 @@ no_area_no_power() {
 }
 start_vrmsd() { # NODE; a case's end kills what it has left behind, so it waits for the daemon
 	in_node "$1" sh -c 'pgrep -x vrmsd >/dev/null || setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
-	wait_until 30 "vrmsd of $1 answers" in_node "$1" vrms status
+	wait_until 30 "vrmsd of $1 answers" has_quorum "$1"
 }
 
 # ---- the table
@@ -200,6 +200,7 @@ corosync_stalled() {
 	trial "corosync stalled 700 ms" any 6 stall corosync 0.7
 	trial "corosync stalled 1500 ms" any 6 stall corosync 1.5
 }
+has_quorum() { in_node "$1" vrms tune status | grep '^node .*with quorum'; }
 is_without_budget() { ! in_node "$ASK" vrms tune status | grep -q '^token.*budget'; }
 vrmsd_killed() {
 	trial "vrmsd killed" no 6 kill_in_victim vrmsd

@@ -18,6 +18,7 @@ include tests/unit/placement.mk
 include tests/unit/quorum.mk
 include tests/unit/san.mk
 include tests/unit/simulator.mk
+include tests/unit/status.mk
 
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS          += $(UNIT_TESTS)

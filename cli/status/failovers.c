@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vrms failovers. */
+#include <errno.h>
+#include <time.h>
+
+#include "cli/gather.h"
+#include "cli/shown.h"
+#include "cli/status/commands.h"
+#include "cli/status/losses.h"
+#include "cli/status/page.h"
+#include "common/field.h"
+
+enum { ANSWER_MS = 20000 };
+
+/* unread: gets {host: why}. */
+static int ask_members(json_t *sightings, json_t *unread, struct vrms_error *error)
+{
+	json_auto_t *hosts = NULL;
+	const char *host;
+	json_t *body;
+	int rc = vrms_gather("losses", NULL, NULL, ANSWER_MS, &hosts, error);
+	bool has_one = false;
+
+	json_object_foreach(hosts, host, body)
+	{
+		has_one = has_one || vrms_field_has(body, "answer");
+		json_array_extend(sightings,
+				  json_object_get(json_object_get(body, "answer"), "losses"));
+		json_object_set(unread, host, json_object_get(body, "error"));
+		json_object_set(unread, "other hosts", json_object_get(body, "alone"));
+	}
+	if (rc == 0 && !has_one) {
+		body = json_object_iter_value(json_object_iter(hosts));
+		return vrms_error_set(error, -EIO, "no journal could be read: %s",
+				      vrms_show(vrms_field_text(body, "error")).text);
+	}
+	return rc;
+}
+
+static int read_files(const struct vrms_texts *files, json_t *sightings, struct vrms_error *error)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < files->count; i++) {
+		json_auto_t *more = NULL;
+
+		rc = vrms_losses_read(files->rows[i], VRMS_LOSSES_ALL_FILES, &more, error);
+		json_array_extend(sightings, more);
+	}
+	return rc;
+}
+
+static void add_story(struct vrms_page *page, const json_t *story)
+{
+	const json_t *vms = json_object_get(story, "vms");
+	int names = vrms_page_widest(vms, "name", 8, 255);
+
+	vrms_page_gap(page);
+	vrms_page_entry(page, VRMS_STYLE_HEAD,
+			vrms_words_date(vrms_field_int(story, "at_ms") / 1000).text,
+			vrms_field_text(story, "text"), "");
+	VRMS_EACH (step, json_object_get(story, "steps")) {
+		vrms_page_entry(
+		    page, VRMS_STYLE_PLAIN,
+		    vrms_words("%9.2f s", vrms_field_real(step, "after_ms") / 1000).text,
+		    vrms_field_text(step, "text"), "");
+	}
+	VRMS_EACH (vm, vms) {
+		struct vrms_words end = vrms_words("%s, down for %.2f s", vrms_field_text(vm, "to"),
+						   vrms_field_real(vm, "down_ms") / 1000);
+		bool is_back = vrms_field_has(vm, "to");
+
+		vrms_page_add(page, is_back ? VRMS_STYLE_PLAIN : VRMS_STYLE_WARNING,
+			      "  %s   %s -> %s",
+			      vrms_page_cell(vrms_field_text(vm, "name"), names).text,
+			      vrms_field_has(vm, "from") ? vrms_field_text(vm, "from") : "?",
+			      is_back ? end.text : "not seen to start");
+	}
+	if (vrms_field_int(story, "journals_missing") > 0) {
+		vrms_page_add(page, VRMS_STYLE_PLAIN,
+			      "  without the journal of %lld of the hosts that were left",
+			      vrms_field_int(story, "journals_missing"));
+	}
+}
+
+static void print(const json_t *stories, json_t *unread)
+{
+	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
+	const char *host;
+	json_t *why;
+
+	VRMS_EACH (story, stories) {
+		add_story(&page, story);
+	}
+	if (json_array_size(stories) == 0) {
+		vrms_page_add(&page, VRMS_STYLE_PLAIN, "no loss of a host is on record");
+	}
+	json_object_foreach(unread, host, why)
+	{
+		vrms_page_add(&page, VRMS_STYLE_WARNING, "no journal of %s: %s", host,
+			      vrms_field_text(unread, host));
+	}
+	vrms_page_print(&page);
+}
+
+int vrms_command_failovers(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_status_options *options = call->settings;
+	json_auto_t *sightings = json_array(), *unread = json_object();
+	int rc = options->files.count > 0 ? read_files(&options->files, sightings, error)
+					  : ask_members(sightings, unread, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *stories = vrms_losses_merge(sightings);
+	json_auto_t *all = json_pack("{s:O, s:O}", "failovers", stories, "unread", unread);
+
+	while (options->since_ms >= 0 && json_array_size(stories) > 0 &&
+	       vrms_field_int(json_array_get(stories, 0), "at_ms") <
+		   (int64_t)time(NULL) * 1000 - options->since_ms) {
+		json_array_remove(stories, 0);
+	}
+	if (options->json) {
+		vrms_page_print_json(all, false);
+	} else {
+		print(stories, unread);
+	}
+	return VRMS_EXIT_OK;
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/feed.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/status/look.h"
+#include "cli/status/words.h"
+#include "common/clock.h"
+#include "common/field.h"
+#include "common/fork.h"
+
+enum { STEP_MS = 2000, REST_MS = 500, LOOK_S = 60, CHANGES_MAX = 50 };
+
+static json_t *failure(const char *why)
+{
+	return json_pack("{s:b, s:I, s:s, s:s}", "ok", false, "at_s", (json_int_t)time(NULL),
+			 "health", "error", "verdict", vrms_words("%s", why).text);
+}
+
+static void be_child(const struct vrms_feed *feed)
+{
+	struct vrms_error error;
+	json_t *status = NULL;
+	FILE *out = fdopen(feed->fd, "w");
+
+	/* The handlers of curses are the parent's. */
+	signal(SIGINT, SIG_DFL);
+	signal(SIGTERM, SIG_DFL);
+	signal(SIGTSTP, SIG_DFL);
+	signal(SIGWINCH, SIG_DFL);
+	alarm(LOOK_S);
+	if (vrms_look(feed->status, &status, &error) < 0) {
+		status = failure(error.text);
+	}
+	_exit(out == NULL || json_dumpf(status, out, JSON_COMPACT) < 0 || fclose(out) != 0);
+}
+
+/* {"node1 is online": true, "web is running on node1": true ...} */
+static json_t *sentences_of(const json_t *status)
+{
+	json_t *sentences = json_object();
+	json_auto_t *rows = json_array();
+
+	json_array_extend(rows, json_object_get(status, "hosts"));
+	json_array_extend(rows, json_object_get(status, "vms"));
+	VRMS_EACH (row, rows) {
+		struct vrms_words words = vrms_words("%s is %s%s%s", vrms_field_text(row, "name"),
+						     vrms_field_text(row, "state"),
+						     vrms_field_has(row, "host") ? " on " : "",
+						     vrms_field_text(row, "host"));
+
+		json_object_set_new(sentences, words.text, json_true());
+	}
+	return sentences;
+}
+
+static void take(struct vrms_feed *feed, json_t *status)
+{
+	json_auto_t *old = sentences_of(feed->status), *new = sentences_of(status);
+	const char *text;
+	json_t *value;
+
+	feed->changes = feed->changes != NULL ? feed->changes : json_array();
+	json_object_foreach(new, text, value)
+	{
+		if (json_object_size(old) > 0 && !vrms_field_has(old, text)) {
+			json_array_insert_new(feed->changes, 0,
+					      json_pack("{s:I, s:s}", "at_s",
+							vrms_field_int(status, "at_s"), "text",
+							text));
+			json_array_remove(feed->changes, CHANGES_MAX);
+		}
+	}
+	json_decref(feed->status);
+	feed->status = status;
+}
+
+static size_t read_some(void *buffer, size_t bytes, void *feed)
+{
+	return (size_t)TEMP_FAILURE_RETRY(read(((struct vrms_feed *)feed)->fd, buffer, bytes));
+}
+
+static void end_child(struct vrms_feed *feed)
+{
+	if (feed->pid > 0) {
+		close(feed->fd);
+		kill(feed->pid, SIGKILL);
+		(void)TEMP_FAILURE_RETRY(waitpid(feed->pid, NULL, 0));
+	}
+	feed->pid = 0;
+}
+
+bool vrms_feed_wait(struct vrms_feed *feed, int fd)
+{
+	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	struct vrms_error error;
+
+	if (feed->pid <= 0 && now_ms >= feed->due_ms) {
+		feed->due_ms = now_ms + STEP_MS;
+		feed->pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &feed->fd, &error);
+		if (feed->pid == 0) {
+			be_child(feed);
+		}
+		if (feed->pid < 0) {
+			take(feed, failure(error.text));
+			return true;
+		}
+	}
+	struct pollfd fds[] = {{.fd = feed->pid > 0 ? feed->fd : -1, .events = POLLIN},
+			       {.fd = fd, .events = POLLIN}};
+
+	if (poll(fds, VRMS_COUNT_OF(fds), feed->pid > 0 ? -1 : (int)(feed->due_ms - now_ms)) <= 0 ||
+	    fds[0].revents == 0) {
+		return false;
+	}
+	json_t *status = json_load_callback(read_some, feed, 0, NULL);
+
+	end_child(feed);
+	take(feed, status != NULL ? status : failure("the look at the cluster did not end"));
+	now_ms = vrms_clock_now_ms(vrms_clock_system());
+	feed->due_ms = feed->due_ms > now_ms + REST_MS ? feed->due_ms : now_ms + REST_MS;
+	return true;
+}
+
+void vrms_feed_done(struct vrms_feed *feed)
+{
+	end_child(feed);
+	json_decref(feed->status);
+	json_decref(feed->changes);
+}

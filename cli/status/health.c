@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/health.h"
+
+#include "cli/status/words.h"
+#include "common/field.h"
+
+static bool can_fence(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const char *class = vrms_cib_resource(cib, i)->class;
+
+		if (class != NULL && strcmp(class, "stonith") == 0 &&
+		    !vrms_cib_is_stopped(cib, i)) {
+			return true;
+		}
+	}
+	return vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
+}
+
+/* Why Pacemaker would start nothing, whatever room there is; NULL: it would. */
+static const char *find_bar(const json_t *status, const struct vrms_cib *cib, const json_t *host)
+{
+	const json_t *votes = json_object_get(status, "votes");
+	const json_t *own =
+	    json_object_get(json_object_get(votes, "of"), vrms_field_text(host, "id"));
+	const char *policy = vrms_cib_property(cib, "no-quorum-policy");
+	json_int_t left =
+	    vrms_field_int(votes, "total") -
+	    (own != NULL ? json_integer_value(own) : !vrms_field_true(host, "remote"));
+
+	if ((policy == NULL || strcmp(policy, "ignore") != 0) &&
+	    (left < vrms_field_int(votes, "needed") || !vrms_field_true(status, "quorate"))) {
+		return "no quorum";
+	}
+	if (vrms_field_is(host, "state", "maintenance") && vrms_field_int(host, "vms") > 0) {
+		return "in maintenance";
+	}
+	return vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) && !can_fence(cib)
+		   ? "no fence device"
+		   : NULL;
+}
+
+static struct vrms_words tell_loss(const json_t *loss)
+{
+	const json_t *down = json_object_get(loss, "down");
+	json_int_t restart = vrms_field_int(loss, "restart"),
+		   moves = vrms_field_int(loss, "migrations");
+	const char *start = restart == 1 ? "starts" : "start";
+
+	if (vrms_field_has(loss, "barred")) {
+		return vrms_words("%s: nothing starts again", vrms_field_text(loss, "barred"));
+	}
+	if (json_array_size(down) > 0) {
+		return vrms_words("%lld %s again, %s %s no room", restart, start,
+				  vrms_words_list(down, 1).text,
+				  json_array_size(down) == 1 ? "finds" : "find");
+	}
+	if (moves > 0) {
+		return vrms_words("%lld %s again after %lld migration%s", restart, start, moves,
+				  moves == 1 ? "" : "s");
+	}
+	return restart == 0
+		   ? vrms_words("-")
+		   : vrms_words("%s %s again elsewhere", vrms_words_vms(restart).text, start);
+}
+
+/* vrmsd's check of the plan asks Pacemaker's scheduler, which knows more than the planner. */
+static bool is_doubted(const struct vrms_overview *overview)
+{
+	const char *host;
+	json_t *answer;
+
+	json_object_foreach(overview->answers, host, answer)
+	{
+		const json_t *daemon = json_object_get(answer, "daemon"),
+			     *plan = json_object_get(daemon, "plan");
+
+		if (vrms_field_has(plan, "survives") && vrms_field_int(plan, "survives") == 0 &&
+		    vrms_field_true(plan, "current")) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static struct vrms_words judge_losses(json_t *status, const struct vrms_overview *overview)
+{
+	json_auto_t *fatal = json_array();
+	size_t known = 0;
+
+	VRMS_EACH (host, overview->hosts) {
+		json_t *loss = json_object_get(host, "if_lost");
+
+		if (loss == NULL) {
+			continue;
+		}
+		vrms_field_set_text(loss, "barred", find_bar(status, overview->cib, host));
+		vrms_field_set_text(loss, "text", tell_loss(loss).text);
+		bool is_fatal = vrms_field_has(loss, "barred") ||
+				json_array_size(json_object_get(loss, "down")) > 0;
+
+		json_object_set_new(loss, "survived", json_boolean(!is_fatal));
+		if (is_fatal) {
+			json_array_append(fatal, json_object_get(host, "name"));
+		}
+		known++;
+	}
+	json_object_set_new(status, "survives",
+			    known == 0 ? json_null()
+				       : json_integer(json_array_size(fatal) == 0 &&
+						      !is_doubted(overview)));
+	if (known == 0) {
+		return vrms_words("%s", "");
+	}
+	if (json_array_size(fatal) == known) {
+		return vrms_words(", survives no loss of a host");
+	}
+	if (json_array_size(fatal) > 0) {
+		return vrms_words(", does not survive the loss of %s",
+				  vrms_words_list(fatal, 1).text);
+	}
+	return vrms_words(is_doubted(overview) ? ", may not survive the loss of a host"
+					       : ", survives the loss of any 1 host");
+}
+
+static struct vrms_words count_vms(const struct vrms_overview *overview)
+{
+	int running = 0, meant = 0;
+
+	VRMS_EACH (vm, overview->vms) {
+		if (overview->cib == NULL || vrms_field_true(vm, "protected")) {
+			running += vrms_field_is(vm, "state", "running") ||
+				   vrms_field_is(vm, "state", "migrating");
+			meant += !vrms_field_is(vm, "state", "stopped");
+		}
+	}
+	return running == meant
+		   ? vrms_words("%s run%s", vrms_words_vms(meant).text, meant == 1 ? "s" : "")
+		   : vrms_words("%d of %s run", running, vrms_words_vms(meant).text);
+}
+
+void vrms_health_judge(json_t *status, const struct vrms_overview *overview)
+{
+	const json_t *votes = json_object_get(status, "votes");
+	struct vrms_words losses = judge_losses(status, overview);
+	struct vrms_words count = vrms_words("%lld of %lld", vrms_field_int(votes, "total"),
+					     vrms_field_int(votes, "expected"));
+	json_t *problems = vrms_health_problems(status, overview);
+	const char *worst = vrms_field_text(json_array_get(problems, 0), "level");
+
+	if (!vrms_field_true(status, "attached") && overview->cib == NULL) {
+		count = vrms_words("in no cluster");
+	} else {
+		count =
+		    vrms_words(vrms_field_true(status, "quorate") ? "quorum %s" : "no quorum (%s)",
+			       count.text);
+	}
+	vrms_field_set_text(status, "health",
+			    worst[0] == '\0' || strcmp(worst, "note") == 0 ? "ok" : worst);
+	vrms_field_set_text(status, "verdict",
+			    vrms_words("%s: %s, %s%s",
+				       vrms_field_text(status, vrms_field_has(status, "cluster")
+								   ? "cluster"
+								   : "node"),
+				       count.text, count_vms(overview).text, losses.text)
+				.text);
+	json_object_set_new(status, "problems", problems);
+}

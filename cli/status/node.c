@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vrms node list, vrms node show. */
+#include <errno.h>
+#include <limits.h>
+
+#include "cli/gather.h"
+#include "cli/shown.h"
+#include "cli/status/commands.h"
+#include "cli/status/look.h"
+#include "cli/status/screen.h"
+#include "common/field.h"
+
+enum { LINKS_MS = 3000, NAMES_SHOWN = 12 };
+
+int vrms_command_node_list(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_status_options *options = call->settings;
+	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
+	json_auto_t *status = NULL;
+	int rc = vrms_look(NULL, &status, error);
+
+	if (rc == 0 && options->json) {
+		vrms_page_print_json(json_object_get(status, "hosts"), false);
+	} else if (rc == 0) {
+		vrms_screen_hosts(&page, json_object_get(status, "hosts"), INT_MAX);
+		vrms_page_print(&page);
+	}
+	return rc;
+}
+
+/* Corosync has a link to its own node, too. */
+static void find_links(json_t *host, const json_t *hosts)
+{
+	json_auto_t *answer = NULL;
+	struct vrms_error error;
+
+	if (vrms_gather_one("links", NULL, vrms_field_text(host, "name"), LINKS_MS, &answer,
+			    &error) < 0) {
+		vrms_field_set_text(host, "no_links", error.text);
+		return;
+	}
+	VRMS_EACH (link, json_object_get(answer, "links")) {
+		struct vrms_words id = vrms_words("%lld", vrms_field_int(link, "node"));
+		const json_t *peer = vrms_field_find(hosts, "id", id.text);
+
+		if (peer != host) {
+			vrms_field_set_text(link, "to",
+					    peer != NULL ? vrms_field_text(peer, "name") : id.text);
+			json_array_append(vrms_field_need(host, "links", json_array), link);
+		}
+	}
+}
+
+static void add_fact(struct vrms_page *page, const char *label, struct vrms_words text)
+{
+	vrms_page_entry(page, VRMS_STYLE_PLAIN, label, text.text, "");
+}
+
+static void add_load(struct vrms_page *page, const json_t *host)
+{
+	if (vrms_field_has(host, "memory")) {
+		add_fact(page, "memory",
+			 vrms_words("%s of %s are given to VMs",
+				    vrms_words_share(json_object_get(host, "memory")).text,
+				    vrms_words_bytes(vrms_field_int(host, "memory_bytes")).text));
+	}
+	if (vrms_field_has(host, "cpu")) {
+		add_fact(page, "cpu",
+			 vrms_words("its VMs use %s of %lld processors, %s over the last hour",
+				    vrms_words_share(json_object_get(host, "cpu")).text,
+				    vrms_field_int(host, "cpus"),
+				    vrms_words_share(json_object_get(host, "cpu_hour")).text));
+	}
+	if (vrms_field_has(host, "cpu_history")) {
+		add_fact(page, "", vrms_words("%s (5 min each)", vrms_screen_history(host).text));
+	}
+}
+
+static void print_host(const json_t *host)
+{
+	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
+	const json_t *loss = json_object_get(host, "if_lost"),
+		     *vms = json_object_get(host, "machines");
+
+	vrms_page_add(&page, VRMS_STYLE_HEAD, "%s: %s, %s%s%s", vrms_field_text(host, "name"),
+		      vrms_field_text(host, "state"),
+		      vrms_words_vms(vrms_field_int(host, "vms")).text,
+		      vrms_field_true(host, "controller") ? ", the designated controller" : "",
+		      vrms_field_true(host, "remote") ? ", under pacemaker_remote" : "");
+	add_load(&page, host);
+	if (vrms_field_has(host, "need_ms")) {
+		add_fact(&page, "token",
+			 vrms_words("needs %lld ms: %s", vrms_field_int(host, "need_ms"),
+				    vrms_field_text(host, "need_reason")));
+	}
+	VRMS_EACH (link, json_object_get(host, "links")) {
+		struct vrms_words state =
+		    vrms_words("connected, %.2f ms", vrms_field_real(link, "latency_us") / 1000);
+
+		add_fact(&page, vrms_words("link %lld", vrms_field_int(link, "link")).text,
+			 vrms_words("to %s: %s", vrms_field_text(link, "to"),
+				    vrms_field_true(link, "connected") ? state.text : "down"));
+	}
+	if (vrms_field_has(host, "no_links")) {
+		add_fact(&page, "links",
+			 vrms_words("not known: %s", vrms_field_text(host, "no_links")));
+	}
+	if (loss != NULL) {
+		add_fact(&page, "if lost", vrms_words("%s", vrms_field_text(loss, "text")));
+	}
+	if (json_array_size(vms) > 0) {
+		vrms_page_gap(&page);
+		vrms_screen_vms(&page, vms, 0, NULL);
+	}
+	vrms_page_print(&page);
+}
+
+static json_t *find_host(const json_t *hosts, const char *name, struct vrms_error *error)
+{
+	json_auto_t *names = json_array();
+
+	VRMS_EACH (host, hosts) {
+		if (strcasecmp(vrms_field_text(host, "name"), name) == 0) {
+			return host;
+		}
+		json_array_append(names, json_object_get(host, "name"));
+	}
+	vrms_error_set(error, -ENOENT, "unknown node '%s'; there are %s", vrms_show(name).text,
+		       vrms_show(vrms_words_list(names, NAMES_SHOWN).text).text);
+	return NULL;
+}
+
+int vrms_command_node_show(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_status_options *options = call->settings;
+	json_auto_t *status = NULL, *vms = json_array();
+	int rc = vrms_look(NULL, &status, error);
+	json_t *host =
+	    rc < 0 ? NULL : find_host(json_object_get(status, "hosts"), call->argv[0], error);
+
+	if (host == NULL) {
+		return rc < 0 ? rc : -ENOENT;
+	}
+	VRMS_EACH (vm, json_object_get(status, "vms")) {
+		if (vrms_field_is(vm, "host", vrms_field_text(host, "name"))) {
+			json_array_append(vms, vm);
+		}
+	}
+	json_object_set_new(host, "machines", vrms_screen_sort(vms, "name", false));
+	if (!vrms_field_true(host, "remote")) {
+		find_links(host, json_object_get(status, "hosts"));
+	}
+	if (options->json) {
+		vrms_page_print_json(host, false);
+	} else {
+		print_host(host);
+	}
+	return VRMS_EXIT_OK;
+}

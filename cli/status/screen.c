@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/screen.h"
+
+#include "common/field.h"
+
+enum { HOSTS_SHOWN = 12, HOSTS_LEAST = 3, NAMES_SHOWN = 4 };
+
+static enum vrms_style style_of(const char *level)
+{
+	return strcmp(level, "error") == 0     ? VRMS_STYLE_ERROR
+	       : strcmp(level, "warning") == 0 ? VRMS_STYLE_WARNING
+	       : strcmp(level, "ok") == 0      ? VRMS_STYLE_GOOD
+					       : VRMS_STYLE_PLAIN;
+}
+
+void vrms_screen_verdict(struct vrms_page *page, const json_t *status)
+{
+	vrms_page_add(page, style_of(vrms_field_text(status, "health")), "%s",
+		      vrms_field_text(status, "verdict"));
+}
+
+static void add_problems(struct vrms_page *page, const json_t *problems)
+{
+	VRMS_EACH (problem, problems) {
+		const char *level = vrms_field_text(problem, "level");
+
+		if (page->is_live && vrms_page_rows_left(page) <= page->rows * 2 / 3) {
+			vrms_page_entry(
+			    page, VRMS_STYLE_PLAIN, "",
+			    vrms_words("and %zu more", json_array_size(problems) - problem_at).text,
+			    "vrms status");
+			return;
+		}
+		vrms_page_entry(page, style_of(level), level, vrms_field_text(problem, "text"),
+				vrms_field_text(problem, "mend"));
+	}
+}
+
+/* "a, b starting; c stopping" of the rows that are in one of those states. */
+static struct vrms_words by_state(const json_t *rows, const char *const *states)
+{
+	struct vrms_words words = {""};
+
+	for (; *states != NULL; states++) {
+		json_auto_t *names = json_array();
+
+		VRMS_EACH (row, rows) {
+			if (vrms_field_is(row, "state", *states)) {
+				json_array_append(names, json_object_get(row, "name"));
+			}
+		}
+		if (json_array_size(names) > 0) {
+			words =
+			    vrms_words("%s%s%s %s", words.text, words.text[0] != '\0' ? "; " : "",
+				       vrms_words_list(names, NAMES_SHOWN).text, *states);
+		}
+	}
+	return words;
+}
+
+static void add_now(struct vrms_page *page, const json_t *status)
+{
+	static const char *const states[] = {"starting", "stopping", "migrating", NULL};
+	struct vrms_words now = by_state(json_object_get(status, "vms"), states);
+	const json_t *jobs = json_object_get(status, "jobs");
+
+	if (now.text[0] != '\0') {
+		vrms_page_entry(page, VRMS_STYLE_PLAIN, "now", now.text, "");
+	}
+	VRMS_EACH (job, jobs) {
+		if ((int)job_at > page->rows / 8) {
+			vrms_page_entry(
+			    page, VRMS_STYLE_PLAIN, "",
+			    vrms_words("and %zu more", json_array_size(jobs) - job_at).text, "");
+			return;
+		}
+		struct vrms_words text =
+		    vrms_words("%s of %s on %s for %s, %s of %s left", vrms_field_text(job, "kind"),
+			       vrms_field_text(job, "vm"), vrms_field_text(job, "host"),
+			       vrms_words_span(vrms_field_int(job, "elapsed_ms")).text,
+			       vrms_words_bytes(vrms_field_int(job, "left_bytes")).text,
+			       vrms_words_bytes(vrms_field_int(job, "total_bytes")).text);
+
+		vrms_page_entry(page, VRMS_STYLE_PLAIN, "job", text.text, "");
+	}
+}
+
+static void add_detection(struct vrms_page *page, const json_t *status)
+{
+	static const char *const states[] = {"fresh", "silent", "stopped", NULL};
+	const json_t *tuning = json_object_get(status, "tuning");
+	struct vrms_words beats =
+	    by_state(json_object_get(json_object_get(status, "beats"), "slots"), states);
+	json_int_t token_ms = vrms_field_int(tuning, "token_ms");
+	json_int_t pause_ms = vrms_field_int(json_object_get(tuning, "patience"), "borne_pause_ms");
+	struct vrms_words token =
+	    vrms_words("%lld ms in force: %s", token_ms, vrms_field_text(tuning, "reason"));
+
+	if (vrms_field_is(tuning, "mode", "observe")) {
+		token = vrms_words("%s; observing, it would need %lld ms", token.text,
+				   vrms_field_int(tuning, "wish_ms"));
+	}
+	if (pause_ms > 0 && token_ms < vrms_field_int(tuning, "configured_ms")) {
+		token = vrms_words("%s; a host that pauses for more than %s is lost", token.text,
+				   vrms_words_span(pause_ms).text);
+	}
+	vrms_page_entry(page, VRMS_STYLE_PLAIN, "token", token.text, "");
+	if (beats.text[0] != '\0') {
+		vrms_page_entry(page, VRMS_STYLE_PLAIN, "beat", beats.text, "");
+	}
+}
+
+void vrms_screen_status(struct vrms_page *page, const json_t *status)
+{
+	struct vrms_page foot VRMS_CLEANUP(vrms_page_done) = *page;
+	const json_t *last = json_object_get(status, "last_failover");
+
+	foot.lines = json_array();
+	add_now(&foot, status);
+	if (vrms_field_true(status, "attached")) {
+		add_detection(&foot, status);
+	}
+	if (last != NULL) {
+		vrms_page_entry(
+		    &foot, VRMS_STYLE_PLAIN, "last failure",
+		    vrms_words("%s %s", vrms_words_date(vrms_field_int(last, "at_ms") / 1000).text,
+			       vrms_field_text(last, "text"))
+			.text,
+		    "vrms failovers");
+	}
+	vrms_screen_verdict(page, status);
+	vrms_page_gap(page);
+	add_problems(page, json_object_get(status, "problems"));
+	vrms_page_gap(page);
+	int room = page->is_terminal
+		       ? vrms_page_rows_left(page) - (int)json_array_size(foot.lines) - 2
+		       : HOSTS_SHOWN;
+
+	vrms_screen_hosts(page, json_object_get(status, "hosts"),
+			  room > HOSTS_LEAST ? room : HOSTS_LEAST);
+	if (json_array_size(foot.lines) > 0) {
+		vrms_page_gap(page);
+		json_array_extend(page->lines, foot.lines);
+	}
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vrms status: once, live, or as one line for a monitoring system. */
+#include <errno.h>
+
+#include "cli/shown.h"
+#include "cli/status/commands.h"
+#include "cli/status/look.h"
+#include "cli/status/screen.h"
+#include "cli/status/terminal.h"
+#include "common/field.h"
+
+enum { CHANGES_LEAST = 3 };
+
+static void print(const json_t *status)
+{
+	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
+
+	vrms_screen_status(&page, status);
+	vrms_page_print(&page);
+}
+
+/* The room that the status leaves goes to what has changed, and then to the busiest VMs. */
+static struct vrms_words draw(void *context, const struct vrms_feed *feed, struct vrms_page *page)
+{
+	json_auto_t *vms = vrms_screen_sort(json_object_get(feed->status, "vms"), "load", false);
+	int kept = json_array_size(feed->changes) > 0 ? CHANGES_LEAST + 1 : 0;
+
+	(void)context;
+	page->rows -= kept;
+	vrms_screen_status(page, feed->status);
+	page->rows += kept;
+	vrms_page_gap(page);
+	int room = vrms_page_rows_left(page) / 3;
+
+	VRMS_EACH (change, feed->changes) {
+		if ((int)change_at < room || change_at < CHANGES_LEAST) {
+			vrms_page_add(page, VRMS_STYLE_PLAIN, "%s  %s",
+				      vrms_words_date(vrms_field_int(change, "at_s")).text,
+				      vrms_field_text(change, "text"));
+		}
+	}
+	vrms_page_gap(page);
+	if (vrms_page_rows_left(page) > 1 && json_array_size(vms) > 0) {
+		vrms_screen_vms(page, vms, 0, NULL);
+	}
+	return vrms_words("as of %s  q quit",
+			  vrms_words_date(vrms_field_int(feed->status, "at_s")).text);
+}
+
+static bool press(void *context, int key)
+{
+	(void)context;
+	return key != 'q';
+}
+
+static int follow(bool as_json, struct vrms_error *error)
+{
+	struct vrms_feed feed VRMS_CLEANUP(vrms_feed_done) = {0};
+
+	if (!as_json && vrms_terminal_show(&(struct vrms_view){NULL, draw, press}, NULL) == 0) {
+		return VRMS_EXIT_OK;
+	}
+	while (fflush(stdout) == 0) {
+		if (!vrms_feed_wait(&feed, -1)) {
+			continue;
+		}
+		if (as_json) {
+			vrms_page_print_json(feed.status, true);
+		} else {
+			printf("---- %s\n",
+			       vrms_words_date(vrms_field_int(feed.status, "at_s")).text);
+			print(feed.status);
+		}
+	}
+	return vrms_error_errno(error, -errno, "standard output");
+}
+
+/* Source: the Monitoring Plugins' development guidelines; behind a '|' figures would follow. */
+static int tell_monitor(void)
+{
+	static const char *const words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+	json_auto_t *status = NULL;
+	struct vrms_error error;
+	int code = vrms_look(NULL, &status, &error) < 0 ? 3
+		   : vrms_field_is(status, "health", "error")
+		       ? 2
+		       : vrms_field_is(status, "health", "warning");
+	struct vrms_words text =
+	    vrms_words("%s", code == 3 ? error.text : vrms_field_text(status, "verdict"));
+
+	VRMS_EACH (problem, json_object_get(status, "problems")) {
+		if (!vrms_field_is(problem, "level", "note")) {
+			text = vrms_words("%s; %s", text.text, vrms_field_text(problem, "text"));
+		}
+	}
+	for (char *bar; (bar = strchr(text.text, '|')) != NULL;) {
+		*bar = '/';
+	}
+	printf("VRMS %s - %s\n", words[code], vrms_show(text.text).text);
+	return code;
+}
+
+int vrms_command_status(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_status_options *options = call->settings;
+	json_auto_t *status = NULL;
+
+	if (options->nagios) {
+		return options->json || options->follow
+			   ? vrms_error_set(error, -EINVAL,
+					    "--nagios goes with neither --json nor --follow")
+			   : tell_monitor();
+	}
+	if (options->follow) {
+		return follow(options->json, error);
+	}
+	int rc = vrms_look(NULL, &status, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (options->json) {
+		vrms_page_print_json(status, false);
+	} else {
+		print(status);
+	}
+	return vrms_field_true(status, "quorate") ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
+}

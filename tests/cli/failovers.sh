@@ -1,0 +1,82 @@
+#!/bin/bash
+# vrms failovers on journals of three hosts whose clocks differ.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+# shellcheck source=tests/cli/lib.sh
+. "${srcdir:-.}/tests/cli/lib.sh"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+export TZ=UTC
+
+# line HOST MS EVENT FIELDS: host 2 has booted 1000 s before host 1, and its clock is 40 s ahead.
+line() {
+	printf '{"v":1,"mono_ms":%d,"wall":"%(%FT%T)T.%03dZ","node":"n%d","event":"%s",%s}\n' \
+		$(($2 + $1 * 1000000)) $((1700000000 + $2 / 1000 + ($1 - 1) * 40)) $(($2 % 1000)) "$1" "$3" "$4" >>"$work/$1"
+}
+both() { line 1 "$@" && line 2 "$@"; }
+begin() {
+	rm -f "$work"/[123]*
+	both 0 token '"token_ms":500'
+	line 3 0 token '"token_ms":500'
+}
+lose() { # REASON: of n3, at 10 s
+	both 10000 ring '"representative":1,"ring":9,"members":[1,2]'
+	both 10000 member "\"name\":\"n3\",\"reason\":\"MEMBER_$1\""
+}
+had() { for vm in '' "${@:2}"; do both "$1" displaced "\"name\":\"n3\",\"resource\":\"$vm\""; done; }
+fence() { both "$1" fence '"target":"n3","state":"fenced","text":"off by n1"'; }
+start() { # HOST MS DOMAIN RESOURCE
+	line "$1" "$2" vm "\"vm\":\"$3\",\"resource\":\"\",\"state\":\"VM_RUNNING\""
+	line "$1" $(($2 + 90)) vm "\"vm\":\"$3\",\"resource\":\"$4\",\"state\":\"managed\""
+}
+failovers() { ./vrms failovers --file "$work/1" --file "$work/2" --file "$work/3" "$@"; }
+lacks() { ! grep -- "$1" "$work/output" || fail "'$1' is told"; }
+
+# A power cut.  The beats are missed after the ring's change; one journal is rotated meanwhile.
+begin
+lose LOST
+had 10010 a b c
+both 10100 beat '"name":"n3","state":"silent","unchanged_ms":1100'
+fence 10500
+mv "$work/2" "$work/2.1"
+start 1 11000 web a
+start 2 12500 '-数据 库' b
+start 2 13000 bystander d
+start 2 90000 web a
+printf '{"v":1,"event":"vm","sta' >>"$work/1"
+expect 0 "14 Nov 2023 22:13:29  n3 fell silent on network and SAN; 2 VMs ran again after 3.5 s" \
+	"1.50 s  fenced: off by n1" "web        n3 -> n1, down for 2.00 s" "-数据 库   n3 -> n2, down for 3.50 s" \
+	"c          n3 -> not seen to start" -- failovers
+lacks 'bystander\|without the journal'
+expect 0 '"down_ms": 3500' '"step": "noticed"' -- failovers --json
+expect 0 "without the journal of 1" -- ./vrms failovers --file "$work/1"
+expect 0 "no loss" -- failovers --since 24h
+
+# Cut off for a while: n3 has seen the others go.
+begin
+lose LOST
+had 10010 a
+line 3 10000 ring '"representative":3,"ring":9,"members":[3]'
+line 3 10000 member '"name":"n1","reason":"MEMBER_LOST"'
+line 3 10001 member '"name":"","reason":"QUORUM_LOST"'
+both 12000 member '"name":"n3","reason":"MEMBER_JOINED"'
+both 12010 member '"name":"n3","reason":"MEMBER_BACK_SAME_BOOT"'
+expect 0 "n3 was away and came back alive" "1.10 s  lost from" -- failovers
+lacks 'n1\|not seen'
+
+# Fenced first, as after a failed stop.
+begin
+fence 9000
+had 9010 a
+lose LOST
+start 1 11000 web a
+expect 0 "n3 was fenced while it was a member; 1 VM ran again" "n3 -> n1" -- failovers
+
+begin
+had 9000
+lose LEFT
+expect 0 "no loss" -- failovers
+
+expect 1 "$work/none: No such file" -- ./vrms failovers --file "$work/none"
+expect 1 "no journal of vrmsd" -- ./vrms failovers --file Makefile
+[ "$failures" = 0 ]

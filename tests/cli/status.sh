@@ -1,0 +1,93 @@
+#!/bin/bash
+# vrms status, node, top and rebalance on generated clusters, with a stand-in for vrmsd.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+# shellcheck source=tests/cli/lib.sh
+. "${srcdir:=.}/tests/cli/lib.sh"
+needs "cibadmin crm_simulate jq python3 tmux" "pacemaker-cli-utils jq python3 tmux"
+# shellcheck source=tests/fakes/stand_in.sh
+. "$srcdir/tests/fakes/stand_in.sh"
+
+cluster() { # SED JQ: what is other than in the healthy cluster
+	sed "$1" "$work/cib.xml" >"$work/changed.xml"
+	jq "def at(host): .gathered.hosts[host].answer; $2" "$work/answers.json" >"$work/changed.json"
+	stand_in "$work/changed.xml" "$work/changed.json"
+}
+holds() { # FILTER COMMAND...
+	"${@:2}" >"$work/json"
+	jq -e "$1" "$work/json" >/dev/null || fail "${*:2}: not $1 in $(cat "$work/json")"
+}
+
+"$srcdir/tests/fakes/cluster.py" 3 9 "$work"
+expect 1 "vrmsd does not run here" -- vrms status
+expect 3 "VRMS UNKNOWN" -- vrms status --nagios
+CIB_file=$work/cib.xml expect 0 "9 VMs run, survives" "vrmsd does not run here" "-数据 库" -- vrms status
+
+cluster '' .
+expect 0 "VRMS OK - san1: quorum 3 of 3, 9 VMs run, survives the loss of any 1 host" -- vrms status --nagios
+expect 0 "n2      online     3    50 %   2 %  3 VMs start again elsewhere" -- vrms node list
+expect 0 "-数据 库  running   n2" -- vrms node show N2
+expect 1 "unknown node 'n4'; there are n1, n2, n3" -- vrms node show n4
+expect 1 "needs a terminal" -- vrms top
+holds '.tuning.token_ms == 3000 and (.vms[1] | .resource == "vm2" and .since_s == 1700000000 and
+	(.next_host | IN("n1", "n3")))' vrms status --json
+
+# Room is not all that a fail-over needs.
+cluster '/<node id="3"/s/"off"/"on"/; /<node id="1"/s/6144/5120/' .
+expect 0 "does not survive the loss of n2" "2 start again," "finds no room" "vrms undrain n3" -- vrms status
+cluster '/<node_state id="3"/s/"online" in_ccm="true"/"offline" in_ccm="false"/' 'del(.gathered.hosts.n3)'
+expect 0 "quorum 2 of 3, 6 of 9 VMs run, survives no loss" "n3: lost, and not fenced yet" \
+	"web3, web6, web9: on a lost host" "no quorum: nothing starts again" -- vrms status
+expect 2 "VRMS CRITICAL" -- vrms status --nagios
+cluster '/class="stonith"/d' .
+expect 0 "no fence device: nothing starts again" -- vrms status
+cluster '' '.status.quorate = false | at("n1").definitions_s = 1700000000'
+expect 2 "san1: no quorum" "n1: definitions of VMs as of 14 Nov 2023 22:13:20" -- vrms status
+
+# What only libvirt and the other daemons know.
+cluster '' 'at("n2").domains["-数据 库"].state = "paused" | at("n2").domains.web1.state = "running" |
+	at("n2").domains["a\u001b[2Jb"].state = "running" | .gathered.hosts.n3 = {error: "runs no vrmsd"} |
+	at("n2").daemon.tuning = {false_losses: 2, patience: {missing: [{text: "no beats", line: "beat_device = X"}]}} |
+	.status.tuning.patience.remarks = ["consensus is set"] | at("n2").daemon.plan = {survives: 0, current: true} |
+	at("n1").jobs = [{vm: "web4", kind: "backup", elapsed_ms: 4000, total_bytes: 2147483648, left_bytes: 1048576}]'
+expect 0 "vrms vm resume -- '-数据 库'" "web1: running on n2 without" "a?[2Jb: not protected" "n3: runs no vrmsd" \
+	"2 false losses" "n2: missing for a short token: no beats" "beat_device = X" "slower: consensus is set" \
+	"may not survive" "backup of web4 on n1 for 4.0 s, 1 MiB of 2.0 GiB left" -- vrms status
+
+# Sizes are level, and the three VMs of n1 are busy; web1 was so on n2, before it came.
+cluster '' '(at("n1").load | .web4, .web7).used_ms = 3400000 | at("n1").load.web1 = {used_ms: 0, ran_ms: 5000} |
+	at("n2").load.web1 = {used_ms: 3400000, ran_ms: 3500000}'
+CIB_file=$work/cib.xml holds '[.vms[] | select(.name | IN("vm1", "vm4", "vm7")).to] | sort == ["n2", "n3"]' \
+	vrms rebalance --dry-run --json
+
+# ---- in a terminal
+terminal() { tmux -u -f /dev/null -S "$work/tmux" "$@"; }
+shows() { # PATTERN
+	for _ in $(seq 300); do
+		terminal capture-pane -p >"$work/screen"
+		! grep -q -- "$1" "$work/screen" || return 0
+		sleep 0.1
+	done
+	fail "no '$1' on the screen: $(cat "$work/screen")"
+}
+"$srcdir/tests/fakes/cluster.py" 30 60 "$work"
+cluster '/<node id="17"/s/"off"/"on"/' 'at("n2").load["-数据 库"].now = 950'
+terminal new-session -d -x 80 -y 24 'export TERM=screen; vrms status --follow; vrms top; vrms top --read-only'
+shows '^29 more  with 58 VMs; all online and well'
+shows '^n17  *drained'
+shows '^-数据 库  running   n2      95 %'
+terminal resize-window -x 200 -y 60
+shows '^n30 .*▁▁▁'
+terminal send-keys q
+shows '^60 VMs by cpu'
+terminal send-keys / web5 Enter '>' '>' '>' End s
+shows '^stop web59? y/n'
+terminal send-keys n
+shows '^11 VMs by name'
+terminal send-keys q
+shows 'read-only'
+terminal send-keys s '?'
+shows '^any key goes back'
+terminal kill-server
+
+[ "$failures" = 0 ]

@@ -1,0 +1,99 @@
+#!/bin/bash
+# vrms status, node, failovers and rebalance on three nodes, and definitions that reach a node
+# which was away.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+ODD='-数据 库'
+
+says() { in_node "$1" vrms status --json | jq -e --arg odd "$ODD" "$2"; } # NODE FILTER
+show() { in_node "$@" | sed 's/^/# /'; }
+definition() { echo "$DIR/nodes/$1/etc/vrms/vm/$ODD.xml"; } # NODE
+is_idle() { in_node node1 crm_resource --wait --timeout 60s; }
+compare_now() { in_node node1 sh -c 'vrms compare-definitions 3>&1'; } # as vrmsd does once a minute
+
+# Six VMs of one size, of which vm1 to vm3 share node1.
+set_up() {
+	local vm
+	for vm in 1 2 3 4 5 6; do lab vm add "vm$vm" --param force_stop=true; done
+	for vm in 1:1 2:1 3:1 4:2 5:3 6:3; do
+		echo "<rsc_location id='at${vm%:*}' rsc='vm${vm%:*}' node='node${vm#*:}' score='INFINITY'/>"
+	done | sed '1i<constraints>' | sed '$a</constraints>' | in_node node1 cibadmin --modify --scope constraints --xml-pipe
+	wait_until 120 "the VMs are in their places" says node1 \
+		'[.vms[] | select(.state == "running").host[4:]] | add == "111233"'
+	is_idle
+	in_node node1 cibadmin --delete-all --force --xpath "//rsc_location[starts-with(@id, 'at')]"
+}
+
+healthy() {
+	echo "<domain type='qemu'><name>$ODD</name><memory>16384</memory><os><type>hvm</type></os></domain>" >"$SAN/odd.xml"
+	in_node node3 virsh -q define /srv/odd.xml
+	wait_until 60 "node1 knows the load of all VMs, and node3's own domain" says node1 \
+		'([.vms[].load | numbers] | length == 6) and any(.vms[]; .name == $odd and .host == "node3" and .protected == false)'
+	show node1 vrms status
+	contains verdict "$(in_node node2 vrms status)" "quorum 3 of 3, 6 VMs run, survives the loss of any 1 host"
+	same "without cibadmin, from vrmsd's copy" 7 \
+		"$(in_node node2 sh -c 'vrms=$(command -v vrms); PATH=/none $vrms status --json' | jq '.vms | length')"
+	show node1 vrms node show node3
+	contains links "$(in_node node1 vrms node show node3)" "link 1   to node2: connected"
+}
+
+boot_into() { # CODE: the first three guests run that instead of their boot sector
+	local vm
+	for vm in vm1 vm2 vm3; do
+		printf '%b' "$1" | dd of="$SAN/disk/$vm.raw" conv=notrunc,fsync status=none
+		in_node "$(vm_node $vm)" virsh -q reset $vm
+	done
+}
+
+busy_vms_are_parted() {
+	boot_into '\xeb\xfe' # jmp to itself
+	wait_until 120 "their load is measured" says node1 \
+		'([.vms[:3][].load_hour] | min) > 3 * ([.vms[3:6][].load_hour, 0.05] | max)'
+	show node2 vrms rebalance
+	wait_until 20 "each has a node of its own" says node1 '[.vms[:3][].host] | unique | length == 3'
+	same "moves of a second run" '[]' "$(in_node node3 vrms rebalance --dry-run --json | jq -c .vms)"
+}
+
+calm_down() { boot_into '\xfa\xf4'; } # cli, hlt
+
+definitions_spread() {
+	mkdir -p "$(dirname "$(definition node2)")"
+	cp "$SAN/odd.xml" "$(definition node2)"
+	compare_now
+	cmp "$SAN/odd.xml" "$(definition node3)"
+}
+
+is_told() { in_node "$1" vrms failovers --json | jq -e "$2"; }
+loss_is_told() {
+	local had
+	had=$(says node1 '[.vms[] | select(.protected and .host == "node3").name]')
+	lab power off node3
+	wait_until 120 "all its VMs are in the story" is_told node2 \
+		".failovers[-1] | .host == \"node3\" and .fenced and .journals_missing == 0 and
+		([.vms[] | select(.from == \"node3\" and .down_ms > 0).name] | sort) == $had"
+	show node1 vrms failovers
+	show node1 vrms status
+}
+
+has_pacemaker() { in_node "$1" pgrep -x pacemakerd; }
+returning_node_is_up_to_date() {
+	lab power off node3
+	sed -i s/16384/32768/ "$(definition node2)"
+	lab power on node3 &
+	wait_until 90 "Pacemaker starts on node3" has_pacemaker node3
+	cmp "$(definition node2)" "$(definition node3)"
+	wait
+	wait_until 60 "it learns of its own loss" says node3 '.last_failover.host == "node3"'
+}
+
+lab_up --nodes 3 --vrmsd
+run_case set_up "six VMs"
+run_case healthy "status and node show know all hosts"
+run_case busy_vms_are_parted "rebalance parts three busy VMs, once"
+run_case calm_down "the guests stop spinning"
+run_case definitions_spread "a definition reaches all nodes"
+run_case loss_is_told "failovers tells a power cut"
+run_case returning_node_is_up_to_date "a node has the newest definition before Pacemaker starts"
+finish
