@@ -63,16 +63,21 @@ dist_resourceagentsdeps_DATA = agents/vm/vrms.conf
 
 # Fencing where the disks are.
 noinst_LIBRARIES += agents/libvrms-sanagent.a
-agents_libvrms_sanagent_a_SOURCES = agents/san/san_params.h agents/san/san_settings.c agents/san/san_settings.h
-SAN_AGENT_LIBS = agents/libvrms-sanagent.a $(SAN_LIBS) $(OCF_LIBS) -lpthread
+agents_libvrms_sanagent_a_SOURCES = agents/san/san_params.h agents/san/san_settings.c agents/san/san_settings.h \
+	agents/san/san_admit.c agents/san/san_admit.h \
+	agents/san/san_cluster.c agents/san/san_cluster.h \
+	agents/san/san_keeper.c agents/san/san_keeper.h \
+	agents/san/san_marks.c agents/san/san_marks.h \
+	agents/san/san_off.c agents/san/san_off.h \
+	agents/san/san_users.c agents/san/san_users.h
+SAN_AGENT_LIBS = agents/libvrms-sanagent.a $(SAN_LIBS) $(OCF_LIBS) $(XML_LIBS) -lpthread
 
 fence_PROGRAMS += agents/fence_vrms_scsi
 agents_fence_vrms_scsi_SOURCES = agents/san/fence_scsi.c
 agents_fence_vrms_scsi_LDADD   = $(SAN_AGENT_LIBS)
 
 vrmsagent_PROGRAMS += agents/SanLun
-agents_SanLun_SOURCES = agents/san/san_lun.c agents/san/san_lun.h agents/san/san_lun_look.c \
-	agents/san/san_marks.c agents/san/san_marks.h
+agents_SanLun_SOURCES = agents/san/san_lun.c agents/san/san_lun.h agents/san/san_lun_look.c
 agents_SanLun_LDADD   = $(SAN_AGENT_LIBS)
 OCF_AGENTS += agents/SanLun
 nodist_man_MANS += agents/ocf_vrms_SanLun.7

@@ -10,6 +10,7 @@
 #include <sys/random.h>
 
 #include "common/clock.h"
+#include "san/sense.h"
 
 enum {
 	PRIN_BYTES = 4096,
@@ -17,14 +18,13 @@ enum {
 	VPD_BYTES = 1024,
 	LOGOUT_MS = 200,
 	POLL_MS = 100,
-	ASCQ_NO_SUCH_LUN = 0x2500,
 	ATTENTIONS_MAX = 20,
 };
 
 struct vrms_iscsi {
 	struct iscsi_context *context;
 	int lun;
-	int64_t timeout_ms;
+	int64_t timeout_ms, deadline_ms;
 	bool is_broken;
 	/* What the one call under way waits for; filled by the library's callback, which may come
 	 * as late as when the context is destroyed. */
@@ -62,6 +62,9 @@ static int wait_for(struct vrms_iscsi *session, int64_t timeout_ms)
 	const struct vrms_clock *clock = vrms_clock_system();
 	int64_t end_ms = vrms_clock_now_ms(clock) + timeout_ms;
 
+	if (session->deadline_ms != 0 && session->deadline_ms < end_ms) {
+		end_ms = session->deadline_ms;
+	}
 	while (!session->is_over) {
 		struct pollfd fd = {.fd = iscsi_get_fd(session->context),
 				    .events = (short)iscsi_which_events(session->context)};
@@ -135,7 +138,6 @@ static int errno_of(const char *text)
 	    {"authorization", -EACCES},
 	    {"AUTH", -EACCES},
 	    {"CHAP", -EACCES},
-	    {"LOGICAL_UNIT_NOT_SUPP", -ENODEV},
 	    {"Target not found", -ENODEV},
 	    {"refused", -ECONNREFUSED},
 	    {"unreachable", -EHOSTUNREACH},
@@ -146,7 +148,7 @@ static int errno_of(const char *text)
 			return table[i].error;
 		}
 	}
-	return -EIO;
+	return -ECONNRESET;
 }
 
 /* Passwords may be in the url: messages name portal, target and LUN only. */
@@ -162,6 +164,20 @@ static int complain(struct vrms_iscsi *session, const struct iscsi_url *url, int
 			      url->lun, text[0] != '\0' ? text : "the connection broke");
 }
 
+static enum vrms_pr_answer send_bare(struct vrms_iscsi *session, unsigned char opcode,
+				     int cdb_bytes, struct vrms_error *error);
+
+/* libiscsi fails a login for the answer to its TEST UNIT READY, and keeps that answer to itself
+ * (iscsi_testunitready_cb()). */
+static int ask_why_not_ready(struct vrms_iscsi *session, const struct iscsi_url *url,
+			     struct vrms_error *error)
+{
+	int rc = vrms_iscsi_errno_of(send_bare(session, SCSI_OPCODE_TESTUNITREADY, 6, error));
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s/%s/%d", url->portal, url->target, url->lun)
+		      : 0;
+}
+
 static int connect_session(struct vrms_iscsi *session, const struct vrms_iscsi_login *login,
 			   struct vrms_error *error)
 {
@@ -172,6 +188,7 @@ static int connect_session(struct vrms_iscsi *session, const struct vrms_iscsi_l
 				      "a LUN is not of the form iscsi://host[:port]/target/lun");
 	}
 	session->timeout_ms = login->timeout_ms;
+	session->deadline_ms = login->deadline_ms;
 	int rc = set_up(session, login, url);
 	if (rc == 0) {
 		rc = iscsi_full_connect_async(session->context, url->portal, url->lun, note_end,
@@ -179,12 +196,15 @@ static int connect_session(struct vrms_iscsi *session, const struct vrms_iscsi_l
 			 ? wait_for(session, login->timeout_ms)
 			 : -EIO;
 	}
-	if (rc == 0 && session->status != SCSI_STATUS_GOOD) {
-		rc = -EIO;
-	}
-	if (rc < 0) {
+	bool is_refused = rc == 0 && session->status != SCSI_STATUS_GOOD;
+	if (is_refused && !session->is_broken && iscsi_is_logged_in(session->context)) {
+		rc = ask_why_not_ready(session, url, error);
+	} else if (rc < 0 || is_refused) {
 		session->is_broken = true;
 		rc = complain(session, url, rc, error);
+	}
+	if (login->command_timeout_ms != 0) {
+		session->timeout_ms = login->command_timeout_ms;
 	}
 	iscsi_destroy_url(url);
 	return rc;
@@ -207,32 +227,39 @@ int vrms_iscsi_open(const struct vrms_iscsi_login *login, struct vrms_iscsi **re
 	return 0;
 }
 
+int vrms_iscsi_errno_of(enum vrms_pr_answer answer)
+{
+	static const int errors[] = {
+	    [VRMS_PR_GOOD] = 0,
+	    [VRMS_PR_CONFLICT] = -EIO,
+	    [VRMS_PR_UNKNOWN] = -ENOTSUP,
+	    [VRMS_PR_AGAIN] = -EAGAIN,
+	    [VRMS_PR_LOST] = -ECONNRESET,
+	    [VRMS_PR_OTHER] = -EIO,
+	    [VRMS_PR_STANDBY] = -EHOSTDOWN,
+	    [VRMS_PR_FULL] = -EIO,
+	    [VRMS_PR_UNSAVED] = -EAGAIN,
+	    [VRMS_PR_ABSENT] = -ENODEV,
+	};
+
+	return errors[answer];
+}
+
 static enum vrms_pr_answer answer_of(const struct vrms_iscsi *session, const struct scsi_task *task,
 				     struct vrms_error *error)
 {
-	switch (session->status) {
-	case SCSI_STATUS_GOOD:
-		return VRMS_PR_GOOD;
-	case SCSI_STATUS_RESERVATION_CONFLICT:
-		vrms_error_set(error, 0, "reservation conflict");
-		return VRMS_PR_CONFLICT;
-	case SCSI_STATUS_BUSY:
-	case SCSI_STATUS_TASK_SET_FULL:
-		return VRMS_PR_AGAIN;
-	case SCSI_STATUS_CHECK_CONDITION:
-		vrms_error_set(error, 0, "%s, %s (%04x)", scsi_sense_key_str(task->sense.key),
-			       scsi_sense_ascq_str(task->sense.ascq), (unsigned)task->sense.ascq);
-		if (task->sense.key == SCSI_SENSE_UNIT_ATTENTION) {
-			return VRMS_PR_AGAIN;
-		}
-		return task->sense.key == SCSI_SENSE_ILLEGAL_REQUEST &&
-			       task->sense.ascq != ASCQ_NO_SUCH_LUN
-			   ? VRMS_PR_UNKNOWN
-			   : VRMS_PR_OTHER;
-	default:
-		vrms_error_set(error, 0, "%s", session->trouble);
-		return VRMS_PR_LOST;
+	struct vrms_sense sense =
+	    vrms_sense_of(session->status, (int)task->sense.key, task->sense.ascq);
+
+	if (sense.answer == VRMS_PR_GOOD) {
+		vrms_error_set(error, 0, "%s", "");
+	} else if (session->status == SCSI_STATUS_CHECK_CONDITION) {
+		vrms_error_set(error, 0, "%s (sense %x/%04x)", sense.text,
+			       (unsigned)task->sense.key, (unsigned)task->sense.ascq);
+	} else {
+		vrms_error_set(error, 0, "%s", sense.text);
 	}
+	return sense.answer;
 }
 
 /* Runs a task that was queued with note_end() and begin(); NULL: it could not be queued. */
@@ -309,6 +336,19 @@ static enum vrms_pr_answer take_reservation(struct scsi_task *task, struct vrms_
 	return VRMS_PR_GOOD;
 }
 
+/* A target need not know REPORT CAPABILITIES.  PTPL_A is bit 0 of byte 3 (SPC-4). */
+static enum vrms_pr_answer read_persistence(struct vrms_iscsi *session, struct vrms_pr_view *view,
+					    struct vrms_error *error)
+{
+	struct scsi_task *task VRMS_CLEANUP(free_taskp) = NULL;
+	enum vrms_pr_answer answer =
+	    read_once(session, SCSI_PERSISTENT_RESERVE_REPORT_CAPABILITIES, &task, error);
+
+	view->is_persistent =
+	    answer == VRMS_PR_GOOD && task->datain.size > 3 && (task->datain.data[3] & 1) != 0;
+	return answer == VRMS_PR_UNKNOWN || answer == VRMS_PR_OTHER ? VRMS_PR_GOOD : answer;
+}
+
 enum vrms_pr_answer vrms_iscsi_pr_read(struct vrms_iscsi *session, struct vrms_pr_view *ret_view,
 				       struct vrms_error *error)
 {
@@ -318,11 +358,15 @@ enum vrms_pr_answer vrms_iscsi_pr_read(struct vrms_iscsi *session, struct vrms_p
 	    [SCSI_PERSISTENT_RESERVE_READ_RESERVATION] = take_reservation,
 	};
 	struct vrms_pr_view view = {.key_count = 0};
+	enum vrms_pr_answer answer = read_persistence(session, &view, error);
 
+	if (answer != VRMS_PR_GOOD) {
+		return answer;
+	}
 	for (int action = 0; action < (int)VRMS_COUNT_OF(takers); action++) {
 		struct scsi_task *task VRMS_CLEANUP(free_taskp) = NULL;
-		enum vrms_pr_answer answer = read_once(session, action, &task, error);
 
+		answer = read_once(session, action, &task, error);
 		if (answer == VRMS_PR_GOOD) {
 			answer = takers[action](task, &view, error);
 		}
@@ -347,7 +391,7 @@ enum vrms_pr_answer vrms_iscsi_pr_write(struct vrms_iscsi *session, const struct
 	struct scsi_persistent_reserve_out_basic data = {
 	    .reservation_key = is_register ? 0 : step->key,
 	    .service_action_reservation_key = is_register ? step->key : step->subject,
-	    .aptpl = is_register && step->aptpl,
+	    .aptpl = (is_register || step->kind == VRMS_PR_UNREGISTER) && step->aptpl,
 	};
 	struct scsi_task *task VRMS_CLEANUP(free_taskp) = NULL;
 	int action = actions[step->kind];
@@ -364,11 +408,13 @@ enum vrms_pr_answer vrms_iscsi_pr_write(struct vrms_iscsi *session, const struct
 	return finish(session, task, error);
 }
 
-enum vrms_pr_answer vrms_iscsi_probe(struct vrms_iscsi *session, struct vrms_error *error)
+/* A command of nothing but its code. */
+static enum vrms_pr_answer send_bare(struct vrms_iscsi *session, unsigned char opcode,
+				     int cdb_bytes, struct vrms_error *error)
 {
-	unsigned char cdb[10] = {SCSI_OPCODE_WRITE10};
+	unsigned char cdb[SCSI_CDB_MAX_SIZE] = {opcode};
 	struct scsi_task *task VRMS_CLEANUP(free_taskp) =
-	    scsi_create_task(sizeof(cdb), cdb, SCSI_XFER_NONE, 0);
+	    scsi_create_task(cdb_bytes, cdb, SCSI_XFER_NONE, 0);
 
 	if (session->is_broken || task == NULL ||
 	    iscsi_scsi_command_async(session->context, session->lun, task, note_end, NULL,
@@ -376,6 +422,11 @@ enum vrms_pr_answer vrms_iscsi_probe(struct vrms_iscsi *session, struct vrms_err
 		return VRMS_PR_LOST;
 	}
 	return finish(session, task, error);
+}
+
+enum vrms_pr_answer vrms_iscsi_probe(struct vrms_iscsi *session, struct vrms_error *error)
+{
+	return send_bare(session, SCSI_OPCODE_WRITE10, 10, error);
 }
 
 static void print_id(const struct scsi_inquiry_device_designator *found,
@@ -446,9 +497,10 @@ int vrms_iscsi_identify(struct vrms_iscsi *session, char id[VRMS_ISCSI_ID_BYTES]
 			struct vrms_error *error)
 {
 	struct scsi_task *task VRMS_CLEANUP(free_taskp) = NULL;
+	int rc = vrms_iscsi_errno_of(inquire(session, &task, error));
 
-	if (inquire(session, &task, error) != VRMS_PR_GOOD) {
-		return vrms_error_wrap(error, -EIO, "INQUIRY");
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "INQUIRY");
 	}
 	const struct scsi_inquiry_device_identification *page = scsi_datain_unmarshall(task);
 	const struct scsi_inquiry_device_designator *best = page != NULL ? best_of(page) : NULL;
@@ -471,9 +523,10 @@ int vrms_iscsi_read(struct vrms_iscsi *session, struct vrms_error *error)
 		if (session->is_broken || task == NULL ||
 		    iscsi_scsi_command_async(session->context, session->lun, task, note_end, NULL,
 					     begin(session)) != 0) {
-			return vrms_error_set(error, -EIO, "the connection broke");
+			return vrms_error_set(error, -ECONNRESET, "the connection broke");
 		}
 		answer = finish(session, task, error);
 	}
-	return answer == VRMS_PR_GOOD ? 0 : vrms_error_wrap(error, -EIO, "READ");
+	return answer == VRMS_PR_GOOD ? 0
+				      : vrms_error_wrap(error, vrms_iscsi_errno_of(answer), "READ");
 }

@@ -19,18 +19,23 @@ struct vrms_iscsi_login {
 	const char *initiator; /* its name */
 	const char *user;      /* CHAP; NULL: none, or the url's */
 	const char *password;
-	int64_t timeout_ms; /* for the login and each command */
+	int64_t timeout_ms;         /* for the login */
+	int64_t command_timeout_ms; /* for each command; 0: the same */
+	int64_t deadline_ms;        /* of all calls, on the system's clock; 0: none */
 };
 
 struct vrms_iscsi; /* opaque */
 
 /* -EINVAL: the url; -ETIMEDOUT: no answer; -EACCES: refused by CHAP or an access list;
- * -ECONNREFUSED, -EHOSTUNREACH ...: no connection; -ENODEV: the target has no such LUN; -EIO:
- * anything else. */
+ * -ECONNREFUSED, -EHOSTUNREACH ...: no connection; -ENODEV: the target has no such LUN; -EHOSTDOWN:
+ * the portal is in standby; -ECONNRESET: anything else. */
 VRMS_MUST_CHECK int vrms_iscsi_open(const struct vrms_iscsi_login *login,
 				    struct vrms_iscsi **ret_session, struct vrms_error *error);
 void vrms_iscsi_close(struct vrms_iscsi *session); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_iscsi *, vrms_iscsi_close);
+
+/* An answer as an error: 0, -EAGAIN, -ECONNRESET, -EHOSTDOWN, -ENODEV, -ENOTSUP or -EIO. */
+int vrms_iscsi_errno_of(enum vrms_pr_answer answer);
 
 /* READ KEYS and READ RESERVATION; *ret_view is complete when GOOD is returned. */
 enum vrms_pr_answer vrms_iscsi_pr_read(struct vrms_iscsi *session, struct vrms_pr_view *ret_view,

@@ -1,180 +1,219 @@
-/* iscsi_guest.c - registers the LUN sessions that QEMU opens itself (iscsi:// disks).
+/* iscsi_guest.c - stands between QEMU and libiscsi, for the LUN sessions that QEMU opens itself.
  *
  * Preloaded into QEMU (LD_PRELOAD).  Such a session is a path of its own, and a LUN reserved for
- * registrants would refuse its writes for ever.  It gets the key of this node's guests, as long
- * as the node's own key is there: a node that was fenced can start no guest that writes.
- *
- * The order is what makes that safe: register, then look for the node's key.  A fence removes the
- * node's key first and the guests' keys after it, so either the fence finds this registration, or
- * this session finds that the node's key is gone, and leaves.  QEMU writes only after both.
+ * registrants would refuse its writes for ever; guest_session.h gets it a key.  libiscsi calls its
+ * own public functions through the dynamic linker, so its new logins and every command come by
+ * here.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <dlfcn.h>
-#include <inttypes.h>
-#include <iscsi/iscsi.h>
-#include <iscsi/scsi-lowlevel.h>
+#include <errno.h>
+#include <poll.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
-#define KEY_FILE "/run/vrms/san.key"
+#include "san/guest_session.h"
 
-enum { PRIN_BYTES = 4096, ATTENTIONS_MAX = 20, WERO = 5 };
+enum { START_MS = 35000, LEAVE_MS = 3000, POLL_MS = 100 };
 
-struct keys {
-	uint64_t node, guests;
-};
+/* libiscsi's own function of that name. */
+#define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
-/* The file may be missing: then this is no host of a fenced SAN. */
-static bool read_keys(struct keys *keys)
-{
-	const char *path = getenv("VRMS_SAN_KEY_FILE");
-	FILE *file = fopen(path != NULL ? path : KEY_FILE, "re");
-	bool is_read =
-	    file != NULL && fscanf(file, "%" SCNx64 " %" SCNx64, &keys->node, &keys->guests) == 2;
-
-	if (file != NULL) {
-		fclose(file);
-	}
-	return is_read;
-}
-
-static bool is_attention(const struct scsi_task *task)
-{
-	return task != NULL && task->status == SCSI_STATUS_CHECK_CONDITION &&
-	       task->sense.key == SCSI_SENSE_UNIT_ATTENTION;
-}
-
-static bool set_key(struct iscsi_context *iscsi, int lun, uint64_t key, bool aptpl)
-{
-	struct scsi_persistent_reserve_out_basic data = {.service_action_reservation_key = key,
-							 .aptpl = aptpl};
-	struct scsi_task *task = NULL;
-
-	for (int i = 0; i < ATTENTIONS_MAX && (i == 0 || is_attention(task)); i++) {
-		if (task != NULL) {
-			scsi_free_scsi_task(task);
-		}
-		task = iscsi_persistent_reserve_out_sync(
-		    iscsi, lun, SCSI_PERSISTENT_RESERVE_REGISTER_AND_IGNORE_EXISTING_KEY,
-		    SCSI_PERSISTENT_RESERVE_SCOPE_LU, WERO, &data);
-	}
-	bool is_done = task != NULL && task->status == SCSI_STATUS_GOOD;
-	if (task != NULL) {
-		scsi_free_scsi_task(task);
-	}
-	return is_done;
-}
-
-/* True when READ KEYS works and has the key. */
-static bool has_key(struct iscsi_context *iscsi, int lun, uint64_t key)
-{
-	struct scsi_task *task = NULL;
-	bool is_found = false;
-
-	for (int i = 0; i < ATTENTIONS_MAX && (i == 0 || is_attention(task)); i++) {
-		if (task != NULL) {
-			scsi_free_scsi_task(task);
-		}
-		task =
-		    iscsi_persistent_reserve_in_sync(iscsi, lun, SCSI_PERSISTENT_RESERVE_READ_KEYS,
-						     PRIN_BYTES);
-	}
-	if (task != NULL && task->status == SCSI_STATUS_GOOD) {
-		const struct scsi_persistent_reserve_in_read_keys *found =
-		    scsi_datain_unmarshall(task);
-
-		for (int i = 0; found != NULL && i < found->num_keys; i++) {
-			is_found = is_found || found->keys[i] == key;
-		}
-	}
-	if (task != NULL) {
-		scsi_free_scsi_task(task);
-	}
-	return is_found;
-}
-
-/* QEMU's sessions have one LUN each; it says which only when it connects.  A guest with many disks
- * has many sessions. */
+/* QEMU's sessions have one LUN each.  A guest with many disks has many sessions. */
 struct connected {
-	struct iscsi_context *iscsi;
-	int lun;
-	struct connected *next;
+	struct vrms_guest_session session;
+	uint32_t isid[2];
+	LIST_ENTRY(connected) link;
 };
-static struct connected *sessions;
+static LIST_HEAD(, connected) sessions;
 static pthread_mutex_t sessions_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static void remember(struct iscsi_context *iscsi, int lun)
-{
-	struct connected *session = malloc(sizeof(*session));
+/* Those that every read and write needs. */
+static vrms_guest_send *real_send;
+static int (*real_service)(struct iscsi_context *, int);
 
-	if (session == NULL) {
-		return; /* a key too many does no harm */
-	}
-	pthread_mutex_lock(&sessions_lock);
-	*session = (struct connected){.iscsi = iscsi, .lun = lun, .next = sessions};
-	sessions = session;
-	pthread_mutex_unlock(&sessions_lock);
+__attribute__((constructor)) static void find_library(void)
+{
+	real_send = REAL(iscsi_scsi_command_async);
+	real_service = REAL(iscsi_service);
 }
 
-/* The LUN of a session, which is forgotten; -1: it has no key. */
-static int forget(const struct iscsi_context *iscsi)
+static struct connected *find(const struct iscsi_context *iscsi)
 {
-	struct connected *found = NULL;
-	int lun = -1;
-
 	pthread_mutex_lock(&sessions_lock);
-	for (struct connected **at = &sessions; *at != NULL; at = &(*at)->next) {
-		if ((*at)->iscsi == iscsi) {
-			found = *at;
-			*at = found->next;
-			break;
-		}
+	struct connected *one = LIST_FIRST(&sessions);
+	while (one != NULL && one->session.iscsi != iscsi) {
+		one = LIST_NEXT(one, link);
 	}
 	pthread_mutex_unlock(&sessions_lock);
-	if (found != NULL) {
-		lun = found->lun;
-		free(found);
+	return one;
+}
+
+/* A registration belongs to the session's id (RFC 7143, "I_T nexus"), and libiscsi draws a new one
+ * for each login (iscsi_reconnect()): the old key would stay on the LUN for ever. */
+static void set_isid(const struct connected *one)
+{
+	iscsi_set_isid_random(one->session.iscsi, one->isid[0] & 0xffffff, one->isid[1] & 0xffff);
+}
+
+static void serve_until_at_rest(struct vrms_guest_session *session, int64_t end_ms)
+{
+	vrms_guest_advance(session);
+	while (session->state < VRMS_GUEST_IN && vrms_guest_now_ms() < end_ms) {
+		struct pollfd fd = {.fd = iscsi_get_fd(session->iscsi),
+				    .events = (short)iscsi_which_events(session->iscsi)};
+
+		if ((poll(&fd, 1, POLL_MS) < 0 && errno != EINTR) ||
+		    iscsi_service(session->iscsi, fd.revents) < 0) {
+			return;
+		}
 	}
-	return lun;
+}
+
+/* A portal that is away is waited for; one that refuses the login is not.  A LUN that is not ready
+ * fails libiscsi's call, and leaves it logged in. */
+static int log_in(const struct vrms_guest_session *session, int64_t end_ms)
+{
+	struct iscsi_context *iscsi = session->iscsi;
+
+	for (bool is_first = true;; is_first = false) {
+		struct sockaddr_storage peer;
+		socklen_t size = sizeof(peer);
+
+		if (REAL(iscsi_full_connect_sync)(iscsi, session->portal, session->lun) == 0 ||
+		    iscsi_is_logged_in(iscsi)) {
+			return 0;
+		}
+		if (getpeername(iscsi_get_fd(iscsi), (struct sockaddr *)&peer, &size) == 0 ||
+		    errno != ENOTCONN || vrms_guest_now_ms() >= end_ms) {
+			return -1;
+		}
+		if (is_first) {
+			vrms_guest_say(session, "waiting", "no connection");
+		}
+		iscsi_disconnect(iscsi);
+		sleep(1);
+	}
+}
+
+static int connect_guarded(const struct vrms_guest_session *wanted)
+{
+	struct connected *one = calloc(1, sizeof(*one));
+	int64_t end_ms = vrms_guest_now_ms() + START_MS;
+
+	if (one == NULL || getrandom(one->isid, sizeof(one->isid), 0) != sizeof(one->isid)) {
+		free(one);
+		return -1;
+	}
+	struct vrms_guest_session *session = &one->session;
+	*session = *wanted;
+	TAILQ_INIT(&session->held);
+	set_isid(one);
+	if (log_in(session, end_ms) < 0) {
+		free(one);
+		return -1;
+	}
+	pthread_mutex_lock(&sessions_lock);
+	LIST_INSERT_HEAD(&sessions, one, link);
+	pthread_mutex_unlock(&sessions_lock);
+	serve_until_at_rest(session, vrms_guest_now_ms() + START_MS);
+	return session->state == VRMS_GUEST_IN || session->state == VRMS_GUEST_UNGUARDED ? 0 : -1;
 }
 
 int iscsi_full_connect_sync(struct iscsi_context *iscsi, const char *portal, int lun)
 {
-	int (*next)(struct iscsi_context *, const char *, int) =
-	    (int (*)(struct iscsi_context *, const char *, int))dlsym(RTLD_NEXT,
-								      "iscsi_full_connect_sync");
-	struct keys keys;
-	int rc = next(iscsi, portal, lun);
+	const char *path = getenv(VRMS_SAN_KEY_FILE_VARIABLE);
+	struct vrms_guest_session session = {
+	    .iscsi = iscsi,
+	    .send = real_send,
+	    .lun = lun,
+	    .key_path = path != NULL ? path : VRMS_SAN_KEY_FILE,
+	    .is_optional = getenv("VRMS_SAN_KEY_OPTIONAL") != NULL,
+	};
+	int rc = vrms_san_key_file_read(session.key_path, &session.keys);
 
-	if (rc != 0 || !read_keys(&keys)) {
-		return rc;
+	snprintf(session.portal, sizeof(session.portal), "%s", portal);
+	if (rc == 0) {
+		return connect_guarded(&session);
 	}
-	if (!set_key(iscsi, lun, keys.guests, true) && !set_key(iscsi, lun, keys.guests, false)) {
-		fprintf(stderr, "vrms: LUN %d at %s: no key can be registered\n", lun, portal);
-		return 0; /* no persistent reservations: nothing is fenced there */
+	if (rc != -ENOENT) { /* without the file this is no host of a fenced SAN */
+		fprintf(stderr,
+			"vrms: %s: %s: LUN %d gets no key; see AppArmor in vrms_storage(7)\n",
+			session.key_path, strerror(-rc), lun);
 	}
-	if (!has_key(iscsi, lun, keys.node)) {
-		set_key(iscsi, lun, 0, false);
-		fprintf(stderr, "vrms: LUN %d at %s: this node has no key there, it is fenced\n",
-			lun, portal);
-		return -1;
+	return REAL(iscsi_full_connect_sync)(iscsi, portal, lun);
+}
+
+int iscsi_full_connect_async(struct iscsi_context *iscsi, const char *portal, int lun,
+			     iscsi_command_cb done, void *context)
+{
+	struct connected *one = find(iscsi);
+
+	if (one != NULL) {
+		set_isid(one);
+		vrms_guest_reconnecting(&one->session);
 	}
-	remember(iscsi, lun);
-	return 0;
+	return REAL(iscsi_full_connect_async)(iscsi, portal, lun, done, context);
+}
+
+int iscsi_scsi_command_async(struct iscsi_context *iscsi, int lun, struct scsi_task *task,
+			     iscsi_command_cb done, struct iscsi_data *data, void *context)
+{
+	struct connected *one = find(iscsi);
+
+	return one != NULL ? vrms_guest_submit(&one->session, task, done, data, context)
+			   : real_send(iscsi, lun, task, done, data, context);
+}
+
+/* QEMU calls it each second, too (iscsi_timed_check_events()). */
+int iscsi_service(struct iscsi_context *iscsi, int events)
+{
+	int rc = real_service(iscsi, events);
+	struct connected *one = find(iscsi);
+
+	if (one != NULL) {
+		vrms_guest_advance(&one->session);
+	}
+	return rc;
+}
+
+int iscsi_scsi_cancel_task(struct iscsi_context *iscsi, struct scsi_task *task)
+{
+	struct connected *one = find(iscsi);
+
+	return one != NULL && vrms_guest_cancel(&one->session, task)
+		   ? 0
+		   : REAL(iscsi_scsi_cancel_task)(iscsi, task);
 }
 
 int iscsi_logout_sync(struct iscsi_context *iscsi)
 {
-	int (*next)(struct iscsi_context *) =
-	    (int (*)(struct iscsi_context *))dlsym(RTLD_NEXT, "iscsi_logout_sync");
-	int lun = forget(iscsi);
+	struct connected *one = find(iscsi);
 
-	/* Its key would stay on the LUN for ever. */
-	if (lun >= 0) {
-		set_key(iscsi, lun, 0, false);
+	if (one != NULL) {
+		vrms_guest_leave(&one->session);
+		serve_until_at_rest(&one->session, vrms_guest_now_ms() + LEAVE_MS);
 	}
-	return next(iscsi);
+	return REAL(iscsi_logout_sync)(iscsi);
+}
+
+int iscsi_destroy_context(struct iscsi_context *iscsi)
+{
+	struct connected *one = find(iscsi);
+
+	if (one != NULL) {
+		pthread_mutex_lock(&sessions_lock);
+		LIST_REMOVE(one, link);
+		pthread_mutex_unlock(&sessions_lock);
+		vrms_guest_cancel(&one->session, NULL);
+	}
+	int rc = REAL(iscsi_destroy_context)(iscsi); /* answers what is under way */
+	free(one);
+	return rc;
 }

@@ -2,11 +2,15 @@
  *
  *   63      40 39   32 31                    0
  *   [  hash   ][ kind ][ corosync node id    ]      kind: 1 a node, 2 its guests' own sessions,
+ *                                                         3 its witness, 4 its fencer (pr.h),
  *                                                         0xcc the cluster (node id 0)
  *
  * hash: the first 24 bits of the SHA-256 of the cluster's name, so that a stranger's key is seen
  * to be one.  Guests that QEMU connects to the LUN itself (iscsi:// disks) have sessions of their
  * own, and so a key of their own: it may be registered only while the node's is (iscsi_guest.c).
+ *
+ * No fence removes the witness key, and nothing writes with it: a LUN that has it, and not the
+ * node's key, has not forgotten the node but shut it out.
  *
  * Beside fence_scsi the nodes have its keys ("%.4s%.4d" of the name's MD5 and the place in the
  * nodelist); fence_mpath's are whatever /etc/multipath.conf says: give them by name.
@@ -31,12 +35,13 @@ struct vrms_san_node {
 	uint32_t id;    /* corosync's */
 	uint32_t place; /* in corosync's nodelist */
 	uint64_t key;   /* set by vrms_san_keys_make() */
-	uint64_t guests_key;
+	uint64_t guests_key, witness_key, fencer_key;
 };
 
 struct vrms_san_cluster {
 	char name[VRMS_SAN_NAME_BYTES];
 	size_t node_count;
+	uint32_t own_id; /* of this host, as corosync says; 0: not known */
 	struct vrms_san_node nodes[VRMS_SAN_NODES_MAX];
 	uint64_t key;
 	uint64_t known[VRMS_SAN_NODES_MAX * VRMS_SAN_KEYS_PER_NODE]; /* all of the nodes' */

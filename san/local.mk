@@ -3,6 +3,8 @@
 # Pure: what to do about keys and reservations.
 noinst_LIBRARIES += san/libvrms-san-core.a
 san_libvrms_san_core_a_SOURCES = \
+	san/admission.c san/admission.h \
+	san/sense.c san/sense.h \
 	san/health.c san/health.h \
 	san/pr.c san/pr.h
 PURE_ARCHIVES += san/libvrms-san-core.a
@@ -11,21 +13,43 @@ PURE_ARCHIVES += san/libvrms-san-core.a
 noinst_LIBRARIES += san/libvrms-san.a
 san_libvrms_san_a_SOURCES = \
 	san/iscsi.c san/iscsi.h \
+	san/key_file.c san/key_file.h \
+	san/ring.c \
+	san/wait.c san/wait.h \
 	san/keys.c san/keys.h \
 	san/lun.c san/lun.h \
 	san/members.c san/members.h
 
 SAN_LIBS = san/libvrms-san.a san/libvrms-san-core.a $(COMMON_LIBS) $(ISCSI_LIBS) $(CMAP_LIBS) \
-	$(CRYPTO_LIBS)
+	$(CPG_LIBS) $(QUORUM_LIBS) $(CRYPTO_LIBS)
 
-# Preloaded into QEMU, which is never built with sanitizers: without their flags.
 dist_man_MANS += san/vrms_storage.7
 
+# Preloaded into QEMU, which is never built with sanitizers: without their flags.
 vrmsguestdir = $(vrmslibexecdir)
 vrmsguest_DATA = san/iscsi-guest.so
 CLEANFILES += san/iscsi-guest.so
-EXTRA_DIST += san/iscsi_guest.c
+EXTRA_DIST += san/iscsi_guest.c san/guest_session.c san/guest_session.h
 
-san/iscsi-guest.so: san/iscsi_guest.c Makefile
+san/iscsi-guest.so: san/iscsi_guest.c san/guest_session.c san/guest_session.h san/key_file.c \
+		san/key_file.h san/sense.c san/sense.h san/pr.h Makefile
 	$(AM_V_GEN)$(MKDIR_P) san && $(CC) $(AM_CPPFLAGS) $(CPPFLAGS) -std=gnu11 $(WARN_CFLAGS) $(CFLAGS) \
-		-fPIC -shared $(ISCSI_CFLAGS) -o $@.tmp $(srcdir)/san/iscsi_guest.c $(ISCSI_LIBS) -ldl && mv $@.tmp $@
+		-fPIC -shared $(ISCSI_CFLAGS) -o $@.tmp $(filter %.c,$^) $(ISCSI_LIBS) -ldl && mv $@.tmp $@
+
+# What QEMU may read under AppArmor.
+vrmsapparmordir = $(sysconfdir)/apparmor.d/abstractions/libvirt-qemu.d
+vrmsapparmor_DATA = san/apparmor/vrms
+dist_vrmsguest_SCRIPTS = san/apparmor-rules
+CLEANFILES += san/apparmor/vrms
+
+san/apparmor/vrms: Makefile
+	$(AM_V_GEN)$(MKDIR_P) san/apparmor && \
+		printf '  %s, # vrms\n' '$(vrmsguestdir)/iscsi-guest.so mr' '/run/vrms/san.key r' >$@
+
+.PHONY: install-apparmor uninstall-apparmor
+install-data-hook: install-apparmor
+uninstall-hook: uninstall-apparmor
+install-apparmor:
+	$(SHELL) $(srcdir)/san/apparmor-rules add "$(DESTDIR)$(sysconfdir)/apparmor.d"
+uninstall-apparmor:
+	$(SHELL) $(srcdir)/san/apparmor-rules remove "$(DESTDIR)$(sysconfdir)/apparmor.d"

@@ -5,6 +5,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+
+#include "san/wait.h"
 
 static const char scheme[] = "iscsi://";
 
@@ -106,6 +109,26 @@ const char *vrms_san_lun_name(const struct vrms_san_lun *lun, char *buffer, size
 	return buffer;
 }
 
+const char *vrms_san_lun_unit(const struct vrms_san_lun *lun)
+{
+	const char *address = vrms_san_url_address(lun->paths[0]);
+
+	return address + strcspn(address, "/") + 1;
+}
+
+size_t vrms_san_luns_decider(const struct vrms_san_luns *luns)
+{
+	size_t first = 0;
+
+	for (size_t i = 1; i < luns->count; i++) {
+		if (strverscmp(vrms_san_lun_unit(&luns->luns[i]),
+			       vrms_san_lun_unit(&luns->luns[first])) < 0) {
+			first = i;
+		}
+	}
+	return first;
+}
+
 int vrms_san_open(const struct vrms_san_lun *lun, unsigned path,
 		  const struct vrms_san_access *access, enum vrms_pr_party party,
 		  struct vrms_iscsi **ret_session, struct vrms_error *error)
@@ -117,7 +140,10 @@ int vrms_san_open(const struct vrms_san_lun *lun, unsigned path,
 	    .initiator = access->initiators[party],
 	    .user = access->user,
 	    .password = access->password,
-	    .timeout_ms = access->timeout_ms,
+	    /* A long login would only wait for TCP's ever rarer SYNs. */
+	    .timeout_ms = access->timeout_ms << (access->slowness > 0 ? 1 : 0),
+	    .command_timeout_ms = MAX(access->timeout_ms << access->slowness, access->command_ms),
+	    .deadline_ms = access->deadline_ms,
 	};
 	int rc = vrms_iscsi_open(&login, &session, error);
 
@@ -147,7 +173,8 @@ int vrms_san_look(struct vrms_iscsi *session, struct vrms_pr_view *ret_view,
 				       vrms_pr_reason_text(VRMS_PR_REASON_UNSUPPORTED));
 	}
 	return answer == VRMS_PR_GOOD ? 0
-				      : vrms_error_wrap(error, -EIO, "READ KEYS or RESERVATION");
+				      : vrms_error_wrap(error, vrms_iscsi_errno_of(answer),
+							"READ KEYS or RESERVATION");
 }
 
 /* A job under way. */
@@ -155,9 +182,10 @@ struct run {
 	const struct vrms_san_lun *lun;
 	const struct vrms_san_access *access;
 	struct vrms_pr_job *job;
-	struct vrms_iscsi *sessions[3]; /* by enum vrms_pr_party; of one path */
+	struct vrms_iscsi *sessions[VRMS_PR_PARTY_COUNT]; /* of one path */
 	unsigned path;
 	int fatal; /* not to be mended by another path */
+	int lost;  /* why the paths of this round failed; what may pass comes first */
 };
 
 static void close_all(struct run *run)
@@ -166,6 +194,12 @@ static void close_all(struct run *run)
 		vrms_iscsi_close(run->sessions[i]);
 		run->sessions[i] = NULL;
 	}
+}
+
+static void lose_path(struct run *run, int rc)
+{
+	run->lost = vrms_san_may_pass(run->lost) ? run->lost : rc;
+	close_all(run);
 }
 
 static struct vrms_iscsi *session_of(struct run *run, enum vrms_pr_party party,
@@ -178,7 +212,15 @@ static struct vrms_iscsi *session_of(struct run *run, enum vrms_pr_party party,
 	if (run->sessions[party] == NULL) {
 		int rc = vrms_san_open(run->lun, run->path, run->access, party,
 				       &run->sessions[party], error);
+		/* An access list need not know the witness's name: the path is well all the same.
+		 */
+		if (party == VRMS_PR_WITNESS && (!vrms_san_may_pass(rc) || rc == -ECONNRESET)) {
+			return run->sessions[party];
+		}
 		run->fatal = rc == -ESTALE || rc == -EINVAL ? rc : run->fatal;
+		if (rc < 0) {
+			lose_path(run, rc);
+		}
 	}
 	return run->sessions[party];
 }
@@ -227,7 +269,8 @@ static void settle(const struct run *run, const struct vrms_pr_step *step)
 static void do_step(struct run *run, const struct vrms_pr_step *step, struct vrms_error *error)
 {
 	struct vrms_iscsi *session = session_of(run, step->party, error);
-	enum vrms_pr_answer answer = VRMS_PR_LOST;
+	bool is_path_lost = run->sessions[VRMS_PR_CLUSTER] == NULL;
+	enum vrms_pr_answer answer = is_path_lost ? VRMS_PR_LOST : VRMS_PR_OTHER;
 	struct vrms_pr_view view;
 
 	if (session != NULL && step->kind == VRMS_PR_READ) {
@@ -246,16 +289,19 @@ static void do_step(struct run *run, const struct vrms_pr_step *step, struct vrm
 		vrms_pr_answered(run->job, answer);
 	}
 	note_step(run, step, answer, error);
+	if (session != NULL && run->job->path != run->path) {
+		lose_path(run, vrms_iscsi_errno_of(answer));
+	}
 }
 
 static int verdict_of(const struct run *run, enum vrms_pr_reason reason, struct vrms_error *error)
 {
 	static const int errors[] = {
 	    [VRMS_PR_REASON_STRANGER] = -EBUSY,      [VRMS_PR_REASON_TYPE] = -EBUSY,
-	    [VRMS_PR_REASON_UNSUPPORTED] = -ENOTSUP, [VRMS_PR_REASON_UNREACHABLE] = -EHOSTUNREACH,
+	    [VRMS_PR_REASON_UNSUPPORTED] = -ENOTSUP, [VRMS_PR_REASON_FULL] = -ENOSPC,
 	    [VRMS_PR_REASON_STUBBORN] = -EIO,        [VRMS_PR_REASON_NOT_REFUSED] = -EIO,
 	    [VRMS_PR_REASON_UNPROVED] = -EIO,        [VRMS_PR_REASON_REFUSED] = -EIO,
-	    [VRMS_PR_REASON_ATTENTION] = -EIO,       [VRMS_PR_REASON_FOREIGN] = -EPERM,
+	    [VRMS_PR_REASON_ATTENTION] = -EAGAIN,    [VRMS_PR_REASON_FOREIGN] = -EPERM,
 	};
 	const struct vrms_pr_view *view = &run->job->view;
 	const char *text = vrms_pr_reason_text(reason);
@@ -268,6 +314,11 @@ static int verdict_of(const struct run *run, enum vrms_pr_reason reason, struct 
 	case VRMS_PR_REASON_TYPE:
 		return vrms_error_set(error, errors[reason], "%s: 0x%" PRIx64 ", %s (%u)", text,
 				      view->holder, vrms_pr_type_name(view->type), view->type);
+	case VRMS_PR_REASON_SELF_OUT:
+		return vrms_error_set(error, -EKEYREVOKED, "%s", text);
+	case VRMS_PR_REASON_UNREACHABLE:
+		return vrms_error_wrap(error, run->lost < 0 ? run->lost : -EHOSTUNREACH, "%s",
+				       text);
 	case VRMS_PR_REASON_FOREIGN:
 		return vrms_error_set(error, errors[reason], "%s: 0x%" PRIx64, text,
 				      vrms_pr_foreign_key(run->job, view));
@@ -306,10 +357,17 @@ static int run_to_the_end(struct run *run, struct vrms_error *error)
 int vrms_san_run(const struct vrms_san_lun *lun, const struct vrms_san_access *access,
 		 struct vrms_pr_job *job, struct vrms_error *error)
 {
-	struct run run = {.lun = lun, .access = access, .job = job};
+	struct vrms_san_wait wait = vrms_san_wait_begin(lun, access);
+	struct run run = {.lun = lun, .access = &wait.access, .job = job};
 
 	job->path_count = lun->path_count;
+	run.lost = job->path > 0 ? -EHOSTUNREACH : 0; /* the paths before it get their turn */
 	int rc = run_to_the_end(&run, error);
+	while (vrms_san_wait_again(&wait, rc, error)) {
+		vrms_pr_resume(job);
+		run.lost = 0;
+		rc = run_to_the_end(&run, error);
+	}
 	close_all(&run);
 	return rc;
 }

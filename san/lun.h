@@ -30,17 +30,24 @@ VRMS_MUST_CHECK int vrms_san_luns_parse(const char *text, struct vrms_san_luns *
 					struct vrms_error *error);
 void vrms_san_luns_done(struct vrms_san_luns *luns);
 
+/* The index of the LUN that decides between hosts that fence each other: the first by target and
+ * number, however the LUNs and their portals are listed. */
+size_t vrms_san_luns_decider(const struct vrms_san_luns *luns);
+
 /* How to reach them, and as whom. */
 struct vrms_san_access {
-	const char *initiators[3]; /* by enum vrms_pr_party */
+	const char *initiators[VRMS_PR_PARTY_COUNT];
 	const char *user;
 	const char *password;
 	int64_t timeout_ms;  /* for one login or command */
 	int64_t settle_ms;   /* VRMS_PR_SETTLE */
-	int64_t deadline_ms; /* of everything, on `clock`; 0: none */
+	int64_t deadline_ms; /* until when to ask again, on `clock`; 0: each portal once */
+	int64_t command_ms;  /* for a command, where that is longer */
+	unsigned slowness;   /* how often timeout_ms is doubled (wait.h) */
 	const struct vrms_clock *clock;
 	/* Every command and its answer as a line; NULL: nobody listens. */
 	void (*note)(const char *line);
+	void (*tell)(const char *line); /* what is waited for, and how long it took; may be NULL */
 };
 
 /* Logs in to one path.  -ESTALE: it is another LUN than `id` says; else as vrms_iscsi_open(). */
@@ -49,14 +56,15 @@ VRMS_MUST_CHECK int vrms_san_open(const struct vrms_san_lun *lun, unsigned path,
 				  struct vrms_iscsi **ret_session, struct vrms_error *error);
 
 /* READ KEYS and READ RESERVATION, past unit attentions.
- * -ENOTSUP: the target has no persistent reservations; -EIO: anything else. */
+ * -ENOTSUP: the target has no persistent reservations; else as vrms_iscsi_errno_of(). */
 VRMS_MUST_CHECK int vrms_san_look(struct vrms_iscsi *session, struct vrms_pr_view *ret_view,
 				  struct vrms_error *error);
 
 /* Does a job (its goal and keys are set) to its end.
  *
  * Returns 0, or: -EBUSY (a stranger's reservation, or of a wrong type), -ENOTSUP (no persistent
- * reservations), -EHOSTUNREACH (no portal), -ESTALE (another LUN), -ETIMEDOUT (the deadline),
+ * reservations), what vrms_iscsi_open() says (no portal), -ESTALE (another LUN), -ETIMEDOUT or
+ * -EAGAIN (the deadline), -ENOSPC (no room for a key), -EKEYREVOKED (this host is out),
  * -EPERM (a foreign key that may be the victim's),
  * -EIO (refused, not proved).  The text names the reason, not the LUN.
  */
@@ -66,6 +74,9 @@ VRMS_MUST_CHECK int vrms_san_run(const struct vrms_san_lun *lun,
 
 /* Behind iscsi://[user%password@]: "host[:port]/target/lun". */
 const char *vrms_san_url_address(const char *url);
+
+/* "target/lun" of the first path: the same through every portal. */
+const char *vrms_san_lun_unit(const struct vrms_san_lun *lun);
 
 /* "10.0.0.1/iqn.../1": the first path without a password; valid until the next call. */
 const char *vrms_san_lun_name(const struct vrms_san_lun *lun, char *buffer, size_t size);

@@ -46,6 +46,9 @@ static int read_all(cmap_handle_t handle, struct vrms_san_cluster *cluster,
 			cluster->nodes[cluster->node_count++] = node;
 		}
 	}
+	if (cmap_get_uint32(handle, "runtime.votequorum.this_node_id", &cluster->own_id) != CS_OK) {
+		cluster->own_id = 0;
+	}
 	if (cluster->node_count == 0) {
 		return vrms_error_set(error, -ENOENT, "corosync has no nodelist");
 	}

@@ -12,4 +12,15 @@
 VRMS_MUST_CHECK int vrms_san_members_read(struct vrms_san_cluster *cluster,
 					  struct vrms_error *error);
 
+struct vrms_san_ring {
+	uint64_t id; /* changes with every new membership */
+	uint32_t member_count;
+	bool is_quorate;
+	bool is_pair; /* two_node */
+};
+
+/* The ring as it is now: a message of this host has gone round it first, so a host that was cut off
+ * or frozen does not answer from memory.  -ENOTCONN, -ETIMEDOUT (2 s). */
+VRMS_MUST_CHECK int vrms_san_ring_read(struct vrms_san_ring *ret_ring);
+
 #endif

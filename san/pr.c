@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-enum { AGAIN_MAX = 20, ROUND_MAX = 12 };
+enum { AGAIN_MAX = 10, ROUND_MAX = 20, UNSAVED_MAX = 4, STALLS_PER_PATH = 8 };
 
 const char *vrms_pr_reason_text(enum vrms_pr_reason reason)
 {
@@ -43,6 +43,10 @@ const char *vrms_pr_answer_name(enum vrms_pr_answer answer)
 	    [VRMS_PR_AGAIN] = "UNIT ATTENTION or BUSY",
 	    [VRMS_PR_LOST] = "no answer",
 	    [VRMS_PR_OTHER] = "another status",
+	    [VRMS_PR_STANDBY] = "standby",
+	    [VRMS_PR_FULL] = "no room",
+	    [VRMS_PR_UNSAVED] = "not saved",
+	    [VRMS_PR_ABSENT] = "no such LUN",
 	};
 
 	return names[answer];
@@ -121,8 +125,14 @@ static uint64_t key_to_remove(const struct vrms_pr_job *job)
 	 * While the node has its key they are alive. */
 	size_t first = job->goal == VRMS_PR_ON ? 1 : 0;
 
-	if (job->goal == VRMS_PR_ON && vrms_pr_view_has(&job->view, subjects[0])) {
+	if (job->goal == VRMS_PR_RENEW ||
+	    (job->goal == VRMS_PR_ON && vrms_pr_view_has(&job->view, subjects[0]))) {
 		return 0;
+	}
+	/* A witness key that is left alone would tell of a fence. */
+	uint64_t ahead = job->goal == VRMS_PR_RELEASE ? job->witness_key : job->rival_fencer_key;
+	if (ahead != 0 && vrms_pr_view_has(&job->view, ahead)) {
+		return ahead;
 	}
 	for (size_t i = first; i < VRMS_PR_SUBJECTS_MAX; i++) {
 		if (subjects[i] != 0 && vrms_pr_view_has(&job->view, subjects[i])) {
@@ -145,7 +155,8 @@ static enum vrms_pr_reason what_forbids(const struct vrms_pr_job *job)
 	if (!view->is_reserved) {
 		return VRMS_PR_REASON_NONE;
 	}
-	if (view->type != VRMS_PR_WEAR && !is_known(job, view->holder)) {
+	if (view->type != VRMS_PR_WEAR && !is_known(job, view->holder) &&
+	    !is_of_family(job, view->holder)) {
 		return VRMS_PR_REASON_STRANGER;
 	}
 	return vrms_pr_view_shuts_out(view) ? VRMS_PR_REASON_NONE : VRMS_PR_REASON_TYPE;
@@ -162,10 +173,10 @@ static void act_as_cluster(struct vrms_pr_job *job, struct vrms_pr_step *step,
 			   enum vrms_pr_step_kind kind)
 {
 	step->party = VRMS_PR_CLUSTER;
-	step->key = job->cluster_key;
+	step->key = job->own_fencer_key != 0 ? job->own_fencer_key : job->cluster_key;
 	step->kind = job->is_registered ? kind : VRMS_PR_REGISTER;
 	step->aptpl = !job->without_aptpl;
-	step->abort = !job->without_abort && job->goal == VRMS_PR_OFF;
+	step->abort = !job->without_abort && (job->goal == VRMS_PR_OFF || job->goal == VRMS_PR_CUT);
 }
 
 /* Also for a key that was not there any more: whoever removed it, maybe an attempt that was killed
@@ -186,6 +197,9 @@ static void close_job(struct vrms_pr_job *job, struct vrms_pr_step *step)
 	} else if (job->goal == VRMS_PR_OFF && !job->is_proved) {
 		step->kind = VRMS_PR_PROBE;
 		step->party = VRMS_PR_VICTIM;
+	} else if (job->is_holder && job->own_fencer_key != 0) {
+		act_as_cluster(job, step, VRMS_PR_REGISTER);
+		step->key = job->cluster_key; /* the session keeps the reservation under this key */
 	} else if (may_leave(job)) {
 		act_as_cluster(job, step, VRMS_PR_UNREGISTER);
 	} else {
@@ -194,22 +208,47 @@ static void close_job(struct vrms_pr_job *job, struct vrms_pr_step *step)
 	}
 }
 
+/* Of a LUN that kept nobody out, the host that has reserved it has won. */
+static bool is_self_out(const struct vrms_pr_job *job)
+{
+	const struct vrms_pr_view *view = &job->view;
+
+	if (job->goal == VRMS_PR_RENEW) {
+		return !vrms_pr_view_has(view, job->subjects[0]) &&
+		       (job->has_let_in || vrms_pr_view_has(view, job->witness_key));
+	}
+	return job->own_key != 0 && view->is_reserved && !job->is_holder &&
+	       !vrms_pr_view_has(view, job->own_key);
+}
+
+static bool must_register(const struct vrms_pr_job *job, uint64_t key)
+{
+	return job->goal != VRMS_PR_RELEASE && job->goal != VRMS_PR_CUT && key != 0 &&
+	       !vrms_pr_view_has(&job->view, key);
+}
+
 static void decide(struct vrms_pr_job *job, struct vrms_pr_step *step)
 {
 	uint64_t unwanted = key_to_remove(job);
-	bool must_reserve = job->goal != VRMS_PR_RELEASE && !job->view.is_reserved;
-	bool must_register =
-	    job->goal == VRMS_PR_ON && !vrms_pr_view_has(&job->view, job->subjects[0]);
+	bool must_reserve =
+	    job->goal != VRMS_PR_RELEASE && !job->view.is_reserved && !job->without_reserve;
+	bool lacks_node = job->goal != VRMS_PR_OFF && must_register(job, job->subjects[0]);
 
-	if (must_reserve) {
+	if (is_self_out(job) && may_leave(job)) {
+		act_as_cluster(job, step, VRMS_PR_UNREGISTER);
+	} else if (is_self_out(job)) {
+		fail(job, VRMS_PR_REASON_SELF_OUT);
+	} else if (job->must_yield) {
+		step->kind = VRMS_PR_SETTLE;
+	} else if (must_reserve) {
 		act_as_cluster(job, step, VRMS_PR_RESERVE);
 	} else if (unwanted != 0) {
 		act_as_cluster(job, step, VRMS_PR_PREEMPT);
 		step->subject = step->kind == VRMS_PR_PREEMPT ? unwanted : 0;
-	} else if (must_register) {
+	} else if (lacks_node || must_register(job, job->witness_key)) {
 		step->kind = VRMS_PR_REGISTER;
-		step->party = VRMS_PR_NODE;
-		step->key = job->subjects[0];
+		step->party = lacks_node ? VRMS_PR_NODE : VRMS_PR_WITNESS;
+		step->key = lacks_node ? job->subjects[0] : job->witness_key;
 		step->aptpl = !job->without_aptpl;
 	} else {
 		close_job(job, step);
@@ -240,6 +279,9 @@ void vrms_pr_seen(struct vrms_pr_job *job, const struct vrms_pr_view *view)
 {
 	job->view = *view;
 	job->has_view = true;
+	if (job->own_fencer_key != 0 && view->holder != job->own_fencer_key) {
+		job->is_holder = false;
+	}
 	job->again_count = 0;
 	if (key_to_remove(job) != 0 || !vrms_pr_view_shuts_out(view)) {
 		job->is_proved = false;
@@ -261,15 +303,35 @@ static void make_dirty(struct vrms_pr_job *job)
 	job->is_settled = false;
 }
 
+static void leave_path(struct vrms_pr_job *job)
+{
+	job->is_registered = false;
+	job->is_holder = false;
+	job->has_view = false;
+	job->path++;
+}
+
+void vrms_pr_resume(struct vrms_pr_job *job)
+{
+	/* A session that is given up leaves its key on the LUN. */
+	if (job->reason == VRMS_PR_REASON_ATTENTION && job->path_count > 1 &&
+	    (!job->is_registered || ++job->stall_count % STALLS_PER_PATH == 0)) {
+		leave_path(job);
+	}
+	job->path %= job->path_count;
+	job->reason = VRMS_PR_REASON_NONE;
+	job->is_finished = false;
+	job->has_view = false;
+	job->again_count = 0;
+}
+
 static void take_lost(struct vrms_pr_job *job, const struct vrms_pr_step *step)
 {
 	if (step->kind == VRMS_PR_PREEMPT) {
 		make_dirty(job); /* the target may have done it, and said so to nobody */
 	}
-	job->is_registered = false;
-	job->is_holder = false;
-	job->has_view = false;
-	if (++job->path >= job->path_count) {
+	leave_path(job);
+	if (job->path >= job->path_count) {
 		fail(job, VRMS_PR_REASON_UNREACHABLE);
 	}
 }
@@ -285,15 +347,38 @@ static void take_probe(struct vrms_pr_job *job, enum vrms_pr_answer answer)
 	}
 }
 
+static void take_registered(struct vrms_pr_job *job, const struct vrms_pr_step *step)
+{
+	if (step->party != VRMS_PR_CLUSTER) {
+		job->has_let_in = true;
+		look_again(job);
+		return;
+	}
+	job->is_registered = true;
+	if (step->key == job->own_fencer_key) {
+		look_again(job);
+	} else {
+		job->own_fencer_key = 0;
+	}
+}
+
 static void take_register(struct vrms_pr_job *job, const struct vrms_pr_step *step,
 			  enum vrms_pr_answer answer)
 {
-	if (answer == VRMS_PR_GOOD && step->party == VRMS_PR_CLUSTER) {
-		job->is_registered = true;
-	} else if (answer == VRMS_PR_GOOD) {
-		look_again(job);
-	} else if (answer == VRMS_PR_UNKNOWN && step->aptpl) {
+	/* One REGISTER without APTPL takes the persistence from every key of the LUN. */
+	bool may_do_without = step->aptpl && !job->view.is_persistent;
+
+	if (answer == VRMS_PR_UNSAVED && ++job->unsaved_count > UNSAVED_MAX && may_do_without) {
 		job->without_aptpl = true;
+	}
+	if (answer == VRMS_PR_GOOD || answer == VRMS_PR_UNSAVED) {
+		take_registered(job, step); /* the next look or command shows whether it was done */
+	} else if (answer == VRMS_PR_UNKNOWN && may_do_without) {
+		job->without_aptpl = true;
+	} else if (step->party == VRMS_PR_WITNESS) {
+		job->witness_key = 0; /* the node is in without it */
+	} else if (answer == VRMS_PR_FULL) {
+		fail(job, VRMS_PR_REASON_FULL);
 	} else {
 		fail(job, answer == VRMS_PR_UNKNOWN ? VRMS_PR_REASON_UNSUPPORTED
 						    : VRMS_PR_REASON_REFUSED);
@@ -304,7 +389,8 @@ static void take_preempt(struct vrms_pr_job *job, const struct vrms_pr_step *ste
 			 enum vrms_pr_answer answer)
 {
 	if (answer == VRMS_PR_GOOD) {
-		job->has_aborted = job->has_aborted || step->abort;
+		job->has_aborted =
+		    job->has_aborted || (step->abort && step->subject != job->rival_fencer_key);
 		if (!step->abort) {
 			make_dirty(job);
 		}
@@ -314,6 +400,7 @@ static void take_preempt(struct vrms_pr_job *job, const struct vrms_pr_step *ste
 	} else if (answer == VRMS_PR_CONFLICT) {
 		job->is_registered =
 		    false; /* somebody preempted the cluster's key, or the key is gone */
+		job->must_yield = job->own_fencer_key > job->rival_fencer_key;
 		look_again(job);
 	} else if (answer == VRMS_PR_UNKNOWN && step->abort) {
 		job->without_abort = true;
@@ -350,7 +437,8 @@ static void take_other(struct vrms_pr_job *job, const struct vrms_pr_step *step,
 		take_probe(job, answer);
 		break;
 	case VRMS_PR_SETTLE:
-		job->is_settled = true;
+		job->is_settled = !job->must_yield;
+		job->must_yield = false;
 		job->has_view = false;
 		break;
 	case VRMS_PR_UNREGISTER:
@@ -374,9 +462,10 @@ void vrms_pr_answered(struct vrms_pr_job *job, enum vrms_pr_answer answer)
 	if (job->is_finished) {
 		return;
 	}
-	if (answer == VRMS_PR_LOST) {
+	bool registers = step.kind == VRMS_PR_REGISTER || step.kind == VRMS_PR_UNREGISTER;
+	if (answer == VRMS_PR_LOST || answer == VRMS_PR_STANDBY || answer == VRMS_PR_ABSENT) {
 		take_lost(job, &step);
-	} else if (answer == VRMS_PR_AGAIN) {
+	} else if (answer == VRMS_PR_AGAIN || (answer == VRMS_PR_UNSAVED && !registers)) {
 		if (++job->again_count > AGAIN_MAX) {
 			fail(job, VRMS_PR_REASON_ATTENTION);
 		}

@@ -29,7 +29,8 @@ enum {
 struct vrms_pr_view {
 	size_t key_count;
 	uint64_t keys[VRMS_PR_KEYS_MAX]; /* one for each registered path: duplicates happen */
-	uint32_t generation; /* grows with each change; a target that forgets begins anew */
+	uint32_t generation; /* grows with each change; zero after a power-on, keys kept or not */
+	bool is_persistent;  /* over a power loss: PTPL_A of REPORT CAPABILITIES */
 	bool is_reserved;
 	uint64_t holder; /* 0 when all registrants hold it */
 	unsigned type;
@@ -44,6 +45,8 @@ enum vrms_pr_goal {
 	VRMS_PR_OFF,     /* subjects have no key, and an unregistered write was seen refused */
 	VRMS_PR_ON,      /* the first subject has a key, and the LUN is reserved */
 	VRMS_PR_RELEASE, /* subjects have no key; a clean farewell, nothing is proved */
+	VRMS_PR_RENEW,   /* as ON after the target forgot: guests live, and a fence is not undone */
+	VRMS_PR_CUT,     /* subjects have no key, and had not taken own_key first; OFF follows */
 };
 
 /* X(name, text): why a job failed. */
@@ -58,7 +61,10 @@ enum vrms_pr_goal {
 	X(NOT_REFUSED, "a write of an initiator without a key was not refused")                  \
 	X(UNPROVED, "a write of an initiator without a key was neither done nor refused")        \
 	X(REFUSED, "the target refuses the command")                                             \
-	X(ATTENTION, "the target answers with unit attentions only")
+	X(FULL, "the target has no room for more keys: remove those of former nodes with "       \
+		"\"release\", or raise the array's limit of registrations")                      \
+	X(SELF_OUT, "this host's own key is gone: it is fenced itself, or not let in yet")       \
+	X(ATTENTION, "the target asks to come again")
 
 enum vrms_pr_reason {
 #define VRMS_PR_ENUM(name, text) VRMS_PR_REASON_##name,
@@ -84,25 +90,32 @@ enum vrms_pr_party {
 	VRMS_PR_CLUSTER, /* the session that holds the reservation and preempts */
 	VRMS_PR_NODE,    /* a session in the name of the node: registers its key */
 	VRMS_PR_VICTIM,  /* a session in the name of the victim, never registered */
+	VRMS_PR_WITNESS, /* a session of a name of its own: registers the witness key */
+	VRMS_PR_PARTY_COUNT,
 };
 
 struct vrms_pr_step {
 	enum vrms_pr_step_kind kind;
 	enum vrms_pr_party party;
-	uint64_t key;               /* the party's own; REGISTER: the one to register */
-	uint64_t subject;           /* PREEMPT: whose registrations go */
-	bool abort;                 /* PREEMPT: with its commands under way */
-	bool aptpl;                 /* REGISTER: to be kept over a power loss of the target */
+	uint64_t key;     /* the party's own; REGISTER: the one to register */
+	uint64_t subject; /* PREEMPT: whose registrations go */
+	bool abort;       /* PREEMPT: with its commands under way */
+	bool aptpl; /* (UN)REGISTER: the last one says whether all keys outlive a power loss */
 	enum vrms_pr_reason reason; /* FAILED */
 };
 
+/* sense.h tells them from status and sense data. */
 enum vrms_pr_answer {
 	VRMS_PR_GOOD,
 	VRMS_PR_CONFLICT, /* RESERVATION CONFLICT */
 	VRMS_PR_UNKNOWN,  /* ILLEGAL REQUEST: the target does not know this command */
-	VRMS_PR_AGAIN,    /* UNIT ATTENTION, BUSY, TASK SET FULL */
+	VRMS_PR_AGAIN,    /* not done, and worth asking again */
 	VRMS_PR_LOST,     /* the path is gone, or gave no answer in time */
 	VRMS_PR_OTHER,    /* any other status */
+	VRMS_PR_STANDBY,  /* the path is well, and another one does the work */
+	VRMS_PR_FULL,     /* no room for another key */
+	VRMS_PR_UNSAVED,  /* a REGISTER may be done, though not for a power loss; else as AGAIN */
+	VRMS_PR_ABSENT,   /* no such LUN */
 };
 
 struct vrms_pr_job {
@@ -117,6 +130,12 @@ struct vrms_pr_job {
 	struct vrms_pr_family families[VRMS_PR_FAMILIES_MAX];
 	/* OFF: a key of neither kind is not the victim's, the admin says. */
 	bool lets_foreign_be;
+	uint64_t witness_key; /* ON, RENEW and OFF register it, RELEASE removes it; 0: none */
+	bool without_reserve; /* RENEW: a LUN that is not reserved stays so */
+	/* CUT, of two hosts that cut each other, succeeds for one.  Each registers its session with
+	 * a fencer key, looks then, and removes the other's fencer key before anything else.  The
+	 * host that looks later either stops the other's session, or finds its own key gone. */
+	uint64_t own_key, own_fencer_key, rival_fencer_key;
 	unsigned path_count; /* portals of this LUN */
 
 	/* The state. */
@@ -131,7 +150,9 @@ struct vrms_pr_job {
 	bool is_settled;
 	bool is_proved;
 	bool is_finished;
-	unsigned again_count, round_count;
+	bool has_let_in; /* the node's key was registered */
+	bool must_yield; /* CUT: the rival has stopped this session, and gets time to win */
+	unsigned again_count, round_count, unsaved_count, stall_count;
 	enum vrms_pr_reason reason;
 };
 
@@ -141,6 +162,9 @@ void vrms_pr_next(struct vrms_pr_job *job, struct vrms_pr_step *ret_step);
 /* What became of the last step; a READ that worked goes to vrms_pr_seen() instead. */
 void vrms_pr_answered(struct vrms_pr_job *job, enum vrms_pr_answer answer);
 void vrms_pr_seen(struct vrms_pr_job *job, const struct vrms_pr_view *view);
+
+/* Lets a job go on that has failed as UNREACHABLE or ATTENTION, maybe over another path. */
+void vrms_pr_resume(struct vrms_pr_job *job);
 
 bool vrms_pr_view_has(const struct vrms_pr_view *view, uint64_t key);
 /* The first key of the view that is neither known nor of a family of the job; 0: there is none.

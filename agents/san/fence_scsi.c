@@ -4,14 +4,18 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/san/san_keeper.h"
+#include "agents/san/san_off.h"
 #include "agents/san/san_params.h"
 #include "common/log.h"
 #include "config.h"
 #include "ocf/fence.h"
+#include "san/key_file.h"
+#include "san/members.h"
+#include "san/wait.h"
 
 #define FIELD(field, c_type) VRMS_PARAM_FIELD(struct vrms_san_settings, field, c_type)
 
@@ -74,21 +78,16 @@ static const struct vrms_param params[] = {
 	.name = "key_file",
 	.type = VRMS_PARAM_STRING,
 	.offset = FIELD(key_file, const char *),
-	.fallback = "/run/vrms/san.key",
+	.fallback = VRMS_SAN_KEY_FILE,
 	.advanced = true,
 	.shortdesc = "Where on writes this node's keys",
 	.longdesc = "For the guests that QEMU itself connects to LUNs.",
     },
 };
 
-/* LUNs are worked on side by side. */
 static void note(const char *line)
 {
-	static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
-
-	pthread_mutex_lock(&one_at_a_time);
-	vrms_log(LOG_INFO, "%s", line);
-	pthread_mutex_unlock(&one_at_a_time);
+	vrms_san_log(LOG_INFO, line);
 }
 
 static int make(const struct vrms_fence_call *call, const void *settings, struct vrms_san *san,
@@ -96,7 +95,7 @@ static int make(const struct vrms_fence_call *call, const void *settings, struct
 {
 	int rc = vrms_san_make(settings, call->plug, san, error);
 
-	san->access.deadline_ms = call->deadline_ms;
+	san->access.deadline_ms = call->deadline_ms != 0 ? call->deadline_ms : INT64_MAX;
 	san->access.note = call->verbose ? note : NULL;
 	return rc;
 }
@@ -108,7 +107,7 @@ static int run_off(const struct vrms_fence_call *call, const void *settings_,
 	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
 	int rc = make(call, settings, &san, error);
 
-	rc = rc < 0 ? rc : vrms_san_run_all(&san, VRMS_PR_OFF, error);
+	rc = rc < 0 ? rc : vrms_san_off(&san, error);
 	/* The node is fenced, whatever becomes of this. */
 	if (rc == 0 && settings->behind != NULL &&
 	    vrms_san_start_behind(settings->behind, call->plug, error) < 0) {
@@ -117,20 +116,33 @@ static int run_off(const struct vrms_fence_call *call, const void *settings_,
 	return rc;
 }
 
-static int run_on(const struct vrms_fence_call *call, const void *settings_,
+static int run_on(const struct vrms_fence_call *call, const void *settings,
 		  struct vrms_error *error)
 {
-	const struct vrms_san_settings *settings = settings_;
 	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
-	char self[VRMS_SAN_NAME_BYTES];
 	int rc = make(call, settings, &san, error);
 
-	rc = rc < 0 ? rc : vrms_san_run_all(&san, VRMS_PR_ON, error);
-	vrms_san_self(self);
-	if (rc == 0 && strcmp(self, san.node->name) == 0) {
-		rc = vrms_san_key_file_write(&san, settings->key_file, error);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	return san.node == san.self ? vrms_san_unfence_self(&san, error)
+				    : vrms_san_run_all(&san, VRMS_PR_ON, error);
+}
+
+/* Of a member, keys that vanish together would look like an array that has forgotten them. */
+static int run_release(const struct vrms_fence_call *call, const void *settings,
+		       struct vrms_error *error)
+{
+	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
+	struct vrms_san_cluster ring = {.node_count = 0};
+	int rc = make(call, settings, &san, error);
+
+	if (rc == 0 && vrms_san_members_read(&ring, NULL) == 0 &&
+	    vrms_san_node_find(&ring, call->plug) != NULL) {
+		return vrms_error_set(error, -EBUSY, "%s is still in corosync's nodelist",
+				      call->plug);
+	}
+	return rc < 0 ? rc : vrms_san_run_all(&san, VRMS_PR_RELEASE, error);
 }
 
 static uint64_t foreign_key(const struct vrms_san *san, const struct vrms_pr_view *view)
@@ -140,17 +152,51 @@ static uint64_t foreign_key(const struct vrms_san *san, const struct vrms_pr_vie
 	return san->lets_foreign_be ? 0 : vrms_pr_foreign_key(&job, view);
 }
 
-static int look_for_keys(const struct vrms_san *san, size_t index, void *is_on_,
+struct status {
+	bool is_on, is_unreserved, is_forgetful, lacks_witness;
+};
+
+static int look_for_keys(const struct vrms_san *san, size_t index, void *all,
 			 struct vrms_error *error)
 {
-	bool *is_on = is_on_; /* by LUN */
 	struct vrms_pr_view view;
 	int rc = vrms_san_look_at(san, &san->luns.luns[index], &view, error);
 
-	is_on[index] = rc == 0 && (vrms_pr_view_has(&view, san->node->key) ||
-				   vrms_pr_view_has(&view, san->node->guests_key) ||
-				   foreign_key(san, &view) != 0 || !vrms_pr_view_shuts_out(&view));
-	return rc;
+	if (rc < 0) {
+		return rc;
+	}
+	bool has_key = vrms_pr_view_has(&view, san->node->key);
+	((struct status *)all)[index] = (struct status){
+	    .is_on = has_key || vrms_pr_view_has(&view, san->node->guests_key) ||
+		     foreign_key(san, &view) != 0 || !vrms_pr_view_shuts_out(&view),
+	    .is_unreserved = !view.is_reserved,
+	    .is_forgetful = view.is_reserved && !view.is_persistent,
+	    .lacks_witness = has_key && !vrms_pr_view_has(&view, san->node->witness_key),
+	};
+	return 0;
+}
+
+static void print_lacks(const struct vrms_san *san, size_t index, const struct status *status)
+{
+	const char *name = vrms_san_url_address(san->luns.luns[index].paths[0]);
+
+	if (status->is_unreserved) {
+		fprintf(stderr, "%s: not reserved: it keeps no fenced node out\n", name);
+	}
+	if (status->is_forgetful) {
+		fprintf(
+		    stderr,
+		    "%s: keys do not persist through a power loss of the target (APTPL); "
+		    "Linux's target needs the folder pr in /etc/target or /var/target for that\n",
+		    name);
+	}
+	if (status->lacks_witness) {
+		fprintf(
+		    stderr,
+		    "%s: no witness key: the target needs room for one more key, and has to let in "
+		    "%s; then run \"on\"\n",
+		    name, san->of_node.witness);
+	}
 }
 
 /* Off only when no LUN lets it write. */
@@ -158,13 +204,14 @@ static int run_status(const struct vrms_fence_call *call, const void *settings,
 		      struct vrms_error *error)
 {
 	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
-	bool is_on[VRMS_SAN_LUNS_MAX] = {false};
+	struct status all[VRMS_SAN_LUNS_MAX] = {{.is_on = false}};
 	bool is_on_anywhere = false;
 	int rc = make(call, settings, &san, error);
 
-	rc = rc < 0 ? rc : vrms_san_each(&san, look_for_keys, is_on, error);
-	for (size_t i = 0; i < VRMS_COUNT_OF(is_on); i++) {
-		is_on_anywhere = is_on_anywhere || is_on[i];
+	rc = rc < 0 ? rc : vrms_san_each(&san, look_for_keys, all, error);
+	for (size_t i = 0; rc == 0 && i < san.luns.count; i++) {
+		is_on_anywhere = is_on_anywhere || all[i].is_on;
+		print_lacks(&san, i, &all[i]);
 	}
 	return rc < 0 ? rc : is_on_anywhere ? VRMS_FENCE_OK : VRMS_FENCE_IS_OFF;
 }
@@ -173,7 +220,7 @@ static int run_status(const struct vrms_fence_call *call, const void *settings,
 
 /* What a monitor finds out about one LUN. */
 struct checked {
-	unsigned good_count;
+	unsigned good_count, standby_count;
 	struct vrms_error trouble;    /* of the first path that does not work */
 	char id[VRMS_ISCSI_ID_BYTES]; /* over the first path that works; "": it has none */
 };
@@ -207,23 +254,23 @@ static int check_identity(struct checked *checked, const char *id, struct vrms_e
 				    checked->id, id);
 }
 
-static int check_path(const struct vrms_san *san, const struct vrms_san_lun *lun, unsigned path,
+static int check_path(const struct vrms_san *san, const struct vrms_san_wait *wait, unsigned path,
 		      struct checked *checked, struct vrms_error *error)
 {
 	struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
 	struct vrms_pr_view view;
-	struct vrms_error ignored;
 	char id[VRMS_ISCSI_ID_BYTES] = "";
-	int rc = vrms_san_open(lun, path, &san->access, VRMS_PR_CLUSTER, &session, error);
+	int rc = vrms_san_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER, &session, error);
 
 	rc = rc < 0 ? rc : vrms_san_look(session, &view, error);
 	if (rc < 0) {
 		return rc;
 	}
-	if (vrms_iscsi_identify(session, id, &ignored) < 0) {
-		id[0] = '\0';
+	rc = vrms_iscsi_identify(session, id, error);
+	if (vrms_san_may_pass(rc)) {
+		return rc;
 	}
-	note_lun(lun, path, id, &view);
+	note_lun(wait->lun, path, id, &view);
 	uint64_t foreign = foreign_key(san, &view);
 	if (foreign != 0) {
 		return vrms_error_set(error, -EPERM, "%s: 0x%" PRIx64,
@@ -233,18 +280,18 @@ static int check_path(const struct vrms_san *san, const struct vrms_san_lun *lun
 }
 
 /* Every path is tried.  Fails when no path works, or by what is not a matter of the path. */
-static int check_lun(const struct vrms_san *san, size_t index, void *all, struct vrms_error *error)
+static int check_paths(const struct vrms_san *san, const struct vrms_san_wait *wait,
+		       struct checked *checked, struct vrms_error *error)
 {
-	const struct vrms_san_lun *lun = &san->luns.luns[index];
-	struct checked *checked = (struct checked *)all + index;
 	int result = 0;
 
-	for (unsigned path = 0; path < lun->path_count; path++) {
+	for (unsigned path = 0; path < wait->lun->path_count; path++) {
 		struct vrms_error trouble = {""};
-		int rc = check_path(san, lun, path, checked, &trouble);
+		int rc = check_path(san, wait, path, checked, &trouble);
 
 		checked->good_count += rc == 0;
-		if (rc < 0 && result == 0) {
+		checked->standby_count += rc == -EHOSTDOWN;
+		if (rc < 0 && (result == 0 || result == -EHOSTDOWN)) {
 			result = rc;
 			checked->trouble = trouble;
 		}
@@ -255,6 +302,19 @@ static int check_lun(const struct vrms_san *san, size_t index, void *all, struct
 	}
 	*error = checked->trouble;
 	return checked->good_count > 0 ? 0 : result;
+}
+
+static int check_lun(const struct vrms_san *san, size_t index, void *all, struct vrms_error *error)
+{
+	struct vrms_san_wait wait = vrms_san_wait_begin(&san->luns.luns[index], &san->access);
+	struct checked *checked = (struct checked *)all + index;
+	int rc;
+
+	do {
+		*checked = (struct checked){.good_count = 0};
+		rc = check_paths(san, &wait, checked, error);
+	} while (vrms_san_wait_again(&wait, rc, error));
+	return rc;
 }
 
 /* A LUN that cannot be fenced on is a failure, a path less is a warning. */
@@ -270,7 +330,7 @@ static int run_monitor(const struct vrms_fence_call *call, const void *settings,
 		const struct vrms_san_lun *lun = &san.luns.luns[i];
 		char name[VRMS_ISCSI_ID_BYTES * 2];
 
-		if (all[i].good_count < lun->path_count) {
+		if (all[i].good_count + all[i].standby_count < lun->path_count) {
 			vrms_error_set(error, 0, "%.200s: %u of %u portals: %.200s",
 				       vrms_san_lun_name(lun, name, sizeof(name)),
 				       all[i].good_count, lun->path_count, all[i].trouble.text);
@@ -304,6 +364,7 @@ static int run_validate(const struct vrms_fence_call *call, const void *settings
 static const struct vrms_fence_action actions[] = {
     {.name = "off", .run = run_off, .needs_plug = true},
     {.name = "on", .run = run_on, .needs_plug = true, .automatic = true, .on_target = true},
+    {.name = "release", .run = run_release, .needs_plug = true, .success = "Success: Released"},
     {.name = "status", .run = run_status, .needs_plug = true},
     {.name = "monitor", .run = run_monitor},
     {.name = "list", .run = run_list},
@@ -326,10 +387,14 @@ static const struct vrms_fence_agent agent = {
 	"proved is failure. Reservations of strangers are named, and never taken; as long as a "
 	"key is registered that belongs to no node, nothing is proved (foreign_keys).\n\n"
 	"The node keeps running, and reading. It must be stopped or rebooted by a device behind "
-	"this one, or by an admin, before it may join again.\n\n"
+	"this one, or by an admin, before it may join again: \"on\" refuses while a QEMU from "
+	"before the fence uses the LUNs. \"off\" fails on a node whose own key is gone. "
+	"\"release\" removes the keys of a node that was taken out of the cluster.\n\n"
+	"A target that is busy, silent or changing its paths is asked again until power_timeout "
+	"is over. \"status\" also says what a LUN lacks.\n\n"
 	"Kernel initiators register with the same keys (mpathpersist, fence_mpath: parameter keys; "
 	"fence_scsi: key_format). Guests whose disks QEMU connects itself register by "
-	"LIBEXECDIR/vrms/iscsi-guest.so.",
+	"iscsi-guest.so; see vrms_storage(7).",
     .vendor_url = "",
     .params = params,
     .param_count = VRMS_COUNT_OF(params),
@@ -351,7 +416,8 @@ static const struct vrms_fence_agent agent = {
 	"The keys of the nodes, and those on the LUNs:\n"
 	".Dl fence_vrms_scsi -o list -l iscsi://10.0.0.1/iqn.2026-01.org.example:t/1\n"
 	".Dl fence_vrms_scsi -o monitor -v -l iscsi://10.0.0.1/iqn.2026-01.org.example:t/1\n",
-    .man_see_also = ".Xr fence_mpath 8 , .Xr fence_scsi 8 , .Xr stonith_admin 8\n",
+    .man_see_also =
+	".Xr vrms_storage 7 ,\n.Xr fence_mpath 8 ,\n.Xr fence_scsi 8 ,\n.Xr stonith_admin 8\n",
 };
 
 int main(int argc, char **argv)

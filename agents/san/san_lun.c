@@ -7,17 +7,21 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#include "agents/san/san_marks.h"
+#include "agents/san/san_admit.h"
 #include "agents/san/san_params.h"
+#include "agents/san/san_users.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "common/log.h"
+#include "common/parse.h"
 #include "config.h"
 #include "ocf/agent.h"
+#include "san/key_file.h"
 
-enum { COMMAND_TIMEOUT_MS = 15000, STATE_BYTES_MAX = 512 };
+enum { COMMAND_TIMEOUT_MS = 15000, STATE_BYTES_MAX = 512, RESERVE_MS = 2000 };
 
 #define FIELD(field, c_type) VRMS_PARAM_FIELD(struct vrms_san_lun_config, field, c_type)
 
@@ -47,8 +51,9 @@ static const struct vrms_param params[] = {
 	.offset = FIELD(registers, bool),
 	.fallback = "true",
 	.shortdesc = "Register this node's key",
-	.longdesc = "Start registers the key on every LUN and stop removes it. A monitor never "
-		    "registers, and a start does not either when the key was removed by another "
+	.longdesc = "Start registers the key on every LUN and stop removes it. A monitor "
+		    "registers only where the array has forgotten the key, and a start does not "
+		    "register when the key was removed by another "
 		    "than a stop since this host was booted: the node was fenced. Set it to false "
 		    "where fence_vrms_scsi unfences and the key should outlive this resource. A "
 		    "monitor fails in either case where this cluster has reserved a LUN and the "
@@ -61,7 +66,8 @@ static const struct vrms_param params[] = {
 	.fallback = "false",
 	.shortdesc = "Log the kernel in at start",
 	.longdesc = "Runs iscsiadm (package open-iscsi) for every portal, so that block devices "
-		    "appear. A stop does not log out: other resources may use them.",
+		    "appear; no record of open-iscsi is changed. A stop does not log out: other "
+		    "resources may use them.",
     },
     {
 	.name = "reads",
@@ -90,12 +96,14 @@ static const struct vrms_param params[] = {
 	.name = "latency_fail",
 	.type = VRMS_PARAM_DURATION_MS,
 	.offset = FIELD(limits.fail_ms, int64_t),
-	.fallback = "5s",
+	.fallback = "40s",
 	.minimum = 1,
 	.maximum = 600000,
 	.reloadable = true,
 	.shortdesc = "A slower read is a failure",
-	.longdesc = "The health attribute becomes red and the monitor fails.",
+	.longdesc = "The health attribute becomes red and the monitor fails. A LUN that is "
+		    "silent, busy or changing its paths is waited for as long, over several "
+		    "monitors where their timeout is shorter.",
     },
     {
 	.name = "paths_min",
@@ -122,7 +130,7 @@ static const struct vrms_param params[] = {
 	.name = "key_file",
 	.type = VRMS_PARAM_STRING,
 	.offset = FIELD(san.key_file, const char *),
-	.fallback = "/run/vrms/san.key",
+	.fallback = VRMS_SAN_KEY_FILE,
 	.advanced = true,
 	.shortdesc = "Where start writes this node's keys",
 	.longdesc = "For the guests that QEMU itself connects to LUNs.",
@@ -181,7 +189,8 @@ static void print_names(const struct vrms_ocf_call *call, char names[3][160])
 	snprintf(names[2], 160, "%.*s-paths", length, call->instance);
 }
 
-/* Only what differs from the last time: a process for each attribute is a price. */
+/* Only what differs from the last time: a process for each attribute is a price.  But Pacemaker
+ * loses a node's attributes when the node leaves, so a probe and bad news are always told. */
 static void publish(const struct vrms_ocf_call *call, const struct vrms_san_lun_look *look)
 {
 	char names[3][160];
@@ -198,7 +207,8 @@ static void publish(const struct vrms_ocf_call *call, const struct vrms_san_lun_
 	snprintf(text, sizeof(text), "%s %lld %u/%u", vrms_lun_health_name(look->health),
 		 (long long)(latency_ms < 0 ? -1 : rounded_ms), look->good_count, look->path_count);
 	state_path(call, "", path);
-	if (vrms_file_read(path, STATE_BYTES_MAX, &before, NULL, NULL) == 0 &&
+	if (!call->is_probe && look->health == VRMS_LUN_GREEN &&
+	    vrms_file_read(path, STATE_BYTES_MAX, &before, NULL, NULL) == 0 &&
 	    strcmp(before, text) == 0) {
 		return;
 	}
@@ -238,15 +248,47 @@ static bool is_started(const struct vrms_ocf_call *call)
 	return access(path, F_OK) == 0;
 }
 
+/* Early enough to tell Pacemaker why. */
+static int64_t deadline_of(const struct vrms_ocf_call *call)
+{
+	return call->deadline_ms - MIN(RESERVE_MS, call->timeout_ms / 5);
+}
+
+/* Since when the monitors have had no answer; now, if the last one had one. */
+static int64_t read_silent_since(const struct vrms_ocf_call *call, const char *path)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int64_t now_ms = vrms_clock_now_ms(call->clock), since_ms;
+
+	return vrms_file_read(path, STATE_BYTES_MAX, &text, NULL, NULL) == 0 &&
+		       vrms_int_parse(text, 0, now_ms, &since_ms, NULL) == 0
+		   ? since_ms
+		   : now_ms;
+}
+
 static int judge(const struct vrms_ocf_call *call, const struct vrms_san_lun_config *config,
 		 enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
+	struct vrms_san_lun_times times = {.deadline_ms = deadline_of(call),
+					   .is_start = strcmp(call->action, "start") == 0};
 	struct vrms_san_lun_look look;
-	int rc = vrms_san_lun_take_look(config, &look, error);
+	char path[256];
 
+	state_path(call, ".silent", path);
+	int64_t since_ms = read_silent_since(call, path);
+	times.patience_ms = times.is_start ? times.deadline_ms : since_ms + config->limits.fail_ms;
+	int rc = vrms_san_lun_take_look(config, &times, &look, error);
 	if (rc < 0) {
 		return rc;
 	}
+	if (look.is_pending && look.health != VRMS_LUN_RED) {
+		char text[24];
+
+		vrms_log(LOG_WARNING, "no answer from the storage yet: the next monitor waits on");
+		snprintf(text, sizeof(text), "%lld", (long long)since_ms);
+		return vrms_file_write(path, text, strlen(text), 0644, error);
+	}
+	unlink(path);
 	if (config->publishes) {
 		publish(call, &look);
 	}
@@ -265,71 +307,18 @@ static int run_monitor(const struct vrms_ocf_call *call, const void *config,
 	return judge(call, config, ret_exit, error);
 }
 
-/* "host[:port]" and "target" of iscsi://[user@]host[:port]/target/lun. */
-static int log_in_path(const char *url, struct vrms_error *error)
-{
-	const char *begin = vrms_san_url_address(url);
-	const char *slash = strchr(begin, '/');
-	const char *last = strrchr(url, '/');
-	char portal[256], target[256];
-
-	if (slash == NULL || last <= slash) {
-		return vrms_error_set(error, -EINVAL, "a LUN without target or number");
-	}
-	snprintf(portal, sizeof(portal), "%.*s", (int)(slash - begin), begin);
-	snprintf(target, sizeof(target), "%.*s", (int)(last - slash - 1), slash + 1);
-	const char *const find[] = {"iscsiadm",    "-m", "discovery", "-t",
-				    "sendtargets", "-p", portal,      NULL};
-	const char *const login[] = {"iscsiadm", "-m",   "node",    "-T", target,
-				     "-p",       portal, "--login", NULL};
-	struct vrms_child_spec spec = {.argv = find, .timeout_ms = COMMAND_TIMEOUT_MS};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-
-	int rc = vrms_child_check(&spec, error);
-	if (rc == -ENOENT) {
-		return vrms_error_set(error, rc,
-				      "iscsiadm is not installed (Debian package: open-iscsi)");
-	}
-	spec.argv = login;
-	rc = rc < 0 ? rc : vrms_child_run(&spec, &result, error);
-	enum { SESSION_EXISTS = 15 }; /* ISCSI_ERR_SESS_EXISTS of open-iscsi */
-	if (rc == 0 && result.exit_code != 0 && result.exit_code != SESSION_EXISTS) {
-		rc = vrms_error_set(error, -EIO, "iscsiadm --login %s %s: exit code %d", target,
-				    portal, result.exit_code);
-	}
-	return rc;
-}
-
-static int log_in(const struct vrms_san *san, struct vrms_error *error)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < san->luns.count; i++) {
-		for (unsigned path = 0; rc == 0 && path < san->luns.luns[i].path_count; path++) {
-			rc = log_in_path(san->luns.luns[i].paths[path], error);
-		}
-	}
-	return rc;
-}
-
 static int prepare(const struct vrms_ocf_call *call, const struct vrms_san_lun_config *config,
 		   struct vrms_error *error)
 {
 	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
 	int rc = vrms_san_lun_make(config, &san, error);
 
-	san.access.deadline_ms = call->deadline_ms;
+	san.access.deadline_ms = deadline_of(call);
 	if (rc == 0 && config->logs_in) {
-		rc = log_in(&san, error);
+		rc = vrms_san_kernel_log_in(&san, error);
 	}
 	if (rc == 0 && config->registers && san.luns.count > 0) {
-		char marks[256];
-
-		state_path(call, ".keys", marks);
-		rc = vrms_san_marks_check(&san, marks, error);
-		rc = rc < 0 ? rc : vrms_san_run_all(&san, VRMS_PR_ON, error);
-		rc = rc < 0 ? rc : vrms_san_marks_write(&san, marks, error);
-		rc = rc < 0 ? rc : vrms_san_key_file_write(&san, config->san.key_file, error);
+		rc = vrms_san_admit(&san, false, error);
 	}
 	return rc;
 }
@@ -355,17 +344,16 @@ static int run_stop(const struct vrms_ocf_call *call, const void *config_,
 {
 	const struct vrms_san_lun_config *config = config_;
 	struct vrms_san san VRMS_CLEANUP(vrms_san_done) = {.node = NULL};
-	char path[256], marks[256];
+	char path[256];
 
 	*ret_exit = VRMS_OCF_SUCCESS;
-	state_path(call, ".keys", marks);
 	if (!is_started(call)) {
 		return 0;
 	}
 	int rc = config->registers ? vrms_san_lun_make(config, &san, error) : 0;
-	san.access.deadline_ms = call->deadline_ms;
+	san.access.deadline_ms = call->deadline_ms - call->timeout_ms / 2;
 	if (rc == 0 && san.luns.count > 0) {
-		rc = vrms_san_marks_release(&san, marks, error);
+		rc = vrms_san_release(&san, error);
 	}
 	/* Storage out of reach is no reason to be fenced: the key that stays there harms nobody. */
 	if (rc < 0) {
@@ -413,8 +401,8 @@ static int run_reload(const struct vrms_ocf_call *call, const void *config_,
 static const struct vrms_ocf_action actions[] = {
     {.name = "start", .timeout = "60s", .run = run_start},
     {.name = "stop", .timeout = "60s", .run = run_stop},
-    {.name = "status", .timeout = "30s", .interval = "10s", .depth = "0", .run = run_monitor},
-    {.name = "monitor", .timeout = "30s", .interval = "10s", .depth = "0", .run = run_monitor},
+    {.name = "status", .timeout = "60s", .interval = "10s", .depth = "0", .run = run_monitor},
+    {.name = "monitor", .timeout = "60s", .interval = "10s", .depth = "0", .run = run_monitor},
     {.name = "reload-agent", .timeout = "20s", .run = run_reload},
     {.name = "validate-all", .timeout = "20s", .run = run_validate},
     {.name = "meta-data", .timeout = "5s", .no_params = true},
@@ -448,7 +436,7 @@ static const struct vrms_ocf_agent agent = {
 	".Bd -literal -offset indent\n"
 	"primitive storage ocf:vrms:SanLun \\\\\n"
 	"    params luns=\"iscsi://10.0.0.1/iqn.2026-01.org.example:t/1\" register=false \\\\\n"
-	"    op monitor interval=10s timeout=30s\n"
+	"    op monitor interval=10s timeout=60s op start timeout=60s\n"
 	"clone storages storage meta interleave=true\n"
 	"order storage-first Mandatory: storages web\n"
 	"colocation with-storage inf: web storages\n"

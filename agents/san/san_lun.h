@@ -24,6 +24,15 @@ struct vrms_san_lun_look {
 	struct vrms_error why;
 	int64_t latency_us;
 	unsigned good_count, path_count;
+	bool is_pending; /* a LUN gave no answer before the deadline, and still has time */
+	bool lacks_key;
+};
+
+/* On the system's clock. */
+struct vrms_san_lun_times {
+	int64_t patience_ms; /* until when a LUN without an answer is no failure */
+	int64_t deadline_ms; /* when the look has to end */
+	bool is_start;       /* a device may have yet to appear */
 };
 
 /* Settings made ready, about this node.  Keys are needed for LUNs only: without any, *san is empty.
@@ -34,6 +43,7 @@ VRMS_MUST_CHECK int vrms_san_lun_make(const struct vrms_san_lun_config *config,
 /* Reads every LUN over every path, and every device and file.  What is wrong with them is in the
  * look, not an error. */
 VRMS_MUST_CHECK int vrms_san_lun_take_look(const struct vrms_san_lun_config *config,
+					   const struct vrms_san_lun_times *times,
 					   struct vrms_san_lun_look *look,
 					   struct vrms_error *error);
 

@@ -1,17 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "agents/san/san_lun.h"
+#include "agents/san/san_admit.h"
+#include "agents/san/san_cluster.h"
+#include "agents/san/san_marks.h"
 #include "common/file.h"
+#include "common/fork.h"
+#include "common/log.h"
+#include "san/wait.h"
 
-enum { BLOCK_BYTES = 4096, WWID_BYTES = 256 };
+enum { BLOCK_BYTES = 4096, WWID_BYTES = 256, SLOW_US = 1000000, AGAIN_MS = 250, CHILD_MS = 1000 };
 
 static int64_t now_us(void)
 {
@@ -38,16 +48,17 @@ static void add(struct vrms_san_lun_look *look, const struct vrms_lun_reading *r
 	look->path_count += reading->path_count;
 }
 
-/* The slowest read over a path; -1 when one failed. */
+/* The slowest read over a path, or a negative errno.  One slow read says enough. */
 static int64_t time_reads(struct vrms_iscsi *session, int64_t reads, struct vrms_error *error)
 {
 	int64_t slowest_us = -1;
 
-	for (int64_t i = 0; i < reads; i++) {
+	for (int64_t i = 0; i < reads && slowest_us < SLOW_US; i++) {
 		int64_t begin_us = now_us();
+		int rc = vrms_iscsi_read(session, error);
 
-		if (vrms_iscsi_read(session, error) < 0) {
-			return -1;
+		if (rc < 0) {
+			return rc;
 		}
 		int64_t took_us = now_us() - begin_us;
 		slowest_us = took_us > slowest_us ? took_us : slowest_us;
@@ -58,6 +69,8 @@ static int64_t time_reads(struct vrms_iscsi *session, int64_t reads, struct vrms
 /* What one LUN's thread finds out. */
 struct seen {
 	struct vrms_lun_reading reading;
+	struct vrms_san_access access; /* for the next path */
+	bool is_pending;
 	struct vrms_error trouble; /* of the first path that does not work */
 	char name[VRMS_ISCSI_ID_BYTES * 2];
 	char id[VRMS_ISCSI_ID_BYTES]; /* of several portals: the first one's; "": not known */
@@ -65,6 +78,7 @@ struct seen {
 
 struct looking {
 	const struct vrms_san_lun_config *config;
+	const struct vrms_san_lun_times *times;
 	struct seen *seen; /* by LUN */
 };
 
@@ -124,13 +138,13 @@ static int look_over(const struct vrms_san *san, size_t index, unsigned path,
 	struct seen *seen = &looking->seen[index];
 	struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
 	struct vrms_lun_reading *reading = &seen->reading;
-	int rc = vrms_san_open(lun, path, &san->access, VRMS_PR_NODE, &session, error);
+	int rc = vrms_san_open(lun, path, &seen->access, VRMS_PR_NODE, &session, error);
 
 	rc = rc < 0 ? rc : look_at_identity(lun, session, seen, error);
 	rc = rc < 0 ? rc : look_at_key(san, session, looking->config->registers, reading, error);
-	int64_t latency_us = rc < 0 ? -1 : time_reads(session, looking->config->reads, error);
+	int64_t latency_us = rc < 0 ? rc : time_reads(session, looking->config->reads, error);
 	if (latency_us < 0) {
-		return rc < 0 ? rc : -EIO;
+		return (int)latency_us;
 	}
 	if (reading->good_count++ == 0 || latency_us < reading->latency_us) {
 		reading->latency_us = latency_us;
@@ -138,45 +152,106 @@ static int look_over(const struct vrms_san *san, size_t index, unsigned path,
 	return 0;
 }
 
-static int look_at_lun(const struct vrms_san *san, size_t index, void *looking_,
-		       struct vrms_error *error)
+/* Every path once.  Fails when too few work; a portal in standby counts beside one that reads. */
+static int look_round(const struct vrms_san *san, size_t index, const struct looking *looking)
 {
-	struct looking *looking = looking_;
 	const struct vrms_san_lun *lun = &san->luns.luns[index];
+	const struct vrms_lun_limits *limits = &looking->config->limits;
 	struct seen *seen = &looking->seen[index];
+	struct vrms_lun_reading *reading = &seen->reading;
+	unsigned standby_count = 0;
+	int result = 0;
 
-	(void)error; /* what is wrong is judged, not failed */
-	seen->reading = (struct vrms_lun_reading){
+	*reading = (struct vrms_lun_reading){
 	    .name = vrms_san_lun_name(lun, seen->name, sizeof(seen->name)),
 	    .path_count = lun->path_count,
 	    .latency_us = -1,
 	};
 	for (unsigned path = 0; path < lun->path_count; path++) {
 		struct vrms_error trouble = {""};
+		bool is_last_hope = path + 1 == lun->path_count && reading->good_count == 0;
 
-		if (look_over(san, index, path, looking, &trouble) < 0 &&
-		    seen->reading.trouble == NULL) {
+		seen->access.command_ms = is_last_hope ? limits->fail_ms : 0;
+		int rc = look_over(san, index, path, looking, &trouble);
+		standby_count += rc == -EHOSTDOWN;
+		if (rc < 0 && (!vrms_san_may_pass(result) || result == -EHOSTDOWN)) {
+			result = vrms_san_may_pass(result) && !vrms_san_may_pass(rc) ? result : rc;
 			seen->trouble = trouble;
-			seen->reading.trouble = seen->trouble.text;
+			reading->trouble = seen->trouble.text;
 		}
 	}
+	reading->good_count += reading->good_count > 0 ? standby_count : 0;
+	return reading->good_count >= limits->paths_min ? 0 : result;
+}
+
+static int look_at_lun(const struct vrms_san *san, size_t index, void *looking_,
+		       struct vrms_error *error)
+{
+	const struct looking *looking = looking_;
+	const struct vrms_san_lun_times *times = looking->times;
+	struct vrms_san_wait wait = vrms_san_wait_begin(&san->luns.luns[index], &san->access);
+	struct seen *seen = &looking->seen[index];
+	int rc;
+
+	(void)error; /* what is wrong is judged, not failed */
+	do {
+		seen->access = wait.access;
+		seen->access.deadline_ms = times->deadline_ms;
+		rc = look_round(san, index, looking);
+	} while (vrms_san_wait_again(&wait, rc, &seen->trouble));
+	seen->is_pending = vrms_san_may_pass(rc) && times->deadline_ms < times->patience_ms;
 	return 0;
 }
 
-static int look_at_luns(const struct vrms_san *san, const struct vrms_san_lun_config *config,
+static int look_at_luns(const struct vrms_san *san, const struct looking *looking,
 			struct vrms_san_lun_look *look, struct vrms_error *error)
 {
-	struct seen *seen VRMS_CLEANUP(vrms_freep) = calloc(VRMS_SAN_LUNS_MAX, sizeof(*seen));
-	struct looking looking = {config, seen};
+	struct seen seen[VRMS_SAN_LUNS_MAX] = {{.is_pending = false}};
+	struct looking with_seen = {looking->config, looking->times, seen};
+	int rc = vrms_san_each(san, look_at_lun, &with_seen, error);
 
-	if (seen == NULL) {
-		return vrms_error_set(error, -ENOMEM, "no memory");
-	}
-	int rc = vrms_san_each(san, look_at_lun, &looking, error);
+	*look = (struct vrms_san_lun_look){.health = VRMS_LUN_GREEN, .latency_us = -1};
 	for (size_t i = 0; rc == 0 && i < san->luns.count; i++) {
-		add(look, &seen[i].reading, config);
+		const struct vrms_lun_reading *reading = &seen[i].reading;
+
+		if (seen[i].is_pending) {
+			look->is_pending = true;
+			continue;
+		}
+		add(look, reading, looking->config);
+		look->lacks_key =
+		    look->lacks_key || (reading->good_count > 0 && !reading->has_key &&
+					vrms_san_mark_read(san, i).mark >= VRMS_SAN_MARK_IN);
 	}
 	return rc;
+}
+
+/* An array that has forgotten the key has fenced nobody, and is no reason to stop a VM. */
+static int look_and_renew(const struct vrms_san *san, const struct looking *looking,
+			  struct vrms_san_lun_look *look, struct vrms_error *error)
+{
+	const struct vrms_san_lun_times *times = looking->times;
+	struct vrms_san patient = *san;
+	struct vrms_error why = {""};
+	int rc = look_at_luns(san, looking, look, error);
+
+	if (rc < 0 || !look->lacks_key) {
+		return rc;
+	}
+	int64_t now_ms = vrms_clock_now_ms(san->access.clock);
+	bool has_time = times->deadline_ms - now_ms > 2 * VRMS_SAN_STANDING_MS;
+	patient.access.deadline_ms = MAX(san->access.deadline_ms, now_ms + VRMS_SAN_STANDING_MS);
+	rc = has_time ? vrms_san_renew(&patient, &why) : -EAGAIN;
+	if (rc == 0) {
+		return look_at_luns(san, looking, look, error);
+	}
+	if (vrms_san_may_pass(rc) && times->deadline_ms < times->patience_ms) {
+		*look = (struct vrms_san_lun_look){.is_pending = true};
+	} else if (has_time && look->health != VRMS_LUN_RED) {
+		look->health = VRMS_LUN_RED;
+		look->why = why;
+	}
+	return 0;
 }
 
 /* wwid of a SCSI or NVMe disk, or the UUID of a device-mapper device. */
@@ -231,19 +306,17 @@ static int64_t time_path(const char *path, const char *id, int64_t reads, struct
 	int64_t slowest_us = -1;
 
 	if (fd < 0 || (id != NULL && check_wwid(fd, id, error) < 0)) {
-		return -1;
+		return fd < 0 ? fd : -ESTALE;
 	}
-	for (int64_t i = 0; i < reads; i++) {
+	for (int64_t i = 0; i < reads && slowest_us < SLOW_US; i++) {
 		int64_t begin_us = now_us();
 
 		ssize_t size = pread(fd, block, BLOCK_BYTES, 0);
 		if (size < 0) {
-			vrms_error_errno(error, -errno, "read");
-			return -1;
+			return vrms_error_errno(error, -errno, "read");
 		}
 		if (size == 0) {
-			vrms_error_set(error, -ENODATA, "it is empty");
-			return -1;
+			return vrms_error_set(error, -ENODATA, "it is empty");
 		}
 		int64_t took_us = now_us() - begin_us;
 		slowest_us = took_us > slowest_us ? took_us : slowest_us;
@@ -251,8 +324,70 @@ static int64_t time_path(const char *path, const char *id, int64_t reads, struct
 	return slowest_us;
 }
 
-static int look_at_paths(const struct vrms_san_lun_config *config, struct vrms_san_lun_look *look)
+struct timed {
+	int64_t latency_us; /* or a negative errno */
+	struct vrms_error trouble;
+};
+
+/* In a child: a read from a device without paths cannot be given up. */
+static struct timed time_path_within(const char *path, const char *id, int64_t reads,
+				     int64_t timeout_ms)
 {
+	struct timed timed = {-ETIMEDOUT, {"no answer"}};
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
+	pid_t child = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, &timed.trouble);
+
+	if (child == 0) {
+		close(STDOUT_FILENO);
+		close(STDERR_FILENO);
+		timed.latency_us = time_path(path, id, reads, &timed.trouble);
+		_exit(write(fd, &timed, sizeof(timed)) == sizeof(timed) ? EXIT_SUCCESS
+									: EXIT_FAILURE);
+	}
+	struct pollfd answer = {.fd = fd, .events = POLLIN};
+	if (child > 0 && poll(&answer, 1, (int)timeout_ms) > 0 &&
+	    read(fd, &timed, sizeof(timed)) == sizeof(timed)) {
+		waitpid(child, NULL, 0);
+	} else if (child > 0) {
+		kill(child, SIGKILL);
+	}
+	return timed;
+}
+
+static bool may_come_back(int64_t rc, const struct vrms_san_lun_times *times)
+{
+	return rc == -ETIMEDOUT || rc == -EIO || rc == -ENXIO || rc == -ENOLINK ||
+	       (rc == -ENOENT && times->is_start);
+}
+
+static struct timed time_path_patiently(const char *path, const char *id,
+					const struct looking *looking)
+{
+	const struct vrms_san_lun_times *times = looking->times;
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t end_ms = MIN(times->patience_ms, times->deadline_ms);
+
+	for (bool is_first = true;; is_first = false) {
+		int64_t now_ms = vrms_clock_now_ms(clock);
+		int64_t until_ms = MIN(MAX(end_ms, now_ms) + CHILD_MS, times->deadline_ms);
+		struct timed timed =
+		    time_path_within(path, id, looking->config->reads, MAX(until_ms - now_ms, 0));
+
+		if (!may_come_back(timed.latency_us, times) ||
+		    vrms_clock_now_ms(clock) + 2 * AGAIN_MS >= end_ms) {
+			return timed;
+		}
+		if (is_first) {
+			vrms_log(LOG_NOTICE, "%s: waiting: %s", path, timed.trouble.text);
+		}
+		vrms_clock_sleep_ms(clock, AGAIN_MS);
+	}
+}
+
+static int look_at_paths(const struct looking *looking, struct vrms_san_lun_look *look)
+{
+	const struct vrms_san_lun_config *config = looking->config;
+	const struct vrms_san_lun_times *times = looking->times;
 	char *text VRMS_CLEANUP(vrms_freep) = strdup(config->paths != NULL ? config->paths : "");
 	char *rest = NULL;
 
@@ -262,15 +397,20 @@ static int look_at_paths(const struct vrms_san_lun_config *config, struct vrms_s
 	for (char *path = strtok_r(text, " \t\n", &rest); path != NULL;
 	     path = strtok_r(NULL, " \t\n", &rest)) {
 		char *hash = strchr(path, '#');
-		struct vrms_error trouble = {""};
 
 		if (hash != NULL) {
 			*hash++ = '\0';
 		}
 		struct vrms_lun_reading reading = {.name = path, .path_count = 1};
-		reading.latency_us = time_path(path, hash, config->reads, &trouble);
+		struct timed timed = time_path_patiently(path, hash, looking);
+		if (may_come_back(timed.latency_us, times) &&
+		    times->deadline_ms < times->patience_ms) {
+			look->is_pending = true;
+			continue;
+		}
+		reading.latency_us = MAX(timed.latency_us, -1);
 		reading.good_count = reading.latency_us >= 0;
-		reading.trouble = trouble.text;
+		reading.trouble = timed.trouble.text;
 		struct vrms_san_lun_config one = *config;
 		one.limits.paths_min = 1;
 		add(look, &reading, &one);
@@ -281,17 +421,16 @@ static int look_at_paths(const struct vrms_san_lun_config *config, struct vrms_s
 int vrms_san_lun_make(const struct vrms_san_lun_config *config, struct vrms_san *san,
 		      struct vrms_error *error)
 {
-	char self[VRMS_SAN_NAME_BYTES];
-
 	memset(san, 0, sizeof(*san));
-	vrms_san_self(self);
-	return config->san.luns == NULL ? 0 : vrms_san_make(&config->san, self, san, error);
+	return config->san.luns == NULL ? 0 : vrms_san_make_own(&config->san, san, error);
 }
 
-int vrms_san_lun_take_look(const struct vrms_san_lun_config *config, struct vrms_san_lun_look *look,
+int vrms_san_lun_take_look(const struct vrms_san_lun_config *config,
+			   const struct vrms_san_lun_times *times, struct vrms_san_lun_look *look,
 			   struct vrms_error *error)
 {
 	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
+	const struct looking looking = {.config = config, .times = times};
 	int rc = vrms_san_lun_make(config, &san, error);
 
 	*look = (struct vrms_san_lun_look){.health = VRMS_LUN_GREEN, .latency_us = -1};
@@ -299,7 +438,8 @@ int vrms_san_lun_take_look(const struct vrms_san_lun_config *config, struct vrms
 		return rc;
 	}
 	if (san.luns.count > 0) {
-		rc = look_at_luns(&san, config, look, error);
+		san.access.deadline_ms = MIN(times->patience_ms, times->deadline_ms);
+		rc = look_and_renew(&san, &looking, look, error);
 	}
-	return rc < 0 ? rc : look_at_paths(config, look);
+	return rc < 0 ? rc : look_at_paths(&looking, look);
 }

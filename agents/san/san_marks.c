@@ -2,186 +2,121 @@
 #include "agents/san/san_marks.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "common/file.h"
+#include "san/key_file.h"
 
-enum { MARKS_BYTES_MAX = 65536, NAME_BYTES = 256 };
+enum { MARKS_BYTES_MAX = 65536 };
 
-/* What is known of one LUN. */
-struct lun_now {
-	bool is_known;
-	struct vrms_pr_view view;
+static const char *const words[] = {
+    [VRMS_SAN_MARK_NONE] = "none\n", [VRMS_SAN_MARK_LEFT] = "left\n",
+    [VRMS_SAN_MARK_IN] = "in\n",     [VRMS_SAN_MARK_WITNESSED] = "witnessed\n",
+    [VRMS_SAN_MARK_OUT] = "out\n",
 };
 
-static int look_at_one(const struct vrms_san *san, size_t index, void *all,
-		       struct vrms_error *error)
+static void print_path(const struct vrms_san *san, size_t index, char path[PATH_MAX])
 {
-	struct lun_now *now = (struct lun_now *)all + index;
-	int rc = vrms_san_look_at(san, &san->luns.luns[index], &now->view, error);
+	const char *unit = vrms_san_lun_unit(&san->luns.luns[index]);
 
-	now->is_known = rc == 0;
-	return rc;
-}
-
-static bool has_key(const struct vrms_san *san, const struct lun_now *now)
-{
-	return now->is_known && vrms_pr_view_has(&now->view, san->node->key);
-}
-
-/* The generation that was marked for a LUN; -1: there is no mark. */
-static int64_t find_mark(const char *marks, const char *name)
-{
-	for (const char *line = marks; line != NULL && *line != '\0'; line = strchr(line, '\n')) {
-		uint32_t generation;
-		char marked[NAME_BYTES];
-
-		line += *line == '\n';
-		if (sscanf(line, "%" SCNu32 " %255s", &generation, marked) == 2 &&
-		    strcmp(marked, name) == 0) {
-			return generation;
-		}
+	snprintf(path, PATH_MAX, VRMS_SAN_MARKS_FOLDER "/%" PRIx64 "-%.*s", san->node->key,
+		 (int)strcspn(unit, "?"), unit);
+	for (char *c = path + sizeof(VRMS_SAN_MARKS_FOLDER); *c != '\0'; c++) {
+		*c = *c == '/' ? '-' : *c;
 	}
-	return -1;
 }
 
-static int read_marks(const char *path, char **ret_marks, struct vrms_error *error)
+/* The first release's SanLun has a line "GENERATION ADDRESS" for each LUN with the node's key. */
+static bool has_old_mark(const struct vrms_san_lun *lun)
 {
-	int rc = vrms_file_read(path, MARKS_BYTES_MAX, ret_marks, NULL, error);
+	char ending[PATH_MAX];
+	bool is_marked = false;
+	glob_t found;
 
-	if (rc == -ENOENT) {
-		*ret_marks = strdup("");
-		return *ret_marks != NULL ? 0 : -ENOMEM;
+	if (glob("/run/vrms/SanLun-*.keys", 0, NULL, &found) != 0) {
+		return false;
 	}
-	return rc;
-}
+	snprintf(ending, sizeof(ending), "/%s\n", vrms_san_lun_unit(lun));
+	for (size_t i = 0; i < found.gl_pathc && !is_marked; i++) {
+		char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
-static int check_one(const struct vrms_san *san, size_t index, void *marks,
-		     struct vrms_error *error)
-{
-	struct lun_now now = {.is_known = false};
-	char name[NAME_BYTES];
-	const struct vrms_san_lun *lun = &san->luns.luns[index];
-	int64_t marked = find_mark(marks, vrms_san_lun_name(lun, name, sizeof(name)));
-
-	if (marked < 0) {
-		return 0;
+		is_marked =
+		    vrms_file_read(found.gl_pathv[i], MARKS_BYTES_MAX, &text, NULL, NULL) == 0 &&
+		    strstr(text, ending) != NULL;
 	}
-	int rc = vrms_san_look_at(san, lun, &now.view, error);
-	now.is_known = rc == 0;
-	if (rc == 0 && !has_key(san, &now) && vrms_pr_view_shuts_out(&now.view) &&
-	    now.view.generation >= marked) {
-		rc = vrms_error_set(error, -EACCES,
-				    "this node was fenced here: reboot it, or let it in with "
-				    "fence_vrms_scsi --action=on --plug=%s",
-				    san->node->name);
-	}
-	return rc;
+	globfree(&found);
+	return is_marked;
 }
 
-int vrms_san_marks_check(const struct vrms_san *san, const char *path, struct vrms_error *error)
+struct vrms_san_marked vrms_san_mark_read(const struct vrms_san *san, size_t index)
 {
-	char *marks VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = read_marks(path, &marks, error);
-
-	return rc < 0 ? rc : vrms_san_each(san, check_one, marks, error);
-}
-
-/* Keeps a line for those LUNs that are to be marked. */
-static int write_lines(const struct vrms_san *san, const char *path, const int64_t *generations,
-		       struct vrms_error *error)
-{
+	struct vrms_san_marked marked = {.mark = VRMS_SAN_MARK_OUT};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
+	char path[PATH_MAX];
+	struct stat status;
 
-	for (size_t i = 0; out != NULL && i < san->luns.count; i++) {
-		char name[NAME_BYTES];
-
-		if (generations[i] >= 0) {
-			fprintf(out, "%" PRId64 " %s\n", generations[i],
-				vrms_san_lun_name(&san->luns.luns[i], name, sizeof(name)));
+	print_path(san, index, path);
+	int rc = vrms_file_read(path, MARKS_BYTES_MAX, &text, NULL, NULL);
+	if (rc == -ENOENT) {
+		marked.mark =
+		    has_old_mark(&san->luns.luns[index]) ? VRMS_SAN_MARK_IN : VRMS_SAN_MARK_NONE;
+	}
+	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(words); i++) {
+		if (strcmp(text, words[i]) == 0 && stat(path, &status) == 0) {
+			marked = (struct vrms_san_marked){(enum vrms_san_mark)i, status.st_mtim};
 		}
 	}
-	if (out == NULL || fclose(out) != 0) {
-		return vrms_error_errno(error, -ENOMEM, "%s", path);
-	}
-	return vrms_file_write(path, text, size, 0600, error);
+	return marked;
 }
 
-int vrms_san_marks_write(const struct vrms_san *san, const char *path, struct vrms_error *error)
+/* QEMU has to get through them, whatever the caller's umask is. */
+static int make_folders(const char *path, struct vrms_error *error)
 {
-	struct lun_now *all VRMS_CLEANUP(vrms_freep) = calloc(VRMS_SAN_LUNS_MAX, sizeof(*all));
-	int64_t generations[VRMS_SAN_LUNS_MAX];
+	mode_t before = umask(022);
+	int rc = vrms_file_mkdir_all(path, 0755, error);
 
-	if (all == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "%s", path);
-	}
-	int rc = vrms_san_each(san, look_at_one, all, error);
-	for (size_t i = 0; i < san->luns.count; i++) {
-		generations[i] = all[i].view.generation;
-	}
-	return rc < 0 ? rc : write_lines(san, path, generations, error);
-}
-
-struct release {
-	const char *marks;
-	int64_t generations[VRMS_SAN_LUNS_MAX]; /* to be marked from now on; -1: none */
-};
-
-static bool sees_key(const struct vrms_san *san, size_t index, bool if_unknown,
-		     struct vrms_error *error)
-{
-	struct vrms_pr_view view;
-
-	return vrms_san_look_at(san, &san->luns.luns[index], &view, error) < 0
-		   ? if_unknown
-		   : vrms_pr_view_has(&view, san->node->key);
-}
-
-/* A LUN that gives no answer is waited for once: a stop that takes too long is a fence. */
-static int release_one(const struct vrms_san *san, size_t index, void *release_,
-		       struct vrms_error *error)
-{
-	struct release *release = release_;
-	const struct vrms_san_lun *lun = &san->luns.luns[index];
-	struct vrms_pr_job job = vrms_san_job(san, VRMS_PR_RELEASE);
-	struct vrms_pr_view view;
-	struct vrms_error ignored;
-	char name[NAME_BYTES];
-
-	release->generations[index] =
-	    find_mark(release->marks, vrms_san_lun_name(lun, name, sizeof(name)));
-	int rc = vrms_san_look_at(san, lun, &view, error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_san_run(lun, &san->access, &job, error);
-	bool is_left = rc < 0 && sees_key(san, index, true, &ignored);
-	if (vrms_pr_view_has(&view, san->node->key) && !is_left) {
-		release->generations[index] = -1;
-	}
+	umask(before);
 	return rc;
 }
 
-int vrms_san_marks_release(const struct vrms_san *san, const char *path, struct vrms_error *error)
+int vrms_san_mark_write(const struct vrms_san *san, size_t index, enum vrms_san_mark mark,
+			struct vrms_error *error)
 {
-	char *marks VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = read_marks(path, &marks, error);
+	char path[PATH_MAX];
+	int rc = make_folders(VRMS_SAN_MARKS_FOLDER, error);
 
+	print_path(san, index, path);
+	return rc < 0 ? rc : vrms_file_write(path, words[mark], strlen(words[mark]), 0644, error);
+}
+
+int vrms_san_guests_tell(const struct vrms_san *san, enum vrms_san_news news,
+			 struct vrms_error *error)
+{
+	const char *path = san->key_file;
+	struct vrms_san_key_file keys = {0};
+	char line[VRMS_SAN_KEY_LINE_BYTES];
+	char *folder VRMS_CLEANUP(vrms_freep) = strdup(path);
+	char *slash = folder != NULL ? strrchr(folder, '/') : NULL;
+
+	if (slash == NULL || slash == folder) {
+		return vrms_error_set(error, -EINVAL, "key_file: \"%s\" is no absolute path", path);
+	}
+	*slash = '\0';
+	int rc = make_folders(folder, error);
 	if (rc < 0) {
 		return rc;
 	}
-	struct release release = {.marks = marks};
-	rc = vrms_san_each(san, release_one, &release, error);
-	if (rc < 0) {
-		struct vrms_error ignored;
-
-		(void)!write_lines(san, path, release.generations, &ignored);
-		return rc;
-	}
-	return write_lines(san, path, release.generations, error);
+	vrms_san_key_file_read(path, &keys); /* without one this is the first term */
+	keys.node = san->node->key;
+	keys.guests = san->node->guests_key;
+	keys.witness = san->node->witness_key;
+	keys.term += news == VRMS_SAN_NEWS_FENCED;
+	keys.is_kept = news == VRMS_SAN_NEWS_KEPT || keys.is_kept;
+	vrms_san_key_file_print(&keys, line);
+	return vrms_file_write(path, line, strlen(line), 0644, error);
 }

@@ -41,7 +41,8 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 		.fallback = "iqn.2026-01.local.vrms:%n",                                           \
 		.shortdesc = "Initiator names",                                                    \
 		.longdesc =                                                                        \
-		    "%n is the name of a node, %c of the cluster. The target has to let them in.", \
+		    "%n is the name of a node, %c of the cluster. The target has to let them in, " \
+		    "and should let in each of them with .witness appended, too.", \
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "cluster",                                                                 \
@@ -88,7 +89,8 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 		.shortdesc = "Longest wait for a portal",                                          \
 		.longdesc =                                                                        \
 		    "A portal that does not answer one login or command for this long is given "   \
-		    "up; the next one of the LUN is tried.",                                       \
+		    "up; the next one of the LUN is tried. After the last one all are asked " \
+		    "again, with more time, for as long as the action may take.",                                       \
 	}
 
 #endif

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,15 +11,43 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/log.h"
 #include "san/members.h"
+#include "san/wait.h"
 
 enum { PASSWORD_BYTES_MAX = 256, NAME_BYTES = 256 };
 
-void vrms_san_self(char name[VRMS_SAN_NAME_BYTES])
+void vrms_san_log(int priority, const char *line)
 {
-	struct utsname self;
+	static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
 
-	snprintf(name, VRMS_SAN_NAME_BYTES, "%s", uname(&self) == 0 ? self.nodename : "");
+	pthread_mutex_lock(&one_at_a_time);
+	vrms_log(priority, "%s", line);
+	pthread_mutex_unlock(&one_at_a_time);
+}
+
+static void tell(const char *line)
+{
+	vrms_san_log(LOG_NOTICE, line);
+}
+
+/* By corosync's name for this host, else Pacemaker's, else its own, with or without the domain. */
+static const struct vrms_san_node *find_self(const struct vrms_san_cluster *cluster,
+					     const char *in_ring)
+{
+	struct utsname host = {0}, shorter;
+
+	uname(&host);
+	shorter = host;
+	shorter.nodename[strcspn(shorter.nodename, ".")] = '\0';
+	const char *const names[] = {in_ring, getenv("OCF_RESKEY_CRM_meta_on_node"), host.nodename,
+				     shorter.nodename};
+	const struct vrms_san_node *self = NULL;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names) && self == NULL; i++) {
+		self = names[i] != NULL ? vrms_san_node_find(cluster, names[i]) : NULL;
+	}
+	return self;
 }
 
 /* %n is the node's name, %c the cluster's. */
@@ -46,20 +73,25 @@ static int fill_template(const char *text, const char *node, const char *cluster
 	return 0;
 }
 
-static int read_cluster(const struct vrms_san_settings *settings, struct vrms_san_cluster *cluster,
+static int read_cluster(const struct vrms_san_settings *settings, struct vrms_san *san,
 			struct vrms_error *error)
 {
-	int rc = 0;
+	struct vrms_san_cluster *cluster = &san->cluster;
+	bool needs_ring = settings->cluster == NULL || settings->nodes == NULL;
+	struct vrms_san_node in_ring = {.id = 0};
+	int rc = vrms_san_members_read(cluster, needs_ring ? error : NULL);
 
-	if (settings->cluster == NULL || settings->nodes == NULL) {
-		rc = vrms_san_members_read(cluster, error);
+	for (size_t i = 0; i < cluster->node_count; i++) {
+		in_ring = cluster->nodes[i].id == cluster->own_id ? cluster->nodes[i] : in_ring;
 	}
+	rc = needs_ring ? rc : 0;
 	if (rc == 0 && settings->cluster != NULL) {
 		snprintf(cluster->name, sizeof(cluster->name), "%s", settings->cluster);
 	}
 	if (rc == 0 && settings->nodes != NULL) {
 		rc = vrms_san_nodes_parse(settings->nodes, cluster, error);
 	}
+	san->self = find_self(cluster, in_ring.name);
 	return rc < 0 ? rc
 		      : vrms_san_keys_make((enum vrms_san_key_format)settings->key_format,
 					   settings->keys, cluster, error);
@@ -94,22 +126,36 @@ static int find_node(const char *name, struct vrms_san *san, struct vrms_error *
 				    san->cluster.name);
 }
 
+/* Linux's target lets every session of an initiator write that has any key
+ * (core_scsi3_pr_seq_non_holder()): the witness must not have the node's name. */
+static int fill_initiators(const char *text, const char *node, const char *cluster,
+			   struct vrms_san_initiators *names, struct vrms_error *error)
+{
+	int rc = fill_template(text, node, cluster, names->node, error);
+
+	snprintf(names->witness, sizeof(names->witness), "%s.witness", names->node);
+	return rc;
+}
+
 static int fill_access(const struct vrms_san_settings *settings, const char *node_name,
 		       struct vrms_san *san, struct vrms_error *error)
 {
-	char self[VRMS_SAN_NAME_BYTES];
+	struct utsname host = {0};
 
-	vrms_san_self(self);
+	uname(&host);
+	const char *self = san->self != NULL ? san->self->name : host.nodename;
 	int rc =
-	    fill_template(settings->initiator, self, san->cluster.name, san->initiator_self, error);
+	    fill_initiators(settings->initiator, self, san->cluster.name, &san->of_self, error);
 	if (rc == 0) {
-		rc = fill_template(settings->initiator, node_name != NULL ? node_name : self,
-				   san->cluster.name, san->initiator_node, error);
+		rc = fill_initiators(settings->initiator, node_name != NULL ? node_name : self,
+				     san->cluster.name, &san->of_node, error);
 	}
 	san->access = (struct vrms_san_access){
-	    .initiators = {[VRMS_PR_CLUSTER] = san->initiator_self,
-			   [VRMS_PR_NODE] = san->initiator_node,
-			   [VRMS_PR_VICTIM] = san->initiator_node},
+	    .initiators = {[VRMS_PR_CLUSTER] = san->of_self.node,
+			   [VRMS_PR_NODE] = san->of_node.node,
+			   [VRMS_PR_VICTIM] = san->of_node.node,
+			   [VRMS_PR_WITNESS] = san->of_node.witness},
+	    .tell = tell,
 	    .user = settings->chap_user,
 	    .password = san->password,
 	    .timeout_ms = settings->portal_timeout_ms,
@@ -124,12 +170,45 @@ int vrms_san_make(const struct vrms_san_settings *settings, const char *node_nam
 {
 	memset(ret_san, 0, sizeof(*ret_san));
 	ret_san->lets_foreign_be = settings->foreign_keys == VRMS_SAN_FOREIGN_ALLOW;
+	ret_san->key_file = settings->key_file;
+	ret_san->shares_keys = settings->keys != NULL || settings->key_format != VRMS_SAN_KEYS_OWN;
 	int rc = vrms_san_luns_parse(settings->luns, &ret_san->luns, error);
 
-	rc = rc < 0 ? rc : read_cluster(settings, &ret_san->cluster, error);
+	rc = rc < 0 ? rc : read_cluster(settings, ret_san, error);
 	rc = rc < 0 ? rc : find_node(node_name, ret_san, error);
 	rc = rc < 0 ? rc : read_password(settings, &ret_san->password, error);
 	return rc < 0 ? rc : fill_access(settings, node_name, ret_san, error);
+}
+
+void vrms_san_turn_to_self(struct vrms_san *san)
+{
+	san->node = san->self;
+	san->access.initiators[VRMS_PR_NODE] = san->of_self.node;
+	san->access.initiators[VRMS_PR_VICTIM] = san->of_self.node;
+	san->access.initiators[VRMS_PR_WITNESS] = san->of_self.witness;
+}
+
+int vrms_san_make_own(const struct vrms_san_settings *settings, struct vrms_san *ret_san,
+		      struct vrms_error *error)
+{
+	int rc = vrms_san_make(settings, NULL, ret_san, error);
+
+	if (rc == 0 && ret_san->self == NULL) {
+		struct utsname host = {0};
+
+		uname(&host);
+		return find_node(host.nodename, ret_san, error);
+	}
+	vrms_san_turn_to_self(ret_san);
+	return rc;
+}
+
+struct vrms_san vrms_san_impatient(const struct vrms_san *san)
+{
+	struct vrms_san copy = *san;
+
+	copy.access.deadline_ms = 0;
+	return copy;
 }
 
 void vrms_san_done(struct vrms_san *san)
@@ -152,22 +231,37 @@ struct vrms_pr_job vrms_san_job(const struct vrms_san *san, enum vrms_pr_goal go
 	if (san->node != NULL) {
 		job.subjects[0] = san->node->key;
 		job.subjects[1] = san->node->guests_key;
+		job.witness_key = san->node->witness_key;
 	}
 	memcpy(job.families, san->cluster.families, sizeof(job.families));
 	return job;
 }
 
+static int look_once(const struct vrms_san_wait *wait, struct vrms_pr_view *ret_view,
+		     struct vrms_error *error)
+{
+	int result = -EIO;
+
+	for (unsigned path = 0; path < wait->lun->path_count && result < 0; path++) {
+		struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
+		int rc =
+		    vrms_san_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER, &session, error);
+
+		rc = rc < 0 ? rc : vrms_san_look(session, ret_view, error);
+		result = rc < 0 && vrms_san_may_pass(result) ? result : rc;
+	}
+	return result;
+}
+
 int vrms_san_look_at(const struct vrms_san *san, const struct vrms_san_lun *lun,
 		     struct vrms_pr_view *ret_view, struct vrms_error *error)
 {
-	int rc = -EHOSTUNREACH;
+	struct vrms_san_wait wait = vrms_san_wait_begin(lun, &san->access);
+	int rc;
 
-	for (unsigned path = 0; path < lun->path_count && rc < 0; path++) {
-		struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
-
-		rc = vrms_san_open(lun, path, &san->access, VRMS_PR_CLUSTER, &session, error);
-		rc = rc < 0 ? rc : vrms_san_look(session, ret_view, error);
-	}
+	do {
+		rc = look_once(&wait, ret_view, error);
+	} while (vrms_san_wait_again(&wait, rc, error));
 	return rc;
 }
 
@@ -191,7 +285,9 @@ static void *run_one(void *one_)
 	one->rc = one->work(one->san, one->index, one->context, &one->error);
 	if (one->rc < 0) {
 		vrms_san_lun_name(&one->san->luns.luns[one->index], name, sizeof(name));
-		vrms_error_wrap(&one->error, one->rc, "%s", name);
+		if (strncmp(one->error.text, name, strlen(name)) != 0) {
+			vrms_error_wrap(&one->error, one->rc, "%s", name);
+		}
 	}
 	return NULL;
 }
@@ -249,31 +345,12 @@ int vrms_san_run_all(const struct vrms_san *san, enum vrms_pr_goal goal, struct 
 	return vrms_san_each(san, run_job, &goal, error);
 }
 
-int vrms_san_key_file_write(const struct vrms_san *san, const char *path, struct vrms_error *error)
-{
-	char text[64];
-	char *folder VRMS_CLEANUP(vrms_freep) = strdup(path);
-	char *slash = folder != NULL ? strrchr(folder, '/') : NULL;
-
-	if (slash == NULL || slash == folder) {
-		return vrms_error_set(error, -EINVAL, "key_file: \"%s\" is no absolute path", path);
-	}
-	*slash = '\0';
-	int rc = vrms_file_mkdir_all(folder, 0755, error);
-	if (rc < 0) {
-		return rc;
-	}
-	int size = snprintf(text, sizeof(text), "%016" PRIx64 " %016" PRIx64 "\n", san->node->key,
-			    san->node->guests_key);
-	return vrms_file_write(path, text, (size_t)size, 0644, error);
-}
-
-int vrms_san_start_behind(const char *command, const char *node, struct vrms_error *error)
+int vrms_san_detach(struct vrms_error *error)
 {
 	pid_t pid = fork();
 
 	if (pid < 0) {
-		return vrms_error_errno(error, -errno, "behind");
+		return vrms_error_errno(error, -errno, "fork");
 	}
 	if (pid == 0) {
 		/* Nobody waits for it, nor for the end of what it prints. */
@@ -283,14 +360,25 @@ int vrms_san_start_behind(const char *command, const char *node, struct vrms_err
 			_exit(EXIT_SUCCESS);
 		}
 		setsid();
-		setenv("VRMS_FENCE_NODE", node, 1);
 		dup2(null, STDIN_FILENO);
 		dup2(null, STDOUT_FILENO);
 		dup2(null, STDERR_FILENO);
-		execl("/bin/sh", "sh", "-c", command, NULL);
-		_exit(EXIT_FAILURE);
+		vrms_closep(&null);
+		return 1;
 	}
 	while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
 	}
 	return 0;
+}
+
+int vrms_san_start_behind(const char *command, const char *node, struct vrms_error *error)
+{
+	int rc = vrms_san_detach(error);
+
+	if (rc > 0) {
+		setenv("VRMS_FENCE_NODE", node, 1);
+		execl("/bin/sh", "sh", "-c", command, NULL);
+		_exit(EXIT_FAILURE);
+	}
+	return rc < 0 ? vrms_error_wrap(error, rc, "behind") : 0;
 }

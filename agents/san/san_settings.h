@@ -36,21 +36,35 @@ struct vrms_san {
 	struct vrms_san_luns luns;
 	struct vrms_san_cluster cluster;
 	const struct vrms_san_node *node; /* the one that this is about; NULL: none */
-	char initiator_self[VRMS_ISCSI_ID_BYTES * 2];
-	char initiator_node[VRMS_ISCSI_ID_BYTES * 2];
+	const struct vrms_san_node *self; /* this host; NULL: it is none of the nodes */
+	struct vrms_san_initiators {
+		char node[VRMS_ISCSI_ID_BYTES * 2], witness[VRMS_ISCSI_ID_BYTES * 3];
+	} of_self, of_node;
+	const char *key_file;
+	bool shares_keys; /* with fence_mpath or fence_scsi */
 	char *password;
 	bool lets_foreign_be;
 	struct vrms_san_access access;
 };
-
-/* The name of this machine in the cluster: uname's nodename. */
-void vrms_san_self(char name[VRMS_SAN_NAME_BYTES]);
 
 /* Reads everything; node_name may be NULL.
  * -EINVAL, -EEXIST (key collision), -ENOENT (no such node, no password file), -ENOTCONN. */
 VRMS_MUST_CHECK int vrms_san_make(const struct vrms_san_settings *settings, const char *node_name,
 				  struct vrms_san *ret_san, struct vrms_error *error);
 void vrms_san_done(struct vrms_san *san);
+
+/* The same about this host, by the name that corosync has for it. */
+VRMS_MUST_CHECK int vrms_san_make_own(const struct vrms_san_settings *settings,
+				      struct vrms_san *ret_san, struct vrms_error *error);
+
+/* From now on it is about san->self. */
+void vrms_san_turn_to_self(struct vrms_san *san);
+
+/* A copy that tries each portal once; it borrows from san, and needs no vrms_san_done(). */
+struct vrms_san vrms_san_impatient(const struct vrms_san *san);
+
+/* vrms_log() for the threads of vrms_san_each(). */
+void vrms_san_log(int priority, const char *line);
 
 /* Work on the LUN san->luns.luns[index], in a thread of its own. */
 typedef int vrms_san_work(const struct vrms_san *san, size_t index, void *context,
@@ -65,7 +79,7 @@ VRMS_MUST_CHECK int vrms_san_each(const struct vrms_san *san, vrms_san_work *wor
 /* A job about the keys of san->node (none without a node); not begun. */
 struct vrms_pr_job vrms_san_job(const struct vrms_san *san, enum vrms_pr_goal goal);
 
-/* Keys and reservation of one LUN, over the first path that works.
+/* Keys and reservation of one LUN, over the first path that works before the deadline.
  * -EHOSTUNREACH, or as vrms_san_open() and vrms_san_look() say of the last path. */
 VRMS_MUST_CHECK int vrms_san_look_at(const struct vrms_san *san, const struct vrms_san_lun *lun,
 				     struct vrms_pr_view *ret_view, struct vrms_error *error);
@@ -78,8 +92,7 @@ VRMS_MUST_CHECK int vrms_san_run_all(const struct vrms_san *san, enum vrms_pr_go
 VRMS_MUST_CHECK int vrms_san_start_behind(const char *command, const char *node,
 					  struct vrms_error *error);
 
-/* The file that tells this host's guests which keys are theirs (san/iscsi_guest.c). */
-VRMS_MUST_CHECK int vrms_san_key_file_write(const struct vrms_san *san, const char *path,
-					    struct vrms_error *error);
+/* Forks a process that nobody waits for.  Returns 1 in it, 0 in the caller, or -errno. */
+VRMS_MUST_CHECK int vrms_san_detach(struct vrms_error *error);
 
 #endif

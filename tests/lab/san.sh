@@ -146,7 +146,7 @@ case_slow_storage() {
 	sanlun node2 monitor latency_warn=5s
 	wait_until 20 "health of node2 is green again" health_is green
 	lab unplug node2 san
-	sanlun node2 monitor portal_timeout=1s
+	sanlun node2 monitor portal_timeout=1s latency_fail=2s
 	same "monitor without a cable: $words" 1 "$rc"
 	wait_until 20 "health of node2 is red" health_is red
 	lab plug node2 san

@@ -6,12 +6,6 @@
 
 . "${srcdir:-.}/tests/lab/target.sh"
 
-refused() { # WHAT WORDS
-	[ "$rc" = 1 ] || fail "$1: exit code $rc instead of 1: $words"
-	contains "$1" "$words" "$2"
-}
-went() { [ "$rc" = "${2:-0}" ] || fail "$1: exit code $rc instead of ${2:-0}: $words"; }
-
 case_keys() {
 	fence list node1
 	went list
@@ -27,7 +21,7 @@ case_keys() {
 		refused "no LUN: $LUNS" "luns: number 1: "
 	done
 	LUNS="iscsi://vrms%sec/ret@127.0.0.9/$T:t1/1"
-	fence off node1
+	fence off node1 --power-timeout 500ms
 	refused "a portal that is not there" "127.0.0.9/$T:t1/1"
 	case $words in *sec*) fail "the password is in the message: $words" ;; esac
 }
@@ -133,9 +127,9 @@ case_portals() {
 	fence off node1
 	went "off over the second portal"
 	LUNS="$LUN1 iscsi://127.0.0.9:3260/$T:t1/2"
-	fence off node3
+	fence off node3 --power-timeout 2
 	refused "one LUN of two is out of reach" "no portal can be used"
-	fence monitor node1
+	fence monitor node1 --power-timeout 1
 	refused "monitor" "127.0.0.9"
 	LUNS="$LUN1|iscsi://127.0.0.2/$T:t1/2"
 	fence monitor node1
@@ -159,7 +153,7 @@ case_silent_portals() {
 	[ "$took" -lt 9000 ] || fail "six LUNs were waited for one after the other: $took ms"
 	lun start portal_timeout=2s reads=1
 	took=$(now_ms)
-	lun monitor portal_timeout=2s reads=1 paths_min=2
+	lun monitor portal_timeout=2s reads=1 paths_min=2 latency_fail=1s
 	lun_says "SanLun: half of the portals are silent" 1 "1 of 2 paths, 2 needed: 127.0.0.7"
 	took=$(($(now_ms) - took))
 	[ "$took" -lt 9000 ] || fail "six LUNs were waited for one after the other: $took ms"
@@ -247,6 +241,17 @@ case_without_reservations() {
 	refused off "the target has no persistent reservations"
 }
 
+case_access_list() {
+	LUNS="iscsi://127.0.0.1/$T:t4/1"
+	adm --mode target --op new --tid 4 -T $T:t4
+	adm --mode target --op bind --tid 4 --initiator-name iqn.2026-01.local.vrms:node2
+	adm --mode logicalunit --op new --tid 4 --lun 1 -b "$work/chap.img"
+	fence on node2
+	went on
+	fence status node2
+	contains status "$words" "has to let in iqn.2026-01.local.vrms:node2.witness"
+}
+
 case_chap() {
 	LUNS="iscsi://127.0.0.1/$T:t3/1"
 	fence off node1
@@ -288,13 +293,14 @@ case_lun() {
 	LUNS="iscsi://127.0.0.9/$T:t1/1|$LUN1"
 	lun monitor
 	lun_says "one path of two" 0
-	lun monitor paths_min=2
+	lun monitor paths_min=2 latency_fail=1s
 	lun_says "two are needed" 1 "1 of 2 paths, 2 needed"
 	LUNS="$LUN1#naa.1234"
 	lun monitor
 	lun_says "another LUN" 1 "not naa.1234"
 	LUNS=$LUN1
 	hostname node1
+	fence on node1
 	fence off node2
 	hostname node2
 	lun monitor
@@ -342,7 +348,7 @@ case_lun_forgotten() {
 	start_target
 	fence off node1
 	lun monitor
-	lun_says "the reservation is there again, the key is not" 1
+	lun_says "the reservation is there again, and the monitor brings the key back" 0
 	lun stop
 	lun start
 	lun_says "start registers again" 0
@@ -366,6 +372,9 @@ case_lun_publish() {
 	PATH=$work/attrd:$PATH lun monitor publish=true latency_warn=60s latency_fail=60s
 	lun_says monitor 0
 	contains "what was told" "$(cat "$work/attrd/attrd_updater.calls")" "-n #health-vrms-check-scsi -U green"
+	: >"$work/attrd/attrd_updater.calls"
+	PATH=$work/attrd:$PATH lun monitor publish=true latency_warn=60s latency_fail=60s CRM_meta_interval=0
+	contains "what a probe tells again" "$(cat "$work/attrd/attrd_updater.calls")" "-U green"
 	PATH=$work/attrd:$PATH lun reload-agent
 	lun_says "a reload that publishes nothing more" 0
 	contains "what was told" "$(cat "$work/attrd/attrd_updater.calls")" "-n #health-vrms-check-scsi -D"
@@ -399,16 +408,16 @@ case_login() {
 	cat >"$work/bin/iscsiadm" <<-'EOF'
 		#!/bin/sh
 		echo "$*" >>"$0.calls"
-		case $* in *--login) exit "$(cat "$0.code")" ;; esac
+		case $* in *--login) exit "$(cat "$0.code")" ;; *--op=new) echo 0 >"$0.code" ;; esac
 	EOF
 	chmod 755 "$work/bin/iscsiadm"
-	echo 0 >"$work/bin/iscsiadm.code"
+	echo 21 >"$work/bin/iscsiadm.code"
 	PATH=$work/bin:$PATH lun start login=true
 	lun_says "start with a login" 0
 	calls=$(cat "$work/bin/iscsiadm.calls")
-	same "what iscsiadm was asked" "-m discovery -t sendtargets -p 127.0.0.1:3260
+	same "what iscsiadm was asked" "-m node -T $T:t1 -p 127.0.0.1:3260 --login
+-m node -T $T:t1 -p 127.0.0.1:3260 --op=new
 -m node -T $T:t1 -p 127.0.0.1:3260 --login
--m discovery -t sendtargets -p 127.0.0.2
 -m node -T $T:t1 -p 127.0.0.2 --login" "$calls"
 	lun stop
 	lun_says stop 0
@@ -416,9 +425,9 @@ case_login() {
 	PATH=$work/bin:$PATH lun start login=true
 	lun_says "a session that exists" 0
 	lun stop
-	echo 8 >"$work/bin/iscsiadm.code"
+	echo 24 >"$work/bin/iscsiadm.code"
 	PATH=$work/bin:$PATH lun start login=true
-	lun_says "a login that fails" 1 "iscsiadm --login $T:t1 127.0.0.1:3260: exit code 8"
+	lun_says "a login that fails" 1 "iscsiadm --login $T:t1 127.0.0.1:3260: exit code 24"
 	rm "$work/bin/iscsiadm"
 	if ! type iscsiadm >/dev/null 2>&1; then
 		lun start login=true
@@ -519,6 +528,7 @@ run_case case_identity "a LUN of another identity is refused"
 run_case case_stranger "a stranger's reservation is named and kept"
 run_case case_foreign_keys "a key of no node is named, and nothing is proved beside it"
 run_case case_without_reservations "a target without reservations is named"
+run_case case_access_list "a target that does not know the witness lets the node in, and status says so"
 run_case case_chap "CHAP"
 run_case case_guest "a running guest of a fenced node stops at its next write and never writes again"
 run_case case_lun "ocf:vrms:SanLun: registers, sees paths, identity, latency and a fence, unregisters"

@@ -77,6 +77,12 @@ fence() {
 	took=$(($(now_ms) - start))
 	printf '%s\n' "$words" | sed 's/^/#   /'
 }
+refused() { # WHAT WORDS
+	[ "$rc" = 1 ] || fail "$1: exit code $rc instead of 1: $words"
+	contains "$1" "$words" "$2"
+}
+went() { [ "$rc" = "${2:-0}" ] || fail "$1: exit code $rc instead of ${2:-0}: $words"; }
+
 io() { # NODE WHAT...: as QEMU on that node would
 	local node=$1
 	shift

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 san_tests = \
+	tests/unit/san/test_array \
 	tests/unit/san/test_keys \
 	tests/unit/san/test_lun_health \
 	tests/unit/san/test_pr \

@@ -31,7 +31,7 @@ struct lun {
 	bool has_abort, has_aptpl, has_pr;
 	bool lets_all_write; /* broken: never refuses */
 	int next_nexus;
-	int sessions[3]; /* nexus of each party's session */
+	int sessions[VRMS_PR_PARTY_COUNT]; /* nexus of each party's session */
 	unsigned path;
 	uint64_t removed; /* bit per key byte: keys ever preempted */
 	bool taken_by_force;
@@ -43,7 +43,7 @@ static struct lun good_lun(void)
 			    .has_abort = true,
 			    .has_aptpl = true,
 			    .has_pr = true,
-			    .sessions = {NOBODY, NOBODY, NOBODY}};
+			    .sessions = {NOBODY, NOBODY, NOBODY, NOBODY}};
 }
 
 static int register_nexus(struct lun *lun, uint64_t key)

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/san/san_cluster.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/child.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+#include "san/members.h"
+
+enum { TOOL_MS = 8000, NO_SUCH_OBJECT = 105 /* CRM_EX_NOSUCH */, POLL_MS = 100 };
+
+#define WAITING     "vrms-storage"
+#define OUR_STANDBY "yes" /* crm_standby, crmsh and pcs write "on" */
+#define ATTRIBUTE   "//node_state[@uname='%s']/transient_attributes//nvpair"
+
+/* 1: the CIB has something at this XPath; 0: it has not; below 0: no answer. */
+VRMS_PRINTF(1, 2) static int cib_has(const char *format, ...)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	char xpath[VRMS_SAN_LUNS_MAX * 300];
+	const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TOOL_MS};
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(xpath, sizeof(xpath), format, arguments);
+	va_end(arguments);
+	int rc = vrms_child_run(&spec, &result, NULL);
+	if (rc < 0 || result.exit_code == NO_SUCH_OBJECT) {
+		return rc;
+	}
+	return result.exit_code == 0 ? 1 : -ENOTCONN;
+}
+
+int vrms_san_is_configured(const struct vrms_san *san)
+{
+	char tests[VRMS_SAN_LUNS_MAX * 280] = "";
+	size_t used = 0;
+
+	if (san->cluster.own_id == 0) {
+		return -ENOTCONN;
+	}
+	for (size_t i = 0; i < san->luns.count; i++) {
+		const char *unit = vrms_san_lun_unit(&san->luns.luns[i]);
+		size_t length = strcspn(unit, "?'");
+
+		used += (size_t)snprintf(tests + used, sizeof(tests) - used,
+					 "[contains(@value,'%.*s')]",
+					 length < 250 ? (int)length : 250, unit);
+	}
+	return cib_has("//resources[.//@type='fence_vrms_scsi']//nvpair[@name='luns']%s", tests);
+}
+
+bool vrms_san_is_idle(const struct vrms_san *san)
+{
+	return cib_has(
+		   "//node_state[@uname='%s']//lrm_resource[@class!='stonith']/lrm_rsc_op"
+		   "[contains(@id,'_last_0')][@operation!='stop'][@rc-code!='7'][@rc-code!='5']",
+		   san->node->name) == 0;
+}
+
+/* ---- standby ---- */
+
+static int set_attribute(const char *name, const char *value, struct vrms_error *error)
+{
+	const char *const argv[] = {"attrd_updater", "-n", name, value != NULL ? "-U" : "-D",
+				    value,           NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TOOL_MS};
+
+	return vrms_child_check(&spec, error);
+}
+
+static bool is_in_standby(const struct vrms_san *san)
+{
+	return cib_has(ATTRIBUTE "[@name='standby'][@value='on' or @value='true' or @value='yes']",
+		       san->node->name) > 0;
+}
+
+int vrms_san_standby_begin(const struct vrms_san *san, struct vrms_error *error)
+{
+	const struct vrms_clock *clock = san->access.clock;
+	int rc = set_attribute(WAITING, "waiting", error);
+
+	if (rc == 0 && !is_in_standby(san)) {
+		rc = set_attribute("standby", OUR_STANDBY, error);
+	}
+	int64_t end_ms = vrms_clock_now_ms(clock) + TOOL_MS;
+	while (rc == 0 && !is_in_standby(san)) {
+		if (vrms_clock_now_ms(clock) >= end_ms) {
+			return vrms_error_set(error, -ETIMEDOUT,
+					      "the standby does not reach the CIB");
+		}
+		vrms_clock_sleep_ms(clock, POLL_MS);
+	}
+	return rc;
+}
+
+int vrms_san_standby_end(const struct vrms_san *san, struct vrms_error *error)
+{
+	int rc = cib_has(ATTRIBUTE "[@name='" WAITING "'][@value='waiting']", san->node->name);
+
+	if (rc == 0) {
+		return 0;
+	}
+	rc = rc < 0 ? rc
+		    : cib_has(ATTRIBUTE "[@name='standby'][@value='" OUR_STANDBY "']",
+			      san->node->name);
+	if (rc < 0) {
+		return vrms_error_set(error, rc, "Pacemaker gives no answer");
+	}
+	rc = rc > 0 ? set_attribute("standby", NULL, error) : 0;
+	return rc < 0 ? rc : set_attribute(WAITING, NULL, error);
+}
+
+/* ---- standing ---- */
+
+/* Pacemaker prints local time.  What cannot be read counts as recent. */
+static bool is_since(const char *completed, time_t since)
+{
+	struct tm when = {.tm_isdst = -1};
+
+	return completed == NULL || strptime(completed, "%Y-%m-%d %H:%M:%S", &when) == NULL ||
+	       mktime(&when) >= since;
+}
+
+static enum vrms_san_standing judge_history(const xmlNode *root, time_t since)
+{
+	enum vrms_san_standing standing = VRMS_SAN_STANDING_GOOD;
+
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		if (!vrms_xml_is_named(at, "fence_event") || vrms_xml_has(at, "action", "on") ||
+		    vrms_xml_has(at, "status", "failed")) {
+			continue;
+		}
+		if (!vrms_xml_has(at, "status", "success")) {
+			standing = VRMS_SAN_STANDING_DOUBT;
+		} else if (is_since(vrms_xml_get(at, "completed"), since)) {
+			return VRMS_SAN_STANDING_FENCED;
+		}
+	}
+	return standing;
+}
+
+/* --broadcast has the other members send their history, in time for the next call. */
+static enum vrms_san_standing ask_fencer(const char *node, time_t since, bool broadcasts)
+{
+	const char *const argv[] = {"stonith_admin",
+				    "--history",
+				    node,
+				    "--verbose",
+				    "--output-as=xml",
+				    broadcasts ? "--broadcast" : NULL,
+				    NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TOOL_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	xmlDoc *document;
+
+	if (vrms_child_run(&spec, &result, NULL) < 0 || result.exit_code != 0 ||
+	    vrms_xml_read(result.output, result.output_size, argv[0], &document, NULL) < 0) {
+		return VRMS_SAN_STANDING_DOUBT;
+	}
+	enum vrms_san_standing standing = judge_history(xmlDocGetRootElement(document), since);
+	xmlFreeDoc(document);
+	return standing;
+}
+
+/* Both halves of a pair have quorum.  A host that was fenced or shut down is expected "down". */
+static bool has_the_say(const struct vrms_san *san, const struct vrms_san_ring *ring)
+{
+	return ring->is_quorate &&
+	       (!ring->is_pair || ring->member_count > 1 ||
+		cib_has("//node_state[@uname!='%s'][@expected='member']", san->node->name) == 0);
+}
+
+enum vrms_san_standing vrms_san_standing_ask(const struct vrms_san *san, time_t since,
+					     struct vrms_error *why)
+{
+	struct vrms_san_ring before, after;
+
+	if (san->cluster.own_id == 0) {
+		return VRMS_SAN_STANDING_ALONE;
+	}
+	vrms_error_set(why, 0, "this host has no quorum, or its peer may be alive");
+	if (vrms_san_ring_read(&before) < 0 || !has_the_say(san, &before)) {
+		return VRMS_SAN_STANDING_DOUBT;
+	}
+	vrms_error_set(why, 0, "a fence of this host is pending, or the fencer gives no answer");
+	enum vrms_san_standing standing = ask_fencer(san->node->name, since, true);
+	if (standing == VRMS_SAN_STANDING_GOOD) {
+		vrms_clock_sleep_ms(san->access.clock, VRMS_SAN_STANDING_MS);
+		standing = ask_fencer(san->node->name, since, false);
+	}
+	if (standing == VRMS_SAN_STANDING_GOOD &&
+	    (vrms_san_ring_read(&after) < 0 || after.id != before.id || !after.is_quorate)) {
+		vrms_error_set(why, 0, "the cluster's members are changing");
+		return VRMS_SAN_STANDING_DOUBT;
+	}
+	return standing;
+}

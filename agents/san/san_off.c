@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/san/san_off.h"
+
+#include <errno.h>
+
+#include "agents/san/san_admit.h"
+#include "agents/san/san_marks.h"
+#include "common/log.h"
+#include "san/key_file.h"
+
+/* A host that never had a key, or whose SanLun has given it back, fences without one. */
+static int check_own_key(const struct vrms_san *san, const struct vrms_san *own, size_t index,
+			 struct vrms_pr_job *job, struct vrms_error *error)
+{
+	enum vrms_san_mark mark = vrms_san_mark_read(own, index).mark;
+	struct vrms_san_key_file keys;
+	struct vrms_pr_view view;
+	/* The first release's "on" left no mark, only a key file without a witness. */
+	bool has_old_key = vrms_san_key_file_read(own->key_file, &keys) == 0 && keys.witness == 0;
+
+	if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_WITNESSED ||
+	    (mark == VRMS_SAN_MARK_NONE && has_old_key)) {
+		return 0;
+	}
+	int rc = vrms_san_look_at(san, &san->luns.luns[index], &view, error);
+	if (rc < 0 || vrms_pr_view_has(&view, job->own_key)) {
+		return rc;
+	}
+	if (mark == VRMS_SAN_MARK_OUT || vrms_pr_view_has(&view, san->self->witness_key)) {
+		return vrms_error_set(error, -EKEYREVOKED, "%s",
+				      vrms_pr_reason_text(VRMS_PR_REASON_SELF_OUT));
+	}
+	job->own_key = 0;
+	return 0;
+}
+
+static int cut(const struct vrms_san *san, const struct vrms_san *own, struct vrms_pr_job *job,
+	       struct vrms_error *error)
+{
+	size_t index = vrms_san_luns_decider(&san->luns);
+	const struct vrms_san_lun *lun = &san->luns.luns[index];
+	char name[VRMS_ISCSI_ID_BYTES * 2];
+
+	*job = vrms_san_job(san, VRMS_PR_CUT);
+	job->own_key = san->self->key;
+	job->own_fencer_key = san->self->fencer_key;
+	job->rival_fencer_key = san->node->fencer_key;
+	int rc = check_own_key(san, own, index, job, error);
+	rc = rc < 0 ? rc : vrms_san_run(lun, &san->access, job, error);
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s", vrms_san_lun_name(lun, name, sizeof(name)))
+		      : 0;
+}
+
+static int win(const struct vrms_san *san, struct vrms_pr_job *job, struct vrms_error *error)
+{
+	struct vrms_san own = vrms_san_impatient(san);
+	struct vrms_error ignored = {""};
+
+	vrms_san_turn_to_self(&own);
+	int rc = cut(san, &own, job, error);
+	return rc == -EKEYREVOKED && vrms_san_renew(&own, &ignored) == 0
+		   ? cut(san, &own, job, error)
+		   : rc;
+}
+
+static int off_one(const struct vrms_san *san, size_t index, void *won_, struct vrms_error *error)
+{
+	const struct vrms_pr_job *won = won_;
+	struct vrms_pr_job job = vrms_san_job(san, VRMS_PR_OFF);
+
+	if (index == vrms_san_luns_decider(&san->luns)) {
+		job.has_aborted = won->has_aborted;
+		job.is_dirty = won->is_dirty;
+	}
+	job.path = won->path % san->luns.luns[index].path_count; /* past a dead controller */
+	return vrms_san_run(&san->luns.luns[index], &san->access, &job, error);
+}
+
+int vrms_san_off(const struct vrms_san *san, struct vrms_error *error)
+{
+	struct vrms_pr_job won = {.goal = VRMS_PR_CUT};
+	struct vrms_error trouble;
+	int rc = san->self != NULL && san->self != san->node ? win(san, &won, error) : 0;
+
+	rc = rc < 0 ? rc : vrms_san_each(san, off_one, &won, error);
+	if (rc == 0 && san->self == san->node && vrms_san_note_fence(san, &trouble) < 0) {
+		vrms_log(LOG_WARNING, "%s", trouble.text);
+	}
+	return rc;
+}

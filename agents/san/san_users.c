@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/san/san_users.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/child.h"
+#include "common/file.h"
+#include "san/key_file.h"
+#include "san/wait.h"
+
+enum { FILE_BYTES_MAX = 16 << 20, ISCSIADM_MS = 15000, NAME_BYTES = 256 };
+/* Source: iscsiadm(8), EXIT STATUS. */
+enum {
+	NO_CONNECTION = 4,
+	CONNECTION_TIMEOUT = 8,
+	PDU_TIMEOUT = 11,
+	SESSION_EXISTS = 15,
+	NO_RECORD = 21
+};
+
+static bool file_has(const char *folder, const char *name, const char *part, size_t part_bytes)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char path[PATH_MAX];
+	size_t size;
+
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	return vrms_file_read(path, FILE_BYTES_MAX, &text, &size, NULL) == 0 &&
+	       memmem(text, size, part, part_bytes) != NULL;
+}
+
+static bool file_says(const char *folder, const char *name, const char *text)
+{
+	return file_has(folder, name, text, strlen(text));
+}
+
+static bool names_target(const struct vrms_san *san, const char *folder, const char *name)
+{
+	for (size_t i = 0; i < san->luns.count; i++) {
+		const char *unit = vrms_san_lun_unit(&san->luns.luns[i]);
+
+		if (file_has(folder, name, unit, strcspn(unit, "/"))) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool vrms_san_kernel_uses(const struct vrms_san *san)
+{
+	glob_t found VRMS_CLEANUP(globfree) = {0};
+	bool is_used = san->shares_keys;
+
+	glob("/sys/class/iscsi_session/*", GLOB_NOSORT, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc && !is_used; i++) {
+		is_used = names_target(san, found.gl_pathv[i], "targetname");
+	}
+	return is_used;
+}
+
+/* Whichever it is: multipath, LVM and partitions stand between a LUN and a guest. */
+static bool holds_block_device(const char *process)
+{
+	glob_t found VRMS_CLEANUP(globfree) = {0};
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/fd/*", process);
+	glob(path, GLOB_NOSORT, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		struct stat status;
+
+		if (stat(found.gl_pathv[i], &status) == 0 && S_ISBLK(status.st_mode)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Any user can call a process "qemu".  libvirt runs QEMU as root or as the owner of its folder. */
+static bool is_qemu(const char *process)
+{
+	struct stat own, libvirts;
+
+	return (file_says(process, "comm", "qemu") || file_says(process, "comm", "kvm")) &&
+	       stat(process, &own) == 0 &&
+	       (own.st_uid == 0 || file_says(process, "cgroup", ":/machine") ||
+		(stat("/var/lib/libvirt/qemu", &libvirts) == 0 && libvirts.st_uid == own.st_uid));
+}
+
+static bool uses_luns(const struct vrms_san *san, const char *process)
+{
+	if (file_says(process, "environ", VRMS_SAN_KEY_FILE_VARIABLE "=")) {
+		return file_says(process, "environ", san->key_file);
+	}
+	return names_target(san, process, "cmdline") ||
+	       file_says(process, "maps", "iscsi-guest.so") ||
+	       (vrms_san_kernel_uses(san) && holds_block_device(process));
+}
+
+pid_t vrms_san_find_qemu(const struct vrms_san *san)
+{
+	glob_t found VRMS_CLEANUP(globfree) = {0};
+
+	glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		if (is_qemu(found.gl_pathv[i]) && uses_luns(san, found.gl_pathv[i])) {
+			return (pid_t)strtol(found.gl_pathv[i] + strlen("/proc/"), NULL, 10);
+		}
+	}
+	return 0;
+}
+
+/* ---- open-iscsi ---- */
+
+/* Its exit code, or a negative errno. */
+static int run_iscsiadm(const char *url, const char *action, struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const char *address = vrms_san_url_address(url);
+	const char *unit = address + strcspn(address, "/") + 1;
+	char portal[NAME_BYTES], target[NAME_BYTES];
+	const char *const argv[] = {"iscsiadm", "-m",   "node", "-T", target,
+				    "-p",       portal, action, NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ISCSIADM_MS};
+
+	snprintf(portal, sizeof(portal), "%.*s", (int)strcspn(address, "/"), address);
+	snprintf(target, sizeof(target), "%.*s", (int)strcspn(unit, "/"), unit);
+	int rc = vrms_child_run(&spec, &result, error);
+	if (rc == -ENOENT) {
+		return vrms_error_set(error, rc,
+				      "iscsiadm is not installed (Debian package: open-iscsi)");
+	}
+	if (rc == 0 && result.exit_code != 0) {
+		vrms_error_set(error, 0, "iscsiadm %s %s %s: exit code %d", action, target, portal,
+			       result.exit_code);
+	}
+	return rc < 0 ? rc : result.exit_code;
+}
+
+/* No discovery: it would overwrite, add and delete the records of all targets of that portal. */
+static int log_in_path(const char *url, struct vrms_error *error)
+{
+	int code = run_iscsiadm(url, "--login", error);
+
+	if (code == NO_RECORD) {
+		code = run_iscsiadm(url, "--op=new", error);
+		code = code != 0 ? code : run_iscsiadm(url, "--login", error);
+	}
+	if (code <= 0 || code == SESSION_EXISTS) {
+		return code < 0 ? code : 0;
+	}
+	return code == NO_CONNECTION || code == CONNECTION_TIMEOUT || code == PDU_TIMEOUT ? -EAGAIN
+											  : -EIO;
+}
+
+static int log_in_lun(const struct vrms_san_lun *lun, struct vrms_error *error)
+{
+	int result = -EAGAIN;
+
+	for (unsigned path = 0; path < lun->path_count; path++) {
+		int rc = log_in_path(lun->paths[path], error);
+
+		if (rc < 0 && !vrms_san_may_pass(rc)) {
+			return rc;
+		}
+		result = rc == 0 ? 0 : result;
+	}
+	return result;
+}
+
+int vrms_san_kernel_log_in(const struct vrms_san *san, struct vrms_error *error)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < san->luns.count; i++) {
+		struct vrms_san_wait wait = vrms_san_wait_begin(&san->luns.luns[i], &san->access);
+
+		do {
+			rc = log_in_lun(wait.lun, error);
+		} while (vrms_san_wait_again(&wait, rc, error));
+	}
+	return rc;
+}

@@ -1,0 +1,108 @@
+/* ring.c - whether this host is in a working ring at this moment.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <corosync/cmap.h>
+#include <corosync/cpg.h>
+#include <corosync/quorum.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "san/members.h"
+
+enum { ROUND_MS = 2000 };
+
+struct heard {
+	struct vrms_san_ring ring;
+	bool has_joined;
+};
+
+static struct heard *heard_of(cpg_handle_t handle)
+{
+	void *heard = NULL;
+
+	cpg_context_get(handle, &heard);
+	return heard;
+}
+
+static void on_group(cpg_handle_t handle, const struct cpg_name *name,
+		     const struct cpg_address *members, size_t member_count,
+		     const struct cpg_address *left, size_t left_count,
+		     const struct cpg_address *joined, size_t joined_count)
+{
+	(void)name, (void)members, (void)left, (void)left_count, (void)joined, (void)joined_count;
+	heard_of(handle)->has_joined = member_count > 0;
+}
+
+static void on_ring(cpg_handle_t handle, struct cpg_ring_id id, uint32_t count,
+		    const uint32_t *members)
+{
+	(void)members;
+	heard_of(handle)->ring = (struct vrms_san_ring){.id = id.seq, .member_count = count};
+}
+
+/* A join is a message on the ring, which is sent only with the token (corosync, exec/cpg.c). */
+static int go_round(cpg_handle_t handle, const struct heard *heard)
+{
+	struct pollfd fd = {.events = POLLIN};
+	struct cpg_name name = {0};
+	unsigned node = 0;
+
+	cpg_local_get(handle, &node);
+	name.length = (uint32_t)snprintf(name.value, sizeof(name.value), "vrms-san-%u-%d", node,
+					 (int)getpid());
+	if (cpg_join(handle, &name) != CS_OK || cpg_fd_get(handle, &fd.fd) != CS_OK) {
+		return -ENOTCONN;
+	}
+	while (!heard->has_joined || heard->ring.member_count == 0) {
+		if (poll(&fd, 1, ROUND_MS) <= 0 || cpg_dispatch(handle, CS_DISPATCH_ALL) != CS_OK) {
+			return -ETIMEDOUT;
+		}
+	}
+	return 0;
+}
+
+static int read_quorum(struct vrms_san_ring *ring)
+{
+	quorum_handle_t quorum;
+	cmap_handle_t cmap;
+	uint32_t type;
+	uint8_t two_node = 0;
+	int quorate = 0;
+
+	if (quorum_initialize(&quorum, NULL, &type) != CS_OK) {
+		return -ENOTCONN;
+	}
+	ring->is_quorate = quorum_getquorate(quorum, &quorate) == CS_OK && quorate != 0;
+	quorum_finalize(quorum);
+	if (cmap_initialize(&cmap) != CS_OK) {
+		return -ENOTCONN;
+	}
+	ring->is_pair = cmap_get_uint8(cmap, "runtime.votequorum.two_node", &two_node) != CS_OK ||
+			two_node != 0;
+	cmap_finalize(cmap);
+	return 0;
+}
+
+int vrms_san_ring_read(struct vrms_san_ring *ret_ring)
+{
+	cpg_model_v1_data_t model = {.cpg_confchg_fn = on_group,
+				     .cpg_totem_confchg_fn = on_ring,
+				     .flags = CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF};
+	struct heard heard = {.has_joined = false};
+	cpg_handle_t handle;
+
+	if (cpg_model_initialize(&handle, CPG_MODEL_V1, (cpg_model_data_t *)&model, &heard) !=
+	    CS_OK) {
+		return -ENOTCONN;
+	}
+	int rc = go_round(handle, &heard);
+	cpg_finalize(handle);
+	rc = rc < 0 ? rc : read_quorum(&heard.ring);
+	if (rc == 0) {
+		*ret_ring = heard.ring;
+	}
+	return rc;
+}
