@@ -65,6 +65,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/vm/take_images.c backup/vm/take_images.h \
 	backup/disk/target_file.c backup/disk/target_nbd.c \
 	backup/disk/target_path.c backup/disk/target_path.h \
+	backup/disk/san_key.c backup/disk/san_key.h \
 	backup/disk/target_uri.c \
 	backup/repository/tree.c backup/repository/tree.h \
 	backup/repository/twin.c backup/repository/twin.h \
@@ -72,6 +73,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/repository/verify_state.c backup/repository/verify_state.h \
 	backup/repository/walk.c backup/repository/walk.h
 backup_libvrms_backup_a_CFLAGS = $(AM_CFLAGS) -fPIC
+backup_libvrms_backup_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
 
 # Running VMs, through libvirt.
 noinst_LIBRARIES += backup/libvrms-backup-live.a

@@ -31,6 +31,7 @@ common_libvrms_system_a_SOURCES = \
 	common/command_help.c \
 	common/command_parse.c common/command_parts.h \
 	common/command_words.c \
+	common/device.c common/device.h \
 	common/file.c common/file.h \
 	common/fork.c common/fork.h \
 	common/log.c common/log.h common/log_lasting.h \

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/device.h"
 #include "common/file.h"
 
 enum { BUFFER_ALIGN = 4096, BLOCK_BYTES_MAX = 4096, PROBE_BYTES = 1 << 20 };
@@ -210,6 +211,7 @@ int vrms_beat_area_init(const char *path, const char *cluster, bool force, struc
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_device_forget(path);
 	rc = open_for_init(path, &fd, error);
 	if (rc < 0) {
 		return rc;

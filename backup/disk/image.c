@@ -10,8 +10,10 @@
 
 #include <jansson.h>
 
+#include "backup/disk/san_key.h"
 #include "common/child.h"
 #include "common/clock.h"
+#include "common/device.h"
 
 /* A process that held the image may just be ending: a killed backup's, a VM's. */
 enum { QEMU_IMG_MS = 60000, CONNECTIONS = 2, LOCK_WAIT_MS = 5000, LOCK_LOOK_MS = 100 };
@@ -210,8 +212,8 @@ const char *vrms_image_format_of(const char *path)
 	return NULL;
 }
 
-int vrms_image_inspect(const char *path, const char *format, struct vrms_image *ret_image,
-		       struct vrms_error *error)
+static int inspect(const char *path, const char *format, struct vrms_image *ret_image,
+		   struct vrms_error *error)
 {
 	const char *argv[10] = {"qemu-img", "info", "--output=json", "--backing-chain",
 				"--force-share"};
@@ -240,17 +242,42 @@ int vrms_image_inspect(const char *path, const char *format, struct vrms_image *
 	return 0;
 }
 
+int vrms_image_inspect(const char *path, const char *format, struct vrms_image *ret_image,
+		       struct vrms_error *error)
+{
+	struct vrms_image image = {0};
+	bool was_cached = false;
+
+	vrms_device_forget(path);
+	int rc = inspect(path, format, &image, error);
+	if (rc < 0) {
+		return rc;
+	}
+	for (size_t i = 0; image.below[i] != NULL; i++) {
+		was_cached = vrms_device_forget(image.below[i]) || was_cached;
+	}
+	if (was_cached) { /* the headers below may have been old ones */
+		vrms_image_done(&image);
+		return inspect(path, format, ret_image, error);
+	}
+	*ret_image = image;
+	return 0;
+}
+
 static int change_bitmap(const struct vrms_image *image, const char *action, const char *bitmap,
 			 struct vrms_error *error)
 {
 	const char *const argv[] = {"qemu-img",    "bitmap",    action, "-f",
 				    image->format, image->path, bitmap, NULL};
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = QEMU_IMG_MS};
+	struct vrms_keyed keyed;
+	struct vrms_child_spec spec = {.argv = vrms_keyed_command(image->path, argv, &keyed),
+				       .timeout_ms = QEMU_IMG_MS};
 	struct vrms_error why = {0};
 	int64_t end_ms = lock_end_ms();
 	int rc;
 
 	do {
+		vrms_device_forget(image->path);
 		rc = vrms_child_check(&spec, &why);
 	} while (rc < 0 && wait_for_lock(&why, end_ms));
 	return rc < 0 ? vrms_error_set(error, rc, "image '%s': %s", image->path, why.text) : 0;
@@ -323,6 +350,10 @@ int vrms_image_open(const struct vrms_image *image, const char *bitmap,
 	int rc;
 
 	*ret_server = NULL;
+	vrms_device_forget(image->path);
+	for (size_t i = 0; image->below != NULL && image->below[i] != NULL; i++) {
+		vrms_device_forget(image->below[i]);
+	}
 	if (strcmp(image->format, "raw") == 0 && bitmap == NULL &&
 	    !vrms_image_is_uri(image->path)) {
 		return vrms_source_file_open(image->path, ret_source, error);

@@ -88,6 +88,13 @@ static int last_words(struct vrms_nbd_server *server, const char *program, struc
 	return vrms_error_set(error, -EIO, "%s", text[0] != '\0' ? text : program);
 }
 
+void vrms_nbd_server_explain(struct vrms_nbd_server *server, struct vrms_error *error)
+{
+	const struct vrms_error before = *error;
+
+	last_words(server, before.text, error);
+}
+
 static int wait_listening(struct vrms_nbd_server *server, const char *program,
 			  struct vrms_error *error)
 {

@@ -19,6 +19,10 @@ VRMS_MUST_CHECK int vrms_nbd_server_start(const char *const *argv,
 					  struct vrms_nbd_server **ret_server,
 					  struct vrms_error *error);
 
+/* Replaces the text by the first line that the program has said, if there is one: qemu-nbd listens
+ * before it opens its disk. */
+void vrms_nbd_server_explain(struct vrms_nbd_server *server, struct vrms_error *error);
+
 /* Ends it, waits for it, removes the socket.  Accepts NULL. */
 void vrms_nbd_server_stop(struct vrms_nbd_server *server);
 VRMS_DEFINE_CLEANUP(struct vrms_nbd_server *, vrms_nbd_server_stop);

@@ -13,6 +13,7 @@
 #include "backup/repository/file_io.h"
 #include "backup/disk/restore.h"
 #include "backup/disk/target_path.h"
+#include "common/device.h"
 #include "common/file.h"
 
 enum { LANES = 8, ALIGN = 4096 };
@@ -88,6 +89,7 @@ static int open_device(struct file_target *target, uint64_t *ret_bytes, struct v
 	const char *path = target->path.final;
 	off_t bytes;
 
+	vrms_device_forget(path);
 	target->buffered = open(path, O_RDWR | O_EXCL | O_CLOEXEC);
 	if (target->buffered < 0) {
 		return vrms_error_errno(error, -errno, "'%s'", path);
@@ -95,6 +97,9 @@ static int open_device(struct file_target *target, uint64_t *ret_bytes, struct v
 	bytes = lseek(target->buffered, 0, SEEK_END);
 	if (bytes < 0) {
 		return vrms_error_errno(error, -errno, "'%s'", path);
+	}
+	if ((uint64_t)bytes < *ret_bytes && vrms_device_check_size(path, error) < 0) {
+		return -ENOSPC;
 	}
 	*ret_bytes = (uint64_t)bytes;
 	target->direct = open(path, O_RDWR | O_DIRECT | O_CLOEXEC);

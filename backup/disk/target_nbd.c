@@ -39,12 +39,43 @@ static int last_errno(void)
 	return number > 0 ? -number : -EIO;
 }
 
+/* Of `size` bytes, those that fill no whole block of the export: the end of a disk of 512-byte
+ * sectors on a LUN of 4 KiB.  libnbd refuses to write them as they are. */
+static size_t tail_of(struct nbd_handle *handle, uint64_t size)
+{
+	int64_t block_bytes = nbd_get_block_size(handle, LIBNBD_SIZE_MINIMUM);
+
+	return block_bytes > 0 ? size % (uint64_t)block_bytes : 0;
+}
+
+/* The rest of that block stays as it is. */
+static int write_tail(struct nbd_handle *handle, const void *data, size_t size, uint64_t offset)
+{
+	size_t block_bytes = (size_t)nbd_get_block_size(handle, LIBNBD_SIZE_MINIMUM);
+	uint8_t *block VRMS_CLEANUP(vrms_freep) = malloc(block_bytes);
+
+	if (block == NULL) {
+		return -ENOMEM;
+	}
+	if (nbd_pread(handle, block, block_bytes, offset, 0) < 0) {
+		return last_errno();
+	}
+	memcpy(block, data, size);
+	return nbd_pwrite(handle, block, block_bytes, offset, 0) < 0 ? last_errno() : 0;
+}
+
 static int target_write(void *context, unsigned int lane, const void *data, size_t size,
 			uint64_t offset)
 {
 	struct nbd_target *target = context;
+	struct nbd_handle *handle = target->handles[lane];
+	size_t tail = tail_of(handle, size), whole = size - tail;
 
-	return nbd_pwrite(target->handles[lane], data, size, offset, 0) < 0 ? last_errno() : 0;
+	if (whole > 0 && nbd_pwrite(handle, data, whole, offset, 0) < 0) {
+		return last_errno();
+	}
+	return tail > 0 ? write_tail(handle, (const uint8_t *)data + whole, tail, offset + whole)
+			: 0;
 }
 
 static int target_zero(void *context, unsigned int lane, uint64_t size, uint64_t offset)
@@ -53,7 +84,9 @@ static int target_zero(void *context, unsigned int lane, uint64_t size, uint64_t
 	struct nbd_target *target = context;
 	struct nbd_handle *handle = target->handles[lane];
 	bool can_zero = nbd_can_zero(handle) == 1;
+	size_t tail = tail_of(handle, size);
 
+	size -= tail;
 	while (size > 0) {
 		uint64_t max = can_zero ? ZERO_BYTES_MAX : sizeof(zeros);
 		uint64_t part = size < max ? size : max;
@@ -66,7 +99,7 @@ static int target_zero(void *context, unsigned int lane, uint64_t size, uint64_t
 		offset += part;
 		size -= part;
 	}
-	return 0;
+	return tail > 0 ? write_tail(handle, zeros, tail, offset) : 0;
 }
 
 static int sync_image(const char *path)

@@ -3,18 +3,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include "backup/disk/chain.h"
 #include "backup/disk/image.h"
 #include "backup/disk/image_lock.h"
 #include "common/clock.h"
-#include "common/file.h"
+#include "common/device.h"
 
 enum { QUIET_WAIT_MS = 5000, LOOK_MS = 100 };
 
@@ -71,19 +69,6 @@ static int wait_until_quiet(const char *path, struct vrms_error *error)
 	return 0;
 }
 
-/* Another host may have written to a LUN since; what this one remembers of it goes.
- * Source: Linux, block/ioctl.c, BLKFLSBUF. */
-static void forget_cached(const char *path)
-{
-	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	struct stat status;
-
-	if (fd >= 0 && fstat(fd, &status) == 0 && S_ISBLK(status.st_mode) &&
-	    ioctl(fd, BLKFLSBUF, 0) < 0) {
-		return; /* not root: libvirt's disks are then not ours to read either */
-	}
-}
-
 static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 {
 	const struct vrms_take_image *wanted = &run->images[i];
@@ -91,7 +76,7 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 	struct vrms_plan_disk plan = {.name = wanted->disk};
 	int rc = wait_until_quiet(wanted->path, error);
 
-	forget_cached(wanted->path);
+	rc = rc < 0 ? rc : vrms_device_check_size(wanted->path, error);
 	if (rc == 0) {
 		rc = vrms_image_inspect(wanted->path, wanted->format, &disk->image, error);
 	}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/disk/san_key.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PRELOAD "LD_PRELOAD="
+
+const char *const *vrms_keyed_command(const char *disk, const char *const *argv,
+				      struct vrms_keyed *room)
+{
+	const char *folder = getenv("VRMS_LIBEXECDIR"); /* for runs from a build tree */
+	size_t count = 0;
+
+	snprintf(room->preload, sizeof(room->preload), PRELOAD "%s/iscsi-guest.so",
+		 folder != NULL && folder[0] != '\0' ? folder : VRMS_LIBEXECDIR);
+	if (strncmp(disk, "iscsi://", strlen("iscsi://")) != 0 ||
+	    access(room->preload + strlen(PRELOAD), R_OK) < 0) {
+		return argv;
+	}
+	room->argv[count++] = "env";
+	room->argv[count++] = room->preload;
+	room->argv[count++] = "VRMS_SAN_KEY_OPTIONAL=1"; /* the LUN may be none of the cluster's */
+	do {
+		assert(count < VRMS_KEYED_ARGUMENTS_MAX);
+		room->argv[count++] = *argv;
+	} while (*argv++ != NULL);
+	return room->argv;
+}

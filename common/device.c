@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "common/device.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <linux/loop.h>
+#include <scsi/sg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "common/file.h"
+
+enum { BLOCK_BYTES_MAX = 4096, COMMAND_MS = 30000, TRIES = 4 };
+
+static int open_device(const char *path, struct stat *status)
+{
+	return stat(path, status) == 0 && S_ISBLK(status->st_mode)
+		   ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+		   : -1;
+}
+
+bool vrms_device_forget(const char *path)
+{
+	struct stat status;
+	int fd VRMS_CLEANUP(vrms_closep) = open_device(path, &status);
+
+	if (fd >= 0 && ioctl(fd, BLKFLSBUF, 0) < 0) { /* it needs CAP_SYS_ADMIN */
+		fdatasync(fd);
+		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	}
+	return fd >= 0;
+}
+
+/* NULL: the device has no such attribute. */
+static char *read_attribute(dev_t device, const char *name)
+{
+	char path[128];
+	char *text;
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(device), minor(device), name);
+	if (vrms_file_read(path, PATH_MAX, &text, NULL, NULL) < 0) {
+		return NULL;
+	}
+	text[strcspn(text, "\n")] = '\0';
+	return text;
+}
+
+/* READ CAPACITY (16), SBC-3.  A LUN that has grown answers with a unit attention first. */
+static uint64_t lun_bytes(int fd)
+{
+	uint32_t answer[8] = {0};
+	unsigned char cdb[16] = {0x9e, 0x10, [13] = sizeof(answer)};
+
+	for (int i = 0; i < TRIES; i++) {
+		struct sg_io_hdr io = {.interface_id = 'S',
+				       .dxfer_direction = SG_DXFER_FROM_DEV,
+				       .cmd_len = sizeof(cdb),
+				       .cmdp = cdb,
+				       .dxfer_len = sizeof(answer),
+				       .dxferp = answer,
+				       .timeout = COMMAND_MS};
+
+		if (ioctl(fd, SG_IO, &io) == 0 && (io.info & SG_INFO_OK_MASK) == SG_INFO_OK) {
+			uint64_t last = (uint64_t)be32toh(answer[0]) << 32 | be32toh(answer[1]);
+
+			return (last + 1) * be32toh(answer[2]);
+		}
+	}
+	return 0;
+}
+
+static uint64_t loop_bytes(int fd, const char *file)
+{
+	struct loop_info64 loop;
+	struct stat status;
+
+	if (ioctl(fd, LOOP_GET_STATUS64, &loop) < 0 || loop.lo_sizelimit != 0 ||
+	    stat(file, &status) < 0 || status.st_ino != loop.lo_inode ||
+	    (uint64_t)status.st_size < loop.lo_offset) {
+		return 0;
+	}
+	return (uint64_t)status.st_size - loop.lo_offset;
+}
+
+int vrms_device_check_size(const char *path, struct vrms_error *error)
+{
+	struct stat status;
+	int fd VRMS_CLEANUP(vrms_closep) = open_device(path, &status);
+	uint64_t seen_bytes, bytes = 0;
+
+	if (fd < 0 || ioctl(fd, BLKGETSIZE64, &seen_bytes) < 0) {
+		return 0;
+	}
+	char *file VRMS_CLEANUP(vrms_freep) = read_attribute(status.st_rdev, "loop/backing_file");
+	char *level VRMS_CLEANUP(vrms_freep) = read_attribute(status.st_rdev, "device/scsi_level");
+	char *uuid VRMS_CLEANUP(vrms_freep) = read_attribute(status.st_rdev, "dm/uuid");
+	/* Not a partition or a logical volume: the whole LUN below it would answer. */
+	if (level != NULL || (uuid != NULL && strncmp(uuid, "mpath-", strlen("mpath-")) == 0)) {
+		bytes = lun_bytes(fd);
+	} else if (file != NULL) {
+		bytes = loop_bytes(fd, file);
+	}
+	if (bytes < seen_bytes + BLOCK_BYTES_MAX) {
+		return 0;
+	}
+	return vrms_error_set(error, -ESTALE,
+			      "'%s' has grown to %" PRIu64
+			      " bytes, and this host has not seen the new size yet (%" PRIu64
+			      "): %s",
+			      path, bytes, seen_bytes,
+			      file != NULL
+				  ? "losetup --set-capacity"
+				  : "rescan-scsi-bus.sh --resize, then multipathd resize map");
+}
