@@ -6,21 +6,25 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/fork.h"
+#include "lab/array.h"
 #include "lab/guest.h"
 #include "lab/internal.h"
 #include "lab/process.h"
 
 enum { START_TIMEOUT_MS = 20000, ADMIN_TIMEOUT_MS = 10000, KILL_TIMEOUT_MS = 10000, POLL_MS = 50 };
 
-static struct vrms_lab_path record_path(const struct vrms_lab *lab)
+static struct vrms_lab_path record_path(const struct vrms_lab *lab, const char *daemon)
 {
-	return vrms_lab_path(lab, "run/tgtd.json");
+	return vrms_lab_path(lab, "run/%s.json", daemon);
 }
 
 static struct vrms_lab_path socket_setting(const struct vrms_lab *lab)
@@ -145,14 +149,9 @@ static int run_admin(const struct vrms_lab *lab, const char *const *argv, struct
 }
 
 /* In the daemon to be.  It keeps no descriptor and no terminal of the one who starts it. */
-static void become_tgtd(const struct vrms_lab *lab)
+static void become_daemon(const struct vrms_lab *lab, const char *daemon)
 {
-	const char *argv[] = {"tgtd", "-f",      "-C",
-			      "0",    "--iscsi", "portal=" VRMS_LAB_ISCSI_PORTAL ":3260",
-			      NULL};
-	struct vrms_lab_path socket = socket_setting(lab);
-	char *envp[] = {(char *)"PATH=" VRMS_LAB_PROGRAM_PATH, socket.text, NULL};
-	struct vrms_lab_path log = vrms_lab_path(lab, "log/tgtd.log");
+	struct vrms_lab_path log = vrms_lab_path(lab, "log/%s.log", daemon);
 	struct vrms_lab_process self;
 	int network = open(vrms_lab_path(lab, "run/switch.net").text, O_RDONLY | O_CLOEXEC);
 	int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -164,12 +163,41 @@ static void become_tgtd(const struct vrms_lab *lab)
 	setsid();
 	/* Recorded first: whoever takes the lab down finds this process. */
 	if (vrms_lab_process_read(getpid(), &self) == 0 &&
-	    vrms_lab_process_save(record_path(lab).text, &self, NULL) == 0 &&
+	    vrms_lab_process_save(record_path(lab, daemon).text, &self, NULL) == 0 &&
 	    setns(network, CLONE_NEWNET) == 0 && dup2(input, STDIN_FILENO) >= 0 &&
 	    dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0 &&
 	    chdir("/") == 0) {
-		execvpe(argv[0], (char *const *)argv, envp);
+		return;
 	}
+	_exit(EXIT_FAILURE);
+}
+
+static void become_tgtd(const struct vrms_lab *lab)
+{
+	char portal[64];
+	const char *argv[] = {"tgtd", "-f", "-C", "0", "--iscsi", portal, NULL};
+	struct vrms_lab_path socket = socket_setting(lab);
+	char *envp[] = {(char *)"PATH=" VRMS_LAB_PROGRAM_PATH, socket.text, NULL};
+
+	snprintf(portal, sizeof(portal), "portal=" VRMS_LAB_ISCSI_PORTAL ":%d", VRMS_LAB_TGT_PORT);
+	become_daemon(lab, "tgtd");
+	execvpe(argv[0], (char *const *)argv, envp);
+	_exit(EXIT_FAILURE);
+}
+
+static void become_controller(const struct vrms_lab *lab, struct vrms_lab_array *array, int ready)
+{
+	struct rlimit files;
+
+	become_daemon(lab, "array");
+	prctl(PR_SET_NAME, "vrms-lab-array");
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0) { /* two for each session */
+		files.rlim_cur = files.rlim_max;
+		setrlimit(RLIMIT_NOFILE, &files);
+	}
+	ready = dup2(ready, STDERR_FILENO + 1);
+	closefrom(STDERR_FILENO + 2);
+	fprintf(stderr, "%s\n", strerror(-vrms_lab_array_serve(array, ready)));
 	_exit(EXIT_FAILURE);
 }
 
@@ -190,6 +218,21 @@ static int wait_until_it_answers(const struct vrms_lab *lab, struct vrms_error *
 	return 0;
 }
 
+/* operation: "new" or "delete". */
+static int change_lun(const struct vrms_lab *lab, const char *operation, int lun,
+		      struct vrms_error *error)
+{
+	struct vrms_lab_path path = lun_path(lab, lun);
+	const char *backing = strcmp(operation, "new") == 0 ? "-b" : NULL;
+	char number[12];
+	const char *unit[] = {"tgtadm",      "-C",    "0",       "--lld", "iscsi", "--mode",
+			      "logicalunit", "--op",  operation, "--tid", "1",     "--lun",
+			      number,        backing, path.text, NULL};
+
+	snprintf(number, sizeof(number), "%d", lun);
+	return run_admin(lab, unit, error);
+}
+
 static int serve_luns(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	char target[VRMS_LAB_NAME_MAX + 32];
@@ -203,19 +246,12 @@ static int serve_luns(const struct vrms_lab *lab, struct vrms_error *error)
 
 	rc = rc < 0 ? rc : run_admin(lab, bind, error);
 	for (int lun = 1; rc == 0 && lun <= VRMS_LAB_LUNS; lun++) {
-		struct vrms_lab_path path = lun_path(lab, lun);
-		char number[8];
-		const char *unit[] = {"tgtadm",      "-C",   "0",       "--lld", "iscsi", "--mode",
-				      "logicalunit", "--op", "new",     "--tid", "1",     "--lun",
-				      number,        "-b",   path.text, NULL};
-
-		snprintf(number, sizeof(number), "%d", lun);
-		rc = run_admin(lab, unit, error);
+		rc = change_lun(lab, "new", lun, error);
 	}
 	return rc;
 }
 
-int vrms_lab_iscsi_start(const struct vrms_lab *lab, struct vrms_error *error)
+static int start_tgtd(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	int rc = make_luns(lab, error);
 
@@ -235,14 +271,91 @@ int vrms_lab_iscsi_start(const struct vrms_lab *lab, struct vrms_error *error)
 	return rc < 0 ? rc : serve_luns(lab, error);
 }
 
-int vrms_lab_iscsi_stop(const struct vrms_lab *lab, struct vrms_error *error)
+static bool is_running(const struct vrms_lab *lab, const char *daemon)
 {
 	struct vrms_lab_process record;
-	int rc = vrms_lab_process_load(record_path(lab).text, &record, NULL);
+	int fd VRMS_CLEANUP(vrms_closep) =
+	    vrms_lab_process_load(record_path(lab, daemon).text, &record, NULL) == 0
+		? vrms_lab_process_open(&record)
+		: -1;
+
+	return fd >= 0;
+}
+
+static int start_controller(const struct vrms_lab *lab, struct vrms_lab_array *array,
+			    struct vrms_error *error)
+{
+	int ready VRMS_CLEANUP(vrms_closep) = -1;
+	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &ready, error);
+	char byte;
+
+	if (pid < 0) {
+		return pid;
+	}
+	if (pid == 0) {
+		become_controller(lab, array, ready);
+	}
+	waitpid(pid, NULL, 0);
+	return read(ready, &byte, 1) == 1
+		   ? 0
+		   : vrms_error_set(error, -EIO, "the array does not start; see %s",
+				    vrms_lab_path(lab, "log/array.log").text);
+}
+
+/* tgt deletes no LUN while a command is under way. */
+static int forget_keys(const struct vrms_lab *lab, int lun, struct vrms_error *error)
+{
+	int rc = change_lun(lab, "delete", lun, error);
+
+	for (int ms = 0; rc == -EIO && ms < ADMIN_TIMEOUT_MS; ms += POLL_MS) {
+		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+		rc = change_lun(lab, "delete", lun, error);
+	}
+	return rc < 0 ? rc : change_lun(lab, "new", lun, error);
+}
+
+int vrms_lab_iscsi_start(const struct vrms_lab *lab, struct vrms_error *error)
+{
+	struct vrms_lab_array *array = NULL;
+	bool has_memory = is_running(lab, "tgtd");
+
+	if (has_memory && is_running(lab, "array")) {
+		return 0;
+	}
+	int rc = vrms_lab_array_map(lab, &array, error);
+	rc = rc < 0 ? rc : vrms_lab_iscsi_power_off(lab, error);
+	rc = rc < 0 || has_memory ? rc : start_tgtd(lab, error);
+	for (int lun = 1; rc == 0 && lun <= VRMS_LAB_LUNS; lun++) {
+		array->luns[lun].has_base = false;
+		if (!has_memory) {
+			array->luns[lun].is_persistent = false;
+		} else if (!array->luns[lun].is_persistent) {
+			rc = forget_keys(lab, lun, error);
+		}
+	}
+	return rc < 0 ? rc : start_controller(lab, array, error);
+}
+
+static int end_daemon(const struct vrms_lab *lab, const char *daemon, struct vrms_error *error)
+{
+	struct vrms_lab_process record;
+	int rc = vrms_lab_process_load(record_path(lab, daemon).text, &record, NULL);
 
 	if (rc < 0) {
 		return 0;
 	}
 	rc = vrms_lab_process_kill(&record, KILL_TIMEOUT_MS, error);
-	return rc < 0 ? vrms_error_wrap(error, rc, "tgtd") : 0;
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s", daemon) : 0;
+}
+
+int vrms_lab_iscsi_power_off(const struct vrms_lab *lab, struct vrms_error *error)
+{
+	return end_daemon(lab, "array", error);
+}
+
+int vrms_lab_iscsi_stop(const struct vrms_lab *lab, struct vrms_error *error)
+{
+	int rc = vrms_lab_iscsi_power_off(lab, error);
+
+	return rc < 0 ? rc : end_daemon(lab, "tgtd", error);
 }

@@ -14,8 +14,13 @@ enum { VRMS_LAB_LUNS = 8, VRMS_LAB_LUNS_TEXT_SIZE = 1024 };
 
 #define VRMS_LAB_ISCSI_PORTAL "10.77.2.254"
 
-/* Makes the LUNs that are not there yet, starts tgtd and returns when it serves them. */
+/* Makes the LUNs that are not there yet, starts tgtd and its controller (array.h) unless they run,
+ * and returns when they serve.  After a power loss, LUNs without APTPL have forgotten their keys.
+ */
 VRMS_MUST_CHECK int vrms_lab_iscsi_start(const struct vrms_lab *lab, struct vrms_error *error);
+
+/* Ends the controller alone. */
+VRMS_MUST_CHECK int vrms_lab_iscsi_power_off(const struct vrms_lab *lab, struct vrms_error *error);
 
 /* Ends it; its absence is success. */
 VRMS_MUST_CHECK int vrms_lab_iscsi_stop(const struct vrms_lab *lab, struct vrms_error *error);

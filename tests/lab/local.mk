@@ -22,6 +22,7 @@ LAB_TESTS += \
 	tests/lab/pill.sh \
 	tests/lab/down.sh \
 	tests/lab/locks.sh \
+	tests/lab/array.sh \
 	tests/lab/scsi.sh \
 	tests/lab/fence-libvirt.sh \
 	tests/lab/tuning.sh
@@ -33,6 +34,7 @@ LAB_ALONE = tests/lab/tuning.sh
 
 # What measures for minutes; run by hand: "make check-lab-more".
 LAB_MORE_TESTS = \
+	tests/lab/array-cluster.sh \
 	tests/lab/calibrate.sh \
 	tests/lab/status.sh \
 	tests/lab/lifetime.sh \
