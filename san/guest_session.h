@@ -35,6 +35,8 @@ enum vrms_guest_state {
 typedef int vrms_guest_send(struct iscsi_context *iscsi, int lun, struct scsi_task *task,
 			    iscsi_command_cb done, struct iscsi_data *data, void *context);
 
+TAILQ_HEAD(vrms_guest_commands, vrms_guest_command);
+
 struct vrms_guest_session {
 	/* Set by the caller; the rest zeroed. */
 	struct iscsi_context *iscsi;
@@ -52,7 +54,7 @@ struct vrms_guest_session {
 	int64_t waiting_ms;  /* since when; 0: nothing is waited for */
 	const char *cause;   /* of that wait */
 	unsigned busy_count; /* answers in a row that asked to come again */
-	TAILQ_HEAD(, vrms_guest_command) held;
+	struct vrms_guest_commands held;
 };
 
 /* Milliseconds of the monotonic clock. */

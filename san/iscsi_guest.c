@@ -31,7 +31,8 @@ struct connected {
 	uint32_t isid[2];
 	LIST_ENTRY(connected) link;
 };
-static LIST_HEAD(, connected) sessions;
+LIST_HEAD(all_connected, connected);
+static struct all_connected sessions;
 static pthread_mutex_t sessions_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* Those that every read and write needs. */

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -72,7 +73,7 @@ static bool is_wanted(struct keeper *keeper, bool is_urgent)
 
 struct round {
 	struct keeper *keeper;
-	bool is_lost[VRMS_SAN_LUNS_MAX];
+	atomic_bool is_lost;
 };
 
 static int look_at_one(const struct vrms_san *san, size_t index, void *round_,
@@ -93,7 +94,9 @@ static int look_at_one(const struct vrms_san *san, size_t index, void *round_,
 	} else if (!vrms_pr_view_has(&view, san->node->key)) {
 		enum vrms_san_mark mark = vrms_san_mark_read(san, index).mark;
 
-		round->is_lost[index] = mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_WITNESSED;
+		if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_WITNESSED) {
+			round->is_lost = true;
+		}
 	}
 	return rc;
 }
@@ -116,7 +119,7 @@ static int keep_once(struct keeper *keeper, struct vrms_error *error)
 {
 	struct round round = {.keeper = keeper};
 	int rc = vrms_san_each(&keeper->san, look_at_one, &round, error);
-	bool is_lost = memchr(round.is_lost, true, sizeof(round.is_lost)) != NULL;
+	bool is_lost = round.is_lost;
 
 	if (!is_wanted(keeper, is_lost)) {
 		return -ECANCELED;

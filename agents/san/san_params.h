@@ -42,7 +42,7 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 		.shortdesc = "Initiator names",                                                    \
 		.longdesc =                                                                        \
 		    "%n is the name of a node, %c of the cluster. The target has to let them in, " \
-		    "and should let in each of them with .witness appended, too.", \
+		    "and should let in each of them with .witness appended, too.",                 \
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "cluster",                                                                 \
@@ -50,7 +50,7 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 		.offset = VRMS_PARAM_FIELD(structure, prefix cluster, const char *),               \
 		.advanced = true,                                                                  \
 		.shortdesc = "Cluster name that the keys are made of",                             \
-		.longdesc = "The default is totem.cluster_name of corosync.",             \
+		.longdesc = "The default is totem.cluster_name of corosync.",                      \
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "nodes",                                                                   \
@@ -89,8 +89,8 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 		.shortdesc = "Longest wait for a portal",                                          \
 		.longdesc =                                                                        \
 		    "A portal that does not answer one login or command for this long is given "   \
-		    "up; the next one of the LUN is tried. After the last one all are asked " \
-		    "again, with more time, for as long as the action may take.",                                       \
+		    "up; the next one of the LUN is tried. After the last one all are asked "      \
+		    "again, with more time, for as long as the action may take.",                  \
 	}
 
 #endif

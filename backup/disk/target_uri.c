@@ -51,7 +51,7 @@ int vrms_target_uri_open(const char *uri, uint64_t bytes, struct vrms_target *re
 	const char *const argv[] = {
 	    "qemu-nbd", "--persistent", "--shared=8", "--format=raw", "--cache=none", uri, NULL};
 	struct uri_target *target = calloc(1, sizeof(*target));
-	struct vrms_keyed keyed;
+	struct vrms_keyed keyed = {0};
 	int rc;
 
 	if (target == NULL) {
