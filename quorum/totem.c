@@ -18,6 +18,9 @@
 /* Only where the admin has set it; and what stands in its place now. */
 #define KEY_KEPT_CONSENSUS "vrms.totem.consensus"
 #define KEY_SET_CONSENSUS  "vrms.totem.consensus_set"
+/* The last two values that vrmsd gave totem.token, written before it: any other is the admin's. */
+#define KEY_SET_TOKEN        "vrms.totem.token_set"
+#define KEY_SET_TOKEN_BEFORE "vrms.totem.token_set_before"
 /* A number that lives as long as this corosync. */
 #define KEY_LIFE "vrms.life"
 
@@ -61,17 +64,6 @@ int vrms_totem_read(cmap_handle_t cmap, int64_t *ret_token_ms, struct vrms_error
 	return rc;
 }
 
-int vrms_totem_configured(cmap_handle_t cmap, int64_t *ret_token_ms, struct vrms_error *error)
-{
-	uint32_t value;
-
-	if (cmap_get_uint32(cmap, KEY_KEPT, &value) == CS_OK) {
-		*ret_token_ms = value;
-		return 0;
-	}
-	return vrms_totem_read(cmap, ret_token_ms, error);
-}
-
 static int set(cmap_handle_t cmap, const char *key, uint32_t value, struct vrms_error *error)
 {
 	return check(cmap_set_uint32(cmap, key, value), "set", key, error);
@@ -82,6 +74,36 @@ static uint32_t get_or_zero(cmap_handle_t cmap, const char *key)
 	uint32_t value;
 
 	return cmap_get_uint32(cmap, key, &value) == CS_OK ? value : 0;
+}
+
+/* The admin has set a token, and no vrmsd has seen that: it hung, or died in that moment. */
+static bool is_overruled(cmap_handle_t cmap)
+{
+	uint32_t token, ours, before;
+
+	return cmap_get_uint32(cmap, KEY_TOKEN, &token) == CS_OK &&
+	       cmap_get_uint32(cmap, KEY_SET_TOKEN, &ours) == CS_OK &&
+	       cmap_get_uint32(cmap, KEY_SET_TOKEN_BEFORE, &before) == CS_OK && token != ours &&
+	       token != before;
+}
+
+static int set_token(cmap_handle_t cmap, uint32_t token, struct vrms_error *error)
+{
+	int rc = set(cmap, KEY_SET_TOKEN_BEFORE, get_or_zero(cmap, KEY_TOKEN), error);
+
+	rc = rc != 0 ? rc : set(cmap, KEY_SET_TOKEN, token, error);
+	return rc != 0 ? rc : set(cmap, KEY_TOKEN, token, error);
+}
+
+int vrms_totem_configured(cmap_handle_t cmap, int64_t *ret_token_ms, struct vrms_error *error)
+{
+	uint32_t value;
+
+	if (cmap_get_uint32(cmap, KEY_KEPT, &value) == CS_OK) {
+		*ret_token_ms = value;
+		return 0;
+	}
+	return vrms_totem_read(cmap, ret_token_ms, error);
 }
 
 int64_t vrms_totem_consensus_ms(cmap_handle_t cmap)
@@ -147,6 +169,8 @@ void vrms_totem_forget(cmap_handle_t cmap)
 	cmap_delete(cmap, KEY_KEPT);
 	cmap_delete(cmap, KEY_KEPT_TOKEN);
 	cmap_delete(cmap, KEY_KEPT_COEFFICIENT);
+	cmap_delete(cmap, KEY_SET_TOKEN);
+	cmap_delete(cmap, KEY_SET_TOKEN_BEFORE);
 }
 
 uint64_t vrms_totem_life(cmap_handle_t cmap)
@@ -174,7 +198,7 @@ static int put_back(cmap_handle_t cmap, struct vrms_error *error)
 		return 0; /* nothing was ever changed */
 	}
 	/* First by value, so that corosync takes it up; then as it was, when it was absent. */
-	int rc = set(cmap, KEY_TOKEN, token != 0 ? token : TOKEN_DEFAULT, error);
+	int rc = set_token(cmap, token != 0 ? token : TOKEN_DEFAULT, error);
 
 	rc = rc != 0 ? rc
 		     : set(cmap, KEY_COEFFICIENT,
@@ -208,7 +232,7 @@ int vrms_totem_apply(cmap_handle_t cmap, int64_t token_ms, struct vrms_error *er
 		return put_back(cmap, error);
 	}
 	rc = keep(cmap, error);
-	rc = rc != 0 ? rc : set(cmap, KEY_TOKEN, (uint32_t)token_ms, error);
+	rc = rc != 0 ? rc : set_token(cmap, (uint32_t)token_ms, error);
 	rc = rc != 0 ? rc : set(cmap, KEY_COEFFICIENT, 0, error);
 	return rc != 0 ? rc : follow_consensus(cmap, token_ms, error);
 }
@@ -221,6 +245,9 @@ int vrms_totem_restore(int64_t step_ms, struct vrms_error *error)
 
 	if (rc < 0) {
 		return rc;
+	}
+	if (is_overruled(cmap)) {
+		vrms_totem_forget(cmap);
 	}
 	rc = vrms_totem_configured(cmap, &configured_ms, error);
 	rc = rc != 0 ? rc : vrms_totem_read(cmap, &token_ms, error);

@@ -64,7 +64,7 @@ static int check_definition(struct vrms_vm *vm, const char *text, struct vrms_er
 		return rc;
 	}
 	if (vm->xml != NULL && strcmp(xml->name, vm->xml->name) != 0) {
-		return vrms_error_set(error, -EINVAL, "it is of \"%s\", and \"%s\" runs",
+		return vrms_error_set(error, -EINVAL, "the file describes \"%s\", and \"%s\" runs",
 				      vm->xml->name, xml->name);
 	}
 	return vm->config->config == NULL ? -EINVAL : 0;

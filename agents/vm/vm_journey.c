@@ -269,8 +269,9 @@ static int end_in_time(struct vrms_journey *journey, struct vrms_error *error)
 
 	if (rc == -EINPROGRESS) {
 		return vrms_error_set(error, -ETIMEDOUT,
-				      is_aborted ? "aborted, but it has not ended"
-						 : "it neither ended nor could be aborted");
+				      is_aborted
+					  ? "aborted, but it has not ended"
+					  : "the migration neither ended nor could be aborted");
 	}
 	if (rc < 0 && !journey->is_post_copy) {
 		return vrms_error_set(error, -ETIMEDOUT, "not done after %lld s, aborted",

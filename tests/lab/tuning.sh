@@ -89,6 +89,13 @@ without_quorum() {
 	wait_until 60 "together again" are_together
 	becomes_short
 }
+admins_word() {
+	in_node node3 pkill -STOP -o -x vrmsd
+	in_node node3 corosync-cmapctl -s totem.token u32 5000
+	in_node node3 pkill -KILL -o -x vrmsd
+	wait_until 30 "the guardian of node3 is gone" has_no_vrmsd node3
+	same "the token" "totem.token (u32) = 5000" "$(in_node node3 corosync-cmapctl -g totem.token)"
+}
 has_no_corosync() { ! in_node "$1" pgrep -x corosync >/dev/null; }
 restarted_corosync() {
 	local pid
@@ -152,4 +159,5 @@ run_case leaving "a daemon that leaves, and a node without one"
 run_case crashing "a daemon that is killed: its guardian puts the token back"
 run_case restarted_corosync "corosync is restarted under vrmsd"
 run_case without_quorum "without quorum every node has the configured token"
+run_case admins_word "a token that the admin has set outlives a daemon that never saw it"
 finish
