@@ -13,6 +13,7 @@ enum {
 	EARN_FACTOR = 1000,
 	DAY_MS = 86400000,
 	PAUSE_DAYS = 28,
+	BOOT_PAUSE_US_MIN = 1000000,
 };
 
 static const double loss_factor = 2.0;
@@ -432,6 +433,10 @@ static void absorb_sample(struct vrms_tuner *tuner, const struct vrms_tuner_even
 
 	assert((unsigned)event->source < VRMS_TUNER_SOURCE_COUNT);
 	if (event->now_ms - tuner->born_ms < tuner->config.settle_ms) {
+		if (event->source == VRMS_TUNER_SCHEDULING &&
+		    event->value_us >= BOOT_PAUSE_US_MIN) {
+			remember_pause(tuner, event->now_ms, event->value_us);
+		}
 		return;
 	}
 	if (source->first_ms < 0 || event->now_ms - source->last_ms > tuner->config.stale_ms) {

@@ -34,7 +34,8 @@
  * rate(x) of that source is its tail's at x - sampling_us, and its longest stall is taken for that
  * much longer.
  *
- * Not counted is what is measured in the first settle_ms: a host that boots.
+ * Not counted is what is measured in the first settle_ms: a host that boots.  A pause of a second
+ * or more is remembered all the same.
  *
  * The start.  Minutes of measurements cannot vouch for ten years.  loss_per_year is
  * therefore earned: the tuner starts with loss_start_per_year (default: one

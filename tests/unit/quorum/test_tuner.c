@@ -362,6 +362,19 @@ START_TEST(what_a_booting_host_measures_does_not_count)
 }
 END_TEST
 
+START_TEST(a_long_pause_right_after_the_start_is_remembered)
+{
+	struct vrms_tuner_config patient = config;
+
+	patient.settle_ms = 15000;
+	struct vrms_tuner *tuner VRMS_CLEANUP(vrms_tuner_freep) = vrms_tuner_new(&patient);
+	int64_t now_ms = 15000;
+
+	sample(tuner, 0, VRMS_TUNER_SCHEDULING, 2000000);
+	ck_assert_int_ge(quiet(tuner, &now_ms, 600).token_ms, 1100);
+}
+END_TEST
+
 START_TEST(slow_answers_are_evidence_and_no_model)
 {
 	struct vrms_tuner *tuner VRMS_CLEANUP(vrms_tuner_freep) = vrms_tuner_new(&config);
@@ -504,5 +517,6 @@ UNIT_MAIN("quorum_tuner", nothing_is_shortened_before_it_is_warm,
 	  the_estimate_knows_what_the_thread_sleeps_through, the_token_outlives_a_dead_link,
 	  the_links_latency_counts_although_it_need_not_be_there,
 	  under_the_second_opinion_the_token_may_be_shorter,
-	  what_a_booting_host_measures_does_not_count, slow_answers_are_evidence_and_no_model,
+	  what_a_booting_host_measures_does_not_count,
+	  a_long_pause_right_after_the_start_is_remembered, slow_answers_are_evidence_and_no_model,
 	  a_long_way_round_is_added_to_every_stall, random_histories_keep_the_rules)
