@@ -94,7 +94,9 @@ static void *show(void *argument)
 		pthread_cond_timedwait(&line.wake, &line.lock, &until);
 		done_bytes = atomic_load(&line.done_bytes);
 		total_bytes = atomic_load(&line.total_bytes);
-		if (!line.is_ending && done_bytes > 0 && done_bytes != total_bytes) {
+		if (done_bytes == total_bytes) {
+			clear();
+		} else if (!line.is_ending && done_bytes > 0) {
 			vrms_progress_print(done_bytes, total_bytes,
 					    vrms_clock_now_ms(vrms_clock_system()) - start_ms,
 					    text);

@@ -17,6 +17,7 @@
 #include "backup/disk/space.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/progress.h"
 
 enum { LOOK_MS = 200 };
 
@@ -247,14 +248,20 @@ static int wait_copied(struct boot *boot, const char *disk, struct vrms_error *e
 	uint64_t left = 1;
 	int rc = vrms_live_pull_left(boot->live, disk, &left, error);
 
+	vrms_progress_expect(left);
 	while (rc == 0 && left > 0) {
+		uint64_t before = left;
+
 		if (atomic_load(boot->cli->stop)) {
 			printf("%s: QEMU goes on copying\n", disk);
 			return 0;
 		}
 		vrms_clock_sleep_ms(vrms_clock_system(), LOOK_MS);
 		rc = vrms_live_pull_left(boot->live, disk, &left, error);
+		vrms_progress_expect(left > before ? left - before : 0);
+		vrms_progress_add(left < before ? before - left : 0);
 	}
+	vrms_progress_clear();
 	if (rc == 0) {
 		printf("%s: copied after %.1f s\n", disk, seconds_since(boot->start_ms));
 		fflush(stdout);

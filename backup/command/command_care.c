@@ -16,6 +16,7 @@
 #include "backup/repository/status_record.h"
 #include "backup/repository/sweep.h"
 #include "backup/repository/verify.h"
+#include "common/progress.h"
 
 enum { THREADS = 2 };
 
@@ -241,6 +242,7 @@ static int sweep(const struct vrms_cli *cli, struct vrms_repository *repository,
 	char freed[16], live[16];
 	int rc = vrms_sweep_run(&sweep, &result, error);
 
+	vrms_progress_clear();
 	if (rc < 0) {
 		return rc;
 	}

@@ -144,7 +144,7 @@ int vrms_command_copy(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_open_second(cli, VRMS_LOCK_WRITER, "a copy", &to, error);
 	}
 	if (rc == 0) {
-		rc = vrms_fetched_read(to.repository, &fetched, error);
+		rc = vrms_fetched_read(to.repository, cli->repository, &fetched, error);
 	}
 	if (rc < 0) {
 		return rc;

@@ -125,6 +125,7 @@ static void note(struct run *run, bool is_passed, const char *text)
 	run->trial.took_ms = vrms_clock_now_ms(vrms_clock_system()) - run->start_ms;
 	snprintf(run->trial.text, sizeof(run->trial.text), "%.*s", (int)sizeof(run->trial.text) - 1,
 		 text);
+	vrms_utf8_mend(run->trial.text);
 }
 
 /* Looks once; true when the trial is decided.  A text that is wanted must come, also with an

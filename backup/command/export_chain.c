@@ -37,17 +37,13 @@ static bool is_wanted(const struct vrms_cli *cli, const char *disk)
 	return cli->disks.count == 0;
 }
 
-/* "VM-DISK-7.qcow2"; a '/' would leave the folder. */
-static int image_name(const struct vrms_point *point, const char *part, char **ret_name,
-		      struct vrms_error *error)
+/* "DIR/VM-DISK-7.qcow2"; NULL: out of memory. */
+static char *image_path(const struct chain *chain, size_t i, const char *part)
 {
-	if (asprintf(ret_name, "%s-%s-%" PRIu64 ".qcow2", point->vm, part, point->sequence) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	for (char *at = *ret_name; *at != '\0'; at++) {
-		*at = *at == '/' ? '_' : *at;
-	}
-	return 0;
+	char ending[32];
+
+	snprintf(ending, sizeof(ending), "-%" PRIu64 ".qcow2", chain->points[i].sequence);
+	return vrms_point_part_path(chain->cli->output, chain->points[i].vm, part, ending);
 }
 
 /* base: the same disk one point before, in the image `below`; NULL: none. */
@@ -81,25 +77,16 @@ static int export_part(const struct chain *chain, size_t i, const struct vrms_po
 {
 	const struct vrms_point_part *base =
 	    i > 0 ? vrms_point_find(&chain->points[i - 1], part->name) : NULL;
-	char *name VRMS_CLEANUP(vrms_freep) = NULL;
+	char *path VRMS_CLEANUP(vrms_freep) = image_path(chain, i, part->name);
 	char *below VRMS_CLEANUP(vrms_freep) = NULL;
-	char *path VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_qcow2 image = {.bytes = part->bytes, .is_overwriting = chain->cli->overwrite};
-	int rc = image_name(&chain->points[i], part->name, &name, error);
+	struct vrms_qcow2 image = {path, part->bytes, chain->cli->overwrite, NULL};
 
 	base = base != NULL && base->is_disk ? base : NULL;
-	if (rc == 0 && base != NULL) {
-		rc = image_name(&chain->points[i - 1], part->name, &below, error);
-	}
-	if (rc < 0) {
-		return rc;
-	}
-	if (asprintf(&path, "%s/%s", chain->cli->output, name) < 0) {
-		path = NULL;
+	below = base != NULL ? image_path(chain, i - 1, part->name) : NULL;
+	if (path == NULL || (base != NULL && below == NULL)) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	image.path = path;
-	image.below = below;
+	image.below = below != NULL ? strrchr(below, '/') + 1 : NULL;
 	return export_disk(chain, part, base, &image, error);
 }
 
@@ -108,14 +95,11 @@ static int export_file(const struct chain *chain, const struct vrms_point_part *
 		       struct vrms_error *error)
 {
 	uint8_t *data VRMS_CLEANUP(vrms_freep) = NULL;
-	char *path VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_restore_read(chain->repository, part, &data, error);
+	char *path VRMS_CLEANUP(vrms_freep) =
+	    vrms_point_part_path(chain->cli->output, chain->points[0].vm, part->name, "");
+	int rc = path != NULL ? vrms_restore_read(chain->repository, part, &data, error)
+			      : vrms_error_set(error, -ENOMEM, "out of memory");
 
-	if (rc == 0 &&
-	    asprintf(&path, "%s/%s-%s", chain->cli->output, chain->points[0].vm, part->name) < 0) {
-		path = NULL;
-		rc = vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	return rc < 0 ? rc : vrms_file_write(path, data, part->bytes, 0600, error);
 }
 

@@ -120,18 +120,13 @@ static int default_path(const struct vrms_restore_request *request,
 			const struct vrms_point_part *part, char **ret_path)
 {
 	const char *vm = request->cli->name != NULL ? request->cli->name : request->point->vm;
-	char *name VRMS_CLEANUP(vrms_freep) = NULL;
-	int length = asprintf(&name, "%s-%s%s%s", vm, part->name, part->is_disk ? "." : "",
-			      part->is_disk ? vrms_restore_format(request, part) : "");
+	char ending[16] = "";
 
-	if (length < 0) {
-		name = NULL;
-		return -ENOMEM;
+	if (part->is_disk) {
+		snprintf(ending, sizeof(ending), ".%s", vrms_restore_format(request, part));
 	}
-	for (char *at = name; *at != '\0'; at++) {
-		*at = *at == '/' ? '_' : *at;
-	}
-	return asprintf(ret_path, "%s/%s", request->cli->output, name) < 0 ? -ENOMEM : 0;
+	*ret_path = vrms_point_part_path(request->cli->output, vm, part->name, ending);
+	return *ret_path == NULL ? -ENOMEM : 0;
 }
 
 static bool is_vms_own(const struct vrms_domain_xml *vm, const char *path)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "backup/disk/restore.h"
+#include "common/progress.h"
 
 struct changes {
 	const struct vrms_restore *restore;
@@ -13,11 +14,12 @@ struct changes {
 	uint64_t block_bytes;
 	uint8_t *block;
 	struct vrms_error *error;
+	uint64_t passed_bytes; /* of the disk */
 };
 
 static int write_change(void *context, const struct vrms_tree_change *change)
 {
-	const struct changes *changes = context;
+	struct changes *changes = context;
 	const struct vrms_restore *restore = changes->restore;
 	const struct vrms_target *target = restore->target;
 	uint64_t offset = change->block * changes->block_bytes;
@@ -35,6 +37,8 @@ static int write_change(void *context, const struct vrms_tree_change *change)
 	if (offset >= restore->part->bytes) { /* the disk became shorter */
 		return 0;
 	}
+	vrms_progress_add(offset - changes->passed_bytes);
+	changes->passed_bytes = offset;
 	if (size > restore->part->bytes - offset) {
 		size = restore->part->bytes - offset;
 	}
@@ -60,7 +64,7 @@ int vrms_restore_changes(const struct vrms_restore *restore, const struct vrms_p
 	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
 	uint64_t block_bytes = vrms_repository_config(restore->repository)->block_bytes;
 	uint8_t *block VRMS_CLEANUP(vrms_freep) = malloc(block_bytes);
-	struct changes changes = {restore, NULL, block_bytes, block, error};
+	struct changes changes = {restore, NULL, block_bytes, block, error, 0};
 	int rc = block == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
 
 	if (rc == 0) {
@@ -74,7 +78,10 @@ int vrms_restore_changes(const struct vrms_restore *restore, const struct vrms_p
 	}
 	if (rc == 0) {
 		changes.reader = reader;
+		vrms_progress_expect(restore->part->bytes);
 		rc = vrms_tree_diff(from, to, write_change, &changes, error);
+		vrms_progress_add(restore->part->bytes - changes.passed_bytes);
+		vrms_progress_clear();
 	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "disk '%s'", restore->part->name);

@@ -90,10 +90,10 @@ static int copy_block(const struct part *part, uint64_t number, const struct vrm
 		return vrms_error_set(part->error, -ECANCELED, "stopped");
 	}
 	if (!vrms_name_is_zero(name)) {
+		vrms_progress_add(run->block_bytes);
 		rc = run->is_naming_alike ? vrms_session_has(run->session, name) : 0;
 		if (rc == 0) {
 			rc = vrms_block_reader_get(run->from, &want, run->block, part->error);
-			vrms_progress_add(run->block_bytes);
 			if (rc == 0) {
 				rc = vrms_session_put_raw(run->session, VRMS_PACK_DATA, run->block,
 							  run->block_bytes, &there, part->error);
@@ -111,17 +111,34 @@ static int copy_change(void *context, const struct vrms_tree_change *change)
 	return copy_block(context, change->block, &change->to);
 }
 
-static int copy_all(const struct part *part, struct vrms_tree_cursor *cursor)
+static int expect_change(void *context, const struct vrms_tree_change *change)
+{
+	const struct part *part = context;
+
+	vrms_progress_expect(vrms_name_is_zero(&change->to) ? 0 : part->run->block_bytes);
+	return 0;
+}
+
+/* Each block that differs from the point before; without one, each that holds data. */
+static int each_change(struct part *part, struct vrms_tree_cursor *before,
+		       struct vrms_tree_cursor *cursor,
+		       int (*seen)(void *context, const struct vrms_tree_change *change))
 {
 	const struct vrms_name *names = NULL;
 	int rc = 0;
 
+	if (before != NULL) {
+		return vrms_tree_diff(before, cursor, seen, part, part->error);
+	}
 	for (uint64_t i = 0; i < part->from->tree.block_count && rc == 0; i++) {
 		if (i % VRMS_TREE_FAN == 0) {
 			rc = vrms_tree_cursor_leaf(cursor, i / VRMS_TREE_FAN, &names, part->error);
 		}
 		if (rc == 0 && !vrms_name_is_zero(&names[i % VRMS_TREE_FAN])) {
-			rc = copy_block(part, i, &names[i % VRMS_TREE_FAN]);
+			struct vrms_tree_change change = {.block = i,
+							  .to = names[i % VRMS_TREE_FAN]};
+
+			rc = seen(part, &change);
 		}
 	}
 	return rc;
@@ -171,8 +188,10 @@ static int copy_part(struct run *run, const struct vrms_point_part *from,
 		rc = vrms_tree_cursor_new(run->from, here, &before, error);
 	}
 	if (rc == 0) {
-		rc = has_base ? vrms_tree_diff(before, cursor, copy_change, &part, error)
-			      : copy_all(&part, cursor);
+		rc = each_change(&part, before, cursor, expect_change);
+	}
+	if (rc == 0) {
+		rc = each_change(&part, before, cursor, copy_change);
 	}
 	if (rc == 0) {
 		rc = vrms_tree_builder_finish(builder, &to->tree, error);
@@ -267,8 +286,11 @@ static int look_there(struct run *run, const struct vrms_point *point, const cha
 	if (!run->copy->is_asked && vrms_fetched_has(run->copy->fetched, origin)) {
 		return DROPPED;
 	}
-	*ret_sequence =
-	    namesake == NULL && point->sequence > run->renumbered_max ? point->sequence : 0;
+	/* A source that names the last number would leave none for later points. */
+	*ret_sequence = namesake == NULL && point->sequence > run->renumbered_max &&
+				point->sequence < VRMS_SEQUENCE_MAX / 2
+			    ? point->sequence
+			    : 0;
 	return ABSENT;
 }
 

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "backup/repository/document.h"
+#include "common/utf8.h"
 
 /* A loss is told for a week; what the source has not had for a year is forgotten. */
 enum { TOLD_S = 7 * 86400, KEPT_S = 366 * 86400, MOST_MIN = 3 };
@@ -16,8 +17,9 @@ enum { TOLD_S = 7 * 86400, KEPT_S = 366 * 86400, MOST_MIN = 3 };
 static const char path[] = "fetched";
 
 struct vrms_fetched {
-	/* Origin -> {from, vm, number: at the source, seen_s: when it was last there}. */
+	/* Origin -> {from, place, vm, number: at the source, seen_s: when it was last there}. */
 	json_t *rows;
+	const char *place;
 	int64_t last_s; /* seen_s of the run before this one */
 };
 
@@ -41,8 +43,8 @@ static const char *text(const json_t *row, const char *name)
 	return value != NULL ? value : "";
 }
 
-int vrms_fetched_read(struct vrms_repository *repository, struct vrms_fetched **ret_fetched,
-		      struct vrms_error *error)
+int vrms_fetched_read(struct vrms_repository *repository, const char *place,
+		      struct vrms_fetched **ret_fetched, struct vrms_error *error)
 {
 	struct vrms_fetched *fetched VRMS_CLEANUP(vrms_fetched_freep) = calloc(1, sizeof(*fetched));
 	const char *origin;
@@ -53,6 +55,7 @@ int vrms_fetched_read(struct vrms_repository *repository, struct vrms_fetched **
 	if (fetched == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
+	fetched->place = vrms_utf8_is(place) ? place : "?";
 	rc = vrms_document_read(vrms_repository_store(repository), path,
 				vrms_repository_master(repository), &fetched->rows, error);
 	if (rc == -ENOENT || vrms_store_is_damage(rc)) { /* the points know their origin too */
@@ -141,11 +144,18 @@ int vrms_fetched_note(struct vrms_fetched *fetched, const struct vrms_id *from, 
 
 	vrms_id_print(from, source);
 	return json_object_set_new(fetched->rows, origin,
-				   json_pack("{s:s,s:s,s:I,s:I}", "from", source, "vm", point->vm,
-					     "number", (json_int_t)point->sequence, "seen_s",
+				   json_pack("{s:s,s:s,s:s,s:I,s:I}", "from", source, "place",
+					     fetched->place, "vm", point->vm, "number",
+					     (json_int_t)point->sequence, "seen_s",
 					     (json_int_t)now_s)) == 0
 		   ? 0
 		   : -ENOMEM;
+}
+
+static bool is_from(const struct vrms_fetched *fetched, const json_t *row, const char *source)
+{
+	return strcmp(text(row, "from"), source) == 0 ||
+	       strcmp(text(row, "place"), fetched->place) == 0;
 }
 
 /* Of one VM at one source. */
@@ -166,7 +176,7 @@ static struct census count(const struct vrms_fetched *fetched, const char *sourc
 	{
 		int64_t seen_s = number(row, "seen_s"), sequence = number(row, "number");
 
-		if (strcmp(text(row, "from"), source) != 0 || strcmp(text(row, "vm"), vm) != 0) {
+		if (!is_from(fetched, row, source) || strcmp(text(row, "vm"), vm) != 0) {
 			continue;
 		}
 		if (seen_s == now_s) {
@@ -221,7 +231,7 @@ int vrms_fetched_tell_losses(const struct vrms_fetched *fetched, const struct vr
 		struct census census;
 		char line[400];
 
-		if (json_object_get(told, vm) != NULL || strcmp(text(row, "from"), source) != 0) {
+		if (json_object_get(told, vm) != NULL || !is_from(fetched, row, source)) {
 			continue;
 		}
 		json_object_set_new(told, vm, json_true());

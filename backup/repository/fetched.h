@@ -12,8 +12,10 @@
 
 struct vrms_fetched;
 
-/* The caller owns the result.  A repository that never fetched anything has an empty one. */
-VRMS_MUST_CHECK int vrms_fetched_read(struct vrms_repository *repository,
+/* The caller owns the result.  A repository that never fetched anything has an empty one.
+ * place: the folder of this run's source; borrowed.  A repository that was made anew there has
+ * another id, and has lost what the old one had. */
+VRMS_MUST_CHECK int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 				      struct vrms_fetched **ret_fetched, struct vrms_error *error);
 void vrms_fetched_free(struct vrms_fetched *fetched); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_fetched *, vrms_fetched_free);

@@ -6,6 +6,7 @@
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/file.h"
@@ -61,4 +62,41 @@ int vrms_io_sync_parent(int folder, const char *path)
 	}
 	fd = openat(folder, dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
+}
+
+int vrms_io_open_parent(int folder, const char *path, const char **ret_name)
+{
+	const char *slash = strchr(path, '/');
+	char *first VRMS_CLEANUP(vrms_freep) =
+	    slash != NULL ? strndup(path, (size_t)(slash - path)) : strdup(".");
+	int fd = first != NULL
+		     ? openat(folder, first, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+		     : -1;
+	int parent;
+
+	*ret_name = slash != NULL ? slash + 1 : path;
+	if (fd < 0 || strchr(*ret_name, '/') == NULL) {
+		return fd < 0 ? -errno : fd;
+	}
+	parent = vrms_io_open_parent(fd, *ret_name, ret_name);
+	close(fd);
+	return parent;
+}
+
+int vrms_io_open_regular(int folder, const char *path, uint64_t *ret_bytes)
+{
+	int fd = openat(folder, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	struct stat status;
+	int rc;
+
+	if (fd < 0) {
+		return errno == ELOOP || errno == ENXIO ? -EBADMSG : -errno;
+	}
+	rc = fstat(fd, &status) < 0 ? -errno : S_ISREG(status.st_mode) ? 0 : -EBADMSG;
+	if (rc < 0) {
+		close(fd);
+		return rc;
+	}
+	*ret_bytes = (uint64_t)status.st_size;
+	return fd;
 }

@@ -20,4 +20,13 @@ VRMS_MUST_CHECK int vrms_io_write(int fd, const void *buffer, size_t size, uint6
  * folder: an open one that path is relative to, or AT_FDCWD. */
 VRMS_MUST_CHECK int vrms_io_sync_parent(int folder, const char *path);
 
+/* Opens the folder that holds `path`, which is relative to `folder`, without following a symbolic
+ * link on the way.  ret_name: the last part of path.  Returns the descriptor or -errno; -ENOTDIR
+ * for a link. */
+VRMS_MUST_CHECK int vrms_io_open_parent(int folder, const char *path, const char **ret_name);
+
+/* Opens a regular file to read.  Returns the descriptor or -errno; -EBADMSG for all else that may
+ * stand under the name: a link may lead to a device, and a pipe never answers. */
+VRMS_MUST_CHECK int vrms_io_open_regular(int folder, const char *path, uint64_t *ret_bytes);
+
 #endif

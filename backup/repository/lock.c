@@ -66,7 +66,7 @@ static int start_beat(struct vrms_lock *lock, struct vrms_error *error)
 	pthread_condattr_t attributes;
 	int rc = path_of(lock, lock->name, &path);
 
-	lock->fd = rc == 0 ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+	lock->fd = rc == 0 ? open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
 	if (lock->fd < 0) {
 		return vrms_error_errno(error, rc < 0 ? rc : -errno, "lock");
 	}

@@ -23,8 +23,17 @@ static int open_locks(const char *root, char **ret_folder, DIR **ret_stream,
 		*ret_folder = NULL;
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	*ret_stream = opendir(*ret_folder);
-	return *ret_stream == NULL ? vrms_error_errno(error, -errno, "%s", *ret_folder) : 0;
+	int fd = vrms_lock_folder_open(*ret_folder, error);
+
+	if (fd < 0) {
+		return fd;
+	}
+	*ret_stream = fdopendir(fd);
+	if (*ret_stream == NULL) {
+		close(fd);
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }
 
 int vrms_lock_break_all(const char *root, struct vrms_error *error)

@@ -55,6 +55,17 @@ static int make_here(const char *path, const char *text)
 	return rc;
 }
 
+int vrms_lock_folder_open(const char *folder, struct vrms_error *error)
+{
+	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0 && errno == ENOTDIR) {
+		return vrms_error_set(error, -ENOTDIR,
+				      "%s: a symbolic link or a file, not a folder", folder);
+	}
+	return fd < 0 ? vrms_error_errno(error, -errno, "%s", folder) : fd;
+}
+
 int vrms_lock_file_make(const char *folder, const char *name, const struct vrms_lock_holder *holder,
 			struct vrms_error *error)
 {
@@ -62,14 +73,18 @@ int vrms_lock_file_make(const char *folder, const char *name, const struct vrms_
 	char *path VRMS_CLEANUP(vrms_freep) = path_of(folder, "", name);
 	char text[TEXT_BYTES + 1];
 	int rc = temporary == NULL || path == NULL ? -ENOMEM : fill(holder, text);
+	int fd VRMS_CLEANUP(vrms_closep) = vrms_lock_folder_open(folder, error);
 
+	if (fd < 0) {
+		return fd;
+	}
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "lock");
 	}
 	/* The file gets its content before its name: others never see half of it. */
-	rc = vrms_file_write(temporary, text, TEXT_BYTES, 0600, error);
+	rc = make_here(temporary, text);
 	if (rc < 0) {
-		return rc;
+		return vrms_error_errno(error, rc, "%s", temporary);
 	}
 	rc = link(temporary, path) < 0 ? -errno : 0;
 	unlink(temporary);
@@ -98,20 +113,22 @@ int vrms_lock_file_beat(int fd, const struct vrms_lock_holder *holder)
 void vrms_lock_file_remove_stale(const char *folder, const char *name,
 				 const struct vrms_lock_holder *dead)
 {
-	char *aside VRMS_CLEANUP(vrms_freep) = path_of(folder, ".stale-", name);
-	char *path VRMS_CLEANUP(vrms_freep) = path_of(folder, "", name);
+	char *path VRMS_CLEANUP(vrms_freep) = path_of(folder, ".stale-", name);
+	const char *aside = path != NULL ? strrchr(path, '/') + 1 : NULL;
+	int fd VRMS_CLEANUP(vrms_closep) = vrms_lock_folder_open(folder, NULL);
 	struct vrms_lock_holder moved;
 
-	if (aside == NULL || path == NULL || rename(path, aside) < 0) {
+	if (aside == NULL || fd < 0 || renameat(fd, name, fd, aside) < 0) {
 		return;
 	}
-	if (vrms_lock_holder_read(aside, &moved) == 0 &&
+	if (vrms_lock_holder_read(path, &moved) == 0 &&
 	    (strcmp(moved.id, dead->id) != 0 || moved.beat != dead->beat)) {
 		/* Without hard links nobody else can have made it in this instant but by O_EXCL. */
-		if (link(aside, path) < 0 && errno != EEXIST && access(path, F_OK) < 0) {
-			(void)!rename(aside, path);
+		if (linkat(fd, aside, fd, name, 0) < 0 && errno != EEXIST &&
+		    faccessat(fd, name, F_OK, 0) < 0) {
+			(void)!renameat(fd, aside, fd, name);
 			return;
 		}
 	}
-	unlink(aside);
+	unlinkat(fd, aside, 0);
 }

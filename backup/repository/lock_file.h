@@ -7,6 +7,10 @@
 
 #include "backup/repository/lock_holder.h"
 
+/* Opens the folder of the locks.  Returns the descriptor or -errno; -ENOTDIR for a symbolic link,
+ * behind which the files of any folder would be taken for locks of the dead. */
+VRMS_MUST_CHECK int vrms_lock_folder_open(const char *folder, struct vrms_error *error);
+
 /* Makes FOLDER/NAME.
  *
  * Returns 0, -EEXIST (another holder has it), or -errno of the file system.

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,8 @@
 #include <jansson.h>
 
 #include "backup/repository/crypto.h"
+#include "backup/repository/file_io.h"
+#include "backup/repository/point.h"
 #include "common/file.h"
 
 enum { FILE_MAX = 4096, STAT_MAX = 4096 };
@@ -130,13 +133,28 @@ char *vrms_lock_holder_print(const struct vrms_lock_holder *holder)
 	return text;
 }
 
+/* ret_text: FILE_MAX bytes. */
+static int read_text(const char *path, char *ret_text)
+{
+	uint64_t bytes;
+	int fd VRMS_CLEANUP(vrms_closep) = vrms_io_open_regular(AT_FDCWD, path, &bytes);
+	ssize_t size;
+
+	if (fd < 0) {
+		return fd;
+	}
+	size = read(fd, ret_text, FILE_MAX - 1);
+	ret_text[size > 0 ? size : 0] = '\0';
+	return size < 0 ? -errno : 0;
+}
+
 int vrms_lock_holder_read(const char *path, struct vrms_lock_holder *ret_holder)
 {
 	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char text[FILE_MAX];
 	const char *id, *purpose, *host, *machine;
 	json_int_t pid, start, beat;
-	int kind, rc = vrms_file_read(path, FILE_MAX, &text, NULL, NULL);
+	int kind, rc = read_text(path, text);
 
 	memset(ret_holder, 0, sizeof(*ret_holder));
 	if (rc < 0) {
@@ -154,6 +172,8 @@ int vrms_lock_holder_read(const char *path, struct vrms_lock_holder *ret_holder)
 	snprintf(ret_holder->purpose, sizeof(ret_holder->purpose), "%s", purpose);
 	snprintf(ret_holder->host, sizeof(ret_holder->host), "%s", host);
 	snprintf(ret_holder->machine, sizeof(ret_holder->machine), "%s", machine);
+	vrms_point_disarm(ret_holder->purpose);
+	vrms_point_disarm(ret_holder->host);
 	ret_holder->pid = pid;
 	ret_holder->start = (uint64_t)start;
 	ret_holder->beat = (uint64_t)beat;

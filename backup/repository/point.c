@@ -8,6 +8,10 @@
 
 #include "common/utf8.h"
 
+/* Beyond these, sums overflow and walks over a disk do not end. */
+static const int64_t part_bytes_max = INT64_C(1) << 50;
+static const int64_t time_s_max = INT64_C(253402300799); /* the end of the year 9999 */
+
 static const char *const modes[] = {
     [VRMS_MODE_AUTO] = "auto",
     [VRMS_MODE_FULL] = "full",
@@ -252,8 +256,8 @@ static int decode_part(json_t *value, struct vrms_point *point, struct vrms_erro
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	rc = vrms_mode_parse(mode, &part->mode, error);
-	if (rc < 0 || bytes < 0 || blocks < 0 || read_bytes < 0 || changed_bytes < 0 ||
-	    vrms_hex_parse(root, part->tree.root.bytes, VRMS_NAME_BYTES) < 0) {
+	if (rc < 0 || bytes < 0 || bytes > part_bytes_max || blocks < 0 || read_bytes < 0 ||
+	    changed_bytes < 0 || vrms_hex_parse(root, part->tree.root.bytes, VRMS_NAME_BYTES) < 0) {
 		return vrms_error_set(error, -EBADMSG, "part '%s': impossible values", name);
 	}
 	part->bytes = (uint64_t)bytes;
@@ -324,8 +328,11 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 	if (take_texts(point, &texts) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	if (sequence <= 0 || generation < 0 || generation > UINT32_MAX || base < 0 || full < 0 ||
-	    stored < 0 || texts.vm[0] == '\0' || !json_is_array(parts)) {
+	point->fetched_s = json_integer_value(json_object_get(value, "fetched"));
+	if (sequence <= 0 || sequence > VRMS_SEQUENCE_MAX || time_s < 0 || time_s > time_s_max ||
+	    point->fetched_s < 0 || point->fetched_s > time_s_max || generation < 0 ||
+	    generation > UINT32_MAX || base < 0 || full < 0 || stored < 0 || texts.vm[0] == '\0' ||
+	    !json_is_array(parts)) {
 		return vrms_error_set(error, -EBADMSG, "impossible values");
 	}
 	rc = vrms_mode_parse(texts.mode, &point->mode, error);
@@ -338,7 +345,6 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 	point->stored_bytes = (uint64_t)stored;
 	point->duration_ms = duration;
 	point->is_kept = json_is_true(json_object_get(value, "keep"));
-	point->fetched_s = json_integer_value(json_object_get(value, "fetched"));
 	origin = json_string_value(json_object_get(value, "origin"));
 	snprintf(point->origin, sizeof(point->origin), "%s", origin != NULL ? origin : "");
 	json_array_foreach(parts, i, part)

@@ -14,6 +14,8 @@
 #include "backup/repository/repository.h"
 #include "backup/repository/tree.h"
 
+#define VRMS_SEQUENCE_MAX INT64_C(9999999999) /* ten digits: the name of a point's file */
+
 enum vrms_mode {
 	VRMS_MODE_AUTO, /* asked for only; a point has one of the others */
 	VRMS_MODE_FULL,

@@ -92,3 +92,16 @@ int vrms_point_name_parse(const char *name, char *ret_vm, uint64_t *ret_sequence
 	*ret_sequence = (uint64_t)sequence;
 	return 0;
 }
+
+char *vrms_point_part_path(const char *folder, const char *vm, const char *part, const char *ending)
+{
+	char *path;
+
+	if (asprintf(&path, "%s/%s-%s%s", folder, vm, part, ending) < 0) {
+		return NULL;
+	}
+	for (char *at = path + strlen(folder) + 1; *at != '\0'; at++) {
+		*at = *at == '/' ? '_' : *at;
+	}
+	return path;
+}

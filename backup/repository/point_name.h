@@ -30,4 +30,9 @@ VRMS_MUST_CHECK int vrms_point_path(const char *vm, uint64_t sequence,
 VRMS_MUST_CHECK int vrms_point_name_parse(const char *name, char *ret_vm, uint64_t *ret_sequence,
 					  struct vrms_error *error);
 
+/* "FOLDER/VM-PART" and an ending, for a file that gets a part of a point.  Names and endings come
+ * out of a repository: each '/' in them becomes '_'.  To be freed; NULL: out of memory. */
+char *vrms_point_part_path(const char *folder, const char *vm, const char *part,
+			   const char *ending);
+
 #endif

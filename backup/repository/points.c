@@ -39,6 +39,10 @@ static int check_sizes(const struct vrms_repository *repository, const struct vr
 		const struct vrms_point_part *part = &point->parts[i];
 		uint64_t blocks = part->bytes / block_bytes + (part->bytes % block_bytes != 0);
 
+		if (part->is_disk && vrms_point_find(point, part->name) != part) {
+			return vrms_error_set(error, -EBADMSG, "disk '%.60s' is there twice",
+					      part->name);
+		}
 		if (part->tree.block_count != blocks) {
 			return vrms_error_set(error, -EBADMSG,
 					      "'%.60s' has %" PRIu64 " bytes in %" PRIu64
@@ -58,8 +62,8 @@ static int read_point(struct vrms_repository *repository, const char *path,
 	int rc = vrms_document_read(vrms_repository_store(repository), path,
 				    vrms_repository_master(repository), &value, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc < 0) { /* too large, or sealed in a plain repository: none of ours */
+		return rc == -EFBIG || rc == -ENOKEY ? -EBADMSG : rc;
 	}
 	rc = vrms_point_decode(value, &point, error);
 	if (rc == 0) {
@@ -69,7 +73,7 @@ static int read_point(struct vrms_repository *repository, const char *path,
 		rc = vrms_point_path(point.vm, point.sequence, own_path, error);
 	}
 	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "%s", path);
+		return vrms_error_wrap(error, rc == -EINVAL ? -EBADMSG : rc, "%s", path);
 	}
 	if (strcmp(path, own_path) != 0) {
 		return vrms_error_set(error, -EBADMSG, "%s: holds the point '%s@%" PRIu64 "'", path,
@@ -283,6 +287,10 @@ int vrms_point_commit(struct vrms_repository *repository, struct vrms_point *poi
 	}
 	if (rc < 0) {
 		return rc;
+	}
+	if (sequence == 0 || sequence > VRMS_SEQUENCE_MAX) {
+		return vrms_error_set(error, -EOVERFLOW, "%s: a file beside it has the last number",
+				      path);
 	}
 	point->sequence = sequence;
 	if (point->full_sequence == 0) {

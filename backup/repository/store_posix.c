@@ -29,57 +29,73 @@ struct file {
 	atomic_int around; /* for reads around the page cache */
 };
 
-static int open_at(struct vrms_store_posix *posix, const char *path, int flags, struct file **ret)
+static int failed(const struct vrms_store_posix *posix, const char *path, int rc,
+		  struct vrms_error *error)
 {
-	struct file *file VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*file));
+	return vrms_error_errno(error, rc, "%s/%s", posix->root, path);
+}
 
+/* Where something is to be made, renamed or removed.  Others may write to the share: a link in
+ * place of tmp/ would have root empty a folder of this host. */
+static int open_parent(const struct vrms_store_posix *posix, const char *path,
+		       const char **ret_name, struct vrms_error *error)
+{
+	int fd = vrms_io_open_parent(posix->folder, path, ret_name);
+
+	if (fd == -ENOTDIR) {
+		return vrms_error_set(
+		    error, fd, "%s/%s: a symbolic link or a file stands in place of its folder",
+		    posix->root, path);
+	}
+	return fd < 0 ? failed(posix, path, fd, error) : fd;
+}
+
+/* fd: becomes the file's; a negative one is handed back. */
+static int wrap_file(int fd, void **ret_file)
+{
+	struct file *file;
+
+	if (fd < 0) {
+		return fd;
+	}
+	file = calloc(1, sizeof(*file));
 	if (file == NULL) {
+		close(fd);
 		return -ENOMEM;
 	}
 	atomic_init(&file->around, NOT_OPEN);
-	file->fd = openat(posix->folder, path, flags | O_CLOEXEC, 0600);
-	if (file->fd < 0) {
-		return -errno;
-	}
-	*ret = VRMS_TAKE(file);
+	file->fd = fd;
+	*ret_file = file;
 	return 0;
 }
 
 static int create_file(void *context, const char *path, void **ret_file, struct vrms_error *error)
 {
-	struct vrms_store_posix *posix = context;
-	struct file *file;
-	int rc = open_at(posix, path, O_WRONLY | O_CREAT | O_EXCL, &file);
+	const char *name;
+	int parent VRMS_CLEANUP(vrms_closep) = open_parent(context, path, &name, error);
+	int fd, rc;
 
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "%s/%s", posix->root, path);
+	if (parent < 0) {
+		return parent;
 	}
-	*ret_file = file;
-	return 0;
+	fd = openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	rc = wrap_file(fd < 0 ? -errno : fd, ret_file);
+	return rc < 0 ? failed(context, path, rc, error) : 0;
 }
 
 static int open_file(void *context, const char *path, void **ret_file, uint64_t *ret_bytes,
 		     struct vrms_error *error)
 {
 	struct vrms_store_posix *posix = context;
-	struct stat status;
-	struct file *file;
-	int rc = open_at(posix, path, O_RDONLY, &file);
+	int fd = vrms_io_open_regular(posix->folder, path, ret_bytes);
+	int rc = wrap_file(fd, ret_file);
 
 	if (rc < 0) {
-		return vrms_error_errno(error, rc, "%s/%s", posix->root, path);
-	}
-	if (fstat(file->fd, &status) < 0) {
-		rc = -errno;
-		close(file->fd);
-		free(file);
-		return vrms_error_errno(error, rc, "%s/%s", posix->root, path);
+		return failed(posix, path, rc, error);
 	}
 	if (posix->forgets) {
-		posix_fadvise(file->fd, 0, 0, POSIX_FADV_DONTNEED);
+		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	}
-	*ret_bytes = (uint64_t)status.st_size;
-	*ret_file = file;
 	return 0;
 }
 
@@ -175,30 +191,31 @@ static void close_file(void *context)
 
 static int publish_file(void *context, const char *from, const char *to, struct vrms_error *error)
 {
-	struct vrms_store_posix *posix = context;
-	int rc = renameat(posix->folder, from, posix->folder, to) < 0 ? -errno : 0;
+	const char *old_name, *name;
+	int old_parent VRMS_CLEANUP(vrms_closep) = open_parent(context, from, &old_name, error);
+	int parent VRMS_CLEANUP(vrms_closep) = open_parent(context, to, &name, error);
 
-	if (rc == 0) {
-		rc = vrms_io_sync_parent(posix->folder, to);
+	if (old_parent < 0 || parent < 0) {
+		return parent < 0 ? parent : old_parent;
 	}
-	return rc < 0 ? vrms_error_errno(error, rc, "%s/%s", posix->root, to) : 0;
+	return renameat(old_parent, old_name, parent, name) < 0 || fsync(parent) < 0
+		   ? failed(context, to, -errno, error)
+		   : 0;
 }
 
 static int remove_file(void *context, const char *path, struct vrms_error *error)
 {
-	struct vrms_store_posix *posix = context;
-	int rc = unlinkat(posix->folder, path, 0) < 0 ? -errno : 0;
+	const char *name;
+	int parent VRMS_CLEANUP(vrms_closep) = open_parent(context, path, &name, error);
 
-	if (rc == -EISDIR) {
-		rc = unlinkat(posix->folder, path, AT_REMOVEDIR) < 0 ? -errno : 0;
+	if (parent < 0) {
+		return parent == -ENOENT ? 0 : parent;
 	}
-	if (rc == -ENOENT) {
-		return 0;
+	if (unlinkat(parent, name, 0) < 0 &&
+	    (errno != EISDIR || unlinkat(parent, name, AT_REMOVEDIR) < 0)) {
+		return errno == ENOENT ? 0 : failed(context, path, -errno, error);
 	}
-	if (rc == 0) {
-		rc = vrms_io_sync_parent(posix->folder, path);
-	}
-	return rc < 0 ? vrms_error_errno(error, rc, "%s/%s", posix->root, path) : 0;
+	return fsync(parent) < 0 ? failed(context, path, -errno, error) : 0;
 }
 
 static int list_into(DIR *stream, struct vrms_store_list *list)
@@ -233,7 +250,8 @@ static int list_folder(void *context, const char *folder, struct vrms_store_list
 	int rc;
 
 	memset(ret_list, 0, sizeof(*ret_list));
-	if (fd < 0 && errno == ENOENT) {
+	/* File managers leave their own files between the folders of VMs and of packs. */
+	if (fd < 0 && (errno == ENOENT || (errno == ENOTDIR && strchr(folder, '/') != NULL))) {
 		return 0;
 	}
 	stream = fd < 0 ? NULL : fdopendir(fd);
@@ -254,15 +272,16 @@ static int list_folder(void *context, const char *folder, struct vrms_store_list
 
 static int make_folder(void *context, const char *path, struct vrms_error *error)
 {
-	struct vrms_store_posix *posix = context;
-	int rc;
+	const char *name;
+	int parent VRMS_CLEANUP(vrms_closep) = open_parent(context, path, &name, error);
 
-	if (mkdirat(posix->folder, path, 0700) < 0 && errno != EEXIST) {
-		return vrms_error_errno(error, -errno, "%s/%s", posix->root, path);
+	if (parent < 0) {
+		return parent;
 	}
-	/* Also of one that is there: who made it may have been killed before this. */
-	rc = vrms_io_sync_parent(posix->folder, path);
-	return rc < 0 ? vrms_error_errno(error, rc, "%s/%s", posix->root, path) : 0;
+	/* Synced also when it is there: who made it may have been killed before this. */
+	return (mkdirat(parent, name, 0700) < 0 && errno != EEXIST) || fsync(parent) < 0
+		   ? failed(context, path, -errno, error)
+		   : 0;
 }
 
 int vrms_store_posix_open(const char *root, struct vrms_store_posix **ret_posix,

@@ -9,6 +9,7 @@
 
 #include "backup/repository/session.h"
 #include "backup/repository/walk.h"
+#include "common/progress.h"
 
 enum { READ_ENTRIES = 256, REWRITE_MAX = 1 << 20 };
 
@@ -133,6 +134,7 @@ static int mark_all(struct run *run)
 	struct vrms_walk_calls calls = {run, mark, lose_map};
 	int rc = vrms_walk_new(run->repository, &walk, run->error);
 
+	vrms_walk_expect(run->sweep->points, run->sweep->point_count);
 	for (size_t i = 0; i < run->sweep->point_count && rc == 0; i++) {
 		const struct vrms_point *point = &run->sweep->points[i];
 
@@ -273,6 +275,7 @@ static int collect(struct run *run, const struct vrms_index_entry *entry, void *
 
 	if (run->packs[entry->pack].is_rewritten) {
 		list->rows[list->count++] = *entry;
+		vrms_progress_expect(entry->stored_bytes);
 	}
 	return 0;
 }
@@ -310,6 +313,7 @@ static int rewrite_block(struct run *run, struct rewrite *rewrite,
 	if (pack.generation != rewrite->generation) {
 		return 0;
 	}
+	vrms_progress_add(entry->stored_bytes);
 	rc = vrms_block_reader_check(rewrite->reader, &location, rewrite->data, &raw_bytes,
 				     run->error);
 	if (rc == -EBADMSG || rc == -ENOENT) {

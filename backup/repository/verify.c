@@ -430,6 +430,7 @@ static int check_points(struct work *work, struct vrms_error *error)
 		work->result.damaged_points++;
 		tell(work, list.damaged[i]);
 	}
+	vrms_walk_expect(list.points, list.count);
 	for (size_t i = 0; i < list.count && rc == 0; i++) {
 		struct census census = {.work = work, .point = &list.points[i]};
 		struct vrms_walk_calls calls = {&census, count_copies, count_lost};

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/progress.h"
+
 #include "common/bytes.h"
 
 /* A node's name and the generation it was met in. */
@@ -161,6 +163,15 @@ static int descend(struct descent *descent, const struct vrms_name *name, unsign
 	return rc;
 }
 
+void vrms_walk_expect(const struct vrms_point *points, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		for (size_t k = 0; k < points[i].part_count; k++) {
+			vrms_progress_expect(points[i].parts[k].read_bytes);
+		}
+	}
+}
+
 int vrms_walk_point(struct vrms_walk *walk, const struct vrms_point *point,
 		    const struct vrms_walk_calls *calls, struct vrms_error *error)
 {
@@ -171,6 +182,8 @@ int vrms_walk_point(struct vrms_walk *walk, const struct vrms_point *point,
 		const struct vrms_tree *tree = &point->parts[i].tree;
 
 		rc = descend(&descent, &tree->root, vrms_tree_depth(tree->block_count) - 1);
+		vrms_progress_add(point->parts[i].read_bytes);
 	}
+	vrms_progress_clear();
 	return rc;
 }

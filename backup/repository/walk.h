@@ -35,4 +35,7 @@ struct vrms_walk_calls {
 VRMS_MUST_CHECK int vrms_walk_point(struct vrms_walk *walk, const struct vrms_point *point,
 				    const struct vrms_walk_calls *calls, struct vrms_error *error);
 
+/* Tells the line of progress which points will be walked.  Each counts by what its backup read. */
+void vrms_walk_expect(const struct vrms_point *points, size_t count);
+
 #endif

@@ -46,6 +46,7 @@ consistency = filesystem
 END
 "$backup" init --repository "$work/repository" >/dev/null
 qemu-img create -q -f qcow2 "$work/vda.qcow2" 16M
+qemu-io -f qcow2 -c "write -q 0 64k" "$work/vda.qcow2" # something for a verify to read
 
 # Nothing yet: both VMs are told of.
 status 3

@@ -9,6 +9,7 @@ set -eu
 backup=${VRMS_BACKUP:-./vrms-backup}
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-refused.XXXXXX")
 trap 'rm -rf "$work"' EXIT
+umask 077 # of a key that all can read there is a word
 state() { find "$work/repository" "$work/out.d" -path '*/locks/*' -prune -o -type f -exec cksum {} + 2>/dev/null | sort; }
 refused() { # PART COMMAND...: one line, and the repository is as it was
 	part=$1
