@@ -104,10 +104,25 @@ static int read_text(const char *folder, const char *file, size_t bytes_max, cha
 static bool is_in_machine_cgroup(const char *folder)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	static const char *const places[] = {":/machine.slice/machine-qemu", ":/machine/qemu-"};
+	char *rest = NULL;
 
-	return read_text(folder, "cgroup", STAT_BYTES_MAX, &text, NULL, NULL) == 0 &&
-	       (strstr(text, ":/machine.slice/machine-qemu") != NULL ||
-		strstr(text, ":/machine/qemu-") != NULL);
+	if (read_text(folder, "cgroup", STAT_BYTES_MAX, &text, NULL, NULL) < 0) {
+		return false;
+	}
+	/* Only the beginning of a path counts: users name the cgroups below their own as they like.
+	 */
+	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		const char *path = strstr(line, ":/");
+
+		for (size_t i = 0; path != NULL && i < VRMS_COUNT_OF(places); i++) {
+			if (strncmp(path, places[i], strlen(places[i])) == 0) {
+				return true;
+			}
+		}
+	}
+	return false;
 }
 
 /* Root, or whom libvirt runs QEMU as: it gives that user this folder.  The owner of /proc/PID is

@@ -240,6 +240,7 @@ START_TEST(arguments_alone_make_no_machine)
 	    {"/usr/bin/dash", 0, "0::/system.slice/cron.service\n", -ESRCH},
 	    {"/home/eve/qemu-system-x86_64", 4711, "0::/user.slice/user-4711.slice\n", -ESRCH},
 	    {"/usr/bin/qemu-system-x86_64", 4711, "0::/user.slice/machine-qemu-1.scope\n", -ESRCH},
+	    {"/usr/bin/dash", 4711, "0::/user.slice/x:/machine.slice/machine-qemu-1\n", -ESRCH},
 	    /* <seclabel model='dac'> gives a machine a user of its own. */
 	    {"/opt/emulator", 4711, "0::/machine.slice/machine-qemu\\x2d1\\x2dvm1.scope\n", 0},
 	    {"/opt/emulator", 4711, "4:cpu:/machine/qemu-1-vm1.libvirt-qemu\n", 0},
