@@ -3,6 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <signal.h>
+#include <sys/stat.h>
 
 #include "backup/command/cli.h"
 #include "common/command.h"
@@ -231,6 +232,7 @@ static int run(int (*command)(const struct vrms_cli *cli, struct vrms_error *err
 	cli->argument_count = call->argc;
 	cli->stop = &stop;
 	catch_signals();
+	umask(022); /* every mode here is meant: files are private, and folders let QEMU through */
 	vrms_progress_begin(call->command->name);
 	int rc = command(cli, error);
 

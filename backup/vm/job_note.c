@@ -29,8 +29,7 @@ void vrms_job_note_done(struct vrms_job_note *note)
 	memset(note, 0, sizeof(*note));
 }
 
-/* Of ours alone: what is in a note is done by root. */
-static int open_folder(char *ret_path, size_t size, struct vrms_error *error)
+int vrms_private_folder(char *ret_path, size_t size, struct vrms_error *error)
 {
 	struct stat status;
 
@@ -43,7 +42,7 @@ static int open_folder(char *ret_path, size_t size, struct vrms_error *error)
 		return vrms_error_errno(error, -errno, "%s", ret_path);
 	}
 	return lstat(ret_path, &status) == 0 && S_ISDIR(status.st_mode) &&
-		       status.st_uid == geteuid() && (status.st_mode & 022) == 0
+		       status.st_uid == geteuid() && (status.st_mode & 077) == 0
 		   ? 0
 		   : vrms_error_set(error, -EPERM, "%s is not a folder of our own", ret_path);
 }
@@ -54,7 +53,7 @@ int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, char **ret_path
 	const struct vrms_clock *clock = vrms_clock_system();
 	int64_t end_ms = vrms_clock_now_ms(clock) + wait_ms;
 	char folder[60];
-	int fd, rc = open_folder(folder, sizeof(folder), error);
+	int fd, rc = vrms_private_folder(folder, sizeof(folder), error);
 
 	if (rc < 0) {
 		return rc;
@@ -122,7 +121,8 @@ int vrms_job_note_read(int fd, struct vrms_job_note *ret_note, struct vrms_error
 	if (size < 0) {
 		return vrms_error_errno(error, text != NULL ? -errno : -ENOMEM, "a note");
 	}
-	value = json_loadb(text, (size_t)size, 0, NULL);
+	/* Its writer may have died before it cut off the end of a longer one. */
+	value = json_loadb(text, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
 	if (value == NULL) { /* empty, or cut short: then nothing had begun yet */
 		return 0;
 	}

@@ -42,4 +42,8 @@ VRMS_MUST_CHECK int vrms_job_note_write(int fd, const struct vrms_job_note *note
 /* Nothing is left to be put right. */
 void vrms_job_note_clear(int fd);
 
+/* Makes or finds this user's folder for notes, sockets and logs, which nobody else can enter.
+ * Returns -EPERM when somebody else has made it. */
+VRMS_MUST_CHECK int vrms_private_folder(char *ret_path, size_t size, struct vrms_error *error);
+
 #endif

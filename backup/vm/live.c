@@ -39,6 +39,10 @@ static const struct {
     {VIR_ERR_OPERATION_TIMEOUT, -EBUSY},
     {VIR_ERR_OPERATION_INVALID, -EINVAL},
     {VIR_ERR_AGENT_UNRESPONSIVE, -ETIMEDOUT},
+    {VIR_ERR_AGENT_UNSYNCED, -ETIMEDOUT},
+#if LIBVIR_CHECK_VERSION(11, 2, 0)
+    {VIR_ERR_AGENT_COMMAND_TIMEOUT, -ETIMEDOUT},
+#endif
     {VIR_ERR_ARGUMENT_UNSUPPORTED, -EOPNOTSUPP},
 };
 
@@ -269,6 +273,15 @@ static int ask_count(struct vrms_live *live, const char *command, int wait_s,
 int vrms_live_freeze(struct vrms_live *live, int wait_s, struct vrms_error *error)
 {
 	return ask_count(live, "guest-fsfreeze-freeze", wait_s, error);
+}
+
+int vrms_live_is_frozen(struct vrms_live *live, int wait_s, struct vrms_error *error)
+{
+	json_t *answer VRMS_CLEANUP(json_decrefp) = NULL;
+	int rc = ask_agent(live, "guest-fsfreeze-status", wait_s, &answer, error);
+
+	return rc < 0 ? rc
+		      : json_is_string(answer) && strcmp(json_string_value(answer), "frozen") == 0;
 }
 
 const char *vrms_live_freeze_kind(struct vrms_live *live)

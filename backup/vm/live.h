@@ -62,6 +62,9 @@ VRMS_MUST_CHECK int vrms_live_freeze(struct vrms_live *live, int wait_s, struct 
 /* What a freeze of this guest is worth: "application" with Windows, whose VSS has the applications
  * write first; otherwise "filesystem", for what a guest's own hooks do nobody tells us. */
 const char *vrms_live_freeze_kind(struct vrms_live *live);
+/* 1: the guest's file systems are frozen, 0: not; errors as of vrms_live_freeze(). */
+VRMS_MUST_CHECK int vrms_live_is_frozen(struct vrms_live *live, int wait_s,
+					struct vrms_error *error);
 /* Returns how many were thawed, or -errno: -ETIMEDOUT when the agent does not answer. */
 VRMS_MUST_CHECK int vrms_live_thaw(struct vrms_live *live, struct vrms_error *error);
 

@@ -133,8 +133,7 @@ void vrms_live_guard_clear_old(const char *scratch)
 
 struct watch {
 	struct vrms_job_note note;
-	int64_t frozen_ms; /* since when; 0: it is not */
-	int64_t ask_ms;    /* when to ask an agent that may freeze late; 0: need not */
+	int64_t ask_ms; /* when to ask the agent to thaw; 0: need not */
 	bool has_begun, has_ended, has_given_up;
 };
 
@@ -150,16 +149,18 @@ static int open_vm(const struct watch *watch, struct vrms_live **ret_live, struc
 	return vrms_live_open(uri, watch->note.vm, ret_live, error);
 }
 
-/* Whether the guest, or libvirt, has answered: then nothing is frozen any more. */
+/* Whether nothing is frozen any more: the agent says so, or the VM is gone. */
 static bool thaw(const struct watch *watch)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	bool is_active = true;
 	int rc = open_vm(watch, &live, NULL);
 
-	if (rc == 0) {
-		rc = vrms_live_thaw(live, NULL);
+	if (rc < 0) {
+		return rc == -ENOENT;
 	}
-	return rc != -ETIMEDOUT && rc != -ENOTCONN; /* no VM, no agent: nothing to thaw */
+	return vrms_live_thaw(live, NULL) >= 0 ||
+	       (vrms_live_is_active(live, &is_active, NULL) == 0 && !is_active);
 }
 
 /* A path that cannot be asked has no scratch file yet, or none any more. */
@@ -196,10 +197,6 @@ static void look(struct watch *watch)
 {
 	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
 
-	if (watch->frozen_ms != 0 && now_ms - watch->frozen_ms >= FROZEN_MS_MAX) {
-		watch->frozen_ms = 0;
-		watch->ask_ms = now_ms;
-	}
 	if (watch->ask_ms != 0 && now_ms >= watch->ask_ms) {
 		watch->ask_ms =
 		    thaw(watch) ? 0 : vrms_clock_now_ms(vrms_clock_system()) + ASK_AGAIN_MS;
@@ -214,14 +211,16 @@ static void hear(struct watch *watch, char word)
 	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
 
 	switch ((enum vrms_live_guard_word)word) {
+	case VRMS_GUARD_ASKING: /* the backup may be stopped before it tells the answer */
+		watch->ask_ms = now_ms + VRMS_FREEZE_WAIT_S * 1000;
+		break;
 	case VRMS_GUARD_FROZEN:
-		watch->frozen_ms = now_ms;
+		watch->ask_ms = now_ms + FROZEN_MS_MAX;
 		break;
 	case VRMS_GUARD_UNHEARD:
 		watch->ask_ms = now_ms;
 		break;
 	case VRMS_GUARD_THAWED:
-		watch->frozen_ms = 0;
 		watch->ask_ms = 0;
 		break;
 	case VRMS_GUARD_BEGUN:
@@ -281,19 +280,20 @@ int vrms_live_guard_run(char **arguments, int count, struct vrms_error *error)
 	}
 	fcntl((int)note, F_SETFD, FD_CLOEXEC);
 	keep_watch(&watch);
-	if (!watch.has_ended) {
-		rc = vrms_put_right(&watch.note, error);
-		if (rc < 0) {
-			return rc; /* the note stays, for the next run */
-		}
+	if (watch.ask_ms != 0 && (watch.has_ended || !thaw(&watch)) && fork() == 0) {
+		/* Who waits for us, or for the end of our output, need not wait for the agent. */
+		int null = open("/dev/null", O_WRONLY);
+
+		dup2(null, STDOUT_FILENO);
+		dup2(null, STDERR_FILENO);
+		close((int)note);
+		thaw_late(&watch);
+		_exit(0);
+	}
+	rc = watch.has_ended ? 0 : vrms_put_right(&watch.note, error);
+	if (rc < 0) {
+		return rc; /* the note stays, for the next run */
 	}
 	vrms_job_note_clear((int)note);
-	if (watch.ask_ms != 0 || watch.frozen_ms != 0) {
-		if (fork() == 0) { /* who waits for us need not wait for the agent */
-			close((int)note);
-			thaw_late(&watch);
-			_exit(0);
-		}
-	}
 	return watch.has_given_up ? VRMS_LIVE_GUARD_GAVE_UP : 0;
 }

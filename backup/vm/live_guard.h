@@ -21,7 +21,10 @@ struct vrms_live_guard;
 VRMS_MUST_CHECK int vrms_live_guard_start(int note, struct vrms_live_guard **ret_guard,
 					  struct vrms_error *error);
 
+enum { VRMS_FREEZE_WAIT_S = 10 }; /* for the agent's answer */
+
 enum vrms_live_guard_word {
+	VRMS_GUARD_ASKING = 'a',  /* the agent is asked to freeze now */
 	VRMS_GUARD_FROZEN = 'f',  /* the guest is, from now on */
 	VRMS_GUARD_UNHEARD = 'u', /* the agent did not answer: it may freeze at any time */
 	VRMS_GUARD_THAWED = 't',  /* for sure */

@@ -41,7 +41,8 @@ static int name_image(struct vrms_overlays *overlays, const struct vrms_point_pa
 	if (overlays->count == VRMS_OVERLAY_MAX) {
 		return vrms_error_set(error, -E2BIG, "more than %d disks", VRMS_OVERLAY_MAX);
 	}
-	if (asprintf(&path, "%s/%s-%s.qcow2", folder, name, part->name) < 0) {
+	path = vrms_point_part_path(folder, name, part->name, ".qcow2");
+	if (path == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (access(path, F_OK) == 0) {
@@ -66,6 +67,10 @@ int vrms_overlays_make(const struct vrms_point *point, const struct vrms_serve *
 		rc = vrms_serve_socket_of_vm(place->vm, point->sequence, ret_overlays->socket,
 					     error);
 		ret_overlays->serve.socket = ret_overlays->socket;
+	}
+	if (rc == 0) {
+		rc = vrms_qemu_check_socket(place->connect, place->vm, ret_overlays->serve.socket,
+					    error);
 	}
 	for (size_t i = 0; i < point->part_count && rc == 0; i++) {
 		if (point->parts[i].is_disk) {

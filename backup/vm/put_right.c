@@ -15,7 +15,6 @@ enum { TRY_MS = 500, LIMIT_MS = 60000, SETTLE_MS = 2000 };
 struct work {
 	const struct vrms_job_note *note;
 	struct vrms_live *live;
-	bool is_thawed;
 	int64_t idle_since_ms; /* the VM has had no job since then; 0: it has one */
 	int64_t ours_since_ms; /* the job has been ours since then; 0: it is not */
 };
@@ -87,18 +86,13 @@ static int undo(struct work *work, struct vrms_error *error)
 static int try(struct work *work, struct vrms_error *error)
 {
 	const char *uri = work->note->uri[0] != '\0' ? work->note->uri : NULL;
-	int thawed, rc = 0;
+	int rc = 0;
 
 	if (work->live == NULL) {
 		rc = vrms_live_open(uri, work->note->vm, &work->live, error);
 	}
 	if (rc < 0) {
 		return rc == -ENOENT ? 0 : rc; /* the VM has moved or ended: so has its job */
-	}
-	if (!work->is_thawed) {
-		/* A guest that is not frozen, or has no agent, refuses; that is as good. */
-		thawed = vrms_live_thaw(work->live, error);
-		work->is_thawed = thawed != -ETIMEDOUT;
 	}
 	if (!is_settled(work)) {
 		return vrms_error_set(error, -EAGAIN, "libvirt is still beginning the backup");
@@ -108,7 +102,7 @@ static int try(struct work *work, struct vrms_error *error)
 		vrms_live_close(work->live);
 		work->live = NULL;
 	}
-	return rc < 0 ? rc : work->is_thawed ? 0 : -ETIMEDOUT;
+	return rc;
 }
 
 void vrms_put_right_files(const struct vrms_job_note *note)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/vm/qemu_guest.h"
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,11 +14,13 @@
 #include "backup/disk/nbd_server.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/file.h"
 #include "hypervisor/domain_xml.h"
 
 /* A request that failed while the server was away may have to fail once more before QEMU's client
  * connects anew (QEMU, block/nbd.c, without reconnect-delay). */
 enum { LISTEN_MS = 30000, LOOK_MS = 100, TRIES = 10, TRY_MS = 500 };
+enum { RULES_BYTES_MAX = 1 << 20 };
 
 /* libvirt tells it as the label of its DAC driver: "+64055:+104" (formatcaps, secmodel). */
 static bool find_user(virConnectPtr connection, unsigned int *ret_user, unsigned int *ret_group)
@@ -48,6 +51,41 @@ void vrms_qemu_own_socket(const char *uri, const char *socket)
 		own_socket(connection, socket);
 		virConnectClose(connection);
 	}
+}
+
+static bool has_apparmor(const char *uri)
+{
+	virConnectPtr connection = virConnectOpenReadOnly(uri);
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (connection != NULL) {
+		xml = virConnectGetCapabilities(connection);
+		virConnectClose(connection);
+	}
+	return xml != NULL && strstr(xml, "<model>apparmor</model>") != NULL;
+}
+
+int vrms_qemu_check_socket(const char *uri, const char *vm, const char *socket,
+			   struct vrms_error *error)
+{
+	static const char profile[] = "/etc/apparmor.d/local/abstractions/libvirt-qemu";
+	const char *mark = strstr(socket, VRMS_QEMU_SOCKET_MARK), *slash = strrchr(socket, '/');
+	char *rules VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+
+	if ((mark != NULL && strcmp(mark + strlen(VRMS_QEMU_SOCKET_MARK), vm) == 0) ||
+	    slash == NULL || !has_apparmor(uri)) {
+		return 0;
+	}
+	/* AppArmor's patterns are not judged here: a rule about the folder is taken to be the one.
+	 */
+	if (vrms_file_read(profile, RULES_BYTES_MAX, &rules, &size, NULL) == 0 &&
+	    memmem(rules, size, socket, (size_t)(slash - socket) + 1) != NULL) {
+		return 0;
+	}
+	return vrms_error_set(error, -EACCES,
+			      "AppArmor keeps QEMU from the socket; %s needs the line: \"%s\" rw,",
+			      profile, socket);
 }
 
 bool vrms_qemu_stands_on(const char *xml, const char *socket)

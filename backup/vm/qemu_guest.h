@@ -7,6 +7,17 @@
 
 #include <stdbool.h>
 
+#include "common/error.h"
+
+/* libvirt's AppArmor profile of a VM, in Debian 12 and 13, allows what lies in a folder below
+ * /run/libvirt and ends in this and the VM's name (virt-aa-helper.c). */
+#define VRMS_QEMU_SOCKET_MARK ".tunnelmigrate.dest."
+
+/* Returns -EACCES, with the line that helps, when AppArmor would keep the VM's QEMU from the
+ * socket. uri: libvirt's; NULL: its default. */
+VRMS_MUST_CHECK int vrms_qemu_check_socket(const char *uri, const char *vm, const char *socket,
+					   struct vrms_error *error);
+
 /* Whether a VM, by its definition as it runs, has a disk over the server at that socket. */
 bool vrms_qemu_stands_on(const char *xml, const char *socket);
 

@@ -14,6 +14,9 @@
 #include <unistd.h>
 
 #include "backup/disk/nbd_server.h"
+#include "backup/repository/format.h"
+#include "backup/vm/job_note.h"
+#include "backup/vm/qemu_guest.h"
 #include "common/clock.h"
 #include "common/file.h"
 
@@ -47,40 +50,43 @@ static void command_done(struct command *command)
 	}
 }
 
-int vrms_serve_socket(const char *vm, uint64_t sequence, char *ret_socket, struct vrms_error *error)
-{
-	int length =
-	    snprintf(ret_socket, VRMS_SERVE_SOCKET_BYTES, "%s/vrms-backup-%s@%" PRIu64 ".nbd",
-		     access("/run", W_OK) == 0 ? "/run" : "/tmp", vm, sequence);
+static const char qemu_folder[] = "/run/libvirt/vrms";
 
-	return length < VRMS_SERVE_SOCKET_BYTES
-		   ? 0
-		   : vrms_error_set(error, -ENAMETOOLONG,
-				    "the name of the socket is too long: give one (--socket)");
+/* A name that does not fit, or would leave the folder, is replaced by its checksum. */
+static void name_socket(const char *folder, const char *vm, uint64_t sequence, char *ret_socket)
+{
+	if (strchr(vm, '/') != NULL ||
+	    snprintf(ret_socket, VRMS_SERVE_SOCKET_BYTES, "%s/vrms-backup-%s@%" PRIu64 ".nbd",
+		     folder, vm, sequence) >= VRMS_SERVE_SOCKET_BYTES) {
+		snprintf(ret_socket, VRMS_SERVE_SOCKET_BYTES,
+			 "%s/vrms-backup-%016" PRIx64 "@%" PRIu64 ".nbd", folder,
+			 vrms_checksum(vm, strlen(vm)), sequence);
+	}
 }
 
-/* Of libvirt's profile for each VM, in Debian 12 and 13: what ends in ".tunnelmigrate.dest.VM"
- * below /run/libvirt (virt-aa-helper.c). */
+int vrms_serve_socket(const char *vm, uint64_t sequence, char *ret_socket, struct vrms_error *error)
+{
+	char folder[40] = "/run";
+	int rc = access(folder, W_OK) == 0 ? 0 : vrms_private_folder(folder, sizeof(folder), error);
+
+	if (rc == 0) {
+		name_socket(folder, vm, sequence, ret_socket);
+	}
+	return rc;
+}
+
 int vrms_serve_socket_of_vm(const char *vm, uint64_t sequence, char *ret_socket,
 			    struct vrms_error *error)
 {
-	static const char folder[] = "/run/libvirt/vrms";
-	int length;
-
 	if (geteuid() != 0 || access("/run/libvirt", W_OK) < 0 ||
-	    (mkdir(folder, 0711) < 0 && errno != EEXIST)) {
+	    (mkdir(qemu_folder, 0711) < 0 && errno != EEXIST)) {
 		return vrms_serve_socket(vm, sequence, ret_socket, error);
 	}
-	length = snprintf(ret_socket, VRMS_SERVE_SOCKET_BYTES,
-			  "%s/%" PRIu64 ".tunnelmigrate.dest.%s", folder, sequence, vm);
-	return length < VRMS_SERVE_SOCKET_BYTES
-		   ? 0
-		   : vrms_error_set(
-			 error, -ENAMETOOLONG,
-			 "the VM's name is too long for a socket that AppArmor lets QEMU "
-			 "open: say --socket %s/1 and write '%s/* rw,' into "
-			 "/etc/apparmor.d/local/abstractions/libvirt-qemu",
-			 folder, folder);
+	if (snprintf(ret_socket, VRMS_SERVE_SOCKET_BYTES, "%s/%" PRIu64 VRMS_QEMU_SOCKET_MARK "%s",
+		     qemu_folder, sequence, vm) >= VRMS_SERVE_SOCKET_BYTES) {
+		name_socket(qemu_folder, vm, sequence, ret_socket);
+	}
+	return 0;
 }
 
 static bool is_plain(char c)
@@ -182,8 +188,12 @@ static int build(const struct vrms_serve *serve, bool ends_with_last, struct com
 
 int vrms_serve_clear(const char *path, struct vrms_error *error)
 {
+	struct stat status;
 	int rc;
 
+	if (lstat(path, &status) == 0 && !S_ISSOCK(status.st_mode)) {
+		return vrms_error_set(error, -EEXIST, "'%s' exists and is no socket", path);
+	}
 	if (strlen(path) >= VRMS_SERVE_SOCKET_BYTES) {
 		return vrms_error_set(error, -ENAMETOOLONG, "socket '%s': the name is too long",
 				      path);
@@ -283,7 +293,8 @@ int vrms_serve_start(const struct vrms_serve *serve, pid_t *ret_pid, struct vrms
 		return rc;
 	}
 	unlink(command.ready_path); /* of one that was killed at its start */
-	words = open(command.log_path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
+	unlink(command.log_path);
+	words = open(command.log_path, O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
 	if (words < 0) {
 		return vrms_error_errno(error, -errno, "%s", command.log_path);
 	}

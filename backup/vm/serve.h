@@ -29,8 +29,7 @@ VRMS_MUST_CHECK int vrms_serve_socket(const char *vm, uint64_t sequence, char *r
 				      struct vrms_error *error);
 
 /* One that a VM's QEMU may reach: under AppArmor it may open what libvirt's profile names, and that
- * depends on the name of the VM. ret_socket: VRMS_SERVE_SOCKET_BYTES.
- * Returns -ENAMETOOLONG, with what would help. */
+ * depends on the name of the VM. ret_socket: VRMS_SERVE_SOCKET_BYTES. */
 VRMS_MUST_CHECK int vrms_serve_socket_of_vm(const char *vm, uint64_t sequence, char *ret_socket,
 					    struct vrms_error *error);
 

@@ -22,9 +22,9 @@
 
 enum {
 	CONNECTIONS = 2,
-	FREEZE_WAIT_S = 10,
-	HEARD_MS = 1000,
-	JOB_WAIT_MS = 60000, /* for another tool's job, or another backup of ours */
+	FORGOTTEN_MS = 5000,
+	NAME_BYTES_MAX = 180, /* of a VM in the name of a scratch file */
+	JOB_WAIT_MS = 60000,  /* for another tool's job, or another backup of ours */
 	LOOK_MS = 500,
 };
 
@@ -166,7 +166,8 @@ static int name_scratch(struct run *run, size_t i, struct vrms_error *error)
 	}
 	if (asprintf(&scratch, "%.*s/.%s.%s.%s.scratch",
 		     folder != NULL ? (int)strlen(folder) : length,
-		     folder != NULL ? folder : disk->path, run->checkpoint, run->vm->name,
+		     folder != NULL ? folder : disk->path, run->checkpoint,
+		     strlen(run->vm->name) <= NAME_BYTES_MAX ? run->vm->name : run->vm->uuid,
 		     disk->target) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
@@ -226,6 +227,9 @@ static int take_note(struct run *run, struct vrms_error *error)
 		return rc;
 	}
 	say(run, "an earlier backup of the VM died: what it left is put right first");
+	if (!old.has_begun) { /* a guest that is not frozen, or has no agent, refuses: as good */
+		(void)!vrms_live_thaw(run->request->live, NULL);
+	}
 	rc = vrms_put_right(&old, error);
 	if (rc == 0) {
 		vrms_job_note_clear(run->note_fd);
@@ -273,23 +277,57 @@ static int start_guard(struct run *run, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_live_guard_start(run->note_fd, &run->guard, error);
 }
 
+/* Whoever freezes a guest for a snapshot thaws it within seconds.  A guest that stays frozen was
+ * left so by a backup that died, on this host or on the one that the VM came from. */
+static int wait_thawed(const struct run *run, struct vrms_error *why)
+{
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t end_ms = vrms_clock_now_ms(clock) + FORGOTTEN_MS;
+	int rc;
+
+	while ((rc = vrms_live_is_frozen(run->request->live, VRMS_FREEZE_WAIT_S, why)) > 0) {
+		if (vrms_clock_now_ms(clock) > end_ms) {
+			say(run, "the guest was left frozen: it is thawed");
+			return vrms_live_thaw(run->request->live, why);
+		}
+		vrms_clock_sleep_ms(clock, LOOK_MS);
+	}
+	return rc;
+}
+
+/* libvirt makes the scratch files while the guest is frozen, and lets nobody thaw it meanwhile.
+ * Storage that sleeps or stands still is waited for here instead; what fails, libvirt tells. */
+static void wake_scratch(const struct run *run)
+{
+	for (size_t i = 0; i < run->vm->drive_count; i++) {
+		int fd VRMS_CLEANUP(vrms_closep) =
+		    open(run->scratches[i], O_WRONLY | O_CREAT | O_EXCL | O_DSYNC | O_CLOEXEC,
+			 0600);
+
+		if (fd >= 0) {
+			(void)!write(fd, "", 1);
+			unlink(run->scratches[i]);
+		}
+	}
+}
+
 /* What is frozen, and what the guard is to know of it.  Returns how many file systems. */
 static int freeze(struct run *run, struct vrms_error *why)
 {
-	int64_t asked_ms = vrms_clock_now_ms(vrms_clock_system());
-	int frozen;
+	int frozen, rc = run->request->no_freeze ? vrms_error_set(why, -ECANCELED, "not asked for")
+						 : wait_thawed(run, why);
 
-	if (run->request->no_freeze) {
-		return vrms_error_set(why, -ECANCELED, "not asked for");
+	if (rc < 0) {
+		return rc;
 	}
-	frozen = vrms_live_freeze(run->request->live, FREEZE_WAIT_S, why);
-	if (frozen > 0) {
-		vrms_live_guard_tell(run->guard, VRMS_GUARD_FROZEN);
-	} else if (frozen == -ETIMEDOUT &&
-		   vrms_clock_now_ms(vrms_clock_system()) - asked_ms >= HEARD_MS) {
-		/* An agent that is not there fails at once; one that hangs may hear us late. */
-		vrms_live_guard_tell(run->guard, VRMS_GUARD_UNHEARD);
-	}
+	wake_scratch(run);
+	vrms_live_guard_tell(run->guard, VRMS_GUARD_ASKING);
+	frozen = vrms_live_freeze(run->request->live, VRMS_FREEZE_WAIT_S, why);
+	/* The agent has just answered: when it fails now, it may have frozen and died, or be late.
+	 */
+	vrms_live_guard_tell(run->guard, frozen > 0   ? VRMS_GUARD_FROZEN
+					 : frozen < 0 ? VRMS_GUARD_UNHEARD
+						      : VRMS_GUARD_THAWED);
 	return frozen;
 }
 
