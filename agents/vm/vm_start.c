@@ -186,6 +186,15 @@ static int restore_state(struct vrms_vm *vm, struct vrms_error *error)
 	return rc < 0 ? rc : 1;
 }
 
+/* The backup of a VM that is off holds an image for the moment in which it adds or removes a bitmap.
+ * Source: QEMU, block/file-posix.c, raw_check_lock_bytes(); its texts are never translated. */
+enum { LOCK_TRIES = 3, LOCK_STEP_MS = 700 };
+
+static bool is_image_held(const struct vrms_error *error)
+{
+	return strstr(error->text, "\"write\" lock") != NULL;
+}
+
 static int boot(struct vrms_vm *vm, struct vrms_error *error)
 {
 	char *changed VRMS_CLEANUP(vrms_freep) = NULL;
@@ -199,6 +208,11 @@ static int boot(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
+		rc = vm->hypervisor->ops->create(vm->hypervisor,
+						 changed == NULL ? vm->xml_text : changed, error);
+	}
+	for (int i = 0; i < LOCK_TRIES && rc < 0 && is_image_held(error); i++) {
+		vrms_clock_sleep_ms(vm->call->clock, LOCK_STEP_MS);
 		rc = vm->hypervisor->ops->create(vm->hypervisor,
 						 changed == NULL ? vm->xml_text : changed, error);
 	}
