@@ -377,6 +377,22 @@ START_TEST(a_proposal_from_a_node_that_does_not_lead_is_ignored)
 }
 END_TEST
 
+START_TEST(no_need_and_no_proposal_goes_beyond_the_configured_value)
+{
+	open_box(7);
+	need(&box.nodes[2], INT32_MAX);
+	pass(4000, 0);
+	all_have(CONFIGURED_MS);
+	struct message *message = post(VRMS_AGREE_PROPOSAL);
+
+	message->token_ms = INT32_MAX;
+	message->report.node = 1;
+	pass(500, 0);
+	ck_assert_int_eq(box.worst_ratio_pct, 0); /* nothing was applied */
+	close_box();
+}
+END_TEST
+
 static void disturb(void)
 {
 	struct node *node = &box.nodes[vrms_random_below(&box.random, NODES)];
@@ -431,4 +447,5 @@ UNIT_MAIN("quorum_agree", a_rung_doubles_or_halves_at_most, the_slowest_node_win
 	  without_quorum_every_node_climbs_to_its_configured_value,
 	  who_leaves_takes_all_to_the_configured_value_first,
 	  a_change_of_the_group_that_is_over_at_once_changes_nothing,
-	  a_proposal_from_a_node_that_does_not_lead_is_ignored, random_histories_keep_the_rules)
+	  a_proposal_from_a_node_that_does_not_lead_is_ignored,
+	  no_need_and_no_proposal_goes_beyond_the_configured_value, random_histories_keep_the_rules)
