@@ -99,6 +99,7 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/stopped.c backup/vm/stopped.h \
 	backup/vm/take_live.c backup/vm/take_live.h \
 	backup/vm/trial_folder.c backup/vm/trial_folder.h \
+	backup/vm/vet.h backup/vm/vet_cluster.c backup/vm/vet_definition.c \
 	backup/vm/vm_state.c backup/vm/vm_state.h \
 	backup/vm/volume.c backup/vm/volume.h
 backup_libvrms_backup_live_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
@@ -133,6 +134,7 @@ vrms_backup_SOURCES = \
 	backup/command/command_timers.c backup/command/command_timers.h \
 	backup/command/command_trial.c \
 	backup/command/export_chain.c \
+	backup/command/restore_cluster.c backup/command/restore_cluster.h \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/main.c
 vrms_backup_LDADD  = $(BACKUP_LIVE_LIBS)

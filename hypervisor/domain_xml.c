@@ -251,12 +251,17 @@ static int read_devices(xmlDoc *document, struct vrms_domain_xml *xml, struct vr
 /* Since libvirt 8.5 the path may stand in a <source>, and the variables need not be in a file. */
 static int read_nvram(const xmlNode *root, struct vrms_domain_xml *xml)
 {
-	const xmlNode *nvram = vrms_xml_child(vrms_xml_child(root, "os"), "nvram");
+	const xmlNode *os = vrms_xml_child(root, "os"), *loader = vrms_xml_child(os, "loader");
+	const xmlNode *nvram = vrms_xml_child(os, "nvram");
+	bool is_uefi = nvram != NULL || vrms_xml_has(os, "firmware", "efi") ||
+		       vrms_xml_has(loader, "type", "pflash");
 	const xmlNode *source = vrms_xml_child(nvram, "source");
 
 	xml->has_nvram = nvram != NULL;
 	if (source == NULL) {
 		xml->nvram = vrms_xml_content(nvram);
+		xml->has_default_nvram = is_uefi && !vrms_xml_has(loader, "stateless", "yes") &&
+					 xml->nvram != NULL && xml->nvram[0] == '\0';
 	} else {
 		xml->nvram =
 		    vrms_xml_attribute(source,

@@ -36,11 +36,12 @@ struct vrms_domain_xml {
 	struct vrms_string_list raw_files;     /* ... and whose bytes are all the guest's */
 	struct vrms_string_list pools;         /* storage pools of its volumes */
 	struct vrms_string_list networks;      /* virtual networks of its interfaces */
-	struct vrms_domain_drive *drives; /* all disk devices, in their order */
+	struct vrms_domain_drive *drives;      /* all disk devices, in their order */
 	size_t drive_count;
-	char *nvram;    /* path of the file with its UEFI variables; "" none, or no file */
-	bool has_nvram; /* may be elsewhere than in a file */
-	bool has_tpm;   /* an emulated one, whose state is the VM's */
+	char *nvram;            /* path of the file with its UEFI variables; "" none, or no file */
+	bool has_nvram;         /* may be elsewhere than in a file */
+	bool has_default_nvram; /* UEFI variables whose file libvirt names at the start */
+	bool has_tpm;           /* an emulated one, whose state is the VM's */
 };
 
 /* Reads a domain's XML.

@@ -39,8 +39,10 @@ static void warn_of_readers(const char *file)
 {
 	struct stat status;
 
-	if (stat(file, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IROTH) != 0) {
-		fprintf(stderr, "vrms-backup: warning: every user can read the key in '%s'\n", file);
+	if (stat(file, &status) == 0 && S_ISREG(status.st_mode) &&
+	    (status.st_mode & S_IROTH) != 0) {
+		fprintf(stderr, "vrms-backup: warning: every user can read the key in '%s'\n",
+			file);
 	}
 }
 
@@ -62,8 +64,10 @@ static int open_with(const struct vrms_cli *cli, struct vrms_open *open, struct 
 		return rc;
 	}
 	vrms_error_clear(error);
-	fprintf(stderr, "vrms-backup: warning: the first %zu bytes of the key open this repository: "
-			"run \"rekey\"\n", secret.size);
+	fprintf(stderr,
+		"vrms-backup: warning: the first %zu bytes of the key open this repository: "
+		"run \"rekey\"\n",
+		secret.size);
 	return 0;
 }
 
@@ -160,6 +164,11 @@ int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_kind kind, const
 		return vrms_error_set(error, -EINVAL, "to which repository? (--to DIR)");
 	}
 	return vrms_open_repository(&second, kind, purpose, ret_open, error);
+}
+
+void vrms_cli_note(const char *text)
+{
+	fprintf(stderr, "vrms-backup: note: %s\n", text);
 }
 
 const char *vrms_size_print(uint64_t bytes, char *text)

@@ -25,7 +25,7 @@ struct vrms_cli {
 	uint64_t block_bytes, pack_bytes, rate_bytes, budget_bytes;
 	int64_t level, threads, lock_wait_ms, timeout_ms, keep[VRMS_KEEP_COUNT], live_pct;
 	bool encrypt, fast, self_contained, json, dry_run, overwrite, only_new, chain, force,
-	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage, is_kept;
+	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage, is_kept, trust;
 	bool nagios;
 	char **arguments;
 	int argument_count;
@@ -53,6 +53,9 @@ VRMS_MUST_CHECK int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_
 /* Reads a key; ret_secret stays NULL when neither is given. */
 VRMS_MUST_CHECK int vrms_cli_secret(const char *file, const char *command, char **ret_secret,
 				    size_t *ret_size, struct vrms_error *error);
+
+/* "vrms-backup: note: TEXT" on standard error. */
+void vrms_cli_note(const char *text);
 
 /* Names the points that cannot be read, on standard error. */
 void vrms_cli_tell_damaged(const struct vrms_point_list *list);

@@ -145,7 +145,7 @@ static double seconds_since(int64_t start_ms)
 
 static int refuse_running(struct boot *boot, struct vrms_error *error)
 {
-	int rc = vrms_cluster_refuse_active(boot->name, error);
+	int rc = vrms_cluster_refuse_active(boot->name, NULL, error);
 
 	if (rc == 0) {
 		rc = vrms_comeback_look(&boot->comeback, error);
@@ -185,7 +185,7 @@ static int open_folder(struct boot *boot, struct vrms_error *error)
 /* Its images go, so what was defined must not stay. */
 static int take_back(const struct boot *boot)
 {
-	const char *old_xml = boot->comeback.old_xml;
+	const char *old_xml = boot->comeback.is_defined ? boot->comeback.old_xml : NULL;
 
 	return old_xml != NULL ? vrms_live_define(boot->cli->connect, old_xml, NULL)
 			       : vrms_live_undefine(boot->live, NULL);
@@ -311,6 +311,7 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	boot.name = cli->name != NULL ? cli->name : boot.point.vm;
 	boot.comeback.connect = cli->connect;
+	boot.comeback.vet = (struct vrms_vet){cli->trust, vrms_cli_note};
 	boot.comeback.vm = boot.name;
 	boot.comeback.is_renamed = cli->name != NULL;
 	if (rc == 0) {

@@ -66,7 +66,7 @@ static int refuse_unanswered(const char *vm, struct vrms_error *error)
 				    vm, resource);
 }
 
-int vrms_cluster_refuse_active(const char *vm, struct vrms_error *error)
+int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history, struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	struct vrms_error why = {0};
@@ -78,6 +78,9 @@ int vrms_cluster_refuse_active(const char *vm, struct vrms_error *error)
 				       : vrms_error_set(error, rc, "%s", why.text);
 	}
 	resource = vrms_cluster_resource(cluster, vm);
+	if (ret_history != NULL) {
+		*ret_history = vrms_cluster_history(cluster, resource);
+	}
 	return resource != NULL ? refuse_on(cluster, vm, resource, error) : 0;
 }
 

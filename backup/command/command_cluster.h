@@ -25,8 +25,10 @@ VRMS_MUST_CHECK int vrms_cluster_save(const char *vm, char **ret_text, struct vr
 
 /* Returns -EREMOTE when the VM is active on any node, as Pacemaker says, or may be: it is a
  * resource, and Pacemaker has no quorum or does not answer on this host.  Whoever finds it off here
- * must not touch its disks. */
-VRMS_MUST_CHECK int vrms_cluster_refuse_active(const char *vm, struct vrms_error *error);
+ * must not touch its disks.
+ * ret_history: vrms_cluster_history(); untouched without a cluster; may be NULL. */
+VRMS_MUST_CHECK int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history,
+					       struct vrms_error *error);
 
 /* Has Pacemaker leave the VM's resource alone, when there is one.
  * Returns -EREMOTE when it is, or may be, active somewhere. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/vm/stopped.h"
 #include "common/text.h"
 
 enum { CONFIG_BYTES_MAX = 1 << 20 };
@@ -61,8 +62,30 @@ int vrms_policy_world_read(const struct vrms_cli *cli, bool is_optional,
 	return 0;
 }
 
+/* One VM's wrong word is no reason to back up none. */
+static void hear_wishes(struct vrms_policy_world *world)
+{
+	const struct vrms_cib *cib = vrms_cluster_cib(world->cluster);
+
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const char *wish =
+		    vrms_cib_is_vm(cib, i) ? vrms_cib_meta(cib, i, "vrms-backup") : NULL;
+		char name[VRMS_DOMAIN_NAME_BYTES];
+		struct vrms_error why;
+
+		if (wish == NULL) {
+			continue;
+		}
+		free(vrms_stopped_describe(cib, i, name));
+		if (vrms_policies_wish(world->policies, name, wish, &why) < 0) {
+			vrms_cli_note(why.text);
+		}
+	}
+}
+
 int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *error)
 {
+	bool had_cluster = world->cluster != NULL;
 	int rc;
 
 	vrms_live_list_done(&world->vms);
@@ -72,6 +95,9 @@ int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *e
 	world->has_libvirt = rc == 0;
 	if (rc == 0 || rc == -ENOTCONN) {
 		rc = vrms_cluster_open(&world->cluster, error);
+	}
+	if (rc == 0 && !had_cluster) {
+		hear_wishes(world);
 	}
 	if (rc == -ENOTCONN) {
 		vrms_error_clear(error);

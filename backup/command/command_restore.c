@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,11 +12,9 @@
 
 #include "backup/command/cli.h"
 #include "backup/command/command_cluster.h"
-#include "backup/command/restore_target.h"
+#include "backup/command/restore_cluster.h"
 #include "backup/disk/image.h"
-#include "backup/disk/image_lock.h"
 #include "backup/disk/space.h"
-#include "backup/vm/config_file.h"
 #include "common/file.h"
 #include "common/utf8.h"
 
@@ -31,9 +30,11 @@ struct request {
 	struct vrms_definition_disk moves[VRMS_CLI_LIST_MAX]; /* where disks went; paths are ours */
 	size_t move_count;
 	struct vrms_cluster_pause pause;
-	bool has_begun; /* to change something of the VM */
+	bool has_begun;   /* to change something of the VM */
+	const char *disk; /* that is being written */
 	uint64_t lost_bytes;
-	char *xml; /* the definition that it got; NULL: none yet */
+	char *xml;    /* the definition that it got; NULL: none yet */
+	char *config; /* for Pacemaker; NULL: not wanted */
 };
 
 static void request_done(struct request *request)
@@ -44,15 +45,8 @@ static void request_done(struct request *request)
 	vrms_comeback_done(&request->comeback);
 	free(request->folder);
 	free(request->xml);
+	free(request->config);
 	vrms_cluster_pause_done(&request->pause);
-}
-
-/* A VM on this or another host may have the image open that is to be replaced. */
-static int refuse_held(const char *path, struct vrms_error *error)
-{
-	return !vrms_image_is_uri(path) && vrms_image_is_written(path)
-		   ? vrms_error_set(error, -EBUSY, "'%s': another process is using it", path)
-		   : 0;
 }
 
 /* libvirt wants absolute paths. */
@@ -81,8 +75,8 @@ static void note_loss(void *context, uint64_t offset, uint64_t bytes)
 	struct request *request = context;
 
 	fprintf(stderr,
-		"vrms-backup: lost: %" PRIu64 " bytes at %" PRIu64 ", zeros are there now\n", bytes,
-		offset);
+		"vrms-backup: lost: %" PRIu64 " bytes at %" PRIu64 " of %s, zeros are there now\n",
+		bytes, offset, request->disk);
 	request->lost_bytes += bytes;
 }
 
@@ -101,10 +95,11 @@ static int restore_disk(struct request *request, const struct vrms_point_part *p
 	    .lost_context = request,
 	};
 	char size[16];
-	int rc = refuse_held(path, error);
+	int rc = vrms_restore_check_target(&request->target, part, path, error);
 
 	if (rc == 0) {
 		request->has_begun = true;
+		request->disk = part->name;
 		rc = vrms_restore_open(&request->target, part, path, &target, error);
 	}
 	if (rc == 0) {
@@ -136,7 +131,7 @@ static const char *vm_name(const struct request *request)
 }
 
 /* Before anything is changed, and all disks together. */
-static int check_space(const struct request *request, struct vrms_error *error)
+static int check_targets(const struct request *request, struct vrms_error *error)
 {
 	struct vrms_space_want wants[VRMS_SPACE_WANTS_MAX];
 	size_t count = 0;
@@ -151,6 +146,7 @@ static int check_space(const struct request *request, struct vrms_error *error)
 			 : 0;
 		if (path != NULL) {
 			wants[count++] = (struct vrms_space_want){path, part};
+			rc = vrms_restore_check_target(&request->target, part, path, error);
 		}
 	}
 	if (rc == 0 && !request->cli->force) {
@@ -175,29 +171,6 @@ static int restore_part(struct request *request, const struct vrms_point_part *p
 			     : restore_file(request, part, path, error);
 }
 
-/* A VM that runs must not lose its disks; one that libvirt of this host does not know is not
- * refused, but its images are looked at one by one. */
-static int refuse_running(struct request *request, struct vrms_error *error)
-{
-	int rc = vrms_comeback_look(&request->comeback, error);
-
-	if (rc < 0) {
-		return request->cli->define ? rc : 0;
-	}
-	return request->comeback.is_active
-		   ? vrms_error_set(error, -EBUSY,
-				    "VM '%s' is running: stop it first, or restore to another name",
-				    vm_name(request))
-		   : 0;
-}
-
-static const struct vrms_point_part *find_file(const struct request *request, const char *name)
-{
-	const struct vrms_point_part *part = vrms_point_find(request->point, name);
-
-	return part != NULL && !part->is_disk ? part : NULL;
-}
-
 static int define(struct request *request, struct vrms_error *error)
 {
 	struct vrms_definition disks = {.disks = request->moves, .disk_count = request->move_count};
@@ -214,42 +187,63 @@ static int define(struct request *request, struct vrms_error *error)
 	return rc;
 }
 
-/* Is the VM itself put back, or one of its disks? */
-static bool touches_vm(const struct request *request)
+/* Does the VM of that name get other disks, or other content in one of its own? */
+static bool changes_disks(const struct request *request)
 {
-	const struct vrms_cli *cli = request->cli;
-
-	if (cli->name != NULL) {
-		return false;
-	}
 	for (size_t i = 0; i < request->point->part_count; i++) {
 		const struct vrms_point_part *part = &request->point->parts[i];
-		const char *path = NULL;
+		char *path VRMS_CLEANUP(vrms_freep) = NULL;
 
-		if (part->is_disk && vrms_restore_wanted(cli, part->name, &path) == 0 &&
-		    path != NULL && vrms_image_is_same(path, part->source)) {
+		if (part->is_disk && vrms_restore_find(&request->target, part, &path, NULL) == 0 &&
+		    path != NULL &&
+		    (vrms_image_is_same(path, part->source) ||
+		     vrms_comeback_drive(&request->comeback, path) != NULL)) {
 			return true;
 		}
 	}
-	return cli->define || cli->cluster_config;
+	return request->cli->define;
 }
 
-/* The saved configuration, when it is wanted. */
-static int read_cluster(const struct request *request, uint8_t **ret_text, struct vrms_error *error)
+static bool touches_vm(const struct request *request)
 {
-	const struct vrms_point_part *part = find_file(request, VRMS_CLUSTER_FILE);
+	return request->cli->cluster_config || changes_disks(request);
+}
 
-	if (!request->cli->cluster_config) {
+/* A VM that runs must not lose its disks; one that libvirt of this host does not know is not
+ * refused, but its images are looked at one by one.  What is overwritten may be a disk of the VM
+ * that has moved since the point. */
+static int refuse_running(struct request *request, struct vrms_error *error)
+{
+	bool may_touch = request->cli->overwrite && request->point->uuid[0] != '\0';
+	int rc =
+	    may_touch || touches_vm(request) ? vrms_comeback_look(&request->comeback, error) : 0;
+
+	if (rc < 0) {
+		return request->cli->define ? rc : 0;
+	}
+	return request->comeback.is_active && touches_vm(request)
+		   ? vrms_error_set(error, -EBUSY,
+				    "VM '%s' is running: stop it first, or restore to another name",
+				    vm_name(request))
+		   : 0;
+}
+
+/* The agents' parameter "snapshot" names a folder for the memory of a VM that they have stopped. */
+static int forget_agents_memory(const struct request *request, struct vrms_error *error)
+{
+	const char *folder =
+	    vrms_cluster_param(request->comeback.cluster, vm_name(request), "snapshot");
+	char path[PATH_MAX];
+
+	if (folder == NULL) {
 		return 0;
 	}
-	if (request->cli->name != NULL) {
-		return vrms_error_set(error, -EINVAL,
-				      "--cluster-config is for the VM itself: not with --name");
+	snprintf(path, sizeof(path), "%s/%s.state", folder, vm_name(request));
+	if (unlink(path) < 0) {
+		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
 	}
-	return part != NULL
-		   ? vrms_restore_read(request->repository, part, ret_text, error)
-		   : vrms_error_set(error, -ENOENT,
-				    "the point has no cluster configuration: the VM was in none");
+	printf("the saved memory '%s' is removed: it belongs to the old disks\n", path);
+	return 0;
 }
 
 /* What a VM had in its memory fits only the disks as they were: a guest that goes on with it would
@@ -257,10 +251,10 @@ static int read_cluster(const struct request *request, uint8_t **ret_text, struc
 static int forget_memory(struct request *request, struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
-	int rc;
+	int rc = forget_agents_memory(request, error);
 
-	if (!request->comeback.has_memory) {
-		return 0;
+	if (rc < 0 || !request->comeback.has_memory) {
+		return rc;
 	}
 	rc = vrms_live_open(request->cli->connect, vm_name(request), &live, error);
 	if (rc == 0) {
@@ -275,7 +269,7 @@ static int forget_memory(struct request *request, struct vrms_error *error)
 
 static int restore_all(struct request *request, struct vrms_error *error)
 {
-	int rc = forget_memory(request, error);
+	int rc = changes_disks(request) ? forget_memory(request, error) : 0;
 
 	for (size_t i = 0; i < request->point->part_count && rc == 0; i++) {
 		rc = restore_part(request, &request->point->parts[i], error);
@@ -283,72 +277,25 @@ static int restore_all(struct request *request, struct vrms_error *error)
 	return rc == 0 && request->cli->define ? define(request, error) : rc;
 }
 
-/* DIR/VM.xml, where DIR has the VM's disks now. */
-static int name_config(const struct request *request, char **ret_path)
-{
-	const char *first = request->move_count > 0 ? request->moves[0].path : "";
-	const char *slash = strrchr(first, '/');
-	const char *folder = request->folder != NULL ? request->folder : first;
-	int length = request->folder != NULL ? (int)strlen(folder)
-		     : slash != NULL         ? (int)(slash - first)
-					     : 0;
-
-	if (length == 0 || strncmp(folder, "/dev/", 5) == 0) {
-		folder = VRMS_CONFDIR;
-		length = (int)strlen(folder);
-	}
-	return asprintf(ret_path, "%.*s/%s.xml", length, folder, request->point->vm) < 0 ? -ENOMEM
-											 : 0;
-}
-
-/* Pacemaker starts a VM from the file that its resource names.  One that is there stays, if the VM
- * has its disks where they were; else a new one is written beside them, and the resource names
- * that: a path out of a repository may be that of any file. */
-static int put_config_file(const struct request *request, uint8_t **config,
-			   struct vrms_error *error)
-{
-	char *old_path VRMS_CLEANUP(vrms_freep) = NULL;
-	char *path VRMS_CLEANUP(vrms_freep) = NULL;
-	char *moved = NULL;
-	int rc = vrms_config_file_find((const char *)*config, &old_path, error);
-
-	if (rc < 0 || old_path == NULL || request->xml == NULL ||
-	    (request->folder == NULL && access(old_path, R_OK) == 0)) {
-		return rc;
-	}
-	if (name_config(request, &path) < 0) {
-		path = NULL;
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = vrms_file_write(path, request->xml, strlen(request->xml), 0600, error);
-	if (rc == 0) {
-		rc = vrms_config_file_move((const char *)*config, path, &moved, error);
-	}
-	if (rc == 0) {
-		free(*config);
-		*config = (uint8_t *)moved;
-		printf("its resource starts from '%s', which each host needs\n", path);
-	}
-	return rc;
-}
-
 /* Pacemaker must neither start the VM meanwhile, nor afterwards what is half restored. */
 static int restore_in_cluster(struct request *request, struct vrms_error *error)
 {
-	uint8_t *config VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = read_cluster(request, &config, error);
+	int rc = touches_vm(request)
+		     ? vrms_cluster_pause_begin(vm_name(request), &request->pause, error)
+		     : 0;
 
-	if (rc == 0 && touches_vm(request)) {
-		rc = vrms_cluster_pause_begin(request->point->vm, &request->pause, error);
-	}
 	if (rc == 0) {
 		rc = restore_all(request, error);
 	}
-	if (rc == 0 && config != NULL) {
-		rc = put_config_file(request, &config, error);
+	if (rc == 0 && request->config != NULL && request->xml != NULL) {
+		struct vrms_definition disks = {.disks = request->moves,
+						.disk_count = request->move_count};
+
+		rc = vrms_restore_cluster_file(&request->target, request->xml, &disks,
+					       &request->config, error);
 	}
 	if (rc == 0) {
-		rc = vrms_cluster_pause_end(&request->pause, (const char *)config, error);
+		rc = vrms_cluster_pause_end(&request->pause, request->config, error);
 	}
 	if (rc < 0) {
 		vrms_cluster_pause_fail(&request->pause, !request->has_begun);
@@ -379,7 +326,13 @@ static int prepare(struct request *request, struct vrms_error *error)
 	request->comeback.connect = cli->connect;
 	request->comeback.vm = vm_name(request);
 	request->comeback.is_renamed = cli->name != NULL;
-	if (rc == 0 && (cli->define || touches_vm(request))) {
+	request->comeback.is_replacing = cli->overwrite;
+	request->comeback.vet = (struct vrms_vet){cli->trust, vrms_cli_note};
+	if (cli->cluster_config && cli->name != NULL) {
+		return vrms_error_set(error, -EINVAL,
+				      "--cluster-config is for the VM itself: not with --name");
+	}
+	if (rc == 0) {
 		rc = refuse_running(request, error);
 	}
 	if (rc == 0) {
@@ -389,7 +342,19 @@ static int prepare(struct request *request, struct vrms_error *error)
 		rc = vrms_comeback_plan(&request->comeback, request->repository, request->point,
 					error);
 	}
-	return rc == 0 ? check_space(request, error) : rc;
+	if (rc == 0 && cli->cluster_config) {
+		rc = vrms_restore_cluster_read(&request->target, request->repository,
+					       &request->config, error);
+	}
+	if (rc == 0 && touches_vm(request)) {
+		rc = vrms_cluster_refuse_active(vm_name(request), NULL, error);
+	}
+	if (rc == -EREMOTE) {
+		return vrms_error_set(error, rc,
+				      "%.300s: stop it first, or restore to another name",
+				      error->text);
+	}
+	return rc == 0 ? check_targets(request, error) : rc;
 }
 
 static int run(const struct vrms_cli *cli, struct vrms_error *error)
@@ -417,6 +382,7 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "'%s'", cli->arguments[0]);
 	}
+	vrms_cli_print_gaps(&point);
 	return request.lost_bytes > 0 ? EXIT_LOSSES : 0;
 }
 

@@ -188,7 +188,8 @@ static int visit_vm(struct vrms_policy_world *world, const char *vm, struct vrms
 		return 0;
 	}
 	rc = vrms_policy_world_look(world, error);
-	if (rc < 0) {
+	policy = vrms_policies_find(world->policies, vm); /* a look may add policies */
+	if (rc < 0 || policy == NULL) {
 		return rc;
 	}
 	place = vrms_policy_place(world, vm, &node);

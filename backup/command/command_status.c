@@ -139,6 +139,7 @@ static void fill_row(const struct report *report, struct row *row)
 	    .test_s = row->tested != NULL ? row->tested->trial.time_s : 0,
 	    .is_test_good = row->tested != NULL && row->tested->trial.is_passed,
 	    .is_frozen = row->last != NULL && strcmp(row->last->consistency, "crash") != 0,
+	    .is_incomplete = row->last != NULL && vrms_point_gaps_matter(&row->last->gaps),
 	    .damaged_points = count_damaged(report, row->vm),
 	};
 	look_at_care(report, &row->facts);
@@ -193,6 +194,9 @@ static void print_row(const struct report *report, const struct row *row)
 							      : "");
 		}
 	}
+	if (row->facts.is_incomplete) {
+		vrms_cli_print_gaps(row->last);
+	}
 }
 
 static json_t *time_json(int64_t time_s)
@@ -224,6 +228,9 @@ static int row_json(const struct report *report, const struct row *row)
 		      "test_point", (json_int_t)(row->tested != NULL ? row->tested->sequence : 0),
 		      "test_good", (int)test->is_passed, "test_text", test->text, "failed_s",
 		      time_json(attempt.failed_s), "failure", attempt.text, "alarms", alarms);
+	json_object_set_new(value, "missing",
+			    row->last != NULL ? vrms_point_gaps_encode(&row->last->gaps)
+					      : json_array());
 	return value != NULL && json_array_append_new(report->rows, value) == 0 ? 0 : -ENOMEM;
 }
 

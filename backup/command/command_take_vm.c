@@ -54,23 +54,23 @@ int vrms_take_files_add(struct vrms_take_files *files, const char *name, char *t
 	return append(files, name, text, strlen(text), error);
 }
 
-static void note(const char *text)
-{
-	fprintf(stderr, "vrms-backup: note: %s\n", text);
-}
-
 /* The firmware's variables and the TPM's state: saved, or named as missing. */
 static int add_state(const struct vrms_domain_xml *vm, struct vrms_take_files *files,
 		     struct vrms_point_gaps *gaps, struct vrms_error *error)
 {
 	char path[VRMS_VM_STATE_PATH_BYTES];
+	const char *nvram = vrms_vm_state_find_nvram(vm, path);
 	int rc = 0;
 
-	if (vm->nvram[0] != '\0' && access(vm->nvram, F_OK) == 0) {
-		rc = vrms_take_files_read(files, "nvram", vm->nvram, error);
-	} else if (vm->has_nvram && vm->nvram[0] == '\0') {
+	if (nvram != NULL && access(nvram, F_OK) == 0) {
+		rc = vrms_take_files_read(files, "nvram", nvram, error);
+	} else if (vm->has_nvram && nvram == NULL) {
 		rc = vrms_point_gaps_add(gaps, "nvram", "the UEFI variables are in no file");
-	} /* else a VM that never ran, which has none yet */
+	} else if (nvram != NULL) {
+		rc = vrms_point_gaps_add(
+		    gaps, "nvram",
+		    "the UEFI variables are not on this host: the VM never ran, or ran on another");
+	}
 	if (rc == 0 && vm->has_tpm) {
 		rc = vrms_vm_state_find_tpm(vm, path)
 			 ? vrms_take_files_read(files, strstr(path, "/tpm1.2/") ? "tpm1.2" : "tpm",
@@ -123,7 +123,7 @@ static int gather(void *context, const struct vrms_job_file **ret_files, size_t 
 	int rc = vrms_behind_wait(file->behind, error);
 
 	if (file->why.text[0] != '\0') {
-		note(file->why.text);
+		vrms_cli_note(file->why.text);
 	}
 	if (rc == 0 && file->text != NULL) {
 		rc = vrms_take_files_add(file->files, VRMS_CLUSTER_FILE, VRMS_TAKE(file->text),
@@ -160,13 +160,28 @@ static void note_encrypted(const struct vrms_domain_xml *vm,
 	}
 }
 
-/* Whoever wrote to a device or over the network leaves no trace there. */
+struct off {
+	const char *connect, *vm;
+	uint64_t history; /* in Pacemaker, when the backup began */
+};
+
+/* Whoever wrote to a device or over the network leaves no trace there: libvirt and Pacemaker are
+ * asked.  By name, for the agent starts a domain that libvirt did not know. */
 static int confirm_off(void *context, struct vrms_error *error)
 {
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	const struct off *off = context;
+	uint64_t history = 0;
 	bool is_active = false;
-	int rc = vrms_live_is_active(context, &is_active, error);
+	int rc = vrms_live_open(off->connect, off->vm, &live, error);
 
-	return rc == 0 && is_active ? vrms_error_set(error, -EBUSY, VRMS_SOURCE_WRITTEN) : rc;
+	rc = rc < 0 ? rc : vrms_live_is_active(live, &is_active, error);
+	if (rc == 0 || rc == -ENOENT) {
+		rc = vrms_cluster_refuse_active(off->vm, &history, error);
+	}
+	return rc == 0 && (is_active || history != off->history)
+		   ? vrms_error_set(error, -EBUSY, VRMS_SOURCE_WRITTEN)
+		   : rc;
 }
 
 static int take_shut_off(struct vrms_repository *repository, const struct vrms_take *take,
@@ -175,8 +190,8 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 {
 	struct vrms_take_image *images VRMS_CLEANUP(vrms_freep) =
 	    calloc(vm->drive_count, sizeof(*images));
-
-	int rc = images != NULL ? vrms_cluster_refuse_active(vm->name, error)
+	struct off *off = take->confirm_context;
+	int rc = images != NULL ? vrms_cluster_refuse_active(vm->name, &off->history, error)
 				: vrms_error_set(error, -ENOMEM, "out of memory");
 
 	if (rc < 0) {
@@ -271,14 +286,14 @@ int vrms_take_vm(const struct vrms_cli *cli, struct vrms_repository *repository,
 		    .vm = vm,
 		    .scratch_folder = cli->scratch,
 		    .no_freeze = cli->no_freeze,
-		    .note = note,
+		    .note = vrms_cli_note,
 		};
 
 		return vrms_take_live(repository, &request, ret_point, error);
 	}
 	/* What its file systems lack is in the saved memory. */
 	take.consistency = live != NULL && vrms_live_has_memory(live) ? "crash" : NULL;
-	take.confirm = live != NULL ? confirm_off : NULL;
-	take.confirm_context = live;
+	take.confirm = confirm_off;
+	take.confirm_context = &(struct off){cli->connect, vm->name, 0};
 	return take_shut_off(repository, &take, vm, ret_point, error);
 }

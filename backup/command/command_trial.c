@@ -211,9 +211,10 @@ static int check_sign(const struct run *run, const char *saved, struct vrms_erro
 	    vrms_domain_xml_parse(saved, strlen(saved), "the point's 'domain.xml'", &vm, error);
 
 	return rc == 0 && !vm->has_guest_agent && run->cli->wait_for == NULL
-		   ? vrms_error_set(error, -EINVAL,
-				    "the VM has no guest agent: which text appears on its serial console when "
-				    "it is up? (--wait-for TEXT)")
+		   ? vrms_error_set(
+			 error, -EINVAL,
+			 "the VM has no guest agent: which text appears on its serial console when "
+			 "it is up? (--wait-for TEXT)")
 		   : rc;
 }
 

@@ -6,9 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/disk/image.h"
+#include "backup/disk/image_lock.h"
+#include "backup/disk/target_path.h"
 
 int vrms_restore_wanted(const struct vrms_cli *cli, const char *disk, const char **ret_target)
 {
@@ -88,6 +91,33 @@ static int open_network(const struct vrms_restore_request *request,
 		   : vrms_target_uri_open(uri, part->bytes, ret_target, error);
 }
 
+int vrms_restore_check_target(const struct vrms_restore_request *request,
+			      const struct vrms_point_part *part, const char *path,
+			      struct vrms_error *error)
+{
+	struct vrms_target_path target VRMS_CLEANUP(vrms_target_path_done) = {0};
+	const struct vrms_domain_drive *drive = vrms_comeback_drive(request->comeback, path);
+	const char *format = vrms_restore_format(request, part);
+	const char *read_as = drive == NULL              ? format
+			      : drive->format[0] != '\0' ? drive->format
+							 : "raw";
+
+	/* Read as qcow2, the first bytes of a raw disk would name any file of the host. */
+	if (!request->cli->define && request->cli->format == NULL && strcmp(format, read_as) != 0) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "'%s': the VM reads it as %s, the point's disk was %s (--format %s)", path,
+		    read_as, format, read_as);
+	}
+	if (vrms_image_is_uri(path)) {
+		return 0;
+	}
+	if (vrms_image_is_written(path)) { /* by a VM on this or another host */
+		return vrms_error_set(error, -EBUSY, "'%s': another process is using it", path);
+	}
+	return vrms_target_path_init(&target, path, request->cli->overwrite, error);
+}
+
 int vrms_restore_open(const struct vrms_restore_request *request,
 		      const struct vrms_point_part *part, const char *path,
 		      struct vrms_target *ret_target, struct vrms_error *error)
@@ -100,7 +130,16 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 	}
 	if (strcmp(format, "qcow2") == 0) {
 		struct vrms_qcow2 image = {path, part->bytes, is_overwriting, NULL};
+		struct stat status;
 
+		/* Only where the VM keeps its image on a volume: on any other a guest finds no
+		 * disk. */
+		if (stat(path, &status) == 0 && S_ISBLK(status.st_mode) &&
+		    (strcmp(part->format, "qcow2") != 0 ||
+		     strncmp(part->source, "/dev/", 5) != 0)) {
+			return vrms_error_set(error, -EINVAL, "'%s' is a device: restore it as raw",
+					      path);
+		}
 		return vrms_target_qcow2_open(&image, ret_target, error);
 	}
 	if (strcmp(format, "raw") == 0) {
@@ -129,16 +168,6 @@ static int default_path(const struct vrms_restore_request *request,
 	return *ret_path == NULL ? -ENOMEM : 0;
 }
 
-static bool is_vms_own(const struct vrms_domain_xml *vm, const char *path)
-{
-	for (size_t i = 0; vm != NULL && i < vm->drive_count; i++) {
-		if (vrms_image_is_same(path, vm->drives[i].path)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* Programs that act on whatever lies in a folder (cron, systemd, sudo, ssh) pass over these. */
 static bool is_image_name(const char *path)
 {
@@ -159,13 +188,13 @@ static int check_source(const struct vrms_restore_request *request,
 {
 	const char *path = part->source;
 
-	if (is_vms_own(request->comeback->old, path) ||
-	    (path[0] == '/' && is_image_name(path) && access(path, F_OK) < 0)) {
+	if (request->cli->trust || vrms_comeback_drive(request->comeback, path) != NULL ||
+	    (!vrms_vet_is_system(path) && is_image_name(path) && access(path, F_OK) < 0)) {
 		return 0;
 	}
 	return vrms_error_set(error, -EPERM,
 			      "disk '%s' was at '%s', which is no disk of a VM '%s' on this host: "
-			      "if it shall be written there, say --disk %s=%s",
+			      "if it shall be written there, say --disk %s=%s, or --trust",
 			      part->name, path, request->point->vm, part->name, path);
 }
 

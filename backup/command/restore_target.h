@@ -34,6 +34,12 @@ VRMS_MUST_CHECK int vrms_restore_find(const struct vrms_restore_request *request
 const char *vrms_restore_format(const struct vrms_restore_request *request,
 				const struct vrms_point_part *part);
 
+/* Whether a disk may be written there, without touching anything.
+ * Returns -EEXIST, -EBUSY, -ENODEV, or -EINVAL when the VM would read it in another format. */
+VRMS_MUST_CHECK int vrms_restore_check_target(const struct vrms_restore_request *request,
+					      const struct vrms_point_part *part, const char *path,
+					      struct vrms_error *error);
+
 VRMS_MUST_CHECK int vrms_restore_open(const struct vrms_restore_request *request,
 				      const struct vrms_point_part *part, const char *path,
 				      struct vrms_target *ret_target, struct vrms_error *error);

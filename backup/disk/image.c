@@ -114,7 +114,15 @@ static int take_below(const json_t *chain, struct vrms_image *image)
 	for (size_t i = 1; image->below != NULL && i < count; i++) {
 		const char *name =
 		    json_string_value(json_object_get(json_array_get(chain, i), "filename"));
+		const char *format =
+		    json_string_value(json_object_get(json_array_get(chain, i), "format"));
+		const char *named = name != NULL ? vrms_image_format_of(name) : NULL;
 
+		if (json_object_get(json_array_get(chain, i - 1), "backing-filename-format") ==
+			NULL &&
+		    format != NULL && strcmp(format, named != NULL ? named : "raw") != 0) {
+			image->is_guessed = true;
+		}
 		image->below[i - 1] = strdup(name != NULL ? name : "");
 		if (image->below[i - 1] == NULL) {
 			return -ENOMEM;
@@ -353,6 +361,12 @@ int vrms_image_open(const struct vrms_image *image, const char *bitmap,
 	vrms_device_forget(image->path);
 	for (size_t i = 0; image->below != NULL && image->below[i] != NULL; i++) {
 		vrms_device_forget(image->below[i]);
+	}
+	if (image->is_guessed) {
+		return vrms_error_set(error, -EINVAL,
+				      "image '%s' does not say the format of an image below it "
+				      "(qemu-img rebase -u -b FILE -F FORMAT)",
+				      image->path);
 	}
 	if (strcmp(image->format, "raw") == 0 && bitmap == NULL &&
 	    !vrms_image_is_uri(image->path)) {

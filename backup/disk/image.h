@@ -22,6 +22,7 @@ struct vrms_image {
 	char **broken;  /* the others: good for nothing, and in the way of snapshots */
 	char **below;   /* paths of the images under it, NULL-terminated */
 	bool can_bitmap;
+	bool is_guessed; /* QEMU took an image below for other than raw by its content alone */
 };
 
 void vrms_image_done(struct vrms_image *image); /* for VRMS_CLEANUP; accepts a zeroed one */

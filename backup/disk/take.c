@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/disk/take.h"
 
+#include <errno.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -124,7 +125,9 @@ int vrms_take_run(struct vrms_repository *repository, const struct vrms_take_pla
 	    .confirm = confirm,
 	};
 	struct questions questions = {take, plan};
-	int rc = pick_generation(repository, plan, &job.generation, error);
+	int rc = vrms_point_is_note(take->vm)
+		     ? pick_generation(repository, plan, &job.generation, error)
+		     : vrms_error_set(error, -EINVAL, "a VM's name is one line of UTF-8");
 
 	if (rc == 0) {
 		rc = vrms_random_fill(&job.seed, sizeof(job.seed), error);

@@ -13,6 +13,7 @@
 #include "backup/disk/restore.h"
 #include "backup/disk/target_path.h"
 #include "common/child.h"
+#include "common/device.h"
 #include "common/file.h"
 
 enum { LANES = 4, ZERO_BYTES_MAX = 1 << 30, CREATE_MS = 60000 };
@@ -102,6 +103,12 @@ static int target_zero(void *context, unsigned int lane, uint64_t size, uint64_t
 	return tail > 0 ? write_tail(handle, zeros, tail, offset) : 0;
 }
 
+/* A file gets its name when it is whole; a device is written in place. */
+static const char *written_path(const struct nbd_target *target)
+{
+	return target->path.is_device ? target->path.final : target->path.partial;
+}
+
 static int sync_image(const char *path)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDWR | O_CLOEXEC);
@@ -129,7 +136,7 @@ static int target_flush(void *context, struct vrms_error *error)
 	/* Only an ended server has written all of its metadata. */
 	vrms_nbd_server_stop(target->server);
 	target->server = NULL;
-	rc = sync_image(target->path.partial);
+	rc = sync_image(written_path(target));
 	return rc < 0 ? vrms_error_errno(error, rc, "'%s'", target->path.final)
 		      : vrms_target_path_publish(&target->path, error);
 }
@@ -239,9 +246,17 @@ static int start_server(struct nbd_target *target, const char *cache, struct vrm
 	const char *const argv[] = {"qemu-nbd",           "--persistent",
 				    "--shared=8",         "--format=qcow2",
 				    "--discard=unmap",    cache,
-				    target->path.partial, NULL};
+				    written_path(target), NULL};
 
 	return vrms_nbd_server_start(argv, &target->server, error);
+}
+
+/* Source: open(2), O_EXCL on a block device. */
+static int refuse_mounted(const char *path, struct vrms_error *error)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDWR | O_EXCL | O_CLOEXEC);
+
+	return fd < 0 ? vrms_error_errno(error, -errno, "'%s'", path) : 0;
 }
 
 int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *ret_target,
@@ -255,14 +270,13 @@ int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *r
 	}
 	rc = vrms_target_path_init(&target->path, image->path, image->is_overwriting, error);
 	if (rc == 0 && target->path.is_device) {
-		rc = vrms_error_set(error, -EINVAL, "'%s' is a device: restore it as raw",
-				    image->path);
-	}
-	if (rc == 0) {
+		vrms_device_forget(image->path);
+		rc = refuse_mounted(image->path, error);
+	} else if (rc == 0) {
 		rc = vrms_target_create_private(target->path.partial, error);
 	}
 	if (rc == 0) {
-		rc = create_image(image, target->path.partial, error);
+		rc = create_image(image, written_path(target), error);
 	}
 	if (rc == 0) {
 		rc = start_server(target, "--cache=none", error);

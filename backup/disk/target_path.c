@@ -39,7 +39,9 @@ int vrms_target_path_init(struct vrms_target_path *path, const char *final, bool
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	path->has_old = is_there;
-	path->mode = is_there ? status.st_mode & 07777 : 0;
+	/* A group that the admin has let in stays in; an image that all could read does not stay
+	 * so. */
+	path->mode = is_there && (status.st_mode & 007) == 0 ? status.st_mode & 0660 : 0600;
 	path->owner = is_there ? status.st_uid : 0;
 	path->group = is_there ? status.st_gid : 0;
 	return 0;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -381,9 +382,45 @@ int vrms_policies_parse(const char *text, const char *name, struct vrms_policies
 	rc = rc < 0 ? rc : read_lines(reader, error);
 	vrms_ini_done(&reader->ini);
 	if (rc == 0) {
+		policies->defaults = reader->defaults;
 		*ret_policies = VRMS_TAKE(policies);
 	}
 	return rc;
+}
+
+int vrms_policies_wish(struct vrms_policies *policies, const char *vm, const char *wish,
+		       struct vrms_error *error)
+{
+	static const int64_t no_rules[VRMS_KEEP_COUNT];
+	const struct vrms_param *key =
+	    vrms_param_find(policy_keys, VRMS_COUNT_OF(policy_keys), NULL, "incremental");
+	struct vrms_policy policy = policies->defaults, *rows;
+	int rc;
+
+	for (size_t i = 0; i < policies->count; i++) {
+		if (strcmp(policies->rows[i].vm, vm) == 0) {
+			return 0;
+		}
+		policy = strcmp(policies->rows[i].vm, "*") == 0 ? policies->rows[i] : policy;
+	}
+	snprintf(policy.vm, sizeof(policy.vm), "%s", vm);
+	policy.is_backed_up = strcmp(wish, "no") != 0;
+	policy.times[VRMS_POLICY_INCREMENTAL].count = 0;
+	if (memcmp(policy.keep, no_rules, sizeof(no_rules)) == 0) {
+		policy.keep[VRMS_KEEP_DAILY] = 7;
+		policy.keep[VRMS_KEEP_WEEKLY] = 4;
+	}
+	rc = policy.is_backed_up ? vrms_param_read(key, wish, &policy, error) : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "VM '%s': meta attribute vrms-backup", vm);
+	}
+	rows = reallocarray(policies->rows, policies->count + 1, sizeof(*rows));
+	if (rows == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	policies->rows = rows;
+	rows[policies->count++] = policy;
+	return 0;
 }
 
 void vrms_policies_free(struct vrms_policies *policies)

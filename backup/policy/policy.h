@@ -65,6 +65,7 @@ struct vrms_policies {
 	struct vrms_policy_times prune, verify;
 	int64_t verify_bytes;  /* of a sample; 0: all that no verify has read yet, and some more */
 	int64_t verify_all_ms; /* in which all that was read once is read again; 0: never */
+	struct vrms_policy defaults;
 	struct vrms_policy *rows;
 	size_t count;
 };
@@ -80,6 +81,13 @@ VRMS_DEFINE_CLEANUP(struct vrms_policies *, vrms_policies_free);
 VRMS_MUST_CHECK int vrms_policies_parse(const char *text, const char *name,
 					struct vrms_policies **ret_policies,
 					struct vrms_error *error);
+
+/* Gives a VM without a section of its own the policy that its resource asks for: that of [vm *], or
+ * of [default], with incrementals at these times.  Pointers to policies become invalid.
+ *
+ * wish: "no", or a calendar event such as "daily".  Returns -EINVAL for another word. */
+VRMS_MUST_CHECK int vrms_policies_wish(struct vrms_policies *policies, const char *vm,
+				       const char *wish, struct vrms_error *error);
 
 /* The policy of a VM; NULL when it has none, or is not to be backed up. */
 const struct vrms_policy *vrms_policies_find(const struct vrms_policies *policies, const char *vm);

@@ -47,6 +47,7 @@ uint32_t vrms_status_judge(const struct vrms_policy *policy, const struct vrms_s
 {
 	bool is_any = facts->last_s > 0;
 	uint32_t alarms = when(facts->damaged_points > 0, VRMS_STATUS_DAMAGED) |
+			  when(facts->is_incomplete, VRMS_STATUS_INCOMPLETE) |
 			  when(facts->found > 0, VRMS_STATUS_VERIFY_FOUND) |
 			  when(facts->test_s > 0 && !facts->is_test_good, VRMS_STATUS_TEST_FAILED);
 

@@ -21,7 +21,8 @@
 	X(VERIFY_FOUND, "verify-found", "the last verify found damage")                \
 	X(VERIFY_OLD, "verify-old", "the last verify is older than alarm_verify_age")  \
 	X(TEST_FAILED, "test-failed", "the last test-restore failed")                  \
-	X(TEST_OLD, "test-old", "the last test-restore is older than alarm_test_age")
+	X(TEST_OLD, "test-old", "the last test-restore is older than alarm_test_age")  \
+	X(INCOMPLETE, "incomplete", "the last backup is incomplete")
 
 enum vrms_status_alarm {
 #define ROW(name, word, text) VRMS_STATUS_##name,
@@ -43,7 +44,8 @@ struct vrms_status_facts {
 	int64_t found;       /* by any later verify too */
 	int64_t test_s;      /* 0: never */
 	bool is_test_good;
-	bool is_frozen; /* the last point is better than crash-consistent */
+	bool is_incomplete; /* the last point lacks more than was excluded */
+	bool is_frozen;     /* the last point is better than crash-consistent */
 	uint32_t damaged_points;
 };
 

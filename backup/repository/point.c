@@ -179,18 +179,15 @@ static json_t *encode_part(const struct vrms_point_part *part)
 			 "changed_bytes", (json_int_t)part->changed_bytes);
 }
 
-static int encode_gaps(const struct vrms_point *point, json_t *value)
+json_t *vrms_point_gaps_encode(const struct vrms_point_gaps *gaps)
 {
-	json_t *list = json_array();
+	json_t *list VRMS_CLEANUP(json_decrefp) = json_array();
 
-	for (size_t i = 0; i < point->gaps.count; i++) {
-		json_array_append_new(list, json_pack("{s:s,s:s}", "name", point->gaps.rows[i].name,
-						      "reason", point->gaps.rows[i].reason));
+	for (size_t i = 0; i < gaps->count; i++) {
+		json_array_append_new(list, json_pack("{s:s,s:s}", "name", gaps->rows[i].name,
+						      "reason", gaps->rows[i].reason));
 	}
-	return json_object_set_new(value, "missing", list) != 0 ||
-		       json_array_size(list) != point->gaps.count
-		   ? -ENOMEM
-		   : 0;
+	return json_array_size(list) == gaps->count ? VRMS_TAKE(list) : NULL;
 }
 
 json_t *vrms_point_encode(const struct vrms_point *point)
@@ -222,7 +219,9 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 	     json_object_set_new(value, "origin", json_string(point->origin)) != 0)) {
 		return NULL;
 	}
-	return encode_gaps(point, value) < 0 ? NULL : VRMS_TAKE(value);
+	return json_object_set_new(value, "missing", vrms_point_gaps_encode(&point->gaps)) != 0
+		   ? NULL
+		   : VRMS_TAKE(value);
 }
 
 static int take_text(char **ret_text, const char *text)

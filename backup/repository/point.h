@@ -58,6 +58,8 @@ struct vrms_point_gaps {
 void vrms_point_gaps_done(struct vrms_point_gaps *gaps); /* accepts a zeroed one */
 VRMS_MUST_CHECK int vrms_point_gaps_add(struct vrms_point_gaps *gaps, const char *name,
 					const char *reason); /* -ENOMEM */
+/* The caller owns the result; NULL when out of memory. */
+json_t *vrms_point_gaps_encode(const struct vrms_point_gaps *gaps);
 /* Whether more is missing than was asked for. */
 bool vrms_point_gaps_matter(const struct vrms_point_gaps *gaps);
 
@@ -150,7 +152,8 @@ json_t *vrms_trial_encode(const struct vrms_trial *trial);
 VRMS_MUST_CHECK int vrms_point_commit(struct vrms_repository *repository, struct vrms_point *point,
 				      struct vrms_error *error);
 
-/* Removes it; what only it used is freed by the next prune.  Only its VM and number are looked at. */
+/* Removes it; what only it used is freed by the next prune.  Only its VM and number are looked at.
+ */
 VRMS_MUST_CHECK int vrms_point_remove(struct vrms_repository *repository,
 				      const struct vrms_point *point, struct vrms_error *error);
 

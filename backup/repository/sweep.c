@@ -117,10 +117,11 @@ static int lose_map(void *context, const struct vrms_walk_step *step, const char
 	int rc = vrms_index_position(run->index, &step->name, &first);
 
 	if (!run->sweep->is_forced) {
-		return vrms_error_set(run->error, -EBADMSG,
-				      "a disk's map: %.120s; the blocks that it needs are unknown, so nothing "
-				      "is freed (remove the point, or --force)",
-				      text);
+		return vrms_error_set(
+		    run->error, -EBADMSG,
+		    "a disk's map: %.120s; the blocks that it needs are unknown, so nothing "
+		    "is freed (remove the point, or --force)",
+		    text);
 	}
 	if (rc == 0) {
 		rc = keep_bad_copies(run, &step->name, first);

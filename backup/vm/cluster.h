@@ -12,6 +12,7 @@
 #include <stdbool.h>
 
 #include "common/error.h"
+#include "pacemaker/cib.h"
 
 struct vrms_cluster;
 
@@ -34,6 +35,15 @@ bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster);
 /* The resource of a VM: one that runs VMs, by its own agent or its template's, and whose
  * configuration file names this one, or that has its name.  NULL: none.  Borrowed. */
 const char *vrms_cluster_resource(const struct vrms_cluster *cluster, const char *vm);
+
+const struct vrms_cib *vrms_cluster_cib(const struct vrms_cluster *cluster);
+
+/* A parameter of a VM's resource; NULL: no cluster, no resource, or not set.  Borrowed. */
+const char *vrms_cluster_param(const struct vrms_cluster *cluster, const char *vm,
+			       const char *name);
+
+/* A number that changes when Pacemaker starts or stops the resource on any node. */
+uint64_t vrms_cluster_history(const struct vrms_cluster *cluster, const char *resource);
 
 /* The node where a resource is active; NULL: nowhere.  Borrowed. */
 const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const char *resource);

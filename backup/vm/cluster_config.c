@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/vm/cluster.h"
+#include "backup/vm/definition_xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
@@ -259,6 +260,63 @@ static bool is_there(const void *context, const char *name)
 	return false;
 }
 
+bool vrms_cluster_config_has(const struct vrms_cib *cib, const char *id)
+{
+	return is_there(vrms_xml_child(vrms_cib_root(cib), "configuration"), id);
+}
+
+struct lack {
+	const struct vrms_cib *cib;
+	const char *own, **ret_name;
+};
+
+static bool is_lacking(const void *context, const char *name)
+{
+	const struct lack *lack = context;
+
+	*lack->ret_name = name;
+	return strcmp(name, lack->own) != 0 && !vrms_cluster_config_has(lack->cib, name);
+}
+
+const char *vrms_cluster_config_lacks(const struct vrms_cib *cib, const xmlNode *constraint,
+				      const char *own)
+{
+	const char *name = NULL;
+	struct lack lack = {cib, own, &name};
+
+	return names(constraint, is_lacking, &lack, false) ? name : NULL;
+}
+
+int vrms_cluster_config_adopt(char **config, const char *other, struct vrms_error *error)
+{
+	xmlDocPtr own VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDocPtr theirs VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	int rc = vrms_xml_read(*config, strlen(*config), "cluster.xml", &own, error);
+	xmlNode *root = xmlDocGetRootElement(own), *to = vrms_cib_child(root, "constraints");
+	const char *resource = vrms_xml_get(root, "resource");
+	char *text;
+
+	rc = rc < 0 ? rc : vrms_xml_read(other, strlen(other), "cluster.xml", &theirs, error);
+	if (rc < 0 || to == NULL || resource == NULL) {
+		return rc;
+	}
+	for (xmlNode *at =
+		 xmlFirstElementChild(vrms_cib_child(xmlDocGetRootElement(theirs), "constraints"));
+	     at != NULL; at = xmlNextElementSibling(at)) {
+		if (names(at, is_same, resource, false) &&
+		    find(to, (const char *)at->name, vrms_xml_get(at, "id")) == NULL) {
+			add_copy(to, at);
+		}
+	}
+	text = print(root);
+	if (text == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	free(*config);
+	*config = text;
+	return 0;
+}
+
 static void merge_constraints(struct merging *merging)
 {
 	xmlNode *section = vrms_cib_edit_section(&merging->edit, "constraints", "fencing-topology");
@@ -272,6 +330,7 @@ static void merge_constraints(struct merging *merging)
 			xmlNode *own = id == NULL ? NULL : find(section, constraints[i], id);
 
 			if (id == NULL || !names(at, is_same, merging->resource, false) ||
+			    (own != NULL && !names(own, is_same, merging->resource, false)) ||
 			    !names(at, is_there, merging->edit.configuration, true)) {
 				continue;
 			}
@@ -298,6 +357,7 @@ static int check_resource(const struct merging *merging, bool may_lack, struct v
 		return rc;
 	}
 	if (resource == NULL || !vrms_cib_is_vm(cib, number) || resource->provider == NULL ||
+	    resource->class == NULL || strcmp(resource->class, "ocf") != 0 ||
 	    (strcmp(resource->provider, "vrms") != 0 &&
 	     strcmp(resource->provider, "heartbeat") != 0)) {
 		return vrms_error_set(error, -EPERM, "resource '%s' runs no VM", merging->resource);

@@ -6,13 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/disk/image.h"
 #include "backup/disk/restore.h"
-
-/* libvirt's own folder, which AppArmor's profile of each VM allows for such names. */
-static const char nvram_folder[] = "/var/lib/libvirt/qemu/nvram";
+#include "backup/vm/stopped.h"
+#include "backup/vm/volume.h"
 
 void vrms_comeback_done(struct vrms_comeback *comeback)
 {
+	vrms_cluster_close(comeback->cluster);
 	free(comeback->saved);
 	free(comeback->old_xml);
 	vrms_domain_xml_free(comeback->old);
@@ -20,7 +21,7 @@ void vrms_comeback_done(struct vrms_comeback *comeback)
 	memset(comeback, 0, sizeof(*comeback));
 }
 
-int vrms_comeback_look(struct vrms_comeback *comeback, struct vrms_error *error)
+static int ask_libvirt(struct vrms_comeback *comeback, struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	int rc = vrms_live_open(comeback->connect, comeback->vm, &live, error);
@@ -33,12 +34,44 @@ int vrms_comeback_look(struct vrms_comeback *comeback, struct vrms_error *error)
 		rc = vrms_live_is_active(live, &comeback->is_active, error);
 	}
 	if (rc == 0) {
+		comeback->is_defined = true;
 		comeback->has_memory = vrms_live_has_memory(live);
 		rc = vrms_live_xml(live, true, &comeback->old_xml, error);
 	}
-	return rc < 0 ? rc
-		      : vrms_domain_xml_parse(comeback->old_xml, strlen(comeback->old_xml),
-					      "libvirt", &comeback->old, error);
+	return rc;
+}
+
+int vrms_comeback_look(struct vrms_comeback *comeback, struct vrms_error *error)
+{
+	int rc = ask_libvirt(comeback, error);
+
+	/* Agents start VMs as transient domains: libvirt knows none of those that is off. */
+	if (vrms_cluster_open(&comeback->cluster, NULL) == 0 && comeback->old_xml == NULL) {
+		(void)!vrms_stopped_read(comeback->vm, &comeback->old_xml, NULL);
+	}
+	if (comeback->old_xml == NULL) {
+		return rc;
+	}
+	int parsed = vrms_domain_xml_parse(comeback->old_xml, strlen(comeback->old_xml), "libvirt",
+					   &comeback->old, error);
+
+	return rc < 0       ? rc
+	       : parsed < 0 ? parsed
+			    : vrms_volumes_find(comeback->connect, comeback->old, error);
+}
+
+const struct vrms_domain_drive *vrms_comeback_drive(const struct vrms_comeback *comeback,
+						    const char *path)
+{
+	for (size_t i = 0; comeback->old != NULL && i < comeback->old->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &comeback->old->drives[i];
+
+		if (drive->device != VRMS_DRIVE_REMOVABLE &&
+		    vrms_image_is_same(path, drive->path)) {
+			return drive;
+		}
+	}
+	return NULL;
 }
 
 static int make_uuid(char *ret_uuid, struct vrms_error *error)
@@ -64,7 +97,16 @@ static int choose_uuid(struct vrms_comeback *comeback, const struct vrms_domain_
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	int rc;
 
+	if (comeback->old != NULL && !comeback->is_replacing && comeback->is_renamed) {
+		return vrms_error_set(error, -EEXIST, "there is a VM '%s' already", comeback->vm);
+	}
 	if (comeback->old != NULL && comeback->old->uuid[0] != '\0') {
+		if (!comeback->is_renamed && saved->uuid[0] != '\0' &&
+		    strcmp(saved->uuid, comeback->old->uuid) != 0) {
+			vrms_vet_note(&comeback->vet,
+				      "VM '%s' was made anew since the point: it keeps its UUID %s",
+				      comeback->vm, comeback->old->uuid);
+		}
 		memcpy(comeback->uuid, comeback->old->uuid, sizeof(comeback->uuid));
 		return 0;
 	}
@@ -89,17 +131,18 @@ static int choose_nvram(struct vrms_comeback *comeback, const struct vrms_point 
 			const struct vrms_domain_xml *saved)
 {
 	const struct vrms_point_part *part = vrms_point_find(point, "nvram");
+	bool is_saved = part != NULL && !part->is_disk;
 	int length;
 
-	if (!saved->has_nvram || part == NULL || part->is_disk) {
+	if (!saved->has_nvram && !saved->has_default_nvram) {
 		return 0;
 	}
-	if (comeback->folder != NULL) {
+	if (is_saved && comeback->folder != NULL) {
 		length = asprintf(&comeback->nvram, "%s/%s-nvram", comeback->folder, comeback->vm);
 	} else if (comeback->old != NULL && comeback->old->nvram[0] != '\0') {
 		length = asprintf(&comeback->nvram, "%s", comeback->old->nvram);
 	} else {
-		length = asprintf(&comeback->nvram, "%s/%s_VARS.fd", nvram_folder, comeback->vm);
+		length = asprintf(&comeback->nvram, VRMS_VM_STATE_NVRAM, comeback->vm);
 	}
 	if (length < 0) {
 		comeback->nvram = NULL;
@@ -127,8 +170,11 @@ int vrms_comeback_plan(struct vrms_comeback *comeback, struct vrms_repository *r
 	}
 	rc = vrms_domain_xml_parse(comeback->saved, strlen(comeback->saved),
 				   "the point's 'domain.xml'", &saved, error);
-	if (rc == 0 && comeback->old == NULL) {
-		rc = vrms_comeback_look(comeback, error);
+	if (rc == 0 && !comeback->is_renamed && strcmp(saved->name, comeback->vm) != 0) {
+		rc = vrms_error_set(
+		    error, -EINVAL,
+		    "the point's 'domain.xml' is that of another VM than '%s' (--name)",
+		    comeback->vm);
 	}
 	if (rc == 0) {
 		rc = choose_uuid(comeback, saved, error);
@@ -136,6 +182,33 @@ int vrms_comeback_plan(struct vrms_comeback *comeback, struct vrms_repository *r
 	return rc == 0 && choose_nvram(comeback, point, saved) < 0
 		   ? vrms_error_set(error, -ENOMEM, "out of memory")
 		   : rc;
+}
+
+/* Two VMs that write to one disk destroy it: vrms_definition_edit() leaves these out. */
+static void tell_left_disks(const struct vrms_comeback *comeback, const struct vrms_point *point)
+{
+	for (size_t i = 0; comeback->is_renamed && i < point->gaps.count; i++) {
+		vrms_vet_note(&comeback->vet,
+			      "VM '%s' is without '%s', which the point does not hold",
+			      comeback->vm, point->gaps.rows[i].name);
+	}
+}
+
+/* The saved definition as this host gets it. */
+static int make_xml(const struct vrms_comeback *comeback, const struct vrms_definition *wanted,
+		    char **ret_xml, struct vrms_error *error)
+{
+	const char **placed VRMS_CLEANUP(vrms_freep) =
+	    calloc(wanted->disk_count + 1, sizeof(*placed));
+	char *edited VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = placed != NULL ? vrms_definition_edit(comeback->saved, wanted, &edited, error)
+				: vrms_error_set(error, -ENOMEM, "out of memory");
+	struct vrms_vet_domain domain = {edited, comeback->old_xml, placed};
+
+	for (size_t i = 0; placed != NULL && i < wanted->disk_count; i++) {
+		placed[i] = wanted->disks[i].target;
+	}
+	return rc < 0 ? rc : vrms_vet_definition(&comeback->vet, &domain, ret_xml, error);
 }
 
 int vrms_comeback_define(const struct vrms_comeback *comeback, struct vrms_repository *repository,
@@ -149,7 +222,8 @@ int vrms_comeback_define(const struct vrms_comeback *comeback, struct vrms_repos
 	wanted.name = comeback->is_renamed ? comeback->vm : NULL;
 	wanted.uuid = comeback->uuid;
 	wanted.nvram = comeback->nvram;
-	rc = vrms_definition_edit(comeback->saved, &wanted, ret_xml, error);
+	tell_left_disks(comeback, point);
+	rc = make_xml(comeback, &wanted, ret_xml, error);
 	if (rc == 0) {
 		rc = vrms_vm_state_put(repository, point, &state, error);
 	}

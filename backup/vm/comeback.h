@@ -7,8 +7,10 @@
 #define VRMS_BACKUP_VM_COMEBACK_H
 
 #include "backup/repository/point.h"
+#include "backup/vm/cluster.h"
 #include "backup/vm/definition.h"
 #include "backup/vm/live.h"
+#include "backup/vm/vet.h"
 #include "backup/vm/vm_state.h"
 #include "hypervisor/domain_xml.h"
 
@@ -17,10 +19,14 @@ struct vrms_comeback {
 	const char *vm;      /* the name that it gets */
 	bool is_renamed;     /* it is to be another machine than the saved one */
 	const char *folder;  /* for its files, absolute; NULL: libvirt's own */
+	bool is_replacing;   /* another VM that has the name may go */
+	struct vrms_vet vet;
 
-	/* Set by _plan(). */
-	char *saved;                     /* its definition */
-	char *old_xml;                   /* of the VM that has the name here now; NULL: none */
+	/* Set by _look() and _plan(). */
+	struct vrms_cluster *cluster; /* NULL: none answers */
+	bool is_defined; /* libvirt knows the VM; else its resource's file may describe it */
+	char *saved;     /* its definition */
+	char *old_xml;   /* of the VM that has the name here now; NULL: none */
 	struct vrms_domain_xml *old;     /* the same */
 	bool is_active, has_memory;      /* that VM */
 	char uuid[VRMS_UUID_TEXT_BYTES]; /* that it gets */
@@ -29,14 +35,19 @@ struct vrms_comeback {
 
 void vrms_comeback_done(struct vrms_comeback *comeback); /* accepts a zeroed one */
 
-/* Looks before anything is changed.
- * Returns -EEXIST when another VM has its UUID, -ENOENT when the point has no definition. */
+/* After _look(), before anything is changed.
+ * Returns -EEXIST when another VM has its UUID or name, -ENOENT when the point has no definition.
+ */
 VRMS_MUST_CHECK int vrms_comeback_plan(struct vrms_comeback *comeback,
 				       struct vrms_repository *repository,
 				       const struct vrms_point *point, struct vrms_error *error);
 
-/* Only who has the name now: for a restore of disks alone. */
+/* Who has the name now, in libvirt or in the cluster. */
 VRMS_MUST_CHECK int vrms_comeback_look(struct vrms_comeback *comeback, struct vrms_error *error);
+
+/* The disk that this VM has here now at that path; NULL: none. */
+const struct vrms_domain_drive *vrms_comeback_drive(const struct vrms_comeback *comeback,
+						    const char *path);
 
 /* Puts its variables and TPM state in place and defines it. */
 VRMS_MUST_CHECK int vrms_comeback_define(const struct vrms_comeback *comeback,

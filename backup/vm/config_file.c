@@ -4,69 +4,55 @@
 #include <errno.h>
 #include <string.h>
 
-#include <libxml/parser.h>
-
-#include "common/cleanup.h"
+#include "backup/vm/definition_xml.h"
 #include "common/xml.h"
+#include "common/xml_read.h"
 
-VRMS_DEFINE_CLEANUP(xmlDocPtr, xmlFreeDoc);
-
-/* The first <nvpair name="config"> in a set of parameters, in the order of the document. */
-static xmlNode *find_pair(xmlNode *node)
+/* The next <nvpair name="config"> in a set of parameters, in the order of the document. */
+static xmlNode *next_pair(const xmlNode *root, const xmlNode *at)
 {
-	for (; node != NULL; node = node->next) {
-		xmlNode *found;
-
-		if (vrms_xml_is_named(node, "nvpair") && vrms_xml_has(node, "name", "config") &&
-		    vrms_xml_is_named(node->parent, "instance_attributes")) {
-			return node;
-		}
-		found = find_pair(node->children);
-		if (found != NULL) {
-			return found;
-		}
-	}
-	return NULL;
+	do {
+		at = vrms_xml_walk(root, at);
+	} while (at != NULL && !(vrms_xml_has(at, "name", "config") &&
+				 vrms_xml_is_named(at->parent, "instance_attributes")));
+	return (xmlNode *)(uintptr_t)at;
 }
 
-static int read_config(const char *config, xmlDocPtr *ret_document, struct vrms_error *error)
+static char *copy_of(const char *text)
 {
-	*ret_document = xmlReadMemory(config, (int)strlen(config), "cluster.xml", NULL,
-				      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	return *ret_document != NULL
-		   ? 0
-		   : vrms_error_set(error, -EBADMSG, "the saved cluster configuration is no XML");
+	return strdup(text != NULL ? text : "");
 }
 
-int vrms_config_file_find(const char *config, char **ret_path, struct vrms_error *error)
-{
-	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	int rc = read_config(config, &document, error);
-	const xmlNode *pair = rc == 0 ? find_pair(xmlDocGetRootElement(document)) : NULL;
-	const char *path = vrms_xml_get(pair, "value");
-
-	*ret_path = path != NULL ? strdup(path) : NULL;
-	return path != NULL && *ret_path == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-						 : rc;
-}
-
-int vrms_config_file_move(const char *config, const char *path, char **ret_config,
+int vrms_config_file_find(const char *config, char **ret_resource, char **ret_path,
 			  struct vrms_error *error)
 {
 	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	int rc = read_config(config, &document, error);
-	xmlNode *pair = rc == 0 ? find_pair(xmlDocGetRootElement(document)) : NULL;
-	xmlChar *text = NULL;
-	int size;
+	int rc = vrms_xml_read(config, strlen(config), "cluster.xml", &document, error);
+	const xmlNode *root = xmlDocGetRootElement(document), *pair;
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (pair != NULL) {
-		xmlSetProp(pair, (const xmlChar *)"value", (const xmlChar *)path);
+	pair = next_pair(root, root);
+	*ret_resource = copy_of(vrms_xml_get(root, "resource"));
+	*ret_path = pair != NULL ? copy_of(vrms_xml_get(pair, "value")) : NULL;
+	return *ret_resource == NULL || (pair != NULL && *ret_path == NULL)
+		   ? vrms_error_set(error, -ENOMEM, "out of memory")
+		   : 0;
+}
+
+int vrms_config_file_move(char **config, const char *path, struct vrms_error *error)
+{
+	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	int rc = vrms_xml_read(*config, strlen(*config), "cluster.xml", &document, error);
+	const xmlNode *root = xmlDocGetRootElement(document);
+
+	if (rc < 0) {
+		return rc;
 	}
-	xmlDocDumpMemory(document, &text, &size);
-	*ret_config = text != NULL ? strdup((const char *)text) : NULL;
-	xmlFree(text);
-	return *ret_config != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+	for (xmlNode *pair = next_pair(root, root); pair != NULL; pair = next_pair(root, pair)) {
+		vrms_definition_set(pair, "value", path);
+	}
+	free(*config);
+	return vrms_definition_print(document, config, error);
 }

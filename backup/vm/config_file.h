@@ -9,12 +9,13 @@
 
 #include "common/error.h"
 
-/* The path that the configuration names; NULL: none.  The caller frees *ret_path. */
-VRMS_MUST_CHECK int vrms_config_file_find(const char *config, char **ret_path,
+/* The resource of the configuration ("" none) and the path that it names (NULL none); to be freed.
+ */
+VRMS_MUST_CHECK int vrms_config_file_find(const char *config, char **ret_resource, char **ret_path,
 					  struct vrms_error *error);
 
-/* The configuration with another path in its place.  The caller frees *ret_config. */
-VRMS_MUST_CHECK int vrms_config_file_move(const char *config, const char *path, char **ret_config,
+/* Replaces the configuration by one that names this path, wherever it named one. */
+VRMS_MUST_CHECK int vrms_config_file_move(char **config, const char *path,
 					  struct vrms_error *error);
 
 #endif

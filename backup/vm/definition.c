@@ -9,15 +9,18 @@
 #include <libxml/parser.h>
 
 #include "backup/vm/definition_xml.h"
+#include "common/xml_read.h"
 #include "hypervisor/xml_node.h"
 
 int vrms_definition_read(const char *text, xmlDocPtr *ret_document, struct vrms_error *error)
 {
-	xmlDocPtr document =
-	    xmlReadMemory(text, (int)strlen(text), "domain.xml", NULL,
-			  XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	const xmlNode *root = document != NULL ? xmlDocGetRootElement(document) : NULL;
+	xmlDocPtr document = NULL;
+	int rc = vrms_xml_read(text, strlen(text), "domain.xml", &document, error);
+	const xmlNode *root = xmlDocGetRootElement(document);
 
+	if (rc < 0) {
+		return rc;
+	}
 	if (root == NULL || !vrms_xml_is_named(root, "domain")) {
 		xmlFreeDoc(document);
 		return vrms_error_set(error, -EINVAL, "not the XML of a domain");
@@ -75,7 +78,7 @@ void vrms_definition_place(xmlNode *disk, const struct vrms_definition_disk *pla
 	vrms_definition_set(source, is_block ? "dev" : "file", place->path);
 }
 
-static void drop(xmlNode *node)
+void vrms_definition_drop(xmlNode *node)
 {
 	if (node != NULL) {
 		xmlUnlinkNode(node);
@@ -94,17 +97,45 @@ static void set_text(xmlNode *root, const char *name, const char *text)
 	xmlNodeAddContent(node, (const xmlChar *)text);
 }
 
+static void drop_all(xmlNode *parent, const char *name)
+{
+	while (vrms_definition_child(parent, name) != NULL) {
+		vrms_definition_drop(vrms_definition_child(parent, name));
+	}
+}
+
+/* A second VM must not empty the first one's logs, nor take its sockets and ports. */
+static void part_device(xmlNode *node)
+{
+	bool is_line = vrms_xml_is_named(node, "serial") || vrms_xml_is_named(node, "console") ||
+		       vrms_xml_is_named(node, "parallel") || vrms_xml_is_named(node, "channel");
+
+	drop_all(node, "log");
+	if (vrms_xml_is_named(node, "interface")) {
+		drop_all(node, "mac");
+		drop_all(node, "target");
+	} else if (vrms_xml_is_named(node, "graphics") && vrms_xml_get(node, "port") != NULL) {
+		vrms_definition_set(node, "autoport", "yes");
+		vrms_definition_set(node, "port", "-1");
+	} else if (is_line && vrms_xml_get(vrms_xml_child(node, "source"), "path") != NULL) {
+		drop_all(node, "source");
+		if (!vrms_xml_is_named(node, "channel") || !vrms_xml_has(node, "type", "unix")) {
+			vrms_definition_set(node, "type", "pty");
+		}
+	}
+}
+
 /* libvirt makes new addresses for what is missing. */
 static void rename_domain(xmlNode *root, const char *name)
 {
 	xmlNode *devices = vrms_definition_child(root, "devices");
 
 	set_text(root, "name", name);
-	drop(vrms_definition_child(root, "uuid"));
+	vrms_definition_drop(vrms_definition_child(root, "uuid"));
 	for (xmlNode *node = devices != NULL ? devices->children : NULL; node != NULL;
 	     node = node->next) {
-		if (vrms_xml_is_named(node, "interface")) {
-			drop(vrms_definition_child(node, "mac"));
+		if (node->type == XML_ELEMENT_NODE) {
+			part_device(node);
 		}
 	}
 }
@@ -112,8 +143,15 @@ static void rename_domain(xmlNode *root, const char *name)
 /* Only where its variables lie is replaced: which template they were made from is kept. */
 static void place_nvram(xmlNode *root, const char *path)
 {
-	xmlNode *nvram = vrms_definition_child(vrms_definition_child(root, "os"), "nvram");
+	xmlNode *os = vrms_definition_child(root, "os"),
+		*nvram = vrms_definition_child(os, "nvram");
 
+	if (nvram == NULL && os != NULL && path != NULL) { /* libvirt had named the file */
+		nvram = vrms_definition_add(os, "nvram", NULL);
+	}
+	while (nvram != NULL && vrms_xml_next(nvram, "nvram") != NULL) {
+		vrms_definition_drop((xmlNode *)(uintptr_t)vrms_xml_next(nvram, "nvram"));
+	}
 	if (nvram == NULL) {
 		return;
 	}
@@ -124,7 +162,7 @@ static void place_nvram(xmlNode *root, const char *path)
 	} else if (vrms_xml_get(nvram, "template") != NULL) {
 		return; /* libvirt names the file, and fills it from there */
 	} else {
-		drop(nvram);
+		vrms_definition_drop(nvram);
 	}
 }
 
@@ -142,9 +180,10 @@ static xmlNode *driver_of(xmlNode *disk)
 /* What was passed through as a SCSI device is an image now, or a device that is not its own. */
 static void move_disk(xmlNode *node, const struct vrms_definition_disk *place)
 {
-	drop(vrms_definition_child(node, "source"));
-	drop(vrms_definition_child(node, "backingStore"));
-	drop(vrms_definition_child(node, "encryption"));
+	drop_all(node, "source");
+	drop_all(node, "backingStore");
+	drop_all(node, "encryption");
+	drop_all(node, "auth");
 	vrms_definition_place(node, place);
 	vrms_definition_set(driver_of(node), "type", place->format);
 	if (vrms_xml_has(node, "device", "lun") && !vrms_xml_has(node, "type", "block")) {
@@ -174,7 +213,7 @@ static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 			move_disk(node, place);
 		} else if (vrms_xml_is_named(node, "disk") && wanted->name != NULL &&
 			   is_for_one(node)) {
-			drop(node);
+			vrms_definition_drop(node);
 		}
 		if (place != NULL && wanted->is_patient) {
 			vrms_definition_set(driver_of(node), "error_policy", "stop");
@@ -182,6 +221,14 @@ static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 		}
 		node = next;
 	}
+}
+
+/* libvirt would read both, and only the first is changed here. */
+static bool is_twice(const xmlNode *root, const char *name)
+{
+	const xmlNode *first = vrms_xml_child(root, name);
+
+	return first != NULL && vrms_xml_next(first, name) != NULL;
 }
 
 int vrms_definition_edit(const char *saved, const struct vrms_definition *wanted, char **ret_text,
@@ -195,6 +242,9 @@ int vrms_definition_edit(const char *saved, const struct vrms_definition *wanted
 		return rc;
 	}
 	root = xmlDocGetRootElement(document);
+	if (is_twice(root, "devices") || is_twice(root, "os")) {
+		return vrms_error_set(error, -EINVAL, "domain.xml has <devices> or <os> twice");
+	}
 	if (wanted->name != NULL) {
 		rename_domain(root, wanted->name);
 	}

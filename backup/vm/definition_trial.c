@@ -59,22 +59,23 @@ static void copy_whole(const xmlNode *root, xmlNode *parent, const char *name)
 /* Firmware is a file that QEMU reads: only one that came with a package. */
 static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 {
-	static const char *const kept[] = {"readonly", "type", "secure", NULL};
+	static const char *const kept[] = {"type", "secure", NULL};
 	const xmlNode *loader = vrms_definition_child(os, "loader");
 	char *path VRMS_CLEANUP(vrms_freep) = vrms_xml_content(loader);
 
-	if (loader == NULL || path == NULL) {
-		if (vrms_xml_has(os, "firmware", "efi")) {
-			vrms_definition_set(new_os, "firmware", "efi");
-		}
-		return;
-	}
-	if (strncmp(path, firmware_folder, strlen(firmware_folder)) != 0 ||
-	    strstr(path, "/../") != NULL) {
+	if (path != NULL && strncmp(path, firmware_folder, strlen(firmware_folder)) == 0 &&
+	    strstr(path, "/../") == NULL) {
+		vrms_definition_set(copy_element(loader, new_os, kept), "readonly", "yes");
+	} else if (vrms_xml_has(os, "firmware", "efi") || vrms_xml_has(loader, "type", "pflash")) {
 		vrms_definition_set(new_os, "firmware", "efi");
+		copy_whole(os, new_os, "firmware"); /* features that choose it: Secure Boot */
+		if (vrms_xml_get(loader, "secure") != NULL) {
+			vrms_definition_set(vrms_definition_add(new_os, "loader", NULL), "secure",
+					    vrms_xml_get(loader, "secure"));
+		}
+	} else {
 		return;
 	}
-	copy_element(loader, new_os, kept);
 	if (nvram != NULL) {
 		vrms_definition_add(new_os, "nvram", nvram);
 	}

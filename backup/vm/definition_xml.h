@@ -21,6 +21,7 @@ VRMS_MUST_CHECK int vrms_definition_print(xmlDocPtr document, char **ret_text,
 /* vrms_xml_child(), to be changed. */
 xmlNode *vrms_definition_child(const xmlNode *parent, const char *name);
 xmlNode *vrms_definition_add(xmlNode *parent, const char *name, const char *text);
+void vrms_definition_drop(xmlNode *node); /* accepts NULL */
 void vrms_definition_set(xmlNode *node, const char *name, const char *value);
 
 /* Where the disk of that target is now; NULL: it is not among them. */

@@ -21,6 +21,7 @@
 
 enum {
 	TICK_MS = 100,
+	END_MS = 10000,
 	FROZEN_MS_MAX = 3000, /* Windows thaws by itself after 10 s */
 	ASK_AGAIN_MS = 1000,
 	THAW_MS_MAX = 600000, /* for an agent that does not answer */
@@ -94,6 +95,11 @@ bool vrms_live_guard_end(struct vrms_live_guard *guard, bool is_right)
 	close(guard->pipe);
 	if (is_right) {
 		waitpid(guard->pid, &status, 0);
+	}
+	/* A job that the guard is just ending cannot be ended once more; it is done in a moment. */
+	for (int ms = 0; !is_right && ms < END_MS && waitpid(guard->pid, &status, WNOHANG) == 0;
+	     ms += TICK_MS) {
+		vrms_clock_sleep_ms(vrms_clock_system(), TICK_MS);
 	}
 	free(guard);
 	return WIFEXITED(status) && WEXITSTATUS(status) == VRMS_LIVE_GUARD_GAVE_UP;

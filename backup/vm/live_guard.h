@@ -33,8 +33,9 @@ enum vrms_live_guard_word {
 };
 void vrms_live_guard_tell(struct vrms_live_guard *guard, enum vrms_live_guard_word word);
 
-/* The backup has ended.  is_right: all was told; otherwise the guard puts right what it can, while
- * we go on.  Returns whether it gave the backup up for want of scratch space.  Accepts NULL. */
+/* The backup has ended.  is_right: all was told; otherwise the guard puts right what it can, and
+ * is waited for ten seconds.  Returns whether it gave the backup up for want of scratch space.
+ * Accepts NULL. */
 bool vrms_live_guard_end(struct vrms_live_guard *guard, bool is_right);
 
 /* What the guard's process runs; standard input is the pipe, its argument the note's descriptor. */

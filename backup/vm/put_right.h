@@ -1,5 +1,5 @@
-/* put_right.h - undoes what a dead backup of a running VM left: a frozen guest, a job, a
- * checkpoint, scratch files.
+/* put_right.h - undoes what a dead backup of a running VM left: a job, a checkpoint,
+ * scratch files.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

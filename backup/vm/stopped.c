@@ -2,6 +2,7 @@
 #include "backup/vm/stopped.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +11,22 @@
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_change.h"
 
-/* Calls `seen` with each VM that a file describes, until it returns other than 0. */
+char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_name)
+{
+	struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	const char *path = vrms_cib_param(cib, resource, VRMS_CIB_NONE, "config");
+	bool is_read = path != NULL &&
+		       vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, NULL) == 0 &&
+		       vrms_domain_xml_parse(xml, strlen(xml), path, &vm, NULL) == 0;
+
+	snprintf(ret_name, VRMS_DOMAIN_NAME_BYTES, "%s",
+		 is_read ? vm->name : vrms_cib_resource(cib, resource)->id);
+	return is_read ? VRMS_TAKE(xml) : NULL;
+}
+
+/* Calls `seen` with each VM that a file describes, until it returns other than 0.  One that is off
+ * and has no file here comes without XML: it cannot be saved, and must be missed. */
 static int each_vm(int (*seen)(void *context, const char *name, const char *xml), void *context)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
@@ -24,15 +40,15 @@ static int each_vm(int (*seen)(void *context, const char *name, const char *xml)
 		return 0; /* no cluster here, or none that answers */
 	}
 	for (int i = 0; i < vrms_cib_resource_count(cib) && rc == 0; i++) {
-		struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 		char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-		const char *path =
-		    vrms_cib_is_vm(cib, i) ? vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") : NULL;
+		char name[VRMS_DOMAIN_NAME_BYTES];
 
-		if (path != NULL &&
-		    vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, NULL) == 0 &&
-		    vrms_domain_xml_parse(xml, strlen(xml), path, &vm, NULL) == 0) {
-			rc = seen(context, vm->name, xml);
+		if (!vrms_cib_is_vm(cib, i)) {
+			continue;
+		}
+		xml = vrms_stopped_describe(cib, i, name);
+		if (xml != NULL || vrms_cib_host(cib, i) < 0) {
+			rc = seen(context, name, xml);
 		}
 	}
 	return rc;
@@ -70,7 +86,7 @@ static int match(void *context, const char *name, const char *xml)
 {
 	struct search *search = context;
 
-	if (strcmp(name, search->name) != 0) {
+	if (xml == NULL || strcmp(name, search->name) != 0) {
 		return 0;
 	}
 	search->xml = strdup(xml);

@@ -21,6 +21,15 @@ static void print_tpm_path(const char *uuid, size_t version, char *ret_path)
 		 tpm_files[version]);
 }
 
+const char *vrms_vm_state_find_nvram(const struct vrms_domain_xml *vm, char *room)
+{
+	if (vm->nvram[0] != '\0') {
+		return vm->nvram;
+	}
+	snprintf(room, VRMS_VM_STATE_PATH_BYTES, VRMS_VM_STATE_NVRAM, vm->name);
+	return vm->has_default_nvram ? room : NULL;
+}
+
 bool vrms_vm_state_find_tpm(const struct vrms_domain_xml *vm, char *ret_path)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(tpm_files); i++) {

@@ -8,7 +8,15 @@
 #include "backup/repository/point.h"
 #include "hypervisor/domain_xml.h"
 
-enum { VRMS_VM_STATE_PATH_BYTES = 160 };
+enum { VRMS_VM_STATE_PATH_BYTES = 320 };
+
+/* Where libvirt keeps the UEFI variables of a VM that names no file, as a format with the VM's
+ * name. Source: libvirt, qemuDomainNVRAMPathFormat(). */
+#define VRMS_VM_STATE_NVRAM "/var/lib/libvirt/qemu/nvram/%s_VARS.fd"
+
+/* The file of the VM's UEFI variables, there or not; NULL: it has none, or none in a file.
+ * room: VRMS_VM_STATE_PATH_BYTES. */
+const char *vrms_vm_state_find_nvram(const struct vrms_domain_xml *vm, char *room);
 
 /* The file in which libvirt keeps the state of the VM's TPM; false: there is none.
  * ret_path: VRMS_VM_STATE_PATH_BYTES. */

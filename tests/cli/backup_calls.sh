@@ -1,10 +1,11 @@
 #!/bin/bash
 # The power goes at a system call that writes: of take, copy, prune and repair, one after the other.
 # Each time every earlier point gives back its disk bit for bit, and the next run goes on.
-# In "make check" at every 25th call; all of them, by hand: STEP=1 tests/cli/backup_calls.sh.
+# In "make check" at every 25th call; at every call of any kind, by hand: STEP=1 CALLS=all tests/cli/backup_calls.sh.
 #
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
+# shellcheck source=tests/cli/lib.sh
 . "${srcdir:-.}/tests/cli/lib.sh"
 
 backup=${VRMS_BACKUP:-./vrms-backup}
@@ -13,7 +14,7 @@ needs strace strace
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-calls.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 strace -f -o "$work/trace" true 2>/dev/null || skip "strace may not trace here"
-calls=write,pwrite64,ftruncate,fsync,fdatasync,rename,renameat,renameat2,link,unlink,unlinkat,mkdir,mkdirat
+calls=${CALLS:-write,pwrite64,ftruncate,fsync,fdatasync,rename,renameat,renameat2,link,unlink,unlinkat,mkdir,mkdirat}
 export VRMS_BACKUP_REPOSITORY="$work/repository"
 
 restores() { # REPOSITORY POINT FILE
@@ -27,22 +28,27 @@ reset() {
 	cp -r "$work/kept.other" "$work/other"
 }
 kills=0
+# strace counts each kind of call in each thread by itself: "CALL NUMBER" of all that a run makes.
+list_calls() { # COMMAND...
+	reset
+	strace -f -o "$work/trace" -e "trace=$calls" "$backup" "$@" >/dev/null
+	awk '$2 ~ /^[a-z0-9_]+\(/ { sub(/\(.*/, "", $2); place = $2 " " ++made[$1, $2]; if (!seen[place]++) print place }' "$work/trace"
+}
 kill_at_each() { # COMMAND...: what must hold afterwards is in after()
-	number=$((1 + RANDOM % step))
-	while :; do
+	list_calls "$@" | awk -v step="$step" -v first=$((RANDOM % step)) 'NR == 1 || NR % step == first' >"$work/places"
+	while read -r call number; do
 		reset
-		what="$1, killed at call $number"
+		what="$1, killed at $call number $number"
 		{ # the shell tells of a killed program
-			strace -f -o /dev/null -e "trace=$calls" -e "inject=$calls:signal=KILL:when=$number" \
-				"$backup" "$@" >/dev/null && break # no thread makes so many
+			strace -f -o /dev/null -e "trace=$call" -e "inject=$call:signal=KILL:when=$number" \
+				"$backup" "$@" >/dev/null && continue # this run made fewer
 		} 2>/dev/null
 		kills=$((kills + 1))
 		for point in 1 2; do
 			restores "$work/repository" vm@$point "$work/state.$point"
 		done
 		after "$@"
-		number=$((number + step))
-	done
+	done <"$work/places"
 }
 after() { # the same command goes on where the dead one was
 	"$backup" "$@" --lock-wait 10s >"$work/out" 2>&1 || fail "$what: the next run: $(cat "$work/out")"

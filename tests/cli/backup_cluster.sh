@@ -12,6 +12,7 @@ needs "cibadmin crm_mon crm_resource qemu-img" "pacemaker-cli-utils qemu-utils"
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-cluster.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 export VRMS_BACKUP_REPOSITORY="$work/repository"
+export LIBVIRT_DEFAULT_URI=test:///default
 export CIB_file="$work/cib.xml"
 
 # No daemons are here to answer for the node's name, or to be waited for.

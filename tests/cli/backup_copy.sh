@@ -112,6 +112,9 @@ done
 "$backup" prune --repository "$work/apart" --keep-last 2 >/dev/null
 restored "$work/apart" 3
 "$backup" check --repository "$work/apart" >/dev/null || fail "the copy apart is damaged"
+rm -r "$work/taken"
+"$backup" init >/dev/null
+refused "vm2: the source had 1 points and has none" "$backup" copy --to "$work/apart"
 export VRMS_BACKUP_REPOSITORY="$work/one"
 
 # What is damaged is not copied as if it were good.

@@ -15,6 +15,7 @@ end() {
 	rm -rf "$work"
 }
 trap end EXIT
+export LIBVIRT_DEFAULT_URI=test:///default
 export VRMS_BACKUP_REPOSITORY="$work/repository"
 
 dd if=/dev/urandom of="$work/disk" bs=64k count=40 status=none
@@ -41,4 +42,11 @@ refused "are needed" "$backup" restore vm1 --disk "vda=$small" --overwrite
 cmp "$work/state" "$device" || fail "what the device had before is still there"
 "$backup" take vm1 --image "vda=$device" >"$work/out"
 grep -q 'stored [0-9]* B in\|stored 0 B' "$work/out" || fail "stored again: $(cat "$work/out")"
+# A qcow2 image on a logical volume comes back as one.
+qemu-img create -q -f qcow2 "$device" 4M
+qemu-io -f qcow2 -c "write -q -P 7 1M 1M" "$device"
+"$backup" take vm2 --image "vda=qcow2:$device" >/dev/null
+dd if=/dev/urandom of="$device" bs=1M count=4 conv=fsync,notrunc status=none
+"$backup" restore vm2 --disk "vda=$device" --overwrite >/dev/null
+qemu-io -f qcow2 -c "read -q -P 0 0 1M" -c "read -q -P 7 1M 1M" "$device" || fail "the image on the device differs"
 echo "a device comes back as it was"

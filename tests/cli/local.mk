@@ -15,6 +15,7 @@ CLI_TESTS = \
 	tests/cli/backup_policy.sh \
 	tests/cli/backup_refused.sh \
 	tests/cli/backup_serve.sh \
+	tests/cli/backup_strangers.sh \
 	tests/cli/backup_trust.sh \
 	tests/cli/backup_walk.sh \
 	tests/cli/command_line.sh \

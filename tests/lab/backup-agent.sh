@@ -76,29 +76,29 @@ stop_at_freeze() { # COUNT
 		pid=\$(pgrep -f 'vrms-backup take b[k]' | tail -n 1)
 		kill -STOP \$pid && echo \$pid"
 }
-# Stopped right after the freeze: the guest stands still until the backup is killed.  The freeze is so
-# short that it may be over by then; what came too late is done again.
+# Stopped as by Ctrl-Z right after the freeze, then killed: its guard thaws the guest.  On a busy machine
+# the freeze may be over by then.
 killed_while_frozen() {
-	local pid='' shown try
-	for try in 1 2 3 4 5 6 7 8 9 10; do
-		(trap - ERR; backup take bk >/dev/null 2>&1) &
-		pid=$(stop_at_freeze "$(freezes_called)") || :
-		sleep 1
-		case $(frozen_status) in *frozen*) break ;; esac
-		say "try $try: too late, it is thawed"
-		[ -z "$pid" ] || on kill -CONT "$pid"
-		wait || :
-		pid=
-	done
-	[ -n "$pid" ] || fail "the backup could not be stopped while the guest is frozen"
-	shown=$(ticks_shown)
-	sleep 3
-	same "ticks of a guest that stands still" "$shown" "$(ticks_shown)"
-	on kill -KILL "$pid"
-	wait_until 60 "the guard has thawed the guest" ticks_beyond $((shown + 2))
-	wait || :
+	local pid before
+	before=$(freezes_called)
+	(trap - ERR; backup take bk --rate 1M >/dev/null 2>&1) &
+	pid=$(stop_at_freeze "$before")
+	say "the backup is stopped; the agent says $(frozen_status)"
+	goes_on
 	contains "the agent's own word" "$(frozen_status)" thawed
+	on kill -KILL "$pid"
+	wait || :
+	take
 	same "jobs left" "" "$(on virsh -q domjobinfo bk | grep -i backup || :)"
+}
+
+# As by a backup that died with its guard on the host that the VM came from.
+left_frozen() {
+	on virsh -q domfsfreeze bk >/dev/null
+	take
+	contains "what is said" "$words" "was left frozen"
+	contains "consistency" "$words" "consistency: filesystem"
+	goes_on
 }
 
 # The agent stands still for 25 s: the backup waits 10 s, is marked, and nothing stays frozen.
@@ -132,6 +132,7 @@ run_case set_up "a Linux guest with its agent runs"
 # shellcheck disable=SC2154 # counted by lib.sh
 [ "$skipped" = 0 ] || finish
 run_case frozen "frozen for the instant: the restored file system is clean; not so without"
-run_case killed_while_frozen "kill -9 while the guest is frozen: it is thawed"
+run_case killed_while_frozen "a backup is stopped while the guest is frozen: it is thawed"
+run_case left_frozen "a guest that was left frozen is thawed by the next backup"
 run_case agent_hangs "an agent that hangs: a bounded wait, an honest mark, nothing stays frozen"
 finish

@@ -263,7 +263,7 @@ on_the_network() {
 	for point in 2 3; do
 		dd if=/dev/zero of="$SAN/disk/lun.img" bs=1M count=16 conv=notrunc status=none
 		vm_exec virsh -q undefine far
-		backup restore "far@$point" --define --overwrite | sed 's/^/# /'
+		backup restore "far@$point" --define --overwrite --trust | sed 's/^/# /'
 		cmp "$SAN/disk/lun.img" "$SAN/state.lun" || fail "the LUN differs after point $point"
 	done
 	refused "to a stranger's disk" "where they were" backup restore far --define --name other --output /srv/other --disk vda --disk "vdb=$LUN"

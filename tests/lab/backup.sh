@@ -123,10 +123,11 @@ put_back() {
 	refused "a restore of a VM that runs" "is running" backup restore bk@2 --define --overwrite
 	refused "a restore over a disk in use" "is running" \
 		backup restore bk@2 --disk vdb=/srv/disk/bk-data.qcow2 --overwrite
-	host=node1 refused "the same where nobody knows the VM" "another process using" \
+	host=node1 refused "the same where nobody knows the VM" "another process is using" \
 		backup restore bk@2 --disk vdb=/srv/disk/bk-data.qcow2 --overwrite
 	vm_exec virsh -q destroy bk --graceful
-	backup restore bk@2 --define --overwrite | sed 's/^/# /'
+	refused "a path that only the point names" "no disk of a VM" backup restore bk@2 --define --overwrite
+	backup restore bk@2 --define --overwrite --trust | sed 's/^/# /'
 	cp --sparse=always "$SAN/state.2" "$SAN/expected"
 	change_off "write -P 60 180M 1M"
 	take auto # of a VM that is off
@@ -317,9 +318,9 @@ firmware() {
 	vm_exec rm -r "/var/lib/libvirt/swtpm/$uuid"
 	vm_exec virsh -q undefine fw --nvram
 	dd if=/dev/zero of="$SAN/disk/fw.raw" bs=64k count=4 conv=notrunc,fsync status=none
-	backup restore fw --define --overwrite | sed 's/^/# /'
+	backup restore fw --define --overwrite --disk "vda=$loop" | sed 's/^/# /'
 	cmp "$SAN/fw.back" "$SAN/disk/fw.raw" || fail "the device was not put back"
-	cmp "$SAN/fw.nvram" "$SAN/disk/fw.nvram" || fail "the firmware's variables differ"
+	vm_exec cmp /srv/fw.nvram /var/lib/libvirt/qemu/nvram/fw_VARS.fd || fail "the firmware's variables differ"
 	vm_exec cmp "$tpm/tpm2-00.permall" /srv/fw.tpm || fail "the TPM's state differs"
 	same "its UUID" "$uuid" "$(vm_exec virsh -q domuuid fw | head -n 1)"
 	vm_exec virsh -q undefine fw --nvram

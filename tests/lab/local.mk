@@ -15,6 +15,7 @@ LAB_TESTS += \
 	tests/lab/backup-policy.sh \
 	tests/lab/backup-disks.sh \
 	tests/lab/backup-agent.sh \
+	tests/lab/backup-host.sh \
 	tests/lab/fence.sh \
 	tests/lab/san.sh \
 	tests/lab/health.sh \

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/command/restore_cluster.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/command/command_cluster.h"
+#include "backup/vm/cluster_config.h"
+#include "backup/vm/config_file.h"
+#include "common/file.h"
+#include "pacemaker/cib_change.h"
+
+static int read_saved(struct vrms_repository *repository, const struct vrms_point *point,
+		      char **ret_text, struct vrms_error *error)
+{
+	const struct vrms_point_part *part = vrms_point_find(point, VRMS_CLUSTER_FILE);
+	uint8_t *data = NULL;
+	int rc = part != NULL && !part->is_disk
+		     ? vrms_restore_read(repository, part, &data, error)
+		     : vrms_error_set(error, -ENOENT,
+				      "the point has no cluster configuration: the VM was in none");
+
+	*ret_text = (char *)data;
+	return rc;
+}
+
+/* A constraint that was made after this point is only in the later points of the other VM, whose
+ * restore had to leave it out. */
+static int adopt_constraints(struct vrms_repository *repository, const struct vrms_point *point,
+			     char **config, struct vrms_error *error)
+{
+	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
+	int rc = vrms_points_read(repository, NULL, &list, error);
+
+	for (size_t i = 0; i < list.count; i++) {
+		const struct vrms_point *other = &list.points[i];
+		bool is_newest = i + 1 == list.count || strcmp(other->vm, other[1].vm) != 0;
+		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+		/* Another VM's damage is no reason not to restore this one. */
+		if (is_newest && other->time_s >= point->time_s &&
+		    strcmp(other->vm, point->vm) != 0 &&
+		    read_saved(repository, other, &text, NULL) == 0) {
+			(void)!vrms_cluster_config_adopt(config, text, NULL);
+		}
+	}
+	return rc;
+}
+
+/* The VM that a file describes; NULL: none.  The caller frees it. */
+static struct vrms_domain_xml *read_file(const char *path)
+{
+	struct vrms_domain_xml *xml = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+
+	return path != NULL &&
+		       vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &size, NULL) == 0 &&
+		       vrms_domain_xml_parse(text, size, path, &xml, NULL) == 0
+		   ? xml
+		   : NULL;
+}
+
+static bool is_of_another(const char *path, const char *vm)
+{
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = read_file(path);
+
+	return xml != NULL && strcmp(xml->name, vm) != 0;
+}
+
+/* Two resources for one VM would run it twice; another VM's resource is not this point's to change.
+ */
+static int check_resource(const struct vrms_cluster *cluster, const char *vm, const char *saved,
+			  struct vrms_error *error)
+{
+	const char *own = vrms_cluster_resource(cluster, vm);
+	bool is_taken = vrms_cib_find_resource(vrms_cluster_cib(cluster), saved) >= 0;
+
+	if (own != NULL && strcmp(own, saved) != 0) {
+		return vrms_error_set(error, -EPERM,
+				      "the VM's resource is '%s' now, the point has '%s'", own,
+				      saved);
+	}
+	if ((own == NULL && is_taken) ||
+	    is_of_another(vrms_cluster_param(cluster, vm, "config"), vm)) {
+		return vrms_error_set(error, -EPERM,
+				      "resource '%s' of this cluster does not run VM '%s'", saved,
+				      vm);
+	}
+	return 0;
+}
+
+/* Without --define no file is written, and Pacemaker would start whatever the point's path holds.
+ */
+static int check_file(const struct vrms_restore_request *request, const char *path,
+		      struct vrms_error *error)
+{
+	char real[PATH_MAX], repository[PATH_MAX];
+	struct stat status;
+
+	if (realpath(path, real) == NULL || stat(real, &status) < 0) {
+		vrms_vet_note(&request->comeback->vet,
+			      "the resource starts from '%s', which is not there (--define writes "
+			      "such a file)",
+			      path);
+		return 0;
+	}
+	if (!S_ISREG(status.st_mode) || status.st_uid != geteuid() ||
+	    (status.st_mode & S_IWOTH) != 0 ||
+	    realpath(request->cli->repository, repository) == NULL ||
+	    (strncmp(real, repository, strlen(repository)) == 0 &&
+	     real[strlen(repository)] == '/') ||
+	    is_of_another(real, request->point->vm)) {
+		return vrms_error_set(
+		    error, -EPERM,
+		    "'%s' is not this host's own definition of the VM (--define, or --trust)",
+		    real);
+	}
+	return 0;
+}
+
+/* What Pacemaker would be told, without telling it. */
+static int try_merge(const char *config, struct vrms_error *error)
+{
+	char *before VRMS_CLEANUP(vrms_freep) = NULL;
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	bool says_managed;
+	int rc = vrms_cib_fetch(&before, error);
+
+	return rc < 0 ? rc
+		      : vrms_cluster_config_merge(before, config, &after, &says_managed, error);
+}
+
+/* The cluster's own word on the file goes before the point's. */
+static int settle(const struct vrms_restore_request *request, char **config,
+		  struct vrms_error *error)
+{
+	const struct vrms_cluster *cluster = request->comeback->cluster;
+	const char *own = vrms_cluster_param(cluster, request->point->vm, "config");
+	char *resource VRMS_CLEANUP(vrms_freep) = NULL;
+	char *path VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = try_merge(*config, error);
+
+	rc = rc < 0 ? rc : vrms_config_file_find(*config, &resource, &path, error);
+	rc = rc < 0 ? rc : check_resource(cluster, request->point->vm, resource, error);
+	if (rc < 0 || path == NULL) {
+		return rc;
+	}
+	if (own == NULL && !request->cli->define && !request->cli->trust) {
+		rc = check_file(request, path, error);
+	}
+	return rc < 0 ? rc : vrms_config_file_move(config, own != NULL ? own : path, error);
+}
+
+int vrms_restore_cluster_read(const struct vrms_restore_request *request,
+			      struct vrms_repository *repository, char **ret_config,
+			      struct vrms_error *error)
+{
+	const struct vrms_cluster *cluster = request->comeback->cluster;
+	char *saved VRMS_CLEANUP(vrms_freep) = NULL;
+	char *config VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = read_saved(repository, request->point, &saved, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (cluster == NULL) {
+		return vrms_error_set(error, -ENOTCONN,
+				      "--cluster-config: Pacemaker does not answer on this host");
+	}
+	if (vrms_cluster_resource(cluster, request->point->vm) == NULL) {
+		rc = adopt_constraints(repository, request->point, &saved, error);
+	}
+	if (rc == 0) {
+		rc = vrms_vet_cluster_config(&request->comeback->vet, vrms_cluster_cib(cluster),
+					     saved, &config, error);
+	}
+	rc = rc < 0 ? rc : settle(request, &config, error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "cluster configuration");
+	}
+	*ret_config = VRMS_TAKE(config);
+	return 0;
+}
+
+/* Whether the file has the VM's disks where and as they are now. */
+static bool is_current(const char *path, const struct vrms_definition *disks)
+{
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = read_file(path);
+	size_t found = 0;
+
+	if (xml == NULL) {
+		return false;
+	}
+	for (size_t i = 0; i < disks->disk_count; i++) {
+		for (size_t k = 0; k < xml->drive_count; k++) {
+			found += strcmp(xml->drives[k].path, disks->disks[i].path) == 0 &&
+				 strcmp(xml->drives[k].format, disks->disks[i].format) == 0;
+		}
+	}
+	return found == disks->disk_count;
+}
+
+/* DIR/VM.xml beside the VM's images, which every host sees; ret_path: PATH_MAX bytes. */
+static int name_file(const struct vrms_restore_request *request,
+		     const struct vrms_definition *disks, char *ret_path, struct vrms_error *error)
+{
+	const char *folder = request->comeback->folder;
+	char first[PATH_MAX];
+
+	if (folder == NULL && disks->disk_count > 0 &&
+	    strncmp(disks->disks[0].path, "/dev/", 5) != 0) {
+		snprintf(first, sizeof(first), "%s", disks->disks[0].path);
+		folder = dirname(first);
+	}
+	folder = folder != NULL ? folder : VRMS_CONFDIR "/vm";
+	if (snprintf(ret_path, PATH_MAX, "%s/%s.xml", folder, request->point->vm) >= PATH_MAX) {
+		return vrms_error_errno(error, -ENAMETOOLONG, "%s", folder);
+	}
+	return vrms_file_mkdir_all(folder, 0755, error);
+}
+
+int vrms_restore_cluster_file(const struct vrms_restore_request *request, const char *xml,
+			      const struct vrms_definition *disks, char **config,
+			      struct vrms_error *error)
+{
+	bool is_admins =
+	    request->cli->trust ||
+	    vrms_cluster_param(request->comeback->cluster, request->point->vm, "config") != NULL;
+	char *resource VRMS_CLEANUP(vrms_freep) = NULL;
+	char *saved VRMS_CLEANUP(vrms_freep) = NULL;
+	char path[PATH_MAX];
+	int rc = vrms_config_file_find(*config, &resource, &saved, error);
+
+	if (rc < 0 || saved == NULL || (is_admins && is_current(saved, disks))) {
+		return rc;
+	}
+	rc = name_file(request, disks, path, error);
+	rc = rc < 0 ? rc : vrms_file_write(path, xml, strlen(xml), 0600, error);
+	rc = rc < 0 ? rc : vrms_config_file_move(config, path, error);
+	if (rc == 0) {
+		printf("its resource starts from '%s', which each host needs\n", path);
+	}
+	return rc;
+}

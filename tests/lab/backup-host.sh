@@ -1,0 +1,119 @@
+#!/bin/bash
+# backup-host.sh - backups on a host as Debian sets it up, with QEMU as a user of its own, of disks and
+# VMs as people have them. No cluster: a libvirtd in namespaces that end with this script.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+# shellcheck source=tests/cli/lib.sh
+. "$(dirname "$0")/../cli/lib.sh"
+: "${VRMS_LAB_STAGE:?is not set; run \"make check-lab\"}"
+if [ $$ != 1 ]; then
+	needs "libvirtd qemu-system-x86_64 nbdkit" "libvirt-daemon-system qemu-system-x86 nbdkit"
+	[ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || skip "no OVMF (Debian package: ovmf)"
+	unshare --mount --net --pid --fork true || skip "no namespaces (root)"
+	exec unshare --mount --net --pid --fork --mount-proc --kill-child bash "$0"
+fi
+
+work=/run/work
+for folder in /run /etc/libvirt /var/{lib,cache,log}/libvirt; do
+	mount -t tmpfs -o mode=755 none "$folder"
+done
+mkdir -m 755 $work
+cd $work
+export PATH=$VRMS_LAB_STAGE/usr/bin:$PATH VRMS_LIBEXECDIR=$VRMS_LAB_STAGE/usr/libexec/vrms LC_ALL=C.UTF-8
+export VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=qemu:///system VRMS_CIB=$work/none
+cat >/etc/libvirt/qemu.conf <<END
+security_driver = "none"
+stdio_handler = "file"
+remember_owner = 0
+namespaces = []
+cgroup_controllers = []
+END
+printf 'auth_unix_%s = "none"\n' ro rw >/etc/libvirt/libvirtd.conf
+libvirtd 2>libvirtd.log &
+
+soon() { # COMMAND...
+	local end=$((SECONDS + 120))
+	until "$@" >/dev/null 2>&1; do
+		[ $SECONDS -lt $end ] || fail "never came true: $*"
+		sleep 0.2
+	done
+}
+disk() { echo "<disk type='file'><driver name='qemu' type='qcow2'/><source file='$work/$2'/><target dev='$1'/></disk>"; }
+image() { # FILE PATTERN OPTION...
+	qemu-img create -q -f qcow2 "${@:3}" "$1" 32M
+	qemu-io -f qcow2 -c "write -q -P $2 1M 4M" "$1"
+}
+describe() { # NAME DEVICES [ATTRIBUTES of os]: into vm.xml, with the channel of an agent that never runs
+	cat >vm.xml <<-END
+		<domain type='qemu'><name>${1//&/\&amp;}</name><memory unit='MiB'>64</memory><features><acpi/></features>
+		<os ${3:-}><type arch='x86_64' machine='q35'>hvm</type></os><devices>$2
+		<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel></devices></domain>
+	END
+}
+start() { describe "$@" && virsh -q create --paused vm.xml; }
+holds() { # POINT DISK IMAGE
+	vrms-backup restore "$1" --disk "$2=back" --format raw --overwrite >/dev/null
+	qemu-img compare -q -U -f raw -F qcow2 back "$3" || fail "$2 of $1 is not $3"
+}
+soon virsh list
+vrms-backup init
+
+echo "disks in the other order, and an image of an old QEMU"
+image a 1
+image b 2
+image old 3 -o compat=0.10
+start vm "$(disk vda a)$(disk vdb b)$(disk vdc old)"
+expect 0 -- vrms-backup take vm
+virsh -q destroy vm
+start vm "$(disk vda b)$(disk vdb a)$(disk vdc old)"
+expect 0 "vda: full (it is another image" "vdc: full (the image's format" -- vrms-backup take vm
+holds vm vda b
+
+echo "killed with its guard: the next backup puts all right"
+vrms-backup take vm --mode full --rate 64K 2>/dev/null &
+soon grep -q '"has_begun":true' -r /run/vrms-backup
+kill -KILL "$(pgrep -P $! -f guard)" $!
+wait $! && fail "it was not killed"
+expect 0 "put right" "vda: incremental" -- vrms-backup take vm
+[ -z "$(find . -name '*.scratch')$(virsh -q checkpoint-list vm)" ] || fail "something of the dead one stays"
+virsh -q destroy vm
+
+echo "a start goes before the backup of a VM that is off"
+virsh -q define vm.xml
+vrms-backup take vm --mode full --rate 256K 2>words &
+soon pgrep -f "qemu-nbd.*$work/old"
+virsh -q start --paused vm
+wait $! && fail "a point of two moments"
+grep "was started" words || fail "$(cat words)"
+virsh -q destroy vm
+
+echo "UEFI variables that libvirt names follow a clone and a trial"
+describe uefi "$(disk vda a)<serial type='file'><source path='$work/line'/></serial>" "firmware='efi'"
+virsh -q define vm.xml
+virsh -q start --paused uefi
+virsh -q destroy uefi
+printf MARK | dd of=/var/lib/libvirt/qemu/nvram/uefi_VARS.fd bs=1 seek=100000 conv=notrunc status=none
+echo precious >line
+expect 0 -- vrms-backup take uefi
+expect 1 "already" -- vrms-backup restore uefi --define --name vm --output clone
+expect 0 -- vrms-backup restore uefi --define --name clone --output clone
+virsh -q start --paused clone
+grep -q MARK "$(virsh dumpxml clone | sed -n 's/.*<nvram[^>]*>\(.*\)<.*/\1/p')" || fail "the clone's variables are blank"
+virsh -q destroy clone
+expect 1 "did not answer" -- vrms-backup test-restore uefi --scratch $work --timeout 1s
+grep -q 'vrms-trial.*/vars.fd' /var/log/libvirt/qemu/vrms-trial-*.log || fail "the trial's variables are blank"
+[ "$(cat line)" = precious ] || fail "the original's serial file was emptied"
+
+echo "names in any script"
+for name in 'R&D' 'Windows Server 2019' 'Сервер бухгалтерии и кадров (тест)' 客户关系管理系统数据库服务器; do
+	describe "$name" "$(disk vda a)"
+	sed -i 's|<channel.*</channel>||' vm.xml # libvirt's path for it is too long with such names
+	virsh -q create --paused vm.xml
+	expect 0 -- vrms-backup take "$name"
+	virsh -q destroy "$name"
+	expect 1 "did not appear" -- vrms-backup test-restore "$name" --scratch $work --wait-for up --timeout 1ms
+	expect 0 "vda: copied" -- vrms-backup boot "$name" --output booted
+	virsh -q destroy "$name"
+	holds "$name" vda "booted/$name-vda.qcow2"
+done
+[ $failures = 0 ]
