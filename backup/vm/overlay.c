@@ -15,11 +15,29 @@
 
 enum { CREATE_MS = 60000, THREADS = 4 };
 
+/* The served disk as an image names what lies below it.  libvirt takes the socket of a URI without
+ * undoing its %XX (virStorageSourceParseBackingURI()), so such a path is said in QEMU's JSON. */
+static char *name_below(const char *socket, const char *disk)
+{
+	char *uri VRMS_CLEANUP(vrms_freep) = vrms_serve_uri(socket, disk);
+	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *name;
+
+	if (uri == NULL || strchr(uri, '%') == NULL) {
+		return VRMS_TAKE(uri);
+	}
+	value = json_pack("{s:{s:s,s:s,s:{s:s,s:s}}}", "file", "driver", "nbd", "export", disk,
+			  "server", "type", "unix", "path", socket);
+	text = json_dumps(value, JSON_COMPACT);
+	return text != NULL && asprintf(&name, "json:%s", text) >= 0 ? name : NULL;
+}
+
 static int make_image(const struct vrms_overlays *overlays, const struct vrms_point_part *part,
 		      struct vrms_error *error)
 {
 	const char *path = overlays->moves[overlays->count - 1].path;
-	char *below VRMS_CLEANUP(vrms_freep) = vrms_serve_uri(overlays->serve.socket, part->name);
+	char *below VRMS_CLEANUP(vrms_freep) = name_below(overlays->serve.socket, part->name);
 	char bytes[24];
 	/* -u: the server is not asked, so that the VM is its first client. */
 	const char *const argv[] = {"qemu-img", "create", "-q",  "-u", "-f",  "qcow2", "-F",

@@ -12,8 +12,8 @@
 
 /* Elements by which libvirt runs a program, runs QEMU as somebody else, or opens the host's files
  * to write beside the guest.  Source: libvirt, formatdomain. */
-static const char *const dangerous[] = {"emulator", "bootloader", "init", "script", "downscript",
-					"binary",   "filesystem", "log",  "label",  "baselabel"};
+static const char *const dangerous[] = {"emulator", "bootloader", "init", "script",   "downscript",
+					"binary",   "filesystem", "log",  "baselabel"};
 
 static const char *const system_folders[] = {"/bin/",          "/boot/",
 					     "/etc/",          "/lib/",

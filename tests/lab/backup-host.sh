@@ -17,6 +17,8 @@ work=/run/work
 for folder in /run /etc/libvirt /var/{lib,cache,log}/libvirt; do
 	mount -t tmpfs -o mode=755 none "$folder"
 done
+# Where QEMU's user cannot use KVM, libvirt asks QEMU anew what it can at every start.
+[ ! -e /dev/kvm ] || { install -m 0 /dev/null /run/no-kvm && mount --bind /run/no-kvm /dev/kvm; }
 mkdir -m 755 $work
 cd $work
 export PATH=$VRMS_LAB_STAGE/usr/bin:$PATH VRMS_LIBEXECDIR=$VRMS_LAB_STAGE/usr/libexec/vrms LC_ALL=C.UTF-8
