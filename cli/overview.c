@@ -5,29 +5,13 @@
 #include <sys/utsname.h>
 
 #include "cli/status/answers.h"
+#include "cli/status/lean_cib.h"
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"
-#include "pacemaker/cib_change.h"
-#include "quorum/cib_copy.h"
 
 enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
-
-static int read_cib(struct vrms_overview *overview, struct vrms_error *error)
-{
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-
-	/* With these Pacemaker's programs mean another CIB than this host's. */
-	if (getenv("CIB_file") == NULL && getenv("CIB_shadow") == NULL &&
-	    getenv("CIB_port") == NULL) {
-		overview->cib = vrms_cib_copy_fetch();
-	}
-	if (overview->cib != NULL || vrms_cib_fetch(&text, &overview->no_cib) < 0) {
-		return 0;
-	}
-	return vrms_cib_read(text, strlen(text), "live CIB", &overview->cib, error);
-}
 
 /* As the CIB spells it, which may be without the domain. */
 static const char *name_host(const struct vrms_cib *cib, const char *name)
@@ -129,10 +113,10 @@ int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
 	    overview->silent == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	int rc = read_cib(overview, error);
+	int rc = vrms_lean_cib_read(&overview->cib, &overview->no_cib);
 
-	if (rc < 0) {
-		return rc;
+	if (rc < 0 && rc != -ENOTCONN) {
+		return vrms_error_set(error, rc, "%s", overview->no_cib.text);
 	}
 	ask_hosts(overview, arguments);
 	if (overview->cib == NULL) {

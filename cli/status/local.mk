@@ -8,6 +8,7 @@ vrms_SOURCES += \
 	cli/status/failovers.c \
 	cli/status/feed.c cli/status/feed.h \
 	cli/status/health.c cli/status/health.h \
+	cli/status/lean_cib.c cli/status/lean_cib.h \
 	cli/status/look.c cli/status/look.h \
 	cli/status/losses.c cli/status/losses.h \
 	cli/status/losses_merge.c \

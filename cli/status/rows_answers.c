@@ -137,6 +137,12 @@ static void add_sums(struct vrms_overview *overview)
 			add_share(host, "cpu_hour", json_object_get(vm, "load_hour"), "cpus");
 		}
 	}
+	VRMS_EACH (vm, overview->vms) {
+		if (!vrms_field_has(vm, "memory_bytes")) { /* a part would pass for the whole */
+			json_object_del(json_object_get(of_name, vrms_field_text(vm, "host")),
+					"memory");
+		}
+	}
 }
 
 void vrms_rows_add_answers(struct vrms_overview *overview)

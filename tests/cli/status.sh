@@ -23,6 +23,12 @@ expect 1 "vrmsd does not run here" -- vrms status
 expect 3 "VRMS UNKNOWN" -- vrms status --nagios
 CIB_file=$work/cib.xml expect 0 "9 VMs run, survives" "vrmsd does not run here" "-数据 库" -- vrms status
 
+# Put together from its parts, the CIB says the same; all of it is not asked for.
+mkdir "$work/bin"
+printf '#!/bin/sh\n[ $# != 1 ] && CIB_file=%s exec %s "$@"\n' "$work/cib.xml" "$(command -v cibadmin)" >"$work/bin/cibadmin"
+chmod +x "$work/bin/cibadmin"
+PATH=$work/bin:$PATH holds ".vms == $(CIB_file=$work/cib.xml vrms status --json | jq .vms)" vrms status --json
+
 cluster '' .
 expect 0 "VRMS OK - san1: quorum 3 of 3, 9 VMs run, survives the loss of any 1 host" -- vrms status --nagios
 expect 0 "n2      online     3    50 %   2 %  3 VMs start again elsewhere" -- vrms node list

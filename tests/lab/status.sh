@@ -2,6 +2,7 @@
 # vrms status, node, failovers and rebalance on three nodes, and definitions that reach a node
 # which was away.
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # for jq, and for shells in nodes
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -43,7 +44,7 @@ boot_into() { # CODE: the first three guests run that instead of their boot sect
 	local vm
 	for vm in vm1 vm2 vm3; do
 		printf '%b' "$1" | dd of="$SAN/disk/$vm.raw" conv=notrunc,fsync status=none
-		in_node "$(vm_node $vm)" virsh -q reset $vm
+		in_node "$(vm_node "$vm")" virsh -q reset "$vm"
 	done
 }
 
