@@ -25,6 +25,7 @@ struct reader {
 	json_t *ring;    /* the line of the last one */
 	json_int_t token_ms, now_ms;
 	bool has_no_quorum;
+	bool is_rewritten; /* a line has times that vrmsd does not write so */
 };
 
 static json_int_t wall_ms_of(const json_t *line)
@@ -32,9 +33,10 @@ static json_int_t wall_ms_of(const json_t *line)
 	struct tm parts = {0};
 	const char *rest = strptime(vrms_field_text(line, "wall"), "%Y-%m-%dT%H:%M:%S", &parts);
 
-	return rest == NULL ? 0
-			    : (json_int_t)timegm(&parts) * 1000 +
-				  (*rest == '.' ? strtol(rest + 1, NULL, 10) % 1000 : 0);
+	return rest == NULL || strchr(rest, 'Z') == NULL
+		   ? 0
+		   : (json_int_t)timegm(&parts) * 1000 +
+			 (*rest == '.' ? strtol(rest + 1, NULL, 10) % 1000 : 0);
 }
 
 static json_t *step_of(const json_t *sighting, const char *name)
@@ -253,6 +255,8 @@ static bool take_line(struct reader *reader, const char *text)
 	json_auto_t *line = json_loads(text, 0, NULL); /* NULL: cut off by a crash */
 
 	if (line != NULL) {
+		reader->is_rewritten =
+		    !json_is_integer(json_object_get(line, "mono_ms")) || wall_ms_of(line) == 0;
 		reader->now_ms = vrms_field_int(line, "mono_ms");
 		events[at].take(reader, line);
 	}
@@ -262,21 +266,27 @@ static bool take_line(struct reader *reader, const char *text)
 static int read_file(struct reader *reader, const char *path, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	bool is_journal = false, is_empty = true;
+	bool is_journal = false;
 	FILE *in = fopen(path, "re");
-	size_t room = 0;
+	size_t room = 0, number = 0;
 
 	if (in == NULL) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	while (getline(&text, &room, in) > 0) {
+	for (reader->is_rewritten = false; !reader->is_rewritten && getline(&text, &room, in) > 0;
+	     number++) {
 		is_journal = take_line(reader, text + strcspn(text, "{")) || is_journal;
-		is_empty = false;
 	}
 	int rc = ferror(in) != 0 ? vrms_error_errno(error, -errno, "%s", path) : 0;
 
 	fclose(in);
-	return rc < 0 || is_journal || is_empty
+	if (reader->is_rewritten) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "%s:%zu: \"mono_ms\" is no whole number, or \"wall\" no time in UTC", path,
+		    number);
+	}
+	return rc < 0 || is_journal || number == 0
 		   ? rc
 		   : vrms_error_set(error, -EINVAL, "%s: no journal of vrmsd (JSON lines in UTF-8)",
 				    path);

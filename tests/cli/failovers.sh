@@ -77,6 +77,8 @@ had 9000
 lose LEFT
 expect 0 "no loss" -- failovers
 
+sed -i '2s/Z"/+05:30"/' "$work/1"
+expect 1 "$work/1:2: " "no time in UTC" -- failovers
 expect 1 "$work/none: No such file" -- ./vrms failovers --file "$work/none"
 expect 1 "no journal of vrmsd" -- ./vrms failovers --file Makefile
 [ "$failures" = 0 ]
