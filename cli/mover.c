@@ -71,5 +71,6 @@ bool vrms_mover_is_gone(const char *node)
 		return pid == 0;
 	}
 	/* This process may have taken its place already. */
-	return find(NULL) == pid && (pid == getpid() || (kill((pid_t)pid, 0) < 0 && errno == ESRCH));
+	return find(NULL) == pid &&
+	       (pid == getpid() || (kill((pid_t)pid, 0) < 0 && errno == ESRCH));
 }

@@ -1,7 +1,7 @@
 /* mover.h - does the command that wrote moves into the CIB still live?
  *
- * It vouches for them by a private attribute of its node, its process id.  Such an attribute is in no
- * CIB and starts no transition, and every node forgets it when its node leaves the cluster
+ * It vouches for them by a private attribute of its node, its process id.  Such an attribute is in
+ * no CIB and starts no transition, and every node forgets it when its node leaves the cluster
  * (attrd_peer_change_cb() of Pacemaker).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

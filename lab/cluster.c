@@ -196,16 +196,22 @@ static void list_hosts(const struct vrms_lab *lab, char hosts[HOSTS_SIZE])
 	}
 }
 
+/* Two hosts wait for multiples of the time that a fence may take: vrms_failures(7). */
+static bool has_claims(const struct vrms_lab *lab)
+{
+	return vrms_lab_has_vrmsd(lab) && vrms_lab_node_count(lab) == 2;
+}
+
 static void add_fence(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 {
 	char hosts[HOSTS_SIZE];
 
 	list_hosts(lab, hosts);
-	const struct setting params[] = {{"pcmk_host_list", hosts}};
+	const struct setting params[] = {{"pcmk_host_list", hosts}, {"pcmk_off_timeout", "20s"}};
 
 	vrms_xml_text_begin(xml, "primitive", "id", "fence", "class", "stonith", "type",
 			    "fence_vrms_lab", NULL);
-	add_settings(xml, "instance_attributes", "fence-params", params, VRMS_COUNT_OF(params));
+	add_settings(xml, "instance_attributes", "fence-params", params, has_claims(lab) ? 2 : 1);
 	vrms_xml_text_begin(xml, "operations", NULL);
 	vrms_xml_text_empty(xml, "op", "id", "fence-monitor", "name", "monitor", "interval", "60s",
 			    "timeout", "20s", NULL);
@@ -240,7 +246,7 @@ static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab, c
 
 	list_hosts(lab, hosts);
 	snprintf(grace, sizeof(grace), "%ds", detection_s(lab));
-	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + 60);
+	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + (has_claims(lab) ? 360 : 60));
 	snprintf(set, sizeof(set), "%s-params", id);
 	vrms_xml_text_begin(xml, "primitive", "id", id, "class", "stonith", "type",
 			    "fence_vrms_verdict", NULL);

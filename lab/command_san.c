@@ -29,9 +29,18 @@ static int set_cable(const struct vrms_lab_context *context, char **argv, bool i
 {
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	int index;
-	int rc = open_node(context, argv, "san", &lab, &index, error);
+	bool is_san = strcmp(argv[1], "san") == 0;
 
-	rc = rc < 0 ? rc : vrms_lab_network_san_set(lab, index, is_plugged, error);
+	if (!is_san && strcmp(argv[1], "guests") != 0) {
+		vrms_error_set(error, -EINVAL, "\"%s\" is not \"san\" or \"guests\"", argv[1]);
+		return VRMS_LAB_EXIT_FAILED;
+	}
+	int rc = open_node(context, argv, NULL, &lab, &index, error);
+
+	if (rc == 0) {
+		rc = is_san ? vrms_lab_network_san_set(lab, index, is_plugged, error)
+			    : vrms_lab_network_guests_set(lab, index, is_plugged, error);
+	}
 	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
 }
 
@@ -67,14 +76,18 @@ static int run_bmc(const struct vrms_call *call, struct vrms_error *error)
 	char **argv = call->argv;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	bool is_dead = strcmp(argv[1], "dead") == 0;
+	int64_t delay_ms = 0;
 	int index;
 
-	if (!is_dead && strcmp(argv[1], "alive") != 0) {
-		vrms_error_set(error, -EINVAL, "\"%s\" is neither dead nor alive", argv[1]);
+	if (!is_dead && strcmp(argv[1], "alive") != 0 &&
+	    vrms_duration_parse(argv[1], &delay_ms, NULL) < 0) {
+		vrms_error_set(error, -EINVAL, "\"%s\" is neither dead nor alive nor a time",
+			       argv[1]);
 		return VRMS_LAB_EXIT_USAGE;
 	}
 	int rc = open_node(context, argv, NULL, &lab, &index, error);
 	rc = rc < 0 ? rc : vrms_lab_powerd_set_dead(lab, index, is_dead, error);
+	rc = rc < 0 ? rc : vrms_lab_powerd_set_delay(lab, index, delay_ms, error);
 	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
 }
 
@@ -83,15 +96,15 @@ const struct vrms_command *vrms_lab_san_rows(void)
 	static const struct vrms_command rows[] = {
 	    {
 		.name = "unplug",
-		.arguments = "NODE san",
-		.summary = "Pull a node's cable to the storage network",
-		.details = "Of a lab with --san iscsi.  The node and its cluster links go on.",
+		.arguments = "NODE san|guests",
+		.summary = "Pull a node's cable to the storage or to the guests' network",
+		.details = "san: of a lab with --san iscsi.  The node and its cluster links go on.",
 		.run = run_unplug,
 	    },
 	    {
 		.name = "plug",
-		.arguments = "NODE san",
-		.summary = "Put the cable to the storage network back",
+		.arguments = "NODE san|guests",
+		.summary = "Put that cable back",
 		.run = run_plug,
 	    },
 	    {
@@ -103,8 +116,11 @@ const struct vrms_command *vrms_lab_san_rows(void)
 	    },
 	    {
 		.name = "bmc",
-		.arguments = "NODE dead|alive",
-		.summary = "Let a node's power controller die: fencing by power gets no answer",
+		.arguments = "NODE dead|alive|TIME",
+		.summary = "Let a node's power controller die, or take so long to switch off",
+		.details =
+		    "A dead one gives no answer.  A slow one carries an order out even when\n"
+		    "its sender has died meanwhile, as real ones do.",
 		.run = run_bmc,
 	    },
 	    {NULL},

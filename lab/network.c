@@ -17,18 +17,19 @@
 #include "lab/iscsi.h"
 #include "lab/partition.h"
 
-/* net0 and net1 are the cluster's, net2 is the storage's, where there is one. */
+/* net0 and net1 are the cluster's, net2 is the storage's, where there is one, net3 the guests'. */
 enum {
 	SAN_NETWORK = VRMS_LAB_NETWORKS,
-	CABLES_MAX = VRMS_LAB_NETWORKS + 1,
+	GUESTS_NETWORK,
+	CABLES_MAX,
 	NSFS_MAGIC = 0x6e736673, /* source: linux/magic.h */
 	TIMEOUT_MS = 20000,
 	BATCH_SIZE = 1024,
 };
 
-static int cable_count(const struct vrms_lab *lab)
+static int next_cable(const struct vrms_lab *lab, int network)
 {
-	return lab->setup.has_iscsi ? CABLES_MAX : VRMS_LAB_NETWORKS;
+	return network + 1 == SAN_NETWORK && !lab->setup.has_iscsi ? GUESTS_NETWORK : network + 1;
 }
 
 static struct vrms_lab_path switch_path(const struct vrms_lab *lab)
@@ -121,7 +122,7 @@ int vrms_lab_network_create(const struct vrms_lab *lab, struct vrms_error *error
 	char batch[BATCH_SIZE] = "link set lo up\n";
 	size_t length = strlen(batch);
 
-	for (int network = 0; network < cable_count(lab); network++) {
+	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
 		length += (size_t)snprintf(
 		    batch + length, BATCH_SIZE - length,
 		    "link add net%d type bridge stp_state 0 forward_delay 0 mcast_snooping 0\n"
@@ -161,7 +162,7 @@ static int each_cable(const struct vrms_lab *lab, int index, const char *verb, c
 {
 	char batch[BATCH_SIZE] = "";
 
-	for (int network = 0; network < cable_count(lab); network++) {
+	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
 		char port[VRMS_LAB_PORT_SIZE];
 		size_t length = strlen(batch);
 
@@ -176,7 +177,7 @@ int vrms_lab_network_plug(const struct vrms_lab *lab, int index, pid_t pid,
 {
 	char batch[BATCH_SIZE] = "";
 
-	for (int network = 0; network < cable_count(lab); network++) {
+	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
 		char port[VRMS_LAB_PORT_SIZE];
 		size_t length = strlen(batch);
 
@@ -210,16 +211,29 @@ static int check_san(const struct vrms_lab *lab, struct vrms_error *error)
 			 vrms_lab_name(lab));
 }
 
-int vrms_lab_network_san_set(const struct vrms_lab *lab, int index, bool is_plugged,
-			     struct vrms_error *error)
+static int set_port(const struct vrms_lab *lab, int index, int network, bool is_plugged,
+		    struct vrms_error *error)
 {
 	char batch[BATCH_SIZE];
 	char port[VRMS_LAB_PORT_SIZE];
+
+	vrms_lab_port_print(index, network, port);
+	snprintf(batch, sizeof(batch), "link set %s %s\n", port, is_plugged ? "up" : "down");
+	return run_ip(lab, batch, error);
+}
+
+int vrms_lab_network_san_set(const struct vrms_lab *lab, int index, bool is_plugged,
+			     struct vrms_error *error)
+{
 	int rc = check_san(lab, error);
 
-	vrms_lab_port_print(index, SAN_NETWORK, port);
-	snprintf(batch, sizeof(batch), "link set %s %s\n", port, is_plugged ? "up" : "down");
-	return rc < 0 ? rc : run_ip(lab, batch, error);
+	return rc < 0 ? rc : set_port(lab, index, SAN_NETWORK, is_plugged, error);
+}
+
+int vrms_lab_network_guests_set(const struct vrms_lab *lab, int index, bool is_plugged,
+				struct vrms_error *error)
+{
+	return set_port(lab, index, GUESTS_NETWORK, is_plugged, error);
 }
 
 int vrms_lab_network_san_slow(const struct vrms_lab *lab, int index, int64_t rate_kbit,

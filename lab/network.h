@@ -1,5 +1,5 @@
 /* network.h - the lab's switch: a net namespace of its own with two bridges,
- * and a third one for the storage where VMs are on LUNs.
+ * one for the guests, and one for the storage where VMs are on LUNs.
  *
  * It is held by a mount on <lab>/run/switch.net, not by a process, so it
  * survives every crash; the machine's own network never sees an interface.
@@ -37,6 +37,10 @@ VRMS_MUST_CHECK int vrms_lab_network_unplug(const struct vrms_lab *lab, int inde
 /* Pulls or puts back the cable to the storage network.  -EINVAL: this lab has none. */
 VRMS_MUST_CHECK int vrms_lab_network_san_set(const struct vrms_lab *lab, int index, bool is_plugged,
 					     struct vrms_error *error);
+
+/* The same for eth3, the uplink of the node's bridge "guests". */
+VRMS_MUST_CHECK int vrms_lab_network_guests_set(const struct vrms_lab *lab, int index,
+						bool is_plugged, struct vrms_error *error);
 
 /* Limits what the storage sends to a node; 0: no limit any more (-EIO: there was none). */
 VRMS_MUST_CHECK int vrms_lab_network_san_slow(const struct vrms_lab *lab, int index,

@@ -104,9 +104,25 @@ static int do_status(const struct servant *servant, int index, struct vrms_error
 	return rc;
 }
 
+static struct vrms_lab_path delay_path(const struct vrms_lab *lab, int index)
+{
+	return vrms_lab_path(lab, "run/bmc-%s.delay", vrms_lab_node_name(lab, index));
+}
+
+static int cut_power(const struct vrms_lab *lab, int index, struct timespec *ret_moment,
+		     struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_file_read(delay_path(lab, index).text, REQUEST_SIZE, &text, NULL, NULL) == 0) {
+		vrms_clock_sleep_ms(vrms_clock_system(), strtoll(text, NULL, 10));
+	}
+	return vrms_lab_power_off(lab, index, ret_moment, error);
+}
+
 static int do_off(const struct servant *servant, int index, struct vrms_error *error)
 {
-	int rc = vrms_lab_power_off(servant->lab, index, NULL, error);
+	int rc = cut_power(servant->lab, index, NULL, error);
 
 	if (rc == 0) {
 		answer_ok(servant, "");
@@ -129,7 +145,7 @@ static int do_on(const struct servant *servant, int index, struct vrms_error *er
 static int do_reboot(const struct servant *servant, int index, struct vrms_error *error)
 {
 	struct timespec moment;
-	int rc = vrms_lab_power_off(servant->lab, index, &moment, error);
+	int rc = cut_power(servant->lab, index, &moment, error);
 
 	if (rc < 0) {
 		return rc;
@@ -378,8 +394,8 @@ const struct vrms_command *vrms_lab_powerd_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {
-	    .name = "powerd",
-	    .run = run_powerd,
+		.name = "powerd",
+		.run = run_powerd,
 	    },
 	    {NULL},
 	};
@@ -400,6 +416,15 @@ int vrms_lab_powerd_set_dead(const struct vrms_lab *lab, int index, bool is_dead
 	return unlink(path.text) < 0 && errno != ENOENT
 		   ? vrms_error_errno(error, -errno, "%s", path.text)
 		   : 0;
+}
+
+int vrms_lab_powerd_set_delay(const struct vrms_lab *lab, int index, int64_t delay_ms,
+			      struct vrms_error *error)
+{
+	char text[32];
+
+	snprintf(text, sizeof(text), "%lld", (long long)delay_ms);
+	return vrms_file_write(delay_path(lab, index).text, text, strlen(text), 0600, error);
 }
 
 bool vrms_lab_powerd_is_running(const struct vrms_lab *lab)

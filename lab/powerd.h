@@ -19,4 +19,8 @@ VRMS_MUST_CHECK int vrms_lab_powerd_set_dead(const struct vrms_lab *lab, int ind
 
 bool vrms_lab_powerd_is_running(const struct vrms_lab *lab);
 
+/* Lets a node's controller take so long from an order to the cut. */
+VRMS_MUST_CHECK int vrms_lab_powerd_set_delay(const struct vrms_lab *lab, int index,
+					      int64_t delay_ms, struct vrms_error *error);
+
 #endif

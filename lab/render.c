@@ -254,6 +254,8 @@ char *vrms_lab_render_addresses(const struct vrms_lab_setup *setup, int index)
 			      "link set eth0 up\n"
 			      "addr add 10.77.1.%d/24 dev eth1\n"
 			      "link set eth1 up\n"
+			      "link add guests up type bridge\n"
+			      "link set eth3 master guests up\n"
 			      "%s",
 			      index + 1, index + 1, san);
 

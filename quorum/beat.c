@@ -31,6 +31,16 @@ enum {
 	AT_LAST = 88,
 	AT_SLOWEST = 92,
 	AT_NAME = 96,
+	AT_FENCE_STATE = 160,
+	AT_FENCE_TICKET = 164,
+	AT_FENCE_FAILURES = 168,
+	AT_FENCE_ASKED = 172,
+	AT_FENCE_BROKEN = 176,
+	AT_FENCE_PRIORITY = 180,
+	AT_FENCE_VMS = 184,
+	AT_FENCE_RING = 192,
+	AT_FENCE_BOOT = 200,
+	AT_FENCE_TARGET_BOOT = 208,
 
 	MAGIC_BYTES = 8,
 	INTERVAL_MS_MAX = 60000,
@@ -168,6 +178,34 @@ static int check_beat(const struct vrms_beat *beat, int rc, struct vrms_error *e
 	return 0;
 }
 
+static void put_fence(uint8_t *record, const struct vrms_claim *fence)
+{
+	vrms_le32_put(record + AT_FENCE_STATE, (uint32_t)fence->state);
+	vrms_le32_put(record + AT_FENCE_TICKET, fence->ticket);
+	vrms_le32_put(record + AT_FENCE_FAILURES, fence->failure_count);
+	vrms_le32_put(record + AT_FENCE_ASKED, (uint32_t)fence->is_asked);
+	vrms_le32_put(record + AT_FENCE_BROKEN, fence->rank.broken_count);
+	vrms_le32_put(record + AT_FENCE_PRIORITY, (uint32_t)fence->rank.priority);
+	vrms_le32_put(record + AT_FENCE_VMS, fence->rank.vm_count);
+	vrms_le64_put(record + AT_FENCE_RING, fence->ring);
+	vrms_le64_put(record + AT_FENCE_BOOT, fence->boot);
+	vrms_le64_put(record + AT_FENCE_TARGET_BOOT, fence->target_boot);
+}
+
+static void get_fence(const uint8_t *record, struct vrms_claim *fence)
+{
+	fence->state = (enum vrms_claim_state)vrms_le32_get(record + AT_FENCE_STATE);
+	fence->ticket = vrms_le32_get(record + AT_FENCE_TICKET);
+	fence->failure_count = vrms_le32_get(record + AT_FENCE_FAILURES);
+	fence->is_asked = (bool)vrms_le32_get(record + AT_FENCE_ASKED);
+	fence->rank.broken_count = vrms_le32_get(record + AT_FENCE_BROKEN);
+	fence->rank.priority = (int32_t)vrms_le32_get(record + AT_FENCE_PRIORITY);
+	fence->rank.vm_count = vrms_le32_get(record + AT_FENCE_VMS);
+	fence->ring = vrms_le64_get(record + AT_FENCE_RING);
+	fence->boot = vrms_le64_get(record + AT_FENCE_BOOT);
+	fence->target_boot = vrms_le64_get(record + AT_FENCE_TARGET_BOOT);
+}
+
 int vrms_beat_encode(const struct vrms_beat *beat, uint8_t record[VRMS_BEAT_RECORD_BYTES],
 		     struct vrms_error *error)
 {
@@ -189,6 +227,7 @@ int vrms_beat_encode(const struct vrms_beat *beat, uint8_t record[VRMS_BEAT_RECO
 	vrms_le32_put(record + AT_LAST, beat->last_us);
 	vrms_le32_put(record + AT_SLOWEST, beat->slowest_us);
 	memcpy(record + AT_NAME, beat->name, strlen(beat->name));
+	put_fence(record, &beat->fence);
 	finish(record);
 	return 0;
 }
@@ -214,6 +253,7 @@ int vrms_beat_decode(const uint8_t record[VRMS_BEAT_RECORD_BYTES], struct vrms_b
 	beat.last_us = vrms_le32_get(record + AT_LAST);
 	beat.slowest_us = vrms_le32_get(record + AT_SLOWEST);
 	memcpy(beat.name, record + AT_NAME, VRMS_BEAT_NAME_BYTES);
+	get_fence(record, &beat.fence);
 	rc = check_beat(&beat, -EBADMSG, error);
 	if (rc < 0) {
 		return rc;

@@ -33,6 +33,16 @@
  *       88     4  microseconds that the writer's last write took
  *       92     4  microseconds that its slowest write of the last minute took
  *       96    64  node name, filled up with 0
+ *      160     4  claim to fence: 0 unknown to the writer, 1 none, 2 wants, 3 failed, 4 done
+ *      164     4  ticket of the last wish of the fence agent
+ *      168     4  failed fences since both hosts were in one ring
+ *      172     4  1: the second opinion has been asked
+ *      176     4  guests' networks that do not work
+ *      180     4  sum of the priorities of its resources, signed
+ *      184     4  number of its VMs
+ *      192     8  the last ring that both hosts were in
+ *      200     8  digest of the writer's boot
+ *      208     8  digest of the target's boot
  *      508     4  checksum
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -43,6 +53,7 @@
 #include <stdint.h>
 
 #include "common/error.h"
+#include "quorum/claim.h"
 
 enum {
 	VRMS_BEAT_VERSION = 1,
@@ -73,6 +84,7 @@ struct vrms_beat {
 	uint64_t fresh_bits;
 	uint32_t last_us, slowest_us;
 	char name[VRMS_BEAT_NAME_BYTES];
+	struct vrms_claim fence;
 };
 
 /* Writes a header's 512 bytes.  -EINVAL: a field outside its range. */

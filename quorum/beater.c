@@ -24,9 +24,9 @@ struct vrms_beater {
 	struct vrms_beater_config config;
 	char *strings[4]; /* what config points to */
 	pthread_t thread;
-	pthread_mutex_t mutex; /* guards state and is_ending */
+	pthread_mutex_t mutex; /* guards state, config.fence and the flags */
 	pthread_cond_t wake;
-	bool is_ending, has_ended;
+	bool is_ending, has_ended, is_urgent;
 	struct vrms_beater_state state;
 
 	/* The thread's own. */
@@ -162,7 +162,8 @@ static int take_slot(struct vrms_beater *beater, struct vrms_error *error)
 	if (beater->has_slot) {
 		return 0;
 	}
-	int rc = vrms_beat_area_find_slot(&beater->view, beater->config.node_id, &beater->slot, error);
+	int rc =
+	    vrms_beat_area_find_slot(&beater->view, beater->config.node_id, &beater->slot, error);
 
 	if (rc == 0) {
 		beater->has_slot = true;
@@ -205,7 +206,7 @@ static int do_round(struct vrms_beater *beater, struct vrms_error *error)
 
 	if (beater->san == NULL) {
 		rc = vrms_beat_area_open(beater->config.device, beater->config.cluster, true,
-				   &beater->san, error);
+					 &beater->san, error);
 	}
 	rc = rc < 0 ? rc : vrms_beat_area_read(beater->san, &beater->view, error);
 	if (rc < 0) {
@@ -241,7 +242,7 @@ static void wait_until(struct vrms_beater *beater, int64_t at_ms)
 {
 	struct timespec at = {.tv_sec = at_ms / 1000, .tv_nsec = at_ms % 1000 * 1000000};
 
-	while (!beater->is_ending && now_ms() < at_ms) {
+	while (!beater->is_ending && !beater->is_urgent && now_ms() < at_ms) {
 		pthread_cond_timedwait(&beater->wake, &beater->mutex, &at);
 	}
 }
@@ -268,6 +269,8 @@ static void *run(void *context)
 		struct vrms_error error = {""};
 
 		beater->state.began_ms = begin_ms;
+		beater->beat.fence = beater->config.fence;
+		beater->is_urgent = false;
 		pthread_mutex_unlock(&beater->mutex);
 		int rc = do_round(beater, &error);
 
@@ -377,6 +380,18 @@ void vrms_beater_stop(struct vrms_beater *beater, int64_t timeout_ms)
 	}
 	pthread_join(beater->thread, NULL);
 	free_beater(beater);
+}
+
+void vrms_beater_set_fence(struct vrms_beater *beater, const struct vrms_claim *fence)
+{
+	pthread_mutex_lock(&beater->mutex);
+	if (fence->state != beater->config.fence.state ||
+	    fence->ticket != beater->config.fence.ticket) {
+		beater->is_urgent = true;
+		pthread_cond_broadcast(&beater->wake);
+	}
+	beater->config.fence = *fence;
+	pthread_mutex_unlock(&beater->mutex);
 }
 
 void vrms_beater_state(struct vrms_beater *beater, struct vrms_beater_state *ret_state)

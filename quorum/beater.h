@@ -21,7 +21,8 @@ struct vrms_beater_config {
 	const char *node_name;
 	uint32_t node_id;
 	int64_t interval_ms;
-	int64_t silent_count; /* intervals without a change that count as silence */
+	int64_t silent_count;    /* intervals without a change that count as silence */
+	struct vrms_claim fence; /* of the first beats */
 };
 
 struct vrms_beater_row {
@@ -59,6 +60,10 @@ VRMS_MUST_CHECK int vrms_beater_start(const struct vrms_beater_config *config,
  * longer than timeout_ms is left behind, with its memory.
  */
 void vrms_beater_stop(struct vrms_beater *beater, int64_t timeout_ms); /* accepts NULL */
+
+/* What the beats say from now on; a new state or ticket is written at once.  Never waits for I/O.
+ */
+void vrms_beater_set_fence(struct vrms_beater *beater, const struct vrms_claim *fence);
 
 /* Copies the present state; never waits for I/O. */
 void vrms_beater_state(struct vrms_beater *beater, struct vrms_beater_state *ret_state);

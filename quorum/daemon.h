@@ -19,6 +19,7 @@
 #include "quorum/ringwatch.h"
 #include "quorum/settings.h"
 #include "quorum/stall.h"
+#include "quorum/standing.h"
 #include "quorum/tuner.h"
 #include "quorum/upkeep.h"
 
@@ -50,6 +51,9 @@ struct vrms_daemon {
 	struct vrms_beater *beater; /* NULL: no beat area */
 	struct vrms_beater_state beats;
 	bool beats_are_late;
+	struct vrms_claim_book book;   /* quorum/daemon_claim.h */
+	struct vrms_guest_nets *nets;  /* NULL: not one of two hosts */
+	struct vrms_standing standing; /* as the CIB has it */
 
 	struct vrms_ring_id ring;
 	uint32_t ring_nodes[VRMS_MEMBERS_MAX];

@@ -5,12 +5,18 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/ini.h"
 #include "common/log.h"
+#include "common/text.h"
 #include "quorum/daemon.h"
+#include "quorum/topology.h"
+#include "quorum/watchdog.h"
 
 enum {
 	BEATS_MS = 3000, /* storage that hiccups is no reason to change the token */
 	SAY_MS = 5000,
+	SBD_MS = 5000, /* the default of SBD_WATCHDOG_TIMEOUT */
+	SBD_BYTES_MAX = 1 << 20,
 	RELOAD_MS = 10000,       /* for the second one */
 	RELOAD_AGAIN_MS = 60000, /* it does not help everywhere */
 };
@@ -23,6 +29,42 @@ static int64_t detection_ms(const struct vrms_daemon *daemon)
 	    daemon->cluster == NULL ? 0 : vrms_corosync_conf(daemon->cluster)->lines.consensus_ms;
 
 	return token_ms + (consensus_ms > 0 ? consensus_ms : token_ms * 12 / 10);
+}
+
+static int64_t read_sbd_ms(const char *path, int64_t sbd_ms)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_ini ini;
+
+	if (vrms_text_read(path, SBD_BYTES_MAX, &text, NULL, NULL) < 0 ||
+	    vrms_ini_begin(&ini, path, text, NULL) < 0) {
+		return sbd_ms;
+	}
+	while (vrms_ini_next(&ini)) {
+		const char *name;
+		char *value;
+
+		if (vrms_ini_setting(&ini, &name, &value, NULL) == 0 &&
+		    strcmp(name, "SBD_WATCHDOG_TIMEOUT") == 0) {
+			sbd_ms = vrms_topology_ms(vrms_ini_unquote(value), sbd_ms);
+		}
+	}
+	vrms_ini_done(&ini);
+	return sbd_ms;
+}
+
+static struct vrms_watchdog watchdog_of(const struct vrms_daemon *daemon)
+{
+	if (daemon->standing.watchdog_ms == 0) {
+		return (struct vrms_watchdog){0};
+	}
+	return (struct vrms_watchdog){
+	    .wait_ms = daemon->standing.watchdog_ms,
+	    .sbd_ms = read_sbd_ms("/etc/default/sbd", read_sbd_ms("/etc/sysconfig/sbd", SBD_MS)),
+	    .resets_at_once = daemon->standing.resets_at_once,
+	    .detection_ms = detection_ms(daemon),
+	    .floor_ms = daemon->settings->token_floor_ms,
+	};
 }
 
 static bool has_beats(struct vrms_daemon *daemon)
@@ -46,7 +88,12 @@ static enum vrms_reason find_hold(const struct vrms_daemon *daemon)
 {
 	bool asks = daemon->mode == VRMS_SETTINGS_TUNING_YES ||
 		    daemon->mode == VRMS_SETTINGS_TUNING_OBSERVE;
+	const struct vrms_watchdog watchdog = watchdog_of(daemon);
 
+	/* Whatever the settings say: this one is about two copies of a VM. */
+	if (!vrms_watchdog_leaves_room(&watchdog)) {
+		return VRMS_REASON_PATIENCE_WATCHDOG;
+	}
 	if (is_mending_links(daemon)) {
 		return VRMS_REASON_TUNER_RELOAD;
 	}
@@ -201,6 +248,15 @@ void vrms_daemon_take_fence(struct vrms_daemon *daemon, const char *name)
 	}
 }
 
+static json_t *describe_watchdog(const struct vrms_daemon *daemon)
+{
+	const struct vrms_watchdog watchdog = watchdog_of(daemon);
+	char line[512];
+
+	vrms_watchdog_advise(&watchdog, daemon->need.wish_ms, line, sizeof(line));
+	return json_pack("{s:s, s:s}", "text", vrms_reason_text(daemon->held), "line", line);
+}
+
 json_t *vrms_daemon_describe_patience(const struct vrms_daemon *daemon)
 {
 	json_t *missing = json_array(), *remarks = json_array();
@@ -213,6 +269,10 @@ json_t *vrms_daemon_describe_patience(const struct vrms_daemon *daemon)
 
 	for (unsigned i = 0; i < count; i++) {
 		json_array_append_new(remarks, json_string(text[i]));
+	}
+	if (daemon->held == VRMS_REASON_PATIENCE_WATCHDOG) {
+		json_array_append_new(missing, describe_watchdog(daemon));
+		bits = 0; /* their lines would gain nothing, and ask for another policy */
 	}
 	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
 		if ((bits >> sign & 1) != 0 && daemon->cluster != NULL) {

@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "quorum/daemon.h"
+#include "quorum/daemon_claim.h"
 #include "quorum/verdict_line.h"
 
 enum { AT_ONCE_MAX = 32 };
@@ -36,7 +37,9 @@ static int32_t on_verdict(int32_t fd, int32_t revents, void *context)
 		int rc = vrms_verdict_line_receive(fd, &object);
 
 		if (rc == 0) {
-			vrms_daemon_record(daemon, "verdict", without_frame(object));
+			if (!vrms_daemon_hear_claim(daemon, object)) {
+				vrms_daemon_record(daemon, "verdict", without_frame(object));
+			}
 			json_decref(object);
 		} else if (rc != -EBADMSG) {
 			break;
@@ -53,9 +56,11 @@ void vrms_daemon_hear_verdicts(struct vrms_daemon *daemon, const char *path)
 		vrms_log(LOG_WARNING, "verdicts are not recorded: %s", error.text);
 		return;
 	}
-	if (qb_loop_poll_add(daemon->loop, QB_LOOP_LOW, daemon->verdict_fd, POLLIN, daemon,
+	if (qb_loop_poll_add(daemon->loop, QB_LOOP_HIGH, daemon->verdict_fd, POLLIN, daemon,
 			     on_verdict) < 0) {
-		vrms_log(LOG_WARNING, "verdicts are not recorded: the event loop refused another file descriptor");
+		vrms_log(
+		    LOG_WARNING,
+		    "verdicts are not recorded: the event loop refused another file descriptor");
 		vrms_daemon_hear_no_verdicts(daemon);
 	}
 }

@@ -8,6 +8,7 @@
 #include "common/child.h"
 #include "config.h"
 #include "ocf/fence.h"
+#include "quorum/duelist.h"
 #include "quorum/judge.h"
 #include "quorum/seen.h"
 #include "quorum/topology.h"
@@ -60,11 +61,13 @@ static const struct vrms_param params[] = {
 	.maximum = 600000,
 	.option = 'g',
 	.shortdesc = "Longest delay of a fence",
-	.longdesc = "A target whose beat is fresh has this long to return or to fall silent. "
-		    "No fence is ever delayed longer, and none of a silent target at all. With the "
-		    "time that the configured token takes to notice a loss (2.2 times the token), "
-		    "living hosts are treated as without vrmsd, which shortens the token only then. "
-		    "Above 50s set pcmk_off_timeout and pcmk_reboot_timeout, too: 10s more.",
+	.longdesc =
+	    "A target whose beat is fresh has this long to return or to fall silent. "
+	    "Only between two hosts is a fence delayed longer, and none of a silent target at all. "
+	    "With the "
+	    "time that the configured token takes to notice a loss (2.2 times the token), "
+	    "living hosts are treated as without vrmsd, which shortens the token only then. "
+	    "Above 50s set pcmk_off_timeout and pcmk_reboot_timeout, too: 10s more.",
     },
     {
 	.name = "silent_intervals",
@@ -112,22 +115,27 @@ static const struct vrms_param params[] = {
 	.shortdesc = "Socket of the flight recorder",
 	.longdesc =
 	    "The socket of this node's vrmsd, whose flight recorder keeps the observations and "
-	    "the decision. The fence does not wait for it.",
+	    "the decision. Of two hosts, vrmsd also gets the wish for a claim there.",
     },
 };
 
-static int start_witnesses(const struct verdict_config *config, const char *node,
-			   struct vrms_witness **ret_witness, struct vrms_error *error)
+static struct vrms_witness_config sources_of(const struct verdict_config *config, const char *node)
 {
-	struct vrms_witness_config witness_config = {
+	return (struct vrms_witness_config){
 	    .device = config->device,
 	    .cluster = config->cluster,
 	    .seen_path = config->seen,
 	    .node = node,
 	    .interval_ms = LOOK_EVERY_MS,
 	};
+}
 
-	return vrms_witness_start(&witness_config, ret_witness, error);
+static int start_witnesses(const struct verdict_config *config, const char *node,
+			   struct vrms_witness **ret_witness, struct vrms_error *error)
+{
+	const struct vrms_witness_config sources = sources_of(config, node);
+
+	return vrms_witness_start(&sources, ret_witness, error);
 }
 
 static enum vrms_verdict_answer hear_and_decide(const struct verdict_config *config,
@@ -151,7 +159,7 @@ static enum vrms_verdict_answer hear_and_decide(const struct verdict_config *con
 
 /* Does the topology put a fence beside this device, for the node?  Else it would pass for one.
  * Storage is not looked at: a fence would wait for it. */
-static int check_level(const char *node, struct vrms_error *error)
+static int check_level(const char *node, struct vrms_cib **cib, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const char *const argv[] = {"cibadmin", "--query",           "--local",
@@ -168,7 +176,8 @@ static int check_level(const char *node, struct vrms_error *error)
 		return vrms_error_set(error, -EIO, "the CIB cannot be read: cibadmin ended with %d",
 				      result.exit_code);
 	}
-	return vrms_topology_check(result.output, node, AGENT, error);
+	rc = vrms_cib_read(result.output, result.output_size, "CIB", cib, error);
+	return rc < 0 ? rc : vrms_topology_check_cib(*cib, node, AGENT, error);
 }
 
 /* Pacemaker asks this before a fence, of every device that has no list of hosts: may it be used for
@@ -176,8 +185,10 @@ static int check_level(const char *node, struct vrms_error *error)
 static int may_be_asked(const struct vrms_fence_call *call, const void *config,
 			struct vrms_error *error)
 {
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
 	(void)config;
-	return check_level(call->plug, error);
+	return check_level(call->plug, &cib, error);
 }
 
 /* Not in vain: an administrator's list of hosts keeps Pacemaker from asking for the status.  The
@@ -186,13 +197,14 @@ static int judge(const struct vrms_fence_call *call, const void *config_, struct
 {
 	const struct verdict_config *config = config_;
 	struct vrms_witness *witness VRMS_CLEANUP(vrms_witness_freep) = NULL;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct vrms_verdict_teller teller;
 	struct vrms_error trouble_starting;
 	int64_t begin_ms = vrms_clock_now_ms(call->clock);
 	enum vrms_reason reason = VRMS_REASON_NONE;
 
 	int rc = start_witnesses(config, call->plug, &witness, &trouble_starting);
-	int rc_level = check_level(call->plug, error);
+	int rc_level = check_level(call->plug, &cib, error);
 
 	if (rc_level < 0) {
 		return rc_level;
@@ -205,6 +217,15 @@ static int judge(const struct vrms_fence_call *call, const void *config_, struct
 	vrms_verdict_teller_begin(&teller, config->journal, call->plug, call->action, begin_ms);
 	enum vrms_verdict_answer answer =
 	    hear_and_decide(config, witness, &teller, call->clock, &reason);
+	const struct vrms_duelist duelist = {.sources = sources_of(config, call->plug),
+					     .witness = witness,
+					     .cib = cib,
+					     .line = config->journal,
+					     .silent_count = config->silent_count};
+
+	if (answer == VRMS_VERDICT_DONE) {
+		answer = vrms_duelist_run(&duelist, &reason);
+	}
 	const char *trouble = vrms_witness_trouble(witness);
 	int64_t end_ms = vrms_clock_now_ms(call->clock);
 	long long took_ms = (long long)(end_ms - begin_ms);
@@ -296,6 +317,9 @@ static const struct vrms_fence_agent agent = {
 	"(success), or is a member of the cluster again (failure: there is nothing to fence). "
 	"After the grace it succeeds. So it delays a fence by the grace at most, and never "
 	"prevents one of a node that is out of the membership.\n\n"
+	"Two hosts with two_node both have quorum, and each asks for the other's fence. There it "
+	"succeeds only on the host that has claimed the fence in the beat area, and a host without "
+	"vrmsd or without the area waits: vrms_failures(7) has the rule and the time-outs.\n\n"
 	"Its monitor warns of a beat area that cannot be read, and succeeds: a failed monitor "
 	"would "
 	"take the device, and with it the level of the topology, out of service. See vrms "
@@ -312,10 +336,10 @@ static const struct vrms_fence_agent agent = {
 	"Set pcmk_off_retries=1 and pcmk_reboot_retries=1 on this device. By default Pacemaker "
 	"repeats an action that failed; the second time the target is a member from the start, and "
 	"the real device would fence it after all: safe, but the refusal was in vain.\n\n"
-	"Clone this device and the one behind it, so that every node holds both verified. In a "
-	"level of two devices Pacemaker's fencer does not look again when the node that holds the "
-	"second one answers after the first is through, and then the fence hangs until its "
-	"time-out.\n\n"
+	"Colocate this device with the one behind it, and start it after that one: else "
+	"Pacemaker's fencer can hang between the two until its time-out. Clone neither: after a "
+	"start of the whole cluster no level would find them. Give each level of a node a device "
+	"of this type of its own: a host runs a device once in a fence.\n\n"
 	"It never says that a node is off: that is the word of the device behind it. Its "
 	"observations and its decision go to this node's vrmsd, for vrms explain fence.",
     .vendor_url = "",
@@ -331,11 +355,11 @@ static const struct vrms_fence_agent agent = {
 		    "    params device=/dev/mapper/vrms-beats \\e\n"
 		    "    pcmk_host_list=\"node1 node2\" \\e\n"
 		    "    pcmk_off_retries=1 pcmk_reboot_retries=1\n"
-		    "crm configure clone verdicts verdict\n"
-		    "crm configure clone powers power\n"
+		    "crm configure colocation verdict-with-power inf: verdict power\n"
+		    "crm configure order verdict-after-power Mandatory: power verdict\n"
 		    "crm configure fencing_topology node1: verdict,power node2: verdict,power\n"
 		    ".Ed",
-    .man_see_also = ".Xr vrms 8 , .Xr vrms_beat_area 5 , .Xr vrmsd 8",
+    .man_see_also = ".Xr vrms 8 , .Xr vrms_beat_area 5 , .Xr vrms_failures 7 , .Xr vrmsd 8",
 };
 
 int main(int argc, char **argv)

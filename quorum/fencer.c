@@ -27,6 +27,7 @@ static void on_fence(stonith_t *fencer, stonith_event_t *event)
 	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_FENCED, .yes = event->result == pcmk_ok};
 
 	(void)fencer;
+	word.is_unfencing = g_strcmp0(event->action, "on") == 0;
 	snprintf(word.domain, sizeof(word.domain), "%s", or_nobody(event->target));
 	snprintf(word.text, sizeof(word.text), "%.12s by %.40s, asked for by %.30s on %.40s",
 		 event->action != NULL ? event->action : "fenced", or_nobody(event->executioner),

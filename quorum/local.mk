@@ -4,6 +4,9 @@
 noinst_LIBRARIES += quorum/libvrms-quorum-core.a
 quorum_libvrms_quorum_core_a_SOURCES = \
 	quorum/agree.c quorum/agree.h \
+	quorum/claim.c quorum/claim.h \
+	quorum/duel.c quorum/duel.h \
+	quorum/watchdog.c quorum/watchdog.h \
 	quorum/vm_failure.c quorum/vm_failure.h \
 	quorum/keeper.c quorum/keeper.h \
 	quorum/latency.c quorum/latency.h \
@@ -24,6 +27,7 @@ noinst_LIBRARIES += quorum/libvrms-quorum-beat.a
 quorum_libvrms_quorum_beat_a_SOURCES = \
 	quorum/beat.c quorum/beat.h \
 	quorum/beat_area.c quorum/beat_area.h \
+	quorum/fence_ring.c quorum/fence_ring.h \
 	quorum/seen.c quorum/seen.h
 QUORUM_BEAT_LIBS = quorum/libvrms-quorum-beat.a $(COMMON_LIBS) $(ZLIB_LIBS)
 
@@ -38,12 +42,15 @@ QUORUM_JUDGE_LIBS = quorum/libvrms-quorum-judge.a $(QUORUM_CORE_LIBS) $(QUORUM_B
 	$(CMAP_LIBS) $(JANSSON_LIBS)
 
 noinst_LIBRARIES += quorum/libvrms-quorum-topology.a
-quorum_libvrms_quorum_topology_a_SOURCES = quorum/topology.c quorum/topology.h
+quorum_libvrms_quorum_topology_a_SOURCES = \
+	quorum/fence_advice.c quorum/fence_advice.h \
+	quorum/standing.c quorum/standing.h \
+	quorum/topology.c quorum/topology.h
 QUORUM_TOPOLOGY_LIBS = quorum/libvrms-quorum-topology.a $(PACEMAKER_CIB_LIBS)
 
 fence_PROGRAMS += fence_vrms_verdict
-fence_vrms_verdict_SOURCES = quorum/fence_verdict.c
-fence_vrms_verdict_LDADD   = $(QUORUM_JUDGE_LIBS) $(QUORUM_TOPOLOGY_LIBS) $(OCF_LIBS)
+fence_vrms_verdict_SOURCES = quorum/fence_verdict.c quorum/duelist.c quorum/duelist.h
+fence_vrms_verdict_LDADD   = $(QUORUM_JUDGE_LIBS) $(QUORUM_TOPOLOGY_LIBS) $(DOMAIN_XML_LIBS) $(OCF_LIBS)
 dist_man5_MANS = quorum/vrms_beat_area.5
 nodist_man_MANS += quorum/fence_vrms_verdict.8
 CLEANFILES      += quorum/fence_vrms_verdict.8
@@ -54,6 +61,7 @@ quorum/fence_vrms_verdict.8: fence_vrms_verdict$(EXEEXT)
 # Questions to the daemon.
 noinst_LIBRARIES += quorum/libvrms-quorum-client.a
 quorum_libvrms_quorum_client_a_SOURCES = \
+	quorum/guest_nets.c quorum/guest_nets.h \
 	quorum/ipc.h \
 	quorum/ipc_client.c \
 	quorum/settings.c quorum/settings.h
@@ -71,7 +79,7 @@ quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/vm_line.c quorum/vm_line.h \
 	quorum/vm_sign.c quorum/vm_sign.h \
 	quorum/vm_word.h
-QUORUM_VM_LIBS = quorum/libvrms-quorum-vm.a $(HOST_LIBS) $(PACEMAKER_CIB_LIBS)
+QUORUM_VM_LIBS = quorum/libvrms-quorum-vm.a $(HOST_LIBS) $(QUORUM_TOPOLOGY_LIBS)
 
 # The daemon's ears: a program of its own, with the libraries of libvirt and Pacemaker.
 vrmslibexec_PROGRAMS += quorum/vm-watch
@@ -91,6 +99,7 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/corosync.c quorum/corosync.h \
 	quorum/corosync_conf.c quorum/corosync_conf.h \
 	quorum/daemon.c quorum/daemon.h \
+	quorum/daemon_claim.c quorum/daemon_claim.h \
 	quorum/daemon_cluster.c \
 	quorum/daemon_gather.c quorum/daemon_gather.h \
 	quorum/daemon_patience.c \
@@ -126,7 +135,7 @@ sbin_PROGRAMS += vrmsd
 vrmsd_SOURCES = quorum/vrmsd.c
 vrmsd_LDADD   = $(QUORUM_DAEMON_LIBS)
 
-dist_man_MANS   += quorum/vrmsd.8
+dist_man_MANS   += quorum/vrmsd.8 quorum/vrms_failures.7
 nodist_man_MANS += quorum/vrmsd.conf.5
 CLEANFILES      += quorum/vrmsd.conf.5 quorum/vrmsd.conf.example
 

@@ -12,6 +12,7 @@
 
 #include "hypervisor/domain_xml.h"
 #include "common/file.h"
+#include "pacemaker/cib.h"
 #include "quorum/cib_fencing.h"
 #include "quorum/cib_losses.h"
 #include "quorum/cib_vms.h"
@@ -41,8 +42,9 @@ struct vrms_pacemaker {
 	bool is_retrying;
 	struct vrms_patience_cluster fencing; /* as vrmsd was told */
 	json_t *online; /* hosts: quorum/cib_losses.h */
-	GArray *rows; /* of struct row */
-	guint next;   /* where the next resource is likely to be */
+	struct vrms_standing standing;        /* likewise */
+	GArray *rows;                         /* of struct row */
+	guint next;                           /* where the next resource is likely to be */
 };
 
 /* Pacemaker's notifications of the CIB carry no context, so there can be one only. */
@@ -164,8 +166,7 @@ static void tell_fencing(struct vrms_pacemaker *pacemaker)
 
 	vrms_cib_fencing_read(pacemaker->tree, pacemaker->node, &word.fencing);
 	if (!old->is_known || old->freezes != word.fencing.freezes ||
-	    old->asks_first != word.fencing.asks_first ||
-	    old->grace_ms != word.fencing.grace_ms ||
+	    old->asks_first != word.fencing.asks_first || old->grace_ms != word.fencing.grace_ms ||
 	    old->timeout_ms != word.fencing.timeout_ms) {
 		pacemaker->fencing = word.fencing;
 		(void)vrms_vm_line_send(pacemaker->fd, &word);
@@ -187,6 +188,42 @@ xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker)
 	return pacemaker->is_retrying ? NULL : pacemaker->tree;
 }
 
+static uint32_t keep_storage(const struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
+{
+	uint32_t old = pacemaker->standing.storage_hash;
+
+	if (pacemaker->node[0] == '\0') {
+		return old;
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_standing_storage(cib, pacemaker->node);
+	uint32_t hash = text == NULL ? 0 : g_str_hash(text) | 1U << 31;
+
+	if (text != NULL && hash != old &&
+	    vrms_file_write(VRMS_STANDING_STORAGE_PATH, text, strlen(text), 0600, NULL) < 0) {
+		return old; /* again at the next change */
+	}
+	return hash;
+}
+
+static void tell_standing(struct vrms_pacemaker *pacemaker)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_STANDING};
+	struct vrms_standing *old = &pacemaker->standing, *now = &word.standing;
+
+	if (vrms_cib_look(pacemaker->tree, "CIB", &cib, NULL) < 0) {
+		return;
+	}
+	*now = vrms_standing_read(cib, pacemaker->node);
+	now->storage_hash = keep_storage(pacemaker, cib);
+	if (old->priority != now->priority || old->vm_count != now->vm_count ||
+	    old->watchdog_ms != now->watchdog_ms || old->resets_at_once != now->resets_at_once ||
+	    old->storage_hash != now->storage_hash) {
+		*old = *now;
+		(void)vrms_vm_line_send(pacemaker->fd, &word);
+	}
+}
+
 static void look_again(struct vrms_pacemaker *pacemaker)
 {
 	if (pacemaker->tree == NULL || pacemaker->node[0] == '\0') {
@@ -194,6 +231,7 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 	}
 	tell_fencing(pacemaker);
 	vrms_cib_losses_each(pacemaker->tree, pacemaker->online, tell_displaced, pacemaker);
+	tell_standing(pacemaker);
 	for (guint i = 0; i < pacemaker->rows->len; i++) {
 		row_at(pacemaker, i)->is_there = false;
 	}
@@ -356,6 +394,10 @@ static gboolean on_connect_time(void *context)
 		look_again(pacemaker);
 		return G_SOURCE_REMOVE;
 	}
+	/* What a watchdog asks of the token holds without a controller, too. */
+	if (pacemaker->is_signed_on && query(pacemaker) >= 0 && pacemaker->tree != NULL) {
+		tell_standing(pacemaker);
+	}
 	disconnect(pacemaker);
 	if (!pacemaker->is_retrying) {
 		put(pacemaker, NULL, VRMS_VM_WORD_CLUSTER, false, trouble);
@@ -405,12 +447,12 @@ static gboolean on_report(void *context)
 	if (row == NULL || row->vm.resource.is_busy) {
 		return G_SOURCE_REMOVE; /* the word about that is on its way */
 	}
-	/* What the controller is told of is a failure of no operation of the CIB's, for which on-fail
-	 * does not count: it would restart (fail_lrm_resource() of Pacemaker 2.1 and 3.0). */
-	const char *on_fail =
-	    pacemaker->tree == NULL
-		? "restart"
-		: vrms_cib_fencing_on_fail(pacemaker->tree, row->vm.resource.id);
+	/* What the controller is told of is a failure of no operation of the CIB's, for which
+	 * on-fail does not count: it would restart (fail_lrm_resource() of Pacemaker 2.1 and 3.0).
+	 */
+	const char *on_fail = pacemaker->tree == NULL
+				  ? "restart"
+				  : vrms_cib_fencing_on_fail(pacemaker->tree, row->vm.resource.id);
 
 	if (strcmp(on_fail, "restart") != 0) {
 		char text[VRMS_VM_TEXT_MAX];

@@ -83,7 +83,17 @@
 	X(TUNER_PAUSE, "a host must outlive its pauses")                                          \
 	X(TUNER_LINES, "a line of corosync.conf asks for it")                                     \
 	X(TUNER_RELOAD, "corosync is taking a new configuration in")                              \
-	X(AGREE_OBSERVED, "every host with vrmsd only observes")
+	X(AGREE_OBSERVED, "every host with vrmsd only observes")                                  \
+	/* two hosts */                                                                           \
+	X(DUEL_WON, "this host has claimed the fence on the SAN, and the target has not")         \
+	X(DUEL_LOST, "the target has fenced this host")                                           \
+	X(DUEL_RETURNED, "the target is a member again")                                          \
+	X(DUEL_MUTE, "vrmsd writes no claim here, and the target has had its time to fence")      \
+	X(DUEL_BLIND, "the beat area cannot be read, and the target has had its time to fence")   \
+	X(DUEL_NO_DISKS, "this host reaches neither the beat area nor the disks of any VM")       \
+	/* hosts that are cut off but live */                                                     \
+	X(PATIENCE_WATCHDOG, "stonith-watchdog-timeout leaves no room for tokens that differ")    \
+	X(VM_SHUT_OUT, "it was ended here because the storage has shut this host out")
 
 #define VRMS_REASON_ENUM(name, text) VRMS_REASON_##name,
 enum vrms_reason { VRMS_REASONS(VRMS_REASON_ENUM) VRMS_REASON_COUNT };

@@ -8,6 +8,7 @@
 #include "common/ini.h"
 #include "common/text.h"
 #include "common/utf8.h"
+#include "quorum/guest_nets.h"
 
 enum { FILE_BYTES_MAX = 65536 };
 
@@ -218,6 +219,23 @@ static const struct vrms_param table[] = {
 	.longdesc = "As in fence_vrms_verdict.",
     },
     {
+	.name = "guest_interfaces",
+	.type = VRMS_PARAM_STRING,
+	.offset = FIELD(guest_interfaces, const char *),
+	.shortdesc = "Bridges and other interfaces that guests need",
+	.longdesc = "Of two hosts that lose sight of each other, the one with fewer of these "
+		    "without a carrier fences first. Not set: every bridge with a port that is no "
+		    "guest's. Name the uplinks of Open vSwitch and macvtap here.",
+    },
+    {
+	.name = "guest_addresses",
+	.type = VRMS_PARAM_STRING,
+	.offset = FIELD(guest_addresses, const char *),
+	.shortdesc = "IP addresses that answer pings when the guests' networks work",
+	.longdesc = "Such as their routers; the same on both hosts, blanks between them. One that "
+		    "is silent counts like an interface without a carrier.",
+    },
+    {
 	.name = "journal",
 	.type = VRMS_PARAM_STRING,
 	.offset = FIELD(journal, const char *),
@@ -368,6 +386,10 @@ static int take_line(struct lines *lines, struct vrms_settings *settings, struct
 		return vrms_error_set(error, -EINVAL, "\"%s\" is set twice", name);
 	}
 	lines->value[row] = vrms_ini_unquote(value);
+	if (strcmp(name, "guest_addresses") == 0 &&
+	    vrms_guest_nets_check(lines->value[row], error) < 0) {
+		return vrms_error_wrap(error, -EINVAL, "%s", name);
+	}
 	return lines->value[row][0] == '\0'
 		   ? 0
 		   : vrms_params_read(&table[row], 1, look_up, lines, settings, error);

@@ -48,6 +48,7 @@ struct vrms_settings {
 	const char *beat_device; /* NULL: no beats */
 	int64_t beat_interval_ms;
 	int64_t silent_intervals;
+	const char *guest_interfaces, *guest_addresses; /* quorum/guest_nets.h; or NULL */
 	const char *journal;
 	int64_t journal_mib;
 	int64_t journal_keep;

@@ -6,10 +6,20 @@
 #include <stdbool.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
+#include "common/parse.h"
 #include "common/xml.h"
-#include "pacemaker/cib.h"
+#include "quorum/duel.h"
+
+enum {
+	TIMEOUT_MS = 60000, /* Pacemaker's default */
+	GRACE_MS = 2000,    /* the second opinion's */
+	ORDER_SPARE_MS = 5000,
+	TIMEOUT_SPARE_MS = 10000,
+	WAIT_MS_MIN = 1000,
+};
 
 struct look {
 	const struct vrms_cib *cib;
@@ -119,7 +129,130 @@ int vrms_topology_check(const char *text, const char *node, const char *agent,
 	if (rc < 0) {
 		return rc == -EINVAL ? -EBADMSG : rc;
 	}
+	return vrms_topology_check_cib(cib, node, agent, error);
+}
+
+int vrms_topology_check_cib(const struct vrms_cib *cib, const char *node, const char *agent,
+			    struct vrms_error *error)
+{
 	const struct look look = {.cib = cib, .node = node, .agent = agent};
 
 	return check_levels(&look, error);
+}
+
+/* ---- levels and their times */
+
+static struct vrms_topology_level read_level(const struct look *look, const xmlNode *element)
+{
+	const char *devices = vrms_xml_get(element, "devices");
+	const char *index = vrms_xml_get(element, "index");
+	char *names VRMS_CLEANUP(vrms_freep) = devices == NULL ? NULL : strdup(devices);
+	struct vrms_topology_level level = {.index = index == NULL ? "?" : index};
+
+	for (char *rest = names; rest != NULL && level.device_count < VRMS_TOPOLOGY_DEVICES_MAX;) {
+		const char *name = strsep(&rest, ", \t\n");
+		int device = vrms_cib_find_resource(look->cib, name);
+
+		if (device >= 0) {
+			level.asks_first |=
+			    level.device_count == 0 && is_opinion(look, name, strlen(name));
+			level.devices[level.device_count++] = device;
+		}
+	}
+	return level;
+}
+
+int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
+			 struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX])
+{
+	const struct look look = {.cib = cib, .node = node, .agent = "fence_vrms_verdict"};
+	int found = 0;
+
+	for (const xmlNode *at =
+		 vrms_xml_child(vrms_cib_section(cib, "fencing-topology"), "fencing-level");
+	     at != NULL && found < VRMS_TOPOLOGY_LEVELS_MAX;
+	     at = vrms_xml_next(at, "fencing-level")) {
+		if (is_for_node(&look, at)) {
+			levels[found++] = read_level(&look, at);
+		}
+	}
+	return found;
+}
+
+static int64_t param_ms(const struct vrms_cib *cib, int device, const char *name,
+			int64_t fallback_ms)
+{
+	return vrms_topology_ms(vrms_cib_param(cib, device, VRMS_CIB_NONE, name), fallback_ms);
+}
+
+int64_t vrms_topology_ms(const char *text, int64_t fallback_ms)
+{
+	int64_t ms;
+
+	return text != NULL && vrms_duration_parse(text, &ms, NULL) == 0 ? MIN(ms, INT32_MAX)
+									 : fallback_ms;
+}
+
+int64_t vrms_topology_delay_ms(const struct vrms_cib *cib, int device)
+{
+	const char *base = vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_delay_base");
+	char *map VRMS_CLEANUP(vrms_freep) = base == NULL ? NULL : strdup(base);
+	int64_t longest_ms = param_ms(cib, device, "pcmk_delay_max", 0);
+
+	for (char *rest = map; rest != NULL;) { /* "5s", or "node1:0s;node2:5s" */
+		const char *entry = strsep(&rest, "; \t"), *colon = strchr(entry, ':');
+		int64_t ms = vrms_topology_ms(colon == NULL ? entry : colon + 1, 0);
+
+		longest_ms = MAX(longest_ms, ms);
+	}
+	return longest_ms;
+}
+
+static int64_t off_ms(const struct vrms_cib *cib, int device)
+{
+	return param_ms(cib, device, "pcmk_off_timeout",
+			vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"), TIMEOUT_MS));
+}
+
+static int64_t level_ms(const struct vrms_cib *cib, const struct vrms_topology_level *level)
+{
+	int64_t sum_ms = 0;
+
+	for (int i = level->asks_first ? 1 : 0; i < level->device_count; i++) {
+		sum_ms +=
+		    off_ms(cib, level->devices[i]) + vrms_topology_delay_ms(cib, level->devices[i]);
+	}
+	return sum_ms;
+}
+
+struct vrms_topology_times vrms_topology_times(const struct vrms_cib *cib)
+{
+	int64_t order_ms = 0, grace_ms = 0, timeout_ms = INT32_MAX;
+
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
+		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+		int found = host->kind != VRMS_CIB_NODE_MEMBER
+				? 0
+				: vrms_topology_levels(cib, host->name, levels);
+		int64_t sum_ms = ORDER_SPARE_MS;
+
+		for (int i = 0; i < found; i++) {
+			int first = levels[i].devices[0];
+
+			sum_ms += level_ms(cib, &levels[i]);
+			if (levels[i].asks_first) {
+				grace_ms = MAX(grace_ms, param_ms(cib, first, "grace", GRACE_MS));
+				timeout_ms = MIN(timeout_ms, off_ms(cib, first));
+			}
+		}
+		order_ms = MAX(order_ms, sum_ms);
+	}
+	int64_t room_ms = (timeout_ms - grace_ms - TIMEOUT_SPARE_MS) / VRMS_DUEL_WAITS;
+
+	return (struct vrms_topology_times){
+	    .order_ms = order_ms,
+	    .wait_ms = MIN(order_ms, MAX(room_ms, WAIT_MS_MIN)),
+	    .timeout_ms = VRMS_DUEL_WAITS * order_ms + grace_ms + TIMEOUT_SPARE_MS,
+	};
 }

@@ -99,3 +99,30 @@ int vrms_verdict_line_receive(int fd, json_t **ret_object)
 	*ret_object = object;
 	return 0;
 }
+
+#define WISH "{s:I, s:b, s:b, s:I, s:I}"
+
+json_t *vrms_verdict_line_pack_wish(const struct vrms_claim_wish *wish)
+{
+	return json_pack(WISH, "ticket", (json_int_t)wish->ticket, "wants", wish->wants, "shot",
+			 wish->is_shot, "hold_ms", (json_int_t)wish->hold_ms, "boot",
+			 (json_int_t)wish->target_boot);
+}
+
+bool vrms_verdict_line_unpack_wish(json_t *object, struct vrms_claim_wish *ret_wish)
+{
+	json_int_t ticket, hold_ms, boot;
+	int wants, is_shot;
+
+	if (json_unpack(object, WISH, "ticket", &ticket, "wants", &wants, "shot", &is_shot,
+			"hold_ms", &hold_ms, "boot", &boot) < 0 ||
+	    hold_ms < 0 || hold_ms > INT32_MAX) {
+		return false;
+	}
+	*ret_wish = (struct vrms_claim_wish){.ticket = (uint32_t)ticket,
+					     .wants = wants != 0,
+					     .is_shot = is_shot != 0,
+					     .hold_ms = hold_ms,
+					     .target_boot = (uint64_t)boot};
+	return true;
+}

@@ -13,6 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/error.h"
+#include "quorum/claim.h"
 
 /* In a folder of root's. */
 #define VRMS_VERDICT_LINE_PATH "/run/vrms/verdict"
@@ -32,5 +33,9 @@ VRMS_MUST_CHECK int vrms_verdict_line_listen(const char *path, int *ret_fd,
 
 /* Takes one object.  -EAGAIN: none waits; -EBADMSG: that was none; -errno. */
 VRMS_MUST_CHECK int vrms_verdict_line_receive(int fd, json_t **ret_object);
+
+/* A wish about the claim of this host as such an object, and back; false: it is something else. */
+json_t *vrms_verdict_line_pack_wish(const struct vrms_claim_wish *wish);
+bool vrms_verdict_line_unpack_wish(json_t *object, struct vrms_claim_wish *ret_wish);
 
 #endif

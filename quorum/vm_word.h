@@ -9,6 +9,7 @@
 
 #include "hypervisor/qemu_process.h"
 #include "quorum/patience.h"
+#include "quorum/standing.h"
 #include "quorum/vm_failure.h"
 
 enum vrms_vm_word_kind {
@@ -30,6 +31,7 @@ enum vrms_vm_word_kind {
 	VRMS_VM_WORD_CLUSTER,  /* yes: connected; no: text */
 	VRMS_VM_WORD_FENCING,  /* fencing: how it fences this host, when that has changed */
 	VRMS_VM_WORD_FENCED,   /* node `domain` was fenced; yes: with success; text */
+	VRMS_VM_WORD_STANDING, /* standing: when it has changed */
 	/* to Pacemaker */
 	VRMS_VM_WORD_FAIL, /* the resource that runs `domain` has failed */
 	/* from Pacemaker: node `domain` is offline, and ran `resource`, if that has an id */
@@ -62,6 +64,8 @@ struct vrms_vm_word {
 	struct vrms_qemu_process process; /* pid 0: none */
 	struct vrms_vm_resource resource;
 	struct vrms_patience_cluster fencing;
+	struct vrms_standing standing;
+	bool is_unfencing; /* of FENCED */
 	unsigned incident; /* of FAIL: its number, the same when it is said again */
 	char text[VRMS_VM_TEXT_MAX];
 };

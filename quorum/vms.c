@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "quorum/daemon_claim.h"
 #include "quorum/vm_line.h"
 #include "quorum/vm_row.h"
 
@@ -203,7 +204,13 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 				   json_pack("{s:s, s:s}", "name", word->domain, "resource",
 					     word->resource.id));
 		break;
+	case VRMS_VM_WORD_STANDING:
+		daemon->standing = word->standing;
+		break;
 	case VRMS_VM_WORD_FENCED:
+		if (!word->is_unfencing) {
+			vrms_daemon_end_claim(daemon, word->domain, word->yes);
+		}
 		if (word->yes) {
 			vrms_daemon_take_fence(daemon, word->domain);
 		}

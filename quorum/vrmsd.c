@@ -22,7 +22,9 @@
 #include "quorum/daemon.h"
 #include "quorum/daemon_gather.h"
 #include "quorum/definitions_child.h"
+#include "quorum/daemon_claim.h"
 #include "quorum/guardian.h"
+#include "quorum/guest_nets.h"
 #include "quorum/notify.h"
 #include "quorum/plan_child.h"
 #include "quorum/seen.h"
@@ -79,6 +81,7 @@ static void start_beater(struct vrms_daemon *daemon)
 	    .node_id = vrms_corosync_self(daemon->cluster),
 	    .interval_ms = daemon->settings->beat_interval_ms,
 	    .silent_count = daemon->settings->silent_intervals,
+	    .fence = daemon->book.claim,
 	};
 	struct vrms_error error;
 
@@ -117,6 +120,7 @@ static void on_tick(void *context)
 		start_beater(daemon);
 	}
 	vrms_daemon_check_beats(daemon);
+	vrms_daemon_check_claim(daemon);
 	vrms_daemon_feed_agree(daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_TICK});
 	if (now_ms - tuner_last_ms >= 1000) {
 		vrms_daemon_take_ring(daemon);
@@ -269,6 +273,7 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_daemon_open_claim(daemon);
 	vrms_daemon_hear_verdicts(daemon, VRMS_VERDICT_LINE_PATH);
 	daemon->stall_is_realtime = daemon->settings->realtime;
 	rc = vrms_stall_start(&daemon->stall, &daemon->stall_is_realtime, error);
@@ -305,6 +310,7 @@ static void finish(struct vrms_daemon *daemon)
 	vrms_definitions_child_stop(&definitions);
 	vrms_daemon_hear_no_verdicts(daemon);
 	vrms_beater_stop(daemon->beater, BEATER_STOP_MS);
+	vrms_guest_nets_free(daemon->nets);
 	vrms_stall_free(daemon->stall);
 	vrms_ringwatch_free(daemon->ringwatch);
 	vrms_corosync_free(daemon->cluster);

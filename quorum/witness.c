@@ -19,6 +19,7 @@
 #include "quorum/seen.h"
 
 enum { BEATS, MEMBERSHIP, WITNESS_COUNT };
+enum { REOPEN_MS = 500 };
 
 /* One message through a pipe: smaller than PIPE_BUF, so it arrives whole. */
 struct message {
@@ -28,6 +29,11 @@ struct message {
 	bool is_stopped;
 	int64_t interval_ms, unchanged_ms;
 	enum vrms_verdict_member member;
+	struct vrms_fence_ring ring;
+	uint32_t other;
+	bool has_slots;
+	int64_t began_ms;
+	struct vrms_witness_slot slots[2];
 	char trouble[256];
 };
 
@@ -35,6 +41,7 @@ struct vrms_witness {
 	pid_t pids[WITNESS_COUNT];
 	int fds[WITNESS_COUNT]; /* -1: it has gone */
 	struct vrms_testimony heard;
+	struct vrms_witness_pair pair;
 	char trouble[256];
 };
 
@@ -50,13 +57,41 @@ static void tell(int fd, const struct message *message)
 	}
 }
 
-static void describe(const struct vrms_witness_config *config, const struct vrms_beat_area_view *view,
-		     struct message *message)
+static int64_t unchanged_ms(const struct vrms_witness_config *config, const struct vrms_beat *beat)
+{
+	struct vrms_seen seen;
+
+	return vrms_seen_load(config->seen_path, &seen, NULL) < 0
+		   ? -1
+		   : vrms_seen_unchanged_ms(&seen, beat->node_id, beat->sequence, now_ms(),
+					    2 * beat->interval_ms);
+}
+
+/* False: not known, for a slot that was caught in the middle of a write may be the one. */
+static bool find_slot(const struct vrms_witness_config *config,
+		      const struct vrms_beat_area_view *view, uint32_t node_id,
+		      struct vrms_witness_slot *ret_slot)
+{
+	bool is_whole = true;
+
+	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
+		const struct vrms_beat *beat = &view->beats[slot];
+
+		if (view->states[slot] == VRMS_SLOT_VALID && beat->node_id == node_id) {
+			*ret_slot = (struct vrms_witness_slot){*beat, unchanged_ms(config, beat)};
+			return true;
+		}
+		is_whole = is_whole && view->states[slot] != VRMS_SLOT_BROKEN;
+	}
+	return is_whole;
+}
+
+static void describe(const struct vrms_witness_config *config,
+		     const struct vrms_beat_area_view *view, struct message *message)
 {
 	message->beat = VRMS_BEAT_ABSENT;
 	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
 		const struct vrms_beat *beat = &view->beats[slot];
-		struct vrms_seen seen;
 
 		if (view->states[slot] != VRMS_SLOT_VALID ||
 		    strcmp(beat->name, config->node) != 0) {
@@ -67,24 +102,25 @@ static void describe(const struct vrms_witness_config *config, const struct vrms
 		message->boot = vrms_beat_boot_digest(beat->boot_id);
 		message->is_stopped = beat->state == VRMS_BEAT_STOPPED;
 		message->interval_ms = beat->interval_ms;
-		if (vrms_seen_load(config->seen_path, &seen, NULL) == 0) {
-			message->unchanged_ms =
-			    vrms_seen_unchanged_ms(&seen, beat->node_id, beat->sequence, now_ms(),
-						   2 * beat->interval_ms);
-		}
+		message->unchanged_ms = unchanged_ms(config, beat);
 	}
+	message->has_slots = config->self != 0 &&
+			     find_slot(config, view, config->self, &message->slots[0]) &&
+			     find_slot(config, view, config->other, &message->slots[1]);
 }
 
+/* Until a read fails. */
 static void watch_beats(const struct vrms_witness_config *config, int fd)
 {
-	struct vrms_beat_area *san = NULL;
-	struct vrms_beat_area_view *view = calloc(1, sizeof(*view));
+	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
+	struct vrms_beat_area_view *view VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*view));
 	struct vrms_error error = {""};
-	int rc = view == NULL ? -ENOMEM
-			      : vrms_beat_area_open(config->device, config->cluster, false, &san, &error);
+	int rc = view == NULL
+		     ? -ENOMEM
+		     : vrms_beat_area_open(config->device, config->cluster, false, &san, &error);
 
-	for (;;) {
-		struct message message = {.unchanged_ms = -1};
+	while (true) {
+		struct message message = {.unchanged_ms = -1, .began_ms = now_ms()};
 
 		rc = rc < 0 ? rc : vrms_beat_area_read(san, view, &error);
 		message.beat_ms = now_ms();
@@ -92,7 +128,7 @@ static void watch_beats(const struct vrms_witness_config *config, int fd)
 			message.beat = VRMS_BEAT_UNREADABLE;
 			memcpy(message.trouble, error.text, sizeof(message.trouble) - 1);
 			tell(fd, &message);
-			_exit(1);
+			return;
 		}
 		describe(config, view, &message);
 		tell(fd, &message);
@@ -114,7 +150,7 @@ static uint32_t find_node_id(cmap_handle_t handle, const char *node)
 		char *name VRMS_CLEANUP(vrms_freep) = NULL;
 		char *dot = strrchr(key, '.');
 
-		if (dot == NULL || strcmp(dot, ".name") != 0 ||
+		if (dot == NULL || (strcmp(dot, ".name") != 0 && strcmp(dot, ".ring0_addr") != 0) ||
 		    cmap_get_string(handle, key, &name) != CS_OK || strcmp(name, node) != 0) {
 			continue;
 		}
@@ -152,9 +188,12 @@ static void watch_membership(const struct vrms_witness_config *config, int fd)
 		_exit(1); /* unknown: nothing is refused then */
 	}
 	uint32_t node_id = find_node_id(handle, config->node);
+	struct vrms_fence_ring ring = vrms_fence_ring_read(handle);
 
 	while (node_id != 0) {
-		struct message message = {.member = ask_member(handle, node_id)};
+		struct message message = {.member = ask_member(handle, node_id),
+					  .ring = ring,
+					  .other = node_id};
 
 		tell(fd, &message);
 		vrms_clock_sleep_ms(vrms_clock_system(), config->interval_ms);
@@ -195,6 +234,10 @@ static int start_one(const struct vrms_witness_config *config, int which,
 		leave_parent(fd, parent);
 		if (which == BEATS) {
 			watch_beats(config, fd);
+			while (config->self != 0) {
+				vrms_clock_sleep_ms(vrms_clock_system(), REOPEN_MS);
+				watch_beats(config, fd);
+			}
 		} else {
 			watch_membership(config, fd);
 		}
@@ -247,7 +290,16 @@ static void hear(struct vrms_witness *witness, int which, const struct message *
 {
 	if (which == MEMBERSHIP) {
 		witness->heard.member = message->member;
+		witness->pair.is_known = true;
+		witness->pair.ring = message->ring;
+		witness->pair.other = message->other;
+		witness->pair.was_out |= message->member == VRMS_VERDICT_MEMBER_OUT;
 		return;
+	}
+	if (message->has_slots) {
+		witness->pair.read_count++;
+		witness->pair.read_ms = message->began_ms;
+		memcpy(witness->pair.slots, message->slots, sizeof(message->slots));
 	}
 	witness->heard.beat = message->beat;
 	witness->heard.beat_ms = message->beat_ms;
@@ -274,6 +326,7 @@ static void take(struct vrms_witness *witness, int which)
 	witness->fds[which] = -1;
 	if (which == MEMBERSHIP) {
 		witness->heard.member = VRMS_VERDICT_MEMBER_UNKNOWN;
+		witness->pair.is_known = true;
 	} else {
 		witness->heard.beat = VRMS_BEAT_UNREADABLE;
 	}
@@ -305,4 +358,29 @@ struct vrms_witnesses vrms_witness_port(struct vrms_witness *witness)
 const char *vrms_witness_trouble(const struct vrms_witness *witness)
 {
 	return witness->trouble;
+}
+
+const struct vrms_witness_pair *vrms_witness_pair(const struct vrms_witness *witness)
+{
+	return &witness->pair;
+}
+
+bool vrms_witness_ask(bool (*question)(const void *context), const void *context, int timeout_ms)
+{
+	pid_t parent = getpid();
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
+	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, NULL);
+
+	if (pid < 0) {
+		return false;
+	}
+	if (pid == 0) {
+		leave_parent(fd, parent);
+		_exit(question(context) && write(fd, "y", 1) == 1 ? 0 : 1);
+	}
+	struct pollfd answer = {.fd = fd, .events = POLLIN};
+	bool is_so = poll(&answer, 1, timeout_ms) > 0 && (answer.revents & POLLIN) != 0;
+
+	kill(pid, SIGKILL);
+	return is_so;
 }

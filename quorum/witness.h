@@ -12,6 +12,8 @@
 
 #include "common/cleanup.h"
 #include "common/error.h"
+#include "quorum/beat.h"
+#include "quorum/fence_ring.h"
 #include "quorum/judge.h"
 
 struct vrms_witness_config {
@@ -20,6 +22,7 @@ struct vrms_witness_config {
 	const char *seen_path; /* of this node's daemon */
 	const char *node;      /* the target's name */
 	int64_t interval_ms;   /* between two looks */
+	uint32_t self, other;  /* node ids whose slots are wanted, in spite of errors; 0: none */
 };
 
 struct vrms_witness; /* opaque */
@@ -34,6 +37,26 @@ VRMS_DEFINE_CLEANUP(struct vrms_witness *, vrms_witness_free);
 
 /* The port for vrms_judge_run(); times are CLOCK_MONOTONIC. */
 struct vrms_witnesses vrms_witness_port(struct vrms_witness *witness);
+
+struct vrms_witness_slot {
+	struct vrms_beat beat; /* all zero: it has none */
+	int64_t unchanged_ms;  /* as this node's vrmsd has seen it; -1: not known */
+};
+
+/* What matters between two hosts, as far as it has been listened to. */
+struct vrms_witness_pair {
+	bool is_known; /* ring and other; or they never will be */
+	struct vrms_fence_ring ring;
+	uint32_t other; /* the target's node id */
+	bool was_out;
+	uint64_t read_count;
+	int64_t read_ms;                   /* when the last read began */
+	struct vrms_witness_slot slots[2]; /* of config.self and config.other */
+};
+const struct vrms_witness_pair *vrms_witness_pair(const struct vrms_witness *witness);
+
+/* Asks a question in such a child.  False also when there is no answer in time. */
+bool vrms_witness_ask(bool (*question)(const void *context), const void *context, int timeout_ms);
 
 /* Why the area could not be read, after an UNREADABLE; "" when it is not known. */
 const char *vrms_witness_trouble(const struct vrms_witness *witness);

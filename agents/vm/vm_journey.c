@@ -173,8 +173,8 @@ static bool is_target_silent(struct vrms_journey *journey,
 /* While one host stays, the VM can go on to that one, and is not to be restarted. */
 static bool is_site_leaving(struct vrms_journey *journey)
 {
-	static const char nobody_stays[] =
-	    "/cib/status[node_state[" LEAVES "] and not(node_state[" IS_ONLINE "][not(" LEAVES ")])]";
+	static const char nobody_stays[] = "/cib/status[node_state[" LEAVES
+					   "] and not(node_state[" IS_ONLINE "][not(" LEAVES ")])]";
 	const char *const argv[] = {"cibadmin", "--query",    "--no-children",
 				    "--xpath",  nobody_stays, NULL};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_SITE_MS};

@@ -21,7 +21,7 @@ enum {
 	RUN_RESERVE_MS = 1000,
 	LOCK_STEP_MS = 2000,    /* between attempts at a disk that is locked */
 	LOCK_RESERVE_MS = 5000, /* for the last one, besides what the one before it took */
-	ATTEMPTS_MAX = 2, /* more, when libvirtd is restarted in the middle of one */
+	ATTEMPTS_MAX = 2,       /* more, when libvirtd is restarted in the middle of one */
 };
 
 static bool is_set(const char *text)

@@ -39,6 +39,7 @@ LAB_MORE_TESTS = \
 	tests/lab/calibrate.sh \
 	tests/lab/status.sh \
 	tests/lab/lifetime.sh \
+	tests/lab/pair.sh \
 	tests/lab/load.sh
 
 EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \

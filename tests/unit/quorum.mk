@@ -6,6 +6,8 @@ quorum_tests = \
 	tests/unit/quorum/test_cib_fencing \
 	tests/unit/quorum/test_daemon \
 	tests/unit/quorum/test_gather \
+	tests/unit/quorum/test_duel \
+	tests/unit/quorum/test_fence_advice \
 	tests/unit/quorum/test_ipc \
 	tests/unit/quorum/test_judge \
 	tests/unit/quorum/test_keeper \

@@ -1,0 +1,155 @@
+/* What the CIB and the host say about fencing: settings against it, times, rank, the watchdog.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "quorum/fence_advice.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/child.h"
+#include "quorum/guest_nets.h"
+#include "quorum/standing.h"
+#include "quorum/topology.h"
+#include "quorum/watchdog.h"
+#include "tests/unit/unit.h"
+
+#define PAIR(name, value) "<nvpair id='" name "' name='" name "' value='" value "'/>"
+#define DEVICE(id, type, params)                                                       \
+	"<primitive id='" id "' class='stonith' type='" type "'><instance_attributes " \
+	"id='" id "-p'>" params "</instance_attributes></primitive>"
+#define VERDICT(timeout)      DEVICE("v", "fence_vrms_verdict", PAIR("pcmk_off_timeout", timeout))
+#define POWER(params)         DEVICE("p", "fence_ipmilan", PAIR("pcmk_off_timeout", "20s") params)
+#define LEVEL(index, devices) "<fencing-level target='a' index='" index "' devices='" devices "'/>"
+#define TIE                   "<rsc_colocation id='c' rsc='v' with-rsc='p' score='INFINITY'/>"
+
+struct cluster {
+	const char *properties, *resources, *constraints, *levels;
+	struct vrms_fence_ring ring;
+};
+
+static const struct cluster good = {
+    "", VERDICT("112s") POWER(""), TIE, LEVEL("1", "v,p"), {true, true}};
+
+static const struct vrms_cib *cib_of(const struct cluster *cluster)
+{
+	static struct vrms_cib *cib;
+	char text[4096];
+
+	snprintf(text, sizeof(text),
+		 "<cib><configuration><crm_config><cluster_property_set id='o'>%s"
+		 "</cluster_property_set></crm_config><nodes><node id='1' uname='a'/>"
+		 "<node id='2' uname='b'/></nodes><resources>%s</resources><constraints>%s"
+		 "</constraints><fencing-topology>%s</fencing-topology></configuration></cib>",
+		 cluster->properties, cluster->resources, cluster->constraints, cluster->levels);
+	vrms_cib_free(cib);
+	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "cib", &cib, NULL), 0);
+	return cib;
+}
+
+static void take(void *ids, const struct vrms_fence_advice *advice)
+{
+	ck_assert_str_ne(advice->mend, "");
+	strcat(strcat(ids, advice->id + strlen("fence.")), " ");
+}
+
+static void finds(const struct cluster *cluster, const char *expected)
+{
+	char ids[512] = "";
+
+	vrms_fence_advise(cib_of(cluster), &cluster->ring, take, ids);
+	ck_assert_str_eq(ids, expected);
+}
+
+START_TEST(clones_and_loose_devices_are_named)
+{
+	struct cluster cluster = good;
+
+	cluster.ring.is_pair = false;
+	finds(&cluster, "");
+	cluster.constraints = "";
+	finds(&cluster, "untied ");
+	cluster.resources =
+	    "<clone id='vs'>" VERDICT("60s") "</clone><clone id='ps'>" POWER("") "</clone>";
+	finds(&cluster, "cloned cloned ");
+}
+END_TEST
+
+START_TEST(what_runs_against_the_claim_is_named)
+{
+	struct cluster cluster = good;
+
+	finds(&cluster, "");
+	cluster.properties = PAIR("priority-fencing-delay", "15");
+	cluster.resources = VERDICT("112s") POWER(PAIR("pcmk_delay_base", "a:0s;b:5s"));
+	cluster.levels = LEVEL("1", "v,p") LEVEL("2", "p") LEVEL("3", "v,p");
+	cluster.ring.waits_for_all = false;
+	finds(&cluster, "pair.delay pair.level shared pair.priority pair.timeout pair.wait ");
+}
+END_TEST
+
+START_TEST(waits_fit_into_the_time_out_that_is_set)
+{
+	struct cluster cluster = good;
+
+	cluster.resources = VERDICT("60s") POWER("");
+	struct vrms_topology_times times = vrms_topology_times(cib_of(&cluster));
+
+	ck_assert_int_eq(times.order_ms, 25000);
+	ck_assert_int_eq(times.wait_ms, 12000);
+	ck_assert_int_eq(times.timeout_ms, 112000);
+}
+END_TEST
+
+START_TEST(a_watchdog_needs_room_for_the_longest_token)
+{
+	struct cluster cluster = good;
+	struct vrms_watchdog three = {.sbd_ms = 5000, .detection_ms = 8030, .floor_ms = 200};
+	static const char *const waits[] = {PAIR("stonith-watchdog-timeout", "10s"),
+					    PAIR("stonith-watchdog-timeout", "-1"),
+					    PAIR("stonith-watchdog-timeout", "19"),
+					    PAIR("stonith-watchdog-timeout", "0"), ""};
+
+	ck_assert_int_eq(vrms_watchdog_needed_ms(&three), 18630);
+	for (size_t i = 0; i < VRMS_COUNT_OF(waits); i++) {
+		cluster.properties = waits[i];
+		three.wait_ms = vrms_standing_read(cib_of(&cluster), "").watchdog_ms;
+		ck_assert_int_eq(vrms_watchdog_leaves_room(&three), i >= 2);
+	}
+}
+END_TEST
+
+static void shell(const char *script, const char *folder)
+{
+	const struct vrms_child_spec spec = {.argv = (const char *const[]){"sh", "-ec", script,
+									   folder, NULL},
+					     .timeout_ms = 20000};
+
+	ck_assert_int_eq(vrms_child_check(&spec, NULL), 0);
+}
+
+START_TEST(a_guests_tap_is_no_uplink)
+{
+	char folder[] = "nets.XXXXXX";
+
+	ck_assert_ptr_nonnull(mkdtemp(folder));
+	shell("cd $0; mkdir -p cut/brif/eth0 cut/brif/tap well/brif/eth1 inner/brif/tap eth0 eth1 "
+	      "tap;"
+	      "for i in *; do echo 1 >$i/carrier; done; echo 0 >eth0/carrier; : >tap/tun_flags",
+	      folder);
+	uint32_t of_all = vrms_guest_nets_count_dark(folder, NULL);
+	uint32_t of_named = vrms_guest_nets_count_dark(folder, "well, eth1 cut absent");
+
+	shell("rm -r $0", folder);
+	ck_assert_uint_eq(of_all, 1);
+	ck_assert_uint_eq(of_named, 2);
+	ck_assert_int_eq(vrms_guest_nets_check("127.0.0.1, ::1", NULL), 0);
+	ck_assert_int_eq(vrms_guest_nets_check("router", NULL), -EINVAL);
+}
+END_TEST
+
+UNIT_MAIN("quorum_fence_advice", clones_and_loose_devices_are_named,
+	  what_runs_against_the_claim_is_named, waits_fit_into_the_time_out_that_is_set,
+	  a_watchdog_needs_room_for_the_longest_token, a_guests_tap_is_no_uplink)
