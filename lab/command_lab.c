@@ -25,6 +25,7 @@ struct up_settings {
 	bool without_libvirt;
 	bool with_vrmsd;
 	bool with_locks;
+	bool with_qemu_user;
 	bool is_shared;
 	bool without_sizes;
 	bool without_wait;
@@ -65,6 +66,9 @@ static const struct vrms_param up_options[] = {
     {.name = "locks",
      VRMS_FLAG_IN(struct up_settings, with_locks),
      .shortdesc = "VMs under libvirt's lock manager (virtlockd)"},
+    {.name = "qemu-user",
+     VRMS_FLAG_IN(struct up_settings, with_qemu_user),
+     .shortdesc = "QEMU runs as libvirt's own user, not as root"},
     {.name = "shared",
      VRMS_FLAG_IN(struct up_settings, is_shared),
      .shortdesc = "other labs run beside this one: no real-time priority"},
@@ -131,6 +135,7 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	options.with_vrmsd = up->with_vrmsd;
 	options.with_iscsi = strcmp(sans[up->san], "iscsi") == 0;
 	options.with_locks = up->with_locks;
+	options.with_qemu_user = up->with_qemu_user;
 	options.is_shared = up->is_shared;
 	options.without_sizes = up->without_sizes;
 	options.without_wait = up->without_wait;

@@ -164,6 +164,16 @@ static int cover_sysrq(struct vrms_error *error)
 	return bind("/dev/null", "/proc/sysrq-trigger", true, error);
 }
 
+/* The guests need no KVM.  Where root may use it and QEMU's user may not, libvirt asks QEMU for its
+ * abilities anew at every call, and a start takes half a minute. */
+static int cover_kvm(struct vrms_error *error)
+{
+	static const char nothing[] = "/run/vrms-lab/no-kvm";
+	int rc = vrms_file_write(nothing, "", 0, 0600, error);
+
+	return rc < 0 ? rc : bind(nothing, "/dev/kvm", true, error);
+}
+
 static int turn_off_ipv6(struct vrms_error *error)
 {
 	int fd VRMS_CLEANUP(vrms_closep) =
@@ -195,6 +205,7 @@ int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *e
 	rc = rc < 0 ? rc : mount_filesystems(error);
 	rc = rc < 0 ? rc : cover_sysrq(error);
 	rc = rc < 0 ? rc : make_run_folders(error);
+	rc = rc < 0 || !lab->setup.has_qemu_user ? rc : cover_kvm(error);
 	rc = rc < 0 ? rc : bind_disk(lab, index, error);
 	rc = rc < 0 ? rc : turn_off_ipv6(error);
 	rc = rc < 0 ? rc : mount_filesystem(&scratch, error);

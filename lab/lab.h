@@ -41,6 +41,7 @@ struct vrms_lab_options {
 	int64_t timeout_ms;    /* for all of it; > 0 */
 	bool without_libvirt;  /* nodes run corosync and pacemaker only */
 	bool with_iscsi;       /* a target outside the nodes; SAN fencing before power */
+	bool with_qemu_user;   /* QEMU without root */
 	bool with_locks;       /* VMs under libvirt's lock manager */
 	bool with_vrmsd;       /* and vrmsd, with a beat area in the shared folder */
 	bool is_shared;        /* other labs run beside it: no real-time priority */

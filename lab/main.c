@@ -27,7 +27,7 @@ int main(int argc, char **argv)
 	    vrms_lab_logs_rows,         vrms_lab_vm_rows,
 	    vrms_lab_demo_rows,         vrms_lab_san_rows,
 	    vrms_lab_array_rows,        vrms_lab_demo_san_rows,
-	    vrms_lab_demo_outages_rows, vrms_lab_powerd_rows,
+	    vrms_lab_demo_outages_rows, vrms_lab_chaos_rows, vrms_lab_powerd_rows,
 	    vrms_lab_init_rows,         NULL,
 	};
 	static const struct vrms_command command = {

@@ -185,25 +185,24 @@ char *vrms_lab_render_libvirtd(const struct vrms_lab_setup *setup, int index)
 
 char *vrms_lab_render_qemu(const struct vrms_lab_setup *setup, int index)
 {
+	static const char as_root[] = "user = \"root\"\ngroup = \"root\"\ndynamic_ownership = 0\n";
 	char name[VRMS_LAB_NODE_NAME_SIZE];
 	char *text = NULL;
 
 	vrms_lab_node_name_print(index, name);
-	int length =
-	    asprintf(&text,
-		     "security_driver = \"none\"\n"
-		     "user = \"root\"\n"
-		     "group = \"root\"\n"
-		     "dynamic_ownership = 0\n"
-		     "remember_owner = 0\n"
-		     "namespaces = [ ]\n"
-		     "cgroup_controllers = [ ]\n"
-		     "stdio_handler = \"file\"\n"
-		     "max_core = 0\n"
-		     "migration_address = \"10.77.0.%d\"\n"
-		     "migration_host = \"%s\"\n"
-		     "%s",
-		     index + 1, name, setup->has_locks ? "lock_manager = \"lockd\"\n" : "");
+	int length = asprintf(&text,
+			      "security_driver = \"none\"\n"
+			      "%s"
+			      "remember_owner = 0\n"
+			      "namespaces = [ ]\n"
+			      "cgroup_controllers = [ ]\n"
+			      "stdio_handler = \"file\"\n"
+			      "max_core = 0\n"
+			      "migration_address = \"10.77.0.%d\"\n"
+			      "migration_host = \"%s\"\n"
+			      "%s",
+			      setup->has_qemu_user ? "" : as_root, index + 1, name,
+			      setup->has_locks ? "lock_manager = \"lockd\"\n" : "");
 
 	return length < 0 ? NULL : text;
 }

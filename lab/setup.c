@@ -121,7 +121,8 @@ char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 		      setup->has_vrmsd, "iscsi", setup->has_iscsi, "locks", setup->has_locks,
 		      "shared", setup->is_shared, "no_sizes", setup->without_sizes);
 
-	if (json_object_set_new(json, "stage_of", stages_json(setup)) < 0) {
+	if (json_object_set_new(json, "stage_of", stages_json(setup)) < 0 ||
+	    json_object_set_new(json, "qemu_user", json_boolean(setup->has_qemu_user)) < 0) {
 		return NULL;
 	}
 	return json_dumps(json, JSON_INDENT(2));
@@ -212,6 +213,7 @@ int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 	setup.has_libvirt = has_libvirt != 0;
 	setup.has_vrmsd = has_vrmsd != 0;
 	setup.has_iscsi = has_iscsi != 0;
+	setup.has_qemu_user = json_is_true(json_object_get(json, "qemu_user"));
 	setup.has_locks = has_locks != 0;
 	setup.is_shared = is_shared != 0;
 	setup.without_sizes = without_sizes != 0;

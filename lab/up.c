@@ -91,6 +91,7 @@ static int make_setup(const struct vrms_lab_options *options, const char *name,
 	    .has_vrmsd = options->with_vrmsd,
 	    .has_iscsi = options->with_iscsi,
 	    .has_locks = options->with_locks,
+	    .has_qemu_user = options->with_qemu_user,
 	    .is_shared = options->is_shared,
 	    .without_sizes = options->without_sizes,
 	};

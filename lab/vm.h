@@ -41,6 +41,7 @@ struct vrms_lab_vm {
 	const char *disk;   /* borrowed; path in the nodes; NULL: /srv/disk/<name>.raw */
 	const char *target; /* borrowed; the disk is LUN `lun` of this iSCSI target; NULL: a file */
 	int lun;
+	bool has_template;    /* agent and operations come from a resource template */
 	bool has_lease;       /* under libvirt's lock manager */
 	const char *monitor;  /* borrowed; interval; NULL: 10s */
 	const char *deadline; /* borrowed; timeout of start and stop; NULL: 90s */
@@ -62,6 +63,9 @@ const char *vrms_lab_agent_resource(enum vrms_lab_agent agent);
  * Source: libvirt's formatdomain.
  */
 char *vrms_lab_vm_domain_xml(const struct vrms_lab_vm *vm);
+
+/* The <template> that such a primitive names; one for each VM. */
+char *vrms_lab_vm_template_xml(const struct vrms_lab_vm *vm);
 
 /* The <primitive> of a VM for the CIB: agent, parameters, operations, migration allowed, memory as
  * utilization.  NULL only when out of memory; the caller frees it.

@@ -22,7 +22,7 @@ struct add_settings {
 	int64_t memory_mib; /* 0: not given */
 	const char *agent, *guest, *monitor, *deadline, *disk;
 	struct vrms_texts params;
-	bool files_only;
+	bool files_only, has_template;
 };
 
 struct list_settings {
@@ -66,6 +66,7 @@ static int describe(const struct add_settings *settings, struct vrms_lab_vm *vm,
 	vm->monitor = settings->monitor;
 	vm->deadline = settings->deadline;
 	vm->disk = settings->disk;
+	vm->has_template = settings->has_template;
 	return rc;
 }
 
@@ -199,6 +200,16 @@ static int is_stopped(const struct vrms_lab *lab, const char *name, struct vrms_
 	return rc;
 }
 
+/* To delete what is not there succeeds. */
+static int delete_template(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
+{
+	char xml[VRMS_LAB_VM_NAME_MAX + 64];
+	const char *argv[] = {"cibadmin", "--delete", "--scope", "resources", "--xml-pipe", NULL};
+
+	snprintf(xml, sizeof(xml), "<template id='%s-template'/>", name);
+	return vrms_lab_cluster_run(lab, argv, xml, NULL, error);
+}
+
 static int delete_resource(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
 {
 	const char *stop[] = {"crm_resource",      "--resource",  name,
@@ -219,7 +230,8 @@ static int delete_resource(const struct vrms_lab *lab, const char *name, struct 
 			vrms_clock_sleep_ms(clock, 200);
 		}
 	}
-	return rc < 0 ? rc : vrms_lab_cluster_run(lab, delete, NULL, NULL, error);
+	rc = rc < 0 ? rc : vrms_lab_cluster_run(lab, delete, NULL, NULL, error);
+	return rc < 0 ? rc : delete_template(lab, name, error);
 }
 
 static int remove_vm(const struct vrms_lab *lab, const char *name, bool is_resource,
@@ -318,6 +330,9 @@ static const struct vrms_param add_options[] = {
      VRMS_STRING_IN(struct add_settings, disk),
      .value = "PATH",
      .shortdesc = "its disk, as the nodes see it; without it /srv/disk/NAME.raw"},
+    {.name = "template",
+     VRMS_FLAG_IN(struct add_settings, has_template),
+     .shortdesc = "agent, parameters and operations come from a resource template"},
     {.name = "files-only",
      VRMS_FLAG_IN(struct add_settings, files_only),
      .shortdesc = "no resource in the cluster, only XML and disk"},

@@ -220,13 +220,17 @@ int vrms_lab_vm_add(const struct vrms_lab *lab, const struct vrms_lab_vm *vm,
 	/* What "--modify --allow-create" adds, Pacemaker 2.1.5 writes to no disk by itself. */
 	const char *create[] = {"cibadmin", "--create", "--scope", "resources", "--xml-pipe", NULL};
 	char *xml VRMS_CLEANUP(vrms_freep) = vrms_lab_vm_primitive_xml(vm);
+	char *template VRMS_CLEANUP(vrms_freep) = vrms_lab_vm_template_xml(vm);
 
-	if (xml == NULL) {
+	if (xml == NULL || template == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	int rc = vrms_lab_vm_files_create(lab, vm, error);
 	if (rc == 0) {
 		rc = vrms_lab_cluster_configure(lab, error);
+	}
+	if (rc == 0 && vm->has_template) {
+		rc = vrms_lab_cluster_run(lab, create, template, NULL, error);
 	}
 	return rc < 0 ? rc : vrms_lab_cluster_run(lab, create, xml, NULL, error);
 }

@@ -278,18 +278,42 @@ static void add_operations(struct vrms_xml_text *xml, const struct vrms_lab_vm *
 	vrms_xml_text_end(xml);
 }
 
+static void begin_resource(struct vrms_xml_text *xml, const char *element, const char *id,
+			   const struct vrms_lab_vm *vm)
+{
+	const struct agent_row *agent = &agents[vm->agent];
+
+	vrms_xml_text_begin(xml, element, "id", id, "class", "ocf", "provider", agent->provider,
+			    "type", agent->type, NULL);
+	add_params(xml, vm);
+	add_operations(xml, vm);
+}
+
+char *vrms_lab_vm_template_xml(const struct vrms_lab_vm *vm)
+{
+	struct vrms_xml_text xml;
+	char id[VRMS_LAB_VM_NAME_MAX + 32];
+
+	snprintf(id, sizeof(id), "%s-template", vm->name);
+	vrms_xml_text_init(&xml);
+	begin_resource(&xml, "template", id, vm);
+	vrms_xml_text_end(&xml);
+	return vrms_xml_text_done(&xml);
+}
+
 char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm)
 {
 	struct vrms_xml_text xml;
 	char id[VRMS_LAB_VM_NAME_MAX + 32], memory[16];
-	const struct agent_row *agent = &agents[vm->agent];
 
 	snprintf(memory, sizeof(memory), "%d", vm->memory_mib);
 	vrms_xml_text_init(&xml);
-	vrms_xml_text_begin(&xml, "primitive", "id", vm->name, "class", "ocf", "provider",
-			    agent->provider, "type", agent->type, NULL);
-	add_params(&xml, vm);
-	add_operations(&xml, vm);
+	if (vm->has_template) {
+		snprintf(id, sizeof(id), "%s-template", vm->name);
+		vrms_xml_text_begin(&xml, "primitive", "id", vm->name, "template", id, NULL);
+	} else {
+		begin_resource(&xml, "primitive", vm->name, vm);
+	}
 	snprintf(id, sizeof(id), "%s-meta", vm->name);
 	vrms_xml_text_begin(&xml, "meta_attributes", "id", id, NULL);
 	add_pair(&xml, id, "allow-migrate", "true");

@@ -1,4 +1,4 @@
-/* files.S - the guests' scripts as data of vrms-lab, NUL-terminated.
+/* files.S - the scripts of guests and of chaos as data of vrms-lab, NUL-terminated.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,5 +10,9 @@ vrms_guest_linux_init:
 	.globl vrms_guest_linux_script
 vrms_guest_linux_script:
 	.incbin "lab/guest/build-linux.sh"
+	.byte 0
+	.globl vrms_lab_chaos_script
+vrms_lab_chaos_script:
+	.incbin "lab/chaos.sh"
 	.byte 0
 	.section .note.GNU-stack, "", @progbits

@@ -39,6 +39,7 @@ LAB_MORE_TESTS = \
 	tests/lab/calibrate.sh \
 	tests/lab/status.sh \
 	tests/lab/lifetime.sh \
+	tests/lab/chaos.sh \
 	tests/lab/pair.sh \
 	tests/lab/load.sh
 

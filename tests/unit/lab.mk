@@ -2,6 +2,7 @@
 
 lab_tests = \
 	tests/unit/lab/test_awake \
+	tests/unit/lab/test_chaos \
 	tests/unit/lab/test_crowd \
 	tests/unit/lab/test_figures \
 	tests/unit/lab/test_guest_record \
