@@ -41,7 +41,7 @@ struct vrms_pacemaker {
 	char node[VRMS_VM_RESOURCE_MAX]; /* this one's name; "": not known yet */
 	bool is_retrying;
 	struct vrms_patience_cluster fencing; /* as vrmsd was told */
-	json_t *online; /* hosts: quorum/cib_losses.h */
+	json_t *online;                       /* hosts: quorum/cib_losses.h */
 	struct vrms_standing standing;        /* likewise */
 	GArray *rows;                         /* of struct row */
 	guint next;                           /* where the next resource is likely to be */

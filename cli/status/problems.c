@@ -4,6 +4,7 @@
 #include "cli/status/health.h"
 #include "cli/status/words.h"
 #include "common/field.h"
+#include "quorum/fence_advice.h"
 
 enum { NAMES_SHOWN = 3, DEFINITIONS_OLD_S = 300 };
 
@@ -298,6 +299,27 @@ static void add_backups(json_t *found, const json_t *backups)
 	}
 }
 
+static void add_advice(void *found, const struct vrms_fence_advice *advice)
+{
+	add(found,
+	    (struct kind){advice->id, advice->is_error ? "error" : "warning", advice->text,
+			  advice->mend},
+	    NULL);
+}
+
+static void add_fencing(json_t *found, const json_t *status, const struct vrms_cib *cib)
+{
+	struct vrms_fence_ring ring = {0};
+
+	if (cib == NULL) {
+		return;
+	}
+	if (vrms_field_int(json_object_get(status, "votes"), "expected") == 2) {
+		ring = vrms_fence_ring_ask();
+	}
+	vrms_fence_advise(cib, &ring, add_advice, found);
+}
+
 json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview)
 {
 	static const char *const levels[] = {"error", "warning", "note"};
@@ -306,6 +328,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	const char *text;
 
 	add_cluster(found, status, overview);
+	add_fencing(found, status, overview->cib);
 	add_hosts(found, status, overview);
 	add_vms(found, overview);
 	add_backups(found, json_object_get(status, "backups"));
