@@ -186,15 +186,6 @@ static int restore_state(struct vrms_vm *vm, struct vrms_error *error)
 	return rc < 0 ? rc : 1;
 }
 
-/* The backup of a VM that is off holds an image for the moment in which it adds or removes a bitmap.
- * Source: QEMU, block/file-posix.c, raw_check_lock_bytes(); its texts are never translated. */
-enum { LOCK_TRIES = 3, LOCK_STEP_MS = 700 };
-
-static bool is_image_held(const struct vrms_error *error)
-{
-	return strstr(error->text, "\"write\" lock") != NULL;
-}
-
 static int boot(struct vrms_vm *vm, struct vrms_error *error)
 {
 	char *changed VRMS_CLEANUP(vrms_freep) = NULL;
@@ -208,11 +199,6 @@ static int boot(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
-		rc = vm->hypervisor->ops->create(vm->hypervisor,
-						 changed == NULL ? vm->xml_text : changed, error);
-	}
-	for (int i = 0; i < LOCK_TRIES && rc < 0 && is_image_held(error); i++) {
-		vrms_clock_sleep_ms(vm->call->clock, LOCK_STEP_MS);
 		rc = vm->hypervisor->ops->create(vm->hypervisor,
 						 changed == NULL ? vm->xml_text : changed, error);
 	}
@@ -267,7 +253,8 @@ static int attempt(struct vrms_vm *vm, const struct vrms_domain_view *defined,
 
 /* A file server keeps the locks of a dead host until their lease is over (nfsd(7), nfsv4leasetime),
  * and one failed start bars this host for good (Pacemaker Explained, start-failure-is-fatal).  The
- * lock is never broken, and the last refusal comes in time to be the start's answer. */
+ * lock is never broken, and the last refusal comes in time to be the start's answer.  The backup of
+ * a VM that is off holds its image for a moment, too. */
 static int outwait_locks(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			 struct vrms_error *error)
 {
