@@ -12,7 +12,8 @@ _vrms() { # COMMAND WORD PREVIOUS, as complete(1) of bash gives them
 	local kept=${last%"${last##*["$COMP_WORDBREAKS"]}"}
 	COMPREPLY=()
 	while IFS= read -r word; do
-		COMPREPLY+=("${word#"$kept"}")
+		printf -v word %q "${word#"$kept"}" # names of VMs may hold anything
+		COMPREPLY+=("$word")
 	done < <("$1" --complete "${words[@]:1}" 2>/dev/null)
 }
 complete -o default -F _vrms vrms vrms-backup vrms-lab vrms-sim

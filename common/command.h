@@ -30,6 +30,9 @@ struct vrms_call {
  */
 typedef int vrms_command_run(const struct vrms_call *call, struct vrms_error *error);
 
+/* Prints, a line each, the names that begin so and may stand where the usage has `kind`: "NODE". */
+typedef void vrms_command_offer(const char *kind, const char *begun);
+
 /* Commands of one file; a row without a name ends them. */
 typedef const struct vrms_command *vrms_command_rows(void);
 
@@ -50,11 +53,14 @@ struct vrms_command {
 	vrms_command_run *run;
 	vrms_command_rows *const *parts; /* the commands below this one, up to a NULL */
 	const char *program;             /* is exec()ed with the same words */
+
+	vrms_command_offer *offer; /* of the program, for all its commands; NULL: none */
 };
 
 /* A word that users of other programs know, and what it is here: {"snapshots", "list"}. */
 struct vrms_command_word {
 	const char *theirs, *ours; /* both without the program's name; may be several words */
+	const char *more;          /* follows in the message, where it means two things; or NULL */
 };
 
 struct vrms_program {

@@ -74,6 +74,21 @@ static void offer_arguments(FILE *out, const struct vrms_command *command, int n
 	}
 }
 
+/* Names for the n-th argument; behind one that is repeated, for it and those that follow. */
+static void offer_names(vrms_command_offer *names, const char *at, int n, const char *begun)
+{
+	char kind[64];
+
+	for (; *at != '\0'; n--, at += strspn(at, " ")) {
+		snprintf(kind, sizeof(kind), "%.*s", (int)strcspn(at, " "), at);
+		if (n == 0 || strstr(kind, "...") != NULL) {
+			names(n == 0 ? kind : at, begun);
+			return;
+		}
+		at += strlen(kind);
+	}
+}
+
 static void offer_options(FILE *out, const struct vrms_command *command, const char *begun)
 {
 	const struct vrms_param *option;
@@ -118,6 +133,7 @@ static void ask_program(const char *program, char **words)
 
 void vrms_command_complete(const struct vrms_command *command, int count, char **words, FILE *out)
 {
+	vrms_command_offer *names = command->offer;
 	const struct vrms_param *awaits = NULL;
 	bool has_ended = false; /* the options */
 	int arguments = 0;
@@ -151,11 +167,17 @@ void vrms_command_complete(const struct vrms_command *command, int count, char *
 
 	if (awaits != NULL) {
 		offer_values(out, awaits, "", begun);
+		if (names != NULL && awaits->value != NULL) {
+			names(awaits->value, begun);
+		}
 	} else if (!has_ended && begun[0] == '-') {
 		offer_options(out, command, begun);
 	} else if (command->parts != NULL) {
 		offer_parts(out, command, begun);
 	} else {
 		offer_arguments(out, command, arguments, begun);
+		if (names != NULL && command->arguments != NULL) {
+			offer_names(names, command->arguments, arguments, begun);
+		}
 	}
 }

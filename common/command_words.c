@@ -79,7 +79,8 @@ static void join(const struct vrms_call *group, char **words, char *buffer)
 }
 
 /* The longest row that fits. */
-static const char *translate(const struct vrms_program *program, const char *typed)
+static const struct vrms_command_word *translate(const struct vrms_program *program,
+						 const char *typed)
 {
 	const struct vrms_command_word *best = NULL;
 
@@ -90,7 +91,7 @@ static const char *translate(const struct vrms_program *program, const char *typ
 			best = word;
 		}
 	}
-	return best != NULL ? best->ours : NULL;
+	return best;
 }
 
 /* A command of this very name in a group below: "start" is "vm start". */
@@ -135,13 +136,14 @@ int vrms_command_unknown(const struct vrms_program *program, const struct vrms_c
 			 char **words, struct vrms_error *error)
 {
 	char typed[VRMS_COMMAND_PATH_BYTES], path[VRMS_COMMAND_PATH_BYTES];
-	const char *ours;
+	const struct vrms_command_word *word;
 
 	join(group, words, typed);
-	ours = translate(program, typed);
-	if (ours != NULL) {
-		return vrms_error_set(error, -EINVAL, "unknown command '%s'; here it is '%s %s'",
-				      words[0], program->command->name, ours);
+	word = translate(program, typed);
+	if (word != NULL) {
+		return vrms_error_set(error, -EINVAL, "unknown command '%s'; here it is '%s %s'%s",
+				      words[0], program->command->name, word->ours,
+				      word->more != NULL ? word->more : "");
 	}
 	if (find_below(group, words[0], path) || find_near(group, words[0], path)) {
 		return vrms_error_set(error, -EINVAL, "unknown command '%s'; did you mean '%s'?",

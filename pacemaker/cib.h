@@ -176,4 +176,7 @@ VRMS_MUST_CHECK int vrms_cib_each_named(const struct vrms_cib *cib, const char *
 VRMS_MUST_CHECK int vrms_cib_rule_holds(const struct vrms_cib *cib, const xmlNode *rule, int node,
 					bool *ret_holds);
 
+/* The same for this moment, dates included; what cannot be known does not hold. */
+bool vrms_cib_rule_holds_now(const struct vrms_cib *cib, const xmlNode *rule, int node);
+
 #endif

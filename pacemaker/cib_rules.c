@@ -191,3 +191,11 @@ int vrms_cib_rule_holds(const struct vrms_cib *cib, const xmlNode *rule, int nod
 {
 	return check(cib, rule, (struct vrms_cib_scope){node, VRMS_CIB_NONE, true}, 0, ret_holds);
 }
+
+bool vrms_cib_rule_holds_now(const struct vrms_cib *cib, const xmlNode *rule, int node)
+{
+	const struct vrms_cib_scope scope = {node, VRMS_CIB_NONE, false};
+	bool holds = false;
+
+	return check(cib, rule, scope, 0, &holds) == 0 && holds;
+}
