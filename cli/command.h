@@ -21,4 +21,7 @@ vrms_command_rows vrms_leave_rows;  /* leave */
 vrms_command_rows vrms_san_rows;    /* san */
 vrms_command_rows vrms_gather_rows; /* answer, which vrmsd runs */
 
+vrms_command_rows vrms_vm_rows;   /* vm */
+vrms_command_offer vrms_vm_offer; /* names of VMs and nodes */
+
 #endif

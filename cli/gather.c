@@ -10,6 +10,7 @@
 
 #include "cli/command.h"
 #include "cli/status/answers.h"
+#include "cli/vm/verbs.h"
 #include "common/clock.h"
 #include "common/utf8.h"
 #include "quorum/gather.h"
@@ -26,6 +27,7 @@ static const struct {
     {"host", vrms_answer_host},
     {"links", vrms_answer_links},
     {"losses", vrms_answer_losses},
+    {"vm", vrms_verbs_answer},
     {NULL, NULL},
 };
 

@@ -29,6 +29,7 @@ dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
 dist_man_MANS += cli/vrms-leave.8
 
 include cli/status/local.mk
+include cli/vm/local.mk
 
 # bash looks for a file with the program's name.
 bashcompletiondir   = $(datadir)/bash-completion/completions

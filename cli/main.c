@@ -23,6 +23,31 @@ static const struct vrms_command_word words[] = {
     {"node unstandby", "undrain"},
     {"node online", "undrain"},
     {"history", "events"},
+    {"vm ls", "vm list"},
+    {"vm create", "vm add"},
+    {"vm define", "vm add"},
+    {"vm startup", "vm start"},
+    {"vm shutdown", "vm stop"},
+    {"vm poweroff", "vm stop --force"},
+    {"vm reboot", "vm restart"},
+    {"vm reset", "vm restart --force"},
+    {"vm delete", "vm remove"},
+    {"vm undefine", "vm remove"},
+    {"vm move", "vm migrate"},
+    {"vm relocate", "vm migrate --cold"},
+    {"vm failover", "vm migrate --cold"},
+    {"vm suspend", "vm pause"},
+    {"vm rollback", "vm revert"},
+    {"vm status", "vm show"},
+    {"vm dominfo", "vm show"},
+    {"vm set", "vm edit"},
+    {"vm snapshot-revert", "vm revert"},
+    {"vm snapshot-create", "vm snapshot"},
+    {"vm snapshot-list", "vm snapshots"},
+    {"vm destroy", "vm stop --force", " to switch a VM off, 'vrms vm remove' to delete it"},
+    {"vm enable", "vm start", " to run a VM, 'vrms vm import' to protect it"},
+    {"vm disable", "vm stop"},
+    {"vm export", "backup export"},
     {NULL},
 };
 
@@ -30,14 +55,14 @@ int main(int argc, char **argv)
 {
 	/* In the order of --help. */
 	static vrms_command_rows *const parts[] = {
-	    vrms_status_rows, vrms_desk_rows,   vrms_daemon_rows,
-	    vrms_events_rows, vrms_san_rows,    backup_rows,
-	    vrms_leave_rows,  vrms_gather_rows, NULL,
+	    vrms_status_rows, vrms_vm_rows, vrms_desk_rows,  vrms_daemon_rows, vrms_events_rows,
+	    vrms_san_rows,    backup_rows,  vrms_leave_rows, vrms_gather_rows, NULL,
 	};
 	static const struct vrms_command command = {
 	    .name = "vrms",
 	    .summary = "Keeps virtual machines running on hosts with shared storage",
 	    .parts = parts,
+	    .offer = vrms_vm_offer,
 	};
 	static const struct vrms_program program = {
 	    .command = &command,

@@ -13,6 +13,7 @@ static const struct vrms_gather_row rows[] = {
     {.name = "host"},
     {.name = "links"},
     {.name = "losses"},
+    {.name = "vm", .is_roots = true},
 };
 
 int vrms_gather_find_row(const char *name, bool is_root, const struct vrms_gather_row **ret_row,

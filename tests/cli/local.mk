@@ -31,6 +31,7 @@ CLI_TESTS = \
 	tests/cli/upkeep.sh \
 	tests/cli/status.sh \
 	tests/cli/verdict.sh \
+	tests/cli/vm.sh \
 	tests/cli/vrmsd.sh
 
 TESTS      += $(CLI_TESTS)

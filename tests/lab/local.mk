@@ -36,6 +36,7 @@ LAB_ALONE = tests/lab/tuning.sh
 # What measures for minutes; run by hand: "make check-lab-more".
 LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
+	tests/lab/admin-vm.sh \
 	tests/lab/calibrate.sh \
 	tests/lab/status.sh \
 	tests/lab/lifetime.sh \

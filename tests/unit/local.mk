@@ -19,6 +19,7 @@ include tests/unit/quorum.mk
 include tests/unit/san.mk
 include tests/unit/simulator.mk
 include tests/unit/status.mk
+include tests/unit/vm.mk
 
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS          += $(UNIT_TESTS)

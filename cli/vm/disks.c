@@ -1,0 +1,468 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/disks.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/disk/image_lock.h"
+#include "cli/vm/backups.h"
+#include "common/child.h"
+#include "common/file.h"
+#include "common/parse.h"
+
+enum { INFO_MS = 30000, PLAN_MAX = VRMS_ERRAND_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
+
+int64_t vrms_disks_bytes(const char *path)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
+
+	return size < 0 ? 0 : size;
+}
+
+const char *vrms_disks_format(const struct vrms_domain_drive *drive)
+{
+	return drive->format[0] != '\0' ? drive->format : "raw";
+}
+
+/* ---- plans */
+
+static int plan_file(struct vrms_errand *errand, json_t *plan, const char *path, json_t *how)
+{
+	struct stat status;
+	const char *why =
+	    lstat(path, &status) == 0 || json_object_get(plan, path) != NULL ? "exists already"
+	    : strncmp(path, "/dev/", strlen("/dev/")) == 0 ? "would be a file among devices"
+	    : json_object_size(plan) == PLAN_MAX           ? "is one too many"
+							   : NULL;
+
+	if (json_object_set_new(plan, path, how) < 0) {
+		why = "is not UTF-8";
+	}
+	return why == NULL
+		   ? 0
+		   : vrms_error_set(errand->error, -EEXIST, "the new disk %s %s", path, why);
+}
+
+/* What is in a disk never decides its format: a guest writes what it likes into a raw one. */
+static int take_existing(struct vrms_errand *errand, struct vrms_blueprint_disk *disk)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(disk->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	struct stat status;
+	char magic[4] = "";
+
+	if (fd < 0 || fstat(fd, &status) < 0 || read(fd, magic, sizeof(magic)) < 0) {
+		return vrms_error_errno(errand->error, -errno, "%s%s", disk->path,
+					disk->is_cdrom ? "" : " (,size=SIZE makes a new disk)");
+	}
+	if (disk->format == NULL && memcmp(magic, "QFI\xfb", sizeof(magic)) == 0) {
+		return vrms_error_set(
+		    errand->error, -EINVAL,
+		    "%s begins like a qcow2 image: say ,format=qcow2 or ,format=raw", disk->path);
+	}
+	disk->format = disk->format ?: "raw";
+	disk->is_device = S_ISBLK(status.st_mode);
+	return 0;
+}
+
+/* "PATH[,size=SIZE][,format=FORMAT]", from its end: a path may have commas. */
+static int read_disk(struct vrms_errand *errand, const char *text, struct vrms_blueprint_disk *disk,
+		     uint64_t *ret_bytes)
+{
+	for (const char *at; (at = strrchr(text, ',')) != NULL && strchr(at, '=') != NULL;
+	     text = vrms_errand_text(errand, "%.*s", (int)(at - text), text)) {
+		if (strcmp(at, ",format=raw") == 0 || strcmp(at, ",format=qcow2") == 0) {
+			disk->format = strchr(at, '=') + 1;
+		} else if (strncmp(at, ",size=", strlen(",size=")) != 0 ||
+			   vrms_size_parse(strchr(at, '=') + 1, ret_bytes, NULL) < 0 ||
+			   *ret_bytes < DISK_BYTES_MIN || *ret_bytes > INT64_MAX) {
+			return vrms_error_set(errand->error, -EINVAL,
+					      "--disk: '%s' is not format=qcow2, format=raw, or a "
+					      "size from 1M on such as size=40G",
+					      at + 1);
+		}
+	}
+	const char *end = strrchr(text, '.') ?: "";
+
+	if (disk->format == NULL && (strcmp(end, ".qcow2") == 0 || strcmp(end, ".raw") == 0)) {
+		disk->format = end + 1;
+	}
+	disk->path = vrms_errand_path(errand, text);
+	return 0;
+}
+
+int vrms_disks_plan_new(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
+			bool is_windows, json_t *plan)
+{
+	const struct vrms_texts *texts = &errand->options.disks;
+
+	if (blueprint->domain->drive_count + texts->count >= VRMS_BLUEPRINT_DISKS_MAX &&
+	    (texts->count > 0 || errand->options.iso != NULL)) {
+		return vrms_error_set(errand->error, -E2BIG,
+				      "so many disks have to be described in a file");
+	}
+	for (size_t i = 0; i < texts->count + (errand->options.iso != NULL); i++) {
+		struct vrms_blueprint_disk disk = {.is_cdrom = i == texts->count};
+		uint64_t bytes = 0;
+		int rc = read_disk(errand, disk.is_cdrom ? errand->options.iso : texts->rows[i],
+				   &disk, &bytes);
+
+		if (rc == 0 && bytes > 0) {
+			disk.format = disk.format ?: "qcow2";
+			rc = plan_file(errand, plan, disk.path,
+				       json_pack("{ss sI}", "format", disk.format, "bytes",
+						 (json_int_t)bytes));
+		} else {
+			rc = rc ?: take_existing(errand, &disk);
+		}
+		if (rc < 0) {
+			return rc;
+		}
+		vrms_blueprint_add_disk(blueprint, &disk, is_windows);
+	}
+	return 0;
+}
+
+/* wishes: {part: path}; the one that is used is taken out. */
+static const char *place_copy(struct vrms_errand *errand, json_t *wishes, const json_t *how,
+			      const char *stem)
+{
+	const char *part = vrms_field_text(how, "part"), *from = vrms_field_text(how, "from"),
+		   *path = NULL;
+	struct stat status;
+
+	if (json_object_get(wishes, part) != NULL) {
+		path = vrms_errand_text(errand, "%s", vrms_field_text(wishes, part));
+		json_object_del(wishes, part);
+	} else if (from[0] == '/' && stat(from, &status) == 0 && S_ISREG(status.st_mode)) {
+		path = vrms_errand_text(errand, "%.*s/%s-%s.%s", (int)(strrchr(from, '/') - from),
+					from, stem, part, vrms_field_text(how, "format"));
+	}
+	return path;
+}
+
+static int plan_copies(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
+		       const char *stem, json_t *wishes, json_t *plan)
+{
+	const struct vrms_domain_xml *domain = blueprint->domain;
+
+	for (size_t i = 0; i < domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &domain->drives[i];
+
+		if (!vrms_blueprint_owns(blueprint, drive)) {
+			continue;
+		}
+		json_auto_t *how = json_pack("{ss ss ss}", "format", vrms_disks_format(drive),
+					     "part", drive->target, "from", drive->path);
+		const char *path = place_copy(errand, wishes, how, stem);
+
+		if (drive->is_encrypted || drive->device == VRMS_DRIVE_LUN ||
+		    (drive->path[0] == '\0' && !errand->options.running)) {
+			return vrms_error_set(errand->error, -ENOTSUP,
+					      "the disk %s is encrypted, passed through, or has no "
+					      "path: it cannot be copied",
+					      drive->target);
+		}
+		int rc = path == NULL ? vrms_error_set(errand->error, -EINVAL,
+						       "the disk %s is no file here: where shall "
+						       "its copy be? (--disk %s=FILE)",
+						       drive->target, drive->target)
+				      : plan_file(errand, plan, path, json_incref(how));
+
+		if (rc < 0) {
+			return rc;
+		}
+		vrms_blueprint_move_disk(blueprint, drive->target,
+					 &(struct vrms_blueprint_disk){path,
+								       vrms_disks_format(drive)});
+	}
+	if (!domain->has_nvram) {
+		return 0;
+	}
+	json_auto_t *how =
+	    json_pack("{ss ss ss}", "format", "raw", "part", "nvram", "from", domain->nvram);
+	const char *path = place_copy(errand, wishes, how, stem);
+
+	vrms_blueprint_move_nvram(blueprint, path ?: "");
+	if (path == NULL) {
+		vrms_errand_say(
+		    errand, "notes",
+		    "the UEFI variables are in no file of this host: the clone gets blank ones");
+	}
+	return path == NULL ? 0 : plan_file(errand, plan, path, json_incref(how));
+}
+
+int vrms_disks_plan_copies(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
+			   const char *stem, json_t *plan)
+{
+	json_auto_t *wishes = json_object();
+
+	for (size_t i = 0; i < errand->options.disks.count; i++) {
+		const char *text = errand->options.disks.rows[i], *end = strchr(text, '=');
+
+		if (end == NULL ||
+		    json_object_setn_new(wishes, text, (size_t)(end - text),
+					 json_string(vrms_errand_path(errand, end + 1))) < 0) {
+			return vrms_error_set(errand->error, -EINVAL,
+					      "--disk: '%s' is not TARGET=FILE", text);
+		}
+	}
+	int rc = plan_copies(errand, blueprint, stem, wishes, plan);
+
+	return rc < 0 || json_object_size(wishes) == 0
+		   ? rc
+		   : vrms_error_set(errand->error, -ENOENT,
+				    "--disk: the VM has no disk '%s' of its own",
+				    json_object_iter_key(json_object_iter(wishes)));
+}
+
+/* ---- making */
+
+static int delete_file(struct vrms_errand *errand, const char *path, const char *old)
+{
+	(void)old;
+	if (errand->options.dry_run != NULL) {
+		return vrms_errand_call(errand, VRMS_ARGV("rm", path));
+	}
+	if (vrms_image_is_written(path)) {
+		return vrms_error_set(errand->error, -EBUSY, "%s stays: a process writes to it",
+				      path);
+	}
+	return unlink(path) < 0 && errno != ENOENT
+		   ? vrms_error_errno(errand->error, -errno, "%s", path)
+		   : 0;
+}
+
+/* qemu-img would write over a file that somebody has made meanwhile, and let everybody read it. */
+static int claim(struct vrms_errand *errand, const char *path)
+{
+	if (errand->options.dry_run != NULL) {
+		return 0;
+	}
+	int fd VRMS_CLEANUP(vrms_closep) =
+	    open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0) {
+		return vrms_error_errno(errand->error, -errno, "%s", path);
+	}
+	vrms_errand_push_undo(errand,
+			      (struct vrms_errand_undo){
+				  delete_file, path,
+				  .by_hand = vrms_errand_text(errand, "rm %s",
+							      vrms_errand_quote(errand, path))});
+	return 0;
+}
+
+/* "convert" flushes nothing unless it is given a cache mode, and another host may start the VM. */
+static int fill(struct vrms_errand *errand, const char *path, const json_t *how)
+{
+	const char *format = vrms_field_text(how, "format");
+
+	if (json_object_get(how, "from") == NULL) {
+		return vrms_errand_call(errand,
+					VRMS_ARGV("qemu-img", "create", "-q", "-f", format, path,
+						  vrms_errand_text(errand, "%lld",
+								   vrms_field_int(how, "bytes"))));
+	}
+	const char *from = vrms_field_text(how, "from");
+	struct stat status;
+	/* What this host has cached of a device may be older than what another wrote. */
+	bool is_device = stat(from, &status) == 0 && S_ISBLK(status.st_mode);
+
+	return vrms_errand_spawn(errand,
+				 VRMS_ARGV("qemu-img", "convert",
+					   isatty(STDOUT_FILENO) ? "-p" : "-q", "-T",
+					   is_device ? "none" : "writeback", "-t", "writeback",
+					   "-f", format, "-O", format, from, path));
+}
+
+int vrms_disks_make(struct vrms_errand *errand, json_t *plan, const struct vrms_machine *original)
+{
+	bool is_by_point =
+	    original != NULL && !vrms_machine_is(original, "stopped") && json_object_size(plan) > 0;
+	json_auto_t *targets = json_object();
+	json_t *how, *point = NULL;
+	const char *path;
+	int rc =
+	    is_by_point ? vrms_backups_take(errand, original, "for a clone", false, &point) : 0;
+
+	json_object_foreach(plan, path, how)
+	{
+		rc = rc ?: claim(errand, path);
+		rc = rc < 0 || is_by_point ? rc : fill(errand, path, how);
+		json_object_set_new(targets, vrms_field_text(how, "part"), json_string(path));
+	}
+	return rc < 0 || !is_by_point
+		   ? rc
+		   : vrms_backups_restore(errand, original,
+					  vrms_backups_name(errand, original->name, point),
+					  targets);
+}
+
+/* ---- who uses what */
+
+/* The same for all names of one file or device. */
+static const char *identity_of(struct vrms_errand *errand, const char *path)
+{
+	struct stat status;
+
+	if (stat(path, &status) < 0) {
+		return path;
+	}
+	return S_ISBLK(status.st_mode)
+		   ? vrms_errand_text(errand, "%jx", (uintmax_t)status.st_rdev)
+		   : vrms_errand_text(errand, "%jx %jx", (uintmax_t)status.st_dev,
+				      (uintmax_t)status.st_ino);
+}
+
+/* A definition seldom names the images below a disk.  Bytes 8 to 15 of a qcow2 image are zero when
+ * it has none (QEMU's docs/interop/qcow2.txt), which spares most runs of qemu-img. */
+static void note_chain(struct vrms_errand *errand, const char *path, json_t *user, json_t *users)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("qemu-img", "info", "-U", "-f",
+							       "qcow2", "--backing-chain",
+							       "--output=json", path),
+					     .timeout_ms = INFO_MS};
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	uint64_t offset = 0;
+
+	if (fd < 0 || pread(fd, &offset, sizeof(offset), 8) < 0 || offset == 0) {
+		return;
+	}
+	json_auto_t *chain =
+	    vrms_child_run(&spec, &result, NULL) < 0 ? NULL : json_loads(result.output, 0, NULL);
+
+	if (chain == NULL) {
+		json_object_set(users, "", user);
+	}
+	for (size_t i = 0; i < json_array_size(chain); i++) {
+		json_object_set(users,
+				identity_of(errand,
+					    vrms_field_text(json_array_get(chain, i), "filename")),
+				user);
+	}
+}
+
+static void note_disks(struct vrms_errand *errand, const char *vm, json_t *disks, json_t *users)
+{
+	json_auto_t *user = json_string(vm);
+	const char *path;
+	json_t *format;
+
+	if (disks == NULL) {
+		json_object_set(users, "", user);
+	}
+	json_object_foreach(disks, path, format)
+	{
+		if (path[0] != '\0') {
+			json_object_set(users, identity_of(errand, path), user);
+		}
+		if (strcmp(json_string_value(format) ?: "", "qcow2") == 0) {
+			note_chain(errand, path, user, users);
+		}
+	}
+}
+
+/* {identity: VM} of all VMs but one, as defined and as they run; "": one whose disks are unknown.
+ */
+static json_t *list_users(struct vrms_errand *errand, const char *but)
+{
+	json_t *users = vrms_errand_keep(errand, json_object()), *answer, *row;
+	const char *host;
+	size_t i;
+
+	vrms_machines_ask_hosts(errand);
+	for (const struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+		if (at->id != NULL && strcmp(at->name, but) != 0) {
+			note_disks(errand, at->name, at->disks, users);
+		}
+	}
+	json_object_foreach(errand->domains, host, answer)
+	{
+		json_array_foreach(json_object_get(answer, "domains"), i, row)
+		{
+			if (strcmp(vrms_field_text(row, "name"), but) != 0) {
+				note_disks(errand, vrms_field_text(row, "name"),
+					   json_object_get(row, "disks"), users);
+			}
+		}
+	}
+	return users;
+}
+
+int vrms_disks_check_unused(struct vrms_errand *errand, const struct vrms_blueprint *blueprint)
+{
+	const json_t *users = list_users(errand, blueprint->domain->name);
+
+	for (size_t i = 0; i < blueprint->domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &blueprint->domain->drives[i];
+		const char *user = vrms_field_text(users, identity_of(errand, drive->path));
+
+		if (drive->path[0] != '\0' && user[0] != '\0' &&
+		    vrms_blueprint_owns(blueprint, drive)) {
+			return vrms_error_set(
+			    errand->error, -EBUSY,
+			    "the disk %s is used by %s; one that both may write needs <shareable/>",
+			    drive->path, user);
+		}
+	}
+	return 0;
+}
+
+static void sort_out(struct vrms_errand *errand, const json_t *users, const char *path,
+		     json_t *paths)
+{
+	const char *user = vrms_field_text(users, identity_of(errand, path));
+	struct stat status;
+
+	if (path[0] != '/' || lstat(path, &status) < 0 || !S_ISREG(status.st_mode)) {
+		vrms_errand_say(errand, "notes", "%s stays: it is no plain file of this host",
+				path);
+	} else if (user[0] != '\0') {
+		vrms_errand_say(errand, "notes", "%s stays: %s uses it", path, user);
+	} else {
+		json_array_append_new(paths, json_string(path));
+	}
+}
+
+int vrms_disks_plan_deletion(struct vrms_errand *errand, const struct vrms_blueprint *blueprint,
+			     json_t *paths)
+{
+	const struct vrms_domain_xml *domain = blueprint->domain;
+	const json_t *users = list_users(errand, domain->name);
+	const char *unknown = json_string_value(json_object_get(users, ""))
+				  ?: json_object_iter_key(json_object_iter(errand->silent));
+
+	if (unknown != NULL) {
+		return vrms_error_set(
+		    errand->error, -EAGAIN,
+		    "no disk is deleted while it is not known which disks %s uses", unknown);
+	}
+	for (size_t i = 0; i < domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &domain->drives[i];
+
+		if (vrms_blueprint_owns(blueprint, drive)) {
+			sort_out(errand, users,
+				 drive->path[0] != '\0' ? drive->path : drive->target, paths);
+		} else if (drive->has_source) {
+			vrms_errand_say(errand, "notes", "%s stays: it is read-only or shareable",
+					drive->path);
+		}
+	}
+	if (domain->nvram[0] != '\0') {
+		sort_out(errand, users, domain->nvram, paths);
+	}
+	return 0;
+}
+
+int vrms_disks_delete(struct vrms_errand *errand, const json_t *paths)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < json_array_size(paths); i++) {
+		rc = delete_file(errand, json_string_value(json_array_get(paths, i)), NULL);
+	}
+	return rc;
+}

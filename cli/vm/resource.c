@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/resource.h"
+
+#include "agents/vm/vm_params.h"
+#include "agents/vm/vm_table.h"
+#include "cli/vm/backups.h"
+#include "cli/vm/hosts.h"
+#include "pacemaker/cib_edit.h"
+
+/* Above every rank of a fail-over list (placement/cib_write.h), below the usual stickiness. */
+#define PREFER_SCORE "90"
+#define STICKINESS   "1000" /* as "vrms plan --apply" sets it */
+
+enum { PROBE_MS = 5000, MIGRATE_S_MIN = 120, MIGRATE_MIB_PER_S = 100 };
+
+static int check_param(struct vrms_errand *errand, const char *pair)
+{
+	struct vrms_vm_config config = {0};
+	size_t count;
+	const struct vrms_param *all = vrms_vm_params(&count);
+	const char *end = strchrnul(pair, '=');
+	const struct vrms_param *param =
+	    vrms_param_find(all, count, NULL,
+			    vrms_errand_text(errand, "%.*s", (int)(end - pair), pair));
+
+	if (*end == '\0' || param == NULL || param->required) {
+		return vrms_error_set(errand->error, -EINVAL,
+				      "--param: '%s' is not NAME=VALUE with a parameter of "
+				      "ocf_vrms_VirtualMachine(7) other than config",
+				      pair);
+	}
+	int rc = vrms_param_read(param, end + 1, &config, errand->error);
+
+	return rc < 0 ? vrms_error_wrap(errand->error, rc, "--param %s", param->name) : 0;
+}
+
+static int find_partners(struct vrms_errand *errand, struct vrms_texts *names)
+{
+	for (size_t i = 0; i < names->count; i++) {
+		struct vrms_machine *partner = NULL;
+		int rc = vrms_machine_find(errand, names->rows[i], &partner);
+
+		if (rc < 0 || partner->id == NULL || partner->is_chosen) {
+			return rc
+				   ?: vrms_error_set(errand->error, -EINVAL,
+						     "--apart, --together: %s is no other resource "
+						     "of the cluster",
+						     partner->name);
+		}
+		names->rows[i] = partner->id;
+	}
+	return 0;
+}
+
+static int find_nodes(struct vrms_errand *errand, const char **list)
+{
+	const char *found = "", *at = *list, *node = NULL;
+
+	do {
+		int rc =
+		    vrms_hosts_find(errand,
+				    vrms_errand_text(errand, "%.*s", (int)strcspn(at, ","), at),
+				    &node);
+
+		if (rc < 0) {
+			return rc;
+		}
+		found = vrms_errand_text(errand, "%s,%s", found, node);
+		at = strchrnul(at, ',');
+	} while (*at++ != '\0');
+	*list = found + 1;
+	return 0;
+}
+
+int vrms_resource_check_options(struct vrms_errand *errand, bool is_resource)
+{
+	struct vrms_errand_options *options = &errand->options;
+	int rc = 0;
+
+	if (!is_resource &&
+	    (options->priority >= 0 || options->stop_timeout_ms > 0 || options->prefer != NULL ||
+	     options->only != NULL || options->config_folder != NULL ||
+	     options->apart.count + options->together.count + options->params.count > 0)) {
+		return vrms_error_set(
+		    errand->error, -EINVAL,
+		    "--priority, --prefer, --only, --apart, --together, --stop-timeout, --param "
+		    "and --config-folder are for resources of a cluster");
+	}
+	for (size_t i = 0; rc == 0 && i < options->params.count; i++) {
+		rc = check_param(errand, options->params.rows[i]);
+	}
+	if (rc == 0 && options->prefer != NULL && options->prefer[0] != '\0') {
+		rc = vrms_hosts_find(errand, options->prefer, &options->prefer);
+	}
+	rc = rc < 0 || options->only == NULL ? rc : find_nodes(errand, &options->only);
+	rc = rc ?: find_partners(errand, &options->apart);
+	return rc ?: find_partners(errand, &options->together);
+}
+
+static const char *find_peer(struct vrms_errand *errand)
+{
+	for (int i = 0; i < vrms_cib_node_count(errand->cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(errand->cib, i);
+
+		if (node->is_online && node->kind == VRMS_CIB_NODE_MEMBER &&
+		    strcmp(node->name, vrms_hosts_here(errand)) != 0) {
+			return node->name;
+		}
+	}
+	return NULL;
+}
+
+void vrms_resource_choose_params(struct vrms_errand *errand, struct vrms_machine *machine)
+{
+	const char *peer = find_peer(errand), *uri = NULL;
+
+	machine->params = vrms_hosts_usual_params(errand);
+	if (peer == NULL || json_object_get(machine->params, "migration_transport") != NULL ||
+	    json_object_get(machine->params, "remoteuri") != NULL) {
+		return;
+	}
+	for (const char *const *way = VRMS_ARGV("tls", "tcp", "ssh"); *way != NULL; way++) {
+		json_object_set_new(machine->params, "migration_transport", json_string(*way));
+		/* no_tty: ssh asks for no password, as it cannot for the agent. */
+		if (vrms_hosts_uri(errand, machine, peer, &uri) == 0 &&
+		    vrms_hosts_ask(errand, NULL, NULL,
+				   json_pack("{ss ss+ si}", "verb", "connect", "uri", uri,
+					     strchr(uri, '?') != NULL ? "&no_tty=1" : "?no_tty=1",
+					     "timeout_ms", PROBE_MS),
+				   NULL) == 0) {
+			return;
+		}
+	}
+	json_object_del(machine->params, "migration_transport");
+	vrms_errand_say(errand, "notes",
+			"the libvirt of %s answers by none of tls, tcp and ssh: %s can fail over, "
+			"but not migrate",
+			peer, machine->name);
+}
+
+static int note_name(void *names, const char *name, const char *value, int line)
+{
+	(void)value;
+	(void)line;
+	return json_object_set_new(names, name, json_true());
+}
+
+/* Only sizes that hosts declare: where Pacemaker counts, a host has none of any other. */
+static void add_sizes(struct vrms_errand *errand, const struct vrms_machine *machine,
+		      const struct vrms_blueprint *blueprint, struct vrms_deltas *deltas)
+{
+	json_auto_t *names = json_object();
+	int resource = vrms_machine_resource(errand, machine);
+	int rc =
+	    resource < 0 ? 0 : vrms_cib_resource_sizes(errand->cib, resource, note_name, names);
+
+	for (int node = 0; rc == 0 && node < vrms_cib_node_count(errand->cib); node++) {
+		rc = vrms_cib_node_sizes(errand->cib, node, note_name, names);
+	}
+	if (json_object_size(names) == 0 &&
+	    strcmp(vrms_cib_property(errand->cib, "placement-strategy") ?: "default", "default") ==
+		0) {
+		json_object_update_new(names, json_pack("{sb sb}", "cpu", true, "hv_memory", true));
+	}
+	for (const char *const *name = VRMS_ARGV("cpu", "hv_memory", "host_memory", "memory");
+	     *name != NULL; name++) {
+		if (json_object_get(names, *name) != NULL) {
+			VRMS_DELTA(deltas, SIZE, machine->id, *name,
+				   vrms_errand_text(errand, "%lld",
+						    strcmp(*name, "cpu") == 0
+							? (long long)blueprint->cpu_count
+							: (long long)blueprint->memory_mib));
+		}
+	}
+}
+
+static const char *seconds(struct vrms_errand *errand, int64_t ms)
+{
+	return vrms_errand_text(errand, "%llds", (long long)(ms + 999) / 1000);
+}
+
+static int64_t migration_ms(const struct vrms_blueprint *blueprint)
+{
+	int64_t s = (int64_t)blueprint->memory_mib / MIGRATE_MIB_PER_S;
+
+	return (s > MIGRATE_S_MIN ? s : MIGRATE_S_MIN) * 1000;
+}
+
+static void add_wishes(struct vrms_errand *errand, const struct vrms_machine *machine,
+		       const struct vrms_blueprint *resized, struct vrms_deltas *deltas)
+{
+	const struct vrms_errand_options *options = &errand->options;
+	const char *id = machine->id;
+
+	if (options->priority >= 0) {
+		VRMS_DELTA(deltas, META, id, "priority",
+			   vrms_errand_text(errand, "%lld", (long long)options->priority));
+	}
+	if (options->backup != NULL) {
+		VRMS_DELTA(deltas, META, id, VRMS_BACKUPS_META, options->backup);
+	}
+	if (resized != NULL) {
+		add_sizes(errand, machine, resized, deltas);
+	}
+	if (options->prefer != NULL && options->prefer[0] != '\0') {
+		VRMS_DELTA(deltas, PREFER, id, options->prefer, PREFER_SCORE);
+	}
+	if (options->only != NULL) {
+		VRMS_DELTA(deltas, ONLY, id, options->only);
+	}
+	for (size_t i = 0; i < options->apart.count; i++) {
+		VRMS_DELTA(deltas, WITH, id, options->apart.rows[i], "-INFINITY");
+	}
+	for (size_t i = 0; i < options->together.count; i++) {
+		VRMS_DELTA(deltas, WITH, id, options->together.rows[i], "INFINITY");
+	}
+}
+
+void vrms_resource_create(struct vrms_errand *errand, const struct vrms_machine *machine,
+			  const struct vrms_blueprint *blueprint, bool starts,
+			  struct vrms_deltas *deltas)
+{
+	const char *id = machine->id, *name;
+	json_t *value;
+
+	/* The agent would write all three sizes, also those that no host declares. */
+	json_object_update_missing_new(machine->params,
+				       json_pack("{ss ss ss}", "autoset_utilization_cpu", "false",
+						 "autoset_utilization_hv_memory", "false",
+						 "autoset_utilization_host_memory", "false"));
+	VRMS_DELTA(deltas, CREATE, id);
+	VRMS_DELTA(deltas, PARAM, id, "config", machine->config);
+	json_object_foreach(machine->params, name, value)
+	{
+		VRMS_DELTA(deltas, PARAM, id, name, json_string_value(value));
+	}
+	/* Pacemaker's own 20 s would fence a host for a slow guest. */
+	VRMS_DELTA(deltas, TIMEOUT, id, "start", "90s");
+	VRMS_DELTA(deltas, TIMEOUT, id, "stop",
+		   errand->options.stop_timeout_ms > 0
+		       ? seconds(errand, errand->options.stop_timeout_ms)
+		       : "90s");
+	VRMS_DELTA(deltas, TIMEOUT, id, "monitor", "30s");
+	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_to", seconds(errand, migration_ms(blueprint)));
+	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_from", "60s");
+	VRMS_DELTA(deltas, META, id, "allow-migrate", "true");
+	VRMS_DELTA(deltas, META, id, "target-role", starts ? "Started" : "Stopped");
+	if (vrms_cib_edit_find_pair((xmlNode *)vrms_cib_section(errand->cib, "rsc_defaults"),
+				    "meta_attributes", "resource-stickiness") == NULL) {
+		VRMS_DELTA(deltas, META, id, "resource-stickiness", STICKINESS);
+	}
+	add_wishes(errand, machine, blueprint, deltas);
+	if (!vrms_cib_is_true(vrms_cib_property(errand->cib, "symmetric-cluster"), true)) {
+		VRMS_DELTA(deltas, PREFER, id, NULL, "0");
+	}
+}
+
+void vrms_resource_change(struct vrms_errand *errand, const struct vrms_machine *machine,
+			  const struct vrms_blueprint *resized, struct vrms_deltas *deltas)
+{
+	for (size_t i = 0; i < errand->options.params.count; i++) {
+		const char *pair = errand->options.params.rows[i], *end = strchrnul(pair, '=');
+
+		VRMS_DELTA(deltas, PARAM, machine->id,
+			   vrms_errand_text(errand, "%.*s", (int)(end - pair), pair), end + 1);
+	}
+	if (errand->options.stop_timeout_ms > 0) {
+		VRMS_DELTA(deltas, TIMEOUT, machine->id, "stop",
+			   seconds(errand, errand->options.stop_timeout_ms));
+	}
+	if (resized != NULL &&
+	    migration_ms(resized) > vrms_machine_timeout_ms(errand, machine, "migrate_to")) {
+		VRMS_DELTA(deltas, TIMEOUT, machine->id, "migrate_to",
+			   seconds(errand, migration_ms(resized)));
+	}
+	if (errand->options.prefer != NULL &&
+	    vrms_delta_find(errand->cib, VRMS_DELTA_PREFER_PREFIX, machine->id) != NULL) {
+		VRMS_DELTA(deltas, UNPREFER, machine->id);
+	}
+	add_wishes(errand, machine, resized, deltas);
+}

@@ -1,0 +1,105 @@
+#!/bin/sh
+# vrms vm with libvirt's test driver, alone and in a "running" cluster: the CIB is a file, patched by
+# the real cibadmin, and after each patch Pacemaker's real scheduler does what it asks for.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+. "${srcdir:-.}/tests/cli/lib.sh"
+
+needs "crm_diff crm_simulate cibadmin qemu-img" "pacemaker-cli-utils qemu-utils"
+vrms=$PWD/vrms
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+exec </dev/null
+export CIB_shadow_dir="$work" VRMS_CIB="$work/left.xml" LIBVIRT_DEFAULT_URI="test://$work/node.xml"
+export TMPDIR="$work" LC_ALL=C.UTF-8
+
+mkdir bin vm
+cat >bin/cibadmin <<END
+#!/bin/sh
+[ "\$1" = --patch ] || exec cat cib.xml
+[ ! -e refuse ] || exit 1
+CIB_file=cib.xml $(command -v cibadmin) --patch --xml-pipe && crm_simulate -x cib.xml -X >/dev/null
+END
+printf '#!/bin/sh\necho S_IDLE\n' >bin/crmadmin
+printf '#!/bin/sh\necho n1\n' >bin/crm_node
+printf '#!/bin/sh\nexit 1\n' >bin/attrd_updater
+chmod +x bin/*
+PATH="$work/bin:$PATH"
+
+vm() { "$vrms" vm "$@"; }
+domain() { # NAME [DEVICES]
+	echo "<domain type='test'><name>$1</name><memory unit='MiB'>20</memory>
+		<os><type arch='i686'>hvm</type></os><devices>${2:-}</devices></domain>"
+}
+disk() { echo "<disk type='file'><driver type='qcow2'/><source file='$work/$1'/><target dev='vda'/></disk>"; }
+pair() { echo "<$1 id='$2'><nvpair id='$2-1' name='$3' value='$4'/></$1>"; }
+resource() { # ID NAME [DEVICES]
+	domain "$2" "${3:-}" >"vm/$1.xml"
+	echo "<primitive id='$1' class='ocf' provider='vrms' type='VirtualMachine'>"
+	pair instance_attributes "$1-c" config "$work/vm/$1.xml"
+	pair instance_attributes "$1-r" remoteuri "$LIBVIRT_DEFAULT_URI" # no other host is ever called
+	pair meta_attributes "$1-m" allow-migrate true
+	pair utilization "$1-u" hv_memory 20
+	echo "</primitive>"
+}
+unchanged() { cmp cib.xml before.xml || fail "the CIB was changed"; }
+
+WEB='-web 网'
+echo "<node>$(domain loose)$(domain "$WEB")</node>" >node.xml
+
+# ---- libvirt alone
+expect 0 "not protected" "$WEB" -- vm list
+expect 0 "loose: stopped on" "(libvirt" -- vm stop loose
+expect 1 "did you mean 'loose'?" -- vm pause lose
+expect 1 "would stop 2 VMs; --yes" -- vm stop '*'
+expect 1 "vrms vm stop --force" "vrms vm remove" -- vm destroy loose
+
+qemu-img create -q -f qcow2 base.qcow2 1M
+qemu-img create -q -f qcow2 -b base.qcow2 -F qcow2 top.qcow2
+cat >left.xml <<END
+<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="7" num_updates="3" have-quorum="1" dc-uuid="1">
+<configuration><crm_config>$(pair cluster_property_set p stonith-enabled false)
+$(pair cluster_property_set q placement-strategy utilization)</crm_config><nodes>
+<node id="1" uname="n1">$(pair utilization u1 hv_memory 70)</node>
+<node id="2" uname="n2">$(pair utilization u2 hv_memory 70)</node></nodes>
+<resources>$(resource web "$WEB" "$(disk top.qcow2)")$(resource db web "$(disk base.qcow2)")</resources>
+<constraints><rsc_order id="db-first" first="db" then="web"/>
+<rsc_location id="home" rsc="web" node="n1" score="1"/></constraints>
+<rsc_defaults>$(pair meta_attributes d resource-stickiness 100)</rsc_defaults></configuration><status/></cib>
+END
+expect 1 "may run elsewhere" -- vm start -- "$WEB"
+
+# ---- a cluster: what is refused changes nothing
+crm_simulate -x left.xml -u n1 -u n2 -S -O cib.xml >/dev/null
+cp cib.xml before.xml
+domain "新 vm" >new.xml
+add() { vm add new.xml --config-folder vm "$@"; }
+expect 1 "resource 'web' or" "resource 'db'" -- vm stop web
+expect 1 "$WEB would stop" "--yes" -- vm stop db
+expect 0 "pcs resource meta web target-role=Stopped" -- vm stop --dry-run=pcs -- "$WEB"
+expect 1 "n1: no bridge nowhere0" -- add --net nowhere0
+expect 1 "is used by $WEB" -- add --disk top.qcow2
+expect 1 "no room: it needs 80 of hv_memory" -- add --memory 80M
+expect 1 "survive the loss of one host" -- add --memory 40M
+expect 1 "have to stay" -- env VISUAL="sed -i s/web/other/" "$vrms" vm edit db
+expect 1 "type the VM's name" -- vm remove --delete-disks --yes -- "$WEB"
+expect 0 "$WEB" n2 -- "$vrms" --complete vm migrate db ""
+touch refuse
+expect 1 "cibadmin --patch" -- add --no-start --disk new.qcow2,size=1M
+rm refuse
+if [ -e new.qcow2 ] || [ -e "vm/新 vm.xml" ]; then
+	fail "an add that failed was not undone"
+fi
+unchanged
+
+# ---- and what is done
+expect 0 '"through": "Pacemaker"' '"state": "stopped"' -- vm stop --yes --json db
+expect 2 "it waits for db" -- vm start -- "$WEB"
+expect 0 "told to stop" -- vm show db
+expect 0 -- vm clone --config-folder vm --no-start db "a <copy>"
+qemu-img compare -q base.qcow2 "a <copy>-vda.qcow2"
+expect 0 "base.qcow2 stays: $WEB uses it" -- vm remove --delete-disks --trash trash db
+[ -e base.qcow2 ] || fail "a backing file was deleted"
+grep -q base.qcow2 trash/web.removed-*.xml
+[ "$failures" = 0 ]

@@ -1,0 +1,193 @@
+#!/bin/bash
+# An admin's day with "vrms vm" on three nodes, typed at a terminal, with names that hold blanks,
+# Chinese and leading dashes.  What is true is read from the guests' disks and QEMU's processes.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+WEB='-web 服务器' DB="--db's 数据库" COPY='-副本 2'
+OUT=$DIR/typed
+
+# typed STATUS WORD...: "vrms vm WORD..." at a terminal of node $ASK; keys come from $KEYS.
+typed() {
+	local status=$1 got=0 line
+	shift
+	line="vrms vm$(printf ' %q' "$@")"
+	say "$ASK\$ $line"
+	: >"$OUT"
+	"${KEYS:-:}" | in_node "$ASK" env LC_ALL=C.UTF-8 SHELL=/bin/bash \
+		timeout 150 script -qefc "exec $line" /dev/null >"$OUT" || got=$?
+	sed 's/\r$//; s/.*\r//; s/\x1b\[[?0-9]*[a-zA-Z]//g; s/^/#   /' "$OUT"
+	same "exit status" "$status" "$got"
+}
+said() { grep -qF -- "$1" "$OUT" || fail "it did not say \"$1\""; }
+host_of() { # NAME: the nodes on which its QEMU is
+	local node
+	for node in node1 node2 node3; do
+		vm_absent_from "$1" "$node" 2>/dev/null || echo "$node"
+	done
+}
+configuration() { in_node node1 cibadmin --query --scope configuration; }
+nothing_stays() { ! configuration | grep -E 'vrms-(move|hold|off)-' || fail "left in the CIB"; }
+settle() { in_node node1 crm_resource --wait --timeout 60s; }
+
+set_up() {
+	local node
+	for node in node1 node2 node3; do
+		wait_until 60 "vrmsd of $node answers" in_node "$node" vrms tune status
+		in_node "$node" sh -c 'echo "repository = /srv/backup" >/etc/vrms/backup.conf'
+	done
+	in_node node1 vrms backup init --repository /srv/backup
+	loose_vm web
+	sed -i "s|<name>web<|<name>$WEB<|" "$SAN/vm/web.xml"
+	typed 0 add /srv/vm/web.xml --prefer node2 --stop-timeout 20s
+	said "crm configure primitive"
+	same "its host" node2 "$(host_of "$WEB")"
+	in_node node3 grep -q guest_agent "/etc/vrms/vm/$WEB.xml"
+	wait_until 60 "the guest counts" booted_beyond web 0
+}
+
+from_options() {
+	local node words=(add --memory 32M --virt-type qemu --net br7 --disk "/srv/disk/$DB.qcow2,size=8M")
+	for node in node1 node2; do
+		in_node "$node" ip link add br7 type bridge
+	done
+	typed 1 "${words[@]}" -- "$DB"
+	said "node3: no bridge br7"
+	[ ! -e "$SAN/disk/$DB.qcow2" ]
+	typed 0 "${words[@]}" --only node1,node2 -- "$DB"
+	typed 1 migrate -- "$DB" node3
+	said "bans it"
+	typed 0 edit --memory 48M --priority 5 -- "$DB"
+	typed 0 show -- "$DB"
+	said "from its next start 48 MiB"
+	node=$(host_of "$DB")
+	ASK=node3 typed 0 restart --force -- "$DB"
+	same "its host" "$node" "$(host_of "$DB")"
+	contains "its memory" "$(in_node "$node" virsh dominfo --domain "$DB")" "49152 KiB"
+	typed 0 console --vnc -- "$DB"
+	KEYS=move_and_leave ASK=node3 typed 0 console -- "$DB"
+	said "has moved to"
+	typed 0 remove --force -- "$DB"
+	[ -e "$SAN/disk/$DB.qcow2" ]
+	nothing_stays
+}
+has_connected() { [ "$(grep -c 'Escape character' "$OUT")" = "$1" ]; }
+move_and_leave() {
+	wait_until 30 "the console is open" has_connected 1 >&2
+	in_node node1 vrms vm migrate -- "$DB" >&2
+	wait_until 30 "and follows" has_connected 2 >&2
+	sleep 1
+	printf '\035'
+}
+
+failed_add() {
+	local before
+	before=$(configuration)
+	loose_vm bad
+	sed -i 's|</devices>|<sound model="none"/>&|' "$SAN/vm/bad.xml"
+	typed 1 add /srv/vm/bad.xml --disk /srv/disk/more.qcow2,size=1M
+	said "sound"
+	same "the configuration" "$before" "$(configuration)"
+	[ ! -e "$SAN/disk/more.qcow2" ]
+	in_node node2 test ! -e /etc/vrms/vm/bad.xml
+}
+
+interrupt() {
+	wait_until 60 "figures are shown" grep -q 'MiB left' "$OUT" >&2
+	printf '\003'
+}
+migrates() {
+	local pid starts
+	starts=$(boots web)
+	typed 0 migrate -- "$WEB" node3
+	same "its host" node3 "$(host_of "$WEB")"
+	pid=$(qemu_pid "$WEB" node3)
+	# So slow a network that the migration does not end.
+	in_node node3 virsh migrate-setspeed --domain "$WEB" 1
+	in_node node3 nft 'add table inet slow; add chain inet slow out { type filter hook output priority 0; };
+		add rule inet slow out tcp dport 49152-49215 limit rate over 10 kbytes/second drop'
+	KEYS=interrupt typed 1 migrate -- "$WEB"
+	in_node node3 nft delete table inet slow
+	said "stays on node3"
+	settle
+	same "its host" node3 "$(host_of "$WEB")"
+	same "its QEMU" "$pid" "$(qemu_pid "$WEB" node3)"
+	same "its boots" "$starts" "$(boots web)"
+	nothing_stays
+}
+
+pauses() {
+	local node
+	node=$(host_of "$WEB")
+	typed 0 pause -- "$WEB"
+	same "its state" paused "$(in_node "$node" virsh -q domstate --domain "$WEB")"
+	typed 0 list
+	typed 0 resume -- "$WEB"
+	wait_until 30 "the guest counts" counts web "$(ticks web)"
+	typed 0 log -- "$WEB"
+	said "starting up libvirt"
+}
+
+reverts() {
+	local starts
+	typed 0 snapshot -- "$WEB" "-before 升级"
+	starts=$(boots web)
+	dd if=/dev/zero of="$SAN/disk/web.raw" bs=512 count=1 conv=notrunc status=none # boots no more
+	typed 0 revert --force -- "$WEB" "-before 升级"
+	wait_until 60 "the guest boots again" booted_beyond web "$starts"
+	typed 0 snapshots -- "$WEB"
+	said "before-revert-"
+}
+
+say_yes() { echo yes; }
+say_name() { echo "$COPY"; }
+clones() {
+	typed 0 clone --running -- "$WEB" "$COPY"
+	wait_until 60 "the clone counts on its own disk" booted_beyond "$COPY-vda" "$(boots web)"
+	KEYS=say_yes typed 1 remove --delete-disks --yes -- "$COPY"
+	KEYS=say_name typed 0 remove --delete-disks --force -- "$COPY"
+	[ ! -e "$SAN/disk/$COPY-vda.raw" ]
+	in_node node2 test ! -e "/etc/vrms/vm/$COPY.xml"
+	same "its host" "" "$(host_of "$COPY")"
+}
+
+imports() {
+	local pid
+	loose_vm old
+	in_node node2 virsh -q define /srv/vm/old.xml
+	typed 0 start old
+	said "(libvirt"
+	pid=$(qemu_pid old node2)
+	ASK=node2 typed 0 import old
+	settle
+	same "its host" node2 "$(host_of old)"
+	same "its QEMU" "$pid" "$(qemu_pid old node2)"
+	nothing_stays
+	wait_until 60 "the guest counts" booted_beyond old 0
+	typed 0 stop --force --for 12s old
+	wait_until 60 "it starts by itself" booted_beyond old 1
+	typed 0 remove --force old
+}
+
+fails_over() {
+	local node starts
+	node=$(host_of "$WEB") starts=$(boots web)
+	ASK=$(node_of_others "$node")
+	lab power off "$node"
+	wait_until 120 "it boots elsewhere" booted_beyond web "$starts"
+	in_node "$ASK" vrms failovers | sed 's/^/#   /'
+	typed 0 show -- "$WEB"
+}
+
+lab_up --nodes 3 --vrmsd
+run_case set_up "add from an XML: every host has the definition"
+run_case migrates "migrate; Ctrl-C leaves the same QEMU where it was"
+run_case pauses "pause, resume and log, from another host"
+run_case reverts "snapshot, break the guest, revert"
+run_case clones "clone while it runs; disks go only by the name"
+run_case imports "import while it runs; stop for a time"
+run_case failed_add "a VM that starts nowhere is taken back"
+run_case from_options "add from options, edit, restart, a console that follows"
+run_case fails_over "its host loses power"
+finish
