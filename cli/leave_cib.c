@@ -190,6 +190,11 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *said, struct vrms_err
 		fputs("remove the constraints of unfinished moves\n", said);
 		edit->changed = true;
 	}
+	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"), "vrms-doctor") >
+	    0) {
+		fputs("remove the doctor's mutes\n", said);
+		edit->changed = true;
+	}
 	drop_type(edit, "NodeHealth", said); /* its stop takes the hosts' colours back */
 	drop_attributes(edit, said);
 	return 0;

@@ -22,7 +22,7 @@ static const char *read_all(const char *text)
 
 	buffer[0] = '\0';
 	if (form < 0) {
-		snprintf(buffer, sizeof(buffer), "%d %s", form, error.text);
+		snprintf(buffer, sizeof(buffer), "%d %.400s", form, error.text);
 		return buffer;
 	}
 	while ((rc = vrms_table_next(table, &error)) != 0) {
