@@ -85,6 +85,9 @@ static int name_machine(struct vrms_errand *errand, struct birth *birth)
 	} else {
 		machine.host = vrms_hosts_here(errand);
 	}
+	if (errand->options.backup == NULL && !vrms_backups_has_policy(errand, machine.name)) {
+		errand->options.backup = "daily";
+	}
 	int rc = vrms_resource_check_options(errand, machine.id != NULL);
 
 	birth->machine = vrms_machine_add(errand, &machine);
@@ -96,7 +99,6 @@ static int check_all(struct vrms_errand *errand, struct birth *birth)
 	struct vrms_blueprint *blueprint = &birth->blueprint;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 
-	errand->options.backup = errand->options.backup ?: "daily";
 	vrms_blueprint_identify(blueprint);
 	int rc = vrms_blueprint_seal(blueprint, errand->error)
 		     ?: check_name(errand, blueprint->domain->name);
@@ -135,12 +137,12 @@ static void conclude(struct vrms_errand *errand, const struct birth *birth)
 	const struct vrms_machine *machine = birth->machine;
 	const struct vrms_domain_xml *domain = birth->blueprint.domain;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = machine->id == NULL
+	int rc = machine->id == NULL && errand->options.backup != NULL
 		     ? vrms_backups_set_policy(errand, machine->name, errand->options.backup)
 		     : 0;
 
 	if (rc < 0 ||
-	    (strcmp(errand->options.backup, "no") != 0 && vrms_backups_check(errand) < 0)) {
+	    (strcmp(errand->options.backup ?: "no", "no") != 0 && vrms_backups_check(errand) < 0)) {
 		vrms_errand_say(errand, "notes", "--backup %s is not in force: %s",
 				errand->options.backup, errand->error->text);
 	}

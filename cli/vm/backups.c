@@ -252,6 +252,14 @@ int vrms_backups_restore(struct vrms_errand *errand, const struct vrms_machine *
 
 /* ---- policies outside a cluster */
 
+bool vrms_backups_has_policy(struct vrms_errand *errand, const char *vm)
+{
+	struct words words VRMS_CLEANUP(words_done) = {0};
+
+	return begin_here(errand, &words, "list") == 0 &&
+	       vrms_policies_find(words.policies, vm) != NULL;
+}
+
 static const char *section_of(struct vrms_errand *errand, const char *vm, const char *how_often)
 {
 	return vrms_errand_text(errand, "\n[vm \"%s\"] # by vrms vm\n%s = %s\n", vm,

@@ -36,6 +36,9 @@ VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_errand *errand,
 					 const struct vrms_machine *machine, const char *point,
 					 json_t *targets);
 
+/* Does this host's backup.conf have the VM backed up? */
+bool vrms_backups_has_policy(struct vrms_errand *errand, const char *vm);
+
 /* For a VM outside the cluster: puts a section into this host's backup.conf, in place of one that
  * was written here before.  how_often: a word of --backup; NULL: only takes it out. */
 VRMS_MUST_CHECK int vrms_backups_set_policy(struct vrms_errand *errand, const char *vm,

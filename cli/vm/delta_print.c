@@ -16,8 +16,9 @@ static const char *const lines[][2] = {
     [VRMS_DELTA_CREATE] = {"crm configure primitive %r ocf:vrms:VirtualMachine",
 			   "pcs resource create --no-default-ops %r ocf:vrms:VirtualMachine"},
     [VRMS_DELTA_PARAM] = {"crm resource param %r set %n %v", "pcs resource update %r %n=%v"},
-    [VRMS_DELTA_TIMEOUT] = {"crm configure set %r.%n.timeout %v",
-			    "pcs resource update %r op %n interval=%i timeout=%v"},
+    [VRMS_DELTA_TIMEOUT] =
+	{"crm configure set %r.%n.timeout %v # without that op: crm configure edit %r",
+	 "pcs resource update %r op %n interval=%i timeout=%v"},
     [VRMS_DELTA_META] = {"crm resource meta %r set %n %v", "pcs resource meta %r %n=%v"},
     [VRMS_DELTA_SIZE] = {"crm resource utilization %r set %n %v",
 			 "pcs resource utilization %r %n=%v"},

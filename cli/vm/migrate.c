@@ -80,6 +80,22 @@ static int check_departure(struct vrms_errand *errand, struct trip *trip)
 
 /* ---- can it arrive? */
 
+/* What libvirt holds against the processor on the very host where it runs proves nothing. */
+static void excuse_processor(json_t *problems, const json_t *at_home)
+{
+	for (size_t k = 0; k < json_array_size(at_home); k++) {
+		const json_t *known = json_array_get(at_home, k);
+
+		for (size_t i = json_array_size(problems); i-- > 0;) {
+			if (json_equal(json_array_get(problems, i), known) &&
+			    strncmp(json_string_value(known) ?: "", "processor ",
+				    strlen("processor ")) == 0) {
+				json_array_remove(problems, i);
+			}
+		}
+	}
+}
+
 static void check_host(struct vrms_errand *errand, struct trip *trip)
 {
 	const struct vrms_machine *machine = trip->machine;
@@ -93,6 +109,7 @@ static void check_host(struct vrms_errand *errand, struct trip *trip)
 				? vrms_cib_resource(errand->cib, resource)->parent >= 0
 				: has_option(errand, trip, "--copy-storage");
 
+	excuse_processor(json_object_get(fit, "problems"), json_object_get(trip->home, "problems"));
 	if (!brings_disks) {
 		vrms_hosts_judge_fit(trip->to, fit, trip->home, trip->problems);
 	}

@@ -9,11 +9,23 @@
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
+/* To vrms-backup a VM without points is an error; the whole list tells that from any other. */
 static int open_points(struct vrms_errand *errand, struct vrms_machine **ret_machine,
 		       json_t **ret_points)
 {
-	return vrms_machine_open(errand, ret_machine)
-		   ?: vrms_backups_query(errand, "list", (*ret_machine)->name, LIST_MS, ret_points);
+	int rc = vrms_machine_open(errand, ret_machine);
+
+	if (rc < 0 ||
+	    vrms_backups_query(errand, "list", (*ret_machine)->name, LIST_MS, ret_points) == 0) {
+		return rc;
+	}
+	rc = vrms_backups_query(errand, "list", NULL, LIST_MS, ret_points);
+	for (size_t i = json_array_size(*ret_points); i-- > 0;) {
+		if (!vrms_field_is(json_array_get(*ret_points, i), "vm", (*ret_machine)->name)) {
+			json_array_remove(*ret_points, i);
+		}
+	}
+	return rc;
 }
 
 /* The newest of that name, or "@3". */
@@ -42,14 +54,16 @@ static const char *name_by_time(struct vrms_errand *errand, const char *prefix)
 
 static void tell_raw_disks(struct vrms_errand *errand, const struct vrms_machine *machine)
 {
-	const char *path;
-	json_t *format;
+	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	int rc = vrms_machine_read(errand, machine, &blueprint);
 
-	json_object_foreach(machine->disks, path, format)
-	{
-		long long mib = strcmp(json_string_value(format) ?: "", "qcow2") == 0
-				    ? 0
-				    : vrms_disks_bytes(path) >> 20;
+	for (size_t i = 0; rc == 0 && i < blueprint.domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &blueprint.domain->drives[i];
+		const char *path = drive->path;
+		long long mib =
+		    drive->device == VRMS_DRIVE_REMOVABLE || strcmp(drive->format, "qcow2") == 0
+			? 0
+			: vrms_disks_bytes(path) >> 20;
 
 		if (mib > 0) {
 			vrms_errand_say(errand, "notes",

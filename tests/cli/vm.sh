@@ -25,7 +25,7 @@ printf '#!/bin/sh\necho S_IDLE\n' >bin/crmadmin
 printf '#!/bin/sh\necho n1\n' >bin/crm_node
 printf '#!/bin/sh\nexit 1\n' >bin/attrd_updater
 chmod +x bin/*
-PATH="$work/bin:$PATH"
+PATH="$work/bin:${vrms%/*}:$PATH"
 
 vm() { "$vrms" vm "$@"; }
 domain() { # NAME [DEVICES]
@@ -51,6 +51,8 @@ echo "<node>$(domain loose)$(domain "$WEB")</node>" >node.xml
 # ---- libvirt alone
 expect 0 "not protected" "$WEB" -- vm list
 expect 0 "loose: stopped on" "(libvirt" -- vm stop loose
+vrms-backup init --repository points >/dev/null
+expect 0 '"snapshots": []' -- vm snapshots --json --repository points loose
 expect 1 "did you mean 'loose'?" -- vm pause lose
 expect 1 "would stop 2 VMs; --yes" -- vm stop '*'
 expect 1 "vrms vm stop --force" "vrms vm remove" -- vm destroy loose
@@ -58,7 +60,7 @@ expect 1 "vrms vm stop --force" "vrms vm remove" -- vm destroy loose
 qemu-img create -q -f qcow2 base.qcow2 1M
 qemu-img create -q -f qcow2 -b base.qcow2 -F qcow2 top.qcow2
 cat >left.xml <<END
-<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="7" num_updates="3" have-quorum="1" dc-uuid="1">
+<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.7" admin_epoch="0" epoch="7" num_updates="3" have-quorum="1" dc-uuid="1">
 <configuration><crm_config>$(pair cluster_property_set p stonith-enabled false)
 $(pair cluster_property_set q placement-strategy utilization)</crm_config><nodes>
 <node id="1" uname="n1">$(pair utilization u1 hv_memory 70)</node>
@@ -88,7 +90,7 @@ expect 0 "$WEB" n2 -- "$vrms" --complete vm migrate db ""
 touch refuse
 expect 1 "cibadmin --patch" -- add --no-start --disk new.qcow2,size=1M
 rm refuse
-if [ -e new.qcow2 ] || [ -e "vm/新 vm.xml" ]; then
+if [ -e new.qcow2 ] || grep -q 新 vm/*; then
 	fail "an add that failed was not undone"
 fi
 unchanged
@@ -97,8 +99,9 @@ unchanged
 expect 0 '"through": "Pacemaker"' '"state": "stopped"' -- vm stop --yes --json db
 expect 2 "it waits for db" -- vm start -- "$WEB"
 expect 0 "told to stop" -- vm show db
-expect 0 -- vm clone --config-folder vm --no-start db "a <copy>"
-qemu-img compare -q base.qcow2 "a <copy>-vda.qcow2"
+expect 0 -- vm clone --config-folder vm --no-start db "a <副本>"
+expect 0 "a <副本>" -- "$vrms" --complete vm show a # its file is found by the path in the CIB
+qemu-img compare -q base.qcow2 "a <副本>-vda.qcow2"
 expect 0 "base.qcow2 stays: $WEB uses it" -- vm remove --delete-disks --trash trash db
 [ -e base.qcow2 ] || fail "a backing file was deleted"
 grep -q base.qcow2 trash/web.removed-*.xml
