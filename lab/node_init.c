@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -145,6 +146,31 @@ static int prepare_vrmsd(int index, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_child_check(&spec, error);
 }
 
+/* As systemd does for a unit of Type=notify: Pacemaker starts when vrmsd says that it may, which is
+ * when the node has the newest definitions of VMs.  A vrmsd that has ended holds nothing up. */
+static int start_vrmsd(const struct order *order, struct service *service, struct vrms_error *error)
+{
+	static const struct sockaddr_un address = {AF_UNIX, "/run/vrms-lab/notify"};
+	int fd VRMS_CLEANUP(vrms_closep) = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct pollfd told = {.fd = fd, .events = POLLIN};
+
+	if (fd < 0 || bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
+		return vrms_error_errno(error, -errno, "%s", address.sun_path);
+	}
+	setenv("NOTIFY_SOCKET", address.sun_path, 1);
+	int rc = start(order, service, error);
+
+	unsetenv("NOTIFY_SOCKET");
+	for (int waited_ms = 0; rc == 0 && waited_ms < SERVICE_TIMEOUT_MS;
+	     waited_ms += PROBE_POLL_MS) {
+		if (poll(&told, 1, PROBE_POLL_MS) > 0 ||
+		    waitpid(service->pid, NULL, WNOHANG) != 0) {
+			break;
+		}
+	}
+	return rc;
+}
+
 static int start_services(const struct order *order, struct vrms_error *error)
 {
 	bool with_libvirt = order->with_libvirt;
@@ -177,7 +203,7 @@ static int start_services(const struct order *order, struct vrms_error *error)
 	}
 	if (rc == 0 && order->with_vrmsd) {
 		rc = prepare_vrmsd(order->index, error);
-		rc = rc < 0 ? rc : start(order, &services[3], error);
+		rc = rc < 0 ? rc : start_vrmsd(order, &services[3], error);
 	}
 	return rc < 0 ? rc : start(order, &services[2], error);
 }
