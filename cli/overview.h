@@ -10,9 +10,9 @@
  *   resource      id; null: a VM outside the cluster, with one row for each host that has it
  *   domain, config, host, next_host (where it goes when its host dies)
  *   state         running, paused, starting, stopping, migrating, stopped (meant to be), down
- * (meant to run), lost (with its host, which is not fenced yet), failed protected, managed booleans
- *   since_s, memory_bytes, cpus   integers; seconds since 1970
- *   load, load_hour               processors that it keeps busy, now and over the last hour
+ * (meant to run), lost (with its host, which is not fenced yet), failed, unknown protected, managed
+ * booleans since_s, memory_bytes, cpus   integers; seconds since 1970 load, load_hour processors
+ * that it keeps busy, now and over the last hour
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -5,7 +5,7 @@
 #include "placement/draft.h"
 
 /* Thousandths of a processor.  VMs that use less count alike: their differences are noise. */
-enum { IDLE = 50 };
+enum { IDLE = 20 };
 
 static json_int_t mean_of(json_t *numbers)
 {

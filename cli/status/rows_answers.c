@@ -25,6 +25,11 @@ static void take_domains(struct vrms_overview *overview, const char *host, const
 		const json_t *load = json_object_get(json_object_get(answer, "load"), name);
 		json_t *vm = json_object_get(of_domain, name);
 
+		if (vrms_field_is(vm, "state", "unknown") &&
+		    vrms_field_is(domain, "state", "running")) {
+			vrms_field_copy(vm, domain, "state");
+			vrms_field_set_text(vm, "host", host);
+		}
 		if (vm == NULL) {
 			vm = json_pack("{s:s, s:n, s:s, s:s, s:s, s:b, s:b}", "name", name,
 				       "resource", "domain", name, "state",

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts and VMs as Pacemaker knows them. */
+#include <errno.h>
+
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/xml.h"
@@ -103,6 +105,29 @@ static json_t *describe_vm(const struct vrms_overview *overview, int resource)
 	return vm;
 }
 
+/* A Pacemaker that has just started has its configuration from the disk, and no histories until it
+ * has joined the others: it would call their VMs down. */
+static bool is_joining(const struct vrms_overview *overview)
+{
+	for (int i = 0; i < vrms_cib_node_count(overview->cib); i++) {
+		if (vrms_xml_child(vrms_cib_node(overview->cib, i)->state, "lrm") != NULL) {
+			return false;
+		}
+	}
+	return json_object_size(overview->answers) > 1;
+}
+
+static void forget_states(struct vrms_overview *overview)
+{
+	vrms_error_set(&overview->no_plan, -EAGAIN, "this host's Pacemaker has not joined yet");
+	VRMS_EACH (host, overview->hosts) {
+		vrms_field_set_text(host, "state", "unknown");
+	}
+	VRMS_EACH (vm, overview->vms) {
+		vrms_field_set_text(vm, "state", "unknown");
+	}
+}
+
 void vrms_rows_of_cib(struct vrms_overview *overview)
 {
 	const struct vrms_cib *cib = overview->cib;
@@ -126,5 +151,8 @@ void vrms_rows_of_cib(struct vrms_overview *overview)
 		if (vrms_cib_is_vm(cib, i)) {
 			json_array_append_new(overview->vms, describe_vm(overview, i));
 		}
+	}
+	if (is_joining(overview)) {
+		forget_states(overview);
 	}
 }

@@ -116,6 +116,9 @@ void vrms_rows_add_plan(struct vrms_overview *overview)
 	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_error error;
 
+	if (overview->no_plan.text[0] != '\0') {
+		return;
+	}
 	if (vrms_import_look(overview->cib, NULL, NULL, &model, &error) < 0) {
 		overview->no_plan = error;
 	} else if (plan(overview, model) < 0) {

@@ -50,6 +50,10 @@ expect 0 "no fence device: nothing starts again" -- vrms status
 cluster '' '.status.quorate = false | at("n1").definitions_s = 1700000000'
 expect 2 "san1: no quorum" "n1: definitions of VMs as of 14 Nov 2023 22:13:20" -- vrms status
 
+# A host whose Pacemaker has only just started raises no false alarm.
+cluster '/<node_state/,/<\/node_state>/d' .
+expect 1 "9 VMs run; no plan: this host's Pacemaker has not joined yet" -- vrms status --nagios
+
 # What only libvirt and the other daemons know.
 cluster '' 'at("n2").domains["-数据 库"].state = "paused" | at("n2").domains.web1.state = "running" |
 	at("n2").domains["a\u001b[2Jb"].state = "running" | .gathered.hosts.n3 = {error: "runs no vrmsd"} |

@@ -16,6 +16,7 @@ LAB_TESTS += \
 	tests/lab/backup-disks.sh \
 	tests/lab/backup-agent.sh \
 	tests/lab/backup-host.sh \
+	tests/lab/status.sh \
 	tests/lab/fence.sh \
 	tests/lab/san.sh \
 	tests/lab/health.sh \
@@ -38,7 +39,7 @@ LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
 	tests/lab/admin-vm.sh \
 	tests/lab/calibrate.sh \
-	tests/lab/status.sh \
+	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/chaos.sh \
 	tests/lab/pair.sh \
