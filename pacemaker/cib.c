@@ -51,7 +51,7 @@ const xmlNode *vrms_cib_section(const struct vrms_cib *cib, const char *name)
 
 const char *vrms_cib_property(const struct vrms_cib *cib, const char *name)
 {
-	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false};
+	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
 	const xmlNode *const config[2] = {vrms_cib_section(cib, "crm_config"), NULL};
 
 	return vrms_xml_get(vrms_cib_pair(cib, config, "cluster_property_set", name, nothing,

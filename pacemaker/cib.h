@@ -140,6 +140,16 @@ VRMS_MUST_CHECK int vrms_cib_resource_sizes(const struct vrms_cib *cib, int reso
 VRMS_MUST_CHECK int vrms_cib_node_sizes(const struct vrms_cib *cib, int node,
 					vrms_cib_take_pair *take, void *context);
 
+/* An operation of a primitive, such as "stop": its own, its template's, the defaults'.
+ * "monitor" is the enabled, recurring one of the running resource. */
+struct vrms_cib_op {
+	const char *name;
+	const xmlNode *element; /* <op>; NULL: none is configured */
+	int64_t interval_ms, timeout_ms;
+};
+enum { VRMS_CIB_TIMEOUT_MS = 20000 }; /* where nothing names one */
+struct vrms_cib_op vrms_cib_op(const struct vrms_cib *cib, int resource, const char *name);
+
 /* ---- what happened */
 
 /* What a node's operation history says of a resource. */
@@ -157,6 +167,12 @@ struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int n
 /* Where a primitive runs, or is being started or stopped, or the first member of a group, clone or
  * bundle: a node that is online before one that has failed with it.  NONE: nowhere. */
 int vrms_cib_host(const struct vrms_cib *cib, int resource);
+
+/* Its <lrm_resource> on the node, or NULL. */
+const xmlNode *vrms_cib_history(const struct vrms_cib *cib, int resource, int node);
+
+/* Its fail counts on the node, added up, without those that have expired. */
+int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node);
 
 /* Has it failed so often on the node that Pacemaker will not start it there again? */
 bool vrms_cib_is_barred(const struct vrms_cib *cib, int resource, int node);

@@ -41,6 +41,7 @@ struct vrms_cib {
 struct vrms_cib_scope {
 	int node, resource;
 	bool is_lasting; /* a constraint: what goes by dates is not known for good */
+	const struct vrms_cib_op *op; /* or NULL */
 };
 
 /* cib_pairs.c: the <nvpair> that counts, of the sets of that kind inside the elements; the second
@@ -55,6 +56,9 @@ const xmlNode *vrms_cib_meant(const struct vrms_cib *cib, const xmlNode *element
 /* cib_rules.c: as vrms_cib_rule_holds(), in a scope. */
 VRMS_MUST_CHECK int vrms_cib_rule_check(const struct vrms_cib *cib, const xmlNode *rule,
 					struct vrms_cib_scope scope, bool *ret_holds);
+
+/* cib_ops.c: is it what an <op_expression> means? */
+bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression);
 
 /* cib_health.c: do the node's health attributes keep resources away from it? */
 bool vrms_cib_is_ill(const struct vrms_cib *cib, int node);

@@ -62,7 +62,7 @@ static bool is_connection(const struct vrms_cib_resource *resource)
 /* The name of the node that the resource makes, or NULL. */
 static const char *node_made_by(const struct vrms_cib *cib, int resource)
 {
-	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false};
+	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
 	const struct vrms_cib_resource *of = &cib->resource[resource];
 	const xmlNode *const own[2] = {of->element, NULL};
 
@@ -298,7 +298,7 @@ const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node)
 const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const char *name)
 {
 	static const char *const kinds[] = {"cluster", "remote", "container"};
-	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false};
+	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
 	const xmlNode *const passing[2] = {vrms_xml_child(of->state, "transient_attributes"), NULL};
 	const xmlNode *const lasting[2] = {of->element, NULL}, *pair;

@@ -128,7 +128,7 @@ const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *const el
 
 const char *vrms_cib_meta(const struct vrms_cib *cib, int resource, const char *name)
 {
-	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false};
+	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false, NULL};
 	const xmlNode *const defaults[2] = {cib->defaults, NULL}, *pair = NULL;
 
 	for (int at = resource; pair == NULL && at >= 0; at = cib->resource[at].parent) {
@@ -145,7 +145,7 @@ const char *vrms_cib_meta(const struct vrms_cib *cib, int resource, const char *
 
 const char *vrms_cib_param(const struct vrms_cib *cib, int resource, int node, const char *name)
 {
-	const struct vrms_cib_scope scope = {node, resource, false};
+	const struct vrms_cib_scope scope = {node, resource, false, NULL};
 	const struct vrms_cib_resource *of = &cib->resource[resource];
 	const xmlNode *const own[2] = {of->element, of->template};
 
@@ -210,8 +210,8 @@ int vrms_cib_resource_sizes(const struct vrms_cib *cib, int resource, vrms_cib_t
 	const struct vrms_cib_resource *of = &cib->resource[resource];
 	const xmlNode *const own[2] = {of->element, of->template};
 
-	return each_size(cib, own, (struct vrms_cib_scope){VRMS_CIB_NONE, resource, false}, take,
-			 context);
+	return each_size(cib, own, (struct vrms_cib_scope){VRMS_CIB_NONE, resource, false, NULL},
+			 take, context);
 }
 
 int vrms_cib_node_sizes(const struct vrms_cib *cib, int node, vrms_cib_take_pair *take,
@@ -219,6 +219,6 @@ int vrms_cib_node_sizes(const struct vrms_cib *cib, int node, vrms_cib_take_pair
 {
 	const xmlNode *const own[2] = {cib->node[node].element, NULL};
 
-	return each_size(cib, own, (struct vrms_cib_scope){node, VRMS_CIB_NONE, false}, take,
+	return each_size(cib, own, (struct vrms_cib_scope){node, VRMS_CIB_NONE, false, NULL}, take,
 			 context);
 }

@@ -147,7 +147,7 @@ static int check_part(const struct vrms_cib *cib, const xmlNode *part, struct vr
 		return 0;
 	}
 	if (vrms_xml_is_named(part, "op_expression") && !scope.is_lasting) {
-		*ret_holds = false; /* is about operations, and this is none */
+		*ret_holds = scope.op != NULL && vrms_cib_op_fits(scope.op, part);
 		return 0;
 	}
 	return -ENOTSUP;
@@ -189,12 +189,13 @@ int vrms_cib_rule_check(const struct vrms_cib *cib, const xmlNode *rule,
 
 int vrms_cib_rule_holds(const struct vrms_cib *cib, const xmlNode *rule, int node, bool *ret_holds)
 {
-	return check(cib, rule, (struct vrms_cib_scope){node, VRMS_CIB_NONE, true}, 0, ret_holds);
+	return check(cib, rule, (struct vrms_cib_scope){node, VRMS_CIB_NONE, true, NULL}, 0,
+		     ret_holds);
 }
 
 bool vrms_cib_rule_holds_now(const struct vrms_cib *cib, const xmlNode *rule, int node)
 {
-	const struct vrms_cib_scope scope = {node, VRMS_CIB_NONE, false};
+	const struct vrms_cib_scope scope = {node, VRMS_CIB_NONE, false, NULL};
 	bool holds = false;
 
 	return check(cib, rule, scope, 0, &holds) == 0 && holds;

@@ -129,13 +129,17 @@ static void read_histories(struct vrms_cib *cib, int node)
 	}
 }
 
-struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int node)
+const xmlNode *vrms_cib_history(const struct vrms_cib *cib, int resource, int node)
 {
 	if (!cib->is_history_read[node]) {
 		read_histories((struct vrms_cib *)cib, node);
 	}
-	return read_history(
-	    cib->history[(size_t)node * (size_t)cib->resource_count + (size_t)resource]);
+	return cib->history[(size_t)node * (size_t)cib->resource_count + (size_t)resource];
+}
+
+struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int node)
+{
+	return read_history(vrms_cib_history(cib, resource, node));
 }
 
 /* ---- where it runs */
@@ -213,7 +217,7 @@ static bool is_forgotten(const struct vrms_cib *cib, int resource, int node, con
 	       cib->now > seconds + timeout_ms / 1000;
 }
 
-static int64_t count_failures(const struct vrms_cib *cib, int resource, int node)
+int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node)
 {
 	const xmlNode *passing =
 	    vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
@@ -239,7 +243,7 @@ static int64_t count_failures(const struct vrms_cib *cib, int resource, int node
 
 bool vrms_cib_is_barred(const struct vrms_cib *cib, int resource, int node)
 {
-	int64_t threshold = VRMS_CIB_INFINITY, count = count_failures(cib, resource, node);
+	int64_t threshold = VRMS_CIB_INFINITY, count = vrms_cib_failures(cib, resource, node);
 	const char *text = count <= 0 ? NULL : vrms_cib_meta(cib, resource, "migration-threshold");
 
 	if (text != NULL && vrms_cib_score_parse(text, &threshold, NULL) < 0) {

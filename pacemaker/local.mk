@@ -9,6 +9,7 @@ pacemaker_libvrms_pacemaker_a_SOURCES = \
 	pacemaker/cib_edit.c pacemaker/cib_edit.h \
 	pacemaker/cib_health.c \
 	pacemaker/cib_nodes.c \
+	pacemaker/cib_ops.c \
 	pacemaker/cib_pairs.c \
 	pacemaker/cib_resources.c \
 	pacemaker/cib_rules.c \

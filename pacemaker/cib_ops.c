@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Operations.  An <op>'s attribute counts before its meta_attributes, and those before op_defaults
+ * (source: Pacemaker Explained, "Resource Operations").
+ */
+#include "common/parse.h"
+#include "common/xml.h"
+#include "pacemaker/cib_data.h"
+
+static int64_t ms_of(const char *text)
+{
+	int64_t ms;
+
+	return text != NULL && vrms_duration_parse(text, &ms, NULL) == 0 ? ms : 0;
+}
+
+bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression)
+{
+	const char *interval = vrms_xml_get(expression, "interval");
+
+	return vrms_xml_has(expression, "name", op->name) &&
+	       (interval == NULL || ms_of(interval) == op->interval_ms);
+}
+
+static const xmlNode *operations_of(const struct vrms_cib *cib, const xmlNode *element)
+{
+	const xmlNode *own = vrms_xml_child(element, "operations");
+	const char *id = vrms_xml_get(own, "id-ref");
+
+	for (const xmlNode *at = cib->resources; id != NULL && at != NULL;
+	     at = vrms_xml_walk(cib->resources, at)) {
+		if (vrms_xml_has(at, "id", id)) {
+			return at;
+		}
+	}
+	return own;
+}
+
+static const xmlNode *find_op(const struct vrms_cib *cib, const xmlNode *element, const char *name)
+{
+	for (const xmlNode *op = vrms_xml_child(operations_of(cib, element), "op"); op != NULL;
+	     op = vrms_xml_next(op, "op")) {
+		if (vrms_xml_has(op, "name", name) && !vrms_xml_has(op, "role", "Stopped") &&
+		    vrms_cib_is_true(vrms_xml_get(op, "enabled"), true) &&
+		    (ms_of(vrms_xml_get(op, "interval")) > 0) == (strcmp(name, "monitor") == 0)) {
+			return op;
+		}
+	}
+	return NULL;
+}
+
+struct vrms_cib_op vrms_cib_op(const struct vrms_cib *cib, int resource, const char *name)
+{
+	const struct vrms_cib_resource *of = &cib->resource[resource];
+	struct vrms_cib_op op = {.name = name, .element = find_op(cib, of->element, name)};
+	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false, &op};
+
+	if (op.element == NULL) {
+		op.element = find_op(cib, of->template, name);
+	}
+	const xmlNode *const places[2][2] = {{op.element}, {vrms_cib_section(cib, "op_defaults")}};
+	const char *timeout = vrms_xml_get(op.element, "timeout");
+
+	op.interval_ms = ms_of(vrms_xml_get(op.element, "interval"));
+	for (size_t i = 0; timeout == NULL && i < VRMS_COUNT_OF(places); i++) {
+		timeout = vrms_xml_get(vrms_cib_pair(cib, places[i], "meta_attributes", "timeout",
+						     scope, NULL),
+				       "value");
+	}
+	op.timeout_ms = ms_of(timeout) > 0 ? ms_of(timeout) : VRMS_CIB_TIMEOUT_MS;
+	return op;
+}
