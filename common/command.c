@@ -191,7 +191,7 @@ static int run(const struct vrms_program *program, const struct vrms_command *co
 		printf("%s %s\n", command->name, program->version);
 		return 0;
 	}
-	if (rc == 0 && command->parts != NULL) {
+	if (rc == 0 && command->parts != NULL && (call.argc > 0 || command->run == NULL)) {
 		return run_part(program, &call);
 	}
 	rc = rc < 0 ? rc : check_arguments(&call, &error);

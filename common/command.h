@@ -49,7 +49,7 @@ struct vrms_command {
 	bool ends_at_argument; /* an option behind the first argument is another program's */
 	size_t settings_bytes; /* zeros, then defaults, then what is given */
 
-	/* One of these three. */
+	/* One of these three; .run beside .parts is for a call that names no part. */
 	vrms_command_run *run;
 	vrms_command_rows *const *parts; /* the commands below this one, up to a NULL */
 	const char *program;             /* is exec()ed with the same words */

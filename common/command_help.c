@@ -135,7 +135,8 @@ static void print_parts(const struct vrms_command *command, FILE *out)
 void vrms_command_print_usage(const struct vrms_call *call, FILE *out)
 {
 	const struct vrms_command *command = call->command;
-	const char *arguments = command->parts != NULL ? "COMMAND ..." : command->arguments;
+	const char *arguments =
+	    command->parts != NULL && command->run == NULL ? "COMMAND ..." : command->arguments;
 	char path[VRMS_COMMAND_PATH_BYTES];
 
 	fprintf(out, "Usage: %s%s%s%s\n", vrms_command_path(call, path),
