@@ -50,6 +50,7 @@ include quorum/local.mk
 include simulator/local.mk
 include backup/local.mk
 include cli/local.mk
+include cli/doctor/local.mk
 include lab/guest/local.mk
 include lab/local.mk
 include packaging/local.mk

@@ -19,6 +19,8 @@ vrms_command_rows vrms_daemon_rows; /* tune, announce */
 vrms_command_rows vrms_events_rows; /* events, explain */
 vrms_command_rows vrms_leave_rows;  /* leave */
 vrms_command_rows vrms_san_rows;    /* san */
+vrms_command_rows vrms_doctor_rows; /* doctor */
+vrms_command_rows vrms_fence_rows;  /* fence test */
 vrms_command_rows vrms_gather_rows; /* answer, which vrmsd runs */
 
 vrms_command_rows vrms_vm_rows;   /* vm */

@@ -23,7 +23,7 @@ struct vrms_desk_options {
 	int64_t survive, moves, parallel; /* -1: not given */
 	int64_t timeout_ms;               /* for one batch of moves */
 	const char *write;                /* file for the CIB with the plan in it */
-	bool json, exclusive, clear, apply, keep, dry_run;
+	bool json, exclusive, clear, apply, keep, reboot, dry_run;
 	bool next_only; /* losses of one node are all that is asked about */
 	json_t *fixed;  /* names of VMs that are not to be moved */
 	json_t *load;   /* measured, as vrms_import_look() takes it; NULL: sizes alone count */

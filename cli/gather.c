@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
+#include "cli/doctor/outage.h"
 #include "cli/status/answers.h"
 #include "cli/vm/verbs.h"
 #include "common/clock.h"
@@ -28,6 +29,8 @@ static const struct {
     {"links", vrms_answer_links},
     {"losses", vrms_answer_losses},
     {"vm", vrms_verbs_answer},
+    {"facts", vrms_facts_answer},
+    {"reboot", vrms_reboot_answer},
     {NULL, NULL},
 };
 
@@ -191,7 +194,7 @@ const struct vrms_command *vrms_gather_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"answer", "QUESTION", .run = run_answer},
-	    {NULL},
+	    {0},
 	};
 
 	return rows;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/doctor/outage.h"
 #include "cli/shown.h"
 #include "cli/status/rows.h"
 #include "cli/steer.h"
@@ -331,8 +332,9 @@ static int run(const struct vrms_call *call, const struct job *job, struct vrms_
 int vrms_command_drain(const struct vrms_call *call, struct vrms_error *error)
 {
 	static const struct job job = {.decide = drain, .decide_live = drain_live, .closes = true};
+	const struct vrms_desk_options *options = call->settings;
 
-	return run(call, &job, error);
+	return options->reboot ? vrms_command_reboot(call, error) : run(call, &job, error);
 }
 
 int vrms_command_rebalance(const struct vrms_call *call, struct vrms_error *error)

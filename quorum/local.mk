@@ -58,6 +58,9 @@ CLEANFILES      += quorum/fence_vrms_verdict.8
 quorum/fence_vrms_verdict.8: fence_vrms_verdict$(EXEEXT)
 	$(AM_V_GEN)./fence_vrms_verdict$(EXEEXT) --man > $@.tmp && mv $@.tmp $@
 
+noinst_LIBRARIES += quorum/libvrms-quorum-file.a
+quorum_libvrms_quorum_file_a_SOURCES = quorum/corosync_file.c quorum/corosync_file.h
+
 # Questions to the daemon.
 noinst_LIBRARIES += quorum/libvrms-quorum-client.a
 quorum_libvrms_quorum_client_a_SOURCES = \

@@ -28,7 +28,8 @@ vrms_gather_answer_fn vrms_verbs_answer;
 /* Can this host run the domain in "xml"?  "planned": {path: true} of disks still to be made;
  * "afar": only libvirt is that host's, files and networks are not.
  * Answers "problems": [sentence], and "unshared": {path: identity} of its own disks on file systems
- * of one host; two hosts have the same identity only where they are one kernel with one file. */
+ * of one host; two hosts have the same identity only where they are one kernel with one file.
+ * "lacks" has the last problem of each kind: disk, network, machine, cpu. */
 int vrms_verb_fit(struct vrms_verb_call *call);
 
 /* "type", "arch" and "machine" for a new domain; the request may say the "type". */

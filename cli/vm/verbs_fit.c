@@ -11,14 +11,19 @@
 
 #include "cli/vm/blueprint.h"
 #include "cli/vm/verbs.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "common/xml_read.h"
 
-#define PROBLEM(call, ...)                                                 \
-	json_array_append_new(json_object_get((call)->answer, "problems"), \
-			      vrms_sentence(__VA_ARGS__))
+#define PROBLEM(call, kind, ...) add_problem(call, kind, vrms_sentence(__VA_ARGS__))
 
 enum { ZFS_MAGIC = 0x2fc12fc1 };
+
+static void add_problem(struct vrms_verb_call *call, const char *kind, json_t *sentence)
+{
+	json_object_set(vrms_field_need(call->answer, "lacks", json_object), kind, sentence);
+	json_array_append_new(json_object_get(call->answer, "problems"), sentence);
+}
 
 static bool is_of_one_host(const char *path)
 {
@@ -49,7 +54,8 @@ static void check_path(struct vrms_verb_call *call, const char *what, const char
 	const char *there = is_planned ? dirname(copy) : path;
 
 	if (stat(there, &status) < 0) {
-		PROBLEM(call, "%s %s: %s", is_planned ? "folder" : what, there, strerror(errno));
+		PROBLEM(call, "disk", "%s %s: %s", is_planned ? "folder" : what, there,
+			strerror(errno));
 	} else if (is_own && (is_planned || S_ISREG(status.st_mode)) && is_of_one_host(there)) {
 		int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 64, &boot, NULL, NULL);
 
@@ -87,7 +93,8 @@ static void check_host(struct vrms_verb_call *call, const struct vrms_blueprint 
 		/* The bridge of one of libvirt's networks may have another name on each host. */
 		if (name != NULL && vrms_xml_get(source, "network") == NULL &&
 		    if_nametoindex(name) == 0) {
-			PROBLEM(call, "no %s %s", is_direct ? "network interface" : "bridge", name);
+			PROBLEM(call, "network", "no %s %s",
+				is_direct ? "network interface" : "bridge", name);
 		}
 	}
 }
@@ -101,7 +108,7 @@ static void check_libvirt(struct vrms_verb_call *call, const struct vrms_domain_
 		    virNetworkLookupByName(call->connection, domain->networks.items[i]);
 
 		if (network == NULL || (!is_started && virNetworkIsActive(network) != 1)) {
-			PROBLEM(call, "libvirt has no active network %s",
+			PROBLEM(call, "network", "libvirt has no active network %s",
 				domain->networks.items[i]);
 		}
 		if (network != NULL) {
@@ -113,7 +120,7 @@ static void check_libvirt(struct vrms_verb_call *call, const struct vrms_domain_
 		    virStoragePoolLookupByName(call->connection, domain->pools.items[i]);
 
 		if (pool == NULL || (!is_started && virStoragePoolIsActive(pool) != 1)) {
-			PROBLEM(call, "libvirt has no active storage pool %s",
+			PROBLEM(call, "disk", "libvirt has no active storage pool %s",
 				domain->pools.items[i]);
 		}
 		if (pool != NULL) {
@@ -144,7 +151,7 @@ static void check_machine(struct vrms_verb_call *call, const struct vrms_bluepri
 	char listed[128];
 
 	if (able == NULL && virGetLastErrorCode() != VIR_ERR_NO_SUPPORT) {
-		PROBLEM(call, "%s", virGetLastErrorMessage());
+		PROBLEM(call, "machine", "%s", virGetLastErrorMessage());
 	}
 	if (able == NULL || model == NULL ||
 	    strcmp(vrms_xml_get(cpu, "mode") ?: "custom", "custom") != 0) {
@@ -154,13 +161,13 @@ static void check_machine(struct vrms_verb_call *call, const struct vrms_bluepri
 
 	snprintf(listed, sizeof(listed), ">%s</model>", model);
 	if (strstr(able, listed) == NULL) {
-		PROBLEM(call, "QEMU does not know the processor %s", model);
+		PROBLEM(call, "cpu", "QEMU does not know the processor %s", model);
 	} else if (is_cpu_checked(blueprint, cpu) &&
 		   xmlNodeDump(text, blueprint->document, (xmlNode *)cpu, 0, 0) > 0 &&
 		   virConnectCompareHypervisorCPU(call->connection, emulator, arch, machine, type,
 						  (const char *)xmlBufferContent(text),
 						  VIR_CONNECT_COMPARE_CPU_FAIL_INCOMPATIBLE) < 0) {
-		PROBLEM(call, "processor %s: %s", model, virGetLastErrorMessage());
+		PROBLEM(call, "cpu", "processor %s: %s", model, virGetLastErrorMessage());
 	}
 	xmlBufferFree(text);
 }
@@ -184,7 +191,7 @@ int vrms_verb_fit(struct vrms_verb_call *call)
 	check_machine(call, &blueprint);
 	if (virNodeGetInfo(call->connection, &node) == 0 &&
 	    node.memory / 1024 < blueprint.memory_mib) {
-		PROBLEM(call, "the host has only %lu MiB of memory", node.memory / 1024);
+		PROBLEM(call, "machine", "the host has only %lu MiB of memory", node.memory / 1024);
 	}
 	return 0;
 }

@@ -19,6 +19,7 @@ CLI_TESTS = \
 	tests/cli/backup_trust.sh \
 	tests/cli/backup_walk.sh \
 	tests/cli/command_line.sh \
+	tests/cli/doctor.sh \
 	tests/cli/events.sh \
 	tests/cli/leave.sh \
 	tests/cli/failovers.sh \
@@ -33,6 +34,8 @@ CLI_TESTS = \
 	tests/cli/verdict.sh \
 	tests/cli/vm.sh \
 	tests/cli/vrmsd.sh
+
+EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py
 
 TESTS      += $(CLI_TESTS)
 EXTRA_DIST += $(CLI_TESTS) tests/cli/command_line.options tests/cli/lib.sh tests/cli/backup_format.py \

@@ -38,6 +38,8 @@ LAB_ALONE = tests/lab/tuning.sh
 LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
 	tests/lab/admin-vm.sh \
+	tests/lab/doctor.sh \
+	tests/lab/outage.sh \
 	tests/lab/calibrate.sh \
 	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
@@ -46,7 +48,7 @@ LAB_MORE_TESTS = \
 	tests/lab/load.sh
 
 EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \
-	tests/lab/agent-guest.sh tests/lab/agent-init \
+	tests/lab/doctor-lib.sh tests/lab/agent-guest.sh tests/lab/agent-init \
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
 LAB_STAGE = $(abs_builddir)/stage

@@ -1,0 +1,381 @@
+/* Checks of what libvirt runs, and of the VMs' definitions on each host.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <inttypes.h>
+
+#include "cli/doctor/check.h"
+
+enum { PAUSE_S = 3600 };
+
+/* The resource that runs the domain, by any host's definitions; or NONE. */
+static int resource_of(const struct vrms_exam *exam, const json_t *domain)
+{
+	const char *name = vrms_field_text(domain, "name");
+
+	VRMS_EACH (host, exam->hosts) {
+		json_t *definitions = json_object_get(host, "definitions"), *row;
+		const char *id;
+
+		json_object_foreach(definitions, id, row)
+		{
+			if (vrms_field_is(row, "name", name)) {
+				return vrms_cib_find_resource(exam->cib, id);
+			}
+		}
+	}
+	return VRMS_CIB_NONE;
+}
+
+/* seen: {UUID or disk: {host, vm}}.  True: another host has it too, and that is told. */
+static bool is_taken(struct vrms_exam *exam, json_t *seen, const char *key, const char *host,
+		     const json_t *domain)
+{
+	const json_t *first = json_object_get(seen, key);
+	const char *name = vrms_field_text(domain, "name");
+
+	if (first == NULL || vrms_field_is(first, "host", host)) {
+		json_object_set_new(seen, key, json_pack("{s:s, s:s}", "host", host, "vm", name));
+		return false;
+	}
+	const char *other = vrms_field_text(first, "host"), *twin = vrms_field_text(first, "vm");
+	int vm = exam->cib != NULL ? resource_of(exam, domain) : VRMS_CIB_NONE;
+	bool is_meant =
+	    vm >= 0 && vrms_cib_host(exam->cib, vm) == vrms_cib_find_node(exam->cib, host);
+
+	if (strcmp(twin, name) == 0) {
+		vrms_exam_find(exam, name, "%s runs on %s and on %s", name, other, host);
+	} else {
+		vrms_exam_find(exam, name, "%s on %s and %s on %s both have %s", twin, other, name,
+			       host, key);
+	}
+	vrms_exam_advise(exam, "on %s, now: virsh destroy --domain=%s", is_meant ? other : host,
+			 is_meant ? twin : name);
+	return true;
+}
+
+static void twice(struct vrms_exam *exam)
+{
+	json_auto_t *seen = json_object();
+
+	VRMS_EACH (host, exam->hosts) {
+		const char *name = vrms_field_text(host, "host");
+
+		VRMS_EACH (domain, json_object_get(host, "domains")) {
+			bool is_done = !vrms_field_true(domain, "active") ||
+				       vrms_field_true(domain, "migrating");
+
+			VRMS_EACH (key, json_object_get(domain, "owns")) {
+				is_done = is_done || is_taken(exam, seen, json_string_value(key),
+							      name, domain);
+			}
+		}
+	}
+}
+
+static void unprotected(struct vrms_exam *exam, const json_t *facts, const char *host)
+{
+	VRMS_EACH (domain, json_object_get(facts, "domains")) {
+		const char *name = vrms_field_text(domain, "name");
+
+		if (vrms_field_true(domain, "active") && resource_of(exam, domain) < 0) {
+			vrms_exam_find(exam, name, "%s runs on %s outside the cluster", name, host);
+			vrms_exam_advise(exam, "on %s: vrms vm import -- %s", host, name);
+		}
+	}
+}
+
+static void autostart(struct vrms_exam *exam, const json_t *facts, const char *host)
+{
+	VRMS_EACH (domain, json_object_get(facts, "domains")) {
+		const char *name = vrms_field_text(domain, "name");
+
+		if (vrms_field_true(domain, "autostart") && resource_of(exam, domain) >= 0) {
+			vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", host, name),
+				       "libvirt of %s starts a second %s at each boot", host, name);
+			vrms_exam_fix(exam, host,
+				      vrms_exam_line(exam, "virsh autostart --disable --domain=%s",
+						     name),
+				      vrms_exam_line(exam, "virsh autostart --domain=%s", name));
+		}
+	}
+}
+
+static void paused(struct vrms_exam *exam, const json_t *facts, const char *host)
+{
+	VRMS_EACH (domain, json_object_get(facts, "domains")) {
+		const char *name = vrms_field_text(domain, "name");
+		int64_t for_s = vrms_exam_int(domain, "paused_for_s");
+
+		if (vrms_field_has(domain, "trouble")) {
+			vrms_exam_find(exam, name, "%s on %s: %s", name, host,
+				       vrms_field_text(domain, "trouble"));
+			vrms_exam_advise(exam, "vrms vm show -- %s", name);
+		} else if (for_s > PAUSE_S) {
+			vrms_exam_find(exam, name, "%s on %s has been paused for %" PRId64 " h",
+				       name, host, for_s / PAUSE_S);
+			vrms_exam_advise(exam, "vrms vm resume -- %s", name);
+		}
+	}
+}
+
+/* ---- definitions */
+
+struct search {
+	const struct vrms_cib *cib;
+	int top;
+};
+
+static int stop_at_top(void *context, int resource)
+{
+	const struct search *search = context;
+
+	return vrms_cib_resource(search->cib, resource)->top == search->top ? -1 : 0;
+}
+
+static bool names_vm(const struct vrms_cib *cib, const char *name, int vm)
+{
+	struct search search = {cib, vrms_cib_resource(cib, vm)->top};
+
+	return name != NULL && vrms_cib_each_named(cib, name, stop_at_top, &search) < 0;
+}
+
+/* Its score for the node, or NULL. */
+static const char *score_at(const struct vrms_cib *cib, const xmlNode *location, int node)
+{
+	for (const xmlNode *rule = vrms_xml_child(location, "rule"); rule != NULL;
+	     rule = vrms_xml_next(rule, "rule")) {
+		bool holds;
+
+		if (vrms_cib_rule_holds(cib, rule, node, &holds) == 0 && holds) {
+			return vrms_xml_get(rule, "score");
+		}
+	}
+	return vrms_cib_find_node(cib, vrms_xml_get(location, "node")) == node
+		   ? vrms_xml_get(location, "score")
+		   : NULL;
+}
+
+/* Should the host have all that the VM needs, now?  Not where the VM may not run, and not where
+ * another resource brings it along, as a file system or a volume does. */
+static bool should_fit(const struct vrms_cib *cib, int vm, int node)
+{
+	const xmlNode *root = vrms_cib_section(cib, "constraints");
+	int parent = vrms_cib_resource(cib, vm)->parent;
+	bool is_allowed = vrms_cib_is_true(vrms_cib_property(cib, "symmetric-cluster"), true);
+	bool is_brought = parent >= 0 && parent != vm - 1;
+
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		if (vrms_xml_is_named(at, "rsc_location") &&
+		    names_vm(cib, vrms_xml_get(at, "rsc"), vm)) {
+			const char *score = score_at(cib, at, node);
+
+			if (vrms_exam_is(score, "-INFINITY")) {
+				return false;
+			}
+			is_allowed = is_allowed || score != NULL;
+		} else if (names_vm(cib, vrms_xml_get(at, "then"), vm)) {
+			int first = vrms_cib_find_resource(cib, vrms_xml_get(at, "first"));
+
+			is_brought =
+			    is_brought || (first >= 0 && !vrms_cib_is_vm(cib, first) &&
+					   (vrms_cib_resource(cib, first)->kind != VRMS_CIB_CLONE ||
+					    vrms_cib_node(cib, node)->is_standby));
+		} else if (vrms_xml_is_named(at, "resource_ref") &&
+			   vrms_xml_is_named(at->parent->parent, "rsc_order")) {
+			is_brought = is_brought || names_vm(cib, vrms_xml_get(at, "id"), vm);
+		}
+	}
+	return is_brought ? vrms_cib_host(cib, vm) == node : is_allowed;
+}
+
+static const json_t *definition_on(const json_t *host, const char *id)
+{
+	return json_object_get(json_object_get(host, "definitions"), id);
+}
+
+static bool counts(const struct vrms_exam *exam, int vm, const json_t *host)
+{
+	int node = vrms_cib_find_node(exam->cib, vrms_field_text(host, "host"));
+
+	return node >= 0 && should_fit(exam->cib, vm, node);
+}
+
+/* One finding for all hosts whose definition has a text under that key. */
+static bool lacks(struct vrms_exam *exam, int vm, const char *id, const char *key)
+{
+	json_auto_t *hosts = json_array();
+	const char *why = NULL;
+
+	VRMS_EACH (host, exam->hosts) {
+		const json_t *definition = definition_on(host, id);
+
+		if (vrms_field_has(definition, key) && counts(exam, vm, host)) {
+			json_array_append(hosts, json_object_get(host, "host"));
+			why = vrms_field_text(definition, key);
+		}
+	}
+	if (why != NULL) {
+		vrms_exam_find(exam, id, "%s cannot start on %s: %s", id,
+			       vrms_exam_list(exam, hosts), why);
+	}
+	return why != NULL;
+}
+
+/* One finding when two hosts have different texts under that key. */
+static bool differs(struct vrms_exam *exam, int vm, const char *id, const char *key,
+		    const char *what)
+{
+	const json_t *first = NULL, *value = NULL;
+
+	VRMS_EACH (host, exam->hosts) {
+		const json_t *own = json_object_get(definition_on(host, id), key);
+
+		if (own == NULL || json_equal(own, value)) {
+			continue;
+		}
+		if (first == NULL || !counts(exam, vm, first)) {
+			first = host;
+			value = own;
+		} else if (counts(exam, vm, host)) {
+			vrms_exam_find(exam, id, "%s and %s have different %s of %s",
+				       vrms_field_text(first, "host"),
+				       vrms_field_text(host, "host"), what, id);
+			return true;
+		}
+	}
+	return false;
+}
+
+static void config_missing(struct vrms_exam *exam, int vm, const char *id)
+{
+	const char *config = vrms_cib_param(exam->cib, vm, VRMS_CIB_NONE, "config");
+
+	if (lacks(exam, vm, id, "error") || differs(exam, vm, id, "digest", "definitions")) {
+		vrms_exam_advise(exam, "copy the right %s to each host",
+				 config != NULL ? config : "file");
+	}
+}
+
+static void disk_missing(struct vrms_exam *exam, int vm, const char *id)
+{
+	if (lacks(exam, vm, id, "disk") ||
+	    differs(exam, vm, id, "unshared", "local copies of a disk")) {
+		vrms_exam_advise(exam, "put the disk on shared storage, or keep %s off those hosts",
+				 id);
+	}
+}
+
+static void network_missing(struct vrms_exam *exam, int vm, const char *id)
+{
+	if (lacks(exam, vm, id, "network")) {
+		vrms_exam_advise(exam, "make the network there, or keep %s off those hosts", id);
+	}
+}
+
+static void machine_type(struct vrms_exam *exam, int vm, const char *id)
+{
+	if (lacks(exam, vm, id, "machine")) {
+		vrms_exam_advise(exam, "upgrade those hosts, or: vrms vm edit %s", id);
+	}
+}
+
+static void cpu(struct vrms_exam *exam, int vm, const char *id)
+{
+	if (lacks(exam, vm, id, "cpu") ||
+	    differs(exam, vm, id, "host_cpu", "processors for the host-passthrough")) {
+		vrms_exam_advise(exam, "vrms vm edit %s   # name a CPU model that all hosts have",
+				 id);
+	}
+}
+
+static void cannot_migrate(struct vrms_exam *exam, const json_t *facts, const char *host)
+{
+	VRMS_EACH (domain, json_object_get(facts, "domains")) {
+		int vm =
+		    vrms_field_has(domain, "hindrance") ? resource_of(exam, domain) : VRMS_CIB_NONE;
+
+		if (vm >= 0 &&
+		    vrms_cib_is_true(vrms_cib_meta(exam->cib, vm, "allow-migrate"), false)) {
+			const char *id = vrms_cib_resource(exam->cib, vm)->id;
+
+			vrms_exam_find(exam, id, "%s cannot migrate from %s: it has %s", id, host,
+				       vrms_field_text(domain, "hindrance"));
+			vrms_exam_advise(
+			    exam,
+			    "remove that, or: crm_resource -r %s --meta -p allow-migrate -v false",
+			    id);
+		}
+	}
+}
+
+static void agent(struct vrms_exam *exam)
+{
+	json_auto_t *vms = json_array();
+
+	VRMS_EACH (host, exam->hosts) {
+		VRMS_EACH (domain, json_object_get(host, "domains")) {
+			if (json_is_false(json_object_get(domain, "agent")) &&
+			    !vrms_field_true(domain, "migrating")) {
+				json_array_append(vms, json_object_get(domain, "name"));
+			}
+		}
+	}
+	if (json_array_size(vms) > 0) {
+		vrms_exam_find(exam, "", "no guest agent is connected in %s",
+			       vrms_exam_list(exam, vms));
+		vrms_exam_advise(exam, "install qemu-guest-agent; the XML needs its channel");
+	}
+}
+
+const struct vrms_check vrms_checks_domain[] = {
+    {"host.autostart", VRMS_ERROR, "cib domains definitions",
+     "A VM of the cluster is marked for autostart in a host's libvirt. When that host comes back "
+     "after a fail-over, it starts a second copy on the same disk.",
+     .host = autostart},
+    {"host.machine-type", VRMS_ERROR, "cib definitions",
+     "A host that may get the VM lacks its machine type, its emulator, KVM, or that much memory. "
+     "The VM does not start there after a failure.",
+     .vm = machine_type},
+    {"host.cpu", VRMS_WARNING, "cib definitions",
+     "A host that may get the VM lacks its CPU model, or the VM has host-passthrough and the "
+     "hosts' processors differ. A migration is refused, or the guest crashes after it.",
+     .vm = cpu},
+    {"vm.twice", VRMS_ERROR, "domains",
+     "One UUID, or one writable disk that is not marked shareable, is active on two hosts, and not "
+     "for a migration. The disk is being destroyed. End the copy that Pacemaker does not know of, "
+     "then check the guest's file systems or restore a backup.",
+     .once = twice},
+    {"vm.unprotected", VRMS_WARNING, "cib domains definitions",
+     "A VM runs that is no resource of the cluster. It does not come back when its host dies, no "
+     "drain moves it, and the plan does not count its memory.",
+     .host = unprotected},
+    {"vm.paused", VRMS_ERROR, "domains",
+     "A VM stands still after an I/O error, a panic or its watchdog, or was paused by hand more "
+     "than an hour ago. It serves nobody.",
+     .host = paused},
+    {"vm.config-missing", VRMS_ERROR, "cib definitions",
+     "The file of the parameter config is missing or unreadable on a host that may get the VM, or "
+     "differs between two such hosts. The VM does not start there, or starts as it once was. A VM "
+     "whose storage another resource brings along is judged on its own host only.",
+     .vm = config_missing},
+    {"vm.disk-missing", VRMS_ERROR, "cib definitions",
+     "A disk, backing file, firmware or storage pool of the VM is missing on a host that may get "
+     "it, or each host has a copy of its own on a local file system. After a failure the VM does "
+     "not start, or starts with old data.",
+     .vm = disk_missing},
+    {"vm.network-missing", VRMS_ERROR, "cib definitions",
+     "A bridge, interface or libvirt network of the VM is missing on a host that may get it, so "
+     "the VM does not start there.",
+     .vm = network_missing},
+    {"vm.cannot-migrate", VRMS_WARNING, "cib domains definitions",
+     "allow-migrate is true, but the running VM has a PCI, SCSI or mediated device of its host, a "
+     "folder of its host, or libvirt snapshots. libvirt refuses the migration in the middle of a "
+     "drain, and Pacemaker restarts the VM.",
+     .host = cannot_migrate},
+    {"vm.agent", VRMS_NOTE, "domains",
+     "The VM has no channel org.qemu.guest_agent.0, or nothing in the guest has opened it. Its "
+     "backups are only crash-consistent, and its stop depends on the power button.",
+     .once = agent},
+    {0},
+};

@@ -1,0 +1,420 @@
+/* Checks of fencing.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <inttypes.h>
+
+#include "cli/doctor/check.h"
+#include "cli/doctor/devices.h"
+#include "quorum/fence_advice.h"
+
+enum { TEST_DAYS = 180 };
+
+static bool is_real(const struct vrms_exam *exam, int resource)
+{
+	return vrms_devices_is_one(exam->cib, resource) &&
+	       !vrms_exam_is(vrms_cib_resource(exam->cib, resource)->type, VRMS_DEVICES_VERDICT);
+}
+
+static bool has_device(const struct vrms_exam *exam)
+{
+	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
+		if (is_real(exam, i)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void off(struct vrms_exam *exam)
+{
+	if (!vrms_devices_are_on(exam->cib)) {
+		vrms_exam_find(exam, "", "fencing is off: the VMs of a silent host run twice");
+		vrms_exam_advise(exam, "crm_attribute --name stonith-enabled --update true");
+	}
+}
+
+static void none(struct vrms_exam *exam)
+{
+	if (!has_device(exam) && !vrms_devices_has_watchdog(exam->cib)) {
+		vrms_exam_find(exam, "", "there is no fence device, or all are stopped");
+		vrms_exam_advise(exam, "stonith_admin --list-installed   # and vrms_storage(7)");
+	}
+}
+
+static void uncovered(struct vrms_exam *exam, int node, const char *name)
+{
+	const json_t *listed = json_object_get(json_object_get(exam->cluster, "fencers"), name);
+	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
+	bool is_covered = false;
+
+	for (int i = 0; i < devices.count; i++) {
+		is_covered =
+		    is_covered || listed == NULL ||
+		    vrms_field_has(listed, vrms_cib_resource(exam->cib, devices.rows[i])->id);
+	}
+	if (!is_covered && has_device(exam) && !vrms_devices_has_watchdog(exam->cib)) {
+		vrms_exam_find(exam, name, "no device can fence %s", name);
+		vrms_exam_advise(
+		    exam, "add %s to pcmk_host_list or pcmk_host_map of each device of its level",
+		    name);
+	}
+}
+
+static const json_t *history_of(const struct vrms_exam *exam, const char *name)
+{
+	return json_object_get(json_object_get(exam->cluster, "fences"), name);
+}
+
+/* Lost, and not yet known to be off: a fence and a clean stop both set "expected" to "down". */
+static bool is_unclean(const struct vrms_cib_node *node)
+{
+	return !node->is_online && vrms_xml_has(node->state, "expected", "member") &&
+	       !vrms_xml_has(node->state, "join", "pending");
+}
+
+static void failed(struct vrms_exam *exam, int node, const char *name)
+{
+	const json_t *history = history_of(exam, name);
+
+	if (vrms_devices_are_on(exam->cib) && is_unclean(vrms_cib_node(exam->cib, node))) {
+		vrms_exam_find(exam, name, "%s is lost and not fenced: its VMs wait", name);
+		vrms_exam_advise(exam, "repair the device, then: stonith_admin --reboot %s", name);
+	} else if (vrms_exam_is(vrms_cib_node_attribute(exam->cib, node, VRMS_DEVICES_TESTED),
+				VRMS_DEVICES_MISSED)) {
+		vrms_exam_find(exam, name, "%s ran on when its fence device reported success",
+			       name);
+		vrms_exam_advise(exam, "mend the plug or address, then: vrms fence test %s", name);
+	} else if (vrms_exam_int(history, "failed_s") > vrms_exam_int(history, "fenced_s")) {
+		vrms_exam_find(exam, name, "the last attempt to fence %s failed", name);
+		vrms_exam_advise(exam, "vrms explain fence %s; vrms fence test %s", name, name);
+		/* Pacemaker records a second opinion's refusal as a failure, too. */
+		if (vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0 &&
+		    vrms_cib_node(exam->cib, node)->is_online &&
+		    !vrms_field_true(history, "by_hand")) {
+			vrms_exam_level(exam, VRMS_NOTE);
+			vrms_field_set_text(
+			    exam->last, "text",
+			    vrms_exam_text(exam,
+					   "%s came back unfenced: the second opinion spared it, "
+					   "or its device failed",
+					   name));
+		}
+	}
+}
+
+struct test {
+	int64_t time_s, digest, took_ms;
+};
+
+static struct test test_of(const struct vrms_exam *exam, int node)
+{
+	const char *record = vrms_cib_node_attribute(exam->cib, node, VRMS_DEVICES_TESTED);
+	char copy[64], *rest = copy;
+	struct test test;
+
+	snprintf(copy, sizeof(copy), "%s", record != NULL ? record : "");
+	test.time_s = vrms_exam_number(strsep(&rest, " "), 0);
+	test.digest = vrms_exam_number(strsep(&rest, " "), -1);
+	test.took_ms = vrms_exam_number(strsep(&rest, " "), 0);
+	return test;
+}
+
+static void untested(struct vrms_exam *exam, int node, const char *name)
+{
+	struct test test = test_of(exam, node);
+	int64_t fenced_s = vrms_exam_int(history_of(exam, name), "fenced_s");
+	int64_t last_s = fenced_s > test.time_s ? fenced_s : test.time_s;
+	int64_t days = (exam->now_s - last_s) / VRMS_DAY_S;
+
+	if (vrms_devices_of(exam->cib, node).count == 0) {
+		return;
+	}
+	if (test.time_s == 0 &&
+	    vrms_cib_node_attribute(exam->cib, node, VRMS_DEVICES_TESTED) != NULL) {
+		vrms_exam_find(exam, name, "the last fence test of %s has not ended well", name);
+	} else if (last_s == 0) {
+		vrms_exam_find(exam, name, "nothing proves that %s can be fenced", name);
+	} else if (test.time_s > 0 && test.digest != vrms_devices_digest(exam->cib, node)) {
+		vrms_exam_find(exam, name, "the fence devices of %s have changed since their test",
+			       name);
+	} else if (days > TEST_DAYS) {
+		vrms_exam_find(exam, name, "%s was last fenced %" PRId64 " days ago", name, days);
+	} else {
+		return;
+	}
+	vrms_exam_advise(exam, "vrms fence test %s", name);
+}
+
+static void slow(struct vrms_exam *exam, int node, const char *name)
+{
+	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
+	int64_t took_ms = test_of(exam, node).took_ms;
+
+	if (devices.count == 0) {
+		return;
+	}
+	int64_t limit_ms = vrms_exam_ms(
+	    vrms_cib_param(exam->cib, devices.rows[0], VRMS_CIB_NONE, "pcmk_reboot_timeout"),
+	    vrms_exam_ms(vrms_cib_property(exam->cib, "stonith-timeout"), VRMS_DEVICES_TIMEOUT_MS));
+
+	if (3 * took_ms > 2 * limit_ms) {
+		vrms_exam_find(exam, name,
+			       "the fence of %s took %" PRId64 " s of the %" PRId64
+			       " s that it has",
+			       name, took_ms / 1000, limit_ms / 1000);
+		vrms_exam_advise(exam, "crm_resource -r %s -p pcmk_reboot_timeout -v %s",
+				 vrms_cib_resource(exam->cib, devices.rows[0])->id,
+				 vrms_exam_text(exam, "%" PRId64 "s", took_ms / 500 + 1));
+	}
+}
+
+static void monitor(struct vrms_exam *exam)
+{
+	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
+		const char *id = vrms_cib_resource(exam->cib, i)->id;
+
+		if (is_real(exam, i) && vrms_cib_op(exam->cib, i, "monitor").element == NULL) {
+			vrms_exam_find(exam, id, "nothing monitors the fence device %s", id);
+			vrms_exam_fix_op(exam, i, "monitor", "10min", VRMS_DEVICES_TIMEOUT_MS);
+		}
+	}
+}
+
+/* A controller on the host's board, or what needs the host's own kernel. */
+static bool dies_with_host(const struct vrms_cib *cib, int device)
+{
+	static const char *const parts[] = {"ipmi", "drac", "ilo",  "redfish", "_imm",
+					    "_amt", "_rsa", "_rsb", "kdump",   "ssh"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
+		if (strstr(vrms_cib_resource(cib, device)->type, parts[i]) != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Has the host devices, and only such ones? */
+static bool has_only(const struct vrms_exam *exam, int node,
+		     bool (*is_such)(const struct vrms_cib *, int))
+{
+	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
+
+	for (int i = 0; i < devices.count; i++) {
+		if (!is_such(exam->cib, devices.rows[i])) {
+			return false;
+		}
+	}
+	return devices.count > 0;
+}
+
+static void same_power(struct vrms_exam *exam, int node, const char *name)
+{
+	if (has_only(exam, node, dies_with_host) && !vrms_devices_has_watchdog(exam->cib)) {
+		vrms_exam_find(exam, name, "%s cannot be fenced once it has lost its power", name);
+		vrms_exam_advise(
+		    exam,
+		    "add a second level, a switched outlet or fence_vrms_scsi: vrms_storage(7)");
+	}
+}
+
+static void beside_luns(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	int node = vrms_cib_find_node(exam->cib, name);
+	json_auto_t *vms = json_array();
+	json_t *definitions = json_object_get(facts, "definitions"), *definition;
+	const char *id;
+
+	json_object_foreach(definitions, id, definition)
+	{
+		if (vrms_field_true(definition, "on_file_server")) {
+			json_array_append_new(vms, json_string(id));
+		}
+	}
+	if (node >= 0 && json_array_size(vms) > 0 &&
+	    has_only(exam, node, vrms_devices_is_storage)) {
+		vrms_exam_find(
+		    exam, name,
+		    "%s is fenced at the LUNs only, and would write on to the files of %s", name,
+		    vrms_exam_list(exam, vms));
+		vrms_exam_advise(
+		    exam,
+		    "put a power device into the same level, or move those disks to the LUNs");
+	}
+}
+
+static bool has_delay(const struct vrms_exam *exam)
+{
+	static const char *const delays[] = {"pcmk_delay_base", "pcmk_delay_max", "delay"};
+
+	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
+		for (size_t k = 0; is_real(exam, i) && k < VRMS_COUNT_OF(delays); k++) {
+			const char *delay = vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, delays[k]);
+
+			if (delay != NULL && vrms_exam_ms(delay, 1) > 0) { /* or "node1:5s" */
+				return true;
+			}
+		}
+		/* Without priorities the property delays nobody. */
+		if (vrms_exam_number(vrms_cib_meta(exam->cib, i, "priority"), 0) > 0 &&
+		    vrms_exam_ms(vrms_cib_property(exam->cib, "priority-fencing-delay"), 0) > 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void race(struct vrms_exam *exam)
+{
+	if (vrms_exam_count_nodes(exam, VRMS_CIB_NODE_MEMBER) != 2 || !has_device(exam) ||
+	    has_delay(exam) || vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0 ||
+	    vrms_field_has(exam->ring, "quorum.device.model") ||
+	    vrms_field_is(exam->ring, "quorum.auto_tie_breaker", "1")) {
+		return;
+	}
+	vrms_exam_find(exam, "", "when the two hosts part, each fences the other");
+	vrms_exam_advise(exam, "crm_attribute -n priority-fencing-delay -v 15s && crm_attribute -t "
+			       "rsc_defaults -n priority -v 1");
+}
+
+static void one_by_one(struct vrms_exam *exam)
+{
+	const char *version = vrms_cib_property(exam->cib, "dc-version");
+	bool by_default = version != NULL && strverscmp(version, "3") >= 0;
+	int hosts =
+	    vrms_cib_node_count(exam->cib) - vrms_exam_count_nodes(exam, VRMS_CIB_NODE_GUEST);
+
+	if (hosts >= 4 &&
+	    !vrms_cib_is_true(vrms_cib_property(exam->cib, "concurrent-fencing"), by_default)) {
+		vrms_exam_find(exam, "",
+			       "hosts that are lost together are fenced one after the other");
+		vrms_exam_fix_property(exam, "concurrent-fencing", "true");
+	}
+}
+
+static void verdict(struct vrms_exam *exam, int node, const char *name)
+{
+	const json_t *daemon = json_object_get(vrms_field_find(exam->hosts, "host", name), "vrmsd");
+	bool is_counted_on = vrms_field_true(json_object_get(daemon, "tuning"), "guarded") ||
+			     vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0;
+	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
+
+	if (!is_counted_on || vrms_cib_node(exam->cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
+		return;
+	}
+	if (devices.has_empty_level) {
+		vrms_exam_find(exam, name,
+			       "a fencing level of %s has nothing but the second opinion", name);
+	} else if (!devices.asks_first) {
+		vrms_exam_find(exam, name, "%s can be fenced without the second opinion", name);
+	} else {
+		return;
+	}
+	vrms_exam_advise(exam,
+			 "give each level of %s the devices VERDICT,DEVICE: fence_vrms_verdict(8)",
+			 name);
+}
+
+static void take_advice(void *context, const struct vrms_fence_advice *advice)
+{
+	struct vrms_exam *exam = context;
+
+	/* "fence.pair" has several kinds, of which one is quorum.wait-for-all. */
+	if (strncmp(advice->id, exam->check->id, strlen(exam->check->id)) == 0) {
+		vrms_exam_find(exam, strrchr(advice->id, '.') + 1, "%s", advice->text);
+		vrms_field_set_text(exam->last, "mend", advice->mend);
+		vrms_exam_level(exam, advice->is_error ? VRMS_ERROR : VRMS_WARNING);
+	}
+}
+
+static void advised(struct vrms_exam *exam)
+{
+	const struct vrms_fence_ring ring = {
+	    .is_pair = vrms_field_is(exam->ring, "quorum.two_node", "1") &&
+		       json_array_size(json_object_get(exam->ring, "nodes")) == 2,
+	    .waits_for_all = true,
+	};
+
+	vrms_fence_advise(exam->cib, &ring, take_advice, exam);
+}
+
+const struct vrms_check vrms_checks_fence[] = {
+    {"fence.off", VRMS_ERROR, "cib",
+     "The property stonith-enabled is false. Pacemaker then takes a silent host for harmless and "
+     "starts its VMs elsewhere while they may still run: two copies destroy one disk. Configure a "
+     "fence device first, since Pacemaker starts nothing without one.",
+     .once = off},
+    {"fence.none", VRMS_ERROR, "cib",
+     "No fence device is configured, or all are stopped, and no watchdog fences. With fencing on, "
+     "Pacemaker starts nothing. fence_vrms_verdict does not count: it switches nothing off.",
+     .once = none},
+    {"fence.uncovered", VRMS_ERROR, "cib",
+     "No device can fence this host: the lists of hosts leave it out, each of its levels names a "
+     "device that is missing or stopped, or the running fencer knows none for it. After the host's "
+     "death its VMs never come back.",
+     .node = uncovered},
+    {"fence.failed", VRMS_ERROR, "cib",
+     "A lost host is not fenced yet, the last attempt failed, or the host outlived a fence test. "
+     "Its VMs start nowhere until a fence succeeds. Use stonith_admin --confirm only for a host "
+     "that you have seen to be off. Pacemaker also records a failure when fence_vrms_verdict "
+     "spares a living host; where that may be the cause, this is a note. stonith_admin --cleanup "
+     "--history HOST forgets the attempt.",
+     .node = failed},
+    {"fence.untested", VRMS_WARNING, "cib fences",
+     "The host was not fenced in the last 180 days, or its devices have changed since vrms fence "
+     "test. A monitor only shows that a device answers; a wrong plug or a user without the right "
+     "to switch shows at the first fence. A real fence counts as long as Pacemaker remembers it.",
+     .node = untested},
+    {"fence.slow", VRMS_WARNING, "cib",
+     "The fence of vrms fence test took more than two thirds of the first device's time-out. "
+     "Retries share that time, and a fence that overruns it has failed.",
+     .node = slow},
+    {"fence.monitor", VRMS_WARNING, "cib",
+     "A fence device has no recurring monitor, so a dead controller or a changed password is found "
+     "only when a host must be fenced.",
+     .once = monitor},
+    {"fence.same-power", VRMS_WARNING, "cib",
+     "Every device of this host is a controller inside it (IPMI, iDRAC, iLO, Redfish and the "
+     "like). When the host loses its power the controller is silent too, the fence fails, and the "
+     "VMs stay down.",
+     .node = same_power},
+    {"fence.beside-luns", VRMS_ERROR, "cib definitions",
+     "The host is fenced only by taking its LUNs away, but VMs have disks on NFS, SMB, CephFS or "
+     "FUSE. The fence does not reach those files, and the old and the new copy of a VM both write.",
+     .host = beside_luns},
+    {"fence.race", VRMS_WARNING, "cib",
+     "Two hosts that lose each other both ask for a fence, and nothing decides between them: no "
+     "fence_vrms_verdict, quorum device, tie breaker or delay. Both may go off. "
+     "priority-fencing-delay works only when resources have a priority. Use no delay together with "
+     "fence_vrms_verdict.",
+     .once = race},
+    {"fence.one-by-one", VRMS_WARNING, "cib",
+     "With four or more hosts two can be lost together. Unless concurrent-fencing is true, which "
+     "is the default from Pacemaker 3 on, the VMs of the second wait for the fence of the first.",
+     .once = one_by_one},
+    {"fence.verdict", VRMS_ERROR, "cib",
+     "A device of type fence_vrms_verdict exists, or vrmsd.conf says second_opinion, but a fencing "
+     "level of this host does not begin with it, or has no real device behind it. A living host "
+     "that was dropped for a moment is then fenced, or a dead one is not.",
+     .node = verdict},
+    {"fence.cloned", VRMS_ERROR, "cib",
+     "A device of a fencing level is a clone. Until it has started, Pacemaker's fencer knows it "
+     "only as DEVICE:0 and the level finds nobody: after a power failure with one host missing, no "
+     "VM starts.",
+     .once = advised},
+    {"fence.untied", VRMS_WARNING, "cib",
+     "The second opinion is not colocated with the device behind it. Two hosts then share one "
+     "fence, which can hang when either of them is lost too.",
+     .once = advised},
+    {"fence.shared", VRMS_WARNING, "cib",
+     "Two levels of a host begin with the same second opinion. A host runs a device once in a "
+     "fence, so a lone survivor cannot use the later level. With two hosts this is an error.",
+     .once = advised},
+    {"fence.pair", VRMS_WARNING, "cib ring",
+     "Between two hosts a claim on the SAN decides which one fences. A delay holds the claim back "
+     "and lets the worse host win; a level without the second opinion, or too short a time-out of "
+     "it, lets both go off. vrms_failures(7) has the rule.",
+     .once = advised},
+    {0},
+};

@@ -1,0 +1,343 @@
+/* Checks of each host's system.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <inttypes.h>
+
+#include "cli/doctor/check.h"
+
+#define DROP_INS    "/etc/systemd/system/pacemaker.service.d"
+#define NEEDRESTART "/etc/needrestart/conf.d/vrms.conf"
+
+enum { FULL_PCT = 90, UPGRADE_DAYS = 7, THROTTLED_VMS = 5 };
+
+static void unseen(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	VRMS_EACH (gap, json_object_get(facts, "unseen")) {
+		const char *what = vrms_field_text(gap, "what");
+
+		vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", name, what),
+			       "%s: no facts about %s: %s", name, what,
+			       vrms_field_text(gap, "why"));
+		vrms_exam_advise(exam, "mend that, or run vrms doctor as root");
+	}
+}
+
+static void cluster_unseen(struct vrms_exam *exam)
+{
+	unseen(exam, exam->cluster, "cluster");
+}
+
+static bool has_own_check(const json_t *problem)
+{
+	const char *id = vrms_field_text(problem, "id");
+
+	return vrms_check_find(id) != NULL || strncmp(id, "fence.pair.", 11) == 0;
+}
+
+static void complaints(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *daemon = json_object_get(facts, "vrmsd");
+
+	VRMS_EACH (problem, json_object_get(daemon, "problems")) {
+		if (!has_own_check(problem)) {
+			vrms_exam_find(exam,
+				       vrms_exam_text(exam, "%s/%s", name,
+						      vrms_field_text(problem, "id")),
+				       "%s: %s", name, vrms_field_text(problem, "text"));
+			vrms_field_set_text(exam->last, "mend", vrms_field_text(problem, "mend"));
+			vrms_exam_level(exam, vrms_level_of(problem));
+		}
+	}
+	if (json_array_size(json_object_get(daemon, "troubles")) > 0) {
+		vrms_exam_find(exam, name, "%s: %s", name,
+			       vrms_exam_list(exam, json_object_get(daemon, "troubles")));
+		vrms_exam_advise(exam, "on %s: journalctl -u vrmsd", name);
+	}
+}
+
+static void offline(struct vrms_exam *exam, int node, const char *name)
+{
+	if (!vrms_cib_node(exam->cib, node)->is_online) {
+		vrms_exam_find(exam, name, "%s is offline", name);
+		vrms_exam_advise(exam, "on %s: systemctl start pacemaker", name);
+	}
+}
+
+static const json_t *unit_of(const json_t *facts, const char *unit)
+{
+	return json_object_get(json_object_get(facts, "units"), unit);
+}
+
+static bool is_enabled(const json_t *facts, const char *unit)
+{
+	return vrms_field_is(unit_of(facts, unit), "UnitFileState", "enabled");
+}
+
+static bool is_used(const json_t *facts, const char *unit)
+{
+	return is_enabled(facts, unit) ||
+	       vrms_field_is(unit_of(facts, unit), "ActiveState", "active");
+}
+
+/* systemd's After= of a unit also has what names it in Before=. */
+static bool outlasts_pacemaker(const json_t *facts, const char *unit)
+{
+	const char *after = vrms_field_text(unit_of(facts, "pacemaker.service"), "After");
+
+	return strstr(after, unit) != NULL ||
+	       (strstr(after, "resource-agents-deps.target") != NULL &&
+		strstr(vrms_field_text(unit_of(facts, "resource-agents-deps.target"), "After"),
+		       unit) != NULL);
+}
+
+static void fix_order(struct vrms_exam *exam, const char *host, const char *file, const char *lines)
+{
+	vrms_exam_fix(exam, host,
+		      vrms_exam_line(exam,
+				     "mkdir -p " DROP_INS
+				     " && printf %s >%s && systemctl daemon-reload",
+				     lines, file),
+		      vrms_exam_line(exam, "rm %s && systemctl daemon-reload", file));
+}
+
+/* libvirt orders each VM's scope before virt-guest-shutdown.target; a target that a target wants
+ * is in that one's After= by itself (systemd.target(5)). */
+static void shutdown_order(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const char *daemon =
+	    is_used(facts, "virtqemud.service") ? "virtqemud.service" : "libvirtd.service";
+
+	if (unit_of(facts, "pacemaker.service") == NULL || unit_of(facts, daemon) == NULL ||
+	    (outlasts_pacemaker(facts, daemon) &&
+	     outlasts_pacemaker(facts, "virt-guest-shutdown.target"))) {
+		return;
+	}
+	vrms_exam_find(exam, name, "a reboot of %s kills its VMs before Pacemaker moves them",
+		       name);
+	fix_order(exam, name, DROP_INS "/vrms-order.conf",
+		  "[Unit]\\nAfter=libvirtd.service virtqemud.service "
+		  "virt-guest-shutdown.target\\nWants=virt-guest-shutdown.target\\n");
+}
+
+static void libvirt_guests(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	if (unit_of(facts, "pacemaker.service") != NULL &&
+	    is_used(facts, "libvirt-guests.service") &&
+	    !outlasts_pacemaker(facts, "libvirt-guests.service")) {
+		vrms_exam_find(exam, name,
+			       "libvirt-guests of %s shuts VMs down while Pacemaker moves them",
+			       name);
+		fix_order(exam, name, DROP_INS "/vrms-guests.conf",
+			  "[Unit]\\nAfter=libvirt-guests.service\\n");
+	}
+}
+
+static void boot(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	if (is_enabled(facts, "corosync.service") && !is_enabled(facts, "pacemaker.service")) {
+		vrms_exam_find(exam, name, "%s starts corosync at boot, and not Pacemaker", name);
+		vrms_exam_advise(exam, "on %s: systemctl enable pacemaker   # or disable corosync",
+				 name);
+	} else if (is_used(facts, "vrmsd.service") && !is_enabled(facts, "vrmsd.service")) {
+		vrms_exam_find(exam, name, "vrmsd of %s runs, and will not after a reboot", name);
+		vrms_exam_fix(exam, name, "systemctl enable vrmsd", "systemctl disable vrmsd");
+	}
+}
+
+static void needrestart(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *conf = json_object_get(facts, "needrestart");
+
+	if (vrms_field_true(conf, "automatic") &&
+	    !(vrms_field_true(conf, "corosync") && vrms_field_true(conf, "pacemaker"))) {
+		vrms_exam_find(exam, name,
+			       "an update of a library restarts the cluster's daemons on %s", name);
+		vrms_exam_fix(
+		    exam, name,
+		    "echo '$nrconf{override_rc}{qr(^(corosync|pacemaker))} = 0;' >" NEEDRESTART,
+		    "rm " NEEDRESTART);
+	}
+}
+
+static void versions(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	VRMS_EACH (own, json_object_get(facts, "versions")) {
+		const char *program = vrms_field_text(own, "name");
+		const json_t *newest = own;
+
+		VRMS_EACH (other, exam->hosts) {
+			const json_t *row =
+			    vrms_field_find(json_object_get(other, "versions"), "name", program);
+
+			if (strverscmp(vrms_field_text(row, "version"),
+				       vrms_field_text(newest, "version")) > 0) {
+				newest = row;
+			}
+		}
+		if (newest != own) {
+			bool is_fresh = exam->now_s - vrms_exam_int(newest, "since_s") <
+					UPGRADE_DAYS * VRMS_DAY_S;
+
+			vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", name, program),
+				       "%s has %s %s, another host %s", name, program,
+				       vrms_field_text(own, "version"),
+				       vrms_field_text(newest, "version"));
+			vrms_exam_advise(exam, "vrms drain %s   # and upgrade it", name);
+			vrms_exam_level(exam, is_fresh ? VRMS_NOTE : VRMS_WARNING);
+		}
+	}
+}
+
+static void uuid(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *first = vrms_field_find(exam->hosts, "uuid", vrms_field_text(facts, "uuid"));
+
+	if (first != facts) {
+		vrms_exam_find(exam, name, "libvirt takes %s and %s for one host",
+			       vrms_field_text(first, "host"), name);
+		vrms_exam_advise(exam,
+				 "on %s: set host_uuid in /etc/libvirt/libvirtd.conf (uuidgen)",
+				 name);
+	}
+}
+
+/* The target tells the source its name, and the source resolves it. */
+static void loopback_name(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	VRMS_EACH (row, json_object_get(facts, "names")) {
+		if (vrms_field_true(row, "loopback") &&
+		    vrms_field_is(row, "name", vrms_field_text(facts, "uname"))) {
+			vrms_exam_find(exam, name, "%s resolves its own name to %s", name,
+				       vrms_field_text(row, "address"));
+			vrms_exam_advise(exam, "write the real address of %s into its /etc/hosts",
+					 name);
+		}
+	}
+}
+
+static void migration_path(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	VRMS_EACH (path, json_object_get(facts, "dead_paths")) {
+		const char *to = vrms_field_text(path, "to");
+
+		vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", name, to),
+			       "no VM can migrate from %s to %s: %s", name, to,
+			       vrms_field_text(path, "why"));
+		vrms_exam_advise(exam, "on %s: virsh -c %s version", name,
+				 vrms_field_text(path, "uri"));
+	}
+}
+
+static void space(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	VRMS_EACH (row, json_object_get(facts, "space")) {
+		const char *path = vrms_field_text(row, "path");
+
+		if (vrms_exam_int(row, "used_pct") > FULL_PCT) {
+			vrms_exam_find(exam, vrms_exam_text(exam, "%s:%s", name, path),
+				       "the file system of %s on %s is %" PRId64 " %% full", path,
+				       name, vrms_exam_int(row, "used_pct"));
+			vrms_exam_advise(exam, "on %s: df -h %s", name, path);
+		}
+	}
+}
+
+static void memory(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *has = json_object_get(facts, "memory");
+	double promised_mib = 0, total_mib = vrms_field_real(has, "total_mib");
+
+	VRMS_EACH (domain, json_object_get(facts, "domains")) {
+		promised_mib +=
+		    vrms_field_true(domain, "active") ? vrms_field_real(domain, "memory_mib") : 0;
+	}
+	if (total_mib > 0 && promised_mib > total_mib) {
+		bool swaps = vrms_field_int(has, "swapped_mib") > 0;
+
+		vrms_exam_find(exam, name, "%s has promised %.0f MiB of its %.0f%s", name,
+			       promised_mib, total_mib, swaps ? ", and swaps" : "");
+		vrms_exam_advise(exam, "vrms rebalance");
+		vrms_exam_level(exam, swaps ? VRMS_ERROR : VRMS_WARNING);
+	}
+}
+
+static void throttle(struct vrms_exam *exam)
+{
+	const char *threshold = vrms_cib_property(exam->cib, "load-threshold");
+	int hosts =
+	    vrms_cib_node_count(exam->cib) - vrms_exam_count_nodes(exam, VRMS_CIB_NODE_GUEST);
+
+	if ((threshold == NULL || vrms_exam_is(threshold, "80%")) &&
+	    vrms_exam_count_vms(exam) > THROTTLED_VMS * hosts) {
+		vrms_exam_find(exam, "",
+			       "Pacemaker slows a fail-over down while the first VMs boot");
+		vrms_exam_fix_property(exam, "load-threshold", "400%");
+	}
+}
+
+const struct vrms_check vrms_checks_host[] = {
+    {"host.unseen", VRMS_WARNING, "host",
+     "Something could not be looked at, or did not answer in time: libvirt, a file system, "
+     "Pacemaker. The checks that need those facts were not made for this host, and what hangs for "
+     "vrms doctor hangs for the cluster too.",
+     .once = cluster_unseen, .host = unseen},
+    {"host.vrmsd", VRMS_WARNING, "vrmsd",
+     "The host's vrmsd reports something that no other check covers, such as a journal that it "
+     "cannot write. The level and the remedy are the daemon's.",
+     .host = complaints},
+    {"host.offline", VRMS_WARNING, "cib",
+     "Pacemaker does not run on a host of the cluster. The host takes no VM when another one dies.",
+     .node = offline},
+    {"host.shutdown-order", VRMS_ERROR, "units",
+     "systemd does not stop Pacemaker before libvirt and virt-guest-shutdown.target. At a reboot "
+     "it ends every VM of the host at once, while Pacemaker sets out to migrate them. The VRMS "
+     "agents install a drop-in for that; the fix writes one under /etc.",
+     .host = shutdown_order},
+    {"host.libvirt-guests", VRMS_ERROR, "units",
+     "libvirt-guests.service, which Debian enables, is not ordered before Pacemaker, so at a "
+     "reboot it shuts the VMs down during their migration. Do not stop the service while VMs run: "
+     "that shuts them down too.",
+     .host = libvirt_guests},
+    {"host.boot", VRMS_WARNING, "units",
+     "After a reboot the host would be half a member: corosync without Pacemaker votes and runs "
+     "nothing, and a member without vrmsd keeps all at the long token.",
+     .host = boot},
+    {"host.needrestart", VRMS_WARNING, "needrestart",
+     "needrestart is set to restart services without asking, and its files do not name corosync "
+     "and pacemaker. An unattended update then empties the host, perhaps all hosts in the same "
+     "minute.",
+     .host = needrestart},
+    {"host.versions", VRMS_WARNING, "versions",
+     "Another host has a newer corosync, Pacemaker, libvirt, QEMU or VRMS. Migrations to the older "
+     "host may fail. During the first week of an upgrade this is a note.",
+     .host = versions},
+    {"host.uuid", VRMS_ERROR, "uuid",
+     "Two hosts have the same UUID, being clones or boards without one. libvirt refuses migrations "
+     "between them: \"Attempt to migrate guest to the same host\".",
+     .host = uuid},
+    {"host.loopback-name", VRMS_ERROR, "names",
+     "The host's own name resolves to a loopback address, as Debian's installer arranges with "
+     "127.0.1.1. What listens on that name or tells others its address, as for a migration, cannot "
+     "be reached.",
+     .host = loopback_name},
+    {"host.migration-path", VRMS_ERROR, "dead_paths",
+     "The other host's libvirt does not answer within 5 s at the URI that the VMs' resources use, "
+     "so a drain stops and starts VMs instead of moving them. Look at keys, certificates and TCP "
+     "22, 16509 or 16514. The ports for the memory itself, 49152 to 49215, are not tried.",
+     .host = migration_path},
+    {"host.space", VRMS_WARNING, "space",
+     "A file system with disk images, Pacemaker's state or the logs is more than 90 % full. QEMU "
+     "pauses a VM that cannot write.",
+     .host = space},
+    {"host.memory", VRMS_ERROR, "memory domains",
+     "The running VMs have more memory than the host. Once it swaps, the cluster's daemons are "
+     "delayed and the host may be fenced; until then this is a warning.",
+     .host = memory},
+    {"host.throttle", VRMS_NOTE, "cib",
+     "With load-threshold at its default Pacemaker runs fewer starts at once on a busy host, and "
+     "booting VMs make it busy. With more than five VMs a host the last ones come back seconds "
+     "later than they could.",
+     .once = throttle},
+    {0},
+};

@@ -1,0 +1,449 @@
+/* Checks of quorum, ring and clocks.  Source: corosync.conf(5) and votequorum(5) of 3.1.7.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <inttypes.h>
+
+#include "cli/doctor/check.h"
+#include "quorum/totem_lines.h"
+
+#define RELOAD " in every host's corosync.conf; corosync-cfgtool -R"
+
+enum { LINKS_MAX = 8, FLOOR_MS = 200 /* token_floor's default */, CLOCK_MS = 1000 };
+
+static int64_t number_of(const json_t *section, const char *key, int64_t fallback)
+{
+	return vrms_exam_number(vrms_field_text(section, key), fallback);
+}
+
+static const json_t *nodes_of(const struct vrms_exam *exam)
+{
+	return json_object_get(exam->ring, "nodes");
+}
+
+static bool has_arbiter(const struct vrms_exam *exam)
+{
+	return vrms_field_has(exam->ring, "quorum.device.model");
+}
+
+static int64_t count_votes(const struct vrms_exam *exam)
+{
+	int64_t votes = 0;
+
+	VRMS_EACH (node, nodes_of(exam)) {
+		votes += number_of(node, "quorum_votes", 1);
+	}
+	return votes;
+}
+
+static void no_quorum(struct vrms_exam *exam)
+{
+	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(exam->cib), "have-quorum"), true)) {
+		vrms_exam_find(exam, "", "no quorum: no VM is started or moved");
+		vrms_exam_advise(exam, "corosync-quorumtool -s   # bring the missing hosts back");
+	}
+}
+
+static void policy(struct vrms_exam *exam)
+{
+	if (vrms_exam_is(vrms_cib_property(exam->cib, "no-quorum-policy"), "ignore")) {
+		vrms_exam_find(exam, "",
+			       "no-quorum-policy is ignore: each part of a split runs all VMs");
+		vrms_exam_advise(exam, "crm_attribute --name no-quorum-policy --update freeze");
+	}
+}
+
+static void votes(struct vrms_exam *exam)
+{
+	int64_t listed = count_votes(exam);
+	int64_t expected = number_of(exam->ring, "quorum.expected_votes", listed);
+
+	if (listed > 0 && expected != listed && !has_arbiter(exam)) {
+		vrms_exam_find(exam, "",
+			       "expected_votes is %" PRId64 ", the node list has %" PRId64,
+			       expected, listed);
+		vrms_exam_advise(exam, "remove quorum.expected_votes" RELOAD);
+	}
+}
+
+static void two_node(struct vrms_exam *exam)
+{
+	size_t count = json_array_size(nodes_of(exam));
+	bool is_set = number_of(exam->ring, "quorum.two_node", 0) != 0;
+
+	if (count == 2 && !is_set && !has_arbiter(exam)) {
+		vrms_exam_find(
+		    exam, "",
+		    "the loss of one of the two hosts can leave the other without quorum");
+		vrms_exam_advise(exam, "set quorum.two_node: 1" RELOAD);
+	} else if (is_set && (count > 2 || has_arbiter(exam))) {
+		vrms_exam_find(exam, "", "two_node is set, and more than two vote");
+		vrms_exam_advise(exam, "remove quorum.two_node" RELOAD);
+	}
+}
+
+static void wait_for_all(struct vrms_exam *exam)
+{
+	if (number_of(exam->ring, "quorum.two_node", 0) != 0 &&
+	    number_of(exam->ring, "quorum.wait_for_all", 1) == 0) {
+		vrms_exam_find(exam, "", "a host that boots and hears nobody fences the other");
+		vrms_exam_advise(exam, "remove quorum.wait_for_all" RELOAD);
+	}
+}
+
+static void even(struct vrms_exam *exam)
+{
+	if (json_array_size(nodes_of(exam)) >= 4 && count_votes(exam) % 2 == 0 &&
+	    !has_arbiter(exam) && number_of(exam->ring, "quorum.auto_tie_breaker", 0) == 0) {
+		vrms_exam_find(exam, "", "%" PRId64 " votes: a split in halves leaves no quorum",
+			       count_votes(exam));
+		vrms_exam_advise(
+		    exam, "add a quorum device or a host, or set quorum.auto_tie_breaker: 1");
+	}
+}
+
+static void consensus(struct vrms_exam *exam)
+{
+	if (number_of(exam->ring, "totem.consensus", 0) > 0) {
+		vrms_exam_find(exam, "",
+			       "consensus is fixed at %s ms instead of following the token",
+			       vrms_field_text(exam->ring, "totem.consensus"));
+		vrms_exam_advise(exam, "remove totem.consensus" RELOAD);
+	}
+}
+
+static void retransmits(struct vrms_exam *exam)
+{
+	const struct vrms_totem_lines lines = {
+	    .join_ms = number_of(exam->ring, "totem.join", 0),
+	    .retransmit_ms = number_of(exam->ring, "totem.token_retransmit", 0),
+	    .hold_ms = number_of(exam->ring, "totem.hold", 0),
+	    .retransmits =
+		(uint16_t)number_of(exam->ring, "totem.token_retransmits_before_loss_const", 4),
+	};
+	const char *line;
+	int64_t floor_ms = vrms_totem_lines_floor_ms(&lines, &line), wanted_ms = 0;
+
+	VRMS_EACH (host, exam->hosts) {
+		int64_t own_ms = vrms_exam_int(json_object_get(host, "vrmsd"), "token_floor_ms");
+
+		wanted_ms = own_ms > wanted_ms ? own_ms : wanted_ms;
+	}
+	if (floor_ms > (wanted_ms > 0 ? wanted_ms : FLOOR_MS) &&
+	    vrms_field_has(exam->ring, vrms_exam_text(exam, "totem.%s", line))) {
+		vrms_exam_find(exam, "", "%s allows no token below %" PRId64 " ms", line, floor_ms);
+		vrms_exam_advise(exam, "remove totem.%s" RELOAD, line);
+	}
+}
+
+static bool has_one_link(struct vrms_exam *exam)
+{
+	VRMS_EACH (node, nodes_of(exam)) {
+		int count = 0;
+
+		for (int link = 0; link < LINKS_MAX; link++) {
+			count += vrms_field_has(node, vrms_exam_text(exam, "ring%d_addr", link));
+		}
+		if (count < 2) {
+			return json_array_size(nodes_of(exam)) > 1;
+		}
+	}
+	return false;
+}
+
+static void one_link(struct vrms_exam *exam)
+{
+	if (has_one_link(exam)) {
+		vrms_exam_find(exam, "", "the ring has one link: a cable or a switch costs a host");
+		vrms_exam_advise(exam, "give each node a ring1_addr" RELOAD);
+	}
+}
+
+/* Migrations go to the nodes' names; does a host know those to be other than the ring's? */
+static bool are_names_apart(const struct vrms_exam *exam)
+{
+	const json_t *node = json_array_get(nodes_of(exam), 0);
+	const char *link = vrms_field_text(node, "ring0_addr");
+
+	VRMS_EACH (host, exam->hosts) {
+		const json_t *names = json_object_get(host, "names");
+		const char *address =
+		    vrms_field_text(vrms_field_find(names, "name", vrms_field_text(node, "name")),
+				    "address");
+
+		if (address[0] != '\0' && strncmp(address, "127.", 4) != 0) {
+			return strcmp(address, link) != 0 &&
+			       !vrms_field_is(vrms_field_find(names, "name", link), "address",
+					      address);
+		}
+	}
+	return false;
+}
+
+static void shared(struct vrms_exam *exam)
+{
+	json_auto_t *vms = json_array();
+
+	if (!has_one_link(exam) || are_names_apart(exam)) {
+		return;
+	}
+	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
+		const char *options =
+		    vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, "migrate_options");
+
+		if (vrms_cib_is_vm(exam->cib, i) &&
+		    vrms_cib_is_true(vrms_cib_meta(exam->cib, i, "allow-migrate"), false) &&
+		    vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, "migration_network_suffix") ==
+			NULL &&
+		    vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, "migrateuri") == NULL &&
+		    (options == NULL || strstr(options, "--migrateuri") == NULL)) {
+			json_array_append_new(vms,
+					      json_string(vrms_cib_resource(exam->cib, i)->id));
+		}
+	}
+	if (json_array_size(vms) > 0) {
+		vrms_exam_find(exam, "",
+			       "nothing keeps migrations of %s off the ring's only network",
+			       vrms_exam_list(exam, vms));
+		vrms_exam_advise(exam, "crm_resource -r VM -p migration_network_suffix -v SUFFIX");
+	}
+}
+
+static void plain(struct vrms_exam *exam)
+{
+	bool is_signed = vrms_field_has(exam->ring, "totem.crypto_hash")
+			     ? !vrms_field_is(exam->ring, "totem.crypto_hash", "none")
+			     : vrms_field_is(exam->ring, "totem.secauth", "on");
+
+	if (!is_signed) {
+		vrms_exam_find(exam, "", "anybody on the ring's network can join and fence");
+		vrms_exam_advise(exam,
+				 "corosync-keygen; set totem.secauth: on, and no crypto_* none");
+	}
+}
+
+static void link_down(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *down = json_object_get(json_object_get(facts, "corosync"), "links_down");
+
+	if (json_array_size(down) > 0) {
+		vrms_exam_find(exam, name, "%s has lost %s", name, vrms_exam_list(exam, down));
+		vrms_exam_advise(exam,
+				 "on %s: corosync-cfgtool -n   # cable, switch, UDP 5405 and up",
+				 name);
+	}
+}
+
+static void conf_differs(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *unloaded = json_object_get(json_object_get(facts, "corosync"), "not_loaded");
+
+	if (!json_equal(json_object_get(facts, "corosync_conf"), exam->ring)) {
+		vrms_exam_find(exam, name, "corosync.conf of %s differs from that of the others",
+			       name);
+		vrms_exam_advise(exam, "copy the right file to all hosts; corosync-cfgtool -R");
+	} else if (json_array_size(unloaded) > 0) {
+		vrms_exam_find(exam, name, "corosync of %s has not loaded %s", name,
+			       vrms_exam_list(exam, unloaded));
+		vrms_exam_advise(exam, "corosync-cfgtool -R");
+	}
+}
+
+static void names(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	json_auto_t *bad = json_array();
+
+	VRMS_EACH (row, json_object_get(facts, "names")) {
+		bool is_bad = !vrms_field_true(row, "in_hosts") || vrms_field_true(row, "loopback");
+
+		VRMS_EACH (other, exam->hosts) {
+			const json_t *theirs =
+			    vrms_field_find(json_object_get(other, "names"), "name",
+					    vrms_field_text(row, "name"));
+
+			is_bad = is_bad || (vrms_field_true(theirs, "in_hosts") &&
+					    !vrms_field_true(theirs, "loopback") &&
+					    !vrms_field_is(theirs, "address",
+							   vrms_field_text(row, "address")));
+		}
+		if (is_bad && vrms_field_true(row, "link")) {
+			json_array_append(bad, json_object_get(row, "name"));
+		}
+	}
+	if (json_array_size(bad) > 0) {
+		vrms_exam_find(exam, name,
+			       "/etc/hosts of %s has no address, or another one, for %s", name,
+			       vrms_exam_list(exam, bad));
+		vrms_exam_advise(exam, "write the addresses into /etc/hosts of %s", name);
+	}
+}
+
+static void no_vrmsd(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *daemon = json_object_get(facts, "vrmsd");
+
+	if (vrms_field_has(facts, "error") || vrms_field_has(daemon, "error")) {
+		vrms_exam_find(exam, name, "%s: %s%s", name, vrms_field_text(facts, "error"),
+			       vrms_field_text(daemon, "error"));
+		vrms_exam_advise(exam, "on %s: systemctl enable vrmsd; systemctl restart vrmsd",
+				 name);
+	}
+}
+
+static const json_t *tuning_of(const json_t *facts)
+{
+	return json_object_get(json_object_get(facts, "vrmsd"), "tuning");
+}
+
+static void patience(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *tuning = tuning_of(facts);
+	const json_t *lack =
+	    json_array_get(json_object_get(json_object_get(tuning, "patience"), "missing"), 0);
+	bool is_forced = vrms_field_is(tuning, "mode", "always");
+
+	if (lack != NULL && !vrms_field_is(tuning, "mode", "no") &&
+	    json_array_size(nodes_of(exam)) != 1) {
+		vrms_exam_find(exam, name, "%s %s: %s", name,
+			       is_forced ? "risks living hosts" : "keeps the long token",
+			       vrms_field_text(lack, "text"));
+		vrms_field_set_text(exam->last, "mend", vrms_field_text(lack, "line"));
+		vrms_exam_level(exam, vrms_field_is(tuning, "mode", "observe") ? VRMS_NOTE
+									       : VRMS_WARNING);
+	}
+}
+
+static void false_losses(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *tuning = tuning_of(facts);
+	double losses = vrms_field_real(tuning, "false_losses"),
+	       breaks = vrms_field_real(tuning, "disturbances");
+
+	if (losses >= 2 + 3 * vrms_field_real(tuning, "expected_losses") ||
+	    breaks >= 5 + 3 * vrms_field_real(tuning, "expected_disturbances")) {
+		vrms_exam_find(exam, name, "%s saw %.0f living hosts dropped and %.0f broken rings",
+			       name, losses, breaks);
+		vrms_exam_advise(exam, "raise token_floor in vrmsd.conf");
+	}
+}
+
+static void slow_node(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	int64_t need_ms = vrms_exam_int(tuning_of(facts), "need_ms"), others_ms = 0;
+
+	VRMS_EACH (other, exam->hosts) {
+		int64_t ms = vrms_exam_int(tuning_of(other), "need_ms");
+
+		others_ms = other != facts && ms > others_ms ? ms : others_ms;
+	}
+	if (others_ms > 0 && need_ms >= 2 * others_ms) {
+		vrms_exam_find(exam, name,
+			       "%s needs a token of %" PRId64 " ms, the others %" PRId64, name,
+			       need_ms, others_ms);
+		vrms_exam_advise(exam, "on %s: vrms tune status", name);
+	}
+}
+
+static void clock_offset(struct vrms_exam *exam, const json_t *facts, const char *name)
+{
+	const json_t *clock = json_object_get(facts, "clock");
+	int64_t offset_ms = vrms_exam_int(clock, "offset_ms");
+
+	if (llabs(offset_ms) > CLOCK_MS) {
+		vrms_exam_find(exam, name, "the clock of %s is %.1f s %s", name,
+			       (double)llabs(offset_ms) / 1000, offset_ms > 0 ? "ahead" : "behind");
+	} else if (json_is_false(json_object_get(clock, "synchronised"))) {
+		vrms_exam_find(exam, name, "nothing keeps the clock of %s right", name);
+	} else {
+		return;
+	}
+	vrms_exam_advise(exam, "on %s: timedatectl set-ntp true   # or chrony", name);
+}
+
+const struct vrms_check vrms_checks_ring[] = {
+    {"quorum.none", VRMS_ERROR, "cib",
+     "This part of the cluster has no majority. Pacemaker fences nobody here, and takes over no VM "
+     "of the missing hosts.",
+     .once = no_quorum},
+    {"quorum.policy", VRMS_ERROR, "cib",
+     "With no-quorum-policy=ignore each part of a split cluster fences the others and runs all "
+     "VMs. freeze lets a host keep what it runs, which a short token needs; stop is safe too. Two "
+     "hosts need two_node in corosync.conf first.",
+     .once = policy},
+    {"quorum.votes", VRMS_ERROR, "ring",
+     "expected_votes is not the sum of the node list's votes, as happens when a host is added or "
+     "removed. Without the line corosync counts by itself.",
+     .once = votes},
+    {"quorum.two-node", VRMS_ERROR, "ring",
+     "Two hosts need two_node or a quorum device, or the survivor of the first loss has no "
+     "majority and takes nothing over. With a third vote the setting must go.",
+     .once = two_node},
+    {"quorum.wait-for-all", VRMS_WARNING, "ring",
+     "With two_node and wait_for_all: 0 a host has quorum as soon as it boots. While the network "
+     "between the two is broken, each fences the other in turn.",
+     .once = wait_for_all},
+    {"quorum.even", VRMS_WARNING, "ring",
+     "With an even number of votes and nothing that breaks a tie, neither half of a split has "
+     "quorum, as when one of two rooms is lost.",
+     .once = even},
+    {"ring.consensus", VRMS_WARNING, "ring",
+     "A dead host is noticed after token plus consensus, and corosync keeps consensus at 1.2 times "
+     "the token unless the file sets it. vrmsd overrides the line while its token is short; "
+     "whenever the configured token is in force, the fixed value is waited for.",
+     .once = consensus},
+    {"ring.retransmits", VRMS_WARNING, "ring",
+     "A line in corosync.conf (token_retransmits_before_loss_const, token_retransmit, join or "
+     "hold) leaves no room for the token_floor of vrmsd.conf, so dead hosts are noticed later than "
+     "they could be. crm cluster init writes 10 retransmits, which need 306 ms. Remove the line, "
+     "or raise token_floor.",
+     .once = retransmits},
+    {"ring.one-link", VRMS_WARNING, "ring",
+     "A node has one address. One cable, port or switch then gets a healthy host fenced, and its "
+     "VMs restart. Mute this where the address is on a bond over two switches.",
+     .once = one_link},
+    {"ring.shared", VRMS_WARNING, "cib ring",
+     "The ring has one link, and migrations are not known to take another network. A migration "
+     "fills the link and delays the token; vrmsd lengthens it, and detection is slow meanwhile.",
+     .once = shared},
+    {"ring.plain", VRMS_NOTE, "ring",
+     "The ring's packets are not signed. Whoever reaches that network can join the cluster and so "
+     "command every host. All hosts need the same /etc/corosync/authkey.",
+     .once = plain},
+    {"ring.link-down", VRMS_ERROR, "corosync",
+     "One link to a member is down while another works. Nothing else shows that the spare is gone.",
+     .host = link_down},
+    {"ring.conf-differs", VRMS_ERROR, "ring corosync_conf",
+     "The totem, quorum or nodelist section of this host differs from what most hosts have, or its "
+     "running corosync has another node list or quorum section than the file. Hosts may then count "
+     "votes differently, or fail to join after a restart.",
+     .host = conf_differs},
+    {"ring.names", VRMS_WARNING, "names",
+     "A ring address is a name that /etc/hosts lacks, has as a loopback address, or has "
+     "differently on two hosts. After a power failure the name server may be a VM of this very "
+     "cluster.",
+     .host = names},
+    {"ring.no-vrmsd", VRMS_WARNING, "host",
+     "A member's vrmsd does not run, is too old to be asked, or does not answer. Without it the "
+     "whole cluster keeps the configured token, and other hosts get no facts about that host.",
+     .host = no_vrmsd},
+    {"ring.patience", VRMS_WARNING, "vrmsd",
+     "A short token needs beats on the SAN, fence_vrms_verdict first in each level with enough "
+     "grace and time, and no-quorum-policy=freeze. One of these is missing, so the token stays as "
+     "configured; with tuning = always it is short all the same, and a brief outage of the network "
+     "costs living hosts. With tuning = observe this is a note.",
+     .host = patience},
+    {"ring.false-losses", VRMS_WARNING, "vrmsd",
+     "Living hosts were dropped, or the ring broke, far more often than vrmsd predicted: its "
+     "measurements do not capture what delays this cluster.",
+     .host = false_losses},
+    {"ring.slow-node", VRMS_NOTE, "vrmsd",
+     "One host needs twice the token of any other, and the longest need is everybody's token. That "
+     "is normal for some minutes after a boot.",
+     .host = slow_node},
+    {"clock.offset", VRMS_WARNING, "clock",
+     "The kernel says that the clock is not synchronised, or it is more than a second from the "
+     "asking host's. Journals cannot be compared then, and constraints and mutes end at the wrong "
+     "time.",
+     .host = clock_offset},
+    {0},
+};

@@ -1,0 +1,417 @@
+/* vrms doctor, and its explain, mute and unmute.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <time.h>
+
+#include "cli/command.h"
+#include "cli/doctor/facts.h"
+#include "cli/doctor/mute.h"
+#include "cli/doctor/print.h"
+#include "cli/shown.h"
+#include "common/child.h"
+
+enum { PLUGIN_UNKNOWN = 3, COMMAND_MS = 600000, MUTE_DAYS_MAX = 3653 };
+
+struct settings {
+	const char *state, *corosync_conf, *from, *to, *fix;
+	bool all, json, script, plugin, facts, yes;
+};
+
+static const struct vrms_param options[] = {
+    {.name = "all",
+     VRMS_FLAG_IN(struct settings, all),
+     .shortdesc = "every finding, and what is muted, fine or without facts"},
+    {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
+    {.name = "nagios",
+     VRMS_FLAG_IN(struct settings, plugin),
+     .shortdesc = "one line; exit status 0 fine, 1 warning, 2 error, 3 could not look"},
+    {.name = "plugin", VRMS_FLAG_IN(struct settings, plugin), .shortdesc = "the same"},
+    {.name = "script",
+     VRMS_FLAG_IN(struct settings, script),
+     .shortdesc = "print the fixes as a shell script"},
+    {.name = "fix",
+     VRMS_STRING_IN(struct settings, fix),
+     .value = "ID",
+     .shortdesc = "show this check's fixes, ask, run them, and look again"},
+    {.name = "yes", VRMS_FLAG_IN(struct settings, yes), .option = 'y', .shortdesc = "do not ask"},
+    {.name = "facts", VRMS_FLAG_IN(struct settings, facts), .shortdesc = "print this host's facts"},
+    {.name = "facts-to",
+     VRMS_STRING_IN(struct settings, to),
+     .value = "DIR",
+     .shortdesc = "also save all facts in this new folder, for a support case"},
+    {.name = "facts-from",
+     VRMS_STRING_IN(struct settings, from),
+     .value = "DIR",
+     .shortdesc = "judge such a folder, not the running cluster"},
+    {.name = "state",
+     VRMS_STRING_IN(struct settings, state),
+     .value = "FILE",
+     .shortdesc = "judge the CIB in this file"},
+    {.name = "corosync-conf",
+     VRMS_STRING_IN(struct settings, corosync_conf),
+     .value = "FILE",
+     .shortdesc = "judge this corosync.conf"},
+};
+
+static bool has_files(const struct settings *settings)
+{
+	return settings->state != NULL || settings->corosync_conf != NULL;
+}
+
+static int check_id(const char *id, struct vrms_error *error)
+{
+	return vrms_check_find(id) != NULL
+		   ? 0
+		   : vrms_error_set(error, -ENOENT,
+				    "no check '%s'; \"vrms doctor explain\" lists them",
+				    vrms_show(id).text);
+}
+
+static int check_live(const struct settings *settings, const char *what, struct vrms_error *error)
+{
+	return has_files(settings) || settings->from != NULL
+		   ? vrms_error_set(error, -EINVAL, "%s is for the running cluster, not for files",
+				    what)
+		   : 0;
+}
+
+static int check_settings(const struct settings *settings, struct vrms_error *error)
+{
+	bool fixes = settings->fix != NULL;
+
+	if ((settings->json || settings->facts) + settings->script + settings->plugin + fixes > 1) {
+		return vrms_error_set(error, -EINVAL,
+				      "give one of --json, --facts, --script, --nagios, --fix");
+	}
+	if (has_files(settings) && settings->from != NULL) {
+		return vrms_error_set(
+		    error, -EINVAL, "--facts-from takes cib.xml and corosync.conf from its folder");
+	}
+	if ((fixes || settings->facts) && settings->to != NULL) {
+		return vrms_error_set(error, -EINVAL,
+				      "--facts-to goes with neither --fix nor --facts");
+	}
+	int rc = fixes ? check_id(settings->fix, error) : 0;
+
+	return rc == 0 && (fixes || settings->facts)
+		   ? check_live(settings, fixes ? "--fix" : "--facts", error)
+		   : rc;
+}
+
+static int examine(const struct settings *settings, json_t **ret_report, struct vrms_error *error)
+{
+	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
+	int rc = settings->from != NULL ? vrms_facts_load(&facts, settings->from, error)
+		 : has_files(settings)
+		     ? vrms_facts_of_files(&facts, settings->state, settings->corosync_conf, error)
+		     : vrms_facts_gather(&facts, error);
+
+	rc = rc == 0 && settings->to != NULL ? vrms_facts_save(&facts, settings->to, error) : rc;
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_report = vrms_doctor_judge(&facts);
+	vrms_field_copy(*ret_report, facts.cluster, "alone");
+	vrms_field_copy(*ret_report, facts.cluster, "asker");
+	vrms_field_copy(*ret_report, facts.cluster, "no_cib");
+	return 0;
+}
+
+static int check_seen(const json_t *report, struct vrms_error *error)
+{
+	return vrms_field_true(report, "no_cib")
+		   ? vrms_error_set(error, -ENOTCONN,
+				    "Pacemaker does not answer, so the cluster was not judged")
+		   : 0;
+}
+
+/* object: NULL for all. */
+static void pick(json_t *picked, const json_t *findings, const char *id, const char *object)
+{
+	VRMS_EACH (finding, findings) {
+		if (vrms_field_is(finding, "id", id) &&
+		    (object == NULL || vrms_field_is(finding, "object", object))) {
+			json_array_append(picked, finding);
+		}
+	}
+}
+
+static int run_program(const char *const *argv, struct vrms_error *error)
+{
+	return vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = COMMAND_MS},
+				error);
+}
+
+/* Looks, and prints the check's findings; lines: gets the fixes that can run here, or NULL.
+ * Returns an exit status. */
+static int show_fixes(const struct settings *settings, json_t *lines, struct vrms_error *error)
+{
+	json_auto_t *report = NULL;
+	json_auto_t *found = json_array();
+	int rc = examine(settings, &report, error);
+
+	VRMS_EACH (id, json_object_get(report, "unjudged")) {
+		if (strcmp(json_string_value(id), settings->fix) == 0) {
+			return vrms_error_set(error, -ENODATA,
+					      "%s cannot be judged now: its facts are missing",
+					      settings->fix);
+		}
+	}
+	pick(found, json_object_get(report, "findings"), settings->fix, NULL);
+	VRMS_EACH (finding, found) {
+		vrms_doctor_print_finding(finding);
+		if (vrms_doctor_can_fix(finding) &&
+		    (!vrms_field_has(finding, "host") ||
+		     vrms_field_is(finding, "host", vrms_field_text(report, "asker")))) {
+			json_array_append(lines, json_object_get(finding, "mend"));
+		}
+	}
+	if (rc == 0 && json_array_size(found) == 0) {
+		printf("%s has nothing to mend%s\n", settings->fix,
+		       lines == NULL ? " any more" : "");
+	}
+	return rc < 0 ? rc : json_array_size(found) > 0 ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
+}
+
+static int fix(const struct settings *settings, struct vrms_error *error)
+{
+	json_auto_t *lines = json_array();
+	int rc = show_fixes(settings, lines, error);
+
+	if (rc != VRMS_EXIT_NOT_SO) {
+		return rc;
+	}
+	fflush(stdout);
+	if (json_array_size(lines) == 0) {
+		return vrms_error_set(error, -ENOTSUP,
+				      "%s is mended by hand, or on the host that is named",
+				      settings->fix);
+	}
+	rc = vrms_doctor_confirm("Run the commands that are for this host or the cluster?",
+				 settings->yes, error);
+	VRMS_EACH (line, lines) {
+		rc = rc < 0 ? rc
+			    : run_program((const char *const[]){"sh", "-c", json_string_value(line),
+								NULL},
+					  error);
+	}
+	return rc < 0 ? rc : show_fixes(settings, NULL, error);
+}
+
+static enum vrms_level worst_of(const json_t *report)
+{
+	return vrms_level_of(json_array_get(json_object_get(report, "findings"), 0));
+}
+
+static int answer_monitor(const json_t *report, int rc, struct vrms_error *error)
+{
+	if (rc < 0 || check_seen(report, error) < 0) {
+		printf("VRMS UNKNOWN - %s\n", vrms_show(error->text).text);
+		vrms_error_clear(error);
+		return PLUGIN_UNKNOWN;
+	}
+	vrms_doctor_print_plugin(report);
+	return (int)worst_of(report);
+}
+
+static int run_doctor(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct settings *settings = call->settings;
+	json_auto_t *report = NULL;
+	int rc = check_settings(settings, error);
+
+	if (rc == 0 && settings->fix != NULL) {
+		return fix(settings, error);
+	}
+	if (rc == 0) {
+		rc = settings->facts ? vrms_facts_answer(NULL, &report, error)
+				     : examine(settings, &report, error);
+	}
+	if (settings->plugin || rc < 0) {
+		return settings->plugin ? answer_monitor(report, rc, error) : rc;
+	}
+	if (settings->json || settings->facts) {
+		json_dumpf(report, stdout, JSON_INDENT(2));
+		putchar('\n');
+	} else if (settings->script) {
+		vrms_doctor_print_script(report);
+	} else {
+		vrms_doctor_print(report, settings->all);
+	}
+	fflush(stdout);
+	rc = check_seen(report, error);
+	return rc < 0 ? rc : worst_of(report) > VRMS_NOTE ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
+}
+
+static int run_explain(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_check *check;
+
+	if (call->argc == 0) {
+		for (size_t i = 0; (check = vrms_check_at(i)) != NULL; i++) {
+			printf("%-8s %s\n", vrms_level_word(check->level), check->id);
+		}
+		return VRMS_EXIT_OK;
+	}
+	int rc = check_id(call->argv[0], error);
+
+	if (rc == 0) {
+		vrms_doctor_print_check(vrms_check_find(call->argv[0]));
+	}
+	return rc;
+}
+
+static int run_manual(const struct vrms_call *call, struct vrms_error *error)
+{
+	(void)call;
+	(void)error;
+	vrms_doctor_print_manual();
+	return VRMS_EXIT_OK;
+}
+
+/* ---- mutes */
+
+/* A duration with a unit, and also "3d" and "2w"; 0: it is none. */
+static int64_t span_s_of(const char *text)
+{
+	size_t digits = strspn(text, "0123456789");
+	char iso[32];
+
+	if (digits < 10 && (strcmp(text + digits, "d") == 0 || strcmp(text + digits, "w") == 0)) {
+		snprintf(iso, sizeof(iso), "P%.*s%c", (int)digits, text,
+			 toupper((unsigned char)text[digits]));
+		return vrms_exam_ms(iso, 0) / 1000;
+	}
+	return text[digits] == '\0' ? 0 : vrms_exam_ms(text, 0) / 1000;
+}
+
+/* Takes out the mutes that have ended, and those with that name or id; returns how many of these.
+ */
+static int remove_mutes(const char *key, const char *value, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_facts_read_cib(NULL, &cib, error), count = 0;
+	json_auto_t *mutes = vrms_mutes_read(cib);
+
+	VRMS_EACH (mute, mutes) {
+		bool is_meant = vrms_field_is(mute, key, value);
+
+		if (rc == 0 && (is_meant || vrms_field_int(mute, "until_s") <= time(NULL))) {
+			rc = run_program((const char *const[]){"crm_attribute", "--name",
+							       vrms_field_text(mute, "name"),
+							       "--delete", NULL},
+					 error);
+			count += is_meant;
+		}
+	}
+	return rc < 0 ? rc : count;
+}
+
+struct wish {
+	const char *id, *object, *why;
+	int64_t until_s;
+};
+
+static int read_wish(const struct vrms_call *call, struct wish *wish, struct vrms_error *error)
+{
+	int at = call->argc == 4 || (call->argc == 3 && span_s_of(call->argv[1]) == 0 &&
+				     span_s_of(call->argv[2]) > 0)
+		     ? 2
+		     : 1;
+	int64_t span_s = span_s_of(call->argv[at]);
+
+	*wish = (struct wish){.id = call->argv[0],
+			      .object = at == 2 ? call->argv[1] : NULL,
+			      .why = at + 1 < call->argc ? call->argv[at + 1] : "no reason given",
+			      .until_s = time(NULL) + span_s};
+	if (span_s <= 0 || span_s > (int64_t)MUTE_DAYS_MAX * VRMS_DAY_S) {
+		return vrms_error_set(error, -EINVAL,
+				      "'%s' is no time such as 2h, 3d or 2w (ten years at most)",
+				      vrms_show(call->argv[at]).text);
+	}
+	int rc = check_id(wish->id, error);
+
+	return rc < 0 ? rc : check_live(call->above->settings, "mute", error);
+}
+
+static int run_mute(const struct vrms_call *call, struct vrms_error *error)
+{
+	json_auto_t *report = NULL;
+	json_auto_t *found = json_array();
+	char name[VRMS_MUTE_NAME_BYTES], date[32];
+	struct wish wish;
+	int rc = read_wish(call, &wish, error);
+
+	rc = rc < 0 ? rc : remove_mutes("name", "", error);
+	rc = rc < 0 ? rc : examine(call->above->settings, &report, error);
+	if (rc < 0) {
+		return rc;
+	}
+	pick(found, json_object_get(report, "findings"), wish.id, wish.object);
+	pick(found, json_object_get(report, "muted"), wish.id, wish.object);
+	if (json_array_size(found) == 0) {
+		return vrms_error_set(error, -ENOENT, "%s finds nothing%s", wish.id,
+				      wish.object != NULL ? " with that object (--json shows them)"
+							  : "");
+	}
+	char *value VRMS_CLEANUP(vrms_freep) =
+	    vrms_mute_value(found, wish.until_s, vrms_show(wish.why).text);
+
+	/* In a set of its own, which crm and pcs do not hold against Pacemaker's list. */
+	vrms_mute_name(wish.id, wish.object, name);
+	rc = run_program((const char *const[]){"crm_attribute", "--set-name", "vrms-doctor",
+					       "--name", name, "--update", value, NULL},
+			 error);
+	VRMS_EACH (finding, rc == 0 ? found : NULL) {
+		printf("muted until %s: %s\n", vrms_doctor_date(wish.until_s, date),
+		       vrms_show(vrms_field_text(finding, "text")).text);
+	}
+	return rc;
+}
+
+static int run_unmute(const struct vrms_call *call, struct vrms_error *error)
+{
+	char name[VRMS_MUTE_NAME_BYTES];
+	int rc = check_id(call->argv[0], error);
+
+	rc = rc < 0 ? rc : check_live(call->above->settings, "unmute", error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_mute_name(call->argv[0], call->argv[1], name);
+	rc = call->argc == 1 ? remove_mutes("id", call->argv[0], error)
+			     : remove_mutes("name", name, error);
+	return rc > 0   ? VRMS_EXIT_OK
+	       : rc < 0 ? rc
+			: vrms_error_set(error, -ENOENT, "there is no such mute");
+}
+
+static const struct vrms_command *part_rows(void)
+{
+	static const struct vrms_command rows[] = {
+	    {"explain", "[ID]", "what a check looks for, and why", .run = run_explain},
+	    {"mute", "ID [OBJECT] TIME [WHY]", "hide what a check finds now, for a time such as 2w",
+	     .run = run_mute},
+	    {"unmute", "ID [OBJECT]", "end a mute", .run = run_unmute},
+	    {"manual", "", .run = run_manual},
+	    {0},
+	};
+
+	return rows;
+}
+
+const struct vrms_command *vrms_doctor_rows(void)
+{
+	static vrms_command_rows *const parts[] = {part_rows, NULL};
+	static const struct vrms_command rows[] = {
+	    {"doctor", "", "what would keep the cluster from saving its VMs, and how to mend it",
+	     .options = options, .option_count = VRMS_COUNT_OF(options),
+	     .settings_bytes = sizeof(struct settings), .run = run_doctor, .parts = parts},
+	    {0},
+	};
+
+	return rows;
+}

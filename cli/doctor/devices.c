@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Source: Pacemaker Explained, "Special Options for Fencing Resources" and "Fencing Topologies". */
+#include "cli/doctor/devices.h"
+
+#include <zlib.h>
+
+#include "cli/doctor/check.h"
+#include "quorum/topology.h"
+
+bool vrms_devices_is_one(const struct vrms_cib *cib, int resource)
+{
+	return resource >= 0 && vrms_exam_is(vrms_cib_resource(cib, resource)->class, "stonith") &&
+	       vrms_cib_resource(cib, resource)->type != NULL &&
+	       !vrms_cib_is_stopped(cib, resource);
+}
+
+bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource)
+{
+	const char *type = vrms_cib_resource(cib, resource)->type;
+
+	return strstr(type, "scsi") != NULL || strstr(type, "mpath") != NULL ||
+	       vrms_exam_is(vrms_cib_meta(cib, resource, "provides"), "unfencing");
+}
+
+bool vrms_devices_has_watchdog(const struct vrms_cib *cib)
+{
+	const char *timeout = vrms_cib_property(cib, "stonith-watchdog-timeout");
+
+	return timeout != NULL && vrms_exam_ms(timeout, 1) != 0 &&
+	       vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
+}
+
+bool vrms_devices_are_on(const struct vrms_cib *cib)
+{
+	return vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
+}
+
+/* The host's entry in "a b,c" or "a:1;b:2,3", or NULL. */
+static const char *entry_of(const char *list, const char *between, const char *host)
+{
+	for (const char *at = list; at != NULL && *at != '\0'; at += strcspn(at, between)) {
+		at += strspn(at, between);
+		if (strcspn(at, " \t\n,;:=") == strlen(host) &&
+		    strncasecmp(at, host, strlen(host)) == 0) {
+			return at;
+		}
+	}
+	return NULL;
+}
+
+static const char *plug_of(const struct vrms_cib *cib, int device, int node)
+{
+	return entry_of(vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_host_map"), " \t\n;",
+			vrms_cib_node(cib, node)->name);
+}
+
+static bool can_fence(const struct vrms_cib *cib, int device, int node)
+{
+	if (!vrms_devices_is_one(cib, device)) {
+		return false;
+	}
+	const char *how = vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_host_check");
+	const char *list = vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_host_list");
+	bool is_static = how != NULL ? vrms_exam_is(how, "static-list")
+				     : list != NULL || vrms_cib_param(cib, device, VRMS_CIB_NONE,
+								      "pcmk_host_map") != NULL;
+
+	return !is_static || plug_of(cib, device, node) != NULL ||
+	       entry_of(list, " \t\n,;", vrms_cib_node(cib, node)->name) != NULL;
+}
+
+static void add(struct vrms_devices *devices, const struct vrms_cib *cib, int device)
+{
+	if (devices->count < VRMS_DEVICES_MAX &&
+	    !vrms_exam_is(vrms_cib_resource(cib, device)->type, VRMS_DEVICES_VERDICT)) {
+		devices->rows[devices->count++] = device;
+	}
+}
+
+/* A level fences only when each of its devices does. */
+static void add_level(struct vrms_devices *devices, const struct vrms_cib *cib, int node,
+		      const struct vrms_topology_level *level)
+{
+	int before = devices->count;
+
+	devices->asks_first = devices->asks_first && level->asks_first;
+	for (int i = 0; i < level->device_count; i++) {
+		if (!can_fence(cib, level->devices[i], node)) {
+			devices->count = before;
+			return;
+		}
+		add(devices, cib, level->devices[i]);
+	}
+	devices->has_empty_level = devices->has_empty_level || devices->count == before;
+}
+
+struct vrms_devices vrms_devices_of(const struct vrms_cib *cib, int node)
+{
+	struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
+	int count = vrms_topology_levels(cib, vrms_cib_node(cib, node)->name, levels);
+	struct vrms_devices devices = {.asks_first = count > 0};
+
+	for (int i = 0; i < count; i++) {
+		add_level(&devices, cib, node, &levels[i]);
+	}
+	for (int i = 0; count == 0 && i < vrms_cib_resource_count(cib); i++) {
+		if (can_fence(cib, i, node)) {
+			add(&devices, cib, i);
+		}
+	}
+	return devices;
+}
+
+bool vrms_devices_is_secret(const char *name)
+{
+	static const char *const parts[] = {"pass", "secret", "token", "community", "key", "_kg"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
+		if (strcasestr(name, parts[i]) != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static uint32_t mix(uint32_t digest, const char *text, const char *ends)
+{
+	return text == NULL ? digest
+			    : (uint32_t)crc32_z(digest, (const Bytef *)text, strcspn(text, ends));
+}
+
+/* A sum, for editors reorder parameters. */
+static uint32_t digest_params(const xmlNode *root)
+{
+	uint32_t sum = 0;
+
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		const char *name = vrms_xml_get(at, "name");
+
+		if (name != NULL && vrms_xml_is_named(at->parent, "instance_attributes") &&
+		    strncmp(name, "pcmk_", 5) != 0 && !vrms_devices_is_secret(name)) {
+			sum += mix(mix(0, name, ""), vrms_xml_get(at, "value"), "");
+		}
+	}
+	return sum;
+}
+
+uint32_t vrms_devices_digest(const struct vrms_cib *cib, int node)
+{
+	struct vrms_devices devices = vrms_devices_of(cib, node);
+	uint32_t digest = 0;
+
+	for (int i = 0; i < devices.count; i++) {
+		const struct vrms_cib_resource *device = vrms_cib_resource(cib, devices.rows[i]);
+
+		digest += digest_params(device->element) + digest_params(device->template);
+		digest = mix(mix(digest, device->type, ""), plug_of(cib, devices.rows[i], node),
+			     " \t\n;");
+	}
+	return digest;
+}

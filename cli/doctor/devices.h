@@ -1,0 +1,42 @@
+/* devices.h - the fence devices of one host, and the record of their last test.  No I/O.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_DOCTOR_DEVICES_H
+#define VRMS_CLI_DOCTOR_DEVICES_H
+
+#include "pacemaker/cib.h"
+
+#define VRMS_DEVICES_VERDICT "fence_vrms_verdict"
+
+/* A node attribute that "vrms fence test" writes: "SECONDS_SINCE_1970 DIGEST MILLISECONDS". */
+#define VRMS_DEVICES_TESTED "vrms-fence-tested"
+#define VRMS_DEVICES_BEGUN  "begun"  /* its value until the test has ended well */
+#define VRMS_DEVICES_MISSED "missed" /* the device reported success, and the host ran on */
+
+enum { VRMS_DEVICES_MAX = 64, VRMS_DEVICES_TIMEOUT_MS = 60000 /* stonith-timeout's default */ };
+
+/* Those that can fence the host as far as the CIB tells: of its levels where it has levels, else
+ * all that are not stopped and whose lists do not leave it out.  A second opinion is none. */
+struct vrms_devices {
+	int rows[VRMS_DEVICES_MAX];
+	int count;
+	bool asks_first;      /* it has levels, and each begins with a second opinion */
+	bool has_empty_level; /* of a second opinion alone */
+};
+struct vrms_devices vrms_devices_of(const struct vrms_cib *cib, int node);
+
+bool vrms_devices_is_one(const struct vrms_cib *cib,
+			 int resource); /* of class stonith, not stopped */
+bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource); /* leaves the power on */
+bool vrms_devices_has_watchdog(const struct vrms_cib *cib);
+bool vrms_devices_are_on(const struct vrms_cib *cib); /* stonith-enabled */
+
+/* Changes with the devices' agents and parameters and the host's plug; not with passwords,
+ * Pacemaker's time-outs, or other hosts' plugs. */
+uint32_t vrms_devices_digest(const struct vrms_cib *cib, int node);
+
+/* Does a parameter of this name hold a password, or the like? */
+bool vrms_devices_is_secret(const char *name);
+
+#endif

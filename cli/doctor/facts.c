@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/doctor/facts.h"
+
+#include <corosync/cmap.h>
+#include <errno.h>
+#include <sys/utsname.h>
+#include <time.h>
+
+#include "cli/doctor/check.h"
+#include "cli/doctor/probe.h"
+#include "cli/status/lean_cib.h"
+#include "common/text.h"
+#include "pacemaker/cib_change.h"
+#include "quorum/corosync_file.h"
+
+enum { CIB_BYTES_MAX = 1 << 30, PULSE_MS = 5000 };
+
+void vrms_facts_done(struct vrms_doctor_facts *facts)
+{
+	vrms_cib_free((struct vrms_cib *)facts->cib);
+	json_decref(facts->cluster);
+	json_decref(facts->hosts);
+	*facts = (struct vrms_doctor_facts){0};
+}
+
+int vrms_facts_read_cib(const char *path, struct vrms_cib **ret_cib, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = path != NULL ? vrms_text_read_some(path, CIB_BYTES_MAX, &text, error)
+			      : vrms_cib_fetch(&text, error);
+
+	return rc < 0
+		   ? rc
+		   : vrms_cib_read(text, strlen(text), path != NULL ? path : "CIB", ret_cib, error);
+}
+
+json_t *vrms_facts_own_name(void)
+{
+	char *name VRMS_CLEANUP(vrms_freep) = NULL;
+	struct utsname own = {0};
+	cmap_handle_t map;
+	uint32_t place;
+
+	if (cmap_initialize(&map) == CS_OK) {
+		if (cmap_get_uint32(map, "nodelist.local_node_pos", &place) == CS_OK) {
+			char key[64];
+
+			snprintf(key, sizeof(key), "nodelist.node.%u.name", place);
+			(void)cmap_get_string(map, key, &name);
+		}
+		cmap_finalize(map);
+	}
+	(void)uname(&own);
+	return json_string(name != NULL ? name : own.nodename);
+}
+
+/* It takes no arguments: what root looks at is named by the CIB, never by the asker. */
+int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+{
+	static const struct vrms_probe probes[] = {
+	    {"systemd", vrms_probe_units},
+	    {"kernel", vrms_probe_kernel},
+	    {"needrestart", vrms_probe_needrestart},
+	    {"versions", vrms_probe_versions},
+	    {"vrmsd", vrms_probe_vrmsd},
+	    {"corosync", vrms_probe_corosync},
+	    {"names", vrms_probe_names},
+	    {"libvirt", vrms_probe_domains},
+	    {"definitions", vrms_probe_definitions},
+	    {"migrations", vrms_probe_paths},
+	};
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct vrms_probe_call call = {.node = VRMS_CIB_NONE, .limit_ms = VRMS_PROBE_MS};
+	struct utsname own = {0};
+	struct vrms_error why;
+	json_t *ring = NULL;
+
+	(void)arguments;
+	(void)uname(&own);
+	json_t *facts = json_pack("{s:i, s:o, s:s}", "format", VRMS_FACTS_FORMAT, "host",
+				  vrms_facts_own_name(), "uname", own.nodename);
+
+	if (facts == NULL) {
+		return vrms_error_set(error, -EILSEQ, "this host's name is not UTF-8");
+	}
+	if (vrms_lean_cib_read(&cib, &why) < 0) {
+		vrms_probe_unseen(facts, "Pacemaker", why.text);
+	} else {
+		call.node = vrms_cib_find_node(cib, vrms_field_text(facts, "host"));
+	}
+	if (vrms_probe_read_ring(VRMS_COROSYNC_FILE, &ring, &why) < 0) {
+		vrms_probe_unseen(facts, "corosync.conf", why.text);
+	}
+	json_object_set_new(facts, "corosync_conf", ring);
+	call.cib = cib;
+	call.ring = ring;
+	vrms_probes_run(probes, VRMS_COUNT_OF(probes), call, facts);
+	*ret_answer = facts;
+	return 0;
+}
+
+void vrms_facts_choose_ring(struct vrms_doctor_facts *facts)
+{
+	size_t most = vrms_field_has(facts->cluster, "ring") ? SIZE_MAX : 0;
+
+	VRMS_EACH (host, facts->hosts) {
+		json_t *ring = json_object_get(host, "corosync_conf");
+		size_t count = 0;
+
+		VRMS_EACH (other, facts->hosts) {
+			count += json_equal(ring, json_object_get(other, "corosync_conf")) ? 1 : 0;
+		}
+		if (count > most) {
+			most = count;
+			json_object_set(facts->cluster, "ring", ring);
+		}
+	}
+}
+
+static int64_t wall_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* A clock is off by at least as much as its answer lies outside the time of the asking. */
+static void add_pulses(const json_t *answers)
+{
+	json_auto_t *pulses = NULL;
+	int64_t from_ms = wall_ms();
+	const char *name;
+	json_t *body;
+
+	if (vrms_gather("pulse", NULL, NULL, PULSE_MS, &pulses, NULL) < 0) {
+		return;
+	}
+	int64_t to_ms = wall_ms();
+
+	json_object_foreach(pulses, name, body)
+	{
+		const json_t *host = json_object_get(json_object_get(answers, name), "answer");
+		const json_t *pulse = json_object_get(body, "answer");
+		int64_t ms = vrms_exam_int(pulse, "wall_ms");
+
+		if (pulse != NULL) {
+			vrms_field_set_int(json_object_get(host, "clock"), "offset_ms",
+					   ms < from_ms ? ms - from_ms
+					   : ms > to_ms ? ms - to_ms
+							: 0);
+			vrms_field_copy(json_object_get(host, "vrmsd"), pulse, "token_floor_ms");
+		}
+	}
+}
+
+static void insert_sorted(json_t *hosts, json_t *host)
+{
+	size_t at = 0;
+
+	while (at < json_array_size(hosts) &&
+	       strverscmp(vrms_field_text(json_array_get(hosts, at), "host"),
+			  vrms_field_text(host, "host")) < 0) {
+		at++;
+	}
+	json_array_insert(hosts, at, host);
+}
+
+/* vrmsd calls a node by its number where corosync.conf gives it no name. */
+static const char *name_in(const struct vrms_cib *cib, const char *name)
+{
+	for (int i = 0; cib != NULL && i < vrms_cib_node_count(cib); i++) {
+		if (vrms_exam_is(vrms_cib_node(cib, i)->id, name)) {
+			return vrms_cib_node(cib, i)->name;
+		}
+	}
+	return name;
+}
+
+static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
+{
+	json_auto_t *answers = NULL;
+	int rc = vrms_gather("facts", NULL, NULL, VRMS_FACTS_MS, &answers, error);
+	const char *name;
+	json_t *body;
+
+	if (rc < 0) { /* a vrmsd that hangs is a finding, and no reason to give up */
+		struct vrms_error why = *error;
+
+		rc = vrms_facts_answer(NULL, &body, error);
+		if (rc < 0) {
+			return rc;
+		}
+		answers = json_pack("{s:{s:o, s:b, s:s}}", vrms_field_text(body, "host"), "answer",
+				    body, "self", 1, "alone", why.text);
+		vrms_error_clear(error);
+	} else {
+		add_pulses(answers);
+	}
+	json_array_clear(facts->hosts);
+	json_object_foreach(answers, name, body)
+	{
+		json_t *host =
+		    vrms_field_has(body, "answer") ? json_object_get(body, "answer") : body;
+
+		/* Another host is who corosync says it is, not who it claims to be. */
+		if (!vrms_field_has(body, "alone") || host == body) {
+			vrms_field_set_text(host, "host", name_in(facts->cib, name));
+		}
+		if (vrms_field_true(body, "self")) {
+			json_object_set(facts->cluster, "asker", json_object_get(host, "host"));
+			vrms_field_copy(facts->cluster, body, "alone");
+		}
+		insert_sorted(facts->hosts, host);
+	}
+	return 0;
+}
+
+static bool sees_twice(const struct vrms_doctor_facts *facts)
+{
+	json_auto_t *report = vrms_doctor_judge(&(struct vrms_doctor_facts){.hosts = facts->hosts});
+
+	return vrms_field_find(json_object_get(report, "findings"), "id", "vm.twice") != NULL;
+}
+
+static void begin(struct vrms_doctor_facts *facts)
+{
+	facts->cluster =
+	    json_pack("{s:i, s:I}", "format", VRMS_FACTS_FORMAT, "now_s", (json_int_t)time(NULL));
+	facts->hosts = json_array();
+}
+
+int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
+{
+	static const struct vrms_probe probes[] = {
+	    {"backups", vrms_probe_backups}, /* the only one that needs no CIB */
+	    {"fences", vrms_probe_fences},   {"fence devices", vrms_probe_fencers},
+	    {"plan", vrms_probe_losses},     {"fail-over lists", vrms_probe_lists},
+	};
+	struct vrms_cib *cib = NULL;
+	struct vrms_error why;
+
+	begin(facts);
+	if (vrms_facts_read_cib(NULL, &cib, &why) < 0) {
+		json_object_set_new(facts->cluster, "no_cib", json_true());
+	}
+	facts->cib = cib;
+	int rc = ask_hosts(facts, error);
+
+	/* Hosts look at different moments, and a migration may have ended between two of them. */
+	rc = rc == 0 && sees_twice(facts) ? ask_hosts(facts, error) : rc;
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_facts_choose_ring(facts);
+	vrms_probes_run(probes, cib != NULL ? VRMS_COUNT_OF(probes) : 1,
+			(struct vrms_probe_call){.cib = cib, .limit_ms = VRMS_PROBE_LONG_MS},
+			facts->cluster);
+	return 0;
+}
+
+int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,
+			const char *corosync_conf, struct vrms_error *error)
+{
+	struct vrms_cib *cib = NULL;
+	json_t *ring = NULL;
+	int rc = state != NULL ? vrms_facts_read_cib(state, &cib, error) : 0;
+
+	begin(facts);
+	facts->cib = cib;
+	rc = rc == 0 && corosync_conf != NULL ? vrms_probe_read_ring(corosync_conf, &ring, error)
+					      : rc;
+	json_object_set_new(facts->cluster, "ring", ring);
+	if (rc == 0 && cib != NULL) {
+		vrms_probes_run(&(struct vrms_probe){"plan", vrms_probe_losses}, 1,
+				(struct vrms_probe_call){.cib = cib,
+							 .state = state,
+							 .limit_ms = VRMS_PROBE_LONG_MS},
+				facts->cluster);
+	}
+	return rc;
+}
+
+json_t *vrms_doctor_glance(const struct vrms_cib *cib)
+{
+	json_t *ring = NULL;
+	int rc = vrms_probe_read_ring(VRMS_COROSYNC_FILE, &ring, NULL);
+
+	/* A CIB from a file may be another cluster's. */
+	const char *first =
+	    vrms_field_text(json_array_get(json_object_get(ring, "nodes"), 0), "name");
+	bool is_ours = rc == 0 && getenv("CIB_file") == NULL &&
+		       (cib == NULL || vrms_cib_find_node(cib, first) >= 0);
+	json_auto_t *cluster = json_pack("{s:I, s:O*}", "now_s", (json_int_t)time(NULL), "ring",
+					 is_ours ? ring : NULL);
+	json_auto_t *report = vrms_doctor_judge(&(struct vrms_doctor_facts){cib, cluster, NULL});
+
+	json_decref(ring);
+	return json_incref(json_object_get(report, "findings"));
+}

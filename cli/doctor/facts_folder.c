@@ -1,0 +1,160 @@
+/* A support case: cib.xml, corosync.conf, cluster.json, and any other *.json for a host.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#include "cli/doctor/devices.h"
+#include "cli/doctor/facts.h"
+#include "cli/doctor/probe.h"
+#include "common/file.h"
+#include "common/text.h"
+#include "pacemaker/cib_edit.h"
+
+static int load_json(struct vrms_doctor_facts *facts, const char *path, bool is_cluster,
+		     struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_text_read_some(path, 64 << 20, &text, error);
+	json_error_t why;
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &why);
+	const char *host = vrms_field_text(object, "host");
+
+	if (object == NULL) {
+		return vrms_error_set(error, -EINVAL, "%s:%d: %s", path, why.line, why.text);
+	}
+	if (vrms_field_int(object, "format") > VRMS_FACTS_FORMAT) {
+		return vrms_error_set(error, -ENOTSUP, "%s: written by a newer vrms", path);
+	}
+	if (!json_is_object(object) || (!is_cluster && host[0] == '\0')) {
+		return vrms_error_set(error, -EINVAL, "%s: not the facts of %s", path,
+				      is_cluster ? "a cluster" : "a host: no \"host\" names it");
+	}
+	if (!is_cluster && vrms_field_find(facts->hosts, "host", host) != NULL) {
+		return vrms_error_set(error, -EEXIST, "%s: another file is about the same host",
+				      path);
+	}
+	rc = is_cluster ? json_object_update(facts->cluster, object)
+			: json_array_append(facts->hosts, object);
+	return rc < 0 ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
+}
+
+static int is_known(const struct dirent *entry)
+{
+	return fnmatch("@(cib.xml|corosync.conf|*.json)", entry->d_name,
+		       FNM_EXTMATCH | FNM_PERIOD) == 0;
+}
+
+static int load_file(struct vrms_doctor_facts *facts, const char *folder, const char *name,
+		     struct vrms_error *error)
+{
+	struct vrms_cib *cib = NULL;
+	char path[PATH_MAX];
+	json_t *ring = NULL;
+	int rc;
+
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	if (strcmp(name, "cib.xml") == 0) {
+		rc = vrms_facts_read_cib(path, &cib, error);
+		facts->cib = cib;
+	} else if (strcmp(name, "corosync.conf") == 0) {
+		rc = vrms_probe_read_ring(path, &ring, error);
+		json_object_set_new(facts->cluster, "ring", ring);
+	} else {
+		rc = load_json(facts, path, strcmp(name, "cluster.json") == 0, error);
+	}
+	return rc;
+}
+
+int vrms_facts_load(struct vrms_doctor_facts *facts, const char *folder, struct vrms_error *error)
+{
+	struct dirent **entries VRMS_CLEANUP(vrms_freep) = NULL;
+	int count = scandir(folder, &entries, is_known, versionsort);
+
+	if (count < 0) {
+		return vrms_error_errno(error, -errno, "%s", folder);
+	}
+	if (count == 0) {
+		return vrms_error_set(error, -ENOENT, "%s has no cib.xml, corosync.conf or *.json",
+				      folder);
+	}
+	int rc = vrms_facts_of_files(facts, NULL, NULL, error);
+
+	for (int i = 0; i < count; i++) {
+		rc = rc < 0 ? rc : load_file(facts, folder, entries[i]->d_name, error);
+		free(entries[i]);
+	}
+	vrms_facts_choose_ring(facts);
+	return rc;
+}
+
+/* Takes the text over. */
+static int save(const char *folder, const char *name, char *text, struct vrms_error *error)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	int rc = text != NULL ? vrms_file_write(path, text, strlen(text), 0600, error)
+			      : vrms_error_set(error, -ENOMEM, "out of memory");
+
+	free(text);
+	return rc;
+}
+
+static char *without_secrets(const struct vrms_cib *cib)
+{
+	xmlDoc *copy = xmlCopyDoc(vrms_cib_root(cib)->doc, 1);
+	const xmlNode *root = xmlDocGetRootElement(copy);
+	xmlChar *text = NULL;
+	int size;
+
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		const char *name =
+		    vrms_xml_is_named(at, "nvpair") ? vrms_xml_get(at, "name") : NULL;
+
+		if (name != NULL && strchr(name, '#') == NULL && vrms_devices_is_secret(name)) {
+			vrms_cib_edit_set((xmlNode *)at, "value", "****");
+		}
+		/* Digests of parameters, against which a password could be guessed. */
+		if (name != NULL && strncmp(name, "#digests-", 9) == 0) {
+			vrms_cib_edit_set((xmlNode *)at, "value", "****");
+		}
+		xmlUnsetProp((xmlNode *)at, BAD_CAST "op-digest");
+		xmlUnsetProp((xmlNode *)at, BAD_CAST "op-restart-digest");
+	}
+	xmlDocDumpFormatMemoryEnc(copy, &text, &size, "UTF-8", 1);
+	char *plain = text != NULL ? strdup((char *)text) : NULL;
+
+	xmlFree(text);
+	xmlFreeDoc(copy);
+	return plain;
+}
+
+int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
+		    struct vrms_error *error)
+{
+	if (mkdir(folder, 0700) < 0) {
+		return vrms_error_errno(error, -errno, "%s", folder);
+	}
+	int rc = save(folder, "cluster.json", json_dumps(facts->cluster, JSON_INDENT(1)), error);
+
+	if (rc == 0 && facts->cib != NULL) {
+		rc = save(folder, "cib.xml", without_secrets(facts->cib), error);
+	}
+	VRMS_EACH (host, facts->hosts) {
+		char name[40]; /* by number: a host's name is no safe name of a file */
+
+		snprintf(name, sizeof(name), "host%zu.json", host_at + 1);
+		rc = rc < 0 ? rc : save(folder, name, json_dumps(host, JSON_INDENT(1)), error);
+	}
+	return rc;
+}

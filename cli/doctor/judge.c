@@ -1,0 +1,136 @@
+/* Runs the checks.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "cli/doctor/check.h"
+#include "cli/doctor/mute.h"
+
+const struct vrms_check *vrms_check_at(size_t index)
+{
+	static const struct vrms_check *const tables[] = {vrms_checks_fence, vrms_checks_ring,
+							  vrms_checks_host,  vrms_checks_domain,
+							  vrms_checks_vm,    vrms_checks_plan};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(tables); i++) {
+		for (const struct vrms_check *check = tables[i]; check->id != NULL; check++) {
+			if (index-- == 0) {
+				return check;
+			}
+		}
+	}
+	return NULL;
+}
+
+const struct vrms_check *vrms_check_find(const char *id)
+{
+	size_t index = 0;
+
+	while (vrms_check_at(index) != NULL && strcmp(vrms_check_at(index)->id, id) != 0) {
+		index++;
+	}
+	return vrms_check_at(index);
+}
+
+const char *vrms_level_word(enum vrms_level level)
+{
+	return level == VRMS_ERROR ? "error" : level == VRMS_WARNING ? "warning" : "note";
+}
+
+enum vrms_level vrms_level_of(const json_t *finding)
+{
+	return vrms_field_is(finding, "level", "error")     ? VRMS_ERROR
+	       : vrms_field_is(finding, "level", "warning") ? VRMS_WARNING
+							    : VRMS_NOTE;
+}
+
+static bool has_needs(const struct vrms_exam *exam, const json_t *host)
+{
+	for (const char *at = exam->check->needs; *at != '\0'; at += *at == ' ') {
+		size_t length = strcspn(at, " ");
+		bool is_cib = length == 3 && strncmp(at, "cib", 3) == 0;
+
+		if (is_cib ? exam->cib == NULL
+			   : json_object_getn(exam->cluster, at, length) == NULL &&
+				 json_object_getn(host, at, length) == NULL) {
+			return false;
+		}
+		at += length;
+	}
+	return true;
+}
+
+/* False: the facts for it are missing. */
+static bool run_check(struct vrms_exam *exam)
+{
+	const struct vrms_check *check = exam->check;
+	bool is_judged = has_needs(exam, NULL);
+
+	VRMS_EACH (host, exam->hosts) {
+		bool has = has_needs(exam, host);
+
+		if (has && check->host != NULL) {
+			check->host(exam, host, vrms_field_text(host, "host"));
+		}
+		is_judged = is_judged || has;
+	}
+	if (!is_judged) {
+		return false;
+	}
+	if (check->once != NULL) {
+		check->once(exam);
+	}
+	for (int i = 0; check->node != NULL && i < vrms_cib_node_count(exam->cib); i++) {
+		if (vrms_cib_node(exam->cib, i)->kind != VRMS_CIB_NODE_GUEST) {
+			check->node(exam, i, vrms_cib_node(exam->cib, i)->name);
+		}
+	}
+	for (int i = 0; check->vm != NULL && i < vrms_cib_resource_count(exam->cib); i++) {
+		if (vrms_cib_is_vm(exam->cib, i)) {
+			check->vm(exam, i, vrms_cib_resource(exam->cib, i)->id);
+		}
+	}
+	return true;
+}
+
+json_t *vrms_doctor_judge(const struct vrms_doctor_facts *facts)
+{
+	json_t *report =
+	    json_pack("{s:[], s:[], s:[], s:[]}", "findings", "muted", "fine", "unjudged");
+	json_auto_t *findings = json_array();
+	json_auto_t *texts = json_array();
+	struct vrms_exam exam = {
+	    .cib = facts->cib,
+	    .cluster = facts->cluster,
+	    .hosts = facts->hosts,
+	    .ring = json_object_get(facts->cluster, "ring"),
+	    .now_s = vrms_exam_int(facts->cluster, "now_s"),
+	    .findings = findings,
+	    .texts = texts,
+	};
+
+	for (size_t i = 0; (exam.check = vrms_check_at(i)) != NULL; i++) {
+		size_t before = json_array_size(findings);
+		bool is_judged = run_check(&exam);
+
+		if (json_array_size(findings) == before) {
+			json_array_append_new(json_object_get(report,
+							      is_judged ? "fine" : "unjudged"),
+					      json_string(exam.check->id));
+		}
+	}
+	json_auto_t *mutes = vrms_mutes_read(facts->cib);
+
+	vrms_mutes_apply(mutes, findings, exam.now_s);
+	for (int level = VRMS_ERROR; level >= VRMS_NOTE; level--) {
+		VRMS_EACH (finding, findings) {
+			if ((int)vrms_level_of(finding) == level) {
+				json_array_append(json_object_get(report,
+								  vrms_field_has(finding, "muted")
+								      ? "muted"
+								      : "findings"),
+						  finding);
+			}
+		}
+	}
+	return report;
+}

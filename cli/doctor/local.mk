@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+vrms_SOURCES += \
+	cli/doctor/check.c cli/doctor/check.h \
+	cli/doctor/checks_domain.c \
+	cli/doctor/checks_fence.c \
+	cli/doctor/checks_host.c \
+	cli/doctor/checks_plan.c \
+	cli/doctor/checks_ring.c \
+	cli/doctor/checks_vm.c \
+	cli/doctor/command.c \
+	cli/doctor/devices.c cli/doctor/devices.h \
+	cli/doctor/doctor.h \
+	cli/doctor/facts.c cli/doctor/facts.h \
+	cli/doctor/facts_folder.c \
+	cli/doctor/fence_test.c \
+	cli/doctor/judge.c \
+	cli/doctor/mute.c cli/doctor/mute.h \
+	cli/doctor/outage.c cli/doctor/outage.h \
+	cli/doctor/print.c cli/doctor/print.h \
+	cli/doctor/probe.c cli/doctor/probe.h \
+	cli/doctor/probe_cluster.c \
+	cli/doctor/probe_libvirt.c \
+	cli/doctor/probe_ring.c \
+	cli/doctor/probe_system.c \
+	cli/doctor/reboot.c
+vrms_LDADD += $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_TOPOLOGY_LIBS) backup/libvrms-backup-core.a \
+	quorum/libvrms-quorum-file.a $(HOST_LIBS) $(QUORUM_CORE_LIBS) $(ZLIB_LIBS)
+
+dist_man_MANS   += cli/doctor/vrms-doctor.8
+nodist_man_MANS += cli/doctor/vrms-doctor.7
+CLEANFILES      += cli/doctor/vrms-doctor.7
+
+cli/doctor/vrms-doctor.7: vrms$(EXEEXT)
+	$(AM_V_GEN)./vrms$(EXEEXT) doctor manual > $@.tmp && mv $@.tmp $@

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/doctor/print.h"
+
+#include <errno.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/shown.h"
+#include "cli/vm/delta.h"
+
+enum { SHOWN_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };
+
+/* vrms_show() for a text of any length; returns whether it came out as it is.  out: may be NULL. */
+static bool show(const char *text, FILE *out)
+{
+	bool is_same = true;
+
+	while (*text != '\0') {
+		char piece[PIECE_BYTES + 1];
+		size_t size = strnlen(text, PIECE_BYTES);
+
+		while (size > 1 && (text[size] & 0xc0) == 0x80) {
+			size--;
+		}
+		*(char *)mempcpy(piece, text, size) = '\0';
+		struct vrms_shown shown = vrms_show(piece);
+
+		is_same = is_same && strcmp(shown.text, piece) == 0;
+		if (out != NULL) {
+			fputs(shown.text, out);
+		}
+		text += size;
+	}
+	return is_same;
+}
+
+static void print_member(const char *before, const json_t *object, const char *key,
+			 const char *after)
+{
+	fputs(before, stdout);
+	(void)show(vrms_field_text(object, key), stdout);
+	fputs(after, stdout);
+}
+
+bool vrms_doctor_can_fix(const json_t *finding)
+{
+	return vrms_field_true(finding, "fix") && show(vrms_field_text(finding, "mend"), NULL) &&
+	       show(vrms_field_text(finding, "host"), NULL);
+}
+
+const char *vrms_doctor_date(int64_t time_s, char text[32])
+{
+	struct tm local;
+
+	return localtime_r(&(time_t){time_s}, &local) != NULL &&
+		       strftime(text, 32, "%F %R", &local) > 0
+		   ? text
+		   : "?";
+}
+
+static void print_head(const char *word, const char *id)
+{
+	const char *colour = strcmp(word, "error") == 0     ? "\033[1;31m"
+			     : strcmp(word, "warning") == 0 ? "\033[33m"
+							    : "";
+	bool is_coloured = colour[0] != '\0' && isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
+
+	printf("%s%-8s%s %-19s ", is_coloured ? colour : "", word, is_coloured ? "\033[m" : "", id);
+}
+
+static void print_finding(const json_t *finding, bool is_whole)
+{
+	print_head(vrms_field_text(finding, "level"), vrms_field_text(finding, "id"));
+	print_member("", finding, "text", "\n");
+	printf("%*s", INDENT, "");
+	if (vrms_field_has(finding, "host")) {
+		print_member("on ", finding, "host", ": ");
+	}
+	if (!is_whole && vrms_doctor_can_fix(finding) &&
+	    strlen(vrms_field_text(finding, "mend")) > COLUMNS) {
+		print_member("vrms doctor --fix ", finding, "id", "\n");
+	} else {
+		print_member("", finding, "mend", "\n");
+	}
+}
+
+void vrms_doctor_print_finding(const json_t *finding)
+{
+	print_finding(finding, true);
+}
+
+static void print_rest(const json_t *report)
+{
+	static const char *const lists[] = {"fine", "unjudged"};
+	char date[32];
+
+	VRMS_EACH (finding, json_object_get(report, "muted")) {
+		const json_t *mute = json_object_get(finding, "muted");
+
+		print_head("muted", vrms_field_text(finding, "id"));
+		print_member("", finding, "text", "\n");
+		printf("%*suntil %s", INDENT, "",
+		       vrms_doctor_date(vrms_field_int(mute, "until_s"), date));
+		print_member(": ", mute, "why", "\n");
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(lists); i++) {
+		VRMS_EACH (id, json_object_get(report, lists[i])) {
+			printf("%-8s %s\n", lists[i], json_string_value(id));
+		}
+	}
+}
+
+static void print_summary(const json_t *report, bool all)
+{
+	const json_t *muted = json_object_get(report, "muted");
+	size_t unjudged = json_array_size(json_object_get(report, "unjudged"));
+	int64_t first_s = INT64_MAX;
+	char date[32];
+
+	printf("%zu %schecks are fine", json_array_size(json_object_get(report, "fine")),
+	       json_array_size(json_object_get(report, "findings")) > 0 ? "other " : "");
+	if (unjudged > 0) {
+		printf(", %zu without facts", unjudged);
+	}
+	fputs(all ? "" : " (--all shows them)", stdout);
+	VRMS_EACH (finding, muted) {
+		int64_t until_s = vrms_field_int(json_object_get(finding, "muted"), "until_s");
+
+		first_s = until_s < first_s ? until_s : first_s;
+	}
+	if (json_array_size(muted) > 0) {
+		printf("; %zu %s until %s", json_array_size(muted),
+		       json_array_size(muted) == 1 ? "is muted" : "are muted, the first",
+		       vrms_doctor_date(first_s, date));
+	}
+	putchar('\n');
+}
+
+void vrms_doctor_print(const json_t *report, bool all)
+{
+	const json_t *findings = json_object_get(report, "findings");
+	int alike = 0;
+
+	if (vrms_field_has(report, "alone")) {
+		print_member("Only this host and the CIB are judged: ", report, "alone", "\n");
+	}
+	VRMS_EACH (finding, findings) {
+		if (++alike <= SHOWN_MAX || all) {
+			print_finding(finding, all);
+		}
+		if (!vrms_field_is(json_array_get(findings, finding_at + 1), "id",
+				   vrms_field_text(finding, "id"))) {
+			if (alike > SHOWN_MAX && !all) {
+				printf("%*sand %d more of this kind\n", INDENT, "",
+				       alike - SHOWN_MAX);
+			}
+			alike = 0;
+		}
+	}
+	if (all) {
+		print_rest(report);
+	}
+	print_summary(report, all);
+}
+
+void vrms_doctor_print_script(const json_t *report)
+{
+	puts("#!/bin/sh\n# What vrms doctor would mend. Read it before you run it.\nset -eu");
+	VRMS_EACH (finding, json_object_get(report, "findings")) {
+		printf("\n# %s %s", vrms_field_text(finding, "level"),
+		       vrms_field_text(finding, "id"));
+		print_member(": ", finding, "text", "\n");
+		if (!vrms_doctor_can_fix(finding)) {
+			print_member("# by hand: ", finding, "mend", "\n");
+			continue;
+		}
+		print_member("# undo: ", finding, "undo", "\n");
+		if (vrms_field_has(finding, "host")) {
+			fputs("if [ \"$(crm_node --name 2>/dev/null || uname -n)\" = ", stdout);
+			vrms_shell_print(vrms_field_text(finding, "host"), stdout);
+			print_member(" ]; then\n\t", finding, "mend", " || exit\nfi\n");
+		} else {
+			print_member("", finding, "mend", " || exit\n");
+		}
+	}
+}
+
+void vrms_doctor_print_plugin(const json_t *report)
+{
+	static const char *const words[] = {"OK", "WARNING", "CRITICAL"};
+	const json_t *findings = json_object_get(report, "findings");
+	const json_t *worst = json_array_get(findings, 0);
+	struct vrms_shown shown = vrms_show(vrms_field_text(worst, "text"));
+	size_t counts[VRMS_ERROR + 1] = {0};
+
+	VRMS_EACH (finding, findings) {
+		counts[vrms_level_of(finding)]++;
+	}
+	for (char *at = shown.text; (at = strchr(at, '|')) != NULL;) {
+		*at = '?'; /* figures begin there */
+	}
+	printf("VRMS %s - ", words[vrms_level_of(worst)]);
+	if (vrms_level_of(worst) == VRMS_NOTE) {
+		printf("%zu checks are fine", json_array_size(json_object_get(report, "fine")));
+	} else {
+		printf("%s: %s", vrms_field_text(worst, "id"), shown.text);
+	}
+	printf(" | errors=%zu warnings=%zu notes=%zu muted=%zu\n", counts[VRMS_ERROR],
+	       counts[VRMS_WARNING], counts[VRMS_NOTE],
+	       json_array_size(json_object_get(report, "muted")));
+}
+
+static void print_wrapped(const char *text, int columns)
+{
+	while (strlen(text) > (size_t)columns) {
+		const char *blank = memrchr(text, ' ', (size_t)columns);
+
+		printf("%.*s\n", (int)(blank - text), text);
+		text = blank + 1;
+	}
+	puts(text);
+}
+
+void vrms_doctor_print_check(const struct vrms_check *check)
+{
+	printf("%s (%s)\n\n", check->id, vrms_level_word(check->level));
+	print_wrapped(check->about, COLUMNS);
+}
+
+void vrms_doctor_print_manual(void)
+{
+	const struct vrms_check *check;
+
+	puts(".TH VRMS-DOCTOR 7 2026-12-25 VRMS\n.SH NAME\nvrms-doctor \\- the checks of vrms "
+	     "doctor\n"
+	     ".SH DESCRIPTION\nEach check has an id that never changes, a level, and the facts "
+	     "that it needs.\n"
+	     "Those that need only cib, ring and losses also work on two files.\n"
+	     "A finding comes with the command that mends it.\n.SH CHECKS");
+	for (size_t i = 0; (check = vrms_check_at(i)) != NULL; i++) {
+		printf(".TP\n\\fB%s\\fR (%s; %s)\n", check->id, vrms_level_word(check->level),
+		       check->needs);
+		print_wrapped(check->about, COLUMNS);
+	}
+	puts(".SH SEE ALSO\n.BR vrms-doctor (8)");
+}
+
+int vrms_doctor_confirm(const char *question, bool yes, struct vrms_error *error)
+{
+	char answer[64];
+
+	fflush(stdout);
+	if (yes) {
+		return 0;
+	}
+	if (!isatty(STDIN_FILENO)) {
+		return vrms_error_set(error, -ECANCELED,
+				      "nothing was changed: without a terminal it needs --yes");
+	}
+	fprintf(stderr, "%s [y/N] ", question);
+	if (fgets(answer, sizeof(answer), stdin) == NULL || rpmatch(answer) != 1) {
+		return vrms_error_set(error, -ECANCELED, "nothing was changed");
+	}
+	return 0;
+}

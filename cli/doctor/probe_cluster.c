@@ -1,0 +1,233 @@
+/* Facts that are the same from every host: the fencer's, the plan's, the repository's.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#include "backup/policy/policy.h"
+#include "cli/command.h"
+#include "cli/doctor/probe.h"
+#include "common/text.h"
+#include "common/xml_read.h"
+#include "pacemaker/cib_edit.h"
+#include "placement/cib_write.h"
+
+#define SELF "/proc/self/exe"
+
+enum { NAMED_LOSSES_MAX = 3, BACKUP_ALARMS = 3 /* an exit status */ };
+
+/* The <list> of an answer, which lasts as long as the probe's process; NULL: it is empty. */
+static int ask_fencer(const struct vrms_probe_call *call, const char *option, const char *node,
+		      const xmlNode **ret_list)
+{
+	const char *const argv[] = {"stonith_admin",   option, node, "--verbose", "--timeout=20",
+				    "--output-as=xml", NULL};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	xmlDoc *document = NULL;
+	int rc = vrms_probe_output(call, argv, 0, &text);
+
+	rc = rc < 0 ? rc : vrms_xml_read(text, strlen(text), argv[0], &document, call->error);
+	*ret_list = vrms_xml_child(xmlDocGetRootElement(document), "list");
+	return rc;
+}
+
+/* "2026-12-03 02:16:56Z", "2026-12-03 03:16:56.123456 +01:00"; 0: neither. */
+static int64_t seconds_of(const char *text)
+{
+	struct tm time = {0}, zone = {0};
+	const char *rest = text != NULL ? strptime(text, "%Y-%m-%d %H:%M:%S", &time) : NULL;
+
+	if (rest == NULL) {
+		return 0;
+	}
+	(void)strptime(rest + strspn(rest, ".0123456789 "), "%z", &zone);
+	return timegm(&time) - zone.tm_gmtoff;
+}
+
+int vrms_probe_fences(const struct vrms_probe_call *call)
+{
+	json_t *fences = vrms_field_need(call->facts, "fences", json_object);
+	const xmlNode *list;
+	int rc = ask_fencer(call, "--history", "*", &list);
+
+	for (const xmlNode *at = vrms_xml_child(list, "fence_event"); at != NULL;
+	     at = vrms_xml_next(at, "fence_event")) {
+		const char *client = vrms_xml_get(at, "client");
+		const char *key = vrms_xml_has(at, "status", "success") ? "fenced_s" : "failed_s";
+		json_t *row = vrms_field_need(fences, vrms_xml_get(at, "target"), json_object);
+		int64_t time_s = seconds_of(vrms_xml_get(at, "completed"));
+
+		/* "a human" is stonith_admin --confirm, which proves no device. */
+		if (!vrms_xml_has(at, "action", "on") && !vrms_xml_has(at, "delegate", "a human") &&
+		    time_s > vrms_field_int(row, key)) {
+			vrms_field_set_int(row, key, time_s);
+			if (time_s == vrms_field_int(row, "failed_s")) {
+				json_object_set_new(row, "by_hand",
+						    json_boolean(client != NULL &&
+								 strstr(client, "stonith_admin") !=
+								     NULL));
+			}
+		}
+	}
+	return rc;
+}
+
+/* A fencer lists only devices that may run on its own host, so those that a constraint places are
+ * taken to be there. */
+static json_t *find_placed(const struct vrms_cib *cib)
+{
+	const xmlNode *root = vrms_cib_section(cib, "constraints");
+	json_t *devices = json_object();
+
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		int top = vrms_cib_find_resource(
+		    cib, vrms_xml_get(at, vrms_xml_is_named(at, "resource_ref") ? "id" : "rsc"));
+
+		for (int i = top; i >= 0 && i < vrms_cib_resource_count(cib) &&
+				  (i == top || vrms_cib_resource(cib, i)->top == top);
+		     i++) {
+			if (!vrms_cib_is_vm(cib, i)) {
+				json_object_set_new(devices, vrms_cib_resource(cib, i)->id,
+						    json_true());
+			}
+		}
+	}
+	return devices;
+}
+
+int vrms_probe_fencers(const struct vrms_probe_call *call)
+{
+	json_auto_t *placed = find_placed(call->cib);
+	int rc = 0;
+
+	for (int i = 0; rc == 0 && i < vrms_cib_node_count(call->cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(call->cib, i);
+		const xmlNode *list;
+
+		if (node->kind == VRMS_CIB_NODE_GUEST) {
+			continue;
+		}
+		json_t *devices = json_copy(placed);
+
+		rc = ask_fencer(call, "--list", node->name, &list);
+		for (const xmlNode *at = vrms_xml_child(list, "item");
+		     at != NULL && at->children != NULL; at = vrms_xml_next(at, "item")) {
+			const char *id = (const char *)at->children->content;
+
+			json_object_setn_new(devices, id, strcspn(id, ":"), json_true());
+		}
+		json_object_set_new(vrms_field_need(call->facts, "fencers", json_object),
+				    node->name, devices);
+	}
+	return rc;
+}
+
+static int ask_json(const struct vrms_probe_call *call, const char *const *argv, int also,
+		    json_t **ret_answer)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_probe_output(call, argv, also, &text);
+
+	*ret_answer = rc < 0 ? NULL : json_loads(text, 0, NULL);
+	return rc == 0 && *ret_answer == NULL
+		   ? vrms_error_set(call->error, -EPROTO, "\"%s\" printed no JSON", argv[1])
+		   : rc;
+}
+
+static int ask_plan(const struct vrms_probe_call *call, const char *option, const char *value,
+		    json_t **ret_plan)
+{
+	const char *const argv[] = {SELF,        "plan", "--json",
+				    option,      value,  call->state != NULL ? "--state" : NULL,
+				    call->state, NULL};
+
+	return ask_json(call, argv, VRMS_EXIT_NOT_SO, ret_plan);
+}
+
+static bool has_vms(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_cib_is_vm(cib, i)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+int vrms_probe_losses(const struct vrms_probe_call *call)
+{
+	json_t *losses = vrms_field_need(call->facts, "losses", json_array);
+	json_auto_t *plan = NULL;
+	int rc = has_vms(call->cib) ? ask_plan(call, "--survive", "1", &plan) : 0;
+
+	VRMS_EACH (loss, json_object_get(plan, "failures")) {
+		const json_t *nodes = json_object_get(loss, "nodes");
+		const char *host = json_string_value(json_array_get(nodes, 0));
+		json_auto_t *after = NULL;
+
+		if (json_array_size(nodes) != 1 || vrms_field_int(loss, "down") == 0) {
+			continue;
+		}
+		if (json_array_size(losses) < NAMED_LOSSES_MAX) {
+			(void)ask_plan(call, "--fail", host, &after); /* else the number will do */
+		}
+		json_array_append_new(losses, json_pack("{s:s, s:I, s:O*}", "host", host, "down",
+							vrms_field_int(loss, "down"), "vms",
+							json_object_get(after, "stopped")));
+	}
+	return rc;
+}
+
+int vrms_probe_lists(const struct vrms_probe_call *call)
+{
+	static const char *const argv[] = {SELF, "plan", "--keep", "--dry-run", NULL};
+	json_auto_t *lists = NULL;
+	int rc = has_vms(call->cib) ? ask_json(call, argv, VRMS_EXIT_NOT_SO, &lists) : 0;
+
+	for (const xmlNode *at =
+		 vrms_xml_child(vrms_cib_section(call->cib, "constraints"), "rsc_location");
+	     at != NULL; at = vrms_xml_next(at, "rsc_location")) {
+		if (vrms_cib_edit_begins(at, VRMS_CIB_PREFIX)) {
+			json_object_update_new(lists,
+					       json_pack("{s:b, s:b}", "written", 1, "exclusive",
+							 vrms_xml_has(at, "resource-discovery",
+								      "exclusive")));
+		}
+	}
+	if (!vrms_field_is(lists, "state", "frozen")) {
+		json_object_set(call->facts, "lists", lists);
+	}
+	return rc;
+}
+
+int vrms_probe_backups(const struct vrms_probe_call *call)
+{
+	static const char *const argv[] = {"vrms-backup", "status", "--json", NULL};
+	static const char conf[] = VRMS_CONFDIR "/backup.conf";
+	json_t *backups = vrms_field_need(call->facts, "backups", json_object), *rows;
+	const char *repository = getenv("VRMS_BACKUP_REPOSITORY");
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_policies *policies = NULL;
+	struct stat status;
+	int rc = vrms_text_read(conf, 1 << 20, &text, NULL, call->error);
+
+	rc = rc < 0 ? rc : vrms_policies_parse(text, conf, &policies, call->error);
+	if (rc < 0 && rc != -ENOENT) {
+		return rc;
+	}
+	repository = (repository == NULL || repository[0] == '\0') && policies != NULL
+			 ? policies->repository
+			 : repository;
+	if (repository == NULL || repository[0] == '\0') {
+		return 0;
+	}
+	if (stat(repository, &status) == 0) {
+		json_object_set_new(backups, "device",
+				    json_sprintf("%jx", (uintmax_t)status.st_dev));
+	}
+	rc = ask_json(call, argv, BACKUP_ALARMS, &rows);
+	json_object_set_new(backups, "vms", rows);
+	return rc;
+}

@@ -1,0 +1,372 @@
+/* Facts about libvirt: what it runs, what it could run, and whether it reaches the other hosts.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <libgen.h>
+#include <libvirt/virterror.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <time.h>
+#include <unistd.h>
+#include <zlib.h>
+
+#include "agents/vm/vm_peers.h"
+#include "cli/doctor/probe.h"
+#include "cli/vm/blueprint.h"
+#include "cli/vm/verbs.h"
+#include "common/text.h"
+#include "common/xml_read.h"
+#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/vm_state.h"
+
+enum { PATH_MS = 5000, PATHS_MAX = 128 };
+
+/* A probe's process ends with it: connections and domains are not given back. */
+
+static const char *uri_of(const struct vrms_probe_call *call, int vm)
+{
+	const char *uri = vm >= 0 ? vrms_cib_param(call->cib, vm, call->node, "hypervisor") : NULL;
+
+	uri = uri != NULL ? uri : getenv("LIBVIRT_DEFAULT_URI");
+	return uri != NULL ? uri : "qemu:///system";
+}
+
+/* Begin with NONE, which also ends them. */
+static int next_vm(const struct vrms_probe_call *call, int vm)
+{
+	while (call->cib != NULL && ++vm < vrms_cib_resource_count(call->cib)) {
+		if (vrms_cib_is_vm(call->cib, vm) &&
+		    strcmp(vrms_cib_resource(call->cib, vm)->type, "Xen") != 0) {
+			return vm;
+		}
+	}
+	return VRMS_CIB_NONE;
+}
+
+static int failure(const struct vrms_probe_call *call)
+{
+	return vrms_error_set(call->error, -EIO, "%s", virGetLastErrorMessage());
+}
+
+static const xmlNode *describe_host(virConnectPtr connection)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = virConnectGetCapabilities(connection);
+	xmlDoc *document = NULL;
+
+	return text != NULL &&
+		       vrms_xml_read(text, strlen(text), "capabilities", &document, NULL) == 0
+		   ? vrms_xml_child(xmlDocGetRootElement(document), "host")
+		   : NULL;
+}
+
+/* Source: qemuMigrationSrcIsAllowed() of libvirt. */
+static const char *find_hindrance(const struct vrms_blueprint *blueprint, virDomainPtr domain)
+{
+	for (const xmlNode *at = vrms_xml_child(blueprint->devices, "hostdev"); at != NULL;
+	     at = vrms_xml_next(at, "hostdev")) {
+		if (!vrms_xml_has(at, "type", "usb") && vrms_xml_child(at, "teaming") == NULL) {
+			return "a device of the host";
+		}
+	}
+	return vrms_xml_child(blueprint->devices, "filesystem") != NULL ? "a folder of the host"
+	       : virDomainSnapshotNum(domain, 0) > 0                    ? "libvirt snapshots"
+									: NULL;
+}
+
+static bool has_agent(const struct vrms_blueprint *blueprint)
+{
+	for (const xmlNode *at = vrms_xml_child(blueprint->devices, "channel"); at != NULL;
+	     at = vrms_xml_next(at, "channel")) {
+		if (vrms_xml_has(vrms_xml_child(at, "target"), "name", "org.qemu.guest_agent.0")) {
+			return vrms_xml_has(vrms_xml_child(at, "target"), "state", "connected");
+		}
+	}
+	return false;
+}
+
+static bool is_on_file_server(const struct statfs *system)
+{
+	uint32_t type = (uint32_t)system->f_type;
+
+	return type == NFS_SUPER_MAGIC || type == SMB2_SUPER_MAGIC || type == CIFS_SUPER_MAGIC ||
+	       type == CEPH_SUPER_MAGIC || type == FUSE_SUPER_MAGIC;
+}
+
+/* Does the path mean one disk on all hosts?  Not /dev/sdb, nor a file on a host's own disk. */
+static bool is_same_everywhere(const char *path)
+{
+	enum { GFS2 = 0x01161970 };
+	struct statfs system;
+
+	if (strstr(path, "://") != NULL || strncmp(path, "/dev/disk/by-id/", 16) == 0) {
+		return true;
+	}
+	return statfs(path, &system) == 0 &&
+	       (is_on_file_server(&system) || system.f_type == OCFS2_SUPER_MAGIC ||
+		system.f_type == GFS2);
+}
+
+static void describe_active(virDomainPtr domain, json_t *row)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);
+	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
+
+	if (text == NULL || vrms_blueprint_open(&blueprint, text, "domain", NULL) < 0) {
+		return;
+	}
+	json_t *owns = json_pack("[s]", blueprint.domain->uuid);
+
+	for (size_t i = 0; i < blueprint.domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &blueprint.domain->drives[i];
+
+		if (vrms_blueprint_owns(&blueprint, drive) && is_same_everywhere(drive->path)) {
+			json_array_append_new(owns, json_string(drive->path));
+		}
+	}
+	json_object_update_new(row, json_pack("{s:o, s:I, s:b, s:s*}", "owns", owns, "memory_mib",
+					      (json_int_t)blueprint.memory_mib, "agent",
+					      has_agent(&blueprint), "hindrance",
+					      find_hindrance(&blueprint, domain)));
+}
+
+static json_t *describe_domain(virDomainPtr domain)
+{
+	int state, reason, starts = 0;
+	char path[PATH_MAX];
+	struct stat status;
+
+	if (virDomainGetState(domain, &state, &reason, 0) < 0) {
+		return NULL; /* it has ended meanwhile */
+	}
+	(void)virDomainGetAutostart(domain, &starts);
+	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
+	bool is_active = state != VIR_DOMAIN_SHUTOFF, is_paused = state == VIR_DOMAIN_PAUSED;
+	json_t *row =
+	    json_pack("{s:s, s:b, s:b, s:b, s:s*}", "name", virDomainGetName(domain), "active",
+		      is_active, "autostart", starts, "migrating",
+		      is_paused && (reason == VIR_DOMAIN_PAUSED_MIGRATION ||
+				    reason == VIR_DOMAIN_PAUSED_POSTCOPY ||
+				    reason == VIR_DOMAIN_PAUSED_POSTCOPY_FAILED ||
+				    reason == VIR_DOMAIN_PAUSED_STARTING_UP),
+		      "trouble",
+		      is_active && vrms_vm_health_is_failure(health) ? vrms_vm_health_text(health)
+								     : NULL);
+
+	/* libvirt writes this file at each change of the state, so the pause is at least as old. */
+	snprintf(path, sizeof(path), "/run/libvirt/qemu/%s.xml", virDomainGetName(domain));
+	if (is_paused && reason == VIR_DOMAIN_PAUSED_USER && stat(path, &status) == 0) {
+		vrms_field_set_int(row, "paused_for_s", time(NULL) - status.st_mtime);
+	}
+	if (is_active) {
+		describe_active(domain, row);
+	}
+	return row;
+}
+
+int vrms_probe_domains(const struct vrms_probe_call *call)
+{
+	virConnectPtr connection =
+	    vrms_libvirt_connect_reader(uri_of(call, next_vm(call, VRMS_CIB_NONE)));
+	json_t *rows = vrms_field_need(call->facts, "domains", json_array);
+	virDomainPtr *domains = NULL;
+	int count = connection != NULL ? virConnectListAllDomains(connection, &domains, 0) : -1;
+
+	if (count < 0) { /* a member that only votes has never had a libvirt */
+		return access("/run/libvirt", F_OK) < 0 && access("/var/lib/libvirt", F_OK) < 0
+			   ? 0
+			   : failure(call);
+	}
+	for (int i = 0; i < count; i++) {
+		json_array_append_new(rows, describe_domain(domains[i]));
+	}
+	json_object_set_new(call->facts, "uuid",
+			    json_string(vrms_blueprint_content(
+				vrms_xml_child(describe_host(connection), "uuid"))));
+	return 0;
+}
+
+/* ---- definitions */
+
+/* One row a file system.  definition: of the VM whose image the path is; NULL: it is a folder. */
+static void add_space(const struct vrms_probe_call *call, const char *path, json_t *definition)
+{
+	json_t *rows = vrms_field_need(call->facts, "space", json_array);
+	char device[32], copy[PATH_MAX];
+	struct statfs system;
+	struct stat status;
+
+	if (stat(path, &status) < 0 || S_ISBLK(status.st_mode) || statfs(path, &system) < 0) {
+		return;
+	}
+	uint64_t used = system.f_blocks - system.f_bfree, all = used + system.f_bavail;
+
+	if (is_on_file_server(&system)) {
+		json_object_set_new(definition, "on_file_server", json_true());
+	}
+	snprintf(device, sizeof(device), "%jx", (uintmax_t)status.st_dev);
+	snprintf(copy, sizeof(copy), "%s", path);
+	if (all > 0 && vrms_field_find(rows, "device", device) == NULL) {
+		json_array_append_new(rows,
+				      json_pack("{s:s, s:s, s:b, s:i}", "path",
+						definition != NULL ? dirname(copy) : path, "device",
+						device, "images", definition != NULL, "used_pct",
+						(int)((100 * used + all - 1) / all)));
+	}
+}
+
+static json_int_t digest_of(const char *text)
+{
+	return text != NULL ? (json_int_t)crc32_z(0, (const Bytef *)text, strlen(text)) : 0;
+}
+
+/* As "vrms vm add" asks it. */
+static void add_fit(virConnectPtr connection, const char *xml, bool starts_resources, json_t *row)
+{
+	json_auto_t *request =
+	    json_pack("{s:s, s:b}", "xml", xml, "start_resources", starts_resources);
+	json_auto_t *answer = json_object();
+	struct vrms_verb_call fit = {.request = request,
+				     .answer = answer,
+				     .connection = connection};
+
+	if (request == NULL || vrms_verb_fit(&fit) < 0) {
+		return;
+	}
+	const json_t *unshared = json_object_get(answer, "unshared");
+	char *places VRMS_CLEANUP(vrms_freep) = json_dumps(unshared, 0);
+
+	json_object_update(row, json_object_get(answer, "lacks"));
+	if (json_object_size(unshared) > 0) {
+		vrms_field_set_int(row, "unshared", digest_of(places));
+	}
+}
+
+static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
+				   virConnectPtr connection, const char *cpu)
+{
+	const char *path = vrms_cib_param(call->cib, vm, call->node, "config");
+	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	struct vrms_error error = {"it has no parameter config"};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (path == NULL ||
+	    vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, &error) < 0 ||
+	    vrms_blueprint_open(&blueprint, text, path, &error) < 0) {
+		return json_pack("{s:o}", "error", vrms_sentence("%s", error.text));
+	}
+	bool passes =
+	    vrms_xml_has(vrms_xml_child(blueprint.root, "cpu"), "mode", "host-passthrough");
+	json_t *row = json_pack("{s:s, s:I, s:s*}", "name", blueprint.domain->name, "digest",
+				digest_of(blueprint.text), "host_cpu", passes ? cpu : NULL);
+
+	add_fit(connection, text,
+		vrms_cib_is_true(vrms_cib_param(call->cib, vm, call->node, "start_resources"),
+				 false),
+		row);
+	if (vrms_cib_param(call->cib, vm, call->node, "backingfile") != NULL) {
+		json_object_del(row, "disk"); /* the agent makes it at the start */
+		json_object_del(row, "unshared");
+	}
+	for (size_t i = 0; i < blueprint.domain->written_files.count; i++) {
+		add_space(call, blueprint.domain->written_files.items[i], row);
+	}
+	return row;
+}
+
+int vrms_probe_definitions(const struct vrms_probe_call *call)
+{
+	int vm = next_vm(call, VRMS_CIB_NONE);
+	virConnectPtr connection = vm >= 0 ? vrms_libvirt_connect_to(uri_of(call, vm), 0) : NULL;
+
+	if (vm >= 0 && connection == NULL) {
+		return failure(call);
+	}
+	const xmlNode *cpu = vm >= 0 ? vrms_xml_child(describe_host(connection), "cpu") : NULL;
+	json_t *rows =
+	    call->cib != NULL ? vrms_field_need(call->facts, "definitions", json_object) : NULL;
+
+	for (; vm >= 0; vm = next_vm(call, vm)) {
+		json_object_set_new(rows, vrms_cib_resource(call->cib, vm)->id,
+				    describe_definition(call, vm, connection,
+							vrms_blueprint_content(
+							    vrms_xml_child(cpu, "model"))));
+	}
+	add_space(call, "/var/lib/pacemaker", NULL);
+	add_space(call, "/var/log", NULL);
+	return 0;
+}
+
+/* ---- the ways to other hosts */
+
+static int try_path(const struct vrms_probe_call *call)
+{
+	virConnectPtr connection = vrms_libvirt_connect_to(call->what, 0);
+
+	if (connection == NULL) {
+		return failure(call);
+	}
+	virConnectClose(connection); /* or the other libvirtd logs an error */
+	return 0;
+}
+
+/* paths: {URI: host} */
+static void add_paths(const struct vrms_probe_call *call, int vm, json_t *paths)
+{
+	const struct vrms_vm_config config = {
+	    .remoteuri = vrms_cib_param(call->cib, vm, call->node, "remoteuri"),
+	    .migration_transport = vrms_cib_param(call->cib, vm, call->node, "migration_transport"),
+	    .migration_user = vrms_cib_param(call->cib, vm, call->node, "migration_user"),
+	    .migration_network_suffix =
+		vrms_cib_param(call->cib, vm, call->node, "migration_network_suffix"),
+	};
+
+	for (int i = 0; i < vrms_cib_node_count(call->cib) && json_object_size(paths) < PATHS_MAX;
+	     i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(call->cib, i);
+		char uri[VRMS_URI_BYTES];
+
+		if (i != call->node && node->is_online && node->kind != VRMS_CIB_NODE_GUEST &&
+		    vrms_vm_peer_uri(&config, uri_of(call, vm), node->name, uri, NULL) == 0) {
+			vrms_field_set_text(paths, uri, node->name);
+		}
+	}
+}
+
+int vrms_probe_paths(const struct vrms_probe_call *call)
+{
+	struct vrms_probe probes[PATHS_MAX];
+	json_auto_t *paths = json_object();
+	json_auto_t *tried = json_object();
+	size_t count = 0;
+	const char *uri;
+	json_t *host;
+
+	if (call->node < 0) {
+		return 0;
+	}
+	for (int vm = VRMS_CIB_NONE; (vm = next_vm(call, vm)) >= 0;) {
+		if (vrms_cib_is_true(vrms_cib_meta(call->cib, vm, "allow-migrate"), false)) {
+			add_paths(call, vm, paths);
+		}
+	}
+	json_object_foreach(paths, uri, host)
+	{
+		probes[count++] = (struct vrms_probe){uri, try_path};
+	}
+	json_t *dead = vrms_field_need(call->facts, "dead_paths", json_array);
+
+	if (count > 0) {
+		vrms_probes_run(probes, count, (struct vrms_probe_call){.limit_ms = PATH_MS},
+				tried);
+	}
+	VRMS_EACH (gap, json_object_get(tried, "unseen")) {
+		uri = vrms_field_text(gap, "what");
+		json_array_append_new(dead, json_pack("{s:s, s:s, s:s}", "to",
+						      vrms_field_text(paths, uri), "uri", uri,
+						      "why", vrms_field_text(gap, "why")));
+	}
+	return 0;
+}

@@ -1,0 +1,229 @@
+/* Facts about corosync: its file, what it has loaded, its links, the names in it.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <sys/utsname.h>
+
+#include "cli/doctor/probe.h"
+#include "common/file.h"
+#include "common/parse.h"
+#include "quorum/corosync_file.h"
+
+enum { KEY_BYTES = 256 };
+
+static bool begins(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Of those that a check counts with; corosync does not start with anything else there. */
+static int check_number(const char *key, const char *value, struct vrms_error *error)
+{
+	static const char *const keys[] = {"consensus",
+					   "join",
+					   "hold",
+					   "token_retransmit",
+					   "token_retransmits_before_loss_const",
+					   "two_node",
+					   "wait_for_all",
+					   "auto_tie_breaker",
+					   "expected_votes",
+					   "quorum_votes"};
+	int64_t number;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
+		if (strcmp(keys[i], key) == 0 &&
+		    vrms_int_parse(value, 0, UINT32_MAX, &number, error) < 0) {
+			return vrms_error_wrap(error, -EINVAL, "%s", key);
+		}
+	}
+	return 0;
+}
+
+static int take_key(void *ring, const char *section, const char *key, const char *value,
+		    struct vrms_error *error)
+{
+	bool is_node = strcmp(section, "nodelist.node") == 0;
+	char path[KEY_BYTES];
+
+	if (key == NULL) {
+		json_array_append(vrms_field_need(ring, "nodes", json_array),
+				  json_object_get(ring, "node"));
+		json_object_del(ring, "node");
+		return 0;
+	}
+	snprintf(path, sizeof(path), "%s.%s", section, key);
+	if (is_node) {
+		vrms_field_set_text(vrms_field_need(ring, "node", json_object), key, value);
+	} else if ((begins(path, "totem.") || begins(path, "quorum.")) && strcmp(key, "key") != 0 &&
+		   strcmp(key, "bindnetaddr") != 0) {
+		vrms_field_set_text(ring, path, value);
+	}
+	return check_number(key, value, error);
+}
+
+int vrms_probe_read_ring(const char *path, json_t **ret_ring, struct vrms_error *error)
+{
+	json_auto_t *ring = json_object();
+	int rc = vrms_corosync_file_read(path, take_key, ring, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_field_has(ring, "nodes")) {
+		return vrms_error_set(error, -EINVAL, "%s: no section of a corosync.conf", path);
+	}
+	*ret_ring = VRMS_TAKE(ring);
+	return 0;
+}
+
+/* corosync-cmapctl prints "KEY (TYPE) = VALUE". */
+static int read_map(const struct vrms_probe_call *call, const char *name, json_t *map)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc =
+	    vrms_probe_output(call, (const char *const[]){"corosync-cmapctl", "-m", name, NULL}, 0,
+			      &text);
+
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		const char *value = strstr(line, ") = ");
+
+		if (value != NULL) {
+			vrms_field_set_text(map, strsep(&line, " "), value + 4);
+		}
+	}
+	return rc;
+}
+
+/* Not the totem's keys: vrmsd changes those while corosync runs. */
+static json_t *find_unloaded(const json_t *ring, const json_t *map)
+{
+	const json_t *nodes = json_object_get(ring, "nodes");
+	json_t *unloaded = json_array(), *value;
+	char path[KEY_BYTES];
+	const char *key;
+
+	json_object_foreach((json_t *)ring, key, value)
+	{
+		if (begins(key, "quorum.") && !json_equal(value, json_object_get(map, key))) {
+			json_array_append_new(unloaded, json_string(key));
+		}
+	}
+	VRMS_EACH (node, nodes) {
+		json_object_foreach(node, key, value)
+		{
+			snprintf(path, sizeof(path), "nodelist.node.%zu.%s", node_at, key);
+			if (!json_equal(value, json_object_get(map, path))) {
+				json_array_append_new(unloaded, json_string(path));
+			}
+		}
+	}
+	snprintf(path, sizeof(path), "nodelist.node.%zu.nodeid", json_array_size(nodes));
+	if (nodes != NULL && vrms_field_has(map, path)) {
+		json_array_append_new(unloaded, json_string("the removal of a node"));
+	}
+	return unloaded;
+}
+
+/* Source: cmap_keys(7). */
+static json_t *find_links_down(const json_t *ring, json_t *map)
+{
+	json_t *down = json_array(), *value;
+	const char *key;
+
+	json_object_foreach(map, key, value)
+	{
+		char id[16], link[4], last[16], member[KEY_BYTES];
+
+		if (sscanf(key, "stats.knet.node%15[0-9].link%3[0-9].%15s", id, link, last) != 3 ||
+		    strcmp(last, "connected") != 0 || !vrms_field_is(map, key, "0")) {
+			continue;
+		}
+		const char *name =
+		    vrms_field_text(vrms_field_find(json_object_get(ring, "nodes"), "nodeid", id),
+				    "name");
+
+		snprintf(member, sizeof(member), "runtime.members.%s.status", id);
+		if (vrms_field_is(map, member, "joined") &&
+		    !vrms_field_is(map, "runtime.votequorum.this_node_id", id)) {
+			json_array_append_new(down, json_sprintf("link %s to %s", link,
+								 name[0] != '\0' ? name : id));
+		}
+	}
+	return down;
+}
+
+int vrms_probe_corosync(const struct vrms_probe_call *call)
+{
+	json_auto_t *map = json_object();
+	int rc = read_map(call, "icmap", map);
+
+	rc = rc < 0 ? rc : read_map(call, "stats", map);
+	json_object_set_new(call->facts, "corosync",
+			    json_pack("{s:o, s:o}", "not_loaded", find_unloaded(call->ring, map),
+				      "links_down", find_links_down(call->ring, map)));
+	return rc;
+}
+
+static void add_name(json_t *names, const char *name, bool is_link)
+{
+	json_t *known = vrms_field_find(names, "name", name);
+	struct in_addr address;
+
+	if (known != NULL && is_link) {
+		json_object_set_new(known, "link", json_true());
+	} else if (known == NULL && strchr(name, ':') == NULL &&
+		   inet_pton(AF_INET, name, &address) != 1) {
+		json_array_append_new(names,
+				      json_pack("{s:s, s:b}", "name", name, "link", is_link));
+	}
+}
+
+static void read_hosts_line(char *line, const json_t *names)
+{
+	char *rest;
+
+	line[strcspn(line, "#")] = '\0';
+	const char *address = strtok_r(line, " \t\r", &rest);
+
+	for (const char *word;
+	     address != NULL && (word = strtok_r(NULL, " \t\r", &rest)) != NULL;) {
+		VRMS_EACH (row, names) {
+			if (!vrms_field_has(row, "address") &&
+			    strcasecmp(word, vrms_field_text(row, "name")) == 0) {
+				json_object_update_new(row,
+						       json_pack("{s:s, s:b, s:b}", "address",
+								 address, "in_hosts", 1, "loopback",
+								 begins(address, "127.") ||
+								     strcmp(address, "::1") == 0));
+			}
+		}
+	}
+}
+
+/* /etc/hosts alone: that is what is left when the name server is down. */
+int vrms_probe_names(const struct vrms_probe_call *call)
+{
+	json_t *names = vrms_field_need(call->facts, "names", json_array), *value;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_file_read("/etc/hosts", 64 << 20, &text, NULL, call->error);
+	struct utsname own = {0};
+	const char *key;
+
+	(void)uname(&own);
+	add_name(names, own.nodename, false);
+	VRMS_EACH (node, json_object_get(call->ring, "nodes")) {
+		json_object_foreach(node, key, value)
+		{
+			if (begins(key, "ring") || strcmp(key, "name") == 0) {
+				add_name(names, json_string_value(value), begins(key, "ring"));
+			}
+		}
+	}
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		read_hosts_line(line, names);
+	}
+	return rc;
+}

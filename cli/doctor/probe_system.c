@@ -1,0 +1,168 @@
+/* Facts about this host's system.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <glob.h>
+#include <sys/stat.h>
+#include <sys/sysinfo.h>
+#include <sys/timex.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "cli/doctor/probe.h"
+#include "common/file.h"
+#include "quorum/ipc.h"
+
+/* "systemctl show" prints NAME=VALUE, and an empty line between two units. */
+int vrms_probe_units(const struct vrms_probe_call *call)
+{
+	static const char *const argv[] = {
+	    "systemctl",
+	    "show",
+	    "--property=Id,LoadState,ActiveState,UnitFileState,After",
+	    "pacemaker.service",
+	    "corosync.service",
+	    "vrmsd.service",
+	    "libvirtd.service",
+	    "virtqemud.service",
+	    "libvirt-guests.service",
+	    "resource-agents-deps.target",
+	    NULL};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	json_auto_t *unit = json_object();
+	/* As sd_booted(3) does. */
+	int rc =
+	    access("/run/systemd/system", F_OK) == 0 ? vrms_probe_output(call, argv, 0, &text) : 0;
+
+	for (char *rest = text, *value; (value = strsep(&rest, "\n")) != NULL;) {
+		const char *name = strsep(&value, "=");
+
+		if (value != NULL) {
+			vrms_field_set_text(unit, name, value);
+			continue;
+		}
+		if (vrms_field_is(unit, "LoadState", "loaded")) {
+			json_object_set_new(vrms_field_need(call->facts, "units", json_object),
+					    vrms_field_text(unit, "Id"), json_copy(unit));
+		}
+		json_object_clear(unit);
+	}
+	return rc;
+}
+
+/* systemd calls a clock synchronised while its largest error is below 16 s (timedated.c). */
+int vrms_probe_kernel(const struct vrms_probe_call *call)
+{
+	struct timex clock = {0};
+	struct sysinfo system;
+
+	if (sysinfo(&system) < 0) {
+		return vrms_error_errno(call->error, -errno, "sysinfo");
+	}
+	json_object_set_new(
+	    call->facts, "memory",
+	    json_pack("{s:I, s:I}", "total_mib",
+		      (json_int_t)system.totalram * system.mem_unit >> 20, "swapped_mib",
+		      (json_int_t)(system.totalswap - system.freeswap) * system.mem_unit >> 20));
+	json_object_set_new(call->facts, "clock",
+			    adjtimex(&clock) < 0
+				? json_object()
+				: json_pack("{s:b}", "synchronised", clock.maxerror < 16000000));
+	return 0;
+}
+
+/* The files are Perl; only the usual lines are understood. */
+static void read_needrestart(char *text, json_t *found)
+{
+	static const char *const daemons[] = {"corosync", "pacemaker"};
+
+	for (char *line; (line = strsep(&text, "\n")) != NULL;) {
+		char mode;
+
+		line[strcspn(line, "#")] = '\0';
+		if (sscanf(line, " $nrconf{restart} = %*1['\"]%c", &mode) == 1) {
+			json_object_set_new(found, "automatic", json_boolean(mode == 'a'));
+		}
+		for (size_t i = 0; i < VRMS_COUNT_OF(daemons); i++) {
+			if (strstr(line, daemons[i]) != NULL) {
+				json_object_set_new(found, daemons[i], json_true());
+			}
+		}
+	}
+}
+
+int vrms_probe_needrestart(const struct vrms_probe_call *call)
+{
+	json_t *found = vrms_field_need(call->facts, "needrestart", json_object);
+	glob_t files = {0};
+	int rc = 0;
+
+	(void)glob("/etc/needrestart/{needrestart,conf.d/*}.conf", GLOB_BRACE, NULL, &files);
+	for (size_t i = 0; rc == 0 && i < files.gl_pathc; i++) {
+		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+		rc = vrms_file_read(files.gl_pathv[i], 1 << 20, &text, NULL, call->error);
+		read_needrestart(text, found);
+	}
+	globfree(&files);
+	return rc;
+}
+
+/* The first word that is digits and dots: "version '3.1.7'", "(libvirt) 9.0.0". */
+static json_t *version_in(char *text)
+{
+	for (const char *word; (word = strsep(&text, " '\n")) != NULL;) {
+		size_t length = strspn(word, "0123456789.");
+
+		if (length > 2) {
+			return json_stringn(word, length);
+		}
+	}
+	return NULL;
+}
+
+int vrms_probe_versions(const struct vrms_probe_call *call)
+{
+	struct utsname host = {0};
+	char qemu[128];
+
+	(void)uname(&host);
+	snprintf(qemu, sizeof(qemu), "/usr/bin/qemu-system-%s", host.machine);
+	const char *const programs[][4] = {
+	    {"corosync", "/usr/sbin/corosync", "-v"},
+	    {"pacemaker", "/usr/sbin/cibadmin", "--version"},
+	    {"libvirt", "/usr/bin/virsh", "--version"},
+	    {"qemu", qemu, "--version"},
+	    {"vrms", "/proc/self/exe", "--version"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(programs); i++) {
+		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		struct stat status;
+
+		if (stat(programs[i][1], &status) == 0 &&
+		    vrms_probe_output(call, programs[i] + 1, 0, &text) == 0) {
+			json_array_append_new(vrms_field_need(call->facts, "versions", json_array),
+					      json_pack("{s:s, s:o, s:I}", "name", programs[i][0],
+							"version", version_in(text), "since_s",
+							(json_int_t)status.st_ctime));
+		}
+	}
+	return 0;
+}
+
+int vrms_probe_vrmsd(const struct vrms_probe_call *call)
+{
+	static const char *const keys[] = {"attached", "tuning", "beats", "problems", "troubles"};
+	json_t *found = vrms_field_need(call->facts, "vrmsd", json_object);
+	json_auto_t *status = NULL;
+
+	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, call->error) < 0) {
+		vrms_field_set_text(found, "error", call->error->text);
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
+		vrms_field_copy(found, status, keys[i]);
+	}
+	return 0;
+}

@@ -1,0 +1,2 @@
+a.json: "enabled", "After" => "disabled", "After"
+warning host.boot: enable pacemaker

@@ -1,0 +1,88 @@
+#!/bin/bash
+# doctor.sh - vrms doctor on a healthy cluster and on a broken one; mutes and fixes.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # scripts for the nodes
+# shellcheck source=tests/lab/doctor-lib.sh
+. "$(dirname "$0")/doctor-lib.sh"
+
+STRAY="-网 stray"
+
+a_new_cluster_lacks_a_fence_test() {
+	show doctor
+	wait_until 60 "nothing else is found" finds_only fence.untested
+	same "hosts that answer a member of haclient" 3 "$(as_hacluster vrms doctor --json |
+		jq '[.findings[] | select(.id == "fence.untested")] + [.alone // empty] | length')"
+	contains "an order of haclient" "$(as_hacluster vrms drain node2 --reboot 2>&1)" "only root"
+}
+
+break_it() {
+	in_node node1 sh -ec '
+		crm_resource -r vm1 --ban --node node3
+		crm_resource -r vm1 --ban --node node2
+		cibadmin -M -o resources -X "<op id=\"vm2-stop\" timeout=\"20s\"/>"
+		crm_attribute -n no-quorum-policy -v ignore
+		crm_resource -r fence -p pcmk_host_list -v "node1 node2"
+		crm_resource --wait'
+	in_node node2 sh -ec '
+		sed -i "s/^totem {/&\n\tconsensus: 6000/" /etc/corosync/corosync.conf
+		ip link set eth1 down
+		hosts=$(sed "s/^10.77.0.2/127.0.1.1/; s/^10.77.0.3/127.0.0.3/" /etc/hosts)
+		echo "$hosts" >/etc/hosts'
+	loose_vm stray
+	sed -i "s/<name>stray/<name>$STRAY/" "$SAN/vm/stray.xml"
+	in_node node3 sh -ec '
+		virsh -q create /srv/vm/stray.xml
+		virsh -q define /srv/vm/vm1.xml
+		virsh -q autostart vm1'
+	sed -i "s|<devices>|&<interface type='bridge'><source bridge='br9'/></interface>|" "$SAN/vm/vm2.xml"
+}
+
+each_fault_is_named() {
+	break_it
+	QUIET=1 wait_until 60 "the link is missed" finds ring.link-down
+	show doctor
+	wait_until 30 "all are found" finds_only fence.uncovered fence.untested host.autostart \
+		host.loopback-name host.migration-path plan.one-loss quorum.policy ring.conf-differs \
+		ring.link-down ring.patience vm.banned vm.network-missing vm.stop-timeout vm.unprotected
+	same "a support case" "$(vrms doctor --facts-to /srv/case)" "$(vrms doctor --facts-from /srv/case)"
+}
+
+fixes_mend() {
+	contains "unasked" "$(vrms doctor --fix vm.banned 2>&1 </dev/null)" "needs --yes"
+	vrms doctor --fix vm.banned --yes
+	vrms doctor --fix vm.stop-timeout --yes
+	contains "another host's" "$(vrms doctor --fix host.autostart --yes 2>&1)" "host that is named"
+	ASK=node3 vrms doctor --fix host.autostart --yes
+}
+
+a_mute_holds_on_all_hosts() {
+	vrms doctor mute -- vm.unprotected "$STRAY" 2w 'a "test" <机>'
+	same "muted" "$STRAY: a \"test\" <机>" \
+		"$(ASK=node2 vrms doctor --json | jq -r '.muted[] | "\(.object): \(.muted.why)"')"
+	vrms doctor unmute vm.unprotected
+	finds vm.unprotected
+}
+
+a_host_with_a_stray_vm_is_not_fenced() {
+	contains "refused" "$(vrms fence test node3 --yes 2>&1)" "it runs $STRAY"
+	contains "refused" "$(vrms fence test node1 --yes 2>&1)" "on another host"
+	same "fences" 0 "$(fence_count)"
+}
+
+silence_is_a_finding() {
+	in_node node3 kill "$(in_node node3 pgrep -ox vrmsd)"
+	wait_until 60 "node3 is missed" finds ring.no-vrmsd
+	contains "first line" "$(ASK=node3 vrms doctor | head -n 1)" "Only this host"
+	in_node node2 kill -STOP "$(libvirtd_pid node2)"
+	contains "a hung libvirtd" "$(vrms doctor)" "node2: no facts about libvirt"
+}
+
+lab_up --vrmsd
+run_case set_up "two VMs run"
+run_case a_new_cluster_lacks_a_fence_test "a new cluster lacks only the test of its fences"
+run_case each_fault_is_named "each fault is named, and nothing else"
+run_case fixes_mend "--fix asks, mends, and looks again"
+run_case a_mute_holds_on_all_hosts "a mute holds on all hosts"
+run_case a_host_with_a_stray_vm_is_not_fenced "a host that cannot be emptied is not fenced"
+run_case silence_is_a_finding "a missing vrmsd and a hung libvirtd are findings"
+finish
