@@ -107,8 +107,8 @@ static int32_t on_message(qb_ipcs_connection_t *connection, void *data, size_t s
 	struct vrms_ipc_server *server = qb_ipcs_connection_service_context_get(connection);
 	const struct qb_ipc_request_header *header = data;
 
-	/* The length is the client's own word (libqb hands on the header's size); what lies within the
-	 * largest message is mapped, whatever he says. */
+	/* The length is the client's own word (libqb hands on the header's size); what lies within
+	 * the largest message is mapped, whatever he says. */
 	if (size <= sizeof(*header) || size > VRMS_IPC_BYTES_MAX || header->id != MESSAGE_ID) {
 		return -EBADMSG;
 	}
