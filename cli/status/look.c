@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/doctor/doctor.h"
 #include "cli/status/answers.h"
 #include "cli/status/health.h"
 #include "cli/status/losses.h"
@@ -117,6 +118,20 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 	}
 }
 
+/* Warnings and notes are left to "vrms doctor": they would fill the screen. */
+static json_t *ask_doctor(const struct vrms_cib *cib)
+{
+	json_auto_t *findings = cib == NULL ? NULL : vrms_doctor_glance(cib);
+	json_t *errors = json_array();
+
+	VRMS_EACH (finding, findings) {
+		if (vrms_field_is(finding, "level", "error")) {
+			json_array_append(errors, finding);
+		}
+	}
+	return errors;
+}
+
 int vrms_look(const json_t *before, json_t **ret_status, struct vrms_error *error)
 {
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
@@ -147,6 +162,7 @@ int vrms_look(const json_t *before, json_t **ret_status, struct vrms_error *erro
 	json_object_set(status, "hosts", overview.hosts);
 	json_object_set(status, "vms", overview.vms);
 	json_object_set_new(status, "backups", ask_backups(before));
+	json_object_set_new(status, "doctor", ask_doctor(overview.cib));
 	add_answers(status, &overview);
 	vrms_health_judge(status, &overview);
 	*ret_status = VRMS_TAKE(status);

@@ -31,7 +31,7 @@ static void add(json_t *found, struct kind kind, const char *name)
 			      json_string(name));
 }
 
-/* One of vrmsd's or of doctor's. */
+/* One that a vrmsd has worded. */
 static void add_foreign(json_t *found, const json_t *problem, const char *name)
 {
 	add(found,
@@ -192,12 +192,11 @@ static void add_detection(json_t *found, const json_t *daemon, const char *host)
 	}
 }
 
-/* host: NULL for this one. */
 static void add_daemon(json_t *found, const json_t *daemon, const char *host)
 {
 	add_detection(found, daemon, host);
 	VRMS_EACH (problem, json_object_get(daemon, "problems")) {
-		add_foreign(found, problem, NULL);
+		add_foreign(found, problem, host);
 	}
 	VRMS_EACH (row, json_object_get(daemon, "troubles")) {
 		add(found,
@@ -320,6 +319,35 @@ static void add_fencing(json_t *found, const json_t *status, const struct vrms_c
 	vrms_fence_advise(cib, &ring, add_advice, found);
 }
 
+/* The first error of each check, unless the same is said already. */
+static void add_doctor(json_t *found, const json_t *findings)
+{
+	json_auto_t *said =
+	    json_pack("{s:b}", "quorum.none", true); /* the CIB's word may be older */
+	const char *text;
+	json_t *problem;
+
+	json_object_foreach(found, text, problem)
+	{
+		json_object_set_new(said,
+				    vrms_field_is(problem, "id", "host.lost")
+					? "fence.failed"
+					: vrms_field_text(problem, "id"),
+				    json_true());
+	}
+	VRMS_EACH (finding, findings) {
+		const char *id = vrms_field_text(finding, "id");
+
+		if (!vrms_field_has(said, id)) {
+			add(found,
+			    (struct kind){id, "error", vrms_field_text(finding, "text"),
+					  "vrms doctor"},
+			    NULL);
+			json_object_set_new(said, id, json_true());
+		}
+	}
+}
+
 json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview)
 {
 	static const char *const levels[] = {"error", "warning", "note"};
@@ -331,6 +359,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	add_fencing(found, status, overview->cib);
 	add_hosts(found, status, overview);
 	add_vms(found, overview);
+	add_doctor(found, json_object_get(status, "doctor"));
 	add_backups(found, json_object_get(status, "backups"));
 	for (size_t i = 0; i < VRMS_COUNT_OF(levels); i++) {
 		json_object_foreach(found, text, problem)
