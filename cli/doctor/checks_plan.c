@@ -12,6 +12,14 @@ static void one_loss(struct vrms_exam *exam)
 		const char *host = vrms_field_text(loss, "host");
 		const json_t *vms = json_object_get(loss, "vms");
 
+		if (!vrms_field_has(loss, "down")) {
+			vrms_exam_find(exam, host,
+				       "if %s dies, the plan cannot tell whether all VMs come back",
+				       host);
+			vrms_exam_advise(exam, "vrms plan --fail %s", host);
+			vrms_exam_level(exam, VRMS_WARNING);
+			continue;
+		}
 		vrms_exam_find(exam, host, "if %s dies, no host is left for %s", host,
 			       json_array_size(vms) > 0
 				   ? vrms_exam_list(exam, vms)
@@ -130,7 +138,7 @@ static void same_place(struct vrms_exam *exam)
 const struct vrms_check vrms_checks_plan[] = {
     {"plan.one-loss", VRMS_ERROR, "losses",
      "By vrms plan, the loss of this host leaves VMs down: the others have no room for them, or "
-     "constraints forbid them there.",
+     "constraints forbid them there. A loss that the plan could not examine is a warning.",
      .once = one_loss},
     {"plan.stale", VRMS_WARNING, "lists",
      "The fail-over lists in the CIB no longer fit the cluster. plan = keep in vrmsd.conf renews "

@@ -156,6 +156,24 @@ static bool has_vms(const struct vrms_cib *cib)
 	return false;
 }
 
+/* The plan leaves out the losses that it has not examined. */
+static void add_unexamined(json_t *losses, const json_t *plan)
+{
+	VRMS_EACH (host, json_object_get(plan, "hosts")) {
+		json_auto_t *alone = json_pack("[s]", vrms_field_text(host, "name"));
+		bool is_open =
+		    vrms_field_true(host, "alive") && vrms_field_int(plan, "not_examined") > 0;
+
+		VRMS_EACH (loss, json_object_get(plan, "failures")) {
+			is_open = is_open && !json_equal(alone, json_object_get(loss, "nodes"));
+		}
+		if (is_open) {
+			json_array_append_new(losses, json_pack("{s:s}", "host",
+								vrms_field_text(host, "name")));
+		}
+	}
+}
+
 int vrms_probe_losses(const struct vrms_probe_call *call)
 {
 	json_t *losses = vrms_field_need(call->facts, "losses", json_array);
@@ -177,6 +195,7 @@ int vrms_probe_losses(const struct vrms_probe_call *call)
 							vrms_field_int(loss, "down"), "vms",
 							json_object_get(after, "stopped")));
 	}
+	add_unexamined(losses, plan);
 	return rc;
 }
 
