@@ -202,8 +202,11 @@ static int step(const char *cib, const char *const *lost, int count, int64_t lim
 	xmlDoc *document =
 	    xmlReadMemory(result.output, (int)strlen(result.output), "answer", NULL, parse_options);
 
-	if (result.exit_code != 0 ||
-	    child_of(xmlDocGetRootElement(document), "revised_cluster_status") == NULL) {
+	/* After a --node-fail, 3.0.0 prints no revised status; the next step, which always follows
+	 * a loss, has it. */
+	const char *status = count > 0 ? "cluster_status" : "revised_cluster_status";
+
+	if (result.exit_code != 0 || child_of(xmlDocGetRootElement(document), status) == NULL) {
 		tell_reason(document, &result, reason);
 		xmlFreeDoc(document);
 		return vrms_error_set(error, -EIO, "crm_simulate: %s", reason);
