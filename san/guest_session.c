@@ -13,6 +13,7 @@ enum {
 	PRIN_BYTES = 16384,
 	KEY_BYTES = 8,
 	KIND_SHIFT = 32,
+	SOON_MS = 20,
 	AGAIN_MS = 500,
 	HOLD_MS = 120000,       /* as open-iscsi's replacement_timeout */
 	UNKEPT_HOLD_MS = 15000, /* for a key that only a monitor of SanLun would bring back */
@@ -298,9 +299,13 @@ static void on_answer(struct iscsi_context *iscsi, int status, void *task, void 
 	(void)task;
 	if (may_pass(sense.answer) && !is_for_qemu(session, status, command->task) &&
 	    (command->since_ms == 0 || vrms_guest_now_ms() - command->since_ms < HOLD_MS)) {
-		begin_wait(session, sense.text);
+		bool is_first = command->since_ms == 0; /* under load that is no news */
+
+		if (!is_first) {
+			begin_wait(session, sense.text);
+		}
 		rewind_task(command->task);
-		hold(command, AGAIN_MS);
+		hold(command, is_first ? SOON_MS : AGAIN_MS);
 		return;
 	}
 	if (sense.answer == VRMS_PR_GOOD && session->state >= VRMS_GUEST_IN) {
