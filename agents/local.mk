@@ -73,7 +73,7 @@ agents_libvrms_sanagent_a_SOURCES = agents/san/san_params.h agents/san/san_setti
 SAN_AGENT_LIBS = agents/libvrms-sanagent.a $(SAN_LIBS) $(OCF_LIBS) $(XML_LIBS) -lpthread
 
 fence_PROGRAMS += agents/fence_vrms_scsi
-agents_fence_vrms_scsi_SOURCES = agents/san/fence_scsi.c
+agents_fence_vrms_scsi_SOURCES = agents/san/fence_scsi.c agents/san/san_watch.c agents/san/san_watch.h
 agents_fence_vrms_scsi_LDADD   = $(SAN_AGENT_LIBS)
 
 vrmsagent_PROGRAMS += agents/SanLun

@@ -36,6 +36,7 @@ common_libvrms_system_a_SOURCES = \
 	common/fork.c common/fork.h \
 	common/log.c common/log.h common/log_lasting.h \
 	common/progress.c common/progress.h \
+	common/shut_out_marks.h \
 	common/text.c common/text.h \
 	common/thread.c common/thread.h \
 	common/xml_read.c common/xml_read.h

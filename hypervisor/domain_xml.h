@@ -19,6 +19,9 @@ enum {
 	VRMS_DOMAIN_XML_BYTES_MAX = 16U << 20U, /* larger files are refused */
 };
 
+/* Name space of the mark that the agent gives a domain for its migration. */
+#define VRMS_DOMAIN_MARK_SPACE "urn:vrms:resource"
+
 /* Strings in document order, each once. */
 struct vrms_string_list {
 	char **items;

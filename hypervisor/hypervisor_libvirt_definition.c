@@ -115,7 +115,7 @@ static int forbid_autostart(struct vrms_hypervisor *hypervisor, const char *uuid
 
 /* An element of our own in the live definition's <metadata>.  Libvirt keeps one for each name
  * space and sends it along.  Source: formatdomain, "General metadata". */
-#define MARK_SPACE "urn:vrms:resource"
+#define MARK_SPACE VRMS_DOMAIN_MARK_SPACE
 
 enum { MARK_BYTES = 512 };
 

@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/parse.h"
+#include "common/shut_out_marks.h"
 #include "lab/command.h"
 #include "lab/crowd.h"
 #include "lab/furnish.h"
@@ -238,16 +239,48 @@ static int boot(const struct order *order)
 	return EXIT_SUCCESS;
 }
 
+/* Is the next child that waits to be buried a pacemakerd that vrmsd has ended? */
+static bool was_shut_out(pid_t pid)
+{
+	char path[64];
+	char *name VRMS_CLEANUP(vrms_freep) = NULL;
+
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
+	return access(VRMS_SHUT_OUT_MARK, F_OK) == 0 &&
+	       vrms_file_read(path, sizeof(path), &name, NULL, NULL) == 0 &&
+	       strcmp(name, "pacemakerd\n") == 0;
+}
+
+/* As systemd does.  Other daemons stay dead, so that tests can see what follows from that. */
+static void restart_pacemaker(void)
+{
+	sigset_t none;
+
+	if (fork() == 0) {
+		setsid();
+		forget_signals();
+		sigemptyset(&none);
+		sigprocmask(SIG_SETMASK, &none, NULL);
+		sleep(1);
+		execlp("pacemakerd", "pacemakerd", "-f", (char *)NULL);
+		_exit(127);
+	}
+}
+
 /* What pid 1 is for: it takes in orphans and buries them, and never ends by itself. */
 static void reap_for_ever(const sigset_t *signals, pid_t boot_pid)
 {
 	for (;;) {
-		int status = 0;
+		siginfo_t child;
 
 		sigwaitinfo(signals, NULL);
-		for (pid_t pid = waitpid(-1, &status, WNOHANG); pid > 0;
-		     pid = waitpid(-1, &status, WNOHANG)) {
-			if (pid == boot_pid && WIFSIGNALED(status)) {
+		while (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+		       child.si_pid > 0) {
+			if (child.si_code == CLD_KILLED && was_shut_out(child.si_pid)) {
+				restart_pacemaker();
+			}
+			waitpid(child.si_pid, NULL, 0);
+			if (child.si_pid == boot_pid && child.si_code != CLD_EXITED) {
 				tell("failed: the boot was killed");
 			}
 		}
@@ -295,10 +328,11 @@ const struct vrms_command *vrms_lab_init_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {
-	    .name = "node-init",
-	    .arguments = "LAB-ID NODE NUMBER [libvirt|- [vrmsd|- [san|- [locks|- [crowded|-]]]]]",
-	    .run = run_init,
-	    .ends_at_argument = true,
+		.name = "node-init",
+		.arguments =
+		    "LAB-ID NODE NUMBER [libvirt|- [vrmsd|- [san|- [locks|- [crowded|-]]]]]",
+		.run = run_init,
+		.ends_at_argument = true,
 	    },
 	    {NULL},
 	};

@@ -54,6 +54,7 @@ struct vrms_daemon {
 	struct vrms_claim_book book;   /* quorum/daemon_claim.h */
 	struct vrms_guest_nets *nets;  /* NULL: not one of two hosts */
 	struct vrms_standing standing; /* as the CIB has it */
+	struct vrms_cut_off *cut_off;  /* quorum/cut_off.h */
 
 	struct vrms_ring_id ring;
 	uint32_t ring_nodes[VRMS_MEMBERS_MAX];

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "quorum/cut_off.h"
 #include "quorum/daemon.h"
 #include "quorum/daemon_gather.h"
 #include "quorum/plan_child.h"
@@ -147,7 +148,8 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 			 daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
 			 daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
 			 vrms_vms_status(daemon), "plan", vrms_plan_child_describe(daemon),
-			 "problems", vrms_upkeep_add_problems(&daemon->upkeep, json_array()));
+			 "problems",
+			 vrms_upkeep_add_problems(&daemon->upkeep, vrms_cut_off_problems(daemon)));
 }
 
 /* Where this daemon looks, which "-c FILE" may have changed. */

@@ -101,6 +101,8 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/beater.c quorum/beater.h \
 	quorum/corosync.c quorum/corosync.h \
 	quorum/corosync_conf.c quorum/corosync_conf.h \
+	quorum/cut_off.c quorum/cut_off.h \
+	quorum/cut_off_end.c quorum/cut_off_end.h \
 	quorum/daemon.c quorum/daemon.h \
 	quorum/daemon_claim.c quorum/daemon_claim.h \
 	quorum/daemon_cluster.c \

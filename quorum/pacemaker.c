@@ -148,12 +148,15 @@ static void take_resource(void *context, const struct vrms_cib_vm *vm)
 	struct row *row = row_of(pacemaker, vm->resource.id);
 	bool is_new_config = strcmp(row->vm.config, vm->config) != 0;
 	bool is_new_run = !row->vm.resource.is_meant && row->vm.call != vm->call;
+	/* A fence at the storage may come before its end (quorum/cut_off.h). */
+	bool is_first_start = pacemaker->standing.storage_hash != 0 && row->domain[0] == '\0' &&
+			      vm->resource.is_busy && !row->vm.resource.is_busy;
 
 	row->is_there = true;
 	row->is_told = row->is_told && is_same(&row->vm.resource, &vm->resource);
 	row->vm = *vm;
 	/* Never when it has just failed: its storage may hang, and others wait to be reported. */
-	if (vm->resource.is_meant && (is_new_run || is_new_config)) {
+	if (is_first_start || (vm->resource.is_meant && (is_new_run || is_new_config))) {
 		find_domain(pacemaker, row);
 	}
 	tell(pacemaker, row);

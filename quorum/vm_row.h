@@ -21,6 +21,7 @@ struct vrms_vm_row {
 	bool is_agent_busy; /* that file has gone: an operation has begun */
 	bool was_busy;      /* as the core was told */
 	bool is_listed;
+	pid_t ended_pid;                  /* the last one that quorum/cut_off.h has ended */
 	qb_loop_timer_handle death_timer; /* 0: no unexplained death */
 };
 
@@ -31,7 +32,7 @@ struct vrms_vms {
 	int64_t started_ms; /* its last start */
 	bool has_libvirt, has_pacemaker;
 	bool was_libvirt_missed; /* said once, not at every attempt */
-	int64_t load_ms;                            /* last announcement */
+	int64_t load_ms;         /* last announcement */
 	unsigned count;
 	struct vrms_vm_row *vms[VRMS_VM_ROWS_MAX];
 };

@@ -19,6 +19,7 @@
 #include "common/file.h"
 #include "common/log.h"
 #include "config.h"
+#include "quorum/cut_off.h"
 #include "quorum/daemon.h"
 #include "quorum/daemon_gather.h"
 #include "quorum/definitions_child.h"
@@ -135,6 +136,7 @@ static void on_tick(void *context)
 	check_probe(daemon, now_ms);
 	vrms_daemon_gather_tick(daemon);
 	vrms_vms_tick(daemon);
+	vrms_cut_off_tick(daemon);
 	vrms_plan_child_tick(daemon);
 	if (vrms_definitions_child_tick(&definitions, daemon)) {
 		vrms_notify("READY=1");
@@ -305,6 +307,7 @@ static void finish(struct vrms_daemon *daemon)
 {
 	vrms_ipc_server_free(daemon->server);
 	vrms_daemon_gather_stop(daemon);
+	vrms_cut_off_stop(daemon);
 	vrms_vms_stop(daemon);
 	vrms_plan_child_stop(daemon);
 	vrms_definitions_child_stop(&definitions);

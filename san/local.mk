@@ -5,6 +5,7 @@ noinst_LIBRARIES += san/libvrms-san-core.a
 san_libvrms_san_core_a_SOURCES = \
 	san/admission.c san/admission.h \
 	san/sense.c san/sense.h \
+	san/shut_out.c san/shut_out.h \
 	san/health.c san/health.h \
 	san/pr.c san/pr.h
 PURE_ARCHIVES += san/libvrms-san-core.a

@@ -6,11 +6,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agents/san/san_keeper.h"
 #include "agents/san/san_off.h"
 #include "agents/san/san_params.h"
+#include "agents/san/san_watch.h"
 #include "common/log.h"
+#include "common/shut_out_marks.h"
 #include "config.h"
 #include "ocf/fence.h"
 #include "san/key_file.h"
@@ -116,6 +119,31 @@ static int run_off(const struct vrms_fence_call *call, const void *settings_,
 	return rc;
 }
 
+static int let_self_in(const struct vrms_san *san, struct vrms_error *error)
+{
+	if (access(VRMS_SHUT_OUT_HOLD, F_OK) == 0) {
+		return vrms_error_set(error, -EBUSY,
+				      "this host was fenced, and vrmsd has not seen it join the "
+				      "others with all old VMs ended (%s)",
+				      VRMS_SHUT_OUT_HOLD);
+	}
+	int rc = vrms_san_unfence_self(san, error);
+
+	if (rc == 0) {
+		(void)unlink(VRMS_SHUT_OUT_MARK); /* else vrmsd does, when it sees the key */
+	}
+	return rc;
+}
+
+static int run_watch(const struct vrms_fence_call *call, const void *settings,
+		     struct vrms_error *error)
+{
+	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
+	int rc = make(call, settings, &san, error);
+
+	return rc < 0 ? rc : vrms_san_watch(&san, error);
+}
+
 static int run_on(const struct vrms_fence_call *call, const void *settings,
 		  struct vrms_error *error)
 {
@@ -125,7 +153,7 @@ static int run_on(const struct vrms_fence_call *call, const void *settings,
 	if (rc < 0) {
 		return rc;
 	}
-	return san.node == san.self ? vrms_san_unfence_self(&san, error)
+	return san.node == san.self ? let_self_in(&san, error)
 				    : vrms_san_run_all(&san, VRMS_PR_ON, error);
 }
 
@@ -368,6 +396,7 @@ static const struct vrms_fence_action actions[] = {
     {.name = "status", .run = run_status, .needs_plug = true},
     {.name = "monitor", .run = run_monitor},
     {.name = "list", .run = run_list},
+    {.name = "watch", .run = run_watch, .needs_plug = true},
     {.name = "metadata"},
     {.name = "validate-all", .run = run_validate},
 };
@@ -387,11 +416,13 @@ static const struct vrms_fence_agent agent = {
 	"proved is failure. Reservations of strangers are named, and never taken; as long as a "
 	"key is registered that belongs to no node, nothing is proved (foreign_keys).\n\n"
 	"The node keeps running, and reading. It must be stopped or rebooted by a device behind "
-	"this one, or by an admin, before it may join again: \"on\" refuses while a QEMU from "
+	"this one, by vrmsd or an admin, before it may join again: \"on\" refuses while a QEMU from "
 	"before the fence uses the LUNs. \"off\" fails on a node whose own key is gone. "
 	"\"release\" removes the keys of a node that was taken out of the cluster.\n\n"
 	"A target that is busy, silent or changing its paths is asked again until power_timeout "
 	"is over. \"status\" also says what a LUN lacks.\n\n"
+	"\"watch\" runs until it is ended, and prints a line when the node's key comes or goes. "
+	"By that vrmsd ends the VMs of a host that is fenced: vrms_failures(7).\n\n"
 	"Kernel initiators register with the same keys (mpathpersist, fence_mpath: parameter keys; "
 	"fence_scsi: key_format). Guests whose disks QEMU connects itself register by "
 	"iscsi-guest.so; see vrms_storage(7).",

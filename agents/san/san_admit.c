@@ -9,8 +9,7 @@
 #include "agents/san/san_marks.h"
 #include "agents/san/san_users.h"
 #include "common/log.h"
-
-#define SHUT_OUT_MARK "/run/vrms/shut-out" /* vrmsd's, when it has seen the fence */
+#include "common/shut_out_marks.h"
 
 enum { DOUBT_PAUSE_MS = 1000, RENEW_MS = 5000 };
 
@@ -63,7 +62,7 @@ static enum vrms_san_standing ask_cluster(const struct vrms_san *san, struct sur
 {
 	time_t since = time(NULL);
 
-	if (access(SHUT_OUT_MARK, F_OK) == 0) {
+	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) {
 		return VRMS_SAN_STANDING_FENCED;
 	}
 	for (size_t i = 0; i < san->luns.count; i++) {

@@ -13,6 +13,7 @@
 #include "agents/vm/vm_peers.h"
 #include "common/file.h"
 #include "common/log.h"
+#include "common/shut_out_marks.h"
 
 enum {
 	LOOK_PERCENT = 40,  /* of the time left: libvirt's share for the first answer */
@@ -241,6 +242,12 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_id *ret_id,
 static int attempt(struct vrms_vm *vm, const struct vrms_domain_view *defined,
 		   struct vrms_error *error)
 {
+	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) {
+		return vrms_error_set(
+		    error, -EIO,
+		    "the storage has shut this host out, and it is not unfenced yet (%s)",
+		    VRMS_SHUT_OUT_MARK);
+	}
 	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
 	int rc = restore_state(vm, error);
 

@@ -255,6 +255,25 @@ case_apparmor() {
 	same "the admin's rules" '/srv/** r,' "$(cat "$rules")"
 }
 
+watch_says() { [ "$(tail -n 1 "$work/watched" | cut -d' ' -f1)" = "$1" ]; }
+case_watch() {
+	both_in
+	printf '%s\n' "luns=$ONE" cluster=lab "nodes=node1:1 node2:2 node3:3" portal_timeout=500ms plug=node1 action=watch |
+		"$AGENT" >"$work/watched" &
+	wait_until 30 "the key is seen" watch_says in
+	array silent 1s
+	array restart
+	array forget
+	rm -rf /run/vrms
+	as node2 fence on node2 >/dev/null
+	wait_until 30 "another host was quicker" watch_says maybe
+	as node1 fence on node1 >/dev/null
+	wait_until 30 "the key is back" watch_says in
+	! grep ^out "$work/watched" || fail "out without a fence"
+	as node2 fence off node1 >/dev/null
+	wait_until 30 "the fence is seen" watch_says out
+}
+
 "$BACKUP" init >/dev/null || exit 99
 run_case case_waiting "an array that is busy, changing, silent or off is waited for as long as the admin says"
 run_case case_lacks "standby, no room for keys, no folder for APTPL"
@@ -262,6 +281,7 @@ run_case case_stays_out "a fenced host stays out when the array restarts, with o
 run_case case_duel "of two hosts that fence each other one keeps all LUNs"
 run_case case_guest_goes_on "a guest starts and writes through outages, restarts and forgotten keys"
 run_case case_old_guest "a guest from before a fence holds up unfencing, and never writes again"
+run_case case_watch "watch says out for a fence, not for an array that is silent, restarts or forgets"
 run_case case_names "a host name with a domain; the keys of a former node"
 run_case case_changed_hosts "backups hold what another host wrote to a device that is kept open"
 run_case case_restore "a disk of an odd size is restored to 4 KiB blocks, on a reserved LUN with a key"

@@ -44,6 +44,7 @@ LAB_MORE_TESTS = \
 	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/chaos.sh \
+	tests/lab/cut-off.sh \
 	tests/lab/pair.sh \
 	tests/lab/load.sh
 

@@ -4,6 +4,7 @@ quorum_tests = \
 	tests/unit/quorum/test_agree \
 	tests/unit/quorum/test_beat \
 	tests/unit/quorum/test_cib_fencing \
+	tests/unit/quorum/test_cut_off \
 	tests/unit/quorum/test_daemon \
 	tests/unit/quorum/test_gather \
 	tests/unit/quorum/test_duel \

@@ -6,6 +6,7 @@ san_tests = \
 	tests/unit/san/test_lun_health \
 	tests/unit/san/test_pr \
 	tests/unit/san/test_pr_random \
+	tests/unit/san/test_shut_out \
 	tests/unit/san/test_wire
 UNIT_TESTS += $(san_tests)
 san_test_libs = $(SAN_LIBS) $(COMMON_LIBS) $(QB_LIBS)

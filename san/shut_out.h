@@ -1,0 +1,32 @@
+/* shut_out.h - does the storage itself say that this host has been fenced?
+ *
+ * Pure.  Only answers are judged, so storage that is silent or slow never says so.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_SAN_SHUT_OUT_H
+#define VRMS_SAN_SHUT_OUT_H
+
+#include "san/pr.h"
+
+enum vrms_shut_out_word {
+	VRMS_SHUT_OUT_UNKNOWN, /* no key, and no fence: not let in yet, released, or all is
+				  forgotten */
+	VRMS_SHUT_OUT_IN,
+	VRMS_SHUT_OUT_MAYBE, /* fenced, or the target restarted and others were quicker to register
+			      */
+	VRMS_SHUT_OUT_OUT,
+};
+
+/* Set the keys, and zero the rest. */
+struct vrms_shut_out {
+	uint64_t key, witness_key; /* san/keys.h */
+	bool has_gap;              /* since the key was seen; set it when the session breaks */
+	bool had_key, had_witness;
+	uint32_t generation; /* when the key was seen last */
+};
+
+enum vrms_shut_out_word vrms_shut_out_judge(struct vrms_shut_out *watch,
+					    const struct vrms_pr_view *view);
+
+#endif
