@@ -42,6 +42,11 @@ int vrms_live_is_idle(const char *controller, bool *ret_idle, struct vrms_error 
 	};
 
 	rc = vrms_child_run(&spec, &result, error);
+	if (rc == -ETIMEDOUT) { /* the next look at the CIB tells what has become of it */
+		vrms_error_clear(error);
+		*ret_idle = false;
+		return 0;
+	}
 	if (rc == 0) {
 		*ret_idle = result.exit_code == 0 && strstr(result.output, "S_IDLE") != NULL;
 	}
