@@ -85,6 +85,15 @@ static int script(const struct chaos *chaos, const char *const *words, char **re
 
 /* ---- after a fault */
 
+/* A monitor whose first run has failed stays pending in the CIB of Pacemaker 2.1.5. */
+static bool is_settled(struct vrms_lab_resource vm)
+{
+	if (strcmp(vm.pending, "Monitoring") == 0) {
+		vm.pending[0] = '\0';
+	}
+	return vrms_lab_resource_is_settled(&vm);
+}
+
 static int check_vms(const struct chaos *chaos, struct vrms_error *error)
 {
 	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
@@ -98,7 +107,7 @@ static int check_vms(const struct chaos *chaos, struct vrms_error *error)
 	for (int i = 0; rc == 0 && i < chaos->vms.count; i++) {
 		const struct vrms_lab_resource *vm = vrms_lab_view_find(&view, chaos->vms.names[i]);
 
-		if (vm == NULL || !vrms_lab_resource_is_settled(vm)) {
+		if (vm == NULL || !is_settled(*vm)) {
 			rc = vrms_error_set(error, -EAGAIN, "Pacemaker is not done with %s",
 					    chaos->vms.names[i]);
 		}
@@ -152,7 +161,8 @@ static int heal(struct chaos *chaos, struct vrms_error *error)
 		}
 		vrms_clock_sleep_ms(vrms_clock_system(), STEP_MS);
 	}
-	return vrms_error_set(error, -EINTR, "interrupted");
+	return error->text[0] == '\0' ? vrms_error_set(error, -EINTR, "interrupted")
+				      : vrms_error_wrap(error, -EINTR, "interrupted");
 }
 
 /* ---- rounds */

@@ -123,8 +123,8 @@ mend() {
 
 # Only once every VM runs again: the next round begins without the last one's orders and failures.
 tidy() {
-	on node1 cibadmin --delete-all --force --xpath "//nodes//nvpair[@name='standby'] |
-		//rsc_location[starts-with(@id, 'cli-prefer-')]" &&
+	on node1 cibadmin --delete-all --force \
+		--xpath "//nodes//nvpair[@name='standby'] | //rsc_location[starts-with(@id, 'cli-prefer-')]" &&
 		on node1 crm_resource --cleanup
 }
 
