@@ -310,7 +310,8 @@ static int compare(const struct course *course, struct vrms_error *error)
 		told = told != NULL ? told
 		       : was < 0    ? host
 				    : node_or_none(old, vrms_model_vm_host(old, was));
-		if (strcmp(host, told) != 0) {
+		/* One that waited for room starts as soon as there is some, before it is told. */
+		if (told[0] != '\0' && strcmp(host, told) != 0) {
 			json_object_set_new(course->strays, name, json_true());
 			rc = vrms_error_set(error, -ECANCELED,
 					    "Pacemaker would have vm '%s' on '%s', not on '%s'",

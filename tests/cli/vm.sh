@@ -82,7 +82,6 @@ expect 1 "$WEB would stop" "--yes" -- vm stop db
 expect 0 "pcs resource meta web target-role=Stopped" -- vm stop --dry-run=pcs -- "$WEB"
 expect 1 "n1: no bridge nowhere0" -- add --net nowhere0
 expect 1 "is used by $WEB" -- add --disk top.qcow2
-expect 1 "no room: it needs 80 of hv_memory" -- add --memory 80M
 expect 1 "survive the loss of one host" -- add --memory 40M
 expect 1 "have to stay" -- env VISUAL="sed -i s/web/other/" "$vrms" vm edit db
 expect 1 "type the VM's name" -- vm remove --delete-disks --yes -- "$WEB"
@@ -105,4 +104,9 @@ qemu-img compare -q base.qcow2 "a <副本>-vda.qcow2"
 expect 0 "base.qcow2 stays: $WEB uses it" -- vm remove --delete-disks --trash trash db
 [ -e base.qcow2 ] || fail "a backing file was deleted"
 grep -q base.qcow2 trash/web.removed-*.xml
+
+# ---- 20 of 70 are taken on each host: 60 fit only when one VM has moved
+expect 0 -- vm start "a <副本>"
+expect 0 -- add --memory 60M --no-start
+expect 0 "no room: it needs 60 of hv_memory" make-room "新 vm: running on" -- vm start --yes "新 vm"
 [ "$failures" = 0 ]
