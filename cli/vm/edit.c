@@ -94,8 +94,9 @@ static int check_definition(struct vrms_errand *errand, const struct revision *r
 				      "(save_config_on_stop): stop %s first",
 				      machine->name);
 	}
-	return vrms_disks_check_unused(errand, &revision->new)
-		   ?: vrms_config_check_hosts(errand, machine, revision->new.text, NULL);
+	int rc = revision->draft == NULL ? 0 : vrms_disks_check_unused(errand, &revision->new);
+
+	return rc ?: vrms_config_check_hosts(errand, machine, revision->new.text, NULL);
 }
 
 static int write_definition(struct vrms_errand *errand, const struct revision *revision)
