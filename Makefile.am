@@ -47,6 +47,7 @@ include agents/local.mk
 include pacemaker/local.mk
 include placement/local.mk
 include quorum/local.mk
+include web/local.mk
 include simulator/local.mk
 include backup/local.mk
 include cli/local.mk

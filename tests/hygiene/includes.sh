@@ -13,6 +13,7 @@ cat >"$work/rules" <<'END'
 common: common
 ocf: common ocf
 san: common san
+web: web
 hypervisor: common hypervisor
 pacemaker: common pacemaker
 agents: common ocf agents
@@ -26,7 +27,7 @@ quorum: common ocf hypervisor pacemaker placement quorum
 simulator/scenario: common quorum simulator/scenario
 simulator/world: common placement quorum simulator/scenario simulator/world
 simulator/import: common hypervisor pacemaker placement quorum simulator/scenario simulator/world simulator/import
-simulator/report: common quorum simulator/scenario simulator/world simulator/report
+simulator/report: common web quorum simulator/scenario simulator/world simulator/report
 simulator/calibrate: common quorum simulator/scenario simulator/world simulator/calibrate
 simulator/command: common placement quorum simulator/scenario simulator/world simulator/import simulator/report simulator/calibrate simulator/command
 backup/repository: common backup/repository
