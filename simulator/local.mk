@@ -6,6 +6,7 @@ SIM_SOURCES = \
 	simulator/world/affinity.c \
 	simulator/world/ask.c \
 	simulator/world/balance.c \
+	simulator/world/books.c \
 	simulator/world/cluster.c \
 	simulator/world/daemon.c simulator/world/daemon.h \
 	simulator/world/detector.c simulator/world/detector.h \
@@ -20,6 +21,9 @@ SIM_SOURCES = \
 	simulator/world/host.c \
 	simulator/world/list.c \
 	simulator/world/load.c \
+	simulator/world/move.c \
+	simulator/scenario/note.c \
+	simulator/scenario/overlap.c \
 	simulator/scenario/load_read.c \
 	simulator/world/net.c \
 	simulator/world/operation.c \
@@ -27,6 +31,9 @@ SIM_SOURCES = \
 	simulator/world/place.c \
 	simulator/world/plan.c simulator/world/plan.h \
 	simulator/world/plant.h \
+	simulator/world/proxmox.c simulator/world/proxmox.h \
+	simulator/world/proxmox_allow.c \
+	simulator/world/proxmox_score.c \
 	simulator/world/queue.c simulator/world/queue.h \
 	simulator/scenario/reader.h \
 	simulator/world/rebalance.c \
@@ -60,6 +67,8 @@ SIM_PROGRAM_SOURCES = \
 	simulator/calibrate/calibrate.h \
 	simulator/calibrate/calibrate_fit.c \
 	simulator/import/cib_import.c \
+	simulator/import/cib_fence.c \
+	simulator/import/cib_notes.c \
 	simulator/import/cib_rules.c \
 	simulator/import/cluster_import.h \
 	simulator/command/command.h \
@@ -77,13 +86,22 @@ SIM_PROGRAM_SOURCES = \
 	simulator/calibrate/line.h \
 	simulator/command/main.c \
 	simulator/import/proxmox.c \
+	simulator/import/proxmox_commands.c \
+	simulator/import/proxmox_folder.h \
+	simulator/import/proxmox_service.c \
 	simulator/import/proxmox_rules.c \
 	simulator/report/report.h \
+	simulator/report/report_charts.c \
+	simulator/report/report_history.c \
+	simulator/report/report_page.c \
+	simulator/report/report_steps.c \
+	simulator/report/sweep_svg.c \
+	simulator/report/words.c simulator/report/words.h \
 	simulator/report/report_html.c \
 	simulator/report/report_json.c \
 	simulator/report/report_page.h \
 	simulator/report/report_text.c \
-	simulator/report/report_vms.c \
+	simulator/report/report_timelines.c \
 	simulator/calibrate/samples.c \
 	simulator/scenario/scenario_write.c simulator/scenario/scenario_write.h \
 	simulator/report/sweep.c simulator/report/sweep.h \
@@ -94,6 +112,7 @@ SIM_PROGRAM_LIBS   = $(PLACEMENT_IO_LIBS) $(QUORUM_CORE_LIBS) $(COMMON_LIBS) $(J
 bin_PROGRAMS += vrms-sim
 vrms_sim_LDFLAGS = $(AM_LDFLAGS) -pthread
 vrms_sim_SOURCES = $(SIM_PROGRAM_SOURCES)
+nodist_vrms_sim_SOURCES = web/page.c
 vrms_sim_LDADD   = simulator/libvrms-sim.a $(SIM_PROGRAM_LIBS)
 
 check_LIBRARIES += simulator/libvrms-sim-planted.a
@@ -102,9 +121,11 @@ simulator_libvrms_sim_planted_a_CFLAGS  = $(AM_CFLAGS) -DVRMS_SIM_PLANTED
 check_PROGRAMS += vrms-sim-planted
 vrms_sim_planted_LDFLAGS = $(AM_LDFLAGS) -pthread
 vrms_sim_planted_SOURCES = $(SIM_PROGRAM_SOURCES)
+nodist_vrms_sim_planted_SOURCES = web/page.c
 vrms_sim_planted_CFLAGS  = $(AM_CFLAGS) -DVRMS_SIM_PLANTED
 vrms_sim_planted_LDADD   = simulator/libvrms-sim-planted.a $(SIM_PROGRAM_LIBS)
 
 dist_man_MANS += simulator/vrms-sim.1 simulator/vrms-sim-scenario.5
 EXTRA_DIST    += doc/examples/sim/lab.sim doc/examples/sim/recorded.jsonl \
 	doc/examples/sim/rules.sim doc/examples/sim/stalls.sim doc/examples/sim/three-nodes.sim doc/examples/sim/tuner.sim
+EXTRA_DIST += tests/cli/sim_lib.sh

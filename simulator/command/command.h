@@ -24,6 +24,8 @@ struct vrms_sim_arguments {
 	const char *json, *html, *junit, *seeds, *svg, *output, *bug; /* NULL: not given */
 	const char *policy, *from_cib, *corosync_conf;
 	const char *rounds, *samples, *fit; /* likewise */
+	const char *system;
+	int64_t rows;
 	bool exact, skip_bad, quiet, lab, timing;
 };
 
@@ -36,6 +38,9 @@ vrms_command_run vrms_sim_command_run, vrms_sim_command_sweep, vrms_sim_command_
 /* The number of a planted bug, 0 when none is asked for.  -ENOENT, -ENOTSUP (not in this build). */
 VRMS_MUST_CHECK int vrms_sim_arguments_bug(const struct vrms_sim_arguments *arguments,
 					   struct vrms_error *error);
+
+/* Says on standard error what the input has and the model leaves out. */
+void vrms_sim_print_notes(const struct vrms_sim_scenario *scenario);
 
 /* Reads what the arguments name. */
 VRMS_MUST_CHECK int vrms_sim_arguments_read(const struct vrms_sim_arguments *arguments,

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/file.h"
 #include "simulator/command/command.h"
@@ -14,7 +15,15 @@
 #include "simulator/report/report.h"
 #include "simulator/scenario/settings.h"
 
-enum { STEPS_KEPT = 20000 };
+/* At least, for the text and the page; a span is 24 bytes. */
+enum { STEPS_KEPT = 5000, SPANS_DRAWN = 2000000 };
+
+void vrms_sim_print_notes(const struct vrms_sim_scenario *scenario)
+{
+	for (int i = 0; i < scenario->note_count; i++) {
+		fprintf(stderr, "vrms-sim: note: %s\n", scenario->note[i]);
+	}
+}
 
 int vrms_sim_arguments_read(const struct vrms_sim_arguments *arguments,
 			    struct vrms_sim_scenario *scenario, struct vrms_error *error)
@@ -25,9 +34,24 @@ int vrms_sim_arguments_read(const struct vrms_sim_arguments *arguments,
 	    .settings = arguments->settings.rows,
 	    .setting_count = (int)arguments->settings.count,
 	    .skip_bad = arguments->skip_bad,
+	    .system = arguments->system,
 	};
 
-	return vrms_sim_input_read(&input, scenario, error);
+	int rc = vrms_sim_input_read(&input, scenario, error);
+
+	for (int i = 0; rc < 0 && arguments->json != NULL && arguments->json[0] == '\0' &&
+			i < input.path_count;
+	     i++) {
+		const char *path = input.paths[i], *dot = strrchr(path, '.');
+
+		if (input.path_count > 1 &&
+		    (access(path, F_OK) < 0 || (dot != NULL && strcmp(dot, ".json") == 0))) {
+			return vrms_error_wrap(
+			    error, rc, "to write the figures to a file, say --json=%s; as an input",
+			    path);
+		}
+	}
+	return rc;
 }
 
 static double now_s(void)
@@ -61,19 +85,22 @@ static int check_assertions(const struct vrms_sim_arguments *arguments, const js
 	int status = VRMS_SIM_EXIT_OK;
 
 	for (int i = 0; i < (int)arguments->assertions.count; i++) {
-		if (vrms_sim_assertion_parse(arguments->assertions.rows[i], &assertions[i], error) < 0 ||
+		if (vrms_sim_assertion_parse(arguments->assertions.rows[i], &assertions[i], error) <
+			0 ||
 		    vrms_sim_assertion_check(&assertions[i], figures, error) < 0) {
 			return VRMS_SIM_EXIT_USAGE;
 		}
 		if (!assertions[i].holds) {
-			fprintf(stderr, "vrms-sim: broken: %s, it is %.10g\n",
-				arguments->assertions.rows[i], assertions[i].value);
+			fprintf(stderr, "vrms-sim: broken: %s, it is %.10g%s\n",
+				arguments->assertions.rows[i], assertions[i].value,
+				assertions[i].is_open ? " or more: VMs are still down at the end"
+						      : "");
 			status = VRMS_SIM_EXIT_BROKEN;
 		}
 	}
 	if (arguments->junit != NULL &&
-	    vrms_sim_junit_write(arguments->junit, assertions, (int)arguments->assertions.count, error) <
-		0) {
+	    vrms_sim_junit_write(arguments->junit, assertions, (int)arguments->assertions.count,
+				 error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
 	return status;
@@ -95,6 +122,7 @@ static int report(const struct vrms_sim_arguments *arguments,
 		  const struct vrms_sim_scenario *scenario, struct vrms_sim_result *result,
 		  json_t *figures, double wall_s, struct vrms_error *error)
 {
+	struct vrms_sim_inputs inputs = {arguments->paths, arguments->path_count};
 	bool json_on_stdout = arguments->json != NULL &&
 			      (arguments->json[0] == '\0' || strcmp(arguments->json, "-") == 0);
 
@@ -105,7 +133,7 @@ static int report(const struct vrms_sim_arguments *arguments,
 		return VRMS_SIM_EXIT_FAILED;
 	}
 	if (arguments->html != NULL &&
-	    vrms_sim_report_html(arguments->html, scenario, result, figures, error) < 0) {
+	    vrms_sim_report_html(arguments->html, &inputs, scenario, result, figures, error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
 	/* What is asserted may differ from run to run; what is written may not. */
@@ -116,10 +144,21 @@ static int report(const struct vrms_sim_arguments *arguments,
 	return check_assertions(arguments, figures, error);
 }
 
+static struct vrms_sim_options options_of(const struct vrms_sim_arguments *arguments)
+{
+	size_t rows = arguments->json != NULL ? (size_t)arguments->rows : 0;
+
+	return (struct vrms_sim_options){
+	    .exact = arguments->exact,
+	    .step_limit = rows > STEPS_KEPT ? rows : STEPS_KEPT,
+	    .span_limit = arguments->html != NULL && rows < SPANS_DRAWN ? SPANS_DRAWN : rows,
+	};
+}
+
 static int simulate(const struct vrms_sim_arguments *arguments,
 		    const struct vrms_sim_scenario *scenario, struct vrms_error *error)
 {
-	struct vrms_sim_options options = {.exact = arguments->exact, .step_limit = STEPS_KEPT};
+	struct vrms_sim_options options = options_of(arguments);
 	int bug = vrms_sim_arguments_bug(arguments, error);
 	struct vrms_sim_result result;
 	double begin_s = now_s();
@@ -149,8 +188,10 @@ static int simulate(const struct vrms_sim_arguments *arguments,
 	}
 	double wall_s = now_s() - begin_s;
 	json_t *figures = vrms_sim_report_json(scenario, &result, arguments->timing ? wall_s : -1);
+	bool is_read = arguments->json != NULL || arguments->assertions.count > 0;
 
-	if (figures == NULL) {
+	if (figures == NULL || (is_read && vrms_sim_report_history(figures, scenario, &result,
+								   (size_t)arguments->rows) < 0)) {
 		vrms_error_set(error, -ENOMEM, "out of memory for the figures");
 	} else {
 		status = report(arguments, scenario, &result, figures, wall_s, error);
@@ -172,6 +213,7 @@ int vrms_sim_command_run(const struct vrms_call *call, struct vrms_error *error)
 	if (vrms_sim_arguments_read(arguments, &scenario, error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
+	vrms_sim_print_notes(&scenario);
 	status = simulate(arguments, &scenario, error);
 	vrms_sim_scenario_done(&scenario);
 	return status;

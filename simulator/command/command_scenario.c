@@ -12,13 +12,17 @@
 static int import(const struct vrms_sim_arguments *arguments, struct vrms_sim_scenario *scenario,
 		  struct vrms_error *error)
 {
-	struct vrms_import_notes notes = {.count = 0};
 	int rc = arguments->from_cib == NULL
 		     ? 0
-		     : vrms_sim_cib_import(scenario, arguments->from_cib, &notes, error);
+		     : vrms_sim_cib_import(scenario, arguments->from_cib, error);
 
-	for (int i = 0; i < notes.count; i++) {
-		fprintf(stderr, "vrms-sim: note: %s\n", notes.text[i]);
+	if (arguments->corosync_conf == NULL) {
+		vrms_sim_scenario_note(
+		    scenario,
+		    "without --corosync-conf the token and the quorum are corosync's defaults");
+	} else if (arguments->from_cib == NULL) {
+		vrms_sim_scenario_note(
+		    scenario, "without --from-cib the VMs and the fence device are made up");
 	}
 
 	if (rc == 0 && arguments->corosync_conf != NULL) {
@@ -47,6 +51,7 @@ int vrms_sim_command_scenario(const struct vrms_call *call, struct vrms_error *e
 		if (out == NULL) {
 			vrms_error_errno(error, -errno, "%s", arguments->output);
 		} else {
+			vrms_sim_print_notes(&scenario);
 			vrms_sim_scenario_print(out, &scenario);
 			status = VRMS_SIM_EXIT_OK;
 		}

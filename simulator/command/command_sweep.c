@@ -145,6 +145,7 @@ static int write_results(const struct vrms_sim_arguments *arguments,
 			      (arguments->json[0] == '\0' || strcmp(arguments->json, "-") == 0);
 	int rc = 0;
 
+	vrms_sim_print_notes(&cells[0].scenario);
 	if (!json_on_stdout) {
 		vrms_sim_sweep_print(stdout, cells, count);
 	}
@@ -164,7 +165,9 @@ static int write_results(const struct vrms_sim_arguments *arguments,
 		}
 	}
 	if (rc == 0 && arguments->svg != NULL) {
-		rc = vrms_sim_sweep_svg(arguments->svg, cells, count, error);
+		struct vrms_sim_inputs inputs = {arguments->paths, arguments->path_count};
+
+		rc = vrms_sim_sweep_svg(arguments->svg, &inputs, cells, count, error);
 	}
 	return rc;
 }

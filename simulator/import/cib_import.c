@@ -3,7 +3,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,24 +33,6 @@ static int memory_dim(const struct vrms_model *model)
 	return dim;
 }
 
-/* A node in standby is told so at the beginning. */
-static int add_standby(struct vrms_sim_scenario *scenario, const struct vrms_model *model,
-		       struct vrms_error *error)
-{
-	for (int i = 0; i < vrms_model_node_count(model); i++) {
-		const struct vrms_sim_fault fault = {.kind = VRMS_SIM_FAULT_STANDBY,
-						     .link = -1,
-						     .first = i,
-						     .second = -1};
-
-		if (vrms_model_node_state(model, i) == VRMS_NODE_STANDBY &&
-		    vrms_sim_scenario_add_fault(scenario, &fault) < 0) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
-	}
-	return 0;
-}
-
 static int add_nodes(struct vrms_sim_scenario *scenario, const struct vrms_model *model,
 		     struct vrms_error *error)
 {
@@ -73,7 +54,7 @@ static int add_nodes(struct vrms_sim_scenario *scenario, const struct vrms_model
 		scenario->node[node].off = vrms_model_node_state(model, i) == VRMS_NODE_OFFLINE;
 	}
 	scenario->settings.nodes = scenario->node_count;
-	return add_standby(scenario, model, error);
+	return 0;
 }
 
 static int add_vms(struct vrms_sim_scenario *scenario, const struct vrms_model *model,
@@ -106,7 +87,7 @@ struct import {
 	struct vrms_sim_scenario *scenario;
 	const struct vrms_cib *cib;
 	const char *path;
-	struct vrms_import_notes *notes;
+	unsigned *operations_seen; /* a bit for each row of operations[] */
 	struct vrms_error *error;
 };
 
@@ -125,6 +106,7 @@ static const struct {
 	{"node-action-limit", "node_action_limit"},
 	{"load-threshold", "load_threshold"},
 	{"transition-delay", "transition_delay"},
+	{"dc-deadtime", "dc_deadtime"},
 	{"start-failure-is-fatal", "start_failure_is_fatal"},
 },
   defaults[] = {
@@ -213,6 +195,24 @@ static bool is_recurring(const xmlNode *operation)
 	return interval != NULL && vrms_duration_parse(interval, &ms, NULL) == 0 && ms > 0;
 }
 
+static int read_operation(const struct import *import, size_t row, const xmlNode *element,
+			  const char *value)
+{
+	const struct vrms_sim_settings *settings = &import->scenario->settings;
+	const int64_t *fields[] = {&settings->monitor_interval_us, &settings->start_timeout_us,
+				   &settings->stop_timeout_us};
+	int64_t before_us = *fields[row];
+	int rc = assign(import, vrms_xml_line(element), operations[row].setting, value);
+
+	if ((*import->operations_seen >> row & 1) != 0 && *fields[row] != before_us) {
+		vrms_sim_scenario_note(import->scenario,
+				       "VMs differ in the %s of %s: the last one's counts for all",
+				       operations[row].attribute, operations[row].operation);
+	}
+	*import->operations_seen |= 1U << row;
+	return rc;
+}
+
 static int read_operations(const struct import *import, const xmlNode *element)
 {
 	const xmlNode *list = vrms_xml_child(element, "operations");
@@ -225,232 +225,84 @@ static int read_operations(const struct import *import, const xmlNode *element)
 
 			if (value != NULL && vrms_xml_has(at, "name", operations[i].operation) &&
 			    (i > 0 || is_recurring(at))) {
-				rc =
-				    assign(import, vrms_xml_line(at), operations[i].setting, value);
+				rc = read_operation(import, i, at, value);
 			}
 		}
 	}
 	return rc;
-}
-
-/* ---- fence devices */
-
-/* Agents by what they need; the last row takes the rest. */
-static const struct {
-	const char *pattern;
-	enum vrms_sim_device_kind kind;
-} agents[] = {
-    {"fence_vrms_verdict", VRMS_SIM_DEVICE_VERDICT},
-    {"fence_ipmi*", VRMS_SIM_DEVICE_IPMI},
-    {"fence_ilo*", VRMS_SIM_DEVICE_IPMI},
-    {"fence_idrac*", VRMS_SIM_DEVICE_IPMI},
-    {"fence_drac*", VRMS_SIM_DEVICE_IPMI},
-    {"fence_imm*", VRMS_SIM_DEVICE_IPMI},
-    {"fence_redfish*", VRMS_SIM_DEVICE_IPMI},
-    {"external/ipmi", VRMS_SIM_DEVICE_IPMI},
-    {"fence_scsi*", VRMS_SIM_DEVICE_SCSI},
-    {"fence_mpath*", VRMS_SIM_DEVICE_SCSI},
-    {"fence_vrms_scsi*", VRMS_SIM_DEVICE_SCSI},
-    {"fence_sbd*", VRMS_SIM_DEVICE_SBD},
-    {"external/sbd", VRMS_SIM_DEVICE_SBD},
-    {"*", VRMS_SIM_DEVICE_PDU},
-};
-
-static enum vrms_sim_device_kind kind_of(const char *type)
-{
-	size_t row = 0;
-
-	while (fnmatch(agents[row].pattern, type, 0) != 0) {
-		row++;
-	}
-	return agents[row].kind;
-}
-
-/* The fencing level in which a device is named; 1 when it is in none. */
-static int64_t level_of(const struct import *import, const char *device)
-{
-	const xmlNode *topology = vrms_cib_section(import->cib, "fencing-topology");
-	size_t length = strlen(device);
-
-	for (const xmlNode *at = vrms_xml_child(topology, "fencing-level"); at != NULL;
-	     at = vrms_xml_next(at, "fencing-level")) {
-		const char *name = vrms_xml_get(at, "devices"), *index = vrms_xml_get(at, "index");
-
-		for (name = name == NULL ? "" : name; *(name += strspn(name, ", ")) != '\0';
-		     name += strcspn(name, ", ")) {
-			if (strcspn(name, ", ") == length && strncmp(name, device, length) == 0 &&
-			    index != NULL && strtol(index, NULL, 10) > 0) {
-				return strtol(index, NULL, 10);
-			}
-		}
-	}
-	return 1;
-}
-
-static const struct {
-	const char *name, *key;
-} device_parameters[] = {
-    {"pcmk_delay_base", "delay"},
-    {"pcmk_delay_max", "delay_random"},
-    {"pcmk_reboot_timeout", "timeout"},
-    {"pcmk_off_timeout", "timeout"},
-};
-
-static void note_delay(const struct import *import, const char *device)
-{
-	struct vrms_import_notes *notes = import->notes;
-
-	if (notes != NULL && notes->count < VRMS_IMPORT_NOTES_MAX) {
-		snprintf(
-		    notes->text[notes->count++], sizeof(notes->text[0]),
-		    "%.40s: '%.40s': hosts have a delay of their own: the longest counts for all",
-		    import->path, device);
-	}
-}
-
-/* "10s", or since 2.1.2 one for each host, "kvm1:10s;kvm2:0s": the longest. */
-static const char *longest_delay(const struct import *import, const char *device, const char *value,
-				 char text[32])
-{
-	int64_t longest = -1, ms;
-
-	if (strchr(value, ':') == NULL) {
-		return value;
-	}
-	for (const char *at = strchr(value, ':'); at != NULL; at = strchr(at, ':')) {
-		size_t length = strcspn(++at, "; \t");
-
-		snprintf(text, 32, "%.*s", (int)(length < 31 ? length : 31), at);
-		if (vrms_duration_parse(text, &ms, NULL) == 0 && ms > longest) {
-			longest = ms;
-		}
-	}
-	if (longest < 0) {
-		return value;
-	}
-	snprintf(text, 32, "%lldms", (long long)longest);
-	note_delay(import, device);
-	return text;
-}
-
-static int read_parameters(const struct import *import, int resource,
-			   struct vrms_sim_device *device)
-{
-	const struct vrms_cib_resource *from = vrms_cib_resource(import->cib, resource);
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
-	int rc = 0;
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(device_parameters) && rc == 0; i++) {
-		const char *value =
-		    vrms_cib_param(import->cib, resource, VRMS_CIB_NONE, device_parameters[i].name);
-		char text[32];
-
-		if (value != NULL) {
-			rc = store(vrms_param_find(table, count, NULL, device_parameters[i].key),
-				   device, longest_delay(import, from->id, value, text),
-				   import->error);
-		}
-	}
-	return rc < 0 ? vrms_error_wrap(import->error, rc, "%s:%d", import->path, from->line) : 0;
-}
-
-/* Another target's device of the same kind: one stands for both. */
-static bool is_known(const struct import *import, const struct vrms_sim_device *device)
-{
-	for (int i = 0; i < import->scenario->device_count; i++) {
-		struct vrms_sim_device *own = &import->scenario->device[i];
-
-		if (own->kind == device->kind && own->level == device->level) {
-			if (own->delay_us != device->delay_us) {
-				note_delay(import, device->name);
-			}
-			own->delay_us =
-			    own->delay_us > device->delay_us ? own->delay_us : device->delay_us;
-			return true;
-		}
-	}
-	return false;
-}
-
-static int read_device(const struct import *import, int resource)
-{
-	const struct vrms_cib_resource *from = vrms_cib_resource(import->cib, resource);
-	struct vrms_sim_scenario *scenario = import->scenario;
-	struct vrms_sim_device device = {0};
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
-	int rc;
-
-	vrms_params_default(table, count, &device);
-	snprintf(device.name, sizeof(device.name), "%s", from->id);
-	device.kind = (int)kind_of(from->type == NULL ? "" : from->type);
-	device.level = level_of(import, from->id);
-	rc = read_parameters(import, resource, &device);
-	if (rc < 0) {
-		return rc;
-	}
-	if (device.kind == VRMS_SIM_DEVICE_VERDICT) {
-		scenario->settings.vrmsd = true;
-	}
-	if (is_known(import, &device)) {
-		return 0;
-	}
-	if (scenario->device_count == VRMS_SIM_DEVICES_MAX) {
-		return vrms_error_set(import->error, -ENOSPC, "%s: more than %d kinds of devices",
-				      import->path, VRMS_SIM_DEVICES_MAX);
-	}
-	scenario->device[scenario->device_count++] = device;
-	return 0;
-}
-
-/* Without a device, hosts that reset themselves by their watchdogs are waited for. */
-static int read_watchdog(const struct import *import)
-{
-	const char *timeout = vrms_cib_property(import->cib, "stonith-watchdog-timeout");
-	struct vrms_sim_device device = {0};
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
-	int64_t ms;
-	int rc;
-
-	if (import->scenario->device_count > 0 || timeout == NULL ||
-	    vrms_duration_parse(timeout, &ms, NULL) < 0 || ms == 0) {
-		return 0;
-	}
-	vrms_params_default(table, count, &device);
-	snprintf(device.name, sizeof(device.name), "watchdog");
-	device.kind = VRMS_SIM_DEVICE_SBD;
-	device.level = 1;
-	rc = store(vrms_param_find(table, count, NULL, "time"), &device, timeout, import->error);
-	if (rc < 0) {
-		return vrms_error_wrap(import->error, rc, "%s: stonith-watchdog-timeout",
-				       import->path);
-	}
-	import->scenario->device[import->scenario->device_count++] = device;
-	return 0;
 }
 
 /* ---- all */
 
-static int read_resources(const struct import *import)
+/* A node that takes no guests is told so at the beginning, also one that is off. */
+static int read_nodes(const struct import *import)
 {
-	int rc = 0;
+	for (int i = 0; i < vrms_cib_node_count(import->cib); i++) {
+		const struct vrms_cib_node *from = vrms_cib_node(import->cib, i);
+		int node = vrms_sim_scenario_node(import->scenario, from->name);
+		const struct vrms_sim_fault fault = {.kind = VRMS_SIM_FAULT_STANDBY,
+						     .link = -1,
+						     .first = node,
+						     .second = -1};
+		bool is_closed =
+		    from->is_online
+			? from->is_standby || from->is_leaving || from->is_ill
+			: vrms_cib_is_true(vrms_cib_node_attribute(import->cib, i, "standby"),
+					   false);
 
-	for (int i = 0; i < vrms_cib_resource_count(import->cib) && rc == 0; i++) {
-		const struct vrms_cib_resource *resource = vrms_cib_resource(import->cib, i);
-
-		if (resource->kind != VRMS_CIB_PRIMITIVE) {
+		if (node < 0) {
 			continue;
 		}
-		if (resource->class != NULL && strcmp(resource->class, "stonith") == 0) {
-			rc = read_device(import, i);
-		} else if (vrms_sim_scenario_vm(import->scenario, resource->id) >= 0) {
-			rc = read_operations(import, resource->template);
-			rc = rc < 0 ? rc : read_operations(import, resource->element);
+		import->scenario->node[node].id =
+		    from->id == NULL ? 0 : strtoll(from->id, NULL, 10);
+		import->scenario->node[node].votes = from->kind == VRMS_CIB_NODE_MEMBER;
+		if ((is_closed || from->is_maintenance) &&
+		    vrms_sim_scenario_add_fault(import->scenario, &fault) < 0) {
+			return vrms_error_set(import->error, -ENOMEM, "out of memory");
 		}
 	}
+	return 0;
+}
+
+static int read_resources(const struct import *import)
+{
+	const struct vrms_cib *cib = import->cib;
+	int rc = 0;
+
+	for (int i = 0; i < vrms_cib_resource_count(cib) && rc == 0; i++) {
+		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
+		int vm = vrms_sim_scenario_vm(import->scenario,
+					      vrms_cib_resource(cib, resource->top)->id);
+
+		if (resource->kind != VRMS_CIB_PRIMITIVE || vm < 0 ||
+		    (resource->top != i && !vrms_cib_is_vm(cib, i))) {
+			continue;
+		}
+		import->scenario->vm[vm].managed &=
+		    vrms_cib_is_managed(cib, i, vrms_cib_host(cib, i));
+		rc = read_operations(import, resource->template);
+		rc = rc < 0 ? rc : read_operations(import, resource->element);
+	}
 	return rc;
+}
+
+static void note_model(struct vrms_sim_scenario *scenario, const struct vrms_model *model,
+		       const struct vrms_import_notes *notes)
+{
+	for (int i = 0; i < notes->count && i < VRMS_IMPORT_NOTES_MAX; i++) {
+		vrms_sim_scenario_note(scenario, "%s", notes->text[i]);
+	}
+	if (notes->count > VRMS_IMPORT_NOTES_MAX) {
+		vrms_sim_scenario_note(scenario, "%d more things of that kind are left out",
+				       notes->count - VRMS_IMPORT_NOTES_MAX);
+	}
+	for (int dim = 0; dim < vrms_model_dim_count(model); dim++) {
+		if (dim != memory_dim(model)) {
+			vrms_sim_scenario_note(scenario,
+					       "only memory limits what a host takes, not \"%s\"",
+					       vrms_model_dim_name(model, dim));
+		}
+	}
 }
 
 static int64_t stickiness_of(const struct vrms_cib *cib)
@@ -465,19 +317,20 @@ static int64_t stickiness_of(const struct vrms_cib *cib)
 }
 
 int vrms_sim_cib_import(struct vrms_sim_scenario *scenario, const char *path,
-			struct vrms_import_notes *ret_notes, struct vrms_error *error)
+			struct vrms_error *error)
 {
 	struct vrms_model *model VRMS_CLEANUP(free_model) = NULL;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_import_notes notes = {.count = 0};
+	unsigned operations_seen = 0;
 	struct import import = {.scenario = scenario,
 				.path = path,
-				.notes = ret_notes,
+				.operations_seen = &operations_seen,
 				.error = error};
 	size_t bytes;
-	int rc = vrms_import_file(path, NULL, &model, error);
+	int rc = vrms_import_file(path, &notes, &model, error);
 
-	ret_notes->count = 0;
 	rc = rc < 0 ? rc : vrms_text_read(path, CIB_BYTES_MAX, &text, &bytes, error);
 	rc = rc < 0 ? rc : vrms_cib_read(text, bytes, path, &cib, error);
 	rc = rc < 0 ? rc : add_nodes(scenario, model, error);
@@ -486,8 +339,11 @@ int vrms_sim_cib_import(struct vrms_sim_scenario *scenario, const char *path,
 		return rc;
 	}
 	import.cib = cib;
+	note_model(scenario, model, &notes);
+	vrms_sim_cib_notes(scenario, cib);
 	rc = read_properties(&import);
 	rc = rc < 0 ? rc : read_resources(&import);
-	rc = rc < 0 ? rc : read_watchdog(&import);
+	rc = rc < 0 ? rc : read_nodes(&import);
+	rc = rc < 0 ? rc : vrms_sim_cib_fencing(scenario, cib, path, error);
 	return rc < 0 ? rc : vrms_sim_cib_rules(scenario, model, stickiness_of(cib), error);
 }

@@ -2,7 +2,7 @@
  *
  * placement/ has read them already: locations, with their rules and lists of vrms plan, and
  * colocations.  What is kept only where there is room (soft rules), and failure domains, are not
- * known to the simulator and left out.
+ * known to the simulator: a note names them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -83,7 +83,13 @@ static int add_locations(struct vrms_sim_scenario *scenario, const struct vrms_m
 	size_t length = 0;
 	int rc;
 
-	if (scores.most < scores.least || (!scores.strict && scores.most == scores.least)) {
+	if (scores.most < scores.least) {
+		vrms_sim_scenario_note(scenario,
+				       "the CIB leaves %s no node: its locations are left out",
+				       vrms_model_vm_name(model, vm));
+		return 0;
+	}
+	if (!scores.strict && scores.most == scores.least) {
 		return 0;
 	}
 	snprintf(rule.vms, sizeof(rule.vms), "%s", vrms_model_vm_name(model, vm));
@@ -112,8 +118,13 @@ static int add_colocation(struct vrms_sim_scenario *scenario, const struct vrms_
 	size_t length = 0;
 	int rc = 0;
 
-	if (from->soft || (!apart && from->kind != VRMS_RULE_TOGETHER) ||
-	    (apart && from->limit != 1)) {
+	if (!apart && from->kind != VRMS_RULE_TOGETHER && from->kind != VRMS_RULE_SPREAD) {
+		return 0;
+	}
+	if (from->soft || from->kind == VRMS_RULE_SPREAD || (apart && from->limit != 1)) {
+		vrms_sim_scenario_note(
+		    scenario, "%s is not modelled: only mandatory colocations on one node are",
+		    from->name);
 		return 0;
 	}
 	for (int i = 0; i < from->vm_count && rc == 0; i++) {

@@ -5,6 +5,7 @@
 #ifndef VRMS_SIMULATOR_IMPORT_CLUSTER_IMPORT_H
 #define VRMS_SIMULATOR_IMPORT_CLUSTER_IMPORT_H
 
+#include "pacemaker/cib.h"
 #include "placement/import.h"
 #include "simulator/scenario/scenario.h"
 
@@ -13,11 +14,19 @@
  * Capacity is the utilization attribute hv_memory, host_memory or memory (MiB), and cpu.
  * Fence devices of one kind and level become one: what they do to their own target.
  * Errors name file and line, or the object.
- * ret_notes: what a scenario cannot say.
+ * What a scenario cannot say is in its notes.
  */
 VRMS_MUST_CHECK int vrms_sim_cib_import(struct vrms_sim_scenario *scenario, const char *path,
-					struct vrms_import_notes *ret_notes,
+
 					struct vrms_error *error);
+
+/* The fence devices of a CIB whose nodes are known; path: for messages. */
+VRMS_MUST_CHECK int vrms_sim_cib_fencing(struct vrms_sim_scenario *scenario,
+					 const struct vrms_cib *cib, const char *path,
+					 struct vrms_error *error);
+
+/* Notes what a CIB says and the scenario that was made of it does not. */
+void vrms_sim_cib_notes(struct vrms_sim_scenario *scenario, const struct vrms_cib *cib);
 
 /* The rules of a model that has been read from a CIB; nodes and VMs are the scenario's, in the same
  * order.  stickiness: the resource-stickiness of the VMs.
@@ -26,8 +35,7 @@ VRMS_MUST_CHECK int vrms_sim_cib_rules(struct vrms_sim_scenario *scenario,
 				       const struct vrms_model *model, int64_t stickiness,
 				       struct vrms_error *error);
 
-/* Totem and votequorum, and the number of links.  Keys that the simulator does not know are
- * ignored. */
+/* Totem, votequorum, nodes with their votes, and the number of links; after the CIB, if any. */
 VRMS_MUST_CHECK int vrms_sim_corosync_import(struct vrms_sim_scenario *scenario, const char *path,
 					     struct vrms_error *error);
 

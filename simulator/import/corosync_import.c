@@ -3,6 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,10 +27,29 @@ static const struct {
     {"totem.merge", "cluster.merge", "ms"},
     {"quorum.two_node", "cluster.two_node", ""},
     {"quorum.wait_for_all", "cluster.wait_for_all", ""},
+    {"quorum.wait_for_all", "cluster.two_node_waits", ""},
+    {"quorum.device.votes", "cluster.qdevice_votes", ""},
     {"quorum.auto_tie_breaker", "cluster.auto_tie_breaker", ""},
     {"quorum.last_man_standing", "cluster.last_man_standing", ""},
     {"quorum.last_man_standing_window", "cluster.last_man_standing_window", "ms"},
     {"quorum.device.net.algorithm", "cluster.qdevice", ""},
+};
+
+/* What changes who has quorum or how soon a loss is noticed, and is not modelled. */
+static const char *const unmodelled[] = {
+    "totem.token_retransmit",
+    "totem.hold",
+    "totem.join",
+    "totem.link_mode",
+    "totem.*knet_p[io]ng_*",
+    "totem.heartbeat_failures_allowed",
+    "quorum.votes",
+    "quorum.allow_downscale",
+    "quorum.auto_tie_breaker_node",
+    "quorum.expected_votes_tracking",
+    "quorum.device.*timeout",
+    "quorum.device.net.tie_breaker",
+    "quorum.device.heuristics.mode",
 };
 
 struct place {
@@ -39,6 +59,8 @@ struct place {
 	char node[VRMS_SIM_NAME_BYTES]; /* of the section at hand: its name, else its address */
 	bool is_alone;                  /* no CIB has named the nodes */
 	int64_t votes;                  /* expected_votes; 0: not said */
+	int64_t node_id, node_votes;    /* of the section at hand */
+	int listed;                     /* nodes so far */
 };
 
 static int enter(struct place *place, const char *name, size_t length, struct vrms_error *error)
@@ -54,6 +76,46 @@ static int enter(struct place *place, const char *name, size_t length, struct vr
 	return 0;
 }
 
+/* The CIB's node of that name or number; -ENOENT. */
+static int find_node(const struct vrms_sim_scenario *scenario, const struct place *place)
+{
+	int found = -ENOENT;
+
+	for (int i = 0; i < scenario->node_count && !place->is_alone; i++) {
+		if (strcasecmp(scenario->node[i].name, place->node) == 0) {
+			return i;
+		}
+		found = place->node_id > 0 && scenario->node[i].id == place->node_id ? i : found;
+	}
+	return found;
+}
+
+static int close_node(struct vrms_sim_scenario *scenario, struct place *place,
+		      struct vrms_error *error)
+{
+	int node = find_node(scenario, place);
+
+	if (node < 0) {
+		node = vrms_sim_scenario_add_node(scenario, place->node, error);
+		if (node < 0) {
+			return node;
+		}
+		scenario->node[node].off = !place->is_alone;
+		if (!place->is_alone) {
+			vrms_sim_scenario_note(scenario,
+					       "%s is in corosync.conf and not in the CIB: it is "
+					       "off, and its votes are expected",
+					       place->node);
+		}
+	}
+	scenario->node[node].votes = place->node_votes;
+	place->listed++;
+	place->node[0] = '\0';
+	place->node_id = 0;
+	place->node_votes = 1;
+	return 0;
+}
+
 static int leave(struct vrms_sim_scenario *scenario, struct place *place, struct vrms_error *error)
 {
 	char *dot = strrchr(place->path, '.');
@@ -61,13 +123,17 @@ static int leave(struct vrms_sim_scenario *scenario, struct place *place, struct
 	if (place->depth == 0) {
 		return vrms_error_set(error, -EINVAL, "\"}\" without a section");
 	}
-	if (place->is_alone && strcmp(place->path, "nodelist.node") == 0) {
-		int node = vrms_sim_scenario_add_node(scenario, place->node, error);
+	if (strcmp(place->path, "nodelist.node") == 0) {
+		int rc = close_node(scenario, place, error);
 
-		if (node < 0) {
-			return node;
+		if (rc < 0) {
+			return rc;
 		}
-		place->node[0] = '\0';
+	}
+	/* Source: corosync-qdevice(8): the algorithm is ffsplit unless another is named. */
+	if (strcmp(place->path, "quorum.device") == 0 &&
+	    scenario->settings.qdevice == VRMS_SIM_QDEVICE_NONE) {
+		scenario->settings.qdevice = VRMS_SIM_QDEVICE_FFSPLIT;
 	}
 	place->depth--;
 	*(dot != NULL ? dot : place->path) = '\0';
@@ -78,16 +144,22 @@ static int store(struct vrms_sim_scenario *scenario, const struct place *place, 
 		 const char *value, struct vrms_error *error)
 {
 	char path[2 * PATH_BYTES], text[2 * PATH_BYTES];
+	int rc = 0;
 
 	snprintf(path, sizeof(path), "%s.%s", place->path, key);
-	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows) && rc == 0; i++) {
 		if (strcmp(rows[i].path, path) == 0) {
 			snprintf(text, sizeof(text), "%s=%.100s%s", rows[i].setting, value,
 				 rows[i].unit);
-			return vrms_sim_settings_assign(&scenario->settings, text, error);
+			rc = vrms_sim_settings_assign(&scenario->settings, text, error);
 		}
 	}
-	return 0;
+	for (size_t i = 0; i < VRMS_COUNT_OF(unmodelled); i++) {
+		if (fnmatch(unmodelled[i], path, 0) == 0) {
+			vrms_sim_scenario_note(scenario, "corosync.conf: %s is not modelled", path);
+		}
+	}
+	return rc;
 }
 
 /* Source: corosync.conf(5), nodelist, "name" and "ring0_addr"; votequorum(5), "expected_votes". */
@@ -95,17 +167,20 @@ static int take_node(struct place *place, const char *key, const char *value,
 		     struct vrms_error *error)
 {
 	bool is_node = strcmp(place->path, "nodelist.node") == 0;
+	int rc = 0;
 
 	if (is_node && (strcmp(key, "name") == 0 ||
 			(strcmp(key, "ring0_addr") == 0 && place->node[0] == '\0'))) {
 		snprintf(place->node, sizeof(place->node), "%s", value);
 	}
 	if (strcmp(place->path, "quorum") == 0 && strcmp(key, "expected_votes") == 0) {
-		int rc = vrms_int_parse(value, 1, VRMS_SIM_NODES_MAX, &place->votes, error);
-
-		return rc < 0 ? vrms_error_wrap(error, rc, "expected_votes") : 0;
+		rc = vrms_int_parse(value, 1, VRMS_SIM_NODES_MAX, &place->votes, error);
+	} else if (is_node && strcmp(key, "quorum_votes") == 0) {
+		rc = vrms_int_parse(value, 0, VRMS_SIM_VOTES_MAX, &place->node_votes, error);
+	} else if (is_node && strcmp(key, "nodeid") == 0) {
+		rc = vrms_int_parse(value, 0, UINT32_MAX, &place->node_id, error);
 	}
-	return 0;
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s", key) : 0;
 }
 
 /* "ring1_addr" of a node: two links at least. */
@@ -144,12 +219,44 @@ static int take_line(struct vrms_sim_scenario *scenario, struct place *place, ch
 	return rc < 0 ? rc : store(scenario, place, text, value, error);
 }
 
+static void count_nodes(struct vrms_sim_scenario *scenario, const struct place *place)
+{
+	struct vrms_sim_settings *settings = &scenario->settings;
+	int voters = 0;
+
+	if (scenario->node_count == 0) {
+		settings->nodes = place->votes > 0 ? place->votes : settings->nodes;
+		vrms_sim_scenario_note(
+		    scenario,
+		    "corosync.conf has no nodelist: %d nodes with one vote each are assumed",
+		    (int)settings->nodes);
+		return;
+	}
+	settings->nodes = scenario->node_count;
+	for (int i = 0; i < scenario->node_count; i++) {
+		voters += scenario->node[i].votes > 0;
+	}
+	if (place->listed > 0 && place->listed < voters) {
+		vrms_sim_scenario_note(
+		    scenario,
+		    "corosync.conf lists %d of the %d nodes: the others have one vote each",
+		    place->listed, voters);
+	}
+	/* Source: votequorum(5): expected_votes overrides what the nodelist adds up to. */
+	if (settings->qdevice == VRMS_SIM_QDEVICE_NONE && place->votes >= voters) {
+		settings->expected_votes = place->votes;
+	} else if (place->votes > 0) {
+		vrms_sim_scenario_note(scenario, "corosync.conf: expected_votes is not modelled: "
+						 "all votes that there are count");
+	}
+}
+
 int vrms_sim_corosync_import(struct vrms_sim_scenario *scenario, const char *path,
 			     struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
-	struct place place = {.links = 1, .is_alone = scenario->node_count == 0};
+	struct place place = {.links = 1, .node_votes = 1, .is_alone = scenario->node_count == 0};
 	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, &text, error);
 
 	rc = rc < 0 ? rc : vrms_ini_begin(&ini, path, text, error);
@@ -167,10 +274,6 @@ int vrms_sim_corosync_import(struct vrms_sim_scenario *scenario, const char *pat
 				      place.path);
 	}
 	scenario->settings.links = place.links;
-	if (place.is_alone && scenario->node_count > 0) {
-		scenario->settings.nodes = scenario->node_count;
-	} else if (place.is_alone && place.votes > 0) {
-		scenario->settings.nodes = place.votes;
-	}
+	count_nodes(scenario, &place);
 	return 0;
 }

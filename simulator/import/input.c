@@ -11,15 +11,18 @@
 
 enum { FILE_BYTES_MAX = 1 << 28 };
 
-static int read_trace(struct vrms_sim_scenario *scenario, const char *path, bool skip_bad,
-		      struct vrms_sim_journal *journal, struct vrms_error *error)
+static int read_trace(struct vrms_sim_scenario *scenario, const char *path,
+		      const struct vrms_sim_input *input, struct vrms_sim_journal *journal,
+		      struct vrms_error *error)
 {
-	struct vrms_sim_trace_options options = {.path = path, .skip_bad = skip_bad};
+	struct vrms_sim_trace_options options = {.path = path,
+						 .skip_bad = input->skip_bad,
+						 .system = input->system};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, &text, error);
 
 	if (rc == 0 && vrms_sim_journal_is(text)) {
-		return vrms_sim_journal_add(journal, path, text, skip_bad, scenario, error);
+		return vrms_sim_journal_add(journal, path, text, input->skip_bad, scenario, error);
 	}
 	if (rc == 0 && vrms_sim_load_is(text)) {
 		return vrms_sim_load_read(scenario, text, &options, error);
@@ -73,7 +76,7 @@ static int read_file(struct vrms_sim_scenario *scenario, const struct vrms_sim_i
 		return rc;
 	}
 	if (vrms_sim_trace_is(text) || vrms_sim_load_is(text) || vrms_sim_journal_is(text)) {
-		return read_trace(scenario, path, input->skip_bad, later->journal, error);
+		return read_trace(scenario, path, input, later->journal, error);
 	}
 	if (later->text != NULL) {
 		return vrms_error_set(error, -EINVAL, "%s and %s: only one may be a scenario",
@@ -84,7 +87,7 @@ static int read_file(struct vrms_sim_scenario *scenario, const struct vrms_sim_i
 	later->text = VRMS_TAKE(text);
 	if (rc == 0 && sources.trace[0] != '\0') {
 		resolve(path, sources.trace, trace, sizeof(trace));
-		rc = read_trace(scenario, trace, input->skip_bad, later->journal, error);
+		rc = read_trace(scenario, trace, input, later->journal, error);
 	}
 	if (rc == 0 && sources.calibration[0] != '\0') {
 		resolve(path, sources.calibration, trace, sizeof(trace));

@@ -13,6 +13,7 @@ struct vrms_sim_input {
 	const char *const *settings; /* "section.key=value", after the files */
 	int setting_count;
 	bool skip_bad;
+	const char *system; /* of the records of Los Alamos; NULL: not chosen */
 };
 
 /* Reads and completes.  Errors name file and line. */
@@ -21,7 +22,7 @@ VRMS_MUST_CHECK int vrms_sim_input_read(const struct vrms_sim_input *input,
 					struct vrms_error *error);
 
 /* proxmox.c: a folder with cmdlist, hardware_status, service_config. */
-VRMS_MUST_CHECK int vrms_sim_proxmox_read(struct vrms_sim_scenario *scenario, const char *folder,
+VRMS_MUST_CHECK int vrms_sim_proxmox_read(struct vrms_sim_scenario *scenario, const char *path,
 					  bool skip_bad, struct vrms_error *error);
 bool vrms_sim_proxmox_is(const char *path);
 

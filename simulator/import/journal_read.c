@@ -220,7 +220,9 @@ static int settle(const struct vrms_sim_journal *journal, struct vrms_sim_scenar
 		/* It beat all the time: the network was away. */
 		rc = add_fault(journal, scenario, VRMS_SIM_FAULT_ISOLATE, host->node,
 			       host->fault_us, 0);
-		rc = rc < 0 ? rc : add_fault(journal, scenario, VRMS_SIM_FAULT_HEAL, 0, back_us, 0);
+		rc = rc < 0 ? rc
+			    : add_fault(journal, scenario, VRMS_SIM_FAULT_RECONNECT, host->node,
+					back_us, 0);
 	}
 	host->lost = host->returning = host->restarted = false;
 	host->silent_us = host->fresh_us = -1;

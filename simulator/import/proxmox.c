@@ -1,32 +1,45 @@
 /* proxmox.c - scenario folders of the Proxmox HA simulator (pve-ha-manager, src/test).
  *
- * cmdlist is a list of rounds of commands; a round follows every 100 seconds, the
- * first after 20.  Understood: power, network, delay, reboot, shutdown, crm
- * maintenance, service started/stopped/disabled/migrate/relocate; and rules_config,
- * where there is one.  "ct:" and "fa:" services are guests like any other here.
- *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "simulator/import/input.h"
-
 #include <errno.h>
-#include <jansson.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/ini.h"
-#include "common/parse.h"
 #include "common/text.h"
 #include "common/utf8.h"
-#include "simulator/scenario/reader.h"
+#include "simulator/import/input.h"
+#include "simulator/import/proxmox_folder.h"
 
-enum {
-	FIRST_US = 20000000,
-	ROUND_US = 100000000,
-	PATH_BYTES = 1024,
-	COMMAND_BYTES = 4096,
-	FILE_BYTES_MAX = 1 << 26,
+enum { PATH_BYTES = 1024, FILE_BYTES_MAX = 1 << 26 };
+
+/* That simulator's world: a fenced node stays off, nobody waits for a DC, nothing is throttled, and
+ * operations end within their round, in the order in which they began. */
+static const char *const world_settings[] = {
+    "placement.policy=proxmox",
+    "vm.count=0",
+    "run.vary=no",
+    "vm.start_contention=0",
+    "pacemaker.stonith_action=off",
+    "pacemaker.dc_deadtime=0",
+    "pacemaker.node_action_limit=100000",
+    "pacemaker.load_threshold=100000000",
+    "migration.bandwidth=64GiB",
+};
+
+/* "crs" of datacenter.cfg, and the keys of [proxmox]. */
+static const struct {
+	const char *theirs, *ours;
+} crs_keys[] = {
+    {"ha", "crs"},
+    {"ha-rebalance-on-start", "rebalance_on_start"},
+    {"ha-auto-rebalance", "auto_rebalance"},
+    {"ha-auto-rebalance-threshold", "threshold"},
+    {"ha-auto-rebalance-hold-duration", "hold"},
+    {"ha-auto-rebalance-margin", "margin"},
+    {"ha-auto-rebalance-method", "method"},
 };
 
 bool vrms_sim_proxmox_is(const char *path)
@@ -38,237 +51,160 @@ bool vrms_sim_proxmox_is(const char *path)
 	return stat(path, &status) == 0 && S_ISDIR(status.st_mode) && stat(name, &status) == 0;
 }
 
-static int load(const char *folder, const char *file, json_t **ret_json, struct vrms_error *error)
+static bool has_file(const struct vrms_sim_folder *folder, const char *file, char path[PATH_BYTES])
 {
-	char path[PATH_BYTES];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct stat status;
+
+	snprintf(path, PATH_BYTES, "%s/%s", folder->path, file);
+	return stat(path, &status) == 0 ? status.st_size > 0 : errno != ENOENT;
+}
+
+static int load(const struct vrms_sim_folder *folder, const char *file, bool is_needed,
+		json_t **ret_json)
+{
+	char path[PATH_BYTES], *text VRMS_CLEANUP(vrms_freep) = NULL;
+	bool is_list = strcmp(file, "cmdlist") == 0;
 	json_error_t where;
 
-	snprintf(path, sizeof(path), "%s/%s", folder, file);
-	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, &text, error);
+	if (!has_file(folder, file, path) && !is_needed) {
+		return 0;
+	}
+	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, &text, folder->error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	*ret_json = json_loads(text, 0, &where);
 	if (*ret_json == NULL) {
-		vrms_error_set(error, -EINVAL, "%s:%d: %s", path, where.line, where.text);
-		return vrms_utf8_explain(error, -EINVAL, vrms_utf8_line(text, where.line), true);
+		vrms_error_set(folder->error, -EINVAL, "%s:%d: %s", path, where.line, where.text);
+		return vrms_utf8_explain(folder->error, -EINVAL, vrms_utf8_line(text, where.line),
+					 true);
+	}
+	if (json_is_array(*ret_json) != is_list) {
+		return vrms_error_set(folder->error, -EINVAL, "%s: a JSON %s is expected", path,
+				      is_list ? "list" : "object");
 	}
 	return 0;
 }
 
-static int add_nodes(struct vrms_sim_scenario *scenario, const json_t *hardware,
-		     struct vrms_error *error)
+static int read_node(const struct vrms_sim_folder *folder, const char *name, json_t *status)
 {
-	const char *name;
-	json_t *status;
+	static const char *const keys[] = {"cpus", "memory", "maxcpu", "maxmem"}; /* old and new */
+	double size[2] = {0, 0};
+	int node = vrms_sim_scenario_add_node(folder->scenario, name, folder->error), rc = node;
 
-	json_object_foreach((json_t *)hardware, name, status)
-	{
-		const char *power = json_string_value(json_object_get(status, "power"));
-		int node = vrms_sim_scenario_add_node(scenario, name, error);
+	for (size_t i = 0; i < VRMS_COUNT_OF(keys) && rc >= 0; i++) {
+		rc = vrms_sim_proxmox_number(status, keys[i], &size[i % 2], folder->error);
+	}
+	if (rc < 0) {
+		return vrms_error_wrap(folder->error, rc, "%s", name);
+	}
+	struct vrms_sim_node_spec *spec = &folder->scenario->node[node];
 
-		if (node < 0) {
-			return node;
-		}
-		scenario->node[node].off = power == NULL || strcmp(power, "on") != 0;
+	spec->cores = size[0] > 0 ? (int64_t)ceil(size[0]) : spec->cores;
+	spec->memory = size[1] > 0 ? (int64_t)size[1] : spec->memory;
+	spec->off = strcmp(vrms_sim_proxmox_text(status, "power"), "on") != 0;
+	vrms_sim_proxmox_note_others(folder, "hardware_status", status,
+				     " power network cpus memory maxcpu maxmem ");
+	if (!spec->off && strcmp(vrms_sim_proxmox_text(status, "network"), "off") == 0) {
+		return vrms_sim_proxmox_fault(folder, 0, VRMS_SIM_FAULT_ISOLATE, node, -1);
 	}
 	return 0;
 }
 
-/* 0, "0" or false. */
-static bool is_no(const json_t *value)
+static int read_nodes(const struct vrms_sim_folder *folder)
 {
-	const char *text = json_string_value(value);
+	int rc = 0;
 
-	return json_is_false(value) || (text != NULL && strcmp(text, "0") == 0) ||
-	       (json_is_integer(value) && json_integer_value(value) == 0);
+	for (void *at = json_object_iter(folder->hardware); at != NULL && rc == 0;
+	     at = json_object_iter_next(folder->hardware, at)) {
+		rc = read_node(folder, json_object_iter_key(at), json_object_iter_value(at));
+	}
+	return rc;
 }
 
-static int add_services(struct vrms_sim_scenario *scenario, const json_t *services,
-			struct vrms_error *error)
+static int read_crs(const struct vrms_sim_folder *folder, const char *key, const json_t *value)
 {
-	const char *name;
-	json_t *service;
+	for (size_t i = 0; i < VRMS_COUNT_OF(crs_keys); i++) {
+		char text[128];
 
-	json_object_foreach((json_t *)services, name, service)
-	{
-		const char *node = json_string_value(json_object_get(service, "node"));
-		const char *state = json_string_value(json_object_get(service, "state"));
-		int vm = vrms_sim_scenario_add_vm(scenario, name, error);
-
-		if (vm < 0) {
-			return vm;
+		if (strcmp(crs_keys[i].theirs, key) != 0) {
+			continue;
 		}
-		if (node == NULL || vrms_sim_scenario_node(scenario, node) < 0) {
-			return vrms_error_set(error, -ENOENT,
-					      "service_config: %s has no known node", name);
+		if (json_is_string(value)) {
+			snprintf(text, sizeof(text), "proxmox.%s=%.60s", crs_keys[i].ours,
+				 json_string_value(value));
+		} else {
+			snprintf(text, sizeof(text), "proxmox.%s=%g", crs_keys[i].ours,
+				 json_is_true(value) ? 1 : json_number_value(value));
 		}
-		scenario->vm[vm].host = vrms_sim_scenario_node(scenario, node);
-		scenario->vm[vm].stays = is_no(json_object_get(service, "failback"));
-		scenario->vm[vm].stopped = state == NULL || (strcmp(state, "started") != 0 &&
-							     strcmp(state, "enabled") != 0);
+		return vrms_sim_scenario_assign(folder->scenario, text, folder->error);
 	}
+	vrms_sim_scenario_note(folder->scenario, "datacenter.cfg: %s is not modelled", key);
 	return 0;
 }
 
-static int add(struct vrms_sim_scenario *scenario, int64_t at_us, int kind, int first)
+static int read_datacenter(const struct vrms_sim_folder *folder)
 {
-	struct vrms_sim_fault fault = {.at_us = at_us,
-				       .kind = (uint16_t)kind,
-				       .link = -1,
-				       .first = first};
+	json_t *crs = json_object_get(folder->datacenter, "crs");
+	int rc = 0;
 
-	return vrms_sim_scenario_add_fault(scenario, &fault);
+	for (size_t i = 0; i < VRMS_COUNT_OF(world_settings) && rc == 0; i++) {
+		rc = vrms_sim_scenario_assign(folder->scenario, world_settings[i], folder->error);
+	}
+	for (void *at = json_object_iter(crs); at != NULL && rc == 0;
+	     at = json_object_iter_next(crs, at)) {
+		rc = read_crs(folder, json_object_iter_key(at), json_object_iter_value(at));
+	}
+	vrms_sim_proxmox_note_others(folder, "datacenter.cfg", folder->datacenter, " crs ha ");
+	return rc;
 }
 
-/* "service SID WORD [NODE]" */
-static int read_service(struct vrms_sim_scenario *scenario, int64_t at_us, char **rest,
-			struct vrms_error *error)
-{
-	const char *name = vrms_ini_word(rest, " \t"), *what = vrms_ini_word(rest, " \t");
-	const char *target = vrms_ini_word(rest, " \t");
-	int vm = name == NULL ? -ENOENT : vrms_sim_scenario_vm(scenario, name);
-	struct vrms_sim_fault fault = {.at_us = at_us, .link = -1, .first = vm};
-
-	if (what != NULL && strcmp(what, "add") == 0 && vm < 0 && target != NULL) {
-		vm = vrms_sim_scenario_add_vm(scenario, name, error);
-		if (vm < 0) {
-			return vm;
-		}
-		scenario->vm[vm].stopped = true;
-		return add(scenario, at_us, VRMS_SIM_FAULT_VM_START, vm);
-	}
-	if (vm < 0 || what == NULL) {
-		return vrms_error_set(error, -ENOENT, "there is no service \"%s\"",
-				      name == NULL ? "" : name);
-	}
-	if (strcmp(what, "migrate") == 0 || strcmp(what, "relocate") == 0) {
-		fault.second = target == NULL ? -ENOENT : vrms_sim_scenario_node(scenario, target);
-		if (fault.second < 0) {
-			return vrms_error_set(error, -ENOENT, "%s has no known target", what);
-		}
-		fault.kind = strcmp(what, "migrate") == 0 ? VRMS_SIM_FAULT_VM_MIGRATE
-							  : VRMS_SIM_FAULT_VM_RELOCATE;
-		return vrms_sim_scenario_add_fault(scenario, &fault);
-	}
-	if (strcmp(what, "started") == 0 || strcmp(what, "enabled") == 0) {
-		return add(scenario, at_us, VRMS_SIM_FAULT_VM_START, vm);
-	}
-	if (strcmp(what, "stopped") == 0 || strcmp(what, "disabled") == 0 ||
-	    strcmp(what, "stop") == 0 || strcmp(what, "delete") == 0) {
-		return add(scenario, at_us, VRMS_SIM_FAULT_VM_STOP, vm);
-	}
-	return vrms_error_set(error, -EINVAL, "\"service %s\" is not understood", what);
-}
-
-/* Commands about a node: the words and what they are here. */
-static const struct {
-	const char *command, *argument;
-	int kind;
-} node_commands[] = {
-    {"power", "on", VRMS_SIM_FAULT_UP},
-    {"power", "off", VRMS_SIM_FAULT_DOWN},
-    {"network", "off", VRMS_SIM_FAULT_ISOLATE},
-    {"network", "on", VRMS_SIM_FAULT_HEAL},
-    {"reboot", NULL, VRMS_SIM_FAULT_RESTART},
-    {"shutdown", NULL, VRMS_SIM_FAULT_SHUTDOWN},
-    {"crm", "enable-node-maintenance", VRMS_SIM_FAULT_STANDBY},
-    {"crm", "disable-node-maintenance", VRMS_SIM_FAULT_ONLINE},
-};
-
-static int read_command(struct vrms_sim_scenario *scenario, int64_t *at_us, const char *command,
-			struct vrms_error *error)
-{
-	char text[COMMAND_BYTES];
-	char *rest = text;
-	int64_t seconds;
-
-	snprintf(text, sizeof(text), "%s", command);
-	const char *word = vrms_ini_word(&rest, " \t");
-
-	if (word != NULL && strcmp(word, "service") == 0) {
-		return read_service(scenario, *at_us, &rest, error);
-	}
-	const char *name = word == NULL ? NULL : vrms_ini_word(&rest, " \t");
-
-	if (name != NULL && strcmp(word, "delay") == 0) {
-		int rc = vrms_int_parse(name, 0, 1000000, &seconds, error);
-
-		*at_us += rc == 0 ? seconds * 1000000 : 0;
-		return rc;
-	}
-	const char *argument = vrms_ini_word(&rest, " \t");
-	int node = name == NULL ? -ENOENT : vrms_sim_scenario_node(scenario, name);
-
-	for (size_t i = 0; node >= 0 && i < VRMS_COUNT_OF(node_commands); i++) {
-		const char *wanted = node_commands[i].argument;
-
-		if (strcmp(node_commands[i].command, word) == 0 &&
-		    (wanted == NULL || (argument != NULL && strcmp(wanted, argument) == 0))) {
-			return add(scenario, *at_us, node_commands[i].kind, node);
-		}
-	}
-	return vrms_error_set(error, -EINVAL, "\"%s\" is not understood", command);
-}
-
-static int read_commands(struct vrms_sim_scenario *scenario, const char *folder,
-			 const json_t *rounds, bool skip_bad, struct vrms_error *error)
-{
-	int64_t at_us = FIRST_US;
-	size_t number, place;
-	json_t *round, *command;
-
-	json_array_foreach((json_t *)rounds, number, round)
-	{
-		json_array_foreach(round, place, command)
-		{
-			int rc =
-			    json_is_string(command)
-				? read_command(scenario, &at_us, json_string_value(command), error)
-				: vrms_error_set(error, -EINVAL, "it is no text");
-
-			if (rc < 0 && !skip_bad) {
-				return vrms_error_wrap(error, rc,
-						       "%s/cmdlist: round %zu, command %zu", folder,
-						       number + 1, place + 1);
-			}
-			scenario->skipped_lines += rc < 0 ? 1 : 0;
-		}
-		at_us += ROUND_US;
-	}
-	return 0;
-}
-
-static int read_rules(struct vrms_sim_scenario *scenario, const char *folder, bool skip_bad,
-		      struct vrms_error *error)
+static int read_rules(const struct vrms_sim_folder *folder, const char *file)
 {
 	char path[PATH_BYTES], *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_sim_trace_options options = {.path = path, .skip_bad = skip_bad};
-	struct stat status;
 
-	snprintf(path, sizeof(path), "%s/rules_config", folder);
-	if (stat(path, &status) < 0 && errno == ENOENT) {
+	if (!has_file(folder, file, path)) {
 		return 0;
 	}
-	int rc = vrms_text_read(path, FILE_BYTES_MAX, &text, NULL, error);
+	int rc = vrms_text_read(path, FILE_BYTES_MAX, &text, NULL, folder->error);
 
-	return rc < 0 ? rc : vrms_sim_proxmox_rules_read(scenario, text, &options, error);
+	return rc < 0 ? rc : vrms_sim_proxmox_rules(folder, path, text);
 }
 
-int vrms_sim_proxmox_read(struct vrms_sim_scenario *scenario, const char *folder, bool skip_bad,
+int vrms_sim_proxmox_read(struct vrms_sim_scenario *scenario, const char *path, bool skip_bad,
 			  struct vrms_error *error)
 {
-	json_t *hardware VRMS_CLEANUP(json_decrefp) = NULL;
-	json_t *services VRMS_CLEANUP(json_decrefp) = NULL;
-	json_t *rounds VRMS_CLEANUP(json_decrefp) = NULL;
-	int rc = load(folder, "hardware_status", &hardware, error);
+	struct vrms_sim_folder folder = {.scenario = scenario,
+					 .path = path,
+					 .skip_bad = skip_bad,
+					 .error = error};
+	const struct {
+		const char *name;
+		bool is_needed;
+		json_t **json;
+		int (*read)(const struct vrms_sim_folder *folder);
+	} files[] = {
+	    {"datacenter.cfg", false, &folder.datacenter, read_datacenter},
+	    {"hardware_status", true, &folder.hardware, read_nodes},
+	    {"static_service_stats", false, &folder.limits, NULL},
+	    {"dynamic_service_stats", false, &folder.usage, NULL},
+	    {"service_config", true, &folder.services, vrms_sim_proxmox_services},
+	    {"manager_status", false, &folder.status, vrms_sim_proxmox_status},
+	    {"cmdlist", true, &folder.rounds, vrms_sim_proxmox_commands},
+	};
+	int rc = 0;
 
-	rc = rc < 0 ? rc : load(folder, "service_config", &services, error);
-	rc = rc < 0 ? rc : load(folder, "cmdlist", &rounds, error);
-	rc = rc < 0 ? rc : add_nodes(scenario, hardware, error);
-	rc = rc < 0 ? rc : add_services(scenario, services, error);
-	rc = rc < 0 ? rc : read_commands(scenario, folder, rounds, skip_bad, error);
-	return rc < 0 ? rc : read_rules(scenario, folder, skip_bad, error);
+	for (size_t i = 0; i < VRMS_COUNT_OF(files) && rc == 0; i++) {
+		rc = load(&folder, files[i].name, files[i].is_needed, files[i].json);
+		if (rc == 0 && files[i].read != NULL && (rc = files[i].read(&folder)) < 0) {
+			vrms_error_wrap(error, rc, "%s/%s", path, files[i].name);
+		}
+	}
+	rc = rc < 0 ? rc : read_rules(&folder, "rules_config");
+	rc = rc < 0 ? rc : read_rules(&folder, "groups");
+	for (size_t i = 0; i < VRMS_COUNT_OF(files); i++) {
+		json_decref(*files[i].json);
+	}
+	return rc;
 }

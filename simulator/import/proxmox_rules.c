@@ -1,5 +1,6 @@
 /* proxmox_rules.c - the rules_config of Proxmox: "node-affinity: NAME" and "resource-affinity:
- * NAME", their properties on the lines that follow, to the next blank one.
+ * NAME", their properties on the lines that follow, to the next blank one; and its older file
+ * groups, "group: NAME", whose services name their group.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,26 +9,56 @@
 #include <string.h>
 
 #include "common/ini.h"
-#include "simulator/scenario/reader.h"
+#include "simulator/import/proxmox_folder.h"
 
 struct rule {
 	int line; /* of its first; 0: none is open */
 	bool disabled;
+	char group[VRMS_SIM_NAME_BYTES]; /* "": it is a rule */
+	bool stays;
 	struct vrms_sim_rule_spec spec;
 };
 
-static int apply(struct vrms_sim_scenario *scenario, const struct rule *rule,
-		 struct vrms_error *error)
+static int apply(const struct vrms_sim_folder *folder, struct rule *rule, struct vrms_error *error)
 {
-	return rule->line == 0 || rule->disabled
-		   ? 0
-		   : vrms_sim_scenario_add_rule(scenario, &rule->spec, error);
+	struct vrms_sim_scenario *scenario = folder->scenario;
+	int rc = 0;
+
+	if (rule->line == 0 || rule->disabled) {
+		return 0;
+	}
+	if (rule->group[0] == '\0') {
+		return vrms_sim_scenario_add_rule(scenario, &rule->spec, error);
+	}
+	for (int vm = 0; vm < scenario->vm_count && rc == 0; vm++) {
+		const json_t *service = json_object_get(folder->services, scenario->vm[vm].name);
+
+		if (strcmp(vrms_sim_proxmox_text(service, "group"), rule->group) != 0) {
+			continue;
+		}
+		scenario->vm[vm].stays |= rule->stays;
+		snprintf(rule->spec.vms, sizeof(rule->spec.vms), "%s", scenario->vm[vm].name);
+		rc = vrms_sim_scenario_add_rule(scenario, &rule->spec, error);
+		if (rc == -EEXIST) {
+			vrms_sim_scenario_note(scenario,
+					       "groups: %s keeps to its rule, not to the group %s",
+					       scenario->vm[vm].name, rule->group);
+			vrms_error_clear(error);
+			rc = 0;
+		}
+	}
+	return rc;
 }
 
 static int open_rule(char *text, int line, struct rule *rule, struct vrms_error *error)
 {
 	*rule =
 	    (struct rule){.line = line, .spec.of_nodes = strncmp(text, "node-affinity:", 14) == 0};
+	if (strncmp(text, "group:", 6) == 0) {
+		rule->spec.of_nodes = true;
+		snprintf(rule->group, sizeof(rule->group), "%s",
+			 text + 6 + strspn(text + 6, " \t"));
+	}
 	if (!rule->spec.of_nodes && strncmp(text, "resource-affinity:", 18) != 0) {
 		rule->line = 0;
 		return vrms_error_set(error, -EINVAL, "\"%s\" is no rule", text);
@@ -46,7 +77,10 @@ static int read_property(char *text, struct rule *rule, struct vrms_error *error
 		snprintf(rule->spec.vms, sizeof(rule->spec.vms), "%s", value);
 	} else if (strcmp(key, "nodes") == 0 && rule->spec.of_nodes) {
 		snprintf(rule->spec.nodes, sizeof(rule->spec.nodes), "%s", value);
-	} else if (strcmp(key, "strict") == 0 && rule->spec.of_nodes) {
+	} else if (strcmp(key, "nofailback") == 0 && rule->group[0] != '\0') {
+		rule->stays = yes;
+	} else if ((strcmp(key, "strict") == 0 || strcmp(key, "restricted") == 0) &&
+		   rule->spec.of_nodes) {
 		rule->spec.strict = yes;
 	} else if (strcmp(key, "affinity") == 0 &&
 		   (strcmp(value, "negative") == 0 || strcmp(value, "positive") == 0)) {
@@ -60,8 +94,8 @@ static int read_property(char *text, struct rule *rule, struct vrms_error *error
 }
 
 /* One line: it begins a rule and ends the one before, or is a property of it. */
-static int read_line(struct vrms_sim_scenario *scenario, char *text, int number, struct rule *rule,
-		     struct vrms_error *error)
+static int read_line(const struct vrms_sim_folder *folder, char *text, int number,
+		     struct rule *rule, struct vrms_error *error)
 {
 	const char *blank = strpbrk(text, " \t");
 	bool begins = blank != NULL && blank > text && blank[-1] == ':';
@@ -73,29 +107,28 @@ static int read_line(struct vrms_sim_scenario *scenario, char *text, int number,
 	}
 	/* Also when what has ended is bad: its lines are not the next one's. */
 	rc = open_rule(text, number, rule, error);
-	applied = apply(scenario, &done, error);
+	applied = apply(folder, &done, error);
 	return applied < 0 ? applied : rc;
 }
 
-int vrms_sim_proxmox_rules_read(struct vrms_sim_scenario *scenario, const char *text,
-				const struct vrms_sim_trace_options *options,
-				struct vrms_error *error)
+int vrms_sim_proxmox_rules(const struct vrms_sim_folder *folder, const char *path, const char *text)
 {
+	struct vrms_error *error = folder->error;
 	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done);
 	struct rule rule = {0};
-	int rc = vrms_ini_begin(&ini, options->path, text, error);
+	int rc = vrms_ini_begin(&ini, path, text, error);
 	bool more = rc == 0;
 
 	while (more) {
 		more = vrms_ini_next(&ini);
-		rc = more ? read_line(scenario, ini.text, ini.line, &rule, error)
-			  : apply(scenario, &rule, error);
-		if (rc < 0 && !options->skip_bad) {
+		rc = more ? read_line(folder, ini.text, ini.line, &rule, error)
+			  : apply(folder, &rule, error);
+		if (rc < 0 && !folder->skip_bad) {
 			return vrms_ini_fail(&ini, rc, error);
 		}
 		if (rc < 0) {
 			vrms_error_clear(error);
-			scenario->skipped_lines++;
+			folder->scenario->skipped_lines++;
 			rc = 0;
 		}
 	}

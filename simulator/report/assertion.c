@@ -46,21 +46,52 @@ int vrms_sim_assertion_parse(const char *text, struct vrms_sim_assertion *assert
 			      assertion->operator);
 }
 
+/* Keys may have dots themselves: names of VMs do. */
+static const json_t *find(const json_t *object, const char *path)
+{
+	const json_t *value = json_object_get(object, path);
+
+	for (const char *dot = strchr(path, '.'); value == NULL && object != NULL && dot != NULL;
+	     dot = strchr(dot + 1, '.')) {
+		value = find(json_object_getn(object, path, (size_t)(dot - path)), dot + 1);
+	}
+	return value;
+}
+
+/* VMs that never came back are the slowest of all: a quantile that falls among them is as long as
+ * their wait. */
+static void count_unfinished(struct vrms_sim_assertion *assertion, const json_t *figures)
+{
+	static const struct {
+		const char *path;
+		double share;
+	} quantiles[] = {{"recover.p50_ms", 0.5},
+			 {"recover.p90_ms", 0.9},
+			 {"recover.p99_ms", 0.99},
+			 {"recover.max_ms", 1}};
+	double done = json_number_value(find(figures, "recover.count"));
+	double open = json_number_value(find(figures, "unrecovered.count"));
+	double wait_ms = json_number_value(find(figures, "unrecovered.max_ms"));
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(quantiles); i++) {
+		if (strcmp(quantiles[i].path, assertion->path) == 0 &&
+		    quantiles[i].share * (done + open) > done && wait_ms > assertion->value) {
+			assertion->value = wait_ms;
+			assertion->is_open = true;
+		}
+	}
+}
+
 int vrms_sim_assertion_check(struct vrms_sim_assertion *assertion, const json_t *figures,
 			     struct vrms_error *error)
 {
-	char path[sizeof(assertion->path)];
-	char *rest = path, *key;
-	const json_t *value = figures;
+	const json_t *value = find(figures, assertion->path);
 
-	memcpy(path, assertion->path, sizeof(path));
-	while (value != NULL && (key = strsep(&rest, ".")) != NULL) {
-		value = json_object_get(value, key);
-	}
 	if (!json_is_number(value)) {
 		return vrms_error_set(error, -ENOENT, "there is no figure \"%s\"", assertion->path);
 	}
 	assertion->value = json_number_value(value);
+	count_unfinished(assertion, figures);
 	for (size_t i = 0; i < VRMS_COUNT_OF(operators); i++) {
 		if (strcmp(operators[i].sign, assertion->operator) == 0) {
 			assertion->holds = assertion->value < assertion->limit ? operators[i].less

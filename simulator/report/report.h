@@ -17,12 +17,24 @@
 json_t *vrms_sim_report_json(const struct vrms_sim_scenario *scenario,
 			     struct vrms_sim_result *result, double wall_s);
 
+/* Adds what became of each VM, and the events; of each list `rows` at most.  0 or -ENOMEM. */
+VRMS_MUST_CHECK int vrms_sim_report_history(json_t *figures,
+					    const struct vrms_sim_scenario *scenario,
+					    const struct vrms_sim_result *result, size_t rows);
+
+/* The files that were simulated, as they were named. */
+struct vrms_sim_inputs {
+	const char *const *paths;
+	int count;
+};
+
 /* Prints the figures as text. */
 void vrms_sim_report_text(FILE *out, const struct vrms_sim_scenario *scenario,
 			  const struct vrms_sim_result *result, const json_t *figures);
 
 /* Writes one page that needs nothing else.  -errno. */
-VRMS_MUST_CHECK int vrms_sim_report_html(const char *path, const struct vrms_sim_scenario *scenario,
+VRMS_MUST_CHECK int vrms_sim_report_html(const char *path, const struct vrms_sim_inputs *inputs,
+					 const struct vrms_sim_scenario *scenario,
 					 const struct vrms_sim_result *result,
 					 const json_t *figures, struct vrms_error *error);
 
@@ -32,6 +44,7 @@ struct vrms_sim_assertion {
 	double limit;
 	double value; /* set by _check */
 	bool holds;   /* likewise */
+	bool is_open; /* likewise: the value is of outages that had not ended */
 };
 
 /* Reads "detect.p99_ms < 1000".  -EINVAL. */

@@ -6,25 +6,38 @@
 #define VRMS_SIMULATOR_REPORT_REPORT_PAGE_H
 
 #include "simulator/report/report.h"
-
-/* Of drawings, in their own units. */
-enum { VRMS_SIM_PAGE_WIDTH = 900, VRMS_SIM_PAGE_LABEL = 110, VRMS_SIM_PAGE_ROW = 14 };
+#include "simulator/report/words.h"
 
 struct vrms_sim_page {
 	FILE *out;
+	const struct vrms_sim_inputs *inputs;
 	const struct vrms_sim_scenario *scenario;
 	const struct vrms_sim_result *result;
 	const json_t *figures;
 };
 
-/* Names come from users: what HTML would take for its own is written otherwise. */
-void vrms_sim_page_text(FILE *out, const char *text);
+/* report_page.c */
+/* 1, 2 or 5 times a power of ten, so that at most five steps go into the whole, which is > 0. */
+double vrms_sim_page_step(double whole);
+/* An axis of time from 0 to whole_us, as wide as the drawing above it; its title gains the unit. */
+void vrms_sim_page_axis(FILE *out, double whole_us, const char *title);
+/* An item of a legend; colour: a variable of the style. */
+void vrms_sim_page_key(FILE *out, const char *colour, const char *text);
+/* One bar, of parts in the colours of their numbers; `whole` is the full width. */
+void vrms_sim_page_bar(FILE *out, const int64_t *parts, int count, int64_t whole, int height);
+/* Its legend: name and length of each part that there is. */
+void vrms_sim_page_parts(FILE *out, const int64_t *parts_us, const char *const *names, int count);
 
-/* Where a moment is on the axis of time; and the axis at height y. */
-double vrms_sim_page_position(const struct vrms_sim_page *page, int64_t at_us);
-void vrms_sim_page_axis(const struct vrms_sim_page *page, int y);
-
-/* report_vms.c: when VMs were out of service, and for how long */
+/* report_timelines.c */
+void vrms_sim_page_hosts(const struct vrms_sim_page *page);
 void vrms_sim_page_vms(const struct vrms_sim_page *page);
+
+/* report_charts.c */
+void vrms_sim_page_split(const struct vrms_sim_page *page);
+void vrms_sim_page_detection(const struct vrms_sim_page *page);
+void vrms_sim_page_levels(const struct vrms_sim_page *page);
+
+/* report_steps.c */
+void vrms_sim_page_steps(const struct vrms_sim_page *page);
 
 #endif

@@ -6,8 +6,9 @@
 #include <string.h>
 
 #include "simulator/report/report.h"
+#include "simulator/report/words.h"
 
-enum { FAILURES_SHOWN = 3 };
+enum { FAILURES_SHOWN = 3, VMS_SHOWN = 5 };
 
 static double figure(const json_t *figures, const char *object, const char *key)
 {
@@ -16,6 +17,10 @@ static double figure(const json_t *figures, const char *object, const char *key)
 
 static void print_quantiles(FILE *out, const char *label, const json_t *row)
 {
+	if (json_integer_value(json_object_get(row, "count")) == 0) {
+		fprintf(out, "  %-28s %10s\n", label, "none seen");
+		return;
+	}
 	fprintf(out, "  %-28s %10.3f %10.3f %10.3f %10.3f %8.0f\n", label,
 		json_number_value(json_object_get(row, "p50_ms")) / 1000,
 		json_number_value(json_object_get(row, "p90_ms")) / 1000,
@@ -38,25 +43,31 @@ static void print_times(FILE *out, const json_t *figures)
 	print_quantiles(out, "VM failed: noticed", json_object_get(figures, "vm_detect"));
 }
 
-static void print_one_step(FILE *out, const struct vrms_sim_scenario *scenario,
-			   const struct vrms_sim_step *step, int64_t from_us)
+static void print_downtime(FILE *out, const struct vrms_sim_scenario *scenario,
+			   const struct vrms_sim_result *result)
 {
-	fprintf(out, "  %+12.3f s  %s", (double)(step->at_us - from_us) / 1e6,
-		vrms_sim_step_text((enum vrms_sim_step_kind)step->kind));
-	if (step->kind == VRMS_SIM_STEP_FAULT) {
-		fprintf(out, " %s", vrms_sim_fault_word((enum vrms_sim_fault_kind)step->fault));
+	const struct vrms_sim_record *record = &result->record;
+	struct vrms_sim_downtime sum = vrms_sim_downtime_sum(result);
+	int vms[VMS_SHOWN], count = vrms_sim_downtime_worst(result, vms, VMS_SHOWN);
+
+	fprintf(out, "  VMs out of service %.1f s, availability %.6f, migrations %" PRId64 "\n",
+		result->vm_lost_s, result->availability, record->migrations);
+	if (sum.lost_us > 0) {
+		fprintf(out, "    %s; most of all:\n", vrms_sim_words_causes(&sum).text);
 	}
-	if (step->kind == VRMS_SIM_STEP_MEMBERSHIP) {
-		fprintf(out, " of %d", step->detail);
-	} else if (step->kind == VRMS_SIM_STEP_TOKEN) {
-		fprintf(out, " to %d ms", step->detail);
-	} else if (step->vm >= 0) {
-		fprintf(out, " %s", scenario->vm[step->vm].name);
+	for (int i = 0; i < count && record->downtime[vms[i]].lost_us > 0; i++) {
+		fprintf(out, "    %s: %s\n", scenario->vm[vms[i]].name,
+			vrms_sim_words_causes(&record->downtime[vms[i]]).text);
 	}
-	if (step->node >= 0 && step->kind != VRMS_SIM_STEP_MEMBERSHIP) {
-		fprintf(out, " %s", scenario->node[step->node].name);
+	if (record->unfinished > 0) {
+		fprintf(out, "  STILL DOWN at the end: %" PRId64 " of the VMs, for up to %s\n",
+			record->unfinished,
+			vrms_sim_words_time((double)record->unfinished_us).text);
 	}
-	fputc('\n', out);
+	if (record->refused_moves > 0) {
+		fprintf(out, "  refused requests to migrate or relocate: %" PRId64 "\n",
+			record->refused_moves);
+	}
 }
 
 /* The first failures, step by step. */
@@ -65,20 +76,29 @@ static void print_failures(FILE *out, const struct vrms_sim_scenario *scenario,
 {
 	int shown = 0;
 	int64_t from_us = 0;
+	size_t i;
 
-	for (size_t i = 0; i < record->step_count; i++) {
+	for (i = 0; i < record->step_count; i++) {
 		const struct vrms_sim_step *step = &record->step[i];
 
 		if (step->kind == VRMS_SIM_STEP_FAULT) {
 			if (++shown > FAILURES_SHOWN) {
-				return;
+				break;
 			}
 			from_us = step->at_us;
 			fprintf(out, "\nat %.3f s\n", (double)from_us / 1e6);
 		}
 		if (shown > 0) {
-			print_one_step(out, scenario, step, from_us);
+			fprintf(out, "  %+12.3f s  %s\n", (double)(step->at_us - from_us) / 1e6,
+				vrms_sim_words_step(scenario, step, " ").text);
 		}
+	}
+	int64_t left_out = (int64_t)(record->step_count - i) + record->steps_left_out;
+
+	if (left_out > 0) {
+		fprintf(out,
+			"\n%" PRId64 " later steps are left out; --html and --json have more\n",
+			left_out);
 	}
 }
 
@@ -98,6 +118,10 @@ static void print_rules(FILE *out, const struct vrms_sim_scenario *scenario,
 			fprintf(out, " on %s", scenario->node[broken->node].name);
 		}
 		fputc('\n', out);
+	}
+	if (record->broken_count > (int64_t)VRMS_COUNT_OF(record->broken)) {
+		fprintf(out, "  these are the first of %" PRId64 " broken rules\n",
+			record->broken_count);
 	}
 }
 
@@ -123,13 +147,16 @@ void vrms_sim_report_text(FILE *out, const struct vrms_sim_scenario *scenario,
 		"  live nodes lost by mistake %" PRId64 ", rings formed again %" PRId64
 		", quorum lost %" PRId64 " times\n",
 		record->mistakes, record->reformed, record->quorum_losses);
-	fprintf(out, "  VMs out of service %.1f s, availability %.6f, migrations %" PRId64 "\n",
-		result->vm_lost_s, result->availability, record->migrations);
-	fprintf(out,
-		"  load after a failure: highest over mean %.3f, variation %.3f, Jain %.3f, above "
-		"the bound %.1f %%\n",
-		figure(figures, "balance", "max_over_mean"), figure(figures, "balance", "cv"),
-		figure(figures, "balance", "jain"), figure(figures, "balance", "gap") * 100);
+	print_downtime(out, scenario, result);
+	if (figure(figures, "balance", "count") > 0) {
+		fprintf(out,
+			"  load after a failure: highest over mean %.3f, variation %.3f, Jain "
+			"%.3f, above "
+			"the bound %.1f %%\n",
+			figure(figures, "balance", "max_over_mean"),
+			figure(figures, "balance", "cv"), figure(figures, "balance", "jain"),
+			figure(figures, "balance", "gap") * 100);
+	}
 	fprintf(out, "  failures that left a VM without a host: %.0f\n",
 		json_number_value(json_object_get(figures, "n_plus_k_violations")));
 	if (record->load.looks > 0) {

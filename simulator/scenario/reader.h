@@ -46,6 +46,8 @@ VRMS_MUST_CHECK int vrms_sim_fault_parse(struct vrms_sim_scenario *scenario, con
 struct vrms_sim_trace_options {
 	const char *path; /* for messages */
 	bool skip_bad;    /* count broken lines in scenario->skipped_lines instead of failing */
+	const char
+	    *system; /* the one to take of the records of Los Alamos; NULL: there is only one */
 };
 
 /* Appends the faults of a trace; new names become nodes.  The form is told by the headings
@@ -70,14 +72,6 @@ VRMS_MUST_CHECK int vrms_sim_load_read(struct vrms_sim_scenario *scenario, const
 				       const struct vrms_sim_trace_options *options,
 				       struct vrms_error *error);
 bool vrms_sim_load_is(const char *text);
-
-/* Takes in the rules of Proxmox: node-affinity and resource-affinity; their nodes and services must
- * be known.
- */
-VRMS_MUST_CHECK int vrms_sim_proxmox_rules_read(struct vrms_sim_scenario *scenario,
-						const char *text,
-						const struct vrms_sim_trace_options *options,
-						struct vrms_error *error);
 
 /* Is this text a trace that vrms_sim_trace_read() knows, rather than a scenario? */
 bool vrms_sim_trace_is(const char *text);

@@ -75,6 +75,8 @@ void vrms_sim_scenario_done(struct vrms_sim_scenario *scenario)
 	free(scenario->group);
 	free(scenario->preference);
 	free(scenario->ruled);
+	free(scenario->size);
+	free(scenario->note);
 	memset(scenario, 0, sizeof(*scenario));
 }
 
@@ -108,6 +110,8 @@ int vrms_sim_scenario_copy(struct vrms_sim_scenario *to, const struct vrms_sim_s
 	to->load_first = NULL;
 	to->preference = NULL;
 	to->ruled = NULL;
+	to->size = NULL;
+	to->note = NULL;
 	rc = copy_array(&to->node, from->node, (size_t)from->node_count, sizeof(*to->node));
 	rc = rc < 0 ? rc : copy_array(&to->vm, from->vm, (size_t)from->vm_count, sizeof(*to->vm));
 	rc = rc < 0 ? rc
@@ -126,6 +130,12 @@ int vrms_sim_scenario_copy(struct vrms_sim_scenario *to, const struct vrms_sim_s
 	rc = rc < 0 ? rc
 		    : copy_array(&to->ruled, from->ruled, (size_t)from->ruled_count,
 				 sizeof(*to->ruled));
+	rc = rc < 0
+		 ? rc
+		 : copy_array(&to->size, from->size, (size_t)from->size_count, sizeof(*to->size));
+	rc = rc < 0
+		 ? rc
+		 : copy_array(&to->note, from->note, (size_t)from->note_count, sizeof(*to->note));
 	if (rc < 0) {
 		vrms_sim_scenario_done(to);
 	}
@@ -199,7 +209,10 @@ int vrms_sim_scenario_add_node(struct vrms_sim_scenario *scenario, const char *n
 		return index >= 0 ? index : rc;
 	}
 	if (scenario->node_count == VRMS_SIM_NODES_MAX) {
-		return vrms_error_set(error, -ENOSPC, "more than %d nodes", VRMS_SIM_NODES_MAX);
+		return vrms_error_set(error, -ENOSPC,
+				      "more than %d nodes: they would be one ring, and Corosync is "
+				      "built for 384 at most; cut the input into clusters",
+				      VRMS_SIM_NODES_MAX);
 	}
 	rc = make_room(&scenario->node, (size_t)scenario->node_count, sizeof(*scenario->node));
 	if (rc < 0) {
@@ -227,6 +240,8 @@ static int append_vm(struct vrms_sim_scenario *scenario, const char *name)
 	memset(vm, 0, sizeof(*vm));
 	vrms_params_default(table, count, vm);
 	vm->host = -1;
+	vm->fails_on = -1;
+	vm->restarts = vm->relocations = 1;
 	snprintf(vm->name, sizeof(vm->name), "%s", name);
 	return scenario->vm_count++;
 }
@@ -409,6 +424,16 @@ int vrms_sim_scenario_add_load(struct vrms_sim_scenario *scenario,
 	return 0;
 }
 
+int vrms_sim_scenario_add_size(struct vrms_sim_scenario *scenario, const struct vrms_sim_size *size,
+			       struct vrms_error *error)
+{
+	if (make_room(&scenario->size, (size_t)scenario->size_count, sizeof(*size)) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory for sizes");
+	}
+	scenario->size[scenario->size_count++] = *size;
+	return 0;
+}
+
 static int compare_points(const void *left, const void *right)
 {
 	const struct vrms_sim_load_point *a = left, *b = right;
@@ -471,6 +496,16 @@ static void apply_preset(struct vrms_sim_settings *settings)
 	}
 }
 
+static int voter_count(const struct vrms_sim_scenario *scenario)
+{
+	int count = 0;
+
+	for (int i = 0; i < scenario->node_count; i++) {
+		count += scenario->node[i].votes > 0;
+	}
+	return count;
+}
+
 int vrms_sim_scenario_complete(struct vrms_sim_scenario *scenario, struct vrms_error *error)
 {
 	const struct vrms_sim_settings *settings = &scenario->settings;
@@ -480,15 +515,19 @@ int vrms_sim_scenario_complete(struct vrms_sim_scenario *scenario, struct vrms_e
 	if (rc == 0 && index_load(scenario) < 0) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory for load");
 	}
-	if (rc == 0 && sort_faults(scenario) < 0) {
+	if (rc == 0 && scenario->lost_note) {
+		rc = vrms_error_set(error, -ENOMEM, "out of memory for notes");
+	}
+	if (rc == 0 &&
+	    (sort_faults(scenario) < 0 || vrms_sim_scenario_merge_outages(scenario) < 0)) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory for faults");
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	if (settings->two_node && scenario->node_count != 2) {
+	if (settings->two_node && voter_count(scenario) != 2) {
 		return vrms_error_set(error, -EINVAL, "two_node with %d nodes",
-				      scenario->node_count);
+				      voter_count(scenario));
 	}
 	if (settings->model != VRMS_SIM_MODEL_NONE && settings->mtbf_us == 0) {
 		return vrms_error_set(error, -EINVAL, "generate.model without generate.mtbf");

@@ -26,11 +26,15 @@ enum {
 	VRMS_SIM_TUNER_NODES = 64, /* that vrmsd's cores can know */
 	VRMS_SIM_APART_MAX = 64,   /* rules that keep VMs apart: bits of vrms_sim_vm_spec */
 	VRMS_SIM_RULE_BYTES = 4096,
+	VRMS_SIM_VOTES_MAX = 100000, /* of one node */
+	VRMS_SIM_NOTE_BYTES = 320,
 };
 
 enum vrms_sim_no_quorum { VRMS_SIM_STOP, VRMS_SIM_FREEZE, VRMS_SIM_IGNORE, VRMS_SIM_SUICIDE };
 enum vrms_sim_qdevice { VRMS_SIM_QDEVICE_NONE, VRMS_SIM_QDEVICE_FFSPLIT, VRMS_SIM_QDEVICE_LMS };
-enum vrms_sim_policy { VRMS_SIM_PLAN, VRMS_SIM_BALANCED };
+enum vrms_sim_policy { VRMS_SIM_PLAN, VRMS_SIM_BALANCED, VRMS_SIM_PROXMOX };
+enum vrms_sim_crs { VRMS_SIM_CRS_BASIC, VRMS_SIM_CRS_STATIC, VRMS_SIM_CRS_DYNAMIC };
+enum vrms_sim_crs_method { VRMS_SIM_BRUTEFORCE, VRMS_SIM_TOPSIS };
 enum vrms_sim_model { VRMS_SIM_MODEL_NONE, VRMS_SIM_WEIBULL, VRMS_SIM_LOGNORMAL };
 enum vrms_sim_preset { VRMS_SIM_PRESET_NONE, VRMS_SIM_LANL16, VRMS_SIM_LANL20 };
 enum vrms_sim_fence_action { VRMS_SIM_REBOOT, VRMS_SIM_OFF };
@@ -40,6 +44,7 @@ enum vrms_sim_fence_action { VRMS_SIM_REBOOT, VRMS_SIM_OFF };
 struct vrms_sim_settings {
 	/* run */
 	int64_t seed, duration_us;
+	bool vary;
 
 	/* cluster */
 	int64_t nodes, links;
@@ -49,13 +54,15 @@ struct vrms_sim_settings {
 	bool two_node, wait_for_all, auto_tie_breaker, last_man_standing;
 	int64_t last_man_standing_window_us;
 	int qdevice;
+	int64_t expected_votes, qdevice_votes;
+	bool two_node_waits;
 
 	/* pacemaker */
 	int no_quorum, fence_action, policy;
 	bool stonith, start_failure_is_fatal, rebalance;
 	int64_t report_us, fence_overhead_us;
 	int64_t scheduler_us, scheduler_per_vm_node_ns, sync_retry_us, election_us, join_us;
-	int64_t transition_delay_us, sync_window_us;
+	int64_t transition_delay_us, sync_window_us, dc_deadtime_us;
 	double sync_retry_pct, load_threshold_pct;
 	int64_t batch_limit, migration_limit, node_action_limit;
 	int64_t migration_threshold, failure_timeout_us;
@@ -89,6 +96,11 @@ struct vrms_sim_settings {
 	/* san */
 	int64_t io_error_us;
 
+	/* proxmox */
+	int crs, crs_method;
+	bool crs_on_start, crs_auto;
+	double crs_threshold, crs_margin;
+	int64_t crs_hold;
 	/* generate */
 	int model, preset;
 	int64_t mtbf_us, repair_us, rack_mtbf_us, vm_mtbf_us;
@@ -117,7 +129,11 @@ struct vrms_sim_device {
 struct vrms_sim_node_spec {
 	char name[VRMS_SIM_NAME_BYTES];
 	int64_t memory, cores, rack;
-	bool off; /* not running when the simulation begins */
+	bool off;   /* not running when the simulation begins */
+	bool joins; /* nor configured: its votes are expected from its first boot on */
+	bool fenceable;
+	int64_t votes, fence_delay_us;
+	int64_t id; /* corosync's number for it, while a cluster is imported; 0: not known */
 };
 
 struct vrms_sim_vm_spec {
@@ -126,6 +142,13 @@ struct vrms_sim_vm_spec {
 	double capacity_mhz; /* of all its CPUs, where a load trace counts in MHz; 0: not known */
 	int host;            /* node at the beginning; -1: placed */
 	bool stopped;        /* not meant to run at the beginning */
+	bool managed;        /* else nothing starts, moves or recovers it */
+	/* what only folders of Proxmox say, for its manager */
+	bool disabled;                        /* stopped, and no reason to fence its node */
+	bool placed;                          /* the manager has started it on its host before */
+	int8_t failing_starts, failing_moves; /* so many fail before one succeeds ... */
+	int32_t fails_on;                     /* ... on this node; -1: on any */
+	int32_t restarts, relocations; /* tries after a failed start, on its node and on others */
 
 	/* rules, see affinity.c */
 	bool ruled;       /* there is any */
@@ -162,6 +185,7 @@ struct vrms_sim_preference {
 	X(ONEWAY, "oneway", "nn", "nothing gets from the first node to the second")              \
 	X(ISOLATE, "isolate", "n", "the node is cut off from all others")                        \
 	X(HEAL, "heal", "0", "all cuts are repaired")                                            \
+	X(RECONNECT, "reconnect", "n", "the isolation of this node ends")                        \
 	X(PATHS_LOST, "paths-lost", "n", "the host loses its paths to the SAN")                  \
 	X(PATHS_BACK, "paths-back", "n", "the paths are back")                                   \
 	X(ARRAY_DOWN, "array-down", "0", "the whole disk array is out of reach")                 \
@@ -175,6 +199,8 @@ struct vrms_sim_preference {
 	X(VM_PAUSE, "vm-io-error", "v", "an I/O error pauses the VM")                            \
 	X(VM_START, "vm-start", "v", "the VM is meant to run")                                   \
 	X(VM_STOP, "vm-stop", "v", "the VM is meant to be stopped")                              \
+	X(VM_DISABLE, "vm-disable", "v", "as vm-stop, and the VM is managed again")              \
+	X(VM_ADOPT, "vm-adopt", "vn", "the cluster takes over a VM that runs on the node")       \
 	X(VM_MIGRATE, "vm-migrate", "vn", "live migration of the VM to the node")                \
 	X(VM_RELOCATE, "vm-relocate", "vn", "the VM is stopped and started on the node")
 
@@ -182,12 +208,26 @@ struct vrms_sim_preference {
 enum vrms_sim_fault_kind { VRMS_SIM_FAULTS(VRMS_SIM_FAULT_ENUM) VRMS_SIM_FAULT_COUNT };
 #undef VRMS_SIM_FAULT_ENUM
 
+/* Outages of traces may overlap; an ENDLESS one had not ended when its trace did. */
+enum vrms_sim_origin { VRMS_SIM_WRITTEN, VRMS_SIM_TRACED, VRMS_SIM_ENDLESS };
+
 struct vrms_sim_fault {
 	int64_t at_us, for_us; /* for_us 0: not given */
 	uint16_t kind;
 	int16_t link;   /* -1: all networks */
 	int32_t first;  /* node or VM; CUT: index in groups[] of the scenario */
 	int32_t second; /* node */
+	enum vrms_sim_origin origin;
+};
+
+/* Sizes of a VM as Proxmox's schedulers see them: cores (a limit of 0: all of its node), bytes. */
+enum { VRMS_SIM_MAX_CPU, VRMS_SIM_MAX_MEMORY, VRMS_SIM_CPU, VRMS_SIM_MEMORY, VRMS_SIM_SIZES };
+
+/* One of them from a moment on. */
+struct vrms_sim_size {
+	int64_t from_us;
+	int32_t vm, which;
+	double value;
 };
 
 /* Demand of a VM from a moment on, until its next one. */
@@ -219,6 +259,12 @@ struct vrms_sim_scenario {
 	int32_t *ruled; /* VMs with a rule */
 	int ruled_count;
 	int apart_rules, together_rules; /* how many there have been */
+	struct vrms_sim_size *size;      /* by time */
+	int size_count;
+	int64_t least_us;                  /* a run without a duration is at least so long */
+	char (*note)[VRMS_SIM_NOTE_BYTES]; /* what the input says and the model leaves out */
+	int note_count;
+	bool lost_note; /* for lack of memory: _complete() fails */
 };
 
 /* One rule in words. */
@@ -275,6 +321,18 @@ VRMS_MUST_CHECK int vrms_sim_scenario_add_fault(struct vrms_sim_scenario *scenar
 /* Appends one point.  0 or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_sim_scenario_add_load(struct vrms_sim_scenario *scenario,
 					       const struct vrms_sim_load_point *point);
+
+/* Appends one size, not earlier than the last.  0 or -ENOMEM. */
+VRMS_MUST_CHECK int vrms_sim_scenario_add_size(struct vrms_sim_scenario *scenario,
+					       const struct vrms_sim_size *size,
+					       struct vrms_error *error);
+
+/* Names something of the input that is not modelled; the same words are kept once. */
+void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Makes one of traced outages of a node that overlap or touch; the faults are sorted.  -ENOMEM. */
+VRMS_MUST_CHECK int vrms_sim_scenario_merge_outages(struct vrms_sim_scenario *scenario);
 
 /* Adds a rule, whose VMs and nodes must be known.  -EINVAL, -ENOENT (no such VM or node), -EEXIST
  * (a VM is in a rule of nodes already), -ENOSPC, -ENOMEM.

@@ -184,6 +184,9 @@ void vrms_sim_scenario_print(FILE *out, const struct vrms_sim_scenario *scenario
 	size_t count;
 	const struct vrms_param *table = vrms_sim_settings_table(&count);
 
+	for (int i = 0; i < scenario->note_count; i++) {
+		fprintf(out, "# note: %s\n", scenario->note[i]);
+	}
 	print_rows(out, table, count, &scenario->settings);
 	print_parts(out, scenario);
 	print_rules(out, scenario);

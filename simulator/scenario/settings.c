@@ -28,6 +28,8 @@ static const struct vrms_param settings[] = {
     {TIME("run", "duration", duration_us), "0", ANY_TIME,
      .shortdesc =
 	 "simulated time; 0: until five minutes after the last fault, or generate for one day"},
+    {YES_NO("run", "vary", vary), "yes",
+     .shortdesc = "operations, fences and boots take a tenth more or less, at random"},
 
     {INT("cluster", "nodes", nodes), "3", LIMITS(1, VRMS_SIM_NODES_MAX),
      .shortdesc = "named node1, node2 ... unless [node] sections or a trace name them"},
@@ -53,6 +55,8 @@ static const struct vrms_param settings[] = {
      .shortdesc = "of packets lost, percent"},
     {YES_NO("cluster", "two_node", two_node), "no",
      .shortdesc = "votequorum two_node (implies wait_for_all)"},
+    {YES_NO("cluster", "two_node_waits", two_node_waits), "yes",
+     .shortdesc = "no: two_node with wait_for_all switched off"},
     {YES_NO("cluster", "wait_for_all", wait_for_all), "no", .shortdesc = "votequorum wait_for_all"},
     {YES_NO("cluster", "auto_tie_breaker", auto_tie_breaker), "no",
      .shortdesc = "votequorum auto_tie_breaker, lowest node wins"},
@@ -62,6 +66,10 @@ static const struct vrms_param settings[] = {
      .shortdesc = "votequorum last_man_standing_window"},
     {CHOICE("cluster", "qdevice", qdevice), "none", WORDS("none", "ffsplit", "lms"),
      .shortdesc = "algorithm of the quorum device"},
+    {INT("cluster", "qdevice_votes", qdevice_votes), "0", LIMITS(0, VRMS_SIM_VOTES_MAX),
+     .shortdesc = "0: one for ffsplit, one less than the nodes have for lms"},
+    {INT("cluster", "expected_votes", expected_votes), "0", LIMITS(0, VRMS_SIM_VOTES_MAX),
+     .shortdesc = "votequorum expected_votes, where that is more than the nodes have"},
 
     {CHOICE("pacemaker", "no_quorum_policy", no_quorum), "stop",
      WORDS("stop", "freeze", "ignore", "suicide"), .shortdesc = "no-quorum-policy"},
@@ -86,6 +94,8 @@ static const struct vrms_param settings[] = {
      .shortdesc = "transition_delay from which on it never finds corosync syncing"},
     {TIME("pacemaker", "election", election_us), "500ms", ANY_TIME,
      .shortdesc = "time to elect a DC when the old one is gone"},
+    {TIME("pacemaker", "dc_deadtime", dc_deadtime_us), "20s", ANY_TIME,
+     .shortdesc = "dc-deadtime: how long hosts that boot and find no DC wait for one"},
     {TIME("pacemaker", "join", join_us), "2s", ANY_TIME,
      .shortdesc = "from membership to taking resources"},
     {INT("pacemaker", "batch_limit", batch_limit), "0", LIMITS(0, 100000),
@@ -197,12 +207,27 @@ static const struct vrms_param settings[] = {
     {TIME("san", "io_error", io_error_us), "30s", ANY_TIME,
      .shortdesc = "from the loss of all paths to the I/O error that pauses a guest"},
 
-    {CHOICE("placement", "policy", policy), "balanced", WORDS("plan", "balanced"),
+    {CHOICE("placement", "policy", policy), "balanced", WORDS("plan", "balanced", "proxmox"),
      .shortdesc =
 	 "plan: the solver of VRMS; balanced: one VM after the other to the emptiest node, "
-	 "like Pacemaker"},
+	 "like Pacemaker; proxmox: like the manager of Proxmox HA"},
     {YES_NO("placement", "rebalance", rebalance), "no",
      .shortdesc = "move guests to a node that has come back"},
+
+    {CHOICE("proxmox", "crs", crs), "basic", WORDS("basic", "static", "dynamic"),
+     .shortdesc = "nodes are compared by the number, the sizes or the use of their VMs"},
+    {YES_NO("proxmox", "rebalance_on_start", crs_on_start), "no",
+     .shortdesc = "a stopped VM starts on the best node instead of its own"},
+    {YES_NO("proxmox", "auto_rebalance", crs_auto), "no",
+     .shortdesc = "VMs are migrated while the load is uneven"},
+    {NUMBER("proxmox", "threshold", crs_threshold), "0.3", LIMITS(0, 100),
+     .shortdesc = "coefficient of variation above which the load is uneven"},
+    {INT("proxmox", "hold", crs_hold), "3", LIMITS(0, 1000000),
+     .shortdesc = "rounds of 20 s for which the load must have been uneven"},
+    {NUMBER("proxmox", "margin", crs_margin), "0.1", LIMITS(0, 1),
+     .shortdesc = "share of the coefficient that a migration must take away"},
+    {CHOICE("proxmox", "method", crs_method), "bruteforce", WORDS("bruteforce", "topsis"),
+     .shortdesc = "how the migration is chosen"},
 
     {CHOICE("generate", "preset", preset), "none", WORDS("none", "lanl16", "lanl20"),
      .shortdesc = "published failure data in place of the defaults below; see vrms-sim(1)"},
@@ -266,6 +291,14 @@ static const struct vrms_param node_settings[] = {
      LIMITS(-1, VRMS_SIM_NODES_MAX), .shortdesc = "-1: dealt out"},
     {OF(vrms_sim_node_spec, "off", BOOLEAN, off, bool), .fallback = "no",
      .shortdesc = "not running at the beginning"},
+    {OF(vrms_sim_node_spec, "joins", BOOLEAN, joins, bool), .fallback = "no",
+     .shortdesc = "with off: its votes are not expected before its first boot"},
+    {OF(vrms_sim_node_spec, "votes", INTEGER, votes, int64_t), .fallback = "1",
+     LIMITS(0, VRMS_SIM_VOTES_MAX), .shortdesc = "quorum_votes"},
+    {OF(vrms_sim_node_spec, "fence_delay", DURATION_US, fence_delay_us, int64_t), .fallback = "0",
+     ANY_TIME, .shortdesc = "pcmk_delay_base for this target, before the first device"},
+    {OF(vrms_sim_node_spec, "fenceable", BOOLEAN, fenceable, bool), .fallback = "yes",
+     .shortdesc = "no: no device has it in its list"},
 };
 
 static const struct vrms_param vm_settings[] = {
@@ -279,6 +312,8 @@ static const struct vrms_param vm_settings[] = {
      LIMITS(-1000000, 1000000), .shortdesc = "higher starts earlier and stays up longer"},
     {OF(vrms_sim_vm_spec, "stopped", BOOLEAN, stopped, bool), .fallback = "no",
      .shortdesc = "not meant to run at the beginning"},
+    {OF(vrms_sim_vm_spec, "managed", BOOLEAN, managed, bool), .fallback = "yes",
+     .shortdesc = "no: nothing starts, moves or recovers it"},
     {OF(vrms_sim_vm_spec, "stays", BOOLEAN, stays, bool), .fallback = "no",
      .shortdesc = "where it is, when a node that it prefers comes back"},
 };

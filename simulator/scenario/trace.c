@@ -28,6 +28,17 @@ static const struct vrms_table_form forms[] = {
     [FORM_LANL] = {.column = {"System", "nodenumz", "Prob Started", "Prob Fixed"}, .is_open = true},
 };
 
+struct reader {
+	struct vrms_sim_scenario *scenario;
+	const struct vrms_sim_trace_options *options;
+	int form;
+	char system[24];     /* LANL: of the records that are taken */
+	double system_nodes; /* and how many nodes they say that it has */
+	struct vrms_sim_scenario
+	    *machines;                     /* FTA: all that are named, also those that never fail */
+	char machine[VRMS_SIM_NAME_BYTES]; /* the last of them */
+};
+
 /* The archive's files have tabs and no headings, but for a comment. */
 static bool is_fta(const char *text)
 {
@@ -78,7 +89,8 @@ static int add(struct vrms_sim_scenario *scenario, int node, int kind, int64_t a
 	struct vrms_sim_fault fault = {.at_us = at_us,
 				       .kind = (uint16_t)kind,
 				       .link = -1,
-				       .first = node};
+				       .first = node,
+				       .origin = VRMS_SIM_TRACED};
 
 	return vrms_sim_scenario_add_fault(scenario, &fault);
 }
@@ -92,6 +104,7 @@ static int name_node(struct vrms_sim_scenario *scenario, const char *name, bool 
 
 	if (known < 0 && node >= 0) {
 		scenario->node[node].off = comes;
+		scenario->node[node].joins = comes;
 	}
 	return node;
 }
@@ -114,7 +127,7 @@ static int read_event(struct vrms_sim_scenario *scenario, struct vrms_table *tab
 	if (kind < 0 || strcmp(vrms_sim_fault_subject((enum vrms_sim_fault_kind)kind), "n") != 0) {
 		return vrms_error_set(error, -EINVAL, "\"%s\" is no event of a node", word);
 	}
-	int node = name_node(scenario, name, joins, error);
+	int node = name_node(scenario, name, joins && at_us > 0, error);
 
 	return node < 0 ? node : add(scenario, node, kind, at_us);
 }
@@ -134,6 +147,9 @@ static int add_outage(struct vrms_sim_scenario *scenario, const char *name, int6
 	int node = name_node(scenario, name, false, error);
 	int rc = node < 0 ? node : add(scenario, node, VRMS_SIM_FAULT_DOWN, down_us);
 
+	if (rc == 0 && up_us < 0) {
+		scenario->fault[scenario->fault_count - 1].origin = VRMS_SIM_ENDLESS;
+	}
 	return rc < 0 || up_us < 0 ? rc : add(scenario, node, VRMS_SIM_FAULT_UP, up_us);
 }
 
@@ -153,26 +169,47 @@ static int read_outage(struct vrms_sim_scenario *scenario, struct vrms_table *ta
 	return rc < 0 ? rc : add_outage(scenario, node, down_us, up_us, error);
 }
 
+static int name_machine(struct reader *reader, const struct vrms_table *table, int column,
+			struct vrms_error *error)
+{
+	const char *name;
+	int rc = vrms_table_text(table, column, &name, error);
+
+	if (rc < 0 || strcmp(name, reader->machine) == 0) {
+		return rc;
+	}
+	rc = vrms_sim_scenario_add_node(reader->machines, name, error);
+	if (rc < 0) {
+		return rc;
+	}
+	snprintf(reader->machine, sizeof(reader->machine), "%s", name);
+	return 0;
+}
+
 /* event_id component_id node_id platform_id node_name event_type start stop ...; type 0:
  * unavailable. */
-static int read_fta(struct vrms_sim_scenario *scenario, struct vrms_table *table,
-		    struct vrms_error *error)
+static int read_fta(struct reader *reader, struct vrms_table *table, struct vrms_error *error)
 {
 	const char *type, *name, *first;
 	int rc = vrms_table_text(table, FTA_TYPE, &type, error);
 
 	rc = rc < 0 ? rc : vrms_table_text(table, FTA_NODE_NAME, &name, error);
 	rc = rc < 0 ? rc : vrms_table_text(table, 0, &first, error);
-	if (rc < 0 || strcmp(type, "1") == 0 || strcmp(first, "event_id") == 0) {
+	if (rc < 0 || strcmp(first, "event_id") == 0) {
 		return rc;
 	}
-	if (strcmp(type, "0") != 0) {
+	if (strcmp(type, "0") != 0 && strcmp(type, "1") != 0) {
 		return vrms_error_set(error, -EINVAL, "event type \"%s\" is neither 0 nor 1", type);
 	}
 	bool has_name = name[0] != '\0' && strcasecmp(name, "NULL") != 0;
 
-	return read_outage(scenario, table, has_name ? FTA_NODE_NAME : FTA_NODE_ID, FTA_START,
-			   FTA_STOP, error);
+	int column = has_name ? FTA_NODE_NAME : FTA_NODE_ID;
+
+	rc = name_machine(reader, table, column, error);
+	if (rc < 0 || type[0] == '1') {
+		return rc;
+	}
+	return read_outage(reader->scenario, table, column, FTA_START, FTA_STOP, error);
 }
 
 /* "6/21/2005 10:54", of a clock without time zone, as minutes since 1900. */
@@ -196,11 +233,22 @@ static int read_minute(const char *text, int64_t *ret_minute, struct vrms_error 
 	return 0;
 }
 
-/* One record of the failure data that Los Alamos National Laboratory has published.  All of one
- * file must be of one system. */
-static int read_lanl(struct vrms_sim_scenario *scenario, struct vrms_table *table,
-		     struct vrms_error *error)
+/* The first record that is taken says which system it is, and how large. */
+static void open_system(struct reader *reader, struct vrms_table *table, const char *system)
 {
+	snprintf(reader->system, sizeof(reader->system), "%s", system);
+	for (int i = 0; i < vrms_table_heading_count(table); i++) {
+		if (strcasecmp(vrms_table_heading(table, i), "nodes") == 0 &&
+		    vrms_table_cell_number(table, i, 0, 1e9, &reader->system_nodes, NULL) < 0) {
+			reader->system_nodes = 0;
+		}
+	}
+}
+
+/* One record of the failure data that Los Alamos National Laboratory has published.  */
+static int read_lanl(struct reader *reader, struct vrms_table *table, struct vrms_error *error)
+{
+	const char *wanted = reader->options->system;
 	const char *cell[] = {NULL, NULL, NULL, NULL};
 	int64_t started = 0, fixed = -1;
 	char name[VRMS_SIM_NAME_BYTES];
@@ -209,37 +257,42 @@ static int read_lanl(struct vrms_sim_scenario *scenario, struct vrms_table *tabl
 	for (int i = LANL_SYSTEM; i <= LANL_FIXED && rc == 0; i++) {
 		rc = vrms_table_text(table, i, &cell[i], error);
 	}
-	if (rc == 0 && cell[LANL_NODE][0] == '\0') {
-		rc = vrms_error_set(error, -EINVAL, "the column nodenumz is empty");
-	}
-	if (rc < 0) {
+	if (rc < 0 || (wanted != NULL && strcmp(wanted, cell[LANL_SYSTEM]) != 0)) {
 		return rc;
 	}
-	snprintf(name, sizeof(name), "s%.20sn%.20s", cell[LANL_SYSTEM], cell[LANL_NODE]);
-	if (scenario->node_count > 0 &&
-	    strncmp(scenario->node[0].name, name, strcspn(name, "n") + 1) != 0) {
-		return vrms_error_set(error, -EINVAL,
-				      "system %.20s, but those before are of another: a file is of "
-				      "one system (awk -F, 'NR == 1 || $1 == 16')",
-				      cell[LANL_SYSTEM]);
+	if (cell[LANL_SYSTEM][0] == '\0') {
+		return vrms_error_set(error, -EINVAL, "the column System is empty");
 	}
+	if (reader->system[0] == '\0') {
+		open_system(reader, table, cell[LANL_SYSTEM]);
+	}
+	if (strcmp(reader->system, cell[LANL_SYSTEM]) != 0) {
+		return vrms_error_set(error, -EINVAL,
+				      "system %.20s, but the records before are of system %s: each "
+				      "is a cluster of its own, choose one with --system",
+				      cell[LANL_SYSTEM], reader->system);
+	}
+	if (cell[LANL_NODE][0] == '\0') {
+		if (reader->system_nodes > 1) {
+			return vrms_error_set(error, -EINVAL, "the column nodenumz is empty");
+		}
+		vrms_sim_scenario_note(reader->scenario,
+				       "records without nodenumz count for node 0");
+		cell[LANL_NODE] = "0";
+	}
+	snprintf(name, sizeof(name), "s%.20sn%.20s", cell[LANL_SYSTEM], cell[LANL_NODE]);
 	rc = read_minute(cell[LANL_STARTED], &started, error);
 	if (rc == 0 && cell[LANL_FIXED][0] != '\0') {
 		rc = read_minute(cell[LANL_FIXED], &fixed, error);
 	}
 	return rc < 0 ? rc
-		      : add_outage(scenario, name, started * MINUTE_US,
+		      : add_outage(reader->scenario, name, started * MINUTE_US,
 				   fixed < 0 ? -1 : fixed * MINUTE_US, error);
 }
 
-struct reader {
-	struct vrms_sim_scenario *scenario;
-	int form;
-};
-
 static int read_row(void *context, struct vrms_table *table, struct vrms_error *error)
 {
-	const struct reader *reader = context;
+	struct reader *reader = context;
 
 	switch (reader->form) {
 	case FORM_EVENTS:
@@ -248,9 +301,9 @@ static int read_row(void *context, struct vrms_table *table, struct vrms_error *
 		return read_outage(reader->scenario, table, OUTAGE_NODE, OUTAGE_DOWN, OUTAGE_UP,
 				   error);
 	case FORM_LANL:
-		return read_lanl(reader->scenario, table, error);
+		return read_lanl(reader, table, error);
 	default:
-		return read_fta(reader->scenario, table, error);
+		return read_fta(reader, table, error);
 	}
 }
 
@@ -269,11 +322,43 @@ static void shift_to_start(struct vrms_sim_scenario *scenario, size_t first)
 	}
 }
 
+/* Machines that never fail have votes and room, too. */
+static int close_archive(const struct reader *reader, struct vrms_error *error)
+{
+	struct vrms_sim_scenario *scenario = reader->scenario;
+	const struct vrms_sim_trace_options *options = reader->options;
+
+	if (reader->form == FORM_LANL && options->system != NULL && reader->system[0] == '\0') {
+		return vrms_error_set(error, -ENOENT, "%s: no record is of system %s",
+				      options->path, options->system);
+	}
+	for (int i = 0; i < reader->machines->node_count; i++) {
+		int rc =
+		    vrms_sim_scenario_add_node(scenario, reader->machines->node[i].name, error);
+
+		if (rc < 0) {
+			return vrms_error_wrap(error, rc, "%s", options->path);
+		}
+	}
+	if (reader->system_nodes > scenario->node_count) {
+		vrms_sim_scenario_note(scenario,
+				       "system %s has %.0f nodes and its records name %d: the "
+				       "others are simulated only with --nodes %.0f",
+				       reader->system, reader->system_nodes, scenario->node_count,
+				       reader->system_nodes);
+	}
+	return 0;
+}
+
 int vrms_sim_trace_read(struct vrms_sim_scenario *scenario, const char *text,
 			const struct vrms_sim_trace_options *options, struct vrms_error *error)
 {
 	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = NULL;
-	struct reader reader = {.scenario = scenario, .form = open_table(text, &table, error)};
+	struct vrms_sim_scenario machines VRMS_CLEANUP(vrms_sim_scenario_done) = {0};
+	struct reader reader = {.scenario = scenario,
+				.options = options,
+				.machines = &machines,
+				.form = open_table(text, &table, error)};
 	size_t first = scenario->fault_count;
 
 	if (reader.form == -ENOENT) {
@@ -286,8 +371,12 @@ int vrms_sim_trace_read(struct vrms_sim_scenario *scenario, const char *text,
 	}
 	int rc = vrms_sim_rows_read(scenario, table, options, read_row, &reader, error);
 
+	if (scenario->fault_count == first) {
+		vrms_sim_scenario_note(scenario, "%s has no outage and no event", options->path);
+	}
 	if (rc == 0 && (reader.form == FORM_FTA || reader.form == FORM_LANL)) {
 		shift_to_start(scenario, first);
+		rc = close_archive(&reader, error);
 	}
 	return rc;
 }

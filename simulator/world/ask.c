@@ -20,6 +20,22 @@ int64_t vrms_sim_round_us(const struct vrms_sim_world *world)
 	       (int64_t)(pairs * (double)world->settings->scheduler_per_vm_node_ns / 1000);
 }
 
+/* A controller that starts and finds no DC waits for dc-deadtime before it calls an election.
+ * Source: Pacemaker Explained, cluster options, dc-deadtime.
+ */
+int64_t vrms_sim_round_ready_us(const struct vrms_sim_world *world, int index)
+{
+	const struct vrms_sim_ring *ring = &world->ring[index];
+	int64_t first_us = VRMS_SIM_NEVER;
+
+	for (int i = 0; i < ring->count && first_us > world->now_us; i++) {
+		int64_t ready_us = world->node[ring->member[i]].ready_us;
+
+		first_us = ready_us < first_us ? ready_us : first_us;
+	}
+	return first_us;
+}
+
 void vrms_sim_round_ask(struct vrms_sim_world *world, int index, int64_t delay_us)
 {
 	struct vrms_sim_ring *ring = &world->ring[index];

@@ -86,13 +86,8 @@ static void count_votes(struct vrms_sim_world *world, int changed)
 /* Does any partition have quorum?  Written down when that changes. */
 static void watch_quorum(struct vrms_sim_world *world, int witness)
 {
-	bool has = false;
+	bool has = vrms_sim_votes_anywhere(world);
 
-	for (int i = 0; i < world->ring_count; i++) {
-		const struct vrms_sim_ring *ring = &world->ring[i];
-
-		has |= ring->used && ring->operational && ring->quorate;
-	}
 	if (has != world->has_quorum) {
 		world->has_quorum = has;
 		world->record.quorum_losses += has ? 0 : 1;
@@ -131,6 +126,7 @@ void vrms_sim_cluster_quorum_changed(struct vrms_sim_world *world, int index)
 		compare_members(world, index);
 	}
 	vrms_sim_round_ask(world, index, vrms_sim_round_us(world));
+	vrms_sim_books_hosts(world);
 	vrms_sim_daemon_quorum(world, index);
 }
 
@@ -164,6 +160,7 @@ void vrms_sim_cluster_ring_up(struct vrms_sim_world *world, int index)
 				  world->now_us + world->settings->last_man_standing_window_us,
 				  VRMS_SIM_EVENT_LAST_MAN, index, ring->round_stamp);
 	}
+	vrms_sim_books_hosts(world);
 	seek_dc(world, index);
 	vrms_sim_daemon_ring(world, index);
 }
@@ -177,8 +174,11 @@ void vrms_sim_cluster_dc(struct vrms_sim_world *world, int index)
 
 		if (node->ring == index && vrms_sim_is_live(node)) {
 			ring->dc = ring->member[i];
-			vrms_sim_note(world, VRMS_SIM_STEP_DC, ring->dc, -1);
 		}
+	}
+	ring->held = vrms_sim_round_ready_us(world, index) > world->now_us;
+	if (ring->dc >= 0 && !ring->held) {
+		vrms_sim_note(world, VRMS_SIM_STEP_DC, ring->dc, -1);
 	}
 	/* An election ends with a run of the scheduler, without transition-delay. */
 	vrms_sim_round_ask(world, index,
@@ -198,6 +198,10 @@ void vrms_sim_cluster_joined(struct vrms_sim_world *world, int index)
 	node->fence_attempts = 0;
 	vrms_sim_note(world, VRMS_SIM_STEP_ONLINE, index, -1);
 	vrms_sim_round_ask(world, node->ring, vrms_sim_round_us(world));
+	vrms_sim_books_host(world, index);
+	if (world->manager != NULL) {
+		return;
+	}
 	vrms_sim_affinity_return(world, index);
 	if (world->settings->rebalance) {
 		vrms_sim_place_rebalance(world, index);
@@ -241,7 +245,7 @@ void vrms_sim_cluster_displace(struct vrms_sim_world *world, int index)
 		vrms_sim_todo_remove(world, vm);
 		vrms_sim_resident_remove(world, vm);
 		item->state = VRMS_SIM_VM_STOPPED;
-		if (item->wanted) {
+		if (item->wanted && item->managed) {
 			assign_failure(world, vm, node->failure);
 			vrms_sim_todo_add(world, vm);
 		}

@@ -3,6 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "simulator/world/daemon.h"
+#include "simulator/world/proxmox.h"
 
 static bool is_of_ring(const struct vrms_sim_world *world, const struct vrms_sim_event *event)
 {
@@ -127,12 +128,24 @@ static void beat(struct vrms_sim_world *world, const struct vrms_sim_event *even
 			  event->stamp);
 }
 
+static void apply_fault(struct vrms_sim_world *world, int32_t index)
+{
+	vrms_sim_fault_apply(world, &world->scenario->fault[index]);
+	vrms_sim_next_fault(world, index + 1);
+}
+
+static void catch_up(struct vrms_sim_world *world)
+{
+	vrms_sim_net_catch_up(world);
+	vrms_sim_totem_reviewed_links(world);
+	vrms_sim_net_merge(world);
+}
+
 void vrms_sim_handle(struct vrms_sim_world *world, const struct vrms_sim_event *event)
 {
 	switch (event->kind) {
 	case VRMS_SIM_EVENT_FAULT:
-		vrms_sim_fault_apply(world, &world->scenario->fault[event->subject]);
-		vrms_sim_next_fault(world, event->subject + 1);
+		apply_fault(world, event->subject);
 		break;
 	case VRMS_SIM_EVENT_HOP:
 		vrms_sim_ring_hop(world, event);
@@ -149,10 +162,11 @@ void vrms_sim_handle(struct vrms_sim_world *world, const struct vrms_sim_event *
 	case VRMS_SIM_EVENT_MERGE:
 		vrms_sim_totem_merge(world);
 		break;
+	case VRMS_SIM_EVENT_MANAGER:
+		vrms_sim_manager_tick(world);
+		break;
 	case VRMS_SIM_EVENT_KNET:
-		vrms_sim_net_catch_up(world);
-		vrms_sim_totem_reviewed_links(world);
-		vrms_sim_net_merge(world);
+		catch_up(world);
 		break;
 	case VRMS_SIM_EVENT_LOAD:
 		vrms_sim_load_look(world);

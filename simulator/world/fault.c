@@ -3,6 +3,32 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "simulator/world/daemon.h"
+#include "simulator/world/proxmox.h"
+
+/* Of faults that overlap, the one that ends last counts.  Returns whether this is the one. */
+static bool prolong(const struct vrms_sim_world *world, int64_t *until_us, int64_t for_us)
+{
+	int64_t end_us = for_us > 0 ? world->now_us + for_us : VRMS_SIM_NEVER;
+
+	if (end_us <= *until_us) {
+		return false;
+	}
+	*until_us = end_us;
+	return true;
+}
+
+static void freeze(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+{
+	struct vrms_sim_node *node = &world->node[fault->first];
+
+	if (vrms_sim_is_live(node)) {
+		vrms_sim_host_failure(world, fault->first, fault->kind);
+		vrms_sim_host_freeze(world, fault->first, fault->for_us);
+	} else if (node->frozen && prolong(world, &node->frozen_until_us, fault->for_us)) {
+		vrms_sim_schedule(world, node->frozen_until_us, VRMS_SIM_EVENT_THAW, fault->first,
+				  ++node->freeze);
+	}
+}
 
 static void break_host(struct vrms_sim_world *world, int index, int kind)
 {
@@ -11,7 +37,7 @@ static void break_host(struct vrms_sim_world *world, int index, int kind)
 	if (node->up) {
 		vrms_sim_host_failure(world, index, kind);
 	}
-	node->broken = kind != VRMS_SIM_FAULT_CRASH;
+	node->broken |= kind != VRMS_SIM_FAULT_CRASH;
 	if (kind == VRMS_SIM_FAULT_POWER) {
 		node->supply = false;
 	}
@@ -23,6 +49,7 @@ static void repair_host(struct vrms_sim_world *world, int index)
 	struct vrms_sim_node *node = &world->node[index];
 
 	node->broken = false;
+	node->broken_until_us = 0;
 	node->supply = true;
 	node->bmc = true;
 	vrms_sim_host_boot(world, index);
@@ -70,6 +97,7 @@ static void fail_io(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 	case VRMS_SIM_FAULT_PATHS_LOST:
 	case VRMS_SIM_FAULT_SLOW_IO:
 		vrms_sim_host_set_io(world, fault->first, false);
+		prolong(world, &world->node[fault->first].io_until_us, fault->for_us);
 		world->node[fault->first].paths = fault->kind == VRMS_SIM_FAULT_SLOW_IO;
 		if (fault->for_us > 0) {
 			vrms_sim_schedule(world, world->now_us + fault->for_us,
@@ -78,6 +106,7 @@ static void fail_io(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 		break;
 	case VRMS_SIM_FAULT_PATHS_BACK:
 		world->node[fault->first].paths = true;
+		world->node[fault->first].io_until_us = 0;
 		vrms_sim_host_set_io(world, fault->first, world->array_up);
 		break;
 	default:
@@ -105,6 +134,8 @@ static void cut_network(struct vrms_sim_world *world, const struct vrms_sim_faul
 		}
 	} else if (fault->kind == VRMS_SIM_FAULT_ISOLATE && world->node[fault->first].up) {
 		vrms_sim_host_failure(world, fault->first, fault->kind);
+	} else if (fault->kind == VRMS_SIM_FAULT_RECONNECT) {
+		vrms_sim_host_over(world, fault->first);
 	} else if (fault->kind == VRMS_SIM_FAULT_HEAL) {
 		for (int i = 0; i < width; i++) {
 			vrms_sim_host_over(world, i);
@@ -125,29 +156,48 @@ static void want(struct vrms_sim_world *world, int vm, bool wanted)
 		return;
 	}
 	item->wanted = wanted;
-	if (wanted && item->on < 0) {
-		item->down_us = world->now_us;
-	}
+	vrms_sim_books_wanted(world, vm);
 	vrms_sim_todo_add_idle(world, vm);
 	vrms_sim_round_for_all(world);
 }
 
-static void move(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+static void disable(struct vrms_sim_world *world, int vm)
 {
-	struct vrms_sim_vm *item = &world->vm[fault->first];
-	const struct vrms_sim_node *target = &world->node[fault->second];
+	world->vm[vm].managed = true;
+	want(world, vm, false);
+	vrms_sim_todo_add_idle(world, vm);
+}
 
-	if (item->state != VRMS_SIM_VM_RUNNING || item->host == fault->second ||
-	    target->state != VRMS_SIM_MEMBER || target->standby ||
-	    !vrms_sim_place_fits(world, fault->first, fault->second)) {
+/* On a host that is no member it cannot be found running, and is started like any other. */
+static void adopt(struct vrms_sim_world *world, int vm, int node)
+{
+	struct vrms_sim_vm *item = &world->vm[vm];
+
+	if (item->host < 0 && item->on < 0 && vrms_sim_is_live(&world->node[node]) &&
+	    world->node[node].state == VRMS_SIM_MEMBER) {
+		item->state = VRMS_SIM_VM_RUNNING;
+		item->last_on = node;
+		vrms_sim_resident_add(world, vm, node);
+		vrms_sim_guest_add(world, vm, node);
+		vrms_sim_vm_resume(world, vm, world->now_us);
+		vrms_sim_note(world, VRMS_SIM_STEP_ADOPTED, node, vm);
+		world->mends = true;
+	}
+	want(world, vm, true);
+}
+
+static void move(struct vrms_sim_world *world, int vm, int node, bool live)
+{
+	if (world->vm[vm].host == node && world->vm[vm].to < 0) {
 		return;
 	}
-	if (fault->kind == VRMS_SIM_FAULT_VM_MIGRATE) {
-		vrms_sim_operation_migrate(world, fault->first, fault->second);
-	} else {
-		vrms_sim_vm_ban(world, fault->first, item->host);
-		vrms_sim_operation_stop(world, fault->first);
+	if (world->manager != NULL ? vrms_sim_manager_request(world, vm, node, live)
+				   : vrms_sim_move(world, vm, node, live)) {
+		world->vm[vm].was_sent = true;
+		return;
 	}
+	world->record.refused_moves++;
+	vrms_sim_note(world, VRMS_SIM_STEP_MOVE_REFUSED, node, vm);
 }
 
 static void set_standby(struct vrms_sim_world *world, int node, bool standby)
@@ -185,10 +235,7 @@ static void to_host(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 		leave(world, node, fault->kind == VRMS_SIM_FAULT_RESTART);
 		break;
 	case VRMS_SIM_FAULT_FREEZE:
-		if (vrms_sim_is_live(&world->node[node])) {
-			vrms_sim_host_failure(world, node, fault->kind);
-		}
-		vrms_sim_host_freeze(world, node, fault->for_us);
+		freeze(world, fault);
 		break;
 	case VRMS_SIM_FAULT_THAW:
 		vrms_sim_host_thaw(world, node);
@@ -213,6 +260,9 @@ static void to_host(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 		break;
 	default:
 		break_host(world, node, fault->kind);
+		if (fault->kind != VRMS_SIM_FAULT_CRASH) {
+			prolong(world, &world->node[node].broken_until_us, fault->for_us);
+		}
 		if (fault->for_us > 0) {
 			vrms_sim_schedule(world, world->now_us + fault->for_us,
 					  VRMS_SIM_EVENT_REPAIR, node, 1);
@@ -221,13 +271,42 @@ static void to_host(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 	}
 }
 
+/* A step for what makes none of its own, as a failure of a host and a boot do. */
+static void tell(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+{
+	static const enum vrms_sim_fault_kind told[] = {
+	    VRMS_SIM_FAULT_CRASH, VRMS_SIM_FAULT_DOWN,   VRMS_SIM_FAULT_UP,
+	    VRMS_SIM_FAULT_POWER, VRMS_SIM_FAULT_FREEZE, VRMS_SIM_FAULT_KILL_COROSYNC,
+	    VRMS_SIM_FAULT_CUT,   VRMS_SIM_FAULT_ONEWAY, VRMS_SIM_FAULT_ISOLATE};
+	const char *subject = vrms_sim_fault_subject((enum vrms_sim_fault_kind)fault->kind);
+	struct vrms_sim_step step = {
+	    .at_us = world->now_us,
+	    .failure = -1,
+	    .node = subject[0] == 'n'   ? fault->first
+		    : subject[1] == 'n' ? fault->second
+					: -1,
+	    .vm = subject[0] == 'v' ? fault->first : -1,
+	    .kind = VRMS_SIM_STEP_GIVEN,
+	    .fault = (int16_t)fault->kind,
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(told); i++) {
+		if (told[i] == fault->kind) {
+			return;
+		}
+	}
+	vrms_sim_record_step(&world->record, &step);
+}
+
 void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
 {
+	tell(world, fault);
 	switch (fault->kind) {
 	case VRMS_SIM_FAULT_CUT:
 	case VRMS_SIM_FAULT_ONEWAY:
 	case VRMS_SIM_FAULT_ISOLATE:
 	case VRMS_SIM_FAULT_HEAL:
+	case VRMS_SIM_FAULT_RECONNECT:
 		cut_network(world, fault);
 		break;
 	case VRMS_SIM_FAULT_PATHS_LOST:
@@ -253,10 +332,20 @@ void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fa
 		break;
 	case VRMS_SIM_FAULT_VM_MIGRATE:
 	case VRMS_SIM_FAULT_VM_RELOCATE:
-		move(world, fault);
+		move(world, fault->first, fault->second, fault->kind == VRMS_SIM_FAULT_VM_MIGRATE);
+		break;
+	case VRMS_SIM_FAULT_VM_DISABLE:
+		disable(world, fault->first);
+		break;
+	case VRMS_SIM_FAULT_VM_ADOPT:
+		adopt(world, fault->first, fault->second);
 		break;
 	default:
 		to_host(world, fault);
+		vrms_sim_books_host(world, fault->first);
 		break;
+	}
+	if (world->manager != NULL) {
+		vrms_sim_manager_see(world, fault);
 	}
 }

@@ -138,6 +138,9 @@ static void give_up(struct vrms_sim_world *world, int index, int64_t retry_us)
 static bool can_work(const struct vrms_sim_world *world, const struct vrms_sim_node *target,
 		     const struct vrms_sim_device *device)
 {
+	if (!world->scenario->node[target - world->node].fenceable) {
+		return false;
+	}
 	switch (device->kind) {
 	case VRMS_SIM_DEVICE_IPMI:
 		return target->bmc && target->supply;
@@ -149,6 +152,16 @@ static bool can_work(const struct vrms_sim_world *world, const struct vrms_sim_n
 	}
 }
 
+static int first_device(const struct vrms_sim_world *world)
+{
+	int device = -1;
+
+	for (int level = 1; level <= 9 && device < 0; level++) {
+		device = next_device(world, level, -1);
+	}
+	return device;
+}
+
 static void begin_device(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_node *target = &world->node[index];
@@ -156,6 +169,9 @@ static void begin_device(struct vrms_sim_world *world, int index)
 	bool answers = can_work(world, target, device);
 	int64_t wait_us = device->delay_us;
 
+	if (target->fence_device == first_device(world)) {
+		wait_us += world->scenario->node[index].fence_delay_us;
+	}
 	/* A switch that finds the host off says so at once; one that runs has to be ended. */
 	if (answers && target->up && world->settings->power_off_us > 0 &&
 	    (device->kind == VRMS_SIM_DEVICE_IPMI || device->kind == VRMS_SIM_DEVICE_PDU)) {

@@ -51,7 +51,8 @@ static bool is_at(const struct vrms_sim_world *world, const struct vrms_sim_vm *
 /* Where those who run together with it have to be looked for; -1: nowhere. */
 static int home_of(const struct vrms_sim_world *world, int vm)
 {
-	int node = world->vm[vm].to >= 0 ? world->vm[vm].to : world->vm[vm].host;
+	int to = world->vm[vm].to;
+	int node = to >= 0 && vrms_sim_place_is_open(world, to) ? to : world->vm[vm].host;
 
 	return node >= 0 && vrms_sim_place_is_open(world, node) ? node : -1;
 }

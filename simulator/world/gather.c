@@ -151,6 +151,7 @@ static int compare_rings(struct vrms_sim_world *world, int count, int16_t compon
 {
 	int mark = ++world->marks;
 	int expected = 0, lost = 0, rings = 0;
+	int votes = vrms_sim_votes_of(world, world->scratch, count);
 
 	for (int i = 0; i < count; i++) {
 		int node = world->scratch[i];
@@ -173,8 +174,8 @@ static int compare_rings(struct vrms_sim_world *world, int count, int16_t compon
 		}
 	}
 	world->record.reformed += rings == 1 && lost == 0 ? 1 : 0;
-	expected = expected > 0 ? expected : world->node_count;
-	return expected > count ? expected : count;
+	expected = expected > 0 ? expected : world->votes;
+	return expected > votes ? expected : votes;
 }
 
 /* The DC of an old ring stays DC when it is still there; of several, the lowest. */

@@ -200,6 +200,11 @@ static void stall(struct vrms_sim_world *world, const struct vrms_sim_event *eve
 static void repair(struct vrms_sim_world *world, const struct vrms_sim_event *event)
 {
 	struct vrms_sim_fault fault = {.link = -1, .first = event->subject};
+	const struct vrms_sim_node *node = &world->node[event->subject];
+
+	if (world->now_us < (event->stamp == 1 ? node->broken_until_us : node->io_until_us)) {
+		return; /* a longer fault overlaps this one */
+	}
 
 	fault.kind = event->stamp == 1 ? VRMS_SIM_FAULT_UP : VRMS_SIM_FAULT_PATHS_BACK;
 	vrms_sim_fault_apply(world, &fault);

@@ -102,6 +102,7 @@ void vrms_sim_host_die(struct vrms_sim_world *world, int index)
 	vrms_sim_daemon_free(node);
 	vrms_sim_totem_dead(world, index);
 	abandon_fences(world, index);
+	vrms_sim_books_host(world, index);
 }
 
 void vrms_sim_host_boot(struct vrms_sim_world *world, int index)
@@ -111,6 +112,9 @@ void vrms_sim_host_boot(struct vrms_sim_world *world, int index)
 	if (node->up || node->broken || !node->supply) {
 		return;
 	}
+	world->votes += node->absent ? (int)world->scenario->node[index].votes : 0;
+	node->absent = false;
+	node->ready_us = world->now_us + world->settings->dc_deadtime_us;
 	node->up = true;
 	node->life++;
 	node->up_us = world->now_us;
@@ -125,6 +129,7 @@ void vrms_sim_host_boot(struct vrms_sim_world *world, int index)
 	vrms_sim_note(world, VRMS_SIM_STEP_BOOTED, index, -1);
 	vrms_sim_daemon_boot(world, index);
 	vrms_sim_totem_start(world, index);
+	vrms_sim_books_host(world, index);
 }
 
 void vrms_sim_host_power_off(struct vrms_sim_world *world, int index)
@@ -153,10 +158,12 @@ void vrms_sim_host_freeze(struct vrms_sim_world *world, int index, int64_t for_u
 	end_beats(world, node);
 	node->frozen = true;
 	node->freeze_us = world->now_us;
+	node->frozen_until_us = for_us > 0 ? world->now_us + for_us : VRMS_SIM_NEVER;
 	node->freeze++;
 	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
-		vrms_sim_vm_interrupt(world, vm);
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_FROZEN);
 	}
+	vrms_sim_books_host(world, index);
 	vrms_sim_totem_silent(world, index);
 	if (for_us > 0) {
 		vrms_sim_schedule(world, world->now_us + for_us, VRMS_SIM_EVENT_THAW, index,
@@ -167,7 +174,11 @@ void vrms_sim_host_freeze(struct vrms_sim_world *world, int index, int64_t for_u
 static void resume_guests(struct vrms_sim_world *world, const struct vrms_sim_node *node)
 {
 	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
-		vrms_sim_vm_resume(world, vm, world->now_us);
+		if (node->io_hangs || world->vm[vm].paused) {
+			vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+		} else {
+			vrms_sim_vm_resume(world, vm, world->now_us);
+		}
 	}
 }
 
@@ -193,10 +204,9 @@ void vrms_sim_host_thaw(struct vrms_sim_world *world, int index)
 	node->thaw_us = world->now_us;
 	vrms_sim_host_over(world, index);
 	begin_beats(world, node);
-	if (!node->io_hangs) {
-		resume_guests(world, node);
-	}
+	resume_guests(world, node);
 	vrms_sim_totem_back(world, index);
+	vrms_sim_books_host(world, index);
 	vrms_sim_daemon_stalled(world, index, world->now_us - node->freeze_us);
 	vrms_sim_operation_thawed(world, index);
 	vrms_sim_round_for_node(world, index, vrms_sim_round_us(world));
@@ -228,6 +238,7 @@ void vrms_sim_host_set_io(struct vrms_sim_world *world, int index, bool works)
 		end_beats(world, node);
 	}
 	node->io_hangs = !works;
+	vrms_sim_books_host(world, index);
 	if (works) {
 		begin_beats(world, node);
 		if (vrms_sim_is_live(node)) {
@@ -237,7 +248,7 @@ void vrms_sim_host_set_io(struct vrms_sim_world *world, int index, bool works)
 	}
 	node->io_us = world->now_us;
 	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
-		vrms_sim_vm_interrupt(world, vm);
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
 		vrms_sim_schedule(world, world->now_us + world->settings->io_error_us,
 				  VRMS_SIM_EVENT_VM_PAUSE, vm, world->vm[vm].run);
 	}

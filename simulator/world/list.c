@@ -91,7 +91,7 @@ static void unlink_waiting(struct vrms_sim_world *world, int vm, struct vrms_sim
 
 void vrms_sim_todo_add(struct vrms_sim_world *world, int vm)
 {
-	if (!world->vm[vm].in_todo) {
+	if (!world->vm[vm].in_todo && world->vm[vm].managed) {
 		world->vm[vm].in_todo = true;
 		append_waiting(world, vm, &world->todo);
 	}
@@ -122,6 +122,7 @@ void vrms_sim_guest_add(struct vrms_sim_world *world, int vm, int node)
 	struct vrms_sim_list *list = &world->node[node].guests;
 
 	item->on = node;
+	vrms_sim_books_moved(world, vm);
 	item->guest_prev = list->tail;
 	item->guest_next = -1;
 	if (list->tail >= 0) {
@@ -150,6 +151,7 @@ void vrms_sim_guest_remove(struct vrms_sim_world *world, int vm)
 	}
 	list->count--;
 	item->on = -1;
+	vrms_sim_books_moved(world, vm);
 }
 
 void vrms_sim_waiting_add(struct vrms_sim_world *world, int vm, int node)

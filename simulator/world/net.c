@@ -115,6 +115,10 @@ static int cut_change(struct vrms_sim_world *world, struct vrms_sim_cut *cut,
 		cut_heal(cut, world->node_count);
 		return 0;
 	}
+	if (fault->kind == VRMS_SIM_FAULT_RECONNECT) {
+		cut->isolated[fault->first] = false;
+		return 0;
+	}
 	cut->any = true;
 	if (fault->kind == VRMS_SIM_FAULT_CUT) {
 		const int16_t *row = &world->scenario->group[(size_t)fault->first * width];

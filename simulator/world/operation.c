@@ -138,6 +138,7 @@ static void settle_move(struct vrms_sim_world *world, int vm)
 {
 	const struct vrms_sim_vm *item = &world->vm[vm];
 
+	world->mends |= world->scenario->vm[vm].together != 0;
 	if (item->on < 0) {
 		vrms_sim_vm_failed(world, vm);
 	} else if (!item->wanted && !vrms_sim_has_bug(world, VRMS_SIM_BUG_STOP)) {
@@ -154,6 +155,13 @@ static void abort_move(struct vrms_sim_world *world, int vm)
 	vrms_sim_round_for_node(world, world->vm[vm].host, vrms_sim_round_us(world));
 }
 
+/* While a start or a migration waited, a partner's migration may have failed. */
+static bool keeps_rules(const struct vrms_sim_world *world, int vm, int node)
+{
+	return world->manager != NULL || world->opinion != NULL ||
+	       world->scenario->vm[vm].together == 0 || vrms_sim_affinity_allows(world, vm, node);
+}
+
 void vrms_sim_operation_dispatch(struct vrms_sim_world *world, int index)
 {
 	const struct vrms_sim_node *node = &world->node[index];
@@ -166,8 +174,13 @@ void vrms_sim_operation_dispatch(struct vrms_sim_world *world, int index)
 		if (world->vm[vm].state == VRMS_SIM_VM_STARTING &&
 		    !vrms_sim_round_decides(world, node->ring)) {
 			abort_start(world, vm);
+		} else if (world->vm[vm].state == VRMS_SIM_VM_STARTING &&
+			   !keeps_rules(world, vm, index)) {
+			abort_start(world, vm);
+			vrms_sim_round_for_node(world, index, vrms_sim_round_us(world));
 		} else if (world->vm[vm].state == VRMS_SIM_VM_MIGRATING &&
-			   !vrms_sim_place_is_open(world, world->vm[vm].to)) {
+			   (!vrms_sim_place_is_open(world, world->vm[vm].to) ||
+			    !keeps_rules(world, vm, world->vm[vm].to))) {
 			abort_move(world, vm);
 		} else if (may_begin(world, vm)) {
 			begin(world, vm);
@@ -190,6 +203,7 @@ static void enqueue(struct vrms_sim_world *world, int vm, int node)
 void vrms_sim_operation_start(struct vrms_sim_world *world, int vm, int node)
 {
 	world->vm[vm].state = VRMS_SIM_VM_STARTING;
+	world->vm[vm].home = -1;
 	vrms_sim_resident_add(world, vm, node);
 	if (world->node[node].used_memory > world->scenario->node[node].memory) {
 		vrms_sim_break_rule(world, VRMS_SIM_RULE_OVER_CAPACITY, node, vm);
@@ -197,8 +211,9 @@ void vrms_sim_operation_start(struct vrms_sim_world *world, int vm, int node)
 	enqueue(world, vm, node);
 }
 
-void vrms_sim_operation_stop(struct vrms_sim_world *world, int vm)
+void vrms_sim_operation_stop(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
 {
+	world->vm[vm].stop_cause = cause;
 	world->vm[vm].state = VRMS_SIM_VM_STOPPING;
 	enqueue(world, vm, world->vm[vm].host);
 }
@@ -239,6 +254,17 @@ void vrms_sim_operation_migrate(struct vrms_sim_world *world, int vm, int node)
 	enqueue(world, vm, world->vm[vm].host);
 }
 
+void vrms_sim_operation_move(struct vrms_sim_world *world, int vm, int node, bool live)
+{
+	if (live) {
+		vrms_sim_operation_migrate(world, vm, node);
+		return;
+	}
+	world->vm[vm].home = node;
+	claim_target(world, vm, node);
+	vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_PLANNED);
+}
+
 /* The operation no longer runs. */
 static void finish(struct vrms_sim_world *world, int vm)
 {
@@ -277,7 +303,9 @@ static void start_failed(struct vrms_sim_world *world, int vm)
 
 	world->record.failed_starts++;
 	vrms_sim_note(world, VRMS_SIM_STEP_START_FAILED, node, vm);
-	if (world->settings->start_failure_is_fatal) {
+	vrms_sim_books_blame(world, vm, VRMS_SIM_CAUSE_FAILED_START);
+	item->failed_on = node;
+	if (world->settings->start_failure_is_fatal && world->manager == NULL) {
 		vrms_sim_vm_ban(world, vm, node);
 	}
 	vrms_sim_resident_remove(world, vm);
@@ -288,24 +316,41 @@ static void start_failed(struct vrms_sim_world *world, int vm)
 	vrms_sim_round_for_node(world, node, vrms_sim_round_us(world));
 }
 
+/* Lack of quorum stops VMs that no failure has displaced, and outlasts the failures of others. */
 static void account_recovery(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
+	int index = item->failure;
+	int64_t since_us = index < 0 ? VRMS_SIM_NEVER : world->record.failure[index].at_us;
 
-	if (item->failure < 0) {
+	if (item->lacked_quorum && item->gone_us >= 0 && item->gone_us < since_us) {
+		since_us = item->gone_us;
+	}
+	item->gone_us = -1;
+	if (since_us != VRMS_SIM_NEVER) {
+		vrms_sim_series_add(&world->record, &world->record.recover_ms,
+				    (double)(world->now_us - since_us) / 1000);
+	}
+	if (index < 0) {
 		return;
 	}
-	struct vrms_sim_failure *failure = &world->record.failure[item->failure];
-	int index = item->failure;
-
-	vrms_sim_series_add(&world->record, &world->record.recover_ms,
-			    (double)(world->now_us - failure->at_us) / 1000);
-	failure->running_us = world->now_us;
-	failure->waiting--;
 	item->failure = -1;
-	if (failure->waiting == 0) {
+	world->record.failure[index].running_us = world->now_us;
+	if (--world->record.failure[index].waiting == 0) {
 		vrms_sim_balance_settle(world, index);
 	}
+}
+
+/* Does the scenario make this try fail?  So many in a row do, then one succeeds. */
+static bool must_fail(const struct vrms_sim_world *world, int vm, int8_t *failed, int failing)
+{
+	int node = world->scenario->vm[vm].fails_on;
+
+	if (node >= 0 && node != world->vm[vm].host) {
+		return false;
+	}
+	*failed = (int8_t)(*failed < failing ? *failed + 1 : 0);
+	return *failed > 0;
 }
 
 static void start_done(struct vrms_sim_world *world, int vm)
@@ -316,6 +361,7 @@ static void start_done(struct vrms_sim_world *world, int vm)
 	item->begun = false;
 	world->record.starts++;
 	if (!world->node[node].paths || !world->array_up ||
+	    must_fail(world, vm, &item->failed_starts, world->scenario->vm[vm].failing_starts) ||
 	    vrms_sim_chance(world, world->settings->start_failure_pct)) {
 		start_failed(world, vm);
 		return;
@@ -362,7 +408,8 @@ static void stop_done(struct vrms_sim_world *world, int vm)
 		return;
 	}
 	if (item->on == node) {
-		vrms_sim_vm_end(world, vm);
+		vrms_sim_vm_end(world, vm,
+				item->paused ? VRMS_SIM_CAUSE_STORAGE : item->stop_cause);
 	}
 	vrms_sim_resident_remove(world, vm);
 	item->state = VRMS_SIM_VM_STOPPED;
@@ -376,8 +423,6 @@ static void stop_done(struct vrms_sim_world *world, int vm)
 	}
 	if (item->wanted) {
 		vrms_sim_todo_add(world, vm);
-	} else {
-		item->down_us = -1;
 	}
 	vrms_sim_round_for_node(world, node, vrms_sim_round_us(world));
 }
@@ -386,9 +431,11 @@ static void migrate_done(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 	int source = item->host, target = item->to;
-	bool arrives = item->on == source && vrms_sim_is_live(&world->node[target]) &&
-		       world->node[target].ring == world->node[source].ring &&
-		       world->node[target].paths && world->array_up;
+	bool arrives =
+	    item->on == source && vrms_sim_is_live(&world->node[target]) &&
+	    world->node[target].ring == world->node[source].ring && world->node[target].paths &&
+	    world->array_up &&
+	    !must_fail(world, vm, &item->failed_moves, world->scenario->vm[vm].failing_moves);
 
 	release_target(world, vm);
 	item->begun = false;

@@ -80,6 +80,11 @@ void vrms_sim_place(struct vrms_sim_world *world, const int32_t *vms, int count,
 	prefer(world, vms, count, target);
 	measure_room(world);
 	for (int i = 0; i < count; i++) {
+		int home = world->vm[vms[i]].home;
+
+		if (home >= 0 && vrms_sim_place_fits(world, vms[i], home)) {
+			target[i] = home;
+		}
 		/* The plan knows no bans, and room that is still to be made is not there yet. */
 		if (target[i] < 0 || !vrms_sim_place_fits(world, vms[i], target[i])) {
 			target[i] = emptiest(world, vms[i]);

@@ -141,7 +141,8 @@ static void make_room(struct vrms_sim_world *world, const struct vrms_sim_plan *
 		int vm = plan->model->unit_vm[plan->model->unit[shift->unit].vm_first];
 
 		if (world->vm[vm].state == VRMS_SIM_VM_RUNNING && world->vm[vm].on >= 0 &&
-		    !world->vm[vm].paused && vrms_sim_place_fits(world, vm, shift->to)) {
+		    !world->vm[vm].paused && world->vm[vm].managed &&
+		    vrms_sim_place_fits(world, vm, shift->to)) {
 			vrms_sim_operation_migrate(world, vm, shift->to);
 		}
 	}

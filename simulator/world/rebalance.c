@@ -14,7 +14,7 @@ static int pick_guest(const struct vrms_sim_world *world, int from, int to, int6
 		int64_t memory = world->scenario->vm[vm].memory;
 
 		if (world->vm[vm].state == VRMS_SIM_VM_RUNNING && memory <= most &&
-		    vrms_sim_place_fits(world, vm, to) &&
+		    world->vm[vm].managed && vrms_sim_place_fits(world, vm, to) &&
 		    (best < 0 || memory > world->scenario->vm[best].memory)) {
 			best = vm;
 		}
@@ -69,9 +69,8 @@ void vrms_sim_affinity_return(struct vrms_sim_world *world, int node)
 		if (!scenario->vm[vm].stays && item->state == VRMS_SIM_VM_RUNNING &&
 		    item->on >= 0 && !item->paused && item->host != node &&
 		    vrms_sim_scenario_score(scenario, vm, node) >
-			vrms_sim_scenario_score(scenario, vm, item->host) &&
-		    vrms_sim_place_fits(world, vm, node)) {
-			vrms_sim_operation_migrate(world, vm, node);
+			vrms_sim_scenario_score(scenario, vm, item->host)) {
+			vrms_sim_move(world, vm, node, true);
 		}
 	}
 }

@@ -18,6 +18,24 @@ static const char *const steps[] = {
 #undef ROW
 };
 
+static const struct {
+	const char *key, *text;
+} causes[] = {
+#define ROW(name, key, text) {key, text},
+    VRMS_SIM_CAUSES(ROW)
+#undef ROW
+};
+
+const char *vrms_sim_cause_key(enum vrms_sim_cause cause)
+{
+	return causes[cause].key;
+}
+
+const char *vrms_sim_cause_text(enum vrms_sim_cause cause)
+{
+	return causes[cause].text;
+}
+
 const char *vrms_sim_rule_word(enum vrms_sim_rule rule)
 {
 	return rules[rule].word;
@@ -38,6 +56,11 @@ void vrms_sim_record_done(struct vrms_sim_record *record)
 	free(record->failure);
 	free(record->membership);
 	free(record->step);
+	free(record->downtime);
+	free(record->outages.span);
+	free(record->stays.span);
+	free(record->rests.span);
+	free(record->troubles.span);
 	free(record->recover_ms.value);
 	free(record->mistake_ms.value);
 	memset(record, 0, sizeof(*record));
@@ -107,12 +130,30 @@ void vrms_sim_record_membership(struct vrms_sim_record *record,
 void vrms_sim_record_step(struct vrms_sim_record *record, const struct vrms_sim_step *step)
 {
 	if (record->step_count >= record->step_limit) {
+		record->steps_left_out++;
 		return;
 	}
 	if (record->step_count < record->step_capacity ||
 	    grow(record, &record->step, &record->step_capacity, sizeof(*step))) {
 		record->step[record->step_count++] = *step;
 	}
+}
+
+uint32_t vrms_sim_record_span(struct vrms_sim_record *record, struct vrms_sim_spans *spans,
+			      const struct vrms_sim_span *span)
+{
+	if (spans->count >= record->span_limit) {
+		if (spans->left_out++ == 0) {
+			spans->until_us = span->from_us;
+		}
+		return 0;
+	}
+	if (spans->count == spans->capacity &&
+	    !grow(record, &spans->span, &spans->capacity, sizeof(*span))) {
+		return 0;
+	}
+	spans->span[spans->count++] = *span;
+	return (uint32_t)spans->count;
 }
 
 void vrms_sim_record_token(struct vrms_sim_record *record, int64_t at_us, int64_t token_us)

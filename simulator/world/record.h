@@ -59,7 +59,10 @@ const char *vrms_sim_rule_text(enum vrms_sim_rule rule);
 	X(OVER, "it ends by itself")                             \
 	X(BOOTED, "host is up")                                  \
 	X(ONLINE, "host takes guests")                           \
-	X(TOKEN, "token changed")
+	X(TOKEN, "token changed")                                \
+	X(GIVEN, "the input says:")                              \
+	X(ADOPTED, "taken over")                                 \
+	X(MOVE_REFUSED, "cannot migrate or relocate")
 
 #define VRMS_SIM_STEP_ENUM(name, text) VRMS_SIM_STEP_##name,
 enum vrms_sim_step_kind { VRMS_SIM_STEPS(VRMS_SIM_STEP_ENUM) VRMS_SIM_STEP_COUNT };
@@ -73,7 +76,7 @@ struct vrms_sim_step {
 	int32_t node;    /* -1: none */
 	int32_t vm;      /* -1: none */
 	int16_t kind;
-	int16_t fault;  /* of FAULT: its kind */
+	int16_t fault;  /* of FAULT and GIVEN: its kind */
 	int32_t detail; /* MEMBERSHIP: how many members; TOKEN: milliseconds */
 	int32_t zero;   /* fills the last word: steps are compared as bytes */
 };
@@ -101,6 +104,48 @@ struct vrms_sim_broken {
 	int16_t rule;
 };
 
+/* X(NAME, "key", "words"): why a VM is out of service */
+#define VRMS_SIM_CAUSES(X)                              \
+	X(HOST_LOST, "host_lost", "host lost")          \
+	X(NO_QUORUM, "no_quorum", "no quorum")          \
+	X(NO_ROOM, "no_room", "no room")                \
+	X(FAILED_START, "failed_start", "failed start") \
+	X(FROZEN, "frozen", "frozen")                   \
+	X(STORAGE, "storage", "no storage")             \
+	X(CRASHED, "crashed", "VM crashed")             \
+	X(UNMANAGED, "unmanaged", "not managed")        \
+	X(PLANNED, "planned", "started or moved")
+
+#define VRMS_SIM_CAUSE_ENUM(name, key, text) VRMS_SIM_CAUSE_##name,
+enum vrms_sim_cause { VRMS_SIM_CAUSES(VRMS_SIM_CAUSE_ENUM) VRMS_SIM_CAUSE_COUNT };
+#undef VRMS_SIM_CAUSE_ENUM
+
+const char *vrms_sim_cause_key(enum vrms_sim_cause cause);
+const char *vrms_sim_cause_text(enum vrms_sim_cause cause);
+
+/* The account of one VM; complete however long the run is. */
+struct vrms_sim_downtime {
+	int64_t lost_us, cause_us[VRMS_SIM_CAUSE_COUNT];
+	int64_t outages, longest_us;
+	int32_t host; /* where it runs in the end; -1 */
+	bool is_down; /* in the end, though meant to run */
+};
+
+/* IDLE: the host runs and takes no guests; ABSENT: it has not joined the cluster yet. */
+enum vrms_sim_health { VRMS_SIM_WELL, VRMS_SIM_DOWN, VRMS_SIM_IDLE, VRMS_SIM_ABSENT };
+
+struct vrms_sim_span {
+	int64_t from_us, to_us;
+	int32_t subject, what;
+};
+
+/* In the order of their beginnings. */
+struct vrms_sim_spans {
+	struct vrms_sim_span *span;
+	size_t count, capacity;
+	int64_t left_out, until_us; /* beyond the limit; the first of those began then */
+};
+
 /* A growing series of numbers. */
 struct vrms_sim_series {
 	double *value;
@@ -120,6 +165,16 @@ struct vrms_sim_record {
 	size_t membership_count, membership_capacity;
 	struct vrms_sim_step *step;
 	size_t step_count, step_capacity, step_limit;
+	int64_t steps_left_out;
+	struct vrms_sim_downtime *downtime; /* [vm] */
+	struct vrms_sim_spans outages;      /* of VMs; what: the cause */
+	struct vrms_sim_spans stays;        /* of VMs; what: the host */
+	struct vrms_sim_spans rests;        /* of VMs that are not meant to run */
+	struct vrms_sim_spans troubles;     /* of hosts; what: the health */
+	size_t span_limit;
+	int64_t unfinished,
+	    unfinished_us; /* VMs that are down in the end; the longest wait of them */
+	int64_t refused_moves;
 	struct vrms_sim_broken broken[64];
 	int64_t broken_count; /* may exceed 64 */
 	int64_t rule_count[VRMS_SIM_RULE_COUNT];
@@ -149,6 +204,9 @@ int vrms_sim_record_failure(struct vrms_sim_record *record, const struct vrms_si
 void vrms_sim_record_membership(struct vrms_sim_record *record,
 				const struct vrms_sim_membership *membership);
 void vrms_sim_record_step(struct vrms_sim_record *record, const struct vrms_sim_step *step);
+/* Returns its number, from 1; 0: it is left out. */
+uint32_t vrms_sim_record_span(struct vrms_sim_record *record, struct vrms_sim_spans *spans,
+			      const struct vrms_sim_span *span);
 /* The token in force from at_us on. */
 void vrms_sim_record_token(struct vrms_sim_record *record, int64_t at_us, int64_t token_us);
 void vrms_sim_record_broken(struct vrms_sim_record *record, const struct vrms_sim_broken *broken);

@@ -3,7 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "simulator/world/plant.h"
-#include "simulator/world/world.h"
+#include "simulator/world/proxmox.h"
 
 /* Fences whom it must; returns whether somebody is still to be fenced. */
 static bool fence_the_lost(struct vrms_sim_world *world, int index)
@@ -20,7 +20,8 @@ static bool fence_the_lost(struct vrms_sim_world *world, int index)
 		if (!lost && !world->settings->stonith) {
 			continue; /* a stop failed: the VM is blocked for good */
 		}
-		if (!world->settings->stonith || vrms_sim_has_bug(world, VRMS_SIM_BUG_FENCE)) {
+		if (!world->settings->stonith || vrms_sim_has_bug(world, VRMS_SIM_BUG_FENCE) ||
+		    (world->manager != NULL && !vrms_sim_manager_fences(world, i))) {
 			node->state = VRMS_SIM_OFFLINE;
 			node->known_life = node->life;
 			vrms_sim_cluster_displace(world, i);
@@ -63,24 +64,13 @@ static int sort_todo(struct vrms_sim_world *world, int ring)
 		} else if (is_member(world, item->host, ring) &&
 			   (item->state == VRMS_SIM_VM_FAILED ||
 			    item->state == VRMS_SIM_VM_RUNNING)) {
-			vrms_sim_operation_stop(world, vm);
+			vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_PLANNED);
 			if (item->wanted && !world->node[item->host].fence_wanted) {
 				world->scratch_vm[homeless++] = vm;
 			}
 		}
 	}
 	return homeless;
-}
-
-/* Said once for each VM and failure. */
-static void tell_no_room(struct vrms_sim_world *world, int vm)
-{
-	int failure = world->vm[vm].failure;
-
-	if (failure >= 0 && !world->record.failure[failure].no_room) {
-		world->record.failure[failure].no_room = true;
-		vrms_sim_note(world, VRMS_SIM_STEP_NO_ROOM, -1, vm);
-	}
 }
 
 /* Pacemaker assigns by priority, then by the scores of nodes, then in the order of the
@@ -140,23 +130,34 @@ static void start_homeless(struct vrms_sim_world *world, int count)
 				vrms_sim_operation_start(world, vms[i], target[i]);
 			}
 		} else {
-			tell_no_room(world, vms[i]);
+			vrms_sim_note_no_room(world, vms[i]);
 		}
 	}
 }
 
-/* Moves one guest off a node that is on its way out, or stops it. */
+/* Moves one guest off a node that is on its way out, or stops it: nothing runs on a node in
+ * standby (source: Pacemaker Explained, node attribute "standby").
+ */
 static void send_away(struct vrms_sim_world *world, int node, int vm)
 {
+	const struct vrms_sim_vm *item = &world->vm[vm];
+
+	/* Proxmox's manager has moved what it can, and leaves the rest running. */
+	if (!item->managed || world->manager != NULL) {
+		if (world->node[node].stopping && world->operations == 0) {
+			vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_ROOM);
+		}
+		return;
+	}
 	int32_t target = vrms_sim_place_emptiest(world, vm);
 
 	if (world->opinion != NULL) {
 		target = vrms_sim_opinion_move(world, vm, target);
 	}
-	if (target >= 0 && world->vm[vm].on == node && !world->vm[vm].paused) {
+	if (target >= 0 && item->on == node && !item->paused) {
 		vrms_sim_operation_migrate(world, vm, target);
-	} else if (world->node[node].stopping) {
-		vrms_sim_operation_stop(world, vm);
+	} else if (world->node[node].stopping || target < 0) {
+		vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_ROOM);
 	}
 }
 
@@ -194,8 +195,11 @@ static void decide(struct vrms_sim_world *world, int index)
 	int homeless = sort_todo(world, index);
 
 	/* requires=fencing: nothing starts before all who are lost are fenced. */
-	if (!waits) {
+	if (!waits && world->manager != NULL) {
+		vrms_sim_manager_decide(world);
+	} else if (!waits) {
 		start_homeless(world, homeless);
+		vrms_sim_move_mend(world);
 	}
 	for (int i = 0; i < world->node_count; i++) {
 		if (world->node[i].waiting.head >= 0) {
@@ -219,9 +223,9 @@ static void stop_all(struct vrms_sim_world *world, const struct vrms_sim_ring *r
 		}
 		for (int vm = world->node[node].residents.head; vm >= 0; vm = next) {
 			next = world->vm[vm].next;
-			if (world->vm[vm].state == VRMS_SIM_VM_RUNNING ||
-			    world->vm[vm].state == VRMS_SIM_VM_FAILED) {
-				vrms_sim_operation_stop(world, vm);
+			if (world->vm[vm].managed && (world->vm[vm].state == VRMS_SIM_VM_RUNNING ||
+						      world->vm[vm].state == VRMS_SIM_VM_FAILED)) {
+				vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
 			}
 		}
 		vrms_sim_operation_dispatch(world, node);
@@ -248,6 +252,40 @@ static void suicide(struct vrms_sim_world *world, int index)
 	}
 }
 
+/* Has dc-deadtime passed?  Else the round comes again then, where it has anything to do. */
+static bool is_ready(struct vrms_sim_world *world, int index)
+{
+	struct vrms_sim_ring *ring = &world->ring[index];
+	int64_t wait_us = vrms_sim_round_ready_us(world, index) - world->now_us;
+
+	if (wait_us > 0) {
+		ring->held = true;
+		if (vrms_sim_round_decides(world, index) ||
+		    world->settings->no_quorum == VRMS_SIM_SUICIDE) {
+			vrms_sim_round_ask(world, index,
+					   wait_us + world->settings->election_us +
+					       vrms_sim_round_us(world));
+		}
+		return false;
+	}
+	if (ring->held) {
+		ring->held = false;
+		vrms_sim_note(world, VRMS_SIM_STEP_DC, ring->dc, -1);
+	}
+	return true;
+}
+
+/* Where no partition may act, that is what all VMs that are down wait for. */
+static void blame_quorum(struct vrms_sim_world *world)
+{
+	if (world->settings->no_quorum == VRMS_SIM_IGNORE || vrms_sim_votes_anywhere(world)) {
+		return;
+	}
+	for (int vm = 0; vm < world->vm_count; vm++) {
+		vrms_sim_books_blame(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
+	}
+}
+
 void vrms_sim_round_run(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_ring *ring = &world->ring[index];
@@ -267,11 +305,16 @@ void vrms_sim_round_run(struct vrms_sim_world *world, int index)
 		vrms_sim_round_ask(world, index, 100000);
 		return;
 	}
+	blame_quorum(world);
+	if (!is_ready(world, index)) {
+		return;
+	}
 	if (vrms_sim_round_decides(world, index)) {
 		decide(world, index);
 	} else if (world->settings->no_quorum == VRMS_SIM_STOP) {
 		stop_all(world, ring);
 	} else if (world->settings->no_quorum == VRMS_SIM_SUICIDE) {
 		suicide(world, index);
+		blame_quorum(world);
 	}
 }

@@ -111,6 +111,13 @@ void vrms_sim_rules_end(struct vrms_sim_world *world)
 			       item->state == VRMS_SIM_VM_STOPPING ||
 			       item->state == VRMS_SIM_VM_MIGRATING;
 
+		/* What could not be mended. */
+		if (item->on >= 0 && world->operations == 0 && has_quorum(world, item->on)) {
+			vrms_sim_rules_place(world, vm, item->on);
+		}
+		if (!item->managed) {
+			continue;
+		}
 		if (item->wanted && item->on < 0 && !pending && could_run(world, vm)) {
 			vrms_sim_break_rule(world, VRMS_SIM_RULE_LEFT_DOWN, -1, vm);
 		}

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "simulator/world/daemon.h"
-#include "simulator/world/world.h"
+#include "simulator/world/proxmox.h"
 
 static void world_done(struct vrms_sim_world *world)
 {
@@ -23,6 +23,7 @@ static void world_done(struct vrms_sim_world *world)
 	}
 	vrms_sim_plan_free(world->plan);
 	vrms_sim_opinion_free(world->opinion);
+	vrms_sim_manager_free(world->manager);
 	vrms_sim_net_done(world);
 	vrms_sim_queue_free(world->queue);
 	free(world->node);
@@ -47,6 +48,7 @@ static void init_node(struct vrms_sim_world *world, int index)
 	    .supply = true,
 	    .bmc = true,
 	    .broken = off,
+	    .absent = off && world->scenario->node[index].joins,
 	    .up = !off,
 	    .paths = true,
 	    .corosync = !off,
@@ -62,6 +64,7 @@ static void init_node(struct vrms_sim_world *world, int index)
 	    .residents = empty,
 	    .waiting = empty,
 	};
+	world->votes += node->absent ? 0 : (int)world->scenario->node[index].votes;
 }
 
 static void init_vm(struct vrms_sim_world *world, int index)
@@ -71,7 +74,11 @@ static void init_vm(struct vrms_sim_world *world, int index)
 	*vm = (struct vrms_sim_vm){
 	    .on = -1,
 	    .other = -1,
-	    .down_us = 0,
+	    .down_us = -1,
+	    .gone_us = -1,
+	    .failed_on = -1,
+	    .managed = world->scenario->vm[index].managed,
+	    .home = world->scenario->vm[index].host,
 	    .last_on = -1,
 	    .host = -1,
 	    .to = -1,
@@ -116,9 +123,10 @@ static int world_init(struct vrms_sim_world *world)
 	world->scratch_vm = calloc(4 * vms + 2, sizeof(*world->scratch_vm));
 	world->room = calloc(nodes + 1, sizeof(*world->room));
 	world->component = calloc(nodes, sizeof(*world->component));
-	if (world->queue == NULL || world->node == NULL || world->vm == NULL ||
-	    world->rank == NULL || world->scratch == NULL || world->scratch_vm == NULL ||
-	    world->room == NULL || world->component == NULL) {
+	world->record.downtime = calloc(vms + 1, sizeof(*world->record.downtime));
+	if (world->record.downtime == NULL || world->queue == NULL || world->node == NULL ||
+	    world->vm == NULL || world->rank == NULL || world->scratch == NULL ||
+	    world->scratch_vm == NULL || world->room == NULL || world->component == NULL) {
 		return -ENOMEM;
 	}
 	for (int i = 0; i < world->node_count; i++) {
@@ -126,6 +134,9 @@ static int world_init(struct vrms_sim_world *world)
 	}
 	for (int i = 0; i < world->vm_count; i++) {
 		init_vm(world, i);
+	}
+	if (world->settings->expected_votes > world->votes) {
+		world->votes = (int)world->settings->expected_votes;
 	}
 	rank_names(world);
 	world->todo = (struct vrms_sim_list){.head = -1, .tail = -1};
@@ -152,7 +163,7 @@ static void form_first_ring(struct vrms_sim_world *world)
 	}
 	struct vrms_sim_ring *ring = &world->ring[index];
 
-	ring->expected = world->node_count;
+	ring->expected = world->votes;
 	ring->operational = true;
 	ring->dc = world->scratch[0];
 	ring->base_us = (int64_t)(vrms_random_unit(&world->random) * (double)ring->period_us);
@@ -177,10 +188,13 @@ static void start_first(struct vrms_sim_world *world)
 		int host = world->scenario->vm[vm].host;
 
 		if (!world->vm[vm].wanted) {
-			world->vm[vm].down_us = -1;
-		} else if (host >= 0 && world->node[host].up) {
+			continue;
+		}
+		if (host >= 0 && world->node[host].up) {
 			vrms_sim_resident_add(world, vm, host);
-		} else {
+		} else if (host >= 0 && world->manager != NULL) {
+			vrms_sim_todo_add(world, vm);
+		} else if (world->vm[vm].managed || host < 0) {
 			vms[homeless++] = vm;
 		}
 	}
@@ -196,10 +210,33 @@ static void start_first(struct vrms_sim_world *world)
 		if (world->vm[vm].host >= 0) {
 			world->vm[vm].state = VRMS_SIM_VM_RUNNING;
 			world->vm[vm].last_on = world->vm[vm].host;
-			world->vm[vm].down_us = -1;
+			world->vm[vm].home = -1;
 			vrms_sim_guest_add(world, vm, world->vm[vm].host);
 		}
+		vrms_sim_books_wanted(world, vm);
 	}
+}
+
+/* What is wrong from the beginning is counted, or the cluster sees to it at once. */
+static void judge_beginning(struct vrms_sim_world *world)
+{
+	bool is_on = world->ring_count > 0;
+	bool decides = is_on && vrms_sim_round_decides(world, 0);
+
+	for (int i = 0; i < world->node_count; i++) {
+		if (world->node[i].used_memory > world->scenario->node[i].memory) {
+			vrms_sim_break_rule(world, VRMS_SIM_RULE_OVER_CAPACITY, i, -1);
+		}
+	}
+	for (int vm = world->todo.head; vm >= 0; vm = world->vm[vm].waiting_next) {
+		vrms_sim_books_blame(world, vm,
+				     decides ? VRMS_SIM_CAUSE_NO_ROOM : VRMS_SIM_CAUSE_NO_QUORUM);
+	}
+	world->mends = vrms_sim_move_is_due(world);
+	if (is_on && (world->mends || !decides)) {
+		vrms_sim_round_ask(world, 0, vrms_sim_round_us(world));
+	}
+	vrms_sim_books_hosts(world);
 }
 
 static int64_t end_of(const struct vrms_sim_scenario *scenario)
@@ -214,10 +251,16 @@ static int64_t end_of(const struct vrms_sim_scenario *scenario)
 	}
 	/* Hosts boot and guests move before the last word is said. */
 	quiet_us += 2 * settings->boot_us + 3 * vrms_sim_token_us(settings, scenario->node_count);
-	if (scenario->fault_count > 0) {
-		const struct vrms_sim_fault *last = &scenario->fault[scenario->fault_count - 1];
+	if (scenario->fault_count > 0 || scenario->least_us > 0) {
+		int64_t end_us = scenario->least_us;
 
-		return last->at_us + last->for_us + quiet_us;
+		for (size_t i = 0; i < scenario->fault_count; i++) {
+			int64_t calm_us =
+			    scenario->fault[i].at_us + scenario->fault[i].for_us + quiet_us;
+
+			end_us = calm_us > end_us ? calm_us : end_us;
+		}
+		return end_us;
 	}
 	if (scenario->load_end_us > quiet_us) {
 		return scenario->load_end_us;
@@ -230,6 +273,7 @@ static void begin(struct vrms_sim_world *world)
 	vrms_sim_record_token(&world->record, 0, world->token_us);
 	form_first_ring(world);
 	start_first(world);
+	judge_beginning(world);
 	vrms_sim_next_fault(world, 0);
 	vrms_sim_generate_begin(world);
 	vrms_sim_daemon_begin(world);
@@ -241,18 +285,18 @@ static void begin(struct vrms_sim_world *world)
 	}
 }
 
-/* Books the outages that have not ended, or not begun to end, when the curtain falls. */
-static void close_books(struct vrms_sim_world *world)
+/* Who decides where VMs run, beside the model of Pacemaker. */
+static int choose_policy(struct vrms_sim_world *world)
 {
-	for (int vm = 0; vm < world->vm_count; vm++) {
-		const struct vrms_sim_vm *item = &world->vm[vm];
+	int rc = 0;
 
-		if (item->down_us >= 0) {
-			world->record.lost_us += world->end_us - item->down_us;
-		} else if (item->serving_us > world->end_us) {
-			world->record.lost_us -= item->serving_us - world->end_us;
-		}
+	if (world->settings->policy == VRMS_SIM_PLAN) {
+		rc = vrms_sim_plan_new(world->scenario, &world->plan, world->error);
 	}
+	if (rc == 0 && world->scheduler != NULL) {
+		return vrms_sim_opinion_new(world, &world->opinion);
+	}
+	return world->settings->policy == VRMS_SIM_PROXMOX ? vrms_sim_manager_begin(world) : rc;
 }
 
 static void hand_over(struct vrms_sim_world *world, struct vrms_sim_result *ret_result)
@@ -285,6 +329,7 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 	    .array_up = true,
 	    .qdevice_up = true,
 	    .record.step_limit = options->step_limit,
+	    .record.span_limit = options->span_limit,
 	    .scheduler = options->scheduler,
 	    .error = error,
 	};
@@ -296,11 +341,8 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 	vrms_random_init(&world.sampler, (uint64_t)world.settings->seed ^ UINT64_C(0x5a3b1e));
 	vrms_random_init(&world.lottery, (uint64_t)world.settings->seed ^ UINT64_C(0x10771e));
 	world.rc = world_init(&world);
-	if (world.rc == 0 && world.settings->policy == VRMS_SIM_PLAN) {
-		world.rc = vrms_sim_plan_new(scenario, &world.plan, error);
-	}
-	if (world.rc == 0 && options->scheduler != NULL) {
-		world.rc = vrms_sim_opinion_new(&world, &world.opinion);
+	if (world.rc == 0) {
+		world.rc = choose_policy(&world);
 	}
 	if (world.rc == 0) {
 		begin(&world);
@@ -316,7 +358,7 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 	if (world.rc == 0) {
 		world.now_us = world.end_us;
 		vrms_sim_rules_end(&world);
-		close_books(&world);
+		vrms_sim_books_close(&world);
 		vrms_sim_record_token(&world.record, world.end_us, world.record.token_us);
 		hand_over(&world, ret_result);
 	}

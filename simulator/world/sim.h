@@ -15,6 +15,7 @@ struct vrms_sim_options {
 	bool exact;                                 /* token hops and beats one by one */
 	int plant;                                  /* a planted bug, in builds that have them */
 	size_t step_limit;                          /* steps to remember; 0: none */
+	size_t span_limit;                          /* spans of each kind, likewise */
 	const struct vrms_sim_scheduler *scheduler; /* decides; NULL: the model does */
 };
 

@@ -62,7 +62,7 @@ void vrms_sim_totem_start(struct vrms_sim_world *world, int node)
 	world->node[node].links_us = world->now_us + world->token_us / 2;
 	ring = vrms_sim_ring_new(world, &alone, 1);
 	if (ring >= 0) {
-		world->ring[ring].expected = world->node_count;
+		world->ring[ring].expected = world->votes;
 		form(world, ring);
 		vrms_sim_schedule(world,
 				  world->node[node].links_us +

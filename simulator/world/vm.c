@@ -6,34 +6,6 @@
 
 #include <errno.h>
 
-/* Out of service from now on. */
-void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm)
-{
-	struct vrms_sim_vm *item = &world->vm[vm];
-
-	if (item->down_us >= 0) {
-		return;
-	}
-	if (world->now_us < item->serving_us) {
-		/* It had not finished booting: what was booked up to then is not over. */
-		world->record.lost_us -= item->serving_us - world->now_us;
-	}
-	item->down_us = world->now_us;
-}
-
-/* In service again from at_us on. */
-void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us)
-{
-	struct vrms_sim_vm *item = &world->vm[vm];
-
-	if (item->down_us < 0 || item->on < 0 || item->paused) {
-		return;
-	}
-	world->record.lost_us += at_us - item->down_us;
-	item->serving_us = at_us;
-	item->down_us = -1;
-}
-
 void vrms_sim_vm_begin(struct vrms_sim_world *world, int vm, int node)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -51,31 +23,30 @@ void vrms_sim_vm_begin(struct vrms_sim_world *world, int vm, int node)
 	item->last_on = node;
 	vrms_sim_guest_add(world, vm, node);
 	if (world->node[node].io_hangs) {
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
 		return;
 	}
 	vrms_sim_vm_resume(world, vm, world->now_us + world->settings->vm_boot_us);
 }
 
-static void forget_run(struct vrms_sim_world *world, int vm, bool by_host)
+void vrms_sim_vm_end(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 
 	item->run++;
 	item->ended_us = world->now_us;
-	item->ended_by_host = by_host;
+	item->ended_by_host = false;
+	item->gone_us = item->wanted ? world->now_us : -1;
+	item->lacked_quorum = false;
 	item->paused = false;
-	vrms_sim_vm_interrupt(world, vm);
 	vrms_sim_guest_remove(world, vm);
-}
-
-void vrms_sim_vm_end(struct vrms_sim_world *world, int vm)
-{
-	forget_run(world, vm, false);
+	vrms_sim_vm_interrupt(world, vm, cause);
 }
 
 void vrms_sim_vm_lose(struct vrms_sim_world *world, int vm)
 {
-	forget_run(world, vm, true);
+	vrms_sim_vm_end(world, vm, VRMS_SIM_CAUSE_HOST_LOST);
+	world->vm[vm].ended_by_host = true;
 }
 
 /* Of a VM with two copies the other one goes on. */
@@ -113,7 +84,7 @@ void vrms_sim_vm_orphan(struct vrms_sim_world *world, int vm)
 
 	if (item->on >= 0 && item->on != item->host && vrms_sim_is_live(&world->node[item->on])) {
 		vrms_sim_note(world, VRMS_SIM_STEP_STOPPED, item->on, vm);
-		vrms_sim_vm_end(world, vm);
+		vrms_sim_vm_end(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
 		vrms_sim_vm_survive(world, vm);
 	}
 }
@@ -126,8 +97,12 @@ void vrms_sim_vm_move(struct vrms_sim_world *world, int vm, int node)
 	vrms_sim_guest_add(world, vm, node);
 	item->last_on = node;
 	item->run++;
-	/* The pause at the end of the copying. */
-	world->record.lost_us += item->down_us < 0 ? world->settings->downtime_us / 3 : 0;
+	vrms_sim_books_pause(world, vm, world->settings->downtime_us / 3);
+	if (world->node[node].io_hangs) {
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+	} else {
+		vrms_sim_vm_resume(world, vm, world->now_us);
+	}
 }
 
 /* Schedules how the failure of a VM comes to light: as events, and by the next monitor. */
@@ -182,7 +157,7 @@ void vrms_sim_vm_crash(struct vrms_sim_world *world, int vm)
 	if (in_place) {
 		open_failure(world, vm, VRMS_SIM_FAULT_VM_CRASH);
 	}
-	vrms_sim_vm_end(world, vm);
+	vrms_sim_vm_end(world, vm, VRMS_SIM_CAUSE_CRASHED);
 	expose(world, vm, VRMS_REASON_VM_DIED, VRMS_REASON_VM_STOPPED_FAILED);
 }
 
@@ -196,7 +171,7 @@ void vrms_sim_vm_pause(struct vrms_sim_world *world, int vm)
 	if (item->state == VRMS_SIM_VM_RUNNING) {
 		open_failure(world, vm, VRMS_SIM_FAULT_VM_PAUSE);
 	}
-	vrms_sim_vm_interrupt(world, vm);
+	vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
 	item->paused = true;
 	expose(world, vm, VRMS_REASON_VM_IO_ERROR, VRMS_REASON_VM_IO_ERROR);
 }

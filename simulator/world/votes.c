@@ -17,6 +17,28 @@ static int live_members(const struct vrms_sim_world *world, const struct vrms_si
 	return live;
 }
 
+int vrms_sim_votes_of(const struct vrms_sim_world *world, const int32_t *nodes, int count)
+{
+	int votes = 0;
+
+	for (int i = 0; i < count; i++) {
+		votes += (int)world->scenario->node[nodes[i]].votes;
+	}
+	return votes;
+}
+
+bool vrms_sim_votes_anywhere(const struct vrms_sim_world *world)
+{
+	for (int i = 0; i < world->node_count; i++) {
+		const struct vrms_sim_node *node = &world->node[i];
+
+		if (vrms_sim_is_live(node) && node->ring >= 0 && world->ring[node->ring].quorate) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* The quorum device votes for the largest partition, of equal ones for that with the lowest node.
  */
 static bool has_device_vote(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring)
@@ -44,13 +66,15 @@ static bool has_device_vote(const struct vrms_sim_world *world, const struct vrm
 static bool has_majority(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring)
 {
 	const struct vrms_sim_settings *settings = world->settings;
-	int votes = ring->count, expected = ring->expected;
-	int device = settings->qdevice == VRMS_SIM_QDEVICE_LMS ? world->node_count - 1 : 1;
+	int votes = vrms_sim_votes_of(world, ring->member, ring->count);
+	int expected = settings->last_man_standing ? ring->expected : world->votes;
+	int device = settings->qdevice == VRMS_SIM_QDEVICE_LMS ? world->votes - 1 : 1;
 
 	if (settings->two_node) {
-		return true;
+		return votes > 0;
 	}
 	if (settings->qdevice != VRMS_SIM_QDEVICE_NONE) {
+		device = settings->qdevice_votes > 0 ? (int)settings->qdevice_votes : device;
 		expected += device;
 		votes += has_device_vote(world, ring) ? device : 0;
 	}
@@ -63,9 +87,10 @@ static bool has_majority(const struct vrms_sim_world *world, const struct vrms_s
 /* wait_for_all: nobody in here has seen all nodes since it was started. */
 static bool waits_for_all(struct vrms_sim_world *world, const struct vrms_sim_ring *ring)
 {
-	bool seen = ring->count == world->node_count;
+	bool seen = vrms_sim_votes_of(world, ring->member, ring->count) >= world->votes;
 
-	if (!world->settings->wait_for_all && !world->settings->two_node) {
+	if (!world->settings->wait_for_all &&
+	    !(world->settings->two_node && world->settings->two_node_waits)) {
 		return false;
 	}
 	for (int i = 0; i < ring->count && !seen; i++) {
@@ -87,9 +112,10 @@ void vrms_sim_votes_last_man(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_ring *ring = &world->ring[index];
 	int least = world->settings->auto_tie_breaker ? 1 : 2;
+	int votes = vrms_sim_votes_of(world, ring->member, ring->count);
 
 	/* Only a quorate partition may lower what is expected of it. */
 	if (ring->quorate) {
-		ring->expected = ring->count > least ? ring->count : least;
+		ring->expected = votes > least ? votes : least;
 	}
 }

@@ -53,6 +53,7 @@ enum vrms_sim_event_kind {
 	VRMS_SIM_EVENT_LOAD,        /* the level of the load is looked at */
 	VRMS_SIM_EVENT_LOOK,        /* vrmsd takes its measurements; subject: node */
 	VRMS_SIM_EVENT_MESSAGE,     /* of one vrmsd to all; subject: index of the message */
+	VRMS_SIM_EVENT_MANAGER,     /* a round of Proxmox's manager */
 	VRMS_SIM_EVENT_COUNT
 };
 
@@ -85,6 +86,11 @@ struct vrms_sim_node {
 	int64_t stall_until_us;   /* overload or slow death: stalls until then */
 	int64_t stall_from_us;
 	bool dying;
+	bool absent; /* has not joined the cluster yet */
+	/* the end of the last of its faults "for TIME", which may overlap */
+	int64_t broken_until_us, frozen_until_us, io_until_us;
+	enum vrms_sim_health health;
+	uint32_t trouble;            /* its open span */
 	int32_t failure;             /* record that is open, -1: none */
 	struct vrms_sim_list guests; /* VMs with on == this node */
 
@@ -99,6 +105,7 @@ struct vrms_sim_node {
 
 	/* pacemaker */
 	enum vrms_sim_node_state state;
+	int64_t ready_us;           /* its controller waits for a DC until then */
 	uint32_t known_life;        /* the boot that the cluster knows */
 	bool standby, fence_wanted; /* fence_wanted: a stop has failed there */
 	int32_t operations, migrations;
@@ -145,6 +152,13 @@ struct vrms_sim_vm {
 	int64_t ended_us;   /* when that ended */
 	bool ended_by_host; /* by the death of the host, not by a stop */
 	int32_t guest_next, guest_prev;
+	/* books.c */
+	enum vrms_sim_cause cause,
+	    stop_cause;              /* of its outage; of the one that a stop will begin */
+	int64_t outage_us;           /* its last outage began */
+	int64_t gone_us;             /* without a QEMU since, though meant to run; -1 */
+	bool lacked_quorum;          /* meanwhile */
+	uint32_t outage, stay, rest; /* its last spans */
 
 	/* what the cluster believes */
 	int32_t host, to; /* to: where it is going, also to be started there once stopped; -1 */
@@ -153,6 +167,10 @@ struct vrms_sim_vm {
 	bool begun;  /* its operation runs, it does not wait */
 	bool due;    /* its operation ended while the host was frozen */
 	bool in_todo;
+	bool managed;
+	bool was_sent;                      /* by an admin: it stays, whatever it prefers */
+	int32_t home;                       /* where its next start is, if it may; -1 */
+	int8_t failed_starts, failed_moves; /* of those that its scenario makes fail */
 	uint32_t stamp;
 	int32_t next, prev;                   /* residents of host */
 	int32_t waiting_next, waiting_prev;   /* waiting of a node, or todo */
@@ -160,7 +178,8 @@ struct vrms_sim_vm {
 	int32_t ban[VRMS_SIM_BANS_MAX];       /* nodes where it may not run, -1: free */
 	uint32_t ban_life[VRMS_SIM_BANS_MAX]; /* a ban ends with the node's boot */
 	int32_t fail_count;
-	int64_t load_at; /* its point of the scenario's load[] */
+	int32_t failed_on; /* where a start has failed that Proxmox's manager has not seen; -1 */
+	int64_t load_at;   /* its point of the scenario's load[] */
 };
 
 /* A membership of totem, from its forming to the end of the last member's belief in it. */
@@ -189,6 +208,7 @@ struct vrms_sim_ring {
 	int32_t dc;
 	uint32_t dc_stamp, round_stamp;
 	bool round_pending;
+	bool held;        /* its DC has waited for dc-deadtime */
 	bool waits;       /* its last transition waits for a fence */
 	int64_t round_us; /* when */
 };
@@ -204,6 +224,7 @@ struct vrms_sim_cut {
 
 struct vrms_sim_plan;    /* plan.c */
 struct vrms_sim_opinion; /* opinion.c */
+struct vrms_sim_manager; /* proxmox.h */
 
 /* A report or a proposal on its way. */
 struct vrms_sim_message {
@@ -238,6 +259,8 @@ struct vrms_sim_world {
 	struct vrms_sim_cut real[VRMS_SIM_LINKS_MAX], known[VRMS_SIM_LINKS_MAX];
 	bool any_cut;
 	bool array_up, qdevice_up, has_quorum;
+	int votes;        /* of all nodes that have joined */
+	bool mends;       /* a VM may run against its rules */
 	int64_t token_us; /* as configured; in force where no tuner has changed it */
 	struct vrms_sim_message *message;
 	int message_count;
@@ -248,7 +271,8 @@ struct vrms_sim_world {
 	struct vrms_sim_plan *plan;                 /* NULL: placement.policy is balanced */
 	const struct vrms_sim_scheduler *scheduler; /* NULL: the model decides alone */
 	struct vrms_sim_opinion *opinion;
-	struct vrms_error *error; /* of the scheduler */
+	struct vrms_sim_manager *manager; /* NULL: placement.policy is not proxmox */
+	struct vrms_error *error;         /* of the scheduler */
 	struct vrms_sim_record record;
 	int64_t events;
 	int rc; /* first error; ends the run */
@@ -260,6 +284,7 @@ void vrms_sim_schedule(struct vrms_sim_world *world, int64_t at_us, enum vrms_si
 void vrms_sim_schedule_extra(struct vrms_sim_world *world, const struct vrms_sim_event *event);
 void vrms_sim_note(struct vrms_sim_world *world, enum vrms_sim_step_kind kind, int32_t node,
 		   int32_t vm);
+void vrms_sim_note_no_room(struct vrms_sim_world *world, int vm);
 void vrms_sim_break_rule(struct vrms_sim_world *world, enum vrms_sim_rule rule, int32_t node,
 			 int32_t vm);
 int64_t vrms_sim_vary(struct vrms_sim_world *world, int64_t typical_us); /* lognormal, sigma 0.1 */
@@ -281,6 +306,17 @@ static inline bool vrms_sim_writes_beats(const struct vrms_sim_world *world,
 {
 	return vrms_sim_is_live(node) && node->paths && !node->io_hangs && world->array_up;
 }
+
+/* books.c: when VMs and hosts are out of service, and why */
+void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
+void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us);
+void vrms_sim_books_blame(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
+void vrms_sim_books_pause(struct vrms_sim_world *world, int vm, int64_t for_us);
+void vrms_sim_books_wanted(struct vrms_sim_world *world, int vm); /* vm->wanted has changed */
+void vrms_sim_books_moved(struct vrms_sim_world *world, int vm);  /* vm->on has changed */
+void vrms_sim_books_host(struct vrms_sim_world *world, int node); /* its health may have */
+void vrms_sim_books_hosts(struct vrms_sim_world *world);
+void vrms_sim_books_close(struct vrms_sim_world *world);
 
 /* list.c */
 void vrms_sim_resident_add(struct vrms_sim_world *world, int vm, int node);
@@ -331,6 +367,8 @@ void vrms_sim_gather_enter(struct vrms_sim_world *world, int node);
 void vrms_sim_gather_look(struct vrms_sim_world *world);
 
 /* votes.c */
+int vrms_sim_votes_of(const struct vrms_sim_world *world, const int32_t *nodes, int count);
+bool vrms_sim_votes_anywhere(const struct vrms_sim_world *world); /* has a live host quorum? */
 void vrms_sim_votes_count(struct vrms_sim_world *world, struct vrms_sim_ring *ring);
 void vrms_sim_votes_last_man(struct vrms_sim_world *world, int ring);
 
@@ -349,6 +387,7 @@ enum { VRMS_SIM_NEXT_ACTION_US = 5000 };
 void vrms_sim_round_ask(struct vrms_sim_world *world, int ring, int64_t delay_us);
 bool vrms_sim_round_decides(const struct vrms_sim_world *world, int ring);
 int64_t vrms_sim_round_us(const struct vrms_sim_world *world);
+int64_t vrms_sim_round_ready_us(const struct vrms_sim_world *world, int ring);
 void vrms_sim_round_for_all(struct vrms_sim_world *world);
 void vrms_sim_round_for_node(struct vrms_sim_world *world, int node, int64_t delay_us);
 
@@ -357,10 +396,12 @@ void vrms_sim_round_run(struct vrms_sim_world *world, int ring);
 
 /* operation.c */
 void vrms_sim_operation_start(struct vrms_sim_world *world, int vm, int node);
-void vrms_sim_operation_stop(struct vrms_sim_world *world, int vm);
+void vrms_sim_operation_stop(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
 /* Where a VM that is being stopped is started as soon as it has been. */
 void vrms_sim_operation_restart(struct vrms_sim_world *world, int vm, int node);
 void vrms_sim_operation_migrate(struct vrms_sim_world *world, int vm, int node);
+/* A migration, or a stop and a start. */
+void vrms_sim_operation_move(struct vrms_sim_world *world, int vm, int node, bool live);
 void vrms_sim_operation_done(struct vrms_sim_world *world, int vm);
 void vrms_sim_operation_dispatch(struct vrms_sim_world *world, int node);
 void vrms_sim_operation_cancel(struct vrms_sim_world *world, int vm);
@@ -387,11 +428,9 @@ void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fa
 
 /* vm.c: QEMU and the guest in it */
 void vrms_sim_vm_begin(struct vrms_sim_world *world, int vm, int node);
-void vrms_sim_vm_end(struct vrms_sim_world *world, int vm);
+void vrms_sim_vm_end(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
 void vrms_sim_vm_lose(struct vrms_sim_world *world, int vm); /* its host has died */
 void vrms_sim_vm_move(struct vrms_sim_world *world, int vm, int node);
-void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm);
-void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us);
 void vrms_sim_vm_crash(struct vrms_sim_world *world, int vm);
 void vrms_sim_vm_pause(struct vrms_sim_world *world, int vm);
 void vrms_sim_vm_sign(struct vrms_sim_world *world, const struct vrms_sim_event *event);
@@ -426,6 +465,12 @@ double vrms_sim_free_share(const struct vrms_sim_world *world, int node); /* of 
 void vrms_sim_place_rebalance(struct vrms_sim_world *world, int node);
 /* A node has come back: VMs that prefer it move there. */
 void vrms_sim_affinity_return(struct vrms_sim_world *world, int node);
+
+/* move.c: VMs move with their partners */
+/* Moves the VM and those that run together with it; false when one of them cannot. */
+bool vrms_sim_move(struct vrms_sim_world *world, int vm, int node, bool live);
+bool vrms_sim_move_is_due(const struct vrms_sim_world *world); /* is there anything to mend? */
+void vrms_sim_move_mend(struct vrms_sim_world *world);
 
 /* place.c: decides where VMs go; target[i] is a node or -1 */
 void vrms_sim_place(struct vrms_sim_world *world, const int32_t *vms, int count, int32_t *target);

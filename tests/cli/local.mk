@@ -28,6 +28,8 @@ CLI_TESTS = \
 	tests/cli/sim.sh \
 	tests/cli/sim_fuzz.sh \
 	tests/cli/sim_html.sh \
+	tests/cli/sim_import.sh \
+	tests/cli/sim_outages.sh \
 	tests/cli/sim_pacemaker.sh \
 	tests/cli/upkeep.sh \
 	tests/cli/status.sh \

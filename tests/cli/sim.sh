@@ -85,7 +85,7 @@ check "and an unknown section" says 1 's.sim:1: there is no section' "$sim" run 
 scenario '[faults]\n10s crash node9\n'
 check "and an unknown node" says 1 's.sim:2: there is no node "node9"' "$sim" run "$work/s.sim"
 check "a missing file is said" says 1 'nowhere' "$sim" run "$work/nowhere"
-check "no file is a usage error" says 2 'needs a file' "$sim" run
+check "no file is a usage error" says 2 'FILE' "$sim" run
 check "so is an unknown command" says 2 "unknown command 'fly'" "$sim" fly
 
 printf 'time_s,node,event\n1,a,down\n2,b,sideways\n3,a,up\n' >"$work/t.csv"

@@ -70,14 +70,15 @@ for text in 'timeline of the hosts' 'timeline of the VMs' 'detection latency' 'd
 	'Failures, step by step' 'power of node3' 'host lost: noticed' 'How level the load is'; do
 	check "it has \"$text\"" grep -q "$text" "$work/dom"
 done
-check "a row for each host and VM" test "$(grep -c '^<text x="0"' "$work/dom")" -ge 15
+check "a row for each host and VM" test "$(grep -c '^<div title=' "$work/dom")" -ge 15
+check "and the split of an outage" grep -q 'split of an outage' "$work/dom"
 check "printed" look --print-to-pdf="$work/page.pdf"
 check "as a document" test "$(head -c 5 "$work/page.pdf")" = %PDF-
-# The page must not be wider than a phone: what is, scrolls within itself.
-sed 's,</body>,<script>document.title="width "+document.documentElement.scrollWidth</script></body>,' \
+# The page must not be wider than a phone.  The browser's window is never narrower than 500.
+sed 's,</body>,<script>document.body.style.width="390px";document.title="width "+document.body.scrollWidth</script></body>,' \
 	"$work/page.html" >"$work/wide.html" && mv "$work/wide.html" "$work/page.html"
 look --window-size=500,900 --dump-dom >"$work/dom" 2>/dev/null
-check "no wider than a phone" grep -q '<title>width \(500\|4[0-9][0-9]\)</title>' "$work/dom"
+check "no wider than a phone" grep -q '<title>width 390</title>' "$work/dom"
 # The checks can fail: an empty page is not drawn.
 echo '<html></html>' >"$work/page.html"
 if drawn empty --window-size=500,500 >/dev/null 2>&1; then

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "simulator/world/fuzz.h"
 #include "tests/unit/simulator/sim_help.h"
 #include "tests/unit/unit.h"
 
@@ -371,9 +372,57 @@ START_TEST(same_seed_same_history)
 }
 END_TEST
 
-UNIT_MAIN("sim_world", a_crash_is_fenced_before_its_vms_start,
-	  a_bmc_without_power_holds_everything_up, a_host_that_still_runs_takes_a_switch_longer,
-	  a_minority_stops_its_vms_and_starts_none, without_fencing_two_copies_run_for_a_time,
+/* Time that the spans of a VM cover; they follow each other and end within the run. */
+static int64_t covered_us(const struct vrms_sim_result *result, const struct vrms_sim_spans *spans,
+			  int vm)
+{
+	int64_t sum_us = 0, last_us = 0;
+	bool in_order = true;
+
+	for (size_t i = 0; i < spans->count; i++) {
+		const struct vrms_sim_span *span = &spans->span[i];
+
+		if (span->subject == vm) {
+			in_order &= span->from_us >= last_us && span->to_us >= span->from_us;
+			last_us = span->to_us;
+			sum_us += span->to_us - span->from_us;
+		}
+	}
+	ck_assert(in_order && last_us <= result->simulated_us);
+	return sum_us;
+}
+
+START_TEST(a_vm_that_runs_nowhere_is_never_counted_as_in_service)
+{
+	for (uint64_t seed = 1; seed <= 200; seed++) {
+		struct vrms_sim_options options = {.span_limit = 100000};
+		struct vrms_sim_scenario scenario;
+		struct vrms_sim_result result;
+		const struct vrms_sim_record *record = &result.record;
+		int64_t all_us = 0;
+
+		ck_assert_int_eq(vrms_sim_fuzz_make(seed, &scenario, NULL), 0);
+		ck_assert_int_eq(vrms_sim_run(&scenario, &options, &result, NULL), 0);
+		for (int vm = 0; vm < result.vm_count; vm++) {
+			int64_t lost_us = covered_us(&result, &record->outages, vm);
+
+			ck_assert_int_eq(lost_us, record->downtime[vm].lost_us);
+			ck_assert_int_ge(lost_us + covered_us(&result, &record->stays, vm) +
+					     covered_us(&result, &record->rests, vm),
+					 result.simulated_us);
+			all_us += lost_us;
+		}
+		ck_assert_int_eq(all_us, record->lost_us);
+		vrms_sim_result_done(&result);
+		vrms_sim_scenario_done(&scenario);
+	}
+}
+END_TEST
+
+UNIT_MAIN("sim_world", a_vm_that_runs_nowhere_is_never_counted_as_in_service,
+	  a_crash_is_fenced_before_its_vms_start, a_bmc_without_power_holds_everything_up,
+	  a_host_that_still_runs_takes_a_switch_longer, a_minority_stops_its_vms_and_starts_none,
+	  without_fencing_two_copies_run_for_a_time,
 	  a_long_freeze_is_fenced_and_wakes_up_to_nothing, the_verdict_saves_a_node_that_comes_back,
 	  events_notice_a_dead_vm_before_a_monitor_does,
 	  a_dead_vm_is_started_where_it_was_in_the_transition_that_stops_it,

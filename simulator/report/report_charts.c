@@ -1,0 +1,196 @@
+/* report_charts.c - the parts of an outage, how soon hosts are missed, how level the load is.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <math.h>
+
+#include "simulator/report/report_page.h"
+
+enum { BINS = 40, HEIGHT = 120, PARTS = 5 };
+
+static bool is_whole(const struct vrms_sim_failure *failure)
+{
+	return failure->vm < 0 && failure->waiting == 0 && failure->detected_us >= failure->at_us &&
+	       failure->asked_us >= failure->detected_us &&
+	       failure->fenced_us >= failure->asked_us && failure->running_us >= failure->fenced_us;
+}
+
+/* How many whole fail-overs took at most so long; ret_longest: the longest of those. */
+static size_t count_up_to(const struct vrms_sim_record *record, int64_t most_us,
+			  const struct vrms_sim_failure **ret_longest)
+{
+	int64_t longest_us = -1;
+	size_t count = 0;
+
+	for (size_t i = 0; i < record->failure_count; i++) {
+		const struct vrms_sim_failure *failure = &record->failure[i];
+		int64_t took_us = failure->running_us - failure->at_us;
+
+		if (!is_whole(failure) || took_us > most_us) {
+			continue;
+		}
+		count++;
+		if (took_us > longest_us) {
+			longest_us = took_us;
+			*ret_longest = failure;
+		}
+	}
+	return count;
+}
+
+static void put_split(const struct vrms_sim_page *page, const char *label,
+		      const struct vrms_sim_failure *failure)
+{
+	static const char *const names[PARTS] = {"noticing", "deciding, or waiting for quorum",
+						 "fencing", "starting all VMs", "guests booting"};
+	const int64_t parts_us[PARTS] = {failure->detected_us - failure->at_us,
+					 failure->asked_us - failure->detected_us,
+					 failure->fenced_us - failure->asked_us,
+					 failure->running_us - failure->fenced_us,
+					 page->scenario->settings.vm_boot_us};
+	int64_t whole_us = failure->running_us - failure->at_us + parts_us[PARTS - 1];
+
+	fprintf(page->out, "<p>%s: <b>%s</b>, ", label, vrms_sim_words_time((double)whole_us).text);
+	vrms_sim_words_escape(page->out, page->scenario->node[failure->node].name);
+	fprintf(page->out, " lost at %s</p><div role=\"img\" aria-label=\"split of an outage\">",
+		vrms_sim_words_time((double)failure->at_us).text);
+	vrms_sim_page_bar(page->out, parts_us, PARTS, whole_us, 24);
+	vrms_sim_page_axis(page->out, (double)whole_us, "time since the fault");
+	fputs("</div>\n", page->out);
+	vrms_sim_page_parts(page->out, parts_us, names, PARTS);
+}
+
+/* Of real fail-overs: medians of the parts would add up to one that never was. */
+void vrms_sim_page_split(const struct vrms_sim_page *page)
+{
+	const struct vrms_sim_record *record = &page->result->record;
+	const struct vrms_sim_failure *longest = NULL, *median = NULL;
+	int64_t low_us = 0, high_us = page->result->simulated_us;
+	size_t count = count_up_to(record, high_us, &longest);
+
+	while (low_us < high_us) {
+		int64_t middle_us = low_us + (high_us - low_us) / 2;
+
+		if (2 * count_up_to(record, middle_us, &median) >= count) {
+			high_us = middle_us;
+		} else {
+			low_us = middle_us + 1;
+		}
+	}
+	count_up_to(record, low_us, &median);
+	if (median == NULL) {
+		fputs("<p class=\"dim\">Fail-overs from the fault by a fence to all VMs running: "
+		      "none seen.</p>\n",
+		      page->out);
+		return;
+	}
+	put_split(page, count > 1 ? "The median fail-over" : "The only fail-over with a fence",
+		  median);
+	if (longest != median) {
+		put_split(page, "The longest", longest);
+	}
+}
+
+/* Begins a plot whose values rise from \"base\" by \"range\" at least.  Returns by how much they
+ * do. */
+static double open_plot(FILE *out, const char *label, double base, double range, double least_step)
+{
+	double step = fmax(least_step, vrms_sim_page_step(fmax(range, least_step)));
+	int count = (int)fmax(1, ceil(range / step));
+
+	fprintf(out, "<div class=\"plot\"><svg height=\"%d\" role=\"img\" aria-label=\"%s\">\n",
+		HEIGHT, label);
+	for (int i = 0; i <= count; i++) {
+		int y = HEIGHT - i * HEIGHT / count;
+
+		fprintf(out,
+			"<line x2=\"100%%\" y1=\"%d\" y2=\"%d\"/>"
+			"<text x=\"-8\" y=\"%d\" text-anchor=\"end\">%g</text>\n",
+			y, y, y + 4, base + i * step);
+	}
+	return count * step;
+}
+
+static void close_plot(FILE *out, double whole_us, const char *title)
+{
+	fputs("</svg>\n", out);
+	vrms_sim_page_axis(out, whole_us, title);
+	fputs("</div></section>\n", out);
+}
+
+static double figure(const struct vrms_sim_page *page, const char *object, const char *key)
+{
+	return json_number_value(json_object_get(json_object_get(page->figures, object), key));
+}
+
+void vrms_sim_page_detection(const struct vrms_sim_page *page)
+{
+	const struct vrms_sim_record *record = &page->result->record;
+	double longest_us = figure(page, "detect", "max_ms") * 1000;
+	int bin[BINS] = {0}, most = 1;
+
+	if (longest_us <= 0) {
+		return;
+	}
+	double step_us = vrms_sim_page_step(longest_us);
+	double whole_us = (floor(longest_us / step_us) + 1) * step_us;
+
+	for (size_t i = 0; i < record->failure_count; i++) {
+		const struct vrms_sim_failure *failure = &record->failure[i];
+
+		if (failure->vm < 0 && failure->detected_us >= failure->at_us) {
+			int index =
+			    (int)fmin(BINS - 1, (double)(failure->detected_us - failure->at_us) /
+						    whole_us * BINS);
+
+			most = ++bin[index] > most ? bin[index] : most;
+		}
+	}
+	fprintf(page->out,
+		"<section><h2>How soon a lost host is noticed</h2><p class=\"dim\">Number of "
+		"failures, in steps of %s.</p>\n",
+		vrms_sim_words_time(whole_us / BINS).text);
+	double top = open_plot(page->out, "detection latency", 0, most, 1);
+
+	for (int i = 0; i < BINS; i++) {
+		double height = fmax(2, bin[i] / top * HEIGHT);
+
+		if (bin[i] > 0) {
+			fprintf(page->out,
+				"<rect x=\"%.1f%%\" y=\"%.1f\" width=\"%.1f%%\" height=\"%.1f\" "
+				"fill=\"var(--blue)\"><title>%d</title></rect>\n",
+				100.0 * i / BINS, HEIGHT - height, 92.0 / BINS, height, bin[i]);
+		}
+	}
+	close_plot(page->out, whole_us, "fault to new membership");
+}
+
+void vrms_sim_page_levels(const struct vrms_sim_page *page)
+{
+	const struct vrms_sim_record *record = &page->result->record;
+	double whole_us = (double)page->result->simulated_us;
+
+	if (figure(page, "balance", "count") == 0) {
+		return;
+	}
+	fprintf(page->out,
+		"<section><h2>How level the load is</h2><p class=\"dim\">%s of the fullest host "
+		"over the mean, after each fail-over; 1 is level.</p>\n",
+		page->scenario->load_count > 0 ? "CPU demand" : "Memory");
+	double range = open_plot(page->out, "load level over time", 1,
+				 figure(page, "balance", "worst_max_over_mean") - 1, 0.1);
+
+	for (size_t i = 0; i < record->failure_count; i++) {
+		const struct vrms_sim_failure *failure = &record->failure[i];
+
+		if (failure->vm < 0 && failure->max_over_mean > 0) {
+			fprintf(
+			    page->out,
+			    "<circle cx=\"%.2f%%\" cy=\"%.1f\" r=\"%s\" fill=\"var(--blue)\"/>\n",
+			    (double)failure->at_us / whole_us * 100,
+			    HEIGHT - (failure->max_over_mean - 1) / range * HEIGHT,
+			    record->failure_count > 200 ? "1.5" : "3.5");
+		}
+	}
+	close_plot(page->out, whole_us, "simulated time");
+}

@@ -1,0 +1,126 @@
+/* report_history.c - for programs: what became of each VM, and the events.
+ *
+ * Moments are whole milliseconds, so that they stay exact in runs of years.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+
+#include "simulator/report/report.h"
+#include "simulator/report/words.h"
+
+static json_t *causes(const struct vrms_sim_downtime *account)
+{
+	json_t *object = json_object();
+
+	for (int i = 0; i < VRMS_SIM_CAUSE_COUNT; i++) {
+		if (json_object_set_new_nocheck(object, vrms_sim_cause_key((enum vrms_sim_cause)i),
+						json_real((double)account->cause_us[i] / 1e6)) <
+		    0) {
+			json_decref(object);
+			return NULL;
+		}
+	}
+	return object;
+}
+
+static int add_vms(json_t *vms, const struct vrms_sim_scenario *scenario,
+		   const struct vrms_sim_result *result)
+{
+	int rc = 0;
+
+	for (int vm = 0; vm < result->vm_count && rc == 0; vm++) {
+		const struct vrms_sim_downtime *account = &result->record.downtime[vm];
+
+		rc = json_object_set_new(
+		    vms, scenario->vm[vm].name,
+		    json_pack("{s:f, s:f, s:I, s:o, s:s?, s:b, s:[], s:[]}", "lost_s",
+			      (double)account->lost_us / 1e6, "longest_s",
+			      (double)account->longest_us / 1e6, "outages",
+			      (json_int_t)account->outages, "cause_s", causes(account), "node",
+			      account->host < 0 ? NULL : scenario->node[account->host].name,
+			      "unrecovered", account->is_down, "down", "ran"));
+	}
+	return rc;
+}
+
+static int add_spans(json_t *vms, const struct vrms_sim_scenario *scenario,
+		     const struct vrms_sim_spans *spans, size_t rows, bool are_stays)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < spans->count && i < rows && rc == 0; i++) {
+		const struct vrms_sim_span *span = &spans->span[i];
+		const json_t *vm = json_object_get(vms, scenario->vm[span->subject].name);
+		const char *what = are_stays ? scenario->node[span->what].name
+					     : vrms_sim_cause_key((enum vrms_sim_cause)span->what);
+
+		if (are_stays || span->to_us > span->from_us) {
+			rc = json_array_append_new(json_object_get(vm, are_stays ? "ran" : "down"),
+						   json_pack("{s:I, s:I, s:s}", "from_ms",
+							     (json_int_t)(span->from_us / 1000),
+							     "to_ms",
+							     (json_int_t)(span->to_us / 1000),
+							     are_stays ? "node" : "cause", what));
+		}
+	}
+	return rc;
+}
+
+static json_t *event(const struct vrms_sim_scenario *scenario, const struct vrms_sim_step *step)
+{
+	bool is_fault = step->kind == VRMS_SIM_STEP_FAULT || step->kind == VRMS_SIM_STEP_GIVEN;
+
+	return json_pack("{s:I, s:s, s:s*, s:s*, s:s*, s:o*}", "time_ms",
+			 (json_int_t)(step->at_us / 1000), "event",
+			 vrms_sim_step_text(is_fault ? VRMS_SIM_STEP_FAULT
+						     : (enum vrms_sim_step_kind)step->kind),
+			 "fault",
+			 is_fault ? vrms_sim_fault_word((enum vrms_sim_fault_kind)step->fault)
+				  : NULL,
+			 "vm", step->vm < 0 ? NULL : scenario->vm[step->vm].name, "node",
+			 step->node < 0 ? NULL : scenario->node[step->node].name,
+			 step->kind == VRMS_SIM_STEP_TOKEN ? "token_ms" : "members",
+			 step->detail > 0 ? json_integer(step->detail) : NULL);
+}
+
+static json_int_t beyond(size_t kept, int64_t left_out, size_t rows)
+{
+	return left_out + (kept > rows ? (json_int_t)(kept - rows) : 0);
+}
+
+int vrms_sim_report_history(json_t *figures, const struct vrms_sim_scenario *scenario,
+			    const struct vrms_sim_result *result, size_t rows)
+{
+	const struct vrms_sim_record *record = &result->record;
+	struct vrms_sim_downtime sum = vrms_sim_downtime_sum(result);
+	int rc =
+	    json_object_update_new(json_object_get(figures, "vm"),
+				   json_pack("{s:f, s:I, s:o}", "longest_s",
+					     (double)sum.longest_us / 1e6, "outages",
+					     (json_int_t)sum.outages, "cause_s", causes(&sum)));
+
+	rc |= json_object_update_new(
+	    figures, json_pack("{s:{s:I, s:f}, s:I, s:[], s:{s:I, s:I, s:I}, s:{}, s:[]}",
+			       "unrecovered", "count", (json_int_t)record->unfinished, "max_ms",
+			       (double)record->unfinished_us / 1000, "refused_moves",
+			       (json_int_t)record->refused_moves, "notes", "left_out", "timeline",
+			       beyond(record->step_count, record->steps_left_out, rows), "down",
+			       beyond(record->outages.count, record->outages.left_out, rows), "ran",
+			       beyond(record->stays.count, record->stays.left_out, rows), "per_vm",
+			       "timeline"));
+	json_t *vms = json_object_get(figures, "per_vm");
+
+	rc |= add_vms(vms, scenario, result);
+	rc |= add_spans(vms, scenario, &record->outages, rows, false);
+	rc |= add_spans(vms, scenario, &record->stays, rows, true);
+	for (int i = 0; i < scenario->note_count && rc == 0; i++) {
+		rc = json_array_append_new(json_object_get(figures, "notes"),
+					   json_string(scenario->note[i]));
+	}
+	for (size_t i = 0; i < record->step_count && i < rows && rc == 0; i++) {
+		rc = json_array_append_new(json_object_get(figures, "timeline"),
+					   event(scenario, &record->step[i]));
+	}
+	return rc == 0 ? 0 : -ENOMEM;
+}

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "simulator/report/words.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "common/file.h"
+
+struct vrms_sim_words vrms_sim_words_time(double us)
+{
+	static const struct {
+		double from_s, unit_s;
+		const char *name;
+	} units[] = {{3 * 86400, 86400, "days"},
+		     {3 * 3600, 3600, "h"},
+		     {180, 60, "min"},
+		     {1, 1, "s"},
+		     {0, 1e-3, "ms"}};
+	struct vrms_sim_words words;
+	size_t row = 0;
+
+	while (row + 1 < VRMS_COUNT_OF(units) && us / 1e6 < units[row].from_s) {
+		row++;
+	}
+	double value = us / 1e6 / units[row].unit_s;
+
+	snprintf(words.text, sizeof(words.text), value < 100 ? "%.3g %s" : "%.0f %s", value,
+		 units[row].name);
+	return words;
+}
+
+static void append(struct vrms_sim_words *words, const char *before, const char *text)
+{
+	size_t used = strlen(words->text);
+
+	snprintf(words->text + used, sizeof(words->text) - used, "%s%.100s", used > 0 ? before : "",
+		 text);
+}
+
+struct vrms_sim_words vrms_sim_words_step(const struct vrms_sim_scenario *scenario,
+					  const struct vrms_sim_step *step, const char *before_node)
+{
+	const char *text = vrms_sim_step_text((enum vrms_sim_step_kind)step->kind);
+	struct vrms_sim_words words = {""};
+
+	if (step->kind == VRMS_SIM_STEP_MEMBERSHIP) {
+		snprintf(words.text, sizeof(words.text), "%s of %d", text, step->detail);
+		return words;
+	}
+	if (step->kind == VRMS_SIM_STEP_TOKEN) {
+		snprintf(words.text, sizeof(words.text), "%s to %d ms", text, step->detail);
+	} else {
+		append(&words, "", text);
+	}
+	if (step->kind == VRMS_SIM_STEP_FAULT || step->kind == VRMS_SIM_STEP_GIVEN) {
+		append(&words, " ", vrms_sim_fault_word((enum vrms_sim_fault_kind)step->fault));
+		before_node = " ";
+	}
+	if (step->vm >= 0) {
+		append(&words, " ", scenario->vm[step->vm].name);
+	}
+	if (step->node >= 0) {
+		append(&words,
+		       step->kind == VRMS_SIM_STEP_MOVE_REFUSED ? " to "
+		       : step->vm >= 0                          ? before_node
+								: " ",
+		       scenario->node[step->node].name);
+	}
+	return words;
+}
+
+struct vrms_sim_words vrms_sim_words_causes(const struct vrms_sim_downtime *account)
+{
+	struct vrms_sim_words words = {""};
+
+	for (int i = 0; i < VRMS_SIM_CAUSE_COUNT; i++) {
+		if (account->cause_us[i] > 0) {
+			append(&words, ", ", vrms_sim_cause_text((enum vrms_sim_cause)i));
+			append(&words, " ", vrms_sim_words_time((double)account->cause_us[i]).text);
+		}
+	}
+	return words;
+}
+
+struct vrms_sim_downtime vrms_sim_downtime_sum(const struct vrms_sim_result *result)
+{
+	struct vrms_sim_downtime sum = {.host = -1};
+
+	for (int vm = 0; vm < result->vm_count; vm++) {
+		const struct vrms_sim_downtime *account = &result->record.downtime[vm];
+
+		sum.lost_us += account->lost_us;
+		sum.outages += account->outages;
+		sum.longest_us =
+		    account->longest_us > sum.longest_us ? account->longest_us : sum.longest_us;
+		for (int i = 0; i < VRMS_SIM_CAUSE_COUNT; i++) {
+			sum.cause_us[i] += account->cause_us[i];
+		}
+	}
+	return sum;
+}
+
+int vrms_sim_downtime_worst(const struct vrms_sim_result *result, int *ret_vms, int most)
+{
+	const struct vrms_sim_downtime *account = result->record.downtime;
+	int count = 0;
+
+	for (int vm = 0; vm < result->vm_count; vm++) {
+		int at = count;
+
+		while (at > 0 && account[ret_vms[at - 1]].lost_us < account[vm].lost_us) {
+			at--;
+		}
+		if (at < most) {
+			count += count < most;
+			memmove(&ret_vms[at + 1], &ret_vms[at],
+				(size_t)(count - 1 - at) * sizeof(*ret_vms));
+			ret_vms[at] = vm;
+		}
+	}
+	return count;
+}
+
+void vrms_sim_words_escape(FILE *out, const char *text)
+{
+	for (; *text != '\0'; text++) {
+		switch (*text) {
+		case '<':
+			fputs("&lt;", out);
+			break;
+		case '>':
+			fputs("&gt;", out);
+			break;
+		case '&':
+			fputs("&amp;", out);
+			break;
+		case '"':
+			fputs("&quot;", out);
+			break;
+		default:
+			fputc(*text, out);
+			break;
+		}
+	}
+}
+
+int vrms_sim_words_save(const char *path, void (*put)(FILE *out, void *context), void *context,
+			struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory for %s", path);
+	}
+	put(out, context);
+	bool has_failed = ferror(out) != 0;
+
+	if (fclose(out) != 0 || has_failed) {
+		return vrms_error_set(error, -ENOMEM, "out of memory for %s", path);
+	}
+	return vrms_file_write(path, text, size, 0644, error);
+}

@@ -1,0 +1,46 @@
+/* note.c - what an input says and the model leaves out.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/utf8.h"
+#include "simulator/scenario/scenario.h"
+
+/* A note quotes the input, and becomes a line of a terminal, of a scenario and of JSON. */
+static void make_harmless(char *text)
+{
+	vrms_utf8_mend(text);
+	for (unsigned char *at = (unsigned char *)text; *at != 0; at++) {
+		if (*at < ' ' || *at == 127) {
+			*at = '?';
+		}
+	}
+}
+
+void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *format, ...)
+{
+	char text[VRMS_SIM_NOTE_BYTES];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	make_harmless(text);
+	for (int i = 0; i < scenario->note_count; i++) {
+		if (strcmp(scenario->note[i], text) == 0) {
+			return;
+		}
+	}
+	void *grown = reallocarray(scenario->note, (size_t)scenario->note_count + 1, sizeof(text));
+
+	if (grown == NULL) {
+		scenario->lost_note = true;
+		return;
+	}
+	scenario->note = grown;
+	strcpy(scenario->note[scenario->note_count++], text);
+}

@@ -1,0 +1,87 @@
+/* overlap.c - outages of one node that overlap in a trace are one.
+ *
+ * "down" and "up" pair like brackets, and an "up" inside another pair is dropped.  A "down" that
+ * no "up" is left for was only reported twice, unless its record says that it never ended.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "simulator/scenario/scenario.h"
+
+enum { DROPPED = VRMS_SIM_FAULT_COUNT };
+
+struct host {
+	int64_t ups_left, depth;
+	struct vrms_sim_fault *last_up;
+};
+
+static bool begins(const struct vrms_sim_fault *fault)
+{
+	return fault->origin != VRMS_SIM_WRITTEN &&
+	       (fault->kind == VRMS_SIM_FAULT_DOWN || fault->kind == VRMS_SIM_FAULT_POWER);
+}
+
+static bool ends(const struct vrms_sim_fault *fault)
+{
+	return fault->origin != VRMS_SIM_WRITTEN && fault->kind == VRMS_SIM_FAULT_UP;
+}
+
+/* From the last fault to the first. */
+static void pair(struct host *hosts, struct vrms_sim_fault *fault)
+{
+	if (ends(fault)) {
+		hosts[fault->first].ups_left++;
+	} else if (begins(fault) && fault->origin == VRMS_SIM_TRACED) {
+		if (hosts[fault->first].ups_left > 0) {
+			hosts[fault->first].ups_left--;
+		} else {
+			fault->origin = VRMS_SIM_WRITTEN;
+		}
+	}
+}
+
+/* From the first to the last. */
+static void nest(struct host *hosts, struct vrms_sim_fault *fault)
+{
+	if (begins(fault)) {
+		struct host *host = &hosts[fault->first];
+
+		if (host->last_up != NULL && host->last_up->at_us == fault->at_us) {
+			host->last_up->kind = DROPPED;
+		}
+		host->depth++;
+	} else if (ends(fault) && hosts[fault->first].depth > 0) {
+		struct host *host = &hosts[fault->first];
+
+		host->last_up = fault;
+		if (--host->depth > 0) {
+			fault->kind = DROPPED;
+		}
+	}
+}
+
+int vrms_sim_scenario_merge_outages(struct vrms_sim_scenario *scenario)
+{
+	struct host *hosts = calloc((size_t)scenario->node_count + 1, sizeof(*hosts));
+	size_t kept = 0;
+
+	if (hosts == NULL) {
+		return -ENOMEM;
+	}
+	for (size_t i = scenario->fault_count; i > 0; i--) {
+		pair(hosts, &scenario->fault[i - 1]);
+	}
+	for (size_t i = 0; i < scenario->fault_count; i++) {
+		nest(hosts, &scenario->fault[i]);
+	}
+	for (size_t i = 0; i < scenario->fault_count; i++) {
+		if (scenario->fault[i].kind != DROPPED) {
+			scenario->fault[kept++] = scenario->fault[i];
+		}
+	}
+	scenario->fault_count = kept;
+	free(hosts);
+	return 0;
+}

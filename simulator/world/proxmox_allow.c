@@ -1,0 +1,133 @@
+/* proxmox_allow.c - the nodes that the rules leave to a VM, as Proxmox HA reads them.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "simulator/world/proxmox.h"
+
+bool vrms_sim_manager_is_partner(const struct vrms_sim_world *world, int vm, int other)
+{
+	const struct vrms_sim_vm_spec *spec = world->scenario->vm;
+
+	return vm == other || (spec[vm].together != 0 && spec[vm].together == spec[other].together);
+}
+
+/* Partners inherit each other's rules. */
+void vrms_sim_manager_read_rules(struct vrms_sim_world *world)
+{
+	const struct vrms_sim_scenario *scenario = world->scenario;
+
+	for (int i = 0; i < scenario->ruled_count; i++) {
+		int vm = scenario->ruled[i], ruler = -1;
+		struct vrms_sim_service *service = &world->manager->service[vm];
+
+		for (int k = 0; k < scenario->ruled_count; k++) {
+			if (vrms_sim_manager_is_partner(world, vm, scenario->ruled[k])) {
+				service->party_apart |= scenario->vm[scenario->ruled[k]].apart;
+			}
+		}
+		for (int k = 0; k < scenario->preference_count && ruler != vm; k++) {
+			if (vrms_sim_manager_is_partner(world, vm, scenario->preference[k].vm)) {
+				ruler = scenario->preference[k].vm;
+			}
+		}
+		service->ruler = ruler >= 0 ? ruler : vm;
+	}
+}
+
+static int64_t priority_of(const struct vrms_sim_world *world, int vm, int node)
+{
+	return vrms_sim_scenario_score(world->scenario, world->manager->service[vm].ruler, node);
+}
+
+/* A VM that a rule names is kept from the other's partners; the partners of both may meet. */
+static bool are_apart(const struct vrms_sim_world *world, int one, int other)
+{
+	const struct vrms_sim_vm_spec *spec = world->scenario->vm;
+	const struct vrms_sim_service *service = world->manager->service;
+
+	return !vrms_sim_manager_is_partner(world, one, other) &&
+	       ((spec[one].apart & service[other].party_apart) != 0 ||
+		(spec[other].apart & service[one].party_apart) != 0);
+}
+
+static bool is_at(const struct vrms_sim_world *world, int vm, int node)
+{
+	return world->manager->service[vm].at == node || world->manager->service[vm].to == node;
+}
+
+bool vrms_sim_manager_forbids(const struct vrms_sim_world *world, int vm, int node)
+{
+	for (int i = 0; i < world->scenario->ruled_count; i++) {
+		int other = world->scenario->ruled[i];
+
+		if (is_at(world, other, node) && are_apart(world, vm, other)) {
+			return true;
+		}
+	}
+	return priority_of(world, vm, node) == VRMS_SIM_FORBIDDEN;
+}
+
+static int partners_at(const struct vrms_sim_world *world, int vm, int node)
+{
+	int count = 0;
+
+	for (int i = 0; i < world->scenario->ruled_count; i++) {
+		int other = world->scenario->ruled[i];
+
+		count += other != vm && vrms_sim_manager_is_partner(world, vm, other) &&
+			 is_at(world, other, node);
+	}
+	return count;
+}
+
+/* Proxmox never looks below the highest priority.  Here a VM whose rule ranks its nodes does,
+ * when VMs that it is kept apart from have taken them.
+ */
+static bool ranks_nodes(const struct vrms_sim_world *world, int vm)
+{
+	int64_t seen = -1;
+
+	for (int i = 0; i < world->scenario->preference_count; i++) {
+		const struct vrms_sim_preference *liked = &world->scenario->preference[i];
+
+		if (liked->vm != world->manager->service[vm].ruler) {
+			continue;
+		}
+		if (seen >= 0 && liked->priority != seen) {
+			return true;
+		}
+		seen = liked->priority;
+	}
+	return false;
+}
+
+void vrms_sim_manager_allow(struct vrms_sim_world *world, int vm, bool with_partners)
+{
+	struct vrms_sim_manager *manager = world->manager;
+	int64_t highest = 0;
+	bool ranks = ranks_nodes(world, vm);
+	int meeting = -1, most = 0;
+
+	for (int node = 0; node < world->node_count; node++) {
+		if (vrms_sim_place_is_open(world, node) && priority_of(world, vm, node) > highest &&
+		    !(ranks && vrms_sim_manager_forbids(world, vm, node))) {
+			highest = priority_of(world, vm, node);
+		}
+	}
+	for (int i = 0; i < world->node_count; i++) {
+		int node = manager->nodes[i];
+
+		manager->allowed[node] = vrms_sim_place_is_open(world, node) &&
+					 priority_of(world, vm, node) == highest &&
+					 !vrms_sim_vm_banned(world, vm, node) &&
+					 !vrms_sim_manager_forbids(world, vm, node);
+		if (with_partners && manager->allowed[node] &&
+		    partners_at(world, vm, node) > most) {
+			most = partners_at(world, vm, node);
+			meeting = node;
+		}
+	}
+	for (int node = 0; node < world->node_count && meeting >= 0; node++) {
+		manager->allowed[node] = node == meeting;
+	}
+}

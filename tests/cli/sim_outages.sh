@@ -1,0 +1,80 @@
+#!/bin/bash
+# vrms-sim tells the bad news: every outage with its cause, in figures, assertions and pictures.
+# Environment: srcdir, and the build folder as the present one (from make).
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -u
+# shellcheck source=tests/cli/sim_lib.sh
+. "${srcdir:?}/tests/cli/sim_lib.sh"
+
+red_bars() { # of what
+	sed -n "/timeline of the $1/,/<\/svg>/p" run.html | grep 'fill="var(--bad)"'
+}
+
+scenario '[cluster]' 'nodes = 5' '[vm]' 'count = 5' '[faults]' '10min down node'{1,2,3}' for 1h'
+check "an hour without quorum is an outage of all VMs" holds s.sim 'recover.count == 5' \
+	'recover.p50_ms > 3590000' 'vm.outages == 5' 'vm.cause_s.no_quorum > 17900' 'vm.longest_s > 3600' \
+	'per_vm.vm1.cause_s.host_lost > 9' 'per_vm.vm5.cause_s.host_lost == 0' 'unrecovered.count == 0'
+check "which the page draws" test "$(red_bars VMs | grep -c 'width="7[0-9][0-9]"')" = 5
+check "beside its input and settings" grep -q 'cluster.nodes = 5' run.html
+check "what never happened is no number" grep -q 'VM failed: noticed</td><td[^>]*>none seen' run.html
+check "the events are in the JSON" grep -q '{time_ms:600000,event:fault,fault:down,node:node2}' flat
+check "or counted as left out" holds s.sim --rows=2 'left_out.timeline > 20' 'left_out.ran == 8' 'vm.outages == 5'
+check "VMs that never come back break an assertion" ends 3 'still down' \
+	holds s.sim --duration=1h 'recover.p99_ms < 60000'
+check "hosts that reset themselves without quorum come back" holds s.sim \
+	--set=pacemaker.no_quorum_policy=suicide 'recover.count == 5' 'unrecovered.count == 0'
+sed -i 's/down/freeze/' s.sim
+check "frozen hosts hold no quorum" holds s.sim 'quorum_losses == 1' 'per_vm.vm1.cause_s.frozen == 3600'
+
+one=('[vm db.example]' 'host = node1' '[faults]')
+scenario "${one[@]}" '1min freeze node1 for 1s' '60500ms freeze node1 for 1s' '2min slow-io node1 for 9s' \
+	'121s slow-io node1 for 1s' '3min vm-crash db.example' '4min vm-relocate db.example node3' '5min vm-stop db.example'
+check "each cause has its time, overlaps once, and a stop none" holds s.sim 'per_vm.db.example.outages == 4' \
+	'vm.cause_s.frozen == 1.5' 'vm.cause_s.storage == 9' 'vm.cause_s.crashed > 10' 'vm.cause_s.planned < 12'
+check "a VM is relocated where it is told to" ran db.example 'node1 node1 node3'
+scenario "${one[@]}" '1min down node1'
+check "starts that fail are no lack of room" holds s.sim --set=vm.start_failure=100 \
+	'vm.cause_s.failed_start > 500' 'vm.cause_s.no_room == 0' 'unrecovered.count == 1'
+scenario "${one[@]}" '1min standby node'{1,2,3}
+check "nothing runs on hosts in standby" holds s.sim 'vm.cause_s.no_room > 500'
+scenario '[cluster]' 'nodes = 1' "${one[@]}" '1min power node1 for 100s' '70s down node1 for 1s'
+check "a lone host waits for dc-deadtime" holds s.sim 'vm.lost_s > 130' 'vm.lost_s < 133'
+check "as it is set" holds s.sim --set=pacemaker.dc_deadtime=5s 'vm.lost_s < 118'
+scenario '[node node2]' 'off = yes' '[node node3]' 'off = yes' "${one[@]}"
+check "a cluster that begins without quorum stops its VMs" holds s.sim 'vm.cause_s.no_quorum > 500'
+
+two=('[vm a]' 'host = node1' '[vm b]' 'host = node1' '[rule r]' 'vms = a b')
+scenario "${two[@]}" 'kind = apart' '[faults]' '5min vm-migrate a node2'
+check "VMs that must be apart are parted, and kept so" holds s.sim 'migrations == 1' 'refused_moves == 1' 'violations == 0'
+scenario "${two[@]}" 'kind = apart'
+check "or one is stopped" holds s.sim --nodes=1 'unrecovered.count == 1' 'violations == 0'
+check "a host that is too full from the beginning counts" holds s.sim --set=host.memory=5GiB 'rules.over-capacity == 1'
+scenario "${two[@]}" 'kind = prefer' 'nodes = node3'
+check "VMs go to the host that they prefer" holds s.sim 'migrations == 2'
+scenario "${two[@]}" 'kind = never' 'nodes = node1' '[vm a]' 'managed = no'
+check "what cannot be mended counts" holds s.sim 'migrations == 1' 'rules.affinity == 1'
+scenario "${two[@]}" 'kind = together' '[faults]' '5min vm-migrate a node2'
+check "a VM migrates" holds s.sim 'violations == 0'
+check "with its partner" ran b 'node1 node2'
+
+printf '%s\n' node,down_s,up_s a,100,1000 a,200,300 a,900,2000 a,2000,2100 >t.csv
+check "outages that overlap or touch are one" holds t.csv --vms=1 'failures == 1' 'vm.longest_s > 2000'
+printf '%s\n' node,down_s,up_s a,100, a,200,300 >t.csv
+check "also one without an end" holds t.csv --vms=1 'unrecovered.count == 1'
+printf '%s\n' time_s,node,event 1,a,down 2,a,down 100,a,up 500,a,down 600,a,up >t.csv
+check "a failure that is reported twice ends once" holds t.csv 'failures == 2' 'unrecovered.count == 0'
+printf '%s\n' time_s,node,event 0,a,join 0,b,join 600,{c,d,e}',join' >t.csv
+check "nodes that join later have no votes before" holds t.csv 'vm.lost_s == 0' 'quorum_losses == 0'
+printf '%s\n' 900,{c,d,e}',down' >>t.csv
+check "but afterwards" holds t.csv 'quorum_losses == 1'
+awk 'BEGIN { print "node,down_s,up_s"; for (i = 1; i <= 900; i++) print "h" i % 3 "," i * 3600 "," i * 3600 + 900 }' >t.csv
+check "many outages are run" holds t.csv --rows=0
+check "and drawn to the last" grep -q '<rect x="999"' <(red_bars hosts)
+check "while the list of steps says where it ends" grep -q 'steps after .* are left out' run.html
+
+scenario '[faults]' '1min crash node1'
+check "--json FILE is told what to write" ends 1 '--json=figures' "$sim" run s.sim --json figures
+check "a sweep is drawn" "$sim" sweep s.sim --grid cluster.token=700ms,4s --grid run.duration=30s,1h --svg s.svg
+check "with tokens at its points" test "$(grep -c '>700ms</text>' s.svg)" = 2
+check "and no point where nothing was seen" test "$(grep -c 'Not drawn' s.svg)" = 2
+finish
