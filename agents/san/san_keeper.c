@@ -26,6 +26,7 @@ struct keeper {
 	bool is_admitted, is_standby_over;
 	int64_t asked_ms;
 	unsigned silence_count;
+	size_t turn; /* the LUN that is looked at next while all is well */
 	int trouble; /* the last one that was logged */
 };
 
@@ -118,7 +119,10 @@ static int admit_late(struct keeper *keeper, struct vrms_error *error)
 static int keep_once(struct keeper *keeper, struct vrms_error *error)
 {
 	struct round round = {.keeper = keeper};
-	int rc = vrms_san_each(&keeper->san, look_at_one, &round, error);
+	const struct vrms_san *san = &keeper->san;
+	bool is_well = keeper->is_admitted && keeper->trouble == 0;
+	int rc = is_well ? look_at_one(san, keeper->turn++ % san->luns.count, &round, error)
+			 : vrms_san_each(san, look_at_one, &round, error);
 	bool is_lost = round.is_lost;
 
 	if (!is_wanted(keeper, is_lost)) {
