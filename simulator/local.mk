@@ -107,7 +107,8 @@ SIM_PROGRAM_SOURCES = \
 	simulator/report/sweep.c simulator/report/sweep.h \
 	simulator/calibrate/trial.c \
 	simulator/calibrate/wakeup.c simulator/calibrate/wakeup.h
-SIM_PROGRAM_LIBS   = $(PLACEMENT_IO_LIBS) $(QUORUM_CORE_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
+SIM_PROGRAM_LIBS   = quorum/libvrms-quorum-file.a \
+	$(PLACEMENT_IO_LIBS) $(QUORUM_CORE_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
 
 bin_PROGRAMS += vrms-sim
 vrms_sim_LDFLAGS = $(AM_LDFLAGS) -pthread

@@ -8,13 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/ini.h"
 #include "common/parse.h"
-#include "common/text.h"
+#include "quorum/corosync_file.h"
 #include "simulator/import/cluster_import.h"
 #include "simulator/scenario/settings.h"
 
-enum { FILE_BYTES_MAX = 1 << 20, PATH_BYTES = 128 };
+enum { PATH_BYTES = 128 };
 
 /* Where a key stands in the file, and which setting it is; the unit is appended to the value. */
 static const struct {
@@ -53,8 +52,8 @@ static const char *const unmodelled[] = {
 };
 
 struct place {
-	char path[PATH_BYTES]; /* "totem.interface" */
-	int depth;
+	struct vrms_sim_scenario *scenario;
+	const char *path; /* "totem.interface" */
 	int links;
 	char node[VRMS_SIM_NAME_BYTES]; /* of the section at hand: its name, else its address */
 	bool is_alone;                  /* no CIB has named the nodes */
@@ -62,19 +61,6 @@ struct place {
 	int64_t node_id, node_votes;    /* of the section at hand */
 	int listed;                     /* nodes so far */
 };
-
-static int enter(struct place *place, const char *name, size_t length, struct vrms_error *error)
-{
-	size_t used = strlen(place->path);
-
-	if (used + length + 2 > sizeof(place->path)) {
-		return vrms_error_set(error, -ENAMETOOLONG, "sections too deep");
-	}
-	snprintf(place->path + used, sizeof(place->path) - used, "%s%.*s", used > 0 ? "." : "",
-		 (int)length, name);
-	place->depth++;
-	return 0;
-}
 
 /* The CIB's node of that name or number; -ENOENT. */
 static int find_node(const struct vrms_sim_scenario *scenario, const struct place *place)
@@ -118,11 +104,6 @@ static int close_node(struct vrms_sim_scenario *scenario, struct place *place,
 
 static int leave(struct vrms_sim_scenario *scenario, struct place *place, struct vrms_error *error)
 {
-	char *dot = strrchr(place->path, '.');
-
-	if (place->depth == 0) {
-		return vrms_error_set(error, -EINVAL, "\"}\" without a section");
-	}
 	if (strcmp(place->path, "nodelist.node") == 0) {
 		int rc = close_node(scenario, place, error);
 
@@ -135,8 +116,6 @@ static int leave(struct vrms_sim_scenario *scenario, struct place *place, struct
 	    scenario->settings.qdevice == VRMS_SIM_QDEVICE_NONE) {
 		scenario->settings.qdevice = VRMS_SIM_QDEVICE_FFSPLIT;
 	}
-	place->depth--;
-	*(dot != NULL ? dot : place->path) = '\0';
 	return 0;
 }
 
@@ -194,29 +173,19 @@ static void count_link(struct place *place, const char *key)
 	}
 }
 
-static int take_line(struct vrms_sim_scenario *scenario, struct place *place, char *text,
-		     struct vrms_error *error)
+static int take(void *context, const char *section, const char *key, const char *value,
+		struct vrms_error *error)
 {
-	size_t length = strlen(text);
-	char *colon = strchr(text, ':');
+	struct place *place = context;
 
-	if (text[length - 1] == '{') {
-		return enter(place, text, strcspn(text, " \t{"), error);
+	place->path = section;
+	if (key == NULL) {
+		return leave(place->scenario, place, error);
 	}
-	if (strcmp(text, "}") == 0) {
-		return leave(scenario, place, error);
-	}
-	if (colon == NULL) {
-		return vrms_error_set(error, -EINVAL, "\"%s\" is neither key: value nor a section",
-				      text);
-	}
-	*colon = '\0';
-	count_link(place, text);
+	count_link(place, key);
+	int rc = take_node(place, key, value, error);
 
-	const char *value = colon + 1 + strspn(colon + 1, " \t");
-	int rc = take_node(place, text, value, error);
-
-	return rc < 0 ? rc : store(scenario, place, text, value, error);
+	return rc < 0 ? rc : store(place->scenario, place, key, value, error);
 }
 
 static void count_nodes(struct vrms_sim_scenario *scenario, const struct place *place)
@@ -254,24 +223,14 @@ static void count_nodes(struct vrms_sim_scenario *scenario, const struct place *
 int vrms_sim_corosync_import(struct vrms_sim_scenario *scenario, const char *path,
 			     struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
-	struct place place = {.links = 1, .node_votes = 1, .is_alone = scenario->node_count == 0};
-	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, &text, error);
+	struct place place = {.scenario = scenario,
+			      .links = 1,
+			      .node_votes = 1,
+			      .is_alone = scenario->node_count == 0};
+	int rc = vrms_corosync_file_read(path, take, &place, error);
 
-	rc = rc < 0 ? rc : vrms_ini_begin(&ini, path, text, error);
 	if (rc < 0) {
 		return rc;
-	}
-	while (rc == 0 && vrms_ini_next(&ini)) {
-		rc = take_line(scenario, &place, ini.text, error);
-	}
-	if (rc < 0) {
-		return vrms_ini_fail(&ini, rc, error);
-	}
-	if (place.depth > 0) {
-		return vrms_error_set(error, -EINVAL, "%s: section \"%s\" does not end", path,
-				      place.path);
 	}
 	scenario->settings.links = place.links;
 	count_nodes(scenario, &place);
