@@ -4,6 +4,7 @@
 noinst_LIBRARIES += hypervisor/libvrms-hypervisor-core.a
 hypervisor_libvrms_hypervisor_core_a_SOURCES = \
 	hypervisor/migrate_options.c hypervisor/migrate_options.h \
+	hypervisor/libvirt_versions.h \
 	hypervisor/vm_state.c hypervisor/vm_state.h
 PURE_ARCHIVES += hypervisor/libvrms-hypervisor-core.a
 

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "hypervisor/libvirt_versions.h"
 
 /* Any reason of the state. */
 enum { ANY = -1 };
-enum { PAUSED_API_ERROR = 14 }; /* VIR_DOMAIN_PAUSED_API_ERROR of libvirt 9.2 and later */
 
 /* Looked up from above: a state's special reasons stand before its ANY. */
 static const struct {
@@ -25,7 +25,7 @@ static const struct {
     {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_WATCHDOG, VRMS_VM_WATCHDOG},
     {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_CRASHED, VRMS_VM_PANICKED},
     {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_POSTCOPY_FAILED, VRMS_VM_POSTCOPY_FAILED},
-    {VIR_DOMAIN_PAUSED, PAUSED_API_ERROR, VRMS_VM_NOT_RESUMED},
+    {VIR_DOMAIN_PAUSED, VRMS_LIBVIRT_PAUSED_API_ERROR, VRMS_VM_NOT_RESUMED},
     {VIR_DOMAIN_PAUSED, ANY, VRMS_VM_HEALTHY},
     {VIR_DOMAIN_SHUTDOWN, ANY, VRMS_VM_HEALTHY}, /* on its way; the process still holds disks */
     {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_CRASHED, VRMS_VM_CRASHED},

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/child.h"
+#include "quorum/corosync_versions.h"
 #include "quorum/totem.h"
 
 enum {
@@ -248,7 +249,7 @@ static bool does_refuse_reload(void)
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = VERSION_MS};
 
 	return vrms_child_run(&spec, &result, NULL) == 0 && result.output != NULL &&
-	       vrms_corosync_conf_refuses_reload(result.output);
+	       vrms_corosync_refuses_reload(result.output);
 }
 
 static int open_cmap(struct vrms_corosync *cluster, struct vrms_error *error)
@@ -284,9 +285,10 @@ static int open_cmap(struct vrms_corosync *cluster, struct vrms_error *error)
 }
 
 int vrms_corosync_open(qb_loop_t *loop, const struct vrms_corosync_events *events,
-		      struct vrms_corosync **ret_cluster, struct vrms_error *error)
+		       struct vrms_corosync **ret_cluster, struct vrms_error *error)
 {
-	struct vrms_corosync *cluster VRMS_CLEANUP(vrms_corosync_freep) = calloc(1, sizeof(*cluster));
+	struct vrms_corosync *cluster VRMS_CLEANUP(vrms_corosync_freep) =
+	    calloc(1, sizeof(*cluster));
 
 	if (cluster == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -346,7 +348,7 @@ const char *vrms_corosync_name(const struct vrms_corosync *cluster)
 }
 
 void vrms_corosync_node_name(const struct vrms_corosync *cluster, uint32_t node,
-			    char name[VRMS_COROSYNC_NAME_BYTES])
+			     char name[VRMS_COROSYNC_NAME_BYTES])
 {
 	for (unsigned i = 0; i < cluster->conf.host_count; i++) {
 		const struct vrms_corosync_host *host = &cluster->conf.hosts[i];
@@ -414,7 +416,7 @@ int vrms_corosync_send_now(struct vrms_corosync *cluster, const struct vrms_mess
 }
 
 int vrms_corosync_apply_token(struct vrms_corosync *cluster, int64_t token_ms,
-			     struct vrms_error *error)
+			      struct vrms_error *error)
 {
 	return vrms_totem_apply(cluster->cmap, token_ms, error);
 }
@@ -425,7 +427,7 @@ void vrms_corosync_forget_token(struct vrms_corosync *cluster)
 }
 
 int vrms_corosync_tokens(struct vrms_corosync *cluster, int64_t *ret_applied_ms,
-			int64_t *ret_configured_ms, struct vrms_error *error)
+			 int64_t *ret_configured_ms, struct vrms_error *error)
 {
 	int rc = vrms_totem_read(cluster->cmap, ret_applied_ms, error);
 

@@ -120,12 +120,3 @@ void vrms_corosync_conf_read(cmap_handle_t cmap, uint32_t self, bool refuses_rel
 	read_hosts(cmap, self, ret_conf);
 	read_links(cmap, ret_conf);
 }
-
-bool vrms_corosync_conf_refuses_reload(const char *version)
-{
-	const char *number = strchr(version, '\'');
-	int major, minor, patch;
-
-	return number != NULL && sscanf(number, "'%d.%d.%d", &major, &minor, &patch) == 3 &&
-	       major == 3 && minor == 1 && patch >= 8 && patch <= 10;
-}

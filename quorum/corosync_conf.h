@@ -39,8 +39,4 @@ struct vrms_corosync_conf {
 void vrms_corosync_conf_read(cmap_handle_t cmap, uint32_t self, bool refuses_reload,
 			     struct vrms_corosync_conf *ret_conf);
 
-/* Is it a corosync that refuses a reload with a short token?  version: what "corosync -v" prints.
- */
-bool vrms_corosync_conf_refuses_reload(const char *version);
-
 #endif

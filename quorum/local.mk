@@ -99,7 +99,7 @@ quorum_vm_watch_LDADD = hypervisor/libvrms-libvirt.a hypervisor/libvrms-domain-x
 noinst_LIBRARIES += quorum/libvrms-quorum-daemon.a
 quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/beater.c quorum/beater.h \
-	quorum/corosync.c quorum/corosync.h \
+	quorum/corosync.c quorum/corosync.h quorum/corosync_versions.h \
 	quorum/corosync_conf.c quorum/corosync_conf.h \
 	quorum/cut_off.c quorum/cut_off.h \
 	quorum/cut_off_end.c quorum/cut_off_end.h \

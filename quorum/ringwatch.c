@@ -15,6 +15,7 @@
 
 #include "common/clock.h"
 #include "common/thread.h"
+#include "quorum/corosync_versions.h"
 #include "quorum/latency.h"
 
 enum {
@@ -197,9 +198,7 @@ static bool measure(struct vrms_ringwatch *watch, struct vrms_ringwatch_sample *
 	}
 	sample->began_ms = began_us / 1000;
 	sample->took_us = took_us < UINT32_MAX ? (uint32_t)took_us : UINT32_MAX;
-	/* Before 3.1.9 corosync takes a time of 32 bits from one of 64: after 49.7 days of uptime the
-	 * upper half is nonsense (its commit 37858299). */
-	sample->age_us = in_us((uint32_t)age_ms);
+	sample->age_us = in_us(vrms_corosync_token_age_ms(age_ms));
 	sample->hold_us = in_us(hold_ms);
 	sample->tokens_lost = read_tokens_lost(watch);
 	if (watch->round++ % LINKS_EVERY == 0) {

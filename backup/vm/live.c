@@ -14,6 +14,7 @@
 #include <libvirt/virterror.h>
 
 #include "backup/vm/job_xml.h"
+#include "hypervisor/libvirt_versions.h"
 
 enum { ANSWER_S = 3 }; /* of a guest's agent that is there */
 
@@ -40,9 +41,7 @@ static const struct {
     {VIR_ERR_OPERATION_INVALID, -EINVAL},
     {VIR_ERR_AGENT_UNRESPONSIVE, -ETIMEDOUT},
     {VIR_ERR_AGENT_UNSYNCED, -ETIMEDOUT},
-#if LIBVIR_CHECK_VERSION(11, 2, 0)
-    {VIR_ERR_AGENT_COMMAND_TIMEOUT, -ETIMEDOUT},
-#endif
+    {VRMS_LIBVIRT_AGENT_TIMEOUT, -ETIMEDOUT},
     {VIR_ERR_ARGUMENT_UNSUPPORTED, -EOPNOTSUPP},
 };
 
