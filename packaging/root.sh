@@ -29,6 +29,7 @@ new() {
 		tail -n 20 "$root.log" >&2
 		die "mmdebstrap failed; its whole output is in $root.log"
 	fi
+	tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id" # as a first boot does
 	cp /etc/hosts "$root/etc/hosts"
 	printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # packages start no services
 	chmod 755 "$root/usr/sbin/policy-rc.d"

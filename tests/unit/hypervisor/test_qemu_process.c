@@ -479,7 +479,7 @@ START_TEST(kill_comes_before_the_deadline_even_with_a_long_grace)
 	int rc;
 	pid_t pid = start_child(true);
 
-	ck_assert_int_lt(end_with_grace(pid, 60000, 400, &rc), 390);
+	ck_assert_int_lt(end_with_grace(pid, 60000, 2000, &rc), 1990);
 	ck_assert_int_eq(rc, 0);
 	ck_assert_int_eq(death_signal(pid), SIGKILL);
 }

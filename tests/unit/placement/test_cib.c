@@ -119,8 +119,7 @@ static void plan_into(char **cib, const struct vrms_model *model, struct vrms_fa
 static void simulate(const char *path, const char *node, int dest[CLUSTER_VMS], int *ret_others)
 {
 	const struct vrms_child_spec spec = {
-	    .argv = (const char *const[]){"crm_simulate", "-x", path, "-R", "-f", node,
-					  "--output-as", "xml", NULL},
+	    .argv = (const char *const[]){"crm_simulate", "-x", path, "-R", "-f", node, NULL},
 	    .timeout_ms = 60000,
 	};
 	struct vrms_child_result result = {0};
@@ -130,25 +129,19 @@ static void simulate(const char *path, const char *node, int dest[CLUSTER_VMS], 
 	*ret_others = 0;
 	ck_assert_msg(vrms_child_run(&spec, &result, &error) == 0, "%s", error.text);
 	ck_assert_msg(result.exit_code == 0, "%s", result.errors);
-	xmlDoc *document = xmlReadMemory(result.output, (int)strlen(result.output), "crm_simulate",
-					 NULL, XML_PARSE_NOERROR);
-	xmlNode *actions = vrms_cib_child(xmlDocGetRootElement(document), "actions");
-
-	for (xmlNode *at = vrms_cib_child(actions, "rsc_action"); at != NULL;
-	     at = vrms_cib_next(at, "rsc_action")) {
+	/* Text, "* Move vm5 ( n0 -> n1 )": the XML of crm_simulate 3.0.0 ends at a --node-fail. */
+	for (const char *at = strstr(result.output, "Transition Summary:"); at != NULL;
+	     at = strchr(at + 1, '\n')) {
+		char from[16];
 		int vm, to;
-		const char *place = vrms_cib_peek(at, "dest");
+		int count = sscanf(at, " * %*s vm%d ( %15s -> n%d", &vm, from, &to);
 
-		if (sscanf(vrms_cib_peek(at, "resource"), "vm%d", &vm) != 1) {
-			continue;
-		}
-		if (!vrms_cib_is(at, "source", node)) {
+		if (count >= 2 && strcmp(from, node) != 0) {
 			++*ret_others;
-		} else if (place != NULL && sscanf(place, "n%d", &to) == 1) {
+		} else if (count == 3) {
 			dest[vm] = to;
 		}
 	}
-	xmlFreeDoc(document);
 	vrms_child_result_done(&result);
 }
 

@@ -203,8 +203,9 @@ static unsigned denied(struct vrms_model *model, const char *vm)
 		    vrms_planner_new(model);
 		struct vrms_outcome *outcome VRMS_CLEANUP(vrms_outcome_freep) =
 		    vrms_outcome_new(model);
-		int others[2], count = 0, at;
+		int others[3], count = 0, at;
 
+		ck_assert_int_le(vrms_model_node_count(model), 4);
 		for (int k = 0; k < vrms_model_node_count(model); k++) {
 			if (k != n) {
 				others[count++] = k;
