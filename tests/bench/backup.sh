@@ -111,12 +111,6 @@ vm_fresh() {
 	node virsh -q start bench
 }
 
-limit() { # what hashing and compressing costs two processors, with nothing else to do
-	# shellcheck disable=SC2046 # two words
-	set -- $("$VRMS_BENCH_DIR/bench_backup_limit" "$SAN/bench/content")
-	figure limit-s "$1"
-}
-
 to_null() { # what reading alone costs, through the same export
 	node sh -c 'echo "<domainbackup mode=\"pull\"><server transport=\"unix\" socket=\"/run/bench.nbd\"/><disks>
 		<disk name=\"vda\" backup=\"no\"/><disk name=\"vdb\" backup=\"yes\" type=\"file\" exportname=\"vdb\">
@@ -128,7 +122,6 @@ to_null() { # what reading alone costs, through the same export
 
 one_round() {
 	local repository peer=(-d bench -i vdb -S /srv/disk -n)
-	limit
 	vm_fresh
 	node sh -c 'cat /srv/disk/bench-data.qcow2 >/dev/null' # in memory, for whoever comes first
 	cost dd-direct dd if=/srv/disk/bench-data.qcow2 of=/srv/bench/copy bs=4M oflag=direct conv=fsync
@@ -261,8 +254,7 @@ report() {
 			"$(middle "$results" "$name" 4)" "$(middle "$results" "$name" 6)" \
 			"$(v=$(value "$name-bytes"); [ -z "$v" ] || awk -v v="$v" 'BEGIN { printf "%.0f", v / 1048576 }')"
 	done
-	printf '\nhash and compress alone, two threads, in memory: %.2f s; a full is %.0f %% of that speed\n\n' "$(value limit-s)" \
-		"$(awk -v a="$(value limit-s)" -v b="$(of full-plain)" 'BEGIN { print 100 * a / b }')"
+	echo
 	printf '%-62s %6s %6s\n' "wall time" medians least
 	wall "full, sha256 + zstd / virtnbdbackup -z" full-plain virtnbdbackup-full-z 0.4
 	goal "  its size" "$(value full-plain-bytes)" "$(value virtnbdbackup-full-z-bytes)" 1

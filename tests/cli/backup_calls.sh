@@ -32,7 +32,9 @@ kills=0
 list_calls() { # COMMAND...
 	reset
 	strace -f -o "$work/trace" -e "trace=$calls" "$backup" "$@" >/dev/null
-	awk '$2 ~ /^[a-z0-9_]+\(/ { sub(/\(.*/, "", $2); place = $2 " " ++made[$1, $2]; if (!seen[place]++) print place }' "$work/trace"
+	awk '/\/repository/ { has_begun = 1 } # before that only libraries are loaded
+		$2 ~ /^[a-z0-9_]+\(/ { sub(/\(.*/, "", $2); place = $2 " " ++made[$1, $2]
+			if (has_begun && !seen[place]++) print place }' "$work/trace"
 }
 kill_at_each() { # COMMAND...: what must hold afterwards is in after()
 	list_calls "$@" | awk -v step="$step" -v first=$((RANDOM % step)) 'NR == 1 || NR % step == first' >"$work/places"

@@ -1,45 +1,11 @@
 #!/bin/bash
 # backup-host.sh - backups on a host as Debian sets it up, with QEMU as a user of its own, of disks and
-# VMs as people have them. No cluster: a libvirtd in namespaces that end with this script.
+# VMs as people have them.
 # SPDX-License-Identifier: GPL-2.0-or-later
-set -eu
-# shellcheck source=tests/cli/lib.sh
-. "$(dirname "$0")/../cli/lib.sh"
-: "${VRMS_LAB_STAGE:?is not set; run \"make check-lab\"}"
-if [ $$ != 1 ]; then
-	needs "libvirtd qemu-system-x86_64 nbdkit" "libvirt-daemon-system qemu-system-x86 nbdkit"
-	[ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || skip "no OVMF (Debian package: ovmf)"
-	unshare --mount --net --pid --fork true || skip "no namespaces (root)"
-	exec unshare --mount --net --pid --fork --mount-proc --kill-child bash "$0"
-fi
+# shellcheck source=tests/lab/lone-host.sh
+. "$(dirname "$0")/lone-host.sh"
+[ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || skip "no OVMF (Debian package: ovmf)"
 
-work=/run/work
-for folder in /run /etc/libvirt /var/{lib,cache,log}/libvirt; do
-	mount -t tmpfs -o mode=755 none "$folder"
-done
-# Where QEMU's user cannot use KVM, libvirt asks QEMU anew what it can at every start.
-[ ! -e /dev/kvm ] || { install -m 0 /dev/null /run/no-kvm && mount --bind /run/no-kvm /dev/kvm; }
-mkdir -m 755 $work
-cd $work
-export PATH=$VRMS_LAB_STAGE/usr/bin:$PATH VRMS_LIBEXECDIR=$VRMS_LAB_STAGE/usr/libexec/vrms LC_ALL=C.UTF-8
-export VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=qemu:///system VRMS_CIB=$work/none
-cat >/etc/libvirt/qemu.conf <<END
-security_driver = "none"
-stdio_handler = "file"
-remember_owner = 0
-namespaces = []
-cgroup_controllers = []
-END
-printf 'auth_unix_%s = "none"\n' ro rw >/etc/libvirt/libvirtd.conf
-libvirtd 2>libvirtd.log &
-
-soon() { # COMMAND...
-	local end=$((SECONDS + 120))
-	until "$@" >/dev/null 2>&1; do
-		[ $SECONDS -lt $end ] || fail "never came true: $*"
-		sleep 0.2
-	done
-}
 disk() { echo "<disk type='file'><driver name='qemu' type='qcow2'/><source file='$work/$2'/><target dev='$1'/></disk>"; }
 image() { # FILE PATTERN OPTION...
 	qemu-img create -q -f qcow2 "${@:3}" "$1" 32M
@@ -57,7 +23,6 @@ holds() { # POINT DISK IMAGE
 	vrms-backup restore "$1" --disk "$2=back" --format raw --overwrite >/dev/null
 	qemu-img compare -q -U -f raw -F qcow2 back "$3" || fail "$2 of $1 is not $3"
 }
-soon virsh list
 vrms-backup init
 
 echo "disks in the other order, and an image of an old QEMU"

@@ -178,6 +178,16 @@ broken_off() {
 	in_node "$ASK" umount /run/tiny
 }
 
+# Resource, definition and disk are gone, as in a new cluster.
+all_is_lost() {
+	in_node "$ASK" cibadmin --delete-all --force --xpath "//constraints/*[@rsc='bk'] | //primitive[@id='bk']"
+	rm "$SAN/vm/bk.xml" "$SAN/disk/big.raw"
+	backup restore bk --define --cluster-config --output /srv/new 2>&1 | sed 's/^/# /'
+	same "the constraint" 'id="bk-likes-node2"' "$(constraint)"
+	wait_until 90 "Pacemaker starts the VM" vm_is bk "" Started
+	contains "its disk" "$(in_node "$(vm_node bk)" virsh domblklist bk)" /srv/new/bk-vda.raw
+}
+
 recover() { # a case that failed may have left a node without power
 	local node
 	for node in $NODES; do
@@ -194,4 +204,5 @@ run_case moved "after a live migration the next one is the other node's"
 run_case failing "a failure is told by status, and not tried again at once"
 run_case put_back "cluster configuration saved and restored; Pacemaker waits until the disk is whole"
 run_case broken_off "a restore that breaks off leaves the VM to nobody"
+run_case all_is_lost "a VM of which nothing is left comes back, and Pacemaker starts it"
 finish

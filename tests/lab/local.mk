@@ -49,7 +49,7 @@ LAB_MORE_TESTS = \
 	tests/lab/load.sh
 
 EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \
-	tests/lab/doctor-lib.sh tests/lab/agent-guest.sh tests/lab/agent-init \
+	tests/lab/doctor-lib.sh tests/lab/lone-host.sh tests/lab/agent-guest.sh tests/lab/agent-init \
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
 LAB_STAGE = $(abs_builddir)/stage
