@@ -14,7 +14,8 @@ static bool is_ours(virDomainPtr domain)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = virDomainBackupGetXMLDesc(domain, 0);
 
-	return xml != NULL && strstr(xml, "/" VRMS_BACKUP_JOB_SOCKET "'") != NULL;
+	return xml != NULL && (strstr(xml, "/" VRMS_BACKUP_JOB_SOCKET "'") != NULL ||
+			       strstr(xml, "/" VRMS_BACKUP_JOB_NAMED) != NULL);
 }
 
 /* The backup, or its guard, removes its checkpoints as soon as its reads fail. */

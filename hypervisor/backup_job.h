@@ -10,6 +10,8 @@
 
 /* The name of the socket through which such a backup is read; no other tool's has it. */
 #define VRMS_BACKUP_JOB_SOCKET "vrms.nbd"
+/* Or this with the VM's name behind it, where AppArmor allows no other. */
+#define VRMS_BACKUP_JOB_NAMED "vrms.tunnelmigrate.dest."
 
 /* Ends the VM's backup if it is ours, and waits until what it had in libvirt is gone, which is in
  * the way of a migration.  Another tool's job is left alone. */

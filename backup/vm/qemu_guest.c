@@ -53,6 +53,14 @@ void vrms_qemu_own_socket(const char *uri, const char *socket)
 	}
 }
 
+/* Debian 12's kernel asks the profile when a socket is made, not when it is connected to.  Those
+ * that do say so.  Source: Linux, security/apparmor/net.c. */
+static bool watches_connections(void)
+{
+	return access("/sys/kernel/security/apparmor/features/network/af_unix", F_OK) == 0 ||
+	       access("/sys/kernel/security/apparmor/features/network_v9/af_unix", F_OK) == 0;
+}
+
 static bool has_apparmor(const char *uri)
 {
 	virConnectPtr connection = virConnectOpenReadOnly(uri);
@@ -74,7 +82,7 @@ int vrms_qemu_check_socket(const char *uri, const char *vm, const char *socket,
 	size_t size;
 
 	if ((mark != NULL && strcmp(mark + strlen(VRMS_QEMU_SOCKET_MARK), vm) == 0) ||
-	    slash == NULL || !has_apparmor(uri)) {
+	    slash == NULL || !watches_connections() || !has_apparmor(uri)) {
 		return 0;
 	}
 	/* AppArmor's patterns are not judged here: a rule about the folder is taken to be the one.

@@ -199,6 +199,24 @@ static int make_folder(struct run *run, struct vrms_error *error)
 	return 0;
 }
 
+/* libvirt names a VM's folder after 20 characters of its name, its AppArmor profile after 20 bytes
+ * (virDomainDefGetShortName(), virt-aa-helper.c).  Where these differ the socket goes to the other
+ * place that the profile allows, if it fits there.  Returns whether it did. */
+static bool place_by_name(struct run *run, const char *own_folder)
+{
+	char folder[] = "/run/libvirt/XXXXXX";
+	const char *short_name = strchr(strchr(strrchr(own_folder, '/'), '-') + 1, '-') + 1;
+	struct stat status;
+
+	if (strlen(short_name) <= 20 || stat(own_folder, &status) < 0 || mkdtemp(folder) == NULL) {
+		return false;
+	}
+	strcpy(run->folder, folder);
+	return chown(folder, status.st_uid, status.st_gid) == 0 &&
+	       snprintf(run->socket, sizeof(run->socket), "%s/" VRMS_BACKUP_JOB_NAMED "%s", folder,
+			run->vm->name) < (int)sizeof(run->socket);
+}
+
 /* QEMU makes the socket. */
 static int place_socket(struct run *run, struct vrms_error *error)
 {
@@ -207,6 +225,9 @@ static int place_socket(struct run *run, struct vrms_error *error)
 	vrms_live_folder(run->request->live, folder, sizeof(folder));
 	if (folder[0] == '\0') {
 		return make_folder(run, error);
+	}
+	if (place_by_name(run, folder)) {
+		return 0;
 	}
 	snprintf(run->socket, sizeof(run->socket), "%s/" VRMS_BACKUP_JOB_SOCKET, folder);
 	unlink(run->socket);

@@ -23,6 +23,15 @@ holds() { # POINT DISK IMAGE
 	vrms-backup restore "$1" --disk "$2=back" --format raw --overwrite >/dev/null
 	qemu-img compare -q -U -f raw -F qcow2 back "$3" || fail "$2 of $1 is not $3"
 }
+is_allowed() { # VM PATH: by a rule of the VM's AppArmor profile
+	local rule LC_ALL=C
+	virsh dumpxml "$1" | /usr/lib/libvirt/virt-aa-helper -d -c -u "libvirt-$(virsh -q domuuid "$1")" >rules 2>&1
+	while IFS='"' read -r _ rule _; do
+		# shellcheck disable=SC2053 # a pattern
+		[[ $2 != $rule ]] || return 0
+	done < <(grep -a '" rw' rules)
+	fail "AppArmor lets QEMU make no '$2'"
+}
 vrms-backup init
 
 echo "disks in the other order, and an image of an old QEMU"
@@ -76,6 +85,12 @@ for name in 'R&D' 'Windows Server 2019' 'Сервер бухгалтерии и 
 	describe "$name" "$(disk vda a)"
 	sed -i 's|<channel.*</channel>||' vm.xml # libvirt's path for it is too long with such names
 	virsh -q create --paused vm.xml
+	vrms-backup take "$name" --rate 64K 2>/dev/null &
+	pid=$!
+	soon grep -q '"has_begun":true' "/run/vrms-backup/$(virsh -q domuuid "$name").job"
+	is_allowed "$name" "$(jq -r .socket /run/vrms-backup/*.job)"
+	kill -KILL $pid
+	wait $pid && fail "it was not killed"
 	expect 0 -- vrms-backup take "$name"
 	virsh -q destroy "$name"
 	expect 1 "did not appear" -- vrms-backup test-restore "$name" --scratch $work --wait-for up --timeout 1ms
