@@ -71,8 +71,9 @@ for number in 1 2; do
 	"$backup" take vm --image "vda=$work/state.$number" >/dev/null
 done
 "$backup" remove gone@1 >/dev/null
-rm -f "$work/repository/reserve"
+
 "$backup" init --repository "$work/other" --block-size 4K --pack-size 1M >/dev/null
+truncate -s 0 "$work"/{repository,other}/reserve # else most calls are those that fill it
 mv "$work/repository" "$work/kept"
 mv "$work/other" "$work/kept.other"
 
