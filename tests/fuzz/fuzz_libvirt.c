@@ -10,6 +10,22 @@
 #include "hypervisor/libvirt_rpc.h"
 #include "tests/fuzz/one_file.h"
 
+/* The client refuses answers that come at once.  So the bytes are pieces, each behind its length in
+ * two bytes, and one read gets one piece. */
+static void send_pieces(int fd, const uint8_t *data, size_t size)
+{
+	for (size_t at = 0; at + 2 < size;) {
+		size_t length = (size_t)data[at] << 8 | data[at + 1];
+
+		at += 2;
+		length = length < size - at ? length : size - at;
+		if (length == 0 || send(fd, data + at, length, MSG_NOSIGNAL) < 0) {
+			return;
+		}
+		at += length;
+	}
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct vrms_libvirt_question question = {
@@ -19,12 +35,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct vrms_error error = {0};
 	int pair[2];
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair) < 0) {
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, pair) < 0) {
 		abort();
 	}
-	if (send(pair[1], data, size, MSG_NOSIGNAL) < 0 && size == 0) {
-		abort();
-	}
+	send_pieces(pair[1], data, size);
 	shutdown(pair[1], SHUT_WR); /* what it asks can still be sent */
 	(void)!vrms_libvirt_ask(pair[0], &question, clock, vrms_clock_now_ms(clock) + 1000, &answer,
 				&error);

@@ -27,14 +27,14 @@ find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
 	esac
 done
 rm -r $seeds/old
-# Four good answers: no log-in, open, look-up, state.
+# Four good answers: no log-in, open, state, close.
 python3 - "$seeds/libvirt/answers" <<'P'
 import struct, sys
 def reply(procedure, serial, payload):
-    return struct.pack('>7I', 28 + len(payload), 0x20008086, 1, procedure, 1, serial, 0) + payload
-name = struct.pack('>I', 2) + b'vm\0\0' + bytes(16) + struct.pack('>i', 1)
-open(sys.argv[1], 'wb').write(reply(66, 1, struct.pack('>2I', 1, 0)) + reply(1, 2, b'') + reply(24, 3, name) +
-                              reply(212, 4, struct.pack('>2i', 1, 1)))
+    size = 28 + len(payload)
+    return struct.pack('>H7I', size, size, 0x20008086, 1, procedure, 1, serial, 0) + payload
+open(sys.argv[1], 'wb').write(reply(66, 1, struct.pack('>2I', 1, 0)) + reply(1, 2, b'') +
+                              reply(212, 3, struct.pack('>2i', 1, 1)) + reply(2, 4, b''))
 P
 
 declare -A pids
