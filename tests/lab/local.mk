@@ -11,6 +11,7 @@ LAB_TESTS += \
 	tests/lab/backup.sh \
 	tests/lab/vmwatch.sh \
 	tests/lab/vm.sh \
+	tests/lab/doctor.sh \
 	tests/lab/copies.sh \
 	tests/lab/backup-policy.sh \
 	tests/lab/backup-disks.sh \
@@ -38,7 +39,6 @@ LAB_ALONE = tests/lab/tuning.sh
 LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
 	tests/lab/admin-vm.sh \
-	tests/lab/doctor.sh \
 	tests/lab/outage.sh \
 	tests/lab/calibrate.sh \
 	tests/lab/rebalance.sh \
