@@ -106,7 +106,7 @@ static json_t *describe_vm(const struct vrms_overview *overview, int resource)
 }
 
 /* A Pacemaker that has just started has its configuration from the disk, and no histories until it
- * has joined the others: it would call their VMs down. */
+ * has joined the others: it would call all hosts online, and their VMs down. */
 static bool is_joining(const struct vrms_overview *overview)
 {
 	for (int i = 0; i < vrms_cib_node_count(overview->cib); i++) {
@@ -114,7 +114,11 @@ static bool is_joining(const struct vrms_overview *overview)
 			return false;
 		}
 	}
-	return json_object_size(overview->answers) > 1;
+	const json_t *first = json_object_iter_value(json_object_iter(overview->answers));
+
+	/* Without a vrmsd it may as well be a saved configuration. */
+	return json_object_size(overview->answers) > 1 ||
+	       (vrms_field_has(first, "daemon") && vrms_cib_controller(overview->cib) < 0);
 }
 
 static void forget_states(struct vrms_overview *overview)
@@ -122,6 +126,9 @@ static void forget_states(struct vrms_overview *overview)
 	vrms_error_set(&overview->no_plan, -EAGAIN, "this host's Pacemaker has not joined yet");
 	VRMS_EACH (host, overview->hosts) {
 		vrms_field_set_text(host, "state", "unknown");
+		json_object_set_new(host, "online",
+				    json_boolean(vrms_field_has(overview->answers,
+								vrms_field_text(host, "name"))));
 	}
 	VRMS_EACH (vm, overview->vms) {
 		vrms_field_set_text(vm, "state", "unknown");

@@ -75,12 +75,16 @@ static void add_now(struct vrms_page *page, const json_t *status)
 			return;
 		}
 		struct vrms_words text =
-		    vrms_words("%s of %s on %s for %s, %s of %s left", vrms_field_text(job, "kind"),
+		    vrms_words("%s of %s on %s for %s", vrms_field_text(job, "kind"),
 			       vrms_field_text(job, "vm"), vrms_field_text(job, "host"),
-			       vrms_words_span(vrms_field_int(job, "elapsed_ms")).text,
-			       vrms_words_bytes(vrms_field_int(job, "left_bytes")).text,
-			       vrms_words_bytes(vrms_field_int(job, "total_bytes")).text);
+			       vrms_words_span(vrms_field_int(job, "elapsed_ms")).text);
 
+		if (vrms_field_int(job, "total_bytes") > 0) { /* not while it is being prepared */
+			text =
+			    vrms_words("%s, %s of %s left", text.text,
+				       vrms_words_bytes(vrms_field_int(job, "left_bytes")).text,
+				       vrms_words_bytes(vrms_field_int(job, "total_bytes")).text);
+		}
 		vrms_page_entry(page, VRMS_STYLE_PLAIN, "job", text.text, "");
 	}
 }

@@ -55,6 +55,8 @@ expect 2 "san1: no quorum" "n1: definitions of VMs as of 14 Nov 2023 22:13:20" -
 # A host whose Pacemaker has only just started raises no false alarm.
 cluster '/<node_state/,/<\/node_state>/d' .
 expect 1 "9 VMs run; no plan: this host's Pacemaker has not joined yet" -- vrms status --nagios
+cluster '/<node_state/,/<\/node_state>/d; s/ dc-uuid="1"//' '.gathered.hosts |= {n1}'
+holds '[.hosts[].online] == [true, false, false]' vrms status --json
 
 # What only libvirt and the other daemons know.
 cluster '' 'at("n2").domains["-数据 库"].state = "paused" | at("n2").domains.web1.state = "running" |

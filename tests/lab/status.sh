@@ -34,6 +34,7 @@ healthy() {
 		'([.vms[].load | numbers] | length == 6) and any(.vms[]; .name == $odd and .host == "node3" and .protected == false)'
 	show node1 vrms status
 	contains verdict "$(in_node node2 vrms status)" "quorum 3 of 3, 6 VMs run, survives the loss of any 1 host"
+	same errors "[]" "$(says node2 .doctor)"
 	same "without cibadmin, from vrmsd's copy" 7 \
 		"$(in_node node2 sh -c 'vrms=$(command -v vrms); PATH=/none $vrms status --json' | jq '.vms | length')"
 	show node1 vrms node show node3
