@@ -51,12 +51,17 @@ static bool is_lesser(const struct vrms_duel *duel, const struct vrms_duel_look 
 	return !duel->config.is_lower;
 }
 
+static bool is_member(const struct vrms_duel_look *look)
+{
+	return look->member == VRMS_VERDICT_MEMBER_IN;
+}
+
 /* Rules 1 and 3. */
 static bool lets_other_begin(const struct vrms_duel *duel, const struct vrms_duel_look *look)
 {
 	const struct vrms_claim *own = &look->own.claim, *other = &look->other.claim;
 
-	if (look->other.is_silent) {
+	if (look->other.is_silent || is_member(look)) {
 		return false;
 	}
 	if (own->failure_count != other->failure_count) {
@@ -141,6 +146,9 @@ static enum vrms_verdict_answer take_slots(struct vrms_duel *duel,
 	if (!contend(duel, look, was_written)) {
 		return VRMS_VERDICT_WAIT;
 	}
+	if (is_member(look)) {
+		return end(duel, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
+	}
 	return end(duel, true,
 		   look->other.is_silent ? VRMS_REASON_VERDICT_SILENT : VRMS_REASON_DUEL_WON,
 		   ret_reason);
@@ -152,10 +160,13 @@ enum vrms_verdict_answer vrms_duel_step(struct vrms_duel *duel, const struct vrm
 	if (look->member == VRMS_VERDICT_MEMBER_OUT) {
 		duel->config.was_out = true;
 	}
-	if (look->member == VRMS_VERDICT_MEMBER_IN) {
-		return duel->config.was_out
-			   ? end(duel, false, VRMS_REASON_DUEL_RETURNED, ret_reason)
-			   : end(duel, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
+	if (is_member(look) && duel->config.was_out) {
+		return end(duel, false, VRMS_REASON_DUEL_RETURNED, ret_reason);
+	}
+	if (is_member(look) &&
+	    (look->is_read ? !can_write(duel, look)
+			   : look->now_ms - duel->read_ms >= VRMS_DUEL_STUCK_MS)) {
+		return end(duel, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
 	}
 	if (look->is_read) {
 		return take_slots(duel, look, ret_reason);

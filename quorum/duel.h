@@ -12,6 +12,8 @@
  *   5. No claim can be written here: shoot after T, the higher node id after 2T.
  *   6. The area cannot be read here: after 3T, the higher node id after 4T.
  *   7. The other one has fenced this boot of this host: refuse.
+ *   8. The fence of a member is claimed too, where that is possible without a wait: both may have
+ *      asked just before the ring formed again.
  *
  * vrms_failures(7) says what follows for admins.
  *

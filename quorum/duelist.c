@@ -158,7 +158,7 @@ enum vrms_verdict_answer vrms_duelist_run(const struct vrms_duelist *duelist,
 	struct vrms_witness_config sources = duelist->sources;
 	struct vrms_duel duel;
 
-	if (!pair->ring.is_pair || *reason == VRMS_REASON_VERDICT_MEMBER) {
+	if (!pair->ring.is_pair || pair->other == pair->ring.self) {
 		return VRMS_VERDICT_DONE;
 	}
 	sources.self = pair->ring.self;

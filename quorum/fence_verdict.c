@@ -10,6 +10,7 @@
 #include "ocf/fence.h"
 #include "quorum/duelist.h"
 #include "quorum/judge.h"
+#include "quorum/refusal.h"
 #include "quorum/seen.h"
 #include "quorum/topology.h"
 #include "quorum/verdict_line.h"
@@ -191,6 +192,27 @@ static int may_be_asked(const struct vrms_fence_call *call, const void *config,
 	return check_level(call->plug, &cib, error);
 }
 
+/* What earlier levels and the other of two hosts make of the judge's answer. */
+static enum vrms_verdict_answer last_word(const struct vrms_duelist *duelist,
+					  enum vrms_verdict_answer answer, enum vrms_reason *reason)
+{
+	struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
+	const char *target = duelist->sources.node;
+
+	if (*reason == VRMS_REASON_VERDICT_MEMBER && vrms_refusal_take(duelist->line, target)) {
+		*reason = VRMS_REASON_DUEL_RETURNED;
+		return VRMS_VERDICT_REFUSE;
+	}
+	if (answer == VRMS_VERDICT_DONE) {
+		answer = vrms_duelist_run(duelist, reason);
+	}
+	if (answer == VRMS_VERDICT_REFUSE) {
+		vrms_refusal_note(duelist->line, target,
+				  vrms_topology_levels(duelist->cib, target, levels) - 1);
+	}
+	return answer;
+}
+
 /* Not in vain: an administrator's list of hosts keeps Pacemaker from asking for the status.  The
  * beats are listened to meanwhile, and what it takes is part of the grace. */
 static int judge(const struct vrms_fence_call *call, const void *config_, struct vrms_error *error)
@@ -223,9 +245,7 @@ static int judge(const struct vrms_fence_call *call, const void *config_, struct
 					     .line = config->journal,
 					     .silent_count = config->silent_count};
 
-	if (answer == VRMS_VERDICT_DONE) {
-		answer = vrms_duelist_run(&duelist, &reason);
-	}
+	answer = last_word(&duelist, answer, &reason);
 	const char *trouble = vrms_witness_trouble(witness);
 	int64_t end_ms = vrms_clock_now_ms(call->clock);
 	long long took_ms = (long long)(end_ms - begin_ms);

@@ -49,7 +49,8 @@ quorum_libvrms_quorum_topology_a_SOURCES = \
 QUORUM_TOPOLOGY_LIBS = quorum/libvrms-quorum-topology.a $(PACEMAKER_CIB_LIBS)
 
 fence_PROGRAMS += fence_vrms_verdict
-fence_vrms_verdict_SOURCES = quorum/fence_verdict.c quorum/duelist.c quorum/duelist.h
+fence_vrms_verdict_SOURCES = quorum/fence_verdict.c quorum/duelist.c quorum/duelist.h \
+	quorum/refusal.c quorum/refusal.h
 fence_vrms_verdict_LDADD   = $(QUORUM_JUDGE_LIBS) $(QUORUM_TOPOLOGY_LIBS) $(DOMAIN_XML_LIBS) $(OCF_LIBS)
 dist_man5_MANS = quorum/vrms_beat_area.5
 nodist_man_MANS += quorum/fence_vrms_verdict.8

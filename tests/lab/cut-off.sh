@@ -28,6 +28,18 @@ silent() {
 	goes_on "$BOOTS"
 }
 
+is_asked() { grep -q '"state": *"asked"' "$DIR"/nodes/*/var/log/vrms/journal.jsonl; }
+returned() {
+	note_host
+	lab partition node1
+	wait_until 30 "a fence is asked for" is_asked
+	lab heal
+	sleep 4
+	online 60
+	goes_on "$BOOTS"
+	! grep -h "perform 'off' .* using \(san\|fence\)" "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log || fail "a device was asked"
+}
+
 parted() {
 	note_host
 	in_node "$HOST" virsh -q create /dev/stdin \
@@ -53,10 +65,18 @@ woken() {
 	comes_back
 }
 
+recover() {
+	lab heal
+	lab power off node1 node2
+	lab power on node1 node2
+	online 120
+}
+
 lab_up -n 2 --san iscsi --vrmsd --token 1000
 lab vm add one
 lab vm order one deaf
 run_case silent "storage that is silent ends no VM"
+run_case returned "a host that returns in time is spared by both levels"
 run_case woken "a host that wakes up costs no second outage"
 run_case parted "the loser of two ends its VMs, spares its own, and stays out until it joins"
 finish

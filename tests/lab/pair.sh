@@ -55,6 +55,7 @@ broken_cable() {
 	done
 }
 more_vms() { whole; cut_is_won_by "$BETTER"; }
+member() { whole; in_node "$BETTER" stonith_admin --fence "$LESSER" --timeout 60; is_off "$LESSER"; }
 dead_device() { whole; lab bmc "$LESSER" dead; cut_is_won_by "$LESSER" 1; }
 no_vrmsd() { whole; in_node "$BETTER" sh -c 'kill -KILL $(pidof vrmsd)'; cut_is_won_by "$LESSER"; }
 no_san() {
@@ -71,5 +72,6 @@ run_case broken_cable "the host whose guests' network works wins"
 run_case dead_device "the better host cannot fence: the other one has its turn"
 run_case no_vrmsd "a host that cannot claim waits"
 run_case no_san "a host that cannot read the claims waits"
+run_case member "an admin can fence a member"
 run_case more_vms "else the host with more VMs wins"
 finish

@@ -328,7 +328,23 @@ START_TEST(who_is_fenced_refuses_and_an_old_host_is_fenced_as_before)
 }
 END_TEST
 
-UNIT_MAIN("quorum_duel", in_no_order_of_steps_two_shoot_or_none,
+START_TEST(a_member_that_claims_is_not_shot)
+{
+	struct host host = first_world().hosts[1];
+	struct vrms_duel_look look = {
+	    0, VRMS_VERDICT_MEMBER_IN, true, {host.slot}, {{.state = VRMS_CLAIM_WANTS}}};
+
+	begin(&host, false, 0);
+	host.duel.config.was_out = false;
+	step(&host, &look);
+	ck_assert_int_eq(host.stage, DUELS);
+	look.own.is_silent = true;
+	step(&host, &look);
+	ck_assert_int_eq(host.stage, SHOOTS);
+}
+END_TEST
+
+UNIT_MAIN("quorum_duel", a_member_that_claims_is_not_shot, in_no_order_of_steps_two_shoot_or_none,
 	  networks_count_before_priorities_before_vms_before_ids, whatever_each_lacks_one_is_left,
 	  who_has_failed_lets_the_other_have_its_turn,
 	  a_dead_host_costs_no_time_unless_it_had_claimed,
