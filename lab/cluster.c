@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "lab/internal.h"
 #include "lab/iscsi.h"
+#include "lab/node.h"
 #include "lab/render.h"
 #include "lab/xml.h"
 
@@ -86,6 +87,14 @@ static int run_on(const struct vrms_lab *lab, int index, const struct vrms_child
 	return result.exit_code;
 }
 
+static bool is_frozen(const struct vrms_lab *lab, int index)
+{
+	enum vrms_lab_node_state state;
+
+	return vrms_lab_node_get_state(lab, index, &state, NULL) == 0 &&
+	       state == VRMS_LAB_NODE_FROZEN;
+}
+
 /* The exit code of the first node that answers, or a negative errno. */
 static int run_anywhere(const struct vrms_lab *lab, const char *const *argv, const char *input,
 			char **ret_output, struct vrms_error *error)
@@ -97,7 +106,8 @@ static int run_anywhere(const struct vrms_lab *lab, const char *const *argv, con
 	};
 
 	for (int index = 0; index < vrms_lab_node_count(lab); index++) {
-		int rc = run_on(lab, index, &spec, ret_output, error);
+		int rc = is_frozen(lab, index) ? -EHOSTDOWN
+					       : run_on(lab, index, &spec, ret_output, error);
 
 		if (rc == -EHOSTDOWN || rc == -ETIMEDOUT || rc == EXIT_DISCONNECTED) {
 			continue;
