@@ -12,6 +12,7 @@ LAB_TESTS += \
 	tests/lab/vmwatch.sh \
 	tests/lab/vm.sh \
 	tests/lab/doctor.sh \
+	tests/lab/chaos.sh \
 	tests/lab/copies.sh \
 	tests/lab/backup-policy.sh \
 	tests/lab/backup-disks.sh \
@@ -43,7 +44,6 @@ LAB_MORE_TESTS = \
 	tests/lab/calibrate.sh \
 	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
-	tests/lab/chaos.sh \
 	tests/lab/cut-off.sh \
 	tests/lab/pair.sh \
 	tests/lab/load.sh
