@@ -33,8 +33,9 @@ packages)
 	new build lintian
 	inside build "./autogen.sh deb; lintian --fail-on error,warning build/deb/*.changes"
 	new host ""
+	rm "$work"/build/src/build/deb/*-dbgsym_*
 	cp "$work"/build/src/build/deb/*.deb "$work/host/src"
-	inside host "apt-get install -qy ./*.deb </dev/null; vrms-lab demo; packaging/debian/tests/removal"
+	inside host "DEBIAN_FRONTEND=noninteractive apt-get install -qy ./*.deb </dev/null; vrms-lab demo; packaging/debian/tests/removal"
 	;;
 *)
 	echo "try.sh: '$what' is not unit, all or packages" >&2
