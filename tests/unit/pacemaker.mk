@@ -11,5 +11,6 @@ $(pacemaker_tests): LDADD = $(pacemaker_test_libs) $(CHECK_LIBS)
 $(pacemaker_tests): $(filter %.a,$(pacemaker_test_libs))
 
 EXTRA_DIST += tests/unit/pacemaker/everything.xml
-tests_unit_pacemaker_test_everything_SOURCES = tests/unit/pacemaker/test_everything.c simulator/import/cib_import.c simulator/import/cib_rules.c
+tests_unit_pacemaker_test_everything_SOURCES = tests/unit/pacemaker/test_everything.c simulator/import/cib_import.c simulator/import/cib_rules.c \
+	simulator/import/cib_fence.c simulator/import/cib_notes.c
 tests_unit_pacemaker_test_everything_CFLAGS = $(AM_CFLAGS) -DEXAMPLES='"$(abs_top_srcdir)/tests/unit/pacemaker"'

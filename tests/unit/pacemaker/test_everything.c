@@ -79,8 +79,7 @@ START_TEST(placement_and_simulator_put_them_there)
 	read_text();
 	ck_assert_msg(vrms_import_text(text, "cib", &notes, &model, &error) == 0, "%s", error.text);
 	vrms_sim_scenario_init(&scenario);
-	ck_assert_msg(vrms_sim_cib_import(&scenario, FILE_NAME, &notes, &error) == 0, "%s",
-		      error.text);
+	ck_assert_msg(vrms_sim_cib_import(&scenario, FILE_NAME, &error) == 0, "%s", error.text);
 	ck_assert_int_eq(vrms_model_node_count(model), 7); /* no guest, no former one */
 	for (size_t i = 0; i < VRMS_COUNT_OF(vms); i++) {
 		int vm = vms[i].placed == NULL ? -1 : vrms_model_find_vm(model, vms[i].placed);
