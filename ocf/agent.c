@@ -22,9 +22,13 @@ void vrms_ocf_exit_reason(const char *text)
 	const char *prefix = getenv("OCF_EXIT_REASON_PREFIX");
 
 	fputs(prefix != NULL ? prefix : "ocf-exit-reason:", stderr);
-	/* Pacemaker takes one line; messages of libraries may have several. */
+	/* Pacemaker takes one line; messages of libraries may have several.  And ASCII alone:
+	 * behind another character crm_xml_escape() of 2.1.5 leaves a quotation mark as it is, the
+	 * result is not understood, and a start that failed is repeated on that host for ever. */
 	for (; *text != '\0'; text++) {
-		fputc(*text == '\n' ? ' ' : *text, stderr);
+		if ((*text & 0xc0) != 0x80) { /* one mark for each character */
+			fputc(*text == '\n' ? ' ' : (*text & 0x80) != 0 ? '?' : *text, stderr);
+		}
 	}
 	fputc('\n', stderr);
 }

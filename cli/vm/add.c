@@ -80,7 +80,7 @@ static int name_machine(struct vrms_errand *errand, struct birth *birth)
 		    vrms_errand_text(errand, "%s/%s.xml",
 				     vrms_errand_path(errand, errand->options.config_folder
 								  ?: VRMS_DEFINITIONS_FOLDER),
-				     machine.name);
+				     vrms_delta_is_storable(machine.name) ? machine.name : id);
 		vrms_resource_choose_params(errand, &machine);
 	} else {
 		machine.host = vrms_hosts_here(errand);

@@ -27,6 +27,14 @@ void vrms_deltas_done(struct vrms_deltas *deltas)
 	*deltas = (struct vrms_deltas){0};
 }
 
+bool vrms_delta_is_storable(const char *text)
+{
+	while (*text != '\0' && (*text & 0x80) == 0) {
+		text++;
+	}
+	return strpbrk(text, "\"<&") == NULL;
+}
+
 void vrms_delta_id_of(const char *name, char ret_id[VRMS_DELTA_ID_BYTES])
 {
 	size_t length = strlen(name), used = strlen(strcpy(ret_id, "vm-"));
@@ -375,6 +383,12 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 {
 	xmlNode *resources = vrms_cib_edit_section(edit, "resources", "constraints");
 
+	if (delta->value != NULL && !vrms_delta_is_storable(delta->value)) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "%s=%s: Pacemaker cannot keep \", < or & behind a character that is not ASCII",
+		    delta->name, delta->value);
+	}
 	if (delta->kind == VRMS_DELTA_CREATE) {
 		if (find_id(edit->configuration, delta->resource) != NULL) {
 			return vrms_error_set(error, -EEXIST,

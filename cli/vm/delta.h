@@ -78,6 +78,10 @@ const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix,
 /* Does the element itself name this id, as constraints, their sets and tags do? */
 bool vrms_delta_names(const xmlNode *element, const char *id);
 
+/* May the text be a value in a CIB?  Behind a character that is not ASCII Pacemaker 2.1.5 escapes
+ * nothing (crm_xml_escape()), and would write XML that it cannot read again. */
+bool vrms_delta_is_storable(const char *text);
+
 /* The resource id for a VM's name: the name where crm, pcs and the schema all take it, else its
  * plain letters and a hash of the whole. */
 void vrms_delta_id_of(const char *name, char ret_id[VRMS_DELTA_ID_BYTES]);

@@ -98,15 +98,15 @@ unchanged
 expect 0 '"through": "Pacemaker"' '"state": "stopped"' -- vm stop --yes --json db
 expect 2 "it waits for db" -- vm start -- "$WEB"
 expect 0 "told to stop" -- vm show db
-expect 0 -- vm clone --config-folder vm --no-start db "a <副本>"
-expect 0 "a <副本>" -- "$vrms" --complete vm show a # its file is found by the path in the CIB
-qemu-img compare -q base.qcow2 "a <副本>-vda.qcow2"
+expect 0 -- vm clone --config-folder vm --no-start db "a 副本 <&>"
+expect 0 "a 副本 <&>" -- "$vrms" --complete vm show a # its file is found by the path in the CIB
+qemu-img compare -q base.qcow2 "a 副本 <&>-vda.qcow2"
 expect 0 "base.qcow2 stays: $WEB uses it" -- vm remove --delete-disks --trash trash db
 [ -e base.qcow2 ] || fail "a backing file was deleted"
 grep -q base.qcow2 trash/web.removed-*.xml
 
 # ---- 20 of 70 are taken on each host: 60 fit only when one VM has moved
-expect 0 -- vm start "a <副本>"
+expect 0 -- vm start "a 副本 <&>"
 expect 0 -- add --memory 60M --no-start
 expect 0 "no room: it needs 60 of hv_memory" make-room "新 vm: running on" -- vm start --yes "新 vm"
 [ "$failures" = 0 ]

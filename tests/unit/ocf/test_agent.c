@@ -138,6 +138,9 @@ START_TEST(a_bad_value_is_named_in_every_action)
 		ck_assert_str_eq(result.errors,
 				 "ocf-exit-reason:count: \"many\" is not an integer\n");
 	}
+	ck_assert_int_eq(CALL("start", "OCF_RESKEY_count=很多"), VRMS_OCF_ERR_CONFIGURED);
+	ck_assert_str_eq(result.errors, "ocf-exit-reason:count: \"??\" is not an integer\n");
+	ck_assert(is_logged("很多"));
 	ck_assert_int_eq(CALL("monitor", "OCF_RESKEY_count=10"), VRMS_OCF_ERR_CONFIGURED);
 	ck_assert_str_eq(result.errors, "ocf-exit-reason:count: \"10\" is not 1 to 9\n");
 	ck_assert_int_eq(CALL("stop", "OCF_RESKEY_low=7", "OCF_RESKEY_high=6"),
