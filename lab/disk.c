@@ -31,6 +31,7 @@ static const struct folder folders[] = {
     {"etc/vrms", 0755, ROOT},
     {"root", 0700, ROOT},
     {"var/lib/corosync", 0755, ROOT},
+    {"var/lib/vrms", 0755, ROOT},
     {"var/lib/pacemaker", 0755, ROOT},
     {"var/lib/pacemaker/blackbox", 0750, CLUSTER},
     {"var/lib/pacemaker/cib", 0750, CLUSTER},
@@ -77,7 +78,7 @@ static const struct vrms_lab_disk_mount mounts[] = {
     {"etc/hosts", false},      {"etc/hostname", true},      {"etc/machine-id", true},
     {"root", false},           {"var/lib/corosync", false}, {"var/lib/pacemaker", false},
     {"var/lib/libvirt", true}, {"var/cache/libvirt", true}, {"var/log", false},
-    {"etc/vrms", false},
+    {"etc/vrms", false},       {"var/lib/vrms", false},
 };
 
 const struct vrms_lab_disk_mount *vrms_lab_disk_mounts(size_t *ret_count)

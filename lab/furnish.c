@@ -127,6 +127,7 @@ static int bind_disk(const struct vrms_lab *lab, int index, struct vrms_error *e
 	/* Something to mount on, where VRMS is not installed. */
 	int rc = vrms_file_mkdir_all("/etc/vrms", 0755, error);
 
+	rc = rc < 0 ? rc : vrms_file_mkdir_all("/var/lib/vrms", 0755, error);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		char target[64];
 

@@ -24,7 +24,7 @@ said() { grep -qF -- "$1" "$OUT" || fail "it did not say \"$1\""; }
 host_of() { # NAME: the nodes on which its QEMU is
 	local node
 	for node in node1 node2 node3; do
-		vm_absent_from "$1" "$node" 2>/dev/null || echo "$node"
+		! in_node "$node" test -e "/run/libvirt/qemu/$1.xml" || echo "$node"
 	done
 }
 configuration() { in_node node1 cibadmin --query --scope configuration; }
@@ -125,8 +125,6 @@ pauses() {
 	typed 0 list
 	typed 0 resume -- "$WEB"
 	wait_until 30 "the guest counts" counts web "$(ticks web)"
-	typed 0 log -- "$WEB"
-	said "starting up libvirt"
 }
 
 reverts() {
@@ -154,6 +152,12 @@ clones() {
 
 imports() {
 	local pid
+	loose_vm bare
+	sed -i '/<disk/,/<\/disk>/d' "$SAN/vm/bare.xml"
+	in_node node3 virsh -q create /srv/vm/bare.xml
+	typed 0 migrate bare node1
+	same "its host" node1 "$(host_of bare)"
+	typed 0 remove --force bare
 	loose_vm old
 	in_node node2 virsh -q define /srv/vm/old.xml
 	typed 0 start old
@@ -165,29 +169,49 @@ imports() {
 	same "its QEMU" "$pid" "$(qemu_pid old node2)"
 	nothing_stays
 	wait_until 60 "the guest counts" booted_beyond old 0
-	typed 0 stop --force --for 12s old
+	typed 0 stop --force --for 8s old
 	wait_until 60 "it starts by itself" booted_beyond old 1
 	typed 0 remove --force old
 }
 
+explains() {
+	mv "$SAN/disk/web.raw" "$SAN/disk/away"
+	in_node "$(host_of "$WEB")" kill -KILL "$(qemu_pid "$WEB" "$(host_of "$WEB")")"
+	wait_until 90 "every host has failed to start it" is_barred_thrice
+	typed 0 show -- "$WEB"
+	said "Cannot access storage file"
+	mv "$SAN/disk/away" "$SAN/disk/web.raw"
+	settle
+	typed 0 start -- "$WEB"
+	said "clearing its fail counts"
+	typed 0 log -- "$WEB" | grep -A4 -e '--- flight recorder'
+	said "starting up libvirt"
+}
+is_barred_thrice() { [ "$(in_node node1 vrms vm show -- "$WEB" | grep -c barred)" = 3 ]; }
+
+is_in_failovers() { in_node "$ASK" vrms failovers | grep -F -- "$WEB"; }
 fails_over() {
 	local node starts
 	node=$(host_of "$WEB") starts=$(boots web)
 	ASK=$(node_of_others "$node")
 	lab power off "$node"
 	wait_until 120 "it boots elsewhere" booted_beyond web "$starts"
+	wait_until 60 "failovers names it" is_in_failovers
 	in_node "$ASK" vrms failovers | sed 's/^/#   /'
 	typed 0 show -- "$WEB"
 }
 
+recover() { [ ! -e "$SAN/disk/away" ] || mv "$SAN/disk/away" "$SAN/disk/web.raw"; }
+
 lab_up --nodes 3 --vrmsd
 run_case set_up "add from an XML: every host has the definition"
 run_case migrates "migrate; Ctrl-C leaves the same QEMU where it was"
-run_case pauses "pause, resume and log, from another host"
+run_case pauses "pause and resume from another host"
 run_case reverts "snapshot, break the guest, revert"
 run_case clones "clone while it runs; disks go only by the name"
-run_case imports "import while it runs; stop for a time"
+run_case imports "VMs outside the cluster; import while it runs; stop for a time"
 run_case failed_add "a VM that starts nowhere is taken back"
 run_case from_options "add from options, edit, restart, a console that follows"
+run_case explains "show says why it does not run, start clears the way"
 run_case fails_over "its host loses power"
 finish
