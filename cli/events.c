@@ -349,8 +349,9 @@ const struct vrms_command *vrms_events_rows(void)
 	    {"events", "", "show the flight recorder of this node", .run = run_events,
 	     .options = options, .option_count = VRMS_COUNT_OF(options),
 	     .settings_bytes = sizeof(struct settings)},
-	    {"explain", "fence|vm NAME", "show observations and decisions about a node or VM, in order",
-	     .run = run_explain, .options = options, .option_count = VRMS_COUNT_OF(options),
+	    {"explain", "fence|vm NAME",
+	     "show observations and decisions about a node or VM, in order", .run = run_explain,
+	     .options = options, .option_count = VRMS_COUNT_OF(options),
 	     .settings_bytes = sizeof(struct settings)},
 	    {NULL},
 	};

@@ -39,10 +39,8 @@ void vrms_outcome_free(struct vrms_outcome *outcome)
 const char *vrms_move_kind_name(enum vrms_move_kind kind)
 {
 	static const char *const names[] = {
-	    [VRMS_MOVE_RECOVER] = "recover",
-	    [VRMS_MOVE_ROOM] = "make-room",
-	    [VRMS_MOVE_REBALANCE] = "rebalance",
-	    [VRMS_MOVE_DRAIN] = "drain",
+	    [VRMS_MOVE_RECOVER] = "recover",     [VRMS_MOVE_ROOM] = "make-room",
+	    [VRMS_MOVE_REBALANCE] = "rebalance", [VRMS_MOVE_DRAIN] = "drain",
 	    [VRMS_MOVE_FOLLOW] = "follow",
 	};
 

@@ -36,9 +36,9 @@ void vrms_planner_place(struct vrms_planner *planner, const int *vms, int count,
 
 struct vrms_rebalance_config {
 	int moves_max;
-	int parallel;    /* migrations at once per node */
-	double gain_min; /* what a move of mean cost must gain, see rebalance.c; 0.2 is good */
-	int only_to;     /* fill up this node only; VRMS_NODE_NONE: level all */
+	int parallel;      /* migrations at once per node */
+	double gain_min;   /* what a move of mean cost must gain, see rebalance.c; 0.2 is good */
+	int only_to;       /* fill up this node only; VRMS_NODE_NONE: level all */
 	const bool *fixed; /* [vm]: it stays where it is; NULL: none does */
 	/* Where loads are measured, no move for the balance may cost a loss (placement/guard.h). */
 	bool keeps_survival;

@@ -28,14 +28,15 @@ struct vrms_corosync_events {
 	void (*message)(void *context, uint32_t sender, const struct vrms_message *message);
 	void (*token)(void *context, int64_t token_ms); /* in force, when it changes */
 	void (*reloaded)(void *context); /* corosync has taken corosync.conf in anew */
-	void (*lost)(void *context);                    /* the handle is free after this */
+	void (*lost)(void *context);     /* the handle is free after this */
 };
 
 struct vrms_corosync; /* opaque */
 
 /* Connects and joins the group of daemons.  -ENOTCONN: corosync does not run. */
 VRMS_MUST_CHECK int vrms_corosync_open(qb_loop_t *loop, const struct vrms_corosync_events *events,
-				      struct vrms_corosync **ret_cluster, struct vrms_error *error);
+				       struct vrms_corosync **ret_cluster,
+				       struct vrms_error *error);
 void vrms_corosync_free(struct vrms_corosync *cluster); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_corosync *, vrms_corosync_free);
 
@@ -49,7 +50,7 @@ const char *vrms_corosync_name(const struct vrms_corosync *cluster);
 
 /* The node's name in the node list, or its number as text. */
 void vrms_corosync_node_name(const struct vrms_corosync *cluster, uint32_t node,
-			    char name[VRMS_COROSYNC_NAME_BYTES]);
+			     char name[VRMS_COROSYNC_NAME_BYTES]);
 
 /* Sends now, or as soon as corosync takes it; -EAGAIN: 32 messages are waiting already. */
 int vrms_corosync_send(struct vrms_corosync *cluster, const struct vrms_message *message);
@@ -58,9 +59,9 @@ int vrms_corosync_send(struct vrms_corosync *cluster, const struct vrms_message 
 int vrms_corosync_send_now(struct vrms_corosync *cluster, const struct vrms_message *message);
 
 VRMS_MUST_CHECK int vrms_corosync_apply_token(struct vrms_corosync *cluster, int64_t token_ms,
-					     struct vrms_error *error);
+					      struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_corosync_tokens(struct vrms_corosync *cluster, int64_t *ret_applied_ms,
-					int64_t *ret_configured_ms, struct vrms_error *error);
+					 int64_t *ret_configured_ms, struct vrms_error *error);
 
 /* The admin has changed the token: take what is in force as configured. */
 void vrms_corosync_forget_token(struct vrms_corosync *cluster);

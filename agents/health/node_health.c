@@ -181,7 +181,7 @@ struct look {
 	const struct vrms_ocf_call *call;
 	const struct health_config *config;
 	struct vrms_health_memory memory;
-	char path[PATH_MAX]; /* of the memory */
+	char path[PATH_MAX];             /* of the memory */
 	char stopped_path[PATH_MAX + 8]; /* where a stop leaves it */
 };
 

@@ -70,8 +70,8 @@ struct vrms_health_counters {
 /* Of one signal, from one sample to the next. */
 struct vrms_health_state {
 	enum vrms_health_colour colour;
-	int worse_count, better_count;      /* of samples in a row */
-	enum vrms_health_colour all_wanted; /* the smallest change that all of them wanted */
+	int worse_count, better_count;        /* of samples in a row */
+	enum vrms_health_colour all_wanted;   /* the smallest change that all of them wanted */
 	struct vrms_health_counters counters; /* as read at `counter_ms` */
 	double recent;                        /* their growth of late */
 	int64_t counter_ms;

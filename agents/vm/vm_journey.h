@@ -27,8 +27,8 @@ struct vrms_journey {
 	int64_t asked_site_ms;    /* whether all hosts shut down */
 	uint64_t remaining_bytes; /* at the last look */
 	bool is_ending;           /* only its outcome is waited for */
-	const char *hopeless; /* why it is given up before its time; NULL: it is not */
-	bool is_underway; /* begun, and its outcome is not known */
+	const char *hopeless;     /* why it is given up before its time; NULL: it is not */
+	bool is_underway;         /* begun, and its outcome is not known */
 	bool is_post_copy;
 	bool is_suspended;
 };

@@ -189,8 +189,8 @@ static void remove_leftover(struct vrms_journey *journey)
 	int rc = find_on_target(journey, &domain, &error);
 
 	if (rc == 0 && is_leftover(&domain)) {
-		vrms_log(LOG_NOTICE, "%s: removing its remains on node %s",
-			 journey->id->name, journey->vm->call->migrate_target);
+		vrms_log(LOG_NOTICE, "%s: removing its remains on node %s", journey->id->name,
+			 journey->vm->call->migrate_target);
 		vrms_journey_limit_call(journey->vm, journey->target);
 		rc = journey->target->ops->destroy(journey->target, journey->id->uuid, &error);
 	} else if (rc == 0 && domain.present && domain.state != VIR_DOMAIN_SHUTOFF) {

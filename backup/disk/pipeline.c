@@ -298,8 +298,8 @@ int vrms_pipeline_run(const struct vrms_pipeline *pipeline, struct vrms_pipeline
 	if (rc == 0) {
 		for (size_t i = 0; i < pipeline->extents->count; i++) {
 			const struct vrms_extent *extent = &pipeline->extents->rows[i];
-			bool is_read = extent->kind != VRMS_EXTENT_SKIP &&
-				       extent->kind != VRMS_EXTENT_ZERO;
+			bool is_read =
+			    extent->kind != VRMS_EXTENT_SKIP && extent->kind != VRMS_EXTENT_ZERO;
 
 			vrms_progress_expect(is_read ? extent->bytes : 0);
 		}

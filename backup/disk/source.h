@@ -53,10 +53,10 @@ VRMS_MUST_CHECK int vrms_source_still(const char *path, struct vrms_source *sour
 				      struct vrms_error *error);
 
 struct vrms_nbd_options {
-	const char *uri; /* "nbd://host/vda"; NULL: the next two */
+	const char *uri;             /* "nbd://host/vda"; NULL: the next two */
 	const char *socket, *export; /* a path and a name as they are */
-	const char *dirty_bitmap; /* "qemu:dirty-bitmap:NAME"; NULL: none */
-	unsigned int connections; /* used when the server allows several */
+	const char *dirty_bitmap;    /* "qemu:dirty-bitmap:NAME"; NULL: none */
+	unsigned int connections;    /* used when the server allows several */
 };
 
 /* An NBD export: of libvirt's pull mode, of qemu-nbd, of anything.

@@ -216,7 +216,7 @@ int vrms_block_reader_get(struct vrms_block_reader *reader, const struct vrms_wa
 		rc = -EBADMSG; /* also one that cannot be read: the next may be good */
 	}
 	vrms_hex_print(want->name.bytes, VRMS_NAME_BYTES, text);
-	return rc == -ENOENT
-		   ? vrms_error_set(error, rc, "block %s is not stored", text)
-		   : vrms_error_wrap(error, rc, "block %s: no good copy of %zu", text, copies.count);
+	return rc == -ENOENT ? vrms_error_set(error, rc, "block %s is not stored", text)
+			     : vrms_error_wrap(error, rc, "block %s: no good copy of %zu", text,
+					       copies.count);
 }

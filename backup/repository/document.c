@@ -10,7 +10,7 @@
 
 enum {
 	SEALED_WITH = 32, /* leading header bytes that the tag protects */
-	PLACE_AT = 10,    /* in the salt: before it are random bytes, from here on those of the path */
+	PLACE_AT = 10, /* in the salt: before it are random bytes, from here on those of the path */
 	PURPOSE_BYTES = 400,
 };
 

@@ -206,7 +206,7 @@ void vrms_index_entry_decode(const uint8_t *bytes, struct vrms_index_entry *ret_
 struct vrms_document_header {
 	struct vrms_id salt; /* of the document's key */
 	bool is_encrypted;
-	bool is_bound; /* to its path, by the salt's last six bytes */
+	bool is_bound;          /* to its path, by the salt's last six bytes */
 	uint64_t payload_bytes; /* that follow; with encryption 16 more than the text, the tag */
 	uint64_t payload_checksum;
 };

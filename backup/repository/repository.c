@@ -37,9 +37,9 @@ static bool has_own_only(const char *folder, const struct vrms_store_list *list)
 		const char *name = list->rows[i].name;
 		uint8_t id[VRMS_ID_BYTES];
 
-		is_own = is_own && (strcmp(folder, "keys") == 0
-					? strncmp(name, "master", 6) == 0
-					: vrms_hex_parse(name, id, sizeof(id)) == 0);
+		is_own = is_own &&
+			 (strcmp(folder, "keys") == 0 ? strncmp(name, "master", 6) == 0
+						      : vrms_hex_parse(name, id, sizeof(id)) == 0);
 	}
 	return is_own;
 }

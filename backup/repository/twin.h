@@ -20,7 +20,8 @@ VRMS_MUST_CHECK int vrms_twin_write(const struct vrms_store *store, const char *
 VRMS_MUST_CHECK int vrms_twin_read(const struct vrms_store *store, const char *path,
 				   json_t **ret_value, struct vrms_error *error);
 
-/* Whether one of them is damaged, PATH is lost, or they differ; a copy that was never made is not. */
+/* Whether one of them is damaged, PATH is lost, or they differ; a copy that was never made is not.
+ */
 bool vrms_twin_is_damaged(const struct vrms_store *store, const char *path);
 
 /* Makes them alike again: after PATH when it is good, else after the copy. */

@@ -1,5 +1,5 @@
-/* verify_state.h - the documents "verified" and "verified.times" (packs that were read and good, and when)
- * and "damaged".
+/* verify_state.h - the documents "verified" and "verified.times" (packs that were read and good,
+ * and when) and "damaged".
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -7,8 +7,8 @@
 
 #include "hypervisor/domain_xml.h"
 
-/* Gives each drive that names a pool and a volume the volume's path; "" stays where libvirt does not
- * know it.  uri: libvirt's; NULL: its default. */
+/* Gives each drive that names a pool and a volume the volume's path; "" stays where libvirt does
+ * not know it.  uri: libvirt's; NULL: its default. */
 VRMS_MUST_CHECK int vrms_volumes_find(const char *uri, struct vrms_domain_xml *vm,
 				      struct vrms_error *error);
 

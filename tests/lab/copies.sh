@@ -140,7 +140,7 @@ restart_libvirtds() {
 	local h pid
 	while sleep $((RANDOM % 60 + 5)); do
 		h=$([ $((RANDOM % 2)) = 0 ] && echo a || echo b)
-		! pid=$(on $h cat /run/libvirt/pid 2>/dev/null) || ! on $h kill "$pid" || echo restart >>libvirtd.log
+		! pid=$(on "$h" cat /run/libvirt/pid 2>/dev/null) || ! on "$h" kill "$pid" || echo restart >>libvirtd.log
 	done
 }
 

@@ -509,10 +509,9 @@ END_TEST
 
 UNIT_MAIN("backup_care", who_has_only_a_readers_lock_stores_nothing,
 	  a_session_belongs_to_one_thread, old_blocks_are_read_again_in_turn,
-	  prune_frees_what_nobody_needs,
-	  a_damaged_block_heals_at_the_next_backup, what_was_verified_is_not_new,
-	  no_flipped_byte_restores_wrong_content, a_damaged_index_costs_nothing,
-	  what_cannot_be_read_is_damaged_and_no_more,
+	  prune_frees_what_nobody_needs, a_damaged_block_heals_at_the_next_backup,
+	  what_was_verified_is_not_new, no_flipped_byte_restores_wrong_content,
+	  a_damaged_index_costs_nothing, what_cannot_be_read_is_damaged_and_no_more,
 	  a_pack_whose_head_is_damaged_heals_at_the_next_backup,
 	  prune_leaves_the_only_copy_of_a_block_however_bad,
 	  prune_frees_nothing_when_a_map_cannot_be_read,

@@ -201,8 +201,8 @@ START_TEST(lateness_counts_from_the_first_that_was_missed)
 }
 END_TEST
 
-UNIT_MAIN("backup_schedule", lateness_counts_from_the_first_that_was_missed, the_first_backup_is_a_full_at_once,
-	  the_greatest_job_that_is_due_does_for_the_others, what_was_missed_is_caught_up_once,
-	  nothing_begins_outside_the_window, a_failure_is_tried_again_later_and_later,
-	  a_backup_from_the_future_proves_nothing, each_nth_full_stands_alone,
-	  a_month_has_each_backup_once)
+UNIT_MAIN("backup_schedule", lateness_counts_from_the_first_that_was_missed,
+	  the_first_backup_is_a_full_at_once, the_greatest_job_that_is_due_does_for_the_others,
+	  what_was_missed_is_caught_up_once, nothing_begins_outside_the_window,
+	  a_failure_is_tried_again_later_and_later, a_backup_from_the_future_proves_nothing,
+	  each_nth_full_stands_alone, a_month_has_each_backup_once)

@@ -255,7 +255,6 @@ END_TEST
 UNIT_MAIN("placement_keep", lists_just_written_are_good,
 	  a_little_more_load_is_not_worth_new_lists_and_much_is,
 	  a_vm_that_moved_onto_its_list_or_came_new_needs_new_lists,
-	  a_vm_that_would_stay_down_needs_new_lists,
-	  moves_are_written_once_expire_and_are_no_rules,
+	  a_vm_that_would_stay_down_needs_new_lists, moves_are_written_once_expire_and_are_no_rules,
 	  the_order_of_attributes_and_blanks_between_elements_mean_nothing,
 	  what_is_no_cib_or_names_no_node_is_refused)

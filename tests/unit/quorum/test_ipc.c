@@ -202,5 +202,5 @@ END_TEST
 
 UNIT_MAIN("quorum_ipc", only_root_and_the_group_may_ask,
 	  one_client_too_many_is_refused_until_another_leaves,
-	  a_request_longer_than_it_says_harms_nobody,
-	  a_request_that_is_not_whole_changes_nothing, a_large_node_id_is_told_as_it_is)
+	  a_request_longer_than_it_says_harms_nobody, a_request_that_is_not_whole_changes_nothing,
+	  a_large_node_id_is_told_as_it_is)
