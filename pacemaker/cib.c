@@ -41,6 +41,7 @@ int vrms_cib_score_parse(const char *text, int64_t *ret_score, struct vrms_error
 
 const xmlNode *vrms_cib_root(const struct vrms_cib *cib)
 {
+	/* cppcheck-suppress ctunullpointer ; callers get here after vrms_cib_read() has set it */
 	return cib->root;
 }
 
