@@ -40,6 +40,7 @@ static json_t *list_of(const uint32_t *nodes, unsigned count)
 static bool was_false_alarm(const struct vrms_daemon *daemon, const struct vrms_members_note *note)
 {
 	return note->reason == VRMS_REASON_MEMBER_BACK_SAME_BOOT &&
+	       daemon->lost_token_ms < daemon->configured_ms &&
 	       daemon->applied_ms < daemon->configured_ms &&
 	       note->away_ms < 2 * daemon->configured_ms;
 }
@@ -310,6 +311,7 @@ static void on_lost(void *context)
 	daemon->connect_after_ms = vrms_daemon_now_ms() + CONNECT_EVERY_MS;
 	vrms_log(LOG_WARNING, "the connection to corosync is lost");
 	vrms_daemon_record(daemon, "detached", NULL);
+	vrms_daemon_feed_members(daemon, (struct vrms_members_event){.kind = VRMS_MEMBERS_ALONE});
 	vrms_daemon_feed_agree(daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_DETACHED});
 }
 

@@ -219,6 +219,10 @@ void vrms_members_step(struct vrms_members *members, const struct vrms_members_e
 	case VRMS_MEMBERS_TOKENS:
 		take_tokens(members, event, plan);
 		break;
+	case VRMS_MEMBERS_ALONE:
+		/* The next corosync begins with a ring of its own, and has lost nobody. */
+		*members = (struct vrms_members){.tokens_lost = -1};
+		break;
 	case VRMS_MEMBERS_HELLO:
 		take_hello(members, event, plan);
 		break;

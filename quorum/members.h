@@ -35,6 +35,7 @@ enum vrms_members_event_kind {
 	VRMS_MEMBERS_BYE,    /* node: its vrmsd has said that it stops */
 	VRMS_MEMBERS_FENCED, /* node: a fence device has confirmed it */
 	VRMS_MEMBERS_TOKENS, /* tokens_lost, as asked for after the last ring was told of */
+	VRMS_MEMBERS_ALONE,  /* this host's corosync has ended */
 };
 
 struct vrms_members_event {

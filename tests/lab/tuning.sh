@@ -85,6 +85,7 @@ without_quorum() {
 	for node in $NODES; do
 		keys_are_the_admins "$node"
 	done
+	sleep $((2 * CONFIGURED / 1000 + 1))
 	lab heal
 	wait_until 60 "together again" are_together
 	becomes_short

@@ -106,6 +106,19 @@ START_TEST(back_with_the_same_boot_was_a_false_alarm)
 }
 END_TEST
 
+START_TEST(a_restarted_corosync_has_lost_nobody)
+{
+	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
+
+	tell(members, 100, VRMS_MEMBERS_ALONE, 0, 0);
+	ring(members, 500, 8, 0x1);
+	ck_assert_int_ne(vrms_members_state(members, 2), VRMS_MEMBER_LOST);
+	ring(members, 900, 12, 0x7);
+	tell(members, 950, VRMS_MEMBERS_HELLO, 2, 102);
+	ck_assert_uint_eq(plan.count, 0);
+}
+END_TEST
+
 START_TEST(back_with_another_boot_was_a_death)
 {
 	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
@@ -358,7 +371,7 @@ END_TEST
 
 UNIT_MAIN("quorum_members", a_node_that_vanishes_is_lost, a_node_that_said_goodbye_has_left,
 	  back_with_the_same_boot_was_a_false_alarm, back_with_another_boot_was_a_death,
-	  a_new_ring_of_the_same_members_is_noted_once,
+	  a_restarted_corosync_has_lost_nobody, a_new_ring_of_the_same_members_is_noted_once,
 	  a_ring_that_lost_its_token_and_no_member_broke_in_vain,
 	  a_ring_given_up_for_a_node_that_knocks_did_not_break,
 	  a_token_lost_while_members_come_or_go_belongs_to_their_change,
