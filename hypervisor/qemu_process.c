@@ -311,14 +311,33 @@ static int take(const struct vrms_qemu_roots *roots, pid_t pid, const char *name
 /* --- Finding it ---------------------------------------------------------------- */
 
 /* The pid in libvirt's file; 0: there is no usable one, which is no error: the scan decides. */
+/* libvirt escapes the name as for XML: virPidFileBuildPath() in src/util/virpidfile.c. */
+static bool name_pid_file(const char *run, const char *name, char path[PATH_BYTES])
+{
+	static const char special[] = "<>&\"'";
+	static const char *const entities[] = {"&lt;", "&gt;", "&amp;", "&quot;", "&apos;"};
+	size_t at = (size_t)snprintf(path, PATH_BYTES, "%s/", run);
+
+	for (const char *next = name; *next != '\0' && at < PATH_BYTES; next++) {
+		const char *found = strchr(special, *next), plain[] = {*next, '\0'};
+
+		at += (size_t)snprintf(path + at, PATH_BYTES - at, "%s",
+				       found == NULL ? plain : entities[found - special]);
+	}
+	if (strchr(name, '/') != NULL || at + sizeof(".pid") > PATH_BYTES) {
+		return false;
+	}
+	memcpy(path + at, ".pid", sizeof(".pid"));
+	return true;
+}
+
 static pid_t read_pid_file(const char *run, const char *name)
 {
 	char path[PATH_BYTES];
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int64_t pid;
 
-	if (strchr(name, '/') != NULL ||
-	    (size_t)snprintf(path, sizeof(path), "%s/%s.pid", run, name) >= sizeof(path) ||
+	if (!name_pid_file(run, name, path) ||
 	    vrms_file_read(path, PID_FILE_BYTES_MAX, &text, NULL, NULL) < 0) {
 		return 0;
 	}
@@ -357,8 +376,7 @@ bool vrms_qemu_has_pid_file(const struct vrms_qemu_roots *roots, const char *nam
 {
 	char path[PATH_BYTES];
 
-	return (size_t)snprintf(path, sizeof(path), "%s/%s.pid", roots->run, name) < sizeof(path) &&
-	       access(path, F_OK) == 0;
+	return name_pid_file(roots->run, name, path) && access(path, F_OK) == 0;
 }
 
 int vrms_qemu_process_find(const struct vrms_qemu_roots *roots, const char *name,

@@ -92,15 +92,14 @@ unsigned vrms_cut_off_end_vms(struct vrms_daemon *daemon, const char *luns)
 	char pattern[PATH_MAX];
 	unsigned count = 0;
 
-	snprintf(pattern, sizeof(pattern), "%s/*.pid", vrms_qemu_roots_system()->run);
+	/* The status files: the names of pid files are escaped. */
+	snprintf(pattern, sizeof(pattern), "%s/*.xml", vrms_qemu_roots_system()->run);
 	(void)glob(pattern, GLOB_PERIOD, NULL, &files);
 	for (size_t i = 0; daemon->vms != NULL && i < files.gl_pathc; i++) {
 		char *name = strrchr(files.gl_pathv[i], '/') + 1;
 
 		*strrchr(name, '.') = '\0';
-		if (strcmp(name, "driver") != 0) { /* libvirtd's own */
-			count += end_vm(daemon, name, luns);
-		}
+		count += end_vm(daemon, name, luns);
 	}
 	return count;
 }

@@ -268,6 +268,8 @@ START_TEST(a_pid_file_is_there_while_libvirt_runs_the_name)
 	ck_assert(!vrms_qemu_has_pid_file(&roots, "vm1"));
 	put_pid("vm1", 1);
 	ck_assert(vrms_qemu_has_pid_file(&roots, "vm1"));
+	put_pid("R&amp;D&apos;s", 1);
+	ck_assert(vrms_qemu_has_pid_file(&roots, "R&D's"));
 	remove_folders();
 }
 END_TEST
