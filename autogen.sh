@@ -143,6 +143,7 @@ check() {
 	as_owner make -s -C "$BUILD" lint || failed=1
 	say "unit, golden and CLI tests (make check)"
 	tier as_owner -j "$JOBS" check VERBOSE=1 || failed=1
+	tier as_owner -j "$JOBS" bench-programs || failed=1
 	say "lab tests (make check-lab)"
 	tier "" check-lab VERBOSE=1 || failed=1
 	as_owner make -s -C "$BUILD" check-summary || failed=1

@@ -28,8 +28,9 @@ BENCHES += tests/bench/agents.sh tests/bench/detection.sh tests/bench/drbd.sh \
 EXTRA_DIST += $(BENCHES) tests/bench/fence_scsi_off.sh
 
 # One after the other: they measure time.  BENCH_FLAGS=--json for programs.
-.PHONY: bench
-bench: lab-stage $(bench_programs) tests/fakes/vrmsd_stand_in
+.PHONY: bench bench-programs
+bench-programs: $(bench_programs) tests/fakes/vrmsd_stand_in
+bench: lab-stage bench-programs
 	@for bench in $(BENCHES); do \
 		echo "== $$bench"; \
 		VRMS_LAB_STAGE=$(LAB_STAGE) VRMS_BENCH_DIR=$(abs_builddir)/tests/bench \

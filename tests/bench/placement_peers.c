@@ -9,6 +9,7 @@
 
 #include "common/child.h"
 #include "common/file.h"
+#include "common/xml.h"
 
 #define HAIL "/usr/lib/ganeti/iallocators/hail"
 
@@ -125,13 +126,13 @@ int bench_peer_pacemaker(const struct bench_cluster *cluster, int lost, int *hos
 	}
 	xmlDoc *document =
 	    xmlReadMemory(output, (int)strlen(output), "crm_simulate", NULL, XML_PARSE_NOERROR);
-	xmlNode *actions = vrms_cib_child(xmlDocGetRootElement(document), "actions");
+	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(document), "actions");
 
 	begin(cluster, lost, host);
-	for (xmlNode *at = vrms_cib_child(actions, "rsc_action"); at != NULL;
-	     at = vrms_cib_next(at, "rsc_action")) {
-		int vm = number_of(vrms_cib_peek(at, "resource"), "vm", cluster->vms);
-		const char *to = vrms_cib_peek(at, "dest");
+	for (const xmlNode *at = vrms_xml_child(actions, "rsc_action"); at != NULL;
+	     at = vrms_xml_next(at, "rsc_action")) {
+		int vm = number_of(vrms_xml_get(at, "resource"), "vm", cluster->vms);
+		const char *to = vrms_xml_get(at, "dest");
 
 		if (vm >= 0) {
 			host[vm] = number_of(to, "n", cluster->nodes);
