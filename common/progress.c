@@ -21,6 +21,7 @@ static struct {
 	pthread_mutex_t lock; /* over what follows */
 	pthread_cond_t wake;
 	bool is_ending, is_shown;
+	const char *doing;
 } line = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
 
 void vrms_progress_expect(uint64_t bytes)
@@ -76,6 +77,14 @@ void vrms_progress_clear(void)
 	pthread_mutex_unlock(&line.lock);
 }
 
+void vrms_progress_doing(const char *doing)
+{
+	pthread_mutex_lock(&line.lock);
+	line.doing = doing;
+	clear();
+	pthread_mutex_unlock(&line.lock);
+}
+
 static void *show(void *argument)
 {
 	int64_t start_ms = vrms_clock_now_ms(vrms_clock_system()), wait_ms = FIRST_MS;
@@ -94,12 +103,16 @@ static void *show(void *argument)
 		pthread_cond_timedwait(&line.wake, &line.lock, &until);
 		done_bytes = atomic_load(&line.done_bytes);
 		total_bytes = atomic_load(&line.total_bytes);
-		if (done_bytes == total_bytes) {
+		int64_t took_ms = vrms_clock_now_ms(vrms_clock_system()) - start_ms;
+
+		if (line.doing != NULL) {
+			fprintf(stderr, "\r\033[K%s: %s, %" PRId64 " s", line.what, line.doing,
+				took_ms / 1000);
+			line.is_shown = true;
+		} else if (done_bytes == total_bytes) {
 			clear();
 		} else if (!line.is_ending && done_bytes > 0) {
-			vrms_progress_print(done_bytes, total_bytes,
-					    vrms_clock_now_ms(vrms_clock_system()) - start_ms,
-					    text);
+			vrms_progress_print(done_bytes, total_bytes, took_ms, text);
 			fprintf(stderr, "\r\033[K%s: %s", line.what, text);
 			line.is_shown = true;
 		}

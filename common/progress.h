@@ -18,6 +18,10 @@ void vrms_progress_end(void);
 void vrms_progress_expect(uint64_t bytes);
 void vrms_progress_add(uint64_t bytes);
 
+/* For work that has no bytes to count: the line shows `doing` (borrowed) and the seconds so far,
+ * until this is called with NULL. */
+void vrms_progress_doing(const char *doing);
+
 /* Takes the line away, for other output; it comes again. */
 void vrms_progress_clear(void);
 

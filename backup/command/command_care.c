@@ -115,7 +115,9 @@ int vrms_command_repair(const struct vrms_cli *cli, struct vrms_error *error)
 	int rc = vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "repair", &open, error);
 
 	if (rc == 0) {
+		vrms_progress_doing("making the index anew");
 		rc = vrms_repair_run(open.repository, &result, error);
+		vrms_progress_doing(NULL);
 	}
 	if (rc < 0) {
 		return rc;

@@ -17,6 +17,7 @@
 #include "backup/vm/vm_state.h"
 #include "backup/disk/restore.h"
 #include "backup/disk/space.h"
+#include "common/progress.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/utf8.h"
@@ -153,7 +154,7 @@ static bool look(struct run *run)
 	return false;
 }
 
-static int wait_for_sign(struct run *run, struct vrms_error *error)
+static int look_until_sign(struct run *run, struct vrms_error *error)
 {
 	const struct vrms_clock *clock = vrms_clock_system();
 
@@ -175,6 +176,15 @@ static int wait_for_sign(struct run *run, struct vrms_error *error)
 		vrms_clock_sleep_ms(clock, LOOK_MS);
 	}
 	return 0;
+}
+
+static int wait_for_sign(struct run *run, struct vrms_error *error)
+{
+	vrms_progress_doing("waiting for the guest's sign of life");
+	int rc = look_until_sign(run, error);
+
+	vrms_progress_doing(NULL);
+	return rc;
 }
 
 /* Served: at once and without space.  Whole: every block is read, and the VM stands on images
