@@ -259,7 +259,7 @@ static bool find_small(struct check *check, int first, int left)
 static void find_smaller(struct check *check, int on)
 {
 	int count = check->model->rule_count;
-	bool *found = malloc((size_t)count * sizeof(bool));
+	bool *found = malloc((unsigned)count * sizeof(bool));
 
 	if (found == NULL) {
 		return;
