@@ -9,7 +9,7 @@
 #include "common/cleanup.h"
 #include "quorum/totem.h"
 
-/* corosync's defaults are 2 pongs and a ping time-out of token / 2. */
+/* corosync's defaults are 2 pongs and a ping time-out of token / pongs. */
 enum { LINKS_MAX = 8, LOSS_FACTOR = 2, PONGS = 2, RETRANSMITS = 4 };
 
 static uint32_t get(cmap_handle_t cmap, const char *key)
@@ -84,11 +84,12 @@ static void read_links(cmap_handle_t cmap, struct vrms_corosync_conf *conf)
 		uint32_t notice_ms =
 		    timeout_ms + get_link(cmap, "runtime.config.totem", link, "knet_ping_interval");
 		bool is_set = get_link(cmap, "totem", link, "knet_ping_timeout") != 0;
+		uint32_t pongs = get_link(cmap, "totem", link, "knet_pong_count");
 
 		link_count += timeout_ms > 0;
 		slowest_ms = notice_ms > slowest_ms ? notice_ms : slowest_ms;
-		conf->has_short_pings |=
-		    timeout_ms > 0 && !is_set && timeout_ms < token_ms / PONGS / LOSS_FACTOR;
+		conf->has_short_pings |= timeout_ms > 0 && !is_set &&
+					 timeout_ms < token_ms / (pongs > 0 ? pongs : PONGS);
 	}
 	bool is_active = cmap_get_string(cmap, "totem.link_mode", &mode) == CS_OK &&
 			 strcmp(mode, "active") == 0; /* every packet goes over every link */

@@ -294,7 +294,10 @@ static void on_reloaded(void *context)
 {
 	struct vrms_daemon *daemon = context;
 
-	daemon->reloaded_ms = vrms_daemon_now_ms();
+	if (daemon->applied_ms <
+	    daemon->configured_ms) { /* else no time-out is short by our doing */
+		daemon->reloaded_ms = vrms_daemon_now_ms();
+	}
 	(void)vrms_daemon_finds_foreign_token(daemon);
 	vrms_daemon_take_conf(daemon);
 	vrms_daemon_check_patience(daemon);

@@ -197,7 +197,7 @@ void vrms_daemon_take_conf(struct vrms_daemon *daemon)
 	    (struct vrms_tuner_event){.kind = VRMS_TUNER_LINES,
 				      .value_ms = vrms_totem_lines_floor_ms(&conf->lines, &line)});
 	/* What knet has been told with a short token will be mended. */
-	if (!conf->has_short_pings) {
+	if (!is_mending_links(daemon)) {
 		vrms_daemon_feed_tuner(daemon,
 				       (struct vrms_tuner_event){.kind = VRMS_TUNER_LINKS,
 								 .value_ms = conf->link_floor_ms});

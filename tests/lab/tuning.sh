@@ -48,6 +48,18 @@ off_and_on() {
 	in_node node2 vrms tune on
 	becomes_short
 }
+pings_are_long() {
+	local node
+	for node in $NODES; do
+		[ "$(cmap "$node" runtime.config.totem.interface.0.knet_ping_timeout)" -ge $((CONFIGURED / 2)) ] || return 1
+	done
+}
+reloaded() {
+	in_node node2 corosync-cfgtool -R
+	sleep 1 # every corosync reloads by itself
+	wait_until 60 "knet's time-outs are those of the configured token" pings_are_long
+	becomes_short
+}
 leaving() {
 	in_node node3 pkill -TERM -o -x vrmsd
 	wait_until 30 "vrmsd of node3 is gone" has_no_vrmsd node3
@@ -156,6 +168,7 @@ lab_up -n 3 --vrmsd
 run_case set_up "vrmsd starts with budgets of its own"
 run_case chosen "three daemons agree on a shorter token"
 run_case off_and_on "switched off on one node, the cluster has the configured token"
+run_case reloaded "a reload under a short token leaves knet its time-outs"
 run_case leaving "a daemon that leaves, and a node without one"
 run_case crashing "a daemon that is killed: its guardian puts the token back"
 run_case restarted_corosync "corosync is restarted under vrmsd"
