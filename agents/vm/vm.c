@@ -111,6 +111,7 @@ int vrms_vm_identify(struct vrms_vm *vm, struct vrms_error *error)
 	vm->id_count = 0;
 
 	int rc = vrms_vm_memory_read(vm->call->instance, &memory, &memory_error);
+	vm->has_run_here = rc == 0 && memory.is_running;
 	vm->may_be_starting = rc == 0 && memory.is_starting;
 	if (rc == 0 && (memory.is_running || memory.is_starting || vm->xml == NULL)) {
 		add_id(vm, memory.id.name, memory.id.uuid);

@@ -40,6 +40,7 @@ struct vrms_vm {
 	bool is_guess; /* neither config nor memory knows it, and libvirt has no marked domain:
 			  config's file name stands for it */
 	bool is_mark_unknown; /* and libvirt could not be asked for the mark */
+	bool has_run_here; /* a start, an arrival or a monitor has seen that, and no stop since */
 	bool
 	    may_be_starting; /* libvirt was told to start it here, and never said what came of it */
 };

@@ -81,6 +81,14 @@ static enum readiness judge(const struct vrms_domain_view *domain)
 	}
 }
 
+/* The target of a migration holds no guest yet.  When the source has died, it would wait for the
+ * rest of the memory for as long as the stop may take, and the machine would be down meanwhile. */
+static bool has_not_arrived(const struct vrms_vm *vm, const struct vrms_domain_view *domain)
+{
+	return !vm->has_run_here && domain->state == VIR_DOMAIN_PAUSED &&
+	       domain->reason == VIR_DOMAIN_PAUSED_MIGRATION;
+}
+
 /* What will be the same at the next try. */
 static bool is_final(int rc)
 {
@@ -173,6 +181,11 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 
 		if (readiness == IS_OFF) {
 			return true;
+		}
+		if (rc == 0 && has_not_arrived(vm, &domain)) {
+			vrms_log(LOG_NOTICE, "%s: its migration to this host has not ended",
+				 id->name);
+			return false;
 		}
 		if (readiness == IS_DEAF || (rc < 0 && rc != -ENOTCONN)) {
 			vrms_log(LOG_NOTICE, "%s: cannot shut down as it is: %s", id->name,

@@ -97,16 +97,18 @@ interrupt() {
 	wait_until 60 "figures are shown" grep -q 'MiB left' "$OUT" >&2
 	printf '\003'
 }
+slow_down() { # NODE: so slow a network that no migration from it ends
+	in_node "$1" virsh migrate-setspeed --domain "$WEB" 1
+	in_node "$1" nft 'add table inet slow; add chain inet slow out { type filter hook output priority 0; };
+		add rule inet slow out tcp dport 49152-49215 limit rate over 10 kbytes/second drop'
+}
 migrates() {
 	local pid starts
 	starts=$(boots web)
 	typed 0 migrate -- "$WEB" node3
 	same "its host" node3 "$(host_of "$WEB")"
 	pid=$(qemu_pid "$WEB" node3)
-	# So slow a network that the migration does not end.
-	in_node node3 virsh migrate-setspeed --domain "$WEB" 1
-	in_node node3 nft 'add table inet slow; add chain inet slow out { type filter hook output priority 0; };
-		add rule inet slow out tcp dport 49152-49215 limit rate over 10 kbytes/second drop'
+	slow_down node3
 	KEYS=interrupt typed 1 migrate -- "$WEB"
 	in_node node3 nft delete table inet slow
 	said "stays on node3"
@@ -190,10 +192,14 @@ explains() {
 is_barred_thrice() { [ "$(in_node node1 vrms vm show -- "$WEB" | grep -c barred)" = 3 ]; }
 
 is_in_failovers() { in_node "$ASK" vrms failovers | grep -F -- "$WEB"; }
+is_on_its_way() { in_node "$1" virsh domjobinfo --domain "$WEB" | grep 'Data processed'; }
 fails_over() {
 	local node starts
 	node=$(host_of "$WEB") starts=$(boots web)
 	ASK=$(node_of_others "$node")
+	slow_down "$node"
+	in_node "$ASK" crm_resource --move --node "$ASK" --resource "$(configuration | sed -n 's/.*<primitive.* id="\(vm-web-[^"]*\)".*/\1/p')"
+	wait_until 60 "it migrates" is_on_its_way "$node"
 	lab power off "$node"
 	wait_until 120 "it boots elsewhere" booted_beyond web "$starts"
 	wait_until 60 "failovers names it" is_in_failovers
@@ -213,5 +219,5 @@ run_case imports "VMs outside the cluster; import while it runs; stop for a time
 run_case failed_add "a VM that starts nowhere is taken back"
 run_case from_options "add from options, edit, restart, a console that follows"
 run_case explains "show says why it does not run, start clears the way"
-run_case fails_over "its host loses power"
+run_case fails_over "its host loses power while it migrates away"
 finish
