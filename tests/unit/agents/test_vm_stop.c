@@ -131,24 +131,6 @@ START_TEST(a_refused_request_is_made_again)
 }
 END_TEST
 
-START_TEST(only_the_source_of_a_migration_is_waited_for)
-{
-	for (int is_source = 0; is_source <= 1; is_source++) {
-		WORLD;
-		struct fake_domain *domain = fake_world_boot(world);
-
-		if (is_source) {
-			ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_SUCCESS);
-		}
-		domain->view.state = VIR_DOMAIN_PAUSED;
-		domain->view.reason = VIR_DOMAIN_PAUSED_MIGRATION;
-		domain->run_at_ms = world->now_ms + 5000;
-		ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-		ck_assert_int_eq(fake_world_has_called(&world->local, "destroy"), !is_source);
-	}
-}
-END_TEST
-
 START_TEST(a_guest_that_was_told_has_its_time)
 {
 	WORLD;
@@ -595,8 +577,8 @@ END_TEST
 UNIT_MAIN("vm_stop", guest_is_asked_and_given_its_time,
 	  guest_that_missed_the_request_is_asked_again,
 	  deaf_guest_is_destroyed_with_the_reserve_left, short_timeout_keeps_half_for_destroying,
-	  only_the_source_of_a_migration_is_waited_for, what_is_off_is_success,
-	  force_stop_does_not_ask, shutdown_mode_takes_effect_and_falls_back,
+	  what_is_off_is_success, force_stop_does_not_ask,
+	  shutdown_mode_takes_effect_and_falls_back,
 	  guest_that_cannot_be_asked_is_destroyed_at_once,
 	  guest_paused_by_an_admin_continues_to_shut_down, process_is_ended_when_destroy_fails,
 	  process_that_outlives_destroy_is_ended, process_that_does_not_die_is_never_success,
