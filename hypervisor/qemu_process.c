@@ -310,7 +310,6 @@ static int take(const struct vrms_qemu_roots *roots, pid_t pid, const char *name
 
 /* --- Finding it ---------------------------------------------------------------- */
 
-/* The pid in libvirt's file; 0: there is no usable one, which is no error: the scan decides. */
 /* libvirt escapes the name as for XML: virPidFileBuildPath() in src/util/virpidfile.c. */
 static bool name_pid_file(const char *run, const char *name, char path[PATH_BYTES])
 {
@@ -331,6 +330,7 @@ static bool name_pid_file(const char *run, const char *name, char path[PATH_BYTE
 	return true;
 }
 
+/* The pid in libvirt's file; 0: there is no usable one, which is no error: the scan decides. */
 static pid_t read_pid_file(const char *run, const char *name)
 {
 	char path[PATH_BYTES];

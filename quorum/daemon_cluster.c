@@ -294,8 +294,8 @@ static void on_reloaded(void *context)
 {
 	struct vrms_daemon *daemon = context;
 
-	if (daemon->applied_ms <
-	    daemon->configured_ms) { /* else no time-out is short by our doing */
+	/* Under the configured token no time-out is short by our doing. */
+	if (daemon->applied_ms < daemon->configured_ms) {
 		daemon->reloaded_ms = vrms_daemon_now_ms();
 	}
 	(void)vrms_daemon_finds_foreign_token(daemon);
