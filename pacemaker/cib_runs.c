@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/parse.h"
 #include "common/xml.h"
@@ -67,6 +68,7 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 	static const char *const changes[] = {"start",  "stop",    "migrate_to", "migrate_from",
 					      "reload", "promote", "demote",     NULL};
 	struct vrms_cib_run run = {.call = -1};
+	bool is_starting = false;
 
 	for (const xmlNode *at = vrms_xml_child(history, "lrm_rsc_op"); at != NULL;
 	     at = vrms_xml_next(at, "lrm_rsc_op")) {
@@ -79,16 +81,19 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 			continue;
 		}
 		if (!vrms_xml_has(at, "rc-code", "7") && vrms_xml_has(at, "interval", "0")) {
-			run.since_s = number_of(at, "last-rc-change", 0);
+			run.since_s = MAX(run.since_s, number_of(at, "last-rc-change", 0));
 		}
 		if (vrms_xml_has(at, "op-status", "-1")) {
 			run.is_busy = run.is_busy || is_one_of(operation, changes);
 			run.is_moving = run.is_moving || is_one_of(operation, moves);
+			is_starting = is_starting || strcmp(operation, "start") == 0;
 		} else if (call > run.call) {
 			run.call = call;
 			judge(at, &run);
 		}
 	}
+	/* A start takes the place of the stop that ended an earlier migration away. */
+	run.is_leaving = run.is_leaving && !is_starting;
 	return run;
 }
 

@@ -38,6 +38,11 @@ expect 1 "needs a terminal" -- vrms top
 holds '.tuning.token_ms == 3000 and (.vms[1] | .resource == "vm2" and .since_s == 1700000000 and
 	(.next_host | IN("n1", "n3")))' vrms status --json
 
+# An earlier migration away stays in a host's history.
+away='<lrm_rsc_op id="m" operation="migrate_to" interval="0" call-id="0" rc-code="0" op-status="0" last-rc-change="9"/>'
+cluster "/vm[14]_start_0/s|</lrm_resource>|$away&|; /vm4_start_0/s/op-status=.0./op-status='-1'/" .
+holds '.vms[0].since_s == 1700000000 and .vms[3].state == "starting"' vrms status --json
+
 # Room is not all that a fail-over needs.
 cluster '/<node id="3"/s/"off"/"on"/; /<node id="1"/s/6144/5120/' .
 expect 0 "does not survive the loss of n2" "2 start again," "finds no room" "vrms undrain n3" -- vrms status
