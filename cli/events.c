@@ -143,9 +143,12 @@ static void read_old_files(struct reader *reader)
 {
 	for (int number = OLD_FILES_MAX; number > 0; number--) {
 		char path[4100];
+		struct stat file;
 
 		snprintf(path, sizeof(path), "%s.%d", reader->path, number);
-		FILE *in = fopen(path, "re");
+		bool is_over =
+		    stat(path, &file) == 0 && file.st_mtime + 1 < reader->since_ms / 1000;
+		FILE *in = is_over ? NULL : fopen(path, "re");
 
 		if (in != NULL) {
 			read_lines(reader, in);

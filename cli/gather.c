@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
+#include "cli/doctor/checkup.h"
 #include "cli/doctor/outage.h"
 #include "cli/status/answers.h"
 #include "cli/vm/verbs.h"
@@ -29,6 +30,7 @@ static const struct {
     {"links", vrms_answer_links},
     {"losses", vrms_answer_losses},
     {"vm", vrms_verbs_answer},
+    {"checkup", vrms_checkup_answer},
     {"facts", vrms_facts_answer},
     {"reboot", vrms_reboot_answer},
     {NULL, NULL},

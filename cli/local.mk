@@ -8,6 +8,7 @@ vrms_SOURCES = \
 	cli/events.c \
 	cli/gather.c cli/gather.h \
 	cli/keep.c cli/keep.h \
+	cli/kept.c cli/kept.h \
 	cli/leave.c cli/leave_cib.c cli/leave_cib.h \
 	cli/live.c cli/live.h \
 	cli/main.c \

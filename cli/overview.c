@@ -9,7 +9,6 @@
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/file.h"
-#include "hypervisor/domain_xml.h"
 
 enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
 
@@ -42,8 +41,10 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 	json_t *body, *answer;
 
 	json_object_update(given, (json_t *)arguments);
-	if (vrms_field_true(given, "no_daemon") ||
-	    vrms_gather("host", given, NULL, ANSWER_MS, &hosts, &error) < 0) {
+	if (!vrms_field_is(given, "only", "")) {
+		hosts = json_pack("{s:{s:b}}", vrms_field_text(given, "only"), "self", true);
+	} else if (vrms_field_true(given, "no_daemon") ||
+		   vrms_gather("host", given, NULL, ANSWER_MS, &hosts, &error) < 0) {
 		(void)uname(&own);
 		hosts = json_pack("{s:{s:b}}", own.nodename, "self", true);
 		json_object_set_new(given, "no_daemon", json_true());
@@ -65,20 +66,30 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 	}
 }
 
+struct vrms_domain_xml *vrms_overview_config(const char *path)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_domain_xml *xml = NULL;
+	struct vrms_error error;
+	size_t bytes = 0;
+
+	return vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, &error) == 0 &&
+		       vrms_domain_xml_parse(text, bytes, path, &xml, &error) == 0
+		   ? xml
+		   : NULL;
+}
+
 /* Of [path], {path: what the file says}. */
 static json_t *read_configs(json_t *paths)
 {
 	json_t *found = json_object();
 
 	VRMS_EACH (row, paths) {
-		struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
 		const char *path = json_string_value(row);
-		struct vrms_error error;
-		size_t bytes = 0;
+		struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+		    vrms_overview_config(path);
 
-		if (vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, &error) == 0 &&
-		    vrms_domain_xml_parse(text, bytes, path, &xml, &error) == 0) {
+		if (xml != NULL) {
 			json_object_set_new(found, path, json_pack("{s:s}", "domain", xml->name));
 		}
 	}
@@ -126,7 +137,9 @@ int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
 	vrms_rows_of_cib(overview);
 	find_domains(overview);
 	vrms_rows_add_answers(overview);
-	vrms_rows_add_plan(overview);
+	if (!vrms_field_has(arguments, "only")) {
+		vrms_rows_add_plan(overview);
+	}
 	return 0;
 }
 

@@ -21,6 +21,7 @@
 
 #include <jansson.h>
 
+#include "hypervisor/domain_xml.h"
 #include "pacemaker/cib.h"
 
 struct vrms_overview {
@@ -38,5 +39,8 @@ struct vrms_overview {
  * Returns 0, -EINVAL (a CIB that cannot be read) or -ENOMEM; call _done in every case. */
 VRMS_MUST_CHECK int vrms_overview_read(struct vrms_overview *overview, struct vrms_error *error);
 void vrms_overview_done(struct vrms_overview *overview); /* accepts a zeroed one */
+
+/* The definition in a VM's "config", to be freed; NULL: it cannot be read.  The file may hang. */
+struct vrms_domain_xml *vrms_overview_config(const char *path);
 
 #endif

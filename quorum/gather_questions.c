@@ -25,6 +25,7 @@ static const struct vrms_gather_row rows[] = {
     {.name = "definitions", .is_roots = true},
     {.name = "pulse", .answer = answer_pulse},
     {.name = "reboot", .is_roots = true},
+    {.name = "checkup"},
     {.name = "facts"},
     {.name = "host"},
     {.name = "links"},

@@ -78,6 +78,7 @@ quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/cib_fencing.c quorum/cib_fencing.h \
 	quorum/cib_copy.c quorum/cib_copy.h \
 	quorum/cib_losses.c quorum/cib_losses.h \
+	quorum/cib_news.c quorum/cib_news.h \
 	quorum/cib_vms.c quorum/cib_vms.h \
 	quorum/load.c quorum/load.h \
 	quorum/vm_line.c quorum/vm_line.h \
@@ -112,6 +113,7 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon_ring.c \
 	quorum/daemon_serve.c \
 	quorum/daemon_verdict.c \
+	quorum/checkup_child.c quorum/checkup_child.h \
 	quorum/definitions_child.c quorum/definitions_child.h \
 	quorum/gather.c quorum/gather.h \
 	quorum/gather_child.c quorum/gather_child.h \

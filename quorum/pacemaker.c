@@ -15,11 +15,12 @@
 #include "pacemaker/cib.h"
 #include "quorum/cib_fencing.h"
 #include "quorum/cib_losses.h"
+#include "quorum/cib_news.h"
 #include "quorum/cib_vms.h"
 #include "quorum/pacemaker_versions.h"
 #include "quorum/vm_line.h"
 
-enum { RETRY_MS = 500 };
+enum { RETRY_MS = 500, NEWS_MS = 300 };
 
 /* Where a notification holds the change (source: libcib of Pacemaker 2.1). */
 static const char PATCH_FIELD[] = "cib_update_result";
@@ -45,6 +46,8 @@ struct vrms_pacemaker {
 	struct vrms_standing standing;        /* likewise */
 	GArray *rows;                         /* of struct row */
 	guint next;                           /* where the next resource is likely to be */
+	json_t *known;                        /* quorum/cib_news.h */
+	bool has_news;
 };
 
 /* Pacemaker's notifications of the CIB carry no context, so there can be one only. */
@@ -176,14 +179,37 @@ static void tell_fencing(struct vrms_pacemaker *pacemaker)
 	}
 }
 
-static void tell_displaced(void *context, const char *host, const char *resource)
+static void tell_place(const struct vrms_pacemaker *pacemaker, enum vrms_vm_word_kind kind,
+		       const char *host, const char *resource)
 {
-	const struct vrms_pacemaker *pacemaker = context;
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_DISPLACED};
+	struct vrms_vm_word word = {.kind = kind};
 
 	snprintf(word.domain, sizeof(word.domain), "%s", host);
 	snprintf(word.resource.id, sizeof(word.resource.id), "%s", resource);
 	(void)vrms_vm_line_send(pacemaker->fd, &word);
+}
+
+static void tell_displaced(void *context, const char *host, const char *resource)
+{
+	tell_place(context, VRMS_VM_WORD_DISPLACED, host, resource);
+}
+
+static void tell_news(void *context, const char *host, const char *resource)
+{
+	tell_place(context, VRMS_VM_WORD_NEWS, host, resource);
+}
+
+/* Not at each change: it reads the histories of all hosts, and reports of failures come first. */
+static gboolean on_news_time(void *context)
+{
+	struct vrms_pacemaker *pacemaker = context;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	pacemaker->has_news = false;
+	if (pacemaker->tree != NULL && vrms_cib_look(pacemaker->tree, "CIB", &cib, NULL) == 0) {
+		vrms_cib_news_each(cib, pacemaker->known, tell_news, pacemaker);
+	}
+	return G_SOURCE_REMOVE;
 }
 
 xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker)
@@ -231,6 +257,10 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 {
 	if (pacemaker->tree == NULL || pacemaker->node[0] == '\0') {
 		return;
+	}
+	if (!pacemaker->has_news) {
+		pacemaker->has_news = true;
+		g_timeout_add_full(G_PRIORITY_LOW, NEWS_MS, on_news_time, pacemaker, NULL);
 	}
 	tell_fencing(pacemaker);
 	vrms_cib_losses_each(pacemaker->tree, pacemaker->online, tell_displaced, pacemaker);
@@ -494,6 +524,7 @@ int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct v
 	crm_xml_init();
 	pacemaker->fd = fd;
 	pacemaker->online = json_object();
+	pacemaker->known = json_object();
 	pacemaker->rows = g_array_new(FALSE, TRUE, sizeof(struct row));
 	listener = pacemaker;
 	g_idle_add(on_connect_time, pacemaker);

@@ -323,6 +323,17 @@ static const struct vrms_param table[] = {
 	.longdesc = "None is taken in the 20 seconds after a change of the membership, nor while "
 		    "Pacemaker has anything to do.",
     },
+    {
+	.name = "doctor_interval",
+	.reloadable = true,
+	.type = VRMS_PARAM_DURATION_MS,
+	.offset = FIELD(doctor_interval_ms, int64_t),
+	.fallback = "10min",
+	.maximum = 3600000,
+	.shortdesc = "Time between two runs of the doctor's checks",
+	.longdesc = "The member with the lowest number runs them, for vrms status, the page and "
+		    "the metrics. 0: never.",
+    },
 };
 
 enum vrms_settings_tuning vrms_settings_tuning(const struct vrms_settings *settings)

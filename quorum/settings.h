@@ -58,7 +58,8 @@ struct vrms_settings {
 	int64_t vm_flap_window_ms;
 	int plan; /* enum vrms_settings_plan */
 	int64_t plan_interval_ms;
-	void *lines; /* what the texts above point into */
+	int64_t doctor_interval_ms; /* 0: never */
+	void *lines;                /* what the texts above point into */
 };
 
 /* The setting has more than one word for yes and no. */

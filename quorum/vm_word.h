@@ -36,6 +36,8 @@ enum vrms_vm_word_kind {
 	VRMS_VM_WORD_FAIL, /* the resource that runs `domain` has failed */
 	/* from Pacemaker: node `domain` is offline, and ran `resource`, if that has an id */
 	VRMS_VM_WORD_DISPLACED,
+	/* the CIB has changed; `resource`, if that has an id, has begun to run on node `domain` */
+	VRMS_VM_WORD_NEWS,
 };
 
 enum vrms_vm_io_policy {

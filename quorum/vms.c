@@ -169,6 +169,15 @@ static void say_connected(struct vrms_daemon *daemon, const char *to,
 			   json_pack("{s:b, s:s}", "connected", word->yes, "text", word->text));
 }
 
+static void record_news(struct vrms_daemon *daemon, const struct vrms_vm_word *word)
+{
+	vrms_daemon_record(daemon, "cib",
+			   word->resource.id[0] == '\0'
+			       ? json_pack("{s:s}", "text", "has changed")
+			       : json_pack("{s:s, s:s}", "started", word->resource.id, "on",
+					   word->domain));
+}
+
 void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 {
 	struct vrms_vms *vms = daemon->vms;
@@ -203,6 +212,9 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 		vrms_daemon_record(daemon, "displaced",
 				   json_pack("{s:s, s:s}", "name", word->domain, "resource",
 					     word->resource.id));
+		break;
+	case VRMS_VM_WORD_NEWS:
+		record_news(daemon, word);
 		break;
 	case VRMS_VM_WORD_STANDING:
 		daemon->standing = word->standing;

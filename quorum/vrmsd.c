@@ -19,6 +19,7 @@
 #include "common/file.h"
 #include "common/log.h"
 #include "config.h"
+#include "quorum/checkup_child.h"
 #include "quorum/cut_off.h"
 #include "quorum/daemon.h"
 #include "quorum/daemon_gather.h"
@@ -46,6 +47,7 @@ enum {
 /* One daemon a process; here, where main() is. */
 static struct vrms_daemon daemon_ = {.verdict_fd = -1};
 static struct vrms_definitions_child definitions;
+static struct vrms_checkup_child checkup;
 static int64_t watchdog_ms, watchdog_last_ms;
 static int64_t tuner_last_ms, probe_last_ms;
 static struct vrms_settings settings_;
@@ -138,6 +140,7 @@ static void on_tick(void *context)
 	vrms_vms_tick(daemon);
 	vrms_cut_off_tick(daemon);
 	vrms_plan_child_tick(daemon);
+	vrms_checkup_child_tick(&checkup, daemon);
 	if (vrms_definitions_child_tick(&definitions, daemon)) {
 		vrms_notify("READY=1");
 	}
@@ -311,6 +314,7 @@ static void finish(struct vrms_daemon *daemon)
 	vrms_vms_stop(daemon);
 	vrms_plan_child_stop(daemon);
 	vrms_definitions_child_stop(&definitions);
+	vrms_checkup_child_stop(&checkup);
 	vrms_daemon_hear_no_verdicts(daemon);
 	vrms_beater_stop(daemon->beater, BEATER_STOP_MS);
 	vrms_guest_nets_free(daemon->nets);

@@ -1,15 +1,23 @@
-# Style and script of all pages; for programs that write a page, as texts in C (web/page.h).
+# The pages: as files for Cockpit, and as texts in C for programs that write one (web/page.h).
 # SPDX-License-Identifier: GPL-2.0-or-later
 
-EXTRA_DIST += web/page.css web/page.js web/page.h
-CLEANFILES += web/page.c
+# In the order of web/cockpit/index.html.
+CLUSTER_JS = web/parts.js web/verdict.js web/hosts.js web/history.js web/vms.js web/cluster.js
 
-web/page.c: $(srcdir)/web/page.css $(srcdir)/web/page.js
-	$(AM_V_GEN)$(MKDIR_P) web && { \
+cockpitdir         = $(datadir)/cockpit/vrms
+dist_cockpit_DATA  = web/page.css web/page.js web/cluster.css $(CLUSTER_JS) \
+	web/cockpit/actions.js web/cockpit/live.js web/cockpit/index.html web/cockpit/manifest.json
+
+EXTRA_DIST += web/page.h
+CLEANFILES += web/page.c web/cluster.c
+
+web/page.c: web/page.css web/page.js
+web/cluster.c: web/cluster.css $(CLUSTER_JS)
+web/page.c web/cluster.c:
+	$(AM_V_GEN)$(MKDIR_P) web && text() { \
+		echo "const char *vrms_$(basename $(@F))_$$1(void) { static const char text[] = {"; shift; \
+		od -An -v -td1 "$$@" | sed 's/[0-9][0-9]*/&,/g'; \
+		echo '0}; return text; }'; } && { \
 		echo '/* SPDX-License-Identifier: GPL-2.0-or-later */'; \
 		echo '#include "web/page.h"'; \
-		for kind in css js; do \
-			echo "const char *vrms_page_$$kind(void) { static const char text[] = {"; \
-			od -An -v -td1 $(srcdir)/web/page.$$kind | sed 's/[0-9][0-9]*/&,/g'; \
-			echo '0}; return text; }'; \
-		done; } >$@.new && mv $@.new $@
+		text css $(filter %.css,$^); text js $(filter %.js,$^); } >$@.new && mv $@.new $@

@@ -2,10 +2,17 @@
 "use strict";
 {
 	const dark = matchMedia("(prefers-color-scheme: dark)");
-	const follow = () => document.documentElement.classList.toggle("dark", dark.matches);
+	/* Cockpit has a switch of its own.  Source: pkg/lib/cockpit-dark-theme.ts there. */
+	const follow = event => {
+		const style = event?.detail?.style || (window.cockpit && localStorage.getItem("shell:style")) || "auto";
+
+		document.documentElement.classList.toggle("dark", style === "auto" ? dark.matches : style === "dark");
+	};
 	let folded = [];
 
 	dark.addEventListener("change", follow);
+	addEventListener("storage", follow);
+	addEventListener("cockpit-style", follow);
 	follow();
 
 	/* Paper cannot be unfolded. */

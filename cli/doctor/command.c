@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "cli/command.h"
+#include "cli/doctor/checkup.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/mute.h"
 #include "cli/doctor/print.h"
@@ -114,6 +115,9 @@ static int examine(const struct settings *settings, json_t **ret_report, struct 
 		return rc;
 	}
 	*ret_report = vrms_doctor_judge(&facts);
+	if (settings->from == NULL && !has_files(settings)) {
+		vrms_checkup_keep(&facts, *ret_report);
+	}
 	vrms_field_copy(*ret_report, facts.cluster, "alone");
 	vrms_field_copy(*ret_report, facts.cluster, "asker");
 	vrms_field_copy(*ret_report, facts.cluster, "no_cib");

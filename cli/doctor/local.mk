@@ -8,6 +8,7 @@ vrms_SOURCES += \
 	cli/doctor/checks_plan.c \
 	cli/doctor/checks_ring.c \
 	cli/doctor/checks_vm.c \
+	cli/doctor/checkup.c cli/doctor/checkup.h \
 	cli/doctor/command.c \
 	cli/doctor/devices.c cli/doctor/devices.h \
 	cli/doctor/doctor.h \

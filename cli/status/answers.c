@@ -5,6 +5,7 @@
 #include <libvirt/virterror.h>
 
 #include "cli/definitions.h"
+#include "cli/doctor/checkup.h"
 #include "cli/status/losses.h"
 #include "cli/status/store.h"
 #include "common/child.h"
@@ -18,7 +19,13 @@
 #include "quorum/load.h"
 #include "quorum/settings.h"
 
-enum { LIBVIRT_MS = 2000, JOBS_MS = 700, LINKS_MS = 2000, LAST_LOSSES = 3, STACK_BYTES = 2 << 20 };
+enum {
+	LIBVIRT_MS = 2000,
+	JOBS_MS = 700,
+	LINKS_MS = 2000,
+	LAST_FAILURES = 5,
+	STACK_BYTES = 2 << 20
+};
 
 struct errand {
 	json_t *(*work)(json_t *argument);
@@ -102,8 +109,7 @@ static json_t *ask_daemon(const char *command)
 										       : status;
 }
 
-/* {journal, hypervisor}: as the running vrmsd has them, or else as its file says. */
-static json_t *find_settings(bool asks_daemon)
+json_t *vrms_answer_settings(bool asks_daemon)
 {
 	json_t *told = asks_daemon ? ask_daemon("settings") : NULL;
 	const char *uri = getenv("LIBVIRT_DEFAULT_URI");
@@ -145,13 +151,38 @@ static void add_daemon(json_t *answer, json_t *status)
 	json_object_set(answer, "daemon", status);
 }
 
+json_t *vrms_answer_last(json_t *rows)
+{
+	while (json_array_size(rows) > LAST_FAILURES) {
+		json_array_remove(rows, 0);
+	}
+	return rows;
+}
+
+static void add_failures(json_t *answer, const char *journal)
+{
+	json_auto_t *incidents = json_array(), *crashes = json_array();
+	json_t *losses = NULL;
+
+	if (vrms_losses_read(journal, 1, incidents, &losses, NULL) < 0) {
+		return;
+	}
+	VRMS_EACH (incident, incidents) {
+		if (vrms_field_is(incident, "kind", "vm")) {
+			json_array_append(crashes, incident);
+		}
+	}
+	json_object_set_new(answer, "losses", vrms_answer_last(losses));
+	json_object_set(answer, "vm_failures", vrms_answer_last(crashes));
+}
+
 int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	json_auto_t *status = vrms_field_true(arguments, "no_daemon") ? NULL : ask_daemon("status");
-	json_auto_t *settings = find_settings(status != NULL);
+	json_auto_t *settings = vrms_answer_settings(status != NULL);
 	json_auto_t *memory = json_load_file(VRMS_LOAD_PATH, 0, NULL);
 	const json_t *uri = json_object_get(settings, "hypervisor");
-	json_t *answer = vrms_answer_within(count_domains, uri, LIBVIRT_MS), *losses = NULL;
+	json_t *answer = vrms_answer_within(count_domains, uri, LIBVIRT_MS);
 	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
 
 	answer =
@@ -162,13 +193,10 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	if (vrms_field_true(arguments, "jobs") && vrms_field_has(answer, "domains")) {
 		json_object_set_new(answer, "jobs", vrms_answer_within(count_jobs, uri, JOBS_MS));
 	}
-	if (vrms_field_true(arguments, "losses") &&
-	    vrms_losses_read(vrms_field_text(settings, "journal"), 1, &losses, NULL) == 0) {
-		while (json_array_size(losses) > LAST_LOSSES) {
-			json_array_remove(losses, 0);
-		}
-		json_object_set_new(answer, "losses", losses);
+	if (vrms_field_true(arguments, "losses")) {
+		add_failures(answer, vrms_field_text(settings, "journal"));
 	}
+	json_object_set_new(answer, "checkup", vrms_checkup_offer());
 	json_object_set_new(answer, "load", vrms_load_hour(memory, now_ms));
 	json_object_set_new(answer, "history", vrms_load_history(memory, now_ms));
 	vrms_field_set_int(answer, "definitions_s",
@@ -180,14 +208,14 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 
 int vrms_answer_losses(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
-	json_auto_t *settings = find_settings(true);
+	json_auto_t *settings = vrms_answer_settings(true);
 	json_t *losses = NULL;
 
 	(void)arguments;
 	if (vrms_field_has(settings, "error")) {
 		return vrms_error_set(error, -EINVAL, "%s", vrms_field_text(settings, "error"));
 	}
-	int rc = vrms_losses_read(vrms_field_text(settings, "journal"), VRMS_LOSSES_ALL_FILES,
+	int rc = vrms_losses_read(vrms_field_text(settings, "journal"), VRMS_LOSSES_ALL_FILES, NULL,
 				  &losses, error);
 
 	if (rc < 0) {

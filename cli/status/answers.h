@@ -9,9 +9,9 @@
 #include "cli/overview.h"
 
 /* "host": {processors, memory_bytes, domains (hypervisor/census.h) or no_libvirt, load and history
- * (quorum/load.h), resources: {id: domain}, daemon: of vrmsd's status, definitions_s}, and when an
- * argument of that name is true: jobs, losses (the last few).  Waits two seconds at most for
- * libvirt.
+ * (quorum/load.h), resources: {id: domain}, daemon: of vrmsd's status, definitions_s, checkup}, and
+ * when an argument of that name is true: jobs, losses (the last few, with vm_failures).  Waits two
+ * seconds at most for libvirt.
  */
 vrms_gather_answer_fn vrms_answer_host;
 
@@ -24,12 +24,19 @@ vrms_gather_answer_fn vrms_answer_links;
 /* "definitions": cli/status/spread.h. */
 vrms_gather_answer_fn vrms_answer_definitions;
 
+/* {journal, hypervisor}: as the running vrmsd has them, or else as its file says. */
+json_t *vrms_answer_settings(bool asks_daemon);
+
+/* Cuts an array of failures down to the last few, as many as "host" tells, and returns it. */
+json_t *vrms_answer_last(json_t *rows);
+
 /* Runs work(argument) in a thread and gives it up after that time: then NULL.  For what has no
  * time-out of its own, in a process that ends soon.  argument: borrowed. */
 json_t *vrms_answer_within(json_t *(*work)(json_t *argument), const json_t *argument,
 			   int64_t timeout_ms);
 
-/* vrms_overview_read(), with these arguments for the question "host". */
+/* vrms_overview_read(), with these arguments for the question "host".  With "only", this host's
+ * name, no other host is asked and nothing is planned. */
 VRMS_MUST_CHECK int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
 				      struct vrms_error *error);
 

@@ -9,11 +9,13 @@
 
 struct vrms_status_options {
 	bool json, follow, nagios, read_only;
+	const char *html;
 	int64_t since_ms; /* ago; -1: from the beginning */
 	struct vrms_texts files;
 };
 
 vrms_command_run vrms_command_status, vrms_command_failovers, vrms_command_node_list,
-    vrms_command_node_show, vrms_command_top, vrms_command_compare_definitions;
+    vrms_command_node_show, vrms_command_top, vrms_command_checkup,
+    vrms_command_compare_definitions;
 
 #endif

@@ -44,7 +44,7 @@ static int read_files(const struct vrms_texts *files, json_t *sightings, struct 
 	for (size_t i = 0; rc == 0 && i < files->count; i++) {
 		json_auto_t *more = NULL;
 
-		rc = vrms_losses_read(files->rows[i], VRMS_LOSSES_ALL_FILES, &more, error);
+		rc = vrms_losses_read(files->rows[i], VRMS_LOSSES_ALL_FILES, NULL, &more, error);
 		json_array_extend(sightings, more);
 	}
 	return rc;

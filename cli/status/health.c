@@ -32,7 +32,7 @@ static const char *find_bar(const json_t *status, const struct vrms_cib *cib, co
 	    (left < vrms_field_int(votes, "needed") || !vrms_field_true(status, "quorate"))) {
 		return "no quorum";
 	}
-	VRMS_EACH (finding, json_object_get(status, "doctor")) {
+	VRMS_EACH (finding, json_object_get(json_object_get(status, "checkup"), "findings")) {
 		if (vrms_field_is(finding, "id", "fence.uncovered") &&
 		    vrms_field_is(finding, "object", vrms_field_text(host, "name"))) {
 			return "no fence device";

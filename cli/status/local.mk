@@ -8,6 +8,8 @@ vrms_SOURCES += \
 	cli/status/failovers.c \
 	cli/status/feed.c cli/status/feed.h \
 	cli/status/health.c cli/status/health.h \
+	cli/status/html.c cli/status/html.h \
+	cli/status/incidents.c cli/status/incidents.h \
 	cli/status/lean_cib.c cli/status/lean_cib.h \
 	cli/status/look.c cli/status/look.h \
 	cli/status/losses.c cli/status/losses.h \
@@ -15,6 +17,7 @@ vrms_SOURCES += \
 	cli/status/node.c \
 	cli/status/page.c cli/status/page.h \
 	cli/status/problems.c \
+	cli/status/repository.c cli/status/repository.h \
 	cli/status/rows.h \
 	cli/status/rows_answers.c \
 	cli/status/rows_cib.c \
@@ -28,6 +31,7 @@ vrms_SOURCES += \
 	cli/status/terminal.c cli/status/terminal.h \
 	cli/status/top.c \
 	cli/status/words.c cli/status/words.h
+nodist_vrms_SOURCES = web/page.c web/cluster.c
 vrms_LDADD += hypervisor/libvrms-libvirt.a $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
 	$(CURSES_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
 dist_man_MANS += cli/status/vrms-status.8

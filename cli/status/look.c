@@ -4,19 +4,20 @@
 #include <errno.h>
 #include <sys/utsname.h>
 #include <time.h>
-#include <unistd.h>
 
-#include "cli/doctor/doctor.h"
+#include "cli/doctor/checkup.h"
 #include "cli/status/answers.h"
 #include "cli/status/health.h"
 #include "cli/status/losses.h"
+#include "cli/status/repository.h"
 #include "cli/status/words.h"
+#include "cli/vm/why.h"
 #include "common/child.h"
 #include "common/field.h"
 #include "common/xml.h"
 #include "quorum/ipc.h"
 
-enum { VOTES_MS = 1000, BACKUPS_MS = 2000, BACKUPS_KEPT_S = 60 };
+enum { VOTES_MS = 1000, REASONS_MAX = 10, BACKUPS_KEPT_S = 60 };
 
 /* The keys of vrmsd's answer, as one has them that is in no ring. */
 static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
@@ -73,22 +74,11 @@ static json_t *guess_votes(const json_t *hosts)
 
 static json_t *ask_backups(const json_t *before)
 {
-	static const char *const argv[] = {"vrms-backup", "status", "--json", NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = BACKUPS_MS};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	json_t *known = json_object_get(before, "backups");
 
-	if (llabs(time(NULL) - vrms_field_int(known, "at_s")) < BACKUPS_KEPT_S) {
-		return json_incref(known);
-	}
-	if (access(VRMS_CONFDIR "/backup.conf", R_OK) < 0) {
-		return NULL;
-	}
-	int rc = vrms_child_run(&spec, &result, NULL);
-
-	return json_pack("{s:I, s:b, s:o?}", "at_s", (json_int_t)time(NULL), "slow",
-			 rc == -ETIMEDOUT, "vms",
-			 rc < 0 ? NULL : json_loads(result.output, 0, NULL));
+	return llabs(time(NULL) - vrms_field_int(known, "at_s")) < BACKUPS_KEPT_S
+		   ? json_incref(known)
+		   : vrms_look_at_backups(VRMS_BACKUPS_HASTY);
 }
 
 static void add_answers(json_t *status, const struct vrms_overview *overview)
@@ -100,6 +90,8 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 	json_object_foreach(overview->answers, host, answer)
 	{
 		json_array_extend(sightings, json_object_get(answer, "losses"));
+		json_array_extend(vrms_field_need(status, "vm_failures", json_array),
+				  json_object_get(answer, "vm_failures"));
 		VRMS_EACH (job, json_object_get(answer, "jobs")) {
 			vrms_field_set_text(job, "host", host);
 			json_array_append(jobs, job);
@@ -107,6 +99,7 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 	}
 	json_auto_t *stories = vrms_losses_merge(sightings);
 
+	json_object_set(status, "failovers", vrms_answer_last(stories));
 	json_object_set(status, "last_failover",
 			json_array_get(stories, json_array_size(stories) - 1));
 	VRMS_EACH (member, json_object_get(status, "members")) {
@@ -118,18 +111,36 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 	}
 }
 
-/* Warnings and notes are left to "vrms doctor": they would fill the screen. */
-static json_t *ask_doctor(const struct vrms_cib *cib)
+static void add_doctor(json_t *status, const struct vrms_overview *overview)
 {
-	json_auto_t *findings = cib == NULL ? NULL : vrms_doctor_glance(cib);
-	json_t *errors = json_array();
+	json_t *errors = vrms_field_need(status, "doctor", json_array);
+
+	if (overview->cib == NULL) {
+		return;
+	}
+	json_auto_t *findings = vrms_doctor_glance(overview->cib);
 
 	VRMS_EACH (finding, findings) {
 		if (vrms_field_is(finding, "level", "error")) {
 			json_array_append(errors, finding);
 		}
 	}
-	return errors;
+	json_object_set_new(status, "checkup",
+			    vrms_checkup_find(overview->cib, overview->answers, findings));
+}
+
+static void add_reasons(const struct vrms_overview *overview)
+{
+	int count = 0;
+
+	VRMS_EACH (vm, overview->vms) {
+		if (vrms_field_is(vm, "state", "down") && count++ < REASONS_MAX) {
+			int resource =
+			    vrms_cib_find_resource(overview->cib, vrms_field_text(vm, "resource"));
+
+			json_object_set_new(vm, "why", vrms_why_down(overview->cib, resource));
+		}
+	}
 }
 
 int vrms_look(const json_t *before, json_t **ret_status, struct vrms_error *error)
@@ -162,7 +173,8 @@ int vrms_look(const json_t *before, json_t **ret_status, struct vrms_error *erro
 	json_object_set(status, "hosts", overview.hosts);
 	json_object_set(status, "vms", overview.vms);
 	json_object_set_new(status, "backups", ask_backups(before));
-	json_object_set_new(status, "doctor", ask_doctor(overview.cib));
+	add_doctor(status, &overview);
+	add_reasons(&overview);
 	add_answers(status, &overview);
 	vrms_health_judge(status, &overview);
 	*ret_status = VRMS_TAKE(status);

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <time.h>
 
+#include "cli/status/incidents.h"
 #include "common/field.h"
 
 enum {
@@ -18,11 +19,12 @@ enum {
 
 struct reader {
 	json_t *all;
-	json_t *open;    /* {host: its last sighting}, since vrmsd's start */
-	json_t *silent;  /* {host: when it wrote its last beat} */
-	json_t *running; /* {domain: when it began to run here} */
-	json_t *early;   /* {host: [lines]}: a member that is fenced is lost only afterwards */
-	json_t *ring;    /* the line of the last one */
+	json_t *incidents, *down; /* cli/status/incidents.h */
+	json_t *open;             /* {host: its last sighting}, since vrmsd's start */
+	json_t *silent;           /* {host: when it wrote its last beat} */
+	json_t *running;          /* {domain: when it began to run here} */
+	json_t *early; /* {host: [lines]}: a member that is fenced is lost only afterwards */
+	json_t *ring;  /* the line of the last one */
 	json_int_t token_ms, now_ms;
 	bool has_no_quorum;
 	bool is_rewritten; /* a line has times that vrmsd does not write so */
@@ -179,6 +181,8 @@ static void take_vm(struct reader *reader, json_t *line)
 
 	if (vrms_field_is(line, "state", "VM_RUNNING")) {
 		vrms_field_set_int(reader->running, vm, reader->now_ms);
+	} else if (!vrms_field_is(line, "state", "managed")) {
+		return;
 	}
 	json_object_foreach(reader->open, host, sighting)
 	{
@@ -229,7 +233,8 @@ static const struct {
     {"member\"", take_member},    {"beat\"", take_beat},          {"verdict\"", take_recovery},
     {"fence\"", take_recovery},   {"displaced\"", take_recovery}, {"vm\"", take_vm},
     {"ring\"", take_ring},        {"token\"", take_token},        {"attached\"", take_token},
-    {"configured\"", take_token}, {"start\"", take_start},
+    {"configured\"", take_token}, {"start\"", take_start},        {"cib\"", NULL},
+    {"pacemaker\"", NULL},
 };
 
 /* Most lines are of no interest, and are not parsed.  False: it is no line of a journal. */
@@ -248,7 +253,8 @@ static bool take_line(struct reader *reader, const char *text)
 		at++;
 	}
 	if (at == VRMS_COUNT_OF(events) ||
-	    (events[at].take == take_vm && strstr(text, "\"VM_RUNNING\"") == NULL &&
+	    (events[at].take == NULL && json_object_size(reader->down) == 0) ||
+	    (events[at].take == take_vm && strstr(text, "\"VM_") == NULL &&
 	     strstr(text, "\"managed\"") == NULL)) {
 		return true;
 	}
@@ -258,7 +264,13 @@ static bool take_line(struct reader *reader, const char *text)
 		reader->is_rewritten =
 		    !json_is_integer(json_object_get(line, "mono_ms")) || wall_ms_of(line) == 0;
 		reader->now_ms = vrms_field_int(line, "mono_ms");
-		events[at].take(reader, line);
+		if (events[at].take != NULL) {
+			events[at].take(reader, line);
+		}
+		if (reader->incidents != NULL) {
+			vrms_incidents_take(reader->incidents, reader->down, line,
+					    wall_ms_of(line));
+		}
 	}
 	return line != NULL;
 }
@@ -292,13 +304,18 @@ static int read_file(struct reader *reader, const char *path, struct vrms_error 
 				    path);
 }
 
-int vrms_losses_read(const char *path, int old_files, json_t **ret_sightings,
+int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t **ret_sightings,
 		     struct vrms_error *error)
 {
 	json_auto_t *all = json_array(), *open = json_object(), *silent = json_object();
-	json_auto_t *running = json_object(), *early = json_object();
-	struct reader reader = {
-	    .all = all, .open = open, .silent = silent, .running = running, .early = early};
+	json_auto_t *running = json_object(), *early = json_object(), *down = json_object();
+	struct reader reader = {.all = all,
+				.open = open,
+				.silent = silent,
+				.running = running,
+				.early = early,
+				.incidents = incidents,
+				.down = down};
 
 	for (int number = old_files; number > 0; number--) {
 		char old[PATH_MAX];

@@ -23,10 +23,11 @@ enum { VRMS_LOSSES_ALL_FILES = 9 };
 /* The last 200 sightings of a journal, the oldest first.
  *
  * old_files: so many of PATH.1, PATH.2 ... are read before it.
+ * incidents: an array that gets those of cli/status/incidents.h, or NULL.
  * Returns 0, an errno of the file, or -EINVAL: its lines are not as vrmsd writes them.
  */
-VRMS_MUST_CHECK int vrms_losses_read(const char *path, int old_files, json_t **ret_sightings,
-				     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_losses_read(const char *path, int old_files, json_t *incidents,
+				     json_t **ret_sightings, struct vrms_error *error);
 
 /* The fail-overs as "vrms failovers --json" has them, the oldest first.  No I/O.
  * sightings: of all journals, in any order. */

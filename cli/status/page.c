@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/status/page.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <sys/ioctl.h>
@@ -8,6 +9,7 @@
 
 #include "cli/shown.h"
 #include "common/field.h"
+#include "common/file.h"
 
 enum { LABEL_COLUMNS = 9, ENTRY_COLUMNS_MAX = 120, TEXT_COLUMNS_MIN = 20 };
 
@@ -169,4 +171,15 @@ void vrms_page_print_json(const json_t *value, bool in_one_line)
 	json_dumpf(value, stdout,
 		   JSON_REAL_PRECISION(10) | (in_one_line ? JSON_COMPACT : JSON_INDENT(2)));
 	putchar('\n');
+}
+
+int vrms_page_deliver(const char *path, const char *text, mode_t mode, struct vrms_error *error)
+{
+	/* /dev/stdout is a link, which must not be replaced when it leads to a file. */
+	if (strcmp(path, "-") != 0 && strcmp(path, "/dev/stdout") != 0) {
+		return vrms_file_write(path, text, strlen(text), mode, error);
+	}
+	return fputs(text, stdout) == EOF || fflush(stdout) != 0
+		   ? vrms_error_errno(error, -errno, "standard output")
+		   : 0;
 }

@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "cli/status/words.h"
 #include "common/error.h"
@@ -55,5 +56,9 @@ int vrms_page_widest(const json_t *rows, const char *key, int least, int most);
 
 /* Prints a value as "--json" does; in one line for a stream of them. */
 void vrms_page_print_json(const json_t *value, bool in_one_line);
+
+/* Replaces a file with the text, as vrms_file_write() does; path "-" is standard output. */
+VRMS_MUST_CHECK int vrms_page_deliver(const char *path, const char *text, mode_t mode,
+				      struct vrms_error *error);
 
 #endif

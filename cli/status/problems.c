@@ -319,7 +319,8 @@ static void add_fencing(json_t *found, const json_t *status, const struct vrms_c
 	vrms_fence_advise(cib, &ring, add_advice, found);
 }
 
-/* The first error of each check, unless the same is said already. */
+/* The first error of each check, unless the same is said already.  Warnings and notes are left to
+ * "vrms doctor": they would fill the screen. */
 static void add_doctor(json_t *found, const json_t *findings)
 {
 	json_auto_t *said =
@@ -338,7 +339,7 @@ static void add_doctor(json_t *found, const json_t *findings)
 	VRMS_EACH (finding, findings) {
 		const char *id = vrms_field_text(finding, "id");
 
-		if (!vrms_field_has(said, id)) {
+		if (vrms_field_is(finding, "level", "error") && !vrms_field_has(said, id)) {
 			add(found,
 			    (struct kind){id, "error", vrms_field_text(finding, "text"),
 					  "vrms doctor"},
@@ -359,7 +360,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	add_fencing(found, status, overview->cib);
 	add_hosts(found, status, overview);
 	add_vms(found, overview);
-	add_doctor(found, json_object_get(status, "doctor"));
+	add_doctor(found, json_object_get(json_object_get(status, "checkup"), "findings"));
 	add_backups(found, json_object_get(status, "backups"));
 	for (size_t i = 0; i < VRMS_COUNT_OF(levels); i++) {
 		json_object_foreach(found, text, problem)

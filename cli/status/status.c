@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms status: once, live, or as one line for a monitoring system. */
+/* vrms status: once, live, as a page, or as one line for a monitoring system. */
 #include <errno.h>
+#include <unistd.h>
 
+#include "cli/doctor/checkup.h"
 #include "cli/shown.h"
 #include "cli/status/commands.h"
+#include "cli/status/html.h"
 #include "cli/status/look.h"
+#include "cli/status/repository.h"
 #include "cli/status/screen.h"
 #include "cli/status/terminal.h"
 #include "common/field.h"
 
-enum { CHANGES_LEAST = 3 };
+enum { CHANGES_LEAST = 3, CHECKUP_S = 600 };
 
 static void print(const json_t *status)
 {
@@ -100,11 +104,46 @@ static int tell_monitor(void)
 	return code;
 }
 
+int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
+{
+	/* It shares vrmsd's limit of memory, and is the one to go: proc(5). */
+	FILE *score = fopen("/proc/self/oom_score_adj", "we");
+
+	(void)call;
+	if (score != NULL) {
+		fputs("1000", score);
+		fclose(score);
+	}
+	alarm(CHECKUP_S);
+	json_decref(vrms_look_at_backups(VRMS_BACKUPS_ANEW));
+	return vrms_checkup_run(error);
+}
+
+/* A page is read later and elsewhere, so it waits for the doctor and the backups. */
+static int write_page(const char *path, struct vrms_error *error)
+{
+	json_auto_t *known =
+			json_pack("{s:o*}", "backups", vrms_look_at_backups(VRMS_BACKUPS_ANEW)),
+		    *status = NULL;
+	struct vrms_error why;
+
+	(void)!vrms_checkup_run(&why); /* the page says when the doctor has not looked */
+	int rc = vrms_look(known, &status, error);
+
+	rc = rc < 0 ? rc : vrms_html_write(path, status, error);
+	return rc < 0 ? rc : vrms_field_true(status, "quorate") ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
+}
+
 int vrms_command_status(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_status_options *options = call->settings;
 	json_auto_t *status = NULL;
 
+	if (options->html != NULL) {
+		return options->json || options->follow || options->nagios
+			   ? vrms_error_set(error, -EINVAL, "--html goes with no other option")
+			   : write_page(options->html, error);
+	}
 	if (options->nagios) {
 		return options->json || options->follow
 			   ? vrms_error_set(error, -EINVAL,

@@ -9,6 +9,10 @@ static const struct vrms_param options[] = {
     {.name = "nagios",
      VRMS_FLAG_IN(struct vrms_status_options, nagios),
      .shortdesc = "one line, and the exit status of a monitoring plugin"},
+    {.name = "html",
+     VRMS_STRING_IN(struct vrms_status_options, html),
+     .value = "FILE",
+     .shortdesc = "write the page into this file, to look at or to mail"},
     {.name = "since",
      VRMS_DURATION_IN(struct vrms_status_options, since_ms),
      .value = "TIME",
@@ -46,12 +50,13 @@ const struct vrms_command *vrms_status_rows(void)
 	static vrms_command_rows *const node_parts[] = {node_rows, NULL};
 	static const struct vrms_command rows[] = {
 	    {"status", "", "the whole cluster on one screen, health first",
-	     .run = vrms_command_status, OPTIONS("follow nagios json")},
+	     .run = vrms_command_status, OPTIONS("follow nagios html json")},
 	    {"top", "", "the VMs by their load, live, with keys to act on them",
 	     .run = vrms_command_top, OPTIONS("read-only")},
 	    {.name = "node", .summary = "the hosts: list, show", .parts = node_parts},
 	    {"failovers", "", "each loss of a host, from the first silence to the last VM running",
 	     .run = vrms_command_failovers, OPTIONS("since file json")},
+	    {"checkup", "", .run = vrms_command_checkup},
 	    {"compare-definitions", "", .run = vrms_command_compare_definitions},
 	    {NULL},
 	};

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/doctor/checkup.h"
+
+#include <errno.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/doctor/check.h"
+#include "cli/doctor/facts.h"
+#include "cli/doctor/mute.h"
+#include "cli/kept.h"
+#include "quorum/gather.h"
+
+#define NAME "doctor"
+
+enum { VALID_MS = 2 * 3600000, FETCH_MS = 1000, FINDINGS_BYTES = VRMS_GATHER_BYTES_MAX / 2 };
+
+static json_t *own; /* this process's run */
+
+static json_t *mark_of(const struct vrms_cib *cib)
+{
+	json_t *mark = json_pack("[s?]", vrms_xml_get(vrms_cib_root(cib), "epoch"));
+
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		json_array_append_new(mark, json_boolean(vrms_cib_node(cib, i)->is_online));
+	}
+	return mark;
+}
+
+/* A fix with XML in it is no line to read. */
+static json_t *shorten(const json_t *finding)
+{
+	static const char *const keys[] = {"id", "level", "object", "text", "mend", "host"};
+	json_t *brief = json_object();
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
+		vrms_field_copy(brief, finding, keys[i]);
+	}
+	if (vrms_field_true(finding, "fix") &&
+	    strchr(vrms_field_text(finding, "mend"), '<') != NULL) {
+		json_object_set_new(brief, "mend",
+				    json_sprintf("vrms doctor --fix %s",
+						 vrms_field_text(finding, "id")));
+	}
+	return brief;
+}
+
+/* seen: {id: {text: true}}, which gets the finding. */
+static bool is_new(json_t *seen, const json_t *finding)
+{
+	json_t *texts = vrms_field_need(seen, vrms_field_text(finding, "id"), json_object);
+	bool was_seen = vrms_field_has(texts, vrms_field_text(finding, "text"));
+
+	json_object_set_new(texts, vrms_field_text(finding, "text"), json_true());
+	return !was_seen;
+}
+
+void vrms_checkup_keep(const struct vrms_doctor_facts *facts, const json_t *report)
+{
+	if (facts->cib == NULL) {
+		return;
+	}
+	json_auto_t *glance = vrms_doctor_glance(facts->cib), *seen = json_object();
+	json_auto_t *all = json_copy(json_object_get(report, "findings"));
+	json_t *findings = json_array();
+	size_t bytes = 0;
+
+	VRMS_EACH (finding, glance) {
+		(void)is_new(seen, finding);
+	}
+	json_array_extend(all, json_object_get(report, "muted")); /* a mute may end */
+	VRMS_EACH (finding, all) {
+		if (is_new(seen, finding) && bytes < FINDINGS_BYTES) {
+			json_t *brief = shorten(finding);
+
+			bytes += json_dumpb(brief, NULL, 0, JSON_COMPACT);
+			json_array_append_new(findings, brief);
+		}
+	}
+	json_decref(own);
+	own = json_pack("{s:o, s:o, s:o}", "id",
+			json_sprintf("%s %lld %d", vrms_field_text(facts->cluster, "asker"),
+				     (long long)time(NULL), (int)getpid()),
+			"mark", mark_of(facts->cib), "findings", findings);
+	vrms_kept_write(NAME, own);
+}
+
+int vrms_checkup_run(struct vrms_error *error)
+{
+	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
+	int rc = vrms_facts_gather(&facts, error);
+
+	if (rc < 0 || facts.cib == NULL) {
+		return rc < 0 ? rc : vrms_error_set(error, -ENOTCONN, "Pacemaker does not answer");
+	}
+	json_auto_t *report = vrms_doctor_judge(&facts);
+
+	vrms_checkup_keep(&facts, report);
+	return 0;
+}
+
+json_t *vrms_checkup_offer(void)
+{
+	json_t *kept = vrms_kept_read(NAME, VALID_MS);
+
+	json_object_del(kept, "findings");
+	json_object_del(kept, "mark");
+	return kept;
+}
+
+int vrms_checkup_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+{
+	(void)arguments;
+	*ret_answer = vrms_kept_read(NAME, VALID_MS);
+	return *ret_answer != NULL ? 0
+				   : vrms_error_set(error, -ENOENT, "the doctor has not looked");
+}
+
+static json_t *find_youngest(json_t *answers)
+{
+	json_auto_t *kept = vrms_kept_read(NAME, VALID_MS);
+	json_t *best = kept, *answer, *fetched = NULL;
+	const char *host, *keeper = NULL;
+
+	json_object_foreach(answers, host, answer)
+	{
+		json_t *offer = json_object_get(answer, "checkup");
+
+		if (offer != NULL && (best == NULL || vrms_field_int(offer, "age_ms") <
+							  vrms_field_int(best, "age_ms"))) {
+			best = offer;
+			keeper = vrms_field_text(json_object_get(answer, "daemon"), "node");
+		}
+	}
+	if (keeper == NULL || vrms_field_is(best, "id", vrms_field_text(kept, "id")) ||
+	    vrms_gather_one("checkup", NULL, keeper, FETCH_MS, &fetched, NULL) < 0) {
+		return VRMS_TAKE(kept);
+	}
+	vrms_kept_write(NAME, fetched);
+	return fetched;
+}
+
+json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const json_t *glance)
+{
+	json_auto_t *kept = own != NULL ? json_deep_copy(own) : find_youngest(answers);
+	json_auto_t *mutes = vrms_mutes_read(cib), *mark = mark_of(cib);
+	json_auto_t *all = json_copy((json_t *)glance), *seen = json_object();
+	json_t *checkup = json_pack("{s:[]}", "findings");
+
+	vrms_mutes_apply(mutes, json_object_get(kept, "findings"), time(NULL));
+	json_array_extend(all, json_object_get(kept, "findings"));
+	for (int level = VRMS_ERROR; level >= VRMS_NOTE; level--) {
+		VRMS_EACH (finding, all) {
+			if ((int)vrms_level_of(finding) == level &&
+			    !vrms_field_has(finding, "muted") && is_new(seen, finding)) {
+				json_array_append_new(json_object_get(checkup, "findings"),
+						      shorten(finding));
+			}
+		}
+	}
+	if (kept != NULL) {
+		vrms_field_set_int(checkup, "at_s",
+				   time(NULL) - vrms_field_int(kept, "age_ms") / 1000);
+		json_object_set_new(checkup, "current",
+				    json_boolean(json_equal(mark, json_object_get(kept, "mark"))));
+	}
+	return checkup;
+}

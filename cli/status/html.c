@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/html.h"
+
+#include <errno.h>
+#include <libxml/entities.h>
+#include <sys/stat.h>
+
+#include "cli/status/answers.h"
+#include "cli/status/screen.h"
+#include "common/field.h"
+#include "hypervisor/domain_xml.h"
+#include "web/page.h"
+
+enum { CONFIGS_MS = 10000 };
+
+/* In Cockpit a row asks for them when it is opened. */
+static json_t *add_disks(json_t *vms)
+{
+	VRMS_EACH (vm, vms) {
+		struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+		    vrms_overview_config(vrms_field_text(vm, "config"));
+
+		for (size_t i = 0; xml != NULL && i < xml->drive_count; i++) {
+			const struct vrms_domain_drive *drive = &xml->drives[i];
+
+			if (drive->has_source) {
+				json_array_append_new(vrms_field_need(vm, "disks", json_array),
+						      json_sprintf("%s %s", drive->target,
+								   drive->path[0] != '\0'
+								       ? drive->path
+								       : drive->type));
+			}
+		}
+	}
+	return json_incref(vms);
+}
+
+/* Readers of mail run no scripts: they get the screen of "vrms status". */
+static void put_plain(FILE *out, const json_t *status)
+{
+	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
+
+	page.is_terminal = false;
+	vrms_screen_status(&page, status);
+	fprintf(out, "<pre id=\"plain\">%s\n",
+		vrms_words_date(vrms_field_int(status, "at_s")).text);
+	VRMS_EACH (line, page.lines) {
+		xmlChar *text = xmlEncodeSpecialChars(NULL, BAD_CAST vrms_field_text(line, "text"));
+
+		fprintf(out, "%s\n", text != NULL ? (char *)text : "");
+		xmlFree(text);
+	}
+	fputs("</pre>\n", out);
+}
+
+/* Only a '<' can end a script element (HTML, 4.12.1.3), and JSON has it only within strings. */
+static int put_json(const char *text, size_t bytes, void *out)
+{
+	for (size_t i = 0; i < bytes; i++) {
+		if ((text[i] == '<' ? fputs("\\u003c", out) : fputc(text[i], out)) == EOF) {
+			return -1;
+		}
+	}
+	return 0;
+}
+
+static int put_page(FILE *out, const json_t *status)
+{
+	fprintf(out,
+		"<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
+		"<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
+		"<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "
+		"style-src 'unsafe-inline'; script-src 'unsafe-inline'\">\n"
+		"<title>VRMS "
+		"cluster</title>\n<style>\n%s%s</style>\n<script>\n%s</script></head><body>\n",
+		vrms_page_css(), vrms_cluster_css(), vrms_page_js());
+	put_plain(out, status);
+	fputs("<script id=\"status\" type=\"application/json\">\n", out);
+	int rc = json_dump_callback(status, put_json, out, JSON_COMPACT | JSON_REAL_PRECISION(6));
+
+	fprintf(out, "\n</script>\n<script>\n%s</script></body></html>\n", vrms_cluster_js());
+	return rc;
+}
+
+int vrms_html_write(const char *path, json_t *status, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t bytes = 0;
+	mode_t mask = umask(0);
+
+	umask(mask);
+	json_object_set_new(status, "vms",
+			    vrms_answer_within(add_disks, json_object_get(status, "vms"),
+					       CONFIGS_MS));
+	FILE *out = open_memstream(&text, &bytes);
+	int rc = out == NULL ? -1 : put_page(out, status);
+
+	if (out == NULL || fclose(out) != 0 || rc < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return vrms_page_deliver(path, text, 0666 & ~mask, error);
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/incidents.h"
+
+#include "common/field.h"
+
+static bool begins(const json_t *line, const char *key, const char *text)
+{
+	return strncmp(vrms_field_text(line, key), text, strlen(text)) == 0;
+}
+
+static void end(json_t *open, const char *vm, const json_t *line, const char *host)
+{
+	json_t *incident = json_object_get(open, vm);
+
+	vrms_field_set_text(incident, "to", host);
+	vrms_field_set_int(incident, "down_ms",
+			   vrms_field_int(line, "mono_ms") - vrms_field_int(incident, "mono_ms"));
+	json_object_del(open, vm);
+}
+
+/* libvirt's word that it has stopped comes before or after vrmsd's that this is a failure. */
+static void take_vm(json_t *all, json_t *open, const json_t *line, json_int_t at_ms)
+{
+	const char *vm = vrms_field_text(line, "vm");
+	json_t *incident = json_object_get(open, vm);
+	bool has_failed =
+	    vrms_field_is(line, "state", "failed") || vrms_field_is(line, "state", "VM_FLAPPING");
+	bool has_stopped =
+	    vrms_field_is(line, "state", "libvirt") && begins(line, "reason", "VM_STOPPED_");
+
+	if (vrms_field_is(line, "state", "VM_RUNNING")) {
+		end(open, vm, line, vrms_field_text(line, "node"));
+	}
+	if (incident == NULL && (has_failed || has_stopped) &&
+	    !vrms_field_is(line, "resource", "")) {
+		incident = json_pack("{s:s, s:I, s:s, s:s}", "kind", "planned", "at_ms", at_ms,
+				     "vm", vm, "host", vrms_field_text(line, "node"));
+		vrms_field_copy(incident, line, "resource");
+		vrms_field_copy(incident, line, "mono_ms");
+		json_object_set(open, vm, incident);
+		json_array_append_new(all, incident);
+	}
+	if (has_failed && vrms_field_is(incident, "kind", "planned")) {
+		vrms_field_set_text(incident, "kind", "vm");
+		vrms_field_copy(incident, line, "reason");
+		vrms_field_copy(incident, line, "text");
+	}
+}
+
+static void take_start_elsewhere(json_t *open, const json_t *line)
+{
+	const char *vm;
+	json_t *incident;
+
+	json_object_foreach(open, vm, incident)
+	{
+		if (vrms_field_is(incident, "resource", vrms_field_text(line, "started"))) {
+			end(open, vm, line, vrms_field_text(line, "on"));
+			return;
+		}
+	}
+}
+
+void vrms_incidents_take(json_t *all, json_t *open, const json_t *line, json_int_t at_ms)
+{
+	if (vrms_field_is(line, "event", "vm")) {
+		take_vm(all, open, line, at_ms);
+	} else if (vrms_field_is(line, "event", "cib") &&
+		   !vrms_field_is(line, "on", vrms_field_text(line, "node"))) {
+		take_start_elsewhere(open, line);
+	} else if (vrms_field_is(line, "event", "fence") && !begins(line, "text", "on by ")) {
+		json_array_append_new(all,
+				      json_pack("{s:s, s:I, s:s, s:s}", "kind", "fence", "at_ms",
+						at_ms, "target", vrms_field_text(line, "target"),
+						"result", vrms_field_text(line, "state")));
+	} else if (vrms_field_is(line, "event", "start") ||
+		   vrms_field_is(line, "event", "pacemaker")) {
+		json_object_clear(open); /* they may have started while nobody listened */
+	}
+}

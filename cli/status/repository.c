@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/repository.h"
+
+#include <errno.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "backup/policy/policy.h"
+#include "cli/kept.h"
+#include "cli/status/answers.h"
+#include "cli/status/words.h"
+#include "common/child.h"
+#include "common/clock.h"
+#include "common/field.h"
+#include "common/text.h"
+
+#define CONF VRMS_CONFDIR "/backup.conf"
+
+enum {
+	QUICK_MS = 1000,
+	HASTY_MS = 2000,
+	PATIENT_MS = 60000,
+	KEPT_MS = 600000,
+	KEPT_TIMES = 100, /* as long as the asking took */
+};
+
+static json_t *measure_space(json_t *nothing)
+{
+	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	const char *folder = getenv("VRMS_BACKUP_REPOSITORY");
+	struct vrms_error error;
+	struct statvfs space;
+
+	(void)nothing;
+	if ((folder == NULL || folder[0] == '\0') &&
+	    vrms_text_read(CONF, 1 << 20, &text, NULL, &error) == 0 &&
+	    vrms_policies_parse(text, CONF, &policies, &error) == 0) {
+		folder = policies->repository;
+	}
+	if (folder == NULL || statvfs(folder, &space) < 0) {
+		return NULL;
+	}
+	return json_pack("{s:I, s:I}", "free_bytes", (json_int_t)(space.f_bavail * space.f_frsize),
+			 "used_bytes",
+			 (json_int_t)((space.f_blocks - space.f_bfree) * space.f_frsize));
+}
+
+static json_t *ask(int64_t timeout_ms)
+{
+	static const char *const argv[] = {"vrms-backup", "status", "--json", NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = timeout_ms};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
+	struct vrms_error error;
+	int rc = vrms_child_run(&spec, &result, &error);
+	json_t *backups =
+	    json_pack("{s:I, s:b, s:o?}", "at_s", (json_int_t)time(NULL), "slow", rc == -ETIMEDOUT,
+		      "vms", rc < 0 ? NULL : json_loads(result.output, 0, NULL));
+
+	if (vrms_field_has(backups, "vms")) {
+		json_object_update_new(backups, vrms_answer_within(measure_space, NULL, HASTY_MS));
+	} else {
+		vrms_field_set_text(backups, "error",
+				    vrms_words("%s", rc < 0 ? error.text : result.errors).text);
+	}
+	vrms_field_set_int(backups, "took_ms", vrms_clock_now_ms(vrms_clock_system()) - began_ms);
+	return backups;
+}
+
+json_t *vrms_look_at_backups(enum vrms_backups_haste haste)
+{
+	bool is_patient = haste != VRMS_BACKUPS_HASTY;
+
+	if (access(CONF, R_OK) < 0) {
+		return NULL;
+	}
+	json_auto_t *kept = vrms_kept_read("backups", KEPT_MS);
+	json_int_t took_ms = vrms_field_int(kept, "took_ms");
+	bool was_cut_short = is_patient && vrms_field_true(kept, "slow") && took_ms < PATIENT_MS;
+
+	if (haste != VRMS_BACKUPS_ANEW && !was_cut_short && took_ms > QUICK_MS &&
+	    vrms_field_int(kept, "age_ms") < KEPT_TIMES * took_ms) {
+		return VRMS_TAKE(kept);
+	}
+	json_t *backups = ask(is_patient ? PATIENT_MS : HASTY_MS);
+
+	if (took_ms > QUICK_MS || vrms_field_int(backups, "took_ms") > QUICK_MS) {
+		vrms_kept_write("backups", backups);
+	}
+	return backups;
+}

@@ -1,0 +1,22 @@
+/* repository.h - the state of the backups, for a status and for metrics.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_STATUS_REPOSITORY_H
+#define VRMS_CLI_STATUS_REPOSITORY_H
+
+#include <jansson.h>
+
+enum vrms_backups_haste {
+	VRMS_BACKUPS_HASTY,   /* waits two seconds */
+	VRMS_BACKUPS_PATIENT, /* a minute */
+	VRMS_BACKUPS_ANEW,    /* a minute, and takes no earlier answer */
+};
+
+/* "backups" of vrms-status(8); NULL: this host has no backup.conf.
+ *
+ * A repository that is slow to read is asked seldom, at least every ten minutes.
+ */
+json_t *vrms_look_at_backups(enum vrms_backups_haste haste);
+
+#endif

@@ -1,0 +1,23 @@
+/* checkup_child.h - the first daemon of the group runs "vrms checkup" once in doctor_interval.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_QUORUM_CHECKUP_CHILD_H
+#define VRMS_QUORUM_CHECKUP_CHILD_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+struct vrms_daemon;
+
+/* Zeros at first. */
+struct vrms_checkup_child {
+	pid_t pid; /* 0: none runs */
+	int64_t rests_since_ms;
+};
+
+/* To be called often; never waits.  The child keeps its own time limit. */
+void vrms_checkup_child_tick(struct vrms_checkup_child *child, const struct vrms_daemon *daemon);
+void vrms_checkup_child_stop(struct vrms_checkup_child *child);
+
+#endif

@@ -1,0 +1,96 @@
+/* When the status is asked for: after events of the flight recorder, at most once a second.
+ * SPDX-License-Identifier: GPL-2.0-or-later */
+"use strict";
+
+const PAUSE_MS = 1000, OVERDUE_MS = 20000, RETRY_MS = 5000, QUIET_MS = 60000, DOCTOR_REST_MS = 10000;
+const DULL_EVENT = /"event":"(need|token|load)"/;
+const live = {isLooking: false, isWanted: false, deaf: "", quiet: null, isDoctorBusy: false, doctorOld_s: 60};
+const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
+
+function drawLive() {
+	const why = live.deaf || page.status?.no_vrmsd || (page.status && !page.status.machines && "vrmsd has vm_watch off");
+
+	fill(byId("live"), why || page.doubt ? [marked("warning", "not live", why && `: ${why}`), " ", button("Look again", look)] :
+		marked("ok", "live"));
+}
+
+function doubt(why) {
+	const rights = /denied|permitted/i.test(why + live.deaf) ? " Turn on administrative access." : "";
+
+	page.doubt = `The cluster cannot be seen: ${why}.${rights}${page.status ? " What follows is old." : ""}`;
+	draw();
+	drawLive();
+}
+
+/* The doctor takes seconds and asks all hosts: not while VMs are on their way, and a tenth of the time
+ * at most.  Who opens the page gets a fresh word; later vrmsd's own runs will do. */
+async function callDoctor() {
+	const {checkup, backups, at_s, hosts, vms} = page.status;
+	const isDue = checkup && (!checkup.current || at_s - checkup.at_s > live.doctorOld_s || backups?.slow);
+	const isCalm = ![...hosts, ...vms].some(one => ["lost", "starting", "migrating"].includes(one.state));
+
+	if (!isDue || !isCalm || live.deaf || live.isDoctorBusy)
+		return;
+	const began = performance.now();
+
+	Object.assign(live, {isDoctorBusy: true, doctorOld_s: 900});
+	await run(vrms("checkup"));
+	look();
+	await sleep(Math.max(DOCTOR_REST_MS, 10 * (performance.now() - began)));
+	live.isDoctorBusy = false;
+	if (page.status.checkup?.current === false)
+		look();
+}
+
+async function lookOnce() {
+	const overdue = setTimeout(doubt, OVERDUE_MS, "the host does not answer");
+	const status = await ask(vrms("status --json"));
+
+	clearTimeout(overdue);
+	clearTimeout(live.quiet);
+	/* Load, backups and a vrmsd that was killed make no event.  The CIB is vrmsd's copy. */
+	if (!live.deaf && !status.no_vrmsd)
+		live.quiet = setTimeout(look, QUIET_MS);
+	if (status.error) {
+		doubt(status.error);
+		return;
+	}
+	Object.assign(page, {status, doubt: ""});
+	draw();
+	drawLive();
+	callDoctor();
+}
+
+async function look() {
+	live.isWanted = true;
+	if (live.isLooking)
+		return;
+	live.isLooking = true;
+	while (live.isWanted && !cockpit.hidden) {
+		live.isWanted = false;
+		await Promise.all([lookOnce().catch(error => doubt(error.message)), sleep(PAUSE_MS)]);
+	}
+	live.isLooking = false;
+}
+
+async function listen() {
+	for (;; await sleep(RETRY_MS)) {
+		const back = live.deaf && setTimeout(() => {
+			live.deaf = "";
+			look();
+		}, 2 * PAUSE_MS);
+		/* --since: what happens while the command starts. */
+		const {failure} = await run(vrms("events --follow --json --since 2s"),
+			text => text.split("\n").some(line => line && !DULL_EVENT.test(line)) && look(), "message");
+
+		clearTimeout(back);
+		if (!live.deaf)
+			look();
+		live.deaf = failure ?? "the events have ended";
+		drawLive();
+	}
+}
+
+cockpit.addEventListener("visibilitychange", () => live.isWanted && look());
+listen();
+look();

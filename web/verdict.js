@@ -1,0 +1,130 @@
+/* The verdict, and what to do.
+ * SPDX-License-Identifier: GPL-2.0-or-later */
+"use strict";
+
+const LEVELS = ["error", "warning", "note"];
+const isUp = vm => ["running", "migrating"].includes(vm.state);
+
+/* Why Pacemaker would start nothing: "barred" of vrms-status(8). */
+const barWords = barred => ({
+	"no quorum": "too few hosts would be left for quorum",
+	"no fence device": "nothing can fence it",
+	"in maintenance": "it is in maintenance",
+})[barred] ?? barred;
+
+/* A problem of the status, and the doctor's check that says the same. */
+const SAME_CHECK = new Map([["plan.unwritten", "plan.stale"], ["host.lost", "fence.failed"], ["host.drained", "vm.left"]]);
+
+function tasksOf(status) {
+	const findings = (status.checkup?.findings ?? []).filter(one => one.id !== "backup.late" || !status.backups?.vms?.length);
+	const texts = new Set(findings.map(one => one.text));
+	const problems = status.problems.filter(one => !texts.has(one.text));
+	const isSaid = finding => problems.some(one => one.level === finding.level && (SAME_CHECK.get(one.id) ?? one.id) === finding.id &&
+		(!one.id.startsWith("host.") || one.names.includes(finding.object)));
+	const hostOf = one => one.mend.startsWith("vrms backup take") && status.vms.find(vm => vm.name === one.names[0])?.host;
+	const checks = groupBy(findings.filter(one => !isSaid(one)), one => `${one.level} ${one.id}`);
+
+	return problems.map(one => ({...one, host: hostOf(one)}))
+		.concat([...checks.values()].map(all => ({...all[0], others: all.length - 1})))
+		.sort((one, other) => LEVELS.indexOf(one.level) - LEVELS.indexOf(other.level));
+}
+
+function tellVms(status) {
+	const meant = status.vms.filter(vm => (vm.protected || !status.checkup) && vm.state !== "stopped");
+	const stopped = status.vms.filter(vm => vm.protected && vm.state === "stopped").length;
+	const up = meant.filter(isUp).length;
+
+	if (up < meant.length)
+		return `${figure(up)} of ${counted(meant.length, "VM")} ${up === 1 ? "runs" : "run"}.`;
+	if (up === 0)
+		return "The cluster runs no VM.";
+	if (stopped > 0)
+		return `${counted(up, "VM runs", "VMs run")}, ${counted(stopped, "is", "are")} stopped.`;
+	return up === 1 ? "1 VM runs." : up === 2 ? "Both VMs run." : `All ${figure(up)} VMs run.`;
+}
+
+function tellFatal(fatal, known) {
+	const {barred, down} = fatal[0].if_lost;
+	const alike = fatal.filter(host => host.if_lost.barred === barred).map(host => host.name);
+	const who = alike.length === known && known > 1 ? "any host" : listed(alike, 2, " or ");
+
+	if (barred)
+		return ["If ", who, ` dies, its VMs do not come back: ${barWords(barred)}.`];
+	return ["If ", who, " dies, ", alike.length > 1 ? "some VMs find" :
+		[listed(down, 2), down.length === 1 ? " finds" : " find"], " no room."];
+}
+
+/* The worst that is true; the promise comes last. */
+function tellRisk(status, errors, warnings) {
+	const inState = state => status.hosts.filter(host => host.state === state).map(host => host.name);
+	const are = names => [listed(names, 2), names.length === 1 ? " is" : " are"];
+	const known = status.hosts.filter(host => host.if_lost);
+	const fatal = known.filter(host => !host.if_lost.survived);
+	const down = status.vms.filter(vm => ["down", "failed"].includes(vm.state)).map(vm => vm.name);
+	const starting = status.vms.filter(vm => vm.state === "starting").map(vm => vm.name);
+	const offline = inState("offline").length > 0 && [are(inState("offline")), " offline. "];
+
+	if (!status.checkup)
+		return ["Pacemaker does not answer on ", named(status.node), "."];
+	if (!status.quorate)
+		return "There is no quorum: no VM is started.";
+	if (inState("lost").length > 0)
+		return [are(inState("lost")), " lost, and not fenced yet."];
+	if (down.length > 0)
+		return [offline, are(down), " down."];
+	if (starting.length > 0)
+		return [offline, are(starting), " starting."];
+	if (fatal.length > 0)
+		return [offline, tellFatal(fatal, known.length)];
+	if (errors > 0)
+		return [offline, `Do not count on a fail-over: ${counted(errors, "error needs", "errors need")} mending.`];
+	if (!status.survives)
+		return [offline, "It is not certain that every VM comes back when a host dies."];
+	if (!status.checkup.current)
+		return [offline, `There is room to lose a host; the doctor has not looked ${status.checkup.at_s ? "since the last change" : "yet"}.`];
+	return [offline, "Any one host may die: every ",
+		status.vms.some(vm => !vm.protected && isUp(vm)) && "protected ", "VM comes back.",
+		warnings > 0 && ` See the ${warnings === 1 ? "warning" : `${warnings} warnings`} below.`];
+}
+
+function verdictOf(status) {
+	if (page.doubt || !status)
+		return [page.doubt ? "warning" : "busy", page.doubt || "Looking at the cluster\u2026"];
+	const tasks = tasksOf(status);
+	const [errors, warnings] = LEVELS.map(level => tasks.filter(task => task.level === level).length);
+	const isMoving = status.vms.some(vm => ["starting", "stopping"].includes(vm.state));
+	const level = errors > 0 || status.health === "error" ? "error" :
+		status.health !== "ok" || !status.survives ? "warning" : isMoving || !status.checkup.current ? "busy" : "ok";
+
+	return [level, tellVms(status), " ", tellRisk(status, errors, warnings)];
+}
+
+function drawVerdict(status) {
+	const [level, ...words] = verdictOf(status);
+
+	byId("verdict").className = level;
+	fill(byId("verdict"), sign(level),
+		make("span", make("span.unseen", {ok: "Good: ", warning: "Warning: ", error: "Error: "}[level]), words));
+}
+
+/* The doctor's advice may begin with its host, which is no part of the command. */
+function mendOf(task) {
+	const [, host = task.host, line] = (task.mend ?? "").match(/^(?:on (\S+): )?(.*)/s);
+
+	return make("span.mend", host && make("span.dim.small", "on ", named(host), " "), line && copyable(line));
+}
+
+function drawTasks(status) {
+	const all = tasksOf(status), {at_s, current} = status.checkup ?? {};
+	const urgent = all.filter(task => task.level !== "note").length;
+	const [tasks, more] = shortened("tasks", all, Math.min(5, urgent));
+
+	fill(byId("tasks-note"), at_s ? `the doctor looked ${ago(at_s)}${current ? "" : ", before the last change"}` :
+		"the doctor has not looked yet");
+	fill(byId("tasks"),
+		urgent === 0 && make("p", all.length > 0 ? `Nothing urgent; ${counted(all.length, "note")}.` : "Nothing."),
+		tasks.length > 0 && make("ul.tasks", tasks.map(task => make("li", marked(task.level, task.level),
+			make("span", task.text, task.others > 0 && make("span.dim", ` (and\u00a0${figure(task.others)}\u00a0more)`)),
+			mendOf(task)))),
+		more, page.tools?.doctor());
+}

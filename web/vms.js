@@ -1,0 +1,126 @@
+/* The VMs: a filter, and rows that open.  Rows are made as the reader scrolls.
+ * SPDX-License-Identifier: GPL-2.0-or-later */
+"use strict";
+
+const VM_LEVELS = {running: "ok", stopped: "off", paused: "warning", down: "error", lost: "error", failed: "error"};
+const VM_COLUMNS = ["Name", "State", "Host", "If that dies", "Memory", "Backup"];
+const ROWS_FIRST = 12, ROWS_MORE = 50;
+const vmList = {most: ROWS_FIRST, rows: new Map(), panels: new Map(), open: new Set()};
+
+/* Outside the cluster two hosts may have a VM of one name. */
+const keyOfVm = vm => vm.resource ?? `${vm.host}/${vm.name}`;
+
+function showVms(most) {
+	vmList.most = most;
+	drawVms(page.status);
+}
+
+function vmsFrame() {
+	const more = button("Show more", () => showVms(vmList.most + ROWS_MORE), {id: "more", class: "link"});
+
+	addEventListener("scroll", () => {
+		if (more.offsetParent && more.getBoundingClientRect().top < innerHeight + 200)
+			more.click();
+	}, {passive: true});
+	addEventListener("beforeprint", () => page.status && showVms(Infinity));
+	return [
+		make("input", {id: "filter", type: "search", placeholder: "Filter by name, host or state", autocomplete: "off",
+			"aria-label": "Filter by name, host or state", oninput: () => showVms(ROWS_FIRST)}),
+		make("table", {"aria-labelledby": "vms-title"},
+			make("thead", make("tr", VM_COLUMNS.map(title => make("th", {scope: "col"}, title)))), make("tbody", {id: "rows"})),
+		more];
+}
+
+function tellNextHost(vm) {
+	const loss = page.status.hosts.find(host => host.name === vm.host)?.if_lost;
+
+	if (!vm.protected)
+		return marked("note", "not protected");
+	if (!loss)
+		return "\u2013";
+	return loss.barred || !vm.next_host ?
+		marked("warning", loss.barred || !vm.managed ? "stays down" : "no room") : named(vm.next_host);
+}
+
+function tellBackup(row) {
+	const age = row?.last_s ? ago(row.last_s) : row ? "none" : "\u2013";
+
+	return row?.alarms.length > 0 ? marked("warning", age, make("span.unseen", `, ${alarmWords(row)}`)) : age;
+}
+
+function reasonsOf(vm, shown) {
+	const reasons = present([shown.why ?? vm.why, shown.failures, vm.trouble,
+		page.status.problems.filter(one => one.id.startsWith("vm.") && one.id !== "vm.down" && one.names.includes(vm.name))
+			.map(one => one.text),
+		page.status.checkup?.findings.filter(one => one.level !== "note" && one.id !== "backup.late" &&
+			one.object?.split("/").some(part => part === vm.name || part === vm.resource)).map(one => one.text)]);
+
+	return reasons.length > 0 ? [...new Set(reasons)] : vm.state === "stopped" ? ["It was told to stop."] :
+		isUp(vm) ? ["It is meant to run."] : [];
+}
+
+/* A line of "vrms explain", without the fields that "Whole log" has. */
+function logLine(line) {
+	const [, time, text] = line.match(/^(\S+Z) +(?:\S+ ms )?\S+ +vm +(\S.*?) vm="/) ?? [];
+
+	return time ? [make("span.dim", moment(Date.parse(time))), " ", text] : make("code", line);
+}
+
+/* shown: of "vrms vm show --json", where commands can be run. */
+function vmFacts(vm, backup, shown) {
+	const fact = (title, lines) => lines?.length > 0 && [make("dt", title), make("dd", lines.map(line => make("div", line)))];
+
+	return [
+		fact("State", [[vm.state, vm.host && [" on ", named(vm.host)],
+			vm.since_s && ["running", "stopped", "down"].includes(vm.state) && ` since ${moment(1000 * vm.since_s)}`]]),
+		fact("Why", reasonsOf(vm, shown)),
+		fact("Next host", vm.host && [tellNextHost(vm)]),
+		fact("Not on", shown.other_hosts),
+		fact("Size", vm.memory_bytes && [[size(vm.memory_bytes), vm.cpus && `, ${counted(vm.cpus, "processor")}`,
+			vm.load >= 0 && `, load ${percent(vm.load)}`]]),
+		fact("Disks", (shown.disks ?? vm.disks)?.map(disk => make("code", disk))),
+		fact("Backup", backup && [[tellBackup(backup), `, ${counted(backup.points, "restore point")}`]]),
+		fact("Log", page.tools ? shown.events?.map(logLine) : [copyable(shellLine(vrms("vm log", vm.name)))]),
+		fact("Not known", shown.error && [marked("warning", shown.error)])];
+}
+
+function vmPanel(vm, backup) {
+	const row = lasting(vmList.panels, keyOfVm(vm), () => make("tr.opened", make("td", make("div.panel", make("dl.facts")))));
+
+	row.firstChild.colSpan = VM_COLUMNS.length;
+	row.update ??= page.tools?.machine(row.querySelector(".panel"));
+	fill(row.querySelector("dl"), vmFacts(vm, backup, row.update?.(vm) ?? {}));
+	return row;
+}
+
+function vmRow(vm, backup) {
+	const key = keyOfVm(vm), isOpen = vmList.open.has(key);
+	const row = lasting(vmList.rows, key, () => make("tr.vm", {onclick: () => {
+		vmList.open[vmList.open.has(key) ? "delete" : "add"](key);
+		drawVms(page.status);
+	}}));
+
+	if (row.vm !== vm || row.isOpen !== isOpen) {
+		fill(Object.assign(row, {vm, isOpen}),
+			make("th", {scope: "row"}, make("button", {type: "button", "data-key": key, "aria-expanded": isOpen}, named(vm.name))),
+			[marked(VM_LEVELS[vm.state] ?? "busy", vm.state), named(vm.host ?? "\u2013"), tellNextHost(vm),
+				vm.memory_bytes ? size(vm.memory_bytes) : "\u2013", tellBackup(backup)].map(cell => make("td", cell)));
+	}
+	return [row, isOpen && vmPanel(vm, backup)];
+}
+
+function drawVms(status) {
+	const folded = text => text.normalize().toLowerCase();
+	const words = folded(byId("filter").value).split(/\s+/);
+	const backups = new Map(status.backups?.vms?.map(row => [row.vm, row]));
+	const isIll = vm => ["error", "warning"].includes(VM_LEVELS[vm.state]);
+	/* A row in which a command was chosen stays when that changes its host or state. */
+	const isInUse = vm => vmList.open.has(keyOfVm(vm)) && vmList.panels.get(keyOfVm(vm))?.querySelector(".job");
+	const found = status.vms
+		.filter(vm => isInUse(vm) || words.every(word => folded([vm.name, vm.resource, vm.host, vm.state].join(" ")).includes(word)))
+		.sort((one, other) => isIll(other) - isIll(one) || inOrder(one.name, other.name));
+
+	fill(byId("rows"), found.filter((vm, at) => at < vmList.most || isInUse(vm)).map(vm => vmRow(vm, backups.get(vm.name))));
+	fill(byId("vms-note"), `${found.length < status.vms.length ? `${figure(found.length)} of ` : ""}${figure(status.vms.length)}`);
+	byId("more").hidden = found.length <= vmList.most;
+}
