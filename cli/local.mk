@@ -29,6 +29,7 @@ vrms_LDADD  = $(QUORUM_CLIENT_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LI
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
 dist_man_MANS += cli/vrms-leave.8
 
+include cli/metrics/local.mk
 include cli/status/local.mk
 include cli/vm/local.mk
 

@@ -23,6 +23,7 @@ CLI_TESTS = \
 	tests/cli/events.sh \
 	tests/cli/leave.sh \
 	tests/cli/failovers.sh \
+	tests/cli/metrics.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
 	tests/cli/sim.sh \
@@ -37,6 +38,7 @@ CLI_TESTS = \
 	tests/cli/vm.sh \
 	tests/cli/vrmsd.sh
 
+EXTRA_DIST += tests/cli/metrics_alerts.yml
 EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py
 
 TESTS      += $(CLI_TESTS)

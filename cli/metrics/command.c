@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vrms metrics. */
+#include <corosync/cmap.h>
+#include <errno.h>
+
+#include "cli/command.h"
+#include "cli/doctor/facts.h"
+#include "cli/doctor/probe.h"
+#include "cli/kept.h"
+#include "cli/metrics/samples.h"
+#include "cli/status/answers.h"
+#include "cli/status/look.h"
+#include "cli/status/losses.h"
+#include "cli/status/page.h"
+#include "cli/status/repository.h"
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/xml.h"
+#include "config.h"
+#include "quorum/corosync_file.h"
+#include "quorum/ipc.h"
+
+#define TALLY VRMS_STATEDIR "/counters.json"
+
+enum { COROSYNC_MS = 2000 };
+
+struct settings {
+	const char *output;
+};
+
+struct round {
+	json_t *sheet;
+	json_t *daemon; /* NULL: vrmsd does not answer */
+	json_t *ring;   /* of ask_corosync() */
+	struct vrms_overview overview;
+	bool is_coordinator;
+};
+
+static void round_done(struct round *round)
+{
+	json_decref(round->sheet);
+	json_decref(round->daemon);
+	json_decref(round->ring);
+	vrms_overview_done(&round->overview);
+}
+
+/* {node, cluster, detection_ms}.  Source: cmap_keys(7). */
+static json_t *ask_corosync(json_t *nothing)
+{
+	char *name VRMS_CLEANUP(vrms_freep) = NULL;
+	json_t *ring = json_pack("{s:o}", "node", vrms_facts_own_name());
+	uint32_t token_ms, consensus_ms;
+	cmap_handle_t map;
+
+	(void)nothing;
+	if (cmap_initialize(&map) != CS_OK) {
+		return ring;
+	}
+	if (cmap_get_string(map, "totem.cluster_name", &name) == CS_OK) {
+		vrms_field_set_text(ring, "cluster", name);
+	}
+	if (cmap_get_uint32(map, "runtime.config.totem.token", &token_ms) == CS_OK &&
+	    cmap_get_uint32(map, "runtime.config.totem.consensus", &consensus_ms) == CS_OK) {
+		vrms_field_set_int(ring, "detection_ms", (json_int_t)token_ms + consensus_ms);
+	}
+	cmap_finalize(map);
+	return ring;
+}
+
+static void collect_ring(struct round *round)
+{
+	bool is_up =
+	    vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &round->daemon, NULL) == 0;
+	json_auto_t *file = NULL;
+
+	VRMS_SHEET_SET(round->sheet, build_info, 1, PACKAGE_VERSION);
+	VRMS_SHEET_SET(round->sheet, vrmsd_up, is_up);
+	if (is_up) {
+		vrms_samples_of_daemon(round->sheet, round->daemon);
+	}
+	/* The label must stay the same when corosync has stopped. */
+	if (vrms_probe_read_ring(VRMS_COROSYNC_FILE, &file, NULL) == 0) {
+		json_object_set(round->ring, "cluster",
+				json_object_get(file, "totem.cluster_name"));
+	}
+	json_object_update_new(round->ring, vrms_answer_within(ask_corosync, NULL, COROSYNC_MS));
+	vrms_field_copy(round->ring, round->daemon, "node");
+	if (vrms_field_has(round->ring, "detection_ms")) {
+		VRMS_SHEET_SET(round->sheet, detection_seconds,
+			       vrms_field_real(round->ring, "detection_ms") / 1000);
+	}
+}
+
+/* Who cannot read the journal gets the other metrics, and a warning. */
+static void collect_journal(struct round *round)
+{
+	json_auto_t *settings = vrms_answer_settings(round->daemon != NULL);
+	json_auto_t *before = json_load_file(TALLY, 0, NULL), *incidents = json_array(),
+		    *sightings = NULL;
+	json_auto_t *tally = json_is_object(before) ? json_deep_copy(before) : json_object();
+	struct vrms_error error;
+	int rc = vrms_losses_read(vrms_field_text(settings, "journal"), VRMS_LOSSES_ALL_FILES,
+				  incidents, &sightings, &error);
+
+	if (rc == 0) {
+		vrms_samples_count(tally, sightings, incidents);
+	}
+	if (rc == 0 && !json_equal(tally, before)) {
+		rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, &error);
+		rc = rc < 0 ? rc : vrms_kept_save(TALLY, tally, &error);
+	}
+	if (rc < 0 && rc != -ENOENT) {
+		fprintf(stderr, "vrms metrics: fences, failures and downtime may be wrong: %s\n",
+			error.text);
+	}
+	json_object_update(round->sheet, json_object_get(tally, "sheet"));
+}
+
+static void collect_host(struct round *round)
+{
+	json_auto_t *wanted = json_pack("{s:s, s:b}", "only", vrms_field_text(round->ring, "node"),
+					"no_daemon", round->daemon == NULL);
+	struct vrms_overview *overview = &round->overview;
+	struct vrms_error error;
+
+	if (vrms_overview_ask(overview, wanted, &error) < 0) {
+		fprintf(stderr, "vrms metrics: %s\n", error.text);
+	}
+	const char *self = json_object_iter_key(json_object_iter(overview->answers));
+
+	VRMS_SHEET_SET(round->sheet, pacemaker_up, overview->cib != NULL);
+	if (self == NULL) {
+		return;
+	}
+	VRMS_SHEET_SET(round->sheet, libvirt_up, !vrms_field_has(overview->silent, self));
+	VRMS_EACH (vm, overview->vms) {
+		if (vrms_field_is(vm, "host", self)) {
+			vrms_samples_of_vm(round->sheet, vm);
+		}
+	}
+	/* increase() misses the first step of a counter that was not there before. */
+	VRMS_EACH (host, overview->hosts) {
+		VRMS_SHEET_ADD(round->sheet, fences_total, 0, vrms_field_text(host, "name"),
+			       "fenced");
+		VRMS_SHEET_ADD(round->sheet, fences_total, 0, vrms_field_text(host, "name"),
+			       "failed");
+	}
+	round->is_coordinator =
+	    vrms_field_true(vrms_field_find(overview->hosts, "name", self), "controller");
+	if (overview->cib != NULL && round->daemon == NULL) {
+		VRMS_SHEET_SET(round->sheet, quorate,
+			       vrms_cib_is_true(vrms_xml_get(vrms_cib_root(overview->cib),
+							     "have-quorum"),
+						false));
+	}
+	if (overview->cib != NULL && !vrms_field_has(round->ring, "cluster")) {
+		vrms_field_set_text(round->ring, "cluster",
+				    vrms_cib_property(overview->cib, "cluster-name"));
+	}
+}
+
+static void collect_cluster(struct round *round)
+{
+	if (!round->is_coordinator && round->overview.cib != NULL) {
+		return;
+	}
+	json_auto_t *known =
+			json_pack("{s:o*}", "backups", vrms_look_at_backups(VRMS_BACKUPS_PATIENT)),
+		    *status = NULL;
+	struct vrms_error error;
+
+	vrms_samples_of_backups(round->sheet, json_object_get(known, "backups"));
+	if (round->is_coordinator && vrms_look(known, &status, &error) == 0) {
+		vrms_samples_of_cluster(round->sheet, status);
+	}
+}
+
+static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
+{
+	static const struct {
+		const char *name;
+		void (*collect)(struct round *round);
+	} parts[] = {{"ring", collect_ring},
+		     {"journal", collect_journal},
+		     {"host", collect_host},
+		     {"cluster", collect_cluster}};
+	struct round round VRMS_CLEANUP(round_done) = {.sheet = json_object(),
+						       .ring = json_object()};
+	const struct settings *settings = call->settings;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
+		int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
+
+		parts[i].collect(&round);
+		VRMS_SHEET_SET(round.sheet, metrics_collect_seconds,
+			       (double)(vrms_clock_now_ms(vrms_clock_system()) - began_ms) / 1000,
+			       parts[i].name);
+	}
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_sheet_print(round.sheet, vrms_field_text(round.ring, "cluster"));
+
+	/* The node exporter is another user. */
+	return text == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
+			    : vrms_page_deliver(settings->output != NULL ? settings->output : "-",
+						text, 0644, error);
+}
+
+const struct vrms_command *vrms_metrics_rows(void)
+{
+	static const struct vrms_param options[] = {
+	    {.name = "output",
+	     VRMS_STRING_IN(struct settings, output),
+	     .value = "FILE",
+	     .shortdesc = "replace this file in one step, for the node exporter"},
+	};
+	static const struct vrms_command rows[] = {
+	    {"metrics", "", "this host's figures for Prometheus", .run = run_metrics,
+	     .options = options, .option_count = VRMS_COUNT_OF(options),
+	     .settings_bytes = sizeof(struct settings)},
+	    {NULL},
+	};
+
+	return rows;
+}

@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/metrics/samples.h"
+
+#include "cli/status/losses.h"
+#include "cli/status/words.h"
+#include "common/field.h"
+
+static double seconds(const json_t *object, const char *key_ms)
+{
+	return vrms_field_real(object, key_ms) / 1000;
+}
+
+static void add_beats(json_t *sheet, const json_t *daemon)
+{
+	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), "slots")) {
+		const char *node = vrms_field_text(slot, "name");
+
+		if (!vrms_field_is(slot, "state", "stopped")) { /* that one has said good-bye */
+			VRMS_SHEET_SET(sheet, beat_age_seconds, seconds(slot, "age_ms"), node);
+		}
+		if (vrms_field_is(daemon, "node", node)) {
+			VRMS_SHEET_SET(sheet, beat_write_seconds,
+				       vrms_field_real(slot, "write_us") / 1e6, "last");
+			VRMS_SHEET_SET(sheet, beat_write_seconds,
+				       vrms_field_real(slot, "slowest_us") / 1e6, "slowest");
+		}
+	}
+}
+
+void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon)
+{
+	const json_t *tuning = json_object_get(daemon, "tuning");
+	bool is_attached = vrms_field_true(daemon, "attached");
+
+	VRMS_SHEET_SET(sheet, quorate, is_attached && vrms_field_true(daemon, "quorate"));
+	VRMS_SHEET_SET(sheet, members, json_array_size(json_object_get(daemon, "members")));
+	VRMS_SHEET_SET(sheet, tuning_on, vrms_field_true(tuning, "on"));
+	add_beats(sheet, daemon);
+	if (!is_attached) {
+		return;
+	}
+	VRMS_SHEET_SET(sheet, token_seconds, seconds(tuning, "token_ms"), "in_force");
+	VRMS_SHEET_SET(sheet, token_seconds, seconds(tuning, "configured_ms"), "configured");
+	VRMS_SHEET_SET(sheet, token_seconds, seconds(tuning, "need_ms"), "needed");
+	VRMS_SHEET_SET(sheet, false_losses_total, vrms_field_real(tuning, "false_losses"));
+	VRMS_SHEET_SET(sheet, disturbances_total, vrms_field_real(tuning, "disturbances"));
+	VRMS_SHEET_SET(sheet, false_losses_expected, vrms_field_real(tuning, "expected_losses"));
+	VRMS_SHEET_SET(sheet, disturbances_expected,
+		       vrms_field_real(tuning, "expected_disturbances"));
+}
+
+void vrms_samples_of_vm(json_t *sheet, const json_t *vm)
+{
+	const char *name = vrms_field_text(vm, "name");
+
+	VRMS_SHEET_SET(sheet, vm_info, 1, name, vrms_field_text(vm, "resource"),
+		       vrms_field_text(vm, "state"), vrms_field_text(vm, "host"));
+	if (vrms_field_has(vm, "since_s")) {
+		VRMS_SHEET_SET(sheet, vm_state_since_seconds, vrms_field_real(vm, "since_s"), name);
+	}
+	if (vrms_field_true(vm, "protected")) {
+		VRMS_SHEET_ADD(sheet, vm_downtime_seconds_total, 0, name, "host");
+		VRMS_SHEET_ADD(sheet, vm_downtime_seconds_total, 0, name, "vm");
+		VRMS_SHEET_ADD(sheet, vm_downtime_seconds_total, 0, name, "planned");
+	}
+}
+
+static void add_failover(json_t *sheet, const char *node, const json_t *story)
+{
+	static const char *const names[][2] = {{"noticed", "noticed"},
+					       {"verdict", "verdict"},
+					       {"fenced", "fenced"},
+					       {"started", "last_vm"}};
+	const json_t *first = json_array_get(json_object_get(story, "vms"), 0);
+
+	VRMS_SHEET_SET(sheet, failover_last_timestamp_seconds, seconds(story, "at_ms"), node);
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		const json_t *step =
+		    vrms_field_find(json_object_get(story, "steps"), "step", names[i][0]);
+
+		if (step != NULL) {
+			VRMS_SHEET_SET(sheet, failover_last_step_seconds, seconds(step, "after_ms"),
+				       node, names[i][1]);
+		}
+	}
+	if (vrms_field_has(first, "down_ms")) {
+		VRMS_SHEET_SET(sheet, failover_last_step_seconds, seconds(first, "down_ms"), node,
+			       "first_vm");
+	}
+}
+
+static void add_plan(json_t *sheet, const json_t *status)
+{
+	const json_t *hosts = json_object_get(status, "hosts");
+	const json_t *findings = json_object_get(json_object_get(status, "checkup"), "findings");
+
+	VRMS_SHEET_SET(sheet, plan_survives_hosts, vrms_field_real(status, "survives"));
+	VRMS_SHEET_SET(sheet, plan_current,
+		       vrms_field_find(findings, "id", "plan.stale") == NULL &&
+			   vrms_field_find(json_object_get(status, "problems"), "id",
+					   "plan.unwritten") == NULL);
+	VRMS_EACH (host, hosts) {
+		const json_t *loss = json_object_get(host, "if_lost");
+		json_int_t down = (json_int_t)json_array_size(json_object_get(loss, "down"));
+
+		if (loss != NULL) {
+			down +=
+			    vrms_field_has(loss, "barred") ? vrms_field_int(loss, "restart") : 0;
+			VRMS_SHEET_SET(sheet, plan_vms_down, down, vrms_field_text(host, "name"));
+		}
+	}
+}
+
+static void add_doctor(json_t *sheet, const json_t *checkup)
+{
+	VRMS_SHEET_SET(sheet, doctor_last_timestamp_seconds, vrms_field_real(checkup, "at_s"));
+	VRMS_SHEET_SET(sheet, doctor_findings, 0, "error");
+	VRMS_SHEET_SET(sheet, doctor_findings, 0, "warning");
+	VRMS_SHEET_SET(sheet, doctor_findings, 0, "note");
+	VRMS_EACH (finding, json_object_get(checkup, "findings")) {
+		const char *level = vrms_field_text(finding, "level");
+
+		VRMS_SHEET_ADD(sheet, doctor_findings, 1, level);
+		VRMS_SHEET_SET(sheet, doctor_finding, 1, vrms_field_text(finding, "id"),
+			       vrms_field_text(finding, "object"), level);
+	}
+}
+
+void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
+{
+	json_auto_t *last = json_object();
+	const char *node;
+	json_t *story;
+
+	/* Those of which no member speaks. */
+	VRMS_EACH (vm, json_object_get(status, "vms")) {
+		const json_t *host = vrms_field_find(json_object_get(status, "hosts"), "name",
+						     vrms_field_text(vm, "host"));
+
+		if (!vrms_field_true(host, "online") || vrms_field_true(host, "remote")) {
+			vrms_samples_of_vm(sheet, vm);
+		}
+	}
+	VRMS_EACH (row, json_object_get(status, "failovers")) {
+		json_object_set(last, vrms_field_text(row, "host"), row);
+	}
+	json_object_foreach(last, node, story)
+	{
+		add_failover(sheet, node, story);
+	}
+	if (vrms_field_has(status, "survives")) {
+		add_plan(sheet, status);
+	}
+	add_doctor(sheet, json_object_get(status, "checkup"));
+}
+
+static void add_backup(json_t *sheet, const json_t *row)
+{
+	const json_t *alarms = json_object_get(row, "alarms");
+	const char *vm = vrms_field_text(row, "vm");
+
+	if (vrms_field_has(row, "last_s")) {
+		VRMS_SHEET_SET(sheet, backup_last_success_timestamp_seconds,
+			       vrms_field_real(row, "last_s"), vm);
+	}
+	if (vrms_field_has(row, "verify_s")) {
+		VRMS_SHEET_SET(sheet, backup_last_verify_timestamp_seconds,
+			       vrms_field_real(row, "verify_s"), vm);
+	}
+	if (vrms_field_has(row, "test_s")) {
+		VRMS_SHEET_SET(sheet, backup_last_restore_test_timestamp_seconds,
+			       vrms_field_real(row, "test_s"), vm);
+	}
+	if (json_array_size(alarms) == 0) {
+		VRMS_SHEET_SET(sheet, backup_alarm, 0, vm, "none");
+	}
+	VRMS_EACH (alarm, alarms) {
+		VRMS_SHEET_SET(sheet, backup_alarm, 1, vm,
+			       json_is_string(alarm) ? json_string_value(alarm) : "");
+	}
+}
+
+void vrms_samples_of_backups(json_t *sheet, const json_t *backups)
+{
+	if (backups != NULL) {
+		VRMS_SHEET_SET(sheet, backup_repository_up, vrms_field_has(backups, "vms"));
+	}
+	if (vrms_field_has(backups, "free_bytes")) {
+		VRMS_SHEET_SET(sheet, backup_repository_bytes,
+			       vrms_field_real(backups, "used_bytes"), "used");
+		VRMS_SHEET_SET(sheet, backup_repository_bytes,
+			       vrms_field_real(backups, "free_bytes"), "free");
+	}
+	VRMS_EACH (row, json_object_get(backups, "vms")) {
+		add_backup(sheet, row);
+	}
+}
+
+/* ---- counters */
+
+enum { FORGOTTEN_MAX = 10000 };
+
+struct counter {
+	json_t *sheet, *before, *seen;
+};
+
+static bool is_new(const struct counter *counter, const json_t *thing, const char *what,
+		   const char *name)
+{
+	struct vrms_words key =
+	    vrms_words("%lld %s %s", vrms_field_int(thing, "at_ms"), what, name);
+
+	json_object_set_new(counter->seen, key.text, json_true());
+	return !vrms_field_has(counter->before, key.text);
+}
+
+static void count_incident(const struct counter *counter, const json_t *incident)
+{
+	const char *vm = vrms_field_text(incident, "vm"),
+		   *target = vrms_field_text(incident, "target");
+
+	if (vrms_field_is(incident, "kind", "fence") &&
+	    is_new(counter, incident, "fence", target)) {
+		VRMS_SHEET_ADD(counter->sheet, fences_total, 1, target,
+			       vrms_field_text(incident, "result"));
+	}
+	if (vrms_field_is(incident, "kind", "vm") && is_new(counter, incident, "failure", vm)) {
+		VRMS_SHEET_ADD(counter->sheet, vm_failures_total, 1, vm,
+			       vrms_field_text(incident, "reason"));
+	}
+	if (vrms_field_int(incident, "down_ms") > 0 && is_new(counter, incident, "down", vm)) {
+		VRMS_SHEET_ADD(counter->sheet, vm_downtime_seconds_total,
+			       seconds(incident, "down_ms"), vm, vrms_field_text(incident, "kind"));
+	}
+}
+
+static void count_loss(const struct counter *counter, json_t *sighting)
+{
+	json_auto_t *alone = json_pack("[O]", sighting);
+	json_auto_t *stories = vrms_losses_merge(alone);
+
+	VRMS_EACH (vm, json_object_get(json_array_get(stories, 0), "vms")) {
+		const char *name = vrms_field_text(vm, "name");
+
+		if (vrms_field_int(vm, "down_ms") > 0 && is_new(counter, sighting, "lost", name)) {
+			VRMS_SHEET_ADD(counter->sheet, vm_downtime_seconds_total,
+				       seconds(vm, "down_ms"), name, "host");
+		}
+	}
+}
+
+void vrms_samples_count(json_t *tally, const json_t *sightings, const json_t *incidents)
+{
+	const struct counter counter = {.sheet = vrms_field_need(tally, "sheet", json_object),
+					.before = json_object_get(tally, "seen"),
+					.seen = json_object()};
+
+	VRMS_EACH (incident, incidents) {
+		count_incident(&counter, incident);
+	}
+	VRMS_EACH (sighting, sightings) {
+		count_loss(&counter, sighting);
+	}
+	/* While the journal turns over a reader may miss a file: what was seen stays known for
+	 * long. */
+	if (json_object_size(counter.before) < json_object_size(counter.seen) + FORGOTTEN_MAX) {
+		json_object_update(counter.seen, counter.before);
+	}
+	json_object_set_new(tally, "seen", counter.seen);
+}

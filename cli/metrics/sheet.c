@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/metrics/sheet.h"
+
+#include <assert.h>
+
+#include "common/cleanup.h"
+#include "common/field.h"
+
+static const struct {
+	const char *name, *labels, *help;
+} metrics[] = {
+#define ROW(name, labels, help) {"vrms_" #name, labels, help},
+    VRMS_METRICS(ROW)
+#undef ROW
+};
+
+static void put_value(FILE *out, const char *text)
+{
+	fputs("=\"", out);
+	for (; *text != '\0'; text++) {
+		if (strchr("\\\"\n", *text) != NULL) {
+			fputc('\\', out);
+		}
+		fputc(*text == '\n' ? 'n' : *text, out);
+	}
+	fputc('"', out);
+}
+
+static json_t *zero(void)
+{
+	return json_real(0);
+}
+
+json_t *vrms_sheet_sample(json_t *sheet, enum vrms_metric metric, const char *const *values)
+{
+	char *labels VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&labels, &bytes);
+
+	if (out == NULL) {
+		return NULL;
+	}
+	for (const char *at = metrics[metric].labels; *at != '\0'; at += *at == ' ') {
+		int length = (int)strcspn(at, " ");
+
+		assert(*values != NULL);
+		fprintf(out, ",%.*s", length, at);
+		put_value(out, *values++);
+		at += length;
+	}
+	assert(*values == NULL);
+	return fclose(out) != 0
+		   ? NULL
+		   : vrms_field_need(vrms_field_need(sheet, metrics[metric].name, json_object),
+				     labels, zero);
+}
+
+void vrms_sheet_add(json_t *sample, double number)
+{
+	json_real_set(sample, json_real_value(sample) + number);
+}
+
+char *vrms_sheet_print(const json_t *sheet, const char *cluster)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+
+	for (size_t i = 0; out != NULL && i < VRMS_COUNT_OF(metrics); i++) {
+		const char *name = metrics[i].name, *labels;
+		json_t *samples = json_object_get(sheet, name), *number;
+
+		if (json_object_size(samples) > 0) {
+			fprintf(out, "# HELP %s %s.\n# TYPE %s %s\n", name, metrics[i].help, name,
+				strcmp(strrchr(name, '_'), "_total") == 0 ? "counter" : "gauge");
+		}
+		json_object_foreach(samples, labels, number)
+		{
+			fprintf(out, "%s{cluster", name);
+			put_value(out, cluster);
+			fprintf(out, "%s} %.15g\n", labels, json_number_value(number));
+		}
+	}
+	return out != NULL && fclose(out) == 0 ? VRMS_TAKE(text) : NULL;
+}
