@@ -68,6 +68,13 @@ deps() {
 		die "apt-get failed; its whole output is in $log"
 	fi
 	rm -f "$log"
+	# The tests want only the programs of these; at the next boot they would open a port.
+	for name in $missing; do
+		case $name in
+		cockpit-ws) rm -f /etc/systemd/system/*.wants/cockpit.socket ;;
+		prometheus) rm -f /etc/systemd/system/*.wants/prometheus.service ;;
+		esac
+	done
 }
 
 # In a subshell, so that the policy is gone when it ends, whatever this script does afterwards:

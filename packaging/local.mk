@@ -4,7 +4,8 @@ EXTRA_DIST += doc packaging/debian packaging/debian.packages packaging/deb.sh pa
 	packaging/root.sh packaging/try.sh
 
 # Not installed where configure was given no folder for them.
-systemdsystemunit_DATA = quorum/vrmsd.service backup/vrms-backup.service backup/vrms-backup.timer
+systemdsystemunit_DATA = quorum/vrmsd.service backup/vrms-backup.service backup/vrms-backup.timer \
+	cli/metrics/vrms-metrics.service cli/metrics/vrms-metrics.timer
 EXTRA_DIST += $(systemdsystemunit_DATA:=.in)
 CLEANFILES += $(systemdsystemunit_DATA)
 $(systemdsystemunit_DATA): %: %.in Makefile
