@@ -19,6 +19,8 @@ LAB_TESTS += \
 	tests/lab/backup-agent.sh \
 	tests/lab/backup-host.sh \
 	tests/lab/status.sh \
+	tests/lab/page.sh \
+	tests/lab/page-file.sh \
 	tests/lab/fence.sh \
 	tests/lab/san.sh \
 	tests/lab/health.sh \
@@ -51,6 +53,8 @@ LAB_MORE_TESTS = \
 EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \
 	tests/lab/doctor-lib.sh tests/lab/lone-host.sh tests/lab/agent-guest.sh tests/lab/agent-init \
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
+
+EXTRA_DIST += tests/page
 
 LAB_STAGE = $(abs_builddir)/stage
 

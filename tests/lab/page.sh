@@ -1,0 +1,68 @@
+#!/bin/bash
+# The page in Cockpit, in Chromium, on three nodes; and the metrics of what it has seen.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+WS=/usr/lib/cockpit/cockpit-ws
+{ hash chromium cockpit-bridge promtool && [ -x $WS ] && [ -d /usr/share/cockpit/shell ]; } ||
+	skip_all "needs chromium, cockpit-ws, cockpit-bridge, cockpit-system and promtool"
+
+says() { in_node "$1" vrms status --json | jq -e "$2"; } # NODE FILTER
+
+set_up() {
+	local node
+	for node in node1 node2 node3; do
+		printf 'repository = /srv/backup\n[vm *]\nfull = daily\n' >"$DIR/nodes/$node/etc/vrms/backup.conf"
+	done
+	in_node node1 vrms backup init --repository /srv/backup
+	in_node node1 vrms tune off # a browser beside the ring would break a short token
+	loose_vm odd
+	loose_vm web
+	sed -i 's|<name>odd<|<name>\&lt;b\&gt;\&amp;"x"<|' "$SAN/vm/odd.xml"
+	in_node node1 vrms vm add /srv/vm/odd.xml --prefer node2 --only node2,node3 --param force_stop=true
+	in_node node1 vrms vm add /srv/vm/web.xml --prefer node3 --param force_stop=true
+}
+
+# Whoever reaches the port of a --local-session is root: it is on the node's own loopback.
+in_the_browser() {
+	in_node node1 mkdir /run/admin
+	in_node node1 env HOME=/run/admin XDG_RUNTIME_DIR=/run/admin \
+		"$WS" --no-tls --address 127.0.0.1 --port 9090 --local-session cockpit-bridge >"$DIR/cockpit.log" 2>&1 &
+	wait_until 60 "Cockpit listens" in_node node1 bash -c ': </dev/tcp/127.0.0.1/9090'
+	python3 -B "$(dirname "$0")/../page/live.py" "$PROGRAM" --lab "$LAB"
+}
+
+exports() { # COUNT PATTERN: in the files of both survivors together
+	same "lines with $2" "$1" "$(cat "$SAN"/node?.prom | sed 's/cluster="[^"]\+",\?//' | grep -c "^vrms_$2")"
+}
+metrics_tell_the_same() {
+	local node
+	for node in node1 node2; do
+		in_node "$node" vrms metrics --output "/srv/$node.prom"
+		promtool check metrics <"$SAN/$node.prom"
+	done
+	exports 2 'vm_info{.*state="running"'
+	exports 2 'detection_seconds{} [0-9]'
+	exports 2 'fences_total{target="node3",result="fenced"} [1-9]'
+	exports 2 'vm_downtime_seconds_total{.*cause="host"} .*[1-9]'
+	exports 1 'failover_last_step_seconds{node="node3",step="last_vm"}'
+	exports 1 'plan_survives_hosts{} 0'
+	exports 1 'backup_repository_bytes{kind="free"} [1-9]'
+}
+
+# Only libvirt knows of this error, and nobody asks the doctor.
+vrmsd_calls_the_doctor() {
+	in_node node2 sh -ec 'virsh -q define /etc/vrms/vm/web.xml; virsh -q autostart web'
+	echo 'doctor_interval = 2s' >>"$DIR/nodes/node1/etc/corosync/vrmsd.conf"
+	in_node node1 kill -HUP "$(in_node node1 pgrep -ox vrmsd)"
+	wait_until 120 "node2 knows what node1's doctor has found" says node2 \
+		'.health == "error" and any(.problems[]; .id == "host.autostart")'
+}
+
+lab_up --nodes 3 --vrmsd
+run_case set_up "two VMs, one with markup for a name"
+run_case in_the_browser "the page shows, acts, and tells a power cut"
+run_case metrics_tell_the_same "the metrics have the power cut, and the cluster once"
+run_case vrmsd_calls_the_doctor "vrmsd runs the doctor's checks"
+finish

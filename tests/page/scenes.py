@@ -1,0 +1,53 @@
+# Pages that "vrms status --html" writes of invented clusters.  Runs behind tests/page/apart.sh.
+# SPDX-License-Identifier: GPL-2.0-or-later
+import json
+import re
+import subprocess
+import time
+from pathlib import Path
+
+WORK = Path("/run/work")
+NOW_S = int(time.time())
+
+
+def loss(host, hours_ago, token_ms, steps, started):
+    return {"host": host, "witness": "n1", "ring": [1, hours_ago], "members": 1, "quorate": True, "token_ms": token_ms,
+            "at_ms": 1000 * (NOW_S - 3600 * hours_ago), "had": dict.fromkeys(started, True),
+            "steps": {step: {"after_ms": ms} for step, ms in steps.items()},
+            "started": {vm: {"vm": vm, "after_ms": ms} for vm, ms in started.items()}}
+
+
+def write_backups(names, late):
+    rows = [{"vm": name, "has_policy": True, "points": 14, "last_s": NOW_S - 3600 * (31 if name in late else 2 + at % 17),
+             "alarms": ["too-old"] * (name in late)} for at, name in enumerate(names)]
+    rows[0].update(test_s=NOW_S - 2 * 86400, test_good=True, test_text="booted in 9 s")
+    (WORK / "backups.json").write_text(json.dumps(rows))
+
+
+def scene(name, hosts, vms, edits=(), renamed=None, findings=(), late=()):
+    """edits: (pattern, replacement) for the CIB.  findings: of the doctor; None: he has not looked."""
+    subprocess.run([Path(__file__).parent / "../fakes/cluster.py", str(hosts), str(vms), WORK], check=True)
+    cib, text = (WORK / "cib.xml").read_text(), (WORK / "answers.json").read_text()
+    for pattern, replacement in edits:
+        cib = re.sub(pattern, replacement, cib)
+    for old, new in (renamed or {}).items():
+        text = text.replace(json.dumps(old), json.dumps(new))
+    answers = json.loads(text)
+    told = [body["answer"] for body in answers["gathered"]["hosts"].values()]
+    told[0]["losses"] = [loss("n3", 400, 500, {"verdict": 650, "fenced": 900}, {"web3": 2900}),
+                         loss("n2", 30, 300, {"fenced": 170}, {"web5": 1100, "web8": 1340})]
+    told[0]["vm_failures"] = [{"at_ms": 1000 * (NOW_S - 3000000), "vm": "web7", "host": "n1", "to": "n1",
+                               "text": "its kernel panicked", "down_ms": 500}]
+    (WORK / "cib.xml").write_text(cib)
+    (WORK / "answers.json").write_text(json.dumps(answers))
+    (WORK / "vm1.xml").write_text("<domain type='kvm'><name>web1</name><memory>1024</memory><devices><disk type='file'>"
+                                  "<source file='/srv/web1.qcow2'/><target dev='vda'/></disk></devices></domain>")
+    write_backups([domain for answer in told for domain in answer["domains"]], late)
+    Path("/run/vrms/doctor.json").write_text("" if findings is None else json.dumps(
+        {"mono_ms": int(1000 * time.monotonic()), "mark": ["7"] + [True] * hosts, "findings": findings}))
+    with subprocess.Popen(["tests/fakes/vrmsd_stand_in", WORK / "cib.xml", WORK / "answers.json"], stdout=subprocess.PIPE) as daemon:
+        daemon.stdout.read()
+        done = subprocess.run(["vrms", "status", "--html", WORK / f"{name}.html"], check=False)
+        daemon.terminate()
+    done.check_returncode()
+    return f"file://{WORK}/{name}.html"
