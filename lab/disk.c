@@ -62,6 +62,7 @@ struct file {
 
 static const struct file files[] = {
     {"etc/corosync/corosync.conf", 0644, ROOT, false, vrms_lab_render_corosync},
+    {"etc/corosync/authkey", 0400, ROOT, false, vrms_lab_render_authkey},
     {"etc/corosync/vrmsd.conf", 0644, ROOT, false, vrms_lab_render_vrmsd},
     {"etc/hosts", 0644, ROOT, false, vrms_lab_render_hosts},
     {"etc/hostname", 0644, ROOT, false, vrms_lab_render_hostname},

@@ -39,8 +39,8 @@ static void print_totem(const struct vrms_lab_setup *setup, FILE *out)
 		"\tcluster_name: %s\n"
 		"\ttransport: knet\n"
 		"\tlink_mode: active\n" /* a dead link must not wait for knet's ping time-out */
-		"\tcrypto_cipher: none\n"
-		"\tcrypto_hash: none\n",
+		"\tcrypto_cipher: aes256\n"
+		"\tcrypto_hash: sha256\n",
 		setup->name);
 	if (setup->token_ms > 0) {
 		fprintf(out, "\ttoken: %lld\n\ttoken_coefficient: 0\n", (long long)setup->token_ms);
@@ -67,6 +67,14 @@ static void print_nodelist(const struct vrms_lab_setup *setup, FILE *out)
 bool vrms_lab_is_crowded(const struct vrms_lab_setup *setup)
 {
 	return setup->is_shared || setup->node_count > VRMS_LAB_REALTIME_NODES_MAX;
+}
+
+char *vrms_lab_render_authkey(const struct vrms_lab_setup *setup, int index)
+{
+	char *key;
+
+	(void)index;
+	return asprintf(&key, "%-255s\n", setup->name) < 0 ? NULL : key;
 }
 
 char *vrms_lab_render_corosync(const struct vrms_lab_setup *setup, int index)

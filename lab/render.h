@@ -23,9 +23,11 @@ bool vrms_lab_is_crowded(const struct vrms_lab_setup *setup);
 
 typedef char *vrms_lab_render(const struct vrms_lab_setup *setup, int index);
 
-/* /etc/corosync/corosync.conf: two knet links, no encryption; token_coefficient 0 when the
+/* /etc/corosync/corosync.conf: two knet links, encrypted; token_coefficient 0 when the
  * token was given, so that the value means what it says.  Source: corosync.conf(5). */
 vrms_lab_render vrms_lab_render_corosync;
+/* The ring's key, as long as corosync-keygen's.  No secret: only the lab reaches its networks. */
+vrms_lab_render vrms_lab_render_authkey;
 /* vrmsd.conf, of vrms-lab up --vrmsd. */
 vrms_lab_render vrms_lab_render_vrmsd;
 /* /etc/hosts: each node on both networks; "node1" is its first address. */
