@@ -2,9 +2,9 @@
 
 include tests/fakes/local.mk
 include tests/hygiene/local.mk
-include tests/unit/local.mk
-include tests/cli/local.mk
 include tests/fuzz/local.mk
+include tests/cli/local.mk
+include tests/unit/local.mk
 include tests/scenario/local.mk
 include tests/drbd/local.mk
 include tests/lab/local.mk

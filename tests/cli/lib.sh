@@ -57,3 +57,15 @@ expect() {
 		}
 	done <"$work/words"
 }
+
+# lenient_schemas FOLDER: for PCMK_schema_directory.  Loading the real schema is more than half of the
+# time of each crm_simulate; use this only where something else validates the same XML.
+lenient_schemas() {
+	mkdir "$1"
+	ln -s /usr/share/pacemaker/*.xsl "$1"
+	for schema in /usr/share/pacemaker/pacemaker-[3-9].*.rng; do
+		echo '<grammar xmlns="http://relaxng.org/ns/structure/1.0"><start><ref name="any"/></start>
+			<define name="any"><element><anyName/><zeroOrMore><choice><attribute><anyName/></attribute>
+			<text/><ref name="any"/></choice></zeroOrMore></element></define></grammar>' >"$1/${schema##*/}"
+	done
+}

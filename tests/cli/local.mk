@@ -2,7 +2,9 @@
 #
 # The programs as a user types them.
 
+# The longest first, so that it does not run alone at the end.
 CLI_TESTS = \
+	tests/cli/plan_live.sh \
 	tests/cli/backup_calls.sh \
 	tests/cli/backup_care.sh \
 	tests/cli/backup_cluster.sh \
@@ -25,7 +27,6 @@ CLI_TESTS = \
 	tests/cli/failovers.sh \
 	tests/cli/metrics.sh \
 	tests/cli/plan.sh \
-	tests/cli/plan_live.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_fuzz.sh \
 	tests/cli/sim_html.sh \

@@ -13,6 +13,9 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export CIB_shadow_dir="$work" CIB="$work/cib.xml" IDLE="$work/idle" RACE="$work/race" MUTE="$work/mute" HANG="$work/hang"
 
+lenient_schemas "$work/schemas"
+export PCMK_schema_directory="$work/schemas"
+
 mkdir "$work/bin"
 cat >"$work/bin/cibadmin" <<END
 #!/bin/sh
@@ -24,6 +27,7 @@ case \$1 in
 	fi
 	cat "$CIB" ;;
 --patch)
+	unset PCMK_schema_directory # whatever is written is validated
 	cat >"$CIB.patch"
 	if [ -e "$RACE" ]; then # somebody else comes first
 		rm "$RACE"

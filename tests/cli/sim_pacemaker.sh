@@ -3,6 +3,8 @@
 # Environment: srcdir, and the build folder as the present one (from make).
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -u
+# shellcheck source=tests/cli/lib.sh
+. "${srcdir:-.}/tests/cli/lib.sh"
 
 command -v crm_simulate >/dev/null || { echo "skipped: there is no crm_simulate (package pacemaker-cli-utils)"; exit 77; }
 export GLIBC_TUNABLES=glibc.malloc.tcache_count=60000 # a fifth of crm_simulate's time is malloc()
@@ -23,16 +25,21 @@ agrees() { # least number of decisions, scenario, options...
 	fi
 }
 
-for seed in 1 2 3; do
+# Each kind of CIB is validated in a short run; the long ones repeat these kinds.
+agrees 15 three-nodes.sim --seed 1
+agrees 15 rules.sim --seed 1
+agrees 15 three-nodes.sim --duration 3h --set generate.vm_mtbf=2h --set pacemaker.migration_threshold=2 \
+	--set vm.start_failure=2 --set vm.stop_failure=1
+agrees 5 recorded.jsonl
+lenient_schemas "$work/schemas"
+export PCMK_schema_directory="$work/schemas"
+for seed in 2 3; do
 	agrees 15 three-nodes.sim --seed $seed
+	agrees 15 rules.sim --seed $seed
 done
 agrees 150 three-nodes.sim --duration 24h --set generate.vm_mtbf=2h --set pacemaker.migration_threshold=2 \
 	--set vm.start_failure=2 --set vm.stop_failure=1
-agrees 5 recorded.jsonl
 agrees 100 stalls.sim --duration 300h
-for seed in 1 2 3; do
-	agrees 15 rules.sim --seed $seed
-done
 agrees 10 tuner.sim --set vrmsd.tuner=no
 # The comparison can fail: with the other placement the model puts VMs elsewhere.
 if ./vrms-sim run "$srcdir/doc/examples/sim/three-nodes.sim" --policy pacemaker \

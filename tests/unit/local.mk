@@ -27,6 +27,8 @@ EXTRA_DIST     += tests/unit/unit.h
 
 # Optimising the tests' own code takes longer than running it.
 tests/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+# gold links them in a third of the time.
+$(UNIT_TESTS): LDFLAGS += $(if $(wildcard /usr/bin/ld.gold),-fuse-ld=gold)
 
 .PHONY: check-unit
 check-unit:

@@ -17,6 +17,18 @@
 
 enum { UNIT_SKIPPED = 77, UNIT_REASON_BYTES = 256 };
 
+/* Check writes the place of each assertion that holds to a file, to say after which one a test has
+ * crashed.  Loops have millions: only a test's first thousand are written. */
+static inline void unit_mark_point(const char *file, int line)
+{
+	static _Thread_local unsigned count;
+
+	if (count++ < 1000) {
+		_mark_point(file, line);
+	}
+}
+#define _mark_point unit_mark_point
+
 /* Of the last test that was skipped; "": none.  Tests are processes of their own: it is shared. */
 static inline char *unit_skip_reason(void)
 {
