@@ -42,6 +42,7 @@ vrmslibexec_PROGRAMS =
 include common/local.mk
 include ocf/local.mk
 include san/local.mk
+include lvm/local.mk
 include hypervisor/local.mk
 include agents/local.mk
 include pacemaker/local.mk

@@ -48,8 +48,9 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_scripts.c \
 	agents/vm/vm_start.c \
 	agents/vm/vm_stop.c \
+	agents/vm/vm_volumes.c agents/vm/vm_volumes.h \
 	agents/vm/vm_validate.c
-VM_LIBS = agents/libvrms-vm.a hypervisor/libvrms-domain-xml.a $(VM_HOST_LIBS) $(VM_TABLE_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
+VM_LIBS = agents/libvrms-vm.a $(LVM_LIBS) hypervisor/libvrms-domain-xml.a $(VM_HOST_LIBS) $(VM_TABLE_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
 
 # The full agent.
 vrmslibexec_PROGRAMS += agents/vm-agent
@@ -70,7 +71,7 @@ agents_libvrms_sanagent_a_SOURCES = agents/san/san_params.h agents/san/san_setti
 	agents/san/san_marks.c agents/san/san_marks.h \
 	agents/san/san_off.c agents/san/san_off.h \
 	agents/san/san_users.c agents/san/san_users.h
-SAN_AGENT_LIBS = agents/libvrms-sanagent.a $(SAN_LIBS) $(OCF_LIBS) $(XML_LIBS) -lpthread
+SAN_AGENT_LIBS = agents/libvrms-sanagent.a $(LVM_LIBS) $(SAN_LIBS) $(OCF_LIBS) $(XML_LIBS) -lpthread
 
 fence_PROGRAMS += agents/fence_vrms_scsi
 agents_fence_vrms_scsi_SOURCES = agents/san/fence_scsi.c agents/san/san_watch.c agents/san/san_watch.h

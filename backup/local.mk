@@ -136,8 +136,9 @@ vrms_backup_SOURCES = \
 	backup/command/export_chain.c \
 	backup/command/restore_cluster.c backup/command/restore_cluster.h \
 	backup/command/restore_target.c backup/command/restore_target.h \
+	backup/command/restore_volume.c backup/command/restore_volume.h \
 	backup/command/main.c
-vrms_backup_LDADD  = $(BACKUP_LIVE_LIBS)
+vrms_backup_LDADD  = $(LVM_LIBS) $(BACKUP_LIVE_LIBS)
 
 dist_man_MANS += backup/vrms-backup.8 backup/vrms_backup.conf.5 backup/vrms_backup_repository.5
 

@@ -24,6 +24,7 @@ vrms_command_rows vrms_fence_rows;  /* fence test */
 vrms_command_rows vrms_gather_rows; /* answer, which vrmsd runs */
 
 vrms_command_rows vrms_metrics_rows; /* metrics */
+vrms_command_rows vrms_storage_rows; /* storage */
 
 vrms_command_rows vrms_vm_rows;   /* vm */
 vrms_command_offer vrms_vm_offer; /* names of VMs and nodes */

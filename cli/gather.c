@@ -12,6 +12,7 @@
 #include "cli/doctor/checkup.h"
 #include "cli/doctor/outage.h"
 #include "cli/status/answers.h"
+#include "cli/storage/peers.h"
 #include "cli/vm/verbs.h"
 #include "common/clock.h"
 #include "common/utf8.h"
@@ -29,6 +30,7 @@ static const struct {
     {"host", vrms_answer_host},
     {"links", vrms_answer_links},
     {"losses", vrms_answer_losses},
+    {"storage", vrms_storage_answer},
     {"vm", vrms_verbs_answer},
     {"checkup", vrms_checkup_answer},
     {"facts", vrms_facts_answer},

@@ -32,6 +32,7 @@ dist_man_MANS += cli/vrms-leave.8
 include cli/metrics/local.mk
 include cli/status/local.mk
 include cli/vm/local.mk
+include cli/storage/local.mk
 
 # bash looks for a file with the program's name.
 bashcompletiondir   = $(datadir)/bash-completion/completions

@@ -126,7 +126,9 @@ int vrms_child_start(const struct vrms_child_spec *spec, int output_fd, pid_t *r
 /* Starts the program with its pipes; the far ends are closed here. */
 static int start(struct child *child, const struct vrms_child_spec *spec)
 {
-	int input VRMS_CLEANUP(vrms_closep) = open_input(spec->input);
+	int input VRMS_CLEANUP(vrms_closep) = spec->input_fd > 0
+						  ? fcntl(spec->input_fd, F_DUPFD_CLOEXEC, 0)
+						  : open_input(spec->input);
 	int far_output VRMS_CLEANUP(vrms_closep) = -1;
 	int far_errors VRMS_CLEANUP(vrms_closep) = -1;
 

@@ -19,6 +19,7 @@ struct vrms_child_spec {
 	int64_t timeout_ms; /* > 0; then TERM, and KILL one second later, to its process group */
 	bool passthrough;   /* stdout and stderr are ours; nothing is captured */
 	size_t output_max;  /* bytes of each stream that are kept; 0: 4 MiB */
+	int input_fd;       /* above 0: standard input, in the place of .input */
 };
 
 struct vrms_child_result {

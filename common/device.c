@@ -39,8 +39,22 @@ bool vrms_device_forget(const char *path)
 	return fd >= 0;
 }
 
-/* NULL: the device has no such attribute. */
-static char *read_attribute(dev_t device, const char *name)
+bool vrms_device_is_same(const char *path, const char *other)
+{
+	struct stat a, b;
+
+	return strcmp(path, other) == 0 ||
+	       (stat(path, &a) == 0 && stat(other, &b) == 0 && S_ISBLK(a.st_mode) &&
+		S_ISBLK(b.st_mode) && a.st_rdev == b.st_rdev);
+}
+
+bool vrms_device_is_lasting(const char *path)
+{
+	return strncmp(path, "/dev/", strlen("/dev/")) == 0 &&
+	       strchr(path + strlen("/dev/"), '/') != NULL;
+}
+
+char *vrms_device_attribute(dev_t device, const char *name)
 {
 	char path[128];
 	char *text;
@@ -99,9 +113,11 @@ int vrms_device_check_size(const char *path, struct vrms_error *error)
 	if (fd < 0 || ioctl(fd, BLKGETSIZE64, &seen_bytes) < 0) {
 		return 0;
 	}
-	char *file VRMS_CLEANUP(vrms_freep) = read_attribute(status.st_rdev, "loop/backing_file");
-	char *level VRMS_CLEANUP(vrms_freep) = read_attribute(status.st_rdev, "device/scsi_level");
-	char *uuid VRMS_CLEANUP(vrms_freep) = read_attribute(status.st_rdev, "dm/uuid");
+	char *file VRMS_CLEANUP(vrms_freep) =
+	    vrms_device_attribute(status.st_rdev, "loop/backing_file");
+	char *level VRMS_CLEANUP(vrms_freep) =
+	    vrms_device_attribute(status.st_rdev, "device/scsi_level");
+	char *uuid VRMS_CLEANUP(vrms_freep) = vrms_device_attribute(status.st_rdev, "dm/uuid");
 	/* Not a partition or a logical volume: the whole LUN below it would answer. */
 	if (level != NULL || (uuid != NULL && strncmp(uuid, "mpath-", strlen("mpath-")) == 0)) {
 		bytes = lun_bytes(fd);

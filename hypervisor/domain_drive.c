@@ -9,6 +9,14 @@
 #include "common/cleanup.h"
 #include "hypervisor/xml_node.h"
 
+bool vrms_domain_drive_is_raw_lun(const struct vrms_domain_drive *drive)
+{
+	return drive->device == VRMS_DRIVE_DISK && !drive->is_readonly &&
+	       (drive->format[0] == '\0' || strcmp(drive->format, "raw") == 0) &&
+	       (strcmp(drive->type, "block") == 0 ||
+		strncmp(drive->path, "iscsi:", strlen("iscsi:")) == 0);
+}
+
 void vrms_domain_drive_done(struct vrms_domain_drive *drive)
 {
 	for (size_t i = 0; drive->below != NULL && drive->below[i] != NULL; i++) {

@@ -39,7 +39,7 @@ vrms_command_rows vrms_lab_demo_outages_rows;
 vrms_command_rows vrms_lab_chaos_rows;
 
 /* The lab's own processes. */
-vrms_command_rows vrms_lab_powerd_rows, vrms_lab_init_rows;
+vrms_command_rows vrms_lab_powerd_rows, vrms_lab_init_rows, vrms_lab_lvm_rows;
 
 /* Lets SIGINT, SIGTERM and SIGHUP set what context->interrupted points to. */
 void vrms_lab_watch_signals(void);

@@ -11,6 +11,7 @@
 #include "lab/cluster.h"
 #include "lab/command.h"
 #include "lab/internal.h"
+#include "lab/lvm.h"
 #include "lab/requirements.h"
 #include "lab/wait.h"
 
@@ -31,7 +32,7 @@ struct up_settings {
 	bool without_wait;
 };
 
-static const char *const sans[] = {"folder", "iscsi", NULL};
+static const char *const sans[] = {"folder", "iscsi", "lvm", NULL};
 
 static const struct vrms_param up_options[] = {
     {.name = "nodes",
@@ -62,7 +63,7 @@ static const struct vrms_param up_options[] = {
      VRMS_CHOICE_IN(struct up_settings, san, sans),
      .value = "WHAT",
      .fallback = "folder",
-     .shortdesc = "where disks are; iscsi: VMs on LUNs of a target, SAN fencing"},
+     .shortdesc = "where disks are; iscsi: LUNs of a target, SAN fencing; lvm: a volume group"},
     {.name = "locks",
      VRMS_FLAG_IN(struct up_settings, with_locks),
      .shortdesc = "VMs under libvirt's lock manager (virtlockd)"},
@@ -134,6 +135,7 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	options.without_libvirt = up->without_libvirt;
 	options.with_vrmsd = up->with_vrmsd;
 	options.with_iscsi = strcmp(sans[up->san], "iscsi") == 0;
+	options.with_lvm = strcmp(sans[up->san], "lvm") == 0;
 	options.with_locks = up->with_locks;
 	options.with_qemu_user = up->with_qemu_user;
 	options.is_shared = up->is_shared;
@@ -149,7 +151,9 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	if (rc < 0) {
 		return VRMS_LAB_EXIT_FAILED;
 	}
-	if (!options.without_wait && vrms_lab_cluster_configure(lab, error) < 0) {
+	if (!options.without_wait &&
+	    (vrms_lab_cluster_configure(lab, error) < 0 ||
+	     (options.with_lvm && vrms_lab_lvm_make_group(lab, error) < 0))) {
 		return give_up(lab, error);
 	}
 	printf("lab %s: %d node%s %s after %.1f s\n", vrms_lab_name(lab), options.node_count,

@@ -14,6 +14,7 @@
 #include "common/file.h"
 #include "lab/disk.h"
 #include "lab/internal.h"
+#include "lab/lvm.h"
 
 struct filesystem {
 	const char *type;
@@ -208,6 +209,7 @@ int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *e
 	rc = rc < 0 ? rc : make_run_folders(error);
 	rc = rc < 0 || !lab->setup.has_qemu_user ? rc : cover_kvm(error);
 	rc = rc < 0 ? rc : bind_disk(lab, index, error);
+	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_furnish(error);
 	rc = rc < 0 ? rc : turn_off_ipv6(error);
 	rc = rc < 0 ? rc : mount_filesystem(&scratch, error);
 	setrlimit(RLIMIT_CORE, &no_core);

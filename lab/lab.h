@@ -40,6 +40,7 @@ struct vrms_lab_options {
 	int64_t boot_delay_ms; /* between the two halves of a power cycle, as a real machine has */
 	int64_t timeout_ms;    /* for all of it; > 0 */
 	bool without_libvirt;  /* nodes run corosync and pacemaker only */
+	bool with_lvm;         /* lab/lvm.h; brings vrmsd along */
 	bool with_iscsi;       /* a target outside the nodes; SAN fencing before power */
 	bool with_qemu_user;   /* QEMU without root */
 	bool with_locks;       /* VMs under libvirt's lock manager */

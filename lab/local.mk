@@ -20,6 +20,7 @@ lab_libvrms_lab_a_SOURCES = \
 	lab/iscsi.c lab/iscsi.h \
 	lab/lab.c lab/lab.h \
 	lab/log_line.c lab/log_line.h \
+	lab/lvm.c lab/lvm.h \
 	lab/members.c lab/members.h \
 	lab/network.c lab/network.h \
 	lab/node.c lab/node.h \
@@ -36,7 +37,7 @@ lab_libvrms_lab_a_SOURCES = \
 	lab/up.c \
 	lab/wait.c lab/wait.h
 
-LAB_LIBS = $(LAB_VM_LIBS) lab/libvrms-lab.a $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
+LAB_LIBS = $(LAB_VM_LIBS) lab/libvrms-lab.a $(LAB_VM_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
 
 bin_PROGRAMS += vrms-lab
 vrms_lab_SOURCES = lab/main.c

@@ -86,7 +86,9 @@ static void become_init(const struct vrms_lab *lab, int index, const struct birt
 	    number,
 	    lab->setup.has_libvirt ? "libvirt" : "-",
 	    lab->setup.has_vrmsd ? "vrmsd" : "-",
-	    lab->setup.has_iscsi ? "san" : "-",
+	    lab->setup.has_iscsi ? "san"
+	    : lab->setup.has_lvm ? "lvm"
+				 : "-",
 	    lab->setup.has_locks ? "locks" : "-",
 	    vrms_lab_is_crowded(&lab->setup) ? "crowded" : "-",
 	    NULL,

@@ -19,13 +19,14 @@
 #include "lab/crowd.h"
 #include "lab/furnish.h"
 #include "lab/internal.h"
+#include "lab/lvm.h"
 #include "lab/render.h"
 
 enum { SERVICE_TIMEOUT_MS = 60000, PROBE_TIMEOUT_MS = 5000, PROBE_POLL_MS = 50 };
 
 struct order {
 	int index;
-	bool with_libvirt, with_vrmsd, with_san, with_locks;
+	bool with_libvirt, with_vrmsd, with_san, with_lvm, with_locks;
 	bool is_crowded; /* lab/render.h */
 };
 
@@ -224,6 +225,9 @@ static int boot(const struct order *order)
 	struct vrms_error error = {.text = ""};
 	int rc = set_addresses(order, &error);
 
+	if (rc == 0 && order->with_lvm) {
+		rc = vrms_lab_lvm_attach(&error);
+	}
 	if (rc == 0) {
 		rc = start_services(order, &error);
 	}
@@ -311,6 +315,7 @@ static int run_init(const struct vrms_call *call, struct vrms_error *error)
 		    .with_libvirt = call->argc > 3 && strcmp(argv[3], "libvirt") == 0,
 		    .with_vrmsd = call->argc > 4 && strcmp(argv[4], "vrmsd") == 0,
 		    .with_san = call->argc > 5 && strcmp(argv[5], "san") == 0,
+		    .with_lvm = call->argc > 5 && strcmp(argv[5], "lvm") == 0,
 		    .with_locks = call->argc > 6 && strcmp(argv[6], "locks") == 0,
 		    .is_crowded = call->argc > 7 && strcmp(argv[7], "crowded") == 0,
 		};
@@ -330,7 +335,7 @@ const struct vrms_command *vrms_lab_init_rows(void)
 	    {
 		.name = "node-init",
 		.arguments =
-		    "LAB-ID NODE NUMBER [libvirt|- [vrmsd|- [san|- [locks|- [crowded|-]]]]]",
+		    "LAB-ID NODE NUMBER [libvirt|- [vrmsd|- [san|lvm|- [locks|- [crowded|-]]]]]",
 		.run = run_init,
 		.ends_at_argument = true,
 	    },

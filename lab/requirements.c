@@ -10,7 +10,7 @@
 #include "lab/internal.h"
 #include "lab/node.h"
 
-enum need { ALWAYS, LIBVIRT, ISCSI, LOCKS };
+enum need { ALWAYS, LIBVIRT, ISCSI, LVM, LOCKS };
 
 struct program {
 	const char *name;
@@ -29,6 +29,7 @@ static const struct program programs[] = {
     {"qemu-system-x86_64", "qemu-system-x86", LIBVIRT},
     {"tgtd", "tgt", ISCSI},
     {"tc", "iproute2", ISCSI},
+    {"lvm", "lvm2", LVM},
     {"virtlockd", "libvirt-daemon", LOCKS},
 };
 
@@ -52,10 +53,8 @@ static bool is_installed(const char *program)
 static bool is_needed(const struct program *program, const struct vrms_lab_setup *setup)
 {
 	const bool needed[] = {
-	    [ALWAYS] = true,
-	    [LIBVIRT] = setup->has_libvirt,
-	    [ISCSI] = setup->has_iscsi,
-	    [LOCKS] = setup->has_locks,
+	    [ALWAYS] = true,        [LIBVIRT] = setup->has_libvirt, [ISCSI] = setup->has_iscsi,
+	    [LVM] = setup->has_lvm, [LOCKS] = setup->has_locks,
 	};
 
 	return needed[program->when];

@@ -122,6 +122,7 @@ char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 		      "shared", setup->is_shared, "no_sizes", setup->without_sizes);
 
 	if (json_object_set_new(json, "stage_of", stages_json(setup)) < 0 ||
+	    json_object_set_new(json, "lvm", json_boolean(setup->has_lvm)) < 0 ||
 	    json_object_set_new(json, "qemu_user", json_boolean(setup->has_qemu_user)) < 0) {
 		return NULL;
 	}
@@ -214,6 +215,7 @@ int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 	setup.has_vrmsd = has_vrmsd != 0;
 	setup.has_iscsi = has_iscsi != 0;
 	setup.has_qemu_user = json_is_true(json_object_get(json, "qemu_user"));
+	setup.has_lvm = json_is_true(json_object_get(json, "lvm"));
 	setup.has_locks = has_locks != 0;
 	setup.is_shared = is_shared != 0;
 	setup.without_sizes = without_sizes != 0;

@@ -30,6 +30,7 @@ struct vrms_lab_setup {
 	bool has_libvirt;
 	bool has_vrmsd;
 	bool has_iscsi;     /* VMs on LUNs of a target, SAN fencing before power */
+	bool has_lvm;       /* lab/lvm.h */
 	bool has_qemu_user; /* QEMU without root */
 	bool has_locks;     /* VMs under libvirt's lock manager */
 	bool is_shared;     /* other labs run beside it */

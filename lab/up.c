@@ -13,6 +13,7 @@
 #include "lab/down.h"
 #include "lab/internal.h"
 #include "lab/iscsi.h"
+#include "lab/lvm.h"
 #include "lab/network.h"
 #include "lab/node.h"
 #include "lab/power.h"
@@ -88,7 +89,8 @@ static int make_setup(const struct vrms_lab_options *options, const char *name,
 	    .token_ms = options->token_ms,
 	    .boot_delay_ms = options->boot_delay_ms,
 	    .has_libvirt = !options->without_libvirt,
-	    .has_vrmsd = options->with_vrmsd,
+	    .has_vrmsd = options->with_vrmsd || options->with_lvm,
+	    .has_lvm = options->with_lvm,
 	    .has_iscsi = options->with_iscsi,
 	    .has_locks = options->with_locks,
 	    .has_qemu_user = options->with_qemu_user,
@@ -190,6 +192,8 @@ static int lay_disks(const struct vrms_lab *lab, const struct vrms_lab_wait *wai
 		     struct vrms_error *error)
 {
 	int rc = vrms_lab_san_lay(lab, error);
+
+	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_lay(lab, error);
 
 	for (int i = 0; rc == 0 && i < vrms_lab_node_count(lab); i++) {
 		rc = vrms_lab_wait_check(wait, error);

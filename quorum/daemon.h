@@ -35,6 +35,7 @@ struct vrms_daemon {
 	struct vrms_upkeep upkeep;
 	struct vrms_ipc_server *server;
 	struct vrms_daemon_gather *gather; /* quorum/daemon_gather.h */
+	struct vrms_daemon_lock *lock;     /* quorum/daemon_lock.h */
 	char node_name[VRMS_COROSYNC_NAME_BYTES];
 	uint64_t boot; /* digest of this host's boot id */
 

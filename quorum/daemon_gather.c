@@ -61,6 +61,16 @@ static void on_asked(void *context, const struct vrms_gather_question *question,
 	vrms_gather_reply(daemon->gather->core, ticket, answer, error.text);
 }
 
+static void on_group(void *core, uint32_t self, const uint32_t *nodes, size_t count)
+{
+	vrms_gather_take_group(core, self, nodes, count);
+}
+
+static void on_message(void *core, uint32_t sender, const char *bytes, size_t size)
+{
+	vrms_gather_take_message(core, sender, bytes, size);
+}
+
 static struct vrms_daemon_gather *make(struct vrms_daemon *daemon)
 {
 	const struct vrms_gather_port port = {daemon, send_to_group, on_asked};
@@ -71,7 +81,8 @@ static struct vrms_daemon_gather *make(struct vrms_daemon *daemon)
 	}
 	gather->core =
 	    vrms_gather_new(&port, (int64_t)(daemon->boot >> 2) + vrms_daemon_now_ms() * 1000);
-	gather->group = (struct vrms_gather_group){.loop = daemon->loop, .gather = gather->core};
+	gather->group = (struct vrms_gather_group){daemon->loop, "vrmsd-gather", gather->core,
+						   on_group, on_message};
 	return gather->core != NULL ? VRMS_TAKE(gather) : NULL;
 }
 

@@ -9,6 +9,7 @@
 #include "quorum/cut_off.h"
 #include "quorum/daemon.h"
 #include "quorum/daemon_gather.h"
+#include "quorum/daemon_lock.h"
 #include "quorum/plan_child.h"
 #include "quorum/vms.h"
 
@@ -206,6 +207,7 @@ static const struct {
     {"status", answer_status},
     {"gather", vrms_daemon_gather_begin},
     {"gathered", vrms_daemon_gather_collect},
+    {"lock", vrms_daemon_lock_answer},
     {"settings", answer_settings},
     {"tune", answer_tune},
     {"announce", answer_announce},

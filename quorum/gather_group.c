@@ -5,8 +5,6 @@
 #include <poll.h>
 #include <string.h>
 
-#define GROUP_NAME "vrmsd-gather"
-
 static struct vrms_gather_group *group_of(cpg_handle_t handle)
 {
 	void *context = NULL;
@@ -20,7 +18,7 @@ static void on_message(cpg_handle_t handle, const struct cpg_name *name, uint32_
 {
 	(void)name;
 	(void)pid;
-	vrms_gather_take_message(group_of(handle)->gather, node, bytes, size);
+	group_of(handle)->take_message(group_of(handle)->context, node, bytes, size);
 }
 
 static void on_members(cpg_handle_t handle, const struct cpg_name *name,
@@ -37,7 +35,7 @@ static void on_members(cpg_handle_t handle, const struct cpg_name *name,
 		nodes[i] = members[i].nodeid;
 	}
 	group->has_joined = true;
-	vrms_gather_take_group(group->gather, group->self, nodes, count);
+	group->take_group(group->context, group->self, nodes, count);
 }
 
 /* One message a turn of the loop: the token's business comes between two. */
@@ -57,9 +55,10 @@ static int32_t dispatch(int32_t fd, int32_t revents, void *context)
 
 static void join(struct vrms_gather_group *group)
 {
-	const struct cpg_name name = {sizeof(GROUP_NAME) - 1, GROUP_NAME};
+	struct cpg_name name = {.length = (uint32_t)strlen(group->name)};
 	cpg_model_v1_data_t model = {.cpg_deliver_fn = on_message, .cpg_confchg_fn = on_members};
 
+	memcpy(name.value, group->name, name.length);
 	if (cpg_model_initialize(&group->cpg, CPG_MODEL_V1, (cpg_model_data_t *)&model, group) !=
 	    CS_OK) {
 		return;
@@ -105,7 +104,7 @@ void vrms_gather_group_close(struct vrms_gather_group *group)
 	while (group->queue_count > 0) {
 		free(group->queue[--group->queue_count]);
 	}
-	vrms_gather_take_group(group->gather, group->self, NULL, 0);
+	group->take_group(group->context, group->self, NULL, 0);
 }
 
 int vrms_gather_group_send(struct vrms_gather_group *group, const char *message,

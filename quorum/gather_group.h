@@ -1,4 +1,4 @@
-/* gather_group.h - the CPG group that carries quorum/gather.h's messages.
+/* gather_group.h - a CPG group that carries texts: those of quorum/gather.h, or of the lock.
  *
  * A connection of its own: a long answer never waits in one queue with the token's agreement, and
  * daemons that know no questions never see one.
@@ -15,10 +15,14 @@
 
 enum { VRMS_GATHER_QUEUE_MAX = 32 };
 
-/* Zeros, .loop and .gather; it must not move. */
+/* The first five, and zeros; it must not move. */
 struct vrms_gather_group {
 	qb_loop_t *loop;
-	struct vrms_gather *gather; /* is told of members and messages */
+	const char *name;
+	void *context;
+	/* As vrms_gather_take_group() and vrms_gather_take_message(). */
+	void (*take_group)(void *context, uint32_t self, const uint32_t *nodes, size_t count);
+	void (*take_message)(void *context, uint32_t sender, const char *bytes, size_t size);
 	bool is_open, has_joined;
 	cpg_handle_t cpg;
 	int fd;

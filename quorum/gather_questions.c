@@ -30,6 +30,7 @@ static const struct vrms_gather_row rows[] = {
     {.name = "host"},
     {.name = "links"},
     {.name = "losses"},
+    {.name = "storage", .is_roots = true},
     {.name = "vm", .is_roots = true},
 };
 

@@ -17,6 +17,7 @@ quorum_libvrms_quorum_core_a_SOURCES = \
 	quorum/tail.c quorum/tail.h \
 	quorum/totem_lines.c quorum/totem_lines.h \
 	quorum/tuner.c quorum/tuner.h \
+	quorum/vg_lock.c quorum/vg_lock.h \
 	quorum/verdict.c quorum/verdict.h
 PURE_ARCHIVES += quorum/libvrms-quorum-core.a
 
@@ -84,7 +85,7 @@ quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/vm_line.c quorum/vm_line.h \
 	quorum/vm_sign.c quorum/vm_sign.h \
 	quorum/vm_word.h
-QUORUM_VM_LIBS = quorum/libvrms-quorum-vm.a $(HOST_LIBS) $(QUORUM_TOPOLOGY_LIBS)
+QUORUM_VM_LIBS = quorum/libvrms-quorum-vm.a $(LVM_LIBS) $(HOST_LIBS) $(QUORUM_TOPOLOGY_LIBS)
 
 # The daemon's ears: a program of its own, with the libraries of libvirt and Pacemaker.
 vrmslibexec_PROGRAMS += quorum/vm-watch
@@ -109,6 +110,8 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon_claim.c quorum/daemon_claim.h \
 	quorum/daemon_cluster.c \
 	quorum/daemon_gather.c quorum/daemon_gather.h \
+	quorum/daemon_lock.c quorum/daemon_lock.h \
+	quorum/daemon_lvm.c quorum/daemon_lvm.h \
 	quorum/daemon_patience.c \
 	quorum/daemon_ring.c \
 	quorum/daemon_serve.c \

@@ -12,6 +12,7 @@
 
 #include "hypervisor/domain_xml.h"
 #include "common/file.h"
+#include "lvm/group.h"
 #include "pacemaker/cib.h"
 #include "quorum/cib_fencing.h"
 #include "quorum/cib_losses.h"
@@ -30,6 +31,7 @@ struct row {
 	char domain[VRMS_FAULT_NAME_MAX]; /* "": not known */
 	bool is_told;                     /* the main loop knows `vm` and `domain` */
 	bool is_there;
+	bool has_volumes;  /* a full one is no failure, and only the agent can tell */
 	unsigned incident; /* the last one that the controller was told of */
 };
 
@@ -63,6 +65,9 @@ static void put(struct vrms_pacemaker *pacemaker, const struct row *row,
 	if (row != NULL) {
 		memcpy(word.domain, row->domain, sizeof(word.domain));
 		word.resource = row->vm.resource;
+		if (row->has_volumes && strcmp(word.resource.provider, "vrms") == 0) {
+			word.resource.io_policy = VRMS_VM_IO_AGENT;
+		}
 	}
 	snprintf(word.text, sizeof(word.text), "%s", text);
 	/* Fails only when vrmsd is gone, and then this process ends. */
@@ -71,7 +76,8 @@ static void put(struct vrms_pacemaker *pacemaker, const struct row *row,
 
 /* ---- resources */
 
-static int read_domain(const char *config, char *name, size_t bytes, struct vrms_error *error)
+static int read_domain(const char *config, char *name, size_t bytes, bool *ret_has_volumes,
+		       struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
@@ -86,6 +92,10 @@ static int read_domain(const char *config, char *name, size_t bytes, struct vrms
 		return vrms_error_set(error, -ENAMETOOLONG, "%s: its name is too long", config);
 	}
 	snprintf(name, bytes, "%s", xml->name);
+	*ret_has_volumes = false;
+	for (size_t i = 0; i < xml->drive_count; i++) {
+		*ret_has_volumes = *ret_has_volumes || vrms_lv_is(xml->drives[i].path);
+	}
 	return 0;
 }
 
@@ -95,7 +105,7 @@ static void find_domain(struct vrms_pacemaker *pacemaker, struct row *row)
 	struct vrms_error error;
 	char domain[VRMS_FAULT_NAME_MAX];
 
-	if (read_domain(row->vm.config, domain, sizeof(domain), &error) < 0) {
+	if (read_domain(row->vm.config, domain, sizeof(domain), &row->has_volumes, &error) < 0) {
 		put(pacemaker, row, VRMS_VM_WORD_NOTE, false, error.text);
 		return;
 	}

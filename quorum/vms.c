@@ -11,6 +11,7 @@
 
 #include "common/log.h"
 #include "quorum/daemon_claim.h"
+#include "quorum/daemon_lock.h"
 #include "quorum/vm_line.h"
 #include "quorum/vm_row.h"
 
@@ -222,6 +223,9 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 	case VRMS_VM_WORD_FENCED:
 		if (!word->is_unfencing) {
 			vrms_daemon_end_claim(daemon, word->domain, word->yes);
+		}
+		if (word->yes && !word->is_unfencing) {
+			vrms_daemon_lock_take_fence(daemon, word->domain);
 		}
 		if (word->yes) {
 			vrms_daemon_take_fence(daemon, word->domain);

@@ -23,6 +23,8 @@
 #include "quorum/cut_off.h"
 #include "quorum/daemon.h"
 #include "quorum/daemon_gather.h"
+#include "quorum/daemon_lock.h"
+#include "quorum/daemon_lvm.h"
 #include "quorum/definitions_child.h"
 #include "quorum/daemon_claim.h"
 #include "quorum/guardian.h"
@@ -48,6 +50,7 @@ enum {
 static struct vrms_daemon daemon_ = {.verdict_fd = -1};
 static struct vrms_definitions_child definitions;
 static struct vrms_checkup_child checkup;
+static struct vrms_daemon_lvm lvm_chores;
 static int64_t watchdog_ms, watchdog_last_ms;
 static int64_t tuner_last_ms, probe_last_ms;
 static struct vrms_settings settings_;
@@ -137,6 +140,8 @@ static void on_tick(void *context)
 	}
 	check_probe(daemon, now_ms);
 	vrms_daemon_gather_tick(daemon);
+	vrms_daemon_lock_tick(daemon);
+	vrms_daemon_lvm_tick(&lvm_chores, daemon);
 	vrms_vms_tick(daemon);
 	vrms_cut_off_tick(daemon);
 	vrms_plan_child_tick(daemon);
@@ -310,6 +315,7 @@ static void finish(struct vrms_daemon *daemon)
 {
 	vrms_ipc_server_free(daemon->server);
 	vrms_daemon_gather_stop(daemon);
+	vrms_daemon_lock_stop(daemon);
 	vrms_cut_off_stop(daemon);
 	vrms_vms_stop(daemon);
 	vrms_plan_child_stop(daemon);

@@ -7,6 +7,7 @@ san_libvrms_san_core_a_SOURCES = \
 	san/sense.c san/sense.h \
 	san/shut_out.c san/shut_out.h \
 	san/health.c san/health.h \
+	san/paths.c san/paths.h \
 	san/pr.c san/pr.h
 PURE_ARCHIVES += san/libvrms-san-core.a
 
@@ -14,6 +15,8 @@ PURE_ARCHIVES += san/libvrms-san-core.a
 noinst_LIBRARIES += san/libvrms-san.a
 san_libvrms_san_a_SOURCES = \
 	san/iscsi.c san/iscsi.h \
+	san/kernel.c san/kernel.h \
+	san/session.c san/session.h \
 	san/key_file.c san/key_file.h \
 	san/ring.c \
 	san/wait.c san/wait.h \

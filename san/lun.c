@@ -7,15 +7,25 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/device.h"
+#include "san/session.h"
 #include "san/wait.h"
 
 static const char scheme[] = "iscsi://";
 
-enum { BUSY_WAIT_MS = 20, LOOKS_MAX = 20 };
+enum { BUSY_WAIT_MS = 20 };
+
+bool vrms_san_is_kernels(const struct vrms_san_lun *lun)
+{
+	return lun->paths[0][0] == '/';
+}
 
 /* As libiscsi reads it: a password ends at the first @, whatever it is made of. */
 const char *vrms_san_url_address(const char *url)
 {
+	if (url[0] == '/') {
+		return url;
+	}
 	const char *begin = url + strlen(scheme);
 	const char *at = strchr(begin, '@');
 
@@ -56,7 +66,14 @@ static int take_lun(char *word, struct vrms_san_lun *lun, struct vrms_error *err
 	}
 	for (char *path = strtok_r(word, "|", &rest); path != NULL;
 	     path = strtok_r(NULL, "|", &rest)) {
-		if (!is_url(path)) {
+		if ((lun->path_count > 0 ? lun->paths[0] : path)[0] == '/') {
+			if (!vrms_device_is_lasting(path)) {
+				return vrms_error_set(
+				    error, -EINVAL,
+				    "is not of the form iscsi://host[:port]/target/lun, nor a "
+				    "lasting name of a device, as in /dev/disk/by-id");
+			}
+		} else if (!is_url(path)) {
 			return vrms_error_set(error, -EINVAL,
 					      "is not of the form iscsi://host[:port]/target/lun");
 		}
@@ -113,7 +130,7 @@ const char *vrms_san_lun_unit(const struct vrms_san_lun *lun)
 {
 	const char *address = vrms_san_url_address(lun->paths[0]);
 
-	return address + strcspn(address, "/") + 1;
+	return vrms_san_is_kernels(lun) ? address : address + strcspn(address, "/") + 1;
 }
 
 size_t vrms_san_luns_decider(const struct vrms_san_luns *luns)
@@ -158,23 +175,6 @@ int vrms_san_open(const struct vrms_san_lun *lun, unsigned path,
 	}
 	*ret_session = VRMS_TAKE(session);
 	return 0;
-}
-
-int vrms_san_look(struct vrms_iscsi *session, struct vrms_pr_view *ret_view,
-		  struct vrms_error *error)
-{
-	enum vrms_pr_answer answer = VRMS_PR_AGAIN;
-
-	for (int i = 0; i < LOOKS_MAX && answer == VRMS_PR_AGAIN; i++) {
-		answer = vrms_iscsi_pr_read(session, ret_view, error);
-	}
-	if (answer == VRMS_PR_UNKNOWN) {
-		return vrms_error_wrap(error, -ENOTSUP, "%s",
-				       vrms_pr_reason_text(VRMS_PR_REASON_UNSUPPORTED));
-	}
-	return answer == VRMS_PR_GOOD ? 0
-				      : vrms_error_wrap(error, vrms_iscsi_errno_of(answer),
-							"READ KEYS or RESERVATION");
 }
 
 /* A job under way. */
@@ -332,6 +332,10 @@ static int run_to_the_end(struct run *run, struct vrms_error *error)
 	const struct vrms_san_access *access = run->access;
 	struct vrms_pr_step step;
 
+	if (vrms_san_is_kernels(run->lun)) {
+		return vrms_san_kernel_run(run->lun, access, run->job, error)
+			   ?: verdict_of(run, run->job->reason, error);
+	}
 	for (;;) {
 		vrms_pr_next(run->job, &step);
 		if (step.kind == VRMS_PR_DONE || step.kind == VRMS_PR_FAILED) {

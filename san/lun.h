@@ -13,7 +13,7 @@
 enum { VRMS_SAN_LUNS_MAX = 32, VRMS_SAN_PATHS_MAX = 8 };
 
 struct vrms_san_lun {
-	const char *paths[VRMS_SAN_PATHS_MAX]; /* URLs of the same LUN */
+	const char *paths[VRMS_SAN_PATHS_MAX]; /* URLs, or block devices, of the same LUN */
 	unsigned path_count;
 	const char *id; /* as vrms_iscsi_identify() says; NULL: not given */
 };
@@ -30,6 +30,9 @@ VRMS_MUST_CHECK int vrms_san_luns_parse(const char *text, struct vrms_san_luns *
 					struct vrms_error *error);
 void vrms_san_luns_done(struct vrms_san_luns *luns);
 
+/* Is it named by block devices (san/kernel.h) in the place of URLs? */
+bool vrms_san_is_kernels(const struct vrms_san_lun *lun);
+
 /* The index of the LUN that decides between hosts that fence each other: the first by target and
  * number, however the LUNs and their portals are listed. */
 size_t vrms_san_luns_decider(const struct vrms_san_luns *luns);
@@ -37,6 +40,7 @@ size_t vrms_san_luns_decider(const struct vrms_san_luns *luns);
 /* How to reach them, and as whom. */
 struct vrms_san_access {
 	const char *initiators[VRMS_PR_PARTY_COUNT];
+	uint64_t host_key; /* of the kernel's paths; 0: this host is no node */
 	const char *user;
 	const char *password;
 	int64_t timeout_ms;  /* for one login or command */
@@ -55,11 +59,6 @@ VRMS_MUST_CHECK int vrms_san_open(const struct vrms_san_lun *lun, unsigned path,
 				  const struct vrms_san_access *access, enum vrms_pr_party party,
 				  struct vrms_iscsi **ret_session, struct vrms_error *error);
 
-/* READ KEYS and READ RESERVATION, past unit attentions.
- * -ENOTSUP: the target has no persistent reservations; else as vrms_iscsi_errno_of(). */
-VRMS_MUST_CHECK int vrms_san_look(struct vrms_iscsi *session, struct vrms_pr_view *ret_view,
-				  struct vrms_error *error);
-
 /* Does a job (its goal and keys are set) to its end.
  *
  * Returns 0, or: -EBUSY (a stranger's reservation, or of a wrong type), -ENOTSUP (no persistent
@@ -72,7 +71,7 @@ VRMS_MUST_CHECK int vrms_san_run(const struct vrms_san_lun *lun,
 				 const struct vrms_san_access *access, struct vrms_pr_job *job,
 				 struct vrms_error *error);
 
-/* Behind iscsi://[user%password@]: "host[:port]/target/lun". */
+/* Behind iscsi://[user%password@]: "host[:port]/target/lun".  A device stays as it is. */
 const char *vrms_san_url_address(const char *url);
 
 /* "target/lun" of the first path: the same through every portal. */

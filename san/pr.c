@@ -148,7 +148,7 @@ static void fail(struct vrms_pr_job *job, enum vrms_pr_reason reason)
 	job->is_finished = true;
 }
 
-static enum vrms_pr_reason what_forbids(const struct vrms_pr_job *job)
+enum vrms_pr_reason vrms_pr_what_forbids(const struct vrms_pr_job *job)
 {
 	const struct vrms_pr_view *view = &job->view;
 
@@ -260,7 +260,7 @@ void vrms_pr_next(struct vrms_pr_job *job, struct vrms_pr_step *ret_step)
 	struct vrms_pr_step step = {.kind = VRMS_PR_READ, .party = VRMS_PR_CLUSTER};
 
 	if (!job->is_finished && job->has_view) {
-		enum vrms_pr_reason reason = what_forbids(job);
+		enum vrms_pr_reason reason = vrms_pr_what_forbids(job);
 
 		if (reason != VRMS_PR_REASON_NONE) {
 			fail(job, reason);

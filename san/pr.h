@@ -170,6 +170,9 @@ bool vrms_pr_view_has(const struct vrms_pr_view *view, uint64_t key);
 /* The first key of the view that is neither known nor of a family of the job; 0: there is none.
  * It may be anybody's, a node's own kernel included. */
 uint64_t vrms_pr_foreign_key(const struct vrms_pr_job *job, const struct vrms_pr_view *view);
+/* STRANGER or TYPE when the reservation in the job's view is none to work with, else NONE. */
+enum vrms_pr_reason vrms_pr_what_forbids(const struct vrms_pr_job *job);
+
 /* True when the reservation refuses the writes of everybody without a key. */
 bool vrms_pr_view_shuts_out(const struct vrms_pr_view *view);
 

@@ -7,10 +7,11 @@ include tests/cli/local.mk
 include tests/unit/local.mk
 include tests/scenario/local.mk
 include tests/drbd/local.mk
+include tests/san/local.mk
 include tests/lab/local.mk
 include tests/bench/local.mk
 
-EXTRA_DIST += tests/summary.sh
+EXTRA_DIST += tests/summary.sh tests/stock-kernel.sh
 
 # What all tiers that ran left behind, in one table.
 .PHONY: check-summary

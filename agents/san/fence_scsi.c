@@ -39,7 +39,9 @@ static const struct vrms_param params[] = {
 	    "they are tried in this order. #ID behind it is the LUN's identifier "
 	    "(naa.6001..., as monitor shows it with verbose): any other LUN at this address "
 	    "is refused. Give hosts as addresses: to look up a name may take longer than any "
-	    "timeout here.",
+	    "timeout here. A LUN that the kernel holds (Fibre Channel, SAS, iSCSI) is named by its "
+	    "multipath device or SCSI disk, with a name that means the same LUN on every node: "
+	    "/dev/disk/by-id/dm-uuid-mpath-3600...",
     },
     VRMS_SAN_PARAMS(struct vrms_san_settings, ),
     {
@@ -199,7 +201,8 @@ static int look_for_keys(const struct vrms_san *san, size_t index, void *all,
 		     foreign_key(san, &view) != 0 || !vrms_pr_view_shuts_out(&view),
 	    .is_unreserved = !view.is_reserved,
 	    .is_forgetful = view.is_reserved && !view.is_persistent,
-	    .lacks_witness = has_key && !vrms_pr_view_has(&view, san->node->witness_key),
+	    .lacks_witness = has_key && !vrms_san_is_kernels(&san->luns.luns[index]) &&
+			     !vrms_pr_view_has(&view, san->node->witness_key),
 	};
 	return 0;
 }
@@ -248,7 +251,7 @@ static int run_status(const struct vrms_fence_call *call, const void *settings,
 
 /* What a monitor finds out about one LUN. */
 struct checked {
-	unsigned good_count, standby_count;
+	unsigned path_count, good_count, standby_count;
 	struct vrms_error trouble;    /* of the first path that does not work */
 	char id[VRMS_ISCSI_ID_BYTES]; /* over the first path that works; "": it has none */
 };
@@ -285,16 +288,17 @@ static int check_identity(struct checked *checked, const char *id, struct vrms_e
 static int check_path(const struct vrms_san *san, const struct vrms_san_wait *wait, unsigned path,
 		      struct checked *checked, struct vrms_error *error)
 {
-	struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
+	struct vrms_san_session *session VRMS_CLEANUP(vrms_san_session_closep) = NULL;
 	struct vrms_pr_view view;
 	char id[VRMS_ISCSI_ID_BYTES] = "";
-	int rc = vrms_san_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER, &session, error);
+	int rc =
+	    vrms_san_session_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER, &session, error);
 
 	rc = rc < 0 ? rc : vrms_san_look(session, &view, error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_iscsi_identify(session, id, error);
+	rc = vrms_san_session_identify(session, id, error);
 	if (vrms_san_may_pass(rc)) {
 		return rc;
 	}
@@ -304,7 +308,10 @@ static int check_path(const struct vrms_san *san, const struct vrms_san_wait *wa
 		return vrms_error_set(error, -EPERM, "%s: 0x%" PRIx64,
 				      vrms_pr_reason_text(VRMS_PR_REASON_FOREIGN), foreign);
 	}
-	return check_identity(checked, id, error);
+	rc = check_identity(checked, id, error);
+	vrms_san_session_count(session, &checked->path_count, &checked->good_count,
+			       &checked->trouble);
+	return rc;
 }
 
 /* Every path is tried.  Fails when no path works, or by what is not a matter of the path. */
@@ -339,7 +346,7 @@ static int check_lun(const struct vrms_san *san, size_t index, void *all, struct
 	int rc;
 
 	do {
-		*checked = (struct checked){.good_count = 0};
+		*checked = (struct checked){.path_count = wait.lun->path_count};
 		rc = check_paths(san, &wait, checked, error);
 	} while (vrms_san_wait_again(&wait, rc, error));
 	return rc;
@@ -358,10 +365,10 @@ static int run_monitor(const struct vrms_fence_call *call, const void *settings,
 		const struct vrms_san_lun *lun = &san.luns.luns[i];
 		char name[VRMS_ISCSI_ID_BYTES * 2];
 
-		if (all[i].good_count + all[i].standby_count < lun->path_count) {
+		if (all[i].good_count + all[i].standby_count < all[i].path_count) {
 			vrms_error_set(error, 0, "%.200s: %u of %u portals: %.200s",
 				       vrms_san_lun_name(lun, name, sizeof(name)),
-				       all[i].good_count, lun->path_count, all[i].trouble.text);
+				       all[i].good_count, all[i].path_count, all[i].trouble.text);
 		}
 	}
 	return rc < 0 ? rc : VRMS_FENCE_OK;
@@ -404,7 +411,7 @@ static const struct vrms_fence_action actions[] = {
 static const struct vrms_fence_agent agent = {
     .name = "fence_vrms_scsi",
     .version = PACKAGE_VERSION,
-    .shortdesc = "Fences by SCSI-3 persistent reservations, over iSCSI in user space",
+    .shortdesc = "Fences by SCSI-3 persistent reservations, over iSCSI or the kernel's paths",
     .longdesc =
 	"Cuts a node off from its LUNs, so that it needs neither the node's power controller "
 	"nor any driver in the kernel: the agent speaks to the target itself.\n\n"
@@ -424,8 +431,11 @@ static const struct vrms_fence_agent agent = {
 	"is over. \"status\" also says what a LUN lacks.\n\n"
 	"\"watch\" runs until it is ended, and prints a line when the node's key comes or goes. "
 	"By that vrmsd ends the VMs of a host that is fenced: vrms_failures(7).\n\n"
-	"Kernel initiators register with the same keys (mpathpersist, fence_mpath: parameter keys; "
-	"fence_scsi: key_format). Guests whose disks QEMU connects itself register by "
+	"Where luns names block devices, each node registers its own paths, the reservation is "
+	"Write Exclusive, All Registrants, and the proof is read back: the key is gone and the "
+	"reservation stands. \"on\" then also refuses while a volume from before the fence cannot "
+	"be unmapped.\n\n"
+	"Guests whose disks QEMU connects itself register by "
 	"iscsi-guest.so; see vrms_storage(7).",
     .vendor_url = "",
     .params = params,

@@ -129,6 +129,11 @@ static int begin_new_term(const struct vrms_san *san, struct vrms_error *error)
 		    "end it with virsh destroy, or reboot the node",
 		    (int)qemu);
 	}
+	if (vrms_san_drop_mappings(san, error) < 0) {
+		return vrms_error_wrap(
+		    error, -EBUSY,
+		    "this node was fenced, and stays out until it is rebooted or this has ended");
+	}
 	return vrms_san_guests_tell(san, VRMS_SAN_NEWS_FENCED, error);
 }
 
@@ -148,6 +153,10 @@ static int register_one(const struct vrms_san *san, size_t index, void *survey_,
 		access.deadline_ms = vrms_clock_now_ms(access.clock) + RENEW_MS;
 	}
 	job.without_reserve = survey->without_reserve;
+	if (vrms_san_is_kernels(&san->luns.luns[index])) {
+		job.without_reserve = renews || san->has_keeper;
+		job.has_let_in = survey->luns[index].admission == VRMS_SAN_ADMITTED;
+	}
 	int rc = vrms_san_run(&san->luns.luns[index], &access, &job, error);
 	bool has_witness = vrms_pr_view_has(&job.view, san->node->witness_key);
 
@@ -196,13 +205,33 @@ int vrms_san_renew(const struct vrms_san *san, struct vrms_error *error)
 	return rc < 0 ? rc : unseen;
 }
 
+int vrms_san_tend(const struct vrms_san *san, size_t index, const struct vrms_pr_view *view,
+		  bool is_overdue, struct vrms_error *error)
+{
+	struct vrms_pr_job job = vrms_san_job(san, VRMS_PR_RENEW);
+	struct vrms_san_access once = san->access;
+
+	if (!vrms_san_is_kernels(&san->luns.luns[index]) ||
+	    !vrms_pr_view_has(view, san->node->key) ||
+	    vrms_san_mark_read(san, index).mark == VRMS_SAN_MARK_OUT) {
+		return 0;
+	}
+	for (size_t i = 0; i < san->cluster.node_count && !is_overdue; i++) {
+		job.without_reserve =
+		    job.without_reserve || !vrms_pr_view_has(view, san->cluster.nodes[i].key);
+	}
+	job.has_let_in = true;
+	once.deadline_ms = 0;
+	return vrms_san_run(&san->luns.luns[index], &once, &job, error);
+}
+
 static int release_one(const struct vrms_san *san, size_t index, void *survey,
 		       struct vrms_error *error)
 {
 	const struct surveyed *one = &((struct survey *)survey)->luns[index];
 	struct vrms_pr_job job = vrms_san_job(san, VRMS_PR_RELEASE);
 
-	if (one->admission != VRMS_SAN_ADMITTED) {
+	if (one->admission != VRMS_SAN_ADMITTED || vrms_san_is_kernels(&san->luns.luns[index])) {
 		return 0;
 	}
 	int rc = vrms_san_mark_write(san, index, VRMS_SAN_MARK_LEFT, error);

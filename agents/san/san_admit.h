@@ -12,8 +12,8 @@
 /* Registers the keys on every LUN and writes the guests' key file.
  *
  * is_unfencing: an admin or Pacemaker says so, and a host that was fenced may come in.
- * -EACCES: it was fenced; -EBUSY: a QEMU from before the fence lives; -EAGAIN: the cluster does not
- * say whether it was fenced; or as vrms_san_run().
+ * -EACCES: it was fenced; -EBUSY: a QEMU or a mapping from before the fence lives; -EAGAIN: the
+ * cluster does not say whether it was fenced; or as vrms_san_run().
  */
 VRMS_MUST_CHECK int vrms_san_admit(const struct vrms_san *san, bool is_unfencing,
 				   struct vrms_error *error);
@@ -22,7 +22,15 @@ VRMS_MUST_CHECK int vrms_san_admit(const struct vrms_san *san, bool is_unfencing
  * Errors: as vrms_san_admit(). */
 VRMS_MUST_CHECK int vrms_san_renew(const struct vrms_san *san, struct vrms_error *error);
 
-/* Removes the keys from those LUNs that answer at once.  Errors: as vrms_san_run(). */
+/* For a LUN of the kernel's whose view has this host's key: registers paths that have come back.
+ * One that is not reserved gets so when every node has its key, or is_overdue; sooner, the other
+ * hosts would take the reservation for their fence.  Errors: as vrms_san_run(). */
+VRMS_MUST_CHECK int vrms_san_tend(const struct vrms_san *san, size_t index,
+				  const struct vrms_pr_view *view, bool is_overdue,
+				  struct vrms_error *error);
+
+/* Removes the keys from those LUNs that answer at once; not from the kernel's, where that would
+ * look like a fence.  Errors: as vrms_san_run(). */
 VRMS_MUST_CHECK int vrms_san_release(const struct vrms_san *san, struct vrms_error *error);
 
 /* Remembers until the next unfencing or reboot that the host was fenced, and tells its guests. */

@@ -17,11 +17,14 @@
 #include "san/wait.h"
 
 enum { LOOK_MS = 1000, CONFIGURATION_MS = 30000, SILENCES_MAX = 3, PID_BYTES = 16 };
+enum { UNRESERVED_MS = 30000 }; /* for all hosts to register; and a look at each LUN more */
 
 struct keeper {
 	struct vrms_san san;
-	struct vrms_iscsi *sessions[VRMS_SAN_LUNS_MAX]; /* stay open: arrays log every login */
+	struct vrms_san_session
+	    *sessions[VRMS_SAN_LUNS_MAX]; /* stay open: arrays log every login */
 	char path[PATH_MAX], pid[PID_BYTES];
+	int64_t unreserved_ms[VRMS_SAN_LUNS_MAX]; /* since when; 0: it is reserved */
 	time_t since;
 	bool is_admitted, is_standby_over;
 	int64_t asked_ms;
@@ -77,27 +80,45 @@ struct round {
 	atomic_bool is_lost;
 };
 
+static int tend(struct keeper *keeper, size_t index, const struct vrms_pr_view *view,
+		struct vrms_error *error)
+{
+	int64_t now_ms = vrms_clock_now_ms(keeper->san.access.clock),
+		*since_ms = &keeper->unreserved_ms[index];
+
+	*since_ms = view->is_reserved ? 0 : *since_ms ?: now_ms;
+	return vrms_san_tend(&keeper->san, index, view,
+			     *since_ms != 0 &&
+				 now_ms - *since_ms >=
+				     UNRESERVED_MS + (int64_t)keeper->san.luns.count * LOOK_MS,
+			     error);
+}
+
 static int look_at_one(const struct vrms_san *san, size_t index, void *round_,
 		       struct vrms_error *error)
 {
 	struct round *round = round_;
 	const struct vrms_san_lun *lun = &san->luns.luns[index];
-	struct vrms_iscsi **session = &round->keeper->sessions[index];
+	struct vrms_san_session **session = &round->keeper->sessions[index];
 	struct vrms_pr_view view;
 	int rc = 0;
 
 	for (unsigned path = 0; *session == NULL && path < lun->path_count; path++) {
-		rc = vrms_san_open(lun, path, &san->access, VRMS_PR_CLUSTER, session, error);
+		rc =
+		    vrms_san_session_open(lun, path, &san->access, VRMS_PR_CLUSTER, session, error);
 	}
 	rc = rc < 0 ? rc : vrms_san_look(*session, &view, error);
 	if (rc < 0) {
-		vrms_iscsi_close(VRMS_TAKE(*session));
+		vrms_san_session_close(VRMS_TAKE(*session));
 	} else if (!vrms_pr_view_has(&view, san->node->key)) {
 		enum vrms_san_mark mark = vrms_san_mark_read(san, index).mark;
 
 		if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_WITNESSED) {
 			round->is_lost = true;
 		}
+		round->keeper->unreserved_ms[index] = 0;
+	} else {
+		rc = tend(round->keeper, index, &view, error);
 	}
 	return rc;
 }
@@ -208,6 +229,8 @@ int vrms_san_unfence_self(const struct vrms_san *san, struct vrms_error *error)
 		return vrms_san_admit(san, true, error);
 	}
 	struct vrms_san once = vrms_san_impatient(san);
+
+	once.has_keeper = true;
 	int rc = vrms_san_admit(&once, true, error);
 
 	if (vrms_san_may_pass(rc) || rc == -ENODEV) {

@@ -31,9 +31,11 @@ static const struct vrms_param params[] = {
 	.type = VRMS_PARAM_STRING,
 	.offset = FIELD(san.luns, const char *),
 	.shortdesc = "LUNs that guests live on",
-	.longdesc = "iscsi://host[:port]/target/lun, blanks between them; several portals of one "
-		    "LUN with | between them, and #ID behind it for its identifier, as for "
-		    "fence_vrms_scsi.",
+	.longdesc =
+	    "iscsi://host[:port]/target/lun, blanks between them; several portals of one "
+	    "LUN with | between them, and #ID behind it for its identifier, as for "
+	    "fence_vrms_scsi. Or multipath devices and SCSI disks: each of their paths is read and "
+	    "counted, one that has come back gets the node's key, and a stop leaves the key.",
     },
     {
 	.name = "paths",

@@ -49,13 +49,13 @@ static void add(struct vrms_san_lun_look *look, const struct vrms_lun_reading *r
 }
 
 /* The slowest read over a path, or a negative errno.  One slow read says enough. */
-static int64_t time_reads(struct vrms_iscsi *session, int64_t reads, struct vrms_error *error)
+static int64_t time_reads(struct vrms_san_session *session, int64_t reads, struct vrms_error *error)
 {
 	int64_t slowest_us = -1;
 
 	for (int64_t i = 0; i < reads && slowest_us < SLOW_US; i++) {
 		int64_t begin_us = now_us();
-		int rc = vrms_iscsi_read(session, error);
+		int rc = vrms_san_session_read(session, error);
 
 		if (rc < 0) {
 			return rc;
@@ -88,14 +88,19 @@ static bool is_ours(const struct vrms_san *san, const struct vrms_pr_view *view)
 	bool is_ours = view->holder == san->cluster.key;
 
 	for (size_t i = 0; i < san->cluster.node_count * VRMS_SAN_KEYS_PER_NODE; i++) {
-		is_ours = is_ours || view->holder == san->cluster.known[i];
+		is_ours =
+		    is_ours || view->holder == san->cluster.known[i] ||
+		    (view->type == VRMS_PR_WEAR && vrms_pr_view_has(view, san->cluster.known[i]));
 	}
 	return is_ours && vrms_pr_view_shuts_out(view);
 }
 
-static int look_at_key(const struct vrms_san *san, struct vrms_iscsi *session, bool registers,
-		       struct vrms_lun_reading *reading, struct vrms_error *error)
+static int look_at_key(const struct vrms_san *san, size_t index, struct vrms_san_session *session,
+		       const struct looking *looking, struct vrms_error *error)
 {
+	struct vrms_lun_reading *reading = &looking->seen[index].reading;
+	bool registers = looking->config->registers;
+	struct vrms_error why;
 	struct vrms_pr_view view;
 	int rc = vrms_san_look(session, &view, error);
 
@@ -109,18 +114,21 @@ static int look_at_key(const struct vrms_san *san, struct vrms_iscsi *session, b
 	reading->has_key = has_key && (is_first || reading->has_key);
 	reading->has_reservation = is_reserved && (is_first || reading->has_reservation);
 	reading->needs_key = registers || reading->needs_key || is_ours(san, &view);
+	if (vrms_san_tend(san, index, &view, false, &why) < 0) {
+		vrms_san_log(LOG_WARNING, why.text);
+	}
 	return 0;
 }
 
 /* All portals lead to one LUN; with an identifier given, each was compared with that. */
-static int look_at_identity(const struct vrms_san_lun *lun, struct vrms_iscsi *session,
+static int look_at_identity(const struct vrms_san_lun *lun, struct vrms_san_session *session,
 			    struct seen *seen, struct vrms_error *error)
 {
 	struct vrms_error ignored;
 	char id[VRMS_ISCSI_ID_BYTES];
 
 	if (lun->id != NULL || lun->path_count == 1 ||
-	    vrms_iscsi_identify(session, id, &ignored) < 0) {
+	    vrms_san_session_identify(session, id, &ignored) < 0) {
 		return 0;
 	}
 	if (seen->id[0] == '\0') {
@@ -136,12 +144,12 @@ static int look_over(const struct vrms_san *san, size_t index, unsigned path,
 {
 	const struct vrms_san_lun *lun = &san->luns.luns[index];
 	struct seen *seen = &looking->seen[index];
-	struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
+	struct vrms_san_session *session VRMS_CLEANUP(vrms_san_session_closep) = NULL;
 	struct vrms_lun_reading *reading = &seen->reading;
-	int rc = vrms_san_open(lun, path, &seen->access, VRMS_PR_NODE, &session, error);
+	int rc = vrms_san_session_open(lun, path, &seen->access, VRMS_PR_NODE, &session, error);
 
 	rc = rc < 0 ? rc : look_at_identity(lun, session, seen, error);
-	rc = rc < 0 ? rc : look_at_key(san, session, looking->config->registers, reading, error);
+	rc = rc < 0 ? rc : look_at_key(san, index, session, looking, error);
 	int64_t latency_us = rc < 0 ? rc : time_reads(session, looking->config->reads, error);
 	if (latency_us < 0) {
 		return (int)latency_us;
@@ -149,6 +157,10 @@ static int look_over(const struct vrms_san *san, size_t index, unsigned path,
 	if (reading->good_count++ == 0 || latency_us < reading->latency_us) {
 		reading->latency_us = latency_us;
 	}
+	vrms_san_session_count(session, &reading->path_count, &reading->good_count, &seen->trouble);
+	reading->trouble = session->iscsi == NULL && seen->trouble.text[0] != '\0'
+			       ? seen->trouble.text
+			       : reading->trouble;
 	return 0;
 }
 

@@ -2,10 +2,12 @@
 #include "agents/san/san_off.h"
 
 #include <errno.h>
+#include <unistd.h>
 
 #include "agents/san/san_admit.h"
 #include "agents/san/san_marks.h"
 #include "common/log.h"
+#include "common/shut_out_marks.h"
 #include "san/key_file.h"
 
 /* A host that never had a key, or whose SanLun has given it back, fences without one. */
@@ -51,13 +53,27 @@ static int cut(const struct vrms_san *san, const struct vrms_san *own, struct vr
 		      : 0;
 }
 
+/* Only a path with a key can fence, and Pacemaker may ask for that before it has unfenced a host
+ * that has just booted.  One that was fenced since its boot stays out. */
+static int get_first_keys(const struct vrms_san *own, struct vrms_error *error)
+{
+	for (size_t i = 0; i < own->luns.count; i++) {
+		if (vrms_san_is_kernels(&own->luns.luns[i]) &&
+		    vrms_san_mark_read(own, i).mark == VRMS_SAN_MARK_NONE &&
+		    access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {
+			return vrms_san_admit(own, false, error);
+		}
+	}
+	return 0;
+}
+
 static int win(const struct vrms_san *san, struct vrms_pr_job *job, struct vrms_error *error)
 {
 	struct vrms_san own = vrms_san_impatient(san);
 	struct vrms_error ignored = {""};
 
 	vrms_san_turn_to_self(&own);
-	int rc = cut(san, &own, job, error);
+	int rc = get_first_keys(&own, error) ?: cut(san, &own, job, error);
 	return rc == -EKEYREVOKED && vrms_san_renew(&own, &ignored) == 0
 		   ? cut(san, &own, job, error)
 		   : rc;

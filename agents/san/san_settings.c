@@ -155,6 +155,7 @@ static int fill_access(const struct vrms_san_settings *settings, const char *nod
 			   [VRMS_PR_NODE] = san->of_node.node,
 			   [VRMS_PR_VICTIM] = san->of_node.node,
 			   [VRMS_PR_WITNESS] = san->of_node.witness},
+	    .host_key = san->self != NULL ? san->self->key : 0,
 	    .tell = tell,
 	    .user = settings->chap_user,
 	    .password = san->password,
@@ -243,9 +244,9 @@ static int look_once(const struct vrms_san_wait *wait, struct vrms_pr_view *ret_
 	int result = -EIO;
 
 	for (unsigned path = 0; path < wait->lun->path_count && result < 0; path++) {
-		struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
-		int rc =
-		    vrms_san_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER, &session, error);
+		struct vrms_san_session *session VRMS_CLEANUP(vrms_san_session_closep) = NULL;
+		int rc = vrms_san_session_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER,
+					       &session, error);
 
 		rc = rc < 0 ? rc : vrms_san_look(session, ret_view, error);
 		result = rc < 0 && vrms_san_may_pass(result) ? result : rc;

@@ -6,7 +6,7 @@
 #define VRMS_AGENTS_SAN_SAN_SETTINGS_H
 
 #include "san/keys.h"
-#include "san/lun.h"
+#include "san/session.h"
 
 /* What a key means that belongs to no node: fence_vrms_scsi's foreign_keys. */
 enum vrms_san_foreign {
@@ -44,6 +44,8 @@ struct vrms_san {
 	bool shares_keys; /* with fence_mpath or fence_scsi */
 	char *password;
 	bool lets_foreign_be;
+	bool has_keeper; /* which reserves the kernel's LUNs when the other hosts have had their
+			    time */
 	struct vrms_san_access access;
 };
 

@@ -10,6 +10,9 @@
 
 #include "common/child.h"
 #include "common/file.h"
+#include "lvm/group.h"
+#include "lvm/mapping.h"
+#include "lvm/seat.h"
 #include "san/key_file.h"
 #include "san/wait.h"
 
@@ -44,7 +47,8 @@ static bool names_target(const struct vrms_san *san, const char *folder, const c
 	for (size_t i = 0; i < san->luns.count; i++) {
 		const char *unit = vrms_san_lun_unit(&san->luns.luns[i]);
 
-		if (file_has(folder, name, unit, strcspn(unit, "/"))) {
+		if (!vrms_san_is_kernels(&san->luns.luns[i]) &&
+		    file_has(folder, name, unit, strcspn(unit, "/"))) {
 			return true;
 		}
 	}
@@ -94,6 +98,11 @@ static bool is_qemu(const char *process)
 
 static bool uses_luns(const struct vrms_san *san, const char *process)
 {
+	for (size_t i = 0; i < san->luns.count; i++) {
+		if (vrms_san_is_kernels(&san->luns.luns[i]) && holds_block_device(process)) {
+			return true;
+		}
+	}
 	if (file_says(process, "environ", VRMS_SAN_KEY_FILE_VARIABLE "=")) {
 		return file_says(process, "environ", san->key_file);
 	}
@@ -110,6 +119,32 @@ pid_t vrms_san_find_qemu(const struct vrms_san *san)
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		if (is_qemu(found.gl_pathv[i]) && uses_luns(san, found.gl_pathv[i])) {
 			return (pid_t)strtol(found.gl_pathv[i] + strlen("/proc/"), NULL, 10);
+		}
+	}
+	return 0;
+}
+
+int vrms_san_drop_mappings(const struct vrms_san *san, struct vrms_error *error)
+{
+	if (vrms_vg_is_any() && vrms_seat_is_taken()) {
+		return vrms_error_set(error, -EBUSY,
+				      "a command still has the storage's lock, or waits for it");
+	}
+	if (vrms_lv_unmap_all(error) < 0) {
+		return -EBUSY;
+	}
+	for (const struct vrms_san_lun *lun = san->luns.luns;
+	     lun < san->luns.luns + san->luns.count; lun++) {
+		for (unsigned path = 0; vrms_san_is_kernels(lun) && path < lun->path_count;
+		     path++) {
+			char *name VRMS_CLEANUP(vrms_freep) =
+			    vrms_kernel_find_volume(lun->paths[path]);
+
+			if (name != NULL) {
+				return vrms_error_set(error, -EBUSY,
+						      "%s is mapped onto %s (dmsetup remove)", name,
+						      lun->paths[path]);
+			}
 		}
 	}
 	return 0;
@@ -181,7 +216,7 @@ int vrms_san_kernel_log_in(const struct vrms_san *san, struct vrms_error *error)
 		struct vrms_san_wait wait = vrms_san_wait_begin(&san->luns.luns[i], &san->access);
 
 		do {
-			rc = log_in_lun(wait.lun, error);
+			rc = vrms_san_is_kernels(wait.lun) ? 0 : log_in_lun(wait.lun, error);
 		} while (vrms_san_wait_again(&wait, rc, error));
 	}
 	return rc;

@@ -35,9 +35,10 @@ int vrms_san_watch(const struct vrms_san *san, struct vrms_error *error)
 
 	access.deadline_ms = 0;
 	for (unsigned path = 0;; path = (path + 1) % lun->path_count) {
-		struct vrms_iscsi *session VRMS_CLEANUP(vrms_iscsi_closep) = NULL;
+		struct vrms_san_session *session VRMS_CLEANUP(vrms_san_session_closep) = NULL;
 		struct vrms_pr_view view;
-		int rc = vrms_san_open(lun, path, &access, VRMS_PR_CLUSTER, &session, error);
+		int rc =
+		    vrms_san_session_open(lun, path, &access, VRMS_PR_CLUSTER, &session, error);
 		int64_t pause_ms = LOGIN_MS;
 
 		while (rc == 0 && vrms_san_look(session, &view, error) == 0) {

@@ -3,6 +3,7 @@
 #include <libvirt/libvirt.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 
 enum {
@@ -47,7 +48,8 @@ static int await_arrival(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 		enum arrival arrival = rc < 0 ? ON_ITS_WAY : judge(look);
 		int64_t now_ms = vrms_clock_now_ms(vm->call->clock);
 
-		if (arrival == ARRIVED) {
+		if (arrival == ARRIVED || (arrival == FAILED && look->health == VRMS_VM_IO_ERROR &&
+					   vrms_vm_mend_full_volumes(vm, &look->id))) {
 			vrms_error_clear(error);
 			return 0;
 		}

@@ -6,6 +6,7 @@
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_journey.h"
+#include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 
 enum {
@@ -286,7 +287,8 @@ static int leave(struct vrms_journey *journey, struct vrms_error *error)
 
 static int travel(struct vrms_journey *journey, struct vrms_error *error)
 {
-	int rc = prepare_target(journey, error);
+	int rc = prepare_target(journey, error)
+		     ?: vrms_vm_map_volumes_there(journey->vm, journey->id->uuid, error);
 
 	if (rc == 0) {
 		mark(journey, journey->vm->call->instance);

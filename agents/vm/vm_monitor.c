@@ -3,6 +3,7 @@
 #include <libvirt/libvirt.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 
 enum {
@@ -217,6 +218,10 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 {
 	if (look->health == VRMS_VM_IO_ERROR) {
 		vrms_vm_forget_cache(vm);
+		if (vrms_vm_mend_full_volumes(vm,
+					      &look->id)) { /* its services cannot have answered */
+			return say(ret_exit, VRMS_OCF_SUCCESS);
+		}
 		return is_io_error_tolerated(vm, &look->id, error)
 			   ? check_services(vm, look, ret_exit, error)
 			   : -EIO;

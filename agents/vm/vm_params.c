@@ -312,10 +312,12 @@ static const struct vrms_param params[] = {
 	.choices = on_io_error_choices,
 	.reloadable = true,
 	.shortdesc = "Result of a monitor for a machine that an I/O error has paused",
-	.longdesc = "fail: the monitor fails and the cluster recovers the machine. resume: the "
-		    "monitor waits, no longer than io_error_wait, until the machine's disks "
-		    "answer again, lets the guest continue, and fails only when that did not "
-		    "work. ignore: it is logged and the monitor succeeds.",
+	.longdesc =
+	    "fail: the monitor fails and the cluster recovers the machine. resume: the "
+	    "monitor waits, no longer than io_error_wait, until the machine's disks "
+	    "answer again, lets the guest continue, and fails only when that did not "
+	    "work. ignore: it is logged and the monitor succeeds. A full volume of vrms-storage(8) "
+	    "is never a failure: the monitor extends it, or logs why it cannot.",
     },
     {
 	.name = "io_error_wait",

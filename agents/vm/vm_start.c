@@ -11,6 +11,7 @@
 #include "agents/vm/vm_image.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_peers.h"
+#include "agents/vm/vm_volumes.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "common/shut_out_marks.h"
@@ -221,7 +222,8 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_id *ret_id,
 		}
 		enum vrms_vm_health health =
 		    domain.present ? vrms_vm_health_from(domain.state, domain.reason) : VRMS_VM_OFF;
-		if (health == VRMS_VM_HEALTHY && domain.state != VIR_DOMAIN_PAUSED) {
+		if ((health == VRMS_VM_HEALTHY && domain.state != VIR_DOMAIN_PAUSED) ||
+		    (health == VRMS_VM_IO_ERROR && vrms_vm_mend_full_volumes(vm, &domain.id))) {
 			*ret_id = domain.id;
 			return 0;
 		}
@@ -248,8 +250,11 @@ static int attempt(struct vrms_vm *vm, const struct vrms_domain_view *defined,
 		    "the storage has shut this host out, and it is not unfenced yet (%s)",
 		    VRMS_SHUT_OUT_MARK);
 	}
+	struct vrms_lv_use volumes VRMS_CLEANUP(vrms_lv_use_leave) = {0};
+	int rc = vrms_vm_map_volumes(vm, &volumes, error);
+
 	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
-	int rc = restore_state(vm, error);
+	rc = rc < 0 ? rc : restore_state(vm, error);
 
 	if (rc != 0) {
 		return rc;

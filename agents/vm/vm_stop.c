@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_volumes.h"
 #include "common/file.h"
 #include "common/log.h"
 
@@ -411,6 +412,7 @@ int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_e
 				      look.id.name);
 	}
 	vrms_vm_forget(vm);
+	vrms_vm_unmap_volumes(vm);
 	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
 }

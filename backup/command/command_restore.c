@@ -13,10 +13,12 @@
 #include "backup/command/cli.h"
 #include "backup/command/command_cluster.h"
 #include "backup/command/restore_cluster.h"
+#include "backup/command/restore_volume.h"
 #include "backup/disk/image.h"
 #include "backup/disk/space.h"
 #include "common/file.h"
 #include "common/utf8.h"
+#include "lvm/group.h"
 
 enum { THREADS = 4, EXIT_LOSSES = 1 };
 
@@ -30,6 +32,7 @@ struct request {
 	struct vrms_definition_disk moves[VRMS_CLI_LIST_MAX]; /* where disks went; paths are ours */
 	size_t move_count;
 	struct vrms_cluster_pause pause;
+	struct vrms_lv_use volumes;
 	bool has_begun;   /* to change something of the VM */
 	const char *disk; /* that is being written */
 	uint64_t lost_bytes;
@@ -42,6 +45,7 @@ static void request_done(struct request *request)
 	for (size_t i = 0; i < request->move_count; i++) {
 		free((void *)(uintptr_t)request->moves[i].path);
 	}
+	vrms_lv_use_done(&request->volumes);
 	vrms_comeback_done(&request->comeback);
 	free(request->folder);
 	free(request->xml);
@@ -97,6 +101,10 @@ static int restore_disk(struct request *request, const struct vrms_point_part *p
 	char size[16];
 	int rc = vrms_restore_check_target(&request->target, part, path, error);
 
+	if (rc == 0 && vrms_lv_is(path)) {
+		rc = vrms_restore_volume_prepare(&request->target, part, path, &request->volumes,
+						 error);
+	}
 	if (rc == 0) {
 		request->has_begun = true;
 		request->disk = part->name;
@@ -144,7 +152,10 @@ static int check_targets(const struct request *request, struct vrms_error *error
 		rc = part->is_disk && count < VRMS_SPACE_WANTS_MAX
 			 ? vrms_restore_find(&request->target, part, &path, error)
 			 : 0;
-		if (path != NULL) {
+		if (path != NULL && vrms_lv_is(path)) { /* needs no room in a file system */
+			rc = vrms_restore_check_target(&request->target, part, path, error);
+			free(path);
+		} else if (path != NULL) {
 			wants[count++] = (struct vrms_space_want){path, part};
 			rc = vrms_restore_check_target(&request->target, part, path, error);
 		}

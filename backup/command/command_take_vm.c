@@ -17,6 +17,8 @@
 #include "backup/vm/vm_state.h"
 #include "backup/vm/volume.h"
 #include "common/file.h"
+#include "lvm/call.h"
+#include "lvm/mapping.h"
 
 void vrms_take_files_done(struct vrms_take_files *files)
 {
@@ -160,6 +162,16 @@ static void note_encrypted(const struct vrms_domain_xml *vm,
 	}
 }
 
+static void note_raw_luns(const struct vrms_domain_xml *vm)
+{
+	for (size_t i = 0; i < vm->drive_count; i++) {
+		if (vrms_domain_drive_is_raw_lun(&vm->drives[i])) {
+			fprintf(stderr, "vrms-backup: note: disk '%s' " VRMS_RAW_LUN_ADVICE "\n",
+				vm->drives[i].target);
+		}
+	}
+}
+
 struct off {
 	const char *connect, *vm;
 	uint64_t history; /* in Pacemaker, when the backup began */
@@ -190,6 +202,7 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 {
 	struct vrms_take_image *images VRMS_CLEANUP(vrms_freep) =
 	    calloc(vm->drive_count, sizeof(*images));
+	struct vrms_lv_use volumes VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	struct off *off = take->confirm_context;
 	int rc = images != NULL ? vrms_cluster_refuse_active(vm->name, &off->history, error)
 				: vrms_error_set(error, -ENOMEM, "out of memory");
@@ -208,14 +221,17 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 			    "the VM runs (or --exclude %s)",
 			    disk->target, disk->target);
 		}
+		rc = rc ?: vrms_lv_use_add(&volumes, disk->path, error);
 		images[i] = (struct vrms_take_image){
 		    .disk = disk->target,
 		    .path = disk->path,
 		    .format = disk->format[0] != '\0' ? disk->format : "raw", /* as libvirt does */
 		    .is_readonly = disk->is_readonly,
+		    .is_shared = vrms_lv_use_has(&volumes, disk->path),
 		};
 	}
-	return vrms_take_images(repository, take, images, vm->drive_count, ret_point, error);
+	rc = rc ?: vrms_lv_use_map(&volumes, VRMS_LV_READY, error);
+	return rc ?: vrms_take_images(repository, take, images, vm->drive_count, ret_point, error);
 }
 
 /* The VM as libvirt describes it now, with the disks that are taken. */
@@ -278,6 +294,7 @@ int vrms_take_vm(const struct vrms_cli *cli, struct vrms_repository *repository,
 	take.file_count = files->count;
 	take.gaps = &gaps;
 	note_encrypted(vm, repository);
+	note_raw_luns(vm);
 	if (is_active) {
 		struct vrms_take_live request = {
 		    .take = &take,

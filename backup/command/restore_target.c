@@ -9,9 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/command/restore_volume.h"
 #include "backup/disk/image.h"
 #include "backup/disk/image_lock.h"
 #include "backup/disk/target_path.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
 
 int vrms_restore_wanted(const struct vrms_cli *cli, const char *disk, const char **ret_target)
 {
@@ -112,6 +115,11 @@ int vrms_restore_check_target(const struct vrms_restore_request *request,
 	if (vrms_image_is_uri(path)) {
 		return 0;
 	}
+	if (vrms_lv_is(path)) {
+		int rc = vrms_restore_volume_check(request, part, path, error);
+
+		return rc < 0 ? rc : 0;
+	}
 	if (vrms_image_is_written(path)) { /* by a VM on this or another host */
 		return vrms_error_set(error, -EBUSY, "'%s': another process is using it", path);
 	}
@@ -123,7 +131,8 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 		      struct vrms_target *ret_target, struct vrms_error *error)
 {
 	const char *format = vrms_restore_format(request, part);
-	bool is_overwriting = request->cli->overwrite;
+	bool is_overwriting =
+	    request->cli->overwrite || vrms_lv_is(path); /* it may just have been made */
 
 	if (vrms_image_is_uri(path)) {
 		return open_network(request, part, path, ret_target, error);
@@ -134,7 +143,7 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 
 		/* Only where the VM keeps its image on a volume: on any other a guest finds no
 		 * disk. */
-		if (stat(path, &status) == 0 && S_ISBLK(status.st_mode) &&
+		if (!vrms_lv_is(path) && stat(path, &status) == 0 && S_ISBLK(status.st_mode) &&
 		    (strcmp(part->format, "qcow2") != 0 ||
 		     strncmp(part->source, "/dev/", 5) != 0)) {
 			return vrms_error_set(error, -EINVAL, "'%s' is a device: restore it as raw",
@@ -187,8 +196,10 @@ static int check_source(const struct vrms_restore_request *request,
 			const struct vrms_point_part *part, struct vrms_error *error)
 {
 	const char *path = part->source;
+	json_auto_t *volume = NULL;
 
 	if (request->cli->trust || vrms_comeback_drive(request->comeback, path) != NULL ||
+	    vrms_lvm_volume(path, &volume, NULL) == -ENOENT ||
 	    (!vrms_vet_is_system(path) && is_image_name(path) && access(path, F_OK) < 0)) {
 		return 0;
 	}

@@ -104,7 +104,7 @@ static int open_disk(struct run *run, size_t i, struct vrms_error *error)
 	int rc = 0;
 
 	/* First the new bitmap: a VM that starts in between only makes it larger. */
-	if (disk->image.can_bitmap && !run->images[i].is_readonly) {
+	if (disk->image.can_bitmap && !run->images[i].is_readonly && !run->images[i].is_shared) {
 		rc = vrms_image_bitmap_add(&disk->image, run->bitmap, error);
 		disk->has_new_bitmap = rc == 0;
 	}
@@ -121,6 +121,9 @@ static int open_disk(struct run *run, size_t i, struct vrms_error *error)
 	job->format = disk->image.format;
 	job->path = disk->image.path;
 	job->bitmap = disk->has_new_bitmap ? run->bitmap : "";
+	if (run->images[i].is_shared && disk->choice.base != NULL) {
+		job->bitmap = disk->choice.base->bitmap;
+	}
 	job->image = disk->chain;
 	job->reason = disk->choice.reason;
 	job->mode = disk->choice.mode;
@@ -253,7 +256,7 @@ int vrms_take_images(struct vrms_repository *repository, const struct vrms_take 
 	for (size_t i = 0; i < image_count; i++) {
 		close_disk(&run.disks[i]);
 		/* The point is there; an old bitmap too many is no failure of it. */
-		if (remove_old_bitmaps(&run, ret_point, i, NULL) < 0) {
+		if (!images[i].is_shared && remove_old_bitmaps(&run, ret_point, i, NULL) < 0) {
 			continue;
 		}
 	}

@@ -12,6 +12,9 @@ struct vrms_take_image {
 	const char *path;
 	const char *format; /* never guessed: a guest can write any header into a raw disk */
 	bool is_readonly;   /* nothing is written into it, not even a bitmap */
+	/* Another host may start the VM, and no lock would tell: nothing is written either, and the
+	 * base's bitmap, which has all changes since, goes on for the new point. */
+	bool is_shared;
 };
 
 /* Takes one point.  The caller holds the write lock, and calls vrms_point_done(). */

@@ -42,7 +42,7 @@ struct vrms_check {
 
 /* Each ends with a row without an id. */
 extern const struct vrms_check vrms_checks_fence[], vrms_checks_ring[], vrms_checks_host[],
-    vrms_checks_vm[], vrms_checks_domain[], vrms_checks_plan[];
+    vrms_checks_vm[], vrms_checks_domain[], vrms_checks_plan[], vrms_checks_san[];
 
 const struct vrms_check *vrms_check_at(size_t index); /* NULL behind the last */
 const struct vrms_check *vrms_check_find(const char *id);

@@ -22,6 +22,34 @@ bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource)
 	       vrms_exam_is(vrms_cib_meta(cib, resource, "provides"), "unfencing");
 }
 
+char *vrms_devices_copy_luns(const struct vrms_cib *cib, int resource)
+{
+	if (!vrms_devices_is_one(cib, resource) || !vrms_devices_is_storage(cib, resource)) {
+		return NULL;
+	}
+	const char *luns = vrms_cib_param(cib, resource, VRMS_CIB_NONE, "luns")
+			       ?: vrms_cib_param(cib, resource, VRMS_CIB_NONE, "devices");
+
+	return strdup(luns ?: "");
+}
+
+const char *vrms_devices_find_lacking(const struct vrms_cib *cib, const char *path,
+				      bool (*is_same)(const char *path, const char *other))
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		char *luns VRMS_CLEANUP(vrms_freep) = vrms_devices_copy_luns(cib, i);
+		bool is_named = false;
+
+		for (char *rest = luns; rest != NULL && !is_named;) {
+			is_named = is_same(path, strsep(&rest, VRMS_DEVICES_BETWEEN_LUNS));
+		}
+		if (luns != NULL && !is_named) {
+			return vrms_cib_resource(cib, i)->id;
+		}
+	}
+	return NULL;
+}
+
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib)
 {
 	const char *timeout = vrms_cib_property(cib, "stonith-watchdog-timeout");

@@ -32,6 +32,14 @@ bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource); /* leave
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib);
 bool vrms_devices_are_on(const struct vrms_cib *cib); /* stonith-enabled */
 
+/* The list of LUNs of a device that fences at the storage, to be freed; NULL for any other. */
+char *vrms_devices_copy_luns(const struct vrms_cib *cib, int resource);
+#define VRMS_DEVICES_BETWEEN_LUNS ", \t\n|#"
+
+/* The id of a device that fences at the storage and does not name this LUN; NULL: there is none. */
+const char *vrms_devices_find_lacking(const struct vrms_cib *cib, const char *path,
+				      bool (*is_same)(const char *path, const char *other));
+
 /* Changes with the devices' agents and parameters and the host's plug; not with passwords,
  * Pacemaker's time-outs, or other hosts' plugs. */
 uint32_t vrms_devices_digest(const struct vrms_cib *cib, int node);

@@ -58,15 +58,11 @@ json_t *vrms_facts_own_name(void)
 int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	static const struct vrms_probe probes[] = {
-	    {"systemd", vrms_probe_units},
-	    {"kernel", vrms_probe_kernel},
-	    {"needrestart", vrms_probe_needrestart},
-	    {"versions", vrms_probe_versions},
-	    {"vrmsd", vrms_probe_vrmsd},
-	    {"corosync", vrms_probe_corosync},
-	    {"names", vrms_probe_names},
-	    {"libvirt", vrms_probe_domains},
-	    {"definitions", vrms_probe_definitions},
+	    {"systemd", vrms_probe_units},     {"kernel", vrms_probe_kernel},
+	    {"luns", vrms_probe_luns},         {"needrestart", vrms_probe_needrestart},
+	    {"versions", vrms_probe_versions}, {"vrmsd", vrms_probe_vrmsd},
+	    {"corosync", vrms_probe_corosync}, {"names", vrms_probe_names},
+	    {"libvirt", vrms_probe_domains},   {"definitions", vrms_probe_definitions},
 	    {"migrations", vrms_probe_paths},
 	};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;

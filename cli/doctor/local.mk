@@ -7,6 +7,7 @@ vrms_SOURCES += \
 	cli/doctor/checks_host.c \
 	cli/doctor/checks_plan.c \
 	cli/doctor/checks_ring.c \
+	cli/doctor/checks_san.c \
 	cli/doctor/checks_vm.c \
 	cli/doctor/checkup.c cli/doctor/checkup.h \
 	cli/doctor/command.c \

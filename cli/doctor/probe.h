@@ -42,7 +42,7 @@ VRMS_MUST_CHECK int vrms_probe_output(const struct vrms_probe_call *call, const 
 
 /* probe_system.c */
 vrms_probe_fn vrms_probe_units, vrms_probe_kernel, vrms_probe_needrestart, vrms_probe_versions,
-    vrms_probe_vrmsd;
+    vrms_probe_vrmsd, vrms_probe_luns;
 /* probe_ring.c */
 vrms_probe_fn vrms_probe_corosync, vrms_probe_names;
 /* The sections totem and quorum as {"totem.token": "3000"}, without the key, and "nodes". */

@@ -21,6 +21,7 @@
 #include "common/xml_read.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
+#include "lvm/group.h"
 
 enum { PATH_MS = 5000, PATHS_MAX = 128 };
 
@@ -101,7 +102,8 @@ static bool is_same_everywhere(const char *path)
 	enum { GFS2 = 0x01161970 };
 	struct statfs system;
 
-	if (strstr(path, "://") != NULL || strncmp(path, "/dev/disk/by-id/", 16) == 0) {
+	if (vrms_lv_is(path) || strstr(path, "://") != NULL ||
+	    strncmp(path, "/dev/disk/by-id/", 16) == 0) {
 		return true;
 	}
 	return statfs(path, &system) == 0 &&

@@ -5,13 +5,18 @@
 #include <errno.h>
 #include <glob.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "cli/doctor/devices.h"
 #include "cli/doctor/probe.h"
+#include "common/device.h"
 #include "common/file.h"
+#include "lvm/group.h"
 #include "quorum/ipc.h"
 
 /* "systemctl show" prints NAME=VALUE, and an empty line between two units. */
@@ -106,6 +111,67 @@ int vrms_probe_needrestart(const struct vrms_probe_call *call)
 		read_needrestart(text, found);
 	}
 	globfree(&files);
+	return rc;
+}
+
+/* By sysfs alone: the LUN itself may hang.  A multipath device has its paths as "slaves". */
+static json_t *describe_lun(const char *path)
+{
+	glob_t states VRMS_CLEANUP(globfree) = {0};
+	struct stat status;
+	bool is_there = stat(path, &status) == 0 && S_ISBLK(status.st_mode);
+	json_t *row = json_pack("{sb}", "missing", !is_there);
+	char pattern[128];
+
+	if (is_there) {
+		snprintf(pattern, sizeof(pattern), "/sys/dev/block/%u:%u/{,slaves/*/}device/state",
+			 major(status.st_rdev), minor(status.st_rdev));
+		(void)glob(pattern, GLOB_BRACE, NULL, &states);
+	}
+	for (size_t i = 0; i < states.gl_pathc; i++) {
+		char *state VRMS_CLEANUP(vrms_freep) = NULL;
+
+		vrms_field_add(row, "paths", 1);
+		vrms_field_add(row, "running",
+			       vrms_file_read(states.gl_pathv[i], sizeof(pattern), &state, NULL,
+					      NULL) == 0 &&
+				   (strcmp(state, "running\n") == 0 ||
+				    strcmp(state, "live\n") == 0));
+	}
+	return row;
+}
+
+int vrms_probe_luns(const struct vrms_probe_call *call)
+{
+	json_t *rows = vrms_field_need(call->facts, "luns", json_object);
+	json_auto_t *groups = vrms_vg_names();
+	json_auto_t *devices = json_array();
+	int rc = 0;
+
+	for (int i = 0; call->cib != NULL && i < vrms_cib_resource_count(call->cib); i++) {
+		char *luns VRMS_CLEANUP(vrms_freep) = vrms_devices_copy_luns(call->cib, i);
+
+		for (char *rest = luns, *word;
+		     (word = strsep(&rest, VRMS_DEVICES_BETWEEN_LUNS)) != NULL;) {
+			if (word[0] == '/') {
+				json_object_set_new(rows, word, describe_lun(word));
+			}
+		}
+	}
+	VRMS_EACH (group, groups) {
+		rc = rc ?: vrms_vg_devices(json_string_value(group), devices, call->error);
+	}
+	VRMS_EACH (device, devices) {
+		const char *path = json_string_value(device);
+		json_t *row = describe_lun(path);
+
+		vrms_field_set_text(row, "not_in",
+				    call->cib == NULL
+					? NULL
+					: vrms_devices_find_lacking(call->cib, path,
+								    vrms_device_is_same));
+		json_object_set_new(rows, path, row);
+	}
 	return rc;
 }
 

@@ -146,6 +146,7 @@ static void conclude(struct vrms_errand *errand, const struct birth *birth)
 		vrms_errand_say(errand, "notes", "--backup %s is not in force: %s",
 				errand->options.backup, errand->error->text);
 	}
+	vrms_disks_tell_raw_luns(errand, &birth->blueprint);
 	if (machine->id != NULL && (domain->has_tpm || domain->has_nvram)) {
 		vrms_errand_say(errand, "notes",
 				"UEFI variables and a TPM's state follow a fail-over only if they "

@@ -175,6 +175,11 @@ static xmlNode *find_disk(const struct vrms_blueprint *blueprint, const char *ta
 	return (xmlNode *)at;
 }
 
+bool vrms_blueprint_has_disk(const struct vrms_blueprint *blueprint, const char *target)
+{
+	return find_disk(blueprint, target) != NULL;
+}
+
 void vrms_blueprint_move_disk(struct vrms_blueprint *blueprint, const char *target,
 			      const struct vrms_blueprint_disk *disk)
 {
@@ -185,6 +190,9 @@ void vrms_blueprint_move_disk(struct vrms_blueprint *blueprint, const char *targ
 	drop(element, "backingStore");
 	set(element, "type", disk->is_device ? "block" : "file");
 	set(need(element, "driver"), "type", disk->format);
+	if (disk->is_device && !disk->is_cdrom) { /* other hosts write to it */
+		set(child(element, "driver"), "cache", "none");
+	}
 	add(element, "source", disk->is_device ? "dev" : "file", disk->path, NULL);
 }
 
@@ -193,8 +201,9 @@ void vrms_blueprint_move_disk(struct vrms_blueprint *blueprint, const char *targ
 void vrms_blueprint_add_disk(struct vrms_blueprint *blueprint,
 			     const struct vrms_blueprint_disk *disk, bool is_windows)
 {
-	bool is_sata = is_windows || disk->is_cdrom;
-	char target[] = {is_sata ? 's' : 'v', 'd', 'a', '\0'};
+	bool is_sata = disk->target != NULL ? disk->target[0] == 's' : is_windows || disk->is_cdrom;
+	char target[] = {is_sata ? 's' : 'v', 'd', disk->target != NULL ? disk->target[2] : 'a',
+			 '\0'};
 	xmlNode *element =
 	    add(blueprint->devices, "disk", "device", disk->is_cdrom ? "cdrom" : "disk", NULL);
 

@@ -42,11 +42,13 @@ VRMS_MUST_CHECK int vrms_blueprint_begin(struct vrms_blueprint *blueprint,
 struct vrms_blueprint_disk {
 	const char *path, *format;
 	bool is_device, is_cdrom;
+	const char *target; /* of a new one, "vdX" or "sdX"; NULL: the next */
 };
 
 enum { VRMS_BLUEPRINT_DISKS_MAX = 26 }; /* of _add_disk(): a letter each */
 void vrms_blueprint_add_disk(struct vrms_blueprint *blueprint,
 			     const struct vrms_blueprint_disk *disk, bool is_windows);
+bool vrms_blueprint_has_disk(const struct vrms_blueprint *blueprint, const char *target);
 /* net: a bridge, or "network=NAME" for one of libvirt's. */
 void vrms_blueprint_add_net(struct vrms_blueprint *blueprint, const char *net, bool is_windows);
 

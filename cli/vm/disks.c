@@ -2,6 +2,7 @@
 #include "cli/vm/disks.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,6 +11,9 @@
 #include "common/child.h"
 #include "common/file.h"
 #include "common/parse.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+#include "lvm/mapping.h"
 
 enum { INFO_MS = 30000, PLAN_MAX = VRMS_ERRAND_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
 
@@ -31,11 +35,12 @@ const char *vrms_disks_format(const struct vrms_domain_drive *drive)
 static int plan_file(struct vrms_errand *errand, json_t *plan, const char *path, json_t *how)
 {
 	struct stat status;
-	const char *why =
-	    lstat(path, &status) == 0 || json_object_get(plan, path) != NULL ? "exists already"
-	    : strncmp(path, "/dev/", strlen("/dev/")) == 0 ? "would be a file among devices"
-	    : json_object_size(plan) == PLAN_MAX           ? "is one too many"
-							   : NULL;
+	const char *why = lstat(path, &status) == 0 || json_object_get(plan, path) != NULL
+			      ? "exists already"
+			  : strncmp(path, "/dev/", strlen("/dev/")) == 0 && !vrms_lv_is(path)
+			      ? "would be a file among devices"
+			  : json_object_size(plan) == PLAN_MAX ? "is one too many"
+							       : NULL;
 
 	if (json_object_set_new(plan, path, how) < 0) {
 		why = "is not UTF-8";
@@ -92,6 +97,67 @@ static int read_disk(struct vrms_errand *errand, const char *text, struct vrms_b
 	return 0;
 }
 
+static int plan_disk(struct vrms_errand *errand, struct vrms_blueprint_disk *disk, uint64_t bytes,
+		     json_t *plan)
+{
+	disk->is_device = vrms_lv_is(disk->path);
+	if (bytes == 0 && !disk->is_device) {
+		return take_existing(errand, disk);
+	}
+	disk->format = disk->format ?: "qcow2";
+	if (disk->is_device && strcmp(disk->format, "qcow2") != 0) {
+		return vrms_error_set(errand->error, -EINVAL,
+				      "%s: a volume holds qcow2; a raw one would show old data",
+				      disk->path);
+	}
+	return bytes == 0 ? 0
+			  : plan_file(errand, plan, disk->path,
+				      json_pack("{ss sI}", "format", disk->format, "bytes",
+						(json_int_t)bytes));
+}
+
+int vrms_disks_plan_volume(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
+			   const struct vrms_disk_wish *wish, bool is_windows, json_t *plan)
+{
+	struct vrms_blueprint_disk disk = {.target = wish->target};
+
+	if (disk.target != NULL && (fnmatch("[sv]d[a-z]", disk.target, 0) != 0 ||
+				    vrms_blueprint_has_disk(blueprint, disk.target))) {
+		return vrms_error_set(errand->error, -EINVAL,
+				      "--disk: '%s' is no free target of vda to vdz, or sda to sdz",
+				      disk.target);
+	}
+	int rc =
+	    vrms_disks_name_volume(errand, wish->group,
+				   vrms_blueprint_content(vrms_xml_child(blueprint->root, "name")),
+				   &disk.path)
+		?: plan_disk(errand, &disk, wish->bytes, plan);
+
+	if (rc == 0) {
+		vrms_blueprint_add_disk(blueprint, &disk, is_windows);
+	}
+	return rc;
+}
+
+static int plan_text(struct vrms_errand *errand, struct vrms_blueprint *blueprint, const char *text,
+		     bool is_windows, json_t *plan)
+{
+	struct vrms_blueprint_disk disk = {.is_cdrom = text == errand->options.iso};
+	struct vrms_disk_wish wish = {0};
+	int rc = disk.is_cdrom ? 0 : vrms_disks_read_wish(errand, text, &wish);
+
+	if (rc != 0) {
+		return rc < 0 ? rc
+			      : vrms_disks_plan_volume(errand, blueprint, &wish, is_windows, plan);
+	}
+	rc = read_disk(errand, text, &disk, &wish.bytes)
+		 ?: plan_disk(errand, &disk, wish.bytes, plan);
+	if (rc == 0) {
+		vrms_blueprint_add_disk(blueprint, &disk, is_windows);
+	}
+	return rc;
+}
+
 int vrms_disks_plan_new(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
 			bool is_windows, json_t *plan)
 {
@@ -103,23 +169,13 @@ int vrms_disks_plan_new(struct vrms_errand *errand, struct vrms_blueprint *bluep
 				      "so many disks have to be described in a file");
 	}
 	for (size_t i = 0; i < texts->count + (errand->options.iso != NULL); i++) {
-		struct vrms_blueprint_disk disk = {.is_cdrom = i == texts->count};
-		uint64_t bytes = 0;
-		int rc = read_disk(errand, disk.is_cdrom ? errand->options.iso : texts->rows[i],
-				   &disk, &bytes);
+		int rc = plan_text(errand, blueprint,
+				   i == texts->count ? errand->options.iso : texts->rows[i],
+				   is_windows, plan);
 
-		if (rc == 0 && bytes > 0) {
-			disk.format = disk.format ?: "qcow2";
-			rc = plan_file(errand, plan, disk.path,
-				       json_pack("{ss sI}", "format", disk.format, "bytes",
-						 (json_int_t)bytes));
-		} else {
-			rc = rc ?: take_existing(errand, &disk);
-		}
 		if (rc < 0) {
 			return rc;
 		}
-		vrms_blueprint_add_disk(blueprint, &disk, is_windows);
 	}
 	return 0;
 }
@@ -132,9 +188,13 @@ static const char *place_copy(struct vrms_errand *errand, json_t *wishes, const 
 		   *path = NULL;
 	struct stat status;
 
+	struct vrms_lv lv;
+
 	if (json_object_get(wishes, part) != NULL) {
 		path = vrms_errand_text(errand, "%s", vrms_field_text(wishes, part));
 		json_object_del(wishes, part);
+	} else if (vrms_lv_read(from, &lv, NULL) == 0) {
+		return vrms_disks_name_volume(errand, lv.group, stem, &path) < 0 ? NULL : path;
 	} else if (from[0] == '/' && stat(from, &status) == 0 && S_ISREG(status.st_mode)) {
 		path = vrms_errand_text(errand, "%.*s/%s-%s.%s", (int)(strrchr(from, '/') - from),
 					from, stem, part, vrms_field_text(how, "format"));
@@ -174,8 +234,10 @@ static int plan_copies(struct vrms_errand *errand, struct vrms_blueprint *bluepr
 			return rc;
 		}
 		vrms_blueprint_move_disk(blueprint, drive->target,
-					 &(struct vrms_blueprint_disk){path,
-								       vrms_disks_format(drive)});
+					 &(struct vrms_blueprint_disk){
+					     path,
+					     vrms_lv_is(path) ? "qcow2" : vrms_disks_format(drive),
+					     vrms_lv_is(path)});
 	}
 	if (!domain->has_nvram) {
 		return 0;
@@ -277,6 +339,21 @@ static int fill(struct vrms_errand *errand, const char *path, const json_t *how)
 					   "-f", format, "-O", format, from, path));
 }
 
+static int make_one(struct vrms_errand *errand, const char *path, const json_t *how,
+		    bool is_by_point)
+{
+	struct vrms_lv_use source VRMS_CLEANUP(vrms_lv_use_done) = {0};
+	int rc =
+	    is_by_point ? 0 : vrms_lv_use_add(&source, vrms_field_text(how, "from"), errand->error);
+
+	rc = rc ?: vrms_lv_use_map(&source, VRMS_LV_READY, errand->error);
+	if (rc == 0 && vrms_lv_is(path)) {
+		return vrms_disks_make_volume(errand, path, how, is_by_point);
+	}
+	rc = rc ?: claim(errand, path);
+	return rc < 0 || is_by_point ? rc : fill(errand, path, how);
+}
+
 int vrms_disks_make(struct vrms_errand *errand, json_t *plan, const struct vrms_machine *original)
 {
 	bool is_by_point =
@@ -289,8 +366,7 @@ int vrms_disks_make(struct vrms_errand *errand, json_t *plan, const struct vrms_
 
 	json_object_foreach(plan, path, how)
 	{
-		rc = rc ?: claim(errand, path);
-		rc = rc < 0 || is_by_point ? rc : fill(errand, path, how);
+		rc = rc ?: make_one(errand, path, how, is_by_point);
 		json_object_set_new(targets, vrms_field_text(how, "part"), json_string(path));
 	}
 	return rc < 0 || !is_by_point
@@ -305,8 +381,17 @@ int vrms_disks_make(struct vrms_errand *errand, json_t *plan, const struct vrms_
 /* The same for all names of one file or device. */
 static const char *identity_of(struct vrms_errand *errand, const char *path)
 {
+	const char *volume =
+	    json_string_value(
+		vrms_errand_keep(errand, strncmp(path, "/dev/mapper/", strlen("/dev/mapper/")) == 0
+					     ? vrms_lv_path_of(basename(path))
+					     : NULL))
+		?: path;
 	struct stat status;
 
+	if (vrms_lv_is(volume)) { /* its device comes and goes */
+		return volume;
+	}
 	if (stat(path, &status) < 0) {
 		return path;
 	}
@@ -411,19 +496,47 @@ int vrms_disks_check_unused(struct vrms_errand *errand, const struct vrms_bluepr
 	return 0;
 }
 
+int vrms_disks_check_nobodys(struct vrms_errand *errand, const char *path)
+{
+	const json_t *users = list_users(errand, "");
+	const char *user = vrms_field_text(users, identity_of(errand, path));
+
+	if (user[0] != '\0') {
+		return vrms_error_set(errand->error, -EBUSY, "%s is a disk of %s", path, user);
+	}
+	return !vrms_field_has(users, "")
+		   ? 0
+		   : vrms_error_set(errand->error, -EAGAIN, "it is not known which disks %s uses",
+				    vrms_field_text(users, ""));
+}
+
+void vrms_disks_tell_raw_luns(struct vrms_errand *errand, const struct vrms_blueprint *blueprint)
+{
+	for (size_t i = 0; i < blueprint->domain->drive_count; i++) {
+		if (vrms_domain_drive_is_raw_lun(&blueprint->domain->drives[i])) {
+			vrms_errand_say(errand, "notes", "%s " VRMS_RAW_LUN_ADVICE,
+					blueprint->domain->drives[i].target);
+		}
+	}
+}
+
 static void sort_out(struct vrms_errand *errand, const json_t *users, const char *path,
 		     json_t *paths)
 {
 	const char *user = vrms_field_text(users, identity_of(errand, path));
 	struct stat status;
 
-	if (path[0] != '/' || lstat(path, &status) < 0 || !S_ISREG(status.st_mode)) {
+	if (!vrms_lv_is(path) &&
+	    (path[0] != '/' || lstat(path, &status) < 0 || !S_ISREG(status.st_mode))) {
 		vrms_errand_say(errand, "notes", "%s stays: it is no plain file of this host",
 				path);
 	} else if (user[0] != '\0') {
 		vrms_errand_say(errand, "notes", "%s stays: %s uses it", path, user);
 	} else {
 		json_array_append_new(paths, json_string(path));
+		if (errand->options.wipe && !vrms_lv_is(path)) {
+			vrms_errand_say(errand, "notes", "%s is not wiped: it is no volume", path);
+		}
 	}
 }
 
@@ -462,7 +575,10 @@ int vrms_disks_delete(struct vrms_errand *errand, const json_t *paths)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < json_array_size(paths); i++) {
-		rc = delete_file(errand, json_string_value(json_array_get(paths, i)), NULL);
+		const char *path = json_string_value(json_array_get(paths, i));
+
+		rc =
+		    (vrms_lv_is(path) ? vrms_disks_delete_volume : delete_file)(errand, path, NULL);
 	}
 	return rc;
 }

@@ -1,13 +1,14 @@
 /* disks.h - all that `vrms vm` does to storage: making, copying and deleting the disks of a VM.
  *
  * Disks are planned first, so that hosts and room are checked before anything is written.  Only
- * files are made and deleted; a device is taken as it is, and left as it is.
+ * files and volumes are made and deleted; any other device is taken as it is, and left as it is.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_CLI_VM_DISKS_H
 #define VRMS_CLI_VM_DISKS_H
 
+#include "cli/vm/disks_lvm.h"
 #include "cli/vm/machine.h"
 
 /* A plan is {path: {"format", and "bytes" for an empty disk or "part" and "from" for a copy}}. */
@@ -16,6 +17,12 @@
 VRMS_MUST_CHECK int vrms_disks_plan_new(struct vrms_errand *errand,
 					struct vrms_blueprint *blueprint, bool is_windows,
 					json_t *plan);
+
+/* The same for one new volume. */
+VRMS_MUST_CHECK int vrms_disks_plan_volume(struct vrms_errand *errand,
+					   struct vrms_blueprint *blueprint,
+					   const struct vrms_disk_wish *wish, bool is_windows,
+					   json_t *plan);
 
 /* Gives the blueprint of a clone its own disks and UEFI variables: beside the first VM's, called
  * STEM-TARGET, or where --disk TARGET=PATH says. */
@@ -31,6 +38,12 @@ VRMS_MUST_CHECK int vrms_disks_make(struct vrms_errand *errand, json_t *plan,
 /* -EBUSY when a disk that the blueprint would write is another VM's, or lies below one. */
 VRMS_MUST_CHECK int vrms_disks_check_unused(struct vrms_errand *errand,
 					    const struct vrms_blueprint *blueprint);
+
+/* -EBUSY when a VM has this disk; -EAGAIN: that is not known. */
+VRMS_MUST_CHECK int vrms_disks_check_nobodys(struct vrms_errand *errand, const char *path);
+
+/* Tells what the blueprint's raw LUNs mean for backups. */
+void vrms_disks_tell_raw_luns(struct vrms_errand *errand, const struct vrms_blueprint *blueprint);
 
 /* Appends to `paths` the files that are this VM's alone, and says why its other disks stay.
  * -EAGAIN: what other VMs use is not known. */

@@ -15,6 +15,8 @@ struct revision {
 	struct vrms_machine *machine;
 	struct vrms_blueprint old, new; /* new is empty while the definition does not change */
 	struct vrms_deltas deltas;
+	json_t *plan; /* of new disks */
+	bool has_grown;
 	const char *draft; /* the editor's file */
 };
 
@@ -50,21 +52,64 @@ static int run_editor(struct vrms_errand *errand, struct revision *revision)
 		   : vrms_blueprint_open(&revision->new, text, path, errand->error);
 }
 
+static const struct vrms_domain_drive *find_own(const struct vrms_blueprint *blueprint,
+						const char *target)
+{
+	for (size_t i = 0; i < blueprint->domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &blueprint->domain->drives[i];
+
+		if (strcmp(drive->target, target) == 0 && vrms_blueprint_owns(blueprint, drive)) {
+			return drive;
+		}
+	}
+	return NULL;
+}
+
+/* Twice: new disks are planned first, and old ones grow when everything has been checked. */
+static int take_disks(struct vrms_errand *errand, struct revision *revision, bool grows)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < errand->options.disks.count; i++) {
+		const char *text = errand->options.disks.rows[i];
+		struct vrms_disk_wish wish = {0};
+
+		if (vrms_disks_read_wish(errand, text, &wish) <= 0 || wish.target == NULL) {
+			return vrms_error_set(errand->error, -EINVAL,
+					      "--disk: '%s' is not TARGET=SIZE, such as vda=80G",
+					      text);
+		}
+		const struct vrms_domain_drive *drive =
+		    wish.group != NULL ? NULL : find_own(&revision->old, wish.target);
+
+		if (drive == NULL && !grows) {
+			rc = vrms_disks_plan_volume(errand, &revision->new, &wish, false,
+						    revision->plan);
+		} else if (drive != NULL && grows) {
+			rc = vrms_disks_grow(errand, revision->machine, drive, wish.bytes);
+			revision->has_grown = true;
+		}
+	}
+	return rc;
+}
+
 static int revise(struct vrms_errand *errand, struct revision *revision)
 {
 	const struct vrms_errand_options *options = &errand->options;
 	struct vrms_deltas wishes VRMS_CLEANUP(vrms_deltas_done) = {0};
 	bool resizes = options->memory_bytes > 0 || options->cpu_count > 0;
+	bool has_options = resizes || options->disks.count > 0;
 
 	if (revision->machine->id != NULL) {
 		vrms_resource_change(errand, revision->machine, NULL, &wishes);
 	}
-	if (!resizes && (wishes.count > 0 || options->backup != NULL || options->prefer != NULL)) {
+	if (!has_options &&
+	    (wishes.count > 0 || options->backup != NULL || options->prefer != NULL)) {
 		return 0;
 	}
 	int rc = vrms_machine_read(errand, revision->machine, &revision->old);
 
-	if (rc < 0 || !resizes) {
+	if (rc < 0 || !has_options) {
 		return rc ?: run_editor(errand, revision);
 	}
 	rc = vrms_blueprint_open(&revision->new, revision->old.text, revision->machine->name,
@@ -72,6 +117,11 @@ static int revise(struct vrms_errand *errand, struct revision *revision)
 	rc = rc
 		 ?: vrms_blueprint_resize(&revision->new, options->memory_bytes >> 20,
 					  options->cpu_count, errand->error);
+	rc = rc ?: take_disks(errand, revision, false);
+	if (!resizes && json_object_size(revision->plan) == 0) {
+		vrms_blueprint_done(&revision->new);
+		return rc;
+	}
 	return rc ?: vrms_blueprint_seal(&revision->new, errand->error);
 }
 
@@ -96,7 +146,7 @@ static int check_definition(struct vrms_errand *errand, const struct revision *r
 	}
 	int rc = revision->draft == NULL ? 0 : vrms_disks_check_unused(errand, &revision->new);
 
-	return rc ?: vrms_config_check_hosts(errand, machine, revision->new.text, NULL);
+	return rc ?: vrms_config_check_hosts(errand, machine, revision->new.text, revision->plan);
 }
 
 static int write_definition(struct vrms_errand *errand, const struct revision *revision)
@@ -141,7 +191,9 @@ static int apply(struct vrms_errand *errand, struct revision *revision)
 	int rc = is_redefined ? check_definition(errand, revision) : 0;
 
 	rc = rc < 0 || machine->id == NULL ? rc : plan_resource(errand, revision);
-	bool has_deltas = revision->deltas.count > 0;
+	rc = rc ?: vrms_disks_make(errand, revision->plan, NULL);
+	rc = rc ?: take_disks(errand, revision, true);
+	bool has_deltas = revision->deltas.count > 0 || revision->has_grown;
 
 	rc = rc < 0 || !is_redefined ? rc : write_definition(errand, revision);
 	rc = rc ?: vrms_commit(errand, &revision->deltas, true);
@@ -164,7 +216,8 @@ static int apply(struct vrms_errand *errand, struct revision *revision)
 
 int vrms_work_edit(struct vrms_errand *errand)
 {
-	struct revision revision VRMS_CLEANUP(revision_done) = {0};
+	struct revision revision VRMS_CLEANUP(revision_done) = {
+	    .plan = vrms_errand_keep(errand, json_object())};
 	int rc = vrms_machine_open(errand, &revision.machine);
 
 	if (rc < 0) {

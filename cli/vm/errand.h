@@ -30,7 +30,7 @@ struct vrms_errand_options {
 	int64_t cpu_count, priority, timeout_ms, for_ms,
 	    stop_timeout_ms; /* priority -1: not given */
 	bool json, yes, all, failed, force, cold, no_wait, serial, vnc, show_cmd, running;
-	bool no_watchdog, no_agent, no_start, no_save, keep_disks, delete_disks;
+	bool no_watchdog, no_agent, no_start, no_save, keep_disks, delete_disks, wipe, mappings;
 };
 
 struct vrms_errand;

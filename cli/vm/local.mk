@@ -15,6 +15,7 @@ vrms_SOURCES += \
 	cli/vm/config.c cli/vm/config.h \
 	cli/vm/console.c \
 	cli/vm/disks.c cli/vm/disks.h \
+	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
 	cli/vm/edit.c \
 	cli/vm/errand.c cli/vm/errand.h \
 	cli/vm/hosts.c cli/vm/hosts.h \

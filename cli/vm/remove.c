@@ -75,6 +75,9 @@ static int ask_for_name(struct vrms_errand *errand, const struct vrms_machine *m
 static int plan(struct vrms_errand *errand, const struct vrms_machine *machine,
 		struct vrms_blueprint *blueprint, json_t *paths)
 {
+	if (errand->options.wipe && !errand->options.delete_disks) {
+		return vrms_error_set(errand->error, -EINVAL, "--wipe needs --delete-disks");
+	}
 	int rc = vrms_machine_read(errand, machine, blueprint);
 
 	if (errand->options.delete_disks) {

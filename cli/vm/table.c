@@ -61,6 +61,7 @@ static const struct vrms_param options[] = {
     {"keep-disks", FLAG(keep_disks), .shortdesc = "leave its disks; the default"},
     {"delete-disks", FLAG(delete_disks),
      .shortdesc = "delete its disks, after you have typed its name"},
+    {"wipe", FLAG(wipe), .shortdesc = "write zeros over its volumes before they are freed"},
     {"trash", TEXT(trash, "DIR"), .fallback = VRMS_STATEDIR "/trash",
      .shortdesc = "where its definition is kept for 30 days"},
     {"no-save", FLAG(no_save), .shortdesc = "take no snapshot of the present state first"},
@@ -143,16 +144,18 @@ static int run(const struct vrms_call *call, vrms_errand_work *work, struct vrms
 	X(add, "FILE.xml|NAME", "memory cpus disk net iso os virt-type no-watchdog no-agent " \
 	  "no-start config-folder no-wait" RESOURCE WAITS, \
 	  "make a VM: disks, definition and resource", \
-	  "DISK is PATH[,size=SIZE][,format=qcow2|raw]; with a size it is made.\n" OVERRULES) \
+	  "DISK is PATH[,size=SIZE][,format=qcow2|raw]; with a size it is made.\n" \
+	  "Or [TARGET=][GROUP:]SIZE, such as vda=40G: a new volume (vrms storage).\n" OVERRULES) \
 	X(import, "VM", "config-folder" RESOURCE WAITS, \
 	  "take a VM of this host's libvirt into the cluster, while it runs", OVERRULES) \
-	X(edit, "VM", "memory cpus" RESOURCE ASKS, "change definition and resource", \
+	X(edit, "VM", "memory cpus disk" RESOURCE ASKS, "change definition and resource", \
+	  "DISK is TARGET=SIZE, such as vda=80G: that disk grows, or is a new volume.\n" \
 	  "Without options the definition is opened in $EDITOR.\n" OVERRULES) \
 	X(clone, "VM NEW", "running disk no-start config-folder no-wait" RESOURCE POINTS WAITS, \
 	  "make another VM with copies of its disks", \
 	  "DISK is TARGET=FILE, such as vda=/srv/new.qcow2: where that copy goes.\n" OVERRULES) \
-	X(remove, "VM", "keep-disks delete-disks trash force" WAITS, "stop a VM and take it out", \
-	  SWITCHES_OFF) \
+	X(remove, "VM", "keep-disks delete-disks wipe trash force" WAITS, \
+	  "stop a VM and take it out", SWITCHES_OFF) \
 	X(snapshot, "VM [NAME]", "dry-run" POINTS, "keep its disks as they are now", NULL) \
 	X(snapshots, "VM", POINTS, "list its snapshots", NULL) \
 	X(revert, "VM NAME", "force no-save" POINTS WAITS, "put a snapshot's disks back", \

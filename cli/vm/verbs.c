@@ -123,6 +123,23 @@ static int tell_job(struct vrms_verb_call *call)
 	return 0;
 }
 
+/* "path" to "bytes".  QEMU would also cut it; libvirt refuses during a migration. */
+static int grow_disk(struct vrms_verb_call *call)
+{
+	const char *path = vrms_field_text(call->request, "path");
+	json_int_t bytes = vrms_field_int(call->request, "bytes");
+	virDomainBlockInfo now;
+	int rc = judge(call, virDomainGetBlockInfo(call->domain, path, &now, 0) == 0);
+
+	if (rc == 0 && bytes < (json_int_t)now.capacity) {
+		return vrms_error_set(call->error, -EINVAL, "%s is larger already", path);
+	}
+	return rc
+		   ?: judge(call,
+			    virDomainBlockResize(call->domain, path, (unsigned long long)bytes,
+						 VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
+}
+
 static int define(struct vrms_verb_call *call)
 {
 	virDomainPtr domain =
@@ -217,6 +234,7 @@ static const struct verb {
     {"state", ANY_DOMAIN},
     {"look", DOMAIN, look},
     {"job", DOMAIN, tell_job},
+    {"blockresize", DOMAIN, grow_disk},
     {"start", DOMAIN, .act = virDomainCreate},
     {"shutdown", DOMAIN, .act = virDomainShutdown},
     {"destroy", DOMAIN, .act = virDomainDestroy},

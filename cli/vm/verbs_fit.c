@@ -14,6 +14,8 @@
 #include "common/field.h"
 #include "common/file.h"
 #include "common/xml_read.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
 
 #define PROBLEM(call, kind, ...) add_problem(call, kind, vrms_sentence(__VA_ARGS__))
 
@@ -40,6 +42,34 @@ static bool is_of_one_host(const char *path)
 	return false;
 }
 
+/* A volume has a device only where its VM runs.  The doctor asks about all VMs in one process,
+ * which reads a group once. */
+static void check_volume(struct vrms_verb_call *call, const char *path, const struct vrms_lv *lv,
+			 bool is_planned)
+{
+	static json_t *groups;
+	struct vrms_error error;
+
+	groups = groups ?: json_object();
+	json_t *volumes = json_object_get(groups, lv->group);
+
+	if (volumes == NULL) {
+		if (vrms_lvm_volumes(lv->group, &volumes, &error) < 0) {
+			volumes = vrms_sentence("%s", error.text);
+		}
+		json_object_set_new(groups, lv->group, volumes);
+	}
+	const json_t *volume = json_object_get(volumes, path);
+
+	if (json_is_string(volumes)) {
+		PROBLEM(call, "disk", "volume %s: %s", path, json_string_value(volumes));
+	} else if (!is_planned && !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
+		PROBLEM(call, "disk", "volume %s is missing, removed, or not made by VRMS", path);
+	} else if (vrms_field_true(volume, "partial")) {
+		PROBLEM(call, "disk", "a LUN of the volume %s is missing", path);
+	}
+}
+
 static void check_path(struct vrms_verb_call *call, const char *what, const char *path, bool is_own)
 {
 	char *boot VRMS_CLEANUP(vrms_freep) = NULL;
@@ -52,8 +82,11 @@ static void check_path(struct vrms_verb_call *call, const char *what, const char
 	snprintf(copy, sizeof(copy), "%s", path);
 	bool is_planned = json_object_get(json_object_get(call->request, "planned"), path) != NULL;
 	const char *there = is_planned ? dirname(copy) : path;
+	struct vrms_lv lv;
 
-	if (stat(there, &status) < 0) {
+	if (vrms_lv_read(path, &lv, NULL) == 0) {
+		check_volume(call, path, &lv, is_planned);
+	} else if (stat(there, &status) < 0) {
 		PROBLEM(call, "disk", "%s %s: %s", is_planned ? "folder" : what, there,
 			strerror(errno));
 	} else if (is_own && (is_planned || S_ISREG(status.st_mode)) && is_of_one_host(there)) {

@@ -15,4 +15,8 @@ vrms_guest_linux_script:
 vrms_lab_chaos_script:
 	.incbin "lab/chaos.sh"
 	.byte 0
+	.globl vrms_lab_mapper_script
+vrms_lab_mapper_script:
+	.incbin "lab/mapper.sh"
+	.byte 0
 	.section .note.GNU-stack, "", @progbits

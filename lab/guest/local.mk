@@ -34,8 +34,8 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/vm_files.c lab/vm_files.h \
 	lab/xml.c lab/xml.h
 lab_libvrms_vms_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
-EXTRA_DIST += lab/chaos.sh lab/guest/init lab/guest/build-linux.sh
+EXTRA_DIST += lab/chaos.sh lab/mapper.sh lab/guest/init lab/guest/build-linux.sh
 lab/guest/libvrms_vms_a-files.$(OBJEXT) lab/guest/files.$(OBJEXT): \
-	lab/chaos.sh lab/guest/init lab/guest/build-linux.sh
+	lab/chaos.sh lab/mapper.sh lab/guest/init lab/guest/build-linux.sh
 
 LAB_VM_LIBS = lab/libvrms-vms.a lab/libvrms-story.a

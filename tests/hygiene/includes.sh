@@ -13,17 +13,18 @@ cat >"$work/rules" <<'END'
 common: common
 ocf: common ocf
 san: common san
+lvm: common lvm
 web: web
 hypervisor: common hypervisor
 pacemaker: common pacemaker
 agents: common ocf agents
-agents/vm: common ocf hypervisor agents agents/vm
+agents/vm: common lvm ocf hypervisor agents agents/vm
 agents/power: common ocf hypervisor agents/power
 agents/drbd: common ocf agents agents/drbd
-agents/san: common ocf san agents/san
+agents/san: common lvm ocf san agents/san
 agents/health: common ocf hypervisor agents/vm agents/health
 placement: common pacemaker placement
-quorum: common ocf hypervisor pacemaker placement quorum
+quorum: common lvm ocf hypervisor pacemaker placement quorum
 simulator/scenario: common quorum simulator/scenario
 simulator/world: common placement quorum simulator/scenario simulator/world
 simulator/import: common hypervisor pacemaker placement quorum simulator/scenario simulator/world simulator/import
@@ -34,7 +35,7 @@ backup/repository: common backup/repository
 backup/disk: common backup/repository backup/disk
 backup/policy: common backup/repository backup/policy
 backup/vm: common hypervisor pacemaker backup/repository backup/disk backup/policy backup/vm
-backup/command: common hypervisor pacemaker backup/repository backup/disk backup/policy backup/vm backup/command
+backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/policy backup/vm backup/command
 END
 for top in lab cli tests/fakes tests/fuzz tests/unit tests/bench tests/scenario; do
 	below=$(sed 's/:.*//' "$work/rules" | tr '\n' ' ')

@@ -23,6 +23,8 @@ check() {
 	for page in "$@"; do
 		"$MANDOC" -T ascii -O width=300 "$srcdir/$page" | sed 's/.\x08//g' >>"$work/page"
 	done
+	# These examples are of virsh, crm_resource and vrms vm.
+	[ "$1" != cli/storage/vrms-storage.8 ] || sed -i '/^EXAMPLES/,$d' "$work/page"
 	options <"$work/help" | grep -vxF -e --help -e --version >"$work/helped"
 	options <"$work/page" >"$work/paged"
 	comm -23 "$work/helped" "$work/paged" | sed "s|^|$program: not in its man page: |" >"$work/found"
@@ -76,6 +78,7 @@ commands_of() { # PROGRAM: two blanks, a word, its arguments, two blanks, what i
 check vrms "$(commands_of vrms | grep -vx backup)" \
 	cli/vrms.8 cli/status/vrms-status.8 cli/metrics/vrms-metrics.8 cli/vrms-plan.8 cli/vrms-drain.8 cli/doctor/vrms-doctor.8
 check vrms "$(./vrms --complete vm '' | sed 's/^/vm+/')" cli/vm/vrms-vm.8
+check vrms "$(./vrms --complete storage '' | sed 's/^/storage+/')" cli/storage/vrms-storage.8
 check vrms-lab "$(commands_of vrms-lab) vm+add vm+list vm+remove vm+order" lab/vrms-lab.8
 check vrms-backup "$(commands_of vrms-backup)" backup/vrms-backup.8
 check vrms-sim "$(commands_of vrms-sim)" simulator/vrms-sim.1

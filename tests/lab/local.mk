@@ -12,6 +12,7 @@ LAB_TESTS += \
 	tests/lab/vmwatch.sh \
 	tests/lab/vm.sh \
 	tests/lab/doctor.sh \
+	tests/lab/lvm.sh \
 	tests/lab/chaos.sh \
 	tests/lab/copies.sh \
 	tests/lab/backup-policy.sh \
@@ -43,6 +44,7 @@ LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
 	tests/lab/admin-vm.sh \
 	tests/lab/outage.sh \
+	tests/lab/lvm-storm.sh \
 	tests/lab/calibrate.sh \
 	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
@@ -52,6 +54,7 @@ LAB_MORE_TESTS = \
 
 EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \
 	tests/lab/doctor-lib.sh tests/lab/lone-host.sh tests/lab/agent-guest.sh tests/lab/agent-init \
+	tests/lab/lvm-lib.sh \
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
 EXTRA_DIST += tests/page

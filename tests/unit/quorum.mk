@@ -22,6 +22,7 @@ quorum_tests = \
 	tests/unit/quorum/test_topology \
 	tests/unit/quorum/test_tuner \
 	tests/unit/quorum/test_verdict \
+	tests/unit/quorum/test_vg_lock \
 	tests/unit/quorum/test_vm_failure \
 	tests/unit/quorum/test_vm_rows \
 	tests/unit/quorum/test_vm_watch \

@@ -4,6 +4,7 @@ san_tests = \
 	tests/unit/san/test_array \
 	tests/unit/san/test_keys \
 	tests/unit/san/test_lun_health \
+	tests/unit/san/test_paths \
 	tests/unit/san/test_pr \
 	tests/unit/san/test_pr_random \
 	tests/unit/san/test_shut_out \

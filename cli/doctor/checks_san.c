@@ -1,0 +1,65 @@
+/* Checks of the LUNs that the hosts' kernels hold: those of fence devices and of volume groups.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <inttypes.h>
+
+#include "cli/doctor/check.h"
+
+static void paths(struct vrms_exam *exam, const json_t *facts, const char *host)
+{
+	json_t *luns = json_object_get(facts, "luns"), *lun;
+	const char *path;
+
+	json_object_foreach(luns, path, lun)
+	{
+		const char *object = vrms_exam_text(exam, "%s:%s", host, path);
+		int64_t all = vrms_exam_int(lun, "paths"), running = vrms_exam_int(lun, "running");
+
+		if (vrms_field_true(lun, "missing") || (all > 0 && running == 0)) {
+			vrms_exam_find(exam, object, "%s does not reach %s", host, path);
+			vrms_exam_level(exam, VRMS_ERROR);
+		} else if (running < all || running == 1) {
+			vrms_exam_find(exam, object,
+				       "%s reaches %s over %" PRId64 " of %" PRId64 " paths", host,
+				       path, running, all);
+		} else {
+			continue;
+		}
+		vrms_exam_advise(exam, "on %s: multipath -ll", host);
+	}
+}
+
+static void unfenced(struct vrms_exam *exam)
+{
+	json_auto_t *all = json_object();
+	const char *path;
+	json_t *lun;
+
+	VRMS_EACH (host, exam->hosts) {
+		json_object_update_missing(all, json_object_get(host, "luns"));
+	}
+	json_object_foreach(all, path, lun)
+	{
+		if (vrms_field_has(lun, "not_in")) {
+			vrms_exam_find(exam, path,
+				       "a fenced host could write on to the volumes on %s", path);
+			vrms_exam_advise(exam, "add %s to the LUNs of %s", path,
+					 vrms_field_text(lun, "not_in"));
+		}
+	}
+}
+
+const struct vrms_check vrms_checks_san[] = {
+    {"san.paths", VRMS_WARNING, "luns",
+     "A LUN of a fence device or of a volume group has a path that is down on this host, or only "
+     "one path. With no path, or no such device, this is an error: the host can neither fence "
+     "there nor start those VMs.",
+     .host = paths},
+    {"san.unfenced", VRMS_ERROR, "cib luns",
+     "A device fences at the storage, and does not name this LUN of a volume group. Its fence "
+     "succeeds while the host still writes there, so two copies of a VM or two writers of the "
+     "metadata can meet.",
+     .once = unfenced},
+    {0},
+};

@@ -1,0 +1,277 @@
+/* vrms storage add, remove.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <linux/fs.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "cli/doctor/devices.h"
+#include "cli/storage/commands.h"
+#include "cli/storage/peers.h"
+#include "cli/storage/volumes.h"
+#include "cli/storage/writer.h"
+#include "cli/vm/disks.h"
+#include "common/device.h"
+#include "common/file.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+
+enum {
+	PIECE_BYTES = 65536,
+	END_BYTES = 8 << 20,
+	SAMPLES = 1024,
+	DEVICE_BYTES_MIN = 128 << 20,
+	LABEL_BYTES = 17 << 20, /* with the metadata */
+};
+
+/* Labels of all kinds lie at the two ends; between them samples are taken. */
+static int check_blank(const char *path, struct vrms_error *error)
+{
+	static const char zeros[PIECE_BYTES];
+	char piece[PIECE_BYTES];
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	off_t size = vrms_device_forget(path) ? lseek(fd, 0, SEEK_END) : 0;
+
+	if (size < DEVICE_BYTES_MIN) {
+		return vrms_error_set(error, -EINVAL, "%s is no block device of 128 MiB or more",
+				      path);
+	}
+	for (off_t at = 0; at < size;) {
+		ssize_t got = pread(fd, piece, sizeof(piece), at);
+
+		if (got <= 0) {
+			return vrms_error_errno(error, got < 0 ? -errno : -EIO, "%s", path);
+		}
+		if (memcmp(piece, zeros, (size_t)got) != 0) {
+			return vrms_error_set(
+			    error, -EEXIST,
+			    "%s holds something (from %jd KiB on), and is left alone: wipefs names "
+			    "what it knows, blkdiscard --zeroout destroys it",
+			    path, (intmax_t)at >> 10);
+		}
+		at = at < END_BYTES || at >= size - END_BYTES
+			 ? at + got
+			 : MIN(at + size / SAMPLES, size - END_BYTES);
+	}
+	return 0;
+}
+
+static bool has_device(const json_t *devices, const char *path)
+{
+	VRMS_EACH (device, devices) {
+		if (vrms_device_is_same(json_string_value(device), path)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Appends the typed devices that the group lacks to both arrays. */
+static int choose(struct vrms_errand *errand, json_t *all, json_t *new)
+{
+	for (int i = 1; i < errand->word_count; i++) {
+		if (!has_device(all, errand->words[i])) {
+			json_array_append_new(all, json_string(errand->words[i]));
+			json_array_append_new(new, json_string(errand->words[i]));
+		}
+	}
+	int rc = vrms_vg_check_devices(all, errand->error);
+
+	VRMS_EACH (device, new) {
+		rc = rc ?: check_blank(json_string_value(device), errand->error);
+		rc = rc ?: vrms_disks_check_nobodys(errand, json_string_value(device));
+	}
+	return rc
+		   ?: vrms_storage_ask(errand,
+				       json_pack("{ss ss sO}", "verb", "check", "group",
+						 errand->words[0], "devices", new),
+				       true, NULL);
+}
+
+/* That every host has such devices does not prove that they are the same LUNs; the labels do. */
+static int check_shared(struct vrms_errand *errand, json_t *devices)
+{
+	json_t *answers = NULL, *labels, *first = NULL;
+	const char *host;
+	int rc =
+	    vrms_storage_ask(errand, json_pack("{ss sO}", "verb", "labels", "devices", devices),
+			     true, &answers);
+
+	json_object_foreach(answers, host, labels)
+	{
+		first = first ?: labels;
+		if (rc == 0 && (json_object_size(labels) != json_array_size(devices) ||
+				!json_equal(labels, first))) {
+			rc = vrms_error_set(errand->error, -EXDEV,
+					    "%s sees other LUNs under these names", host);
+		}
+	}
+	return rc;
+}
+
+static int store(struct vrms_errand *errand, json_t *devices)
+{
+	return vrms_storage_ask(errand,
+				json_pack("{ss ss sO*}", "verb", "store", "group", errand->words[0],
+					  "devices", devices),
+				true, NULL);
+}
+
+/* pvremove leaves the header of the metadata area, with which the device would not be blank. */
+static int unlabel(const struct vrms_writer *writer, const char *path, struct vrms_error *error)
+{
+	json_auto_t *alone = json_pack("[s]", path);
+	uint64_t range[] = {0, LABEL_BYTES};
+	int rc = vrms_lvm_run(alone, VRMS_ARGV("pvremove", path), writer->seat_fd, error);
+	int fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? -1 : open(path, O_WRONLY | O_EXCL | O_CLOEXEC);
+
+	return rc < 0 || (fd >= 0 && ioctl(fd, BLKZEROOUT, range) == 0 && fsync(fd) == 0)
+		   ? rc
+		   : vrms_error_errno(error, -errno, "%s", path);
+}
+
+/* All hosts know a device before the group has it.  16 MiB of metadata hold some 25,000 volumes. */
+static int label(const struct vrms_writer *writer, json_t *all, const json_t *new)
+{
+	struct vrms_errand *errand = writer->errand;
+	size_t count = 0;
+	int rc = 0;
+
+	while (rc == 0 && count < json_array_size(new)) {
+		const char *path = json_string_value(json_array_get(new, count));
+
+		rc = check_blank(path, errand->error) /* it may be another path to the one before */
+			 ?: vrms_lvm_run(vrms_errand_keep(errand, json_pack("[s]", path)),
+					 VRMS_ARGV("pvcreate", "--metadatasize=16m", path),
+					 writer->seat_fd, errand->error);
+		count += rc == 0;
+	}
+	rc = rc ?: check_shared(errand, all);
+	for (struct vrms_error why; rc < 0 && count-- > 0;) {
+		if (unlabel(writer, json_string_value(json_array_get(new, count)), &why) < 0) {
+			vrms_errand_say(errand, "notes", "a label stays: %s", why.text);
+		}
+	}
+	return rc ?: store(errand, all);
+}
+
+/* Goes by the labels, and so also finishes what a killed command has begun. */
+static int join(const struct vrms_writer *writer, const char *group, const json_t *all)
+{
+	json_auto_t *rows = NULL;
+	int rc = vrms_lvm_report(all, "pvs", "pv_name,vg_name", NULL, &rows, writer->errand->error);
+	bool exists = vrms_field_find(rows, "vg_name", group) != NULL;
+
+	VRMS_EACH (row, rows) {
+		const char *path = vrms_field_text(row, "pv_name");
+
+		if (rc == 0 && vrms_field_is(row, "vg_name", "")) {
+			rc = vrms_writer_run(writer, group,
+					     exists ? VRMS_ARGV("vgextend", group, path)
+						    : VRMS_ARGV("vgcreate", "--setautoactivation=n",
+								"--systemid=", group, path));
+			exists = true;
+		}
+	}
+	return rc;
+}
+
+static int check_fencing(struct vrms_errand *errand, const char *path)
+{
+	const char *fence = errand->cib == NULL
+				? NULL
+				: vrms_devices_find_lacking(errand->cib, path, vrms_device_is_same);
+
+	if (fence != NULL) {
+		return vrms_errand_confirm(
+		    errand, vrms_errand_text(errand,
+					     "the fence device %s does not name %s, so a "
+					     "fenced host could write to it",
+					     fence, path));
+	}
+	return 0;
+}
+
+int vrms_storage_work_add(struct vrms_errand *errand)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	const char *group = errand->words[0];
+	json_auto_t *all = json_array();
+	json_auto_t *new = json_array();
+	int rc = vrms_vg_check_name(group, VRMS_VG_NAME_MAX, errand->error)
+		     ?: vrms_machines_open(errand);
+
+	for (int i = 1; rc == 0 && i < errand->word_count; i++) {
+		rc = check_fencing(errand, errand->words[i]);
+	}
+	rc = rc ?: vrms_writer_begin(&writer, errand);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_vg_devices(group, all, errand->error);
+	rc = rc < 0 && (rc != -ENOENT || errand->word_count == 1) ? rc : choose(errand, all, new);
+	rc = rc ?: label(&writer, all, new);
+	rc = rc ?: join(&writer, group, all);
+	if (rc == 0) {
+		vrms_errand_say(errand, "results",
+				"%s: a volume group on %zu LUN%s, which every host knows", group,
+				json_array_size(all), json_array_size(all) == 1 ? "" : "s");
+		vrms_errand_say(
+		    errand, "notes",
+		    "keep each host's own LVM off those LUNs by global_filter: vrms-storage(8)");
+	}
+	return rc;
+}
+
+/* Without --force, vgremove refuses a group that has volumes. */
+int vrms_storage_work_remove(struct vrms_errand *errand)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	const char *group = errand->words[0];
+	json_auto_t *devices = json_array();
+	json_auto_t *rows = NULL;
+	int rc = vrms_vg_devices(group, devices, errand->error);
+
+	rc = rc
+		 ?: vrms_errand_confirm(
+			errand,
+			vrms_errand_text(errand, "the group %s and the labels on its LUNs would go",
+					 group));
+	rc = rc ?: vrms_writer_begin(&writer, errand);
+	rc = rc ?: vrms_storage_ask(errand, json_pack("{ss}", "verb", "mappings"), true, NULL);
+	VRMS_EACH (device, devices) {
+		if (rc == 0 && !vrms_device_forget(json_string_value(device))) {
+			return vrms_error_set(errand->error, -ENODEV, "this host does not see %s",
+					      json_string_value(device));
+		}
+	}
+	rc = rc
+		 ?: vrms_lvm_report(devices, "pvs", "pv_name,vg_name,lv_count", NULL, &rows,
+				    errand->error);
+	const json_t *member = vrms_field_find(rows, "vg_name", group);
+
+	if (vrms_lvm_number(member, "lv_count") > 0) {
+		return vrms_error_set(errand->error, -ENOTEMPTY,
+				      "%s still has volumes: vrms storage show %s", group, group);
+	}
+	rc = member == NULL ? rc : vrms_writer_run(&writer, group, VRMS_ARGV("vgremove", group));
+	VRMS_EACH (row, rows) {
+		rc = rc ?: unlabel(&writer, vrms_field_text(row, "pv_name"), errand->error);
+	}
+	rc = rc ?: store(errand, NULL);
+	if (rc == 0) {
+		vrms_errand_say(errand, "results",
+				"%s: removed; what was not wiped is still on its LUNs", group);
+	}
+	return rc;
+}

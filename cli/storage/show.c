@@ -1,0 +1,135 @@
+/* vrms storage list, show.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+
+#include "cli/storage/commands.h"
+#include "cli/storage/peers.h"
+#include "cli/vm/commands.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+
+static const char *size_of(struct vrms_errand *errand, const json_t *row, const char *key)
+{
+	json_int_t mib = vrms_field_int(row, key) >> 20;
+
+	return mib < 1024 ? vrms_errand_text(errand, "%lld MiB", mib)
+			  : vrms_errand_text(errand, "%.1f GiB", (double)mib / 1024);
+}
+
+static int describe_group(struct vrms_errand *errand, const char *name, json_t *table)
+{
+	json_auto_t *devices = json_array();
+	json_auto_t *rows = NULL;
+	int rc =
+	    vrms_vg_devices(name, devices, errand->error)
+		?: vrms_lvm_report(devices, "vgs", "vg_size,vg_free,lv_count,vg_missing_pv_count",
+				   name, &rows, errand->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	const json_t *row = json_array_get(rows, 0);
+	char *luns VRMS_CLEANUP(vrms_freep) = vrms_lvm_join(devices, "", " ");
+	json_t *group = json_pack("{ss sO}", "name", name, "devices", devices);
+
+	vrms_field_set_int(group, "bytes", vrms_lvm_number(row, "vg_size"));
+	vrms_field_set_int(group, "free_bytes", vrms_lvm_number(row, "vg_free"));
+	vrms_field_set_int(group, "volume_count", vrms_lvm_number(row, "lv_count"));
+	json_array_append_new(table, json_pack("[sssss]", name, size_of(errand, group, "bytes"),
+					       size_of(errand, group, "free_bytes"),
+					       vrms_field_text(row, "lv_count"), luns));
+	vrms_errand_report(errand, "groups", group);
+	return vrms_lvm_number(row, "vg_missing_pv_count") == 0
+		   ? 0
+		   : vrms_error_set(errand->error, VRMS_ERRAND_NOT_SO,
+				    "this host does not see all LUNs of %s", name);
+}
+
+static int list_groups(struct vrms_errand *errand, const json_t *names)
+{
+	json_auto_t *table = json_pack("[[sssss]]", "group", "size", "free", "volumes", "LUNs");
+	int rc = 0;
+
+	vrms_field_need(errand->report, "groups", json_array);
+	VRMS_EACH (name, names) {
+		rc = describe_group(errand, json_string_value(name), table) ?: rc;
+	}
+	if (json_array_size(table) > 1) {
+		vrms_list_print(errand, table);
+	}
+	return rc;
+}
+
+int vrms_storage_work_list(struct vrms_errand *errand)
+{
+	json_auto_t *names = vrms_vg_names();
+
+	if (json_array_size(names) == 0) {
+		vrms_errand_say(errand, "notes",
+				"no volume group yet: vrms storage add GROUP DEVICE...");
+	}
+	return list_groups(errand, names);
+}
+
+static json_t *describe_volume(struct vrms_errand *errand, const char *path, const json_t *volume,
+			       json_t *mappings)
+{
+	json_auto_t *states =
+	    json_pack("{ss ss ss ss ss}", VRMS_LV_READY, "ready", VRMS_LV_NEW, "unfinished",
+		      VRMS_LV_DIRTY, "to be wiped", VRMS_LV_GONE, "removed", "", "foreign");
+	json_t *row = json_pack("{ss sI ss sn s[]}", "path", path, "bytes",
+				vrms_field_int(volume, "bytes"), "state",
+				vrms_field_text(states, vrms_field_text(volume, "tag")), "vm",
+				"hosts"),
+	       *mapped;
+	const char *host;
+
+	for (const struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+		if (vrms_field_has(at->disks, path)) {
+			vrms_field_set_text(row, "vm", at->name);
+		}
+	}
+	json_object_foreach(mappings, host, mapped)
+	{
+		if (vrms_field_has(mapped, path)) {
+			json_array_append_new(json_object_get(row, "hosts"), json_string(host));
+		}
+	}
+	return row;
+}
+
+int vrms_storage_work_show(struct vrms_errand *errand)
+{
+	json_auto_t *table =
+	    json_pack("[[] [sssss]]", "volume", "size", "state", "VM", "mapped on");
+	json_auto_t *volumes = NULL;
+	json_t *mappings = NULL, *volume;
+	const char *path;
+	int rc = vrms_lvm_volumes(errand->words[0], &volumes, errand->error)
+		     ?: vrms_machines_open(errand);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_storage_ask(errand, json_pack("{ss}", "verb", "mappings"), true, &mappings) < 0) {
+		vrms_errand_say(errand, "notes", "no volume can be freed now: %s",
+				errand->error->text);
+	}
+	vrms_field_need(errand->report, "volumes", json_array);
+	json_object_foreach(volumes, path, volume)
+	{
+		json_t *row = describe_volume(errand, path, volume, mappings);
+		char *hosts VRMS_CLEANUP(vrms_freep) =
+		    vrms_lvm_join(json_object_get(row, "hosts"), "", " ");
+
+		json_array_append_new(
+		    table, json_pack("[sssss]", path, size_of(errand, row, "bytes"),
+				     vrms_field_text(row, "state"),
+				     json_string_value(json_object_get(row, "vm")) ?: "-", hosts));
+		vrms_errand_report(errand, "volumes", row);
+	}
+	rc = list_groups(errand, vrms_errand_keep(errand, json_pack("[s]", errand->words[0])));
+	vrms_list_print(errand, table);
+	return rc;
+}

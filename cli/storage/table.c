@@ -1,0 +1,210 @@
+/* The table of vrms storage, and its commands about single volumes.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "cli/storage/commands.h"
+#include "cli/storage/peers.h"
+#include "cli/storage/volumes.h"
+#include "cli/storage/writer.h"
+#include "cli/vm/disks.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+
+enum { MAP_MS = 90000, STEP_BYTES_MIN = 64 << 20 };
+
+static int work_create(struct vrms_errand *errand)
+{
+	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
+	const char *path = errand->words[0];
+	uint64_t bytes = 0;
+	int rc = vrms_storage_read_size(errand->words[1], &bytes, errand->error)
+		     ?: vrms_storage_begin(errand, path, bytes, &use);
+
+	rc = rc ?: vrms_storage_finish(errand, path);
+	if (rc == 0) {
+		vrms_errand_say(errand, "results", "%s: an empty qcow2 disk", path);
+	}
+	return rc;
+}
+
+static int work_delete(struct vrms_errand *errand)
+{
+	const char *path = errand->words[0];
+	struct vrms_lv lv;
+	int rc = vrms_lv_read(path, &lv, errand->error) ?: vrms_machines_open(errand);
+
+	rc = rc ?: vrms_disks_check_nobodys(errand, path);
+	rc = rc
+		 ?: vrms_errand_confirm(errand,
+					vrms_errand_text(errand, "%s would be deleted for good",
+							 path));
+	return rc ?: vrms_storage_delete(errand, path, errand->options.wipe);
+}
+
+/* A thin LUN that is full gives a guest the same error, and no extension ends that. */
+static int work_extend(struct vrms_errand *errand)
+{
+	const char *path = errand->words[0];
+	json_auto_t *volume = NULL;
+	uint64_t disk_bytes = 0;
+	int rc = vrms_lvm_volume(path, &volume, errand->error)
+		     ?: vrms_storage_disk_bytes(errand, path, "qcow2", &disk_bytes);
+	uint64_t bytes = (uint64_t)vrms_field_int(volume, "bytes");
+
+	if (rc == 0 && bytes >= 2 * vrms_lv_bytes_for(disk_bytes)) {
+		return vrms_error_set(
+		    errand->error, -ENOSPC,
+		    "%s has twice the size that its disk needs: is the array full?", path);
+	}
+	bytes = (bytes + MAX(bytes / 10, STEP_BYTES_MIN)) >> 20 << 20;
+	rc = rc ?: vrms_storage_extend(errand, path, bytes);
+	if (rc == 0) {
+		vrms_errand_say(errand, "results", "%s: extended to %" PRIu64 " MiB", path,
+				bytes >> 20);
+	}
+	return rc;
+}
+
+/* For vrms-backup, which is about to write a disk of that size over the volume. */
+static int work_prepare(struct vrms_errand *errand)
+{
+	uint64_t bytes = 0;
+	int rc = vrms_storage_read_size(errand->words[1], &bytes, errand->error)
+		     ?: vrms_storage_check_idle(errand, errand->words[0]);
+
+	return rc ?: vrms_storage_extend(errand, errand->words[0], vrms_lv_bytes_for(bytes));
+}
+
+static int work_activate(struct vrms_errand *errand)
+{
+	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
+	json_auto_t *answer = NULL;
+
+	for (int i = 0; i < errand->word_count; i++) {
+		json_array_append_new(json_object_get(request, "paths"),
+				      json_string(errand->words[i]));
+	}
+	return errand->options.on == NULL ? vrms_storage_answer(request, &answer, errand->error)
+					  : vrms_gather_one("storage", request, errand->options.on,
+							    MAP_MS, &answer, errand->error);
+}
+
+static int work_deactivate(struct vrms_errand *errand)
+{
+	int rc = 0;
+
+	for (int i = 0; rc == 0 && i < errand->word_count; i++) {
+		rc = vrms_lv_unmap(errand->words[i], VRMS_LV_UNMAP_MS, errand->error);
+	}
+	return rc;
+}
+
+static int work_tidy(struct vrms_errand *errand)
+{
+	json_auto_t *groups = vrms_vg_names();
+	int rc = 0;
+
+	/* Neither vrmsd's priority nor its descriptors. */
+	(void)setpriority(PRIO_PROCESS, 0, 0);
+	closefrom(STDERR_FILENO + 1);
+	if (vrms_storage_is_confined()) {
+		return vrms_errand_spawn(errand,
+					 VRMS_ARGV(VRMS_STORAGE_UNCONFINED, "storage", "tidy",
+						   errand->options.mappings ? "--mappings" : NULL));
+	}
+	if (errand->options.mappings) {
+		(void)!vrms_lv_unmap_all(NULL); /* those of running VMs stay */
+	}
+	VRMS_EACH (group, groups) {
+		rc = vrms_storage_sweep(errand, json_string_value(group)) ?: rc;
+	}
+	return rc;
+}
+
+#define FLAG(field) VRMS_FLAG_IN(struct vrms_errand_options, field)
+
+static const struct vrms_param options[] = {
+    {"on", VRMS_STRING_IN(struct vrms_errand_options, on), .value = "NODE",
+     .shortdesc = "on that host, not on this one"},
+    {"wipe", FLAG(wipe), .shortdesc = "write zeros over it before it is freed"},
+    {"mappings", FLAG(mappings),
+     .shortdesc = "also deactivate this host's volumes that nobody has open"},
+    {"timeout", VRMS_DURATION_IN(struct vrms_errand_options, timeout_ms), .value = "TIME",
+     .minimum = 100, .maximum = 86400000,
+     .shortdesc = "wait so long for the lock; without it 2min"},
+    {"yes", FLAG(yes), .option = 'y', .shortdesc = "go on where it would ask"},
+    {"json", FLAG(json), .shortdesc = "print JSON"},
+};
+
+/* A host that knows groups reads and maps them also while its vrmsd is down. */
+static int check_host(struct vrms_errand *errand)
+{
+	json_t *hosts;
+
+	if (geteuid() != 0) {
+		return vrms_error_set(errand->error, -EPERM, "only root may use the storage");
+	}
+	return vrms_vg_is_any() ? 0 : vrms_writer_hosts(errand, &hosts);
+}
+
+/* clang-format off */
+#define COMMANDS(X) /* name, work, arguments, options, summary */ \
+	X(add, vrms_storage_work_add, "GROUP [DEVICE]...", "timeout yes", \
+	  "make a volume group on blank shared LUNs, or give it more") \
+	X(list, vrms_storage_work_list, NULL, "", "the groups and their free space") \
+	X(show, vrms_storage_work_show, "GROUP", "", "its volumes, their VMs and hosts") \
+	X(remove, vrms_storage_work_remove, "GROUP", "timeout yes", "give up an empty group") \
+	X(create, work_create, "VOLUME SIZE", "timeout", "make an empty disk, /dev/GROUP/NAME") \
+	X(delete, work_delete, "VOLUME", "wipe timeout yes", "free a volume that no VM has") \
+	X(extend, work_extend, "VOLUME", "timeout", "give a full volume a tenth more") \
+	X(activate, work_activate, "VOLUME...", "on", "make the devices of volumes appear") \
+	X(deactivate, work_deactivate, "VOLUME...", "", "take them off this host again") \
+	X(tidy, work_tidy, NULL, "mappings timeout", "free what is removed or was never finished") \
+	X(prepare, work_prepare, "VOLUME SIZE", "", NULL)
+/* clang-format on */
+
+#define RUN(name, work, ...)                                                          \
+	static int check_and_##name(struct vrms_errand *errand)                       \
+	{                                                                             \
+		return check_host(errand) ?: work(errand);                            \
+	}                                                                             \
+	static int run_##name(const struct vrms_call *call, struct vrms_error *error) \
+	{                                                                             \
+		return vrms_errand_run(call, check_and_##name, error);                \
+	}
+COMMANDS(RUN)
+
+#define ROW(name, work, arguments, names, summary)             \
+	{#name,                                                \
+	 arguments,                                            \
+	 summary,                                              \
+	 .options = options,                                   \
+	 .option_count = VRMS_COUNT_OF(options),               \
+	 .takes = names " json",                               \
+	 .settings_bytes = sizeof(struct vrms_errand_options), \
+	 .run = run_##name},
+
+static const struct vrms_command *command_rows(void)
+{
+	static const struct vrms_command rows[] = {COMMANDS(ROW){NULL}};
+
+	return rows;
+}
+
+const struct vrms_command *vrms_storage_rows(void)
+{
+	static vrms_command_rows *const parts[] = {command_rows, NULL};
+	static const struct vrms_command rows[] = {
+	    {"storage", .summary = "volume groups on shared LUNs, for the disks of VMs",
+	     .parts = parts},
+	    {NULL},
+	};
+
+	return rows;
+}

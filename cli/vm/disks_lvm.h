@@ -1,0 +1,39 @@
+/* disks_lvm.h - the part of disks.h for disks that are volumes (cli/storage/volumes.h).
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_VM_DISKS_LVM_H
+#define VRMS_CLI_VM_DISKS_LVM_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cli/vm/machine.h"
+
+/* "[TARGET=][GROUP:]SIZE" of --disk. */
+struct vrms_disk_wish {
+	const char *target, *group; /* NULL: not said */
+	uint64_t bytes;
+};
+
+/* Returns 1, 0 when the text has another form (a path), or -EINVAL. */
+VRMS_MUST_CHECK int vrms_disks_read_wish(struct vrms_errand *errand, const char *text,
+					 struct vrms_disk_wish *ret_wish);
+
+/* A path for a new volume of that VM, which no earlier volume had.  group: NULL for the only one.
+ */
+VRMS_MUST_CHECK int vrms_disks_name_volume(struct vrms_errand *errand, const char *group,
+					   const char *vm, const char **ret_path);
+
+/* Carries out the entry of a plan, with its undo.  is_filled_later: a copy is left empty. */
+VRMS_MUST_CHECK int vrms_disks_make_volume(struct vrms_errand *errand, const char *path,
+					   const json_t *how, bool is_filled_later);
+VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_errand *errand, const char *path,
+					     const char *unused);
+
+/* Makes a volume or an image file larger, for a running guest too.  There is no undo. */
+VRMS_MUST_CHECK int vrms_disks_grow(struct vrms_errand *errand, struct vrms_machine *machine,
+				    const struct vrms_domain_drive *drive, uint64_t bytes);
+
+#endif

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "lvm/mapping.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/child.h"
+#include "common/device.h"
+#include "common/field.h"
+#include "common/file.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+#include "lvm/seat.h"
+
+bool vrms_lv_use_has(const struct vrms_lv_use *use, const char *path)
+{
+	VRMS_EACH (used, use->paths) {
+		if (strcmp(json_string_value(used), path) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+int vrms_lv_use_add(struct vrms_lv_use *use, const char *path, struct vrms_error *error)
+{
+	if (!vrms_lv_is(path) || vrms_lv_use_has(use, path)) {
+		return 0;
+	}
+	if (use->paths == NULL) {
+		use->seat_fd = vrms_seat_open(error);
+		if (use->seat_fd < 0) {
+			return use->seat_fd;
+		}
+		use->paths = json_array();
+	}
+	json_array_append_new(use->paths, json_string(path));
+	return vrms_seat_use(use->seat_fd, path, error);
+}
+
+static int list_mappings(int64_t timeout_ms, json_t **ret_mappings, struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {.argv = VRMS_LVM_WORDS("dmsetup", "info", "-c",
+								    "--noheadings", "--separator=:",
+								    "-o", "open,name"),
+					     .timeout_ms = timeout_ms};
+	int rc = vrms_child_run(&spec, &result, error);
+
+	if (rc < 0 || result.exit_code != 0) {
+		return rc < 0 ? -EIO
+			      : vrms_error_set(error, -EIO, "dmsetup: %.*s",
+					       (int)strcspn(result.errors, "\n"), result.errors);
+	}
+	*ret_mappings = json_object();
+	for (char *rest = result.output, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		bool is_open = strtol(line, &line, 10) != 0;
+		json_auto_t *path = *line == ':' ? vrms_lv_path_of(line + 1) : NULL;
+
+		if (path != NULL && vrms_lv_is(json_string_value(path))) {
+			json_object_set_new(*ret_mappings, json_string_value(path),
+					    json_boolean(is_open));
+		}
+	}
+	return 0;
+}
+
+int vrms_lv_mappings(json_t **ret_mappings, struct vrms_error *error)
+{
+	return list_mappings(VRMS_LV_UNMAP_MS, ret_mappings, error);
+}
+
+/* Not by lvchange, which hangs without the LUNs and does not know a volume that is gone.
+ * is_patient: udev opens a device for a moment after its last writer has closed it. */
+static int remove_mapping(const struct vrms_lv *lv, bool is_patient, int64_t timeout_ms,
+			  struct vrms_error *error)
+{
+	const struct vrms_child_spec spec = {.argv =
+						 VRMS_LVM_WORDS("dmsetup", "remove", lv->mapping,
+								is_patient ? "--retry" : NULL),
+					     .timeout_ms = timeout_ms};
+
+	return vrms_child_check(&spec, error) < 0
+		   ? vrms_error_wrap(error, -EBUSY, "/dev/%s/%s is in use", lv->group, lv->name)
+		   : 0;
+}
+
+int vrms_lv_unmap(const char *path, int64_t timeout_ms, struct vrms_error *error)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = vrms_seat_open(error);
+	json_auto_t *mappings = NULL;
+	struct vrms_lv lv;
+	int rc = fd < 0 ? fd : vrms_lv_read(path, &lv, error);
+
+	if (rc == 0 && !vrms_seat_use_alone(fd, path)) {
+		return vrms_error_set(error, -EBUSY, "%s is in use by a command", path);
+	}
+	rc = rc ?: list_mappings(timeout_ms, &mappings, error);
+	return json_object_get(mappings, path) == NULL
+		   ? rc
+		   : remove_mapping(&lv, true, timeout_ms, error);
+}
+
+int vrms_lv_unmap_all(struct vrms_error *error)
+{
+	json_auto_t *mappings = NULL;
+	int rc = vrms_vg_is_any() ? vrms_lv_mappings(&mappings, error) : 0;
+	const char *path;
+	json_t *is_open;
+
+	json_object_foreach(mappings, path, is_open)
+	{
+		int one = json_is_true(is_open) ? vrms_error_set(error, -EBUSY, "%s is open", path)
+						: vrms_lv_unmap(path, VRMS_LV_UNMAP_MS, error);
+
+		rc = one < 0 ? one : rc;
+	}
+	return rc;
+}
+
+/* True: it stays, for somebody uses it. */
+static bool drop_old_mapping(const struct vrms_lv_use *use, const char *path,
+			     const struct vrms_lv *lv)
+{
+	if (access(path, F_OK) < 0) {
+		return false;
+	}
+	bool stays = !vrms_seat_use_alone(use->seat_fd, path) ||
+		     remove_mapping(lv, false, VRMS_LV_UNMAP_MS, NULL) < 0;
+
+	return vrms_seat_use(use->seat_fd, path, NULL) < 0 || stays;
+}
+
+/* The tag is checked by the very reading that maps.  A failed reading is repeated: lvm/call.c. */
+static int change(const struct vrms_lv_use *use, const json_t *devices, const char *tag,
+		  const char *how, struct vrms_error *error)
+{
+	char *paths VRMS_CLEANUP(vrms_freep) = vrms_lvm_join(use->paths, "lv_path=", " || ");
+	json_auto_t *choice = json_sprintf("lv_tags={%s} && (%s)", tag, paths ?: "");
+	const char *const *words =
+	    VRMS_LVM_WORDS("lvchange", how, "--select", json_string_value(choice));
+	int rc = vrms_lvm_run(devices, words, use->seat_fd, error);
+
+	return rc == -EIO ? vrms_lvm_run(devices, words, use->seat_fd, error) : rc;
+}
+
+/* lvchange succeeds when it selects nothing. */
+static int check_mapped(const struct vrms_lv_use *use, struct vrms_error *error)
+{
+	VRMS_EACH (path, use->paths) {
+		if (!vrms_device_forget(json_string_value(path))) {
+			return vrms_error_set(error, -ENOENT,
+					      "the volume %s is removed, not finished, or on a LUN "
+					      "that this host does not see",
+					      json_string_value(path));
+		}
+	}
+	return 0;
+}
+
+int vrms_lv_use_map(const struct vrms_lv_use *use, const char *tag, struct vrms_error *error)
+{
+	if (use->paths == NULL) {
+		return 0;
+	}
+	int gate VRMS_CLEANUP(vrms_closep) = vrms_seat_enter_gate(false, error);
+	json_auto_t *devices = json_array();
+	json_auto_t *groups = json_object();
+	bool has_old = false;
+	int rc = gate < 0 ? gate : 0;
+
+	VRMS_EACH (path, use->paths) {
+		struct vrms_lv lv;
+
+		rc = rc ?: vrms_lv_read(json_string_value(path), &lv, error);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = vrms_field_has(groups, lv.group) ? 0
+						      : vrms_vg_devices(lv.group, devices, error);
+		json_object_set_new(groups, lv.group, json_true());
+		has_old = drop_old_mapping(use, json_string_value(path), &lv) || has_old;
+	}
+	rc = rc ?: change(use, devices, tag, "-ay", error);
+	if (rc == 0 &&
+	    check_mapped(use, NULL) < 0) { /* a group that could not be read is passed over */
+		rc = change(use, devices, tag, "-ay", error);
+	}
+	rc = rc < 0 || !has_old ? rc : change(use, devices, tag, "--refresh", error);
+	return rc ?: check_mapped(use, error);
+}
+
+void vrms_lv_use_leave(struct vrms_lv_use *use)
+{
+	if (use->paths != NULL) {
+		close(use->seat_fd);
+		json_decref(VRMS_TAKE(use->paths));
+	}
+}
+
+/* A mapping that stays does no harm: it is renewed before its next use, and asked about before the
+ * volume is freed. */
+void vrms_lv_use_done(struct vrms_lv_use *use)
+{
+	json_auto_t *paths = json_incref(use->paths);
+
+	vrms_lv_use_leave(use);
+	VRMS_EACH (path, paths) {
+		(void)!vrms_lv_unmap(json_string_value(path), VRMS_LV_UNMAP_MS, NULL);
+	}
+}
+
+int vrms_lv_refresh(const char *path, struct vrms_error *error)
+{
+	int gate VRMS_CLEANUP(vrms_closep) = vrms_seat_enter_gate(true, error);
+	json_auto_t *devices = json_array();
+	json_auto_t *mappings = NULL;
+	struct vrms_lv lv;
+	int rc = gate < 0 ? gate : vrms_lv_mappings(&mappings, error);
+
+	if (json_object_get(mappings, path) == NULL) {
+		return rc;
+	}
+	rc = vrms_lv_read(path, &lv, error) ?: vrms_vg_devices(lv.group, devices, error);
+	return rc
+		   ?: vrms_lvm_run(devices, VRMS_LVM_WORDS("lvchange", "--refresh", path), gate,
+				   error);
+}

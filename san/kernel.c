@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "san/kernel.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <scsi/sg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "common/device.h"
+#include "common/file.h"
+#include "san/sense.h"
+
+/* Source: SPC-4, PERSISTENT RESERVE IN and OUT; SBC-3, READ (10). */
+enum { PR_IN = 0x5e, PR_OUT = 0x5f, READ_10 = 0x28, CDB_BYTES = 10, OUT_BYTES = 24 };
+enum { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
+enum { IN_BYTES = 4096, HEADER_BYTES = 8, SENSE_BYTES = 64, ATTENTIONS_MAX = 20 };
+
+/* ---- sysfs */
+
+static bool begins_so(dev_t device, const char *attribute, const char *prefix)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_device_attribute(device, attribute);
+
+	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* pattern: below the device's folder. */
+static void list(dev_t device, const char *pattern, glob_t *found)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(device), minor(device),
+		 pattern);
+	(void)glob(path, 0, NULL, found);
+}
+
+/* Of the device with this folder in sysfs; 0: it has just gone. */
+static dev_t number_of(const char *folder)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	snprintf(path, sizeof(path), "/dev/%s", basename(folder));
+	return stat(path, &status) == 0 ? status.st_rdev : 0;
+}
+
+/* False: the kernel does not tell, as for a path that is being deleted. */
+static bool read_id(dev_t device, char id[VRMS_ISCSI_ID_BYTES])
+{
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_device_attribute(device, "device/wwid");
+
+	snprintf(id, VRMS_ISCSI_ID_BYTES, "%s", text ?: "");
+	for (char *blank = id; (blank = strchr(blank, ' ')) != NULL;) {
+		*blank = '_';
+	}
+	return id[0] != '\0';
+}
+
+static int add_path(struct vrms_kernel_lun *lun, const char *folder, struct vrms_error *error)
+{
+	struct vrms_kernel_path path = {.device = number_of(folder)};
+	char id[VRMS_ISCSI_ID_BYTES];
+
+	snprintf(path.name, sizeof(path.name), "%s", basename(folder));
+	if (lun->count == VRMS_KERNEL_PATHS_MAX) {
+		return vrms_error_set(error, -EINVAL, "more than %d paths", VRMS_KERNEL_PATHS_MAX);
+	}
+	if (read_id(path.device, id)) {
+		if (lun->id[0] != '\0' && strcmp(lun->id, id) != 0) {
+			return vrms_error_set(error, -ESTALE,
+					      "its paths lead to different LUNs, %s and %s",
+					      lun->id, id);
+		}
+		strcpy(lun->id, id);
+	}
+	lun->paths[lun->count++] = path;
+	return 0;
+}
+
+int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device, struct vrms_error *error)
+{
+	glob_t found VRMS_CLEANUP(globfree) = {0};
+	struct stat status;
+	int rc = 0;
+
+	if (stat(device, &status) < 0) {
+		return vrms_error_set(error, -ENODEV, "%s: %s", device, strerror(errno));
+	}
+	dev_t number = S_ISBLK(status.st_mode) ? status.st_rdev : 0;
+
+	if (begins_so(number, "dm/uuid", "mpath-")) {
+		list(number, "slaves/*", &found);
+	} else if (begins_so(number, "device/scsi_level", "")) {
+		list(number, "holders/*", &found);
+		/* A link may point to one path of several: the others need the key, too. */
+		dev_t holder = found.gl_pathc == 1 ? number_of(found.gl_pathv[0]) : 0;
+		bool is_part = begins_so(holder, "dm/uuid", "mpath-");
+
+		globfree(&found);
+		list(is_part ? holder : number, is_part ? "slaves/*" : "device/block/*", &found);
+	} else {
+		return vrms_error_set(error, -EINVAL,
+				      "%s is neither a whole SCSI disk nor a multipath device",
+				      device);
+	}
+	for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++) {
+		rc = add_path(lun, found.gl_pathv[i], error);
+	}
+	return rc;
+}
+
+static char *find_volume(dev_t device)
+{
+	glob_t found VRMS_CLEANUP(globfree) = {0};
+	char *name =
+	    begins_so(device, "dm/uuid", "LVM-") ? vrms_device_attribute(device, "dm/name") : NULL;
+
+	list(device, "holders/*", &found);
+	for (size_t i = 0; name == NULL && i < found.gl_pathc; i++) {
+		name = find_volume(number_of(found.gl_pathv[i]));
+	}
+	return name;
+}
+
+char *vrms_kernel_find_volume(const char *device)
+{
+	struct stat status;
+
+	return stat(device, &status) == 0 ? find_volume(status.st_rdev) : NULL;
+}
+
+/* ---- commands */
+
+/* A status of the target counts also where the kernel has added one of its own, as it does to a
+ * conflict (scsi_decide_disposition()).  Sense data: SPC-4, descriptor and fixed format. */
+static struct vrms_sense judge(const struct sg_io_hdr *io)
+{
+	const unsigned char *sense = io->sbp;
+	bool is_descriptor = (sense[0] & 0x7f) >= 0x72;
+	int status =
+	    io->status == 0 && (io->host_status != 0 || io->driver_status != 0) ? -1 : io->status;
+
+	return is_descriptor ? vrms_sense_of(status, sense[1] & 0xf, sense[2] << 8 | sense[3])
+			     : vrms_sense_of(status, sense[2] & 0xf, sense[12] << 8 | sense[13]);
+}
+
+/* A name and a number that the kernel has given to another LUN meanwhile are no path any more.
+ * Not for writing: udev would probe the disk after each close. */
+static int open_path(const struct vrms_kernel_lun *lun, const struct vrms_kernel_path *path)
+{
+	char name[PATH_MAX], id[VRMS_ISCSI_ID_BYTES];
+
+	snprintf(name, sizeof(name), "/dev/%s", path->name);
+	(void)read_id(path->device, id);
+	errno = ENOLINK;
+	return path->is_lost || strcmp(id, lun->id) != 0 ||
+		       !begins_so(path->device, "device/state", "running")
+		   ? -1
+		   : open(name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+/* io: has command and data; gets .resid. */
+static enum vrms_pr_answer run(struct vrms_kernel_lun *lun, unsigned index, struct sg_io_hdr *io,
+			       struct vrms_error *error)
+{
+	struct vrms_kernel_path *path = &lun->paths[index];
+	int fd VRMS_CLEANUP(vrms_closep) = open_path(lun, path);
+	struct vrms_sense sense = {VRMS_PR_AGAIN, ""};
+
+	for (int i = 0; i < ATTENTIONS_MAX && sense.answer == VRMS_PR_AGAIN; i++) {
+		unsigned char data[SENSE_BYTES] = {0};
+		struct sg_io_hdr one = {.interface_id = 'S',
+					.dxfer_direction = io->cmdp[0] == PR_OUT
+							       ? SG_DXFER_TO_DEV
+							       : SG_DXFER_FROM_DEV,
+					.cmd_len = CDB_BYTES,
+					.mx_sb_len = sizeof(data),
+					.dxfer_len = io->dxfer_len,
+					.dxferp = io->dxferp,
+					.cmdp = io->cmdp,
+					.sbp = data,
+					.timeout = (unsigned)lun->timeout_ms};
+
+		if (fd >= 0 && ioctl(fd, SG_IO, &one) == 0) {
+			sense = judge(&one);
+		} else {
+			sense =
+			    (struct vrms_sense){errno == EPERM || errno == EACCES ? VRMS_PR_OTHER
+										  : VRMS_PR_LOST,
+						strerrordesc_np(errno)};
+		}
+		io->resid = one.resid;
+	}
+	path->is_lost = sense.answer == VRMS_PR_LOST;
+	if (sense.answer != VRMS_PR_GOOD) {
+		vrms_error_set(error, 0, "path %s: %s", path->name, sense.text);
+	}
+	return sense.answer;
+}
+
+static uint64_t number_at(const unsigned char *bytes, size_t size)
+{
+	uint64_t number = 0;
+
+	while (size-- > 0) {
+		number = number << 8 | *bytes++;
+	}
+	return number;
+}
+
+/* A key that was cut off might be the victim's. */
+static enum vrms_pr_answer ask(struct vrms_kernel_lun *lun, unsigned path, int action,
+			       unsigned char data[IN_BYTES], struct vrms_error *error)
+{
+	unsigned char cdb[CDB_BYTES] = {PR_IN, (unsigned char)action, [7] = IN_BYTES >> 8};
+	struct sg_io_hdr io = {.cmdp = cdb,
+			       .dxferp = memset(data, 0, IN_BYTES),
+			       .dxfer_len = IN_BYTES};
+	enum vrms_pr_answer answer = run(lun, path, &io, error);
+
+	if (answer == VRMS_PR_GOOD && action != REPORT_CAPABILITIES &&
+	    HEADER_BYTES + number_at(data + 4, 4) + (unsigned)io.resid > IN_BYTES) {
+		vrms_error_set(error, 0, "the answer is cut short, or has more than %d keys",
+			       VRMS_PR_KEYS_MAX);
+		return VRMS_PR_OTHER;
+	}
+	return answer;
+}
+
+/* The keys last: none that is missing then can have slipped in before the reservation. */
+static enum vrms_pr_answer look_over(struct vrms_kernel_lun *lun, unsigned path,
+				     struct vrms_pr_view *ret_view, struct vrms_error *error)
+{
+	unsigned char data[IN_BYTES];
+	struct vrms_pr_view view = {
+	    .is_persistent = ask(lun, path, REPORT_CAPABILITIES, data, NULL) == VRMS_PR_GOOD &&
+			     (data[3] & 1) != 0};
+	enum vrms_pr_answer answer = ask(lun, path, READ_RESERVATION, data, error);
+
+	view.is_reserved = number_at(data + 4, 4) > 0;
+	view.holder = view.is_reserved ? number_at(data + HEADER_BYTES, 8) : 0;
+	view.type = view.is_reserved ? data[21] & 0xf : 0;
+	answer = answer ?: ask(lun, path, READ_KEYS, data, error);
+	if (answer != VRMS_PR_GOOD) {
+		return answer;
+	}
+	view.generation = (uint32_t)number_at(data, 4);
+	view.key_count = number_at(data + 4, 4) / 8;
+	for (size_t i = 0; i < view.key_count; i++) {
+		view.keys[i] = number_at(data + HEADER_BYTES + 8 * i, 8);
+	}
+	*ret_view = view;
+	return answer;
+}
+
+enum vrms_pr_answer vrms_kernel_look(struct vrms_kernel_lun *lun, struct vrms_pr_view *ret_view,
+				     struct vrms_error *error)
+{
+	enum vrms_pr_answer answer = VRMS_PR_LOST;
+	struct vrms_error why = {"it has no paths"};
+
+	for (unsigned path = 0;
+	     path < lun->count && answer != VRMS_PR_GOOD && answer != VRMS_PR_UNKNOWN; path++) {
+		answer = look_over(lun, path, ret_view, &why);
+	}
+	if (answer != VRMS_PR_GOOD) {
+		vrms_error_set(error, 0, "%s", why.text);
+	}
+	return answer;
+}
+
+enum vrms_pr_answer vrms_kernel_send(struct vrms_kernel_lun *lun, unsigned path,
+				     const struct vrms_paths_command *command,
+				     struct vrms_error *error)
+{
+	unsigned char cdb[CDB_BYTES] = {PR_OUT, command->action,
+					(unsigned char)command->type, [8] = OUT_BYTES};
+	const uint64_t keys[] = {htobe64(command->key), htobe64(command->action_key)};
+	unsigned char data[OUT_BYTES] = {[20] = command->aptpl};
+
+	memcpy(data, keys, sizeof(keys));
+	return run(lun, path,
+		   &(struct sg_io_hdr){.cmdp = cdb, .dxferp = data, .dxfer_len = OUT_BYTES}, error);
+}
+
+enum vrms_pr_answer vrms_kernel_read(struct vrms_kernel_lun *lun, unsigned path,
+				     struct vrms_error *error)
+{
+	unsigned char cdb[CDB_BYTES] = {READ_10, [8] = 1}, data[VRMS_ISCSI_BLOCK_MAX];
+	unsigned bytes = begins_so(lun->paths[path].device, "queue/logical_block_size", "512")
+			     ? 512
+			     : sizeof(data);
+
+	return run(lun, path, &(struct sg_io_hdr){.cmdp = cdb, .dxferp = data, .dxfer_len = bytes},
+		   error);
+}

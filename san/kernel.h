@@ -1,0 +1,53 @@
+/* kernel.h - a LUN that the kernel holds, spoken to by SG_IO over each of its paths.
+ *
+ * Never over the multipath device itself, which would pick one path, or queue the command.  A path
+ * that the kernel knows to be down is passed over; one that has just died takes as long as the
+ * kernel's error handling does.  Needs CAP_SYS_RAWIO.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_SAN_KERNEL_H
+#define VRMS_SAN_KERNEL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "common/error.h"
+#include "san/iscsi.h"
+#include "san/paths.h"
+
+enum { VRMS_KERNEL_PATHS_MAX = 32 };
+
+/* Begin with zeros and .timeout_ms.  Holds nothing open. */
+struct vrms_kernel_lun {
+	int64_t timeout_ms; /* of each command */
+	unsigned count;
+	struct vrms_kernel_path {
+		char name[32]; /* "sdb" */
+		dev_t device;
+		bool is_lost;
+	} paths[VRMS_KERNEL_PATHS_MAX];
+	char id[VRMS_ISCSI_ID_BYTES]; /* the kernel's wwid, with "_" for blanks */
+};
+
+/* Adds a SCSI disk, or the present paths of a multipath device.
+ * -ENODEV: it is not there; -EINVAL: it is something else; -ESTALE: the paths are of two LUNs. */
+VRMS_MUST_CHECK int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device,
+				    struct vrms_error *error);
+
+/* Keys and reservation, over the first path that answers. */
+enum vrms_pr_answer vrms_kernel_look(struct vrms_kernel_lun *lun, struct vrms_pr_view *ret_view,
+				     struct vrms_error *error);
+enum vrms_pr_answer vrms_kernel_send(struct vrms_kernel_lun *lun, unsigned path,
+				     const struct vrms_paths_command *command,
+				     struct vrms_error *error);
+
+/* Reads the first block over that path; the bytes are not kept. */
+enum vrms_pr_answer vrms_kernel_read(struct vrms_kernel_lun *lun, unsigned path,
+				     struct vrms_error *error);
+
+/* The name of a logical volume that is mapped onto the device, to be freed; NULL: there is none. */
+char *vrms_kernel_find_volume(const char *device);
+
+#endif

@@ -1,0 +1,63 @@
+# lvm-lib.sh - what the tests on "--san lvm" share.  What is true is read by LVM's own programs.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+[ -x /sbin/lvm ] || skip_all "no lvm (Debian package: lvm2)"
+if [ ! -e /dev/loop-control ] || ! losetup --find >/dev/null; then
+	skip_all "this machine has no loop devices"
+fi
+LUN=/dev/disk/by-id/lab-lun
+
+vrms() { in_node "$ASK" vrms "$@"; }
+refused() { # PART WORD...: of vrms
+	local said
+	! said=$(vrms "${@:2}" 2>&1 </dev/null) || fail "vrms ${*:2}: not refused: $said"
+	contains "vrms ${*:2}" "$said" "$1"
+}
+by_hand() {
+	in_node "$ASK" /sbin/lvm "$1" --devices "${LUN}1,${LUN}2" "${@:2}" 2> >(grep -v "leaked on\|Activation disabled" >&2)
+}
+volumes() { by_hand lvs --noheadings -o lv_name "$@" san | tr -d ' ' | sort; }
+is_freed() { local all; all=$(volumes --select "lv_name=${1##*/}") && [ -z "$all" ]; }
+journal() { cat "$DIR/nodes/$1/var/log/vrms/"*.jsonl; }
+
+group_is_sound() {
+	by_hand vgck san
+	by_hand lvs --noheadings -o seg_pe_ranges san | sed 's/:\([0-9]*\)-/ \1 /' | sort -k1,1 -k2,2n |
+		awk '$1 == lun && $2 <= last { print "# in two volumes: " $0; exit 1 } { lun = $1; last = $3 }'
+}
+
+disk_of() { in_node "$ASK" grep -o -m 1 '/dev/san/[^"'\'']*' "/etc/vrms/vm/$1.xml"; } # VM
+host_of() { in_node "$ASK" crm_resource --locate --quiet -r "$1" 2>/dev/null; }
+runs() { in_node "$(host_of "$1")" virsh domstate "$1" | grep -x running; }
+add_vm() { # NAME OPTION...
+	vrms vm add "$@" --yes --memory 32M --virt-type qemu --disk vda=64M --no-agent \
+		--param migration_transport=tcp | tail -n 1
+}
+write_live() { # VM BYTE OFFSET: a MiB, by its QEMU
+	local command
+	for command in "write -P $2 $3 1M" flush; do
+		in_node "$(host_of "$1")" virsh -q qemu-monitor-command --hmp "$1" \
+			"qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend \"$command\"" >/dev/null || return
+	done
+}
+holds() { # VOLUME "BYTE OFFSET LENGTH"...: of a VM that is off
+	local part reads=()
+	for part in "${@:2}"; do
+		reads+=(-c "read -q -P $part")
+	done
+	vrms storage activate "$1"
+	in_node "$ASK" qemu-io -r -f qcow2 "${reads[@]}" "$1"
+	in_node "$ASK" qemu-img check -q "$1" || [ $? = 3 ] # a power cut leaks clusters
+	vrms storage deactivate "$1"
+}
+make_repository() { # NODE...
+	local node
+	for node; do
+		in_node "$node" sh -c 'echo "repository = /srv/backup" >/etc/vrms/backup.conf'
+	done
+	vrms backup init --repository /srv/backup
+}
+backup() { vrms backup "$1" --repository /srv/backup "${@:2}"; }

@@ -1,0 +1,175 @@
+#!/bin/bash
+# Volumes on four nodes under stress: writers that are killed, and VMs whose hosts lose power.
+# VRMS_STORM_SECONDS (300) and VRMS_STORM_VMS (10) say how much.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/lvm-lib.sh
+. "$(dirname "$0")/lvm-lib.sh"
+
+NODES=(node1 node2 node3 node4)
+
+# A writer notes what it was told.  Of every four commands one is killed, with or without its lvm.
+write_storm_script() {
+	mkdir "$SAN/storm"
+	cat >"$SAN/storm/writer" <<-'END'
+		cd /srv/storm
+		try() {
+			vrms storage "$@" >/dev/null 2>>errors &
+			if ((RANDOM % 4 == 0)); then
+				sleep "$((RANDOM % 2)).$((RANDOM % 100))"
+				kill -KILL $! $( ((RANDOM % 2)) && pgrep -P $!) 2>/dev/null
+			fi
+			wait $! 2>/dev/null
+			status=$?
+			[ $status != 137 ] || echo "$*" >>killed
+			return $status
+		}
+		for ((i = 0; SECONDS < $1; i++)); do
+			name=$HOSTNAME-$i
+			try create /dev/san/$name 1M || { echo $name >>unsure; continue; }
+			if ((i % 2)); then
+				echo $name >>kept
+			elif try delete --yes /dev/san/$name; then
+				echo $name >>deleted
+			else
+				echo $name >>unsure
+			fi
+		done
+	END
+}
+count() { wc -l <"$SAN/storm/$1"; }
+
+writers() {
+	local node
+	write_storm_script
+	for node in "${NODES[@]}"; do
+		in_node "$node" bash /srv/storm/writer "${VRMS_STORM_SECONDS:-300}" 2>/dev/null &
+	done
+	wait
+	vrms storage tidy
+	say "$(count kept) kept, $(count deleted) deleted, $(count killed) writers killed, $(volumes | wc -l) volumes"
+	same "errors" "" "$(grep -v 'ended with 137\|exit code 137' "$SAN/storm/errors")"
+	same "lost" "" "$(sort "$SAN/storm/kept" | comm -23 - <(volumes))"
+	same "left over" "" "$(sort "$SAN/storm/kept" "$SAN/storm/unsure" | comm -13 - <(volumes))"
+	same "half made or half removed" "$(volumes)" "$(volumes --select lv_tags=vrms_ready)"
+	group_is_sound
+}
+
+is_fenced() { in_node node1 cibadmin --query --xpath "//node_state[@uname='$1'][@expected='down']"; }
+cut_power() { # until the file "calm" is there; node1 is the admin's
+	local node
+	while sleep $((15 + RANDOM % 15)) && [ ! -e "$DIR/calm" ]; do
+		node=${NODES[1 + RANDOM % 3]}
+		lab power off "$node"
+		wait_until 120 "$node has lost its power, and is fenced" is_fenced "$node"
+		sleep 3
+		lab power on "$node"
+		online 180
+	done
+}
+again() { # COMMAND...: as an admin does when a host dies under it
+	local try
+	for try in 1 2 3 4 5 6 7 8; do
+		! "$@" >"$DIR/said" 2>&1 || return 0
+		say "try $try of $*: $(tail -n 1 "$DIR/said")"
+		sleep 4
+	done
+	fail "$*"
+}
+snapshot() { vrms vm snapshot "$1" || { backup unlock --force; return 1; }; }
+remove() { vrms vm remove --force --delete-disks "$1" <<<"$1"; }
+has_no_vm_volume() { [ -z "$(volumes --select 'lv_name=~^vm-')" ]; }
+
+machines() {
+	local i all cutter
+	all=$(seq "${VRMS_STORM_VMS:-10}")
+	cut_power &
+	cutter=$!
+	for i in $all; do
+		again add_vm "a$i"
+		again write_live "a$i" "$i" 1M
+		again vrms vm edit "a$i" --disk vda=200M
+		again write_live "a$i" "10$((i % 10))" 190M
+	done
+	for i in $all; do
+		again vrms vm migrate --yes "a$i"
+		again snapshot "a$i"
+		again vrms vm stop --force "a$i"
+		again vrms vm clone --yes --no-start "a$i" "b$i"
+	done
+	group_is_sound
+	for i in $all; do
+		backup restore --disk "vda=/dev/san/restored-$i" "a$i@latest" >/dev/null 2>&1 ||
+			again backup restore --overwrite --disk "vda=/dev/san/restored-$i" "a$i@latest"
+		for disk in "$(disk_of "a$i")" "$(disk_of "b$i")" "/dev/san/restored-$i"; do
+			holds "$disk" "0 0 1M" "$i 1M 1M" "0 2M 8M" "10$((i % 10)) 190M 1M"
+		done
+		again vrms storage delete --yes "/dev/san/restored-$i"
+		again remove "a$i"
+		again remove "b$i"
+	done
+	touch "$DIR/calm"
+	wait "$cutter"
+	wait_until 120 "all their volumes are freed" has_no_vm_volume
+	group_is_sound
+}
+
+set_up() { make_repository "${NODES[@]}"; }
+
+comebacks() {
+	local disk
+	add_vm db --prefer node2
+	disk=$(disk_of db)
+	write_live db 1 1M
+	vrms vm snapshot db one
+	vrms vm clone --running --no-start db twin
+	holds "$(disk_of twin)" "1 1M 1M"
+	vrms vm snapshot twin
+	refused "in use" backup restore -r /srv/backup --overwrite --disk "vda=$disk" twin@latest
+	write_live db 2 1M
+	ASK=node3 vrms vm revert --force db one
+	vrms vm edit twin --disk vdb=8M
+	vrms vm start twin
+	vrms storage show san
+	same "findings about disks" "" "$(vrms doctor | grep 'disk-missing\|san\.')"
+	refused volume leave --dry-run
+	remove twin
+	vrms vm stop --force db
+	holds "$disk" "1 1M 1M"
+	remove db
+	is_freed "$disk"
+	ASK=node4 backup restore --define db@1
+	holds "$disk" "1 1M 1M"
+	ASK=node4 remove db
+}
+
+# As vrms-storage(8) says it.
+raw_lun() {
+	local node
+	truncate -s 64M "$SAN/raw"
+	for node in "${NODES[@]}"; do
+		in_node "$node" vrms-lab node-map "${LUN}9" /srv/raw 0 $((64 << 20))
+	done
+	contains "add" "$(vrms vm add web1 --memory 32M --virt-type qemu --prefer node1 --disk "${LUN}9" \
+		--param migration_transport=tcp)" "reads the whole disk"
+	contains "backup" "$(backup take web1 2>&1)" blockcopy
+	write_live web1 5 1M
+	vrms storage create /dev/san/web1 64M
+	vrms storage activate /dev/san/web1
+	in_node node1 crm_resource -r web1 --meta -p is-managed -v false
+	in_node node1 virsh blockcopy web1 vda /dev/san/web1 --blockdev --format qcow2 --reuse-external --wait --pivot
+	in_node node1 env EDITOR="sed -i 's|${LUN}9|/dev/san/web1|; s|\"raw\"|\"qcow2\"|'" vrms vm edit web1
+	in_node node1 crm_resource -r web1 --meta -d is-managed
+	write_live web1 6 2M
+	vrms vm migrate --yes web1
+	vrms vm stop --force web1
+	holds /dev/san/web1 "5 1M 1M" "6 2M 1M"
+	remove web1
+}
+
+lab_up --san lvm --nodes 4
+run_case set_up "a repository"
+run_case comebacks "a running VM is cloned, reverted, removed and restored"
+run_case raw_lun "a raw LUN is moved onto a volume while its VM runs"
+run_case machines "VMs are added, grown, migrated, backed up, cloned and removed between power cuts"
+run_case writers "four hosts make and remove volumes while writers are killed"
+finish

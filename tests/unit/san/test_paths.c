@@ -1,0 +1,162 @@
+/* Jobs over the kernel's paths, with a rival's fence before each of their commands in turn.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+
+#include "san/paths.h"
+#include "tests/unit/unit.h"
+
+enum { OWN = 0xa, RIVAL = 0xb, PATHS = 3, NEXUSES = PATHS + 1, CALLS_MAX = 40 };
+
+struct lun {
+	uint64_t keys[NEXUSES]; /* the last is the rival's path */
+	uint32_t generation;
+	bool is_reserved, is_plain, lists_once, ignores_preempt; /* plain: no APTPL, no abort */
+	unsigned dead_bits;
+	int call_count, fence_at, settle_count;
+	bool rival_has_won;
+};
+
+static bool take_away(struct lun *lun, uint64_t key)
+{
+	bool was_there = false;
+
+	for (int i = 0; i < NEXUSES; i++) {
+		if (lun->keys[i] == key) {
+			lun->keys[i] = 0;
+			was_there = true;
+		}
+	}
+	lun->generation += was_there;
+	return was_there;
+}
+
+static void let_rival_act(struct lun *lun)
+{
+	if (++lun->call_count == lun->fence_at && lun->keys[PATHS] == RIVAL) {
+		take_away(lun, OWN);
+		lun->is_reserved = lun->rival_has_won = true;
+	}
+}
+
+static enum vrms_pr_answer look(void *context, struct vrms_pr_view *view)
+{
+	struct lun *lun = context;
+
+	let_rival_act(lun);
+	*view = (struct vrms_pr_view){.generation = lun->generation,
+				      .is_reserved = lun->is_reserved,
+				      .type = lun->is_reserved ? VRMS_PR_WEAR : 0};
+	for (int i = 0; i < NEXUSES; i++) {
+		if (lun->keys[i] != 0 &&
+		    !(lun->lists_once && vrms_pr_view_has(view, lun->keys[i]))) {
+			view->keys[view->key_count++] = lun->keys[i];
+		}
+	}
+	return VRMS_PR_GOOD;
+}
+
+static enum vrms_pr_answer obey(void *context, unsigned path,
+				const struct vrms_paths_command *command)
+{
+	struct lun *lun = context;
+
+	let_rival_act(lun);
+	if ((lun->dead_bits >> path & 1) != 0) {
+		return VRMS_PR_LOST;
+	}
+	if (lun->is_plain && (command->aptpl || command->action == VRMS_PATHS_PREEMPT_ABORT)) {
+		return VRMS_PR_UNKNOWN;
+	}
+	if (command->action != VRMS_PATHS_REGISTER_IGNORE && lun->keys[path] != command->key) {
+		bool is_like_lio = !lun->is_plain && command->action == VRMS_PATHS_RESERVE;
+
+		return is_like_lio ? VRMS_PR_UNSAVED : VRMS_PR_CONFLICT;
+	}
+	switch (command->action) {
+	case VRMS_PATHS_RESERVE:
+		lun->is_reserved = true;
+		return VRMS_PR_GOOD;
+	case VRMS_PATHS_PREEMPT:
+	case VRMS_PATHS_PREEMPT_ABORT:
+		return lun->ignores_preempt || take_away(lun, command->action_key)
+			   ? VRMS_PR_GOOD
+			   : VRMS_PR_CONFLICT;
+	default:
+		lun->keys[path] = command->action_key;
+		lun->generation++;
+		return VRMS_PR_GOOD;
+	}
+}
+
+static void settle(void *context)
+{
+	((struct lun *)context)->settle_count++;
+}
+
+static enum vrms_pr_reason run(struct lun *lun, enum vrms_pr_goal goal)
+{
+	static const uint64_t known[] = {OWN, RIVAL};
+	struct vrms_pr_job job = {.goal = goal,
+				  .subjects = {goal == VRMS_PR_OFF ? RIVAL : OWN},
+				  .known = known,
+				  .known_count = 2};
+
+	return vrms_paths_run(&(struct vrms_paths_port){lun, PATHS, OWN, look, obey, settle}, &job);
+}
+
+START_TEST(each_path_that_answers_gets_the_key)
+{
+	for (int kind = 0; kind < 4; kind++) {
+		struct lun lun = {.dead_bits = 1, .is_plain = kind & 1, .lists_once = kind & 2};
+
+		ck_assert_int_eq(run(&lun, VRMS_PR_ON), VRMS_PR_REASON_NONE);
+		ck_assert(lun.is_reserved && lun.keys[0] == 0 && lun.keys[1] == OWN &&
+			  lun.keys[2] == OWN);
+		lun.dead_bits = 0;
+		ck_assert_int_eq(run(&lun, VRMS_PR_RENEW), VRMS_PR_REASON_NONE);
+		ck_assert_uint_eq(lun.keys[0], OWN);
+	}
+}
+END_TEST
+
+START_TEST(a_fence_at_any_moment_is_not_undone_and_one_host_wins)
+{
+	for (int kind = 0; kind < 128; kind++) {
+		for (int at = 1; at < CALLS_MAX; at++) {
+			struct lun lun = {{kind & 1 ? OWN : 0, 0, kind & 2 ? OWN : 0, RIVAL},
+					  .is_reserved = kind & 4,
+					  .is_plain = kind & 8,
+					  .lists_once = kind & 16,
+					  .dead_bits = kind >> 5 & 1,
+					  .fence_at = at};
+			enum vrms_pr_reason reason =
+			    run(&lun, kind & 64 ? VRMS_PR_OFF : VRMS_PR_RENEW);
+			bool has_fenced = kind & 64 && reason == VRMS_PR_REASON_NONE;
+
+			if ((lun.rival_has_won && (has_fenced || take_away(&lun, OWN))) ||
+			    (has_fenced && (!lun.is_reserved || lun.keys[PATHS] != 0))) {
+				ck_abort_msg("kind %d, fence before call %d", kind, at);
+			}
+		}
+	}
+}
+END_TEST
+
+START_TEST(off_is_what_is_read_back)
+{
+	struct lun deaf = {{OWN, OWN, OWN, RIVAL}, .ignores_preempt = true};
+	struct lun foreign = {{OWN, OWN, OWN, 0xf}};
+	struct lun quick = {{OWN, 0, 0, RIVAL}},
+		   plain = {{OWN, 0, 0, RIVAL}, .is_plain = true, .dead_bits = 1};
+
+	ck_assert_int_eq(run(&deaf, VRMS_PR_OFF), VRMS_PR_REASON_STUBBORN);
+	ck_assert_int_eq(run(&foreign, VRMS_PR_OFF), VRMS_PR_REASON_FOREIGN);
+	ck_assert_int_eq(run(&quick, VRMS_PR_OFF), VRMS_PR_REASON_NONE);
+	ck_assert_int_eq(run(&plain, VRMS_PR_OFF), VRMS_PR_REASON_NONE);
+	ck_assert(quick.settle_count == 0 && plain.settle_count == 1);
+}
+END_TEST
+
+UNIT_MAIN("paths", each_path_that_answers_gets_the_key,
+	  a_fence_at_any_moment_is_not_undone_and_one_host_wins, off_is_what_is_read_back)
