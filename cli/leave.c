@@ -9,6 +9,7 @@
 #include "cli/leave_cib.h"
 #include "cli/scheduler.h"
 #include "common/child.h"
+#include "lvm/group.h"
 #include "pacemaker/cib_change.h"
 #include "quorum/ipc.h"
 
@@ -276,6 +277,12 @@ static int run_leave(const struct vrms_call *call, struct vrms_error *error)
 
 	if (!is_host && !is_whole && strcmp(what, "fencing") != 0) {
 		return vrms_error_set(error, -EINVAL, "'%s' is not host, fencing or cluster", what);
+	}
+	if ((is_host || is_whole) && vrms_vg_is_any()) {
+		return vrms_error_set(
+		    error, -EBUSY,
+		    "no other agent activates volumes: move those disks into files and give the "
+		    "groups up (vrms storage list); see vrms-leave(8)");
 	}
 	if (settings->dry_run) {
 		puts("a dry run; these would be the steps:");

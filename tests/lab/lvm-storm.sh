@@ -131,7 +131,7 @@ comebacks() {
 	vrms vm start twin
 	vrms storage show san
 	same "findings about disks" "" "$(vrms doctor | grep 'disk-missing\|san\.')"
-	refused volume leave --dry-run
+	refused volume leave --dry-run cluster
 	remove twin
 	vrms vm stop --force db
 	holds "$disk" "1 1M 1M"
