@@ -71,7 +71,8 @@ static void note_call(const char *const *words, int64_t took_ms, int exit_code)
 {
 	char text[512];
 	size_t used =
-	    (size_t)snprintf(text, sizeof(text), "%" PRId64 " ms, exit %d:", took_ms, exit_code);
+	    (size_t)snprintf(text, sizeof(text), "%" PRId64 " ms, exit %d, by %.32s:", took_ms,
+			     exit_code, program_invocation_short_name);
 
 	for (; *words != NULL && used < sizeof(text); words++) {
 		used += (size_t)snprintf(text + used, sizeof(text) - used, " %s", *words);

@@ -53,7 +53,9 @@ static int list_groups(struct vrms_errand *errand, const json_t *names)
 
 	vrms_field_need(errand->report, "groups", json_array);
 	VRMS_EACH (name, names) {
-		rc = describe_group(errand, json_string_value(name), table) ?: rc;
+		int one = describe_group(errand, json_string_value(name), table);
+
+		rc = one < 0 ? one : rc;
 	}
 	if (json_array_size(table) > 1) {
 		vrms_list_print(errand, table);

@@ -122,7 +122,9 @@ static int work_tidy(struct vrms_errand *errand)
 		(void)!vrms_lv_unmap_all(NULL); /* those of running VMs stay */
 	}
 	VRMS_EACH (group, groups) {
-		rc = vrms_storage_sweep(errand, json_string_value(group)) ?: rc;
+		int one = vrms_storage_sweep(errand, json_string_value(group));
+
+		rc = one < 0 ? one : rc;
 	}
 	return rc;
 }

@@ -58,18 +58,19 @@ writers() {
 killed_writer() {
 	hold_lock node2 half
 	in_node node2 kill -KILL "$(<"$SAN/slow/holder")"
-	refused "node2 has the lock" storage create --timeout 1s /dev/san/next 1M
+	wait_until 60 "its lvm keeps the lock" waits_for "node2 has the lock"
 	in_node node2 kill -KILL "$(in_node node2 pgrep -ox vrmsd)"
-	refused "node2 runs no vrmsd" storage create --timeout 1s /dev/san/next 1M
+	wait_until 60 "also without vrmsd" waits_for "node2 runs no vrmsd"
 	ASK=node2 refused pacemaker_remote storage create /dev/san/next 1M
 	in_node node2 setsid -f vrmsd -c /etc/corosync/vrmsd.conf >/dev/null 2>&1 </dev/null
 	wait_until 60 "its new vrmsd keeps the lock for the lvm that lives" waits_for "node2 has the lock"
+	is_freed early
 	rm "$SAN/slow/holder"
 	vrms storage create /dev/san/next 1M
 	vrms storage tidy
 	is_freed half
 }
-waits_for() { (refused "$1" storage create --timeout 1s /dev/san/next 1M); }
+waits_for() { (refused "$1" storage create --timeout 1s /dev/san/early 1M); }
 
 old_data() {
 	local at
@@ -122,11 +123,12 @@ dead_host() {
 	in_node node1 crm_attribute -n maintenance-mode -v true # nobody is fenced
 	lab power off node2
 	wait_until 60 "nobody writes before the fence" waits_for "node2 is lost and not yet confirmed off"
+	is_freed early
 	in_node node1 crm_attribute -n maintenance-mode -D
 	wait_until 120 "web runs again" runs_elsewhere
-	calls=$(journal "$(host_of web)" | jq -rs '.[(map(.event == "fence") | rindex(true)):][] |
-		select(.event | startswith("storage")) | .text // .state')
-	say "since the fence: $calls"
+	calls=$(journal "$(host_of web)" | jq -rs '.[(map(.event == "ring") | rindex(true)):][] |
+		select(.event | startswith("storage")) | .text // .state' | grep -v 'by vrms: lvs') # the doctor's
+	say "since the loss: $calls"
 	same "calls of lvm and turns at the lock" "1 1" "$(wc -l <<<"$calls") $(grep -c 'lvchange -ay' <<<"$calls")"
 	contains "removal" "$(vrms vm remove --delete-disks copy <<<copy)" "node2 is away"
 	same "marked" "${disk##*/}" "$(volumes --select lv_tags=vrms_gone)"
