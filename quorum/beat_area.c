@@ -162,8 +162,10 @@ static int refuse_used(int fd, const char *path, uint64_t bytes, struct vrms_err
 
 static int open_for_init(const char *path, int *ret_fd, struct vrms_error *error)
 {
-	struct stat status;
+	struct stat status = {0};
 	bool is_new = stat(path, &status) < 0 && errno == ENOENT;
+	/* A mistyped device must not become a file in this host's memory. */
+	is_new = is_new && (strncmp(path, "/dev/", 5) != 0 || strncmp(path, "/dev/shm/", 9) == 0);
 	/* O_EXCL on a block device: refused while it is mounted or held. */
 	int flags = O_RDWR | O_CLOEXEC | (is_new || S_ISBLK(status.st_mode) ? O_EXCL : 0);
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, flags | (is_new ? O_CREAT : 0), 0600);

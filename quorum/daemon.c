@@ -22,6 +22,19 @@ void vrms_daemon_record(struct vrms_daemon *daemon, const char *event, json_t *f
 	(void)vrms_journal_write(daemon->journal, vrms_daemon_now_ms(), event, fields);
 }
 
+void vrms_daemon_record_stall(struct vrms_daemon *daemon, const char *what, int64_t ended_ms,
+			      uint32_t us)
+{
+	enum { HARMLESS_US = 100000 }; /* below 0.8 of the shortest token: quorum/tuner.h */
+
+	if (vrms_daemon_is_trial(daemon) && us >= HARMLESS_US) {
+		vrms_daemon_record(daemon, "stall",
+				   json_pack("{s:s, s:I, s:I}", "what", what, "for_ms",
+					     (json_int_t)us / 1000, "ago_ms",
+					     (json_int_t)(vrms_daemon_now_ms() - ended_ms)));
+	}
+}
+
 static void apply(struct vrms_daemon *daemon, const struct vrms_agree_step *step)
 {
 	struct vrms_error error;
@@ -29,6 +42,9 @@ static void apply(struct vrms_daemon *daemon, const struct vrms_agree_step *step
 
 	if (daemon->cluster == NULL) {
 		return; /* corosync is gone, and its token with it */
+	}
+	if (vrms_daemon_is_trial(daemon) && step->token_ms != daemon->configured_ms) {
+		return;
 	}
 	/* Else the admin's new token would pass for one of vrmsd's, on all hosts but the first that
 	 * noticed it.  What was decided before it is void; a new proposal follows. */
@@ -102,13 +118,18 @@ void vrms_daemon_feed_agree(struct vrms_daemon *daemon, struct vrms_agree_event 
 
 void vrms_daemon_tell_need(struct vrms_daemon *daemon)
 {
-	vrms_daemon_feed_agree(
-	    daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_OWN,
-					      .report = {.need_ms = daemon->need.token_ms,
-							 .configured_ms = daemon->configured_ms,
-							 .observes = daemon->mode ==
-								     VRMS_SETTINGS_TUNING_OBSERVE,
-							 .reason = daemon->need.reason}});
+	struct vrms_agree_report own = {.need_ms = daemon->need.token_ms,
+					.configured_ms = daemon->configured_ms,
+					.observes = daemon->mode == VRMS_SETTINGS_TUNING_OBSERVE,
+					.reason = daemon->need.reason};
+
+	if (vrms_daemon_is_trial(daemon)) {
+		own.need_ms = daemon->configured_ms;
+		own.observes = true;
+		own.reason = VRMS_REASON_TUNER_OFF;
+	}
+	vrms_daemon_feed_agree(daemon,
+			       (struct vrms_agree_event){.kind = VRMS_AGREE_OWN, .report = own});
 }
 
 void vrms_daemon_feed_tuner(struct vrms_daemon *daemon, struct vrms_tuner_event event)

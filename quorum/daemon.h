@@ -99,6 +99,16 @@ int64_t vrms_daemon_now_ms(void);
 /* One journal line about `event`, with the fields of json_pack()'s format; logs nothing. */
 void vrms_daemon_record(struct vrms_daemon *daemon, const char *event, json_t *fields);
 
+/* Does this daemon only watch?  The setting "trial". */
+static inline bool vrms_daemon_is_trial(const struct vrms_daemon *daemon)
+{
+	return daemon->settings != NULL && daemon->settings->trial;
+}
+
+/* In a trial, records a delay that a short token could notice.  what: "host" or "ring". */
+void vrms_daemon_record_stall(struct vrms_daemon *daemon, const char *what, int64_t ended_ms,
+			      uint32_t us);
+
 /* Hands an event to a core and carries out what it decides. */
 void vrms_daemon_feed_tuner(struct vrms_daemon *daemon, struct vrms_tuner_event event);
 void vrms_daemon_feed_agree(struct vrms_daemon *daemon, struct vrms_agree_event event);

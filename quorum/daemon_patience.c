@@ -80,8 +80,9 @@ static bool has_beats(struct vrms_daemon *daemon)
 
 static bool is_mending_links(const struct vrms_daemon *daemon)
 {
-	return daemon->cluster != NULL && vrms_corosync_conf(daemon->cluster)->has_short_pings &&
-	       daemon->reloaded_ms != 0 && vrms_daemon_now_ms() - daemon->reloaded_ms < RELOAD_MS;
+	return daemon->cluster != NULL && !vrms_daemon_is_trial(daemon) &&
+	       vrms_corosync_conf(daemon->cluster)->has_short_pings && daemon->reloaded_ms != 0 &&
+	       vrms_daemon_now_ms() - daemon->reloaded_ms < RELOAD_MS;
 }
 
 static enum vrms_reason find_hold(const struct vrms_daemon *daemon)
@@ -181,6 +182,12 @@ void vrms_daemon_check_patience(struct vrms_daemon *daemon)
 		vrms_daemon_record(daemon, "patience",
 				   json_pack("{s:s, s:s}", "reason", vrms_reason_name(held), "text",
 					     vrms_reason_text(held)));
+	}
+	/* A trial's tuner reckons with the cluster that "vrms setup" would make. */
+	if (vrms_daemon_is_trial(daemon) && held != VRMS_REASON_PATIENCE_WATCHDOG) {
+		held = VRMS_REASON_NONE;
+		vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_GUARD,
+									 .value_ms = 1});
 	}
 	vrms_daemon_feed_tuner(daemon,
 			       (struct vrms_tuner_event){.kind = VRMS_TUNER_HOLD, .reason = held});

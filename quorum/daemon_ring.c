@@ -55,6 +55,7 @@ static void believe(struct vrms_daemon *daemon, const struct vrms_ringwatch_samp
 	}
 	/* A token away for longer than its time is a broken ring, which is told of otherwise. */
 	if (overdue_us < limit_us) {
+		vrms_daemon_record_stall(daemon, "ring", sample->began_ms, overdue_us);
 		feed(daemon, VRMS_TUNER_RING, overdue_us);
 	}
 	if (sample->took_us < limit_us) {

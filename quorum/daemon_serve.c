@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/log.h"
 #include "quorum/cut_off.h"
@@ -157,8 +158,9 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 static json_t *answer_settings(struct vrms_daemon *daemon, const json_t *request)
 {
 	(void)request;
-	return json_pack("{s:b, s:s, s:s}", "ok", 1, "journal", daemon->settings->journal,
-			 "hypervisor", daemon->settings->hypervisor);
+	return json_pack("{s:b, s:i, s:s*, s:b, s:s, s:s}", "ok", 1, "pid", (int)getpid(), "path",
+			 daemon->settings->path, "trial", daemon->settings->trial, "journal",
+			 daemon->settings->journal, "hypervisor", daemon->settings->hypervisor);
 }
 
 static json_t *answer_tune(struct vrms_daemon *daemon, const json_t *request)
@@ -167,6 +169,9 @@ static json_t *answer_tune(struct vrms_daemon *daemon, const json_t *request)
 
 	if (!json_is_boolean(on)) {
 		return refuse("tune: \"on\" must be true or false");
+	}
+	if (vrms_daemon_is_trial(daemon) && json_is_true(on)) {
+		return refuse("this host only watches: \"vrms setup\" ends the trial");
 	}
 	enum vrms_settings_tuning set = vrms_settings_tuning(daemon->settings);
 

@@ -40,7 +40,6 @@ static const struct vrms_param params[] = {
 	.type = VRMS_PARAM_STRING,
 	.offset = VRMS_PARAM_FIELD(struct verdict_config, device, const char *),
 	.required = true,
-	.unique = true,
 	.option = 'd',
 	.shortdesc = "Beat area",
 	.longdesc = "The block device or file that `vrms san init` has made a beat area.",
@@ -369,17 +368,18 @@ static const struct vrms_fence_agent agent = {
     .action_count = VRMS_COUNT_OF(actions),
     .default_action = "off",
     .config_size = sizeof(struct verdict_config),
-    .man_examples = "Before the lab's power switch:\n"
+    .man_examples = "By hand, what vrms setup does before a device named power:\n"
 		    ".Bd -literal -offset indent\n"
 		    "crm configure primitive verdict stonith:fence_vrms_verdict \\e\n"
-		    "    params device=/dev/mapper/vrms-beats \\e\n"
+		    "    params device=/dev/mapper/vrms-beats grace=7s \\e\n"
 		    "    pcmk_host_list=\"node1 node2\" \\e\n"
 		    "    pcmk_off_retries=1 pcmk_reboot_retries=1\n"
 		    "crm configure colocation verdict-with-power inf: verdict power\n"
 		    "crm configure order verdict-after-power Mandatory: power verdict\n"
 		    "crm configure fencing_topology node1: verdict,power node2: verdict,power\n"
 		    ".Ed",
-    .man_see_also = ".Xr vrms 8 , .Xr vrms_beat_area 5 , .Xr vrms_failures 7 , .Xr vrmsd 8",
+    .man_see_also =
+	".Xr vrms_beat_area 5 ,\n.Xr vrms_failures 7 ,\n.Xr vrms-setup 8 ,\n.Xr vrmsd 8",
 };
 
 int main(int argc, char **argv)

@@ -15,7 +15,8 @@ static int answer_pulse(struct vrms_daemon *daemon, const json_t *arguments, jso
 
 	(void)arguments;
 	clock_gettime(CLOCK_REALTIME, &now);
-	*ret_answer = json_pack("{s:I, s:I, s:I}", "boot", (json_int_t)daemon->boot, "wall_ms",
+	*ret_answer = json_pack("{s:b, s:I, s:I, s:I}", "trial", daemon->settings->trial, "boot",
+				(json_int_t)daemon->boot, "wall_ms",
 				(json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000,
 				"token_floor_ms", (json_int_t)daemon->settings->token_floor_ms);
 	return *ret_answer != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
@@ -31,6 +32,7 @@ static const struct vrms_gather_row rows[] = {
     {.name = "links"},
     {.name = "losses"},
     {.name = "storage", .is_roots = true},
+    {.name = "trial"},
     {.name = "vm", .is_roots = true},
 };
 

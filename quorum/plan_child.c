@@ -222,7 +222,8 @@ static void reap(struct vrms_daemon *daemon)
 void vrms_plan_child_tick(struct vrms_daemon *daemon)
 {
 	struct vrms_plan_child *plan = daemon->plan;
-	bool writes = daemon->settings->plan == VRMS_SETTINGS_PLAN_KEEP;
+	bool writes =
+	    daemon->settings->plan == VRMS_SETTINGS_PLAN_KEEP && !vrms_daemon_is_trial(daemon);
 	int rc;
 
 	if (plan == NULL) {

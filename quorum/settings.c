@@ -39,6 +39,17 @@ static const struct vrms_param table[] = {
 	    "With no, every node of the cluster keeps the token of corosync.conf.",
     },
     {
+	.name = "trial",
+	.type = VRMS_PARAM_BOOLEAN,
+	.offset = FIELD(trial, bool),
+	.fallback = "no",
+	.shortdesc = "Only watch, for vrms report",
+	.longdesc = "Whatever the other settings say, vrmsd changes no token, tells Pacemaker no "
+		    "failure, ends no VM and writes no CIB. The journal gets each stall, and the "
+		    "token that this host would need after vrms setup. One host in a trial keeps "
+		    "the whole cluster at the configured token.",
+    },
+    {
 	.name = "longest_pause",
 	.reloadable = true,
 	.type = VRMS_PARAM_DURATION_MS,
@@ -340,6 +351,9 @@ enum vrms_settings_tuning vrms_settings_tuning(const struct vrms_settings *setti
 {
 	int word = settings->tuning;
 
+	if (settings->trial) {
+		return VRMS_SETTINGS_TUNING_OBSERVE;
+	}
 	return (enum vrms_settings_tuning)(word < VRMS_SETTINGS_TUNING_COUNT ? word : word % 2);
 }
 
@@ -442,6 +456,7 @@ int vrms_settings_load(const char *path, struct vrms_settings *settings, struct 
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s", path);
 	}
+	settings->path = path;
 	settings->lines = VRMS_TAKE(lines);
 	return 0;
 }

@@ -32,6 +32,7 @@ enum vrms_settings_plan {
 
 struct vrms_settings {
 	int tuning; /* see vrms_settings_tuning() */
+	bool trial; /* only watches */
 	int64_t token_floor_ms;
 	int64_t token_load_floor_ms;
 	int64_t longest_pause_ms;
@@ -59,6 +60,7 @@ struct vrms_settings {
 	int plan; /* enum vrms_settings_plan */
 	int64_t plan_interval_ms;
 	int64_t doctor_interval_ms; /* 0: never */
+	const char *path;           /* of the file; borrowed */
 	void *lines;                /* what the texts above point into */
 };
 

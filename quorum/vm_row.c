@@ -82,6 +82,12 @@ static void report(struct vrms_vm_row *vm, const struct vrms_fault_step *step)
 {
 	const char *text = vrms_reason_text(step->reason);
 
+	if (vrms_daemon_is_trial(vm->daemon)) {
+		vrms_vm_row_record(vm, "left to its monitor", step->reason, text);
+		vrms_vm_row_feed(vm, (struct vrms_fault_event){.kind = VRMS_FAULT_DELIVERED,
+							       .yes = true});
+		return;
+	}
 	if (!step->is_repeated) {
 		vrms_log(LOG_WARNING, "%s (%s) has failed: %s; telling Pacemaker", vm->domain,
 			 vm->resource.id, text);

@@ -143,7 +143,9 @@ static void on_tick(void *context)
 	vrms_daemon_lock_tick(daemon);
 	vrms_daemon_lvm_tick(&lvm_chores, daemon);
 	vrms_vms_tick(daemon);
-	vrms_cut_off_tick(daemon);
+	if (!vrms_daemon_is_trial(daemon)) {
+		vrms_cut_off_tick(daemon);
+	}
 	vrms_plan_child_tick(daemon);
 	vrms_checkup_child_tick(&checkup, daemon);
 	if (vrms_definitions_child_tick(&definitions, daemon)) {
@@ -160,6 +162,7 @@ static int32_t on_stall(int32_t fd, int32_t revents, void *context)
 	(void)fd;
 	(void)revents;
 	while (vrms_stall_take(daemon->stall, &late_us)) {
+		vrms_daemon_record_stall(daemon, "host", vrms_daemon_now_ms(), late_us);
 		if (daemon->pauses != NULL) {
 			vrms_pauses_note(daemon->pauses, late_us);
 		}
