@@ -18,6 +18,8 @@ vrms_command_rows vrms_status_rows; /* status, failovers, node, top */
 vrms_command_rows vrms_daemon_rows; /* tune, announce */
 vrms_command_rows vrms_events_rows; /* events, explain */
 vrms_command_rows vrms_leave_rows;  /* leave */
+vrms_command_rows vrms_setup_rows;  /* setup */
+vrms_command_rows vrms_trial_rows;  /* report */
 vrms_command_rows vrms_san_rows;    /* san */
 vrms_command_rows vrms_doctor_rows; /* doctor */
 vrms_command_rows vrms_fence_rows;  /* fence test */

@@ -11,6 +11,7 @@
 #include "cli/command.h"
 #include "cli/doctor/checkup.h"
 #include "cli/doctor/outage.h"
+#include "cli/setup/trial.h"
 #include "cli/status/answers.h"
 #include "cli/storage/peers.h"
 #include "cli/vm/verbs.h"
@@ -31,6 +32,7 @@ static const struct {
     {"links", vrms_answer_links},
     {"losses", vrms_answer_losses},
     {"storage", vrms_storage_answer},
+    {"trial", vrms_trial_answer},
     {"vm", vrms_verbs_answer},
     {"checkup", vrms_checkup_answer},
     {"facts", vrms_facts_answer},

@@ -7,7 +7,7 @@
 
 #include "cli/command.h"
 #include "cli/leave_cib.h"
-#include "cli/scheduler.h"
+#include "cli/setup/setup.h"
 #include "common/child.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
@@ -49,33 +49,17 @@ static const struct step steps[] = {
 static int ask_scheduler(const struct vrms_cib_edit *edit, const char *cib,
 			 struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
-	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_scheduler_prepare(cib, &prepared, error);
+	json_auto_t *actions = NULL;
+	int rc = vrms_leave_foresee(edit, cib, &actions, error);
 
-	rc = rc < 0 ? rc : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, &rest, error);
-	if (rc < 0) {
-		return rc;
-	}
-	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(rest.before), "actions");
-
-	for (const xmlNode *at = vrms_xml_child(actions, "rsc_action"); at != NULL;
-	     at = vrms_xml_next(at, "rsc_action")) {
-		const char *instance = vrms_xml_get(at, "resource") ?: "";
-		char id[1024];
-
-		snprintf(id, sizeof(id), "%.*s", (int)strcspn(instance, ":"), instance);
-		const xmlNode *resource = vrms_leave_find(edit, id);
-
-		if (resource != NULL && !vrms_xml_has(resource, "class", "stonith") &&
-		    !vrms_xml_has(at, "action", "migrate")) {
-			return vrms_error_set(
-			    error, -EBUSY,
-			    "Pacemaker would %s %.100s, so the next step is not taken",
-			    vrms_xml_get(at, "action"), id);
+	VRMS_EACH (action, actions) {
+		if (!vrms_field_is(action, "action", "migrate")) {
+			return vrms_error_set(error, -EBUSY,
+					      "Pacemaker would %s, so the next step is not taken",
+					      vrms_field_text(action, "text"));
 		}
 	}
-	return 0;
+	return rc;
 }
 
 /* *cib: before and afterwards. */
@@ -265,7 +249,14 @@ static int leave_host(bool dry_run, struct vrms_error *error)
 	is_done = switch_off("vrms-backup.service", dry_run) && is_done;
 	is_done = release_bitmaps(dry_run) && is_done;
 	is_done = switch_off("vrmsd.service", dry_run) && is_done;
-	is_done = (dry_run || is_daemon_gone()) && is_done;
+	if (!dry_run && !is_daemon_gone()) {
+		return VRMS_EXIT_NOT_SO;
+	}
+	int rc = dry_run ? 0 : vrms_setup_forget_host(error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	return is_done ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 

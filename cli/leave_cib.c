@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/scheduler.h"
+#include "cli/setup/marks.h"
 #include "common/parse.h"
 #include "placement/cib_steer.h"
 #include "placement/cib_write.h"
@@ -50,6 +52,38 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 	edit->changed = true;
 }
 
+int vrms_leave_foresee(const struct vrms_cib_edit *edit, const char *cib, json_t **ret_actions,
+		       struct vrms_error *error)
+{
+	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_scheduler_prepare(cib, &prepared, error);
+
+	rc = rc < 0 ? rc : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, &rest, error);
+	if (rc < 0) {
+		return rc;
+	}
+	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(rest.before), "actions");
+
+	*ret_actions = json_array();
+	for (const xmlNode *at = vrms_xml_child(actions, "rsc_action"); at != NULL;
+	     at = vrms_xml_next(at, "rsc_action")) {
+		const char *instance = vrms_xml_get(at, "resource") ?: "";
+		const char *action = vrms_xml_get(at, "action") ?: "?";
+		char id[1024];
+
+		snprintf(id, sizeof(id), "%.*s", (int)strcspn(instance, ":"), instance);
+		const xmlNode *resource = vrms_leave_find(edit, id);
+
+		if (resource != NULL && !vrms_xml_has(resource, "class", "stonith")) {
+			json_array_append_new(*ret_actions,
+					      json_pack("{s:s, s:s++}", "action", action, "text",
+							action, " ", id));
+		}
+	}
+	return 0;
+}
+
 /* ---- resources */
 
 static void drop_device(struct vrms_cib_edit *edit, xmlNode *level, const char *id)
@@ -90,8 +124,7 @@ static bool is_last(const xmlNode *element)
 	return false;
 }
 
-/* With what it leaves empty, and with all that refers to it. */
-static void drop_whole(struct vrms_cib_edit *edit, xmlNode *element)
+void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 {
 	static const char *const references[] = {"id",   "rsc",      "with-rsc", "first",
 						 "then", "template", "reference"};
@@ -101,11 +134,11 @@ static void drop_whole(struct vrms_cib_edit *edit, xmlNode *element)
 
 	drop(edit, element);
 	if (emptied != NULL) {
-		drop_whole(edit, emptied);
+		vrms_leave_drop(edit, emptied);
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(references); i++) {
 		for (xmlNode *at; (at = next_with(edit, NULL, references[i], id)) != NULL;) {
-			drop_whole(edit, at);
+			vrms_leave_drop(edit, at);
 		}
 	}
 	for (xmlNode *at = vrms_cib_child(topology, "fencing-level"), *next;
@@ -121,7 +154,34 @@ static void drop_type(struct vrms_cib_edit *edit, const char *type, FILE *said)
 	for (xmlNode *at; (at = next_of_type(edit, NULL, type)) != NULL;) {
 		fprintf(said, "remove %s (%s) and all references to it\n", vrms_xml_get(at, "id"),
 			type);
-		drop_whole(edit, at);
+		vrms_leave_drop(edit, at);
+	}
+}
+
+void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *said)
+{
+	xmlNode *topology = vrms_cib_child(edit->configuration, "fencing-topology");
+	int count = vrms_cib_edit_remove(topology, VRMS_SETUP_SPARE);
+
+	for (xmlNode *at = vrms_cib_child(topology, "fencing-level"), *next; at != NULL;
+	     at = next) {
+		bool goes = vrms_cib_edit_begins(at, VRMS_SETUP_LEVEL) &&
+			    strchr(vrms_xml_get(at, "devices") ?: "", ',') == NULL;
+
+		next = vrms_cib_next(at, "fencing-level");
+		for (xmlNode *other = vrms_cib_child(topology, "fencing-level");
+		     goes && other != NULL; other = vrms_cib_next(other, "fencing-level")) {
+			goes = vrms_cib_edit_begins(other, VRMS_SETUP_LEVEL) ||
+			       !vrms_xml_has(other, "target", vrms_xml_get(at, "target"));
+		}
+		if (goes) {
+			drop(edit, at);
+			count++;
+		}
+	}
+	if (count > 0) {
+		fputs("remove the fencing levels that vrms setup has added\n", said);
+		edit->changed = true;
 	}
 }
 
@@ -129,6 +189,7 @@ int vrms_leave_verdicts(struct vrms_cib_edit *edit, FILE *said, struct vrms_erro
 {
 	(void)error;
 	drop_type(edit, "fence_vrms_verdict", said);
+	vrms_leave_levels(edit, said);
 	return 0;
 }
 
@@ -193,6 +254,11 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *said, struct vrms_err
 	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"), "vrms-doctor") >
 	    0) {
 		fputs("remove the doctor's mutes\n", said);
+		edit->changed = true;
+	}
+	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"),
+				 VRMS_SETUP_RECORD) > 0) {
+		fputs("remove the record of vrms setup\n", said);
 		edit->changed = true;
 	}
 	drop_type(edit, "NodeHealth", said); /* its stop takes the hosts' colours back */

@@ -5,6 +5,7 @@
 #ifndef VRMS_CLI_LEAVE_CIB_H
 #define VRMS_CLI_LEAVE_CIB_H
 
+#include <jansson.h>
 #include <stdio.h>
 
 #include "pacemaker/cib_edit.h"
@@ -32,6 +33,18 @@ vrms_leave_change vrms_leave_resume;
 
 /* Names the resources that only the admin can replace; returns how many there are. */
 int vrms_leave_tell_rest(const struct vrms_cib_edit *edit, FILE *said);
+
+/* Takes an element out, with what it leaves empty, and with all that refers to it. */
+void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element);
+
+/* The levels of "vrms setup" go, once they have lost their second opinions.  They stay beside a
+ * level that the admin has added: a host with levels is fenced by no other device. */
+void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *said);
+
+/* What Pacemaker's scheduler would do next, by `cib`, to the resources that `edit` has, fence
+ * devices apart: [{action: "stop", text: "stop web"}].  Errors: cli/scheduler.h. */
+VRMS_MUST_CHECK int vrms_leave_foresee(const struct vrms_cib_edit *edit, const char *cib,
+				       json_t **ret_actions, struct vrms_error *error);
 
 /* The element of the configuration with that id, or NULL. */
 xmlNode *vrms_leave_find(const struct vrms_cib_edit *edit, const char *id);

@@ -30,6 +30,7 @@ dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
 dist_man_MANS += cli/vrms-leave.8
 
 include cli/metrics/local.mk
+include cli/setup/local.mk
 include cli/status/local.mk
 include cli/vm/local.mk
 include cli/storage/local.mk

@@ -206,6 +206,12 @@ static int start_services(const struct order *order, struct vrms_error *error)
 	if (rc == 0 && order->with_vrmsd) {
 		rc = prepare_vrmsd(order->index, error);
 		rc = rc < 0 ? rc : start_vrmsd(order, &services[3], error);
+	} else if (rc == 0 && access(VRMS_STATEDIR "/setup.json", F_OK) == 0) {
+		/* In place of the unit that "vrms setup" enables on a host. */
+		static const char *const plain[] = {"vrmsd", NULL};
+
+		services[3].argv = plain;
+		rc = start_vrmsd(order, &services[3], error);
 	}
 	return rc < 0 ? rc : start(order, &services[2], error);
 }

@@ -142,6 +142,11 @@ void vrms_exam_fix(struct vrms_exam *exam, const char *host, const char *line, c
 						     1, "undo", undo, "host", host));
 }
 
+static void add_change(struct vrms_exam *exam, json_t *change)
+{
+	json_array_append_new(vrms_field_need(exam->last, "changes", json_array), change);
+}
+
 static const char *property_line(struct vrms_exam *exam, const char *name, const char *value)
 {
 	return value != NULL
@@ -151,6 +156,7 @@ static const char *property_line(struct vrms_exam *exam, const char *name, const
 
 void vrms_exam_fix_property(struct vrms_exam *exam, const char *name, const char *value)
 {
+	add_change(exam, json_pack("{s:s, s:s?}", "property", name, "value", value));
 	vrms_exam_fix(exam, NULL, property_line(exam, name, value),
 		      property_line(exam, name, vrms_cib_property(exam->cib, name)));
 }
@@ -167,6 +173,8 @@ void vrms_exam_fix_meta(struct vrms_exam *exam, int resource, const char *name, 
 {
 	const char *id = vrms_cib_resource(exam->cib, resource)->id;
 
+	add_change(exam,
+		   json_pack("{s:s, s:s, s:s?}", "resource", id, "meta", name, "value", value));
 	vrms_exam_fix(exam, NULL, meta_line(exam, id, name, value),
 		      meta_line(exam, id, name, vrms_cib_meta(exam->cib, resource, name)));
 }
@@ -200,6 +208,8 @@ void vrms_exam_fix_op(struct vrms_exam *exam, int resource, const char *name, co
 	const char *timeout =
 	    vrms_exam_text(exam, "timeout=\"%" PRId64 "s\"", (timeout_ms + 999) / 1000);
 
+	add_change(exam, json_pack("{s:s, s:s, s:s, s:I}", "resource", of->id, "op", name,
+				   "interval", interval, "timeout_ms", (json_int_t)timeout_ms));
 	if (op != NULL) {
 		change_op(exam, op, timeout);
 		return;

@@ -4,6 +4,8 @@
  * mend is a shell command that may run as it stands, it also has "fix": true, "undo" (the command
  * that takes it back), and "host" when it must run on that one.  Fixes of the CIB use Pacemaker's
  * own programs, so that CIB_file=COPY rehearses them.  A muted one has "muted": {until_s, why}.
+ * Fixes of a property, a meta attribute or an operation are also data, for "vrms setup": "changes",
+ * each {property, value}, {resource, meta, value} or {resource, op, interval, timeout_ms}.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -264,6 +264,8 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 	json_t *row = json_pack("{s:s, s:I, s:s*}", "name", blueprint.domain->name, "digest",
 				digest_of(blueprint.text), "host_cpu", passes ? cpu : NULL);
 
+	vrms_field_set_int(row, "memory_mib", (json_int_t)blueprint.memory_mib);
+	vrms_field_set_int(row, "cpus", (json_int_t)blueprint.cpu_count);
 	add_fit(connection, text,
 		vrms_cib_is_true(vrms_cib_param(call->cib, vm, call->node, "start_resources"),
 				 false),

@@ -70,6 +70,7 @@ int vrms_probe_kernel(const struct vrms_probe_call *call)
 	    json_pack("{s:I, s:I}", "total_mib",
 		      (json_int_t)system.totalram * system.mem_unit >> 20, "swapped_mib",
 		      (json_int_t)(system.totalswap - system.freeswap) * system.mem_unit >> 20));
+	vrms_field_set_int(call->facts, "processors", get_nprocs());
 	json_object_set_new(call->facts, "clock",
 			    adjtimex(&clock) < 0
 				? json_object()

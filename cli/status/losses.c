@@ -30,7 +30,7 @@ struct reader {
 	bool is_rewritten; /* a line has times that vrmsd does not write so */
 };
 
-static json_int_t wall_ms_of(const json_t *line)
+json_int_t vrms_losses_wall_ms(const json_t *line)
 {
 	struct tm parts = {0};
 	const char *rest = strptime(vrms_field_text(line, "wall"), "%Y-%m-%dT%H:%M:%S", &parts);
@@ -95,8 +95,9 @@ static void open_sighting(struct reader *reader, const json_t *line)
 		      vrms_field_int(reader->ring, "ring"), "members",
 		      (int)json_array_size(json_object_get(reader->ring, "members")), "quorate",
 		      !reader->has_no_quorum, "said_bye",
-		      vrms_field_is(line, "reason", "MEMBER_LEFT"), "at_ms", wall_ms_of(line),
-		      "mono_ms", reader->now_ms, "token_ms", reader->token_ms, "steps", "started");
+		      vrms_field_is(line, "reason", "MEMBER_LEFT"), "at_ms",
+		      vrms_losses_wall_ms(line), "mono_ms", reader->now_ms, "token_ms",
+		      reader->token_ms, "steps", "started");
 	json_int_t beat_ms = vrms_field_int(reader->silent, host);
 
 	/* Beats that ended long before are another story. */
@@ -261,8 +262,8 @@ static bool take_line(struct reader *reader, const char *text)
 	json_auto_t *line = json_loads(text, 0, NULL); /* NULL: cut off by a crash */
 
 	if (line != NULL) {
-		reader->is_rewritten =
-		    !json_is_integer(json_object_get(line, "mono_ms")) || wall_ms_of(line) == 0;
+		reader->is_rewritten = !json_is_integer(json_object_get(line, "mono_ms")) ||
+				       vrms_losses_wall_ms(line) == 0;
 		reader->now_ms = vrms_field_int(line, "mono_ms");
 		if (events[at].take != NULL) {
 			events[at].take(reader, line);

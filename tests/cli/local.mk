@@ -27,6 +27,7 @@ CLI_TESTS = \
 	tests/cli/failovers.sh \
 	tests/cli/metrics.sh \
 	tests/cli/plan.sh \
+	tests/cli/setup.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_fuzz.sh \
 	tests/cli/sim_html.sh \

@@ -1,0 +1,507 @@
+/* vrms setup: looks, shows, asks, makes.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <unistd.h>
+
+#include "cli/command.h"
+#include "cli/doctor/devices.h"
+#include "cli/doctor/facts.h"
+#include "cli/doctor/print.h"
+#include "cli/gather.h"
+#include "cli/setup/marks.h"
+#include "cli/setup/setup.h"
+#include "cli/shown.h"
+#include "cli/status/words.h"
+#include "common/file.h"
+#include "quorum/beat_area.h"
+
+struct settings {
+	const char *beats, *tuning, *dry_run, *from, *write;
+	int64_t overcommit;
+	bool observe, undo, yes;
+};
+
+static const char *const tools[] = {"crm", "pcs", NULL};
+static const char *const tunings[] = {"yes", "observe", NULL};
+
+static const struct vrms_param options[] = {
+    {.name = "beats",
+     VRMS_STRING_IN(struct settings, beats),
+     .value = "DEVICE",
+     .shortdesc = "make the beat area on this empty shared LUN, or in this new shared file"},
+    {.name = "tuning",
+     VRMS_STRING_IN(struct settings, tuning),
+     .value = "ANSWER",
+     .choices = tunings,
+     .shortdesc = "may vrmsd shorten corosync's token?"},
+    {.name = "overcommit",
+     VRMS_INTEGER_IN(struct settings, overcommit),
+     .value = "N",
+     .fallback = "4",
+     .minimum = 1,
+     .maximum = 100,
+     .shortdesc = "virtual processors that a host takes for each real one"},
+    {.name = "observe",
+     VRMS_FLAG_IN(struct settings, observe),
+     .shortdesc = "begin a trial: vrmsd only watches, for \"vrms report\""},
+    {.name = "undo",
+     VRMS_FLAG_IN(struct settings, undo),
+     .shortdesc = "take the cluster's part and this host's back"},
+    {.name = "yes",
+     VRMS_FLAG_IN(struct settings, yes),
+     .option = 'y',
+     .shortdesc = "do not ask; this does not switch tuning on"},
+    {.name = "dry-run",
+     VRMS_STRING_IN(struct settings, dry_run),
+     .value = "TOOL",
+     .value_optional = true,
+     .choices = tools,
+     .shortdesc = "only show the changes, as lines of that tool"},
+    {.name = "facts-from",
+     VRMS_STRING_IN(struct settings, from),
+     .value = "DIR",
+     .shortdesc = "rehearse the cluster's part on a folder of \"vrms doctor --facts-to\""},
+    {.name = "write",
+     VRMS_STRING_IN(struct settings, write),
+     .value = "FILE",
+     .shortdesc = "with --facts-from: the CIB as it would be"},
+};
+
+static bool is_rehearsal(const struct settings *settings)
+{
+	return settings->dry_run != NULL || settings->from != NULL;
+}
+
+static bool may_ask(const struct settings *settings)
+{
+	return !settings->yes && !is_rehearsal(settings) && isatty(STDIN_FILENO);
+}
+
+static const char *find_misuse(const struct settings *settings)
+{
+	if (settings->observe + settings->undo +
+		(settings->beats != NULL || settings->tuning != NULL) >
+	    1) {
+		return "--observe and --undo go neither together nor with --beats or --tuning";
+	}
+	if (settings->tuning != NULL && strcmp(settings->tuning, "yes") != 0 &&
+	    strcmp(settings->tuning, "observe") != 0) {
+		return "--tuning is yes or observe";
+	}
+	if (settings->dry_run != NULL && settings->dry_run[0] != '\0' &&
+	    !vrms_setup_has_word("crm pcs", settings->dry_run)) {
+		return "--dry-run prints lines of crm or of pcs";
+	}
+	if (settings->from != NULL) {
+		return settings->observe ? "--observe is for the running cluster" : NULL;
+	}
+	if (settings->write != NULL) {
+		return "--write needs --facts-from";
+	}
+	if (settings->dry_run == NULL &&
+	    (getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL)) {
+		return "this host would be changed for a CIB in a file: add --dry-run";
+	}
+	return settings->dry_run == NULL && geteuid() != 0 ? "only root can set a host up" : NULL;
+}
+
+/* ---- the beat area */
+
+static const char *cluster_name(const struct vrms_setup *setup)
+{
+	return vrms_field_text(setup->pool.ring, "totem.cluster_name");
+}
+
+static const char *beats_in(const struct vrms_setup *setup)
+{
+	int verdict = vrms_exam_find_type(&setup->pool, VRMS_DEVICES_VERDICT);
+
+	return verdict >= 0 ? vrms_cib_param(setup->facts.cib, verdict, VRMS_CIB_NONE, "device")
+			    : vrms_cib_property(setup->facts.cib, VRMS_SETUP_BEATS);
+}
+
+static const char *ask_device(struct vrms_setup *setup)
+{
+	char line[PATH_MAX];
+
+	fputs("Each host writes a sign of life to the beat area: an empty LUN of 1 MiB or more, or "
+	      "a\n"
+	      "new file on shared storage, with the same path on all hosts.\nIts path (Enter for "
+	      "none): ",
+	      stderr);
+	if (fgets(line, sizeof(line), stdin) == NULL || line[0] == '\n') {
+		return NULL;
+	}
+	return VRMS_SETUP_TEXT(setup, "%.*s", (int)strcspn(line, "\n"), line);
+}
+
+/* By fence_vrms_scsi ("luns"), fence_mpath or fence_scsi ("devices"). */
+static bool is_fenced_lun(const struct vrms_cib *cib, const char *path)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const char *at = vrms_cib_param(cib, i, VRMS_CIB_NONE, "luns")
+				     ?: vrms_cib_param(cib, i, VRMS_CIB_NONE, "devices");
+
+		for (; at != NULL && (at = strstr(at, path)) != NULL; at++) {
+			if (strchr(" ,", at[strlen(path)]) != NULL) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
+static int check_device(const struct vrms_setup *setup, const char *path)
+{
+	bool is_plain = path[0] == '/' && strlen(path) < 256;
+	const char *why = NULL;
+
+	for (const char *at = path; *at != '\0'; at++) {
+		is_plain = is_plain && isascii(*at) && isprint(*at);
+	}
+	if (!is_plain) {
+		why = "is no absolute path of at most 255 ASCII characters";
+	} else if (fnmatch("/dev/@(sd|vd|dm-|nvme)*", path, FNM_EXTMATCH | FNM_PATHNAME) == 0) {
+		why = "may be another disk on another host: use /dev/mapper or /dev/disk/by-id";
+	} else if (setup->beats == NULL && is_fenced_lun(setup->facts.cib, path)) {
+		why = "serves a fence device: the beats need a LUN of their own";
+	} else if (setup->beats != NULL && strcmp(setup->beats, path) != 0) {
+		return vrms_error_set(setup->error, -EEXIST, "the beat area is %s already",
+				      vrms_show(setup->beats).text);
+	}
+	return why == NULL
+		   ? 0
+		   : vrms_error_set(setup->error, -EINVAL, "'%s' %s", vrms_show(path).text, why);
+}
+
+/* Only a path that was typed in this run, and that the cluster does not know, is written to. */
+static int draft_beats(struct vrms_setup *setup, const struct settings *settings, bool *ret_is_new)
+{
+	struct vrms_beat_area *area VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
+	const char *typed = settings->beats
+				?: setup->beats == NULL && may_ask(settings) ? ask_device(setup)
+									     : NULL;
+	int rc = typed != NULL ? check_device(setup, typed) : 0;
+
+	setup->beats = typed ?: setup->beats;
+	if (rc < 0 || setup->beats == NULL || settings->from != NULL) {
+		return rc;
+	}
+	rc = vrms_beat_area_open(setup->beats, cluster_name(setup), false, &area, setup->error);
+	if (rc < 0 && (typed == NULL || beats_in(setup) != NULL)) {
+		return vrms_error_wrap(setup->error, rc,
+				       "this host does not see the cluster's beat area");
+	}
+	*ret_is_new = rc < 0;
+	if (*ret_is_new) {
+		vrms_setup_step(setup, "The beat area; a device that is not empty is refused.",
+				VRMS_SETUP_LINE(setup, "vrms san init %s", typed), NULL);
+	}
+	return 0;
+}
+
+/* ---- tuning */
+
+static void print_measured(const char *name, const json_t *host)
+{
+	const json_t *tuning = json_object_get(json_object_get(host, "vrmsd"), "tuning");
+	const json_t *delays = json_object_get(json_object_get(tuning, "measured"), "scheduling");
+
+	printf("#   %s: ", vrms_show(name).text);
+	if (!vrms_field_has(delays, "tail")) {
+		puts("too little was measured yet; ask again later by \"vrms setup\"");
+		return;
+	}
+	printf("watched for %s, longest delay of the day %.1f ms, token %lld ms instead of %lld\n",
+	       vrms_words_span(vrms_exam_int(tuning, "watched_ms")).text,
+	       vrms_field_real(delays, "day_max_us") / 1000, vrms_field_int(tuning, "wish_ms"),
+	       vrms_field_int(tuning, "configured_ms"));
+}
+
+static int offer_tuning(struct vrms_setup *setup, const struct settings *settings)
+{
+	json_auto_t *hosts = NULL;
+	const char *name;
+	json_t *body;
+	int rc = vrms_gather("facts", NULL, NULL, VRMS_FACTS_MS, &hosts, setup->error);
+
+	if (rc < 0) {
+		return vrms_error_wrap(setup->error, rc, "all but the tuning is set up");
+	}
+	puts("\n# Tuning: a dead host is noticed after 2.2 tokens, and a host that stands still\n"
+	     "# for two tokens is fenced. vrmsd would set the longest token that a host needs:");
+	json_object_foreach(hosts, name, body)
+	{
+		print_measured(name, json_object_get(body, "answer"));
+	}
+	if (!may_ask(settings) ||
+	    vrms_doctor_confirm("Let vrmsd shorten the token of the whole cluster?", false, NULL) <
+		0) {
+		puts("# This host asks for no shorter token until \"vrms setup --tuning yes\".");
+		return 0;
+	}
+	json_array_clear(setup->steps);
+	json_array_clear(setup->findings);
+	json_decref(VRMS_TAKE(setup->record));
+	rc = vrms_setup_open_host(setup) ?: vrms_setup_draft_host(setup, "yes");
+	return rc ?: vrms_setup_make_host(setup);
+}
+
+/* ---- showing */
+
+/* In pieces, since vrms_show() is made for names. */
+static void print_line(const char *before, const char *text)
+{
+	fputs(before, stdout);
+	while (*text != '\0') {
+		size_t length = strnlen(text, 100);
+
+		while ((text[length] & 0xc0) == 0x80) {
+			length++;
+		}
+		fputs(vrms_show(vrms_words("%.*s", (int)length, text).text).text, stdout);
+		text += length;
+	}
+	putchar('\n');
+}
+
+static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
+{
+	bool has_only_pcs = access("/usr/sbin/crm", X_OK) < 0 && access("/usr/sbin/pcs", X_OK) == 0;
+	bool is_pcs = vrms_exam_is(settings->dry_run, "pcs") ||
+		      (has_only_pcs && !vrms_exam_is(settings->dry_run, "crm"));
+	const char *why = "";
+
+	VRMS_EACH (step, setup->steps) {
+		if (!vrms_field_is(step, "why", why)) {
+			why = vrms_field_text(step, "why");
+			print_line(step_at == 0 || settings->undo ? "# " : "\n# ", why);
+		}
+		if (!vrms_field_is(step, "crm", "")) {
+			print_line("", vrms_field_text(step, is_pcs ? "pcs" : "crm"));
+		}
+	}
+	if (json_array_size(setup->steps) == 0) {
+		puts(settings->undo ? "# Nothing to take back." : "# Nothing to change.");
+	}
+	VRMS_EACH (note, setup->notes) {
+		print_line(note_at == 0 ? "\n# " : "# ", json_string_value(note));
+	}
+}
+
+/* Errors that only the admin can mend; returns how many. */
+static int note_errors(struct vrms_setup *setup)
+{
+	int count = 0;
+
+	VRMS_EACH (finding, setup->findings) {
+		if (vrms_level_of(finding) == VRMS_ERROR && !vrms_field_true(finding, "mended") &&
+		    !vrms_setup_has_word("fence.verdict fence.pair host.vrmsd ring.no-vrmsd",
+					 vrms_field_text(finding, "id"))) {
+			vrms_setup_note(setup,
+					VRMS_SETUP_TEXT(setup,
+							"Left to you, see \"vrms doctor\": %s.",
+							vrms_field_text(finding, "text")));
+			count++;
+		}
+	}
+	return count;
+}
+
+/* A trial leaves no word in the CIB, and the first undo removes the record: vrmsd is asked. */
+static void find_left(struct vrms_setup *setup)
+{
+	const struct vrms_cib *cib = setup->facts.cib;
+	json_auto_t *answers = NULL;
+	int rc = vrms_gather("pulse", NULL, NULL, VRMS_FACTS_MS, &answers, NULL);
+
+	for (int i = 0; cib != NULL && i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+		const json_t *pulse =
+		    rc < 0 ? NULL : json_object_get(json_object_get(answers, node->name), "answer");
+		bool is_left =
+		    setup->is_trial
+			? !vrms_field_true(pulse, "trial")
+			: pulse != NULL ||
+			      vrms_setup_has_word(vrms_cib_property(cib, VRMS_SETUP_HOSTS),
+						  node->name);
+
+		if (is_left && node->kind == VRMS_CIB_NODE_MEMBER &&
+		    strcasecmp(node->name, setup->host) != 0) {
+			json_array_append_new(setup->left, json_string(node->name));
+		}
+	}
+}
+
+static void print_left(const struct vrms_setup *setup, const char *command, const char *otherwise)
+{
+	print_line("\n", json_array_size(setup->left) == 0
+			     ? otherwise
+			     : vrms_words("%s is done. Left: \"%s\" on %s.", setup->host, command,
+					  vrms_words_list(setup->left, 32).text)
+				   .text);
+}
+
+/* Returns 1 when the steps are to be taken. */
+static int propose(struct vrms_setup *setup, const struct settings *settings)
+{
+	print_steps(setup, settings);
+	if (is_rehearsal(settings)) {
+		return settings->write == NULL
+			   ? 0
+			   : vrms_file_write(settings->write, setup->after, strlen(setup->after),
+					     0600, setup->error);
+	}
+	return vrms_doctor_confirm("Make these changes?",
+				   settings->yes || json_array_size(setup->steps) == 0,
+				   setup->error)
+		   ?: 1;
+}
+
+/* ---- the three ways */
+
+static int undo(struct vrms_setup *setup, const struct settings *settings)
+{
+	int rc = setup->facts.cib != NULL ? vrms_setup_draft_undo(setup) : 0;
+
+	if (setup->facts.cib == NULL) {
+		vrms_setup_note(setup, "Pacemaker does not answer: the cluster's part stays.");
+	} else if (setup->after != setup->before && setup->beats != NULL) {
+		vrms_setup_note(setup,
+				VRMS_SETUP_TEXT(setup, "The journals and the beat area %s stay.",
+						setup->beats));
+	}
+	rc = rc ?: vrms_setup_draft_host_undo(setup);
+	rc = rc ?: propose(setup, settings);
+	if (rc <= 0) {
+		return rc;
+	}
+	find_left(setup);
+	rc = vrms_setup_commit(setup) ?: vrms_setup_undo_host(setup);
+	if (rc == 0) {
+		print_left(setup, "vrms setup --undo", "Taken back.");
+	}
+	return rc ?: setup->facts.cib == NULL ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
+}
+
+static int observe(struct vrms_setup *setup, const struct settings *settings)
+{
+	if (vrms_exam_find_type(&setup->pool, VRMS_DEVICES_VERDICT) >= 0 ||
+	    vrms_cib_property(setup->facts.cib, VRMS_SETUP_HOSTS) != NULL) {
+		return vrms_error_set(setup->error, -EEXIST,
+				      "this cluster relies on vrmsd already: a trial needs \"vrms "
+				      "setup --undo\" or \"vrms leave fencing\" first");
+	}
+	int rc = vrms_setup_draft_host(setup, NULL) ?: propose(setup, settings);
+
+	if (rc <= 0) {
+		return rc;
+	}
+	rc = vrms_setup_make_host(setup);
+	if (rc == 0) {
+		find_left(setup);
+		print_left(setup, "vrms setup --observe",
+			   "All hosts are watched. After a week: \"vrms report\".");
+	}
+	return rc;
+}
+
+/* The CIB comes last: it counts on a host only when that host's vrmsd has been seen to beat. */
+static int protect(struct vrms_setup *setup, const struct settings *settings)
+{
+	bool makes_area = false;
+	int rc = draft_beats(setup, settings, &makes_area);
+
+	rc = rc < 0 || settings->from != NULL ? rc : vrms_setup_draft_host(setup, settings->tuning);
+	rc = rc ?: vrms_setup_draft(setup);
+	int status = note_errors(setup) > 0 ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
+
+	rc = rc ?: propose(setup, settings);
+	if (rc <= 0) {
+		return rc;
+	}
+	rc = makes_area
+		 ? vrms_beat_area_init(setup->beats, cluster_name(setup), false, setup->error)
+		 : 0;
+	rc = rc ?: vrms_setup_make_host(setup);
+	rc = rc ?: vrms_setup_commit(setup);
+	if (rc == 0 && setup->observes && setup->beats != NULL && settings->tuning == NULL &&
+	    json_array_size(setup->left) == 0) {
+		rc = offer_tuning(setup, settings);
+	}
+	if (rc == 0) {
+		print_left(setup, "vrms setup",
+			   "All hosts are set up. Next: \"vrms doctor\", and \"vrms fence test\" "
+			   "for each host.");
+	}
+	return rc ?: status;
+}
+
+static int check_cluster(struct vrms_setup *setup)
+{
+	const struct vrms_cib *cib = setup->facts.cib;
+
+	if (cib == NULL) {
+		return vrms_error_set(setup->error, -ENOTCONN,
+				      "Pacemaker does not answer: this needs a running cluster "
+				      "(\"vrms-lab up\" makes one to try)");
+	}
+	int node = vrms_cib_find_node(cib, setup->host);
+
+	if (node < 0 || vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
+		return vrms_error_set(setup->error, -ENOENT,
+				      "'%s' is no member of the cluster's ring",
+				      vrms_show(setup->host).text);
+	}
+	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true)) {
+		return vrms_error_set(setup->error, -ENOTCONN,
+				      "this partition has no quorum: nothing is changed");
+	}
+	setup->beats = beats_in(setup);
+	return 0;
+}
+
+static int run_setup(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct settings *settings = call->settings;
+	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.error = error,
+								 .overcommit = settings->overcommit,
+								 .is_trial = settings->observe};
+	const char *misuse = find_misuse(settings);
+
+	if (misuse != NULL) {
+		return vrms_error_set(error, -EINVAL, "%s", misuse);
+	}
+	int rc = vrms_setup_open(&setup, settings->from);
+	bool is_alone = settings->undo && settings->from == NULL && setup.facts.cib == NULL;
+
+	rc = rc < 0 || is_alone ? rc : check_cluster(&setup);
+	rc = rc < 0 || settings->from != NULL ? rc : vrms_setup_open_host(&setup);
+	rc = rc
+		 ?: (settings->undo      ? undo
+		     : settings->observe ? observe
+					 : protect)(&setup, settings);
+	if (rc >= 0) {
+		vrms_error_clear(error);
+	}
+	fflush(stdout);
+	return rc;
+}
+
+const struct vrms_command *vrms_setup_rows(void)
+{
+	static const struct vrms_command rows[] = {
+	    {"setup", "", "show the changes that protect this cluster's VMs, ask, and make them",
+	     .details = "Run it on each host; see vrms-setup(8).", .options = options,
+	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings),
+	     .run = run_setup},
+	    {0},
+	};
+
+	return rows;
+}

@@ -1,0 +1,496 @@
+/* A second opinion before each fence device; fence_vrms_verdict(8) and vrms_failures(7) have the
+ * reasons for its parameters and constraints.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "cli/doctor/devices.h"
+#include "cli/setup/draft.h"
+#include "quorum/topology.h"
+
+#define LEVEL  "fencing-level"
+#define PARAMS "instance_attributes"
+#define WHY    "Before a fence, a second opinion looks at the beats and waits for a host that lives."
+
+enum { TIMEOUT_SPARE_MS = 10000, GRACE_MS_MAX = 600000 };
+
+static xmlNode *topology_of(struct vrms_pen *pen)
+{
+	return vrms_cib_edit_section(&pen->edit, "fencing-topology", NULL);
+}
+
+static bool is_verdict(const struct vrms_cib *cib, int resource)
+{
+	return resource >= 0 &&
+	       vrms_exam_is(vrms_cib_resource(cib, resource)->type, VRMS_DEVICES_VERDICT);
+}
+
+static const char *seconds(struct vrms_pen *pen, int64_t ms)
+{
+	return VRMS_PEN_TEXT(pen, "%" PRId64 "s", (ms + 999) / 1000);
+}
+
+static int64_t ring_number(const struct vrms_pen *pen, const char *key, int64_t fallback)
+{
+	return vrms_exam_number(vrms_field_text(pen->setup->pool.ring, key), fallback);
+}
+
+/* What the configured token takes to notice a loss.  Source: corosync.conf(5). */
+static int64_t grace_ms_of(const struct vrms_pen *pen)
+{
+	int64_t hosts = (int64_t)json_array_size(json_object_get(pen->setup->pool.ring, "nodes"));
+	int64_t token_ms = ring_number(pen, "totem.token", 3000) +
+			   ring_number(pen, "totem.token_coefficient", 650) * MAX(hosts - 2, 0);
+
+	return MIN(token_ms + ring_number(pen, "totem.consensus", token_ms * 12 / 10),
+		   GRACE_MS_MAX);
+}
+
+static int check(struct vrms_pen *pen)
+{
+	const char *why = !vrms_devices_are_on(pen->cib) ? "stonith-enabled is false"
+			  : vrms_devices_has_watchdog(pen->cib)
+			      ? "a watchdog fences; see vrms_failures(7)"
+			  : pen->setup->pool.ring == NULL ? "corosync.conf cannot be read"
+			  : pen->setup->beats == NULL     ? "name a shared device with --beats"
+							  : NULL;
+
+	/* Such a cluster may fail over only because it ignores the quorum. */
+	if (vrms_exam_is(vrms_cib_property(pen->cib, "no-quorum-policy"), "ignore")) {
+		why = "no-quorum-policy is ignore; mend the quorum first";
+	}
+	for (int node = 0; why == NULL && node < vrms_cib_node_count(pen->cib); node++) {
+		const struct vrms_cib_node *host = vrms_cib_node(pen->cib, node);
+		struct vrms_devices devices = vrms_devices_of(pen->cib, node);
+
+		if (host->kind == VRMS_CIB_NODE_MEMBER && devices.count == 0) {
+			why = VRMS_PEN_TEXT(
+			    pen,
+			    "no device can fence %s; add a power device, or fence_vrms_scsi for "
+			    "iSCSI and multipath LUNs: vrms_storage(7)",
+			    host->name);
+		}
+		for (int i = 0; i < devices.count; i++) {
+			const struct vrms_cib_resource *device =
+			    vrms_cib_resource(pen->cib, devices.rows[i]);
+
+			if (vrms_cib_resource(pen->cib, device->top)->kind == VRMS_CIB_CLONE) {
+				why = VRMS_PEN_TEXT(pen, "%s is cloned; see vrms_failures(7)",
+						    device->id);
+			}
+		}
+	}
+	return why == NULL ? 0 : vrms_error_set(pen->setup->error, -ENOTSUP, "%s", why);
+}
+
+/* ---- levels */
+
+/* Without levels Pacemaker tries one device after the other; so do these.  fence_kdump, which only
+ * listens, is of use only before the others. */
+static void add_levels_of(struct vrms_pen *pen, int node)
+{
+	const char *host = vrms_cib_node(pen->cib, node)->name;
+	struct vrms_devices devices = vrms_devices_of(pen->cib, node);
+	int index = 0;
+
+	for (int i = 0; i < 2 * devices.count; i++) {
+		const struct vrms_cib_resource *device =
+		    vrms_cib_resource(pen->cib, devices.rows[i % devices.count]);
+
+		if (vrms_exam_is(device->type, "fence_kdump") != (i < devices.count)) {
+			continue;
+		}
+		xmlNode *level =
+		    vrms_pen_add(pen, topology_of(pen), LEVEL,
+				 VRMS_PEN_TEXT(pen, VRMS_SETUP_LEVEL "%s-%d", host, ++index));
+
+		vrms_cib_edit_set(level, "target", host);
+		vrms_cib_edit_set(level, "index", VRMS_PEN_TEXT(pen, "%d", index));
+		vrms_cib_edit_set(level, "devices", device->id);
+	}
+}
+
+static int add_levels(struct vrms_pen *pen)
+{
+	for (int node = 0; node < vrms_cib_node_count(pen->cib); node++) {
+		const struct vrms_cib_node *host = vrms_cib_node(pen->cib, node);
+		struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
+
+		if (host->kind == VRMS_CIB_NODE_MEMBER &&
+		    vrms_topology_levels(pen->cib, host->name, levels) == 0) {
+			add_levels_of(pen, node);
+		}
+	}
+	return 0;
+}
+
+static bool needs_verdict(struct vrms_pen *pen, const xmlNode *level)
+{
+	const char *devices = vrms_xml_get(level, "devices") ?: "",
+		   *target = vrms_xml_get(level, "target");
+	int first =
+	    vrms_cib_find_resource(pen->cib,
+				   VRMS_PEN_TEXT(pen, "%.*s", (int)strcspn(devices, ","), devices));
+	int node = vrms_cib_find_node(pen->cib, target);
+
+	return first >= 0 && !is_verdict(pen->cib, first) &&
+	       !vrms_cib_edit_begins(level, VRMS_SETUP_SPARE) &&
+	       (target == NULL ||
+		(node >= 0 && vrms_cib_node(pen->cib, node)->kind == VRMS_CIB_NODE_MEMBER));
+}
+
+/* As pcs has it. */
+static const char *target_of(struct vrms_pen *pen, const xmlNode *level)
+{
+	const char *pattern = vrms_xml_get(level, "target-pattern");
+
+	return vrms_xml_get(level, "target")
+		   ?: pattern != NULL ? VRMS_PEN_TEXT(pen, "regexp%%%s", pattern)
+				      : VRMS_PEN_TEXT(pen, "attrib%%%s=%s",
+						      vrms_xml_get(level, "target-attribute") ?: "",
+						      vrms_xml_get(level, "target-value") ?: "");
+}
+
+static int64_t last_index(struct vrms_pen *pen, const char *target)
+{
+	int64_t last = 0;
+
+	for (xmlNode *at = vrms_cib_child(topology_of(pen), LEVEL); at != NULL;
+	     at = vrms_cib_next(at, LEVEL)) {
+		if (strcmp(target_of(pen, at), target) == 0) {
+			last = MAX(last, vrms_exam_number(vrms_xml_get(at, "index"), 0));
+		}
+	}
+	return last;
+}
+
+static void add_spare(struct vrms_pen *pen, const xmlNode *level)
+{
+	static const char *const names[] = {"target", "target-pattern", "target-attribute",
+					    "target-value", "devices"};
+	const char *target = target_of(pen, level);
+	const char *index = VRMS_PEN_TEXT(pen, "%" PRId64, last_index(pen, target) + 1);
+	xmlNode *spare = vrms_pen_add(pen, topology_of(pen), LEVEL,
+				      VRMS_PEN_TEXT(pen, VRMS_SETUP_SPARE "%s-%s", target, index));
+
+	vrms_cib_edit_set(spare, "index", index);
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (vrms_xml_get(level, names[i]) != NULL) {
+			vrms_cib_edit_set(spare, names[i], vrms_xml_get(level, names[i]));
+		}
+	}
+}
+
+/* A host that is not set up may lack the agent, and then could run no level that names it. */
+static int keep_spares(struct vrms_pen *pen)
+{
+	bool is_last = json_array_size(pen->setup->left) == 0;
+
+	if (is_last && vrms_cib_edit_remove(topology_of(pen), VRMS_SETUP_SPARE) > 0) {
+		pen->edit.changed = true;
+	}
+	for (xmlNode *at = vrms_cib_child(topology_of(pen), LEVEL); at != NULL;
+	     at = vrms_cib_next(at, LEVEL)) {
+		if (vrms_exam_number(vrms_xml_get(at, "index"), 0) > VRMS_TOPOLOGY_LEVELS_MAX) {
+			return vrms_error_set(pen->setup->error, -ENOTSUP,
+					      "%s would need more than nine fencing levels%s",
+					      target_of(pen, at),
+					      is_last ? "" : " until all hosts are set up");
+		}
+		if (!is_last && needs_verdict(pen, at)) {
+			add_spare(pen, at);
+		}
+	}
+	return 0;
+}
+
+/* ---- second opinions */
+
+static xmlNode *constrain(struct vrms_pen *pen, const char *kind, const char *id)
+{
+	return vrms_pen_add(pen,
+			    vrms_cib_edit_section(&pen->edit, "constraints", "fencing-topology"),
+			    kind, id);
+}
+
+static void tie(struct vrms_pen *pen, const char *id, const char *device)
+{
+	xmlNode *with = constrain(pen, "rsc_colocation", VRMS_PEN_TEXT(pen, "%s-with", id));
+	xmlNode *order = constrain(pen, "rsc_order", VRMS_PEN_TEXT(pen, "%s-after", id));
+
+	vrms_cib_edit_set(with, "rsc", id);
+	vrms_cib_edit_set(with, "with-rsc", device);
+	vrms_cib_edit_set(with, "score", "INFINITY");
+	vrms_cib_edit_set(order, "first", device);
+	vrms_cib_edit_set(order, "then", id);
+	vrms_setup_step(pen->setup, WHY,
+			VRMS_PEN_LINE(pen, "crm configure colocation %s inf: %s %s",
+				      vrms_xml_get(with, "id"), id, device),
+			VRMS_PEN_LINE(pen, "pcs constraint colocation add %s with %s", id, device));
+	vrms_setup_step(pen->setup, WHY,
+			VRMS_PEN_LINE(pen, "crm configure order %s Mandatory: %s %s",
+				      vrms_xml_get(order, "id"), device, id),
+			VRMS_PEN_LINE(pen, "pcs constraint order %s then %s", device, id));
+}
+
+/* A fencer knows only the devices that may run on its host (Pacemaker Explained, "Fence Devices").
+ */
+static void allow_everywhere(struct vrms_pen *pen, const char *id)
+{
+	const char *word = VRMS_PEN_TEXT(pen, "%s-anywhere", id);
+	xmlNode *location = constrain(pen, "rsc_location", word);
+	xmlNode *rule = vrms_pen_add(pen, location, "rule", word);
+	xmlNode *test = vrms_pen_add(pen, rule, "expression", word);
+
+	vrms_cib_edit_set(location, "rsc", id);
+	vrms_cib_edit_set(rule, "score", "0");
+	vrms_cib_edit_set(test, "attribute", "#uname");
+	vrms_cib_edit_set(test, "operation", "defined");
+	vrms_setup_step(
+	    pen->setup, WHY,
+	    VRMS_PEN_LINE(pen, "crm configure location %s %s rule 0: defined '#uname'", word, id),
+	    VRMS_PEN_LINE(pen, "pcs constraint location %s rule score=0 defined '#uname'", id));
+}
+
+/* hosts: NULL for a level by pattern or attribute, which has to fence hosts yet to come. */
+static void add_verdict(struct vrms_pen *pen, const char *id, const char *hosts,
+			const char *devices)
+{
+	const char *const params[][2] = {
+	    {"device", pen->setup->beats}, {"grace", seconds(pen, grace_ms_of(pen))},
+	    {"pcmk_off_retries", "1"},     {"pcmk_reboot_retries", "1"},
+	    {"pcmk_host_list", hosts},
+	};
+	xmlNode *verdict = vrms_cib_edit_add(vrms_cib_child(pen->edit.configuration, "resources"),
+					     "primitive", id);
+	const char *words = "", *name = VRMS_PEN_LINE(pen, "%s", id);
+
+	vrms_cib_edit_set(verdict, "class", "stonith");
+	vrms_cib_edit_set(verdict, "type", VRMS_DEVICES_VERDICT);
+	for (size_t i = 0; i < VRMS_COUNT_OF(params) && params[i][1] != NULL; i++) {
+		vrms_pen_pair(pen, verdict, PARAMS, params[i][0], params[i][1]);
+		words = VRMS_PEN_TEXT(pen, "%s %s=%s", words, params[i][0],
+				      VRMS_PEN_LINE(pen, "%s", params[i][1]));
+	}
+	vrms_setup_step(pen->setup, WHY,
+			VRMS_PEN_TEXT(pen,
+				      "crm configure primitive %s stonith:" VRMS_DEVICES_VERDICT
+				      " params%s",
+				      name, words),
+			VRMS_PEN_TEXT(pen,
+				      "pcs stonith create --force %s " VRMS_DEVICES_VERDICT "%s",
+				      name, words));
+	for (const char *at = devices; *at != '\0'; at += strspn(at, ",")) {
+		const char *device = VRMS_PEN_TEXT(pen, "%.*s", (int)strcspn(at, ","), at);
+
+		if (vrms_cib_find_resource(pen->cib, device) >= 0) {
+			tie(pen, id, device);
+		}
+		at += strlen(device);
+	}
+	if (!vrms_cib_is_true(vrms_cib_property(pen->cib, "symmetric-cluster"), true)) {
+		allow_everywhere(pen, id);
+	}
+}
+
+/* Levels share a second opinion when they have the same index and the same first device. */
+static void put_first(struct vrms_pen *pen, xmlNode *level, json_t *verdicts)
+{
+	const char *devices = vrms_xml_get(level, "devices"),
+		   *target = vrms_xml_get(level, "target");
+	const char *id =
+	    VRMS_PEN_TEXT(pen, VRMS_SETUP_PREFIX "verdict%s%s-%.*s",
+			  vrms_xml_get(level, "index") ?: "", target == NULL ? "any" : "",
+			  (int)strcspn(devices, ","), devices);
+	json_t *row = vrms_field_need(verdicts, id, json_object);
+	int known = vrms_cib_find_resource(pen->cib, id);
+	const char *hosts = json_string_value(json_object_get(row, "hosts"));
+
+	if (hosts == NULL && known >= 0) {
+		hosts = vrms_cib_param(pen->cib, known, VRMS_CIB_NONE, "pcmk_host_list");
+	}
+	if (target != NULL && !vrms_setup_has_word(hosts, target)) {
+		vrms_field_set_text(row, "hosts",
+				    hosts == NULL ? target
+						  : VRMS_PEN_TEXT(pen, "%s %s", hosts, target));
+	}
+	vrms_field_set_text(row, "devices", devices);
+	vrms_cib_edit_set(level, "devices", VRMS_PEN_TEXT(pen, "%s,%s", id, devices));
+	pen->edit.changed = true;
+}
+
+static int add_verdicts(struct vrms_pen *pen)
+{
+	json_auto_t *verdicts = json_object();
+	const char *id;
+	json_t *row;
+
+	pen->why = WHY;
+	for (xmlNode *at = vrms_cib_child(topology_of(pen), LEVEL); at != NULL;
+	     at = vrms_cib_next(at, LEVEL)) {
+		if (needs_verdict(pen, at)) {
+			put_first(pen, at, verdicts);
+		}
+	}
+	json_object_foreach(verdicts, id, row)
+	{
+		const char *hosts = json_string_value(json_object_get(row, "hosts"));
+
+		if (vrms_cib_find_resource(pen->cib, id) < 0) {
+			add_verdict(pen, id, hosts, vrms_field_text(row, "devices"));
+		} else if (hosts != NULL) {
+			vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM, id, "pcmk_host_list", hosts);
+		}
+	}
+	return 0;
+}
+
+/* Defaults of resources, such as a target-role, could disable the new devices. */
+static int check_result(struct vrms_pen *pen)
+{
+	for (int node = 0; node < vrms_cib_node_count(pen->cib); node++) {
+		int before = vrms_devices_of(pen->setup->facts.cib, node).count;
+
+		if (before > 0 && vrms_devices_of(pen->cib, node).count == 0) {
+			return vrms_error_set(pen->setup->error, -ENOTSUP,
+					      "no level could fence %s",
+					      vrms_cib_node(pen->cib, node)->name);
+		}
+	}
+	for (int i = 0; i < vrms_cib_resource_count(pen->cib); i++) {
+		if (is_verdict(pen->cib, i) && !vrms_devices_is_one(pen->cib, i)) {
+			return vrms_error_set(pen->setup->error, -ENOTSUP,
+					      "target-role would keep %s stopped",
+					      vrms_cib_resource(pen->cib, i)->id);
+		}
+	}
+	return 0;
+}
+
+/* ---- the levels as lines */
+
+static const xmlNode *find_level(const struct vrms_cib *cib, const xmlNode *like)
+{
+	const xmlNode *at = vrms_xml_child(vrms_cib_section(cib, "fencing-topology"), LEVEL);
+
+	while (at != NULL && like != NULL && !vrms_xml_has(at, "id", vrms_xml_get(like, "id"))) {
+		at = vrms_xml_next(at, LEVEL);
+	}
+	return at;
+}
+
+static const char *pcs_delete(struct vrms_pen *pen, const xmlNode *level)
+{
+	return VRMS_PEN_LINE(pen, "pcs stonith level delete %s target %s",
+			     vrms_xml_get(level, "index") ?: "", target_of(pen, level));
+}
+
+static const char *pcs_add(struct vrms_pen *pen, const xmlNode *level)
+{
+	const char *line = VRMS_PEN_LINE(pen, "pcs stonith level add %s %s",
+					 vrms_xml_get(level, "index") ?: "", target_of(pen, level));
+
+	for (const char *at = vrms_xml_get(level, "devices") ?: ""; *at != '\0';
+	     at += strspn(at, ",")) {
+		const char *device = VRMS_PEN_TEXT(pen, "%.*s", (int)strcspn(at, ","), at);
+
+		line = VRMS_PEN_TEXT(pen, "%s %s", line, VRMS_PEN_LINE(pen, "%s", device));
+		at += strlen(device);
+	}
+	return line;
+}
+
+/* crmsh writes a topology only as a whole, and with ids of its own: so cibadmin. */
+static int tell_levels(struct vrms_pen *pen)
+{
+	const struct vrms_cib *before = pen->setup->facts.cib;
+
+	for (const xmlNode *at = find_level(pen->cib, NULL); at != NULL;
+	     at = vrms_xml_next(at, LEVEL)) {
+		const xmlNode *old = find_level(before, at);
+
+		if (vrms_xml_has(old, "devices", vrms_xml_get(at, "devices"))) {
+			continue;
+		}
+		vrms_setup_step(
+		    pen->setup,
+		    vrms_cib_edit_begins(at, VRMS_SETUP_SPARE)
+			? "Until all hosts are set up, spare levels fence without a second opinion."
+			: WHY,
+		    VRMS_PEN_LINE(pen, "cibadmin -M -c -o fencing-topology -X %s",
+				  vrms_exam_xml(&pen->setup->pool, at)),
+		    old == NULL
+			? pcs_add(pen, at)
+			: VRMS_PEN_TEXT(pen, "%s && %s", pcs_delete(pen, old), pcs_add(pen, at)));
+	}
+	for (const xmlNode *at = find_level(before, NULL); at != NULL;
+	     at = vrms_xml_next(at, LEVEL)) {
+		if (find_level(pen->cib, at) == NULL) {
+			vrms_setup_step(pen->setup, "All hosts are set up: the spare levels go.",
+					VRMS_PEN_LINE(pen, "cibadmin -D -o fencing-topology -X %s",
+						      vrms_exam_xml(&pen->setup->pool, at)),
+					pcs_delete(pen, at));
+		}
+	}
+	return 0;
+}
+
+/* ---- patience: quorum/patience.h */
+
+static int64_t param_ms(const struct vrms_pen *pen, int device, const char *name,
+			int64_t fallback_ms)
+{
+	return vrms_exam_ms(vrms_cib_param(pen->cib, device, VRMS_CIB_NONE, name), fallback_ms);
+}
+
+static int raise_graces(struct vrms_pen *pen)
+{
+	pen->why = "A host that lives gets as much time as the configured token gives it.";
+	for (int i = 0; i < vrms_cib_resource_count(pen->cib); i++) {
+		if (is_verdict(pen->cib, i) && param_ms(pen, i, "grace", 0) < grace_ms_of(pen)) {
+			vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM,
+					   vrms_cib_resource(pen->cib, i)->id, "grace",
+					   seconds(pen, grace_ms_of(pen)));
+		}
+	}
+	pen->why = "A host that hears nobody keeps its VMs running until it is fenced.";
+	vrms_pen_property(pen, "no-quorum-policy", "freeze");
+	return 0;
+}
+
+static int raise_timeouts(struct vrms_pen *pen)
+{
+	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
+	int64_t usual_ms =
+	    vrms_exam_ms(vrms_cib_property(pen->cib, "stonith-timeout"), VRMS_DEVICES_TIMEOUT_MS);
+	int64_t pair_ms = ring_number(pen, "quorum.two_node", 0) == 1
+			      ? vrms_topology_times(pen->cib).timeout_ms
+			      : 0;
+
+	pen->why = "Pacemaker must not cut the second opinion short.";
+	for (int i = 0; i < vrms_cib_resource_count(pen->cib); i++) {
+		for (size_t k = 0; is_verdict(pen->cib, i) && k < VRMS_COUNT_OF(names); k++) {
+			int64_t wanted_ms =
+			    MAX(pair_ms, param_ms(pen, i, "grace", 0) + TIMEOUT_SPARE_MS);
+
+			if (param_ms(pen, i, names[k], usual_ms) < wanted_ms) {
+				vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM,
+						   vrms_cib_resource(pen->cib, i)->id, names[k],
+						   seconds(pen, wanted_ms));
+			}
+		}
+	}
+	return 0;
+}
+
+int vrms_pen_fencing(struct vrms_setup *setup)
+{
+	static vrms_pen_part *const parts[] = {check,        add_levels,     keep_spares,
+					       add_verdicts, check_result,   tell_levels,
+					       raise_graces, raise_timeouts, NULL};
+
+	return vrms_pen_try(setup, parts, "No second opinion, and so no short token");
+}

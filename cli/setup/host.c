@@ -1,0 +1,384 @@
+/* One host's part of "vrms setup": vrmsd.conf, vrmsd, and the doctor's fixes for this host.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/doctor/print.h"
+#include "cli/setup/conf.h"
+#include "cli/shown.h"
+#include "common/child.h"
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/text.h"
+#include "quorum/corosync_file.h"
+#include "quorum/ipc.h"
+#include "quorum/settings.h"
+
+#define RECORD VRMS_STATEDIR "/setup.json"
+
+enum { FILE_BYTES_MAX = 65536, COMMAND_MS = 120000, AWAIT_MS = 60000, LOOK_MS = 200 };
+
+/* Source: sd_booted(3). */
+static bool has_systemd(void)
+{
+	return access("/run/systemd/system", F_OK) == 0;
+}
+
+static int shell(const char *line, struct vrms_error *error)
+{
+	const char *const argv[] = {"sh", "-c", line, NULL};
+	int rc = vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = COMMAND_MS},
+				  error);
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s", line) : 0;
+}
+
+/* ---- looking */
+
+/* Where no vrmsd runs any user can answer in its place, so the kernel has to confirm both. */
+static bool is_daemon(struct vrms_setup *setup, int pid, const char *path)
+{
+	char *words VRMS_CLEANUP(vrms_freep) = NULL;
+	char *status VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size = 0;
+
+	return vrms_file_read(VRMS_SETUP_TEXT(setup, "/proc/%d/status", pid), FILE_BYTES_MAX,
+			      &status, NULL, NULL) == 0 &&
+	       vrms_file_read(VRMS_SETUP_TEXT(setup, "/proc/%d/cmdline", pid), FILE_BYTES_MAX,
+			      &words, &size, NULL) == 0 &&
+	       strstr(status, "Name:\tvrmsd\n") == status &&
+	       strstr(status, "\nUid:\t0\t") != NULL &&
+	       (strcmp(path, VRMS_SETTINGS_PATH) == 0 ||
+		(path[0] == '/' && memmem(words, size, path, strlen(path) + 1) != NULL));
+}
+
+static int find_daemon(struct vrms_setup *setup)
+{
+	json_auto_t *told = NULL;
+	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &told, setup->error);
+
+	setup->conf_path = VRMS_SETTINGS_PATH;
+	if (rc < 0 && rc != -EREMOTEIO) {
+		return rc == -ECONNREFUSED ? 0 : rc;
+	}
+	setup->daemon = (int)vrms_field_int(told, "pid");
+	setup->conf_path = VRMS_SETUP_TEXT(setup, "%s", vrms_field_text(told, "path"));
+	return is_daemon(setup, setup->daemon, setup->conf_path)
+		   ? 0
+		   : vrms_error_set(setup->error, -EPROTO,
+				    "the running vrmsd is older than this command, or has a "
+				    "relative path to its settings: restart vrmsd");
+}
+
+int vrms_setup_open_host(struct vrms_setup *setup)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_settings settings;
+	json_error_t where;
+	int rc = find_daemon(setup);
+
+	rc = rc ?: vrms_text_read(setup->conf_path, FILE_BYTES_MAX, &text, NULL, setup->error);
+	if (rc < 0 && rc != -ENOENT) {
+		return rc;
+	}
+	setup->conf_before = setup->conf_after = VRMS_SETUP_TEXT(setup, "%s", text ?: "");
+	setup->record = json_load_file(RECORD, 0, &where);
+	if (!json_is_object(setup->record) && access(RECORD, F_OK) == 0) {
+		return vrms_error_set(setup->error, -EINVAL, RECORD " is damaged: %s", where.text);
+	}
+	if (setup->beats == NULL && vrms_settings_load(setup->conf_path, &settings, NULL) == 0) {
+		setup->beats = settings.beat_device != NULL
+				   ? VRMS_SETUP_TEXT(setup, "%s", settings.beat_device)
+				   : NULL;
+		vrms_settings_done(&settings);
+	}
+	return 0;
+}
+
+/* ---- drafting */
+
+static void add_command(struct vrms_setup *setup, const char *why, const char *line,
+			const char *undo)
+{
+	json_object_update_new(vrms_setup_step(setup, why, line, NULL),
+			       json_pack("{s:b, s:s*}", "run", 1, "undo", undo));
+}
+
+static void set(struct vrms_setup *setup, const char *name, const char *value)
+{
+	setup->conf_after = vrms_setup_conf_set(setup, setup->conf_after, name, value);
+	vrms_setup_step(setup,
+			VRMS_SETUP_TEXT(setup, "In %s of %s:", setup->conf_path, setup->host),
+			VRMS_SETUP_TEXT(setup, "#   %s = %s", name, value ?: "no"), NULL);
+}
+
+static int note_priority(void *is_realtime, const char *section, const char *key, const char *value,
+			 struct vrms_error *error)
+{
+	(void)error;
+	if (strcmp(section, "system") == 0 && vrms_exam_is(key, "sched_rr")) {
+		*(bool *)is_realtime = vrms_exam_is(value, "yes");
+	}
+	return 0;
+}
+
+static void draft_conf(struct vrms_setup *setup, struct vrms_settings *now, const char *tuning)
+{
+	bool is_realtime = true, was_trial = now->trial;
+
+	now->trial = false;
+	const char *word = vrms_settings_tuning_word(vrms_settings_tuning(now));
+
+	/* "yes" is the default of the setting, but no answer of the admin. */
+	if (tuning == NULL && setup->record == NULL && setup->daemon == 0 &&
+	    strcmp(word, "yes") == 0) {
+		tuning = "observe";
+	}
+	if (tuning != NULL && strcmp(tuning, word) != 0) {
+		set(setup, "tuning", tuning);
+	}
+	setup->observes = strcmp(tuning ?: word, "observe") == 0;
+	if (was_trial != setup->is_trial) {
+		set(setup, "trial", setup->is_trial ? "yes" : NULL);
+	}
+	if (!setup->is_trial && setup->beats != NULL &&
+	    strcmp(now->beat_device ?: "", setup->beats) != 0) {
+		set(setup, "beat_device", setup->beats);
+	}
+	/* vrmsd has to measure the delays that corosync gets. */
+	if (vrms_corosync_file_read(VRMS_COROSYNC_FILE, note_priority, &is_realtime, NULL) == 0 &&
+	    !is_realtime && now->realtime) {
+		set(setup, "realtime", "no");
+	}
+}
+
+static void add_signal(struct vrms_setup *setup, const char *why, const char *verb,
+		       const char *signal)
+{
+	bool is_unit = has_systemd() && shell("systemctl is-active vrmsd", NULL) == 0;
+
+	add_command(setup, why,
+		    is_unit ? VRMS_SETUP_TEXT(setup, "systemctl %s vrmsd", verb)
+			    : VRMS_SETUP_TEXT(setup, "kill -%s %d", signal, setup->daemon),
+		    NULL);
+}
+
+static void draft_daemon(struct vrms_setup *setup)
+{
+	const char *why =
+	    setup->is_trial
+		? "vrmsd only watches, and keeps a journal for \"vrms report\"."
+		: "vrmsd watches the VMs, writes the beats and answers the other hosts.";
+
+	if (has_systemd() && shell("systemctl is-enabled vrmsd", NULL) < 0) {
+		add_command(setup, why, "systemctl enable vrmsd", "systemctl disable vrmsd");
+	}
+	if (setup->daemon != 0) {
+		if (setup->conf_after != setup->conf_before) {
+			add_signal(setup, why, "reload", "HUP");
+		}
+	} else if (has_systemd()) {
+		add_command(setup, why, "systemctl start vrmsd", NULL);
+	} else {
+		add_command(setup, why, "cd / && setsid -f vrmsd >/dev/null 2>&1", NULL);
+		vrms_setup_note(
+		    setup,
+		    "No systemd: start vrmsd at each boot, before Pacemaker. vrms-lab does.");
+	}
+}
+
+static void draft_fixes(struct vrms_setup *setup)
+{
+	VRMS_EACH (finding, setup->findings) {
+		if (vrms_field_is(finding, "host", setup->host) && vrms_doctor_can_fix(finding) &&
+		    !vrms_field_is(finding, "id", "host.boot")) {
+			add_command(setup,
+				    VRMS_SETUP_TEXT(setup, "%s: %s.",
+						    vrms_field_text(finding, "id"),
+						    vrms_field_text(finding, "text")),
+				    vrms_field_text(finding, "mend"),
+				    vrms_field_text(finding, "undo"));
+			json_object_set_new(finding, "mended", json_true());
+		}
+	}
+}
+
+int vrms_setup_draft_host(struct vrms_setup *setup, const char *tuning)
+{
+	struct vrms_settings now VRMS_CLEANUP(vrms_settings_done) = {0};
+
+	if (shell("command -v vrmsd && command -v fence_vrms_verdict", NULL) < 0) {
+		return vrms_error_set(setup->error, -ENOENT,
+				      "vrmsd is not in the PATH: install the package vrmsd");
+	}
+	int rc = vrms_settings_load(setup->conf_path, &now, setup->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	draft_conf(setup, &now, tuning);
+	draft_daemon(setup);
+	if (!setup->is_trial) {
+		draft_fixes(setup);
+	}
+	return 0;
+}
+
+int vrms_setup_draft_host_undo(struct vrms_setup *setup)
+{
+	const char *why = VRMS_SETUP_TEXT(setup, "On %s:", setup->host);
+
+	if (setup->record == NULL) {
+		return 0;
+	}
+	setup->conf_after = vrms_setup_conf_undo(setup, setup->conf_before);
+	vrms_setup_step(setup,
+			VRMS_SETUP_TEXT(setup, "remove the lines of vrms setup from %s",
+					setup->conf_path),
+			"", NULL);
+	if (setup->daemon != 0) {
+		bool stops = vrms_field_true(setup->record, "started");
+
+		add_signal(setup, why, stops ? "stop" : "reload", stops ? "TERM" : "HUP");
+	}
+	VRMS_EACH (line, json_object_get(setup->record, "undo")) {
+		add_command(setup, why, json_string_value(line) ?: ":", NULL);
+	}
+	return 0;
+}
+
+/* ---- making */
+
+static int save_record(struct vrms_setup *setup)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(setup->record, JSON_INDENT(1));
+
+	if (text == NULL) {
+		return vrms_error_set(setup->error, -ENOMEM, "out of memory");
+	}
+	return vrms_file_mkdir_all(VRMS_STATEDIR, 0755, setup->error)
+		   ?: vrms_file_write(RECORD, text, strlen(text), 0644, setup->error);
+}
+
+static int remove_file(const char *path, struct vrms_error *error)
+{
+	return unlink(path) == 0 || errno == ENOENT ? 0
+						    : vrms_error_errno(error, -errno, "%s", path);
+}
+
+static int save_conf(struct vrms_setup *setup)
+{
+	char *real VRMS_CLEANUP(vrms_freep) = realpath(setup->conf_path, NULL);
+	struct stat status = {.st_mode = 0644};
+
+	if (strcmp(setup->conf_after, setup->conf_before) == 0) {
+		return 0;
+	}
+	if (setup->conf_after[0] == '\0' && vrms_field_true(setup->record, "made_conf")) {
+		return remove_file(setup->conf_path, setup->error);
+	}
+	(void)stat(setup->conf_path, &status);
+	return vrms_file_mkdir_all(VRMS_CONFDIR, 0755, setup->error)
+		   ?: vrms_file_write(real ?: setup->conf_path, setup->conf_after,
+				      strlen(setup->conf_after), status.st_mode & 0777,
+				      setup->error);
+}
+
+/* NULL when vrmsd is as the steps have ordered it. */
+static const char *find_lack(struct vrms_setup *setup, bool runs)
+{
+	json_auto_t *status = NULL, *settings = NULL;
+	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &settings, NULL);
+
+	if (!runs) {
+		return rc == -ECONNREFUSED ? NULL : "has not ended";
+	}
+	rc = rc ?: vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL);
+	const json_t *beats = json_object_get(status, "beats");
+
+	return rc < 0 ? "does not answer"
+	       : vrms_field_true(settings, "trial") != setup->is_trial
+		   ? "has not taken its new settings"
+	       : !vrms_field_true(status, "attached") ? "does not reach corosync"
+	       : !setup->is_trial && setup->beats != NULL && !vrms_field_true(beats, "open")
+		   ? VRMS_SETUP_TEXT(setup, "writes no beats (%s)", vrms_field_text(beats, "text"))
+		   : NULL;
+}
+
+static int await_daemon(struct vrms_setup *setup, bool runs)
+{
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t until_ms = vrms_clock_now_ms(clock) + AWAIT_MS;
+
+	for (const char *lack; (lack = find_lack(setup, runs)) != NULL;
+	     vrms_clock_sleep_ms(clock, LOOK_MS)) {
+		if (vrms_clock_now_ms(clock) > until_ms) {
+			return vrms_error_set(setup->error, -ETIMEDOUT, "vrmsd %s: see its log",
+					      lack);
+		}
+	}
+	return 0;
+}
+
+/* The record is written first, so that a run that is cut off can be taken back. */
+int vrms_setup_make_host(struct vrms_setup *setup)
+{
+	if (setup->record == NULL) {
+		setup->record = json_pack("{s:[], s:b, s:b}", "undo", "started", setup->daemon == 0,
+					  "made_conf", access(setup->conf_path, F_OK) < 0);
+	}
+	int rc = save_record(setup) ?: save_conf(setup);
+
+	VRMS_EACH (step, setup->steps) {
+		if (rc == 0 && vrms_field_has(step, "undo")) {
+			json_array_insert(json_object_get(setup->record, "undo"), 0,
+					  json_object_get(step, "undo"));
+			rc = save_record(setup);
+		}
+		if (rc == 0 && vrms_field_true(step, "run")) {
+			rc = shell(vrms_field_text(step, "crm"), setup->error);
+		}
+	}
+	return rc ?: await_daemon(setup, true);
+}
+
+int vrms_setup_undo_host(struct vrms_setup *setup)
+{
+	int rc = save_conf(setup), failed = 0;
+
+	VRMS_EACH (step, rc == 0 ? setup->steps : NULL) {
+		struct vrms_error why;
+
+		/* What a line is about may be gone by now; the other lines are still due. */
+		if (vrms_field_true(step, "run") && shell(vrms_field_text(step, "crm"), &why) < 0) {
+			fprintf(stderr, "left to you: %s\n", vrms_show(why.text).text);
+			failed++;
+		}
+	}
+	if (rc == 0 && vrms_field_true(setup->record, "started")) {
+		rc = await_daemon(setup, false);
+	}
+	rc = rc ?: remove_file(RECORD, setup->error);
+	return rc == 0 && failed > 0 ? vrms_error_set(setup->error, -EIO, "all else was taken back")
+				     : rc;
+}
+
+int vrms_setup_forget_host(struct vrms_error *error)
+{
+	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.pool.texts = json_array(),
+								 .error = error};
+	int rc = vrms_setup_open_host(&setup);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_error_clear(error);
+	if (setup.record == NULL) {
+		return 0;
+	}
+	setup.conf_after = vrms_setup_conf_undo(&setup, setup.conf_before);
+	return save_conf(&setup) ?: remove_file(RECORD, error);
+}

@@ -1,0 +1,261 @@
+/* vrms report.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "cli/setup/trial.h"
+
+#include <errno.h>
+#include <sys/param.h>
+
+#include "cli/command.h"
+#include "cli/doctor/facts.h"
+#include "cli/setup/setup.h"
+#include "cli/shown.h"
+#include "cli/status/page.h"
+#include "common/file.h"
+
+enum { ANSWER_MS = 60000 };
+
+struct settings {
+	struct vrms_texts files;
+	const char *html, *from;
+	bool json;
+};
+
+/* Checks whose findings mean that VMs stay down or are damaged after a failure. */
+static const struct {
+	const char *failure, *ids;
+} dangers[] = {
+    {"a host dies", "plan.one-loss fence.none fence.uncovered quorum.two-node vm.unprotected "
+		    "vm.config-missing vm.disk-missing vm.network-missing host.machine-type"},
+    {"a host loses its power", "fence.same-power"},
+    {"the network splits", "fence.off fence.race fence.beside-luns quorum.policy quorum.even"},
+    {"the ring's network fails", "ring.one-link"},
+    {"the site loses its power", "fence.cloned"},
+    {"a VM crashes", "vm.no-monitor"},
+};
+
+/* A file takes the place of its host's answer. */
+static int collect(const struct settings *settings, json_t *digests, json_t *unread,
+		   struct vrms_error *error)
+{
+	json_auto_t *hosts = NULL;
+	const char *host;
+	json_t *body;
+	int rc =
+	    settings->from != NULL ? 0 : vrms_gather("trial", NULL, NULL, ANSWER_MS, &hosts, error);
+
+	for (size_t i = 0; rc == 0 && i < settings->files.count; i++) {
+		json_auto_t *digest = NULL;
+
+		rc = vrms_trial_digest(settings->files.rows[i], false, &digest, error);
+		if (vrms_field_find(digests, "host", vrms_field_text(digest, "host")) == NULL) {
+			json_array_append(digests, digest);
+		}
+	}
+	json_object_foreach(hosts, host, body)
+	{
+		if (vrms_field_find(digests, "host", host) == NULL) {
+			vrms_field_set_text(json_object_get(body, "answer"), "host", host);
+			json_array_append(digests, json_object_get(body, "answer"));
+			json_object_set(unread, host, json_object_get(body, "error"));
+		}
+	}
+	if (rc == 0 && json_array_size(digests) == 0) {
+		return vrms_error_set(error, -ENODATA, "no journal of a trial: %s",
+				      vrms_show(json_string_value(json_object_iter_value(
+						    json_object_iter(unread)))
+						    ?: "--facts-from needs --file")
+					  .text);
+	}
+	return rc;
+}
+
+static void raise_to(json_t *report, const json_t *source, const char *key)
+{
+	vrms_field_set_int(report, key,
+			   MAX(vrms_exam_int(report, key), vrms_exam_int(source, key)));
+}
+
+static void add_hosts(json_t *report, const json_t *digests, const struct vrms_doctor_facts *facts)
+{
+	json_t *unread = json_object_get(report, "unread");
+
+	VRMS_EACH (digest, digests) {
+		if (digest_at == 0 ||
+		    vrms_exam_int(digest, "from_ms") < vrms_exam_int(report, "from_ms")) {
+			vrms_field_set_int(report, "from_ms", vrms_exam_int(digest, "from_ms"));
+		}
+		raise_to(report, digest, "to_ms");
+		raise_to(report, digest, "configured_ms");
+		json_array_append(json_object_get(report, "hosts"),
+				  json_object_get(digest, "host"));
+		json_array_extend(json_object_get(report, "vm_failures"),
+				  json_object_get(digest, "failures"));
+		if (vrms_field_true(digest, "cut")) {
+			vrms_field_set_text(unread, vrms_field_text(digest, "host"),
+					    "a part of the journal is lost or did not fit");
+		}
+	}
+	VRMS_EACH (host, vrms_field_int(report, "configured_ms") == 0 ? facts->hosts : NULL) {
+		raise_to(report, json_object_get(json_object_get(host, "vrmsd"), "tuning"),
+			 "configured_ms");
+	}
+	for (int i = 0; facts->cib != NULL && i < vrms_cib_node_count(facts->cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(facts->cib, i);
+
+		if (node->kind == VRMS_CIB_NODE_MEMBER &&
+		    vrms_field_find(digests, "host", node->name) == NULL &&
+		    !vrms_field_has(unread, node->name)) {
+			vrms_field_set_text(unread, node->name, "no journal; --file takes a copy");
+		}
+	}
+}
+
+/* A finding that is muted is a danger all the same. */
+static void add_findings(json_t *report, const struct vrms_doctor_facts *facts)
+{
+	json_auto_t *judged = vrms_doctor_judge(facts);
+	json_auto_t *all = json_copy(json_object_get(judged, "findings"));
+
+	json_array_extend(all, json_object_get(judged, "muted"));
+	VRMS_EACH (finding, json_object_get(judged, "findings")) {
+		/* These two only say that a trial is no setup. */
+		if (!vrms_setup_has_word("san.beats ring.patience",
+					 vrms_field_text(finding, "id"))) {
+			json_array_append(json_object_get(report, "findings"), finding);
+		}
+	}
+	json_object_set_new(report, "judged",
+			    json_boolean(facts->cib != NULL &&
+					 vrms_field_has(facts->cluster, "losses")));
+	for (size_t i = 0; i < VRMS_COUNT_OF(dangers); i++) {
+		VRMS_EACH (finding, all) {
+			if (vrms_setup_has_word(dangers[i].ids, vrms_field_text(finding, "id"))) {
+				json_array_append_new(json_object_get(report, "not_survived"),
+						      json_pack("{s:s, s:s}", "failure",
+								dangers[i].failure, "text",
+								vrms_field_text(finding, "text")));
+			}
+		}
+	}
+}
+
+static const char *domain_of(const struct vrms_doctor_facts *facts, const char *resource)
+{
+	VRMS_EACH (host, facts->hosts) {
+		const json_t *definition =
+		    json_object_get(json_object_get(host, "definitions"), resource);
+
+		if (vrms_field_has(definition, "name")) {
+			return vrms_field_text(definition, "name");
+		}
+	}
+	return resource;
+}
+
+static void add_backups(json_t *report, const struct vrms_doctor_facts *facts)
+{
+	const json_t *rows = json_object_get(json_object_get(facts->cluster, "backups"), "vms");
+	json_auto_t *vms = json_object();
+
+	for (int i = 0; facts->cib != NULL && i < vrms_cib_resource_count(facts->cib); i++) {
+		if (vrms_cib_is_vm(facts->cib, i)) {
+			json_object_set_new(vms,
+					    domain_of(facts, vrms_cib_resource(facts->cib, i)->id),
+					    json_true());
+		}
+	}
+	VRMS_EACH (host, facts->hosts) {
+		VRMS_EACH (domain, json_object_get(host, "domains")) {
+			json_object_set_new(vms, vrms_field_text(domain, "name"), json_true());
+		}
+	}
+	for (void *at = json_object_iter(vms); at != NULL; at = json_object_iter_next(vms, at)) {
+		const char *name = json_object_iter_key(at);
+
+		if (vrms_field_int(vrms_field_find(rows, "vm", name), "points") == 0) {
+			json_array_append_new(json_object_get(report, "no_backup"),
+					      json_string(name));
+		}
+	}
+	json_object_set_new(report, "has_repository", json_boolean(rows != NULL));
+}
+
+static int write_html(const json_t *report, const char *path, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out != NULL) {
+		vrms_trial_print_html(report, out);
+	}
+	return out == NULL || fclose(out) != 0 ? vrms_error_set(error, -ENOMEM, "out of memory")
+					       : vrms_file_write(path, text, size, 0644, error);
+}
+
+static int run_report(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct settings *settings = call->settings;
+	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
+	json_auto_t *digests = json_array();
+	json_auto_t *report = json_pack("{s:[], s:{}, s:[], s:[], s:[], s:[]}", "hosts", "unread",
+					"vm_failures", "not_survived", "no_backup", "findings");
+	int rc = collect(settings, digests, json_object_get(report, "unread"), error);
+
+	rc = rc
+		 ?: settings->from != NULL ? vrms_facts_load(&facts, settings->from, error)
+					   : vrms_facts_gather(&facts, error);
+	if (rc < 0) {
+		return rc;
+	}
+	const json_t *ring = json_object_get(facts.cluster, "ring");
+
+	vrms_field_set_text(report, "cluster", vrms_field_text(ring, "totem.cluster_name"));
+	add_hosts(report, digests, &facts);
+	if (vrms_field_int(report, "configured_ms") == 0) {
+		return vrms_error_set(error, -ENODATA,
+				      "in these journals vrmsd has never reached corosync");
+	}
+	add_findings(report, &facts);
+	add_backups(report, &facts);
+	rc = vrms_trial_replay(digests,
+			       (int)MAX(json_array_size(json_object_get(ring, "nodes")),
+					json_array_size(digests)),
+			       report, error);
+	rc = rc < 0 || settings->html == NULL ? rc : write_html(report, settings->html, error);
+	if (rc == 0 && settings->json) {
+		vrms_page_print_json(report, false);
+	} else if (rc == 0) {
+		vrms_trial_print(report);
+	}
+	return rc;
+}
+
+const struct vrms_command *vrms_trial_rows(void)
+{
+	static const struct vrms_param options[] = {
+	    {.name = "html",
+	     VRMS_STRING_IN(struct settings, html),
+	     .value = "FILE",
+	     .shortdesc = "also write the page for a browser"},
+	    {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
+	    {.name = "file",
+	     VRMS_LIST_IN(struct settings, files),
+	     .value = "JOURNAL",
+	     .shortdesc = "the journal of a host that cannot be asked"},
+	    {.name = "facts-from",
+	     VRMS_STRING_IN(struct settings, from),
+	     .value = "DIR",
+	     .shortdesc = "a folder of \"vrms doctor --facts-to\", not the running cluster"},
+	};
+	static const struct vrms_command rows[] = {
+	    {"report", "", "what the trial of \"vrms setup --observe\" has shown, as one page",
+	     .options = options, .option_count = VRMS_COUNT_OF(options),
+	     .settings_bytes = sizeof(struct settings), .run = run_report},
+	    {0},
+	};
+
+	return rows;
+}

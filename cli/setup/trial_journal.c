@@ -1,0 +1,179 @@
+/* One host's journal of a trial, made small enough to travel.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <limits.h>
+#include <time.h>
+
+#include "cli/doctor/check.h"
+#include "cli/setup/trial.h"
+#include "cli/status/answers.h"
+#include "cli/status/losses.h"
+
+/* With 200 losses, these fit into one answer. */
+enum { NEEDS_MAX = 7000, STALLS_MAX = 500, FAILURES_MAX = 100 };
+
+struct reader {
+	json_t *digest;
+	bool is_trial;
+	int64_t need_ms, ring_ms;
+};
+
+static void append(struct reader *reader, const char *key, json_t *row, size_t count_max)
+{
+	json_t *rows = vrms_field_need(reader->digest, key, json_array);
+	size_t least = 0;
+
+	json_array_append_new(rows, row);
+	if (json_array_size(rows) <= count_max) {
+		return;
+	}
+	VRMS_EACH (other, json_is_object(row) ? rows : NULL) {
+		if (vrms_field_int(other, "for_ms") <
+		    vrms_field_int(json_array_get(rows, least), "for_ms")) {
+			least = other_at;
+		}
+	}
+	json_array_remove(rows, least);
+	json_object_set_new(reader->digest, "cut", json_true());
+}
+
+static void add_need(struct reader *reader, json_int_t at_ms, json_int_t token_ms)
+{
+	if (token_ms != reader->need_ms || token_ms == 0) {
+		append(reader, "needs", json_pack("[I, I]", at_ms, token_ms), NEEDS_MAX);
+	}
+	reader->need_ms = token_ms;
+}
+
+static void add_stall(struct reader *reader, json_int_t end_ms, json_int_t for_ms, const char *what)
+{
+	append(reader, "stalls",
+	       json_pack("{s:I, s:I, s:s}", "at_ms", end_ms - for_ms, "for_ms", for_ms, "what",
+			 what),
+	       STALLS_MAX);
+}
+
+static void take_event(struct reader *reader, const json_t *line, json_int_t at_ms)
+{
+	const char *event = vrms_field_text(line, "event");
+
+	if (strcmp(event, "start") == 0 || strcmp(event, "stop") == 0) {
+		add_need(reader, at_ms, 0);
+	} else if (strcmp(event, "need") == 0) {
+		add_need(reader, at_ms, vrms_exam_int(line, "token_ms"));
+	} else if (strcmp(event, "attached") == 0) {
+		vrms_field_copy(reader->digest, line, "configured_ms");
+	} else if (strcmp(event, "configured") == 0) {
+		vrms_field_set_int(reader->digest, "configured_ms",
+				   vrms_exam_int(line, "token_ms"));
+	} else if (strcmp(event, "stall") == 0) {
+		add_stall(reader, at_ms - vrms_exam_int(line, "ago_ms"),
+			  vrms_exam_int(line, "for_ms"), vrms_field_text(line, "what"));
+	} else if (strcmp(event, "ring") == 0) {
+		reader->ring_ms = at_ms;
+	} else if (vrms_field_is(line, "reason", "RING_BROKE")) {
+		add_stall(reader, reader->ring_ms, vrms_exam_int(reader->digest, "configured_ms"),
+			  "ring");
+	} else if (vrms_field_is(line, "state", "left to its monitor")) {
+		append(reader, "failures",
+		       json_pack("{s:I, s:s, s:s}", "at_ms", at_ms, "vm",
+				 vrms_field_text(line, "vm"), "text",
+				 vrms_field_text(line, "text")),
+		       FAILURES_MAX);
+	} else if (strcmp(event, "unrecorded") == 0) {
+		json_object_set_new(reader->digest, "cut", json_true());
+	}
+}
+
+static void take_line(struct reader *reader, const json_t *line)
+{
+	json_int_t at_ms = vrms_losses_wall_ms(line);
+
+	if (vrms_field_is(line, "event", "start")) {
+		if (vrms_field_true(line, "trial") && !reader->is_trial) {
+			json_object_clear(reader->digest);
+		}
+		reader->is_trial = vrms_field_true(line, "trial");
+	}
+	if (!reader->is_trial || at_ms == 0) {
+		return;
+	}
+	if (!vrms_field_has(reader->digest, "from_ms")) {
+		vrms_field_set_int(reader->digest, "from_ms", at_ms);
+		json_object_set_new(reader->digest, "cut",
+				    json_boolean(!vrms_field_is(line, "event", "start")));
+	}
+	vrms_field_set_int(reader->digest, "to_ms", at_ms);
+	vrms_field_set_text(reader->digest, "host", vrms_field_text(line, "node"));
+	take_event(reader, line, at_ms);
+}
+
+static void read_file(struct reader *reader, const char *path)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	FILE *in = fopen(path, "re");
+	size_t room = 0;
+
+	if (in == NULL) {
+		return; /* there need not be an old one */
+	}
+	for (ssize_t length; (length = getline(&text, &room, in)) > 0;) {
+		/* A power cut leaves half a line, or zeros before the next. */
+		json_auto_t *line = json_loads(memchr(text, '{', (size_t)length), 0, NULL);
+
+		take_line(reader, line);
+	}
+	fclose(in);
+}
+
+int vrms_trial_digest(const char *path, bool is_on, json_t **ret_digest, struct vrms_error *error)
+{
+	json_auto_t *digest = json_object(), *losses = NULL;
+	struct reader reader = {.digest = digest, .is_trial = is_on};
+	int rc = vrms_losses_read(path, VRMS_LOSSES_ALL_FILES, &losses, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	for (int number = VRMS_LOSSES_ALL_FILES; number > 0; number--) {
+		char old[PATH_MAX];
+
+		snprintf(old, sizeof(old), "%s.%d", path, number);
+		read_file(&reader, old);
+	}
+	read_file(&reader, path);
+	if (!vrms_field_has(digest, "from_ms")) {
+		return vrms_error_set(error, -ENODATA,
+				      "%s holds no trial: \"vrms setup --observe\" begins one",
+				      path);
+	}
+	VRMS_EACH (loss, losses) {
+		if (vrms_field_int(loss, "at_ms") >= vrms_field_int(digest, "from_ms") &&
+		    vrms_field_int(loss, "at_ms") <= vrms_field_int(digest, "to_ms")) {
+			json_object_clear(json_object_get(loss, "started"));
+			json_object_del(loss, "had");
+			json_array_append(vrms_field_need(digest, "losses", json_array), loss);
+		}
+	}
+	*ret_digest = VRMS_TAKE(digest);
+	return 0;
+}
+
+int vrms_trial_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+{
+	json_auto_t *settings = vrms_answer_settings(true);
+	bool is_on = vrms_field_true(settings, "trial");
+
+	(void)arguments;
+	if (vrms_field_has(settings, "error")) {
+		return vrms_error_set(error, -EINVAL, "%s", vrms_field_text(settings, "error"));
+	}
+	int rc = vrms_trial_digest(vrms_field_text(settings, "journal"), is_on, ret_answer, error);
+
+	if (rc == 0 && is_on) {
+		vrms_field_set_int(*ret_answer, "to_ms", (json_int_t)time(NULL) * 1000);
+	}
+	return rc;
+}
