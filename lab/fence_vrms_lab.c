@@ -132,9 +132,9 @@ static const struct vrms_fence_agent agent = {
     .action_count = VRMS_COUNT_OF(actions),
     .default_action = "reboot",
     .config_size = sizeof(struct lab_config),
-    .man_examples = "One device fences every node of a lab:\n"
+    .man_examples = "A lab has one such device for all nodes from its start, as if made by:\n"
 		    ".Bd -literal -offset indent\n"
-		    "crm configure primitive fencing stonith:fence_vrms_lab \\\n"
+		    "crm configure primitive fencing stonith:fence_vrms_lab \\e\n"
 		    "        op monitor interval=60s timeout=20s\n"
 		    ".Ed\n",
     .man_see_also = ".Xr stonith_admin 8 ,\n.Xr vrms-lab 8\n",

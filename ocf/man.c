@@ -7,6 +7,8 @@ static void print_parameter(const struct vrms_param *param, FILE *out)
 	fputs(".It Cm", out);
 	vrms_mdoc_argument_print(out, param->name);
 	fputc('\n', out);
+	vrms_mdoc_text_print(out, param->shortdesc);
+	fputs(".Pp\n", out);
 	vrms_mdoc_text_print(out, param->longdesc);
 	vrms_mdoc_param_facts_print(out, param);
 }

@@ -2,7 +2,7 @@
 # try.sh WHAT RELEASE TARBALL - tries a tarball in a clean Debian 12 or 13.  Needs root.
 #   unit       the build and the unit tests
 #   all        "./autogen.sh check", with the lab tests
-#   packages   the packages and lintian; in a second root their installation, demo and removal
+#   packages   the packages and lintian; in a second root the README's first steps, demo and removal
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 [ $# = 3 ] || { echo "usage: try.sh unit|all|packages 12|13 TARBALL" >&2; exit 2; }
@@ -34,8 +34,13 @@ packages)
 	inside build "./autogen.sh deb; lintian --fail-on error,warning build/deb/*.changes"
 	new host ""
 	rm "$work"/build/src/build/deb/*-dbgsym_*
-	cp "$work"/build/src/build/deb/*.deb "$work/host/src"
-	inside host "DEBIAN_FRONTEND=noninteractive apt-get install -qy ./*.deb </dev/null; vrms-lab demo; packaging/debian/tests/removal"
+	mkdir -p "$work/host/src/build/deb"
+	cp "$work"/build/src/build/deb/*.deb "$work/host/src/build/deb"
+	inside host "export DEBIAN_FRONTEND=noninteractive; apt-get install -qy jq python3
+		tests/lab/manual.py show README.md 'apt install' 1 >install; yes | bash -e install
+		apt-get install -qy ./build/deb/*.deb </dev/null
+		VRMS_LAB_STAGE=installed VRMS_LAB_SHARED=${VRMS_LAB_SHARED:-} tests/lab/setup.sh
+		vrms-lab demo; packaging/debian/tests/removal"
 	;;
 *)
 	echo "try.sh: '$what' is not unit, all or packages" >&2

@@ -254,8 +254,8 @@ static const struct vrms_fence_agent agent = {
     .config_size = sizeof(struct libvirt_config),
     .man_examples = "Nodes that run on two outer hosts:\n"
 		    ".Bd -literal -offset indent\n"
-		    "crm configure primitive fencing stonith:fence_vrms_libvirt \\\n"
-		    "        params uri=qemu+tls://outer1/system,qemu+tls://outer2/system \\\n"
+		    "crm configure primitive fencing stonith:fence_vrms_libvirt \\e\n"
+		    "        params uri=qemu+tls://outer1/system,qemu+tls://outer2/system \\e\n"
 		    "        op monitor interval=60s timeout=20s\n"
 		    ".Ed\n",
     .man_see_also = ".Xr virsh 1 ,\n.Xr stonith_admin 8\n",

@@ -270,7 +270,7 @@ static bool take_line(struct reader *reader, const char *text)
 		}
 		if (reader->incidents != NULL) {
 			vrms_incidents_take(reader->incidents, reader->down, line,
-					    wall_ms_of(line));
+					    vrms_losses_wall_ms(line));
 		}
 	}
 	return line != NULL;

@@ -1,7 +1,7 @@
 # lib.sh - what the lab tests share: cases, waiting, one lab that is always taken down.
 #
 # A test sources it, calls lab_up, then run_case for each case, then finish.
-# VRMS_LAB_STAGE: the make-install tree under test (make check-lab sets it).
+# VRMS_LAB_STAGE: the make-install tree under test (make check-lab sets it), or "installed".
 # VRMS_LAB_SHARED: not empty where other lab tests run beside this one (make check-lab sets it).
 # VRMS_LAB_CASES: only cases whose function's name matches this pattern (and set_up).
 # SPDX-License-Identifier: GPL-2.0-or-later
@@ -18,7 +18,8 @@ skip_all() { echo "SKIP: $*"; exit 77; }
 
 [ "$(id -u)" = 0 ] || skip_all "needs root: it makes namespaces"
 : "${VRMS_LAB_STAGE:?is not set; run \"make check-lab\"}"
-PROGRAM=$(find "$VRMS_LAB_STAGE" -type f -name vrms-lab -perm -u+x | head -n 1)
+[ "$VRMS_LAB_STAGE" != installed ] || VRMS_LAB_STAGE=
+PROGRAM=$(find "${VRMS_LAB_STAGE:-/usr/bin}" -type f -name vrms-lab -perm -u+x | head -n 1)
 [ -n "$PROGRAM" ] || { echo "no vrms-lab under $VRMS_LAB_STAGE"; exit 99; }
 
 # One name for each test and build folder: what a killed run left is found again by the next one.

@@ -22,6 +22,7 @@ LAB_TESTS += \
 	tests/lab/status.sh \
 	tests/lab/page.sh \
 	tests/lab/page-file.sh \
+	tests/lab/setup.sh \
 	tests/lab/fence.sh \
 	tests/lab/san.sh \
 	tests/lab/health.sh \
@@ -46,6 +47,9 @@ LAB_MORE_TESTS = \
 	tests/lab/outage.sh \
 	tests/lab/lvm-storm.sh \
 	tests/lab/calibrate.sh \
+	tests/lab/trial.sh \
+	tests/lab/unit.sh \
+	tests/lab/manual.sh \
 	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/cut-off.sh \
@@ -58,6 +62,7 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
 EXTRA_DIST += tests/page
+EXTRA_DIST += tests/lab/manual-lib.sh tests/lab/manual.py tests/lab/manual.unrun
 
 LAB_STAGE = $(abs_builddir)/stage
 

@@ -1,0 +1,164 @@
+#!/bin/bash
+# Every command of the README and of the man pages, as it stands there; setup.sh and trial.sh have the rest.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/manual-lib.sh disable=SC2317 # cases are called by name
+. "$(dirname "$0")/manual-lib.sh"
+
+HOME1=$DIR/nodes/node1/root
+diagnose() { lab status; }
+at_rest() { in_node node1 crm_resource --wait; }
+host_of() { in_node node1 crm_resource --locate --quiet -r "$1"; }
+
+all_known() { "$TOP/tests/lab/manual.py" check "$TOP"/tests/lab/{manual,setup,trial}.sh; }
+
+the_lab() {
+	local clone
+	clone=$(mktemp -d)
+	mkdir "$clone/build"
+	ln -s "$VRMS_LAB_STAGE" "$clone/build/stage"
+	# shellcheck disable=SC2064 # now
+	trap "rm -r '$clone'" EXIT
+	cd "$clone" || return
+	typed machine README.md 'export VRMS_LAB_STAGE'
+	PROGRAM=$(type -P vrms-lab)
+	typed machine vrms-lab.8 'vrms-lab up' 2
+	typed machine vrms-lab.8 'vrms-lab partition'
+	typed machine vrms-lab.8 'vrms-lab power off'
+}
+
+# The examples' world: an image whose guest says "login:", and a VM of the old agent.
+set_up() {
+	lab vm add test1 --agent heartbeat
+	lab vm add seed --files-only
+	LC_ALL=C sed 's/VRMS boot/login:   /' "$SAN/disk/seed.raw" >"$SAN/seed"
+	qemu-img convert -f raw -O qcow2 "$SAN/seed" "$SAN/disk/web1.qcow2"
+	truncate -s 1M "$SAN/debian.iso"
+	cp -r "$TOP/doc" "$HOME1"
+	in_node node1 crm_attribute -n stonith-action -v reboot
+	at_rest
+	in_node node1 cibadmin -Q >"$SAN/plain.xml"
+	KEYS=y typed node1 README.md 'vrms setup --beats' 1
+	KEYS=y typed node2 README.md 'vrms setup  '
+	KEYS=y,y typed node3 README.md 'vrms setup  '
+	in_node node3 grep '^tuning = yes' /etc/vrms/vrmsd.conf
+	in_node node3 vrms tune off # other labs may run beside this one
+	ALSO=2 typed node1 README.md 'vrms vm add'
+}
+
+hosts() {
+	typed node1 README.md 'vrms plan --state'
+	# shellcheck disable=SC2016 # Markdown
+	contains "the README's output" "$(in_node node1 bash /srv/typed)" "$(sed -n '/^```text/,/^```$/{//!p}' "$TOP/README.md")"
+	KEYS=y typed node1 README.md 'vrms plan --apply'
+	KEYS=y typed node1 README.md 'vrms tune status'
+	typed node1 vrms-plan.8 'vrms plan --fail'
+	typed node1 vrms-plan.8 'crm_attribute -n'
+	typed node1 vrms-plan.8 'crm_attribute -N'
+	typed node1 vrmsd.8 'crm_attribute'
+	typed node1 vrms_failures.7 'corosync-cmapctl'
+	typed node1 vrms-doctor.8 'vrms doctor mute'
+	typed node1 vrms-plan.8 'vrms plan --survive'
+}
+
+change_over() {
+	local pid
+	pid=$(qemu_pid test1 "$(host_of test1)")
+	typed node1 README.md 'crm configure property maintenance-mode=true'
+	at_rest
+	contains "the agent" "$(in_node node1 crm_resource -q -r test1)" 'type="VirtualMachine"'
+	same "its QEMU" "$pid" "$(qemu_pid test1 "$(host_of test1)")"
+}
+
+backups() {
+	local node
+	node=$(host_of web1)
+	typed "$node" README.md 'export VRMS_BACKUP'
+	in_node "$node" virsh destroy old
+	rm -r "$SAN/backup" "$SAN/old"
+	in_node "$node" mount -t tmpfs none /mnt
+	typed "$node" vrms-backup.8 'export VRMS_BACKUP'
+	in_node "$node" virsh destroy web1-quick
+	echo 'repository = /srv/backup' | tee "$DIR"/nodes/node{1,2,3}/etc/vrms/backup.conf
+	THEN='until nbdinfo --list nbd+unix://?socket=/run/web1.nbd; do kill -0 $!; sleep 1; done; kill $!'
+	typed node1 vrms-backup.8 'vrms-backup serve' 1
+}
+
+machines() {
+	for node in node1 node2 node3; do
+		in_node $node ip link add br0 up type bridge
+	done
+	in_node node1 vrms vm remove web1 --force --yes
+	rm "$SAN/disk/web1.qcow2"
+	typed node1 vrms-vm.8 'vrms vm add'
+}
+
+simulator() {
+	cp "$TOP"/doc/examples/sim/*.sim "$HOME1"
+	in_node node1 cibadmin -Q >"$HOME1/cib.xml"
+	printf 'time_s,node,event\n100,a,down\n900,a,up\n' >"$HOME1/events.csv"
+	for node in node1 node2; do
+		cp -r "$DIR/nodes/$node/var/log/vrms" "$HOME1/$node"
+	done
+	typed node1 vrms-sim.1 'vrms-sim run three'
+	typed node1 vrms-sim.1 'vrms-sim run events'
+	typed node1 vrms-sim.1 'vrms-sim scenario'
+	typed node1 vrms-sim.1 'vrms-sim run lab'
+}
+
+copy() { # LINES of crmsh: a copy of the plain cluster, with the device "power"
+	sed 's/"fence"/"power"/' "$SAN/plain.xml" >"$SAN/copy.xml"
+	[ $# = 0 ] || printf '%s\n' "$@" | in_node node1 env CIB_file="$COPY" crm configure load update -
+}
+
+agents() {
+	local verdict='primitive verdict stonith:fence_vrms_verdict params device=/srv/beats'
+	COPY=/srv/copy.xml
+	copy
+	typed node1 ocf_vrms_VirtualMachine.7 primitive
+	typed node1 ocf_vrms_Drbd.7 primitive
+	typed node1 ocf_vrms_SanLun.7 primitive
+	typed node1 ocf_vrms_NodeHealth.7 primitive
+	typed node1 fence_vrms_lab.8 crm
+	typed node1 fence_vrms_verdict.8 crm
+	copy
+	typed node1 fence_vrms_libvirt.8 crm
+	typed node1 fence_vrms_scsi.8 crm
+	copy
+	typed node1 vrms_storage.7 primitive
+	typed node1 vrms_storage.7 'fencing_topology node1: power'
+	copy "$verdict" 'clone verdicts verdict' 'clone powers power'
+	typed node1 vrms_failures.7 'crm --force'
+	typed node1 vrms_failures.7 'crm configure colocation'
+}
+
+setup_lines() {
+	mkdir -p "$HOME1/tests/cli"
+	cp "$TOP"/tests/cli/{setup,lib}.sh "$HOME1/tests/cli"
+	in_node node1 env srcdir=/root VRMS_SETUP_TOOLS="crm pcs" /root/tests/cli/setup.sh
+}
+
+leaving() {
+	for node in node1 node2; do
+		in_node $node sh -c "kill $(in_node $node pgrep -ox vrmsd); while vrms tune status >/dev/null; do sleep 1; done"
+	done
+	typed node2 vrms-leave.8 'vrms leave host' 1
+	typed node1 vrms-leave.8 'vrms leave host' 2
+	in_node node1 test ! -e /etc/vrms/vrmsd.conf -a ! -e /var/lib/vrms/setup.json
+	same "what is left" "" "$(configuration | grep -E 'name="vrms-|vrms-doctor|vrms-setup-record|verdict|fencing-level')"
+	KEYS=y typed node3 README.md 'vrms setup --undo'
+}
+
+take_down
+run_case all_known "each command is typed, or listed with a reason"
+run_case the_lab "vrms-lab(8)"
+lab_up --no-sizes
+run_case set_up "setup on a terminal, and the first VM"
+run_case hosts "plans, fences, tuning"
+run_case change_over "from VirtualDomain, with the VM running"
+run_case backups "backups"
+run_case machines "vrms-vm(8)"
+run_case simulator "vrms-sim(1)"
+run_case agents "the agents' examples, in a copy of the CIB"
+run_case setup_lines "the crm and pcs lines of vrms setup do the same"
+run_case leaving "the way back"
+finish

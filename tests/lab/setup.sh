@@ -1,0 +1,54 @@
+#!/bin/bash
+# The README's walk through the lab, and the way back.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/manual-lib.sh disable=SC2317 # cases are called by name
+. "$(dirname "$0")/manual-lib.sh"
+
+host_files() { in_node node1 find /etc/vrms /var/lib/vrms -maxdepth 1 -type f -exec cksum {} +; }
+has_daemon() { in_node "$1" pgrep -x vrmsd; }
+has_none() { ! has_daemon "$1"; }
+is_back() { in_node node1 vrms failovers --json | jq -e '.failovers[] | select(.fenced).vms[0].to'; }
+
+set_up() {
+	typed machine README.md 'vrms-lab up' 1
+	echo 'tuning = yes # mine' | in_node node1 tee /etc/vrms/vrmsd.conf
+	{ configuration; host_files; } >"$SAN/before"
+}
+
+refusals() {
+	head -c 1M /dev/urandom >"$SAN/used"
+	contains "no terminal" "$(in_node node1 vrms setup --beats /srv/beats 2>&1 </dev/null)" "needs --yes"
+	contains "a device in use" "$(in_node node1 vrms setup --yes --beats /srv/used 2>&1)" "vrms setup: /srv/used"
+	contains "a mistyped device" "$(in_node node1 unshare -m sh -c "mount -t tmpfs none /dev && vrms san init /dev/lun --cluster c" 2>&1)" "No such file"
+	[ ! -e "$SAN/beats" ]
+	{ configuration; host_files; } | diff "$SAN/before" -
+}
+
+walk() {
+	typed machine README.md 'for n in' 4
+	wait_until 120 "web1 runs again" is_back
+	contains "the fence" "$(in_node node1 vrms failovers)" "second opinion: the beat is silent"
+	contains "--yes and tuning" "$(in_node node1 cat /etc/vrms/vrmsd.conf)" "tuning = observe"
+	lab power on node2
+	online 120
+	has_daemon node2
+}
+
+undo() {
+	in_node node1 vrms vm remove web1 --force --yes
+	contains "the first undo" "$(in_node node3 vrms setup --undo --yes)" "on node1, node2"
+	for node in node1 node2; do
+		in_node $node vrms setup --undo --yes
+		wait_until 30 "vrmsd of $node has ended" has_none $node
+	done
+	{ configuration; host_files; } | diff "$SAN/before" -
+	in_node node2 test ! -e /etc/vrms/vrmsd.conf
+	typed machine README.md 'vrms-lab down'
+}
+
+take_down
+run_case set_up "a plain cluster"
+run_case refusals "a setup that is refused changes nothing"
+run_case walk "set up, a VM protected, its host's power cut, the VM back"
+run_case undo "after --undo the configuration and the hosts' files are as before"
+finish
