@@ -21,8 +21,8 @@ static void open_journal(struct vrms_daemon *daemon)
 	if (vrms_journal_open(&config, &daemon->journal, &daemon->upkeep.unrecorded) == 0) {
 		vrms_error_clear(&daemon->upkeep.unrecorded);
 		vrms_daemon_record(daemon, "start",
-				   json_pack("{s:s, s:i, s:b}", "version", PACKAGE_VERSION, "pid",
-					     (int)getpid(), "trial", daemon->settings->trial));
+				   json_pack("{s:s, s:b, s:i}", "version", PACKAGE_VERSION, "trial",
+					     daemon->settings->trial, "pid", (int)getpid()));
 	}
 }
 

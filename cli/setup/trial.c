@@ -251,7 +251,7 @@ const struct vrms_command *vrms_trial_rows(void)
 	     .shortdesc = "a folder of \"vrms doctor --facts-to\", not the running cluster"},
 	};
 	static const struct vrms_command rows[] = {
-	    {"report", "", "what the trial of \"vrms setup --observe\" has shown, as one page",
+	    {"report", "", "what a trial beside the cluster has shown, as one page",
 	     .options = options, .option_count = VRMS_COUNT_OF(options),
 	     .settings_bytes = sizeof(struct settings), .run = run_report},
 	    {0},

@@ -17,6 +17,7 @@ enum { NEEDS_MAX = 7000, STALLS_MAX = 500, FAILURES_MAX = 100 };
 struct reader {
 	json_t *digest;
 	bool is_trial;
+	bool is_torn; /* the last line was damaged, which only a start after a power cut explains */
 	int64_t need_ms, ring_ms;
 };
 
@@ -91,6 +92,10 @@ static void take_line(struct reader *reader, const json_t *line)
 {
 	json_int_t at_ms = vrms_losses_wall_ms(line);
 
+	if (reader->is_torn && !vrms_field_is(line, "event", "start")) {
+		json_object_set_new(reader->digest, "cut", json_true());
+	}
+	reader->is_torn = reader->is_trial && (at_ms == 0 || vrms_field_is(line, "event", ""));
 	if (vrms_field_is(line, "event", "start")) {
 		if (vrms_field_true(line, "trial") && !reader->is_trial) {
 			json_object_clear(reader->digest);
@@ -123,7 +128,9 @@ static void read_file(struct reader *reader, const char *path)
 		/* A power cut leaves half a line, or zeros before the next. */
 		json_auto_t *line = json_loads(memchr(text, '{', (size_t)length), 0, NULL);
 
-		take_line(reader, line);
+		if (text[strspn(text, " \r")] != '\n') {
+			take_line(reader, line);
+		}
 	}
 	fclose(in);
 }

@@ -178,7 +178,9 @@ static json_t *make_head(const json_t *report)
 	localtime_r(&end_s, &parts);
 	json_t *head = json_pack(
 	    "[o, o, o]",
-	    json_sprintf("Trial of %s: %s", vrms_field_text(report, "cluster"),
+	    json_sprintf("Trial of %s: %s",
+			 vrms_field_is(report, "cluster", "") ? "the cluster"
+							      : vrms_field_text(report, "cluster"),
 			 vrms_words_span(vrms_exam_int(report, "to_ms") -
 					 vrms_exam_int(report, "from_ms"))
 			     .text),

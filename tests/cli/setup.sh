@@ -13,7 +13,7 @@ cib=$work/cib.xml
 export PATH=$PWD:$PATH CIB_shadow_dir=$work TZ=UTC
 
 cat >"$work/plain" <<'END'
-<cib validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration>
+<cib crm_feature_set="3.10.0" validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration>
 <crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="q" name="no-quorum-policy" value="stop"/></cluster_property_set></crm_config>
 <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
 <resources>
@@ -84,7 +84,8 @@ for tool in ${VRMS_SETUP_TOOLS:-}; do
 	cluster ''
 	sed "s|\bpcs |env -u CIB_file pcs -f $cib |g" "$work/lines" | CIB_file=$cib sh -ex
 	holds 'count(//fencing-level)=4'
-	! on a | grep '^[^#]' || fail "the lines of $tool have left that undone"
+	on a >"$work/lines"
+	! grep '^[^#]' "$work/lines" || fail "the lines of $tool have left that undone"
 done
 
 # ---- the report
@@ -116,4 +117,6 @@ expect 0 "04:17:27  b stood still for 3.0 s: a false alarm, and a fence (token 4
 grep -q '&lt;web&gt;' "$work/page"
 report --file "$work/b.log" --json | jq -e '[.stalls[].outcome] == ["borne", "spared", "fenced"] and .harmless == 1
 	and .false_alarms == 2 and (.losses | length == 1 and .[0].noticed_ms == 11000 and (.[0].tuned_ms - 2100 | fabs) < 150)'
+sed -i '3s/}//' "$work/b.log"
+expect 0 "b: a part of the journal is lost" -- report --file "$work/b.log"
 [ "$failures" = 0 ]

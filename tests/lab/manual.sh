@@ -85,7 +85,7 @@ backups() {
 
 machines() {
 	for node in node1 node2 node3; do
-		in_node $node ip link add br0 up type bridge
+		in_node "$node" ip link add br0 up type bridge
 	done
 	in_node node1 vrms vm remove web1 --force --yes
 	rm "$SAN/disk/web1.qcow2"
@@ -139,7 +139,7 @@ setup_lines() {
 
 leaving() {
 	for node in node1 node2; do
-		in_node $node sh -c "kill $(in_node $node pgrep -ox vrmsd); while vrms tune status >/dev/null; do sleep 1; done"
+		in_node "$node" sh -c "kill $(in_node "$node" pgrep -ox vrmsd); while vrms tune status >/dev/null; do sleep 1; done"
 	done
 	typed node2 vrms-leave.8 'vrms leave host' 1
 	typed node1 vrms-leave.8 'vrms leave host' 2

@@ -38,8 +38,8 @@ undo() {
 	in_node node1 vrms vm remove web1 --force --yes
 	contains "the first undo" "$(in_node node3 vrms setup --undo --yes)" "on node1, node2"
 	for node in node1 node2; do
-		in_node $node vrms setup --undo --yes
-		wait_until 30 "vrmsd of $node has ended" has_none $node
+		in_node "$node" vrms setup --undo --yes
+		wait_until 30 "vrmsd of $node has ended" has_none "$node"
 	done
 	{ configuration; host_files; } | diff "$SAN/before" -
 	in_node node2 test ! -e /etc/vrms/vrmsd.conf

@@ -22,7 +22,7 @@ set_up() {
 		# Settings that would act, and budgets for nodes that share a machine.
 		printf '%s\n' 'tuning = always' 'plan = keep' 'plan_interval = 5s' 'shorten_after = 2s' \
 			'false_loss_every_guarded = 10min' 'disturbance_every = 1min' >"$DIR/nodes/$node/etc/vrms/vrmsd.conf"
-		KEYS=y typed $node README.md 'vrms setup --observe' 1
+		KEYS=y typed "$node" README.md 'vrms setup --observe' 1
 	done
 	contains "tune on" "$(in_node node1 vrms tune on 2>&1)" "only watches"
 }
@@ -77,7 +77,7 @@ ends() {
 	same "losses, after the trial" 2 "$(in_node node1 vrms report --json | jq '.losses | length')"
 	# The spare levels fence where the hosts that are not set up lack the second opinion.
 	for node in node2 node3; do
-		in_node $node mount --bind /dev/null /usr/sbin/fence_vrms_verdict
+		in_node "$node" mount --bind /dev/null /usr/sbin/fence_vrms_verdict
 	done
 	lab power off node1
 	ASK=node2 wait_until 90 "node1 is fenced" has_fenced 3

@@ -21,7 +21,8 @@ set_up() {
 	printf '[Unit]\nDefaultDependencies=no\n' | tee "$SAN"/units/{sysinit,basic,shutdown}.target
 	printf '[Service]\nExecStart=/bin/sleep inf\n' >"$SAN/units/corosync.service" # the node's own runs
 	(
-		echo $BASHPID >"$GROUP/cgroup.procs"
+		echo "$BASHPID" >"$GROUP/cgroup.procs"
+		# shellcheck disable=SC2016 # the inner shell expands it
 		in_node node1 setsid -f unshare --cgroup --mount --pid --fork --mount-proc sh -ec '
 			for folder in /etc/systemd /lib/systemd/system-generators; do mount -t tmpfs none $folder; done
 			mount --bind /srv/units /lib/systemd/system
