@@ -3,12 +3,13 @@
 #   unit       the build and the unit tests
 #   all        "./autogen.sh check", with the lab tests
 #   packages   the packages and lintian; in a second root the README's first steps, demo and removal
+# With VRMS_KEEP=yes the roots stay, in /var/tmp/vrms-debian.*.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 [ $# = 3 ] || { echo "usage: try.sh unit|all|packages 12|13 TARBALL" >&2; exit 2; }
 here=$(dirname "$0") what=$1 release=$2 tarball=$3 jobs=${JOBS:-$(nproc)}
 work=$(mktemp -d /var/tmp/vrms-debian.XXXXXX)
-trap 'rm -rf --one-file-system "$work"' EXIT
+[ -n "${VRMS_KEEP:-}" ] || trap 'rm -rf --one-file-system "$work"' EXIT
 trap 'exit 130' HUP INT TERM
 chmod 755 "$work" # apt downloads as a user of its own
 

@@ -49,7 +49,9 @@ hosts() {
 	typed node1 README.md 'vrms plan --state'
 	# shellcheck disable=SC2016 # Markdown
 	contains "the README's output" "$(in_node node1 bash /srv/typed)" "$(sed -n '/^```text/,/^```$/{//!p}' "$TOP/README.md")"
-	KEYS=y typed node1 README.md 'vrms plan --apply'
+	KEYS=y typed node1 README.md 'vrms plan --apply' 3
+	ALSO=2 typed node1 README.md 'vrms status --html' 1
+	typed node1 README.md 'vrms drain'
 	KEYS=y typed node1 README.md 'vrms tune status'
 	typed node1 vrms-plan.8 'vrms plan --fail'
 	typed node1 vrms-plan.8 'crm_attribute -n'
