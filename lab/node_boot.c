@@ -176,16 +176,17 @@ static int bring_up(const struct vrms_lab *lab, int index, struct birth *birth,
 	int rc = hear_text(birth->tell[0], '\n', text, sizeof(text));
 
 	if (rc < 0) {
-		return vrms_error_errno(error, rc, "its first process");
+		return vrms_error_errno(error, rc, "the node's first process");
 	}
 	pid_t pid = (pid_t)strtol(text, NULL, 10);
 	if (pid <= 0) {
 		return vrms_error_set(error, -EIO, "%s",
-				      text[0] != '\0' ? text : "its first process ended at once");
+				      text[0] != '\0' ? text
+						      : "the node's first process ended at once");
 	}
 	rc = vrms_lab_process_read(pid, &init);
 	if (rc < 0) {
-		return vrms_error_set(error, rc, "its first process ended at once");
+		return vrms_error_set(error, rc, "the node's first process ended at once");
 	}
 	rc = vrms_lab_process_save(record.text, &init, error);
 	rc = rc < 0 ? rc : vrms_lab_network_plug(lab, index, pid, error);
@@ -193,11 +194,11 @@ static int bring_up(const struct vrms_lab *lab, int index, struct birth *birth,
 		return rc;
 	}
 	if (write(birth->go[1], "g", 1) != 1) {
-		return vrms_error_errno(error, -errno, "its first process");
+		return vrms_error_errno(error, -errno, "the node's first process");
 	}
 	rc = hear_text(birth->tell[0], 0, text, sizeof(text));
 	if (rc < 0) {
-		return vrms_error_errno(error, rc, "its first process");
+		return vrms_error_errno(error, rc, "the node's first process");
 	}
 	return text[0] == '\0' ? 0 : vrms_error_set(error, -EIO, "%s", text);
 }

@@ -41,7 +41,7 @@ static int set_moment(int lock_fd, struct timespec *ret_moment, struct vrms_erro
 	struct stat status;
 
 	if (futimens(lock_fd, NULL) < 0 || fstat(lock_fd, &status) < 0) {
-		return vrms_error_errno(error, -errno, "its lock file");
+		return vrms_error_errno(error, -errno, "the node's lock file");
 	}
 	if (ret_moment != NULL) {
 		*ret_moment = status.st_mtim;

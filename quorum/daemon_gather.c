@@ -41,7 +41,7 @@ static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_ques
 			return vrms_gather_child_start(child, question, error);
 		}
 	}
-	return vrms_error_set(error, -EBUSY, "its vrmsd is busy with too many questions");
+	return vrms_error_set(error, -EBUSY, "the host's vrmsd is busy with too many questions");
 }
 
 static void on_asked(void *context, const struct vrms_gather_question *question,

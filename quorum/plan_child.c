@@ -153,7 +153,7 @@ static json_t *understand(struct vrms_plan_child *plan, int status)
 		return found;
 	}
 	json_decref(found);
-	text = plan->said[0] != '\0' ? plan->said : "it said nothing";
+	text = plan->said[0] != '\0' ? plan->said : "the planner said nothing";
 	if (WIFSIGNALED(status)) {
 		return json_pack("{s:s, s:s+, s:i}", "state", "failed", "text", "ended by signal ",
 				 strsignal(WTERMSIG(status)), "signal", WTERMSIG(status));

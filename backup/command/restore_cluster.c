@@ -245,7 +245,7 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 	rc = rc < 0 ? rc : vrms_file_write(path, xml, strlen(xml), 0600, error);
 	rc = rc < 0 ? rc : vrms_config_file_move(config, path, error);
 	if (rc == 0) {
-		printf("its resource starts from '%s', which each host needs\n", path);
+		printf("the VM's resource starts from '%s', which each host needs\n", path);
 	}
 	return rc;
 }

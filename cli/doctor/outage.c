@@ -99,7 +99,8 @@ static bool is_defined(const json_t *facts, const char *name)
 int vrms_outage_check_domains(const json_t *facts, bool of_cluster, struct vrms_error *error)
 {
 	if (!json_is_array(json_object_get(facts, "domains"))) {
-		return vrms_error_set(error, -EIO, "its libvirt does not tell which VMs run");
+		return vrms_error_set(error, -EIO,
+				      "the host's libvirt does not tell which VMs run");
 	}
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
 		const char *name = vrms_field_text(domain, "name");
@@ -119,7 +120,8 @@ static int check_spare(const struct vrms_outage *outage, const struct vrms_cib *
 	int node = vrms_cib_find_node(cib, outage->host);
 	const struct vrms_cib_node *of = node >= 0 ? vrms_cib_node(cib, node) : NULL;
 	json_auto_t *facts = NULL;
-	int rc = of == NULL || !of->is_online ? vrms_error_set(error, -EHOSTDOWN, "it is offline")
+	int rc = of == NULL || !of->is_online
+		     ? vrms_error_set(error, -EHOSTDOWN, "the host is offline")
 		 : of->is_maintenance ? vrms_error_set(error, -EPERM, "it is in maintenance")
 		 : outage->is_drained && !of->is_standby
 		     ? vrms_error_set(error, -EPERM, "somebody has ended its standby")

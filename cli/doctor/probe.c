@@ -90,7 +90,7 @@ void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_
 		if (json_object_update(facts, got) < 0) {
 			vrms_probe_unseen(facts, probes[i].what,
 					  json_is_string(got) ? json_string_value(got)
-							      : "its process has died");
+							      : "the probe's process has died");
 		}
 		if (all[i].file != NULL) {
 			fclose(all[i].file);

@@ -372,14 +372,15 @@ int vrms_machine_check_managed(struct vrms_errand *errand, const struct vrms_mac
 		why = "this partition has no quorum";
 	} else if (vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->kind ==
 		   VRMS_CIB_CLONE) {
-		why = "its resource is a clone, which crm or pcs steers";
+		why = "the VM's resource is a clone, which crm or pcs steers";
 	} else if (vrms_cib_is_true(vrms_cib_property(cib, "maintenance-mode"), false)) {
 		why = "the cluster is in maintenance (maintenance-mode)";
 	} else if (!vrms_cib_is_managed(cib, resource, vrms_cib_host(cib, resource))) {
-		why = vrms_delta_find(cib, VRMS_DELTA_HOLD_PREFIX, machine->id) != NULL
-			  ? "its resource is held; \"vrms vm resume\" gives it back to Pacemaker"
-			  : "Pacemaker does not manage it now (is-managed, or maintenance of the "
-			    "resource or its host)";
+		why =
+		    vrms_delta_find(cib, VRMS_DELTA_HOLD_PREFIX, machine->id) != NULL
+			? "the VM's resource is held; \"vrms vm resume\" gives it back to Pacemaker"
+			: "Pacemaker does not manage it now (is-managed, or maintenance of the "
+			  "resource or its host)";
 	}
 	return why == NULL ? 0
 			   : vrms_error_set(errand->error, -EPERM, "%s: %s", machine->name, why);
