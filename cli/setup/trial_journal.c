@@ -139,7 +139,7 @@ int vrms_trial_digest(const char *path, bool is_on, json_t **ret_digest, struct 
 {
 	json_auto_t *digest = json_object(), *losses = NULL;
 	struct reader reader = {.digest = digest, .is_trial = is_on};
-	int rc = vrms_losses_read(path, VRMS_LOSSES_ALL_FILES, &losses, error);
+	int rc = vrms_losses_read(path, VRMS_LOSSES_ALL_FILES, NULL, &losses, error);
 
 	if (rc < 0) {
 		return rc;
