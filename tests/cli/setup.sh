@@ -78,16 +78,6 @@ expect 0 "stonith-enabled is false" "Left to you" -- on a --beats /srv/beats
 mib=2048 expect 0 "No fail-over lists yet" -- on b
 holds 'not(//fencing-level | //primitive/utilization | //nvpair[@value="freeze"])'
 
-for tool in ${VRMS_SETUP_TOOLS:-}; do
-	cluster ''
-	{ on a --beats /srv/beats --dry-run="$tool"; on b --dry-run="$tool"; } >"$work/lines"
-	cluster ''
-	sed "s|\bpcs |env -u CIB_file pcs -f $cib |g" "$work/lines" | CIB_file=$cib sh -ex
-	holds 'count(//fencing-level)=4'
-	on a >"$work/lines"
-	! grep '^[^#]' "$work/lines" || fail "the lines of $tool have left that undone"
-done
-
 # ---- the report
 
 line() { # HOST MINUTE:SECOND EVENT FIELDS
@@ -119,4 +109,16 @@ report --file "$work/b.log" --json | jq -e '[.stalls[].outcome] == ["borne", "sp
 	and .false_alarms == 2 and (.losses | length == 1 and .[0].noticed_ms == 11000 and (.[0].tuned_ms - 2100 | fabs) < 150)'
 sed -i '3s/}//' "$work/b.log"
 expect 0 "b: a part of the journal is lost" -- report --file "$work/b.log"
+
+# ---- the printed lines
+
+for tool in ${VRMS_SETUP_TOOLS:-}; do
+	cluster ''
+	{ on a --beats /srv/beats --dry-run="$tool"; on b --dry-run="$tool"; } >"$work/lines"
+	cluster ''
+	sed "s|\bpcs |env -u CIB_file pcs -f $cib |g" "$work/lines" | CIB_file=$cib sh -ex
+	holds 'count(//fencing-level)=4'
+	on a >"$work/lines"
+	! grep '^[^#]' "$work/lines" || fail "the lines of $tool have left that undone"
+done
 [ "$failures" = 0 ]

@@ -53,7 +53,8 @@ def check(*scripts):
     for line in (HERE / "manual.unrun").read_text().splitlines():
         if not line.startswith("#"):
             page, beginning, _reason = line.split(" | ")
-            unrun.add((page, show(page, beginning)[0]))
+            count = 999 if beginning.endswith(" ...") else 1
+            unrun |= {(page, command) for command in show(page, beginning.removesuffix(" ..."), count)}
     every = {(page, command) for page, path in pages().items() for block in blocks(path) for command in block}
     missing = [f"{page}: neither typed nor in manual.unrun: {command}" for page, command in every - typed - unrun]
     if missing:
