@@ -12,9 +12,19 @@
 
 enum { CALM_MS = 60000 }; /* a fail-over has the hosts to itself */
 
+static bool is_due(const struct vrms_checkup_child *child, const struct vrms_daemon *daemon,
+		   int64_t now_ms)
+{
+	int64_t every_ms = daemon->settings->doctor_interval_ms;
+	bool is_outdated = child->begun_ms != 0 && daemon->ring_ms > child->begun_ms;
+
+	return every_ms > 0 && now_ms - daemon->ring_ms >= MIN(CALM_MS, every_ms) &&
+	       (is_outdated || now_ms - child->rests_since_ms >= every_ms);
+}
+
 void vrms_checkup_child_tick(struct vrms_checkup_child *child, const struct vrms_daemon *daemon)
 {
-	int64_t now_ms = vrms_daemon_now_ms(), every_ms = daemon->settings->doctor_interval_ms;
+	int64_t now_ms = vrms_daemon_now_ms();
 	struct vrms_error error;
 	int fd;
 
@@ -22,14 +32,14 @@ void vrms_checkup_child_tick(struct vrms_checkup_child *child, const struct vrms
 		return;
 	}
 	if (child->pid > 0 || child->rests_since_ms == 0) {
-		*child = (struct vrms_checkup_child){.rests_since_ms = now_ms};
+		child->pid = 0;
+		child->rests_since_ms = now_ms;
 	}
-	if (every_ms == 0 || now_ms - child->rests_since_ms < every_ms ||
-	    now_ms - daemon->ring_ms < MIN(CALM_MS, every_ms) || daemon->cluster == NULL ||
-	    daemon->is_leaving || !vrms_daemon_is_first_of_group(daemon)) {
+	if (!is_due(child, daemon, now_ms) || daemon->cluster == NULL || daemon->is_leaving ||
+	    !vrms_daemon_is_first_of_group(daemon)) {
 		return;
 	}
-	child->rests_since_ms = now_ms;
+	child->rests_since_ms = child->begun_ms = now_ms;
 	if (vrms_vm_line_start(VRMS_BINDIR "/vrms", "checkup", &child->pid, &fd, &error) < 0) {
 		vrms_log(LOG_WARNING, "the doctor's checks are not run: %s", error.text);
 		return;

@@ -1,4 +1,5 @@
-/* checkup_child.h - the first daemon of the group runs "vrms checkup" once in doctor_interval.
+/* checkup_child.h - the first daemon of the group runs "vrms checkup" once in doctor_interval,
+ * and when the membership has changed since its last one.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,6 +15,7 @@ struct vrms_daemon;
 struct vrms_checkup_child {
 	pid_t pid; /* 0: none runs */
 	int64_t rests_since_ms;
+	int64_t begun_ms; /* of the last one; 0: none yet */
 };
 
 /* To be called often; never waits.  The child keeps its own time limit. */
