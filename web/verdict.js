@@ -30,10 +30,12 @@ function tasksOf(status) {
 }
 
 function tellVms(status) {
-	const meant = status.vms.filter(vm => (vm.protected || !status.checkup) && vm.state !== "stopped");
+	const meant = status.vms.filter(vm => vm.protected && vm.state !== "stopped");
 	const stopped = status.vms.filter(vm => vm.protected && vm.state === "stopped").length;
 	const up = meant.filter(isUp).length;
 
+	if (!status.checkup) /* no CIB */
+		return `${counted(status.vms.filter(isUp).length, "VM is", "VMs are")} seen to run.`;
 	if (up < meant.length)
 		return `${figure(up)} of ${counted(meant.length, "VM")} ${up === 1 ? "runs" : "run"}.`;
 	if (up === 0)

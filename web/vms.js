@@ -34,6 +34,8 @@ function vmsFrame() {
 function tellNextHost(vm) {
 	const loss = page.status.hosts.find(host => host.name === vm.host)?.if_lost;
 
+	if (!page.status.checkup) /* no CIB */
+		return "not known";
 	if (!vm.protected)
 		return marked("note", "not protected");
 	if (!loss)
@@ -55,7 +57,7 @@ function reasonsOf(vm, shown) {
 		page.status.checkup?.findings.filter(one => one.level !== "note" && one.id !== "backup.late" &&
 			one.object?.split("/").some(part => part === vm.name || part === vm.resource)).map(one => one.text)]);
 
-	return reasons.length > 0 ? [...new Set(reasons)] : vm.state === "stopped" ? ["It was told to stop."] :
+	return reasons.length > 0 ? [...new Set(reasons)] : !vm.protected ? [] : vm.state === "stopped" ? ["It was told to stop."] :
 		isUp(vm) ? ["It is meant to run."] : [];
 }
 

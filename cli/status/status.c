@@ -106,6 +106,9 @@ static int tell_monitor(void)
 
 int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
 {
+	if (geteuid() != 0) {
+		return vrms_error_set(error, -EPERM, "only root's findings are kept");
+	}
 	/* It shares vrmsd's limit of memory, and is the one to go: proc(5). */
 	FILE *score = fopen("/proc/self/oom_score_adj", "we");
 

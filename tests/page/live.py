@@ -80,6 +80,7 @@ def a_crash_on_another_host_is_an_event():
     in_node("node3", "virsh", "destroy", "web")
     browser.sees("#failures", "it ran again after")
     row_says("web", "running", "node3")
+    assert '"started":"web","on":"node3"' in in_node("node1", "vrms", "events", "--json")
 
 
 def a_power_cut_is_told_without_a_reload():
@@ -96,7 +97,5 @@ def a_power_cut_is_told_without_a_reload():
     browser.photograph("cut")
 
 
-CASES = [the_page_shows_the_cluster, cockpits_switch_makes_it_dark, an_action_that_fails_shows_its_error, a_button_migrates,
-         a_button_backs_up, a_crash_on_another_host_is_an_event, a_power_cut_is_told_without_a_reload]
-if __name__ == "__main__":
-    run_cases(browser, *CASES)
+run_cases(browser, the_page_shows_the_cluster, cockpits_switch_makes_it_dark, an_action_that_fails_shows_its_error, a_button_migrates,
+          a_button_backs_up, a_crash_on_another_host_is_an_event, a_power_cut_is_told_without_a_reload)

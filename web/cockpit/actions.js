@@ -5,11 +5,13 @@
 
 const PROBLEMS = {"not-found": "the command vrms is not installed", "access-denied": "not permitted",
 	disconnected: "the connection to the host is lost", terminated: "it was ended"};
+/* Pacemaker's programs are in sbin, which Debian gives to root alone. */
+const ENVIRONMENT = ["LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
 
 /* As root only while the admin has switched Cockpit to administrative access.
  * take: gets the output as it comes, with the errors.  Gives {output, failure}, and never throws. */
 function run(words, take = null, err = take ? "out" : "message") {
-	const process = cockpit.spawn(words, {superuser: "try", err, environ: ["LC_ALL=C.UTF-8"]});
+	const process = cockpit.spawn(words, {superuser: "try", err, environ: ENVIRONMENT});
 	const tell = error => PROBLEMS[error.problem] ?? error.problem ?? (err === "message" ? error.message :
 		error.exit_signal ? `signal ${error.exit_signal}` : `exit status ${error.exit_status}`);
 
@@ -42,7 +44,7 @@ class Job {
 		this.start = button("Run", () => this.run(), {class: "primary"});
 		this.close = button("Cancel", close);
 		this.result = make("span.result", {role: "status"});
-		this.output = make("pre", {tabindex: 0, role: "log", "aria-label": "Output"});
+		this.output = make(action.isHarmless ? "pre.columned" : "pre", {tabindex: 0, role: "log", "aria-label": "Output"});
 		this.element = make("div.job", {role: "group", "aria-label": action.label, tabindex: -1},
 			make("p", action.note, " ", this.choice), this.line, this.output,
 			make("div.buttons", this.start, this.close, this.result));
@@ -156,8 +158,8 @@ function actionsOf(vm) {
 		{label: "Whole log", words: of("log"), isHarmless: true}]);
 }
 
-/* Another host's page is opened in that host's Cockpit: since version 322 Cockpit does not connect
- * to other hosts unless cockpit.conf(5) has AllowMultiHost. */
+/* Another host's page is opened in that host's Cockpit: whether one Cockpit connects to
+ * other hosts depends on AllowMultiHost in cockpit.conf(5). */
 function screenLink(vm) {
 	const path = `/machines#/vm?name=${encodeURIComponent(vm.name)}&connection=system`;
 	const title = `Cockpit's page for machines on ${vm.host} (package cockpit-machines)`;

@@ -10,14 +10,13 @@ const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
 function drawLive() {
 	const why = live.deaf || page.status?.no_vrmsd || (page.status && !page.status.machines && "vrmsd has vm_watch off");
 
-	fill(byId("live"), why || page.doubt ? [marked("warning", "not live", why && `: ${why}`), " ", button("Look again", look)] :
+	fill(byId("live"), why || page.doubt ? [marked("warning", "not live", !page.doubt && `: ${why}`), " ", button("Look again", look)] :
 		marked("ok", "live"));
 }
 
 function doubt(why) {
-	const rights = /denied|permitted/i.test(why + live.deaf) ? " Turn on administrative access." : "";
-
-	page.doubt = `The cluster cannot be seen: ${why}.${rights}${page.status ? " What follows is old." : ""}`;
+	page.doubt = (why.includes("answers only root") ? "Turn on administrative access to see the cluster." :
+		`The cluster cannot be seen: ${why.replace(/^vrms status: /, "")}.`) + (page.status ? " What follows is old." : "");
 	draw();
 	drawLive();
 }
@@ -29,16 +28,18 @@ async function callDoctor() {
 	const isDue = checkup && (!checkup.current || at_s - checkup.at_s > live.doctorOld_s || backups?.slow);
 	const isCalm = ![...hosts, ...vms].some(one => ["lost", "starting", "migrating"].includes(one.state));
 
-	if (!isDue || !isCalm || live.deaf || live.isDoctorBusy)
+	if (!isDue || !isCalm || live.isDoctorBusy)
 		return;
 	const began = performance.now();
 
 	Object.assign(live, {isDoctorBusy: true, doctorOld_s: 900});
-	await run(vrms("checkup"));
-	look();
+	const {failure} = await run(vrms("checkup"));
+
+	if (!failure)
+		look();
 	await sleep(Math.max(DOCTOR_REST_MS, 10 * (performance.now() - began)));
 	live.isDoctorBusy = false;
-	if (page.status.checkup?.current === false)
+	if (!failure && page.status.checkup?.current === false)
 		look();
 }
 
@@ -48,7 +49,7 @@ async function lookOnce() {
 
 	clearTimeout(overdue);
 	clearTimeout(live.quiet);
-	/* Load, backups and a vrmsd that was killed make no event.  The CIB is vrmsd's copy. */
+	/* Load, backups and a vrmsd that was killed make no event.  Root's CIB is vrmsd's copy. */
 	if (!live.deaf && !status.no_vrmsd)
 		live.quiet = setTimeout(look, QUIET_MS);
 	if (status.error) {
