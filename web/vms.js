@@ -4,7 +4,7 @@
 
 const VM_LEVELS = {running: "ok", stopped: "off", paused: "warning", down: "error", lost: "error", failed: "error"};
 const VM_COLUMNS = ["Name", "State", "Host", "If that dies", "Memory", "Backup"];
-const ROWS_FIRST = 12, ROWS_MORE = 50;
+const ROWS_FIRST = 12, ROWS_MORE = 30;
 const vmList = {most: ROWS_FIRST, rows: new Map(), panels: new Map(), open: new Set()};
 
 /* Outside the cluster two hosts may have a VM of one name. */
@@ -119,7 +119,7 @@ function drawVms(status) {
 	/* A row in which a command was chosen stays when that changes its host or state. */
 	const isInUse = vm => vmList.open.has(keyOfVm(vm)) && vmList.panels.get(keyOfVm(vm))?.querySelector(".job");
 	const found = status.vms
-		.filter(vm => isInUse(vm) || words.every(word => folded([vm.name, vm.resource, vm.host, vm.state].join(" ")).includes(word)))
+		.filter(vm => isInUse(vm) || words.every(word => !word || folded([vm.name, vm.resource, vm.host, vm.state].join(" ")).includes(word)))
 		.sort((one, other) => isIll(other) - isIll(one) || inOrder(one.name, other.name));
 
 	fill(byId("rows"), found.filter((vm, at) => at < vmList.most || isInUse(vm)).map(vm => vmRow(vm, backups.get(vm.name))));

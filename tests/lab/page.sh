@@ -36,12 +36,14 @@ in_the_browser() {
 exports() { # COUNT PATTERN: in the files of both survivors together
 	same "lines with $2" "$1" "$(cat "$SAN"/node?.prom | sed 's/cluster="[^"]\+",\?//' | grep -c "^vrms_$2")"
 }
+write_metrics() {
+	in_node node1 vrms metrics --output /srv/node1.prom && in_node node2 vrms metrics --output /srv/node2.prom &&
+		grep -q last_vm "$SAN"/node?.prom
+}
 metrics_tell_the_same() {
-	local node
-	for node in node1 node2; do
-		in_node "$node" vrms metrics --output "/srv/$node.prom"
-		promtool check metrics <"$SAN/$node.prom"
-	done
+	wait_until 60 "the coordinator has the whole story" write_metrics
+	promtool check metrics <"$SAN/node1.prom"
+	promtool check metrics <"$SAN/node2.prom"
 	exports 2 'vm_info{.*state="running"'
 	exports 2 'detection_seconds{} [0-9]'
 	exports 2 'fences_total{target="node3",result="fenced"} [1-9]'

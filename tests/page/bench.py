@@ -1,35 +1,44 @@
 # See tests/bench/page.sh.
 # SPDX-License-Identifier: GPL-2.0-or-later
 import json
-import statistics
 import sys
+from statistics import median
 
 from browser import Browser
 from scenes import WORK, scene
 
-TIMED = """const timed = async work => {
-    const began = performance.now();
-    work();
-    await new Promise(done => requestAnimationFrame(() => setTimeout(done)));
-    return performance.now() - began;
-};"""
-MEASURES = [
-    ("first paint, whole page", 1000, "timed(() => {}).then(() => performance.now())"),
-    ("a host dies on paper", 100, "timed(() => find('.tile').click())"),
-    ("longest frame, scrolling to the end", 100, """(async () => {
-        let worst = 0;
-        while (find('#more')) worst = Math.max(worst, await timed(() => scrollBy(0, 600)));
-        return worst; })()"""),
-    ("a new status, all rows shown", 1000, "timed(() => { page.status = structuredClone(page.status); draw(); })"),
-]
+PAINTED = "new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now() - began))))"
+LINE = "{what:58} {median_ms:5} ms, processor {processor_ms:4} ms   limit {limit_ms} ms"
+
+
+def busy_ms():
+    """Processor time of the page's thread since the page was opened."""
+    return next(1000 * row["value"] for row in browser.call("Performance.getMetrics")["metrics"] if row["name"] == "TaskDuration")
+
+
+def timed(code):
+    before = busy_ms()
+    return browser.value(f"const began = performance.now(); {code}; {PAINTED}"), busy_ms() - before
+
+
+def measure(url):
+    browser.open(url)
+    yield "first paint, whole page", 1000, browser.value(f"const began = 0; {PAINTED}"), busy_ms()
+    yield "a host dies on paper", 100, *timed("find('.tile').click()")
+    frames = []
+    while browser.value("!byId('more').hidden"):
+        frames.append(timed("scrollBy(0, 600)"))
+    yield "longest frame, scrolling to the end", 100, *map(max, zip(*frames))
+    yield "a new status, all rows shown", 1000, *timed("page.status = structuredClone(page.status); draw()")
+
 
 browser = Browser(f"{WORK}/browser")
+browser.call("Performance.enable", timeDomain="threadTicks")
 for hosts, vms in (3, 26), (40, 1000):
-    url, rounds = scene(f"bench{hosts}", hosts, vms), []
-    for number in range(5):
-        browser.open(f"{url}?{number}")
-        rounds.append([browser.value(TIMED + code) for _, _, code in MEASURES])
-    for (what, limit, _), times in zip(MEASURES, zip(*rounds)):
-        row = {"what": f"{hosts} hosts, {vms} VMs: {what}", "median_ms": round(statistics.median(times)), "limit_ms": limit}
-        print(json.dumps(row) if "--json" in sys.argv else "{what:58} {median_ms:5} ms   limit {limit_ms} ms".format(**row))
+    page = scene(f"bench{hosts}", hosts, vms)
+    for rounds in zip(*(list(measure(f"{page}?{number}")) for number in range(5))):
+        what, limit, times, busy = zip(*rounds)
+        result = {"what": f"{hosts} hosts, {vms} VMs: {what[0]}", "median_ms": round(median(times)),
+                  "processor_ms": round(median(busy)), "limit_ms": limit[0]}
+        print(json.dumps(result) if "--json" in sys.argv else LINE.format(**result))
 browser.close()

@@ -195,7 +195,7 @@ page.tools = {
 	 * what "vrms vm show" has said of it. */
 	machine(panel) {
 		const desk = new Desk();
-		let asked = null, shown = {};
+		let asked = null, failed = null, shown = {};
 
 		panel.prepend(desk.element);
 		return vm => {
@@ -204,11 +204,12 @@ page.tools = {
 			fill(desk.buttons, actions.map(action => desk.button(action)),
 				(isUp(vm) || vm.state === "paused") && screenLink(vm),
 				actions.length === 0 && make("span.dim", "Several VMs have this name: use \"vrms vm\" on its host."));
-			if (asked !== state && actions.length > 0) {
+			if ((asked !== state || (shown.error && failed !== page.status)) && actions.length > 0) {
 				asked = state;
 				shown = {disks: shown.disks, events: shown.events};
 				ask(vrms("vm show --json", vm.name)).then(answer => {
 					shown = asked === state ? answer : shown;
+					failed = page.status;
 					drawVms(page.status);
 				});
 			}

@@ -4,7 +4,7 @@
 
 const PAUSE_MS = 1000, OVERDUE_MS = 20000, RETRY_MS = 5000, QUIET_MS = 60000, DOCTOR_REST_MS = 10000;
 const DULL_EVENT = /"event":"(need|token|load)"/;
-const live = {isLooking: false, isWanted: false, deaf: "", quiet: null, isDoctorBusy: false, doctorOld_s: 60};
+const live = {isLooking: false, isWanted: false, deaf: "", quiet: null, misses: 0, isDoctorBusy: false, doctorOld_s: 60};
 const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
 
 function drawLive() {
@@ -49,9 +49,10 @@ async function lookOnce() {
 
 	clearTimeout(overdue);
 	clearTimeout(live.quiet);
-	/* Load, backups and a vrmsd that was killed make no event.  Root's CIB is vrmsd's copy. */
+	live.misses = status.error || status.problems.some(one => one.id === "host.silent") ? live.misses + 1 : 0;
+	/* A late answer, load, backups and a vrmsd that was killed make no event.  Root's CIB is vrmsd's copy. */
 	if (!live.deaf && !status.no_vrmsd)
-		live.quiet = setTimeout(look, QUIET_MS);
+		live.quiet = setTimeout(look, live.misses > 0 ? Math.min(QUIET_MS, live.misses * RETRY_MS) : QUIET_MS);
 	if (status.error) {
 		doubt(status.error);
 		return;
