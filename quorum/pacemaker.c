@@ -91,7 +91,7 @@ static int read_domain(const char *config, char *name, size_t bytes, bool *ret_h
 	if (strlen(xml->name) >= bytes) {
 		return vrms_error_set(error, -ENAMETOOLONG, "%s: its name is too long", config);
 	}
-	snprintf(name, bytes, "%s", xml->name);
+	memcpy(name, xml->name, strlen(xml->name) + 1);
 	*ret_has_volumes = false;
 	for (size_t i = 0; i < xml->drive_count; i++) {
 		*ret_has_volumes = *ret_has_volumes || vrms_lv_is(xml->drives[i].path);
