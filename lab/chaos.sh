@@ -30,7 +30,7 @@ power_one() { lab power off "$A" && lasts; }
 power_two() { lab power off "$A" "$B" && lasts; }
 power_dc() { A=$(on "$A" crmadmin --dc_lookup | grep -o 'node[0-9]*$') && power_one; }
 power_all() { lab power off "${NODES[@]}"; }
-power_cycle() { lab power cycle "$A"; }
+power_cycle() { lab power off "$A" && lab power on "$A"; } # back while the others still decide
 freeze() { lab freeze "$A" && lasts lab thaw "$A"; }
 partition() { lab partition "$A" && lasts lab heal; }
 one_link() { lab partition --network 0 "$A" && lasts lab heal; }
