@@ -69,6 +69,16 @@ static int tell_mappings(const json_t *request, json_t *answer, struct vrms_erro
 	return rc;
 }
 
+/* "group"; answers as vrms_lvm_volumes(). */
+static int tell_volumes(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	json_auto_t *volumes = NULL;
+	int rc = vrms_lvm_volumes(vrms_field_text(request, "group"), &volumes, error);
+
+	json_object_update(answer, volumes);
+	return rc;
+}
+
 /* "group" and "devices" that shall join it.  O_EXCL fails on what is mounted, or a path of a
  * multipath device, or part of anything else (open(2)). */
 static int check_free(const json_t *request, json_t *answer, struct vrms_error *error)
@@ -128,7 +138,7 @@ static const struct {
     {"map", map},          {"unmap", unmap},
     {"refresh", refresh},  {"mappings", tell_mappings},
     {"check", check_free}, {"labels", tell_labels},
-    {"store", store},
+    {"store", store},      {"volumes", tell_volumes},
 };
 
 static int answer_unconfined(const json_t *request, json_t **ret_answer, struct vrms_error *error)

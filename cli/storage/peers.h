@@ -13,6 +13,8 @@
 #include "cli/gather.h"
 #include "cli/vm/errand.h"
 
+/* Also for whatever else vrmsd's children want of LVM: even a reading asks device-mapper about a
+ * multipath device. */
 vrms_gather_answer_fn vrms_storage_answer;
 
 /* Asks all members; the request is taken over.

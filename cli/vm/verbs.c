@@ -7,11 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/storage/peers.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
+#include "lvm/group.h"
 
 enum { LOG_BYTES = 8192, EVENTS_MAX = 200, EVENTS_MS = 30000 };
 
@@ -140,6 +142,24 @@ static int grow_disk(struct vrms_verb_call *call)
 						 VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
 }
 
+/* A VM outside the cluster has no agent that would. */
+static int map_volumes(struct vrms_verb_call *call)
+{
+	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
+	json_auto_t *row = describe(call->domain);
+	json_auto_t *answer = NULL;
+	json_t *paths = json_object_get(request, "paths"), *format;
+	const char *path;
+
+	json_object_foreach(json_object_get(row, "disks"), path, format)
+	{
+		if (vrms_lv_is(path)) {
+			json_array_append_new(paths, json_string(path));
+		}
+	}
+	return json_array_size(paths) == 0 ? 0 : vrms_storage_answer(request, &answer, call->error);
+}
+
 static int define(struct vrms_verb_call *call)
 {
 	virDomainPtr domain =
@@ -235,7 +255,7 @@ static const struct verb {
     {"look", DOMAIN, look},
     {"job", DOMAIN, tell_job},
     {"blockresize", DOMAIN, grow_disk},
-    {"start", DOMAIN, .act = virDomainCreate},
+    {"start", DOMAIN, map_volumes, virDomainCreate},
     {"shutdown", DOMAIN, .act = virDomainShutdown},
     {"destroy", DOMAIN, .act = virDomainDestroy},
     {"suspend", DOMAIN, .act = virDomainSuspend},

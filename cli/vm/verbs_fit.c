@@ -9,6 +9,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "cli/storage/peers.h"
 #include "cli/vm/blueprint.h"
 #include "cli/vm/verbs.h"
 #include "common/field.h"
@@ -54,7 +55,9 @@ static void check_volume(struct vrms_verb_call *call, const char *path, const st
 	json_t *volumes = json_object_get(groups, lv->group);
 
 	if (volumes == NULL) {
-		if (vrms_lvm_volumes(lv->group, &volumes, &error) < 0) {
+		json_auto_t *request = json_pack("{ss ss}", "verb", "volumes", "group", lv->group);
+
+		if (vrms_storage_answer(request, &volumes, &error) < 0) {
 			volumes = vrms_sentence("%s", error.text);
 		}
 		json_object_set_new(groups, lv->group, volumes);

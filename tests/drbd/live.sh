@@ -40,7 +40,7 @@ boot() { # NODE: returns once it obeys
 	[ -e "$dir/disk" ] || truncate -s ${DISK_MIB}M "$dir/disk"
 	qemu-system-x86_64 -accel tcg -m 256 -display none -nodefaults -no-user-config -no-reboot \
 		-kernel "$cache/vmlinuz" -initrd "$cache/initrd.gz" \
-		-append "console=ttyS0 quiet panic=-1 node=$node" \
+		-append "console=ttyS0 quiet no_timer_check panic=-1 node=$node" \
 		-serial "file:$dir/console" -serial "pipe:$dir/port" \
 		-drive "file=$dir/disk,format=raw,if=virtio,cache=unsafe" \
 		-netdev "dgram,id=n,local.type=unix,local.path=$dir/net,remote.type=unix,remote.path=$work/$(other "$node")/net" \

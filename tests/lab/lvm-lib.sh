@@ -61,3 +61,18 @@ make_repository() { # NODE...
 	vrms backup init --repository /srv/backup
 }
 backup() { vrms backup "$1" --repository /srv/backup "${@:2}"; }
+
+recover() { rm -f "$SAN/slow/holder"; }
+hold_lock() { # NODE NAME: its lvcreate hangs until slow/holder is removed
+	mkdir -p "$SAN/slow"
+	cat >"$SAN/slow/lvm" <<-'END'
+		#!/bin/sh
+		echo $PPID >/srv/slow/holder
+		while [ -e /srv/slow/holder ]; do sleep 0.2; done
+		exec /usr/local/sbin/lvm "$@"
+	END
+	chmod +x "$SAN/slow/lvm"
+	in_node "$1" env PATH=/srv/slow:/usr/local/sbin:/usr/sbin:/usr/bin vrms storage create "/dev/san/$2" 1M &
+	wait_until 60 "$1 has the lock" test -s "$SAN/slow/holder"
+}
+waits_for() { (refused "$1" storage create --timeout 1s /dev/san/early 1M); }

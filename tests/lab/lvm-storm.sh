@@ -2,6 +2,7 @@
 # Volumes on four nodes under stress: writers that are killed, and VMs whose hosts lose power.
 # VRMS_STORM_SECONDS (300) and VRMS_STORM_VMS (10) say how much.
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # the nodes' shells expand it
 # shellcheck source=tests/lab/lvm-lib.sh
 . "$(dirname "$0")/lvm-lib.sh"
 
@@ -139,7 +140,47 @@ comebacks() {
 	is_freed "$disk"
 	ASK=node4 backup restore --define db@1
 	holds "$disk" "1 1M 1M"
+	vrms vm start db
 	ASK=node4 remove db
+}
+
+# Without CAP_SYS_ADMIN, as in vrmsd's unit; systemd-run is a stand-in.
+confined() {
+	mkdir "$SAN/unit"
+	printf '%s\n' '#!/bin/sh' 'echo "$@" >>/srv/unit/calls' 'export "${5#--setenv=}"' 'shift 6' 'exec "$@"' >"$SAN/unit/systemd-run"
+	chmod +x "$SAN/unit/systemd-run"
+	in_node node1 unshare --mount sh -ec 'mkdir -p /run/systemd && mount -t tmpfs none /run/systemd && mkdir /run/systemd/system
+		PATH=/srv/unit:$PATH setpriv --bounding-set -sys_admin sh -c "vrms answer storage && vrms storage tidy"' \
+		<<<'{"verb": "volumes", "group": "san"}' | jq -e .answer
+	same "units" 2 "$(wc -l <"$SAN/unit/calls")"
+}
+
+has_ended() { ! in_node node4 pgrep -x "$1"; }
+stop_cleanly() {
+	local daemon
+	for daemon in pacemakerd corosync; do
+		in_node node4 kill "$(in_node node4 pgrep -x "$daemon")"
+		wait_until 90 "$daemon of node4 has ended" has_ended "$daemon"
+	done
+}
+clean_stops() {
+	vrms storage create /dev/san/old 1M
+	vrms storage activate --on node4 /dev/san/old
+	stop_cleanly
+	contains "removal" "$(vrms storage delete --yes /dev/san/old)" "node4 is away"
+	same "marked" old "$(volumes --select lv_tags=vrms_gone)"
+	in_node node4 sh -c 'corosync && setsid -f pacemakerd -f' >/dev/null 2>&1 </dev/null
+	wait_until 120 "it is freed when node4 is back" is_freed old
+	in_node node4 test ! -e /dev/san/old
+	online 120
+	hold_lock node4 never
+	stop_cleanly
+	wait_until 60 "the lock stays with node4" waits_for "node4 has left with the lock"
+	in_node node1 stonith_admin --fence node4
+	vrms storage create /dev/san/early 1M
+	vrms storage delete --yes /dev/san/early
+	lab power on node4
+	online 180
 }
 
 # As vrms-storage(8) says it.
@@ -170,6 +211,8 @@ lab_up --san lvm --nodes 4
 run_case set_up "a repository"
 run_case comebacks "a running VM is cloned, reverted, removed and restored"
 run_case raw_lun "a raw LUN is moved onto a volume while its VM runs"
+run_case confined "vrmsd's children do their work in units of their own"
+run_case clean_stops "a host leaves cleanly with a mapping, and with the lock"
 run_case machines "VMs are added, grown, migrated, backed up, cloned and removed between power cuts"
 run_case writers "four hosts make and remove volumes while writers are killed"
 finish

@@ -6,19 +6,6 @@
 
 set_up() {
 	make_repository node1 node2 node3
-	mkdir "$SAN/slow"
-	cat >"$SAN/slow/lvm" <<-'END'
-		#!/bin/sh
-		echo $PPID >/srv/slow/holder
-		while [ -e /srv/slow/holder ]; do sleep 0.2; done
-		exec /usr/local/sbin/lvm "$@"
-	END
-	chmod +x "$SAN/slow/lvm"
-}
-recover() { rm -f "$SAN/slow/holder"; }
-hold_lock() { # NODE NAME: its lvcreate hangs until slow/holder is removed
-	in_node "$1" env PATH=/srv/slow:/usr/local/sbin:/usr/sbin:/usr/bin vrms storage create "/dev/san/$2" 1M &
-	wait_until 60 "$1 has the lock" test -s "$SAN/slow/holder"
 }
 
 groups() {
@@ -70,7 +57,6 @@ killed_writer() {
 	vrms storage tidy
 	is_freed half
 }
-waits_for() { (refused "$1" storage create --timeout 1s /dev/san/early 1M); }
 
 old_data() {
 	local at

@@ -9,6 +9,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/stock-kernel.sh
 . "$here/../stock-kernel.sh"
 command -v lvm >/dev/null || missing lvm lvm2
+command -v qemu-img >/dev/null || missing qemu-img qemu-utils
 command -v corosync >/dev/null || missing corosync corosync
 command -v sg_persist >/dev/null || missing sg_persist sg3-utils
 
@@ -32,9 +33,11 @@ with_modules kernel/drivers/target kernel/drivers/md kernel/fs/configfs kernel/b
 cp -a "$tools"/lib/lib*.so.* "$tools/lib/multipath" "$tools"/usr/lib/*-linux-gnu "$root/usr/lib/"
 for program in "$tools/sbin/multipathd" "$tools/sbin/multipath" "$tools/sbin/iscsid" "$tools/sbin/iscsiadm" "$tools/bin/udevadm" \
 	/sbin/lvm /sbin/dmsetup /sbin/blkid /usr/sbin/corosync /usr/bin/sg_persist \
-	"$build/vrms" "$build/agents/fence_vrms_scsi" "$build/agents/SanLun"; do
+	/usr/bin/qemu-img "$build/vrmsd" "$build/agents/fence_vrms_scsi" "$build/agents/SanLun"; do
 	with_libraries "$program" "/usr/sbin/${program##*/}"
 done
+with_libraries "$build/vrms" "${VRMS_BINDIR:-/usr/bin}/vrms"
+ln -s "${VRMS_BINDIR:-/usr/bin}/vrms" "$root/usr/sbin/vrms"
 with_libraries /bin/sleep /usr/sbin/qemu-stand-in
 with_libraries /bin/dd /usr/sbin/gnu-dd
 with_libraries "$tools/lib/udev/scsi_id" /usr/lib/udev/scsi_id

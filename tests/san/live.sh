@@ -1,6 +1,6 @@
 #!/bin/bash
 # live.sh - volumes and fencing on real kernels: LIO as the target, and two nodes with two paths each.
-# No Pacemaker and no vrmsd run here, so this script is the one writer of the metadata.
+# No Pacemaker runs here, and vrmsd only at the end on one node; until then this script writes the metadata.
 #
 # usage: live.sh BUILD [FOLDER]   ("make check-san")
 # FOLDER keeps what is downloaded; default /var/cache/vrms-lab/san.
@@ -27,7 +27,7 @@ boot() { # NODE NETDEV OPTION...
 	exec {to}<>"$work/$1.in" {from}<>"$work/$1.out"
 	orders[$1]=$to answers[$1]=$from
 	setpriv --pdeathsig KILL qemu-system-x86_64 -accel tcg -m 768 -display none -nodefaults -no-user-config -no-reboot \
-		-kernel "$cache/vmlinuz" -initrd "$cache/initrd.gz" -append "console=ttyS0 quiet panic=-1 node=$1" \
+		-kernel "$cache/vmlinuz" -initrd "$cache/initrd.gz" -append "console=ttyS0 quiet no_timer_check panic=-1 node=$1" \
 		-serial "file:$work/$1.console" -serial "pipe:$work/$1" "${@:3}" \
 		-device "virtio-net-pci,netdev=$2,mac=52:54:00:99:00:0${1#node}" </dev/null 2>"$work/$1.qemu" &
 	pids+=($!)
@@ -158,4 +158,13 @@ on node1 forget_keys
 expect 1 node2 'san_lun monitor 1' fenced
 await $TARGET 'reservation | grep -q All'
 expect 1 node2 'put late $LUN 500' 'Invalid exchange'
+
+say "vrms storage on the multipath device, under vrmsd's lock"
+on node1 "start_vrmsd; vrms storage delete --yes --wipe $ONE; vrms storage remove --yes san"
+expect 1 node1 'put data $LUN 510; vrms storage add new $LUN' 'holds something'
+on node1 'gnu-dd if=/dev/zero of=$LUN bs=1M seek=500 count=12 oflag=direct status=none'
+on node1 'vrms storage add new /dev/disk/by-id/dm-uuid-mpath-*'
+on node1 'vrms storage create /dev/new/disk 64M; vrms storage activate --on node1 /dev/new/disk'
+on node1 'vrms storage extend /dev/new/disk; blockdev --getsize64 /dev/new/disk' " $((192 << 20))$"
+on node1 'vrms storage show new' 'ready +- +node1$'
 say "passed"

@@ -5,5 +5,5 @@
 EXTRA_DIST += tests/san/build-node.sh tests/san/live.sh tests/san/node.sh
 
 .PHONY: check-san
-check-san: vrms agents/fence_vrms_scsi agents/SanLun
-	VRMS_CONFDIR=$(vrmsconfdir) $(top_srcdir)/tests/san/live.sh $(abs_builddir)
+check-san: vrms vrmsd agents/fence_vrms_scsi agents/SanLun
+	VRMS_BINDIR=$(bindir) VRMS_CONFDIR=$(vrmsconfdir) $(top_srcdir)/tests/san/live.sh $(abs_builddir)

@@ -49,7 +49,8 @@ reservation() { cat /sys/kernel/config/target/core/*/disk*/pr/res_pr_type; }
 
 session() { iscsiadm -m node -T "$IQN:lio" -p "$@" >/dev/null; } # PORTAL OPTION
 be_node() { # CONFDIR
-	mkdir -p /etc/iscsi /etc/multipath /run/lock /dev/shm "$1/storage"
+	mkdir -p /etc/iscsi /etc/lvm /etc/multipath /run/lock /dev/shm "$1/storage"
+	echo 'devices { global_filter = ["r|.*|"] }' >/etc/lvm/lvm.conf
 	echo root:x:0:0::/root:/bin/sh >/etc/passwd
 	echo "{\"devices\": [\"$LUN\"]}" >"$1/storage/san.json"
 	echo "InitiatorName=$IQN:$(hostname)" >/etc/iscsi/initiatorname.iscsi
@@ -71,11 +72,19 @@ be_member() {
 	mkdir -p /etc/corosync /var/lib/corosync
 	printf '%s\n' 'totem {' 'version: 2' 'cluster_name: check' 'transport: udpu' '}' 'quorum {' 'provider: corosync_votequorum' '}' \
 		'nodelist {' 'node {' 'name: node1' 'nodeid: 1' 'ring0_addr: 10.99.0.1' '}' '}' >/etc/corosync/corosync.conf
-	printf '%s\n' '#!/bin/sh' 'case $* in *fence_vrms_scsi*) ;; *) exit 105 ;; esac' >/usr/sbin/cibadmin
+	echo '<cib><configuration><nodes><node id="1" uname="node1"/></nodes><resources/></configuration><status>
+		<node_state id="1" uname="node1" crmd="online" expected="member"/></status></cib>' >/tmp/cib
+	printf '%s\n' '#!/bin/sh' 'case $* in *fence_vrms_scsi*) ;; *xpath*) exit 105 ;; *) cat /tmp/cib ;; esac' >/usr/sbin/cibadmin
 	printf '%s\n' '#!/bin/sh' 'echo "<history/>"' >/usr/sbin/stonith_admin
 	chmod +x /usr/sbin/cibadmin /usr/sbin/stonith_admin
 	corosync -f >/tmp/corosync.log 2>&1 &
 	await 'grep -q "Completed service synchronization" /tmp/corosync.log'
+}
+
+start_vrmsd() {
+	printf '%s\n' 'vm_watch = no' 'tuning = no' 'journal = /tmp/journal' 'doctor_interval = 0' >/tmp/vrmsd.conf
+	vrmsd -v -c /tmp/vrmsd.conf >/tmp/vrmsd.log 2>&1 &
+	await 'grep -qs "by vrms: lvs" /tmp/journal'
 }
 
 fence() { fence_vrms_scsi --cluster=check --nodes='node1:1 node2:2' -l $LUN -o "$1" -n "$2"; }
