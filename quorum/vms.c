@@ -179,6 +179,22 @@ static void record_news(struct vrms_daemon *daemon, const struct vrms_vm_word *w
 					   word->domain));
 }
 
+static void take_fence(struct vrms_daemon *daemon, const struct vrms_vm_word *word)
+{
+	if (!word->is_unfencing) {
+		vrms_daemon_end_claim(daemon, word->domain, word->yes);
+	}
+	if (word->yes && !word->is_unfencing) {
+		vrms_daemon_lock_take_fence(daemon, word->domain);
+	}
+	if (word->yes) {
+		vrms_daemon_take_fence(daemon, word->domain);
+	}
+	vrms_daemon_record(daemon, "fence",
+			   json_pack("{s:s, s:s, s:s}", "target", word->domain, "state",
+				     word->yes ? "fenced" : "failed", "text", word->text));
+}
+
 void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 {
 	struct vrms_vms *vms = daemon->vms;
@@ -221,18 +237,7 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 		daemon->standing = word->standing;
 		break;
 	case VRMS_VM_WORD_FENCED:
-		if (!word->is_unfencing) {
-			vrms_daemon_end_claim(daemon, word->domain, word->yes);
-		}
-		if (word->yes && !word->is_unfencing) {
-			vrms_daemon_lock_take_fence(daemon, word->domain);
-		}
-		if (word->yes) {
-			vrms_daemon_take_fence(daemon, word->domain);
-		}
-		vrms_daemon_record(daemon, "fence",
-				   json_pack("{s:s, s:s, s:s}", "target", word->domain, "state",
-					     word->yes ? "fenced" : "failed", "text", word->text));
+		take_fence(daemon, word);
 		break;
 	default:
 		if (word->domain[0] == '\0') {
