@@ -14,6 +14,7 @@ trap tidy EXIT
 
 host() { in_node node1 nsenter -t "$(in_node node1 pgrep -x systemd)" -m -p -C "$@"; }
 unit() { host systemctl show vrmsd --value -p ActiveState -p UnitFileState | paste -s -d ' '; }
+autostarted() { in_node node1 virsh list --all --autostart --name; }
 
 set_up() {
 	mkdir "$SAN/units"
@@ -34,18 +35,24 @@ set_up() {
 
 life() {
 	local before
+	lab vm add vm1
+	in_node node1 crm_resource --wait
+	in_node node1 virsh "define /srv/vm/vm1.xml; autostart vm1"
 	before=$(configuration)
 	host vrms setup --observe --yes
 	same "in the trial" "active enabled" "$(unit)"
 	same "corosync.service" inactive "$(host systemctl is-active corosync)"
+	same "autostart in the trial" vm1 "$(autostarted)"
 	host vrms report
 	host vrms setup --yes --beats /srv/beats
 	contains "beats" "$(host vrms san show /srv/beats)" beating
+	same "autostart after the doctor's fix" "" "$(autostarted)"
 	host systemctl stop vrmsd
 	host systemctl start corosync
 	wait_until 30 "vrmsd starts with corosync" host systemctl is-active vrmsd
 	host vrms setup --undo --yes
 	same "after the undo" "inactive disabled" "$(unit)"
+	same "autostart after the undo" vm1 "$(autostarted)"
 	same "the configuration" "$before" "$(configuration)"
 }
 
