@@ -5,8 +5,8 @@
 . "$(dirname "$0")/lib.sh"
 
 WS=/usr/lib/cockpit/cockpit-ws
-{ hash chromium cockpit-bridge promtool && [ -x $WS ] && [ -d /usr/share/cockpit/shell ]; } ||
-	skip_all "needs chromium, cockpit-ws, cockpit-bridge, cockpit-system and promtool"
+{ hash chromium dbus-daemon cockpit-bridge promtool && [ -x $WS ] && [ -d /usr/share/cockpit/shell ]; } ||
+	skip_all "needs chromium, cockpit-ws, cockpit-bridge, cockpit-system, dbus-daemon and promtool"
 
 says() { in_node "$1" vrms status --json | jq -e "$2"; } # NODE FILTER
 
@@ -27,7 +27,9 @@ set_up() {
 # Whoever reaches the port of a --local-session is root: it is on the node's own loopback.
 in_the_browser() {
 	in_node node1 mkdir /run/admin
-	in_node node1 env HOME=/run/admin XDG_RUNTIME_DIR=/run/admin \
+	# The bridge of Cockpit 337 dies without a system bus; an empty one will do.
+	in_node node1 dbus-daemon --session --fork --address unix:path=/run/admin/system
+	in_node node1 env HOME=/run/admin XDG_RUNTIME_DIR=/run/admin DBUS_SYSTEM_BUS_ADDRESS=unix:path=/run/admin/system \
 		"$WS" --no-tls --address 127.0.0.1 --port 9090 --local-session cockpit-bridge >"$DIR/cockpit.log" 2>&1 &
 	wait_until 60 "Cockpit listens" in_node node1 bash -c ': </dev/tcp/127.0.0.1/9090'
 	python3 -B "$(dirname "$0")/../page/live.py" "$PROGRAM" --lab "$LAB"
