@@ -26,6 +26,7 @@ enum {
 	PIECE_BYTES = 65536,
 	END_BYTES = 8 << 20,
 	SAMPLES = 1024,
+	SAMPLE_BYTES = 4096,
 	DEVICE_BYTES_MIN = 128 << 20,
 	LABEL_BYTES = 17 << 20, /* with the metadata */
 };
@@ -46,8 +47,10 @@ static int check_blank(const char *path, struct vrms_error *error)
 		return vrms_error_set(error, -EINVAL, "%s is no block device of 128 MiB or more",
 				      path);
 	}
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
 	for (off_t at = 0; at < size;) {
-		ssize_t got = pread(fd, piece, sizeof(piece), at);
+		bool is_at_end = at < END_BYTES || at >= size - END_BYTES;
+		ssize_t got = pread(fd, piece, is_at_end ? sizeof(piece) : SAMPLE_BYTES, at);
 
 		if (got <= 0) {
 			return vrms_error_errno(error, got < 0 ? -errno : -EIO, "%s", path);
@@ -59,9 +62,7 @@ static int check_blank(const char *path, struct vrms_error *error)
 			    "what it knows, blkdiscard --zeroout destroys it",
 			    path, (intmax_t)at >> 10);
 		}
-		at = at < END_BYTES || at >= size - END_BYTES
-			 ? at + got
-			 : MIN(at + size / SAMPLES, size - END_BYTES);
+		at = is_at_end ? at + got : MIN(at + size / SAMPLES, size - END_BYTES);
 	}
 	return 0;
 }

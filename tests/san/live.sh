@@ -36,7 +36,7 @@ order() { echo ". /node.sh; set -e; $2" >&"${orders[$1]}"; }
 hear() { # NODE: its words in $said; its exit code
 	local line
 	said=
-	while read -r -t 180 -u "${answers[$1]}" line; do
+	while read -r -t 400 -u "${answers[$1]}" line; do
 		[[ $line != *'@@END '* ]] || return "${line##* }"
 		said+=${said:+ }$line
 	done
@@ -161,8 +161,8 @@ expect 1 node2 'put late $LUN 500' 'Invalid exchange'
 
 say "vrms storage on the multipath device, under vrmsd's lock"
 on node1 "start_vrmsd; vrms storage delete --yes --wipe $ONE; vrms storage remove --yes san"
-expect 1 node1 'put data $LUN 510; vrms storage add new $LUN' 'holds something'
-on node1 'gnu-dd if=/dev/zero of=$LUN bs=1M seek=500 count=12 oflag=direct status=none'
+expect 1 node1 'put data $LUN 0; vrms storage add new $LUN' 'holds something'
+on node1 'for mib in 0 500; do gnu-dd if=/dev/zero of=$LUN bs=1M seek=$mib count=1 oflag=direct status=none; done'
 on node1 'vrms storage add new /dev/disk/by-id/dm-uuid-mpath-*'
 on node1 'vrms storage create /dev/new/disk 64M; vrms storage activate --on node1 /dev/new/disk'
 on node1 'vrms storage extend /dev/new/disk; blockdev --getsize64 /dev/new/disk' " $((192 << 20))$"

@@ -82,7 +82,7 @@ be_member() {
 }
 
 start_vrmsd() {
-	printf '%s\n' 'vm_watch = no' 'tuning = no' 'journal = /tmp/journal' 'doctor_interval = 0' >/tmp/vrmsd.conf
+	printf '%s\n' 'vm_watch = no' 'tuning = no' 'realtime = no' 'journal = /tmp/journal' 'doctor_interval = 0' >/tmp/vrmsd.conf
 	vrmsd -v -c /tmp/vrmsd.conf >/tmp/vrmsd.log 2>&1 &
 	await 'grep -qs "by vrms: lvs" /tmp/journal'
 }
