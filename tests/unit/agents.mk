@@ -11,6 +11,7 @@ agents_tests = \
 	tests/unit/agents/test_vm_front \
 	tests/unit/agents/test_vm_migrate \
 	tests/unit/agents/test_vm_monitor \
+	tests/unit/agents/test_vm_save \
 	tests/unit/agents/test_vm_start \
 	tests/unit/agents/test_vm_stop \
 	tests/unit/agents/test_vm_table \
@@ -33,6 +34,7 @@ EXTRA_tests_unit_agents_test_vm_utilization_DEPENDENCIES = agents/vm-utilization
 VM_WORLD = tests/fakes/hypervisor.c tests/fakes/hypervisor.h tests/fakes/vm_world.c \
 	tests/fakes/vm_world.h
 tests_unit_agents_test_vm_monitor_SOURCES = tests/unit/agents/test_vm_monitor.c $(VM_WORLD)
+tests_unit_agents_test_vm_save_SOURCES = tests/unit/agents/test_vm_save.c $(VM_WORLD)
 tests_unit_agents_test_vm_stop_SOURCES = tests/unit/agents/test_vm_stop.c $(VM_WORLD)
 tests_unit_agents_test_vm_migrate_SOURCES = tests/unit/agents/test_vm_migrate.c $(VM_WORLD)
 tests_unit_agents_test_vm_start_SOURCES = tests/unit/agents/test_vm_start.c $(VM_WORLD)

@@ -430,27 +430,8 @@ START_TEST(spoiled_memory_is_not_believed)
 }
 END_TEST
 
-START_TEST(only_the_source_of_a_migration_is_waited_for)
-{
-	for (int is_source = 0; is_source <= 1; is_source++) {
-		WORLD;
-		struct fake_domain *domain = fake_world_boot(world);
-
-		if (is_source) {
-			ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_SUCCESS);
-		}
-		domain->view.state = VIR_DOMAIN_PAUSED;
-		domain->view.reason = VIR_DOMAIN_PAUSED_MIGRATION;
-		domain->run_at_ms = world->now_ms + 5000;
-		ck_assert_int_eq(fake_world_run(world, "stop", 90000), VRMS_OCF_SUCCESS);
-		ck_assert_int_eq(fake_world_has_called(&world->local, "destroy"), !is_source);
-	}
-}
-END_TEST
-
-UNIT_MAIN("vm_monitor", only_the_source_of_a_migration_is_waited_for,
-	  running_machine_is_success_and_remembered, absent_and_shut_off_machines_are_not_running,
-	  pauses_by_somebodys_will_are_no_failure,
+UNIT_MAIN("vm_monitor", running_machine_is_success_and_remembered,
+	  absent_and_shut_off_machines_are_not_running, pauses_by_somebodys_will_are_no_failure,
 	  panic_watchdog_and_crash_are_failures_with_their_reason,
 	  io_error_fails_and_names_the_disk, io_error_can_be_ignored,
 	  io_error_is_resumed_when_the_disks_answer,

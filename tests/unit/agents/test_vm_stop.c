@@ -131,6 +131,24 @@ START_TEST(a_refused_request_is_made_again)
 }
 END_TEST
 
+START_TEST(only_the_source_of_a_migration_is_waited_for)
+{
+	for (int is_source = 0; is_source <= 1; is_source++) {
+		WORLD;
+		struct fake_domain *domain = fake_world_boot(world);
+
+		if (is_source) {
+			ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_SUCCESS);
+		}
+		domain->view.state = VIR_DOMAIN_PAUSED;
+		domain->view.reason = VIR_DOMAIN_PAUSED_MIGRATION;
+		domain->run_at_ms = world->now_ms + 5000;
+		ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+		ck_assert_int_eq(fake_world_has_called(&world->local, "destroy"), !is_source);
+	}
+}
+END_TEST
+
 START_TEST(a_guest_that_was_told_has_its_time)
 {
 	WORLD;
@@ -489,96 +507,11 @@ START_TEST(what_was_off_is_remembered_for_a_time_without_config)
 }
 END_TEST
 
-START_TEST(snapshot_saves_instead_of_asking)
-{
-	WORLD;
-	char path[128];
-
-	world->config.snapshot = world->folder;
-	(void)snprintf(path, sizeof(path), "%s/web.state", world->folder);
-	fake_world_boot(world);
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-	ck_assert(!fake_world_has_called(&world->local, "shutdown"));
-	ck_assert_int_eq(access(path, F_OK), 0);
-}
-END_TEST
-
-START_TEST(snapshot_that_fails_leads_to_a_shutdown)
-{
-	WORLD;
-	static char long_folder[5000];
-
-	fake_world_boot(world);
-	world->config.snapshot = world->folder;
-	fake_world_fail(&world->local, "save", -EIO, "no space");
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-	ck_assert(fake_world_has_called(&world->local, "shutdown"));
-
-	memset(long_folder, '/', sizeof(long_folder) - 1);
-	world->config.snapshot = long_folder;
-	fake_world_boot(world);
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-}
-END_TEST
-
-START_TEST(running_definition_is_written_back)
-{
-	WORLD;
-	char text[512] = "";
-
-	world->config.sync_config_on_stop = true;
-	world->local.xml = "<domain><name>web</name><uuid>" FAKE_UUID "</uuid><x/></domain>";
-	fake_world_boot(world);
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-	FILE *file = fopen(world->config_path, "r");
-	ck_assert_ptr_nonnull(fgets(text, sizeof(text), file));
-	fclose(file);
-	ck_assert_str_eq(text, world->local.xml);
-	ck_assert_ptr_nonnull(strstr(world->programs, "csync2 -x "));
-}
-END_TEST
-
-START_TEST(foreign_or_missing_definition_is_not_written)
-{
-	WORLD;
-	char text[512] = "";
-
-	world->config.save_config_on_stop = true;
-	world->local.xml = "<domain><name>db</name><uuid>" FAKE_UUID "</uuid></domain>";
-	fake_world_boot(world);
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-	world->local.xml = "<domain>";
-	fake_world_boot(world);
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-	fake_world_fail(&world->local, "get_xml", -EIO, "no");
-	fake_world_boot(world);
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-	FILE *file = fopen(world->config_path, "r");
-	ck_assert_ptr_nonnull(fgets(text, sizeof(text), file));
-	fclose(file);
-	ck_assert_str_eq(text, FAKE_CONFIG);
-	ck_assert_str_eq(world->programs, "");
-}
-END_TEST
-
-START_TEST(sync_that_fails_does_not_fail_the_stop)
-{
-	WORLD;
-
-	world->config.sync_config_on_stop = true;
-	world->local.xml = "<domain><name>web</name><uuid>" FAKE_UUID "</uuid><x/></domain>";
-	world->exit_codes[0] = 1;
-	world->exit_count = 1;
-	fake_world_boot(world);
-	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
-}
-END_TEST
-
 UNIT_MAIN("vm_stop", guest_is_asked_and_given_its_time,
 	  guest_that_missed_the_request_is_asked_again,
 	  deaf_guest_is_destroyed_with_the_reserve_left, short_timeout_keeps_half_for_destroying,
-	  what_is_off_is_success, force_stop_does_not_ask,
-	  shutdown_mode_takes_effect_and_falls_back,
+	  only_the_source_of_a_migration_is_waited_for, what_is_off_is_success,
+	  force_stop_does_not_ask, shutdown_mode_takes_effect_and_falls_back,
 	  guest_that_cannot_be_asked_is_destroyed_at_once,
 	  guest_paused_by_an_admin_continues_to_shut_down, process_is_ended_when_destroy_fails,
 	  process_that_outlives_destroy_is_ended, process_that_does_not_die_is_never_success,
@@ -594,7 +527,4 @@ UNIT_MAIN("vm_stop", guest_is_asked_and_given_its_time,
 	  not_known_is_not_stopped, other_hypervisors_are_proved_off_by_libvirt,
 	  wrong_uri_neither_fails_a_stop_nor_hides_a_process,
 	  memory_stops_what_config_no_longer_names, both_candidates_are_stopped,
-	  nothing_known_is_nothing_started, what_was_off_is_remembered_for_a_time_without_config,
-	  snapshot_saves_instead_of_asking, snapshot_that_fails_leads_to_a_shutdown,
-	  running_definition_is_written_back, foreign_or_missing_definition_is_not_written,
-	  sync_that_fails_does_not_fail_the_stop)
+	  nothing_known_is_nothing_started, what_was_off_is_remembered_for_a_time_without_config)

@@ -1,0 +1,108 @@
+/* What a stop saves: the memory and the definition.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <libvirt/libvirt.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agents/vm/vm_record.h"
+#include "tests/fakes/vm_world.h"
+#include "tests/unit/unit.h"
+
+#define WORLD struct fake_world *world VRMS_CLEANUP(fake_world_freep) = fake_world_new()
+
+static enum vrms_ocf_exit stop(struct fake_world *world)
+{
+	return fake_world_run(world, "stop", 90000);
+}
+
+START_TEST(snapshot_saves_instead_of_asking)
+{
+	WORLD;
+	char path[128];
+
+	world->config.snapshot = world->folder;
+	(void)snprintf(path, sizeof(path), "%s/web.state", world->folder);
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "shutdown"));
+	ck_assert_int_eq(access(path, F_OK), 0);
+}
+END_TEST
+
+START_TEST(snapshot_that_fails_leads_to_a_shutdown)
+{
+	WORLD;
+	static char long_folder[5000];
+
+	fake_world_boot(world);
+	world->config.snapshot = world->folder;
+	fake_world_fail(&world->local, "save", -EIO, "no space");
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert(fake_world_has_called(&world->local, "shutdown"));
+
+	memset(long_folder, '/', sizeof(long_folder) - 1);
+	world->config.snapshot = long_folder;
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
+START_TEST(running_definition_is_written_back)
+{
+	WORLD;
+	char text[512] = "";
+
+	world->config.sync_config_on_stop = true;
+	world->local.xml = "<domain><name>web</name><uuid>" FAKE_UUID "</uuid><x/></domain>";
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	FILE *file = fopen(world->config_path, "r");
+	ck_assert_ptr_nonnull(fgets(text, sizeof(text), file));
+	fclose(file);
+	ck_assert_str_eq(text, world->local.xml);
+	ck_assert_ptr_nonnull(strstr(world->programs, "csync2 -x "));
+}
+END_TEST
+
+START_TEST(foreign_or_missing_definition_is_not_written)
+{
+	WORLD;
+	char text[512] = "";
+
+	world->config.save_config_on_stop = true;
+	world->local.xml = "<domain><name>db</name><uuid>" FAKE_UUID "</uuid></domain>";
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	world->local.xml = "<domain>";
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	fake_world_fail(&world->local, "get_xml", -EIO, "no");
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	FILE *file = fopen(world->config_path, "r");
+	ck_assert_ptr_nonnull(fgets(text, sizeof(text), file));
+	fclose(file);
+	ck_assert_str_eq(text, FAKE_CONFIG);
+	ck_assert_str_eq(world->programs, "");
+}
+END_TEST
+
+START_TEST(sync_that_fails_does_not_fail_the_stop)
+{
+	WORLD;
+
+	world->config.sync_config_on_stop = true;
+	world->local.xml = "<domain><name>web</name><uuid>" FAKE_UUID "</uuid><x/></domain>";
+	world->exit_codes[0] = 1;
+	world->exit_count = 1;
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
+UNIT_MAIN("vm_save", snapshot_saves_instead_of_asking, snapshot_that_fails_leads_to_a_shutdown,
+	  running_definition_is_written_back, foreign_or_missing_definition_is_not_written,
+	  sync_that_fails_does_not_fail_the_stop)
