@@ -23,8 +23,14 @@ PROGRAM=$(find "${VRMS_LAB_STAGE:-/usr/bin}" -type f -name vrms-lab -perm -u+x |
 [ -n "$PROGRAM" ] || { echo "no vrms-lab under $VRMS_LAB_STAGE"; exit 99; }
 
 # One name for each test and build folder: what a killed run left is found again by the next one.
+# A second run at the same time gets another name, or it would take the first one's lab down.
 TEST=$(basename "$0" .sh)
-LAB=check-$TEST-$(printf '%s' "$VRMS_LAB_STAGE" | cksum | cut -c1-6)
+mkdir -p /run/vrms-check
+for ((run = 0; ; run++)); do
+	LAB=check-$TEST-$(printf '%s' "$VRMS_LAB_STAGE$run" | cksum | cut -c1-6)
+	exec {name_lock}>"/run/vrms-check/$LAB" || exit 99
+	! flock --nonblock "$name_lock" || break
+done
 DIR=/var/lib/vrms-lab/$LAB
 SAN=
 
@@ -34,7 +40,7 @@ lab() {
 	case $1 in
 	up | demo) "$PROGRAM" --lab "$LAB" "$1" "${shared[@]}" "${@:2}" ;;
 	*) "$PROGRAM" --lab "$LAB" "$@" ;;
-	esac
+	esac {name_lock}>&-
 }
 in_node() { lab exec "$@"; }
 say() { printf '# %s\n' "$*"; }
