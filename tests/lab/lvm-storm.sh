@@ -11,6 +11,7 @@ NODES=(node1 node2 node3 node4)
 # A writer notes what it was told.  Of every four commands one is killed, with or without its lvm.
 write_storm_script() {
 	mkdir "$SAN/storm"
+	touch "$SAN"/storm/{unsure,undeleted}
 	cat >"$SAN/storm/writer" <<-'END'
 		cd /srv/storm
 		try() {
@@ -32,15 +33,16 @@ write_storm_script() {
 			elif try delete --yes /dev/san/$name; then
 				echo $name >>deleted
 			else
-				echo $name >>unsure
+				echo $name >>undeleted
 			fi
 		done
 	END
 }
 count() { wc -l <"$SAN/storm/$1"; }
+present() { sort "$SAN/storm/$1" | comm -12 - <(volumes); }
 
 writers() {
-	local node
+	local node name
 	write_storm_script
 	for node in "${NODES[@]}"; do
 		in_node "$node" bash /srv/storm/writer "${VRMS_STORM_SECONDS:-300}" 2>/dev/null &
@@ -50,8 +52,13 @@ writers() {
 	say "$(count kept) kept, $(count deleted) deleted, $(count killed) writers killed, $(volumes | wc -l) volumes"
 	same "errors" "" "$(grep -v 'ended with 137\|exit code 137' "$SAN/storm/errors")"
 	same "lost" "" "$(sort "$SAN/storm/kept" | comm -23 - <(volumes))"
-	same "left over" "" "$(sort "$SAN/storm/kept" "$SAN/storm/unsure" | comm -13 - <(volumes))"
 	same "half made or half removed" "$(volumes)" "$(volumes --select lv_tags=vrms_ready)"
+	# A killed command has done all or nothing.
+	say "$(present unsure | wc -l) creations were killed when done, $(present undeleted | wc -l) removals before they began"
+	for name in $(present undeleted); do
+		vrms storage delete --yes "/dev/san/$name"
+	done
+	same "left over" "" "$(sort "$SAN/storm/kept" "$SAN/storm/unsure" | comm -13 - <(volumes))"
 	group_is_sound
 }
 
