@@ -43,6 +43,14 @@ const struct vrms_clock *vrms_clock_system(void)
 	return &clock;
 }
 
+int64_t vrms_clock_date_s(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return now.tv_sec;
+}
+
 int64_t vrms_clock_now_ms(const struct vrms_clock *clock)
 {
 	return clock->now_ms(clock->context);

@@ -18,6 +18,11 @@ struct vrms_clock {
 /* CLOCK_MONOTONIC and clock_nanosleep. */
 const struct vrms_clock *vrms_clock_system(void);
 
+/* Seconds since 1970, for the age of a file.  time() lags by up to a tick, and since Linux 6.13 a
+ * file's times do not (Documentation/filesystems/multigrain-ts.rst): by time() a new file can be
+ * from the future. */
+int64_t vrms_clock_date_s(void);
+
 /* Shorthands. */
 int64_t vrms_clock_now_ms(const struct vrms_clock *clock);
 void vrms_clock_sleep_ms(const struct vrms_clock *clock, int64_t ms);

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "agents/drbd/drbd_judge.h"
+#include "common/clock.h"
 #include "common/file.h"
 
 enum { REPEAT_S = 60 };
@@ -28,7 +28,7 @@ bool vrms_drbd_was_told(const char *instance, int score)
 	char path[PATH_MAX], expected[16];
 	struct stat about;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	time_t now = time(NULL);
+	time_t now = vrms_clock_date_s();
 
 	path_of(instance, "score", path, sizeof(path));
 	(void)snprintf(expected, sizeof(expected), "%d", score);

@@ -8,13 +8,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "hypervisor/hypervisor_libvirt.h"
 #include "agents/vm/utilization.h"
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_exit.h"
+#include "common/clock.h"
 #include "common/log.h"
 
 static enum vrms_utilization_wish wish(bool autoset, bool unset)
@@ -79,7 +79,7 @@ static void update_utilization(struct vrms_vm *vm)
 		vrms_log(LOG_INFO, "%s: size not known: %s", vrms_vm_name(vm), error.text);
 		return;
 	}
-	if (vrms_utilization_is_due(&wanted, (int64_t)time(NULL)) &&
+	if (vrms_utilization_is_due(&wanted, vrms_clock_date_s()) &&
 	    vrms_utilization_exec(&wanted, VRMS_OCF_SUCCESS, vrms_ocf_call_left_ms(vm->call, 0),
 				  &error) < 0) {
 		vrms_log(LOG_WARNING, "%s: utilization: %s", vrms_vm_name(vm), error.text);

@@ -13,7 +13,6 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "agents/libexec.h"
@@ -21,6 +20,7 @@
 #include "hypervisor/qemu_process.h"
 #include "hypervisor/vm_cache.h"
 #include "hypervisor/vm_state.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "common/parse.h"
 #include "ocf/exit.h"
@@ -81,7 +81,7 @@ static bool read_cache(struct vrms_vm_cache *cache)
 	    vrms_vm_cache_path(NULL, instance, "state", path, sizeof(path)) < 0) {
 		return false;
 	}
-	return vrms_vm_cache_read(path, environ, (int64_t)time(NULL), cache, NULL) == 0 &&
+	return vrms_vm_cache_read(path, environ, vrms_clock_date_s(), cache, NULL) == 0 &&
 	       is_local_system(cache->uri);
 }
 

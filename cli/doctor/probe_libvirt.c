@@ -9,7 +9,6 @@
 #include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <time.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -17,6 +16,7 @@
 #include "cli/doctor/probe.h"
 #include "cli/vm/blueprint.h"
 #include "cli/vm/verbs.h"
+#include "common/clock.h"
 #include "common/text.h"
 #include "common/xml_read.h"
 #include "hypervisor/libvirt_connect.h"
@@ -160,7 +160,7 @@ static json_t *describe_domain(virDomainPtr domain)
 	/* libvirt writes this file at each change of the state, so the pause is at least as old. */
 	snprintf(path, sizeof(path), "/run/libvirt/qemu/%s.xml", virDomainGetName(domain));
 	if (is_paused && reason == VIR_DOMAIN_PAUSED_USER && stat(path, &status) == 0) {
-		vrms_field_set_int(row, "paused_for_s", time(NULL) - status.st_mtime);
+		vrms_field_set_int(row, "paused_for_s", vrms_clock_date_s() - status.st_mtime);
 	}
 	if (is_active) {
 		describe_active(domain, row);

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "agents/vm/utilization_diff.h"
+#include "common/clock.h"
 #include "hypervisor/vm_cache.h"
 #include "tests/unit/unit.h"
 
@@ -145,7 +145,7 @@ START_TEST(it_is_due_until_recorded_and_again_when_the_wish_or_the_time_has_chan
 
 	ck_assert_ptr_nonnull(mkdtemp(folder));
 	ck_assert_int_eq(setenv("HA_RSCTMP", folder, 1), 0);
-	ck_assert(vrms_utilization_is_due(&wanted, (int64_t)time(NULL)));
+	ck_assert(vrms_utilization_is_due(&wanted, vrms_clock_date_s()));
 	ck_assert_int_eq(vrms_utilization_record(&wanted, NULL), 0);
 	ck_assert_int_eq(vrms_vm_cache_path(NULL, "vm1", "utilization", path, sizeof(path)), 0);
 	ck_assert_int_eq(stat(path, &attributes), 0);

@@ -7,8 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "tests/unit/unit.h"
 
 static char folder[] = "/tmp/vrms-test-file.XXXXXX";
@@ -179,7 +181,27 @@ START_TEST(closep_closes_once)
 }
 END_TEST
 
+START_TEST(a_file_written_as_a_second_begins_is_not_from_the_future)
+{
+	FILE *file = tmpfile();
+	struct timespec next;
+	struct stat status;
+
+	ck_assert_ptr_nonnull(file);
+	clock_gettime(CLOCK_REALTIME, &next);
+	next.tv_nsec = 990000000;
+	clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &next, NULL);
+	while (pwrite(fileno(file), "x", 1, 0) == 1 && fstat(fileno(file), &status) == 0 &&
+	       status.st_mtime <= next.tv_sec) {
+	}
+	int64_t now_s = vrms_clock_date_s();
+	ck_assert_int_gt(now_s, next.tv_sec);
+	fclose(file);
+}
+END_TEST
+
 UNIT_MAIN("file", what_is_written_is_read, a_failed_write_leaves_the_old_file_and_nothing_else,
 	  a_pipe_or_device_is_written_to_and_stays_one, larger_than_allowed_is_refused,
 	  files_of_proc_and_large_files_are_read_whole, missing_files_and_folders_are_named,
-	  folders_are_made_with_their_parents, closep_closes_once)
+	  folders_are_made_with_their_parents, closep_closes_once,
+	  a_file_written_as_a_second_begins_is_not_from_the_future)

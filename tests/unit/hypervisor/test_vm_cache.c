@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/file.h"
 #include "tests/unit/unit.h"
 
@@ -62,20 +62,9 @@ static int read_in(char *const *env, int64_t now_s)
 	return rc;
 }
 
-/* time() may be a tick behind the file system's clock: a file made just now is then from the
- * future.
- */
-static int64_t now_s(void)
-{
-	struct timespec now;
-
-	ck_assert_int_eq(clock_gettime(CLOCK_REALTIME, &now), 0);
-	return now.tv_sec;
-}
-
 static int read_now(void)
 {
-	return read_in(environment, now_s());
+	return read_in(environment, vrms_clock_date_s());
 }
 
 START_TEST(what_was_written_is_read)
@@ -83,7 +72,8 @@ START_TEST(what_was_written_is_read)
 	struct vrms_vm_cache cache;
 
 	begin();
-	ck_assert_int_eq(vrms_vm_cache_read(path, environment, now_s(), &cache, NULL), 0);
+	ck_assert_int_eq(vrms_vm_cache_read(path, environment, vrms_clock_date_s(), &cache, NULL),
+			 0);
 	struct vrms_vm_cache same = made();
 	ck_assert_str_eq(cache.domain, same.domain);
 	ck_assert_str_eq(cache.uuid, same.uuid);
@@ -101,7 +91,7 @@ START_TEST(another_parameter_makes_it_stale)
 	char *more[] = {environment[1], environment[2], (char[]){"OCF_RESKEY_force_stop=1"}, NULL};
 	char *renamed[] = {environment[1], (char[]){"OCF_RESKEY_migration_transports=sh"}, NULL};
 	char *twice[] = {environment[1], environment[1], NULL};
-	int64_t written_s = now_s();
+	int64_t written_s = vrms_clock_date_s();
 
 	begin();
 	ck_assert_int_eq(read_in(fewer, written_s), -ESTALE);
@@ -120,7 +110,7 @@ START_TEST(what_differs_from_call_to_call_does_not_count)
 			(char[]){"OCF_RESKEY_CRM_meta_interval=10000"}, NULL};
 
 	begin();
-	ck_assert_int_eq(read_in(same, now_s()), 0);
+	ck_assert_int_eq(read_in(same, vrms_clock_date_s()), 0);
 	end();
 }
 END_TEST
@@ -148,7 +138,7 @@ END_TEST
 
 START_TEST(age_makes_it_stale_and_so_does_the_future)
 {
-	int64_t written_s = now_s();
+	int64_t written_s = vrms_clock_date_s();
 
 	begin();
 	ck_assert_int_eq(read_in(environment, written_s + VRMS_VM_CACHE_AGE_MAX_S - 10), 0);
