@@ -72,7 +72,7 @@ static json_t *gather_alone(const char *question, const json_t *arguments, const
 
 	(void)uname(&own);
 	if (host != NULL && !is_this_host(host, own.nodename)) {
-		return json_pack("{s:{s:s+}}", host, "error", "it cannot be asked: ", why);
+		return json_pack("{s:{s:s+}}", host, "error", "the host cannot be asked: ", why);
 	}
 	json_t *body = answer_here(question, arguments, why);
 

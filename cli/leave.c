@@ -208,7 +208,7 @@ static bool is_daemon_gone(void)
 
 	if (rc != -ECONNREFUSED) {
 		printf("left to you: stop vrmsd, which systemd has not started (%s)\n",
-		       rc == 0 ? "its tuning is off now" : why.text);
+		       rc == 0 ? "tuning is off now" : why.text);
 	}
 	return rc == -ECONNREFUSED;
 }

@@ -10,7 +10,7 @@ static const struct vrms_param options[] = {
     {.name = "dir",
      VRMS_STRING_IN(struct vrms_lab_context, place.dir),
      .value = "DIR",
-     .shortdesc = "its folder; without it /var/lib/vrms-lab/NAME"},
+     .shortdesc = "the lab's folder; by default /var/lib/vrms-lab/NAME"},
     {.name = "stage",
      VRMS_STRING_IN(struct vrms_lab_context, place.stage),
      .value = "DIR",

@@ -329,7 +329,7 @@ static const struct vrms_param add_options[] = {
     {.name = "disk",
      VRMS_STRING_IN(struct add_settings, disk),
      .value = "PATH",
-     .shortdesc = "its disk, as the nodes see it; without it /srv/disk/NAME.raw"},
+     .shortdesc = "the disk, as the nodes see it; by default /srv/disk/NAME.raw"},
     {.name = "template",
      VRMS_FLAG_IN(struct add_settings, has_template),
      .shortdesc = "agent, parameters and operations come from a resource template"},

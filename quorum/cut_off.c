@@ -220,5 +220,5 @@ json_t *vrms_cut_off_problems(const struct vrms_daemon *daemon)
 	}
 	return json_pack("[{s:s, s:s+, s:s}]", "level", "error", "text", daemon->node_name,
 			 ": " SHUT_OUT, "mend",
-			 "mend its network: it is let in when it joins (vrms_failures(7))");
+			 "mend the network: the host is let in when it joins (vrms_failures(7))");
 }

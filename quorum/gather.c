@@ -175,7 +175,7 @@ static void fill(struct vrms_gather *gather, struct slot *slot, const json_t *bo
 	char *text VRMS_CLEANUP(vrms_freep) = is_sound ? json_dumps(body, JSON_COMPACT) : NULL;
 
 	if (text == NULL || strlen(text) > BODY_BYTES_MAX) {
-		slot->why_not = "its answer cannot be read";
+		slot->why_not = "the answer cannot be read";
 	} else if (gather->held_bytes + strlen(text) > HELD_BYTES_MAX) {
 		slot->why_not = "this host's vrmsd has no room for more answers";
 	} else {
@@ -337,7 +337,7 @@ void vrms_gather_tick(struct vrms_gather *gather, int64_t now_ms)
 		}
 		for (size_t i = 0; i < ask->slot_count && now_ms >= ask->until_ms; i++) {
 			if (waits(&ask->slots[i])) {
-				ask->slots[i].why_not = "it has not answered in time";
+				ask->slots[i].why_not = "the host has not answered in time";
 			}
 		}
 	}

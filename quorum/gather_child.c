@@ -37,8 +37,8 @@ static int32_t on_end(int32_t fd, int32_t revents, void *context)
 	waitpid(child->pid, NULL, WNOHANG);
 	let_go(child);
 	if (why == NULL) {
-		why = got == OUTPUT_BYTES_MAX ? "its answer is more than vrmsd carries"
-		      : child->is_told_to_end ? "it has not answered in time"
+		why = got == OUTPUT_BYTES_MAX ? "the answer is more than vrmsd carries"
+		      : child->is_told_to_end ? "the host has not answered in time"
 					      : "\"vrms answer\" ended without an answer";
 	}
 	vrms_gather_reply(child->gather, child->ticket,

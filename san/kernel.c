@@ -75,7 +75,7 @@ static int add_path(struct vrms_kernel_lun *lun, const char *folder, struct vrms
 	if (read_id(path.device, id)) {
 		if (lun->id[0] != '\0' && strcmp(lun->id, id) != 0) {
 			return vrms_error_set(error, -ESTALE,
-					      "its paths lead to different LUNs, %s and %s",
+					      "the paths lead to different LUNs, %s and %s",
 					      lun->id, id);
 		}
 		strcpy(lun->id, id);
@@ -264,7 +264,7 @@ enum vrms_pr_answer vrms_kernel_look(struct vrms_kernel_lun *lun, struct vrms_pr
 				     struct vrms_error *error)
 {
 	enum vrms_pr_answer answer = VRMS_PR_LOST;
-	struct vrms_error why = {"it has no paths"};
+	struct vrms_error why = {"the device has no paths"};
 
 	for (unsigned path = 0;
 	     path < lun->count && answer != VRMS_PR_GOOD && answer != VRMS_PR_UNKNOWN; path++) {

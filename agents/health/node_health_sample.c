@@ -164,8 +164,9 @@ static int run_san_read(struct vrms_worker_job *job)
 	if (size < 0) {
 		return vrms_error_errno(&job->error, -errno, "%s", read_job->path);
 	}
-	return size > 0 ? 0
-			: vrms_error_set(&job->error, -ENODATA, "%s: it is empty", read_job->path);
+	return size > 0
+		   ? 0
+		   : vrms_error_set(&job->error, -ENODATA, "%s: the file is empty", read_job->path);
 }
 
 static void free_san_read(struct vrms_worker_job *job)

@@ -281,7 +281,7 @@ static int check_identity(struct checked *checked, const char *id, struct vrms_e
 	return strcmp(checked->id, id) == 0
 		   ? 0
 		   : vrms_error_set(error, -ESTALE,
-				    "its portals lead to different LUNs, \"%s\" and \"%s\"",
+				    "the portals lead to different LUNs, \"%s\" and \"%s\"",
 				    checked->id, id);
 }
 

@@ -328,7 +328,7 @@ static int64_t time_path(const char *path, const char *id, int64_t reads, struct
 			return vrms_error_errno(error, -errno, "read");
 		}
 		if (size == 0) {
-			return vrms_error_set(error, -ENODATA, "it is empty");
+			return vrms_error_set(error, -ENODATA, "the LUN is empty");
 		}
 		int64_t took_us = now_us() - begin_us;
 		slowest_us = took_us > slowest_us ? took_us : slowest_us;

@@ -77,7 +77,7 @@ static void forget_mark(struct vrms_vm *vm, const struct vrms_domain_id *id)
 
 	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, LOOK_PERCENT);
 	if (vm->hypervisor->definition->mark(vm->hypervisor, id->uuid, NULL, &error) < 0) {
-		vrms_log(LOG_INFO, "%s: its mark stays: %s", id->name, error.text);
+		vrms_log(LOG_INFO, "%s: the mark of the migration stays: %s", id->name, error.text);
 	}
 }
 

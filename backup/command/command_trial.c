@@ -138,7 +138,7 @@ static bool look(struct run *run)
 
 	if (run->cli->wait_for != NULL) {
 		if (console_says(run)) {
-			snprintf(text, sizeof(text), "its serial line says '%.100s'",
+			snprintf(text, sizeof(text), "the guest's serial line says '%.100s'",
 				 run->cli->wait_for);
 			note(run, true, text);
 			return true;

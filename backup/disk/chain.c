@@ -125,7 +125,7 @@ const char *vrms_chain_refuse(const char *then, const char *now, bool sees_all)
 		now = skip_lines(now, now_count - then_count);
 	}
 	if (!is_same_image(then, now)) {
-		return "it is another image now";
+		return "the disk is another image now";
 	}
 	then_below = strchr(then, '\n');
 	now_below = strchr(now, '\n');

@@ -107,7 +107,7 @@ int vrms_outage_check_domains(const json_t *facts, bool of_cluster, struct vrms_
 
 		if (vrms_field_true(domain, "active") && (of_cluster || !is_defined(facts, name))) {
 			return vrms_error_set(error, -EBUSY,
-					      "it runs %s, which the cluster does not move",
+					      "the host runs %s, which the cluster does not move",
 					      vrms_show(name).text);
 		}
 	}
@@ -122,7 +122,7 @@ static int check_spare(const struct vrms_outage *outage, const struct vrms_cib *
 	json_auto_t *facts = NULL;
 	int rc = of == NULL || !of->is_online
 		     ? vrms_error_set(error, -EHOSTDOWN, "the host is offline")
-		 : of->is_maintenance ? vrms_error_set(error, -EPERM, "it is in maintenance")
+		 : of->is_maintenance ? vrms_error_set(error, -EPERM, "the host is in maintenance")
 		 : outage->is_drained && !of->is_standby
 		     ? vrms_error_set(error, -EPERM, "somebody has ended its standby")
 		     : check_votes(of, error);
@@ -131,7 +131,7 @@ static int check_spare(const struct vrms_outage *outage, const struct vrms_cib *
 		struct vrms_cib_run run = vrms_cib_run(cib, i, node);
 
 		if (run.is_running || run.is_busy) {
-			rc = vrms_error_set(error, -EBUSY, "it still runs %s",
+			rc = vrms_error_set(error, -EBUSY, "the host still runs %s",
 					    vrms_cib_resource(cib, i)->id);
 		}
 	}

@@ -251,7 +251,7 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 {
 	const char *path = vrms_cib_param(call->cib, vm, call->node, "config");
 	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
-	struct vrms_error error = {"it has no parameter config"};
+	struct vrms_error error = {"the resource has no parameter config"};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
 	if (path == NULL ||

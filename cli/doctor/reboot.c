@@ -27,13 +27,14 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 		return vrms_error_set(error, -EINVAL, "the order to reboot names another host");
 	}
 	if (access("/run/systemd/system", F_OK) < 0) {
-		return vrms_error_set(error, -ENOTSUP, "it has no systemd that could reboot it");
+		return vrms_error_set(error, -ENOTSUP,
+				      "the host has no systemd to ask for a reboot");
 	}
 	if (!vrms_field_true(arguments, "now")) {
 		*ret_answer = json_object();
 		return 0;
 	}
-	struct vrms_error why = {"it is not drained"};
+	struct vrms_error why = {"the host is not drained"};
 	int node = vrms_facts_read_cib(NULL, &cib, &why) < 0
 		       ? VRMS_CIB_NONE
 		       : vrms_cib_find_node(cib, json_string_value(own));

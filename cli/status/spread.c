@@ -265,7 +265,7 @@ static int go_round(const struct vrms_spread *spread, bool confirms, json_t *own
 		}
 		rc = -EAGAIN;
 		if (meet(spread, host, said(body, "sums"), own, error) == 0) {
-			vrms_error_set(error, rc, "those of %s keep changing", host);
+			vrms_error_set(error, rc, "the definitions of %s keep changing", host);
 		}
 	}
 	return rc < 0 ? rc : agreeing;

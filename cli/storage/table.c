@@ -160,7 +160,7 @@ static int check_host(struct vrms_errand *errand)
 	X(add, vrms_storage_work_add, "GROUP [DEVICE]...", "timeout yes", \
 	  "make a volume group on blank shared LUNs, or give it more") \
 	X(list, vrms_storage_work_list, NULL, "", "the groups and their free space") \
-	X(show, vrms_storage_work_show, "GROUP", "", "its volumes, their VMs and hosts") \
+	X(show, vrms_storage_work_show, "GROUP", "", "a group's volumes, their VMs and hosts") \
 	X(remove, vrms_storage_work_remove, "GROUP", "timeout yes", "give up an empty group") \
 	X(create, work_create, "VOLUME SIZE", "timeout", "make an empty disk, /dev/GROUP/NAME") \
 	X(delete, work_delete, "VOLUME", "wipe timeout yes", "free a volume that no VM has") \

@@ -363,7 +363,7 @@ int vrms_work_import(struct vrms_errand *errand)
 		return rc
 			   ?: vrms_error_set(errand->error, -EINVAL, "%s: %s", old->name,
 					     old->id != NULL
-						 ? "it is a resource already"
+						 ? "the VM is a resource already"
 						 : "no cluster runs here that could take it");
 	}
 	errand->options.no_start = vrms_machine_is(old, "stopped");

@@ -208,8 +208,8 @@ static int apply(struct vrms_errand *errand, struct revision *revision)
 				  !is_redefined ? (has_deltas ? "the change holds now"
 							      : "nothing was changed")
 				  : has_deltas
-				      ? "its settings hold now, its definition from its next start"
-				      : "its definition holds from its next start");
+				      ? "the settings hold now, the definition from the next start"
+				      : "the definition holds from the next start");
 	}
 	return rc;
 }
@@ -229,7 +229,7 @@ int vrms_work_edit(struct vrms_errand *errand)
 	rc = rc ?: revise(errand, &revision);
 	rc = rc ?: apply(errand, &revision);
 	if (revision.draft != NULL && rc < 0) {
-		vrms_errand_say(errand, "notes", "what you wrote is in %s", revision.draft);
+		vrms_errand_say(errand, "notes", "your text is kept in %s", revision.draft);
 	} else if (revision.draft != NULL) {
 		unlink(revision.draft);
 	}

@@ -140,9 +140,10 @@ static int check_scheduler(struct vrms_errand *errand, struct trip *trip)
 		    vrms_why_not_on(errand->cib, vrms_machine_resource(errand, trip->machine),
 				    vrms_cib_find_node(errand->cib, trip->to));
 
-		PROBLEM(trip, "%s: %s", trip->to,
-			json_string_value(why)
-			    ?: "a constraint holds it where it is; \"vrms vm show\" lists them");
+		PROBLEM(
+		    trip, "%s: %s", trip->to,
+		    json_string_value(why)
+			?: "a constraint holds the VM on its host; \"vrms vm show\" lists them");
 		return 0;
 	}
 	if (rc == 0 && !errand->options.cold && !vrms_commit_has_migrated(cib, id)) {
@@ -155,7 +156,7 @@ static int check_scheduler(struct vrms_errand *errand, struct trip *trip)
 	rc = rc ?: vrms_commit_foresee(errand, &deltas, &cib);
 	if (rc == 0 && strcmp(vrms_commit_host_in(errand, cib, id), trip->to) != 0) {
 		PROBLEM(trip,
-			"%s: Pacemaker would move it away again: a preference outweighs its "
+			"%s: Pacemaker would move the VM away again: a preference outweighs its "
 			"resource-stickiness, or it has none",
 			trip->to);
 	}
@@ -308,7 +309,7 @@ static int check_arrival(struct vrms_errand *errand, const struct trip *trip)
 
 	return vrms_error_set(errand->error, VRMS_ERRAND_NOT_SO, "%s was started anew on %s: %s",
 			      machine->name, machine->host,
-			      json_string_value(failure) ?: "it did not arrive live");
+			      json_string_value(failure) ?: "the VM did not arrive live");
 }
 
 static int travel(struct vrms_errand *errand, struct trip *trip)

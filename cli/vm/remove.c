@@ -48,7 +48,7 @@ static int keep_definition(struct vrms_errand *errand, const char *name, const c
 		     ?: vrms_file_write(path, xml, strlen(xml), 0600, errand->error);
 
 	if (rc == 0) {
-		vrms_errand_say(errand, "notes", "its definition is kept for %d days: %s",
+		vrms_errand_say(errand, "notes", "the definition is kept for %d days: %s",
 				TRASH_DAYS, path);
 	}
 	return rc;
@@ -68,8 +68,8 @@ static int ask_for_name(struct vrms_errand *errand, const struct vrms_machine *m
 		   machine->name) == 0) {
 		return 0;
 	}
-	return vrms_error_set(errand->error, -ECANCELED, "that is not '%s': nothing was removed",
-			      machine->name);
+	return vrms_error_set(errand->error, -ECANCELED,
+			      "the answer is not '%s': nothing was removed", machine->name);
 }
 
 static int plan(struct vrms_errand *errand, const struct vrms_machine *machine,

@@ -52,7 +52,7 @@ static void show_domain(struct vrms_errand *errand, struct vrms_machine *machine
 
 	ITEM(errand, "definition", "%s", !has_next ? errand->error->text : machine->config ?: "libvirt's own");
 	if (vrms_machine_is(machine, "lost")) {
-		ITEM(errand, "why", "its host is lost; it starts elsewhere once %s is fenced",
+		ITEM(errand, "why", "the host is lost; the VM starts elsewhere once %s is fenced",
 		     machine->host);
 	} else if (!vrms_machine_is(machine, "stopped")) {
 		has_live =

@@ -247,7 +247,7 @@ int vrms_work_revert(struct vrms_errand *errand)
 	rc = rc ?: match_disks(errand, &blueprint, point, targets);
 	rc = rc < 0 || !errand->options.no_save
 		 ? rc
-		 : vrms_errand_confirm(errand, "what is on its disks now would be lost");
+		 : vrms_errand_confirm(errand, "the present content of the disks would be lost");
 	rc = rc ?: put_back(errand, machine, point, targets);
 	if (rc == 0) {
 		vrms_errand_say(errand, "results", "%s: its disks are those of %s", machine->name,

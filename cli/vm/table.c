@@ -33,8 +33,8 @@ static const struct vrms_param options[] = {
     {"running", FLAG(running),
      .shortdesc = "the VM may run: copy a restore point that is taken now"},
     {"memory", VRMS_SIZE_IN(struct vrms_errand_options, memory_bytes), .value = "SIZE",
-     .minimum = 1 << 20, .maximum = INT64_C(1) << 46, .shortdesc = "its memory, such as 4G"},
-    {"cpus", COUNT(cpu_count), .minimum = 1, .maximum = 4096, .shortdesc = "its processors"},
+     .minimum = 1 << 20, .maximum = INT64_C(1) << 46, .shortdesc = "the VM's memory, such as 4G"},
+    {"cpus", COUNT(cpu_count), .minimum = 1, .maximum = 4096, .shortdesc = "the VM's processors"},
     {"disk", LIST(disks, "DISK"), .shortdesc = "a disk, as said above"},
     {"net", LIST(nets, "BRIDGE"),
      .shortdesc = "a network card at this bridge, or at libvirt's network=NAME"},
@@ -49,8 +49,9 @@ static const struct vrms_param options[] = {
      .shortdesc = "how often it is backed up; a new VM daily"},
     {"priority", COUNT(priority), .maximum = VRMS_CIB_INFINITY, .absent = -1,
      .shortdesc = "the higher stays up when room is short"},
-    {"prefer", TEXT(prefer, "NODE"), .shortdesc = "it starts there when it can; '' ends that"},
-    {"only", TEXT(only, "NODE,..."), .shortdesc = "it runs on no other host"},
+    {"prefer", TEXT(prefer, "NODE"),
+     .shortdesc = "the host where the VM starts if possible; '' for none"},
+    {"only", TEXT(only, "NODE,..."), .shortdesc = "the VM runs on no other host"},
     {"apart", LIST(apart, "VM"), .shortdesc = "never on one host with that VM"},
     {"together", LIST(together, "VM"), .shortdesc = "only where that VM runs"},
     {"stop-timeout", TIME(stop_timeout_ms), .minimum = 20000, .maximum = DAY_MS,
@@ -138,7 +139,7 @@ static int run(const struct vrms_call *call, vrms_errand_work *work, struct vrms
 	  "move running VMs to another host", \
 	  "Without NODE the planner picks one.  Ctrl-C leaves the VM where it was.\n" \
 	  "--force does not ask the hosts before; a migration that fails costs a restart.") \
-	X(console, "VM", "serial vnc show-cmd", "its serial line or screen, on any host", NULL) \
+	X(console, "VM", "serial vnc show-cmd", "a VM's serial line or screen, on any host", NULL) \
 	X(pause, "[VM]...", "all on" ASKS, "halt the processors of VMs", NULL) \
 	X(resume, "[VM]...", "all on" ASKS, "let paused VMs go on", NULL) \
 	X(add, "FILE.xml|NAME", "memory cpus disk net iso os virt-type no-watchdog no-agent " \
@@ -160,7 +161,7 @@ static int run(const struct vrms_call *call, vrms_errand_work *work, struct vrms
 	X(snapshots, "VM", POINTS, "list its snapshots", NULL) \
 	X(revert, "VM NAME", "force no-save" POINTS WAITS, "put a snapshot's disks back", \
 	  SWITCHES_OFF) \
-	X(log, "VM", "", "what the flight recorders and QEMU wrote about it", NULL)
+	X(log, "VM", "", "what the flight recorders and QEMU wrote about a VM", NULL)
 /* clang-format on */
 
 #define RUN(name, ...)                                                                \

@@ -259,7 +259,7 @@ static void add_settings(const struct vrms_cib *cib, int resource, json_t *reaso
 	    {!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true),
 	     "this partition has no quorum"},
 	    {vrms_cib_is_stopped(cib, resource),
-	     "it was told to stop (target-role); \"vrms vm start\" starts it"},
+	     "the VM was told to stop (target-role); \"vrms vm start\" starts it"},
 	    {vrms_cib_is_true(vrms_cib_property(cib, "stop-all-resources"), false),
 	     "the cluster property stop-all-resources is set"},
 	    {!vrms_cib_is_managed(cib, resource, VRMS_CIB_NONE),
@@ -275,7 +275,7 @@ static void add_settings(const struct vrms_cib *cib, int resource, json_t *reaso
 	if (off != NULL && vrms_cib_rule_holds_now(cib, off, VRMS_CIB_NONE)) {
 		json_array_append_new(
 		    reasons,
-		    json_sprintf("it was stopped until %s",
+		    json_sprintf("the VM was stopped until %s",
 				 vrms_xml_get(vrms_xml_child(off, "date_expression"), "end")
 				     ?: "?"));
 	}
@@ -289,7 +289,7 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 		if (vrms_cib_host(cib, i) < 0) {
 			json_array_append_new(
 			    reasons,
-			    json_sprintf("it waits for %s of its group, which does not run",
+			    json_sprintf("the VM waits for %s of its group, which does not run",
 					 vrms_cib_resource(cib, i)->id));
 		}
 	}
@@ -303,7 +303,7 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 		    vrms_cib_host(cib, first) < 0) {
 			json_array_append_new(
 			    reasons,
-			    json_sprintf("it waits for %s, which does not run (constraint %s)",
+			    json_sprintf("the VM waits for %s, which does not run (constraint %s)",
 					 vrms_cib_resource(cib, first)->id,
 					 vrms_xml_get(at, "id") ?: "?"));
 		}

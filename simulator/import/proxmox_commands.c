@@ -150,7 +150,7 @@ static int read_command(const struct vrms_sim_folder *folder, int64_t *at_us, co
 	int rc = 0;
 
 	if (line == NULL) {
-		return vrms_error_set(folder->error, -EINVAL, "it is no text");
+		return vrms_error_set(folder->error, -EINVAL, "the command is no text");
 	}
 	snprintf(text, sizeof(text), "%s", line);
 	const char *command = next_word(&rest), *name = next_word(&rest);

@@ -163,7 +163,7 @@ static const struct vrms_param settings[] = {
     {INT("host", "cores", cores), "32", LIMITS(1, 100000), .shortdesc = "CPU cores"},
     {TIME("host", "boot", boot_us), "2min", ANY_TIME, .shortdesc = "from power on to corosync"},
     {TIME("host", "power_off", power_off_us), "0", ANY_TIME,
-     .shortdesc = "that a fence takes longer when the host still runs: until it is off"},
+     .shortdesc = "how much longer a fence takes when the host still runs"},
     {INT("host", "racks", racks), "1", LIMITS(1, VRMS_SIM_NODES_MAX),
      .shortdesc = "nodes are dealt out to this many racks"},
 
@@ -240,7 +240,7 @@ static const struct vrms_param settings[] = {
     {TIME("generate", "repair", repair_us), "1h", ANY_TIME,
      .shortdesc = "median time to repair, lognormal"},
     {NUMBER("generate", "repair_sigma", repair_sigma), "1.0", LIMITS(0, 10),
-     .shortdesc = "its sigma"},
+     .shortdesc = "sigma of the time to repair"},
     {NUMBER("generate", "burst", burst_pct), "0", ANY_SHARE,
      .shortdesc = "of failures that take other nodes of the rack along"},
     {INT("generate", "burst_size", burst_size), "3", LIMITS(2, 1000),
@@ -267,11 +267,11 @@ static const struct vrms_param settings[] = {
 
 static const struct vrms_param device_settings[] = {
     {OF(vrms_sim_device, "kind", CHOICE, kind, int), .fallback = "pdu",
-     WORDS("ipmi", "pdu", "scsi", "sbd", "verdict"), .shortdesc = "what it is"},
+     WORDS("ipmi", "pdu", "scsi", "sbd", "verdict"), .shortdesc = "the kind of device"},
     {OF(vrms_sim_device, "level", INTEGER, level, int64_t), .fallback = "1", LIMITS(1, 9),
      .shortdesc = "of the fencing topology; devices of one level must all succeed"},
     {OF(vrms_sim_device, "time", DURATION_US, time_us, int64_t), .fallback = "2s", ANY_TIME,
-     .shortdesc = "that a fence takes"},
+     .shortdesc = "how long a fence takes"},
     {OF(vrms_sim_device, "delay", DURATION_US, delay_us, int64_t), .fallback = "0", ANY_TIME,
      .shortdesc = "pcmk_delay_base"},
     {OF(vrms_sim_device, "delay_random", DURATION_US, delay_random_us, int64_t), .fallback = "0",

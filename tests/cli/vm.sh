@@ -96,7 +96,7 @@ unchanged
 
 # ---- and what is done
 expect 0 '"through": "Pacemaker"' '"state": "stopped"' -- vm stop --yes --json db
-expect 2 "it waits for db" -- vm start -- "$WEB"
+expect 2 "the VM waits for db" -- vm start -- "$WEB"
 expect 0 "told to stop" -- vm show db
 expect 0 -- vm clone --config-folder vm --no-start db "a 副本 <&>"
 expect 0 "a 副本 <&>" -- "$vrms" --complete vm show a # its file is found by the path in the CIB

@@ -42,7 +42,7 @@ start vm "$(disk vda a)$(disk vdb b)$(disk vdc old)"
 expect 0 -- vrms-backup take vm
 virsh -q destroy vm
 start vm "$(disk vda b)$(disk vdb a)$(disk vdc old)"
-expect 0 "vda: full (it is another image" "vdc: full (the image's format" -- vrms-backup take vm
+expect 0 "vda: full (the disk is another image" "vdc: full (the image's format" -- vrms-backup take vm
 holds vm vda b
 
 echo "killed with its guard: the next backup puts all right"

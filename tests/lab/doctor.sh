@@ -64,7 +64,7 @@ a_mute_holds_on_all_hosts() {
 }
 
 a_host_with_a_stray_vm_is_not_fenced() {
-	contains "refused" "$(vrms fence test node3 --yes 2>&1)" "it runs $STRAY"
+	contains "refused" "$(vrms fence test node3 --yes 2>&1)" "the host runs $STRAY"
 	contains "refused" "$(vrms fence test node1 --yes 2>&1)" "on another host"
 	same "fences" 0 "$(fence_count)"
 }

@@ -133,7 +133,7 @@ case_portals() {
 	refused "monitor" "127.0.0.9"
 	LUNS="$LUN1|iscsi://127.0.0.2/$T:t1/2"
 	fence monitor node1
-	refused "portals of two LUNs" "its portals lead to different LUNs"
+	refused "portals of two LUNs" "the portals lead to different LUNs"
 }
 
 # What a switch that died leaves: the connection is made, or is not even that, and nothing comes.
@@ -391,7 +391,7 @@ case_lun_files() {
 	lun_says "a file that is gone" 1 "none.img: open: No such file or directory"
 	: >"$work/empty.img"
 	lun monitor "paths=$work/empty.img" register=false
-	lun_says "a file without anything in it" 1 "empty.img: it is empty"
+	lun_says "a file without anything in it" 1 "empty.img: the LUN is empty"
 	lun monitor "paths=$work/1.img#0123" register=false
 	lun_says "a file has no identifier" 1 "not a block device"
 	lun stop "paths=$work/1.img" register=false

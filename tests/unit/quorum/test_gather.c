@@ -94,7 +94,7 @@ START_TEST(each_host_answers_leaves_or_is_late)
 	expect("{'hosts':{'b':{'error':'its vrmsd left before it answered'}},'done':false}");
 	vrms_gather_tick(nodes[0].gather, 1000);
 	reply(2, 0);
-	expect("{'hosts':{'c':{'error':'it has not answered in time'}},'done':true}");
+	expect("{'hosts':{'c':{'error':'the host has not answered in time'}},'done':true}");
 	ck_assert_ptr_null(vrms_gather_collect(nodes[0].gather, ID, 0));
 }
 END_TEST
@@ -145,7 +145,7 @@ START_TEST(damaged_messages_ask_and_answer_nothing)
 		deliver(&nodes[1], messages[i], NULL);
 	}
 	ck_assert_int_eq(nodes[0].asked, 0);
-	expect("its answer cannot be read");
+	expect("the answer cannot be read");
 }
 END_TEST
 

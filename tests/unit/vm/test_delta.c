@@ -77,7 +77,7 @@ START_TEST(bans_are_reasons_while_they_hold)
 	json_auto_t *off = vrms_why_down(cib, db);
 
 	ck_assert_str_eq(json_string_value(json_array_get(off, 0)),
-			 "it was stopped until 2999-01-01T00:00:00Z");
+			 "the VM was stopped until 2999-01-01T00:00:00Z");
 	db = apply((struct vrms_delta){VRMS_DELTA_OFF, "db", .until = "2001-01-01T00:00:00Z"});
 	json_auto_t *over = vrms_why_down(cib, db);
 
