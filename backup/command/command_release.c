@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/command/command_policy.h"
+#include "backup/command/cli.h"
 #include "backup/command/command_take.h"
 #include "backup/disk/image.h"
 #include "backup/vm/live_base.h"
@@ -110,7 +110,7 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 	return rc;
 }
 
-static int release_all(const struct vrms_cli *cli, struct vrms_error *error)
+int vrms_command_release(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct release release = {0};
@@ -137,17 +137,4 @@ static int release_all(const struct vrms_cli *cli, struct vrms_error *error)
 	       "changes\n",
 	       release.count, cli->arguments[0]);
 	return 0;
-}
-
-/* Without a repository of its own: that of the policies. */
-int vrms_command_release(const struct vrms_cli *cli, struct vrms_error *error)
-{
-	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
-
-	if (cli->repository != NULL) {
-		return release_all(cli, error);
-	}
-	int rc = vrms_policy_world_read(cli, true, &world, error);
-
-	return rc < 0 ? rc : release_all(&world.cli, error);
 }

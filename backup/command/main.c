@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "backup/command/cli.h"
+#include "backup/command/command_policy.h"
 #include "common/command.h"
 #include "common/progress.h"
 #include "config.h"
@@ -187,7 +188,7 @@ static const struct vrms_param options[] = {
      TEXT(repository),
      .value = "DIR",
      .environment = "VRMS_BACKUP_REPOSITORY",
-     .shortdesc = "the repository"},
+     .shortdesc = "the repository; by default that of backup.conf"},
     {.name = "key-file",
      TEXT(key_file),
      .value = "FILE",
@@ -234,8 +235,21 @@ static void catch_signals(void)
 	signal(SIGPIPE, SIG_IGN);
 }
 
-static int run(int (*command)(const struct vrms_cli *cli, struct vrms_error *error),
-	       const struct vrms_call *call, struct vrms_error *error)
+typedef int command_fn(const struct vrms_cli *cli, struct vrms_error *error);
+
+/* Where no repository is named, that of backup.conf is meant, with the file's key. */
+static int run_completed(command_fn *command, const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
+	bool reads_file_itself = command == vrms_command_schedule || command == vrms_command_status;
+
+	if (cli->repository != NULL || reads_file_itself || command == vrms_command_guard) {
+		return command(cli, error);
+	}
+	return vrms_policy_world_read(cli, true, &world, error) ?: command(&world.cli, error);
+}
+
+static int run(command_fn *command, const struct vrms_call *call, struct vrms_error *error)
 {
 	struct vrms_cli *cli = call->settings;
 
@@ -245,7 +259,7 @@ static int run(int (*command)(const struct vrms_cli *cli, struct vrms_error *err
 	catch_signals();
 	umask(022); /* every mode here is meant: files are private, and folders let QEMU through */
 	vrms_progress_begin(call->command->name);
-	int rc = command(cli, error);
+	int rc = run_completed(command, cli, error);
 
 	vrms_progress_end();
 

@@ -60,7 +60,7 @@ make_repository() { # NODE...
 	done
 	vrms backup init --repository /srv/backup
 }
-backup() { vrms backup "$1" --repository /srv/backup "${@:2}"; }
+backup() { vrms backup "$@"; } # in the repository of backup.conf
 
 recover() { rm -f "$SAN/slow/holder"; }
 hold_lock() { # NODE NAME: its lvcreate hangs until slow/holder is removed
