@@ -2,9 +2,11 @@
 #include "placement/cib_write.h"
 
 #include <errno.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "pacemaker/cib.h"
 #include "pacemaker/cib_edit.h"
 
 enum { STICKINESS = 1000 };
@@ -33,12 +35,68 @@ static int rank_of(const struct writer *writer, int vm, int node, int *ret_count
 	return -1;
 }
 
-/* One constraint: all VMs that have the node at this rank (rank -1: that run there now). */
-static void write_location(struct writer *writer, xmlNode *constraints, int node, int rank)
+/* Pacemaker adds a VM's scores to those of the VM that it follows by a colocation (Red Hat's
+ * manual, "Colocating cluster resources").  A leader that is stopped could then start on a host of
+ * the follower's list, and pull the follower there.  So `leaders` gets each such VM, with the host
+ * of its first follower. */
+static int find_stopped_leaders(const struct writer *writer, xmlNode *constraints, json_t *leaders)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	xmlNode *at = vrms_cib_child(constraints, "rsc_colocation");
+
+	if (at == NULL || writer->config->exclusive) { /* that would be the leader's only host */
+		return 0;
+	}
+	int rc = vrms_cib_look(xmlDocGetRootElement(at->doc), "the CIB", &cib, writer->error);
+
+	for (; rc == 0 && at != NULL; at = vrms_cib_next(at, "rsc_colocation")) {
+		const char *name = vrms_cib_peek(at, "with-rsc");
+		int leader = vrms_cib_find_resource(cib, name);
+		int follower = vrms_model_find_vm(writer->model, vrms_cib_peek(at, "rsc") ?: "");
+		int host = follower < 0 ? -1 : vrms_model_vm_host(writer->model, follower);
+		int64_t score;
+
+		if (leader < 0 || host < 0 || json_object_get(leaders, name) != NULL ||
+		    vrms_cib_score_parse(vrms_cib_peek(at, "score") ?: "0", &score, NULL) < 0) {
+			continue;
+		}
+		if (score > 0 && vrms_cib_is_vm(cib, leader) && vrms_cib_is_stopped(cib, leader) &&
+		    vrms_cib_resource(cib, leader)->top == leader &&
+		    vrms_model_find_vm(writer->model, name) < 0) {
+			json_object_set_new(leaders, name, json_integer(host));
+		}
+	}
+	return rc;
+}
+
+/* Returns the constraint's set, still empty. */
+static xmlNode *add_location(const struct writer *writer, xmlNode *constraints, int node, int rank)
 {
 	const char *name = vrms_model_node_name(writer->model, node);
-	xmlNode *location = NULL, *members = NULL;
+	const char *kind = rank < 0 ? "host" : "rank";
 	char id[256], score[16];
+
+	snprintf(id, sizeof(id), "%s%s-%s%d", VRMS_CIB_PREFIX, name, kind, rank + 1);
+	snprintf(score, sizeof(score), "%d",
+		 rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank));
+	xmlNode *location = vrms_cib_edit_add(constraints, "rsc_location", id);
+
+	vrms_cib_edit_set(location, "node", name);
+	vrms_cib_edit_set(location, "score", score);
+	if (writer->config->exclusive) {
+		vrms_cib_edit_set(location, "resource-discovery", "exclusive");
+	}
+	snprintf(id, sizeof(id), "%s%s-%s%d-vms", VRMS_CIB_PREFIX, name, kind, rank + 1);
+	return vrms_cib_edit_add(location, "resource_set", id);
+}
+
+/* One constraint: all VMs that have the node at this rank (rank -1: that run there now). */
+static void write_location(struct writer *writer, xmlNode *constraints, int node, int rank,
+			   json_t *leaders)
+{
+	xmlNode *members = NULL;
+	const char *leader;
+	json_t *host;
 
 	for (int vm = 0; vm < vrms_model_vm_count(writer->model); vm++) {
 		int count, found = rank_of(writer, vm, node, &count);
@@ -47,33 +105,30 @@ static void write_location(struct writer *writer, xmlNode *constraints, int node
 		if (count == 0 || (rank < 0 ? !here : found != rank)) {
 			continue;
 		}
-		if (location == NULL) {
-			snprintf(id, sizeof(id), "%s%s-%s%d", VRMS_CIB_PREFIX, name,
-				 rank < 0 ? "host" : "rank", rank + 1);
-			snprintf(score, sizeof(score), "%d",
-				 rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank));
-			location = vrms_cib_edit_add(constraints, "rsc_location", id);
-			vrms_cib_edit_set(location, "node", name);
-			vrms_cib_edit_set(location, "score", score);
-			if (writer->config->exclusive) {
-				vrms_cib_edit_set(location, "resource-discovery", "exclusive");
-			}
-			snprintf(id, sizeof(id), "%s%s-%s%d-vms", VRMS_CIB_PREFIX, name,
-				 rank < 0 ? "host" : "rank", rank + 1);
-			members = vrms_cib_edit_add(location, "resource_set", id);
-		}
+		members = members ?: add_location(writer, constraints, node, rank);
 		vrms_cib_edit_add(members, "resource_ref", vrms_model_vm_name(writer->model, vm));
+	}
+	json_object_foreach(leaders, leader, host)
+	{
+		if (rank == 0 && json_integer_value(host) == node) {
+			members = members ?: add_location(writer, constraints, node, rank);
+			vrms_cib_edit_add(members, "resource_ref", leader);
+		}
 	}
 }
 
-static void write_locations(struct writer *writer, xmlNode *constraints)
+static int write_locations(struct writer *writer, xmlNode *constraints)
 {
-	for (int n = 0; n < vrms_model_node_count(writer->model); n++) {
+	json_auto_t *leaders = json_object();
+	int rc = find_stopped_leaders(writer, constraints, leaders);
+
+	for (int n = 0; rc == 0 && n < vrms_model_node_count(writer->model); n++) {
 		/* In exclusive mode the host itself has to be named too. */
 		for (int rank = writer->config->exclusive ? -1 : 0; rank < VRMS_LIST_MAX; rank++) {
-			write_location(writer, constraints, n, rank);
+			write_location(writer, constraints, n, rank, leaders);
 		}
 	}
+	return rc;
 }
 
 static void write_tag(struct writer *writer, xmlNode *constraints)
@@ -105,7 +160,11 @@ static int write_lists(struct writer *writer)
 	vrms_cib_edit_remove(constraints, VRMS_CIB_PREFIX);
 	vrms_cib_edit_remove(vrms_cib_child(writer->edit.configuration, "tags"), VRMS_CIB_PREFIX);
 	if (!writer->config->clear) {
-		write_locations(writer, constraints);
+		int rc = write_locations(writer, constraints);
+
+		if (rc < 0) {
+			return rc;
+		}
 		write_tag(writer, constraints);
 	}
 	after = vrms_cib_edit_text_of(constraints, VRMS_CIB_PREFIX);

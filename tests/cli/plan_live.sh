@@ -246,6 +246,14 @@ make_cib 1
 sed -i 's|<constraints></constraints>|<constraints><rsc_location id="l1" rsc="vm1" node="n1" score="INFINITY"/></constraints>|' "$CIB"
 expect 0 'While n1 is drained' -- "$vrms" drain n1
 
+# A stopped VM starts where its follower runs, although the follower's list has an empty host.
+make_cib 1
+sed -i 's|\(vm[12]-live" name=\)"allow-migrate" value="true"|\1"target-role" value="stopped"|' "$CIB"
+sed -i 's|</resources><constraints>|<primitive id="db" class="ocf" provider="vrms" type="VirtualMachine"><meta_attributes id="db-meta"><nvpair id="db-role" name="target-role" value="Stopped"/></meta_attributes></primitive>&<rsc_colocation id="near" rsc="vm3" with-rsc="db" score="200"/>|' "$CIB"
+expect 0 'Written to the CIB' -- "$vrms" plan --apply
+sed -i 's/"Stopped"/"Started"/' "$CIB"
+expect 0 'Started n2' -- sh -c "crm_simulate -S -x '$CIB' | grep '[*] db.*Started'"
+
 # Ended while crmadmin hangs, as vrmsd does at a change of the membership: nothing stays behind.
 make_cib 1
 : >"$HANG"
