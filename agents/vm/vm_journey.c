@@ -158,9 +158,13 @@ static bool is_target_silent(struct vrms_journey *journey,
 	}
 	vrms_journey_limit_call(journey->vm, journey->target);
 	int rc = journey->target->ops->find(journey->target, journey->id->name, &domain, &ignored);
+	bool is_away = rc == -ETIMEDOUT || rc == -ENOTCONN;
+	/* Back without the VM: the host has booted, and libvirt waits for its answer for ever. */
+	bool has_forgotten = journey->was_target_away && rc == 0 &&
+			     (!domain.present || domain.state == VIR_DOMAIN_SHUTOFF);
 
-	/* A refusal is a sign of life, too. */
-	if (rc != -ETIMEDOUT && rc != -ENOTCONN) {
+	journey->was_target_away = is_away || has_forgotten;
+	if (!journey->was_target_away) { /* a refusal is a sign of life, too */
 		journey->alive_ms = now_ms(journey->vm);
 	}
 	return now_ms(journey->vm) - journey->alive_ms >= SILENT_MS;

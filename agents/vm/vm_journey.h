@@ -26,6 +26,7 @@ struct vrms_journey {
 	int64_t alive_ms;         /* the target's last sign of life */
 	int64_t asked_site_ms;    /* whether all hosts shut down */
 	uint64_t remaining_bytes; /* at the last look */
+	bool was_target_away;     /* and has not shown the VM since */
 	bool is_ending;           /* only its outcome is waited for */
 	const char *hopeless;     /* why it is given up before its time; NULL: it is not */
 	bool is_underway;         /* begun, and its outcome is not known */

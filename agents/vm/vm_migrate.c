@@ -128,6 +128,9 @@ static void mark(struct vrms_journey *journey, const char *resource)
 	struct vrms_error error = {.text = ""};
 	struct vrms_hypervisor *hypervisor = journey->vm->hypervisor;
 
+	if (journey->is_underway) {
+		return; /* libvirt would wait for the migration's end */
+	}
 	vrms_journey_limit_call(journey->vm, hypervisor);
 	if (hypervisor->definition->mark(hypervisor, journey->id->uuid, resource, &error) < 0) {
 		vrms_log(LOG_INFO, "%s: not marked: %s", journey->id->name, error.text);

@@ -21,6 +21,7 @@ enum {
 	RETRY_MS = 1000,         /* after a request that was refused */
 	ASK_AGAIN_MS = 10000,    /* a guest in its firmware loses the first request */
 	PROCESS_GRACE_MS = 5000, /* between TERM and KILL, when we end QEMU ourselves */
+	TURN_BACK_MS = 10000,    /* for the source of an aborted migration to run again */
 	EXIT_RESERVE_MS = 500,
 	LOOK_MS_MAX = 10000, /* libvirt gets no more than this for a first answer */
 };
@@ -82,12 +83,16 @@ static enum readiness judge(const struct vrms_domain_view *domain)
 	}
 }
 
-/* The target of a migration holds no guest yet.  When the source has died, it would wait for the
- * rest of the memory for as long as the stop may take, and the machine would be down meanwhile. */
-static bool has_not_arrived(const struct vrms_vm *vm, const struct vrms_domain_view *domain)
+/* A migration whose other side has died leaves this side paused for good, and the machine would be
+ * down for as long as the stop may take.  The target holds no guest yet.  The source runs on at
+ * once if it can; after the switch-over it must not, for the target may have written to the disks.
+ */
+static bool is_stranded(const struct vrms_vm *vm, const struct vrms_domain_view *domain,
+			int64_t waited_ms)
 {
-	return !vm->has_run_here && domain->state == VIR_DOMAIN_PAUSED &&
-	       domain->reason == VIR_DOMAIN_PAUSED_MIGRATION;
+	return domain->state == VIR_DOMAIN_PAUSED &&
+	       domain->reason == VIR_DOMAIN_PAUSED_MIGRATION &&
+	       (!vm->has_run_here || waited_ms >= TURN_BACK_MS);
 }
 
 /* What will be the same at the next try. */
@@ -171,7 +176,7 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 {
 	struct vrms_error error = {.text = ""};
 	struct farewell farewell = {.until_ms = destroy_at_ms(vm)};
-	int64_t pause_ms = POLL_MS_MIN;
+	int64_t pause_ms = POLL_MS_MIN, began_ms = now_ms(vm);
 
 	while (now_ms(vm) < farewell.until_ms) {
 		struct vrms_domain_view domain;
@@ -183,8 +188,9 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 		if (readiness == IS_OFF) {
 			return true;
 		}
-		if (rc == 0 && has_not_arrived(vm, &domain)) {
-			vrms_log(LOG_NOTICE, "%s: its migration to this host has not ended",
+		if (rc == 0 && !farewell.was_told &&
+		    is_stranded(vm, &domain, now_ms(vm) - began_ms)) {
+			vrms_log(LOG_NOTICE, "%s: paused by a migration that does not end",
 				 id->name);
 			return false;
 		}

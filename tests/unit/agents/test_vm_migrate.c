@@ -56,6 +56,16 @@ START_TEST(dead_target_is_not_waited_for)
 }
 END_TEST
 
+START_TEST(target_that_is_back_without_the_machine_is_not_waited_for)
+{
+	WORLD;
+
+	world->target.is_down = true;
+	world->target.back_at_ms = world->now_ms + 8000;
+	is_given_up_early(world, "the target does not answer");
+}
+END_TEST
+
 START_TEST(site_that_shuts_down_is_not_held_up)
 {
 	WORLD;
@@ -577,6 +587,7 @@ START_TEST(uris_that_do_not_fit_are_errors)
 END_TEST
 
 UNIT_MAIN("vm_migrate", machine_leaves_for_the_target, dead_target_is_not_waited_for,
+	  target_that_is_back_without_the_machine_is_not_waited_for,
 	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
 	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,

@@ -149,6 +149,21 @@ START_TEST(only_the_source_of_a_migration_is_waited_for)
 }
 END_TEST
 
+START_TEST(source_that_stays_paused_is_not_waited_for_to_the_end)
+{
+	WORLD;
+	struct fake_domain *domain = fake_world_boot(world);
+	int64_t begin_ms = world->now_ms;
+
+	ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_SUCCESS);
+	domain->view.state = VIR_DOMAIN_PAUSED;
+	domain->view.reason = VIR_DOMAIN_PAUSED_MIGRATION;
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "resume"));
+	ck_assert_int_lt(world->now_ms - begin_ms, 15000);
+}
+END_TEST
+
 START_TEST(a_guest_that_was_told_has_its_time)
 {
 	WORLD;
@@ -510,7 +525,8 @@ END_TEST
 UNIT_MAIN("vm_stop", guest_is_asked_and_given_its_time,
 	  guest_that_missed_the_request_is_asked_again,
 	  deaf_guest_is_destroyed_with_the_reserve_left, short_timeout_keeps_half_for_destroying,
-	  only_the_source_of_a_migration_is_waited_for, what_is_off_is_success,
+	  only_the_source_of_a_migration_is_waited_for,
+	  source_that_stays_paused_is_not_waited_for_to_the_end, what_is_off_is_success,
 	  force_stop_does_not_ask, shutdown_mode_takes_effect_and_falls_back,
 	  guest_that_cannot_be_asked_is_destroyed_at_once,
 	  guest_paused_by_an_admin_continues_to_shut_down, process_is_ended_when_destroy_fails,
