@@ -7,6 +7,7 @@ agents_tests = \
 	tests/unit/agents/test_fence_libvirt \
 	tests/unit/agents/test_node_health \
 	tests/unit/agents/test_utilization \
+	tests/unit/agents/test_vm_arrive \
 	tests/unit/agents/test_vm_errors \
 	tests/unit/agents/test_vm_front \
 	tests/unit/agents/test_vm_migrate \
@@ -36,6 +37,7 @@ VM_WORLD = tests/fakes/hypervisor.c tests/fakes/hypervisor.h tests/fakes/vm_worl
 tests_unit_agents_test_vm_monitor_SOURCES = tests/unit/agents/test_vm_monitor.c $(VM_WORLD)
 tests_unit_agents_test_vm_save_SOURCES = tests/unit/agents/test_vm_save.c $(VM_WORLD)
 tests_unit_agents_test_vm_stop_SOURCES = tests/unit/agents/test_vm_stop.c $(VM_WORLD)
+tests_unit_agents_test_vm_arrive_SOURCES = tests/unit/agents/test_vm_arrive.c $(VM_WORLD)
 tests_unit_agents_test_vm_migrate_SOURCES = tests/unit/agents/test_vm_migrate.c $(VM_WORLD)
 tests_unit_agents_test_vm_start_SOURCES = tests/unit/agents/test_vm_start.c $(VM_WORLD)
 tests_unit_agents_test_vm_validate_SOURCES = tests/unit/agents/test_vm_validate.c $(VM_WORLD)

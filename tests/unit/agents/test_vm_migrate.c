@@ -15,11 +15,6 @@ static enum vrms_ocf_exit migrate_to(struct fake_world *world)
 	return fake_world_run(world, "migrate_to", 120000);
 }
 
-static enum vrms_ocf_exit migrate_from(struct fake_world *world)
-{
-	return fake_world_run(world, "migrate_from", 60000);
-}
-
 START_TEST(machine_leaves_for_the_target)
 {
 	WORLD;
@@ -410,82 +405,6 @@ START_TEST(resources_are_started_on_the_target)
 }
 END_TEST
 
-START_TEST(arrival_is_proved_and_remembered)
-{
-	WORLD;
-	struct vrms_vm_memory memory;
-
-	fake_world_boot(world);
-	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
-		       VIR_DOMAIN_PAUSED_MIGRATION)
-	    ->run_at_ms = world->now_ms + 4000;
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_SUCCESS);
-	ck_assert_str_eq(world->error.text, "");
-	ck_assert_int_eq(vrms_vm_memory_read("web", &memory, NULL), 0);
-	ck_assert(memory.is_running);
-}
-END_TEST
-
-START_TEST(arrival_that_does_not_come_is_an_error)
-{
-	WORLD;
-	int64_t start_ms = world->now_ms;
-
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "\"web\" is not here");
-	ck_assert_int_le(world->now_ms - start_ms, 7000);
-
-	fake_world_boot(world);
-	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
-		       VIR_DOMAIN_PAUSED_MIGRATION);
-	start_ms = world->now_ms;
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "is here but does not run");
-	ck_assert_int_le(world->now_ms - start_ms, 60000);
-
-	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
-		       VIR_DOMAIN_PAUSED_IOERROR);
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "I/O error");
-}
-END_TEST
-
-START_TEST(paused_by_an_admin_arrives_paused)
-{
-	WORLD;
-
-	fake_world_boot(world);
-	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER);
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_SUCCESS);
-}
-END_TEST
-
-START_TEST(process_alone_is_no_arrival)
-{
-	WORLD;
-
-	world->has_process = true;
-	world->local.is_down = true;
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_ERR_GENERIC);
-	world->find_process_rc = -EIO;
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "/proc");
-}
-END_TEST
-
-START_TEST(arrival_awaits_the_scripts)
-{
-	WORLD;
-
-	fake_world_boot(world);
-	world->config.monitor_scripts = "/opt/check";
-	world->exit_codes[0] = 1;
-	world->exit_count = 1;
-	ck_assert_int_eq(migrate_from(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "/opt/check");
-}
-END_TEST
-
 static const char *peer_uri(const struct vrms_vm_config *config, const char *local,
 			    const char *node)
 {
@@ -599,7 +518,5 @@ UNIT_MAIN("vm_migrate", machine_leaves_for_the_target, dead_target_is_not_waited
 	  timeout_of_the_options_suspends_or_switches, only_what_runs_well_here_can_leave,
 	  plans_that_cannot_be_made_cost_a_restart, an_old_definition_on_the_target_goes_first,
 	  the_mark_stays_only_on_the_way, resources_are_started_on_the_target,
-	  arrival_is_proved_and_remembered, arrival_that_does_not_come_is_an_error,
-	  paused_by_an_admin_arrives_paused, process_alone_is_no_arrival,
-	  arrival_awaits_the_scripts, connection_uris_are_those_of_virtualdomain,
-	  migration_uris_are_those_of_virtualdomain, uris_that_do_not_fit_are_errors)
+	  connection_uris_are_those_of_virtualdomain, migration_uris_are_those_of_virtualdomain,
+	  uris_that_do_not_fit_are_errors)
