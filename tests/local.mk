@@ -26,7 +26,14 @@ passed_trs = $(shell grep -ls '^:global-test-result: PASS' $(TEST_LOGS:.log=.trs
 every_source = $(shell find $(top_srcdir) -path '$(top_srcdir)/[a-z]*/*' -type f \( -name '*.[ch]' -o -name '*.sh' \
 	-o -name '*.mk' -o -name '*.list' -o -name '*.[1578]' \) ! -path '*/build*' ! -path '*/stage/*')
 every_program = $(bin_PROGRAMS) $(sbin_PROGRAMS) $(fence_PROGRAMS) $(vrmsagent_PROGRAMS) $(vrmslibexec_PROGRAMS)
-$(CLI_TESTS:.sh=.log): $(every_program) tests/cli/lib.sh
+cli_logs = $(CLI_TESTS:.sh=.log)
+backup_logs = $(filter tests/cli/backup_%,$(cli_logs))
+sim_logs = $(filter tests/cli/sim%,$(cli_logs))
+$(cli_logs): tests/cli/lib.sh
+$(backup_logs): vrms-backup backup/nbdkit-vrms-backup-plugin.so
+$(sim_logs): vrms-sim vrms-sim-planted tests/cli/sim_lib.sh
+other_logs = $(filter-out $(backup_logs) $(sim_logs),$(cli_logs)) tests/cli/backup_walk.log
+$(other_logs): $(every_program)
 $(HYGIENE_TESTS:.sh=.log): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
 tests/scenario/run.log: tests/scenario/replay $(SCENARIOS:=.events) $(SCENARIOS:=.expected)
 
