@@ -7,7 +7,17 @@ set -eu
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-[ $# -gt 0 ] || set -- clang-format cppcheck shellcheck
+
+# Versions of these two contradict each other, so Debian 12's decide.  A tool that is named always runs.
+if_version() { # TOOL VERSION
+	if ! command -v "$1" >/dev/null || "$1" --version | grep -qF " $2"; then
+		echo "$1"
+	else
+		echo "SKIP: $1: the sources are held to version ${2%.}, which Debian 12 has" >&2
+	fi
+}
+# shellcheck disable=SC2046 # a word or none
+[ $# -gt 0 ] || set -- $(if_version clang-format 14.) $(if_version cppcheck 2.10) shellcheck
 old=tests/hygiene/lint.old
 
 sources() { # PATTERN...: files of ours, also where there is no git
