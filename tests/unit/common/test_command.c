@@ -135,7 +135,8 @@ static int split(const char *line, char *copy, char **argv)
 
 static int run(const char *line)
 {
-	char copy[512], *argv[64];
+	static char copy[512]; /* the texts of `seen` point into it */
+	char *argv[64];
 	int count = split(line, copy, argv);
 
 	memset(&seen, 0, sizeof(seen));
