@@ -57,7 +57,7 @@ rings_without_all() { # WALL_MS
 }
 fences() {
 	cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log |
-		sed -n "s/.*Operation '[a-z]*' targeting .* OK (complete) | id=\([0-9a-f]*\).*/\1/p" |
+		sed -n "s/.*Operation '[a-z]*' targeting .* OK ([A-Za-z]*) | id=\([0-9a-f]*\).*/\1/p" |
 		sort -u | wc -l
 }
 

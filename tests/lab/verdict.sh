@@ -65,7 +65,7 @@ verdict_since() { # WALL_MS: the first decision
 }
 fences() { # how many there were; Pacemaker's own history keeps the last one of a node only
 	cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log |
-		sed -n "s/.*Operation '[a-z]*' targeting .* OK (complete) | id=\([0-9a-f]*\).*/\1/p" |
+		sed -n "s/.*Operation '[a-z]*' targeting .* OK ([A-Za-z]*) | id=\([0-9a-f]*\).*/\1/p" |
 		sort -u | wc -l
 }
 
