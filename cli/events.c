@@ -142,7 +142,7 @@ static void read_lines(struct reader *reader, FILE *in)
 static void read_old_files(struct reader *reader)
 {
 	for (int number = OLD_FILES_MAX; number > 0; number--) {
-		char path[4100];
+		char path[sizeof(reader->path) + 16];
 		struct stat file;
 
 		snprintf(path, sizeof(path), "%s.%d", reader->path, number);

@@ -219,8 +219,9 @@ static bool is_agent_connected(virDomainPtr domain)
 	if (target == NULL) {
 		return true; /* not known: what the ping said counts */
 	}
-	const char *state = strstr(target, "state='connected'");
-	return state != NULL && state < target + strcspn(target, ">");
+	static const char state[] = "state='connected'";
+
+	return memmem(target, strcspn(target, ">"), state, strlen(state)) != NULL;
 }
 
 static int on_ping(struct vrms_libvirt_call *call, virDomainPtr domain)
