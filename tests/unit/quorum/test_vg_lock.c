@@ -60,10 +60,11 @@ static void feed(struct world *world, int i, struct vrms_vg_lock_event event)
 		struct letter letter = {message->word, 1 << i, message->ticket >> 32,
 					(uint8_t)message->ticket, message->life};
 
-		/* A YES means nothing to a third host. */
+		/* A YES means nothing to a third host; id 0, from before the first view, to none.
+		 */
 		post(world,
 		     world->hosts[i].side &
-			 (message->word == VRMS_VG_LOCK_YES ? 1U << (letter.id - 1) : ~(1U << i)),
+			 (message->word == VRMS_VG_LOCK_YES ? 1U << letter.id >> 1 : ~(1U << i)),
 		     letter);
 	}
 }
