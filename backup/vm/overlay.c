@@ -16,7 +16,8 @@
 enum { CREATE_MS = 60000, THREADS = 4 };
 
 /* The served disk as an image names what lies below it.  libvirt takes the socket of a URI without
- * undoing its %XX (virStorageSourceParseBackingURI()), so such a path is said in QEMU's JSON. */
+ * undoing its %XX (virStorageSourceParseBackingURI()), so such a path is said in QEMU's JSON;
+ * in ASCII, for libvirt 11.3 was seen to call a Cyrillic name there invalid UTF-8. */
 static char *name_below(const char *socket, const char *disk)
 {
 	char *uri VRMS_CLEANUP(vrms_freep) = vrms_serve_uri(socket, disk);
@@ -29,7 +30,7 @@ static char *name_below(const char *socket, const char *disk)
 	}
 	value = json_pack("{s:{s:s,s:s,s:{s:s,s:s}}}", "file", "driver", "nbd", "export", disk,
 			  "server", "type", "unix", "path", socket);
-	text = json_dumps(value, JSON_COMPACT);
+	text = json_dumps(value, JSON_COMPACT | JSON_ENSURE_ASCII);
 	return text != NULL && asprintf(&name, "json:%s", text) >= 0 ? name : NULL;
 }
 
