@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdlib.h>
+
 #include "ocf/agent.h"
 #include "ocf/xml.h"
 
@@ -103,7 +105,11 @@ void vrms_ocf_metadata_print(const struct vrms_ocf_agent *agent, FILE *out)
 {
 	/* No encoding here: crmsh hands the text to lxml as a string, which refuses it then. */
 	fputs("<?xml version=\"1.0\"?>\n", out);
-	fputs(grammar, out);
+	/* Pacemaker, which sets this, needs none, and 3.0.0 logs a failed assertion for each of its
+	 * declarations (new_private_data() in xml.c). */
+	if (getenv("OCF_EXIT_REASON_PREFIX") == NULL) {
+		fputs(grammar, out);
+	}
 	fputs("<resource-agent", out);
 	vrms_xml_attribute_print(out, "name", agent->name);
 	vrms_xml_attribute_print(out, "version", agent->version);
