@@ -6,9 +6,12 @@
 
 # What of the lab can be seen from the host.  Namespaces are known by the numbers noted before.
 namespaces_of() { # NODES...
-	local node
+	local node link
 	for node in "$@"; do
-		in_node "$node" readlink /proc/self/ns/pid /proc/self/ns/net /proc/self/ns/mnt
+		for link in $(in_node "$node" readlink /proc/self/ns/pid /proc/self/ns/net /proc/self/ns/mnt); do
+			pin_namespace "$link"
+			echo "$link"
+		done
 	done
 }
 processes_in() { # FILE OF NAMESPACES: those that live; a zombie holds nothing

@@ -43,6 +43,7 @@ fenced_by_the_cluster() {
 	wait_until 20 "the fence device is there" \
 		in_node node1 stonith_admin -l node3 --timeout 5
 	namespace=$(namespace_of node3)
+	pin_namespace "$namespace"
 	[ -n "$(living_in "$namespace")" ] || fail "the check sees no process of a running node"
 	in_node node1 stonith_admin --fence node3 --timeout 20
 	same "processes of the fenced node" "" "$(living_in "$namespace")"
@@ -56,6 +57,7 @@ fenced_by_the_cluster() {
 frozen_is_fenced_too() {
 	local namespace
 	namespace=$(namespace_of node3)
+	pin_namespace "$namespace"
 	lab freeze node3
 	power_is node3 frozen
 	contains "status" "$(fence -o status -n node3)" "ON"
@@ -70,6 +72,7 @@ frozen_is_fenced_too() {
 never_off_too_early() {
 	local namespace sleeper tracer rc=0 words
 	namespace=$(namespace_of node3)
+	pin_namespace "$namespace"
 	lab exec node3 sleep 4711 &
 	wait_until 30 "a process in the node" in_node node3 pgrep -fx "sleep 4711"
 	sleeper=$(outer_pid node3 '^sleep 4711$')

@@ -167,6 +167,17 @@ finish() {
 	exit 0
 }
 
+# pin_namespace LINK, such as pid:[4026532001]: the kernel gives the number of a namespace that has
+# ended to the next one, which may be another lab's.  Held open, it stays ours until the case ends.
+pin_namespace() {
+	local path pin
+	# shellcheck disable=SC2044 # no blanks
+	for path in $(find /proc/[0-9]*/ns/"${1%%:*}" -lname "${1//[][]/?}" 2>/dev/null); do
+		# shellcheck disable=SC2034 # only held
+		! { exec {pin}<"$path"; } 2>/dev/null || return 0
+	done
+}
+
 # ---- the cluster
 
 online() { lab wait --timeout "${1:-60}"; }
