@@ -564,7 +564,8 @@ static const struct vrms_ocf_agent agent = {
 	"ocf:linbit:drbd, so they find this agent's. Those of drbd-utils 9.22 were seen to work "
 	"under Pacemaker 2.1.5 with a DRBD that was made up: a lost link bars the peer from "
 	"promotion until it has caught up, and a survivor is promoted once its peer is fenced. "
-	"With the kernel's DRBD they were not tried.",
+	"With the kernel's DRBD they were not tried. Under Debian 13's Pacemaker 3.0 they fail, "
+	"for they cannot read its node states: use a newer drbd-utils there.",
     .params = params,
     .param_count = VRMS_COUNT_OF(params),
     .actions = actions,

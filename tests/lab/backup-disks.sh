@@ -98,8 +98,10 @@ internal_reverted() {
 	change "write -P 16 68M 1M" flush
 	seen vm_exec virsh -q snapshot-revert bk inside
 	say "the VM is $(vm_exec virsh -q domstate bk --reason), good bitmaps of ours: $(good_bitmaps)"
+	local how="full (the disk has no good bitmap"
+	[ "$(good_bitmaps)" = 0 ] || how="incremental, read" # QEMU 10 stores them as it ends
 	[ "$(vm_exec virsh -q domstate bk)" = running ] || start
-	took "full (the disk has no good bitmap"
+	took "$how"
 }
 good_bitmaps() {
 	qemu-img info -U --output=json "$SAN/disk/bk-data.qcow2" |
@@ -279,7 +281,7 @@ host=$(where) run_case larger_and_smaller "a disk that grew: incremental; one th
 host=$(where) run_case older_copy "an older copy of the image in its place: full with the reason"
 host=$(where) run_case deleted "somebody removed the bitmaps: full with the reason"
 host=$(where) run_case internal "an internal snapshot is in nobody's way"
-host=$(where) run_case internal_reverted "reverting one while our bitmaps are there: full with the reason"
+host=$(where) run_case internal_reverted "reverting one while our bitmaps are there: the next backup is right"
 host=$(where) run_case released "released, then reverted: full with the reason, then incremental again"
 host=$(where) run_case external "an external snapshot thrown away: incremental"
 host=$(where) run_case external_backed_up "thrown away after a backup of it: full with the reason"

@@ -28,6 +28,15 @@ other() { [ "$1" = node1 ] && echo node2 || echo node1; }
 tool() { in_node "$1" drbdadm "$2" r0; } # NODE VERB
 settle() { in_node "$ASK" crm_resource --wait --timeout 60s; }
 
+# Up to drbd-utils 9.22 at least, guess_if_pacemaker_will_fence() compares crmd with "online" as it is.
+need_handler() {
+	if grep -qF "crmd=\$x ;;" /usr/lib/drbd/crm-fence-peer.9.sh &&
+		in_node node1 cibadmin --query --xpath '//node_state[@crmd>0]' >/dev/null 2>&1; then
+		say "SKIP: this crm-fence-peer.9.sh cannot read the node states of Pacemaker 2.1.7 and later"
+		exit 77
+	fi
+}
+
 # The peers are connected again and NODE has caught up: what DRBD's after-resync-target handler does.
 resync() { # NODE
 	echo up >"$SAN/drbd/link"
@@ -68,11 +77,13 @@ set_up() {
 	wait_until 60 "one node is promoted" any_promoted
 	settle
 	same "constraints of the handler" "" "$(constraint)"
+	same "Pacemaker's complaints about meta-data" "" "$(grep -rh new_private_data "$DIR"/nodes/*/var/log/pacemaker)"
 }
 
 # The replication link is lost, the nodes see each other: the handler keeps the peer from promotion.
 case_link_lost() {
 	local primary peer
+	need_handler
 	primary=$(promoted)
 	peer=$(other "$primary")
 	ASK=$primary
@@ -97,6 +108,7 @@ case_link_lost() {
 # The link is back and the peer has caught up: after-resync-target takes the constraint away.
 case_resynced() {
 	local primary peer
+	need_handler
 	primary=$(promoted)
 	peer=$(other "$primary")
 	ASK=$primary
@@ -114,6 +126,7 @@ case_resynced() {
 # The promoted node dies: it is fenced, and the survivor's promotion asks the handler.
 case_power_cut() {
 	local primary peer
+	need_handler
 	settle
 	primary=$(promoted)
 	peer=$(other "$primary")
