@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
-# Pure: the world and its events.  The same sources are built a second time with
-# bugs that can be switched on, for the tests of the rules.  Needs -lm.
+# Pure: the world and its events.  Needs -lm.
 SIM_SOURCES = \
 	simulator/world/affinity.c \
 	simulator/world/ask.c \
@@ -73,7 +72,6 @@ SIM_PROGRAM_SOURCES = \
 	simulator/import/cluster_import.h \
 	simulator/command/command.h \
 	simulator/command/command_calibrate.c \
-	simulator/command/command_fuzz.c \
 	simulator/command/command_run.c \
 	simulator/command/command_scenario.c \
 	simulator/command/command_sweep.c \
@@ -112,19 +110,26 @@ SIM_PROGRAM_LIBS   = quorum/libvrms-quorum-file.a \
 
 bin_PROGRAMS += vrms-sim
 vrms_sim_LDFLAGS = $(AM_LDFLAGS) -pthread
-vrms_sim_SOURCES = $(SIM_PROGRAM_SOURCES)
+vrms_sim_SOURCES = $(SIM_PROGRAM_SOURCES) simulator/command/command_fuzz.c
 nodist_vrms_sim_SOURCES = web/page.c
 vrms_sim_LDADD   = simulator/libvrms-sim.a $(SIM_PROGRAM_LIBS)
 
+# For the tests of the rules: the files that include plant.h once more, with bugs that can be switched
+# on.  Their objects stand before libvrms-sim.a, so the linker leaves that archive's own out.
 check_LIBRARIES += simulator/libvrms-sim-planted.a
-simulator_libvrms_sim_planted_a_SOURCES = $(SIM_SOURCES)
 simulator_libvrms_sim_planted_a_CFLAGS  = $(AM_CFLAGS) -DVRMS_SIM_PLANTED
+simulator_libvrms_sim_planted_a_SOURCES = \
+	simulator/command/command_fuzz.c \
+	simulator/world/ask.c \
+	simulator/world/fence.c \
+	simulator/world/fits.c \
+	simulator/world/operation.c \
+	simulator/world/round.c
 check_PROGRAMS += vrms-sim-planted
 vrms_sim_planted_LDFLAGS = $(AM_LDFLAGS) -pthread
 vrms_sim_planted_SOURCES = $(SIM_PROGRAM_SOURCES)
 nodist_vrms_sim_planted_SOURCES = web/page.c
-vrms_sim_planted_CFLAGS  = $(AM_CFLAGS) -DVRMS_SIM_PLANTED
-vrms_sim_planted_LDADD   = simulator/libvrms-sim-planted.a $(SIM_PROGRAM_LIBS)
+vrms_sim_planted_LDADD   = $(simulator_libvrms_sim_planted_a_OBJECTS) $(vrms_sim_LDADD)
 
 dist_man_MANS += simulator/vrms-sim.1 simulator/vrms-sim-scenario.5
 EXTRA_DIST    += doc/examples/sim/lab.sim doc/examples/sim/recorded.jsonl \

@@ -4,7 +4,6 @@
  */
 #include <limits.h>
 
-#include "simulator/world/plant.h"
 #include "simulator/world/world.h"
 
 int vrms_sim_affinity_place(const struct vrms_sim_world *world, int vm)

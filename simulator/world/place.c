@@ -4,7 +4,6 @@
  */
 #include <math.h>
 
-#include "simulator/world/plant.h"
 #include "simulator/world/world.h"
 
 /* Source: compare_nodes() of Pacemaker 2.1: capacity, at last the name. */
