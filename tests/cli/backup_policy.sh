@@ -72,7 +72,7 @@ status 0 --json vm2
 
 # A damaged point.
 cp "$work/repository/points/vm1/0000000001" "$work/saved"
-printf 'x' | dd of="$work/repository/points/vm1/0000000001" bs=1 seek=40 conv=notrunc status=none
+printf 'damage' | dd of="$work/repository/points/vm1/0000000001" bs=1 seek=40 conv=notrunc status=none
 status 3 --json
 case " $(alarms vm1) " in
 *" damaged "* | *" no-backup "*) ;;

@@ -25,7 +25,7 @@ refused() { # PART COMMAND...: one line, and the repository is as it was
 }
 damage() { # FILE OFFSET
 	cp "$1" "$work/good"
-	printf '\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
+	printf '\377\377\377\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
 }
 mend() { cp "$work/good" "$1"; }
 repository=$work/repository
