@@ -59,7 +59,7 @@ expect() {
 }
 
 # lenient_schemas FOLDER: for PCMK_schema_directory.  Loading the real schema is more than half of the
-# time of each crm_simulate; use this only where something else validates the same XML.
+# time of each crm_simulate; use this only where something else validates the same XML: are_valid_cibs.
 lenient_schemas() {
 	mkdir "$1"
 	ln -s /usr/share/pacemaker/*.xsl "$1"
@@ -68,4 +68,11 @@ lenient_schemas() {
 			<define name="any"><element><anyName/><zeroOrMore><choice><attribute><anyName/></attribute>
 			<text/><ref name="any"/></choice></zeroOrMore></element></define></grammar>' >"$1/${schema##*/}"
 	done
+}
+
+# are_valid_cibs VERSION FILE...: by Pacemaker's real schema, which is loaded once for all of them.
+are_valid_cibs() {
+	schema=/usr/share/pacemaker/pacemaker-$1.rng
+	shift
+	xmllint --noout --quiet --relaxng "$schema" "$@"
 }

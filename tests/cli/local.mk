@@ -2,9 +2,7 @@
 #
 # The programs as a user types them.
 
-# The longest first, so that it does not run alone at the end.
 CLI_TESTS = \
-	tests/cli/plan_live.sh \
 	tests/cli/backup_calls.sh \
 	tests/cli/backup_care.sh \
 	tests/cli/backup_cluster.sh \
@@ -27,6 +25,7 @@ CLI_TESTS = \
 	tests/cli/failovers.sh \
 	tests/cli/metrics.sh \
 	tests/cli/plan.sh \
+	tests/cli/plan_live.sh \
 	tests/cli/setup.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_fuzz.sh \

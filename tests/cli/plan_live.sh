@@ -5,7 +5,7 @@
 set -eu
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-needs "crm_diff crm_simulate cibadmin" "pacemaker pacemaker-cli-utils"
+needs "crm_diff crm_simulate cibadmin xmllint" "pacemaker pacemaker-cli-utils libxml2-utils"
 vrms=$(command -v "${VRMS:-./vrms}")
 vrms=$(cd "$(dirname "$vrms")" && pwd)/$(basename "$vrms")
 export GLIBC_TUNABLES=glibc.malloc.tcache_count=60000 # a fifth of crm_simulate's time is malloc()
@@ -16,7 +16,7 @@ export CIB_shadow_dir="$work" CIB="$work/cib.xml" IDLE="$work/idle" RACE="$work/
 lenient_schemas "$work/schemas"
 export PCMK_schema_directory="$work/schemas"
 
-mkdir "$work/bin"
+mkdir "$work/bin" "$work/written"
 cat >"$work/bin/cibadmin" <<END
 #!/bin/sh
 case \$1 in
@@ -27,14 +27,14 @@ case \$1 in
 	fi
 	cat "$CIB" ;;
 --patch)
-	unset PCMK_schema_directory # whatever is written is validated
 	cat >"$CIB.patch"
 	if [ -e "$RACE" ]; then # somebody else comes first
 		rm "$RACE"
 		CIB_file="$CIB" $(command -v cibadmin) --create --scope constraints --xml-text \
 			'<rsc_location id="theirs" rsc="vm1" node="n1" score="1"/>'
 	fi
-	CIB_file="$CIB" $(command -v cibadmin) --patch -x "$CIB.patch" ;;
+	CIB_file="$CIB" $(command -v cibadmin) --patch -x "$CIB.patch" &&
+		cp --backup=numbered "$CIB" "$work/written/cib" ;;
 esac
 END
 cat >"$work/bin/crmadmin" <<'END'
@@ -52,14 +52,11 @@ END
 chmod +x "$work/bin/attrd_updater" "$work/bin/cibadmin" "$work/bin/crmadmin"
 PATH="$work/bin:$PATH"
 
-# make_cib QUORUM: three nodes of 100, six VMs of 20, two on each node.
-make_cib() {
-	python3 - "$1" >"$CIB" <<'END'
-import sys
-
+# Three nodes of 100, six VMs of 20, two on each node.
+python3 - >"$work/first.xml" <<'END'
 nodes = ["n1", "n2", "n3"]
 key = "11111111-2222-3333-4444-555555555555"
-print(f'<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.7" admin_epoch="0" epoch="7" num_updates="3" have-quorum="{sys.argv[1]}" dc-uuid="1">')
+print('<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.7" admin_epoch="0" epoch="7" num_updates="3" have-quorum="1" dc-uuid="1">')
 print('<configuration><crm_config><cluster_property_set id="p"><nvpair id="p-s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes>')
 for i, node in enumerate(nodes, 1):
     print(f'<node id="{i}" uname="{node}"><utilization id="u{i}"><nvpair id="u{i}-m" name="memory" value="100"/></utilization></node>')
@@ -75,6 +72,8 @@ for i, node in enumerate(nodes, 1):
     print("</lrm_resources></lrm></node_state>")
 print("</status></cib>")
 END
+make_cib() { # QUORUM
+	sed "s/have-quorum=\"1\"/have-quorum=\"$1\"/" "$work/first.xml" >"$CIB"
 	rm -f "$RACE" "$MUTE" "$CIB.before"
 	: >"$IDLE"
 }
@@ -281,6 +280,8 @@ expect 1 'one of --apply' -- "$vrms" plan --apply --clear
 expect 1 'not with --state' -- "$vrms" plan --apply --state "$CIB"
 expect 1 '--dry-run is for' -- "$vrms" plan --dry-run
 expect 1 '--timeout' -- "$vrms" drain n1 --timeout soon
+
+expect 0 -- are_valid_cibs 3.7 "$work"/written/*
 
 [ "$failures" -eq 0 ] || exit 1
 echo "all as expected"

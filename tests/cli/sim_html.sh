@@ -24,9 +24,12 @@ check() { # what, command...
 	fi
 }
 
+sandbox=
+[ "$(id -u)" != 0 ] || sandbox=--no-sandbox # Chromium has none for root
+
 # No name is resolved: a page that asks for anything would say so.
 look() { # option...
-	timeout 100 "$browser" --headless=new --no-sandbox --disable-gpu --disable-dev-shm-usage \
+	timeout 100 "$browser" --headless=new $sandbox --disable-gpu --disable-dev-shm-usage \
 		--no-first-run --hide-scrollbars --user-data-dir="$work/profile" \
 		--host-resolver-rules='MAP * ~NOTFOUND' --enable-logging=stderr "$@" "file://$work/page.html"
 }
@@ -51,10 +54,10 @@ print(len({raw[i * line:(i + 1) * line] for i in range(height)}))
 END
 }
 
-drawn() { # picture, option...
+drawn() { # picture, option...; leaves the document in $work/dom
 	picture=$work/$1.png
 	shift
-	look --screenshot="$picture" "$@" >"$work/log" 2>&1 || { cat "$work/log"; return 1; }
+	look --screenshot="$picture" --dump-dom "$@" >"$work/dom" 2>"$work/log" || { cat "$work/log"; return 1; }
 	! grep -q 'CONSOLE' "$work/log" || { grep CONSOLE "$work/log"; return 1; }
 	rows=$(colours "$picture")
 	echo "$rows different rows"
@@ -62,22 +65,19 @@ drawn() { # picture, option...
 }
 
 ./vrms-sim run "$srcdir/doc/examples/sim/three-nodes.sim" --quiet --html "$work/page.html" || exit 1
-check "drawn at the width of a desk, without an error" drawn desk --window-size=1200,1600
-check "drawn at the width of a phone" drawn phone --window-size=500,2400
-check "its document is read" look --dump-dom
-cp "$work/out" "$work/dom"
+check "drawn at the width of a desk, without an error" drawn desk --window-size=1280,1600 \
+	--print-to-pdf="$work/page.pdf"
 for text in 'timeline of the hosts' 'timeline of the VMs' 'detection latency' 'downtime of each VM' \
 	'Failures, step by step' 'power of node3' 'host lost: noticed' 'How level the load is'; do
 	check "it has \"$text\"" grep -q "$text" "$work/dom"
 done
 check "a row for each host and VM" test "$(grep -c '^<div title=' "$work/dom")" -ge 15
 check "and the split of an outage" grep -q 'split of an outage' "$work/dom"
-check "printed" look --print-to-pdf="$work/page.pdf"
-check "as a document" test "$(head -c 5 "$work/page.pdf")" = %PDF-
+check "printed as a document" test "$(head -c 5 "$work/page.pdf")" = %PDF-
 # The page must not be wider than a phone.  The browser's window is never narrower than 500.
 sed 's,</body>,<script>document.body.style.width="390px";document.title="width "+document.body.scrollWidth</script></body>,' \
 	"$work/page.html" >"$work/wide.html" && mv "$work/wide.html" "$work/page.html"
-look --window-size=500,900 --dump-dom >"$work/dom" 2>/dev/null
+check "drawn at the width of a phone" drawn phone --window-size=500,2400
 check "no wider than a phone" grep -q '<title>width 390</title>' "$work/dom"
 # The checks can fail: an empty page is not drawn.
 echo '<html></html>' >"$work/page.html"

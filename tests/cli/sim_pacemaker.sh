@@ -25,18 +25,23 @@ agrees() { # least number of decisions, scenario, options...
 	fi
 }
 
-# Each kind of CIB is validated in a short run; the long ones repeat these kinds.
-agrees 15 three-nodes.sim --seed 1
-agrees 15 rules.sim --seed 1
-agrees 15 three-nodes.sim --duration 3h --set generate.vm_mtbf=2h --set pacemaker.migration_threshold=2 \
-	--set vm.start_failure=2 --set vm.stop_failure=1
 agrees 5 recorded.jsonl
+# From here on the CIBs are kept, and validated together at the end.
 lenient_schemas "$work/schemas"
-export PCMK_schema_directory="$work/schemas"
-for seed in 2 3; do
+mkdir "$work/bin" "$work/asked"
+cat >"$work/bin/crm_simulate" <<END
+#!/bin/sh
+cat >"$work/asked/\$\$"
+PCMK_schema_directory="$work/schemas" exec $(command -v crm_simulate) "\$@" <"$work/asked/\$\$"
+END
+chmod +x "$work/bin/crm_simulate"
+PATH="$work/bin:$PATH"
+for seed in 1 2 3; do
 	agrees 15 three-nodes.sim --seed $seed
 	agrees 15 rules.sim --seed $seed
 done
+agrees 15 three-nodes.sim --duration 3h --set generate.vm_mtbf=2h --set pacemaker.migration_threshold=2 \
+	--set vm.start_failure=2 --set vm.stop_failure=1
 agrees 150 three-nodes.sim --duration 24h --set generate.vm_mtbf=2h --set pacemaker.migration_threshold=2 \
 	--set vm.start_failure=2 --set vm.stop_failure=1
 agrees 100 stalls.sim --duration 300h
@@ -47,4 +52,5 @@ if ./vrms-sim run "$srcdir/doc/examples/sim/three-nodes.sim" --policy pacemaker 
 	echo "FAILED: another placement makes no difference"
 	failed=1
 fi
+are_valid_cibs 3.9 "$work"/asked/* || failed=1
 exit $failed
