@@ -34,9 +34,21 @@ $(backup_logs): vrms-backup backup/nbdkit-vrms-backup-plugin.so
 $(sim_logs): vrms-sim vrms-sim-planted tests/cli/sim_lib.sh
 other_logs = $(filter-out $(backup_logs) $(sim_logs),$(cli_logs)) tests/cli/backup_walk.log
 $(other_logs): $(every_program)
-$(HYGIENE_TESTS:.sh=.log): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
+house_logs = $(filter-out tests/hygiene/mutations.log,$(HYGIENE_TESTS:.sh=.log))
+$(house_logs): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
+tests/hygiene/mutations.log: tests/hygiene/mutations.list quorum/libvrms-quorum-core.a $(quorum_tests:=.o)
+tests/fuzz/run.log: $(wildcard $(addprefix $(top_srcdir)/,tests/fuzz/*.[chm]* backup/repository/*.[ch] \
+	common/*.[ch] hypervisor/libvirt_rpc.[ch]))
 tests/scenario/run.log: tests/scenario/replay $(SCENARIOS:=.events) $(SCENARIOS:=.expected)
 
 # Without a -j of the caller's, "make check" takes all processors; many tests only wait.
 parallel_goal = check
-$(parallel_goal): AM_MAKEFLAGS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$$((2 * $$(nproc))))
+$(parallel_goal): AM_MAKEFLAGS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$$((3 * $$(nproc))))
+
+# Those that take longest begin first, so that none runs alone at the end.  Make would put off all
+# that depends on config.h, whose rule it always runs; everything is built by now.
+first_logs = $(addprefix tests/,cli/plan_live unit/agents/test_fence_libvirt cli/sim_pacemaker fuzz/run \
+	hygiene/mutations cli/verdict unit/quorum/test_witness unit/agents/test_drbd_agent unit/backup/test_history \
+	unit/placement/test_properties)
+ordered_goal = check-TESTS
+$(ordered_goal): AM_MAKEFLAGS = --old-file=config.h --no-print-directory $(filter $(TEST_LOGS),$(first_logs:=.log))
