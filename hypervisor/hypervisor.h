@@ -22,6 +22,7 @@
 #ifndef VRMS_HYPERVISOR_HYPERVISOR_H
 #define VRMS_HYPERVISOR_HYPERVISOR_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -106,6 +107,9 @@ struct vrms_hypervisor_storage_ops {
 			  struct vrms_error *error);
 	int (*start_network)(struct vrms_hypervisor *hypervisor, const char *name,
 			     struct vrms_error *error);
+	/* The path of a volume of an active pool. */
+	int (*find_volume)(struct vrms_hypervisor *hypervisor, const char *pool, const char *volume,
+			   char ret_path[PATH_MAX], struct vrms_error *error);
 	/* "vda: no space, vdb: error"; "" when no disk has one. */
 	int (*get_disk_errors)(struct vrms_hypervisor *hypervisor, const char *uuid, char *buffer,
 			       size_t buffer_bytes, struct vrms_error *error);

@@ -131,6 +131,46 @@ static int start_network(struct vrms_hypervisor *hypervisor, const char *name,
 	return rc < 0 ? vrms_error_wrap(error, rc, "network \"%s\"", name) : 0;
 }
 
+/* call->text: "pool/volume"; a pool's name has no slash (virStoragePoolDefParseXML()). */
+static int on_find_volume(struct vrms_libvirt_call *call, virConnectPtr connection)
+{
+	char *name = call->text;
+	virStoragePoolPtr pool = virStoragePoolLookupByName(connection, strsep(&name, "/"));
+
+	if (pool == NULL) {
+		return -1;
+	}
+	virStorageVolPtr volume = virStorageVolLookupByName(pool, name);
+
+	call->result = volume == NULL ? NULL : virStorageVolGetPath(volume);
+	int rc = call->result == NULL ? vrms_libvirt_take_error(&call->job.error) : 0;
+
+	if (volume != NULL) {
+		(void)virStorageVolFree(volume);
+	}
+	(void)virStoragePoolFree(pool);
+	return rc;
+}
+
+static int find_volume(struct vrms_hypervisor *hypervisor, const char *pool, const char *volume,
+		       char ret_path[PATH_MAX], struct vrms_error *error)
+{
+	char names[PATH_MAX];
+
+	(void)snprintf(names, sizeof(names), "%.255s/%s", pool, volume);
+	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
+	    vrms_libvirt_call_new(hypervisor, NULL, names);
+
+	if (call != NULL) {
+		call->on_connection = on_find_volume;
+	}
+	int rc = vrms_libvirt_call_run(&call, error);
+	if (rc == 0) {
+		(void)snprintf(ret_path, PATH_MAX, "%s", call->result);
+	}
+	return rc;
+}
+
 enum { DISK_COUNT_MAX = 64, DISK_TEXT_BYTES = 1024 };
 
 static int on_get_disk_errors(struct vrms_libvirt_call *call, virDomainPtr domain)
@@ -177,6 +217,7 @@ static const struct vrms_hypervisor_storage_ops ops = {
     .restore = restore,
     .start_pool = start_pool,
     .start_network = start_network,
+    .find_volume = find_volume,
     .get_disk_errors = get_disk_errors,
 };
 

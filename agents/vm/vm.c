@@ -172,6 +172,23 @@ int64_t vrms_vm_share_ms(const struct vrms_vm *vm, int percent)
 	       vrms_ocf_call_left_ms(vm->call, 0) * percent / 100;
 }
 
+bool vrms_vm_may_still_happen(int rc)
+{
+	return rc == -ETIMEDOUT || rc == -ENOTCONN;
+}
+
+bool vrms_vm_find_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive,
+			char ret_path[PATH_MAX])
+{
+	if (drive->pool[0] == '\0') {
+		return snprintf(ret_path, PATH_MAX, "%s", drive->path) < PATH_MAX &&
+		       ret_path[0] == '/';
+	}
+	return vm->hypervisor->storage->find_volume(vm->hypervisor, drive->pool, drive->volume,
+						    ret_path, NULL) == 0 &&
+	       ret_path[0] == '/';
+}
+
 static bool is_active(const struct vrms_domain_view *domain)
 {
 	return domain->present && domain->state != VIR_DOMAIN_SHUTOFF;

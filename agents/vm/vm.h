@@ -99,6 +99,14 @@ VRMS_MUST_CHECK int vrms_vm_look_steadily(struct vrms_vm *vm, int64_t deadline_m
 VRMS_MUST_CHECK int vrms_vm_look_patiently(struct vrms_vm *vm, int64_t deadline_ms,
 					   struct vrms_vm_look *ret_look, struct vrms_error *error);
 
+/* True for the error of a call that libvirt has got, and has not said what came of. */
+bool vrms_vm_may_still_happen(int rc);
+
+/* Where a drive lies on this host: its path, or that of its volume in a storage pool.
+ * False: on the network, or libvirt does not say. */
+bool vrms_vm_find_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive,
+			char ret_path[PATH_MAX]);
+
 /* A moment that leaves a share of what is left: now + left * percent / 100. */
 int64_t vrms_vm_share_ms(const struct vrms_vm *vm, int percent);
 

@@ -249,7 +249,10 @@ static const struct vrms_param params[] = {
 	.longdesc = "When set, a stop saves the guest's memory to NAME.state in this folder "
 		    "instead of shutting the guest down, and a start that finds such a file "
 		    "continues from it, once: the file is NAME.state.restoring meanwhile, and no "
-		    "start looks for that. Cannot be combined with force_stop.",
+		    "start looks for that. When an image file was written or replaced since, the "
+		    "guest boots instead. Block devices and disks on the network do not tell "
+		    "that: with them all nodes have to share the folder. Cannot be combined with "
+		    "force_stop.",
     },
     {
 	.name = "backingfile",

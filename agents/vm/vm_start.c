@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
-#include <fcntl.h>
 #include <libvirt/libvirt.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_image.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_peers.h"
+#include "agents/vm/vm_saved.h"
 #include "agents/vm/vm_volumes.h"
-#include "common/file.h"
 #include "common/log.h"
 #include "common/shut_out_marks.h"
 
@@ -29,12 +25,6 @@ enum {
 static bool is_set(const char *text)
 {
 	return text != NULL && text[0] != '\0';
-}
-
-/* Libvirt was told, and has not said what came of it. */
-static bool may_still_happen(int rc)
-{
-	return rc == -ETIMEDOUT || rc == -ENOTCONN;
 }
 
 /* --- Never two copies ------------------------------------------------------------------- */
@@ -108,94 +98,11 @@ int vrms_vm_start_resources(const struct vrms_vm *vm, struct vrms_hypervisor *hy
 
 /* --- Starting ---------------------------------------------------------------------------- */
 
-/* Continues from memory that was set aside: once the guest runs on, its disks have left this memory
- * behind, and no start may find it again, not even after a power cut. */
-static int restore_from(struct vrms_vm *vm, const char *path, const char *aside,
-			struct vrms_error *error)
-{
-	struct vrms_error other = {.text = ""};
-	int rc = vrms_file_rename(path, aside, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vm->hypervisor->storage->restore(vm->hypervisor, aside, error);
-	if (rc == 0 && unlink(aside) < 0) {
-		vrms_log(LOG_WARNING, "%s: cannot be removed: %s", aside, strerror(errno));
-	}
-	/* Of one that does not answer it is not known whether the guest will run after all. */
-	if (rc < 0 && !may_still_happen(rc) && vrms_file_rename(aside, path, &other) < 0) {
-		vrms_log(LOG_ERR, "%s", other.text);
-	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "restoring %s", path) : 0;
-}
-
-static bool is_later(const struct statx_timestamp *a, const struct statx_timestamp *b)
-{
-	return a->tv_sec > b->tv_sec || (a->tv_sec == b->tv_sec && a->tv_nsec > b->tv_nsec);
-}
-
-/* A disk that was made after the memory was saved is another one, such as that of a backup: a guest
- * that went on with its old memory would destroy it.  Where the file system does not tell when a
- * file was made, nothing is known (statx(2), STATX_BTIME). */
-static bool is_disk_newer(const struct vrms_vm *vm, const char *state_path)
-{
-	const struct vrms_domain_xml *xml = vm->xml;
-	struct statx state, disk;
-
-	if (xml == NULL || statx(AT_FDCWD, state_path, 0, STATX_MTIME, &state) < 0) {
-		return false;
-	}
-	for (size_t i = 0; i < xml->disks.count; i++) {
-		if (statx(AT_FDCWD, xml->disks.items[i], 0, STATX_BTIME, &disk) == 0 &&
-		    (disk.stx_mask & STATX_BTIME) != 0 && S_ISREG(disk.stx_mode) &&
-		    is_later(&disk.stx_btime, &state.stx_mtime)) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Returns 1 when the machine was restored from its saved memory. */
-static int restore_state(struct vrms_vm *vm, struct vrms_error *error)
-{
-	char path[PATH_MAX];
-	char aside[PATH_MAX + sizeof(".restoring")];
-
-	if (!is_set(vm->config->snapshot)) {
-		return 0;
-	}
-	int length =
-	    snprintf(path, sizeof(path), "%s/%s.state", vm->config->snapshot, wanted(vm)->name);
-	if (length < 0 || (size_t)length >= sizeof(path)) {
-		return vrms_error_set(error, -EINVAL, "snapshot: \"%s\" is too long",
-				      vm->config->snapshot);
-	}
-	if (access(path, F_OK) < 0) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
-	}
-	if (is_disk_newer(vm, path)) {
-		(void)snprintf(aside, sizeof(aside), "%s.outdated", path);
-		vrms_log(LOG_WARNING,
-			 "%s: a disk was replaced since: the VM boots, the old memory "
-			 "is in %s",
-			 path, aside);
-		return vrms_file_rename(path, aside, error);
-	}
-	(void)snprintf(aside, sizeof(aside), "%s.restoring", path);
-	int rc = restore_from(vm, path, aside, error);
-
-	return rc < 0 ? rc : 1;
-}
-
 static int boot(struct vrms_vm *vm, struct vrms_error *error)
 {
 	char *changed VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_vm_start_resources(vm, vm->hypervisor, error);
+	int rc = vrms_vm_make_image(vm, error);
 
-	if (rc == 0) {
-		rc = vrms_vm_make_image(vm, error);
-	}
 	if (rc == 0 && vm->xml->loses_tpm_state) {
 		rc = vrms_domain_xml_keep_tpm_state(vm->xml_text, vm->xml_bytes, &changed, error);
 	}
@@ -254,13 +161,12 @@ static int attempt(struct vrms_vm *vm, const struct vrms_domain_view *defined,
 	int rc = vrms_vm_map_volumes(vm, &volumes, error);
 
 	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
-	rc = rc < 0 ? rc : restore_state(vm, error);
-
-	if (rc != 0) {
-		return rc;
+	rc = rc ?: vrms_vm_start_resources(vm, vm->hypervisor, error);
+	if (rc == 0 && defined != NULL) {
+		rc = vrms_vm_undefine(vm, defined, error);
 	}
-	rc = defined == NULL ? 0 : vrms_vm_undefine(vm, defined, error);
-	return rc < 0 ? rc : boot(vm, error);
+	rc = rc ?: vrms_vm_restore_memory(vm, wanted(vm)->name, error);
+	return rc ?: boot(vm, error);
 }
 
 /* A file server keeps the locks of a dead host until their lease is over (nfsd(7), nfsv4leasetime),
@@ -300,7 +206,7 @@ static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct 
 	}
 	vrms_vm_remember_start(vm, wanted(vm));
 	rc = outwait_locks(vm, look, error);
-	if (rc < 0 && !may_still_happen(rc)) {
+	if (rc < 0 && !vrms_vm_may_still_happen(rc)) {
 		vrms_vm_forget(vm); /* libvirt's own word: nothing is under way any more */
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "start of \"%s\"", wanted(vm)->name) : 0;

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <libvirt/libvirt.h>
-#include <limits.h>
-#include <stdio.h>
-#include <unistd.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_saved.h"
 #include "agents/vm/vm_volumes.h"
-#include "common/file.h"
 #include "common/log.h"
 
 enum {
@@ -212,37 +209,6 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 	return false;
 }
 
-/* --- snapshot --------------------------------------------------------------------------- */
-
-/* Saves the memory under a name that no start looks for, and renames it when it is complete. */
-static bool save_state(struct vrms_vm *vm, const struct vrms_domain_id *id)
-{
-	char path[PATH_MAX];
-	char partial[PATH_MAX + sizeof(".partial")];
-	struct vrms_error error = {.text = ""};
-	int length = snprintf(path, sizeof(path), "%s/%s.state", vm->config->snapshot, id->name);
-
-	if (length < 0 || (size_t)length >= sizeof(path)) {
-		vrms_log(LOG_ERR, "%s: snapshot=\"%s\": path too long", id->name,
-			 vm->config->snapshot);
-		return false;
-	}
-	(void)snprintf(partial, sizeof(partial), "%s.partial", path);
-	vm->hypervisor->deadline_ms = destroy_at_ms(vm);
-
-	int rc = vm->hypervisor->storage->save(vm->hypervisor, id->uuid, partial, &error);
-	if (rc == 0) {
-		rc = vrms_file_rename(partial, path, &error);
-	}
-	if (rc < 0) {
-		vrms_log(LOG_ERR, "%s: memory not saved: %s", id->name, error.text);
-		(void)unlink(partial);
-		return false;
-	}
-	vrms_log(LOG_INFO, "%s: memory saved to %s", id->name, path);
-	return true;
-}
-
 /* --- Switching it off --------------------------------------------------------------------- */
 
 /* Ends the process itself: the proof that it is gone, or the means. */
@@ -289,11 +255,11 @@ static int stop_by_libvirt(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			   struct vrms_error *error)
 {
 	bool is_off = false;
-	bool has_snapshot = vm->config->snapshot != NULL && vm->config->snapshot[0] != '\0';
 
 	vrms_vm_save_config(vm, look->id.uuid);
 	if (!vm->config->force_stop) {
-		is_off = (has_snapshot && save_state(vm, &look->id)) || shut_down(vm, &look->id);
+		is_off = vrms_vm_save_memory(vm, &look->id, destroy_at_ms(vm)) ||
+			 shut_down(vm, &look->id);
 	}
 	if (!is_off) {
 		destroy_by_libvirt(vm, &look->id);

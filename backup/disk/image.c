@@ -2,6 +2,7 @@
 #include "backup/disk/image.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -272,6 +273,23 @@ int vrms_image_inspect(const char *path, const char *format, struct vrms_image *
 	return 0;
 }
 
+/* What the guest sees stays as it is, and so does the file's date: by that the agent knows whether
+ * saved memory still fits the disk. */
+static int run_keeping_date(const char *path, const struct vrms_child_spec *spec,
+			    struct vrms_error *error)
+{
+	struct stat before;
+	bool is_file = stat(path, &before) == 0 && S_ISREG(before.st_mode);
+	int rc = vrms_child_check(spec, error);
+
+	if (rc == 0 && is_file) {
+		const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, before.st_mtim};
+
+		(void)utimensat(AT_FDCWD, path, times, 0);
+	}
+	return rc;
+}
+
 static int change_bitmap(const struct vrms_image *image, const char *action, const char *bitmap,
 			 struct vrms_error *error)
 {
@@ -286,7 +304,7 @@ static int change_bitmap(const struct vrms_image *image, const char *action, con
 
 	do {
 		vrms_device_forget(image->path);
-		rc = vrms_child_check(&spec, &why);
+		rc = run_keeping_date(image->path, &spec, &why);
 	} while (rc < 0 && wait_for_lock(&why, end_ms));
 	return rc < 0 ? vrms_error_set(error, rc, "image '%s': %s", image->path, why.text) : 0;
 }

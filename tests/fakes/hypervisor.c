@@ -287,6 +287,15 @@ static int start_network(struct vrms_hypervisor *port, const char *name, struct 
 	return enter(port, "start_network", error);
 }
 
+/* Every pool is the world's folder. */
+static int find_volume(struct vrms_hypervisor *port, const char *pool, const char *volume,
+		       char ret_path[PATH_MAX], struct vrms_error *error)
+{
+	(void)pool;
+	(void)snprintf(ret_path, PATH_MAX, "%s/%s", of(port)->world->folder, volume);
+	return enter(port, "find_volume", error);
+}
+
 static int get_disk_errors(struct vrms_hypervisor *port, const char *uuid, char *buffer,
 			   size_t bytes, struct vrms_error *error)
 {
@@ -304,6 +313,7 @@ static const struct vrms_hypervisor_storage_ops storage_ops = {
     .restore = restore,
     .start_pool = start_pool,
     .start_network = start_network,
+    .find_volume = find_volume,
     .get_disk_errors = get_disk_errors,
 };
 

@@ -3,6 +3,7 @@
 
 #include <check.h>
 #include <errno.h>
+#include <ftw.h>
 #include <libvirt/libvirt.h>
 #include <stdio.h>
 #include <string.h>
@@ -192,30 +193,20 @@ struct fake_world *fake_world_new(void)
 	return world;
 }
 
-static void remove_file(const struct fake_world *world, const char *name)
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place)
 {
-	char path[256];
-
-	(void)snprintf(path, sizeof(path), "%s/%s", world->folder, name);
-	(void)unlink(path);
+	(void)status;
+	(void)kind;
+	(void)place;
+	return remove(path);
 }
 
 void fake_world_free(struct fake_world *world)
 {
-	static const char *const names[] = {"web.xml",
-					    "web.qcow2",
-					    "web.state",
-					    "web.state.restoring",
-					    "VirtualMachine-web.domain",
-					    "VirtualMachine-web.state"};
-
 	if (world == NULL) {
 		return;
 	}
-	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		remove_file(world, names[i]);
-	}
-	(void)rmdir(world->folder);
+	(void)nftw(world->folder, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
 	free(world);
 }
 

@@ -3,8 +3,11 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <libvirt/libvirt.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "agents/vm/vm_record.h"
@@ -29,6 +32,61 @@ START_TEST(snapshot_saves_instead_of_asking)
 	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
 	ck_assert(!fake_world_has_called(&world->local, "shutdown"));
 	ck_assert_int_eq(access(path, F_OK), 0);
+}
+END_TEST
+
+static void write_disk(const struct fake_world *world, time_t seconds_ahead)
+{
+	const struct timespec date = {.tv_sec = time(NULL) + seconds_ahead};
+	char path[128];
+
+	(void)snprintf(path, sizeof(path), "%s/disk", world->folder);
+	int fd = open(path, O_WRONLY | O_CREAT, 0600);
+	ck_assert_int_eq(futimens(fd, (struct timespec[]){date, date}), 0);
+	close(fd);
+}
+
+/* True: from its memory. */
+static bool start_again(struct fake_world *world)
+{
+	world->local.calls[0] = '\0';
+	ck_assert_int_eq(fake_world_run(world, "start", 90000), VRMS_OCF_SUCCESS);
+	return fake_world_has_called(&world->local, "restore");
+}
+
+START_TEST(memory_is_restored_until_a_disk_goes_on_whatever_the_servers_clock)
+{
+	WORLD;
+
+	world->config.snapshot = world->folder;
+	fake_world_write_config(world,
+				"<domain><name>web</name><devices><disk type='volume'>"
+				"<source pool='p' volume='disk'/></disk></devices></domain>");
+	write_disk(world, 100);
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert(start_again(world));
+
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	write_disk(world, 200);
+	ck_assert(!start_again(world));
+}
+END_TEST
+
+START_TEST(a_restore_is_prepared_as_a_boot_is)
+{
+	WORLD;
+
+	world->config.snapshot = world->folder;
+	world->config.start_resources = true;
+	fake_world_write_config(world, "<domain><name>web</name><devices><interface>"
+				       "<source network='lan'/></interface></devices></domain>");
+	fake_world_boot(world);
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	fake_world_add(&world->local, "web", FAKE_OTHER_UUID, VIR_DOMAIN_SHUTOFF, 0)
+	    ->view.persistent = true;
+	ck_assert(start_again(world));
+	ck_assert_ptr_nonnull(strstr(world->local.calls, "start_network undefine restore"));
 }
 END_TEST
 
@@ -103,6 +161,7 @@ START_TEST(sync_that_fails_does_not_fail_the_stop)
 }
 END_TEST
 
-UNIT_MAIN("vm_save", snapshot_saves_instead_of_asking, snapshot_that_fails_leads_to_a_shutdown,
-	  running_definition_is_written_back, foreign_or_missing_definition_is_not_written,
-	  sync_that_fails_does_not_fail_the_stop)
+UNIT_MAIN("vm_save", memory_is_restored_until_a_disk_goes_on_whatever_the_servers_clock,
+	  a_restore_is_prepared_as_a_boot_is, snapshot_saves_instead_of_asking,
+	  snapshot_that_fails_leads_to_a_shutdown, running_definition_is_written_back,
+	  foreign_or_missing_definition_is_not_written, sync_that_fails_does_not_fail_the_stop)
