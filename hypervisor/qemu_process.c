@@ -379,6 +379,20 @@ bool vrms_qemu_has_pid_file(const struct vrms_qemu_roots *roots, const char *nam
 	return name_pid_file(roots->run, name, path) && access(path, F_OK) == 0;
 }
 
+bool vrms_qemu_has_changed(const struct vrms_qemu_roots *roots, const char *name,
+			   const struct timespec *since)
+{
+	char path[PATH_BYTES];
+	struct stat status;
+
+	if (snprintf(path, sizeof(path), "%s/%s.xml", roots->run, name) >= (int)sizeof(path) ||
+	    stat(path, &status) < 0) {
+		return false;
+	}
+	return status.st_mtim.tv_sec != since->tv_sec ? status.st_mtim.tv_sec > since->tv_sec
+						      : status.st_mtim.tv_nsec >= since->tv_nsec;
+}
+
 int vrms_qemu_process_find(const struct vrms_qemu_roots *roots, const char *name,
 			   struct vrms_qemu_process *ret_process, struct vrms_error *error)
 {

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 #include <sys/types.h>
+#include <time.h>
 
 #include "common/clock.h"
 #include "common/error.h"
@@ -56,6 +57,11 @@ VRMS_MUST_CHECK int vrms_qemu_process_find(const struct vrms_qemu_roots *roots, 
 /* True while libvirt runs a domain of this name: it writes the file at the start and removes it at
  * the end.  A look that costs nothing; what the process is like it does not say. */
 bool vrms_qemu_has_pid_file(const struct vrms_qemu_roots *roots, const char *name);
+
+/* True when libvirt has noted something about the running domain at or after this time of day: a
+ * snapshot, a new device, a pause.  Source: qemuDomainSaveStatus(). */
+bool vrms_qemu_has_changed(const struct vrms_qemu_roots *roots, const char *name,
+			   const struct timespec *since);
 
 /* Says how the process is now.  Errors: -errno when the kernel does not say. */
 VRMS_MUST_CHECK int vrms_qemu_process_state(const struct vrms_qemu_roots *roots,

@@ -198,7 +198,7 @@ int vrms_vm_cache_write(const char *path, const struct vrms_vm_cache *cache,
 /* --- Reading ------------------------------------------------------------------------ */
 
 /* A forged file could make a dead guest look healthy: only one that we alone can write counts. */
-static int check_file(int fd, int64_t now_s)
+static int check_file(int fd, int64_t now_s, struct timespec *ret_written)
 {
 	struct stat attributes;
 
@@ -210,18 +210,19 @@ static int check_file(int fd, int64_t now_s)
 	    attributes.st_size >= CACHE_BYTES_MAX) {
 		return -EBADMSG;
 	}
+	*ret_written = attributes.st_mtim;
 	/* From the future: the clock was set back, and the file's age is not known. */
 	int64_t age_s = now_s - attributes.st_mtim.tv_sec;
 	return age_s < 0 || age_s > VRMS_VM_CACHE_AGE_MAX_S ? -ESTALE : 0;
 }
 
-static int read_text(const char *path, int64_t now_s, char **ret_text)
+static int read_text(const char *path, int64_t now_s, char **ret_text, struct timespec *ret_written)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	if (fd < 0) {
 		return errno == ELOOP ? -EBADMSG : -errno;
 	}
-	int rc = check_file(fd, now_s);
+	int rc = check_file(fd, now_s, ret_written);
 	if (rc < 0) {
 		return rc;
 	}
@@ -335,7 +336,7 @@ static int read_cache(const char *path, char *const *environment, int64_t now_s,
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
-	int rc = read_text(path, now_s, &text);
+	int rc = read_text(path, now_s, &text, &cache->written);
 	if (rc < 0) {
 		return rc;
 	}

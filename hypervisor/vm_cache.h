@@ -14,6 +14,7 @@
 #include <limits.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <time.h>
 
 #include "common/error.h"
 
@@ -32,6 +33,7 @@ struct vrms_vm_cache {
 	char uri[256];         /* of the hypervisor, resolved: "qemu:///system" */
 	char config[PATH_MAX]; /* path of the domain's XML */
 	struct vrms_vm_config_id config_id;
+	struct timespec written; /* of this file; filled by reading */
 };
 
 /* Takes a file's identity; call it *before* reading the file's content.

@@ -102,6 +102,10 @@ VRMS_MUST_CHECK int vrms_vm_look_patiently(struct vrms_vm *vm, int64_t deadline_
 /* True for the error of a call that libvirt has got, and has not said what came of. */
 bool vrms_vm_may_still_happen(int rc);
 
+/* The domain as libvirt has it, which config may not; the caller frees it.  NULL: libvirt does not
+ * say. */
+struct vrms_domain_xml *vrms_vm_read_domain(struct vrms_vm *vm, const char *uuid);
+
 /* Where a drive lies on this host: its path, or that of its volume in a storage pool.
  * False: on the network, or libvirt does not say. */
 bool vrms_vm_find_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive,

@@ -4,7 +4,8 @@
  * A monitor by the full agent costs ten times what this one does, nearly all of it in loading
  * libvirt and libxml2.  So this program links neither, and knows only one answer: "running well".
  * It gives that answer when the full agent has lately found this very configuration healthy (the
- * cache) and libvirtd says now that the domain is.  At the first doubt it leaves the stage.
+ * cache), libvirt has changed nothing since, and libvirtd says now that the domain is healthy.  At
+ * the first doubt it leaves the stage.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -93,7 +94,8 @@ static bool runs_well(const struct vrms_clock *clock, int64_t deadline_ms)
 
 	/* Libvirt is asked about the UUID, which another machine may have by now. */
 	if (!read_cache(&cache) ||
-	    !vrms_qemu_has_pid_file(vrms_qemu_roots_system(), cache.domain)) {
+	    !vrms_qemu_has_pid_file(vrms_qemu_roots_system(), cache.domain) ||
+	    vrms_qemu_has_changed(vrms_qemu_roots_system(), cache.domain, &cache.written)) {
 		return false;
 	}
 	int fd VRMS_CLEANUP(vrms_closep) = vrms_libvirt_connect(vrms_libvirt_sockets(), NULL);

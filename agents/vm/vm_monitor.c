@@ -3,6 +3,7 @@
 #include <libvirt/libvirt.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 
@@ -157,6 +158,7 @@ static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	if (look->source == VRMS_VM_BY_LIBVIRT) {
 		vm->hypervisor->deadline_ms = answer_until_ms(vm);
 		vrms_vm_forbid_autostart(vm, &look->domain);
+		vrms_vm_note_overlays(vm, &look->domain);
 		vrms_vm_save_config(vm, look->id.uuid);
 		vrms_vm_remember(vm, &look->id);
 	}

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <libvirt/libvirt.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/file.h"
-#include "hypervisor/domain_xml.h"
+#include "common/log.h"
 
 enum { AT_NAME_OFFSET = 8, AT_NAME_BYTES = 16, HEADER_BYTES = 20, NAME_BYTES_MAX = 1023 };
 
@@ -51,19 +52,79 @@ static bool is_later(const struct timespec *a, const struct timespec *b)
 	return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec : a->tv_nsec > b->tv_nsec;
 }
 
-/* A name without a folder counts from that of the overlay. */
-static bool is_based_on(int folder, const char *file, const struct stat *image)
-{
-	struct stat overlay, below;
-	char name[NAME_BYTES_MAX + 1];
-	int fd VRMS_CLEANUP(vrms_closep) =
-	    openat(folder, file, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+enum { LINK_BYTES = 2 * PATH_MAX };
 
-	return fd >= 0 && fstat(fd, &overlay) == 0 && S_ISREG(overlay.st_mode) &&
-	       is_later(&overlay.st_mtim, &image->st_mtim) && read_backing_name(fd, name) &&
-	       fstatat(folder, strncmp(name, "file:", 5) == 0 ? name + 5 : name, &below, 0) == 0 &&
-	       below.st_dev == image->st_dev && below.st_ino == image->st_ino;
+/* A disk of the machine, as config names it. */
+struct image {
+	char path[PATH_MAX]; /* without symbolic links */
+	struct stat status;
+	char link[LINK_BYTES]; /* to its overlay */
+};
+
+static void name_link_of_device(const struct vrms_vm *vm, const struct vrms_domain_drive *drive,
+				char link[LINK_BYTES])
+{
+	(void)snprintf(link, LINK_BYTES, "%s.%s.vrms-overlay", vm->config->config, drive->target);
 }
+
+static bool is_storage(const struct stat *status)
+{
+	return S_ISREG(status->st_mode) || S_ISBLK(status->st_mode);
+}
+
+/* False: the guest does not write to it, or it is not here. */
+static bool find_image(struct vrms_vm *vm, const struct vrms_domain_drive *drive,
+		       struct image *image)
+{
+	char path[PATH_MAX];
+
+	if (drive->device != VRMS_DRIVE_DISK || drive->is_readonly ||
+	    !vrms_vm_find_drive(vm, drive, path) || realpath(path, image->path) == NULL ||
+	    stat(image->path, &image->status) < 0 || !is_storage(&image->status)) {
+		return false;
+	}
+	if (S_ISREG(image->status.st_mode)) {
+		(void)snprintf(image->link, sizeof(image->link), "%s.vrms-overlay", image->path);
+	} else {
+		name_link_of_device(vm, drive, image->link);
+	}
+	return true;
+}
+
+static bool is_image(const char *path, const struct image *image)
+{
+	struct stat status;
+
+	if (stat(path, &status) < 0) {
+		return false;
+	}
+	return S_ISBLK(status.st_mode)
+		   ? S_ISBLK(image->status.st_mode) && status.st_rdev == image->status.st_rdev
+		   : status.st_dev == image->status.st_dev && status.st_ino == image->status.st_ino;
+}
+
+/* A name without a folder counts from that of the overlay, an absolute path. */
+static bool is_based_on(const char *overlay, const struct image *image)
+{
+	char name[NAME_BYTES_MAX + 1], below[PATH_MAX + sizeof(name)];
+	struct stat status;
+
+	if (overlay[0] != '/' || stat(overlay, &status) < 0 || !is_storage(&status)) {
+		return false;
+	}
+	int fd VRMS_CLEANUP(vrms_closep) = open(overlay, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0 || !read_backing_name(fd, name)) {
+		return false;
+	}
+	const char *file = strncmp(name, "file:", 5) == 0 ? name + 5 : name;
+	int folder_bytes = file[0] == '/' ? 0 : (int)(strrchr(overlay, '/') + 1 - overlay);
+
+	(void)snprintf(below, sizeof(below), "%.*s%s", folder_bytes, overlay, file);
+	return is_image(below, image);
+}
+
+/* --- Before a start ------------------------------------------------------------------------- */
 
 static bool names_raw_disk(const char *config, const char *file)
 {
@@ -102,32 +163,148 @@ static bool is_raw_disk(const char *config, const char *file)
 	return is_raw;
 }
 
-bool vrms_image_has_overlay(const char *image, const char *config, char ret_overlay[PATH_MAX])
+/* Block devices do not tell when they were written. */
+static bool is_in_use(const struct stat *overlay, const struct image *image)
 {
-	char *path VRMS_CLEANUP(vrms_freep) = realpath(image, NULL);
+	return !S_ISREG(overlay->st_mode) || !S_ISREG(image->status.st_mode) ||
+	       is_later(&overlay->st_mtim, &image->status.st_mtim);
+}
+
+static bool find_linked(const struct image *image, char ret_overlay[PATH_MAX])
+{
 	struct stat status;
+
+	return realpath(image->link, ret_overlay) != NULL && stat(ret_overlay, &status) == 0 &&
+	       is_in_use(&status, image) && is_based_on(ret_overlay, image);
+}
+
+static bool find_beside(const struct image *image, const char *config, char ret_overlay[PATH_MAX])
+{
+	int folder_bytes = (int)(strrchr(image->path, '/') + 1 - image->path);
 	bool is_found = false;
 
-	if (path == NULL || stat(path, &status) < 0 || !S_ISREG(status.st_mode)) {
-		return false;
-	}
-	*strrchr(path, '/') = '\0';
-	DIR *folder = opendir(path[0] == '\0' ? "/" : path);
+	(void)snprintf(ret_overlay, PATH_MAX, "%.*s", folder_bytes, image->path);
+	DIR *folder = S_ISREG(image->status.st_mode) ? opendir(ret_overlay) : NULL;
+
 	if (folder == NULL) {
 		return false;
 	}
-	for (const struct dirent *entry = readdir(folder); entry != NULL && !is_found;
-	     entry = readdir(folder)) {
-		char overlay[PATH_MAX + NAME_MAX + 2];
+	for (const struct dirent *entry; !is_found && (entry = readdir(folder)) != NULL;) {
+		struct stat status;
 
-		(void)snprintf(overlay, sizeof(overlay), "%s/%s", path, entry->d_name);
-		is_found = strlen(overlay) < PATH_MAX &&
-			   is_based_on(dirfd(folder), entry->d_name, &status) &&
-			   !is_raw_disk(config, overlay);
-		if (is_found) {
-			memcpy(ret_overlay, overlay, strlen(overlay) + 1);
-		}
+		is_found = snprintf(ret_overlay, PATH_MAX, "%.*s%s", folder_bytes, image->path,
+				    entry->d_name) < PATH_MAX &&
+			   lstat(ret_overlay, &status) == 0 && S_ISREG(status.st_mode) &&
+			   is_in_use(&status, image) && is_based_on(ret_overlay, image) &&
+			   !is_raw_disk(config, ret_overlay);
 	}
 	(void)closedir(folder);
 	return is_found;
+}
+
+int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error)
+{
+	for (size_t i = 0; i < vm->xml->drive_count; i++) {
+		struct image image;
+		char overlay[PATH_MAX];
+
+		if (!find_image(vm, &vm->xml->drives[i], &image)) {
+			continue;
+		}
+		if (find_linked(&image, overlay) ||
+		    find_beside(&image, vm->config->config, overlay)) {
+			return vrms_error_set(
+			    error, -EINVAL,
+			    "%.200s is the image below the snapshot %.200s, which has what the "
+			    "guest wrote since: name that one in %.200s, or remove it",
+			    image.path, overlay, vm->config->config);
+		}
+		(void)unlink(image.link);
+	}
+	return 0;
+}
+
+/* --- While libvirt knows it ----------------------------------------------------------------- */
+
+/* Of the drive's chain, the one that lies right on the image; NULL: none does. */
+static const char *find_in_chain(const struct vrms_domain_drive *drive, const struct image *image)
+{
+	if (strcmp(drive->format, "qcow2") != 0) {
+		return NULL;
+	}
+	const char *overlay = drive->path;
+
+	for (size_t i = 0; overlay != NULL && !is_based_on(overlay, image); i++) {
+		overlay = drive->below == NULL ? NULL : drive->below[i];
+	}
+	return overlay;
+}
+
+static void link_overlay(const struct image *image, const char *overlay)
+{
+	char old[PATH_MAX] = "";
+
+	if (readlink(image->link, old, sizeof(old) - 1) > 0 && strcmp(old, overlay) == 0) {
+		return;
+	}
+	(void)unlink(image->link);
+	if (symlink(overlay, image->link) < 0) {
+		vrms_log(LOG_WARNING, "%s: %s", image->link, strerror(errno));
+	}
+}
+
+static void note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named,
+		       const struct vrms_domain_drive *known)
+{
+	struct image image;
+	char beside[PATH_MAX];
+	const char *overlay = find_image(vm, named, &image) ? find_in_chain(known, &image) : NULL;
+
+	if (overlay == NULL) {
+		return;
+	}
+	vrms_log(LOG_WARNING, "%s: no start is possible until %s names the snapshot %s, not %s",
+		 vrms_vm_name(vm), vm->config->config, known->path, image.path);
+	if (!find_beside(&image, vm->config->config, beside)) {
+		link_overlay(&image, overlay);
+	}
+}
+
+static bool has_same_source(const struct vrms_domain_drive *a, const struct vrms_domain_drive *b)
+{
+	return strcmp(a->path, b->path) == 0 && strcmp(a->pool, b->pool) == 0 &&
+	       strcmp(a->volume, b->volume) == 0;
+}
+
+static const struct vrms_domain_drive *find_target(const struct vrms_domain_xml *xml,
+						   const char *target)
+{
+	for (size_t i = 0; i < xml->drive_count; i++) {
+		if (strcmp(xml->drives[i].target, target) == 0) {
+			return &xml->drives[i];
+		}
+	}
+	return NULL;
+}
+
+void vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain)
+{
+	if (!domain->present || vm->xml == NULL || vm->xml->drive_count == 0) {
+		return;
+	}
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+	    vrms_vm_read_domain(vm, domain->id.uuid);
+
+	for (size_t i = 0; xml != NULL && i < vm->xml->drive_count; i++) {
+		const struct vrms_domain_drive *named = &vm->xml->drives[i];
+		const struct vrms_domain_drive *known = find_target(xml, named->target);
+		char link[LINK_BYTES];
+
+		if (known != NULL && !has_same_source(named, known)) {
+			note_drive(vm, named, known);
+		} else if (known != NULL && domain->state != VIR_DOMAIN_SHUTOFF) {
+			name_link_of_device(vm, named, link); /* no date tells of a merge there */
+			(void)unlink(link);
+		}
+	}
 }

@@ -8,22 +8,25 @@
 #ifndef VRMS_AGENTS_VM_VM_OVERLAY_H
 #define VRMS_AGENTS_VM_VM_OVERLAY_H
 
-#include <limits.h>
-#include <stdbool.h>
+#include "agents/vm/vm.h"
 
-/* Looks through the folder of the image for a qcow2 file that is based on it and was written after
- * it.  One that was written before is a snapshot that was merged and not removed: the guest has
- * gone on below it.
+/* Refuses a config that names an image on which a qcow2 is based that was written after it.  One
+ * that was written before is a snapshot that was merged and not removed: the guest has gone on
+ * below it.
  *
+ * Overlays are looked for in the image's folder, and where vrms_vm_note_overlays() has pointed.
  * A raw disk is all the guest's, who can write such a header into it: what the *.xml files beside
- * `config` call a raw disk is none.
+ * config call a raw disk is none.
  *
- * image:       path of a file.
- * config:      path of the machine's config, among those of others.
- * ret_overlay: the path of the overlay; untouched when there is none.
- * Returns false also when the folder cannot be read.
+ * Returns 0, also when a folder cannot be read, or -EINVAL.
  * Source: QEMU's docs/interop/qcow2.txt, header.
  */
-bool vrms_image_has_overlay(const char *image, const char *config, char ret_overlay[PATH_MAX]);
+VRMS_MUST_CHECK int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error);
+
+/* Warns where libvirt has the domain on an overlay of an image that config names.  To an overlay in
+ * another folder it leaves a symbolic link for all hosts: IMAGE.vrms-overlay, or for a block device
+ * CONFIG.TARGET.vrms-overlay.  Without a snapshot no disk's storage is touched, for it may hang.
+ * Failures are logged. */
+void vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain);
 
 #endif

@@ -35,24 +35,6 @@ static const struct vrms_domain_id *wanted(const struct vrms_vm *vm)
 	return &vm->ids[vm->id_count - 1];
 }
 
-/* The image below a snapshot is not the machine's any more. */
-static int refuse_image_below(const struct vrms_vm *vm, struct vrms_error *error)
-{
-	for (size_t i = 0; i < vm->xml->written_files.count; i++) {
-		const char *image = vm->xml->written_files.items[i];
-		char overlay[PATH_MAX];
-
-		if (vrms_image_has_overlay(image, vm->config->config, overlay)) {
-			return vrms_error_set(
-			    error, -EBUSY,
-			    "%.200s is the image below the snapshot %.200s, which has what the "
-			    "guest wrote since: name that one in %.200s, or remove it",
-			    image, overlay, vm->config->config);
-		}
-	}
-	return 0;
-}
-
 /* Returns 1 when there is nothing left to start. */
 static int judge_before_start(const struct vrms_vm_look *look, struct vrms_error *error)
 {
@@ -163,7 +145,8 @@ static int attempt(struct vrms_vm *vm, const struct vrms_domain_view *defined,
 	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
 	rc = rc ?: vrms_vm_start_resources(vm, vm->hypervisor, error);
 	if (rc == 0 && defined != NULL) {
-		rc = vrms_vm_undefine(vm, defined, error);
+		vrms_vm_note_overlays(vm, defined);
+		rc = vrms_vm_refuse_image_below(vm, error) ?: vrms_vm_undefine(vm, defined, error);
 	}
 	rc = rc ?: vrms_vm_restore_memory(vm, wanted(vm)->name, error);
 	return rc ?: boot(vm, error);
@@ -196,11 +179,8 @@ static int outwait_locks(struct vrms_vm *vm, const struct vrms_vm_look *look,
 
 static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)
 {
-	int rc = refuse_image_below(vm, error);
+	int rc = vrms_vm_ask_peers(vm, error);
 
-	if (rc == 0) {
-		rc = vrms_vm_ask_peers(vm, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}

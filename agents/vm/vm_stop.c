@@ -3,6 +3,7 @@
 #include <libvirt/libvirt.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_saved.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
@@ -256,6 +257,8 @@ static int stop_by_libvirt(struct vrms_vm *vm, const struct vrms_vm_look *look,
 {
 	bool is_off = false;
 
+	vm->hypervisor->deadline_ms = destroy_at_ms(vm);
+	vrms_vm_note_overlays(vm, &look->domain);
 	vrms_vm_save_config(vm, look->id.uuid);
 	if (!vm->config->force_stop) {
 		is_off = vrms_vm_save_memory(vm, &look->id, destroy_at_ms(vm)) ||

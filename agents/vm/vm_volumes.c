@@ -34,17 +34,11 @@ int vrms_vm_map_volumes(const struct vrms_vm *vm, struct vrms_lv_use *use, struc
 /* Config may have other disks by now.  NULL: this host has no groups, or libvirt does not tell. */
 static struct vrms_domain_xml *read_running(struct vrms_vm *vm, const char *uuid)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_domain_xml *xml = NULL;
-
 	if (!vrms_vg_is_any()) {
 		return NULL;
 	}
 	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, ANSWER_PERCENT);
-	return vm->hypervisor->ops->get_xml(vm->hypervisor, uuid, &text, NULL) == 0 &&
-		       vrms_domain_xml_parse(text, strlen(text), "libvirt", &xml, NULL) == 0
-		   ? xml
-		   : NULL;
+	return vrms_vm_read_domain(vm, uuid);
 }
 
 static int run(const struct vrms_vm *vm, const char *const *argv, struct vrms_error *error)

@@ -12,6 +12,7 @@ agents_tests = \
 	tests/unit/agents/test_vm_front \
 	tests/unit/agents/test_vm_migrate \
 	tests/unit/agents/test_vm_monitor \
+	tests/unit/agents/test_vm_overlay \
 	tests/unit/agents/test_vm_save \
 	tests/unit/agents/test_vm_start \
 	tests/unit/agents/test_vm_stop \
@@ -35,6 +36,7 @@ EXTRA_tests_unit_agents_test_vm_utilization_DEPENDENCIES = agents/vm-utilization
 VM_WORLD = tests/fakes/hypervisor.c tests/fakes/hypervisor.h tests/fakes/vm_world.c \
 	tests/fakes/vm_world.h
 tests_unit_agents_test_vm_monitor_SOURCES = tests/unit/agents/test_vm_monitor.c $(VM_WORLD)
+tests_unit_agents_test_vm_overlay_SOURCES = tests/unit/agents/test_vm_overlay.c $(VM_WORLD)
 tests_unit_agents_test_vm_save_SOURCES = tests/unit/agents/test_vm_save.c $(VM_WORLD)
 tests_unit_agents_test_vm_stop_SOURCES = tests/unit/agents/test_vm_stop.c $(VM_WORLD)
 tests_unit_agents_test_vm_arrive_SOURCES = tests/unit/agents/test_vm_arrive.c $(VM_WORLD)

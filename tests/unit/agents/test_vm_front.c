@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include <utime.h>
 
 #include "hypervisor/vm_cache.h"
 #include "common/child.h"
@@ -213,6 +214,20 @@ START_TEST(without_a_valid_cache_it_is_the_full_agents)
 }
 END_TEST
 
+START_TEST(what_libvirt_has_changed_since_is_the_full_agents)
+{
+	static const char status[] = "/run/libvirt/qemu/vm1.xml";
+
+	begin();
+	serve_state(1, 1);
+	ck_assert_int_eq(vrms_file_write(status, "", 0, 0600, NULL), 0);
+	ck_assert_int_eq(front("monitor"), FULL_AGENT_SPOKE);
+	ck_assert_int_eq(utime(status, &(struct utimbuf){.modtime = time(NULL) - 60}), 0);
+	ck_assert_int_eq(front("monitor"), 0);
+	end();
+}
+END_TEST
+
 START_TEST(no_daemon_and_no_such_domain_are_the_full_agents)
 {
 	struct fake_libvirtd model = {.faulty = FAKE_GET_STATE,
@@ -278,6 +293,7 @@ int main(void)
 				      a_deeper_monitor_is_the_full_agents,
 				      any_other_state_is_the_full_agents,
 				      without_a_valid_cache_it_is_the_full_agents,
+				      what_libvirt_has_changed_since_is_the_full_agents,
 				      no_daemon_and_no_such_domain_are_the_full_agents,
 				      a_stuck_daemon_costs_a_fifth_of_the_time_and_no_more,
 				      a_missing_full_agent_is_not_installed};

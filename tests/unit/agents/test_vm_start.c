@@ -106,67 +106,6 @@ START_TEST(old_memory_that_cannot_be_removed_is_a_refusal)
 }
 END_TEST
 
-static void put_image(const char *path, const char *below, int64_t written_s)
-{
-	const struct timespec times[2] = {{.tv_sec = written_s}, {.tv_sec = written_s}};
-	unsigned char header[128] = "QFI\xfb";
-
-	header[15] = 64;
-	header[19] = (unsigned char)strlen(below);
-	memcpy(header + 64, below, strlen(below));
-	FILE *file = fopen(path, "w");
-	ck_assert_int_eq(fwrite(header, sizeof(header), 1, file), 1);
-	ck_assert_int_eq(fclose(file), 0);
-	ck_assert_int_eq(utimensat(AT_FDCWD, path, times, 0), 0);
-}
-
-START_TEST(the_image_below_a_snapshot_is_not_started)
-{
-	WORLD;
-	char base[128], overlay[128], text[1024];
-
-	(void)snprintf(base, sizeof(base), "%s/web.qcow2", world->folder);
-	(void)snprintf(overlay, sizeof(overlay), "%s/web.state", world->folder);
-	(void)snprintf(text, sizeof(text),
-		       "<domain><name>web</name><devices><disk><source file='%s'/></disk></devices>"
-		       "</domain>",
-		       base);
-	fake_world_write_config(world, text);
-	put_image(base, "", 1000);
-	put_image(overlay, "web.qcow2", 2000);
-	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, overlay);
-	ck_assert(!fake_world_has_called(&world->local, "create"));
-
-	/* A guest can write such bytes into its raw disk. */
-	(void)snprintf(text, sizeof(text),
-		       "<domain><name>web</name><devices><disk><driver type='qcow2'/><source "
-		       "file='%s'/></disk><disk><driver type='raw'/><source file='%s'/></disk>"
-		       "</devices></domain>",
-		       base, overlay);
-	fake_world_write_config(world, text);
-	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
-}
-END_TEST
-
-START_TEST(a_merged_snapshot_stops_no_start)
-{
-	WORLD;
-	char base[128], overlay[128], text[1024];
-
-	(void)snprintf(base, sizeof(base), "%s/web.qcow2", world->folder);
-	(void)snprintf(overlay, sizeof(overlay), "%s/web.state", world->folder);
-	(void)snprintf(text, sizeof(text),
-		       "<domain><name>web</name><devices><disk><source file='%s'/></disk></devices>"
-		       "</domain>",
-		       base);
-	fake_world_write_config(world, text);
-	put_image(base, "", 3000);
-	put_image(overlay, base, 2000);
-	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
-}
-END_TEST
-
 START_TEST(process_that_libvirt_forgot_is_a_refusal)
 {
 	WORLD;
@@ -395,7 +334,8 @@ START_TEST(pools_and_networks_are_started_first)
 	world->has_process = false;
 	world->config.start_resources = true;
 	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
-	ck_assert_ptr_nonnull(strstr(world->local.calls, "start_pool start_network create"));
+	ck_assert_ptr_nonnull(
+	    strstr(world->local.calls, "start_pool start_network find_volume create"));
 
 	fake_domain_end(&world->local.domains[0]);
 	world->has_process = false;
@@ -550,8 +490,7 @@ END_TEST
 UNIT_MAIN("vm_start", start_creates_and_remembers, what_runs_is_left_alone,
 	  failed_machine_is_not_a_started_one, the_name_is_the_machine_whatever_its_uuid,
 	  a_copy_with_the_same_uuid_is_another_machine, an_old_definition_goes_before_the_start,
-	  old_memory_that_cannot_be_removed_is_a_refusal, the_image_below_a_snapshot_is_not_started,
-	  a_merged_snapshot_stops_no_start, process_that_libvirt_forgot_is_a_refusal,
+	  old_memory_that_cannot_be_removed_is_a_refusal, process_that_libvirt_forgot_is_a_refusal,
 	  disk_in_use_elsewhere_is_the_reason, lock_of_a_dead_host_is_waited_for, peers_are_asked,
 	  peers_that_do_not_answer_are_not_waited_for, peers_need_a_uri,
 	  persistent_definition_is_removed_and_its_file_kept,

@@ -1,0 +1,143 @@
+/* No start on the image below an external snapshot.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <fcntl.h>
+#include <libvirt/libvirt.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tests/fakes/vm_world.h"
+#include "tests/unit/unit.h"
+
+#define WORLD struct fake_world *world VRMS_CLEANUP(fake_world_freep) = fake_world_new()
+
+static enum vrms_ocf_exit start(struct fake_world *world)
+{
+	return fake_world_run(world, "start", 90000);
+}
+
+static void put_image(const char *path, const char *below, int64_t written_s)
+{
+	const struct timespec times[2] = {{.tv_sec = written_s}, {.tv_sec = written_s}};
+	unsigned char header[128] = "QFI\xfb";
+
+	header[15] = 64;
+	header[19] = (unsigned char)strlen(below);
+	memcpy(header + 64, below, strlen(below));
+	FILE *file = fopen(path, "w");
+	ck_assert_int_eq(fwrite(header, sizeof(header), 1, file), 1);
+	ck_assert_int_eq(fclose(file), 0);
+	ck_assert_int_eq(utimensat(AT_FDCWD, path, times, 0), 0);
+}
+
+START_TEST(the_image_below_a_snapshot_is_not_started)
+{
+	WORLD;
+	char base[128], overlay[128], text[1024];
+
+	(void)snprintf(base, sizeof(base), "%s/web.qcow2", world->folder);
+	(void)snprintf(overlay, sizeof(overlay), "%s/web.state", world->folder);
+	(void)snprintf(text, sizeof(text),
+		       "<domain><name>web</name><devices><disk><source file='%s'/></disk></devices>"
+		       "</domain>",
+		       base);
+	fake_world_write_config(world, text);
+	put_image(base, "", 1000);
+	put_image(overlay, "web.qcow2", 2000);
+	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, overlay);
+	ck_assert(!fake_world_has_called(&world->local, "create"));
+
+	/* A guest can write such bytes into its raw disk. */
+	(void)snprintf(text, sizeof(text),
+		       "<domain><name>web</name><devices><disk><driver type='qcow2'/><source "
+		       "file='%s'/></disk><disk><driver type='raw'/><source file='%s'/></disk>"
+		       "</devices></domain>",
+		       base, overlay);
+	fake_world_write_config(world, text);
+	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
+START_TEST(a_merged_snapshot_stops_no_start)
+{
+	WORLD;
+	char base[128], overlay[128], text[1024];
+
+	(void)snprintf(base, sizeof(base), "%s/web.qcow2", world->folder);
+	(void)snprintf(overlay, sizeof(overlay), "%s/web.state", world->folder);
+	(void)snprintf(text, sizeof(text),
+		       "<domain><name>web</name><devices><disk><source file='%s'/></disk></devices>"
+		       "</domain>",
+		       base);
+	fake_world_write_config(world, text);
+	put_image(base, "", 3000);
+	put_image(overlay, base, 2000);
+	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
+/* Config names the volume web.qcow2; libvirt has two snapshots above it, in another folder. */
+static void take_snapshots(struct fake_world *world)
+{
+	static char running[1024];
+	char monday[128], tuesday[128];
+
+	ck_assert_int_eq(chdir(world->folder), 0);
+	ck_assert_int_eq(mkdir("far", 0700), 0);
+	(void)snprintf(monday, sizeof(monday), "%s/far/monday", world->folder);
+	(void)snprintf(tuesday, sizeof(tuesday), "%s/far/tuesday", world->folder);
+	put_image("web.qcow2", "", 1000);
+	put_image(monday, "../web.qcow2", 2000);
+	put_image(tuesday, monday, 3000);
+	fake_world_write_config(world, "<domain><name>web</name><devices><disk type='volume'>"
+				       "<source pool='p' volume='web.qcow2'/><target dev='vda'/>"
+				       "</disk></devices></domain>");
+	(void)snprintf(running, sizeof(running),
+		       "<domain><name>web</name><devices><disk><driver type='qcow2'/>"
+		       "<source file='%s'/><backingStore><source file='%s'/></backingStore>"
+		       "<target dev='vda'/></disk></devices></domain>",
+		       tuesday, monday);
+	world->local.xml = running;
+}
+
+START_TEST(a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop)
+{
+	static const char *const actions[] = {"monitor", "stop"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(actions); i++) {
+		WORLD;
+		struct fake_domain *domain = fake_world_boot(world);
+
+		take_snapshots(world);
+		ck_assert_int_eq(fake_world_run(world, actions[i], 90000), VRMS_OCF_SUCCESS);
+		fake_domain_end(domain);
+		world->has_process = false;
+		ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+		fake_world_says(world, "far/monday");
+
+		put_image("web.qcow2", "", 4000); /* merged */
+		ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
+		ck_assert_int_ne(access("web.qcow2.vrms-overlay", F_OK), 0);
+	}
+}
+END_TEST
+
+START_TEST(a_snapshot_that_only_libvirts_definition_knows_is_not_forgotten)
+{
+	WORLD;
+
+	take_snapshots(world);
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0)->view.persistent =
+	    true;
+	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "far/monday");
+	ck_assert(!fake_world_has_called(&world->local, "undefine"));
+}
+END_TEST
+
+UNIT_MAIN("vm_overlay", the_image_below_a_snapshot_is_not_started, a_merged_snapshot_stops_no_start,
+	  a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop,
+	  a_snapshot_that_only_libvirts_definition_knows_is_not_forgotten)
