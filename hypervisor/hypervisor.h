@@ -43,7 +43,7 @@ struct vrms_domain_view {
 	bool present; /* false: not known, the rest is zero */
 	struct vrms_domain_id id;
 	int state;  /* virDomainState */
-	int reason; /* the state's reason */
+	int reason; /* the state's reason, or VRMS_PAUSED_KVM_ERROR */
 	bool persistent;
 };
 
@@ -90,7 +90,9 @@ struct vrms_hypervisor_ops {
 	int (*resume)(struct vrms_hypervisor *hypervisor, const char *uuid,
 		      struct vrms_error *error);
 	/* A sign of life from the QEMU guest agent.  -EAGAIN: the guest has not opened its end of
-	 * the channel: it boots, or no agent runs in it. */
+	 * the channel: it boots, or no agent runs in it.  -EIO: it is silent.  Anything else:
+	 * libvirt has not asked it, for one because somebody else's question to it is still open.
+	 */
 	int (*ping_agent)(struct vrms_hypervisor *hypervisor, const char *uuid,
 			  struct vrms_error *error);
 };

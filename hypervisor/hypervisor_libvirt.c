@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "hypervisor/libvirt_call.h"
+#include "hypervisor/vm_state.h"
 
 /* --- Questions ------------------------------------------------------------------------------ */
 
@@ -48,6 +49,19 @@ static bool is_no_domain(void)
 	return last != NULL && last->code == VIR_ERR_NO_DOMAIN;
 }
 
+/* QEMU is asked only while its monitor is free: the question would wait for it. */
+static bool has_kvm_failed(virDomainPtr domain)
+{
+	virDomainControlInfo control;
+	char *answer VRMS_CLEANUP(vrms_freep) = NULL;
+
+	return virDomainGetControlInfo(domain, &control, 0) == 0 &&
+	       control.state == VIR_DOMAIN_CONTROL_OK &&
+	       virDomainQemuMonitorCommand(domain, "{\"execute\":\"query-status\"}", &answer, 0) ==
+		   0 &&
+	       strstr(answer, "\"internal-error\"") != NULL;
+}
+
 int vrms_libvirt_view(virDomainPtr domain, struct vrms_domain_view *view)
 {
 	const char *name = virDomainGetName(domain);
@@ -57,6 +71,9 @@ int vrms_libvirt_view(virDomainPtr domain, struct vrms_domain_view *view)
 	    virDomainGetState(domain, &view->state, &view->reason, 0) < 0 ||
 	    virDomainGetUUIDString(domain, view->id.uuid) < 0) {
 		return -1;
+	}
+	if (vrms_vm_state_is_unexplained(view->state, view->reason) && has_kvm_failed(domain)) {
+		view->reason = VRMS_PAUSED_KVM_ERROR;
 	}
 	(void)snprintf(view->id.name, sizeof(view->id.name), "%s", name);
 	view->persistent = persistent == 1;
@@ -231,7 +248,13 @@ static int on_ping(struct vrms_libvirt_call *call, virDomainPtr domain)
 	if (call->result != NULL) {
 		return 0;
 	}
-	(void)vrms_libvirt_take_error(&call->job.error);
+	/* The agent takes one question at a time: virDomainObjBeginAgentJob(). */
+	bool was_not_asked = virGetLastErrorCode() == VIR_ERR_OPERATION_TIMEOUT;
+	int rc = vrms_libvirt_take_error(&call->job.error);
+
+	if (was_not_asked || rc == -ENOTCONN) {
+		return -ETIMEDOUT;
+	}
 	return is_agent_connected(domain) ? -EIO : -EAGAIN;
 }
 

@@ -26,6 +26,7 @@ static const struct {
     {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_CRASHED, VRMS_VM_PANICKED},
     {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_POSTCOPY_FAILED, VRMS_VM_POSTCOPY_FAILED},
     {VIR_DOMAIN_PAUSED, VRMS_LIBVIRT_PAUSED_API_ERROR, VRMS_VM_NOT_RESUMED},
+    {VIR_DOMAIN_PAUSED, VRMS_PAUSED_KVM_ERROR, VRMS_VM_KVM_ERROR},
     {VIR_DOMAIN_PAUSED, ANY, VRMS_VM_HEALTHY},
     {VIR_DOMAIN_SHUTDOWN, ANY, VRMS_VM_HEALTHY}, /* on its way; the process still holds disks */
     {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_CRASHED, VRMS_VM_CRASHED},
@@ -47,6 +48,7 @@ static const struct {
     [VRMS_VM_WATCHDOG] = {true, "paused by its watchdog"},
     [VRMS_VM_CRASHED] = {true, "crashed"},
     [VRMS_VM_NOT_RESUMED] = {true, "paused, and libvirt could not let it run on"},
+    [VRMS_VM_KVM_ERROR] = {true, "paused by an internal error of KVM"},
     [VRMS_VM_POSTCOPY_FAILED] = {true, "in the middle of a failed post-copy migration"},
 };
 
@@ -61,6 +63,11 @@ enum vrms_vm_health vrms_vm_health_from(int state, int reason)
 	/* A state of a newer libvirt is one of an active domain: the only inactive one is SHUTOFF.
 	 */
 	return VRMS_VM_HEALTHY;
+}
+
+bool vrms_vm_state_is_unexplained(int state, int reason)
+{
+	return state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_UNKNOWN;
 }
 
 bool vrms_vm_health_is_failure(enum vrms_vm_health health)

@@ -20,8 +20,16 @@ enum vrms_vm_health {
 	VRMS_VM_CRASHED,  /* QEMU says crashed, or the domain was shut off by a crash */
 	VRMS_VM_POSTCOPY_FAILED, /* paused in the middle of a failed post-copy migration */
 	VRMS_VM_NOT_RESUMED,     /* paused by libvirt for a job, which could not resume it */
+	VRMS_VM_KVM_ERROR,       /* paused by QEMU, for KVM cannot go on; only a reset helps */
 	VRMS_VM_HEALTH_COUNT
 };
+
+/* A reason of ours for VIR_DOMAIN_PAUSED: libvirt calls it unknown, QEMU "internal-error".
+ * Source: QEMU's kvm_cpu_exec(), RUN_STATE_INTERNAL_ERROR. */
+enum { VRMS_PAUSED_KVM_ERROR = 1000 };
+
+/* True where libvirt's word is not enough, and QEMU has to be asked. */
+bool vrms_vm_state_is_unexplained(int state, int reason);
 
 /* state, reason: as virDomainGetState() gives them (libvirt's virDomainState and its reasons).
  * Unknown pairs: a running-like state is HEALTHY, a shutoff-like one OFF.

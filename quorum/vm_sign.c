@@ -71,6 +71,7 @@ static const struct vrms_vm_sign healths[VRMS_VM_HEALTH_COUNT] = {
     [VRMS_VM_WATCHDOG] = FAILED(WATCHDOG, "found paused by its watchdog"),
     [VRMS_VM_CRASHED] = FAILED(STOPPED_CRASHED, "found crashed"),
     [VRMS_VM_NOT_RESUMED] = FAILED(STOPPED_FAILED, "found paused, libvirt could not resume it"),
+    [VRMS_VM_KVM_ERROR] = FAILED(STOPPED_FAILED, "found paused by an error of KVM"),
     [VRMS_VM_POSTCOPY_FAILED] = FAILED(POSTCOPY_FAILED, "found in a failed migration"),
 };
 

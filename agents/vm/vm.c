@@ -83,8 +83,8 @@ static void identify_by_mark(struct vrms_vm *vm)
 	vm->is_mark_unknown = rc < 0;
 }
 
-/* "/srv/vm/web.xml" is called after "web", as libvirt's own files are. */
-static void identify_by_path(struct vrms_vm *vm)
+/* "/srv/vm/web.xml" is called after "web", as libvirt's own files are; and so are resources. */
+static void identify_by_guess(struct vrms_vm *vm)
 {
 	const char *path = vm->config->config == NULL ? "" : vm->config->config;
 	const char *slash = strrchr(path, '/');
@@ -97,6 +97,7 @@ static void identify_by_path(struct vrms_vm *vm)
 	}
 	if (name[0] != '\0') {
 		add_id(vm, name, "");
+		add_id(vm, vm->call->instance, "");
 		vm->is_guess = true;
 	}
 }
@@ -125,7 +126,7 @@ int vrms_vm_identify(struct vrms_vm *vm, struct vrms_error *error)
 		identify_by_mark(vm);
 	}
 	if (vm->id_count == 0) {
-		identify_by_path(vm);
+		identify_by_guess(vm);
 	}
 	if (vm->id_count == 0) {
 		*error = vm->config_error;
@@ -246,6 +247,14 @@ static int ask_processes(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 		}
 	}
 	return -ESRCH;
+}
+
+bool vrms_vm_has_process(struct vrms_vm *vm)
+{
+	struct vrms_vm_look look;
+	struct vrms_error error;
+
+	return ask_processes(vm, &look, &error) == 0;
 }
 
 /* No driver for the URI: nothing was started by it on this node.  What was started by another,
@@ -428,6 +437,7 @@ void vrms_vm_forget(struct vrms_vm *vm)
 	struct vrms_domain_id id = vm->ids[0];
 
 	vrms_vm_forget_cache(vm);
+	vrms_vm_unasked_forget(vm->call->instance);
 	if (vm->is_guess) {
 		return;
 	}

@@ -38,7 +38,7 @@ struct vrms_vm {
 	struct vrms_domain_id ids[2];
 	size_t id_count;
 	bool is_guess; /* neither config nor memory knows it, and libvirt has no marked domain:
-			  config's file name stands for it */
+			  the names of config's file and of the resource stand for it */
 	bool is_mark_unknown; /* and libvirt could not be asked for the mark */
 	bool has_run_here; /* a start, an arrival or a monitor has seen that, and no stop since */
 	bool
@@ -46,7 +46,8 @@ struct vrms_vm {
 };
 
 /* Finds out who the machine is: by config and by the memory of what was started here; where neither
- * is there, by the mark of a domain that has migrated here, and at last by the name of the file.
+ * is there, by the mark of a domain that has migrated here, and at last by the names of the file
+ * and the resource.
  *
  * Returns 0 also when config cannot be read (see xml, config_rc).
  * Errors, with nobody known: -ENOENT (no file), -EACCES, -EINVAL (not a domain), other -errno.
@@ -59,6 +60,9 @@ const char *vrms_vm_name(const struct vrms_vm *vm);
 
 /* True for QEMU machines of this node: their processes can be found without libvirt. */
 bool vrms_vm_is_local_qemu(const struct vrms_vm *vm);
+
+/* True when a QEMU process of it is seen on this node; libvirt is not asked. */
+bool vrms_vm_has_process(struct vrms_vm *vm);
 
 /* Where an answer came from. */
 enum vrms_vm_source {

@@ -108,7 +108,8 @@ static bool runs_well(const struct vrms_clock *clock, int64_t deadline_ms)
 	if (vrms_libvirt_ask(fd, &question, clock, deadline_ms, &answer, NULL) < 0) {
 		return false;
 	}
-	return vrms_vm_health_from(answer.state, answer.reason) == VRMS_VM_HEALTHY;
+	return vrms_vm_health_from(answer.state, answer.reason) == VRMS_VM_HEALTHY &&
+	       !vrms_vm_state_is_unexplained(answer.state, answer.reason);
 }
 
 int main(int argc, char **argv)

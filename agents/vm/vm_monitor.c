@@ -4,6 +4,7 @@
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_overlay.h"
+#include "agents/vm/vm_record.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 
@@ -15,6 +16,7 @@ enum {
 	RESUME_PROOF_MS = 1000, /* it runs this long: the disks answer */
 	RESUME_RETRY_MS = 1000,
 	GUEST_AGENT_LEVEL = 10,
+	UNASKED_MS_MAX = 10 * 60 * 1000,
 };
 
 static int say(enum vrms_ocf_exit *ret_exit, enum vrms_ocf_exit code)
@@ -114,6 +116,15 @@ static bool is_io_error_tolerated(struct vrms_vm *vm, const struct vrms_domain_i
 
 /* --- Running ------------------------------------------------------------------------ */
 
+/* A reboot by the guest's agent, a freeze or a trim keeps others from asking it, and so does any
+ * question to a guest that hangs: that one never ends. */
+static bool is_unasked_too_long(const struct vrms_vm *vm)
+{
+	int64_t now_ms = vrms_clock_now_ms(vm->call->clock);
+
+	return now_ms - vrms_vm_unasked_since_ms(vm->call->instance, now_ms) > UNASKED_MS_MAX;
+}
+
 static int ping_agent(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)
 {
 	bool can_answer =
@@ -131,6 +142,14 @@ static int ping_agent(struct vrms_vm *vm, const struct vrms_vm_look *look, struc
 	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, AGENT_PERCENT);
 
 	int rc = vm->hypervisor->ops->ping_agent(vm->hypervisor, look->id.uuid, error);
+	if (rc == 0 || rc == -EAGAIN) {
+		vrms_vm_unasked_forget(vm->call->instance);
+	} else if (rc != -EIO && !is_unasked_too_long(vm)) {
+		vrms_log(LOG_NOTICE, "%s: its guest agent cannot be asked now: %s", look->id.name,
+			 error->text);
+		vrms_error_clear(error);
+		return 0;
+	}
 	if (rc == -EAGAIN) { /* a guest that boots, or updates its agent, has not failed */
 		vrms_log(LOG_INFO, "%s: its guest agent is not connected", look->id.name);
 		vrms_error_clear(error);

@@ -2,12 +2,16 @@
 #include "agents/vm/vm_record.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "hypervisor/vm_cache.h"
 #include "common/file.h"
+#include "common/log.h"
+#include "common/parse.h"
 
 /* The file is three lines: a word, UUID (may be empty), name.  A name cannot hold a line break. */
 static const struct {
@@ -133,4 +137,35 @@ int vrms_vm_memory_write(const char *instance, const struct vrms_vm_memory *memo
 		}
 	}
 	return rc;
+}
+
+int64_t vrms_vm_unasked_since_ms(const char *instance, int64_t now_ms)
+{
+	char path[PATH_MAX], *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char now[24];
+	int64_t since_ms;
+
+	if (vrms_vm_cache_path(NULL, instance, "unasked", path, sizeof(path)) < 0) {
+		return now_ms;
+	}
+	if (vrms_file_read(path, sizeof(now), &text, NULL, NULL) == 0 &&
+	    vrms_int_parse(text, 0, now_ms, &since_ms, NULL) == 0) {
+		return since_ms;
+	}
+	struct vrms_error error = {.text = ""};
+	int size = snprintf(now, sizeof(now), "%" PRId64, now_ms);
+
+	if (vrms_file_write(path, now, (size_t)size, 0600, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
+	}
+	return now_ms;
+}
+
+void vrms_vm_unasked_forget(const char *instance)
+{
+	char path[PATH_MAX];
+
+	if (vrms_vm_cache_path(NULL, instance, "unasked", path, sizeof(path)) == 0) {
+		(void)unlink(path);
+	}
 }

@@ -24,4 +24,9 @@ VRMS_MUST_CHECK int vrms_vm_memory_write(const char *instance, const struct vrms
 VRMS_MUST_CHECK int vrms_vm_memory_read(const char *instance, struct vrms_vm_memory *ret_memory,
 					struct vrms_error *error);
 
+/* Since when the guest's agent could not be asked, on the call's clock: now_ms at the first call,
+ * or when that cannot be remembered. */
+int64_t vrms_vm_unasked_since_ms(const char *instance, int64_t now_ms);
+void vrms_vm_unasked_forget(const char *instance);
+
 #endif

@@ -186,7 +186,7 @@ START_TEST(any_other_state_is_the_full_agents)
 {
 	static const struct {
 		int state, reason;
-	} states[] = {{3, 5}, {5, 1}, {5, 3}, {6, 0}, {3, 10}, {3, 6}};
+	} states[] = {{3, 5}, {5, 1}, {5, 3}, {6, 0}, {3, 10}, {3, 6}, {3, 0}};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(states); i++) {
 		begin();

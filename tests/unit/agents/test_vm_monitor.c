@@ -150,12 +150,13 @@ START_TEST(resuming_is_bounded_by_its_parameter_and_the_deadline)
 }
 END_TEST
 
+static const char with_agent[] =
+    "<domain type='kvm'><name>web</name><uuid>" FAKE_UUID "</uuid><devices><channel>"
+    "<target name='org.qemu.guest_agent.0'/></channel></devices></domain>";
+
 START_TEST(level_ten_asks_the_guest_agent)
 {
 	WORLD;
-	static const char with_agent[] =
-	    "<domain type='kvm'><name>web</name><uuid>" FAKE_UUID "</uuid><devices><channel>"
-	    "<target name='org.qemu.guest_agent.0'/></channel></devices></domain>";
 
 	fake_world_boot(world);
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
@@ -178,6 +179,26 @@ START_TEST(level_ten_asks_the_guest_agent)
 
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER);
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
+START_TEST(an_agent_that_is_busy_for_somebody_else_has_ten_minutes)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	fake_world_write_config(world, with_agent);
+	world->call.check_level = 10;
+	for (int i = 0; i < 2; i++) { /* an answer in between: the time begins anew */
+		ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+		fake_world_fail(&world->local, "ping_agent", -ETIMEDOUT, "held by a reboot");
+		ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+		fake_world_pass(world, 599000);
+		ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+		fake_world_pass(world, 2000);
+		ck_assert_int_eq(monitor(world), VRMS_OCF_ERR_GENERIC);
+		world->local.faults[0].operation = NULL;
+	}
 }
 END_TEST
 
@@ -286,6 +307,29 @@ START_TEST(missing_config_at_a_probe_is_not_running)
 	ck_assert_str_eq(world->error.text, "");
 	world->call.interval_ms = 10000;
 	ck_assert_int_eq(monitor(world), VRMS_OCF_NOT_RUNNING);
+}
+END_TEST
+
+START_TEST(without_config_a_machine_with_the_resources_name_is_the_one)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	world->config.config = "/not/mounted/web/domain.xml";
+	ck_assert_int_eq(probe(world), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
+START_TEST(an_error_of_kvm_is_a_failure_and_its_stop_waits_for_no_guest)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	set_state(world, VIR_DOMAIN_PAUSED, VRMS_PAUSED_KVM_ERROR);
+	ck_assert_int_eq(monitor(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "internal error of KVM");
+	ck_assert_int_eq(fake_world_run(world, "stop", 90000), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "resume"));
 }
 END_TEST
 
@@ -430,8 +474,11 @@ START_TEST(spoiled_memory_is_not_believed)
 }
 END_TEST
 
-UNIT_MAIN("vm_monitor", running_machine_is_success_and_remembered,
-	  absent_and_shut_off_machines_are_not_running, pauses_by_somebodys_will_are_no_failure,
+UNIT_MAIN("vm_monitor", an_error_of_kvm_is_a_failure_and_its_stop_waits_for_no_guest,
+	  without_config_a_machine_with_the_resources_name_is_the_one,
+	  an_agent_that_is_busy_for_somebody_else_has_ten_minutes,
+	  running_machine_is_success_and_remembered, absent_and_shut_off_machines_are_not_running,
+	  pauses_by_somebodys_will_are_no_failure,
 	  panic_watchdog_and_crash_are_failures_with_their_reason,
 	  io_error_fails_and_names_the_disk, io_error_can_be_ignored,
 	  io_error_is_resumed_when_the_disks_answer,
