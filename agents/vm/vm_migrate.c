@@ -31,6 +31,7 @@ static bool is_set(const char *text)
 static unsigned int choose_flags(const struct vrms_vm_config *config, unsigned int flags)
 {
 	flags |= VIR_MIGRATE_LIVE;
+	flags &= ~(unsigned int)VIR_MIGRATE_UNDEFINE_SOURCE; /* leave() does it, and keeps config */
 	if (config->migration_p2p) {
 		flags |= VIR_MIGRATE_PEER2PEER;
 	}

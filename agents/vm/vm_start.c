@@ -106,6 +106,10 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_id *ret_id,
 		int rc =
 		    vm->hypervisor->ops->find(vm->hypervisor, wanted(vm)->name, &domain, error);
 
+		if (rc == -ENOTCONN && vrms_ocf_call_left_ms(vm->call, RUN_RESERVE_MS) > 0) {
+			vrms_clock_sleep_ms(vm->call->clock, RUN_STEP_MS); /* it is restarted */
+			continue;
+		}
 		if (rc < 0) {
 			return rc;
 		}

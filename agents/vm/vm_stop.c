@@ -192,11 +192,10 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 				 id->name);
 			return false;
 		}
-		if (readiness == IS_DEAF || (rc < 0 && rc != -ENOTCONN)) {
+		if (readiness == IS_DEAF) {
 			vrms_log(LOG_NOTICE, "%s: cannot shut down as it is: %s", id->name,
-				 rc < 0 ? error.text
-					: vrms_vm_health_text(
-					      vrms_vm_health_from(domain.state, domain.reason)));
+				 vrms_vm_health_text(
+				     vrms_vm_health_from(domain.state, domain.reason)));
 			return false;
 		}
 		if (rc == 0 && !ask(vm, &domain, readiness, &farewell)) {
@@ -296,22 +295,17 @@ static int64_t look_until_ms(const struct vrms_vm *vm)
 	return earlier_ms(vrms_vm_share_ms(vm, LOOK_PERCENT), now_ms(vm) + LOOK_MS_MAX);
 }
 
-/* Whether there is something to ask nicely is worth a moment; to switch it off is not. */
+/* A guest can be asked only through libvirt, and a call that was given up blocks all later ones: so
+ * the first one waits.  To switch it off is not worth that. */
 static int first_look(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_error *error)
 {
-	int64_t until_ms = look_until_ms(vm);
-
-	if (vm->config->force_stop) {
-		return vrms_vm_look_steadily(vm, until_ms, look, error);
+	if (vm->config->force_stop || !vrms_vm_has_process(vm)) {
+		return vrms_vm_look_steadily(vm, look_until_ms(vm), look, error);
 	}
-	int rc = vrms_vm_look_steadily(vm, until_ms, look, error);
-	if (rc == 0 && look->source == VRMS_VM_BY_PROCESS && look->is_active) {
-		rc = vrms_vm_look_patiently(vm,
-					    earlier_ms(vrms_vm_share_ms(vm, REACH_PERCENT),
-						       now_ms(vm) + REACH_MS_MAX),
-					    look, error);
-	}
-	return rc;
+	return vrms_vm_look_patiently(vm,
+				      earlier_ms(vrms_vm_share_ms(vm, REACH_PERCENT),
+						 now_ms(vm) + REACH_MS_MAX),
+				      look, error);
 }
 
 /* Config is not set, and never was while something ran here.  A stop that fails would cost the

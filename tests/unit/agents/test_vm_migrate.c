@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <libvirt/libvirt.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agents/vm/vm_record.h"
 #include "agents/vm/vm_peers.h"
@@ -95,6 +96,20 @@ START_TEST(parameters_reach_the_migration)
 	ck_assert_int_eq(world->migration_speed_mibs, 100);
 	/* Before the switch-over means: before it begins. */
 	ck_assert_ptr_nonnull(strstr(world->local.calls, "set_downtime begin"));
+}
+END_TEST
+
+START_TEST(libvirt_is_not_left_to_undefine_what_may_be_config)
+{
+	WORLD;
+
+	fake_world_boot(world)->view.persistent = true;
+	world->local.undefine_removes_config = true;
+	world->config.migrate_options = "--undefinesource";
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	ck_assert_uint_eq(world->migration_flags, VIR_MIGRATE_LIVE);
+	ck_assert(!world->local.domains[0].view.present);
+	ck_assert_int_eq(access(world->config_path, F_OK), 0);
 }
 END_TEST
 
@@ -505,7 +520,8 @@ START_TEST(uris_that_do_not_fit_are_errors)
 }
 END_TEST
 
-UNIT_MAIN("vm_migrate", machine_leaves_for_the_target, dead_target_is_not_waited_for,
+UNIT_MAIN("vm_migrate", libvirt_is_not_left_to_undefine_what_may_be_config,
+	  machine_leaves_for_the_target, dead_target_is_not_waited_for,
 	  target_that_is_back_without_the_machine_is_not_waited_for,
 	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,

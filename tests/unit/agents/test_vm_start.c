@@ -357,6 +357,17 @@ START_TEST(emulated_tpm_outlives_the_domain)
 }
 END_TEST
 
+START_TEST(a_restart_of_libvirtd_right_after_the_start_is_waited_for)
+{
+	WORLD;
+
+	fake_world_fail(&world->local, "find", -ENOTCONN, "connection refused");
+	world->local.faults[0].skip = 1;
+	world->local.faults[0].count = 5;
+	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
 START_TEST(saved_memory_is_restored_once)
 {
 	WORLD;
@@ -487,11 +498,12 @@ START_TEST(disk_path_replaces_the_extension_only)
 }
 END_TEST
 
-UNIT_MAIN("vm_start", start_creates_and_remembers, what_runs_is_left_alone,
-	  failed_machine_is_not_a_started_one, the_name_is_the_machine_whatever_its_uuid,
-	  a_copy_with_the_same_uuid_is_another_machine, an_old_definition_goes_before_the_start,
-	  old_memory_that_cannot_be_removed_is_a_refusal, process_that_libvirt_forgot_is_a_refusal,
-	  disk_in_use_elsewhere_is_the_reason, lock_of_a_dead_host_is_waited_for, peers_are_asked,
+UNIT_MAIN("vm_start", a_restart_of_libvirtd_right_after_the_start_is_waited_for,
+	  start_creates_and_remembers, what_runs_is_left_alone, failed_machine_is_not_a_started_one,
+	  the_name_is_the_machine_whatever_its_uuid, a_copy_with_the_same_uuid_is_another_machine,
+	  an_old_definition_goes_before_the_start, old_memory_that_cannot_be_removed_is_a_refusal,
+	  process_that_libvirt_forgot_is_a_refusal, disk_in_use_elsewhere_is_the_reason,
+	  lock_of_a_dead_host_is_waited_for, peers_are_asked,
 	  peers_that_do_not_answer_are_not_waited_for, peers_need_a_uri,
 	  persistent_definition_is_removed_and_its_file_kept,
 	  definition_that_must_stay_does_not_hinder, libvirt_that_comes_back_is_waited_for,

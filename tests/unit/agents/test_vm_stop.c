@@ -351,6 +351,35 @@ START_TEST(libvirt_that_hangs_in_the_shutdown_ends_the_process)
 }
 END_TEST
 
+START_TEST(libvirt_that_hangs_is_waited_for_only_while_a_guest_could_be_asked)
+{
+	WORLD;
+	int64_t start_ms = world->now_ms;
+
+	fake_world_boot(world);
+	world->local.is_stuck = true;
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert_int_ge(world->now_ms - start_ms, 36000);
+	ck_assert_str_eq(world->local.calls, "find find "); /* one before its end, one after */
+	start_ms = world->now_ms;
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert_int_le(world->now_ms - start_ms, 10000);
+}
+END_TEST
+
+START_TEST(an_error_of_libvirt_cuts_no_shutdown_short)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	fake_world_fail(&world->local, "find", -EIO, "state driver is not active");
+	world->local.faults[0].skip = 2;
+	world->local.faults[0].count = 3;
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "destroy"));
+}
+END_TEST
+
 static void start_in_vain(struct fake_world *world, int code, const char *text)
 {
 	fake_world_fail(&world->local, "create", code, text);
@@ -522,7 +551,8 @@ START_TEST(what_was_off_is_remembered_for_a_time_without_config)
 }
 END_TEST
 
-UNIT_MAIN("vm_stop", guest_is_asked_and_given_its_time,
+UNIT_MAIN("vm_stop", libvirt_that_hangs_is_waited_for_only_while_a_guest_could_be_asked,
+	  an_error_of_libvirt_cuts_no_shutdown_short, guest_is_asked_and_given_its_time,
 	  guest_that_missed_the_request_is_asked_again,
 	  deaf_guest_is_destroyed_with_the_reserve_left, short_timeout_keeps_half_for_destroying,
 	  only_the_source_of_a_migration_is_waited_for,
