@@ -11,6 +11,47 @@
 #include "common/ini.h"
 #include "common/parse.h"
 
+int vrms_sim_fault_ended_by(enum vrms_sim_fault_kind kind)
+{
+	switch (kind) {
+	case VRMS_SIM_FAULT_CUT:
+	case VRMS_SIM_FAULT_ONEWAY:
+		return VRMS_SIM_FAULT_HEAL;
+	case VRMS_SIM_FAULT_ISOLATE:
+		return VRMS_SIM_FAULT_RECONNECT;
+	case VRMS_SIM_FAULT_BMC_DOWN:
+		return VRMS_SIM_FAULT_BMC_UP;
+	case VRMS_SIM_FAULT_ARRAY_DOWN:
+		return VRMS_SIM_FAULT_ARRAY_UP;
+	case VRMS_SIM_FAULT_QDEVICE_DOWN:
+		return VRMS_SIM_FAULT_QDEVICE_UP;
+	case VRMS_SIM_FAULT_STANDBY:
+		return VRMS_SIM_FAULT_ONLINE;
+	case VRMS_SIM_FAULT_VM_STOP:
+		return VRMS_SIM_FAULT_VM_START;
+	case VRMS_SIM_FAULT_CRASH:
+	case VRMS_SIM_FAULT_DOWN:
+	case VRMS_SIM_FAULT_POWER:
+	case VRMS_SIM_FAULT_SHUTDOWN:
+	case VRMS_SIM_FAULT_FREEZE:
+	case VRMS_SIM_FAULT_OVERLOAD:
+	case VRMS_SIM_FAULT_ANNOUNCE:
+	case VRMS_SIM_FAULT_SLOW_DEATH:
+	case VRMS_SIM_FAULT_PATHS_LOST:
+	case VRMS_SIM_FAULT_SLOW_IO:
+		return VRMS_SIM_ENDS_ITSELF;
+	default:
+		return VRMS_SIM_DOES_NOT_LAST;
+	}
+}
+
+bool vrms_sim_fault_is_of_network(enum vrms_sim_fault_kind kind)
+{
+	return kind == VRMS_SIM_FAULT_CUT || kind == VRMS_SIM_FAULT_ONEWAY ||
+	       kind == VRMS_SIM_FAULT_ISOLATE || kind == VRMS_SIM_FAULT_HEAL ||
+	       kind == VRMS_SIM_FAULT_RECONNECT;
+}
+
 static int find_node(const struct vrms_sim_scenario *scenario, const char *name, int32_t *ret_node,
 		     struct vrms_error *error)
 {
@@ -114,6 +155,18 @@ static int read_subject(struct vrms_sim_scenario *scenario, char **rest,
 	return rc;
 }
 
+static void note_idle_options(struct vrms_sim_scenario *scenario,
+			      const struct vrms_sim_fault *fault, const char *word)
+{
+	if (fault->for_us > 0 && vrms_sim_fault_ended_by(fault->kind) == VRMS_SIM_DOES_NOT_LAST) {
+		vrms_sim_scenario_note(scenario, "faults: \"for\" means nothing after %s", word);
+	}
+	if (fault->link >= 0 && !vrms_sim_fault_is_of_network(fault->kind)) {
+		vrms_sim_scenario_note(scenario, "faults: \"network\" means nothing after %s",
+				       word);
+	}
+}
+
 int vrms_sim_fault_parse(struct vrms_sim_scenario *scenario, const char *line,
 			 struct vrms_error *error)
 {
@@ -150,8 +203,12 @@ int vrms_sim_fault_parse(struct vrms_sim_scenario *scenario, const char *line,
 			 ? read_option(scenario, word, &rest, &fault, error)
 			 : vrms_error_set(error, -EINVAL, "\"%s\" was not expected", word);
 	}
-	if (rc == 0 && vrms_sim_scenario_add_fault(scenario, &fault) < 0) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory for faults");
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	note_idle_options(scenario, &fault, what);
+	if (vrms_sim_scenario_add_fault(scenario, &fault) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory for faults");
+	}
+	return 0;
 }

@@ -208,8 +208,17 @@ struct vrms_sim_preference {
 enum vrms_sim_fault_kind { VRMS_SIM_FAULTS(VRMS_SIM_FAULT_ENUM) VRMS_SIM_FAULT_COUNT };
 #undef VRMS_SIM_FAULT_ENUM
 
-/* Outages of traces may overlap; an ENDLESS one had not ended when its trace did. */
-enum vrms_sim_origin { VRMS_SIM_WRITTEN, VRMS_SIM_TRACED, VRMS_SIM_ENDLESS };
+enum { VRMS_SIM_ENDS_ITSELF = -1, VRMS_SIM_DOES_NOT_LAST = -2 };
+
+/* What "for TIME" leads to: the kind that ends a fault of this one, or one of the above. */
+int vrms_sim_fault_ended_by(enum vrms_sim_fault_kind kind);
+
+/* True for the kinds that part or join nodes, which "network NUMBER" may limit. */
+bool vrms_sim_fault_is_of_network(enum vrms_sim_fault_kind kind);
+
+/* Outages of traces may overlap; an ENDLESS one had not ended when its trace did.  EXPIRED: the
+ * end of a fault "for TIME". */
+enum vrms_sim_origin { VRMS_SIM_WRITTEN, VRMS_SIM_TRACED, VRMS_SIM_ENDLESS, VRMS_SIM_EXPIRED };
 
 struct vrms_sim_fault {
 	int64_t at_us, for_us; /* for_us 0: not given */

@@ -130,7 +130,13 @@ static void beat(struct vrms_sim_world *world, const struct vrms_sim_event *even
 
 static void apply_fault(struct vrms_sim_world *world, int32_t index)
 {
-	vrms_sim_fault_apply(world, &world->scenario->fault[index]);
+	const struct vrms_sim_fault *fault = &world->scenario->fault[index];
+
+	vrms_sim_fault_apply(world, fault);
+	if (fault->for_us > 0 && vrms_sim_fault_ended_by(fault->kind) >= 0) {
+		vrms_sim_schedule(world, world->now_us + fault->for_us, VRMS_SIM_EVENT_EXPIRY,
+				  index, 0);
+	}
 	vrms_sim_next_fault(world, index + 1);
 }
 
@@ -146,6 +152,9 @@ void vrms_sim_handle(struct vrms_sim_world *world, const struct vrms_sim_event *
 	switch (event->kind) {
 	case VRMS_SIM_EVENT_FAULT:
 		apply_fault(world, event->subject);
+		break;
+	case VRMS_SIM_EVENT_EXPIRY:
+		vrms_sim_fault_expire(world, &world->scenario->fault[event->subject]);
 		break;
 	case VRMS_SIM_EVENT_HOP:
 		vrms_sim_ring_hop(world, event);

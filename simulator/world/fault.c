@@ -52,7 +52,19 @@ static void repair_host(struct vrms_sim_world *world, int index)
 	node->broken_until_us = 0;
 	node->supply = true;
 	node->bmc = true;
+	node->returning |= node->stopping;
 	vrms_sim_host_boot(world, index);
+}
+
+static void keep_down(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+{
+	if (fault->kind != VRMS_SIM_FAULT_CRASH) {
+		prolong(world, &world->node[fault->first].broken_until_us, fault->for_us);
+	}
+	if (fault->for_us > 0) {
+		vrms_sim_schedule(world, world->now_us + fault->for_us, VRMS_SIM_EVENT_REPAIR,
+				  fault->first, 1);
+	}
 }
 
 static void leave(struct vrms_sim_world *world, int index, bool returns)
@@ -60,7 +72,7 @@ static void leave(struct vrms_sim_world *world, int index, bool returns)
 	struct vrms_sim_node *node = &world->node[index];
 
 	if (!vrms_sim_is_live(node)) {
-		node->broken = !returns;
+		node->broken |= !returns;
 		return;
 	}
 	node->stopping = true;
@@ -98,7 +110,7 @@ static void fail_io(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 	case VRMS_SIM_FAULT_SLOW_IO:
 		vrms_sim_host_set_io(world, fault->first, false);
 		prolong(world, &world->node[fault->first].io_until_us, fault->for_us);
-		world->node[fault->first].paths = fault->kind == VRMS_SIM_FAULT_SLOW_IO;
+		world->node[fault->first].paths &= fault->kind == VRMS_SIM_FAULT_SLOW_IO;
 		if (fault->for_us > 0) {
 			vrms_sim_schedule(world, world->now_us + fault->for_us,
 					  VRMS_SIM_EVENT_REPAIR, fault->first, 0);
@@ -113,7 +125,8 @@ static void fail_io(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 		for (int i = 0; i < world->node_count; i++) {
 			vrms_sim_host_set_io(world, i,
 					     fault->kind == VRMS_SIM_FAULT_ARRAY_UP &&
-						 world->node[i].paths);
+						 world->node[i].paths &&
+						 world->node[i].io_until_us <= world->now_us);
 		}
 		world->array_up = fault->kind == VRMS_SIM_FAULT_ARRAY_UP;
 		break;
@@ -143,7 +156,11 @@ static void cut_network(struct vrms_sim_world *world, const struct vrms_sim_faul
 	} else if (fault->kind == VRMS_SIM_FAULT_ONEWAY && world->node[fault->second].up) {
 		vrms_sim_host_failure(world, fault->second, fault->kind);
 	}
-	vrms_sim_net_fault(world, fault);
+	if (fault->origin == VRMS_SIM_EXPIRED) {
+		vrms_sim_net_expire(world);
+	} else {
+		vrms_sim_net_fault(world, fault);
+	}
 	vrms_sim_totem_reviewed_links(world);
 	vrms_sim_net_notice(world);
 }
@@ -231,8 +248,11 @@ static void to_host(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 		repair_host(world, node);
 		break;
 	case VRMS_SIM_FAULT_SHUTDOWN:
+		leave(world, node, false);
+		keep_down(world, fault);
+		break;
 	case VRMS_SIM_FAULT_RESTART:
-		leave(world, node, fault->kind == VRMS_SIM_FAULT_RESTART);
+		leave(world, node, true);
 		break;
 	case VRMS_SIM_FAULT_FREEZE:
 		freeze(world, fault);
@@ -260,13 +280,7 @@ static void to_host(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 		break;
 	default:
 		break_host(world, node, fault->kind);
-		if (fault->kind != VRMS_SIM_FAULT_CRASH) {
-			prolong(world, &world->node[node].broken_until_us, fault->for_us);
-		}
-		if (fault->for_us > 0) {
-			vrms_sim_schedule(world, world->now_us + fault->for_us,
-					  VRMS_SIM_EVENT_REPAIR, node, 1);
-		}
+		keep_down(world, fault);
 		break;
 	}
 }
@@ -301,14 +315,11 @@ static void tell(struct vrms_sim_world *world, const struct vrms_sim_fault *faul
 void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
 {
 	tell(world, fault);
-	switch (fault->kind) {
-	case VRMS_SIM_FAULT_CUT:
-	case VRMS_SIM_FAULT_ONEWAY:
-	case VRMS_SIM_FAULT_ISOLATE:
-	case VRMS_SIM_FAULT_HEAL:
-	case VRMS_SIM_FAULT_RECONNECT:
+	if (vrms_sim_fault_is_of_network(fault->kind)) {
 		cut_network(world, fault);
-		break;
+		return;
+	}
+	switch (fault->kind) {
 	case VRMS_SIM_FAULT_PATHS_LOST:
 	case VRMS_SIM_FAULT_PATHS_BACK:
 	case VRMS_SIM_FAULT_SLOW_IO:
@@ -347,5 +358,39 @@ void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fa
 	}
 	if (world->manager != NULL) {
 		vrms_sim_manager_see(world, fault);
+	}
+}
+
+bool vrms_sim_fault_counts(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+{
+	return fault->at_us <= world->now_us &&
+	       (fault->for_us == 0 || fault->at_us + fault->for_us > world->now_us ||
+		vrms_sim_fault_ended_by(fault->kind) < 0);
+}
+
+static bool is_overlapped(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+{
+	bool goes_on = false;
+
+	for (size_t i = 0; i < world->scenario->fault_count; i++) {
+		const struct vrms_sim_fault *other = &world->scenario->fault[i];
+
+		if ((other->kind == fault->kind ||
+		     other->kind == vrms_sim_fault_ended_by(fault->kind)) &&
+		    other->first == fault->first && vrms_sim_fault_counts(world, other)) {
+			goes_on = other->kind == fault->kind;
+		}
+	}
+	return goes_on;
+}
+
+void vrms_sim_fault_expire(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+{
+	const struct vrms_sim_fault end = {.kind = (uint16_t)vrms_sim_fault_ended_by(fault->kind),
+					   .origin = VRMS_SIM_EXPIRED,
+					   .first = fault->first};
+
+	if (vrms_sim_fault_is_of_network(fault->kind) || !is_overlapped(world, fault)) {
+		vrms_sim_fault_apply(world, &end);
 	}
 }

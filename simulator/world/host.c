@@ -95,7 +95,7 @@ void vrms_sim_host_die(struct vrms_sim_world *world, int index)
 	node->frozen = false;
 	node->freeze++;
 	node->life++;
-	node->io_hangs = !node->paths;
+	node->io_hangs = !node->paths || !world->array_up;
 	node->corosync = false;
 	node->stopping = false;
 	node->lost_us = -1;
@@ -114,6 +114,7 @@ void vrms_sim_host_boot(struct vrms_sim_world *world, int index)
 	}
 	world->votes += node->absent ? (int)world->scenario->node[index].votes : 0;
 	node->absent = false;
+	node->broken_until_us = 0; /* of a shutdown that a fence has cut short */
 	node->ready_us = world->now_us + world->settings->dc_deadtime_us;
 	node->up = true;
 	node->life++;
@@ -248,8 +249,6 @@ void vrms_sim_host_set_io(struct vrms_sim_world *world, int index, bool works)
 	}
 	node->io_us = world->now_us;
 	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
-		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
-		vrms_sim_schedule(world, world->now_us + world->settings->io_error_us,
-				  VRMS_SIM_EVENT_VM_PAUSE, vm, world->vm[vm].run);
+		vrms_sim_vm_hang(world, vm);
 	}
 }

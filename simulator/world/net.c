@@ -152,6 +152,20 @@ void vrms_sim_net_fault(struct vrms_sim_world *world, const struct vrms_sim_faul
 	world->any_cut = true;
 }
 
+void vrms_sim_net_expire(struct vrms_sim_world *world)
+{
+	vrms_sim_net_fault(world,
+			   &(struct vrms_sim_fault){.kind = VRMS_SIM_FAULT_HEAL, .link = -1});
+	for (size_t i = 0; i < world->scenario->fault_count; i++) {
+		const struct vrms_sim_fault *fault = &world->scenario->fault[i];
+
+		if (vrms_sim_fault_is_of_network(fault->kind) &&
+		    vrms_sim_fault_counts(world, fault)) {
+			vrms_sim_net_fault(world, fault);
+		}
+	}
+}
+
 void vrms_sim_net_notice(struct vrms_sim_world *world)
 {
 	vrms_sim_schedule(world, world->now_us + knet_delay_us(world), VRMS_SIM_EVENT_KNET, 0, 0);

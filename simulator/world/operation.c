@@ -353,6 +353,15 @@ static bool must_fail(const struct vrms_sim_world *world, int vm, int8_t *failed
 	return *failed > 0;
 }
 
+/* I/O that has hung for as long as it takes to fail is as good as none. */
+static bool has_storage(const struct vrms_sim_world *world, int index)
+{
+	const struct vrms_sim_node *node = &world->node[index];
+
+	return node->paths && world->array_up &&
+	       (!node->io_hangs || world->now_us - node->io_us < world->settings->io_error_us);
+}
+
 static void start_done(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -360,7 +369,7 @@ static void start_done(struct vrms_sim_world *world, int vm)
 
 	item->begun = false;
 	world->record.starts++;
-	if (!world->node[node].paths || !world->array_up ||
+	if (!has_storage(world, node) ||
 	    must_fail(world, vm, &item->failed_starts, world->scenario->vm[vm].failing_starts) ||
 	    vrms_sim_chance(world, world->settings->start_failure_pct)) {
 		start_failed(world, vm);
@@ -433,8 +442,7 @@ static void migrate_done(struct vrms_sim_world *world, int vm)
 	int source = item->host, target = item->to;
 	bool arrives =
 	    item->on == source && vrms_sim_is_live(&world->node[target]) &&
-	    world->node[target].ring == world->node[source].ring && world->node[target].paths &&
-	    world->array_up &&
+	    world->node[target].ring == world->node[source].ring && has_storage(world, target) &&
 	    !must_fail(world, vm, &item->failed_moves, world->scenario->vm[vm].failing_moves);
 
 	release_target(world, vm);

@@ -6,6 +6,14 @@
 
 #include <errno.h>
 
+/* On a host whose I/O hangs: out of service, and paused by an error if that goes on. */
+void vrms_sim_vm_hang(struct vrms_sim_world *world, int vm)
+{
+	vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+	vrms_sim_schedule(world, world->now_us + world->settings->io_error_us,
+			  VRMS_SIM_EVENT_VM_PAUSE, vm, world->vm[vm].run);
+}
+
 void vrms_sim_vm_begin(struct vrms_sim_world *world, int vm, int node)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -23,7 +31,7 @@ void vrms_sim_vm_begin(struct vrms_sim_world *world, int vm, int node)
 	item->last_on = node;
 	vrms_sim_guest_add(world, vm, node);
 	if (world->node[node].io_hangs) {
-		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+		vrms_sim_vm_hang(world, vm);
 		return;
 	}
 	vrms_sim_vm_resume(world, vm, world->now_us + world->settings->vm_boot_us);
@@ -99,7 +107,7 @@ void vrms_sim_vm_move(struct vrms_sim_world *world, int vm, int node)
 	item->run++;
 	vrms_sim_books_pause(world, vm, world->settings->downtime_us / 3);
 	if (world->node[node].io_hangs) {
-		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+		vrms_sim_vm_hang(world, vm);
 	} else {
 		vrms_sim_vm_resume(world, vm, world->now_us);
 	}

@@ -54,6 +54,7 @@ enum vrms_sim_event_kind {
 	VRMS_SIM_EVENT_LOOK,        /* vrmsd takes its measurements; subject: node */
 	VRMS_SIM_EVENT_MESSAGE,     /* of one vrmsd to all; subject: index of the message */
 	VRMS_SIM_EVENT_MANAGER,     /* a round of Proxmox's manager */
+	VRMS_SIM_EVENT_EXPIRY,      /* "for TIME" is over; subject: index of the fault */
 	VRMS_SIM_EVENT_COUNT
 };
 
@@ -336,6 +337,8 @@ bool vrms_sim_passes(const struct vrms_sim_world *world, int from, int to);
 bool vrms_sim_meets(const struct vrms_sim_world *world, int one, int other); /* both ways */
 /* A fault acts at once; knet notices it later, and then it catches up; rings merge later still.
  * Whoever calls _fault() or _catch_up() has the rings look at their links next. */
+/* The cuts as they would be had the faults whose time is over never been. */
+void vrms_sim_net_expire(struct vrms_sim_world *world);
 void vrms_sim_net_fault(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 void vrms_sim_net_notice(struct vrms_sim_world *world);
 void vrms_sim_net_catch_up(struct vrms_sim_world *world);
@@ -424,9 +427,14 @@ void vrms_sim_host_set_io(struct vrms_sim_world *world, int node, bool works);
 int vrms_sim_host_failure(struct vrms_sim_world *world, int node, int fault);
 
 /* fault.c */
+/* Ends a fault that another kind ends, unless one like it overlaps and goes on. */
+void vrms_sim_fault_expire(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
+/* False before it begins, and when its "for TIME" is over. */
+bool vrms_sim_fault_counts(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 
 /* vm.c: QEMU and the guest in it */
+void vrms_sim_vm_hang(struct vrms_sim_world *world, int vm);
 void vrms_sim_vm_begin(struct vrms_sim_world *world, int vm, int node);
 void vrms_sim_vm_end(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
 void vrms_sim_vm_lose(struct vrms_sim_world *world, int vm); /* its host has died */

@@ -37,6 +37,22 @@ check "starts that fail are no lack of room" holds s.sim --set=vm.start_failure=
 	'vm.cause_s.failed_start > 500' 'vm.cause_s.no_room == 0' 'unrecovered.count == 1'
 scenario "${one[@]}" '1min standby node'{1,2,3}
 check "nothing runs on hosts in standby" holds s.sim 'vm.cause_s.no_room > 500'
+for fault in 'cut node1 / node2 / node3' 'standby node1'; do
+	scenario "${one[@]}" '[rule r]' 'kind = only' 'vms = db.example' 'nodes = node1' '[faults]' \
+		"1min $fault for 1h" "2min $fault for 1s"
+	check "$fault ends after the longest of its times" holds s.sim 'vm.lost_s > 3550' 'vm.lost_s < 3650'
+done
+scenario "${one[@]}" '1min isolate node'{1,2}' for 1h' '2min cut node1 / node3 for 1s' '2min oneway node1 node2 for 1s'
+check "the end of one cut mends no other" holds s.sim 'vm.lost_s > 3550' 'vm.lost_s < 3650'
+scenario "${one[@]}" '1min shutdown node2 for 1h' '2min shutdown node3 for 10min' '2h shutdown node1 for 1s'
+check "hosts that were shut down come back" holds s.sim 'vm.lost_s > 590' 'vm.lost_s < 630'
+check "also one that was still on its way down" test "$(grep -o 'event:hostisup' flat | wc -l)" = 3
+scenario "${one[@]}" '1min array-down for 9s' '2min vm-stop db.example for 1min' '9min vm-crash db.example for 1h'
+check "so do the array and a stopped VM" holds s.sim 'vm.cause_s.storage == 9' 'vm.outages == 3'
+check "a time that means nothing is named" grep -q 'for.*meansnothingaftervm-crash' flat
+scenario "${one[@]}" '1min slow-io node1 for 1h' '61s array-down for 1s'
+check "a VM does not count as recovered on a host whose I/O hangs" holds s.sim 'vm.lost_s > 40' 'vm.lost_s < 60'
+check "it moves" ran db.example 'node1 node2'
 scenario '[cluster]' 'nodes = 1' "${one[@]}" '1min power node1 for 100s' '70s down node1 for 1s'
 check "a lone host waits for dc-deadtime" holds s.sim 'vm.lost_s > 130' 'vm.lost_s < 133'
 check "as it is set" holds s.sim --set=pacemaker.dc_deadtime=5s 'vm.lost_s < 118'
