@@ -67,7 +67,9 @@ void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_c
 	}
 	item->down_us = world->now_us;
 	item->cause = cause;
-	item->lacked_quorum |= cause == VRMS_SIM_CAUSE_NO_QUORUM;
+	item->was_kept_down |= cause == VRMS_SIM_CAUSE_NO_QUORUM ||
+			       (item->failure < 0 && (cause == VRMS_SIM_CAUSE_NO_ROOM ||
+						      cause == VRMS_SIM_CAUSE_FAILED_START));
 	item->outage = open_span(world, &world->record.outages, vm, (int)cause);
 }
 

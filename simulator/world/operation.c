@@ -316,14 +316,15 @@ static void start_failed(struct vrms_sim_world *world, int vm)
 	vrms_sim_round_for_node(world, node, vrms_sim_round_us(world));
 }
 
-/* Lack of quorum stops VMs that no failure has displaced, and outlasts the failures of others. */
+/* Lack of quorum or room keeps VMs down that no failure has displaced; the former also outlasts the
+ * failures of others. */
 static void account_recovery(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 	int index = item->failure;
 	int64_t since_us = index < 0 ? VRMS_SIM_NEVER : world->record.failure[index].at_us;
 
-	if (item->lacked_quorum && item->gone_us >= 0 && item->gone_us < since_us) {
+	if (item->was_kept_down && item->gone_us >= 0 && item->gone_us < since_us) {
 		since_us = item->gone_us;
 	}
 	item->gone_us = -1;

@@ -45,7 +45,7 @@ void vrms_sim_vm_end(struct vrms_sim_world *world, int vm, enum vrms_sim_cause c
 	item->ended_us = world->now_us;
 	item->ended_by_host = false;
 	item->gone_us = item->wanted ? world->now_us : -1;
-	item->lacked_quorum = false;
+	item->was_kept_down = false;
 	item->paused = false;
 	vrms_sim_guest_remove(world, vm);
 	vrms_sim_vm_interrupt(world, vm, cause);

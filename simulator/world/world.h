@@ -158,7 +158,7 @@ struct vrms_sim_vm {
 	    stop_cause;              /* of its outage; of the one that a stop will begin */
 	int64_t outage_us;           /* its last outage began */
 	int64_t gone_us;             /* without a QEMU since, though meant to run; -1 */
-	bool lacked_quorum;          /* meanwhile */
+	bool was_kept_down;          /* meanwhile: no quorum, no room, or a failed start */
 	uint32_t outage, stay, rest; /* its last spans */
 
 	/* what the cluster believes */

@@ -41,6 +41,7 @@ for fault in 'cut node1 / node2 / node3' 'standby node1'; do
 	scenario "${one[@]}" '[rule r]' 'kind = only' 'vms = db.example' 'nodes = node1' '[faults]' \
 		"1min $fault for 1h" "2min $fault for 1s"
 	check "$fault ends after the longest of its times" holds s.sim 'vm.lost_s > 3550' 'vm.lost_s < 3650'
+	check "and that hour is in recover" holds s.sim 'recover.max_ms > 3550000'
 done
 scenario "${one[@]}" '1min isolate node'{1,2}' for 1h' '2min cut node1 / node3 for 1s' '2min oneway node1 node2 for 1s'
 check "the end of one cut mends no other" holds s.sim 'vm.lost_s > 3550' 'vm.lost_s < 3650'
