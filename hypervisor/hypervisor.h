@@ -138,6 +138,7 @@ struct vrms_migration {
 	const char *uuid;
 	const char *target_uri;  /* connection URI of the target's libvirt */
 	const char *migrate_uri; /* where the data go; NULL: the target says */
+	const char *xml;         /* for the target, unless options has one; NULL: as it runs */
 	unsigned int flags;      /* virDomainMigrateFlags, with VIR_MIGRATE_LIVE */
 	const struct vrms_migrate_options *options;
 	int64_t speed_mibs; /* 0: no limit */

@@ -146,24 +146,27 @@ static int add_value(struct migration_job *job, const struct vrms_migrate_value 
 	return -EINVAL;
 }
 
+static bool has_param(const struct migration_job *job, const char *field)
+{
+	return virTypedParamsGet(job->params, job->param_count, field) != NULL;
+}
+
 /* Words of migrate_options win over parameters of our own. */
 static int add_params(struct migration_job *job, const struct vrms_migration *migration,
 		      struct vrms_error *error)
 {
-	bool has_bandwidth = false;
 	int rc = 0;
 
 	for (size_t i = 0; i < migration->options->value_count && rc == 0; i++) {
-		const struct vrms_migrate_value *value = &migration->options->values[i];
-
-		has_bandwidth =
-		    has_bandwidth || strcmp(value->field, VIR_MIGRATE_PARAM_BANDWIDTH) == 0;
-		rc = add_value(job, value, error);
+		rc = add_value(job, &migration->options->values[i], error);
 	}
 	if (rc == 0 && migration->migrate_uri != NULL) {
 		rc = add_string(job, VIR_MIGRATE_PARAM_URI, migration->migrate_uri);
 	}
-	if (rc == 0 && migration->speed_mibs > 0 && !has_bandwidth) {
+	if (rc == 0 && migration->xml != NULL && !has_param(job, VIR_MIGRATE_PARAM_DEST_XML)) {
+		rc = add_string(job, VIR_MIGRATE_PARAM_DEST_XML, migration->xml);
+	}
+	if (rc == 0 && migration->speed_mibs > 0 && !has_param(job, VIR_MIGRATE_PARAM_BANDWIDTH)) {
 		rc = virTypedParamsAddULLong(&job->params, &job->param_count, &job->param_max,
 					     VIR_MIGRATE_PARAM_BANDWIDTH,
 					     (unsigned long long)migration->speed_mibs);

@@ -34,13 +34,41 @@ void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *h
 	hypervisor->deadline_ms = until_ms < last_ms ? until_ms : last_ms;
 }
 
+/* A machine that libvirt had defined arrives transient, and its next stop would delete the state of
+ * its TPM.  NULL: it can travel as it runs. */
+static char *describe_for_target(struct vrms_journey *journey)
+{
+	struct vrms_vm *vm = journey->vm;
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL, *changed = NULL;
+	struct vrms_error error = {.text = ""};
+
+	if (vm->xml != NULL && !vm->xml->has_tpm) {
+		return NULL;
+	}
+	vrms_journey_limit_call(vm, vm->hypervisor);
+	int rc = vm->hypervisor->ops->get_xml(vm->hypervisor, journey->id->uuid, &text, &error)
+		     ?: vrms_domain_xml_parse(text, strlen(text), "libvirt", &xml, &error);
+
+	if (rc == 0 && xml->loses_tpm_state) {
+		rc = vrms_domain_xml_keep_tpm_state(text, strlen(text), &changed, &error);
+	}
+	if (rc < 0) {
+		vrms_log(LOG_WARNING, "%s: may lose the state of its TPM: %s", journey->id->name,
+			 error.text);
+	}
+	return changed;
+}
+
 static int begin(struct vrms_journey *journey, struct vrms_error *error)
 {
 	struct vrms_vm *vm = journey->vm;
+	char *xml VRMS_CLEANUP(vrms_freep) = describe_for_target(journey);
 	const struct vrms_migration migration = {
 	    .uuid = journey->id->uuid,
 	    .target_uri = journey->target_uri,
 	    .migrate_uri = journey->migrate_uri[0] == '\0' ? NULL : journey->migrate_uri,
+	    .xml = xml,
 	    .flags = journey->flags,
 	    .options = &journey->options,
 	    .speed_mibs = vm->config->migration_speed_mibs,

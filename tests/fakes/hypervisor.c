@@ -348,6 +348,8 @@ static int begin(struct vrms_hypervisor *port, const struct vrms_migration *migr
 		world->is_migrating = true;
 		world->migration_started_ms = world->now_ms;
 		world->migration_flags = migration->flags;
+		fake_append(world->migration_xml, sizeof(world->migration_xml),
+			    migration->xml ?: "", "");
 		world->migration_speed_mibs = migration->speed_mibs;
 		fake_append(world->migration_uri, sizeof(world->migration_uri),
 			    migration->migrate_uri == NULL ? "" : migration->migrate_uri, "");

@@ -48,6 +48,7 @@ struct fake_world {
 	int64_t migration_started_ms;
 	unsigned int migration_flags;
 	char migration_uri[256];
+	char migration_xml[512];
 	int64_t migration_speed_mibs;
 	int64_t downtime_ms;
 

@@ -113,6 +113,19 @@ START_TEST(libvirt_is_not_left_to_undefine_what_may_be_config)
 }
 END_TEST
 
+START_TEST(a_machine_that_was_taken_over_arrives_with_a_tpm_that_outlives_it)
+{
+	WORLD;
+
+	world->local.xml = "<domain><name>web</name><devices><tpm><backend type='emulator'/></tpm>"
+			   "</devices></domain>";
+	fake_world_write_config(world, world->local.xml);
+	fake_world_boot(world)->view.persistent = true;
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_nonnull(strstr(world->migration_xml, "persistent_state=\"yes\""));
+}
+END_TEST
+
 START_TEST(tunnelled_has_no_uri_of_its_own)
 {
 	WORLD;
@@ -520,9 +533,9 @@ START_TEST(uris_that_do_not_fit_are_errors)
 }
 END_TEST
 
-UNIT_MAIN("vm_migrate", libvirt_is_not_left_to_undefine_what_may_be_config,
-	  machine_leaves_for_the_target, dead_target_is_not_waited_for,
-	  target_that_is_back_without_the_machine_is_not_waited_for,
+UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_outlives_it,
+	  libvirt_is_not_left_to_undefine_what_may_be_config, machine_leaves_for_the_target,
+	  dead_target_is_not_waited_for, target_that_is_back_without_the_machine_is_not_waited_for,
 	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
 	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,
