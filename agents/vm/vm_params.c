@@ -345,9 +345,11 @@ static const struct vrms_param params[] = {
 	.reloadable = true,
 	.advanced = true,
 	.shortdesc = "Part of the stop time-out kept for destroying the machine",
-	.longdesc = "A guest that is still running this long before the stop's time-out ends is "
-		    "destroyed, and the rest of the time is there to prove that its process is "
-		    "gone. Of a short time-out at most half is kept.",
+	.longdesc =
+	    "A guest that is still running this long before the stop's time-out ends is "
+	    "destroyed, and the rest of the time is there to prove that its process is "
+	    "gone. Of a short time-out at most half is kept; when this is not set, a quarter or "
+	    "5 s, whichever is more.",
     },
     {
 	.name = "migration_p2p",

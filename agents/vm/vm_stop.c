@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <libvirt/libvirt.h>
+#include <sys/param.h>
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_overlay.h"
@@ -20,22 +21,23 @@ enum {
 	ASK_AGAIN_MS = 10000,    /* a guest in its firmware loses the first request */
 	PROCESS_GRACE_MS = 5000, /* between TERM and KILL, when we end QEMU ourselves */
 	TURN_BACK_MS = 10000,    /* for the source of an aborted migration to run again */
+	RESERVE_MS_MIN = 5000,   /* what VirtualDomain keeps back of any time-out */
 	EXIT_RESERVE_MS = 500,
 	LOOK_MS_MAX = 10000, /* libvirt gets no more than this for a first answer */
 };
 
 /* The last moment at which the guest may still be waited for.
  *
- * Of a short time-out at most half is kept back.
+ * Of a short time-out at most half is kept back; a quarter, unless the admin has asked for more.
  */
 static int64_t destroy_at_ms(const struct vrms_vm *vm)
 {
 	int64_t reserve_ms = vm->config->destroy_reserve_ms;
 
-	if (reserve_ms > vm->call->timeout_ms / 2) {
-		reserve_ms = vm->call->timeout_ms / 2;
+	if (vm->call->lookup(vm->call->lookup_context, "destroy_reserve") == NULL) {
+		reserve_ms = MIN(reserve_ms, MAX(vm->call->timeout_ms / 4, RESERVE_MS_MIN));
 	}
-	return vm->call->deadline_ms - reserve_ms;
+	return vm->call->deadline_ms - MIN(reserve_ms, vm->call->timeout_ms / 2);
 }
 
 static int64_t now_ms(const struct vrms_vm *vm)
@@ -363,6 +365,23 @@ static int stop_all(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_e
 	return rc;
 }
 
+/* It may run elsewhere next: what libvirt keeps here must not bring it up a second time, or put old
+ * memory over its disks. */
+static void leave_nothing_to_start(struct vrms_vm *vm, const struct vrms_domain_view *domain)
+{
+	struct vrms_error error = {.text = ""};
+
+	if (vm->is_guess) {
+		return;
+	}
+	vm->hypervisor->deadline_ms = look_until_ms(vm);
+	vrms_vm_forbid_autostart(vm, domain);
+	if (domain->reason == VIR_DOMAIN_SHUTOFF_SAVED &&
+	    vrms_vm_undefine(vm, domain, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s: %s", domain->id.name, error.text);
+	}
+}
+
 int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
@@ -380,6 +399,7 @@ int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_e
 		return vrms_error_set(error, -ETIMEDOUT, "stop of \"%s\": it still runs",
 				      look.id.name);
 	}
+	leave_nothing_to_start(vm, &look.domain);
 	vrms_vm_forget(vm);
 	vrms_vm_unmap_volumes(vm);
 	*ret_exit = VRMS_OCF_SUCCESS;

@@ -90,6 +90,21 @@ START_TEST(a_restore_is_prepared_as_a_boot_is)
 }
 END_TEST
 
+START_TEST(a_stop_leaves_libvirt_no_memory_to_resume_and_no_autostart)
+{
+	WORLD;
+	struct fake_domain *domain =
+	    fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0);
+
+	domain->view.persistent = domain->starts_with_host = true;
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert(domain->view.present && !domain->starts_with_host);
+	domain->view.reason = VIR_DOMAIN_SHUTOFF_SAVED;
+	ck_assert_int_eq(stop(world), VRMS_OCF_SUCCESS);
+	ck_assert(!domain->view.present);
+}
+END_TEST
+
 START_TEST(snapshot_that_fails_leads_to_a_shutdown)
 {
 	WORLD;
@@ -161,7 +176,8 @@ START_TEST(sync_that_fails_does_not_fail_the_stop)
 }
 END_TEST
 
-UNIT_MAIN("vm_save", memory_is_restored_until_a_disk_goes_on_whatever_the_servers_clock,
+UNIT_MAIN("vm_save", a_stop_leaves_libvirt_no_memory_to_resume_and_no_autostart,
+	  memory_is_restored_until_a_disk_goes_on_whatever_the_servers_clock,
 	  a_restore_is_prepared_as_a_boot_is, snapshot_saves_instead_of_asking,
 	  snapshot_that_fails_leads_to_a_shutdown, running_definition_is_written_back,
 	  foreign_or_missing_definition_is_not_written, sync_that_fails_does_not_fail_the_stop)

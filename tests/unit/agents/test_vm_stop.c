@@ -70,6 +70,17 @@ START_TEST(short_timeout_keeps_half_for_destroying)
 }
 END_TEST
 
+START_TEST(pacemakers_default_time_out_leaves_the_guest_fifteen_seconds)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	world->local.shutdown_ms = 14000;
+	ck_assert_int_eq(fake_world_run(world, "stop", 20000), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "destroy"));
+}
+END_TEST
+
 START_TEST(what_is_off_is_success)
 {
 	WORLD;
@@ -551,7 +562,8 @@ START_TEST(what_was_off_is_remembered_for_a_time_without_config)
 }
 END_TEST
 
-UNIT_MAIN("vm_stop", libvirt_that_hangs_is_waited_for_only_while_a_guest_could_be_asked,
+UNIT_MAIN("vm_stop", pacemakers_default_time_out_leaves_the_guest_fifteen_seconds,
+	  libvirt_that_hangs_is_waited_for_only_while_a_guest_could_be_asked,
 	  an_error_of_libvirt_cuts_no_shutdown_short, guest_is_asked_and_given_its_time,
 	  guest_that_missed_the_request_is_asked_again,
 	  deaf_guest_is_destroyed_with_the_reserve_left, short_timeout_keeps_half_for_destroying,
