@@ -28,7 +28,7 @@ static void mend(struct one_file *file)
 	while (at + VRMS_RECORD_HEADER_BYTES <= file->size) { /* records one behind the other */
 		memcpy(file->data + at, "VBLK", 4);
 		seal(file->data + at, VRMS_RECORD_HEADER_BYTES - 8);
-		at += VRMS_RECORD_HEADER_BYTES + vrms_le32_get(file->data + at + 12);
+		at += VRMS_RECORD_HEADER_BYTES + (uint64_t)vrms_le32_get(file->data + at + 12);
 	}
 	if (table <= (uint64_t)(trailer - file->data)) {
 		vrms_le64_put(trailer + 24, vrms_checksum(file->data + table,
