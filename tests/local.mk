@@ -37,8 +37,8 @@ $(other_logs): $(every_program)
 house_logs = $(filter-out tests/hygiene/mutations.log,$(HYGIENE_TESTS:.sh=.log))
 $(house_logs): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
 tests/hygiene/mutations.log: tests/hygiene/mutations.list quorum/libvrms-quorum-core.a $(quorum_tests:=.o)
-tests/fuzz/run.log: $(wildcard $(addprefix $(top_srcdir)/,tests/fuzz/*.[chm]* backup/repository/*.[ch] \
-	common/*.[ch] hypervisor/libvirt_rpc.[ch]))
+fuzz_rules = $(wildcard tests/fuzz/objects/*/*.d tests/fuzz/objects/*/*/*.d)
+tests/fuzz/run.log: tests/fuzz/targets.mk $(wildcard $(sort $(filter %.c %.h,$(shell cat /dev/null $(fuzz_rules)))))
 tests/scenario/run.log: tests/scenario/replay $(SCENARIOS:=.events) $(SCENARIOS:=.expected)
 
 # Without a -j of the caller's, "make check" takes all processors; many tests only wait.
