@@ -233,6 +233,30 @@ static void stop_all(struct vrms_sim_world *world, const struct vrms_sim_ring *r
 	}
 }
 
+/* A host shuts down without quorum, too.  Its guests stop; under no-quorum-policy=freeze Pacemaker
+ * would move them where the partition has another host with room.
+ * Source: crm_simulate of Pacemaker 2.1.5, with the node attribute "shutdown". */
+static void let_leave(struct vrms_sim_world *world, int ring)
+{
+	for (int i = 0; i < world->node_count; i++) {
+		struct vrms_sim_node *node = &world->node[i];
+
+		if (!node->stopping || !is_member(world, i, ring)) {
+			continue;
+		}
+		for (int vm = node->residents.head, next; vm >= 0; vm = next) {
+			next = world->vm[vm].next;
+			if (world->vm[vm].state == VRMS_SIM_VM_RUNNING ||
+			    world->vm[vm].state == VRMS_SIM_VM_FAILED) {
+				vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
+			}
+		}
+		if (node->residents.count == 0) {
+			vrms_sim_host_emptied(world, i);
+		}
+	}
+}
+
 static void suicide(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_ring *ring = &world->ring[index];
@@ -313,6 +337,9 @@ void vrms_sim_round_run(struct vrms_sim_world *world, int index)
 		decide(world, index);
 	} else if (world->settings->no_quorum == VRMS_SIM_STOP) {
 		stop_all(world, ring);
+		let_leave(world, index);
+	} else if (world->settings->no_quorum == VRMS_SIM_FREEZE) {
+		let_leave(world, index);
 	} else if (world->settings->no_quorum == VRMS_SIM_SUICIDE) {
 		suicide(world, index);
 		blame_quorum(world);

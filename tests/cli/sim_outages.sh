@@ -48,6 +48,12 @@ check "the end of one cut mends no other" holds s.sim 'vm.lost_s > 3550' 'vm.los
 scenario "${one[@]}" '1min shutdown node2 for 1h' '2min shutdown node3 for 10min' '2h shutdown node1 for 1s'
 check "hosts that were shut down come back" holds s.sim 'vm.lost_s > 590' 'vm.lost_s < 630'
 check "also one that was still on its way down" test "$(grep -o 'event:hostisup' flat | wc -l)" = 3
+scenario "${one[@]}" '1min down node'{2,3}' for 1h' '2min shutdown node1'
+for policy in stop freeze; do
+	check "a host shuts down without quorum, policy $policy" holds s.sim \
+		--set=pacemaker.no_quorum_policy=$policy 'vm.lost_s > 3500' 'migrations == 0'
+	check "and is no member afterwards" test "$(grep -o 'members:3,quorate' flat | wc -l)" = 1
+done
 scenario "${one[@]}" '1min array-down for 9s' '2min vm-stop db.example for 1min' '9min vm-crash db.example for 1h'
 check "so do the array and a stopped VM" holds s.sim 'vm.cause_s.storage == 9' 'vm.outages == 3'
 check "a time that means nothing is named" grep -q 'for.*meansnothingaftervm-crash' flat
