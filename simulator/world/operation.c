@@ -139,7 +139,7 @@ static void settle_move(struct vrms_sim_world *world, int vm)
 	const struct vrms_sim_vm *item = &world->vm[vm];
 
 	world->mends |= world->scenario->vm[vm].together != 0;
-	if (item->on < 0) {
+	if (item->on < 0 || item->paused) {
 		vrms_sim_vm_failed(world, vm);
 	} else if (!item->wanted && !vrms_sim_has_bug(world, VRMS_SIM_BUG_STOP)) {
 		vrms_sim_todo_add(world, vm);

@@ -54,6 +54,8 @@ for policy in stop freeze; do
 		--set=pacemaker.no_quorum_policy=$policy 'vm.lost_s > 3500' 'migrations == 0'
 	check "and is no member afterwards" test "$(grep -o 'members:3,quorate' flat | wc -l)" = 1
 done
+scenario "${one[@]}" '1min vm-migrate db.example node2' '61s vm-io-error db.example'
+check "a VM that arrives paused is recovered" holds s.sim 'unrecovered.count == 0' 'vm.lost_s > 10'
 scenario "${one[@]}" '1min array-down for 9s' '2min vm-stop db.example for 1min' '9min vm-crash db.example for 1h'
 check "so do the array and a stopped VM" holds s.sim 'vm.cause_s.storage == 9' 'vm.outages == 3'
 check "a time that means nothing is named" grep -q 'for.*meansnothingaftervm-crash' flat
