@@ -19,6 +19,7 @@ static void handle_ring(struct vrms_sim_world *world, const struct vrms_sim_even
 	switch (event->kind) {
 	case VRMS_SIM_EVENT_RING_UP:
 		vrms_sim_cluster_ring_up(world, event->subject);
+		vrms_sim_totem_formed(world, event->subject);
 		break;
 	case VRMS_SIM_EVENT_LAST_MAN:
 		vrms_sim_votes_last_man(world, event->subject);

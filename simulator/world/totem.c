@@ -179,3 +179,31 @@ void vrms_sim_totem_merge(struct vrms_sim_world *world)
 		}
 	}
 }
+
+/* Is a node of another ring past the moment at which it has announced itself? */
+static bool is_overlooked(const struct vrms_sim_world *world, int ring)
+{
+	for (int i = 0; i < world->node_count; i++) {
+		const struct vrms_sim_node *node = &world->node[i];
+
+		if (node->ring >= 0 && node->ring != ring && node->corosync && !node->gathering &&
+		    vrms_sim_is_live(node) &&
+		    world->now_us > node->links_us + world->settings->merge_us) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Rings announce themselves again and again (corosync.conf(5), merge): one whose word came while
+ * the others were gathering is heard now by a ring without quorum, which would wait for ever; by
+ * one with quorum at its next change.  Under a cut the same rings might only form anew. */
+void vrms_sim_totem_formed(struct vrms_sim_world *world, int index)
+{
+	const struct vrms_sim_ring *ring = &world->ring[index];
+
+	if (!ring->quorate && !world->any_cut &&
+	    world->now_us >= world->node[ring->member[0]].links_us && is_overlooked(world, index)) {
+		vrms_sim_net_merge(world);
+	}
+}

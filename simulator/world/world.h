@@ -365,6 +365,7 @@ void vrms_sim_totem_start(struct vrms_sim_world *world, int node);
 void vrms_sim_totem_leave(struct vrms_sim_world *world, int node);
 void vrms_sim_totem_reviewed_links(struct vrms_sim_world *world);
 void vrms_sim_totem_token_lost(struct vrms_sim_world *world, const struct vrms_sim_event *event);
+void vrms_sim_totem_formed(struct vrms_sim_world *world, int index);
 void vrms_sim_totem_merge(struct vrms_sim_world *world);
 void vrms_sim_gather_enter(struct vrms_sim_world *world, int node);
 void vrms_sim_gather_look(struct vrms_sim_world *world);

@@ -56,6 +56,8 @@ for policy in stop freeze; do
 done
 scenario "${one[@]}" '1min vm-migrate db.example node2' '61s vm-io-error db.example'
 check "a VM that arrives paused is recovered" holds s.sim 'unrecovered.count == 0' 'vm.lost_s > 10'
+scenario "${one[@]}" '262s power node1 for 5s' '269s freeze node2 for 1000s'
+check "a host that boots while the others gather joins them" holds s.sim 'unrecovered.count == 0' 'vm.lost_s < 100'
 scenario "${one[@]}" '1min array-down for 9s' '2min vm-stop db.example for 1min' '9min vm-crash db.example for 1h'
 check "so do the array and a stopped VM" holds s.sim 'vm.cause_s.storage == 9' 'vm.outages == 3'
 check "a time that means nothing is named" grep -q 'for.*meansnothingaftervm-crash' flat
