@@ -390,7 +390,7 @@ bool vrms_qemu_has_changed(const struct vrms_qemu_roots *roots, const char *name
 		return false;
 	}
 	return status.st_mtim.tv_sec != since->tv_sec ? status.st_mtim.tv_sec > since->tv_sec
-						      : status.st_mtim.tv_nsec >= since->tv_nsec;
+						      : status.st_mtim.tv_nsec > since->tv_nsec;
 }
 
 int vrms_qemu_process_find(const struct vrms_qemu_roots *roots, const char *name,

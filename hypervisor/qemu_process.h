@@ -58,7 +58,7 @@ VRMS_MUST_CHECK int vrms_qemu_process_find(const struct vrms_qemu_roots *roots, 
  * the end.  A look that costs nothing; what the process is like it does not say. */
 bool vrms_qemu_has_pid_file(const struct vrms_qemu_roots *roots, const char *name);
 
-/* True when libvirt has noted something about the running domain at or after this time of day: a
+/* True when libvirt has noted something about the running domain after this time of day: a
  * snapshot, a new device, a pause.  Source: qemuDomainSaveStatus(). */
 bool vrms_qemu_has_changed(const struct vrms_qemu_roots *roots, const char *name,
 			   const struct timespec *since);

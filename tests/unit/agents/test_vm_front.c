@@ -221,6 +221,7 @@ START_TEST(what_libvirt_has_changed_since_is_the_full_agents)
 	begin();
 	serve_state(1, 1);
 	ck_assert_int_eq(vrms_file_write(status, "", 0, 0600, NULL), 0);
+	ck_assert_int_eq(utime(status, &(struct utimbuf){.modtime = time(NULL) + 60}), 0);
 	ck_assert_int_eq(front("monitor"), FULL_AGENT_SPOKE);
 	ck_assert_int_eq(utime(status, &(struct utimbuf){.modtime = time(NULL) - 60}), 0);
 	ck_assert_int_eq(front("monitor"), 0);
