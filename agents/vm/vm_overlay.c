@@ -261,6 +261,13 @@ static void note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named
 	const char *overlay = find_image(vm, named, &image) ? find_in_chain(known, &image) : NULL;
 
 	if (overlay == NULL) {
+		if (named->device ==
+		    VRMS_DRIVE_DISK) { /* a copy or a merge, or config was edited */
+			vrms_log(LOG_WARNING,
+				 "%s: libvirt has %s on %s%s; %s names %s%s for a start",
+				 vrms_vm_name(vm), named->target, known->path, known->volume,
+				 vm->config->config, named->path, named->volume);
+		}
 		return;
 	}
 	vrms_log(LOG_WARNING, "%s: no start is possible until %s names the snapshot %s, not %s",

@@ -23,7 +23,7 @@
  */
 VRMS_MUST_CHECK int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error);
 
-/* Warns where libvirt has the domain on an overlay of an image that config names.  To an overlay in
+/* Warns where libvirt has a disk of the domain on another image than config.  To an overlay in
  * another folder it leaves a symbolic link for all hosts: IMAGE.vrms-overlay, or for a block device
  * CONFIG.TARGET.vrms-overlay.  Without a snapshot no disk's storage is touched, for it may hang.
  * Failures are logged. */

@@ -64,6 +64,9 @@ expect 0 -- agent stop snapshot="$work/saved"
 qemu-io -c 'write -q 0 4k' near/web
 expect 0 -- agent start snapshot="$work/saved"
 expect 0 -- is booted
+virsh -q blockcopy web hda "$work/far/copy" --wait --pivot
+HA_logfile=$work/log agent monitor
+grep -q "libvirt has hda on $work/far/copy" log || fail "no word of the copy in: $(cat log)"
 expect 0 -- agent stop force_stop=true
 [ "$failures" = 0 ] || exit 1
 
