@@ -1,5 +1,5 @@
 #!/bin/sh
-# Every option that --help tells of is in the program's man page, and the other way round.
+# Every command and option that --help tells of is in the program's man page, and options the other way round.
 # Environment: srcdir, MANDOC (from make); the programs are in the present folder.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -28,6 +28,9 @@ check() {
 	options <"$work/help" | grep -vxF -e --help -e --version >"$work/helped"
 	options <"$work/page" >"$work/paged"
 	comm -23 "$work/helped" "$work/paged" | sed "s|^|$program: not in its man page: |" >"$work/found"
+	for command in $commands; do
+		grep -qw -- "${command#*+}" "$work/page" || echo "$program: not in its man page: $command" >>"$work/found"
+	done
 	# Pages also name options of other programs.
 	comm -13 "$work/helped" "$work/paged" | grep -vxF -e --help -e --version -e --patch -e --delete \
 		-e --ro -e --name -e --update -e --nodes -e --cuts -e --vms |
