@@ -60,3 +60,8 @@ void vrms_clock_sleep_ms(const struct vrms_clock *clock, int64_t ms)
 {
 	clock->sleep_ms(clock->context, ms);
 }
+
+bool vrms_clock_is_later(const struct timespec *a, const struct timespec *b)
+{
+	return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec : a->tv_nsec > b->tv_nsec;
+}

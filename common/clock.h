@@ -5,7 +5,9 @@
 #ifndef VRMS_COMMON_CLOCK_H
 #define VRMS_COMMON_CLOCK_H
 
+#include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 struct vrms_clock {
 	void *context;
@@ -22,6 +24,9 @@ const struct vrms_clock *vrms_clock_system(void);
  * file's times do not (Documentation/filesystems/multigrain-ts.rst): by time() a new file can be
  * from the future. */
 int64_t vrms_clock_date_s(void);
+
+/* True when a is after b; both of one clock, such as the times of two files. */
+bool vrms_clock_is_later(const struct timespec *a, const struct timespec *b);
 
 /* Shorthands. */
 int64_t vrms_clock_now_ms(const struct vrms_clock *clock);

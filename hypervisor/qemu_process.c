@@ -389,8 +389,7 @@ bool vrms_qemu_has_changed(const struct vrms_qemu_roots *roots, const char *name
 	    stat(path, &status) < 0) {
 		return false;
 	}
-	return status.st_mtim.tv_sec != since->tv_sec ? status.st_mtim.tv_sec > since->tv_sec
-						      : status.st_mtim.tv_nsec > since->tv_nsec;
+	return vrms_clock_is_later(&status.st_mtim, since);
 }
 
 int vrms_qemu_process_find(const struct vrms_qemu_roots *roots, const char *name,

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "common/log.h"
 
@@ -45,11 +46,6 @@ static bool read_backing_name(int fd, char name[NAME_BYTES_MAX + 1])
 	}
 	name[bytes] = '\0';
 	return true;
-}
-
-static bool is_later(const struct timespec *a, const struct timespec *b)
-{
-	return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec : a->tv_nsec > b->tv_nsec;
 }
 
 enum { LINK_BYTES = 2 * PATH_MAX };
@@ -167,7 +163,7 @@ static bool is_raw_disk(const char *config, const char *file)
 static bool is_in_use(const struct stat *overlay, const struct image *image)
 {
 	return !S_ISREG(overlay->st_mode) || !S_ISREG(image->status.st_mode) ||
-	       is_later(&overlay->st_mtim, &image->status.st_mtim);
+	       vrms_clock_is_later(&overlay->st_mtim, &image->status.st_mtim);
 }
 
 static bool find_linked(const struct image *image, char ret_overlay[PATH_MAX])
@@ -261,8 +257,8 @@ static void note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named
 	const char *overlay = find_image(vm, named, &image) ? find_in_chain(known, &image) : NULL;
 
 	if (overlay == NULL) {
-		if (named->device ==
-		    VRMS_DRIVE_DISK) { /* a copy or a merge, or config was edited */
+		/* A copy or a merge, or config was edited. */
+		if (named->device == VRMS_DRIVE_DISK) {
 			vrms_log(LOG_WARNING,
 				 "%s: libvirt has %s on %s%s; %s names %s%s for a start",
 				 vrms_vm_name(vm), named->target, known->path, known->volume,
