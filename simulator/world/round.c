@@ -212,22 +212,29 @@ static void decide(struct vrms_sim_world *world, int index)
 	}
 }
 
+static void stop_without_quorum(struct vrms_sim_world *world, int node, bool also_unmanaged)
+{
+	for (int vm = world->node[node].residents.head, next; vm >= 0; vm = next) {
+		const struct vrms_sim_vm *item = &world->vm[vm];
+
+		next = item->next;
+		if ((item->managed || also_unmanaged) &&
+		    (item->state == VRMS_SIM_VM_RUNNING || item->state == VRMS_SIM_VM_FAILED)) {
+			vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
+		}
+	}
+}
+
 /* no-quorum-policy=stop: all guests of the partition. */
 static void stop_all(struct vrms_sim_world *world, const struct vrms_sim_ring *ring)
 {
 	for (int i = 0; i < ring->count; i++) {
-		int node = ring->member[i], next;
+		int node = ring->member[i];
 
 		if (world->node[node].ring != (int32_t)(ring - world->ring)) {
 			continue;
 		}
-		for (int vm = world->node[node].residents.head; vm >= 0; vm = next) {
-			next = world->vm[vm].next;
-			if (world->vm[vm].managed && (world->vm[vm].state == VRMS_SIM_VM_RUNNING ||
-						      world->vm[vm].state == VRMS_SIM_VM_FAILED)) {
-				vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
-			}
-		}
+		stop_without_quorum(world, node, false);
 		vrms_sim_operation_dispatch(world, node);
 		vrms_sim_vm_stop_orphans(world, node);
 	}
@@ -244,13 +251,7 @@ static void let_leave(struct vrms_sim_world *world, int ring)
 		if (!node->stopping || !is_member(world, i, ring)) {
 			continue;
 		}
-		for (int vm = node->residents.head, next; vm >= 0; vm = next) {
-			next = world->vm[vm].next;
-			if (world->vm[vm].state == VRMS_SIM_VM_RUNNING ||
-			    world->vm[vm].state == VRMS_SIM_VM_FAILED) {
-				vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
-			}
-		}
+		stop_without_quorum(world, i, true);
 		if (node->residents.count == 0) {
 			vrms_sim_host_emptied(world, i);
 		}

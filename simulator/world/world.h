@@ -335,10 +335,10 @@ int vrms_sim_net_init(struct vrms_sim_world *world);
 void vrms_sim_net_done(struct vrms_sim_world *world);
 bool vrms_sim_passes(const struct vrms_sim_world *world, int from, int to);
 bool vrms_sim_meets(const struct vrms_sim_world *world, int one, int other); /* both ways */
-/* A fault acts at once; knet notices it later, and then it catches up; rings merge later still.
- * Whoever calls _fault() or _catch_up() has the rings look at their links next. */
 /* The cuts as they would be had the faults whose time is over never been. */
 void vrms_sim_net_expire(struct vrms_sim_world *world);
+/* A fault acts at once; knet notices it later, and then it catches up; rings merge later still.
+ * Whoever calls _fault() or _catch_up() has the rings look at their links next. */
 void vrms_sim_net_fault(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 void vrms_sim_net_notice(struct vrms_sim_world *world);
 void vrms_sim_net_catch_up(struct vrms_sim_world *world);
