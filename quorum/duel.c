@@ -157,12 +157,6 @@ static enum vrms_verdict_answer take_slots(struct vrms_duel *duel,
 enum vrms_verdict_answer vrms_duel_step(struct vrms_duel *duel, const struct vrms_duel_look *look,
 					enum vrms_reason *ret_reason)
 {
-	if (look->member == VRMS_VERDICT_MEMBER_OUT) {
-		duel->config.was_out = true;
-	}
-	if (is_member(look) && duel->config.was_out) {
-		return end(duel, false, VRMS_REASON_DUEL_RETURNED, ret_reason);
-	}
 	if (is_member(look) &&
 	    (look->is_read ? !can_write(duel, look)
 			   : look->now_ms - duel->read_ms >= VRMS_DUEL_STUCK_MS)) {
@@ -174,4 +168,12 @@ enum vrms_verdict_answer vrms_duel_step(struct vrms_duel *duel, const struct vrm
 	return has_waited(duel, look->now_ms - duel->read_ms, VRMS_DUEL_WAITS - 1)
 		   ? end(duel, true, VRMS_REASON_DUEL_BLIND, ret_reason)
 		   : VRMS_VERDICT_WAIT;
+}
+
+bool vrms_duel_end(struct vrms_duel *duel, enum vrms_verdict_answer answer)
+{
+	if (answer == VRMS_VERDICT_REFUSE) {
+		duel->wish.wants = duel->wish.is_shot = false;
+	}
+	return duel->has_wish;
 }

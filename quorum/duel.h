@@ -12,8 +12,8 @@
  *   5. No claim can be written here: shoot after T, the higher node id after 2T.
  *   6. The area cannot be read here: after 3T, the higher node id after 4T.
  *   7. The other one has fenced this boot of this host: refuse.
- *   8. The fence of a member is claimed too, where that is possible without a wait: both may have
- *      asked just before the ring formed again.
+ *   8. The fence of a member is claimed too, where that is possible without a wait: a stop may have
+ *      failed on both hosts.
  *
  * vrms_failures(7) says what follows for admins.
  *
@@ -35,7 +35,6 @@ struct vrms_duel_config {
 	int64_t order_ms; /* T */
 	int64_t wait_ms; /* T of the rules 3, 5 and 6: less where Pacemaker would not wait for 4T */
 	bool is_lower;   /* this host's node id */
-	bool was_out;    /* the other one was seen outside the membership */
 };
 
 struct vrms_duel_slot {
@@ -62,9 +61,15 @@ struct vrms_duel {
 
 void vrms_duel_begin(struct vrms_duel *duel, const struct vrms_duel_config *config, int64_t now_ms);
 
-/* ret_reason: why DONE or REFUSE; untouched for WAIT, and for the DONE about a host that knows
+/* Is called only for a look at which vrms_verdict_step() has said DONE.
+ *
+ * ret_reason: why DONE or REFUSE; untouched for WAIT, and for the DONE about a host that knows
  * nothing of claims. */
 enum vrms_verdict_answer vrms_duel_step(struct vrms_duel *duel, const struct vrms_duel_look *look,
 					enum vrms_reason *ret_reason);
+
+/* Takes the agent's final answer: a refusal withdraws the claim.  Returns whether vrmsd has to get
+ * the wish once more. */
+bool vrms_duel_end(struct vrms_duel *duel, enum vrms_verdict_answer answer);
 
 #endif

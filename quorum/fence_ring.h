@@ -5,7 +5,6 @@
 #ifndef VRMS_QUORUM_FENCE_RING_H
 #define VRMS_QUORUM_FENCE_RING_H
 
-#include <corosync/cmap.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,12 +12,10 @@ struct vrms_fence_ring {
 	bool is_pair;       /* two_node is in force: both sides of a cut have quorum */
 	bool waits_for_all; /* but not after a boot, until they have met */
 	uint32_t self;      /* this host's node id */
+	bool is_busy;       /* corosync is forming a ring, so the rest is not reliable */
 };
 
-/* What corosync does not say is as by default. */
-struct vrms_fence_ring vrms_fence_ring_read(cmap_handle_t cmap);
-
-/* The same over a connection of its own; all zero without corosync. */
+/* Asks corosync.  Its defaults stand for keys that it lacks; all is zero without corosync. */
 struct vrms_fence_ring vrms_fence_ring_ask(void);
 
 #endif

@@ -2,27 +2,22 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
-#include <string.h>
-
-#include "common/child.h"
 #include "config.h"
 #include "ocf/fence.h"
-#include "quorum/duelist.h"
-#include "quorum/judge.h"
-#include "quorum/refusal.h"
+#include "quorum/fence_query.h"
+#include "quorum/fence_race.h"
 #include "quorum/seen.h"
 #include "quorum/topology.h"
 #include "quorum/verdict_line.h"
+#include "quorum/verdict_loop.h"
 #include "quorum/verdict_teller.h"
-#include "quorum/witness.h"
 
 /* It has switched nothing off. */
 #define TO_BE_FENCED "To be fenced: by the device after this one"
 
 #define AGENT "fence_vrms_verdict"
 
-enum { LOOK_EVERY_MS = 50, NOBODY_MS = 3000, CIB_MS = 5000, CIB_BYTES_MAX = 1 << 28 };
+enum { MONITOR_MS = 3000 };
 
 struct verdict_config {
 	const char *device;
@@ -119,64 +114,30 @@ static const struct vrms_param params[] = {
     },
 };
 
-static struct vrms_witness_config sources_of(const struct verdict_config *config, const char *node)
+/* One run of the action off or reboot. */
+struct run {
+	struct vrms_sensors *sensors;
+	struct vrms_verdict_teller teller;
+	struct vrms_fence_race race;
+};
+
+static int start_sensors(const struct verdict_config *config, uint32_t target,
+			 struct vrms_sensors **ret_sensors, struct vrms_error *error)
 {
-	return (struct vrms_witness_config){
-	    .device = config->device,
-	    .cluster = config->cluster,
-	    .seen_path = config->seen,
-	    .node = node,
-	    .interval_ms = LOOK_EVERY_MS,
-	};
-}
+	const struct vrms_sensors_config sensors = {.device = config->device,
+						    .cluster = config->cluster,
+						    .seen_path = config->seen,
+						    .target = target};
 
-static int start_witnesses(const struct verdict_config *config, const char *node,
-			   struct vrms_witness **ret_witness, struct vrms_error *error)
-{
-	const struct vrms_witness_config sources = sources_of(config, node);
-
-	return vrms_witness_start(&sources, ret_witness, error);
-}
-
-static enum vrms_verdict_answer hear_and_decide(const struct verdict_config *config,
-						struct vrms_witness *witness,
-						struct vrms_verdict_teller *teller,
-						const struct vrms_clock *clock,
-						enum vrms_reason *ret_reason)
-{
-	const struct vrms_judge_observer observer = {.context = teller,
-						     .look = vrms_verdict_teller_look};
-	const struct vrms_judge_config judge_config = {
-	    .observer = &observer,
-	    .grace_ms = config->grace_ms,
-	    .silent_count = config->silent_count,
-	    .read_timeout_ms = config->read_timeout_ms,
-	};
-	const struct vrms_witnesses port = vrms_witness_port(witness);
-
-	return vrms_judge_run(&judge_config, teller->begin_ms, &port, clock, ret_reason);
+	return vrms_sensors_start(&sensors, ret_sensors, error);
 }
 
 /* Does the topology put a fence beside this device, for the node?  Else it would pass for one.
  * Storage is not looked at: a fence would wait for it. */
 static int check_level(const char *node, struct vrms_cib **cib, struct vrms_error *error)
 {
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const argv[] = {"cibadmin", "--query",           "--local",
-				    "--scope",  VRMS_TOPOLOGY_SCOPE, NULL};
-	const struct vrms_child_spec spec = {.argv = argv,
-					     .timeout_ms = CIB_MS,
-					     .output_max = CIB_BYTES_MAX};
-	int rc = vrms_child_run(&spec, &result, error);
+	int rc = vrms_fence_query_configuration(cib, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	if (result.exit_code != 0) {
-		return vrms_error_set(error, -EIO, "the CIB cannot be read: cibadmin ended with %d",
-				      result.exit_code);
-	}
-	rc = vrms_cib_read(result.output, result.output_size, "CIB", cib, error);
 	return rc < 0 ? rc : vrms_topology_check_cib(*cib, node, AGENT, error);
 }
 
@@ -191,69 +152,85 @@ static int may_be_asked(const struct vrms_fence_call *call, const void *config,
 	return check_level(call->plug, &cib, error);
 }
 
-/* What earlier levels and the other of two hosts make of the judge's answer. */
-static enum vrms_verdict_answer last_word(const struct vrms_duelist *duelist,
-					  enum vrms_verdict_answer answer, enum vrms_reason *reason)
+static const struct vrms_observation *observe(void *context, int64_t wait_ms)
 {
-	struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
-	const char *target = duelist->sources.node;
-
-	if (*reason == VRMS_REASON_VERDICT_MEMBER && vrms_refusal_take(duelist->line, target)) {
-		*reason = VRMS_REASON_DUEL_RETURNED;
-		return VRMS_VERDICT_REFUSE;
-	}
-	if (answer == VRMS_VERDICT_DONE) {
-		answer = vrms_duelist_run(duelist, reason);
-	}
-	if (answer == VRMS_VERDICT_REFUSE) {
-		vrms_refusal_note(duelist->line, target,
-				  vrms_topology_levels(duelist->cib, target, levels) - 1);
-	}
-	return answer;
+	return vrms_sensors_observe(((struct run *)context)->sensors, wait_ms);
 }
 
-/* Not in vain: an administrator's list of hosts keeps Pacemaker from asking for the status.  The
- * beats are listened to meanwhile, and what it takes is part of the grace. */
-static int judge(const struct vrms_fence_call *call, const void *config_, struct vrms_error *error)
+static void log_look(void *context, const struct vrms_verdict_look *look)
+{
+	vrms_verdict_teller_look(&((struct run *)context)->teller, look);
+}
+
+static enum vrms_verdict_answer race(void *context, const struct vrms_observation *seen,
+				     enum vrms_reason *reason)
+{
+	return vrms_fence_race_step(&((struct run *)context)->race, seen, reason);
+}
+
+/* Logs the answer and returns the agent's exit status. */
+static int report(struct run *run, enum vrms_verdict_answer answer, enum vrms_reason reason,
+		  const char *detail, struct vrms_error *error)
+{
+	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system());
+
+	if (detail[0] == '\0') {
+		detail = vrms_sensors_observe(run->sensors, 0)->beats.error.text;
+	}
+	vrms_verdict_teller_end(&run->teller, answer, reason, end_ms, detail);
+	vrms_error_set(error, 0, "%s: %s after %lld ms: %s%s%s", run->teller.target,
+		       answer == VRMS_VERDICT_REFUSE ? "not to be fenced" : "to be fenced",
+		       (long long)(end_ms - run->teller.begin_ms), vrms_reason_text(reason),
+		       detail[0] == '\0' ? "" : ": ", detail);
+	return answer == VRMS_VERDICT_REFUSE ? VRMS_FENCE_FAILED : VRMS_FENCE_OK;
+}
+
+/* The fencing topology is checked here too, because Pacemaker skips the status action when the
+ * device has a list of hosts.  The time of that check counts towards the grace period. */
+static int decide(const struct vrms_fence_call *call, const void *config_, struct vrms_error *error)
 {
 	const struct verdict_config *config = config_;
-	struct vrms_witness *witness VRMS_CLEANUP(vrms_witness_freep) = NULL;
+	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = NULL;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct vrms_verdict_teller teller;
-	struct vrms_error trouble_starting;
 	int64_t begin_ms = vrms_clock_now_ms(call->clock);
-	enum vrms_reason reason = VRMS_REASON_NONE;
+	int rc = check_level(call->plug, &cib, error);
 
-	int rc = start_witnesses(config, call->plug, &witness, &trouble_starting);
-	int rc_level = check_level(call->plug, &cib, error);
-
-	if (rc_level < 0) {
-		return rc_level;
-	}
-	/* Not even a machine that cannot listen to the beats may keep a fence from going on. */
 	if (rc < 0) {
-		*error = trouble_starting;
+		return rc;
+	}
+	uint32_t target = vrms_fence_query_node_id(cib, call->plug);
+
+	/* A host that cannot start the sensors must not keep a fence from going on. */
+	if (start_sensors(config, target, &sensors, error) < 0) {
 		return VRMS_FENCE_OK;
 	}
-	vrms_verdict_teller_begin(&teller, config->journal, call->plug, call->action, begin_ms);
-	enum vrms_verdict_answer answer =
-	    hear_and_decide(config, witness, &teller, call->clock, &reason);
-	const struct vrms_duelist duelist = {.sources = sources_of(config, call->plug),
-					     .witness = witness,
-					     .cib = cib,
-					     .line = config->journal,
-					     .silent_count = config->silent_count};
+	struct vrms_fence_query query = {.target = call->plug};
+	struct run run = {.sensors = sensors,
+			  .race = {.sensors = sensors,
+				   .cib = cib,
+				   .socket = config->journal,
+				   .target = target,
+				   .silent_count = config->silent_count}};
+	const struct vrms_verdict_loop loop = {.begin_ms = begin_ms,
+					       .grace_ms = config->grace_ms,
+					       .silent_count = config->silent_count,
+					       .read_timeout_ms = config->read_timeout_ms,
+					       .policy = vrms_fence_query_policy(cib),
+					       .clock = call->clock,
+					       .pacemaker = vrms_fence_query_port(&query),
+					       .context = &run,
+					       .observe = observe,
+					       .log = log_look,
+					       .confirm = race};
+	enum vrms_reason reason = VRMS_REASON_NONE;
 
-	answer = last_word(&duelist, answer, &reason);
-	const char *trouble = vrms_witness_trouble(witness);
-	int64_t end_ms = vrms_clock_now_ms(call->clock);
-	long long took_ms = (long long)(end_ms - begin_ms);
+	vrms_verdict_teller_begin(&run.teller, config->journal, call->plug, call->action, begin_ms);
+	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, &reason);
+	bool is_by_pacemaker =
+	    reason == VRMS_REASON_VERDICT_MEMBER || reason == VRMS_REASON_VERDICT_OTHER_CLIENT;
 
-	vrms_verdict_teller_end(&teller, answer, reason, end_ms, trouble);
-	vrms_error_set(error, 0, "%s: %s after %lld ms: %s%s%s", call->plug,
-		       answer == VRMS_VERDICT_REFUSE ? "not to be fenced" : "to be fenced", took_ms,
-		       vrms_reason_text(reason), trouble[0] == '\0' ? "" : ": ", trouble);
-	return answer == VRMS_VERDICT_REFUSE ? VRMS_FENCE_FAILED : VRMS_FENCE_OK;
+	vrms_fence_race_end(&run.race, answer);
+	return report(&run, answer, reason, is_by_pacemaker ? query.detail.text : "", error);
 }
 
 /* Power comes back by the real device; here there is nothing to do. */
@@ -265,22 +242,6 @@ static int succeed(const struct vrms_fence_call *call, const void *config, struc
 	return VRMS_FENCE_OK;
 }
 
-/* Listens until the area has given one answer, or its time is over. */
-static enum vrms_verdict_beat first_answer(struct vrms_witness *witness, int64_t timeout_ms,
-					   const struct vrms_clock *clock)
-{
-	struct vrms_witnesses port = vrms_witness_port(witness);
-	struct vrms_testimony heard = {.beat = VRMS_BEAT_PENDING};
-	int64_t end_ms = vrms_clock_now_ms(clock) + timeout_ms;
-	int64_t left_ms;
-
-	while (heard.beat == VRMS_BEAT_PENDING &&
-	       (left_ms = end_ms - vrms_clock_now_ms(clock)) > 0) {
-		port.listen(port.context, left_ms, &heard);
-	}
-	return heard.beat;
-}
-
 /* Warns, and succeeds.  Pacemaker stops a device whose monitor fails, and a start that fails bans
  * it; then the level of the topology that it is in cannot be carried out, and no node is fenced any
  * more.  A beat area that cannot be read must not do that. */
@@ -288,31 +249,27 @@ static int monitor(const struct vrms_fence_call *call, const void *config_,
 		   struct vrms_error *error)
 {
 	const struct verdict_config *config = config_;
-	struct vrms_witness *witness VRMS_CLEANUP(vrms_witness_freep) = NULL;
-	int rc = start_witnesses(config, call->plug == NULL ? "" : call->plug, &witness, error);
+	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = NULL;
 
-	if (rc < 0) {
+	if (start_sensors(config, 0, &sensors, error) < 0) {
 		return VRMS_FENCE_OK;
 	}
-	switch (first_answer(witness, NOBODY_MS, call->clock)) {
-	case VRMS_BEAT_PENDING:
+	const struct vrms_beats_observation *beats =
+	    &vrms_sensors_observe(sensors, MONITOR_MS)->beats;
+
+	(void)call;
+	if (beats->state == VRMS_BEAT_PENDING) {
 		vrms_error_set(error, 0, "%s: no answer within %d ms: of no use in a fence now",
-			       config->device, NOBODY_MS);
-		break;
-	case VRMS_BEAT_UNREADABLE:
-		vrms_error_set(error, 0, "%s: of no use in a fence now",
-			       vrms_witness_trouble(witness));
-		break;
-	case VRMS_BEAT_READ:
-	case VRMS_BEAT_ABSENT:
-		break;
+			       config->device, MONITOR_MS);
+	} else if (beats->state == VRMS_BEAT_UNREADABLE) {
+		vrms_error_set(error, 0, "%s: of no use in a fence now", beats->error.text);
 	}
 	return VRMS_FENCE_OK;
 }
 
 static const struct vrms_fence_action actions[] = {
-    {.name = "off", .run = judge, .needs_plug = true, .success = TO_BE_FENCED},
-    {.name = "reboot", .run = judge, .needs_plug = true, .success = TO_BE_FENCED},
+    {.name = "off", .run = decide, .needs_plug = true, .success = TO_BE_FENCED},
+    {.name = "reboot", .run = decide, .needs_plug = true, .success = TO_BE_FENCED},
     {.name = "on", .run = succeed, .needs_plug = true, .success = "Nothing to switch on"},
     {.name = "status",
      .run = may_be_asked,
@@ -328,14 +285,20 @@ static const struct vrms_fence_agent agent = {
     .version = PACKAGE_VERSION,
     .shortdesc = "Second opinion before a fence, from beats on shared storage",
     .longdesc =
-	"Goes before the real fence device in the same level of the fencing topology. It "
-	"succeeds at once when the target's beat on the shared storage is silent, when the "
-	"storage cannot be read, and when the target is a member of the cluster (then its fence "
-	"has another cause than silence): the real device fences.\n\n"
-	"When the beat is fresh it waits, at most for the grace, until the target falls silent "
-	"(success), or is a member of the cluster again (failure: there is nothing to fence). "
-	"After the grace it succeeds. So it delays a fence by the grace at most, and never "
-	"prevents one of a node that is out of the membership.\n\n"
+	"This device goes before the real fence device in the same level of the fencing topology. "
+	"Pacemaker never withdraws a request for a fence, so the agent lets a fence go on "
+	"(success) "
+	"only if the cluster would still ask for it now. Otherwise it refuses (failure), and "
+	"Pacemaker asks again if it still has a reason.\n\n"
+	"A target outside the membership is fenced at once when its beat on the shared storage is "
+	"silent or cannot be read. While its beat is fresh, it has the grace period to return. A "
+	"host without quorum refuses, unless no-quorum-policy is ignore.\n\n"
+	"A target that is a member is fenced if Pacemaker's scheduler would fence it now, for "
+	"example after a failed stop. When the CIB does not have that member online, or when "
+	"Pacemaker cannot be asked, the agent tries for 5 seconds and then lets the fence go "
+	"on.\n\n"
+	"These refusals apply only to requests of Pacemaker's controller. A fence that an admin "
+	"or DLM has asked for goes on.\n\n"
 	"Two hosts with two_node both have quorum, and each asks for the other's fence. There it "
 	"succeeds only on the host that has claimed the fence in the beat area, and a host without "
 	"vrmsd or without the area waits: vrms_failures(7) has the rule and the time-outs.\n\n"
@@ -353,8 +316,7 @@ static const struct vrms_fence_agent agent = {
 	"node, twice, before it fences. Do not set pcmk_host_map: beats and levels go by the names "
 	"of nodes.\n\n"
 	"Set pcmk_off_retries=1 and pcmk_reboot_retries=1 on this device. By default Pacemaker "
-	"repeats an action that failed; the second time the target is a member from the start, and "
-	"the real device would fence it after all: safe, but the refusal was in vain.\n\n"
+	"repeats an action that failed, which only delays a refusal.\n\n"
 	"Colocate this device with the one behind it, and start it after that one: else "
 	"Pacemaker's fencer can hang between the two until its time-out. Clone neither: after a "
 	"start of the whole cluster no level would find them. Give each level of a node a device "

@@ -46,7 +46,7 @@
 	/* verdict */                                                                             \
 	X(VERDICT_SILENT, "the beat is silent")                                                   \
 	X(VERDICT_REBOOTED, "the target has booted anew since it was asked for")                  \
-	X(VERDICT_RETURNED, "the target is a member again and its beat is fresh")                 \
+	X(VERDICT_RETURNED, "the target is a member, and the scheduler would not fence it")       \
 	X(VERDICT_MEMBER, "the target is a member: the fence has another cause than silence")     \
 	X(VERDICT_GRACE_OVER, "the beat is fresh but the target did not return in time")          \
 	X(VERDICT_UNREADABLE, "the beat area cannot be read")                                     \
@@ -93,7 +93,10 @@
 	X(DUEL_NO_DISKS, "this host reaches neither the beat area nor the disks of any VM")       \
 	/* hosts that are cut off but live */                                                     \
 	X(PATIENCE_WATCHDOG, "stonith-watchdog-timeout leaves no room for tokens that differ")    \
-	X(VM_SHUT_OUT, "it was ended here because the storage has shut this host out")
+	X(VM_SHUT_OUT, "it was ended here because the storage has shut this host out")            \
+	/* more of the verdict's */                                                               \
+	X(VERDICT_NO_QUORUM, "this host has lost its quorum")                                     \
+	X(VERDICT_OTHER_CLIENT, "this host has no quorum, but the request may be an admin's")
 
 #define VRMS_REASON_ENUM(name, text) VRMS_REASON_##name,
 enum vrms_reason { VRMS_REASONS(VRMS_REASON_ENUM) VRMS_REASON_COUNT };

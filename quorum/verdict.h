@@ -1,26 +1,25 @@
-/* verdict.h - is a node that left the ring dead? Beats and membership in, one answer out.
+/* verdict.h - decides whether a fence that Pacemaker has requested may go on.
  *
- * Pure.  What a fence agent before the real device may say:
+ * Pacemaker decides on a fence once and never withdraws the request, so the request can outlive its
+ * cause.  The rule here is that a fence goes on only if the cluster would still ask for it now.
+ * Nothing is remembered between two runs, so all levels and all hosts come to the same answer.
  *
- *   DONE     go on: the real device fences now.  Never "it is dead": that is the device's word.
- *   REFUSE   do not fence: the target lives, and is a member again.
+ *   The target is            and                                         The answer is
+ *   outside the membership   this host may fence                         by the beats, see below
+ *   outside the membership   this host has no quorum                     REFUSE
+ *   a member                 the scheduler would not fence it            REFUSE
+ *   a member                 the scheduler would fence it, online        DONE
+ *   a member                 the CIB does not have it online             DONE after the settle time
  *
- * Rules, in this order:
- *   1. A fence is delayed by `grace_ms` at most: at begin + grace_ms the answer is DONE, whatever
- *      was seen and whatever was not.
- *   2. The beat area cannot be read: DONE.
- *   3. The target is a member when the question is asked: DONE.  Its fence has
- *      another cause (a stop that failed, an admin), of which beats know nothing.
- *   4. The target has no beat, or said that it stops beating: DONE.
- *   5. The beat has not changed for silent_ms: DONE.
- *   6. Its boot id has changed since the first look: DONE.
- *   7. Seen outside the membership, then inside it again; its beat is read at that very
- *      look, and has changed since the question was asked: REFUSE.
- *   8. Otherwise wait for the next look.
+ * Only a request of Pacemaker's controller is ever refused.  When Pacemaker cannot be asked for the
+ * settle time, the fence goes on.  A wrong refusal costs one run of the scheduler, because the
+ * controller asks again while it has a reason.
  *
- * Why a refusal is safe: it needs the target's own beat, with the boot id of the first look,
- * and totem's word that it is a member: both are about the running target.  And
- * it is the only answer that prevents a fence; silence never leads to it.
+ * A target outside the membership has the grace period to return, but only while its beat shows
+ * that it lives.  DONE means that the real device may act; only that device says that a node is
+ * off.
+ *
+ * The module is pure: it reads no clock and asks Pacemaker through the caller's functions.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -32,9 +31,44 @@
 
 #include "quorum/reason.h"
 
+/* The CIB has this long to follow a change of the membership. */
+enum { VRMS_VERDICT_SETTLE_MS = 5000 };
+
+/* The effect of no-quorum-policy on fencing.  Source: pe_can_fence() and unpack_node_state() in
+ * Pacemaker's lib/pengine. */
+enum vrms_verdict_policy {
+	VRMS_VERDICT_POLICY_WAIT,   /* stop, freeze or demote: lost nodes are not fenced */
+	VRMS_VERDICT_POLICY_IGNORE, /* lost nodes are fenced without quorum, too */
+	VRMS_VERDICT_POLICY_FENCE,  /* suicide or fence: the partition fences its own members */
+};
+
+/* The client of the fencer that waits for the fence. */
+enum vrms_verdict_client {
+	VRMS_VERDICT_CLIENT_UNKNOWN,
+	VRMS_VERDICT_CLIENT_CONTROLLER, /* and no other client */
+	VRMS_VERDICT_CLIENT_OTHER,      /* such as an admin or DLM */
+};
+
+/* The scheduler's decision about the target, from this host's CIB. */
+enum vrms_verdict_schedule {
+	VRMS_VERDICT_SCHEDULE_UNKNOWN,
+	VRMS_VERDICT_SCHEDULE_NO_FENCE,
+	VRMS_VERDICT_SCHEDULE_FENCE_ONLINE,  /* for example after a failed stop */
+	VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE, /* the CIB is behind, or the target's controller died
+					      */
+};
+
+/* The queries take time, so a host that has died costs neither of them. */
+struct vrms_verdict_pacemaker {
+	void *context;
+	enum vrms_verdict_client (*query_client)(void *context);
+	enum vrms_verdict_schedule (*query_scheduler)(void *context);
+};
+
 struct vrms_verdict_config {
 	int64_t grace_ms;  /* >= 0 */
 	int64_t silent_ms; /* beat interval x k, > 0 */
+	enum vrms_verdict_policy policy;
 };
 
 enum vrms_verdict_beat {
@@ -45,9 +79,10 @@ enum vrms_verdict_beat {
 };
 
 enum vrms_verdict_member {
-	VRMS_VERDICT_MEMBER_UNKNOWN, /* corosync does not answer */
+	VRMS_VERDICT_MEMBER_UNKNOWN, /* corosync cannot be asked, or the target is a remote node */
 	VRMS_VERDICT_MEMBER_OUT,
 	VRMS_VERDICT_MEMBER_IN,
+	VRMS_VERDICT_MEMBER_PENDING, /* corosync has not answered yet, as while a ring forms */
 };
 
 /* One look at the world. */
@@ -60,6 +95,7 @@ struct vrms_verdict_look {
 	int64_t unchanged_ms; /* >= 0: how long this node's vrmsd has seen the same sequence; -1:
 				 it is not there, or its knowledge is not fresh */
 	enum vrms_verdict_member member;
+	bool is_quorate; /* valid with OUT and IN */
 };
 
 enum vrms_verdict_answer { VRMS_VERDICT_WAIT, VRMS_VERDICT_DONE, VRMS_VERDICT_REFUSE };
@@ -69,21 +105,23 @@ struct vrms_verdict {
 	struct vrms_verdict_config config;
 	int64_t begin_ms;
 	int64_t changed_ms; /* when the sequence was last seen to change (or first seen) */
-	uint64_t sequence, boot;
-	bool has_beat;   /* sequence and boot were read at least once */
-	bool is_fresh;   /* the sequence has changed since begin_ms */
-	bool has_member; /* the membership was known at least once */
+	int64_t unsure_ms;  /* since when Pacemaker gives no clear answer; -1: it does */
+	uint64_t sequence, first_boot;
+	bool has_beat; /* sequence and first_boot were read */
 };
 
 void vrms_verdict_begin(struct vrms_verdict *verdict, const struct vrms_verdict_config *config,
 			int64_t now_ms);
 
-/* ret_reason: why DONE or REFUSE; untouched for WAIT. */
+/* Decides from one look.  A caller that cannot act on DONE at once calls again before it does.
+ *
+ * ret_reason: why DONE or REFUSE; untouched for WAIT. */
 enum vrms_verdict_answer vrms_verdict_step(struct vrms_verdict *verdict,
 					   const struct vrms_verdict_look *look,
+					   const struct vrms_verdict_pacemaker *pacemaker,
 					   enum vrms_reason *ret_reason);
 
-/* Milliseconds until the answer can no longer be WAIT; never below 0. */
+/* Returns the milliseconds that are left of the grace period; never below 0. */
 int64_t vrms_verdict_left_ms(const struct vrms_verdict *verdict, int64_t now_ms);
 
 #endif

@@ -23,6 +23,7 @@ static const struct {
     [VRMS_VERDICT_MEMBER_UNKNOWN] = {"unknown", "corosync does not say whether it is a member"},
     [VRMS_VERDICT_MEMBER_OUT] = {"out", "it is no member"},
     [VRMS_VERDICT_MEMBER_IN] = {"in", "it is a member"},
+    [VRMS_VERDICT_MEMBER_PENDING] = {"unknown", "corosync has not answered yet"},
 };
 
 static json_t *new_object(const struct vrms_verdict_teller *teller, const char *state,
@@ -63,9 +64,9 @@ static const char *name_beat(struct vrms_verdict_teller *teller,
 	return look->is_stopped ? "stopped" : teller->is_moving ? "moving" : "read";
 }
 
-void vrms_verdict_teller_look(void *context, const struct vrms_verdict_look *look)
+void vrms_verdict_teller_look(struct vrms_verdict_teller *teller,
+			      const struct vrms_verdict_look *look)
 {
-	struct vrms_verdict_teller *teller = context;
 	const char *beat = name_beat(teller, look);
 	const char *member = members[look->member].name;
 	char text[160];

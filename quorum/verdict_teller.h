@@ -1,4 +1,5 @@
-/* verdict_teller.h - tells vrmsd what the judge sees and decides about a target, for the journal.
+/* verdict_teller.h - tells vrmsd what the second opinion sees and decides about a target, for the
+ * journal.
  *
  * Each object has
  *   "target"   the node that is to be fenced
@@ -8,7 +9,7 @@
  *   "after_ms" since the question
  *   "text"     a sentence
  * A "seen" has "beat", "sequence", "unchanged_ms", "member"; the last one has "reason", and
- * "trouble" when the area could not be read.
+ * "trouble" for a detail: the error of a read or a query, or the scheduler's reason for the fence.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -31,9 +32,9 @@ struct vrms_verdict_teller {
 void vrms_verdict_teller_begin(struct vrms_verdict_teller *teller, const char *path,
 			       const char *target, const char *action, int64_t begin_ms);
 
-/* One look (quorum/judge.h); told when it differs from the last one in kind.  context: the teller.
- */
-void vrms_verdict_teller_look(void *context, const struct vrms_verdict_look *look);
+/* Sends a look when it differs from the last one in kind. */
+void vrms_verdict_teller_look(struct vrms_verdict_teller *teller,
+			      const struct vrms_verdict_look *look);
 
 /* The answer, and the end. */
 void vrms_verdict_teller_end(struct vrms_verdict_teller *teller, enum vrms_verdict_answer answer,

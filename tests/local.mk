@@ -48,7 +48,7 @@ $(parallel_goal): AM_MAKEFLAGS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$$((3 * $$(n
 # Those that take longest begin first, so that none runs alone at the end.  Make would put off all
 # that depends on config.h, whose rule it always runs; everything is built by now.
 first_logs = $(addprefix tests/,cli/plan_live unit/agents/test_fence_libvirt cli/sim_pacemaker fuzz/run \
-	hygiene/mutations cli/verdict unit/quorum/test_witness unit/agents/test_drbd_agent unit/backup/test_history \
+	hygiene/mutations cli/verdict unit/quorum/test_sensors unit/agents/test_drbd_agent unit/backup/test_history \
 	unit/placement/test_properties)
 ordered_goal = check-TESTS
 $(ordered_goal): AM_MAKEFLAGS = --old-file=config.h --no-print-directory $(filter $(TEST_LOGS),$(first_logs:=.log))

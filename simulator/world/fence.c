@@ -105,9 +105,27 @@ static struct vrms_verdict_look look(struct vrms_sim_world *world, int index)
 	    .member = target->ring >= 0 && target->ring == by->ring && !target->gathering
 			  ? VRMS_VERDICT_MEMBER_IN
 			  : VRMS_VERDICT_MEMBER_OUT,
+	    /* This includes no-quorum-policy=ignore. */
+	    .is_quorate = vrms_sim_round_decides(world, by->ring),
 	};
 
 	return seen;
+}
+
+/* No admin asks for fences in a scenario. */
+static enum vrms_verdict_client query_client(void *context)
+{
+	(void)context;
+	return VRMS_VERDICT_CLIENT_CONTROLLER;
+}
+
+/* context: the target, which is a member. */
+static enum vrms_verdict_schedule query_scheduler(void *context)
+{
+	const struct vrms_sim_node *target = context;
+
+	return target->fence_wanted ? VRMS_VERDICT_SCHEDULE_FENCE_ONLINE
+				    : VRMS_VERDICT_SCHEDULE_NO_FENCE;
 }
 
 static void begin_verdict(struct vrms_sim_world *world, int index)
@@ -120,8 +138,6 @@ static void begin_verdict(struct vrms_sim_world *world, int index)
 
 	vrms_verdict_begin(&target->verdict, &config, world->now_us / 1000);
 	target->fence_phase = PHASE_VERDICT;
-	target->fence_was_out = look(world, index).member == VRMS_VERDICT_MEMBER_OUT;
-	target->beat_seen = beats_of(world, target) + 1;
 }
 
 static void give_up(struct vrms_sim_world *world, int index, int64_t retry_us)
@@ -216,7 +232,9 @@ static void ask_verdict(struct vrms_sim_world *world, int index)
 	struct vrms_sim_node *target = &world->node[index];
 	struct vrms_verdict_look seen = look(world, index);
 	enum vrms_reason reason = VRMS_REASON_NONE;
-	enum vrms_verdict_answer answer = vrms_verdict_step(&target->verdict, &seen, &reason);
+	const struct vrms_verdict_pacemaker pacemaker = {target, query_client, query_scheduler};
+	enum vrms_verdict_answer answer =
+	    vrms_verdict_step(&target->verdict, &seen, &pacemaker, &reason);
 
 	if (answer == VRMS_VERDICT_WAIT) {
 		int64_t left_us = vrms_verdict_left_ms(&target->verdict, seen.now_ms) * 1000;
@@ -230,10 +248,8 @@ static void ask_verdict(struct vrms_sim_world *world, int index)
 		give_up(world, index, RETRY_US);
 		return;
 	}
-	/* Told again by the rules, in their own words: it lives, it is back, it writes beats. */
-	if (target->fence_was_out && seen.member == VRMS_VERDICT_MEMBER_IN &&
-	    seen.beat == VRMS_BEAT_READ && vrms_sim_is_live(target) && target->paths &&
-	    seen.sequence > target->beat_seen && reason != VRMS_REASON_VERDICT_GRACE_OVER) {
+	/* The rule once more, independently of the verdict: the cluster has no reason now. */
+	if (seen.member == VRMS_VERDICT_MEMBER_IN ? !target->fence_wanted : !seen.is_quorate) {
 		vrms_sim_break_rule(world, VRMS_SIM_RULE_WRONG_FENCE, index, -1);
 	}
 	begin_device(world, index);

@@ -120,9 +120,7 @@ struct vrms_sim_node {
 	int32_t fence_by; /* node that runs the agent */
 	int fence_level, fence_device, fence_phase;
 	int fence_attempts;
-	bool fence_was_out; /* of the membership when the verdict was asked */
 	struct vrms_verdict verdict;
-	uint64_t beat_seen;    /* number of the last beat when the verdict was asked */
 	int64_t beats_from_us; /* it writes beats again since */
 	uint64_t beat;         /* --exact: number of the last one */
 

@@ -67,6 +67,9 @@ while IFS='|' read -r file test expression rule; do
 	if UNIT_ONLY=$fact timeout 60 "$work/test" >"$work/out" 2>&1; then
 		echo "FAILED: $file: test_$test does not see that this is broken: $rule"
 		failures=$((failures + 1))
+	elif grep -q '^violation: ' "$work/out"; then
+		echo "Without the rule \"$rule\", the model finds this:"
+		grep -E '^(violation: |  [AB] )' "$work/out"
 	fi
 done <"$srcdir/tests/hygiene/mutations.list"
 

@@ -252,6 +252,56 @@ clock_stepped() {
 	ahead=$(ahead_s $node)
 	is_about "$ahead" 0 || fail "the clock is $ahead s ahead"
 }
+
+# ---- requests that outlive their cause
+
+set_verdict() { in_node "$ASK" crm_resource --resource verdict --set-parameter "$1" --parameter-value "$2" >/dev/null; }
+unset_verdict() { in_node "$ASK" crm_resource --resource verdict --delete-parameter "$1" >/dev/null; }
+is_asked_for() { in_node "$ASK" stonith_admin --history "$VICTIM" --verbose --output-as=xml | grep 'status="pending"'; }
+has_verdict() { [ -n "$(verdict_since "$1")" ]; } # WALL_MS
+
+# refused_after TEXT COMMAND...: the command runs after Pacemaker's request, before the agent begins.
+refused_after() {
+	local start before
+	recover
+	set_verdict pcmk_delay_base 5s
+	QUIET=1 wait_until 60 "the cluster is idle" is_idle
+	before=$(fences) start=$(now_ms)
+	lab partition "$VICTIM"
+	wait_until 60 "Pacemaker asks for the fence" is_asked_for
+	"${@:2}"
+	wait_until 60 "the second opinion answers" has_verdict "$start"
+	lab heal
+	contains "the verdict" "$(verdict_since "$start")" "$1"
+	QUIET=1 wait_until 120 "the cluster is at rest" is_over "$start"
+	unset_verdict pcmk_delay_base
+	same "fences" "$before" "$(fences)"
+}
+back_early() { refused_after "the scheduler would not fence it" lab heal; }
+quorum_lost() { refused_after "this host has lost its quorum" lab partition node1 / node2 / node3; }
+
+# The host is not the DC, whose request for its own fence is relayed and looks like an admin's.
+failed_stop() {
+	local start
+	recover
+	ASK=$(in_node "$ASK" crmadmin --dc_lookup | grep -oE 'node[0-9]+')
+	VICTIM=$(node_of_others "$ASK")
+	in_node "$ASK" cibadmin --create --scope resources --xml-text '<primitive id="stuck" class="ocf"
+		provider="pacemaker" type="Dummy"><meta_attributes id="stuck-meta"><nvpair id="stuck-role"
+		name="target-role" value="Stopped"/></meta_attributes></primitive>'
+	in_node "$ASK" crm_resource --resource stuck --move --node "$VICTIM" >/dev/null 2>&1
+	in_node "$ASK" crm_resource --resource stuck --meta --set-parameter target-role --parameter-value Started
+	QUIET=1 wait_until 60 "the resource runs" in_node "$VICTIM" sh -c 'ls /run/Dummy-stuck.state'
+	QUIET=1 wait_until 60 "the cluster is idle" is_idle
+	start=$(now_ms)
+	in_node "$VICTIM" mount --bind /bin/false /usr/lib/ocf/resource.d/pacemaker/Dummy
+	in_node "$ASK" crm_resource --resource stuck --meta --set-parameter target-role --parameter-value Stopped
+	wait_until 60 "$VICTIM is fenced" is_fenced_since "$start"
+	contains "the cause" "$(journal_since "$start" '.trouble // empty')" "stuck failed there"
+	in_node "$ASK" crm_resource --resource stuck --clear >/dev/null
+	in_node "$ASK" cibadmin --delete --xml-text '<primitive id="stuck"/>'
+}
+
 area_broken() { trial "beat area unreadable, then a power cut" yes 1 no_area_no_power; }
 
 # "node3: verdict fence" in crmsh are two levels; "verdict,fence" would be one.  With the list of
@@ -313,6 +363,9 @@ run_case corosync_stalled "stalls of corosync"
 run_case vrmsd_killed "a killed vrmsd: the configured token comes back, nobody is fenced"
 run_case asymmetric "an asymmetric partition starts no second copy"
 run_case level_alone "alone in its level it does not pass for a fence"
+run_case back_early "a host that is back before the second opinion begins is spared"
+run_case quorum_lost "a host that has lost its quorum since the request fences nobody"
+run_case failed_stop "a member on which a stop has failed is fenced"
 run_case clock_stepped "a step of the wall clock is no event"
 run_case story "the flight recorder tells a fence from the first silence to its end"
 run_case area_broken "an unreadable area delays no fence that is needed"

@@ -105,8 +105,25 @@ static enum vrms_reason reason_of(const struct line *line)
 	return VRMS_REASON_NONE;
 }
 
-/* verdict: "TIME look beat=read seq=1 boot=1 member=out [stopped=1] [unchanged=MS]" */
+/* verdict: "TIME look beat=read seq=1 boot=1 member=out [stopped=1] [unchanged=MS] [quorate=0]
+ * [client=controller] [scheduler=no-fence]" */
 static struct vrms_verdict verdict;
+
+static enum vrms_verdict_client verdict_client(void *line)
+{
+	static const char *const clients[] = {"unknown", "controller", "other", NULL};
+
+	return (enum vrms_verdict_client)choice_of(line, text_of(line, "client", "controller"),
+						   clients);
+}
+
+static enum vrms_verdict_schedule verdict_scheduler(void *line)
+{
+	static const char *const answers[] = {"unknown", "no-fence", "online", "offline", NULL};
+
+	return (enum vrms_verdict_schedule)choice_of(line, text_of(line, "scheduler", "no-fence"),
+						     answers);
+}
 
 static void verdict_open(const struct line *line)
 {
@@ -119,7 +136,7 @@ static void verdict_open(const struct line *line)
 static void verdict_line(const struct line *line)
 {
 	static const char *const beats[] = {"read", "absent", "unreadable", "pending", NULL};
-	static const char *const members[] = {"unknown", "out", "in", NULL};
+	static const char *const members[] = {"unknown", "out", "in", "pending", NULL};
 	static const char *const answers[] = {"wait", "done", "refuse"};
 	struct vrms_verdict_look look = {
 	    .now_ms = line->time_ms,
@@ -130,9 +147,12 @@ static void verdict_line(const struct line *line)
 	    .unchanged_ms = number_of(line, "unchanged", -1),
 	    .member =
 		(enum vrms_verdict_member)choice_of(line, text_of(line, "member", "out"), members),
+	    .is_quorate = number_of(line, "quorate", 1) != 0,
 	};
+	const struct vrms_verdict_pacemaker pacemaker = {(void *)line, verdict_client,
+							 verdict_scheduler};
 	enum vrms_reason reason = VRMS_REASON_NONE;
-	enum vrms_verdict_answer answer = vrms_verdict_step(&verdict, &look, &reason);
+	enum vrms_verdict_answer answer = vrms_verdict_step(&verdict, &look, &pacemaker, &reason);
 
 	printf("%" PRId64 " %s", line->time_ms, answers[answer]);
 	if (answer == VRMS_VERDICT_WAIT) {

@@ -9,8 +9,10 @@ quorum_tests = \
 	tests/unit/quorum/test_gather \
 	tests/unit/quorum/test_duel \
 	tests/unit/quorum/test_fence_advice \
+	tests/unit/quorum/test_fence_model \
+	tests/unit/quorum/test_fence_query \
 	tests/unit/quorum/test_ipc \
-	tests/unit/quorum/test_judge \
+	tests/unit/quorum/test_verdict_loop \
 	tests/unit/quorum/test_keeper \
 	tests/unit/quorum/test_latency \
 	tests/unit/quorum/test_members \
@@ -27,7 +29,7 @@ quorum_tests = \
 	tests/unit/quorum/test_vm_rows \
 	tests/unit/quorum/test_vm_watch \
 	tests/unit/quorum/test_vms \
-	tests/unit/quorum/test_witness
+	tests/unit/quorum/test_sensors
 UNIT_TESTS += $(quorum_tests)
 quorum_test_libs = $(QUORUM_DAEMON_LIBS) $(QUORUM_TOPOLOGY_LIBS) $(DOMAIN_XML_LIBS) $(PACEMAKER_LIBS)
 $(quorum_tests): LDADD = $(quorum_test_libs) $(CHECK_LIBS)

@@ -43,7 +43,7 @@ static struct world first_world(void)
 
 static void begin(struct host *host, bool is_lower, int64_t now_ms)
 {
-	const struct vrms_duel_config config = {T_MS, T_MS, is_lower, true};
+	const struct vrms_duel_config config = {T_MS, T_MS, is_lower};
 
 	vrms_duel_begin(&host->duel, &config, now_ms);
 	host->stage = DUELS;
@@ -323,7 +323,6 @@ START_TEST(who_is_fenced_refuses_and_an_old_host_is_fenced_as_before)
 	ck_assert_int_eq(after_reading(done, VRMS_VERDICT_MEMBER_OUT), OVER);
 	done.ring = 6; /* they have met since */
 	ck_assert_int_eq(after_reading(done, VRMS_VERDICT_MEMBER_OUT), DUELS);
-	ck_assert_int_eq(after_reading(done, VRMS_VERDICT_MEMBER_IN), OVER);
 	ck_assert_int_eq(after_reading((struct vrms_claim){0}, VRMS_VERDICT_MEMBER_OUT), SHOOTS);
 }
 END_TEST
@@ -335,7 +334,6 @@ START_TEST(a_member_that_claims_is_not_shot)
 	    0, VRMS_VERDICT_MEMBER_IN, true, {host.slot}, {{.state = VRMS_CLAIM_WANTS}}};
 
 	begin(&host, false, 0);
-	host.duel.config.was_out = false;
 	step(&host, &look);
 	ck_assert_int_eq(host.stage, DUELS);
 	look.own.is_silent = true;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/verdict.h"
 
-#include "common/random.h"
 #include "tests/unit/unit.h"
 
 static const struct vrms_verdict_config config = {.grace_ms = 2000, .silent_ms = 600};
@@ -16,7 +15,37 @@ static struct vrms_verdict_look look(int64_t now_ms, uint64_t sequence)
 	    .boot = 77,
 	    .unchanged_ms = -1,
 	    .member = VRMS_VERDICT_MEMBER_OUT,
+	    .is_quorate = true,
 	};
+}
+
+/* What Pacemaker answers, and how often it was asked. */
+static enum vrms_verdict_client client = VRMS_VERDICT_CLIENT_CONTROLLER;
+static enum vrms_verdict_schedule schedule = VRMS_VERDICT_SCHEDULE_NO_FENCE;
+static int query_count;
+
+static enum vrms_verdict_client query_client(void *context)
+{
+	(void)context;
+	query_count++;
+	return client;
+}
+
+static enum vrms_verdict_schedule query_scheduler(void *context)
+{
+	(void)context;
+	query_count++;
+	return schedule;
+}
+
+static const struct vrms_verdict_pacemaker pacemaker = {NULL, query_client, query_scheduler};
+
+static struct vrms_verdict_look member(int64_t now_ms)
+{
+	struct vrms_verdict_look seen = look(now_ms, 5);
+
+	seen.member = VRMS_VERDICT_MEMBER_IN;
+	return seen;
 }
 
 static void expect(struct vrms_verdict *verdict, struct vrms_verdict_look seen,
@@ -24,7 +53,7 @@ static void expect(struct vrms_verdict *verdict, struct vrms_verdict_look seen,
 {
 	enum vrms_reason got = VRMS_REASON_NONE;
 
-	ck_assert_int_eq(vrms_verdict_step(verdict, &seen, &got), answer);
+	ck_assert_int_eq(vrms_verdict_step(verdict, &seen, &pacemaker, &got), answer);
 	ck_assert_str_eq(vrms_reason_name(got), vrms_reason_name(reason));
 }
 
@@ -36,6 +65,7 @@ START_TEST(a_beat_that_this_nodes_daemon_knows_to_be_silent_needs_no_wait)
 	vrms_verdict_begin(&verdict, &config, 1000);
 	seen.unchanged_ms = 600;
 	expect(&verdict, seen, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_SILENT);
+	ck_assert_int_eq(query_count, 0);
 }
 END_TEST
 
@@ -75,42 +105,48 @@ START_TEST(a_target_that_returns_alive_is_refused)
 }
 END_TEST
 
-START_TEST(membership_alone_is_no_sign_of_life)
+START_TEST(a_member_is_fenced_when_the_scheduler_would_fence_it)
 {
 	struct vrms_verdict verdict;
-	struct vrms_verdict_look back = look(300, 5); /* the beat has not moved */
 
-	back.member = VRMS_VERDICT_MEMBER_IN;
 	vrms_verdict_begin(&verdict, &config, 0);
-	expect(&verdict, look(0, 5), VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
-	expect(&verdict, back, VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
-	back.now_ms = 600;
-	expect(&verdict, back, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_SILENT);
+	expect(&verdict, member(0), VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_RETURNED);
+	schedule = VRMS_VERDICT_SCHEDULE_FENCE_ONLINE;
+	expect(&verdict, member(0), VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_MEMBER);
 }
 END_TEST
 
-START_TEST(a_member_is_fenced_for_another_reason)
+START_TEST(each_new_ring_gives_the_cib_the_settle_time)
 {
 	struct vrms_verdict verdict;
-	struct vrms_verdict_look seen = look(0, 5);
+	struct vrms_verdict_look forming = look(4000, 5);
 
-	seen.member = VRMS_VERDICT_MEMBER_IN;
+	forming.member = VRMS_VERDICT_MEMBER_PENDING;
+	schedule = VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE;
 	vrms_verdict_begin(&verdict, &config, 0);
-	expect(&verdict, seen, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_MEMBER);
+	expect(&verdict, member(0), VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
+	expect(&verdict, forming, VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
+	expect(&verdict, member(5000), VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
+	expect(&verdict, member(9999), VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
+	expect(&verdict, member(10000), VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_MEMBER);
 }
 END_TEST
 
-START_TEST(a_member_is_fenced_even_when_corosync_answers_late)
+START_TEST(a_partition_that_fences_itself_is_not_kept_from_it)
 {
+	struct vrms_verdict_config suicide = config;
 	struct vrms_verdict verdict;
-	struct vrms_verdict_look seen = look(0, 5);
+	struct vrms_verdict_look seen = member(0);
 
-	seen.member = VRMS_VERDICT_MEMBER_UNKNOWN;
-	vrms_verdict_begin(&verdict, &config, 0);
-	expect(&verdict, seen, VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
-	seen = look(150, 6);
-	seen.member = VRMS_VERDICT_MEMBER_IN;
+	suicide.policy = VRMS_VERDICT_POLICY_FENCE;
+	vrms_verdict_begin(&verdict, &suicide, 0);
+	expect(&verdict, seen, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_RETURNED);
+	seen.is_quorate = false;
 	expect(&verdict, seen, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_MEMBER);
+	seen.member = VRMS_VERDICT_MEMBER_OUT;
+	expect(&verdict, seen, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_NO_QUORUM);
+	client = VRMS_VERDICT_CLIENT_OTHER;
+	expect(&verdict, seen, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_OTHER_CLIENT);
 }
 END_TEST
 
@@ -167,83 +203,12 @@ START_TEST(no_grace_means_no_wait)
 }
 END_TEST
 
-/* What the world can show, at random; and the rules that hold for any of it. */
-static struct vrms_verdict_look random_look(struct vrms_random *random, int64_t now_ms,
-					    uint64_t *sequence, uint64_t *boot)
-{
-	*sequence += vrms_random_below(random, 3) == 0 ? 0 : 1;
-	*boot += vrms_random_below(random, 200) == 0 ? 1 : 0;
-	return (struct vrms_verdict_look){
-	    .now_ms = now_ms,
-	    .beat =
-		vrms_random_below(random, 60) == 0 ? vrms_random_below(random, 4) : VRMS_BEAT_READ,
-	    .sequence = *sequence,
-	    .boot = *boot,
-	    .is_stopped = vrms_random_below(random, 300) == 0,
-	    .unchanged_ms = (int64_t)vrms_random_below(random, 300) - 1,
-	    .member = vrms_random_below(random, 8) == 0 ? vrms_random_below(random, 3)
-							: VRMS_VERDICT_MEMBER_OUT,
-	};
-}
-
-static int one_history(uint64_t seed)
-{
-	struct vrms_random random;
-	struct vrms_verdict verdict;
-	uint64_t sequence = 1, boot = 1, first_boot = 0;
-	bool was_outside = false, has_moved = false;
-	uint64_t last_sequence = 0;
-
-	vrms_random_init(&random, seed);
-	int64_t begin_ms = (int64_t)vrms_random_below(&random, 1000000);
-	int64_t now_ms = begin_ms;
-
-	vrms_verdict_begin(&verdict, &config, begin_ms);
-	for (;;) {
-		struct vrms_verdict_look seen = random_look(&random, now_ms, &sequence, &boot);
-		enum vrms_reason reason = VRMS_REASON_NONE;
-		enum vrms_verdict_answer answer = vrms_verdict_step(&verdict, &seen, &reason);
-
-		if (seen.beat == VRMS_BEAT_READ) {
-			has_moved =
-			    has_moved || (first_boot != 0 && last_sequence != seen.sequence);
-			first_boot = first_boot == 0 ? boot : first_boot;
-			last_sequence = seen.sequence;
-		}
-		was_outside = was_outside || seen.member == VRMS_VERDICT_MEMBER_OUT;
-		if (answer == VRMS_VERDICT_REFUSE) {
-			ck_assert_msg(was_outside && seen.member == VRMS_VERDICT_MEMBER_IN,
-				      "seed %lu: refused, but it did not return", seed);
-			ck_assert_msg(has_moved && boot == first_boot,
-				      "seed %lu: refused without a sign of life", seed);
-			ck_assert_msg(now_ms < begin_ms + config.grace_ms,
-				      "seed %lu: refused after the grace", seed);
-			return 1;
-		}
-		if (answer == VRMS_VERDICT_DONE) {
-			return 0;
-		}
-		ck_assert_msg(now_ms < begin_ms + config.grace_ms, "seed %lu: waits too long",
-			      seed);
-		now_ms += 1 + (int64_t)vrms_random_below(&random, 200);
-	}
-}
-
-START_TEST(random_histories_keep_the_rules)
-{
-	int refused = 0;
-
-	for (uint64_t seed = 1; seed <= 20000; seed++) {
-		refused += one_history(seed);
-	}
-	ck_assert_int_gt(refused, 1000); /* the rules were put to the test */
-}
-END_TEST
-
 UNIT_MAIN("quorum_verdict", a_beat_that_this_nodes_daemon_knows_to_be_silent_needs_no_wait,
 	  silence_is_seen_without_a_daemon_too, a_fresh_beat_waits_and_then_hands_over,
-	  a_target_that_returns_alive_is_refused, membership_alone_is_no_sign_of_life,
-	  a_member_is_fenced_for_another_reason, a_member_is_fenced_even_when_corosync_answers_late,
+	  a_target_that_returns_alive_is_refused,
+	  a_member_is_fenced_when_the_scheduler_would_fence_it,
+	  each_new_ring_gives_the_cib_the_settle_time,
+	  a_partition_that_fences_itself_is_not_kept_from_it,
 	  an_area_that_cannot_be_read_delays_nothing, a_node_without_a_slot_is_handed_over_at_once,
 	  a_beat_that_said_goodbye_proves_nothing, a_new_boot_id_ends_the_wait,
-	  no_grace_means_no_wait, random_histories_keep_the_rules)
+	  no_grace_means_no_wait)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/witness.h"
+#include "quorum/sensors.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +13,7 @@
 #include "common/file.h"
 #include "quorum/beat_area.h"
 #include "quorum/seen.h"
+#include "quorum/verdict_loop.h"
 #include "tests/unit/unit.h"
 
 /* A real area in a file, real children, the real clock.  There is no corosync here. */
@@ -27,8 +28,8 @@ static void make_area(const char *name)
 {
 	struct vrms_error error;
 
-	snprintf(area, sizeof(area), "test_quorum_witness.%d.%s", (int)getpid(), name);
-	snprintf(seen_path, sizeof(seen_path), "test_quorum_witness.%d.%s.seen", (int)getpid(),
+	snprintf(area, sizeof(area), "test_quorum_sensors.%d.%s", (int)getpid(), name);
+	snprintf(seen_path, sizeof(seen_path), "test_quorum_sensors.%d.%s.seen", (int)getpid(),
 		 name);
 	unlink(area);
 	unlink(seen_path);
@@ -75,24 +76,37 @@ static pid_t start_beating(void)
 	return pid;
 }
 
+static struct vrms_sensors *start(const char *device)
+{
+	const struct vrms_sensors_config config = {device, "lab", seen_path, 2};
+	struct vrms_sensors *sensors = NULL;
+
+	ck_assert_int_eq(vrms_sensors_start(&config, &sensors, NULL), 0);
+	return sensors;
+}
+
+/* A corosync of the machine that runs the tests must not take part. */
+static const struct vrms_observation *observe(void *sensors, int64_t wait_ms)
+{
+	static struct vrms_observation seen;
+
+	seen.beats = vrms_sensors_observe(sensors, wait_ms)->beats;
+	return &seen;
+}
+
 static enum vrms_verdict_answer ask(const char *device, enum vrms_reason *reason,
 				    int64_t *ret_took_ms)
 {
-	const struct vrms_witness_config config = {.device = device,
-						   .cluster = "lab",
-						   .seen_path = seen_path,
-						   .node = "node2",
-						   .interval_ms = 20};
-	const struct vrms_judge_config judge = {.grace_ms = GRACE_MS,
-						.silent_count = 4,
-						.read_timeout_ms = READ_TIMEOUT_MS};
-	struct vrms_witness *witness VRMS_CLEANUP(vrms_witness_freep) = NULL;
 	int64_t begin_ms = vrms_clock_now_ms(vrms_clock_system());
-
-	ck_assert_int_eq(vrms_witness_start(&config, &witness, NULL), 0);
-	struct vrms_witnesses port = vrms_witness_port(witness);
-	enum vrms_verdict_answer answer =
-	    vrms_judge_run(&judge, begin_ms, &port, vrms_clock_system(), reason);
+	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = start(device);
+	const struct vrms_verdict_loop loop = {.begin_ms = begin_ms,
+					       .grace_ms = GRACE_MS,
+					       .silent_count = 4,
+					       .read_timeout_ms = READ_TIMEOUT_MS,
+					       .clock = vrms_clock_system(),
+					       .context = sensors,
+					       .observe = observe};
+	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, reason);
 
 	*ret_took_ms = vrms_clock_now_ms(vrms_clock_system()) - begin_ms;
 	return answer;
@@ -170,7 +184,7 @@ START_TEST(storage_that_hangs_delays_by_the_read_timeout)
 	char fifo[64];
 
 	/* Nobody writes to this pipe: its reader sleeps in open() for ever. */
-	snprintf(fifo, sizeof(fifo), "test_quorum_witness.%d.fifo", (int)getpid());
+	snprintf(fifo, sizeof(fifo), "test_quorum_sensors.%d.fifo", (int)getpid());
 	ck_assert_int_eq(mkfifo(fifo, 0600), 0);
 	expect(fifo, VRMS_REASON_VERDICT_UNREADABLE, READ_TIMEOUT_MS);
 	unlink(fifo);
@@ -185,16 +199,48 @@ START_TEST(a_node_without_a_slot_is_handed_over)
 }
 END_TEST
 
-START_TEST(no_child_outlives_the_witness)
+START_TEST(of_the_reads_that_have_queued_up_the_newest_counts)
 {
-	const struct vrms_witness_config config = {.device = "/nonexistent",
-						   .seen_path = "/nonexistent",
-						   .node = "n",
-						   .interval_ms = 20};
-	struct vrms_witness *witness = NULL;
+	make_area("queue");
+	beat_once(7);
+	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = start(area);
 
-	ck_assert_int_eq(vrms_witness_start(&config, &witness, NULL), 0);
-	vrms_witness_free(witness);
+	while (vrms_sensors_observe(sensors, 1000)->beats.state == VRMS_BEAT_PENDING) {
+	}
+	/* A parent that took one message at a time would fall further behind in each round. */
+	for (uint64_t sequence = 8;; sequence++) {
+		ck_assert_uint_lt(sequence, 50);
+		vrms_clock_sleep_ms(vrms_clock_system(), 200);
+		beat_once(sequence);
+		vrms_clock_sleep_ms(vrms_clock_system(), 200);
+		if (vrms_sensors_observe(sensors, 0)->beats.target.beat.sequence == sequence) {
+			break;
+		}
+	}
+	remove_area();
+}
+END_TEST
+
+START_TEST(a_slot_that_is_being_written_is_not_taken_for_no_slot)
+{
+	char bytes[1 << 19];
+
+	make_area("torn");
+	beat_once(7);
+	int fd VRMS_CLEANUP(vrms_closep) = open(area, O_RDWR);
+	ssize_t size = read(fd, bytes, sizeof(bytes));
+	const char *name = memmem(bytes, (size_t)size, "node2", 5);
+
+	ck_assert_ptr_nonnull(name);
+	ck_assert_int_eq(pwrite(fd, "N", 1, name - bytes), 1);
+	expect(area, VRMS_REASON_VERDICT_UNREADABLE, READ_TIMEOUT_MS);
+	remove_area();
+}
+END_TEST
+
+START_TEST(no_child_outlives_the_sensors)
+{
+	vrms_sensors_free(start("/nonexistent"));
 	while (waitpid(-1, NULL, 0) >
 	       0) { /* one that lived on would be waited for until time is up */
 	}
@@ -202,7 +248,9 @@ START_TEST(no_child_outlives_the_witness)
 }
 END_TEST
 
-UNIT_MAIN("quorum_witness", a_beat_that_stopped_is_silent_after_four_intervals,
+UNIT_MAIN("quorum_sensors", a_beat_that_stopped_is_silent_after_four_intervals,
 	  what_the_daemon_knows_saves_the_wait, a_beating_target_takes_the_grace_and_no_more,
 	  an_area_that_is_not_there_delays_nothing, storage_that_hangs_delays_by_the_read_timeout,
-	  a_node_without_a_slot_is_handed_over, no_child_outlives_the_witness)
+	  a_node_without_a_slot_is_handed_over, no_child_outlives_the_sensors,
+	  of_the_reads_that_have_queued_up_the_newest_counts,
+	  a_slot_that_is_being_written_is_not_taken_for_no_slot)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/judge.h"
+#include "quorum/verdict_loop.h"
 
 #include "common/random.h"
 #include "tests/unit/unit.h"
@@ -12,9 +12,10 @@ struct world {
 	int64_t storage_hangs_ms;    /* nothing is read from then on */
 	int64_t storage_fails_ms;    /* an error from then on */
 	int64_t daemon_unchanged_ms; /* what the local daemon knows; -1: nothing */
-	bool corosync_hangs;
+	int64_t corosync_busy_ms;    /* corosync gives no answer from then on */
+	int64_t stands_still_ms;     /* the next wait takes this much longer, and brings nothing */
 	struct vrms_random random;
-	struct vrms_testimony heard;
+	struct vrms_observation seen;
 };
 
 enum { NEVER = 1 << 30, GRACE_MS = 2000, INTERVAL_MS = 150 };
@@ -41,30 +42,51 @@ static uint64_t sequence_at(const struct world *world, int64_t now_ms)
 	return 1000 + (uint64_t)(beating_ms / INTERVAL_MS);
 }
 
-static void fake_listen(void *context, int64_t wait_ms, struct vrms_testimony *testimony)
+static const struct vrms_observation *fake_observe(void *context, int64_t wait_ms)
 {
 	struct world *world = context;
-	struct vrms_testimony *heard = &world->heard;
+	struct vrms_beats_observation *beats = &world->seen.beats;
 
-	ck_assert_int_ge(wait_ms, 0);
+	ck_assert_int_gt(wait_ms, 0);
+	if (world->stands_still_ms > 0 && beats->state == VRMS_BEAT_READ) {
+		world->now_ms += world->stands_still_ms;
+		world->stands_still_ms = 0;
+		return &world->seen;
+	}
 	world->now_ms += vrms_random_below(&world->random, 4) == 0
 			     ? wait_ms
 			     : (int64_t)vrms_random_below(&world->random, (uint64_t)wait_ms + 1);
 	if (world->now_ms >= world->storage_fails_ms) {
-		heard->beat = VRMS_BEAT_UNREADABLE;
-		heard->beat_ms = world->now_ms;
+		beats->state = VRMS_BEAT_UNREADABLE;
+		beats->end_ms = world->now_ms;
 	} else if (world->now_ms < world->storage_hangs_ms) {
-		heard->beat = VRMS_BEAT_READ;
-		heard->beat_ms = world->now_ms;
-		heard->sequence = sequence_at(world, world->now_ms);
-		heard->boot = 1;
-		heard->interval_ms = INTERVAL_MS;
-		heard->unchanged_ms = world->daemon_unchanged_ms;
+		beats->state = VRMS_BEAT_READ;
+		beats->end_ms = world->now_ms;
+		beats->target.beat.sequence = sequence_at(world, world->now_ms);
+		beats->target.beat.interval_ms = INTERVAL_MS;
+		beats->target.unchanged_ms = world->daemon_unchanged_ms;
 	}
-	heard->member = world->corosync_hangs                ? VRMS_VERDICT_MEMBER_UNKNOWN
-			: world->now_ms >= world->rejoins_ms ? VRMS_VERDICT_MEMBER_IN
-							     : VRMS_VERDICT_MEMBER_OUT;
-	*testimony = *heard;
+	if (world->now_ms < world->corosync_busy_ms) {
+		world->seen.corosync =
+		    (struct vrms_corosync_observation){.member = world->now_ms >= world->rejoins_ms
+								     ? VRMS_VERDICT_MEMBER_IN
+								     : VRMS_VERDICT_MEMBER_OUT,
+						       .is_quorate = true,
+						       .at_ms = world->now_ms};
+	}
+	return &world->seen;
+}
+
+static enum vrms_verdict_client query_client(void *context)
+{
+	(void)context;
+	return VRMS_VERDICT_CLIENT_CONTROLLER;
+}
+
+static enum vrms_verdict_schedule query_scheduler(void *context)
+{
+	(void)context;
+	return VRMS_VERDICT_SCHEDULE_NO_FENCE;
 }
 
 static struct world quiet_world(void)
@@ -77,7 +99,9 @@ static struct world quiet_world(void)
 	    .storage_hangs_ms = NEVER,
 	    .storage_fails_ms = NEVER,
 	    .daemon_unchanged_ms = -1,
-	    .heard = {.beat = VRMS_BEAT_PENDING, .unchanged_ms = -1},
+	    .corosync_busy_ms = NEVER,
+	    .seen = {.beats.state = VRMS_BEAT_PENDING,
+		     .corosync.member = VRMS_VERDICT_MEMBER_PENDING},
 	};
 
 	vrms_random_init(&world.random, 5);
@@ -88,15 +112,17 @@ static enum vrms_verdict_answer ask(struct world *world, enum vrms_reason *reaso
 				    int64_t *ret_took_ms)
 {
 	const struct vrms_clock clock = {world, fake_now, fake_sleep};
-	const struct vrms_witnesses witnesses = {world, fake_listen};
-	const struct vrms_judge_config config = {.grace_ms = GRACE_MS,
-						 .silent_count = 4,
-						 .read_timeout_ms = 500};
-	int64_t begin_ms = world->now_ms;
-	enum vrms_verdict_answer answer =
-	    vrms_judge_run(&config, begin_ms, &witnesses, &clock, reason);
+	const struct vrms_verdict_loop loop = {.begin_ms = world->now_ms,
+					       .grace_ms = GRACE_MS,
+					       .silent_count = 4,
+					       .read_timeout_ms = 500,
+					       .clock = &clock,
+					       .pacemaker = {NULL, query_client, query_scheduler},
+					       .context = world,
+					       .observe = fake_observe};
+	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, reason);
 
-	*ret_took_ms = world->now_ms - begin_ms;
+	*ret_took_ms = world->now_ms - loop.begin_ms;
 	return answer;
 }
 
@@ -168,12 +194,23 @@ START_TEST(failing_storage_delays_nothing)
 }
 END_TEST
 
-START_TEST(a_member_is_fenced_at_once)
+START_TEST(an_agent_that_stood_still_does_not_blame_the_storage)
 {
 	struct world world = quiet_world();
 
-	world.rejoins_ms = 0;
-	expect(&world, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_MEMBER, 0, 50);
+	world.stands_still_ms = 1200;
+	world.rejoins_ms = 101800;
+	expect(&world, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_RETURNED, 1800, 1900);
+}
+END_TEST
+
+START_TEST(an_old_membership_decides_nothing_until_corosync_is_given_up)
+{
+	struct world world = quiet_world();
+
+	world.corosync_busy_ms = 101000;
+	expect(&world, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_GRACE_OVER,
+	       VRMS_VERDICT_LOOP_COROSYNC_MS + 900, VRMS_VERDICT_LOOP_COROSYNC_MS + 1100);
 }
 END_TEST
 
@@ -183,7 +220,7 @@ static int64_t random_time(struct vrms_random *random)
 						 : 98000 + (int64_t)vrms_random_below(random, 5000);
 }
 
-START_TEST(whatever_happens_a_fence_is_delayed_by_the_grace_at_most)
+START_TEST(whatever_the_storage_does_a_fence_is_delayed_by_the_grace_at_most)
 {
 	unsigned refused = 0, waited = 0;
 
@@ -198,13 +235,12 @@ START_TEST(whatever_happens_a_fence_is_delayed_by_the_grace_at_most)
 		world.rejoins_ms = random_time(&world.random);
 		world.storage_hangs_ms = random_time(&world.random);
 		world.storage_fails_ms = random_time(&world.random);
-		world.corosync_hangs = vrms_random_below(&world.random, 4) == 0;
 		enum vrms_verdict_answer answer = ask(&world, &reason, &took_ms);
 
 		ck_assert_msg(took_ms <= GRACE_MS, "seed %lu: took %ld ms", seed, took_ms);
 		if (answer == VRMS_VERDICT_REFUSE) {
 			refused++;
-			ck_assert_msg(world.now_ms >= world.rejoins_ms && !world.corosync_hangs,
+			ck_assert_msg(world.now_ms >= world.rejoins_ms,
 				      "seed %lu: refused, but it is no member", seed);
 		}
 		waited += took_ms == GRACE_MS;
@@ -214,9 +250,11 @@ START_TEST(whatever_happens_a_fence_is_delayed_by_the_grace_at_most)
 }
 END_TEST
 
-UNIT_MAIN("quorum_judge", a_power_cut_is_seen_after_four_intervals_without_a_daemon,
+UNIT_MAIN("quorum_verdict_loop", a_power_cut_is_seen_after_four_intervals_without_a_daemon,
 	  a_power_cut_is_seen_at_once_with_a_daemon,
 	  a_network_cut_with_the_storage_alive_takes_the_grace,
 	  a_node_that_stalled_and_returned_is_not_fenced,
 	  hanging_storage_delays_by_the_read_timeout, failing_storage_delays_nothing,
-	  a_member_is_fenced_at_once, whatever_happens_a_fence_is_delayed_by_the_grace_at_most)
+	  an_agent_that_stood_still_does_not_blame_the_storage,
+	  an_old_membership_decides_nothing_until_corosync_is_given_up,
+	  whatever_the_storage_does_a_fence_is_delayed_by_the_grace_at_most)

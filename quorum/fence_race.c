@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/fence_race.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "hypervisor/domain_xml.h"
+#include "quorum/topology.h"
+#include "quorum/verdict_line.h"
+
+enum { RESEND_MS = 500, DISKS_MS = 5000, BLOCK = 4096 };
+
+static int64_t now_ms(void)
+{
+	return vrms_clock_now_ms(vrms_clock_system());
+}
+
+/* ---- could this host run anything? */
+
+static bool is_readable(const char *path)
+{
+	static _Alignas(BLOCK) char block[BLOCK];
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+
+	/* EINVAL: a file system without O_DIRECT has answered. */
+	return fd < 0 ? errno == EINVAL : read(fd, block, sizeof(block)) >= 0;
+}
+
+static bool has_disks(const char *config)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	size_t bytes;
+	bool has_all =
+	    vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) == 0 &&
+	    vrms_domain_xml_parse(text, bytes, config, &xml, NULL) == 0;
+
+	for (size_t i = 0; has_all && i < xml->disks.count; i++) {
+		has_all = is_readable(xml->disks.items[i]);
+	}
+	return has_all;
+}
+
+static bool could_run_a_vm(const void *cib)
+{
+	bool has_vms = false;
+
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const char *config =
+		    vrms_cib_is_vm(cib, i) ? vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") : NULL;
+
+		if (config != NULL && has_disks(config)) {
+			return true;
+		}
+		has_vms = has_vms || config != NULL;
+	}
+	return !has_vms;
+}
+
+/* ---- the race */
+
+static struct vrms_duel_slot track_slot(struct vrms_fence_race_beat *last,
+					const struct vrms_observed_slot *slot, int64_t read_ms,
+					int64_t silent_count)
+{
+	if (last->changed_ms == 0 || last->sequence != slot->beat.sequence) {
+		*last = (struct vrms_fence_race_beat){slot->beat.sequence, now_ms()};
+	}
+	int64_t still_ms = MAX(read_ms - last->changed_ms, slot->unchanged_ms);
+
+	return (struct vrms_duel_slot){
+	    .claim = slot->beat.fence,
+	    .still_ms = still_ms,
+	    .is_silent = slot->beat.state == VRMS_BEAT_STOPPED ||
+			 still_ms >= silent_count * slot->beat.interval_ms,
+	};
+}
+
+/* Over a new socket each time: vrmsd may have been restarted. */
+static void send_wish(const char *line, const struct vrms_claim_wish *wish)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
+
+	if (vrms_verdict_line_open(line, &fd) == 0) {
+		(void)vrms_verdict_line_send(fd, vrms_verdict_line_pack_wish(wish));
+	}
+}
+
+static int begin(struct vrms_fence_race *race, uint32_t self)
+{
+	struct vrms_topology_times times = vrms_topology_times(race->cib);
+	const struct vrms_duel_config config = {.order_ms = times.order_ms,
+						.wait_ms = times.wait_ms,
+						.is_lower = self < race->target};
+
+	race->has_begun = true;
+	vrms_duel_begin(&race->duel, &config, now_ms());
+	return vrms_sensors_watch_own_slot(race->sensors, self);
+}
+
+static struct vrms_duel_look look_at(struct vrms_fence_race *race,
+				     const struct vrms_observation *seen)
+{
+	const struct vrms_beats_observation *beats = &seen->beats;
+	struct vrms_duel_look look = {.now_ms = now_ms(), .member = seen->corosync.member};
+
+	/* A read from before this host stood still says nothing about the present. */
+	look.is_read = beats->has_own && beats->begin_ms != race->read_ms &&
+		       look.now_ms - beats->begin_ms < VRMS_DUEL_STUCK_MS;
+	if (look.is_read) {
+		race->read_ms = beats->begin_ms;
+		look.own = track_slot(&race->own, &beats->own, race->read_ms, race->silent_count);
+		look.other =
+		    track_slot(&race->other, &beats->target, race->read_ms, race->silent_count);
+	}
+	return look;
+}
+
+enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
+					      const struct vrms_observation *seen,
+					      enum vrms_reason *reason)
+{
+	const struct vrms_fence_ring *ring = &seen->corosync.ring;
+
+	if (!ring->is_pair || race->target == ring->self) {
+		return VRMS_VERDICT_DONE;
+	}
+	if (!race->has_begun && begin(race, ring->self) < 0) {
+		*reason = VRMS_REASON_VERDICT_UNREADABLE;
+		return VRMS_VERDICT_REFUSE; /* Pacemaker asks again. */
+	}
+	const struct vrms_duel_look look = look_at(race, seen);
+	uint32_t ticket = race->duel.wish.ticket;
+	enum vrms_verdict_answer answer = vrms_duel_step(&race->duel, &look, reason);
+
+	if (*reason == VRMS_REASON_DUEL_BLIND &&
+	    !vrms_sensors_test(could_run_a_vm, race->cib, DISKS_MS)) {
+		*reason = VRMS_REASON_DUEL_NO_DISKS;
+		return VRMS_VERDICT_REFUSE;
+	}
+	if (answer == VRMS_VERDICT_WAIT && race->duel.has_wish &&
+	    (race->duel.wish.ticket != ticket || look.now_ms - race->sent_ms >= RESEND_MS)) {
+		send_wish(race->socket, &race->duel.wish);
+		race->sent_ms = look.now_ms;
+	}
+	return answer;
+}
+
+void vrms_fence_race_end(struct vrms_fence_race *race, enum vrms_verdict_answer answer)
+{
+	if (race->has_begun && vrms_duel_end(&race->duel, answer)) {
+		send_wish(race->socket, &race->duel.wish);
+	}
+}

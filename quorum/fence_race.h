@@ -1,0 +1,44 @@
+/* fence_race.h - settles which of two hosts may fence the other when both have quorum.
+ *
+ * The rule is in quorum/duel.h.  This adapter gives it both slots of the beat area, and asks vrmsd
+ * to write this host's claim.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_QUORUM_FENCE_RACE_H
+#define VRMS_QUORUM_FENCE_RACE_H
+
+#include "pacemaker/cib.h"
+#include "quorum/duel.h"
+#include "quorum/sensors.h"
+
+struct vrms_fence_race {
+	/* The caller sets these members and leaves the others zero. */
+	struct vrms_sensors *sensors;
+	const struct vrms_cib *cib;
+	const char *socket;   /* of vrmsd: quorum/verdict_line.h */
+	uint32_t target;      /* node id */
+	int64_t silent_count; /* beat intervals */
+
+	bool has_begun;
+	struct vrms_duel duel;
+	struct vrms_fence_race_beat {
+		uint64_t sequence;
+		int64_t changed_ms; /* 0: not read yet */
+	} own, other;
+	int64_t read_ms; /* when the last read that was used began */
+	int64_t sent_ms; /* when vrmsd got the last request */
+};
+
+/* Is called after each DONE of the verdict.  Returns DONE at once unless two_node is in force, and
+ * otherwise WAIT until the race is won or lost.
+ *
+ * reason: the verdict's; it is replaced when the race has another. */
+enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
+					      const struct vrms_observation *seen,
+					      enum vrms_reason *reason);
+
+/* Passes the agent's final answer on to vrmsd, which keeps or withdraws the claim. */
+void vrms_fence_race_end(struct vrms_fence_race *race, enum vrms_verdict_answer answer);
+
+#endif

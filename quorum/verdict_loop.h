@@ -1,0 +1,41 @@
+/* verdict_loop.h - feeds the observations of the sensors to the verdict until it answers.
+ *
+ * The sensors may be slow or dead.  This loop turns an observation that is too old into "pending"
+ * or "unreadable", so that the verdict never decides from the past.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_QUORUM_VERDICT_LOOP_H
+#define VRMS_QUORUM_VERDICT_LOOP_H
+
+#include "common/clock.h"
+#include "quorum/sensors.h"
+#include "quorum/verdict.h"
+
+/* A ring takes at most this long to form: the default of sync_timeout in corosync-qdevice(8). */
+enum { VRMS_VERDICT_LOOP_COROSYNC_MS = 30000 };
+
+struct vrms_verdict_loop {
+	int64_t begin_ms; /* when the agent was started, on the clock below */
+	int64_t grace_ms;
+	int64_t silent_count;    /* beat intervals without a change that count as silence, > 0 */
+	int64_t read_timeout_ms; /* the area is unreadable when it gives nothing for that long */
+	enum vrms_verdict_policy policy;
+	const struct vrms_clock *clock;
+	struct vrms_verdict_pacemaker pacemaker;
+
+	void *context; /* of the three functions */
+	/* Waits for a change for at most wait_ms, and returns the newest observation. */
+	const struct vrms_observation *(*observe)(void *context, int64_t wait_ms);
+	/* Logs a look without waiting.  May be NULL. */
+	void (*log)(void *context, const struct vrms_verdict_look *look);
+	/* Is called after each DONE of the verdict, and has the last word.  May be NULL. */
+	enum vrms_verdict_answer (*confirm)(void *context, const struct vrms_observation *seen,
+					    enum vrms_reason *reason);
+};
+
+/* Returns DONE or REFUSE. */
+enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *loop,
+					       enum vrms_reason *ret_reason);
+
+#endif

@@ -1,0 +1,533 @@
+/* Goes through every order of events in a small cluster, with the real verdict and the real race.
+ *
+ * Two hosts may each ask for the other's fence.  With three votes, a third host only gives one side
+ * or none its quorum; with two_node, both sides have quorum.  Each host has a CIB that follows the
+ * facts in a step of its own, a controller that decides from that CIB, and a request that may wait
+ * for any time before each of two fencing levels begins.  The search is breadth first, so it prints
+ * the shortest way to a violation of one of these properties:
+ *
+ *   - When a fence of the controller goes on, its cause holds in the world, not only in a CIB.
+ *   - An admin's fence is never refused.
+ *   - With two_node, the hosts never switch each other off.
+ *   - When the faults end, every host that needs a fence gets it, and no request is left.
+ *
+ * The model assumes that a CIB follows the facts within VRMS_VERDICT_SETTLE_MS.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <stdio.h>
+
+#include "quorum/duel.h"
+#include "quorum/verdict.h"
+#include "tests/unit/unit.h"
+
+enum { GRACE_MS = 1000, SILENT_MS = 600, ORDER_MS = 25000, RACE_NOW_MS = 10000, LEVELS = 2 };
+enum { STATES_MAX = 1 << 20, NOBODY = 2, NEVER = 0 };
+
+struct cluster {
+	bool is_pair;
+	enum vrms_verdict_policy policy;
+	unsigned attempts_max; /* stonith-max-attempts, or NEVER */
+	unsigned faults_max;
+};
+
+/* What a CIB says of the other host, and of its own quorum. */
+struct facts {
+	bool is_member, has_controller, has_failed_stop, is_quorate, is_fenced;
+};
+
+enum stage { IDLE, WAITING, DECIDING, SWITCHING };
+
+struct host {
+	bool is_dead, is_fenced, lacks_controller, has_failed_stop, lacks_san;
+	bool is_mute; /* its Pacemaker answers no query of the agent */
+	struct facts cib;
+	enum stage stage; /* of its request for the other's fence */
+	bool is_admin, is_racing, has_wish_in_flight;
+	uint8_t level, attempts;
+	int32_t now_ms; /* since the agent began */
+	struct vrms_verdict verdict;
+	struct vrms_duel duel;
+	struct vrms_claim_book book;
+};
+
+struct world {
+	struct host hosts[2];
+	bool is_split;
+	uint8_t third_vote; /* the side that has it while the ring is split, or NOBODY */
+	uint8_t fault_count;
+};
+
+/* The events before SPLIT are the cluster's own; the others are faults, of which there are few. */
+#define EVENTS(X)                                                  \
+	X(UPDATE_CIB, "updates its CIB")                           \
+	X(REQUEST, "requests a fence")                             \
+	X(START_AGENT, "starts the second opinion")                \
+	X(LOOK, "looks")                                           \
+	X(LOOK_LATER, "looks when the grace is over")              \
+	X(LOOK_SETTLED, "looks when the settle time is over")      \
+	X(LOOK_IN_SYNC, "looks while corosync forms a ring")       \
+	X(WRITE_CLAIM, "writes its claim")                         \
+	X(SWITCH_OFF, "has the other switched off")                \
+	X(SPLIT, "is cut off, and the other side has quorum")      \
+	X(SPLIT_ALL, "is cut off, and no side has the third vote") \
+	X(MERGE, "meets the other again")                          \
+	X(DIE, "dies")                                             \
+	X(FAIL_STOP, "fails a stop")                               \
+	X(LOSE_CONTROLLER, "loses its controller")                 \
+	X(LOSE_SAN, "loses the SAN")                               \
+	X(GO_MUTE, "gets no answers from Pacemaker any more")      \
+	X(ASK_AS_ADMIN, "has an admin who asks for a fence")       \
+	X(MISS, "sees its fence device fail")
+#define EVENT_ENUM(name, text) name,
+#define EVENT_TEXT(name, text) text,
+enum event { EVENTS(EVENT_ENUM) EVENT_COUNT };
+static const char *const event_texts[] = {EVENTS(EVENT_TEXT)};
+
+static struct cluster cluster;
+static const char *violation;
+
+/* ---- Pacemaker */
+
+static struct facts facts_of(const struct world *world, int who)
+{
+	const struct host *other = &world->hosts[1 - who];
+	bool is_member = !world->is_split && !other->is_dead;
+
+	return (struct facts){
+	    .is_member = is_member,
+	    .has_controller = is_member && !other->lacks_controller,
+	    .has_failed_stop = is_member && other->has_failed_stop,
+	    .is_quorate = cluster.is_pair || !world->is_split || world->third_vote == who,
+	    .is_fenced = other->is_fenced,
+	};
+}
+
+/* Source: pe_can_fence() and determine_online_status_fencing(). */
+static bool has_cause(struct facts facts)
+{
+	if (!facts.is_member) {
+		return facts.is_quorate || cluster.policy == VRMS_VERDICT_POLICY_IGNORE;
+	}
+	return !facts.has_controller || facts.has_failed_stop;
+}
+
+static bool is_cib_current(const struct world *world, int who)
+{
+	struct facts facts = facts_of(world, who);
+
+	return memcmp(&facts, &world->hosts[who].cib, sizeof(facts)) == 0;
+}
+
+static enum vrms_verdict_client query_client(void *context)
+{
+	const struct host *host = context;
+
+	if (host->is_mute) {
+		return VRMS_VERDICT_CLIENT_UNKNOWN;
+	}
+	return host->is_admin ? VRMS_VERDICT_CLIENT_OTHER : VRMS_VERDICT_CLIENT_CONTROLLER;
+}
+
+static enum vrms_verdict_schedule query_scheduler(void *context)
+{
+	const struct host *host = context;
+
+	if (!has_cause(host->cib)) {
+		return VRMS_VERDICT_SCHEDULE_NO_FENCE;
+	}
+	return host->cib.has_controller ? VRMS_VERDICT_SCHEDULE_FENCE_ONLINE
+					: VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE;
+}
+
+static void request(struct host *host, bool is_admin)
+{
+	host->stage = WAITING;
+	host->level = 0;
+	host->is_admin = is_admin;
+}
+
+static void fail_level(struct host *host)
+{
+	host->stage = ++host->level < LEVELS ? WAITING : IDLE;
+	if (host->stage == IDLE && host->attempts < cluster.attempts_max) {
+		host->attempts++;
+	}
+}
+
+/* After too many failures the controller starts no transition by itself, but a change of the CIB
+ * still does (abort_for_stonith_failure()). */
+static bool has_given_up(const struct host *host)
+{
+	return cluster.attempts_max != NEVER && host->attempts == cluster.attempts_max;
+}
+
+/* ---- the second opinion, as verdict_loop.c and fence_race.c put it together */
+
+static enum vrms_verdict_answer race(struct host *host, const struct host *other, int who,
+				     enum vrms_verdict_member member)
+{
+	const struct vrms_duel_config config = {ORDER_MS, ORDER_MS, who == 0};
+	/* The claim of a dead host runs out only when its order is no longer on its way. */
+	const struct vrms_duel_look look = {RACE_NOW_MS,
+					    member,
+					    true,
+					    {host->book.claim},
+					    {other->book.claim,
+					     other->is_dead && other->stage != SWITCHING ? ORDER_MS
+											 : 0,
+					     other->is_dead}};
+	enum vrms_reason reason;
+
+	if (!host->is_racing) {
+		vrms_duel_begin(&host->duel, &config, host->book.claim.ticket + 1);
+		host->is_racing = true;
+	}
+	uint32_t ticket = host->duel.wish.ticket;
+	enum vrms_verdict_answer answer = vrms_duel_step(&host->duel, &look, &reason);
+
+	host->has_wish_in_flight |= host->duel.wish.ticket != ticket;
+	return answer;
+}
+
+static void look(struct world *world, int who, bool is_in_sync)
+{
+	struct host *host = &world->hosts[who], *other = &world->hosts[1 - who];
+	const struct vrms_verdict_pacemaker pacemaker = {host, query_client, query_scheduler};
+	struct facts facts = facts_of(world, who);
+	bool beats = !other->is_dead && !other->lacks_san;
+	const struct vrms_verdict_look seen = {
+	    .now_ms = host->now_ms,
+	    .beat = host->lacks_san ? VRMS_BEAT_UNREADABLE : VRMS_BEAT_READ,
+	    .sequence = (uint64_t)host->now_ms,
+	    .unchanged_ms = beats ? 0 : SILENT_MS,
+	    .member = is_in_sync        ? VRMS_VERDICT_MEMBER_PENDING
+		      : facts.is_member ? VRMS_VERDICT_MEMBER_IN
+					: VRMS_VERDICT_MEMBER_OUT,
+	    .is_quorate = facts.is_quorate,
+	};
+	enum vrms_reason reason;
+	enum vrms_verdict_answer answer =
+	    vrms_verdict_step(&host->verdict, &seen, &pacemaker, &reason);
+
+	if (answer == VRMS_VERDICT_DONE && cluster.is_pair) {
+		answer = race(host, other, who, seen.member);
+	}
+	if (answer == VRMS_VERDICT_WAIT) {
+		return;
+	}
+	if (host->is_racing && vrms_duel_end(&host->duel, answer)) {
+		vrms_claim_take_wish(&host->book, &host->duel.wish, RACE_NOW_MS);
+	}
+	host->is_racing = host->has_wish_in_flight = false;
+	if (answer == VRMS_VERDICT_REFUSE) {
+		violation = host->is_admin ? "an admin's fence is refused" : violation;
+		fail_level(host);
+		return;
+	}
+	host->stage = SWITCHING;
+	if (!host->is_admin && !host->is_mute && !has_cause(facts)) {
+		violation =
+		    facts.is_member ? "a healthy member is fenced" : "a host without quorum fences";
+	}
+	if (cluster.is_pair && other->stage == SWITCHING) {
+		violation = "both hosts switch each other off";
+	}
+}
+
+/* ---- the events; each function returns false when its event cannot happen now */
+
+static bool step_agent(struct world *world, int who, enum event event)
+{
+	struct host *host = &world->hosts[who];
+
+	if (event == LOOK_LATER) {
+		if (host->now_ms >= GRACE_MS) {
+			return false;
+		}
+		host->now_ms += GRACE_MS;
+	} else if (event == LOOK_SETTLED) {
+		if (host->verdict.unsure_ms < 0 || !is_cib_current(world, who)) {
+			return false;
+		}
+		host->now_ms += VRMS_VERDICT_SETTLE_MS;
+	}
+	look(world, who, event == LOOK_IN_SYNC);
+	return true;
+}
+
+static bool step_cluster(struct world *world, int who, enum event event)
+{
+	struct host *host = &world->hosts[who];
+	const struct vrms_verdict_config config = {GRACE_MS, SILENT_MS, cluster.policy};
+	bool is_idle = host->stage == IDLE && !host->lacks_controller;
+
+	if (event == UPDATE_CIB && !is_cib_current(world, who)) {
+		host->cib = facts_of(world, who);
+		if (is_idle && has_given_up(host) && has_cause(host->cib) && !host->cib.is_fenced) {
+			request(host, false);
+		}
+	} else if (event == REQUEST && is_idle && !has_given_up(host) && has_cause(host->cib) &&
+		   !host->cib.is_fenced) {
+		request(host, false);
+	} else if (event == START_AGENT && host->stage == WAITING) {
+		host->stage = DECIDING;
+		host->now_ms = 0;
+		vrms_verdict_begin(&host->verdict, &config, 0);
+	} else if (event == WRITE_CLAIM && host->has_wish_in_flight) {
+		vrms_claim_take_wish(&host->book, &host->duel.wish, RACE_NOW_MS);
+		host->has_wish_in_flight = false;
+	} else {
+		return event >= LOOK && event <= LOOK_IN_SYNC && host->stage == DECIDING &&
+		       step_agent(world, who, event);
+	}
+	return true;
+}
+
+static bool set(bool *flag)
+{
+	bool was_set = *flag;
+
+	*flag = true;
+	return !was_set;
+}
+
+/* test_duel.c has the race with a lost SAN and with failing devices, where its timers decide. */
+static bool inject_fault(struct world *world, int who, enum event event)
+{
+	struct host *host = &world->hosts[who];
+	bool was_split = world->is_split;
+
+	switch (event) {
+	case SPLIT:
+	case SPLIT_ALL:
+	case MERGE:
+		world->is_split = event != MERGE;
+		world->third_vote = event == SPLIT && !cluster.is_pair ? 1 - who : NOBODY;
+		return was_split || event != MERGE;
+	case DIE:
+		return set(&host->is_dead);
+	case FAIL_STOP:
+		return set(&host->has_failed_stop);
+	case LOSE_CONTROLLER:
+		return set(&host->lacks_controller);
+	case LOSE_SAN:
+		return !cluster.is_pair && set(&host->lacks_san);
+	case GO_MUTE:
+		return set(&host->is_mute);
+	case ASK_AS_ADMIN: /* The fencer merges it into a request that is pending. */
+		if (host->stage == IDLE) {
+			request(host, true);
+			return true;
+		}
+		return set(&host->is_admin);
+	default:
+		if (cluster.is_pair || host->stage != SWITCHING) {
+			return false;
+		}
+		fail_level(host);
+		return true;
+	}
+}
+
+static bool step(struct world *world, int who, enum event event)
+{
+	struct host *host = &world->hosts[who], *other = &world->hosts[1 - who];
+
+	/* A power controller carries out the order of a host that has died meanwhile. */
+	if (event == SWITCH_OFF && host->stage == SWITCHING) {
+		other->is_dead = other->is_fenced = true;
+		host->stage = IDLE;
+		host->cib = facts_of(world, who);
+		vrms_claim_take_outcome(&host->book, true);
+		return true;
+	}
+	if (host->is_dead) {
+		return false;
+	}
+	if (event < SPLIT) {
+		return step_cluster(world, who, event);
+	}
+	return world->fault_count++ < cluster.faults_max && inject_fault(world, who, event);
+}
+
+/* ---- the search */
+
+static bool is_settled(const struct world *world)
+{
+	for (int who = 0; who < 2; who++) {
+		const struct host *host = &world->hosts[who];
+		struct facts facts = facts_of(world, who);
+		bool needs_fence = has_cause(facts) && !facts.is_fenced && !host->lacks_controller;
+
+		if (!host->is_dead && (needs_fence || host->stage != IDLE)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* Lets both hosts take their own steps in turn, without further faults. */
+static bool settles(struct world world)
+{
+	for (int turn = 0; turn < 60 && !is_settled(&world); turn++) {
+		for (enum event event = UPDATE_CIB; event < SPLIT; event++) {
+			if (event != LOOK_IN_SYNC) {
+				step(&world, turn % 2, event);
+			}
+		}
+	}
+	violation = NULL; /* The search finds any other violation by a shorter way. */
+	return is_settled(&world);
+}
+
+static uint64_t append(uint64_t key, unsigned value, int bits)
+{
+	return key << bits | value;
+}
+
+/* Has all that the next steps depend on; of times and tickets only how they compare. */
+static uint64_t key_of_host(const struct host *host)
+{
+	const struct vrms_duel *duel = &host->duel;
+	bool is_deciding = host->stage == DECIDING, is_unsure = host->verdict.unsure_ms >= 0;
+	const bool flags[] = {host->lacks_controller,
+			      host->has_failed_stop,
+			      host->lacks_san,
+			      host->is_mute,
+			      host->cib.is_member,
+			      host->cib.has_controller,
+			      host->cib.has_failed_stop,
+			      host->cib.is_quorate,
+			      host->cib.is_fenced,
+			      host->has_wish_in_flight,
+			      host->stage != IDLE && host->is_admin,
+			      host->stage != IDLE && host->level > 0,
+			      is_deciding && host->now_ms >= GRACE_MS,
+			      is_deciding && is_unsure,
+			      is_deciding && is_unsure &&
+				  host->now_ms - host->verdict.unsure_ms >= VRMS_VERDICT_SETTLE_MS,
+			      host->is_racing,
+			      host->is_racing && duel->has_wish,
+			      host->is_racing && duel->is_written,
+			      host->is_racing && duel->wish.wants,
+			      host->is_racing && duel->wish.ticket == host->book.claim.ticket};
+	uint64_t key = append(host->is_dead, host->book.claim.state, 3);
+
+	if (host->is_dead) {
+		return append(append(key, host->is_fenced, 1), host->stage == SWITCHING, 1);
+	}
+	key = append(append(key | 1 << 4, host->stage, 2), host->attempts, 2);
+	for (size_t i = 0; i < sizeof(flags); i++) {
+		key = append(key, flags[i], 1);
+	}
+	return key;
+}
+
+/* Returns false when the state has been seen, which was with as few faults or fewer. */
+static bool is_new(const struct world *world)
+{
+	static struct {
+		uint64_t key;
+		uint8_t fault_count;
+	} seen[2 * STATES_MAX];
+	uint64_t key = key_of_host(&world->hosts[0]) << 29 | key_of_host(&world->hosts[1]);
+
+	key = append(append(key, world->is_split, 1), world->third_vote, 2);
+	size_t at = key * UINT64_C(0x9e3779b97f4a7c15) >> 43;
+
+	while (seen[at].key != 0 && seen[at].key != key) {
+		at = (at + 1) % (2 * STATES_MAX);
+	}
+	if (seen[at].key == key && seen[at].fault_count <= world->fault_count) {
+		return false;
+	}
+	seen[at].key = key;
+	seen[at].fault_count = world->fault_count;
+	return true;
+}
+
+static struct state {
+	struct world world;
+	int parent, who;
+	enum event event;
+} states[STATES_MAX];
+
+static void print_way(int index)
+{
+	if (index > 0) {
+		print_way(states[index].parent);
+		fprintf(stderr, "  %c %s\n", 'A' + states[index].who,
+			event_texts[states[index].event]);
+	}
+}
+
+/* Returns the violation, or "" when there is none. */
+static const char *search(struct cluster kind)
+{
+	struct world *first = &states[0].world;
+	int count = 1;
+
+	cluster = kind;
+	first->third_vote = NOBODY;
+	for (int who = 0; who < 2; who++) {
+		first->hosts[who].cib = facts_of(first, who);
+		first->hosts[who].book.claim =
+		    (struct vrms_claim){.state = VRMS_CLAIM_NONE, .ring = 7, .boot = 1 + who};
+	}
+	for (int at = 0; at < count; at++) {
+		for (int i = 0; i < 2 * EVENT_COUNT && count < STATES_MAX; i++) {
+			struct state *next = &states[count];
+
+			*next = (struct state){states[at].world, at, i % 2, i / 2};
+			if (!step(&next->world, next->who, next->event) ||
+			    (violation == NULL && !is_new(&next->world))) {
+				continue;
+			}
+			if (violation == NULL && !settles(next->world)) {
+				violation = "a fence that is needed never comes";
+			}
+			if (violation != NULL) {
+				fprintf(stderr, "violation: %s, after these events:\n", violation);
+				print_way(count);
+				return violation;
+			}
+			count++;
+		}
+	}
+	fprintf(stderr, "%d states with up to %u faults\n", count, cluster.faults_max);
+	return count < STATES_MAX ? "" : "there are too many states";
+}
+
+START_TEST(with_three_votes_only_needed_fences_go_on)
+{
+	ck_assert_str_eq(search((struct cluster){.faults_max = 4}), "");
+}
+END_TEST
+
+START_TEST(with_quorum_ignored_only_needed_fences_go_on)
+{
+	ck_assert_str_eq(search((struct cluster){.policy = VRMS_VERDICT_POLICY_IGNORE,
+						 .faults_max = 3}),
+			 "");
+}
+END_TEST
+
+START_TEST(of_two_hosts_only_one_fences_and_only_when_needed)
+{
+	ck_assert_str_eq(search((struct cluster){.is_pair = true, .faults_max = 3}), "");
+}
+END_TEST
+
+/* This is why "vrms setup" raises stonith-max-attempts. */
+START_TEST(refusals_use_up_a_small_limit_of_attempts)
+{
+	ck_assert_str_eq(search((struct cluster){.attempts_max = 2, .faults_max = 3}),
+			 "a fence that is needed never comes");
+}
+END_TEST
+
+UNIT_MAIN("quorum_fence_model", with_three_votes_only_needed_fences_go_on,
+	  with_quorum_ignored_only_needed_fences_go_on,
+	  of_two_hosts_only_one_fences_and_only_when_needed,
+	  refusals_use_up_a_small_limit_of_attempts)
