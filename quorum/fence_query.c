@@ -5,13 +5,12 @@
 #include <strings.h>
 
 #include "common/child.h"
-#include "common/clock.h"
 #include "common/parse.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "quorum/topology.h"
 
-enum { QUERY_MS = 5000, PAUSE_MS = 200, OUTPUT_BYTES_MAX = 1 << 28 };
+enum { QUERY_MS = 5000, OUTPUT_BYTES_MAX = 1 << 28 };
 
 /* Runs a program that must succeed.  subject: names the thing that it reads, for the error. */
 static int run(const char *const *argv, const char *input, const char *subject,
@@ -119,13 +118,6 @@ static enum vrms_verdict_client query_client(void *context)
 	/* Without --verbose the history has no pending requests (pcmk__fence_history()). */
 	const char *const argv[] = {"stonith_admin", "--history",       query->target,
 				    "--verbose",     "--output-as=xml", NULL};
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t pause_ms = query->next_ms - vrms_clock_now_ms(clock);
-
-	if (pause_ms > 0) {
-		vrms_clock_sleep_ms(clock, pause_ms);
-	}
-	query->next_ms = vrms_clock_now_ms(clock) + PAUSE_MS;
 	xmlDoc *history = run_xml(argv, NULL, "the fence history", &query->detail);
 	enum vrms_verdict_client client =
 	    history == NULL ? VRMS_VERDICT_CLIENT_UNKNOWN

@@ -25,7 +25,6 @@ enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib);
 struct vrms_fence_query {
 	const char *target;
 	struct vrms_error detail; /* the last answer as a sentence, or why there was none */
-	int64_t next_ms;          /* Pacemaker is not asked again before this time */
 };
 
 /* Returns the queries for vrms_verdict_step().  Of `query`, the caller sets only the target. */

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -63,20 +62,13 @@ static bool could_run_a_vm(const void *cib)
 
 /* ---- the race */
 
-static struct vrms_duel_slot track_slot(struct vrms_fence_race_beat *last,
-					const struct vrms_observed_slot *slot, int64_t read_ms,
-					int64_t silent_count)
+static struct vrms_duel_slot slot_of(const struct vrms_observed_slot *slot, int64_t silent_count)
 {
-	if (last->changed_ms == 0 || last->sequence != slot->beat.sequence) {
-		*last = (struct vrms_fence_race_beat){slot->beat.sequence, now_ms()};
-	}
-	int64_t still_ms = MAX(read_ms - last->changed_ms, slot->unchanged_ms);
-
 	return (struct vrms_duel_slot){
 	    .claim = slot->beat.fence,
-	    .still_ms = still_ms,
+	    .still_ms = slot->unchanged_ms,
 	    .is_silent = slot->beat.state == VRMS_BEAT_STOPPED ||
-			 still_ms >= silent_count * slot->beat.interval_ms,
+			 slot->unchanged_ms >= silent_count * slot->beat.interval_ms,
 	};
 }
 
@@ -102,24 +94,6 @@ static int begin(struct vrms_fence_race *race, uint32_t self)
 	return vrms_sensors_watch_own_slot(race->sensors, self);
 }
 
-static struct vrms_duel_look look_at(struct vrms_fence_race *race,
-				     const struct vrms_observation *seen)
-{
-	const struct vrms_beats_observation *beats = &seen->beats;
-	struct vrms_duel_look look = {.now_ms = now_ms(), .member = seen->corosync.member};
-
-	/* A read from before this host stood still says nothing about the present. */
-	look.is_read = beats->has_own && beats->begin_ms != race->read_ms &&
-		       look.now_ms - beats->begin_ms < VRMS_DUEL_STUCK_MS;
-	if (look.is_read) {
-		race->read_ms = beats->begin_ms;
-		look.own = track_slot(&race->own, &beats->own, race->read_ms, race->silent_count);
-		look.other =
-		    track_slot(&race->other, &beats->target, race->read_ms, race->silent_count);
-	}
-	return look;
-}
-
 enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
 					      const struct vrms_observation *seen,
 					      enum vrms_reason *reason)
@@ -133,10 +107,19 @@ enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
 		*reason = VRMS_REASON_VERDICT_UNREADABLE;
 		return VRMS_VERDICT_REFUSE; /* Pacemaker asks again. */
 	}
-	const struct vrms_duel_look look = look_at(race, seen);
+	/* A read from before this host stood still says nothing about the present. */
+	const struct vrms_duel_look look = {
+	    .now_ms = now_ms(),
+	    .member = seen->corosync.member,
+	    .is_read = seen->beats.has_own && seen->beats.begin_ms != race->read_ms &&
+		       now_ms() - seen->beats.begin_ms < VRMS_DUEL_STUCK_MS,
+	    .own = slot_of(&seen->beats.own, race->silent_count),
+	    .other = slot_of(&seen->beats.target, race->silent_count),
+	};
 	uint32_t ticket = race->duel.wish.ticket;
 	enum vrms_verdict_answer answer = vrms_duel_step(&race->duel, &look, reason);
 
+	race->read_ms = seen->beats.begin_ms;
 	if (*reason == VRMS_REASON_DUEL_BLIND &&
 	    !vrms_sensors_test(could_run_a_vm, race->cib, DISKS_MS)) {
 		*reason = VRMS_REASON_DUEL_NO_DISKS;

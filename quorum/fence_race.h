@@ -22,10 +22,6 @@ struct vrms_fence_race {
 
 	bool has_begun;
 	struct vrms_duel duel;
-	struct vrms_fence_race_beat {
-		uint64_t sequence;
-		int64_t changed_ms; /* 0: not read yet */
-	} own, other;
 	int64_t read_ms; /* when the last read that was used began */
 	int64_t sent_ms; /* when vrmsd got the last request */
 };

@@ -5,12 +5,10 @@
 #include "config.h"
 #include "ocf/fence.h"
 #include "quorum/fence_query.h"
-#include "quorum/fence_race.h"
 #include "quorum/seen.h"
 #include "quorum/topology.h"
 #include "quorum/verdict_line.h"
 #include "quorum/verdict_loop.h"
-#include "quorum/verdict_teller.h"
 
 /* It has switched nothing off. */
 #define TO_BE_FENCED "To be fenced: by the device after this one"
@@ -114,13 +112,6 @@ static const struct vrms_param params[] = {
     },
 };
 
-/* One run of the action off or reboot. */
-struct run {
-	struct vrms_sensors *sensors;
-	struct vrms_verdict_teller teller;
-	struct vrms_fence_race race;
-};
-
 static int start_sensors(const struct verdict_config *config, uint32_t target,
 			 struct vrms_sensors **ret_sensors, struct vrms_error *error)
 {
@@ -152,35 +143,16 @@ static int may_be_asked(const struct vrms_fence_call *call, const void *config,
 	return check_level(call->plug, &cib, error);
 }
 
-static const struct vrms_observation *observe(void *context, int64_t wait_ms)
-{
-	return vrms_sensors_observe(((struct run *)context)->sensors, wait_ms);
-}
-
-static void log_look(void *context, const struct vrms_verdict_look *look)
-{
-	vrms_verdict_teller_look(&((struct run *)context)->teller, look);
-}
-
-static enum vrms_verdict_answer race(void *context, const struct vrms_observation *seen,
-				     enum vrms_reason *reason)
-{
-	return vrms_fence_race_step(&((struct run *)context)->race, seen, reason);
-}
-
 /* Logs the answer and returns the agent's exit status. */
-static int report(struct run *run, enum vrms_verdict_answer answer, enum vrms_reason reason,
-		  const char *detail, struct vrms_error *error)
+static int report(struct vrms_verdict_teller *journal, enum vrms_verdict_answer answer,
+		  enum vrms_reason reason, const char *detail, struct vrms_error *error)
 {
 	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system());
 
-	if (detail[0] == '\0') {
-		detail = vrms_sensors_observe(run->sensors, 0)->beats.error.text;
-	}
-	vrms_verdict_teller_end(&run->teller, answer, reason, end_ms, detail);
-	vrms_error_set(error, 0, "%s: %s after %lld ms: %s%s%s", run->teller.target,
+	vrms_verdict_teller_end(journal, answer, reason, end_ms, detail);
+	vrms_error_set(error, 0, "%s: %s after %lld ms: %s%s%s", journal->target,
 		       answer == VRMS_VERDICT_REFUSE ? "not to be fenced" : "to be fenced",
-		       (long long)(end_ms - run->teller.begin_ms), vrms_reason_text(reason),
+		       (long long)(end_ms - journal->begin_ms), vrms_reason_text(reason),
 		       detail[0] == '\0' ? "" : ": ", detail);
 	return answer == VRMS_VERDICT_REFUSE ? VRMS_FENCE_FAILED : VRMS_FENCE_OK;
 }
@@ -205,12 +177,12 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 		return VRMS_FENCE_OK;
 	}
 	struct vrms_fence_query query = {.target = call->plug};
-	struct run run = {.sensors = sensors,
-			  .race = {.sensors = sensors,
-				   .cib = cib,
-				   .socket = config->journal,
-				   .target = target,
-				   .silent_count = config->silent_count}};
+	struct vrms_verdict_teller journal;
+	struct vrms_fence_race race = {.sensors = sensors,
+				       .cib = cib,
+				       .socket = config->journal,
+				       .target = target,
+				       .silent_count = config->silent_count};
 	const struct vrms_verdict_loop loop = {.begin_ms = begin_ms,
 					       .grace_ms = config->grace_ms,
 					       .silent_count = config->silent_count,
@@ -218,19 +190,20 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 					       .policy = vrms_fence_query_policy(cib),
 					       .clock = call->clock,
 					       .pacemaker = vrms_fence_query_port(&query),
-					       .context = &run,
-					       .observe = observe,
-					       .log = log_look,
-					       .confirm = race};
+					       .journal = &journal,
+					       .race = &race,
+					       .sensors = sensors,
+					       .observe = vrms_sensors_observe};
 	enum vrms_reason reason = VRMS_REASON_NONE;
 
-	vrms_verdict_teller_begin(&run.teller, config->journal, call->plug, call->action, begin_ms);
+	vrms_verdict_teller_begin(&journal, config->journal, call->plug, call->action, begin_ms);
 	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, &reason);
 	bool is_by_pacemaker =
 	    reason == VRMS_REASON_VERDICT_MEMBER || reason == VRMS_REASON_VERDICT_OTHER_CLIENT;
+	const struct vrms_error *detail =
+	    is_by_pacemaker ? &query.detail : &vrms_sensors_observe(sensors, 0)->beats.error;
 
-	vrms_fence_race_end(&run.race, answer);
-	return report(&run, answer, reason, is_by_pacemaker ? query.detail.text : "", error);
+	return report(&journal, answer, reason, detail->text, error);
 }
 
 /* Power comes back by the real device; here there is nothing to do. */

@@ -35,6 +35,7 @@ QUORUM_BEAT_LIBS = quorum/libvrms-quorum-beat.a $(COMMON_LIBS) $(ZLIB_LIBS)
 # The second opinion before a fence.
 noinst_LIBRARIES += quorum/libvrms-quorum-judge.a
 quorum_libvrms_quorum_judge_a_SOURCES = \
+	quorum/fence_race.c quorum/fence_race.h \
 	quorum/sensors.c quorum/sensors.h \
 	quorum/verdict_line.c quorum/verdict_line.h \
 	quorum/verdict_loop.c quorum/verdict_loop.h \
@@ -51,7 +52,7 @@ quorum_libvrms_quorum_topology_a_SOURCES = \
 QUORUM_TOPOLOGY_LIBS = quorum/libvrms-quorum-topology.a $(PACEMAKER_CIB_LIBS)
 
 fence_PROGRAMS += fence_vrms_verdict
-fence_vrms_verdict_SOURCES = quorum/fence_verdict.c quorum/fence_race.c quorum/fence_race.h
+fence_vrms_verdict_SOURCES = quorum/fence_verdict.c
 fence_vrms_verdict_LDADD   = $(QUORUM_JUDGE_LIBS) $(QUORUM_TOPOLOGY_LIBS) $(DOMAIN_XML_LIBS) $(OCF_LIBS)
 dist_man5_MANS = quorum/vrms_beat_area.5
 nodist_man_MANS += quorum/fence_vrms_verdict.8

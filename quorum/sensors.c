@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -45,32 +46,39 @@ static void send_message(int fd, const void *message, size_t size)
 
 /* ---- the child that reads the beat area */
 
-static int64_t unchanged_ms(const struct vrms_sensors_config *config, const struct vrms_beat *beat)
+/* Takes in the beat of a read that began at read_ms. */
+static void update_slot(const struct vrms_sensors_config *config, const struct vrms_beat *beat,
+			int64_t read_ms, struct vrms_observed_slot *slot)
 {
-	struct vrms_seen seen;
+	struct vrms_seen cache;
+	int64_t known_ms = vrms_seen_load(config->seen_path, &cache, NULL) < 0
+			       ? -1
+			       : vrms_seen_unchanged_ms(&cache, beat->node_id, beat->sequence,
+							now_ms(), 2 * beat->interval_ms);
 
-	return vrms_seen_load(config->seen_path, &seen, NULL) < 0
-		   ? -1
-		   : vrms_seen_unchanged_ms(&seen, beat->node_id, beat->sequence, now_ms(),
-					    2 * beat->interval_ms);
+	if (slot->changed_ms == 0 || beat->sequence != slot->beat.sequence) {
+		slot->changed_ms = now_ms();
+	}
+	slot->beat = *beat;
+	slot->unchanged_ms = MAX(MAX(known_ms, 0), read_ms - slot->changed_ms);
 }
 
 /* Returns PENDING when the node's slot may be one that was read in the middle of a write. */
 static enum vrms_verdict_beat find_slot(const struct vrms_sensors_config *config,
 					const struct vrms_beat_area_view *view, uint32_t node_id,
-					struct vrms_observed_slot *ret_slot)
+					int64_t read_ms, struct vrms_observed_slot *slot)
 {
 	bool is_whole = true;
 
-	*ret_slot = (struct vrms_observed_slot){.unchanged_ms = -1};
-	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS && node_id != 0; slot++) {
-		const struct vrms_beat *beat = &view->beats[slot];
-
-		if (view->states[slot] == VRMS_SLOT_VALID && beat->node_id == node_id) {
-			*ret_slot = (struct vrms_observed_slot){*beat, unchanged_ms(config, beat)};
+	for (unsigned i = 0; i < VRMS_BEAT_SLOTS && node_id != 0; i++) {
+		if (view->states[i] == VRMS_SLOT_VALID && view->beats[i].node_id == node_id) {
+			update_slot(config, &view->beats[i], read_ms, slot);
 			return VRMS_BEAT_READ;
 		}
-		is_whole = is_whole && view->states[slot] != VRMS_SLOT_BROKEN;
+		is_whole = is_whole && view->states[i] != VRMS_SLOT_BROKEN;
+	}
+	if (is_whole) {
+		*slot = (struct vrms_observed_slot){0};
 	}
 	return is_whole ? VRMS_BEAT_ABSENT : VRMS_BEAT_PENDING;
 }
@@ -91,16 +99,16 @@ static void poll_beats(const struct vrms_sensors *sensors, int fd)
 			break;
 		}
 		seen.end_ms = now_ms();
-		seen.state = find_slot(config, &view, config->target, &seen.target);
-		seen.has_own = sensors->self != 0 && find_slot(config, &view, sensors->self,
-							       &seen.own) != VRMS_BEAT_PENDING;
+		seen.state = find_slot(config, &view, config->target, seen.begin_ms, &seen.target);
+		seen.has_own = sensors->self != 0 &&
+			       find_slot(config, &view, sensors->self, seen.begin_ms, &seen.own) !=
+				   VRMS_BEAT_PENDING;
 		if (seen.state != VRMS_BEAT_PENDING) {
 			send_message(fd, &seen, sizeof(seen));
 		}
 	}
 	seen = (struct vrms_beats_observation){.state = VRMS_BEAT_UNREADABLE,
 					       .end_ms = now_ms(),
-					       .target.unchanged_ms = -1,
 					       .error = error};
 	send_message(fd, &seen, sizeof(seen));
 }
@@ -228,7 +236,7 @@ int vrms_sensors_start(const struct vrms_sensors_config *config, struct vrms_sen
 	*sensors = (struct vrms_sensors){
 	    .config = *config,
 	    .fds = {-1, -1},
-	    .seen.beats = {.state = VRMS_BEAT_PENDING, .target.unchanged_ms = -1},
+	    .seen.beats.state = VRMS_BEAT_PENDING,
 	    .seen.corosync.member =
 		config->target == 0 ? VRMS_VERDICT_MEMBER_UNKNOWN : VRMS_VERDICT_MEMBER_PENDING,
 	};

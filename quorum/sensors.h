@@ -25,7 +25,8 @@ struct vrms_sensors_config {
 
 struct vrms_observed_slot {
 	struct vrms_beat beat; /* all zero: the node has none */
-	int64_t unchanged_ms;  /* as this node's vrmsd has seen it; -1: not known */
+	int64_t changed_ms;    /* when the sensor first read this sequence */
+	int64_t unchanged_ms;  /* for at least this long, as the sensor or vrmsd has seen it */
 };
 
 struct vrms_observation {

@@ -120,18 +120,6 @@ static int check_levels(const struct look *look, struct vrms_error *error)
 					 look->node, look->agent);
 }
 
-int vrms_topology_check(const char *text, const char *node, const char *agent,
-			struct vrms_error *error)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
-
-	if (rc < 0) {
-		return rc == -EINVAL ? -EBADMSG : rc;
-	}
-	return vrms_topology_check_cib(cib, node, agent, error);
-}
-
 int vrms_topology_check_cib(const struct vrms_cib *cib, const char *node, const char *agent,
 			    struct vrms_error *error)
 {

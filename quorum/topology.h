@@ -22,13 +22,9 @@
  *
  * cib:    the <configuration>, or the whole <cib>.
  * agent:  which type of fence device is no fence, such as "fence_vrms_verdict".
- * Returns 0, -ENOENT (no level for the node has such a device), -EPERM (one has nothing else) or
- * -EBADMSG (no CIB).  Source: Pacemaker Explained, "Fencing Topologies".
+ * Returns 0, -ENOENT (no level for the node has such a device) or -EPERM (one has nothing else).
+ * Source: Pacemaker Explained, "Fencing Topologies".
  */
-VRMS_MUST_CHECK int vrms_topology_check(const char *cib, const char *node, const char *agent,
-					struct vrms_error *error);
-
-/* The same for a CIB that has been read. */
 VRMS_MUST_CHECK int vrms_topology_check_cib(const struct vrms_cib *cib, const char *node,
 					    const char *agent, struct vrms_error *error);
 

@@ -17,29 +17,6 @@ int64_t vrms_verdict_left_ms(const struct vrms_verdict *verdict, int64_t now_ms)
 	return left_ms > 0 ? left_ms : 0;
 }
 
-static void absorb_beat(struct vrms_verdict *verdict, const struct vrms_verdict_look *look)
-{
-	if (look->beat != VRMS_BEAT_READ) {
-		return;
-	}
-	if (!verdict->has_beat) {
-		verdict->first_boot = look->boot;
-	}
-	if (!verdict->has_beat || look->sequence != verdict->sequence) {
-		verdict->changed_ms = look->now_ms;
-	}
-	verdict->has_beat = true;
-	verdict->sequence = look->sequence;
-}
-
-static bool is_silent(const struct vrms_verdict *verdict, const struct vrms_verdict_look *look)
-{
-	int64_t silent_ms = verdict->config.silent_ms;
-
-	return look->beat == VRMS_BEAT_READ &&
-	       (look->now_ms - verdict->changed_ms >= silent_ms || look->unchanged_ms >= silent_ms);
-}
-
 static enum vrms_verdict_answer done(enum vrms_reason reason, enum vrms_reason *ret_reason)
 {
 	*ret_reason = reason;
@@ -56,16 +33,18 @@ static enum vrms_verdict_answer decide_by_beats(const struct vrms_verdict *verdi
 						const struct vrms_verdict_look *look,
 						enum vrms_reason *ret_reason)
 {
+	bool is_read = look->beat == VRMS_BEAT_READ;
+
 	if (look->beat == VRMS_BEAT_UNREADABLE) {
 		return done(VRMS_REASON_VERDICT_UNREADABLE, ret_reason);
 	}
 	if (look->beat == VRMS_BEAT_ABSENT) {
 		return done(VRMS_REASON_VERDICT_NO_SLOT, ret_reason);
 	}
-	if (is_silent(verdict, look) || (look->beat == VRMS_BEAT_READ && look->is_stopped)) {
+	if (is_read && (look->is_stopped || look->unchanged_ms >= verdict->config.silent_ms)) {
 		return done(VRMS_REASON_VERDICT_SILENT, ret_reason);
 	}
-	if (look->beat == VRMS_BEAT_READ && look->boot != verdict->first_boot) {
+	if (is_read && look->boot != verdict->first_boot) {
 		return done(VRMS_REASON_VERDICT_REBOOTED, ret_reason);
 	}
 	if (vrms_verdict_left_ms(verdict, look->now_ms) == 0) {
@@ -111,7 +90,9 @@ enum vrms_verdict_answer vrms_verdict_step(struct vrms_verdict *verdict,
 	bool lacks_quorum = look->member == VRMS_VERDICT_MEMBER_OUT && !look->is_quorate &&
 			    verdict->config.policy != VRMS_VERDICT_POLICY_IGNORE;
 
-	absorb_beat(verdict, look);
+	if (look->beat == VRMS_BEAT_READ && verdict->first_boot == 0) {
+		verdict->first_boot = look->boot;
+	}
 	if (!is_member && !lacks_quorum) {
 		verdict->unsure_ms = -1;
 		/* Waiting for corosync costs nothing: until it has formed its ring, the fencer

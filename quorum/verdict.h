@@ -72,7 +72,7 @@ struct vrms_verdict_config {
 };
 
 enum vrms_verdict_beat {
-	VRMS_BEAT_READ,       /* sequence, boot and is_stopped are valid */
+	VRMS_BEAT_READ,       /* the four members about the beat are valid */
 	VRMS_BEAT_ABSENT,     /* the area is readable and has no such node */
 	VRMS_BEAT_UNREADABLE, /* error, checksum, time-out, another cluster's area */
 	VRMS_BEAT_PENDING,    /* no answer yet: the read is under way */
@@ -92,8 +92,7 @@ struct vrms_verdict_look {
 	uint64_t sequence;
 	uint64_t boot;
 	bool is_stopped;
-	int64_t unchanged_ms; /* >= 0: how long this node's vrmsd has seen the same sequence; -1:
-				 it is not there, or its knowledge is not fresh */
+	int64_t unchanged_ms; /* the sequence has been the same for at least this long */
 	enum vrms_verdict_member member;
 	bool is_quorate; /* valid with OUT and IN */
 };
@@ -104,10 +103,8 @@ enum vrms_verdict_answer { VRMS_VERDICT_WAIT, VRMS_VERDICT_DONE, VRMS_VERDICT_RE
 struct vrms_verdict {
 	struct vrms_verdict_config config;
 	int64_t begin_ms;
-	int64_t changed_ms; /* when the sequence was last seen to change (or first seen) */
-	int64_t unsure_ms;  /* since when Pacemaker gives no clear answer; -1: it does */
-	uint64_t sequence, first_boot;
-	bool has_beat; /* sequence and first_boot were read */
+	int64_t unsure_ms;   /* since when Pacemaker gives no clear answer; -1: it does */
+	uint64_t first_boot; /* of the target; 0: its beat has not been read yet */
 };
 
 void vrms_verdict_begin(struct vrms_verdict *verdict, const struct vrms_verdict_config *config,

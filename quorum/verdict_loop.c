@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/verdict_loop.h"
 
-#include <stddef.h>
 #include <sys/param.h>
 
 enum { INTERVAL_MS_DEFAULT = 250, TURN_MS = 50, FRESH_MS = 250 };
@@ -53,7 +52,7 @@ enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *l
 	do {
 		int64_t last_ms = now_ms, left_ms = vrms_verdict_left_ms(&verdict, now_ms);
 		const struct vrms_observation *seen =
-		    loop->observe(loop->context, left_ms > 0 ? MIN(left_ms, TURN_MS) : TURN_MS);
+		    loop->observe(loop->sensors, left_ms > 0 ? MIN(left_ms, TURN_MS) : TURN_MS);
 		int64_t interval_ms = seen->beats.target.beat.interval_ms;
 
 		now_ms = vrms_clock_now_ms(loop->clock);
@@ -63,13 +62,12 @@ enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *l
 		if (interval_ms > 0) {
 			verdict.config.silent_ms = loop->silent_count * interval_ms;
 		}
-		if (loop->log != NULL) {
-			loop->log(loop->context, &look);
-		}
+		vrms_verdict_teller_look(loop->journal, &look);
 		answer = vrms_verdict_step(&verdict, &look, &loop->pacemaker, ret_reason);
-		if (answer == VRMS_VERDICT_DONE && loop->confirm != NULL) {
-			answer = loop->confirm(loop->context, seen, ret_reason);
+		if (answer == VRMS_VERDICT_DONE) {
+			answer = vrms_fence_race_step(loop->race, seen, ret_reason);
 		}
 	} while (answer == VRMS_VERDICT_WAIT);
+	vrms_fence_race_end(loop->race, answer);
 	return answer;
 }

@@ -9,8 +9,8 @@
 #define VRMS_QUORUM_VERDICT_LOOP_H
 
 #include "common/clock.h"
-#include "quorum/sensors.h"
-#include "quorum/verdict.h"
+#include "quorum/fence_race.h"
+#include "quorum/verdict_teller.h"
 
 /* A ring takes at most this long to form: the default of sync_timeout in corosync-qdevice(8). */
 enum { VRMS_VERDICT_LOOP_COROSYNC_MS = 30000 };
@@ -23,15 +23,11 @@ struct vrms_verdict_loop {
 	enum vrms_verdict_policy policy;
 	const struct vrms_clock *clock;
 	struct vrms_verdict_pacemaker pacemaker;
-
-	void *context; /* of the three functions */
-	/* Waits for a change for at most wait_ms, and returns the newest observation. */
-	const struct vrms_observation *(*observe)(void *context, int64_t wait_ms);
-	/* Logs a look without waiting.  May be NULL. */
-	void (*log)(void *context, const struct vrms_verdict_look *look);
-	/* Is called after each DONE of the verdict, and has the last word.  May be NULL. */
-	enum vrms_verdict_answer (*confirm)(void *context, const struct vrms_observation *seen,
-					    enum vrms_reason *reason);
+	struct vrms_verdict_teller *journal;
+	struct vrms_fence_race *race; /* has the last word after each DONE of the verdict */
+	struct vrms_sensors *sensors;
+	/* This is vrms_sensors_observe(), except in tests. */
+	const struct vrms_observation *(*observe)(struct vrms_sensors *sensors, int64_t wait_ms);
 };
 
 /* Returns DONE or REFUSE. */

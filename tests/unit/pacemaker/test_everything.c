@@ -153,9 +153,13 @@ END_TEST
 
 START_TEST(the_second_opinion_finds_the_fence_beside_it)
 {
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
 	read_text();
-	ck_assert_int_eq(vrms_topology_check(text, "KVM1", "fence_vrms_verdict", &error), 0);
-	ck_assert_int_eq(vrms_topology_check(text, "kvm2", "fence_vrms_verdict", &error), -EPERM);
+	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, &error), 0);
+	ck_assert_int_eq(vrms_topology_check_cib(cib, "KVM1", "fence_vrms_verdict", &error), 0);
+	ck_assert_int_eq(vrms_topology_check_cib(cib, "kvm2", "fence_vrms_verdict", &error),
+			 -EPERM);
 }
 END_TEST
 

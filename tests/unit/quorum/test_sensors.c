@@ -86,7 +86,7 @@ static struct vrms_sensors *start(const char *device)
 }
 
 /* A corosync of the machine that runs the tests must not take part. */
-static const struct vrms_observation *observe(void *sensors, int64_t wait_ms)
+static const struct vrms_observation *observe(struct vrms_sensors *sensors, int64_t wait_ms)
 {
 	static struct vrms_observation seen;
 
@@ -104,7 +104,9 @@ static enum vrms_verdict_answer ask(const char *device, enum vrms_reason *reason
 					       .silent_count = 4,
 					       .read_timeout_ms = READ_TIMEOUT_MS,
 					       .clock = vrms_clock_system(),
-					       .context = sensors,
+					       .journal = &(struct vrms_verdict_teller){.fd = -1},
+					       .race = &(struct vrms_fence_race){0},
+					       .sensors = sensors,
 					       .observe = observe};
 	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, reason);
 

@@ -19,6 +19,14 @@
 
 static struct vrms_error error;
 
+static int check_text(const char *text, const char *node)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, &error);
+
+	return rc < 0 ? rc : vrms_topology_check_cib(cib, node, "fence_vrms_verdict", &error);
+}
+
 static int check(const char *node, const char *levels)
 {
 	char cib[2048];
@@ -26,7 +34,7 @@ static int check(const char *node, const char *levels)
 	(void)snprintf(cib, sizeof(cib),
 		       "<configuration><fencing-topology>%s</fencing-topology>%s</configuration>",
 		       levels, DEVICES);
-	return vrms_topology_check(cib, node, "fence_vrms_verdict", &error);
+	return check_text(cib, node);
 }
 
 static void says(const char *expected)
@@ -102,9 +110,8 @@ END_TEST
 
 START_TEST(what_is_no_xml_is_no_leave)
 {
-	ck_assert_int_eq(vrms_topology_check("", "node1", "fence_vrms_verdict", &error), -EBADMSG);
-	ck_assert_int_eq(vrms_topology_check("<a>", "node1", "fence_vrms_verdict", &error),
-			 -EBADMSG);
+	ck_assert_int_eq(check_text("", "node1"), -EINVAL);
+	ck_assert_int_eq(check_text("<a>", "node1"), -EINVAL);
 	ck_assert_int_eq(check("node1", "<fencing-level target-pattern='(' index='1' "
 					"devices='verdict,power'/><fencing-level/>"),
 			 -ENOENT);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/verdict_loop.h"
 
+#include <sys/param.h>
+
 #include "common/random.h"
 #include "tests/unit/unit.h"
 
@@ -42,9 +44,9 @@ static uint64_t sequence_at(const struct world *world, int64_t now_ms)
 	return 1000 + (uint64_t)(beating_ms / INTERVAL_MS);
 }
 
-static const struct vrms_observation *fake_observe(void *context, int64_t wait_ms)
+static const struct vrms_observation *fake_observe(struct vrms_sensors *sensors, int64_t wait_ms)
 {
-	struct world *world = context;
+	struct world *world = (struct world *)sensors;
 	struct vrms_beats_observation *beats = &world->seen.beats;
 
 	ck_assert_int_gt(wait_ms, 0);
@@ -62,9 +64,13 @@ static const struct vrms_observation *fake_observe(void *context, int64_t wait_m
 	} else if (world->now_ms < world->storage_hangs_ms) {
 		beats->state = VRMS_BEAT_READ;
 		beats->end_ms = world->now_ms;
+		if (beats->target.beat.sequence != sequence_at(world, world->now_ms)) {
+			beats->target.changed_ms = world->now_ms;
+		}
 		beats->target.beat.sequence = sequence_at(world, world->now_ms);
 		beats->target.beat.interval_ms = INTERVAL_MS;
-		beats->target.unchanged_ms = world->daemon_unchanged_ms;
+		beats->target.unchanged_ms =
+		    MAX(world->daemon_unchanged_ms, world->now_ms - beats->target.changed_ms);
 	}
 	if (world->now_ms < world->corosync_busy_ms) {
 		world->seen.corosync =
@@ -118,7 +124,9 @@ static enum vrms_verdict_answer ask(struct world *world, enum vrms_reason *reaso
 					       .read_timeout_ms = 500,
 					       .clock = &clock,
 					       .pacemaker = {NULL, query_client, query_scheduler},
-					       .context = world,
+					       .journal = &(struct vrms_verdict_teller){.fd = -1},
+					       .race = &(struct vrms_fence_race){0},
+					       .sensors = (struct vrms_sensors *)world,
 					       .observe = fake_observe};
 	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, reason);
 
