@@ -72,11 +72,16 @@ static bool lets_other_begin(const struct vrms_duel *duel, const struct vrms_due
 	       look->now_ms - duel->begin_ms < (other->is_asked ? ASKED_MS : VRMS_DUEL_LESSER_MS);
 }
 
+static bool other_claims(const struct vrms_duel *duel, const struct vrms_duel_look *look)
+{
+	return look->other.claim.state == VRMS_CLAIM_WANTS &&
+	       look->other.still_ms < duel->config.order_ms;
+}
+
 /* Rules 2 and 4.  True: it may shoot. */
 static bool contend(struct vrms_duel *duel, const struct vrms_duel_look *look, bool was_written)
 {
-	bool is_barred = look->other.claim.state == VRMS_CLAIM_WANTS &&
-			 look->other.still_ms < duel->config.order_ms;
+	bool is_barred = other_claims(duel, look);
 	/* From the level before this one: the turn goes on. */
 	bool is_inherited = !duel->has_wish && look->own.claim.state == VRMS_CLAIM_WANTS;
 
@@ -130,7 +135,9 @@ static enum vrms_verdict_answer take_slots(struct vrms_duel *duel,
 	duel->wish.target_boot = look->other.claim.boot;
 	duel->is_written =
 	    look->own.claim.ticket == duel->wish.ticket && stands == duel->wish.wants;
-	if (look->other.claim.state == VRMS_CLAIM_UNSPOKEN) {
+	/* When neither host can claim, rule 5 keeps them apart. */
+	if (look->other.claim.state == VRMS_CLAIM_UNSPOKEN &&
+	    look->own.claim.state != VRMS_CLAIM_UNSPOKEN) {
 		return VRMS_VERDICT_DONE;
 	}
 	if (is_fenced_itself(look)) {
@@ -158,7 +165,7 @@ enum vrms_verdict_answer vrms_duel_step(struct vrms_duel *duel, const struct vrm
 					enum vrms_reason *ret_reason)
 {
 	if (is_member(look) &&
-	    (look->is_read ? !can_write(duel, look)
+	    (look->is_read ? !can_write(duel, look) && !other_claims(duel, look)
 			   : look->now_ms - duel->read_ms >= VRMS_DUEL_STUCK_MS)) {
 		return end(duel, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
 	}

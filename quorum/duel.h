@@ -61,7 +61,7 @@ struct vrms_duel {
 
 void vrms_duel_begin(struct vrms_duel *duel, const struct vrms_duel_config *config, int64_t now_ms);
 
-/* Is called only for a look at which vrms_verdict_step() has said DONE.
+/* Is called only while vrms_verdict_step() says DONE.
  *
  * ret_reason: why DONE or REFUSE; untouched for WAIT, and for the DONE about a host that knows
  * nothing of claims. */

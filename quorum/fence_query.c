@@ -5,20 +5,22 @@
 #include <strings.h>
 
 #include "common/child.h"
+#include "common/file.h"
 #include "common/parse.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "quorum/topology.h"
 
-enum { QUERY_MS = 5000, OUTPUT_BYTES_MAX = 1 << 28 };
+enum { QUERY_MS = 5000, SCHEDULER_MS = 15000, OUTPUT_BYTES_MAX = 1 << 28 };
 
-/* Runs a program that must succeed.  subject: names the thing that it reads, for the error. */
+/* Runs a program that must succeed.  input: a CIB for the scheduler, or NULL.
+ * subject: names the thing that the program reads, for the error. */
 static int run(const char *const *argv, const char *input, const char *subject,
 	       struct vrms_child_result *result, struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .input = input,
-					     .timeout_ms = QUERY_MS,
+					     .timeout_ms = input == NULL ? QUERY_MS : SCHEDULER_MS,
 					     .output_max = OUTPUT_BYTES_MAX};
 	int rc = vrms_child_run(&spec, result, error);
 
@@ -43,15 +45,22 @@ static xmlDoc *run_xml(const char *const *argv, const char *input, const char *s
 	return document;
 }
 
-int vrms_fence_query_configuration(struct vrms_cib **ret_cib, struct vrms_error *error)
+int vrms_fence_query_configuration(const char *file, struct vrms_cib **ret_cib,
+				   struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const char *const argv[] = {"cibadmin", "--query",           "--local",
 				    "--scope",  VRMS_TOPOLOGY_SCOPE, NULL};
 	int rc = run(argv, NULL, "the CIB", &result, error);
 
-	return rc < 0 ? rc
-		      : vrms_cib_read(result.output, result.output_size, "CIB", ret_cib, error);
+	if (rc < 0) {
+		vrms_child_result_done(&result);
+		if (vrms_file_read(file, OUTPUT_BYTES_MAX, &result.output, &result.output_size,
+				   NULL) < 0) {
+			return rc;
+		}
+	}
+	return vrms_cib_read(result.output, result.output_size, "CIB", ret_cib, error);
 }
 
 uint32_t vrms_fence_query_node_id(const struct vrms_cib *cib, const char *node)
@@ -87,8 +96,8 @@ enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib)
 	return is_word(policy, "ignore") ? VRMS_VERDICT_POLICY_IGNORE : VRMS_VERDICT_POLICY_WAIT;
 }
 
-/* A request that joins a pending one shares its result and is listed as pending too
- * (merge_duplicates() in Pacemaker's fenced_remote.c), so one request of another client is enough.
+/* A request that joins a pending one shares its result, so one request of another client is enough.
+ * Only the host that got such a request lists it (merge_duplicates() in fenced_remote.c).
  * A node's request for its own fence is relayed, and then has the client pacemaker-fenced. */
 static enum vrms_verdict_client find_client(const xmlNode *root, struct vrms_error *detail)
 {
@@ -157,13 +166,14 @@ static enum vrms_verdict_schedule query_scheduler(void *context)
 	    "crm_simulate",    "--run",           "--xml-pipe", "--save-output",
 	    "/proc/self/fd/0", "--output-as=xml", NULL};
 
-	if (run(read_argv, NULL, "the CIB", &text, &query->detail) < 0 ||
+	if (query->has_failed || run(read_argv, NULL, "the CIB", &text, &query->detail) < 0 ||
 	    vrms_cib_read(text.output, text.output_size, "CIB", &cib, &query->detail) < 0) {
 		return VRMS_VERDICT_SCHEDULE_UNKNOWN;
 	}
 	xmlDoc *answer = run_xml(argv, text.output, "the scheduler's decision", &query->detail);
 
 	if (answer == NULL) {
+		query->has_failed = true;
 		return VRMS_VERDICT_SCHEDULE_UNKNOWN;
 	}
 	bool is_fenced = has_fence(xmlDocGetRootElement(answer), query->target, &query->detail);

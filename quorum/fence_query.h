@@ -12,8 +12,10 @@
 #include "pacemaker/cib.h"
 #include "quorum/verdict.h"
 
-/* Reads the configuration section of the local CIB.  Returns 0, -ETIMEDOUT or another -errno. */
-VRMS_MUST_CHECK int vrms_fence_query_configuration(struct vrms_cib **ret_cib,
+/* Reads the configuration section of the local CIB.  When the CIB manager does not answer, it reads
+ * `file`, to which the manager writes each change of the configuration (activateCibXml()).
+ * Returns 0, -ETIMEDOUT or another -errno. */
+VRMS_MUST_CHECK int vrms_fence_query_configuration(const char *file, struct vrms_cib **ret_cib,
 						   struct vrms_error *error);
 
 /* Returns corosync's id of the node, or 0 for a remote or unknown node.  The CIB has the id also
@@ -25,6 +27,7 @@ enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib);
 struct vrms_fence_query {
 	const char *target;
 	struct vrms_error detail; /* the last answer as a sentence, or why there was none */
+	bool has_failed;          /* crm_simulate has; the fencer would not wait for a second run */
 };
 
 /* Returns the queries for vrms_verdict_step().  Of `query`, the caller sets only the target. */

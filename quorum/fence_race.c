@@ -3,20 +3,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#include "common/clock.h"
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"
+#include "quorum/fence_query.h"
 #include "quorum/topology.h"
 #include "quorum/verdict_line.h"
 
-enum { RESEND_MS = 500, DISKS_MS = 5000, BLOCK = 4096 };
-
-static int64_t now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
-}
+enum { RESEND_MS = 500, STEP_MS_MAX = 250, DISKS_MS = 5000, BLOCK = 4096 };
 
 /* ---- could this host run anything? */
 
@@ -82,37 +78,60 @@ static void send_wish(const char *line, const struct vrms_claim_wish *wish)
 	}
 }
 
-static int begin(struct vrms_fence_race *race, uint32_t self)
+/* Returns this host's node id when it has to race, or else 0.  Without an answer of corosync, any
+ * cluster of two may have two_node. */
+static uint32_t find_racer(const struct vrms_fence_race *race, const struct vrms_fence_ring *ring)
+{
+	uint32_t self = 0;
+	int count = 0;
+
+	if (ring->self != 0 || race->target == 0) {
+		return ring->is_pair && ring->self != race->target ? ring->self : 0;
+	}
+	for (int i = 0; i < vrms_cib_node_count(race->cib); i++) {
+		uint32_t id =
+		    vrms_fence_query_node_id(race->cib, vrms_cib_node(race->cib, i)->name);
+
+		count += id != 0;
+		self = id != 0 && id != race->target ? id : self;
+	}
+	return count == 2 ? self : 0;
+}
+
+static int begin(struct vrms_fence_race *race, uint32_t self, int64_t now_ms)
 {
 	struct vrms_topology_times times = vrms_topology_times(race->cib);
 	const struct vrms_duel_config config = {.order_ms = times.order_ms,
 						.wait_ms = times.wait_ms,
 						.is_lower = self < race->target};
 
-	race->has_begun = true;
-	vrms_duel_begin(&race->duel, &config, now_ms());
+	race->step_ms = race->clock_ms = now_ms;
+	vrms_duel_begin(&race->duel, &config, now_ms);
 	return vrms_sensors_watch_own_slot(race->sensors, self);
 }
 
 enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
-					      const struct vrms_observation *seen,
+					      const struct vrms_observation *seen, int64_t now_ms,
 					      enum vrms_reason *reason)
 {
-	const struct vrms_fence_ring *ring = &seen->corosync.ring;
+	uint32_t self = find_racer(race, &seen->corosync.ring);
 
-	if (!ring->is_pair || race->target == ring->self) {
+	if (self == 0) {
 		return VRMS_VERDICT_DONE;
 	}
-	if (!race->has_begun && begin(race, ring->self) < 0) {
+	if (race->clock_ms == 0 && begin(race, self, now_ms) < 0) {
 		*reason = VRMS_REASON_VERDICT_UNREADABLE;
 		return VRMS_VERDICT_REFUSE; /* Pacemaker asks again. */
 	}
+	/* The time that the verdict took is no sign that the area or vrmsd does not answer. */
+	race->clock_ms += MIN(now_ms - race->step_ms, STEP_MS_MAX);
+	race->step_ms = now_ms;
 	/* A read from before this host stood still says nothing about the present. */
 	const struct vrms_duel_look look = {
-	    .now_ms = now_ms(),
+	    .now_ms = race->clock_ms,
 	    .member = seen->corosync.member,
 	    .is_read = seen->beats.has_own && seen->beats.begin_ms != race->read_ms &&
-		       now_ms() - seen->beats.begin_ms < VRMS_DUEL_STUCK_MS,
+		       now_ms - seen->beats.begin_ms < VRMS_DUEL_STUCK_MS,
 	    .own = slot_of(&seen->beats.own, race->silent_count),
 	    .other = slot_of(&seen->beats.target, race->silent_count),
 	};
@@ -135,7 +154,7 @@ enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
 
 void vrms_fence_race_end(struct vrms_fence_race *race, enum vrms_verdict_answer answer)
 {
-	if (race->has_begun && vrms_duel_end(&race->duel, answer)) {
+	if (vrms_duel_end(&race->duel, answer)) {
 		send_wish(race->socket, &race->duel.wish);
 	}
 }

@@ -20,18 +20,21 @@ struct vrms_fence_race {
 	uint32_t target;      /* node id */
 	int64_t silent_count; /* beat intervals */
 
-	bool has_begun;
 	struct vrms_duel duel;
-	int64_t read_ms; /* when the last read that was used began */
-	int64_t sent_ms; /* when vrmsd got the last request */
+	int64_t step_ms;  /* when the last step was taken */
+	int64_t clock_ms; /* the race's own time, which stands still between distant steps; 0: not
+			     begun */
+	int64_t read_ms;  /* when the last read that was used began */
+	int64_t sent_ms;  /* when vrmsd got the last request */
 };
 
-/* Is called after each DONE of the verdict.  Returns DONE at once unless two_node is in force, and
+/* Is called while the verdict says DONE.  Returns DONE at once unless two_node is in force, and
  * otherwise WAIT until the race is won or lost.
  *
+ * now_ms: CLOCK_MONOTONIC.
  * reason: the verdict's; it is replaced when the race has another. */
 enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
-					      const struct vrms_observation *seen,
+					      const struct vrms_observation *seen, int64_t now_ms,
 					      enum vrms_reason *reason);
 
 /* Passes the agent's final answer on to vrmsd, which keeps or withdraws the claim. */

@@ -2,6 +2,12 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/file.h"
 #include "config.h"
 #include "ocf/fence.h"
 #include "quorum/fence_query.h"
@@ -22,6 +28,7 @@ struct verdict_config {
 	const char *cluster;
 	const char *seen;
 	const char *journal;
+	const char *cib_file;
 	int64_t grace_ms;
 	int64_t silent_count;
 	int64_t read_timeout_ms;
@@ -53,14 +60,11 @@ static const struct vrms_param params[] = {
 	.minimum = 0,
 	.maximum = 600000,
 	.option = 'g',
-	.shortdesc = "Longest delay of a fence",
+	.shortdesc = "Time that a living host has to return",
 	.longdesc =
-	    "A target whose beat is fresh has this long to return or to fall silent. "
-	    "Only between two hosts is a fence delayed longer, and none of a silent target at all. "
-	    "With the "
-	    "time that the configured token takes to notice a loss (2.2 times the token), "
-	    "living hosts are treated as without vrmsd, which shortens the token only then. "
-	    "Above 50s set pcmk_off_timeout and pcmk_reboot_timeout, too: 10s more.",
+	    "A target whose beat is fresh has this long to return or to fall silent. vrmsd "
+	    "shortens the token only when the grace is as long as the configured token takes "
+	    "to notice a loss, which is 2.2 times the token.",
     },
     {
 	.name = "silent_intervals",
@@ -110,6 +114,16 @@ static const struct vrms_param params[] = {
 	    "The socket of this node's vrmsd, whose flight recorder keeps the observations and "
 	    "the decision. Of two hosts, vrmsd also gets the wish for a claim there.",
     },
+    {
+	.name = "cib_file",
+	.type = VRMS_PARAM_STRING,
+	.offset = VRMS_PARAM_FIELD(struct verdict_config, cib_file, const char *),
+	.fallback = "/var/lib/pacemaker/cib/cib.xml",
+	.advanced = true,
+	.option = 'F',
+	.shortdesc = "Pacemaker's copy of the CIB on disk",
+	.longdesc = "The fencing levels are read from this file when cibadmin fails.",
+    },
 };
 
 static int start_sensors(const struct verdict_config *config, uint32_t target,
@@ -125,9 +139,10 @@ static int start_sensors(const struct verdict_config *config, uint32_t target,
 
 /* Does the topology put a fence beside this device, for the node?  Else it would pass for one.
  * Storage is not looked at: a fence would wait for it. */
-static int check_level(const char *node, struct vrms_cib **cib, struct vrms_error *error)
+static int check_level(const struct verdict_config *config, const char *node, struct vrms_cib **cib,
+		       struct vrms_error *error)
 {
-	int rc = vrms_fence_query_configuration(cib, error);
+	int rc = vrms_fence_query_configuration(config->cib_file, cib, error);
 
 	return rc < 0 ? rc : vrms_topology_check_cib(*cib, node, AGENT, error);
 }
@@ -139,8 +154,7 @@ static int may_be_asked(const struct vrms_fence_call *call, const void *config,
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	(void)config;
-	return check_level(call->plug, &cib, error);
+	return check_level(config, call->plug, &cib, error);
 }
 
 /* Logs the answer and returns the agent's exit status. */
@@ -165,7 +179,7 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = NULL;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int64_t begin_ms = vrms_clock_now_ms(call->clock);
-	int rc = check_level(call->plug, &cib, error);
+	int rc = check_level(config, call->plug, &cib, error);
 
 	if (rc < 0) {
 		return rc;
@@ -206,6 +220,23 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 	return report(&journal, answer, reason, detail->text, error);
 }
 
+/* The fencer turns a reboot into off and on for every level of several devices (op_phase_off() in
+ * its fenced_remote.c).  So its reboot means that this device is alone, whatever the CIB says. */
+static int decide_reboot(const struct vrms_fence_call *call, const void *config,
+			 struct vrms_error *error)
+{
+	char path[32], *parent VRMS_CLEANUP(vrms_freep) = NULL;
+
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)getppid());
+	if (vrms_file_read(path, sizeof(path), &parent, NULL, NULL) == 0 &&
+	    strcmp(parent, "pacemaker-fence\n") == 0) {
+		return vrms_error_set(
+		    error, -EPERM,
+		    "Pacemaker's fencer has no real device behind this one for \"%s\"", call->plug);
+	}
+	return decide(call, config, error);
+}
+
 /* Power comes back by the real device; here there is nothing to do. */
 static int succeed(const struct vrms_fence_call *call, const void *config, struct vrms_error *error)
 {
@@ -242,7 +273,7 @@ static int monitor(const struct vrms_fence_call *call, const void *config_,
 
 static const struct vrms_fence_action actions[] = {
     {.name = "off", .run = decide, .needs_plug = true, .success = TO_BE_FENCED},
-    {.name = "reboot", .run = decide, .needs_plug = true, .success = TO_BE_FENCED},
+    {.name = "reboot", .run = decide_reboot, .needs_plug = true, .success = TO_BE_FENCED},
     {.name = "on", .run = succeed, .needs_plug = true, .success = "Nothing to switch on"},
     {.name = "status",
      .run = may_be_asked,
@@ -266,12 +297,8 @@ static const struct vrms_fence_agent agent = {
 	"A target outside the membership is fenced at once when its beat on the shared storage is "
 	"silent or cannot be read. While its beat is fresh, it has the grace period to return. A "
 	"host without quorum refuses, unless no-quorum-policy is ignore.\n\n"
-	"A target that is a member is fenced if Pacemaker's scheduler would fence it now, for "
-	"example after a failed stop. When the CIB does not have that member online, or when "
-	"Pacemaker cannot be asked, the agent tries for 5 seconds and then lets the fence go "
-	"on.\n\n"
-	"These refusals apply only to requests of Pacemaker's controller. A fence that an admin "
-	"or DLM has asked for goes on.\n\n"
+	"A member is fenced if Pacemaker's scheduler would fence it now, for example after a "
+	"failed stop. An admin's fence goes on. vrms_failures(7) has the details and limits.\n\n"
 	"Two hosts with two_node both have quorum, and each asks for the other's fence. There it "
 	"succeeds only on the host that has claimed the fence in the beat area, and a host without "
 	"vrmsd or without the area waits: vrms_failures(7) has the rule and the time-outs.\n\n"
@@ -282,9 +309,10 @@ static const struct vrms_fence_agent agent = {
 	"Alone it would be taken for a fence of a node that runs on. So off and reboot fail for "
 	"every node whose fencing levels do not name this device, or name it with no other device "
 	"in the same level (in crmsh \"node1: verdict,power\" is one level, \"node1: verdict "
-	"power\" are two). For that they look into the CIB of their own node, as part of the grace "
-	"and for 5 seconds at most; when it cannot be read they fail, and Pacemaker goes on with "
-	"the next level. Status fails likewise.\n\n"
+	"power\" are two). They read the levels from the CIB of their own node, or from cib_file "
+	"when "
+	"cibadmin gives no answer within 5 seconds. They fail when they can read neither, and "
+	"Pacemaker goes on with the next level. Status fails likewise.\n\n"
 	"Name the nodes in pcmk_host_list. Without it Pacemaker asks the device's status on every "
 	"node, twice, before it fences. Do not set pcmk_host_map: beats and levels go by the names "
 	"of nodes.\n\n"

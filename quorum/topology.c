@@ -42,24 +42,39 @@ static bool fits(const char *pattern, const char *node)
 	return does_fit;
 }
 
+/* The fencer knows only the permanent attributes, without rules (its node_has_attr()). */
+static bool has_attribute(const xmlNode *node, const char *name, const char *value)
+{
+	for (const xmlNode *at = node; at != NULL; at = vrms_xml_walk(node, at)) {
+		if (vrms_xml_is_named(at->parent, "instance_attributes") &&
+		    vrms_xml_has(at, "name", name) && vrms_xml_has(at, "value", value)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static bool is_for_node(const struct look *look, const xmlNode *level)
 {
 	const char *name = vrms_xml_get(level, "target");
 	const char *pattern = vrms_xml_get(level, "target-pattern");
 	const char *attribute = vrms_xml_get(level, "target-attribute");
 	int node = vrms_cib_find_node(look->cib, look->node);
+	int64_t index;
 
+	/* The schema allows other levels, but the fencer ignores them (fenced_register_level()). */
+	if (vrms_int_parse(vrms_xml_get(level, "index") ?: "", 1, VRMS_TOPOLOGY_LEVELS_MAX, &index,
+			   NULL) < 0) {
+		return false;
+	}
 	if (name != NULL) {
 		return strcasecmp(name, look->node) == 0;
 	}
 	if (pattern != NULL) {
 		return fits(pattern, look->node);
 	}
-	const char *value = node < 0 || attribute == NULL
-				? NULL
-				: vrms_cib_node_attribute(look->cib, node, attribute);
-
-	return value != NULL && vrms_xml_has(level, "target-value", value);
+	return node >= 0 && has_attribute(vrms_cib_node(look->cib, node)->element, attribute,
+					  vrms_xml_get(level, "target-value"));
 }
 
 /* ---- what is in it */
@@ -106,10 +121,8 @@ static int check_levels(const struct look *look, struct vrms_error *error)
 			return vrms_error_set(error, -EPERM,
 					      "fencing level %s of \"%s\" has nothing behind "
 					      "\"%s\": it would not be fenced",
-					      vrms_xml_get(at, "index") == NULL
-						  ? "?"
-						  : vrms_xml_get(at, "index"),
-					      look->node, vrms_xml_get(at, "devices"));
+					      vrms_xml_get(at, "index"), look->node,
+					      vrms_xml_get(at, "devices"));
 		}
 		is_asked = is_asked || opinions > 0;
 	}

@@ -3,7 +3,7 @@
 
 #include <sys/param.h>
 
-enum { INTERVAL_MS_DEFAULT = 250, TURN_MS = 50, FRESH_MS = 250 };
+enum { INTERVAL_MS_DEFAULT = 250, TURN_MS = 50, FRESH_MS = 250, RECHECK_MS = 1000 };
 
 /* awake_ms: the loop has been listening since then, so older silence is not the sensors' fault. */
 static struct vrms_verdict_look look_at(const struct vrms_verdict_loop *loop,
@@ -44,9 +44,10 @@ enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *l
 	    .silent_ms = loop->silent_count * INTERVAL_MS_DEFAULT,
 	    .policy = loop->policy,
 	};
-	int64_t now_ms = vrms_clock_now_ms(loop->clock), awake_ms = now_ms;
+	int64_t now_ms = vrms_clock_now_ms(loop->clock), awake_ms = now_ms, recheck_ms = 0;
+	enum vrms_verdict_member member = VRMS_VERDICT_MEMBER_UNKNOWN;
 	struct vrms_verdict verdict;
-	enum vrms_verdict_answer answer;
+	enum vrms_verdict_answer answer = VRMS_VERDICT_WAIT;
 
 	vrms_verdict_begin(&verdict, &config, loop->begin_ms);
 	do {
@@ -63,9 +64,18 @@ enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *l
 			verdict.config.silent_ms = loop->silent_count * interval_ms;
 		}
 		vrms_verdict_teller_look(loop->journal, &look);
-		answer = vrms_verdict_step(&verdict, &look, &loop->pacemaker, ret_reason);
-		if (answer == VRMS_VERDICT_DONE) {
-			answer = vrms_fence_race_step(loop->race, seen, ret_reason);
+		/* The race needs several fresh reads in a row, which a slow query before each of
+		 * its steps would prevent. */
+		if (now_ms >= recheck_ms || look.member != member) {
+			answer = vrms_verdict_step(&verdict, &look, &loop->pacemaker, ret_reason);
+			member = look.member;
+			recheck_ms = answer == VRMS_VERDICT_DONE
+					 ? vrms_clock_now_ms(loop->clock) + RECHECK_MS
+					 : 0;
+		}
+		if (recheck_ms != 0) {
+			answer = vrms_fence_race_step(loop->race, seen,
+						      vrms_clock_now_ms(loop->clock), ret_reason);
 		}
 	} while (answer == VRMS_VERDICT_WAIT);
 	vrms_fence_race_end(loop->race, answer);

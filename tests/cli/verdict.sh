@@ -33,8 +33,9 @@ END
 
 answers() { # STATUS TEXT [ACTION]
 	got=0
-	printf 'action=%s\ndevice=%s\nnodename=node1\nread_timeout=50ms\n' "${3:-status}" "$work/area" |
-		PATH="$work:$PATH" timeout 20 "$agent" >"$work/out" 2>&1 || got=$?
+	printf 'action=%s\ndevice=%s\nnodename=node1\nread_timeout=50ms\ncib_file=%s\n' \
+		"${3:-status}" "$work/area" "$work/saved" |
+		PATH="$work:$PATH" ${parent:-timeout} 20 "$agent" >"$work/out" 2>&1 || got=$?
 	if [ "$got" = "$1" ] && grep -q -- "$2" "$work/out"; then
 		echo "ok: $2"
 	else
@@ -57,6 +58,15 @@ cib '<fencing-level id="l1" target="node1" index="1" devices="verdict,power"/>'
 answers 0 'which may be asked' status
 answers 0 'to be fenced' off
 answers 0 'to be fenced' reboot
+# The fencer asks a device for a reboot only when the device is alone.
+cp "$(command -v timeout)" "$work/pacemaker-fenced"
+parent=pacemaker-fenced
+answers 1 'no real device behind this one' reboot
+answers 0 'to be fenced' off
+parent=
+mv "$work/cib" "$work/saved" # Only Pacemaker's copy on disk can be read.
+answers 0 'to be fenced' off
+rm "$work/saved"
 touch "$work/hangs" # all of Pacemaker's CIB manager
 for action in status off; do
 	begin=$(date +%s)

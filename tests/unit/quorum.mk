@@ -11,6 +11,7 @@ quorum_tests = \
 	tests/unit/quorum/test_fence_advice \
 	tests/unit/quorum/test_fence_model \
 	tests/unit/quorum/test_fence_query \
+	tests/unit/quorum/test_fence_race \
 	tests/unit/quorum/test_ipc \
 	tests/unit/quorum/test_verdict_loop \
 	tests/unit/quorum/test_keeper \

@@ -338,11 +338,23 @@ START_TEST(a_member_that_claims_is_not_shot)
 	ck_assert_int_eq(host.stage, DUELS);
 	look.own.is_silent = true;
 	step(&host, &look);
+	ck_assert_int_eq(host.stage, DUELS);
+	look.other.claim.state = VRMS_CLAIM_NONE;
+	step(&host, &look);
 	ck_assert_int_eq(host.stage, SHOOTS);
 }
 END_TEST
 
-UNIT_MAIN("quorum_duel", a_member_that_claims_is_not_shot, in_no_order_of_steps_two_shoot_or_none,
+START_TEST(hosts_without_slots_fence_one_after_the_other)
+{
+	struct race race = {.handicaps = {MUTE, MUTE}, .next_ms = {1500, 0}};
+
+	ck_assert_int_eq(run(&race), 0);
+}
+END_TEST
+
+UNIT_MAIN("quorum_duel", a_member_that_claims_is_not_shot,
+	  hosts_without_slots_fence_one_after_the_other, in_no_order_of_steps_two_shoot_or_none,
 	  networks_count_before_priorities_before_vms_before_ids, whatever_each_lacks_one_is_left,
 	  who_has_failed_lets_the_other_have_its_turn,
 	  a_dead_host_costs_no_time_unless_it_had_claimed,

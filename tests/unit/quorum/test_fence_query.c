@@ -146,7 +146,7 @@ START_TEST(the_configuration_has_the_node_id_and_the_policy)
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 		put_cib(policies[i], ONLINE, 0);
-		ck_assert_int_eq(vrms_fence_query_configuration(&cib, NULL), 0);
+		ck_assert_int_eq(vrms_fence_query_configuration("/nonexistent", &cib, NULL), 0);
 		ck_assert_uint_eq(vrms_fence_query_policy(cib), i);
 		ck_assert_uint_eq(vrms_fence_query_node_id(cib, "b"), 7);
 		ck_assert_uint_eq(vrms_fence_query_node_id(cib, "far"), 0);

@@ -99,6 +99,17 @@ START_TEST(levels_are_found_by_pattern_and_attribute)
 }
 END_TEST
 
+START_TEST(a_level_that_the_fencer_ignores_does_not_count)
+{
+	ck_assert_int_eq(
+	    check("node1", "<fencing-level target='node1' index='10' devices='verdict,power'/>"),
+	    -ENOENT);
+	ck_assert_int_eq(check("node1", "<fencing-level target-attribute='#uname' index='1' "
+					"target-value='node1' devices='verdict,power'/>"),
+			 -ENOENT);
+}
+END_TEST
+
 START_TEST(wrong_level_of_any_kind_is_refused)
 {
 	ck_assert_int_eq(
@@ -121,4 +132,4 @@ END_TEST
 UNIT_MAIN("quorum_topology", opinion_with_a_fence_behind_it_is_asked,
 	  opinion_alone_would_be_taken_for_a_fence, node_without_a_level_is_not_asked_about,
 	  levels_are_found_by_pattern_and_attribute, wrong_level_of_any_kind_is_refused,
-	  what_is_no_xml_is_no_leave)
+	  what_is_no_xml_is_no_leave, a_level_that_the_fencer_ignores_does_not_count)
