@@ -43,6 +43,9 @@ static const struct setting delay_crowded = {"transition-delay", "300ms"};
  * may be short: vrmsd(8). */
 static const struct setting policy = {"no-quorum-policy", "freeze"};
 
+/* Pacemaker counts each refusal of the second opinion as a failed fence: vrms_failures(7). */
+static const struct setting attempts = {"stonith-max-attempts", "1000"};
+
 /* Of each node, under the names that the VM agents' autoset_utilization_* use: a resource with a
  * utilization that its node does not declare cannot run there. */
 static const struct setting capacity[] = {
@@ -176,7 +179,7 @@ static void add_settings(struct vrms_xml_text *xml, const char *set, const char 
 
 static void add_properties(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 {
-	struct setting all[VRMS_COUNT_OF(properties) + 2];
+	struct setting all[VRMS_COUNT_OF(properties) + 3];
 	bool is_crowded = vrms_lab_is_crowded(&lab->setup);
 	size_t count = VRMS_COUNT_OF(properties);
 
@@ -189,6 +192,7 @@ static void add_properties(struct vrms_xml_text *xml, const struct vrms_lab *lab
 	all[count++] = is_crowded ? delay_crowded : delay;
 	if (vrms_lab_has_vrmsd(lab)) {
 		all[count++] = policy;
+		all[count++] = attempts;
 	}
 	add_settings(xml, "cluster_property_set", "cib-bootstrap-options", all, count);
 }
@@ -221,7 +225,8 @@ static void add_fence(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 
 	vrms_xml_text_begin(xml, "primitive", "id", "fence", "class", "stonith", "type",
 			    "fence_vrms_lab", NULL);
-	add_settings(xml, "instance_attributes", "fence-params", params, has_claims(lab) ? 2 : 1);
+	add_settings(xml, "instance_attributes", "fence-params", params,
+		     vrms_lab_has_vrmsd(lab) ? 2 : 1);
 	vrms_xml_text_begin(xml, "operations", NULL);
 	vrms_xml_text_empty(xml, "op", "id", "fence-monitor", "name", "monitor", "interval", "60s",
 			    "timeout", "20s", NULL);
@@ -252,11 +257,12 @@ static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab, c
 	    {"pcmk_reboot_timeout", timeout},
 	    {"pcmk_off_retries", "1"},
 	    {"pcmk_reboot_retries", "1"},
+	    {"pcmk_action_limit", has_claims(lab) ? "1" : "-1"},
 	};
 
 	list_hosts(lab, hosts);
 	snprintf(grace, sizeof(grace), "%ds", detection_s(lab));
-	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + (has_claims(lab) ? 360 : 60));
+	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + (has_claims(lab) ? 360 : 20));
 	snprintf(set, sizeof(set), "%s-params", id);
 	vrms_xml_text_begin(xml, "primitive", "id", id, "class", "stonith", "type",
 			    "fence_vrms_verdict", NULL);

@@ -179,6 +179,25 @@ void vrms_exam_fix_meta(struct vrms_exam *exam, int resource, const char *name, 
 		      meta_line(exam, id, name, vrms_cib_meta(exam->cib, resource, name)));
 }
 
+static const char *param_line(struct vrms_exam *exam, const char *id, const char *name,
+			      const char *value)
+{
+	return value != NULL
+		   ? vrms_exam_line(exam, "crm_resource -r %s -p %s -v %s", id, name, value)
+		   : vrms_exam_line(exam, "crm_resource -r %s -d %s", id, name);
+}
+
+void vrms_exam_fix_param(struct vrms_exam *exam, int resource, const char *name, const char *value)
+{
+	const char *id = vrms_cib_resource(exam->cib, resource)->id;
+	const char *old = vrms_cib_param(exam->cib, resource, VRMS_CIB_NONE, name);
+
+	add_change(exam,
+		   json_pack("{s:s, s:s, s:s?}", "resource", id, "param", name, "value", value));
+	vrms_exam_fix(exam, NULL, param_line(exam, id, name, value),
+		      param_line(exam, id, name, old));
+}
+
 /* As the value of an attribute: ids in a file need not be what Pacemaker's schema allows. */
 static const char *escaped(struct vrms_exam *exam, const char *text)
 {

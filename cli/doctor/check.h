@@ -70,6 +70,7 @@ void vrms_exam_advise(struct vrms_exam *exam, const char *format, ...) VRMS_PRIN
 void vrms_exam_fix(struct vrms_exam *exam, const char *host, const char *line, const char *undo);
 void vrms_exam_fix_property(struct vrms_exam *exam, const char *name, const char *value);
 void vrms_exam_fix_meta(struct vrms_exam *exam, int resource, const char *name, const char *value);
+void vrms_exam_fix_param(struct vrms_exam *exam, int resource, const char *name, const char *value);
 void vrms_exam_fix_op(struct vrms_exam *exam, int resource, const char *name, const char *interval,
 		      int64_t timeout_ms);
 

@@ -8,7 +8,7 @@
 #include "cli/doctor/devices.h"
 #include "quorum/fence_advice.h"
 
-enum { TEST_DAYS = 180 };
+enum { TEST_DAYS = 180, DEFAULT_ATTEMPTS = 10, WANTED_ATTEMPTS = 1000 };
 
 static bool is_real(const struct vrms_exam *exam, int resource)
 {
@@ -316,6 +316,92 @@ static void verdict(struct vrms_exam *exam, int node, const char *name)
 			 name);
 }
 
+/* Pacemaker 3.0.2 renamed the property.  It still reads the old name where the new one is not set
+ * (Pacemaker Explained, "Cluster Options"), so the old name suits every version. */
+static void attempts(struct vrms_exam *exam)
+{
+	const char *name = vrms_cib_property(exam->cib, "fencing-max-attempts") != NULL
+			       ? "fencing-max-attempts"
+			       : "stonith-max-attempts";
+	const char *text = vrms_cib_property(exam->cib, name);
+	int64_t count;
+
+	if (text == NULL || vrms_cib_score_parse(text, &count, NULL) < 0 || count < 1) {
+		count = DEFAULT_ATTEMPTS;
+	}
+	if (count < WANTED_ATTEMPTS && vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0) {
+		vrms_exam_find(exam, "",
+			       "Pacemaker stops retrying the fence of a host that the second "
+			       "opinion has spared %" PRId64 " times",
+			       count);
+		vrms_exam_fix_property(exam, name, vrms_exam_text(exam, "%d", WANTED_ATTEMPTS));
+	}
+}
+
+static bool is_pair(const struct vrms_exam *exam)
+{
+	return vrms_field_is(exam->ring, "quorum.two_node", "1") &&
+	       json_array_size(json_object_get(exam->ring, "nodes")) == 2;
+}
+
+/* The second opinions of two hosts are left out.  Their time-outs are those of the fence race
+ * (fence.pair), and they must run one action at a time, because a host has only one claim. */
+static void check_each_verdict(struct vrms_exam *exam,
+			       void (*check)(struct vrms_exam *, int verdict, const char *id))
+{
+	for (int i = 0; !is_pair(exam) && i < vrms_cib_resource_count(exam->cib); i++) {
+		const struct vrms_cib_resource *device = vrms_cib_resource(exam->cib, i);
+
+		if (vrms_exam_is(device->type, VRMS_DEVICES_VERDICT)) {
+			check(exam, i, device->id);
+		}
+	}
+}
+
+static void check_action_limit(struct vrms_exam *exam, int device, const char *id)
+{
+	const char *limit = vrms_cib_param(exam->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
+	int others = vrms_exam_count_nodes(exam, VRMS_CIB_NODE_MEMBER) - 1;
+
+	if (!vrms_exam_is(limit, "-1") && vrms_exam_number(limit, 1) < others) {
+		vrms_exam_find(exam, id,
+			       "%s can keep a dead host waiting for the grace of a living one", id);
+		vrms_exam_fix_param(exam, device, "pcmk_action_limit", "-1");
+	}
+}
+
+static void action_limit(struct vrms_exam *exam)
+{
+	check_each_verdict(exam, check_action_limit);
+}
+
+static void check_timeouts(struct vrms_exam *exam, int device, const char *id)
+{
+	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
+	int64_t wanted_ms = vrms_devices_verdict_timeout_ms(exam->cib, device);
+	const char *wanted = vrms_exam_text(exam, "%" PRId64 "s", (wanted_ms + 999) / 1000);
+	bool is_reported = false;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		const char *timeout = vrms_cib_param(exam->cib, device, VRMS_CIB_NONE, names[i]);
+
+		if (vrms_exam_ms(timeout, 0) >= wanted_ms) {
+			continue;
+		}
+		if (!is_reported) {
+			vrms_exam_find(exam, id, "%s of %s is %s, and its grace calls for %s",
+				       names[i], id, timeout != NULL ? timeout : "not set", wanted);
+			is_reported = true;
+		}
+		vrms_exam_fix_param(exam, device, names[i], wanted);
+	}
+}
+
+static void verdict_timeout(struct vrms_exam *exam)
+{
+	check_each_verdict(exam, check_timeouts);
+}
+
 static void take_advice(void *context, const struct vrms_fence_advice *advice)
 {
 	struct vrms_exam *exam = context;
@@ -330,11 +416,7 @@ static void take_advice(void *context, const struct vrms_fence_advice *advice)
 
 static void advised(struct vrms_exam *exam)
 {
-	const struct vrms_fence_ring ring = {
-	    .is_pair = vrms_field_is(exam->ring, "quorum.two_node", "1") &&
-		       json_array_size(json_object_get(exam->ring, "nodes")) == 2,
-	    .waits_for_all = true,
-	};
+	const struct vrms_fence_ring ring = {.is_pair = is_pair(exam), .waits_for_all = true};
 
 	vrms_fence_advise(exam->cib, &ring, take_advice, exam);
 }
@@ -398,6 +480,23 @@ const struct vrms_check vrms_checks_fence[] = {
      "level of this host does not begin with it, or has no real device behind it. A living host "
      "that was dropped for a moment is then fenced, or a dead one is not.",
      .node = verdict},
+    {"fence.attempts", VRMS_WARNING, "cib",
+     "Pacemaker counts each refusal of fence_vrms_verdict as a failed fence, and only a successful "
+     "fence resets the count. Once the count has reached stonith-max-attempts, 10 by default, "
+     "Pacemaker does not retry a fence of that host until something else starts a transition. "
+     "From Pacemaker 3.0.2 on the property is also called fencing-max-attempts.",
+     .once = attempts},
+    {"fence.action-limit", VRMS_WARNING, "cib ring",
+     "A fence device runs one action at a time unless pcmk_action_limit allows more. When hosts "
+     "are lost together, the second opinion about a dead host then waits for the whole grace of a "
+     "living one. A cluster with two_node keeps the default.",
+     .once = action_limit},
+    {"fence.verdict-timeout", VRMS_WARNING, "cib ring",
+     "The second opinion needs a pcmk_off_timeout and a pcmk_reboot_timeout of its grace plus 20 "
+     "s. With less, Pacemaker can cut it short, and the fencing level fails. Without them "
+     "stonith-timeout applies, and all fences wait that long when the host that runs the second "
+     "opinion dies. A longer value that is set on the device is accepted.",
+     .once = verdict_timeout},
     {"fence.cloned", VRMS_ERROR, "cib",
      "A device of a fencing level is a clone. Until it has started, Pacemaker's fencer knows it "
      "only as DEVICE:0 and the level finds nobody: after a power failure with one host missing, no "

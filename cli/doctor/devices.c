@@ -50,6 +50,14 @@ const char *vrms_devices_find_lacking(const struct vrms_cib *cib, const char *pa
 	return NULL;
 }
 
+int64_t vrms_devices_verdict_timeout_ms(const struct vrms_cib *cib, int verdict)
+{
+	enum { DEFAULT_GRACE_MS = 2000, BEYOND_GRACE_MS = 20000 };
+	const char *grace = vrms_cib_param(cib, verdict, VRMS_CIB_NONE, "grace");
+
+	return vrms_topology_ms(grace, DEFAULT_GRACE_MS) + BEYOND_GRACE_MS;
+}
+
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib)
 {
 	const char *timeout = vrms_cib_property(cib, "stonith-watchdog-timeout");

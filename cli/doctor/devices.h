@@ -32,6 +32,10 @@ bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource); /* leave
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib);
 bool vrms_devices_are_on(const struct vrms_cib *cib); /* stonith-enabled */
 
+/* The time-out that fits a second opinion which has no fence race to decide: its grace, and the
+ * time that the agent may need to read the CIB and to ask the scheduler. */
+int64_t vrms_devices_verdict_timeout_ms(const struct vrms_cib *cib, int verdict);
+
 /* The list of LUNs of a device that fences at the storage, to be freed; NULL for any other. */
 char *vrms_devices_copy_luns(const struct vrms_cib *cib, int resource);
 #define VRMS_DEVICES_BETWEEN_LUNS ", \t\n|#"

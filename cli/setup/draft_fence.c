@@ -15,7 +15,7 @@
 #define PARAMS "instance_attributes"
 #define WHY    "Before a fence, a second opinion looks at the beats and waits for a host that lives."
 
-enum { TIMEOUT_SPARE_MS = 10000, GRACE_MS_MAX = 600000 };
+enum { GRACE_MS_MAX = 600000 };
 
 static xmlNode *topology_of(struct vrms_pen *pen)
 {
@@ -461,22 +461,20 @@ static int raise_graces(struct vrms_pen *pen)
 	return 0;
 }
 
-static int raise_timeouts(struct vrms_pen *pen)
+static int set_timeouts(struct vrms_pen *pen)
 {
 	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
-	int64_t usual_ms =
-	    vrms_exam_ms(vrms_cib_property(pen->cib, "stonith-timeout"), VRMS_DEVICES_TIMEOUT_MS);
 	int64_t pair_ms = ring_number(pen, "quorum.two_node", 0) == 1
 			      ? vrms_topology_times(pen->cib).timeout_ms
 			      : 0;
 
-	pen->why = "Pacemaker must not cut the second opinion short.";
+	pen->why = "Pacemaker waits as long as the second opinion can take, and no longer.";
 	for (int i = 0; i < vrms_cib_resource_count(pen->cib); i++) {
 		for (size_t k = 0; is_verdict(pen->cib, i) && k < VRMS_COUNT_OF(names); k++) {
 			int64_t wanted_ms =
-			    MAX(pair_ms, param_ms(pen, i, "grace", 0) + TIMEOUT_SPARE_MS);
+			    MAX(pair_ms, vrms_devices_verdict_timeout_ms(pen->cib, i));
 
-			if (param_ms(pen, i, names[k], usual_ms) < wanted_ms) {
+			if (param_ms(pen, i, names[k], 0) < wanted_ms) {
 				vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM,
 						   vrms_cib_resource(pen->cib, i)->id, names[k],
 						   seconds(pen, wanted_ms));
@@ -488,9 +486,9 @@ static int raise_timeouts(struct vrms_pen *pen)
 
 int vrms_pen_fencing(struct vrms_setup *setup)
 {
-	static vrms_pen_part *const parts[] = {check,        add_levels,     keep_spares,
-					       add_verdicts, check_result,   tell_levels,
-					       raise_graces, raise_timeouts, NULL};
+	static vrms_pen_part *const parts[] = {check,        add_levels,   keep_spares,
+					       add_verdicts, check_result, tell_levels,
+					       raise_graces, set_timeouts, NULL};
 
 	return vrms_pen_try(setup, parts, "No second opinion, and so no short token");
 }

@@ -141,6 +141,11 @@ static bool mend_one(struct vrms_pen *pen, const json_t *change)
 		vrms_pen_property(pen, vrms_field_text(change, "property"), value);
 		return true;
 	}
+	if (vrms_field_has(change, "param")) {
+		vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM, id, vrms_field_text(change, "param"),
+				   value);
+		return true;
+	}
 	if (vrms_cib_meta(pen->cib, resource, vrms_field_text(change, "meta")) != NULL) {
 		return false; /* the admin has said otherwise */
 	}
@@ -168,7 +173,8 @@ static void mend_all(struct vrms_pen *pen, const json_t *findings)
 	}
 }
 
-/* A VM that may migrate now needs time-outs for that. */
+/* The earlier changes give the doctor more to fix: a VM that may now migrate needs time-outs for
+ * that, and a new second opinion needs its settings in Pacemaker. */
 static int mend_again(struct vrms_pen *pen)
 {
 	const struct vrms_doctor_facts facts = {pen->cib, pen->setup->facts.cluster,
@@ -370,8 +376,8 @@ int vrms_setup_draft(struct vrms_setup *setup)
 	int rc = vrms_pen_run(setup, record);
 
 	rc = rc ?: vrms_pen_run(setup, mend);
-	rc = rc ?: vrms_pen_run(setup, mend_again);
 	rc = rc ?: vrms_pen_fencing(setup);
+	rc = rc ?: vrms_pen_run(setup, mend_again);
 	rc = rc ?: vrms_pen_run(setup, size_hosts);
 	if (rc == 0 && vrms_exam_count_vms(&setup->pool) > 0) {
 		rc = vrms_pen_try(setup, lists, "No fail-over lists yet");

@@ -94,7 +94,8 @@ static int drop_fencing(struct vrms_pen *pen)
 static bool is_ours(const xmlNode *element)
 {
 	static const char pairs[] =
-	    "allow-migrate cpu hv_memory host_memory grace pcmk_off_timeout pcmk_reboot_timeout";
+	    "allow-migrate cpu hv_memory host_memory grace pcmk_off_timeout pcmk_reboot_timeout "
+	    "pcmk_action_limit";
 	const char *kind = (const char *)element->name;
 
 	if (strcmp(kind, "nvpair") == 0 &&

@@ -51,6 +51,7 @@ holds '//fencing-level[@index=1 and @devices="vrms-setup-verdict1-dump,dump"] an
 expect 1 "already" -- on b --beats /srv/other
 expect 0 "pcs node utilization b cpu=32" "hv_memory=30720" "web hv_memory=4096" "vrms plan --apply" -- on b --dry-run=pcs
 holds 'count(//fencing-level)=4 and //nvpair[@value="freeze"] and //nvpair[@name="transition-delay"]'
+holds '//nvpair[@name="stonith-max-attempts"] and not(//nvpair[@name="pcmk_action_limit"])'
 found=$(vrms doctor --facts-from "$work" --json | jq -r '.findings[] | select(.fix or (.id | test("^fence"))).id')
 [ -z "$found" ] || fail "the doctor still finds $found"
 expect 0 "Nothing to change" -- on a
@@ -62,6 +63,32 @@ sed 's/value="freeze"/value="suicide"/; s|<nvpair [^>]*allow-migrate|<nvpair id=
 	s|</fencing-topology>|<fencing-level id="mine" target="a" index="3" devices="dump"/>&|' "$work/done" >"$cib"
 expect 0 "changed since" -- on a --undo
 holds '//nvpair[@value="suicide"] and //nvpair[@name="priority"] and count(//fencing-level[@target="a"])=3'
+
+# Three hosts whose second opinion runs already, without its settings or with the admin's own.
+cp "$work/corosync.conf" "$work/pair.conf"
+sed -i '/two_node/d; s/^nodelist {/&\nnode {\nname: c\n}/' "$work/corosync.conf"
+with_verdict() { # PAIRS
+	cluster 's|</nodes>|<node id="3" uname="c"/>&|
+		s|</resources>|<primitive id="v" class="stonith" type="fence_vrms_verdict"><instance_attributes id="v0"><nvpair id="v1" name="grace" value="30s"/>'"$1"'</instance_attributes></primitive>&|
+		s|<constraints/>|&<fencing-topology><fencing-level id="all" target-pattern="." index="1" devices="v,san"/></fencing-topology>|'
+	CIB_file=$cib crm_simulate -L -S -O "$cib" >/dev/null
+	expect 0 -- on a --beats /srv/beats
+}
+has() { holds "//nvpair[@name='$1' and @value='$2']"; }
+with_verdict ''
+has stonith-max-attempts 1000
+has pcmk_action_limit -1
+has pcmk_off_timeout 50s
+has pcmk_reboot_timeout 50s
+expect 0 "Nothing to change" -- on a
+CIB_file=$cib crm_simulate -L -S -O "$cib" >/dev/null
+undone
+with_verdict '<nvpair id="v2" name="pcmk_off_timeout" value="90s"/><nvpair id="v3" name="pcmk_reboot_timeout" value="40s"/><nvpair id="v4" name="pcmk_action_limit" value="8"/>'
+has pcmk_off_timeout 90s
+has pcmk_reboot_timeout 50s
+has pcmk_action_limit 8
+undone
+mv "$work/pair.conf" "$work/corosync.conf"
 
 # Levels by pattern in an opt-in cluster; a host too small for the VM.
 cluster 's|<constraints/>|<constraints><rsc_location id="l" rsc="web" node="a" score="0"/></constraints><fencing-topology><fencing-level id="all" target-pattern="." index="1" devices="san"/></fencing-topology>|

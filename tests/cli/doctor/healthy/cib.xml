@@ -4,6 +4,7 @@
    <cluster_property_set id="properties">
     <nvpair id="properties-0" name="no-quorum-policy" value="freeze"/>
     <nvpair id="properties-1" name="placement-strategy" value="balanced"/>
+    <nvpair id="attempts" name="stonith-max-attempts" value="1000"/>
     <!--properties-->
    </cluster_property_set>
   </crm_config>
@@ -13,7 +14,7 @@
    <node id="3" uname="c"/>
   </nodes>
   <resources>
-   <primitive id="verdict" class="stonith" type="fence_vrms_verdict"/>
+   <primitive id="verdict" class="stonith" type="fence_vrms_verdict"><instance_attributes id="verdict-params"><nvpair id="limit" name="pcmk_action_limit" value="-1"/><nvpair id="off" name="pcmk_off_timeout" value="300s"/><nvpair id="reboot" name="pcmk_reboot_timeout" value="300s"/></instance_attributes></primitive>
    <primitive id="power" class="stonith" type="fence_apc">
     <instance_attributes id="plugs">
      <nvpair id="plugs-0" name="pcmk_host_map" value="a:1;b:2;c:3"/>
