@@ -13,6 +13,7 @@
 
 #include "common/child.h"
 #include "quorum/corosync_versions.h"
+#include "quorum/ipc_peer.h"
 #include "quorum/totem.h"
 
 enum {
@@ -292,6 +293,9 @@ int vrms_corosync_open(qb_loop_t *loop, const struct vrms_corosync_events *event
 
 	if (cluster == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	if (!vrms_ipc_is_corosync_trusted()) {
+		return vrms_error_set(error, -ENOTCONN, "no corosync of root runs here");
 	}
 	cluster->loop = loop;
 	cluster->events = *events;

@@ -2,19 +2,38 @@
 #include "quorum/ipc.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
+#include <poll.h>
 #include <pwd.h>
-#include <qb/qbipcs.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/uio.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
 
-enum { MESSAGE_ID = QB_IPC_MSG_USER_START + 1, GROUPS_MAX = 256, NAMES_BYTES = 16384 };
+#include "common/file.h"
+#include "quorum/ipc_peer.h"
+
+#define LOCK_PATH VRMS_IPC_FOLDER "/vrmsd.lock"
+
+enum { GROUPS_MAX = 256, NAMES_BYTES = 16384 };
+
+struct client {
+	struct vrms_ipc_server *server; /* NULL: this slot is free */
+	int fd;
+	uid_t uid;
+	char *text;        /* the request, and later the reply */
+	size_t done_bytes; /* of the text, received or sent */
+	bool is_answered;
+};
 
 struct vrms_ipc_server {
-	qb_ipcs_service_t *service;
+	int lock_fd, listen_fd;
 	vrms_ipc_answer_fn answer;
 	void *context;
+	/* Clients that hang must not use up the memory of a daemon that is locked into it. */
+	struct client clients[VRMS_IPC_CLIENTS_MAX];
 };
 
 static bool find_group(gid_t *ret_gid)
@@ -58,144 +77,223 @@ bool vrms_ipc_is_allowed(uid_t uid, gid_t gid)
 	return false;
 }
 
-/* A client that does not go away (a hung script, a thousand of them) must not use up the memory of
- * a daemon that is locked into it. */
-static bool is_full(qb_ipcs_connection_t *connection)
-{
-	const struct vrms_ipc_server *server = qb_ipcs_connection_service_context_get(connection);
-	struct qb_ipcs_stats stats;
+/* ---- one client */
 
-	qb_ipcs_stats_get(server->service, &stats, false);
-	return stats.active_connections >= VRMS_IPC_CLIENTS_MAX;
+static void drop_client(struct client *client)
+{
+	(void)qb_loop_poll_del(NULL, client->fd);
+	close(client->fd);
+	free(client->text);
+	*client = (struct client){0};
 }
 
-static int32_t on_accept(qb_ipcs_connection_t *connection, uid_t uid, gid_t gid)
+/* Returns 0 when the request is complete, -EAGAIN while more may come, or another -errno. */
+static int receive_request(struct client *client)
 {
-	gid_t group;
+	for (;;) {
+		ssize_t got = recv(client->fd, client->text + client->done_bytes,
+				   VRMS_IPC_BYTES_MAX - client->done_bytes, 0);
 
-	if (!vrms_ipc_is_allowed(uid, gid)) {
-		return -EACCES;
+		if (got <= 0) {
+			return got == 0 ? 0 : -errno;
+		}
+		client->done_bytes += (size_t)got;
+		if (client->done_bytes == VRMS_IPC_BYTES_MAX) {
+			return -EMSGSIZE;
+		}
 	}
-	if (is_full(connection)) {
-		return -EBUSY;
-	}
-	qb_ipcs_context_set(connection, (void *)(uintptr_t)uid);
-	/* Root's shared memory stays root's: the group could write requests into it. */
-	if (uid != 0 && find_group(&group)) {
-		qb_ipcs_connection_auth_set(connection, 0, group, 0660);
-	}
-	return 0;
 }
 
-static void send_text(qb_ipcs_connection_t *connection, const char *text)
+/* Replaces the request in the client's text by the reply. */
+static void answer_request(struct client *client)
 {
-	struct qb_ipc_response_header header = {
-	    .id = MESSAGE_ID,
-	    .size = (int32_t)(sizeof(header) + strlen(text) + 1),
-	};
-	struct iovec pieces[] = {
-	    {.iov_base = &header, .iov_len = sizeof(header)},
-	    {.iov_base = (char *)text, .iov_len = strlen(text) + 1},
-	};
-
-	/* Who does not take his answer goes without it. */
-	(void)!qb_ipcs_response_sendv(connection, pieces, VRMS_COUNT_OF(pieces));
-}
-
-static int32_t on_message(qb_ipcs_connection_t *connection, void *data, size_t size)
-{
-	struct vrms_ipc_server *server = qb_ipcs_connection_service_context_get(connection);
-	const struct qb_ipc_request_header *header = data;
-
-	/* The length is the client's own word (libqb hands on the header's size); what lies within
-	 * the largest message is mapped, whatever he says. */
-	if (size <= sizeof(*header) || size > VRMS_IPC_BYTES_MAX || header->id != MESSAGE_ID) {
-		return -EBADMSG;
-	}
-	json_t *request =
-	    json_loadb((const char *)(header + 1), size - sizeof(*header) - 1, 0, NULL);
-	uintptr_t uid = (uintptr_t)qb_ipcs_context_get(connection);
+	json_auto_t *request = json_loadb(client->text, client->done_bytes, 0, NULL);
 
 	json_object_del(request, "uid");
-	json_object_set_new(request, "uid", json_integer((json_int_t)uid));
-	json_t *reply = request == NULL ? json_pack("{s:b, s:s}", "ok", 0, "error",
-						    "the request is no JSON object")
-					: server->answer(server->context, request);
-	char *text VRMS_CLEANUP(vrms_freep) =
-	    reply == NULL ? NULL : json_dumps(reply, JSON_COMPACT);
+	json_object_set_new(request, "uid", json_integer(client->uid));
+	json_auto_t *reply =
+	    request == NULL
+		? json_pack("{s:b, s:s}", "ok", 0, "error", "the request is no JSON object")
+		: client->server->answer(client->server->context, request);
+	size_t bytes = json_dumpb(reply, client->text, VRMS_IPC_BYTES_MAX, JSON_COMPACT);
 
-	json_decref(request);
-	json_decref(reply);
-	if (text == NULL || strlen(text) >= VRMS_IPC_BYTES_MAX) {
-		send_text(connection, "{\"ok\":false,\"error\":\"out of memory\"}");
+	if (bytes == 0 || bytes >= VRMS_IPC_BYTES_MAX) {
+		strcpy(client->text, "{\"ok\":false,\"error\":\"out of memory\"}");
 	} else {
-		send_text(connection, text);
+		client->text[bytes] = '\0';
+	}
+	client->done_bytes = 0;
+	client->is_answered = true;
+}
+
+/* Returns 0 when the whole reply is sent, -EAGAIN while the socket is full, or another -errno. */
+static int send_reply(struct client *client)
+{
+	while (client->text[client->done_bytes] != '\0') {
+		const char *rest = client->text + client->done_bytes;
+		ssize_t sent = send(client->fd, rest, strlen(rest), MSG_NOSIGNAL);
+
+		if (sent < 0) {
+			return -errno;
+		}
+		client->done_bytes += (size_t)sent;
 	}
 	return 0;
 }
 
-static int32_t add_fd(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
-		      qb_ipcs_dispatch_fn_t function)
+static int32_t on_client(int32_t fd, int32_t revents, void *context)
 {
-	return qb_loop_poll_add(NULL, priority, fd, events, data, function);
+	struct client *client = context;
+	/* A client that has given up has reported a failure, so its request is not carried out. */
+	int rc = (revents & POLLHUP) != 0 ? -EPIPE : 0;
+
+	if (rc == 0 && !client->is_answered) {
+		rc = receive_request(client);
+	}
+	if (rc == 0 && !client->is_answered) {
+		answer_request(client);
+		rc = qb_loop_poll_mod(NULL, QB_LOOP_MED, fd, POLLOUT, client, on_client);
+	}
+	if (rc == 0) {
+		rc = send_reply(client);
+	}
+	if (rc != -EAGAIN) {
+		drop_client(client);
+	}
+	return 0;
 }
 
-static int32_t change_fd(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
-			 qb_ipcs_dispatch_fn_t function)
+/* ---- the listener */
+
+static int add_client(struct vrms_ipc_server *server, int fd)
 {
-	return qb_loop_poll_mod(NULL, priority, fd, events, data, function);
+	struct ucred peer = vrms_ipc_peer(fd);
+	struct client *client = server->clients;
+
+	if (!vrms_ipc_is_allowed(peer.uid, peer.gid)) {
+		return -EACCES;
+	}
+	while (client->server != NULL) {
+		if (++client == server->clients + VRMS_IPC_CLIENTS_MAX) {
+			return -EBUSY;
+		}
+	}
+	char *text = malloc(VRMS_IPC_BYTES_MAX);
+
+	if (text == NULL ||
+	    qb_loop_poll_add(NULL, QB_LOOP_MED, fd, POLLIN, client, on_client) < 0) {
+		free(text);
+		return -ENOMEM;
+	}
+	*client = (struct client){.server = server, .fd = fd, .uid = peer.uid, .text = text};
+	return 0;
 }
 
-static int32_t remove_fd(int32_t fd)
+static int32_t on_connection(int32_t listen_fd, int32_t revents, void *server)
 {
-	return qb_loop_poll_del(NULL, fd);
+	int fd = accept4(listen_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	int rc = fd < 0 ? 0 : add_client(server, fd);
+
+	(void)revents;
+	if (rc < 0) {
+		char text[64];
+
+		snprintf(text, sizeof(text), "{\"ok\":false,\"errno\":%d}", -rc);
+		(void)!send(fd, text, strlen(text), MSG_NOSIGNAL);
+		close(fd);
+	}
+	return 0;
 }
 
-static int32_t add_job(enum qb_loop_priority priority, void *data, qb_loop_job_dispatch_fn function)
+/* Children do not inherit a record lock (fcntl(2)), so none of them can hold up the next vrmsd.
+ * Other users cannot open the file, and so cannot lock it. */
+static int lock_host(struct vrms_ipc_server *server, struct vrms_error *error)
 {
-	return qb_loop_job_add(NULL, priority, data, function);
+	struct flock lock = {.l_type = F_WRLCK};
+
+	server->lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (server->lock_fd < 0) {
+		return vrms_error_errno(error, -errno, LOCK_PATH);
+	}
+	if (fcntl(server->lock_fd, F_SETLK, &lock) < 0 ||
+	    vrms_ipc_is_served_by_root(VRMS_IPC_LIBQB_NAME)) {
+		return vrms_error_set(error, -EADDRINUSE, "another \"vrmsd\" runs on this host");
+	}
+	return 0;
 }
 
-int vrms_ipc_serve(const char *name, vrms_ipc_answer_fn answer, void *context,
-		   struct vrms_ipc_server **ret_server, struct vrms_error *error)
+/* Only root and the group can connect, so no other user can fill the queue of connections. */
+static int listen_on_path(struct vrms_ipc_server *server, struct vrms_error *error)
 {
-	struct qb_ipcs_service_handlers handlers = {.connection_accept = on_accept,
-						    .msg_process = on_message};
-	struct qb_ipcs_poll_handlers poll_handlers = {
-	    .job_add = add_job,
-	    .dispatch_add = add_fd,
-	    .dispatch_mod = change_fd,
-	    .dispatch_del = remove_fd,
-	};
-	struct vrms_ipc_server *server = calloc(1, sizeof(*server));
+	const struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = VRMS_IPC_PATH};
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	gid_t group;
+
+	server->listen_fd = fd;
+	(void)unlink(VRMS_IPC_PATH);
+	if (fd < 0 || bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
+		return vrms_error_errno(error, -errno, VRMS_IPC_PATH);
+	}
+	/* A user namespace may not map the group; root alone can ask then. */
+	bool has_group = find_group(&group) && chown(VRMS_IPC_PATH, (uid_t)-1, group) == 0;
+
+	/* An agent with a narrow umask may have created the folder. */
+	if (chmod(VRMS_IPC_FOLDER, 0755) < 0 || chmod(VRMS_IPC_PATH, has_group ? 0660 : 0600) < 0 ||
+	    listen(fd, SOMAXCONN) < 0) {
+		return vrms_error_errno(error, -errno, VRMS_IPC_PATH);
+	}
+	int rc = qb_loop_poll_add(NULL, QB_LOOP_MED, fd, POLLIN, server, on_connection);
+
+	return rc < 0 ? vrms_error_errno(error, rc, "main loop") : 0;
+}
+
+VRMS_DEFINE_CLEANUP(struct vrms_ipc_server *, vrms_ipc_server_free);
+
+int vrms_ipc_serve(vrms_ipc_answer_fn answer, void *context, struct vrms_ipc_server **ret_server,
+		   struct vrms_error *error)
+{
+	int rc = vrms_file_mkdir_all(VRMS_IPC_FOLDER, 0755, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	struct vrms_ipc_server *server VRMS_CLEANUP(vrms_ipc_server_freep) =
+	    malloc(sizeof(*server));
 
 	if (server == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	server->answer = answer;
-	server->context = context;
-	server->service = qb_ipcs_create(name, 0, QB_IPC_SHM, &handlers);
-	if (server->service == NULL) {
-		free(server);
-		return vrms_error_set(error, -ENOMEM, "ipc: out of memory");
-	}
-	qb_ipcs_service_context_set(server->service, server);
-	qb_ipcs_poll_handlers_set(server->service, &poll_handlers);
-	qb_ipcs_enforce_buffer_size(server->service, VRMS_IPC_BYTES_MAX + 64);
-	int rc = qb_ipcs_run(server->service);
-
+	*server = (struct vrms_ipc_server){.lock_fd = -1,
+					   .listen_fd = -1,
+					   .answer = answer,
+					   .context = context};
+	rc = lock_host(server, error);
 	if (rc < 0) {
-		free(server); /* libqb has freed its part */
-		return vrms_error_errno(error, rc, "ipc \"%s\"", name);
+		return rc;
 	}
-	*ret_server = server;
+	rc = listen_on_path(server, error);
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_server = VRMS_TAKE(server);
 	return 0;
 }
 
 void vrms_ipc_server_free(struct vrms_ipc_server *server)
 {
-	if (server != NULL) {
-		qb_ipcs_destroy(server->service);
-		free(server);
+	if (server == NULL) {
+		return;
 	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(server->clients); i++) {
+		if (server->clients[i].server != NULL) {
+			drop_client(&server->clients[i]);
+		}
+	}
+	if (server->listen_fd >= 0) {
+		(void)qb_loop_poll_del(NULL, server->listen_fd);
+		(void)unlink(VRMS_IPC_PATH);
+		close(server->listen_fd);
+	}
+	vrms_closep(&server->lock_fd);
+	free(server);
 }

@@ -1,8 +1,12 @@
-/* ipc.h - questions to vrmsd: one JSON object there, one back, over libqb.
+/* ipc.h - requests to vrmsd: one JSON object there and one back, on a connection of their own.
+ *
+ * The socket lies in a folder of root's, so no other user can take its name.  The client ends its
+ * request with shutdown(), and the server ends its reply with close().
  *
  * Who may ask: root and members of the group haclient.  A request has "command" and
  * the command's own members; a reply has "ok", and "error" when that is false.  The server
- * sets "uid" in each request to the asker's, as the kernel tells it.
+ * sets "uid" in each request to the asker's, as the kernel tells it.  When the server turns a
+ * client away, the reply also has "errno".
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -17,13 +21,17 @@
 #include "common/cleanup.h"
 #include "common/error.h"
 
-#define VRMS_IPC_NAME  "vrmsd"
-#define VRMS_IPC_GROUP "haclient"
+#define VRMS_IPC_FOLDER "/run/vrms"
+#define VRMS_IPC_PATH   VRMS_IPC_FOLDER "/vrmsd.sock"
+#define VRMS_IPC_GROUP  "haclient"
+
+/* An older vrmsd, which may run on during an upgrade, serves under this name through libqb. */
+#define VRMS_IPC_LIBQB_NAME "vrmsd"
 
 /* Room for the states of 1024 machines. */
 enum { VRMS_IPC_BYTES_MAX = 512 * 1024 };
 
-/* So many ask at once, each with 0.9 MiB of shared memory; one more is refused. */
+/* So many ask at once; one more is refused. */
 enum { VRMS_IPC_CLIENTS_MAX = 64 };
 
 /* Answers a request (borrowed) with a new reference; NULL: out of memory. */
@@ -31,8 +39,9 @@ typedef json_t *(*vrms_ipc_answer_fn)(void *context, const json_t *request);
 
 struct vrms_ipc_server; /* opaque */
 
-/* Serves as `name` on the process's first libqb loop.  -EADDRINUSE: another daemon does. */
-VRMS_MUST_CHECK int vrms_ipc_serve(const char *name, vrms_ipc_answer_fn answer, void *context,
+/* Creates VRMS_IPC_FOLDER and serves on the process's first libqb loop.
+ * -EADDRINUSE: another vrmsd runs on this host. */
+VRMS_MUST_CHECK int vrms_ipc_serve(vrms_ipc_answer_fn answer, void *context,
 				   struct vrms_ipc_server **ret_server, struct vrms_error *error);
 void vrms_ipc_server_free(struct vrms_ipc_server *server); /* accepts NULL */
 
@@ -41,7 +50,7 @@ bool vrms_ipc_is_allowed(uid_t uid, gid_t gid);
 
 /* Asks and waits for at most five seconds.  Takes over `request`.
  *
- * Errors: -ECONNREFUSED: vrmsd does not run, or this user may not ask; -EBUSY: too many ask;
+ * Errors: -ECONNREFUSED: no vrmsd of root runs, or this user may not ask; -EBUSY: too many ask;
  * -ETIMEDOUT; -EPROTO: what it answered; -EREMOTEIO: the reply's own error, with its text.
  */
 VRMS_MUST_CHECK int vrms_ipc_ask(json_t *request, json_t **ret_reply, struct vrms_error *error);

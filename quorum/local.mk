@@ -70,6 +70,7 @@ quorum_libvrms_quorum_client_a_SOURCES = \
 	quorum/guest_nets.c quorum/guest_nets.h \
 	quorum/ipc.h \
 	quorum/ipc_client.c \
+	quorum/ipc_peer.c quorum/ipc_peer.h \
 	quorum/settings.c quorum/settings.h
 QUORUM_CLIENT_LIBS = quorum/libvrms-quorum-client.a $(QUORUM_BEAT_LIBS) $(OCF_LIBS) $(CMAP_LIBS) \
 	$(JANSSON_LIBS) $(QB_LIBS)

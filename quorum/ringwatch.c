@@ -16,6 +16,7 @@
 #include "common/clock.h"
 #include "common/thread.h"
 #include "quorum/corosync_versions.h"
+#include "quorum/ipc_peer.h"
 #include "quorum/latency.h"
 
 enum {
@@ -95,7 +96,7 @@ static bool connect_cmap(struct vrms_ringwatch *watch)
 	if (watch->is_connected) {
 		return true;
 	}
-	if (cmap_initialize(&watch->config) != CS_OK) {
+	if (!vrms_ipc_is_corosync_trusted() || cmap_initialize(&watch->config) != CS_OK) {
 		return false;
 	}
 	if (cmap_initialize_map(&watch->stats, CMAP_MAP_STATS) != CS_OK) {

@@ -273,7 +273,6 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 	int rc = read_boot(daemon, error);
 
 	gethostname(daemon->node_name, sizeof(daemon->node_name) - 1);
-	rc = rc < 0 ? rc : vrms_file_mkdir_all("/run/vrms", 0755, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -282,7 +281,7 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 	if (daemon->loop == NULL || daemon->members == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_ipc_serve(VRMS_IPC_NAME, vrms_daemon_answer, daemon, &daemon->server, error);
+	rc = vrms_ipc_serve(vrms_daemon_answer, daemon, &daemon->server, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -35,7 +35,7 @@ int main(int argc, char **argv)
 
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	signal(SIGCHLD, SIG_IGN);
-	if (fd < 0 || vrms_ipc_serve(VRMS_IPC_NAME, answer, answers, &server, &error) < 0 ||
+	if (fd < 0 || vrms_ipc_serve(answer, answers, &server, &error) < 0 ||
 	    qb_loop_poll_add(loop, QB_LOOP_MED, fd, POLLIN, cib, on_copy_wanted) < 0) {
 		fprintf(stderr, "%s\n", error.text);
 		return EXIT_FAILURE;

@@ -4,14 +4,19 @@
 #include <errno.h>
 #include <grp.h>
 #include <pwd.h>
-#include <qb/qbipcc.h>
-#include <qb/qbloop.h>
+#include <qb/qbipcs.h>
+#include <sched.h>
 #include <signal.h>
-#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "quorum/daemon.h"
+#include "quorum/ipc_peer.h"
 #include "tests/unit/unit.h"
 
 START_TEST(only_root_and_the_group_may_ask)
@@ -30,118 +35,258 @@ START_TEST(only_root_and_the_group_may_ask)
 }
 END_TEST
 
-static json_t *answer_nothing(void *context, const json_t *request)
+enum { NOBODY = 65534 };
+
+/* Gives the test its own /run, /dev/shm and abstract sockets. */
+static bool isolate(void)
+{
+	if (getuid() != 0 || unshare(CLONE_NEWNS | CLONE_NEWNET) < 0) {
+		unit_skip("needs root and namespaces");
+		return false;
+	}
+	ck_assert_int_eq(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
+	ck_assert_int_eq(mount("tmpfs", "/run", "tmpfs", 0, "mode=755"), 0);
+	ck_assert_int_eq(mount("tmpfs", "/dev/shm", "tmpfs", 0, "mode=1777"), 0);
+	return true;
+}
+
+static json_t *echo(void *context, const json_t *request)
 {
 	(void)context;
-	(void)request;
-	return json_pack("{s:b}", "ok", 1);
+	return json_pack("{s:b, s:O}", "ok", 1, "request", request);
 }
 
-static int32_t end_loop(int32_t number, void *loop)
+static int listen_as_vrmsd(void)
 {
-	(void)number;
-	qb_loop_stop(loop);
-	return 0;
+	static struct vrms_ipc_server *server;
+
+	return vrms_ipc_serve(echo, NULL, &server, NULL);
 }
 
-static pid_t serve_as(const char *name)
+static int32_t reply_by_libqb(qb_ipcs_connection_t *connection, void *data, size_t size)
 {
+	struct {
+		struct qb_ipc_response_header header;
+		char text[16];
+	} reply = {.header.size = sizeof(reply), .text = "{\"ok\":true}"};
+
+	(void)data;
+	(void)size;
+	return qb_ipcs_response_send(connection, &reply, sizeof(reply)) < 0 ? -EIO : 0;
+}
+
+static int32_t add_fd(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
+		      qb_ipcs_dispatch_fn_t function)
+{
+	return qb_loop_poll_add(NULL, priority, fd, events, data, function);
+}
+
+static int32_t remove_fd(int32_t fd)
+{
+	return qb_loop_poll_del(NULL, fd);
+}
+
+static int listen_by_libqb(const char *name)
+{
+	struct qb_ipcs_service_handlers handlers = {.msg_process = reply_by_libqb};
+	struct qb_ipcs_poll_handlers poll_handlers = {.dispatch_add = add_fd,
+						      .dispatch_mod = add_fd,
+						      .dispatch_del = remove_fd};
+	qb_ipcs_service_t *service = qb_ipcs_create(name, 0, QB_IPC_SHM, &handlers);
+
+	qb_ipcs_poll_handlers_set(service, &poll_handlers);
+	return qb_ipcs_run(service);
+}
+
+static int listen_as_old_vrmsd(void)
+{
+	return listen_by_libqb(VRMS_IPC_LIBQB_NAME);
+}
+
+static int listen_as_corosync(void)
+{
+	return listen_by_libqb("cmap") | listen_by_libqb("quorum") | listen_by_libqb("cpg");
+}
+
+/* Starts a server that ends with the test.  Returns its pid once it listens, or else -1. */
+static pid_t start(int (*begin)(void), uid_t uid)
+{
+	int ready[2];
+	char byte;
+
+	ck_assert_int_eq(pipe(ready), 0);
 	pid_t pid = fork();
 
 	if (pid == 0) {
-		struct vrms_ipc_server *server = NULL;
 		qb_loop_t *loop = qb_loop_create();
 
-		qb_loop_signal_handle handle;
-
-		alarm(60);
-		if (qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGUSR1, loop, end_loop, &handle) == 0 &&
-		    vrms_ipc_serve(name, answer_nothing, NULL, &server, NULL) == 0) {
+		if (setuid(uid) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && begin() == 0 &&
+		    write(ready[1], "", 1) == 1) {
 			qb_loop_run(loop);
-			vrms_ipc_server_free(server);
-			_exit(0);
 		}
 		_exit(1);
 	}
-	return pid;
+	close(ready[1]);
+	bool listens = read(ready[0], &byte, 1) == 1;
+
+	close(ready[0]);
+	return listens ? pid : -1;
 }
 
-/* For up to five seconds: the server starts, or takes leave of a client. */
-static qb_ipcc_connection_t *connect_soon(const char *name)
+static void stop(pid_t pid)
 {
-	qb_ipcc_connection_t *connection = NULL;
+	ck_assert_int_gt(pid, 0);
+	kill(pid, SIGKILL);
+	ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+}
 
-	for (int i = 0; i < 100 && connection == NULL; i++) {
-		connection = qb_ipcc_connect(name, VRMS_IPC_BYTES_MAX);
-		if (connection == NULL) {
-			usleep(50000);
-		}
-	}
-	return connection;
+static int ask_server(void)
+{
+	json_auto_t *reply = NULL;
+
+	return vrms_ipc_ask(json_object(), &reply, NULL);
+}
+
+static int connect_raw(void)
+{
+	const struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = VRMS_IPC_PATH};
+	int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+
+	ck_assert_int_eq(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
+	return fd;
 }
 
 START_TEST(one_client_too_many_is_refused_until_another_leaves)
 {
-	qb_ipcc_connection_t *connections[VRMS_IPC_CLIENTS_MAX];
-	char name[64];
+	int fd = -1, rc = -EBUSY;
 
-	if (getuid() != 0) {
-		unit_skip("needs root: nobody but root and the group may ask");
+	if (!isolate()) {
 		return;
 	}
-	snprintf(name, sizeof(name), "vrms-test-%d", (int)getpid());
-	pid_t server = serve_as(name);
+	pid_t server = start(listen_as_vrmsd, 0);
 
 	for (int i = 0; i < VRMS_IPC_CLIENTS_MAX; i++) {
-		connections[i] = connect_soon(name);
-		ck_assert_msg(connections[i] != NULL, "client %d", i);
+		fd = connect_raw();
 	}
-	ck_assert(qb_ipcc_connect(name, VRMS_IPC_BYTES_MAX) == NULL);
-	ck_assert_int_eq(errno, EBUSY);
-	qb_ipcc_disconnect(connections[7]);
-	connections[7] = connect_soon(name);
-	ck_assert(connections[7] != NULL);
-	for (int i = 0; i < VRMS_IPC_CLIENTS_MAX; i++) {
-		qb_ipcc_disconnect(connections[i]);
+	ck_assert_int_eq(ask_server(), -EBUSY);
+	close(fd);
+	for (int i = 0; i < 100 && rc == -EBUSY; i++) {
+		usleep(10000);
+		rc = ask_server();
 	}
-	int status = 1;
-
-	kill(server, SIGUSR1);
-	ck_assert_int_eq(waitpid(server, &status, 0), server);
-	ck_assert_int_eq(status, 0);
+	ck_assert_int_eq(rc, 0);
+	stop(server);
 }
 END_TEST
 
-START_TEST(a_request_longer_than_it_says_harms_nobody)
+START_TEST(a_long_request_is_answered_and_an_overlong_one_harms_nobody)
 {
-	struct {
-		struct qb_ipc_request_header header;
-		char text[8];
-	} request = {.header = {.id = QB_IPC_MSG_USER_START + 1}, .text = "{}"};
-	static const int32_t sizes[] = {INT32_MAX, -1, VRMS_IPC_BYTES_MAX + 1};
-	char name[64];
+	static char text[VRMS_IPC_BYTES_MAX + 1];
+	json_auto_t *reply = NULL;
 
-	if (getuid() != 0) {
-		unit_skip("needs root: nobody but root and the group may ask");
+	if (!isolate()) {
 		return;
 	}
-	snprintf(name, sizeof(name), "vrms-test-%d", (int)getpid());
-	pid_t server = serve_as(name);
+	pid_t server = start(listen_as_vrmsd, 0);
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(sizes); i++) {
-		qb_ipcc_connection_t *connection = connect_soon(name);
+	memset(text, 'x', VRMS_IPC_BYTES_MAX);
+	ck_assert_int_lt(vrms_ipc_ask(json_pack("{s:s}", "text", text), &reply, NULL), 0);
+	text[VRMS_IPC_BYTES_MAX - 100] = '\0';
+	ck_assert_int_eq(vrms_ipc_ask(json_pack("{s:s, s:i}", "text", text, "uid", 7), &reply,
+				      NULL),
+			 0);
+	json_auto_t *wanted = json_pack("{s:s, s:i}", "text", text, "uid", 0);
 
-		ck_assert_ptr_nonnull(connection);
-		request.header.size = sizes[i];
-		(void)!qb_ipcc_send(connection, &request, sizeof(request));
-		usleep(100000);
-		qb_ipcc_disconnect(connection);
+	ck_assert(json_equal(json_object_get(reply, "request"), wanted));
+	stop(server);
+}
+END_TEST
+
+static int ask_as(uid_t uid, gid_t gid)
+{
+	ck_assert(setgroups(0, NULL) == 0 && setegid(gid) == 0 && seteuid(uid) == 0);
+	int rc = ask_server();
+
+	ck_assert(seteuid(0) == 0 && setegid(0) == 0);
+	return rc;
+}
+
+START_TEST(the_group_reaches_the_socket_and_other_users_do_not)
+{
+	const struct group *group = getgrnam(VRMS_IPC_GROUP);
+
+	if (group == NULL) {
+		unit_skip("no group " VRMS_IPC_GROUP " here");
+		return;
 	}
-	int status = 1;
+	if (!isolate()) {
+		return;
+	}
+	umask(077);
+	pid_t server = start(listen_as_vrmsd, 0);
 
-	kill(server, SIGUSR1);
-	ck_assert_int_eq(waitpid(server, &status, 0), server);
-	ck_assert_int_eq(status, 0);
+	ck_assert_int_eq(ask_as(NOBODY, group->gr_gid), 0);
+	ck_assert_int_eq(ask_as(NOBODY, NOBODY), -ECONNREFUSED);
+	stop(server);
+}
+END_TEST
+
+START_TEST(no_user_keeps_vrmsd_from_starting)
+{
+	if (!isolate()) {
+		return;
+	}
+	stop(start(listen_as_vrmsd, 0));
+	ck_assert_int_eq(start(listen_as_vrmsd, NOBODY), -1);
+	pid_t users = start(listen_as_old_vrmsd, NOBODY), roots = start(listen_as_vrmsd, 0);
+
+	ck_assert_int_eq(ask_server(), 0);
+	ck_assert_int_eq(start(listen_as_vrmsd, 0), -1); /* but root's own vrmsd does */
+	ck_assert_int_eq(ask_server(), 0);
+	stop(roots);
+	stop(users);
+}
+END_TEST
+
+START_TEST(no_vrmsd_of_another_user_is_believed)
+{
+	if (!isolate()) {
+		return;
+	}
+	ck_assert(mkdir(VRMS_IPC_FOLDER, 0755) == 0 && chown(VRMS_IPC_FOLDER, NOBODY, NOBODY) == 0);
+	pid_t on_path = start(listen_as_vrmsd, NOBODY), old = start(listen_as_old_vrmsd, NOBODY);
+
+	ck_assert_int_eq(ask_server(), -ECONNREFUSED);
+	stop(on_path);
+	stop(old);
+}
+END_TEST
+
+START_TEST(roots_vrmsd_of_an_earlier_release_is_asked_and_gets_no_rival)
+{
+	if (!isolate()) {
+		return;
+	}
+	pid_t old = start(listen_as_old_vrmsd, 0);
+
+	ck_assert_int_eq(start(listen_as_vrmsd, 0), -1);
+	ck_assert_int_eq(ask_server(), 0);
+	stop(old);
+}
+END_TEST
+
+START_TEST(only_roots_corosync_is_trusted)
+{
+	if (!isolate()) {
+		return;
+	}
+	pid_t server = start(listen_as_corosync, NOBODY);
+
+	ck_assert(!vrms_ipc_is_corosync_trusted());
+	stop(server);
+	server = start(listen_as_corosync, 0);
+	ck_assert(vrms_ipc_is_corosync_trusted());
+	stop(server);
 }
 END_TEST
 
@@ -202,5 +347,9 @@ END_TEST
 
 UNIT_MAIN("quorum_ipc", only_root_and_the_group_may_ask,
 	  one_client_too_many_is_refused_until_another_leaves,
-	  a_request_longer_than_it_says_harms_nobody, a_request_that_is_not_whole_changes_nothing,
+	  a_long_request_is_answered_and_an_overlong_one_harms_nobody,
+	  the_group_reaches_the_socket_and_other_users_do_not, no_user_keeps_vrmsd_from_starting,
+	  no_vrmsd_of_another_user_is_believed,
+	  roots_vrmsd_of_an_earlier_release_is_asked_and_gets_no_rival,
+	  only_roots_corosync_is_trusted, a_request_that_is_not_whole_changes_nothing,
 	  a_large_node_id_is_told_as_it_is)
