@@ -18,8 +18,9 @@ enum {
 	POLL_MS = 200,
 	RETRY_MS = 500,
 	ADJUST_ATTEMPTS = 5,
+	PROMOTE_RETRY_FOR_MS = 15000,
 	END_RESERVE_MS = 2000,
-	EXIT_REFUSED = 17, /* drbdsetup's: "State change failed" that will not get better */
+	EXIT_REFUSED = 17, /* drbdsetup's: "State change failed" for want of UpToDate data */
 };
 
 struct drbd_config {
@@ -147,7 +148,7 @@ static int run_monitor(const struct vrms_ocf_call *call, const void *config,
 	return 0;
 }
 
-/* Repeats "drbdadm VERB" until the state is reached, DRBD refuses for good, or time is up. */
+/* Repeats "drbdadm VERB" until the state is reached, DRBD refuses, or time is up. */
 static int insist(struct view *view, const char *verb, bool (*is_reached)(const struct view *),
 		  struct vrms_error *error)
 {
@@ -350,21 +351,32 @@ static int run_stop(const struct vrms_ocf_call *call, const void *config,
 	return rc;
 }
 
-/* The kernel refuses most of it too, but not in these words; and data that were UpToDate when the
- * connection was broken off it does not refuse, though the peer may have gone on writing.  The
- * score that Pacemaker knows may be older than that. */
-static int check_promotable(const struct view *view, struct vrms_error *error)
+/* After the Primary's death DRBD refuses until its fence-peer handler succeeds, which needs a DC.
+ * Failing at once would use up migration-threshold during the election.  ocf:linbit:drbd likewise
+ * lets no promotion fail in less than 15 s (drbd-utils, drbd.ocf, drbd_promote()). */
+static int promote(struct view *view, struct vrms_error *error)
 {
-	if (!view->state.exists) {
-		return vrms_error_set(error, -EIO, "%s is not configured in the kernel",
-				      view->node.resource);
+	const struct vrms_ocf_call *call = view->node.call;
+	int64_t until_ms = vrms_clock_now_ms(call->clock) + PROMOTE_RETRY_FOR_MS;
+
+	while (!is_primary(view)) {
+		int rc = vrms_drbd_check_promotable(&view->state, &view->judgement, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		rc = insist(view, "primary", is_primary, error);
+		if (rc != -EIO || vrms_clock_now_ms(call->clock) >= until_ms ||
+		    vrms_ocf_call_left_ms(call, END_RESERVE_MS) == 0) {
+			return rc;
+		}
+		vrms_clock_sleep_ms(call->clock, RETRY_MS);
+		rc = look(view, error);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	if (vrms_drbd_score_of(&view->state) == VRMS_DRBD_SCORE_NONE) {
-		return vrms_error_set(error, -EIO, "%s: not promoted: %s", view->node.resource,
-				      view->judgement.reason[0] != '\0'
-					  ? view->judgement.reason
-					  : "no access to UpToDate data");
-	}
+	vrms_error_clear(error);
 	return 0;
 }
 
@@ -378,11 +390,8 @@ static int run_promote(const struct vrms_ocf_call *call, const void *config,
 	if (rc == 0 && is_attaching(&view.state)) {
 		rc = settle(&view, 0, error);
 	}
-	if (rc == 0 && !is_primary(&view)) {
-		rc = check_promotable(&view, error);
-		if (rc == 0) {
-			rc = insist(&view, "primary", is_primary, error);
-		}
+	if (rc == 0) {
+		rc = promote(&view, error);
 	}
 	if (rc == 0) {
 		vrms_drbd_publish_score(&view.node, (int)view.judgement.score, true);
@@ -553,7 +562,8 @@ static const struct vrms_ocf_agent agent = {
 	"unless it is Primary, knows that the peer's data are worse, or has followed a Primary "
 	"since the connection broke; one without quorum has none. A client, which has no disk on "
 	"purpose, has one point less than a node with a disk. With notify=true a StandAlone "
-	"connection is tried again whenever a peer starts.\n"
+	"connection is tried again whenever a peer starts. A promotion that DRBD refuses is "
+	"retried for 15 seconds, because the fence-peer handler may have to wait for a new DC.\n"
 	"\n"
 	"A split brain, a missing, failed or outdated disk and suspended I/O are reported as a "
 	"degraded resource with the reason; a Primary that cannot reach UpToDate data or has lost "

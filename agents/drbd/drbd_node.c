@@ -274,6 +274,22 @@ int vrms_drbd_load_module(const struct vrms_drbd_node *node, struct vrms_error *
 
 /* --- Promotion score ----------------------------------------------------------------------- */
 
+int vrms_drbd_check_promotable(const struct vrms_drbd_resource *state,
+			       const struct vrms_drbd_judgement *judgement,
+			       struct vrms_error *error)
+{
+	if (!state->exists) {
+		return vrms_error_set(error, -EIO, "%s is not configured in the kernel",
+				      state->name);
+	}
+	if (vrms_drbd_score_of(state) == VRMS_DRBD_SCORE_NONE) {
+		return vrms_error_set(error, -EIO, "%s: not promoted: %s", state->name,
+				      judgement->reason[0] != '\0' ? judgement->reason
+								   : "no access to UpToDate data");
+	}
+	return 0;
+}
+
 void vrms_drbd_publish_score(const struct vrms_drbd_node *node, int score, bool always)
 {
 	char text[16];

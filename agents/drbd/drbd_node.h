@@ -32,6 +32,15 @@ VRMS_MUST_CHECK int vrms_drbd_look(const struct vrms_drbd_node *node,
 void vrms_drbd_judge_here(const struct vrms_drbd_node *node, const struct vrms_drbd_resource *state,
 			  struct vrms_drbd_judgement *ret_judgement);
 
+/* Returns -EIO with the reason when this node's data must not be promoted.
+ *
+ * The kernel refuses most such data too, but not data that were UpToDate when the connection was
+ * broken off, though the peer may have gone on writing.  Pacemaker's score may be older than that.
+ */
+VRMS_MUST_CHECK int vrms_drbd_check_promotable(const struct vrms_drbd_resource *state,
+					       const struct vrms_drbd_judgement *judgement,
+					       struct vrms_error *error);
+
 /* Runs "drbdadm VERB RESOURCE"; "drbdsetup VERB RESOURCE" for an orphan.
  *
  * Returns 0 with the exit code in *ret_code and, when that is not 0, what drbdadm said last in

@@ -60,6 +60,7 @@ static const char drbdadm[] =
     "exit 10; } ;;\n"
     "*) [ ! -e $ROOT/says ] || cat $ROOT/says >&2\n"
     "   [ ! -e $ROOT/busy ] || { rm $ROOT/busy; exit 10; }\n"
+    "   [ ! -e $ROOT/refusal ] || { mv $ROOT/refusal $ROOT/state; exit 17; }\n"
     "   [ ! -e $ROOT/after-$1 ] || cp $ROOT/after-$1 $ROOT/state\n"
     "   [ ! -e $ROOT/code ] || exit $(cat $ROOT/code) ;;\n"
     "esac\n";
@@ -274,6 +275,22 @@ START_TEST(promote_waits_for_a_peer_that_is_still_primary)
 }
 END_TEST
 
+START_TEST(a_refused_promotion_is_retried_while_the_data_are_good)
+{
+	begin("84/05-Connected-UpToDate-Primary-Secondary/node2");
+	put_after("primary", "84/05-Connected-UpToDate-Primary-Secondary/node1");
+	put("refusal", CAPTURES "/84/05-Connected-UpToDate-Primary-Secondary/node2", 0600);
+	ck_assert_int_eq(agent("promote"), 0);
+
+	be_in("84/05-Connected-UpToDate-Primary-Secondary/node2");
+	put("refusal", CAPTURES "/84/07-StandAlone-by-disconnect/node2", 0600);
+	ck_assert_int_eq(agent("promote"), 1);
+	expect_reason("r0: not promoted: peer: StandAlone: a split brain, or disconnected by an "
+		      "administrator");
+	end();
+}
+END_TEST
+
 START_TEST(stale_data_are_not_promoted_even_when_ordered)
 {
 	begin("84/08-Outdated-StandAlone/node2");
@@ -436,6 +453,7 @@ UNIT_MAIN("drbd_agent", a_probe_and_the_monitor_after_it_tell_the_score_again,
 	  without_the_module_nothing_runs, an_output_that_cannot_be_read_has_a_second_source,
 	  an_unknown_resource_and_versions_that_do_not_fit_are_not_installed,
 	  a_start_waits_a_while_for_the_peer, promote_waits_for_a_peer_that_is_still_primary,
+	  a_refused_promotion_is_retried_while_the_data_are_good,
 	  stale_data_are_not_promoted_even_when_ordered,
 	  stop_demotes_first_and_is_done_only_when_it_is_gone,
 	  what_is_not_configured_any_more_is_stopped_all_the_same, a_device_in_use_is_not_stopped,
