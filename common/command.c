@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/command_parts.h"
+#include "common/utf8.h"
 
 const struct vrms_command *vrms_command_part(const struct vrms_command *command, size_t n)
 {
@@ -51,10 +52,18 @@ static void complain(const struct vrms_program *program, const struct vrms_call 
 		     const char *text)
 {
 	char path[VRMS_COMMAND_PATH_BYTES];
+	struct vrms_error printable;
 
-	fprintf(stderr, "%s: %s\n",
-		program->names_command ? vrms_command_path(call, path) : program->command->name,
-		text);
+	fprintf(stderr, "%s: ",
+		program->names_command ? vrms_command_path(call, path) : program->command->name);
+	/* An error quotes the input, which must not control the terminal. */
+	snprintf(printable.text, sizeof(printable.text), "%s", text);
+	for (char *rest = printable.text; rest != NULL;) {
+		char *line = strsep(&rest, "\n");
+
+		vrms_utf8_mask_controls(line);
+		fprintf(stderr, "%s\n", line);
+	}
 }
 
 /* How many arguments the text allows; *ret_most -1: any number. */

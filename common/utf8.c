@@ -64,6 +64,32 @@ void vrms_utf8_mend(char *text)
 	}
 }
 
+/* The length of the control character at this place, or 0. */
+static size_t control_bytes(const char *text)
+{
+	const unsigned char *at = (const unsigned char *)text;
+
+	if (at[0] == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0) {
+		return 2;
+	}
+	return (at[0] < ' ' && at[0] != '\t') || at[0] == 0x7f;
+}
+
+bool vrms_utf8_has_control(const char *text)
+{
+	while (*text != '\0' && control_bytes(text) == 0) {
+		text++;
+	}
+	return *text != '\0';
+}
+
+void vrms_utf8_mask_controls(char *text)
+{
+	for (; *text != '\0'; text++) {
+		memset(text, '?', control_bytes(text));
+	}
+}
+
 bool vrms_utf8_is(const char *text)
 {
 	while (*text != '\0') {

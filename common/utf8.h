@@ -20,6 +20,11 @@ void vrms_utf8_mend(char *text);
 /* Is the text whole characters only? */
 bool vrms_utf8_is(const char *text);
 
+/* Control characters are those that a terminal obeys: C0 except the tab, DEL, and C1 (ECMA-48).
+ * The first function finds one; the second replaces each of their bytes by a question mark. */
+bool vrms_utf8_has_control(const char *text);
+void vrms_utf8_mask_controls(char *text);
+
 /* Bytes of the blank at this place: a space, a tab, a CR, a no-break space and the other spaces of
  * Unicode, or a character that takes no room; 0: there is none. */
 size_t vrms_utf8_blank_bytes(const char *at);

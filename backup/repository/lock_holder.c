@@ -17,6 +17,7 @@
 #include "backup/repository/file_io.h"
 #include "backup/repository/point.h"
 #include "common/file.h"
+#include "common/utf8.h"
 
 enum { FILE_MAX = 4096, STAT_MAX = 4096 };
 
@@ -172,8 +173,8 @@ int vrms_lock_holder_read(const char *path, struct vrms_lock_holder *ret_holder)
 	snprintf(ret_holder->purpose, sizeof(ret_holder->purpose), "%s", purpose);
 	snprintf(ret_holder->host, sizeof(ret_holder->host), "%s", host);
 	snprintf(ret_holder->machine, sizeof(ret_holder->machine), "%s", machine);
-	vrms_point_disarm(ret_holder->purpose);
-	vrms_point_disarm(ret_holder->host);
+	vrms_utf8_mask_controls(ret_holder->purpose);
+	vrms_utf8_mask_controls(ret_holder->host);
 	ret_holder->pid = pid;
 	ret_holder->start = (uint64_t)start;
 	ret_holder->beat = (uint64_t)beat;

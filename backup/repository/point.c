@@ -70,32 +70,10 @@ bool vrms_point_gaps_matter(const struct vrms_point_gaps *gaps)
 	return false;
 }
 
-/* Bytes of the character here when a terminal would obey it (ECMA-48: C0 but the tab, DEL, C1). */
-static size_t control_bytes(const char *text)
-{
-	const unsigned char *at = (const unsigned char *)text;
-
-	if (at[0] == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0) {
-		return 2;
-	}
-	return (at[0] < ' ' && at[0] != '\t') || at[0] == 0x7f;
-}
-
-void vrms_point_disarm(char *text)
-{
-	for (; *text != '\0'; text++) {
-		memset(text, '?', control_bytes(text));
-	}
-}
-
 bool vrms_point_is_note(const char *text)
 {
-	for (const char *at = text; *at != '\0'; at++) {
-		if (control_bytes(at) > 0) {
-			return false;
-		}
-	}
-	return strlen(text) <= VRMS_NOTE_BYTES_MAX && vrms_utf8_is(text);
+	return strlen(text) <= VRMS_NOTE_BYTES_MAX && vrms_utf8_is(text) &&
+	       !vrms_utf8_has_control(text);
 }
 
 void vrms_point_init(struct vrms_point *point)
@@ -362,18 +340,18 @@ static void disarm_texts(struct vrms_point *point)
 			     point->host, point->note, point->checkpoint};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(own); i++) {
-		vrms_point_disarm(own[i]);
+		vrms_utf8_mask_controls(own[i]);
 	}
 	for (size_t i = 0; i < point->part_count; i++) {
-		vrms_point_disarm(point->parts[i].name);
-		vrms_point_disarm(point->parts[i].reason);
-		vrms_point_disarm(point->parts[i].format);
-		vrms_point_disarm(point->parts[i].source);
-		vrms_point_disarm(point->parts[i].bitmap);
+		vrms_utf8_mask_controls(point->parts[i].name);
+		vrms_utf8_mask_controls(point->parts[i].reason);
+		vrms_utf8_mask_controls(point->parts[i].format);
+		vrms_utf8_mask_controls(point->parts[i].source);
+		vrms_utf8_mask_controls(point->parts[i].bitmap);
 	}
 	for (size_t i = 0; i < point->gaps.count; i++) {
-		vrms_point_disarm(point->gaps.rows[i].name);
-		vrms_point_disarm(point->gaps.rows[i].reason);
+		vrms_utf8_mask_controls(point->gaps.rows[i].name);
+		vrms_utf8_mask_controls(point->gaps.rows[i].reason);
 	}
 }
 

@@ -100,8 +100,6 @@ struct vrms_point {
 enum { VRMS_NOTE_BYTES_MAX = 1000 };
 /* Whether a text can be a point's note: one line of whole characters, and not too long. */
 bool vrms_point_is_note(const char *text);
-/* Puts question marks for the control characters of a text that came out of a repository. */
-void vrms_point_disarm(char *text);
 
 void vrms_point_init(struct vrms_point *point);
 void vrms_point_done(struct vrms_point *point); /* for VRMS_CLEANUP; accepts a zeroed one */

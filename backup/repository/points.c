@@ -11,6 +11,7 @@
 #include "backup/repository/document.h"
 #include "backup/repository/point.h"
 #include "backup/repository/point_name.h"
+#include "common/utf8.h"
 
 static const char trial_suffix[] = ".trial";
 static const char removed_suffix[] = ".removed";
@@ -117,8 +118,8 @@ static void read_trial(struct vrms_repository *repository, const char *path,
 	    (struct vrms_trial){.time_s = time_s, .is_passed = is_passed != 0, .took_ms = took_ms};
 	snprintf(trial->text, sizeof(trial->text), "%s", text);
 	snprintf(trial->host, sizeof(trial->host), "%s", host);
-	vrms_point_disarm(trial->text);
-	vrms_point_disarm(trial->host);
+	vrms_utf8_mask_controls(trial->text);
+	vrms_utf8_mask_controls(trial->host);
 }
 
 static bool is_sequence(const char *name)

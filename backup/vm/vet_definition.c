@@ -8,6 +8,7 @@
 #include "backup/repository/point.h"
 #include "backup/vm/definition_xml.h"
 #include "backup/vm/vet.h"
+#include "common/utf8.h"
 #include "common/xml.h"
 
 /* Elements by which libvirt runs a program, runs QEMU as somebody else, or opens the host's files
@@ -43,7 +44,7 @@ void vrms_vet_note(const struct vrms_vet *vet, const char *format, ...)
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	vrms_point_disarm(text);
+	vrms_utf8_mask_controls(text);
 	vet->note(text);
 }
 

@@ -10,17 +10,6 @@
 #include "common/utf8.h"
 #include "simulator/scenario/scenario.h"
 
-/* A note quotes the input, and becomes a line of a terminal, of a scenario and of JSON. */
-static void make_harmless(char *text)
-{
-	vrms_utf8_mend(text);
-	for (unsigned char *at = (unsigned char *)text; *at != 0; at++) {
-		if (*at < ' ' || *at == 127) {
-			*at = '?';
-		}
-	}
-}
-
 void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *format, ...)
 {
 	char text[VRMS_SIM_NOTE_BYTES];
@@ -29,7 +18,9 @@ void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *form
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	make_harmless(text);
+	/* A note quotes the input, and becomes a line of a terminal, of a scenario and of JSON. */
+	vrms_utf8_mend(text);
+	vrms_utf8_mask_controls(text);
 	for (int i = 0; i < scenario->note_count; i++) {
 		if (strcmp(scenario->note[i], text) == 0) {
 			return;

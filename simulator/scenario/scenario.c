@@ -184,6 +184,10 @@ static int check_name(const char *name, struct vrms_error *error)
 	if (name[0] == '\0') {
 		return vrms_error_set(error, -EINVAL, "a name is empty");
 	}
+	if (vrms_utf8_has_control(name)) {
+		return vrms_error_set(error, -EILSEQ, "the name \"%s\" has a control character",
+				      name);
+	}
 	if (strlen(name) >= VRMS_SIM_NAME_BYTES) {
 		return vrms_error_set(error, -ENAMETOOLONG,
 				      "the name \"%s\" is longer than %d characters", name,

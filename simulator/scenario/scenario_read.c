@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/ini.h"
+#include "common/utf8.h"
 #include "simulator/scenario/settings.h"
 
 /* What the section at hand fills. */
@@ -40,6 +41,10 @@ static int open_device(struct vrms_sim_scenario *scenario, const char *name,
 	}
 	if (strlen(name) >= sizeof(device->name)) {
 		return vrms_error_set(error, -ENAMETOOLONG, "the name \"%s\" is too long", name);
+	}
+	if (vrms_utf8_has_control(name)) {
+		return vrms_error_set(error, -EILSEQ, "the name \"%s\" has a control character",
+				      name);
 	}
 	device = &scenario->device[scenario->device_count++];
 	vrms_params_default(section->table, section->count, device);

@@ -426,6 +426,13 @@ check "so is none" says 2 'at least one --grid' "$sim" sweep "$stalls"
 check "a value outside its limits is said" says 1 'outside its limits' \
 	"$sim" sweep "$stalls" --grid cluster.token=1us
 
+for text in '[node \0033[2Ja]' '[vm \0302\02332Ja]' '[device \0033[2Ja]' '[faults]\n1s crash \0033[2Ja'; do
+	printf '%b\n' "$text" >"$work/escape.sim"
+	"$sim" run "$work/escape.sim" >"$work/escape.out" 2>&1
+	check "a control character in a name is refused, and is not printed" \
+		grep -q 'escape.sim:[12]: .*"?[[?]2Ja"' "$work/escape.out"
+done
+
 "$sim" settings >"$work/settings.sim"
 check "the printed settings are a scenario" "$sim" run "$work/settings.sim"
 for page in vrms-sim-scenario.5; do
