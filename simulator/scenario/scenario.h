@@ -72,7 +72,7 @@ struct vrms_sim_settings {
 	bool vrmsd, verdict, vm_events;
 	int64_t beat_interval_us, grace_us, silent_count, vm_event_us;
 
-	bool tuner;
+	bool tuner, tuner_always;
 	int64_t measure_us, token_floor_us, token_load_floor_us, warmup_us, shorten_after_us;
 	int64_t hysteresis_pct;
 	int64_t false_loss_every_us, false_loss_start_us, disturbance_every_us;

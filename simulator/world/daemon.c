@@ -18,6 +18,7 @@
 
 #include "quorum/agree.h"
 #include "quorum/members.h"
+#include "quorum/patience.h"
 
 enum {
 	STEP_TIMEOUT_MS = 1000,
@@ -25,6 +26,7 @@ enum {
 	PENALTY_MS = 600000,
 	SETTLE_US = 5000000, /* after a new ring nothing is learned from it */
 	LOOK_US = 500000,    /* between two looks at the token */
+	BEATS_US = 3000000,  /* beats that pause for less still count, as in vrmsd */
 	RETRY_US = 20000,
 	LINK_EVERY = 5, /* seconds */
 };
@@ -34,6 +36,8 @@ struct vrms_sim_daemon {
 	struct vrms_agree *agree;
 	struct vrms_members *members;
 	struct vrms_tuner_need need;
+	struct vrms_patience_facts preconditions;
+	enum vrms_reason held; /* why the token stays as configured; NONE: it may be short */
 	int64_t configured_ms;
 	int64_t ring_us; /* the membership has been this since */
 	int64_t measured_us;
@@ -226,6 +230,58 @@ void vrms_sim_daemon_message(struct vrms_sim_world *world, const struct vrms_sim
 	}
 }
 
+/* ---- the preconditions for a short token */
+
+static bool is_verdict_first_in_each_level(const struct vrms_sim_world *world)
+{
+	unsigned real_bits = 0, verdict_bits = world->settings->verdict ? 1U << 1 : 0;
+
+	for (int i = 0; i < world->scenario->device_count; i++) {
+		const struct vrms_sim_device *device = &world->scenario->device[i];
+
+		if (device->kind == VRMS_SIM_DEVICE_VERDICT) {
+			verdict_bits |= 1U << device->level;
+		} else {
+			real_bits |= 1U << device->level;
+		}
+	}
+	return world->settings->stonith && (real_bits & ~verdict_bits) == 0;
+}
+
+static struct vrms_patience_facts preconditions_of(const struct vrms_sim_world *world)
+{
+	const struct vrms_sim_settings *settings = world->settings;
+
+	return (struct vrms_patience_facts){
+	    .host_count = (unsigned)world->node_count,
+	    .detection_ms =
+		(world->token_us + vrms_sim_consensus_us(settings, world->token_us)) / 1000,
+	    .cluster = {.is_known = true,
+			.freezes = settings->no_quorum == VRMS_SIM_FREEZE,
+			.asks_first = is_verdict_first_in_each_level(world),
+			.grace_ms = settings->grace_us / 1000,
+			.timeout_ms = INT64_MAX /* the model never cuts a verdict short */},
+	};
+}
+
+static void check_preconditions(struct vrms_sim_world *world, int index)
+{
+	const struct vrms_sim_node *node = &world->node[index];
+	struct vrms_sim_daemon *daemon = node->daemon;
+
+	daemon->preconditions.beats =
+	    vrms_sim_writes_beats(world, node) || world->now_us - node->silent_us < BEATS_US;
+	enum vrms_reason held = world->settings->tuner_always
+				    ? VRMS_REASON_NONE
+				    : vrms_patience_judge(&daemon->preconditions);
+
+	if (held != daemon->held) {
+		daemon->held = held;
+		feed_tuner(world, index,
+			   (struct vrms_tuner_event){.kind = VRMS_TUNER_HOLD, .reason = held});
+	}
+}
+
 /* ---- measurements */
 
 /* One or two lognormal values (Box and Muller 1958), step by step for both, so that the processor
@@ -291,6 +347,7 @@ void vrms_sim_daemon_look(struct vrms_sim_world *world, const struct vrms_sim_ev
 	if (!vrms_sim_is_live(node)) {
 		return;
 	}
+	check_preconditions(world, index);
 	while (node->daemon->measured_us + 1000000 <= world->now_us) {
 		node->daemon->measured_us += 1000000;
 		measure(world, index, node->daemon->measured_us);
@@ -394,6 +451,7 @@ void vrms_sim_daemon_boot(struct vrms_sim_world *world, int index)
 	}
 	node->daemon->configured_ms = world->token_us / 1000;
 	node->daemon->measured_us = world->now_us;
+	node->daemon->preconditions = preconditions_of(world);
 	node->daemon->tuner = make_tuner(world);
 	node->daemon->agree = vrms_agree_new(&agree);
 	node->daemon->members = vrms_members_new();

@@ -66,6 +66,7 @@ static void make_guests(struct vrms_random *random, struct vrms_sim_settings *se
 	settings->silent_count = between(random, 3, 20);
 	settings->grace_us = between(random, 0, 5) * SECOND_US;
 	settings->tuner = settings->vrmsd && coin(random, 6);
+	settings->tuner_always = settings->tuner;
 }
 
 static void make_devices(struct vrms_random *random, struct vrms_sim_scenario *scenario)

@@ -51,7 +51,7 @@ done
 row "8-nodes,one-hour,every-token-hop" - /dev/null --nodes 8 --exact $fast --duration 1h \
 	--set cluster.token=100ms
 row "5-nodes,one-year,with-the-tuner" 60s /dev/null --nodes 5 --vms 40 --duration 8766h \
-	--set vrmsd.enabled=yes --set vrmsd.tuner=yes --set generate.model=weibull --set generate.mtbf=2000h
+	--set vrmsd.enabled=yes --set vrmsd.tuner=yes --set vrmsd.tuner_always=yes --set generate.model=weibull --set generate.mtbf=2000h
 begin=$(date +%s.%N)
 "$sim" fuzz --seeds 1..1000 >/dev/null
 end=$(date +%s.%N)

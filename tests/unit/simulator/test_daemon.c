@@ -6,9 +6,11 @@
 #include "tests/unit/simulator/sim_help.h"
 #include "tests/unit/unit.h"
 
-#define TUNED                                                                       \
+#define TUNER                                                                       \
 	"cluster.nodes=3 vm.count=3 cluster.token_coefficient=0 vrmsd.enabled=yes " \
 	"vrmsd.tuner=yes "
+#define TUNED   TUNER "vrmsd.tuner_always=yes "
+#define GUARDED TUNER "run.duration=600s pacemaker.no_quorum_policy=freeze vrmsd.grace=6600ms "
 
 /* The last token of the cluster at a moment; the configured one before the first change. */
 static int token_at(const struct vrms_sim_result *result, int64_t at_s)
@@ -36,6 +38,31 @@ START_TEST(a_quiet_cluster_comes_down_to_the_floor)
 	ck_assert_int_eq(token_at(&result, 600), 250);
 	ck_assert_int_eq(result.record.token_us_min, 250000);
 	vrms_sim_result_done(&result);
+}
+END_TEST
+
+START_TEST(the_token_is_short_only_with_all_preconditions)
+{
+	static const struct {
+		const char *settings;
+		int token_ms;
+	} rows[] = {
+	    {GUARDED, 200},
+	    {GUARDED "vrmsd.grace=6599ms", 3000},
+	    {GUARDED "pacemaker.no_quorum_policy=stop", 3000},
+	    {GUARDED "vrmsd.verdict=no", 3000},
+	    {GUARDED "pacemaker.stonith=no", 3000},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_sim_scenario scenario;
+		struct vrms_sim_result result;
+
+		sim_make(&scenario, rows[i].settings);
+		sim_run(&scenario, false, &result);
+		ck_assert_msg(token_at(&result, 600) == rows[i].token_ms, "%s", rows[i].settings);
+		vrms_sim_result_done(&result);
+	}
 }
 END_TEST
 
@@ -176,7 +203,8 @@ START_TEST(more_nodes_than_the_cores_know_are_refused)
 }
 END_TEST
 
-UNIT_MAIN("sim_daemon", a_quiet_cluster_comes_down_to_the_floor, the_ladder_halves_at_most,
+UNIT_MAIN("sim_daemon", a_quiet_cluster_comes_down_to_the_floor,
+	  the_token_is_short_only_with_all_preconditions, the_ladder_halves_at_most,
 	  a_death_is_noticed_by_the_token_in_force,
 	  announced_load_lengthens_the_token_ahead_and_for_its_time,
 	  a_stall_lengthens_the_token_when_it_is_over, a_mistake_brings_the_configured_token_back,
