@@ -29,6 +29,7 @@ LAB_TESTS += \
 	tests/lab/health.sh \
 	tests/lab/drbd.sh \
 	tests/lab/pill.sh \
+	tests/lab/switch.sh \
 	tests/lab/down.sh \
 	tests/lab/locks.sh \
 	tests/lab/array.sh \
