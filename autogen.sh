@@ -10,8 +10,8 @@ usage: ./autogen.sh            make ./configure (needs autoconf and automake)
        ./autogen.sh deps       install the packages this needs (root, Debian 12 or 13)
        ./autogen.sh build      deps, bootstrap, configure and build in ./build
        ./autogen.sh demo [OPTION...]
-                               build, then the fail-over demo on a three-node lab (root); with
-                               --full many cuts at 3 and 8 nodes: medians and goals (25 minutes)
+                               a power cut in a cluster of three hosts, without and with VRMS
+                               (root); with --full many cuts at 3 and 8 nodes (25 minutes)
        ./autogen.sh check      build, then all tests: unit, CLI, lab (root)
        ./autogen.sh deb        Debian packages, in ./build/deb
 
@@ -39,6 +39,23 @@ as_owner() {
 	fi
 }
 
+# with_progress WHAT COMMAND...: prints a line every four seconds while the command runs.
+with_progress() {
+	(
+		seconds=0
+		while sleep 1 && kill -0 $$ 2>/dev/null; do
+			seconds=$((seconds + 1))
+			[ $((seconds % 4)) != 0 ] || echo "   still $1 ($seconds s)"
+		done
+	) &
+	reporter=$!
+	shift
+	outcome=0
+	"$@" || outcome=$?
+	kill "$reporter"
+	return "$outcome"
+}
+
 need_root() {
 	[ "$(id -u)" = 0 ] || die "'$1' needs root: it installs packages and makes namespaces; try: sudo ./autogen.sh $1"
 }
@@ -63,7 +80,7 @@ deps() {
 	say "installing: $(echo $missing)"
 	log=$(mktemp)
 	# shellcheck disable=SC2086
-	if ! install_quietly $missing >"$log" 2>&1 </dev/null; then
+	if ! with_progress installing install_quietly $missing; then
 		tail -n 30 "$log" >&2
 		die "apt-get failed; its whole output is in $log"
 	fi
@@ -80,6 +97,7 @@ deps() {
 # In a subshell, so that the policy is gone when it ends, whatever this script does afterwards:
 # demo ends in an exec, which runs no traps.
 install_quietly() (
+	exec >"$log" 2>&1 </dev/null
 	policy=/usr/sbin/policy-rc.d
 	if [ ! -e "$policy" ]; then
 		trap 'rm -f "$policy"' EXIT
@@ -92,25 +110,25 @@ install_quietly() (
 		DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
 )
 
-prepare() {
+prepare() { # MORE ARGUMENTS FOR CONFIGURE
 	deps
 	if [ ! -x configure ] || [ configure.ac -nt configure ]; then
 		say "bootstrapping"
-		as_owner ./autogen.sh
+		with_progress bootstrapping as_owner ./autogen.sh
 	fi
 	as_owner mkdir -p "$BUILD"
 	if [ ! -f "$BUILD/Makefile" ] || [ configure -nt "$BUILD/config.status" ]; then
 		say "configuring in $BUILD"
 		# shellcheck disable=SC2086
-		(cd "$BUILD" && as_owner "$OLDPWD/configure" -q --prefix=/usr --sysconfdir=/etc \
-			--localstatedir=/var ${VRMS_CONFIGURE:-})
+		(cd "$BUILD" && with_progress configuring as_owner "$OLDPWD/configure" -q --prefix=/usr --sysconfdir=/etc \
+			--localstatedir=/var "$@" ${VRMS_CONFIGURE:-})
 	fi
 }
 
 build() {
 	prepare
 	say "building"
-	as_owner make -s -C "$BUILD" -j "$JOBS"
+	with_progress building as_owner make -s -C "$BUILD" -j "$JOBS"
 }
 
 deb() {
@@ -120,17 +138,30 @@ deb() {
 	as_owner make -s -C "$BUILD" deb JOBS="$JOBS"
 }
 
-stage() {
-	as_owner rm -rf "$BUILD/stage"
-	as_owner make -s -C "$BUILD" install DESTDIR="$PWD/$BUILD/stage" >/dev/null
+stage() { # TARGET: builds what that target installs, and installs it in $STAGE
+	say "building"
+	as_owner rm -rf "$STAGE"
+	with_progress building install_stage "$1"
 }
+install_stage() { as_owner make -s -C "$BUILD" -j "$JOBS" "$1" DESTDIR="$STAGE" >/dev/null; }
 
+# The demo without options gets a small build without optimization, in a folder of its own, so that
+# no later full build inherits anything from it.  Measurements get the full build, and so does a
+# clone that has one already.
 demo() {
 	need_root demo
-	build
-	stage
-	say "demo: power cuts under Corosync's defaults and under vrmsd"
-	exec "$BUILD/stage/usr/bin/vrms-lab" --stage "$PWD/$BUILD/stage" demo "$@"
+	STAGE=$PWD/$BUILD/stage
+	[ $# != 0 ] || say "This takes about three minutes on two cores, half of them to install and build."
+	if [ $# = 0 ] && [ ! -f "$BUILD/Makefile" ]; then
+		NEEDS=demo BUILD=$BUILD/demo
+		prepare --enable-demo-only CFLAGS=-O0
+		stage install-demo
+	else
+		NEEDS="build demo"
+		prepare
+		stage install
+	fi
+	exec "$STAGE/usr/bin/vrms-lab" --stage "$STAGE" demo "$@"
 }
 
 # Runs one tier and shows the closing lines of its programs.

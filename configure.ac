@@ -44,17 +44,22 @@ VRMS_PKG([CPG], [libcpg], [libcpg-dev])
 VRMS_PKG([QUORUM], [libquorum], [libquorum-dev])
 VRMS_PKG([CURSES], [ncursesw], [libncurses-dev])
 VRMS_PKG([ZLIB], [zlib], [zlib1g-dev])
-VRMS_PKG([CHECK], [check >= 0.15], [check])
 VRMS_PKG([PACEMAKER], [pacemaker-cib >= 2.1], [pacemaker-dev])
 VRMS_PKG([FENCING], [pacemaker-fencing >= 2.1], [pacemaker-dev])
 VRMS_PKG([NBD], [libnbd >= 1.14], [libnbd-dev])
-VRMS_PKG([NBDKIT], [nbdkit >= 1.32], [nbdkit-plugin-dev])
 VRMS_PKG([ZSTD], [libzstd >= 1.4], [libzstd-dev])
 VRMS_PKG([CRYPTO], [libcrypto >= 3.0], [libssl-dev])
-VRMS_PKG([ISCSI], [libiscsi >= 1.19], [libiscsi-dev])
 VRMS_PKG([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
-VRMS_PROGRAM([MANDOC], [mandoc], [mandoc])
-VRMS_PROGRAM([XMLLINT], [xmllint], [libxml2-utils])
+
+AC_ARG_ENABLE([demo-only],
+ [AS_HELP_STRING([--enable-demo-only], [ask only for the libraries that "make install-demo" needs])],
+ [], [enable_demo_only=no])
+AS_IF([test "x$enable_demo_only" = xno],
+ [VRMS_PKG([CHECK], [check >= 0.15], [check])
+  VRMS_PKG([NBDKIT], [nbdkit >= 1.32], [nbdkit-plugin-dev])
+  VRMS_PKG([ISCSI], [libiscsi >= 1.19], [libiscsi-dev])
+  VRMS_PROGRAM([MANDOC], [mandoc], [mandoc])
+  VRMS_PROGRAM([XMLLINT], [xmllint], [libxml2-utils])])
 
 AS_IF([test -n "$vrms_missing"], [AC_MSG_ERROR([these are missing:$vrms_missing
   "./autogen.sh check" as root installs them all on Debian 12 and 13])])

@@ -47,6 +47,14 @@ fence_PROGRAMS += lab/fence_vrms_lab
 lab_fence_vrms_lab_SOURCES = lab/fence_vrms_lab.c lab/power_client.c lab/power_client.h
 lab_fence_vrms_lab_LDADD   = $(OCF_LIBS)
 
+# Builds and installs only the programs that the demo and the README's lab run.
+.PHONY: install-demo
+install-demo: config.h
+	$(MAKE) $(AM_MAKEFLAGS) bin_PROGRAMS='vrms vrms-lab' sbin_PROGRAMS=vrmsd \
+		fence_PROGRAMS='fence_vrms_verdict lab/fence_vrms_lab' vrmsagent_PROGRAMS=agents/VirtualMachine \
+		vrmslibexec_PROGRAMS='agents/vm-agent agents/vm-utilization quorum/vm-watch' \
+		$(patsubst %,install-%PROGRAMS,bin sbin fence vrmsagent vrmslibexec)
+
 dist_man_MANS   += lab/vrms-lab.8
 nodist_man_MANS += lab/fence_vrms_lab.8
 CLEANFILES      += lab/fence_vrms_lab.8

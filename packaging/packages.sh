@@ -4,6 +4,6 @@
 set -eu
 release=$1
 shift
-awk -v release="$release" -v who=" $* " '/^[a-z0-9]/ && index(who, " " $2 " ") {
+awk -v release="$release" -v who="$(echo "$*" | tr ' ' '|')" '/^[a-z0-9]/ && $2 ~ "(^|,)(" who ")(,|$)" {
 	if (split($1, part, "/") == 1 || part[2] == release) print part[1]
 }' "$(dirname "$0")/debian.packages"
