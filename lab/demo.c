@@ -11,9 +11,7 @@
 #include "common/file.h"
 #include "common/parse.h"
 #include "lab/awake.h"
-#include "lab/demo_outage.h"
 #include "lab/demo_run.h"
-#include "lab/demo_san.h"
 
 enum { NODES_DEFAULT = 3, VMS_DEFAULT = 6, CUTS_DEFAULT = 1, DETAILS_CUTS_MAX = 2 };
 
@@ -213,11 +211,12 @@ struct given {
 	bool full, json, keep, is_shared;
 };
 
-static bool is_plain(const struct given *given)
+/* --shared says something about the machine, not about the demo. */
+static bool is_short(const struct given *given)
 {
 	return given->nodes == NULL && given->cuts == NULL && given->vm_count < 0 &&
 	       given->token_ms == 0 && strcmp(given->agent, "vrms") == 0 && !given->full &&
-	       !given->json && !given->keep && !given->is_shared;
+	       !given->json && !given->keep;
 }
 
 static int read_settings(const struct given *given, struct vrms_demo_settings *settings,
@@ -248,44 +247,55 @@ static int read_settings(const struct given *given, struct vrms_demo_settings *s
 	return rc;
 }
 
-static int run_demo(const struct vrms_call *call, struct vrms_error *error)
+/* Returns -EIO when a VM has not come back. */
+static int measure(const struct vrms_lab_context *context,
+		   const struct vrms_demo_settings *settings, struct vrms_error *error)
 {
-	struct vrms_demo_settings settings = {0};
-	struct vrms_lab_context own = *vrms_lab_context_of(call);
+	struct vrms_lab_context own = *context;
 	struct vrms_demo_run *run VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*run));
 	bool all_recovered = true;
 
-	if (read_settings(call->settings, &settings, error) < 0) {
-		return VRMS_LAB_EXIT_USAGE;
-	}
 	if (run == NULL) {
-		vrms_error_set(error, -ENOMEM, "out of memory");
-		return VRMS_LAB_EXIT_FAILED;
+		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (own.place.name == NULL) {
 		own.place.name = "demo"; /* a lab of the user's own stays as it is */
 	}
 	run->context = &own;
-	run->settings = &settings;
-	if (settings.json) {
+	run->settings = settings;
+	if (settings->json) {
 		run->stories = json_array();
 	} else {
 		vrms_demo_style_init(&run->style, stdout);
 	}
+	int rc = tell(run, &all_recovered, error);
+
+	json_decref(run->stories);
+	if (rc == 0 && !all_recovered) {
+		return vrms_error_set(error, -EIO,
+				      "the cluster did not recover from every power cut");
+	}
+	return rc;
+}
+
+static int run_demo(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_lab_context *context = vrms_lab_context_of(call);
+	struct vrms_demo_settings settings = {0};
 	struct vrms_error may_sleep;
+
+	if (read_settings(call->settings, &settings, error) < 0) {
+		return VRMS_LAB_EXIT_USAGE;
+	}
 	int awake VRMS_CLEANUP(vrms_closep) = vrms_lab_stay_awake(VRMS_LAB_AWAKE_PATH, &may_sleep);
 
 	if (awake < 0) {
 		vrms_lab_complain(may_sleep.text); /* a warning: it goes on */
 	}
-	int rc = tell(run, &all_recovered, error);
+	int rc = is_short(call->settings) ? vrms_demo_short_play(context, settings.is_shared, error)
+					  : measure(context, &settings, error);
 
-	json_decref(run->stories);
-	if (rc == 0 && all_recovered && is_plain(call->settings)) {
-		rc = vrms_demo_outage_play(&own, &run->style, true, false, error);
-		rc = rc < 0 ? rc : vrms_demo_san_play_if_possible(&own, &run->style, error);
-	}
-	return rc == 0 && all_recovered ? VRMS_LAB_EXIT_OK : VRMS_LAB_EXIT_FAILED;
+	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
 }
 
 static const struct vrms_param options[] = {
@@ -337,17 +347,15 @@ const struct vrms_command *vrms_lab_demo_rows(void)
 	    {
 		.name = "demo",
 		.summary = "Cut the power of nodes and watch their VMs come back elsewhere",
-		.details = "A lab of its own (\"demo\") is brought up and taken down again.  The "
-			   "power is cut\n"
-			   "with vrmsd's tuning off (Corosync's defaults) and on, and what both "
-			   "took is told\n"
-			   "side by side.  Of several clusters the first has virtual machines; the "
-			   "others\n"
-			   "have no libvirtd.  The exit status is 0 only when after every cut the "
-			   "node was\n"
-			   "fenced and every guest counted again on a node that has power, however "
-			   "long that\n"
-			   "took.",
+		.details =
+		    "The demo starts labs of its own and takes them down again.  It cuts a host's\n"
+		    "power under Corosync's defaults and with vrmsd's tuning, and shows both "
+		    "times.\n"
+		    "Any option but --shared makes it a measurement, with every step, medians and\n"
+		    "goals.  Of several clusters only the first has VMs.  The exit status is 0 "
+		    "only\n"
+		    "when after every cut the node was fenced and every guest ran on a node that\n"
+		    "has power.",
 		.options = options,
 		.option_count = VRMS_COUNT_OF(options),
 		.settings_bytes = sizeof(struct given),

@@ -61,9 +61,9 @@ void vrms_demo_show_heading(const struct vrms_demo_style *style, const char *tex
 void vrms_demo_show_note(const struct vrms_demo_style *style, const char *text);
 void vrms_demo_show_load(const struct vrms_demo_style *style, const struct vrms_demo *demo,
 			 bool after);
-/* Shows the events older than `until_ms` that have not been shown. */
-void vrms_demo_show_events(const struct vrms_demo_style *style, struct vrms_demo *demo,
-			   int64_t until_ms);
+/* Shows the events older than `until_ms` that have not been shown; returns their number. */
+int vrms_demo_show_events(const struct vrms_demo_style *style, struct vrms_demo *demo,
+			  int64_t until_ms);
 void vrms_demo_show_verdict(const struct vrms_demo_style *style, const struct vrms_demo *demo);
 
 /* The story for programs; NULL only when out of memory. */

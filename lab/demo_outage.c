@@ -3,8 +3,6 @@
  * What happens when hosts die, and when they only seem to: each trouble under Corosync's defaults
  * and under vrmsd, in one lab.
  */
-#include "lab/demo_outage.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,17 +29,16 @@ struct scene {
 	const char *text;
 	enum trouble trouble;
 	int64_t ms; /* how long it lasts */
-	bool is_of_network;
 };
 
 /* The pause comes last: vrmsd remembers it. */
 static const struct scene scenes[] = {
-    {"a host loses its power", DEATH, 0, false},
-    {"a host loses its power while the others' disks are busy", DEATH_BUSY, 0, false},
-    {"a bond changes over: one host hears nobody for 2 s", BOND, 2000, false},
-    {"nobody hears anybody for 2 s", SWITCH, 2000, true},
-    {"a switch restarts: nobody hears anybody for 20 s", SWITCH, 20000, true},
-    {"a host stands still for 2 s, as every night", PAUSE, 2000, false},
+    {"a host loses its power", DEATH, 0},
+    {"a host loses its power while the others' disks are busy", DEATH_BUSY, 0},
+    {"a bond changes over: one host hears nobody for 2 s", BOND, 2000},
+    {"nobody hears anybody for 2 s", SWITCH, 2000},
+    {"a switch restarts: nobody hears anybody for 20 s", SWITCH, 20000},
+    {"a host stands still for 2 s, as every night", PAUSE, 2000},
 };
 
 struct outcome {
@@ -213,17 +210,25 @@ static void revive_hosts(struct act *act, const struct scene *scene, struct outc
 
 static void tell(const struct act *act, const struct scene *scene, const struct outcome *outcome)
 {
-	char text[200], back[40] = "";
+	const struct vrms_demo_style *style = &act->run.style;
+	char text[128];
 
+	snprintf(text, sizeof(text), "The token time-out was %lld ms.",
+		 (long long)outcome->token_ms);
+	vrms_demo_show_note(style, text);
 	if (is_deadly(scene)) {
-		snprintf(back, sizeof(back), "its machines are back after %.1f s; ",
+		snprintf(text, sizeof(text), "The dead host's VMs were back after %.1f s.",
 			 (double)outcome->back_ms / 1000);
+		vrms_demo_show_note(style, text);
+	}
+	if (outcome->stopped + outcome->fenced == 0) {
+		vrms_demo_show_note(style, "No living host was fenced, and their VMs ran on.");
+		return;
 	}
 	snprintf(text, sizeof(text),
-		 "token %lld ms: %sof those that could run on %d were stopped, "
-		 "%d hosts fenced",
-		 (long long)outcome->token_ms, back, outcome->stopped, outcome->fenced);
-	vrms_demo_show_note(&act->run.style, text);
+		 "The cluster fenced %d of the living hosts and stopped %d of their VMs.",
+		 outcome->fenced, outcome->stopped);
+	vrms_demo_show_note(style, text);
 }
 
 static int play(struct act *act, const struct scene *scene, enum vrms_figures_setting setting,
@@ -278,22 +283,16 @@ static void print_cell(const struct scene *scene, const struct outcome *outcome,
 }
 
 /* As Markdown has it, for doc/detection.md. */
-static void print_table(const struct act *act, bool only_network)
+static void print_table(const struct act *act)
 {
 	FILE *out = act->run.style.out;
 
-	if (out == NULL) {
-		return;
-	}
 	fprintf(out, "\n| what happens | Corosync's defaults | vrmsd | its token |\n"
 		     "|---|---|---|---|\n");
 	for (size_t i = 0; i < VRMS_COUNT_OF(scenes); i++) {
 		const struct outcome *outcome = act->outcomes[i];
 		char cells[VRMS_FIGURES_SETTING_COUNT][96];
 
-		if (only_network && !scenes[i].is_of_network) {
-			continue;
-		}
 		print_cell(&scenes[i], &outcome[VRMS_FIGURES_DEFAULTS],
 			   cells[VRMS_FIGURES_DEFAULTS]);
 		print_cell(&scenes[i], &outcome[VRMS_FIGURES_TUNED], cells[VRMS_FIGURES_TUNED]);
@@ -303,17 +302,13 @@ static void print_table(const struct act *act, bool only_network)
 	}
 }
 
-static int play_all(struct act *act, bool only_network, struct vrms_error *error)
+static int play_all(struct act *act, struct vrms_error *error)
 {
 	int harm = 0;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(scenes); i++) {
 		for (int setting = 0; setting < VRMS_FIGURES_SETTING_COUNT; setting++) {
 			struct outcome *outcome = &act->outcomes[i][setting];
-
-			if (only_network && !scenes[i].is_of_network) {
-				continue;
-			}
 			int rc = play(act, &scenes[i], (enum vrms_figures_setting)setting, outcome,
 				      error);
 
@@ -323,17 +318,17 @@ static int play_all(struct act *act, bool only_network, struct vrms_error *error
 			harm += setting == VRMS_FIGURES_TUNED ? outcome->stopped : 0;
 		}
 	}
-	print_table(act, only_network);
-	return harm == 0 ? 0
-			 : vrms_error_set(error, -EIO,
-					  "under vrmsd %d machines were stopped that could have "
-					  "run on",
-					  harm);
+	print_table(act);
+	return harm == 0
+		   ? 0
+		   : vrms_error_set(
+			 error, -EIO,
+			 "with vrmsd's tuning the cluster stopped %d VMs of living hosts", harm);
 }
 
-int vrms_demo_outage_play(const struct vrms_lab_context *context,
-			  const struct vrms_demo_style *style, bool only_network, bool is_shared,
-			  struct vrms_error *error)
+/* Plays in a lab of its own.  Returns -EIO when vrmsd's tuning has cost a living host a VM. */
+static int play_in_lab(const struct vrms_lab_context *context, bool is_shared,
+		       struct vrms_error *error)
 {
 	struct act *act VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*act));
 	struct vrms_lab_context own = *context;
@@ -347,10 +342,10 @@ int vrms_demo_outage_play(const struct vrms_lab_context *context,
 	act->settings.is_shared = is_shared;
 	act->run.context = &own;
 	act->run.settings = &act->settings;
-	act->run.style = *style;
+	vrms_demo_style_init(&act->run.style, stdout);
 	int rc = vrms_demo_bring_up(&act->run, NODES, VMS, error);
 
-	rc = rc < 0 ? rc : play_all(act, only_network, error);
+	rc = rc < 0 ? rc : play_all(act, error);
 	return vrms_demo_take_down(&act->run, rc, error);
 }
 
@@ -363,11 +358,7 @@ struct outage_settings {
 static int run_outages(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct outage_settings *settings = call->settings;
-	struct vrms_demo_style style;
-
-	vrms_demo_style_init(&style, stdout);
-	int rc = vrms_demo_outage_play(vrms_lab_context_of(call), &style, false,
-				       settings->is_shared, error);
+	int rc = play_in_lab(vrms_lab_context_of(call), settings->is_shared, error);
 
 	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
 }

@@ -22,6 +22,7 @@ enum {
 	 * earlier one from another node. */
 	HOLD_BACK_MS = 400,
 	UP_TIMEOUT_MS = 300000,
+	SILENCE_MS = 4500,
 };
 
 static const char *const followed_logs[] = {"corosync", "pacemaker"};
@@ -31,8 +32,31 @@ int64_t vrms_demo_now_ms(void)
 	return vrms_clock_now_ms(vrms_clock_system());
 }
 
-int vrms_demo_pause(const struct vrms_demo_run *run, int64_t ms, struct vrms_error *error)
+void vrms_demo_wait_for(struct vrms_demo_run *run, const char *subject)
 {
+	int64_t now_ms = vrms_demo_now_ms();
+
+	run->waiting = (struct vrms_demo_waiting){subject, now_ms, now_ms};
+}
+
+static void break_silence(struct vrms_demo_run *run)
+{
+	struct vrms_demo_waiting *waiting = &run->waiting;
+	int64_t now_ms = vrms_demo_now_ms();
+	char text[128];
+
+	if (waiting->subject == NULL || now_ms - waiting->printed_ms < SILENCE_MS) {
+		return;
+	}
+	waiting->printed_ms = now_ms;
+	snprintf(text, sizeof(text), "Still waiting for %s (%lld s).", waiting->subject,
+		 (long long)(now_ms - waiting->began_ms + 500) / 1000);
+	vrms_demo_show_note(&run->style, text);
+}
+
+int vrms_demo_pause(struct vrms_demo_run *run, int64_t ms, struct vrms_error *error)
+{
+	break_silence(run);
 	vrms_clock_sleep_ms(vrms_clock_system(), ms);
 	if (run->context->interrupted != NULL && *run->context->interrupted) {
 		return vrms_error_set(error, -EINTR, "interrupted");
@@ -44,7 +68,9 @@ void vrms_demo_progress(void *context, const char *text)
 {
 	struct vrms_demo_run *run = context;
 
-	if (strncmp(run->progress, text, sizeof(run->progress) - 1) != 0) {
+	if (run->waiting.subject != NULL) {
+		break_silence(run);
+	} else if (strncmp(run->progress, text, sizeof(run->progress) - 1) != 0) {
 		snprintf(run->progress, sizeof(run->progress), "%s", text);
 		vrms_demo_show_note(&run->style, text);
 	}
@@ -251,7 +277,28 @@ static void watch_survivor(struct vrms_demo_run *run, struct vrms_demo_vm *vm)
 	}
 }
 
-static int count_back(struct vrms_demo_run *run)
+static bool is_fenced(const struct vrms_demo_run *run)
+{
+	return vrms_timeline_find(&run->demo.timeline, VRMS_TIMELINE_FENCED, NULL) != NULL;
+}
+
+/* Pacemaker does not try a VM again on a node on which its start has failed (Pacemaker Explained,
+ * start-failure-is-fatal). */
+static bool has_failed_everywhere(const struct vrms_demo *demo, const struct vrms_demo_vm *vm)
+{
+	int failures = 0;
+
+	for (size_t i = 0; i < demo->timeline.count; i++) {
+		const struct vrms_timeline_event *event = &demo->timeline.events[i];
+
+		failures +=
+		    event->kind == VRMS_TIMELINE_VM_FAILED && strcmp(event->subject, vm->name) == 0;
+	}
+	return failures >= demo->node_count - 1;
+}
+
+/* Counts the VMs whose guests count again, and those that Pacemaker has given up. */
+static int count_decided(struct vrms_demo_run *run)
 {
 	int count = 0;
 
@@ -263,17 +310,12 @@ static int count_back(struct vrms_demo_run *run)
 		} else {
 			watch_survivor(run, vm);
 		}
-		count += vm->lives;
+		count += vm->lives || has_failed_everywhere(&run->demo, vm);
 	}
 	return count;
 }
 
-static bool is_fenced(const struct vrms_demo_run *run)
-{
-	return vrms_timeline_find(&run->demo.timeline, VRMS_TIMELINE_FENCED, NULL) != NULL;
-}
-
-/* Shows what happens until the node is fenced and every guest counts, or time is up. */
+/* Shows what happens until the node is fenced and every VM's fate is known, or time is up. */
 static int watch_recovery(struct vrms_demo_run *run, struct vrms_error *error)
 {
 	int64_t quiet_ms = -1; /* when the last guest was found alive */
@@ -282,10 +324,12 @@ static int watch_recovery(struct vrms_demo_run *run, struct vrms_error *error)
 		int64_t after_ms = vrms_demo_now_ms() - run->cut_ms;
 
 		read_logs(run);
-		if (quiet_ms < 0 && count_back(run) == run->demo.vm_count && is_fenced(run)) {
+		if (quiet_ms < 0 && count_decided(run) == run->demo.vm_count && is_fenced(run)) {
 			quiet_ms = after_ms;
 		}
-		vrms_demo_show_events(&run->style, &run->demo, after_ms - HOLD_BACK_MS);
+		if (vrms_demo_show_events(&run->style, &run->demo, after_ms - HOLD_BACK_MS) > 0) {
+			run->waiting.printed_ms = vrms_demo_now_ms();
+		}
 		if ((quiet_ms >= 0 && after_ms > quiet_ms + HOLD_BACK_MS) ||
 		    after_ms > RECOVERY_TIMEOUT_MS) {
 			vrms_demo_show_events(&run->style, &run->demo, after_ms);
@@ -314,8 +358,8 @@ static int judge(struct vrms_demo_run *run, struct vrms_error *error)
 	}
 	do {
 		running = locate(run, true, error);
-	} while (running >= 0 && running < run->demo.vm_count && vrms_demo_now_ms() < end_ms &&
-		 vrms_demo_pause(run, 300, error) == 0);
+	} while (all_live && running >= 0 && running < run->demo.vm_count &&
+		 vrms_demo_now_ms() < end_ms && vrms_demo_pause(run, 300, error) == 0);
 	for (int i = 0; i < run->demo.vm_count; i++) {
 		struct vrms_demo_vm *vm = &run->demo.vms[i];
 
@@ -329,21 +373,20 @@ static int judge(struct vrms_demo_run *run, struct vrms_error *error)
 int vrms_demo_bring_up(struct vrms_demo_run *run, int node_count, int vm_count,
 		       struct vrms_error *error)
 {
-	char text[128];
-	int rc;
+	char text[160];
 
-	snprintf(text, sizeof(text), "A cluster of %d nodes with vrmsd", node_count);
-	vrms_demo_show_heading(&run->style, text);
-	rc = start_lab(run, node_count, vm_count, error);
-	/* Adding a VM does this, too. */
-	rc = rc < 0 ? rc : vrms_lab_cluster_configure(run->lab, error);
-	if (rc < 0 || vm_count == 0) {
+	if (run->waiting.subject == NULL) {
+		snprintf(text, sizeof(text), "A cluster of %d nodes with vrmsd and %d VMs (%s)",
+			 node_count, vm_count, vrms_lab_agent_resource(run->settings->agent));
+		vrms_demo_show_heading(&run->style, text);
+	}
+	int rc = start_lab(run, node_count, vm_count, error);
+
+	if (rc < 0) {
 		return rc;
 	}
-	snprintf(text, sizeof(text), "%d VMs under %s", vm_count,
-		 vrms_lab_agent_resource(run->settings->agent));
-	vrms_demo_show_heading(&run->style, text);
-	return add_vms(run, vm_count, error);
+	rc = vrms_lab_cluster_configure(run->lab, error);
+	return rc < 0 ? rc : add_vms(run, vm_count, error);
 }
 
 int vrms_demo_settle(struct vrms_demo_run *run, struct vrms_error *error)

@@ -25,6 +25,15 @@ struct vrms_demo_settings {
 	enum vrms_lab_agent agent;
 	bool json, keep;
 	bool is_shared; /* other labs run beside these */
+	/* A short token counts when it has stayed for steady_ms, and is waited for until the
+	 * monotonic time tuning_until_ms.  0 stands for the generous limits of a measurement. */
+	int64_t steady_ms, tuning_until_ms;
+};
+
+/* A wait of which the user is reminded every few seconds. */
+struct vrms_demo_waiting {
+	const char *subject; /* NULL: there are no reminders, and all steps of progress are shown */
+	int64_t began_ms, printed_ms;
 };
 
 struct vrms_demo_run {
@@ -38,13 +47,17 @@ struct vrms_demo_run {
 	int tail_count;
 	int64_t cut_ms;    /* monotonic */
 	char progress[80]; /* shown last */
-	json_t *stories;   /* of all cuts; NULL: not wanted */
+	struct vrms_demo_waiting waiting;
+	json_t *stories; /* of all cuts; NULL: not wanted */
 };
 
 int64_t vrms_demo_now_ms(void);
 
+/* From now on a silence of a few seconds is broken by the line "Still waiting for SUBJECT". */
+void vrms_demo_wait_for(struct vrms_demo_run *run, const char *subject);
+
 /* Sleeps a little; -EINTR when the user wants to end it. */
-VRMS_MUST_CHECK int vrms_demo_pause(const struct vrms_demo_run *run, int64_t ms,
+VRMS_MUST_CHECK int vrms_demo_pause(struct vrms_demo_run *run, int64_t ms,
 				    struct vrms_error *error);
 
 /* Shows a line of progress unless it is the last one again. */
@@ -80,6 +93,14 @@ VRMS_MUST_CHECK int vrms_demo_take_down(struct vrms_demo_run *run, int rc,
  */
 VRMS_MUST_CHECK int vrms_demo_tune(struct vrms_demo_run *run, enum vrms_figures_setting setting,
 				   int64_t *ret_token_ms, struct vrms_error *error);
+
+/* Plays the demo without options and prints it on stdout.  Returns -EIO when a VM has not come
+ * back.  Its two labs are taken down in every case. */
+VRMS_MUST_CHECK int vrms_demo_short_play(const struct vrms_lab_context *context, bool is_shared,
+					 struct vrms_error *error);
+
+/* Prints a time in seconds, or "never" for a negative one, at the right of `width` columns. */
+void vrms_demo_print_seconds(FILE *out, int width, int64_t ms);
 
 /* The figures of one cluster; side by side where there are both settings. */
 void vrms_demo_show_figures(const struct vrms_demo_style *style,

@@ -446,7 +446,7 @@ static int repair(const struct act *act, struct vrms_error *error)
 
 static int tell(struct act *act, struct vrms_error *error)
 {
-	vrms_demo_show_heading(act->style, "Second act: disks on a SAN, and no power controller");
+	vrms_demo_show_heading(act->style, "Disks on a SAN, and no power controller");
 	int rc = bring_up(act, error);
 
 	rc = rc < 0 ? rc : add_vms(act, error);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { BAR_CELLS = 24, KIND_CELLS = 19 };
+enum { BAR_CELLS = 24 };
 
 enum ink { INK_NONE, INK_BOLD, INK_DIM, INK_RED, INK_GREEN, INK_YELLOW, INK_BLUE };
 
@@ -145,19 +145,46 @@ void vrms_demo_show_load(const struct vrms_demo_style *style, const struct vrms_
 	fflush(style->out);
 }
 
-static void show_event(const struct vrms_demo_style *style, const struct vrms_timeline_event *event)
+static void print_sentence(FILE *out, const char *victim, const struct vrms_timeline_event *event)
 {
-	fprintf(style->out, "  %7.2f s  ", (double)event->after_ms / 1000.0);
+	switch (event->kind) {
+	case VRMS_TIMELINE_CUT:
+		fprintf(out, "%s loses its power.", victim);
+		break;
+	case VRMS_TIMELINE_TOKEN_LOST:
+		fputs("Corosync's token times out.", out);
+		break;
+	case VRMS_TIMELINE_MEMBERSHIP:
+		fprintf(out, "The other hosts agree that %s is gone.", victim);
+		break;
+	case VRMS_TIMELINE_FENCE_ASKED:
+		fprintf(out, "Pacemaker asks the power switch to fence %s.", victim);
+		break;
+	case VRMS_TIMELINE_FENCED:
+		fprintf(out, "%s is fenced, so its VMs may start elsewhere.", victim);
+		break;
+	case VRMS_TIMELINE_VM_STARTED:
+		fprintf(out, "Pacemaker has started %s on %s.", event->subject, event->node);
+		break;
+	case VRMS_TIMELINE_VM_FAILED:
+		fprintf(out, "The start of %s on %s has failed.", event->subject, event->node);
+		break;
+	case VRMS_TIMELINE_GUEST_LIVES:
+		fprintf(out, "The guest in %s runs again.", event->subject);
+		break;
+	default:
+		fputs(vrms_timeline_kind_text(event->kind), out);
+	}
+}
+
+static void show_event(const struct vrms_demo_style *style, const struct vrms_demo *demo,
+		       const struct vrms_timeline_event *event)
+{
+	fprintf(style->out, "%s  %5.2f s  ", event->kind == VRMS_TIMELINE_CUT ? "\n" : "",
+		(double)event->after_ms / 1000.0);
 	ink(style, kind_inks[event->kind]);
-	fputs(vrms_timeline_kind_text(event->kind), style->out);
+	print_sentence(style->out, demo->timeline.victim, event);
 	ink(style, INK_NONE);
-	if (event->subject[0] != '\0') {
-		int padding = KIND_CELLS - (int)strlen(vrms_timeline_kind_text(event->kind));
-		fprintf(style->out, "%*s%s", padding, "", event->subject);
-	}
-	if (event->node[0] != '\0') {
-		fprintf(style->out, " on %s", event->node);
-	}
 	fputc('\n', style->out);
 }
 
@@ -175,15 +202,18 @@ static bool is_of_story(const struct vrms_demo *demo, const struct vrms_timeline
 	return false;
 }
 
-void vrms_demo_show_events(const struct vrms_demo_style *style, struct vrms_demo *demo,
-			   int64_t until_ms)
+int vrms_demo_show_events(const struct vrms_demo_style *style, struct vrms_demo *demo,
+			  int64_t until_ms)
 {
+	int count = 0;
+
 	for (size_t i = 0; style->out != NULL && i < demo->timeline.count; i++) {
 		struct vrms_timeline_event *event = &demo->timeline.events[i];
 
 		if (!event->told && event->after_ms <= until_ms) {
 			if (is_of_story(demo, event) && event->kind != VRMS_TIMELINE_VM_START) {
-				show_event(style, event);
+				show_event(style, demo, event);
+				count++;
 			}
 			event->told = true;
 		}
@@ -191,6 +221,7 @@ void vrms_demo_show_events(const struct vrms_demo_style *style, struct vrms_demo
 	if (style->out != NULL) {
 		fflush(style->out);
 	}
+	return count;
 }
 
 static int64_t last_life_ms(const struct vrms_demo *demo)
@@ -215,7 +246,7 @@ static void show_fate(const struct vrms_demo_style *style, const struct vrms_dem
 	ink(style, INK_NONE);
 	fprintf(style->out, "%-6s", vm->name);
 	if (!vm->lives) {
-		fputs("its guest does not count\n", style->out);
+		fputs("has not come back, or was interrupted\n", style->out);
 	} else if (lost) {
 		fprintf(style->out, "%s -> %s, boot %u, counts again at %u\n",
 			demo->nodes[vm->node_before],

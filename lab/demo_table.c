@@ -6,7 +6,7 @@
 
 #include "lab/demo_run.h"
 
-static void print_seconds(FILE *out, int width, int64_t ms)
+void vrms_demo_print_seconds(FILE *out, int width, int64_t ms)
 {
 	if (ms < 0) {
 		fprintf(out, "%*s", width, "never");
@@ -28,7 +28,7 @@ void vrms_demo_show_cut(const struct vrms_demo_style *style, const struct vrms_f
 		}
 		/* "cut to fenced" reads "fenced" here. */
 		fprintf(style->out, "  %s", vrms_figures_step_text(step) + sizeof("cut to"));
-		print_seconds(style->out, 8, cut->after_ms[step]);
+		vrms_demo_print_seconds(style->out, 8, cut->after_ms[step]);
 	}
 	fputs(cut->is_dc ? "  (the DC)\n" : "\n", style->out);
 	fflush(style->out);
@@ -50,7 +50,7 @@ static void print_goals(FILE *out, const struct vrms_figures *figures, int step)
 		} else {
 			fprintf(out, "%sat least %.0fx", before, goals[i].ratio_least);
 		}
-		fputs(vrms_figures_is_reached(figures, &goals[i]) ? ": reached" : ": NOT REACHED",
+		fputs(vrms_figures_is_reached(figures, &goals[i]) ? ": reached" : ": not reached",
 		      out);
 		before = ", ";
 	}
@@ -62,7 +62,7 @@ static void print_row(FILE *out, const struct vrms_figures *figures, int step)
 
 	fprintf(out, "  %-28s", vrms_figures_step_text(step));
 	for (int setting = 0; setting < VRMS_FIGURES_SETTING_COUNT; setting++) {
-		print_seconds(out, 20, vrms_figures_median_ms(figures, setting, step));
+		vrms_demo_print_seconds(out, 20, vrms_figures_median_ms(figures, setting, step));
 	}
 	if (ratio > 0) {
 		fprintf(out, "%8.1fx", ratio);

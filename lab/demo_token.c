@@ -54,7 +54,7 @@ static int read_tokens(const struct vrms_demo_run *run, struct tokens *ret_token
 }
 
 /* A node that has just booted: its vrmsd may not answer yet. */
-static int switch_node(const struct vrms_demo_run *run, int node, const char *word,
+static int switch_node(struct vrms_demo_run *run, int node, const char *word,
 		       struct vrms_error *error)
 {
 	const char *const argv[] = {"vrms", "tune", word, NULL};
@@ -109,8 +109,9 @@ static void show_token(struct vrms_demo_run *run, const struct tokens *tokens)
 static int wait_token(struct vrms_demo_run *run, enum vrms_figures_setting setting,
 		      int64_t *ret_token_ms, struct vrms_error *error)
 {
-	int64_t steady_ms = setting == VRMS_FIGURES_DEFAULTS ? 0 : STEADY_MS;
+	const struct vrms_demo_settings *settings = run->settings;
 	int64_t began_ms = vrms_demo_now_ms(), since_ms = began_ms;
+	int64_t steady_ms = settings->steady_ms > 0 ? settings->steady_ms : STEADY_MS;
 	struct tokens last = {0};
 
 	for (;;) {
@@ -123,8 +124,9 @@ static int wait_token(struct vrms_demo_run *run, enum vrms_figures_setting setti
 			last = now;
 			show_token(run, &now);
 		}
-		bool is_done =
-		    is_read && is_wanted(run, setting, &now) && now_ms - since_ms >= steady_ms;
+		bool is_steady = setting == VRMS_FIGURES_DEFAULTS || now_ms - since_ms >= steady_ms;
+		bool is_late = settings->tuning_until_ms > 0 && now_ms > settings->tuning_until_ms;
+		bool is_done = is_read && (is_late || (is_steady && is_wanted(run, setting, &now)));
 
 		if (is_done || now_ms - began_ms > TOKEN_TIMEOUT_MS) {
 			*ret_token_ms = now.high_ms;

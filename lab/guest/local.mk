@@ -17,8 +17,9 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/demo.c lab/demo.h \
 	lab/demo_run.c lab/demo_run.h \
 	lab/command_demo_san.c \
-	lab/demo_outage.c lab/demo_outage.h \
+	lab/demo_outage.c \
 	lab/demo_san.c lab/demo_san.h \
+	lab/demo_short.c \
 	lab/demo_show.c \
 	lab/demo_table.c \
 	lab/demo_token.c \
