@@ -44,6 +44,7 @@ enter() {
 	mount --rbind /sys sys
 	mount --rbind /dev dev
 	mount -t tmpfs -o mode=755 tmpfs run
+	mkdir -m 1777 run/lock # as a boot does; dpkg cannot unpack drbd-utils while /var/lock dangles
 	pivot_root . mnt
 	cd /
 	umount -l /mnt
