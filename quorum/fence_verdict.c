@@ -64,7 +64,8 @@ static const struct vrms_param params[] = {
 	.longdesc =
 	    "A target whose beat is fresh has this long to return or to fall silent. vrmsd "
 	    "shortens the token only when the grace is as long as the configured token takes "
-	    "to notice a loss, which is 2.2 times the token.",
+	    "to notice a loss, which is 2.2 times the token. "
+	    "vrms_failures(7) has the time-outs that go with it.",
     },
     {
 	.name = "silent_intervals",
@@ -331,15 +332,18 @@ static const struct vrms_fence_agent agent = {
     .action_count = VRMS_COUNT_OF(actions),
     .default_action = "off",
     .config_size = sizeof(struct verdict_config),
-    .man_examples = "By hand, what vrms setup does before a device named power:\n"
+    .man_examples = "These commands do by hand what vrms setup does before a device named power:\n"
 		    ".Bd -literal -offset indent\n"
 		    "crm configure primitive verdict stonith:fence_vrms_verdict \\e\n"
-		    "    params device=/dev/mapper/vrms-beats grace=7s \\e\n"
-		    "    pcmk_host_list=\"node1 node2\" \\e\n"
+		    "    params device=/dev/mapper/vrms-beats grace=9s \\e\n"
+		    "    pcmk_host_list=\"node1 node2 node3\" pcmk_action_limit=-1 \\e\n"
+		    "    pcmk_off_timeout=29s pcmk_reboot_timeout=29s \\e\n"
 		    "    pcmk_off_retries=1 pcmk_reboot_retries=1\n"
+		    "crm configure property stonith-max-attempts=1000\n"
 		    "crm configure colocation verdict-with-power inf: verdict power\n"
 		    "crm configure order verdict-after-power Mandatory: power verdict\n"
-		    "crm configure fencing_topology node1: verdict,power node2: verdict,power\n"
+		    "crm configure fencing_topology node1: verdict,power \\e\n"
+		    "    node2: verdict,power node3: verdict,power\n"
 		    ".Ed",
     .man_see_also =
 	".Xr vrms_beat_area 5 ,\n.Xr vrms_failures 7 ,\n.Xr vrms-setup 8 ,\n.Xr vrmsd 8",
