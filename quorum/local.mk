@@ -84,6 +84,7 @@ quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/cib_news.c quorum/cib_news.h \
 	quorum/cib_vms.c quorum/cib_vms.h \
 	quorum/load.c quorum/load.h \
+	quorum/vm_fail_count.c quorum/vm_fail_count.h \
 	quorum/vm_line.c quorum/vm_line.h \
 	quorum/vm_sign.c quorum/vm_sign.h \
 	quorum/vm_word.h

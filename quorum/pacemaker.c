@@ -19,6 +19,7 @@
 #include "quorum/cib_news.h"
 #include "quorum/cib_vms.h"
 #include "quorum/pacemaker_versions.h"
+#include "quorum/vm_fail_count.h"
 #include "quorum/vm_line.h"
 
 enum { RETRY_MS = 500, NEWS_MS = 300 };
@@ -31,8 +32,11 @@ struct row {
 	char domain[VRMS_FAULT_NAME_MAX]; /* "": not known */
 	bool is_told;                     /* the main loop knows `vm` and `domain` */
 	bool is_there;
-	bool has_volumes;  /* a full one is no failure, and only the agent can tell */
-	unsigned incident; /* the last one that the controller was told of */
+	bool has_volumes;               /* a full one is no failure, and only the agent can tell */
+	unsigned incident;              /* the last one that the controller was told of */
+	bool is_reported;               /* and it has not been started here since */
+	struct vrms_fail_counts counts; /* before that report */
+	long corrected;                 /* the count that it was last lowered to; -1: none */
 };
 
 struct vrms_pacemaker {
@@ -155,6 +159,26 @@ static bool is_same(const struct vrms_vm_resource *one, const struct vrms_vm_res
 	       one->io_policy == other->io_policy;
 }
 
+/* See vm_fail_count.h.  Pacemaker has no public interface to its attribute manager. */
+static void correct_fail_count(const struct vrms_pacemaker *pacemaker, struct row *row)
+{
+	const char *id = row->vm.resource.id;
+	struct vrms_fail_counts now = vrms_fail_counts_read(pacemaker->tree, pacemaker->node, id);
+	long due = now.reports - vrms_fail_counts_excess(row->counts, now);
+
+	if (due == now.reports || due == row->corrected) {
+		return;
+	}
+	g_autofree char *name = g_strdup_printf("--name=" VRMS_FAIL_COUNT_FORMAT, id);
+	g_autofree char *value = g_strdup_printf("--update=%ld", due);
+	char program[] = "attrd_updater";
+
+	if (g_spawn_async(NULL, (char *[]){program, name, value, NULL}, NULL, G_SPAWN_SEARCH_PATH,
+			  NULL, NULL, NULL, NULL)) {
+		row->corrected = due;
+	}
+}
+
 static void take_resource(void *context, const struct vrms_cib_vm *vm)
 {
 	struct vrms_pacemaker *pacemaker = context;
@@ -168,6 +192,10 @@ static void take_resource(void *context, const struct vrms_cib_vm *vm)
 	row->is_there = true;
 	row->is_told = row->is_told && is_same(&row->vm.resource, &vm->resource);
 	row->vm = *vm;
+	if (row->is_reported) {
+		correct_fail_count(pacemaker, row);
+	}
+	row->is_reported = row->is_reported && !(vm->resource.is_meant && is_new_run);
 	/* Never when it has just failed: its storage may hang, and others wait to be reported. */
 	if (is_first_start || (vm->resource.is_meant && (is_new_run || is_new_config))) {
 		find_domain(pacemaker, row);
@@ -507,7 +535,15 @@ static gboolean on_report(void *context)
 	}
 	int rc = row->incident == report->incident ? 0 : fail(pacemaker, &row->vm.resource);
 
-	row->incident = rc == 0 ? report->incident : row->incident;
+	if (rc == 0 && row->incident != report->incident) {
+		row->incident = report->incident;
+		row->is_reported = pacemaker->tree != NULL;
+		row->corrected = -1;
+		if (row->is_reported) {
+			row->counts = vrms_fail_counts_read(pacemaker->tree, pacemaker->node,
+							    row->vm.resource.id);
+		}
+	}
 	put(pacemaker, row, VRMS_VM_WORD_REPORTED, rc == 0, rc == 0 ? "" : pcmk_rc_str(rc));
 	return G_SOURCE_REMOVE;
 }

@@ -206,6 +206,38 @@ panic() {
 	rm -f "$figures"
 }
 
+monitor_has_failed() { # NAME
+	in_node node1 cibadmin --query --xpath "//nvpair[starts-with(@name, 'fail-count-$1#monitor')]"
+}
+is_pending() { in_node node1 cibadmin --query --xpath "//lrm_resource[@id='$1']/*[@op-status='-1']"; }
+has_fail_count() { [ "$(fail_count "$1" "$2")" = "$3" ]; } # NAME NODE COUNT
+# The probe of a Dummy resource delays the recovery, so that the monitor finds the crash, too.
+counted_once() {
+	local first
+	lab vm add once --monitor 2s
+	settled once
+	first=$node
+	quiet_cluster
+	in_node node1 cibadmin --create --scope resources --xml-text '
+		<primitive id="slow" class="ocf" provider="pacemaker" type="Dummy">
+		<instance_attributes id="slow-params"><nvpair id="slow-sleep" name="op_sleep" value="6"/></instance_attributes>
+		</primitive>'
+	wait_until 30 "Pacemaker waits for it" is_pending slow
+	kill_qemu once "$first" >/dev/null
+	wait_until 30 "the monitor has found it, too" monitor_has_failed once
+	in_node node1 cibadmin --delete --xpath "//primitive[@id='slow']"
+	quiet_cluster
+	same "reports" 1 "$(failures once)"
+	wait_until 20 "the fail count is 1" has_fail_count once "$first" 1
+	settled once
+	same "its node" "$first" "$node"
+	kill_qemu once "$first" >/dev/null
+	wait_until 20 "a second crash makes it 2" has_fail_count once "$first" 2
+	quiet_cluster
+	same "the fail count afterwards" 2 "$(fail_count once "$first")"
+	lab vm remove once
+}
+
 no_false_report() {
 	local before other
 	settled vm2
@@ -415,6 +447,7 @@ done
 run_case killed "QEMU killed $KILLS times: Pacemaker stops it at once"
 run_case io_error "a pause by an I/O error: Pacemaker stops it at once"
 run_case panic "a guest's panic: Pacemaker stops it at once"
+run_case counted_once "one crash counts once, also while another action delays the recovery"
 run_case no_false_report "a migration, a restart and a stop by the cluster are no failures"
 run_case unmanaged "a machine that the cluster does not manage is not reported"
 run_case libvirtd_killed "libvirtd killed: a death is reported all the same"

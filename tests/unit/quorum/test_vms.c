@@ -13,6 +13,7 @@
 
 #include "common/file.h"
 #include "quorum/cib_vms.h"
+#include "quorum/vm_fail_count.h"
 #include "quorum/vm_line.h"
 #include "quorum/vm_sign.h"
 #include "tests/unit/unit.h"
@@ -331,7 +332,35 @@ START_TEST(the_helper_does_not_inherit_the_urgency_of_the_daemon)
 }
 END_TEST
 
-UNIT_MAIN("quorum_vms", resources_that_run_domains_are_found_with_what_they_inherit,
+START_TEST(one_failure_counts_once)
+{
+	static const char text[] =
+	    "<cib><configuration><nodes><node id='1' uname='node1'/></nodes></configuration>"
+	    "<status><node_state id='1' uname='node1'><transient_attributes><instance_attributes>"
+	    "<nvpair name='fail-count-vm1#asyncmon_0' value='3'/>"
+	    "<nvpair name='fail-count-vm1#monitor_10000' value='1'/>"
+	    "<nvpair name='fail-count-vm1#start_0' value='1'/>"
+	    "<nvpair name='fail-count-vm10#monitor_10000' value='5'/>"
+	    "</instance_attributes></transient_attributes></node_state></status></cib>";
+	static const struct {
+		struct vrms_fail_counts before;
+		long excess;
+	} rows[] = {{{1, 0}, 2}, {{1, 1}, 1}, {{2, 0}, 1}, {{2, 1}, 0}, {{7, 4}, 0}};
+	xmlDoc *doc = xmlReadMemory(text, (int)strlen(text), "cib", NULL, 0);
+	struct vrms_fail_counts now =
+	    vrms_fail_counts_read(xmlDocGetRootElement(doc), "node1", "vm1");
+
+	xmlFreeDoc(doc);
+	ck_assert_int_eq(now.reports, 3);
+	ck_assert_int_eq(now.monitors, 1);
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		ck_assert_int_eq(vrms_fail_counts_excess(rows[i].before, now), rows[i].excess);
+	}
+}
+END_TEST
+
+UNIT_MAIN("quorum_vms", one_failure_counts_once,
+	  resources_that_run_domains_are_found_with_what_they_inherit,
 	  the_last_finished_operation_says_whether_it_is_meant_to_run,
 	  histories_are_found_in_any_order, what_the_cluster_does_not_manage_is_not_meant_to_run,
 	  events_mean_what_the_table_says, words_and_descriptors_cross_the_line_whole,
