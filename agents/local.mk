@@ -36,8 +36,10 @@ noinst_LIBRARIES += agents/libvrms-vm.a
 agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm.c agents/vm/vm.h \
 	agents/vm/vm_arrive.c \
+	agents/vm/vm_cluster.c agents/vm/vm_cluster.h \
 	agents/vm/vm_config_file.c \
 	agents/vm/vm_exit.c agents/vm/vm_exit.h \
+	agents/vm/vm_hold.c agents/vm/vm_hold.h \
 	agents/vm/vm_image.c agents/vm/vm_image.h \
 	agents/vm/vm_journey.c agents/vm/vm_journey.h \
 	agents/vm/vm_record.c agents/vm/vm_record.h \
@@ -58,6 +60,11 @@ vrmslibexec_PROGRAMS += agents/vm-agent
 OCF_AGENTS += agents/vm-agent
 agents_vm_agent_SOURCES = agents/vm/vm_agent_main.c
 agents_vm_agent_LDADD = agents/libvrms-vm.a $(LIBVIRT_ADAPTER_LIBS) $(VM_LIBS)
+
+# Gives a VM back to Pacemaker after an aborted migration.
+vrmslibexec_PROGRAMS += agents/vm-release
+agents_vm_release_SOURCES = agents/vm/vm_release.c
+agents_vm_release_LDADD = $(COMMON_LIBS) $(QB_LIBS)
 
 # A host that shuts down lets its machines leave first.  Empty without systemd.
 resourceagentsdepsdir = $(systemdsystemunitdir:=/resource-agents-deps.target.d)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <libvirt/libvirt.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/log.h"
 
@@ -16,7 +17,7 @@ enum {
 	LOG_EVERY_MS = 10000,
 	KEEPALIVE_MS = 2000, /* without progress, before the target is asked for a sign of life */
 	SILENT_MS = 15000,   /* outlasts a switch's restart: a failed migration restarts the VM */
-	ASK_SITE_MS = 3000,
+	CLUSTER_POLL_MS = 400,
 	GIVE_UP_MS = 3000, /* for the end of an aborted one; a dead target never confirms it */
 	EXIT_RESERVE_MS = 500,
 };
@@ -92,7 +93,7 @@ static int begin(struct vrms_journey *journey, struct vrms_error *error)
 	journey->started_ms = now_ms(vm);
 	journey->logged_ms = journey->started_ms;
 	journey->alive_ms = journey->started_ms;
-	journey->asked_site_ms = journey->started_ms;
+	journey->polled_ms = journey->started_ms;
 
 	int rc = hypervisor->migration->begin(hypervisor, &migration, error);
 	journey->is_underway = rc == 0;
@@ -198,29 +199,61 @@ static bool is_target_silent(struct vrms_journey *journey,
 	return now_ms(journey->vm) - journey->alive_ms >= SILENT_MS;
 }
 
-/* Of a <node_state>; since Pacemaker 2.1.7 "crmd" is a time. */
-#define LEAVES    "transient_attributes/*/nvpair[@name='shutdown' and @value!='0']"
-#define IS_ONLINE "@crmd='online' or @crmd>0 or (@remote_node='true' and @in_ccm='true')"
-
-/* While one host stays, the VM can go on to that one, and is not to be restarted. */
-static bool is_site_leaving(struct vrms_journey *journey)
+static void ask_to_abort(struct vrms_journey *journey)
 {
-	static const char nobody_stays[] = "/cib/status[node_state[" LEAVES
-					   "] and not(node_state[" IS_ONLINE "][not(" LEAVES ")])]";
-	const char *const argv[] = {"cibadmin", "--query",    "--no-children",
-				    "--xpath",  nobody_stays, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_SITE_MS};
-	const struct vrms_vm_host *host = journey->vm->host;
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_error ignored;
+	struct vrms_error error = {.text = ""};
+	struct vrms_hypervisor *hypervisor = journey->vm->hypervisor;
 
-	if (journey->is_post_copy || now_ms(journey->vm) - journey->asked_site_ms < ASK_SITE_MS) {
-		return false;
+	if (journey->is_post_copy || journey->is_aborted) {
+		return;
 	}
-	int rc = host->run_program(host->context, &spec, &result, &ignored);
+	vrms_log(LOG_WARNING, "%s: not migrated after %lld s, aborting", journey->id->name,
+		 (long long)(now_ms(journey->vm) - journey->started_ms) / 1000);
+	vrms_journey_limit_call(journey->vm, hypervisor);
+	journey->is_aborted =
+	    hypervisor->migration->abort(hypervisor, journey->id->uuid, &error) == 0;
+	if (!journey->is_aborted) {
+		vrms_log(LOG_WARNING, "%s: abort: %s", journey->id->name, error.text);
+	}
+}
 
-	journey->asked_site_ms = now_ms(journey->vm);
-	return rc == 0 && result.exit_code == 0 && strstr(result.output, "<status") != NULL;
+/* From the switch-over on, libvirt shows the source as paused for the migration or for post-copy.
+ * If the switch-over begins just after this question, libvirt either still aborts or completes the
+ * migration (qemuDomainAbortJobFlags()). */
+static bool is_before_switch_over(const struct vrms_journey *journey)
+{
+	struct vrms_error ignored;
+	struct vrms_domain_view domain;
+	struct vrms_hypervisor *hypervisor = journey->vm->hypervisor;
+
+	vrms_journey_limit_call(journey->vm, hypervisor);
+	return hypervisor->ops->find(hypervisor, journey->id->name, &domain, &ignored) == 0 &&
+	       domain.present &&
+	       (domain.state != VIR_DOMAIN_PAUSED || domain.reason == VIR_DOMAIN_PAUSED_USER);
+}
+
+/* A source that shuts down keeps its migration: Pacemaker would not wait for a VM in maintenance
+ * (vm_hold.h), and the VM would go down with its host. */
+static void watch_cluster(struct vrms_journey *journey)
+{
+	const struct vrms_vm_cluster *cluster = &journey->cluster;
+
+	if (journey->is_ending || journey->is_aborted || journey->is_post_copy ||
+	    now_ms(journey->vm) - journey->polled_ms < CLUSTER_POLL_MS) {
+		return;
+	}
+	vrms_vm_cluster_poll(journey->vm, &journey->cluster);
+	journey->polled_ms = now_ms(journey->vm);
+	if (cluster->lost_node[0] == '\0' || cluster->is_source_leaving ||
+	    !is_before_switch_over(journey)) {
+		return;
+	}
+	vrms_log(LOG_WARNING, "%s: node %s is lost, and its fail-over waits for this migration",
+		 journey->id->name, cluster->lost_node);
+	ask_to_abort(journey);
+	if (journey->is_aborted) {
+		memcpy(journey->lost_node, cluster->lost_node, sizeof(journey->lost_node));
+	}
 }
 
 static bool becomes_hopeless(struct vrms_journey *journey,
@@ -229,9 +262,12 @@ static bool becomes_hopeless(struct vrms_journey *journey,
 	if (journey->is_ending) {
 		return false;
 	}
-	if (is_target_silent(journey, progress)) {
+	if (journey->is_aborted &&
+	    strcasecmp(journey->lost_node, journey->vm->call->migrate_target) == 0) {
+		journey->hopeless = "the target is lost";
+	} else if (is_target_silent(journey, progress)) {
 		journey->hopeless = "the target does not answer";
-	} else if (is_site_leaving(journey)) {
+	} else if (journey->cluster.is_everybody_leaving && !journey->is_post_copy) {
 		journey->hopeless = "all hosts are shutting down";
 	}
 	return journey->hopeless != NULL;
@@ -263,32 +299,17 @@ static int follow(struct vrms_journey *journey, int64_t until_ms, struct vrms_er
 			journey->is_underway = false;
 			return progress.phase == VRMS_MIGRATION_FAILED ? progress.failure : 0;
 		}
+		watch_cluster(journey);
 		if (now_ms(vm) >= until_ms || becomes_hopeless(journey, &progress)) {
 			return -EINPROGRESS;
 		}
-		if (rc == 0 && journey->hopeless == NULL) {
+		if (rc == 0 && journey->hopeless == NULL && !journey->is_aborted) {
 			log_progress(journey, &progress);
 			help_it_converge(journey, &progress);
 		}
-		vrms_clock_sleep_ms(vm->call->clock, pause_ms);
+		vrms_clock_sleep_ms(vm->call->clock, journey->is_aborted ? POLL_MS_MIN : pause_ms);
 		pause_ms = pause_ms * 2 < POLL_MS_MAX ? pause_ms * 2 : POLL_MS_MAX;
 	}
-}
-
-/* Returns whether the hypervisor took the wish. */
-static bool ask_to_abort(struct vrms_journey *journey)
-{
-	struct vrms_error error = {.text = ""};
-	struct vrms_hypervisor *hypervisor = journey->vm->hypervisor;
-
-	vrms_log(LOG_WARNING, "%s: not migrated after %lld s, aborting", journey->id->name,
-		 (long long)(now_ms(journey->vm) - journey->started_ms) / 1000);
-	vrms_journey_limit_call(journey->vm, hypervisor);
-	if (hypervisor->migration->abort(hypervisor, journey->id->uuid, &error) < 0) {
-		vrms_log(LOG_WARNING, "%s: abort: %s", journey->id->name, error.text);
-		return false;
-	}
-	return true;
 }
 
 /* The machine stays where it is; post-copy cannot turn back and is only waited for. */
@@ -296,12 +317,13 @@ static int end_in_time(struct vrms_journey *journey, struct vrms_error *error)
 {
 	const struct vrms_vm *vm = journey->vm;
 	int64_t last_ms = vm->call->deadline_ms - vm->call->timeout_ms / LAST_SHARE;
-	bool is_aborted = !journey->is_post_copy && ask_to_abort(journey);
+
+	ask_to_abort(journey);
 	int rc = follow(journey, last_ms, error);
 
 	if (rc == -EINPROGRESS) {
 		return vrms_error_set(error, -ETIMEDOUT,
-				      is_aborted
+				      journey->is_aborted
 					  ? "aborted, but it has not ended"
 					  : "the migration neither ended nor could be aborted");
 	}
@@ -314,9 +336,7 @@ static int end_in_time(struct vrms_journey *journey, struct vrms_error *error)
 
 static int give_up(struct vrms_journey *journey, struct vrms_error *error)
 {
-	if (!journey->is_post_copy) {
-		(void)ask_to_abort(journey); /* else the stop that follows ends it */
-	}
+	ask_to_abort(journey); /* if that fails, the stop that follows ends it */
 	if (follow(journey, now_ms(journey->vm) + GIVE_UP_MS, error) == 0) {
 		return 0;
 	}
@@ -330,9 +350,13 @@ int vrms_journey_travel(struct vrms_journey *journey, struct vrms_error *error)
 	if (rc == 0) {
 		rc = follow(journey, abort_at_ms(journey->vm), error);
 	}
-	if (rc != -EINPROGRESS) {
-		return rc;
+	if (rc == -EINPROGRESS) {
+		journey->is_ending = true;
+		rc = journey->hopeless != NULL ? give_up(journey, error)
+					       : end_in_time(journey, error);
 	}
-	journey->is_ending = true;
-	return journey->hopeless != NULL ? give_up(journey, error) : end_in_time(journey, error);
+	return rc < 0 && journey->lost_node[0] != '\0'
+		   ? vrms_error_set(error, rc, "aborted, because node %s is lost",
+				    journey->lost_node)
+		   : rc;
 }

@@ -6,6 +6,7 @@
 #define VRMS_AGENTS_VM_VM_JOURNEY_H
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_cluster.h"
 #include "agents/vm/vm_peers.h"
 
 /* A live migration: the plan is the caller's, the rest is filled on the way. */
@@ -20,16 +21,19 @@ struct vrms_journey {
 	unsigned int flags;               /* virDomainMigrateFlags */
 	bool wants_post_copy;             /* after the first pass */
 	struct vrms_hypervisor *target;   /* NULL when it could not be set up */
+	struct vrms_vm_cluster cluster;   /* polled once before the migration begins */
 
 	int64_t started_ms;
 	int64_t logged_ms;
 	int64_t alive_ms;         /* the target's last sign of life */
-	int64_t asked_site_ms;    /* whether all hosts shut down */
+	int64_t polled_ms;        /* the cluster */
 	uint64_t remaining_bytes; /* at the last look */
 	bool was_target_away;     /* and has not shown the VM since */
 	bool is_ending;           /* only its outcome is waited for */
 	const char *hopeless;     /* why it is given up before its time; NULL: it is not */
 	bool is_underway;         /* begun, and its outcome is not known */
+	bool is_aborted;          /* libvirt has accepted the request to abort it */
+	char lost_node[VRMS_VM_NODE_BYTES]; /* whose loss it was aborted for; "": none */
 	bool is_post_copy;
 	bool is_suspended;
 };
@@ -41,7 +45,8 @@ void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *h
  *
  * Ends a pre-copy that is too slow early enough to see it ended.  A post-copy
  * cannot turn back and is only waited for.  Gives up when the target has shown no life for
- * 15 s, or when all hosts shut down: Pacemaker begins nothing, not even a fence, meanwhile.
+ * 15 s, or when all hosts shut down, and aborts a pre-copy when a node is lost: Pacemaker begins
+ * nothing, not even a fence, meanwhile.
  * Returns 0 when the machine has left, or what it failed of: -ETIMEDOUT also
  * when it may still be under way (see is_underway).
  */

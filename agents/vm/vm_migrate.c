@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_journey.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
@@ -182,14 +183,15 @@ static int find_on_target(struct vrms_journey *journey, struct vrms_domain_view 
 }
 
 /* Only called when the source certainly runs.  While the migration may still be under way, what
- * waits there may yet become the machine. */
-static void remove_leftover(struct vrms_journey *journey)
+ * waits there may yet become the machine.  Returns false when the VM is active on the target, too.
+ */
+static bool remove_leftover(struct vrms_journey *journey)
 {
 	struct vrms_error error = {.text = ""};
 	struct vrms_domain_view domain;
 
-	if (journey->is_underway) {
-		return;
+	if (journey->is_underway || journey->target == NULL) {
+		return true;
 	}
 	int rc = find_on_target(journey, &domain, &error);
 
@@ -201,17 +203,45 @@ static void remove_leftover(struct vrms_journey *journey)
 	} else if (rc == 0 && domain.present && domain.state != VIR_DOMAIN_SHUTOFF) {
 		vrms_log(LOG_CRIT, "%s: active on node %s too, though its migration failed",
 			 journey->id->name, journey->vm->call->migrate_target);
+		return false;
 	}
 	if (rc < 0 && rc != -ESRCH) {
 		vrms_log(LOG_WARNING, "%s: %s", journey->id->name, error.text);
 	}
+	return true;
 }
 
-static bool runs_here(const struct vrms_vm_look *look)
+/* A guest that an admin has paused looks the same after the switch-over, so it counts only when its
+ * migration was aborted. */
+static bool runs_here(const struct vrms_journey *journey, const struct vrms_vm_look *look)
 {
+	const struct vrms_domain_view *domain = &look->domain;
+
 	return look->source == VRMS_VM_BY_LIBVIRT && look->is_active && !look->is_orphan &&
-	       (look->domain.state == VIR_DOMAIN_RUNNING ||
-		look->domain.state == VIR_DOMAIN_BLOCKED);
+	       (domain->state == VIR_DOMAIN_RUNNING || domain->state == VIR_DOMAIN_BLOCKED ||
+		(journey->is_aborted && domain->state == VIR_DOMAIN_PAUSED &&
+		 domain->reason == VIR_DOMAIN_PAUSED_USER));
+}
+
+/* Pacemaker tries a forgotten migration again, so the failure is hidden only where the same failure
+ * will not simply repeat: a lost node was its cause, or the hold deletes the constraint that asked
+ * for the migration. */
+static void prevent_restart(struct vrms_journey *journey, const char *reason)
+{
+	struct vrms_vm_cluster *cluster = &journey->cluster;
+
+	if (journey->is_underway && !journey->is_aborted) {
+		return;
+	}
+	vrms_vm_cluster_poll(journey->vm, cluster);
+	if (journey->lost_node[0] != '\0') { /* the node may be back already */
+		memcpy(cluster->lost_node, journey->lost_node, sizeof(cluster->lost_node));
+	}
+	if (!cluster->is_source_leaving &&
+	    (cluster->lost_node[0] != '\0' || cluster->has_move_constraint ||
+	     cluster->hold_end[0] != '\0')) {
+		vrms_vm_hold(journey->vm, cluster, reason);
+	}
 }
 
 /* The error came after the switch-over when the target runs and the source has ended. */
@@ -238,10 +268,12 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 				 vm->call->migrate_target, error->text);
 			return 0;
 		}
-		if (runs_here(&look)) {
+		if (runs_here(journey, &look)) {
 			outcome = "; it still runs here";
 			mark(journey, NULL);
-			remove_leftover(journey);
+			if (remove_leftover(journey)) {
+				prevent_restart(journey, error->text);
+			}
 		}
 	}
 	const struct vrms_error reason = *error;
@@ -291,14 +323,24 @@ static int leave(struct vrms_journey *journey, struct vrms_error *error)
 
 static int travel(struct vrms_journey *journey, struct vrms_error *error)
 {
-	int rc = prepare_target(journey, error)
-		     ?: vrms_vm_map_volumes_there(journey->vm, journey->id->uuid, error);
+	int rc = vrms_vm_hold_check(journey->vm, &journey->cluster, error);
 
-	if (rc == 0) {
-		mark(journey, journey->vm->call->instance);
-		rc = vrms_journey_travel(journey, error);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc < 0 ? judge_failure(journey, rc, error) : 0;
+	rc = plan(journey, error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_vm_save_config(journey->vm, journey->id->uuid);
+	vrms_vm_forget_cache(journey->vm);
+	rc = prepare_target(journey, error)
+		 ?: vrms_vm_map_volumes_there(journey->vm, journey->id->uuid, error);
+	if (rc < 0) {
+		return rc;
+	}
+	mark(journey, journey->vm->call->instance);
+	return vrms_journey_travel(journey, error);
 }
 
 /* Only a machine that libvirt has in its hands can be sent. */
@@ -329,15 +371,15 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 	if (rc == 0) {
 		rc = check_departure(&look, error);
 	}
-	if (rc == 0) {
-		rc = plan(&journey, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_vm_save_config(vm, look.domain.id.uuid);
-	vrms_vm_forget_cache(vm);
+	vrms_vm_cluster_poll(vm, &journey.cluster);
 	rc = travel(&journey, error);
+	if (rc < 0) {
+		rc = judge_failure(&journey, rc, error);
+	}
+	vrms_vm_cluster_done(&journey.cluster);
 	if (rc == 0) {
 		rc = leave(&journey, error);
 	}

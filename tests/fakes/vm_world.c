@@ -108,6 +108,14 @@ static int run_program(void *context, const struct vrms_child_spec *spec,
 		       struct vrms_child_result *result, struct vrms_error *error)
 {
 	struct fake_world *world = context;
+
+	if (strcmp(spec->argv[0], "cibadmin") == 0 && strcmp(spec->argv[1], "--query") == 0) {
+		bool is_later = world->later_cib != NULL && world->now_ms >= world->later_cib_at_ms;
+
+		*result = (struct vrms_child_result){
+		    .output = strdup((is_later ? world->later_cib : world->cib) ?: "")};
+		return 0;
+	}
 	size_t index = world->program_count++;
 
 	for (const char *const *word = spec->argv; *word != NULL; word++) {

@@ -35,6 +35,8 @@ struct fake_world {
 	size_t program_count; /* run so far */
 	int program_rc;       /* < 0: cannot be run */
 	const char *program_output;
+	const char *cib, *later_cib; /* answers to "cibadmin --query", which is not listed below */
+	int64_t later_cib_at_ms;
 	char programs[2048]; /* "csync2 -x /f|qemu-img ..." */
 
 	/* The migration. */

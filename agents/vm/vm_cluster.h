@@ -1,0 +1,37 @@
+/* vm_cluster.h - the state of the cluster's nodes, as a running migrate_to polls it from the CIB.
+ *
+ * Pacemaker begins no new transition while an action is under way, so a migration has to find out
+ * by itself that a fence or a shutdown is waiting for it.  cibadmin is the source because it also
+ * works without vrmsd and under pacemaker_remote.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_AGENTS_VM_VM_CLUSTER_H
+#define VRMS_AGENTS_VM_VM_CLUSTER_H
+
+#include <libxml/tree.h>
+
+#include "agents/vm/vm.h"
+
+enum { VRMS_VM_NODE_BYTES = 256, VRMS_VM_DATE_BYTES = 32 };
+
+struct vrms_vm_cluster {
+	xmlDoc *first; /* the first answer, with which later ones are compared; NULL: none yet */
+
+	/* The results of the last query that was answered. */
+	char lost_node[VRMS_VM_NODE_BYTES]; /* online at first and lost since; "": none */
+	bool is_source_leaving;             /* this node has been told to shut down */
+	bool is_everybody_leaving;
+	bool has_move_constraint;          /* a command of vrms has asked for this migration */
+	char hold_end[VRMS_VM_DATE_BYTES]; /* of the resource's hold (vm_hold.h); "": it has none */
+};
+
+/* Queries the CIB.  When Pacemaker does not answer, the results stay as they were.
+ *
+ * A node that shuts down cleanly is not lost, and neither is any node while this partition has no
+ * quorum: no fence is waiting then. */
+void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
+
+void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster); /* accepts a zeroed one */
+
+#endif

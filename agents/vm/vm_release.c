@@ -1,0 +1,165 @@
+/* vm_release.c - vm-release RESOURCE NODE: refreshes a resource whose migrate_to is about to fail,
+ * and removes its hold when the cluster is idle (see vm_hold.h).
+ *
+ * The program returns as soon as the controller has the request.  The rest has to outlast the
+ * action, and runs in a detached process.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agents/vm/vm_hold.h"
+#include "common/child.h"
+#include "common/clock.h"
+#include "common/log.h"
+
+enum {
+	PROGRAM_MS = 10000,
+	POLL_MS = 1000,
+	HOLD_MS_MIN = 3000, /* a command that polls the CIB has to see the hold and its reason */
+	WAIT_MS = VRMS_VM_HOLD_S * 1000 / 2, /* leaves time for a refresh before the hold expires */
+	TEXT_BYTES = 1024,
+};
+
+#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define REFRESH(resource, node) \
+	"crm_resource", "--refresh", "--force", "--resource", resource, "--node", node
+
+/* Returns whether the program has succeeded; ret_output has the first line that it printed. */
+static bool run(const char *const *argv, char ret_output[TEXT_BYTES])
+{
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROGRAM_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_error ignored;
+
+	if (vrms_child_run(&spec, &result, &ignored) < 0 || result.exit_code != 0) {
+		return false;
+	}
+	(void)snprintf(ret_output, TEXT_BYTES, "%.*s", (int)strcspn(result.output, "\n"),
+		       result.output);
+	return true;
+}
+
+/* crm_resource prints "Cleaned up" when it has sent the request, and then waits for a reply that
+ * comes only after migrate_to has ended.  The pipe stays open for what it prints then. */
+static bool request_refresh(const char *resource, const char *node)
+{
+	const struct vrms_child_spec spec = {.argv =
+						 ARGV("stdbuf", "-oL", REFRESH(resource, node))};
+	int ends[2];
+	pid_t pid;
+	char first;
+
+	if (pipe2(ends, O_CLOEXEC) < 0) {
+		return false;
+	}
+	int rc = vrms_child_start(&spec, ends[1], &pid);
+
+	close(ends[1]);
+	return rc == 0 && read(ends[0], &first, 1) == 1;
+}
+
+static bool is_cluster_idle(void)
+{
+	char answer[TEXT_BYTES], state[TEXT_BYTES];
+
+	/* The answer is "Designated Controller is: NAME". */
+	if (!run(ARGV("crmadmin", "--dc_lookup"), answer) || strchr(answer, ':') == NULL) {
+		return false;
+	}
+	return run(ARGV("crmadmin", "--status", strrchr(answer, ' ') + 1), state) &&
+	       strstr(state, "S_IDLE") != NULL;
+}
+
+/* Only while the hold exists.  A pending operation has the status -1. */
+static bool needs_refresh(const char *resource, const char *node)
+{
+	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath),
+		       "/cib[configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']]"
+		       "/status/node_state[@uname='%s']//lrm_resource[@id='%s']"
+		       "/lrm_rsc_op[@operation='migrate_to'][@rc-code!='0'][@op-status!='-1']",
+		       resource, node, resource);
+	return run(ARGV("cibadmin", "--query", "--xpath", xpath), ignored);
+}
+
+/* The refresh has erased the migrate_from with which the VM once came here.  Pacemaker would take
+ * the migrate_to that belongs to it for a partial migration, and restart the VM at its next move
+ * (unpack_migrate_to_success() in lib/pengine/unpack.c).  A record that a stop has superseded says
+ * nothing else, and Pacemaker itself drops it at the next election. */
+static void delete_old_migrations(const char *resource, const char *node)
+{
+	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
+
+	(void)
+	    snprintf(xpath, sizeof(xpath),
+		     "/cib/status//lrm_resource[@id='%s']"
+		     "/lrm_rsc_op[@operation='migrate_to'][@migrate_target='%s'][@op-status!='-1']"
+		     "[../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id > @call-id]",
+		     resource, node);
+	if (!run(ARGV("cibadmin", "--delete-all", "--force", "--xpath", xpath), ignored)) {
+		vrms_log(LOG_WARNING, "%s: the records of its earlier migrations cannot be deleted",
+			 resource);
+	}
+}
+
+static void release(const char *resource, const char *node)
+{
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t until_ms = vrms_clock_now_ms(clock) + WAIT_MS;
+	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
+
+	vrms_clock_sleep_ms(clock, HOLD_MS_MIN);
+	for (;;) {
+		bool is_late = vrms_clock_now_ms(clock) >= until_ms;
+
+		if (is_late || is_cluster_idle()) {
+			if (!needs_refresh(resource, node)) {
+				break;
+			}
+			vrms_log(LOG_NOTICE, "%s: its failed migration was recorded; refreshing it",
+				 resource);
+			(void)run(ARGV(REFRESH(resource, node)), ignored);
+		}
+		if (is_late) {
+			break;
+		}
+		vrms_clock_sleep_ms(clock, POLL_MS);
+	}
+	delete_old_migrations(resource, node);
+	(void)snprintf(xpath, sizeof(xpath),
+		       "/cib/configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']",
+		       resource);
+	vrms_log(LOG_NOTICE, "%s: %s", resource,
+		 run(ARGV("cibadmin", "--delete", "--xpath", xpath), ignored)
+		     ? "Pacemaker manages it again"
+		     : "its hold cannot be removed, and will expire");
+}
+
+int main(int argc, char **argv)
+{
+	if (argc != 3) {
+		fputs("vm-release is a part of ocf:vrms:VirtualMachine, which runs it\n", stderr);
+		return 2;
+	}
+	/* The agent reads both streams, and would wait for the processes that outlast this one. */
+	int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+
+	if (null < 0 || dup2(null, STDOUT_FILENO) < 0 || dup2(null, STDERR_FILENO) < 0) {
+		return 1;
+	}
+	bool is_requested = request_refresh(argv[1], argv[2]);
+	pid_t pid = fork();
+
+	if (pid != 0) {
+		return pid > 0 && is_requested ? 0 : 1;
+	}
+	setsid();
+	vrms_log_open("vm-release", false);
+	release(argv[1], argv[2]);
+	return 0;
+}
