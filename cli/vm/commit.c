@@ -214,6 +214,19 @@ static int ask_about_effects(struct vrms_errand *errand, const char *after, json
 		   : vrms_errand_confirm(errand, "more would stop or move than was asked for");
 }
 
+int vrms_commit_ask(struct vrms_errand *errand, const struct vrms_deltas *deltas)
+{
+	json_auto_t *told = json_object();
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_deltas_apply(deltas, errand->cib_text, &after, errand->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	return ask_about_effects(errand, after ?: errand->cib_text, told)
+		   ?: vrms_errand_sleep(errand, 0);
+}
+
 /* ---- the change */
 
 void vrms_commit_print(struct vrms_errand *errand, const struct vrms_deltas *deltas)

@@ -14,7 +14,10 @@
  * errand's forecast.  -ECANCELED: refused; -EBUSY: it has a move, and somebody else moves VMs. */
 VRMS_MUST_CHECK int vrms_commit(struct vrms_errand *errand, struct vrms_deltas *deltas, bool asks);
 
-/* The same for one delta that needs nothing but a resource, without asking. */
+/* Only tells and asks as vrms_commit() does; nothing is changed. */
+VRMS_MUST_CHECK int vrms_commit_ask(struct vrms_errand *errand, const struct vrms_deltas *deltas);
+
+/* vrms_commit() for one delta that needs nothing but a resource, without asking. */
 VRMS_MUST_CHECK int vrms_commit_one(struct vrms_errand *errand, enum vrms_delta_kind kind,
 				    const char *resource);
 

@@ -23,6 +23,7 @@ vrms_SOURCES += \
 	cli/vm/machine.c cli/vm/machine.h \
 	cli/vm/migrate.c \
 	cli/vm/power.c \
+	cli/vm/shutdown.c cli/vm/shutdown.h \
 	cli/vm/remove.c \
 	cli/vm/resource.c cli/vm/resource.h \
 	cli/vm/show.c \

@@ -9,6 +9,14 @@
 #include "cli/vm/blueprint.h"
 #include "cli/vm/errand.h"
 
+/* A guest that the command shuts down itself (shutdown.h).  Times count from the command's start.
+ */
+struct vrms_machine_shutdown {
+	bool is_held;
+	int64_t ask_at_ms;
+	int64_t destroy_at_ms; /* 0: it has not been asked yet */
+};
+
 struct vrms_machine {
 	const char *name;   /* the domain's; a guess when `uuid` is NULL */
 	const char *uuid;   /* "": it has none; NULL: its definition cannot be read on this host */
@@ -21,6 +29,7 @@ struct vrms_machine {
 	struct vrms_machine *next;        /* of all that the errand knows */
 	struct vrms_machine *next_chosen; /* of those that the admin named */
 	bool is_chosen;
+	struct vrms_machine_shutdown shutdown;
 };
 
 /* Reads the CIB, if Pacemaker answers, and knows the VMs in it; else those in the CIB that

@@ -4,6 +4,7 @@
 
 #include "cli/vm/commands.h"
 #include "cli/vm/hosts.h"
+#include "cli/vm/shutdown.h"
 #include "cli/vm/why.h"
 #include "placement/cib_steer.h"
 
@@ -268,10 +269,18 @@ int vrms_power_off(struct vrms_errand *errand, struct vrms_machine *first, bool 
 	for (struct vrms_machine *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
 		rc = want_off(errand, at, &deltas);
 	}
-	rc = rc ?: vrms_commit(errand, &deltas, true);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = force || !waits ? vrms_commit(errand, &deltas, true)
+			     : vrms_shutdown_begin(errand, first, SIZE_MAX, &deltas);
+	if (rc < 0) {
+		return rc;
+	}
 	for (struct vrms_machine *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
 		rc = at->id == NULL ? ask_loose(errand, at, force) : 0;
 	}
+	rc = vrms_shutdown_finish(errand, first, rc);
 	for (struct vrms_machine *at = first; rc == 0 && waits && at != NULL;
 	     at = at->next_chosen) {
 		rc = at->id == NULL ? await_loose(errand, at) : await_off(errand, at, force);
@@ -302,7 +311,8 @@ int vrms_power_cycle(struct vrms_errand *errand, struct vrms_machine *machine, c
 
 	VRMS_DELTA(&deltas, OFF, id, .until = until);
 	VRMS_DELTA(&deltas, MOVE, id, host, .until = until);
-	int rc = vrms_commit(errand, &deltas, true);
+	int rc = force ? vrms_commit(errand, &deltas, true)
+		       : vrms_shutdown_begin(errand, machine, 1, &deltas);
 
 	if (rc < 0) {
 		return rc;
@@ -315,6 +325,10 @@ int vrms_power_cycle(struct vrms_errand *errand, struct vrms_machine *machine, c
 						       "crm configure delete " VRMS_DELTA_OFF_PREFIX
 						       "%s " VRMS_CIB_MOVE_PREFIX "%s",
 						       id, id)});
+	rc = vrms_shutdown_finish(errand, machine, 0);
+	if (rc < 0) {
+		return rc;
+	}
 	rc = await_off(errand, machine, force) ?: vrms_commit_one(errand, VRMS_DELTA_UNOFF, id);
 	rc = rc ?: vrms_power_await(errand, machine);
 	rc = rc ?: vrms_commit_one(errand, VRMS_DELTA_UNMOVE, id);

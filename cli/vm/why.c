@@ -47,7 +47,7 @@ static int stop_at(void *context, int resource)
 	return resource == wanted[0] || resource == wanted[1] ? -EEXIST : 0;
 }
 
-static bool means(const struct vrms_cib *cib, const char *name, int resource)
+bool vrms_why_names(const struct vrms_cib *cib, const char *name, int resource)
 {
 	int wanted[] = {resource, vrms_cib_resource(cib, resource)->top};
 
@@ -73,13 +73,13 @@ bool vrms_why_concerns(const struct vrms_cib *cib, const xmlNode *constraint, in
 	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (means(cib, vrms_xml_get(constraint, names[i]), resource)) {
+		if (vrms_why_names(cib, vrms_xml_get(constraint, names[i]), resource)) {
 			return true;
 		}
 	}
 	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
 		if (vrms_xml_is_named(at, "resource_ref") &&
-		    means(cib, vrms_xml_get(at, "id"), resource)) {
+		    vrms_why_names(cib, vrms_xml_get(at, "id"), resource)) {
 			return true;
 		}
 	}
@@ -145,7 +145,7 @@ static json_t *find_constraint(const struct vrms_cib *cib, int resource, int nod
 			return json_sprintf("the constraint %s bans it", id);
 		}
 		if (other >= 0 && llabs(score_of(at)) == VRMS_CIB_INFINITY &&
-		    means(cib, vrms_xml_get(at, "rsc"), resource) &&
+		    vrms_why_names(cib, vrms_xml_get(at, "rsc"), resource) &&
 		    runs_on(cib, other, node) != (score_of(at) > 0)) {
 			return json_sprintf("the constraint %s keeps it %s %s", id,
 					    score_of(at) > 0 ? "with" : "apart from", with);
@@ -299,7 +299,8 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 		bool binds = strcmp(vrms_xml_get(at, "kind") ?: "Mandatory", "Mandatory") == 0 &&
 			     !vrms_xml_has(at, "score", "0");
 
-		if (binds && first >= 0 && means(cib, vrms_xml_get(at, "then"), resource) &&
+		if (binds && first >= 0 &&
+		    vrms_why_names(cib, vrms_xml_get(at, "then"), resource) &&
 		    vrms_cib_host(cib, first) < 0) {
 			json_array_append_new(
 			    reasons,

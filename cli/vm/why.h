@@ -30,6 +30,9 @@ json_t *vrms_why_failed(const struct vrms_cib *cib, int resource, int node);
 /* What the node has on record of it (<lrm_resource>); NULL: it has not even looked for it. */
 const xmlNode *vrms_why_history(const struct vrms_cib *cib, int resource, int node);
 
+/* Does a name in a constraint stand for it: its id, its group, a tag or a template?  Takes NULL. */
+bool vrms_why_names(const struct vrms_cib *cib, const char *name, int resource);
+
 /* Does the constraint speak of it: by id, group, tag, template, set or pattern? */
 bool vrms_why_concerns(const struct vrms_cib *cib, const xmlNode *constraint, int resource);
 

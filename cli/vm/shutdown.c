@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/shutdown.h"
+
+#include "cli/vm/hosts.h"
+#include "cli/vm/why.h"
+
+enum {
+	POLL_MS = 250,
+	REQUEST_MS = 2000,      /* libvirt may wait for the guest's agent, and goes on without us */
+	ASK_AGAIN_MS = 10000,   /* a guest in its firmware loses the first request */
+	HOLD_SPARE_MS = 120000, /* shorter than the spare time of vrms_power_deadline() */
+};
+
+/* ---- which guests */
+
+/* These parameters change what the agent's stop does with a running guest. */
+static bool needs_agent(struct vrms_errand *errand, const struct vrms_machine *machine)
+{
+	static const char *const names[] = {"force_stop", "snapshot", "shutdown_mode",
+					    "save_config_on_stop", "sync_config_on_stop"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		const char *value = vrms_hosts_param(errand, machine, names[i]) ?: "";
+
+		if (value[0] != '\0' && vrms_cib_is_true(value, true)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Whether Pacemaker may have to stop another resource first.  Of an order with sets, only the
+ * members of a last set that is not sequential are known to have nothing behind them. */
+static bool has_dependents(const struct vrms_cib *cib, int resource)
+{
+	const struct vrms_cib_resource *own = vrms_cib_resource(cib, resource);
+
+	if (vrms_cib_meta(cib, resource, "remote-node") != NULL ||
+	    (own->parent >= 0 && vrms_xml_next(own->element, "primitive") != NULL)) {
+		return true;
+	}
+	for (const xmlNode *order =
+		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_order");
+	     order != NULL; order = vrms_xml_next(order, "rsc_order")) {
+		if (vrms_why_names(cib, vrms_xml_get(order, "first"), resource)) {
+			return true;
+		}
+		for (const xmlNode *set = vrms_xml_child(order, "resource_set"); set != NULL;
+		     set = vrms_xml_next(set, "resource_set")) {
+			if ((vrms_xml_next(set, "resource_set") != NULL ||
+			     vrms_cib_is_true(vrms_xml_get(set, "sequential"), true)) &&
+			    vrms_why_concerns(cib, set, resource)) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
+static bool can_shut_down(struct vrms_errand *errand, const struct vrms_machine *machine)
+{
+	int resource = vrms_machine_resource(errand, machine);
+
+	return resource >= 0 && machine->uuid != NULL && vrms_machine_is(machine, "running") &&
+	       strcmp(vrms_cib_resource(errand->cib, resource)->type, "Xen") != 0 &&
+	       vrms_delta_find(errand->cib, VRMS_DELTA_HOLD_PREFIX, machine->id) == NULL &&
+	       !needs_agent(errand, machine) && !has_dependents(errand->cib, resource);
+}
+
+static int64_t stop_timeout_ms(const struct vrms_errand *errand, const struct vrms_machine *machine)
+{
+	return vrms_cib_op(errand->cib, vrms_machine_resource(errand, machine), "stop").timeout_ms;
+}
+
+int vrms_shutdown_begin(struct vrms_errand *errand, struct vrms_machine *first, size_t count,
+			struct vrms_deltas *deltas)
+{
+	bool has_holds = false;
+
+	for (struct vrms_machine *at = first; at != NULL && count > 0;
+	     at = at->next_chosen, count--) {
+		at->shutdown = (struct vrms_machine_shutdown){
+		    .is_held = errand->options.dry_run == NULL && can_shut_down(errand, at)};
+		has_holds = has_holds || at->shutdown.is_held;
+	}
+	if (!has_holds) {
+		return vrms_commit(errand, deltas, true);
+	}
+	/* With the holds in the CIB, the scheduler would not show what the stop leads to. */
+	int rc = vrms_commit_ask(errand, deltas);
+
+	if (rc < 0) {
+		vrms_deltas_done(deltas);
+		return rc;
+	}
+	for (struct vrms_machine *at = first; at != NULL; at = at->next_chosen) {
+		if (at->shutdown.is_held) {
+			VRMS_DELTA(deltas, HOLD, at->id,
+				   .until = vrms_errand_date(errand, stop_timeout_ms(errand, at) +
+									 HOLD_SPARE_MS));
+		}
+	}
+	return vrms_commit(errand, deltas, false);
+}
+
+/* ---- one guest */
+
+/* Until Pacemaker has cancelled the monitor, a guest that goes off would count as failed. */
+static bool is_monitored(const struct vrms_cib *cib, int resource, int node)
+{
+	for (const xmlNode *op =
+		 vrms_xml_child(vrms_why_history(cib, resource, node), "lrm_rsc_op");
+	     op != NULL; op = vrms_xml_next(op, "lrm_rsc_op")) {
+		if (!vrms_xml_has(op, "interval", "0") &&
+		    strstr(vrms_xml_get(op, "id") ?: "", "_last_failure_0") == NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* libvirt turns the shutdown of a domain with on_poweroff=restart into a reboot
+ * (qemuDomainShutdownFlags()); only the agent changes that setting first. */
+static bool would_reboot(struct vrms_errand *errand, const struct vrms_machine *machine)
+{
+	json_t *look = NULL;
+
+	return vrms_hosts_ask(errand, machine, machine->host, VRMS_VERB("look"), &look) < 0 ||
+	       strstr(vrms_field_text(look, "live"), "<on_poweroff>restart") != NULL;
+}
+
+/* Returns false when libvirt has refused the request. */
+static bool ask_guest(struct vrms_errand *errand, struct vrms_machine *machine)
+{
+	if (vrms_machine_is(machine, "paused") && vrms_hosts_act(errand, machine, "resume") < 0) {
+		return false;
+	}
+	int64_t began_ms = vrms_errand_elapsed_ms(errand);
+
+	machine->shutdown.ask_at_ms = began_ms + ASK_AGAIN_MS;
+	return vrms_hosts_ask(errand, machine, machine->host,
+			      json_pack("{ss si}", "verb", "shutdown", "timeout_ms", REQUEST_MS),
+			      NULL) == 0 ||
+	       vrms_errand_elapsed_ms(errand) - began_ms >= REQUEST_MS;
+}
+
+/* Takes the next step with a guest.  Returns false when the rest is up to Pacemaker. */
+static bool advance(struct vrms_errand *errand, struct vrms_machine *machine)
+{
+	struct vrms_machine_shutdown *shutdown = &machine->shutdown;
+	int resource = vrms_machine_resource(errand, machine);
+
+	vrms_machine_locate(errand, machine);
+	int node = vrms_cib_find_node(errand->cib, machine->host);
+
+	if (resource < 0 || !vrms_machine_is(machine, "running") ||
+	    vrms_cib_is_managed(errand->cib, resource, node) ||
+	    vrms_cib_node(errand->cib, node)->is_leaving) {
+		return false;
+	}
+	if (is_monitored(errand->cib, resource, node)) {
+		return true;
+	}
+	if (vrms_hosts_act(errand, machine, "state") < 0 || vrms_machine_is(machine, "stopped") ||
+	    vrms_machine_is(machine, "failed")) {
+		return false;
+	}
+	int64_t now_ms = vrms_errand_elapsed_ms(errand);
+
+	if (shutdown->destroy_at_ms == 0) {
+		shutdown->destroy_at_ms = now_ms + stop_timeout_ms(errand, machine);
+		return !would_reboot(errand, machine) && ask_guest(errand, machine);
+	}
+	if (now_ms >= shutdown->destroy_at_ms) {
+		if (vrms_hosts_act(errand, machine, "destroy") == 0) {
+			vrms_errand_say(errand, "notes",
+					"%s did not shut down within its stop time-out, and was "
+					"switched off",
+					machine->name);
+		}
+		return false;
+	}
+	if (now_ms >= shutdown->ask_at_ms) {
+		(void)ask_guest(errand, machine); /* a guest that is going down may refuse */
+	}
+	return true;
+}
+
+/* ---- all of them */
+
+static const struct vrms_machine *first_held(const struct vrms_machine *at)
+{
+	while (at != NULL && !at->shutdown.is_held) {
+		at = at->next_chosen;
+	}
+	return at;
+}
+
+/* Removes the hold of each guest that is done with, or with `all` every hold. */
+static int release(struct vrms_errand *errand, struct vrms_machine *first, bool all)
+{
+	struct vrms_deltas deltas = {0};
+
+	for (struct vrms_machine *at = first; at != NULL; at = at->next_chosen) {
+		if (!at->shutdown.is_held || (!all && advance(errand, at))) {
+			continue;
+		}
+		at->shutdown.is_held = false;
+		if (vrms_machine_resource(errand, at) >= 0) {
+			VRMS_DELTA(&deltas, UNHOLD, at->id);
+		}
+		vrms_machine_locate(errand, at);
+	}
+	return vrms_commit(errand, &deltas, false);
+}
+
+static int await_guests(struct vrms_errand *errand, struct vrms_machine *first)
+{
+	while (first_held(first) != NULL) {
+		const char *name = first_held(first)->name;
+
+		vrms_errand_progress(errand, vrms_errand_text(errand, "%s: shutting down", name));
+		int rc = vrms_errand_refresh(errand) ?: release(errand, first, false);
+
+		if (rc < 0 || first_held(first) == NULL) {
+			return rc;
+		}
+		rc = vrms_errand_sleep(errand, POLL_MS);
+		if (rc < 0) {
+			return vrms_error_wrap(errand->error, rc, "Pacemaker goes on stopping %s",
+					       name);
+		}
+	}
+	return 0;
+}
+
+int vrms_shutdown_finish(struct vrms_errand *errand, struct vrms_machine *first, int rc)
+{
+	rc = rc ?: await_guests(errand, first);
+	if (rc == 0) {
+		return 0;
+	}
+	const struct vrms_error why = *errand->error;
+
+	if (release(errand, first, true) < 0) {
+		vrms_errand_say(errand, "notes", "%s; Pacemaker goes on when the hold has expired",
+				errand->error->text);
+	}
+	*errand->error = why;
+	return rc;
+}
