@@ -63,6 +63,7 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/
 	tests/lab/lvm-lib.sh \
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
+EXTRA_DIST += tests/lab/long-actions-lib.sh
 EXTRA_DIST += tests/page
 EXTRA_DIST += tests/lab/manual-lib.sh tests/lab/manual.py tests/lab/manual.unrun
 

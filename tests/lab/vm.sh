@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/long-actions-lib.sh
+. "$(dirname "$0")/long-actions-lib.sh"
 
 RUNNING=0 GENERIC=1 STOPPED=7
 
@@ -63,6 +65,103 @@ migration_there_and_back() {
 	rm -f "$samples"
 	grep -h "migrate_to operation for vm1" "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log |
 		tail -n 2 | sed 's/^/# /'
+}
+
+# Cuts the power of the node with vm2, and waits until vm2 runs elsewhere.
+lose_vm2() { # NODE
+	local before
+	before=$(boots vm2)
+	lab power off "$1"
+	wait_until 50 "vm2 runs on another node than $1" booted_beyond vm2 "$before"
+}
+rejoin() { # NODE
+	lab power on "$1"
+	wait_until 90 "$1 is back" online 1
+}
+is_unharmed() { # NAME NODE QEMU_PID
+	same "the QEMU process of $1" "$3" "$(qemu_pid "$1" "$2")"
+	same "the state of $1" running "$(domstate "$1" "$2")"
+	same "the fail count of $1" 0 "$(fail_count "$1" "$2")"
+}
+hold_count() { awk '/runs on here, in maintenance/ { n++ } END { print n + 0 }' "$DIR/nodes/$1/var/log/pacemaker/pacemaker.log"; } # NODE
+has_more_holds() { [ "$(hold_count "$1")" -gt "$2" ]; }
+has_no_failure() { cib_lacks "//lrm_resource[@id='$1']/lrm_rsc_op[@rc-code=1]"; }
+
+# The migration cannot end while it is slow, so vm2 can only be back because it was aborted.
+power_cut_during_a_migration() { # VICTIM SOURCE TARGET
+	local victim=$1 from=$2 to=$3 pid before holds
+	ASK=$from
+	put_on vm1 "$from"
+	put_on vm2 "$victim"
+	pid=$(qemu_pid vm1 "$from") before=$(boots vm1) holds=$(hold_count "$from")
+	slow_migrations_to "$to"
+	in_node "$ASK" crm_resource --resource vm1 --move --node "$to" >/dev/null 2>&1
+	wait_until 60 "vm1 migrates" is_copying vm1 "$from"
+	lose_vm2 "$victim"
+	is_unharmed vm1 "$from" "$pid"
+	wait_until 50 "the hold was written" has_more_holds "$from" "$holds"
+	wait_until 50 "the hold is gone" cib_lacks "//*[@id='vrms-abort-vm1']"
+	has_no_failure vm1 || fail "a failure of vm1 is on record"
+	[ "$victim" = "$to" ] || fast_migrations_to "$to"
+	rejoin "$victim"
+	wait_until 120 "vm1 has migrated after all" vm_is vm1 "$to" Started
+	wait_until 60 "the cluster is idle" is_idle
+	in_node "$ASK" crm_resource --resource vm1 --clear >/dev/null
+	same "boots of vm1" "$before" "$(boots vm1)"
+}
+third_node_lost_during_a_migration() {
+	local one other
+	read -r one other <<<"$(other_nodes "$(dc_node)")"
+	put_on vm1 "$other" # so that Pacemaker's history holds a migration in the other direction
+	power_cut_during_a_migration "$one" "$(dc_node)" "$other"
+}
+# The new DC does not wait, but it orders the migration a second time.
+dc_lost_during_a_migration() {
+	local one other
+	read -r one other <<<"$(other_nodes "$(dc_node)")"
+	power_cut_during_a_migration "$(dc_node)" "$one" "$other"
+}
+target_lost_during_a_migration() {
+	local one other
+	read -r one other <<<"$(other_nodes "$(dc_node)")"
+	power_cut_during_a_migration "$one" "$other" "$one"
+}
+
+power_cut_during_a_shutdown() {
+	local victim pid stop
+	ASK=$(dc_node)
+	victim=$(node_of_others "$ASK")
+	put_on vm1 "$ASK"
+	put_on vm2 "$victim"
+	pid=$(qemu_pid vm1 "$ASK")
+	order_guest vm1 deaf
+	in_node "$ASK" vrms vm restart --yes vm1 &
+	stop=$!
+	wait_until 60 "vm1 is being shut down" is_shutting_down vm1
+	lose_vm2 "$victim"
+	is_unharmed vm1 "$ASK" "$pid"
+	lab vm order vm1 obey
+	wait "$stop" || fail "vrms vm restart has failed"
+	is_unharmed vm1 "$ASK" "$(qemu_pid vm1 "$ASK")"
+	differs "the QEMU process of vm1" "$pid" "$(qemu_pid vm1 "$ASK")"
+	cib_lacks "//*[@id='vrms-hold-vm1']" || fail "vm1 is still held"
+	rejoin "$victim"
+}
+
+# The stop time-out of the first command ends the deaf guest; the second one gives up before that.
+shutdown_that_does_not_end() {
+	local rc=0
+	lab vm add vmt --deadline 8s
+	wait_until 60 "vmt counts" counts vmt 1
+	order_guest vmt deaf
+	contains "vrms vm restart" "$(in_node node1 vrms vm restart --yes vmt)" "was switched off"
+	wait_until 60 "vmt has booted again" booted_beyond vmt 1
+	order_guest vmt deaf
+	in_node node1 vrms vm stop --yes --timeout 3s vmt || rc=$?
+	same "the exit status at --timeout" 2 "$rc"
+	cib_lacks "//*[@id='vrms-hold-vmt']" || fail "vmt is still held"
+	wait_until 60 "Pacemaker has finished the stop" vm_is vmt "" Stopped
+	lab vm remove vmt
 }
 
 qemu_killed() {
@@ -364,6 +463,8 @@ recover() { # what the cases leave behind when they fail half-way
 	done
 	lab power on node1 node2 node3 >/dev/null # what could not be stopped was fenced
 	lab wait
+	for node in node1 node2 node3; do fast_migrations_to $node 2>/dev/null; done
+	in_node node1 crm_resource --resource vm1 --clear >/dev/null 2>&1
 	in_node node1 crm_attribute --name maintenance-mode --delete >/dev/null 2>&1
 	in_node node1 crm_resource --cleanup >/dev/null 2>&1
 }
@@ -372,6 +473,11 @@ lab_up -n 3 --token 1000
 run_case set_up "three VMs run and their guests count"
 run_case power_cut "a power cut: the VM runs again elsewhere, the others go on"
 run_case migration_there_and_back "live migration there and back: the guest's counter never restarts"
+run_case third_node_lost_during_a_migration "a fail-over does not wait for a migration, whose guest runs on"
+run_case dc_lost_during_a_migration "the same when the DC is lost"
+run_case target_lost_during_a_migration "the same when the migration's target is lost"
+run_case power_cut_during_a_shutdown "a fail-over does not wait for the guest of vrms vm restart"
+run_case shutdown_that_does_not_end "a deaf guest is switched off; a command that gives up leaves the stop to Pacemaker"
 run_case qemu_killed "QEMU killed: found by the monitor and recovered, no fence"
 run_case self_made_reboot "a guest that reboots itself is no failure"
 run_case io_error "a pause by an I/O error is a failure with its reason, ignored or resumed on demand"
