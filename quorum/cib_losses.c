@@ -2,17 +2,11 @@
 #include "quorum/cib_losses.h"
 
 #include "common/field.h"
-#include "pacemaker/cib.h"
 
-void vrms_cib_losses_each(const xmlNode *root, json_t *online,
+void vrms_cib_losses_each(const struct vrms_cib *cib, json_t *online,
 			  void (*take)(void *context, const char *host, const char *resource),
 			  void *context)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-	if (vrms_cib_look(root, "CIB", &cib, NULL) < 0) {
-		return;
-	}
 	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, n);
 		bool is_lost = vrms_field_true(online, node->name) && !node->is_online;

@@ -9,14 +9,15 @@
 #define VRMS_QUORUM_CIB_LOSSES_H
 
 #include <jansson.h>
-#include <libxml/tree.h>
+
+#include "pacemaker/cib.h"
 
 /* Calls take() for each host that is offline and was online at the last call: once with the
  * resource "", and once for each VM that ran there.
  *
  * online: an object, empty at first, in which the hosts are remembered.
  */
-void vrms_cib_losses_each(const xmlNode *root, json_t *online,
+void vrms_cib_losses_each(const struct vrms_cib *cib, json_t *online,
 			  void (*take)(void *context, const char *host, const char *resource),
 			  void *context);
 

@@ -83,6 +83,7 @@ quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/cib_losses.c quorum/cib_losses.h \
 	quorum/cib_news.c quorum/cib_news.h \
 	quorum/cib_vms.c quorum/cib_vms.h \
+	quorum/cib_waits.c quorum/cib_waits.h \
 	quorum/load.c quorum/load.h \
 	quorum/vm_fail_count.c quorum/vm_fail_count.h \
 	quorum/vm_line.c quorum/vm_line.h \

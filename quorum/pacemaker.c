@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "hypervisor/domain_xml.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "lvm/group.h"
 #include "pacemaker/cib.h"
@@ -18,6 +19,7 @@
 #include "quorum/cib_losses.h"
 #include "quorum/cib_news.h"
 #include "quorum/cib_vms.h"
+#include "quorum/cib_waits.h"
 #include "quorum/pacemaker_versions.h"
 #include "quorum/vm_fail_count.h"
 #include "quorum/vm_line.h"
@@ -53,6 +55,7 @@ struct vrms_pacemaker {
 	GArray *rows;                         /* of struct row */
 	guint next;                           /* where the next resource is likely to be */
 	json_t *known;                        /* quorum/cib_news.h */
+	json_t *waits;                        /* quorum/cib_waits.h */
 	bool has_news;
 };
 
@@ -227,9 +230,45 @@ static void tell_place(const struct vrms_pacemaker *pacemaker, enum vrms_vm_word
 	(void)vrms_vm_line_send(pacemaker->fd, &word);
 }
 
+/* One pass over the CIB for lost hosts. */
+struct loss_scan {
+	const struct vrms_pacemaker *pacemaker;
+	const struct vrms_cib *cib;
+};
+
 static void tell_displaced(void *context, const char *host, const char *resource)
 {
-	tell_place(context, VRMS_VM_WORD_DISPLACED, host, resource);
+	const struct loss_scan *scan = context;
+
+	tell_place(scan->pacemaker, VRMS_VM_WORD_DISPLACED, host, resource);
+	if (resource[0] == '\0') {
+		vrms_cib_waits_add(scan->cib, host, scan->pacemaker->waits);
+	}
+}
+
+static void report_ended_action(void *context, const json_t *wait)
+{
+	const struct vrms_pacemaker *pacemaker = context;
+	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_ACTION_ENDED};
+
+	snprintf(word.domain, sizeof(word.domain), "%s", vrms_field_text(wait, "lost"));
+	snprintf(word.resource.id, sizeof(word.resource.id), "%s",
+		 vrms_field_text(wait, "resource"));
+	snprintf(word.text, sizeof(word.text), "%s %s", vrms_field_text(wait, "operation"),
+		 vrms_field_text(wait, "node"));
+	(void)vrms_vm_line_send(pacemaker->fd, &word);
+}
+
+static void report_losses(struct vrms_pacemaker *pacemaker)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (vrms_cib_look(pacemaker->tree, "CIB", &cib, NULL) < 0) {
+		return;
+	}
+	vrms_cib_waits_each_ended(cib, pacemaker->waits, report_ended_action, pacemaker);
+	vrms_cib_losses_each(cib, pacemaker->online, tell_displaced,
+			     &(struct loss_scan){pacemaker, cib});
 }
 
 static void tell_news(void *context, const char *host, const char *resource)
@@ -301,7 +340,7 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 		g_timeout_add_full(G_PRIORITY_LOW, NEWS_MS, on_news_time, pacemaker, NULL);
 	}
 	tell_fencing(pacemaker);
-	vrms_cib_losses_each(pacemaker->tree, pacemaker->online, tell_displaced, pacemaker);
+	report_losses(pacemaker);
 	tell_standing(pacemaker);
 	for (guint i = 0; i < pacemaker->rows->len; i++) {
 		row_at(pacemaker, i)->is_there = false;
@@ -571,6 +610,7 @@ int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct v
 	pacemaker->fd = fd;
 	pacemaker->online = json_object();
 	pacemaker->known = json_object();
+	pacemaker->waits = json_array();
 	pacemaker->rows = g_array_new(FALSE, TRUE, sizeof(struct row));
 	listener = pacemaker;
 	g_idle_add(on_connect_time, pacemaker);

@@ -38,6 +38,9 @@ enum vrms_vm_word_kind {
 	VRMS_VM_WORD_DISPLACED,
 	/* the CIB has changed; `resource`, if that has an id, has begun to run on node `domain` */
 	VRMS_VM_WORD_NEWS,
+	/* an action of `resource` that was pending at the loss of node `domain` has ended; text:
+	 * its operation, a blank, and its node */
+	VRMS_VM_WORD_ACTION_ENDED,
 };
 
 enum vrms_vm_io_policy {

@@ -179,6 +179,16 @@ static void record_news(struct vrms_daemon *daemon, const struct vrms_vm_word *w
 					   word->domain));
 }
 
+static void record_action(struct vrms_daemon *daemon, const struct vrms_vm_word *word)
+{
+	size_t length = strcspn(word->text, " ");
+
+	vrms_daemon_record(daemon, "action",
+			   json_pack("{s:s, s:s, s:s%, s:s}", "name", word->domain, "resource",
+				     word->resource.id, "operation", word->text, length, "on",
+				     word->text + length + (word->text[length] == ' ')));
+}
+
 static void take_fence(struct vrms_daemon *daemon, const struct vrms_vm_word *word)
 {
 	if (!word->is_unfencing) {
@@ -232,6 +242,9 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 		break;
 	case VRMS_VM_WORD_NEWS:
 		record_news(daemon, word);
+		break;
+	case VRMS_VM_WORD_ACTION_ENDED:
+		record_action(daemon, word);
 		break;
 	case VRMS_VM_WORD_STANDING:
 		daemon->standing = word->standing;

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "cli/status/incidents.h"
+#include "cli/status/words.h"
 #include "common/field.h"
 
 enum {
@@ -173,6 +174,24 @@ static void take_recovery(struct reader *reader, json_t *line)
 	}
 }
 
+static void take_action(struct reader *reader, json_t *line)
+{
+	json_t *sighting = json_object_get(reader->open, vrms_field_text(line, "name"));
+	const char *resource = vrms_field_text(line, "resource"),
+		   *operation = vrms_field_text(line, "operation"),
+		   *node = vrms_field_text(line, "on");
+
+	if (sighting == NULL) {
+		return;
+	}
+	json_object_update_missing_new(
+	    vrms_field_need(sighting, "actions", json_object),
+	    json_pack("{s:{s:s, s:s, s:s, s:I}}",
+		      vrms_words("%s %s %s", resource, operation, node).text, "resource", resource,
+		      "operation", operation, "node", node, "after_ms",
+		      reader->now_ms - vrms_field_int(sighting, "mono_ms")));
+}
+
 /* libvirt says when a domain runs, Pacemaker which resource that is; in either order. */
 static void take_vm(struct reader *reader, json_t *line)
 {
@@ -235,7 +254,7 @@ static const struct {
     {"fence\"", take_recovery},   {"displaced\"", take_recovery}, {"vm\"", take_vm},
     {"ring\"", take_ring},        {"token\"", take_token},        {"attached\"", take_token},
     {"configured\"", take_token}, {"start\"", take_start},        {"cib\"", NULL},
-    {"pacemaker\"", NULL},
+    {"pacemaker\"", NULL},        {"action\"", take_action},
 };
 
 /* Most lines are of no interest, and are not parsed.  False: it is no line of a journal. */

@@ -6,6 +6,8 @@
  *
  *   host, witness, ring, members, quorate, at_ms (since 1970), token_ms
  *   steps     {silent|asked|verdict|fence-failed|fenced|back: {after_ms, text, reason}}
+ *   actions   {"resource operation node": {resource, operation, node, after_ms}}, the ends of
+ *             Pacemaker's actions that were under way at the loss; may be missing
  *   had       {resource: true}, the VMs of the lost host; missing: the journal does not say
  *   started   {resource: {vm, after_ms}}, those that have started on the witness
  *

@@ -7,6 +7,8 @@
 enum {
 	SAME_RING_MS = 86400000, /* a cluster that is set up anew counts its rings anew */
 	SAME_CUT_MS = 120000,
+	WAIT_MS_MIN = 500, /* an action that ends sooner after the loss is not worth a mention */
+	LOG_LAG_MS = 250,  /* an action's end may be logged after the request that it held up */
 };
 
 static void insert_by(json_t *array, json_t *row, const char *key)
@@ -40,7 +42,7 @@ static json_t *find_loss(json_t *losses, const json_t *sighting)
 
 static void keep_earliest(json_t *loss, const json_t *sighting, const char *key)
 {
-	json_t *known = json_object_get(loss, key), *row;
+	json_t *known = vrms_field_need(loss, key, json_object), *row;
 	const char *name;
 
 	json_object_foreach(json_object_get(sighting, key), name, row)
@@ -150,6 +152,51 @@ static json_int_t add_steps(json_t *story, const json_t *loss)
 	return zero_ms;
 }
 
+/* Of the actions that were under way at the loss, the last to end before the fence began; or NULL.
+ * The fence did not wait for one that ended later: a new DC does not wait for the actions of a lost
+ * one.  Without a second opinion, the journals have only the end of the fence. */
+static json_t *find_awaited_action(const json_t *loss)
+{
+	const json_t *asked = step_of(loss, "asked");
+	const json_t *fence = asked ?: step_of(loss, "fence-failed") ?: step_of(loss, "fenced");
+	json_int_t latest_ms = vrms_field_int(fence, "after_ms") + (asked != NULL ? LOG_LAG_MS : 0);
+	json_int_t found_ms = WAIT_MS_MIN;
+	json_t *found = NULL, *action;
+	const char *key;
+
+	json_object_foreach(json_object_get(loss, "actions"), key, action)
+	{
+		json_int_t end_ms = vrms_field_int(action, "after_ms");
+
+		if (end_ms >= found_ms && end_ms <= latest_ms) {
+			found = action;
+			found_ms = end_ms;
+		}
+	}
+	return found;
+}
+
+static void add_wait(json_t *story, const json_t *loss, json_int_t zero_ms)
+{
+	const json_t *action = find_awaited_action(loss);
+	const char *resource = vrms_field_text(action, "resource"),
+		   *operation = vrms_field_text(action, "operation"),
+		   *node = vrms_field_text(action, "node");
+	json_int_t waited_ms = vrms_field_int(action, "after_ms");
+
+	if (action == NULL) {
+		json_object_set_new(story, "waited_for", json_null());
+		return;
+	}
+	json_object_set_new(story, "waited_for",
+			    json_pack("{s:s, s:s, s:s, s:I}", "resource", resource, "operation",
+				      operation, "node", node, "waited_ms", waited_ms));
+	add_step(story, "waited", waited_ms - zero_ms,
+		 vrms_words("the fence has waited %s for the %s of %s on %s",
+			    vrms_words_span(waited_ms).text, operation, resource, node)
+		     .text);
+}
+
 /* Returns how many were not seen to start. */
 static int add_vms(json_t *story, const json_t *loss, json_int_t zero_ms)
 {
@@ -204,6 +251,7 @@ static json_t *tell(const json_t *loss)
 	int again = (int)json_array_size(json_object_get(story, "vms")) - missing;
 	struct vrms_words text = vrms_words("%s %s", vrms_field_text(loss, "host"), find_why(loss));
 
+	add_wait(story, loss, zero_ms);
 	if (again > 0) {
 		text =
 		    vrms_words("%s; %s ran again after %s", text.text, vrms_words_vms(again).text,
@@ -228,6 +276,7 @@ json_t *vrms_losses_merge(const json_t *sightings)
 
 		keep_earliest(loss, sighting, "steps");
 		keep_earliest(loss, sighting, "started");
+		keep_earliest(loss, sighting, "actions");
 		if (vrms_field_has(sighting, "had")) {
 			json_object_update(vrms_field_need(loss, "had", json_object),
 					   json_object_get(sighting, "had"));

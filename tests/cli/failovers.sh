@@ -52,6 +52,30 @@ expect 0 '"down_ms": 3500' '"step": "noticed"' -- failovers --json
 expect 0 "without the journal of 1" -- ./vrms failovers --file "$work/1"
 expect 0 "no loss" -- failovers --since 24h
 
+# The fence waits for the action that ends last before it begins; one that ends later held nothing up.
+ended() { # MS RESOURCE OPERATION: only the second journal has these lines, as during an upgrade
+	line 2 "$1" action "\"name\":\"n3\",\"resource\":\"$2\",\"operation\":\"$3\",\"on\":\"n1\""
+}
+begin
+lose LOST
+ended 12000 ip stop
+ended 41000 db start
+line 1 41100 verdict '"target":"n3","state":"asked"'
+ended 42000 late start
+fence 43000
+expect 0 "32.10 s  the fence has waited 31.0 s for the start of db on n1" -- failovers
+lacks 'of ip\|of late'
+expect 0 '"waited_for": {' '"operation": "start"' '"waited_ms": 31000' '"step": "waited"' -- failovers --json
+
+# Neither a short action is named, nor one that outlasts the fence.
+begin
+lose LOST
+ended 10100 ip stop
+fence 11000
+ended 41000 db start
+expect 0 '"waited_for": null' -- failovers --json
+lacks '"waited"'
+
 # Cut off for a while: n3 has seen the others go.
 begin
 lose LOST

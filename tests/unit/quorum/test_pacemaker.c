@@ -32,6 +32,7 @@ static unsigned fail_count;
 static int fail_rc, query_rc, sign_on_rc;
 static unsigned controller_count;
 static char config[64];
+static const char *whole_cib; /* replaces the usual answer to a query */
 
 /* ---- Pacemaker */
 
@@ -82,7 +83,7 @@ static int query(cib_t *cib, const char *section, xmlNode **ret_tree, int option
 		 "op-status='0' rc-code='0' call-id='12'/></lrm_resource></lrm_resources></lrm>"
 		 "</node_state></status></cib>",
 		 config);
-	*ret_tree = query_rc < 0 ? NULL : read_xml(text);
+	*ret_tree = query_rc < 0 ? NULL : read_xml(whole_cib != NULL ? whole_cib : text);
 	return query_rc;
 }
 
@@ -279,7 +280,55 @@ START_TEST(without_pacemaker_no_controller_is_looked_for)
 }
 END_TEST
 
-UNIT_MAIN("quorum_pacemaker", an_incident_that_is_told_twice_is_one_failure,
+/* The CIB becomes one in which the start of "ip" on node1 has this op-status. */
+static void change_cib(bool is_node2_online, int op_status)
+{
+	static char text[2048];
+	xmlNode *message = read_xml("<notify/>");
+
+	snprintf(text, sizeof(text),
+		 "<cib><configuration><nodes><node id='1' uname='node1'/>"
+		 "<node id='2' uname='node2'/></nodes><resources>"
+		 "<primitive id='ip' class='ocf' provider='heartbeat' type='IPaddr2'/>"
+		 "</resources></configuration><status>"
+		 "<node_state id='1' uname='node1' in_ccm='true' crmd='online' join='member'>"
+		 "<lrm id='1'><lrm_resources><lrm_resource id='ip'><lrm_rsc_op id='ip_last_0' "
+		 "operation='start' transition-key='1:2:0:a' op-status='%d'/></lrm_resource>"
+		 "</lrm_resources></lrm></node_state>"
+		 "<node_state id='2' uname='node2' in_ccm='%s' crmd='online' join='member'/>"
+		 "</status></cib>",
+		 op_status, is_node2_online ? "true" : "false");
+	whole_cib = text;
+	on_change("cib_diff_notify", message);
+	free_xml(message);
+}
+
+START_TEST(only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends)
+{
+	struct vrms_vm_word word;
+	int line;
+
+	(void)start(&line);
+	change_cib(true, -1);
+	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	change_cib(true, 0);
+	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	change_cib(false, -1);
+	ck_assert(hear(line, VRMS_VM_WORD_DISPLACED, &word));
+	change_cib(false, -1);
+	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	change_cib(false, 0);
+	ck_assert(hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	ck_assert_str_eq(word.domain, "node2");
+	ck_assert_str_eq(word.resource.id, "ip");
+	ck_assert_str_eq(word.text, "start node1");
+	change_cib(false, 0);
+	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+}
+END_TEST
+
+UNIT_MAIN("quorum_pacemaker", only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends,
+	  an_incident_that_is_told_twice_is_one_failure,
 	  a_report_that_the_controller_did_not_take_is_made_again,
 	  a_cib_that_cannot_be_read_is_asked_for_again,
 	  without_pacemaker_no_controller_is_looked_for)
