@@ -8,8 +8,10 @@
 
 #include "cli/proof.h"
 #include "cli/shown.h"
+#include "common/clock.h"
 #include "common/text.h"
 #include "pacemaker/cib.h"
+#include "pacemaker/cib_change.h"
 #include "placement/cib_write.h"
 #include "placement/import.h"
 
@@ -27,13 +29,15 @@ void vrms_desk_options_init(struct vrms_desk_options *options, const struct vrms
 	options->name_count = call->argc;
 	options->scene = &options->live;
 	options->fixed = json_object();
+	options->denied = json_object();
 }
 
 void vrms_desk_options_done(struct vrms_desk_options *options)
 {
 	json_decref(options->fixed);
 	json_decref(options->load);
-	options->fixed = options->load = NULL;
+	json_decref(options->denied);
+	options->fixed = options->denied = options->load = NULL;
 }
 
 void vrms_desk_close(struct vrms_desk *desk)
@@ -77,7 +81,8 @@ static int load(struct vrms_desk *desk, const struct vrms_desk_options *options,
 	rc = rc < 0 ? rc : vrms_cib_facts_read(desk->text, &desk->facts, error);
 	rc = rc < 0 ? rc : vrms_cib_read(desk->text, strlen(desk->text), "live CIB", &cib, error);
 	return rc < 0 ? rc
-		      : vrms_import_look(cib, options->load, &desk->notes, &desk->model, error);
+		      : vrms_import_look(cib, options->load, options->denied, &desk->notes,
+					 &desk->model, error);
 }
 
 int vrms_desk_open(struct vrms_desk *desk, const struct vrms_desk_options *options,
@@ -250,4 +255,31 @@ int vrms_desk_clear(struct vrms_desk *desk, struct vrms_error *error)
 		}
 	}
 	return rc;
+}
+
+int vrms_desk_refresh_lists(const struct vrms_desk_options *given, struct vrms_error *error)
+{
+	struct vrms_desk_options options = *given;
+	int rc = -ESTALE;
+
+	options.load = NULL; /* lists go by sizes, as those of "vrms plan" */
+	options.denied = NULL;
+	options.keep = true; /* in the form in which they are there */
+	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_DESK_TRIES; tries++) {
+		struct vrms_desk desk = {0};
+
+		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_DESK_STALE_MS : 0);
+		rc = vrms_desk_open(&desk, &options, error);
+		if (rc == 0 && desk.facts.has_lists) {
+			rc = vrms_desk_list(&desk, 1, false, error);
+			rc = rc < 0 || !vrms_proof_has_lists(&desk)
+				 ? rc
+				 : vrms_proof_write(&desk, &options, error);
+			if (rc == 0 && desk.after != NULL) {
+				rc = vrms_cib_change(desk.text, desk.after, error);
+			}
+		}
+		vrms_desk_close(&desk);
+	}
+	return rc < 0 ? vrms_error_wrap(error, rc, "fail-over lists") : 0;
 }

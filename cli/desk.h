@@ -11,7 +11,10 @@
 #include "placement/cib_steer.h"
 #include "placement/import.h"
 
-enum { VRMS_DESK_TRIES = 10 }; /* when others keep changing the CIB */
+enum {
+	VRMS_DESK_TRIES = 10,     /* when others keep changing the CIB */
+	VRMS_DESK_STALE_MS = 100, /* the pause between those tries */
+};
 
 /* All the commands' options; which of them a command takes is in desk_table.c. */
 struct vrms_desk_options {
@@ -23,9 +26,10 @@ struct vrms_desk_options {
 	int64_t survive, moves, parallel; /* -1: not given */
 	int64_t timeout_ms;               /* for one batch of moves */
 	const char *write;                /* file for the CIB with the plan in it */
-	bool json, exclusive, clear, apply, keep, reboot, dry_run;
+	bool json, exclusive, clear, apply, keep, reboot, force, dry_run;
 	bool next_only; /* losses of one node are all that is asked about */
 	json_t *fixed;  /* names of VMs that are not to be moved */
+	json_t *denied; /* moves that a check has refused, as vrms_import_look() takes them */
 	json_t *load;   /* measured, as vrms_import_look() takes it; NULL: sizes alone count */
 	char **names;   /* the arguments that are no options */
 	int name_count;
@@ -91,5 +95,11 @@ int vrms_desk_conclude(int rc, bool holds, struct vrms_error *error);
 
 /* Makes desk->after: the CIB without anything that is ours, as it was before. */
 VRMS_MUST_CHECK int vrms_desk_clear(struct vrms_desk *desk, struct vrms_error *error);
+
+/* Writes the lists of the running cluster anew, if it has some, after VMs have moved.  When no VM
+ * has another host left, as while one of two is drained, the old ones stay for the time afterwards.
+ */
+VRMS_MUST_CHECK int vrms_desk_refresh_lists(const struct vrms_desk_options *given,
+					    struct vrms_error *error);
 
 #endif

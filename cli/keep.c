@@ -103,7 +103,7 @@ int vrms_keep_rehearse(const char *cib, const struct vrms_model *model, int *whe
 	const struct vrms_steer steer = {.options = &options,
 					 .decide = recover,
 					 .moves_max = INT_MAX,
-					 .quiet = true};
+					 .is_recovery = true};
 	size_t vms = (size_t)vrms_model_vm_count(model) + 1;
 	int *old VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*old));
 	int *new VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*new));
@@ -160,7 +160,7 @@ static int make_room(const struct vrms_desk_options *options, struct finding *fi
 	const struct vrms_steer steer = {.options = options,
 					 .decide = recover,
 					 .moves_max = INT_MAX,
-					 .quiet = true};
+					 .is_recovery = true};
 
 	finding->state = "room";
 	snprintf(finding->text, sizeof(finding->text), "%d live migrations make room for VMs",

@@ -7,7 +7,7 @@
 #include "common/child.h"
 #include "pacemaker/cib_change.h"
 
-enum { ASK_MS = 30000 };
+enum { ASK_MS = 3000 }; /* short, because a controller that has just been lost never answers */
 
 int vrms_live_query(char **ret_text, struct vrms_error *error)
 {

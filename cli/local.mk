@@ -2,6 +2,7 @@
 
 bin_PROGRAMS += vrms
 vrms_SOURCES = \
+	cli/batch.c cli/batch.h \
 	cli/command.h \
 	cli/daemon.c \
 	cli/desk.c cli/desk.h cli/desk_table.c \

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/batch.h"
 #include "cli/doctor/outage.h"
 #include "cli/shown.h"
 #include "cli/status/rows.h"
@@ -256,6 +257,12 @@ static int look_ahead(const struct vrms_desk_options *options, struct course_ahe
 	return rc < 0 ? rc : vrms_desk_prove(next, &later, report, error);
 }
 
+static bool is_carried_out(const struct vrms_desk_options *options,
+			   const struct course_ahead *ahead)
+{
+	return ahead->holds && options->state == NULL && !options->dry_run;
+}
+
 /* Plans on the cluster as it is, and shows that. */
 static int preview(const struct job *job, const struct vrms_desk_options *options,
 		   struct course_ahead *ahead, struct vrms_error *error)
@@ -283,6 +290,9 @@ static int preview(const struct job *job, const struct vrms_desk_options *option
 					      .holds = ahead->holds};
 		rc = vrms_desk_show(options, &report, error);
 		fflush(stdout);
+	}
+	if (rc == 0 && ahead->by_itself && is_carried_out(options, ahead)) {
+		rc = vrms_batch_check_plan(&desk, options, error);
 	}
 	vrms_desk_close(&desk);
 	vrms_desk_close(&afterwards);
@@ -314,7 +324,7 @@ static int run(const struct vrms_call *call, const struct job *job, struct vrms_
 	int rc = preview(job, &options, &ahead, error);
 
 	vrms_scene_done(&ahead.scene);
-	if (rc == 0 && ahead.holds && options.state == NULL && !options.dry_run) {
+	if (rc == 0 && is_carried_out(&options, &ahead)) {
 		const struct vrms_steer steer = {
 		    .options = &options,
 		    .decide = ahead.by_itself ? NULL : job->decide_live,
@@ -323,6 +333,9 @@ static int run(const struct vrms_call *call, const struct job *job, struct vrms_
 		};
 
 		rc = vrms_steer_run(&steer, error);
+	}
+	if (rc == 0 && job->decide == rebalance && json_object_size(options.denied) > 0) {
+		rc = vrms_error_set(error, -ECANCELED, "not all planned moves were possible");
 	}
 	rc = vrms_desk_conclude(rc, ahead.holds, error);
 	vrms_desk_options_done(&options);
@@ -334,6 +347,10 @@ int vrms_command_drain(const struct vrms_call *call, struct vrms_error *error)
 	static const struct job job = {.decide = drain, .decide_live = drain_live, .closes = true};
 	const struct vrms_desk_options *options = call->settings;
 
+	if (options->reboot && options->force) {
+		return vrms_error_set(error, -EINVAL,
+				      "--force is not for --reboot: drain the node with it first");
+	}
 	return options->reboot ? vrms_command_reboot(call, error) : run(call, &job, error);
 }
 

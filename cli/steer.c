@@ -8,9 +8,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/batch.h"
 #include "cli/live.h"
 #include "cli/mover.h"
-#include "cli/proof.h"
 #include "cli/shown.h"
 #include "common/clock.h"
 #include "pacemaker/cib_change.h"
@@ -18,33 +18,29 @@
 
 enum {
 	POLL_MS = 1000,
-	STALE_MS = 100,           /* after somebody else has changed the CIB */
 	IDLE_ELSEWHERE_MS = 8000, /* idle for so long with VMs elsewhere: Pacemaker's own choice */
 	LIFE_SPARE_S = 120,       /* constraints live longer than a batch may take */
 	ROUNDS_MAX = 100000,
 	SPARE_MOVES = 10,
 };
 
-/* A decision being carried out.  Names are copies: the model they come from is replaced meanwhile.
- */
-struct leg {
-	char *vm, *from, *to; /* from: "" when it does not run */
-	enum vrms_move_kind kind;
-	int batch;
-};
-
+/* A decision being carried out. */
 struct course {
 	struct vrms_scene *scene;
 	const char *empty;  /* a node that no VM shall be left on, or NULL */
 	json_t *told;       /* VM: the node it was told to go to last */
 	const char *origin; /* rehearsal: the CIB before all of it */
 	json_t *strays;     /* and VMs that were seen elsewhere than they should be */
-	struct leg *legs;
+	json_t *online;     /* for vrms_batch_check_members() */
+	json_t *running;    /* {VM: true}: those that ran before a host left */
+	bool has_lost_host;
+	struct vrms_planned_move *legs;
 	struct vrms_cib_move *moves; /* the batch under way, as the CIB shall have it */
 	int count, first, end;       /* [first, end): the batch under way */
-	int left;                    /* so many more moves are allowed */
-	int done;                    /* moves so far */
-	char until[32];              /* "": nothing of ours is in the CIB */
+	int checked;    /* [0, checked) need no new check when a stale patch is made again */
+	int left;       /* so many more moves are allowed */
+	int done;       /* moves so far */
+	char until[32]; /* "": nothing of ours is in the CIB */
 };
 
 static void now_plus(int64_t seconds, char text[32])
@@ -76,16 +72,11 @@ int vrms_steer_refuse(const struct vrms_cib_facts *facts, struct vrms_error *err
 
 static void forget(struct course *course)
 {
-	for (int i = 0; i < course->count; i++) {
-		free(course->legs[i].vm);
-		free(course->legs[i].from);
-		free(course->legs[i].to);
-	}
-	free(course->legs);
+	vrms_planned_moves_free(course->legs, course->count);
 	free(course->moves);
 	course->legs = NULL;
 	course->moves = NULL;
-	course->count = course->first = course->end = 0;
+	course->count = course->first = course->end = course->checked = 0;
 }
 
 static const char *node_or_none(const struct vrms_model *model, int node)
@@ -96,27 +87,12 @@ static const char *node_or_none(const struct vrms_model *model, int node)
 /* Notes what was decided. */
 static int take(struct course *course, const struct vrms_desk *desk, struct vrms_error *error)
 {
-	const struct vrms_outcome *outcome = desk->outcome;
-	size_t room = (size_t)outcome->move_count + 1;
-
 	forget(course);
-	course->legs = calloc(room, sizeof(*course->legs));
-	course->moves = calloc(room, sizeof(*course->moves));
+	course->legs = vrms_planned_moves_new(desk);
+	course->count = course->legs == NULL ? 0 : desk->outcome->move_count;
+	course->moves = calloc((size_t)course->count + 1, sizeof(*course->moves));
 	if (course->legs == NULL || course->moves == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	for (int i = 0; i < outcome->move_count; i++) {
-		const struct vrms_move *move = &outcome->moves[i];
-		struct leg *leg = &course->legs[course->count++];
-
-		leg->vm = strdup(vrms_model_vm_name(desk->model, move->vm));
-		leg->from = strdup(node_or_none(desk->model, move->from));
-		leg->to = strdup(node_or_none(desk->model, move->to));
-		leg->kind = move->kind;
-		leg->batch = move->batch;
-		if (leg->vm == NULL || leg->from == NULL || leg->to == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
 	}
 	return 0;
 }
@@ -127,7 +103,7 @@ static bool next_batch(struct course *course)
 	course->first = course->end;
 	while (course->end < course->count && course->end - course->first < course->left &&
 	       course->legs[course->end].batch == course->legs[course->first].batch) {
-		const struct leg *leg = &course->legs[course->end];
+		const struct vrms_planned_move *leg = &course->legs[course->end];
 
 		course->moves[course->end++ - course->first] =
 		    (struct vrms_cib_move){leg->vm, leg->to};
@@ -141,7 +117,7 @@ static bool next_batch(struct course *course)
 static bool is_on_course(const struct course *course, const struct vrms_model *model)
 {
 	for (int i = course->end; i < course->count; i++) {
-		const struct leg *leg = &course->legs[i];
+		const struct vrms_planned_move *leg = &course->legs[i];
 		int vm = vrms_model_find_vm(model, leg->vm);
 		int to = vrms_model_find_node(model, leg->to);
 		bool again = false;
@@ -196,7 +172,7 @@ static int settle(struct vrms_scene *scene, const struct vrms_cib_steering *stee
 		char *before VRMS_CLEANUP(vrms_freep) = NULL;
 		char *after VRMS_CLEANUP(vrms_freep) = NULL;
 
-		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? STALE_MS : 0);
+		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_DESK_STALE_MS : 0);
 		rc = vrms_scene_query(scene, &before, error);
 		rc = rc < 0 ? rc : vrms_cib_steer(before, steering, &after, error);
 		if (rc == 0 && after != NULL) {
@@ -238,6 +214,12 @@ static bool have_arrived(const struct course *course, const struct vrms_model *m
 	return true;
 }
 
+static int check_members(const struct course *course, const char *text, struct vrms_error *error)
+{
+	return course->scene->cib != NULL ? 0
+					  : vrms_batch_check_members(text, course->online, error);
+}
+
 static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
 		struct vrms_error *error)
 {
@@ -253,6 +235,10 @@ static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
 	}
 	if (!facts.has_quorum) {
 		return vrms_error_set(error, -ENOTCONN, "this partition has no quorum");
+	}
+	rc = course->end > course->first ? check_members(course, text, error) : 0;
+	if (rc < 0) {
+		return rc;
 	}
 	*ret_arrived = have_arrived(course, model);
 	return vrms_scene_is_idle(course->scene, facts.controller, ret_idle, error);
@@ -358,16 +344,16 @@ static int check_peace(const struct vrms_desk *desk, const struct course *course
 	if (strcmp(desk->facts.until, course->until) != 0 && vrms_steer_is_busy(&desk->facts)) {
 		return vrms_steer_refuse(&desk->facts, error);
 	}
-	return 0;
+	return check_members(course, desk->text, error);
 }
 
 static void tell(const struct vrms_steer *steer, struct course *course)
 {
 	for (int i = course->first; i < course->end; i++) {
-		const struct leg *leg = &course->legs[i];
+		const struct vrms_planned_move *leg = &course->legs[i];
 
 		json_object_set_new(course->told, leg->vm, json_string(leg->to));
-		if (steer->quiet || course->scene->cib != NULL) {
+		if (steer->is_recovery || course->scene->cib != NULL) {
 			continue;
 		}
 		fprintf(stderr, "%s %s: %s -> %s\n", vrms_move_kind_name(leg->kind),
@@ -375,6 +361,48 @@ static void tell(const struct vrms_steer *steer, struct course *course)
 			vrms_show(leg->from[0] != '\0' ? leg->from : "-").text,
 			vrms_show(leg->to).text);
 	}
+}
+
+static bool is_planned(const struct course *course, const char *vm)
+{
+	for (int i = 0; i < course->count; i++) {
+		if (strcmp(course->legs[i].vm, vm) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A VM that a fail-over has left down needs the free capacity more than the planned moves do. */
+static int check_recovered(struct course *course, const struct vrms_model *model,
+			   struct vrms_error *error)
+{
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		const char *name = vrms_model_vm_name(model, vm);
+		int host = vrms_model_vm_host(model, vm);
+
+		if (host >= 0 && vrms_model_node_state(model, host) != VRMS_NODE_OFFLINE) {
+			json_object_set_new(course->running, name, json_true());
+		} else if (course->has_lost_host &&
+			   json_object_get(course->running, name) != NULL &&
+			   !is_planned(course, name)) {
+			return vrms_error_set(
+			    error, -ECANCELED,
+			    "vm '%s' does not run after the fail-over, so nothing "
+			    "more is moved; \"vrms place\" makes room for it",
+			    name);
+		}
+	}
+	return 0;
+}
+
+static struct vrms_batch batch_of(const struct vrms_steer *steer, const struct course *course)
+{
+	return (struct vrms_batch){.options = steer->options,
+				   .moves = course->legs + course->first,
+				   .count = course->end - course->first,
+				   .online = course->online,
+				   .is_recovery = steer->is_recovery};
 }
 
 /* Goes on as decided, or decides anew when things are not as they were meant to be, or when
@@ -401,11 +429,20 @@ static int go_round(const struct vrms_steer *steer, struct course *course, bool 
 {
 	struct vrms_desk desk = {0};
 	int64_t timeout_ms = steer->options->timeout_ms;
+	bool is_live = course->scene->cib == NULL;
+	int undone = 0;
 	int rc = vrms_desk_open(&desk, steer->options, error);
 
 	rc = rc < 0 ? rc : check_peace(&desk, course, error);
 	rc = rc < 0 ? rc : choose(steer, &desk, course, error);
+	rc = rc < 0 ? rc : check_recovered(course, desk.model, error);
 	*ret_done = rc == 0 && !next_batch(course);
+	const struct vrms_batch batch = batch_of(steer, course);
+
+	if (rc == 0 && !*ret_done && is_live && course->checked < course->end) {
+		rc = vrms_batch_check(&batch, desk.model, error);
+		course->checked = course->end;
+	}
 	if (rc == 0 && !*ret_done) {
 		rc = write_batch(&desk, course, timeout_ms, error);
 	}
@@ -415,10 +452,33 @@ static int go_round(const struct vrms_steer *steer, struct course *course, bool 
 		return rc;
 	}
 	tell(steer, course);
-	course->left -= course->end - course->first;
-	course->done += course->end - course->first;
-	rc = wait_for(course, timeout_ms, error);
+	rc = is_live ? vrms_batch_follow(&batch, &undone, error) : 0;
+	course->left -= batch.count - undone;
+	course->done += batch.count;
+	rc = rc < 0 ? rc : wait_for(course, timeout_ms, error);
 	return rc < 0 || course->origin == NULL ? rc : compare(course, error);
+}
+
+/* Takes the constraints out, waits until Pacemaker has done the fail-over, and drops the plan.
+ * error: says what has happened. */
+static int yield_to_failover(const struct vrms_steer *steer, struct course *course,
+			     struct vrms_error *error)
+{
+	if (!steer->is_recovery) {
+		fprintf(stderr, "%s; planning again after the fail-over\n",
+			vrms_show(error->text).text);
+	}
+	forget(course);
+	course->has_lost_host = true;
+	if (course->until[0] != '\0') {
+		int rc = settle(course->scene, &(struct vrms_cib_steering){0}, true, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		course->until[0] = '\0';
+	}
+	return wait_for(course, steer->options->timeout_ms, error);
 }
 
 static int do_moves(const struct vrms_steer *steer, struct course *course, struct vrms_error *error)
@@ -431,43 +491,28 @@ static int do_moves(const struct vrms_steer *steer, struct course *course, struc
 	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
 		rc = pause_for(0, error); /* the last one may not have had to wait */
 		rc = rc < 0 ? rc : go_round(steer, course, &done, error);
-		if (rc == -ESTALE && stale++ < VRMS_DESK_TRIES) {
-			rc = pause_for(STALE_MS, error);
+		stale = rc == -ESTALE ? stale + 1 : 0;
+		if (rc == -ESTALE && stale <= VRMS_DESK_TRIES) {
+			rc = pause_for(VRMS_DESK_STALE_MS, error);
+		} else if (rc == -EHOSTDOWN) {
+			rc = yield_to_failover(steer, course, error);
+		} else if (rc == -EAGAIN) { /* the next plan avoids the move that was refused */
+			forget(course);
+			rc = 0;
 		}
 	}
 	return rc;
 }
 
-/* The lists are for VMs that have moved meanwhile.  When no VM has another host left, as while one
- * of two is drained, the old ones stay for the time afterwards.
- */
-static int refresh_lists(const struct vrms_steer *steer, struct vrms_error *error)
+static void course_done(struct course *course)
 {
-	struct vrms_desk_options options = *steer->options;
-	int rc = -ESTALE;
-
-	options.load = NULL; /* lists go by sizes, as those of "vrms plan" */
-	options.keep = true; /* in the form in which they are there */
-	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_DESK_TRIES; tries++) {
-		struct vrms_desk desk = {0};
-
-		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? STALE_MS : 0);
-		rc = vrms_desk_open(&desk, &options, error);
-		if (rc == 0 && desk.facts.has_lists) {
-			rc = vrms_desk_list(&desk, 1, false, error);
-			rc = rc < 0 || !vrms_proof_has_lists(&desk)
-				 ? rc
-				 : vrms_proof_write(&desk, &options, error);
-			if (rc == 0 && desk.after != NULL) {
-				rc = vrms_cib_change(desk.text, desk.after, error);
-			}
-		}
-		vrms_desk_close(&desk);
-	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "fail-over lists") : 0;
+	forget(course);
+	json_decref(course->told);
+	json_decref(course->online);
+	json_decref(course->running);
 }
 
-/* Moves, and what the nodes are to be in the end; *course is to be forgotten in every case. */
+/* Moves, and what the nodes are to be in the end; call course_done() in every case. */
 static int carry_out(const struct vrms_steer *steer, struct course *course,
 		     struct vrms_error *error)
 {
@@ -476,6 +521,8 @@ static int carry_out(const struct vrms_steer *steer, struct course *course,
 	int rc, undone;
 
 	course->told = json_object();
+	course->online = json_object();
+	course->running = json_object();
 	course->left = steer->moves_max;
 	course->scene = steer->options->scene;
 	rc = do_moves(steer, course, error);
@@ -509,9 +556,8 @@ int vrms_steer_run(const struct vrms_steer *steer, struct vrms_error *error)
 
 	hold_signals();
 	rc = carry_out(steer, &course, error);
-	forget(&course);
-	json_decref(course.told);
-	return rc < 0 ? rc : refresh_lists(steer, error);
+	course_done(&course);
+	return rc < 0 ? rc : vrms_desk_refresh_lists(steer->options, error);
 }
 
 int vrms_steer_rehearse(const struct vrms_steer *steer, const char *cib, struct vrms_scene *scene,
@@ -532,7 +578,6 @@ int vrms_steer_rehearse(const struct vrms_steer *steer, const char *cib, struct 
 		odd = compare(&course, rc == 0 ? error : &more);
 		rc = rc < 0 ? rc : odd;
 	}
-	forget(&course);
-	json_decref(course.told);
+	course_done(&course);
 	return rc;
 }

@@ -5,6 +5,9 @@
  * constraints are taken out at the end, also after a failure or a signal, and expire if
  * this process cannot do that.
  *
+ * A move that its check refuses (cli/batch.h) is avoided by a new plan.  When a host leaves, the
+ * constraints are taken out, and the rest is planned again after the fail-over.
+ *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_CLI_STEER_H
@@ -21,18 +24,22 @@ struct vrms_steer {
 		      struct vrms_error *error);
 	const char *close, *reopen; /* nodes, in the end; or NULL */
 	int moves_max;
-	bool quiet; /* no words about the progress on standard error */
+	/* The moves make room for VMs that are down, at vrmsd's request: nothing is printed, and no
+	 * backup is waited for. */
+	bool is_recovery;
 };
 
 /* Does it, and brings lists that the CIB had up to date.
  *
  * Returns 0, -EINTR (a signal came), -EBUSY (somebody else is moving VMs), -ETIMEDOUT,
  * -ECANCELED (Pacemaker decided otherwise, or the moves are not possible any more), or
- * another negative errno; the constraints are out again in each case.
+ * -EREMOTEIO (a migration has failed), or another negative errno; the constraints are out again in
+ * each case.
  */
 VRMS_MUST_CHECK int vrms_steer_run(const struct vrms_steer *steer, struct vrms_error *error);
 
-/* The same on a copy of the cluster, in which Pacemaker's scheduler decides; writes no lists.
+/* vrms_steer_run() on a copy of the cluster, in which Pacemaker's scheduler decides; writes no
+ * lists.
  *
  * cib:    where it begins.
  * scene:  the cluster afterwards; to be closed by vrms_scene_done() in every case.

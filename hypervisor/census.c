@@ -47,7 +47,7 @@ json_t *vrms_census_domains(virConnectPtr connection, unsigned int flags)
 	return all;
 }
 
-static const char *name_job(int operation)
+const char *vrms_census_job_kind(int operation)
 {
 	switch (operation) {
 	case VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT:
@@ -79,12 +79,12 @@ static json_t *describe_job(virDomainPtr domain)
 	virTypedParamsGetULLong(values, count, VIR_DOMAIN_JOB_DATA_TOTAL, &total);
 	virTypedParamsGetULLong(values, count, VIR_DOMAIN_JOB_DATA_REMAINING, &left);
 	virTypedParamsFree(values, count);
-	if (name_job(operation) == NULL) {
+	if (vrms_census_job_kind(operation) == NULL) {
 		return NULL;
 	}
 	return json_pack("{s:s, s:s, s:I, s:I, s:I}", "vm", virDomainGetName(domain), "kind",
-			 name_job(operation), "elapsed_ms", (json_int_t)elapsed_ms, "total_bytes",
-			 (json_int_t)total, "left_bytes", (json_int_t)left);
+			 vrms_census_job_kind(operation), "elapsed_ms", (json_int_t)elapsed_ms,
+			 "total_bytes", (json_int_t)total, "left_bytes", (json_int_t)left);
 }
 
 json_t *vrms_census_jobs(virConnectPtr connection)

@@ -22,4 +22,7 @@ json_t *vrms_census_domains(virConnectPtr connection, unsigned int flags);
  * its backups, saves, snapshots and dumps.  Source: virDomainGetJobStats(). */
 json_t *vrms_census_jobs(virConnectPtr connection);
 
+/* The `kind` of such a job by its virDomainJobOperation; NULL for other operations. */
+const char *vrms_census_job_kind(int operation);
+
 #endif

@@ -2,6 +2,7 @@
 #include "placement/import.h"
 
 #include <errno.h>
+#include <jansson.h>
 #include <string.h>
 
 #include "common/text.h"
@@ -49,9 +50,39 @@ int vrms_import_text(const char *text, const char *name, struct vrms_import_note
 	return rc;
 }
 
+static int add_denial(struct vrms_draft *draft, const char *vm, const char *node)
+{
+	struct vrms_draft_rule *rule = vrms_draft_add_rule(draft);
+
+	if (rule == NULL) {
+		return -ENOMEM;
+	}
+	rule->name = "a refused move";
+	rule->spec.kind = VRMS_RULE_DENY;
+	int rc = vrms_draft_list_add(draft, &rule->vms, vm);
+
+	return rc < 0 ? rc : vrms_draft_list_add(draft, &rule->nodes, node);
+}
+
+/* Names that the cluster does not have any more are skipped. */
+static int add_denials(struct vrms_draft *draft, const json_t *denied, struct vrms_error *error)
+{
+	for (int v = 0; v < draft->vm_count; v++) {
+		const json_t *nodes = json_object_get(denied, draft->vm[v].name);
+
+		for (int n = 0; nodes != NULL && n < draft->node_count; n++) {
+			if (json_object_get(nodes, draft->node[n].name) != NULL &&
+			    add_denial(draft, draft->vm[v].name, draft->node[n].name) < 0) {
+				return vrms_error_set(error, -ENOMEM, "out of memory");
+			}
+		}
+	}
+	return 0;
+}
+
 int vrms_import_look(const struct vrms_cib *cib, const struct json_t *load,
-		     struct vrms_import_notes *ret_notes, struct vrms_model **ret_model,
-		     struct vrms_error *error)
+		     const struct json_t *denied, struct vrms_import_notes *ret_notes,
+		     struct vrms_model **ret_model, struct vrms_error *error)
 {
 	struct vrms_draft draft;
 
@@ -64,6 +95,7 @@ int vrms_import_look(const struct vrms_cib *cib, const struct json_t *load,
 
 	rc = rc < 0 ? rc : vrms_draft_check_declared(&draft, error);
 	rc = rc < 0 || load == NULL ? rc : vrms_draft_add_load(&draft, load, error);
+	rc = rc < 0 ? rc : add_denials(&draft, denied, error);
 	rc = rc < 0 ? rc : vrms_draft_build(&draft, ret_model, error);
 	vrms_draft_done(&draft);
 	return rc;

@@ -41,8 +41,10 @@ VRMS_MUST_CHECK int vrms_import_text(const char *text, const char *name,
  *
  * load: NULL, or what becomes VRMS_DIM_LOAD: {"processors": {host: count}, "vms": {vm: load},
  *       "other": {host: load of VMs outside the cluster}}.  What is missing counts as the mean.
+ * denied: NULL, or {vm: {host: true}}: further hosts on which VMs must not be placed.
  */
 VRMS_MUST_CHECK int vrms_import_look(const struct vrms_cib *cib, const struct json_t *load,
+				     const struct json_t *denied,
 				     struct vrms_import_notes *ret_notes,
 				     struct vrms_model **ret_model, struct vrms_error *error);
 

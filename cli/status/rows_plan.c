@@ -119,7 +119,7 @@ void vrms_rows_add_plan(struct vrms_overview *overview)
 	if (overview->no_plan.text[0] != '\0') {
 		return;
 	}
-	if (vrms_import_look(overview->cib, NULL, NULL, &model, &error) < 0) {
+	if (vrms_import_look(overview->cib, NULL, NULL, NULL, &model, &error) < 0) {
 		overview->no_plan = error;
 	} else if (plan(overview, model) < 0) {
 		vrms_error_set(&overview->no_plan, -ENOMEM, "out of memory");

@@ -2,7 +2,6 @@
 #include "cli/vm/errand.h"
 
 #include <assert.h>
-#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
@@ -184,7 +183,7 @@ void vrms_errand_progress(struct vrms_errand *errand, const char *text)
 }
 
 /* In pieces of whole characters: vrms_show() cuts what is long. */
-static void print_line(const char *text)
+static void print_line(const char *text, FILE *out)
 {
 	while (*text != '\0') {
 		char piece[PIECE_BYTES + 1];
@@ -194,11 +193,11 @@ static void print_line(const char *text)
 			length--;
 		}
 		snprintf(piece, sizeof(piece), "%.*s", (int)length, text);
-		fputs(vrms_show(piece).text, stdout);
+		fputs(vrms_show(piece).text, out);
 		text += length;
 	}
-	putchar('\n');
-	fflush(stdout);
+	fputc('\n', out);
+	fflush(out);
 }
 
 void vrms_errand_report(struct vrms_errand *errand, const char *key, json_t *entry)
@@ -221,8 +220,8 @@ void vrms_errand_say(struct vrms_errand *errand, const char *key, const char *fo
 		clear_progress(errand);
 		/* What --dry-run prints is a script. */
 		fputs(errand->options.dry_run != NULL && strcmp(key, "commands") != 0 ? "# " : "",
-		      stdout);
-		print_line(json_string_value(line));
+		      errand->out);
+		print_line(json_string_value(line), errand->out);
 	}
 	vrms_errand_report(errand, key, line);
 }
@@ -271,11 +270,30 @@ int vrms_errand_confirm(struct vrms_errand *errand, const char *matter)
 		   : vrms_error_set(errand->error, -ECANCELED, "not done");
 }
 
+/* A caller that blocks these signals, as cli/steer.c does, receives them here. */
+static void sleep_or_take_signal(int64_t ms)
+{
+	static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
+	sigset_t blocked, awaited;
+
+	sigprocmask(SIG_BLOCK, NULL, &blocked);
+	sigemptyset(&awaited);
+	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
+		if (sigismember(&blocked, numbers[i]) == 1) {
+			sigaddset(&awaited, numbers[i]);
+		}
+	}
+	if (sigtimedwait(&awaited, NULL, &time) > 0) {
+		is_interrupted = true;
+	}
+}
+
 int vrms_errand_sleep(struct vrms_errand *errand, int64_t ms)
 {
 	int64_t limit_ms = errand->options.timeout_ms;
 
-	poll(NULL, 0, is_interrupted && !errand->is_undoing ? 0 : (int)ms);
+	sleep_or_take_signal(is_interrupted && !errand->is_undoing ? 0 : ms);
 	if (errand->is_undoing) {
 		return 0;
 	}
@@ -396,18 +414,36 @@ static int check_words(const struct vrms_errand *errand)
 	return 0;
 }
 
-int vrms_errand_run(const struct vrms_call *call, vrms_errand_work *work, struct vrms_error *error)
+void vrms_errand_init(struct vrms_errand *errand, const struct vrms_errand_options *options,
+		      FILE *out, struct vrms_error *error)
 {
-	struct vrms_errand errand = {
-	    .options = *(const struct vrms_errand_options *)call->settings,
-	    .words = call->argv,
-	    .word_count = call->argc,
+	*errand = (struct vrms_errand){
+	    .options = *options,
+	    .out = out,
 	    .error = error,
 	    .report = json_object(),
 	    .kept = json_array(),
 	    .began_ms = vrms_clock_now_ms(vrms_clock_system()),
 	};
+}
 
+void vrms_errand_done(struct vrms_errand *errand)
+{
+	clear_progress(errand);
+	vrms_machines_free(errand->machines);
+	vrms_cib_free(errand->cib);
+	free(errand->cib_text);
+	json_decref(errand->report);
+	json_decref(errand->kept);
+}
+
+int vrms_errand_run(const struct vrms_call *call, vrms_errand_work *work, struct vrms_error *error)
+{
+	struct vrms_errand errand;
+
+	vrms_errand_init(&errand, call->settings, stdout, error);
+	errand.words = call->argv;
+	errand.word_count = call->argc;
 	catch_signals();
 	int rc = check_words(&errand) ?: work(&errand);
 
@@ -424,10 +460,6 @@ int vrms_errand_run(const struct vrms_call *call, vrms_errand_work *work, struct
 		json_dumpf(errand.report, stdout, JSON_INDENT(1));
 		putchar('\n');
 	}
-	vrms_machines_free(errand.machines);
-	vrms_cib_free(errand.cib);
-	free(errand.cib_text);
-	json_decref(errand.report);
-	json_decref(errand.kept);
+	vrms_errand_done(&errand);
 	return rc == VRMS_ERRAND_NOT_SO ? VRMS_EXIT_NOT_SO : rc;
 }

@@ -11,6 +11,7 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <stdio.h>
 
 #include "cli/command.h"
 #include "common/field.h"
@@ -46,6 +47,7 @@ struct vrms_errand {
 	struct vrms_errand_options options;
 	char **words; /* the arguments */
 	int word_count;
+	FILE *out; /* where vrms_errand_say() prints */
 	struct vrms_error *error;
 	char *cib_text; /* both NULL: no Pacemaker answers on this host */
 	struct vrms_cib *cib;
@@ -67,6 +69,11 @@ typedef int vrms_errand_work(struct vrms_errand *errand);
 
 /* Does the work, undoes it when it fails, prints the JSON; returns as a vrms_command_run. */
 int vrms_errand_run(const struct vrms_call *call, vrms_errand_work *work, struct vrms_error *error);
+
+/* For a command outside `vrms vm` that takes some of its steps.  _done() accepts a zeroed one. */
+void vrms_errand_init(struct vrms_errand *errand, const struct vrms_errand_options *options,
+		      FILE *out, struct vrms_error *error);
+void vrms_errand_done(struct vrms_errand *errand);
 
 /* Reads the CIB again: what was borrowed from the last one is gone. */
 VRMS_MUST_CHECK int vrms_errand_refresh(struct vrms_errand *errand);

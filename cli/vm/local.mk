@@ -22,6 +22,7 @@ vrms_SOURCES += \
 	cli/vm/list.c \
 	cli/vm/machine.c cli/vm/machine.h \
 	cli/vm/migrate.c \
+	cli/vm/move.c cli/vm/move.h cli/vm/move_checks.c \
 	cli/vm/power.c \
 	cli/vm/shutdown.c cli/vm/shutdown.h \
 	cli/vm/remove.c \

@@ -138,7 +138,7 @@ static int run(const struct vrms_call *call, vrms_errand_work *work, struct vrms
 	X(migrate, "[VM]... [NODE]", "all on cold force" WAITS, \
 	  "move running VMs to another host", \
 	  "Without NODE the planner picks one.  Ctrl-C leaves the VM where it was.\n" \
-	  "--force does not ask the hosts before; a migration that fails costs a restart.") \
+	  "--force neither checks the hosts first nor waits for a running backup.") \
 	X(console, "VM", "serial vnc show-cmd", "a VM's serial line or screen, on any host", NULL) \
 	X(pause, "[VM]...", "all on" ASKS, "halt the processors of VMs", NULL) \
 	X(resume, "[VM]...", "all on" ASKS, "let paused VMs go on", NULL) \

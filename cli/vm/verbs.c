@@ -10,6 +10,7 @@
 #include "cli/storage/peers.h"
 #include "common/child.h"
 #include "common/file.h"
+#include "hypervisor/census.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
@@ -102,6 +103,7 @@ static int look(struct vrms_verb_call *call)
 }
 
 /* The figures of an outgoing migration, by libvirt's names (VIR_DOMAIN_JOB_*); none: no such job.
+ * "kind" names the domain's job, also one that is no migration.
  */
 static int tell_job(struct vrms_verb_call *call)
 {
@@ -114,6 +116,7 @@ static int tell_job(struct vrms_verb_call *call)
 		return judge(call, false);
 	}
 	virTypedParamsGetInt(figures, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+	json_object_set_new(call->answer, "kind", json_string(vrms_census_job_kind(operation)));
 	for (int i = 0;
 	     i < count && (is_over || operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT); i++) {
 		if (figures[i].type == VIR_TYPED_PARAM_ULLONG) {

@@ -26,6 +26,7 @@ CLI_TESTS = \
 	tests/cli/metrics.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
+	tests/cli/moves.sh \
 	tests/cli/setup.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_fuzz.sh \

@@ -27,8 +27,8 @@ host_of() { # NAME: the nodes on which its QEMU is
 		! in_node "$node" test -e "/run/libvirt/qemu/$1.xml" || echo "$node"
 	done
 }
-configuration() { in_node node1 cibadmin --query --scope configuration; }
-nothing_stays() { ! configuration | grep -E 'vrms-(move|hold|off)-' || fail "left in the CIB"; }
+configuration() { in_node "$ASK" cibadmin --query --scope configuration; }
+nothing_stays() { ! configuration | grep -E 'vrms-(move|hold|off|abort)-' || fail "left in the CIB"; }
 settle() { in_node node1 crm_resource --wait --timeout 60s; }
 
 set_up() {
@@ -191,6 +191,112 @@ explains() {
 }
 is_barred_thrice() { [ "$(in_node node1 vrms vm show -- "$WEB" | grep -c barred)" = 3 ]; }
 
+# vm_is_untouched NODE PID BOOTS: the same QEMU runs there, and Pacemaker has no failure on record.
+vm_is_untouched() {
+	settle
+	same "its host" "$1" "$(host_of "$WEB")"
+	same "its QEMU" "$2" "$(qemu_pid "$WEB" "$1")"
+	same "its boots" "$3" "$(boots web)"
+	same "failures" 0 "$(in_node "$1" cibadmin --query | grep -c 'name="fail-count-' || :)"
+	nothing_stays
+}
+migration_fails() {
+	local node pid starts status=0
+	node=$(host_of "$WEB") starts=$(boots web)
+	pid=$(qemu_pid "$WEB" "$node")
+	in_node "$node" nft 'add table inet slow; add chain inet slow out { type filter hook output priority 0; };
+		add rule inet slow out tcp dport 49152-49215 reject with tcp reset'
+	in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 || status=$?
+	tail -n 2 "$OUT" | sed 's/^/#   /'
+	same "exit status" 1 "$status"
+	said "stays on $node"
+	typed 2 migrate -- "$WEB"
+	said "has failed"
+	in_node "$node" nft delete table inet slow
+	vm_is_untouched "$node" "$pid" "$starts"
+}
+
+drain_is_interrupted() {
+	local node pid starts drain
+	node=$(host_of "$WEB") starts=$(boots web)
+	pid=$(qemu_pid "$WEB" "$node")
+	slow_down "$node"
+	in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 &
+	drain=$!
+	wait_until 60 "it migrates" is_on_its_way "$node"
+	in_node "$ASK" pkill -TERM -f "^vrms drain $node"
+	! wait "$drain" || fail "the drain reports success"
+	in_node "$node" nft delete table inet slow
+	said "interrupted; $WEB stays on $node"
+	vm_is_untouched "$node" "$pid" "$starts"
+}
+
+is_backed_up() { in_node "$1" virsh domjobinfo --domain "$WEB" | grep Backup; } # NODE
+drain_waits_for_backup() {
+	local node backup
+	node=$(host_of "$WEB")
+	in_node "$node" virsh -q blockresize --domain "$WEB" /srv/disk/web.raw 21M
+	dd if=/dev/urandom of="$SAN/disk/web.raw" bs=1M seek=1 count=20 conv=notrunc status=none
+	in_node "$node" vrms backup take --rate 1M -- "$WEB" >"$DIR/backup" 2>&1 &
+	backup=$!
+	wait_until 30 "the backup runs" is_backed_up "$node"
+	in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 || fail "$(cat "$OUT")"
+	said "waiting for the end of its backup"
+	wait "$backup" || fail "the backup: $(cat "$DIR/backup")"
+	differs "its host" "$node" "$(host_of "$WEB")"
+	in_node "$ASK" vrms undrain "$node"
+}
+
+# A host dies with a VM while another one is drained.  The migration would never end, so the lost VM
+# comes back only if it is aborted, and not begun again before the fail-over.
+drain_yields() {
+	local node lost starts drain
+	node=$(host_of "$WEB") starts=$(boots web)
+	lab vm add victim
+	wait_until 60 "the second guest counts" booted_beyond victim 0
+	lost=$(vm_node victim) ASK=$node
+	differs "the second VM's host" "$node" "$lost"
+	slow_down "$node"
+	in_node "$node" vrms drain "$node" --parallel 1 >"$OUT" 2>&1 &
+	drain=$!
+	wait_until 60 "it migrates" is_on_its_way "$node"
+	lab power off "$lost"
+	wait_until 60 "the lost VM boots elsewhere" booted_beyond victim 1
+	in_node "$node" nft delete table inet slow
+	wait "$drain" || fail "the drain: $(tail -n 5 "$OUT")"
+	sed -n '/^drain vm/,$s/^/#   /p' "$OUT"
+	said "planning again after the fail-over"
+	differs "its host" "$node" "$(host_of "$WEB" 2>/dev/null)"
+	same "its boots" "$starts" "$(boots web)"
+	nothing_stays
+	in_node "$node" vrms undrain "$node"
+	lab power on "$lost"
+	online 120
+	lab vm remove victim
+}
+
+# The probe of another agent's resource takes a while, and a host is lost meanwhile.
+fence_waits() {
+	local node lost
+	node=$(host_of "$WEB")
+	lost=$(in_node "$node" crmadmin --dc_lookup | sed 's/.* //')
+	lost=$(printf '%s\n' node1 node2 node3 | grep -vx -e "$node" -e "$lost" | head -n 1)
+	in_node "$node" cibadmin --create --scope resources --xml-text \
+		'<primitive id="slow" class="ocf" provider="pacemaker" type="Dummy">
+		<instance_attributes id="slow-a"><nvpair id="slow-s" name="op_sleep" value="15"/></instance_attributes>
+		<meta_attributes id="slow-m"><nvpair id="slow-r" name="target-role" value="Stopped"/></meta_attributes>
+		</primitive>'
+	wait_until 30 "its action is pending" has_pending_action "$node"
+	lab power off "$lost"
+	wait_until 90 "failovers names the action" has_waited "$node"
+	in_node "$node" vrms failovers | tail -n 8 | sed 's/^/#   /'
+	in_node "$node" cibadmin --delete --xml-text '<primitive id="slow"/>'
+	lab power on "$lost"
+	online 120
+}
+has_pending_action() { in_node "$1" cibadmin --query --xpath "//lrm_rsc_op[@id='slow_last_0' and @op-status='-1']"; }
+has_waited() { in_node "$1" vrms failovers | grep "the fence has waited .* for the monitor of slow on node"; }
+
 is_in_failovers() { in_node "$ASK" vrms failovers | grep -F -- "$WEB"; }
 is_on_its_way() { in_node "$1" virsh domjobinfo --domain "$WEB" | grep 'Data processed'; }
 fails_over() {
@@ -207,11 +313,22 @@ fails_over() {
 	typed 0 show -- "$WEB"
 }
 
-recover() { [ ! -e "$SAN/disk/away" ] || mv "$SAN/disk/away" "$SAN/disk/web.raw"; }
+recover() {
+	local node
+	[ ! -e "$SAN/disk/away" ] || mv "$SAN/disk/away" "$SAN/disk/web.raw"
+	for node in node1 node2 node3; do
+		in_node "$node" nft 'add table inet slow; delete table inet slow'
+	done
+}
 
 lab_up --nodes 3 --vrmsd
 run_case set_up "add from an XML: every host has the definition"
 run_case migrates "migrate; Ctrl-C leaves the same QEMU where it was"
+run_case migration_fails "a migration that fails leaves the same QEMU where it was"
+run_case drain_is_interrupted "so does a drain that is interrupted"
+run_case drain_waits_for_backup "a drain waits for a running backup"
+run_case drain_yields "a drain yields to a fail-over, and plans again"
+run_case fence_waits "failovers names the action that held up a fence"
 run_case pauses "pause and resume from another host"
 run_case reverts "snapshot, break the guest, revert"
 run_case clones "clone while it runs; disks go only by the name"

@@ -178,9 +178,22 @@ drain_and_back() {
 	vrms undrain node3
 	wait_until 60 "the cluster is idle" idle
 	same "VMs on node3 after undrain" 0 "$(on node3)"
+	target_without_libvirt
 	vrms_moves "rebalance" rebalance
 	[ "$(on node3)" -gt 0 ] || fail "node3 got no VMs back"
 	say "hv_memory max/mean $(vrms plan --json | spread)"
+}
+
+# node3 is empty, so a rebalance would send VMs there.
+target_without_libvirt() {
+	local before boots_before ticks_before
+	before=$(placed) boots_before=$(all_boots) ticks_before=$(all_ticks)
+	in_node node3 kill "$(libvirtd_pid node3)"
+	! vrms rebalance --fill node3 >/dev/null 2>"$SAN/moves.log" || fail "rebalance reports success"
+	start_libvirtd node3
+	contains "its messages" "$(cat "$SAN/moves.log")" "cannot move to node3"
+	same "where VMs run" "$before" "$(placed)"
+	none_restarted "$boots_before" "$ticks_before"
 }
 
 JOURNAL=/run/vrms/journal.jsonl

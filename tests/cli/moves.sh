@@ -1,0 +1,144 @@
+#!/bin/sh
+# What drain, rebalance and vm migrate share: the checks before a move, a migration that fails, and a
+# host that is lost meanwhile.  The CIB is a file on which Pacemaker's real scheduler works after each
+# patch, and the libvirt of each host is a file of the test driver.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+. "${srcdir:-.}/tests/cli/lib.sh"
+
+needs "crm_diff crm_simulate cibadmin" "pacemaker-cli-utils"
+vrms=$PWD/vrms
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+exec </dev/null
+lenient_schemas "$work/schemas"
+export CIB_shadow_dir="$work" PCMK_schema_directory="$work/schemas" LIBVIRT_DEFAULT_URI="test://$work/n1.xml"
+
+# The first patch with a move runs the script "event", if there is one, in place of the scheduler.
+# "moves" gets a line for each patch: how many moves the CIB has then.
+mkdir bin
+cat >bin/cibadmin <<END
+#!/bin/sh
+if [ "\$1" != --patch ]; then
+	cat cib.xml
+	[ ! -e later.xml ] || [ "\$(echo >>queries && wc -l <queries)" -lt 4 ] || mv later.xml cib.xml
+	exit 0
+fi
+CIB_file=cib.xml $(command -v cibadmin) --patch --xml-pipe || exit
+if grep -c 'rsc_location id="vrms-move-' cib.xml >>moves && [ -e event ]; then
+	mv event happened
+	exec sh happened
+fi
+crm_simulate -x cib.xml -X >/dev/null
+END
+printf '#!/bin/sh\necho S_IDLE\n' >bin/crmadmin
+printf '#!/bin/sh\necho n1\n' >bin/crm_node
+printf '#!/bin/sh\nexit 1\n' >bin/attrd_updater
+chmod +x bin/*
+PATH="$work/bin:$PATH"
+
+pair() { echo "<$1 id='$2'><nvpair id='$2-1' name='$3' value='$4'/></$1>"; }
+resource() { # NAME SIZE
+	echo "<domain type='test'><name>$1</name><memory unit='MiB'>20</memory>
+		<os><type arch='i686'>hvm</type></os></domain>" >"$1.xml"
+	echo "<primitive id='$1' class='ocf' provider='vrms' type='VirtualMachine'>"
+	pair instance_attributes "$1-c" config "$work/$1.xml"
+	pair instance_attributes "$1-r" remoteuri "test://$work/%n.xml" # no other host is ever called
+	pair utilization "$1-u" hv_memory "$2"
+	echo "</primitive>"
+}
+home() { echo "<rsc_location id='home-$1' rsc='$1' node='$2' score='1'/>"; }
+
+# make_cluster SIZE: three hosts of 100; a, b and c of 20 run on n1, and big of SIZE on n3.
+make_cluster() {
+	cat >cib.xml <<END
+<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.7" admin_epoch="0" epoch="7" num_updates="3" have-quorum="1" dc-uuid="1">
+<configuration><crm_config>$(pair cluster_property_set p stonith-enabled false)
+$(pair cluster_property_set q placement-strategy utilization)</crm_config><nodes>
+$(for n in 1 2 3; do echo "<node id='$n' uname='n$n'>$(pair utilization "u$n" hv_memory 100)</node>"; done)
+</nodes><resources>$(resource a 20)$(resource b 20)$(resource c 20)$(resource big "$1")</resources>
+<constraints>$(home a n1)$(home b n1)$(home c n1)$(home big n3)</constraints>
+<rsc_defaults>$(pair meta_attributes d resource-stickiness 100)$(pair meta_attributes e allow-migrate true)
+</rsc_defaults></configuration><status/></cib>
+END
+	crm_simulate -x cib.xml -X --node-up n1 --node-up n2 --node-up n3 >/dev/null
+	sed -i '/id="home-/d' cib.xml
+	for node in n1 n2 n3; do
+		echo "<node>$(cat a.xml b.xml c.xml big.xml)</node>" >$node.xml
+	done
+	rm -f queries
+	: >moves
+}
+constrain() { sed -i "s|</constraints>|<rsc_location id='l' rsc='$1' node='$2' score='$3'/>&|" cib.xml; }
+hosts_are() { # TEXT: of a, b, c and big
+	got=$(crm_simulate -x cib.xml | awk '/VirtualMachine/ { printf "%s%s", blank, $NF; blank = " " }')
+	[ "$got" = "$1" ] || fail "the VMs are on '$got', not on '$1', after: $(cat output)"
+	! grep 'vrms-move-\|vrms-hold-' cib.xml || fail "that stays in the CIB"
+}
+
+# ---- No VM is sent to a host whose libvirt cannot be reached; the plan takes another one.
+make_cluster 10
+rm n2.xml
+expect 0 "cannot move to n2: n2 is not reached" -- "$vrms" drain n1
+hosts_are "n3 n3 n3 n3"
+
+make_cluster 10
+rm n2.xml n3.xml
+expect 1 "cannot move to n2" "not all planned moves were possible" -- "$vrms" rebalance
+expect 1 "cannot move to n3" "not all VMs can move" -- "$vrms" drain n1
+[ ! -s moves ] || fail "the CIB was changed"
+expect 0 -- "$vrms" drain n1 --force
+expect 1 "not for --reboot" -- "$vrms" drain n1 --force --reboot
+
+# The hosts are checked also where Pacemaker's own choice is the plan.
+make_cluster 10
+constrain a n1 INFINITY
+rm n2.xml n3.xml
+expect 1 "is not reached" -- "$vrms" drain n1
+[ ! -s moves ] || fail "the CIB was changed"
+
+# ---- The agent reports a failed migration, and holds the VM for the next few queries.
+agent_fails() { # [LOST_HOST]
+	cat >event <<END
+vm=\$(sed -n 's/.*<rsc_location id="vrms-move-\([^"]*\)".*/\1/p' cib.xml | head -n 1)
+export CIB_file=cib.xml
+$(PATH=${PATH#*:} command -v cibadmin) --delete --xml-text "<rsc_location id='vrms-move-\$vm'/>"
+crm_simulate -x cib.xml -X >/dev/null
+cp cib.xml later.xml
+sed -i "/<primitive id=\"\$vm\"/a <meta_attributes id='vrms-abort-\$vm'>\
+<nvpair id='why' name='vrms-abort-reason' value='no route'/>\
+${1:+<nvpair id='who' name='vrms-lost-host' value='$1'/>}</meta_attributes>" cib.xml
+END
+}
+make_cluster 10
+agent_fails
+expect 2 "the migration to n2 has failed (no route); a stays on n1" -- "$vrms" vm migrate a n2
+[ ! -e later.xml ] || fail "the command did not wait for the agent"
+hosts_are "n1 n1 n1 n3"
+
+make_cluster 10
+agent_fails n3
+expect 2 "aborted, because n3 was lost; a stays on n1" -- "$vrms" vm migrate a n2
+
+make_cluster 10
+agent_fails
+expect 1 "has failed (no route)" "stays on n1" -- "$vrms" drain n1 --parallel 1
+hosts_are "n1 n1 n1 n3"
+
+# ---- n3 is lost before Pacemaker has begun the first move.
+lose_n3() { echo "sed -i '/<node_state.*uname=\"n3\"/s/in_ccm=\"true\"/in_ccm=\"false\"/' cib.xml" >event; }
+make_cluster 10
+lose_n3
+expect 0 "because n3 was lost" "planning again after the fail-over" -- "$vrms" drain n1 --parallel 1
+[ "$(head -n 2 moves | tr '\n' ' ')" = "1 0 " ] || fail "the fail-over was planned with a move in the CIB"
+hosts_are "n2 n2 n2 n2"
+
+# A VM that the fail-over leaves down gets the free capacity, not the drain.
+make_cluster 90
+constrain big n2 -INFINITY
+lose_n3
+expect 1 "vm 'big' does not run after the fail-over" -- "$vrms" drain n1 --parallel 1
+hosts_are "n1 n1 n1 Stopped"
+
+[ "$failures" -eq 0 ]
