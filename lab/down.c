@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <ftw.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -78,12 +77,10 @@ static int remove_folder(const struct vrms_lab *lab, bool keep, struct vrms_erro
 	if (rc < 0 || keep) {
 		return rc;
 	}
-	rc = vrms_lab_remove_tree(lab->dir, error);
-	/* The folder of all labs goes with the last one. */
-	if (rc == 0 && strncmp(lab->dir, "/var/lib/vrms-lab/", 18) == 0) {
-		rmdir("/var/lib/vrms-lab");
-	}
-	return rc;
+	/* The folder above stays, also when it is empty: a lab that starts now may be about to make
+	 * its own folder in it, and removing it would detach what other mount namespaces have
+	 * mounted on it (mount_namespaces(7), "Restrictions on mount namespaces"). */
+	return vrms_lab_remove_tree(lab->dir, error);
 }
 
 int vrms_lab_take_down(const struct vrms_lab *lab, bool keep, struct vrms_error *error)

@@ -125,6 +125,21 @@ demo_interrupted() {
 	rm -f "$seen"
 }
 
+# A lab that starts at the same moment needs the folder of all labs.  With a /var/lib of its own,
+# this lab is the last one.
+last_lab_down() {
+	unshare --mount sh -ec 'mount -t tmpfs none /var/lib
+		mkdir -p /var/lib/vrms-lab/last
+		cat >/var/lib/vrms-lab/last/lab.json
+		"$0" --lab last down
+		test ! -e /var/lib/vrms-lab/last
+		test -d /var/lib/vrms-lab' "$PROGRAM" <<-'END'
+		{"format": 1, "name": "last", "id": "0123456789abcdef", "stage": "", "nodes": 1,
+		 "token_ms": 0, "boot_delay_ms": 0, "libvirt": false}
+	END
+}
+
+run_case last_lab_down "the last lab leaves the folder of all labs in place"
 run_case plain_down "down leaves no process, mount, namespace or folder"
 run_case down_after_a_crash "nor after its own processes were killed"
 run_case up_killed "nor after up itself was killed"
