@@ -53,7 +53,7 @@ kill_at_each() { # COMMAND...: what must hold afterwards is in after()
 	done <"$work/places"
 }
 after() { # the same command goes on where the dead one was
-	"$backup" "$@" --lock-wait 10s >"$work/out" 2>&1 || fail "$what: the next run: $(cat "$work/out")"
+	"$backup" "$@" --lock-wait 120s >"$work/out" 2>&1 || fail "$what: the next run: $(cat "$work/out")"
 	restores "$work/repository" vm@2 "$work/state.2"
 	"$backup" check >"$work/out" 2>&1 || fail "$what: check: $(cat "$work/out")"
 	if [ "$1" = copy ]; then

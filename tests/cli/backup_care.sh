@@ -99,10 +99,7 @@ says "0 blocks lost" "$backup" check
 # Locks whose holders are known to be dead.
 "$backup" take one --image "vda=$work/one.raw" --rate 64K >/dev/null 2>&1 &
 pid=$!
-for _ in $(seq 200); do
-	[ -e "$work/repository/locks/writer" ] && break
-	sleep 0.05
-done
+soon test -s "$work/repository/locks/writer"
 refused "in use by" "$backup" prune --keep-last 1
 kill -9 $pid
 wait $pid 2>/dev/null || :

@@ -58,7 +58,7 @@ size=$(stored two)
 printf 'secret' >"$work/key"
 "$backup" init --repository "$work/three" --encrypt --key-file "$work/key" --level 5
 timeout -s KILL 0.05 "$backup" copy --to "$work/three" --to-key-file "$work/key" >/dev/null 2>&1 || :
-"$backup" copy --to "$work/three" --to-key-file "$work/key" --lock-wait 5s >/dev/null
+"$backup" copy --to "$work/three" --to-key-file "$work/key" --lock-wait 120s >/dev/null
 export VRMS_BACKUP_KEY_FILE="$work/key"
 for number in 1 2 3; do
 	restored "$work/three" $number

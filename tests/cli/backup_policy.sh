@@ -81,9 +81,10 @@ esac
 cp "$work/saved" "$work/repository/points/vm1/0000000001"
 
 # What comes next, for both.
+asked=$(date +%s)
 "$backup" schedule next --config "$config" --connect "$nowhere" --json >"$work/out"
 [ "$(jq -r '.[0].next' "$work/out")" = incremental ] || fail "not an incremental next"
-[ "$(jq -r '.[0].next_s' "$work/out")" -gt "$(date +%s)" ] || fail "next is past"
+[ "$(jq -r '.[0].next_s' "$work/out")" -gt "$asked" ] || fail "next is past"
 [ "$(jq -r '.[0].next_s' "$work/out")" -le "$(($(date +%s) + 600))" ] || fail "next is too late"
 refused "does not answer" "$backup" schedule run --config "$config" --connect "$nowhere"
 

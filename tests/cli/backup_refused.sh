@@ -87,13 +87,10 @@ if command -v nbdkit >/dev/null; then
 	refused_nbd() { # PART NBDKIT-ARGUMENTS...: of a target that nbdkit serves
 		part=$1
 		shift
-		rm -f "$work/nbd"
-		nbdkit --exit-with-parent -f -U "$work/nbd" "$@" &
+		rm -f "$work/nbd" "$work/pid"
+		nbdkit --exit-with-parent -f --pidfile "$work/pid" -U "$work/nbd" "$@" &
 		server=$!
-		for _ in $(seq 100); do
-			[ -S "$work/nbd" ] && break
-			sleep 0.05
-		done
+		soon test -s "$work/pid" # It is written when the server listens: nbdkit(1), --pidfile.
 		refused "$part" "$backup" restore vm1 --disk "vda=nbd+unix:///?socket=$work/nbd"
 		kill "$server"
 		wait "$server" 2>/dev/null || :

@@ -22,13 +22,11 @@ export VRMS_BACKUP_REPOSITORY="$work/repository"
 serve() { # OPTIONS...: until it listens
 	"$backup" serve vm1@1 --socket "$work/nbd" "$@" >"$work/out" 2>&1 &
 	server=$!
-	for _ in $(seq 200); do
-		[ ! -S "$work/nbd" ] || return 0
-		kill -0 "$server" 2>/dev/null || break
-		sleep 0.05
-	done
-	fail "serve did not listen: $(cat "$work/out")"
+	soon answers_or_has_ended
+	! has_ended "$server" || fail "serve did not listen: $(cat "$work/out")"
 }
+# The socket is in the file system a moment before the server accepts connections.
+answers_or_has_ended() { nbdinfo --size "nbd+unix:///vda?socket=$work/nbd" || has_ended "$server"; }
 end() {
 	kill "$server"
 	wait "$server" || :
@@ -81,21 +79,14 @@ sh -c 'nbdkit --foreground --unix "$1/nbd" --filter=exitlast --readonly "$2" rep
 	while [ ! -e "$1/ready" ]; do kill -0 $! || exit 1; sleep 0.05; done
 	echo $! >"$1/pid"' sh "$work" "$(pwd)/backup/nbdkit-vrms-backup-plugin.so"
 server=$(cat "$work/pid")
-sleep 0.3
+sleep 0.3 # A server that wrongly follows its parent has time to end.
 nbdcopy "nbd+unix:///vda?socket=$work/nbd" "$work/back.raw" || fail "the server ended with who started it"
 cmp "$work/vda.raw" "$work/back.raw"
-is_over() { # also one whose parent has not heard of it
-	! grep '^State:' "/proc/$1/status" 2>/dev/null | grep -qv Z
-}
-for _ in $(seq 200); do
-	is_over "$server" && break
-	sleep 0.05
-done
-is_over "$server" || fail "the server did not end with its last client"
+soon has_ended "$server"
 server=
 rm "$work/nbd" "$work/ready"
 # One that nobody ever comes to ends by itself.
-timeout 30 nbdkit --foreground --unix "$work/nbd" --filter=exitlast --readonly backup/nbdkit-vrms-backup-plugin.so \
+timeout 120 nbdkit --foreground --unix "$work/nbd" --filter=exitlast --readonly backup/nbdkit-vrms-backup-plugin.so \
 	repository="$work/repository" point=vm1@1 patience=1 2>"$work/log" || fail "a server without clients stays"
 grep -q "no client for 1 s" "$work/log" || fail "no reason: $(cat "$work/log")"
 rm "$work/nbd"

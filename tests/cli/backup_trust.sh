@@ -64,10 +64,7 @@ writer=$!
 exec 9>"$work/pipe"
 echo "write -P 4 32M 64k" >&9
 echo "flush" >&9
-for _ in $(seq 200); do
-	grep -q wrote "$work/io" && break
-	sleep 0.05
-done
+soon grep -q wrote "$work/io"
 kill -9 $writer
 wait $writer 2>/dev/null || :
 exec 9>&-
@@ -94,16 +91,16 @@ took_ms=$((($(date +%s%N) - start) / 1000000))
 
 # Ended by a signal: no point, no bitmap of its own, no socket.
 write "write -P 6 40M 12M"
+has_another_bitmap() {
+	[ "$(qemu-img info -U "$image" 2>/dev/null | grep -c 'name: vrms-')" != "$(echo "$before" | wc -l)" ]
+}
 for signal in TERM INT HUP; do
 	before=$(bitmaps)
 	points=$("$backup" list vm1 | wc -l)
 	"$backup" take vm1 --image "vda=$image" --rate 1M >"$work/out" 2>&1 &
 	pid=$!
 	# It has begun when it has made its bitmap.
-	for _ in $(seq 200); do
-		[ "$(qemu-img info -U "$image" 2>/dev/null | grep -c 'name: vrms-')" = "$(echo "$before" | wc -l)" ] || break
-		sleep 0.05
-	done
+	soon has_another_bitmap
 	kill -s $signal $pid
 	status=0
 	wait $pid || status=$?

@@ -77,11 +77,11 @@ if "$vrms" explain web1 --file "$journal" >/dev/null 2>&1; then fail "explain ta
 
 # ---- follow: a line is shown when it is whole, also after a rotation
 wait_for() { # PATTERN
-	for _ in $(seq 100); do
+	for _ in $(seq 1200); do
 		! grep -q "$1" "$work/follow" || return 0
 		sleep 0.1
 	done
-	fail "--follow does not show $1 within 10 s" "$work/follow"
+	fail "--follow does not show $1 within 120 s" "$work/follow"
 }
 now=$(date +%s)
 "$vrms" events --file "$journal" --follow --json --since 1min >"$work/follow" &

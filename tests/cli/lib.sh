@@ -19,6 +19,21 @@ needs() {
 	done
 }
 
+# soon COMMAND...: repeats the command until it succeeds. The limit of two minutes leaves room for a
+# busy machine, and it costs nothing while the test passes.
+soon() {
+	soon_end=$(($(date +%s) + 120))
+	until "$@" >/dev/null 2>&1; do
+		[ "$(date +%s)" -lt "$soon_end" ] || fail "never came true: $*"
+		sleep 0.1
+	done
+}
+
+# has_ended PID: a process also counts as ended while its parent has not yet waited for it.
+has_ended() {
+	! grep '^State:' "/proc/$1/status" 2>/dev/null | grep -qv Z
+}
+
 # refused PART COMMAND...: it fails, and says PART (a basic regular expression).
 refused() {
 	part=$1

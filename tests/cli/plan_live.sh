@@ -41,7 +41,7 @@ cat >"$work/bin/crmadmin" <<'END'
 #!/bin/sh
 [ ! -e "$HANG" ] || {
 	echo $$ >"$HANG"
-	exec sleep 60
+	exec sleep 600
 }
 [ -e "$IDLE" ] && echo "Controller on $2 in state S_IDLE: ok" || echo "Controller on $2 in state S_TRANSITION_ENGINE: ok"
 END
@@ -165,9 +165,10 @@ cib_has 0 standby
 # Stopped half-way: likewise.
 make_cib 1
 : >"$MUTE"
-rm "$IDLE"
-: >"$IDLE"
-timeout --signal=TERM 3 "$vrms" drain n2 >"$work/output" 2>&1 && failures=$((failures + 1))
+"$vrms" drain n2 >"$work/output" 2>&1 &
+soon grep -q vrms-move- "$CIB"
+kill $!
+wait $! && failures=$((failures + 1))
 grep -q interrupted "$work/output" || {
 	echo "FAILED: no word of the interruption"
 	cat "$work/output"
@@ -257,22 +258,14 @@ expect 0 'Started n2' -- sh -c "crm_simulate -S -x '$CIB' | grep '[*] db.*Starte
 make_cib 1
 : >"$HANG"
 "$vrms" plan --keep --dry-run >"$work/output" 2>&1 &
-for _ in $(seq 100); do
-	[ ! -s "$HANG" ] || break
-	sleep 0.1
-done
+soon test -s "$HANG"
 kill $!
 wait $! && failures=$((failures + 1))
-sleep 0.2
-case $(ps -o stat= -p "$(cat "$HANG")") in
-"" | Z*) ;; # gone, or not buried yet
-*)
+(soon has_ended "$(cat "$HANG")") || {
 	echo "FAILED: crmadmin outlives who has asked it"
 	kill "$(cat "$HANG")"
 	failures=$((failures + 1))
-	;;
-esac
-[ -s "$HANG" ] || failures=$((failures + 1))
+}
 rm "$HANG"
 
 # Combinations that mean nothing.

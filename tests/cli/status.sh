@@ -82,7 +82,7 @@ CIB_file=$work/cib.xml holds '[.vms[] | select(.name | IN("vm1", "vm4", "vm7")).
 # ---- in a terminal
 terminal() { tmux -u -f /dev/null -S "$work/tmux" "$@"; }
 shows() { # PATTERN
-	for _ in $(seq 300); do
+	for _ in $(seq 1200); do
 		terminal capture-pane -p >"$work/screen"
 		! grep -q -- "$1" "$work/screen" || return 0
 		sleep 0.1

@@ -14,12 +14,8 @@ mkdir -p $work/small
 mount -t tmpfs -o size=64k none $work/small
 export PCMK_logfacility=none
 
-soon() { # TEXT FILE
-	for _ in $(seq 300); do
-		! grep -qs -- "$1" "$2" || return 0
-		sleep 0.1
-	done
-	fail "no '$1' in $2; the log: $(cat $work/log)"
+appears() { # TEXT FILE
+	(soon grep -qs -- "$1" "$2") || fail "no '$1' in $2; the log: $(cat $work/log)"
 }
 settings() { printf '%s\n' "journal = $journal" 'vm_watch = no' "$@" >$work/conf; }
 status_has() { ./vrms status --json 2>&1 | grep -q "$1"; }
@@ -27,30 +23,30 @@ status_has() { ./vrms status --json 2>&1 | grep -q "$1"; }
 settings
 ./vrmsd -v -c $work/conf 2>$work/log &
 daemon=$!
-soon '"start"' $journal
+appears '"start"' $journal
 
 mv $journal $journal-old
 ./vrms announce 1s rotated
-soon rotated $journal
+appears rotated $journal
 
 truncate -s 4096 $journal
 cat /dev/zero >$work/small/other 2>/dev/null || : # until it is full
 ./vrms announce 1s lost
-soon 'nothing is recorded.*No space' $work/log
+appears 'nothing is recorded.*No space' $work/log
 status_has 'nothing is recorded' || fail "status does not tell of the full disk"
 rm $work/small/other
-soon '"unrecorded"' $journal
-soon 'recorded again' $work/log
+appears '"unrecorded"' $journal
+appears 'recorded again' $work/log
 [ "$(grep -c 'nothing is recorded' $work/log)" = 1 ] || fail "the full disk is logged more than once"
 
 settings 'tuning = perhaps'
 kill -HUP $daemon
-soon 'old settings stay.*line 3' $work/log
+appears 'old settings stay.*line 3' $work/log
 status_has 'would not start again' || fail "status does not tell of the refused file"
 
 settings 'tuning = observe' 'token_floor = 1500ms'
 kill -HUP $daemon
-soon 'read anew' $work/log
+appears 'read anew' $work/log
 status_has '"mode": *"observe"' || fail "the new setting is not in force"
 ! status_has 'would not start again' || fail "the mended file is still told of"
 ! grep 'beginning anew' $work/log || fail "the measurements were thrown away"
@@ -58,7 +54,7 @@ status_has '"mode": *"observe"' || fail "the new setting is not in force"
 journal=$work/elsewhere
 settings
 kill -HUP $daemon
-soon "\"start\".*\"pid\":$daemon}" $journal
+appears "\"start\".*\"pid\":$daemon}" $journal
 kill -TERM $daemon
 wait $daemon
 

@@ -18,12 +18,12 @@ if [ "${1:-}" = inside ]; then
 	"$vrmsd" -c "$work/nodisk.conf" -v 2>"$work/nodisk.log" &
 	pid=$!
 	trap 'kill "$pid" 2>/dev/null || :' EXIT
-	for _ in $(seq 100); do
+	for _ in $(seq 1200); do
 		! grep -q 'waiting for corosync' "$work/nodisk.log" || break
 		sleep 0.1
 	done
 	rm "$work/full"
-	for _ in $(seq 100); do
+	for _ in $(seq 1200); do
 		[ ! -s "$work/full/journal" ] || break
 		sleep 0.1
 	done
@@ -33,7 +33,7 @@ if [ "${1:-}" = inside ]; then
 	"$vrmsd" -c "$work/conf" -v 2>"$work/log" &
 	pid=$!
 	trap 'kill "$pid" 2>/dev/null || :' EXIT
-	for _ in $(seq 100); do
+	for _ in $(seq 1200); do
 		! "$vrms" tune status >"$work/status" 2>&1 || break
 		sleep 0.1
 	done

@@ -105,8 +105,8 @@ left_frozen() {
 agent_hangs() {
 	local start took
 	on virsh -q qemu-agent-command bk \
-		'{"execute":"guest-exec","arguments":{"path":"/bin/sh","arg":["-c","(sleep 25; kill -CONT $(cat /run/pid)) & sleep 1; kill -STOP $(cat /run/pid)"]}}' >/dev/null
-	sleep 2
+		'{"execute":"guest-exec","arguments":{"path":"/bin/sh","arg":["-c","sleep 1; kill -STOP $(cat /run/pid); echo STOPPED $(cat /run/pid) >/dev/console; sleep 25; kill -CONT $(cat /run/pid)"]}}' >/dev/null
+	wait_until 60 "the agent is stopped" grep -aq "STOPPED [0-9]" "$SAN/disk/bk.serial" # Its log repeats the command.
 	start=$(now_ms)
 	take
 	took=$(($(now_ms) - start))

@@ -212,12 +212,14 @@ booted() {
 	wait_until 20 "the server has ended with its last client" nobody_serves
 	rm -r "$SAN/quick"
 
-	# Killed while it copies: QEMU goes on by itself, and the server until then.
-	(trap - ERR; backup boot bk@4 --output /srv/quick --rate 8M >"$DIR/words" 2>&1) &
+	# Killed while it copies: QEMU goes on by itself, and the server until then.  The two disks
+	# share the rate, so the copy of vdb takes 16 s.
+	(trap - ERR; backup boot bk@4 --output /srv/quick --rate 32M >"$DIR/words" 2>&1) &
 	wait_until 60 "QEMU copies" copies
 	pid=$(vm_exec pgrep -f 'vrms-backup boot bk' | tail -n 1)
 	vm_exec kill -KILL "$pid"
 	wait || :
+	copies || fail "the copy was over before the kill"
 	is_running bk
 	wait_until 120 "the server has ended with its last client" nobody_serves
 	is_running bk
@@ -270,7 +272,7 @@ copied() {
 
 # Firmware variables, the TPM's state and a disk that is a block device.
 firmware() {
-	local loop uuid tpm try before
+	local loop uuid tpm
 	host=node2
 	[ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || { say "no OVMF (Debian package: ovmf)"; exit 77; }
 	lab vm add fw --files-only
@@ -299,15 +301,11 @@ firmware() {
 	tpm=/var/lib/libvirt/swtpm/$uuid/tpm2
 	vm_exec virsh -q start fw
 	wait_until 90 "the TPM has a state" vm_exec test -s "$tpm/tpm2-00.permall"
-	for try in 1 2 3 4 5; do # while it changes nothing can be compared
-		before=$(vm_exec cksum "$tpm/tpm2-00.permall")
-		words=$(backup take fw 2>&1) || fail "take: $words"
-		[ "$(vm_exec cksum "$tpm/tpm2-00.permall")" != "$before" ] || break
-	done
+	take_while_unchanged "$tpm/tpm2-00.permall" /srv/fw.tpm-taken
 	contains "what was saved" "$(backup show fw)" "file tpm"
 	rm -f "$SAN/fw.back"
 	backup restore fw --disk tpm=/srv/fw.tpm --overwrite >/dev/null
-	vm_exec cmp "$tpm/tpm2-00.permall" /srv/fw.tpm || fail "the running TPM's state differs, try $try"
+	vm_exec cmp /srv/fw.tpm-taken /srv/fw.tpm || fail "the running TPM's state differs"
 	backup restore fw --disk vda=/srv/fw.back --format raw >/dev/null
 	vm_exec virsh -q destroy fw
 	# Off, with a TPM that somebody else has filled.
@@ -324,6 +322,17 @@ firmware() {
 	vm_exec cmp "$tpm/tpm2-00.permall" /srv/fw.tpm || fail "the TPM's state differs"
 	same "its UUID" "$uuid" "$(vm_exec virsh -q domuuid fw | head -n 1)"
 	vm_exec virsh -q undefine fw --nvram
+}
+# take_while_unchanged FILE COPY: the firmware may change the TPM's state at any time.  Backups of fw
+# are taken until the file is the same before and after one; COPY is then what that point must hold.
+take_while_unchanged() {
+	local end=$((SECONDS + 300))
+	while [ $SECONDS -lt $end ]; do
+		vm_exec cp "$1" "$2"
+		words=$(backup take fw 2>&1) || fail "take: $words"
+		! vm_exec cmp -s "$1" "$2" || return 0
+	done
+	fail "$1 changed during every backup"
 }
 firmware_wrote() { ! cmp -s /usr/share/OVMF/OVMF_VARS_4M.fd "$SAN/disk/fw.nvram"; }
 

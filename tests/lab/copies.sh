@@ -50,7 +50,7 @@ host_up() { # HOST UUID-DIGIT
 		while :; do libvirtd -p /run/libvirt/pid; sleep 0.3; done >$T/$1/libvirtd.txt 2>&1
 	B
 	unshare --mount --uts --pid --fork --mount-proc --kill-child bash "$1/boot.sh" &
-	for _ in {1..100}; do
+	for _ in {1..1200}; do
 		first[$1]=$(cat "/proc/$!/task/$!/children" 2>/dev/null)
 		[ -z "${first[$1]}" ] || ! virsh_at "$1" version >/dev/null 2>&1 || return 0
 		sleep 0.1

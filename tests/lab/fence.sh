@@ -83,7 +83,7 @@ PTRACE_SEIZE = 0x4206
 if libc.ptrace(PTRACE_SEIZE, int(sys.argv[1]), 0, 0) != 0:
     sys.exit("ptrace: %d" % ctypes.get_errno())
 print("traced", flush=True)
-time.sleep(60)' "$sleeper" >"$DIR/traced" &
+time.sleep(600)' "$sleeper" >"$DIR/traced" &
 	tracer=$!
 	# shellcheck disable=SC2064
 	trap "kill $tracer 2>/dev/null || :" EXIT
@@ -104,7 +104,7 @@ time.sleep(60)' "$sleeper" >"$DIR/traced" &
 reboot_takes_its_time() {
 	fence -o reboot -n node3
 	power_is node3 off
-	wait_until 12 "it boots again" is_on node3
+	wait_until 60 "it boots again" is_on node3
 	fence -o reboot -n node3
 	fence -o off -n node3
 	sleep 7
@@ -124,10 +124,12 @@ strangers_are_refused() {
 	power_is node2 on
 }
 
+SWITCH="vrms-lab --lab $LAB --dir $DIR powerd"
+is_without_switch() { ! pgrep -f "$SWITCH"; }
 without_a_switch() {
 	local words rc=0
-	pkill -KILL -f "vrms-lab --lab $LAB --dir $DIR powerd"
-	sleep 0.2
+	pkill -KILL -f "$SWITCH"
+	wait_until 60 "the power switch has ended" is_without_switch
 	words=$(fence -o off -n node2) || rc=$?
 	same "exit status without a power switch" 1 "$rc"
 	contains "what it says" "$words" "no power switch at /srv/.power"

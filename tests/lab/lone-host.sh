@@ -32,11 +32,4 @@ END
 printf 'auth_unix_%s = "none"\n' ro rw >/etc/libvirt/libvirtd.conf
 libvirtd 2>libvirtd.log &
 
-soon() { # COMMAND...
-	local end=$((SECONDS + 120))
-	until "$@" >/dev/null 2>&1; do
-		[ $SECONDS -lt $end ] || fail "never came true: $*"
-		sleep 0.2
-	done
-}
 soon virsh list

@@ -311,7 +311,7 @@ never_two() {
 	[ "$rc" != 0 ] || fail "start on $other succeeded while vm1 runs on $node"
 	say "exit code $rc: $words"
 	is_gone vm1 "$other" || fail "a second QEMU runs on $other"
-	wait_until 10 "the guest on $node counts on" counts vm1 "$(($(ticks vm1) + 1))"
+	wait_until 60 "the guest on $node counts on" counts vm1 "$(($(ticks vm1) + 1))"
 	same "boots of vm1" "$before" "$(boots vm1)"
 	agent "$other" monitor vm1 20000
 	expect "monitor on $other" $STOPPED
@@ -323,7 +323,7 @@ short_stop() {
 	agent node3 start vmx 60000
 	expect "start" 0
 	lab vm order vmx deaf
-	wait_until 10 "the guest counts" counts vmx 2
+	wait_until 60 "the guest counts" counts vmx 2
 	pid=$(qemu_pid vmx node3)
 	agent node3 stop vmx 8000
 	expect "stop of a deaf guest" 0

@@ -372,7 +372,8 @@ told() {
 	sed 's/^/# /' "$OUT"
 	in_node "$node" vrms events --file $JOURNAL --follow --json --since 1s >"$OUT.follow" &
 	follower=$!
-	sleep 1
+	wait_until 60 "--follow has opened the journal" in_node "$node" sh -c \
+		"ls -l /proc/\$(pgrep -f '^vrms events')/fd | grep $JOURNAL"
 	at=$(kill_qemu vm1 "$node")
 	wait_until 20 "--follow shows it" grep -q '"state":"failed"' "$OUT.follow"
 	kill "$follower"

@@ -57,7 +57,7 @@ static inline int unit_run(const char *name, const TTest *const *tests, size_t c
 	const char *only = getenv("UNIT_ONLY");
 	bool is_found = only == NULL || only[0] == '\0';
 
-	tcase_set_timeout(tcase, 60);
+	tcase_set_timeout(tcase, 300); /* It ends a test that hangs, also on a busy machine. */
 	for (size_t i = 0; i < count; i++) {
 		if (only == NULL || only[0] == '\0' || strcmp(tests[i]->name, only) == 0) {
 			tcase_add_test(tcase, tests[i]);

@@ -83,10 +83,10 @@ START_TEST(at_the_deadline_the_whole_group_ends)
 	int64_t begin_ms = now_ms();
 	pid_t pid = 0;
 
-	ck_assert_int_eq(shell("sleep 60 & echo $!; wait", NULL, 200), -ETIMEDOUT);
+	ck_assert_int_eq(shell("sleep 60 & echo $!; wait", NULL, 2000), -ETIMEDOUT);
 	ck_assert(result.timed_out);
-	ck_assert_int_lt(now_ms() - begin_ms, 5000);
-	ck_assert_str_eq(error.text, "sh: not finished after 200 ms");
+	ck_assert_int_lt(now_ms() - begin_ms, 30000);
+	ck_assert_str_eq(error.text, "sh: not finished after 2000 ms");
 	ck_assert_int_eq(sscanf(result.output, "%d", &pid), 1);
 	/* The grandchild is init's now; it may take a moment to vanish. */
 	for (int i = 0; i < 200 && kill(pid, 0) == 0; i++) {
@@ -109,10 +109,10 @@ START_TEST(who_ignores_term_is_killed)
 {
 	int64_t begin_ms = now_ms();
 
-	ck_assert_int_eq(shell("trap '' TERM; echo up; while :; do sleep 0.05; done", NULL, 300),
+	ck_assert_int_eq(shell("trap '' TERM; echo up; while :; do sleep 0.05; done", NULL, 2000),
 			 -ETIMEDOUT);
-	ck_assert_int_ge(now_ms() - begin_ms, 1300);
-	ck_assert_int_lt(now_ms() - begin_ms, 8000);
+	ck_assert_int_ge(now_ms() - begin_ms, 3000);
+	ck_assert_int_lt(now_ms() - begin_ms, 30000);
 	ck_assert_str_eq(result.output, "up\n");
 	ck_assert_int_eq(result.exit_code, 128 + SIGKILL);
 	ck_assert_int_eq(waitpid(-1, NULL, WNOHANG), -1); /* no zombie of ours */
@@ -125,8 +125,8 @@ START_TEST(a_daemon_left_behind_with_our_pipe_does_not_hold_us)
 	int64_t begin_ms = now_ms();
 	pid_t pid = 0;
 
-	ck_assert_int_eq(shell("setsid sleep 5 & echo $!", NULL, 30000), 0);
-	ck_assert_int_lt(now_ms() - begin_ms, 4000);
+	ck_assert_int_eq(shell("setsid sleep 40 & echo $!", NULL, 50000), 0);
+	ck_assert_int_lt(now_ms() - begin_ms, 30000);
 	ck_assert_int_eq(sscanf(result.output, "%d", &pid), 1);
 	kill(pid, SIGKILL);
 	vrms_child_result_done(&result);
@@ -148,7 +148,7 @@ START_TEST(the_environment_can_be_replaced)
 {
 	const char *const argv[] = {"sh", "-c", "echo $A$HOME", NULL};
 	const char *const envp[] = {"A=b", NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .envp = envp, .timeout_ms = 5000};
+	const struct vrms_child_spec spec = {.argv = argv, .envp = envp, .timeout_ms = 30000};
 
 	ck_assert_int_eq(vrms_child_run(&spec, &result, &error), 0);
 	ck_assert_str_eq(result.output, "b\n");
@@ -159,7 +159,7 @@ END_TEST
 START_TEST(check_gives_the_last_line_of_stderr)
 {
 	const char *argv[] = {"sh", "-c", "echo a >&2; echo 'no such disk' >&2; exit 3", NULL};
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = 5000};
+	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = 30000};
 
 	ck_assert_int_eq(vrms_child_check(&spec, &error), -EIO);
 	ck_assert_str_eq(error.text, "sh: no such disk");

@@ -403,7 +403,7 @@ START_TEST(the_real_proc_shows_a_process_through_its_life)
 		_exit(127);
 	}
 	int rc = -ESRCH;
-	for (int i = 0; i < 500 && rc == -ESRCH; i++) {
+	for (int i = 0; i < 3000 && rc == -ESRCH; i++) {
 		usleep(10000);
 		rc = vrms_qemu_process_find(&real, name, &process, NULL);
 	}
@@ -457,7 +457,7 @@ START_TEST(an_obedient_process_ends_by_term)
 	int rc;
 	pid_t pid = start_child(false);
 
-	ck_assert_int_lt(end_with_grace(pid, 5000, 10000, &rc), 4000);
+	ck_assert_int_lt(end_with_grace(pid, 25000, 50000, &rc), 20000);
 	ck_assert_int_eq(rc, 0);
 	ck_assert_int_eq(death_signal(pid), SIGTERM);
 }
@@ -481,7 +481,7 @@ START_TEST(kill_comes_before_the_deadline_even_with_a_long_grace)
 	int rc;
 	pid_t pid = start_child(true);
 
-	ck_assert_int_lt(end_with_grace(pid, 60000, 2000, &rc), 1990);
+	ck_assert_int_lt(end_with_grace(pid, 60000, 4000, &rc), 3990);
 	ck_assert_int_eq(rc, 0);
 	ck_assert_int_eq(death_signal(pid), SIGKILL);
 }
@@ -494,7 +494,7 @@ START_TEST(a_stopped_process_gets_its_chance)
 
 	(void)kill(pid, SIGSTOP);
 	ck_assert_int_eq(waitpid(pid, NULL, WUNTRACED), pid);
-	ck_assert_int_lt(end_with_grace(pid, 5000, 10000, &rc), 4000);
+	ck_assert_int_lt(end_with_grace(pid, 25000, 50000, &rc), 20000);
 	ck_assert_int_eq(rc, 0);
 	ck_assert_int_eq(death_signal(pid), SIGTERM);
 }

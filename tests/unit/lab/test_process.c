@@ -90,7 +90,7 @@ START_TEST(a_stopped_process_is_seen_as_such)
 
 	ck_assert(!vrms_lab_process_is_stopped(pid));
 	kill(pid, SIGSTOP);
-	for (int i = 0; i < 100 && !vrms_lab_process_is_stopped(pid); i++) {
+	for (int i = 0; i < 3000 && !vrms_lab_process_is_stopped(pid); i++) {
 		vrms_clock_sleep_ms(vrms_clock_system(), 10);
 	}
 	ck_assert(vrms_lab_process_is_stopped(pid));

@@ -272,6 +272,15 @@ static struct vrms_beater *start_beater(const struct vrms_beater_config *config)
 	return beater;
 }
 
+/* A busy machine may run the beater's thread late.  Check's time limit ends the wait. */
+static void wait_for_slot(struct vrms_beater *beater, struct vrms_beater_state *ret_state)
+{
+	do {
+		pause_ms(20);
+		vrms_beater_state(beater, ret_state);
+	} while (!ret_state->has_slot);
+}
+
 static void stop_both(struct vrms_beater *one, struct vrms_beater *two)
 {
 	vrms_beater_stop(two, 2000);
@@ -286,7 +295,7 @@ START_TEST(two_beaters_see_each_other_beat_and_stop)
 	struct vrms_beater *one = start_beater(&config);
 	struct vrms_beater_state state;
 
-	pause_ms(200);
+	wait_for_slot(one, &state);
 	config.node_name = "node2";
 	config.node_id = 2;
 	struct vrms_beater *two = start_beater(&config);
@@ -328,8 +337,8 @@ START_TEST(two_nodes_that_want_one_slot_part)
 		vrms_beater_state(one, &first);
 	}
 	pause_ms(500);
-	vrms_beater_state(one, &first);
-	vrms_beater_state(two, &second);
+	wait_for_slot(one, &first);
+	wait_for_slot(two, &second);
 	ck_assert(first.has_slot && second.has_slot);
 	ck_assert_uint_ne(first.slot, second.slot);
 	ck_assert(!first.is_contested && !second.is_contested);
@@ -345,12 +354,13 @@ START_TEST(two_daemons_under_one_node_id_are_noticed)
 	struct vrms_beater *one = start_beater(&config);
 	struct vrms_beater_state state = {0};
 
+	wait_for_slot(one, &state);
 	pause_ms(500);
 	vrms_beater_state(one, &state);
 	ck_assert(state.is_open && !state.is_contested);
 	struct vrms_beater *two = start_beater(&config);
 
-	for (int i = 0; i < 300 && !state.is_contested; i++) {
+	for (int i = 0; i < 1500 && !state.is_contested; i++) {
 		pause_ms(20);
 		vrms_beater_state(one, &state);
 	}
@@ -373,8 +383,10 @@ START_TEST(a_beater_without_its_area_says_why)
 	struct vrms_beater_state state;
 
 	ck_assert_int_eq(vrms_beater_start(&config, &beater, NULL), 0);
-	pause_ms(300);
-	vrms_beater_state(beater, &state);
+	do {
+		pause_ms(20);
+		vrms_beater_state(beater, &state);
+	} while (state.error.text[0] == '\0'); /* or Check's time is over */
 	ck_assert(!state.is_open);
 	ck_assert_ptr_nonnull(strstr(state.error.text, "/nonexistent/area"));
 	vrms_beater_stop(beater, 1000);

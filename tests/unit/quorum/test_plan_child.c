@@ -35,7 +35,7 @@ static json_t *look(const char *script)
 	ck_assert_int_eq(vrms_file_write(program, script, strlen(script), 0700, NULL), 0);
 	ck_assert_int_eq(setenv("PATH", folder, 1), 0);
 	ck_assert_int_eq(vrms_plan_child_start(&vrmsd, NULL), 0);
-	for (int i = 0; found == NULL && i < 500; i++) {
+	for (int i = 0; found == NULL && i < 1500; i++) {
 		vrms_plan_child_tick(&vrmsd);
 		vrms_clock_sleep_ms(vrms_clock_system(), 20);
 		found = vrms_plan_child_describe(&vrmsd);

@@ -152,25 +152,37 @@ int iscsi_scsi_command_async(struct iscsi_context *iscsi, int lun, struct scsi_t
 
 /* ---- */
 
+/* Time passes only while the code under test sleeps, so a busy machine adds nothing to it. */
+static int64_t slept_ms(void *context)
+{
+	return *(int64_t *)context;
+}
+
+static void add_sleep(void *context, int64_t ms)
+{
+	*(int64_t *)context += ms > 0 ? ms : 0;
+}
+
 static int off(int64_t *ret_took_ms)
 {
+	int64_t now_ms = 0;
+	const struct vrms_clock clock = {&now_ms, slept_ms, add_sleep};
 	static const uint64_t known[] = {NODE1, GUESTS1, NODE2};
 	struct vrms_san_luns luns VRMS_CLEANUP(vrms_san_luns_done) = {NULL};
 	struct vrms_error error = {""};
 	const struct vrms_san_access access = {.initiators = {"iqn.a", "iqn.b", "iqn.c"},
 					       .timeout_ms = 1000,
 					       .settle_ms = SETTLE_MS,
-					       .clock = vrms_clock_system()};
+					       .clock = &clock};
 	struct vrms_pr_job job = {.goal = VRMS_PR_OFF,
 				  .cluster_key = CLUSTER,
 				  .subjects = {NODE1, GUESTS1},
 				  .known = known,
 				  .known_count = VRMS_COUNT_OF(known)};
-	int64_t begin_ms = vrms_clock_now_ms(access.clock);
 
 	ck_assert_int_eq(vrms_san_luns_parse("iscsi://a/t/1", &luns, &error), 0);
 	int rc = vrms_san_run(&luns.luns[0], &access, &job, &error);
-	*ret_took_ms = vrms_clock_now_ms(access.clock) - begin_ms;
+	*ret_took_ms = now_ms;
 	return rc;
 }
 
