@@ -14,7 +14,8 @@ HYGIENE_TESTS = \
 	tests/hygiene/style.sh
 
 TESTS      += $(HYGIENE_TESTS)
-EXTRA_DIST += $(HYGIENE_TESTS) tests/hygiene/mutations.list tests/hygiene/lint.sh tests/hygiene/lint.old .shellcheckrc
+EXTRA_DIST += $(HYGIENE_TESTS) tests/hygiene/mutations.list tests/hygiene/lint.sh tests/hygiene/lint.old .shellcheckrc \
+	.eslintrc.json .flake8
 
 .PHONY: lint
 lint:
