@@ -12,7 +12,10 @@ usage: ./autogen.sh            make ./configure (needs autoconf and automake)
        ./autogen.sh demo [OPTION...]
                                a power cut in a cluster of three hosts, without and with VRMS
                                (root); with --full many cuts at 3 and 8 nodes (25 minutes)
-       ./autogen.sh check      build, then all tests: unit, CLI, lab (root)
+       ./autogen.sh check [--all | --rest]
+                               build, then lint, the unit and CLI tests, and the lab tests of the
+                               main promises (root; about ten minutes); --all runs all that CI runs
+                               (half an hour); --rest runs only what --all adds to an earlier check
        ./autogen.sh deb        Debian packages, in ./build/deb
 
 Environment: CC (compiler), VRMS_CONFIGURE (more arguments for configure),
@@ -164,28 +167,43 @@ demo() {
 	exec "$STAGE/usr/bin/vrms-lab" --stage "$STAGE" demo "$@"
 }
 
-# Runs one tier and shows the closing lines of its programs.
-tier() {
-	status=0
-	as=$1; shift
-	$as make -s -C "$BUILD" "$@" || status=$?
-	return "$status"
+# What "check" runs.  The old results go first: make would skip the tests that have passed before, and
+# the summary would count them where a test cannot be built any more.
+check_main() {
+	find "$BUILD" -name '*.trs' -delete
+	say "lint, and unit, golden and CLI tests (make lint, make check)"
+	as_owner make -s -C "$BUILD" -k -j $((2 * JOBS)) as-test-lint check VERBOSE=1 || failed=1
+	say "lab tests of the main promises (make check-lab-main)"
+	make -s -C "$BUILD" check-lab-main VERBOSE=1 || failed=1
+}
+
+# What "check --all" adds.
+check_rest() {
+	say "the benchmarks are built (make bench-programs)"
+	as_owner make -s -C "$BUILD" -j "$JOBS" as-test-bench-programs || failed=1
+	say "the other lab tests (make check-lab-rest)"
+	make -s -C "$BUILD" check-lab-rest VERBOSE=1 || failed=1
+	say "build and unit tests in a clean Debian 13 (make check-debian-unit)"
+	make -s -C "$BUILD" as-test-check-debian-unit DEBIAN=13 || failed=1
 }
 
 check() {
+	case $* in
+	'') parts=main summary=check-summary ;;
+	--all) parts="main rest" summary=check-summary-all ;;
+	--rest) parts=rest summary=check-summary-all ;;
+	*) usage >&2; die "check takes --all or --rest, not '$*'" ;;
+	esac
 	need_root check
 	NEEDS="$NEEDS check"
 	build
 	failed=0
-	say "clang-format, cppcheck, shellcheck (make lint)"
-	as_owner make -s -C "$BUILD" lint || failed=1
-	say "unit, golden and CLI tests (make check)"
-	tier as_owner -j "$JOBS" check VERBOSE=1 || failed=1
-	tier as_owner -j "$JOBS" bench-programs || failed=1
-	say "lab tests (make check-lab)"
-	tier "" check-lab VERBOSE=1 || failed=1
-	as_owner make -s -C "$BUILD" check-summary || failed=1
-	[ "$failed" = 0 ] || die "some tests failed; see the logs under $BUILD/tests"
+	for part in $parts; do
+		"check_$part"
+	done
+	# The count is the last line, so make's own complaint about a failure is left out.
+	as_owner make -s -C "$BUILD" "$summary" 2>/dev/null || failed=1
+	exit "$failed"
 }
 
 case ${1:-} in
@@ -193,7 +211,7 @@ case ${1:-} in
 deps) deps ;;
 build) build ;;
 demo) shift; demo "$@" ;;
-check) check ;;
+check) shift; check "$@" ;;
 deb) deb ;;
 -h | --help | help) usage ;;
 *) usage >&2; die "unknown command '$1'" ;;

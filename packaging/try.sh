@@ -1,7 +1,7 @@
 #!/bin/sh
 # try.sh WHAT RELEASE TARBALL - tries a tarball in a clean Debian 12 or 13.  Needs root.
 #   unit       the build and the unit tests
-#   all        "./autogen.sh check", with the lab tests
+#   all        "./autogen.sh check" and the other lab tests
 #   packages   the packages and lintian; in a second root the README's first steps, demo and removal
 # With VRMS_KEEP=yes the roots stay, in /var/tmp/vrms-debian.*.
 # SPDX-License-Identifier: GPL-2.0-or-later
@@ -28,7 +28,7 @@ unit)
 	;;
 all)
 	new build ""
-	inside build "./autogen.sh check"
+	inside build "./autogen.sh check; make -s -C build check-lab-rest VERBOSE=1"
 	;;
 packages)
 	new build lintian

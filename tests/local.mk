@@ -13,10 +13,20 @@ include tests/bench/local.mk
 
 EXTRA_DIST += tests/summary.sh tests/stock-kernel.sh
 
-# What all tiers that ran left behind, in one table.
-.PHONY: check-summary
+# "make as-test-TARGET" makes a target such as lint and leaves its log and result as a test does, so
+# that the summary counts it.  Like a test's own rule, it succeeds whatever the result is.
+as-test-%:
+	@$(MKDIR_P) tests
+	+@$(SH_LOG_DRIVER) --test-name $* --log-file tests/$*.log --trs-file tests/$*.trs -- $(MAKE) $(AM_MAKEFLAGS) $*
+	@cat tests/$*.log
+
+# The results of "./autogen.sh check" and of "./autogen.sh check --all", each in one table.
+main_results = tests/lint $(TESTS) $(LAB_MAIN_TESTS)
+.PHONY: check-summary check-summary-all
 check-summary:
-	@$(top_srcdir)/tests/summary.sh $(TESTS) $(LAB_TESTS)
+	@$(top_srcdir)/tests/summary.sh $(main_results)
+check-summary-all:
+	@$(top_srcdir)/tests/summary.sh $(main_results) $(LAB_REST_TESTS) tests/bench-programs tests/check-debian-unit
 
 # "make check" runs what may end otherwise than it did: tests that have not passed, and those whose
 # program, script or data is newer than their log.  All of them: make check RECHECK_LOGS='$(TEST_LOGS)'.

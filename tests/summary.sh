@@ -16,7 +16,9 @@ for test in "$@"; do
 	esac
 	closing=$(grep -E '^[0-9]+%: Checks: |^[0-9]+ passed, [0-9]+ failed' "$base.log" 2>/dev/null | tail -n 1)
 	[ -n "$closing" ] || closing=$(tail -n 2 "$base.log" 2>/dev/null | head -n 1)
-	printf '%-4s %-44s %s\n' "$result" "${base#tests/}" "$closing"
+	took=$(sed -n 's/^# \([0-9.]* s\) in all$/ (\1)/p' "$base.log" 2>/dev/null | tail -n 1)
+	printf '%-4s %-44s %s\n' "$result" "${base#tests/}" "$closing$took"
 done
+[ "$failed" = 0 ] || echo "The logs are under $PWD/tests."
 printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
 [ "$failed" = 0 ]

@@ -138,7 +138,7 @@ case_power_cut() {
 	contains "the constraint" "$(constraint)" "operation=\"ne\" value=\"$peer\""
 }
 
-lab_up --no-libvirt --token 1000
+lab_up -n 3 --no-libvirt --token 1000
 run_case set_up "a promotable clone of ocf:vrms:Drbd: one node is promoted"
 run_case case_link_lost "crm-fence-peer: the peer is not promoted while the link is lost"
 run_case case_resynced "crm-unfence-peer: the peer may be promoted again"

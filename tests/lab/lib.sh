@@ -4,6 +4,7 @@
 # VRMS_LAB_STAGE: the make-install tree under test (make check-lab sets it), or "installed".
 # VRMS_LAB_SHARED: not empty where other lab tests run beside this one (make check-lab sets it).
 # VRMS_LAB_CASES: only cases whose function's name matches this pattern (and set_up).
+# VRMS_LAB_LENT: the name of a lab that belongs to the caller (run_on_one_cluster sets it).
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 
@@ -27,10 +28,11 @@ PROGRAM=$(find "${VRMS_LAB_STAGE:-/usr/bin}" -type f -name vrms-lab -perm -u+x |
 TEST=$(basename "$0" .sh)
 mkdir -p /run/vrms-check
 for ((run = 0; ; run++)); do
-	LAB=check-$TEST-$(printf '%s' "$VRMS_LAB_STAGE$run" | cksum | cut -c1-6)
+	LAB=check-${TEST:0:13}-$(printf '%s' "$VRMS_LAB_STAGE$TEST$run" | cksum | cut -c1-6) # A name has at most 32 bytes.
 	exec {name_lock}>"/run/vrms-check/$LAB" || exit 99
 	! flock --nonblock "$name_lock" || break
 done
+LAB=${VRMS_LAB_LENT:-$LAB}
 DIR=/var/lib/vrms-lab/$LAB
 SAN=
 
@@ -86,7 +88,7 @@ take_down() {
 		kill -TERM -- "-$running_case" 2>/dev/null
 		wait "$running_case" 2>/dev/null
 	fi
-	if [ -e "$DIR" ] && ! lab down; then
+	if [ -z "${VRMS_LAB_LENT:-}" ] && [ -e "$DIR" ] && ! lab down; then
 		echo "# the lab $LAB could not be taken down"
 		return 1
 	fi
@@ -96,14 +98,20 @@ trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-# lab_up OPTIONS...: a fresh lab, after what an earlier run may have left.
+# lab_up OPTIONS...: a fresh lab, after what an earlier run may have left.  A lent lab that was
+# started with the same options is used as it is.
 lab_up() {
 	local start
+	SAN=$DIR/san
+	if [ -n "${VRMS_LAB_LENT:-}" ] && grep -qsxF -- "$*" "$DIR/options"; then
+		say "the lab of the test before is used"
+		return
+	fi
 	[ ! -e "$DIR" ] || lab down || exit 99
 	start=$(now_ms)
 	lab up "$@" || { echo "# the lab did not come up"; exit 99; }
 	say "lab up in $(seconds $(($(now_ms) - start)))"
-	SAN=$DIR/san
+	echo "$*" >"$DIR/options"
 }
 
 diagnose() {
@@ -165,6 +173,21 @@ finish() {
 	echo "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] || exit 1
 	exit 0
+}
+
+# run_on_one_cluster TEST...: runs these tests of this folder in turn, each as one case, and finishes.
+# Each but the last has to leave all nodes online and nothing that disturbs the next.  After a failure
+# the next test gets a fresh lab.
+run_on_one_cluster() {
+	local test
+	next_test() { VRMS_LAB_LENT=$LAB "$(dirname "$0")/$test.sh" {name_lock}>&- || exit; }
+	diagnose() { :; }
+	recover() { take_down; }
+	take_down || exit 99
+	for test; do
+		run_case next_test "$test.sh"
+	done
+	finish
 }
 
 # pin_namespace LINK, such as pid:[4026532001]: the kernel gives the number of a namespace that has

@@ -14,6 +14,9 @@ LAB_TESTS += \
 	tests/lab/doctor.sh \
 	tests/lab/lvm.sh \
 	tests/lab/chaos.sh \
+	tests/lab/pair.sh \
+	tests/lab/fence-and-drbd.sh \
+	tests/lab/cut-off.sh \
 	tests/lab/copies.sh \
 	tests/lab/backup-policy.sh \
 	tests/lab/backup-disks.sh \
@@ -24,20 +27,41 @@ LAB_TESTS += \
 	tests/lab/page.sh \
 	tests/lab/page-file.sh \
 	tests/lab/setup.sh \
-	tests/lab/fence.sh \
 	tests/lab/san.sh \
-	tests/lab/health.sh \
-	tests/lab/drbd.sh \
+	tests/lab/fence-libvirt-and-health.sh \
 	tests/lab/pill.sh \
 	tests/lab/switch.sh \
 	tests/lab/down.sh \
 	tests/lab/locks.sh \
 	tests/lab/array.sh \
 	tests/lab/scsi.sh \
-	tests/lab/fence-libvirt.sh \
 	tests/lab/tuning.sh
 
-# Those of them that are right only with the machine to themselves:
+# The main promises, which "./autogen.sh check" tests: backup and restore, setup,
+# never two copies of a VM, fail-over, migration and the second opinion.  NAME-main.sh stands for the
+# cases of NAME.sh that main_cases_NAME lists, and NAME-rest.sh for all its other cases.  So a new test
+# or case is part of the rest until it is named here.
+LAB_MAIN_TESTS = $(addprefix tests/lab/,backup.sh setup.sh locks.sh verdict-main.sh vm-main.sh)
+main_cases_verdict = power_cut network_short level_alone
+main_cases_vm      = power_cut migration_there_and_back never_two
+
+LAB_REST_TESTS = $(foreach test,$(filter-out $(LAB_MAIN_TESTS),$(LAB_TESTS)), \
+	$(if $(filter $(test:.sh=-main.sh),$(LAB_MAIN_TESTS)),$(test:.sh=-rest.sh),$(test)))
+
+# $(call write_lab_part,OPERATOR): a script that runs the listed cases (@) or all the others (!).
+write_lab_part = $(AM_V_GEN)$(MKDIR_P) $(@D) && \
+	for name in $(main_cases_$*); do \
+		grep -q "run_case $$name " $< || { echo "$< has no case $$name" >&2; exit 1; }; \
+	done && \
+	printf '\043!/bin/sh\nVRMS_LAB_CASES="%s(%s)" exec "%s"\n' '$(1)' \
+		"$$(echo $(main_cases_$*) | tr ' ' '|')" '$(abspath $<)' >$@ && chmod +x $@
+tests/lab/%-main.sh: tests/lab/%.sh Makefile
+	$(call write_lab_part,@)
+tests/lab/%-rest.sh: tests/lab/%.sh Makefile
+	$(call write_lab_part,!)
+CLEANFILES += tests/lab/*-main.sh tests/lab/*-rest.sh
+
+# Those of LAB_TESTS that are right only with the machine to themselves:
 # tuning.sh  a ring of many processes that wait for a processor forms in steps after a partition; a
 #            node that lives is lost for a moment, and rightly the token stays long for ten minutes.
 LAB_ALONE = tests/lab/tuning.sh
@@ -54,8 +78,6 @@ LAB_MORE_TESTS = \
 	tests/lab/manual.sh \
 	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
-	tests/lab/cut-off.sh \
-	tests/lab/pair.sh \
 	tests/lab/load.sh
 
 EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \
@@ -64,29 +86,39 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
 EXTRA_DIST += tests/lab/long-actions-lib.sh
+
+# These run in CI by run_on_one_cluster (lib.sh).
+EXTRA_DIST += tests/lab/fence.sh tests/lab/drbd.sh tests/lab/fence-libvirt.sh tests/lab/health.sh
+
 EXTRA_DIST += tests/page
 EXTRA_DIST += tests/lab/manual-lib.sh tests/lab/manual.py tests/lab/manual.unrun
 
 LAB_STAGE = $(abs_builddir)/stage
 
-.PHONY: lab-stage check-lab check-lab-more
+.PHONY: lab-stage check-lab check-lab-main check-lab-rest check-lab-more
 lab-stage: all
 	rm -rf $(LAB_STAGE)
 	$(MAKE) $(AM_MAKEFLAGS) install DESTDIR=$(LAB_STAGE) fencedir=/usr/sbin >/dev/null
 
-# Tests that run side by side.  Each such lab is told so and does without real-time priority: with it
+# Tests that run side by side.  A lab test mostly waits and needs less than half a processor, so three
+# fit on two.  Each such lab is told so and does without real-time priority: with it
 # three labs of three nodes, one of them stalling its corosync on purpose, were seen to starve two
 # processors for minutes, for corosync spins while a ring forms.
-VRMS_LAB_JOBS ?= 2
+VRMS_LAB_JOBS ?= 3
 
 # $(call run_lab_tests,JOBS,TESTS)
 run_lab_tests = VRMS_LAB_STAGE=$(LAB_STAGE) VRMS_LAB_SHARED=$(filter-out 1,$(1)) \
 	$(MAKE) -j$(1) $(AM_MAKEFLAGS) check-TESTS TESTS='$(strip $(2))' RECHECK_LOGS='$(patsubst %.sh,%.log,$(strip $(2)))'
 
-LAB_SIDE_BY_SIDE = $(filter-out $(LAB_ALONE),$(LAB_TESTS))
-LAB_ONE_BY_ONE = $(filter $(LAB_ALONE),$(LAB_TESTS))
+check-lab:      lab_tests = $(LAB_TESTS)
+check-lab-main: lab_tests = $(LAB_MAIN_TESTS)
+check-lab-rest: lab_tests = $(LAB_REST_TESTS)
+LAB_SIDE_BY_SIDE = $(filter-out $(LAB_ALONE),$(lab_tests))
+LAB_ONE_BY_ONE = $(filter $(LAB_ALONE),$(lab_tests))
 
-check-lab: lab-stage
+check-lab-main: $(LAB_MAIN_TESTS)
+check-lab-rest: $(LAB_REST_TESTS)
+check-lab check-lab-main check-lab-rest: lab-stage
 	$(MKDIR_P) tests/lab
 	+status=0; \
 	$(if $(LAB_SIDE_BY_SIDE),$(call run_lab_tests,$(VRMS_LAB_JOBS),$(LAB_SIDE_BY_SIDE)) || status=1;) \
