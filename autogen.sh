@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 cd "$(dirname "$0")"
+# sudo keeps the caller's umask, and the lab's nodes must be able to read what is installed.
+umask 022
 
 usage() {
 	cat <<'EOF'
@@ -104,6 +106,7 @@ install_quietly() (
 	policy=/usr/sbin/policy-rc.d
 	if [ ! -e "$policy" ]; then
 		trap 'rm -f "$policy"' EXIT
+		trap 'exit 129' HUP
 		trap 'exit 130' INT
 		trap 'exit 143' TERM
 		printf '#!/bin/sh\nexit 101\n' >"$policy"
@@ -114,8 +117,11 @@ install_quietly() (
 )
 
 prepare() { # MORE ARGUMENTS FOR CONFIGURE
+	case $PWD in
+	*[[:space:]:,]*) die "automake and the lab cannot use the path \"$PWD\"; move the clone to one without blanks, colons and commas" ;;
+	esac
 	deps
-	if [ ! -x configure ] || [ configure.ac -nt configure ]; then
+	if [ ! -x configure ] || [ ! -f Makefile.in ] || [ configure.ac -nt configure ]; then
 		say "bootstrapping"
 		with_progress bootstrapping as_owner ./autogen.sh
 	fi
