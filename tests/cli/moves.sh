@@ -99,6 +99,7 @@ expect 1 "is not reached" -- "$vrms" drain n1
 [ ! -s moves ] || fail "the CIB was changed"
 
 # ---- The agent reports a failed migration, and holds the VM for the next few queries.
+# shellcheck disable=SC2016 # the quotes are XML inside a here-document
 agent_fails() { # [LOST_HOST]
 	cat >event <<END
 vm=\$(sed -n 's/.*<rsc_location id="vrms-move-\([^"]*\)".*/\1/p' cib.xml | head -n 1)
