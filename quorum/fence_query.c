@@ -11,6 +11,8 @@
 #include "common/xml_read.h"
 #include "quorum/topology.h"
 
+#define CONTROLLER "pacemaker-controld."
+
 enum { QUERY_MS = 5000, SCHEDULER_MS = 15000, OUTPUT_BYTES_MAX = 1 << 28 };
 
 /* Runs a program that must succeed.  input: a CIB for the scheduler, or NULL.
@@ -99,26 +101,26 @@ enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib)
 /* A request that joins a pending one shares its result, so one request of another client is enough.
  * Only the host that got such a request lists it (merge_duplicates() in fenced_remote.c).
  * A node's request for its own fence is relayed, and then has the client pacemaker-fenced. */
-static enum vrms_verdict_client find_client(const xmlNode *root, struct vrms_error *detail)
+static enum vrms_verdict_client find_client(const xmlNode *root, struct vrms_fence_query *query)
 {
-	enum vrms_verdict_client client = VRMS_VERDICT_CLIENT_OTHER;
+	const char *client = NULL;
+	bool is_own = false;
 
-	vrms_error_set(detail, 0, "the fencer has no pending request for it");
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
-		const char *name = vrms_xml_get(at, "client");
-
 		if (!vrms_xml_is_named(at, "fence_event") ||
-		    !vrms_xml_has(at, "status", "pending") || vrms_xml_has(at, "action", "on") ||
-		    name == NULL) {
+		    !vrms_xml_has(at, "status", "pending") || vrms_xml_has(at, "action", "on")) {
 			continue;
 		}
-		if (!begins_with(name, "pacemaker-controld.")) {
-			vrms_error_set(detail, 0, "%s has asked for it", name);
-			return VRMS_VERDICT_CLIENT_OTHER;
+		is_own = is_own || is_word(vrms_xml_get(at, "origin"), query->target);
+		if (client == NULL || begins_with(client, CONTROLLER)) {
+			client = vrms_xml_get(at, "client");
 		}
-		client = VRMS_VERDICT_CLIENT_CONTROLLER;
 	}
-	return client;
+	query->is_from_peer = client != NULL && !is_own;
+	vrms_error_set(&query->detail, 0, "%s has asked for it",
+		       client ?: "no client of the fencer");
+	return begins_with(client, CONTROLLER) ? VRMS_VERDICT_CLIENT_CONTROLLER
+					       : VRMS_VERDICT_CLIENT_OTHER;
 }
 
 static enum vrms_verdict_client query_client(void *context)
@@ -128,9 +130,9 @@ static enum vrms_verdict_client query_client(void *context)
 	const char *const argv[] = {"stonith_admin", "--history",       query->target,
 				    "--verbose",     "--output-as=xml", NULL};
 	xmlDoc *history = run_xml(argv, NULL, "the fence history", &query->detail);
-	enum vrms_verdict_client client =
-	    history == NULL ? VRMS_VERDICT_CLIENT_UNKNOWN
-			    : find_client(xmlDocGetRootElement(history), &query->detail);
+	enum vrms_verdict_client client = history == NULL
+					      ? VRMS_VERDICT_CLIENT_UNKNOWN
+					      : find_client(xmlDocGetRootElement(history), query);
 
 	xmlFreeDoc(history);
 	return client;

@@ -27,6 +27,7 @@ enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib);
 struct vrms_fence_query {
 	const char *target;
 	struct vrms_error detail; /* the last answer as a sentence, or why there was none */
+	bool is_from_peer;        /* requests are pending, and none comes from the target itself */
 	bool has_failed;          /* crm_simulate has; the fencer would not wait for a second run */
 };
 

@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "common/file.h"
@@ -158,6 +160,40 @@ static int may_be_asked(const struct vrms_fence_call *call, const void *config,
 	return check_level(config, call->plug, &cib, error);
 }
 
+/* The fencer turns a reboot into off and on for every level of several devices (op_phase_off() in
+ * its fenced_remote.c).  So its reboot means that this device is alone, whatever the CIB says,
+ * unless pcmk_off_action has renamed the action. */
+static bool is_rebooting_alone(const struct vrms_fence_call *call, const struct vrms_cib *cib)
+{
+	char path[32], *parent VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (strcmp(call->action, "reboot") != 0) {
+		return false;
+	}
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (strcmp(vrms_cib_resource(cib, i)->type ?: "", AGENT) == 0 &&
+		    vrms_cib_param(cib, i, VRMS_CIB_NONE, "pcmk_off_action") != NULL) {
+			return false;
+		}
+	}
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)getppid());
+	return vrms_file_read(path, sizeof(path), &parent, NULL, NULL) == 0 &&
+	       strcmp(parent, "pacemaker-fence\n") == 0;
+}
+
+/* When a host without peers fences itself, the fencer takes the first device's result for that of
+ * the whole fence (send_async_reply() in its fenced_commands.c). */
+static bool is_own_fence(const struct vrms_fence_query *query, uint32_t target, uint32_t self)
+{
+	struct utsname host;
+
+	if (query->is_from_peer) {
+		return false;
+	}
+	return self != 0 ? self == target
+			 : uname(&host) == 0 && strcasecmp(host.nodename, query->target) == 0;
+}
+
 /* Logs the answer and returns the agent's exit status. */
 static int report(struct vrms_verdict_teller *journal, enum vrms_verdict_answer answer,
 		  enum vrms_reason reason, const char *detail, struct vrms_error *error)
@@ -184,6 +220,11 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 
 	if (rc < 0) {
 		return rc;
+	}
+	if (is_rebooting_alone(call, cib)) {
+		return vrms_error_set(
+		    error, -EPERM,
+		    "Pacemaker's fencer has no real device behind this one for \"%s\"", call->plug);
 	}
 	uint32_t target = vrms_fence_query_node_id(cib, call->plug);
 
@@ -213,29 +254,17 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 
 	vrms_verdict_teller_begin(&journal, config->journal, call->plug, call->action, begin_ms);
 	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, &reason);
+	const struct vrms_observation *seen = vrms_sensors_observe(sensors, 0);
+
+	if (answer == VRMS_VERDICT_DONE && is_own_fence(&query, target, seen->corosync.ring.self)) {
+		return report(&journal, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_OWN_FENCE, "",
+			      error);
+	}
 	bool is_by_pacemaker =
 	    reason == VRMS_REASON_VERDICT_MEMBER || reason == VRMS_REASON_VERDICT_OTHER_CLIENT;
-	const struct vrms_error *detail =
-	    is_by_pacemaker ? &query.detail : &vrms_sensors_observe(sensors, 0)->beats.error;
 
-	return report(&journal, answer, reason, detail->text, error);
-}
-
-/* The fencer turns a reboot into off and on for every level of several devices (op_phase_off() in
- * its fenced_remote.c).  So its reboot means that this device is alone, whatever the CIB says. */
-static int decide_reboot(const struct vrms_fence_call *call, const void *config,
-			 struct vrms_error *error)
-{
-	char path[32], *parent VRMS_CLEANUP(vrms_freep) = NULL;
-
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)getppid());
-	if (vrms_file_read(path, sizeof(path), &parent, NULL, NULL) == 0 &&
-	    strcmp(parent, "pacemaker-fence\n") == 0) {
-		return vrms_error_set(
-		    error, -EPERM,
-		    "Pacemaker's fencer has no real device behind this one for \"%s\"", call->plug);
-	}
-	return decide(call, config, error);
+	return report(&journal, answer, reason,
+		      is_by_pacemaker ? query.detail.text : seen->beats.error.text, error);
 }
 
 /* Power comes back by the real device; here there is nothing to do. */
@@ -274,7 +303,7 @@ static int monitor(const struct vrms_fence_call *call, const void *config_,
 
 static const struct vrms_fence_action actions[] = {
     {.name = "off", .run = decide, .needs_plug = true, .success = TO_BE_FENCED},
-    {.name = "reboot", .run = decide_reboot, .needs_plug = true, .success = TO_BE_FENCED},
+    {.name = "reboot", .run = decide, .needs_plug = true, .success = TO_BE_FENCED},
     {.name = "on", .run = succeed, .needs_plug = true, .success = "Nothing to switch on"},
     {.name = "status",
      .run = may_be_asked,

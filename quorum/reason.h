@@ -96,7 +96,9 @@
 	X(VM_SHUT_OUT, "it was ended here because the storage has shut this host out")            \
 	/* more of the verdict's */                                                               \
 	X(VERDICT_NO_QUORUM, "this host has lost its quorum")                                     \
-	X(VERDICT_OTHER_CLIENT, "this host has no quorum, but the request may be an admin's")
+	X(VERDICT_OTHER_CLIENT, "this host has no quorum, but the request may be an admin's")     \
+	X(VERDICT_OWN_FENCE,                                                                      \
+	  "this host is fencing itself, and the fencer would skip the real device")
 
 #define VRMS_REASON_ENUM(name, text) VRMS_REASON_##name,
 enum vrms_reason { VRMS_REASONS(VRMS_REASON_ENUM) VRMS_REASON_COUNT };

@@ -12,8 +12,8 @@
 #include "quorum/fence_race.h"
 #include "quorum/verdict_teller.h"
 
-/* A ring takes at most this long to form: the default of sync_timeout in corosync-qdevice(8). */
-enum { VRMS_VERDICT_LOOP_COROSYNC_MS = 30000 };
+/* Corosync has this long to answer.  "vrms setup" gives the agent 20 s beyond the grace. */
+enum { VRMS_VERDICT_LOOP_COROSYNC_MS = 15000 };
 
 struct vrms_verdict_loop {
 	int64_t begin_ms; /* when the agent was started, on the clock below */

@@ -63,6 +63,8 @@ cp "$(command -v timeout)" "$work/pacemaker-fenced"
 parent=pacemaker-fenced
 answers 1 'no real device behind this one' reboot
 answers 0 'to be fenced' off
+sed -i 's|type="fence_vrms_verdict"/>|type="fence_vrms_verdict"><instance_attributes id="a"><nvpair id="b" name="pcmk_off_action" value="reboot"/></instance_attributes></primitive>|' "$work/cib"
+answers 0 'to be fenced' reboot
 parent=
 mv "$work/cib" "$work/saved" # Only Pacemaker's copy on disk can be read.
 answers 0 'to be fenced' off
@@ -72,6 +74,6 @@ for action in status off; do
 	begin=$(date +%s)
 	answers 1 'not finished after' $action
 	took=$(($(date +%s) - begin))
-	[ "$took" -le 9 ] || { echo "FAILED: a fence waits $took s for a CIB that is not there"; failed=1; }
+	[ "$took" -le 18 ] || { echo "FAILED: a fence waits $took s for a CIB that is not there"; failed=1; }
 done
 exit $failed

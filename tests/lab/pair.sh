@@ -56,6 +56,14 @@ broken_cable() {
 }
 more_vms() { whole; cut_is_won_by "$BETTER"; }
 member() { whole; in_node "$BETTER" stonith_admin --fence "$LESSER" --timeout 60; is_off "$LESSER"; }
+# The case before has left one host.  Pacemaker would take the second opinion's success for the fence.
+own_fence() {
+	local node=node1
+	! is_off node1 || node=node2
+	is_off "$(node_of_others $node)" || fail "both hosts are on"
+	! in_node $node stonith_admin --fence $node --timeout 60 || fail "$node is on, and counts as fenced"
+	contains "the verdict" "$(in_node $node vrms events --json --since 5min)" VERDICT_OWN_FENCE
+}
 dead_device() { whole; lab bmc "$LESSER" dead; cut_is_won_by "$LESSER" 1; }
 no_vrmsd() { whole; in_node "$BETTER" sh -c 'kill -KILL $(pidof vrmsd)'; cut_is_won_by "$LESSER"; }
 no_san() {
@@ -74,4 +82,5 @@ run_case no_vrmsd "a host that cannot claim waits"
 run_case no_san "a host that cannot read the claims waits"
 run_case member "an admin can fence a member"
 run_case more_vms "else the host with more VMs wins"
+run_case own_fence "the last host does not report its own fence and stay on"
 finish

@@ -453,12 +453,11 @@ static struct state {
 	enum event event;
 } states[STATES_MAX];
 
-static void print_way(int index)
+static void print_way(const struct state *state)
 {
-	if (index > 0) {
-		print_way(states[index].parent);
-		fprintf(stderr, "  %c %s\n", 'A' + states[index].who,
-			event_texts[states[index].event]);
+	if (state != states) {
+		print_way(&states[state->parent]);
+		fprintf(stderr, "  %c %s\n", 'A' + state->who, event_texts[state->event]);
 	}
 }
 
@@ -489,7 +488,7 @@ static const char *search(struct cluster kind)
 			}
 			if (violation != NULL) {
 				fprintf(stderr, "violation: %s, after these events:\n", violation);
-				print_way(count);
+				print_way(next);
 				return violation;
 			}
 			count++;
