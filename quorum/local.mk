@@ -80,6 +80,7 @@ noinst_LIBRARIES += quorum/libvrms-quorum-vm.a
 quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/cib_fencing.c quorum/cib_fencing.h \
 	quorum/cib_copy.c quorum/cib_copy.h \
+	quorum/cib_events.c quorum/cib_events.h \
 	quorum/cib_losses.c quorum/cib_losses.h \
 	quorum/cib_news.c quorum/cib_news.h \
 	quorum/cib_vms.c quorum/cib_vms.h \

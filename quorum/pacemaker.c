@@ -11,15 +11,12 @@
 #include <string.h>
 
 #include "hypervisor/domain_xml.h"
-#include "common/field.h"
 #include "common/file.h"
 #include "lvm/group.h"
 #include "pacemaker/cib.h"
+#include "quorum/cib_events.h"
 #include "quorum/cib_fencing.h"
-#include "quorum/cib_losses.h"
-#include "quorum/cib_news.h"
 #include "quorum/cib_vms.h"
-#include "quorum/cib_waits.h"
 #include "quorum/pacemaker_versions.h"
 #include "quorum/vm_fail_count.h"
 #include "quorum/vm_line.h"
@@ -220,62 +217,6 @@ static void tell_fencing(struct vrms_pacemaker *pacemaker)
 	}
 }
 
-static void tell_place(const struct vrms_pacemaker *pacemaker, enum vrms_vm_word_kind kind,
-		       const char *host, const char *resource)
-{
-	struct vrms_vm_word word = {.kind = kind};
-
-	snprintf(word.domain, sizeof(word.domain), "%s", host);
-	snprintf(word.resource.id, sizeof(word.resource.id), "%s", resource);
-	(void)vrms_vm_line_send(pacemaker->fd, &word);
-}
-
-/* One pass over the CIB for lost hosts. */
-struct loss_scan {
-	const struct vrms_pacemaker *pacemaker;
-	const struct vrms_cib *cib;
-};
-
-static void tell_displaced(void *context, const char *host, const char *resource)
-{
-	const struct loss_scan *scan = context;
-
-	tell_place(scan->pacemaker, VRMS_VM_WORD_DISPLACED, host, resource);
-	if (resource[0] == '\0') {
-		vrms_cib_waits_add(scan->cib, host, scan->pacemaker->waits);
-	}
-}
-
-static void report_ended_action(void *context, const json_t *wait)
-{
-	const struct vrms_pacemaker *pacemaker = context;
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_ACTION_ENDED};
-
-	snprintf(word.domain, sizeof(word.domain), "%s", vrms_field_text(wait, "lost"));
-	snprintf(word.resource.id, sizeof(word.resource.id), "%s",
-		 vrms_field_text(wait, "resource"));
-	snprintf(word.text, sizeof(word.text), "%s %s", vrms_field_text(wait, "operation"),
-		 vrms_field_text(wait, "node"));
-	(void)vrms_vm_line_send(pacemaker->fd, &word);
-}
-
-static void report_losses(struct vrms_pacemaker *pacemaker)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-	if (vrms_cib_look(pacemaker->tree, "CIB", &cib, NULL) < 0) {
-		return;
-	}
-	vrms_cib_waits_each_ended(cib, pacemaker->waits, report_ended_action, pacemaker);
-	vrms_cib_losses_each(cib, pacemaker->online, tell_displaced,
-			     &(struct loss_scan){pacemaker, cib});
-}
-
-static void tell_news(void *context, const char *host, const char *resource)
-{
-	tell_place(context, VRMS_VM_WORD_NEWS, host, resource);
-}
-
 /* Not at each change: it reads the histories of all hosts, and reports of failures come first. */
 static gboolean on_news_time(void *context)
 {
@@ -284,7 +225,7 @@ static gboolean on_news_time(void *context)
 
 	pacemaker->has_news = false;
 	if (pacemaker->tree != NULL && vrms_cib_look(pacemaker->tree, "CIB", &cib, NULL) == 0) {
-		vrms_cib_news_each(cib, pacemaker->known, tell_news, pacemaker);
+		vrms_cib_events_send_changes(pacemaker->fd, cib, pacemaker->known);
 	}
 	return G_SOURCE_REMOVE;
 }
@@ -340,7 +281,7 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 		g_timeout_add_full(G_PRIORITY_LOW, NEWS_MS, on_news_time, pacemaker, NULL);
 	}
 	tell_fencing(pacemaker);
-	report_losses(pacemaker);
+	vrms_cib_events_send_losses(pacemaker->fd, pacemaker->tree, pacemaker->online, pacemaker->waits);
 	tell_standing(pacemaker);
 	for (guint i = 0; i < pacemaker->rows->len; i++) {
 		row_at(pacemaker, i)->is_there = false;

@@ -10,6 +10,7 @@ agents_tests = \
 	tests/unit/agents/test_vm_arrive \
 	tests/unit/agents/test_vm_errors \
 	tests/unit/agents/test_vm_front \
+	tests/unit/agents/test_vm_hold \
 	tests/unit/agents/test_vm_migrate \
 	tests/unit/agents/test_vm_monitor \
 	tests/unit/agents/test_vm_overlay \
@@ -40,6 +41,7 @@ tests_unit_agents_test_vm_overlay_SOURCES = tests/unit/agents/test_vm_overlay.c 
 tests_unit_agents_test_vm_save_SOURCES = tests/unit/agents/test_vm_save.c $(VM_WORLD)
 tests_unit_agents_test_vm_stop_SOURCES = tests/unit/agents/test_vm_stop.c $(VM_WORLD)
 tests_unit_agents_test_vm_arrive_SOURCES = tests/unit/agents/test_vm_arrive.c $(VM_WORLD)
+tests_unit_agents_test_vm_hold_SOURCES = tests/unit/agents/test_vm_hold.c $(VM_WORLD)
 tests_unit_agents_test_vm_migrate_SOURCES = tests/unit/agents/test_vm_migrate.c $(VM_WORLD)
 tests_unit_agents_test_vm_start_SOURCES = tests/unit/agents/test_vm_start.c $(VM_WORLD)
 tests_unit_agents_test_vm_validate_SOURCES = tests/unit/agents/test_vm_validate.c $(VM_WORLD)
