@@ -20,7 +20,7 @@ VM_HOST_LIBS = agents/libvrms-vmhost.a agents/libvrms-libexec.a $(HOST_LIBS)
 # The installed agent: links nothing but libc, or it would not be fast.
 vrmsagent_PROGRAMS += agents/VirtualMachine
 agents_VirtualMachine_SOURCES = agents/vm/vm_front.c
-agents_VirtualMachine_LDADD = $(VM_HOST_LIBS) $(COMMON_LIBS)
+agents_VirtualMachine_LDADD = agents/libvrms-vmtable.a ocf/libvrms-ocf.a $(VM_HOST_LIBS) $(COMMON_LIBS)
 
 # The full agent's last step, where Pacemaker's libraries are needed.
 noinst_LIBRARIES += agents/libvrms-vmutilization.a

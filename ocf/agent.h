@@ -92,7 +92,7 @@ struct vrms_ocf_agent {
  */
 int vrms_ocf_main(const struct vrms_ocf_agent *agent, int argc, char **argv);
 
-/* The renderers behind it, for tests. */
+/* The renderers behind it. */
 void vrms_ocf_metadata_print(const struct vrms_ocf_agent *agent, FILE *out);
 void vrms_ocf_usage_print(const struct vrms_ocf_agent *agent, FILE *out);
 void vrms_ocf_man_print(const struct vrms_ocf_agent *agent, FILE *out);

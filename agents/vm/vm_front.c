@@ -7,6 +7,9 @@
  * cache), libvirt has changed nothing since, and libvirtd says now that the domain is healthy.  At
  * the first doubt it leaves the stage.
  *
+ * It also prints the meta-data, because Pacemaker's controller asks for them before every start and
+ * the start waits for the answer (do_lrm_invoke() in controld_execd.c of Pacemaker 2.1.5).
+ *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
@@ -17,6 +20,7 @@
 #include <unistd.h>
 
 #include "agents/libexec.h"
+#include "agents/vm/vm_table.h"
 #include "hypervisor/libvirt_rpc.h"
 #include "hypervisor/qemu_process.h"
 #include "hypervisor/vm_cache.h"
@@ -112,8 +116,20 @@ static bool runs_well(const struct vrms_clock *clock, int64_t deadline_ms)
 	       !vrms_vm_state_is_unexplained(answer.state, answer.reason);
 }
 
+static int print_metadata(void)
+{
+	struct vrms_vm_agent table;
+
+	vrms_vm_agent_init(&table, NULL);
+	vrms_ocf_metadata_print(&table.agent, stdout);
+	return fflush(stdout) == 0 ? VRMS_OCF_SUCCESS : VRMS_OCF_ERR_GENERIC;
+}
+
 int main(int argc, char **argv)
 {
+	if (argc == 2 && strcmp(argv[1], "meta-data") == 0) {
+		return print_metadata();
+	}
 	if (is_plain_monitor(argc, argv)) {
 		const struct vrms_clock *clock = vrms_clock_system();
 		int64_t start_ms = vrms_clock_now_ms(clock);

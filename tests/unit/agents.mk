@@ -28,8 +28,9 @@ $(agents_tests): $(filter %.a,$(agents_test_libs))
 tests_unit_agents_test_vm_front_SOURCES = tests/unit/agents/test_vm_front.c tests/fakes/libvirtd.c \
 	tests/fakes/libvirtd.h
 tests_unit_agents_test_vm_front_CPPFLAGS = $(AM_CPPFLAGS) \
-	-DFRONT_PROGRAM='"$(abs_top_builddir)/agents/VirtualMachine"'
-EXTRA_tests_unit_agents_test_vm_front_DEPENDENCIES = agents/VirtualMachine
+	-DFRONT_PROGRAM='"$(abs_top_builddir)/agents/VirtualMachine"' \
+	-DMAIN_PROGRAM='"$(abs_top_builddir)/agents/vm-agent"'
+EXTRA_tests_unit_agents_test_vm_front_DEPENDENCIES = agents/VirtualMachine agents/vm-agent
 tests_unit_agents_test_vm_utilization_CPPFLAGS = $(AM_CPPFLAGS) \
 	-DUTILIZATION_PROGRAM='"$(abs_top_builddir)/agents/vm-utilization"'
 EXTRA_tests_unit_agents_test_vm_utilization_DEPENDENCIES = agents/vm-utilization

@@ -151,9 +151,8 @@ END_TEST
 
 START_TEST(every_other_action_is_the_full_agents)
 {
-	static const char *const actions[] = {"start",      "stop",         "meta-data",
-					      "migrate_to", "validate-all", "reload-agent",
-					      "usage",      "--man",        ""};
+	static const char *const actions[] = {"start",        "stop",  "migrate_to", "validate-all",
+					      "reload-agent", "usage", "--man",      ""};
 
 	begin();
 	serve_state(1, 1);
@@ -164,6 +163,21 @@ START_TEST(every_other_action_is_the_full_agents)
 			       actions[i]);
 		ck_assert_str_eq(result.output, expected);
 	}
+	end();
+}
+END_TEST
+
+START_TEST(the_meta_data_are_the_main_agents_but_need_no_main_agent)
+{
+	const char *const argv[] = {MAIN_PROGRAM, "meta-data", NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = 20000};
+	struct vrms_child_result expected VRMS_CLEANUP(vrms_child_result_done) = {0};
+
+	begin();
+	ck_assert_int_eq(vrms_child_run(&spec, &expected, NULL), 0);
+	ck_assert_int_eq(front("meta-data"), 0);
+	ck_assert(strstr(result.output, "<resource-agent name=\"VirtualMachine\"") != NULL);
+	ck_assert(strcmp(result.output, expected.output) == 0);
 	end();
 }
 END_TEST
@@ -291,6 +305,7 @@ int main(void)
 	const TTest *const tests[] = {a_running_domain_needs_no_full_agent,
 				      the_drivers_own_daemon_is_asked_first,
 				      every_other_action_is_the_full_agents,
+				      the_meta_data_are_the_main_agents_but_need_no_main_agent,
 				      a_deeper_monitor_is_the_full_agents,
 				      any_other_state_is_the_full_agents,
 				      without_a_valid_cache_it_is_the_full_agents,
