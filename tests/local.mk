@@ -49,6 +49,7 @@ $(house_logs): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_sr
 tests/hygiene/mutations.log: tests/hygiene/mutations.list quorum/libvrms-quorum-core.a $(quorum_tests:=.o)
 fuzz_rules = $(wildcard tests/fuzz/objects/*/*.d tests/fuzz/objects/*/*/*.d)
 tests/fuzz/run.log: tests/fuzz/targets.mk $(wildcard $(sort $(filter %.c %.h,$(shell cat /dev/null $(fuzz_rules)))))
+tests/cli/failover_report.log: tests/bench/failover_report.py
 tests/scenario/run.log: tests/scenario/replay $(SCENARIOS:=.events) $(SCENARIOS:=.expected)
 
 # Without a -j of the caller's, "make check" takes all processors; many tests only wait.

@@ -19,22 +19,31 @@ tests_bench_plain_libvirt_LDADD = $(COMMON_LIBS) $(LIBVIRT_LIBS)
 tests_bench_wait_boots_SOURCES = tests/bench/wait_boots.c
 tests_bench_wait_boots_LDADD = $(LAB_LIBS)
 
+bench_programs += tests/bench/cut_power
+tests_bench_cut_power_SOURCES = tests/bench/cut_power.c
+tests_bench_cut_power_LDADD = $(LAB_LIBS)
+
 bench_programs += tests/bench/drbd_tool
 tests_bench_drbd_tool_SOURCES = tests/bench/drbd_tool.c
 tests_bench_drbd_tool_LDADD = $(COMMON_LIBS)
 
-BENCHES += tests/bench/agents.sh tests/bench/detection.sh tests/bench/drbd.sh \
+BENCHES += tests/bench/agents.sh tests/bench/drbd.sh tests/bench/failover.sh \
 	tests/bench/recovery.sh tests/bench/san.sh tests/bench/status.sh tests/bench/vm.sh
 BENCHES += tests/bench/page.sh
 BENCHES += tests/bench/long-actions.sh
-EXTRA_DIST += $(BENCHES) tests/bench/fence_scsi_off.sh
+EXTRA_DIST += $(BENCHES) tests/bench/failover_report.py tests/bench/fence_scsi_off.sh
 
 # One after the other: they measure time.  BENCH_FLAGS=--json for programs.
 .PHONY: bench bench-programs
 bench-programs: $(bench_programs) tests/fakes/vrmsd_stand_in
+bench_environment = VRMS_LAB_STAGE=$(LAB_STAGE) VRMS_BENCH_DIR=$(abs_builddir)/tests/bench
 bench: lab-stage bench-programs
 	@for bench in $(BENCHES); do \
 		echo "== $$bench"; \
-		VRMS_LAB_STAGE=$(LAB_STAGE) VRMS_BENCH_DIR=$(abs_builddir)/tests/bench \
-			$(top_srcdir)/$$bench $(BENCH_FLAGS) || exit 1; \
+		$(bench_environment) $(top_srcdir)/$$bench $(BENCH_FLAGS) || exit 1; \
 	done
+
+# Measures the fail-over and writes the result into doc/figures.md, doc/failover.svg and the README.
+.PHONY: figures
+figures: lab-stage tests/bench/cut_power
+	$(bench_environment) $(top_srcdir)/tests/bench/failover.sh --json $(BENCH_FLAGS) | $(top_srcdir)/doc/failover.py

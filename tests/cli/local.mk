@@ -22,6 +22,7 @@ CLI_TESTS = \
 	tests/cli/doctor.sh \
 	tests/cli/events.sh \
 	tests/cli/leave.sh \
+	tests/cli/failover_report.sh \
 	tests/cli/failovers.sh \
 	tests/cli/metrics.sh \
 	tests/cli/plan.sh \
