@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/file.h"
 #include "quorum/ipc_peer.h"
 
@@ -23,6 +24,7 @@ struct client {
 	struct vrms_ipc_server *server; /* NULL: this slot is free */
 	int fd;
 	uid_t uid;
+	int64_t connected_ms;
 	char *text;        /* the request, and later the reply */
 	size_t done_bytes; /* of the text, received or sent */
 	bool is_answered;
@@ -165,18 +167,41 @@ static int32_t on_client(int32_t fd, int32_t revents, void *context)
 
 /* ---- the listener */
 
+/* Returns a free slot, or NULL.  In a full table the oldest client loses its slot if a client of
+ * ours would have given up by now, so that silent clients cannot lock the others out. */
+static struct client *make_room(struct vrms_ipc_server *server, int64_t now_ms)
+{
+	struct client *oldest = server->clients;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(server->clients); i++) {
+		struct client *client = &server->clients[i];
+
+		if (client->server == NULL) {
+			return client;
+		}
+		if (client->connected_ms < oldest->connected_ms) {
+			oldest = client;
+		}
+	}
+	if (now_ms - oldest->connected_ms <= VRMS_IPC_TIMEOUT_S * 1000) {
+		return NULL;
+	}
+	drop_client(oldest);
+	return oldest;
+}
+
 static int add_client(struct vrms_ipc_server *server, int fd)
 {
 	struct ucred peer = vrms_ipc_peer(fd);
-	struct client *client = server->clients;
+	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
 
 	if (!vrms_ipc_is_allowed(peer.uid, peer.gid)) {
 		return -EACCES;
 	}
-	while (client->server != NULL) {
-		if (++client == server->clients + VRMS_IPC_CLIENTS_MAX) {
-			return -EBUSY;
-		}
+	struct client *client = make_room(server, now_ms);
+
+	if (client == NULL) {
+		return -EBUSY;
 	}
 	char *text = malloc(VRMS_IPC_BYTES_MAX);
 
@@ -185,7 +210,8 @@ static int add_client(struct vrms_ipc_server *server, int fd)
 		free(text);
 		return -ENOMEM;
 	}
-	*client = (struct client){.server = server, .fd = fd, .uid = peer.uid, .text = text};
+	*client = (struct client){
+	    .server = server, .fd = fd, .uid = peer.uid, .connected_ms = now_ms, .text = text};
 	return 0;
 }
 

@@ -31,7 +31,10 @@
 /* Room for the states of 1024 machines. */
 enum { VRMS_IPC_BYTES_MAX = 512 * 1024 };
 
-/* So many ask at once; one more is refused. */
+/* A client waits this long for its reply. */
+enum { VRMS_IPC_TIMEOUT_S = 5 };
+
+/* So many ask at once.  One more replaces the oldest, or is refused if none has timed out. */
 enum { VRMS_IPC_CLIENTS_MAX = 64 };
 
 /* Answers a request (borrowed) with a new reference; NULL: out of memory. */

@@ -11,8 +11,6 @@
 #include "quorum/ipc.h"
 #include "quorum/ipc_peer.h"
 
-enum { TIMEOUT_S = 5 };
-
 /* Both exchange functions put the reply into `answer`, which has VRMS_IPC_BYTES_MAX bytes, as a
  * string.  They return -ENOENT or -ECONNREFUSED when no vrmsd of root listens. */
 
@@ -36,7 +34,7 @@ static int receive_reply(int fd, char *answer)
 static int exchange(const char *text, char *answer)
 {
 	const struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = VRMS_IPC_PATH};
-	const struct timeval timeout = {.tv_sec = TIMEOUT_S};
+	const struct timeval timeout = {.tv_sec = VRMS_IPC_TIMEOUT_S};
 	int fd VRMS_CLEANUP(vrms_closep) = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
@@ -87,7 +85,7 @@ static int exchange_by_libqb(const char *text, char *answer)
 	/* The name may have changed hands since the first check. */
 	if (qb_ipcc_auth_get(connection, NULL, &uid, NULL) == 0 && uid == 0) {
 		got = qb_ipcc_sendv_recv(connection, pieces, VRMS_COUNT_OF(pieces), answer,
-					 VRMS_IPC_BYTES_MAX, TIMEOUT_S * 1000);
+					 VRMS_IPC_BYTES_MAX, VRMS_IPC_TIMEOUT_S * 1000);
 	}
 	qb_ipcc_disconnect(connection);
 	if (got <= (ssize_t)skipped) {

@@ -6,6 +6,7 @@
 
 #include "common/clock.h"
 #include "quorum/agree.h"
+#include "quorum/ipc_peer.h"
 
 #define KEY_RUNTIME     "runtime.config.totem.token"
 #define KEY_TOKEN       "totem.token"
@@ -241,6 +242,10 @@ int vrms_totem_restore(int64_t step_ms, struct vrms_error *error)
 {
 	cmap_handle_t cmap;
 	int64_t configured_ms = 0, token_ms = 0;
+
+	if (!vrms_ipc_is_corosync_trusted()) {
+		return vrms_error_set(error, -ENOTCONN, "no corosync of root runs here");
+	}
 	int rc = check(cmap_initialize(&cmap), "connect to", "cmap", error);
 
 	if (rc < 0) {

@@ -17,6 +17,7 @@
 
 #include "quorum/daemon.h"
 #include "quorum/ipc_peer.h"
+#include "quorum/totem.h"
 #include "tests/unit/unit.h"
 
 START_TEST(only_root_and_the_group_may_ask)
@@ -179,6 +180,28 @@ START_TEST(one_client_too_many_is_refused_until_another_leaves)
 }
 END_TEST
 
+START_TEST(the_oldest_silent_client_makes_room_after_its_time_out)
+{
+	char byte;
+
+	if (!isolate()) {
+		return;
+	}
+	pid_t server = start(listen_as_vrmsd, 0);
+	int oldest = connect_raw(), second = connect_raw();
+
+	for (int i = 2; i < VRMS_IPC_CLIENTS_MAX; i++) {
+		connect_raw();
+	}
+	ck_assert_int_eq(ask_server(), -EBUSY);
+	sleep(VRMS_IPC_TIMEOUT_S + 1);
+	ck_assert_int_eq(ask_server(), 0);
+	ck_assert_int_eq(recv(oldest, &byte, 1, MSG_DONTWAIT), 0);
+	ck_assert_int_eq(recv(second, &byte, 1, MSG_DONTWAIT), -1);
+	stop(server);
+}
+END_TEST
+
 START_TEST(a_long_request_is_answered_and_an_overlong_one_harms_nobody)
 {
 	static char text[VRMS_IPC_BYTES_MAX + 1];
@@ -281,8 +304,11 @@ START_TEST(only_roots_corosync_is_trusted)
 		return;
 	}
 	pid_t server = start(listen_as_corosync, NOBODY);
+	struct vrms_error error;
 
 	ck_assert(!vrms_ipc_is_corosync_trusted());
+	kill(server, SIGSTOP); /* libqb would now wait for it without a time limit */
+	ck_assert_int_eq(vrms_totem_restore(0, &error), -ENOTCONN);
 	stop(server);
 	server = start(listen_as_corosync, 0);
 	ck_assert(vrms_ipc_is_corosync_trusted());
@@ -347,6 +373,7 @@ END_TEST
 
 UNIT_MAIN("quorum_ipc", only_root_and_the_group_may_ask,
 	  one_client_too_many_is_refused_until_another_leaves,
+	  the_oldest_silent_client_makes_room_after_its_time_out,
 	  a_long_request_is_answered_and_an_overlong_one_harms_nobody,
 	  the_group_reaches_the_socket_and_other_users_do_not, no_user_keeps_vrmsd_from_starting,
 	  no_vrmsd_of_another_user_is_believed,
