@@ -344,12 +344,10 @@ static bool is_pair(const struct vrms_exam *exam)
 	       json_array_size(json_object_get(exam->ring, "nodes")) == 2;
 }
 
-/* The second opinions of two hosts are left out.  Their time-outs are those of the fence race
- * (fence.pair), and they must run one action at a time, because a host has only one claim. */
 static void check_each_verdict(struct vrms_exam *exam,
 			       void (*check)(struct vrms_exam *, int verdict, const char *id))
 {
-	for (int i = 0; !is_pair(exam) && i < vrms_cib_resource_count(exam->cib); i++) {
+	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
 		const struct vrms_cib_resource *device = vrms_cib_resource(exam->cib, i);
 
 		if (vrms_exam_is(device->type, VRMS_DEVICES_VERDICT)) {
@@ -363,7 +361,13 @@ static void check_action_limit(struct vrms_exam *exam, int device, const char *i
 	const char *limit = vrms_cib_param(exam->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
 	int others = vrms_exam_count_nodes(exam, VRMS_CIB_NODE_MEMBER) - 1;
 
-	if (!vrms_exam_is(limit, "-1") && vrms_exam_number(limit, 1) < others) {
+	if (is_pair(exam)) {
+		if (limit != NULL && !vrms_exam_is(limit, "1")) {
+			vrms_exam_find(exam, id,
+				       "two actions of %s can overwrite the host's one claim", id);
+			vrms_exam_fix_param(exam, device, "pcmk_action_limit", "1");
+		}
+	} else if (!vrms_exam_is(limit, "-1") && vrms_exam_number(limit, 1) < others) {
 		vrms_exam_find(exam, id,
 			       "%s can keep a dead host waiting for the grace of a living one", id);
 		vrms_exam_fix_param(exam, device, "pcmk_action_limit", "-1");
@@ -399,7 +403,10 @@ static void check_timeouts(struct vrms_exam *exam, int device, const char *id)
 
 static void verdict_timeout(struct vrms_exam *exam)
 {
-	check_each_verdict(exam, check_timeouts);
+	/* The time-outs of two hosts are those of the fence race, which fence.pair checks. */
+	if (!is_pair(exam)) {
+		check_each_verdict(exam, check_timeouts);
+	}
 }
 
 static void take_advice(void *context, const struct vrms_fence_advice *advice)
@@ -489,7 +496,8 @@ const struct vrms_check vrms_checks_fence[] = {
     {"fence.action-limit", VRMS_WARNING, "cib ring",
      "A fence device runs one action at a time unless pcmk_action_limit allows more. When hosts "
      "are lost together, the second opinion about a dead host then waits for the whole grace of a "
-     "living one. A cluster with two_node keeps the default.",
+     "living one. A cluster with two_node needs the default of 1, because each host has only "
+     "one claim in the fence race.",
      .once = action_limit},
     {"fence.verdict-timeout", VRMS_WARNING, "cib ring",
      "The second opinion needs a pcmk_off_timeout and a pcmk_reboot_timeout of its grace plus 20 "

@@ -88,7 +88,12 @@ has pcmk_off_timeout 90s
 has pcmk_reboot_timeout 50s
 has pcmk_action_limit 8
 undone
+
+# A cluster that has shrunk to two hosts runs one second opinion at a time again.
+with_verdict ''
 mv "$work/pair.conf" "$work/corosync.conf"
+expect 0 -- on a
+has pcmk_action_limit 1
 
 # Levels by pattern in an opt-in cluster; a host too small for the VM.
 cluster 's|<constraints/>|<constraints><rsc_location id="l" rsc="web" node="a" score="0"/></constraints><fencing-topology><fencing-level id="all" target-pattern="." index="1" devices="san"/></fencing-topology>|
