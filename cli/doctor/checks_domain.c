@@ -370,8 +370,9 @@ const struct vrms_check vrms_checks_domain[] = {
      .vm = network_missing},
     {"vm.cannot-migrate", VRMS_WARNING, "cib domains definitions",
      "allow-migrate is true, but the running VM has a PCI, SCSI or mediated device of its host, a "
-     "folder of its host, or libvirt snapshots. libvirt refuses the migration in the middle of a "
-     "drain, and Pacemaker restarts the VM.",
+     "folder of its host, or libvirt snapshots. libvirt refuses to migrate such a VM, so "
+     "vrms drain cannot move it live. When Pacemaker itself begins the migration, as for a "
+     "standby, it restarts the VM.",
      .host = cannot_migrate},
     {"vm.agent", VRMS_NOTE, "domains",
      "The VM has no channel org.qemu.guest_agent.0, or nothing in the guest has opened it. Its "
