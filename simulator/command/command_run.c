@@ -14,6 +14,7 @@
 #include "simulator/import/input.h"
 #include "simulator/report/report.h"
 #include "simulator/scenario/settings.h"
+#include "simulator/world/daemon.h"
 
 /* At least, for the text and the page; a span is 24 bytes. */
 enum { STEPS_KEPT = 5000, SPANS_DRAWN = 2000000 };
@@ -213,6 +214,7 @@ int vrms_sim_command_run(const struct vrms_call *call, struct vrms_error *error)
 	if (vrms_sim_arguments_read(arguments, &scenario, error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
+	vrms_sim_daemon_note_holds(&scenario);
 	vrms_sim_print_notes(&scenario);
 	status = simulate(arguments, &scenario, error);
 	vrms_sim_scenario_done(&scenario);

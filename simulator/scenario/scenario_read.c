@@ -42,10 +42,6 @@ static int open_device(struct vrms_sim_scenario *scenario, const char *name,
 	if (strlen(name) >= sizeof(device->name)) {
 		return vrms_error_set(error, -ENAMETOOLONG, "the name \"%s\" is too long", name);
 	}
-	if (vrms_utf8_has_control(name)) {
-		return vrms_error_set(error, -EILSEQ, "the name \"%s\" has a control character",
-				      name);
-	}
 	device = &scenario->device[scenario->device_count++];
 	vrms_params_default(section->table, section->count, device);
 	snprintf(device->name, sizeof(device->name), "%s", name);
@@ -58,6 +54,10 @@ static int open_named(struct vrms_sim_scenario *scenario, const char *kind, cons
 {
 	int index;
 
+	if (vrms_utf8_has_control(name)) {
+		return vrms_error_set(error, -EILSEQ, "the name \"%s\" has a control character",
+				      name);
+	}
 	if (strcmp(kind, "device") == 0) {
 		return open_device(scenario, name, section, error);
 	}

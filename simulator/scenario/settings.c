@@ -134,7 +134,7 @@ static const struct vrms_param settings[] = {
     {YES_NO("vrmsd", "tuner", tuner), "no",
      .shortdesc = "corosync's token is tuned while it runs; cluster.token is its upper limit"},
     {YES_NO("vrmsd", "tuner_always", tuner_always), "no",
-     .shortdesc = "as tuning = always: shorten it even without beats, verdict, grace or freeze"},
+     .shortdesc = "with tuner: as tuning = always, even without beats, verdict, grace or freeze"},
     {TIME("vrmsd", "measure", measure_us), "1s", LIMITS(1000000, 10000000),
      .shortdesc = "how often what was measured is looked at: less often is a faster simulation"},
     {TIME("vrmsd", "token_floor", token_floor_us), "200ms", LIMITS(30000, 60000000),

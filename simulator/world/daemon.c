@@ -14,6 +14,7 @@
 
 #include <errno.h>
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "quorum/agree.h"
@@ -232,12 +233,12 @@ void vrms_sim_daemon_message(struct vrms_sim_world *world, const struct vrms_sim
 
 /* ---- the preconditions for a short token */
 
-static bool is_verdict_first_in_each_level(const struct vrms_sim_world *world)
+static bool is_verdict_first_in_each_level(const struct vrms_sim_scenario *scenario)
 {
-	unsigned real_bits = 0, verdict_bits = world->settings->verdict ? 1U << 1 : 0;
+	unsigned real_bits = 0, verdict_bits = scenario->settings.verdict ? 1U << 1 : 0;
 
-	for (int i = 0; i < world->scenario->device_count; i++) {
-		const struct vrms_sim_device *device = &world->scenario->device[i];
+	for (int i = 0; i < scenario->device_count; i++) {
+		const struct vrms_sim_device *device = &scenario->device[i];
 
 		if (device->kind == VRMS_SIM_DEVICE_VERDICT) {
 			verdict_bits |= 1U << device->level;
@@ -245,23 +246,58 @@ static bool is_verdict_first_in_each_level(const struct vrms_sim_world *world)
 			real_bits |= 1U << device->level;
 		}
 	}
-	return world->settings->stonith && (real_bits & ~verdict_bits) == 0;
+	return scenario->settings.stonith && (real_bits & ~verdict_bits) == 0;
 }
 
-static struct vrms_patience_facts preconditions_of(const struct vrms_sim_world *world)
+static struct vrms_patience_facts preconditions_of(const struct vrms_sim_scenario *scenario)
 {
-	const struct vrms_sim_settings *settings = world->settings;
+	const struct vrms_sim_settings *settings = &scenario->settings;
+	int64_t token_us = vrms_sim_token_us(settings, scenario->node_count);
 
 	return (struct vrms_patience_facts){
-	    .host_count = (unsigned)world->node_count,
-	    .detection_ms =
-		(world->token_us + vrms_sim_consensus_us(settings, world->token_us)) / 1000,
+	    .host_count = (unsigned)scenario->node_count,
+	    .detection_ms = (token_us + vrms_sim_consensus_us(settings, token_us)) / 1000,
 	    .cluster = {.is_known = true,
 			.freezes = settings->no_quorum == VRMS_SIM_FREEZE,
-			.asks_first = is_verdict_first_in_each_level(world),
+			.asks_first = is_verdict_first_in_each_level(scenario),
 			.grace_ms = settings->grace_us / 1000,
 			.timeout_ms = INT64_MAX /* the model never cuts a verdict short */},
 	};
+}
+
+static void note_hold(struct vrms_sim_scenario *scenario, enum vrms_patience_sign sign,
+		      const char *change)
+{
+	vrms_sim_scenario_note(scenario, "vrmsd keeps the token long: %s; set %s",
+			       vrms_reason_text(vrms_patience_reason(sign)), change);
+}
+
+void vrms_sim_daemon_note_holds(struct vrms_sim_scenario *scenario)
+{
+	const struct vrms_sim_settings *settings = &scenario->settings;
+	struct vrms_patience_facts facts = preconditions_of(scenario);
+	char grace[64];
+
+	facts.beats = true; /* only a fault stops the beats */
+	if (!settings->vrmsd || !settings->tuner || settings->tuner_always ||
+	    vrms_patience_judge(&facts) == VRMS_REASON_NONE) {
+		return;
+	}
+	unsigned missing = vrms_patience_missing(&facts);
+
+	if ((missing & 1U << VRMS_PATIENCE_VERDICT) != 0) {
+		note_hold(scenario, VRMS_PATIENCE_VERDICT,
+			  "pacemaker.stonith = yes, and vrmsd.verdict = yes or a verdict device "
+			  "per level");
+	}
+	if ((missing & 1U << VRMS_PATIENCE_GRACE) != 0) {
+		snprintf(grace, sizeof(grace), "vrmsd.grace = %lldms",
+			 (long long)facts.detection_ms);
+		note_hold(scenario, VRMS_PATIENCE_GRACE, grace);
+	}
+	if ((missing & 1U << VRMS_PATIENCE_POLICY) != 0) {
+		note_hold(scenario, VRMS_PATIENCE_POLICY, "pacemaker.no_quorum_policy = freeze");
+	}
 }
 
 static void check_preconditions(struct vrms_sim_world *world, int index)
@@ -451,7 +487,7 @@ void vrms_sim_daemon_boot(struct vrms_sim_world *world, int index)
 	}
 	node->daemon->configured_ms = world->token_us / 1000;
 	node->daemon->measured_us = world->now_us;
-	node->daemon->preconditions = preconditions_of(world);
+	node->daemon->preconditions = preconditions_of(world->scenario);
 	node->daemon->tuner = make_tuner(world);
 	node->daemon->agree = vrms_agree_new(&agree);
 	node->daemon->members = vrms_members_new();

@@ -7,6 +7,9 @@
 
 #include "simulator/world/world.h"
 
+/* Adds a note for each setting that keeps the tuner from shortening the token. */
+void vrms_sim_daemon_note_holds(struct vrms_sim_scenario *scenario);
+
 /* All nodes that are on, and their first ring. */
 void vrms_sim_daemon_begin(struct vrms_sim_world *world);
 

@@ -426,12 +426,27 @@ check "so is none" says 2 'at least one --grid' "$sim" sweep "$stalls"
 check "a value outside its limits is said" says 1 'outside its limits' \
 	"$sim" sweep "$stalls" --grid cluster.token=1us
 
-for text in '[node \0033[2Ja]' '[vm \0302\02332Ja]' '[device \0033[2Ja]' '[faults]\n1s crash \0033[2Ja'; do
+for text in '[node \0033[2Ja]' '[vm \0302\02332Ja]' '[device \0033[2Ja]' \
+	'[rule \0033[2Ja]\nkind = apart' '[faults]\n1s crash \0033[2Ja'; do
 	printf '%b\n' "$text" >"$work/escape.sim"
 	"$sim" run "$work/escape.sim" >"$work/escape.out" 2>&1
 	check "a control character in a name is refused, and is not printed" \
 		grep -q 'escape.sim:[12]: .*"?[[?]2Ja"' "$work/escape.out"
 done
+
+printf '[cluster]\nnodes = 3\n[run]\nduration = 10s\n[vrmsd]\nenabled = yes\n' >"$work/tuner.sim"
+check "tuner_always needs the tuner" says 1 'tuner_always without vrmsd.tuner' \
+	"$sim" run "$work/tuner.sim" --set vrmsd.tuner_always=yes
+check "a token that stays long is explained" says 0 'note: .*token long.*no_quorum_policy = freeze' \
+	"$sim" run "$work/tuner.sim" --set vrmsd.tuner=yes
+check "the note names the grace" says 0 'note: .*vrmsd.grace = 8030ms' \
+	"$sim" run "$work/tuner.sim" --set vrmsd.tuner=yes
+check "the note names the second opinion" says 0 'note: .*vrmsd.verdict = yes' \
+	"$sim" run "$work/tuner.sim" --set vrmsd.tuner=yes --set vrmsd.verdict=no
+has_no_note() { "$sim" run "$work/tuner.sim" "$@" 2>"$work/notes" && [ ! -s "$work/notes" ]; }
+check "the named settings end the notes" has_no_note --set vrmsd.tuner=yes \
+	--set vrmsd.grace=8030ms --set pacemaker.no_quorum_policy=freeze
+check "so does tuner_always" has_no_note --set vrmsd.tuner=yes --set vrmsd.tuner_always=yes
 
 "$sim" settings >"$work/settings.sim"
 check "the printed settings are a scenario" "$sim" run "$work/settings.sim"

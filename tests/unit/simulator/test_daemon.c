@@ -92,7 +92,7 @@ START_TEST(a_death_is_noticed_by_the_token_in_force)
 		struct vrms_sim_scenario scenario;
 
 		sim_make(&scenario, TUNED);
-		scenario.settings.tuner = tuned != 0;
+		scenario.settings.tuner = scenario.settings.tuner_always = tuned != 0;
 		sim_fault(&scenario, 600000, VRMS_SIM_FAULT_CRASH, 2, 0);
 		sim_run(&scenario, false, &result[tuned]);
 	}
