@@ -281,7 +281,8 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 		g_timeout_add_full(G_PRIORITY_LOW, NEWS_MS, on_news_time, pacemaker, NULL);
 	}
 	tell_fencing(pacemaker);
-	vrms_cib_events_send_losses(pacemaker->fd, pacemaker->tree, pacemaker->online, pacemaker->waits);
+	vrms_cib_events_send_losses(pacemaker->fd, pacemaker->tree, pacemaker->online,
+				    pacemaker->waits);
 	tell_standing(pacemaker);
 	for (guint i = 0; i < pacemaker->rows->len; i++) {
 		row_at(pacemaker, i)->is_there = false;

@@ -60,9 +60,9 @@ member() { whole; in_node "$BETTER" stonith_admin --fence "$LESSER" --timeout 60
 own_fence() {
 	local node=node1
 	! is_off node1 || node=node2
-	is_off "$(node_of_others $node)" || fail "both hosts are on"
-	! in_node $node stonith_admin --fence $node --timeout 60 || fail "$node is on, and counts as fenced"
-	contains "the verdict" "$(in_node $node vrms events --json --since 5min)" VERDICT_OWN_FENCE
+	is_off "$(node_of_others "$node")" || fail "both hosts are on"
+	! in_node "$node" stonith_admin --fence "$node" --timeout 60 || fail "$node is on, and counts as fenced"
+	contains "the verdict" "$(in_node "$node" vrms events --json --since 5min)" VERDICT_OWN_FENCE
 }
 dead_device() { whole; lab bmc "$LESSER" dead; cut_is_won_by "$LESSER" 1; }
 no_vrmsd() { whole; in_node "$BETTER" sh -c 'kill -KILL $(pidof vrmsd)'; cut_is_won_by "$LESSER"; }

@@ -541,7 +541,8 @@ END_TEST
 
 UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_outlives_it,
 	  libvirt_is_not_left_to_undefine_what_may_be_config, machine_leaves_for_the_target,
-	  dead_target_is_not_waited_for, target_that_is_back_without_the_machine_is_not_waited_for, site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
+	  dead_target_is_not_waited_for, target_that_is_back_without_the_machine_is_not_waited_for,
+	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
 	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,
 	  rest_on_the_target_stays_unless_the_source_runs, running_target_is_never_destroyed,
