@@ -45,6 +45,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_record.c agents/vm/vm_record.h \
 	agents/vm/vm_migrate.c \
 	agents/vm/vm_monitor.c \
+	agents/vm/vm_obstacle.c agents/vm/vm_obstacle.h \
 	agents/vm/vm_overlay.c agents/vm/vm_overlay.h \
 	agents/vm/vm_peers.c agents/vm/vm_peers.h \
 	agents/vm/vm_saved.c agents/vm/vm_saved.h \
@@ -53,7 +54,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_stop.c \
 	agents/vm/vm_volumes.c agents/vm/vm_volumes.h \
 	agents/vm/vm_validate.c
-VM_LIBS = agents/libvrms-vm.a $(LVM_LIBS) hypervisor/libvrms-domain-xml.a $(VM_HOST_LIBS) $(VM_TABLE_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
+VM_LIBS = agents/libvrms-vm.a pacemaker/libvrms-pacemaker.a $(LVM_LIBS) hypervisor/libvrms-domain-xml.a $(VM_HOST_LIBS) $(VM_TABLE_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
 
 # The full agent.
 vrmslibexec_PROGRAMS += agents/vm-agent
@@ -64,7 +65,7 @@ agents_vm_agent_LDADD = agents/libvrms-vm.a $(LIBVIRT_ADAPTER_LIBS) $(VM_LIBS)
 # Gives a VM back to Pacemaker after an aborted migration.
 vrmslibexec_PROGRAMS += agents/vm-release
 agents_vm_release_SOURCES = agents/vm/vm_release.c
-agents_vm_release_LDADD = $(COMMON_LIBS) $(QB_LIBS)
+agents_vm_release_LDADD = agents/libvrms-vm.a $(PACEMAKER_CIB_LIBS) $(QB_LIBS)
 
 # A host that shuts down lets its machines leave first.  Empty without systemd.
 resourceagentsdepsdir = $(systemdsystemunitdir:=/resource-agents-deps.target.d)

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "agents/vm/vm_hold.h"
+#include "agents/vm/vm_obstacle.h"
 #include "common/xml.h"
 
 enum { QUERY_MS = 3000, XPATH_BYTES = 2048 };
@@ -130,9 +131,8 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 
 		does_one_leave = does_one_leave || is_leaving(state);
 		does_one_stay = does_one_stay || (is_online(state) && !is_leaving(state));
-		if (strcasecmp(name, vm->call->migrate_source) == 0) {
-			cluster->is_source_leaving = is_leaving(state);
-		} else if (has_quorum && is_lost(first, now, state)) {
+		if (strcasecmp(name, vm->call->migrate_source) != 0 && has_quorum &&
+		    is_lost(first, now, state)) {
 			(void)snprintf(cluster->lost_node, sizeof(cluster->lost_node), "%s", name);
 		}
 	}
@@ -162,6 +162,19 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
 	if (!was_lost && cluster->lost_node[0] != '\0') {
 		poll_once(vm, cluster);
 	}
+}
+
+const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm)
+{
+	const char *const argv[] = {"cibadmin", "--query", NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = QUERY_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_error ignored;
+	bool is_read = vm->host->run_program(vm->host->context, &spec, &result, &ignored) == 0 &&
+		       result.exit_code == 0;
+
+	return vrms_vm_hold_obstacle(is_read ? result.output : NULL, vm->call->instance,
+				     vm->call->migrate_source);
 }
 
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster)

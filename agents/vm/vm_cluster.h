@@ -20,7 +20,6 @@ struct vrms_vm_cluster {
 
 	/* The results of the last query that was answered. */
 	char lost_node[VRMS_VM_NODE_BYTES]; /* online at first and lost since; "": none */
-	bool is_source_leaving;             /* this node has been told to shut down */
 	bool is_everybody_leaving;
 	bool has_move_constraint;          /* a command of vrms has asked for this migration */
 	char hold_end[VRMS_VM_DATE_BYTES]; /* of the resource's hold (vm_hold.h); "": it has none */
@@ -31,6 +30,9 @@ struct vrms_vm_cluster {
  * A node that shuts down cleanly is not lost, and neither is any node while this partition has no
  * quorum: no fence is waiting then. */
 void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
+
+/* Reads the whole CIB.  Returns NULL when the VM may be held now, or why not (vm_obstacle.h). */
+const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm);
 
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster); /* accepts a zeroed one */
 

@@ -80,11 +80,12 @@ static bool write_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *c
 		       const char *reason)
 {
 	char id[ID_BYTES], end[VRMS_VM_DATE_BYTES], xml[TEXT_BYTES];
-	char maintenance[PAIR_BYTES], why[PAIR_BYTES] = "", lost[PAIR_BYTES] = "";
+	char maintenance[PAIR_BYTES], host[PAIR_BYTES], why[PAIR_BYTES] = "", lost[PAIR_BYTES] = "";
 
 	(void)snprintf(id, sizeof(id), VRMS_VM_HOLD_PREFIX "%s", vm->call->instance);
 	format_date(VRMS_VM_HOLD_S, end);
 	format_pair(id, "maintenance", "true", maintenance);
+	format_pair(id, "vrms-host", vm->call->migrate_source, host);
 	if (cluster->hold_end[0] == '\0') {
 		format_pair(id, "vrms-abort-reason", reason, why);
 	}
@@ -95,8 +96,8 @@ static bool write_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *c
 		       "<primitive id=\"%s\"><meta_attributes id=\"%s\" score=\"INFINITY\">"
 		       "<rule id=\"%s.rule\" score=\"0\">"
 		       "<date_expression id=\"%s.end\" operation=\"lt\" end=\"%s\"/></rule>"
-		       "%s%s%s</meta_attributes></primitive>",
-		       vm->call->instance, id, id, id, end, maintenance, why, lost);
+		       "%s%s%s%s</meta_attributes></primitive>",
+		       vm->call->instance, id, id, id, end, maintenance, host, why, lost);
 	return run(vm, (const char *const[]){"cibadmin", "--modify", "--scope", "resources",
 					     "--xml-text", xml, NULL});
 }
@@ -104,8 +105,14 @@ static bool write_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *c
 void vrms_vm_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster,
 		  const char *reason)
 {
+	const char *obstacle = vrms_vm_cluster_obstacle(vm);
 	char release[PATH_MAX];
 
+	if (obstacle != NULL) {
+		vrms_log(LOG_WARNING, "%s: Pacemaker has to recover it, because %s",
+			 vm->call->instance, obstacle);
+		return;
+	}
 	if (!write_hold(vm, cluster, reason)) {
 		return;
 	}

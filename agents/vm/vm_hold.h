@@ -13,7 +13,7 @@
  *
  * A refresh must never hit a migration that succeeds: Pacemaker would not learn that the VM runs on
  * the target.  So a refresh is requested only while the hold is in force, and no migration begins
- * during that time.
+ * during that time.  Both steps are safe only in some configurations; vm_obstacle.h decides.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -23,7 +23,8 @@
 #include "common/error.h"
 
 /* Ids in the CIB; the resource's id follows.  The commands of vrms write the move constraint
- * (placement/cib_steer.h), and read the hold's vrms-abort-reason and vrms-lost-host. */
+ * (placement/cib_steer.h), and read the hold's vrms-abort-reason and vrms-lost-host.  Its
+ * vrms-host names the source. */
 #define VRMS_VM_HOLD_PREFIX "vrms-abort-"
 #define VRMS_VM_MOVE_PREFIX "vrms-move-"
 
@@ -33,7 +34,7 @@ struct vrms_vm;
 struct vrms_vm_cluster;
 
 /* Takes both steps and deletes the move constraint.  The VM must run on this node and nowhere
- * else.  A step that fails is logged; at worst Pacemaker restarts the VM. */
+ * else.  An obstacle, or a step that fails, is logged; Pacemaker then restarts the VM. */
 void vrms_vm_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster,
 		  const char *reason);
 

@@ -232,8 +232,20 @@ static bool is_before_switch_over(const struct vrms_journey *journey)
 	       (domain.state != VIR_DOMAIN_PAUSED || domain.reason == VIR_DOMAIN_PAUSED_USER);
 }
 
-/* A source that shuts down keeps its migration: Pacemaker would not wait for a VM in maintenance
- * (vm_hold.h), and the VM would go down with its host. */
+/* A VM that cannot be held keeps its migration, because Pacemaker would restart it after an abort.
+ */
+static bool can_be_held(struct vrms_journey *journey)
+{
+	const char *obstacle = vrms_vm_cluster_obstacle(journey->vm);
+
+	if (obstacle != NULL && obstacle != journey->obstacle) {
+		vrms_log(LOG_WARNING, "%s: node %s is lost, but the migration goes on, because %s",
+			 journey->id->name, journey->cluster.lost_node, obstacle);
+	}
+	journey->obstacle = obstacle;
+	return obstacle == NULL;
+}
+
 static void watch_cluster(struct vrms_journey *journey)
 {
 	const struct vrms_vm_cluster *cluster = &journey->cluster;
@@ -244,7 +256,7 @@ static void watch_cluster(struct vrms_journey *journey)
 	}
 	vrms_vm_cluster_poll(journey->vm, &journey->cluster);
 	journey->polled_ms = now_ms(journey->vm);
-	if (cluster->lost_node[0] == '\0' || cluster->is_source_leaving ||
+	if (cluster->lost_node[0] == '\0' || !can_be_held(journey) ||
 	    !is_before_switch_over(journey)) {
 		return;
 	}

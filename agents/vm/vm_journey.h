@@ -34,6 +34,7 @@ struct vrms_journey {
 	bool is_underway;         /* begun, and its outcome is not known */
 	bool is_aborted;          /* libvirt has accepted the request to abort it */
 	char lost_node[VRMS_VM_NODE_BYTES]; /* whose loss it was aborted for; "": none */
+	const char *obstacle; /* why it was last not aborted for a lost node, or NULL */
 	bool is_post_copy;
 	bool is_suspended;
 };

@@ -237,9 +237,8 @@ static void prevent_restart(struct vrms_journey *journey, const char *reason)
 	if (journey->lost_node[0] != '\0') { /* the node may be back already */
 		memcpy(cluster->lost_node, journey->lost_node, sizeof(cluster->lost_node));
 	}
-	if (!cluster->is_source_leaving &&
-	    (cluster->lost_node[0] != '\0' || cluster->has_move_constraint ||
-	     cluster->hold_end[0] != '\0')) {
+	if (cluster->lost_node[0] != '\0' || cluster->has_move_constraint ||
+	    cluster->hold_end[0] != '\0') {
 		vrms_vm_hold(journey->vm, cluster, reason);
 	}
 }

@@ -1,5 +1,5 @@
 /* vm_release.c - vm-release RESOURCE NODE: refreshes a resource whose migrate_to is about to fail,
- * and removes its hold when the cluster is idle (see vm_hold.h).
+ * and removes its hold after the probe, when the cluster is idle (see vm_hold.h).
  *
  * The program returns as soon as the controller has the request.  The rest has to outlast the
  * action, and runs in a detached process.
@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "agents/vm/vm_hold.h"
+#include "agents/vm/vm_obstacle.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -19,8 +20,11 @@
 enum {
 	PROGRAM_MS = 10000,
 	POLL_MS = 1000,
+	SHUTDOWN_POLL_MS = 200,
 	HOLD_MS_MIN = 3000, /* a command that polls the CIB has to see the hold and its reason */
-	WAIT_MS = VRMS_VM_HOLD_S * 1000 / 2, /* leaves time for a refresh before the hold expires */
+	HOLD_MS = VRMS_VM_HOLD_S * 1000,
+	WAIT_MS = HOLD_MS / 2,            /* for an idle cluster */
+	REFRESH_MS_MAX = HOLD_MS * 3 / 4, /* leaves time for a probe before the hold expires */
 	TEXT_BYTES = 1024,
 };
 
@@ -74,20 +78,63 @@ static bool is_cluster_idle(void)
 	       strstr(state, "S_IDLE") != NULL;
 }
 
-/* Only while the hold exists.  A pending operation has the status -1. */
-static bool needs_refresh(const char *resource, const char *node)
+static bool cib_has(const char *xpath)
 {
-	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
+	char ignored[TEXT_BYTES];
+
+	return run(ARGV("cibadmin", "--query", "--xpath", xpath), ignored);
+}
+
+/* Only while the hold exists.  A pending operation has the status -1. */
+static bool is_failure_recorded(const char *resource, const char *node)
+{
+	char xpath[TEXT_BYTES];
 
 	(void)snprintf(xpath, sizeof(xpath),
 		       "/cib[configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']]"
 		       "/status/node_state[@uname='%s']//lrm_resource[@id='%s']"
 		       "/lrm_rsc_op[@operation='migrate_to'][@rc-code!='0'][@op-status!='-1']",
 		       resource, node, resource);
-	return run(ARGV("cibadmin", "--query", "--xpath", xpath), ignored);
+	return cib_has(xpath);
 }
 
-/* The refresh has erased the migrate_from with which the VM once came here.  Pacemaker would take
+/* A probe beside a migrate_to dates from before the refresh. */
+static bool is_probed(const char *resource, const char *node)
+{
+	char xpath[TEXT_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath),
+		       "/cib/status/node_state[@uname='%s']//lrm_resource[@id='%s']"
+		       "[not(lrm_rsc_op[@operation='migrate_to'])]"
+		       "/lrm_rsc_op[@operation='monitor'][@interval='0'][@op-status!='-1']",
+		       node, resource);
+	return cib_has(xpath);
+}
+
+static bool is_leaving(const char *node)
+{
+	char xpath[TEXT_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath),
+		       "/cib/status/node_state[@uname='%s']/transient_attributes/*"
+		       "/nvpair[@name='shutdown'][@value!='0']",
+		       node);
+	return cib_has(xpath);
+}
+
+/* The configuration may have changed since the agent has asked. */
+static bool may_refresh(const char *resource, const char *node)
+{
+	const struct vrms_child_spec spec = {.argv = ARGV("cibadmin", "--query"),
+					     .timeout_ms = PROGRAM_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_error ignored;
+
+	return vrms_child_run(&spec, &result, &ignored) == 0 && result.exit_code == 0 &&
+	       vrms_vm_hold_obstacle(result.output, resource, node) == NULL;
+}
+
+/* The refresh erases the migrate_from with which the VM once came here.  Pacemaker would take
  * the migrate_to that belongs to it for a partial migration, and restart the VM at its next move
  * (unpack_migrate_to_success() in lib/pengine/unpack.c).  A record that a stop has superseded says
  * nothing else, and Pacemaker itself drops it at the next election. */
@@ -107,30 +154,56 @@ static void delete_old_migrations(const char *resource, const char *node)
 	}
 }
 
-static void release(const char *resource, const char *node)
+/* Returns whether Pacemaker knows that the VM is on the node, from a probe or from the failure. */
+static bool settle(const char *resource, const char *node, bool is_late)
+{
+	char ignored[TEXT_BYTES];
+
+	if (!is_failure_recorded(resource, node)) {
+		return is_probed(resource, node);
+	}
+	if (is_late || !may_refresh(resource, node)) {
+		return true;
+	}
+	vrms_log(LOG_NOTICE, "%s: its failed migration was recorded; refreshing it", resource);
+	(void)run(ARGV(REFRESH(resource, node)), ignored);
+	return false;
+}
+
+/* Returns false when no probe has come during the whole hold.  A node that shuts down needs the VM
+ * managed at once, or Pacemaker would leave without it. */
+static bool await_release(const char *resource, const char *node)
 {
 	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t until_ms = vrms_clock_now_ms(clock) + WAIT_MS;
+	int64_t began_ms = vrms_clock_now_ms(clock), due_ms = HOLD_MS_MIN;
+
+	while (!is_leaving(node)) {
+		int64_t held_ms = vrms_clock_now_ms(clock) - began_ms;
+
+		if (held_ms >= HOLD_MS) {
+			return false;
+		}
+		if (held_ms >= due_ms) {
+			if ((held_ms >= WAIT_MS || is_cluster_idle()) &&
+			    settle(resource, node, held_ms >= REFRESH_MS_MAX)) {
+				return true;
+			}
+			due_ms = held_ms + POLL_MS;
+		}
+		vrms_clock_sleep_ms(clock, SHUTDOWN_POLL_MS);
+	}
+	return true;
+}
+
+static void release(const char *resource, const char *node)
+{
 	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
 
-	vrms_clock_sleep_ms(clock, HOLD_MS_MIN);
-	for (;;) {
-		bool is_late = vrms_clock_now_ms(clock) >= until_ms;
-
-		if (is_late || is_cluster_idle()) {
-			if (!needs_refresh(resource, node)) {
-				break;
-			}
-			vrms_log(LOG_NOTICE, "%s: its failed migration was recorded; refreshing it",
-				 resource);
-			(void)run(ARGV(REFRESH(resource, node)), ignored);
-		}
-		if (is_late) {
-			break;
-		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
+	if (!await_release(resource, node)) {
+		vrms_log(LOG_ERR, "%s: its hold has expired, and no probe on node %s was seen",
+			 resource, node);
+		return;
 	}
-	delete_old_migrations(resource, node);
 	(void)snprintf(xpath, sizeof(xpath),
 		       "/cib/configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']",
 		       resource);
@@ -152,6 +225,9 @@ int main(int argc, char **argv)
 	if (null < 0 || dup2(null, STDOUT_FILENO) < 0 || dup2(null, STDERR_FILENO) < 0) {
 		return 1;
 	}
+	vrms_log_open("vm-release", false);
+	delete_old_migrations(argv[1], argv[2]);
+
 	bool is_requested = request_refresh(argv[1], argv[2]);
 	pid_t pid = fork();
 
@@ -159,7 +235,6 @@ int main(int argc, char **argv)
 		return pid > 0 && is_requested ? 0 : 1;
 	}
 	setsid();
-	vrms_log_open("vm-release", false);
 	release(argv[1], argv[2]);
 	return 0;
 }

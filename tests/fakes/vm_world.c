@@ -111,9 +111,10 @@ static int run_program(void *context, const struct vrms_child_spec *spec,
 
 	if (strcmp(spec->argv[0], "cibadmin") == 0 && strcmp(spec->argv[1], "--query") == 0) {
 		bool is_later = world->later_cib != NULL && world->now_ms >= world->later_cib_at_ms;
+		const char *answer = is_later ? world->later_cib : world->cib;
 
 		*result = (struct vrms_child_result){
-		    .output = strdup((is_later ? world->later_cib : world->cib) ?: "")};
+		    .output = strdup((spec->argv[2] == NULL ? world->whole_cib : answer) ?: "")};
 		return 0;
 	}
 	size_t index = world->program_count++;

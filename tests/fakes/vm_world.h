@@ -37,7 +37,8 @@ struct fake_world {
 	const char *program_output;
 	const char *cib, *later_cib; /* answers to "cibadmin --query", which is not listed below */
 	int64_t later_cib_at_ms;
-	char programs[2048]; /* "csync2 -x /f|qemu-img ..." */
+	const char *whole_cib; /* the answer to a query without an XPath */
+	char programs[2048];   /* "csync2 -x /f|qemu-img ..." */
 
 	/* The migration. */
 	int64_t migration_ms; /* FAKE_NEVER: does not converge */

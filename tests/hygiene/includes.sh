@@ -18,7 +18,7 @@ web: web
 hypervisor: common hypervisor
 pacemaker: common pacemaker
 agents: common ocf agents
-agents/vm: common lvm ocf hypervisor agents agents/vm
+agents/vm: common lvm ocf hypervisor pacemaker agents agents/vm
 agents/power: common ocf hypervisor agents/power
 agents/drbd: common ocf agents agents/drbd
 agents/san: common lvm ocf san agents/san

@@ -25,11 +25,54 @@
 #define MOVE           "<rsc_location id='vrms-move-web'/>"
 #define HOLD(end)      "<date_expression end='" end "'/>"
 
+/* Whole CIBs, in which web runs on node1 beside the clones "stores" and "locks". */
+#define PAIR(name, value) "<nvpair name='" name "' value='" value "'/>"
+#define META(name, value) "<meta_attributes>" PAIR(name, value) "</meta_attributes>"
+#define ATTRIBUTE(name, value)                              \
+	"<transient_attributes><instance_attributes>" PAIR( \
+	    name, value) "</instance_attributes></transient_attributes>"
+#define STARTED(name)                                                                   \
+	"<lrm_resource id='" name "'><lrm_rsc_op id='o' operation='start' call-id='1' " \
+	"rc-code='0' op-status='0' interval='0'/></lrm_resource>"
+#define CIB(options, resources, constraints, attributes)                                      \
+	"<cib><configuration><crm_config><cluster_property_set>" options                      \
+	"</cluster_property_set></crm_config>"                                                \
+	"<nodes><node id='1' uname='node1'/><node id='2' uname='node2'/></nodes>"             \
+	"<resources>" resources                                                               \
+	"<primitive id='db'/><clone id='locks'><primitive id='lock'/></clone></resources>"    \
+	"<constraints>" constraints                                                           \
+	"</constraints><tags><tag id='vms'><obj_ref id='web'/></tag></tags></configuration>"  \
+	"<status><node_state id='1' uname='node1' in_ccm='true' crmd='online' join='member' " \
+	"expected='member'>" attributes "<lrm><lrm_resources>" STARTED("store")               \
+	    STARTED("lock") "</lrm_resources></lrm></node_state></status></cib>"
+#define WEB          "<primitive id='web'/>"
+#define STORES(meta) "<clone id='stores'>" meta "<primitive id='store'/></clone>"
+#define ON(attributes, constraints) \
+	CIB("", WEB STORES(META("interleave", "true")), constraints, attributes)
+#define RULED(constraints) ON("", constraints)
+#define STANDBY            ATTRIBUTE("standby", "on")
+#define ORDER(first, then) "<rsc_order first='" first "' then='" then "'/>"
+#define BESIDE(rsc, with, score) \
+	"<rsc_colocation rsc='" rsc "' with-rsc='" with "' score='" score "'/>"
+#define BAN(rsc, node) "<rsc_location rsc='" rsc "' node='" node "' score='-INFINITY'/>"
+#define DISCOVER(rsc, node, mode) \
+	"<rsc_location rsc='" rsc "' node='" node "' score='1' resource-discovery='" mode "'/>"
+#define BY_RULE(node, mode)                                                            \
+	"<rsc_location rsc='web' resource-discovery='" mode                            \
+	"'><rule score='1'><expression attribute='#uname' operation='eq' value='" node \
+	"'/></rule></rsc_location>"
+#define LIST(node)                                                                \
+	"<rsc_location node='" node                                               \
+	"' score='0' resource-discovery='exclusive'><resource_set><resource_ref " \
+	"id='web'/></resource_set></rsc_location>"
+#define ON_STORES ORDER("stores", "web") BESIDE("web", "stores", "INFINITY")
+
 /* A migration of a minute, in which the CIB changes after ten seconds. */
 static enum vrms_ocf_exit migrate_while(struct fake_world *world, const char *cib,
 					const char *later)
 {
 	world->migration_ms = 60000;
+	world->whole_cib = world->whole_cib ?: RULED("");
 	world->cib = cib;
 	world->later_cib = later;
 	world->later_cib_at_ms = world->now_ms + 10000;
@@ -62,7 +105,6 @@ START_TEST(only_a_node_that_is_lost_meanwhile_aborts_a_migration)
 	    {WITH(LEAVING("node3")), WITH(DOWN("node3")), false},
 	    {WITH(UNCLEAN("node3")), WITH(UNCLEAN("node3")), false},
 	    {WITH(UP("node3")), ANSWER("0", UP("node1") UP("node2") UNCLEAN("node3")), false},
-	    {WITH(UP("node3")), ANSWER("1", LEAVING("node1") UP("node2") UNCLEAN("node3")), false},
 	    {WITH(UP("node3")), "no XML", false},
 	};
 
@@ -78,8 +120,91 @@ START_TEST(only_a_node_that_is_lost_meanwhile_aborts_a_migration)
 			fake_world_says(world,
 					"aborted, because node node3 is lost; it still runs here");
 			ck_assert_ptr_nonnull(strstr(world->programs, "host\" value=\"node3\""));
+			ck_assert_ptr_nonnull(
+			    strstr(world->programs, "vrms-host\" value=\"node1\""));
 			ck_assert_int_lt(world->now_ms - world->later_cib_at_ms, 1000);
 		}
+	}
+}
+END_TEST
+
+static const struct {
+	const char *cib;
+	bool is_safe;
+} setups[] = {
+    {"no XML", false},
+    {CIB("", "", "", ""), false},
+    {ON(STANDBY, ""), true},
+    {ON(ATTRIBUTE("shutdown", "1700000000"), ""), false},
+    /* A probe has to follow. */
+    {CIB(PAIR("enable-startup-probes", "false"), WEB, "", ""), false},
+    {RULED(DISCOVER("web", "node2", "exclusive")), false},
+    {RULED(DISCOVER("vms", "node2", "exclusive")), false},
+    {RULED(DISCOVER("db", "node2", "exclusive")), true},
+    {RULED(DISCOVER("web", "node2", "exclusive") DISCOVER("web", "node1", "exclusive")), true},
+    {RULED(DISCOVER("web", "node1", "never")), false},
+    {RULED(DISCOVER("web", "node2", "never")), true},
+    {RULED(LIST("node2") LIST("node1")), true},
+    {RULED(LIST("node2")), false},
+    {RULED(BY_RULE("node1", "exclusive")), true},
+    {RULED(BY_RULE("node2", "exclusive")), false},
+    {RULED(BY_RULE("node1", "never")), false},
+    {RULED("<rsc_location rsc-pattern='w' node='node1' score='0' resource-discovery='never'/>"),
+     false},
+    /* What the VM needs has to stay. */
+    {RULED(ON_STORES), true},
+    {RULED(ON_STORES BAN("stores", "node2") BAN("web", "node1")), true},
+    {RULED(ON_STORES ORDER("locks", "stores")), true},
+    {RULED(ON_STORES ORDER("locks", "stores") BAN("locks", "node1")), false},
+    {RULED(ON_STORES ORDER("stores", "stores")), false},
+    {RULED(ON_STORES BAN("stores", "node1")), false},
+    {ON(STANDBY, ORDER("stores", "web")), false},
+    {ON(STANDBY, BESIDE("web", "stores", "INFINITY")), false},
+    {ON(ATTRIBUTE("fail-count-store#monitor_10000", "1"), ON_STORES), false},
+    {CIB("", WEB STORES(META("target-role", "Stopped")), ON_STORES, ""), false},
+    {CIB("", WEB STORES(META("promotable", "true")), ON_STORES, ""), false},
+    {CIB("", WEB STORES(""), ON_STORES ORDER("locks", "stores"), ""), false},
+    {RULED(ORDER("db", "web")), false},
+    {ON(STANDBY, "<rsc_order first='stores' then='web' kind='Optional'/>"), false},
+    /* Nothing may need the VM. */
+    {RULED(BESIDE("db", "web", "INFINITY")), false},
+    {RULED(ORDER("vms", "db")), false},
+    {RULED("<rsc_order first='web' then='db' kind='Optional'/>"), true},
+    {RULED("<rsc_order><resource_set><resource_ref id='web'/></resource_set></rsc_order>"), false},
+    {CIB("", "<group id='g'>" WEB "</group>", "", ""), false},
+    {CIB("", "<primitive id='web'>" META("remote-node", "guest") "</primitive>", "", ""), false},
+    /* Nothing that has to keep away may come. */
+    {RULED(BESIDE("db", "web", "-100")), true},
+    {RULED(BESIDE("db", "web", "-INFINITY")), false},
+    {ON(STANDBY, BESIDE("db", "web", "-INFINITY")), true},
+};
+
+START_TEST(migration_is_aborted_only_where_a_hold_is_safe)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(setups); i++) {
+		WORLD;
+
+		fake_world_boot(world);
+		world->whole_cib = setups[i].cib;
+		enum vrms_ocf_exit code =
+		    migrate_while(world, WITH(UP("node3")), WITH(UNCLEAN("node3")));
+
+		ck_assert_msg((code != VRMS_OCF_SUCCESS) == setups[i].is_safe, "row %zu", i);
+		ck_assert_msg(was_held(world) == setups[i].is_safe, "row %zu", i);
+	}
+}
+END_TEST
+
+START_TEST(failure_is_hidden_only_where_a_hold_is_safe)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(setups); i++) {
+		WORLD;
+
+		fake_world_boot(world);
+		world->whole_cib = setups[i].cib;
+		world->migration_rc = -EIO;
+		ck_assert_int_eq(migrate_while(world, WITH(MOVE), NULL), VRMS_OCF_ERR_GENERIC);
+		ck_assert_msg(was_held(world) == setups[i].is_safe, "row %zu", i);
 	}
 }
 END_TEST
@@ -90,6 +215,7 @@ START_TEST(lost_node_aborts_nothing_in_post_copy)
 
 	fake_world_boot(world);
 	world->config.migrate_options = "--postcopy --timeout 1 --timeout-postcopy";
+	world->whole_cib = RULED("");
 	world->cib = WITH(UP("node3"));
 	world->later_cib = WITH(UNCLEAN("node3"));
 	world->migration_ms = 60000;
@@ -182,7 +308,8 @@ START_TEST(expired_hold_is_deleted)
 END_TEST
 
 UNIT_MAIN("vm_hold", only_a_node_that_is_lost_meanwhile_aborts_a_migration,
-	  lost_node_aborts_nothing_in_post_copy,
+	  migration_is_aborted_only_where_a_hold_is_safe,
+	  failure_is_hidden_only_where_a_hold_is_safe, lost_node_aborts_nothing_in_post_copy,
 	  lost_node_aborts_a_paused_guest_only_before_the_switch_over,
 	  migration_that_wins_against_the_abort_is_a_success,
 	  failure_is_hidden_only_with_the_move_constraint_deleted,
