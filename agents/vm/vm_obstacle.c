@@ -5,7 +5,6 @@
 #include <strings.h>
 
 #include "common/xml.h"
-#include "pacemaker/cib.h"
 
 enum { CLONE_DEPTH_MAX = 8 }; /* ends a loop of constraints */
 
@@ -135,6 +134,13 @@ static bool is_discovered(struct subject *subject)
 		}
 	}
 	return !is_exclusive || is_source_listed;
+}
+
+bool vrms_vm_is_probe_certain(const struct vrms_cib *cib, int resource, int node)
+{
+	return resource != VRMS_CIB_NONE && node != VRMS_CIB_NONE &&
+	       vrms_cib_is_true(vrms_cib_property(cib, "enable-startup-probes"), true) &&
+	       is_discovered(&(struct subject){cib, vrms_cib_resource(cib, resource)->top, node});
 }
 
 /* ---- what the VM depends on */
@@ -287,8 +293,7 @@ static const char *judge(struct subject *vm)
 	if (resource->parent != VRMS_CIB_NONE || is_container(vm, resource->id)) {
 		return "it is a guest node, or a member of a group or clone";
 	}
-	if (!vrms_cib_is_true(vrms_cib_property(vm->cib, "enable-startup-probes"), true) ||
-	    !is_discovered(vm)) {
+	if (!vrms_vm_is_probe_certain(vm->cib, vm->resource, vm->node)) {
 		return "Pacemaker might not probe it on this node";
 	}
 	for (const xmlNode *at = first_constraint(vm); at != NULL && obstacle == NULL;

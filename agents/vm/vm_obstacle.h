@@ -9,6 +9,12 @@
 #ifndef VRMS_AGENTS_VM_VM_OBSTACLE_H
 #define VRMS_AGENTS_VM_VM_OBSTACLE_H
 
+#include "pacemaker/cib.h"
+
+/* Returns whether Pacemaker is certain to probe the resource on the node after a refresh.  Without
+ * that probe it would start a second copy of a VM that runs there. */
+bool vrms_vm_is_probe_certain(const struct vrms_cib *cib, int resource, int node);
+
 /* Returns NULL when the resource may be held and refreshed on the node now, or else a constant text
  * that says why not.  cib_text is what "cibadmin --query" prints, or NULL if that has failed. */
 const char *vrms_vm_hold_obstacle(const char *cib_text, const char *resource, const char *node);

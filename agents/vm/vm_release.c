@@ -170,8 +170,29 @@ static bool settle(const char *resource, const char *node, bool is_late)
 	return false;
 }
 
-/* Returns false when no probe has come during the whole hold.  A node that shuts down needs the VM
- * managed at once, or Pacemaker would leave without it. */
+/* A node that shuts down needs the VM managed at once, or Pacemaker leaves without it.  But it may
+ * also leave before the probe, and would then start a second copy at the end of the hold.  So the
+ * hold loses its end until the probe has been seen. */
+static bool await_probe_at_shutdown(const char *resource, const char *node)
+{
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t end_ms = vrms_clock_now_ms(clock) + HOLD_MS;
+	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath),
+		       "/cib/configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']/rule",
+		       resource);
+	(void)run(ARGV("cibadmin", "--delete", "--xpath", xpath), ignored);
+	while (!settle(resource, node, true)) {
+		if (vrms_clock_now_ms(clock) >= end_ms) {
+			return false;
+		}
+		vrms_clock_sleep_ms(clock, SHUTDOWN_POLL_MS);
+	}
+	return true;
+}
+
+/* Returns false when no probe has come during the whole hold. */
 static bool await_release(const char *resource, const char *node)
 {
 	const struct vrms_clock *clock = vrms_clock_system();
@@ -192,7 +213,7 @@ static bool await_release(const char *resource, const char *node)
 		}
 		vrms_clock_sleep_ms(clock, SHUTDOWN_POLL_MS);
 	}
-	return true;
+	return settle(resource, node, true) || await_probe_at_shutdown(resource, node);
 }
 
 static void release(const char *resource, const char *node)
@@ -200,7 +221,7 @@ static void release(const char *resource, const char *node)
 	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
 
 	if (!await_release(resource, node)) {
-		vrms_log(LOG_ERR, "%s: its hold has expired, and no probe on node %s was seen",
+		vrms_log(LOG_ERR, "%s: no probe on node %s was seen, so its hold is not removed",
 			 resource, node);
 		return;
 	}

@@ -33,7 +33,7 @@ vrms_SOURCES += \
 	cli/vm/verbs.c cli/vm/verbs.h \
 	cli/vm/verbs_fit.c \
 	cli/vm/commands.h
-vrms_LDADD += $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(BACKUP_LIBS) $(CLI_VM_LIBS)
+vrms_LDADD += agents/libvrms-vm.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(BACKUP_LIBS) $(CLI_VM_LIBS)
 dist_man_MANS += cli/vm/vrms-vm.8
 
 zshcompletiondir = $(datadir)/zsh/vendor-completions

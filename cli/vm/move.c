@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "agents/vm/vm_obstacle.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/hosts.h"
 #include "cli/vm/why.h"
@@ -282,6 +283,14 @@ static int forget_attempt(struct vrms_errand *errand, const struct vrms_vm_move 
 	vrms_machine_locate(errand, move->machine);
 	if (is_running_on(move, move->from)) { /* no migration is on record */
 		return 0;
+	}
+	int resource = vrms_machine_resource(errand, move->machine);
+
+	if (!vrms_vm_is_probe_certain(errand->cib, resource,
+				      vrms_cib_find_node(errand->cib, move->from)) ||
+	    !vrms_vm_is_probe_certain(errand->cib, resource,
+				      vrms_cib_find_node(errand->cib, move->to))) {
+		return 0; /* Pacemaker restarts the VM, which is better than a second copy. */
 	}
 	rc = vrms_errand_call(errand, VRMS_ARGV("crm_resource", "--refresh", "--force",
 						"--resource", move->machine->id));
