@@ -8,6 +8,7 @@ pacemaker_libvrms_pacemaker_a_SOURCES = \
 	pacemaker/cib_dates.c \
 	pacemaker/cib_edit.c pacemaker/cib_edit.h \
 	pacemaker/cib_health.c \
+	pacemaker/cib_hold.c pacemaker/cib_hold.h \
 	pacemaker/cib_nodes.c \
 	pacemaker/cib_ops.c \
 	pacemaker/cib_pairs.c \

@@ -96,6 +96,7 @@ QUORUM_VM_LIBS = quorum/libvrms-quorum-vm.a $(LVM_LIBS) $(HOST_LIBS) $(QUORUM_TO
 vrmslibexec_PROGRAMS += quorum/vm-watch
 quorum_vm_watch_SOURCES = \
 	quorum/fencer.c quorum/fencer.h \
+	quorum/hold_watch.c quorum/hold_watch.h \
 	quorum/load_watch.c quorum/load_watch.h \
 	quorum/pacemaker.c quorum/pacemaker.h quorum/pacemaker_versions.h \
 	quorum/vm_watch.c quorum/vm_watch.h \

@@ -17,11 +17,12 @@
 #include "quorum/cib_events.h"
 #include "quorum/cib_fencing.h"
 #include "quorum/cib_vms.h"
+#include "quorum/hold_watch.h"
 #include "quorum/pacemaker_versions.h"
 #include "quorum/vm_fail_count.h"
 #include "quorum/vm_line.h"
 
-enum { RETRY_MS = 500, NEWS_MS = 300 };
+enum { RETRY_MS = 500, NEWS_MS = 300, HOLDS_MS = 1000 };
 
 /* Where a notification holds the change (source: libcib of Pacemaker 2.1). */
 static const char PATCH_FIELD[] = "cib_update_result";
@@ -54,6 +55,7 @@ struct vrms_pacemaker {
 	json_t *known;                        /* quorum/cib_news.h */
 	json_t *waits;                        /* quorum/cib_waits.h */
 	bool has_news;
+	bool is_watching_holds;
 };
 
 /* Pacemaker's notifications of the CIB carry no context, so there can be one only. */
@@ -235,6 +237,16 @@ xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker)
 	return pacemaker->is_retrying ? NULL : pacemaker->tree;
 }
 
+/* It repeats while there is a hold, because a hold expires without a change of the CIB. */
+static gboolean on_holds_time(void *context)
+{
+	struct vrms_pacemaker *pacemaker = context;
+
+	pacemaker->is_watching_holds =
+	    vrms_hold_watch_sweep(vrms_pacemaker_cib(pacemaker), pacemaker->node);
+	return pacemaker->is_watching_holds;
+}
+
 static uint32_t keep_storage(const struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
 {
 	uint32_t old = pacemaker->standing.storage_hash;
@@ -279,6 +291,10 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 	if (!pacemaker->has_news) {
 		pacemaker->has_news = true;
 		g_timeout_add_full(G_PRIORITY_LOW, NEWS_MS, on_news_time, pacemaker, NULL);
+	}
+	if (!pacemaker->is_watching_holds) {
+		pacemaker->is_watching_holds = true;
+		g_timeout_add_full(G_PRIORITY_LOW, HOLDS_MS, on_holds_time, pacemaker, NULL);
 	}
 	tell_fencing(pacemaker);
 	vrms_cib_events_send_losses(pacemaker->fd, pacemaker->tree, pacemaker->online,

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_hold.h"
 #include "placement/cib_steer.h"
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -289,6 +290,9 @@ static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrm
 		add_rule(edit, meta, "0", delta->until);
 	}
 	set(edit, named(edit, meta, "nvpair", "maintenance"), "value", "true");
+	if (delta->name != NULL) {
+		set(edit, named(edit, meta, "nvpair", VRMS_CIB_HOLD_HOST), "value", delta->name);
+	}
 }
 
 static void confine(struct vrms_cib_edit *edit, const struct vrms_delta *delta)

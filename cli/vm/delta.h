@@ -30,7 +30,9 @@ enum vrms_delta_kind {
 	VRMS_DELTA_META,    /* name=value */
 	VRMS_DELTA_SIZE,    /* utilization, name=value */
 	VRMS_DELTA_DELETE,  /* with everything that names the resource */
-	VRMS_DELTA_HOLD, /* in maintenance, whatever its own meta attributes say; may have an end */
+	/* In maintenance, whatever its own meta attributes say.  A hold with an end names the VM's
+	 * host in `name` (pacemaker/cib_hold.h). */
+	VRMS_DELTA_HOLD,
 	VRMS_DELTA_UNHOLD,
 	VRMS_DELTA_OFF, /* runs nowhere until the date */
 	VRMS_DELTA_UNOFF,

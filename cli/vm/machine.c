@@ -9,6 +9,7 @@
 #include "common/file.h"
 #include "common/parse.h"
 #include "common/text.h"
+#include "pacemaker/cib_hold.h"
 #include "placement/cib_write.h"
 #include "placement/import.h"
 
@@ -54,6 +55,18 @@ bool vrms_machine_is(const struct vrms_machine *machine, const char *state)
 	return strcmp(machine->state, state) == 0;
 }
 
+/* The abort of a migration erases the VM's history on the source.  If Pacemaker leaves that host
+ * before it has probed the VM again, the VM may still run there. */
+static int find_silent_source(const struct vrms_cib *cib, int resource, const char *source)
+{
+	int node = vrms_cib_find_node(cib, source);
+
+	return node >= 0 && !vrms_cib_node(cib, node)->is_online &&
+		       !vrms_cib_is_fenced(cib, node) && vrms_cib_run(cib, resource, node).call < 0
+		   ? node
+		   : VRMS_CIB_NONE;
+}
+
 void vrms_machine_locate(struct vrms_errand *errand, struct vrms_machine *machine)
 {
 	int resource = vrms_machine_resource(errand, machine);
@@ -63,6 +76,9 @@ void vrms_machine_locate(struct vrms_errand *errand, struct vrms_machine *machin
 	}
 	int node = vrms_cib_host(errand->cib, resource);
 
+	if (node < 0) {
+		node = find_silent_source(errand->cib, resource, machine->source);
+	}
 	machine->host = NULL;
 	machine->state = "stopped";
 	if (node < 0) {

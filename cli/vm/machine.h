@@ -23,6 +23,7 @@ struct vrms_machine {
 	const char *id;     /* the resource's; NULL: the cluster does not know it */
 	const char *config; /* the resource's definition */
 	const char *host;   /* where it runs, or libvirt has it; NULL: nowhere */
+	const char *source; /* the host that a migration takes it from, or NULL */
 	const char *state;  /* "running", "stopped", "paused", ... as last seen */
 	json_t *disks;      /* {path: format} */
 	json_t *params;     /* of a resource that is not made yet */

@@ -69,7 +69,7 @@ static bool is_running_on(const struct vrms_vm_move *move, const char *host)
 	return vrms_machine_is(move->machine, "running") && strcmp(move->machine->host, host) == 0;
 }
 
-/* NULL: the agent does not hold the VM.  A hold whose host has died stays in the CIB, expired. */
+/* NULL: the agent does not hold the VM.  Without vrmsd, an expired hold may stay in the CIB. */
 static const xmlNode *find_agent_hold(const struct vrms_errand *errand,
 				      const struct vrms_vm_move *move)
 {
@@ -319,7 +319,7 @@ static int abort_all(struct vrms_errand *errand, struct vrms_vm_moves *moves)
 		const struct vrms_machine *vm = moves->rows[i].machine;
 
 		if (!moves->rows[i].has_arrived) {
-			VRMS_DELTA(&hold, HOLD, vm->id,
+			VRMS_DELTA(&hold, HOLD, vm->id, moves->rows[i].from,
 				   .until = vrms_power_deadline(errand, vm, "migrate_to"));
 			VRMS_DELTA(&hold, UNMOVE, vm->id);
 			VRMS_DELTA(&release, UNHOLD, vm->id);
@@ -355,6 +355,9 @@ int vrms_vm_moves_follow(struct vrms_errand *errand, struct vrms_vm_moves *moves
 {
 	int rc;
 
+	for (int i = 0; i < moves->count; i++) {
+		moves->rows[i].machine->source = moves->rows[i].from;
+	}
 	do { /* Pacemaker is idle for some seconds before the agent ends its hold */
 		rc = vrms_commit_await(errand, moves->rows[0].machine, NULL, have_all_ended, moves);
 		int ended = rc < 0 ? vrms_errand_sleep(errand, 1) : 0;

@@ -6,6 +6,7 @@
 #include "cli/vm/hosts.h"
 #include "cli/vm/shutdown.h"
 #include "cli/vm/why.h"
+#include "pacemaker/cib_hold.h"
 #include "placement/cib_steer.h"
 
 enum {
@@ -127,12 +128,30 @@ static void want(struct vrms_errand *errand, const struct vrms_machine *machine,
 	VRMS_DELTA(deltas, META, machine->id, "target-role", role);
 }
 
+/* vrmsd does the same, where it runs. */
+static int delete_stale_hold(struct vrms_errand *errand, const struct vrms_machine *machine)
+{
+	int resource = vrms_machine_resource(errand, machine);
+	char stale[VRMS_CIB_HOLD_XPATH_BYTES];
+
+	if (resource < 0 || !vrms_cib_hold_find(errand->cib, resource, stale) || stale[0] == '\0') {
+		return 0;
+	}
+	int rc = vrms_errand_call(errand, VRMS_ARGV(VRMS_CIB_HOLD_DELETE(stale)));
+
+	return rc < 0 ? rc : vrms_errand_refresh(errand);
+}
+
 int vrms_power_on(struct vrms_errand *errand, struct vrms_machine *first)
 {
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 	int rc = 0;
 
 	for (struct vrms_machine *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
+		rc = delete_stale_hold(errand, at);
+		if (rc < 0) {
+			return rc;
+		}
 		rc = vrms_machine_check_managed(errand, at);
 		if (at->id != NULL) {
 			want(errand, at, "Started", &deltas);

@@ -29,29 +29,22 @@ static bool needs_agent(struct vrms_errand *errand, const struct vrms_machine *m
 	return false;
 }
 
-/* Whether Pacemaker may have to stop another resource first.  Of an order with sets, only the
- * members of a last set that is not sequential are known to have nothing behind them. */
-static bool has_dependents(const struct vrms_cib *cib, int resource)
+/* Whether Pacemaker stops the VM in an order with other resources.  It does not wait for a resource
+ * in maintenance, so it could stop the storage below a guest that is still shutting down. */
+static bool is_ordered(const struct vrms_cib *cib, int resource)
 {
 	const struct vrms_cib_resource *own = vrms_cib_resource(cib, resource);
 
 	if (vrms_cib_meta(cib, resource, "remote-node") != NULL ||
-	    (own->parent >= 0 && vrms_xml_next(own->element, "primitive") != NULL)) {
+	    (own->parent >= 0 &&
+	     (resource > own->parent + 1 || vrms_xml_next(own->element, "primitive") != NULL))) {
 		return true;
 	}
 	for (const xmlNode *order =
 		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_order");
 	     order != NULL; order = vrms_xml_next(order, "rsc_order")) {
-		if (vrms_why_names(cib, vrms_xml_get(order, "first"), resource)) {
+		if (vrms_why_concerns(cib, order, resource)) {
 			return true;
-		}
-		for (const xmlNode *set = vrms_xml_child(order, "resource_set"); set != NULL;
-		     set = vrms_xml_next(set, "resource_set")) {
-			if ((vrms_xml_next(set, "resource_set") != NULL ||
-			     vrms_cib_is_true(vrms_xml_get(set, "sequential"), true)) &&
-			    vrms_why_concerns(cib, set, resource)) {
-				return true;
-			}
 		}
 	}
 	return false;
@@ -63,8 +56,8 @@ static bool can_shut_down(struct vrms_errand *errand, const struct vrms_machine 
 
 	return resource >= 0 && machine->uuid != NULL && vrms_machine_is(machine, "running") &&
 	       strcmp(vrms_cib_resource(errand->cib, resource)->type, "Xen") != 0 &&
-	       vrms_delta_find(errand->cib, VRMS_DELTA_HOLD_PREFIX, machine->id) == NULL &&
-	       !needs_agent(errand, machine) && !has_dependents(errand->cib, resource);
+	       vrms_cib_is_managed(errand->cib, resource, vrms_cib_host(errand->cib, resource)) &&
+	       !needs_agent(errand, machine) && !is_ordered(errand->cib, resource);
 }
 
 static int64_t stop_timeout_ms(const struct vrms_errand *errand, const struct vrms_machine *machine)
@@ -95,7 +88,7 @@ int vrms_shutdown_begin(struct vrms_errand *errand, struct vrms_machine *first, 
 	}
 	for (struct vrms_machine *at = first; at != NULL; at = at->next_chosen) {
 		if (at->shutdown.is_held) {
-			VRMS_DELTA(deltas, HOLD, at->id,
+			VRMS_DELTA(deltas, HOLD, at->id, at->host,
 				   .until = vrms_errand_date(errand, stop_timeout_ms(errand, at) +
 									 HOLD_SPARE_MS));
 		}

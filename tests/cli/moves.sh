@@ -16,16 +16,18 @@ lenient_schemas "$work/schemas"
 export CIB_shadow_dir="$work" PCMK_schema_directory="$work/schemas" LIBVIRT_DEFAULT_URI="test://$work/n1.xml"
 
 # The first patch with a move runs the script "event", if there is one, in place of the scheduler.
-# "moves" gets a line for each patch: how many moves the CIB has then.
+# "moves" gets a line for each patch: how many moves the CIB has then.  "holds" collects the holds.
 mkdir bin
 cat >bin/cibadmin <<END
 #!/bin/sh
+[ "\$1" != --delete-all ] || CIB_file=cib.xml exec $(command -v cibadmin) "\$@"
 if [ "\$1" != --patch ]; then
 	cat cib.xml
 	[ ! -e later.xml ] || [ "\$(echo >>queries && wc -l <queries)" -lt 4 ] || mv later.xml cib.xml
 	exit 0
 fi
 CIB_file=cib.xml $(command -v cibadmin) --patch --xml-pipe || exit
+sed -n '/id="vrms-hold-/p' cib.xml >>holds
 if grep -c 'rsc_location id="vrms-move-' cib.xml >>moves && [ -e event ]; then
 	mv event happened
 	exec sh happened
@@ -69,6 +71,7 @@ END
 	done
 	rm -f queries
 	: >moves
+	: >holds
 }
 constrain() { sed -i "s|</constraints>|<rsc_location id='l' rsc='$1' node='$2' score='$3'/>&|" cib.xml; }
 hosts_are() { # TEXT: of a, b, c and big
@@ -141,5 +144,72 @@ constrain big n2 -INFINITY
 lose_n3
 expect 1 "vm 'big' does not run after the fail-over" -- "$vrms" drain n1 --parallel 1
 hosts_are "n1 n1 n1 Stopped"
+
+# ---- Pacemaker leaves the source after an abort has erased the VM's history there.
+make_cluster 10
+cat >event <<END
+CIB_file=cib.xml $(PATH=${PATH#*:} command -v cibadmin) --delete-all --force --xpath "//lrm_resource[@id='a']"
+sed -i '/<node_state.*uname="n1"/s/crmd="online"/crmd="offline"/' cib.xml
+END
+expect 2 "a is lost" -- "$vrms" vm migrate a n2
+
+# ---- "vrms vm stop" holds a VM only if no other resource is stopped before or after it.
+stop_c() { # without libvirt, so that the hold ends at once
+	rm n1.xml
+	expect 0 -- "$vrms" vm stop --yes c
+}
+add_hold() { # PREFIX VM END HOST
+	sed -i "/<primitive id=\"$2\"/a <meta_attributes id='$1$2' score='INFINITY'>\
+<rule id='$2-rule' score='0'><date_expression id='$2-end' operation='lt' end='$3'/></rule>\
+<nvpair id='$2-on' name='maintenance' value='true'/>\
+<nvpair id='$2-host' name='vrms-host' value='$4'/></meta_attributes>" cib.xml
+}
+PAST="2001-01-01 00:00:00Z" FUTURE="2999-01-01 00:00:00Z"
+make_cluster 10
+add_hold vrms-hold- c "$PAST" n2
+stop_c
+grep -q 'name="vrms-host" value="n1"' holds || fail "an expired hold has prevented a new one"
+
+for order in "first='b' then='c'>" "first='c' then='b'>" \
+	"><resource_set id='s'><resource_ref id='b'/></resource_set>\
+<resource_set id='t' sequential='false'><resource_ref id='c'/></resource_set>"; do
+	make_cluster 10
+	sed -i "s|<constraints>|&<rsc_order id='o' $order</rsc_order>|" cib.xml
+	stop_c
+	[ ! -s holds ] || fail "c was held in spite of the order $order"
+done
+
+make_cluster 10
+sed -i 's|<primitive id="b"|<group id="g">&|; s|<primitive id="big"|</group>&|' cib.xml
+stop_c
+[ ! -s holds ] || fail "the last member of a group was held"
+
+# ---- "vrms vm start" deletes a hold that has expired or whose host has been fenced.
+for prefix in vrms-hold- vrms-abort-; do
+	make_cluster 10
+	add_hold $prefix a "$PAST" n1
+	add_hold $prefix big "$FUTURE" n3
+	expect 0 -- "$vrms" vm start a
+	expect 1 "big: " -- "$vrms" vm start big
+	sed -i '/<node_state.*uname="n3"/s/crmd="online"/crmd="offline"/' cib.xml
+	expect 1 "big: " -- "$vrms" vm start big # n3 has left, and big may still run there
+	CIB_file=cib.xml cibadmin --delete-all --force --xpath "//node_state[@uname='n3']/lrm"
+	expect 0 "big: running" -- "$vrms" vm start big
+	! grep $prefix cib.xml || fail "that stays in the CIB"
+done
+
+# The two constraints of a restart go with the hold; a move constraint of another command stays.
+until_future() { # ID SCORE
+	sed -i "s|<constraints>|&<rsc_location id='$1' rsc='big'><rule id='$1-r' score='$2'>\
+<date_expression id='$1-e' operation='lt' end='$FUTURE'/></rule></rsc_location>|" cib.xml
+}
+add_hold vrms-hold- big "$FUTURE" n3
+until_future vrms-move-big 1
+expect 0 -- "$vrms" vm start big
+grep -q vrms-move-big cib.xml || fail "a move constraint without a ban was deleted"
+add_hold vrms-hold- big "$FUTURE" n3
+until_future vrms-off-big -INFINITY
+expect 0 -- "$vrms" vm start big
+! grep 'vrms-move-\|vrms-off-' cib.xml || fail "that stays in the CIB"
 
 [ "$failures" -eq 0 ]

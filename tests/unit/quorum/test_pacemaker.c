@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "quorum/hold_watch.h"
 #include "quorum/vm_line.h"
 #include "tests/unit/unit.h"
 
@@ -160,6 +161,25 @@ int pcmk_controld_api_fail(pcmk_ipc_api_t *api, const char *node, const char *ro
 	ck_assert_str_eq(type, "VirtualMachine");
 	fail_count++;
 	return fail_rc;
+}
+
+static char spawned[1024]; /* the last command line */
+
+gboolean g_spawn_async(const gchar *folder, gchar **argv, gchar **environment, GSpawnFlags flags,
+		       GSpawnChildSetupFunc prepare, gpointer context, GPid *ret_pid,
+		       GError **error)
+{
+	g_autofree char *line = g_strjoinv(" ", argv);
+
+	(void)folder;
+	(void)environment;
+	(void)flags;
+	(void)prepare;
+	(void)context;
+	(void)ret_pid;
+	(void)error;
+	snprintf(spawned, sizeof(spawned), "%s", line);
+	return TRUE;
 }
 
 /* ---- vm-watch */
@@ -327,7 +347,46 @@ START_TEST(only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends)
 }
 END_TEST
 
-UNIT_MAIN("quorum_pacemaker", only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends,
+/* The CIB becomes one with this DC, in which r1 has a hold that ends in two seconds. */
+static void hold_briefly(int dc)
+{
+	static char text[2048];
+	xmlNode *message = read_xml("<notify/>");
+	g_autoptr(GDateTime) end = g_date_time_new_from_unix_utc(time(NULL) + 2);
+	g_autofree char *date = g_date_time_format(end, "%F %TZ");
+
+	snprintf(text, sizeof(text),
+		 "<cib have-quorum='1' dc-uuid='%d'><configuration><nodes>"
+		 "<node id='1' uname='node1'/><node id='2' uname='node2'/></nodes><resources>"
+		 "<primitive id='r1' class='ocf' provider='vrms' type='VirtualMachine'>"
+		 "<meta_attributes id='vrms-abort-r1'><rule id='r' score='0'>"
+		 "<date_expression id='e' operation='lt' end='%s'/></rule></meta_attributes>"
+		 "</primitive></resources></configuration><status/></cib>",
+		 dc, date);
+	whole_cib = text;
+	on_change("cib_diff_notify", message);
+	free_xml(message);
+}
+
+START_TEST(the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster)
+{
+	int line;
+	const struct vrms_pacemaker *started = start(&line);
+
+	hold_briefly(2);
+	ck_assert(!vrms_hold_watch_sweep(vrms_pacemaker_cib(started), "node1"));
+	hold_briefly(1);
+	for (int i = 0; i < 100 && spawned[0] == '\0'; i++) {
+		g_usleep(G_USEC_PER_SEC / 10);
+		g_main_context_iteration(NULL, FALSE);
+	}
+	ck_assert_ptr_nonnull(strstr(spawned, "cibadmin --delete-all"));
+	ck_assert_ptr_nonnull(strstr(spawned, "[@id='vrms-abort-r1']"));
+}
+END_TEST
+
+UNIT_MAIN("quorum_pacemaker", the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,
+	  only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends,
 	  an_incident_that_is_told_twice_is_one_failure,
 	  a_report_that_the_controller_did_not_take_is_made_again,
 	  a_cib_that_cannot_be_read_is_asked_for_again,

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "pacemaker/cib_hold.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/xml.h"
+
+/* Source: send_stonith_update() in daemons/controld/controld_fencing.c.  A node that has shut down
+ * keeps its history, and may have left a VM in maintenance running. */
+bool vrms_cib_is_fenced(const struct vrms_cib *cib, int node)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+	return !host->is_online && vrms_xml_child(host->state, "lrm") == NULL;
+}
+
+static bool is_named(const xmlNode *set, const char *prefix, const char *resource)
+{
+	const char *id = vrms_xml_get(set, "id") ?: "";
+
+	return strncmp(id, prefix, strlen(prefix)) == 0 &&
+	       strcmp(id + strlen(prefix), resource) == 0;
+}
+
+static bool is_host_fenced(const struct vrms_cib *cib, const xmlNode *hold)
+{
+	for (const xmlNode *pair = vrms_xml_child(hold, "nvpair"); pair != NULL;
+	     pair = vrms_xml_next(pair, "nvpair")) {
+		if (vrms_xml_has(pair, "name", VRMS_CIB_HOLD_HOST)) {
+			int node = vrms_cib_find_node(cib, vrms_xml_get(pair, "value"));
+
+			return node >= 0 && vrms_cib_is_fenced(cib, node);
+		}
+	}
+	return false;
+}
+
+/* The end date keeps the XPath from selecting a hold that has been renewed meanwhile. */
+#define HOLD_XPATH "/cib/configuration//meta_attributes[@id='%s'][rule/date_expression/@end='%s']"
+
+/* "vrms vm restart" also writes a ban and a move constraint with the same end (vrms_power_cycle()).
+ * The ban of "vrms vm stop --for" has no such twin, and stays. */
+#define RESTART_XPATH                                                \
+	"/cib/configuration/constraints"                             \
+	"[*[@id='vrms-off-%s']//@end = *[@id='vrms-move-%s']//@end]" \
+	"/*[@id='vrms-off-%s' or @id='vrms-move-%s']"
+
+bool vrms_cib_hold_find(const struct vrms_cib *cib, int resource,
+			char ret_stale[VRMS_CIB_HOLD_XPATH_BYTES])
+{
+	const struct vrms_cib_resource *vm = vrms_cib_resource(cib, resource);
+	bool has_quorum = vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false);
+	bool is_found = false;
+
+	ret_stale[0] = '\0';
+	for (const xmlNode *set = vrms_xml_child(vm->element, "meta_attributes"); set != NULL;
+	     set = vrms_xml_next(set, "meta_attributes")) {
+		const xmlNode *rule = vrms_xml_child(set, "rule");
+		const char *end = vrms_xml_get(vrms_xml_child(rule, "date_expression"), "end");
+
+		if (end == NULL || strchr(end, '\'') != NULL ||
+		    !(is_named(set, "vrms-hold-", vm->id) ||
+		      is_named(set, "vrms-abort-", vm->id))) {
+			continue;
+		}
+		is_found = true;
+		if (has_quorum && is_host_fenced(cib, set)) {
+			(void)snprintf(ret_stale, VRMS_CIB_HOLD_XPATH_BYTES,
+				       HOLD_XPATH " | " RESTART_XPATH, vrms_xml_get(set, "id"), end,
+				       vm->id, vm->id, vm->id, vm->id);
+			break;
+		}
+		if (has_quorum && !vrms_cib_rule_holds_now(cib, rule, VRMS_CIB_NONE)) {
+			(void)snprintf(ret_stale, VRMS_CIB_HOLD_XPATH_BYTES, HOLD_XPATH,
+				       vrms_xml_get(set, "id"), end);
+		}
+	}
+	return is_found;
+}

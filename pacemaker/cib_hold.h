@@ -1,0 +1,32 @@
+/* cib_hold.h - finds the holds that nobody will remove any more.
+ *
+ * A hold is a set of meta attributes that puts a VM into maintenance (cli/vm/shutdown.h,
+ * agents/vm/vm_hold.h).  One with an end date is stale when it has expired, or when the host that
+ * it names has been fenced.  In the first case crm_resource would write an administrator's
+ * "maintenance" into it, to no effect; in the second it keeps Pacemaker from recovering the VM.
+ * A hold without an end date is never stale.  No I/O.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_PACEMAKER_CIB_HOLD_H
+#define VRMS_PACEMAKER_CIB_HOLD_H
+
+#include "pacemaker/cib.h"
+
+/* The attribute of a hold that names the host on which the VM ran when the hold began. */
+#define VRMS_CIB_HOLD_HOST "vrms-host"
+
+/* The arguments of the command that deletes what an XPath selects. */
+#define VRMS_CIB_HOLD_DELETE(xpath) "cibadmin", "--delete-all", "--force", "--xpath", xpath
+
+enum { VRMS_CIB_HOLD_XPATH_BYTES = 2048 };
+
+/* Whether the node is offline and Pacemaker has erased its history, as it does after a fence. */
+bool vrms_cib_is_fenced(const struct vrms_cib *cib, int node);
+
+/* Returns whether the resource has a hold with an end date.  ret_stale is an XPath that selects a
+ * stale one, or "".  It is always "" without quorum, where the CIB should not be changed. */
+bool vrms_cib_hold_find(const struct vrms_cib *cib, int resource,
+			char ret_stale[VRMS_CIB_HOLD_XPATH_BYTES]);
+
+#endif
