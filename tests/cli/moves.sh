@@ -200,6 +200,7 @@ done
 
 # The two constraints of a restart go with the hold; a move constraint of another command stays.
 until_future() { # ID SCORE
+	sed -i 's|<constraints/>|<constraints></constraints>|' cib.xml
 	sed -i "s|<constraints>|&<rsc_location id='$1' rsc='big'><rule id='$1-r' score='$2'>\
 <date_expression id='$1-e' operation='lt' end='$FUTURE'/></rule></rsc_location>|" cib.xml
 }
