@@ -41,7 +41,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_exit.c agents/vm/vm_exit.h \
 	agents/vm/vm_hold.c agents/vm/vm_hold.h \
 	agents/vm/vm_image.c agents/vm/vm_image.h \
-	agents/vm/vm_journey.c agents/vm/vm_journey.h \
+	agents/vm/vm_migration_job.c agents/vm/vm_migration_job.h \
 	agents/vm/vm_record.c agents/vm/vm_record.h \
 	agents/vm/vm_migrate.c \
 	agents/vm/vm_monitor.c \
@@ -120,7 +120,7 @@ PURE_ARCHIVES += agents/libvrms-drbdcore.a
 
 # What the installed agent needs beside it; it links libc only.
 noinst_LIBRARIES += agents/libvrms-drbdtold.a
-agents_libvrms_drbdtold_a_SOURCES = agents/drbd/drbd_told.c agents/drbd/drbd_told.h
+agents_libvrms_drbdtold_a_SOURCES = agents/drbd/drbd_score_cache.c agents/drbd/drbd_score_cache.h
 
 vrmsagent_PROGRAMS += agents/Drbd
 agents_Drbd_SOURCES = agents/drbd/drbd_front.c

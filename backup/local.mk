@@ -19,7 +19,7 @@ PURE_ARCHIVES += backup/libvrms-backup-core.a
 # The repository and what works on it.
 noinst_LIBRARIES += backup/libvrms-backup.a
 backup_libvrms_backup_a_SOURCES = \
-	backup/repository/behind.c backup/repository/behind.h \
+	backup/repository/async_call.c backup/repository/async_call.h \
 	backup/repository/block_reader.c \
 	backup/repository/coder.c backup/repository/coder.h \
 	backup/repository/copy.c backup/repository/copy.h \
@@ -55,7 +55,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/disk/restore.c backup/disk/restore.h backup/disk/restore_changes.c \
 	backup/policy/schedule_facts.c backup/policy/schedule_facts.h \
 	backup/repository/session.c backup/repository/session.h \
-	backup/disk/source.h backup/disk/source_file.c backup/disk/source_nbd.c backup/disk/source_still.c \
+	backup/disk/source.h backup/disk/source_file.c backup/disk/source_nbd.c backup/disk/source_unchanged.c \
 	backup/repository/status_record.c backup/repository/status_record.h \
 	backup/repository/reserve.c backup/repository/reserve.h \
 	backup/disk/space.c backup/disk/space.h \
@@ -68,7 +68,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/disk/san_key.c backup/disk/san_key.h \
 	backup/disk/target_uri.c \
 	backup/repository/tree.c backup/repository/tree.h \
-	backup/repository/twin.c backup/repository/twin.h \
+	backup/repository/mirrored.c backup/repository/mirrored.h \
 	backup/repository/verify.c backup/repository/verify.h \
 	backup/repository/verify_state.c backup/repository/verify_state.h \
 	backup/repository/walk.c backup/repository/walk.h
@@ -81,7 +81,7 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/announce.c backup/vm/announce.h \
 	backup/vm/cluster.c backup/vm/cluster.h \
 	backup/vm/cluster_config.c backup/vm/cluster_config.h \
-	backup/vm/comeback.c backup/vm/comeback.h \
+	backup/vm/restored_vm.c backup/vm/restored_vm.h \
 	backup/vm/config_file.c backup/vm/config_file.h \
 	backup/vm/definition.c backup/vm/definition.h \
 	backup/vm/definition_trial.c backup/vm/definition_xml.h \
@@ -93,13 +93,13 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/live_guard.c backup/vm/live_guard.h \
 	backup/vm/live_list.c backup/vm/live_list.h \
 	backup/vm/overlay.c backup/vm/overlay.h \
-	backup/vm/put_right.c backup/vm/put_right.h \
+	backup/vm/cleanup_job.c backup/vm/cleanup_job.h \
 	backup/vm/qemu_guest.c backup/vm/qemu_guest.h \
 	backup/vm/serve.c backup/vm/serve.h \
 	backup/vm/stopped.c backup/vm/stopped.h \
 	backup/vm/take_live.c backup/vm/take_live.h \
 	backup/vm/trial_folder.c backup/vm/trial_folder.h \
-	backup/vm/vet.h backup/vm/vet_cluster.c backup/vm/vet_definition.c \
+	backup/vm/sanitize.h backup/vm/sanitize_cluster.c backup/vm/sanitize_definition.c \
 	backup/vm/vm_state.c backup/vm/vm_state.h \
 	backup/vm/volume.c backup/vm/volume.h
 backup_libvrms_backup_live_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
@@ -120,7 +120,7 @@ bin_PROGRAMS += vrms-backup
 vrms_backup_SOURCES = \
 	backup/command/cli.c backup/command/cli.h \
 	backup/command/command_boot.c \
-	backup/command/command_care.c \
+	backup/command/command_maintenance.c \
 	backup/command/command_cluster.c backup/command/command_cluster.h \
 	backup/command/command_copy.c \
 	backup/command/command_policy.c backup/command/command_policy.h \

@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/command.h"
-#include "quorum/settings.h"
+#include "cli/base/command.h"
+#include "quorum/api/settings.h"
 
 enum {
 	FOLLOW_MS = 200,

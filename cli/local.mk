@@ -2,30 +2,30 @@
 
 bin_PROGRAMS += vrms
 vrms_SOURCES = \
-	cli/batch.c cli/batch.h \
-	cli/command.h \
-	cli/daemon.c \
-	cli/desk.c cli/desk.h cli/desk_table.c \
+	cli/planning/batch.c cli/planning/batch.h \
+	cli/base/command.h \
+	cli/tune.c \
+	cli/planning/context.c cli/planning/context.h cli/maintenance/table.c \
 	cli/events.c \
-	cli/gather.c cli/gather.h \
-	cli/keep.c cli/keep.h \
-	cli/kept.c cli/kept.h \
-	cli/leave.c cli/leave_cib.c cli/leave_cib.h \
-	cli/live.c cli/live.h \
+	cli/base/gather.c cli/base/gather.h \
+	cli/planning/refresh.c cli/planning/refresh.h \
+	cli/base/cache.c cli/base/cache.h \
+	cli/setup/leave.c cli/setup/leave_cib.c cli/setup/leave_cib.h \
+	cli/base/live.c cli/base/live.h \
 	cli/main.c \
-	cli/mover.c cli/mover.h \
-	cli/moves.c \
-	cli/plan.c \
-	cli/plain.c cli/plain.h \
-	cli/proof.c cli/proof.h \
-	cli/report.h \
-	cli/report_json.c \
-	cli/report_text.c \
+	cli/planning/move_owner.c cli/planning/move_owner.h \
+	cli/maintenance/drain.c \
+	cli/planning/plan.c \
+	cli/planning/unconstrained.c cli/planning/unconstrained.h \
+	cli/planning/proof.c cli/planning/proof.h \
+	cli/planning/report.h \
+	cli/planning/report_json.c \
+	cli/planning/report_text.c \
 	cli/san.c \
-	cli/scene.c cli/scene.h \
-	cli/scheduler.c cli/scheduler.h \
-	cli/shown.c cli/shown.h \
-	cli/steer.c cli/steer.h
+	cli/planning/dry_run.c cli/planning/dry_run.h \
+	cli/planning/scheduler.c cli/planning/scheduler.h \
+	cli/base/printable.c cli/base/printable.h \
+	cli/planning/relocate.c cli/planning/relocate.h
 vrms_LDADD  = $(QUORUM_CLIENT_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
 dist_man_MANS += cli/vrms-leave.8

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "config.h"
 
 static const struct vrms_command *backup_rows(void)

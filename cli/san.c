@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "common/clock.h"
-#include "quorum/beat_area.h"
+#include "quorum/beat/beat_area.h"
 
 enum { SILENT_INTERVALS = 10 }; /* before a slot is freed */
 

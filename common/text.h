@@ -1,7 +1,7 @@
 /* text.h - text files as people save them, brought to one form: UTF-8, lines that end in LF.
  *
- * Every reader of text that people write, save or export stands on this: tables (common/table.h),
- * settings (common/ini.h), JSON and XML.
+ * Every reader of text that people write, save or export stands on this: tables
+ * (simulator/scenario/csv_table.h), settings (common/ini.h), JSON and XML.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -27,7 +27,7 @@ DOMAIN_XML_LIBS = hypervisor/libvrms-domain-xml.a $(HOST_LIBS) $(XML_LIBS)
 noinst_LIBRARIES += hypervisor/libvrms-libvirt.a
 hypervisor_libvrms_libvirt_a_SOURCES = \
 	hypervisor/backup_job.c hypervisor/backup_job.h \
-	hypervisor/census.c hypervisor/census.h \
+	hypervisor/domain_stats.c hypervisor/domain_stats.h \
 	hypervisor/hypervisor.h \
 	hypervisor/hypervisor_libvirt.c hypervisor/hypervisor_libvirt.h \
 	hypervisor/hypervisor_libvirt_definition.c \

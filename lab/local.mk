@@ -2,49 +2,49 @@
 
 noinst_LIBRARIES += lab/libvrms-lab.a
 lab_libvrms_lab_a_SOURCES = \
-	lab/array.c lab/array.h lab/command_array.c \
-	lab/awake.c lab/awake.h \
-	lab/command.c lab/command.h \
-	lab/command_lab.c \
-	lab/command_logs.c \
-	lab/command_network.c \
-	lab/command_node.c \
-	lab/command_san.c \
-	lab/command_status.c \
-	lab/crowd.c lab/crowd.h \
-	lab/disk.c lab/disk.h \
-	lab/down.c lab/down.h \
-	lab/enter.c lab/enter.h \
-	lab/furnish.c lab/furnish.h \
-	lab/internal.h \
-	lab/iscsi.c lab/iscsi.h \
-	lab/lab.c lab/lab.h \
-	lab/log_line.c lab/log_line.h \
-	lab/lvm.c lab/lvm.h \
-	lab/members.c lab/members.h \
-	lab/network.c lab/network.h \
-	lab/node.c lab/node.h \
-	lab/node_boot.c \
-	lab/node_init.c \
-	lab/partition.c lab/partition.h \
-	lab/power.c lab/power.h \
-	lab/power_client.c lab/power_client.h \
-	lab/powerd.c lab/powerd.h \
-	lab/process.c lab/process.h \
-	lab/render.c lab/render.h \
-	lab/requirements.c lab/requirements.h \
-	lab/setup.c lab/setup.h \
-	lab/up.c \
-	lab/wait.c lab/wait.h
+	lab/node/array.c lab/node/array.h lab/command/command_array.c \
+	lab/demo/cpu_idle.c lab/demo/cpu_idle.h \
+	lab/node/command_rows.c lab/node/command_rows.h \
+	lab/command/command_lab.c \
+	lab/command/command_logs.c \
+	lab/command/command_network.c \
+	lab/command/command_node.c \
+	lab/command/command_san.c \
+	lab/command/command_status.c \
+	lab/node/cpu_affinity.c lab/node/cpu_affinity.h \
+	lab/node/disk.c lab/node/disk.h \
+	lab/node/down.c lab/node/down.h \
+	lab/node/enter.c lab/node/enter.h \
+	lab/node/mounts.c lab/node/mounts.h \
+	lab/node/internal.h \
+	lab/node/iscsi.c lab/node/iscsi.h \
+	lab/node/lab.c lab/node/lab.h \
+	lab/command/log_line.c lab/command/log_line.h \
+	lab/node/lvm.c lab/node/lvm.h \
+	lab/node/members.c lab/node/members.h \
+	lab/node/network.c lab/node/network.h \
+	lab/node/node.c lab/node/node.h \
+	lab/node/node_boot.c \
+	lab/node/node_init.c \
+	lab/node/partition.c lab/node/partition.h \
+	lab/node/power.c lab/node/power.h \
+	lab/node/power_client.c lab/node/power_client.h \
+	lab/node/powerd.c lab/node/powerd.h \
+	lab/node/process.c lab/node/process.h \
+	lab/node/config_files.c lab/node/config_files.h \
+	lab/node/requirements.c lab/node/requirements.h \
+	lab/node/setup.c lab/node/setup.h \
+	lab/node/up.c \
+	lab/node/wait.c lab/node/wait.h
 
 LAB_LIBS = $(LAB_VM_LIBS) lab/libvrms-lab.a $(LAB_VM_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
 
 bin_PROGRAMS += vrms-lab
-vrms_lab_SOURCES = lab/main.c
+vrms_lab_SOURCES = lab/command/main.c
 vrms_lab_LDADD   = $(LAB_LIBS)
 
 fence_PROGRAMS += lab/fence_vrms_lab
-lab_fence_vrms_lab_SOURCES = lab/fence_vrms_lab.c lab/power_client.c lab/power_client.h
+lab_fence_vrms_lab_SOURCES = lab/node/fence_vrms_lab.c lab/node/power_client.c lab/node/power_client.h
 lab_fence_vrms_lab_LDADD   = $(OCF_LIBS)
 
 # Builds and installs only the programs that the demo and the README's lab run.

@@ -21,8 +21,8 @@
 
 /* Runs a command, such as {"lvcreate", ...}, of 24 words at most.
  *
- * seat_fd: of lvm/seat.h; lvm keeps it open as long as it lives, also when this process is killed.
- * Errors: -EIO with LVM's words, -ETIMEDOUT, -ENOPKG. */
+ * seat_fd: of lvm/host_lock.h; lvm keeps it open as long as it lives, also when this process is
+ * killed. Errors: -EIO with LVM's words, -ETIMEDOUT, -ENOPKG. */
 VRMS_MUST_CHECK int vrms_lvm_run(const json_t *devices, const char *const *words, int seat_fd,
 				 struct vrms_error *error);
 

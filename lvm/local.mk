@@ -6,5 +6,5 @@ lvm_libvrms_lvm_a_SOURCES = \
 	lvm/call.c lvm/call.h \
 	lvm/group.c lvm/group.h \
 	lvm/mapping.c lvm/mapping.h \
-	lvm/seat.c lvm/seat.h
+	lvm/host_lock.c lvm/host_lock.h
 LVM_LIBS = lvm/libvrms-lvm.a $(COMMON_LIBS) $(JANSSON_LIBS)

@@ -13,7 +13,7 @@
 #include "common/file.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
-#include "lvm/seat.h"
+#include "lvm/host_lock.h"
 
 bool vrms_lv_use_has(const struct vrms_lv_use *use, const char *path)
 {

@@ -8,7 +8,7 @@
 
 #include "common/log.h"
 #include "common/parse.h"
-#include "ocf/said.h"
+#include "ocf/logged.h"
 
 int64_t vrms_ocf_call_left_ms(const struct vrms_ocf_call *call, int64_t reserve_ms)
 {

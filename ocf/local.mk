@@ -12,7 +12,7 @@ ocf_libvrms_ocf_a_SOURCES = \
 	ocf/man.c \
 	ocf/mdoc.c ocf/mdoc.h \
 	ocf/metadata.c \
-	ocf/said.c ocf/said.h \
+	ocf/logged.c ocf/logged.h \
 	ocf/usage.c \
 	ocf/xml.c ocf/xml.h
 

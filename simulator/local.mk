@@ -5,7 +5,7 @@ SIM_SOURCES = \
 	simulator/world/affinity.c \
 	simulator/world/ask.c \
 	simulator/world/balance.c \
-	simulator/world/books.c \
+	simulator/world/accounts.c \
 	simulator/world/cluster.c \
 	simulator/world/daemon.c simulator/world/daemon.h \
 	simulator/world/detector.c simulator/world/detector.h \
@@ -26,10 +26,10 @@ SIM_SOURCES = \
 	simulator/scenario/load_read.c \
 	simulator/world/net.c \
 	simulator/world/operation.c \
-	simulator/world/opinion.c \
+	simulator/world/cross_check.c \
 	simulator/world/place.c \
 	simulator/world/plan.c simulator/world/plan.h \
-	simulator/world/plant.h \
+	simulator/world/injected_bugs.h \
 	simulator/world/proxmox.c simulator/world/proxmox.h \
 	simulator/world/proxmox_allow.c \
 	simulator/world/proxmox_score.c \

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "agents/drbd/drbd_node.h"
-#include "agents/drbd/drbd_told.h"
+#include "agents/drbd/drbd_score_cache.h"
 #include "common/log.h"
 #include "config.h"
 

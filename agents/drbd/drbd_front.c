@@ -14,7 +14,7 @@
 
 #include "agents/drbd/drbd_judge.h"
 #include "agents/drbd/drbd_state.h"
-#include "agents/drbd/drbd_told.h"
+#include "agents/drbd/drbd_score_cache.h"
 #include "agents/drbd/drbd_version.h"
 #include "agents/libexec.h"
 #include "common/child.h"

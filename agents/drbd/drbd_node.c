@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/drbd/drbd_told.h"
+#include "agents/drbd/drbd_score_cache.h"
 #include "agents/drbd/drbd_version.h"
 #include "common/file.h"
 #include "common/log.h"

@@ -12,7 +12,7 @@
 #include "common/file.h"
 #include "lvm/group.h"
 #include "lvm/mapping.h"
-#include "lvm/seat.h"
+#include "lvm/host_lock.h"
 #include "san/key_file.h"
 #include "san/wait.h"
 

@@ -23,7 +23,7 @@
 #include "common/error.h"
 
 /* Ids in the CIB; the resource's id follows.  The commands of vrms write the move constraint
- * (placement/cib_steer.h), and read the hold's vrms-abort-reason and vrms-lost-host.  Its
+ * (placement/io/cib_moves.h), and read the hold's vrms-abort-reason and vrms-lost-host.  Its
  * vrms-host names the source. */
 #define VRMS_VM_HOLD_PREFIX "vrms-abort-"
 #define VRMS_VM_MOVE_PREFIX "vrms-move-"

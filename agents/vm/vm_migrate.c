@@ -6,7 +6,7 @@
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_hold.h"
-#include "agents/vm/vm_journey.h"
+#include "agents/vm/vm_migration_job.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 

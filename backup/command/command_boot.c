@@ -11,7 +11,7 @@
 
 #include "backup/command/cli.h"
 #include "backup/command/command_cluster.h"
-#include "backup/vm/comeback.h"
+#include "backup/vm/restored_vm.h"
 #include "backup/vm/overlay.h"
 #include "backup/vm/qemu_guest.h"
 #include "backup/disk/space.h"

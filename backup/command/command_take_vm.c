@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/repository/behind.h"
+#include "backup/repository/async_call.h"
 #include "backup/command/command_cluster.h"
 #include "backup/command/command_take.h"
 #include "backup/vm/drives.h"

@@ -7,7 +7,7 @@
 
 #include "backup/command/cli.h"
 #include "backup/disk/restore.h"
-#include "backup/vm/comeback.h"
+#include "backup/vm/restored_vm.h"
 
 struct vrms_restore_request {
 	const struct vrms_cli *cli;

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "backup/repository/twin.h"
+#include "backup/repository/mirrored.h"
 
 static const char path[] = VRMS_KEYS_PATH;
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/repository/behind.h"
+#include "backup/repository/async_call.h"
 #include "backup/repository/pack.h"
 #include "common/bytes.h"
 

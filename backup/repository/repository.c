@@ -11,7 +11,7 @@
 #include "backup/repository/keys.h"
 #include "backup/repository/repository_config.h"
 #include "backup/repository/repository_struct.h"
-#include "backup/repository/twin.h"
+#include "backup/repository/mirrored.h"
 
 static const char config_path[] = VRMS_REPOSITORY_PATH;
 static const char damage_path[] = "damaged";

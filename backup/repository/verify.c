@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/repository/twin.h"
+#include "backup/repository/mirrored.h"
 #include "backup/repository/verify_state.h"
 #include "backup/repository/walk.h"
 #include "common/progress.h"

@@ -10,7 +10,7 @@
 #include "backup/repository/document.h"
 #include "backup/repository/session.h"
 #include "backup/repository/status_record.h"
-#include "backup/repository/twin.h"
+#include "backup/repository/mirrored.h"
 #include "backup/repository/verify.h"
 #include "backup/repository/walk.h"
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "backup/vm/live.h"
-#include "backup/vm/put_right.h"
+#include "backup/vm/cleanup_job.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/parse.h"

@@ -15,7 +15,7 @@
 #include "backup/vm/live_base.h"
 #include "backup/vm/job_note.h"
 #include "backup/vm/live_guard.h"
-#include "backup/vm/put_right.h"
+#include "backup/vm/cleanup_job.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "hypervisor/backup_job.h"

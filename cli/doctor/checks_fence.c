@@ -6,7 +6,7 @@
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/devices.h"
-#include "quorum/fence_advice.h"
+#include "quorum/fencing/fence_advice.h"
 
 enum { TEST_DAYS = 180, DEFAULT_ATTEMPTS = 10, WANTED_ATTEMPTS = 1000 };
 

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "cli/doctor/check.h"
-#include "quorum/totem_lines.h"
+#include "quorum/core/totem_lines.h"
 
 #define RELOAD " in every host's corosync.conf; corosync-cfgtool -R"
 

@@ -7,7 +7,7 @@
 #include "agents/vm/vm_params.h"
 #include "agents/vm/vm_table.h"
 #include "cli/doctor/check.h"
-#include "cli/vm/delta.h"
+#include "cli/domain/delta.h"
 
 static int64_t advised_ms(const char *action)
 {

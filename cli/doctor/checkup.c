@@ -8,8 +8,8 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/mute.h"
-#include "cli/kept.h"
-#include "quorum/gather.h"
+#include "cli/base/cache.h"
+#include "quorum/api/gather.h"
 
 #define NAME "doctor"
 

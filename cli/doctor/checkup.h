@@ -10,7 +10,7 @@
 #define VRMS_CLI_DOCTOR_CHECKUP_H
 
 #include "cli/doctor/doctor.h"
-#include "cli/gather.h"
+#include "cli/base/gather.h"
 
 /* Of the running cluster; report: of vrms_doctor_judge().  This process remembers it also where it
  * may not write. */

@@ -6,12 +6,12 @@
 #include <errno.h>
 #include <time.h>
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/checkup.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/mute.h"
 #include "cli/doctor/print.h"
-#include "cli/shown.h"
+#include "cli/base/printable.h"
 #include "common/child.h"
 
 enum { PLUGIN_UNKNOWN = 3, COMMAND_MS = 600000, MUTE_DAYS_MAX = 3653 };

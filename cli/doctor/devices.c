@@ -5,7 +5,7 @@
 #include <zlib.h>
 
 #include "cli/doctor/check.h"
-#include "quorum/topology.h"
+#include "quorum/fencing/topology.h"
 
 bool vrms_devices_is_one(const struct vrms_cib *cib, int resource)
 {

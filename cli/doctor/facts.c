@@ -8,10 +8,10 @@
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
-#include "cli/status/lean_cib.h"
+#include "cli/base/cib_query.h"
 #include "common/text.h"
 #include "pacemaker/cib_change.h"
-#include "quorum/corosync_file.h"
+#include "quorum/corosync/corosync_file.h"
 
 enum { CIB_BYTES_MAX = 1 << 30, PULSE_MS = 5000 };
 

@@ -5,8 +5,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/shown.h"
-#include "cli/vm/delta.h"
+#include "cli/base/printable.h"
+#include "cli/domain/delta.h"
 
 enum { SHOWN_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };
 

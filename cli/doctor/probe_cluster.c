@@ -7,12 +7,12 @@
 #include <time.h>
 
 #include "backup/policy/policy.h"
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/probe.h"
 #include "common/text.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_edit.h"
-#include "placement/cib_write.h"
+#include "placement/io/cib_write.h"
 
 #define SELF "/proc/self/exe"
 

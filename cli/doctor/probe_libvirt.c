@@ -14,8 +14,8 @@
 
 #include "agents/vm/vm_peers.h"
 #include "cli/doctor/probe.h"
-#include "cli/vm/blueprint.h"
-#include "cli/vm/verbs.h"
+#include "cli/domain/xml_edit.h"
+#include "cli/domain/requests.h"
 #include "common/clock.h"
 #include "common/text.h"
 #include "common/xml_read.h"

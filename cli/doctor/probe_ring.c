@@ -9,7 +9,7 @@
 #include "cli/doctor/probe.h"
 #include "common/file.h"
 #include "common/parse.h"
-#include "quorum/corosync_file.h"
+#include "quorum/corosync/corosync_file.h"
 
 enum { KEY_BYTES = 256 };
 

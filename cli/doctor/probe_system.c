@@ -17,7 +17,7 @@
 #include "common/device.h"
 #include "common/file.h"
 #include "lvm/group.h"
-#include "quorum/ipc.h"
+#include "quorum/api/ipc.h"
 
 /* "systemctl show" prints NAME=VALUE, and an empty line between two units. */
 int vrms_probe_units(const struct vrms_probe_call *call)

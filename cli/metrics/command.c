@@ -3,22 +3,22 @@
 #include <corosync/cmap.h>
 #include <errno.h>
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
-#include "cli/kept.h"
+#include "cli/base/cache.h"
 #include "cli/metrics/samples.h"
 #include "cli/status/answers.h"
-#include "cli/status/look.h"
+#include "cli/status/snapshot.h"
 #include "cli/status/losses.h"
-#include "cli/status/page.h"
+#include "cli/base/text_page.h"
 #include "cli/status/repository.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/xml.h"
 #include "config.h"
-#include "quorum/corosync_file.h"
-#include "quorum/ipc.h"
+#include "quorum/corosync/corosync_file.h"
+#include "quorum/api/ipc.h"
 
 #define TALLY VRMS_STATEDIR "/counters.json"
 

@@ -2,7 +2,7 @@
 #include "cli/metrics/samples.h"
 
 #include "cli/status/losses.h"
-#include "cli/status/words.h"
+#include "cli/base/format.h"
 #include "common/field.h"
 
 static double seconds(const json_t *object, const char *key_ms)

@@ -10,7 +10,7 @@
 /* daemon: vrmsd's answer to "status". */
 void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon);
 
-/* vm: a row of cli/overview.h. */
+/* vm: a row of cli/status/overview.h. */
 void vrms_samples_of_vm(json_t *sheet, const json_t *vm);
 
 /* What only the coordinator exports.  status: of vrms_look(). */

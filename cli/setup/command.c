@@ -8,17 +8,17 @@
 #include <limits.h>
 #include <unistd.h>
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/devices.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/print.h"
-#include "cli/gather.h"
+#include "cli/base/gather.h"
 #include "cli/setup/marks.h"
 #include "cli/setup/setup.h"
-#include "cli/shown.h"
-#include "cli/status/words.h"
+#include "cli/base/printable.h"
+#include "cli/base/format.h"
 #include "common/file.h"
-#include "quorum/beat_area.h"
+#include "quorum/beat/beat_area.h"
 
 struct settings {
 	const char *beats, *tuning, *dry_run, *from, *write;

@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_SETUP_DRAFT_H
 #define VRMS_CLI_SETUP_DRAFT_H
 
-#include "cli/leave_cib.h"
+#include "cli/setup/leave_cib.h"
 #include "cli/setup/marks.h"
 #include "cli/setup/setup.h"
 

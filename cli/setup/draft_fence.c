@@ -9,7 +9,7 @@
 
 #include "cli/doctor/devices.h"
 #include "cli/setup/draft.h"
-#include "quorum/topology.h"
+#include "quorum/fencing/topology.h"
 
 #define LEVEL  "fencing-level"
 #define PARAMS "instance_attributes"
@@ -438,7 +438,7 @@ static int tell_levels(struct vrms_pen *pen)
 	return 0;
 }
 
-/* ---- patience: quorum/patience.h */
+/* ---- patience: quorum/core/preconditions.h */
 
 static int64_t param_ms(const struct vrms_pen *pen, int device, const char *name,
 			int64_t fallback_ms)

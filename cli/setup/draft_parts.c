@@ -7,11 +7,11 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/setup/draft.h"
 #include "common/child.h"
 #include "common/file.h"
-#include "placement/cib_write.h"
+#include "placement/io/cib_write.h"
 
 enum {
 	QUICK_RING_HOSTS = 4, /* a larger ring is still synchronising after 50 ms: vrmsd(8) */

@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "cli/setup/draft.h"
-#include "placement/cib_write.h"
+#include "placement/io/cib_write.h"
 
 static void say(struct vrms_pen *pen, const char *text)
 {

@@ -8,14 +8,14 @@
 
 #include "cli/doctor/print.h"
 #include "cli/setup/conf.h"
-#include "cli/shown.h"
+#include "cli/base/printable.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/text.h"
-#include "quorum/corosync_file.h"
-#include "quorum/ipc.h"
-#include "quorum/settings.h"
+#include "quorum/corosync/corosync_file.h"
+#include "quorum/api/ipc.h"
+#include "quorum/api/settings.h"
 
 #define RECORD VRMS_STATEDIR "/setup.json"
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cli/doctor/facts.h"
-#include "cli/leave_cib.h"
+#include "cli/setup/leave_cib.h"
 #include "pacemaker/cib_change.h"
 
 enum { ATTEMPTS = 20 };

@@ -7,11 +7,11 @@
 #include <errno.h>
 #include <sys/param.h>
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/facts.h"
 #include "cli/setup/setup.h"
-#include "cli/shown.h"
-#include "cli/status/page.h"
+#include "cli/base/printable.h"
+#include "cli/base/text_page.h"
 #include "common/file.h"
 
 enum { ANSWER_MS = 60000 };

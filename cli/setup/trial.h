@@ -16,7 +16,7 @@
 
 #include <stdio.h>
 
-#include "cli/gather.h"
+#include "cli/base/gather.h"
 #include "common/field.h"
 
 /* The digest of the last trial in a journal and its older files.

@@ -8,7 +8,7 @@
 
 #include "cli/doctor/check.h"
 #include "cli/setup/trial.h"
-#include "cli/status/page.h"
+#include "cli/base/text_page.h"
 #include "web/page.h"
 
 enum { ROWS_MAX = 40, TILES = 4, HEAD_LINES = 3 };

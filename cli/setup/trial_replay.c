@@ -9,7 +9,7 @@
 #include "cli/doctor/check.h"
 #include "cli/setup/trial.h"
 #include "cli/status/losses.h"
-#include "cli/status/words.h"
+#include "cli/base/format.h"
 #include "common/child.h"
 
 enum {
@@ -55,7 +55,7 @@ static int64_t need_at(const struct replay *replay, const json_t *digest, int64_
 	return need_ms > 0 ? MIN(need_ms, replay->configured_ms) : replay->configured_ms;
 }
 
-/* The longest need wins: quorum/agree.h. */
+/* The longest need wins: quorum/core/agree.h. */
 static int64_t token_at(const struct replay *replay, int64_t at_ms)
 {
 	int64_t token_ms = 0;
@@ -115,7 +115,7 @@ static int replay_one(const struct replay *replay, json_t *incident)
 	bool is_stall = vrms_field_has(incident, "what");
 
 	vrms_field_set_int(incident, "token_ms", token_ms);
-	/* Below 0.8 tokens no ring breaks: quorum/tuner.h. */
+	/* Below 0.8 tokens no ring breaks: quorum/core/tuner.h. */
 	int rc = is_stall && 10 * vrms_exam_int(incident, "for_ms") < 8 * token_ms
 		     ? 0
 		     : simulate(replay, incident, &figures);

@@ -4,20 +4,20 @@
 #include <errno.h>
 #include <libvirt/virterror.h>
 
-#include "cli/definitions.h"
+#include "cli/status/definitions.h"
 #include "cli/doctor/checkup.h"
 #include "cli/status/losses.h"
-#include "cli/status/store.h"
+#include "cli/status/definitions_store.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/thread.h"
-#include "hypervisor/census.h"
+#include "hypervisor/domain_stats.h"
 #include "hypervisor/libvirt_connect.h"
-#include "quorum/gather.h"
-#include "quorum/ipc.h"
-#include "quorum/load.h"
-#include "quorum/settings.h"
+#include "quorum/api/gather.h"
+#include "quorum/api/ipc.h"
+#include "quorum/watch/load.h"
+#include "quorum/api/settings.h"
 
 enum {
 	LIBVIRT_MS = 2000,

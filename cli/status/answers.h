@@ -1,17 +1,17 @@
-/* answers.h - what a host answers for status, failovers and the definitions (cli/gather.h).
+/* answers.h - what a host answers for status, failovers and the definitions (cli/base/gather.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_CLI_STATUS_ANSWERS_H
 #define VRMS_CLI_STATUS_ANSWERS_H
 
-#include "cli/gather.h"
-#include "cli/overview.h"
+#include "cli/base/gather.h"
+#include "cli/status/overview.h"
 
-/* "host": {processors, memory_bytes, domains (hypervisor/census.h) or no_libvirt, load and history
- * (quorum/load.h), resources: {id: domain}, daemon: of vrmsd's status, definitions_s, checkup}, and
- * when an argument of that name is true: jobs, losses (the last few, with vm_failures).  Waits two
- * seconds at most for libvirt.
+/* "host": {processors, memory_bytes, domains (hypervisor/domain_stats.h) or no_libvirt, load and
+ * history (quorum/watch/load.h), resources: {id: domain}, daemon: of vrmsd's status, definitions_s,
+ * checkup}, and when an argument of that name is true: jobs, losses (the last few, with
+ * vm_failures).  Waits two seconds at most for libvirt.
  */
 vrms_gather_answer_fn vrms_answer_host;
 
@@ -21,7 +21,7 @@ vrms_gather_answer_fn vrms_answer_losses;
 /* "links": {links: [{node, link, connected, latency_us}]}, corosync's to the other nodes. */
 vrms_gather_answer_fn vrms_answer_links;
 
-/* "definitions": cli/status/spread.h. */
+/* "definitions": cli/status/definitions_sync.h. */
 vrms_gather_answer_fn vrms_answer_definitions;
 
 /* {journal, hypervisor}: as the running vrmsd has them, or else as its file says. */

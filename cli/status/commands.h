@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_STATUS_COMMANDS_H
 #define VRMS_CLI_STATUS_COMMANDS_H
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 
 struct vrms_status_options {
 	bool json, follow, nagios, read_only;

@@ -3,11 +3,11 @@
 #include <errno.h>
 #include <time.h>
 
-#include "cli/gather.h"
-#include "cli/shown.h"
+#include "cli/base/gather.h"
+#include "cli/base/printable.h"
 #include "cli/status/commands.h"
 #include "cli/status/losses.h"
-#include "cli/status/page.h"
+#include "cli/base/text_page.h"
 #include "common/field.h"
 
 enum { ANSWER_MS = 20000 };

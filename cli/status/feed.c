@@ -8,8 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/status/look.h"
-#include "cli/status/words.h"
+#include "cli/status/snapshot.h"
+#include "cli/base/format.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/fork.h"

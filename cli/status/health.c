@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/status/health.h"
 
-#include "cli/status/words.h"
+#include "cli/base/format.h"
 #include "common/field.h"
 
 static bool can_fence(const struct vrms_cib *cib)

@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_STATUS_HEALTH_H
 #define VRMS_CLI_STATUS_HEALTH_H
 
-#include "cli/overview.h"
+#include "cli/status/overview.h"
 
 /* Adds survives, problems, health and verdict to a status, and the sentence to each host's if_lost.
  */

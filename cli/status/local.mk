@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 vrms_SOURCES += \
-	cli/definitions.c cli/definitions.h \
-	cli/overview.c cli/overview.h \
+	cli/status/definitions.c cli/status/definitions.h \
+	cli/status/overview.c cli/status/overview.h \
 	cli/status/answers.c cli/status/answers.h \
 	cli/status/commands.h \
 	cli/status/failovers.c \
@@ -10,12 +10,12 @@ vrms_SOURCES += \
 	cli/status/health.c cli/status/health.h \
 	cli/status/html.c cli/status/html.h \
 	cli/status/incidents.c cli/status/incidents.h \
-	cli/status/lean_cib.c cli/status/lean_cib.h \
-	cli/status/look.c cli/status/look.h \
+	cli/base/cib_query.c cli/base/cib_query.h \
+	cli/status/snapshot.c cli/status/snapshot.h \
 	cli/status/losses.c cli/status/losses.h \
 	cli/status/losses_merge.c \
 	cli/status/node.c \
-	cli/status/page.c cli/status/page.h \
+	cli/base/text_page.c cli/base/text_page.h \
 	cli/status/problems.c \
 	cli/status/repository.c cli/status/repository.h \
 	cli/status/rows.h \
@@ -24,13 +24,13 @@ vrms_SOURCES += \
 	cli/status/rows_plan.c \
 	cli/status/screen.c cli/status/screen.h \
 	cli/status/screen_tables.c \
-	cli/status/spread.c cli/status/spread.h \
+	cli/status/definitions_sync.c cli/status/definitions_sync.h \
 	cli/status/status.c \
-	cli/status/store.c cli/status/store.h \
+	cli/status/definitions_store.c cli/status/definitions_store.h \
 	cli/status/table.c \
 	cli/status/terminal.c cli/status/terminal.h \
 	cli/status/top.c \
-	cli/status/words.c cli/status/words.h
+	cli/base/format.c cli/base/format.h
 nodist_vrms_SOURCES = web/page.c web/cluster.c
 vrms_LDADD += hypervisor/libvrms-libvirt.a $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
 	$(CURSES_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)

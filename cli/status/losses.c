@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "cli/status/incidents.h"
-#include "cli/status/words.h"
+#include "cli/base/format.h"
 #include "common/field.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* From what each member saw of a loss to one story. */
 #include "cli/status/losses.h"
-#include "cli/status/words.h"
+#include "cli/base/format.h"
 #include "common/field.h"
 
 enum {

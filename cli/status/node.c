@@ -3,10 +3,10 @@
 #include <errno.h>
 #include <limits.h>
 
-#include "cli/gather.h"
-#include "cli/shown.h"
+#include "cli/base/gather.h"
+#include "cli/base/printable.h"
 #include "cli/status/commands.h"
-#include "cli/status/look.h"
+#include "cli/status/snapshot.h"
 #include "cli/status/screen.h"
 #include "common/field.h"
 

@@ -2,9 +2,9 @@
 /* What "vrms status" has to say before the hosts. */
 #include "backup/policy/status.h"
 #include "cli/status/health.h"
-#include "cli/status/words.h"
+#include "cli/base/format.h"
 #include "common/field.h"
-#include "quorum/fence_advice.h"
+#include "quorum/fencing/fence_advice.h"
 
 enum { NAMES_SHOWN = 3, DEFINITIONS_OLD_S = 300 };
 

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "backup/policy/policy.h"
-#include "cli/kept.h"
+#include "cli/base/cache.h"
 #include "cli/status/answers.h"
-#include "cli/status/words.h"
+#include "cli/base/format.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"

@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_STATUS_ROWS_H
 #define VRMS_CLI_STATUS_ROWS_H
 
-#include "cli/overview.h"
+#include "cli/status/overview.h"
 
 /* Fills hosts and vms with what the CIB says, and the domains that vrmsd knows for resources. */
 void vrms_rows_of_cib(struct vrms_overview *overview);

@@ -4,8 +4,8 @@
 
 #include "cli/status/rows.h"
 #include "common/field.h"
-#include "placement/cib_write.h"
-#include "placement/import.h"
+#include "placement/io/cib_write.h"
+#include "placement/io/import.h"
 
 /* The planner knows a VM in a group by the group's name. */
 static const char *planned_as(const struct vrms_cib *cib, const json_t *vm)

@@ -1,11 +1,11 @@
-/* screen.h - a status (cli/status/look.h) as lines of a page.  No I/O.
+/* screen.h - a status (cli/status/snapshot.h) as lines of a page.  No I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_CLI_STATUS_SCREEN_H
 #define VRMS_CLI_STATUS_SCREEN_H
 
-#include "cli/status/page.h"
+#include "cli/base/text_page.h"
 
 /* Verdict, problems, hosts, jobs, detection and the last failure. */
 void vrms_screen_status(struct vrms_page *page, const json_t *status);

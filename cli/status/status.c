@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include "cli/doctor/checkup.h"
-#include "cli/shown.h"
+#include "cli/base/printable.h"
 #include "cli/status/commands.h"
 #include "cli/status/html.h"
-#include "cli/status/look.h"
+#include "cli/status/snapshot.h"
 #include "cli/status/repository.h"
 #include "cli/status/screen.h"
 #include "cli/status/terminal.h"

@@ -6,7 +6,7 @@
 #define VRMS_CLI_STATUS_TERMINAL_H
 
 #include "cli/status/feed.h"
-#include "cli/status/page.h"
+#include "cli/base/text_page.h"
 
 struct vrms_view {
 	void *context;

@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_STORAGE_COMMANDS_H
 #define VRMS_CLI_STORAGE_COMMANDS_H
 
-#include "cli/vm/errand.h"
+#include "cli/base/task.h"
 
 vrms_errand_work vrms_storage_work_add, vrms_storage_work_remove; /* groups.c */
 vrms_errand_work vrms_storage_work_list, vrms_storage_work_show;  /* show.c */

@@ -13,9 +13,9 @@
 
 #include "cli/doctor/devices.h"
 #include "cli/storage/commands.h"
-#include "cli/storage/peers.h"
-#include "cli/storage/volumes.h"
-#include "cli/storage/writer.h"
+#include "cli/volume/peers.h"
+#include "cli/volume/volumes.h"
+#include "cli/volume/writer.h"
 #include "cli/vm/disks.h"
 #include "common/device.h"
 #include "common/file.h"

@@ -3,11 +3,11 @@
 vrms_SOURCES += \
 	cli/storage/commands.h \
 	cli/storage/groups.c \
-	cli/storage/peers.c cli/storage/peers.h \
+	cli/volume/peers.c cli/volume/peers.h \
 	cli/storage/show.c \
 	cli/storage/table.c \
-	cli/storage/volumes.c cli/storage/volumes.h \
-	cli/storage/writer.c cli/storage/writer.h
+	cli/volume/volumes.c cli/volume/volumes.h \
+	cli/volume/writer.c cli/volume/writer.h
 vrms_LDADD += $(LVM_LIBS)
 
 dist_man_MANS += cli/storage/vrms-storage.8

@@ -4,7 +4,7 @@
  */
 
 #include "cli/storage/commands.h"
-#include "cli/storage/peers.h"
+#include "cli/volume/peers.h"
 #include "cli/vm/commands.h"
 #include "lvm/call.h"
 #include "lvm/group.h"

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "cli/storage/commands.h"
-#include "cli/storage/peers.h"
-#include "cli/storage/volumes.h"
-#include "cli/storage/writer.h"
+#include "cli/volume/peers.h"
+#include "cli/volume/volumes.h"
+#include "cli/volume/writer.h"
 #include "cli/vm/disks.h"
 #include "lvm/call.h"
 #include "lvm/group.h"

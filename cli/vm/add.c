@@ -2,13 +2,13 @@
 /* vrms vm add, clone, import: all checks first, then disks, definition and resource. */
 #include <unistd.h>
 
-#include "cli/definitions.h"
-#include "cli/shown.h"
-#include "cli/vm/backups.h"
+#include "cli/status/definitions.h"
+#include "cli/base/printable.h"
+#include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
-#include "cli/vm/config.h"
+#include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 #include "cli/vm/resource.h"
 #include "common/text.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/commit.h"
 
-#include "cli/live.h"
-#include "cli/mover.h"
-#include "cli/steer.h"
-#include "cli/vm/why.h"
+#include "cli/base/live.h"
+#include "cli/planning/move_owner.h"
+#include "cli/planning/relocate.h"
+#include "cli/domain/explain.h"
 #include "common/clock.h"
 #include "common/parse.h"
 #include "pacemaker/cib_change.h"

@@ -6,8 +6,8 @@
 #ifndef VRMS_CLI_VM_COMMIT_H
 #define VRMS_CLI_VM_COMMIT_H
 
-#include "cli/vm/delta.h"
-#include "cli/vm/machine.h"
+#include "cli/domain/delta.h"
+#include "cli/domain/lookup.h"
 
 /* Makes the change in one patch and empties the list; --dry-run prints it.
  * asks: tells first what would stop or move that the admin did not name, and asks; sets the

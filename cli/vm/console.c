@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms vm console. */
 #include "cli/vm/commands.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 
 /* The tunnel stays for as long as the viewer uses it. */
 static int print_viewer(struct vrms_errand *errand, const struct vrms_machine *machine)

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "backup/disk/image_lock.h"
-#include "cli/vm/backups.h"
+#include "cli/domain/backups.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "common/parse.h"

@@ -9,7 +9,7 @@
 #define VRMS_CLI_VM_DISKS_H
 
 #include "cli/vm/disks_lvm.h"
-#include "cli/vm/machine.h"
+#include "cli/domain/lookup.h"
 
 /* A plan is {path: {"format", and "bytes" for an empty disk or "part" and "from" for a copy}}. */
 

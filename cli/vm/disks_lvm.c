@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/storage/volumes.h"
+#include "cli/volume/volumes.h"
 #include "cli/vm/commit.h"
 #include "cli/vm/disks.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
 

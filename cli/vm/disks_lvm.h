@@ -1,4 +1,4 @@
-/* disks_lvm.h - the part of disks.h for disks that are volumes (cli/storage/volumes.h).
+/* disks_lvm.h - the part of disks.h for disks that are volumes (cli/volume/volumes.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cli/vm/machine.h"
+#include "cli/domain/lookup.h"
 
 /* "[TARGET=][GROUP:]SIZE" of --disk. */
 struct vrms_disk_wish {

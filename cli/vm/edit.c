@@ -2,11 +2,11 @@
 /* vrms vm edit. */
 #include <unistd.h>
 
-#include "cli/vm/backups.h"
+#include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
-#include "cli/vm/config.h"
+#include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 #include "cli/vm/resource.h"
 #include "common/file.h"
 #include "common/text.h"

@@ -3,11 +3,11 @@
 #include <fnmatch.h>
 #include <time.h>
 
-#include "cli/overview.h"
-#include "cli/shown.h"
-#include "cli/vm/backups.h"
+#include "cli/status/overview.h"
+#include "cli/base/printable.h"
+#include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 
 enum { COLUMNS_MAX = 8, GAP = 2, BACKUPS_MS = 2000 };
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms vm migrate. */
 #include "cli/vm/commands.h"
-#include "cli/vm/hosts.h"
-#include "cli/vm/move.h"
-#include "cli/vm/why.h"
-#include "placement/cib_steer.h"
+#include "cli/domain/hosts.h"
+#include "cli/domain/move.h"
+#include "cli/domain/explain.h"
+#include "placement/io/cib_moves.h"
 
 #define PROBLEM(trip, ...) json_array_append_new((trip)->problems, vrms_sentence(__VA_ARGS__))
 

@@ -3,11 +3,11 @@
 #include <time.h>
 
 #include "cli/vm/commands.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 #include "cli/vm/shutdown.h"
-#include "cli/vm/why.h"
+#include "cli/domain/explain.h"
 #include "pacemaker/cib_hold.h"
-#include "placement/cib_steer.h"
+#include "placement/io/cib_moves.h"
 
 enum {
 	POLL_MS = 250,

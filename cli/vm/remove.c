@@ -7,11 +7,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/vm/backups.h"
+#include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
-#include "cli/vm/config.h"
+#include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 #include "common/file.h"
 
 enum { TRASH_DAYS = 30 };

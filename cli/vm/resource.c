@@ -3,11 +3,11 @@
 
 #include "agents/vm/vm_params.h"
 #include "agents/vm/vm_table.h"
-#include "cli/vm/backups.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/backups.h"
+#include "cli/domain/hosts.h"
 #include "pacemaker/cib_edit.h"
 
-/* Above every rank of a fail-over list (placement/cib_write.h), below the usual stickiness. */
+/* Above every rank of a fail-over list (placement/io/cib_write.h), below the usual stickiness. */
 #define PREFER_SCORE "90"
 #define STICKINESS   "1000" /* as "vrms plan --apply" sets it */
 

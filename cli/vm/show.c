@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms vm show, log. */
-#include "cli/vm/backups.h"
+#include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/disks.h"
-#include "cli/vm/hosts.h"
-#include "cli/vm/why.h"
-#include "placement/cib_write.h"
+#include "cli/domain/hosts.h"
+#include "cli/domain/explain.h"
+#include "placement/io/cib_write.h"
 
 enum { EVENTS_SHOWN = 5, BACKUPS_MS = 10000 };
 

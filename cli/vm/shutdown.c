@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/shutdown.h"
 
-#include "cli/vm/hosts.h"
-#include "cli/vm/why.h"
+#include "cli/domain/hosts.h"
+#include "cli/domain/explain.h"
 
 enum {
 	POLL_MS = 250,

@@ -2,10 +2,10 @@
 /* vrms vm snapshot, snapshots, revert: restore points of vrms-backup that are kept. */
 #include <time.h>
 
-#include "cli/vm/backups.h"
+#include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/disks.h"
-#include "cli/vm/hosts.h"
+#include "cli/domain/hosts.h"
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 

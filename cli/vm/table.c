@@ -3,8 +3,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "cli/shown.h"
-#include "cli/vm/backups.h"
+#include "cli/base/printable.h"
+#include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "common/utf8.h"
 

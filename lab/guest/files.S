@@ -13,10 +13,10 @@ vrms_guest_linux_script:
 	.byte 0
 	.globl vrms_lab_chaos_script
 vrms_lab_chaos_script:
-	.incbin "lab/chaos.sh"
+	.incbin "lab/chaos/chaos.sh"
 	.byte 0
 	.globl vrms_lab_mapper_script
 vrms_lab_mapper_script:
-	.incbin "lab/mapper.sh"
+	.incbin "lab/node/mapper.sh"
 	.byte 0
 	.section .note.GNU-stack, "", @progbits

@@ -2,7 +2,7 @@
  *
  * Each line begins with its source in 16 columns, then the program's own time stamp.  Words:
  * corosync 3.1 (totemsrp.c) and Pacemaker 2.1 (controld_te_actions.c, controld_execd.c,
- * fenced_remote.c), as in lab/timeline.c.
+ * fenced_remote.c), as in lab/demo/timeline.c.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -11,7 +11,7 @@
 #include "common/parse.h"
 #include "simulator/command/command.h"
 #include "simulator/world/fuzz.h"
-#include "simulator/world/plant.h"
+#include "simulator/world/injected_bugs.h"
 #include "simulator/scenario/scenario_write.h"
 
 struct range {

@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "placement/model_data.h"
+#include "placement/core/model_data.h"
 #include "simulator/import/cluster_import.h"
 
 /* Appends " NAME", or " NAME:PRIORITY". */

@@ -6,7 +6,7 @@
 #define VRMS_SIMULATOR_IMPORT_CLUSTER_IMPORT_H
 
 #include "pacemaker/cib.h"
-#include "placement/import.h"
+#include "placement/io/import.h"
 #include "simulator/scenario/scenario.h"
 
 /* Nodes, VMs and where they run, capacities, constraints, properties, fence devices.

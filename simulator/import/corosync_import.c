@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/parse.h"
-#include "quorum/corosync_file.h"
+#include "quorum/corosync/corosync_file.h"
 #include "simulator/import/cluster_import.h"
 #include "simulator/scenario/settings.h"
 

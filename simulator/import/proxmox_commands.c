@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "common/ini.h"
-#include "common/number.h"
+#include "simulator/scenario/csv_number.h"
 #include "common/parse.h"
 #include "simulator/import/proxmox_folder.h"
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/number.h"
+#include "simulator/scenario/csv_number.h"
 #include "simulator/import/proxmox_folder.h"
 
 static const double number_max = 1e15;

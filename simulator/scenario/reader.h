@@ -51,7 +51,7 @@ struct vrms_sim_trace_options {
 };
 
 /* Appends the faults of a trace; new names become nodes.  The form is told by the headings
- * (common/table.h):
+ * (simulator/scenario/csv_table.h):
  *
  *   time_s,node,event      down, up, join, or a word of vrms_sim_fault_word() that needs a node
  *   node,down_s,up_s,...   outages; more columns are ignored

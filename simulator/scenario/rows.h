@@ -5,7 +5,7 @@
 #ifndef VRMS_SIMULATOR_SCENARIO_ROWS_H
 #define VRMS_SIMULATOR_SCENARIO_ROWS_H
 
-#include "common/table.h"
+#include "simulator/scenario/csv_table.h"
 #include "simulator/scenario/reader.h"
 
 /* Takes in the row at hand.  0 or an error whose text does not name the place. */

@@ -17,9 +17,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "quorum/agree.h"
-#include "quorum/members.h"
-#include "quorum/patience.h"
+#include "quorum/core/agree.h"
+#include "quorum/core/members.h"
+#include "quorum/core/preconditions.h"
 
 enum {
 	STEP_TIMEOUT_MS = 1000,

@@ -2,7 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "simulator/world/plant.h"
+#include "simulator/world/injected_bugs.h"
 #include "simulator/world/world.h"
 
 /* May the node take new guests, as far as the cluster knows? */

@@ -5,8 +5,8 @@
 #ifndef VRMS_SIMULATOR_WORLD_PLAN_H
 #define VRMS_SIMULATOR_WORLD_PLAN_H
 
-#include "placement/solver.h"
-#include "placement/state.h"
+#include "placement/core/solver.h"
+#include "placement/core/state.h"
 #include "simulator/world/world.h"
 
 struct vrms_sim_plan {

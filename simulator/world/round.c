@@ -2,7 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "simulator/world/plant.h"
+#include "simulator/world/injected_bugs.h"
 #include "simulator/world/proxmox.h"
 
 /* Fences whom it must; returns whether somebody is still to be fenced. */

@@ -11,10 +11,10 @@
 #define VRMS_SIMULATOR_WORLD_WORLD_H
 
 #include "common/random.h"
-#include "quorum/agree.h"
-#include "quorum/vm_failure.h"
-#include "quorum/tuner.h"
-#include "quorum/verdict.h"
+#include "quorum/core/agree.h"
+#include "quorum/core/vm_failure.h"
+#include "quorum/core/tuner.h"
+#include "quorum/core/verdict.h"
 #include "simulator/world/queue.h"
 #include "simulator/world/record.h"
 #include "simulator/scenario/scenario.h"

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
-#include "placement/cib_write.h"
+#include "placement/io/cib_write.h"
 #include "tests/bench/placement_cluster.h"
 #include "tests/bench/placement_peers.h"
 

@@ -3,7 +3,7 @@
  * usage: cut_power LAB NODE RESOURCE...
  *
  * It ends when the node is fenced and every named resource has started again.  Then it prints one
- * JSON object for each event of lab/timeline.h, with the milliseconds since the cut.
+ * JSON object for each event of lab/demo/timeline.h, with the milliseconds since the cut.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,9 +12,9 @@
 #include <stdio.h>
 
 #include "common/clock.h"
-#include "lab/lab.h"
-#include "lab/tail.h"
-#include "lab/timeline.h"
+#include "lab/node/lab.h"
+#include "lab/demo/tail.h"
+#include "lab/demo/timeline.h"
 
 enum { TIMEOUT_MS = 90000, POLL_MS = 250 };
 

@@ -156,7 +156,7 @@ tokens() {
 }
 
 # set_token MS NODE...: changes the token while Corosync runs, as vrmsd does, by at most a factor of two at a
-# time (quorum/agree.h).  A short token in corosync.conf would also shorten knet's ping time-out.
+# time (quorum/core/agree.h).  A short token in corosync.conf would also shorten knet's ping time-out.
 set_token() {
 	local now node pids
 	now=$(tokens "${@:2}" | tail -n 1)

@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#include "placement/planner.h"
+#include "placement/core/planner.h"
 
 enum { BENCH_DIMS = 2 }; /* memory in MiB, cpu in hundredths of a core */
 

@@ -16,7 +16,7 @@
 
 #include "common/clock.h"
 #include "common/parse.h"
-#include "lab/guest.h"
+#include "lab/guest/guest.h"
 
 enum { DISKS_MAX = 64, POLL_MS = 20 };
 

@@ -9,8 +9,8 @@
 #include <sys/prctl.h>
 
 #include "common/field.h"
-#include "quorum/cib_copy.h"
-#include "quorum/ipc.h"
+#include "quorum/watch/cib_copy.h"
+#include "quorum/api/ipc.h"
 
 static json_t *answer(void *answers, const json_t *request)
 {

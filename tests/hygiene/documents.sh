@@ -37,7 +37,7 @@ check_targets() { # DOCUMENT
 
 # Both ways: an event that the manual does not know, and one that nobody writes.
 check_events() { # SOURCES... MANUAL
-	grep -ohE 'vrms_daemon_record\([^,]*, "[a-z-]+"|say_connected\(daemon, "[a-z-]+"' "$srcdir"/quorum/*.c |
+	grep -ohE 'vrms_daemon_record\([^,]*, "[a-z-]+"|say_connected\(daemon, "[a-z-]+"' "$srcdir"/quorum/*/*.c |
 		sed 's/.*"\(.*\)"/\1/' | sort -u >"$work/written"
 	sed -n '/^Events:/,/^\.El/s/^\.It Va //p' "$1" | tr -d ' ' | tr , '\n' | sort -u >"$work/told"
 	[ -s "$work/written" ] || echo "no event is written in $srcdir/quorum"

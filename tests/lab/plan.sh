@@ -9,7 +9,7 @@
 CUTS=${VRMS_PLAN_CUTS:-2}
 VMS=24
 NODES="node1 node2 node3 node4"
-CAPACITY=4096 # of each node's hv_memory, see lab/cluster.c
+CAPACITY=4096 # of each node's hv_memory, see lab/cluster/cluster.c
 
 vrms() { in_node "$ASK" vrms "$@"; } # COMMAND ...
 vms() { seq -f 'vm%g' $VMS; }

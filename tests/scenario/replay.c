@@ -16,13 +16,13 @@
 
 #include "common/parse.h"
 #include "common/random.h"
-#include "quorum/agree.h"
-#include "quorum/vm_failure.h"
-#include "quorum/members.h"
-#include "quorum/patience.h"
-#include "quorum/totem_lines.h"
-#include "quorum/tuner.h"
-#include "quorum/verdict.h"
+#include "quorum/core/agree.h"
+#include "quorum/core/vm_failure.h"
+#include "quorum/core/members.h"
+#include "quorum/core/preconditions.h"
+#include "quorum/core/totem_lines.h"
+#include "quorum/core/tuner.h"
+#include "quorum/core/verdict.h"
 
 enum { WORDS_MAX = 24, NODES_MAX = 16 };
 

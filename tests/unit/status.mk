@@ -6,5 +6,5 @@ status_test_libs = $(PLACEMENT_LIBS) $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(XXHA
 $(status_tests): LDADD = $(status_test_libs) $(CHECK_LIBS)
 $(status_tests): $(filter %.a,$(status_test_libs))
 
-tests_unit_status_test_spread_SOURCES = tests/unit/status/test_spread.c cli/status/spread.c \
-	cli/status/store.c
+tests_unit_status_test_spread_SOURCES = tests/unit/status/test_spread.c cli/status/definitions_sync.c \
+	cli/status/definitions_store.c

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "backup/repository/document.h"
-#include "backup/repository/twin.h"
+#include "backup/repository/mirrored.h"
 #include "tests/fakes/backup_world.h"
 #include "tests/unit/unit.h"
 

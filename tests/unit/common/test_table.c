@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "common/table.h"
+#include "simulator/scenario/csv_table.h"
 
 #include <errno.h>
 
-#include "common/number.h"
+#include "simulator/scenario/csv_number.h"
 #include "tests/unit/unit.h"
 
 static const struct vrms_table_form forms[] = {{.column = {"node", "down_s", "up_s"},

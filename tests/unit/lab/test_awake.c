@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/awake.h"
+#include "lab/demo/cpu_idle.h"
 
 #include <errno.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/chaos_round.h"
-#include "lab/chaos_rules.h"
+#include "lab/chaos/chaos_round.h"
+#include "lab/chaos/chaos_rules.h"
 #include "tests/unit/unit.h"
 
 START_TEST(only_a_migration_or_a_fence_at_the_storage_excuses_two_processes)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/crowd.h"
+#include "lab/node/cpu_affinity.h"
 
 #include "tests/unit/unit.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/figures.h"
+#include "lab/demo/figures.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/guest.h"
+#include "lab/guest/guest.h"
 
 #include <errno.h>
 #include <string.h>

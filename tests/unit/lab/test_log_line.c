@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/log_line.h"
+#include "lab/command/log_line.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/members.h"
+#include "lab/node/members.h"
 
 #include <errno.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/partition.h"
+#include "lab/node/partition.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/power_client.h"
+#include "lab/node/power_client.h"
 
 #include <errno.h>
 #include <stdio.h>

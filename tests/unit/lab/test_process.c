@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/process.h"
+#include "lab/node/process.h"
 
 #include <errno.h>
 #include <signal.h>

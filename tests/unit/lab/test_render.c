@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/render.h"
+#include "lab/node/config_files.h"
 
 #include <ctype.h>
 #include <libxml/parser.h>

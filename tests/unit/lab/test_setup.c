@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/setup.h"
+#include "lab/node/setup.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/timeline.h"
+#include "lab/demo/timeline.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/demo.h"
+#include "lab/demo/demo.h"
 #include "tests/unit/unit.h"
 
 /* Cuts as many as the demo does, the DC being elected as by Pacemaker: of the others the one whose

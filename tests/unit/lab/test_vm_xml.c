@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/vm.h"
+#include "lab/guest/vm.h"
 
 #include <errno.h>
 #include <libxml/parser.h>
 #include <libxml/xpath.h>
 #include <string.h>
 
-#include "lab/xml.h"
+#include "lab/cluster/xml.h"
 #include "tests/unit/unit.h"
 
 static struct vrms_lab_vm small_vm(void)

@@ -10,9 +10,9 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
-#include "placement/import.h"
-#include "quorum/cib_vms.h"
-#include "quorum/topology.h"
+#include "placement/io/import.h"
+#include "quorum/watch/cib_vms.h"
+#include "quorum/fencing/topology.h"
 #include "simulator/import/cluster_import.h"
 #include "tests/unit/unit.h"
 

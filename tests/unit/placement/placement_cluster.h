@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "common/random.h"
-#include "placement/planner.h"
+#include "placement/core/planner.h"
 
 enum { CLUSTER_NODES = 16, CLUSTER_VMS = 128, CLUSTER_RULES = 24, CLUSTER_DIMS = 3 };
 

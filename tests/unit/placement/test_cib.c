@@ -11,8 +11,8 @@
 #include "common/child.h"
 #include "common/file.h"
 #include "pacemaker/cib_edit.h"
-#include "placement/cib_write.h"
-#include "placement/import.h"
+#include "placement/io/cib_write.h"
+#include "placement/io/import.h"
 #include "tests/unit/placement/placement_cluster.h"
 #include "tests/unit/unit.h"
 

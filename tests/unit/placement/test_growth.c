@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "placement/growth.h"
+#include "placement/core/growth.h"
 
 #include "common/random.h"
-#include "placement/model_data.h"
+#include "placement/core/model_data.h"
 #include "tests/unit/unit.h"
 
 enum { NODES = 100, DIMS = 2 };

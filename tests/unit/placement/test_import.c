@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "placement/import.h"
-#include "placement/planner.h"
+#include "placement/io/import.h"
+#include "placement/core/planner.h"
 #include "tests/unit/unit.h"
 
 static struct vrms_model *read_well(const char *text)

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "placement/cib_steer.h"
-#include "placement/cib_write.h"
-#include "placement/import.h"
-#include "placement/keep.h"
+#include "placement/io/cib_moves.h"
+#include "placement/io/cib_write.h"
+#include "placement/io/import.h"
+#include "placement/core/keep.h"
 #include "tests/unit/unit.h"
 
 enum { NODES = 4, VMS = 8, CELLS = VMS * VRMS_LIST_MAX };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 
-#include "placement/bound.h"
+#include "placement/core/bound.h"
 #include "tests/unit/placement/placement_cluster.h"
 #include "tests/unit/unit.h"
 

@@ -4,7 +4,7 @@
  * By hand, more of them: CK_TIMEOUT_MULTIPLIER=60 VRMS_PROPERTY_TIMES=20
  * tests/unit/placement/test_properties
  */
-#include "placement/growth.h"
+#include "placement/core/growth.h"
 #include "tests/unit/placement/placement_cluster.h"
 #include "tests/unit/unit.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/agree.h"
+#include "quorum/core/agree.h"
 
 #include <string.h>
 

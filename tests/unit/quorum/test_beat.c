@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/beat.h"
-#include "quorum/beat_area.h"
-#include "quorum/seen.h"
+#include "quorum/beat/beat.h"
+#include "quorum/beat/beat_area.h"
+#include "quorum/beat/beat_cache.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/cib_fencing.h"
+#include "quorum/fencing/cib_fencing.h"
 
 #include <libxml/parser.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/beater.h"
-#include "quorum/journal.h"
-#include "quorum/message.h"
-#include "quorum/beat_area.h"
-#include "quorum/seen.h"
-#include "quorum/ringwatch.h"
-#include "quorum/settings.h"
+#include "quorum/beat/beat_thread.h"
+#include "quorum/daemon/journal.h"
+#include "quorum/corosync/message.h"
+#include "quorum/beat/beat_area.h"
+#include "quorum/beat/beat_cache.h"
+#include "quorum/corosync/ringwatch.h"
+#include "quorum/api/settings.h"
 
 #include <errno.h>
 #include <signal.h>

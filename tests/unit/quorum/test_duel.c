@@ -2,7 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "quorum/duel.h"
+#include "quorum/core/race.h"
 
 #include <search.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "quorum/fence_advice.h"
+#include "quorum/fencing/fence_advice.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "common/child.h"
-#include "quorum/guest_nets.h"
-#include "quorum/standing.h"
-#include "quorum/topology.h"
-#include "quorum/watchdog.h"
+#include "quorum/fencing/guest_nets.h"
+#include "quorum/fencing/host_policy.h"
+#include "quorum/fencing/topology.h"
+#include "quorum/core/watchdog.h"
 #include "tests/unit/unit.h"
 
 #define PAIR(name, value) "<nvpair id='" name "' name='" name "' value='" value "'/>"

@@ -17,8 +17,8 @@
  */
 #include <stdio.h>
 
-#include "quorum/duel.h"
-#include "quorum/verdict.h"
+#include "quorum/core/race.h"
+#include "quorum/core/verdict.h"
 #include "tests/unit/unit.h"
 
 enum { GRACE_MS = 1000, SILENT_MS = 600, ORDER_MS = 25000, RACE_NOW_MS = 10000, LEVELS = 2 };

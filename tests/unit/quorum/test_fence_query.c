@@ -2,7 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "quorum/fence_query.h"
+#include "quorum/verdict/fence_query.h"
 
 #include <unistd.h>
 

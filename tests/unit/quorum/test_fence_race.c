@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/fence_race.h"
+#include "quorum/verdict/race_client.h"
 
 #include "tests/unit/unit.h"
 

@@ -2,12 +2,12 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "quorum/gather.h"
+#include "quorum/api/gather.h"
 
 #include <errno.h>
 #include <string.h>
 
-#include "quorum/daemon_gather.h"
+#include "quorum/daemon/daemon_gather.h"
 #include "tests/unit/unit.h"
 
 enum { NODES = 3, ID = 100, USER = 1000 };

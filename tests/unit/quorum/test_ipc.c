@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/ipc.h"
+#include "quorum/api/ipc.h"
 
 #include <errno.h>
 #include <grp.h>
@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "quorum/daemon.h"
-#include "quorum/ipc_peer.h"
-#include "quorum/totem.h"
+#include "quorum/daemon/daemon.h"
+#include "common/socket_peer.h"
+#include "quorum/corosync/totem.h"
 #include "tests/unit/unit.h"
 
 START_TEST(only_root_and_the_group_may_ask)

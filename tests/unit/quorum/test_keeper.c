@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/keeper.h"
+#include "quorum/core/plan_timer.h"
 
 #include "tests/unit/unit.h"
 

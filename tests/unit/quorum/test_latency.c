@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/latency.h"
+#include "quorum/core/latency.h"
 
 #include "tests/unit/unit.h"
 

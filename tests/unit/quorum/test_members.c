@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/members.h"
+#include "quorum/core/members.h"
 
 #include "common/random.h"
 #include "tests/unit/unit.h"

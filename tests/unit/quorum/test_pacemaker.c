@@ -2,7 +2,7 @@
  *
  * vm-watch's side that speaks to Pacemaker, with a CIB and a controller of this file.
  */
-#include "quorum/pacemaker.h"
+#include "quorum/watch/pacemaker.h"
 
 #include <crm/cib.h>
 #include <crm/common/ipc_controld.h>
@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #include "common/file.h"
-#include "quorum/hold_watch.h"
-#include "quorum/vm_line.h"
+#include "quorum/watch/hold_watch.h"
+#include "quorum/api/vm_socket.h"
 #include "tests/unit/unit.h"
 
 static xmlNode *read_xml(const char *text)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/sensors.h"
+#include "quorum/verdict/sensors.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "common/file.h"
-#include "quorum/beat_area.h"
-#include "quorum/seen.h"
-#include "quorum/verdict_loop.h"
+#include "quorum/beat/beat_area.h"
+#include "quorum/beat/beat_cache.h"
+#include "quorum/verdict/verdict_loop.h"
 #include "tests/unit/unit.h"
 
 /* A real area in a file, real children, the real clock.  There is no corosync here. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/sketch.h"
-#include "quorum/tail.h"
+#include "quorum/core/quantiles.h"
+#include "quorum/core/stall_model.h"
 
 #include <math.h>
 #include <stdio.h>

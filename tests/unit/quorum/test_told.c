@@ -12,9 +12,9 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
-#include "quorum/beat_area.h"
-#include "quorum/verdict_line.h"
-#include "quorum/verdict_teller.h"
+#include "quorum/beat/beat_area.h"
+#include "quorum/api/verdict_socket.h"
+#include "quorum/verdict/events.h"
 #include "tests/unit/unit.h"
 
 static char path[64];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/topology.h"
+#include "quorum/fencing/topology.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/tuner.h"
+#include "quorum/core/tuner.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/verdict.h"
+#include "quorum/core/verdict.h"
 
 #include "tests/unit/unit.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/verdict_loop.h"
+#include "quorum/verdict/verdict_loop.h"
 
 #include <sys/param.h>
 

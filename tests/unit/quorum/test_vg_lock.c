@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "quorum/vg_lock.h"
+#include "quorum/core/vg_lock.h"
 #include "tests/unit/unit.h"
 
 enum { HOSTS = 3, INBOX = 24, VIEW = 0xff, SEEN = 1 << 20 };

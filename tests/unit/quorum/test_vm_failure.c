@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/vm_failure.h"
+#include "quorum/core/vm_failure.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "quorum/vm_line.h"
-#include "quorum/vm_row.h"
-#include "quorum/vms.h"
+#include "quorum/api/vm_socket.h"
+#include "quorum/daemon/vm_row.h"
+#include "quorum/daemon/vms.h"
 #include "tests/unit/unit.h"
 
 static const struct vrms_settings settings = {

@@ -2,7 +2,7 @@
  *
  * vm-watch's side that listens to libvirt, on a libvirt of this file: it counts who holds what.
  */
-#include "quorum/vm_watch.h"
+#include "quorum/watch/vm_watch.h"
 
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "quorum/vm_line.h"
+#include "quorum/api/vm_socket.h"
 #include "tests/unit/unit.h"
 
 enum { CONNECTIONS_MAX = 8 };

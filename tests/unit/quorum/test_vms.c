@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "common/file.h"
-#include "quorum/cib_vms.h"
-#include "quorum/vm_fail_count.h"
-#include "quorum/vm_line.h"
-#include "quorum/vm_sign.h"
+#include "quorum/watch/cib_vms.h"
+#include "quorum/watch/vm_fail_count.h"
+#include "quorum/api/vm_socket.h"
+#include "quorum/watch/libvirt_events.h"
 #include "tests/unit/unit.h"
 
 /* %s: properties, meta attributes of vm1, history of vm1 on node1. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The load: how it is remembered, and how the planner levels by it. */
 #include "common/field.h"
-#include "placement/guard.h"
-#include "quorum/load.h"
+#include "placement/core/guard.h"
+#include "quorum/watch/load.h"
 #include "tests/unit/unit.h"
 
 enum { MINUTE_MS = 60000, NODES = 4, VMS = 12, CLUSTERS = 60 };

@@ -5,11 +5,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/status/spread.h"
-#include "cli/status/store.h"
+#include "cli/status/definitions_sync.h"
+#include "cli/status/definitions_store.h"
 #include "common/field.h"
 #include "common/file.h"
-#include "quorum/gather.h"
+#include "quorum/api/gather.h"
 #include "tests/unit/unit.h"
 
 #define XML(title) "<domain><name>web</name><title>" title "</title></domain>"

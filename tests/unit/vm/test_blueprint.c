@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 
-#include "cli/vm/blueprint.h"
+#include "cli/domain/xml_edit.h"
 #include "tests/unit/unit.h"
 
 static const char first[] =

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 
-#include "cli/vm/delta.h"
-#include "cli/vm/why.h"
+#include "cli/domain/delta.h"
+#include "cli/domain/explain.h"
 #include "tests/unit/unit.h"
 
 static const char cluster[] =

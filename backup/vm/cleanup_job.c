@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/vm/cleanup_job.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/vm/live.h"
+#include "backup/vm/live_base.h"
+#include "common/clock.h"
+
+enum { TRY_MS = 500, LIMIT_MS = 60000, SETTLE_MS = 2000 };
+
+struct work {
+	const struct vrms_job_note *note;
+	struct vrms_live *live;
+	int64_t idle_since_ms; /* the VM has had no job since then; 0: it has one */
+	int64_t ours_since_ms; /* the job has been ours since then; 0: it is not */
+};
+
+struct lookup {
+	const char *name;
+	bool is_there;
+};
+
+static int compare(void *context, const char *name, struct vrms_error *error)
+{
+	struct lookup *lookup = context;
+
+	(void)error;
+	lookup->is_there = lookup->is_there || strcmp(name, lookup->name) == 0;
+	return 0;
+}
+
+static int64_t since(int64_t before_ms, bool is_so)
+{
+	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+
+	return !is_so ? 0 : before_ms != 0 ? before_ms : now_ms;
+}
+
+static bool lasts(int64_t since_ms)
+{
+	return since_ms != 0 && vrms_clock_now_ms(vrms_clock_system()) - since_ms >= SETTLE_MS;
+}
+
+/* libvirt goes on with what a dead client has asked for.  While it begins the job, nothing of it
+ * may be touched: deleting a checkpoint that is being made ends libvirt 9.0
+ * (virDomainMomentDropParent).  One that is listed has been made: only then it has its place in the
+ * list (qemu_checkpoint.c, qemuCheckpointCreateFinalize). */
+static bool is_settled(struct work *work)
+{
+	const struct vrms_job_note *note = work->note;
+	struct lookup lookup = {note->checkpoint, false};
+
+	work->idle_since_ms = since(work->idle_since_ms, !vrms_live_has_job(work->live));
+	work->ours_since_ms =
+	    since(work->ours_since_ms, vrms_live_is_own_job(work->live, note->socket));
+	if (note->has_begun || lasts(work->idle_since_ms)) {
+		return true;
+	}
+	if (!lasts(work->ours_since_ms)) {
+		return false;
+	}
+	return !note->has_checkpoint ||
+	       (vrms_live_each(work->live, note->checkpoint, compare, &lookup, NULL) == 0 &&
+		lookup.is_there);
+}
+
+static int undo(struct work *work, struct vrms_error *error)
+{
+	int rc = vrms_live_end(work->live, work->note->socket, error);
+
+	if (rc == 0) {
+		rc = vrms_live_remove(work->live, work->note->checkpoint, true, error);
+	}
+	if (rc == 0) {
+		vrms_live_go_on(work->live);
+		rc = vrms_live_bases_forget(work->live, error);
+	}
+	return rc;
+}
+
+/* 0: all is right. */
+static int try(struct work *work, struct vrms_error *error)
+{
+	const char *uri = work->note->uri[0] != '\0' ? work->note->uri : NULL;
+	int rc = 0;
+
+	if (work->live == NULL) {
+		rc = vrms_live_open(uri, work->note->vm, &work->live, error);
+	}
+	if (rc < 0) {
+		return rc == -ENOENT ? 0 : rc; /* the VM has moved or ended: so has its job */
+	}
+	if (!is_settled(work)) {
+		return vrms_error_set(error, -EAGAIN, "libvirt is still beginning the backup");
+	}
+	rc = undo(work, error);
+	if (rc < 0) { /* libvirt may be restarting just now */
+		vrms_live_close(work->live);
+		work->live = NULL;
+	}
+	return rc;
+}
+
+void vrms_put_right_files(const struct vrms_job_note *note)
+{
+	for (size_t i = 0; i < note->scratch_count; i++) {
+		unlink(note->scratches[i]);
+	}
+	unlink(note->socket);
+}
+
+int vrms_put_right(const struct vrms_job_note *note, struct vrms_error *error)
+{
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t end_ms = vrms_clock_now_ms(clock) + LIMIT_MS;
+	struct work work = {.note = note};
+	int rc = try(&work, error);
+
+	while (rc < 0 && vrms_clock_now_ms(clock) < end_ms) {
+		vrms_clock_sleep_ms(clock, TRY_MS);
+		rc = try(&work, error);
+	}
+	vrms_live_close(work.live);
+	if (rc == 0) {
+		vrms_put_right_files(note);
+	}
+	return rc;
+}

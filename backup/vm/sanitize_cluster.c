@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+#include <string.h>
+
+#include "backup/vm/cluster_config.h"
+#include "backup/vm/definition_xml.h"
+#include "backup/vm/sanitize.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:%@+- "
+
+/* They run programs, or write, copy or resume files.  Sources: ocf:heartbeat:VirtualDomain;
+ * ocf-shellfuncs (trace_); Pacemaker Explained, "Guest Nodes". */
+static const char *const dangerous[] = {"monitor_scripts", "backingfile", "copyindirs",
+					"snapshot",        "xmfile",      "trace_ra",
+					"remote-node",     "container"};
+static const char *const hypervisors[] = {"qemu:///system", "qemu+unix:///system", "xen:///system",
+					  "xen:///"};
+static const char *const parts[] = {"instance_attributes", "meta_attributes", "utilization",
+				    "operations"};
+
+static bool is_among(const char *word, const char *const *words, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(word, words[i]) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+#define IS_AMONG(word, words) is_among(word, words, VRMS_COUNT_OF(words))
+
+/* VirtualDomain hands its parameters to a shell, and behind a '?' a URI of libvirt may name a
+ * program (libvirt, uri.html, "command").  "config" is the restore's own to choose. */
+static bool is_harmless(const xmlNode *set, const char *name, const char *value)
+{
+	bool is_uri = strcmp(name, "remoteuri") == 0 || strcmp(name, "migrateuri") == 0;
+
+	if (IS_AMONG(name, dangerous) || name[strspn(name, PLAIN)] != '\0') {
+		return false;
+	}
+	if (!vrms_xml_is_named(set, "instance_attributes") || strcmp(name, "config") == 0) {
+		return true;
+	}
+	if (strcmp(name, "hypervisor") == 0) {
+		return IS_AMONG(value, hypervisors);
+	}
+	return value[strspn(value, is_uri ? PLAIN "/[]" : PLAIN)] == '\0';
+}
+
+struct vetting {
+	const struct vrms_vet *vet;
+	const struct vrms_cib *cib;
+	const char *resource;
+};
+
+static bool is_known(const struct vetting *vetting, const char *name, const char *value)
+{
+	int own = vrms_cib_find_resource(vetting->cib, vetting->resource);
+	const char *now = own < 0 ? NULL : vrms_cib_param(vetting->cib, own, VRMS_CIB_NONE, name);
+
+	now = own < 0 || now != NULL ? now : vrms_cib_meta(vetting->cib, own, name);
+	return now != NULL && strcmp(now, value) == 0;
+}
+
+static bool stays(const struct vetting *vetting, const xmlNode *node)
+{
+	const char *name = vrms_xml_get(node, "name"), *value = vrms_xml_get(node, "value");
+	const char *other = vrms_xml_get(node, "id-ref");
+
+	if (other != NULL && !vrms_cluster_config_has(vetting->cib, other)) {
+		vrms_vet_note(vetting->vet, "<%s> is left out: the cluster has no '%s'", node->name,
+			      other);
+		return false;
+	}
+	if (vrms_xml_is_named(node->parent, "primitive") ||
+	    vrms_xml_is_named(node->parent, "template")) {
+		return IS_AMONG((const char *)node->name, parts);
+	}
+	name = name != NULL ? name : "?";
+	value = value != NULL ? value : "";
+	if (vetting->vet->is_trusted || !vrms_xml_is_named(node, "nvpair") ||
+	    is_harmless(node->parent, name, value) || is_known(vetting, name, value)) {
+		return true;
+	}
+	vrms_vet_note(
+	    vetting->vet,
+	    "%s='%s' is left out of resource '%s': it reaches beyond the VM (--trust keeps it)",
+	    name, value, vetting->resource);
+	return false;
+}
+
+static void vet_children(const struct vetting *vetting, xmlNode *parent)
+{
+	for (xmlNode *node = xmlFirstElementChild(parent), *next; node != NULL; node = next) {
+		next = xmlNextElementSibling(node);
+		if (stays(vetting, node)) {
+			vet_children(vetting, node);
+		} else {
+			vrms_definition_drop(node);
+		}
+	}
+}
+
+static void tell_constraint(const struct vetting *vetting, const xmlNode *constraint)
+{
+	const char *id = vrms_xml_get(constraint, "id");
+	const char *lacking =
+	    vrms_cluster_config_lacks(vetting->cib, constraint, vetting->resource);
+
+	if (id == NULL) {
+		return;
+	}
+	if (lacking != NULL) {
+		vrms_vet_note(
+		    vetting->vet,
+		    "constraint '%s' waits for '%s': it is written when that VM is restored", id,
+		    lacking);
+	}
+	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
+		const char *host =
+		    vrms_xml_get(at, vrms_xml_has(at, "attribute", "#uname") ? "value" : "node");
+
+		if (host != NULL && vrms_cib_find_node(vetting->cib, host) < 0) {
+			vrms_vet_note(
+			    vetting->vet,
+			    "constraint '%s' names host '%s', which this cluster does not have", id,
+			    host);
+		}
+	}
+}
+
+/* A clone would run the VM on every host.  With name spaces one name could stand twice. */
+static int check_shape(const struct vrms_vet *vet, const xmlNode *root, struct vrms_error *error)
+{
+	static const char *const multiplying[] = {"clone", "master", "bundle"};
+
+	for (const xmlNode *at = root; at != NULL && !vet->is_trusted;
+	     at = vrms_xml_walk(root, at)) {
+		bool is_odd = at->ns != NULL || IS_AMONG((const char *)at->name, multiplying);
+
+		for (const xmlAttr *pair = at->properties; pair != NULL; pair = pair->next) {
+			is_odd = is_odd || pair->ns != NULL;
+		}
+		if (is_odd) {
+			return vrms_error_set(error, -EPERM, "<%s> is not that of one VM (--trust)",
+					      at->name);
+		}
+	}
+	return 0;
+}
+
+int vrms_vet_cluster_config(const struct vrms_vet *vet, const struct vrms_cib *cib,
+			    const char *saved, char **ret_text, struct vrms_error *error)
+{
+	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	int rc = vrms_xml_read(saved, strlen(saved), "cluster.xml", &document, error);
+	xmlNode *root = xmlDocGetRootElement(document);
+	struct vetting vetting = {vet, cib, vrms_xml_get(root, "resource")};
+
+	rc = rc < 0 ? rc : check_shape(vet, root, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (vetting.resource == NULL) {
+		return vrms_error_set(error, -EINVAL, "cluster.xml names no resource");
+	}
+	vet_children(&vetting, vrms_definition_child(root, "resources"));
+	for (xmlNode *at = xmlFirstElementChild(vrms_definition_child(root, "constraints"));
+	     at != NULL; at = xmlNextElementSibling(at)) {
+		tell_constraint(&vetting, at);
+	}
+	return vrms_definition_print(document, ret_text, error);
+}

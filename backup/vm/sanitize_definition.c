@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/repository/point.h"
+#include "backup/vm/definition_xml.h"
+#include "backup/vm/sanitize.h"
+#include "common/utf8.h"
+#include "common/xml.h"
+
+/* Elements by which libvirt runs a program, runs QEMU as somebody else, or opens the host's files
+ * to write beside the guest.  Source: libvirt, formatdomain. */
+static const char *const dangerous[] = {"emulator", "bootloader", "init", "script",   "downscript",
+					"binary",   "filesystem", "log",  "baselabel"};
+
+static const char *const system_folders[] = {"/bin/",          "/boot/",
+					     "/etc/",          "/lib/",
+					     "/lib64/",        "/proc/",
+					     "/root/.",        "/run/systemd/",
+					     "/run/udev/",     "/sbin/",
+					     "/sys/",          "/usr/",
+					     "/var/lib/dpkg/", "/var/lib/pacemaker/",
+					     "/var/spool/"};
+
+/* QEMU of Debian and of Red Hat; firmware and drivers' CDs; what is no file of anybody. */
+static const char *const emulators[] = {"/usr/bin/qemu-system-", "/usr/bin/kvm",
+					"/usr/libexec/qemu-kvm"};
+static const char *const packaged[] = {"/usr/share/", "/usr/lib/ipxe/"};
+static const char *const nobodys[] = {"/dev/urandom",
+				      "/dev/random",
+				      "/dev/null",
+				      "/dev/pts/",
+				      "/var/lib/libvirt/qemu/channel/",
+				      "/run/libvirt/qemu/channel/"};
+
+void vrms_vet_note(const struct vrms_vet *vet, const char *format, ...)
+{
+	char text[600];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	vrms_utf8_mask_controls(text);
+	vet->note(text);
+}
+
+static bool begins_with(const char *path, const char *const *prefixes, size_t count)
+{
+	for (size_t i = 0; i < count && strstr(path, "/../") == NULL; i++) {
+		if (strncmp(path, prefixes[i], strlen(prefixes[i])) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+#define BEGINS_WITH(path, prefixes) begins_with(path, prefixes, VRMS_COUNT_OF(prefixes))
+
+bool vrms_vet_is_system(const char *path)
+{
+	char there[PATH_MAX], real[PATH_MAX], whole[2 * PATH_MAX + 1];
+	size_t length;
+
+	if (path[0] != '/' || strlen(path) >= sizeof(there) || strstr(path, "/../") != NULL) {
+		return true;
+	}
+	strcpy(there, path);
+	while (realpath(there, real) == NULL) { /* as much of it as exists */
+		char *slash = strrchr(there, '/');
+
+		if (slash == there) {
+			return false;
+		}
+		*slash = '\0';
+	}
+	length = strlen(there);
+	snprintf(whole, sizeof(whole), "%s%s/", real, path + length);
+	return BEGINS_WITH(whole, system_folders);
+}
+
+static const char *text_of(const xmlNode *node)
+{
+	return node != NULL && node->type == XML_TEXT_NODE ? (const char *)node->content : "";
+}
+
+/* One text in place of several pieces, so that libvirt reads what is judged here. */
+static void join_text(xmlNode *node)
+{
+	if (node->children != NULL && xmlFirstElementChild(node) == NULL) {
+		xmlChar *text = xmlNodeGetContent(node);
+
+		xmlNodeSetContent(node, NULL);
+		xmlNodeAddContent(node, text);
+		xmlFree(text);
+	}
+}
+
+static bool is_dangerous(const xmlNode *node)
+{
+	if (vrms_xml_is_named(node, "emulator") &&
+	    BEGINS_WITH(text_of(node->children), emulators)) {
+		return node->children->next != NULL;
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(dangerous); i++) {
+		if (vrms_xml_is_named(node, dangerous[i])) {
+			return true;
+		}
+	}
+	if (vrms_xml_is_named(node, "seclabel")) {
+		return vrms_xml_has(node, "type", "static") ||
+		       (vrms_xml_has(node, "type", "none") && !vrms_xml_has(node, "model", "none"));
+	}
+	return node->ns != NULL; /* <qemu:commandline> and its like */
+}
+
+static bool is_path(const xmlAttr *attribute)
+{
+	static const char *const names[] = {"file", "path", "socket", "template"};
+	const char *value = text_of(attribute->children);
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (strcmp((const char *)attribute->name, names[i]) == 0) {
+			return value[0] != '\0';
+		}
+	}
+	return value[0] == '/';
+}
+
+struct vetting {
+	const struct vrms_vet *vet;
+	const xmlNode *known; /* NULL: none */
+	const char *const *placed;
+};
+
+/* Whether `known` says all that `node` says; libvirt adds addresses and aliases by itself. */
+static bool is_within(const xmlNode *node, const xmlNode *known)
+{
+	if (strcmp(text_of(node->children), text_of(known->children)) != 0) {
+		return false;
+	}
+	for (const xmlAttr *at = node->properties; at != NULL; at = at->next) {
+		if (!vrms_xml_has(known, (const char *)at->name, text_of(at->children)) &&
+		    strcmp((const char *)at->name, "index") != 0) {
+			return false;
+		}
+	}
+	for (const xmlNode *child = node->children; child != NULL; child = child->next) {
+		const char *name = (const char *)child->name;
+		const xmlNode *twin;
+
+		if (child->type != XML_ELEMENT_NODE || strcmp(name, "address") == 0 ||
+		    strcmp(name, "alias") == 0) {
+			continue;
+		}
+		twin = vrms_xml_child(known, name);
+		while (twin != NULL && !is_within(child, twin)) {
+			twin = vrms_xml_next(twin, name);
+		}
+		if (twin == NULL) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool is_known(const struct vetting *vetting, const xmlNode *node)
+{
+	for (const xmlNode *at = vetting->known; at != NULL;
+	     at = vrms_xml_walk(vetting->known, at)) {
+		if (vrms_xml_is_named(at, (const char *)node->name) && is_within(node, at)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Is its path replaced by the restore, or no path of the host at all? */
+static bool is_settled(const struct vetting *vetting, const xmlNode *node)
+{
+	const xmlNode *target = vrms_xml_child(node, "target");
+
+	for (size_t i = 0; vetting->placed[i] != NULL; i++) {
+		if (vrms_xml_is_named(node, "disk") &&
+		    vrms_xml_has(target, "dev", vetting->placed[i])) {
+			return true;
+		}
+	}
+	return vrms_xml_is_named(node, "emulator") ||
+	       (vrms_xml_is_named(node, "nvram") && vrms_xml_get(node, "template") == NULL);
+}
+
+static bool is_only_read(const xmlNode *device)
+{
+	return vrms_xml_is_named(device, "disk")     ? vrms_xml_child(device, "readonly") != NULL
+	       : vrms_xml_is_named(device, "loader") ? vrms_xml_has(device, "readonly", "yes") ||
+							   !vrms_xml_has(device, "type", "pflash")
+						     : vrms_xml_is_named(device->parent, "os");
+}
+
+/* Whether the device may stay, whose element `at` names this path. */
+static bool vet_path(const struct vetting *vetting, const xmlNode *device, const xmlNode *at,
+		     const char *path)
+{
+	bool is_read = is_only_read(device) || vrms_xml_is_named(at, "rom");
+
+	if (BEGINS_WITH(path, nobodys) || (is_read && BEGINS_WITH(path, packaged)) ||
+	    is_known(vetting, at)) {
+		return true;
+	}
+	if (vrms_vet_is_system(path)) {
+		vrms_vet_note(
+		    vetting->vet,
+		    "<%s> is left out: it names '%s' of the host's own system (--trust keeps it)",
+		    device->name, path);
+		return false;
+	}
+	vrms_vet_note(vetting->vet, "the VM's <%s> opens '%s' of this host", device->name, path);
+	return true;
+}
+
+/* device: a child of <devices>, <os> or <sysinfo>.  Returns whether it stays. */
+static bool vet_paths(const struct vetting *vetting, const xmlNode *device)
+{
+	for (const xmlNode *at = device; at != NULL; at = vrms_xml_walk(device, at)) {
+		const char *text = vrms_xml_is_named(at, "nvram") ? "" : text_of(at->children);
+
+		if (text[0] == '/' && !vet_path(vetting, device, at, text)) {
+			return false;
+		}
+		for (const xmlAttr *pair = at->properties; pair != NULL; pair = pair->next) {
+			if (is_path(pair) &&
+			    !vet_path(vetting, device, at, text_of(pair->children))) {
+				return false;
+			}
+		}
+	}
+	return true;
+}
+
+static void vet_children(const struct vetting *vetting, xmlNode *parent)
+{
+	bool has_devices = vrms_xml_is_named(parent, "devices") ||
+			   vrms_xml_is_named(parent, "os") || vrms_xml_is_named(parent, "sysinfo");
+
+	for (xmlNode *node = xmlFirstElementChild(parent), *next; node != NULL; node = next) {
+		next = xmlNextElementSibling(node);
+		if (vrms_xml_is_named(node, "metadata")) { /* libvirt keeps it unread */
+			continue;
+		}
+		join_text(node);
+		if (!is_dangerous(node)) {
+			vet_children(vetting, node);
+		} else if (!is_known(vetting, node)) {
+			vrms_vet_note(
+			    vetting->vet,
+			    "<%s> is left out: it reaches beyond the VM (--trust keeps it)",
+			    node->name);
+			vrms_definition_drop(node);
+			continue;
+		}
+		if (has_devices && !is_settled(vetting, node) && !vet_paths(vetting, node)) {
+			vrms_definition_drop(node);
+		}
+	}
+}
+
+int vrms_vet_definition(const struct vrms_vet *vet, const struct vrms_vet_domain *domain,
+			char **ret_text, struct vrms_error *error)
+{
+	xmlDocPtr saved VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDocPtr known VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	int rc = vrms_definition_read(domain->saved, &saved, error);
+
+	if (rc == 0 && domain->known != NULL) {
+		rc = vrms_definition_read(domain->known, &known, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vet->is_trusted) {
+		struct vetting vetting = {vet, xmlDocGetRootElement(known), domain->placed};
+
+		vet_children(&vetting, xmlDocGetRootElement(saved));
+	}
+	return vrms_definition_print(saved, ret_text, error);
+}

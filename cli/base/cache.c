@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/base/cache.h"
+
+#include <errno.h>
+
+#include "cli/base/format.h"
+#include "common/clock.h"
+#include "common/field.h"
+#include "common/file.h"
+
+#define FOLDER "/run/vrms"
+
+static bool is_elsewhere(void)
+{
+	return getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL ||
+	       getenv("CIB_port") != NULL;
+}
+
+int vrms_kept_save(const char *path, const json_t *object, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(object, JSON_COMPACT);
+
+	return text == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
+			    : vrms_file_write(path, text, strlen(text), 0600, error);
+}
+
+void vrms_kept_write(const char *name, const json_t *object)
+{
+	json_auto_t *copy = json_copy((json_t *)object);
+
+	vrms_field_set_int(copy, "mono_ms",
+			   vrms_clock_now_ms(vrms_clock_system()) -
+			       vrms_field_int(object, "age_ms"));
+	if (!is_elsewhere() && vrms_file_mkdir_all(FOLDER, 0755, NULL) == 0) {
+		(void)!vrms_kept_save(vrms_words(FOLDER "/%s.json", name).text, copy, NULL);
+	}
+}
+
+json_t *vrms_kept_read(const char *name, int64_t age_ms_max)
+{
+	json_auto_t *kept = is_elsewhere()
+				? NULL
+				: json_load_file(vrms_words(FOLDER "/%s.json", name).text, 0, NULL);
+	int64_t age_ms = vrms_clock_now_ms(vrms_clock_system()) - vrms_field_int(kept, "mono_ms");
+
+	vrms_field_set_int(kept, "age_ms", age_ms);
+	return json_object_del(kept, "mono_ms") == 0 && age_ms >= 0 && age_ms <= age_ms_max
+		   ? VRMS_TAKE(kept)
+		   : NULL;
+}

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Pacemaker takes seconds to compress, send and print a large CIB.  An XPath picks the tenth of it
+ * that matters, but as a flat list.  So it is asked twice: for these parts, and without children
+ * for the same parts among the elements around them, which tells where each belongs. Source:
+ * cib_process_xpath() of Pacemaker 2.1 and 3.0.
+ */
+#include "cli/base/cib_query.h"
+
+#include <errno.h>
+
+#include "common/child.h"
+#include "common/file.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+#include "pacemaker/cib_change.h"
+#include "quorum/watch/cib_copy.h"
+
+enum { ASK_MS = 10000, CIB_BYTES_MAX = 1 << 30 };
+
+#define STATES "/cib/status/node_state"
+#define PARTS                                                                            \
+	"/cib/configuration|/cib/status/tickets|" STATES "/transient_attributes|" STATES \
+	"/lrm/lrm_resources/lrm_resource[*[2] or */@rc-code!='7' or */@operation!='monitor']"
+
+VRMS_DEFINE_CLEANUP(xmlDoc *, xmlFreeDoc);
+
+/* NULL unless the answer is a list. */
+static xmlDoc *query(const char *xpath, const char *option)
+{
+	const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, option, NULL};
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .timeout_ms = ASK_MS,
+					     .output_max = CIB_BYTES_MAX};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	xmlDoc *list VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	struct vrms_error error;
+
+	if (vrms_child_run(&spec, &result, &error) < 0 || result.exit_code != 0 ||
+	    vrms_xml_read(result.output, result.output_size, "live CIB", &list, &error) < 0) {
+		return NULL;
+	}
+	return vrms_xml_is_named(xmlDocGetRootElement(list), "xpath-query") ? VRMS_TAKE(list)
+									    : NULL;
+}
+
+static xmlNode *need(xmlNode *parent, const char *name)
+{
+	xmlNode *child = (xmlNode *)vrms_xml_child(parent, name);
+
+	return child != NULL ? child : xmlNewChild(parent, NULL, BAD_CAST name, NULL);
+}
+
+/* Fills `cib`, the first of the outline.  False: the CIB has changed between the two questions. */
+static bool assemble(xmlNode *cib, xmlNode *part)
+{
+	xmlNode *status = need(cib, "status"), *state = NULL;
+
+	for (xmlNode *at = xmlNextElementSibling(cib); at != NULL; at = xmlNextElementSibling(at)) {
+		if (vrms_xml_is_named(at, "node_state")) {
+			state = xmlAddChild(status, xmlDocCopyNode(at, cib->doc, 1));
+			continue;
+		}
+		xmlNode *home = vrms_xml_is_named(at, "configuration") ? cib
+				: vrms_xml_is_named(at, "tickets")     ? status
+				: vrms_xml_is_named(at, "lrm_resource")
+				    ? need(need(state, "lrm"), "lrm_resources")
+				    : state;
+
+		if (part == NULL || home == NULL || !xmlStrEqual(at->name, part->name) ||
+		    !xmlStrEqual(BAD_CAST vrms_xml_get(at, "id"),
+				 BAD_CAST vrms_xml_get(part, "id"))) {
+			return false;
+		}
+		xmlAddChild(home, xmlDocCopyNode(part, cib->doc, 1));
+		part = xmlNextElementSibling(part);
+	}
+	return part == NULL;
+}
+
+static char *fetch_lean(void)
+{
+	xmlDoc *outline VRMS_CLEANUP(xmlFreeDocp) =
+	    query("/cib|" STATES "|" PARTS, "--no-children");
+	xmlDoc *parts VRMS_CLEANUP(xmlFreeDocp) = outline == NULL ? NULL : query(PARTS, NULL);
+	xmlNode *cib = xmlFirstElementChild(xmlDocGetRootElement(outline));
+
+	if (parts == NULL || cib == NULL || !vrms_xml_is_named(cib, "cib") ||
+	    !assemble(cib, xmlFirstElementChild(xmlDocGetRootElement(parts)))) {
+		return NULL;
+	}
+	xmlBuffer *buffer = xmlBufferCreate();
+	char *text = xmlNodeDump(buffer, outline, cib, 0, 0) < 0
+			 ? NULL
+			 : strdup((const char *)xmlBufferContent(buffer));
+
+	xmlBufferFree(buffer);
+	return text;
+}
+
+/* NULL also when it is compressed, as the scheduler's inputs are. */
+static char *read_saved(const char *path)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	return vrms_file_read(path, CIB_BYTES_MAX, &text, NULL, NULL) == 0 && text[0] == '<'
+		   ? VRMS_TAKE(text)
+		   : NULL;
+}
+
+int vrms_lean_cib_read(struct vrms_cib **ret_cib, struct vrms_error *error)
+{
+	/* With these Pacemaker's programs mean another CIB than this host's: cib_new(). */
+	bool is_shadow = getenv("CIB_shadow") != NULL;
+	const char *saved = is_shadow ? NULL : getenv("CIB_file");
+	struct vrms_cib *copy =
+	    is_shadow || saved != NULL || getenv("CIB_port") != NULL ? NULL : vrms_cib_copy_fetch();
+
+	if (copy != NULL) {
+		*ret_cib = copy;
+		return 0;
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = saved != NULL ? read_saved(saved) : fetch_lean();
+
+	if (text == NULL && vrms_cib_fetch(&text, error) < 0) {
+		return -ENOTCONN;
+	}
+	return vrms_cib_read(text, strlen(text), saved != NULL ? saved : "live CIB", ret_cib,
+			     error);
+}

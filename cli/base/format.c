@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/base/format.h"
+
+#include <stdarg.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/utf8.h"
+
+struct vrms_words vrms_words(const char *format, ...)
+{
+	struct vrms_words words;
+	va_list values;
+
+	va_start(values, format);
+	vsnprintf(words.text, sizeof(words.text), format, values);
+	va_end(values);
+	vrms_utf8_mend(words.text);
+	return words;
+}
+
+struct vrms_words vrms_words_span(int64_t ms)
+{
+	static const struct {
+		int64_t below_ms;
+		double unit_ms;
+		int digits;
+		const char *name;
+	} units[] = {
+	    {1000, 1, 0, "ms"},          {120000, 1e3, 1, "s"},        {7200000, 60e3, 0, "min"},
+	    {172800000, 3600e3, 1, "h"}, {INT64_MAX, 86400e3, 1, "d"},
+	};
+	size_t at = 0;
+
+	while (at + 1 < VRMS_COUNT_OF(units) && ms >= units[at].below_ms) {
+		at++;
+	}
+	return vrms_words("%.*f %s", units[at].digits, (double)ms / units[at].unit_ms,
+			  units[at].name);
+}
+
+struct vrms_words vrms_words_date(int64_t time_s)
+{
+	time_t when = (time_t)time_s, now = time(NULL);
+	struct tm parts, today;
+	char text[32];
+
+	if (localtime_r(&when, &parts) == NULL || localtime_r(&now, &today) == NULL) {
+		return vrms_words("-");
+	}
+	strftime(text, sizeof(text), parts.tm_year == today.tm_year ? "%b %T" : "%b %Y %T", &parts);
+	return vrms_words("%d %s", parts.tm_mday, text);
+}
+
+struct vrms_words vrms_words_bytes(int64_t bytes)
+{
+	return bytes < 1 << 30 ? vrms_words("%.0f MiB", (double)bytes / (1 << 20))
+			       : vrms_words("%.1f GiB", (double)bytes / (1 << 30));
+}
+
+struct vrms_words vrms_words_vms(int64_t count)
+{
+	return vrms_words("%lld VM%s", (long long)count, count == 1 ? "" : "s");
+}
+
+struct vrms_words vrms_words_share(const json_t *share)
+{
+	return json_is_number(share) ? vrms_words("%.0f %%", 100 * json_number_value(share))
+				     : vrms_words("-");
+}
+
+struct vrms_words vrms_words_list(const json_t *names, size_t shown_max)
+{
+	struct vrms_words list = {""};
+	size_t count = json_array_size(names);
+
+	for (size_t i = 0; i < count && i < shown_max; i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+
+		list =
+		    vrms_words("%s%s%s", list.text, i > 0 ? ", " : "", name != NULL ? name : "?");
+	}
+	return count > shown_max ? vrms_words("%s and %zu more", list.text, count - shown_max)
+				 : list;
+}
+
+struct vrms_words vrms_words_argument(const char *name)
+{
+	static const char plain[] =
+	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+	const char *quote = name[strspn(name, plain)] == '\0' ? "" : "'";
+	struct vrms_words word = vrms_words("%s%s", name[0] == '-' ? "-- " : "", quote);
+
+	for (const char *at; (at = strchr(name, '\'')) != NULL; name = at + 1) {
+		word = vrms_words("%s%.*s'\\''", word.text, (int)(at - name), name);
+	}
+	return vrms_words("%s%s%s", word.text, name, quote);
+}

@@ -1,0 +1,32 @@
+/* format.h - times, sizes and lists as people read them.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_BASE_FORMAT_H
+#define VRMS_CLI_BASE_FORMAT_H
+
+#include <jansson.h>
+#include <stdint.h>
+
+#include "common/cleanup.h"
+
+struct vrms_words {
+	char text[1024];
+};
+
+/* As printf(), cut at the end of the room, and always UTF-8. */
+struct vrms_words vrms_words(const char *format, ...) VRMS_PRINTF(1, 2);
+
+struct vrms_words vrms_words_span(int64_t ms);     /* "5 ms", "5.0 s", "5 min", "5.0 h", "5.0 d" */
+struct vrms_words vrms_words_date(int64_t time_s); /* "3 Dec 02:14:07", in local time */
+struct vrms_words vrms_words_bytes(int64_t bytes); /* "512 MiB", "4.0 GiB" */
+struct vrms_words vrms_words_vms(int64_t count);   /* "1 VM", "2 VMs" */
+struct vrms_words vrms_words_share(const json_t *share); /* "61 %" of 0.61; "-" of no number */
+
+/* Of an array of texts: "a, b, c and 4 more". */
+struct vrms_words vrms_words_list(const json_t *names, size_t shown_max);
+
+/* A name as the last argument of a command for the shell: quoted, and behind "--", if need be. */
+struct vrms_words vrms_words_argument(const char *name);
+
+#endif

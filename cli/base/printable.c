@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/base/printable.h"
+
+#include <locale.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <wchar.h>
+
+/* wcwidth() knows characters only in a locale that has them, whatever the user's is. */
+static locale_t all_characters(void)
+{
+	static locale_t known;
+
+	if (known == (locale_t)0) {
+		known = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	}
+	return known;
+}
+
+static bool changes_direction(wchar_t character)
+{
+	return character == 0x61c || character == 0x200e || character == 0x200f ||
+	       (character >= 0x2028 && character <= 0x202e) ||
+	       (character >= 0x2066 && character <= 0x2069);
+}
+
+enum { CHARACTER_BYTES = 4 };
+
+static void take(struct vrms_shown *shown, const char *name)
+{
+	size_t used = 0, left = strlen(name);
+	mbstate_t state = {0};
+
+	while (left > 0 && used + CHARACTER_BYTES < sizeof(shown->text)) {
+		wchar_t character;
+		size_t size = mbrtowc(&character, name, left, &state);
+		int width = size == 0 || size > left ? -1 : wcwidth(character);
+
+		if (size == 0 || size > left) { /* no character */
+			size = 1;
+			state = (mbstate_t){0};
+		}
+		if (width < 0 || changes_direction(character)) {
+			shown->text[used++] = '?';
+			shown->columns++;
+		} else {
+			memcpy(shown->text + used, name, size);
+			used += size;
+			shown->columns += width;
+		}
+		name += size;
+		left -= size;
+	}
+	shown->text[used] = '\0';
+}
+
+struct vrms_shown vrms_show(const char *name)
+{
+	struct vrms_shown shown = {.columns = 0};
+	locale_t all = all_characters(), before;
+
+	if (all == (locale_t)0) { /* then plain ASCII is all there is */
+		take(&shown, name);
+		return shown;
+	}
+	before = uselocale(all);
+	take(&shown, name);
+	uselocale(before);
+	return shown;
+}
+
+void vrms_show_padded(const char *name, int columns)
+{
+	struct vrms_shown shown = vrms_show(name);
+
+	printf("%s%*s", shown.text, shown.columns < columns ? columns - shown.columns : 0, "");
+}

@@ -1,0 +1,21 @@
+/* printable.h - names of others on a terminal: nothing in them is obeyed, and columns line up.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_BASE_PRINTABLE_H
+#define VRMS_CLI_BASE_PRINTABLE_H
+
+/* A name as it may be printed, in UTF-8.  What a terminal obeys (control characters, 8-bit ones
+ * too, line separators, changes of the writing direction) and bytes of no character are question
+ * marks; a very long name is cut.  Source: ECMA-48; Unicode Standard Annexes 9 and 11.
+ */
+struct vrms_shown {
+	char text[640];
+	int columns; /* that it takes */
+};
+struct vrms_shown vrms_show(const char *name);
+
+/* Prints the name, and blanks up to so many columns. */
+void vrms_show_padded(const char *name, int columns);
+
+#endif

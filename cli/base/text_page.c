@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/base/text_page.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "cli/base/printable.h"
+#include "common/field.h"
+#include "common/file.h"
+
+enum { LABEL_COLUMNS = 9, ENTRY_COLUMNS_MAX = 120, TEXT_COLUMNS_MIN = 20 };
+
+struct vrms_page vrms_page_open(void)
+{
+	struct vrms_page page = {.lines = json_array(), .columns = 80, .rows = INT_MAX / 2};
+	struct winsize size;
+
+	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 && size.ws_row > 0) {
+		page.columns = size.ws_col;
+		page.rows = size.ws_row - 1; /* the prompt */
+		page.is_terminal = true;
+	}
+	return page;
+}
+
+void vrms_page_done(struct vrms_page *page)
+{
+	json_decref(VRMS_TAKE(page->lines));
+}
+
+void vrms_page_add(struct vrms_page *page, enum vrms_style style, const char *format, ...)
+{
+	struct vrms_words words;
+	va_list values;
+
+	va_start(values, format);
+	vsnprintf(words.text, sizeof(words.text), format, values);
+	va_end(values);
+	struct vrms_shown shown = vrms_show(words.text);
+	size_t length = strlen(shown.text);
+
+	while (length > 0 && shown.text[length - 1] == ' ') {
+		length--;
+	}
+	json_array_append_new(page->lines, json_pack("{s:i, s:s%}", "style", (int)style, "text",
+						     shown.text, length));
+}
+
+void vrms_page_gap(struct vrms_page *page)
+{
+	if (!vrms_field_is(json_array_get(page->lines, json_array_size(page->lines) - 1), "text",
+			   "")) {
+		vrms_page_add(page, VRMS_STYLE_PLAIN, " ");
+	}
+}
+
+/* Bytes of the whole characters that fit into so many columns. */
+static int fitting(const char *text, int columns)
+{
+	int bytes = 0;
+
+	while (text[bytes] != '\0') {
+		char one[5] = {text[bytes]};
+		int size = 1;
+
+		for (; size < 4 && ((unsigned char)text[bytes + size] & 0xc0) == 0x80; size++) {
+			one[size] = text[bytes + size];
+		}
+		columns -= size == 1 ? 1 : vrms_show(one).columns;
+		if (columns < 0) {
+			break;
+		}
+		bytes += size;
+	}
+	return bytes;
+}
+
+struct vrms_words vrms_page_cell(const char *text, int columns)
+{
+	struct vrms_shown shown = vrms_show(text);
+
+	if (shown.columns > columns) {
+		shown = vrms_show(
+		    vrms_words("%.*s~", fitting(shown.text, columns - 1), shown.text).text);
+	}
+	return vrms_words("%s%*s", shown.text,
+			  columns > shown.columns ? columns - shown.columns : 0, "");
+}
+
+void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *label,
+		     const char *text, const char *command)
+{
+	int indent =
+	    (int)strlen(label) + 2 > LABEL_COLUMNS ? (int)strlen(label) + 2 : LABEL_COLUMNS;
+	int room = (page->columns < ENTRY_COLUMNS_MAX ? page->columns : ENTRY_COLUMNS_MAX) - indent;
+
+	while (page->is_terminal && room >= TEXT_COLUMNS_MIN && vrms_show(text).columns > room) {
+		int bytes = fitting(text, room);
+		const char *blank = memrchr(text, ' ', (size_t)bytes + 1);
+
+		bytes = blank != NULL && blank > text ? (int)(blank - text) : bytes;
+		vrms_page_add(page, style, "%-*s%.*s", indent, label, bytes, text);
+		text += bytes + (text[bytes] == ' ');
+		label = "";
+	}
+	int between = room - vrms_show(text).columns - vrms_show(command).columns;
+
+	if (between >= 2) {
+		vrms_page_add(page, style, "%-*s%s%*s%s", indent, label, text, between, "",
+			      command);
+		return;
+	}
+	vrms_page_add(page, style, "%-*s%s", indent, label, text);
+	if (command[0] != '\0') {
+		vrms_page_add(page, VRMS_STYLE_PLAIN, "%*s%s", indent + 2, "", command);
+	}
+}
+
+int vrms_page_rows_left(const struct vrms_page *page)
+{
+	return page->rows - (int)json_array_size(page->lines);
+}
+
+bool vrms_page_has_colours(void)
+{
+	const char *no = getenv("NO_COLOR"), *terminal = getenv("TERM");
+
+	return isatty(STDOUT_FILENO) && (no == NULL || no[0] == '\0') && terminal != NULL &&
+	       strcmp(terminal, "dumb") != 0;
+}
+
+void vrms_page_print(const struct vrms_page *page)
+{
+	/* Source: ECMA-48, "select graphic rendition". */
+	static const int codes[] = {[VRMS_STYLE_ERROR] = 31,
+				    [VRMS_STYLE_GOOD] = 32,
+				    [VRMS_STYLE_WARNING] = 33,
+				    [VRMS_STYLE_HEAD] = 1,
+				    [VRMS_STYLE_CHOSEN] = 7};
+	bool has_colours = vrms_page_has_colours();
+
+	VRMS_EACH (line, page->lines) {
+		int code = has_colours ? codes[vrms_field_int(line, "style")] : 0;
+
+		if (code != 0) {
+			printf("\033[%dm%s\033[0m\n", code, vrms_field_text(line, "text"));
+		} else {
+			puts(vrms_field_text(line, "text"));
+		}
+	}
+}
+
+int vrms_page_widest(const json_t *rows, const char *key, int least, int most)
+{
+	int widest = 0;
+
+	VRMS_EACH (row, rows) {
+		int columns = vrms_show(vrms_field_text(row, key)).columns;
+
+		widest = columns > widest ? columns : widest;
+	}
+	widest = widest < most ? widest : most;
+	return widest > least ? widest : least;
+}
+
+void vrms_page_print_json(const json_t *value, bool in_one_line)
+{
+	json_dumpf(value, stdout,
+		   JSON_REAL_PRECISION(10) | (in_one_line ? JSON_COMPACT : JSON_INDENT(2)));
+	putchar('\n');
+}
+
+int vrms_page_deliver(const char *path, const char *text, mode_t mode, struct vrms_error *error)
+{
+	/* /dev/stdout is a link, which must not be replaced when it leads to a file. */
+	if (strcmp(path, "-") != 0 && strcmp(path, "/dev/stdout") != 0) {
+		return vrms_file_write(path, text, strlen(text), mode, error);
+	}
+	return fputs(text, stdout) == EOF || fflush(stdout) != 0
+		   ? vrms_error_errno(error, -errno, "standard output")
+		   : 0;
+}

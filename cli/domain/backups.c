@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/domain/backups.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/policy/policy.h"
+#include "cli/domain/hosts.h"
+#include "cli/domain/requests.h"
+#include "common/child.h"
+#include "common/file.h"
+#include "common/text.h"
+#include "quorum/api/gather.h"
+
+#define POLICIES VRMS_CONFDIR "/backup.conf"
+
+enum { POLICIES_BYTES_MAX = 1 << 20, OUTPUT_BYTES_MAX = 1 << 28, WORDS_MAX = 256 };
+
+/* A command line. */
+struct words {
+	const char *argv[WORDS_MAX + 1];
+	size_t count;
+	struct vrms_policies *policies;
+};
+
+static void words_done(struct words *words)
+{
+	vrms_policies_free(words->policies);
+}
+
+static void add(struct words *words, const char *const *more)
+{
+	while (*more != NULL && words->count < WORDS_MAX) {
+		words->argv[words->count++] = *more++;
+	}
+}
+
+static void add_option(struct words *words, const char *option, const char *value)
+{
+	if (value != NULL && value[0] != '\0') {
+		add(words, VRMS_ARGV(option, value));
+	}
+}
+
+static int begin(struct words *words, const char *command, const char *repository,
+		 const char *key_file, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_text_read(POLICIES, POLICIES_BYTES_MAX, &text, NULL, error);
+
+	rc = rc < 0 && rc != -ENOENT
+		 ? rc
+		 : vrms_policies_parse(text ?: "", POLICIES, &words->policies, error);
+	if (rc < 0) {
+		return rc;
+	}
+	const struct vrms_policies *file = words->policies;
+
+	repository = repository ?: file->repository;
+	add(words, VRMS_ARGV("vrms-backup", command, "--repository", repository));
+	add_option(words, "--key-file", key_file);
+	if (key_file == NULL && strcmp(repository, file->repository) == 0) {
+		add_option(words, "--key-file", file->key_file);
+		add_option(words, "--key-command", file->key_command);
+	}
+	return repository[0] != '\0'
+		   ? 0
+		   : vrms_error_set(error, -ENOENT,
+				    "no repository for backups: make one with \"vrms backup init\" "
+				    "and name it in " POLICIES);
+}
+
+static int begin_here(struct vrms_errand *errand, struct words *words, const char *command)
+{
+	return begin(words, command, errand->options.repository, errand->options.key_file,
+		     errand->error);
+}
+
+/* 3 is the status of an alarm. */
+static int read_json(const char *const *argv, int64_t timeout_ms, json_t **ret_value,
+		     struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_child_run(&(struct vrms_child_spec){.argv = argv,
+							  .timeout_ms = timeout_ms,
+							  .output_max = OUTPUT_BYTES_MAX},
+				&result, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_value = result.exit_code == 0 || result.exit_code == 3
+			 ? json_loads(result.output, 0, NULL)
+			 : NULL;
+	const char *last = "vrms-backup has given no answer";
+
+	for (char *rest = result.errors, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		last = line[0] != '\0' ? line : last;
+	}
+	return *ret_value != NULL ? 0 : vrms_error_set(error, -EIO, "%s", last);
+}
+
+int vrms_backups_check(struct vrms_errand *errand)
+{
+	struct words words VRMS_CLEANUP(words_done) = {0};
+
+	return begin_here(errand, &words, "list");
+}
+
+int vrms_backups_query(struct vrms_errand *errand, const char *command, const char *vm,
+		       int64_t timeout_ms, json_t **ret_rows)
+{
+	struct words words VRMS_CLEANUP(words_done) = {0};
+	int rc = begin_here(errand, &words, command);
+
+	add(&words, VRMS_ARGV("--json", "--", vm));
+	rc = rc ?: read_json(words.argv, timeout_ms, ret_rows, errand->error);
+	if (rc == 0) {
+		vrms_errand_keep(errand, *ret_rows);
+	}
+	return rc;
+}
+
+static int word_take(struct words *words, const json_t *request, struct vrms_error *error)
+{
+	int rc = begin(words, "take", json_string_value(json_object_get(request, "repository")),
+		       json_string_value(json_object_get(request, "key_file")), error);
+
+	if (rc == 0) {
+		add_option(words, "--connect", vrms_field_text(request, "uri"));
+		add_option(words, "--scratch", words->policies->scratch);
+		add(words,
+		    VRMS_ARGV("--lock-wait", "10min", "--note", vrms_field_text(request, "note"),
+			      json_is_true(json_object_get(request, "keep")) ? "--keep" : NULL));
+		add(words, VRMS_ARGV("--json", "--", vrms_field_text(request, "name")));
+	}
+	return rc;
+}
+
+/* systemd.service(5), "Command lines": "$$" is a dollar sign. */
+static const char *double_dollars(const char *word, json_t *kept)
+{
+	json_t *text = json_string("");
+
+	for (;; word++) {
+		size_t length = strcspn(word, "$");
+
+		json_array_append_new(kept, text);
+		text = vrms_sentence("%s%.*s%s", json_string_value(text), (int)length, word,
+				     word[length] == '$' ? "$$" : "");
+		word += length;
+		if (*word == '\0') {
+			json_array_append_new(kept, text);
+			return json_string_value(text);
+		}
+	}
+}
+
+/* vrmsd's unit has neither the memory for a backup nor leave to write it: it gets its own. */
+int vrms_verb_take(struct vrms_verb_call *call)
+{
+	struct words words VRMS_CLEANUP(words_done) = {0};
+	bool needs_unit =
+	    getenv("INVOCATION_ID") != NULL && access("/run/systemd/system", F_OK) == 0;
+	json_auto_t *kept = json_array();
+	json_t *point = NULL;
+
+	if (needs_unit) {
+		add(&words,
+		    VRMS_ARGV("systemd-run", "--quiet", "--wait", "--pipe", "--collect", "--"));
+	}
+	int rc = word_take(&words, call->request, call->error);
+
+	for (size_t i = 0; needs_unit && i < words.count; i++) {
+		words.argv[i] = double_dollars(words.argv[i], kept);
+	}
+	rc = rc ?: read_json(words.argv, VRMS_GATHER_TIMEOUT_MS_MAX, &point, call->error);
+	json_object_set_new(call->answer, "point", point);
+	return rc;
+}
+
+int vrms_backups_take(struct vrms_errand *errand, const struct vrms_machine *machine,
+		      const char *note, bool is_kept, json_t **ret_point)
+{
+	struct words words VRMS_CLEANUP(words_done) = {0};
+	json_auto_t *request =
+	    json_pack("{ss ss ss sb ss* ss* ss* si}", "verb", "take", "name", machine->name, "note",
+		      note, "keep", is_kept, "uri", vrms_hosts_param(errand, machine, "hypervisor"),
+		      "repository", vrms_errand_path(errand, errand->options.repository),
+		      "key_file", vrms_errand_path(errand, errand->options.key_file), "timeout_ms",
+		      VRMS_GATHER_TIMEOUT_MS_MAX);
+	const char *host = machine->host ?: vrms_hosts_here(errand);
+	json_t *answer = NULL;
+	int rc = word_take(&words, request, errand->error) ?: vrms_errand_sleep(errand, 0);
+
+	if (rc == 0 && errand->options.dry_run != NULL) {
+		vrms_errand_say(errand, "notes", "on %s:", host);
+		vrms_errand_print_command(errand, words.argv);
+	} else if (rc == 0) {
+		vrms_errand_progress(
+		    errand,
+		    vrms_errand_text(errand,
+				     "%s takes a restore point, to its end also after Ctrl-C",
+				     host));
+		vrms_errand_let_end(errand->undo_count == 0);
+		rc = vrms_hosts_ask(errand, machine, host, json_incref(request), &answer);
+		vrms_errand_let_end(false);
+	}
+	*ret_point = json_object_get(answer, "point");
+	return rc;
+}
+
+const char *vrms_backups_name(struct vrms_errand *errand, const char *vm, const json_t *point)
+{
+	return point == NULL
+		   ? vrms_errand_text(errand, "%s@latest", vm)
+		   : vrms_errand_text(errand, "%s@%lld", vm, vrms_field_int(point, "sequence"));
+}
+
+const json_t *vrms_backups_part(const json_t *point, const char *name)
+{
+	const json_t *parts = json_object_get(point, "parts");
+
+	for (size_t i = 0; i < json_array_size(parts); i++) {
+		if (strcmp(vrms_field_text(json_array_get(parts, i), "name"), name) == 0) {
+			return json_array_get(parts, i);
+		}
+	}
+	return NULL;
+}
+
+int vrms_backups_restore(struct vrms_errand *errand, const struct vrms_machine *machine,
+			 const char *point, json_t *targets)
+{
+	struct words words VRMS_CLEANUP(words_done) = {0};
+	int rc = begin_here(errand, &words, "restore");
+	const char *part;
+	json_t *path;
+
+	add_option(&words, "--connect", vrms_hosts_param(errand, machine, "hypervisor"));
+	json_object_foreach(targets, part, path)
+	{
+		add_option(&words, "--disk",
+			   vrms_errand_text(errand, "%s=%s", part, json_string_value(path)));
+	}
+	add(&words, VRMS_ARGV("--lock-wait", "10min", "--overwrite", "--", point));
+	if (rc == 0 && words.count == WORDS_MAX) {
+		rc = vrms_error_set(errand->error, -E2BIG, "%s has too many disks", machine->name);
+	}
+	return rc ?: vrms_errand_spawn(errand, words.argv);
+}
+
+/* ---- policies outside a cluster */
+
+bool vrms_backups_has_policy(struct vrms_errand *errand, const char *vm)
+{
+	struct words words VRMS_CLEANUP(words_done) = {0};
+
+	return begin_here(errand, &words, "list") == 0 &&
+	       vrms_policies_find(words.policies, vm) != NULL;
+}
+
+static const char *section_of(struct vrms_errand *errand, const char *vm, const char *how_often)
+{
+	return vrms_errand_text(errand, "\n[vm \"%s\"] # by vrms vm\n%s = %s\n", vm,
+				strcmp(how_often, "no") == 0 ? "backup" : "incremental", how_often);
+}
+
+int vrms_backups_set_policy(struct vrms_errand *errand, const char *vm, const char *how_often)
+{
+	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
+	char *old VRMS_CLEANUP(vrms_freep) = NULL;
+	struct stat status;
+
+	if (errand->options.dry_run != NULL || stat(POLICIES, &status) < 0) {
+		return 0;
+	}
+	int rc = vrms_text_read(POLICIES, POLICIES_BYTES_MAX, &old, NULL, errand->error);
+	const char *text = old;
+
+	for (const char *const *word = VRMS_ARGV(VRMS_BACKUPS_WORDS); rc == 0 && *word != NULL;
+	     word++) {
+		const char *section = section_of(errand, vm, *word), *found = strstr(text, section);
+		const char *behind = found == NULL ? NULL : found + strlen(section);
+
+		/* One that the admin has added to is the admin's. */
+		if (found != NULL && strchr("[", behind[strspn(behind, "\n")]) != NULL) {
+			text =
+			    vrms_errand_text(errand, "%.*s%s", (int)(found - text), text, behind);
+		}
+	}
+	if (rc < 0 || (text == old && how_often == NULL)) {
+		return rc;
+	}
+	text = vrms_errand_text(errand, "%s%s", text,
+				how_often == NULL ? "" : section_of(errand, vm, how_often));
+	return vrms_policies_parse(text, POLICIES, &policies, errand->error)
+		   ?: vrms_file_write(POLICIES, text, strlen(text), status.st_mode & 0777,
+				      errand->error);
+}

@@ -1,0 +1,451 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/domain/delta.h"
+
+#include <errno.h>
+
+#include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_hold.h"
+#include "placement/io/cib_moves.h"
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS  "0123456789"
+
+void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta)
+{
+	struct vrms_delta *rows = reallocarray(deltas->rows, deltas->count + 1, sizeof(*rows));
+
+	if (rows == NULL) {
+		deltas->is_cut = true;
+		return;
+	}
+	deltas->rows = rows;
+	rows[deltas->count++] = delta;
+}
+
+void vrms_deltas_done(struct vrms_deltas *deltas)
+{
+	free(deltas->rows);
+	*deltas = (struct vrms_deltas){0};
+}
+
+bool vrms_delta_is_storable(const char *text)
+{
+	while (*text != '\0' && (*text & 0x80) == 0) {
+		text++;
+	}
+	return strpbrk(text, "\"<&") == NULL;
+}
+
+void vrms_delta_id_of(const char *name, char ret_id[VRMS_DELTA_ID_BYTES])
+{
+	size_t length = strlen(name), used = strlen(strcpy(ret_id, "vm-"));
+	uint32_t hash = 2166136261U; /* FNV-1a */
+
+	if (length < VRMS_DELTA_ID_BYTES && strspn(name, LETTERS) > 0 &&
+	    strspn(name, LETTERS DIGITS "-_.") == length) {
+		strcpy(ret_id, name);
+		return;
+	}
+	for (size_t i = 0; i <= length; i++) {
+		bool is_plain = i < length && used < VRMS_DELTA_ID_BYTES / 2 &&
+				strchr(LETTERS DIGITS, name[i]) != NULL;
+
+		if (is_plain || ret_id[used - 1] != '-') {
+			ret_id[used++] = is_plain ? name[i] : '-';
+		}
+		hash = (hash ^ (unsigned char)name[i]) * 16777619U;
+	}
+	snprintf(ret_id + used, VRMS_DELTA_ID_BYTES - used, "%08x", hash);
+}
+
+/* ---- finding */
+
+static bool is_reference(const xmlNode *element)
+{
+	return vrms_xml_is_named(element, "resource_ref") || vrms_xml_is_named(element, "obj_ref");
+}
+
+/* Ids of nodes are of another kind: they may equal any other. */
+static xmlNode *find_id(const xmlNode *root, const char *id)
+{
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		if (vrms_xml_has(at, "id", id) && !is_reference(at) &&
+		    !vrms_xml_is_named(at, "node")) {
+			return (xmlNode *)at;
+		}
+	}
+	return NULL;
+}
+
+const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix, const char *resource)
+{
+	char id[VRMS_DELTA_LONG_ID_BYTES];
+	int index = vrms_cib_find_resource(cib, resource);
+
+	snprintf(id, sizeof(id), "%s%s", prefix, resource);
+	const xmlNode *own = index < 0 ? NULL : find_id(vrms_cib_resource(cib, index)->element, id);
+
+	return own != NULL ? own : find_id(vrms_cib_section(cib, "constraints"), id);
+}
+
+/* Source: the attributes of type IDREF in Pacemaker's constraints, tags and acls schemas. */
+bool vrms_delta_names(const xmlNode *element, const char *id)
+{
+	static const char *const names[] = {"rsc", "with-rsc", "first", "then", "reference"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (vrms_xml_has(element, names[i], id)) {
+			return true;
+		}
+	}
+	return is_reference(element) && vrms_xml_has(element, "id", id);
+}
+
+/* ---- taking out */
+
+/* Would the schema refuse the element, now that it has lost a child? */
+static bool is_hollow(const xmlNode *element)
+{
+	static const char *const needs[][2] = {
+	    {"resource_set", "resource_ref"},
+	    {"tag", "obj_ref"},
+	    {"group", "primitive"},
+	    {"rsc_location", "resource_set"},
+	    {"rsc_colocation", "resource_set"},
+	    {"rsc_order", "resource_set"},
+	    {"rsc_ticket", "resource_set"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(needs); i++) {
+		if (vrms_xml_is_named(element, needs[i][0])) {
+			return vrms_xml_child(element, needs[i][1]) == NULL;
+		}
+	}
+	return false;
+}
+
+/* Takes the element out, with what is empty without it and what names it. */
+static void drop(struct vrms_cib_edit *edit, xmlNode *element)
+{
+	if (element == NULL) {
+		return;
+	}
+	xmlNode *parent = element->parent;
+	const char *id = is_reference(element) ? NULL : vrms_xml_get(element, "id");
+	const xmlNode *at = edit->configuration;
+
+	xmlUnlinkNode(element);
+	edit->changed = true;
+	if (is_hollow(parent)) {
+		drop(edit, parent);
+	}
+	while (id != NULL && (at = vrms_xml_walk(edit->configuration, at)) != NULL) {
+		if (vrms_delta_names(at, id)) {
+			drop(edit, (xmlNode *)at);
+			at = edit->configuration;
+		}
+	}
+	xmlFreeNode(element);
+}
+
+/* ---- putting in */
+
+/* A child whose id is made of the nearest one above, and is free. */
+static xmlNode *add_part(struct vrms_cib_edit *edit, xmlNode *parent, const char *name,
+			 const char *word)
+{
+	const char *above = vrms_xml_get(parent, "id") ?: vrms_xml_get(parent->parent, "id");
+	char id[VRMS_DELTA_LONG_ID_BYTES];
+
+	snprintf(id, sizeof(id), "%.500s-%.100s", above, word);
+	for (int n = 2; find_id(edit->configuration, id) != NULL; n++) {
+		snprintf(id, sizeof(id), "%.500s-%.100s-%d", above, word, n);
+	}
+	return vrms_cib_edit_add(parent, name, id);
+}
+
+static void set(struct vrms_cib_edit *edit, xmlNode *element, const char *name, const char *value)
+{
+	if (!vrms_xml_has(element, name, value)) {
+		vrms_cib_edit_set(element, name, value);
+		edit->changed = true;
+	}
+}
+
+/* The child that is called so; made when there is none. */
+static xmlNode *named(struct vrms_cib_edit *edit, xmlNode *parent, const char *kind,
+		      const char *name)
+{
+	xmlNode *at = vrms_cib_child(parent, kind);
+
+	while (at != NULL && !vrms_xml_has(at, "name", name)) {
+		at = vrms_cib_next(at, kind);
+	}
+	at = at != NULL ? at : add_part(edit, parent, kind, name);
+	set(edit, at, "name", name);
+	return at;
+}
+
+/* Sets with a rule, and those that are another resource's, are left alone. */
+static void set_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *sets,
+		     const struct vrms_delta *delta)
+{
+	xmlNode *first = NULL;
+	bool is_set = false;
+
+	for (xmlNode *at = vrms_cib_child(resource, sets); at != NULL;
+	     at = vrms_cib_next(at, sets)) {
+		if (vrms_xml_get(at, "id") == NULL || vrms_xml_child(at, "rule") != NULL ||
+		    vrms_cib_edit_begins(at, VRMS_DELTA_HOLD_PREFIX)) {
+			continue;
+		}
+		first = first != NULL ? first : at;
+		for (xmlNode *pair = vrms_cib_child(at, "nvpair"); pair != NULL;
+		     pair = vrms_cib_next(pair, "nvpair")) {
+			if (vrms_xml_has(pair, "name", delta->name)) {
+				set(edit, pair, "value", delta->value);
+				is_set = true;
+			}
+		}
+	}
+	if (!is_set) {
+		first = first != NULL ? first : add_part(edit, resource, sets, sets);
+		set(edit, named(edit, first, "nvpair", delta->name), "value", delta->value);
+	}
+}
+
+static void set_timeout(struct vrms_cib_edit *edit, xmlNode *resource,
+			const struct vrms_delta *delta)
+{
+	xmlNode *all = vrms_cib_child(resource, "operations")
+			   ?: xmlNewChild(resource, NULL, BAD_CAST "operations", NULL);
+	xmlNode *op = named(edit, all, "op", delta->name);
+
+	if (vrms_xml_get(op, "interval") == NULL) {
+		set(edit, op, "interval",
+		    strcmp(delta->name, "monitor") == 0 ? VRMS_DELTA_MONITOR_INTERVAL : "0s");
+	}
+	set(edit, op, "timeout", delta->value);
+}
+
+static xmlNode *add_rule(struct vrms_cib_edit *edit, xmlNode *parent, const char *score,
+			 const char *until)
+{
+	xmlNode *rule = add_part(edit, parent, "rule", "rule");
+
+	set(edit, rule, "score", score);
+	if (until != NULL) {
+		xmlNode *end = add_part(edit, rule, "date_expression", "end");
+
+		set(edit, end, "operation", "lt");
+		set(edit, end, "end", until);
+	}
+	return rule;
+}
+
+static xmlNode *add_node_test(struct vrms_cib_edit *edit, xmlNode *rule, const char *operation)
+{
+	xmlNode *test = add_part(edit, rule, "expression", "node");
+
+	set(edit, test, "attribute", "#uname");
+	set(edit, test, "operation", operation);
+	return test;
+}
+
+static void drop_ours(struct vrms_cib_edit *edit, const char *prefix,
+		      const struct vrms_delta *delta, char id[VRMS_DELTA_LONG_ID_BYTES])
+{
+	bool is_pair = delta->kind == VRMS_DELTA_WITH;
+
+	snprintf(id, VRMS_DELTA_LONG_ID_BYTES, "%s%s%s%s", prefix, delta->resource,
+		 is_pair ? "--" : "", is_pair ? delta->name : "");
+	drop(edit, find_id(edit->configuration, id));
+}
+
+static xmlNode *constrain(struct vrms_cib_edit *edit, const char *prefix,
+			  const struct vrms_delta *delta)
+{
+	char id[VRMS_DELTA_LONG_ID_BYTES];
+
+	drop_ours(edit, prefix, delta, id);
+	xmlNode *constraint =
+	    vrms_cib_edit_add(vrms_cib_edit_section(edit, "constraints", "fencing-topology"),
+			      delta->kind == VRMS_DELTA_WITH ? "rsc_colocation" : "rsc_location",
+			      id);
+
+	set(edit, constraint, "rsc", delta->resource);
+	return constraint;
+}
+
+/* Of several sets the one with the highest score counts (Pacemaker Explained, "Rules"). */
+static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrms_delta *delta)
+{
+	char id[VRMS_DELTA_LONG_ID_BYTES];
+
+	drop_ours(edit, VRMS_DELTA_HOLD_PREFIX, delta, id);
+	xmlNode *meta = vrms_cib_edit_add(resource, "meta_attributes", id);
+
+	set(edit, meta, "score", "INFINITY");
+	if (delta->until != NULL) {
+		add_rule(edit, meta, "0", delta->until);
+	}
+	set(edit, named(edit, meta, "nvpair", "maintenance"), "value", "true");
+	if (delta->name != NULL) {
+		set(edit, named(edit, meta, "nvpair", VRMS_CIB_HOLD_HOST), "value", delta->name);
+	}
+}
+
+static void confine(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
+{
+	xmlNode *rule =
+	    add_rule(edit, constrain(edit, VRMS_DELTA_ONLY_PREFIX, delta), "-INFINITY", NULL);
+
+	for (const char *at = delta->name; *at != '\0'; at += strspn(at, ",")) {
+		char node[256];
+
+		snprintf(node, sizeof(node), "%.*s", (int)strcspn(at, ","), at);
+		set(edit, add_node_test(edit, rule, "ne"), "value", node);
+		at += strcspn(at, ",");
+	}
+}
+
+static void attract(struct vrms_cib_edit *edit, const char *prefix, const char *to,
+		    const struct vrms_delta *delta)
+{
+	xmlNode *constraint = constrain(edit, prefix, delta);
+
+	if (delta->name == NULL) {
+		add_node_test(edit, add_rule(edit, constraint, delta->value, NULL), "defined");
+		return;
+	}
+	set(edit, constraint, to, delta->name);
+	set(edit, constraint, "score", delta->value);
+}
+
+static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrms_delta *delta)
+{
+	char id[VRMS_DELTA_LONG_ID_BYTES];
+
+	switch (delta->kind) {
+	case VRMS_DELTA_CREATE:
+		set(edit, resource, "class", "ocf");
+		set(edit, resource, "provider", "vrms");
+		set(edit, resource, "type", "VirtualMachine");
+		break;
+	case VRMS_DELTA_PARAM:
+		set_pair(edit, resource, "instance_attributes", delta);
+		break;
+	case VRMS_DELTA_META:
+		set_pair(edit, resource, "meta_attributes", delta);
+		break;
+	case VRMS_DELTA_SIZE:
+		set_pair(edit, resource, "utilization", delta);
+		break;
+	case VRMS_DELTA_TIMEOUT:
+		set_timeout(edit, resource, delta);
+		break;
+	case VRMS_DELTA_DELETE:
+		drop(edit, resource);
+		break;
+	case VRMS_DELTA_HOLD:
+		hold(edit, resource, delta);
+		break;
+	case VRMS_DELTA_UNHOLD:
+		drop_ours(edit, VRMS_DELTA_HOLD_PREFIX, delta, id);
+		break;
+	case VRMS_DELTA_OFF:
+		add_rule(edit, constrain(edit, VRMS_DELTA_OFF_PREFIX, delta), "-INFINITY",
+			 delta->until);
+		break;
+	case VRMS_DELTA_UNOFF:
+		drop_ours(edit, VRMS_DELTA_OFF_PREFIX, delta, id);
+		break;
+	case VRMS_DELTA_MOVE: /* by steer() */
+		break;
+	case VRMS_DELTA_UNMOVE:
+		drop_ours(edit, VRMS_CIB_MOVE_PREFIX, delta, id);
+		break;
+	case VRMS_DELTA_ONLY:
+		confine(edit, delta);
+		break;
+	case VRMS_DELTA_PREFER:
+		attract(edit,
+			delta->name != NULL ? VRMS_DELTA_PREFER_PREFIX : VRMS_DELTA_ANY_PREFIX,
+			"node", delta);
+		break;
+	case VRMS_DELTA_UNPREFER:
+		drop_ours(edit, VRMS_DELTA_PREFER_PREFIX, delta, id);
+		break;
+	case VRMS_DELTA_WITH:
+		attract(edit, VRMS_DELTA_WITH_PREFIX, "with-rsc", delta);
+		break;
+	}
+}
+
+static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
+		     struct vrms_error *error)
+{
+	xmlNode *resources = vrms_cib_edit_section(edit, "resources", "constraints");
+
+	if (delta->value != NULL && !vrms_delta_is_storable(delta->value)) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "%s=%s: Pacemaker cannot keep \", < or & behind a character that is not ASCII",
+		    delta->name, delta->value);
+	}
+	if (delta->kind == VRMS_DELTA_CREATE) {
+		if (find_id(edit->configuration, delta->resource) != NULL) {
+			return vrms_error_set(error, -EEXIST,
+					      "the CIB has something with the id '%s' already",
+					      delta->resource);
+		}
+		vrms_cib_edit_add(resources, "primitive", delta->resource);
+	}
+	xmlNode *resource = find_id(resources, delta->resource);
+
+	if (resource == NULL) {
+		return vrms_error_set(error, -ENOENT, "the resource '%s' is gone", delta->resource);
+	}
+	change(edit, resource, delta);
+	return 0;
+}
+
+/* A list has one move at most. */
+static int steer(const struct vrms_delta *delta, const char *mover, const char *before,
+		 char **after, struct vrms_error *error)
+{
+	const struct vrms_cib_move move = {delta->resource, delta->name};
+	const struct vrms_cib_steering steering = {.moves = &move,
+						   .move_count = 1,
+						   .until = delta->until,
+						   .mover = mover};
+	char *steered = NULL;
+	int rc = vrms_cib_steer(*after != NULL ? *after : before, &steering, &steered, error);
+
+	if (steered != NULL) {
+		free(*after);
+		*after = steered;
+	}
+	return rc;
+}
+
+int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char **ret_after,
+		      struct vrms_error *error)
+{
+	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	const struct vrms_delta *move = NULL;
+	int rc = deltas->is_cut ? vrms_error_set(error, -ENOMEM, "out of memory")
+				: vrms_cib_edit_open(&edit, before, error);
+
+	for (size_t i = 0; rc == 0 && i < deltas->count; i++) {
+		rc = apply_one(&edit, &deltas->rows[i], error);
+		move = deltas->rows[i].kind == VRMS_DELTA_MOVE ? &deltas->rows[i] : move;
+	}
+	rc = rc < 0 ? rc : vrms_cib_edit_text(&edit, &after, error);
+	rc = rc < 0 || move == NULL ? rc : steer(move, deltas->mover, before, &after, error);
+	if (rc == 0) {
+		*ret_after = VRMS_TAKE(after);
+	}
+	return rc;
+}

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/domain/explain.h"
+
+#include <errno.h>
+#include <regex.h>
+
+#include "cli/domain/delta.h"
+#include "common/xml.h"
+
+const xmlNode *vrms_why_history(const struct vrms_cib *cib, int resource, int node)
+{
+	const xmlNode *all =
+	    vrms_xml_child(vrms_xml_child(vrms_cib_node(cib, node)->state, "lrm"), "lrm_resources");
+	const xmlNode *at = vrms_xml_child(all, "lrm_resource");
+
+	while (at != NULL && !vrms_xml_has(at, "id", vrms_cib_resource(cib, resource)->id)) {
+		at = vrms_xml_next(at, "lrm_resource");
+	}
+	return at;
+}
+
+/* A probe that finds it running is recorded as a failure, too, with the result 0. */
+json_t *vrms_why_failed(const struct vrms_cib *cib, int resource, int node)
+{
+	for (const xmlNode *op =
+		 vrms_xml_child(vrms_why_history(cib, resource, node), "lrm_rsc_op");
+	     op != NULL; op = vrms_xml_next(op, "lrm_rsc_op")) {
+		const char *reason = vrms_xml_get(op, "exit-reason") ?: "";
+
+		if (strstr(vrms_xml_get(op, "id") ?: "", "_last_failure_0") != NULL &&
+		    !vrms_xml_has(op, "rc-code", "0")) {
+			return json_sprintf("%s failed with status %s%s%s",
+					    vrms_xml_get(op, "operation") ?: "?",
+					    vrms_xml_get(op, "rc-code") ?: "?",
+					    reason[0] != '\0' ? ": " : "", reason);
+		}
+	}
+	return NULL;
+}
+
+/* ---- constraints */
+
+static int stop_at(void *context, int resource)
+{
+	const int *wanted = context;
+
+	return resource == wanted[0] || resource == wanted[1] ? -EEXIST : 0;
+}
+
+bool vrms_why_names(const struct vrms_cib *cib, const char *name, int resource)
+{
+	int wanted[] = {resource, vrms_cib_resource(cib, resource)->top};
+
+	return name != NULL && vrms_cib_each_named(cib, name, stop_at, wanted) == -EEXIST;
+}
+
+static bool matches(const char *pattern, const char *id)
+{
+	regex_t compiled;
+
+	if (pattern == NULL ||
+	    regcomp(&compiled, pattern + (pattern[0] == '!'), REG_EXTENDED | REG_NOSUB) != 0) {
+		return false;
+	}
+	bool is_found = regexec(&compiled, id, 0, NULL, 0) == 0;
+
+	regfree(&compiled);
+	return is_found != (pattern[0] == '!');
+}
+
+bool vrms_why_concerns(const struct vrms_cib *cib, const xmlNode *constraint, int resource)
+{
+	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (vrms_why_names(cib, vrms_xml_get(constraint, names[i]), resource)) {
+			return true;
+		}
+	}
+	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
+		if (vrms_xml_is_named(at, "resource_ref") &&
+		    vrms_why_names(cib, vrms_xml_get(at, "id"), resource)) {
+			return true;
+		}
+	}
+	return matches(vrms_xml_get(constraint, "rsc-pattern"),
+		       vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->id);
+}
+
+static int64_t score_of(const xmlNode *element)
+{
+	int64_t score;
+
+	return vrms_cib_score_parse(vrms_xml_get(element, "score") ?: "0", &score, NULL) < 0
+		   ? 0
+		   : score;
+}
+
+static bool bans(const struct vrms_cib *cib, const xmlNode *location, int node)
+{
+	for (const xmlNode *rule = vrms_xml_child(location, "rule"); rule != NULL;
+	     rule = vrms_xml_next(rule, "rule")) {
+		if (score_of(rule) == -VRMS_CIB_INFINITY &&
+		    vrms_cib_rule_holds_now(cib, rule, node)) {
+			return true;
+		}
+	}
+	return score_of(location) == -VRMS_CIB_INFINITY &&
+	       vrms_cib_find_node(cib, vrms_xml_get(location, "node")) == node;
+}
+
+bool vrms_why_is_banned(const struct vrms_cib *cib, int resource, int node)
+{
+	for (const xmlNode *at =
+		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_location");
+	     at != NULL; at = vrms_xml_next(at, "rsc_location")) {
+		if (bans(cib, at, node) && vrms_why_concerns(cib, at, resource) &&
+		    vrms_xml_child(vrms_xml_child(at, "rule"), "date_expression") == NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A group or clone by its first primitive, which comes right behind it. */
+static bool runs_on(const struct vrms_cib *cib, int resource, int node)
+{
+	while (vrms_cib_resource(cib, resource)->kind != VRMS_CIB_PRIMITIVE &&
+	       resource + 1 < vrms_cib_resource_count(cib)) {
+		resource++;
+	}
+	return vrms_cib_run(cib, resource, node).is_running;
+}
+
+static json_t *find_constraint(const struct vrms_cib *cib, int resource, int node)
+{
+	for (xmlNode *at = xmlFirstElementChild((xmlNode *)vrms_cib_section(cib, "constraints"));
+	     at != NULL; at = xmlNextElementSibling(at)) {
+		const char *id = vrms_xml_get(at, "id") ?: "?",
+			   *with = vrms_xml_get(at, "with-rsc");
+		int other = vrms_cib_find_resource(cib, with);
+
+		if (vrms_xml_is_named(at, "rsc_location") && bans(cib, at, node) &&
+		    vrms_why_concerns(cib, at, resource)) {
+			return json_sprintf("the constraint %s bans it", id);
+		}
+		if (other >= 0 && llabs(score_of(at)) == VRMS_CIB_INFINITY &&
+		    vrms_why_names(cib, vrms_xml_get(at, "rsc"), resource) &&
+		    runs_on(cib, other, node) != (score_of(at) > 0)) {
+			return json_sprintf("the constraint %s keeps it %s %s", id,
+					    score_of(at) > 0 ? "with" : "apart from", with);
+		}
+	}
+	return NULL;
+}
+
+/* ---- room */
+
+static int add_size(void *sums, const char *name, const char *value, int line)
+{
+	(void)line;
+	return json_object_set_new(sums, name,
+				   json_real(json_real_value(json_object_get(sums, name)) +
+					     strtod(value, NULL)));
+}
+
+static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
+{
+	json_auto_t *needs = json_object(), *sizes = json_object(), *used = json_object();
+	const char *name;
+	json_t *need;
+	int rc = vrms_cib_resource_sizes(cib, resource, add_size, needs)
+		     ?: vrms_cib_node_sizes(cib, node, add_size, sizes);
+
+	if (strcmp(vrms_cib_property(cib, "placement-strategy") ?: "default", "default") == 0) {
+		return NULL;
+	}
+	for (int i = 0; rc == 0 && i < vrms_cib_resource_count(cib); i++) {
+		rc = i != resource && vrms_cib_run(cib, i, node).is_running
+			 ? vrms_cib_resource_sizes(cib, i, add_size, used)
+			 : 0;
+	}
+	json_object_foreach(needs, name, need)
+	{
+		double left = json_real_value(json_object_get(sizes, name)) -
+			      json_real_value(json_object_get(used, name));
+
+		if (json_real_value(need) > left) {
+			return json_sprintf("no room: it needs %.0f of %s, and %.0f is free",
+					    json_real_value(need), name, left);
+		}
+	}
+	return NULL;
+}
+
+/* ---- all of it */
+
+static json_t *find_obstacle(const struct vrms_cib *cib, int resource, int node)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+	const char *state = host->kind == VRMS_CIB_NODE_GUEST ? "a guest itself"
+			    : !host->is_online                ? "offline"
+			    : host->is_leaving                ? "shutting down"
+			    : host->is_standby                ? "in standby (vrms undrain)"
+			    : host->is_maintenance            ? "in maintenance"
+			    : host->is_ill                    ? "not healthy (node-health-strategy)"
+							      : NULL;
+
+	if (state != NULL) {
+		return json_sprintf("the host is %s", state);
+	}
+	if (vrms_cib_is_barred(cib, resource, node)) {
+		json_auto_t *last = vrms_why_failed(cib, resource, node);
+
+		return json_sprintf("barred by its fail count; %s",
+				    json_string_value(last) ?: "no failure is on record");
+	}
+	return find_constraint(cib, resource, node);
+}
+
+json_t *vrms_why_not_on(const struct vrms_cib *cib, int resource, int node)
+{
+	return find_obstacle(cib, resource, node) ?: find_shortage(cib, resource, node);
+}
+
+bool vrms_why_lacks_room(const struct vrms_cib *cib, int resource)
+{
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		json_auto_t *obstacle = find_obstacle(cib, resource, node),
+			    *shortage = find_shortage(cib, resource, node);
+
+		if (obstacle == NULL && shortage != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool lacks_fencing(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (strcmp(vrms_cib_resource(cib, i)->class ?: "", "stonith") == 0) {
+			return false;
+		}
+	}
+	return vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) &&
+	       !vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
+}
+
+static void add_settings(const struct vrms_cib *cib, int resource, json_t *reasons)
+{
+	const xmlNode *off = vrms_xml_child(vrms_delta_find(cib, VRMS_DELTA_OFF_PREFIX,
+							    vrms_cib_resource(cib, resource)->id),
+					    "rule");
+	const struct {
+		bool holds;
+		const char *text;
+	} rows[] = {
+	    {!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true),
+	     "this partition has no quorum"},
+	    {vrms_cib_is_stopped(cib, resource),
+	     "the VM was told to stop (target-role); \"vrms vm start\" starts it"},
+	    {vrms_cib_is_true(vrms_cib_property(cib, "stop-all-resources"), false),
+	     "the cluster property stop-all-resources is set"},
+	    {!vrms_cib_is_managed(cib, resource, VRMS_CIB_NONE),
+	     "Pacemaker does not manage it (is-managed, maintenance)"},
+	    {lacks_fencing(cib), "the cluster has no fence device, and starts nothing without one"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		if (rows[i].holds) {
+			json_array_append_new(reasons, json_string(rows[i].text));
+		}
+	}
+	if (off != NULL && vrms_cib_rule_holds_now(cib, off, VRMS_CIB_NONE)) {
+		json_array_append_new(
+		    reasons,
+		    json_sprintf("the VM was stopped until %s",
+				 vrms_xml_get(vrms_xml_child(off, "date_expression"), "end")
+				     ?: "?"));
+	}
+}
+
+static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
+{
+	int group = vrms_cib_resource(cib, resource)->parent;
+
+	for (int i = group + 1; group >= 0 && i < resource; i++) {
+		if (vrms_cib_host(cib, i) < 0) {
+			json_array_append_new(
+			    reasons,
+			    json_sprintf("the VM waits for %s of its group, which does not run",
+					 vrms_cib_resource(cib, i)->id));
+		}
+	}
+	for (const xmlNode *at = vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_order");
+	     at != NULL; at = vrms_xml_next(at, "rsc_order")) {
+		int first = vrms_cib_find_resource(cib, vrms_xml_get(at, "first"));
+		bool binds = strcmp(vrms_xml_get(at, "kind") ?: "Mandatory", "Mandatory") == 0 &&
+			     !vrms_xml_has(at, "score", "0");
+
+		if (binds && first >= 0 &&
+		    vrms_why_names(cib, vrms_xml_get(at, "then"), resource) &&
+		    vrms_cib_host(cib, first) < 0) {
+			json_array_append_new(
+			    reasons,
+			    json_sprintf("the VM waits for %s, which does not run (constraint %s)",
+					 vrms_cib_resource(cib, first)->id,
+					 vrms_xml_get(at, "id") ?: "?"));
+		}
+	}
+}
+
+json_t *vrms_why_down(const struct vrms_cib *cib, int resource)
+{
+	json_t *reasons = json_array();
+
+	add_settings(cib, resource, reasons);
+	if (json_array_size(reasons) > 0) {
+		return reasons;
+	}
+	add_waits(cib, resource, reasons);
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		json_auto_t *against =
+		    vrms_why_not_on(cib, resource, node) ?: vrms_why_failed(cib, resource, node);
+
+		if (against != NULL && vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_GUEST) {
+			json_array_append_new(reasons,
+					      json_sprintf("%s: %s", vrms_cib_node(cib, node)->name,
+							   json_string_value(against)));
+		}
+	}
+	return reasons;
+}

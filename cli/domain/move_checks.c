@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The checks before a VM is moved. */
+#include "cli/domain/hosts.h"
+#include "cli/domain/move.h"
+
+enum { CONNECT_MS = 20000, JOB_POLL_MS = 1000 };
+
+#define PROBLEM(move, ...) json_array_append_new((move)->problems, vrms_sentence(__VA_ARGS__))
+
+/* ---- has it a job? */
+
+/* NULL: it has none, or its host does not say, which the check of the source reports. */
+static const char *ask_job(struct vrms_errand *errand, const struct vrms_vm_move *move)
+{
+	json_t *answer = NULL;
+
+	return vrms_hosts_ask(errand, move->machine, move->from, VRMS_VERB("job"), &answer) < 0
+		   ? NULL
+		   : json_string_value(json_object_get(answer, "kind"));
+}
+
+/* Sleeps, and reads the CIB again.  -EHOSTDOWN: a host has left. */
+static int watch_hosts(struct vrms_errand *errand, int64_t sleep_ms, json_t *online)
+{
+	int rc = vrms_errand_sleep(errand, sleep_ms);
+
+	if (rc < 0 || errand->cib == NULL) {
+		return rc;
+	}
+	rc = vrms_errand_refresh(errand);
+	return rc < 0 ? rc : vrms_vm_check_members(errand->cib, online, errand->error);
+}
+
+int vrms_vm_move_await_job(struct vrms_errand *errand, const struct vrms_vm_move *move,
+			   json_t *online)
+{
+	const char *name = move->machine->name, *kind;
+	int polls = 0;
+
+	for (; (kind = ask_job(errand, move)) != NULL; polls++) {
+		if (polls == 0) {
+			vrms_errand_say(errand, "notes",
+					"%s: waiting for the end of its %s; --force does not wait",
+					name, kind);
+		}
+		int rc = watch_hosts(errand, polls == 0 ? 0 : JOB_POLL_MS, online);
+
+		if (rc < 0) {
+			return vrms_error_wrap(errand->error, rc,
+					       "%s waited for its %s and stays on %s", name, kind,
+					       move->from);
+		}
+	}
+	return polls > 0;
+}
+
+/* ---- can it leave? */
+
+static bool has_option(struct vrms_errand *errand, const struct vrms_vm_move *move,
+		       const char *word)
+{
+	return strstr(vrms_hosts_param(errand, move->machine, "migrate_options") ?: "", word) !=
+	       NULL;
+}
+
+static json_t *fit_request(struct vrms_errand *errand, const struct vrms_vm_move *move)
+{
+	return vrms_hosts_fit_request(errand, move->machine, vrms_field_text(move->look, "live"),
+				      NULL);
+}
+
+/* Source: qemuMigrationSrcIsAllowed() and qemuMigrationSrcIsSafe() of libvirt. */
+int vrms_vm_move_check_source(struct vrms_errand *errand, struct vrms_vm_move *move)
+{
+	struct vrms_blueprint live VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	int rc = vrms_hosts_ask(errand, move->machine, move->from, VRMS_VERB("look"), &move->look);
+
+	rc = rc
+		 ?: vrms_hosts_ask(errand, move->machine, move->from, fit_request(errand, move),
+				   &move->home);
+	rc = rc
+		 ?: vrms_blueprint_open(&live, vrms_field_text(move->look, "live"),
+					move->machine->name, errand->error);
+	if (rc < 0 || move->is_cold) {
+		return rc;
+	}
+	const char *unshared =
+	    json_object_iter_key(json_object_iter(json_object_get(move->home, "unshared")));
+
+	if (unshared != NULL && !has_option(errand, move, "--unsafe") &&
+	    !has_option(errand, move, "--copy-storage")) {
+		PROBLEM(move,
+			"libvirt does not take %s for shared storage, and migrate_options lacks "
+			"--unsafe",
+			unshared);
+	}
+	if (vrms_field_int(move->look, "snapshots") > 0) {
+		PROBLEM(move, "libvirt migrates no domain that has snapshots of libvirt's own");
+	}
+	if (json_object_get(move->look, "illness") != NULL) {
+		PROBLEM(move, "the domain is %s", vrms_field_text(move->look, "illness"));
+	}
+	for (const xmlNode *at = vrms_xml_child(live.devices, "hostdev"); at != NULL;
+	     at = vrms_xml_next(at, "hostdev")) {
+		if (!vrms_xml_has(at, "type", "usb")) {
+			PROBLEM(move, "a device of %s is passed through to it", move->from);
+		}
+	}
+	return 0;
+}
+
+/* ---- can it arrive? */
+
+/* What libvirt holds against the processor on the very host where it runs proves nothing. */
+static void excuse_processor(json_t *problems, const json_t *at_home)
+{
+	for (size_t k = 0; k < json_array_size(at_home); k++) {
+		const json_t *known = json_array_get(at_home, k);
+
+		for (size_t i = json_array_size(problems); i-- > 0;) {
+			if (json_equal(json_array_get(problems, i), known) &&
+			    strncmp(json_string_value(known) ?: "", "processor ",
+				    strlen("processor ")) == 0) {
+				json_array_remove(problems, i);
+			}
+		}
+	}
+}
+
+void vrms_vm_move_check_target(struct vrms_errand *errand, struct vrms_vm_move *move)
+{
+	const struct vrms_machine *machine = move->machine;
+	const char *uri = NULL;
+	json_t *fit = NULL;
+	int rc = vrms_hosts_ask(errand, machine, move->to, fit_request(errand, move), &fit);
+
+	move->is_target_unreachable = rc < 0;
+	excuse_processor(json_object_get(fit, "problems"), json_object_get(move->home, "problems"));
+	if (!move->brings_storage &&
+	    (move->is_cold || !has_option(errand, move, "--copy-storage"))) {
+		vrms_hosts_judge_fit(move->to, fit, move->home, move->problems);
+	}
+	if (rc == 0 && !move->is_cold) {
+		rc = vrms_hosts_uri(errand, machine, move->to, &uri)
+			 ?: vrms_hosts_ask(errand, machine, move->from,
+					   json_pack("{ss ss si}", "verb", "connect", "uri", uri,
+						     "timeout_ms", CONNECT_MS),
+					   NULL);
+	}
+	if (rc < 0) {
+		PROBLEM(move, "%s is not reached: %s", uri ?: move->to, errand->error->text);
+	}
+}

@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/domain/requests.h"
+
+#include <fcntl.h>
+#include <libvirt/virterror.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/volume/peers.h"
+#include "common/child.h"
+#include "common/file.h"
+#include "hypervisor/domain_stats.h"
+#include "hypervisor/domain_xml.h"
+#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/vm_state.h"
+#include "lvm/group.h"
+
+enum { LOG_BYTES = 8192, EVENTS_MAX = 200, EVENTS_MS = 30000 };
+
+static int judge(const struct vrms_verb_call *call, bool is_done)
+{
+	return is_done ? 0
+		       : vrms_error_set(call->error, -EIO, "libvirt: %s", virGetLastErrorMessage());
+}
+
+/* A transient domain is gone once it is off; any other silence is no "stopped". */
+static int tell_state(virDomainPtr domain, json_t *into)
+{
+	int state = VIR_DOMAIN_SHUTOFF, reason = 0;
+
+	if (domain != NULL && virDomainGetState(domain, &state, &reason, 0) < 0 &&
+	    virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
+		return -EIO;
+	}
+	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
+	bool is_ill = vrms_vm_health_is_failure(health);
+
+	json_object_set_new(into, "state",
+			    json_string(state == VIR_DOMAIN_SHUTOFF  ? "stopped"
+					: is_ill                     ? "failed"
+					: state == VIR_DOMAIN_PAUSED ? "paused"
+								     : "running"));
+	if (is_ill) {
+		json_object_set_new(into, "illness", json_string(vrms_vm_health_text(health)));
+	}
+	return 0;
+}
+
+static json_t *describe(virDomainPtr domain)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+
+	if (text == NULL || vrms_domain_xml_parse(text, strlen(text), "libvirt", &xml, NULL) < 0) {
+		return NULL; /* it has just ended */
+	}
+	json_t *row = json_pack("{ss ss ss s{}}", "name", xml->name, "uuid", xml->uuid, "state",
+				"unknown", "disks");
+
+	for (size_t i = 0; i < xml->drive_count; i++) {
+		json_object_set_new(json_object_get(row, "disks"), xml->drives[i].path,
+				    json_string(xml->drives[i].format));
+	}
+	tell_state(domain, row);
+	return row;
+}
+
+static int list_domains(struct vrms_verb_call *call)
+{
+	virDomainPtr *domains VRMS_CLEANUP(vrms_freep) = NULL;
+	int count = virConnectListAllDomains(call->connection, &domains, 0);
+	json_t *rows = json_array();
+
+	for (int i = 0; i < count; i++) {
+		json_array_append_new(rows, describe(domains[i]));
+		virDomainFree(domains[i]);
+	}
+	json_object_set_new(call->answer, "domains", rows);
+	return judge(call, count >= 0);
+}
+
+static int tell_xml(struct vrms_verb_call *call, const char *key, unsigned int flags)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(call->domain, flags);
+
+	json_object_set_new(call->answer, key, json_string(text));
+	return judge(call, text != NULL);
+}
+
+static int look(struct vrms_verb_call *call)
+{
+	bool is_persistent = virDomainIsPersistent(call->domain) == 1;
+	int snapshots = virDomainSnapshotNum(call->domain, 0);
+
+	json_object_update_new(call->answer,
+			       json_pack("{sb sb si}", "persistent", is_persistent, "saved",
+					 is_persistent &&
+					     virDomainHasManagedSaveImage(call->domain, 0) == 1,
+					 "snapshots", snapshots > 0 ? snapshots : 0));
+	return tell_xml(call, "live", 0)
+		   ?: tell_xml(call, "definition", VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
+}
+
+/* The figures of an outgoing migration, by libvirt's names (VIR_DOMAIN_JOB_*); none: no such job.
+ * "kind" names the domain's job, also one that is no migration.
+ */
+static int tell_job(struct vrms_verb_call *call)
+{
+	bool is_over = json_is_true(json_object_get(call->request, "completed"));
+	virTypedParameterPtr figures = NULL;
+	int type, count = 0, operation = 0;
+
+	if (virDomainGetJobStats(call->domain, &type, &figures, &count,
+				 is_over ? VIR_DOMAIN_JOB_STATS_COMPLETED : 0) < 0) {
+		return judge(call, false);
+	}
+	virTypedParamsGetInt(figures, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+	json_object_set_new(call->answer, "kind", json_string(vrms_census_job_kind(operation)));
+	for (int i = 0;
+	     i < count && (is_over || operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT); i++) {
+		if (figures[i].type == VIR_TYPED_PARAM_ULLONG) {
+			json_object_set_new(call->answer, figures[i].field,
+					    json_integer((json_int_t)figures[i].value.ul));
+		}
+	}
+	virTypedParamsFree(figures, count);
+	return 0;
+}
+
+/* "path" to "bytes".  QEMU would also cut it; libvirt refuses during a migration. */
+static int grow_disk(struct vrms_verb_call *call)
+{
+	const char *path = vrms_field_text(call->request, "path");
+	json_int_t bytes = vrms_field_int(call->request, "bytes");
+	virDomainBlockInfo now;
+	int rc = judge(call, virDomainGetBlockInfo(call->domain, path, &now, 0) == 0);
+
+	if (rc == 0 && bytes < (json_int_t)now.capacity) {
+		return vrms_error_set(call->error, -EINVAL, "%s is larger already", path);
+	}
+	return rc
+		   ?: judge(call,
+			    virDomainBlockResize(call->domain, path, (unsigned long long)bytes,
+						 VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
+}
+
+/* A VM outside the cluster has no agent that would. */
+static int map_volumes(struct vrms_verb_call *call)
+{
+	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
+	json_auto_t *row = describe(call->domain);
+	json_auto_t *answer = NULL;
+	json_t *paths = json_object_get(request, "paths"), *format;
+	const char *path;
+
+	json_object_foreach(json_object_get(row, "disks"), path, format)
+	{
+		if (vrms_lv_is(path)) {
+			json_array_append_new(paths, json_string(path));
+		}
+	}
+	return json_array_size(paths) == 0 ? 0 : vrms_storage_answer(request, &answer, call->error);
+}
+
+static int define(struct vrms_verb_call *call)
+{
+	virDomainPtr domain =
+	    virDomainDefineXML(call->connection, vrms_field_text(call->request, "xml"));
+
+	return judge(call, domain != NULL && virDomainFree(domain) == 0);
+}
+
+/* UEFI variables and the TPM's state stay; drivers but QEMU's have neither, nor the flags. */
+static int undefine(virDomainPtr domain)
+{
+	bool is_qemu = strcmp(virConnectGetType(virDomainGetConnect(domain)) ?: "", "QEMU") == 0;
+
+	return virDomainUndefineFlags(domain, is_qemu ? VIR_DOMAIN_UNDEFINE_KEEP_NVRAM |
+							    VIR_DOMAIN_UNDEFINE_KEEP_TPM
+						      : 0);
+}
+
+/* Source: libvirt's kbase "Debug Logs": one file for each domain, which outlives it. */
+static int tell_log(struct vrms_verb_call *call)
+{
+	const char *name = vrms_field_text(call->request, "name");
+	char path[PATH_MAX], text[LOG_BYTES + 1] = "";
+
+	if (strchr(name, '/') != NULL) {
+		return vrms_error_set(call->error, -EINVAL, "'%s' is no domain's name", name);
+	}
+	snprintf(path, sizeof(path), "/var/log/libvirt/qemu/%s.log", name);
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
+	bool is_cut = fd >= 0 && lseek(fd, -LOG_BYTES, SEEK_END) > 0;
+
+	if (fd < 0 || read(fd, text, LOG_BYTES) < 0) {
+		return vrms_error_errno(call->error, -errno, "%s", path);
+	}
+	json_object_set_new(call->answer, "log",
+			    vrms_sentence("%s", is_cut ? strchrnul(text, '\n') : text));
+	return 0;
+}
+
+/* The last "count" lines of "vrms explain vm". */
+static int tell_events(struct vrms_verb_call *call)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {.argv =
+						 VRMS_ARGV("/proc/self/exe", "explain", "--", "vm",
+							   vrms_field_text(call->request, "name")),
+					     .timeout_ms = EVENTS_MS};
+	long long most = vrms_field_int(call->request, "count") ?: EVENTS_MAX;
+	json_t *events = json_array();
+	int rc = vrms_child_run(&spec, &result, call->error);
+
+	for (char *rest = rc == 0 && result.exit_code == 0 ? result.output : NULL, *line;
+	     (line = strsep(&rest, "\n")) != NULL && rest != NULL;) {
+		json_array_append_new(events, vrms_sentence("%s", line));
+		if ((long long)json_array_size(events) > most) {
+			json_array_remove(events, 0);
+		}
+	}
+	json_object_set_new(call->answer, "events", events);
+	return rc;
+}
+
+static int compare_file(struct vrms_verb_call *call)
+{
+	const char *path = vrms_field_text(call->request, "path");
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, call->error);
+
+	return rc < 0 || strcmp(text, vrms_field_text(call->request, "xml")) == 0
+		   ? rc
+		   : vrms_error_set(call->error, -ESTALE, "%s is another file there", path);
+}
+
+enum need { HOST, LIBVIRT, ANY_DOMAIN, DOMAIN };
+
+/* Those about a domain also answer its "state" afterwards, and an "illness". */
+static const struct verb {
+	const char *name;
+	enum need need;
+	int (*run)(struct vrms_verb_call *call);
+	int (*act)(virDomainPtr domain); /* libvirt's own, named as by virsh */
+} verbs[] = {
+    {"log", HOST, tell_log},
+    {"events", HOST, tell_events},
+    {"compare", HOST, compare_file},
+    {"take", HOST, vrms_verb_take},
+    {"connect", LIBVIRT},
+    {"domains", LIBVIRT, list_domains},
+    {"fit", LIBVIRT, vrms_verb_fit},
+    {"model", LIBVIRT, vrms_verb_model},
+    {"define", LIBVIRT, define},
+    {"state", ANY_DOMAIN},
+    {"look", DOMAIN, look},
+    {"job", DOMAIN, tell_job},
+    {"blockresize", DOMAIN, grow_disk},
+    {"start", DOMAIN, map_volumes, virDomainCreate},
+    {"shutdown", DOMAIN, .act = virDomainShutdown},
+    {"destroy", DOMAIN, .act = virDomainDestroy},
+    {"suspend", DOMAIN, .act = virDomainSuspend},
+    {"resume", DOMAIN, .act = virDomainResume},
+    {"domjobabort", DOMAIN, .act = virDomainAbortJob},
+    {"undefine", DOMAIN, .act = undefine},
+};
+
+static int carry_out(const struct verb *verb, struct vrms_verb_call *call)
+{
+	int rc = 0;
+
+	if (verb->need == HOST && json_is_true(json_object_get(call->request, "afar"))) {
+		return vrms_error_set(call->error, -ENOTCONN, "no vrmsd answers for that host");
+	}
+	if (verb->need >= LIBVIRT) {
+		call->connection = vrms_libvirt_connect_to(
+		    json_string_value(json_object_get(call->request, "uri")), 0);
+		rc = judge(call, call->connection != NULL);
+	}
+	if (rc == 0 && verb->need >= ANY_DOMAIN) {
+		call->domain =
+		    virDomainLookupByName(call->connection, vrms_field_text(call->request, "name"));
+		rc = judge(call,
+			   call->domain != NULL || (verb->need == ANY_DOMAIN &&
+						    virGetLastErrorCode() == VIR_ERR_NO_DOMAIN));
+	}
+	rc = rc < 0 || verb->run == NULL ? rc : verb->run(call);
+	rc = rc < 0 || verb->act == NULL ? rc : judge(call, verb->act(call->domain) == 0);
+	return rc < 0 || verb->need < ANY_DOMAIN
+		   ? rc
+		   : judge(call, tell_state(call->domain, call->answer) == 0);
+}
+
+static void keep_quiet(void *context, virErrorPtr error)
+{
+	(void)context;
+	(void)error;
+}
+
+int vrms_verbs_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
+{
+	json_t *answer = json_object();
+	struct vrms_verb_call call = {.request = request, .answer = answer, .error = error};
+	const char *name = vrms_field_text(request, "verb");
+	int rc = vrms_error_set(error, -ENOSYS, "this vrms does not know the request '%s'", name);
+
+	virSetErrorFunc(NULL, keep_quiet);
+	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {
+		rc = strcmp(verbs[i].name, name) == 0 ? carry_out(&verbs[i], &call) : rc;
+	}
+	if (rc < 0) {
+		json_object_set_new(answer, "failure", vrms_sentence("%s", error->text));
+	}
+	if (call.domain != NULL) {
+		virDomainFree(call.domain);
+	}
+	if (call.connection != NULL) {
+		virConnectClose(call.connection);
+	}
+	*ret_answer = answer;
+	return 0;
+}

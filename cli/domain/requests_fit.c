@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What this host has for a domain: disks, networks, machine type, processor. */
+#include <libgen.h>
+#include <libvirt/virterror.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <net/if.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "cli/volume/peers.h"
+#include "cli/domain/xml_edit.h"
+#include "cli/domain/requests.h"
+#include "common/field.h"
+#include "common/file.h"
+#include "common/xml_read.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+
+#define PROBLEM(call, kind, ...) add_problem(call, kind, vrms_sentence(__VA_ARGS__))
+
+enum { ZFS_MAGIC = 0x2fc12fc1 };
+
+static void add_problem(struct vrms_verb_call *call, const char *kind, json_t *sentence)
+{
+	json_object_set(vrms_field_need(call->answer, "lacks", json_object), kind, sentence);
+	json_array_append_new(json_object_get(call->answer, "problems"), sentence);
+}
+
+static bool is_of_one_host(const char *path)
+{
+	static const uint32_t kinds[] = {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC,       BTRFS_SUPER_MAGIC,
+					 TMPFS_MAGIC,      OVERLAYFS_SUPER_MAGIC, ZFS_MAGIC};
+	struct statfs system;
+	bool is_known = statfs(path, &system) == 0;
+
+	for (size_t i = 0; is_known && i < VRMS_COUNT_OF(kinds); i++) {
+		if ((uint32_t)system.f_type == kinds[i]) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A volume has a device only where its VM runs.  The doctor asks about all VMs in one process,
+ * which reads a group once. */
+static void check_volume(struct vrms_verb_call *call, const char *path, const struct vrms_lv *lv,
+			 bool is_planned)
+{
+	static json_t *groups;
+	struct vrms_error error;
+
+	groups = groups ?: json_object();
+	json_t *volumes = json_object_get(groups, lv->group);
+
+	if (volumes == NULL) {
+		json_auto_t *request = json_pack("{ss ss}", "verb", "volumes", "group", lv->group);
+
+		if (vrms_storage_answer(request, &volumes, &error) < 0) {
+			volumes = vrms_sentence("%s", error.text);
+		}
+		json_object_set_new(groups, lv->group, volumes);
+	}
+	const json_t *volume = json_object_get(volumes, path);
+
+	if (json_is_string(volumes)) {
+		PROBLEM(call, "disk", "volume %s: %s", path, json_string_value(volumes));
+	} else if (!is_planned && !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
+		PROBLEM(call, "disk", "volume %s is missing, removed, or not made by VRMS", path);
+	} else if (vrms_field_true(volume, "partial")) {
+		PROBLEM(call, "disk", "a LUN of the volume %s is missing", path);
+	}
+}
+
+static void check_path(struct vrms_verb_call *call, const char *what, const char *path, bool is_own)
+{
+	char *boot VRMS_CLEANUP(vrms_freep) = NULL;
+	char copy[PATH_MAX];
+	struct stat status;
+
+	if (path == NULL || path[0] != '/') {
+		return;
+	}
+	snprintf(copy, sizeof(copy), "%s", path);
+	bool is_planned = json_object_get(json_object_get(call->request, "planned"), path) != NULL;
+	const char *there = is_planned ? dirname(copy) : path;
+	struct vrms_lv lv;
+
+	if (vrms_lv_read(path, &lv, NULL) == 0) {
+		check_volume(call, path, &lv, is_planned);
+	} else if (stat(there, &status) < 0) {
+		PROBLEM(call, "disk", "%s %s: %s", is_planned ? "folder" : what, there,
+			strerror(errno));
+	} else if (is_own && (is_planned || S_ISREG(status.st_mode)) && is_of_one_host(there)) {
+		int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 64, &boot, NULL, NULL);
+
+		json_object_set_new(json_object_get(call->answer, "unshared"), path,
+				    vrms_sentence("%.36s %x %jx %jx", rc < 0 ? "" : boot,
+						  rc < 0 ? arc4random() : 0,
+						  (uintmax_t)status.st_dev,
+						  (uintmax_t)status.st_ino));
+	}
+}
+
+static void check_host(struct vrms_verb_call *call, const struct vrms_blueprint *blueprint)
+{
+	static const char *const files[] = {"kernel", "initrd", "loader"};
+	const xmlNode *os = vrms_xml_child(blueprint->root, "os");
+
+	for (size_t i = 0; i < blueprint->domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &blueprint->domain->drives[i];
+
+		check_path(call, "disk", drive->path, vrms_blueprint_owns(blueprint, drive));
+		for (char **below = drive->below; below != NULL && *below != NULL; below++) {
+			check_path(call, "backing file", *below, false);
+		}
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(files); i++) {
+		check_path(call, files[i], vrms_blueprint_content(vrms_xml_child(os, files[i])),
+			   false);
+	}
+	for (const xmlNode *at = vrms_xml_child(blueprint->devices, "interface"); at != NULL;
+	     at = vrms_xml_next(at, "interface")) {
+		bool is_direct = vrms_xml_has(at, "type", "direct");
+		const xmlNode *source = vrms_xml_child(at, "source");
+		const char *name = vrms_xml_get(source, is_direct ? "dev" : "bridge");
+
+		/* The bridge of one of libvirt's networks may have another name on each host. */
+		if (name != NULL && vrms_xml_get(source, "network") == NULL &&
+		    if_nametoindex(name) == 0) {
+			PROBLEM(call, "network", "no %s %s",
+				is_direct ? "network interface" : "bridge", name);
+		}
+	}
+}
+
+static void check_libvirt(struct vrms_verb_call *call, const struct vrms_domain_xml *domain)
+{
+	bool is_started = json_is_true(json_object_get(call->request, "start_resources"));
+
+	for (size_t i = 0; i < domain->networks.count; i++) {
+		virNetworkPtr network =
+		    virNetworkLookupByName(call->connection, domain->networks.items[i]);
+
+		if (network == NULL || (!is_started && virNetworkIsActive(network) != 1)) {
+			PROBLEM(call, "network", "libvirt has no active network %s",
+				domain->networks.items[i]);
+		}
+		if (network != NULL) {
+			virNetworkFree(network);
+		}
+	}
+	for (size_t i = 0; i < domain->pools.count; i++) {
+		virStoragePoolPtr pool =
+		    virStoragePoolLookupByName(call->connection, domain->pools.items[i]);
+
+		if (pool == NULL || (!is_started && virStoragePoolIsActive(pool) != 1)) {
+			PROBLEM(call, "disk", "libvirt has no active storage pool %s",
+				domain->pools.items[i]);
+		}
+		if (pool != NULL) {
+			virStoragePoolFree(pool);
+		}
+	}
+}
+
+/* Libvirt holds a named model against the host only with KVM and unless check='none'
+ * (qemuProcessUpdateGuestCPU); qemu64 starts everywhere though it names AMD's "svm". */
+static bool is_cpu_checked(const struct vrms_blueprint *blueprint, const xmlNode *cpu)
+{
+	return strcmp(blueprint->domain->type, "kvm") == 0 && !vrms_xml_has(cpu, "check", "none") &&
+	       strcmp(vrms_blueprint_content(vrms_xml_child(cpu, "model")), "qemu64") != 0;
+}
+
+static void check_machine(struct vrms_verb_call *call, const struct vrms_blueprint *blueprint)
+{
+	const xmlNode *os = vrms_xml_child(vrms_xml_child(blueprint->root, "os"), "type");
+	const xmlNode *cpu = vrms_xml_child(blueprint->root, "cpu");
+	const char *emulator =
+	    vrms_blueprint_content(vrms_xml_child(blueprint->devices, "emulator"));
+	const char *model = vrms_blueprint_content(vrms_xml_child(cpu, "model"));
+	const char *arch = vrms_xml_get(os, "arch"), *machine = vrms_xml_get(os, "machine");
+	const char *type = blueprint->domain->type;
+	char *able VRMS_CLEANUP(vrms_freep) =
+	    virConnectGetDomainCapabilities(call->connection, emulator, arch, machine, type, 0);
+	char listed[128];
+
+	if (able == NULL && virGetLastErrorCode() != VIR_ERR_NO_SUPPORT) {
+		PROBLEM(call, "machine", "%s", virGetLastErrorMessage());
+	}
+	if (able == NULL || model == NULL ||
+	    strcmp(vrms_xml_get(cpu, "mode") ?: "custom", "custom") != 0) {
+		return;
+	}
+	xmlBuffer *text = xmlBufferCreate();
+
+	snprintf(listed, sizeof(listed), ">%s</model>", model);
+	if (strstr(able, listed) == NULL) {
+		PROBLEM(call, "cpu", "QEMU does not know the processor %s", model);
+	} else if (is_cpu_checked(blueprint, cpu) &&
+		   xmlNodeDump(text, blueprint->document, (xmlNode *)cpu, 0, 0) > 0 &&
+		   virConnectCompareHypervisorCPU(call->connection, emulator, arch, machine, type,
+						  (const char *)xmlBufferContent(text),
+						  VIR_CONNECT_COMPARE_CPU_FAIL_INCOMPATIBLE) < 0) {
+		PROBLEM(call, "cpu", "processor %s: %s", model, virGetLastErrorMessage());
+	}
+	xmlBufferFree(text);
+}
+
+int vrms_verb_fit(struct vrms_verb_call *call)
+{
+	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	int rc = vrms_blueprint_open(&blueprint, vrms_field_text(call->request, "xml"),
+				     "definition", call->error);
+	bool is_afar = json_is_true(json_object_get(call->request, "afar"));
+	virNodeInfo node;
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_object_update_new(call->answer, json_pack("{s[] s{}}", "problems", "unshared"));
+	if (!is_afar) {
+		check_host(call, &blueprint);
+	}
+	check_libvirt(call, blueprint.domain);
+	check_machine(call, &blueprint);
+	if (virNodeGetInfo(call->connection, &node) == 0 &&
+	    node.memory / 1024 < blueprint.memory_mib) {
+		PROBLEM(call, "machine", "the host has only %lu MiB of memory", node.memory / 1024);
+	}
+	return 0;
+}
+
+/* The machine type with its version: "q35" alone would change with QEMU, and from host to host. */
+int vrms_verb_model(struct vrms_verb_call *call)
+{
+	const char *type = json_string_value(json_object_get(call->request, "type"));
+	char *able VRMS_CLEANUP(vrms_freep) =
+	    virConnectGetDomainCapabilities(call->connection, NULL, NULL, "q35", type, 0);
+	xmlDoc *document = NULL;
+
+	if (able == NULL) {
+		return vrms_error_set(
+		    call->error, -ENOTSUP,
+		    "libvirt offers no q35 machine (%s); describe the VM in a file",
+		    virGetLastErrorMessage());
+	}
+	int rc = vrms_xml_read(able, strlen(able), "domain capabilities", &document, call->error);
+	const xmlNode *root = xmlDocGetRootElement(document);
+
+	json_object_update_new(
+	    call->answer, json_pack("{ss? ss? ss?}", "type",
+				    vrms_blueprint_content(vrms_xml_child(root, "domain")), "arch",
+				    vrms_blueprint_content(vrms_xml_child(root, "arch")), "machine",
+				    vrms_blueprint_content(vrms_xml_child(root, "machine"))));
+	xmlFreeDoc(document);
+	return rc;
+}

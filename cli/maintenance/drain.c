@@ -1,0 +1,409 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vrms drain, undrain, rebalance, place: on a file they plan, in the running cluster they do. */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/planning/batch.h"
+#include "cli/maintenance/outage.h"
+#include "cli/base/printable.h"
+#include "cli/status/rows.h"
+#include "cli/planning/relocate.h"
+#include "quorum/api/ipc.h"
+
+enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6 };
+
+/* What a move of mean cost must gain; see vrms_rebalance_config. */
+static const double GAIN_MIN = 0.2;
+
+static int parallel_of(const struct vrms_desk_options *options)
+{
+	return options->parallel > 0 ? (int)options->parallel : PARALLEL;
+}
+
+/* In the running cluster nothing is begun that would leave a VM down. */
+static int check_whole(const struct vrms_desk *desk, struct vrms_error *error)
+{
+	if (desk->text != NULL && (desk->outcome->stopped_count > 0 || !desk->outcome->ordered)) {
+		return vrms_error_set(error, -ECANCELED,
+				      "not all VMs can move without stopping one");
+	}
+	return 0;
+}
+
+static int drain(struct vrms_desk *desk, const struct vrms_desk_options *options,
+		 struct vrms_error *error)
+{
+	int rc = vrms_desk_find(desk, "node", (const char *const *)options->names, 1,
+				vrms_model_find_node, error);
+
+	if (rc == 0 && !vrms_planner_is_alive(desk->planner, desk->indices[0])) {
+		rc = vrms_error_set(error, -EINVAL, "node '%s' is offline", options->names[0]);
+	}
+	if (rc == 0) {
+		vrms_planner_drain(desk->planner, desk->indices[0], parallel_of(options),
+				   desk->outcome);
+	}
+	return rc;
+}
+
+static int rebalance(struct vrms_desk *desk, const struct vrms_desk_options *options,
+		     struct vrms_error *error)
+{
+	struct vrms_rebalance_config config = {
+	    .moves_max = options->moves >= 0 ? (int)options->moves : REBALANCE_MOVES,
+	    .parallel = parallel_of(options),
+	    .gain_min = GAIN_MIN,
+	    .only_to = VRMS_NODE_NONE,
+	    .keeps_survival = true,
+	};
+	bool *fixed VRMS_CLEANUP(vrms_freep) =
+	    calloc((size_t)vrms_model_vm_count(desk->model) + 1, sizeof(*fixed));
+	int rc = options->fill == NULL
+		     ? 0
+		     : vrms_desk_find(desk, "node", &options->fill, 1, vrms_model_find_node, error);
+
+	if (fixed == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	for (int vm = 0; vm < vrms_model_vm_count(desk->model); vm++) {
+		fixed[vm] =
+		    json_object_get(options->fixed, vrms_model_vm_name(desk->model, vm)) != NULL;
+	}
+	config.fixed = fixed;
+	if (rc == 0) {
+		config.only_to = options->fill == NULL ? VRMS_NODE_NONE : desk->indices[0];
+		vrms_planner_rebalance(desk->planner, &config, desk->outcome);
+	}
+	return rc;
+}
+
+static int place(struct vrms_desk *desk, const struct vrms_desk_options *options,
+		 struct vrms_error *error)
+{
+	int left = 0;
+	int rc = vrms_desk_find(desk, "vm", (const char *const *)options->names,
+				options->name_count, vrms_model_find_vm, error);
+
+	for (int i = 0; rc == 0 && i < options->name_count; i++) {
+		int node = vrms_planner_where(desk->planner, desk->indices[i]);
+
+		if (node >= 0 && desk->text == NULL) {
+			rc = vrms_error_set(error, -EEXIST, "vm '%s' already runs on '%s'",
+					    options->names[i],
+					    vrms_model_node_name(desk->model, node));
+		} else if (node < 0) {
+			desk->indices[left++] = desk->indices[i];
+		}
+	}
+	if (rc == 0) {
+		vrms_planner_place(desk->planner, desk->indices, left, desk->outcome);
+	}
+	return rc;
+}
+
+/* One command: how it decides, and what the running cluster gets from it. */
+struct job {
+	int (*decide)(struct vrms_desk *desk, const struct vrms_desk_options *options,
+		      struct vrms_error *error);
+	int (*decide_live)(struct vrms_desk *desk, const struct vrms_desk_options *options,
+			   struct vrms_error *error);
+	bool closes;
+};
+
+static int drain_live(struct vrms_desk *desk, const struct vrms_desk_options *options,
+		      struct vrms_error *error)
+{
+	int rc = drain(desk, options, error);
+
+	return rc < 0 ? rc : check_whole(desk, error);
+}
+
+/* What is left of a limit is counted by whoever carries the moves out. */
+static int place_live(struct vrms_desk *desk, const struct vrms_desk_options *options,
+		      struct vrms_error *error)
+{
+	int rc = place(desk, options, error);
+
+	return rc < 0 ? rc : check_whole(desk, error);
+}
+
+/* What is going to happen. */
+struct course_ahead {
+	struct vrms_scene scene; /* the cluster afterwards, when Pacemaker's scheduler was asked */
+	bool holds;
+	bool by_itself;        /* Pacemaker does it by its own choice */
+	struct vrms_error why; /* it does not hold */
+};
+
+/* Lets Pacemaker have its own way: what comes of it is the plan, or as far as it gets. */
+static int follow(struct vrms_desk *desk, const struct job *job,
+		  const struct vrms_desk_options *options, struct course_ahead *ahead)
+{
+	struct vrms_model *after VRMS_CLEANUP(vrms_model_freep) = NULL;
+	const struct vrms_steer steer = {.options = options,
+					 .close = job->closes ? options->names[0] : NULL};
+	int vms = vrms_model_vm_count(desk->model), rc, read;
+	int *where VRMS_CLEANUP(vrms_freep) = calloc((size_t)vms + 1, sizeof(*where));
+
+	vrms_scene_done(&ahead->scene);
+	rc = vrms_steer_rehearse(&steer, desk->cib, &ahead->scene, options->fixed, &ahead->why);
+	if (rc < 0 && rc != -ECANCELED) {
+		return rc;
+	}
+	read = vrms_import_text(ahead->scene.cib, "CIB", NULL, &after, &ahead->why);
+	if (read < 0 || where == NULL) {
+		return read < 0 ? read : vrms_error_set(&ahead->why, -ENOMEM, "out of memory");
+	}
+	for (int vm = 0; vm < vms; vm++) {
+		int there = vrms_model_find_vm(after, vrms_model_vm_name(desk->model, vm));
+		int node = there < 0 ? VRMS_NODE_NONE : vrms_model_vm_host(after, there);
+
+		where[vm] =
+		    node < 0 ? VRMS_NODE_NONE
+			     : vrms_model_find_node(desk->model, vrms_model_node_name(after, node));
+	}
+	vrms_planner_reset(desk->planner);
+	vrms_planner_follow(desk->planner, where, job->closes ? desk->indices[0] : VRMS_NODE_NONE,
+			    desk->outcome);
+	ahead->by_itself = true;
+	ahead->holds = rc == 0 && (!job->closes || desk->outcome->stopped_count == 0);
+	for (int i = 0; !job->closes && i < options->name_count; i++) {
+		int vm = vrms_model_find_vm(desk->model, options->names[i]);
+
+		ahead->holds = ahead->holds && where[vm] >= 0;
+	}
+	return rc;
+}
+
+/* VMs that would not stay where they are moved are left alone. */
+static int try_again(struct vrms_desk *desk, const struct job *job,
+		     const struct vrms_desk_options *options, struct vrms_error *error)
+{
+	vrms_planner_reset(desk->planner);
+	return job->decide(desk, options, error);
+}
+
+/* Does Pacemaker's scheduler go along?  If not, is there another way? */
+static int rehearse(struct vrms_desk *desk, const struct job *job,
+		    const struct vrms_desk_options *options, struct course_ahead *ahead,
+		    struct vrms_error *error)
+{
+	const struct vrms_steer steer = {
+	    .options = options,
+	    .decide = job->decide_live,
+	    .close = job->closes ? options->names[0] : NULL,
+	    .moves_max = options->moves >= 0 ? (int)options->moves : INT_MAX,
+	};
+	int rc = -ECANCELED;
+
+	if (vrms_steer_is_busy(&desk->facts)) {
+		return vrms_steer_refuse(&desk->facts, error);
+	}
+	for (int tries = 0; ahead->holds && rc == -ECANCELED && tries < REHEARSALS; tries++) {
+		size_t fixed = json_object_size(options->fixed);
+
+		vrms_scene_done(&ahead->scene);
+		rc = vrms_steer_rehearse(&steer, desk->cib, &ahead->scene, options->fixed,
+					 &ahead->why);
+		if (rc != -ECANCELED || job->decide != rebalance ||
+		    json_object_size(options->fixed) == fixed) {
+			break;
+		}
+		rc = try_again(desk, job, options, error);
+		rc = rc < 0 ? rc : -ECANCELED;
+	}
+	if (rc == -ENOENT && options->state != NULL) { /* a file, and no Pacemaker to ask */
+		vrms_desk_note(desk, ahead->why.text);
+		vrms_error_clear(&ahead->why);
+		desk->cib = NULL;
+		return 0;
+	}
+	if (rc == -ECANCELED && job->decide != rebalance) {
+		rc = follow(desk, job, options, ahead);
+	}
+	if (rc == -ECANCELED) {
+		ahead->holds = false;
+		return 0;
+	}
+	if (rc < 0) {
+		*error = ahead->why;
+	} else {
+		vrms_error_clear(&ahead->why);
+	}
+	return rc;
+}
+
+/* What would the next loss cost?  The answer is in next->survival. */
+static int look_ahead(const struct vrms_desk_options *options, struct course_ahead *ahead,
+		      struct vrms_desk *desk, struct vrms_desk *next, struct vrms_report *report,
+		      struct vrms_error *error)
+{
+	struct vrms_desk_options later = *options;
+
+	later.name_count = 0;
+	later.next_only = true;
+	later.survive = 1;
+	if (ahead->scene.cib == NULL) { /* the planner alone knows */
+		*report = (struct vrms_report){.model = desk->model};
+		return vrms_desk_prove(desk, &later, report, error);
+	}
+	later.state = NULL;
+	later.scene = &ahead->scene;
+	int rc = vrms_desk_open(next, &later, error);
+
+	*report = (struct vrms_report){.model = next->model};
+	return rc < 0 ? rc : vrms_desk_prove(next, &later, report, error);
+}
+
+static bool is_carried_out(const struct vrms_desk_options *options,
+			   const struct course_ahead *ahead)
+{
+	return ahead->holds && options->state == NULL && !options->dry_run;
+}
+
+/* Plans on the cluster as it is, and shows that. */
+static int preview(const struct job *job, const struct vrms_desk_options *options,
+		   struct course_ahead *ahead, struct vrms_error *error)
+{
+	struct vrms_desk desk = {0}, afterwards = {0};
+	struct vrms_report report, next;
+	int rc = vrms_desk_open(&desk, options, error);
+
+	rc = rc < 0 ? rc : job->decide(&desk, options, error);
+	if (rc == 0) {
+		ahead->holds = desk.outcome->stopped_count == 0 && desk.outcome->ordered;
+		rc = desk.cib == NULL ? 0 : rehearse(&desk, job, options, ahead, error);
+	}
+	if (rc == 0 && job->closes && ahead->holds) {
+		rc = look_ahead(options, ahead, &desk, &afterwards, &next, error);
+	}
+	if (rc == 0) {
+		report = (struct vrms_report){.model = desk.model,
+					      .notes = &desk.notes,
+					      .planner = desk.planner,
+					      .outcome = desk.outcome,
+					      .reason = ahead->why.text,
+					      .next = job->closes && ahead->holds ? &next : NULL,
+					      .closed = options->names[0],
+					      .holds = ahead->holds};
+		rc = vrms_desk_show(options, &report, error);
+		fflush(stdout);
+	}
+	if (rc == 0 && ahead->by_itself && is_carried_out(options, ahead)) {
+		rc = vrms_batch_check_plan(&desk, options, error);
+	}
+	vrms_desk_close(&desk);
+	vrms_desk_close(&afterwards);
+	return rc;
+}
+
+/* Once for the whole command: rehearsal and moves go by the same numbers.  NULL: nobody measures.
+ */
+static json_t *measure(void)
+{
+	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
+	json_auto_t *status = NULL;
+	struct vrms_error error;
+
+	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, &error) < 0 ||
+	    vrms_overview_read(&overview, &error) < 0) {
+		return NULL;
+	}
+	return vrms_rows_load(&overview);
+}
+
+static int run(const struct vrms_call *call, const struct job *job, struct vrms_error *error)
+{
+	struct vrms_desk_options options;
+	struct course_ahead ahead = {0};
+
+	vrms_desk_options_init(&options, call);
+	options.load = job->decide == rebalance && options.state == NULL ? measure() : NULL;
+	int rc = preview(job, &options, &ahead, error);
+
+	vrms_scene_done(&ahead.scene);
+	if (rc == 0 && is_carried_out(&options, &ahead)) {
+		const struct vrms_steer steer = {
+		    .options = &options,
+		    .decide = ahead.by_itself ? NULL : job->decide_live,
+		    .close = job->closes ? options.names[0] : NULL,
+		    .moves_max = options.moves >= 0 ? (int)options.moves : INT_MAX,
+		};
+
+		rc = vrms_steer_run(&steer, error);
+	}
+	if (rc == 0 && job->decide == rebalance && json_object_size(options.denied) > 0) {
+		rc = vrms_error_set(error, -ECANCELED, "not all planned moves were possible");
+	}
+	rc = vrms_desk_conclude(rc, ahead.holds, error);
+	vrms_desk_options_done(&options);
+	return rc;
+}
+
+int vrms_command_drain(const struct vrms_call *call, struct vrms_error *error)
+{
+	static const struct job job = {.decide = drain, .decide_live = drain_live, .closes = true};
+	const struct vrms_desk_options *options = call->settings;
+
+	if (options->reboot && options->force) {
+		return vrms_error_set(error, -EINVAL,
+				      "--force is not for --reboot: drain the node with it first");
+	}
+	return options->reboot ? vrms_command_reboot(call, error) : run(call, &job, error);
+}
+
+int vrms_command_rebalance(const struct vrms_call *call, struct vrms_error *error)
+{
+	static const struct job job = {.decide = rebalance, .decide_live = rebalance};
+
+	return run(call, &job, error);
+}
+
+int vrms_command_place(const struct vrms_call *call, struct vrms_error *error)
+{
+	static const struct job job = {.decide = place, .decide_live = place_live};
+
+	return run(call, &job, error);
+}
+
+/* Is it closed?  Says so; undrain of an open node changes nothing. */
+static int check_node(const struct vrms_desk_options *options, struct vrms_error *error)
+{
+	struct vrms_desk desk = {0};
+	int rc = vrms_desk_open(&desk, options, error);
+
+	rc = rc < 0 ? rc
+		    : vrms_desk_find(&desk, "node", (const char *const *)options->names, 1,
+				     vrms_model_find_node, error);
+	if (rc == 0) {
+		bool closed =
+		    vrms_model_node_state(desk.model, desk.indices[0]) == VRMS_NODE_STANDBY;
+
+		printf("%s %s\n", vrms_show(options->names[0]).text,
+		       !closed            ? "is not in standby"
+		       : options->dry_run ? "would leave standby"
+					  : "leaves standby; \"vrms rebalance\" brings VMs back");
+		fflush(stdout);
+	}
+	vrms_desk_close(&desk);
+	return rc;
+}
+
+int vrms_command_undrain(const struct vrms_call *call, struct vrms_error *error)
+{
+	struct vrms_desk_options options;
+
+	vrms_desk_options_init(&options, call);
+	int rc = check_node(&options, error);
+
+	if (rc == 0 && !options.dry_run) {
+		const struct vrms_steer steer = {.options = &options, .reopen = options.names[0]};
+
+		rc = vrms_steer_run(&steer, error);
+	}
+	rc = vrms_desk_conclude(rc, true, error);
+	vrms_desk_options_done(&options);
+	return rc;
+}

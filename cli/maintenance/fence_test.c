@@ -1,0 +1,220 @@
+/* vrms fence test.  A device's word is no proof: with a wrong plug it reports success as well.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <time.h>
+
+#include "cli/doctor/devices.h"
+#include "cli/maintenance/outage.h"
+#include "cli/doctor/print.h"
+#include "cli/base/printable.h"
+#include "common/child.h"
+#include "quorum/api/ipc.h"
+
+enum {
+	FENCE_MS = 3600000 /* the fencer has its own limits */,
+	WRITE_MS = 60000,
+	SILENCE_MS = 10000,
+	LOOK_EVERY_MS = 250
+};
+
+struct settings {
+	int64_t timeout_ms;
+	bool yes, dry_run, json;
+};
+
+static const struct vrms_param options[] = {
+    {.name = "timeout",
+     VRMS_DURATION_IN(struct settings, timeout_ms),
+     .value = "TIME",
+     .fallback = "20min",
+     .minimum = 1000,
+     .maximum = 86400000,
+     .shortdesc = "for a batch of migrations, and for the host to come back"},
+    {.name = "yes", VRMS_FLAG_IN(struct settings, yes), .option = 'y', .shortdesc = "do not ask"},
+    {.name = "dry-run",
+     VRMS_FLAG_IN(struct settings, dry_run),
+     .shortdesc = "show what would be done, and change nothing"},
+    {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
+};
+
+static bool may_stay_on(const struct vrms_outage *outage)
+{
+	struct vrms_devices devices = vrms_devices_of(outage->cib, outage->node);
+
+	for (int i = 0; i < devices.count; i++) {
+		if (vrms_devices_is_storage(outage->cib, devices.rows[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static int introduce(const struct vrms_outage *outage, struct vrms_error *error)
+{
+	struct vrms_devices devices = vrms_devices_of(outage->cib, outage->node);
+	struct vrms_shown host = vrms_show(outage->host);
+
+	if (outage->is_self) {
+		return vrms_error_set(
+		    error, -EINVAL, "this is %s: run the test on another host, which can watch it",
+		    host.text);
+	}
+	if (!vrms_devices_are_on(outage->cib) ||
+	    (devices.count == 0 && !vrms_devices_has_watchdog(outage->cib))) {
+		return vrms_error_set(error, -ENODEV,
+				      "nothing can fence %s; \"vrms doctor\" says why", host.text);
+	}
+	fprintf(stderr, "%s is emptied, then fenced by %s", host.text,
+		devices.count == 0 ? "its watchdog" : "");
+	for (int i = 0; i < devices.count; i++) {
+		fprintf(stderr, "%s%s", i > 0 ? ", " : "",
+			vrms_cib_resource(outage->cib, devices.rows[i])->id);
+	}
+	fputs(".\nA device with a wrong plug or address hits another host instead.\n", stderr);
+	if (may_stay_on(outage)) {
+		fputs("A fence at the storage may leave the host on: reboot it then.\n", stderr);
+	}
+	if (outage->boot == 0) {
+		fprintf(stderr, "VMs outside the cluster are not seen, and would end: %s\n",
+			vrms_show(outage->no_boot.text).text);
+	}
+	return 0;
+}
+
+static bool beats(const char *host)
+{
+	json_auto_t *status = NULL;
+
+	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL) < 0) {
+		return false;
+	}
+	const json_t *area = json_object_get(status, "beats");
+
+	return vrms_field_true(area, "open") && !vrms_field_true(area, "late") &&
+	       vrms_field_is(vrms_field_find(json_object_get(area, "slots"), "name", host), "state",
+			     "fresh");
+}
+
+/* Its leaving the ring shows nothing: a Pacemaker that hears of its own fence ends by itself. */
+static int check_silence(const struct vrms_outage *outage, struct vrms_error *error)
+{
+	for (int waited_ms = 0; waited_ms < SILENCE_MS; waited_ms += LOOK_EVERY_MS) {
+		int64_t boot = vrms_outage_boot(outage->host, NULL);
+
+		if (boot != 0 && boot == outage->boot) {
+			break;
+		}
+		if (boot != 0 || !beats(outage->host)) {
+			return 0;
+		}
+		if (vrms_outage_pause(LOOK_EVERY_MS, error) < 0) {
+			return -EINTR;
+		}
+	}
+	vrms_error_set(error, -EIO,
+		       "the device reported success, but %s runs on: look at its plug or address, "
+		       "and at the other hosts",
+		       vrms_show(outage->host).text);
+	return VRMS_EXIT_NOT_SO;
+}
+
+static int record(const struct vrms_outage *outage, const char *value, struct vrms_error *error)
+{
+	const char *const argv[] = {"crm_attribute",     "--node",   outage->host, "--name",
+				    VRMS_DEVICES_TESTED, "--update", value,        NULL};
+
+	return vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = WRITE_MS},
+				error);
+}
+
+/* With the time that the cluster itself would give it. */
+static int fence(const struct vrms_outage *outage, struct vrms_error *error)
+{
+	char timeout[32];
+	const char *const argv[] = {"stonith_admin", "--reboot", outage->host,
+				    "--timeout",     timeout,    NULL};
+
+	snprintf(timeout, sizeof(timeout), "%" PRId64,
+		 vrms_exam_ms(vrms_cib_property(outage->cib, "stonith-timeout"),
+			      VRMS_DEVICES_TIMEOUT_MS) /
+		     1000);
+	int rc = vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = FENCE_MS},
+				  error);
+
+	if (rc < 0) {
+		vrms_error_wrap(error, rc, "%s was not fenced", vrms_show(outage->host).text);
+	}
+	return rc == -EIO ? VRMS_EXIT_NOT_SO : rc;
+}
+
+static int prove(struct vrms_outage *outage, struct vrms_error *error)
+{
+	char value[64];
+	/* First of all: the fence may hit this host, and Pacemaker's history would say "success".
+	 */
+	int rc = record(outage, VRMS_DEVICES_BEGUN, error);
+
+	rc = rc != 0 ? rc : vrms_outage_pause(0, error);
+	rc = rc != 0 ? rc : fence(outage, error);
+	if (rc != 0) {
+		return rc;
+	}
+	snprintf(value, sizeof(value), "%" PRId64 " %" PRIu32 " %" PRId64, (int64_t)time(NULL),
+		 vrms_devices_digest(outage->cib, outage->node),
+		 vrms_outage_step(outage, "reported fenced"));
+	rc = may_stay_on(outage) ? 0 : check_silence(outage, error);
+	if (rc == VRMS_EXIT_NOT_SO) {
+		(void)record(outage, VRMS_DEVICES_MISSED, NULL); /* else it stays at "begun" */
+	}
+	rc = rc != 0 ? rc : vrms_outage_await(outage, error);
+	return rc != 0 ? rc : record(outage, value, error);
+}
+
+static int run_test(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct settings *settings = call->settings;
+	struct vrms_outage outage = {.host = call->argv[0],
+				     .timeout_ms = settings->timeout_ms,
+				     .json = settings->json};
+	int rc = vrms_outage_open(&outage, error);
+
+	rc = rc != 0 ? rc : introduce(&outage, error);
+	rc =
+	    rc != 0 ? rc : vrms_doctor_confirm("Go on?", settings->yes || settings->dry_run, error);
+	rc = rc != 0 ? rc : vrms_outage_empty(&outage, settings->dry_run, error);
+	if (rc != 0 || settings->dry_run) {
+		return vrms_outage_close(&outage, rc);
+	}
+	rc = prove(&outage, error);
+	if (rc == 0) {
+		vrms_outage_step(&outage, "proved to be fenceable");
+		rc = vrms_outage_refill(&outage, error);
+	}
+	return vrms_outage_close(&outage, rc);
+}
+
+static const struct vrms_command *part_rows(void)
+{
+	static const struct vrms_command rows[] = {
+	    {"test", "NODE", "empty a host, fence it, and wait until it is back",
+	     .options = options, .option_count = VRMS_COUNT_OF(options),
+	     .settings_bytes = sizeof(struct settings), .run = run_test},
+	    {0},
+	};
+
+	return rows;
+}
+
+const struct vrms_command *vrms_fence_rows(void)
+{
+	static vrms_command_rows *const parts[] = {part_rows, NULL};
+	static const struct vrms_command rows[] = {
+	    {"fence", "", "prove that a host can be fenced", .parts = parts},
+	    {0},
+	};
+
+	return rows;
+}

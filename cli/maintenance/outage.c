@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/maintenance/outage.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "cli/doctor/probe.h"
+#include "cli/base/live.h"
+#include "cli/base/printable.h"
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/xml.h"
+
+enum { PULSE_MS = 5000, LOOK_EVERY_MS = 500 };
+
+static int64_t now_ms(void)
+{
+	return vrms_clock_now_ms(vrms_clock_system());
+}
+
+int vrms_outage_pause(int64_t ms, struct vrms_error *error)
+{
+	sigset_t held; /* by the drain */
+
+	sigprocmask(SIG_BLOCK, NULL, &held);
+	sigdelset(&held, SIGCHLD);
+	return sigtimedwait(&held, NULL, &(struct timespec){ms / 1000, ms % 1000 * 1000000}) > 0
+		   ? vrms_error_set(error, -EINTR, "interrupted")
+		   : 0;
+}
+
+int64_t vrms_outage_step(struct vrms_outage *outage, const char *what)
+{
+	int64_t took_ms = now_ms() - outage->step_ms;
+
+	outage->step_ms += took_ms;
+	json_array_append_new(outage->steps,
+			      json_pack("{s:s, s:I}", "step", what, "ms", (json_int_t)took_ms));
+	fprintf(outage->json ? stderr : stdout, "%6.1f s  %s is %s\n", (double)took_ms / 1000,
+		vrms_show(outage->host).text, what);
+	fflush(stdout);
+	return took_ms;
+}
+
+int64_t vrms_outage_boot(const char *host, struct vrms_error *error)
+{
+	json_auto_t *pulse = NULL;
+
+	return vrms_gather_one("pulse", NULL, host, PULSE_MS, &pulse, error) < 0
+		   ? 0
+		   : vrms_field_int(pulse, "boot");
+}
+
+/* corosync-quorumtool has the lines "Total votes: N", "Quorum: N", and "ID VOTES ..." of each
+ * member.  A tie breaker is not counted on. */
+static int check_votes(const struct vrms_cib_node *node, struct vrms_error *error)
+{
+	static const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
+	const struct vrms_probe_call call = {.limit_ms = VRMS_PROBE_MS, .error = error};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int total = 0, quorum = 1, own = 0, rc = vrms_probe_output(&call, argv, 2, &text);
+
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		char id[16];
+		int votes;
+
+		if (sscanf(line, "Total votes: %9d", &total) != 1 &&
+		    sscanf(line, "Quorum: %9d", &quorum) != 1 &&
+		    sscanf(line, " %15[0-9] %9d", id, &votes) == 2 && node->id != NULL &&
+		    strcmp(id, node->id) == 0) {
+			own = votes;
+		}
+	}
+	if (rc == 0 && total - own < quorum) {
+		return vrms_error_set(error, -EPERM,
+				      "the others have %d of the %d votes that quorum needs",
+				      total - own, quorum);
+	}
+	return rc;
+}
+
+static bool is_defined(const json_t *facts, const char *name)
+{
+	json_t *definitions = json_object_get(facts, "definitions"), *row;
+	const char *id;
+
+	json_object_foreach(definitions, id, row)
+	{
+		if (vrms_field_is(row, "name", name)) {
+			return true;
+		}
+	}
+	return definitions == NULL;
+}
+
+int vrms_outage_check_domains(const json_t *facts, bool of_cluster, struct vrms_error *error)
+{
+	if (!json_is_array(json_object_get(facts, "domains"))) {
+		return vrms_error_set(error, -EIO,
+				      "the host's libvirt does not tell which VMs run");
+	}
+	VRMS_EACH (domain, json_object_get(facts, "domains")) {
+		const char *name = vrms_field_text(domain, "name");
+
+		if (vrms_field_true(domain, "active") && (of_cluster || !is_defined(facts, name))) {
+			return vrms_error_set(error, -EBUSY,
+					      "the host runs %s, which the cluster does not move",
+					      vrms_show(name).text);
+		}
+	}
+	return 0;
+}
+
+static int check_spare(const struct vrms_outage *outage, const struct vrms_cib *cib,
+		       struct vrms_error *error)
+{
+	int node = vrms_cib_find_node(cib, outage->host);
+	const struct vrms_cib_node *of = node >= 0 ? vrms_cib_node(cib, node) : NULL;
+	json_auto_t *facts = NULL;
+	int rc = of == NULL || !of->is_online
+		     ? vrms_error_set(error, -EHOSTDOWN, "the host is offline")
+		 : of->is_maintenance ? vrms_error_set(error, -EPERM, "the host is in maintenance")
+		 : outage->is_drained && !of->is_standby
+		     ? vrms_error_set(error, -EPERM, "somebody has ended its standby")
+		     : check_votes(of, error);
+
+	for (int i = 0; rc == 0 && outage->is_drained && i < vrms_cib_resource_count(cib); i++) {
+		struct vrms_cib_run run = vrms_cib_run(cib, i, node);
+
+		if (run.is_running || run.is_busy) {
+			rc = vrms_error_set(error, -EBUSY, "the host still runs %s",
+					    vrms_cib_resource(cib, i)->id);
+		}
+	}
+	if (rc == 0 && outage->boot != 0) {
+		rc = vrms_gather_one("facts", NULL, outage->host, VRMS_FACTS_MS, &facts, error);
+		rc = rc < 0 ? rc : vrms_outage_check_domains(facts, outage->is_drained, error);
+	}
+	return rc < 0
+		   ? vrms_error_wrap(error, rc, "%s cannot be spared", vrms_show(outage->host).text)
+		   : 0;
+}
+
+int vrms_outage_open(struct vrms_outage *outage, struct vrms_error *error)
+{
+	json_auto_t *own = vrms_facts_own_name();
+	int rc = vrms_facts_read_cib(NULL, &outage->cib, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	outage->node = vrms_cib_find_node(outage->cib, outage->host);
+	if (outage->node < 0 ||
+	    vrms_cib_node(outage->cib, outage->node)->kind == VRMS_CIB_NODE_GUEST) {
+		return vrms_error_set(error, -ENOENT, "unknown node '%s'",
+				      vrms_show(outage->host).text);
+	}
+	outage->steps = json_array();
+	outage->host = vrms_cib_node(outage->cib, outage->node)->name;
+	outage->is_self = vrms_cib_find_node(outage->cib, json_string_value(own)) == outage->node;
+	outage->was_drained = vrms_cib_node(outage->cib, outage->node)->is_standby;
+	outage->boot = vrms_outage_boot(outage->host, &outage->no_boot);
+	return check_spare(outage, outage->cib, error);
+}
+
+/* Another command of vrms, in this process, so that Ctrl-C reaches it.  It tells its own errors.
+ * option: or NULL; last: "--", or the option whose value the host is. */
+static int run_sister(const struct vrms_outage *outage, const char *name, const char *option,
+		      const char *last)
+{
+	static vrms_command_rows *const parts[] = {vrms_desk_rows, NULL};
+	static const struct vrms_command command = {.name = "vrms", .parts = parts};
+	static const struct vrms_program program = {.command = &command,
+						    .usage_status = VRMS_EXIT_ERROR,
+						    .failed_status = VRMS_EXIT_ERROR,
+						    .names_command = true};
+	int out VRMS_CLEANUP(vrms_closep) = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+	bool moves = strcmp(name, "undrain") != 0;
+	char timeout[48], parallel[48];
+	const char *const words[] = {"vrms",
+				     name,
+				     moves ? timeout : NULL,
+				     moves && outage->parallel > 0 ? parallel : NULL,
+				     option,
+				     last,
+				     outage->host};
+	char *argv[VRMS_COUNT_OF(words) + 1] = {NULL};
+	int argc = 0;
+
+	snprintf(timeout, sizeof(timeout), "--timeout=%" PRId64 "ms", outage->timeout_ms);
+	snprintf(parallel, sizeof(parallel), "--parallel=%" PRId64, outage->parallel);
+	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
+		argv[argc] = (char *)words[i];
+		argc += words[i] != NULL;
+	}
+	fflush(stdout);
+	dup2(outage->json ? STDERR_FILENO : STDOUT_FILENO, STDOUT_FILENO);
+	int status = vrms_program_run(&program, argc, argv);
+
+	fflush(stdout);
+	dup2(out, STDOUT_FILENO);
+	return status;
+}
+
+/* Waits until Pacemaker has nothing left to do; *cib is the cluster after that. */
+static int settle(const struct vrms_outage *outage, struct vrms_cib **cib, struct vrms_error *error)
+{
+	int64_t until_ms = now_ms() + outage->timeout_ms;
+
+	for (bool is_idle = false; now_ms() < until_ms;) {
+		vrms_cib_free(VRMS_TAKE(*cib));
+		int rc = vrms_facts_read_cib(NULL, cib, error);
+
+		if (rc < 0 || is_idle) {
+			return rc;
+		}
+		int controller = vrms_cib_controller(*cib);
+
+		rc = vrms_outage_pause(LOOK_EVERY_MS, error);
+		rc = rc < 0
+			 ? rc
+			 : vrms_live_is_idle(controller >= 0 ? vrms_cib_node(*cib, controller)->name
+							     : "",
+					     &is_idle, error);
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return vrms_error_set(error, -ETIMEDOUT, "Pacemaker does not come to rest");
+}
+
+int vrms_outage_empty(struct vrms_outage *outage, bool dry_run, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	outage->step_ms = now_ms();
+	int rc = outage->was_drained
+		     ? 0
+		     : run_sister(outage, "drain", dry_run ? "--dry-run" : NULL, "--");
+
+	if (rc != 0 || dry_run) {
+		return rc;
+	}
+	outage->is_drained = true;
+	rc = settle(outage, &cib, error);
+	rc = rc < 0 ? rc : check_spare(outage, cib, error);
+	rc = rc < 0 ? rc : vrms_outage_pause(0, error);
+	if (rc == 0) {
+		vrms_outage_step(outage, "empty");
+	}
+	return rc;
+}
+
+int vrms_outage_await(struct vrms_outage *outage, struct vrms_error *error)
+{
+	int64_t until_ms = now_ms() + outage->timeout_ms;
+	bool was_away = false;
+	int rc = 0;
+
+	for (; rc == 0 && now_ms() < until_ms; rc = vrms_outage_pause(LOOK_EVERY_MS, error)) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+		int64_t boot = outage->boot != 0 ? vrms_outage_boot(outage->host, NULL) : 0;
+		int node = vrms_facts_read_cib(NULL, &cib, NULL) < 0
+			       ? VRMS_CIB_NONE
+			       : vrms_cib_find_node(cib, outage->host);
+
+		if (node < 0) {
+			continue;
+		}
+		const struct vrms_cib_node *of = vrms_cib_node(cib, node);
+		bool has_booted = outage->boot != 0 ? boot != 0 && boot != outage->boot : was_away;
+
+		was_away = was_away || !of->is_online;
+		if (has_booted && of->is_online &&
+		    (of->kind != VRMS_CIB_NODE_MEMBER ||
+		     vrms_xml_has(of->state, "join", "member"))) {
+			vrms_outage_step(outage, "back");
+			return 0;
+		}
+	}
+	return rc < 0 ? rc
+		      : vrms_error_set(error, -ETIMEDOUT,
+				       "%s is not back from a boot after %" PRId64
+				       " s; do Pacemaker and vrmsd start there?",
+				       vrms_show(outage->host).text, outage->timeout_ms / 1000);
+}
+
+int vrms_outage_refill(struct vrms_outage *outage, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (outage->was_drained) {
+		return 0;
+	}
+	int rc = settle(outage, &cib, error);
+
+	rc = rc != 0 ? rc : run_sister(outage, "undrain", NULL, "--");
+	outage->is_drained = rc != 0;
+	rc = rc != 0 ? rc : settle(outage, &cib, error);
+	rc = rc != 0 ? rc : run_sister(outage, "rebalance", NULL, "--fill");
+	if (rc == 0) {
+		vrms_outage_step(outage, "in service");
+	}
+	return rc;
+}
+
+int vrms_outage_close(struct vrms_outage *outage, int rc)
+{
+	struct vrms_shown host = vrms_show(outage->host);
+
+	if (outage->is_drained) {
+		fprintf(stderr,
+			"%s stays drained until: vrms undrain %s; vrms rebalance --fill %s\n",
+			host.text, host.text, host.text);
+	}
+	if (outage->json && outage->steps != NULL) {
+		json_auto_t *all =
+		    json_pack("{s:s, s:O, s:b, s:b}", "host", outage->host, "steps", outage->steps,
+			      "drained", outage->is_drained, "holds", rc == 0);
+
+		json_dumpf(all, stdout, JSON_INDENT(2));
+		putchar('\n');
+	}
+	json_decref(outage->steps);
+	vrms_cib_free(outage->cib);
+	return rc;
+}

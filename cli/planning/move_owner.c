@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/planning/move_owner.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/child.h"
+#include "common/cleanup.h"
+
+#define NAME "--name=vrms-mover"
+
+enum { TIMEOUT_MS = 5000 };
+
+static bool set(void)
+{
+	char value[64];
+	const char *const argv[] = {"attrd_updater", NAME, "--private", "--update", value, NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TIMEOUT_MS};
+
+	snprintf(value, sizeof(value), "%d", (int)getpid());
+	return getenv("CIB_file") == NULL && vrms_child_check(&spec, NULL) == 0;
+}
+
+/* Prints name="..." host="..." value="...".  node: NULL for this one.  False: no answer.  The exit
+ * status for an attribute that is not set differs between versions. */
+static bool query(const char *node, struct vrms_child_result *result)
+{
+	const char *const argv[] = {
+	    "attrd_updater", NAME, "--query", node == NULL ? NULL : "--node", node, NULL};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TIMEOUT_MS};
+
+	return vrms_child_run(&spec, result, NULL) == 0 &&
+	       (result->exit_code == 0 || strstr(result->errors, "does not exist") != NULL);
+}
+
+char *vrms_mover_vouch(void)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	char node[256], end;
+
+	if (!set() || !query(NULL, &result) ||
+	    sscanf(result.output, "%*s host=\"%255[A-Za-z0-9._-]%c", node, &end) != 2) {
+		return NULL;
+	}
+	return end == '"' ? strdup(node) : NULL;
+}
+
+/* The process that vouches there; 0: none; -1: not known. */
+static long find(const char *node)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	static const char value[] = "value=\"";
+
+	if (!query(node, &result)) {
+		return -1;
+	}
+	const char *found = strstr(result.output, value);
+
+	return found == NULL ? 0 : strtol(found + strlen(value), NULL, 10);
+}
+
+bool vrms_mover_is_gone(const char *node)
+{
+	long pid = find(node);
+
+	if (pid <= 0) {
+		return pid == 0;
+	}
+	/* This process may have taken its place already. */
+	return find(NULL) == pid &&
+	       (pid == getpid() || (kill((pid_t)pid, 0) < 0 && errno == ESRCH));
+}

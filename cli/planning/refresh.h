@@ -1,0 +1,27 @@
+/* refresh.h - vrms plan --keep: one look at the running cluster, as vrmsd has it done.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_PLANNING_REFRESH_H
+#define VRMS_CLI_PLANNING_REFRESH_H
+
+#include "cli/planning/context.h"
+
+/* Writes new lists when those in the CIB are not good any more, and makes room for VMs that
+ * found none; leaves everything alone while anything is under way.  With --dry-run it only says
+ * what it would do.
+ *
+ * Prints one line of JSON: {"state": "frozen"|"good"|"stale"|"written"|"room", "text": why,
+ * "survives": k, "moves": n}.  Returns an exit status.
+ */
+int vrms_keep(const struct vrms_desk_options *options, struct vrms_error *error);
+
+/* Would live migrations that make room let more VMs run in this cluster, as Pacemaker sees it?
+ *
+ * where: [vm] of the model where each is then; untouched when they would not.
+ * fixed: gets the names of VMs that do not start or move whatever is done.
+ * Returns how many VMs move for it, or 0.
+ */
+int vrms_keep_rehearse(const char *cib, const struct vrms_model *model, int *where, json_t *fixed);
+
+#endif

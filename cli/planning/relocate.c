@@ -1,0 +1,583 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/planning/relocate.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "cli/planning/batch.h"
+#include "cli/base/live.h"
+#include "cli/planning/move_owner.h"
+#include "cli/base/printable.h"
+#include "common/clock.h"
+#include "pacemaker/cib_change.h"
+#include "placement/io/import.h"
+
+enum {
+	POLL_MS = 1000,
+	IDLE_ELSEWHERE_MS = 8000, /* idle for so long with VMs elsewhere: Pacemaker's own choice */
+	LIFE_SPARE_S = 120,       /* constraints live longer than a batch may take */
+	ROUNDS_MAX = 100000,
+	SPARE_MOVES = 10,
+};
+
+/* A decision being carried out. */
+struct course {
+	struct vrms_scene *scene;
+	const char *empty;  /* a node that no VM shall be left on, or NULL */
+	json_t *told;       /* VM: the node it was told to go to last */
+	const char *origin; /* rehearsal: the CIB before all of it */
+	json_t *strays;     /* and VMs that were seen elsewhere than they should be */
+	json_t *online;     /* for vrms_batch_check_members() */
+	json_t *running;    /* {VM: true}: those that ran before a host left */
+	bool has_lost_host;
+	struct vrms_planned_move *legs;
+	struct vrms_cib_move *moves; /* the batch under way, as the CIB shall have it */
+	int count, first, end;       /* [first, end): the batch under way */
+	int checked;    /* [0, checked) need no new check when a stale patch is made again */
+	int left;       /* so many more moves are allowed */
+	int done;       /* moves so far */
+	char until[32]; /* "": nothing of ours is in the CIB */
+};
+
+static void now_plus(int64_t seconds, char text[32])
+{
+	time_t at = time(NULL) + (time_t)seconds;
+	struct tm parts;
+
+	gmtime_r(&at, &parts);
+	strftime(text, 32, "%Y-%m-%dT%H:%M:%SZ", &parts);
+}
+
+bool vrms_steer_is_busy(const struct vrms_cib_facts *facts)
+{
+	char now[32];
+
+	now_plus(0, now);
+	return facts->moves > 0 && strcmp(facts->until, now) > 0 &&
+	       !(facts->mover[0] != '\0' && vrms_mover_is_gone(facts->mover));
+}
+
+int vrms_steer_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error)
+{
+	return vrms_error_set(error, -EBUSY,
+			      "VMs are being moved already (until %s at most); if nobody waits for "
+			      "that any more: cibadmin --delete-all --force --xpath "
+			      "\"//rsc_location[starts-with(@id,'" VRMS_CIB_MOVE_PREFIX "')]\"",
+			      facts->until);
+}
+
+static void forget(struct course *course)
+{
+	vrms_planned_moves_free(course->legs, course->count);
+	free(course->moves);
+	course->legs = NULL;
+	course->moves = NULL;
+	course->count = course->first = course->end = course->checked = 0;
+}
+
+static const char *node_or_none(const struct vrms_model *model, int node)
+{
+	return node < 0 ? "" : vrms_model_node_name(model, node);
+}
+
+/* Notes what was decided. */
+static int take(struct course *course, const struct vrms_desk *desk, struct vrms_error *error)
+{
+	forget(course);
+	course->legs = vrms_planned_moves_new(desk);
+	course->count = course->legs == NULL ? 0 : desk->outcome->move_count;
+	course->moves = calloc((size_t)course->count + 1, sizeof(*course->moves));
+	if (course->legs == NULL || course->moves == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
+}
+
+/* The next batch; false: there is none, or none is allowed. */
+static bool next_batch(struct course *course)
+{
+	course->first = course->end;
+	while (course->end < course->count && course->end - course->first < course->left &&
+	       course->legs[course->end].batch == course->legs[course->first].batch) {
+		const struct vrms_planned_move *leg = &course->legs[course->end];
+
+		course->moves[course->end++ - course->first] =
+		    (struct vrms_cib_move){leg->vm, leg->to};
+	}
+	return course->end > course->first;
+}
+
+/* Is everything where the rest of the course expects it?  A VM that moves twice is looked at
+ * where it moves first.
+ */
+static bool is_on_course(const struct course *course, const struct vrms_model *model)
+{
+	for (int i = course->end; i < course->count; i++) {
+		const struct vrms_planned_move *leg = &course->legs[i];
+		int vm = vrms_model_find_vm(model, leg->vm);
+		int to = vrms_model_find_node(model, leg->to);
+		bool again = false;
+
+		for (int k = course->end; k < i; k++) {
+			again = again || strcmp(course->legs[k].vm, leg->vm) == 0;
+		}
+		if (vm < 0 || to < 0 || vrms_model_node_state(model, to) != VRMS_NODE_ONLINE ||
+		    (!again &&
+		     strcmp(node_or_none(model, vrms_model_vm_host(model, vm)), leg->from) != 0)) {
+			return false;
+		}
+	}
+	return course->count > 0;
+}
+
+/* Sleeps; -EINTR when the admin wants us to stop. */
+static int pause_for(int64_t ms, struct vrms_error *error)
+{
+	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGHUP);
+	return sigtimedwait(&set, NULL, &time) > 0 ? vrms_error_set(error, -EINTR, "interrupted")
+						   : 0;
+}
+
+/* Signals wait until pause_for(), so that what is in the CIB is known at every moment. */
+static void hold_signals(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGHUP);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+}
+
+/* Changes the CIB to say just this, whoever else changes it at the same time.  force: even if
+ * Pacemaker would stop something; what was moved for a plan that has failed must not stay pinned.
+ */
+static int settle(struct vrms_scene *scene, const struct vrms_cib_steering *steering, bool force,
+		  struct vrms_error *error)
+{
+	int rc = -ESTALE;
+
+	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_DESK_TRIES; tries++) {
+		char *before VRMS_CLEANUP(vrms_freep) = NULL;
+		char *after VRMS_CLEANUP(vrms_freep) = NULL;
+
+		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_DESK_STALE_MS : 0);
+		rc = vrms_scene_query(scene, &before, error);
+		rc = rc < 0 ? rc : vrms_cib_steer(before, steering, &after, error);
+		if (rc == 0 && after != NULL) {
+			rc = force ? vrms_cib_change(before, after, error)
+				   : vrms_scene_change(scene, before, after, error);
+		}
+	}
+	return rc;
+}
+
+/* ---- waiting */
+
+static bool is_empty(const struct vrms_model *model, const char *name)
+{
+	int node = vrms_model_find_node(model, name);
+
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		if (node >= 0 && vrms_model_vm_host(model, vm) == node) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool have_arrived(const struct course *course, const struct vrms_model *model)
+{
+	if (course->empty != NULL && !is_empty(model, course->empty)) {
+		return false;
+	}
+	for (int i = course->first; i < course->end; i++) {
+		int vm = vrms_model_find_vm(model, course->legs[i].vm);
+		int node = vrms_model_find_node(model, course->legs[i].to);
+
+		/* A VM that was deleted meanwhile has nowhere to arrive. */
+		if (vm >= 0 && vrms_model_vm_host(model, vm) != node) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static int check_members(const struct course *course, const char *text, struct vrms_error *error)
+{
+	return course->scene->cib != NULL ? 0
+					  : vrms_batch_check_members(text, course->online, error);
+}
+
+static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
+		struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
+	struct vrms_cib_facts facts;
+	int rc = vrms_scene_query(course->scene, &text, error);
+
+	rc = rc < 0 ? rc : vrms_cib_facts_read(text, &facts, error);
+	rc = rc < 0 ? rc : vrms_import_text(text, "live CIB", NULL, &model, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (!facts.has_quorum) {
+		return vrms_error_set(error, -ENOTCONN, "this partition has no quorum");
+	}
+	rc = course->end > course->first ? check_members(course, text, error) : 0;
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_arrived = have_arrived(course, model);
+	return vrms_scene_is_idle(course->scene, facts.controller, ret_idle, error);
+}
+
+/* Until all VMs are where they were told to go and nothing else goes on. */
+static int wait_for(const struct course *course, int64_t timeout_ms, struct vrms_error *error)
+{
+	int64_t begin_ms = vrms_clock_now_ms(vrms_clock_system()), idle_ms = 0;
+	bool rested = false; /* rehearsal: it has done all that it wanted to */
+
+	for (;;) {
+		int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+		bool arrived = false, idle = false;
+		int rc = look(course, &arrived, &idle, error);
+
+		if (rc < 0 || (arrived && idle)) {
+			return rc;
+		}
+		idle_ms = !idle ? 0 : idle_ms == 0 ? now_ms : idle_ms;
+		if (course->scene->cib != NULL && !rested) {
+			rested = true;
+			continue;
+		}
+		if (idle && (rested || now_ms - idle_ms > IDLE_ELSEWHERE_MS)) {
+			return vrms_error_set(error, -ECANCELED,
+					      "Pacemaker is idle and has not done all moves of "
+					      "this step; \"crm_simulate -sL\" tells why");
+		}
+		if (now_ms - begin_ms > timeout_ms) {
+			return vrms_error_set(error, -ETIMEDOUT, "not done within %lld s",
+					      (long long)timeout_ms / 1000);
+		}
+		rc = pause_for(POLL_MS, error);
+		if (rc < 0) {
+			return rc;
+		}
+	}
+}
+
+/* Is each VM where it was told to go, or where it was?  Names those that are not. */
+static int compare(const struct course *course, struct vrms_error *error)
+{
+	struct vrms_model *old VRMS_CLEANUP(vrms_model_freep) = NULL;
+	struct vrms_model *new VRMS_CLEANUP(vrms_model_freep) = NULL;
+	int rc = vrms_import_text(course->origin, "CIB", NULL, &old, error);
+
+	rc = rc < 0 ? rc : vrms_import_text(course->scene->cib, "rehearsed CIB", NULL, &new, error);
+	for (int vm = 0; new != NULL &&vm < vrms_model_vm_count(new); vm++) {
+		const char *name = vrms_model_vm_name(new, vm);
+		const char *host = node_or_none(new, vrms_model_vm_host(new, vm));
+		const char *told = json_string_value(json_object_get(course->told, name));
+		int was = vrms_model_find_vm(old, name);
+
+		told = told != NULL ? told
+		       : was < 0    ? host
+				    : node_or_none(old, vrms_model_vm_host(old, was));
+		/* One that waited for room starts as soon as there is some, before it is told. */
+		if (told[0] != '\0' && strcmp(host, told) != 0) {
+			json_object_set_new(course->strays, name, json_true());
+			rc = vrms_error_set(error, -ECANCELED,
+					    "Pacemaker would have vm '%s' on '%s', not on '%s'",
+					    name, host, told);
+		}
+	}
+	return rc;
+}
+
+/* ---- rounds */
+
+static int write_batch(const struct vrms_desk *desk, struct course *course, int64_t timeout_ms,
+		       struct vrms_error *error)
+{
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	char until[32];
+	struct vrms_cib_steering steering = {.moves = course->moves,
+					     .move_count = course->end - course->first,
+					     .until = until};
+	int rc;
+
+	now_plus(timeout_ms / 1000 + LIFE_SPARE_S, until);
+	char *mover VRMS_CLEANUP(vrms_freep) =
+	    course->scene->cib == NULL ? vrms_mover_vouch() : NULL;
+
+	steering.mover = mover;
+	rc = vrms_cib_steer(desk->text, &steering, &after, error);
+	if (rc == 0 && after != NULL) {
+		rc = vrms_scene_change(course->scene, desk->text, after, error);
+	}
+	if (rc == 0) {
+		memcpy(course->until, until, sizeof(until));
+	}
+	return rc;
+}
+
+static int check_peace(const struct vrms_desk *desk, const struct course *course,
+		       struct vrms_error *error)
+{
+	if (!desk->facts.has_quorum) {
+		return vrms_error_set(error, -ENOTCONN,
+				      "this partition has no quorum: nothing is changed");
+	}
+	if (strcmp(desk->facts.until, course->until) != 0 && vrms_steer_is_busy(&desk->facts)) {
+		return vrms_steer_refuse(&desk->facts, error);
+	}
+	return check_members(course, desk->text, error);
+}
+
+static void tell(const struct vrms_steer *steer, struct course *course)
+{
+	for (int i = course->first; i < course->end; i++) {
+		const struct vrms_planned_move *leg = &course->legs[i];
+
+		json_object_set_new(course->told, leg->vm, json_string(leg->to));
+		if (steer->is_recovery || course->scene->cib != NULL) {
+			continue;
+		}
+		fprintf(stderr, "%s %s: %s -> %s\n", vrms_move_kind_name(leg->kind),
+			vrms_show(leg->vm).text,
+			vrms_show(leg->from[0] != '\0' ? leg->from : "-").text,
+			vrms_show(leg->to).text);
+	}
+}
+
+static bool is_planned(const struct course *course, const char *vm)
+{
+	for (int i = 0; i < course->count; i++) {
+		if (strcmp(course->legs[i].vm, vm) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A VM that a fail-over has left down needs the free capacity more than the planned moves do. */
+static int check_recovered(struct course *course, const struct vrms_model *model,
+			   struct vrms_error *error)
+{
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		const char *name = vrms_model_vm_name(model, vm);
+		int host = vrms_model_vm_host(model, vm);
+
+		if (host >= 0 && vrms_model_node_state(model, host) != VRMS_NODE_OFFLINE) {
+			json_object_set_new(course->running, name, json_true());
+		} else if (course->has_lost_host &&
+			   json_object_get(course->running, name) != NULL &&
+			   !is_planned(course, name)) {
+			return vrms_error_set(
+			    error, -ECANCELED,
+			    "vm '%s' does not run after the fail-over, so nothing "
+			    "more is moved; \"vrms place\" makes room for it",
+			    name);
+		}
+	}
+	return 0;
+}
+
+static struct vrms_batch batch_of(const struct vrms_steer *steer, const struct course *course)
+{
+	return (struct vrms_batch){.options = steer->options,
+				   .moves = course->legs + course->first,
+				   .count = course->end - course->first,
+				   .online = course->online,
+				   .is_recovery = steer->is_recovery};
+}
+
+/* Goes on as decided, or decides anew when things are not as they were meant to be, or when
+ * all of it is done: there may be more to do.
+ */
+static int choose(const struct vrms_steer *steer, struct vrms_desk *desk, struct course *course,
+		  struct vrms_error *error)
+{
+	int rc;
+
+	if (is_on_course(course, desk->model) && course->end < course->count) {
+		return 0;
+	}
+	rc = steer->decide(desk, steer->options, error);
+	if (rc == 0 && course->done > 2 * vrms_model_vm_count(desk->model) + SPARE_MOVES) {
+		rc = vrms_error_set(error, -ECANCELED, "VMs do not stay where they are moved");
+	}
+	return rc < 0 ? rc : take(course, desk, error);
+}
+
+/* Carries out one batch; *ret_done: there was nothing to do. */
+static int go_round(const struct vrms_steer *steer, struct course *course, bool *ret_done,
+		    struct vrms_error *error)
+{
+	struct vrms_desk desk = {0};
+	int64_t timeout_ms = steer->options->timeout_ms;
+	bool is_live = course->scene->cib == NULL;
+	int undone = 0;
+	int rc = vrms_desk_open(&desk, steer->options, error);
+
+	rc = rc < 0 ? rc : check_peace(&desk, course, error);
+	rc = rc < 0 ? rc : choose(steer, &desk, course, error);
+	rc = rc < 0 ? rc : check_recovered(course, desk.model, error);
+	*ret_done = rc == 0 && !next_batch(course);
+	const struct vrms_batch batch = batch_of(steer, course);
+
+	if (rc == 0 && !*ret_done && is_live && course->checked < course->end) {
+		rc = vrms_batch_check(&batch, desk.model, error);
+		course->checked = course->end;
+	}
+	if (rc == 0 && !*ret_done) {
+		rc = write_batch(&desk, course, timeout_ms, error);
+	}
+	vrms_desk_close(&desk);
+	if (rc < 0 || *ret_done) {
+		course->end = course->first; /* not begun */
+		return rc;
+	}
+	tell(steer, course);
+	rc = is_live ? vrms_batch_follow(&batch, &undone, error) : 0;
+	course->left -= batch.count - undone;
+	course->done += batch.count;
+	rc = rc < 0 ? rc : wait_for(course, timeout_ms, error);
+	return rc < 0 || course->origin == NULL ? rc : compare(course, error);
+}
+
+/* Takes the constraints out, waits until Pacemaker has done the fail-over, and drops the plan.
+ * error: says what has happened. */
+static int yield_to_failover(const struct vrms_steer *steer, struct course *course,
+			     struct vrms_error *error)
+{
+	if (!steer->is_recovery) {
+		fprintf(stderr, "%s; planning again after the fail-over\n",
+			vrms_show(error->text).text);
+	}
+	forget(course);
+	course->has_lost_host = true;
+	if (course->until[0] != '\0') {
+		int rc = settle(course->scene, &(struct vrms_cib_steering){0}, true, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		course->until[0] = '\0';
+	}
+	return wait_for(course, steer->options->timeout_ms, error);
+}
+
+static int do_moves(const struct vrms_steer *steer, struct course *course, struct vrms_error *error)
+{
+	int stale = 0, rc;
+	bool done = steer->decide == NULL;
+
+	/* A fail-over under way comes first. */
+	rc = done ? 0 : wait_for(course, steer->options->timeout_ms, error);
+	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
+		rc = pause_for(0, error); /* the last one may not have had to wait */
+		rc = rc < 0 ? rc : go_round(steer, course, &done, error);
+		stale = rc == -ESTALE ? stale + 1 : 0;
+		if (rc == -ESTALE && stale <= VRMS_DESK_TRIES) {
+			rc = pause_for(VRMS_DESK_STALE_MS, error);
+		} else if (rc == -EHOSTDOWN) {
+			rc = yield_to_failover(steer, course, error);
+		} else if (rc == -EAGAIN) { /* the next plan avoids the move that was refused */
+			forget(course);
+			rc = 0;
+		}
+	}
+	return rc;
+}
+
+static void course_done(struct course *course)
+{
+	forget(course);
+	json_decref(course->told);
+	json_decref(course->online);
+	json_decref(course->running);
+}
+
+/* Moves, and what the nodes are to be in the end; call course_done() in every case. */
+static int carry_out(const struct vrms_steer *steer, struct course *course,
+		     struct vrms_error *error)
+{
+	const struct vrms_cib_steering end = {.close = steer->close, .reopen = steer->reopen};
+	struct vrms_error later;
+	int rc, undone;
+
+	course->told = json_object();
+	course->online = json_object();
+	course->running = json_object();
+	course->left = steer->moves_max;
+	course->scene = steer->options->scene;
+	rc = do_moves(steer, course, error);
+	if (rc == 0 &&
+	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
+		rc = settle(course->scene, &end, false, error);
+		if (rc == 0) {
+			course->first = course->end; /* all have arrived before */
+			course->empty = steer->close;
+			return steer->close == NULL
+				   ? 0
+				   : wait_for(course, steer->options->timeout_ms, error);
+		}
+	}
+	if (rc < 0 && course->until[0] != '\0') {
+		undone = course->scene->cib != NULL
+			     ? 0
+			     : settle(course->scene, &(struct vrms_cib_steering){0}, true, &later);
+		if (undone < 0) {
+			fprintf(stderr, "the moves stay in the CIB until %s: %s\n", course->until,
+				later.text);
+		}
+	}
+	return rc;
+}
+
+int vrms_steer_run(const struct vrms_steer *steer, struct vrms_error *error)
+{
+	struct course course = {0};
+	int rc;
+
+	hold_signals();
+	rc = carry_out(steer, &course, error);
+	course_done(&course);
+	return rc < 0 ? rc : vrms_desk_refresh_lists(steer->options, error);
+}
+
+int vrms_steer_rehearse(const struct vrms_steer *steer, const char *cib, struct vrms_scene *scene,
+			json_t *strays, struct vrms_error *error)
+{
+	struct vrms_desk_options options = *steer->options;
+	struct vrms_steer rehearsed = *steer;
+	struct course course = {.origin = steer->decide == NULL ? NULL : cib, .strays = strays};
+	struct vrms_error more;
+	int rc = vrms_scene_rehearse(scene, cib, error), odd;
+
+	options.scene = scene;
+	options.state = NULL;
+	rehearsed.options = &options;
+	rc = rc < 0 ? rc : carry_out(&rehearsed, &course, error);
+	rc = rc < 0 ? rc : vrms_scene_settle(scene, error);
+	if (course.origin != NULL && (rc == 0 || rc == -ECANCELED)) {
+		odd = compare(&course, rc == 0 ? error : &more);
+		rc = rc < 0 ? rc : odd;
+	}
+	course_done(&course);
+	return rc;
+}

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/planning/unconstrained.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "common/xml.h"
+#include "pacemaker/cib.h"
+#include "placement/io/cib_write.h"
+
+struct finder {
+	const struct vrms_cib *cib;
+	const struct vrms_model *model;
+	bool *special;
+	bool all; /* something concerns everybody */
+};
+
+static int mark(void *context, int resource)
+{
+	struct finder *finder = context;
+	int top = vrms_cib_resource(finder->cib, resource)->top;
+	int vm = vrms_model_find_vm(finder->model, vrms_cib_resource(finder->cib, top)->id);
+
+	if (vm >= 0) {
+		finder->special[vm] = true;
+	}
+	return 0;
+}
+
+static int mark_named(struct finder *finder, const xmlNode *constraint)
+{
+	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
+	int rc = 0;
+
+	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
+		for (size_t i = 0; i < VRMS_COUNT_OF(names) && rc == 0; i++) {
+			const char *name = vrms_xml_get(at, names[i]);
+
+			rc =
+			    name == NULL ? 0 : vrms_cib_each_named(finder->cib, name, mark, finder);
+		}
+		if (vrms_xml_is_named(at, "resource_ref") && rc == 0) {
+			rc = vrms_cib_each_named(finder->cib, vrms_xml_get(at, "id"), mark, finder);
+		}
+	}
+	return rc;
+}
+
+/* A host that is barred for good is all the same to the planner and to Pacemaker. */
+static bool is_ban(const xmlNode *constraint)
+{
+	const char *discovery = vrms_xml_get(constraint, "resource-discovery");
+
+	return vrms_xml_is_named(constraint, "rsc_location") &&
+	       vrms_xml_get(constraint, "node") != NULL &&
+	       vrms_xml_has(constraint, "score", "-INFINITY") &&
+	       vrms_xml_child(constraint, "rule") == NULL &&
+	       (discovery == NULL || strcmp(discovery, "always") == 0);
+}
+
+static int read_constraints(struct finder *finder)
+{
+	const xmlNode *constraints = vrms_cib_section(finder->cib, "constraints");
+	int rc = 0;
+
+	for (const xmlNode *at = constraints == NULL ? NULL : constraints->children;
+	     at != NULL && rc == 0; at = at->next) {
+		const char *id = at->type != XML_ELEMENT_NODE ? NULL : vrms_xml_get(at, "id");
+
+		if (at->type != XML_ELEMENT_NODE || is_ban(at) ||
+		    (id != NULL && strncmp(id, VRMS_CIB_PREFIX, strlen(VRMS_CIB_PREFIX)) == 0)) {
+			continue;
+		}
+		finder->all = finder->all || vrms_xml_get(at, "rsc-pattern") != NULL;
+		rc = mark_named(finder, at);
+	}
+	return rc;
+}
+
+static int take_size(void *context, const char *name, const char *value, int line)
+{
+	(void)name;
+	(void)value;
+	(void)line;
+	*(bool *)context = true;
+	return 0;
+}
+
+/* Groups start step by step; what takes room beside VMs, such as a clone, is placed before them. */
+static int read_resources(struct finder *finder)
+{
+	int rc = 0;
+
+	for (int i = 0; i < vrms_cib_resource_count(finder->cib) && rc == 0; i++) {
+		const struct vrms_cib_resource *resource = vrms_cib_resource(finder->cib, i);
+		bool takes_room = false;
+
+		if (resource->kind == VRMS_CIB_GROUP) {
+			rc = mark(finder, i);
+		} else if (vrms_cib_resource(finder->cib, resource->top)->kind == VRMS_CIB_CLONE) {
+			rc = vrms_cib_resource_sizes(finder->cib, i, take_size, &takes_room);
+			finder->all = finder->all || takes_room;
+		}
+	}
+	return rc;
+}
+
+int vrms_plain_find(const char *text, const struct vrms_model *model, bool *special,
+		    struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct finder finder = {.model = model, .special = special};
+	const char *health;
+	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	finder.cib = cib;
+	health = vrms_cib_property(cib, "node-health-strategy");
+	finder.all = (health != NULL && strcmp(health, "none") != 0) ||
+		     !vrms_cib_is_true(vrms_cib_property(cib, "symmetric-cluster"), true) ||
+		     strstr(text, "\"fail-count-") != NULL;
+	rc = read_resources(&finder);
+	rc = rc < 0 ? rc : read_constraints(&finder);
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		special[vm] = special[vm] || finder.all;
+	}
+	return rc;
+}

@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vrms leave: takes VRMS out of a host or a cluster while the VMs run. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/base/command.h"
+#include "cli/setup/leave_cib.h"
+#include "cli/setup/setup.h"
+#include "common/child.h"
+#include "lvm/group.h"
+#include "pacemaker/cib_change.h"
+#include "quorum/api/ipc.h"
+
+enum { PROGRAM_MS = 660000, ATTEMPTS = 10 };
+
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+struct settings {
+	bool dry_run;
+};
+
+static int run_program(const char *const *argv, struct vrms_error *error)
+{
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROGRAM_MS};
+
+	fflush(stdout);
+	return vrms_child_check(&spec, error);
+}
+
+/* ---- the cluster */
+
+struct step {
+	vrms_leave_change *change;
+	bool probes_first; /* in our maintenance-mode: Pacemaker asks the new agent what runs */
+};
+
+static const struct step steps[] = {
+    {vrms_leave_verdicts},
+    {vrms_leave_placement},
+    {vrms_leave_pause},
+    {vrms_leave_agents},
+    {vrms_leave_resume, .probes_first = true},
+};
+
+/* Resources that stay may migrate, and no more.  A start counts, too: it may be that of a VM which
+ * runs and which the new agent has not seen. */
+static int ask_scheduler(const struct vrms_cib_edit *edit, const char *cib,
+			 struct vrms_error *error)
+{
+	json_auto_t *actions = NULL;
+	int rc = vrms_leave_foresee(edit, cib, &actions, error);
+
+	VRMS_EACH (action, actions) {
+		if (!vrms_field_is(action, "action", "migrate")) {
+			return vrms_error_set(error, -EBUSY,
+					      "Pacemaker would %s, so the next step is not taken",
+					      vrms_field_text(action, "text"));
+		}
+	}
+	return rc;
+}
+
+/* *cib: before and afterwards. */
+static int try_step(const struct step *step, bool dry_run, char **cib, struct vrms_error *error)
+{
+	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+	FILE *said = open_memstream(&text, &size);
+
+	if (said == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	int rc = vrms_cib_edit_open(&edit, *cib, error);
+
+	rc = rc < 0 ? rc : step->change(&edit, said, error);
+	fclose(said);
+	rc = rc < 0 ? rc : vrms_cib_edit_text(&edit, &after, error);
+	if (rc < 0 || after == NULL) {
+		return rc;
+	}
+	rc = dry_run && step->probes_first ? 0 : ask_scheduler(&edit, after, error);
+	rc = rc < 0 || dry_run ? rc : vrms_cib_change(*cib, after, error);
+	if (rc == 0) {
+		fputs(text, stdout);
+		free(*cib);
+		*cib = VRMS_TAKE(after);
+	}
+	return rc;
+}
+
+static bool is_paused(const char *cib)
+{
+	return cib != NULL && strstr(cib, "id=\"" VRMS_LEAVE_PAUSE_ID "\"") != NULL;
+}
+
+static int fetch_at_rest(char **cib, struct vrms_error *error)
+{
+	char *fresh = NULL;
+	int rc = run_program(WORDS("crm_resource", "--wait", "--timeout", "10min"), error);
+
+	rc = rc < 0 ? rc : vrms_cib_fetch(&fresh, error);
+	if (rc == 0) {
+		free(*cib);
+		*cib = fresh;
+	}
+	return rc;
+}
+
+static int take_step(const struct step *step, char **cib, struct vrms_error *error)
+{
+	int rc = step->probes_first && is_paused(*cib)
+		     ? run_program(WORDS("crm_resource", "--refresh"), error)
+		     : 0;
+
+	for (int attempt = 0; rc == 0 && attempt < ATTEMPTS; attempt++) {
+		rc = fetch_at_rest(cib, error);
+		rc = rc < 0 ? rc : try_step(step, false, cib, error);
+		/* --refresh returns before all hosts have probed. */
+		if ((rc != -ESTALE && !(rc == -EBUSY && step->probes_first)) ||
+		    attempt == ATTEMPTS - 1) {
+			break;
+		}
+		rc = 0;
+		sleep(1);
+	}
+	return rc;
+}
+
+static int check_other_agent(const char *cib, struct vrms_error *error)
+{
+	if (strstr(cib, "type=\"VirtualMachine\"") != NULL &&
+	    run_program(WORDS("crm_resource", "--show-metadata", "ocf:heartbeat:VirtualDomain"),
+			error) < 0) {
+		return vrms_error_set(error, -ENOENT,
+				      "ocf:heartbeat:VirtualDomain is missing: install "
+				      "resource-agents on every host");
+	}
+	return 0;
+}
+
+static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
+{
+	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+	char *cib VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_cib_fetch(&cib, error);
+
+	rc = rc < 0 || !is_whole ? rc : check_other_agent(cib, error);
+	for (size_t i = 0; rc == 0 && i < (is_whole ? VRMS_COUNT_OF(steps) : 1); i++) {
+		rc = dry_run ? try_step(&steps[i], true, &cib, error)
+			     : take_step(&steps[i], &cib, error);
+	}
+	if (rc < 0 && !dry_run && is_paused(cib)) {
+		return vrms_error_wrap(
+		    error, rc, "the cluster stays in maintenance-mode until this command succeeds");
+	}
+	rc = rc < 0 || dry_run ? rc : fetch_at_rest(&cib, error);
+	rc = rc < 0 ? rc : vrms_cib_edit_open(&edit, cib, error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_error_clear(error);
+	if (is_whole && vrms_leave_tell_rest(&edit, stdout) > 0) {
+		return VRMS_EXIT_NOT_SO;
+	}
+	if (!dry_run) {
+		puts(is_whole ? "the cluster needs VRMS no more" : "fencing needs vrmsd no more");
+	}
+	return VRMS_EXIT_OK;
+}
+
+/* ---- this host */
+
+/* False: it has failed, which was said. */
+static bool run_aloud(const char *const *argv, bool dry_run)
+{
+	struct vrms_error why = {""};
+
+	for (size_t i = 0; argv[i] != NULL; i++) {
+		printf("%s%c", argv[i], argv[i + 1] != NULL ? ' ' : '\n');
+	}
+	if (!dry_run && run_program(argv, &why) < 0) {
+		printf("left to you: %s\n", why.text);
+		return false;
+	}
+	return true;
+}
+
+static bool switch_off(const char *unit, bool dry_run)
+{
+	struct vrms_error none;
+
+	/* Source: sd_booted(3). */
+	return access("/run/systemd/system", F_OK) < 0 ||
+	       run_program(WORDS("systemctl", "cat", unit), &none) < 0 ||
+	       run_aloud(WORDS("systemctl", "disable", "--now", unit), dry_run);
+}
+
+/* A vrmsd that systemd has not started at least gives the token back. */
+static bool is_daemon_gone(void)
+{
+	json_t *reply VRMS_CLEANUP(json_decrefp) = NULL;
+	struct vrms_error why = {""};
+	int rc = vrms_ipc_ask(json_pack("{s:s, s:b}", "command", "tune", "on", 0), &reply, &why);
+
+	if (rc != -ECONNREFUSED) {
+		printf("left to you: stop vrmsd, which systemd has not started (%s)\n",
+		       rc == 0 ? "tuning is off now" : why.text);
+	}
+	return rc == -ECONNREFUSED;
+}
+
+/* Of VMs that run here only: one that is merely defined here may have its images open elsewhere. */
+static bool release_bitmaps(bool dry_run)
+{
+	struct vrms_child_result list VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {.argv = WORDS("virsh", "list", "--name"),
+					     .timeout_ms = PROGRAM_MS};
+	struct vrms_error why = {""};
+	bool is_done = true;
+
+	if (getenv("VRMS_BACKUP_REPOSITORY") == NULL &&
+	    access(VRMS_CONFDIR "/backup.conf", F_OK) < 0) {
+		puts("no repository is known here; if VMs were backed up, set "
+		     "VRMS_BACKUP_REPOSITORY and repeat");
+		return true;
+	}
+	if (vrms_child_run(&spec, &list, &why) < 0 || list.exit_code != 0) {
+		puts("left to you: the bitmaps of backups, since \"virsh list\" fails");
+		return false;
+	}
+	for (char *rest, *vm = strtok_r(list.output, "\n", &rest); vm != NULL;
+	     vm = strtok_r(NULL, "\n", &rest)) {
+		is_done = run_aloud(WORDS("vrms-backup", "release", "--", vm), dry_run) && is_done;
+	}
+	return is_done;
+}
+
+static int leave_host(bool dry_run, struct vrms_error *error)
+{
+	if (!dry_run && geteuid() != 0) {
+		return vrms_error_set(error, -EPERM, "only root can stop this host's services");
+	}
+	bool is_done = switch_off("vrms-backup.timer", dry_run);
+
+	is_done = switch_off("vrms-backup.service", dry_run) && is_done;
+	is_done = release_bitmaps(dry_run) && is_done;
+	is_done = switch_off("vrmsd.service", dry_run) && is_done;
+	if (!dry_run && !is_daemon_gone()) {
+		return VRMS_EXIT_NOT_SO;
+	}
+	int rc = dry_run ? 0 : vrms_setup_forget_host(error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	return is_done ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
+}
+
+static int run_leave(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct settings *settings = call->settings;
+	const char *what = call->argv[0];
+	bool is_host = strcmp(what, "host") == 0, is_whole = strcmp(what, "cluster") == 0;
+
+	if (!is_host && !is_whole && strcmp(what, "fencing") != 0) {
+		return vrms_error_set(error, -EINVAL, "'%s' is not host, fencing or cluster", what);
+	}
+	if ((is_host || is_whole) && vrms_vg_is_any()) {
+		return vrms_error_set(
+		    error, -EBUSY,
+		    "no other agent activates volumes: move those disks into files and give the "
+		    "groups up (vrms storage list); see vrms-leave(8)");
+	}
+	if (settings->dry_run) {
+		puts("a dry run; these would be the steps:");
+	}
+	return is_host ? leave_host(settings->dry_run, error)
+		       : leave_cluster(is_whole, settings->dry_run, error);
+}
+
+const struct vrms_command *vrms_leave_rows(void)
+{
+	static const struct vrms_param options[] = {
+	    {.name = "dry-run",
+	     VRMS_FLAG_IN(struct settings, dry_run),
+	     .shortdesc = "say what would be done"},
+	};
+	static const struct vrms_command rows[] = {
+	    {"leave", "host|fencing|cluster", "take VRMS out, with the VMs running",
+	     .details = "First \"host\" on every host, then \"cluster\" once; see vrms-leave(8).",
+	     .run = run_leave, .options = options, .option_count = VRMS_COUNT_OF(options),
+	     .settings_bytes = sizeof(struct settings)},
+	    {NULL},
+	};
+
+	return rows;
+}

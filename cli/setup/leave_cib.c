@@ -1,0 +1,426 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/setup/leave_cib.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/planning/scheduler.h"
+#include "cli/setup/marks.h"
+#include "common/parse.h"
+#include "placement/io/cib_moves.h"
+#include "placement/io/cib_write.h"
+
+/* The next element of the configuration with that value; at: NULL for the first. */
+static xmlNode *next_with(const struct vrms_cib_edit *edit, const xmlNode *at, const char *name,
+			  const char *value)
+{
+	at = at != NULL ? at : edit->configuration;
+	do {
+		at = vrms_xml_walk(edit->configuration, at);
+	} while (at != NULL && !vrms_xml_has(at, name, value));
+	return (xmlNode *)at;
+}
+
+xmlNode *vrms_leave_find(const struct vrms_cib_edit *edit, const char *id)
+{
+	return next_with(edit, NULL, "id", id);
+}
+
+/* The next primitive or template with that agent of ours. */
+static xmlNode *next_of_type(const struct vrms_cib_edit *edit, xmlNode *at, const char *type)
+{
+	do {
+		at = next_with(edit, at, "type", type);
+	} while (at != NULL && !vrms_xml_has(at, "provider", "vrms") &&
+		 !vrms_xml_has(at, "class", "stonith"));
+	return at;
+}
+
+static bool is_true(const xmlNode *pair)
+{
+	const char *text = vrms_xml_get(pair, "value");
+	bool value = false;
+
+	return text != NULL && vrms_bool_parse(text, &value, NULL) == 0 && value;
+}
+
+static void drop(struct vrms_cib_edit *edit, xmlNode *element)
+{
+	xmlUnlinkNode(element);
+	xmlFreeNode(element);
+	edit->changed = true;
+}
+
+int vrms_leave_foresee(const struct vrms_cib_edit *edit, const char *cib, json_t **ret_actions,
+		       struct vrms_error *error)
+{
+	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_scheduler_prepare(cib, &prepared, error);
+
+	rc = rc < 0 ? rc : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, &rest, error);
+	if (rc < 0) {
+		return rc;
+	}
+	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(rest.before), "actions");
+
+	*ret_actions = json_array();
+	for (const xmlNode *at = vrms_xml_child(actions, "rsc_action"); at != NULL;
+	     at = vrms_xml_next(at, "rsc_action")) {
+		const char *instance = vrms_xml_get(at, "resource") ?: "";
+		const char *action = vrms_xml_get(at, "action") ?: "?";
+		char id[1024];
+
+		snprintf(id, sizeof(id), "%.*s", (int)strcspn(instance, ":"), instance);
+		const xmlNode *resource = vrms_leave_find(edit, id);
+
+		if (resource != NULL && !vrms_xml_has(resource, "class", "stonith")) {
+			json_array_append_new(*ret_actions,
+					      json_pack("{s:s, s:s++}", "action", action, "text",
+							action, " ", id));
+		}
+	}
+	return 0;
+}
+
+/* ---- resources */
+
+static void drop_device(struct vrms_cib_edit *edit, xmlNode *level, const char *id)
+{
+	const char *devices = vrms_xml_get(level, "devices") ?: "";
+	xmlChar *others = NULL;
+
+	for (const char *at = devices; *at != '\0'; at += strspn(at, ",")) {
+		size_t length = strcspn(at, ",");
+
+		if (length != strlen(id) || strncmp(at, id, length) != 0) {
+			others = others != NULL ? xmlStrcat(others, BAD_CAST ",") : NULL;
+			others = xmlStrncat(others, BAD_CAST at, (int)length);
+		}
+		at += length;
+	}
+	if (others == NULL) {
+		drop(edit, level);
+		return;
+	}
+	vrms_cib_edit_set(level, "devices", (const char *)others);
+	xmlFree(others);
+}
+
+/* Is it the last of those that its parent needs one of?  Source: Pacemaker's resources-*.rng,
+ * constraints-*.rng and tags-*.rng. */
+static bool is_last(const xmlNode *element)
+{
+	static const char *const members[] = {"primitive", "group", "resource_ref", "resource_set",
+					      "obj_ref"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(members); i++) {
+		if (vrms_xml_child(element->parent, members[i]) == element) {
+			return vrms_xml_next(element, members[i]) == NULL &&
+			       !vrms_xml_is_named(element->parent, "resources");
+		}
+	}
+	return false;
+}
+
+void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
+{
+	static const char *const references[] = {"id",   "rsc",      "with-rsc", "first",
+						 "then", "template", "reference"};
+	xmlNode *topology = vrms_cib_child(edit->configuration, "fencing-topology");
+	xmlNode *emptied = is_last(element) ? element->parent : NULL;
+	char *id = (char *)xmlGetProp(element, BAD_CAST "id");
+
+	drop(edit, element);
+	if (emptied != NULL) {
+		vrms_leave_drop(edit, emptied);
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(references); i++) {
+		for (xmlNode *at; (at = next_with(edit, NULL, references[i], id)) != NULL;) {
+			vrms_leave_drop(edit, at);
+		}
+	}
+	for (xmlNode *at = vrms_cib_child(topology, "fencing-level"), *next;
+	     id != NULL && at != NULL; at = next) {
+		next = vrms_cib_next(at, "fencing-level");
+		drop_device(edit, at, id);
+	}
+	xmlFree(id);
+}
+
+static void drop_type(struct vrms_cib_edit *edit, const char *type, FILE *said)
+{
+	for (xmlNode *at; (at = next_of_type(edit, NULL, type)) != NULL;) {
+		fprintf(said, "remove %s (%s) and all references to it\n", vrms_xml_get(at, "id"),
+			type);
+		vrms_leave_drop(edit, at);
+	}
+}
+
+void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *said)
+{
+	xmlNode *topology = vrms_cib_child(edit->configuration, "fencing-topology");
+	int count = vrms_cib_edit_remove(topology, VRMS_SETUP_SPARE);
+
+	for (xmlNode *at = vrms_cib_child(topology, "fencing-level"), *next; at != NULL;
+	     at = next) {
+		bool goes = vrms_cib_edit_begins(at, VRMS_SETUP_LEVEL) &&
+			    strchr(vrms_xml_get(at, "devices") ?: "", ',') == NULL;
+
+		next = vrms_cib_next(at, "fencing-level");
+		for (xmlNode *other = vrms_cib_child(topology, "fencing-level");
+		     goes && other != NULL; other = vrms_cib_next(other, "fencing-level")) {
+			goes = vrms_cib_edit_begins(other, VRMS_SETUP_LEVEL) ||
+			       !vrms_xml_has(other, "target", vrms_xml_get(at, "target"));
+		}
+		if (goes) {
+			drop(edit, at);
+			count++;
+		}
+	}
+	if (count > 0) {
+		fputs("remove the fencing levels that vrms setup has added\n", said);
+		edit->changed = true;
+	}
+}
+
+int vrms_leave_verdicts(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+{
+	(void)error;
+	drop_type(edit, "fence_vrms_verdict", said);
+	vrms_leave_levels(edit, said);
+	return 0;
+}
+
+/* ---- placement */
+
+static int clear_plan(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+{
+	const struct vrms_cib_write_config config = {.clear = true, .keep_sticky = true};
+	struct vrms_cib_edit cleared VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	xmlChar *before = NULL;
+	int size;
+
+	xmlDocDumpMemory(edit->document, &before, &size);
+	int rc = before == NULL
+		     ? vrms_error_set(error, -ENOMEM, "out of memory")
+		     : vrms_cib_write((char *)before, NULL, NULL, &config, &after, error);
+
+	xmlFree(before);
+	if (rc < 0 || after == NULL) {
+		return rc;
+	}
+	rc = vrms_cib_edit_open(&cleared, after, error);
+	xmlNode *copy = rc < 0 ? NULL : xmlDocCopyNode(cleared.configuration, edit->document, 1);
+
+	if (copy == NULL) {
+		return rc < 0 ? rc : vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	xmlFreeNode(xmlReplaceNode(edit->configuration, copy));
+	edit->configuration = copy;
+	edit->changed = true;
+	fputs("remove the fail-over lists\n", said);
+	return 0;
+}
+
+static void drop_attributes(struct vrms_cib_edit *edit, FILE *said)
+{
+	for (const xmlNode *at = edit->configuration, *next; at != NULL; at = next) {
+		const char *name = vrms_xml_get(at, "name") ?: "";
+
+		next = vrms_xml_walk(edit->configuration, at);
+		if (vrms_xml_is_named(at, "nvpair") && at->children == NULL &&
+		    (strstr(name, "vrms-") == name || strstr(name, "#health-vrms-") == name)) {
+			fprintf(said, "remove the attribute %s\n", vrms_xml_get(at, "id"));
+			drop(edit, (xmlNode *)at);
+		}
+	}
+}
+
+int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+{
+	int rc = clear_plan(edit, said, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "constraints"),
+				 VRMS_CIB_MOVE_PREFIX) > 0) {
+		fputs("remove the constraints of unfinished moves\n", said);
+		edit->changed = true;
+	}
+	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"), "vrms-doctor") >
+	    0) {
+		fputs("remove the doctor's mutes\n", said);
+		edit->changed = true;
+	}
+	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"),
+				 VRMS_SETUP_RECORD) > 0) {
+		fputs("remove the record of vrms setup\n", said);
+		edit->changed = true;
+	}
+	drop_type(edit, "NodeHealth", said); /* its stop takes the hosts' colours back */
+	drop_attributes(edit, said);
+	return 0;
+}
+
+/* ---- the VMs' agent */
+
+int vrms_leave_pause(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+{
+	if (next_of_type(edit, NULL, "VirtualMachine") == NULL ||
+	    is_true(vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID))) {
+		return 0;
+	}
+	xmlNode *properties = vrms_cib_edit_section(edit, "crm_config", "nodes");
+	xmlNode *set = vrms_leave_find(edit, "cib-bootstrap-options"), *pair;
+
+	while ((pair = vrms_cib_edit_find_pair(properties, "cluster_property_set",
+					       "maintenance-mode")) != NULL) {
+		if (is_true(pair)) {
+			return vrms_error_set(error, -EBUSY,
+					      "the cluster is in maintenance-mode: end that first");
+		}
+		drop(edit, pair);
+	}
+	set = set ?: vrms_cib_edit_add(properties, "cluster_property_set", "cib-bootstrap-options");
+	pair = vrms_cib_edit_add(set, "nvpair", VRMS_LEAVE_PAUSE_ID);
+	vrms_cib_edit_set(pair, "name", "maintenance-mode");
+	vrms_cib_edit_set(pair, "value", "true");
+	edit->changed = true;
+	fputs("begin maintenance-mode\n", said);
+	return 0;
+}
+
+int vrms_leave_resume(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+{
+	xmlNode *pair = vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID);
+
+	(void)error;
+	if (pair != NULL) {
+		drop(edit, pair);
+		fputs("end maintenance-mode\n", said);
+	}
+	return 0;
+}
+
+/* Parameters that VirtualDomain lacks, and their words in its migrate_options (virsh(1), migrate).
+ */
+static const struct {
+	const char *name, *options;
+} own_params[] = {
+    {"migration_p2p", "--p2p"},
+    {"migration_tunnelled", "--p2p --tunnelled"},
+    {"migration_tls", "--tls"},
+    {"migration_auto_converge", "--auto-converge"},
+    {"migration_post_copy", "--postcopy --postcopy-after-precopy"},
+    {"on_io_error"},
+    {"io_error_wait"},
+    {"destroy_reserve"},
+    {"peers"},
+};
+
+/* virsh refuses an option that comes twice. */
+static void add_options(xmlNode *pair, const char *options)
+{
+	char words[64];
+
+	snprintf(words, sizeof(words), "%s", options);
+	for (char *rest, *word = strtok_r(words, " ", &rest); word != NULL;
+	     word = strtok_r(NULL, " ", &rest)) {
+		const char *value = vrms_xml_get(pair, "value") ?: "", *at = strstr(value, word);
+
+		while (at != NULL && at[strlen(word)] != ' ' && at[strlen(word)] != '\0') {
+			at = strstr(at + 1, word);
+		}
+		if (at == NULL) {
+			xmlChar *more =
+			    xmlStrncatNew(BAD_CAST value, BAD_CAST " ", value[0] != '\0');
+
+			more = xmlStrcat(more, BAD_CAST word);
+			vrms_cib_edit_set(pair, "value", (const char *)more);
+			xmlFree(more);
+		}
+	}
+}
+
+static xmlNode *find_param(xmlNode *resource, const char *name)
+{
+	return vrms_cib_edit_find_pair(resource, "instance_attributes", name);
+}
+
+/* template: the resource's, or NULL. */
+static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlNode *template,
+			     FILE *said)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(own_params); i++) {
+		xmlNode *pair = find_param(resource, own_params[i].name);
+		xmlNode *options = find_param(resource, "migrate_options");
+		bool is_kept = own_params[i].options != NULL &&
+			       is_true(pair ?: find_param(template, own_params[i].name));
+
+		if (is_kept && options == NULL && pair != NULL) {
+			const xmlNode *inherited = find_param(template, "migrate_options");
+
+			options = VRMS_TAKE(pair);
+			vrms_cib_edit_set(options, "name", "migrate_options");
+			vrms_cib_edit_set(options, "value", vrms_xml_get(inherited, "value") ?: "");
+		}
+		if (is_kept && options != NULL) {
+			add_options(options, own_params[i].options);
+		} else if (pair != NULL) {
+			fprintf(said, "%s: drop %s, which VirtualDomain lacks\n",
+				vrms_xml_get(resource, "id"), own_params[i].name);
+		}
+		if (pair != NULL) {
+			drop(edit, pair);
+		}
+	}
+}
+
+int vrms_leave_agents(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+{
+	for (xmlNode *at = NULL; (at = next_of_type(edit, at, "VirtualMachine")) != NULL;) {
+		const char *id = vrms_xml_get(at, "id");
+
+		if (!is_true(vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID))) {
+			return vrms_error_set(error, -EBUSY, "somebody has ended maintenance-mode");
+		}
+		fprintf(said, "%s: change to ocf:heartbeat:VirtualDomain\n", id);
+		vrms_cib_edit_set(at, "provider", "heartbeat");
+		vrms_cib_edit_set(at, "type", "VirtualDomain");
+		for (xmlNode *heir = NULL;
+		     (heir = next_with(edit, heir, "template", id)) != NULL;) {
+			/* Twice: migrate_options that the first pass makes hide the template's. */
+			translate_params(edit, heir, at, said);
+			translate_params(edit, heir, at, said);
+		}
+		translate_params(edit, at, NULL, said);
+		edit->changed = true;
+	}
+	return 0;
+}
+
+int vrms_leave_tell_rest(const struct vrms_cib_edit *edit, FILE *said)
+{
+	static const struct {
+		const char *type, *instead;
+	} rest[] = {
+	    {"fence_vrms_scsi", "a power device"},
+	    {"fence_vrms_libvirt", "fence_virsh"},
+	    {"SanLun", "ocf:heartbeat:iscsi, if it logs in"},
+	    {"Drbd", "ocf:linbit:drbd"},
+	};
+	int count = 0;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rest); i++) {
+		for (xmlNode *at = NULL; (at = next_of_type(edit, at, rest[i].type)) != NULL;
+		     count++) {
+			fprintf(said, "left to you: replace %s (%s) by %s; see vrms-leave(8)\n",
+				vrms_xml_get(at, "id"), rest[i].type, rest[i].instead);
+		}
+	}
+	return count;
+}

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/definitions_store.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "common/field.h"
+#include "common/file.h"
+#include "hypervisor/domain_xml.h"
+
+enum { NAME_BYTES = 200 };
+static const json_int_t VERSION_MAX = 9999999999999999; /* the digits of a stamp */
+
+struct path {
+	char text[PATH_MAX];
+};
+
+static struct path file_of(const char *folder, const char *name)
+{
+	struct path path;
+
+	snprintf(path.text, sizeof(path.text), "%s/%s.xml", folder, name);
+	return path;
+}
+
+static struct path state_of(const char *folder, const char *name, const char *ending)
+{
+	struct path path;
+
+	snprintf(path.text, sizeof(path.text), "%s/.state/%s%s", folder, name, ending);
+	return path;
+}
+
+struct vrms_stamp vrms_store_stamp(const json_t *record)
+{
+	const char *xml = vrms_field_text(record, "xml");
+	struct vrms_stamp stamp;
+
+	snprintf(stamp.text, sizeof(stamp.text), "%016lld-%016llx",
+		 vrms_field_int(record, "version"), (unsigned long long)XXH64(xml, strlen(xml), 0));
+	return stamp;
+}
+
+int vrms_store_part_of(const char *name)
+{
+	return (int)(XXH64(name, strlen(name), 0) % VRMS_STORE_PARTS);
+}
+
+static bool is_name(const char *name)
+{
+	for (const char *at = name; *at != '\0'; at++) {
+		if ((unsigned char)*at < ' ' || *at == 0x7f || *at == '/') {
+			return false;
+		}
+	}
+	return name[0] != '\0' && name[0] != '.' && strlen(name) <= NAME_BYTES;
+}
+
+int vrms_store_check(const json_t *record, struct vrms_error *error)
+{
+	struct vrms_domain_xml *domain VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	const char *name = vrms_field_text(record, "name"), *xml = vrms_field_text(record, "xml");
+	json_int_t version = vrms_field_int(record, "version");
+
+	if (!is_name(name)) {
+		return vrms_error_set(error, -EINVAL,
+				      "the name of a definition has 1 to %d bytes, no '/', no "
+				      "control character and no dot in front",
+				      NAME_BYTES);
+	}
+	if (version < 1 || version > VERSION_MAX) {
+		return vrms_error_set(error, -EINVAL, "%s: %lld is no version", name, version);
+	}
+	if (strlen(xml) > VRMS_STORE_XML_BYTES ||
+	    json_dumpb(record, NULL, 0, JSON_COMPACT) > VRMS_STORE_RECORD_BYTES) {
+		return vrms_error_set(error, -EFBIG, "%s: a definition has %d KiB at most", name,
+				      VRMS_STORE_XML_BYTES / 1024);
+	}
+	return vrms_field_has(record, "xml")
+		   ? vrms_domain_xml_parse(xml, strlen(xml), name, &domain, error)
+		   : 0;
+}
+
+/* Returns a descriptor that holds the lock. */
+static int lock(const char *folder, struct vrms_error *error)
+{
+	struct path path = state_of(folder, "", "lock");
+	int rc = vrms_file_mkdir_all(state_of(folder, "", "").text, 0755, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	int fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0 || flock(fd, LOCK_EX) < 0) {
+		rc = vrms_error_errno(error, -errno, "%s", path.text);
+		vrms_closep(&fd);
+		return rc;
+	}
+	return fd;
+}
+
+static int write_record(const char *folder, const json_t *record, const char *ending,
+			struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(record, JSON_COMPACT);
+
+	if (text == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return vrms_file_write(state_of(folder, vrms_field_text(record, "name"), ending).text, text,
+			       strlen(text), 0600, error);
+}
+
+static json_t *read_record(const char *folder, const char *name, const char *ending)
+{
+	json_auto_t *record = json_load_file(state_of(folder, name, ending).text, 0, NULL);
+
+	return vrms_field_is(record, "name", name) ? VRMS_TAKE(record) : NULL;
+}
+
+/* For root alone: the password of a console may be in it. */
+static int write_file(const char *folder, const json_t *record, struct vrms_error *error)
+{
+	const char *name = vrms_field_text(record, "name"), *xml = vrms_field_text(record, "xml");
+	struct path file = file_of(folder, name), old = state_of(folder, name, ".old");
+	bool is_there = access(file.text, F_OK) == 0;
+
+	if (is_there) {
+		(void)unlink(old.text);
+	}
+	if (xml[0] == '\0') {
+		return is_there ? vrms_file_rename(file.text, old.text, error) : 0;
+	}
+	if (is_there && link(file.text, old.text) < 0) {
+		return vrms_error_errno(error, -errno, "%s", old.text);
+	}
+	return vrms_file_write(file.text, xml, strlen(xml), 0600, error);
+}
+
+static int finish(const char *folder, const char *name, struct vrms_error *error)
+{
+	json_auto_t *record = read_record(folder, name, ".new");
+
+	if (record == NULL) {
+		return 0;
+	}
+	int rc = write_file(folder, record, error);
+
+	return rc < 0 ? rc
+		      : vrms_file_rename(state_of(folder, name, ".new").text,
+					 state_of(folder, name, ".json").text, error);
+}
+
+/* The file as the record that follows; NULL: it is unchanged, or no definition. */
+static json_t *find_edit(const char *folder, const char *name, const json_t *record)
+{
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	struct path file = file_of(folder, name);
+	json_int_t version = vrms_field_int(record, "version") + 1;
+	struct vrms_error ignored;
+	struct stat status;
+
+	if (stat(file.text, &status) < 0 || !S_ISREG(status.st_mode) ||
+	    vrms_file_read(file.text, VRMS_STORE_XML_BYTES, &xml, NULL, &ignored) < 0 ||
+	    vrms_field_is(record, "xml", xml)) {
+		return NULL;
+	}
+	json_int_t changed_ms =
+	    (json_int_t)status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1000000;
+	json_auto_t *edit =
+	    json_pack("{s:s, s:I, s:s}", "name", name, "version",
+		      record != NULL && changed_ms > version ? changed_ms : version, "xml", xml);
+
+	return vrms_store_check(edit, &ignored) == 0 ? VRMS_TAKE(edit) : NULL;
+}
+
+/* With the lock.  ret_record: NULL when the name is not known. */
+static int look(const char *folder, const char *name, json_t **ret_record, struct vrms_error *error)
+{
+	int rc = finish(folder, name, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *record = read_record(folder, name, ".json");
+	json_auto_t *edit = find_edit(folder, name, record);
+
+	if (edit != NULL) {
+		rc = write_record(folder, edit, ".json", error);
+	} else if (record != NULL && access(file_of(folder, name).text, F_OK) < 0) {
+		rc = write_file(folder, record, error);
+	}
+	if (rc == 0) {
+		*ret_record = json_incref(edit != NULL ? edit : record);
+	}
+	return rc;
+}
+
+static int add_names(const char *path, const char *ending, int part, json_t *names,
+		     struct vrms_error *error)
+{
+	DIR *folder = opendir(path);
+
+	if (folder == NULL) {
+		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+	}
+	for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+		const char *dot = strrchr(entry->d_name, '.');
+		char name[NAME_MAX + 1];
+
+		if (dot == NULL || strcmp(dot, ending) != 0) {
+			continue;
+		}
+		snprintf(name, sizeof(name), "%.*s", (int)(dot - entry->d_name), entry->d_name);
+		if (is_name(name) && vrms_store_part_of(name) == part) {
+			json_object_set_new(names, name, json_true());
+		}
+	}
+	closedir(folder);
+	return 0;
+}
+
+int vrms_store_read(const char *folder, int part, json_t **ret_records, struct vrms_error *error)
+{
+	json_auto_t *names = json_object(), *records = json_object();
+	int held VRMS_CLEANUP(vrms_closep) = -1;
+	int rc = add_names(folder, ".xml", part, names, error);
+
+	rc = rc < 0 ? rc : add_names(state_of(folder, "", "").text, ".json", part, names, error);
+	rc = rc < 0 ? rc : add_names(state_of(folder, "", "").text, ".new", part, names, error);
+	if (rc == 0 && json_object_size(names) > 0) {
+		held = lock(folder, error);
+		rc = held < 0 ? held : 0;
+	}
+	for (void *at = json_object_iter(names); rc == 0 && at != NULL;
+	     at = json_object_iter_next(names, at)) {
+		json_t *record = NULL;
+
+		rc = look(folder, json_object_iter_key(at), &record, error);
+		json_object_set_new(records, json_object_iter_key(at), record);
+	}
+	if (rc == 0) {
+		*ret_records = VRMS_TAKE(records);
+	}
+	return rc;
+}
+
+int vrms_store_take(const char *folder, const json_t *record, struct vrms_stamp *ret_stamp,
+		    struct vrms_error *error)
+{
+	const char *name = vrms_field_text(record, "name");
+	json_auto_t *own = NULL;
+	int rc = vrms_store_check(record, error);
+	int held VRMS_CLEANUP(vrms_closep) = rc < 0 ? rc : lock(folder, error);
+
+	rc = held < 0 ? held : look(folder, name, &own, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (strcmp(vrms_store_stamp(record).text, vrms_store_stamp(own).text) <= 0) {
+		*ret_stamp = vrms_store_stamp(own);
+		return 0;
+	}
+	rc = write_record(folder, record, ".new", error);
+	rc = rc < 0 ? rc : finish(folder, name, error);
+	if (rc == 0) {
+		*ret_stamp = vrms_store_stamp(record);
+	}
+	return rc;
+}
+
+void vrms_store_confirm(const char *folder)
+{
+	(void)utimensat(AT_FDCWD, state_of(folder, "", "lock").text, NULL,
+			0); /* or there are none */
+}
+
+int64_t vrms_store_confirmed_s(const char *folder)
+{
+	struct stat status;
+
+	return stat(state_of(folder, "", "lock").text, &status) < 0 ? 0 : status.st_mtime;
+}

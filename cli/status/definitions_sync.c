@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/definitions_sync.h"
+
+#include <errno.h>
+#include <time.h>
+#include <xxhash.h>
+
+#include "cli/status/definitions_store.h"
+#include "common/field.h"
+
+enum { ROUNDS_MAX = 4, EXCHANGES_MAX = 1024 };
+
+static json_t *index_of(json_t *records)
+{
+	json_t *have = json_object(), *record;
+	const char *name;
+
+	json_object_foreach(records, name, record)
+	{
+		vrms_field_set_text(have, name, vrms_store_stamp(record).text);
+	}
+	return have;
+}
+
+static json_t *newer_than(json_t *records, const json_t *have)
+{
+	json_t *newer = json_array(), *record;
+	const char *name;
+	size_t bytes = 0;
+
+	json_object_foreach(records, name, record)
+	{
+		if (strcmp(vrms_store_stamp(record).text, vrms_field_text(have, name)) <= 0) {
+			continue;
+		}
+		bytes += json_dumpb(record, NULL, 0, JSON_COMPACT);
+		if (bytes > VRMS_STORE_RECORD_BYTES) {
+			break;
+		}
+		json_array_append(newer, record);
+	}
+	return newer;
+}
+
+static int add_sums(const char *folder, json_t *sums, struct vrms_error *error)
+{
+	for (int part = 0; part < VRMS_STORE_PARTS; part++) {
+		json_auto_t *records = NULL;
+		int rc = vrms_store_read(folder, part, &records, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		json_auto_t *have = index_of(records);
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    json_dumps(have, JSON_SORT_KEYS | JSON_COMPACT);
+
+		if (text == NULL) {
+			return vrms_error_set(error, -ENOMEM, "out of memory");
+		}
+		json_array_append_new(sums, json_integer(
+						(json_int_t)(XXH64(text, strlen(text), 0) >> 1)));
+	}
+	return 0;
+}
+
+/* have: NULL, or gets their stamps. */
+static int take_all(const char *folder, const json_t *records, json_t *have,
+		    struct vrms_error *error)
+{
+	VRMS_EACH (record, records) {
+		struct vrms_stamp stamp;
+		int rc = vrms_store_take(folder, record, &stamp, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		vrms_field_set_text(have, vrms_field_text(record, "name"), stamp.text);
+	}
+	return 0;
+}
+
+int vrms_spread_answer(const char *folder, const json_t *arguments, json_t **ret_answer,
+		       struct vrms_error *error)
+{
+	json_auto_t *answer = json_object(), *records = NULL;
+	int rc;
+
+	if (vrms_field_has(arguments, "records")) {
+		rc = take_all(folder, json_object_get(arguments, "records"),
+			      vrms_field_need(answer, "have", json_object), error);
+	} else if (vrms_field_has(arguments, "part")) {
+		rc = vrms_store_read(folder, (int)vrms_field_int(arguments, "part"), &records,
+				     error);
+		json_object_set_new(answer, "have", index_of(records));
+		if (vrms_field_has(arguments, "have")) {
+			json_object_set_new(answer, "records",
+					    newer_than(records,
+						       json_object_get(arguments, "have")));
+		}
+	} else {
+		json_t *sums = vrms_field_need(answer, "sums", json_array);
+
+		rc = add_sums(folder, sums, error);
+		if (vrms_field_true(arguments, "quorate") &&
+		    json_equal(sums, json_object_get(arguments, "sums"))) {
+			vrms_store_confirm(folder);
+		}
+	}
+	if (rc == 0) {
+		*ret_answer = VRMS_TAKE(answer);
+	}
+	return rc;
+}
+
+/* Takes over `arguments`. */
+static int ask(const struct vrms_spread *spread, json_t *arguments, const char *host,
+	       json_t **ret_hosts, struct vrms_error *error)
+{
+	int rc = spread->ask(arguments, host, ret_hosts, error);
+
+	json_decref(arguments);
+	if (rc == 0 && host != NULL &&
+	    !vrms_field_has(json_object_get(*ret_hosts, host), "answer")) {
+		return vrms_error_set(error, -EREMOTEIO, "%s: %s", host,
+				      vrms_field_text(json_object_get(*ret_hosts, host), "error"));
+	}
+	return rc;
+}
+
+static json_t *said(const json_t *body, const char *key)
+{
+	return json_object_get(json_object_get(body, "answer"), key);
+}
+
+/* ---- one change */
+
+static int choose_version(const struct vrms_spread *spread, json_t *record,
+			  struct vrms_error *error)
+{
+	const char *name = vrms_field_text(record, "name"), *host;
+	json_auto_t *hosts = NULL;
+	struct timespec now;
+	json_t *body;
+	int rc =
+	    ask(spread, json_pack("{s:i}", "part", vrms_store_part_of(name)), NULL, &hosts, error);
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	json_int_t version = (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+
+	json_object_foreach(hosts, host, body)
+	{
+		json_int_t has = strtoll(vrms_field_text(said(body, "have"), name), NULL, 10);
+
+		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer")) {
+			return vrms_error_set(error, -EIO, "%s: %s", host,
+					      vrms_field_text(body, "error"));
+		}
+		version = has >= version && has < INT64_MAX ? has + 1 : version;
+	}
+	vrms_field_set_int(record, "version", version);
+	return rc;
+}
+
+int vrms_spread_change(const struct vrms_spread *spread, const char *name, const char *xml,
+		       json_t **ret_missed, struct vrms_error *error)
+{
+	json_auto_t *record = json_pack("{s:s, s:i}", "name", name, "version", 1);
+	json_auto_t *hosts = NULL, *missed = json_object();
+	const char *host;
+	json_t *body;
+
+	if (record == NULL ||
+	    (xml != NULL && json_object_set_new(record, "xml", json_string(xml)) < 0)) {
+		return vrms_error_set(error, -EINVAL, "a definition and its name must be UTF-8");
+	}
+	int rc = vrms_store_check(record, error);
+
+	rc = rc < 0 ? rc : choose_version(spread, record, error);
+	rc =
+	    rc < 0 ? rc : ask(spread, json_pack("{s:[O]}", "records", record), NULL, &hosts, error);
+	json_object_foreach(hosts, host, body)
+	{
+		const char *why = vrms_field_has(body, "answer")
+				      ? "somebody else has changed it at the same time"
+				      : vrms_field_text(body, "error");
+
+		if (vrms_field_is(said(body, "have"), name, vrms_store_stamp(record).text)) {
+			continue;
+		}
+		if (vrms_field_true(body, "self")) {
+			return vrms_error_set(error, -EIO, "the definition of \"%s\": %s", name,
+					      why);
+		}
+		vrms_field_set_text(missed, host, why);
+	}
+	if (rc == 0 && ret_missed != NULL) {
+		*ret_missed = VRMS_TAKE(missed);
+	}
+	return rc;
+}
+
+/* ---- all of them */
+
+/* One message each way.  Returns how many records have gone either way. */
+static int exchange(const struct vrms_spread *spread, const char *host, int part,
+		    struct vrms_error *error)
+{
+	json_auto_t *own = NULL, *hosts = NULL, *taken = NULL;
+	int rc = vrms_store_read(spread->folder, part, &own, error);
+
+	rc = rc < 0 ? rc
+		    : ask(spread, json_pack("{s:i, s:o}", "part", part, "have", index_of(own)),
+			  host, &hosts, error);
+	if (rc < 0) {
+		return rc;
+	}
+	const json_t *theirs = said(json_object_get(hosts, host), "records");
+	json_auto_t *ours = newer_than(own, said(json_object_get(hosts, host), "have"));
+
+	rc = take_all(spread->folder, theirs, NULL, error);
+	if (rc == 0 && json_array_size(ours) > 0) {
+		rc = ask(spread, json_pack("{s:O}", "records", ours), host, &taken, error);
+	}
+	return rc < 0 ? rc : (int)(json_array_size(theirs) + json_array_size(ours));
+}
+
+/* own: this host's sums, which are brought up to date. */
+static int meet(const struct vrms_spread *spread, const char *host, const json_t *sums, json_t *own,
+		struct vrms_error *error)
+{
+	for (size_t part = 0; part < VRMS_STORE_PARTS; part++) {
+		int gone = !json_equal(json_array_get(sums, part), json_array_get(own, part));
+
+		for (int i = 0; gone > 0 && i < EXCHANGES_MAX; i++) {
+			gone = exchange(spread, host, (int)part, error);
+		}
+		if (gone < 0) {
+			return gone;
+		}
+	}
+	json_array_clear(own);
+	return add_sums(spread->folder, own, error);
+}
+
+/* Returns how many others agree, or -EAGAIN when one did not. */
+static int go_round(const struct vrms_spread *spread, bool confirms, json_t *own,
+		    struct vrms_error *error)
+{
+	json_auto_t *hosts = NULL;
+	const char *host;
+	json_t *body;
+	int agreeing = 0;
+	int rc = ask(spread, json_pack("{s:O, s:b}", "sums", own, "quorate", confirms), NULL,
+		     &hosts, error);
+
+	json_object_foreach(hosts, host, body)
+	{
+		if (vrms_field_true(body, "self") || !vrms_field_has(body, "answer")) {
+			continue;
+		}
+		if (json_equal(said(body, "sums"), own)) {
+			agreeing++;
+			continue;
+		}
+		rc = -EAGAIN;
+		if (meet(spread, host, said(body, "sums"), own, error) == 0) {
+			vrms_error_set(error, rc, "the definitions of %s keep changing", host);
+		}
+	}
+	return rc < 0 ? rc : agreeing;
+}
+
+int vrms_spread_compare(const struct vrms_spread *spread, bool is_quorate, struct vrms_error *error)
+{
+	json_auto_t *own = json_array();
+	int rc = add_sums(spread->folder, own, error);
+
+	rc = rc < 0 ? rc : -EAGAIN;
+	for (int round = 0; rc == -EAGAIN && round < ROUNDS_MAX; round++) {
+		rc = go_round(spread, false, own, error);
+	}
+	/* Only now is it known that nobody has anything newer. */
+	if (rc > 0 && is_quorate && vrms_store_confirmed_s(spread->folder) != 0) {
+		rc = go_round(spread, true, own, error);
+	}
+	return rc;
+}

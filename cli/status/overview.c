@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/overview.h"
+
+#include <errno.h>
+#include <sys/utsname.h>
+
+#include "cli/status/answers.h"
+#include "cli/base/cib_query.h"
+#include "cli/status/rows.h"
+#include "common/field.h"
+#include "common/file.h"
+
+enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
+
+/* As the CIB spells it, which may be without the domain. */
+static const char *name_host(const struct vrms_cib *cib, const char *name)
+{
+	char *first VRMS_CLEANUP(vrms_freep) = strndup(name, strcspn(name, "."));
+
+	if (cib == NULL) {
+		return name;
+	}
+	int node = vrms_cib_find_node(cib, name);
+
+	node = node >= 0 ? node : vrms_cib_find_node(cib, first);
+	for (int i = 0; node < 0 && i < vrms_cib_node_count(cib); i++) {
+		const char *id = vrms_cib_node(cib, i)->id;
+
+		node =
+		    id != NULL && strcmp(id, name) == 0 ? i : node; /* a node list without names */
+	}
+	return node >= 0 ? vrms_cib_node(cib, node)->name : name;
+}
+
+static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
+{
+	json_auto_t *given = json_object(), *hosts = NULL;
+	struct vrms_error error;
+	struct utsname own = {0};
+	const char *name;
+	json_t *body, *answer;
+
+	json_object_update(given, (json_t *)arguments);
+	if (!vrms_field_is(given, "only", "")) {
+		hosts = json_pack("{s:{s:b}}", vrms_field_text(given, "only"), "self", true);
+	} else if (vrms_field_true(given, "no_daemon") ||
+		   vrms_gather("host", given, NULL, ANSWER_MS, &hosts, &error) < 0) {
+		(void)uname(&own);
+		hosts = json_pack("{s:{s:b}}", own.nodename, "self", true);
+		json_object_set_new(given, "no_daemon", json_true());
+	}
+	json_object_foreach(hosts, name, body)
+	{
+		const char *host = name_host(overview->cib, name);
+
+		/* While the ring is broken not even this host's answer comes round. */
+		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer") &&
+		    vrms_answer_host(given, &answer, &error) == 0) {
+			json_object_set_new(body, "answer", answer);
+		}
+		answer = json_object_get(body, "answer");
+		json_object_set(overview->answers, host, answer);
+		json_object_set(overview->silent, host,
+				answer == NULL ? json_object_get(body, "error")
+					       : json_object_get(answer, "no_libvirt"));
+	}
+}
+
+struct vrms_domain_xml *vrms_overview_config(const char *path)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_domain_xml *xml = NULL;
+	struct vrms_error error;
+	size_t bytes = 0;
+
+	return vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, &error) == 0 &&
+		       vrms_domain_xml_parse(text, bytes, path, &xml, &error) == 0
+		   ? xml
+		   : NULL;
+}
+
+/* Of [path], {path: what the file says}. */
+static json_t *read_configs(json_t *paths)
+{
+	json_t *found = json_object();
+
+	VRMS_EACH (row, paths) {
+		const char *path = json_string_value(row);
+		struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+		    vrms_overview_config(path);
+
+		if (xml != NULL) {
+			json_object_set_new(found, path, json_pack("{s:s}", "domain", xml->name));
+		}
+	}
+	return found;
+}
+
+/* For the VMs that no vrmsd has named.  Their files may be on a file server that hangs. */
+static void find_domains(struct vrms_overview *overview)
+{
+	json_auto_t *paths = json_array();
+
+	VRMS_EACH (vm, overview->vms) {
+		if (!vrms_field_has(vm, "domain") && vrms_field_has(vm, "config")) {
+			json_array_append(paths, json_object_get(vm, "config"));
+		}
+	}
+	json_auto_t *found = vrms_answer_within(read_configs, paths, CONFIGS_MS);
+
+	VRMS_EACH (vm, overview->vms) {
+		json_object_update(vm, json_object_get(found, vrms_field_text(vm, "config")));
+	}
+}
+
+int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
+		      struct vrms_error *error)
+{
+	*overview = (struct vrms_overview){.hosts = json_array(),
+					   .vms = json_array(),
+					   .answers = json_object(),
+					   .silent = json_object()};
+	if (overview->hosts == NULL || overview->vms == NULL || overview->answers == NULL ||
+	    overview->silent == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	int rc = vrms_lean_cib_read(&overview->cib, &overview->no_cib);
+
+	if (rc < 0 && rc != -ENOTCONN) {
+		return vrms_error_set(error, rc, "%s", overview->no_cib.text);
+	}
+	ask_hosts(overview, arguments);
+	if (overview->cib == NULL) {
+		vrms_rows_add_answers(overview);
+		return 0;
+	}
+	vrms_rows_of_cib(overview);
+	find_domains(overview);
+	vrms_rows_add_answers(overview);
+	if (!vrms_field_has(arguments, "only")) {
+		vrms_rows_add_plan(overview);
+	}
+	return 0;
+}
+
+int vrms_overview_read(struct vrms_overview *overview, struct vrms_error *error)
+{
+	return vrms_overview_ask(overview, NULL, error);
+}
+
+void vrms_overview_done(struct vrms_overview *overview)
+{
+	json_decref(overview->hosts);
+	json_decref(overview->vms);
+	json_decref(overview->answers);
+	json_decref(overview->silent);
+	vrms_cib_free(overview->cib);
+	*overview = (struct vrms_overview){0};
+}

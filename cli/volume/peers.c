@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/volume/peers.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "cli/volume/writer.h"
+#include "common/child.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+#include "lvm/mapping.h"
+
+enum { ASK_MS = 90000 };
+
+bool vrms_storage_is_confined(void)
+{
+	return prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN) == 0 && getenv("VRMS_UNCONFINED") == NULL &&
+	       access("/run/systemd/system", F_OK) == 0;
+}
+
+/* "paths" */
+static int map(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_leave) = {0};
+	struct vrms_lv lv;
+	int rc = 0;
+
+	(void)answer;
+	VRMS_EACH (path, json_object_get(request, "paths")) {
+		rc = rc ?: vrms_lv_read(json_string_value(path) ?: "", &lv, error);
+		rc = rc ?: vrms_lv_use_add(&use, json_string_value(path), error);
+	}
+	return rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, error);
+}
+
+/* "paths"; answers {path: true when it is let go, else why not}. */
+static int unmap(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	VRMS_EACH (row, json_object_get(request, "paths")) {
+		const char *path = json_string_value(row) ?: "";
+
+		json_object_set_new(answer, path,
+				    vrms_lv_unmap(path, VRMS_LV_UNMAP_MS, error) == 0
+					? json_true()
+					: vrms_sentence("%s", error->text));
+	}
+	return 0;
+}
+
+/* "path" */
+static int refresh(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	(void)answer;
+	return vrms_lv_refresh(vrms_field_text(request, "path"), error);
+}
+
+/* Answers as vrms_lv_mappings(). */
+static int tell_mappings(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	json_auto_t *mappings = NULL;
+	int rc = vrms_lv_mappings(&mappings, error);
+
+	(void)request;
+	json_object_update(answer, mappings);
+	return rc;
+}
+
+/* "group"; answers as vrms_lvm_volumes(). */
+static int tell_volumes(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	json_auto_t *volumes = NULL;
+	int rc = vrms_lvm_volumes(vrms_field_text(request, "group"), &volumes, error);
+
+	json_object_update(answer, volumes);
+	return rc;
+}
+
+/* "group" and "devices" that shall join it.  O_EXCL fails on what is mounted, or a path of a
+ * multipath device, or part of anything else (open(2)). */
+static int check_free(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	const char *group = vrms_field_text(request, "group");
+	json_auto_t *known = json_array();
+	json_auto_t *folder = json_sprintf("/dev/%s", group);
+
+	(void)answer;
+	if (vrms_vg_devices(group, known, NULL) < 0 &&
+	    access(json_string_value(folder), F_OK) == 0) {
+		return vrms_error_set(error, -EEXIST, "/dev/%s exists: take another name", group);
+	}
+	VRMS_EACH (device, json_object_get(request, "devices")) {
+		const char *path = json_string_value(device) ?: "";
+		int fd = open(path, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+
+		if (fd < 0) {
+			return vrms_error_errno(error, -errno, "%s", path);
+		}
+		close(fd);
+	}
+	return 0;
+}
+
+/* "devices"; answers {UUID: group} of the labels on them. */
+static int tell_labels(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	const json_t *devices = json_object_get(request, "devices");
+	json_auto_t *rows = NULL;
+	int rc = vrms_vg_check_devices(devices, error)
+		     ?: vrms_lvm_report(devices, "pvs", "pv_uuid,vg_name,pv_missing", NULL, &rows,
+					error);
+
+	VRMS_EACH (row, rows) {
+		if (!vrms_field_is(row, "pv_missing", "missing") &&
+		    !vrms_field_is(row, "pv_missing", "1")) {
+			vrms_field_set_text(answer, vrms_field_text(row, "pv_uuid"),
+					    vrms_field_text(row, "vg_name"));
+		}
+	}
+	return rc;
+}
+
+/* "group", "devices" */
+static int store(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	(void)answer;
+	return vrms_vg_store(vrms_field_text(request, "group"), json_object_get(request, "devices"),
+			     error);
+}
+
+static const struct {
+	const char *name;
+	int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
+} verbs[] = {
+    {"map", map},          {"unmap", unmap},
+    {"refresh", refresh},  {"mappings", tell_mappings},
+    {"check", check_free}, {"labels", tell_labels},
+    {"store", store},      {"volumes", tell_volumes},
+};
+
+static int answer_unconfined(const json_t *request, json_t **ret_answer, struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request, JSON_COMPACT);
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_STORAGE_UNCONFINED, "answer",
+							       "storage"),
+					     .input = input,
+					     .timeout_ms = ASK_MS};
+	int rc = vrms_child_run(&spec, &result, error);
+	json_auto_t *body = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
+
+	if (!vrms_field_has(body, "answer")) {
+		return rc
+			   ?: vrms_error_set(error, -EIO, "%s",
+					     body != NULL ? vrms_field_text(body, "error")
+							  : result.errors);
+	}
+	*ret_answer = json_incref(json_object_get(body, "answer"));
+	return 0;
+}
+
+int vrms_storage_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
+{
+	if (vrms_storage_is_confined()) {
+		return answer_unconfined(request, ret_answer, error);
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {
+		if (vrms_field_is(request, "verb", verbs[i].name)) {
+			json_auto_t *answer = json_object();
+			int rc = verbs[i].run(request, answer, error);
+
+			*ret_answer = rc < 0 ? NULL : VRMS_TAKE(answer);
+			return rc;
+		}
+	}
+	return vrms_error_set(error, -ENOSYS, "this vrms does not know the request '%s'",
+			      vrms_field_text(request, "verb"));
+}
+
+int vrms_storage_ask(struct vrms_errand *errand, json_t *request, bool needs_all,
+		     json_t **ret_answers)
+{
+	json_t *answers = vrms_errand_keep(errand, json_object()), *listed = NULL, *body;
+	json_auto_t *hosts = NULL;
+	const char *host;
+
+	vrms_errand_keep(errand, request);
+	int rc = vrms_writer_hosts(errand, &listed)
+		     ?: vrms_gather("storage", request, NULL, ASK_MS, &hosts, errand->error);
+
+	json_object_foreach(hosts, host, body)
+	{
+		if (vrms_field_has(body, "alone") ||
+		    json_object_set(answers, host, json_object_get(body, "answer")) < 0) {
+			rc = vrms_error_set(errand->error, -EREMOTEIO, "%s: %s", host,
+					    vrms_field_text(body, vrms_field_has(body, "alone")
+								      ? "alone"
+								      : "error"));
+		}
+	}
+	VRMS_EACH (name, listed) {
+		if (rc == 0 && needs_all && !vrms_field_has(answers, json_string_value(name))) {
+			rc = vrms_error_set(errand->error, -EHOSTDOWN, "%s is away",
+					    json_string_value(name));
+		}
+	}
+	if (ret_answers != NULL) {
+		*ret_answers = answers;
+	}
+	return rc;
+}

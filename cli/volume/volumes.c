@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/volume/volumes.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/fs.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "cli/volume/peers.h"
+#include "cli/volume/writer.h"
+#include "common/child.h"
+#include "common/device.h"
+#include "common/file.h"
+#include "common/parse.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+
+enum { INFO_MS = 30000, WIPE_BYTES = 256 << 20, SECTOR_BYTES = 512 };
+
+int vrms_storage_read_size(const char *text, uint64_t *ret_bytes, struct vrms_error *error)
+{
+	uint64_t bytes;
+
+	if (vrms_size_parse(text, &bytes, NULL) < 0 || bytes < 1 << 20 ||
+	    bytes > UINT64_C(1) << 50) {
+		return vrms_error_set(error, -EINVAL, "'%s' is no size from 1M to 1P, such as 40G",
+				      text);
+	}
+	*ret_bytes = (bytes + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
+	return 0;
+}
+
+int vrms_storage_disk_bytes(struct vrms_errand *errand, const char *path, const char *format,
+			    uint64_t *ret_bytes)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("qemu-img", "info", "-U",
+							       "--output=json", "-f", format, "--",
+							       path),
+					     .timeout_ms = INFO_MS};
+	int rc = vrms_device_forget(path) ? 0 : vrms_lv_use_add(&use, path, errand->error);
+
+	rc = rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, errand->error);
+	rc = rc ?: vrms_child_run(&spec, &result, errand->error);
+	json_auto_t *info = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
+
+	if (vrms_field_int(info, "virtual-size") <= 0) {
+		return rc
+			   ?: vrms_error_set(errand->error, -EIO,
+					     "the size of '%s' is not known: %.*s", path,
+					     (int)strcspn(result.errors, "\n"), result.errors);
+	}
+	*ret_bytes = (uint64_t)vrms_field_int(info, "virtual-size");
+	return 0;
+}
+
+static int create(struct vrms_errand *errand, const struct vrms_lv *lv, uint64_t bytes)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+
+	return vrms_writer_begin(&writer, errand)
+		   ?: vrms_writer_run(&writer, lv->group,
+				      VRMS_ARGV("lvcreate", "--type=linear", "-an", "-Zn", "-Wn",
+						"--setautoactivation=n", "--addtag", VRMS_LV_NEW,
+						"-L",
+						vrms_errand_text(errand, "%" PRIu64 "b", bytes),
+						"-n", lv->name, lv->group));
+}
+
+/* Without preallocation a guest reads zeros where it has not written, whatever the extents hold. */
+int vrms_storage_begin(struct vrms_errand *errand, const char *path, uint64_t disk_bytes,
+		       struct vrms_lv_use *use)
+{
+	struct vrms_lv lv;
+	int rc =
+	    vrms_lv_read(path, &lv, errand->error) ?: vrms_lv_use_add(use, path, errand->error);
+
+	rc = rc ?: create(errand, &lv, vrms_lv_bytes_for(disk_bytes));
+	rc = rc ?: vrms_lv_use_map(use, VRMS_LV_NEW, errand->error);
+	return rc
+		   ?: vrms_errand_call(errand,
+				       VRMS_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-o",
+						 "preallocation=off", path,
+						 vrms_errand_text(errand, "%" PRIu64, disk_bytes)));
+}
+
+/* from: the tag that it must have; NULL: any of ours. */
+static int retag(struct vrms_errand *errand, const char *path, const char *from, const char *to)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	json_auto_t *volume = NULL;
+	struct vrms_lv lv;
+	int rc = vrms_lv_read(path, &lv, errand->error) ?: vrms_writer_begin(&writer, errand);
+
+	rc = rc ?: vrms_lvm_volume(path, &volume, errand->error);
+	const char *tag = vrms_field_text(volume, "tag");
+
+	if (rc < 0 || strcmp(tag, to) == 0 || (from == NULL && strcmp(tag, VRMS_LV_DIRTY) == 0)) {
+		return rc;
+	}
+	if (tag[0] == '\0' || strcmp(tag, from ?: tag) != 0) {
+		return vrms_error_set(errand->error, -EPERM, "%s %s", path,
+				      tag[0] == '\0' ? "was not made by VRMS"
+						     : "was removed meanwhile");
+	}
+	return vrms_writer_run(&writer, lv.group,
+			       VRMS_ARGV("lvchange", "--deltag", tag, "--addtag", to, path));
+}
+
+static int flush(struct vrms_errand *errand, const char *path)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
+
+	return fd < 0 || fsync(fd) < 0 ? vrms_error_errno(errand->error, -errno, "%s", path) : 0;
+}
+
+int vrms_storage_finish(struct vrms_errand *errand, const char *path)
+{
+	return flush(errand, path) ?: retag(errand, path, VRMS_LV_NEW, VRMS_LV_READY);
+}
+
+/* The target of a migration has it mapped, too; with the old size it would damage the image. */
+int vrms_storage_extend(struct vrms_errand *errand, const char *path, uint64_t bytes)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	json_auto_t *volume = NULL;
+	struct vrms_lv lv;
+	int rc = vrms_lv_read(path, &lv, errand->error) ?: vrms_writer_begin(&writer, errand);
+
+	rc = rc ?: vrms_lvm_volume(path, &volume, errand->error);
+	if (rc == 0 && !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
+		return vrms_error_set(errand->error, -EPERM,
+				      "%s is removed, not finished, or not made by VRMS", path);
+	}
+	if (rc == 0 && (uint64_t)vrms_field_int(volume, "bytes") < bytes) {
+		rc = vrms_writer_run(&writer, lv.group,
+				     VRMS_ARGV("lvextend", "-L",
+					       vrms_errand_text(errand, "%" PRIu64 "b", bytes),
+					       path));
+	}
+	vrms_writer_done(&writer);
+	return rc
+		   ?: vrms_storage_ask(errand,
+				       json_pack("{ss ss}", "verb", "refresh", "path", path), false,
+				       NULL);
+}
+
+/* answers: to "unmap". */
+static int check_let_go(struct vrms_errand *errand, json_t *answers, const char *path)
+{
+	const char *host;
+	json_t *answer;
+
+	json_object_foreach(answers, host, answer)
+	{
+		if (!vrms_field_true(answer, path)) {
+			return vrms_error_set(errand->error, -EBUSY, "%s: %s", host,
+					      vrms_field_text(answer, path));
+		}
+	}
+	return 0;
+}
+
+int vrms_storage_check_idle(struct vrms_errand *errand, const char *path)
+{
+	json_t *answers = NULL;
+
+	return vrms_storage_ask(errand, json_pack("{ss s[s]}", "verb", "unmap", "paths", path),
+				false, &answers)
+		   ?: check_let_go(errand, answers, path);
+}
+
+/* BLKZEROOUT leaves the work to the array where that can do it. */
+static int wipe(struct vrms_errand *errand, const char *path)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_WRONLY | O_CLOEXEC);
+	off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
+	int rc = size < 0 ? vrms_error_errno(errand->error, -errno, "%s", path) : 0;
+
+	for (off_t at = 0; rc == 0 && at < size; at += WIPE_BYTES) {
+		uint64_t range[] = {(uint64_t)at, (uint64_t)MIN(WIPE_BYTES, size - at)};
+
+		vrms_errand_progress(errand, vrms_errand_text(errand, "wiping %s: %d %%", path,
+							      (int)(100 * at / size)));
+		rc = ioctl(fd, BLKZEROOUT, range) < 0
+			 ? vrms_error_errno(errand->error, -errno, "wiping %s", path)
+			 : vrms_errand_sleep(errand, 0);
+	}
+	return rc ?: flush(errand, path) ?: retag(errand, path, VRMS_LV_DIRTY, VRMS_LV_GONE);
+}
+
+/* Appends the paths of those that are ours and not ready. */
+static int list_waste(struct vrms_errand *errand, const char *group, json_t **ret_volumes,
+		      json_t *paths)
+{
+	int rc = vrms_lvm_volumes(group, ret_volumes, errand->error);
+	const char *path;
+	json_t *volume;
+
+	json_object_foreach(*ret_volumes, path, volume)
+	{
+		if (!vrms_field_is(volume, "tag", "") &&
+		    !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
+			json_array_append_new(paths, json_string(path));
+		}
+	}
+	return rc;
+}
+
+/* Those to be wiped first go into `dirty`, whose use keeps other sweepers off them. */
+static int free_waste(struct vrms_errand *errand, const char *group, struct vrms_lv_use *dirty)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	json_auto_t *volumes = NULL;
+	json_auto_t *paths = json_array();
+	json_t *answers = NULL;
+	int rc = vrms_writer_begin(&writer, errand) ?: list_waste(errand, group, &volumes, paths);
+
+	if (rc == 0 && json_array_size(paths) > 0) {
+		rc = vrms_storage_ask(errand, json_pack("{ss sO}", "verb", "unmap", "paths", paths),
+				      true, &answers);
+	}
+	for (size_t i = 0; rc == 0 && i < json_array_size(paths); i++) {
+		const char *path = json_string_value(json_array_get(paths, i));
+		const char *tag = vrms_field_text(json_object_get(volumes, path), "tag");
+
+		if (check_let_go(errand, answers, path) == 0) {
+			rc = strcmp(tag, VRMS_LV_DIRTY) == 0
+				 ? vrms_lv_use_add(dirty, path, errand->error)
+				 : vrms_writer_run(&writer, group,
+						   VRMS_ARGV("lvremove", "--yes", path));
+		} else if (strcmp(tag, VRMS_LV_NEW) != 0) {
+			vrms_errand_say(errand, "notes", "freed later: %s", errand->error->text);
+		}
+	}
+	return rc;
+}
+
+static int sweep(struct vrms_errand *errand, const char *group)
+{
+	for (;;) {
+		struct vrms_lv_use dirty VRMS_CLEANUP(vrms_lv_use_done) = {0};
+		int rc = free_waste(errand, group, &dirty)
+			     ?: vrms_lv_use_map(&dirty, VRMS_LV_DIRTY, errand->error);
+
+		VRMS_EACH (path, dirty.paths) {
+			rc = rc ?: wipe(errand, json_string_value(path));
+		}
+		if (rc < 0 || dirty.paths == NULL) {
+			return rc;
+		}
+	}
+}
+
+int vrms_storage_sweep(struct vrms_errand *errand, const char *group)
+{
+	json_auto_t *volumes = NULL;
+	json_auto_t *paths = json_array();
+	int rc = list_waste(errand, group, &volumes, paths);
+
+	return json_array_size(paths) == 0 ? rc : sweep(errand, group);
+}
+
+int vrms_storage_delete(struct vrms_errand *errand, const char *path, bool wipes)
+{
+	struct vrms_lv lv;
+	int rc = vrms_lv_read(path, &lv, errand->error)
+		     ?: retag(errand, path, NULL, wipes ? VRMS_LV_DIRTY : VRMS_LV_GONE);
+
+	if (rc == 0 && sweep(errand, lv.group) < 0) {
+		vrms_errand_say(errand, "notes",
+				"%s is marked as removed, and vrmsd %s it later: %s", path,
+				wipes ? "wipes and frees" : "frees", errand->error->text);
+	}
+	return rc;
+}

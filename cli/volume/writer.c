@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/volume/writer.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/shut_out_marks.h"
+#include "common/xml.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+#include "lvm/host_lock.h"
+#include "pacemaker/cib_change.h"
+#include "quorum/api/ipc.h"
+
+enum { WAIT_MS = 120000, PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500 };
+
+static int ask(struct vrms_errand *errand, json_t *request, json_t **ret_reply)
+{
+	vrms_field_set_text(request, "command", "lock");
+	int rc = vrms_ipc_ask(json_incref(request), ret_reply, errand->error);
+
+	if (rc == -ECONNREFUSED) {
+		return vrms_error_wrap(
+		    errand->error, rc,
+		    "volume groups need vrmsd, so hosts under pacemaker_remote cannot take part");
+	}
+	return rc == -EREMOTEIO ? vrms_error_wrap(errand->error, rc, "vrmsd's lock") : rc;
+}
+
+int vrms_writer_hosts(struct vrms_errand *errand, json_t **ret_hosts)
+{
+	json_auto_t *request = json_object();
+	json_t *reply = NULL;
+	int rc = ask(errand, request, &reply);
+
+	*ret_hosts = json_object_get(vrms_errand_keep(errand, reply), "hosts");
+	return rc < 0 || json_array_size(*ret_hosts) > 0
+		   ? rc
+		   : vrms_error_set(errand->error, -ENOTCONN, "this host's vrmsd is in no ring");
+}
+
+/* A fence and a clean stop both set "expected" to "down" (Pacemaker Explained, "Node Status"). Only
+ * a member may write: the loss of any other host would look like such a stop.  Returns 1 when this
+ * host is one. */
+static int read_cib(struct vrms_errand *errand, json_int_t self, json_t *off)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_cib_fetch(&text, errand->error)
+		     ?: vrms_cib_read(text, strlen(text), "CIB", &cib, errand->error);
+	bool is_member = false;
+
+	json_array_clear(off);
+	for (int i = 0; rc == 0 && i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+		json_int_t id =
+		    node->kind == VRMS_CIB_NODE_MEMBER ? strtoll(node->id ?: "", NULL, 10) : 0;
+
+		if (id == self) {
+			is_member =
+			    node->is_online && vrms_xml_has(node->state, "expected", "member");
+		} else if (!node->is_online && vrms_xml_has(node->state, "expected", "down")) {
+			json_array_append_new(off, json_integer(id));
+		}
+	}
+	return rc < 0 ? vrms_error_wrap(errand->error, rc, "the storage's lock needs Pacemaker")
+		      : is_member;
+}
+
+/* One attempt.  reply: the last one, which is replaced.  -EAGAIN says what is waited for. */
+static int try(struct vrms_writer *writer, json_t *request, json_t **reply)
+{
+	struct vrms_errand *errand = writer->errand;
+
+	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) { /* a taken seat would keep the host out */
+		return vrms_error_set(errand->error, -EACCES, "the storage has shut this host out");
+	}
+	int rc = *reply == NULL ? ask(errand, request, reply) : 0;
+
+	if (rc == 0 && !vrms_seat_take(writer->seat_fd)) {
+		return vrms_error_set(errand->error, -EAGAIN,
+				      "another command of this host has it");
+	}
+	if (rc == 0 && (!vrms_field_has(request, "writer") || vrms_field_true(*reply, "lost"))) {
+		rc = read_cib(errand, vrms_field_int(*reply, "self"),
+			      vrms_field_need(request, "off", json_array))
+			 ?: vrms_error_set(errand->error, -EAGAIN,
+					   "this host has not joined Pacemaker's cluster");
+		vrms_field_copy(request, *reply, "view");
+	}
+	json_decref(VRMS_TAKE(*reply));
+	if (rc < 0) {
+		return rc;
+	}
+	json_object_update_missing_new(request,
+				       json_pack("{sI}", "writer",
+						 (json_int_t)getpid() << 32 | arc4random()));
+	rc = ask(errand, request, reply);
+	return rc < 0 || vrms_field_true(*reply, "held")
+		   ? rc
+		   : vrms_error_set(errand->error, -EAGAIN, "%s", vrms_field_text(*reply, "why"));
+}
+
+int vrms_writer_begin(struct vrms_writer *writer, struct vrms_errand *errand)
+{
+	int64_t began_ms = vrms_errand_elapsed_ms(errand), limit_ms = errand->is_undoing ? WAIT_MS : errand->options.timeout_ms ?: WAIT_MS;
+	json_auto_t *request = json_object();
+	json_auto_t *reply = NULL;
+	int rc = vrms_seat_open(errand->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	*writer = (struct vrms_writer){errand, rc};
+	while ((rc = try(writer, request, &reply)) == -EAGAIN) {
+		int64_t waited_ms = vrms_errand_elapsed_ms(errand) - began_ms;
+
+		vrms_error_wrap(errand->error, rc, "waiting for the storage's lock");
+		vrms_errand_progress(errand, errand->error->text);
+		if (waited_ms > limit_ms) {
+			return vrms_error_wrap(errand->error, -ETIMEDOUT, "given up");
+		}
+		if (vrms_errand_sleep(errand, MIN(PAUSE_MS_MIN + waited_ms / 8, PAUSE_MS_MAX)) ==
+		    -EINTR) {
+			return -EINTR;
+		}
+	}
+	return rc;
+}
+
+void vrms_writer_done(struct vrms_writer *writer)
+{
+	json_auto_t *reply = NULL;
+
+	if (VRMS_TAKE(writer->errand) != NULL) {
+		close(writer->seat_fd);
+		(void)!vrms_ipc_ask(json_pack("{ss}", "command", "lock"), &reply,
+				    NULL); /* or at its next tick */
+	}
+}
+
+int vrms_writer_run(const struct vrms_writer *writer, const char *group, const char *const *words)
+{
+	json_auto_t *devices = json_array();
+
+	return vrms_vg_devices(group, devices, writer->errand->error)
+		   ?: vrms_lvm_run(devices, words, writer->seat_fd, writer->errand->error);
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/domain_stats.h"
+
+#include <stdlib.h>
+
+#include "hypervisor/vm_state.h"
+
+static json_t *describe_domain(virDomainPtr domain)
+{
+	virDomainInfo info;
+	int reason = 0;
+
+	if (virDomainGetInfo(domain, &info) < 0) {
+		return NULL; /* it has ended meanwhile */
+	}
+	int state = info.state;
+
+	if (state != VIR_DOMAIN_RUNNING && state != VIR_DOMAIN_SHUTOFF &&
+	    virDomainGetState(domain, &state, &reason, 0) < 0) {
+		return NULL;
+	}
+	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
+	bool has_failed = vrms_vm_health_is_failure(health);
+	bool is_paused = state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_PMSUSPENDED;
+	const char *word = has_failed              ? "failed"
+			   : health == VRMS_VM_OFF ? "stopped"
+			   : is_paused             ? "paused"
+						   : "running";
+
+	return json_pack("{s:i, s:s, s:s*, s:I, s:i, s:I}", "id", (int)virDomainGetID(domain),
+			 "state", word, "trouble", has_failed ? vrms_vm_health_text(health) : NULL,
+			 "memory_bytes", (json_int_t)info.maxMem * 1024, "cpus",
+			 (int)info.nrVirtCpu, "cpu_ms", (json_int_t)(info.cpuTime / 1000000));
+}
+
+json_t *vrms_census_domains(virConnectPtr connection, unsigned int flags)
+{
+	virDomainPtr *domains = NULL;
+	int count = virConnectListAllDomains(connection, &domains, flags);
+	json_t *all = count < 0 ? NULL : json_object();
+
+	for (int i = 0; i < count; i++) {
+		json_object_set_new(all, virDomainGetName(domains[i]), describe_domain(domains[i]));
+		virDomainFree(domains[i]);
+	}
+	free(domains);
+	return all;
+}
+
+const char *vrms_census_job_kind(int operation)
+{
+	switch (operation) {
+	case VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT:
+		return "migration";
+	case VIR_DOMAIN_JOB_OPERATION_BACKUP:
+		return "backup";
+	case VIR_DOMAIN_JOB_OPERATION_SAVE:
+		return "save";
+	case VIR_DOMAIN_JOB_OPERATION_SNAPSHOT:
+		return "snapshot";
+	case VIR_DOMAIN_JOB_OPERATION_DUMP:
+		return "dump";
+	default:
+		return NULL;
+	}
+}
+
+static json_t *describe_job(virDomainPtr domain)
+{
+	virTypedParameterPtr values = NULL;
+	unsigned long long elapsed_ms = 0, total = 0, left = 0;
+	int type, count = 0, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
+
+	if (virDomainGetJobStats(domain, &type, &values, &count, 0) < 0 || count == 0) {
+		return NULL;
+	}
+	virTypedParamsGetInt(values, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+	virTypedParamsGetULLong(values, count, VIR_DOMAIN_JOB_TIME_ELAPSED, &elapsed_ms);
+	virTypedParamsGetULLong(values, count, VIR_DOMAIN_JOB_DATA_TOTAL, &total);
+	virTypedParamsGetULLong(values, count, VIR_DOMAIN_JOB_DATA_REMAINING, &left);
+	virTypedParamsFree(values, count);
+	if (vrms_census_job_kind(operation) == NULL) {
+		return NULL;
+	}
+	return json_pack("{s:s, s:s, s:I, s:I, s:I}", "vm", virDomainGetName(domain), "kind",
+			 vrms_census_job_kind(operation), "elapsed_ms", (json_int_t)elapsed_ms,
+			 "total_bytes", (json_int_t)total, "left_bytes", (json_int_t)left);
+}
+
+json_t *vrms_census_jobs(virConnectPtr connection)
+{
+	virDomainPtr *domains = NULL;
+	int count = virConnectListAllDomains(connection, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
+	json_t *jobs = json_array();
+
+	for (int i = 0; i < count; i++) {
+		json_array_append_new(jobs, describe_job(domains[i]));
+		virDomainFree(domains[i]);
+	}
+	free(domains);
+	return jobs;
+}

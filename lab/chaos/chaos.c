@@ -1,0 +1,370 @@
+/* "vrms-lab chaos": rounds of random faults and healing, under the observer's eyes.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "lab/chaos/chaos_round.h"
+#include "lab/cluster/cluster.h"
+#include "lab/node/command_rows.h"
+#include "lab/chaos/observer.h"
+#include "lab/node/requirements.h"
+
+extern const char vrms_lab_chaos_script[]; /* lab/chaos/chaos.sh, by lab/guest/files.S */
+
+enum {
+	SCRIPT_MS = 300000,
+	STEP_MS = 1000,
+	GROWTH_SPARE = 30, /* beyond twice the first count: all VMs may have come to one node */
+	SCRIPT_WORDS = 9,
+};
+
+struct settings {
+	int64_t seed, minutes, rounds, bound_ms;
+};
+
+struct chaos {
+	struct settings settings;
+	const volatile sig_atomic_t *interrupted;
+	struct vrms_lab *lab;
+	struct vrms_lab_observed vms;
+	struct vrms_lab_observer *observer;
+	struct vrms_chaos_deck deck;
+	unsigned failed[VRMS_CHAOS_KINDS_MAX];
+	char *first_counts; /* of measure */
+	int round;
+	int64_t begin_ms, slowest_ms;
+};
+
+static int64_t now_ms(void)
+{
+	return vrms_clock_now_ms(vrms_clock_system());
+}
+
+/* words: a function of the script and up to VRMS_CHAOS_DEEDS_MAX arguments. */
+static int script(const struct chaos *chaos, const char *const *words, char **ret_output,
+		  struct vrms_error *error)
+{
+	char program[32], count[16];
+	const char *argv[SCRIPT_WORDS + VRMS_CHAOS_DEEDS_MAX + 2] = {"bash",
+								     "-c",
+								     vrms_lab_chaos_script,
+								     "chaos",
+								     program,
+								     vrms_lab_name(chaos->lab),
+								     vrms_lab_dir(chaos->lab),
+								     count,
+								     vrms_lab_has_vrmsd(chaos->lab)
+									 ? "vrmsd"
+									 : "-"};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = SCRIPT_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+
+	snprintf(program, sizeof(program), "/proc/%d/exe", (int)getpid());
+	snprintf(count, sizeof(count), "%d", vrms_lab_node_count(chaos->lab));
+	for (int i = 0; words[i] != NULL; i++) {
+		argv[SCRIPT_WORDS + i] = words[i];
+	}
+	int rc = vrms_child_run(&spec, &result, error);
+
+	if (rc == 0 && result.exit_code != 0) {
+		rc = vrms_error_set(error, -EIO, "%s: %.*s", words[0],
+				    (int)strcspn(result.errors, "\n"), result.errors);
+	}
+	if (rc == 0 && ret_output != NULL) {
+		*ret_output = VRMS_TAKE(result.output);
+	}
+	return rc;
+}
+
+/* ---- after a fault */
+
+/* A monitor whose first run has failed stays pending in the CIB of Pacemaker 2.1.5. */
+static bool is_settled(struct vrms_lab_resource vm)
+{
+	if (strcmp(vm.pending, "Monitoring") == 0) {
+		vm.pending[0] = '\0';
+	}
+	return vrms_lab_resource_is_settled(&vm);
+}
+
+static int check_vms(const struct chaos *chaos, struct vrms_error *error)
+{
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
+	int rc = vrms_lab_cluster_view(chaos->lab, &view, error);
+	struct vrms_lab_sight sight = vrms_lab_observer_sight(chaos->observer);
+
+	if (sight.unwell.text[0] != '\0') {
+		*error = sight.unwell;
+		return -EAGAIN;
+	}
+	for (int i = 0; rc == 0 && i < chaos->vms.count; i++) {
+		const struct vrms_lab_resource *vm = vrms_lab_view_find(&view, chaos->vms.names[i]);
+
+		if (vm == NULL || !is_settled(*vm)) {
+			rc = vrms_error_set(error, -EAGAIN, "Pacemaker is not done with %s",
+					    chaos->vms.names[i]);
+		}
+	}
+	return rc;
+}
+
+static int check_growth(struct chaos *chaos, struct vrms_error *error)
+{
+	char *counts VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = script(chaos, (const char *[]){"measure", NULL}, &counts, error);
+
+	if (rc == 0 && chaos->first_counts == NULL) {
+		chaos->first_counts = VRMS_TAKE(counts);
+	}
+	for (char *first = chaos->first_counts, *now = counts; first != NULL && now != NULL;
+	     first = strchr(first, '\n')) {
+		const char *line = strsep(&now, "\n");
+		long was = strtol(first, &first, 10);
+
+		if (strtol(line, NULL, 10) > 2 * was + GROWTH_SPARE) {
+			return vrms_error_set(error, -EAGAIN, "%s, %ld at first", line, was);
+		}
+	}
+	return rc;
+}
+
+static int heal(struct chaos *chaos, struct vrms_error *error)
+{
+	int64_t until_ms = now_ms() + chaos->settings.bound_ms;
+
+	while (*chaos->interrupted == 0) {
+		int rc = script(chaos, (const char *[]){"mend", NULL}, NULL, error);
+
+		rc = rc < 0 ? rc : check_vms(chaos, error);
+		rc = rc < 0 ? rc : check_growth(chaos, error);
+		rc = rc < 0 ? rc : script(chaos, (const char *[]){"tidy", NULL}, NULL, error);
+		struct vrms_lab_sight sight = vrms_lab_observer_sight(chaos->observer);
+
+		if (sight.broken.text[0] != '\0') {
+			*error = sight.broken;
+			return -EEXIST;
+		}
+		if (rc == 0) {
+			vrms_error_clear(error);
+			return 0;
+		}
+		if (now_ms() >= until_ms) {
+			return vrms_error_wrap(error, -ETIMEDOUT, "%" PRId64 " s after healing",
+					       chaos->settings.bound_ms / 1000);
+		}
+		vrms_clock_sleep_ms(vrms_clock_system(), STEP_MS);
+	}
+	return error->text[0] == '\0' ? vrms_error_set(error, -EINTR, "interrupted")
+				      : vrms_error_wrap(error, -EINTR, "interrupted");
+}
+
+/* ---- rounds */
+
+static int strike(struct chaos *chaos, struct vrms_error *error)
+{
+	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
+	struct vrms_chaos_deed deeds[VRMS_CHAOS_DEEDS_MAX];
+	char texts[VRMS_CHAOS_DEEDS_MAX][160];
+	const char *words[VRMS_CHAOS_DEEDS_MAX + 2] = {"strike"};
+	char *failed VRMS_CLEANUP(vrms_freep) = NULL;
+	int count = vrms_chaos_draw(&chaos->deck, deeds);
+
+	printf("round %d:", ++chaos->round);
+	for (int i = 0; i < count; i++) {
+		snprintf(texts[i], sizeof(texts[i]), "%s %s %s %s %d", kinds[deeds[i].kind].name,
+			 vrms_lab_node_name(chaos->lab, deeds[i].node),
+			 vrms_lab_node_name(chaos->lab, deeds[i].other),
+			 chaos->vms.names[deeds[i].vm], deeds[i].for_ms);
+		words[1 + i] = texts[i];
+		printf(" %s ms;", texts[i]);
+	}
+	fflush(stdout);
+	int rc = script(chaos, words, &failed, error);
+
+	for (char *rest = failed; rest != NULL;) {
+		const char *name = strsep(&rest, "\n");
+
+		for (int kind = 0; kinds[kind].name != NULL; kind++) {
+			chaos->failed[kind] += strcmp(name, kinds[kind].name) == 0;
+		}
+	}
+	return rc;
+}
+
+static int go_round(struct chaos *chaos, struct vrms_error *error)
+{
+	int rc = strike(chaos, error);
+	int64_t healed_ms = now_ms();
+
+	rc = rc < 0 ? rc : heal(chaos, error);
+	int64_t took_ms = now_ms() - healed_ms;
+
+	chaos->slowest_ms = took_ms > chaos->slowest_ms ? took_ms : chaos->slowest_ms;
+	printf(" %s after %.1f s\n", rc < 0 ? "ended" : "well", (double)took_ms / 1000);
+	return rc;
+}
+
+static void sum_up(const struct chaos *chaos)
+{
+	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
+	struct vrms_lab_sight sight = vrms_lab_observer_sight(chaos->observer);
+
+	printf("\n%-16s %5s %6s\n", "KIND", "DRAWN", "FAILED");
+	for (int i = 0; kinds[i].name != NULL; i++) {
+		if (chaos->deck.counts[i] > 0) {
+			printf("%-16s %5u %6u\n", kinds[i].name, chaos->deck.counts[i],
+			       chaos->failed[i]);
+		}
+	}
+	printf("seed %" PRId64 ": %d rounds in %.1f minutes, %" PRIu64 " restarts of VMs, %" PRIu64
+	       " looks for two copies and two writers, longest recovery %.1f s\n",
+	       chaos->settings.seed, chaos->round, (double)(now_ms() - chaos->begin_ms) / 60000,
+	       sight.start_count, sight.look_count, (double)chaos->slowest_ms / 1000);
+}
+
+/* Outside the lab's folder, which "down" removes. */
+static void keep_logs(const struct chaos *chaos)
+{
+	char *folder VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error error;
+
+	if (asprintf(&folder, "%s.chaos-XXXXXX", vrms_lab_dir(chaos->lab)) < 0 ||
+	    mkdtemp(folder) == NULL) {
+		vrms_lab_complain("no folder for the logs: they stay in the lab's own");
+		return;
+	}
+	if (script(chaos, (const char *[]){"keep", folder, NULL}, NULL, &error) < 0) {
+		vrms_lab_complain(error.text);
+		return;
+	}
+	printf("logs: %s\n", folder);
+	if (vrms_lab_has_vrmsd(chaos->lab)) {
+		puts("replay there: vrms-sim scenario --from-cib cib.xml >lab.sim && "
+		     "vrms-sim run lab.sim node*/vrms/journal.jsonl");
+	}
+}
+
+static int prepare(struct chaos *chaos, struct vrms_error *error)
+{
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
+	int rc = vrms_lab_cluster_view(chaos->lab, &view, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	for (size_t i = 0; i < view.count && chaos->vms.count < VRMS_LAB_OBSERVED_MAX; i++) {
+		if (vrms_lab_resource_is_vm(&view.resources[i])) {
+			memcpy(chaos->vms.names[chaos->vms.count++], view.resources[i].name,
+			       VRMS_LAB_VIEW_NAME_SIZE);
+		}
+	}
+	chaos->deck = (struct vrms_chaos_deck){
+	    .has = (vrms_lab_has_vrmsd(chaos->lab) ? VRMS_CHAOS_VRMSD : 0U) |
+		   (vrms_lab_has_iscsi(chaos->lab) ? VRMS_CHAOS_LUNS : VRMS_CHAOS_FOLDER),
+	    .node_count = vrms_lab_node_count(chaos->lab),
+	    .vm_count = chaos->vms.count,
+	};
+	if (chaos->deck.node_count < 2 || chaos->vms.count == 0) {
+		return vrms_error_set(error, -EINVAL,
+				      "lab \"%s\" needs two nodes and a VM (vrms-lab vm add NAME)",
+				      vrms_lab_name(chaos->lab));
+	}
+	vrms_random_init(&chaos->deck.random, (uint64_t)chaos->settings.seed);
+	return vrms_lab_observer_start(chaos->lab, &chaos->vms, &chaos->observer, error);
+}
+
+static int campaign(struct chaos *chaos, struct vrms_error *error)
+{
+	const struct settings *settings = &chaos->settings;
+
+	printf("seed %" PRId64 "\n", settings->seed);
+	int rc = heal(chaos, error);
+
+	chaos->begin_ms = now_ms();
+	while (rc == 0 && chaos->round != settings->rounds &&
+	       now_ms() - chaos->begin_ms < settings->minutes * 60000) {
+		rc = go_round(chaos, error);
+	}
+	sum_up(chaos);
+	if (rc == 0) {
+		puts("no rule was broken");
+		return 0;
+	}
+	if (rc != -EINTR) {
+		keep_logs(chaos);
+	}
+	return vrms_error_wrap(error, rc, "seed %" PRId64 ", round %d", settings->seed,
+			       chaos->round);
+}
+
+static int run_chaos(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_lab_context *context = vrms_lab_context_of(call);
+	struct chaos chaos = {.settings = *(const struct settings *)call->settings,
+			      .interrupted = context->interrupted};
+	int rc = vrms_lab_requirements_root(error);
+
+	if (chaos.settings.seed < 0) {
+		chaos.settings.seed = time(NULL);
+	}
+	rc = rc < 0 ? rc : vrms_lab_open(&context->place, &chaos.lab, error);
+	rc = rc < 0 ? rc : prepare(&chaos, error);
+	rc = rc < 0 ? rc : campaign(&chaos, error);
+	vrms_lab_observer_free(chaos.observer);
+	vrms_lab_free(chaos.lab);
+	free(chaos.first_counts);
+	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+}
+
+static const struct vrms_param options[] = {
+    {.name = "seed",
+     VRMS_INTEGER_IN(struct settings, seed),
+     .value = "S",
+     .maximum = INT64_MAX,
+     .absent = -1,
+     .shortdesc = "the same seed draws the same faults; without it a new one"},
+    {.name = "minutes",
+     VRMS_INTEGER_IN(struct settings, minutes),
+     .value = "M",
+     .fallback = "10",
+     .minimum = 1,
+     .maximum = 100000,
+     .shortdesc = "no round begins after this time"},
+    {.name = "rounds",
+     VRMS_INTEGER_IN(struct settings, rounds),
+     .value = "N",
+     .maximum = 1000000,
+     .absent = -1,
+     .shortdesc = "nor after so many"},
+    {.name = "bound",
+     VRMS_DURATION_IN(struct settings, bound_ms),
+     .value = "TIME",
+     .fallback = "240s",
+     .minimum = 1000,
+     .maximum = 3600000,
+     .shortdesc = "from healing until every VM has to run"},
+};
+
+const struct vrms_command *vrms_lab_chaos_rows(void)
+{
+	static const struct vrms_command rows[] = {
+	    {
+		.name = "chaos",
+		.summary = "Strike a running lab with random faults; every VM has to run once",
+		.options = options,
+		.option_count = VRMS_COUNT_OF(options),
+		.settings_bytes = sizeof(struct settings),
+		.run = run_chaos,
+	    },
+	    {NULL},
+	};
+
+	return rows;
+}

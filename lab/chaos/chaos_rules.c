@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "lab/chaos/chaos_rules.h"
+
+enum {
+	HANDOVER_MS = 2000, /* libvirt's files on two nodes are not read at one moment */
+	SHUT_OUT_MS = 8000, /* without vrmsd, a slow power switch ends the old copy */
+};
+
+int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,
+				   const struct vrms_lab_copy *other, bool is_san_fenced)
+{
+	const struct vrms_lab_copy *old = one->start_ticks <= other->start_ticks ? one : other;
+	const struct vrms_lab_copy *young = old == one ? other : one;
+
+	if (old->node == young->node || (old->is_incoming && old->is_parked)) {
+		return VRMS_LAB_FOR_EVER;
+	}
+	if (young->is_incoming) {
+		return old->is_parked || young->is_parked ? VRMS_LAB_FOR_EVER : HANDOVER_MS;
+	}
+	if (is_san_fenced) {
+		return old->is_frozen ? VRMS_LAB_FOR_EVER : SHUT_OUT_MS;
+	}
+	return 0;
+}
+
+bool vrms_lab_has_two_writers(const struct vrms_guest_record *earlier,
+			      const struct vrms_guest_record *later)
+{
+	return later->boot_count < earlier->boot_count ||
+	       (later->boot_count == earlier->boot_count &&
+		later->tick_count < earlier->tick_count);
+}

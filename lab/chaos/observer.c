@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "lab/chaos/observer.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/thread.h"
+#include "lab/node/node.h"
+#include "lab/cluster/vm_files.h"
+
+enum { LOOK_MS = 200, STILL_MS = 3000, COPIES_MAX = 4, BYTES_MAX = 1 << 20 };
+
+struct machine {
+	const char *name;
+	struct vrms_lab_copy copies[COPIES_MAX];
+	pid_t pids[COPIES_MAX];
+	int copy_count;
+	int64_t twice_ms; /* since when there are two that may not stay; 0: there are not */
+	struct vrms_guest_record record;
+	int64_t counted_ms;
+};
+
+struct vrms_lab_observer {
+	const struct vrms_lab *lab;
+	struct machine machines[VRMS_LAB_OBSERVED_MAX];
+	int count;
+	uint64_t spaces[VRMS_LAB_NODES_MAX]; /* the nodes' pid namespaces; 0: off */
+	pthread_t thread;
+	pthread_mutex_t mutex; /* guards sight */
+	struct vrms_lab_sight sight;
+	atomic_bool is_ending;
+};
+
+/* By the file in which libvirtd keeps a domain's state over its own restart. */
+static bool is_parked(pid_t pid, const char *name)
+{
+	char path[VRMS_LAB_PATH_SIZE];
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	snprintf(path, sizeof(path), "/proc/%d/root/run/libvirt/qemu/%s.xml", (int)pid, name);
+	return vrms_file_read(path, BYTES_MAX, &text, NULL, NULL) < 0 ||
+	       strstr(text, "<domstatus state='paused' reason='migration'") != NULL ||
+	       strstr(text, "<domstatus state='paused' reason='starting up'") != NULL ||
+	       strstr(text, "<domstatus state='paused' reason='post-copy'") != NULL;
+}
+
+static void take_process(struct vrms_lab_observer *observer, int node, pid_t pid)
+{
+	char path[64];
+	char *words VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t bytes;
+	struct vrms_lab_process process;
+
+	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
+	if (vrms_file_read(path, BYTES_MAX, &words, &bytes, NULL) < 0 ||
+	    strstr(words, "qemu-system") == NULL || vrms_lab_process_read(pid, &process) < 0) {
+		return;
+	}
+	for (int i = 0; i < observer->count; i++) {
+		struct machine *vm = &observer->machines[i];
+		char guest[VRMS_LAB_VIEW_NAME_SIZE + 8];
+
+		snprintf(guest, sizeof(guest), "guest=%s,", vm->name);
+		if (vm->copy_count < COPIES_MAX &&
+		    memmem(words, bytes, guest, strlen(guest)) != NULL) {
+			vm->pids[vm->copy_count] = pid;
+			vm->copies[vm->copy_count++] = (struct vrms_lab_copy){
+			    .node = node,
+			    .start_ticks = process.start_ticks,
+			    .is_incoming = memmem(words, bytes, "-incoming", sizeof("-incoming")),
+			    .is_parked = is_parked(pid, vm->name),
+			    .is_frozen = vrms_lab_process_is_stopped(pid),
+			};
+		}
+	}
+}
+
+static int visit(void *context, pid_t pid)
+{
+	struct vrms_lab_observer *observer = context;
+	uint64_t space = vrms_lab_process_pid_ns(pid);
+
+	for (int node = 0; space != 0 && node < vrms_lab_node_count(observer->lab); node++) {
+		if (observer->spaces[node] == space) {
+			take_process(observer, node, pid);
+		}
+	}
+	return 0;
+}
+
+static void check_copies(const struct vrms_lab *lab, struct machine *vm, int64_t now_ms,
+			 struct vrms_error *broken)
+{
+	int64_t since_ms = vm->twice_ms != 0 ? vm->twice_ms : now_ms;
+
+	vm->twice_ms = 0;
+	for (int a = 0; a < vm->copy_count; a++) {
+		for (int b = a + 1; b < vm->copy_count; b++) {
+			int64_t allowed_ms =
+			    vrms_lab_copies_allowed_ms(&vm->copies[a], &vm->copies[b],
+						       vrms_lab_has_iscsi(lab));
+
+			/* The one that was seen first may have ended before the other began. */
+			if (allowed_ms == VRMS_LAB_FOR_EVER ||
+			    vrms_lab_process_pid_ns(vm->pids[a]) == 0) {
+				continue;
+			}
+			vm->twice_ms = since_ms;
+			if (now_ms - since_ms >= allowed_ms) {
+				vrms_error_set(broken, -EEXIST, "%s has a QEMU on %s and on %s",
+					       vm->name,
+					       vrms_lab_node_name(lab, vm->copies[a].node),
+					       vrms_lab_node_name(lab, vm->copies[b].node));
+			}
+		}
+	}
+}
+
+static void check_disk(const struct vrms_lab *lab, struct machine *vm, int64_t now_ms,
+		       struct vrms_lab_sight *sight)
+{
+	char path[VRMS_LAB_PATH_SIZE];
+	struct vrms_guest_record now, again;
+
+	vrms_lab_vm_disk_path(lab, vm->name, path);
+	/* Twice: a read may meet a write. */
+	if (vrms_guest_record_read(path, &now, NULL) < 0 ||
+	    vrms_guest_record_read(path, &again, NULL) < 0 ||
+	    memcmp(&now, &again, sizeof(now)) != 0 || memcmp(&now, &vm->record, sizeof(now)) == 0) {
+		return;
+	}
+	if (vrms_lab_has_two_writers(&vm->record, &now)) {
+		vrms_error_set(&sight->broken, -EEXIST,
+			       "the disk of %s has two writers: boot %u tick %u follows boot %u "
+			       "tick %u",
+			       vm->name, now.boot_count, now.tick_count, vm->record.boot_count,
+			       vm->record.tick_count);
+	}
+	sight->start_count += vm->counted_ms != 0 && now.boot_count > vm->record.boot_count;
+	vm->record = now;
+	vm->counted_ms = now_ms;
+}
+
+static void look(struct vrms_lab_observer *observer, struct vrms_lab_sight *sight)
+{
+	for (int node = 0; node < vrms_lab_node_count(observer->lab); node++) {
+		struct vrms_lab_process init;
+
+		observer->spaces[node] =
+		    vrms_lab_node_find(observer->lab, node, &init, NULL) == 0 ? init.pid_ns : 0;
+	}
+	(void)vrms_lab_process_walk(visit, observer); /* else no VM is seen to run */
+	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+
+	sight->look_count++;
+	vrms_error_clear(&sight->unwell);
+	for (int i = 0; i < observer->count; i++) {
+		struct machine *vm = &observer->machines[i];
+
+		check_copies(observer->lab, vm, now_ms, &sight->broken);
+		check_disk(observer->lab, vm, now_ms, sight);
+		if (vm->copy_count != 1) {
+			vrms_error_set(&sight->unwell, -ESRCH, "%s has %d QEMU processes", vm->name,
+				       vm->copy_count);
+		} else if (now_ms - vm->counted_ms > STILL_MS) {
+			vrms_error_set(&sight->unwell, -ESRCH, "%s writes nothing", vm->name);
+		}
+		vm->copy_count = 0;
+	}
+}
+
+static void *run(void *context)
+{
+	struct vrms_lab_observer *observer = context;
+	struct vrms_lab_sight sight = {0};
+
+	while (!observer->is_ending && sight.broken.text[0] == '\0') {
+		look(observer, &sight);
+		pthread_mutex_lock(&observer->mutex);
+		observer->sight = sight;
+		pthread_mutex_unlock(&observer->mutex);
+		vrms_clock_sleep_ms(vrms_clock_system(), LOOK_MS);
+	}
+	return NULL;
+}
+
+int vrms_lab_observer_start(const struct vrms_lab *lab, const struct vrms_lab_observed *vms,
+			    struct vrms_lab_observer **ret_observer, struct vrms_error *error)
+{
+	struct vrms_lab_observer *observer VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*observer));
+	const struct vrms_thread_job job = {.run = run,
+					    .context = observer,
+					    .stack_bytes = 1 << 20};
+
+	if (observer == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	observer->lab = lab;
+	observer->count = vms->count;
+	for (int i = 0; i < vms->count; i++) {
+		observer->machines[i].name = vms->names[i];
+	}
+	vrms_error_set(&observer->sight.unwell, -EAGAIN, "nothing has been seen yet");
+	pthread_mutex_init(&observer->mutex, NULL);
+	int rc = vrms_thread_start(&job, NULL, &observer->thread, error);
+
+	if (rc == 0) {
+		*ret_observer = VRMS_TAKE(observer);
+	}
+	return rc;
+}
+
+void vrms_lab_observer_free(struct vrms_lab_observer *observer)
+{
+	if (observer != NULL) {
+		observer->is_ending = true;
+		pthread_join(observer->thread, NULL);
+		free(observer);
+	}
+}
+
+struct vrms_lab_sight vrms_lab_observer_sight(struct vrms_lab_observer *observer)
+{
+	pthread_mutex_lock(&observer->mutex);
+	struct vrms_lab_sight sight = observer->sight;
+
+	pthread_mutex_unlock(&observer->mutex);
+	return sight;
+}

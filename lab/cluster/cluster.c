@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "lab/cluster/cluster.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/clock.h"
+#include "lab/node/internal.h"
+#include "lab/node/iscsi.h"
+#include "lab/node/node.h"
+#include "lab/node/config_files.h"
+#include "lab/cluster/xml.h"
+
+enum {
+	ASK_TIMEOUT_MS = 30000,
+	EXIT_DISCONNECTED = 102, /* CRM_EX_DISCONNECT of Pacemaker's crm/common/results.h */
+	EXIT_NO_SUCH = 105,      /* CRM_EX_NOSUCH */
+};
+
+struct setting {
+	const char *name, *value;
+};
+
+/* The lab differs from Pacemaker's defaults in these only. */
+static const struct setting properties[] = {
+    {"stonith-enabled", "true"},
+    {"stonith-action", "off"},
+    {"dc-deadtime", "2s"},
+    {"placement-strategy", "balanced"},
+    /* The load average is that of the whole machine: every node would think itself overloaded
+     * and start one VM at a time. */
+    {"load-threshold", "100000%"},
+};
+
+/* The controller asks for the CIB as soon as a node is lost; when the answer overtakes its own
+ * updates of the CIB, it sleeps for a second.  A ring of many nodes is still synchronising when
+ * Pacemaker first sends them: corosync refuses, and they go 210 ms later.  See vrmsd(8). */
+static const struct setting delay = {"transition-delay", "50ms"};
+static const struct setting delay_crowded = {"transition-delay", "300ms"};
+
+/* A node that hears nobody keeps its machines, and with a second opinion that is patient the token
+ * may be short: vrmsd(8). */
+static const struct setting policy = {"no-quorum-policy", "freeze"};
+
+/* Pacemaker counts each refusal of the second opinion as a failed fence: vrms_failures(7). */
+static const struct setting attempts = {"stonith-max-attempts", "1000"};
+
+/* Of each node, under the names that the VM agents' autoset_utilization_* use: a resource with a
+ * utilization that its node does not declare cannot run there. */
+static const struct setting capacity[] = {
+    {"cpu", "64"},
+    {"hv_memory", "4096"},
+    {"host_memory", "4096"},
+};
+
+static const struct setting resource_defaults[] = {
+    {"resource-stickiness", "100"},
+    {"migration-threshold", "3"},
+};
+
+/* Why a program that ran has failed: its last line on stderr. */
+static const char *last_line(char *text)
+{
+	char *line;
+
+	for (size_t length = strlen(text); length > 0 && text[length - 1] == '\n'; length--) {
+		text[length - 1] = '\0';
+	}
+	line = strrchr(text, '\n');
+	return line != NULL ? line + 1 : text;
+}
+
+/* Returns the exit code or a negative errno. */
+static int run_on(const struct vrms_lab *lab, int index, const struct vrms_child_spec *spec,
+		  char **ret_output, struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_lab_node_run(lab, index, spec, &result, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (result.exit_code != 0) {
+		vrms_error_set(error, -EIO, "%s: %s", spec->argv[0],
+			       result.errors != NULL ? last_line(result.errors) : "failed");
+	} else if (ret_output != NULL) {
+		*ret_output = VRMS_TAKE(result.output);
+	}
+	return result.exit_code;
+}
+
+static bool is_frozen(const struct vrms_lab *lab, int index)
+{
+	enum vrms_lab_node_state state;
+
+	return vrms_lab_node_get_state(lab, index, &state, NULL) == 0 &&
+	       state == VRMS_LAB_NODE_FROZEN;
+}
+
+/* The exit code of the first node that answers, or a negative errno. */
+static int run_anywhere(const struct vrms_lab *lab, const char *const *argv, const char *input,
+			char **ret_output, struct vrms_error *error)
+{
+	const struct vrms_child_spec spec = {
+	    .argv = argv,
+	    .input = input,
+	    .timeout_ms = ASK_TIMEOUT_MS,
+	};
+
+	for (int index = 0; index < vrms_lab_node_count(lab); index++) {
+		int rc = is_frozen(lab, index) ? -EHOSTDOWN
+					       : run_on(lab, index, &spec, ret_output, error);
+
+		if (rc == -EHOSTDOWN || rc == -ETIMEDOUT || rc == EXIT_DISCONNECTED) {
+			continue;
+		}
+		if (rc == 0 && error != NULL) {
+			vrms_error_clear(error); /* of the nodes that did not answer */
+		}
+		return rc;
+	}
+	return vrms_error_set(error, -EHOSTDOWN, "no node's pacemaker answers");
+}
+
+int vrms_lab_cluster_run(const struct vrms_lab *lab, const char *const *argv, const char *input,
+			 char **ret_output, struct vrms_error *error)
+{
+	int rc = run_anywhere(lab, argv, input, ret_output, error);
+
+	return rc > 0 ? -EIO : rc;
+}
+
+int vrms_lab_cluster_modify(const struct vrms_lab *lab, const char *section, const char *xml,
+			    struct vrms_error *error)
+{
+	const char *argv[] = {"cibadmin",   "--modify", "--allow-create", "--scope", section,
+			      "--xml-pipe", NULL};
+
+	return vrms_lab_cluster_run(lab, argv, xml, NULL, error);
+}
+
+int vrms_lab_cluster_wait_idle(const struct vrms_lab *lab, int64_t timeout_ms,
+			       struct vrms_error *error)
+{
+	const char *argv[] = {"crm_resource", "--wait", "--timeout", "10s", NULL};
+	int64_t until_ms = vrms_clock_now_ms(vrms_clock_system()) + timeout_ms;
+	int rc;
+
+	do {
+		rc = run_anywhere(lab, argv, NULL, NULL, error);
+	} while (rc > 0 && vrms_clock_now_ms(vrms_clock_system()) < until_ms);
+	return rc <= 0 ? rc : vrms_error_wrap(error, -ETIMEDOUT, "Pacemaker does not come to rest");
+}
+
+int vrms_lab_cluster_view(const struct vrms_lab *lab, struct vrms_lab_view *ret_view,
+			  struct vrms_error *error)
+{
+	char *output VRMS_CLEANUP(vrms_freep) = NULL;
+	const char *argv[] = {"crm_mon", "--one-shot", "--output-as=xml", NULL};
+	int rc = vrms_lab_cluster_run(lab, argv, NULL, &output, error);
+
+	return rc < 0 ? rc : vrms_lab_view_parse(output, ret_view, error);
+}
+
+static void add_settings(struct vrms_xml_text *xml, const char *set, const char *prefix,
+			 const struct setting *settings, size_t count)
+{
+	vrms_xml_text_begin(xml, set, "id", prefix, NULL);
+	for (size_t i = 0; i < count; i++) {
+		char id[128];
+
+		snprintf(id, sizeof(id), "%s-%s", prefix, settings[i].name);
+		vrms_xml_text_empty(xml, "nvpair", "id", id, "name", settings[i].name, "value",
+				    settings[i].value, NULL);
+	}
+	vrms_xml_text_end(xml);
+}
+
+static void add_properties(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	struct setting all[VRMS_COUNT_OF(properties) + 3];
+	bool is_crowded = vrms_lab_is_crowded(&lab->setup);
+	size_t count = VRMS_COUNT_OF(properties);
+
+	memcpy(all, properties, sizeof(properties));
+	for (size_t i = 0; lab->setup.without_sizes && i < count; i++) {
+		if (strcmp(all[i].name, "placement-strategy") == 0) {
+			all[i].value = "default";
+		}
+	}
+	all[count++] = is_crowded ? delay_crowded : delay;
+	if (vrms_lab_has_vrmsd(lab)) {
+		all[count++] = policy;
+		all[count++] = attempts;
+	}
+	add_settings(xml, "cluster_property_set", "cib-bootstrap-options", all, count);
+}
+
+enum { HOSTS_SIZE = VRMS_LAB_NODES_MAX * VRMS_LAB_NODE_NAME_SIZE };
+
+static void list_hosts(const struct vrms_lab *lab, char hosts[HOSTS_SIZE])
+{
+	size_t length = 0;
+
+	hosts[0] = '\0';
+	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
+		length += (size_t)snprintf(hosts + length, HOSTS_SIZE - length, "%s%s",
+					   i > 0 ? " " : "", vrms_lab_node_name(lab, i));
+	}
+}
+
+/* Two hosts wait for multiples of the time that a fence may take: vrms_failures(7). */
+static bool has_claims(const struct vrms_lab *lab)
+{
+	return vrms_lab_has_vrmsd(lab) && vrms_lab_node_count(lab) == 2;
+}
+
+static void add_fence(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	char hosts[HOSTS_SIZE];
+
+	list_hosts(lab, hosts);
+	const struct setting params[] = {{"pcmk_host_list", hosts}, {"pcmk_off_timeout", "20s"}};
+
+	vrms_xml_text_begin(xml, "primitive", "id", "fence", "class", "stonith", "type",
+			    "fence_vrms_lab", NULL);
+	add_settings(xml, "instance_attributes", "fence-params", params,
+		     vrms_lab_has_vrmsd(lab) ? 2 : 1);
+	vrms_xml_text_begin(xml, "operations", NULL);
+	vrms_xml_text_empty(xml, "op", "id", "fence-monitor", "name", "monitor", "interval", "60s",
+			    "timeout", "20s", NULL);
+	vrms_xml_text_end(xml);
+	vrms_xml_text_end(xml);
+}
+
+/* From the last packet to a loss under corosync's own token: token and consensus, 1.2 times that
+ * (corosync.conf(5)). */
+static int detection_s(const struct vrms_lab *lab)
+{
+	int64_t more = vrms_lab_node_count(lab) > 2 ? vrms_lab_node_count(lab) - 2 : 0;
+	int64_t token_ms = lab->setup.token_ms > 0 ? lab->setup.token_ms : 3000 + 650 * more;
+
+	return (int)((token_ms * 22 / 10 + 999) / 1000);
+}
+
+/* The second opinion; a refusal is an answer, not a failure to be tried again. */
+static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab, const char *id)
+{
+	char hosts[HOSTS_SIZE], grace[16], timeout[16], set[64];
+	const struct setting params[] = {
+	    {"pcmk_host_list", hosts}, /* else each fence waits for its status on every node */
+	    {"device", VRMS_LAB_BEAT_AREA},
+	    {"cluster", vrms_lab_name(lab)},
+	    {"grace", grace},
+	    {"pcmk_off_timeout", timeout}, /* its waiting counts */
+	    {"pcmk_reboot_timeout", timeout},
+	    {"pcmk_off_retries", "1"},
+	    {"pcmk_reboot_retries", "1"},
+	    {"pcmk_action_limit", has_claims(lab) ? "1" : "-1"},
+	};
+
+	list_hosts(lab, hosts);
+	snprintf(grace, sizeof(grace), "%ds", detection_s(lab));
+	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + (has_claims(lab) ? 360 : 20));
+	snprintf(set, sizeof(set), "%s-params", id);
+	vrms_xml_text_begin(xml, "primitive", "id", id, "class", "stonith", "type",
+			    "fence_vrms_verdict", NULL);
+	add_settings(xml, "instance_attributes", set, params, VRMS_COUNT_OF(params));
+	vrms_xml_text_end(xml);
+}
+
+/* Cuts a node off from its LUNs at once; its power goes behind that, in nobody's way. */
+static void add_san(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	char luns[VRMS_LAB_LUNS_TEXT_SIZE], hosts[HOSTS_SIZE];
+	const struct setting params[] = {
+	    {"luns", luns},
+	    {"pcmk_host_list", hosts}, /* else each fence waits for the agent's list first */
+	    {"portal_timeout", "2s"},
+	    {"settle", "100ms"},
+	    {"behind", "fence_vrms_lab -o off -n $VRMS_FENCE_NODE"},
+	};
+	const struct setting meta[] = {{"provides", "unfencing"}};
+
+	list_hosts(lab, hosts);
+	vrms_lab_iscsi_luns_print(lab, luns);
+	vrms_xml_text_begin(xml, "primitive", "id", "san", "class", "stonith", "type",
+			    "fence_vrms_scsi", NULL);
+	add_settings(xml, "instance_attributes", "san-params", params, VRMS_COUNT_OF(params));
+	add_settings(xml, "meta_attributes", "san-meta", meta, VRMS_COUNT_OF(meta));
+	vrms_xml_text_end(xml);
+}
+
+/* The fence devices in the order of their levels, which count from 0 here; NULL behind the last. */
+static const char *device_of(const struct vrms_lab *lab, int level)
+{
+	static const char *const devices[] = {"san", "fence", NULL};
+
+	return devices[vrms_lab_has_iscsi(lab) ? level : level + 1];
+}
+
+/* Each level has a second opinion of its own: fence_vrms_verdict(8). */
+static const char *verdict_of(int level)
+{
+	return level == 0 ? "verdict" : "verdict2";
+}
+
+static void add_level(struct vrms_xml_text *xml, const struct vrms_lab *lab, const char *node,
+		      int level)
+{
+	char id[64], index[16], both[64];
+
+	snprintf(id, sizeof(id), "level-%s-%d", node, level + 1);
+	snprintf(index, sizeof(index), "%d", level + 1);
+	snprintf(both, sizeof(both), "%s,%s", verdict_of(level), device_of(lab, level));
+	vrms_xml_text_empty(xml, "fencing-level", "id", id, "target", node, "index", index,
+			    "devices", vrms_lab_has_vrmsd(lab) ? both : device_of(lab, level),
+			    NULL);
+}
+
+static void add_topology(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	if (!vrms_lab_has_iscsi(lab) && !vrms_lab_has_vrmsd(lab)) {
+		return;
+	}
+	vrms_xml_text_begin(xml, "fencing-topology", NULL);
+	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
+		for (int level = 0; device_of(lab, level) != NULL; level++) {
+			add_level(xml, lab, vrms_lab_node_name(lab, i), level);
+		}
+	}
+	vrms_xml_text_end(xml);
+}
+
+static void add_nodes(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	vrms_xml_text_begin(xml, "nodes", NULL);
+	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
+		char id[16], prefix[64];
+
+		snprintf(id, sizeof(id), "%d", i + 1);
+		snprintf(prefix, sizeof(prefix), "%s-capacity", vrms_lab_node_name(lab, i));
+		vrms_xml_text_begin(xml, "node", "id", id, "uname", vrms_lab_node_name(lab, i),
+				    NULL);
+		if (!lab->setup.without_sizes) {
+			add_settings(xml, "utilization", prefix, capacity, VRMS_COUNT_OF(capacity));
+		}
+		vrms_xml_text_end(xml);
+	}
+	vrms_xml_text_end(xml);
+}
+
+static void add_devices(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	vrms_xml_text_begin(xml, "resources", NULL);
+	add_fence(xml, lab);
+	if (vrms_lab_has_iscsi(lab)) {
+		add_san(xml, lab);
+	}
+	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
+		add_verdict(xml, lab, verdict_of(level));
+	}
+	vrms_xml_text_end(xml);
+}
+
+/* A second opinion is started only where the device behind it is.  Pacemaker's fencer begins a
+ * level as soon as a node has answered on which the first device is started, or else when all have
+ * answered.  For the second device it waits likewise, but no later answer wakes it any more
+ * (stonith_choose_peer() and process_remote_stonith_query() in fenced_remote.c). */
+static void add_ties(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+{
+	vrms_xml_text_begin(xml, "constraints", NULL);
+	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
+		const char *verdict = verdict_of(level), *device = device_of(lab, level);
+		char id[64];
+
+		snprintf(id, sizeof(id), "%s-with-%s", verdict, device);
+		vrms_xml_text_empty(xml, "rsc_colocation", "id", id, "rsc", verdict, "with-rsc",
+				    device, "score", "INFINITY", NULL);
+		snprintf(id, sizeof(id), "%s-after-%s", verdict, device);
+		vrms_xml_text_empty(xml, "rsc_order", "id", id, "first", device, "then", verdict,
+				    NULL);
+	}
+	vrms_xml_text_end(xml);
+}
+
+static char *configuration_xml(const struct vrms_lab *lab)
+{
+	struct vrms_xml_text xml;
+
+	vrms_xml_text_init(&xml);
+	vrms_xml_text_begin(&xml, "configuration", NULL);
+	vrms_xml_text_begin(&xml, "crm_config", NULL);
+	add_properties(&xml, lab);
+	vrms_xml_text_end(&xml);
+	add_nodes(&xml, lab);
+	add_devices(&xml, lab);
+	add_ties(&xml, lab);
+	add_topology(&xml, lab);
+	vrms_xml_text_begin(&xml, "rsc_defaults", NULL);
+	add_settings(&xml, "meta_attributes", "rsc-options", resource_defaults,
+		     VRMS_COUNT_OF(resource_defaults));
+	vrms_xml_text_end(&xml);
+	vrms_xml_text_end(&xml);
+	return vrms_xml_text_done(&xml);
+}
+
+int vrms_lab_cluster_configure(const struct vrms_lab *lab, struct vrms_error *error)
+{
+	const char *query[] = {"cibadmin", "--query", "--xpath", "//primitive[@class='stonith']",
+			       NULL};
+	int rc = run_anywhere(lab, query, NULL, NULL, error);
+
+	if (rc <= 0) {
+		return rc;
+	}
+	if (rc != EXIT_NO_SUCH) {
+		return -EIO;
+	}
+	vrms_error_clear(error);
+
+	char *xml VRMS_CLEANUP(vrms_freep) = configuration_xml(lab);
+	if (xml == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return vrms_lab_cluster_modify(lab, "configuration", xml, error);
+}

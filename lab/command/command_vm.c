@@ -1,0 +1,395 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * "vrms-lab vm ...": virtual machines as an admin of a lab sees them.
+ */
+#include <errno.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/parse.h"
+#include "lab/cluster/cluster.h"
+#include "lab/node/command_rows.h"
+#include "lab/guest/vm.h"
+#include "lab/cluster/vm_files.h"
+
+enum { STOP_WAIT_MS = 150000 };
+
+struct add_settings {
+	int64_t memory_mib; /* 0: not given */
+	const char *agent, *guest, *monitor, *deadline, *disk;
+	struct vrms_texts params;
+	bool files_only, has_template;
+};
+
+struct list_settings {
+	bool json;
+};
+
+static int add_param(struct vrms_lab_vm *vm, const char *value, struct vrms_error *error)
+{
+	const char *equals = strchr(value, '=');
+
+	if (equals == NULL || equals == value) {
+		return vrms_error_set(error, -EINVAL, "\"%s\" is not NAME=VALUE", value);
+	}
+	if (vm->param_count == VRMS_LAB_VM_PARAMS_MAX) {
+		return vrms_error_set(error, -E2BIG, "more than %d", VRMS_LAB_VM_PARAMS_MAX);
+	}
+	vm->params[vm->param_count++] = value;
+	return 0;
+}
+
+static int check_duration(const char *name, const char *text, struct vrms_error *error)
+{
+	int64_t ms;
+	int rc = text == NULL ? 0 : vrms_duration_parse(text, &ms, error);
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "--%s", name) : 0;
+}
+
+static int describe(const struct add_settings *settings, struct vrms_lab_vm *vm,
+		    struct vrms_error *error)
+{
+	int rc = vrms_lab_agent_parse(settings->agent, &vm->agent, error);
+
+	rc = rc < 0 ? rc : vrms_guest_kind_parse(settings->guest, &vm->guest, error);
+	rc = rc < 0 ? rc : check_duration("monitor", settings->monitor, error);
+	rc = rc < 0 ? rc : check_duration("deadline", settings->deadline, error);
+	for (size_t i = 0; rc == 0 && i < settings->params.count; i++) {
+		rc = add_param(vm, settings->params.rows[i], error);
+	}
+	vm->memory_mib = (int)settings->memory_mib;
+	vm->monitor = settings->monitor;
+	vm->deadline = settings->deadline;
+	vm->disk = settings->disk;
+	vm->has_template = settings->has_template;
+	return rc;
+}
+
+static int run_add(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct add_settings *settings = call->settings;
+	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
+	struct vrms_lab_vm vm = {0};
+
+	if (describe(settings, &vm, error) < 0) {
+		return VRMS_LAB_EXIT_USAGE;
+	}
+	int rc = vrms_lab_open(&vrms_lab_context_of(call)->place, &lab, error);
+
+	rc = rc < 0 ? rc : vrms_lab_vm_complete(lab, call->argv[0], &vm, error);
+	if (rc == 0 && settings->files_only) {
+		rc = vrms_lab_vm_files_create(lab, &vm, error);
+	} else if (rc == 0) {
+		rc = vrms_lab_vm_add(lab, &vm, error);
+	}
+	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+}
+
+/* What the guest itself says; a record of zeros when it has said nothing. */
+static struct vrms_guest_record read_guest(const struct vrms_lab *lab, const char *vm)
+{
+	char path[VRMS_LAB_PATH_SIZE];
+	struct vrms_guest_record record;
+
+	vrms_lab_vm_disk_path(lab, vm, path);
+	return vrms_guest_record_read(path, &record, NULL) == 0 ? record
+								: (struct vrms_guest_record){0};
+}
+
+static int read_memory(const struct vrms_lab *lab, const char *vm)
+{
+	int mib;
+
+	return vrms_lab_vm_memory_read(lab, vm, &mib, NULL) == 0 ? mib : 0;
+}
+
+static const char *state_of(const struct vrms_lab_resource *vm)
+{
+	if (vm->pending[0] != '\0') {
+		return vm->pending;
+	}
+	if (vm->blocked) {
+		return "Blocked";
+	}
+	return vm->failed ? "Failed" : vm->role;
+}
+
+static void print_rows(const struct vrms_lab *lab, const struct vrms_lab_view *view)
+{
+	printf("%-16s %-8s %-10s %6s  %-10s %5s %8s %5s\n", "NAME", "NODE", "STATE", "MEMORY",
+	       "AGENT", "BOOTS", "TICKS", "FAILS");
+	for (size_t i = 0; i < view->count; i++) {
+		const struct vrms_lab_resource *vm = &view->resources[i];
+
+		if (!vrms_lab_resource_is_vm(vm)) {
+			continue;
+		}
+		struct vrms_guest_record guest = read_guest(lab, vm->name);
+		printf("%-16s %-8s %-10s %6d  %-10s %5u %8u %5u\n", vm->name,
+		       vm->node[0] != '\0' ? vm->node : "-", state_of(vm),
+		       read_memory(lab, vm->name),
+		       strstr(vm->agent, "heartbeat") != NULL ? "heartbeat" : "vrms",
+		       guest.boot_count, guest.tick_count, guest.fail_count);
+	}
+}
+
+static int print_json(const struct vrms_lab *lab, const struct vrms_lab_view *view)
+{
+	json_t *list = json_array();
+	int rc = list != NULL ? 0 : -1;
+
+	for (size_t i = 0; i < view->count && rc == 0; i++) {
+		const struct vrms_lab_resource *vm = &view->resources[i];
+		struct vrms_guest_record guest = read_guest(lab, vm->name);
+
+		if (vrms_lab_resource_is_vm(vm)) {
+			rc = json_array_append_new(
+			    list,
+			    json_pack("{s:s, s:s?, s:s, s:b, s:i, s:s, s:i, s:i, s:i}", "name",
+				      vm->name, "node", vm->node[0] != '\0' ? vm->node : NULL,
+				      "state", state_of(vm), "failed", vm->failed, "memory_mib",
+				      read_memory(lab, vm->name), "agent", vm->agent, "boot_count",
+				      (int)guest.boot_count, "tick_count", (int)guest.tick_count,
+				      "fail_count", (int)guest.fail_count));
+		}
+	}
+	if (rc == 0) {
+		rc = json_dumpf(list, stdout, JSON_INDENT(2));
+		putchar('\n');
+	}
+	json_decref(list);
+	return rc;
+}
+
+static int run_list(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_lab_context *context = vrms_lab_context_of(call);
+	const struct list_settings *settings = call->settings;
+	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
+	struct vrms_lab_view view = {0};
+	int rc = vrms_lab_open(&context->place, &lab, error);
+
+	if (rc == 0) {
+		rc = vrms_lab_cluster_view(lab, &view, error);
+	}
+	if (rc == 0 && settings->json) {
+		rc = print_json(lab, &view);
+	} else if (rc == 0) {
+		print_rows(lab, &view);
+	}
+	vrms_lab_view_done(&view);
+	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+}
+
+/* 1: yes, 0: not yet. */
+static int is_stopped(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
+{
+	struct vrms_lab_view view = {0};
+	int rc = vrms_lab_cluster_view(lab, &view, error);
+
+	if (rc == 0) {
+		const struct vrms_lab_resource *vm = vrms_lab_view_find(&view, name);
+		rc = vm == NULL || (vm->node_count == 0 && vm->pending[0] == '\0');
+	}
+	vrms_lab_view_done(&view);
+	return rc;
+}
+
+/* To delete what is not there succeeds. */
+static int delete_template(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
+{
+	char xml[VRMS_LAB_VM_NAME_MAX + 64];
+	const char *argv[] = {"cibadmin", "--delete", "--scope", "resources", "--xml-pipe", NULL};
+
+	snprintf(xml, sizeof(xml), "<template id='%s-template'/>", name);
+	return vrms_lab_cluster_run(lab, argv, xml, NULL, error);
+}
+
+static int delete_resource(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
+{
+	const char *stop[] = {"crm_resource",      "--resource",  name,
+			      "--set-parameter",   "target-role", "--meta",
+			      "--parameter-value", "Stopped",     NULL};
+	const char *delete[] = {"crm_resource", "--resource", name, "--resource-type",
+				"primitive",    "--delete",   NULL};
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t end_ms = vrms_clock_now_ms(clock) + STOP_WAIT_MS;
+	int rc = vrms_lab_cluster_run(lab, stop, NULL, NULL, error);
+
+	while (rc == 0) {
+		rc = is_stopped(lab, name, error);
+		if (rc == 0 && vrms_clock_now_ms(clock) > end_ms) {
+			rc = vrms_error_set(error, -ETIMEDOUT, "%s does not stop", name);
+		}
+		if (rc == 0) {
+			vrms_clock_sleep_ms(clock, 200);
+		}
+	}
+	rc = rc < 0 ? rc : vrms_lab_cluster_run(lab, delete, NULL, NULL, error);
+	return rc < 0 ? rc : delete_template(lab, name, error);
+}
+
+static int remove_vm(const struct vrms_lab *lab, const char *name, bool is_resource,
+		     struct vrms_error *error)
+{
+	char path[VRMS_LAB_PATH_SIZE];
+	int rc = 0;
+
+	vrms_lab_vm_xml_path(lab, name, path);
+	if (!is_resource && access(path, F_OK) < 0) {
+		return vrms_error_set(error, -ENOENT, "there is no VM \"%s\"", name);
+	}
+	if (is_resource) {
+		rc = delete_resource(lab, name, error);
+	}
+	return rc < 0 ? rc : vrms_lab_vm_files_remove(lab, name, error);
+}
+
+static int run_remove(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_lab_context *context = vrms_lab_context_of(call);
+	char **argv = call->argv;
+	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
+	struct vrms_lab_view view = {0};
+	int rc = vrms_lab_open(&context->place, &lab, error);
+
+	if (rc == 0) {
+		rc = vrms_lab_vm_name_check(argv[0], error);
+	}
+	if (rc == 0) {
+		rc = vrms_lab_cluster_view(lab, &view, error);
+	}
+	if (rc == 0) {
+		rc = remove_vm(lab, argv[0], vrms_lab_view_find(&view, argv[0]) != NULL, error);
+	}
+	vrms_lab_view_done(&view);
+	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+}
+
+static int run_order(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_lab_context *context = vrms_lab_context_of(call);
+	char **argv = call->argv;
+	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
+	char path[VRMS_LAB_PATH_SIZE];
+	enum vrms_guest_order order;
+	int rc = vrms_lab_open(&context->place, &lab, error);
+
+	if (rc == 0) {
+		rc = vrms_lab_vm_name_check(argv[0], error);
+	}
+	if (rc == 0) {
+		rc = vrms_guest_order_parse(argv[1], &order, error);
+	}
+	if (rc == 0) {
+		vrms_lab_vm_disk_path(lab, argv[0], path);
+		rc = vrms_guest_order_write(path, order, error);
+	}
+	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+}
+
+static const struct vrms_param add_options[] = {
+    {.name = "memory",
+     .option = 'm',
+     VRMS_INTEGER_IN(struct add_settings, memory_mib),
+     .value = "MIB",
+     .minimum = 1,
+     .maximum = VRMS_LAB_VM_MEMORY_MIB_MAX,
+     .shortdesc = "memory in MiB; without it 16, linux 96"},
+    {.name = "agent",
+     .option = 'a',
+     VRMS_STRING_IN(struct add_settings, agent),
+     .value = "AGENT",
+     .fallback = "vrms",
+     .shortdesc = "vrms or heartbeat"},
+    {.name = "guest",
+     .option = 'g',
+     VRMS_STRING_IN(struct add_settings, guest),
+     .value = "GUEST",
+     .fallback = "bootsector",
+     .shortdesc = "bootsector or linux"},
+    {.name = "param",
+     .option = 'p',
+     VRMS_LIST_IN(struct add_settings, params),
+     .value = "NAME=VALUE",
+     .shortdesc = "a parameter of the agent"},
+    {.name = "monitor",
+     VRMS_STRING_IN(struct add_settings, monitor),
+     .value = "TIME",
+     .shortdesc = "interval of the monitor; without it 10s"},
+    {.name = "deadline",
+     VRMS_STRING_IN(struct add_settings, deadline),
+     .value = "TIME",
+     .shortdesc = "timeout of start and stop; without it 90s"},
+    {.name = "disk",
+     VRMS_STRING_IN(struct add_settings, disk),
+     .value = "PATH",
+     .shortdesc = "the disk, as the nodes see it; by default /srv/disk/NAME.raw"},
+    {.name = "template",
+     VRMS_FLAG_IN(struct add_settings, has_template),
+     .shortdesc = "agent, parameters and operations come from a resource template"},
+    {.name = "files-only",
+     VRMS_FLAG_IN(struct add_settings, files_only),
+     .shortdesc = "no resource in the cluster, only XML and disk"},
+};
+
+static const struct vrms_param list_options[] = {
+    {.name = "json", VRMS_FLAG_IN(struct list_settings, json), .shortdesc = "print JSON"},
+};
+
+static const struct vrms_command *vm_rows(void)
+{
+	static const struct vrms_command rows[] = {
+	    {
+		.name = "add",
+		.arguments = "NAME",
+		.summary = "Make a virtual machine and give it to the cluster",
+		.options = add_options,
+		.option_count = VRMS_COUNT_OF(add_options),
+		.settings_bytes = sizeof(struct add_settings),
+		.run = run_add,
+	    },
+	    {
+		.name = "list",
+		.summary = "Show each virtual machine: its node, and the last message of its guest",
+		.options = list_options,
+		.option_count = VRMS_COUNT_OF(list_options),
+		.settings_bytes = sizeof(struct list_settings),
+		.run = run_list,
+	    },
+	    {
+		.name = "remove",
+		.arguments = "NAME",
+		.summary = "Stop a virtual machine and remove it with its disk",
+		.run = run_remove,
+	    },
+	    {
+		.name = "order",
+		.arguments = "NAME ORDER",
+		.summary = "Make a guest misbehave",
+		.details =
+		    "Orders: deaf (ignore the power button; obey takes it back), panic, watchdog,\n"
+		    "reboot, off, hang.  A running guest obeys within about a second.",
+		.run = run_order,
+	    },
+	    {NULL},
+	};
+
+	return rows;
+}
+
+const struct vrms_command *vrms_lab_vm_rows(void)
+{
+	static vrms_command_rows *const parts[] = {vm_rows, NULL};
+	static const struct vrms_command rows[] = {
+	    {"vm", .summary = "Virtual machines: add, list, remove, order", .parts = parts},
+	    {NULL},
+	};
+
+	return rows;
+}

@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * "vrms-lab demo": a cluster, VMs, power cuts under Corosync's defaults and under vrmsd, what
+ * becomes of the VMs, and both settings side by side.
+ */
+#include "lab/demo/demo.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "common/file.h"
+#include "common/parse.h"
+#include "lab/demo/cpu_idle.h"
+#include "lab/demo/demo_run.h"
+
+enum { NODES_DEFAULT = 3, VMS_DEFAULT = 6, CUTS_DEFAULT = 1, DETAILS_CUTS_MAX = 2 };
+
+/* What --full stands for: enough cuts for a median. */
+static const int64_t full_node_counts[] = {3, 8}, full_cut_counts[] = {8, 5};
+
+static int64_t cuts_of(const struct vrms_demo_settings *settings, size_t size)
+{
+	size_t last = settings->cut_count_count - 1;
+
+	return settings->cut_counts[size < last ? size : last];
+}
+
+static void head_cut(struct vrms_demo_run *run, enum vrms_figures_setting setting, int number,
+		     int count, int64_t token_ms)
+{
+	char text[160];
+
+	snprintf(text, sizeof(text), "%s, token %lld ms: power cut %d of %d",
+		 vrms_figures_setting_text(setting), (long long)token_ms, number, count);
+	vrms_demo_show_heading(&run->style, text);
+}
+
+static int keep_story(struct vrms_demo_run *run, enum vrms_figures_setting setting,
+		      const struct vrms_figures_cut *cut)
+{
+	json_t *story;
+
+	if (run->stories == NULL) {
+		return 0;
+	}
+	story = vrms_demo_json(&run->demo);
+	if (story == NULL) {
+		return -ENOMEM;
+	}
+	json_object_set_new(story, "setting", json_string(vrms_figures_setting_word(setting)));
+	json_object_set_new(story, "token_ms", json_integer(cut->token_ms));
+	json_object_set_new(story, "dc", json_boolean(cut->is_dc));
+	return json_array_append_new(run->stories, story) < 0 ? -ENOMEM : 0;
+}
+
+/* One cut, from the token that the setting leads to, to the verdict. */
+static int do_cut(struct vrms_demo_run *run, enum vrms_figures_setting setting, int number,
+		  int count, struct vrms_figures *figures, struct vrms_error *error)
+{
+	struct vrms_demo_style style = run->style;
+	struct vrms_figures_cut cut;
+	int64_t token_ms = 0;
+	int rc = vrms_demo_settle(run, error);
+
+	rc = rc < 0 ? rc : vrms_demo_tune(run, setting, &token_ms, error);
+	if (rc < 0) {
+		return rc;
+	}
+	head_cut(run, setting, number, count, token_ms);
+	if (count > DETAILS_CUTS_MAX) {
+		run->style.out = NULL; /* one line a cut is enough */
+	}
+	rc = vrms_demo_cut(run, number, error);
+	if (rc == 0) {
+		vrms_demo_show_heading(&run->style, "Afterwards");
+		vrms_demo_show_load(&run->style, &run->demo, true);
+		vrms_demo_show_heading(&run->style, "What the guests say");
+		vrms_demo_show_verdict(&run->style, &run->demo);
+	}
+	run->style = style;
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_figures_cut_read(&cut, &run->demo.timeline, token_ms);
+	cut.is_dc = run->demo.is_dc;
+	vrms_figures_add(figures, setting, &cut);
+	vrms_demo_show_cut(&run->style, figures, &cut);
+	if (keep_story(run, setting, &cut) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
+}
+
+/* All cuts of one setting; false in *all_recovered when one VM of one of them did not come back. */
+static int do_setting(struct vrms_demo_run *run, enum vrms_figures_setting setting, int count,
+		      struct vrms_figures *figures, bool *all_recovered, struct vrms_error *error)
+{
+	for (int number = 1; number <= count; number++) {
+		int rc = do_cut(run, setting, number, count, figures, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		*all_recovered = *all_recovered && run->demo.recovered;
+		bool is_last = number == count && setting == VRMS_FIGURES_TUNED;
+
+		rc = is_last ? 0 : vrms_demo_rejoin(run, error);
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return 0;
+}
+
+static int do_size(struct vrms_demo_run *run, size_t size, struct vrms_figures *figures,
+		   bool *all_recovered, struct vrms_error *error)
+{
+	const struct vrms_demo_settings *settings = run->settings;
+	int count = (int)cuts_of(settings, size);
+
+	figures->node_count = (int)settings->node_counts[size];
+	figures->vm_count = size == 0 ? (int)settings->vm_count : 0;
+	int rc = vrms_demo_bring_up(run, figures->node_count, figures->vm_count, error);
+
+	for (int setting = 0; rc == 0 && setting < VRMS_FIGURES_SETTING_COUNT; setting++) {
+		rc = do_setting(run, setting, count, figures, all_recovered, error);
+	}
+	return vrms_demo_take_down(run, rc, error);
+}
+
+static int print_json(const struct vrms_demo_run *run, const struct vrms_figures *figures,
+		      bool all_recovered, struct vrms_error *error)
+{
+	json_t *list = json_array();
+
+	for (size_t size = 0; size < run->settings->size_count; size++) {
+		json_array_append_new(list, vrms_demo_json_figures(&figures[size]));
+	}
+	json_t *story = json_pack("{s:O, s:o, s:b}", "cuts", run->stories, "clusters", list,
+				  "recovered", all_recovered);
+	int rc = story != NULL ? json_dumpf(story, stdout, JSON_INDENT(2)) : -1;
+
+	json_decref(story);
+	if (rc < 0) {
+		return vrms_error_set(error, -ENOMEM, "the story cannot be printed");
+	}
+	putchar('\n');
+	return 0;
+}
+
+static int tell(struct vrms_demo_run *run, bool *all_recovered, struct vrms_error *error)
+{
+	size_t size_count = run->settings->size_count;
+	struct vrms_figures *figures VRMS_CLEANUP(vrms_freep) =
+	    calloc(VRMS_DEMO_SIZES_MAX, sizeof(*figures));
+	int rc = figures == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
+
+	for (size_t size = 0; rc == 0 && size < size_count; size++) {
+		rc = do_size(run, size, &figures[size], all_recovered, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_demo_show_heading(&run->style, "Side by side");
+	for (size_t size = 0; size < size_count; size++) {
+		vrms_demo_show_figures(&run->style, &figures[size]);
+	}
+	return run->settings->json ? print_json(run, figures, *all_recovered, error) : 0;
+}
+
+/* "3,8" */
+static int read_list(const char *value, int64_t least, int64_t most, int64_t *numbers,
+		     size_t *ret_count, struct vrms_error *error)
+{
+	char *copy VRMS_CLEANUP(vrms_freep) = strdup(value);
+	char *state = NULL;
+
+	if (copy == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	*ret_count = 0;
+	for (const char *word = strtok_r(copy, ",", &state); word != NULL;
+	     word = strtok_r(NULL, ",", &state)) {
+		if (*ret_count == VRMS_DEMO_SIZES_MAX) {
+			return vrms_error_set(error, -ERANGE, "\"%s\": at most %d numbers", value,
+					      VRMS_DEMO_SIZES_MAX);
+		}
+		int rc = vrms_int_parse(word, least, most, &numbers[*ret_count], error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		(*ret_count)++;
+	}
+	return *ret_count > 0 ? 0 : vrms_error_set(error, -EINVAL, "\"%s\": no number", value);
+}
+
+static void set_full(struct vrms_demo_settings *settings)
+{
+	settings->size_count = VRMS_COUNT_OF(full_node_counts);
+	settings->cut_count_count = VRMS_COUNT_OF(full_cut_counts);
+	memcpy(settings->node_counts, full_node_counts, sizeof(full_node_counts));
+	memcpy(settings->cut_counts, full_cut_counts, sizeof(full_cut_counts));
+}
+
+/* As given on the command line. */
+struct given {
+	const char *nodes, *cuts, *agent;
+	int64_t vm_count; /* -1: not given */
+	int64_t token_ms;
+	bool full, json, keep, is_shared;
+};
+
+/* --shared says something about the machine, not about the demo. */
+static bool is_short(const struct given *given)
+{
+	return given->nodes == NULL && given->cuts == NULL && given->vm_count < 0 &&
+	       given->token_ms == 0 && strcmp(given->agent, "vrms") == 0 && !given->full &&
+	       !given->json && !given->keep;
+}
+
+static int read_settings(const struct given *given, struct vrms_demo_settings *settings,
+			 struct vrms_error *error)
+{
+	int rc = vrms_lab_agent_parse(given->agent, &settings->agent, error);
+
+	settings->node_counts[settings->size_count++] = NODES_DEFAULT;
+	settings->cut_counts[settings->cut_count_count++] = CUTS_DEFAULT;
+	settings->vm_count = given->vm_count >= 0 ? given->vm_count : VMS_DEFAULT;
+	settings->token_ms = given->token_ms;
+	settings->json = given->json;
+	settings->keep = given->keep;
+	settings->is_shared = given->is_shared;
+	if (given->full) {
+		set_full(settings);
+	}
+	if (rc == 0 && given->nodes != NULL) {
+		rc = read_list(given->nodes, 2, 16, settings->node_counts, &settings->size_count,
+			       error);
+		rc = rc < 0 ? vrms_error_wrap(error, rc, "--nodes") : 0;
+	}
+	if (rc == 0 && given->cuts != NULL) {
+		rc = read_list(given->cuts, 1, VRMS_FIGURES_CUTS_MAX, settings->cut_counts,
+			       &settings->cut_count_count, error);
+		rc = rc < 0 ? vrms_error_wrap(error, rc, "--cuts") : 0;
+	}
+	return rc;
+}
+
+/* Returns -EIO when a VM has not come back. */
+static int measure(const struct vrms_lab_context *context,
+		   const struct vrms_demo_settings *settings, struct vrms_error *error)
+{
+	struct vrms_lab_context own = *context;
+	struct vrms_demo_run *run VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*run));
+	bool all_recovered = true;
+
+	if (run == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	if (own.place.name == NULL) {
+		own.place.name = "demo"; /* a lab of the user's own stays as it is */
+	}
+	run->context = &own;
+	run->settings = settings;
+	if (settings->json) {
+		run->stories = json_array();
+	} else {
+		vrms_demo_style_init(&run->style, stdout);
+	}
+	int rc = tell(run, &all_recovered, error);
+
+	json_decref(run->stories);
+	if (rc == 0 && !all_recovered) {
+		return vrms_error_set(error, -EIO,
+				      "the cluster did not recover from every power cut");
+	}
+	return rc;
+}
+
+static int run_demo(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_lab_context *context = vrms_lab_context_of(call);
+	struct vrms_demo_settings settings = {0};
+	struct vrms_error may_sleep;
+
+	if (read_settings(call->settings, &settings, error) < 0) {
+		return VRMS_LAB_EXIT_USAGE;
+	}
+	int awake VRMS_CLEANUP(vrms_closep) = vrms_lab_stay_awake(VRMS_LAB_AWAKE_PATH, &may_sleep);
+
+	if (awake < 0) {
+		vrms_lab_complain(may_sleep.text); /* a warning: it goes on */
+	}
+	int rc = is_short(call->settings) ? vrms_demo_short_play(context, settings.is_shared, error)
+					  : measure(context, &settings, error);
+
+	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+}
+
+static const struct vrms_param options[] = {
+    {.name = "nodes",
+     .option = 'n',
+     VRMS_STRING_IN(struct given, nodes),
+     .value = "COUNT[,COUNT...]",
+     .shortdesc = "clusters of so many nodes, 2 to 16; without it 3"},
+    {.name = "cuts",
+     VRMS_STRING_IN(struct given, cuts),
+     .value = "COUNT[,COUNT...]",
+     .shortdesc = "power cuts in each setting; without it 1"},
+    {.name = "full",
+     VRMS_FLAG_IN(struct given, full),
+     .shortdesc = "8 cuts at 3 nodes, 5 at 8: about 25 minutes"},
+    {.name = "vms",
+     VRMS_INTEGER_IN(struct given, vm_count),
+     .value = "COUNT",
+     .minimum = 0,
+     .maximum = VRMS_DEMO_VMS_MAX,
+     .absent = -1,
+     .shortdesc = "virtual machines; without it 6; with 0, no libvirtd"},
+    {.name = "token",
+     VRMS_INTEGER_IN(struct given, token_ms),
+     .value = "MS",
+     .minimum = 100,
+     .maximum = 60000,
+     .shortdesc = "the configured token; without it Corosync's 3000 + 650 a node beyond two"},
+    {.name = "agent",
+     .option = 'a',
+     VRMS_STRING_IN(struct given, agent),
+     .value = "AGENT",
+     .fallback = "vrms",
+     .shortdesc = "vrms, or heartbeat to compare"},
+    {.name = "shared",
+     VRMS_FLAG_IN(struct given, is_shared),
+     .shortdesc = "other labs run beside these: no real-time priority"},
+    {.name = "json",
+     VRMS_FLAG_IN(struct given, json),
+     .shortdesc = "tell the story in JSON, at the end"},
+    {.name = "keep",
+     VRMS_FLAG_IN(struct given, keep),
+     .shortdesc = "leave the labs as they are then"},
+};
+
+const struct vrms_command *vrms_lab_demo_rows(void)
+{
+	static const struct vrms_command rows[] = {
+	    {
+		.name = "demo",
+		.summary = "Cut the power of nodes and watch their VMs come back elsewhere",
+		.details =
+		    "The demo starts labs of its own and takes them down again.  It cuts a host's\n"
+		    "power under Corosync's defaults and with vrmsd's tuning, and shows both "
+		    "times.\n"
+		    "Any option but --shared makes it a measurement, with every step, medians and\n"
+		    "goals.  Of several clusters only the first has VMs.  The exit status is 0 "
+		    "only\n"
+		    "when after every cut the node was fenced and every guest ran on a node that\n"
+		    "has power.",
+		.options = options,
+		.option_count = VRMS_COUNT_OF(options),
+		.settings_bytes = sizeof(struct given),
+		.run = run_demo,
+	    },
+	    {NULL},
+	};
+
+	return rows;
+}

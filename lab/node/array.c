@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "lab/node/array.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "common/file.h"
+#include "lab/node/internal.h"
+
+/* Source: RFC 7143, 11.2 to 11.7; without digests, which tgt does not offer by itself. */
+enum { AT_STATUS = 3, AT_LENGTHS = 4, AT_LUN = 9, AT_TAG = 16, AT_CDB = 32, HEADER_BYTES = 48 };
+enum { OPCODE_MASK = 0x3f, COMMAND = 0x01, RESPONSE = 0x21, DATA_IN = 0x25 };
+/* Source: SPC-4. */
+enum { INQUIRY = 0x12, PR_IN = 0x5e, PR_OUT = 0x5f, NO_COMMAND = 0xff };
+enum { REGISTER = 0, CAPABILITIES = 2, REGISTER_ANYWAY = 6, AT_NEW_KEY = 8, AT_APTPL = 20 };
+enum { CHECK_CONDITION = 2, BUSY = 8, SENSE_BYTES = 18 };
+enum { PDU_BYTES_MAX = 1 << 20, TAGS = 1024, SILENT_US = 50000 };
+
+static const struct {
+	uint8_t status, key, asc, ascq;
+} answers[] = {
+    [VRMS_LAB_ARRAY_BUSY] = {BUSY, 0, 0, 0},
+    [VRMS_LAB_ARRAY_CHANGING] = {CHECK_CONDITION, 2, 0x04, 0x0a},
+    [VRMS_LAB_ARRAY_STANDBY] = {CHECK_CONDITION, 2, 0x04, 0x0b},
+    [VRMS_LAB_ARRAY_FULL] = {CHECK_CONDITION, 5, 0x55, 0x04},
+    [VRMS_LAB_ARRAY_UNSAVED] = {CHECK_CONDITION, 2, 0x08, 0x00},
+};
+
+/* A command whose answer is to come. */
+struct asked {
+	int mood; /* whose answer it gets */
+	uint8_t lun, opcode, action;
+	bool aptpl;
+};
+
+struct connection {
+	struct vrms_lab_array *array;
+	int portal, initiator, target;
+	pthread_mutex_t lock;
+	struct asked asked[TAGS];
+};
+
+static uint32_t get32(const uint8_t *at)
+{
+	uint32_t value;
+
+	memcpy(&value, at, sizeof(value));
+	return ntohl(value);
+}
+
+static void put32(uint8_t *at, uint32_t value)
+{
+	value = htonl(value);
+	memcpy(at, &value, sizeof(value));
+}
+
+static size_t body_bytes(const uint8_t *pdu)
+{
+	return pdu[AT_LENGTHS] * 4U + ((get32(pdu + AT_LENGTHS) & 0xffffff) + 3) / 4 * 4;
+}
+
+static bool is_register(const struct asked *asked)
+{
+	return asked->opcode == PR_OUT &&
+	       (asked->action == REGISTER || asked->action == REGISTER_ANYWAY);
+}
+
+static bool is_hit(const struct connection *connection, const struct asked *asked,
+		   const uint8_t *body)
+{
+	switch (asked->mood) {
+	case VRMS_LAB_ARRAY_BUSY:
+	case VRMS_LAB_ARRAY_CHANGING:
+		return asked->opcode != INQUIRY;
+	case VRMS_LAB_ARRAY_STANDBY: /* as Linux, core_alua_state_standby() */
+		return connection->portal == 0 && asked->opcode != INQUIRY &&
+		       asked->opcode != PR_IN && asked->opcode != PR_OUT;
+	case VRMS_LAB_ARRAY_FULL:
+		return is_register(asked) &&
+		       (get32(body + AT_NEW_KEY) | get32(body + AT_NEW_KEY + 4)) != 0;
+	case VRMS_LAB_ARRAY_UNSAVED:
+		return is_register(asked);
+	default:
+		return false;
+	}
+}
+
+/* A command that shall not be done becomes one that tgt does not know: tgt keeps the numbering. */
+static void take_command(struct connection *connection, struct asked *asked, uint8_t *pdu)
+{
+	uint8_t *body = pdu + HEADER_BYTES;
+
+	*asked = (struct asked){.mood = connection->array->mood,
+				.lun = pdu[AT_LUN] <= VRMS_LAB_LUNS ? pdu[AT_LUN] : 0,
+				.opcode = pdu[AT_CDB],
+				.action = pdu[AT_CDB + 1] & 0x1f};
+	if (is_register(asked) && body_bytes(pdu) > AT_APTPL) {
+		asked->aptpl = (body[AT_APTPL] & 1) != 0;
+		body[AT_APTPL] &= 0xfe;
+	}
+	if (!is_hit(connection, asked, body)) {
+		asked->mood = VRMS_LAB_ARRAY_WELL;
+	} else if (asked->mood != VRMS_LAB_ARRAY_UNSAVED) {
+		pdu[AT_CDB] = NO_COMMAND;
+	}
+}
+
+static void take_response(struct vrms_lab_array_lun *lun, const struct asked *asked, uint8_t *pdu)
+{
+	const uint8_t sense[2 + SENSE_BYTES] = {0,
+						SENSE_BYTES,
+						0x70,
+						0,
+						answers[asked->mood].key,
+						[9] = SENSE_BYTES - 8,
+						[14] = answers[asked->mood].asc,
+						answers[asked->mood].ascq};
+	bool is_done = pdu[AT_STATUS] == 0;
+
+	if (is_register(asked) && is_done) {
+		lun->is_persistent = asked->aptpl && asked->mood == VRMS_LAB_ARRAY_WELL;
+	}
+	if (asked->mood != VRMS_LAB_ARRAY_WELL &&
+	    (is_done || asked->mood != VRMS_LAB_ARRAY_UNSAVED)) {
+		pdu[AT_STATUS] = answers[asked->mood].status;
+		put32(pdu + AT_LENGTHS, pdu[AT_STATUS] == CHECK_CONDITION ? sizeof(sense) : 0);
+		memcpy(pdu + HEADER_BYTES, sense, sizeof(sense));
+	}
+}
+
+static void take_reservations(struct vrms_lab_array_lun *lun, const struct asked *asked,
+			      uint8_t *body)
+{
+	if (asked->action == CAPABILITIES) {
+		body[2] |= 1;                          /* PTPL_C */
+		body[3] |= lun->is_persistent ? 1 : 0; /* PTPL_A */
+		return;
+	}
+	if (!lun->has_base) {
+		lun->base = get32(body);
+		lun->has_base = true;
+	}
+	put32(body, get32(body) - lun->base);
+}
+
+static void change(struct connection *connection, uint8_t *pdu)
+{
+	struct asked *asked = &connection->asked[get32(pdu + AT_TAG) % TAGS];
+	int opcode = pdu[0] & OPCODE_MASK;
+
+	pthread_mutex_lock(&connection->lock);
+	struct vrms_lab_array_lun *lun = &connection->array->luns[asked->lun];
+	if (opcode == COMMAND) {
+		take_command(connection, asked, pdu);
+	} else if (opcode == RESPONSE) {
+		take_response(lun, asked, pdu);
+	} else if (opcode == DATA_IN && asked->opcode == PR_IN &&
+		   asked->mood == VRMS_LAB_ARRAY_WELL) {
+		take_reservations(lun, asked, pdu + HEADER_BYTES);
+	}
+	pthread_mutex_unlock(&connection->lock);
+}
+
+static bool receive(int from, uint8_t *bytes, size_t count)
+{
+	return count == 0 || recv(from, bytes, count, MSG_WAITALL) == (ssize_t)count;
+}
+
+static void pump(struct connection *connection, int from, int to)
+{
+	uint8_t *pdu VRMS_CLEANUP(vrms_freep) = malloc(HEADER_BYTES + PDU_BYTES_MAX);
+	const int yes = 1;
+
+	setsockopt(to, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
+	while (pdu != NULL && receive(from, pdu, HEADER_BYTES) &&
+	       body_bytes(pdu) <= PDU_BYTES_MAX &&
+	       receive(from, pdu + HEADER_BYTES, body_bytes(pdu))) {
+		while (connection->array->mood == VRMS_LAB_ARRAY_SILENT) {
+			usleep(SILENT_US);
+		}
+		change(connection, pdu);
+		if (send(to, pdu, HEADER_BYTES + body_bytes(pdu), MSG_NOSIGNAL) < 0) {
+			break;
+		}
+	}
+	shutdown(from, SHUT_RDWR);
+	shutdown(to, SHUT_RDWR);
+}
+
+static void *pump_answers(void *connection_)
+{
+	struct connection *connection = connection_;
+
+	pump(connection, connection->target, connection->initiator);
+	return NULL;
+}
+
+static struct sockaddr_in address_of(int port)
+{
+	return (struct sockaddr_in){.sin_family = AF_INET,
+				    .sin_port = htons((uint16_t)port),
+				    .sin_addr.s_addr = inet_addr(VRMS_LAB_ISCSI_PORTAL)};
+}
+
+static void *serve_connection(void *connection_)
+{
+	struct connection *connection = connection_;
+	struct sockaddr_in address = address_of(VRMS_LAB_TGT_PORT);
+	pthread_t back;
+
+	connection->target = socket(AF_INET, SOCK_STREAM, 0);
+	if (connect(connection->target, (struct sockaddr *)&address, sizeof(address)) == 0 &&
+	    pthread_create(&back, NULL, pump_answers, connection) == 0) {
+		pump(connection, connection->initiator, connection->target);
+		pthread_join(back, NULL);
+	}
+	vrms_closep(&connection->target);
+	vrms_closep(&connection->initiator);
+	free(connection);
+	return NULL;
+}
+
+static void accept_one(struct vrms_lab_array *array, int portal, int listener)
+{
+	struct connection *connection = malloc(sizeof(*connection));
+	pthread_t thread;
+
+	if (connection == NULL) {
+		return;
+	}
+	*connection = (struct connection){.array = array,
+					  .portal = portal,
+					  .initiator = accept(listener, NULL, NULL),
+					  .lock = PTHREAD_MUTEX_INITIALIZER};
+	if (connection->initiator >= 0 &&
+	    pthread_create(&thread, NULL, serve_connection, connection) == 0) {
+		pthread_detach(thread);
+		return;
+	}
+	vrms_closep(&connection->initiator);
+	free(connection);
+}
+
+/* Connections inherit the options; those of a node without power end after half a minute. */
+static int listen_at(int port)
+{
+	struct sockaddr_in address = address_of(port);
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	const int yes = 1, seconds = 3;
+
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes));
+	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof(yes));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof(seconds));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds));
+	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
+	    listen(fd, SOMAXCONN) < 0) {
+		int rc = -errno;
+
+		vrms_closep(&fd);
+		return rc;
+	}
+	return fd;
+}
+
+int vrms_lab_array_serve(struct vrms_lab_array *array, int ready)
+{
+	struct pollfd portals[VRMS_LAB_ARRAY_PORTALS];
+
+	for (int i = 0; i < VRMS_LAB_ARRAY_PORTALS; i++) {
+		portals[i] =
+		    (struct pollfd){.fd = listen_at(VRMS_LAB_ARRAY_PORT + i), .events = POLLIN};
+		if (portals[i].fd < 0) {
+			return portals[i].fd;
+		}
+	}
+	if (write(ready, "", 1) != 1) {
+		return -errno;
+	}
+	while (poll(portals, VRMS_LAB_ARRAY_PORTALS, -1) > 0) {
+		for (int i = 0; i < VRMS_LAB_ARRAY_PORTALS; i++) {
+			if (portals[i].revents != 0) {
+				accept_one(array, i, portals[i].fd);
+			}
+		}
+	}
+	return -errno;
+}
+
+int vrms_lab_array_map(const struct vrms_lab *lab, struct vrms_lab_array **ret_array,
+		       struct vrms_error *error)
+{
+	struct vrms_lab_path path = vrms_lab_path(lab, "run/array.state");
+	int fd VRMS_CLEANUP(vrms_closep) = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	void *array =
+	    fd < 0 || ftruncate(fd, sizeof(**ret_array)) < 0
+		? MAP_FAILED
+		: mmap(NULL, sizeof(**ret_array), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+
+	if (array == MAP_FAILED) {
+		return vrms_error_errno(error, -errno, "%s", path.text);
+	}
+	*ret_array = array;
+	return 0;
+}

@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/parse.h"
+#include "common/shut_out_marks.h"
+#include "lab/node/command_rows.h"
+#include "lab/node/cpu_affinity.h"
+#include "lab/node/mounts.h"
+#include "lab/node/internal.h"
+#include "lab/node/lvm.h"
+#include "lab/node/config_files.h"
+
+enum { SERVICE_TIMEOUT_MS = 60000, PROBE_TIMEOUT_MS = 5000, PROBE_POLL_MS = 50 };
+
+struct order {
+	int index;
+	bool with_libvirt, with_vrmsd, with_san, with_lvm, with_locks;
+	bool is_crowded; /* lab/node/config_files.h */
+};
+
+struct service {
+	const char *name;
+	const char *const *argv;
+	/* Is it ready?  NULL: it is ready once started. */
+	bool (*is_ready)(void);
+	/* Where many nodes share the machine: */
+	enum vrms_lab_share crowd_share;
+	int crowd_nice; /* of its session */
+	pid_t pid;
+};
+
+static bool is_corosync_ready(void)
+{
+	static const char *const argv[] = {"corosync-cfgtool", "-s", NULL};
+	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROBE_TIMEOUT_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+
+	return vrms_child_run(&spec, &result, NULL) == 0 && result.exit_code == 0;
+}
+
+static bool is_listening(const char *path)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
+	int fd VRMS_CLEANUP(vrms_closep) = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	return fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
+}
+
+static bool is_libvirtd_ready(void)
+{
+	return is_listening("/run/libvirt/libvirt-sock");
+}
+
+static bool is_virtlockd_ready(void)
+{
+	return is_listening("/run/libvirt/virtlockd-sock");
+}
+
+static int set_addresses(const struct order *order, struct vrms_error *error)
+{
+	static const char *const argv[] = {"ip", "-batch", "-", NULL};
+	char *batch VRMS_CLEANUP(vrms_freep) =
+	    vrms_lab_render_addresses(&(struct vrms_lab_setup){.has_iscsi = order->with_san},
+				      order->index);
+	struct vrms_child_spec spec = {.argv = argv,
+				       .input = batch,
+				       .timeout_ms = SERVICE_TIMEOUT_MS};
+
+	if (batch == NULL) {
+		return vrms_error_errno(error, -ENOMEM, "addresses");
+	}
+	return vrms_child_check(&spec, error);
+}
+
+/* What this program ignores, its daemons must not. */
+static void forget_signals(void)
+{
+	for (int number = 1; number < NSIG; number++) {
+		signal(number, SIG_DFL); /* fails for KILL and STOP, which cannot be ignored */
+	}
+}
+
+/* Starts a daemon in the foreground of its own session; pid 1 inherits it. */
+static int start(const struct order *order, struct service *service, struct vrms_error *error)
+{
+	service->pid = fork();
+	if (service->pid < 0) {
+		return vrms_error_errno(error, -errno, "%s", service->name);
+	}
+	if (service->pid == 0) {
+		setsid();
+		if (order->is_crowded) {
+			vrms_lab_crowd_join(service->crowd_share, service->crowd_nice);
+		}
+		forget_signals();
+		execvp(service->argv[0], (char *const *)service->argv);
+		dprintf(STDERR_FILENO, "%s: %s\n", service->name, strerror(errno));
+		_exit(127);
+	}
+	return 0;
+}
+
+static int wait_ready(const struct service *service, struct vrms_error *error)
+{
+	const struct vrms_clock *clock = vrms_clock_system();
+	int64_t until_ms = vrms_clock_now_ms(clock) + SERVICE_TIMEOUT_MS;
+
+	while (service->is_ready != NULL && !service->is_ready()) {
+		if (waitpid(service->pid, NULL, WNOHANG) == service->pid) {
+			return vrms_error_set(error, -ECHILD,
+					      "%s ended while it started; its log and boot.log "
+					      "tell why",
+					      service->name);
+		}
+		if (vrms_clock_now_ms(clock) >= until_ms) {
+			return vrms_error_set(error, -ETIMEDOUT, "%s is not ready after %d s",
+					      service->name, SERVICE_TIMEOUT_MS / 1000);
+		}
+		vrms_clock_sleep_ms(clock, PROBE_POLL_MS);
+	}
+	return 0;
+}
+
+/* The first node makes the beat area; the others' daemons find it as soon as it is there. */
+static int prepare_vrmsd(int index, struct vrms_error *error)
+{
+	static const char *const argv[] = {"vrms", "san", "init", VRMS_LAB_BEAT_AREA, NULL};
+	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = SERVICE_TIMEOUT_MS};
+
+	if (index != 0 || access(VRMS_LAB_BEAT_AREA, F_OK) == 0) {
+		return 0;
+	}
+	int rc = vrms_file_mkdir_all("/srv/beat", 0755, error);
+	return rc < 0 ? rc : vrms_child_check(&spec, error);
+}
+
+/* As systemd does for a unit of Type=notify: Pacemaker starts when vrmsd says that it may, which is
+ * when the node has the newest definitions of VMs.  A vrmsd that has ended holds nothing up. */
+static int start_vrmsd(const struct order *order, struct service *service, struct vrms_error *error)
+{
+	static const struct sockaddr_un address = {AF_UNIX, "/run/vrms-lab/notify"};
+	int fd VRMS_CLEANUP(vrms_closep) = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct pollfd told = {.fd = fd, .events = POLLIN};
+
+	if (fd < 0 || bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
+		return vrms_error_errno(error, -errno, "%s", address.sun_path);
+	}
+	setenv("NOTIFY_SOCKET", address.sun_path, 1);
+	int rc = start(order, service, error);
+
+	unsetenv("NOTIFY_SOCKET");
+	for (int waited_ms = 0; rc == 0 && waited_ms < SERVICE_TIMEOUT_MS;
+	     waited_ms += PROBE_POLL_MS) {
+		if (poll(&told, 1, PROBE_POLL_MS) > 0 ||
+		    waitpid(service->pid, NULL, WNOHANG) != 0) {
+			break;
+		}
+	}
+	return rc;
+}
+
+static int start_services(const struct order *order, struct vrms_error *error)
+{
+	bool with_libvirt = order->with_libvirt;
+	static const char *const corosync[] = {"corosync", "-f", NULL};
+	static const char *const libvirtd[] = {"libvirtd", "--listen", NULL};
+	static const char *const vrmsd[] = {"vrmsd", "-c", VRMS_LAB_VRMSD_SETTINGS, NULL};
+	static const char *const virtlockd[] = {"virtlockd", NULL};
+	static const char *const pacemakerd[] = {"pacemakerd", "-f", NULL};
+	/* Two start side by side; Pacemaker needs both. */
+	struct service services[] = {
+	    {"corosync", corosync, is_corosync_ready, VRMS_LAB_SHARE_RING, -20, 0},
+	    {"libvirtd", libvirtd, is_libvirtd_ready, VRMS_LAB_SHARE_ALL, -10, 0},
+	    {"pacemakerd", pacemakerd, NULL, VRMS_LAB_SHARE_REST, -10, 0},
+	    /* It measures what corosync gets. */
+	    {"vrmsd", vrmsd, NULL, VRMS_LAB_SHARE_RING, -20, 0},
+	    {"virtlockd", virtlockd, is_virtlockd_ready, VRMS_LAB_SHARE_ALL, -10, 0},
+	};
+	int rc = start(order, &services[0], error);
+
+	if (rc == 0 && with_libvirt && order->with_locks) {
+		rc = start(order, &services[4], error);
+		rc = rc < 0 ? rc : wait_ready(&services[4], error);
+	}
+	if (rc == 0 && with_libvirt) {
+		rc = start(order, &services[1], error);
+	}
+	rc = rc < 0 ? rc : wait_ready(&services[0], error);
+	if (rc == 0 && with_libvirt) {
+		rc = wait_ready(&services[1], error);
+	}
+	if (rc == 0 && order->with_vrmsd) {
+		rc = prepare_vrmsd(order->index, error);
+		rc = rc < 0 ? rc : start_vrmsd(order, &services[3], error);
+	} else if (rc == 0 && access(VRMS_STATEDIR "/setup.json", F_OK) == 0) {
+		/* In place of the unit that "vrms setup" enables on a host. */
+		static const char *const plain[] = {"vrmsd", NULL};
+
+		services[3].argv = plain;
+		rc = start_vrmsd(order, &services[3], error);
+	}
+	return rc < 0 ? rc : start(order, &services[2], error);
+}
+
+static void tell(const char *state)
+{
+	struct vrms_error error;
+
+	if (vrms_file_write(VRMS_LAB_BOOT_STATE, state, strlen(state), 0644, &error) < 0) {
+		fprintf(stderr, "%s\n", error.text);
+	}
+}
+
+/* The boot, in a child of pid 1. */
+static int boot(const struct order *order)
+{
+	struct vrms_error error = {.text = ""};
+	int rc = set_addresses(order, &error);
+
+	if (rc == 0 && order->with_lvm) {
+		rc = vrms_lab_lvm_attach(&error);
+	}
+	if (rc == 0) {
+		rc = start_services(order, &error);
+	}
+	if (rc < 0) {
+		char state[sizeof(error.text) + 16];
+
+		fprintf(stderr, "boot failed: %s\n", error.text);
+		snprintf(state, sizeof(state), "failed: %s", error.text);
+		tell(state);
+		return EXIT_FAILURE;
+	}
+	tell("booted");
+	return EXIT_SUCCESS;
+}
+
+/* Is the next child that waits to be buried a pacemakerd that vrmsd has ended? */
+static bool was_shut_out(pid_t pid)
+{
+	char path[64];
+	char *name VRMS_CLEANUP(vrms_freep) = NULL;
+
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
+	return access(VRMS_SHUT_OUT_MARK, F_OK) == 0 &&
+	       vrms_file_read(path, sizeof(path), &name, NULL, NULL) == 0 &&
+	       strcmp(name, "pacemakerd\n") == 0;
+}
+
+/* As systemd does.  Other daemons stay dead, so that tests can see what follows from that. */
+static void restart_pacemaker(void)
+{
+	sigset_t none;
+
+	if (fork() == 0) {
+		setsid();
+		forget_signals();
+		sigemptyset(&none);
+		sigprocmask(SIG_SETMASK, &none, NULL);
+		sleep(1);
+		execlp("pacemakerd", "pacemakerd", "-f", (char *)NULL);
+		_exit(127);
+	}
+}
+
+/* What pid 1 is for: it takes in orphans and buries them, and never ends by itself. */
+static void reap_for_ever(const sigset_t *signals, pid_t boot_pid)
+{
+	for (;;) {
+		siginfo_t child;
+
+		sigwaitinfo(signals, NULL);
+		while (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+		       child.si_pid > 0) {
+			if (child.si_code == CLD_KILLED && was_shut_out(child.si_pid)) {
+				restart_pacemaker();
+			}
+			waitpid(child.si_pid, NULL, 0);
+			if (child.si_pid == boot_pid && child.si_code != CLD_EXITED) {
+				tell("failed: the boot was killed");
+			}
+		}
+	}
+}
+
+static int run_init(const struct vrms_call *call, struct vrms_error *error)
+{
+	char **argv = call->argv;
+	int64_t number = 0;
+	sigset_t all;
+	sigset_t none;
+
+	if (getpid() != 1 || vrms_int_parse(argv[2], 1, VRMS_LAB_NODES_MAX, &number, error) < 0) {
+		vrms_error_set(error, -EPERM,
+			       "only the lab itself starts this, as pid 1 of a node");
+		return VRMS_LAB_EXIT_FAILED;
+	}
+	prctl(PR_SET_NAME, "vrms-lab-init");
+	sigfillset(&all);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &all, NULL);
+	pid_t boot_pid = fork();
+	if (boot_pid == 0) {
+		sigprocmask(SIG_SETMASK, &none, NULL);
+		const struct order order = {
+		    .index = (int)number - 1,
+		    .with_libvirt = call->argc > 3 && strcmp(argv[3], "libvirt") == 0,
+		    .with_vrmsd = call->argc > 4 && strcmp(argv[4], "vrmsd") == 0,
+		    .with_san = call->argc > 5 && strcmp(argv[5], "san") == 0,
+		    .with_lvm = call->argc > 5 && strcmp(argv[5], "lvm") == 0,
+		    .with_locks = call->argc > 6 && strcmp(argv[6], "locks") == 0,
+		    .is_crowded = call->argc > 7 && strcmp(argv[7], "crowded") == 0,
+		};
+
+		_exit(boot(&order));
+	}
+	if (boot_pid < 0) {
+		tell("failed: the boot could not be started");
+	}
+	reap_for_ever(&all, boot_pid);
+	return VRMS_LAB_EXIT_FAILED;
+}
+
+const struct vrms_command *vrms_lab_init_rows(void)
+{
+	static const struct vrms_command rows[] = {
+	    {
+		.name = "node-init",
+		.arguments =
+		    "LAB-ID NODE NUMBER [libvirt|- [vrmsd|- [san|lvm|- [locks|- [crowded|-]]]]]",
+		.run = run_init,
+		.ends_at_argument = true,
+	    },
+	    {NULL},
+	};
+
+	return rows;
+}

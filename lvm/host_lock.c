@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "lvm/host_lock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <unistd.h>
+
+#include "common/file.h"
+
+#define FOLDER "/run/vrms"
+#define SEATS  FOLDER "/lvm-seats"
+
+enum { AT_WRITER, AT_GATE, AT_VOLUMES };
+
+/* FNV-1a.  Two volumes with one byte would only keep each other mapped for longer. */
+static off_t byte_of(const char *path)
+{
+	uint32_t hash = 2166136261U;
+
+	for (; *path != '\0'; path++) {
+		hash = (hash ^ (unsigned char)*path) * 16777619U;
+	}
+	return AT_VOLUMES + (off_t)(hash >> 2);
+}
+
+static int set(int fd, int command, short type, off_t at)
+{
+	struct flock lock = {.l_type = type, .l_start = at, .l_len = 1};
+
+	return fcntl(fd, command, &lock) < 0 ? -errno : 0;
+}
+
+int vrms_seat_open(struct vrms_error *error)
+{
+	int rc = vrms_file_mkdir_all(FOLDER, 0755, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	int fd = open(SEATS, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	return fd < 0 ? vrms_error_errno(error, -errno, SEATS) : fd;
+}
+
+bool vrms_seat_take(int fd)
+{
+	return set(fd, F_OFD_SETLK, F_WRLCK, AT_WRITER) == 0;
+}
+
+bool vrms_seat_is_taken(void)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_start = AT_WRITER, .l_len = 1};
+	int fd VRMS_CLEANUP(vrms_closep) = open(SEATS, O_RDONLY | O_CLOEXEC);
+
+	return fd < 0 ? errno != ENOENT
+		      : fcntl(fd, F_OFD_GETLK, &lock) < 0 || lock.l_type != F_UNLCK;
+}
+
+int vrms_seat_use(int fd, const char *path, struct vrms_error *error)
+{
+	int rc = set(fd, F_OFD_SETLKW, F_RDLCK, byte_of(path));
+
+	return rc < 0 ? vrms_error_errno(error, rc, SEATS) : 0;
+}
+
+bool vrms_seat_use_alone(int fd, const char *path)
+{
+	return set(fd, F_OFD_SETLK, F_WRLCK, byte_of(path)) == 0;
+}
+
+int vrms_seat_enter_gate(bool is_alone, struct vrms_error *error)
+{
+	int fd = vrms_seat_open(error);
+	int rc = fd < 0 ? 0 : set(fd, F_OFD_SETLKW, is_alone ? F_WRLCK : F_RDLCK, AT_GATE);
+
+	if (rc < 0) {
+		close(fd);
+		return vrms_error_errno(error, rc, SEATS);
+	}
+	return fd;
+}

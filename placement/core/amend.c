@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Cases about which somebody else knows better. */
+#include "placement/core/failover_data.h"
+
+static bool is_lost(const struct vrms_case *found, int node)
+{
+	return node >= 0 && (node == found->node[0] || node == found->node[1]);
+}
+
+/* The first host of its list that is left. */
+static int expected_host(const struct vrms_failover *failover, const struct vrms_case *found,
+			 int unit)
+{
+	const int *list = vrms_list_of(failover, unit);
+
+	for (int i = 0; i < failover->config.list_length && list[i] >= 0; i++) {
+		if (!is_lost(found, list[i])) {
+			return list[i];
+		}
+	}
+	return VRMS_NODE_NONE;
+}
+
+static void add_detail(struct vrms_failover *failover, struct vrms_case *found, int unit, int to)
+{
+	if (failover->detail_count == failover->config.details) {
+		found->cut = true;
+		return;
+	}
+	failover->detail[failover->detail_count++] =
+	    (struct vrms_detail){.unit = unit, .from = failover->host[unit], .to = to};
+	found->detail_count++;
+}
+
+/* Puts the unit where it ends up, and notes what is not as planned. */
+static void place(struct vrms_failover *failover, struct vrms_case *found, int unit, int to)
+{
+	int from = failover->host[unit];
+	bool lost = is_lost(found, from);
+
+	if (!lost && to != from) {
+		vrms_state_take(failover->state, unit);
+	}
+	if (to >= 0 && (lost || to != from)) {
+		vrms_state_put(failover->state, unit, to);
+	}
+	if (to < 0 || to != (lost ? expected_host(failover, found, unit) : from)) {
+		found->by_list = false;
+		add_detail(failover, found, unit, to);
+	}
+}
+
+static void put_back(struct vrms_failover *failover, const struct vrms_case *found)
+{
+	struct vrms_state *state = failover->state;
+
+	for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
+		vrms_state_revive(state, found->node[k]);
+	}
+	for (int u = 0; u < failover->model->unit_count; u++) {
+		if (state->where[u] != failover->host[u] && state->where[u] >= 0) {
+			vrms_state_take(state, u);
+		}
+		if (state->where[u] != failover->host[u]) {
+			vrms_state_put(state, u, failover->host[u]);
+		}
+	}
+}
+
+void vrms_failover_amend(struct vrms_failover *failover, int index, const int *where, int shifts)
+{
+	const struct vrms_model *model = failover->model;
+	struct vrms_case *found = &failover->cases[index];
+
+	found->by_list = shifts == 0;
+	found->fewest = found->cut = found->is_open = false;
+	found->shifts = shifts;
+	found->down = found->detail_count = 0;
+	found->detail_first = failover->detail_count;
+	vrms_failover_fail(failover, found->node[0], found->node[1]);
+	for (int u = 0; u < model->unit_count; u++) {
+		if (failover->host[u] >= 0) {
+			place(failover, found, u, vrms_unit_where(model, u, where));
+			found->down += vrms_unit_count_down(model, u, where);
+		}
+	}
+	for (int d = 0; d < model->dim_count; d++) {
+		found->highest[d] = vrms_state_highest(failover->state, d);
+	}
+	put_back(failover, found);
+}
+
+void vrms_failover_leave_open(struct vrms_failover *failover, int index)
+{
+	failover->cases[index].is_open = true;
+}
+
+void vrms_failover_forget(struct vrms_failover *failover, int vm)
+{
+	vrms_list_of(failover, failover->model->vm[vm].unit)[0] = VRMS_NODE_NONE;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "placement/core/planner_data.h"
+
+static enum vrms_move_kind kind_of(const struct vrms_planner *planner, int from, int closed)
+{
+	return from < 0 || !planner->state->alive[from] ? VRMS_MOVE_RECOVER
+	       : from == closed                         ? VRMS_MOVE_DRAIN
+							: VRMS_MOVE_FOLLOW;
+}
+
+void vrms_planner_lose(struct vrms_planner *planner, const int *nodes, int count)
+{
+	for (int i = 0; i < count; i++) {
+		int lost = planner->state->alive[nodes[i]]
+			       ? vrms_state_fail(planner->state, nodes[i], planner->solver->unit, 0)
+			       : 0;
+
+		for (int k = 0; k < lost; k++) {
+			planner->last[planner->solver->unit[k]] = nodes[i];
+		}
+	}
+}
+
+void vrms_planner_follow(struct vrms_planner *planner, const int *where, int closed,
+			 struct vrms_outcome *outcome)
+{
+	const struct vrms_model *model = planner->model;
+	struct vrms_state *state = planner->state;
+
+	vrms_planner_open_outcome(planner, outcome);
+	for (int u = 0; u < model->unit_count; u++) {
+		int from = state->where[u], to = vrms_unit_where(model, u, where);
+
+		if (from == to && (to >= 0 || (closed >= 0 && planner->last[u] < 0))) {
+			continue; /* who was down before is not down because of a drain */
+		}
+		if (from >= 0) {
+			vrms_state_take(state, u);
+		}
+		from = from >= 0 ? from : planner->last[u];
+		if (to < 0) {
+			vrms_planner_add_stopped(planner, u, outcome);
+			continue;
+		}
+		vrms_state_put(state, u, to);
+		vrms_planner_add_step(planner,
+				      &(struct vrms_step){.unit = u,
+							  .from = from,
+							  .to = to,
+							  .kind = kind_of(planner, from, closed),
+							  .cold = from >= 0 &&
+								  !model->unit[u].movable});
+	}
+	if (closed >= 0) {
+		state->open[closed] = false;
+	}
+	vrms_planner_close_outcome(planner, outcome);
+}

@@ -1,0 +1,57 @@
+/* cib_import.h - the inside of the importer of a CIB: what Pacemaker knows becomes a draft.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_PLACEMENT_IO_CIB_IMPORT_H
+#define VRMS_PLACEMENT_IO_CIB_IMPORT_H
+
+#include "pacemaker/cib.h"
+#include "placement/io/draft.h"
+
+/* What is known of a resource on a host, for all resources that are not in a group or clone. */
+enum {
+	VRMS_REACH_WANTED = 1,    /* a location speaks for it */
+	VRMS_REACH_EXCLUSIVE = 2, /* looked for there; with any of these, nowhere else */
+	VRMS_REACH_NEVER = 4,     /* never runs there */
+	VRMS_REACH_UNPROMOTED = 8 /* is never promoted there */
+};
+
+struct vrms_cib_import {
+	const struct vrms_cib *cib;
+	struct vrms_draft *draft;
+	struct vrms_error *error;
+	int *place;     /* [node] index among the draft's nodes; -1: no host for VMs */
+	int *vm;        /* [resource] index of the draft's VM that it is or belongs to; -1: none */
+	uint8_t *reach; /* [resource][node of the draft] bits */
+};
+
+static inline uint8_t *vrms_cib_reach(const struct vrms_cib_import *import, int resource, int place)
+{
+	size_t row = (size_t)vrms_cib_resource(import->cib, resource)->top;
+
+	return &import->reach[row * (size_t)import->draft->node_count + (size_t)place];
+}
+
+/* cib_locations.c: location constraints become rules. */
+VRMS_MUST_CHECK int vrms_cib_read_locations(const struct vrms_cib_import *import);
+
+/* cib_colocations.c: colocations of VMs become rules. */
+VRMS_MUST_CHECK int vrms_cib_read_colocations(const struct vrms_cib_import *import);
+
+/* cib_needs.c: bars VMs from the hosts where they, or what they need, cannot run. */
+VRMS_MUST_CHECK int vrms_cib_read_needs(const struct vrms_cib_import *import);
+
+/* cib_locations.c: a rule that ends up in the draft, without VMs and nodes; NULL: out of memory. */
+struct vrms_draft_rule *vrms_cib_add_rule(const struct vrms_cib_import *import,
+					  const xmlNode *constraint, enum vrms_rule_kind kind);
+void vrms_cib_drop_rule(const struct vrms_cib_import *import); /* the last one */
+
+/* Adds a VM to a rule's list once, even if two members of a group are meant. */
+VRMS_MUST_CHECK int vrms_cib_add_vm(const struct vrms_cib_import *import,
+				    struct vrms_draft_list *list, int resource);
+
+/* Score of a constraint, a set or a rule; 0 when it has none.  Errors name the line. */
+VRMS_MUST_CHECK int vrms_cib_read_score(const struct vrms_cib_import *import,
+					const xmlNode *element, int64_t *ret_score);
+
+#endif

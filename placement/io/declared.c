@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sizes that hosts declare, or do not. */
+#include <stdio.h>
+#include <string.h>
+
+#include "placement/io/draft.h"
+
+static bool is_needed(const struct vrms_draft *draft, int dim)
+{
+	for (int v = 0; v < draft->vm_count; v++) {
+		if (draft->vm[v].spec.demand[dim] > 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void add_word(char *text, size_t size, const char *before, const char *word)
+{
+	size_t used = strlen(text);
+
+	snprintf(text + used, size - used, "%s%s", used > 0 ? before : "", word);
+}
+
+/* Any host could hold all of it, so that the size levels loads and never keeps a VM out. */
+static void lift_limit(struct vrms_draft *draft, int dim)
+{
+	int64_t total = 0;
+
+	for (int v = 0; v < draft->vm_count; v++) {
+		int64_t room = VRMS_AMOUNT_MAX - total, demand = draft->vm[v].spec.demand[dim];
+
+		total += demand < room ? demand : room;
+	}
+	for (int n = 0; n < draft->node_count; n++) {
+		draft->node[n].capacity[dim] = total;
+		draft->node[n].other[dim] = 0;
+	}
+}
+
+/* Where nothing has a size, the number of VMs is what can be levelled. */
+static int count_vms(struct vrms_draft *draft, struct vrms_error *error)
+{
+	int dim = vrms_draft_dim(draft, "VMs", 0, error);
+
+	for (int v = 0; v < draft->vm_count && dim >= 0; v++) {
+		draft->vm[v].spec.demand[dim] = 1;
+	}
+	return dim < 0 ? dim : 0;
+}
+
+int vrms_draft_check_declared(struct vrms_draft *draft, struct vrms_error *error)
+{
+	char ignored[sizeof(draft->notes->unlimited)];
+	char *unlimited = draft->notes != NULL ? draft->notes->unlimited : ignored;
+	char *undeclared = draft->notes != NULL ? draft->notes->undeclared : ignored;
+	int rc = 0;
+
+	unlimited[0] = undeclared[0] = '\0';
+	if (draft->dim_count == 0) {
+		rc = count_vms(draft, error);
+	}
+	for (int d = 0; d < draft->dim_count; d++) {
+		int lacking = 0, shown = 0;
+
+		for (int n = 0; n < draft->node_count; n++) {
+			lacking += draft->node[n].capacity[d] == 0;
+		}
+		if (lacking == 0 || !is_needed(draft, d)) {
+			continue;
+		}
+		if (lacking == draft->node_count) {
+			add_word(unlimited, sizeof(ignored), ", ", draft->dim_name[d]);
+			lift_limit(draft, d);
+			continue;
+		}
+		add_word(undeclared, sizeof(ignored), "; ", draft->dim_name[d]);
+		for (int n = 0; n < draft->node_count; n++) {
+			if (draft->node[n].capacity[d] == 0 && shown++ < 8) {
+				add_word(undeclared, sizeof(ignored), shown == 1 ? " on " : ", ",
+					 draft->node[n].name);
+			}
+		}
+	}
+	return rc;
+}

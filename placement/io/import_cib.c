@@ -1,0 +1,379 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A live or saved CIB ("cibadmin -Q").
+ *
+ * VMs of the model are the primitives outside clones that are VM agents or have
+ * utilization, and groups with such members as a whole; utilization of everything
+ * else counts as other load where it runs.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/parse.h"
+#include "common/xml.h"
+#include "placement/io/cib_import.h"
+
+/* Node attributes that name a failure domain. */
+static const char *const domain_kinds[] = {"rack", "room", "site", "zone", "row", "chassis"};
+
+static int fail(const struct vrms_cib_import *import, int line, int rc)
+{
+	return vrms_draft_fail(import->draft, line, rc, import->error);
+}
+
+static int out_of_memory(const struct vrms_cib_import *import)
+{
+	return vrms_error_set(import->error, -ENOMEM, "out of memory");
+}
+
+/* ---- sizes */
+
+struct sizes {
+	const struct vrms_cib_import *import;
+	int64_t *amounts; /* [VRMS_DIM_MAX] */
+};
+
+static int take_size(void *context, const char *name, const char *value, int line)
+{
+	const struct sizes *sizes = context;
+	const struct vrms_cib_import *import = sizes->import;
+	int64_t amount;
+	int dim, rc = vrms_int_parse(value, 0, VRMS_AMOUNT_MAX, &amount, import->error);
+
+	if (rc < 0) {
+		vrms_error_wrap(import->error, rc, "utilization '%s'", name);
+		return fail(import, line, rc);
+	}
+	dim = vrms_draft_dim(import->draft, name, line, import->error);
+	if (dim < 0) {
+		return dim;
+	}
+	sizes->amounts[dim] += amount;
+	return 0;
+}
+
+/* Of the resource and all that it holds. */
+static int add_sizes(const struct vrms_cib_import *import, int top, int64_t amounts[VRMS_DIM_MAX])
+{
+	struct sizes sizes = {import, amounts};
+	int count = vrms_cib_resource_count(import->cib), rc = 0;
+
+	for (int i = top; i < count && vrms_cib_resource(import->cib, i)->top == top && rc == 0;
+	     i++) {
+		rc = vrms_cib_resource_sizes(import->cib, i, take_size, &sizes);
+	}
+	return rc;
+}
+
+static bool is_needed(const int64_t amounts[VRMS_DIM_MAX])
+{
+	for (int d = 0; d < VRMS_DIM_MAX; d++) {
+		if (amounts[d] != 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- nodes */
+
+static enum vrms_node_state state_of(const struct vrms_cib_node *node)
+{
+	if (!node->is_online) {
+		return VRMS_NODE_OFFLINE;
+	}
+	if (node->is_maintenance) {
+		return VRMS_NODE_MAINTENANCE;
+	}
+	return node->is_standby || node->is_leaving || node->is_ill ? VRMS_NODE_STANDBY
+								    : VRMS_NODE_ONLINE;
+}
+
+/* The node's domain of a kind, unless that is known already. */
+static int read_domain(const struct vrms_cib_import *import, int from, struct vrms_draft_node *node,
+		       const char *kind)
+{
+	const char *value = vrms_cib_node_attribute(import->cib, from, kind);
+
+	for (int i = 0; i < node->domain_count; i++) {
+		if (strcmp(node->kind[i], kind) == 0) {
+			return 0;
+		}
+	}
+	if (value == NULL || node->domain_count == VRMS_DOMAIN_MAX) {
+		return 0;
+	}
+	node->kind[node->domain_count] = vrms_draft_keep(import->draft, kind);
+	node->value[node->domain_count] = vrms_draft_keep(import->draft, value);
+	if (node->kind[node->domain_count] == NULL || node->value[node->domain_count] == NULL) {
+		return out_of_memory(import);
+	}
+	node->domain_count++;
+	return 0;
+}
+
+static int read_domains(const struct vrms_cib_import *import, int from,
+			struct vrms_draft_node *node)
+{
+	const xmlNode *constraints = vrms_cib_section(import->cib, "constraints");
+	int rc = 0;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(domain_kinds) && rc == 0; i++) {
+		rc = read_domain(import, from, node, domain_kinds[i]);
+	}
+	/* And whatever a constraint calls one. */
+	for (const xmlNode *at = vrms_xml_child(constraints, "rsc_colocation");
+	     at != NULL && rc == 0; at = vrms_xml_next(at, "rsc_colocation")) {
+		const char *kind = vrms_xml_get(at, "node-attribute");
+
+		if (kind != NULL && kind[0] != '#') {
+			rc = read_domain(import, from, node, kind);
+		}
+	}
+	return rc;
+}
+
+static int read_node(const struct vrms_cib_import *import, int number)
+{
+	const struct vrms_cib_node *from = vrms_cib_node(import->cib, number);
+	struct vrms_draft_node *node;
+	struct sizes sizes = {.import = import};
+	int rc;
+
+	import->place[number] = -1;
+	if (from->kind == VRMS_CIB_NODE_GUEST) {
+		return 0;
+	}
+	node = vrms_draft_add_node(import->draft);
+	if (node == NULL) {
+		return out_of_memory(import);
+	}
+	import->place[number] = import->draft->node_count - 1;
+	node->line = from->line;
+	node->name = vrms_draft_keep(import->draft, from->name);
+	node->state = state_of(from);
+	sizes.amounts = node->capacity;
+	rc = node->name == NULL ? out_of_memory(import) : read_domains(import, number, node);
+	return rc < 0 ? rc : vrms_cib_node_sizes(import->cib, number, take_size, &sizes);
+}
+
+/* ---- VMs */
+
+/* Of a VM's resource, or of the members of its group: does it hold for one of the primitives? */
+static bool has_primitive(const struct vrms_cib *cib, int top,
+			  bool (*check)(const struct vrms_cib *cib, int resource))
+{
+	int count = vrms_cib_resource_count(cib);
+
+	for (int i = top; i < count && vrms_cib_resource(cib, i)->top == top; i++) {
+		if (vrms_cib_resource(cib, i)->kind == VRMS_CIB_PRIMITIVE && check(cib, i)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_cold(const struct vrms_cib *cib, int resource)
+{
+	return !vrms_cib_is_true(vrms_cib_meta(cib, resource, "allow-migrate"), false);
+}
+
+static bool is_unmanaged(const struct vrms_cib *cib, int resource)
+{
+	return !vrms_cib_is_managed(cib, resource, VRMS_CIB_NONE);
+}
+
+static int read_priority(const struct vrms_cib_import *import, int resource, int64_t *ret_priority)
+{
+	const char *text = vrms_cib_meta(import->cib, resource, "priority");
+
+	if (text != NULL && vrms_cib_score_parse(text, ret_priority, import->error) < 0) {
+		vrms_error_wrap(import->error, -EINVAL, "vm '%s': priority",
+				vrms_cib_resource(import->cib, resource)->id);
+		return fail(import, vrms_cib_resource(import->cib, resource)->line, -EINVAL);
+	}
+	return 0;
+}
+
+/* The first of its members that runs says where it is. */
+static int host_of(const struct vrms_cib *cib, int top)
+{
+	int count = vrms_cib_resource_count(cib), host = VRMS_CIB_NONE;
+
+	for (int i = top; i < count && host < 0 && vrms_cib_resource(cib, i)->top == top; i++) {
+		host = vrms_cib_host(cib, i);
+	}
+	return host;
+}
+
+/* A primitive or a group that the plan may place. */
+static int read_vm(const struct vrms_cib_import *import, int top)
+{
+	const struct vrms_cib *cib = import->cib;
+	const struct vrms_cib_resource *from = vrms_cib_resource(cib, top);
+	struct vrms_vm_spec spec = {.host = VRMS_NODE_NONE};
+	struct vrms_draft_vm *vm;
+	int host, rc = add_sizes(import, top, spec.demand);
+
+	if (rc < 0 || (!is_needed(spec.demand) && !has_primitive(cib, top, vrms_cib_is_vm))) {
+		return rc;
+	}
+	host = host_of(cib, top);
+	host = host < 0 ? host : import->place[host];
+	if (host < 0 && vrms_cib_is_stopped(cib, top)) {
+		return 0; /* is meant to be down and uses nothing */
+	}
+	rc = read_priority(import, top, &spec.priority);
+	if (rc < 0) {
+		return rc;
+	}
+	spec.cold = has_primitive(cib, top, is_cold);
+	spec.pinned = host >= 0 && has_primitive(cib, top, is_unmanaged);
+	vm = vrms_draft_add_vm(import->draft);
+	if (vm == NULL) {
+		return out_of_memory(import);
+	}
+	*vm = (struct vrms_draft_vm){
+	    .name = vrms_draft_keep(import->draft, from->id),
+	    .host = host < 0 ? NULL : import->draft->node[host].name,
+	    .line = from->line,
+	    .spec = spec,
+	};
+	import->vm[top] = import->draft->vm_count - 1;
+	return vm->name == NULL ? out_of_memory(import) : 0;
+}
+
+static int read_vms(const struct vrms_cib_import *import)
+{
+	int count = vrms_cib_resource_count(import->cib), rc = 0;
+
+	for (int i = 0; i < count && rc == 0; i++) {
+		const struct vrms_cib_resource *resource = vrms_cib_resource(import->cib, i);
+
+		import->vm[i] = resource->top == i ? -1 : import->vm[resource->top];
+		if (resource->top == i &&
+		    (resource->kind == VRMS_CIB_PRIMITIVE || resource->kind == VRMS_CIB_GROUP)) {
+			rc = read_vm(import, i);
+		}
+	}
+	return rc;
+}
+
+/* Every host where a clone may run carries an instance: its utilization is not ours to place. */
+static int read_clones(const struct vrms_cib_import *import)
+{
+	int count = vrms_cib_resource_count(import->cib), rc = 0;
+
+	for (int i = 0; i < count && rc == 0; i++) {
+		int64_t amounts[VRMS_DIM_MAX] = {0};
+
+		if (vrms_cib_resource(import->cib, i)->kind != VRMS_CIB_CLONE) {
+			continue;
+		}
+		rc = add_sizes(import, i, amounts);
+		for (int n = 0; n < import->draft->node_count; n++) {
+			bool is_barred = (*vrms_cib_reach(import, i, n) & VRMS_REACH_NEVER) != 0;
+
+			for (int d = 0; d < VRMS_DIM_MAX && !is_barred; d++) {
+				import->draft->node[n].other[d] += amounts[d];
+			}
+		}
+	}
+	return rc;
+}
+
+/* ---- all */
+
+static int read_all(struct vrms_cib_import *import)
+{
+	size_t resources = (size_t)vrms_cib_resource_count(import->cib) + 1;
+	int nodes = vrms_cib_node_count(import->cib), rc = 0;
+
+	import->place = calloc((size_t)nodes + 1, sizeof(int));
+	import->vm = calloc(resources, sizeof(int));
+	if (import->place == NULL || import->vm == NULL) {
+		return out_of_memory(import);
+	}
+	for (int n = 0; n < nodes && rc == 0; n++) {
+		rc = read_node(import, n);
+	}
+	rc = rc < 0 ? rc : read_vms(import);
+	if (rc < 0) {
+		return rc;
+	}
+	import->reach = calloc(resources, (size_t)import->draft->node_count + 1);
+	if (import->reach == NULL) {
+		return out_of_memory(import);
+	}
+	rc = vrms_cib_read_locations(import);
+	rc = rc < 0 ? rc : vrms_cib_read_colocations(import);
+	rc = rc < 0 ? rc : vrms_cib_read_needs(import);
+	return rc < 0 ? rc : read_clones(import);
+}
+
+/* "4" or "1.5", kept in thousandths; 0: not set. */
+static int read_ratio(const struct vrms_cib_import *import, const char *text, const char *name,
+		      int64_t *ret_permille)
+{
+	char *end;
+	double ratio = text == NULL ? 0 : strtod(text, &end);
+
+	if (text != NULL && (*end != '\0' || end == text || !(ratio >= 0.001 && ratio <= 100))) {
+		vrms_error_set(import->error, -EINVAL, "%s: '%s': must be 0.001 to 100", name,
+			       text);
+		return fail(import, 0, -EINVAL);
+	}
+	*ret_permille = (int64_t)(ratio * 1000 + 0.5);
+	return 0;
+}
+
+/* How many times its size a host may promise: "vrms-overcommit-cpu" and its like, a property of the
+ * cluster that a host's attribute of that name overrules.
+ */
+static int read_overcommit(const struct vrms_cib_import *import)
+{
+	struct vrms_draft *draft = import->draft;
+
+	for (int d = 0; d < draft->dim_count; d++) {
+		char name[300];
+		int64_t permille = 0;
+		int rc;
+
+		snprintf(name, sizeof(name), "vrms-overcommit-%s", draft->dim_name[d]);
+		rc = read_ratio(import, vrms_cib_property(import->cib, name), name, &permille);
+		draft->permille[d] = permille > 0 ? permille : draft->permille[d];
+		for (int n = 0; rc == 0 && n < vrms_cib_node_count(import->cib); n++) {
+			if (import->place[n] >= 0) {
+				rc = read_ratio(import,
+						vrms_cib_node_attribute(import->cib, n, name), name,
+						&draft->node[import->place[n]].permille[d]);
+			}
+		}
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return 0;
+}
+
+int vrms_draft_add_cib(struct vrms_draft *draft, const struct vrms_cib *cib,
+		       struct vrms_error *error)
+{
+	struct vrms_cib_import import = {.cib = cib, .draft = draft, .error = error};
+	int rc = read_all(&import);
+
+	rc = rc < 0 ? rc : read_overcommit(&import);
+	free(import.place);
+	free(import.vm);
+	free(import.reach);
+	return rc;
+}
+
+int vrms_import_cib(struct vrms_draft *draft, const char *text, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_cib_read(text, strlen(text), draft->source, &cib, error);
+
+	return rc < 0 ? rc : vrms_draft_add_cib(draft, cib, error);
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The measured load of a running cluster becomes one more dimension.  No VM demands any of it, so
+ * it keeps none from a host: it only counts for the balance. */
+#include "common/field.h"
+#include "placement/io/draft.h"
+
+/* Thousandths of a processor.  VMs that use less count alike: their differences are noise. */
+enum { IDLE = 20 };
+
+static json_int_t mean_of(json_t *numbers)
+{
+	json_int_t sum = 0, count = (json_int_t)json_object_size(numbers);
+	const char *name;
+	json_t *number;
+
+	json_object_foreach(numbers, name, number)
+	{
+		sum += json_integer_value(number);
+	}
+	return count > 0 ? sum / count : 0;
+}
+
+int vrms_draft_add_load(struct vrms_draft *draft, const json_t *load, struct vrms_error *error)
+{
+	json_t *processors = json_object_get(load, "processors"),
+	       *vms = json_object_get(load, "vms");
+	json_int_t usual_host = mean_of(processors), usual_vm = mean_of(vms);
+	int dim = vrms_draft_dim(draft, VRMS_DIM_LOAD, 0, error), unknown = 0;
+
+	if (dim < 0) {
+		vrms_draft_note(draft, 0, "the measured load: there are %d sizes already",
+				VRMS_DIM_MAX);
+		return 0;
+	}
+	for (int n = 0; n < draft->node_count; n++) {
+		struct vrms_draft_node *node = &draft->node[n];
+
+		node->capacity[dim] = 1000 * (vrms_field_has(processors, node->name)
+						  ? vrms_field_int(processors, node->name)
+						  : usual_host);
+		node->other[dim] = vrms_field_int(json_object_get(load, "other"), node->name);
+	}
+	for (int v = 0; v < draft->vm_count; v++) {
+		struct vrms_draft_vm *vm = &draft->vm[v];
+		bool is_known = vrms_field_has(vms, vm->name);
+		json_int_t used = is_known ? vrms_field_int(vms, vm->name) : usual_vm;
+
+		vm->spec.measured[dim] = used > IDLE ? used : IDLE;
+		vm->spec.measured_bits |= 1U << dim;
+		unknown += !is_known && vm->host != NULL;
+	}
+	if (unknown > 0) {
+		vrms_draft_note(
+		    draft, 0,
+		    "the load of %d VMs is not measured: each counts as the mean of the others",
+		    unknown);
+	}
+	return 0;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/core/preconditions.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* For the agent's start and Pacemaker's own steps around it. */
+enum { TIMEOUT_SPARE_MS = 10000 };
+
+#define LINE(name, line)   line,
+#define REASON(name, line) VRMS_REASON_PATIENCE_##name,
+static const char *const lines[] = {VRMS_PATIENCE_SIGNS(LINE)};
+static const enum vrms_reason reasons[] = {VRMS_PATIENCE_SIGNS(REASON)};
+
+static unsigned unless(bool holds, enum vrms_patience_sign sign)
+{
+	return holds ? 0 : 1U << sign;
+}
+
+unsigned vrms_patience_missing(const struct vrms_patience_facts *facts)
+{
+	const struct vrms_patience_cluster *cluster = &facts->cluster;
+	unsigned missing = unless(facts->beats, VRMS_PATIENCE_BEATS);
+
+	if (!cluster->is_known) {
+		return missing | 1U << VRMS_PATIENCE_CIB;
+	}
+	missing |= unless(cluster->freezes, VRMS_PATIENCE_POLICY);
+	if (!cluster->asks_first) {
+		return missing | 1U << VRMS_PATIENCE_VERDICT;
+	}
+	/* With a grace yet to be written, the time-out has to fit that one. */
+	int64_t grace_ms =
+	    cluster->grace_ms > facts->detection_ms ? cluster->grace_ms : facts->detection_ms;
+
+	missing |= unless(cluster->grace_ms >= facts->detection_ms, VRMS_PATIENCE_GRACE);
+	return missing |
+	       unless(cluster->timeout_ms >= grace_ms + TIMEOUT_SPARE_MS, VRMS_PATIENCE_TIMEOUT);
+}
+
+enum vrms_reason vrms_patience_judge(const struct vrms_patience_facts *facts)
+{
+	unsigned missing = facts->host_count == 1 ? 0 : vrms_patience_missing(facts);
+
+	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
+		if ((missing >> sign & 1) != 0) {
+			return reasons[sign];
+		}
+	}
+	return VRMS_REASON_NONE;
+}
+
+enum vrms_reason vrms_patience_reason(enum vrms_patience_sign sign)
+{
+	return (unsigned)sign < VRMS_PATIENCE_SIGN_COUNT ? reasons[sign] : VRMS_REASON_NONE;
+}
+
+void vrms_patience_advise(enum vrms_patience_sign sign, const struct vrms_patience_facts *facts,
+			  char *text, size_t bytes)
+{
+	int64_t grace_ms = facts->cluster.grace_ms > facts->detection_ms ? facts->cluster.grace_ms
+									 : facts->detection_ms;
+	int64_t wanted_ms =
+	    sign == VRMS_PATIENCE_TIMEOUT ? grace_ms + TIMEOUT_SPARE_MS : facts->detection_ms;
+	char number[24];
+	const char *gap = strstr(lines[sign], "@s");
+
+	if (gap == NULL) {
+		snprintf(text, bytes, "%s", lines[sign]);
+		return;
+	}
+	snprintf(number, sizeof(number), "%lld", (long long)((wanted_ms + 999) / 1000));
+	snprintf(text, bytes, "%.*s%s%s", (int)(gap - lines[sign]), lines[sign], number,
+		 gap + strlen("@"));
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/core/totem_lines.h"
+
+#include <stdio.h>
+
+enum {
+	RETRANSMIT_MS_MIN = 30, /* MINIMUM_TIMEOUT */
+	JOINS = 4,              /* offers that a new ring's hosts may repeat until they are heard */
+	RELOAD_MS = 400,
+};
+
+struct floor {
+	int64_t token_ms;
+	const char *line;
+};
+
+static void ask(struct floor *floor, int64_t token_ms, const char *line)
+{
+	if (token_ms > floor->token_ms) {
+		*floor = (struct floor){token_ms, line};
+	}
+}
+
+/* How long a token takes that is sent again as often as corosync wants: (n + 0.2) x interval. */
+static int64_t resend_ms(int64_t retransmits, int64_t interval_ms)
+{
+	return ((10 * retransmits + 2) * interval_ms + 9) / 10;
+}
+
+int64_t vrms_totem_lines_floor_ms(const struct vrms_totem_lines *lines, const char **ret_line)
+{
+	struct floor floor = {0};
+
+	/* Consensus is 1.2 x token.  Shorter than `join` it is an error, and hosts that live give
+	 * each other up before they have repeated their offer. */
+	if (lines->join_ms > 0) {
+		ask(&floor, (10 * JOINS * lines->join_ms + 11) / 12, "join");
+	}
+	if (lines->retransmit_ms > 0) {
+		ask(&floor, resend_ms(lines->retransmits, lines->retransmit_ms),
+		    "token_retransmit");
+	} else {
+		ask(&floor, resend_ms(lines->retransmits, RETRANSMIT_MS_MIN),
+		    "token_retransmits_before_loss_const");
+	}
+	/* An idle ring's first host keeps the token for so long: 0.2 x token by default. */
+	ask(&floor, 5 * lines->hold_ms, "hold");
+	if (lines->refuses_reload) {
+		ask(&floor, RELOAD_MS, "a reload");
+	}
+	*ret_line = floor.line;
+	return floor.token_ms;
+}
+
+unsigned vrms_totem_lines_remark(const struct vrms_totem_lines *lines,
+				 char remarks[VRMS_TOTEM_REMARKS_MAX][VRMS_TOTEM_REMARK_BYTES])
+{
+	const char *line;
+	int64_t floor_ms = vrms_totem_lines_floor_ms(lines, &line);
+	unsigned count = 0;
+
+	if (floor_ms == RELOAD_MS && lines->refuses_reload) {
+		snprintf(
+		    remarks[count++], VRMS_TOTEM_REMARK_BYTES,
+		    "this corosync refuses a reload of corosync.conf, as for a new host, with a "
+		    "token below %d ms; one after 3.1.10 does not",
+		    RELOAD_MS);
+	} else if (floor_ms > 200) {
+		snprintf(
+		    remarks[count++], VRMS_TOTEM_REMARK_BYTES,
+		    "totem.%s in corosync.conf allows no token below %lld ms: without that line "
+		    "it may be shorter",
+		    line, (long long)floor_ms);
+	}
+	if (lines->consensus_ms > 0) {
+		snprintf(
+		    remarks[count++], VRMS_TOTEM_REMARK_BYTES,
+		    "totem.consensus is %lld ms in corosync.conf: vrmsd sets 1.2 times the token "
+		    "while that is shorter; remove the line",
+		    (long long)lines->consensus_ms);
+	}
+	if (lines->has_quorum_device) {
+		snprintf(
+		    remarks[count++], VRMS_TOTEM_REMARK_BYTES,
+		    "a quorum device is asked at each change of the membership: a fence waits for "
+		    "it, about 9 s with its defaults, however short the token is "
+		    "(quorum.device.timeout and sync_timeout in corosync.conf)");
+	}
+	return count;
+}

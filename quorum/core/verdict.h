@@ -1,0 +1,124 @@
+/* verdict.h - decides whether a fence that Pacemaker has requested may go on.
+ *
+ * Pacemaker decides on a fence once and never withdraws the request, so the request can outlive its
+ * cause.  The rule here is that a fence goes on only if the cluster would still ask for it now.
+ * Nothing is remembered between two runs, so all levels and all hosts come to the same answer.
+ *
+ *   The target is            and                                         The answer is
+ *   outside the membership   this host may fence                         by the beats, see below
+ *   outside the membership   this host has no quorum                     REFUSE
+ *   a member                 the scheduler would not fence it            REFUSE
+ *   a member                 the scheduler would fence it, online        DONE
+ *   a member                 the CIB does not have it online             DONE after the settle time
+ *
+ * Only a request of Pacemaker's controller is ever refused.  When Pacemaker cannot be asked for the
+ * settle time, the fence goes on.  A wrong refusal costs one run of the scheduler, because the
+ * controller asks again while it has a reason.
+ *
+ * A target outside the membership has the grace period to return, but only while its beat shows
+ * that it lives.  DONE means that the real device may act; only that device says that a node is
+ * off.
+ *
+ * The module is pure: it reads no clock and asks Pacemaker through the caller's functions.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_QUORUM_CORE_VERDICT_H
+#define VRMS_QUORUM_CORE_VERDICT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "quorum/core/reason.h"
+
+/* The CIB has this long to follow a change of the membership. */
+enum { VRMS_VERDICT_SETTLE_MS = 5000 };
+
+/* The effect of no-quorum-policy on fencing.  Source: pe_can_fence() and unpack_node_state() in
+ * Pacemaker's lib/pengine. */
+enum vrms_verdict_policy {
+	VRMS_VERDICT_POLICY_WAIT,   /* stop, freeze or demote: lost nodes are not fenced */
+	VRMS_VERDICT_POLICY_IGNORE, /* lost nodes are fenced without quorum, too */
+	VRMS_VERDICT_POLICY_FENCE,  /* suicide or fence: the partition fences its own members */
+};
+
+/* The client of the fencer that waits for the fence. */
+enum vrms_verdict_client {
+	VRMS_VERDICT_CLIENT_UNKNOWN,
+	VRMS_VERDICT_CLIENT_CONTROLLER, /* and no other client */
+	VRMS_VERDICT_CLIENT_OTHER,      /* such as an admin or DLM */
+};
+
+/* The scheduler's decision about the target, from this host's CIB. */
+enum vrms_verdict_schedule {
+	VRMS_VERDICT_SCHEDULE_UNKNOWN,
+	VRMS_VERDICT_SCHEDULE_NO_FENCE,
+	VRMS_VERDICT_SCHEDULE_FENCE_ONLINE,  /* for example after a failed stop */
+	VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE, /* the CIB is behind, or the target's controller died
+					      */
+};
+
+/* The queries take time, so a host that has died costs neither of them. */
+struct vrms_verdict_pacemaker {
+	void *context;
+	enum vrms_verdict_client (*query_client)(void *context);
+	enum vrms_verdict_schedule (*query_scheduler)(void *context);
+};
+
+struct vrms_verdict_config {
+	int64_t grace_ms;  /* >= 0 */
+	int64_t silent_ms; /* beat interval x k, > 0 */
+	enum vrms_verdict_policy policy;
+};
+
+enum vrms_verdict_beat {
+	VRMS_BEAT_READ,       /* the four members about the beat are valid */
+	VRMS_BEAT_ABSENT,     /* the area is readable and has no such node */
+	VRMS_BEAT_UNREADABLE, /* error, checksum, time-out, another cluster's area */
+	VRMS_BEAT_PENDING,    /* no answer yet: the read is under way */
+};
+
+enum vrms_verdict_member {
+	VRMS_VERDICT_MEMBER_UNKNOWN, /* corosync cannot be asked, or the target is a remote node */
+	VRMS_VERDICT_MEMBER_OUT,
+	VRMS_VERDICT_MEMBER_IN,
+	VRMS_VERDICT_MEMBER_PENDING, /* corosync has not answered yet, as while a ring forms */
+};
+
+/* One look at the world. */
+struct vrms_verdict_look {
+	int64_t now_ms;
+	enum vrms_verdict_beat beat;
+	uint64_t sequence;
+	uint64_t boot;
+	bool is_stopped;
+	int64_t unchanged_ms; /* the sequence has been the same for at least this long */
+	enum vrms_verdict_member member;
+	bool is_quorate; /* valid with OUT and IN */
+};
+
+enum vrms_verdict_answer { VRMS_VERDICT_WAIT, VRMS_VERDICT_DONE, VRMS_VERDICT_REFUSE };
+
+/* Plain data: begin it with vrms_verdict_begin(). */
+struct vrms_verdict {
+	struct vrms_verdict_config config;
+	int64_t begin_ms;
+	int64_t unsure_ms;   /* since when Pacemaker gives no clear answer; -1: it does */
+	uint64_t first_boot; /* of the target; 0: its beat has not been read yet */
+};
+
+void vrms_verdict_begin(struct vrms_verdict *verdict, const struct vrms_verdict_config *config,
+			int64_t now_ms);
+
+/* Decides from one look.  A caller that cannot act on DONE at once calls again before it does.
+ *
+ * ret_reason: why DONE or REFUSE; untouched for WAIT. */
+enum vrms_verdict_answer vrms_verdict_step(struct vrms_verdict *verdict,
+					   const struct vrms_verdict_look *look,
+					   const struct vrms_verdict_pacemaker *pacemaker,
+					   enum vrms_reason *ret_reason);
+
+/* Returns the milliseconds that are left of the grace period; never below 0. */
+int64_t vrms_verdict_left_ms(const struct vrms_verdict *verdict, int64_t now_ms);
+
+#endif

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/daemon/daemon_claim.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "common/file.h"
+#include "common/log.h"
+#include "quorum/fencing/guest_nets.h"
+#include "quorum/api/verdict_socket.h"
+
+#define BOOK_PATH "/run/vrms/claim"
+
+static const struct {
+	const char *name, *text;
+} states[] = {
+    [VRMS_CLAIM_NONE] = {"none", "this host claims no fence"},
+    [VRMS_CLAIM_WANTS] = {"wants", "this host claims the fence on the SAN"},
+    [VRMS_CLAIM_FAILED] = {"failed", "the fence has failed: the other host may try"},
+    [VRMS_CLAIM_DONE] = {"done", "this host has fenced the other"},
+};
+
+/* NULL unless there are two. */
+static const char *other_host(const struct vrms_daemon *daemon)
+{
+	const struct vrms_corosync_conf *conf =
+	    daemon->cluster == NULL ? NULL : vrms_corosync_conf(daemon->cluster);
+
+	if (conf == NULL || conf->host_count != 2) {
+		return NULL;
+	}
+	return conf->hosts[conf->hosts[0].node == vrms_corosync_self(daemon->cluster) ? 1 : 0].name;
+}
+
+static void save(const struct vrms_daemon *daemon)
+{
+	struct vrms_error error;
+
+	if (vrms_file_write(BOOK_PATH, &daemon->book, sizeof(daemon->book), 0600, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
+	}
+}
+
+static void publish(struct vrms_daemon *daemon, const struct vrms_claim_book *old)
+{
+	const struct vrms_claim *claim = &daemon->book.claim;
+
+	if (claim->state != old->claim.state || claim->ring != old->claim.ring ||
+	    daemon->book.until_ms != old->until_ms) {
+		save(daemon);
+	}
+	if (daemon->beater != NULL) {
+		vrms_beater_set_fence(daemon->beater, claim);
+	}
+	if (claim->state != old->claim.state) {
+		vrms_daemon_record(daemon, "claim",
+				   json_pack("{s:s*, s:s, s:s, s:i, s:i, s:i}", "target",
+					     other_host(daemon), "state", states[claim->state].name,
+					     "text", states[claim->state].text, "broken_networks",
+					     (int)claim->rank.broken_count, "priority",
+					     (int)claim->rank.priority, "vms",
+					     (int)claim->rank.vm_count));
+	}
+}
+
+void vrms_daemon_open_claim(struct vrms_daemon *daemon)
+{
+	struct vrms_claim_book *book = &daemon->book;
+	char *bytes VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+
+	if (vrms_file_read(BOOK_PATH, sizeof(*book), &bytes, &size, NULL) == 0 &&
+	    size == sizeof(*book)) {
+		memcpy(book, bytes, size);
+	}
+	if (book->claim.boot != daemon->boot || book->claim.state > VRMS_CLAIM_DONE) {
+		*book = (struct vrms_claim_book){
+		    .claim = {.state = VRMS_CLAIM_NONE, .boot = daemon->boot}};
+	}
+}
+
+static uint32_t count_broken(struct vrms_daemon *daemon)
+{
+	struct vrms_error error;
+
+	if (daemon->nets == NULL &&
+	    vrms_guest_nets_start(daemon->settings->guest_interfaces,
+				  daemon->settings->guest_addresses, &daemon->nets, &error) < 0) {
+		vrms_log(LOG_WARNING, "guests' networks are not watched: %s", error.text);
+		return 0;
+	}
+	return vrms_guest_nets_broken(daemon->nets);
+}
+
+void vrms_daemon_check_claim(struct vrms_daemon *daemon)
+{
+	const struct vrms_claim_book old = daemon->book;
+	bool is_of_two = other_host(daemon) != NULL;
+
+	if (daemon->beater == NULL) {
+		return;
+	}
+	if (is_of_two) {
+		daemon->book.claim.rank = (struct vrms_claim_rank){
+		    .broken_count = count_broken(daemon),
+		    .priority = daemon->standing.priority,
+		    .vm_count = daemon->standing.vm_count,
+		};
+	}
+	vrms_claim_tick(&daemon->book,
+			is_of_two && daemon->ring_count == 2 ? daemon->ring.sequence : 0,
+			vrms_daemon_now_ms());
+	publish(daemon, &old);
+}
+
+bool vrms_daemon_hear_claim(struct vrms_daemon *daemon, json_t *object)
+{
+	const struct vrms_claim_book old = daemon->book;
+	const char *state = json_string_value(json_object_get(object, "state"));
+	struct vrms_claim_wish wish;
+	bool is_wish = vrms_verdict_line_unpack_wish(object, &wish);
+
+	if (is_wish) {
+		vrms_claim_take_wish(&daemon->book, &wish, vrms_daemon_now_ms());
+	} else if (state != NULL && strcmp(state, "seen") != 0) {
+		daemon->book.claim.is_asked = strcmp(state, "asked") == 0;
+	}
+	publish(daemon, &old);
+	return is_wish;
+}
+
+void vrms_daemon_end_claim(struct vrms_daemon *daemon, const char *target, bool is_fenced)
+{
+	const struct vrms_claim_book old = daemon->book;
+	const char *other = other_host(daemon);
+
+	if (daemon->beater != NULL && other != NULL && strcasecmp(other, target) == 0) {
+		vrms_claim_take_outcome(&daemon->book, is_fenced);
+		publish(daemon, &old);
+	}
+}

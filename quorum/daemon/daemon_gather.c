@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/daemon/daemon_gather.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "common/utf8.h"
+#include "quorum/daemon/gather_child.h"
+#include "quorum/daemon/gather_group.h"
+
+enum { CHILDREN_MAX = 16, CHILDREN_OF_OTHERS_MAX = 4 };
+
+struct vrms_daemon_gather {
+	struct vrms_gather *core;
+	struct vrms_gather_group group;
+	struct vrms_gather_child children[CHILDREN_MAX];
+};
+
+static int send_to_group(void *context, const char *message, struct vrms_error *error)
+{
+	struct vrms_daemon *daemon = context;
+
+	return vrms_gather_group_send(&daemon->gather->group, message, error);
+}
+
+static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_question *question,
+		       struct vrms_gather_ticket ticket, struct vrms_error *error)
+{
+	size_t first = question->is_from_root ? 0 : CHILDREN_MAX - CHILDREN_OF_OTHERS_MAX;
+
+	for (size_t i = first; i < CHILDREN_MAX; i++) {
+		struct vrms_gather_child *child = &daemon->gather->children[i];
+
+		if (child->pid == 0) {
+			*child = (struct vrms_gather_child){
+			    .loop = daemon->loop,
+			    .gather = daemon->gather->core,
+			    .ticket = ticket,
+			    .until_ms = vrms_daemon_now_ms() + question->timeout_ms,
+			};
+			return vrms_gather_child_start(child, question, error);
+		}
+	}
+	return vrms_error_set(error, -EBUSY, "the host's vrmsd is busy with too many questions");
+}
+
+static void on_asked(void *context, const struct vrms_gather_question *question,
+		     struct vrms_gather_ticket ticket)
+{
+	struct vrms_daemon *daemon = context;
+	const struct vrms_gather_row *row = NULL;
+	struct vrms_error error = {"out of memory"};
+	json_t *answer = NULL;
+	int rc = vrms_gather_find_row(question->name, question->is_from_root, &row, &error);
+
+	if (rc == 0 && row->answer != NULL) {
+		(void)row->answer(daemon, question->arguments, &answer, &error);
+	} else if (rc == 0 && start_child(daemon, question, ticket, &error) == 0) {
+		return;
+	}
+	vrms_gather_reply(daemon->gather->core, ticket, answer, error.text);
+}
+
+static void on_group(void *core, uint32_t self, const uint32_t *nodes, size_t count)
+{
+	vrms_gather_take_group(core, self, nodes, count);
+}
+
+static void on_message(void *core, uint32_t sender, const char *bytes, size_t size)
+{
+	vrms_gather_take_message(core, sender, bytes, size);
+}
+
+static struct vrms_daemon_gather *make(struct vrms_daemon *daemon)
+{
+	const struct vrms_gather_port port = {daemon, send_to_group, on_asked};
+	struct vrms_daemon_gather *gather VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*gather));
+
+	if (gather == NULL) {
+		return NULL;
+	}
+	gather->core =
+	    vrms_gather_new(&port, (int64_t)(daemon->boot >> 2) + vrms_daemon_now_ms() * 1000);
+	gather->group = (struct vrms_gather_group){daemon->loop, "vrmsd-gather", gather->core,
+						   on_group, on_message};
+	return gather->core != NULL ? VRMS_TAKE(gather) : NULL;
+}
+
+void vrms_daemon_gather_tick(struct vrms_daemon *daemon)
+{
+	int64_t now_ms = vrms_daemon_now_ms();
+
+	if (daemon->gather == NULL && (daemon->gather = make(daemon)) == NULL) {
+		return;
+	}
+	if (daemon->cluster != NULL) {
+		vrms_gather_group_tick(&daemon->gather->group);
+	}
+	vrms_gather_tick(daemon->gather->core, now_ms);
+	for (size_t i = 0; i < CHILDREN_MAX; i++) {
+		vrms_gather_child_tick(&daemon->gather->children[i], now_ms);
+	}
+}
+
+void vrms_daemon_gather_stop(struct vrms_daemon *daemon)
+{
+	if (daemon->gather == NULL) {
+		return;
+	}
+	for (size_t i = 0; i < CHILDREN_MAX; i++) {
+		vrms_gather_child_abandon(&daemon->gather->children[i]);
+	}
+	vrms_gather_group_close(&daemon->gather->group);
+	vrms_gather_free(daemon->gather->core);
+	free(VRMS_TAKE(daemon->gather));
+}
+
+static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_question *question,
+		       int64_t uid, const char *host, int64_t *ret_id, struct vrms_error *error)
+{
+	char names[VRMS_MEMBERS_MAX][VRMS_COROSYNC_NAME_BYTES];
+	struct vrms_gather_host hosts[VRMS_MEMBERS_MAX];
+	size_t count = 0;
+
+	for (unsigned i = 0; i < daemon->ring_count; i++) {
+		vrms_corosync_node_name(daemon->cluster, daemon->ring_nodes[i], names[i]);
+		if (host == NULL || (count == 0 && strcasecmp(host, names[i]) == 0)) {
+			hosts[count++] = (struct vrms_gather_host){daemon->ring_nodes[i],
+								   host != NULL ? host : names[i]};
+		}
+	}
+	if (count == 0) {
+		return vrms_error_set(error, -ENOENT, "%s is no member of the ring",
+				      host != NULL ? host : "this host");
+	}
+	vrms_gather_tick(daemon->gather->core, vrms_daemon_now_ms());
+	return vrms_gather_begin(daemon->gather->core, question, uid, hosts, count, ret_id, error);
+}
+
+static json_t *refusal(struct vrms_error *error)
+{
+	vrms_utf8_mend(error->text);
+	return json_pack("{s:b, s:s}", "ok", 0, "error", error->text);
+}
+
+json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *request)
+{
+	struct vrms_error error = {"gather: needs \"question\", an object \"arguments\", and "
+				   "\"timeout_ms\" of a day at most"};
+	const struct vrms_gather_row *row;
+	const char *name, *host = NULL;
+	json_t *arguments;
+	json_int_t uid, timeout_ms;
+	int64_t id = 0;
+
+	if (json_unpack((json_t *)request, "{s:s, s:o, s?s, s:I, s:I}", "question", &name,
+			"arguments", &arguments, "host", &host, "timeout_ms", &timeout_ms, "uid",
+			&uid) < 0 ||
+	    !json_is_object(arguments) || timeout_ms <= 0 ||
+	    timeout_ms > VRMS_GATHER_TIMEOUT_MS_MAX ||
+	    vrms_gather_find_row(name, uid == 0, &row, &error) < 0) {
+		return refusal(&error);
+	}
+	if (daemon->cluster == NULL || daemon->gather == NULL ||
+	    !daemon->gather->group.has_joined) {
+		return json_pack("{s:b, s:s}", "ok", 1, "alone", "vrmsd is in no ring");
+	}
+	const struct vrms_gather_question question = {name, arguments, uid == 0, timeout_ms};
+
+	if (ask_members(daemon, &question, uid, host, &id, &error) < 0) {
+		return refusal(&error);
+	}
+	return json_pack("{s:b, s:I}", "ok", 1, "id", (json_int_t)id);
+}
+
+json_t *vrms_daemon_gather_collect(struct vrms_daemon *daemon, const json_t *request)
+{
+	json_int_t id, uid;
+	json_t *reply = NULL;
+
+	if (daemon->gather != NULL &&
+	    json_unpack((json_t *)request, "{s:I, s:I}", "id", &id, "uid", &uid) == 0) {
+		reply = vrms_gather_collect(daemon->gather->core, id, uid);
+	}
+	if (reply == NULL) {
+		return refusal(&(struct vrms_error){"vrmsd has forgotten the question"});
+	}
+	json_object_set_new(reply, "ok", json_true());
+	return reply;
+}

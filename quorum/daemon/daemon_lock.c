@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/daemon/daemon_lock.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/field.h"
+#include "common/file.h"
+#include "common/log.h"
+#include "lvm/host_lock.h"
+#include "quorum/daemon/gather_group.h"
+#include "quorum/core/vg_lock.h"
+
+#define SUSPECTS_PATH "/run/vrms/lvm-suspects" /* node ids, as in memory */
+
+enum { MESSAGE_BYTES = 48 }; /* "[WORD,TICKET,LIFE]" */
+
+struct vrms_daemon_lock {
+	struct vrms_vg_lock core;
+	struct vrms_gather_group group;
+	uint32_t ids[VRMS_VG_LOCK_HOSTS_MAX]; /* by bit; 0: free */
+	bool has_too_many, has_lost_word;
+	uint64_t group_bits, stored_bits;
+	json_int_t writer, view_number;
+};
+
+static uint64_t bit_of(struct vrms_daemon_lock *lock, uint32_t id)
+{
+	for (unsigned i = 0; id != 0 && i < VRMS_VG_LOCK_HOSTS_MAX; i++) {
+		if (lock->ids[i] == id || lock->ids[i] == 0) {
+			lock->ids[i] = id;
+			return UINT64_C(1) << i;
+		}
+	}
+	lock->has_too_many = lock->has_too_many || id != 0;
+	return 0;
+}
+
+static json_t *names_of(const struct vrms_daemon *daemon, uint64_t bits)
+{
+	json_t *names = json_array();
+
+	for (; daemon->cluster != NULL && bits != 0; bits &= bits - 1) {
+		char name[VRMS_COROSYNC_NAME_BYTES];
+
+		vrms_corosync_node_name(daemon->cluster, daemon->lock->ids[__builtin_ctzll(bits)],
+					name);
+		json_array_append_new(names, json_string(name) ?: json_string("?"));
+	}
+	return names;
+}
+
+static void store_suspects(struct vrms_daemon_lock *lock)
+{
+	uint32_t ids[VRMS_VG_LOCK_HOSTS_MAX] = {0};
+	struct vrms_error error;
+	size_t count = 0;
+
+	if (lock->stored_bits == lock->core.suspect_bits) {
+		return;
+	}
+	lock->stored_bits = lock->core.suspect_bits;
+	for (uint64_t bits = lock->stored_bits; bits != 0; bits &= bits - 1) {
+		ids[count++] = lock->ids[__builtin_ctzll(bits)];
+	}
+	if (vrms_file_write(SUSPECTS_PATH, ids, count * sizeof(ids[0]), 0600, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
+	}
+}
+
+static void load_suspects(struct vrms_daemon_lock *lock)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(SUSPECTS_PATH, O_RDONLY | O_CLOEXEC);
+
+	for (uint32_t id; fd >= 0 && read(fd, &id, sizeof(id)) == sizeof(id);) {
+		lock->core.suspect_bits |= bit_of(lock, id);
+	}
+	lock->stored_bits = lock->core.suspect_bits;
+}
+
+static void feed(struct vrms_daemon *daemon, struct vrms_vg_lock_event event)
+{
+	struct vrms_daemon_lock *lock = daemon->lock;
+	bool was_held = lock->core.phase == VRMS_VG_LOCK_HOLDING;
+	struct vrms_vg_lock_plan plan;
+
+	vrms_vg_lock_step(&lock->core, &event, &plan);
+	store_suspects(lock);
+	if (was_held != (lock->core.phase == VRMS_VG_LOCK_HOLDING)) {
+		vrms_daemon_record(daemon, "storage-lock",
+				   json_pack("{ss}", "state", was_held ? "released" : "held"));
+	}
+	for (unsigned i = 0; i < plan.count; i++) {
+		char text[MESSAGE_BYTES];
+
+		snprintf(text, sizeof(text), "[%d,%" PRIu64 ",%" PRIu32 "]",
+			 (int)plan.messages[i].word, plan.messages[i].ticket,
+			 plan.messages[i].life);
+		if (vrms_gather_group_send(&lock->group, text, NULL) < 0) {
+			lock->has_lost_word = lock->group.is_open;
+		}
+	}
+}
+
+static void look_around(struct vrms_daemon *daemon, bool is_news)
+{
+	struct vrms_daemon_lock *lock = daemon->lock;
+	const struct vrms_vg_lock_view *old = &lock->core.view;
+	struct vrms_vg_lock_view view = {.self_id = lock->group.self,
+					 .self_bit = bit_of(lock, lock->group.self),
+					 .group_bits = lock->group_bits};
+
+	if (daemon->cluster != NULL) {
+		const struct vrms_corosync_conf *conf = vrms_corosync_conf(daemon->cluster);
+
+		for (unsigned i = 0; i < conf->host_count; i++) {
+			view.listed_bits |= bit_of(lock, conf->hosts[i].node);
+		}
+		for (unsigned i = 0; i < daemon->ring_count; i++) {
+			view.ring_bits |= bit_of(lock, daemon->ring_nodes[i]);
+		}
+		view.is_quorate = daemon->quorate && !lock->has_too_many &&
+				  (view.listed_bits & view.self_bit) != 0;
+	}
+	if (is_news || view.listed_bits != old->listed_bits || view.ring_bits != old->ring_bits ||
+	    view.is_quorate != old->is_quorate) {
+		lock->view_number++;
+		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_VIEW, .view = view});
+		if (view.is_quorate) { /* a host that the admin has taken off the list cannot be
+					  fenced any more */
+			feed(daemon,
+			     (struct vrms_vg_lock_event){VRMS_VG_LOCK_FENCED,
+							 ~(view.listed_bits | view.ring_bits |
+							   view.group_bits)});
+		}
+	}
+}
+
+/* As in quorum/api/gather.h, a node with a second process in the group is not heard. */
+static void on_group(void *context, uint32_t self, const uint32_t *nodes, size_t count)
+{
+	struct vrms_daemon *daemon = context;
+	uint64_t once = 0, twice = 0;
+
+	(void)self;
+	for (size_t i = 0; i < count; i++) {
+		uint64_t bit = bit_of(daemon->lock, nodes[i]);
+
+		twice |= once & bit;
+		once |= bit;
+	}
+	daemon->lock->group_bits = once & ~twice;
+	look_around(daemon, true);
+}
+
+static void on_message(void *context, uint32_t sender, const char *bytes, size_t size)
+{
+	struct vrms_daemon *daemon = context;
+	json_auto_t *message = size < MESSAGE_BYTES ? json_loadb(bytes, size, 0, NULL) : NULL;
+	json_int_t word, ticket, life;
+
+	if (json_unpack(message, "[III]", &word, &ticket, &life) < 0 || word < 0 ||
+	    word > VRMS_VG_LOCK_YES || ticket < 0) {
+		return;
+	}
+	look_around(daemon, false);
+	feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_HEARD, bit_of(daemon->lock, sender),
+						 .message = {(enum vrms_vg_lock_word)word,
+							     (uint64_t)ticket, (uint32_t)life}});
+}
+
+static void make(struct vrms_daemon *daemon)
+{
+	struct vrms_daemon_lock *lock = daemon->lock = calloc(1, sizeof(*lock));
+
+	if (lock == NULL) {
+		return;
+	}
+	lock->group =
+	    (struct vrms_gather_group){daemon->loop, "vrmsd-lock", daemon, on_group, on_message};
+	lock->core.life = arc4random();
+	lock->core.phase = vrms_seat_is_taken() ? VRMS_VG_LOCK_HOLDING : VRMS_VG_LOCK_IDLE;
+	lock->view_number = vrms_daemon_now_ms() * 1000; /* above those of the last daemon */
+	load_suspects(lock);
+}
+
+void vrms_daemon_lock_tick(struct vrms_daemon *daemon)
+{
+	if (daemon->lock == NULL) {
+		make(daemon);
+	}
+	struct vrms_daemon_lock *lock = daemon->lock;
+
+	if (lock == NULL) {
+		return;
+	}
+	if (lock->has_lost_word) { /* in a new group all say everything again */
+		vrms_gather_group_close(&lock->group);
+		lock->has_lost_word = false;
+	}
+	if (daemon->cluster != NULL) {
+		vrms_gather_group_tick(&lock->group);
+	}
+	look_around(daemon, false);
+	if (lock->core.phase != VRMS_VG_LOCK_IDLE && !vrms_seat_is_taken()) {
+		lock->writer = 0;
+		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_DONE});
+	}
+}
+
+void vrms_daemon_lock_stop(struct vrms_daemon *daemon)
+{
+	if (daemon->lock == NULL) {
+		return;
+	}
+	if (daemon->lock->core.phase == VRMS_VG_LOCK_WAITING || !vrms_seat_is_taken()) {
+		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_DONE});
+	}
+	vrms_gather_group_close(&daemon->lock->group);
+	free(VRMS_TAKE(daemon->lock));
+}
+
+void vrms_daemon_lock_take_fence(struct vrms_daemon *daemon, const char *name)
+{
+	for (uint64_t bits = daemon->lock != NULL ? daemon->lock->core.suspect_bits : 0; bits != 0;
+	     bits &= bits - 1) {
+		json_auto_t *names = names_of(daemon, bits & -bits);
+
+		if (strcasecmp(json_string_value(json_array_get(names, 0)) ?: "", name) == 0) {
+			feed(daemon,
+			     (struct vrms_vg_lock_event){VRMS_VG_LOCK_FENCED, bits & -bits});
+		}
+	}
+}
+
+static json_t *describe(const struct vrms_daemon *daemon)
+{
+	static const char *const texts[] = {
+	    [VRMS_VG_LOCK_CLEAR] = " has the lock",
+	    [VRMS_VG_LOCK_NO_QUORUM] = " has no quorum",
+	    [VRMS_VG_LOCK_NO_DAEMON] = " runs no vrmsd, or an older one",
+	    [VRMS_VG_LOCK_LOST] = " is lost and not yet confirmed off",
+	    [VRMS_VG_LOCK_SUSPECT] =
+		" has left with the lock: bring it back, or fence it (stonith_admin --fence)",
+	    [VRMS_VG_LOCK_UNCONFIRMED] = " has the lock, or knows of a host that comes first",
+	};
+	const struct vrms_daemon_lock *lock = daemon->lock;
+	uint64_t bits;
+	enum vrms_vg_lock_obstacle obstacle = vrms_vg_lock_obstacle(&lock->core, &bits);
+	json_auto_t *names = names_of(daemon, bits);
+
+	return json_pack("{sb sI sb sb sI so ss+}", "ok", 1, "self", (json_int_t)lock->group.self,
+			 "held", lock->core.phase == VRMS_VG_LOCK_HOLDING, "lost",
+			 obstacle == VRMS_VG_LOCK_LOST, "view", lock->view_number, "hosts",
+			 names_of(daemon, lock->core.view.listed_bits | lock->core.view.ring_bits),
+			 "why", json_string_value(json_array_get(names, 0)) ?: "this host",
+			 texts[obstacle]);
+}
+
+json_t *vrms_daemon_lock_answer(struct vrms_daemon *daemon, const json_t *request)
+{
+	json_int_t writer = vrms_field_int(request, "writer");
+	struct vrms_daemon_lock *lock = daemon->lock;
+	uint64_t off_bits = 0;
+
+	if (lock == NULL || vrms_field_int(request, "uid") != 0) {
+		return json_pack("{sb ss}", "ok", 0, "error",
+				 lock == NULL ? "out of memory" : "only root may use the storage");
+	}
+	vrms_daemon_lock_tick(daemon);
+	if (writer > 0 && writer != lock->writer) {
+		lock->writer = writer;
+		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_WANT});
+	}
+	VRMS_EACH (id, json_object_get(request, "off")) {
+		off_bits |= bit_of(lock, (uint32_t)json_integer_value(id));
+	}
+	if (writer > 0 && vrms_field_int(request, "view") == lock->view_number) {
+		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_OFF, off_bits});
+	}
+	return describe(daemon);
+}

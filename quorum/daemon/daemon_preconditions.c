@@ -1,0 +1,304 @@
+/* May the token be short here?  The facts for quorum/core/preconditions.h, and what follows from
+ * them.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "common/ini.h"
+#include "common/log.h"
+#include "common/text.h"
+#include "quorum/daemon/daemon.h"
+#include "quorum/fencing/topology.h"
+#include "quorum/core/watchdog.h"
+
+enum {
+	BEATS_MS = 3000, /* storage that hiccups is no reason to change the token */
+	SAY_MS = 5000,
+	SBD_MS = 5000, /* the default of SBD_WATCHDOG_TIMEOUT */
+	SBD_BYTES_MAX = 1 << 20,
+	RELOAD_MS = 10000,       /* for the second one */
+	RELOAD_AGAIN_MS = 60000, /* it does not help everywhere */
+};
+
+/* From the last packet of a host to its loss, under the token as configured. */
+static int64_t detection_ms(const struct vrms_daemon *daemon)
+{
+	int64_t token_ms = daemon->configured_ms;
+	int64_t consensus_ms =
+	    daemon->cluster == NULL ? 0 : vrms_corosync_conf(daemon->cluster)->lines.consensus_ms;
+
+	return token_ms + (consensus_ms > 0 ? consensus_ms : token_ms * 12 / 10);
+}
+
+static int64_t read_sbd_ms(const char *path, int64_t sbd_ms)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_ini ini;
+
+	if (vrms_text_read(path, SBD_BYTES_MAX, &text, NULL, NULL) < 0 ||
+	    vrms_ini_begin(&ini, path, text, NULL) < 0) {
+		return sbd_ms;
+	}
+	while (vrms_ini_next(&ini)) {
+		const char *name;
+		char *value;
+
+		if (vrms_ini_setting(&ini, &name, &value, NULL) == 0 &&
+		    strcmp(name, "SBD_WATCHDOG_TIMEOUT") == 0) {
+			sbd_ms = vrms_topology_ms(vrms_ini_unquote(value), sbd_ms);
+		}
+	}
+	vrms_ini_done(&ini);
+	return sbd_ms;
+}
+
+static struct vrms_watchdog watchdog_of(const struct vrms_daemon *daemon)
+{
+	if (daemon->standing.watchdog_ms == 0) {
+		return (struct vrms_watchdog){0};
+	}
+	return (struct vrms_watchdog){
+	    .wait_ms = daemon->standing.watchdog_ms,
+	    .sbd_ms = read_sbd_ms("/etc/default/sbd", read_sbd_ms("/etc/sysconfig/sbd", SBD_MS)),
+	    .resets_at_once = daemon->standing.resets_at_once,
+	    .detection_ms = detection_ms(daemon),
+	    .floor_ms = daemon->settings->token_floor_ms,
+	};
+}
+
+static bool has_beats(struct vrms_daemon *daemon)
+{
+	int64_t now_ms = vrms_daemon_now_ms();
+
+	if (daemon->beater != NULL && daemon->beats.is_open && !daemon->beats.is_contested &&
+	    !daemon->beats_are_late) {
+		daemon->beats_ms = now_ms;
+	}
+	return daemon->beats_ms != 0 && now_ms - daemon->beats_ms < BEATS_MS;
+}
+
+static bool is_mending_links(const struct vrms_daemon *daemon)
+{
+	return daemon->cluster != NULL && !vrms_daemon_is_trial(daemon) &&
+	       vrms_corosync_conf(daemon->cluster)->has_short_pings && daemon->reloaded_ms != 0 &&
+	       vrms_daemon_now_ms() - daemon->reloaded_ms < RELOAD_MS;
+}
+
+static enum vrms_reason find_hold(const struct vrms_daemon *daemon)
+{
+	bool asks = daemon->mode == VRMS_SETTINGS_TUNING_YES ||
+		    daemon->mode == VRMS_SETTINGS_TUNING_OBSERVE;
+	const struct vrms_watchdog watchdog = watchdog_of(daemon);
+
+	/* Whatever the settings say: this one is about two copies of a VM. */
+	if (!vrms_watchdog_leaves_room(&watchdog)) {
+		return VRMS_REASON_PATIENCE_WATCHDOG;
+	}
+	if (is_mending_links(daemon)) {
+		return VRMS_REASON_TUNER_RELOAD;
+	}
+	return asks ? vrms_patience_judge(&daemon->patience) : VRMS_REASON_NONE;
+}
+
+static void say_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
+{
+	char advice[VRMS_TOTEM_REMARK_BYTES] = "";
+
+	if (reason == VRMS_REASON_NONE) {
+		vrms_log(LOG_NOTICE, "the token may be short: that costs no host that lives");
+		return;
+	}
+	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
+		if (vrms_patience_reason(sign) == reason) {
+			vrms_patience_advise(sign, &daemon->patience, advice, sizeof(advice));
+		}
+	}
+	vrms_log(LOG_NOTICE, "the token stays as configured: %s%s%s", vrms_reason_text(reason),
+		 advice[0] == '\0' ? "" : "; ", advice);
+}
+
+static void check_guard(struct vrms_daemon *daemon)
+{
+	bool is_guarded = daemon->patience.beats &&
+			  (daemon->settings->second_opinion || daemon->patience.cluster.asks_first);
+
+	if (is_guarded == daemon->is_guarded) {
+		return;
+	}
+	daemon->is_guarded = is_guarded;
+	vrms_daemon_record(daemon, "guard", json_pack("{s:b}", "on", is_guarded));
+	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_GUARD,
+								 .value_ms = is_guarded});
+}
+
+/* One of those whose links are wrong asks, when the long token is in force everywhere. */
+static void mend_links(struct vrms_daemon *daemon)
+{
+	int64_t now_ms = vrms_daemon_now_ms();
+	struct vrms_error error;
+
+	if (!is_mending_links(daemon) || !vrms_daemon_is_first_of_group(daemon) ||
+	    daemon->applied_ms != daemon->configured_ms ||
+	    (daemon->asked_reload_ms != 0 && now_ms - daemon->asked_reload_ms < RELOAD_AGAIN_MS)) {
+		return;
+	}
+	for (unsigned i = 0; i < daemon->report_count; i++) {
+		if (daemon->reports[i].applied_ms != daemon->reports[i].configured_ms) {
+			return;
+		}
+	}
+	daemon->asked_reload_ms = now_ms;
+	vrms_log(LOG_NOTICE, "corosync.conf is loaded once more: the first time left knet's "
+			     "time-outs as short as the token was");
+	if (vrms_corosync_reload(daemon->cluster, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
+	}
+}
+
+void vrms_daemon_check_patience(struct vrms_daemon *daemon)
+{
+	if (daemon->cluster == NULL) {
+		return;
+	}
+	daemon->patience = (struct vrms_patience_facts){
+	    .host_count = vrms_corosync_conf(daemon->cluster)->host_count,
+	    .beats = has_beats(daemon),
+	    .detection_ms = detection_ms(daemon),
+	    .cluster = daemon->fencing,
+	};
+	check_guard(daemon);
+	enum vrms_reason held = find_hold(daemon);
+
+	if (held != daemon->held) {
+		daemon->held_since_ms = vrms_daemon_now_ms();
+		daemon->held = held;
+		daemon->is_hold_said = false;
+	}
+	/* A host that boots lacks everything for a moment. */
+	if (!daemon->is_hold_said && vrms_daemon_now_ms() - daemon->held_since_ms >= SAY_MS) {
+		daemon->is_hold_said = true;
+		say_hold(daemon, held);
+		vrms_daemon_record(daemon, "patience",
+				   json_pack("{s:s, s:s}", "reason", vrms_reason_name(held), "text",
+					     vrms_reason_text(held)));
+	}
+	/* A trial's tuner reckons with the cluster that "vrms setup" would make. */
+	if (vrms_daemon_is_trial(daemon) && held != VRMS_REASON_PATIENCE_WATCHDOG) {
+		held = VRMS_REASON_NONE;
+		vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_GUARD,
+									 .value_ms = 1});
+	}
+	vrms_daemon_feed_tuner(daemon,
+			       (struct vrms_tuner_event){.kind = VRMS_TUNER_HOLD, .reason = held});
+	mend_links(daemon);
+}
+
+void vrms_daemon_take_conf(struct vrms_daemon *daemon)
+{
+	const struct vrms_corosync_conf *conf = vrms_corosync_conf(daemon->cluster);
+	const char *line;
+
+	vrms_daemon_feed_tuner(
+	    daemon,
+	    (struct vrms_tuner_event){.kind = VRMS_TUNER_LINES,
+				      .value_ms = vrms_totem_lines_floor_ms(&conf->lines, &line)});
+	/* What knet has been told with a short token will be mended. */
+	if (!is_mending_links(daemon)) {
+		vrms_daemon_feed_tuner(daemon,
+				       (struct vrms_tuner_event){.kind = VRMS_TUNER_LINKS,
+								 .value_ms = conf->link_floor_ms});
+	}
+}
+
+static const struct vrms_beater_row *find_beat(const struct vrms_daemon *daemon, uint32_t node)
+{
+	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
+		if (daemon->beats.rows[slot].node_id == node) {
+			return &daemon->beats.rows[slot];
+		}
+	}
+	return NULL;
+}
+
+/* One whose beats went on after its loss lived.  When it was cut off before the configured token
+ * would have noticed anything, the short token has cost it. */
+void vrms_daemon_take_fence(struct vrms_daemon *daemon, const char *name)
+{
+	const struct vrms_corosync_conf *conf =
+	    daemon->cluster == NULL ? NULL : vrms_corosync_conf(daemon->cluster);
+
+	for (unsigned i = 0; conf != NULL && i < conf->host_count; i++) {
+		uint32_t node = conf->hosts[i].node;
+		const struct vrms_beater_row *beat = find_beat(daemon, node);
+
+		if (strcmp(conf->hosts[i].name, name) != 0 || beat == NULL ||
+		    vrms_members_state(daemon->members, node) != VRMS_MEMBER_LOST) {
+			continue;
+		}
+		int64_t lived_ms = beat->changed_ms - vrms_members_since_ms(daemon->members, node);
+		int64_t silence_ms = beat->interval_ms * daemon->settings->silent_intervals;
+
+		if (lived_ms > silence_ms && lived_ms < detection_ms(daemon) &&
+		    daemon->lost_token_ms < daemon->configured_ms) {
+			vrms_log(LOG_WARNING,
+				 "%s was fenced, and had lived for %" PRId64
+				 " ms after its loss: a false loss, the token is lengthened",
+				 name, lived_ms);
+			vrms_daemon_record(daemon, "false-loss",
+					   json_pack("{s:I, s:s, s:I}", "id", (json_int_t)node,
+						     "name", name, "lived_ms",
+						     (json_int_t)lived_ms));
+			vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){
+							   .kind = VRMS_TUNER_FALSE_LOSS});
+		}
+	}
+}
+
+static json_t *describe_watchdog(const struct vrms_daemon *daemon)
+{
+	const struct vrms_watchdog watchdog = watchdog_of(daemon);
+	char line[512];
+
+	vrms_watchdog_advise(&watchdog, daemon->need.wish_ms, line, sizeof(line));
+	return json_pack("{s:s, s:s}", "text", vrms_reason_text(daemon->held), "line", line);
+}
+
+json_t *vrms_daemon_describe_patience(const struct vrms_daemon *daemon)
+{
+	json_t *missing = json_array(), *remarks = json_array();
+	unsigned bits = vrms_patience_missing(&daemon->patience);
+	char text[VRMS_TOTEM_REMARKS_MAX][VRMS_TOTEM_REMARK_BYTES];
+	unsigned count =
+	    daemon->cluster == NULL
+		? 0
+		: vrms_totem_lines_remark(&vrms_corosync_conf(daemon->cluster)->lines, text);
+
+	for (unsigned i = 0; i < count; i++) {
+		json_array_append_new(remarks, json_string(text[i]));
+	}
+	if (daemon->held == VRMS_REASON_PATIENCE_WATCHDOG) {
+		json_array_append_new(missing, describe_watchdog(daemon));
+		bits = 0; /* their lines would gain nothing, and ask for another policy */
+	}
+	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
+		if ((bits >> sign & 1) != 0 && daemon->cluster != NULL) {
+			vrms_patience_advise(sign, &daemon->patience, text[0], sizeof(text[0]));
+			json_array_append_new(missing, json_pack("{s:s, s:s}", "text",
+								 vrms_reason_text(
+								     vrms_patience_reason(sign)),
+								 "line", text[0]));
+		}
+	}
+	int64_t pause_ms =
+	    daemon->tuner == NULL ? 0 : vrms_tuner_pause_ms(daemon->tuner, vrms_daemon_now_ms());
+
+	return json_pack("{s:o, s:o, s:I, s:I, s:I, s:b}", "missing", missing, "remarks", remarks,
+			 "borne_pause_ms", (json_int_t)(2 * daemon->applied_ms), "longest_pause_ms",
+			 (json_int_t)pause_ms, "expected_pause_ms",
+			 (json_int_t)(daemon->settings == NULL
+					  ? 0
+					  : daemon->settings->longest_pause_ms),
+			 "is_virtual", daemon->is_virtual);
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/daemon/daemon_reload.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "config.h"
+#include "quorum/daemon/daemon.h"
+
+enum { AGAIN_MS = 2000, VALUE_BYTES = 4096 };
+
+static void open_journal(struct vrms_daemon *daemon)
+{
+	const struct vrms_journal_config config = {
+	    .path = daemon->settings->journal,
+	    .node = daemon->node_name,
+	    .size_max = (uint64_t)daemon->settings->journal_mib << 20,
+	    .keep = (unsigned)daemon->settings->journal_keep,
+	};
+
+	if (vrms_journal_open(&config, &daemon->journal, &daemon->upkeep.unrecorded) == 0) {
+		vrms_error_clear(&daemon->upkeep.unrecorded);
+		vrms_daemon_record(daemon, "start",
+				   json_pack("{s:s, s:b, s:i}", "version", PACKAGE_VERSION, "trial",
+					     daemon->settings->trial, "pid", (int)getpid()));
+	}
+}
+
+/* The line about the loss is also the try whether there is room again. */
+static void tell_loss(struct vrms_daemon *daemon)
+{
+	struct vrms_upkeep *upkeep = &daemon->upkeep;
+	struct vrms_journal_loss loss = vrms_journal_loss(daemon->journal);
+
+	if (loss.count == upkeep->lost_count) {
+		vrms_error_clear(&upkeep->unrecorded);
+		return;
+	}
+	upkeep->lost_count = loss.count;
+	vrms_error_errno(&upkeep->unrecorded, loss.rc, "%s", daemon->settings->journal);
+	vrms_daemon_record(daemon, "unrecorded",
+			   json_pack("{s:o*}", "text",
+				     json_sprintf("events before this one are lost: %s",
+						  strerrordesc_np(-loss.rc))));
+}
+
+/* A full or read-only disk keeps nobody from noticing a dead host: what can be recorded, is. */
+void vrms_upkeep_check_journal(struct vrms_daemon *daemon, int64_t now_ms)
+{
+	struct vrms_upkeep *upkeep = &daemon->upkeep;
+
+	if (upkeep->unrecorded.text[0] != '\0' && now_ms - upkeep->tried_ms < AGAIN_MS) {
+		return;
+	}
+	upkeep->tried_ms = now_ms;
+	if (daemon->journal == NULL) {
+		open_journal(daemon);
+	} else {
+		tell_loss(daemon);
+	}
+	if (upkeep->unrecorded.text[0] != '\0') {
+		vrms_log_trouble(&upkeep->journal, "nothing is recorded: %s",
+				 upkeep->unrecorded.text);
+	} else {
+		vrms_log_no_trouble(&upkeep->journal, "events are recorded again");
+	}
+}
+
+/* False: it has changed, and cannot while the daemon runs. */
+static bool take_setting(struct vrms_daemon *daemon, const struct vrms_param *row,
+			 const struct vrms_settings *fresh, struct vrms_settings *settings)
+{
+	char before[VALUE_BYTES], after[VALUE_BYTES];
+
+	vrms_param_print(row, settings, before, sizeof(before));
+	vrms_param_print(row, fresh, after, sizeof(after));
+	if (strcmp(before, after) == 0) {
+		return true;
+	}
+	vrms_log(LOG_NOTICE, "setting %s = %s (was %s)", row->name, after, before);
+	vrms_daemon_record(daemon, "setting",
+			   json_pack("{s:s, s:s, s:s}", "name", row->name, "value", after, "was",
+				     before));
+	/* A text would be borrowed from this stack. */
+	return row->reloadable && row->type != VRMS_PARAM_STRING &&
+	       vrms_param_read(row, after, settings, NULL) == 0;
+}
+
+bool vrms_upkeep_reload(struct vrms_daemon *daemon, struct vrms_settings *settings,
+			const char *path)
+{
+	struct vrms_error *refused = &daemon->upkeep.refused;
+	struct vrms_settings fresh;
+	size_t count;
+	const struct vrms_param *table = vrms_settings_table(&count);
+	bool is_taken = true;
+
+	if (vrms_settings_load(path, &fresh, refused) < 0) {
+		vrms_log(LOG_ERR, "the old settings stay: %s", refused->text);
+		return false;
+	}
+	vrms_error_clear(refused);
+	/* Else "vrms tune off" stands: logrotate sends the same signal. */
+	if (vrms_settings_tuning(&fresh) != vrms_settings_tuning(settings)) {
+		daemon->mode = vrms_settings_tuning(&fresh);
+	}
+	for (size_t i = 0; i < count; i++) {
+		is_taken = take_setting(daemon, &table[i], &fresh, settings) && is_taken;
+	}
+	vrms_settings_done(&fresh);
+	vrms_daemon_retune(daemon);
+	vrms_log(LOG_NOTICE, "%s was read anew", path);
+	return !is_taken;
+}
+
+static void add_problem(json_t *problems, const char *what, const struct vrms_error *why,
+			const char *mend)
+{
+	if (why->text[0] == '\0') {
+		return;
+	}
+	json_t *text = json_sprintf("%s: %s", what, why->text); /* NULL: not UTF-8 */
+
+	json_array_append_new(problems,
+			      json_pack("{s:s, s:o, s:s}", "level", "warning", "text",
+					text != NULL ? text : json_string(what), "mend", mend));
+}
+
+json_t *vrms_upkeep_add_problems(const struct vrms_upkeep *upkeep, json_t *problems)
+{
+	add_problem(problems, "nothing is recorded", &upkeep->unrecorded,
+		    "make room on that file system");
+	add_problem(problems, "vrmsd refuses its settings and would not start again",
+		    &upkeep->refused, "mend that line, then: systemctl reload vrmsd");
+	return problems;
+}

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/daemon/self_stop.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/file.h"
+#include "common/log.h"
+#include "common/shut_out_marks.h"
+#include "quorum/daemon/self_stop_kill.h"
+
+#define SHUT_OUT "the storage has shut this host out: its VMs were ended here"
+
+enum { RESTART_MS = 5000, LINE_BYTES = 16384 };
+
+struct vrms_cut_off {
+	pid_t child; /* 0: none */
+	int fd;      /* its output; -1: closed */
+	uint32_t storage_hash;
+	int64_t started_ms;
+	char input[LINE_BYTES], line[LINE_BYTES]; /* what is coming, and its last whole line */
+	size_t input_bytes;
+	bool is_out;
+};
+
+static bool says(const struct vrms_cut_off *cut, const char *word)
+{
+	return strncmp(cut->line, word, strlen(word)) == 0;
+}
+
+/* Empty: that works on a full file system, too. */
+static void set_mark(const char *path, bool is_set)
+{
+	int fd VRMS_CLEANUP(vrms_closep) =
+	    is_set ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
+
+	if (is_set ? fd < 0 : unlink(path) < 0 && errno != ENOENT) {
+		vrms_log(LOG_ERR, "%s: %s", path, strerror(errno));
+	}
+}
+
+static bool is_apart(const struct vrms_daemon *daemon)
+{
+	return daemon->cluster == NULL || !daemon->quorate ||
+	       (daemon->ring_count == 1 && vrms_corosync_conf(daemon->cluster)->host_count == 2 &&
+		!vrms_corosync_conf(daemon->cluster)->lines.has_quorum_device);
+}
+
+static void go_out(struct vrms_daemon *daemon)
+{
+	daemon->cut_off->is_out = true;
+	set_mark(VRMS_SHUT_OUT_HOLD, true);
+	set_mark(VRMS_SHUT_OUT_MARK, true);
+	vrms_cut_off_end_pacemaker();
+	(void)vrms_cut_off_end_vms(daemon, daemon->cut_off->line);
+	vrms_log(LOG_CRIT, SHUT_OUT ", and Pacemaker, which starts anew");
+	vrms_daemon_record(daemon, "shut-out",
+			   json_pack("{s:s, s:s, s:s}", "target", daemon->node_name, "state", "out",
+				     "text", SHUT_OUT));
+}
+
+static void come_in(struct vrms_daemon *daemon)
+{
+	daemon->cut_off->is_out = false;
+	daemon->cut_off->line[0] = '\0'; /* it has been acted on */
+	set_mark(VRMS_SHUT_OUT_HOLD, false);
+	set_mark(VRMS_SHUT_OUT_MARK, false);
+	vrms_daemon_record(daemon, "shut-out",
+			   json_pack("{s:s, s:s, s:s}", "target", daemon->node_name, "state", "in",
+				     "text", "this host may run VMs again"));
+}
+
+static void decide(struct vrms_daemon *daemon)
+{
+	const struct vrms_cut_off *cut = daemon->cut_off;
+
+	if (!cut->is_out) {
+		if (says(cut, "out ") || (says(cut, "maybe ") && is_apart(daemon))) {
+			go_out(daemon);
+		}
+	} else if (says(cut, "in ") || access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {
+		come_in(daemon);
+	} else {
+		/* One of two has quorum alone, and would let itself in to fence the winner. */
+		set_mark(VRMS_SHUT_OUT_HOLD,
+			 vrms_cut_off_end_vms(daemon, cut->line) > 0 || is_apart(daemon));
+	}
+}
+
+/* ---- the child */
+
+static void end_child(struct vrms_daemon *daemon)
+{
+	struct vrms_cut_off *cut = daemon->cut_off;
+
+	if (cut->fd >= 0) {
+		(void)qb_loop_poll_del(daemon->loop, cut->fd);
+		close(cut->fd);
+		kill(cut->child, SIGKILL);
+		cut->fd = -1;
+		cut->input_bytes = 0;
+		cut->line[0] = '\0';
+	}
+}
+
+static int32_t on_output(int32_t fd, int32_t revents, void *context)
+{
+	struct vrms_daemon *daemon = context;
+	struct vrms_cut_off *cut = daemon->cut_off;
+	ssize_t got =
+	    recv(fd, cut->input + cut->input_bytes, LINE_BYTES - cut->input_bytes, MSG_DONTWAIT);
+
+	(void)revents;
+	if (got < 0 && errno == EAGAIN) {
+		return 0;
+	}
+	if (got <= 0) {
+		vrms_log(LOG_WARNING, "fence_vrms_scsi does not watch this host's key any more");
+		end_child(daemon);
+		return 0;
+	}
+	cut->input_bytes += (size_t)got;
+	for (char *end; (end = memchr(cut->input, '\n', cut->input_bytes)) != NULL;) {
+		*end++ = '\0';
+		strcpy(cut->line, cut->input);
+		cut->input_bytes -= (size_t)(end - cut->input);
+		memmove(cut->input, end, cut->input_bytes);
+	}
+	decide(daemon); /* by the last line: what a stalled vrmsd has missed is over */
+	return 0;
+}
+
+static void become_watch(int fd)
+{
+	int input = open(VRMS_STANDING_STORAGE_PATH, O_RDONLY);
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (input >= 0 && dup2(input, STDIN_FILENO) >= 0 && dup2(fd, STDOUT_FILENO) >= 0) {
+		(void)close_range(STDERR_FILENO + 1, ~0U, 0);
+		execlp("fence_vrms_scsi", "fence_vrms_scsi", (char *)NULL);
+	}
+	_exit(127);
+}
+
+static void start_child(struct vrms_daemon *daemon)
+{
+	struct vrms_cut_off *cut = daemon->cut_off;
+	int fds[2];
+
+	cut->started_ms = vrms_daemon_now_ms();
+	cut->storage_hash = daemon->standing.storage_hash;
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0) {
+		return;
+	}
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		become_watch(fds[1]);
+	}
+	close(fds[1]);
+	if (pid < 0) {
+		close(fds[0]);
+		return;
+	}
+	cut->child = pid;
+	cut->fd = fds[0];
+	if (qb_loop_poll_add(daemon->loop, QB_LOOP_HIGH, cut->fd, POLLIN, daemon, on_output) < 0) {
+		end_child(daemon);
+	}
+}
+
+void vrms_cut_off_tick(struct vrms_daemon *daemon)
+{
+	struct vrms_cut_off *cut = daemon->cut_off;
+
+	if (cut == NULL) {
+		cut = daemon->cut_off = calloc(1, sizeof(*cut));
+		if (cut == NULL) {
+			return;
+		}
+		cut->fd = -1;
+		cut->is_out = access(VRMS_SHUT_OUT_MARK, F_OK) == 0;
+	}
+	if (cut->storage_hash != daemon->standing.storage_hash) {
+		end_child(daemon);
+	}
+	if (cut->fd < 0 && cut->child > 0 && waitpid(cut->child, NULL, WNOHANG) != 0) {
+		cut->child = 0;
+	}
+	if (cut->child == 0 && daemon->standing.storage_hash != 0 && daemon->cluster != NULL &&
+	    vrms_daemon_now_ms() - cut->started_ms >= RESTART_MS) {
+		start_child(daemon);
+	}
+	decide(daemon);
+}
+
+void vrms_cut_off_stop(struct vrms_daemon *daemon)
+{
+	if (daemon->cut_off != NULL) {
+		end_child(daemon);
+		free(VRMS_TAKE(daemon->cut_off));
+	}
+}
+
+json_t *vrms_cut_off_problems(const struct vrms_daemon *daemon)
+{
+	if (daemon->cut_off == NULL || !daemon->cut_off->is_out) {
+		return json_array();
+	}
+	return json_pack("[{s:s, s:s+, s:s}]", "level", "error", "text", daemon->node_name,
+			 ": " SHUT_OUT, "mend",
+			 "mend the network: the host is let in when it joins (vrms_failures(7))");
+}

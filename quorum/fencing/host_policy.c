@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/fencing/host_policy.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/xml.h"
+#include "pacemaker/cib.h"
+#include "quorum/fencing/topology.h"
+
+static bool is(const char *text, const char *word)
+{
+	return text != NULL && strcasecmp(text, word) == 0;
+}
+
+static void weigh(const struct vrms_cib *cib, int node, struct vrms_standing *standing)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
+
+		/* A default priority would make it count where a fence device happens to run. */
+		if (resource->kind != VRMS_CIB_PRIMITIVE || is(resource->class, "stonith") ||
+		    !vrms_cib_run(cib, i, node).is_running) {
+			continue;
+		}
+		const char *text = vrms_cib_meta(cib, i, "priority");
+		int64_t score;
+
+		if (text != NULL && vrms_cib_score_parse(text, &score, NULL) == 0 &&
+		    llabs(standing->priority + score) < INT32_MAX) {
+			standing->priority += (int32_t)score;
+		}
+		standing->vm_count += vrms_cib_is_vm(cib, i);
+	}
+}
+
+struct vrms_standing vrms_standing_read(const struct vrms_cib *cib, const char *node)
+{
+	const char *policy = vrms_cib_property(cib, "no-quorum-policy");
+	const char *wait = vrms_cib_property(cib, "stonith-watchdog-timeout");
+	struct vrms_standing standing = {
+	    .watchdog_ms = wait == NULL ? 0 : vrms_topology_ms(wait, -1),
+	    .resets_at_once = is(policy, "suicide") || is(policy, "fence"),
+	};
+	int here = vrms_cib_find_node(cib, node), member_count = 0;
+
+	for (int i = 0; i < vrms_cib_node_count(cib) && member_count <= 2; i++) {
+		member_count += vrms_cib_node(cib, i)->kind == VRMS_CIB_NODE_MEMBER;
+	}
+	if (here >= 0 && member_count == 2) {
+		weigh(cib, here, &standing);
+	}
+	return standing;
+}
+
+static bool fences(const struct vrms_cib *cib, int device, const char *node)
+{
+	const char *list = vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_host_list");
+	char *hosts VRMS_CLEANUP(vrms_freep) = list == NULL ? NULL : strdup(list);
+	bool is_listed = list == NULL;
+
+	for (char *rest = hosts; rest != NULL && !is_listed;) {
+		is_listed = is(strsep(&rest, " \t,;"), node);
+	}
+	return is_listed && !vrms_cib_is_stopped(cib, device);
+}
+
+/* Names from the element, values as Pacemaker takes them for the node. */
+static void print_params(const struct vrms_cib *cib, int device, int node, const xmlNode *element,
+			 FILE *out)
+{
+	for (const xmlNode *at = element; at != NULL; at = vrms_xml_walk(element, at)) {
+		const char *name =
+		    vrms_xml_is_named(at, "nvpair") ? vrms_xml_get(at, "name") : NULL;
+		const char *value = name == NULL ? NULL : vrms_cib_param(cib, device, node, name);
+
+		if (value != NULL && strchr(value, '\n') == NULL && strchr(name, '\n') == NULL &&
+		    strncmp(name, "pcmk_", 5) != 0 && !is(name, "action") && !is(name, "plug")) {
+			fprintf(out, "%s=%s\n", name, value);
+		}
+	}
+}
+
+char *vrms_standing_storage(const struct vrms_cib *cib, const char *node)
+{
+	int here = vrms_cib_find_node(cib, node);
+
+	for (int i = 0; here >= 0 && i < vrms_cib_resource_count(cib); i++) {
+		const struct vrms_cib_resource *device = vrms_cib_resource(cib, i);
+		char *text = NULL;
+		size_t bytes;
+		FILE *out = is(device->type, "fence_vrms_scsi") && fences(cib, i, node)
+				? open_memstream(&text, &bytes)
+				: NULL;
+
+		if (out != NULL) {
+			print_params(cib, i, here, device->template, out);
+			print_params(cib, i, here, device->element, out);
+			fprintf(out, "plug=%s\naction=watch\n", node);
+			fclose(out);
+			return text;
+		}
+	}
+	return NULL;
+}

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/fencing/topology.h"
+
+#include <errno.h>
+#include <regex.h>
+#include <stdbool.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/param.h>
+
+#include "common/cleanup.h"
+#include "common/parse.h"
+#include "common/xml.h"
+#include "quorum/core/race.h"
+
+enum {
+	TIMEOUT_MS = 60000, /* Pacemaker's default */
+	GRACE_MS = 2000,    /* the second opinion's */
+	ORDER_SPARE_MS = 5000,
+	TIMEOUT_SPARE_MS = 10000,
+	WAIT_MS_MIN = 1000,
+};
+
+struct look {
+	const struct vrms_cib *cib;
+	const char *node;
+	const char *agent;
+};
+
+/* ---- whom a level is for */
+
+static bool fits(const char *pattern, const char *node)
+{
+	regex_t regex;
+
+	if (regcomp(&regex, pattern, REG_EXTENDED | REG_NOSUB) != 0) {
+		return false;
+	}
+	bool does_fit = regexec(&regex, node, 0, NULL, 0) == 0;
+
+	regfree(&regex);
+	return does_fit;
+}
+
+/* The fencer knows only the permanent attributes, without rules (its node_has_attr()). */
+static bool has_attribute(const xmlNode *node, const char *name, const char *value)
+{
+	for (const xmlNode *at = node; at != NULL; at = vrms_xml_walk(node, at)) {
+		if (vrms_xml_is_named(at->parent, "instance_attributes") &&
+		    vrms_xml_has(at, "name", name) && vrms_xml_has(at, "value", value)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_for_node(const struct look *look, const xmlNode *level)
+{
+	const char *name = vrms_xml_get(level, "target");
+	const char *pattern = vrms_xml_get(level, "target-pattern");
+	const char *attribute = vrms_xml_get(level, "target-attribute");
+	int node = vrms_cib_find_node(look->cib, look->node);
+	int64_t index;
+
+	/* The schema allows other levels, but the fencer ignores them (fenced_register_level()). */
+	if (vrms_int_parse(vrms_xml_get(level, "index") ?: "", 1, VRMS_TOPOLOGY_LEVELS_MAX, &index,
+			   NULL) < 0) {
+		return false;
+	}
+	if (name != NULL) {
+		return strcasecmp(name, look->node) == 0;
+	}
+	if (pattern != NULL) {
+		return fits(pattern, look->node);
+	}
+	return node >= 0 && has_attribute(vrms_cib_node(look->cib, node)->element, attribute,
+					  vrms_xml_get(level, "target-value"));
+}
+
+/* ---- what is in it */
+
+static bool is_opinion(const struct look *look, const char *id, size_t length)
+{
+	char *device VRMS_CLEANUP(vrms_freep) = strndup(id, length);
+	int found = vrms_cib_find_resource(look->cib, device);
+	const char *type = found < 0 ? NULL : vrms_cib_resource(look->cib, found)->type;
+
+	return type != NULL && strcmp(type, look->agent) == 0;
+}
+
+/* Counts a level's devices, those that are no fence apart. */
+static void count(const struct look *look, const xmlNode *level, int *ret_opinions, int *ret_fences)
+{
+	static const char between[] = ", \t\n";
+	const char *at = vrms_xml_get(level, "devices");
+
+	*ret_opinions = 0;
+	*ret_fences = 0;
+	for (at = at == NULL ? "" : at; *(at += strspn(at, between)) != '\0';) {
+		size_t length = strcspn(at, between);
+
+		*(is_opinion(look, at, length) ? ret_opinions : ret_fences) += 1;
+		at += length;
+	}
+}
+
+static int check_levels(const struct look *look, struct vrms_error *error)
+{
+	bool is_asked = false;
+
+	for (const xmlNode *at =
+		 vrms_xml_child(vrms_cib_section(look->cib, "fencing-topology"), "fencing-level");
+	     at != NULL; at = vrms_xml_next(at, "fencing-level")) {
+		int opinions, fences;
+
+		if (!is_for_node(look, at)) {
+			continue;
+		}
+		count(look, at, &opinions, &fences);
+		if (opinions > 0 && fences == 0) {
+			return vrms_error_set(error, -EPERM,
+					      "fencing level %s of \"%s\" has nothing behind "
+					      "\"%s\": it would not be fenced",
+					      vrms_xml_get(at, "index"), look->node,
+					      vrms_xml_get(at, "devices"));
+		}
+		is_asked = is_asked || opinions > 0;
+	}
+	return is_asked ? 0
+			: vrms_error_set(error, -ENOENT,
+					 "no fencing level of \"%s\" has a device of type %s: "
+					 "alone it would not be fenced",
+					 look->node, look->agent);
+}
+
+int vrms_topology_check_cib(const struct vrms_cib *cib, const char *node, const char *agent,
+			    struct vrms_error *error)
+{
+	const struct look look = {.cib = cib, .node = node, .agent = agent};
+
+	return check_levels(&look, error);
+}
+
+/* ---- levels and their times */
+
+static struct vrms_topology_level read_level(const struct look *look, const xmlNode *element)
+{
+	const char *devices = vrms_xml_get(element, "devices");
+	const char *index = vrms_xml_get(element, "index");
+	char *names VRMS_CLEANUP(vrms_freep) = devices == NULL ? NULL : strdup(devices);
+	struct vrms_topology_level level = {.index = index == NULL ? "?" : index};
+
+	for (char *rest = names; rest != NULL && level.device_count < VRMS_TOPOLOGY_DEVICES_MAX;) {
+		const char *name = strsep(&rest, ", \t\n");
+		int device = vrms_cib_find_resource(look->cib, name);
+
+		if (device >= 0) {
+			level.asks_first |=
+			    level.device_count == 0 && is_opinion(look, name, strlen(name));
+			level.devices[level.device_count++] = device;
+		}
+	}
+	return level;
+}
+
+int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
+			 struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX])
+{
+	const struct look look = {.cib = cib, .node = node, .agent = "fence_vrms_verdict"};
+	int found = 0;
+
+	for (const xmlNode *at =
+		 vrms_xml_child(vrms_cib_section(cib, "fencing-topology"), "fencing-level");
+	     at != NULL && found < VRMS_TOPOLOGY_LEVELS_MAX;
+	     at = vrms_xml_next(at, "fencing-level")) {
+		if (is_for_node(&look, at)) {
+			levels[found++] = read_level(&look, at);
+		}
+	}
+	return found;
+}
+
+static int64_t param_ms(const struct vrms_cib *cib, int device, const char *name,
+			int64_t fallback_ms)
+{
+	return vrms_topology_ms(vrms_cib_param(cib, device, VRMS_CIB_NONE, name), fallback_ms);
+}
+
+int64_t vrms_topology_ms(const char *text, int64_t fallback_ms)
+{
+	int64_t ms;
+
+	return text != NULL && vrms_duration_parse(text, &ms, NULL) == 0 ? MIN(ms, INT32_MAX)
+									 : fallback_ms;
+}
+
+int64_t vrms_topology_delay_ms(const struct vrms_cib *cib, int device)
+{
+	const char *base = vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_delay_base");
+	char *map VRMS_CLEANUP(vrms_freep) = base == NULL ? NULL : strdup(base);
+	int64_t longest_ms = param_ms(cib, device, "pcmk_delay_max", 0);
+
+	for (char *rest = map; rest != NULL;) { /* "5s", or "node1:0s;node2:5s" */
+		const char *entry = strsep(&rest, "; \t"), *colon = strchr(entry, ':');
+		int64_t ms = vrms_topology_ms(colon == NULL ? entry : colon + 1, 0);
+
+		longest_ms = MAX(longest_ms, ms);
+	}
+	return longest_ms;
+}
+
+static int64_t off_ms(const struct vrms_cib *cib, int device)
+{
+	return param_ms(cib, device, "pcmk_off_timeout",
+			vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"), TIMEOUT_MS));
+}
+
+static int64_t level_ms(const struct vrms_cib *cib, const struct vrms_topology_level *level)
+{
+	int64_t sum_ms = 0;
+
+	for (int i = level->asks_first ? 1 : 0; i < level->device_count; i++) {
+		sum_ms +=
+		    off_ms(cib, level->devices[i]) + vrms_topology_delay_ms(cib, level->devices[i]);
+	}
+	return sum_ms;
+}
+
+struct vrms_topology_times vrms_topology_times(const struct vrms_cib *cib)
+{
+	int64_t order_ms = 0, grace_ms = 0, timeout_ms = INT32_MAX;
+
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
+		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+		int found = host->kind != VRMS_CIB_NODE_MEMBER
+				? 0
+				: vrms_topology_levels(cib, host->name, levels);
+		int64_t sum_ms = ORDER_SPARE_MS;
+
+		for (int i = 0; i < found; i++) {
+			int first = levels[i].devices[0];
+
+			sum_ms += level_ms(cib, &levels[i]);
+			if (levels[i].asks_first) {
+				grace_ms = MAX(grace_ms, param_ms(cib, first, "grace", GRACE_MS));
+				timeout_ms = MIN(timeout_ms, off_ms(cib, first));
+			}
+		}
+		order_ms = MAX(order_ms, sum_ms);
+	}
+	int64_t room_ms = (timeout_ms - grace_ms - TIMEOUT_SPARE_MS) / VRMS_DUEL_WAITS;
+
+	return (struct vrms_topology_times){
+	    .order_ms = order_ms,
+	    .wait_ms = MIN(order_ms, MAX(room_ms, WAIT_MS_MIN)),
+	    .timeout_ms = VRMS_DUEL_WAITS * order_ms + grace_ms + TIMEOUT_SPARE_MS,
+	};
+}

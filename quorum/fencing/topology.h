@@ -1,0 +1,61 @@
+/* topology.h - may a second opinion be asked about a node? What the fencing topology says.
+ *
+ * A second opinion alone would be taken for a fence: Pacemaker goes by the exit status, and the
+ * node would run on, and its machines start elsewhere.  So it may be asked only where the
+ * topology puts another device beside it.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_QUORUM_FENCING_TOPOLOGY_H
+#define VRMS_QUORUM_FENCING_TOPOLOGY_H
+
+#include <stddef.h>
+
+#include "common/error.h"
+#include "pacemaker/cib.h"
+
+/* What of the CIB is looked at: all but the status. */
+#define VRMS_TOPOLOGY_SCOPE "configuration"
+
+/* Looks at the levels for the node: by its name, a pattern or a node attribute.  Only one of these
+ * kinds is used by Pacemaker; here all of them have to be right.
+ *
+ * cib:    the <configuration>, or the whole <cib>.
+ * agent:  which type of fence device is no fence, such as "fence_vrms_verdict".
+ * Returns 0, -ENOENT (no level for the node has such a device) or -EPERM (one has nothing else).
+ * Source: Pacemaker Explained, "Fencing Topologies".
+ */
+VRMS_MUST_CHECK int vrms_topology_check_cib(const struct vrms_cib *cib, const char *node,
+					    const char *agent, struct vrms_error *error);
+
+/* Pacemaker has levels 1 to 9. */
+enum { VRMS_TOPOLOGY_LEVELS_MAX = 9, VRMS_TOPOLOGY_DEVICES_MAX = 16 };
+
+struct vrms_topology_level {
+	const char *index;
+	int devices[VRMS_TOPOLOGY_DEVICES_MAX]; /* resources; names of none are left out */
+	int device_count;
+	bool asks_first; /* devices[0] is a second opinion */
+};
+
+/* The levels for a node, in the order of the CIB; returns how many. */
+int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
+			 struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX]);
+
+/* A duration of the CIB, 24 days at most; fallback_ms for NULL and what is none. */
+int64_t vrms_topology_ms(const char *text, int64_t fallback_ms);
+
+/* The longest wait that pcmk_delay_base and pcmk_delay_max put before a device. */
+int64_t vrms_topology_delay_ms(const struct vrms_cib *cib, int device);
+
+/* How long fences may take, over all members.  Only the time-outs of "off" count: a level of
+ * several devices turns a reboot into off and on, and retries are made within the time-out
+ * (op_phase_off() and update_remaining_timeout() of Pacemaker). */
+struct vrms_topology_times {
+	int64_t order_ms;   /* T of quorum/core/race.h: all real devices of one host, and 5 s */
+	int64_t wait_ms;    /* as much of T as the second opinions' time-outs leave room for */
+	int64_t timeout_ms; /* which would leave room for all of it */
+};
+struct vrms_topology_times vrms_topology_times(const struct vrms_cib *cib);
+
+#endif

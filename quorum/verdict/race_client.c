@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/verdict/race_client.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/file.h"
+#include "hypervisor/domain_xml.h"
+#include "quorum/verdict/fence_query.h"
+#include "quorum/fencing/topology.h"
+#include "quorum/api/verdict_socket.h"
+
+enum { RESEND_MS = 500, STEP_MS_MAX = 250, DISKS_MS = 5000, BLOCK = 4096 };
+
+/* ---- could this host run anything? */
+
+static bool is_readable(const char *path)
+{
+	static _Alignas(BLOCK) char block[BLOCK];
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+
+	/* EINVAL: a file system without O_DIRECT has answered. */
+	return fd < 0 ? errno == EINVAL : read(fd, block, sizeof(block)) >= 0;
+}
+
+static bool has_disks(const char *config)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	size_t bytes;
+	bool has_all =
+	    vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) == 0 &&
+	    vrms_domain_xml_parse(text, bytes, config, &xml, NULL) == 0;
+
+	for (size_t i = 0; has_all && i < xml->disks.count; i++) {
+		has_all = is_readable(xml->disks.items[i]);
+	}
+	return has_all;
+}
+
+static bool could_run_a_vm(const void *cib)
+{
+	bool has_vms = false;
+
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const char *config =
+		    vrms_cib_is_vm(cib, i) ? vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") : NULL;
+
+		if (config != NULL && has_disks(config)) {
+			return true;
+		}
+		has_vms = has_vms || config != NULL;
+	}
+	return !has_vms;
+}
+
+/* ---- the race */
+
+static struct vrms_duel_slot slot_of(const struct vrms_observed_slot *slot, int64_t silent_count)
+{
+	return (struct vrms_duel_slot){
+	    .claim = slot->beat.fence,
+	    .still_ms = slot->unchanged_ms,
+	    .is_silent = slot->beat.state == VRMS_BEAT_STOPPED ||
+			 slot->unchanged_ms >= silent_count * slot->beat.interval_ms,
+	};
+}
+
+/* Over a new socket each time: vrmsd may have been restarted. */
+static void send_wish(const char *line, const struct vrms_claim_wish *wish)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
+
+	if (vrms_verdict_line_open(line, &fd) == 0) {
+		(void)vrms_verdict_line_send(fd, vrms_verdict_line_pack_wish(wish));
+	}
+}
+
+/* Returns this host's node id when it has to race, or else 0.  Without an answer of corosync, any
+ * cluster of two may have two_node. */
+static uint32_t find_racer(const struct vrms_fence_race *race, const struct vrms_fence_ring *ring)
+{
+	uint32_t self = 0;
+	int count = 0;
+
+	if (ring->self != 0 || race->target == 0) {
+		return ring->is_pair && ring->self != race->target ? ring->self : 0;
+	}
+	for (int i = 0; i < vrms_cib_node_count(race->cib); i++) {
+		uint32_t id =
+		    vrms_fence_query_node_id(race->cib, vrms_cib_node(race->cib, i)->name);
+
+		count += id != 0;
+		self = id != 0 && id != race->target ? id : self;
+	}
+	return count == 2 ? self : 0;
+}
+
+static int begin(struct vrms_fence_race *race, uint32_t self, int64_t now_ms)
+{
+	struct vrms_topology_times times = vrms_topology_times(race->cib);
+	const struct vrms_duel_config config = {.order_ms = times.order_ms,
+						.wait_ms = times.wait_ms,
+						.is_lower = self < race->target};
+
+	race->step_ms = race->clock_ms = now_ms;
+	vrms_duel_begin(&race->duel, &config, now_ms);
+	return vrms_sensors_watch_own_slot(race->sensors, self);
+}
+
+enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
+					      const struct vrms_observation *seen, int64_t now_ms,
+					      enum vrms_reason *reason)
+{
+	uint32_t self = find_racer(race, &seen->corosync.ring);
+
+	if (self == 0) {
+		return VRMS_VERDICT_DONE;
+	}
+	if (race->clock_ms == 0 && begin(race, self, now_ms) < 0) {
+		*reason = VRMS_REASON_VERDICT_UNREADABLE;
+		return VRMS_VERDICT_REFUSE; /* Pacemaker asks again. */
+	}
+	/* The time that the verdict took is no sign that the area or vrmsd does not answer. */
+	race->clock_ms += MIN(now_ms - race->step_ms, STEP_MS_MAX);
+	race->step_ms = now_ms;
+	/* A read from before this host stood still says nothing about the present. */
+	const struct vrms_duel_look look = {
+	    .now_ms = race->clock_ms,
+	    .member = seen->corosync.member,
+	    .is_read = seen->beats.has_own && seen->beats.begin_ms != race->read_ms &&
+		       now_ms - seen->beats.begin_ms < VRMS_DUEL_STUCK_MS,
+	    .own = slot_of(&seen->beats.own, race->silent_count),
+	    .other = slot_of(&seen->beats.target, race->silent_count),
+	};
+	uint32_t ticket = race->duel.wish.ticket;
+	enum vrms_verdict_answer answer = vrms_duel_step(&race->duel, &look, reason);
+
+	race->read_ms = seen->beats.begin_ms;
+	if (*reason == VRMS_REASON_DUEL_BLIND &&
+	    !vrms_sensors_test(could_run_a_vm, race->cib, DISKS_MS)) {
+		*reason = VRMS_REASON_DUEL_NO_DISKS;
+		return VRMS_VERDICT_REFUSE;
+	}
+	if (answer == VRMS_VERDICT_WAIT && race->duel.has_wish &&
+	    (race->duel.wish.ticket != ticket || look.now_ms - race->sent_ms >= RESEND_MS)) {
+		send_wish(race->socket, &race->duel.wish);
+		race->sent_ms = look.now_ms;
+	}
+	return answer;
+}
+
+void vrms_fence_race_end(struct vrms_fence_race *race, enum vrms_verdict_answer answer)
+{
+	if (vrms_duel_end(&race->duel, answer)) {
+		send_wish(race->socket, &race->duel.wish);
+	}
+}

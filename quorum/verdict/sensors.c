@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/verdict/sensors.h"
+
+#include <corosync/quorum.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/fork.h"
+#include "quorum/beat/beat_area.h"
+#include "quorum/beat/beat_cache.h"
+
+enum { BEATS, COROSYNC, SENSOR_COUNT };
+enum { POLL_MS = 20, REOPEN_MS = 500 };
+
+_Static_assert(sizeof(struct vrms_observation) <= PIPE_BUF, "a message must arrive whole");
+
+struct vrms_sensors {
+	struct vrms_sensors_config config;
+	uint32_t self; /* 0: the own slot is not read */
+	pid_t pids[SENSOR_COUNT];
+	int fds[SENSOR_COUNT]; /* -1: the child has ended */
+	struct vrms_observation seen;
+};
+
+static int64_t now_ms(void)
+{
+	return vrms_clock_now_ms(vrms_clock_system());
+}
+
+static void send_message(int fd, const void *message, size_t size)
+{
+	if (write(fd, message, size) != (ssize_t)size) {
+		_exit(0); /* the parent has its answer */
+	}
+}
+
+/* ---- the child that reads the beat area */
+
+/* Takes in the beat of a read that began at read_ms. */
+static void update_slot(const struct vrms_sensors_config *config, const struct vrms_beat *beat,
+			int64_t read_ms, struct vrms_observed_slot *slot)
+{
+	struct vrms_seen cache;
+	int64_t known_ms = vrms_seen_load(config->seen_path, &cache, NULL) < 0
+			       ? -1
+			       : vrms_seen_unchanged_ms(&cache, beat->node_id, beat->sequence,
+							now_ms(), 2 * beat->interval_ms);
+
+	if (slot->changed_ms == 0 || beat->sequence != slot->beat.sequence) {
+		slot->changed_ms = now_ms();
+	}
+	slot->beat = *beat;
+	slot->unchanged_ms = MAX(MAX(known_ms, 0), read_ms - slot->changed_ms);
+}
+
+/* Returns PENDING when the node's slot may be one that was read in the middle of a write. */
+static enum vrms_verdict_beat find_slot(const struct vrms_sensors_config *config,
+					const struct vrms_beat_area_view *view, uint32_t node_id,
+					int64_t read_ms, struct vrms_observed_slot *slot)
+{
+	bool is_whole = true;
+
+	for (unsigned i = 0; i < VRMS_BEAT_SLOTS && node_id != 0; i++) {
+		if (view->states[i] == VRMS_SLOT_VALID && view->beats[i].node_id == node_id) {
+			update_slot(config, &view->beats[i], read_ms, slot);
+			return VRMS_BEAT_READ;
+		}
+		is_whole = is_whole && view->states[i] != VRMS_SLOT_BROKEN;
+	}
+	if (is_whole) {
+		*slot = (struct vrms_observed_slot){0};
+	}
+	return is_whole ? VRMS_BEAT_ABSENT : VRMS_BEAT_PENDING;
+}
+
+/* Returns when the area cannot be read. */
+static void poll_beats(const struct vrms_sensors *sensors, int fd)
+{
+	static struct vrms_beat_area_view view;
+	const struct vrms_sensors_config *config = &sensors->config;
+	struct vrms_beat_area *area VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
+	struct vrms_beats_observation seen = {0};
+	struct vrms_error error = {""};
+	int rc = vrms_beat_area_open(config->device, config->cluster, false, &area, &error);
+
+	for (; rc == 0; vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS)) {
+		seen.begin_ms = now_ms();
+		if (vrms_beat_area_read(area, &view, &error) < 0) {
+			break;
+		}
+		seen.end_ms = now_ms();
+		seen.state = find_slot(config, &view, config->target, seen.begin_ms, &seen.target);
+		seen.has_own = sensors->self != 0 &&
+			       find_slot(config, &view, sensors->self, seen.begin_ms, &seen.own) !=
+				   VRMS_BEAT_PENDING;
+		if (seen.state != VRMS_BEAT_PENDING) {
+			send_message(fd, &seen, sizeof(seen));
+		}
+	}
+	seen = (struct vrms_beats_observation){.state = VRMS_BEAT_UNREADABLE,
+					       .end_ms = now_ms(),
+					       .error = error};
+	send_message(fd, &seen, sizeof(seen));
+}
+
+/* ---- the child that asks corosync */
+
+static void on_quorum(quorum_handle_t handle, uint32_t is_quorate, uint64_t ring, uint32_t count,
+		      uint32_t *members) /* cppcheck-suppress constParameter ; libquorum's type */
+{
+	const void *context = NULL;
+
+	(void)ring;
+	if (quorum_context_get(handle, &context) != CS_OK) {
+		_exit(1);
+	}
+	struct vrms_sensors *sensors = (struct vrms_sensors *)context;
+	struct vrms_corosync_observation *seen = &sensors->seen.corosync;
+
+	seen->member = VRMS_VERDICT_MEMBER_OUT;
+	seen->is_quorate = is_quorate != 0;
+	seen->at_ms = now_ms();
+	for (uint32_t i = 0; i < count; i++) {
+		if (members[i] == sensors->config.target) {
+			seen->member = VRMS_VERDICT_MEMBER_IN;
+		}
+	}
+}
+
+/* Returns when corosync is gone.  One notification has both the members and the quorum, so they
+ * belong to the same ring.  While a new ring synchronizes, corosync answers every request with
+ * CS_ERR_TRY_AGAIN (cs_ipcs_check_for_flow_control() in its exec/ipc_glue.c). */
+static void poll_corosync(struct vrms_sensors *sensors, int fd)
+{
+	struct vrms_corosync_observation *seen = &sensors->seen.corosync;
+	quorum_callbacks_t callbacks = {.quorum_notify_fn = on_quorum};
+	quorum_handle_t quorum;
+	uint32_t type;
+	cs_error_t rc;
+
+	while ((rc = quorum_initialize(&quorum, &callbacks, &type)) == CS_ERR_TRY_AGAIN) {
+		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+	}
+	if (rc != CS_OK || quorum_context_set(quorum, sensors) != CS_OK) {
+		return;
+	}
+	while ((seen->ring = vrms_fence_ring_ask()).is_busy) {
+		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+	}
+	for (;; vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS)) {
+		rc = quorum_trackstart(quorum, CS_TRACK_CURRENT);
+		if (rc == CS_ERR_TRY_AGAIN) {
+			seen->member = VRMS_VERDICT_MEMBER_PENDING;
+		} else if (rc != CS_OK || quorum_dispatch(quorum, CS_DISPATCH_ONE) != CS_OK) {
+			return;
+		}
+		send_message(fd, seen, sizeof(*seen));
+	}
+}
+
+/* ---- the parent */
+
+/* In the child: nothing of the parent's stays open, so that nobody waits for this process. */
+static void leave_parent(int keep_fd, pid_t parent)
+{
+	int null_fd = open("/dev/null", O_RDWR);
+
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent || null_fd < 0) {
+		_exit(1);
+	}
+	for (int fd = 0; fd <= 2; fd++) {
+		dup2(null_fd, fd);
+	}
+	signal(SIGPIPE, SIG_IGN);
+	if (keep_fd > 3) {
+		close_range(3, (unsigned)keep_fd - 1, 0);
+	}
+	close_range((unsigned)keep_fd + 1, ~0U, 0);
+}
+
+static int start_child(struct vrms_sensors *sensors, int which, struct vrms_error *error)
+{
+	pid_t parent = getpid();
+	int fd;
+	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, error);
+
+	if (pid < 0) {
+		return (int)pid;
+	}
+	if (pid == 0) {
+		leave_parent(fd, parent);
+		if (which == COROSYNC) {
+			poll_corosync(sensors, fd);
+			_exit(0);
+		}
+		for (;; vrms_clock_sleep_ms(vrms_clock_system(), REOPEN_MS)) {
+			poll_beats(sensors, fd);
+		}
+	}
+	sensors->pids[which] = pid;
+	sensors->fds[which] = fd;
+	return 0;
+}
+
+static void stop_child(struct vrms_sensors *sensors, int which)
+{
+	if (sensors->fds[which] < 0) {
+		return;
+	}
+	kill(sensors->pids[which], SIGKILL);
+	/* A child that sleeps in the kernel is left to init. */
+	(void)waitpid(sensors->pids[which], NULL, WNOHANG);
+	close(sensors->fds[which]);
+	sensors->fds[which] = -1;
+}
+
+int vrms_sensors_start(const struct vrms_sensors_config *config, struct vrms_sensors **ret_sensors,
+		       struct vrms_error *error)
+{
+	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = malloc(sizeof(*sensors));
+
+	if (sensors == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	*sensors = (struct vrms_sensors){
+	    .config = *config,
+	    .fds = {-1, -1},
+	    .seen.beats.state = VRMS_BEAT_PENDING,
+	    .seen.corosync.member =
+		config->target == 0 ? VRMS_VERDICT_MEMBER_UNKNOWN : VRMS_VERDICT_MEMBER_PENDING,
+	};
+	int rc = start_child(sensors, BEATS, error);
+
+	if (rc == 0 && config->target != 0) {
+		rc = start_child(sensors, COROSYNC, error);
+	}
+	if (rc == 0) {
+		*ret_sensors = VRMS_TAKE(sensors);
+	}
+	return rc;
+}
+
+void vrms_sensors_free(struct vrms_sensors *sensors)
+{
+	if (sensors != NULL) {
+		stop_child(sensors, BEATS);
+		stop_child(sensors, COROSYNC);
+		free(sensors);
+	}
+}
+
+int vrms_sensors_watch_own_slot(struct vrms_sensors *sensors, uint32_t self)
+{
+	stop_child(sensors, BEATS);
+	sensors->self = self;
+	return start_child(sensors, BEATS, NULL);
+}
+
+static void receive(struct vrms_sensors *sensors, int which)
+{
+	struct vrms_observation *seen = &sensors->seen;
+	size_t size = which == BEATS ? sizeof(seen->beats) : sizeof(seen->corosync);
+	void *message = which == BEATS ? (void *)&seen->beats : (void *)&seen->corosync;
+
+	if (read(sensors->fds[which], message, size) == (ssize_t)size) {
+		return;
+	}
+	stop_child(sensors, which);
+	if (which == COROSYNC) {
+		seen->corosync.member = VRMS_VERDICT_MEMBER_UNKNOWN;
+	}
+}
+
+const struct vrms_observation *vrms_sensors_observe(struct vrms_sensors *sensors, int64_t wait_ms)
+{
+	/* Messages queue up while the parent asks Pacemaker, and only the newest counts. */
+	for (int timeout_ms = (int)wait_ms;; timeout_ms = 0) {
+		struct pollfd polls[] = {{.fd = sensors->fds[BEATS], .events = POLLIN},
+					 {.fd = sensors->fds[COROSYNC], .events = POLLIN}};
+
+		if (poll(polls, SENSOR_COUNT, timeout_ms) <= 0) {
+			return &sensors->seen;
+		}
+		for (int which = 0; which < SENSOR_COUNT; which++) {
+			if (polls[which].revents != 0) {
+				receive(sensors, which);
+			}
+		}
+	}
+}
+
+bool vrms_sensors_test(bool (*test)(const void *context), const void *context, int timeout_ms)
+{
+	pid_t parent = getpid();
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
+	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, NULL);
+
+	if (pid < 0) {
+		return false;
+	}
+	if (pid == 0) {
+		leave_parent(fd, parent);
+		_exit(test(context) && write(fd, "y", 1) == 1 ? 0 : 1);
+	}
+	struct pollfd answer = {.fd = fd, .events = POLLIN};
+	bool is_so = poll(&answer, 1, timeout_ms) > 0 && (answer.revents & POLLIN) != 0;
+
+	kill(pid, SIGKILL);
+	return is_so;
+}

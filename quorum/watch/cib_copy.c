@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/watch/cib_copy.h"
+
+#include <errno.h>
+#include <libxml/xmlIO.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "common/file.h"
+#include "common/xml.h"
+
+enum { WAITING_MAX = 16, WRITE_S = 10, READ_S = 2 };
+
+static const struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "/run/vrms/cib"};
+
+int vrms_cib_copy_listen(struct vrms_error *error)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	(void)unlink(address.sun_path);
+	if (fd < 0 || bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0 ||
+	    chmod(address.sun_path, 0600) < 0 || listen(fd, WAITING_MAX) < 0) {
+		int rc = vrms_error_errno(error, -errno, "%s", address.sun_path);
+
+		vrms_closep(&fd);
+		return rc;
+	}
+	return fd;
+}
+
+/* One finished look, with OCF_NOT_RUNNING, and nothing else. */
+static bool is_vain_probe(const xmlNode *history)
+{
+	const xmlNode *operation = vrms_xml_child(history, "lrm_rsc_op");
+
+	return vrms_xml_has(operation, "rc-code", "7") &&
+	       vrms_xml_has(operation, "op-status", "0") &&
+	       vrms_xml_has(operation, "interval", "0") &&
+	       vrms_xml_has(operation, "operation", "monitor") &&
+	       vrms_xml_next(operation, "lrm_rsc_op") == NULL;
+}
+
+/* Only what stays is written to: after fork() each page that changes is copied. */
+static void thin_out(xmlNode *list)
+{
+	xmlNode **link = &list->children;
+
+	for (xmlNode *at = list->children; at != NULL; at = at->next) {
+		if (!is_vain_probe(at)) {
+			*link = at;
+			link = &at->next;
+		}
+	}
+	*link = NULL;
+}
+
+static int write_copy(int fd, xmlNode *cib)
+{
+	for (const xmlNode *state = vrms_xml_child(vrms_xml_child(cib, "status"), "node_state");
+	     state != NULL; state = vrms_xml_next(state, "node_state")) {
+		const xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
+
+		if (list != NULL) {
+			thin_out((xmlNode *)list);
+		}
+	}
+	xmlOutputBuffer *out = xmlOutputBufferCreateFd(fd, NULL);
+
+	xmlNodeDumpOutput(out, cib->doc, cib, 0, 0, NULL);
+	if (xmlOutputBufferClose(out) < 0) {
+		return -EIO;
+	}
+	/* Not only at the exit, which takes its time with so much memory. */
+	return shutdown(fd, SHUT_WR) < 0 ? -errno : 0;
+}
+
+pid_t vrms_cib_copy_serve(int listener, xmlNode *cib)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+
+	if (fd < 0 || cib == NULL) {
+		return 0;
+	}
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		/* vrmsd sees the end of vm-watch by the end of its line. */
+		(void)close_range(STDERR_FILENO + 1, (unsigned)fd - 1, 0);
+		(void)close_range((unsigned)fd + 1, ~0U, 0);
+		alarm(WRITE_S);
+		_exit(write_copy(fd, cib) < 0);
+	}
+	return pid;
+}
+
+static FILE *open_copy(void)
+{
+	const struct timeval patience = {.tv_sec = READ_S};
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	FILE *in = NULL;
+
+	if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) == 0 &&
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
+	    connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0) {
+		in = fdopen(fd, "r");
+	}
+	if (in == NULL) {
+		vrms_closep(&fd);
+	}
+	return in;
+}
+
+struct vrms_cib *vrms_cib_copy_fetch(void)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_cib *cib = NULL;
+	struct vrms_error error;
+	FILE *in = open_copy();
+	size_t room = 0;
+
+	if (in == NULL) {
+		return NULL;
+	}
+	ssize_t bytes = getdelim(&text, &room, '\0', in);
+
+	fclose(in);
+	/* Half a copy is no XML. */
+	return bytes > 0 && vrms_cib_read(text, (size_t)bytes, "live CIB", &cib, &error) == 0
+		   ? cib
+		   : NULL;
+}

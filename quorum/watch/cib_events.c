@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/watch/cib_events.h"
+
+#include <stdio.h>
+
+#include "common/field.h"
+#include "quorum/watch/cib_losses.h"
+#include "quorum/watch/cib_changes.h"
+#include "quorum/watch/cib_waits.h"
+#include "quorum/api/vm_socket.h"
+
+struct scan {
+	int fd;
+	const struct vrms_cib *cib;
+	json_t *waits;
+};
+
+static void send_event(const struct scan *scan, struct vrms_vm_word word, const char *host,
+		       const char *resource)
+{
+	snprintf(word.domain, sizeof(word.domain), "%s", host);
+	snprintf(word.resource.id, sizeof(word.resource.id), "%s", resource);
+	(void)vrms_vm_line_send(scan->fd, &word);
+}
+
+static void send_loss(void *context, const char *host, const char *resource)
+{
+	const struct scan *scan = context;
+
+	send_event(scan, (struct vrms_vm_word){.kind = VRMS_VM_WORD_DISPLACED}, host, resource);
+	if (resource[0] == '\0') {
+		vrms_cib_waits_add(scan->cib, host, scan->waits);
+	}
+}
+
+static void send_ended_action(void *context, const json_t *wait)
+{
+	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_ACTION_ENDED};
+
+	snprintf(word.text, sizeof(word.text), "%s %s", vrms_field_text(wait, "operation"),
+		 vrms_field_text(wait, "node"));
+	send_event(context, word, vrms_field_text(wait, "lost"), vrms_field_text(wait, "resource"));
+}
+
+void vrms_cib_events_send_losses(int fd, const xmlNode *tree, json_t *online, json_t *waits)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (vrms_cib_look(tree, "CIB", &cib, NULL) < 0) {
+		return;
+	}
+	struct scan scan = {fd, cib, waits};
+
+	vrms_cib_waits_each_ended(cib, waits, send_ended_action, &scan);
+	vrms_cib_losses_each(cib, online, send_loss, &scan);
+}
+
+static void send_change(void *context, const char *host, const char *resource)
+{
+	send_event(context, (struct vrms_vm_word){.kind = VRMS_VM_WORD_NEWS}, host, resource);
+}
+
+void vrms_cib_events_send_changes(int fd, const struct vrms_cib *cib, json_t *known)
+{
+	vrms_cib_news_each(cib, known, send_change, &(struct scan){.fd = fd});
+}

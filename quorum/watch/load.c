@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/watch/load.h"
+
+#include "common/field.h"
+
+enum { HOUR_MS = 3600000, RECENT_MS = 4 * VRMS_LOAD_SAMPLE_MS };
+
+static void add_use(json_t *series, int64_t now_ms, int64_t used_ms, int64_t ran_ms)
+{
+	json_t *slots = vrms_field_need(series, "slots", json_array);
+	json_t *last = json_array_get(slots, json_array_size(slots) - 1);
+
+	if (last == NULL || vrms_field_int(last, "slot") != now_ms / VRMS_LOAD_SLOT_MS) {
+		json_array_append_new(slots, json_pack("{s:I}", "slot",
+						       (json_int_t)(now_ms / VRMS_LOAD_SLOT_MS)));
+		last = json_array_get(slots, json_array_size(slots) - 1);
+	}
+	vrms_field_add(last, "used_ms", used_ms);
+	vrms_field_add(last, "ran_ms", ran_ms);
+	vrms_field_set_int(series, "now", 1000 * used_ms / ran_ms);
+}
+
+/* Each QEMU counts from 0, and has an id of its own. */
+static void take_domain(json_t *series, const json_t *domain, int64_t now_ms)
+{
+	int64_t ran_ms = now_ms - vrms_field_int(series, "at_ms");
+	int64_t used_ms = vrms_field_int(domain, "cpu_ms") - vrms_field_int(series, "cpu_ms");
+
+	json_object_del(series, "now");
+	if (json_equal(json_object_get(series, "id"), json_object_get(domain, "id")) &&
+	    used_ms >= 0 && ran_ms > 0 && ran_ms <= VRMS_LOAD_SLOT_MS) {
+		add_use(series, now_ms, used_ms, ran_ms);
+	}
+	vrms_field_copy(series, domain, "id");
+	vrms_field_copy(series, domain, "cpu_ms");
+	vrms_field_set_int(series, "at_ms", now_ms);
+}
+
+void vrms_load_take(json_t *memory, json_t *domains, int64_t now_ms)
+{
+	int64_t first = now_ms / VRMS_LOAD_SLOT_MS - VRMS_LOAD_SLOTS + 1;
+	const char *name;
+	json_t *row;
+	void *next;
+
+	json_object_foreach(domains, name, row)
+	{
+		take_domain(vrms_field_need(memory, name, json_object), row, now_ms);
+	}
+	json_object_foreach_safe(memory, next, name, row)
+	{
+		json_t *slots = json_object_get(row, "slots");
+
+		while (json_array_size(slots) > 0 &&
+		       vrms_field_int(json_array_get(slots, 0), "slot") < first) {
+			json_array_remove(slots, 0);
+		}
+		if (json_array_size(slots) == 0 && json_object_get(domains, name) == NULL) {
+			json_object_del(memory, name);
+		}
+	}
+}
+
+/* The oldest slot counts by the part of it that is within the hour, so that nothing jumps. */
+static json_t *sum_hour(const json_t *series, int64_t now_ms)
+{
+	json_int_t used_ms = 0, ran_ms = 0;
+	bool is_recent = now_ms - vrms_field_int(series, "at_ms") <= RECENT_MS;
+
+	VRMS_EACH (slot, json_object_get(series, "slots")) {
+		int64_t within_ms =
+		    (vrms_field_int(slot, "slot") + 1) * VRMS_LOAD_SLOT_MS - (now_ms - HOUR_MS);
+
+		within_ms = within_ms > VRMS_LOAD_SLOT_MS ? VRMS_LOAD_SLOT_MS : within_ms;
+		if (within_ms > 0) {
+			used_ms += vrms_field_int(slot, "used_ms") * within_ms / VRMS_LOAD_SLOT_MS;
+			ran_ms += vrms_field_int(slot, "ran_ms") * within_ms / VRMS_LOAD_SLOT_MS;
+		}
+	}
+	if (ran_ms == 0) {
+		return NULL;
+	}
+	return json_pack("{s:I, s:I, s:O*}", "used_ms", used_ms, "ran_ms", ran_ms, "now",
+			 is_recent ? json_object_get(series, "now") : NULL);
+}
+
+json_t *vrms_load_hour(json_t *memory, int64_t now_ms)
+{
+	json_t *hour = json_object(), *series;
+	const char *name;
+
+	json_object_foreach(memory, name, series)
+	{
+		json_object_set_new(hour, name, sum_hour(series, now_ms));
+	}
+	return hour;
+}
+
+json_t *vrms_load_history(json_t *memory, int64_t now_ms)
+{
+	int64_t used_ms[VRMS_LOAD_SLOTS] = {0}, watched_ms[VRMS_LOAD_SLOTS] = {0};
+	json_t *history = json_array(), *series;
+	const char *name;
+
+	json_object_foreach(memory, name, series)
+	{
+		VRMS_EACH (slot, json_object_get(series, "slots")) {
+			int64_t ago = now_ms / VRMS_LOAD_SLOT_MS - vrms_field_int(slot, "slot");
+			int64_t ran_ms = vrms_field_int(slot, "ran_ms");
+
+			if (ago >= 0 && ago < VRMS_LOAD_SLOTS) {
+				used_ms[ago] += vrms_field_int(slot, "used_ms");
+				watched_ms[ago] =
+				    ran_ms > watched_ms[ago] ? ran_ms : watched_ms[ago];
+			}
+		}
+	}
+	for (int ago = VRMS_LOAD_SLOTS - 1; ago >= 0; ago--) {
+		if (watched_ms[ago] > 0) {
+			json_array_append_new(history,
+					      json_integer(1000 * used_ms[ago] / watched_ms[ago]));
+		} else if (json_array_size(history) > 0) {
+			json_array_append_new(history, json_integer(0));
+		}
+	}
+	return history;
+}

@@ -1,0 +1,104 @@
+/* vm_watch_main.c - vm-watch: listens to libvirt and Pacemaker for vrmsd.
+ *
+ * A program of its own, so that a fault in the libraries that speak to them (their answer to a
+ * surprise is abort()) does not end the daemon that keeps the token, and so that they are not
+ * locked into memory with it.  Both deliver their events into GLib's one main context; nothing
+ * that may wait for libvirtd is done on its thread.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <glib-unix.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "quorum/watch/cib_copy.h"
+#include "quorum/watch/fence_events.h"
+#include "quorum/watch/load_watch.h"
+#include "quorum/watch/pacemaker.h"
+#include "quorum/api/vm_socket.h"
+#include "quorum/watch/vm_watch.h"
+
+static gboolean on_word(gint fd, GIOCondition condition, gpointer context)
+{
+	struct vrms_pacemaker *pacemaker = context;
+	struct vrms_vm_word word;
+
+	(void)condition;
+	if (vrms_vm_line_receive(fd, &word) < 0) {
+		/* vrmsd has ended.  No goodbyes: a thread may be waiting for a hung libvirtd. */
+		_exit(EXIT_SUCCESS);
+	}
+	if (word.kind == VRMS_VM_WORD_FAIL) {
+		vrms_pacemaker_fail(pacemaker, word.domain, word.incident);
+	}
+	return G_SOURCE_CONTINUE;
+}
+
+static void on_copy_written(GPid pid, gint status, gpointer context)
+{
+	(void)status;
+	(void)context;
+	g_spawn_close_pid(pid);
+}
+
+static gboolean on_copy_wanted(gint fd, GIOCondition condition, gpointer pacemaker)
+{
+	pid_t pid = vrms_cib_copy_serve(fd, vrms_pacemaker_cib(pacemaker));
+
+	(void)condition;
+	if (pid > 0) {
+		g_child_watch_add(pid, on_copy_written, NULL);
+	}
+	return G_SOURCE_CONTINUE;
+}
+
+/* What only "vrms status" and its like need: failures are reported without it. */
+static void start_for_people(const char *uri, struct vrms_pacemaker *pacemaker)
+{
+	struct vrms_error error;
+	int fd = vrms_cib_copy_listen(&error);
+
+	if (fd < 0) {
+		vrms_log(LOG_WARNING, "no copies of the CIB are handed out: %s", error.text);
+	} else { /* behind the changes of the CIB that have come already */
+		g_unix_fd_add_full(G_PRIORITY_LOW, fd, G_IO_IN, on_copy_wanted, pacemaker, NULL);
+	}
+	if (vrms_load_watch_start(uri, &error) < 0) {
+		vrms_log(LOG_WARNING, "the load of VMs is not measured: %s", error.text);
+	}
+}
+
+static int start(const char *uri, struct vrms_error *error)
+{
+	struct vrms_pacemaker *pacemaker;
+	int rc = vrms_vm_watch_start(uri, VRMS_VM_LINE_FD, error);
+
+	rc = rc < 0 ? rc : vrms_pacemaker_start(VRMS_VM_LINE_FD, &pacemaker, error);
+	if (rc == 0) {
+		vrms_fencer_start(VRMS_VM_LINE_FD);
+		start_for_people(uri, pacemaker);
+		g_unix_fd_add(VRMS_VM_LINE_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
+	}
+	return rc;
+}
+
+int main(int argc, char **argv)
+{
+	struct vrms_error error;
+
+	if (argc != 2) {
+		fprintf(stderr, "usage: vm-watch URI, by vrmsd\n");
+		return 2;
+	}
+	vrms_log_open("vm-watch", false);
+	if (start(argv[1], &error) < 0) {
+		vrms_log(LOG_ERR, "%s", error.text);
+		return EXIT_FAILURE;
+	}
+	for (;;) {
+		g_main_context_iteration(NULL, TRUE);
+	}
+}

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "simulator/scenario/csv_row.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <string.h>
+
+#include "common/utf8.h"
+
+/* A quoted cell of more lines is one whose second quotation mark was forgotten. */
+enum { QUOTED_LINES_MAX = 50 };
+
+void vrms_row_done(struct vrms_row *row)
+{
+	free(row->text);
+	free(row->cell);
+	*row = (struct vrms_row){0};
+}
+
+static bool reserve(struct vrms_row *row, size_t more)
+{
+	size_t capacity = 2 * (row->used + more);
+	char *grown;
+
+	if (row->used + more <= row->capacity) {
+		return true;
+	}
+	grown = realloc(row->text, capacity);
+	if (grown != NULL) {
+		row->text = grown;
+		row->capacity = capacity;
+	}
+	return grown != NULL;
+}
+
+static size_t line_length(const char *text)
+{
+	return strcspn(text, "\n");
+}
+
+/* What stands between quotation marks, two of which are one; may go on over lines.
+ * Returns 0, -EINVAL when it does not end, or -ENOMEM. */
+static int take_quoted(struct vrms_row *row, const char **cursor)
+{
+	const char *at = *cursor + 1;
+
+	for (int lines = 0; *at != '"' || at[1] == '"'; at++) {
+		if (*at == '\0' || (*at == '\n' && ++lines == QUOTED_LINES_MAX)) {
+			return -EINVAL;
+		}
+		if (*at == '\n' && !reserve(row, line_length(at + 1) + 2)) {
+			return -ENOMEM;
+		}
+		at += *at == '"';
+		row->next_line += *at == '\n';
+		row->text[row->used++] = *at == '\n' ? ' ' : *at;
+	}
+	*cursor = at + 1;
+	return 0;
+}
+
+static bool is_ink(char sign)
+{
+	return (unsigned char)sign > ' ' && (unsigned char)sign < 0x80;
+}
+
+/* Ends the cell that began at `first`; nearly none has blanks around it. */
+static void end_cell(struct vrms_row *row, size_t first)
+{
+	char *cell = row->text + first;
+	bool is_plain = row->used == first || (is_ink(cell[0]) && is_ink(row->text[row->used - 1]));
+
+	row->text[row->used++] = '\0';
+	row->cell[row->cell_count++] =
+	    is_plain ? first : (size_t)(vrms_utf8_trim(cell) - row->text);
+}
+
+/* One cell, and what separates it from the next. */
+static int take_cell(struct vrms_row *row, const char **cursor)
+{
+	const char *at = *cursor;
+	size_t first = row->used, blank;
+	int rc = 0;
+
+	while (*at != row->separator && (blank = vrms_utf8_blank_bytes(at)) > 0) {
+		at += blank;
+	}
+	if (*at == '"') {
+		rc = take_quoted(row, &at);
+	}
+	while (rc == 0 && *at != row->separator && *at != '\n' && *at != '\0') {
+		row->text[row->used++] = *at++;
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	end_cell(row, first);
+	*cursor = at;
+	return 0;
+}
+
+static bool reserve_cell(struct vrms_row *row)
+{
+	int capacity = row->cell_capacity == 0 ? 32 : 2 * row->cell_capacity;
+	size_t *grown;
+
+	if (row->cell_count < row->cell_capacity) {
+		return true;
+	}
+	grown = reallocarray(row->cell, (size_t)capacity, sizeof(*grown));
+	if (grown != NULL) {
+		row->cell = grown;
+		row->cell_capacity = capacity;
+	}
+	return grown != NULL;
+}
+
+int vrms_row_next(struct vrms_row *row)
+{
+	const char *at = row->next;
+	int rc;
+
+	row->begin = at;
+	row->line = row->next_line;
+	row->used = 0;
+	row->cell_count = 0;
+	if (*at == '\0') {
+		return 0;
+	}
+	do {
+		at += row->cell_count > 0 ? 1 : 0; /* the separator */
+		rc = reserve_cell(row) && reserve(row, line_length(at) + 2) ? take_cell(row, &at)
+									    : -ENOMEM;
+	} while (rc == 0 && *at == row->separator && *at != '\0');
+	if (rc == -EINVAL) {
+		at = row->begin + line_length(row->begin);
+		row->next_line = row->line;
+	}
+	row->next = at + (*at == '\n');
+	row->next_line++;
+	return rc < 0 ? rc : 1;
+}
+
+const char *vrms_row_cell(const struct vrms_row *row, int cell)
+{
+	return cell < row->cell_count ? row->text + row->cell[cell] : "";
+}
+
+int vrms_row_count_filled(const struct vrms_row *row)
+{
+	int count = row->cell_count;
+
+	while (count > 0 && *vrms_row_cell(row, count - 1) == '\0') {
+		count--;
+	}
+	return count;
+}

@@ -1,0 +1,388 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "simulator/scenario/csv_table.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "simulator/scenario/csv_number.h"
+#include "simulator/scenario/csv_row.h"
+#include "common/utf8.h"
+
+/* The headings are looked for in so many rows. */
+enum { TITLE_ROWS_MAX = 20 };
+
+struct vrms_table {
+	struct vrms_row row;
+	bool is_decimal_known;
+	char decimal; /* 0: the file does not show it */
+	bool is_open;
+	int least; /* cells that a row must have */
+	int column[VRMS_TABLE_COLUMNS], column_count;
+	struct vrms_row heading;
+	int heading_count;
+};
+
+void vrms_table_close(struct vrms_table *table)
+{
+	if (table != NULL) {
+		vrms_row_done(&table->row);
+		vrms_row_done(&table->heading);
+		free(table);
+	}
+}
+
+/* #REF!, #DIV/0!, #N/A, #NAME?, ##### and their like in other languages; Err:502 of LibreOffice. */
+static bool is_error(const char *text)
+{
+	if (text[0] != '#') {
+		return strncmp(text, "Err:", 4) == 0;
+	}
+	size_t length = strlen(text);
+
+	if (length < 3 || strpbrk(text, " abcdefghijklmnopqrstuvwxyz") != NULL) {
+		return false;
+	}
+	return strchr("!?#", text[length - 1]) != NULL || text[2] == '/' ||
+	       strcmp(text, "#NV") == 0;
+}
+
+/* A lone word is a comment in any case: "#WRONG!". */
+static bool is_comment(const struct vrms_row *row)
+{
+	const char *first = vrms_row_cell(row, 0);
+
+	return first[0] == '#' && (row->cell_count == 1 || !is_error(first));
+}
+
+/* Letters and digits count: "Time_s", "TIME S" and "time_s" are one heading. */
+static bool is_same_heading(const char *one, const char *other)
+{
+	for (;;) {
+		while (*one != '\0' && isalnum((unsigned char)*one) == 0) {
+			one++;
+		}
+		while (*other != '\0' && isalnum((unsigned char)*other) == 0) {
+			other++;
+		}
+		if (tolower((unsigned char)*one) != tolower((unsigned char)*other)) {
+			return false;
+		}
+		if (*one == '\0') {
+			return true;
+		}
+		one++;
+		other++;
+	}
+}
+
+/* Are these the headings of the form?  -EINVAL: one of them stands there twice. */
+static int match(struct vrms_table *table, const struct vrms_table_form *form,
+		 struct vrms_error *error)
+{
+	table->least = 0;
+	for (table->column_count = 0; form->column[table->column_count] != NULL;
+	     table->column_count++) {
+		int found = -1;
+
+		for (int cell = 0; cell < table->row.cell_count; cell++) {
+			if (!is_same_heading(vrms_row_cell(&table->row, cell),
+					     form->column[table->column_count])) {
+				continue;
+			}
+			if (found >= 0) {
+				return vrms_error_set(error, -EINVAL,
+						      "the heading \"%s\" stands there twice",
+						      form->column[table->column_count]);
+			}
+			found = cell;
+		}
+		if (found < 0) {
+			return 0;
+		}
+		table->column[table->column_count] = found;
+		table->least = found >= table->least ? found + 1 : table->least;
+	}
+	table->is_open = form->is_open;
+	return 1;
+}
+
+/* "sep=;" is for Excel, and no row.  Returns the separator, or 0. */
+static char named_separator(const char *text)
+{
+	text += *text == '"';
+	return strncasecmp(text, "sep=", 4) == 0 && text[4] != '\0' && text[4] != '\n' ? text[4]
+										       : 0;
+}
+
+/* Rows above the headings may be a title, but no data: sorting a file moves its headings. */
+static int check_above(const struct vrms_table *table, const char *text, struct vrms_error *error)
+{
+	struct vrms_row row VRMS_CLEANUP(
+	    vrms_row_done) = {.next = text, .next_line = 1, .separator = table->row.separator};
+	int rc;
+
+	while ((rc = vrms_row_next(&row)) != 0 && row.begin < table->heading.begin) {
+		bool has_number = false;
+		int filled = 0;
+		double number;
+
+		for (int cell = 0; rc == 1 && cell < row.cell_count; cell++) {
+			const char *value = vrms_row_cell(&row, cell);
+
+			filled += *value != '\0';
+			has_number |= vrms_number_parse(value, '.', &number) == 0;
+		}
+		if (filled >= table->column_count && has_number && !is_comment(&row)) {
+			return vrms_error_set(error, -EINVAL,
+					      "data above the headings, as sorting leaves them");
+		}
+	}
+	return rc == -ENOMEM ? rc : 0;
+}
+
+/* Looks for headings among the first rows, as this separator cuts them. */
+static int look(struct vrms_table *table, const char *text, const struct vrms_table_form *forms,
+		size_t form_count, struct vrms_error *error)
+{
+	int rows = 0, rc;
+
+	table->row.next = text;
+	table->row.next_line = 1;
+	while (rows < TITLE_ROWS_MAX && (rc = vrms_row_next(&table->row)) != 0) {
+		rows += vrms_row_count_filled(&table->row) > 0;
+		for (size_t i = 0; rc == 1 && table->row.cell_count > 1 && i < form_count; i++) {
+			int matches = match(table, &forms[i], error);
+
+			if (matches != 0) {
+				return matches < 0 ? matches : (int)i;
+			}
+		}
+		if (rc == -ENOMEM) {
+			return rc;
+		}
+	}
+	return -ENOENT;
+}
+
+int vrms_table_open(const char *text, const struct vrms_table_form *forms, size_t form_count,
+		    struct vrms_table **ret_table, struct vrms_error *error)
+{
+	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = calloc(1, sizeof(*table));
+	char named = named_separator(text);
+	const char all[] = {named != 0 ? named : ',', ';', '\t', '\0'};
+	int form = -ENOENT, rc = 0;
+
+	for (const char *separator = all; *separator != '\0' && form == -ENOENT; separator++) {
+		if (table == NULL) {
+			return vrms_error_set(error, -ENOMEM, "out of memory");
+		}
+		table->row.separator = *separator;
+		form = look(table, text, forms, form_count, error);
+	}
+	if (form < 0) {
+		return form;
+	}
+	table->heading = table->row;
+	table->heading_count = vrms_row_count_filled(&table->heading);
+	table->row = (struct vrms_row){.next = table->heading.next,
+				       .next_line = table->heading.next_line,
+				       .separator = table->heading.separator};
+	rc = check_above(table, text, error);
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_table = VRMS_TAKE(table);
+	return form;
+}
+
+int vrms_table_open_bare(const char *text, char separator, int least, struct vrms_table **ret_table,
+			 struct vrms_error *error)
+{
+	struct vrms_table *table = calloc(1, sizeof(*table));
+
+	if (table == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	table->row.next = text;
+	table->row.next_line = 1;
+	table->row.separator = separator;
+	table->least = least;
+	table->is_open = true;
+	table->is_decimal_known = true;
+	table->decimal = '.';
+	for (int i = 0; i < VRMS_TABLE_COLUMNS; i++) {
+		table->column[i] = i;
+	}
+	*ret_table = table;
+	return 0;
+}
+
+/* Files that were joined have their headings again. */
+static bool is_heading_again(const struct vrms_table *table)
+{
+	const char *heading = table->heading.begin;
+	size_t length = heading == NULL ? 0 : strcspn(heading, "\n");
+
+	return length > 0 && strncmp(table->row.begin, heading, length) == 0 &&
+	       strchr("\n", table->row.begin[length]) != NULL;
+}
+
+/* A last row of sums is no node and no VM.  Others may be called so: only the last row counts. */
+static bool is_total(const struct vrms_table *table)
+{
+	static const char *const words[] = {"total",  "totals", "sum",  "grand total",
+					    "gesamt", "summe",  "suma", "somme"};
+	const char *rest = table->row.next;
+	int cell = 0;
+
+	if (rest[strspn(rest, " \t\n,;\"")] != '\0') {
+		return false;
+	}
+	while (cell < table->row.cell_count && *vrms_row_cell(&table->row, cell) == '\0') {
+		cell++;
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
+		if (strcasecmp(vrms_row_cell(&table->row, cell), words[i]) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+int vrms_table_next(struct vrms_table *table, struct vrms_error *error)
+{
+	int rc, filled;
+
+	do {
+		rc = vrms_row_next(&table->row);
+		filled = rc == 1 ? vrms_row_count_filled(&table->row) : 0;
+	} while (rc == 1 && (filled == 0 || is_comment(&table->row) || is_heading_again(table)));
+	if (rc == -ENOMEM) {
+		return vrms_error_set(error, rc, "out of memory");
+	}
+	if (rc < 0) {
+		return vrms_error_set(error, rc, "a quotation mark without its second one");
+	}
+	if (rc == 1 && is_total(table)) {
+		return vrms_error_set(error, -EINVAL, "a row of totals, which is no data");
+	}
+	if (rc == 1 && table->row.cell_count < table->least) {
+		return vrms_error_set(error, -EINVAL, "%d columns, at least %d are needed",
+				      table->row.cell_count, table->least);
+	}
+	if (rc == 1 && !table->is_open && filled > table->heading_count) {
+		return vrms_error_set(error, -EINVAL, "%d columns instead of %d", filled,
+				      table->heading_count);
+	}
+	return rc;
+}
+
+int vrms_table_line(const struct vrms_table *table)
+{
+	return table->row.line;
+}
+
+int vrms_table_fail(const struct vrms_table *table, const char *path, int rc,
+		    struct vrms_error *error)
+{
+	vrms_utf8_explain(error, rc, table->row.begin, true);
+	return vrms_error_wrap(error, rc, "%s:%d", path, table->row.line);
+}
+
+int vrms_table_heading_count(const struct vrms_table *table)
+{
+	return table->heading_count;
+}
+
+const char *vrms_table_heading(const struct vrms_table *table, int cell)
+{
+	return vrms_row_cell(&table->heading, cell);
+}
+
+int vrms_table_cell_of(const struct vrms_table *table, int column)
+{
+	return table->column[column];
+}
+
+static int check_cell(const char *text, struct vrms_error *error)
+{
+	return is_error(text)
+		   ? vrms_error_set(error, -EINVAL, "%s is an error of the spreadsheet", text)
+		   : 0;
+}
+
+int vrms_table_text(const struct vrms_table *table, int column, const char **ret_text,
+		    struct vrms_error *error)
+{
+	*ret_text = vrms_row_cell(&table->row, table->column[column]);
+	return check_cell(*ret_text, error);
+}
+
+/* Which sign the numbers of the whole file have before their fraction; 0: it is not shown, or both
+ * are there. */
+static char find_decimal(const struct vrms_table *table)
+{
+	struct vrms_row row VRMS_CLEANUP(vrms_row_done) = {.next = table->heading.begin,
+							   .next_line = 1,
+							   .separator = table->row.separator};
+	bool points = false, commas = false;
+
+	while (vrms_row_next(&row) != 0) {
+		for (int cell = 0; cell < row.cell_count; cell++) {
+			char decimal = vrms_number_decimal(vrms_row_cell(&row, cell));
+
+			points |= decimal == '.';
+			commas |= decimal == ',';
+		}
+	}
+	return points == commas ? 0 : points ? '.' : ',';
+}
+
+/* What is known of the sign before the fraction where a number has this one. */
+static char decimal_for(struct vrms_table *table, const char *text)
+{
+	bool has_comma = strchr(text, ',') != NULL;
+
+	/* Where commas separate cells, points have always been decimal ones. */
+	if (!has_comma && table->row.separator == ',') {
+		return '.';
+	}
+	if (!table->is_decimal_known) {
+		table->decimal = find_decimal(table);
+		table->is_decimal_known = true;
+	}
+	/* Semicolons separate where the comma is taken. */
+	return table->decimal == 0 && has_comma && table->row.separator == ';' ? ','
+									       : table->decimal;
+}
+
+int vrms_table_cell_number(struct vrms_table *table, int cell, double minimum, double maximum,
+			   double *ret_number, struct vrms_error *error)
+{
+	const char *text = vrms_row_cell(&table->row, cell);
+	char decimal = strpbrk(text, ".,") == NULL ? '.' : decimal_for(table, text);
+	double number = 0;
+	int rc = vrms_number_parse(text, decimal, &number);
+
+	if (rc == -EDOM) {
+		return vrms_error_set(error, -EINVAL,
+				      "\"%s\" may have a fraction or thousands: write it without a "
+				      "sign between thousands",
+				      text);
+	}
+	if (rc < 0 || !(number >= minimum && number <= maximum)) {
+		return vrms_error_set(error, -EINVAL, "\"%s\" is not a number within %g and %g",
+				      text, minimum, maximum);
+	}
+	*ret_number = number;
+	return 0;
+}
+
+int vrms_table_number(struct vrms_table *table, int column, double minimum, double maximum,
+		      double *ret_number, struct vrms_error *error)
+{
+	return vrms_table_cell_number(table, table->column[column], minimum, maximum, ret_number,
+				      error);
+}

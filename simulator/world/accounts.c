@@ -1,0 +1,201 @@
+/* accounts.c - when each VM and each host is out of service, and why.
+ *
+ * A VM is out of service while it is meant to run and does not serve.  Its boot is booked ahead,
+ * under the cause of the outage, and taken back when something ends it.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "simulator/world/world.h"
+
+static uint32_t open_span(struct vrms_sim_world *world, struct vrms_sim_spans *spans, int subject,
+			  int what)
+{
+	struct vrms_sim_span span = {world->now_us, world->end_us, subject, what};
+
+	return vrms_sim_record_span(&world->record, spans, &span);
+}
+
+static void end_span(struct vrms_sim_spans *spans, uint32_t number, int64_t at_us)
+{
+	if (number > 0) {
+		spans->span[number - 1].to_us = at_us;
+	}
+}
+
+/* The outage is booked up to from_us, and now up to to_us, which may be earlier. */
+static void book(struct vrms_sim_world *world, int vm, int64_t from_us, int64_t to_us)
+{
+	struct vrms_sim_downtime *account = &world->record.downtime[vm];
+
+	world->record.lost_us += to_us - from_us;
+	account->lost_us += to_us - from_us;
+	account->cause_us[world->vm[vm].cause] += to_us - from_us;
+	end_span(&world->record.outages, world->vm[vm].outage, to_us);
+}
+
+/* Books all up to this moment and nothing beyond.  Returns whether an outage is going on. */
+static bool settle(struct vrms_sim_world *world, int vm)
+{
+	struct vrms_sim_vm *item = &world->vm[vm];
+	struct vrms_sim_downtime *account = &world->record.downtime[vm];
+	bool is_out = item->down_us >= 0 || item->serving_us > world->now_us;
+
+	if (is_out) {
+		book(world, vm, item->down_us >= 0 ? item->down_us : item->serving_us,
+		     world->now_us);
+		item->serving_us = world->now_us;
+		item->down_us = -1;
+	}
+	if (item->serving_us - item->outage_us > account->longest_us) {
+		account->longest_us = item->serving_us - item->outage_us;
+	}
+	return is_out;
+}
+
+/* Out of service from now on, or from now on for this cause. */
+void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
+{
+	struct vrms_sim_vm *item = &world->vm[vm];
+
+	cause = item->managed || item->on >= 0 ? cause : VRMS_SIM_CAUSE_UNMANAGED;
+	if (!item->wanted || (item->down_us >= 0 && item->cause == cause)) {
+		return;
+	}
+	if (!settle(world, vm)) {
+		item->outage_us = world->now_us;
+		world->record.downtime[vm].outages++;
+	}
+	item->down_us = world->now_us;
+	item->cause = cause;
+	item->was_kept_down |= cause == VRMS_SIM_CAUSE_NO_QUORUM ||
+			       (item->failure < 0 && (cause == VRMS_SIM_CAUSE_NO_ROOM ||
+						      cause == VRMS_SIM_CAUSE_FAILED_START));
+	item->outage = open_span(world, &world->record.outages, vm, (int)cause);
+}
+
+/* In service again from at_us on. */
+void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us)
+{
+	struct vrms_sim_vm *item = &world->vm[vm];
+
+	if (item->down_us < 0 || item->on < 0 || item->paused) {
+		return;
+	}
+	book(world, vm, item->down_us, at_us);
+	item->serving_us = at_us;
+	item->down_us = -1;
+}
+
+/* A VM that runs nowhere waits for another reason from now on. */
+void vrms_sim_books_blame(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
+{
+	const struct vrms_sim_vm *item = &world->vm[vm];
+	/* Hosts that failed starts have barred are no lack of room. */
+	bool is_barred =
+	    cause == VRMS_SIM_CAUSE_NO_ROOM && item->cause == VRMS_SIM_CAUSE_FAILED_START;
+
+	if (item->on < 0 && !is_barred) {
+		vrms_sim_vm_interrupt(world, vm, cause);
+	}
+}
+
+/* The pause at the end of a live migration; a boot takes so much longer. */
+void vrms_sim_books_pause(struct vrms_sim_world *world, int vm, int64_t for_us)
+{
+	struct vrms_sim_vm *item = &world->vm[vm];
+
+	if (item->down_us >= 0) {
+		return;
+	}
+	if (item->serving_us > world->now_us) {
+		book(world, vm, item->serving_us, item->serving_us + for_us);
+		item->serving_us += for_us;
+		return;
+	}
+	vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_PLANNED);
+	vrms_sim_vm_resume(world, vm, world->now_us + for_us);
+}
+
+void vrms_sim_books_wanted(struct vrms_sim_world *world, int vm)
+{
+	struct vrms_sim_vm *item = &world->vm[vm];
+
+	if (!item->wanted) {
+		settle(world, vm);
+		item->gone_us = -1;
+		item->rest = open_span(world, &world->record.rests, vm, 0);
+		return;
+	}
+	end_span(&world->record.rests, item->rest, world->now_us);
+	if (item->on < 0) {
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_PLANNED);
+	} else if (world->node[item->on].frozen) {
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_FROZEN);
+	} else if (item->paused || world->node[item->on].io_hangs) {
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+	}
+}
+
+void vrms_sim_books_moved(struct vrms_sim_world *world, int vm)
+{
+	struct vrms_sim_vm *item = &world->vm[vm];
+
+	end_span(&world->record.stays, item->stay, world->now_us);
+	item->stay = item->on < 0 ? 0 : open_span(world, &world->record.stays, vm, item->on);
+}
+
+static enum vrms_sim_health health_of(const struct vrms_sim_world *world, int index)
+{
+	const struct vrms_sim_node *node = &world->node[index];
+
+	if (node->absent) {
+		return VRMS_SIM_ABSENT;
+	}
+	if (!vrms_sim_is_live(node) || node->io_hangs) {
+		return VRMS_SIM_DOWN;
+	}
+	if (node->health == VRMS_SIM_WELL && node->ring >= 0 &&
+	    !world->ring[node->ring].operational) {
+		return VRMS_SIM_WELL; /* the votes of its new ring are counted in a moment */
+	}
+	return vrms_sim_place_is_open(world, index) ? VRMS_SIM_WELL : VRMS_SIM_IDLE;
+}
+
+void vrms_sim_books_host(struct vrms_sim_world *world, int index)
+{
+	struct vrms_sim_node *node = &world->node[index];
+	enum vrms_sim_health health = health_of(world, index);
+
+	if (health == node->health) {
+		return;
+	}
+	end_span(&world->record.troubles, node->trouble, world->now_us);
+	node->health = health;
+	node->trouble = health == VRMS_SIM_WELL
+			    ? 0
+			    : open_span(world, &world->record.troubles, index, (int)health);
+}
+
+void vrms_sim_books_hosts(struct vrms_sim_world *world)
+{
+	for (int i = 0; i < world->node_count && world->record.span_limit > 0; i++) {
+		vrms_sim_books_host(world, i);
+	}
+}
+
+void vrms_sim_books_close(struct vrms_sim_world *world)
+{
+	struct vrms_sim_record *record = &world->record;
+
+	for (int vm = 0; vm < world->vm_count; vm++) {
+		const struct vrms_sim_vm *item = &world->vm[vm];
+
+		record->downtime[vm].host = item->on;
+		record->downtime[vm].is_down = item->down_us >= 0;
+		record->unfinished += item->down_us >= 0;
+		if (item->down_us >= 0 && world->now_us - item->outage_us > record->unfinished_us) {
+			record->unfinished_us = world->now_us - item->outage_us;
+		}
+		settle(world, vm);
+	}
+}
