@@ -3,6 +3,8 @@
 # Pure: no I/O, no clock.
 noinst_LIBRARIES += common/libvrms-base.a
 common_libvrms_base_a_SOURCES = \
+	common/alloc.c common/alloc.h \
+	common/array.c common/array.h \
 	common/bytes.h \
 	common/cleanup.h \
 	common/error.c common/error.h \

@@ -13,6 +13,7 @@ malloc
 calloc
 realloc
 reallocarray
+malloc_usable_size
 free
 memcpy
 memmove
@@ -107,7 +108,8 @@ check() {
 	awk '
 		FILENAME == ARGV[1] { allowed[$1] = 1; next }
 		FILENAME == ARGV[2] { if (NF > 1) allowed[$1] = 1; next }
-		NF < 3 { next }
+		# alloc.c prints a message before it ends a program that has no memory left.
+		NF < 3 || $1 ~ /-alloc\.o/ { next }
 		{
 			name = $2
 			sub(/^__isoc[0-9]+_/, "", name)

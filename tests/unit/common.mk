@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 common_tests = \
+	tests/unit/common/test_array \
 	tests/unit/common/test_child \
 	tests/unit/common/test_command \
 	tests/unit/common/test_error \

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "common/array.h"
+
+#include <errno.h>
+#include <malloc.h>
+#include <stdint.h>
+
+int vrms_array_reserve(void *array_pointer, size_t count, size_t size)
+{
+	size_t capacity = 1;
+	void *array;
+
+	if (count > SIZE_MAX / 2 / size) {
+		return -ENOMEM;
+	}
+	if (count > 1) {
+		capacity <<= 64 - __builtin_clzll(count - 1);
+	}
+	memcpy(&array, array_pointer, sizeof(array));
+	if (malloc_usable_size(array) >= capacity * size) {
+		return 0;
+	}
+	array = realloc(array, capacity * size);
+	if (array == NULL) {
+		return -ENOMEM;
+	}
+	memcpy(array_pointer, &array, sizeof(array));
+	return 0;
+}
