@@ -3,6 +3,7 @@
 common_tests = \
 	tests/unit/common/test_array \
 	tests/unit/common/test_child \
+	tests/unit/common/test_clock \
 	tests/unit/common/test_command \
 	tests/unit/common/test_error \
 	tests/unit/common/test_file \
