@@ -36,7 +36,10 @@ common_libvrms_system_a_SOURCES = \
 	common/device.c common/device.h \
 	common/file.c common/file.h \
 	common/fork.c common/fork.h \
+	common/host.c common/host.h \
 	common/log.c common/log.h common/log_lasting.h \
+	common/nodelist.h \
+	common/process.c common/process.h \
 	common/progress.c common/progress.h \
 	common/shut_out_marks.h \
 	common/text.c common/text.h \

@@ -12,6 +12,7 @@ common_tests = \
 	tests/unit/common/test_log \
 	tests/unit/common/test_param \
 	tests/unit/common/test_parse \
+	tests/unit/common/test_process \
 	tests/unit/common/test_progress \
 	tests/unit/common/test_random \
 	tests/unit/common/test_table \

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "common/host.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/utsname.h>
+
+#include "common/file.h"
+
+const char *vrms_host_name(void)
+{
+	static _Thread_local struct utsname host;
+
+	(void)uname(&host); /* It fails only for a bad pointer. */
+	return host.nodename;
+}
+
+int vrms_host_boot_id(char ret_id[VRMS_BOOT_ID_BYTES], struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 256, &text, NULL, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	snprintf(ret_id, VRMS_BOOT_ID_BYTES, "%.*s", (int)strcspn(text, "\n"), text);
+	return 0;
+}
