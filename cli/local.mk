@@ -24,7 +24,6 @@ vrms_SOURCES = \
 	cli/san.c \
 	cli/planning/dry_run.c cli/planning/dry_run.h \
 	cli/planning/scheduler.c cli/planning/scheduler.h \
-	cli/base/printable.c cli/base/printable.h \
 	cli/planning/relocate.c cli/planning/relocate.h
 vrms_LDADD  = $(QUORUM_CLIENT_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8

@@ -40,6 +40,7 @@ common_libvrms_system_a_SOURCES = \
 	common/log.c common/log.h common/log_lasting.h \
 	common/nodelist.h \
 	common/process.c common/process.h \
+	common/printable.c common/printable.h \
 	common/progress.c common/progress.h \
 	common/shut_out_marks.h \
 	common/text.c common/text.h \

@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/domain/delta.h"
 #include "cli/domain/lookup.h"
 #include "common/child.h"

@@ -7,7 +7,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/field.h"
 #include "common/file.h"
 

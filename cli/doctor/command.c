@@ -11,7 +11,7 @@
 #include "cli/doctor/facts.h"
 #include "cli/doctor/mute.h"
 #include "cli/doctor/print.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/child.h"
 
 enum { PLUGIN_UNKNOWN = 3, COMMAND_MS = 600000, MUTE_DAYS_MAX = 3653 };

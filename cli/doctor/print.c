@@ -5,7 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/domain/delta.h"
 
 enum { SHOWN_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };

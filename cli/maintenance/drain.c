@@ -7,7 +7,7 @@
 
 #include "cli/planning/batch.h"
 #include "cli/maintenance/outage.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/status/rows.h"
 #include "cli/planning/relocate.h"
 #include "quorum/api/ipc.h"

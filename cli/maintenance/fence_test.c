@@ -9,7 +9,7 @@
 #include "cli/doctor/devices.h"
 #include "cli/maintenance/outage.h"
 #include "cli/doctor/print.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/child.h"
 #include "quorum/api/ipc.h"
 

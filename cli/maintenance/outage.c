@@ -9,7 +9,7 @@
 
 #include "cli/doctor/probe.h"
 #include "cli/base/live.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/xml.h"

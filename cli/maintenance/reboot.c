@@ -8,7 +8,7 @@
 #include "cli/planning/context.h"
 #include "cli/maintenance/outage.h"
 #include "cli/doctor/probe.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/child.h"
 
 enum { ORDER_MS = 60000 };

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "cli/planning/proof.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/clock.h"
 #include "common/text.h"
 #include "pacemaker/cib.h"

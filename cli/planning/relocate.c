@@ -11,7 +11,7 @@
 #include "cli/planning/batch.h"
 #include "cli/base/live.h"
 #include "cli/planning/move_owner.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/clock.h"
 #include "pacemaker/cib_change.h"
 #include "placement/io/import.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cli/planning/report.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 
 enum {
 	BAR_WIDTH = 20,

@@ -15,7 +15,7 @@
 #include "cli/base/gather.h"
 #include "cli/setup/marks.h"
 #include "cli/setup/setup.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/base/format.h"
 #include "common/file.h"
 #include "quorum/beat/beat_area.h"

@@ -8,7 +8,7 @@
 
 #include "cli/doctor/print.h"
 #include "cli/setup/conf.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"

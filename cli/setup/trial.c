@@ -10,7 +10,7 @@
 #include "cli/base/command.h"
 #include "cli/doctor/facts.h"
 #include "cli/setup/setup.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/base/text_page.h"
 #include "common/file.h"
 

@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "cli/base/gather.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/status/commands.h"
 #include "cli/status/losses.h"
 #include "cli/base/text_page.h"

@@ -4,7 +4,7 @@
 #include <limits.h>
 
 #include "cli/base/gather.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/status/commands.h"
 #include "cli/status/snapshot.h"
 #include "cli/status/screen.h"

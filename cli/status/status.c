@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "cli/doctor/checkup.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/status/commands.h"
 #include "cli/status/html.h"
 #include "cli/status/snapshot.h"

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "cli/status/definitions.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"

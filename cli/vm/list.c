@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "cli/status/overview.h"
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"

@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "cli/base/printable.h"
+#include "common/printable.h"
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "common/utf8.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/base/printable.h"
+#include "common/printable.h"
 
 #include <locale.h>
 #include <stdbool.h>

@@ -2,8 +2,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_BASE_PRINTABLE_H
-#define VRMS_CLI_BASE_PRINTABLE_H
+#ifndef VRMS_COMMON_PRINTABLE_H
+#define VRMS_COMMON_PRINTABLE_H
 
 /* A name as it may be printed, in UTF-8.  What a terminal obeys (control characters, 8-bit ones
  * too, line separators, changes of the writing direction) and bytes of no character are question
