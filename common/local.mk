@@ -17,6 +17,7 @@ common_libvrms_base_a_SOURCES = \
 	common/repeats.c common/repeats.h \
 	simulator/scenario/csv_row.c simulator/scenario/csv_row.h \
 	simulator/scenario/csv_table.c simulator/scenario/csv_table.h \
+	common/units.c common/units.h \
 	common/utf8.c common/utf8.h \
 	common/field.h \
 	common/xml.h
@@ -28,6 +29,7 @@ noinst_LIBRARIES += common/libvrms-system.a
 common_libvrms_system_a_SOURCES = \
 	common/child.c common/child.h \
 	common/clock.c common/clock.h \
+	common/columns.c common/columns.h \
 	common/command.c common/command.h \
 	common/command_complete.c \
 	common/command_help.c \
@@ -39,8 +41,8 @@ common_libvrms_system_a_SOURCES = \
 	common/host.c common/host.h \
 	common/log.c common/log.h common/log_lasting.h \
 	common/nodelist.h \
-	common/process.c common/process.h \
 	common/printable.c common/printable.h \
+	common/process.c common/process.h \
 	common/progress.c common/progress.h \
 	common/shut_out_marks.h \
 	common/text.c common/text.h \

@@ -76,3 +76,36 @@ void vrms_show_padded(const char *name, int columns)
 
 	printf("%s%*s", shown.text, shown.columns < columns ? columns - shown.columns : 0, "");
 }
+
+int vrms_printable_fitting_bytes(const char *text, int columns)
+{
+	int bytes = 0;
+
+	while (text[bytes] != '\0') {
+		char one[5] = {text[bytes]};
+		int size = 1;
+
+		for (; size < 4 && ((unsigned char)text[bytes + size] & 0xc0) == 0x80; size++) {
+			one[size] = text[bytes + size];
+		}
+		columns -= size == 1 ? 1 : vrms_show(one).columns;
+		if (columns < 0) {
+			break;
+		}
+		bytes += size;
+	}
+	return bytes;
+}
+
+struct vrms_shown vrms_printable_cut(const char *name, int columns)
+{
+	struct vrms_shown whole = vrms_show(name);
+	char cut[sizeof(whole.text) + 1];
+
+	if (whole.columns <= columns) {
+		return whole;
+	}
+	snprintf(cut, sizeof(cut), "%.*s~", vrms_printable_fitting_bytes(whole.text, columns - 1),
+		 whole.text);
+	return vrms_show(cut);
+}

@@ -15,6 +15,12 @@ struct vrms_shown {
 };
 struct vrms_shown vrms_show(const char *name);
 
+/* The same in at most so many columns.  A name that is wider is cut and ends in a tilde. */
+struct vrms_shown vrms_printable_cut(const char *name, int columns);
+
+/* Returns the bytes of the whole characters at the start of the text that fit into the columns. */
+int vrms_printable_fitting_bytes(const char *text, int columns);
+
 /* Prints the name, and blanks up to so many columns. */
 void vrms_show_padded(const char *name, int columns);
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/units.h"
 
 enum { FIRST_MS = 2000, STEP_MS = 500 };
 
@@ -34,31 +35,20 @@ void vrms_progress_add(uint64_t bytes)
 	atomic_fetch_add(&line.done_bytes, bytes);
 }
 
-/* "90 s", "5 min", "3 h" */
-static void print_left(double left_s, char *text, size_t size)
-{
-	if (left_s < 120) {
-		snprintf(text, size, "%.0f s", left_s);
-	} else if (left_s < 7200) {
-		snprintf(text, size, "%.0f min", left_s / 60);
-	} else {
-		snprintf(text, size, "%.0f h", left_s / 3600);
-	}
-}
-
 void vrms_progress_print(uint64_t done_bytes, uint64_t total_bytes, int64_t took_ms, char *text)
 {
 	double mib = (double)done_bytes / (1 << 20),
 	       speed = took_ms > 0 ? mib * 1000 / (double)took_ms : 0;
-	char left[24];
 
 	if (total_bytes == 0 || done_bytes > total_bytes || speed <= 0) {
 		snprintf(text, 80, "%.0f MiB, %.0f MiB/s", mib, speed);
 		return;
 	}
-	print_left((double)(total_bytes - done_bytes) / (1 << 20) / speed, left, sizeof(left));
+	double left_s = (double)(total_bytes - done_bytes) / (1 << 20) / speed;
+
 	snprintf(text, 80, "%.0f %%, %.0f MiB/s, %s left",
-		 100.0 * (double)done_bytes / (double)total_bytes, speed, left);
+		 100.0 * (double)done_bytes / (double)total_bytes, speed,
+		 vrms_units_estimate(left_s).text);
 }
 
 /* lock held */

@@ -5,7 +5,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/alloc.h"
 #include "common/utf8.h"
+
+#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
 struct vrms_words vrms_words(const char *format, ...)
 {
@@ -84,15 +87,40 @@ struct vrms_words vrms_words_list(const json_t *names, size_t shown_max)
 				 : list;
 }
 
+/* Prints the word in single quotes, unless it is made of PLAIN_CHARACTERS and `also_plain`. */
+static void quote(const char *word, const char *also_plain, FILE *out)
+{
+	bool is_plain = word[0] != '\0';
+
+	for (const char *at = word; *at != '\0'; at++) {
+		is_plain =
+		    is_plain && (strchr(PLAIN_CHARACTERS, *at) ?: strchr(also_plain, *at)) != NULL;
+	}
+	if (is_plain) {
+		fputs(word, out);
+		return;
+	}
+	fputc('\'', out);
+	for (; *word != '\0'; word++) {
+		if (*word == '\'') {
+			fputs("'\\'", out);
+		}
+		fputc(*word, out);
+	}
+	fputc('\'', out);
+}
+
+void vrms_shell_print(const char *word, FILE *out)
+{
+	quote(word, "/:=@%+,", out);
+}
+
 struct vrms_words vrms_words_argument(const char *name)
 {
-	static const char plain[] =
-	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-	const char *quote = name[strspn(name, plain)] == '\0' ? "" : "'";
-	struct vrms_words word = vrms_words("%s%s", name[0] == '-' ? "-- " : "", quote);
+	struct vrms_words word = {""};
+	FILE *out = VRMS_ALLOCATED(fmemopen(word.text, sizeof(word.text) - 1, "w"));
 
-	for (const char *at; (at = strchr(name, '\'')) != NULL; name = at + 1) {
-		word = vrms_words("%s%.*s'\\''", word.text, (int)(at - name), name);
-	}
-	return vrms_words("%s%s%s", word.text, name, quote);
+	quote(name, "", out);
+	fclose(out);
+	return vrms_words("%s%s", name[0] == '-' ? "-- " : "", word.text);
 }

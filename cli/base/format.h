@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "common/cleanup.h"
 
@@ -25,6 +26,9 @@ struct vrms_words vrms_words_share(const json_t *share); /* "61 %" of 0.61; "-" 
 
 /* Of an array of texts: "a, b, c and 4 more". */
 struct vrms_words vrms_words_list(const json_t *names, size_t shown_max);
+
+/* Prints one word for a shell, in quotes where it needs them. */
+void vrms_shell_print(const char *word, FILE *out);
 
 /* A name as the last argument of a command for the shell: quoted, and behind "--", if need be. */
 struct vrms_words vrms_words_argument(const char *name);

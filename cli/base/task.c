@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/printable.h"
+#include "cli/base/format.h"
 #include "cli/domain/delta.h"
 #include "cli/domain/lookup.h"
 #include "common/child.h"

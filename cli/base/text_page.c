@@ -57,35 +57,10 @@ void vrms_page_gap(struct vrms_page *page)
 	}
 }
 
-/* Bytes of the whole characters that fit into so many columns. */
-static int fitting(const char *text, int columns)
-{
-	int bytes = 0;
-
-	while (text[bytes] != '\0') {
-		char one[5] = {text[bytes]};
-		int size = 1;
-
-		for (; size < 4 && ((unsigned char)text[bytes + size] & 0xc0) == 0x80; size++) {
-			one[size] = text[bytes + size];
-		}
-		columns -= size == 1 ? 1 : vrms_show(one).columns;
-		if (columns < 0) {
-			break;
-		}
-		bytes += size;
-	}
-	return bytes;
-}
-
 struct vrms_words vrms_page_cell(const char *text, int columns)
 {
-	struct vrms_shown shown = vrms_show(text);
+	struct vrms_shown shown = vrms_printable_cut(text, columns);
 
-	if (shown.columns > columns) {
-		shown = vrms_show(
-		    vrms_words("%.*s~", fitting(shown.text, columns - 1), shown.text).text);
-	}
 	return vrms_words("%s%*s", shown.text,
 			  columns > shown.columns ? columns - shown.columns : 0, "");
 }
@@ -98,7 +73,7 @@ void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *
 	int room = (page->columns < ENTRY_COLUMNS_MAX ? page->columns : ENTRY_COLUMNS_MAX) - indent;
 
 	while (page->is_terminal && room >= TEXT_COLUMNS_MIN && vrms_show(text).columns > room) {
-		int bytes = fitting(text, room);
+		int bytes = vrms_printable_fitting_bytes(text, room);
 		const char *blank = memrchr(text, ' ', (size_t)bytes + 1);
 
 		bytes = blank != NULL && blank > text ? (int)(blank - text) : bytes;

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
-#include "cli/domain/delta.h"
+#include "cli/base/format.h"
 #include "common/parse.h"
 #include "common/utf8.h"
 

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/printable.h"
-#include "cli/domain/delta.h"
+#include "cli/base/format.h"
 
 enum { SHOWN_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };
 

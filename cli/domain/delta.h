@@ -71,9 +71,6 @@ VRMS_MUST_CHECK int vrms_deltas_apply(const struct vrms_deltas *deltas, const ch
 /* The same as lines for a shell, by crm or by pcs. */
 void vrms_deltas_print(const struct vrms_deltas *deltas, bool for_pcs, FILE *out);
 
-/* One word for a shell, in quotes where it needs them. */
-void vrms_shell_print(const char *word, FILE *out);
-
 /* The hold or constraint with one of the prefixes above that a resource has, or NULL. */
 const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix,
 			       const char *resource);

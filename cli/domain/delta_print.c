@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Changes of a CIB in the words of crmsh 4 and pcs 0.11. */
-#include <ctype.h>
 #include <string.h>
 
+#include "cli/base/format.h"
 #include "cli/domain/delta.h"
 #include "placement/io/cib_moves.h"
 
@@ -56,28 +56,6 @@ static const char *const headings[][2] = {
     [VRMS_DELTA_META] = {" meta", " meta"},
     [VRMS_DELTA_SIZE] = {" utilization", "\npcs resource utilization %r"},
 };
-
-void vrms_shell_print(const char *word, FILE *out)
-{
-	bool is_plain = word[0] != '\0';
-
-	for (const unsigned char *at = (const unsigned char *)word; *at != '\0'; at++) {
-		is_plain =
-		    is_plain && *at < 0x80 && (isalnum(*at) || strchr("-_./:=@%+,", *at) != NULL);
-	}
-	if (is_plain) {
-		fputs(word, out);
-		return;
-	}
-	fputc('\'', out);
-	for (; *word != '\0'; word++) {
-		if (*word == '\'') {
-			fputs("'\\'", out);
-		}
-		fputc(*word, out);
-	}
-	fputc('\'', out);
-}
 
 static void print_others(const char *nodes, FILE *out)
 {

@@ -4,6 +4,7 @@ common_tests = \
 	tests/unit/common/test_array \
 	tests/unit/common/test_child \
 	tests/unit/common/test_clock \
+	tests/unit/common/test_columns \
 	tests/unit/common/test_command \
 	tests/unit/common/test_error \
 	tests/unit/common/test_file \
@@ -17,7 +18,8 @@ common_tests = \
 	tests/unit/common/test_random \
 	tests/unit/common/test_table \
 	tests/unit/common/test_text \
-	tests/unit/common/test_thread
+	tests/unit/common/test_thread \
+	tests/unit/common/test_units
 UNIT_TESTS += $(common_tests)
 common_test_libs = $(COMMON_LIBS) $(QB_LIBS)
 $(common_tests): LDADD = $(common_test_libs) $(CHECK_LIBS)

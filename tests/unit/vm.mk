@@ -6,3 +6,4 @@ cli_vm_tests = \
 UNIT_TESTS += $(cli_vm_tests)
 $(cli_vm_tests): LDADD = $(CLI_VM_LIBS) $(CHECK_LIBS)
 $(cli_vm_tests): $(filter %.a,$(CLI_VM_LIBS))
+tests_unit_vm_test_delta_SOURCES = tests/unit/vm/test_delta.c cli/base/format.c
