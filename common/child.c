@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "common/child.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -9,7 +10,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/pidfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -68,73 +68,169 @@ static int open_input(const char *input)
 	return taken;
 }
 
-/* Own process group (to end grandchildren too) and none of our signal settings. */
-static int set_attributes(posix_spawnattr_t *attributes)
-{
-	sigset_t none;
-	sigset_t all;
+/* The descriptors that become 0, 1, 2 and VRMS_CHILD_KEPT_FD in the program; -1 leaves ours. */
+enum { FD_COUNT = VRMS_CHILD_KEPT_FD + 1 };
 
-	sigemptyset(&none);
-	sigfillset(&all);
-	int rc =
-	    posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-						     POSIX_SPAWN_SETSIGDEF);
-	rc = rc != 0 ? rc : posix_spawnattr_setpgroup(attributes, 0);
-	rc = rc != 0 ? rc : posix_spawnattr_setsigmask(attributes, &none);
-	return rc != 0 ? rc : posix_spawnattr_setsigdefault(attributes, &all);
+static int first_fd_to_close(const struct vrms_child_spec *spec)
+{
+	return spec->kept_fd > 0 ? VRMS_CHILD_KEPT_FD + 1 : STDERR_FILENO + 1;
 }
 
-/* fds: for the program's standard input, output and error; -1 leaves ours.
- * Returns 0 or a negative errno.
- */
-static int spawn(const struct vrms_child_spec *spec, const int fds[3], pid_t *ret_pid)
+/* Returns 0 or a positive errno, as does the next function. */
+static int set_attributes(posix_spawnattr_t *attributes, enum vrms_child_group group)
+{
+	static const short flags[] = {
+	    [VRMS_CHILD_OWN_GROUP] = POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK,
+	    [VRMS_CHILD_OWN_SESSION] = POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK,
+	    [VRMS_CHILD_FOREGROUND] = 0,
+	};
+	sigset_t signals;
+
+	sigemptyset(&signals);
+	posix_spawnattr_setsigmask(attributes, &signals);
+	if (group == VRMS_CHILD_FOREGROUND) {
+		sigaddset(&signals, SIGINT);
+	} else {
+		sigfillset(&signals);
+	}
+	posix_spawnattr_setsigdefault(attributes, &signals);
+	return posix_spawnattr_setflags(attributes, (short)(flags[group] | POSIX_SPAWN_SETSIGDEF));
+}
+
+static int set_actions(posix_spawn_file_actions_t *actions, const struct vrms_child_spec *spec,
+		       const int fds[FD_COUNT])
+{
+	for (int i = 0; i < FD_COUNT; i++) {
+		int rc = fds[i] >= 0 ? posix_spawn_file_actions_adddup2(actions, fds[i], i) : 0;
+
+		if (rc != 0) {
+			return rc;
+		}
+	}
+	return spec->closes_other_fds
+		   ? posix_spawn_file_actions_addclosefrom_np(actions, first_fd_to_close(spec))
+		   : 0;
+}
+
+static int spawn(const struct vrms_child_spec *spec, const int fds[FD_COUNT], pid_t *ret_pid)
 {
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
-	char *const *envp = spec->envp != NULL ? (char *const *)spec->envp : environ;
-	int rc = posix_spawn_file_actions_init(&actions);
 
-	if (rc != 0) {
-		return -rc;
+	/* In glibc these two only clear the structures. */
+	posix_spawn_file_actions_init(&actions);
+	posix_spawnattr_init(&attributes);
+	int rc = set_actions(&actions, spec, fds);
+
+	if (rc == 0) {
+		rc = set_attributes(&attributes, spec->group);
 	}
-	rc = posix_spawnattr_init(&attributes);
-	if (rc != 0) {
-		posix_spawn_file_actions_destroy(&actions);
-		return -rc;
+	if (rc == 0) {
+		rc = posix_spawnp(ret_pid, spec->program, &actions, &attributes,
+				  (char *const *)spec->argv, (char *const *)spec->envp);
 	}
-	for (int i = 0; rc == 0 && i < 3; i++) {
-		if (fds[i] >= 0) {
-			rc = posix_spawn_file_actions_adddup2(&actions, fds[i], i);
-		}
-	}
-	rc = rc != 0 ? rc : set_attributes(&attributes);
-	rc = rc != 0 ? rc
-		     : posix_spawnp(ret_pid, spec->argv[0], &actions, &attributes,
-				    (char *const *)spec->argv, envp);
 	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);
 	return -rc;
 }
 
-int vrms_child_start(const struct vrms_child_spec *spec, int output_fd, pid_t *ret_pid)
+/* Runs in the forked child, and returns only after a failure, with errno set. */
+static void execute(const struct vrms_child_spec *spec, const int fds[FD_COUNT])
 {
-	int input VRMS_CLEANUP(vrms_closep) = open_input(spec->input);
+	for (int i = 0; i < FD_COUNT; i++) {
+		/* A dup2() onto the same number would keep the close-on-exec flag. */
+		if (fds[i] >= 0 && (fds[i] == i ? fcntl(i, F_SETFD, 0) : dup2(fds[i], i)) < 0) {
+			return;
+		}
+	}
+	if (spec->closes_other_fds) {
+		close_range((unsigned)first_fd_to_close(spec), ~0U, CLOSE_RANGE_CLOEXEC);
+	}
+	if (spec->group == VRMS_CHILD_FOREGROUND) {
+		signal(SIGINT, SIG_DFL);
+	}
+	execvpe(spec->program, (char *const *)spec->argv, (char *const *)spec->envp);
+}
 
-	return input < 0 ? -errno : spawn(spec, (const int[]){input, output_fd, -1}, ret_pid);
+/* Does what spawn() does, for the options that posix_spawn(3) lacks.  The child reports a failure
+ * through a pipe, which a successful exec closes. */
+static int fork_and_execute(const struct vrms_child_spec *spec, const int fds[FD_COUNT],
+			    pid_t *ret_pid)
+{
+	static const unsigned group_flags[] = {
+	    [VRMS_CHILD_OWN_GROUP] = VRMS_FORK_NEW_GROUP | VRMS_FORK_RESET_SIGNALS,
+	    [VRMS_CHILD_OWN_SESSION] = VRMS_FORK_NEW_SESSION | VRMS_FORK_RESET_SIGNALS,
+	    [VRMS_CHILD_FOREGROUND] = 0,
+	};
+	unsigned flags = group_flags[spec->group] | VRMS_FORK_PIPE_FROM_CHILD |
+			 (spec->dies_with_parent ? VRMS_FORK_DIE_WITH_PARENT : 0) |
+			 (spec->resets_nice ? VRMS_FORK_RESET_NICE : 0) |
+			 (spec->is_detached ? VRMS_FORK_DETACH : 0);
+	int report VRMS_CLEANUP(vrms_closep) = -1;
+	pid_t pid = vrms_fork(flags, &report, NULL);
+	int failure;
+
+	if (pid < 0) {
+		return pid;
+	}
+	if (pid == 0) {
+		report = fcntl(report, F_DUPFD_CLOEXEC, FD_COUNT);
+		execute(spec, fds);
+		failure = errno;
+		(void)!write(report, &failure, sizeof(failure));
+		_exit(127);
+	}
+	if (TEMP_FAILURE_RETRY(read(report, &failure, sizeof(failure))) == sizeof(failure)) {
+		vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
+		return -failure;
+	}
+	*ret_pid = pid;
+	return 0;
+}
+
+static int choose_fd(int wanted, int null)
+{
+	return wanted == VRMS_CHILD_DEV_NULL ? null : wanted > 0 ? wanted : -1;
+}
+
+int vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid)
+{
+	bool needs_input =
+	    spec->input_fd <= 0 && (spec->input != NULL || spec->group != VRMS_CHILD_FOREGROUND);
+	int input VRMS_CLEANUP(vrms_closep) = needs_input ? open_input(spec->input) : -1;
+
+	if (needs_input && input < 0) {
+		return -errno;
+	}
+	bool needs_null =
+	    spec->output_fd == VRMS_CHILD_DEV_NULL || spec->errors_fd == VRMS_CHILD_DEV_NULL;
+	int null VRMS_CLEANUP(vrms_closep) =
+	    needs_null ? open("/dev/null", O_WRONLY | O_CLOEXEC) : -1;
+
+	if (needs_null && null < 0) {
+		return -errno;
+	}
+	const int fds[FD_COUNT] = {spec->input_fd > 0 ? spec->input_fd : input,
+				   choose_fd(spec->output_fd, null),
+				   choose_fd(spec->errors_fd, null), choose_fd(spec->kept_fd, -1)};
+	struct vrms_child_spec full = *spec;
+	pid_t unwanted;
+
+	full.program = spec->program != NULL ? spec->program : spec->argv[0];
+	full.envp = spec->envp != NULL ? spec->envp : (const char *const *)environ;
+	ret_pid = ret_pid != NULL ? ret_pid : &unwanted;
+	return spec->dies_with_parent || spec->resets_nice || spec->is_detached
+		   ? fork_and_execute(&full, fds, ret_pid)
+		   : spawn(&full, fds, ret_pid);
 }
 
 /* Starts the program with its pipes; the far ends are closed here. */
 static int start(struct child *child, const struct vrms_child_spec *spec)
 {
-	int input VRMS_CLEANUP(vrms_closep) = spec->input_fd > 0
-						  ? fcntl(spec->input_fd, F_DUPFD_CLOEXEC, 0)
-						  : open_input(spec->input);
 	int far_output VRMS_CLEANUP(vrms_closep) = -1;
 	int far_errors VRMS_CLEANUP(vrms_closep) = -1;
 
-	if (input < 0) {
-		return -errno;
-	}
+	assert(spec->group != VRMS_CHILD_FOREGROUND && !spec->is_detached);
 	if (!spec->passthrough) {
 		int pair[2];
 
@@ -149,15 +245,18 @@ static int start(struct child *child, const struct vrms_child_spec *spec)
 		child->streams[1].fd = pair[0];
 		far_errors = pair[1];
 	}
-	int rc = spawn(spec, (const int[]){input, far_output, far_errors}, &child->pid);
+	struct vrms_child_spec piped = *spec;
+
+	piped.output_fd = far_output;
+	piped.errors_fd = far_errors;
+	int rc = vrms_child_start(&piped, &child->pid);
 	if (rc < 0) {
 		return rc;
 	}
 	child->pidfd = pidfd_open(child->pid, 0);
 	if (child->pidfd < 0) {
 		rc = -errno;
-		kill(-child->pid, SIGKILL);
-		waitpid(child->pid, NULL, 0);
+		vrms_fork_end(-child->pid, 0, VRMS_FORK_NO_LIMIT);
 	}
 	return rc;
 }
@@ -245,15 +344,12 @@ static void end_group(struct child *child)
 	(void)!pump_until(child, vrms_clock_now_ms(clock) + KILL_GRACE_MS);
 }
 
+/* Does not wait: after KILL_GRACE_MS an unkillable process is left to init. */
 static int reap(pid_t pid)
 {
-	int status = 0;
+	int exit_code = vrms_fork_wait(pid, 0);
 
-	/* Not waiting for ever: after KILL_GRACE_MS an unkillable process is left to init. */
-	if (waitpid(pid, &status, WNOHANG) != pid) {
-		return 128 + SIGKILL;
-	}
-	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+	return exit_code < 0 ? 128 + SIGKILL : exit_code;
 }
 
 /* Lets the started program run and takes its output. */

@@ -1,4 +1,15 @@
-/* child.h - run a program with a deadline and take what it says.
+/* child.h - Runs another program: to its end, with a time limit and its output captured, or in the
+ * background.  One description of the child serves both.  Unless it says otherwise, the program
+ * reads /dev/null, has a process group of its own and inherits none of our signal settings.
+ *
+ *	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = 5000};
+ *	int rc = vrms_child_check(&spec, error);
+ *
+ *	const struct vrms_child_spec server = {.argv = argv, .errors_fd = log_fd,
+ *					       .dies_with_parent = true};
+ *	rc = vrms_child_start(&server, &pid);
+ *	...
+ *	vrms_fork_end(pid, 1000, VRMS_FORK_NO_LIMIT);
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,6 +22,21 @@
 #include <sys/types.h>
 
 #include "common/error.h"
+#include "common/fork.h"
+
+enum {
+	VRMS_CHILD_DEV_NULL = INT32_MIN, /* for output_fd and errors_fd */
+	VRMS_CHILD_KEPT_FD = 3,          /* the number that kept_fd has in the program */
+};
+
+enum vrms_child_group {
+	VRMS_CHILD_OWN_GROUP,
+	VRMS_CHILD_OWN_SESSION,
+	/* The program stays in our process group, so that it can use the terminal and gets Ctrl-C.
+	 * It inherits our standard input and our signal settings, except that SIGINT is never
+	 * ignored.  Only vrms_child_start() accepts this. */
+	VRMS_CHILD_FOREGROUND,
+};
 
 struct vrms_child_spec {
 	const char *const *argv; /* NULL-terminated; argv[0] is looked up in PATH */
@@ -20,6 +46,18 @@ struct vrms_child_spec {
 	bool passthrough;   /* stdout and stderr are ours; nothing is captured */
 	size_t output_max;  /* bytes of each stream that are kept; 0: 4 MiB */
 	int input_fd;       /* above 0: standard input, in the place of .input */
+
+	const char *program; /* the file to execute, if that is not argv[0] */
+	enum vrms_child_group group;
+	int kept_fd;           /* above 0: the program gets it as VRMS_CHILD_KEPT_FD */
+	bool closes_other_fds; /* also those that lack the close-on-exec flag */
+	bool dies_with_parent; /* see VRMS_FORK_DIE_WITH_PARENT */
+	bool resets_nice;      /* see VRMS_FORK_RESET_NICE */
+
+	/* These are only for vrms_child_start(). */
+	int output_fd;    /* above 0, or VRMS_CHILD_DEV_NULL: standard output; otherwise ours */
+	int errors_fd;    /* standard error, likewise */
+	bool is_detached; /* init adopts the program, so the caller need not reap it */
 };
 
 struct vrms_child_result {
@@ -45,9 +83,15 @@ VRMS_MUST_CHECK int vrms_child_run(const struct vrms_child_spec *spec,
 /* As vrms_child_run(), and a non-zero exit is -EIO with the last line of its stderr as text. */
 VRMS_MUST_CHECK int vrms_child_check(const struct vrms_child_spec *spec, struct vrms_error *error);
 
-/* Starts the program in a process group of its own and returns at once; the caller ends and reaps
- * it.  Of `spec`, argv, envp and input count.  output_fd: becomes its standard output. */
-VRMS_MUST_CHECK int vrms_child_start(const struct vrms_child_spec *spec, int output_fd,
-				     pid_t *ret_pid);
+/* Starts the program and returns once it has been executed.  timeout_ms, passthrough and
+ * output_max do not count.  The caller reaps it with vrms_fork_wait() or vrms_fork_end().
+ *
+ * This uses posix_spawn(3), which does not copy this process's memory and so does not stall a
+ * real-time thread.  Only dies_with_parent, resets_nice and is_detached need a fork.
+ *
+ * ret_pid: may be NULL.
+ * Returns 0, -ENOENT when there is no such program, or another negative errno.
+ */
+VRMS_MUST_CHECK int vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid);
 
 #endif

@@ -51,16 +51,15 @@ static bool run(const char *const *argv, char ret_output[TEXT_BYTES])
  * comes only after migrate_to has ended.  The pipe stays open for what it prints then. */
 static bool request_refresh(const char *resource, const char *node)
 {
-	const struct vrms_child_spec spec = {.argv =
-						 ARGV("stdbuf", "-oL", REFRESH(resource, node))};
 	int ends[2];
-	pid_t pid;
 	char first;
 
 	if (pipe2(ends, O_CLOEXEC) < 0) {
 		return false;
 	}
-	int rc = vrms_child_start(&spec, ends[1], &pid);
+	const struct vrms_child_spec spec = {.argv = ARGV("stdbuf", "-oL", REFRESH(resource, node)),
+					     .output_fd = ends[1]};
+	int rc = vrms_child_start(&spec, NULL);
 
 	close(ends[1]);
 	return rc == 0 && read(ends[0], &first, 1) == 1;

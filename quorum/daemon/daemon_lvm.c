@@ -49,7 +49,7 @@ static void tidy(struct vrms_daemon_lvm *chores, const struct vrms_daemon *daemo
 	bool is_wanted =
 	    (!chores->has_tidied || vrms_daemon_is_first_of_group(daemon)) && vrms_vg_is_any();
 	int rc = is_wanted
-		     ? vrms_child_start(&(struct vrms_child_spec){.argv = argv}, -1, &chores->child)
+		     ? vrms_child_start(&(struct vrms_child_spec){.argv = argv}, &chores->child)
 		     : 0;
 
 	chores->has_tidied = true;

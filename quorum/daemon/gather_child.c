@@ -51,11 +51,13 @@ int vrms_gather_child_start(struct vrms_gather_child *child,
 {
 	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(question->arguments, JSON_COMPACT);
 	const char *const argv[] = {VRMS_BINDIR "/vrms", "answer", question->name, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .input = input};
 
 	child->pidfd = -1;
 	child->output = memfd_create("answer", MFD_CLOEXEC);
-	int rc = child->output < 0 ? -errno : vrms_child_start(&spec, child->output, &child->pid);
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .input = input,
+					     .output_fd = child->output};
+	int rc = child->output < 0 ? -errno : vrms_child_start(&spec, &child->pid);
 
 	if (rc == 0) {
 		child->pidfd = pidfd_open(child->pid, 0);

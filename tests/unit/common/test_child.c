@@ -2,6 +2,7 @@
 #include "common/child.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -175,7 +176,74 @@ START_TEST(check_gives_the_last_line_of_stderr)
 }
 END_TEST
 
-UNIT_MAIN("child", output_errors_and_exit_code_come_back,
+/* The tests below run twice, because dies_with_parent makes the module fork. */
+START_TEST(a_started_program_gets_exactly_its_descriptors)
+{
+	const char *argv[] = {"another-name", "-c",
+			      "read x; echo $x $0 >&3; echo lost; echo err >&2; "
+			      "test ! -e /proc/$$/fd/40",
+			      NULL};
+
+	ck_assert_int_eq(dup2(STDERR_FILENO, 40), 40);
+	for (int forks = 0; forks <= 1; forks++) {
+		char text[64] = "";
+		int ends[2];
+		pid_t pid;
+
+		ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
+		const struct vrms_child_spec spec = {.argv = argv,
+						     .program = "sh",
+						     .input = "in\n",
+						     .output_fd = VRMS_CHILD_DEV_NULL,
+						     .errors_fd = ends[1],
+						     .kept_fd = ends[1],
+						     .closes_other_fds = true,
+						     .dies_with_parent = forks};
+
+		ck_assert_int_eq(vrms_child_start(&spec, &pid), 0);
+		ck_assert_int_eq(vrms_fork_wait(pid, 30000), 0);
+		ck_assert_int_gt(read(ends[0], text, sizeof(text) - 1), 0);
+		ck_assert_str_eq(text, "in another-name\nerr\n");
+	}
+}
+END_TEST
+
+START_TEST(a_started_program_is_in_the_group_that_was_asked_for)
+{
+	const char *argv[] = {"sleep", "30", NULL};
+
+	for (int forks = 0; forks <= 1; forks++) {
+		for (int group = VRMS_CHILD_OWN_GROUP; group <= VRMS_CHILD_FOREGROUND; group++) {
+			const struct vrms_child_spec spec = {.argv = argv,
+							     .group = group,
+							     .dies_with_parent = forks};
+			pid_t pid;
+
+			ck_assert_int_eq(vrms_child_start(&spec, &pid), 0);
+			ck_assert_int_eq(getpgid(pid),
+					 group == VRMS_CHILD_FOREGROUND ? getpgid(0) : pid);
+			ck_assert_int_eq(getsid(pid),
+					 group == VRMS_CHILD_OWN_SESSION ? pid : getsid(0));
+			ck_assert_int_eq(vrms_fork_end(pid, 0, 30000), 128 + SIGKILL);
+		}
+	}
+}
+END_TEST
+
+START_TEST(a_missing_program_is_enoent_even_when_detached)
+{
+	const char *argv[] = {"vrms-no-such-program", NULL};
+	struct vrms_child_spec spec = {.argv = argv, .is_detached = true};
+
+	ck_assert_int_eq(vrms_child_start(&spec, NULL), -ENOENT);
+	argv[0] = "true";
+	ck_assert_int_eq(vrms_child_start(&spec, NULL), 0);
+}
+END_TEST
+
+UNIT_MAIN("child", a_started_program_gets_exactly_its_descriptors,
+	  a_started_program_is_in_the_group_that_was_asked_for,
+	  a_missing_program_is_enoent_even_when_detached, output_errors_and_exit_code_come_back,
 	  input_reaches_the_program_and_none_is_an_empty_one,
 	  a_program_that_does_not_read_its_input_is_no_problem, a_missing_program_is_enoent,
 	  at_the_deadline_the_whole_group_ends, who_ignores_term_is_killed,

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -22,7 +23,7 @@ START_TEST(a_child_is_heard_until_it_ends)
 {
 	char word[2] = "";
 	int fd;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, NULL);
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_FROM_CHILD, &fd, NULL);
 
 	ck_assert_int_ge(pid, 0);
 	if (pid == 0) {
@@ -42,7 +43,7 @@ START_TEST(a_child_sees_its_parents_end)
 {
 	char word;
 	int fd;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_PARENT_TO_CHILD, &fd, NULL);
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_TO_CHILD, &fd, NULL);
 
 	ck_assert_int_ge(pid, 0);
 	if (pid == 0) {
@@ -64,7 +65,7 @@ START_TEST(without_descriptors_there_is_no_child)
 
 	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
 	setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_cur = 0, .rlim_max = before.rlim_max});
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, &error);
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_FROM_CHILD, &fd, &error);
 
 	setrlimit(RLIMIT_NOFILE, &before);
 	ck_assert_int_eq(pid, -EMFILE);
@@ -73,5 +74,78 @@ START_TEST(without_descriptors_there_is_no_child)
 }
 END_TEST
 
-UNIT_MAIN("fork", a_child_is_heard_until_it_ends, a_child_sees_its_parents_end,
-	  without_descriptors_there_is_no_child)
+START_TEST(the_child_keeps_one_descriptor_and_no_signal_settings)
+{
+	int below = open("/dev/null", O_RDONLY), kept = dup(below), above = dup(below);
+
+	signal(SIGUSR1, SIG_IGN);
+	pid_t pid = vrms_fork(VRMS_FORK_CLOSE_FDS | VRMS_FORK_RESET_SIGNALS | VRMS_FORK_NEW_SESSION,
+			      &kept, NULL);
+
+	if (pid == 0) {
+		if (fcntl(below, F_GETFD) < 0 && fcntl(kept, F_GETFD) == 0 &&
+		    fcntl(above, F_GETFD) < 0 && getsid(0) == getpid()) {
+			raise(SIGUSR1);
+		}
+		_exit(1);
+	}
+	ck_assert_int_eq(vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT), 128 + SIGUSR1);
+	ck_assert_int_eq(vrms_fork_wait(pid, 0), -ECHILD);
+}
+END_TEST
+
+START_TEST(a_child_dies_with_its_parent)
+{
+	char byte;
+	int fd;
+	pid_t parent = vrms_fork(VRMS_FORK_PIPE_FROM_CHILD, &fd, NULL);
+
+	if (parent == 0) {
+		if (vrms_fork(VRMS_FORK_DIE_WITH_PARENT, NULL, NULL) == 0) {
+			(void)!write(fd, "x", 1);
+		}
+		sleep(3);
+		_exit(write(fd, "y", 1) < 0);
+	}
+	ck_assert_int_eq(read(fd, &byte, 1), 1);
+	ck_assert_int_eq(vrms_fork_end(parent, 0, VRMS_FORK_NO_LIMIT), 128 + SIGKILL);
+	ck_assert_int_eq(read(fd, &byte, 1), 0);
+}
+END_TEST
+
+START_TEST(a_detached_child_leaves_nothing_to_reap)
+{
+	char byte;
+	int fd;
+	pid_t pid = vrms_fork(VRMS_FORK_DETACH | VRMS_FORK_PIPE_FROM_CHILD, &fd, NULL);
+
+	if (pid == 0) {
+		_exit(write(fd, "x", 1) < 0);
+	}
+	ck_assert_int_eq(pid, VRMS_FORK_NO_PID);
+	ck_assert_int_eq(read(fd, &byte, 1), 1);
+	ck_assert_int_eq(waitpid(-1, NULL, WNOHANG), -1);
+}
+END_TEST
+
+START_TEST(a_child_that_ignores_term_is_killed_after_its_time)
+{
+	for (int ignores = 0; ignores <= 1; ignores++) {
+		signal(SIGTERM, ignores ? SIG_IGN : SIG_DFL);
+		pid_t pid = vrms_fork(VRMS_FORK_NEW_GROUP, NULL, NULL);
+
+		if (pid == 0) {
+			_exit((int)sleep(30));
+		}
+		ck_assert_int_eq(vrms_fork_wait(pid, 0), -ETIMEDOUT);
+		ck_assert_int_eq(vrms_fork_wait(pid, 20), -ETIMEDOUT);
+		ck_assert_int_eq(vrms_fork_end(-pid, ignores ? 20 : 30000, 30000),
+				 128 + (ignores ? SIGKILL : SIGTERM));
+	}
+}
+END_TEST
+
+UNIT_MAIN("fork", the_child_keeps_one_descriptor_and_no_signal_settings,
+	  a_child_dies_with_its_parent, a_detached_child_leaves_nothing_to_reap,
+	  a_child_that_ignores_term_is_killed_after_its_time, a_child_is_heard_until_it_ends,
+	  a_child_sees_its_parents_end, without_descriptors_there_is_no_child)
