@@ -10,13 +10,10 @@ common_libvrms_base_a_SOURCES = \
 	common/error.c common/error.h \
 	common/ini.c common/ini.h \
 	common/names.c common/names.h \
-	simulator/scenario/csv_number.c simulator/scenario/csv_number.h \
 	common/param.c common/param.h \
 	common/parse.c common/parse.h \
 	common/random.c common/random.h \
 	common/repeats.c common/repeats.h \
-	simulator/scenario/csv_row.c simulator/scenario/csv_row.h \
-	simulator/scenario/csv_table.c simulator/scenario/csv_table.h \
 	common/units.c common/units.h \
 	common/utf8.c common/utf8.h \
 	common/field.h \

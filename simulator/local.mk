@@ -11,6 +11,9 @@ SIM_SOURCES = \
 	simulator/world/detector.c simulator/world/detector.h \
 	simulator/world/event.c \
 	simulator/world/fault.c \
+	simulator/scenario/csv_number.c simulator/scenario/csv_number.h \
+	simulator/scenario/csv_row.c simulator/scenario/csv_row.h \
+	simulator/scenario/csv_table.c simulator/scenario/csv_table.h \
 	simulator/scenario/fault_read.c \
 	simulator/world/fence.c \
 	simulator/world/fits.c \

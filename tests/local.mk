@@ -42,10 +42,10 @@ sim_logs = $(filter tests/cli/sim%,$(cli_logs))
 $(cli_logs): tests/cli/lib.sh
 $(backup_logs): vrms-backup backup/nbdkit-vrms-backup-plugin.so
 $(sim_logs): vrms-sim vrms-sim-planted tests/cli/sim_lib.sh
-other_logs = $(filter-out $(backup_logs) $(sim_logs),$(cli_logs)) tests/cli/backup_walk.log
+other_logs = $(filter-out $(backup_logs) $(sim_logs),$(cli_logs)) tests/cli/backup_readme.log
 $(other_logs): $(every_program)
-house_logs = $(filter-out tests/hygiene/mutations.log,$(HYGIENE_TESTS:.sh=.log))
-$(house_logs): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
+hygiene_logs = $(filter-out tests/hygiene/mutations.log,$(HYGIENE_TESTS:.sh=.log))
+$(hygiene_logs): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
 tests/hygiene/mutations.log: tests/hygiene/mutations.list quorum/libvrms-quorum-core.a $(quorum_tests:=.o)
 fuzz_rules = $(wildcard tests/fuzz/objects/*/*.d tests/fuzz/objects/*/*/*.d)
 tests/fuzz/run.log: tests/fuzz/targets.mk $(wildcard $(sort $(filter %.c %.h,$(shell cat /dev/null $(fuzz_rules)))))

@@ -3,8 +3,8 @@
 # compressing in memory, reading QEMU's export to nothing, virtnbdbackup and restic.
 # Environment: ROUNDS (5), MIB (1024); set by "make bench": VRMS_LAB_STAGE, VRMS_BENCH_DIR
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck source=tests/lab/lone-host.sh
-. "$(dirname "$0")/../lab/lone-host.sh"
+# shellcheck source=tests/lab/helpers/lone-host.sh
+. "$(dirname "$0")/../lab/helpers/lone-host.sh"
 needs "nbdcopy virtnbdbackup restic" "libnbd-bin virtnbdbackup restic"
 rounds=${ROUNDS:-5} half=$((${MIB:-1024} / 2))
 data=$(mktemp -d /var/tmp/bench-full.XXXXXX)

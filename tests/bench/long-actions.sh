@@ -7,8 +7,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
-# shellcheck source=tests/lab/long-actions-lib.sh
-. "$(dirname "$0")/../lab/long-actions-lib.sh"
+# shellcheck source=tests/lab/helpers/long-actions-lib.sh
+. "$(dirname "$0")/../lab/helpers/long-actions-lib.sh"
 : "${VRMS_BENCH_DIR:?is not set; run \"make bench\"}"
 
 TOKEN_MS=1000 LATER_MS_MAX=3000

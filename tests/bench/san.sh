@@ -9,7 +9,7 @@
 # shellcheck shell=bash
 srcdir=$(cd "$(dirname "$0")/../.." && pwd)
 export srcdir
-. "$srcdir/tests/lab/target.sh"
+. "$srcdir/tests/lab/helpers/target.sh"
 
 TIMEFORMAT='%R %U %S'
 ROUNDS=20

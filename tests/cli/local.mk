@@ -3,21 +3,21 @@
 # The programs as a user types them.
 
 CLI_TESTS = \
-	tests/cli/backup_calls.sh \
-	tests/cli/backup_care.sh \
+	tests/cli/backup_crash_points.sh \
+	tests/cli/backup_maintenance.sh \
 	tests/cli/backup_cluster.sh \
 	tests/cli/backup_copy.sh \
 	tests/cli/backup_device.sh \
 	tests/cli/backup_format.sh \
-	tests/cli/backup_full.sh \
+	tests/cli/backup_disk_full.sh \
 	tests/cli/backup_kill.sh \
-	tests/cli/backup_old.sh \
+	tests/cli/backup_released_format.sh \
 	tests/cli/backup_policy.sh \
 	tests/cli/backup_refused.sh \
 	tests/cli/backup_serve.sh \
-	tests/cli/backup_strangers.sh \
-	tests/cli/backup_trust.sh \
-	tests/cli/backup_walk.sh \
+	tests/cli/backup_tampering.sh \
+	tests/cli/backup_bitmaps.sh \
+	tests/cli/backup_readme.sh \
 	tests/cli/command_line.sh \
 	tests/cli/doctor.sh \
 	tests/cli/events.sh \
@@ -35,7 +35,7 @@ CLI_TESTS = \
 	tests/cli/sim_import.sh \
 	tests/cli/sim_outages.sh \
 	tests/cli/sim_pacemaker.sh \
-	tests/cli/upkeep.sh \
+	tests/cli/vrmsd_reload.sh \
 	tests/cli/status.sh \
 	tests/cli/verdict.sh \
 	tests/cli/vm.sh \

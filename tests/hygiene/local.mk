@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Rules of the house, checked: each script first proves that it can fail.
+# These scripts check the rules of the source tree.  Each one first proves that it can fail.
 
 HYGIENE_TESTS = \
 	tests/hygiene/documents.sh \

@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154 # work, passed ...: of target.sh and lib.sh
 
-. "${srcdir:-.}/tests/lab/target.sh"
+. "${srcdir:-.}/tests/lab/helpers/target.sh"
 
 mkdir -p "$work/lab/run" "$work/lab/log"
 echo '{"format": 1, "name": "a", "id": "0123456789abcdef", "stage": "", "nodes": 1, "token_ms": 0,

@@ -37,9 +37,9 @@ set_up() {
 		esac
 		fail "$said"
 	fi
-	if [ ! -e "$CACHE/agent.gz" ] || [ "$HERE/agent-init" -nt "$CACHE/agent.gz" ] ||
+	if [ ! -e "$CACHE/agent.gz" ] || [ "$HERE/helpers/agent-init" -nt "$CACHE/agent.gz" ] ||
 		[ "$CACHE/linux/initrd.gz" -nt "$CACHE/agent.gz" ]; then
-		"$HERE/agent-guest.sh" "$CACHE/linux/vmlinuz" "$CACHE/linux/initrd.gz" "$CACHE/agent.gz" ||
+		"$HERE/helpers/agent-guest.sh" "$CACHE/linux/vmlinuz" "$CACHE/linux/initrd.gz" "$CACHE/agent.gz" ||
 			exit 77
 	fi
 	cp "$CACHE/agent.gz" "$SAN/guest/agent.gz"

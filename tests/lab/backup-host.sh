@@ -2,8 +2,8 @@
 # backup-host.sh - backups on a host as Debian sets it up, with QEMU as a user of its own, of disks and
 # VMs as people have them.
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck source=tests/lab/lone-host.sh
-. "$(dirname "$0")/lone-host.sh"
+# shellcheck source=tests/lab/helpers/lone-host.sh
+. "$(dirname "$0")/helpers/lone-host.sh"
 [ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || skip "no OVMF (Debian package: ovmf)"
 
 disk() { echo "<disk type='file'><driver name='qemu' type='qcow2'/><source file='$work/$2'/><target dev='$1'/></disk>"; }

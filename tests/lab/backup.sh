@@ -5,8 +5,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/lab/backup-vm.sh
-. "$(dirname "$0")/backup-vm.sh"
+# shellcheck source=tests/lab/helpers/backup-vm.sh
+. "$(dirname "$0")/helpers/backup-vm.sh"
 
 set_up() {
 	lab vm add bk --files-only

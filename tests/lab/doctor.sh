@@ -2,8 +2,8 @@
 # doctor.sh - vrms doctor on a healthy cluster and on a broken one; mutes and fixes.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2016 # scripts for the nodes
-# shellcheck source=tests/lab/doctor-lib.sh
-. "$(dirname "$0")/doctor-lib.sh"
+# shellcheck source=tests/lab/helpers/doctor-lib.sh
+. "$(dirname "$0")/helpers/doctor-lib.sh"
 
 STRAY="-网 stray"
 

@@ -8,7 +8,7 @@
 for handler in crm-fence-peer.9.sh crm-unfence-peer.9.sh; do
 	[ -x /usr/lib/drbd/$handler ] || skip_all "no /usr/lib/drbd/$handler (Debian package: drbd-utils)"
 done
-TOOL=$(cd "$(dirname "$0")" && pwd)/drbd-tool.sh
+TOOL=$(cd "$(dirname "$0")" && pwd)/helpers/drbd-tool.sh
 
 promoted() { # the node, or nothing
 	in_node "$ASK" crm_mon --one-shot --output-as=xml |

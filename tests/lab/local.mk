@@ -9,15 +9,15 @@ LAB_TESTS += \
 	tests/lab/verdict.sh \
 	tests/lab/plan.sh \
 	tests/lab/backup.sh \
-	tests/lab/vmwatch.sh \
+	tests/lab/vm-failures.sh \
 	tests/lab/vm.sh \
 	tests/lab/doctor.sh \
 	tests/lab/lvm.sh \
 	tests/lab/chaos.sh \
-	tests/lab/pair.sh \
+	tests/lab/two-nodes.sh \
 	tests/lab/fence-and-drbd.sh \
-	tests/lab/cut-off.sh \
-	tests/lab/copies.sh \
+	tests/lab/self-stop.sh \
+	tests/lab/one-copy.sh \
 	tests/lab/backup-policy.sh \
 	tests/lab/backup-disks.sh \
 	tests/lab/backup-agent.sh \
@@ -29,10 +29,10 @@ LAB_TESTS += \
 	tests/lab/setup.sh \
 	tests/lab/san.sh \
 	tests/lab/fence-libvirt-and-health.sh \
-	tests/lab/pill.sh \
+	tests/lab/sbd.sh \
 	tests/lab/switch.sh \
-	tests/lab/down.sh \
-	tests/lab/locks.sh \
+	tests/lab/lab-down.sh \
+	tests/lab/virtlockd.sh \
 	tests/lab/array.sh \
 	tests/lab/scsi.sh \
 	tests/lab/tuning.sh
@@ -41,7 +41,7 @@ LAB_TESTS += \
 # never two copies of a VM, fail-over, migration and the second opinion.  NAME-main.sh stands for the
 # cases of NAME.sh that main_cases_NAME lists, and NAME-rest.sh for all its other cases.  So a new test
 # or case is part of the rest until it is named here.
-LAB_MAIN_TESTS = $(addprefix tests/lab/,backup.sh setup.sh locks.sh verdict-main.sh vm-main.sh)
+LAB_MAIN_TESTS = $(addprefix tests/lab/,backup.sh setup.sh virtlockd.sh verdict-main.sh vm-main.sh)
 main_cases_verdict = power_cut network_short level_alone
 main_cases_vm      = power_cut migration_there_and_back never_two
 
@@ -70,28 +70,28 @@ LAB_ALONE = tests/lab/tuning.sh
 LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
 	tests/lab/admin-vm.sh \
-	tests/lab/outage.sh \
+	tests/lab/fence-test-and-reboot.sh \
 	tests/lab/lvm-storm.sh \
 	tests/lab/calibrate.sh \
 	tests/lab/trial.sh \
-	tests/lab/unit.sh \
+	tests/lab/systemd-unit.sh \
 	tests/lab/manual.sh \
 	tests/lab/rebalance.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/load.sh
 
-EXTRA_DIST += tests/lab/lib.sh tests/lab/backup-vm.sh tests/lab/target.sh tests/lab/drbd-tool.sh \
-	tests/lab/doctor-lib.sh tests/lab/lone-host.sh tests/lab/agent-guest.sh tests/lab/agent-init \
-	tests/lab/lvm-lib.sh \
+EXTRA_DIST += tests/lab/lib.sh tests/lab/helpers/backup-vm.sh tests/lab/helpers/target.sh tests/lab/helpers/drbd-tool.sh \
+	tests/lab/helpers/doctor-lib.sh tests/lab/helpers/lone-host.sh tests/lab/helpers/agent-guest.sh tests/lab/helpers/agent-init \
+	tests/lab/helpers/lvm-lib.sh \
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
-EXTRA_DIST += tests/lab/long-actions-lib.sh
+EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh
 
 # These run in CI by run_on_one_cluster (lib.sh).
 EXTRA_DIST += tests/lab/fence.sh tests/lab/drbd.sh tests/lab/fence-libvirt.sh tests/lab/health.sh
 
 EXTRA_DIST += tests/page
-EXTRA_DIST += tests/lab/manual-lib.sh tests/lab/manual.py tests/lab/manual.unrun
+EXTRA_DIST += tests/lab/helpers/manual-lib.sh tests/lab/manual.py tests/lab/manual.unrun
 
 LAB_STAGE = $(abs_builddir)/stage
 

@@ -3,8 +3,8 @@
 # VRMS_STORM_SECONDS (300) and VRMS_STORM_VMS (10) say how much.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2016 # the nodes' shells expand it
-# shellcheck source=tests/lab/lvm-lib.sh
-. "$(dirname "$0")/lvm-lib.sh"
+# shellcheck source=tests/lab/helpers/lvm-lib.sh
+. "$(dirname "$0")/helpers/lvm-lib.sh"
 
 NODES=(node1 node2 node3 node4)
 

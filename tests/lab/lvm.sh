@@ -1,8 +1,8 @@
 #!/bin/bash
 # Disks as volumes on three nodes: the lock, killed writers, a VM's life, a dead host, a full volume.
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck source=tests/lab/lvm-lib.sh
-. "$(dirname "$0")/lvm-lib.sh"
+# shellcheck source=tests/lab/helpers/lvm-lib.sh
+. "$(dirname "$0")/helpers/lvm-lib.sh"
 
 set_up() {
 	make_repository node1 node2 node3

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Every command of the README and of the man pages, as it stands there; setup.sh and trial.sh have the rest.
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck source=tests/lab/manual-lib.sh disable=SC2317 # cases are called by name
-. "$(dirname "$0")/manual-lib.sh"
+# shellcheck source=tests/lab/helpers/manual-lib.sh disable=SC2317 # cases are called by name
+. "$(dirname "$0")/helpers/manual-lib.sh"
 
 HOME1=$DIR/nodes/node1/root
 diagnose() { lab status; }

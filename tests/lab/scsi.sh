@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 
-. "${srcdir:-.}/tests/lab/target.sh"
+. "${srcdir:-.}/tests/lab/helpers/target.sh"
 
 case_keys() {
 	fence list node1

@@ -1,8 +1,8 @@
 #!/bin/bash
 # The README's walk through the lab, and the way back.
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck source=tests/lab/manual-lib.sh disable=SC2317 # cases are called by name
-. "$(dirname "$0")/manual-lib.sh"
+# shellcheck source=tests/lab/helpers/manual-lib.sh disable=SC2317 # cases are called by name
+. "$(dirname "$0")/helpers/manual-lib.sh"
 
 host_files() { in_node node1 find /etc/vrms /var/lib/vrms -maxdepth 1 -type f -exec cksum {} +; }
 has_daemon() { in_node "$1" pgrep -x vrmsd; }

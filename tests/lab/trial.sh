@@ -1,8 +1,8 @@
 #!/bin/bash
 # A trial beside a cluster: a VM that dies, a freeze, two losses, and the report.
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck source=tests/lab/manual-lib.sh disable=SC2317 # cases are called by name
-. "$(dirname "$0")/manual-lib.sh"
+# shellcheck source=tests/lab/helpers/manual-lib.sh disable=SC2317 # cases are called by name
+. "$(dirname "$0")/helpers/manual-lib.sh"
 
 journals() { cat "$DIR"/nodes/*/var/log/vrms/journal.jsonl; }
 state() { configuration; token node1; token node2; token node3; }

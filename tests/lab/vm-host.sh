@@ -2,8 +2,8 @@
 # vm-host.sh - the agent of VMs on a host as Debian sets it up: snapshots and saved memory as libvirt
 # really makes them, and a guest with which KVM cannot go on.
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck source=tests/lab/lone-host.sh
-. "$(dirname "$0")/lone-host.sh"
+# shellcheck source=tests/lab/helpers/lone-host.sh
+. "$(dirname "$0")/helpers/lone-host.sh"
 
 program=$(find "$VRMS_LAB_STAGE" -path '*/ocf/resource.d/vrms/VirtualMachine')
 agent() { # ACTION [PARAM=VALUE]...

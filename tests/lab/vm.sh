@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/lab/long-actions-lib.sh
-. "$(dirname "$0")/long-actions-lib.sh"
+# shellcheck source=tests/lab/helpers/long-actions-lib.sh
+. "$(dirname "$0")/helpers/long-actions-lib.sh"
 
 RUNNING=0 GENERIC=1 STOPPED=7
 

@@ -2,7 +2,7 @@
 
 backup_tests = \
 	tests/unit/backup/test_calendar \
-	tests/unit/backup/test_care \
+	tests/unit/backup/test_verify \
 	tests/unit/backup/test_chain \
 	tests/unit/backup/test_cluster \
 	tests/unit/backup/test_definition \
@@ -18,7 +18,7 @@ backup_tests = \
 	tests/unit/backup/test_retention \
 	tests/unit/backup/test_schedule \
 	tests/unit/backup/test_status \
-	tests/unit/backup/test_trust \
+	tests/unit/backup/test_tampering \
 	tests/unit/backup/test_zone
 UNIT_TESTS += $(backup_tests)
 backup_test_libs = tests/fakes/libbackup-fakes.a $(BACKUP_LIVE_LIBS)

@@ -16,7 +16,6 @@ common_tests = \
 	tests/unit/common/test_process \
 	tests/unit/common/test_progress \
 	tests/unit/common/test_random \
-	tests/unit/common/test_table \
 	tests/unit/common/test_text \
 	tests/unit/common/test_thread \
 	tests/unit/common/test_units

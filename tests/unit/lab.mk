@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 lab_tests = \
-	tests/unit/lab/test_awake \
+	tests/unit/lab/test_cpu_idle \
 	tests/unit/lab/test_chaos \
-	tests/unit/lab/test_crowd \
+	tests/unit/lab/test_cpu_affinity \
 	tests/unit/lab/test_figures \
 	tests/unit/lab/test_guest_record \
 	tests/unit/lab/test_log_line \
@@ -11,7 +11,7 @@ lab_tests = \
 	tests/unit/lab/test_partition \
 	tests/unit/lab/test_power \
 	tests/unit/lab/test_process \
-	tests/unit/lab/test_render \
+	tests/unit/lab/test_config_files \
 	tests/unit/lab/test_setup \
 	tests/unit/lab/test_timeline \
 	tests/unit/lab/test_victim \

@@ -9,6 +9,7 @@ LDADD = $(CHECK_LIBS)
 
 include tests/unit/agents.mk
 include tests/unit/backup.mk
+include tests/unit/cli.mk
 include tests/unit/common.mk
 include tests/unit/hypervisor.mk
 include tests/unit/lab.mk
@@ -18,8 +19,6 @@ include tests/unit/placement.mk
 include tests/unit/quorum.mk
 include tests/unit/san.mk
 include tests/unit/simulator.mk
-include tests/unit/status.mk
-include tests/unit/vm.mk
 
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS          += $(UNIT_TESTS)

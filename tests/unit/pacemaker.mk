@@ -2,7 +2,7 @@
 
 pacemaker_tests = \
 	tests/unit/pacemaker/test_cib \
-	tests/unit/pacemaker/test_everything
+	tests/unit/pacemaker/test_cib_users
 UNIT_TESTS += $(pacemaker_tests)
 # All users of the reader.
 pacemaker_test_libs = $(BACKUP_LIVE_LIBS) $(SIM_LIBS) $(QUORUM_VM_LIBS) $(QUORUM_TOPOLOGY_LIBS) \
@@ -11,6 +11,6 @@ $(pacemaker_tests): LDADD = $(pacemaker_test_libs) $(CHECK_LIBS)
 $(pacemaker_tests): $(filter %.a,$(pacemaker_test_libs))
 
 EXTRA_DIST += tests/unit/pacemaker/everything.xml
-tests_unit_pacemaker_test_everything_SOURCES = tests/unit/pacemaker/test_everything.c simulator/import/cib_import.c simulator/import/cib_rules.c \
+tests_unit_pacemaker_test_cib_users_SOURCES = tests/unit/pacemaker/test_cib_users.c simulator/import/cib_import.c simulator/import/cib_rules.c \
 	simulator/import/cib_fence.c simulator/import/cib_notes.c
-tests_unit_pacemaker_test_everything_CFLAGS = $(AM_CFLAGS) -DEXAMPLES='"$(abs_top_srcdir)/tests/unit/pacemaker"'
+tests_unit_pacemaker_test_cib_users_CFLAGS = $(AM_CFLAGS) -DEXAMPLES='"$(abs_top_srcdir)/tests/unit/pacemaker"'

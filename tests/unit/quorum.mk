@@ -4,24 +4,24 @@ quorum_tests = \
 	tests/unit/quorum/test_agree \
 	tests/unit/quorum/test_beat \
 	tests/unit/quorum/test_cib_fencing \
-	tests/unit/quorum/test_cut_off \
+	tests/unit/quorum/test_self_stop \
 	tests/unit/quorum/test_daemon \
 	tests/unit/quorum/test_gather \
-	tests/unit/quorum/test_duel \
+	tests/unit/quorum/test_race \
 	tests/unit/quorum/test_fence_advice \
 	tests/unit/quorum/test_fence_model \
 	tests/unit/quorum/test_fence_query \
-	tests/unit/quorum/test_fence_race \
+	tests/unit/quorum/test_race_client \
 	tests/unit/quorum/test_ipc \
 	tests/unit/quorum/test_verdict_loop \
-	tests/unit/quorum/test_keeper \
+	tests/unit/quorum/test_plan_timer \
 	tests/unit/quorum/test_latency \
 	tests/unit/quorum/test_members \
 	tests/unit/quorum/test_pacemaker \
 	tests/unit/quorum/test_plan_child \
-	tests/unit/quorum/test_series \
-	tests/unit/quorum/test_tail \
-	tests/unit/quorum/test_told \
+	tests/unit/quorum/test_tuner_series \
+	tests/unit/quorum/test_stall_model \
+	tests/unit/quorum/test_verdict_events \
 	tests/unit/quorum/test_topology \
 	tests/unit/quorum/test_tuner \
 	tests/unit/quorum/test_verdict \

@@ -4,12 +4,12 @@ san_tests = \
 	tests/unit/san/test_array \
 	tests/unit/san/test_keys \
 	tests/unit/san/test_lun_health \
-	tests/unit/san/test_names \
+	tests/unit/san/test_volume_names \
 	tests/unit/san/test_paths \
 	tests/unit/san/test_pr \
 	tests/unit/san/test_pr_random \
 	tests/unit/san/test_shut_out \
-	tests/unit/san/test_wire
+	tests/unit/san/test_lun_commands
 UNIT_TESTS += $(san_tests)
 san_test_libs = $(SAN_LIBS) $(LVM_LIBS) $(COMMON_LIBS) $(QB_LIBS)
 $(san_tests): LDADD = $(san_test_libs) $(CHECK_LIBS)

@@ -2,6 +2,7 @@
 
 simulator_tests = \
 	tests/unit/simulator/test_calibrate \
+	tests/unit/simulator/test_csv_table \
 	tests/unit/simulator/test_daemon \
 	tests/unit/simulator/test_detector \
 	tests/unit/simulator/test_queue \

@@ -1,0 +1,82 @@
+#!/bin/bash
+# self-stop.sh - a host that the storage shuts out, and whose power controller is dead.
+# SPDX-License-Identifier: GPL-2.0-or-later
+. "$(dirname "$0")/lib.sh"
+
+has_no_qemu() { ! in_node "$1" pgrep -f "guest=$2,"; } # NODE VM
+is_let_in() { in_node "$1" test ! -e /run/vrms/shut-out; }
+goes_on() { # BOOTS
+	wait_until 30 "the VM counts" counts one $(($(ticks one) + 2))
+	same "boots" "$1" "$(boots one)"
+}
+note_host() {
+	wait_until 60 "the VM runs" vm_is one "" Started
+	wait_until 30 "and counts" booted_beyond one 0
+	HOST=$(vm_node one) BOOTS=$(boots one)
+	lab bmc "$HOST" dead
+}
+comes_back() {
+	wait_until 90 "$HOST is unfenced without a reboot" is_let_in "$HOST"
+	goes_on $((BOOTS + 1))
+}
+
+silent() {
+	note_host
+	lab unplug "$HOST" san
+	sleep 3
+	lab plug "$HOST" san
+	goes_on "$BOOTS"
+}
+
+is_asked() { grep -q '"state": *"asked"' "$DIR"/nodes/*/var/log/vrms/journal.jsonl; }
+returned() {
+	note_host
+	lab partition node1
+	wait_until 30 "a fence is asked for" is_asked
+	lab heal
+	sleep 4
+	online 60
+	goes_on "$BOOTS"
+	! grep -h "perform 'off' .* using \(san\|fence\)" "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log || fail "a device was asked"
+}
+
+parted() {
+	note_host
+	in_node "$HOST" virsh -q create /dev/stdin \
+		<<<'<domain type="qemu"><name>own</name><memory unit="MiB">8</memory><os><type>hvm</type></os></domain>'
+	lab unplug "$HOST" guests # so it loses
+	lab partition "$HOST"
+	wait_until 60 "the VM starts anew" booted_beyond one "$BOOTS"
+	has_no_qemu "$HOST" one || fail "the old copy lives"
+	in_node "$HOST" virsh -q destroy own || fail "the host's own VM was ended"
+	contains "its story" "$(in_node "$HOST" vrms explain vm one)" "the storage has shut this host out"
+	sleep 8 # its new Pacemaker has quorum, and wants to fence the winner
+	contains "its status" "$(in_node "$HOST" vrms status 2>&1)" "shut this host out"
+	lab heal
+	comes_back
+}
+
+woken() {
+	note_host
+	lab freeze "$HOST"
+	wait_until 60 "the VM starts anew" booted_beyond one "$BOOTS"
+	lab thaw "$HOST"
+	wait_until 10 "the old copy ends" has_no_qemu "$HOST" one
+	comes_back
+}
+
+recover() {
+	lab heal
+	lab power off node1 node2
+	lab power on node1 node2
+	online 120
+}
+
+lab_up -n 2 --san iscsi --vrmsd --token 1000
+lab vm add one
+lab vm order one deaf
+run_case silent "storage that is silent ends no VM"
+run_case returned "a host that returns in time is spared by both levels"
+run_case woken "a host that wakes up costs no second outage"
+run_case parted "the loser of two ends its VMs, spares its own, and stays out until it joins"
+finish

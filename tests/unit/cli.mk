@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+status_tests = tests/unit/cli/test_load tests/unit/cli/test_definitions_sync
+UNIT_TESTS += $(status_tests)
+status_test_libs = $(PLACEMENT_LIBS) $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
+$(status_tests): LDADD = $(status_test_libs) $(CHECK_LIBS)
+$(status_tests): $(filter %.a,$(status_test_libs))
+
+tests_unit_cli_test_definitions_sync_SOURCES = tests/unit/cli/test_definitions_sync.c cli/status/definitions_sync.c \
+	cli/status/definitions_store.c
+
+cli_vm_tests = \
+	tests/unit/cli/test_xml_edit \
+	tests/unit/cli/test_delta
+UNIT_TESTS += $(cli_vm_tests)
+$(cli_vm_tests): LDADD = $(CLI_VM_LIBS) $(CHECK_LIBS)
+$(cli_vm_tests): $(filter %.a,$(CLI_VM_LIBS))
+tests_unit_cli_test_delta_SOURCES = tests/unit/cli/test_delta.c cli/base/format.c

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+
+#include "cli/domain/delta.h"
+#include "cli/domain/explain.h"
+#include "tests/unit/unit.h"
+
+static const char cluster[] =
+    "<cib epoch='1'><configuration><crm_config/>"
+    "<nodes><node id='1' uname='n1'/><node id='2' uname='n2'/></nodes><resources>"
+    "<primitive id='fence' class='stonith'/><group id='g'><primitive id='web'/></group>"
+    "<primitive id='db'><meta_attributes id='m'>"
+    "<nvpair id='m-target-role' name='maintenance' value='false'/></meta_attributes></primitive>"
+    "</resources><constraints><rsc_order id='order' first='db' then='g'/>"
+    "<rsc_location id='alone' node='n1' score='1'><resource_set id='s1'>"
+    "<resource_ref id='web'/></resource_set></rsc_location>"
+    "<rsc_location id='both' node='n2' score='1'><resource_set id='s2'>"
+    "<resource_ref id='web'/><resource_ref id='db'/></resource_set></rsc_location></constraints>"
+    "<tags><tag id='t'><obj_ref id='alone'/><obj_ref id='both'/></tag></tags>"
+    "</configuration></cib>";
+
+static char *text;
+static struct vrms_cib *cib;
+
+/* Returns the number of "db" afterwards. */
+static int apply(struct vrms_delta delta)
+{
+	free(text);
+	vrms_cib_free(cib);
+	ck_assert_int_eq(vrms_deltas_apply(&(struct vrms_deltas){&delta, 1}, cluster, &text, NULL),
+			 0);
+	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
+	return vrms_cib_find_resource(cib, "db");
+}
+
+START_TEST(nothing_names_a_deleted_resource_and_the_rest_stays)
+{
+	ck_assert_int_ge(apply((struct vrms_delta){VRMS_DELTA_DELETE, "web"}), 0);
+	ck_assert_ptr_null(strstr(text, "\"web\""));
+	ck_assert_ptr_null(strstr(text, "\"g\""));
+	ck_assert_ptr_null(strstr(text, "\"alone\""));
+	ck_assert_ptr_nonnull(strstr(text, "<resource_ref id=\"db\"/>"));
+	ck_assert_ptr_nonnull(strstr(text, "<obj_ref id=\"both\"/>"));
+}
+END_TEST
+
+START_TEST(no_id_is_given_twice)
+{
+	struct vrms_delta create = {VRMS_DELTA_CREATE, "order"};
+	int db = apply((struct vrms_delta){VRMS_DELTA_META, "db", "target-role", "Stopped"});
+
+	ck_assert(vrms_cib_is_stopped(cib, db));
+	ck_assert_ptr_nonnull(strstr(text, "m-target-role-2"));
+	ck_assert_int_eq(vrms_deltas_apply(&(struct vrms_deltas){&create, 1}, cluster, &text, NULL),
+			 -EEXIST);
+}
+END_TEST
+
+START_TEST(a_hold_outweighs_the_admins_attribute_until_its_end)
+{
+	int db = apply((struct vrms_delta){VRMS_DELTA_HOLD, "db", .until = "2999-01-01T00:00:00Z"});
+
+	ck_assert(!vrms_cib_is_managed(cib, db, VRMS_CIB_NONE));
+	db = apply((struct vrms_delta){VRMS_DELTA_HOLD, "db", .until = "2001-01-01T00:00:00Z"});
+	ck_assert(vrms_cib_is_managed(cib, db, VRMS_CIB_NONE));
+}
+END_TEST
+
+START_TEST(bans_are_reasons_while_they_hold)
+{
+	int db = apply((struct vrms_delta){VRMS_DELTA_ONLY, "db", "n1"});
+	json_auto_t *only = vrms_why_down(cib, db);
+
+	ck_assert_str_eq(json_string_value(json_array_get(only, 0)),
+			 "n2: the constraint vrms-only-db bans it");
+	db = apply((struct vrms_delta){VRMS_DELTA_OFF, "db", .until = "2999-01-01T00:00:00Z"});
+	json_auto_t *off = vrms_why_down(cib, db);
+
+	ck_assert_str_eq(json_string_value(json_array_get(off, 0)),
+			 "the VM was stopped until 2999-01-01T00:00:00Z");
+	db = apply((struct vrms_delta){VRMS_DELTA_OFF, "db", .until = "2001-01-01T00:00:00Z"});
+	json_auto_t *over = vrms_why_down(cib, db);
+
+	ck_assert_uint_eq(json_array_size(over), 0);
+}
+END_TEST
+
+START_TEST(any_name_gets_a_plain_id_of_its_own)
+{
+	char first[VRMS_DELTA_ID_BYTES], second[VRMS_DELTA_ID_BYTES];
+
+	vrms_delta_id_of("web-1.example", first);
+	ck_assert_str_eq(first, "web-1.example");
+	vrms_delta_id_of("-web 一", first);
+	vrms_delta_id_of("-web 二", second);
+	ck_assert_str_ne(first, second);
+	ck_assert_mem_eq(first, "vm-web-", 7);
+	ck_assert_uint_eq(strspn(first + 7, "0123456789abcdef"), strlen(first + 7));
+}
+END_TEST
+
+START_TEST(printed_values_stay_text_in_a_shell)
+{
+	struct vrms_delta rows[] = {{VRMS_DELTA_CREATE, "a"},
+				    {VRMS_DELTA_PARAM, "a", "config", "/it's $x"}};
+	char line[128];
+	FILE *out = fmemopen(line, sizeof(line), "w");
+
+	vrms_deltas_print(&(struct vrms_deltas){rows, 2}, false, out);
+	fclose(out);
+	ck_assert_str_eq(
+	    line,
+	    "crm configure primitive a ocf:vrms:VirtualMachine params config='/it'\\''s $x'\n");
+}
+END_TEST
+
+UNIT_MAIN("cli_delta", nothing_names_a_deleted_resource_and_the_rest_stays, no_id_is_given_twice,
+	  a_hold_outweighs_the_admins_attribute_until_its_end, bans_are_reasons_while_they_hold,
+	  any_name_gets_a_plain_id_of_its_own, printed_values_stay_text_in_a_shell)

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+
+#include "cli/domain/xml_edit.h"
+#include "tests/unit/unit.h"
+
+static const char first[] =
+    "<domain type='kvm'><name>first</name><uuid>11111111-2222-3333-4444-555555555555</uuid>"
+    "<memory unit='G'>2</memory><currentMemory>1024</currentMemory><vcpu current='2'>4</vcpu>"
+    "<cpu><topology sockets='4'/></cpu><os><nvram>/first.fd</nvram></os><devices>"
+    "<disk type='block'><source dev='/dev/first'/><target dev='vda'/></disk>"
+    "<disk type='file'><source file='/both'/><target dev='vdb'/><shareable/></disk>"
+    "<interface type='bridge'><mac address='02:00:00:00:00:01'/><target dev='first0'/></interface>"
+    "<serial type='file'><source path='/first.log'/></serial><lease><key>first</key></lease>"
+    "<channel type='unix'><source path='/first.sock'/></channel></devices></domain>";
+
+START_TEST(a_clone_has_nothing_of_the_first_but_what_is_shared)
+{
+	struct vrms_blueprint clone VRMS_CLEANUP(vrms_blueprint_done) = {0};
+
+	ck_assert_int_eq(vrms_blueprint_open(&clone, first, "file", NULL), 0);
+	ck_assert(vrms_blueprint_owns(&clone, &clone.domain->drives[0]));
+	ck_assert(!vrms_blueprint_owns(&clone, &clone.domain->drives[1]));
+	vrms_blueprint_rename(&clone, "<b>&amp;\"二\"");
+	vrms_blueprint_move_disk(&clone, "vda", &(struct vrms_blueprint_disk){"/a&b", "raw"});
+	vrms_blueprint_move_nvram(&clone, "/second.fd");
+	vrms_blueprint_identify(&clone);
+	ck_assert_int_eq(vrms_blueprint_seal(&clone, NULL), 0);
+	ck_assert_str_eq(clone.domain->name, "<b>&amp;\"二\"");
+	ck_assert_str_eq(clone.domain->drives[0].path, "/a&b");
+	ck_assert_uint_eq(strlen(clone.domain->uuid), 36);
+	ck_assert_ptr_null(strstr(clone.text, "first"));
+	ck_assert_ptr_null(strstr(clone.text, "555555555555"));
+	ck_assert_ptr_nonnull(strstr(clone.text, "52:54:00:"));
+}
+END_TEST
+
+START_TEST(sizes_change_only_where_nothing_else_depends_on_them)
+{
+	struct vrms_blueprint vm VRMS_CLEANUP(vrms_blueprint_done) = {0};
+
+	ck_assert_int_eq(vrms_blueprint_open(&vm, first, "file", NULL), 0);
+	ck_assert_uint_eq(vm.memory_mib, 2048);
+	ck_assert_int_eq(vm.cpu_count, 2);
+	ck_assert_int_eq(vrms_blueprint_resize(&vm, 0, 8, NULL), -ENOTSUP);
+	ck_assert_int_eq(vrms_blueprint_resize(&vm, 512, 0, NULL), 0);
+	ck_assert_int_eq(vrms_blueprint_seal(&vm, NULL), 0);
+	ck_assert_uint_eq(vm.memory_mib, 512);
+	ck_assert_ptr_null(strstr(vm.text, "currentMemory"));
+}
+END_TEST
+
+START_TEST(disks_and_cds_get_targets_of_their_own)
+{
+	struct vrms_blueprint vm VRMS_CLEANUP(vrms_blueprint_done) = {0};
+
+	ck_assert_int_eq(vrms_blueprint_begin(&vm,
+					      &(struct vrms_blueprint_model){"w", "kvm", "x86_64",
+									     "q35", true},
+					      NULL),
+			 0);
+	vrms_blueprint_add_disk(&vm,
+				&(struct vrms_blueprint_disk){"/dev/x", "raw", .is_device = true},
+				true);
+	vrms_blueprint_add_disk(&vm, &(struct vrms_blueprint_disk){"/cd", "raw", .is_cdrom = true},
+				true);
+	ck_assert_int_eq(vrms_blueprint_seal(&vm, NULL), 0);
+	ck_assert_str_eq(vm.domain->drives[0].type, "block");
+	ck_assert_str_eq(vm.domain->drives[1].target, "sdb");
+	ck_assert(!vrms_blueprint_owns(&vm, &vm.domain->drives[1]));
+}
+END_TEST
+
+UNIT_MAIN("cli_xml_edit", a_clone_has_nothing_of_the_first_but_what_is_shared,
+	  sizes_change_only_where_nothing_else_depends_on_them,
+	  disks_and_cds_get_targets_of_their_own)
