@@ -30,7 +30,8 @@ common_libvrms_system_a_SOURCES = \
 	common/command.c common/command.h \
 	common/command_complete.c \
 	common/command_help.c \
-	common/command_parse.c common/command_parts.h \
+	common/command_parse.c \
+	common/command_parts.c common/command_parts.h \
 	common/command_words.c \
 	common/device.c common/device.h \
 	common/file.c common/file.h \
