@@ -11,7 +11,11 @@ include tests/san/local.mk
 include tests/lab/local.mk
 include tests/bench/local.mk
 
-EXTRA_DIST += tests/summary.sh tests/stock-kernel.sh
+EXTRA_DIST += tests/list.sh tests/summary.sh tests/stock-kernel.sh
+
+.PHONY: check-list
+check-list:
+	@cd $(top_srcdir) && tests/list.sh
 
 # "make as-test-TARGET" makes a target such as lint and leaves its log and result as a test does, so
 # that the summary counts it.  Like a test's own rule, it succeeds whatever the result is.

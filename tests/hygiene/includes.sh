@@ -7,39 +7,58 @@ set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# folder: the folders that it may include, itself among them.  An arrow back up is a circle, which
-# tsort finds below.
+# Each line names a folder and the other folders that it may include.  If the lines form a circle,
+# tsort fails below.
 cat >"$work/rules" <<'END'
-common: common
-ocf: common ocf
-san: common san
-lvm: common lvm
-web: web
-hypervisor: common hypervisor
-pacemaker: common pacemaker
-agents: common ocf agents
-agents/vm: common lvm ocf hypervisor pacemaker agents agents/vm
-agents/power: common ocf hypervisor agents/power
-agents/drbd: common ocf agents agents/drbd
-agents/san: common lvm ocf san agents/san
-agents/health: common ocf hypervisor agents/vm agents/health
-placement: common pacemaker placement
-quorum: common lvm ocf hypervisor pacemaker placement quorum
-simulator/scenario: common quorum simulator/scenario
-simulator/world: common placement quorum simulator/scenario simulator/world
-simulator/import: common hypervisor pacemaker placement quorum simulator/scenario simulator/world simulator/import
-simulator/report: common web quorum simulator/scenario simulator/world simulator/report
-simulator/calibrate: common quorum simulator/scenario simulator/world simulator/calibrate
-simulator/command: common placement quorum simulator/scenario simulator/world simulator/import simulator/report simulator/calibrate simulator/command
-backup/repository: common backup/repository
-backup/disk: common backup/repository backup/disk
-backup/policy: common backup/repository backup/policy
-backup/vm: common hypervisor pacemaker backup/repository backup/disk backup/policy backup/vm
-backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/policy backup/vm backup/command
+common:
+ocf: common
+san: common
+lvm: common
+web:
+hypervisor: common
+pacemaker: common
+agents: common ocf
+agents/vm: common lvm ocf hypervisor pacemaker agents
+agents/power: common ocf hypervisor
+agents/drbd: common ocf agents
+agents/san: common lvm ocf san
+agents/health: common ocf hypervisor agents/vm
+placement/core: common
+placement/io: common pacemaker placement/core
+quorum/core: common
+quorum/beat: common quorum/core
+quorum/corosync: common quorum/core
+quorum/fencing: common pacemaker quorum/core
+quorum/api: common hypervisor quorum/core quorum/fencing
+quorum/daemon: common lvm hypervisor quorum/core quorum/beat quorum/corosync quorum/fencing quorum/api
+quorum/watch: common lvm hypervisor pacemaker quorum/core quorum/fencing quorum/api
+quorum/verdict: common ocf hypervisor pacemaker quorum/core quorum/beat quorum/corosync quorum/fencing quorum/api
+simulator/scenario: common quorum/core
+simulator/world: common placement/core quorum/core simulator/scenario
+simulator/import: common hypervisor pacemaker placement/core placement/io quorum/core quorum/corosync simulator/scenario simulator/world
+simulator/report: common web quorum/core simulator/scenario simulator/world
+simulator/calibrate: common quorum/core simulator/scenario simulator/world
+simulator/command: common placement/core quorum/core simulator/scenario simulator/world simulator/import simulator/report simulator/calibrate
+backup/repository: common
+backup/disk: common backup/repository
+backup/policy: common backup/repository
+backup/vm: common hypervisor pacemaker backup/repository backup/disk backup/policy
+backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/policy backup/vm
+lab/guest: common
+lab/node: common ocf lab/guest
+lab/cluster: common lab/guest lab/node
+lab/command: common lab/guest lab/node lab/cluster
+lab/demo: common lab/guest lab/node lab/cluster
+lab/chaos: common lab/guest lab/node lab/cluster
 END
-for top in lab cli tests/fakes tests/fuzz tests/unit tests/bench tests/scenario; do
+# Each of these may include every folder that stands before it.
+for top in cli/base cli/volume cli/domain cli/planning cli/doctor cli/status cli/vm cli/setup cli/maintenance \
+	cli/metrics cli/storage cli tests/fakes tests/fuzz tests/unit tests/bench tests/scenario; do
 	below=$(sed 's/:.*//' "$work/rules" | tr '\n' ' ')
-	echo "$top: $below$top" >>"$work/rules"
+	case $top in
+	cli*) below=$(echo "$below" | sed -E 's,(lab|simulator)/[a-z]+ |quorum/(daemon|verdict) ,,g') ;;
+	esac
+	echo "$top: $below" >>"$work/rules"
 done
 sed 's/:$//; s/:/ /' "$work/rules" | awk '{ for (i = 2; i <= NF; i++) print $i, $1 }' | tsort >"$work/order" || exit 1
 
@@ -58,7 +77,7 @@ check() {
 		FILENAME == ARGV[1] {
 			folder = $1
 			sub(/:$/, "", folder)
-			known[folder] = 1
+			known[folder] = may[folder, folder] = 1
 			for (i = 2; i <= NF; i++) may[folder, $i] = 1
 			next
 		}
@@ -129,6 +148,9 @@ plant common/a.c '#include <stdio.h>
 #include "common/a.h"'
 must_refuse "an own header that is not first" 'common/a.c:1: common/a.h is not included first'
 rm "$work/tree/common/a.c"
+plant cli/base/a.c '#include "cli/vm/a.h"'
+must_refuse "an include that points up inside a program" 'cli/base/ may not include cli/vm/a.h'
+rm "$work/tree/cli/base/a.c"
 plant stranger/c.c 'int c;'
 must_refuse "an unknown folder" 'stranger/c.c: no rule for its folder'
 

@@ -3,6 +3,7 @@
 # These scripts check the rules of the source tree.  Each one first proves that it can fail.
 
 HYGIENE_TESTS = \
+	tests/hygiene/calls.sh \
 	tests/hygiene/documents.sh \
 	tests/hygiene/headers.sh \
 	tests/hygiene/includes.sh \
