@@ -32,7 +32,7 @@ bool vrms_device_forget(const char *path)
 	struct stat status;
 	int fd VRMS_CLEANUP(vrms_closep) = open_device(path, &status);
 
-	if (fd >= 0 && ioctl(fd, BLKFLSBUF, 0) < 0) { /* it needs CAP_SYS_ADMIN */
+	if (fd >= 0 && ioctl(fd, BLKFLSBUF, 0) < 0) { /* BLKFLSBUF needs CAP_SYS_ADMIN. */
 		fdatasync(fd);
 		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	}
@@ -67,7 +67,8 @@ char *vrms_device_attribute(dev_t device, const char *name)
 	return text;
 }
 
-/* READ CAPACITY (16), SBC-3.  A LUN that has grown answers with a unit attention first. */
+/* Sends READ CAPACITY (16) of SBC-3, and returns 0 when that fails.  The command is repeated
+ * because a LUN that has grown first answers with a unit attention. */
 static uint64_t lun_bytes(int fd)
 {
 	uint32_t answer[8] = {0};
@@ -118,7 +119,8 @@ int vrms_device_check_size(const char *path, struct vrms_error *error)
 	char *level VRMS_CLEANUP(vrms_freep) =
 	    vrms_device_attribute(status.st_rdev, "device/scsi_level");
 	char *uuid VRMS_CLEANUP(vrms_freep) = vrms_device_attribute(status.st_rdev, "dm/uuid");
-	/* Not a partition or a logical volume: the whole LUN below it would answer. */
+	/* A partition or a logical volume is not queried, because the whole LUN below it would
+	 * answer. */
 	if (level != NULL || (uuid != NULL && strncmp(uuid, "mpath-", strlen("mpath-")) == 0)) {
 		bytes = lun_bytes(fd);
 	} else if (file != NULL) {

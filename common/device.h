@@ -1,4 +1,7 @@
-/* device.h - block devices that other hosts write to, and that grow at the array.
+/* device.h - helpers for block devices that several hosts share.
+ *
+ * Another host can write to a shared device, and the array can enlarge it, without this host's
+ * kernel noticing.  These functions drop the stale cache and detect the stale size.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,26 +13,29 @@
 
 #include "common/error.h"
 
-/* Drops what this host's cache has of a block device; false when the path is none.
+/* Drops this host's cached pages of a block device.  Returns false when the path is no block
+ * device.
  *
- * Linux does so only when the last user closes the device (blkdev_put_whole()), and kpartx has
- * every partitioned LUN open.  Before writing, too: a part of a page is merged with the cached
- * rest.
+ * Linux drops them only when the last user closes the device (blkdev_put_whole()), and kpartx keeps
+ * every partitioned LUN open.  Call this before writing too, because the kernel merges a partly
+ * written page with its cached remainder.
  */
 bool vrms_device_forget(const char *path);
 
-/* Is the path in a folder of /dev?  The kernel's own names, such as /dev/sdb and /dev/dm-3, mean
- * another device on another host and after a reboot. */
+/* Tells whether the path lies in a subdirectory of /dev.  The kernel's own names, such as /dev/sdb
+ * and /dev/dm-3, can mean a different device on another host or after a reboot. */
 bool vrms_device_is_lasting(const char *path);
 
-/* The same text, or two names of one block device? */
+/* Tells whether the two paths are equal or name the same block device. */
 bool vrms_device_is_same(const char *path, const char *other);
 
-/* The first line of a file in the device's folder of sysfs, to be freed; NULL: it has none. */
+/* Returns the first line of a file in the device's sysfs directory, or NULL when there is no such
+ * file.  The caller frees it. */
 char *vrms_device_attribute(dev_t device, const char *name);
 
-/* -ESTALE, with the cure, when the LUN (or the file of a loop device) is larger than this host's
- * kernel believes; 0 also for what is no device, or cannot be asked. */
+/* Returns -ESTALE when the LUN, or the file behind a loop device, is larger than this host's kernel
+ * believes.  The error text names the command that rescans it.  A path that is no device, or whose
+ * real size cannot be queried, gives 0. */
 VRMS_MUST_CHECK int vrms_device_check_size(const char *path, struct vrms_error *error);
 
 #endif

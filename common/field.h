@@ -1,4 +1,7 @@
-/* field.h - members of JSON objects.  What is missing or of another type reads as "", 0 or false.
+/* field.h - reads and sets the members of JSON objects.
+ *
+ * A member that is missing or has another type reads as "", 0 or false.  Code that shows another
+ * host's answer therefore needs no check for each member.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -37,7 +40,7 @@ static inline bool vrms_field_true(const json_t *object, const char *key)
 	return json_is_true(json_object_get(object, key));
 }
 
-/* Is it there, and not null? */
+/* Tells whether the member exists and is not null. */
 static inline bool vrms_field_has(const json_t *object, const char *key)
 {
 	const json_t *value = json_object_get(object, key);
@@ -55,19 +58,20 @@ static inline void vrms_field_add(json_t *object, const char *key, json_int_t nu
 	vrms_field_set_int(object, key, vrms_field_int(object, key) + number);
 }
 
-/* text: NULL is null. */
+/* Sets a string member.  A NULL text sets JSON's null. */
 static inline void vrms_field_set_text(json_t *object, const char *key, const char *text)
 {
 	json_object_set_new(object, key, text == NULL ? json_null() : json_string(text));
 }
 
-/* Takes a member of another object over, if that has it. */
+/* Copies a member from another object, if that object has it. */
 static inline void vrms_field_copy(json_t *to, const json_t *from, const char *key)
 {
 	json_object_set(to, key, json_object_get(from, key));
 }
 
-/* The member, borrowed; a missing one is made by json_object() or json_array(). */
+/* Returns a borrowed reference to the member.  If it is missing, it is first created by `make`,
+ * which is json_object or json_array. */
 static inline json_t *vrms_field_need(json_t *object, const char *key, json_t *(*make)(void))
 {
 	if (json_object_get(object, key) == NULL) {
@@ -76,14 +80,14 @@ static inline json_t *vrms_field_need(json_t *object, const char *key, json_t *(
 	return json_object_get(object, key);
 }
 
-/* Declares `row` and lets it be each element of an array, which may be NULL; `row`_at is its index.
- * A break leaves `row`_in set, which ends the outer loop too. */
+/* Loops over a JSON array, which may be NULL.  It declares `row` for the element and `row`_at for
+ * its index.  A break leaves `row`_in set, which ends the outer loop too. */
 #define VRMS_EACH(row, array)                                                                   \
 	for (size_t row##_at = 0, row##_in = 0; !row##_in && row##_at < json_array_size(array); \
 	     row##_at++)                                                                        \
 		for (json_t *row = json_array_get(array, row##_at); (row##_in = !row##_in);)
 
-/* The first object of an array whose member is that text; NULL: none. */
+/* Returns the first object of an array whose member `key` is that text, or NULL. */
 static inline json_t *vrms_field_find(const json_t *array, const char *key, const char *text)
 {
 	VRMS_EACH (row, array) {

@@ -22,7 +22,8 @@ void vrms_ini_done(struct vrms_ini *ini)
 	*ini = (struct vrms_ini){0};
 }
 
-/* The quotation mark that ends what begins at `at`; NULL: none does, it is a sign like others. */
+/* Returns the quotation mark that closes the one at `at`.  NULL means that there is none, and then
+ * the opening mark is an ordinary character. */
 static char *closing(char *at)
 {
 	for (char *end = at + 1; *end != '\0'; end++) {
@@ -35,7 +36,7 @@ static char *closing(char *at)
 	return NULL;
 }
 
-/* Within a word a quotation mark is an apostrophe. */
+/* Does the same as closing(), but takes a quotation mark inside a word for an apostrophe. */
 static char *quoted_end(char *line, char *at)
 {
 	bool is_within = at > line && (isalnum((unsigned char)at[-1]) || (at[-1] & 0x80) != 0);
@@ -43,7 +44,7 @@ static char *quoted_end(char *line, char *at)
 	return (*at == '"' || *at == '\'') && !is_within ? closing(at) : NULL;
 }
 
-/* The bracket that ends a section: only blanks and a comment follow. */
+/* Returns the bracket that ends a section header.  Only blanks and a comment may follow it. */
 static char *section_end(char *line)
 {
 	for (char *at = line + 1; *at != '\0'; at++) {
@@ -61,7 +62,7 @@ static char *section_end(char *line)
 	return NULL;
 }
 
-/* Blanks of all kinds become spaces, and the line ends where its comment begins. */
+/* Replaces blanks of all kinds with spaces, and cuts off the comment. */
 static void tidy(char *line)
 {
 	char *to = line;
@@ -156,7 +157,8 @@ int vrms_ini_setting(const struct vrms_ini *ini, const char **ret_name, char **r
 	return 0;
 }
 
-/* Copies what stands between two quotation marks, without the backslashes that kept something. */
+/* Copies the text between two quotation marks, and removes the backslashes that escape a character.
+ */
 static char *copy_quoted(char *to, const char *at, const char *end)
 {
 	for (char quote = *at++; at < end; at++) {

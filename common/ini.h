@@ -1,12 +1,13 @@
-/* ini.h - settings as people write them: [sections], "name = value", comments.
+/* ini.h - reads settings files with [sections], "name = value" lines and comments.
  *
- * One rule for all files of settings:
- *   - "#" at the beginning of a line or behind a blank begins a comment, ";" at the beginning only;
- *     not within quotation marks nor within the brackets of a section.
- *   - A value and a name may stand in quotation marks, "" or ''; within "" a backslash keeps the
- *     next quotation mark or backslash.  A backslash also keeps a blank within a name.
- *   - No-break spaces and their like are blanks, but for those within quotation marks.
- * Pure.  For files see common/text.h.
+ * All settings files of VRMS use this reader, so that they follow the same rules:
+ *   - "#" begins a comment at the beginning of a line or after a blank, and ";" only at the
+ *     beginning of a line.  Neither does so within quotation marks or a section's brackets.
+ *   - A value or a name may stand in double or single quotation marks.  Within double ones, a
+ *     backslash escapes a quotation mark or a backslash.  In a name it also escapes a blank.
+ *   - No-break spaces and similar characters count as blanks, except within quotation marks.
+ *
+ * The reader is pure.  common/text.h reads the file.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -18,43 +19,48 @@
 
 #include "common/error.h"
 
-/* A text on its way through; plain data. */
+/* The state of the reader. */
 struct vrms_ini {
-	const char *path; /* for messages */
+	const char *path; /* Error messages name this path. */
 	char *copy, *next;
-	char *text; /* the line at hand, without comment and outer blanks; may be written to */
-	const char *source; /* the same as it was written */
-	int line;           /* its number, from 1 */
+	/* The current line without its comment and outer blanks.  The caller may change it. */
+	char *text;
+	const char *source; /* This is the current line as it was written. */
+	int line;           /* The first line has the number 1. */
 };
 
-/* The text is copied; what the lines say stays valid until vrms_ini_done().  -ENOMEM. */
+/* Begins to read a copy of the text.  The strings that the reader returns stay valid until
+ * vrms_ini_done().  Returns 0 or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_ini_begin(struct vrms_ini *ini, const char *path, const char *text,
 				   struct vrms_error *error);
 void vrms_ini_done(struct vrms_ini *ini);
 
-/* Goes to the next line that says something; false at the end. */
+/* Advances to the next line that is neither empty nor a comment.  Returns false at the end. */
 bool vrms_ini_next(struct vrms_ini *ini);
 
-/* Is the line at hand a section?  Then ret_names is what stands between the brackets, for
- * vrms_ini_word(); NULL when it is none.  -EINVAL: there is no bracket at its end. */
+/* If the current line is a section header, sets ret_names to the text between its brackets, which
+ * vrms_ini_word() can split.  Otherwise it sets ret_names to NULL.  Returns -EINVAL when the
+ * closing bracket is missing. */
 VRMS_MUST_CHECK int vrms_ini_section(const struct vrms_ini *ini, char **ret_names,
 				     struct vrms_error *error);
 
-/* Cuts "name = value"; the value still has its quotation marks.  -EINVAL: it is none. */
+/* Splits the current line into a name and a value.  The value keeps its quotation marks.  Returns
+ * -EINVAL when the line has no "=". */
 VRMS_MUST_CHECK int vrms_ini_setting(const struct vrms_ini *ini, const char **ret_name,
 				     char **ret_value, struct vrms_error *error);
 
-/* Takes the quotation marks off a value that stands in them as a whole. */
+/* Removes the quotation marks from a value, in place, if they enclose the whole value. */
 char *vrms_ini_unquote(char *value);
 
-/* Takes the next name off a list, whose names are separated by any of the characters; NULL at the
- * end.  Begin with *rest at the list. */
+/* Returns the next name of a list, or NULL at its end.  Any character of `separators` separates two
+ * names.  Before the first call, *rest points to the list. */
 char *vrms_ini_word(char **rest, const char *separators);
 
-/* Writes a name so that vrms_ini_word() reads it again; cut at the buffer's end. */
+/* Quotes a name so that vrms_ini_word() reads it back.  A name that does not fit is truncated. */
 const char *vrms_ini_quote(const char *name, char *buffer, size_t buffer_bytes);
 
-/* Puts "path:line: " before an error, and names behind it what cannot be seen in that line. */
+/* Puts "path:line: " before an error text, and appends the names of any invisible characters in the
+ * current line.  Returns rc. */
 int vrms_ini_fail(const struct vrms_ini *ini, int rc, struct vrms_error *error);
 
 #endif

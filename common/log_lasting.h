@@ -1,4 +1,7 @@
-/* log_lasting.h - logging what lasts: when it begins or changes, once an hour, and when it ends.
+/* log_lasting.h - logs a persistent problem without flooding the log.
+ *
+ * A daemon or a monitor operation finds the same problem at every poll.  The problem is logged when
+ * it begins or changes, once an hour while it lasts, and when it ends.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,22 +11,24 @@
 #include "common/log.h"
 #include "common/repeats.h"
 
-/* One thing that can be in trouble, in a program that keeps running.  Begins as zeros. */
+/* The state of one problem that a long-running program checks for.  It begins zeroed. */
 struct vrms_log_trouble {
 	struct vrms_repeats repeats;
 	bool is_on, comes_and_goes;
 	int64_t seen_ms, ended_ms;
 };
 
-/* A warning, called for at each look that finds the trouble. */
+/* Call this at each poll that finds the problem.  It logs a warning when one is due. */
 void vrms_log_trouble(struct vrms_log_trouble *trouble, const char *format, ...) VRMS_PRINTF(2, 3);
 
-/* Called at each look that finds none: `text` is logged when a trouble has ended.  One that came
- * back within five minutes has ended only when it stays away for as long. */
+/* Call this at each poll that does not find the problem.  It logs `text` when the problem has
+ * ended.  A problem that came back within five minutes counts as ended only after it has stayed
+ * away for five minutes. */
 void vrms_log_no_trouble(struct vrms_log_trouble *trouble, const char *text);
 
-/* For a program that is run again and again: from now on all its lines but the debug ones go
- * through `repeats` (borrowed; NULL: no more). */
+/* Filters all further messages, except debug messages, through `repeats`.  This is meant for a
+ * program that runs again and again, such as an agent.  The pointer is borrowed, and NULL turns the
+ * filter off. */
 void vrms_log_fold(struct vrms_repeats *repeats);
 
 #endif

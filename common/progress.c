@@ -19,7 +19,7 @@ static struct {
 	const char *what;
 	pthread_t thread;
 	bool has_thread;
-	pthread_mutex_t lock; /* over what follows */
+	pthread_mutex_t lock; /* The lock protects the members below. */
 	pthread_cond_t wake;
 	bool is_ending, is_shown;
 	const char *doing;
@@ -51,7 +51,7 @@ void vrms_progress_print(uint64_t done_bytes, uint64_t total_bytes, int64_t took
 		 vrms_units_estimate(left_s).text);
 }
 
-/* lock held */
+/* Erases the line.  The caller holds the lock. */
 static void clear(void)
 {
 	if (line.is_shown) {

@@ -6,7 +6,8 @@
 
 #include "common/cleanup.h"
 
-/* The length of the number that a text begins with, when a unit follows it; else 0. */
+/* Returns the length of the number at the beginning of the text if a unit follows it, and otherwise
+ * 0. */
 static size_t measurement_bytes(const char *text)
 {
 	static const char *const units[] = {"us", "ms", "s", "min", "%", "KiB", "MiB", "GiB"};
@@ -23,7 +24,7 @@ static size_t measurement_bytes(const char *text)
 	return 0;
 }
 
-/* FNV-1a, never 0. */
+/* Returns the FNV-1a hash of the message without its measurements.  The result is never 0. */
 static uint64_t digest_of(const char *line)
 {
 	uint64_t digest = 14695981039346656037ULL;
@@ -37,7 +38,7 @@ static uint64_t digest_of(const char *line)
 	return digest != 0 ? digest : 1;
 }
 
-/* The line's own row, or the one that has not been used for longest. */
+/* Returns the row of this message, or else the least recently used row. */
 static struct vrms_repeats_line *find(struct vrms_repeats *repeats, uint64_t digest)
 {
 	struct vrms_repeats_line *oldest = repeats->lines;

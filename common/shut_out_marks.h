@@ -1,15 +1,18 @@
-/* shut_out_marks.h - the files by which vrmsd tells the agents that the storage has fenced this
- * host.
+/* shut_out_marks.h - the marker files that record that this host has been fenced at the storage.
+ *
+ * vrmsd creates them, and the agents read them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_COMMON_SHUT_OUT_MARKS_H
 #define VRMS_COMMON_SHUT_OUT_MARKS_H
 
-/* From the fence until the host has its key again: no VM is started. */
+/* This file exists from the fence until the host has registered its key again.  The agent starts no
+ * VM while it exists. */
 #define VRMS_SHUT_OUT_MARK "/run/vrms/shut-out"
 
-/* Beside it while the host is apart from the others, or an old QEMU lives: it is not let in. */
+/* This file also exists while the host is separated from the others or one of its old QEMU
+ * processes still runs.  The host is not unfenced while it exists. */
 #define VRMS_SHUT_OUT_HOLD "/run/vrms/shut-out.hold"
 
 #endif

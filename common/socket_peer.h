@@ -1,5 +1,8 @@
 /* socket_peer.h - finds out which user is at the other end of a local socket.
  *
+ * Any local user can connect to or bind an abstract socket, so servers and clients check their peer
+ * before they believe it.
+ *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_COMMON_SOCKET_PEER_H
@@ -8,8 +11,8 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
-/* The credentials of the peer of a connected socket.  When the kernel does not give them, the ids
- * are -1, which no user has. */
+/* Returns the credentials of the peer of a connected socket.  When the kernel does not give them,
+ * the ids are -1, which no user has. */
 struct ucred vrms_ipc_peer(int fd);
 
 /* Tells, without waiting, whether a process of root listens on libqb's abstract socket `name`.

@@ -10,11 +10,12 @@
 #include "common/file.h"
 
 struct encoding {
-	const char *name; /* NULL: UTF-8, or one of its relatives */
+	const char *name; /* NULL means UTF-8 or another superset of ASCII. */
 	size_t mark_bytes;
 };
 
-/* Source: The Unicode Standard, 23.8.  UTF-32 first: its mark begins like that of UTF-16. */
+/* These are the byte-order marks of The Unicode Standard, section 23.8.  UTF-32 comes first,
+ * because its mark begins like that of UTF-16. */
 static const struct {
 	const char *mark;
 	size_t bytes;
@@ -31,7 +32,8 @@ static struct encoding encoding_of(const char *text, size_t size)
 			return (struct encoding){marks[i].name, marks[i].bytes};
 		}
 	}
-	/* Without a mark: two letters of ASCII show it.  Source: RFC 4627, section 3. */
+	/* Without a mark, the zero bytes in the first two ASCII characters show UTF-16 (RFC 4627,
+	 * section 3). */
 	if (size >= 4 && text[0] != '\0' && text[1] == '\0' && text[2] != '\0' && text[3] == '\0') {
 		return (struct encoding){"UTF-16LE", 0};
 	}
@@ -45,7 +47,8 @@ static int convert(char **text, size_t *size, const struct encoding *encoding, c
 		   struct vrms_error *error)
 {
 	iconv_t converter = iconv_open("UTF-8", encoding->name);
-	size_t room = 2 * *size; /* two bytes become three at most, four become four */
+	/* Two bytes of input become at most three, and four become four. */
+	size_t room = 2 * *size;
 	char *whole VRMS_CLEANUP(vrms_freep) = malloc(room + 1);
 	char *from = *text + encoding->mark_bytes, *to = whole;
 	size_t left = *size - encoding->mark_bytes, before = room;
@@ -72,7 +75,8 @@ static int convert(char **text, size_t *size, const struct encoding *encoding, c
 	return 0;
 }
 
-/* <?xml ... encoding="UTF-16"?> is not true any more: libxml2 refuses UTF-8 that says so. */
+/* Blanks out the encoding in an XML declaration.  libxml2 refuses a text that has been converted to
+ * UTF-8 and still declares UTF-16. */
 static void drop_declaration(char *text)
 {
 	char *end = strncmp(text, "<?xml", 5) == 0 ? strstr(text, "?>") : NULL;
@@ -85,7 +89,8 @@ static void drop_declaration(char *text)
 	}
 }
 
-/* CR LF ends a line, CR alone does, and so does CR CR LF, which a second conversion leaves. */
+/* Converts the line ends CR LF and CR to LF.  CR CR LF, which a file has after two conversions, is
+ * also one line end. */
 static size_t join_line_ends(char *text, size_t size)
 {
 	char *to = memchr(text, '\r', size);

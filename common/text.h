@@ -1,7 +1,7 @@
-/* text.h - text files as people save them, brought to one form: UTF-8, lines that end in LF.
+/* text.h - reads text files in any common encoding, and converts them to UTF-8 with LF line ends.
  *
- * Every reader of text that people write, save or export stands on this: tables
- * (simulator/scenario/csv_table.h), settings (common/ini.h), JSON and XML.
+ * Editors and spreadsheets save text in many forms.  The readers of CSV tables, settings, JSON and
+ * XML all use this module, so that each of them accepts all those forms.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,24 +12,22 @@
 
 #include "common/error.h"
 
-/* Reads a whole file like vrms_file_read(); a byte-order mark is taken off, UTF-16 and UTF-32 are
- * converted, and CR LF and CR become LF.
+/* Reads a whole file as vrms_file_read() does.  It removes a byte-order mark, converts UTF-16 and
+ * UTF-32, and turns CR LF and CR into LF.
  *
- * Errors: -errno of open(2) and read(2), -EFBIG, -EILSEQ (damaged UTF-16, a NUL byte); the text
- * names the file, and the line where there is one.
+ * Returns 0, an error of open(2) or read(2), -EFBIG, or -EILSEQ for damaged UTF-16 or a NUL byte.
+ * The error text names the file, and the line where that is known.
  */
 VRMS_MUST_CHECK int vrms_text_read(const char *path, size_t size_max, char **ret_text,
 				   size_t *ret_size, struct vrms_error *error);
 
-/* The same, for what makes no sense without content: -ENODATA for a file of blanks or nothing, as
- * an export that failed leaves it.  /dev/null is no such file: who names it means nothing.
- */
+/* Does the same, but returns -ENODATA for a file that is empty or blank, because a failed export
+ * leaves such a file.  /dev/null is accepted, since a user who names it wants empty input. */
 VRMS_MUST_CHECK int vrms_text_read_some(const char *path, size_t size_max, char **ret_text,
 					struct vrms_error *error);
 
-/* The same for bytes that somebody has read; *text is a heap buffer with a NUL behind *size bytes,
- * and may be replaced.  name: for messages.
- */
+/* Converts bytes that the caller has already read.  *text is a heap buffer with a NUL after *size
+ * bytes, and may be replaced by another buffer.  Error messages call the input `name`. */
 VRMS_MUST_CHECK int vrms_text_clean(char **text, size_t *size, const char *name,
 				    struct vrms_error *error);
 

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Why we have stopped the parser; its _private. */
+/* Stops the parser, and keeps the first reason in its _private member. */
 static void refuse(xmlParserCtxt *context, const char *why)
 {
 	if (context->_private == NULL) {
@@ -40,7 +40,8 @@ static void on_element(void *data, const xmlChar *name, const xmlChar *prefix, c
 			      default_count, attributes);
 }
 
-/* libxml2's message without its line feed, or ours. */
+/* Sets the error text to the reason for a refusal, or else to libxml2's message without its line
+ * feed. */
 static int report(xmlParserCtxt *context, int line, const char *source, struct vrms_error *error)
 {
 	const xmlError *last = xmlCtxtGetLastError(context);

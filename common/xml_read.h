@@ -1,8 +1,8 @@
-/* xml_read.h - XML from others, read within limits.
+/* xml_read.h - parses untrusted XML within limits.
  *
- * A document type is refused: neither Pacemaker's nor libvirt's files have one, and entities in it
- * may be ten of the next each (CWE-776).  So is what is nested deeper than any of those files.
- * A byte order mark does not matter, nor does UTF-16.
+ * A document type declaration is refused.  Neither Pacemaker's nor libvirt's files have one, and
+ * its entities can expand exponentially (CWE-776).  A document that is nested deeper than any of
+ * those files is refused too.  A byte-order mark and UTF-16 are accepted.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -17,11 +17,11 @@
 
 enum { VRMS_XML_DEPTH_MAX = 200 };
 
-/* Reads a document without the blanks between its elements.
+/* Parses a document and drops the blanks between its elements.  The caller frees the document with
+ * xmlFreeDoc().
  *
- * source: for error texts, which begin with "source:line: ".
- * ret_document: freed with xmlFreeDoc().
- * Returns 0, -EINVAL (not XML, or refused), -EFBIG (2 GiB or more) or -ENOMEM.
+ * Returns 0, -EINVAL for text that is not XML or is refused, -EFBIG for 2 GiB or more, or -ENOMEM.
+ * The error text begins with "source:line: ".
  */
 VRMS_MUST_CHECK int vrms_xml_read(const char *text, size_t bytes, const char *source,
 				  xmlDoc **ret_document, struct vrms_error *error);

@@ -1,15 +1,18 @@
-/* page.h - styles and scripts, for pages that must stand alone.
+/* page.h - the style sheets and scripts of web/ as C strings.
+ *
+ * The build embeds them, so that a command can write an HTML page that needs no other file.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_WEB_PAGE_H
 #define VRMS_WEB_PAGE_H
 
-/* web/page.css and web/page.js, borrowed. */
+/* These return web/page.css and web/page.js as static strings. */
 const char *vrms_page_css(void);
 const char *vrms_page_js(void);
 
-/* What the page of a cluster has beyond them: web/cluster.css, and its scripts as one. */
+/* The cluster's page also needs web/cluster.css and its own scripts, which are joined into one
+ * string. */
 const char *vrms_cluster_css(void);
 const char *vrms_cluster_js(void);
 
