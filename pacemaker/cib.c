@@ -60,6 +60,21 @@ const char *vrms_cib_property(const struct vrms_cib *cib, const char *name)
 			    "value");
 }
 
+/* Source: unpack_config() in lib/pengine/unpack.c. */
+enum vrms_cib_no_quorum vrms_cib_no_quorum_policy(const struct vrms_cib *cib)
+{
+	static const char *const names[] = {"stop", "freeze", "ignore", "demote", "fence"};
+	const char *policy = vrms_cib_property(cib, "no-quorum-policy") ?: "stop";
+
+	for (enum vrms_cib_no_quorum i = 0; i <= VRMS_CIB_NO_QUORUM_FENCE; i++) {
+		if (strcasecmp(policy, names[i]) == 0) {
+			return i;
+		}
+	}
+	return strcasecmp(policy, "suicide") == 0 ? VRMS_CIB_NO_QUORUM_FENCE
+						  : VRMS_CIB_NO_QUORUM_STOP;
+}
+
 /* A saved CIB that the scheduler has seen is judged as it was then, as crm_simulate does. */
 static int64_t time_of(const xmlNode *root)
 {

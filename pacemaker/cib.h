@@ -47,6 +47,16 @@ const xmlNode *vrms_cib_root(const struct vrms_cib *cib);
 /* A cluster property, such as "placement-strategy"; NULL: not set. */
 const char *vrms_cib_property(const struct vrms_cib *cib, const char *name);
 
+/* The values of the cluster property no-quorum-policy. */
+enum vrms_cib_no_quorum {
+	VRMS_CIB_NO_QUORUM_STOP, /* also when the property is not set, or is not valid */
+	VRMS_CIB_NO_QUORUM_FREEZE,
+	VRMS_CIB_NO_QUORUM_IGNORE,
+	VRMS_CIB_NO_QUORUM_DEMOTE,
+	VRMS_CIB_NO_QUORUM_FENCE, /* "fence", or its older name "suicide" */
+};
+enum vrms_cib_no_quorum vrms_cib_no_quorum_policy(const struct vrms_cib *cib);
+
 /* Is the text true to Pacemaker?  fallback: for NULL and what is neither true nor false. */
 bool vrms_cib_is_true(const char *text, bool fallback);
 
@@ -86,6 +96,12 @@ int vrms_cib_controller(const struct vrms_cib *cib);
 /* A node attribute: one until the next restart counts before a permanent one; "#uname", "#id" and
  * "#kind" too.  NULL: not set. */
 const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const char *name);
+
+/* These two read a bare <node_state>, such as one from the answer to an XPath query.  A member is
+ * online while it is in the ring and its controller runs.  A remote node has no controller, and
+ * counts as online until it is fenced or its connection is stopped. */
+bool vrms_cib_state_is_remote(const xmlNode *state);
+bool vrms_cib_state_is_online(const xmlNode *state);
 
 /* ---- resources */
 
@@ -170,6 +186,16 @@ int vrms_cib_host(const struct vrms_cib *cib, int resource);
 
 /* Its <lrm_resource> on the node, or NULL. */
 const xmlNode *vrms_cib_history(const struct vrms_cib *cib, int resource, int node);
+
+/* Returns whether an <lrm_resource> records nothing but one finished probe that found the resource
+ * stopped.  Such entries are most of a large status section, and this reader gives the same answers
+ * about where resources run without them. */
+bool vrms_cib_is_empty_probe(const xmlNode *history);
+
+/* An XPath predicate that selects the other <lrm_resource> elements.  The CIB manager evaluates it
+ * for every entry, so it omits two tests that add nothing in a live CIB: a recurring monitor is
+ * never the only operation, and only an agent that has finished returns "not running". */
+#define VRMS_CIB_NOT_EMPTY_PROBE "[*[2] or */@rc-code!='7' or */@operation!='monitor']"
 
 /* Its fail counts on the node, added up, without those that have expired. */
 int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node);

@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "common/child.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "common/xml.h"
 #include "pacemaker/cib.h"
@@ -15,8 +15,9 @@
 enum {
 	ASK_MS = 30000,
 	CIB_BYTES_MAX = 1 << 30,
-	DIFFERS = 1,    /* crm_diff: there is a difference */
-	OLD_DATA = 103, /* CRM_EX_OLD: the CIB is not what the patch was made for */
+	DIFFERS = 1,          /* crm_diff: there is a difference */
+	NO_SUCH_OBJECT = 105, /* CRM_EX_NOSUCH */
+	OLD_DATA = 103,       /* CRM_EX_OLD: the CIB is not what the patch was made for */
 };
 
 /* Runs a program of Pacemaker; `result` is valid in every case. */
@@ -46,19 +47,48 @@ static const char *last_words(struct vrms_child_result *result)
 	return line != NULL ? line + 1 : text != NULL ? text : "";
 }
 
+int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_child_result *answer,
+			struct vrms_error *error)
+{
+	const char *argv[9] = {"cibadmin", "--query"}, **next = &argv[2];
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .timeout_ms = query->timeout_ms ?: ASK_MS,
+					     .output_max = CIB_BYTES_MAX};
+
+	if (query->is_local) {
+		*next++ = "--local";
+	}
+	if (query->no_children) {
+		*next++ = "--no-children";
+	}
+	if (query->scope != NULL) {
+		*next++ = "--scope";
+		*next++ = query->scope;
+	}
+	if (query->xpath != NULL) {
+		*next++ = "--xpath";
+		*next = query->xpath;
+	}
+	int rc = query->run != NULL ? query->run(query->context, &spec, answer, error)
+				    : vrms_child_run(&spec, answer, error);
+
+	if (rc < 0 || answer->exit_code == 0) {
+		return rc;
+	}
+	rc = query->xpath != NULL && answer->exit_code == NO_SUCH_OBJECT ? -ENXIO : -ENOTCONN;
+	return vrms_error_set(error, rc, "cibadmin --query: %s", last_words(answer));
+}
+
 int vrms_cib_fetch(char **ret_text, struct vrms_error *error)
 {
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = ask((const char *const[]){"cibadmin", "--query", NULL}, NULL, &result, error);
+	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_cibadmin_query(&(struct vrms_cibadmin_query){0}, &answer, error);
 
 	if (rc == -ENOENT) {
 		return vrms_error_set(error, -ENOTCONN, "no cibadmin on this host");
 	}
-	if (rc == 0 && result.exit_code != 0) {
-		rc = vrms_error_set(error, -ENOTCONN, "cibadmin --query: %s", last_words(&result));
-	}
 	if (rc == 0) {
-		*ret_text = VRMS_TAKE(result.output);
+		*ret_text = VRMS_TAKE(answer.output);
 	}
 	return rc;
 }
@@ -147,4 +177,35 @@ int vrms_cib_change(const char *before, const char *after, struct vrms_error *er
 
 	rc = rc < 0 ? rc : vrms_cib_diff(before, after, &patch, error);
 	return rc < 0 ? rc : send_patch(patch, error);
+}
+
+bool vrms_cib_should_retry(struct vrms_cib_retry *retry, int rc)
+{
+	if (rc != -ESTALE || --retry->tries <= 0) {
+		return false;
+	}
+	vrms_clock_sleep_ms(vrms_clock_system(), retry->pause_ms);
+	return true;
+}
+
+int vrms_cib_update(struct vrms_cib_retry retry, vrms_cib_editor *edit, void *context,
+		    struct vrms_error *error)
+{
+	int rc;
+
+	do {
+		char *before VRMS_CLEANUP(vrms_freep) = NULL;
+		char *after VRMS_CLEANUP(vrms_freep) = NULL;
+
+		rc = vrms_cib_fetch(&before, error);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = edit(context, before, &after, error);
+		if (rc < 0 || after == NULL) {
+			return rc;
+		}
+		rc = vrms_cib_change(before, after, error);
+	} while (vrms_cib_should_retry(&retry, rc));
+	return rc;
 }

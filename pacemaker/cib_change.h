@@ -1,33 +1,87 @@
-/* cib_change.h - the running cluster's CIB: getting it, and the one way to change it.
+/* cib_change.h - queries and changes the CIB of the running cluster.
  *
- * A change is a patch made for exactly the CIB that was read.  Pacemaker refuses it when somebody
- * else has changed the CIB meanwhile; then nothing is lost, and one reads and decides anew.
+ * A change is a patch that is made for exactly the CIB that was read.  Pacemaker refuses the patch
+ * when somebody else has changed the CIB in the meantime, so no change is ever overwritten.  The
+ * caller then reads the CIB and decides again, which vrms_cib_update() does in a loop:
  *
- * By Pacemaker's own programs (cibadmin, crm_diff) rather than its libraries: they are what an
- * admin would use, their words are stable over its versions, and loading libcib costs 8 ms.
+ *	static int add_vm(void *vm, const char *before, char **ret_after, struct vrms_error *error);
+ *
+ *	rc = vrms_cib_update((struct vrms_cib_retry){.tries = 20}, add_vm, vm, error);
+ *
+ * The module runs Pacemaker's programs (cibadmin, crm_diff) and does not link its libraries.  The
+ * programs are what an administrator would use, their options are stable across versions, and
+ * loading libcib costs 8 ms.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_PACEMAKER_CIB_CHANGE_H
 #define VRMS_PACEMAKER_CIB_CHANGE_H
 
+#include "common/child.h"
 #include "common/cleanup.h"
 #include "common/error.h"
 
-/* The whole CIB, status included; to be freed.
- * Returns 0, -ENOTCONN (no cluster runs here, or it does not answer) or -ENOMEM. */
+/* The arguments of "cibadmin --query".  A zeroed one asks for the whole CIB. */
+struct vrms_cibadmin_query {
+	const char *scope;  /* a section such as "configuration", or NULL */
+	const char *xpath;  /* or NULL */
+	bool no_children;   /* the answer has the selected elements without their content */
+	bool is_local;      /* this node's copy is read, and the DC is not asked */
+	int64_t timeout_ms; /* 0: 30 seconds */
+
+	/* Takes the place of vrms_child_run() for a caller whose tests fake programs, or NULL. */
+	int (*run)(void *context, const struct vrms_child_spec *spec,
+		   struct vrms_child_result *result, struct vrms_error *error);
+	void *context;
+};
+
+/* Runs the query.  The XML is in answer->output; call vrms_child_result_done() in every case.
+ *
+ * Returns 0, -ENXIO (the XPath selects nothing), -ENOTCONN (cibadmin has failed in another way,
+ * usually because no cluster runs here), or an error of vrms_child_run() such as -ETIMEDOUT. */
+VRMS_MUST_CHECK int vrms_cibadmin_query(const struct vrms_cibadmin_query *query,
+					struct vrms_child_result *answer, struct vrms_error *error);
+
+/* Queries the whole CIB, including its status.  The caller frees the text.
+ * Returns 0, -ENOTCONN (no cluster runs here, or cibadmin is missing), -ETIMEDOUT or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_cib_fetch(char **ret_text, struct vrms_error *error);
 
-/* What cibadmin --patch takes to make `after` of `before`; to be freed. */
+/* Makes the patch with which "cibadmin --patch" turns `before` into `after`.  The caller frees it.
+ */
 VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **ret_patch,
 				  struct vrms_error *error);
 
-/* Makes `after` of `before` in one change.
+/* Turns the live CIB from `before` into `after` in one change.
  *
- * Returns 0, or -ESTALE when the CIB is not `before` any more: nothing was changed then, and
- * nothing of whoever changed it is lost.  Without quorum -ENOTCONN.
+ * Returns 0, -ENOTCONN without quorum, or -ESTALE when the live CIB is no longer `before`.  Nothing
+ * was changed in that case.
  */
 VRMS_MUST_CHECK int vrms_cib_change(const char *before, const char *after,
 				    struct vrms_error *error);
+
+/* How often a change is tried while others keep changing the CIB. */
+struct vrms_cib_retry {
+	int tries;        /* the number that is left, including the current one */
+	int64_t pause_ms; /* between two tries */
+};
+
+/* Returns true, after the pause, if rc is -ESTALE and another try is left.  It serves callers that
+ * read or write the CIB in a way of their own:
+ *
+ *	do {
+ *		rc = read_edit_and_write(...);
+ *	} while (vrms_cib_should_retry(&retry, rc));
+ */
+bool vrms_cib_should_retry(struct vrms_cib_retry *retry, int rc);
+
+/* Makes the new text of a CIB, which the caller frees.  It leaves *ret_after NULL when nothing has
+ * to be changed. */
+typedef int vrms_cib_editor(void *context, const char *before, char **ret_after,
+			    struct vrms_error *error);
+
+/* Fetches the CIB, calls edit() and writes the result, and repeats this while the write fails with
+ * -ESTALE.  An error of edit() is final, whatever its number. */
+VRMS_MUST_CHECK int vrms_cib_update(struct vrms_cib_retry retry, vrms_cib_editor *edit,
+				    void *context, struct vrms_error *error);
 
 #endif

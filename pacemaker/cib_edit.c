@@ -96,17 +96,42 @@ xmlNode *vrms_cib_edit_section(struct vrms_cib_edit *edit, const char *name, con
 			    : xmlAddChild(edit->configuration, found);
 }
 
+xmlNode *vrms_cib_nvpair(const xmlNode *set, const char *name)
+{
+	xmlNode *pair = vrms_cib_child(set, "nvpair");
+
+	while (pair != NULL && !vrms_xml_has(pair, "name", name)) {
+		pair = vrms_cib_next(pair, "nvpair");
+	}
+	return pair;
+}
+
+bool vrms_cib_set_nvpair(xmlNode *set, const char *id, const char *name, const char *value)
+{
+	xmlNode *pair = vrms_cib_nvpair(set, name);
+	char made_id[1024];
+
+	if (vrms_xml_has(pair, "value", value)) {
+		return false;
+	}
+	if (pair == NULL) {
+		snprintf(made_id, sizeof(made_id), "%s-%s", vrms_xml_get(set, "id") ?: "", name);
+		pair = vrms_cib_edit_add(set, "nvpair", id ?: made_id);
+		vrms_cib_edit_set(pair, "name", name);
+	}
+	vrms_cib_edit_set(pair, "value", value);
+	return true;
+}
+
 xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *name)
 {
-	for (xmlNode *at = vrms_cib_child(parent, sets); at != NULL; at = vrms_cib_next(at, sets)) {
-		for (xmlNode *pair = vrms_cib_child(at, "nvpair"); pair != NULL;
-		     pair = vrms_cib_next(pair, "nvpair")) {
-			if (vrms_cib_is(pair, "name", name)) {
-				return pair;
-			}
-		}
+	xmlNode *pair = NULL;
+
+	for (xmlNode *at = vrms_cib_child(parent, sets); at != NULL && pair == NULL;
+	     at = vrms_cib_next(at, sets)) {
+		pair = vrms_cib_nvpair(at, name);
 	}
-	return NULL;
+	return pair;
 }
 
 char *vrms_cib_edit_text_of(xmlNode *parent, const char *prefix)

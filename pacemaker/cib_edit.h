@@ -57,6 +57,13 @@ xmlNode *vrms_cib_edit_add(xmlNode *parent, const char *name, const char *id);
 /* The section of the configuration, made when it is missing; the schema wants them in order. */
 xmlNode *vrms_cib_edit_section(struct vrms_cib_edit *edit, const char *name, const char *before);
 
+/* The first nvpair of that name in one set, or NULL.  The set may be NULL. */
+xmlNode *vrms_cib_nvpair(const xmlNode *set, const char *name);
+
+/* Gives the set's nvpair of that name the value, and returns whether that has changed anything.  A
+ * missing nvpair is added with the id, or with "SET-NAME" when id is NULL. */
+bool vrms_cib_set_nvpair(xmlNode *set, const char *id, const char *name, const char *value);
+
 /* The nvpair of that name in any set called `sets` below the parent, or NULL. */
 xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *name);
 

@@ -60,8 +60,8 @@ bool vrms_cib_hold_find(const struct vrms_cib *cib, int resource,
 		const char *end = vrms_xml_get(vrms_xml_child(rule, "date_expression"), "end");
 
 		if (end == NULL || strchr(end, '\'') != NULL ||
-		    !(is_named(set, "vrms-hold-", vm->id) ||
-		      is_named(set, "vrms-abort-", vm->id))) {
+		    !(is_named(set, VRMS_CIB_HOLD_PREFIX, vm->id) ||
+		      is_named(set, VRMS_CIB_ABORT_PREFIX, vm->id))) {
 			continue;
 		}
 		is_found = true;

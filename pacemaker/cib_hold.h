@@ -13,6 +13,15 @@
 
 #include "pacemaker/cib.h"
 
+/* The id of each of these elements is its prefix followed by the resource's id. */
+#define VRMS_CIB_HOLD_PREFIX  "vrms-hold-"  /* a hold that a command has written */
+#define VRMS_CIB_ABORT_PREFIX "vrms-abort-" /* the agent's hold after an aborted migration */
+#define VRMS_CIB_OFF_PREFIX   "vrms-off-"   /* a ban that keeps the VM stopped for a time */
+#define VRMS_CIB_MOVE_PREFIX  "vrms-move-"  /* a constraint that moves the VM */
+
+/* The attribute of the agent's hold that says why the migration was aborted. */
+#define VRMS_CIB_ABORT_REASON "vrms-abort-reason"
+
 /* The attribute of a hold that names the host on which the VM ran when the hold began. */
 #define VRMS_CIB_HOLD_HOST "vrms-host"
 

@@ -228,6 +228,17 @@ static bool is_there(const char *text)
 				(vrms_int_parse(text, 1, INT64_MAX, &since, NULL) == 0));
 }
 
+bool vrms_cib_state_is_remote(const xmlNode *state)
+{
+	return vrms_xml_has(state, "remote_node", "true");
+}
+
+bool vrms_cib_state_is_online(const xmlNode *state)
+{
+	return is_there(vrms_xml_get(state, "in_ccm")) &&
+	       (vrms_cib_state_is_remote(state) || is_there(vrms_xml_get(state, "crmd")));
+}
+
 static bool is_one_of(const char *text, const char *one, const char *other)
 {
 	return text != NULL && (strcasecmp(text, one) == 0 || strcasecmp(text, other) == 0);

@@ -256,3 +256,12 @@ bool vrms_cib_is_barred(const struct vrms_cib *cib, int resource, int node)
 	}
 	return count > 0 && threshold > 0 && count >= threshold;
 }
+
+bool vrms_cib_is_empty_probe(const xmlNode *history)
+{
+	const xmlNode *op = vrms_xml_child(history, "lrm_rsc_op");
+
+	return vrms_xml_has(op, "rc-code", "7") && vrms_xml_has(op, "op-status", "0") &&
+	       vrms_xml_has(op, "interval", "0") && vrms_xml_has(op, "operation", "monitor") &&
+	       vrms_xml_next(op, "lrm_rsc_op") == NULL;
+}

@@ -14,5 +14,6 @@ pacemaker_libvrms_pacemaker_a_SOURCES = \
 	pacemaker/cib_pairs.c \
 	pacemaker/cib_resources.c \
 	pacemaker/cib_rules.c \
-	pacemaker/cib_runs.c
+	pacemaker/cib_runs.c \
+	pacemaker/controller.c pacemaker/controller.h
 PACEMAKER_CIB_LIBS = pacemaker/libvrms-pacemaker.a $(COMMON_LIBS) $(XML_LIBS)

@@ -9,9 +9,8 @@
 #ifndef VRMS_PLACEMENT_IO_CIB_MOVES_H
 #define VRMS_PLACEMENT_IO_CIB_MOVES_H
 
+#include "pacemaker/cib_hold.h"
 #include "placement/core/outcome.h"
-
-#define VRMS_CIB_MOVE_PREFIX "vrms-move-"
 
 struct vrms_cib_move {
 	const char *vm, *node;

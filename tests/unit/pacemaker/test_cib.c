@@ -2,8 +2,10 @@
 #include "pacemaker/cib.h"
 
 #include <errno.h>
+#include <libxml/parser.h>
 
 #include "common/xml.h"
+#include "pacemaker/cib_edit.h"
 #include "tests/unit/unit.h"
 
 static struct vrms_error error;
@@ -260,7 +262,90 @@ START_TEST(a_mark_of_an_editor_does_not_matter)
 }
 END_TEST
 
-UNIT_MAIN("pacemaker_cib", of_several_sets_the_right_one_counts, dates_hold_when_the_cib_was_saved,
-	  a_host_is_what_its_state_says, failures_bar_it_until_they_are_forgotten,
-	  a_vm_that_is_being_started_or_stopped_is_there,
+START_TEST(no_quorum_policy_is_read_in_any_case_and_by_both_names)
+{
+	static const struct {
+		const char *text;
+		enum vrms_cib_no_quorum policy;
+	} rows[] = {
+	    {"", VRMS_CIB_NO_QUORUM_STOP},         {"nonsense", VRMS_CIB_NO_QUORUM_STOP},
+	    {"Freeze", VRMS_CIB_NO_QUORUM_FREEZE}, {"ignore", VRMS_CIB_NO_QUORUM_IGNORE},
+	    {"demote", VRMS_CIB_NO_QUORUM_DEMOTE}, {"fence", VRMS_CIB_NO_QUORUM_FENCE},
+	    {"suicide", VRMS_CIB_NO_QUORUM_FENCE},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		char options[200];
+
+		snprintf(options, sizeof(options),
+			 "<cluster_property_set id='s'><nvpair id='p' name='no-quorum-policy' "
+			 "value='%s'/></cluster_property_set>",
+			 rows[i].text);
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = read_cib(options, "", "", "");
+
+		ck_assert_int_eq(vrms_cib_no_quorum_policy(cib), rows[i].policy);
+	}
+}
+END_TEST
+
+static bool holds_for(bool (*test)(const xmlNode *), const char *text)
+{
+	xmlDoc *document = xmlReadDoc(BAD_CAST text, NULL, NULL, 0);
+
+	ck_assert_ptr_nonnull(document);
+	bool holds = test(xmlDocGetRootElement(document));
+
+	xmlFreeDoc(document);
+	return holds;
+}
+
+START_TEST(a_bare_node_state_is_read_in_both_forms)
+{
+	ck_assert(holds_for(vrms_cib_state_is_online, "<s in_ccm='true' crmd='online'/>"));
+	ck_assert(holds_for(vrms_cib_state_is_online, "<s in_ccm='1700' crmd='1701'/>"));
+	ck_assert(holds_for(vrms_cib_state_is_online, "<s in_ccm='true' remote_node='true'/>"));
+	ck_assert(!holds_for(vrms_cib_state_is_online, "<s in_ccm='1700' crmd='0'/>"));
+	ck_assert(!holds_for(vrms_cib_state_is_online, "<s in_ccm='false' crmd='online'/>"));
+	ck_assert(!holds_for(vrms_cib_state_is_online, "<s crmd='online'/>"));
+}
+END_TEST
+
+#define MONITOR(interval, rc, status)                                          \
+	"<lrm_rsc_op operation='monitor' interval='" interval "' rc-code='" rc \
+	"' op-status='" status "'/>"
+
+START_TEST(only_a_lone_finished_probe_that_found_nothing_is_empty)
+{
+	ck_assert(holds_for(vrms_cib_is_empty_probe, "<r>" MONITOR("0", "7", "0") "</r>"));
+	ck_assert(!holds_for(vrms_cib_is_empty_probe, "<r>" MONITOR("0", "0", "0") "</r>"));
+	ck_assert(!holds_for(vrms_cib_is_empty_probe, "<r>" MONITOR("0", "7", "-1") "</r>"));
+	ck_assert(!holds_for(vrms_cib_is_empty_probe, "<r>" MONITOR("10", "7", "0") "</r>"));
+	ck_assert(!holds_for(vrms_cib_is_empty_probe,
+			     "<r>" MONITOR("0", "7", "0") MONITOR("0", "7", "0") "</r>"));
+}
+END_TEST
+
+START_TEST(an_nvpair_is_added_once_and_then_changed)
+{
+	xmlNode *set = xmlNewNode(NULL, BAD_CAST "meta_attributes");
+
+	xmlSetProp(set, BAD_CAST "id", BAD_CAST "set");
+	ck_assert(vrms_cib_set_nvpair(set, NULL, "a", "1"));
+	ck_assert(!vrms_cib_set_nvpair(set, NULL, "a", "1"));
+	ck_assert(vrms_cib_set_nvpair(set, "unused", "a", "2"));
+	ck_assert(vrms_cib_set_nvpair(set, "own", "b", "3"));
+	ck_assert_uint_eq(xmlChildElementCount(set), 2);
+	ck_assert_str_eq(vrms_xml_get(vrms_cib_nvpair(set, "a"), "id"), "set-a");
+	ck_assert_str_eq(vrms_xml_get(vrms_cib_nvpair(set, "a"), "value"), "2");
+	ck_assert_str_eq(vrms_xml_get(vrms_cib_nvpair(set, "b"), "id"), "own");
+	xmlFreeNode(set);
+}
+END_TEST
+
+UNIT_MAIN("pacemaker_cib", no_quorum_policy_is_read_in_any_case_and_by_both_names,
+	  a_bare_node_state_is_read_in_both_forms,
+	  only_a_lone_finished_probe_that_found_nothing_is_empty,
+	  an_nvpair_is_added_once_and_then_changed, of_several_sets_the_right_one_counts,
+	  dates_hold_when_the_cib_was_saved, a_host_is_what_its_state_says,
+	  failures_bar_it_until_they_are_forgotten, a_vm_that_is_being_started_or_stopped_is_there,
 	  hostile_texts_are_refused_while_they_are_read, a_mark_of_an_editor_does_not_matter)

@@ -1,0 +1,140 @@
+/* Shell scripts stand in for Pacemaker's programs.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "pacemaker/cib_change.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "common/file.h"
+#include "pacemaker/controller.h"
+#include "tests/unit/unit.h"
+
+static struct vrms_error error;
+static char folder[] = "/tmp/vrms-cib-change-XXXXXX";
+
+static void remove_folder(void)
+{
+	const struct vrms_child_spec spec = {.argv =
+						 (const char *const[]){"rm", "-r", folder, NULL},
+					     .timeout_ms = 60000};
+
+	ck_assert_int_eq(vrms_child_check(&spec, NULL), 0);
+}
+
+static void fake(const char *program, const char *script)
+{
+	char path[200], text[4096];
+
+	if (access(folder, F_OK) < 0) {
+		ck_assert_ptr_nonnull(mkdtemp(folder));
+		snprintf(text, sizeof(text), "%s:%s", folder, getenv("PATH"));
+		setenv("PATH", text, 1);
+	}
+	snprintf(path, sizeof(path), "%s/%s", folder, program);
+	snprintf(text, sizeof(text), "#!/bin/sh\n%s\n", script);
+	ck_assert_int_eq(vrms_file_write(path, text, strlen(text), 0700, &error), 0);
+}
+
+static void expect(struct vrms_cibadmin_query query, int rc, const char *output)
+{
+	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
+
+	ck_assert_int_eq(vrms_cibadmin_query(&query, &answer, &error), rc);
+	ck_assert_str_eq(answer.output ?: "", output);
+}
+
+START_TEST(a_query_passes_its_options_and_tells_failures_apart)
+{
+	fake("cibadmin", "echo \"$*\"");
+	expect((struct vrms_cibadmin_query){0}, 0, "--query\n");
+	expect((struct vrms_cibadmin_query){.scope = "nodes",
+					    .xpath = "//a",
+					    .no_children = true,
+					    .is_local = true},
+	       0, "--query --local --no-children --scope nodes --xpath //a\n");
+	fake("cibadmin", "echo one >&2; echo two >&2; exit 105");
+	expect((struct vrms_cibadmin_query){.xpath = "//a"}, -ENXIO, "");
+	expect((struct vrms_cibadmin_query){0}, -ENOTCONN, "");
+	ck_assert_str_eq(error.text, "cibadmin --query: two");
+	fake("cibadmin", "exec sleep 60");
+	expect((struct vrms_cibadmin_query){.timeout_ms = 50}, -ETIMEDOUT, "");
+	remove_folder();
+}
+END_TEST
+
+struct edits {
+	int count, rc;
+	const char *after;
+};
+
+static int edit(void *context, const char *before, char **ret_after, struct vrms_error *unused)
+{
+	struct edits *edits = context;
+
+	(void)unused;
+	ck_assert_str_eq(before, "<cib><configuration/></cib>\n");
+	edits->count++;
+	*ret_after = edits->after == NULL ? NULL : strdup(edits->after);
+	return edits->rc;
+}
+
+/* patch: the script for "cibadmin --patch". */
+static void expect_update(const char *patch, struct edits edits, int rc, int count)
+{
+	char script[300];
+
+	snprintf(script, sizeof(script),
+		 "[ $1 = --patch ] || exec echo '<cib><configuration/></cib>'\n%s", patch);
+	fake("cibadmin", script);
+	ck_assert_int_eq(vrms_cib_update((struct vrms_cib_retry){.tries = 3}, edit, &edits, &error),
+			 rc);
+	ck_assert_int_eq(edits.count, count);
+}
+
+START_TEST(an_update_is_repeated_only_while_its_patch_is_stale)
+{
+	fake("crm_diff", "echo patch; exit 1");
+	expect_update("exit 0", (struct edits){.after = "x"}, 0, 1);
+	expect_update("exit 103", (struct edits){.after = "x"}, -ESTALE, 3);
+	expect_update("[ -e $0.once ] || { : >$0.once; exit 103; }", (struct edits){.after = "x"},
+		      0, 2);
+	expect_update("exit 1", (struct edits){.after = "x"}, -EIO, 1);
+	expect_update("exit 1", (struct edits){0}, 0, 1);
+	expect_update("exit 0", (struct edits){.rc = -ESTALE}, -ESTALE, 1);
+	remove_folder();
+}
+END_TEST
+
+static bool is_idle(const char *node, int64_t timeout_ms)
+{
+	bool idle = true;
+
+	ck_assert_int_eq(vrms_controller_is_idle(node, timeout_ms, &idle, &error), 0);
+	return idle;
+}
+
+START_TEST(the_controller_is_idle_only_when_it_says_so)
+{
+	fake("crmadmin", "case $* in --dc_lookup) echo 'Designated Controller is: n1';;"
+			 "'--status n1') echo S_IDLE;; *) echo S_POLICY_ENGINE;; esac");
+	ck_assert(is_idle("n1", 60000));
+	ck_assert(is_idle(NULL, 60000));
+	ck_assert(!is_idle("n2", 60000));
+	ck_assert(!is_idle("", 60000));
+	fake("crmadmin",
+	     "[ $1 = --status ] && echo S_IDLE || echo 'Designated Controller is not yet elected'");
+	ck_assert(!is_idle(NULL, 60000));
+	fake("crmadmin", "exec sleep 60");
+	ck_assert(!is_idle("n1", 50));
+	fake("crm_resource", "[ \"$*\" = '--wait --timeout 60s' ]");
+	ck_assert_int_eq(vrms_controller_wait_idle(60, 90, &error), 0);
+	ck_assert_int_eq(vrms_controller_wait_idle(61, 90, &error), -EIO);
+	remove_folder();
+}
+END_TEST
+
+UNIT_MAIN("pacemaker_cib_change", a_query_passes_its_options_and_tells_failures_apart,
+	  an_update_is_repeated_only_while_its_patch_is_stale,
+	  the_controller_is_idle_only_when_it_says_so)
