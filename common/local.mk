@@ -16,8 +16,7 @@ common_libvrms_base_a_SOURCES = \
 	common/repeats.c common/repeats.h \
 	common/units.c common/units.h \
 	common/utf8.c common/utf8.h \
-	common/field.h \
-	common/xml.h
+	common/field.h
 common_libvrms_base_a_CFLAGS = $(AM_CFLAGS) -fPIC
 PURE_ARCHIVES += common/libvrms-base.a
 
@@ -45,6 +44,7 @@ common_libvrms_system_a_SOURCES = \
 	common/shut_out_marks.h \
 	common/text.c common/text.h \
 	common/thread.c common/thread.h \
+	common/xml.c common/xml.h \
 	common/xml_read.c common/xml_read.h
 common_libvrms_system_a_CFLAGS = $(AM_CFLAGS) -fPIC
 

@@ -88,3 +88,13 @@ int vrms_xml_read(const char *text, size_t bytes, const char *source, xmlDoc **r
 	xmlFreeParserCtxt(context);
 	return rc;
 }
+
+xmlDoc *vrms_xml_parse(const char *text)
+{
+	xmlDoc *document = NULL;
+
+	if (text == NULL || vrms_xml_read(text, strlen(text), "text", &document, NULL) < 0) {
+		return NULL;
+	}
+	return document;
+}

@@ -26,4 +26,8 @@ enum { VRMS_XML_DEPTH_MAX = 200 };
 VRMS_MUST_CHECK int vrms_xml_read(const char *text, size_t bytes, const char *source,
 				  xmlDoc **ret_document, struct vrms_error *error);
 
+/* Reads a string in the same way, for a caller that needs no reason.  Returns NULL on any failure,
+ * and when the text is NULL. */
+xmlDoc *vrms_xml_parse(const char *text);
+
 #endif

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "hypervisor/xml_node.h"
+#include "common/xml.h"
 
 bool vrms_domain_drive_is_raw_lun(const struct vrms_domain_drive *drive)
 {

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hypervisor/xml_node.h"
+#include "common/xml.h"
 
 static void free_document(xmlDoc *document)
 {

@@ -10,7 +10,7 @@
 
 #include "backup/vm/definition_xml.h"
 #include "common/xml_read.h"
-#include "hypervisor/xml_node.h"
+#include "common/xml.h"
 
 int vrms_definition_read(const char *text, xmlDocPtr *ret_document, struct vrms_error *error)
 {

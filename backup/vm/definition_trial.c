@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "backup/vm/definition_xml.h"
-#include "hypervisor/xml_node.h"
+#include "common/xml.h"
 
 static const char firmware_folder[] = "/usr/share/";
 

@@ -9,8 +9,7 @@
 
 #include "backup/vm/definition.h"
 #include "common/cleanup.h"
-
-VRMS_DEFINE_CLEANUP(xmlDocPtr, xmlFreeDoc);
+#include "common/xml.h"
 
 VRMS_MUST_CHECK int vrms_definition_read(const char *text, xmlDocPtr *ret_document,
 					 struct vrms_error *error);

@@ -11,8 +11,6 @@
 #include "common/cleanup.h"
 #include "common/xml.h"
 
-VRMS_DEFINE_CLEANUP(xmlDocPtr, xmlFreeDoc);
-
 static xmlNode *add(xmlNode *parent, const char *name, const char *text)
 {
 	return xmlNewTextChild(parent, NULL, (const xmlChar *)name, (const xmlChar *)text);

@@ -22,8 +22,6 @@ enum { ASK_MS = 10000, CIB_BYTES_MAX = 1 << 30 };
 	"/cib/configuration|/cib/status/tickets|" STATES "/transient_attributes|" STATES \
 	"/lrm/lrm_resources/lrm_resource[*[2] or */@rc-code!='7' or */@operation!='monitor']"
 
-VRMS_DEFINE_CLEANUP(xmlDoc *, xmlFreeDoc);
-
 /* NULL unless the answer is a list. */
 static xmlDoc *query(const char *xpath, const char *option)
 {

@@ -5,11 +5,10 @@
 #include <libxml/parser.h>
 #include <string.h>
 
+#include "common/xml.h"
 #include "lab/node/setup.h"
 
 enum { ASK_TIMEOUT_MS = 15000 };
-
-VRMS_DEFINE_CLEANUP(xmlDoc *, xmlFreeDoc);
 
 static bool is_true(xmlNode *node, const char *attribute)
 {
