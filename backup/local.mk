@@ -84,7 +84,7 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/restored_vm.c backup/vm/restored_vm.h \
 	backup/vm/config_file.c backup/vm/config_file.h \
 	backup/vm/definition.c backup/vm/definition.h \
-	backup/vm/definition_trial.c backup/vm/definition_xml.h \
+	backup/vm/definition_for_test.c backup/vm/definition_xml.h \
 	backup/vm/drives.c backup/vm/drives.h \
 	backup/vm/job_note.c backup/vm/job_note.h \
 	backup/vm/job_xml.c backup/vm/job_xml.h \
@@ -98,7 +98,7 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/serve.c backup/vm/serve.h \
 	backup/vm/stopped.c backup/vm/stopped.h \
 	backup/vm/take_live.c backup/vm/take_live.h \
-	backup/vm/trial_folder.c backup/vm/trial_folder.h \
+	backup/vm/test_folder.c backup/vm/test_folder.h \
 	backup/vm/sanitize.h backup/vm/sanitize_cluster.c backup/vm/sanitize_definition.c \
 	backup/vm/vm_state.c backup/vm/vm_state.h \
 	backup/vm/volume.c backup/vm/volume.h

@@ -97,7 +97,7 @@ SIM_PROGRAM_SOURCES = \
 	simulator/report/report_page.c \
 	simulator/report/report_steps.c \
 	simulator/report/sweep_svg.c \
-	simulator/report/words.c simulator/report/words.h \
+	simulator/report/format.c simulator/report/format.h \
 	simulator/report/report_html.c \
 	simulator/report/report_json.c \
 	simulator/report/report_page.h \

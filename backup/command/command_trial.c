@@ -13,7 +13,7 @@
 #include "backup/command/cli.h"
 #include "backup/vm/live.h"
 #include "backup/vm/overlay.h"
-#include "backup/vm/trial_folder.h"
+#include "backup/vm/test_folder.h"
 #include "backup/vm/vm_state.h"
 #include "backup/disk/restore.h"
 #include "backup/disk/space.h"

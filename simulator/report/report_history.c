@@ -7,7 +7,7 @@
 #include <errno.h>
 
 #include "simulator/report/report.h"
-#include "simulator/report/words.h"
+#include "simulator/report/format.h"
 
 static json_t *causes(const struct vrms_sim_downtime *account)
 {

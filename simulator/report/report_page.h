@@ -6,7 +6,7 @@
 #define VRMS_SIMULATOR_REPORT_REPORT_PAGE_H
 
 #include "simulator/report/report.h"
-#include "simulator/report/words.h"
+#include "simulator/report/format.h"
 
 struct vrms_sim_page {
 	FILE *out;

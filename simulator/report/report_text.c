@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "simulator/report/report.h"
-#include "simulator/report/words.h"
+#include "simulator/report/format.h"
 
 enum { FAILURES_SHOWN = 3, VMS_SHOWN = 5 };
 

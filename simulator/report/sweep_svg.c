@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "simulator/report/sweep.h"
-#include "simulator/report/words.h"
+#include "simulator/report/format.h"
 
 /* Narrow, so that its words can be read on a phone. */
 enum { WIDTH = 460, LEFT = 72, RIGHT = 436, PLOT = 200, BAND = 46, PANEL = 330, LINE = 16 };

@@ -1,10 +1,10 @@
-/* trial_folder.h - a private folder for a trial's disks, which no dead trial leaves behind for
+/* test_folder.h - a private folder for a trial's disks, which no dead trial leaves behind for
  * long.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_BACKUP_VM_TRIAL_FOLDER_H
-#define VRMS_BACKUP_VM_TRIAL_FOLDER_H
+#ifndef VRMS_BACKUP_VM_TEST_FOLDER_H
+#define VRMS_BACKUP_VM_TEST_FOLDER_H
 
 #include <stddef.h>
 

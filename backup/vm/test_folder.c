@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "backup/vm/trial_folder.h"
+#include "backup/vm/test_folder.h"
 
 #include <dirent.h>
 #include <errno.h>

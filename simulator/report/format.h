@@ -1,9 +1,9 @@
-/* words.h - what the text, the page and the JSON output say alike.
+/* format.h - what the text, the page and the JSON output say alike.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_SIMULATOR_REPORT_WORDS_H
-#define VRMS_SIMULATOR_REPORT_WORDS_H
+#ifndef VRMS_SIMULATOR_REPORT_FORMAT_H
+#define VRMS_SIMULATOR_REPORT_FORMAT_H
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-/* definition_trial.c - the definition of a trial, made anew.
+/* definition_for_test.c - the definition of a trial, made anew.
  *
  * Nothing is copied that can name a file, a device, a network or an option of QEMU.
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "simulator/report/words.h"
+#include "simulator/report/format.h"
 
 #include <errno.h>
 #include <string.h>
