@@ -55,10 +55,10 @@ int main(int argc, char **argv)
 {
 	/* In the order of --help. */
 	static vrms_command_rows *const parts[] = {
-	    vrms_setup_rows,   vrms_trial_rows,  vrms_status_rows,  vrms_vm_rows,
-	    vrms_storage_rows, vrms_doctor_rows, vrms_fence_rows,   vrms_desk_rows,
-	    vrms_daemon_rows,  vrms_events_rows, vrms_metrics_rows, vrms_san_rows,
-	    backup_rows,       vrms_leave_rows,  vrms_gather_rows,  NULL,
+	    vrms_setup_rows,   vrms_setup_report_rows, vrms_status_rows,  vrms_vm_rows,
+	    vrms_storage_rows, vrms_doctor_rows,       vrms_fence_rows,   vrms_planning_rows,
+	    vrms_daemon_rows,  vrms_events_rows,       vrms_metrics_rows, vrms_san_rows,
+	    backup_rows,       vrms_leave_rows,        vrms_answer_rows,  NULL,
 	};
 	static const struct vrms_command command = {
 	    .name = "vrms",

@@ -156,7 +156,7 @@ static void print_beats(const json_t *beats)
 
 static void print_age(json_int_t ms)
 {
-	fputs(vrms_words_span(ms).text, stdout);
+	fputs(vrms_format_span(ms).text, stdout);
 }
 
 /* Not those that only once were here. */
@@ -186,20 +186,19 @@ static void print_machine(const json_t *row)
 	}
 }
 
-static void print_machines(const json_t *machines)
+static void print_machines(const json_t *vms)
 {
 	size_t i;
 	json_t *row;
 
-	if (machines == NULL) {
+	if (vms == NULL) {
 		printf("machines   not watched\n");
 		return;
 	}
 	printf("machines   libvirt %s, Pacemaker %s\n",
-	       json_is_true(json_object_get(machines, "libvirt")) ? "connected" : "does not answer",
-	       json_is_true(json_object_get(machines, "pacemaker")) ? "connected"
-								    : "does not answer");
-	json_array_foreach(json_object_get(machines, "vms"), i, row)
+	       json_is_true(json_object_get(vms, "libvirt")) ? "connected" : "does not answer",
+	       json_is_true(json_object_get(vms, "pacemaker")) ? "connected" : "does not answer");
+	json_array_foreach(json_object_get(vms, "vms"), i, row)
 	{
 		if (is_here(row)) {
 			print_machine(row);

@@ -19,7 +19,7 @@ void vrms_columns_add_row(struct vrms_columns *table, const char *const *cells, 
 
 	row->count = count;
 	for (size_t i = 0; i < count; i++) {
-		struct vrms_shown cell = vrms_show(cells[i] ?: "");
+		struct vrms_printable cell = vrms_printable(cells[i] ?: "");
 
 		row->cells[i] = vrms_xstrdup(cell.text);
 		table->widest[i] = MAX(table->widest[i], cell.columns);
@@ -32,8 +32,9 @@ static void print_row(const struct vrms_columns *table, const struct vrms_column
 	for (size_t i = 0; i < row->count; i++) {
 		const struct vrms_column *column = &table->layout[i];
 		int width = MAX(column->least, MIN(table->widest[i], column->most ?: INT_MAX));
-		struct vrms_shown cell = column->is_cut ? vrms_printable_cut(row->cells[i], width)
-							: vrms_show(row->cells[i]);
+		struct vrms_printable cell = column->is_cut
+						 ? vrms_printable_cut(row->cells[i], width)
+						 : vrms_printable(row->cells[i]);
 		int gap = i == 0 ? 0 : column->is_close ? 1 : 2;
 		int blanks = MAX(0, width - cell.columns);
 

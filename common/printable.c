@@ -27,7 +27,7 @@ static bool changes_direction(wchar_t character)
 
 enum { CHARACTER_BYTES = 4 };
 
-static void take(struct vrms_shown *shown, const char *name)
+static void take(struct vrms_printable *shown, const char *name)
 {
 	size_t used = 0, left = strlen(name);
 	mbstate_t state = {0};
@@ -55,9 +55,9 @@ static void take(struct vrms_shown *shown, const char *name)
 	shown->text[used] = '\0';
 }
 
-struct vrms_shown vrms_show(const char *name)
+struct vrms_printable vrms_printable(const char *name)
 {
-	struct vrms_shown shown = {.columns = 0};
+	struct vrms_printable shown = {.columns = 0};
 	locale_t all = all_characters(), before;
 
 	if (all == (locale_t)0) { /* then plain ASCII is all there is */
@@ -70,9 +70,9 @@ struct vrms_shown vrms_show(const char *name)
 	return shown;
 }
 
-void vrms_show_padded(const char *name, int columns)
+void vrms_printable_pad(const char *name, int columns)
 {
-	struct vrms_shown shown = vrms_show(name);
+	struct vrms_printable shown = vrms_printable(name);
 
 	printf("%s%*s", shown.text, shown.columns < columns ? columns - shown.columns : 0, "");
 }
@@ -88,7 +88,7 @@ int vrms_printable_fitting_bytes(const char *text, int columns)
 		for (; size < 4 && ((unsigned char)text[bytes + size] & 0xc0) == 0x80; size++) {
 			one[size] = text[bytes + size];
 		}
-		columns -= size == 1 ? 1 : vrms_show(one).columns;
+		columns -= size == 1 ? 1 : vrms_printable(one).columns;
 		if (columns < 0) {
 			break;
 		}
@@ -97,9 +97,9 @@ int vrms_printable_fitting_bytes(const char *text, int columns)
 	return bytes;
 }
 
-struct vrms_shown vrms_printable_cut(const char *name, int columns)
+struct vrms_printable vrms_printable_cut(const char *name, int columns)
 {
-	struct vrms_shown whole = vrms_show(name);
+	struct vrms_printable whole = vrms_printable(name);
 	char cut[sizeof(whole.text) + 1];
 
 	if (whole.columns <= columns) {
@@ -107,5 +107,5 @@ struct vrms_shown vrms_printable_cut(const char *name, int columns)
 	}
 	snprintf(cut, sizeof(cut), "%.*s~", vrms_printable_fitting_bytes(whole.text, columns - 1),
 		 whole.text);
-	return vrms_show(cut);
+	return vrms_printable(cut);
 }

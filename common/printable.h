@@ -9,19 +9,19 @@
  * too, line separators, changes of the writing direction) and bytes of no character are question
  * marks; a very long name is cut.  Source: ECMA-48; Unicode Standard Annexes 9 and 11.
  */
-struct vrms_shown {
+struct vrms_printable {
 	char text[640];
 	int columns; /* that it takes */
 };
-struct vrms_shown vrms_show(const char *name);
+struct vrms_printable vrms_printable(const char *name);
 
 /* The same in at most so many columns.  A name that is wider is cut and ends in a tilde. */
-struct vrms_shown vrms_printable_cut(const char *name, int columns);
+struct vrms_printable vrms_printable_cut(const char *name, int columns);
 
 /* Returns the bytes of the whole characters at the start of the text that fit into the columns. */
 int vrms_printable_fitting_bytes(const char *text, int columns);
 
 /* Prints the name, and blanks up to so many columns. */
-void vrms_show_padded(const char *name, int columns);
+void vrms_printable_pad(const char *name, int columns);
 
 #endif

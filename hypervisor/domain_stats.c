@@ -33,7 +33,7 @@ static json_t *describe_domain(virDomainPtr domain)
 			 (int)info.nrVirtCpu, "cpu_ms", (json_int_t)(info.cpuTime / 1000000));
 }
 
-json_t *vrms_census_domains(virConnectPtr connection, unsigned int flags)
+json_t *vrms_domain_stats_query(virConnectPtr connection, unsigned int flags)
 {
 	virDomainPtr *domains = NULL;
 	int count = virConnectListAllDomains(connection, &domains, flags);
@@ -47,7 +47,7 @@ json_t *vrms_census_domains(virConnectPtr connection, unsigned int flags)
 	return all;
 }
 
-const char *vrms_census_job_kind(int operation)
+const char *vrms_domain_stats_job_kind(int operation)
 {
 	switch (operation) {
 	case VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT:
@@ -79,15 +79,16 @@ static json_t *describe_job(virDomainPtr domain)
 	virTypedParamsGetULLong(values, count, VIR_DOMAIN_JOB_DATA_TOTAL, &total);
 	virTypedParamsGetULLong(values, count, VIR_DOMAIN_JOB_DATA_REMAINING, &left);
 	virTypedParamsFree(values, count);
-	if (vrms_census_job_kind(operation) == NULL) {
+	if (vrms_domain_stats_job_kind(operation) == NULL) {
 		return NULL;
 	}
 	return json_pack("{s:s, s:s, s:I, s:I, s:I}", "vm", virDomainGetName(domain), "kind",
-			 vrms_census_job_kind(operation), "elapsed_ms", (json_int_t)elapsed_ms,
-			 "total_bytes", (json_int_t)total, "left_bytes", (json_int_t)left);
+			 vrms_domain_stats_job_kind(operation), "elapsed_ms",
+			 (json_int_t)elapsed_ms, "total_bytes", (json_int_t)total, "left_bytes",
+			 (json_int_t)left);
 }
 
-json_t *vrms_census_jobs(virConnectPtr connection)
+json_t *vrms_domain_stats_jobs(virConnectPtr connection)
 {
 	virDomainPtr *domains = NULL;
 	int count = virConnectListAllDomains(connection, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);

@@ -16,13 +16,13 @@
  * holds nothing up.
  * flags: virConnectListAllDomainsFlags.
  */
-json_t *vrms_census_domains(virConnectPtr connection, unsigned int flags);
+json_t *vrms_domain_stats_query(virConnectPtr connection, unsigned int flags);
 
 /* [{vm, kind, elapsed_ms, total_bytes, left_bytes}] of the migrations that leave this host, and of
  * its backups, saves, snapshots and dumps.  Source: virDomainGetJobStats(). */
-json_t *vrms_census_jobs(virConnectPtr connection);
+json_t *vrms_domain_stats_jobs(virConnectPtr connection);
 
 /* The `kind` of such a job by its virDomainJobOperation; NULL for other operations. */
-const char *vrms_census_job_kind(int operation);
+const char *vrms_domain_stats_job_kind(int operation);
 
 #endif

@@ -82,7 +82,7 @@ static void note_call(const char *const *words, int64_t took_ms, int exit_code)
 
 /* --devices overrides the host's filters.  Hints are this host's memory of what others change.
  * The seat is standard input, for lvm closes all other descriptors (_close_stray_fds()). */
-static int call(const json_t *devices, const char *const *words, int seat_fd,
+static int call(const json_t *devices, const char *const *words, int host_lock_fd,
 		struct vrms_child_result *result, struct vrms_error *error)
 {
 	char *list VRMS_CLEANUP(vrms_freep) = vrms_lvm_join(devices, "", ",");
@@ -92,7 +92,7 @@ static int call(const json_t *devices, const char *const *words, int seat_fd,
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .timeout_ms = CALL_MS,
 					     .output_max = REPORT_BYTES_MAX,
-					     .input_fd = seat_fd};
+					     .input_fd = host_lock_fd};
 	int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
 
 	if (list == NULL || list[0] == '\0') {
@@ -112,12 +112,12 @@ static int call(const json_t *devices, const char *const *words, int seat_fd,
 	return rc < 0 || result->exit_code == 0 ? rc : complain(words[0], result, error);
 }
 
-int vrms_lvm_run(const json_t *devices, const char *const *words, int seat_fd,
+int vrms_lvm_run(const json_t *devices, const char *const *words, int host_lock_fd,
 		 struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
-	return call(devices, words, seat_fd, &result, error);
+	return call(devices, words, host_lock_fd, &result, error);
 }
 
 /* A reader has no lock, and may meet a half-written header (xapi-project/sm, pull request 561). */

@@ -31,7 +31,7 @@ static int set(int fd, int command, short type, off_t at)
 	return fcntl(fd, command, &lock) < 0 ? -errno : 0;
 }
 
-int vrms_seat_open(struct vrms_error *error)
+int vrms_host_lock_open(struct vrms_error *error)
 {
 	int rc = vrms_file_mkdir_all(FOLDER, 0755, error);
 
@@ -43,12 +43,12 @@ int vrms_seat_open(struct vrms_error *error)
 	return fd < 0 ? vrms_error_errno(error, -errno, SEATS) : fd;
 }
 
-bool vrms_seat_take(int fd)
+bool vrms_host_lock_take_writer(int fd)
 {
 	return set(fd, F_OFD_SETLK, F_WRLCK, AT_WRITER) == 0;
 }
 
-bool vrms_seat_is_taken(void)
+bool vrms_host_lock_has_writer(void)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_start = AT_WRITER, .l_len = 1};
 	int fd VRMS_CLEANUP(vrms_closep) = open(SEATS, O_RDONLY | O_CLOEXEC);
@@ -57,21 +57,21 @@ bool vrms_seat_is_taken(void)
 		      : fcntl(fd, F_OFD_GETLK, &lock) < 0 || lock.l_type != F_UNLCK;
 }
 
-int vrms_seat_use(int fd, const char *path, struct vrms_error *error)
+int vrms_host_lock_share_volume(int fd, const char *path, struct vrms_error *error)
 {
 	int rc = set(fd, F_OFD_SETLKW, F_RDLCK, byte_of(path));
 
 	return rc < 0 ? vrms_error_errno(error, rc, SEATS) : 0;
 }
 
-bool vrms_seat_use_alone(int fd, const char *path)
+bool vrms_host_lock_own_volume(int fd, const char *path)
 {
 	return set(fd, F_OFD_SETLK, F_WRLCK, byte_of(path)) == 0;
 }
 
-int vrms_seat_enter_gate(bool is_alone, struct vrms_error *error)
+int vrms_host_lock_enter_gate(bool is_alone, struct vrms_error *error)
 {
-	int fd = vrms_seat_open(error);
+	int fd = vrms_host_lock_open(error);
 	int rc = fd < 0 ? 0 : set(fd, F_OFD_SETLKW, is_alone ? F_WRLCK : F_RDLCK, AT_GATE);
 
 	if (rc < 0) {

@@ -13,20 +13,20 @@
 #include "common/error.h"
 
 /* A descriptor that has nothing yet, or a negative errno.  Closing it gives everything up. */
-VRMS_MUST_CHECK int vrms_seat_open(struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_host_lock_open(struct vrms_error *error);
 
 /* Takes the seat of this host's one writer; false: another has it. */
-bool vrms_seat_take(int fd);
-bool vrms_seat_is_taken(void); /* true also when that cannot be told */
+bool vrms_host_lock_take_writer(int fd);
+bool vrms_host_lock_has_writer(void); /* true also when that cannot be told */
 
 /* Counts as a user of the volume at this path from now on.  Waits while it is being unmapped. */
-VRMS_MUST_CHECK int vrms_seat_use(int fd, const char *path, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_host_lock_share_volume(int fd, const char *path, struct vrms_error *error);
 
-/* Becomes the volume's only user, until vrms_seat_use(); false: it has others. */
-bool vrms_seat_use_alone(int fd, const char *path);
+/* Becomes the volume's only user, until vrms_host_lock_share_volume(); false: it has others. */
+bool vrms_host_lock_own_volume(int fd, const char *path);
 
 /* Activations share this gate and a refresh has it alone, so no activation that has read the old
  * size ends behind the refresh.  Waits; returns a descriptor, or a negative errno. */
-VRMS_MUST_CHECK int vrms_seat_enter_gate(bool is_alone, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_host_lock_enter_gate(bool is_alone, struct vrms_error *error);
 
 #endif

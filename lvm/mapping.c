@@ -31,14 +31,14 @@ int vrms_lv_use_add(struct vrms_lv_use *use, const char *path, struct vrms_error
 		return 0;
 	}
 	if (use->paths == NULL) {
-		use->seat_fd = vrms_seat_open(error);
-		if (use->seat_fd < 0) {
-			return use->seat_fd;
+		use->host_lock_fd = vrms_host_lock_open(error);
+		if (use->host_lock_fd < 0) {
+			return use->host_lock_fd;
 		}
 		use->paths = json_array();
 	}
 	json_array_append_new(use->paths, json_string(path));
-	return vrms_seat_use(use->seat_fd, path, error);
+	return vrms_host_lock_share_volume(use->host_lock_fd, path, error);
 }
 
 static int list_mappings(int64_t timeout_ms, json_t **ret_mappings, struct vrms_error *error)
@@ -90,12 +90,12 @@ static int remove_mapping(const struct vrms_lv *lv, bool is_patient, int64_t tim
 
 int vrms_lv_unmap(const char *path, int64_t timeout_ms, struct vrms_error *error)
 {
-	int fd VRMS_CLEANUP(vrms_closep) = vrms_seat_open(error);
+	int fd VRMS_CLEANUP(vrms_closep) = vrms_host_lock_open(error);
 	json_auto_t *mappings = NULL;
 	struct vrms_lv lv;
 	int rc = fd < 0 ? fd : vrms_lv_read(path, &lv, error);
 
-	if (rc == 0 && !vrms_seat_use_alone(fd, path)) {
+	if (rc == 0 && !vrms_host_lock_own_volume(fd, path)) {
 		return vrms_error_set(error, -EBUSY, "%s is in use by a command", path);
 	}
 	rc = rc ?: list_mappings(timeout_ms, &mappings, error);
@@ -128,10 +128,10 @@ static bool drop_old_mapping(const struct vrms_lv_use *use, const char *path,
 	if (access(path, F_OK) < 0) {
 		return false;
 	}
-	bool stays = !vrms_seat_use_alone(use->seat_fd, path) ||
+	bool stays = !vrms_host_lock_own_volume(use->host_lock_fd, path) ||
 		     remove_mapping(lv, false, VRMS_LV_UNMAP_MS, NULL) < 0;
 
-	return vrms_seat_use(use->seat_fd, path, NULL) < 0 || stays;
+	return vrms_host_lock_share_volume(use->host_lock_fd, path, NULL) < 0 || stays;
 }
 
 /* The tag is checked by the very reading that maps.  A failed reading is repeated: lvm/call.c. */
@@ -142,9 +142,9 @@ static int change(const struct vrms_lv_use *use, const json_t *devices, const ch
 	json_auto_t *choice = json_sprintf("lv_tags={%s} && (%s)", tag, paths ?: "");
 	const char *const *words =
 	    VRMS_LVM_WORDS("lvchange", how, "--select", json_string_value(choice));
-	int rc = vrms_lvm_run(devices, words, use->seat_fd, error);
+	int rc = vrms_lvm_run(devices, words, use->host_lock_fd, error);
 
-	return rc == -EIO ? vrms_lvm_run(devices, words, use->seat_fd, error) : rc;
+	return rc == -EIO ? vrms_lvm_run(devices, words, use->host_lock_fd, error) : rc;
 }
 
 /* lvchange succeeds when it selects nothing. */
@@ -166,7 +166,7 @@ int vrms_lv_use_map(const struct vrms_lv_use *use, const char *tag, struct vrms_
 	if (use->paths == NULL) {
 		return 0;
 	}
-	int gate VRMS_CLEANUP(vrms_closep) = vrms_seat_enter_gate(false, error);
+	int gate VRMS_CLEANUP(vrms_closep) = vrms_host_lock_enter_gate(false, error);
 	json_auto_t *devices = json_array();
 	json_auto_t *groups = json_object();
 	bool has_old = false;
@@ -196,7 +196,7 @@ int vrms_lv_use_map(const struct vrms_lv_use *use, const char *tag, struct vrms_
 void vrms_lv_use_leave(struct vrms_lv_use *use)
 {
 	if (use->paths != NULL) {
-		close(use->seat_fd);
+		close(use->host_lock_fd);
 		json_decref(VRMS_TAKE(use->paths));
 	}
 }
@@ -215,7 +215,7 @@ void vrms_lv_use_done(struct vrms_lv_use *use)
 
 int vrms_lv_refresh(const char *path, struct vrms_error *error)
 {
-	int gate VRMS_CLEANUP(vrms_closep) = vrms_seat_enter_gate(true, error);
+	int gate VRMS_CLEANUP(vrms_closep) = vrms_host_lock_enter_gate(true, error);
 	json_auto_t *devices = json_array();
 	json_auto_t *mappings = NULL;
 	struct vrms_lv lv;

@@ -14,7 +14,7 @@
 /* Volumes that this process uses: nobody unmaps or frees them meanwhile.  Begin with zeros. */
 struct vrms_lv_use {
 	json_t *paths; /* NULL: none */
-	int seat_fd;
+	int host_lock_fd;
 };
 
 /* Adds the path if it is a volume's, which need not exist yet; any other path is passed over. */

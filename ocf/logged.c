@@ -10,13 +10,13 @@
 #include "common/file.h"
 #include "common/log_lasting.h"
 
-void vrms_ocf_said_begin(struct vrms_ocf_said *said, const struct vrms_ocf_call *call)
+void vrms_ocf_logged_begin(struct vrms_ocf_logged *said, const struct vrms_ocf_call *call)
 {
 	const char *folder = getenv("HA_RSCTMP");
 	char *bytes VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
 
-	*said = (struct vrms_ocf_said){.began_ms = vrms_clock_now_ms(call->clock)};
+	*said = (struct vrms_ocf_logged){.began_ms = vrms_clock_now_ms(call->clock)};
 	if (call->interval_ms == 0 || strchr(call->instance, '/') != NULL) {
 		return;
 	}
@@ -34,7 +34,7 @@ void vrms_ocf_said_begin(struct vrms_ocf_said *said, const struct vrms_ocf_call 
 	vrms_log_fold(&said->repeats);
 }
 
-void vrms_ocf_said_end(struct vrms_ocf_said *said)
+void vrms_ocf_logged_end(struct vrms_ocf_logged *said)
 {
 	vrms_log_fold(NULL);
 	if (said->path[0] == '\0') {

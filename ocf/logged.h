@@ -12,16 +12,16 @@
 #include "common/repeats.h"
 #include "ocf/agent.h"
 
-struct vrms_ocf_said {
+struct vrms_ocf_logged {
 	struct vrms_repeats repeats;
 	char path[PATH_MAX]; /* "": this action does not recur */
 	int64_t began_ms;
 };
 
 /* From now on the log leaves out what the monitor before this one has logged. */
-void vrms_ocf_said_begin(struct vrms_ocf_said *said, const struct vrms_ocf_call *call);
+void vrms_ocf_logged_begin(struct vrms_ocf_logged *said, const struct vrms_ocf_call *call);
 
 /* Keeps this monitor's lines for the next one. */
-void vrms_ocf_said_end(struct vrms_ocf_said *said);
+void vrms_ocf_logged_end(struct vrms_ocf_logged *said);
 
 #endif

@@ -137,8 +137,8 @@ static int fill(struct vrms_cib *cib, struct vrms_error *error)
 	return rc == -ENOMEM ? vrms_error_set(error, rc, "out of memory") : rc;
 }
 
-int vrms_cib_look(const xmlNode *root, const char *source, struct vrms_cib **ret_cib,
-		  struct vrms_error *error)
+int vrms_cib_from_tree(const xmlNode *root, const char *source, struct vrms_cib **ret_cib,
+		       struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = calloc(1, sizeof(*cib));
 	int rc;
@@ -165,7 +165,7 @@ int vrms_cib_read(const char *text, size_t bytes, const char *source, struct vrm
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cib_look(xmlDocGetRootElement(document), source, ret_cib, error);
+	rc = vrms_cib_from_tree(xmlDocGetRootElement(document), source, ret_cib, error);
 	if (rc < 0) {
 		xmlFreeDoc(document);
 		return rc;

@@ -34,8 +34,8 @@ VRMS_MUST_CHECK int vrms_cib_read(const char *text, size_t bytes, const char *so
 				  struct vrms_cib **ret_cib, struct vrms_error *error);
 
 /* The same for a tree that somebody else owns and will not change meanwhile.  Costs no copy. */
-VRMS_MUST_CHECK int vrms_cib_look(const xmlNode *root, const char *source,
-				  struct vrms_cib **ret_cib, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_cib_from_tree(const xmlNode *root, const char *source,
+				       struct vrms_cib **ret_cib, struct vrms_error *error);
 
 void vrms_cib_free(struct vrms_cib *cib); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_cib *, vrms_cib_free);
@@ -83,7 +83,7 @@ struct vrms_cib_node {
 	bool is_standby;     /* runs nothing: told so, or not ready yet */
 	bool is_maintenance; /* nothing on it is managed, or nothing at all is */
 	bool is_leaving;     /* its Pacemaker has been told to stop: runs nothing new */
-	bool is_ill;         /* node-health-strategy keeps resources away from it */
+	bool is_unhealthy;   /* node-health-strategy keeps resources away from it */
 };
 
 int vrms_cib_node_count(const struct vrms_cib *cib);

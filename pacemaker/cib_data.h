@@ -51,7 +51,7 @@ const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *const el
 			     const char *first);
 
 /* The element that an id-ref means; itself when it has none; NULL: there is no such. */
-const xmlNode *vrms_cib_meant(const struct vrms_cib *cib, const xmlNode *element);
+const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *element);
 
 /* cib_rules.c: as vrms_cib_rule_holds(), in a scope. */
 VRMS_MUST_CHECK int vrms_cib_rule_check(const struct vrms_cib *cib, const xmlNode *rule,
@@ -61,7 +61,7 @@ VRMS_MUST_CHECK int vrms_cib_rule_check(const struct vrms_cib *cib, const xmlNod
 bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression);
 
 /* cib_health.c: do the node's health attributes keep resources away from it? */
-bool vrms_cib_is_ill(const struct vrms_cib *cib, int node);
+bool vrms_cib_is_unhealthy(const struct vrms_cib *cib, int node);
 
 /* cib_dates.c: does a <date_expression> hold at that second? */
 bool vrms_cib_date_holds(const xmlNode *expression, int64_t now);

@@ -65,7 +65,7 @@ static int64_t sum(const xmlNode *element, const struct scores *scores)
 	return total;
 }
 
-bool vrms_cib_is_ill(const struct vrms_cib *cib, int node)
+bool vrms_cib_is_unhealthy(const struct vrms_cib *cib, int node)
 {
 	const char *strategy = vrms_cib_property(cib, "node-health-strategy");
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);

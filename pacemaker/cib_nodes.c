@@ -295,7 +295,7 @@ static void read_node(struct vrms_cib *cib, int number)
 	    vrms_cib_is_true(vrms_cib_node_attribute(cib, number, "maintenance"), false);
 	leaving = vrms_cib_node_attribute(cib, number, "shutdown");
 	node->is_leaving = leaving != NULL && strcmp(leaving, "0") != 0;
-	node->is_ill = vrms_cib_is_ill(cib, number);
+	node->is_unhealthy = vrms_cib_is_unhealthy(cib, number);
 }
 
 const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node)

@@ -38,7 +38,7 @@ static void read_ids(struct vrms_cib *cib)
 	}
 }
 
-const xmlNode *vrms_cib_meant(const struct vrms_cib *cib, const xmlNode *element)
+const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *element)
 {
 	const char *id = vrms_xml_get(element, "id-ref");
 	int index;
@@ -80,7 +80,7 @@ static const xmlNode *pair_in(const struct vrms_cib *cib, const xmlNode *set, co
 		if (called != NULL && strcmp(called, name) != 0) {
 			continue; /* nearly all of them */
 		}
-		pair = vrms_cib_meant(cib, at);
+		pair = vrms_cib_resolve_ref(cib, at);
 		if ((called != NULL || vrms_xml_has(pair, "name", name)) && pair != NULL &&
 		    !vrms_xml_has(pair, "value", "#default")) {
 			return pair;
@@ -111,7 +111,7 @@ const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *const el
 	for (int i = 1; i >= 0; i--) {
 		for (const xmlNode *at = vrms_xml_child(elements[i], sets); at != NULL;
 		     at = vrms_xml_next(at, sets)) {
-			const xmlNode *set = vrms_cib_meant(cib, at);
+			const xmlNode *set = vrms_cib_resolve_ref(cib, at);
 			const xmlNode *pair = pair_in(cib, set, name);
 			int64_t score = pair == NULL ? 0 : score_of(set, first);
 
@@ -167,7 +167,7 @@ static bool is_repeated(const struct vrms_cib *cib, const xmlNode *const element
 			if (at == until) {
 				return false;
 			}
-			if (vrms_cib_meant(cib, at) == set) {
+			if (vrms_cib_resolve_ref(cib, at) == set) {
 				return true;
 			}
 		}
@@ -183,7 +183,7 @@ static int each_size(const struct vrms_cib *cib, const xmlNode *const elements[2
 	for (int i = 1; i >= 0; i--) {
 		for (const xmlNode *at = vrms_xml_child(elements[i], "utilization");
 		     at != NULL && sets < SETS_MAX; at = vrms_xml_next(at, "utilization")) {
-			const xmlNode *set = vrms_cib_meant(cib, at);
+			const xmlNode *set = vrms_cib_resolve_ref(cib, at);
 
 			sets++;
 			set = is_repeated(cib, elements, at, set) ? NULL : set;

@@ -159,7 +159,7 @@ static int check(const struct vrms_cib *cib, const xmlNode *rule, struct vrms_ci
 	const char *role;
 	bool is_any, is_open = false;
 
-	rule = vrms_cib_meant(cib, rule);
+	rule = vrms_cib_resolve_ref(cib, rule);
 	role = vrms_xml_get(rule, "role");
 	if (rule == NULL || depth > DEPTH_MAX ||
 	    (role != NULL && strcasecmp(role, "Started") != 0)) {

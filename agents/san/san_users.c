@@ -126,7 +126,7 @@ pid_t vrms_san_find_qemu(const struct vrms_san *san)
 
 int vrms_san_drop_mappings(const struct vrms_san *san, struct vrms_error *error)
 {
-	if (vrms_vg_is_any() && vrms_seat_is_taken()) {
+	if (vrms_vg_is_any() && vrms_host_lock_has_writer()) {
 		return vrms_error_set(error, -EBUSY,
 				      "a command still has the storage's lock, or waits for it");
 	}

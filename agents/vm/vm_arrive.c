@@ -49,7 +49,7 @@ static int await_arrival(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 		int64_t now_ms = vrms_clock_now_ms(vm->call->clock);
 
 		if (arrival == ARRIVED || (arrival == FAILED && look->health == VRMS_VM_IO_ERROR &&
-					   vrms_vm_mend_full_volumes(vm, &look->id))) {
+					   vrms_vm_extend_full_volumes(vm, &look->id))) {
 			vrms_error_clear(error);
 			return 0;
 		}

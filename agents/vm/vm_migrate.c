@@ -334,7 +334,7 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	vrms_vm_save_config(journey->vm, journey->id->uuid);
 	vrms_vm_forget_cache(journey->vm);
 	rc = prepare_target(journey, error)
-		 ?: vrms_vm_map_volumes_there(journey->vm, journey->id->uuid, error);
+		 ?: vrms_vm_map_volumes_on_target(journey->vm, journey->id->uuid, error);
 	if (rc < 0) {
 		return rc;
 	}

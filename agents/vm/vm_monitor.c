@@ -239,8 +239,8 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 {
 	if (look->health == VRMS_VM_IO_ERROR) {
 		vrms_vm_forget_cache(vm);
-		if (vrms_vm_mend_full_volumes(vm,
-					      &look->id)) { /* its services cannot have answered */
+		if (vrms_vm_extend_full_volumes(
+			vm, &look->id)) { /* its services cannot have answered */
 			return say(ret_exit, VRMS_OCF_SUCCESS);
 		}
 		return is_io_error_tolerated(vm, &look->id, error)

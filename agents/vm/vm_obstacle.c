@@ -178,7 +178,7 @@ static bool is_steady_clone(const struct subject *clone)
 	const struct vrms_cib_node *source = vrms_cib_node(cib, clone->node);
 
 	return vrms_cib_resource(cib, clone->resource)->kind == VRMS_CIB_CLONE &&
-	       !source->is_standby && !source->is_ill &&
+	       !source->is_standby && !source->is_unhealthy &&
 	       vrms_cib_is_true(vrms_cib_property(cib, "symmetric-cluster"), true) &&
 	       !vrms_cib_is_promotable(cib, clone->resource) &&
 	       vrms_cib_meta(cib, clone->resource, "clone-max") == NULL &&

@@ -116,7 +116,7 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_id *ret_id,
 		enum vrms_vm_health health =
 		    domain.present ? vrms_vm_health_from(domain.state, domain.reason) : VRMS_VM_OFF;
 		if ((health == VRMS_VM_HEALTHY && domain.state != VIR_DOMAIN_PAUSED) ||
-		    (health == VRMS_VM_IO_ERROR && vrms_vm_mend_full_volumes(vm, &domain.id))) {
+		    (health == VRMS_VM_IO_ERROR && vrms_vm_extend_full_volumes(vm, &domain.id))) {
 			*ret_id = domain.id;
 			return 0;
 		}

@@ -50,7 +50,7 @@ static int run(const struct vrms_vm *vm, const char *const *argv, struct vrms_er
 		   : 0;
 }
 
-int vrms_vm_map_volumes_there(struct vrms_vm *vm, const char *uuid, struct vrms_error *error)
+int vrms_vm_map_volumes_on_target(struct vrms_vm *vm, const char *uuid, struct vrms_error *error)
 {
 	struct vrms_domain_xml *running VRMS_CLEANUP(vrms_domain_xml_freep) =
 	    read_running(vm, uuid);
@@ -114,7 +114,7 @@ static bool extend(const struct vrms_vm *vm, const char *path)
 	return is_done;
 }
 
-bool vrms_vm_mend_full_volumes(struct vrms_vm *vm, const struct vrms_domain_id *id)
+bool vrms_vm_extend_full_volumes(struct vrms_vm *vm, const struct vrms_domain_id *id)
 {
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
 	    read_running(vm, id->uuid);

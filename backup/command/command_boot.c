@@ -109,7 +109,7 @@ int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error)
 	print_exports(&point, &serve);
 	vrms_open_done(&open);                    /* the server has a lock of its own */
 	if (cli->socket != NULL && fork() == 0) { /* VMs may wait for it */
-		vrms_qemu_go_on(NULL, cli->socket);
+		vrms_qemu_resume_guests(NULL, cli->socket);
 		_exit(0);
 	}
 	return vrms_serve_exec(&serve, error);
@@ -124,7 +124,7 @@ struct boot {
 	struct vrms_overlays overlays;
 	const char *name;
 	char *folder; /* absolute */
-	struct vrms_comeback comeback;
+	struct vrms_restored_vm restored_vm;
 	struct vrms_live *live;
 	int64_t start_ms;
 };
@@ -135,7 +135,7 @@ static void boot_done(struct boot *boot)
 	vrms_overlays_done(&boot->overlays);
 	vrms_point_done(&boot->point);
 	free(boot->folder);
-	vrms_comeback_done(&boot->comeback);
+	vrms_restored_vm_done(&boot->restored_vm);
 }
 
 static double seconds_since(int64_t start_ms)
@@ -148,16 +148,16 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 	int rc = vrms_cluster_refuse_active(boot->name, NULL, error);
 
 	if (rc == 0) {
-		rc = vrms_comeback_look(&boot->comeback, error);
+		rc = vrms_restored_vm_probe(&boot->restored_vm, error);
 	}
-	if (rc == 0 && boot->comeback.is_active) {
+	if (rc == 0 && boot->restored_vm.is_active) {
 		return vrms_error_set(error, -EBUSY,
 				      "VM '%s' is running: stop it first, or boot it as another "
 				      "(--name)",
 				      boot->name);
 	}
 	/* libvirt would go on with that, on the disks of today. */
-	if (rc == 0 && boot->comeback.has_memory) {
+	if (rc == 0 && boot->restored_vm.has_memory) {
 		return vrms_error_set(
 		    error, -EBUSY,
 		    "VM '%s' has saved memory, with which it would go on: remove "
@@ -185,7 +185,7 @@ static int open_folder(struct boot *boot, struct vrms_error *error)
 /* Its images go, so what was defined must not stay. */
 static int take_back(const struct boot *boot)
 {
-	const char *old_xml = boot->comeback.is_defined ? boot->comeback.old_xml : NULL;
+	const char *old_xml = boot->restored_vm.is_defined ? boot->restored_vm.old_xml : NULL;
 
 	return old_xml != NULL ? vrms_live_define(boot->cli->connect, old_xml, NULL)
 			       : vrms_live_undefine(boot->live, NULL);
@@ -197,10 +197,10 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	struct vrms_definition disks = {
 	    .disks = boot->overlays.moves,
 	    .disk_count = boot->overlays.count,
-	    .is_patient = true,
+	    .pauses_on_error = true,
 	};
-	int rc = vrms_comeback_define(&boot->comeback, boot->repository, &boot->point, &disks,
-				      VRMS_VM_STATE_KEEP, &xml, error);
+	int rc = vrms_restored_vm_define(&boot->restored_vm, boot->repository, &boot->point, &disks,
+					 VRMS_VM_STATE_KEEP, &xml, error);
 
 	if (rc == 0) {
 		rc = vrms_live_open(boot->cli->connect, boot->name, &boot->live, error);
@@ -275,7 +275,7 @@ static int check_copied(const struct boot *boot, struct vrms_error *error)
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_live_xml(boot->live, false, &xml, error);
 
-	if (rc == 0 && vrms_qemu_stands_on(xml, boot->overlays.serve.socket)) {
+	if (rc == 0 && vrms_qemu_uses_socket(xml, boot->overlays.serve.socket)) {
 		rc = vrms_error_set(error, -EIO,
 				    "QEMU did not copy all: VM '%s' still needs the repository "
 				    "(virsh blockpull)",
@@ -310,15 +310,15 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_point_read(open.repository, cli->arguments[0], &boot.point, error);
 	}
 	boot.name = cli->name != NULL ? cli->name : boot.point.vm;
-	boot.comeback.connect = cli->connect;
-	boot.comeback.vet = (struct vrms_vet){cli->trust, vrms_cli_note};
-	boot.comeback.vm = boot.name;
-	boot.comeback.is_renamed = cli->name != NULL;
+	boot.restored_vm.connect = cli->connect;
+	boot.restored_vm.sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};
+	boot.restored_vm.vm = boot.name;
+	boot.restored_vm.is_renamed = cli->name != NULL;
 	if (rc == 0) {
 		rc = refuse_running(&boot, error);
 	}
 	if (rc == 0) {
-		rc = vrms_comeback_plan(&boot.comeback, open.repository, &boot.point, error);
+		rc = vrms_restored_vm_plan(&boot.restored_vm, open.repository, &boot.point, error);
 	}
 	if (rc == 0) {
 		rc = open_folder(&boot, error);

@@ -160,9 +160,9 @@ int vrms_command_copy(const struct vrms_cli *cli, struct vrms_error *error)
 	rc = copy_twice(cli, &copy, error);
 	written = vrms_fetched_write(fetched, to.repository, rc < 0 ? NULL : error);
 	if (rc >= 0 && cli->argument_count == 0) {
-		rc +=
-		    vrms_fetched_tell_losses(fetched, &vrms_repository_config(from.repository)->id,
-					     copy.now_s, print_loss);
+		rc += vrms_fetched_report_losses(fetched,
+						 &vrms_repository_config(from.repository)->id,
+						 copy.now_s, print_loss);
 	}
 	return rc < 0 ? rc : written < 0 ? written : rc > 0;
 }

@@ -27,7 +27,7 @@ struct request {
 	struct vrms_repository *repository;
 	const struct vrms_point *point;
 	struct vrms_restore_request target;
-	struct vrms_comeback comeback;
+	struct vrms_restored_vm restored_vm;
 	char *folder;                                         /* --output, absolute; NULL: none */
 	struct vrms_definition_disk moves[VRMS_CLI_LIST_MAX]; /* where disks went; paths are ours */
 	size_t move_count;
@@ -46,7 +46,7 @@ static void request_done(struct request *request)
 		free((void *)(uintptr_t)request->moves[i].path);
 	}
 	vrms_lv_use_done(&request->volumes);
-	vrms_comeback_done(&request->comeback);
+	vrms_restored_vm_done(&request->restored_vm);
 	free(request->folder);
 	free(request->xml);
 	free(request->config);
@@ -188,9 +188,10 @@ static int define(struct request *request, struct vrms_error *error)
 	/* With --output its variables have just been written there. */
 	bool is_replacing = request->cli->overwrite || request->folder != NULL;
 	int rc =
-	    vrms_comeback_define(&request->comeback, request->repository, request->point, &disks,
-				 is_replacing ? VRMS_VM_STATE_REPLACE : VRMS_VM_STATE_REFUSE,
-				 &request->xml, error);
+	    vrms_restored_vm_define(&request->restored_vm, request->repository, request->point,
+				    &disks,
+				    is_replacing ? VRMS_VM_STATE_REPLACE : VRMS_VM_STATE_REFUSE,
+				    &request->xml, error);
 
 	if (rc == 0) {
 		printf("VM '%s' defined\n", vm_name(request));
@@ -208,7 +209,7 @@ static bool changes_disks(const struct request *request)
 		if (part->is_disk && vrms_restore_find(&request->target, part, &path, NULL) == 0 &&
 		    path != NULL &&
 		    (vrms_image_is_same(path, part->source) ||
-		     vrms_comeback_drive(&request->comeback, path) != NULL)) {
+		     vrms_restored_vm_drive(&request->restored_vm, path) != NULL)) {
 			return true;
 		}
 	}
@@ -226,13 +227,14 @@ static bool touches_vm(const struct request *request)
 static int refuse_running(struct request *request, struct vrms_error *error)
 {
 	bool may_touch = request->cli->overwrite && request->point->uuid[0] != '\0';
-	int rc =
-	    may_touch || touches_vm(request) ? vrms_comeback_look(&request->comeback, error) : 0;
+	int rc = may_touch || touches_vm(request)
+		     ? vrms_restored_vm_probe(&request->restored_vm, error)
+		     : 0;
 
 	if (rc < 0) {
 		return request->cli->define ? rc : 0;
 	}
-	return request->comeback.is_active && touches_vm(request)
+	return request->restored_vm.is_active && touches_vm(request)
 		   ? vrms_error_set(error, -EBUSY,
 				    "VM '%s' is running: stop it first, or restore to another name",
 				    vm_name(request))
@@ -243,7 +245,7 @@ static int refuse_running(struct request *request, struct vrms_error *error)
 static int forget_agents_memory(const struct request *request, struct vrms_error *error)
 {
 	const char *folder =
-	    vrms_cluster_param(request->comeback.cluster, vm_name(request), "snapshot");
+	    vrms_cluster_param(request->restored_vm.cluster, vm_name(request), "snapshot");
 	char path[PATH_MAX];
 
 	if (folder == NULL) {
@@ -264,7 +266,7 @@ static int forget_memory(struct request *request, struct vrms_error *error)
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	int rc = forget_agents_memory(request, error);
 
-	if (rc < 0 || !request->comeback.has_memory) {
+	if (rc < 0 || !request->restored_vm.has_memory) {
 		return rc;
 	}
 	rc = vrms_live_open(request->cli->connect, vm_name(request), &live, error);
@@ -324,7 +326,7 @@ static int open_folder(struct request *request, struct vrms_error *error)
 		return rc;
 	}
 	request->folder = realpath(output, NULL);
-	request->comeback.folder = request->folder;
+	request->restored_vm.folder = request->folder;
 	return request->folder == NULL ? vrms_error_errno(error, -errno, "%s", output) : 0;
 }
 
@@ -334,11 +336,11 @@ static int prepare(struct request *request, struct vrms_error *error)
 	const struct vrms_cli *cli = request->cli;
 	int rc = vrms_restore_check_disks(&request->target, error);
 
-	request->comeback.connect = cli->connect;
-	request->comeback.vm = vm_name(request);
-	request->comeback.is_renamed = cli->name != NULL;
-	request->comeback.is_replacing = cli->overwrite;
-	request->comeback.vet = (struct vrms_vet){cli->trust, vrms_cli_note};
+	request->restored_vm.connect = cli->connect;
+	request->restored_vm.vm = vm_name(request);
+	request->restored_vm.is_renamed = cli->name != NULL;
+	request->restored_vm.is_replacing = cli->overwrite;
+	request->restored_vm.sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};
 	if (cli->cluster_config && cli->name != NULL) {
 		return vrms_error_set(error, -EINVAL,
 				      "--cluster-config is for the VM itself: not with --name");
@@ -350,8 +352,8 @@ static int prepare(struct request *request, struct vrms_error *error)
 		rc = open_folder(request, error);
 	}
 	if (rc == 0 && cli->define) {
-		rc = vrms_comeback_plan(&request->comeback, request->repository, request->point,
-					error);
+		rc = vrms_restored_vm_plan(&request->restored_vm, request->repository,
+					   request->point, error);
 	}
 	if (rc == 0 && cli->cluster_config) {
 		rc = vrms_restore_cluster_read(&request->target, request->repository,
@@ -376,7 +378,7 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 	char purpose[80];
 	int rc;
 
-	request.target = (struct vrms_restore_request){cli, &point, &request.comeback};
+	request.target = (struct vrms_restore_request){cli, &point, &request.restored_vm};
 	snprintf(purpose, sizeof(purpose), "a restore of %.50s", cli->arguments[0]);
 	vrms_utf8_mend(purpose);
 	rc = vrms_open_repository(cli, VRMS_LOCK_READER, purpose, &open, error);

@@ -29,7 +29,7 @@ struct run {
 	const struct vrms_cli *cli;
 	struct vrms_repository *repository;
 	struct vrms_point point;
-	struct vrms_trial_folder folder;
+	struct vrms_test_folder folder;
 	char console[220];
 	char nvram[220]; /* "": it has none */
 	char name[120];
@@ -50,13 +50,13 @@ static void run_done(struct run *run)
 	vrms_live_close(run->live);
 	vrms_overlays_done(&run->overlays);
 	vrms_point_done(&run->point);
-	vrms_trial_folder_remove(&run->folder);
+	vrms_test_folder_remove(&run->folder);
 }
 
 static int make_folder(struct run *run, struct vrms_error *error)
 {
 	const char *root = run->cli->scratch != NULL ? run->cli->scratch : "/var/tmp";
-	int rc = vrms_trial_folder_make(root, &run->folder, error);
+	int rc = vrms_test_folder_make(root, &run->folder, error);
 
 	if (rc < 0) {
 		return rc;
@@ -103,7 +103,7 @@ static int start_vm(struct run *run, const char *saved, struct vrms_error *error
 	    .disks = run->overlays.moves,
 	    .disk_count = run->overlays.count,
 	};
-	int rc = vrms_definition_trial(saved, &wanted, run->console, &xml, error);
+	int rc = vrms_definition_for_test(saved, &wanted, run->console, &xml, error);
 
 	return rc < 0 ? rc : vrms_live_try(run->cli->connect, xml, &run->live, error);
 }

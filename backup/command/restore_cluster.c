@@ -105,10 +105,11 @@ static int check_file(const struct vrms_restore_request *request, const char *pa
 	struct stat status;
 
 	if (realpath(path, real) == NULL || stat(real, &status) < 0) {
-		vrms_vet_note(&request->comeback->vet,
-			      "the resource starts from '%s', which is not there (--define writes "
-			      "such a file)",
-			      path);
+		vrms_sanitize_note(
+		    &request->restored_vm->sanitizer,
+		    "the resource starts from '%s', which is not there (--define writes "
+		    "such a file)",
+		    path);
 		return 0;
 	}
 	if (!S_ISREG(status.st_mode) || status.st_uid != geteuid() ||
@@ -141,7 +142,7 @@ static int try_merge(const char *config, struct vrms_error *error)
 static int settle(const struct vrms_restore_request *request, char **config,
 		  struct vrms_error *error)
 {
-	const struct vrms_cluster *cluster = request->comeback->cluster;
+	const struct vrms_cluster *cluster = request->restored_vm->cluster;
 	const char *own = vrms_cluster_param(cluster, request->point->vm, "config");
 	char *resource VRMS_CLEANUP(vrms_freep) = NULL;
 	char *path VRMS_CLEANUP(vrms_freep) = NULL;
@@ -162,7 +163,7 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 			      struct vrms_repository *repository, char **ret_config,
 			      struct vrms_error *error)
 {
-	const struct vrms_cluster *cluster = request->comeback->cluster;
+	const struct vrms_cluster *cluster = request->restored_vm->cluster;
 	char *saved VRMS_CLEANUP(vrms_freep) = NULL;
 	char *config VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = read_saved(repository, request->point, &saved, error);
@@ -178,8 +179,8 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 		rc = adopt_constraints(repository, request->point, &saved, error);
 	}
 	if (rc == 0) {
-		rc = vrms_vet_cluster_config(&request->comeback->vet, vrms_cluster_cib(cluster),
-					     saved, &config, error);
+		rc = vrms_sanitize_cluster_config(&request->restored_vm->sanitizer,
+						  vrms_cluster_cib(cluster), saved, &config, error);
 	}
 	rc = rc < 0 ? rc : settle(request, &config, error);
 	if (rc < 0) {
@@ -211,7 +212,7 @@ static bool is_current(const char *path, const struct vrms_definition *disks)
 static int name_file(const struct vrms_restore_request *request,
 		     const struct vrms_definition *disks, char *ret_path, struct vrms_error *error)
 {
-	const char *folder = request->comeback->folder;
+	const char *folder = request->restored_vm->folder;
 	char first[PATH_MAX];
 
 	if (folder == NULL && disks->disk_count > 0 &&
@@ -232,7 +233,7 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 {
 	bool is_admins =
 	    request->cli->trust ||
-	    vrms_cluster_param(request->comeback->cluster, request->point->vm, "config") != NULL;
+	    vrms_cluster_param(request->restored_vm->cluster, request->point->vm, "config") != NULL;
 	char *resource VRMS_CLEANUP(vrms_freep) = NULL;
 	char *saved VRMS_CLEANUP(vrms_freep) = NULL;
 	char path[PATH_MAX];

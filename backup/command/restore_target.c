@@ -99,7 +99,7 @@ int vrms_restore_check_target(const struct vrms_restore_request *request,
 			      struct vrms_error *error)
 {
 	struct vrms_target_path target VRMS_CLEANUP(vrms_target_path_done) = {0};
-	const struct vrms_domain_drive *drive = vrms_comeback_drive(request->comeback, path);
+	const struct vrms_domain_drive *drive = vrms_restored_vm_drive(request->restored_vm, path);
 	const char *format = vrms_restore_format(request, part);
 	const char *read_as = drive == NULL              ? format
 			      : drive->format[0] != '\0' ? drive->format
@@ -198,9 +198,10 @@ static int check_source(const struct vrms_restore_request *request,
 	const char *path = part->source;
 	json_auto_t *volume = NULL;
 
-	if (request->cli->trust || vrms_comeback_drive(request->comeback, path) != NULL ||
+	if (request->cli->trust || vrms_restored_vm_drive(request->restored_vm, path) != NULL ||
 	    vrms_lvm_volume(path, &volume, NULL) == -ENOENT ||
-	    (!vrms_vet_is_system(path) && is_image_name(path) && access(path, F_OK) < 0)) {
+	    (!vrms_sanitize_is_system_path(path) && is_image_name(path) &&
+	     access(path, F_OK) < 0)) {
 		return 0;
 	}
 	return vrms_error_set(error, -EPERM,

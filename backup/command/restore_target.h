@@ -12,7 +12,7 @@
 struct vrms_restore_request {
 	const struct vrms_cli *cli;
 	const struct vrms_point *point;
-	const struct vrms_comeback *comeback; /* who has the VM's name here now */
+	const struct vrms_restored_vm *restored_vm; /* who has the VM's name here now */
 };
 
 /* "--disk vda=/path": the target of a disk; NULL when it names none; -ENOENT when others are

@@ -295,8 +295,8 @@ static int change_bitmap(const struct vrms_image *image, const char *action, con
 {
 	const char *const argv[] = {"qemu-img",    "bitmap",    action, "-f",
 				    image->format, image->path, bitmap, NULL};
-	struct vrms_keyed keyed = {0};
-	struct vrms_child_spec spec = {.argv = vrms_keyed_command(image->path, argv, &keyed),
+	struct vrms_san_key_buffer keyed = {0};
+	struct vrms_child_spec spec = {.argv = vrms_san_key_command(image->path, argv, &keyed),
 				       .timeout_ms = QEMU_IMG_MS};
 	struct vrms_error why = {0};
 	int64_t end_ms = lock_end_ms();

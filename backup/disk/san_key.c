@@ -9,8 +9,8 @@
 
 #define PRELOAD "LD_PRELOAD="
 
-const char *const *vrms_keyed_command(const char *disk, const char *const *argv,
-				      struct vrms_keyed *room)
+const char *const *vrms_san_key_command(const char *disk, const char *const *argv,
+					struct vrms_san_key_buffer *room)
 {
 	const char *folder = getenv("VRMS_LIBEXECDIR"); /* for runs from a build tree */
 	size_t count = 0;
@@ -25,7 +25,7 @@ const char *const *vrms_keyed_command(const char *disk, const char *const *argv,
 	room->argv[count++] = room->preload;
 	room->argv[count++] = "VRMS_SAN_KEY_OPTIONAL=1"; /* the LUN may be none of the cluster's */
 	do {
-		assert(count < VRMS_KEYED_ARGUMENTS_MAX);
+		assert(count < VRMS_SAN_KEY_ARGUMENTS_MAX);
 		room->argv[count++] = *argv;
 	} while (*argv++ != NULL);
 	return room->argv;

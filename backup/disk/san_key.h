@@ -7,16 +7,16 @@
 
 #include <limits.h>
 
-enum { VRMS_KEYED_ARGUMENTS_MAX = 24 };
+enum { VRMS_SAN_KEY_ARGUMENTS_MAX = 24 };
 
-struct vrms_keyed {
-	const char *argv[VRMS_KEYED_ARGUMENTS_MAX];
+struct vrms_san_key_buffer {
+	const char *argv[VRMS_SAN_KEY_ARGUMENTS_MAX];
 	char preload[PATH_MAX];
 };
 
 /* The command line to run in the place of argv, which writes to `disk`: for "iscsi://..." one that
  * preloads iscsi-guest.so (vrms_storage(7)), kept in *room; else argv itself. */
-const char *const *vrms_keyed_command(const char *disk, const char *const *argv,
-				      struct vrms_keyed *room);
+const char *const *vrms_san_key_command(const char *disk, const char *const *argv,
+					struct vrms_san_key_buffer *room);
 
 #endif

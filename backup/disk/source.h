@@ -49,8 +49,8 @@ VRMS_MUST_CHECK int vrms_source_file_open(const char *path, struct vrms_source *
 #define VRMS_SOURCE_WRITTEN "the VM was started while its disk was read, and goes before"
 
 /* Has reads of an open source fail with -EBUSY as soon as somebody may write to the image. */
-VRMS_MUST_CHECK int vrms_source_still(const char *path, struct vrms_source *source,
-				      struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_source_unchanged(const char *path, struct vrms_source *source,
+					  struct vrms_error *error);
 
 struct vrms_nbd_options {
 	const char *uri;             /* "nbd://host/vda"; NULL: the next two */

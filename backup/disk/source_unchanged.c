@@ -65,7 +65,7 @@ static void still_close(void *context)
 	free(source);
 }
 
-int vrms_source_still(const char *path, struct vrms_source *source, struct vrms_error *error)
+int vrms_source_unchanged(const char *path, struct vrms_source *source, struct vrms_error *error)
 {
 	struct still_source *still = calloc(1, sizeof(*still));
 	char *copy = strdup(path);

@@ -51,13 +51,13 @@ int vrms_target_uri_open(const char *uri, uint64_t bytes, struct vrms_target *re
 	const char *const argv[] = {
 	    "qemu-nbd", "--persistent", "--shared=8", "--format=raw", "--cache=none", uri, NULL};
 	struct uri_target *target = calloc(1, sizeof(*target));
-	struct vrms_keyed keyed = {0};
+	struct vrms_san_key_buffer keyed = {0};
 	int rc;
 
 	if (target == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_nbd_server_start(vrms_keyed_command(uri, argv, &keyed), &target->server, error);
+	rc = vrms_nbd_server_start(vrms_san_key_command(uri, argv, &keyed), &target->server, error);
 	if (rc == 0) {
 		rc = vrms_target_nbd_open(vrms_nbd_server_uri(target->server), bytes,
 					  &target->inner, error);

@@ -215,8 +215,8 @@ static bool describe(const struct census *census, const char *vm, char *ret_text
 	return true;
 }
 
-int vrms_fetched_tell_losses(const struct vrms_fetched *fetched, const struct vrms_id *from,
-			     int64_t now_s, void (*seen)(const char *text))
+int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct vrms_id *from,
+			       int64_t now_s, void (*seen)(const char *text))
 {
 	json_t *told VRMS_CLEANUP(json_decrefp) = json_object();
 	char source[VRMS_ID_TEXT_BYTES];

@@ -40,7 +40,7 @@ VRMS_MUST_CHECK int vrms_fetched_note(struct vrms_fetched *fetched, const struct
 /* Calls `seen` with a sentence for each VM of which the source has lost more than its own pruning
  * explains: all, the newest, or most of what it had at the last fetch.  To be asked after all that
  * the source has was noted with now_s.  Returns how many. */
-int vrms_fetched_tell_losses(const struct vrms_fetched *fetched, const struct vrms_id *from,
-			     int64_t now_s, void (*seen)(const char *text));
+int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct vrms_id *from,
+			       int64_t now_s, void (*seen)(const char *text));
 
 #endif

@@ -105,7 +105,7 @@ static int try(struct work *work, struct vrms_error *error)
 	return rc;
 }
 
-void vrms_put_right_files(const struct vrms_job_note *note)
+void vrms_cleanup_job_files(const struct vrms_job_note *note)
 {
 	for (size_t i = 0; i < note->scratch_count; i++) {
 		unlink(note->scratches[i]);
@@ -113,7 +113,7 @@ void vrms_put_right_files(const struct vrms_job_note *note)
 	unlink(note->socket);
 }
 
-int vrms_put_right(const struct vrms_job_note *note, struct vrms_error *error)
+int vrms_cleanup_job(const struct vrms_job_note *note, struct vrms_error *error)
 {
 	const struct vrms_clock *clock = vrms_clock_system();
 	int64_t end_ms = vrms_clock_now_ms(clock) + LIMIT_MS;
@@ -126,7 +126,7 @@ int vrms_put_right(const struct vrms_job_note *note, struct vrms_error *error)
 	}
 	vrms_live_close(work.live);
 	if (rc == 0) {
-		vrms_put_right_files(note);
+		vrms_cleanup_job_files(note);
 	}
 	return rc;
 }

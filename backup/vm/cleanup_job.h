@@ -10,9 +10,9 @@
 
 /* Tries until it is done, for at most a minute.  Another tool's job is left alone.
  * Returns the last failure; what is then left goes with the next try. */
-VRMS_MUST_CHECK int vrms_put_right(const struct vrms_job_note *note, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_cleanup_job(const struct vrms_job_note *note, struct vrms_error *error);
 
 /* Removes the socket and the scratch files. */
-void vrms_put_right_files(const struct vrms_job_note *note);
+void vrms_cleanup_job_files(const struct vrms_job_note *note);
 
 #endif

@@ -348,7 +348,7 @@ static void merge_constraints(struct merging *merging)
 static int check_resource(const struct merging *merging, bool may_lack, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_look(merging->edit.root, "CIB", &cib, error);
+	int rc = vrms_cib_from_tree(merging->edit.root, "CIB", &cib, error);
 	int number = rc < 0 ? VRMS_CIB_NONE : vrms_cib_find_resource(cib, merging->resource);
 	const struct vrms_cib_resource *resource =
 	    number < 0 ? NULL : vrms_cib_resource(cib, number);

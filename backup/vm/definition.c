@@ -215,7 +215,7 @@ static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 			   is_for_one(node)) {
 			vrms_definition_drop(node);
 		}
-		if (place != NULL && wanted->is_patient) {
+		if (place != NULL && wanted->pauses_on_error) {
 			vrms_definition_set(driver_of(node), "error_policy", "stop");
 			vrms_definition_set(driver_of(node), "rerror_policy", "stop");
 		}

@@ -27,7 +27,7 @@ struct vrms_definition {
 	size_t disk_count;
 	/* A read that fails pauses the VM instead of telling the guest: it stands on a server that
 	 * may be away for a while. */
-	bool is_patient;
+	bool pauses_on_error;
 };
 
 /* Changes the saved definition.  The caller frees *ret_text. */
@@ -38,8 +38,9 @@ VRMS_MUST_CHECK int vrms_definition_edit(const char *saved, const struct vrms_de
  * nothing of the host: processors, memory, firmware, its disks, the agent's channel, a serial line
  * whose text goes to the file `console`.  wanted: name and disks, nvram when there is one.
  * The caller frees *ret_text. */
-VRMS_MUST_CHECK int vrms_definition_trial(const char *saved, const struct vrms_definition *wanted,
-					  const char *console, char **ret_text,
-					  struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_definition_for_test(const char *saved,
+					     const struct vrms_definition *wanted,
+					     const char *console, char **ret_text,
+					     struct vrms_error *error);
 
 #endif

@@ -169,8 +169,8 @@ static void add_devices(const xmlNode *root, xmlNode *new_root,
 	add_agent(new_devices);
 }
 
-int vrms_definition_trial(const char *saved, const struct vrms_definition *wanted,
-			  const char *console, char **ret_text, struct vrms_error *error)
+int vrms_definition_for_test(const char *saved, const struct vrms_definition *wanted,
+			     const char *console, char **ret_text, struct vrms_error *error)
 {
 	static const char *const unit[] = {"unit", NULL}, *const none[] = {NULL};
 	static const char *const clock[] = {"offset", "timezone", NULL};

@@ -296,7 +296,7 @@ int vrms_live_guard_run(char **arguments, int count, struct vrms_error *error)
 		thaw_late(&watch);
 		_exit(0);
 	}
-	rc = watch.has_ended ? 0 : vrms_put_right(&watch.note, error);
+	rc = watch.has_ended ? 0 : vrms_cleanup_job(&watch.note, error);
 	if (rc < 0) {
 		return rc; /* the note stays, for the next run */
 	}

@@ -96,7 +96,7 @@ int vrms_qemu_check_socket(const char *uri, const char *vm, const char *socket,
 			      profile, socket);
 }
 
-bool vrms_qemu_stands_on(const char *xml, const char *socket)
+bool vrms_qemu_uses_socket(const char *xml, const char *socket)
 {
 	struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 
@@ -124,7 +124,7 @@ static bool resume(virDomainPtr domain, const char *socket)
 		return false;
 	}
 	xml = virDomainGetXMLDesc(domain, 0);
-	return xml != NULL && vrms_qemu_stands_on(xml, socket) && virDomainResume(domain) == 0;
+	return xml != NULL && vrms_qemu_uses_socket(xml, socket) && virDomainResume(domain) == 0;
 }
 
 static bool resume_all(virConnectPtr connection, const char *socket)
@@ -141,7 +141,7 @@ static bool resume_all(virConnectPtr connection, const char *socket)
 	return is_any;
 }
 
-void vrms_qemu_go_on(const char *uri, const char *socket)
+void vrms_qemu_resume_guests(const char *uri, const char *socket)
 {
 	const struct vrms_clock *clock = vrms_clock_system();
 	int64_t end_ms = vrms_clock_now_ms(clock) + LISTEN_MS;

@@ -19,7 +19,7 @@ VRMS_MUST_CHECK int vrms_qemu_check_socket(const char *uri, const char *vm, cons
 					   struct vrms_error *error);
 
 /* Whether a VM, by its definition as it runs, has a disk over the server at that socket. */
-bool vrms_qemu_stands_on(const char *xml, const char *socket);
+bool vrms_qemu_uses_socket(const char *xml, const char *socket);
 
 /* Gives a socket to the user as whom libvirt runs QEMU, and to nobody else.
  * uri: libvirt's; NULL: its default. */
@@ -27,6 +27,6 @@ void vrms_qemu_own_socket(const char *uri, const char *socket);
 
 /* Waits until a server listens at the socket, gives it to QEMU's user, and resumes the VMs that
  * stand on it and were paused while it was away. */
-void vrms_qemu_go_on(const char *uri, const char *socket);
+void vrms_qemu_resume_guests(const char *uri, const char *socket);
 
 #endif

@@ -50,7 +50,7 @@ static bool is_harmless(const xmlNode *set, const char *name, const char *value)
 }
 
 struct vetting {
-	const struct vrms_vet *vet;
+	const struct vrms_sanitizer *sanitizer;
 	const struct vrms_cib *cib;
 	const char *resource;
 };
@@ -70,8 +70,8 @@ static bool stays(const struct vetting *vetting, const xmlNode *node)
 	const char *other = vrms_xml_get(node, "id-ref");
 
 	if (other != NULL && !vrms_cluster_config_has(vetting->cib, other)) {
-		vrms_vet_note(vetting->vet, "<%s> is left out: the cluster has no '%s'", node->name,
-			      other);
+		vrms_sanitize_note(vetting->sanitizer, "<%s> is left out: the cluster has no '%s'",
+				   node->name, other);
 		return false;
 	}
 	if (vrms_xml_is_named(node->parent, "primitive") ||
@@ -80,12 +80,12 @@ static bool stays(const struct vetting *vetting, const xmlNode *node)
 	}
 	name = name != NULL ? name : "?";
 	value = value != NULL ? value : "";
-	if (vetting->vet->is_trusted || !vrms_xml_is_named(node, "nvpair") ||
+	if (vetting->sanitizer->is_trusted || !vrms_xml_is_named(node, "nvpair") ||
 	    is_harmless(node->parent, name, value) || is_known(vetting, name, value)) {
 		return true;
 	}
-	vrms_vet_note(
-	    vetting->vet,
+	vrms_sanitize_note(
+	    vetting->sanitizer,
 	    "%s='%s' is left out of resource '%s': it reaches beyond the VM (--trust keeps it)",
 	    name, value, vetting->resource);
 	return false;
@@ -113,8 +113,8 @@ static void tell_constraint(const struct vetting *vetting, const xmlNode *constr
 		return;
 	}
 	if (lacking != NULL) {
-		vrms_vet_note(
-		    vetting->vet,
+		vrms_sanitize_note(
+		    vetting->sanitizer,
 		    "constraint '%s' waits for '%s': it is written when that VM is restored", id,
 		    lacking);
 	}
@@ -123,8 +123,8 @@ static void tell_constraint(const struct vetting *vetting, const xmlNode *constr
 		    vrms_xml_get(at, vrms_xml_has(at, "attribute", "#uname") ? "value" : "node");
 
 		if (host != NULL && vrms_cib_find_node(vetting->cib, host) < 0) {
-			vrms_vet_note(
-			    vetting->vet,
+			vrms_sanitize_note(
+			    vetting->sanitizer,
 			    "constraint '%s' names host '%s', which this cluster does not have", id,
 			    host);
 		}
@@ -132,11 +132,12 @@ static void tell_constraint(const struct vetting *vetting, const xmlNode *constr
 }
 
 /* A clone would run the VM on every host.  With name spaces one name could stand twice. */
-static int check_shape(const struct vrms_vet *vet, const xmlNode *root, struct vrms_error *error)
+static int check_shape(const struct vrms_sanitizer *sanitizer, const xmlNode *root,
+		       struct vrms_error *error)
 {
 	static const char *const multiplying[] = {"clone", "master", "bundle"};
 
-	for (const xmlNode *at = root; at != NULL && !vet->is_trusted;
+	for (const xmlNode *at = root; at != NULL && !sanitizer->is_trusted;
 	     at = vrms_xml_walk(root, at)) {
 		bool is_odd = at->ns != NULL || IS_AMONG((const char *)at->name, multiplying);
 
@@ -151,15 +152,15 @@ static int check_shape(const struct vrms_vet *vet, const xmlNode *root, struct v
 	return 0;
 }
 
-int vrms_vet_cluster_config(const struct vrms_vet *vet, const struct vrms_cib *cib,
-			    const char *saved, char **ret_text, struct vrms_error *error)
+int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer, const struct vrms_cib *cib,
+				 const char *saved, char **ret_text, struct vrms_error *error)
 {
 	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_xml_read(saved, strlen(saved), "cluster.xml", &document, error);
 	xmlNode *root = xmlDocGetRootElement(document);
-	struct vetting vetting = {vet, cib, vrms_xml_get(root, "resource")};
+	struct vetting vetting = {sanitizer, cib, vrms_xml_get(root, "resource")};
 
-	rc = rc < 0 ? rc : check_shape(vet, root, error);
+	rc = rc < 0 ? rc : check_shape(sanitizer, root, error);
 	if (rc < 0) {
 		return rc;
 	}

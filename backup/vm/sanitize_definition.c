@@ -36,7 +36,7 @@ static const char *const nobodys[] = {"/dev/urandom",
 				      "/var/lib/libvirt/qemu/channel/",
 				      "/run/libvirt/qemu/channel/"};
 
-void vrms_vet_note(const struct vrms_vet *vet, const char *format, ...)
+void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *format, ...)
 {
 	char text[600];
 	va_list arguments;
@@ -45,7 +45,7 @@ void vrms_vet_note(const struct vrms_vet *vet, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	vrms_utf8_mask_controls(text);
-	vet->note(text);
+	sanitizer->note(text);
 }
 
 static bool begins_with(const char *path, const char *const *prefixes, size_t count)
@@ -59,7 +59,7 @@ static bool begins_with(const char *path, const char *const *prefixes, size_t co
 }
 #define BEGINS_WITH(path, prefixes) begins_with(path, prefixes, VRMS_COUNT_OF(prefixes))
 
-bool vrms_vet_is_system(const char *path)
+bool vrms_sanitize_is_system_path(const char *path)
 {
 	char there[PATH_MAX], real[PATH_MAX], whole[2 * PATH_MAX + 1];
 	size_t length;
@@ -130,7 +130,7 @@ static bool is_path(const xmlAttr *attribute)
 }
 
 struct vetting {
-	const struct vrms_vet *vet;
+	const struct vrms_sanitizer *sanitizer;
 	const xmlNode *known; /* NULL: none */
 	const char *const *placed;
 };
@@ -210,14 +210,15 @@ static bool vet_path(const struct vetting *vetting, const xmlNode *device, const
 	    is_known(vetting, at)) {
 		return true;
 	}
-	if (vrms_vet_is_system(path)) {
-		vrms_vet_note(
-		    vetting->vet,
+	if (vrms_sanitize_is_system_path(path)) {
+		vrms_sanitize_note(
+		    vetting->sanitizer,
 		    "<%s> is left out: it names '%s' of the host's own system (--trust keeps it)",
 		    device->name, path);
 		return false;
 	}
-	vrms_vet_note(vetting->vet, "the VM's <%s> opens '%s' of this host", device->name, path);
+	vrms_sanitize_note(vetting->sanitizer, "the VM's <%s> opens '%s' of this host",
+			   device->name, path);
 	return true;
 }
 
@@ -254,8 +255,8 @@ static void vet_children(const struct vetting *vetting, xmlNode *parent)
 		if (!is_dangerous(node)) {
 			vet_children(vetting, node);
 		} else if (!is_known(vetting, node)) {
-			vrms_vet_note(
-			    vetting->vet,
+			vrms_sanitize_note(
+			    vetting->sanitizer,
 			    "<%s> is left out: it reaches beyond the VM (--trust keeps it)",
 			    node->name);
 			vrms_definition_drop(node);
@@ -267,8 +268,9 @@ static void vet_children(const struct vetting *vetting, xmlNode *parent)
 	}
 }
 
-int vrms_vet_definition(const struct vrms_vet *vet, const struct vrms_vet_domain *domain,
-			char **ret_text, struct vrms_error *error)
+int vrms_sanitize_definition(const struct vrms_sanitizer *sanitizer,
+			     const struct vrms_sanitize_domain *domain, char **ret_text,
+			     struct vrms_error *error)
 {
 	xmlDocPtr saved VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	xmlDocPtr known VRMS_CLEANUP(xmlFreeDocp) = NULL;
@@ -280,8 +282,8 @@ int vrms_vet_definition(const struct vrms_vet *vet, const struct vrms_vet_domain
 	if (rc < 0) {
 		return rc;
 	}
-	if (!vet->is_trusted) {
-		struct vetting vetting = {vet, xmlDocGetRootElement(known), domain->placed};
+	if (!sanitizer->is_trusted) {
+		struct vetting vetting = {sanitizer, xmlDocGetRootElement(known), domain->placed};
 
 		vet_children(&vetting, xmlDocGetRootElement(saved));
 	}

@@ -115,7 +115,7 @@ static int open_disk(struct run *run, size_t i, struct vrms_error *error)
 				     &disk->source, &disk->server, error);
 	}
 	if (rc == 0) {
-		rc = vrms_source_still(disk->image.path, &disk->source, error);
+		rc = vrms_source_unchanged(disk->image.path, &disk->source, error);
 	}
 	job->name = run->images[i].disk;
 	job->format = disk->image.format;

@@ -251,7 +251,7 @@ static int take_note(struct run *run, struct vrms_error *error)
 	if (!old.has_begun) { /* a guest that is not frozen, or has no agent, refuses: as good */
 		(void)!vrms_live_thaw(run->request->live, NULL);
 	}
-	rc = vrms_put_right(&old, error);
+	rc = vrms_cleanup_job(&old, error);
 	if (rc == 0) {
 		vrms_job_note_clear(run->note_fd);
 	}
@@ -507,7 +507,7 @@ static int end(struct run *run, int rc, const struct vrms_point *point, struct v
 			 "the next backup reads the disks in full and stores only changes");
 	}
 	if (end_rc == 0 && run->socket[0] != '\0') {
-		vrms_put_right_files(&run->note);
+		vrms_cleanup_job_files(&run->note);
 		vrms_live_guard_tell(run->guard, VRMS_GUARD_ENDED);
 	}
 	if (run->folder[0] != '\0') {

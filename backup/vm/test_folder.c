@@ -70,11 +70,11 @@ static void clear_old(const char *root)
 	}
 }
 
-int vrms_trial_folder_make(const char *root, struct vrms_trial_folder *ret_folder,
-			   struct vrms_error *error)
+int vrms_test_folder_make(const char *root, struct vrms_test_folder *ret_folder,
+			  struct vrms_error *error)
 {
 	char *absolute VRMS_CLEANUP(vrms_freep) = realpath(root, NULL);
-	struct vrms_trial_folder folder = {.lock = -1};
+	struct vrms_test_folder folder = {.lock = -1};
 	char lock_path[220];
 	int length;
 
@@ -95,14 +95,14 @@ int vrms_trial_folder_make(const char *root, struct vrms_trial_folder *ret_folde
 	    chmod(folder.path, 0711) < 0) {
 		int rc = vrms_error_errno(error, -errno, "%s", folder.path);
 
-		vrms_trial_folder_remove(&folder);
+		vrms_test_folder_remove(&folder);
 		return rc;
 	}
 	*ret_folder = folder;
 	return 0;
 }
 
-void vrms_trial_folder_remove(struct vrms_trial_folder *folder)
+void vrms_test_folder_remove(struct vrms_test_folder *folder)
 {
 	if (folder->path[0] != '\0') {
 		int fd VRMS_CLEANUP(vrms_closep) =
@@ -114,5 +114,5 @@ void vrms_trial_folder_remove(struct vrms_trial_folder *folder)
 		rmdir(folder->path);
 		vrms_closep(&folder->lock);
 	}
-	*folder = (struct vrms_trial_folder){.lock = -1};
+	*folder = (struct vrms_test_folder){.lock = -1};
 }

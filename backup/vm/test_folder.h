@@ -10,17 +10,17 @@
 
 #include "common/error.h"
 
-struct vrms_trial_folder {
+struct vrms_test_folder {
 	char path[200]; /* absolute; "": none */
 	int lock;       /* held as long as the trial lives */
 };
 
 /* Removes what dead trials have left in `root`, and makes a new one there.  QEMU's user can reach
  * files in it whose names it knows. */
-VRMS_MUST_CHECK int vrms_trial_folder_make(const char *root, struct vrms_trial_folder *ret_folder,
-					   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_test_folder_make(const char *root, struct vrms_test_folder *ret_folder,
+					  struct vrms_error *error);
 
 /* Removes it with all in it.  Accepts one that was not made. */
-void vrms_trial_folder_remove(struct vrms_trial_folder *folder);
+void vrms_test_folder_remove(struct vrms_test_folder *folder);
 
 #endif

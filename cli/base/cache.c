@@ -16,7 +16,7 @@ static bool is_elsewhere(void)
 	       getenv("CIB_port") != NULL;
 }
 
-int vrms_kept_save(const char *path, const json_t *object, struct vrms_error *error)
+int vrms_cache_save(const char *path, const json_t *object, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(object, JSON_COMPACT);
 
@@ -24,7 +24,7 @@ int vrms_kept_save(const char *path, const json_t *object, struct vrms_error *er
 			    : vrms_file_write(path, text, strlen(text), 0600, error);
 }
 
-void vrms_kept_write(const char *name, const json_t *object)
+void vrms_cache_write(const char *name, const json_t *object)
 {
 	json_auto_t *copy = json_copy((json_t *)object);
 
@@ -32,15 +32,15 @@ void vrms_kept_write(const char *name, const json_t *object)
 			   vrms_clock_now_ms(vrms_clock_system()) -
 			       vrms_field_int(object, "age_ms"));
 	if (!is_elsewhere() && vrms_file_mkdir_all(FOLDER, 0755, NULL) == 0) {
-		(void)!vrms_kept_save(vrms_words(FOLDER "/%s.json", name).text, copy, NULL);
+		(void)!vrms_cache_save(vrms_format(FOLDER "/%s.json", name).text, copy, NULL);
 	}
 }
 
-json_t *vrms_kept_read(const char *name, int64_t age_ms_max)
+json_t *vrms_cache_read(const char *name, int64_t age_ms_max)
 {
-	json_auto_t *kept = is_elsewhere()
-				? NULL
-				: json_load_file(vrms_words(FOLDER "/%s.json", name).text, 0, NULL);
+	json_auto_t *kept =
+	    is_elsewhere() ? NULL
+			   : json_load_file(vrms_format(FOLDER "/%s.json", name).text, 0, NULL);
 	int64_t age_ms = vrms_clock_now_ms(vrms_clock_system()) - vrms_field_int(kept, "mono_ms");
 
 	vrms_field_set_int(kept, "age_ms", age_ms);

@@ -13,17 +13,17 @@ enum {
 	VRMS_EXIT_NOT_SO = 2, /* done, and what was asked for does not hold */
 };
 
-vrms_command_rows vrms_desk_rows;   /* plan, drain, undrain, rebalance, place */
-vrms_command_rows vrms_status_rows; /* status, failovers, node, top */
-vrms_command_rows vrms_daemon_rows; /* tune, announce */
-vrms_command_rows vrms_events_rows; /* events, explain */
-vrms_command_rows vrms_leave_rows;  /* leave */
-vrms_command_rows vrms_setup_rows;  /* setup */
-vrms_command_rows vrms_trial_rows;  /* report */
-vrms_command_rows vrms_san_rows;    /* san */
-vrms_command_rows vrms_doctor_rows; /* doctor */
-vrms_command_rows vrms_fence_rows;  /* fence test */
-vrms_command_rows vrms_gather_rows; /* answer, which vrmsd runs */
+vrms_command_rows vrms_planning_rows;     /* plan, drain, undrain, rebalance, place */
+vrms_command_rows vrms_status_rows;       /* status, failovers, node, top */
+vrms_command_rows vrms_daemon_rows;       /* tune, announce */
+vrms_command_rows vrms_events_rows;       /* events, explain */
+vrms_command_rows vrms_leave_rows;        /* leave */
+vrms_command_rows vrms_setup_rows;        /* setup */
+vrms_command_rows vrms_setup_report_rows; /* report */
+vrms_command_rows vrms_san_rows;          /* san */
+vrms_command_rows vrms_doctor_rows;       /* doctor */
+vrms_command_rows vrms_fence_rows;        /* fence test */
+vrms_command_rows vrms_answer_rows;       /* answer, which vrmsd runs */
 
 vrms_command_rows vrms_metrics_rows; /* metrics */
 vrms_command_rows vrms_storage_rows; /* storage */

@@ -10,9 +10,9 @@
 
 #define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
-struct vrms_words vrms_words(const char *format, ...)
+struct vrms_format vrms_format(const char *format, ...)
 {
-	struct vrms_words words;
+	struct vrms_format words;
 	va_list values;
 
 	va_start(values, format);
@@ -22,7 +22,7 @@ struct vrms_words vrms_words(const char *format, ...)
 	return words;
 }
 
-struct vrms_words vrms_words_span(int64_t ms)
+struct vrms_format vrms_format_span(int64_t ms)
 {
 	static const struct {
 		int64_t below_ms;
@@ -38,52 +38,52 @@ struct vrms_words vrms_words_span(int64_t ms)
 	while (at + 1 < VRMS_COUNT_OF(units) && ms >= units[at].below_ms) {
 		at++;
 	}
-	return vrms_words("%.*f %s", units[at].digits, (double)ms / units[at].unit_ms,
-			  units[at].name);
+	return vrms_format("%.*f %s", units[at].digits, (double)ms / units[at].unit_ms,
+			   units[at].name);
 }
 
-struct vrms_words vrms_words_date(int64_t time_s)
+struct vrms_format vrms_format_date(int64_t time_s)
 {
 	time_t when = (time_t)time_s, now = time(NULL);
 	struct tm parts, today;
 	char text[32];
 
 	if (localtime_r(&when, &parts) == NULL || localtime_r(&now, &today) == NULL) {
-		return vrms_words("-");
+		return vrms_format("-");
 	}
 	strftime(text, sizeof(text), parts.tm_year == today.tm_year ? "%b %T" : "%b %Y %T", &parts);
-	return vrms_words("%d %s", parts.tm_mday, text);
+	return vrms_format("%d %s", parts.tm_mday, text);
 }
 
-struct vrms_words vrms_words_bytes(int64_t bytes)
+struct vrms_format vrms_format_bytes(int64_t bytes)
 {
-	return bytes < 1 << 30 ? vrms_words("%.0f MiB", (double)bytes / (1 << 20))
-			       : vrms_words("%.1f GiB", (double)bytes / (1 << 30));
+	return bytes < 1 << 30 ? vrms_format("%.0f MiB", (double)bytes / (1 << 20))
+			       : vrms_format("%.1f GiB", (double)bytes / (1 << 30));
 }
 
-struct vrms_words vrms_words_vms(int64_t count)
+struct vrms_format vrms_format_vm_count(int64_t count)
 {
-	return vrms_words("%lld VM%s", (long long)count, count == 1 ? "" : "s");
+	return vrms_format("%lld VM%s", (long long)count, count == 1 ? "" : "s");
 }
 
-struct vrms_words vrms_words_share(const json_t *share)
+struct vrms_format vrms_format_percent(const json_t *share)
 {
-	return json_is_number(share) ? vrms_words("%.0f %%", 100 * json_number_value(share))
-				     : vrms_words("-");
+	return json_is_number(share) ? vrms_format("%.0f %%", 100 * json_number_value(share))
+				     : vrms_format("-");
 }
 
-struct vrms_words vrms_words_list(const json_t *names, size_t shown_max)
+struct vrms_format vrms_format_list(const json_t *names, size_t shown_max)
 {
-	struct vrms_words list = {""};
+	struct vrms_format list = {""};
 	size_t count = json_array_size(names);
 
 	for (size_t i = 0; i < count && i < shown_max; i++) {
 		const char *name = json_string_value(json_array_get(names, i));
 
 		list =
-		    vrms_words("%s%s%s", list.text, i > 0 ? ", " : "", name != NULL ? name : "?");
+		    vrms_format("%s%s%s", list.text, i > 0 ? ", " : "", name != NULL ? name : "?");
 	}
-	return count > shown_max ? vrms_words("%s and %zu more", list.text, count - shown_max)
+	return count > shown_max ? vrms_format("%s and %zu more", list.text, count - shown_max)
 				 : list;
 }
 
@@ -115,12 +115,12 @@ void vrms_shell_print(const char *word, FILE *out)
 	quote(word, "/:=@%+,", out);
 }
 
-struct vrms_words vrms_words_argument(const char *name)
+struct vrms_format vrms_format_argument(const char *name)
 {
-	struct vrms_words word = {""};
+	struct vrms_format word = {""};
 	FILE *out = VRMS_ALLOCATED(fmemopen(word.text, sizeof(word.text) - 1, "w"));
 
 	quote(name, "", out);
 	fclose(out);
-	return vrms_words("%s%s", name[0] == '-' ? "-- " : "", word.text);
+	return vrms_format("%s%s", name[0] == '-' ? "-- " : "", word.text);
 }

@@ -11,26 +11,26 @@
 
 #include "common/cleanup.h"
 
-struct vrms_words {
+struct vrms_format {
 	char text[1024];
 };
 
 /* As printf(), cut at the end of the room, and always UTF-8. */
-struct vrms_words vrms_words(const char *format, ...) VRMS_PRINTF(1, 2);
+struct vrms_format vrms_format(const char *format, ...) VRMS_PRINTF(1, 2);
 
-struct vrms_words vrms_words_span(int64_t ms);     /* "5 ms", "5.0 s", "5 min", "5.0 h", "5.0 d" */
-struct vrms_words vrms_words_date(int64_t time_s); /* "3 Dec 02:14:07", in local time */
-struct vrms_words vrms_words_bytes(int64_t bytes); /* "512 MiB", "4.0 GiB" */
-struct vrms_words vrms_words_vms(int64_t count);   /* "1 VM", "2 VMs" */
-struct vrms_words vrms_words_share(const json_t *share); /* "61 %" of 0.61; "-" of no number */
+struct vrms_format vrms_format_span(int64_t ms); /* "5 ms", "5.0 s", "5 min", "5.0 h", "5.0 d" */
+struct vrms_format vrms_format_date(int64_t time_s);         /* "3 Dec 02:14:07", in local time */
+struct vrms_format vrms_format_bytes(int64_t bytes);         /* "512 MiB", "4.0 GiB" */
+struct vrms_format vrms_format_vm_count(int64_t count);      /* "1 VM", "2 VMs" */
+struct vrms_format vrms_format_percent(const json_t *share); /* "61 %" of 0.61; "-" of no number */
 
 /* Of an array of texts: "a, b, c and 4 more". */
-struct vrms_words vrms_words_list(const json_t *names, size_t shown_max);
+struct vrms_format vrms_format_list(const json_t *names, size_t shown_max);
 
 /* Prints one word for a shell, in quotes where it needs them. */
 void vrms_shell_print(const char *word, FILE *out);
 
 /* A name as the last argument of a command for the shell: quoted, and behind "--", if need be. */
-struct vrms_words vrms_words_argument(const char *name);
+struct vrms_format vrms_format_argument(const char *name);
 
 #endif

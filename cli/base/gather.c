@@ -31,9 +31,9 @@ static const struct {
     {"host", vrms_answer_host},
     {"links", vrms_answer_links},
     {"losses", vrms_answer_losses},
-    {"storage", vrms_storage_answer},
-    {"trial", vrms_trial_answer},
-    {"vm", vrms_verbs_answer},
+    {"storage", vrms_peers_answer},
+    {"trial", vrms_setup_report_answer},
+    {"vm", vrms_requests_answer},
     {"checkup", vrms_checkup_answer},
     {"facts", vrms_facts_answer},
     {"reboot", vrms_reboot_answer},
@@ -196,7 +196,7 @@ static int run_answer(const struct vrms_call *call, struct vrms_error *error)
 					  : VRMS_EXIT_OK;
 }
 
-const struct vrms_command *vrms_gather_rows(void)
+const struct vrms_command *vrms_answer_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"answer", "QUESTION", .run = run_answer},

@@ -22,7 +22,7 @@ enum { CALL_MS = 120000, PIECE_BYTES = 400 };
 
 static volatile sig_atomic_t is_interrupted, ends_at_signal;
 
-void vrms_errand_let_end(bool may_end)
+void vrms_task_exit_on_signal(bool may_end)
 {
 	ends_at_signal = may_end;
 }
@@ -77,7 +77,7 @@ VRMS_PRINTF(2, 0) static json_t *print_string(bool mends, const char *format, va
 	return string;
 }
 
-json_t *vrms_sentence(const char *format, ...)
+json_t *vrms_json_message(const char *format, ...)
 {
 	va_list values;
 
@@ -88,13 +88,13 @@ json_t *vrms_sentence(const char *format, ...)
 	return string;
 }
 
-json_t *vrms_errand_keep(struct vrms_errand *errand, json_t *value)
+json_t *vrms_task_own(struct vrms_task *task, json_t *value)
 {
-	need_memory(value == NULL || json_array_append_new(errand->kept, value) == 0);
+	need_memory(value == NULL || json_array_append_new(task->kept, value) == 0);
 	return value;
 }
 
-const char *vrms_errand_text(struct vrms_errand *errand, const char *format, ...)
+const char *vrms_task_text(struct vrms_task *task, const char *format, ...)
 {
 	va_list values;
 
@@ -102,10 +102,10 @@ const char *vrms_errand_text(struct vrms_errand *errand, const char *format, ...
 	json_t *string = print_string(false, format, values);
 
 	va_end(values);
-	return json_string_value(vrms_errand_keep(errand, string));
+	return json_string_value(vrms_task_own(task, string));
 }
 
-static const char *join(struct vrms_errand *errand, const char *const *words)
+static const char *join(struct vrms_task *task, const char *const *words)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
@@ -117,38 +117,38 @@ static const char *join(struct vrms_errand *errand, const char *const *words)
 		vrms_shell_print(words[i], out);
 	}
 	need_memory(fclose(out) == 0);
-	return vrms_errand_text(errand, "%s", text);
+	return vrms_task_text(task, "%s", text);
 }
 
-const char *vrms_errand_quote(struct vrms_errand *errand, const char *word)
+const char *vrms_task_quote(struct vrms_task *task, const char *word)
 {
-	return join(errand, VRMS_ARGV(word));
+	return join(task, VRMS_ARGV(word));
 }
 
-const char *vrms_errand_argument(struct vrms_errand *errand, const char *word)
+const char *vrms_task_argument(struct vrms_task *task, const char *word)
 {
-	return join(errand, word[0] == '-' ? VRMS_ARGV("--", word) : VRMS_ARGV(word));
+	return join(task, word[0] == '-' ? VRMS_ARGV("--", word) : VRMS_ARGV(word));
 }
 
-const char *vrms_errand_path(struct vrms_errand *errand, const char *path)
+const char *vrms_task_path(struct vrms_task *task, const char *path)
 {
 	char *folder VRMS_CLEANUP(vrms_freep) =
 	    path == NULL || path[0] == '/' ? NULL : getcwd(NULL, 0);
 
-	return folder == NULL ? path : vrms_errand_text(errand, "%s/%s", folder, path);
+	return folder == NULL ? path : vrms_task_text(task, "%s/%s", folder, path);
 }
 
-const char *vrms_errand_date(struct vrms_errand *errand, int64_t ms)
+const char *vrms_task_date(struct vrms_task *task, int64_t ms)
 {
 	time_t at = time(NULL) + (time_t)((ms + 999) / 1000);
 	struct tm parts;
 	char text[32];
 
 	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&at, &parts));
-	return vrms_errand_text(errand, "%s", text);
+	return vrms_task_text(task, "%s", text);
 }
 
-const char *vrms_errand_time(struct vrms_errand *errand, int64_t time_s)
+const char *vrms_task_time(struct vrms_task *task, int64_t time_s)
 {
 	time_t at = (time_t)time_s;
 	struct tm parts;
@@ -158,32 +158,32 @@ const char *vrms_errand_time(struct vrms_errand *errand, int64_t time_s)
 		return "-";
 	}
 	strftime(text, sizeof(text), "%Y-%m-%d %H:%M", &parts);
-	return vrms_errand_text(errand, "%s", text);
+	return vrms_task_text(task, "%s", text);
 }
 
-int64_t vrms_errand_elapsed_ms(const struct vrms_errand *errand)
+int64_t vrms_task_elapsed_ms(const struct vrms_task *task)
 {
-	return vrms_clock_now_ms(vrms_clock_system()) - errand->began_ms;
+	return vrms_clock_now_ms(vrms_clock_system()) - task->began_ms;
 }
 
 /* ---- the admin */
 
-static void clear_progress(struct vrms_errand *errand)
+static void clear_progress(struct vrms_task *task)
 {
-	fputs(errand->has_progress ? "\r\033[K" : "", stderr);
-	errand->has_progress = false;
+	fputs(task->has_progress ? "\r\033[K" : "", stderr);
+	task->has_progress = false;
 }
 
-void vrms_errand_progress(struct vrms_errand *errand, const char *text)
+void vrms_task_progress(struct vrms_task *task, const char *text)
 {
 	if (isatty(STDERR_FILENO)) { /* not wrapped (DECAWM), or it could not be written over */
 		fprintf(stderr, "\r\033[?7l%3lld s  %s\033[K\033[?7h",
-			(long long)vrms_errand_elapsed_ms(errand) / 1000, vrms_show(text).text);
-		errand->has_progress = true;
+			(long long)vrms_task_elapsed_ms(task) / 1000, vrms_printable(text).text);
+		task->has_progress = true;
 	}
 }
 
-/* In pieces of whole characters: vrms_show() cuts what is long. */
+/* In pieces of whole characters: vrms_printable() cuts what is long. */
 static void print_line(const char *text, FILE *out)
 {
 	while (*text != '\0') {
@@ -194,22 +194,22 @@ static void print_line(const char *text, FILE *out)
 			length--;
 		}
 		snprintf(piece, sizeof(piece), "%.*s", (int)length, text);
-		fputs(vrms_show(piece).text, out);
+		fputs(vrms_printable(piece).text, out);
 		text += length;
 	}
 	fputc('\n', out);
 	fflush(out);
 }
 
-void vrms_errand_report(struct vrms_errand *errand, const char *key, json_t *entry)
+void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry)
 {
-	if (json_object_get(errand->report, key) == NULL) {
-		json_object_set_new(errand->report, key, json_array());
+	if (json_object_get(task->report, key) == NULL) {
+		json_object_set_new(task->report, key, json_array());
 	}
-	json_array_append_new(json_object_get(errand->report, key), entry);
+	json_array_append_new(json_object_get(task->report, key), entry);
 }
 
-void vrms_errand_say(struct vrms_errand *errand, const char *key, const char *format, ...)
+void vrms_task_print(struct vrms_task *task, const char *key, const char *format, ...)
 {
 	va_list values;
 
@@ -217,58 +217,58 @@ void vrms_errand_say(struct vrms_errand *errand, const char *key, const char *fo
 	json_t *line = print_string(true, format, values);
 
 	va_end(values);
-	if (!errand->options.json) {
-		clear_progress(errand);
+	if (!task->options.json) {
+		clear_progress(task);
 		/* What --dry-run prints is a script. */
-		fputs(errand->options.dry_run != NULL && strcmp(key, "commands") != 0 ? "# " : "",
-		      errand->out);
-		print_line(json_string_value(line), errand->out);
+		fputs(task->options.dry_run != NULL && strcmp(key, "commands") != 0 ? "# " : "",
+		      task->out);
+		print_line(json_string_value(line), task->out);
 	}
-	vrms_errand_report(errand, key, line);
+	vrms_task_report(task, key, line);
 }
 
-void vrms_errand_say_all(struct vrms_errand *errand, const char *key, const json_t *lines)
+void vrms_task_print_all(struct vrms_task *task, const char *key, const json_t *lines)
 {
 	for (size_t i = 0; i < json_array_size(lines); i++) {
-		vrms_errand_say(errand, key, "%s", json_string_value(json_array_get(lines, i)));
+		vrms_task_print(task, key, "%s", json_string_value(json_array_get(lines, i)));
 	}
 }
 
-void vrms_errand_say_lines(struct vrms_errand *errand, const char *key, const char *text)
+void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *text)
 {
 	for (; *(text += strspn(text, "\n")) != '\0'; text = strchrnul(text, '\n')) {
-		vrms_errand_say(errand, key, "%.*s", (int)strcspn(text, "\n"), text);
+		vrms_task_print(task, key, "%.*s", (int)strcspn(text, "\n"), text);
 	}
 }
 
-const char *vrms_errand_prompt(struct vrms_errand *errand, const char *question)
+const char *vrms_task_prompt(struct vrms_task *task, const char *question)
 {
 	char line[1024];
 
-	clear_progress(errand);
-	fprintf(stderr, "%s ", vrms_show(question).text);
+	clear_progress(task);
+	fprintf(stderr, "%s ", vrms_printable(question).text);
 	bool has_line = !is_interrupted && fgets(line, sizeof(line), stdin) != NULL;
 
 	fputs(has_line && isatty(STDIN_FILENO) ? "" : "\n", stderr);
-	errand->began_ms = vrms_clock_now_ms(vrms_clock_system()); /* thinking is not timed */
-	return has_line ? vrms_errand_text(errand, "%.*s", (int)strcspn(line, "\r\n"), line) : "";
+	task->began_ms = vrms_clock_now_ms(vrms_clock_system()); /* thinking is not timed */
+	return has_line ? vrms_task_text(task, "%.*s", (int)strcspn(line, "\r\n"), line) : "";
 }
 
-int vrms_errand_confirm(struct vrms_errand *errand, const char *matter)
+int vrms_task_confirm(struct vrms_task *task, const char *matter)
 {
-	if (errand->options.yes || errand->options.dry_run != NULL || errand->is_undoing) {
+	if (task->options.yes || task->options.dry_run != NULL || task->is_undoing) {
 		return 0;
 	}
-	if (!isatty(STDIN_FILENO) || errand->options.json) {
-		return vrms_error_set(errand->error, -ECANCELED, "%s; --yes goes on all the same",
+	if (!isatty(STDIN_FILENO) || task->options.json) {
+		return vrms_error_set(task->error, -ECANCELED, "%s; --yes goes on all the same",
 				      matter);
 	}
 	const char *answer =
-	    vrms_errand_prompt(errand, vrms_errand_text(errand, "%s. Go on? [y/N]", matter));
+	    vrms_task_prompt(task, vrms_task_text(task, "%s. Go on? [y/N]", matter));
 
 	return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0
 		   ? 0
-		   : vrms_error_set(errand->error, -ECANCELED, "not done");
+		   : vrms_error_set(task->error, -ECANCELED, "not done");
 }
 
 /* A caller that blocks these signals, as cli/planning/relocate.c does, receives them here. */
@@ -290,59 +290,59 @@ static void sleep_or_take_signal(int64_t ms)
 	}
 }
 
-int vrms_errand_sleep(struct vrms_errand *errand, int64_t ms)
+int vrms_task_sleep(struct vrms_task *task, int64_t ms)
 {
-	int64_t limit_ms = errand->options.timeout_ms;
+	int64_t limit_ms = task->options.timeout_ms;
 
-	sleep_or_take_signal(is_interrupted && !errand->is_undoing ? 0 : ms);
-	if (errand->is_undoing) {
+	sleep_or_take_signal(is_interrupted && !task->is_undoing ? 0 : ms);
+	if (task->is_undoing) {
 		return 0;
 	}
 	if (is_interrupted) {
-		return vrms_error_set(errand->error, -EINTR, "interrupted");
+		return vrms_error_set(task->error, -EINTR, "interrupted");
 	}
-	return ms > 0 && limit_ms > 0 && vrms_errand_elapsed_ms(errand) > limit_ms
-		   ? vrms_error_set(errand->error, VRMS_ERRAND_NOT_SO, "not done within %g s",
+	return ms > 0 && limit_ms > 0 && vrms_task_elapsed_ms(task) > limit_ms
+		   ? vrms_error_set(task->error, VRMS_TASK_NOT_SO, "not done within %g s",
 				    (double)limit_ms / 1000)
 		   : 0;
 }
 
 /* ---- programs */
 
-void vrms_errand_print_command(struct vrms_errand *errand, const char *const *argv)
+void vrms_task_print_command(struct vrms_task *task, const char *const *argv)
 {
-	vrms_errand_say(errand, "commands", "%s", join(errand, argv));
+	vrms_task_print(task, "commands", "%s", join(task, argv));
 }
 
-int vrms_errand_call(struct vrms_errand *errand, const char *const *argv)
+int vrms_task_call(struct vrms_task *task, const char *const *argv)
 {
-	if (errand->options.dry_run != NULL) {
-		vrms_errand_print_command(errand, argv);
+	if (task->options.dry_run != NULL) {
+		vrms_task_print_command(task, argv);
 		return 0;
 	}
 	return vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = CALL_MS},
-				errand->error);
+				task->error);
 }
 
 /* Not by common/child.h, whose children have a process group of their own, and so no terminal. */
-int vrms_errand_spawn(struct vrms_errand *errand, const char *const *argv)
+int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 {
 	posix_spawn_file_actions_t actions;
 	pid_t pid;
-	int status = -1, rc = vrms_errand_sleep(errand, 0);
+	int status = -1, rc = vrms_task_sleep(task, 0);
 
-	if (rc < 0 || errand->options.dry_run != NULL) {
-		return rc < 0 ? rc : vrms_errand_call(errand, argv);
+	if (rc < 0 || task->options.dry_run != NULL) {
+		return rc < 0 ? rc : vrms_task_call(task, argv);
 	}
-	clear_progress(errand);
+	clear_progress(task);
 	posix_spawn_file_actions_init(&actions);
-	if (errand->options.json) {
+	if (task->options.json) {
 		posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
 	}
 	rc = -posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
 	posix_spawn_file_actions_destroy(&actions);
 	if (rc < 0) {
-		return vrms_error_errno(errand->error, rc, "%s", argv[0]);
+		return vrms_error_errno(task->error, rc, "%s", argv[0]);
 	}
 	while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
 		kill(pid, SIGINT);
@@ -350,75 +350,75 @@ int vrms_errand_spawn(struct vrms_errand *errand, const char *const *argv)
 	if (status == 0) {
 		return 0;
 	}
-	return vrms_errand_sleep(errand, 0)
-		   ?: vrms_error_set(errand->error, -EIO, "%s has failed", argv[0]);
+	return vrms_task_sleep(task, 0)
+		   ?: vrms_error_set(task->error, -EIO, "%s has failed", argv[0]);
 }
 
 /* ---- the run */
 
-int vrms_errand_refresh(struct vrms_errand *errand)
+int vrms_task_refresh(struct vrms_task *task)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *cib = NULL;
-	int rc = vrms_cib_fetch(&text, errand->error);
+	int rc = vrms_cib_fetch(&text, task->error);
 
-	rc = rc < 0 ? rc : vrms_cib_read(text, strlen(text), "CIB", &cib, errand->error);
+	rc = rc < 0 ? rc : vrms_cib_read(text, strlen(text), "CIB", &cib, task->error);
 	if (rc == 0) {
-		vrms_cib_free(errand->cib);
-		free(errand->cib_text);
-		errand->cib = cib;
-		errand->cib_text = VRMS_TAKE(text);
+		vrms_cib_free(task->cib);
+		free(task->cib_text);
+		task->cib = cib;
+		task->cib_text = VRMS_TAKE(text);
 	}
 	return rc;
 }
 
-void vrms_errand_push_undo(struct vrms_errand *errand, struct vrms_errand_undo undo)
+void vrms_task_push_undo(struct vrms_task *task, struct vrms_task_undo undo)
 {
-	assert(errand->undo_count < VRMS_ERRAND_UNDOS_MAX);
-	if (errand->options.dry_run == NULL && !errand->is_undoing) {
-		errand->undos[errand->undo_count++] = undo;
+	assert(task->undo_count < VRMS_TASK_UNDOS_MAX);
+	if (task->options.dry_run == NULL && !task->is_undoing) {
+		task->undos[task->undo_count++] = undo;
 	}
 }
 
 /* After one has failed no other is tried: disks must not go while their VM may run. */
-static void undo_all(struct vrms_errand *errand)
+static void undo_all(struct vrms_task *task)
 {
-	const struct vrms_error first = *errand->error;
+	const struct vrms_error first = *task->error;
 	bool is_stuck = false;
 
-	errand->is_undoing = true;
-	errand->options.no_wait = false;
-	while (errand->undo_count > 0) {
-		const struct vrms_errand_undo *undo = &errand->undos[--errand->undo_count];
+	task->is_undoing = true;
+	task->options.no_wait = false;
+	while (task->undo_count > 0) {
+		const struct vrms_task_undo *undo = &task->undos[--task->undo_count];
 
-		if (!is_stuck && undo->run(errand, undo->what, undo->old) < 0) {
-			vrms_errand_say(errand, "notes",
+		if (!is_stuck && undo->run(task, undo->what, undo->old) < 0) {
+			vrms_task_print(task, "notes",
 					"not everything was undone (%s); left to do:",
-					errand->error->text);
+					task->error->text);
 			is_stuck = true;
 		}
 		if (is_stuck) {
-			vrms_errand_say(errand, "left", "%s", undo->by_hand);
+			vrms_task_print(task, "left", "%s", undo->by_hand);
 		}
 	}
-	*errand->error = first;
+	*task->error = first;
 }
 
-static int check_words(const struct vrms_errand *errand)
+static int check_words(const struct vrms_task *task)
 {
-	for (int i = 0; i < errand->word_count; i++) {
-		if (errand->words[i][0] == '\0' || !vrms_utf8_is(errand->words[i])) {
-			return vrms_error_set(errand->error, -EINVAL, "'%s' is empty, or not UTF-8",
-					      errand->words[i]);
+	for (int i = 0; i < task->word_count; i++) {
+		if (task->words[i][0] == '\0' || !vrms_utf8_is(task->words[i])) {
+			return vrms_error_set(task->error, -EINVAL, "'%s' is empty, or not UTF-8",
+					      task->words[i]);
 		}
 	}
 	return 0;
 }
 
-void vrms_errand_init(struct vrms_errand *errand, const struct vrms_errand_options *options,
-		      FILE *out, struct vrms_error *error)
+void vrms_task_init(struct vrms_task *task, const struct vrms_task_options *options, FILE *out,
+		    struct vrms_error *error)
 {
-	*errand = (struct vrms_errand){
+	*task = (struct vrms_task){
 	    .options = *options,
 	    .out = out,
 	    .error = error,
@@ -428,39 +428,40 @@ void vrms_errand_init(struct vrms_errand *errand, const struct vrms_errand_optio
 	};
 }
 
-void vrms_errand_done(struct vrms_errand *errand)
+void vrms_task_done(struct vrms_task *task)
 {
-	clear_progress(errand);
-	vrms_machines_free(errand->machines);
-	vrms_cib_free(errand->cib);
-	free(errand->cib_text);
-	json_decref(errand->report);
-	json_decref(errand->kept);
+	clear_progress(task);
+	vrms_managed_vms_free(task->vms);
+	vrms_cib_free(task->cib);
+	free(task->cib_text);
+	json_decref(task->report);
+	json_decref(task->kept);
 }
 
-int vrms_errand_run(const struct vrms_call *call, vrms_errand_work *work, struct vrms_error *error)
+int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error)
 {
-	struct vrms_errand errand;
+	struct vrms_task task;
 
-	vrms_errand_init(&errand, call->settings, stdout, error);
-	errand.words = call->argv;
-	errand.word_count = call->argc;
+	vrms_task_init(&task, call->settings, stdout, error);
+	task.words = call->argv;
+	task.word_count = call->argc;
 	catch_signals();
-	int rc = check_words(&errand) ?: work(&errand);
+	int rc = check_words(&task) ?: work(&task);
 
 	if (rc < 0) {
-		undo_all(&errand);
-		json_object_set_new(errand.report, "error", vrms_sentence("%s", error->text));
-		snprintf(error->text, sizeof(error->text), "%.511s", vrms_show(error->text).text);
+		undo_all(&task);
+		json_object_set_new(task.report, "error", vrms_json_message("%s", error->text));
+		snprintf(error->text, sizeof(error->text), "%.511s",
+			 vrms_printable(error->text).text);
 	}
-	clear_progress(&errand);
-	if (errand.options.json) {
-		json_object_set_new(errand.report, "holds", json_boolean(rc == 0));
-		json_object_set_new(errand.report, "took_ms",
-				    json_integer(vrms_errand_elapsed_ms(&errand)));
-		json_dumpf(errand.report, stdout, JSON_INDENT(1));
+	clear_progress(&task);
+	if (task.options.json) {
+		json_object_set_new(task.report, "holds", json_boolean(rc == 0));
+		json_object_set_new(task.report, "took_ms",
+				    json_integer(vrms_task_elapsed_ms(&task)));
+		json_dumpf(task.report, stdout, JSON_INDENT(1));
 		putchar('\n');
 	}
-	vrms_errand_done(&errand);
-	return rc == VRMS_ERRAND_NOT_SO ? VRMS_EXIT_NOT_SO : rc;
+	vrms_task_done(&task);
+	return rc == VRMS_TASK_NOT_SO ? VRMS_EXIT_NOT_SO : rc;
 }

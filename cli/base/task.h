@@ -18,12 +18,12 @@
 #include "pacemaker/cib.h"
 
 enum {
-	VRMS_ERRAND_NOT_SO = -EDOM, /* it was done and does not hold: exit status 2 */
-	VRMS_ERRAND_UNDOS_MAX = 128,
+	VRMS_TASK_NOT_SO = -EDOM, /* it was done and does not hold: exit status 2 */
+	VRMS_TASK_UNDOS_MAX = 128,
 };
 
 /* Of all commands; which one takes which is in table.c. */
-struct vrms_errand_options {
+struct vrms_task_options {
 	const char *connect, *dry_run, *on, *only, *os, *iso, *prefer, *backup, *virt_type;
 	const char *config_folder, *trash, *repository, *key_file;
 	struct vrms_texts disks, nets, params, apart, together;
@@ -34,98 +34,98 @@ struct vrms_errand_options {
 	bool no_watchdog, no_agent, no_start, no_save, keep_disks, delete_disks, wipe, mappings;
 };
 
-struct vrms_errand;
-struct vrms_machine;
+struct vrms_task;
+struct vrms_managed_vm;
 
-struct vrms_errand_undo {
-	int (*run)(struct vrms_errand *errand, const char *what, const char *old);
+struct vrms_task_undo {
+	int (*run)(struct vrms_task *task, const char *what, const char *old);
 	const char *what, *old;
 	const char *by_hand; /* the command that does the same */
 };
 
-struct vrms_errand {
-	struct vrms_errand_options options;
+struct vrms_task {
+	struct vrms_task_options options;
 	char **words; /* the arguments */
 	int word_count;
-	FILE *out; /* where vrms_errand_say() prints */
+	FILE *out; /* where vrms_task_print() prints */
 	struct vrms_error *error;
 	char *cib_text; /* both NULL: no Pacemaker answers on this host */
 	struct vrms_cib *cib;
-	const char *here;              /* hosts.c */
-	json_t *domains;               /* machine.c */
-	struct vrms_machine *machines; /* machine.c: all that are known so far */
-	json_t *silent;                /* machine.c: {host: why its libvirt told nothing} */
+	const char *here;            /* hosts.c */
+	json_t *domains;             /* machine.c */
+	struct vrms_managed_vm *vms; /* machine.c: all that are known so far */
+	json_t *silent;              /* machine.c: {host: why its libvirt told nothing} */
 	const char *forecast; /* commit.c: the CIB after the last change that was asked about */
 	json_t *report;       /* what --json prints */
 	json_t *kept;
 	int64_t began_ms;
 	bool is_undoing; /* signals, --no-wait and --timeout count no more, and nobody is asked */
 	bool has_progress;
-	struct vrms_errand_undo undos[VRMS_ERRAND_UNDOS_MAX];
+	struct vrms_task_undo undos[VRMS_TASK_UNDOS_MAX];
 	int undo_count;
 };
 
-typedef int vrms_errand_work(struct vrms_errand *errand);
+typedef int vrms_task_work(struct vrms_task *task);
 
 /* Does the work, undoes it when it fails, prints the JSON; returns as a vrms_command_run. */
-int vrms_errand_run(const struct vrms_call *call, vrms_errand_work *work, struct vrms_error *error);
+int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error);
 
 /* For a command outside `vrms vm` that takes some of its steps.  _done() accepts a zeroed one. */
-void vrms_errand_init(struct vrms_errand *errand, const struct vrms_errand_options *options,
-		      FILE *out, struct vrms_error *error);
-void vrms_errand_done(struct vrms_errand *errand);
+void vrms_task_init(struct vrms_task *task, const struct vrms_task_options *options, FILE *out,
+		    struct vrms_error *error);
+void vrms_task_done(struct vrms_task *task);
 
 /* Reads the CIB again: what was borrowed from the last one is gone. */
-VRMS_MUST_CHECK int vrms_errand_refresh(struct vrms_errand *errand);
+VRMS_MUST_CHECK int vrms_task_refresh(struct vrms_task *task);
 
 /* Keeps a value (the reference is taken over) or a text until the end. */
-json_t *vrms_errand_keep(struct vrms_errand *errand, json_t *value);
-const char *vrms_errand_text(struct vrms_errand *errand, const char *format, ...) VRMS_PRINTF(2, 3);
+json_t *vrms_task_own(struct vrms_task *task, json_t *value);
+const char *vrms_task_text(struct vrms_task *task, const char *format, ...) VRMS_PRINTF(2, 3);
 /* As a word for a shell; as a command's last argument, behind "--" where it needs that. */
-const char *vrms_errand_quote(struct vrms_errand *errand, const char *word);
-const char *vrms_errand_argument(struct vrms_errand *errand, const char *word);
+const char *vrms_task_quote(struct vrms_task *task, const char *word);
+const char *vrms_task_argument(struct vrms_task *task, const char *word);
 /* From the root, for other hosts and programs; NULL stays NULL. */
-const char *vrms_errand_path(struct vrms_errand *errand, const char *path);
+const char *vrms_task_path(struct vrms_task *task, const char *path);
 /* So many milliseconds from now, as Pacemaker's rules take it. */
-const char *vrms_errand_date(struct vrms_errand *errand, int64_t ms);
+const char *vrms_task_date(struct vrms_task *task, int64_t ms);
 /* Seconds since the epoch as local time to the minute; "-" for 0. */
-const char *vrms_errand_time(struct vrms_errand *errand, int64_t time_s);
-int64_t vrms_errand_elapsed_ms(const struct vrms_errand *errand);
+const char *vrms_task_time(struct vrms_task *task, int64_t time_s);
+int64_t vrms_task_elapsed_ms(const struct vrms_task *task);
 
 /* A line for the admin; with --json an entry of the report's array `key`. */
-void vrms_errand_say(struct vrms_errand *errand, const char *key, const char *format, ...)
+void vrms_task_print(struct vrms_task *task, const char *key, const char *format, ...)
     VRMS_PRINTF(3, 4);
-void vrms_errand_say_all(struct vrms_errand *errand, const char *key, const json_t *lines);
-void vrms_errand_say_lines(struct vrms_errand *errand, const char *key, const char *text);
+void vrms_task_print_all(struct vrms_task *task, const char *key, const json_t *lines);
+void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *text);
 /* An entry, which is taken over, for --json alone. */
-void vrms_errand_report(struct vrms_errand *errand, const char *key, json_t *entry);
+void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry);
 
 /* What goes on, in one line that is written over, where standard error is a terminal. */
-void vrms_errand_progress(struct vrms_errand *errand, const char *text);
+void vrms_task_progress(struct vrms_task *task, const char *text);
 
 /* Asks whether to go on in spite of the matter.  -ECANCELED: no, or no terminal and no --yes. */
-VRMS_MUST_CHECK int vrms_errand_confirm(struct vrms_errand *errand, const char *matter);
+VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *matter);
 /* A line from standard input; "" when there is none. */
-const char *vrms_errand_prompt(struct vrms_errand *errand, const char *question);
+const char *vrms_task_prompt(struct vrms_task *task, const char *question);
 
 /* While nothing needs undoing, a signal may end the process at once. */
-void vrms_errand_let_end(bool may_end);
+void vrms_task_exit_on_signal(bool may_end);
 
-/* -EINTR: a signal has come; VRMS_ERRAND_NOT_SO: the time of --timeout is over. */
-VRMS_MUST_CHECK int vrms_errand_sleep(struct vrms_errand *errand, int64_t ms);
+/* -EINTR: a signal has come; VRMS_TASK_NOT_SO: the time of --timeout is over. */
+VRMS_MUST_CHECK int vrms_task_sleep(struct vrms_task *task, int64_t ms);
 
 /* Runs a program at the admin's terminal for as long as it takes, and passes signals on.
  * With --dry-run its line is printed instead.  -EIO: it has failed, and has said why. */
-VRMS_MUST_CHECK int vrms_errand_spawn(struct vrms_errand *errand, const char *const *argv);
+VRMS_MUST_CHECK int vrms_task_spawn(struct vrms_task *task, const char *const *argv);
 /* The same for a short one that has nothing to say. */
-VRMS_MUST_CHECK int vrms_errand_call(struct vrms_errand *errand, const char *const *argv);
-void vrms_errand_print_command(struct vrms_errand *errand, const char *const *argv);
+VRMS_MUST_CHECK int vrms_task_call(struct vrms_task *task, const char *const *argv);
+void vrms_task_print_command(struct vrms_task *task, const char *const *argv);
 #define VRMS_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* To be done, the last first, when the work fails. */
-void vrms_errand_push_undo(struct vrms_errand *errand, struct vrms_errand_undo undo);
+void vrms_task_push_undo(struct vrms_task *task, struct vrms_task_undo undo);
 
 /* A JSON string of a formatted text, whatever bytes that has. */
-json_t *vrms_sentence(const char *format, ...) VRMS_PRINTF(1, 2);
+json_t *vrms_json_message(const char *format, ...) VRMS_PRINTF(1, 2);
 
 #endif

@@ -33,13 +33,13 @@ void vrms_page_done(struct vrms_page *page)
 
 void vrms_page_add(struct vrms_page *page, enum vrms_style style, const char *format, ...)
 {
-	struct vrms_words words;
+	struct vrms_format words;
 	va_list values;
 
 	va_start(values, format);
 	vsnprintf(words.text, sizeof(words.text), format, values);
 	va_end(values);
-	struct vrms_shown shown = vrms_show(words.text);
+	struct vrms_printable shown = vrms_printable(words.text);
 	size_t length = strlen(shown.text);
 
 	while (length > 0 && shown.text[length - 1] == ' ') {
@@ -57,12 +57,12 @@ void vrms_page_gap(struct vrms_page *page)
 	}
 }
 
-struct vrms_words vrms_page_cell(const char *text, int columns)
+struct vrms_format vrms_page_cell(const char *text, int columns)
 {
-	struct vrms_shown shown = vrms_printable_cut(text, columns);
+	struct vrms_printable shown = vrms_printable_cut(text, columns);
 
-	return vrms_words("%s%*s", shown.text,
-			  columns > shown.columns ? columns - shown.columns : 0, "");
+	return vrms_format("%s%*s", shown.text,
+			   columns > shown.columns ? columns - shown.columns : 0, "");
 }
 
 void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *label,
@@ -72,7 +72,8 @@ void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *
 	    (int)strlen(label) + 2 > LABEL_COLUMNS ? (int)strlen(label) + 2 : LABEL_COLUMNS;
 	int room = (page->columns < ENTRY_COLUMNS_MAX ? page->columns : ENTRY_COLUMNS_MAX) - indent;
 
-	while (page->is_terminal && room >= TEXT_COLUMNS_MIN && vrms_show(text).columns > room) {
+	while (page->is_terminal && room >= TEXT_COLUMNS_MIN &&
+	       vrms_printable(text).columns > room) {
 		int bytes = vrms_printable_fitting_bytes(text, room);
 		const char *blank = memrchr(text, ' ', (size_t)bytes + 1);
 
@@ -81,7 +82,7 @@ void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *
 		text += bytes + (text[bytes] == ' ');
 		label = "";
 	}
-	int between = room - vrms_show(text).columns - vrms_show(command).columns;
+	int between = room - vrms_printable(text).columns - vrms_printable(command).columns;
 
 	if (between >= 2) {
 		vrms_page_add(page, style, "%-*s%s%*s%s", indent, label, text, between, "",
@@ -133,7 +134,7 @@ int vrms_page_widest(const json_t *rows, const char *key, int least, int most)
 	int widest = 0;
 
 	VRMS_EACH (row, rows) {
-		int columns = vrms_show(vrms_field_text(row, key)).columns;
+		int columns = vrms_printable(vrms_field_text(row, key)).columns;
 
 		widest = columns > widest ? columns : widest;
 	}
@@ -148,7 +149,7 @@ void vrms_page_print_json(const json_t *value, bool in_one_line)
 	putchar('\n');
 }
 
-int vrms_page_deliver(const char *path, const char *text, mode_t mode, struct vrms_error *error)
+int vrms_page_write_file(const char *path, const char *text, mode_t mode, struct vrms_error *error)
 {
 	/* /dev/stdout is a link, which must not be replaced when it leads to a file. */
 	if (strcmp(path, "-") != 0 && strcmp(path, "/dev/stdout") != 0) {

@@ -49,7 +49,7 @@ void vrms_page_print(const struct vrms_page *page);
 bool vrms_page_has_colours(void);
 
 /* The text in exactly so many columns: filled with blanks, or cut with a tilde. */
-struct vrms_words vrms_page_cell(const char *text, int columns);
+struct vrms_format vrms_page_cell(const char *text, int columns);
 
 /* Columns of the widest of that member in an array of objects, within limits. */
 int vrms_page_widest(const json_t *rows, const char *key, int least, int most);
@@ -58,7 +58,7 @@ int vrms_page_widest(const json_t *rows, const char *key, int least, int most);
 void vrms_page_print_json(const json_t *value, bool in_one_line);
 
 /* Replaces a file with the text, as vrms_file_write() does; path "-" is standard output. */
-VRMS_MUST_CHECK int vrms_page_deliver(const char *path, const char *text, mode_t mode,
-				      struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_page_write_file(const char *path, const char *text, mode_t mode,
+					 struct vrms_error *error);
 
 #endif

@@ -60,7 +60,7 @@ void vrms_checkup_keep(const struct vrms_doctor_facts *facts, const json_t *repo
 	if (facts->cib == NULL) {
 		return;
 	}
-	json_auto_t *glance = vrms_doctor_glance(facts->cib), *seen = json_object();
+	json_auto_t *glance = vrms_doctor_quick_check(facts->cib), *seen = json_object();
 	json_auto_t *all = json_copy(json_object_get(report, "findings"));
 	json_t *findings = json_array();
 	size_t bytes = 0;
@@ -82,7 +82,7 @@ void vrms_checkup_keep(const struct vrms_doctor_facts *facts, const json_t *repo
 			json_sprintf("%s %lld %d", vrms_field_text(facts->cluster, "asker"),
 				     (long long)time(NULL), (int)getpid()),
 			"mark", mark_of(facts->cib), "findings", findings);
-	vrms_kept_write(NAME, own);
+	vrms_cache_write(NAME, own);
 }
 
 int vrms_checkup_run(struct vrms_error *error)
@@ -101,7 +101,7 @@ int vrms_checkup_run(struct vrms_error *error)
 
 json_t *vrms_checkup_offer(void)
 {
-	json_t *kept = vrms_kept_read(NAME, VALID_MS);
+	json_t *kept = vrms_cache_read(NAME, VALID_MS);
 
 	json_object_del(kept, "findings");
 	json_object_del(kept, "mark");
@@ -111,14 +111,14 @@ json_t *vrms_checkup_offer(void)
 int vrms_checkup_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	(void)arguments;
-	*ret_answer = vrms_kept_read(NAME, VALID_MS);
+	*ret_answer = vrms_cache_read(NAME, VALID_MS);
 	return *ret_answer != NULL ? 0
 				   : vrms_error_set(error, -ENOENT, "the doctor has not looked");
 }
 
 static json_t *find_youngest(json_t *answers)
 {
-	json_auto_t *kept = vrms_kept_read(NAME, VALID_MS);
+	json_auto_t *kept = vrms_cache_read(NAME, VALID_MS);
 	json_t *best = kept, *answer, *fetched = NULL;
 	const char *host, *keeper = NULL;
 
@@ -136,7 +136,7 @@ static json_t *find_youngest(json_t *answers)
 	    vrms_gather_one("checkup", NULL, keeper, FETCH_MS, &fetched, NULL) < 0) {
 		return VRMS_TAKE(kept);
 	}
-	vrms_kept_write(NAME, fetched);
+	vrms_cache_write(NAME, fetched);
 	return fetched;
 }
 

@@ -1,8 +1,8 @@
 /* checkup.h - the doctor's last findings, for commands that cannot wait for new ones.
  *
  * Each whole run by root leaves them in /run.  Other hosts fetch them when they are asked for a
- * status; the youngest count, by monotonic clocks.  What vrms_doctor_glance() finds is not kept
- * but found anew, so that an error in the CIB goes as soon as it is mended.
+ * status; the youngest count, by monotonic clocks.  What vrms_doctor_quick_check() finds is not
+ * kept but found anew, so that an error in the CIB goes as soon as it is mended.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -28,7 +28,7 @@ vrms_gather_answer_fn vrms_checkup_answer;
 /* {findings: [{id, level, object, text, mend, host}], the worst first, without the muted}, and if
  * a whole run is known at_s, and current: configuration and online hosts are as they were then.
  *
- * answers: {host: its answer to "host"}.  glance: of vrms_doctor_glance().
+ * answers: {host: its answer to "host"}.  glance: of vrms_doctor_quick_check().
  */
 json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const json_t *glance);
 

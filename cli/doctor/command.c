@@ -68,7 +68,7 @@ static int check_id(const char *id, struct vrms_error *error)
 		   ? 0
 		   : vrms_error_set(error, -ENOENT,
 				    "no check '%s'; \"vrms doctor explain\" lists them",
-				    vrms_show(id).text);
+				    vrms_printable(id).text);
 }
 
 static int check_live(const struct settings *settings, const char *what, struct vrms_error *error)
@@ -213,7 +213,7 @@ static enum vrms_level worst_of(const json_t *report)
 static int answer_monitor(const json_t *report, int rc, struct vrms_error *error)
 {
 	if (rc < 0 || check_seen(report, error) < 0) {
-		printf("VRMS UNKNOWN - %s\n", vrms_show(error->text).text);
+		printf("VRMS UNKNOWN - %s\n", vrms_printable(error->text).text);
 		vrms_error_clear(error);
 		return PLUGIN_UNKNOWN;
 	}
@@ -334,7 +334,7 @@ static int read_wish(const struct vrms_call *call, struct wish *wish, struct vrm
 	if (span_s <= 0 || span_s > (int64_t)MUTE_DAYS_MAX * VRMS_DAY_S) {
 		return vrms_error_set(error, -EINVAL,
 				      "'%s' is no time such as 2h, 3d or 2w (ten years at most)",
-				      vrms_show(call->argv[at]).text);
+				      vrms_printable(call->argv[at]).text);
 	}
 	int rc = check_id(wish->id, error);
 
@@ -362,7 +362,7 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 							  : "");
 	}
 	char *value VRMS_CLEANUP(vrms_freep) =
-	    vrms_mute_value(found, wish.until_s, vrms_show(wish.why).text);
+	    vrms_mute_value(found, wish.until_s, vrms_printable(wish.why).text);
 
 	/* In a set of its own, which crm and pcs do not hold against Pacemaker's list. */
 	vrms_mute_name(wish.id, wish.object, name);
@@ -371,7 +371,7 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 			 error);
 	VRMS_EACH (finding, rc == 0 ? found : NULL) {
 		printf("muted until %s: %s\n", vrms_doctor_date(wish.until_s, date),
-		       vrms_show(vrms_field_text(finding, "text")).text);
+		       vrms_printable(vrms_field_text(finding, "text")).text);
 	}
 	return rc;
 }

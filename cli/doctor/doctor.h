@@ -29,6 +29,6 @@ json_t *vrms_doctor_judge(const struct vrms_doctor_facts *facts);
 
 /* The findings, without the muted, that need only the CIB and this host's corosync.conf.  Starts no
  * program and waits for nobody. */
-json_t *vrms_doctor_glance(const struct vrms_cib *cib);
+json_t *vrms_doctor_quick_check(const struct vrms_cib *cib);
 
 #endif

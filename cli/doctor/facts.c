@@ -277,7 +277,7 @@ int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,
 	return rc;
 }
 
-json_t *vrms_doctor_glance(const struct vrms_cib *cib)
+json_t *vrms_doctor_quick_check(const struct vrms_cib *cib)
 {
 	json_t *ring = NULL;
 	int rc = vrms_probe_read_ring(VRMS_COROSYNC_FILE, &ring, NULL);

@@ -10,7 +10,8 @@
 
 enum { SHOWN_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };
 
-/* vrms_show() for a text of any length; returns whether it came out as it is.  out: may be NULL. */
+/* vrms_printable() for a text of any length; returns whether it came out as it is.  out: may be
+ * NULL. */
 static bool show(const char *text, FILE *out)
 {
 	bool is_same = true;
@@ -23,7 +24,7 @@ static bool show(const char *text, FILE *out)
 			size--;
 		}
 		*(char *)mempcpy(piece, text, size) = '\0';
-		struct vrms_shown shown = vrms_show(piece);
+		struct vrms_printable shown = vrms_printable(piece);
 
 		is_same = is_same && strcmp(shown.text, piece) == 0;
 		if (out != NULL) {
@@ -190,7 +191,7 @@ void vrms_doctor_print_plugin(const json_t *report)
 	static const char *const words[] = {"OK", "WARNING", "CRITICAL"};
 	const json_t *findings = json_object_get(report, "findings");
 	const json_t *worst = json_array_get(findings, 0);
-	struct vrms_shown shown = vrms_show(vrms_field_text(worst, "text"));
+	struct vrms_printable shown = vrms_printable(vrms_field_text(worst, "text"));
 	size_t counts[VRMS_ERROR + 1] = {0};
 
 	VRMS_EACH (finding, findings) {

@@ -64,22 +64,22 @@ static const xmlNode *describe_host(virConnectPtr connection)
 }
 
 /* Source: qemuMigrationSrcIsAllowed() of libvirt. */
-static const char *find_hindrance(const struct vrms_blueprint *blueprint, virDomainPtr domain)
+static const char *find_hindrance(const struct vrms_xml_edit *definition, virDomainPtr domain)
 {
-	for (const xmlNode *at = vrms_xml_child(blueprint->devices, "hostdev"); at != NULL;
+	for (const xmlNode *at = vrms_xml_child(definition->devices, "hostdev"); at != NULL;
 	     at = vrms_xml_next(at, "hostdev")) {
 		if (!vrms_xml_has(at, "type", "usb") && vrms_xml_child(at, "teaming") == NULL) {
 			return "a device of the host";
 		}
 	}
-	return vrms_xml_child(blueprint->devices, "filesystem") != NULL ? "a folder of the host"
-	       : virDomainSnapshotNum(domain, 0) > 0                    ? "libvirt snapshots"
-									: NULL;
+	return vrms_xml_child(definition->devices, "filesystem") != NULL ? "a folder of the host"
+	       : virDomainSnapshotNum(domain, 0) > 0                     ? "libvirt snapshots"
+									 : NULL;
 }
 
-static bool has_agent(const struct vrms_blueprint *blueprint)
+static bool has_agent(const struct vrms_xml_edit *definition)
 {
-	for (const xmlNode *at = vrms_xml_child(blueprint->devices, "channel"); at != NULL;
+	for (const xmlNode *at = vrms_xml_child(definition->devices, "channel"); at != NULL;
 	     at = vrms_xml_next(at, "channel")) {
 		if (vrms_xml_has(vrms_xml_child(at, "target"), "name", "org.qemu.guest_agent.0")) {
 			return vrms_xml_has(vrms_xml_child(at, "target"), "state", "connected");
@@ -114,24 +114,25 @@ static bool is_same_everywhere(const char *path)
 static void describe_active(virDomainPtr domain, json_t *row)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);
-	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
-	if (text == NULL || vrms_blueprint_open(&blueprint, text, "domain", NULL) < 0) {
+	if (text == NULL || vrms_xml_edit_open(&definition, text, "domain", NULL) < 0) {
 		return;
 	}
-	json_t *owns = json_pack("[s]", blueprint.domain->uuid);
+	json_t *owns = json_pack("[s]", definition.domain->uuid);
 
-	for (size_t i = 0; i < blueprint.domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &blueprint.domain->drives[i];
+	for (size_t i = 0; i < definition.domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &definition.domain->drives[i];
 
-		if (vrms_blueprint_owns(&blueprint, drive) && is_same_everywhere(drive->path)) {
+		if (vrms_xml_edit_owns_disk(&definition, drive) &&
+		    is_same_everywhere(drive->path)) {
 			json_array_append_new(owns, json_string(drive->path));
 		}
 	}
 	json_object_update_new(row, json_pack("{s:o, s:I, s:b, s:s*}", "owns", owns, "memory_mib",
-					      (json_int_t)blueprint.memory_mib, "agent",
-					      has_agent(&blueprint), "hindrance",
-					      find_hindrance(&blueprint, domain)));
+					      (json_int_t)definition.memory_mib, "agent",
+					      has_agent(&definition), "hindrance",
+					      find_hindrance(&definition, domain)));
 }
 
 static json_t *describe_domain(virDomainPtr domain)
@@ -185,7 +186,7 @@ int vrms_probe_domains(const struct vrms_probe_call *call)
 		json_array_append_new(rows, describe_domain(domains[i]));
 	}
 	json_object_set_new(call->facts, "uuid",
-			    json_string(vrms_blueprint_content(
+			    json_string(vrms_xml_edit_content(
 				vrms_xml_child(describe_host(connection), "uuid"))));
 	return 0;
 }
@@ -230,11 +231,11 @@ static void add_fit(virConnectPtr connection, const char *xml, bool starts_resou
 	json_auto_t *request =
 	    json_pack("{s:s, s:b}", "xml", xml, "start_resources", starts_resources);
 	json_auto_t *answer = json_object();
-	struct vrms_verb_call fit = {.request = request,
-				     .answer = answer,
-				     .connection = connection};
+	struct vrms_request_call fit = {.request = request,
+					.answer = answer,
+					.connection = connection};
 
-	if (request == NULL || vrms_verb_fit(&fit) < 0) {
+	if (request == NULL || vrms_request_fit(&fit) < 0) {
 		return;
 	}
 	const json_t *unshared = json_object_get(answer, "unshared");
@@ -250,22 +251,22 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 				   virConnectPtr connection, const char *cpu)
 {
 	const char *path = vrms_cib_param(call->cib, vm, call->node, "config");
-	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	struct vrms_error error = {"the resource has no parameter config"};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
 	if (path == NULL ||
 	    vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, &error) < 0 ||
-	    vrms_blueprint_open(&blueprint, text, path, &error) < 0) {
-		return json_pack("{s:o}", "error", vrms_sentence("%s", error.text));
+	    vrms_xml_edit_open(&definition, text, path, &error) < 0) {
+		return json_pack("{s:o}", "error", vrms_json_message("%s", error.text));
 	}
 	bool passes =
-	    vrms_xml_has(vrms_xml_child(blueprint.root, "cpu"), "mode", "host-passthrough");
-	json_t *row = json_pack("{s:s, s:I, s:s*}", "name", blueprint.domain->name, "digest",
-				digest_of(blueprint.text), "host_cpu", passes ? cpu : NULL);
+	    vrms_xml_has(vrms_xml_child(definition.root, "cpu"), "mode", "host-passthrough");
+	json_t *row = json_pack("{s:s, s:I, s:s*}", "name", definition.domain->name, "digest",
+				digest_of(definition.text), "host_cpu", passes ? cpu : NULL);
 
-	vrms_field_set_int(row, "memory_mib", (json_int_t)blueprint.memory_mib);
-	vrms_field_set_int(row, "cpus", (json_int_t)blueprint.cpu_count);
+	vrms_field_set_int(row, "memory_mib", (json_int_t)definition.memory_mib);
+	vrms_field_set_int(row, "cpus", (json_int_t)definition.cpu_count);
 	add_fit(connection, text,
 		vrms_cib_is_true(vrms_cib_param(call->cib, vm, call->node, "start_resources"),
 				 false),
@@ -274,8 +275,8 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 		json_object_del(row, "disk"); /* the agent makes it at the start */
 		json_object_del(row, "unshared");
 	}
-	for (size_t i = 0; i < blueprint.domain->written_files.count; i++) {
-		add_space(call, blueprint.domain->written_files.items[i], row);
+	for (size_t i = 0; i < definition.domain->written_files.count; i++) {
+		add_space(call, definition.domain->written_files.items[i], row);
 	}
 	return row;
 }
@@ -295,7 +296,7 @@ int vrms_probe_definitions(const struct vrms_probe_call *call)
 	for (; vm >= 0; vm = next_vm(call, vm)) {
 		json_object_set_new(rows, vrms_cib_resource(call->cib, vm)->id,
 				    describe_definition(call, vm, connection,
-							vrms_blueprint_content(
+							vrms_xml_edit_content(
 							    vrms_xml_child(cpu, "model"))));
 	}
 	add_space(call, "/var/lib/pacemaker", NULL);

@@ -70,10 +70,9 @@ static int begin(struct words *words, const char *command, const char *repositor
 				    "and name it in " POLICIES);
 }
 
-static int begin_here(struct vrms_errand *errand, struct words *words, const char *command)
+static int begin_here(struct vrms_task *task, struct words *words, const char *command)
 {
-	return begin(words, command, errand->options.repository, errand->options.key_file,
-		     errand->error);
+	return begin(words, command, task->options.repository, task->options.key_file, task->error);
 }
 
 /* 3 is the status of an alarm. */
@@ -100,23 +99,23 @@ static int read_json(const char *const *argv, int64_t timeout_ms, json_t **ret_v
 	return *ret_value != NULL ? 0 : vrms_error_set(error, -EIO, "%s", last);
 }
 
-int vrms_backups_check(struct vrms_errand *errand)
+int vrms_backups_check(struct vrms_task *task)
 {
 	struct words words VRMS_CLEANUP(words_done) = {0};
 
-	return begin_here(errand, &words, "list");
+	return begin_here(task, &words, "list");
 }
 
-int vrms_backups_query(struct vrms_errand *errand, const char *command, const char *vm,
+int vrms_backups_query(struct vrms_task *task, const char *command, const char *vm,
 		       int64_t timeout_ms, json_t **ret_rows)
 {
 	struct words words VRMS_CLEANUP(words_done) = {0};
-	int rc = begin_here(errand, &words, command);
+	int rc = begin_here(task, &words, command);
 
 	add(&words, VRMS_ARGV("--json", "--", vm));
-	rc = rc ?: read_json(words.argv, timeout_ms, ret_rows, errand->error);
+	rc = rc ?: read_json(words.argv, timeout_ms, ret_rows, task->error);
 	if (rc == 0) {
-		vrms_errand_keep(errand, *ret_rows);
+		vrms_task_own(task, *ret_rows);
 	}
 	return rc;
 }
@@ -146,8 +145,8 @@ static const char *double_dollars(const char *word, json_t *kept)
 		size_t length = strcspn(word, "$");
 
 		json_array_append_new(kept, text);
-		text = vrms_sentence("%s%.*s%s", json_string_value(text), (int)length, word,
-				     word[length] == '$' ? "$$" : "");
+		text = vrms_json_message("%s%.*s%s", json_string_value(text), (int)length, word,
+					 word[length] == '$' ? "$$" : "");
 		word += length;
 		if (*word == '\0') {
 			json_array_append_new(kept, text);
@@ -157,7 +156,7 @@ static const char *double_dollars(const char *word, json_t *kept)
 }
 
 /* vrmsd's unit has neither the memory for a backup nor leave to write it: it gets its own. */
-int vrms_verb_take(struct vrms_verb_call *call)
+int vrms_request_take(struct vrms_request_call *call)
 {
 	struct words words VRMS_CLEANUP(words_done) = {0};
 	bool needs_unit =
@@ -179,42 +178,41 @@ int vrms_verb_take(struct vrms_verb_call *call)
 	return rc;
 }
 
-int vrms_backups_take(struct vrms_errand *errand, const struct vrms_machine *machine,
-		      const char *note, bool is_kept, json_t **ret_point)
+int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *note,
+		      bool is_kept, json_t **ret_point)
 {
 	struct words words VRMS_CLEANUP(words_done) = {0};
 	json_auto_t *request =
-	    json_pack("{ss ss ss sb ss* ss* ss* si}", "verb", "take", "name", machine->name, "note",
-		      note, "keep", is_kept, "uri", vrms_hosts_param(errand, machine, "hypervisor"),
-		      "repository", vrms_errand_path(errand, errand->options.repository),
-		      "key_file", vrms_errand_path(errand, errand->options.key_file), "timeout_ms",
+	    json_pack("{ss ss ss sb ss* ss* ss* si}", "verb", "take", "name", vm->name, "note",
+		      note, "keep", is_kept, "uri", vrms_hosts_param(task, vm, "hypervisor"),
+		      "repository", vrms_task_path(task, task->options.repository), "key_file",
+		      vrms_task_path(task, task->options.key_file), "timeout_ms",
 		      VRMS_GATHER_TIMEOUT_MS_MAX);
-	const char *host = machine->host ?: vrms_hosts_here(errand);
+	const char *host = vm->host ?: vrms_hosts_here(task);
 	json_t *answer = NULL;
-	int rc = word_take(&words, request, errand->error) ?: vrms_errand_sleep(errand, 0);
+	int rc = word_take(&words, request, task->error) ?: vrms_task_sleep(task, 0);
 
-	if (rc == 0 && errand->options.dry_run != NULL) {
-		vrms_errand_say(errand, "notes", "on %s:", host);
-		vrms_errand_print_command(errand, words.argv);
+	if (rc == 0 && task->options.dry_run != NULL) {
+		vrms_task_print(task, "notes", "on %s:", host);
+		vrms_task_print_command(task, words.argv);
 	} else if (rc == 0) {
-		vrms_errand_progress(
-		    errand,
-		    vrms_errand_text(errand,
-				     "%s takes a restore point, to its end also after Ctrl-C",
-				     host));
-		vrms_errand_let_end(errand->undo_count == 0);
-		rc = vrms_hosts_ask(errand, machine, host, json_incref(request), &answer);
-		vrms_errand_let_end(false);
+		vrms_task_progress(
+		    task,
+		    vrms_task_text(task, "%s takes a restore point, to its end also after Ctrl-C",
+				   host));
+		vrms_task_exit_on_signal(task->undo_count == 0);
+		rc = vrms_hosts_ask(task, vm, host, json_incref(request), &answer);
+		vrms_task_exit_on_signal(false);
 	}
 	*ret_point = json_object_get(answer, "point");
 	return rc;
 }
 
-const char *vrms_backups_name(struct vrms_errand *errand, const char *vm, const json_t *point)
+const char *vrms_backups_name(struct vrms_task *task, const char *vm, const json_t *point)
 {
 	return point == NULL
-		   ? vrms_errand_text(errand, "%s@latest", vm)
-		   : vrms_errand_text(errand, "%s@%lld", vm, vrms_field_int(point, "sequence"));
+		   ? vrms_task_text(task, "%s@latest", vm)
+		   : vrms_task_text(task, "%s@%lld", vm, vrms_field_int(point, "sequence"));
 }
 
 const json_t *vrms_backups_part(const json_t *point, const char *name)
@@ -229,72 +227,71 @@ const json_t *vrms_backups_part(const json_t *point, const char *name)
 	return NULL;
 }
 
-int vrms_backups_restore(struct vrms_errand *errand, const struct vrms_machine *machine,
+int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			 const char *point, json_t *targets)
 {
 	struct words words VRMS_CLEANUP(words_done) = {0};
-	int rc = begin_here(errand, &words, "restore");
+	int rc = begin_here(task, &words, "restore");
 	const char *part;
 	json_t *path;
 
-	add_option(&words, "--connect", vrms_hosts_param(errand, machine, "hypervisor"));
+	add_option(&words, "--connect", vrms_hosts_param(task, vm, "hypervisor"));
 	json_object_foreach(targets, part, path)
 	{
 		add_option(&words, "--disk",
-			   vrms_errand_text(errand, "%s=%s", part, json_string_value(path)));
+			   vrms_task_text(task, "%s=%s", part, json_string_value(path)));
 	}
 	add(&words, VRMS_ARGV("--lock-wait", "10min", "--overwrite", "--", point));
 	if (rc == 0 && words.count == WORDS_MAX) {
-		rc = vrms_error_set(errand->error, -E2BIG, "%s has too many disks", machine->name);
+		rc = vrms_error_set(task->error, -E2BIG, "%s has too many disks", vm->name);
 	}
-	return rc ?: vrms_errand_spawn(errand, words.argv);
+	return rc ?: vrms_task_spawn(task, words.argv);
 }
 
 /* ---- policies outside a cluster */
 
-bool vrms_backups_has_policy(struct vrms_errand *errand, const char *vm)
+bool vrms_backups_has_policy(struct vrms_task *task, const char *vm)
 {
 	struct words words VRMS_CLEANUP(words_done) = {0};
 
-	return begin_here(errand, &words, "list") == 0 &&
+	return begin_here(task, &words, "list") == 0 &&
 	       vrms_policies_find(words.policies, vm) != NULL;
 }
 
-static const char *section_of(struct vrms_errand *errand, const char *vm, const char *how_often)
+static const char *section_of(struct vrms_task *task, const char *vm, const char *how_often)
 {
-	return vrms_errand_text(errand, "\n[vm \"%s\"] # by vrms vm\n%s = %s\n", vm,
-				strcmp(how_often, "no") == 0 ? "backup" : "incremental", how_often);
+	return vrms_task_text(task, "\n[vm \"%s\"] # by vrms vm\n%s = %s\n", vm,
+			      strcmp(how_often, "no") == 0 ? "backup" : "incremental", how_often);
 }
 
-int vrms_backups_set_policy(struct vrms_errand *errand, const char *vm, const char *how_often)
+int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *how_often)
 {
 	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
 	char *old VRMS_CLEANUP(vrms_freep) = NULL;
 	struct stat status;
 
-	if (errand->options.dry_run != NULL || stat(POLICIES, &status) < 0) {
+	if (task->options.dry_run != NULL || stat(POLICIES, &status) < 0) {
 		return 0;
 	}
-	int rc = vrms_text_read(POLICIES, POLICIES_BYTES_MAX, &old, NULL, errand->error);
+	int rc = vrms_text_read(POLICIES, POLICIES_BYTES_MAX, &old, NULL, task->error);
 	const char *text = old;
 
-	for (const char *const *word = VRMS_ARGV(VRMS_BACKUPS_WORDS); rc == 0 && *word != NULL;
+	for (const char *const *word = VRMS_ARGV(VRMS_BACKUPS_INTERVALS); rc == 0 && *word != NULL;
 	     word++) {
-		const char *section = section_of(errand, vm, *word), *found = strstr(text, section);
+		const char *section = section_of(task, vm, *word), *found = strstr(text, section);
 		const char *behind = found == NULL ? NULL : found + strlen(section);
 
 		/* One that the admin has added to is the admin's. */
 		if (found != NULL && strchr("[", behind[strspn(behind, "\n")]) != NULL) {
-			text =
-			    vrms_errand_text(errand, "%.*s%s", (int)(found - text), text, behind);
+			text = vrms_task_text(task, "%.*s%s", (int)(found - text), text, behind);
 		}
 	}
 	if (rc < 0 || (text == old && how_often == NULL)) {
 		return rc;
 	}
-	text = vrms_errand_text(errand, "%s%s", text,
-				how_often == NULL ? "" : section_of(errand, vm, how_often));
-	return vrms_policies_parse(text, POLICIES, &policies, errand->error)
+	text = vrms_task_text(task, "%s%s", text,
+			      how_often == NULL ? "" : section_of(task, vm, how_often));
+	return vrms_policies_parse(text, POLICIES, &policies, task->error)
 		   ?: vrms_file_write(POLICIES, text, strlen(text), status.st_mode & 0777,
-				      errand->error);
+				      task->error);
 }

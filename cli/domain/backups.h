@@ -9,39 +9,37 @@
 
 #include "cli/domain/lookup.h"
 
-#define VRMS_BACKUPS_META  "vrms-backup" /* meta attribute: how often the VM is backed up */
-#define VRMS_BACKUPS_WORDS "hourly", "daily", "weekly", "no"
+#define VRMS_BACKUPS_META      "vrms-backup" /* meta attribute: how often the VM is backed up */
+#define VRMS_BACKUPS_INTERVALS "hourly", "daily", "weekly", "no"
 
 /* -ENOENT, with what to do, when no repository is named. */
-VRMS_MUST_CHECK int vrms_backups_check(struct vrms_errand *errand);
+VRMS_MUST_CHECK int vrms_backups_check(struct vrms_task *task);
 
 /* What "vrms-backup COMMAND --json [VM]" prints, if it does within the time. */
-VRMS_MUST_CHECK int vrms_backups_query(struct vrms_errand *errand, const char *command,
-				       const char *vm, int64_t timeout_ms, json_t **ret_rows);
+VRMS_MUST_CHECK int vrms_backups_query(struct vrms_task *task, const char *command, const char *vm,
+				       int64_t timeout_ms, json_t **ret_rows);
 
 /* Takes a point on the machine's host; is_kept: no prune removes it.  With --dry-run *ret_point is
  * NULL. */
-VRMS_MUST_CHECK int vrms_backups_take(struct vrms_errand *errand,
-				      const struct vrms_machine *machine, const char *note,
-				      bool is_kept, json_t **ret_point);
+VRMS_MUST_CHECK int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				      const char *note, bool is_kept, json_t **ret_point);
 
 /* "web1@3"; point NULL: the newest. */
-const char *vrms_backups_name(struct vrms_errand *errand, const char *vm, const json_t *point);
+const char *vrms_backups_name(struct vrms_task *task, const char *vm, const json_t *point);
 
 /* A disk or file of a point, or NULL. */
 const json_t *vrms_backups_part(const json_t *point, const char *name);
 
 /* Writes parts of a point over what is there.  targets: {part: path}. */
-VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_errand *errand,
-					 const struct vrms_machine *machine, const char *point,
-					 json_t *targets);
+VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
+					 const char *point, json_t *targets);
 
 /* Does this host's backup.conf have the VM backed up? */
-bool vrms_backups_has_policy(struct vrms_errand *errand, const char *vm);
+bool vrms_backups_has_policy(struct vrms_task *task, const char *vm);
 
 /* For a VM outside the cluster: puts a section into this host's backup.conf, in place of one that
  * was written here before.  how_often: a word of --backup; NULL: only takes it out. */
-VRMS_MUST_CHECK int vrms_backups_set_policy(struct vrms_errand *errand, const char *vm,
+VRMS_MUST_CHECK int vrms_backups_set_policy(struct vrms_task *task, const char *vm,
 					    const char *how_often);
 
 #endif

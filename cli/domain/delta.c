@@ -415,12 +415,12 @@ static int steer(const struct vrms_delta *delta, const char *mover, const char *
 		 char **after, struct vrms_error *error)
 {
 	const struct vrms_cib_move move = {delta->resource, delta->name};
-	const struct vrms_cib_steering steering = {.moves = &move,
-						   .move_count = 1,
-						   .until = delta->until,
-						   .mover = mover};
+	const struct vrms_cib_moves steering = {.moves = &move,
+						.move_count = 1,
+						.until = delta->until,
+						.mover = mover};
 	char *steered = NULL;
-	int rc = vrms_cib_steer(*after != NULL ? *after : before, &steering, &steered, error);
+	int rc = vrms_cib_write_moves(*after != NULL ? *after : before, &steering, &steered, error);
 
 	if (steered != NULL) {
 		free(*after);

@@ -7,7 +7,7 @@
 #include "cli/domain/delta.h"
 #include "common/xml.h"
 
-const xmlNode *vrms_why_history(const struct vrms_cib *cib, int resource, int node)
+const xmlNode *vrms_explain_history(const struct vrms_cib *cib, int resource, int node)
 {
 	const xmlNode *all =
 	    vrms_xml_child(vrms_xml_child(vrms_cib_node(cib, node)->state, "lrm"), "lrm_resources");
@@ -20,10 +20,10 @@ const xmlNode *vrms_why_history(const struct vrms_cib *cib, int resource, int no
 }
 
 /* A probe that finds it running is recorded as a failure, too, with the result 0. */
-json_t *vrms_why_failed(const struct vrms_cib *cib, int resource, int node)
+json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node)
 {
 	for (const xmlNode *op =
-		 vrms_xml_child(vrms_why_history(cib, resource, node), "lrm_rsc_op");
+		 vrms_xml_child(vrms_explain_history(cib, resource, node), "lrm_rsc_op");
 	     op != NULL; op = vrms_xml_next(op, "lrm_rsc_op")) {
 		const char *reason = vrms_xml_get(op, "exit-reason") ?: "";
 
@@ -47,7 +47,7 @@ static int stop_at(void *context, int resource)
 	return resource == wanted[0] || resource == wanted[1] ? -EEXIST : 0;
 }
 
-bool vrms_why_names(const struct vrms_cib *cib, const char *name, int resource)
+bool vrms_explain_names(const struct vrms_cib *cib, const char *name, int resource)
 {
 	int wanted[] = {resource, vrms_cib_resource(cib, resource)->top};
 
@@ -68,18 +68,18 @@ static bool matches(const char *pattern, const char *id)
 	return is_found != (pattern[0] == '!');
 }
 
-bool vrms_why_concerns(const struct vrms_cib *cib, const xmlNode *constraint, int resource)
+bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constraint, int resource)
 {
 	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (vrms_why_names(cib, vrms_xml_get(constraint, names[i]), resource)) {
+		if (vrms_explain_names(cib, vrms_xml_get(constraint, names[i]), resource)) {
 			return true;
 		}
 	}
 	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
 		if (vrms_xml_is_named(at, "resource_ref") &&
-		    vrms_why_names(cib, vrms_xml_get(at, "id"), resource)) {
+		    vrms_explain_names(cib, vrms_xml_get(at, "id"), resource)) {
 			return true;
 		}
 	}
@@ -109,12 +109,12 @@ static bool bans(const struct vrms_cib *cib, const xmlNode *location, int node)
 	       vrms_cib_find_node(cib, vrms_xml_get(location, "node")) == node;
 }
 
-bool vrms_why_is_banned(const struct vrms_cib *cib, int resource, int node)
+bool vrms_explain_is_banned(const struct vrms_cib *cib, int resource, int node)
 {
 	for (const xmlNode *at =
 		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_location");
 	     at != NULL; at = vrms_xml_next(at, "rsc_location")) {
-		if (bans(cib, at, node) && vrms_why_concerns(cib, at, resource) &&
+		if (bans(cib, at, node) && vrms_explain_applies_to(cib, at, resource) &&
 		    vrms_xml_child(vrms_xml_child(at, "rule"), "date_expression") == NULL) {
 			return true;
 		}
@@ -141,11 +141,11 @@ static json_t *find_constraint(const struct vrms_cib *cib, int resource, int nod
 		int other = vrms_cib_find_resource(cib, with);
 
 		if (vrms_xml_is_named(at, "rsc_location") && bans(cib, at, node) &&
-		    vrms_why_concerns(cib, at, resource)) {
+		    vrms_explain_applies_to(cib, at, resource)) {
 			return json_sprintf("the constraint %s bans it", id);
 		}
 		if (other >= 0 && llabs(score_of(at)) == VRMS_CIB_INFINITY &&
-		    vrms_why_names(cib, vrms_xml_get(at, "rsc"), resource) &&
+		    vrms_explain_names(cib, vrms_xml_get(at, "rsc"), resource) &&
 		    runs_on(cib, other, node) != (score_of(at) > 0)) {
 			return json_sprintf("the constraint %s keeps it %s %s", id,
 					    score_of(at) > 0 ? "with" : "apart from", with);
@@ -203,14 +203,14 @@ static json_t *find_obstacle(const struct vrms_cib *cib, int resource, int node)
 			    : host->is_leaving                ? "shutting down"
 			    : host->is_standby                ? "in standby (vrms undrain)"
 			    : host->is_maintenance            ? "in maintenance"
-			    : host->is_ill                    ? "not healthy (node-health-strategy)"
+			    : host->is_unhealthy              ? "not healthy (node-health-strategy)"
 							      : NULL;
 
 	if (state != NULL) {
 		return json_sprintf("the host is %s", state);
 	}
 	if (vrms_cib_is_barred(cib, resource, node)) {
-		json_auto_t *last = vrms_why_failed(cib, resource, node);
+		json_auto_t *last = vrms_explain_failure(cib, resource, node);
 
 		return json_sprintf("barred by its fail count; %s",
 				    json_string_value(last) ?: "no failure is on record");
@@ -218,12 +218,12 @@ static json_t *find_obstacle(const struct vrms_cib *cib, int resource, int node)
 	return find_constraint(cib, resource, node);
 }
 
-json_t *vrms_why_not_on(const struct vrms_cib *cib, int resource, int node)
+json_t *vrms_explain_not_on(const struct vrms_cib *cib, int resource, int node)
 {
 	return find_obstacle(cib, resource, node) ?: find_shortage(cib, resource, node);
 }
 
-bool vrms_why_lacks_room(const struct vrms_cib *cib, int resource)
+bool vrms_explain_lacks_room(const struct vrms_cib *cib, int resource)
 {
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		json_auto_t *obstacle = find_obstacle(cib, resource, node),
@@ -300,7 +300,7 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 			     !vrms_xml_has(at, "score", "0");
 
 		if (binds && first >= 0 &&
-		    vrms_why_names(cib, vrms_xml_get(at, "then"), resource) &&
+		    vrms_explain_names(cib, vrms_xml_get(at, "then"), resource) &&
 		    vrms_cib_host(cib, first) < 0) {
 			json_array_append_new(
 			    reasons,
@@ -311,7 +311,7 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 	}
 }
 
-json_t *vrms_why_down(const struct vrms_cib *cib, int resource)
+json_t *vrms_explain_not_running(const struct vrms_cib *cib, int resource)
 {
 	json_t *reasons = json_array();
 
@@ -321,8 +321,8 @@ json_t *vrms_why_down(const struct vrms_cib *cib, int resource)
 	}
 	add_waits(cib, resource, reasons);
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		json_auto_t *against =
-		    vrms_why_not_on(cib, resource, node) ?: vrms_why_failed(cib, resource, node);
+		json_auto_t *against = vrms_explain_not_on(cib, resource, node)
+					   ?: vrms_explain_failure(cib, resource, node);
 
 		if (against != NULL && vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_GUEST) {
 			json_array_append_new(reasons,

@@ -13,27 +13,27 @@
 
 /* A new array of sentences about a primitive that runs nowhere: what holds everywhere, else what
  * each host has against it.  Empty when nothing is found. */
-json_t *vrms_why_down(const struct vrms_cib *cib, int resource);
+json_t *vrms_explain_not_running(const struct vrms_cib *cib, int resource);
 
 /* A new string: what the host has against it; NULL: nothing. */
-json_t *vrms_why_not_on(const struct vrms_cib *cib, int resource, int node);
+json_t *vrms_explain_not_on(const struct vrms_cib *cib, int resource, int node);
 
 /* Does a location constraint without an end keep it off the host? */
-bool vrms_why_is_banned(const struct vrms_cib *cib, int resource, int node);
+bool vrms_explain_is_banned(const struct vrms_cib *cib, int resource, int node);
 
 /* Would some host take it, if only that had room? */
-bool vrms_why_lacks_room(const struct vrms_cib *cib, int resource);
+bool vrms_explain_lacks_room(const struct vrms_cib *cib, int resource);
 
 /* A new string: its last failed operation there, with the agent's words; NULL: none. */
-json_t *vrms_why_failed(const struct vrms_cib *cib, int resource, int node);
+json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node);
 
 /* What the node has on record of it (<lrm_resource>); NULL: it has not even looked for it. */
-const xmlNode *vrms_why_history(const struct vrms_cib *cib, int resource, int node);
+const xmlNode *vrms_explain_history(const struct vrms_cib *cib, int resource, int node);
 
 /* Does a name in a constraint stand for it: its id, its group, a tag or a template?  Takes NULL. */
-bool vrms_why_names(const struct vrms_cib *cib, const char *name, int resource);
+bool vrms_explain_names(const struct vrms_cib *cib, const char *name, int resource);
 
 /* Does the constraint speak of it: by id, group, tag, template, set or pattern? */
-bool vrms_why_concerns(const struct vrms_cib *cib, const xmlNode *constraint, int resource);
+bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constraint, int resource);
 
 #endif

@@ -10,53 +10,51 @@
 
 enum { ASK_MS = 90000, NAME_MS = 5000 };
 
-const char *vrms_hosts_here(struct vrms_errand *errand)
+const char *vrms_hosts_here(struct vrms_task *task)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("crm_node", "--name"),
 					     .timeout_ms = NAME_MS};
 	struct utsname own = {0};
 
-	if (errand->here != NULL) {
-		return errand->here;
+	if (task->here != NULL) {
+		return task->here;
 	}
 	uname(&own);
-	int node =
-	    errand->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(errand->cib, own.nodename);
+	int node = task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(task->cib, own.nodename);
 
-	if (errand->cib != NULL && node < 0 && vrms_child_run(&spec, &result, NULL) == 0) {
+	if (task->cib != NULL && node < 0 && vrms_child_run(&spec, &result, NULL) == 0) {
 		*strchrnul(result.output, '\n') = '\0';
-		node = vrms_cib_find_node(errand->cib, result.output);
+		node = vrms_cib_find_node(task->cib, result.output);
 	}
-	errand->here =
-	    vrms_errand_text(errand, "%s",
-			     node < 0 ? own.nodename : vrms_cib_node(errand->cib, node)->name);
-	return errand->here;
+	task->here = vrms_task_text(task, "%s",
+				    node < 0 ? own.nodename : vrms_cib_node(task->cib, node)->name);
+	return task->here;
 }
 
-static bool is_here(struct vrms_errand *errand, const char *host)
+static bool is_here(struct vrms_task *task, const char *host)
 {
-	return host == NULL || strcasecmp(host, vrms_hosts_here(errand)) == 0;
+	return host == NULL || strcasecmp(host, vrms_hosts_here(task)) == 0;
 }
 
-int vrms_hosts_find(struct vrms_errand *errand, const char *name, const char **ret_name)
+int vrms_hosts_find(struct vrms_task *task, const char *name, const char **ret_name)
 {
 	struct vrms_command_guess guess = {.given = name};
 
-	for (int i = 0; i < (errand->cib == NULL ? 1 : vrms_cib_node_count(errand->cib)); i++) {
-		const char *known = errand->cib == NULL ? vrms_hosts_here(errand)
-							: vrms_cib_node(errand->cib, i)->name;
+	for (int i = 0; i < (task->cib == NULL ? 1 : vrms_cib_node_count(task->cib)); i++) {
+		const char *known =
+		    task->cib == NULL ? vrms_hosts_here(task) : vrms_cib_node(task->cib, i)->name;
 
 		if (strcasecmp(known, name) == 0) {
-			*ret_name = vrms_errand_text(errand, "%s", known);
+			*ret_name = vrms_task_text(task, "%s", known);
 			return 0;
 		}
 		vrms_command_guess_add(&guess, known);
 	}
-	return vrms_error_set(errand->error, -ENOENT, "unknown node '%s'%s", name,
+	return vrms_error_set(task->error, -ENOENT, "unknown node '%s'%s", name,
 			      guess.name == NULL
 				  ? ""
-				  : vrms_errand_text(errand, "; did you mean '%s'?", guess.name));
+				  : vrms_task_text(task, "; did you mean '%s'?", guess.name));
 }
 
 static const char *usual_param(const struct vrms_cib *cib, const char *name)
@@ -77,22 +75,22 @@ static const char *usual_param(const struct vrms_cib *cib, const char *name)
 	return usual;
 }
 
-json_t *vrms_hosts_usual_params(struct vrms_errand *errand)
+json_t *vrms_hosts_common_params(struct vrms_task *task)
 {
 	static const char *const names[] = {"hypervisor",     "migration_transport",
 					    "migration_user", "migration_network_suffix",
 					    "remoteuri",      "migrateuri",
 					    "migration_p2p",  "migration_tunnelled",
 					    "migration_tls",  "start_resources"};
-	json_t *params = vrms_errand_keep(errand, json_object());
+	json_t *params = vrms_task_own(task, json_object());
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
 		json_object_set_new(params, names[i],
-				    json_string(usual_param(errand->cib, names[i])));
+				    json_string(usual_param(task->cib, names[i])));
 	}
-	json_object_set_new(params, "hypervisor", json_string(errand->options.connect));
-	for (size_t i = 0; i < errand->options.params.count; i++) {
-		const char *pair = errand->options.params.rows[i], *end = strchrnul(pair, '=');
+	json_object_set_new(params, "hypervisor", json_string(task->options.connect));
+	for (size_t i = 0; i < task->options.params.count; i++) {
+		const char *pair = task->options.params.rows[i], *end = strchrnul(pair, '=');
 
 		json_object_setn_new(params, pair, (size_t)(end - pair),
 				     json_string(end + (*end == '=')));
@@ -100,26 +98,23 @@ json_t *vrms_hosts_usual_params(struct vrms_errand *errand)
 	return params;
 }
 
-const char *vrms_hosts_param(struct vrms_errand *errand, const struct vrms_machine *machine,
+const char *vrms_hosts_param(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			     const char *name)
 {
-	int resource = machine == NULL ? VRMS_CIB_NONE : vrms_machine_resource(errand, machine);
+	int resource = vm == NULL ? VRMS_CIB_NONE : vrms_managed_vm_resource(task, vm);
 
 	if (resource >= 0) {
-		return json_string_value(
-		    vrms_errand_keep(errand, json_string(vrms_cib_param(errand->cib, resource,
-									VRMS_CIB_NONE, name))));
+		return json_string_value(vrms_task_own(
+		    task, json_string(vrms_cib_param(task->cib, resource, VRMS_CIB_NONE, name))));
 	}
-	return json_string_value(json_object_get(machine != NULL && machine->params != NULL
-						     ? machine->params
-						     : vrms_hosts_usual_params(errand),
-						 name));
+	return json_string_value(json_object_get(
+	    vm != NULL && vm->params != NULL ? vm->params : vrms_hosts_common_params(task), name));
 }
 
-int vrms_hosts_uri(struct vrms_errand *errand, const struct vrms_machine *machine, const char *host,
+int vrms_hosts_uri(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
 		   const char **ret_uri)
 {
-	const char *own = vrms_hosts_param(errand, machine, "hypervisor");
+	const char *own = vrms_hosts_param(task, vm, "hypervisor");
 	char uri[VRMS_URI_BYTES];
 
 	if (host == NULL) {
@@ -127,26 +122,25 @@ int vrms_hosts_uri(struct vrms_errand *errand, const struct vrms_machine *machin
 		return 0;
 	}
 	const struct vrms_vm_config config = {
-	    .remoteuri = vrms_hosts_param(errand, machine, "remoteuri"),
-	    .migration_transport = vrms_hosts_param(errand, machine, "migration_transport"),
-	    .migration_user = vrms_hosts_param(errand, machine, "migration_user"),
-	    .migration_network_suffix =
-		vrms_hosts_param(errand, machine, "migration_network_suffix"),
+	    .remoteuri = vrms_hosts_param(task, vm, "remoteuri"),
+	    .migration_transport = vrms_hosts_param(task, vm, "migration_transport"),
+	    .migration_user = vrms_hosts_param(task, vm, "migration_user"),
+	    .migration_network_suffix = vrms_hosts_param(task, vm, "migration_network_suffix"),
 	};
-	int rc = vrms_vm_peer_uri(&config, own ?: "qemu:///system", host, uri, errand->error);
+	int rc = vrms_vm_peer_uri(&config, own ?: "qemu:///system", host, uri, task->error);
 
 	if (rc == 0) {
-		*ret_uri = vrms_errand_text(errand, "%s", uri);
+		*ret_uri = vrms_task_text(task, "%s", uri);
 	}
 	return rc;
 }
 
-static json_t *failure(struct vrms_errand *errand, const char *why)
+static json_t *failure(struct vrms_task *task, const char *why)
 {
-	return vrms_errand_keep(errand, json_pack("{so}", "failure", vrms_sentence("%s", why)));
+	return vrms_task_own(task, json_pack("{so}", "failure", vrms_json_message("%s", why)));
 }
 
-static json_t *ask_child(struct vrms_errand *errand, const json_t *request)
+static json_t *ask_child(struct vrms_task *task, const json_t *request)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request, JSON_COMPACT);
@@ -157,67 +151,63 @@ static json_t *ask_child(struct vrms_errand *errand, const json_t *request)
 	int rc = vrms_child_run(&spec, &result, &why);
 
 	if (rc < 0) {
-		return failure(errand, rc == -ETIMEDOUT ? "libvirt or the storage does not answer"
-							: why.text);
+		return failure(task, rc == -ETIMEDOUT ? "libvirt or the storage does not answer"
+						      : why.text);
 	}
-	return json_object_get(vrms_errand_keep(errand, json_loads(result.output, 0, NULL)),
-			       "answer")
-		   ?: failure(errand, "\"vrms answer vm\" has ended without an answer");
+	return json_object_get(vrms_task_own(task, json_loads(result.output, 0, NULL)), "answer")
+		   ?: failure(task, "\"vrms answer vm\" has ended without an answer");
 }
 
 /* gathered: what vrmsd has brought. */
-static json_t *answer_of(struct vrms_errand *errand, const struct vrms_machine *machine,
-			 const char *host, json_t *request, const json_t *gathered)
+static json_t *answer_of(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
+			 json_t *request, const json_t *gathered)
 {
 	json_t *answer = json_object_get(json_object_get(gathered, host), "answer");
 	const char *uri = NULL;
 
-	if (answer != NULL || is_here(errand, host)) {
-		return answer ?: ask_child(errand, request);
+	if (answer != NULL || is_here(task, host)) {
+		return answer ?: ask_child(task, request);
 	}
-	if (vrms_hosts_uri(errand, machine, host, &uri) < 0) {
-		return failure(errand, errand->error->text);
+	if (vrms_hosts_uri(task, vm, host, &uri) < 0) {
+		return failure(task, task->error->text);
 	}
-	json_t *afar = vrms_errand_keep(errand, json_pack("{ss sb}", "uri", uri, "afar", true));
+	json_t *afar = vrms_task_own(task, json_pack("{ss sb}", "uri", uri, "afar", true));
 
 	json_object_update_missing(afar, request);
-	answer = ask_child(errand, afar);
+	answer = ask_child(task, afar);
 	json_object_set_new(answer, "afar", json_true());
 	return answer;
 }
 
-static json_t *gather(struct vrms_errand *errand, const json_t *request, const char *host)
+static json_t *gather(struct vrms_task *task, const json_t *request, const char *host)
 {
 	json_t *hosts = NULL;
 
 	return vrms_gather("vm", request, host, vrms_field_int(request, "timeout_ms"), &hosts,
 			   NULL) < 0
 		   ? NULL
-		   : vrms_errand_keep(errand, hosts);
+		   : vrms_task_own(task, hosts);
 }
 
-static json_t *fill_in(struct vrms_errand *errand, const struct vrms_machine *machine,
-		       json_t *request)
+static json_t *fill_in(struct vrms_task *task, const struct vrms_managed_vm *vm, json_t *request)
 {
-	request = vrms_errand_keep(errand, request ?: json_object());
-	json_object_update_missing_new(request,
-				       json_pack("{ss* ss* si}", "uri",
-						 vrms_hosts_param(errand, machine, "hypervisor"),
-						 "name", machine == NULL ? NULL : machine->name,
-						 "timeout_ms", ASK_MS));
+	request = vrms_task_own(task, request ?: json_object());
+	json_object_update_missing_new(request, json_pack("{ss* ss* si}", "uri",
+							  vrms_hosts_param(task, vm, "hypervisor"),
+							  "name", vm == NULL ? NULL : vm->name,
+							  "timeout_ms", ASK_MS));
 	return request;
 }
 
-int vrms_hosts_ask(struct vrms_errand *errand, const struct vrms_machine *machine, const char *host,
+int vrms_hosts_ask(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
 		   json_t *request, json_t **ret_answer)
 {
-	request = fill_in(errand, machine, request);
-	json_t *answer = answer_of(errand, machine, host, request,
-				   is_here(errand, host) ? NULL : gather(errand, request, host));
+	request = fill_in(task, vm, request);
+	json_t *answer = answer_of(task, vm, host, request,
+				   is_here(task, host) ? NULL : gather(task, request, host));
 
 	if (json_object_get(answer, "failure") != NULL) {
-		return vrms_error_set(errand->error, -EIO, "%s: %s",
-				      host ?: vrms_hosts_here(errand),
+		return vrms_error_set(task->error, -EIO, "%s: %s", host ?: vrms_hosts_here(task),
 				      vrms_field_text(answer, "failure"));
 	}
 	if (ret_answer != NULL) {
@@ -226,37 +216,36 @@ int vrms_hosts_ask(struct vrms_errand *errand, const struct vrms_machine *machin
 	return 0;
 }
 
-json_t *vrms_hosts_ask_all(struct vrms_errand *errand, const struct vrms_machine *machine,
+json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   json_t *request)
 {
-	json_t *answers = vrms_errand_keep(errand, json_object());
-	const char *here = vrms_hosts_here(errand);
+	json_t *answers = vrms_task_own(task, json_object());
+	const char *here = vrms_hosts_here(task);
 
-	request = fill_in(errand, machine, request);
-	const json_t *gathered = errand->cib == NULL ? NULL : gather(errand, request, NULL);
+	request = fill_in(task, vm, request);
+	const json_t *gathered = task->cib == NULL ? NULL : gather(task, request, NULL);
 
-	json_object_set(answers, here, answer_of(errand, machine, here, request, gathered));
-	for (int i = 0; errand->cib != NULL && i < vrms_cib_node_count(errand->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(errand->cib, i);
+	json_object_set(answers, here, answer_of(task, vm, here, request, gathered));
+	for (int i = 0; task->cib != NULL && i < vrms_cib_node_count(task->cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
 
 		if (node->is_online && node->kind != VRMS_CIB_NODE_GUEST &&
-		    !is_here(errand, node->name)) {
+		    !is_here(task, node->name)) {
 			json_object_set(answers, node->name,
-					answer_of(errand, machine, node->name, request, gathered));
+					answer_of(task, vm, node->name, request, gathered));
 		}
 	}
 	return answers;
 }
 
-int vrms_hosts_virsh(struct vrms_errand *errand, const struct vrms_machine *machine,
-		     const char *verb, const char *argv[VRMS_HOSTS_WORDS_MAX])
+int vrms_hosts_virsh(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *verb,
+		     const char *argv[VRMS_HOSTS_ARGS_MAX])
 {
 	const char *uri = NULL;
 	int count = 0,
-	    rc = vrms_hosts_uri(errand, machine,
-				is_here(errand, machine->host) ? NULL : machine->host, &uri);
+	    rc = vrms_hosts_uri(task, vm, is_here(task, vm->host) ? NULL : vm->host, &uri);
 
-	memset(argv, 0, VRMS_HOSTS_WORDS_MAX * sizeof(*argv));
+	memset(argv, 0, VRMS_HOSTS_ARGS_MAX * sizeof(*argv));
 	argv[count++] = "virsh";
 	if (uri != NULL) {
 		argv[count++] = "-c";
@@ -265,54 +254,53 @@ int vrms_hosts_virsh(struct vrms_errand *errand, const struct vrms_machine *mach
 	argv[count++] = verb;
 	argv[count++] = "--domain";
 	/* virsh takes a number for the id of a domain, which may be another's; not with a UUID. */
-	argv[count++] = machine->name[strspn(machine->name, "+0123456789")] == '\0' &&
-				machine->uuid != NULL && machine->uuid[0] != '\0'
-			    ? machine->uuid
-			    : machine->name;
+	argv[count++] = vm->name[strspn(vm->name, "+0123456789")] == '\0' && vm->uuid != NULL &&
+				vm->uuid[0] != '\0'
+			    ? vm->uuid
+			    : vm->name;
 	return rc < 0 ? rc : count;
 }
 
-int vrms_hosts_act(struct vrms_errand *errand, struct vrms_machine *machine, const char *verb)
+int vrms_hosts_act(struct vrms_task *task, struct vrms_managed_vm *vm, const char *verb)
 {
-	const char *argv[VRMS_HOSTS_WORDS_MAX];
+	const char *argv[VRMS_HOSTS_ARGS_MAX];
 	json_t *answer = NULL;
 	int rc;
 
-	if (errand->options.dry_run != NULL && strcmp(verb, "state") != 0) {
-		rc = vrms_hosts_virsh(errand, machine, verb, argv);
-		return rc < 0 ? rc : vrms_errand_call(errand, argv);
+	if (task->options.dry_run != NULL && strcmp(verb, "state") != 0) {
+		rc = vrms_hosts_virsh(task, vm, verb, argv);
+		return rc < 0 ? rc : vrms_task_call(task, argv);
 	}
-	rc = vrms_hosts_ask(errand, machine, machine->host, VRMS_VERB(verb), &answer);
+	rc = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST(verb), &answer);
 	if (rc == 0) {
-		machine->state = vrms_field_text(answer, "state");
+		vm->state = vrms_field_text(answer, "state");
 	}
-	return rc < 0 ? vrms_error_wrap(errand->error, rc, "%s", machine->name) : 0;
+	return rc < 0 ? vrms_error_wrap(task->error, rc, "%s", vm->name) : 0;
 }
 
-json_t *vrms_hosts_fit_request(struct vrms_errand *errand, const struct vrms_machine *machine,
+json_t *vrms_hosts_fit_request(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			       const char *xml, json_t *planned)
 {
 	return json_pack("{ss ss sO* sb}", "verb", "fit", "xml", xml, "planned", planned,
 			 "start_resources",
-			 vrms_cib_is_true(vrms_hosts_param(errand, machine, "start_resources"),
-					  false));
+			 vrms_cib_is_true(vrms_hosts_param(task, vm, "start_resources"), false));
 }
 
-void vrms_hosts_judge_fit(const char *host, json_t *fit, json_t *home, json_t *problems)
+void vrms_hosts_add_problems(const char *host, json_t *fit, json_t *home, json_t *problems)
 {
 	const json_t *found = json_object_get(fit, "problems");
 	const char *path;
 	json_t *identity;
 
 	if (json_object_get(fit, "failure") != NULL) {
-		json_array_append_new(problems, vrms_sentence("%s: %s", host,
-							      vrms_field_text(fit, "failure")));
+		json_array_append_new(problems, vrms_json_message("%s: %s", host,
+								  vrms_field_text(fit, "failure")));
 	}
 	for (size_t i = 0; i < json_array_size(found); i++) {
 		json_array_append_new(problems,
-				      vrms_sentence("%s: %s", host,
-						    json_string_value(json_array_get(found, i))
-							?: "?"));
+				      vrms_json_message("%s: %s", host,
+							json_string_value(json_array_get(found, i))
+							    ?: "?"));
 	}
 	json_object_foreach(json_object_get(fit, "unshared"), path, identity)
 	{
@@ -321,7 +309,7 @@ void vrms_hosts_judge_fit(const char *host, json_t *fit, json_t *home, json_t *p
 		if (there != NULL && !json_equal(there, identity)) {
 			json_array_append_new(
 			    problems,
-			    vrms_sentence(
+			    vrms_json_message(
 				"%s: %s is on that host's own file system, not on shared storage",
 				host, path));
 		}

@@ -17,42 +17,41 @@
 
 enum { CIB_BYTES_MAX = 1 << 30 };
 
-struct vrms_machine *vrms_machine_add(struct vrms_errand *errand,
-				      const struct vrms_machine *machine)
+struct vrms_managed_vm *vrms_managed_vm_add(struct vrms_task *task,
+					    const struct vrms_managed_vm *vm)
 {
-	struct vrms_machine **end = &errand->machines;
+	struct vrms_managed_vm **end = &task->vms;
 
 	while (*end != NULL) {
 		end = &(*end)->next;
 	}
 	*end = malloc(sizeof(**end));
 	if (*end == NULL) {
-		vrms_error_set(errand->error, -ENOMEM, "out of memory");
+		vrms_error_set(task->error, -ENOMEM, "out of memory");
 		return NULL;
 	}
-	**end = *machine;
+	**end = *vm;
 	return *end;
 }
 
-void vrms_machines_free(struct vrms_machine *machines)
+void vrms_managed_vms_free(struct vrms_managed_vm *vms)
 {
-	while (machines != NULL) {
-		struct vrms_machine *next = machines->next;
+	while (vms != NULL) {
+		struct vrms_managed_vm *next = vms->next;
 
-		free(machines);
-		machines = next;
+		free(vms);
+		vms = next;
 	}
 }
 
-int vrms_machine_resource(const struct vrms_errand *errand, const struct vrms_machine *machine)
+int vrms_managed_vm_resource(const struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	return errand->cib == NULL ? VRMS_CIB_NONE
-				   : vrms_cib_find_resource(errand->cib, machine->id);
+	return task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_resource(task->cib, vm->id);
 }
 
-bool vrms_machine_is(const struct vrms_machine *machine, const char *state)
+bool vrms_managed_vm_is(const struct vrms_managed_vm *vm, const char *state)
 {
-	return strcmp(machine->state, state) == 0;
+	return strcmp(vm->state, state) == 0;
 }
 
 /* The abort of a migration erases the VM's history on the source.  If Pacemaker leaves that host
@@ -67,107 +66,105 @@ static int find_silent_source(const struct vrms_cib *cib, int resource, const ch
 		   : VRMS_CIB_NONE;
 }
 
-void vrms_machine_locate(struct vrms_errand *errand, struct vrms_machine *machine)
+void vrms_managed_vm_locate(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	int resource = vrms_machine_resource(errand, machine);
+	int resource = vrms_managed_vm_resource(task, vm);
 
 	if (resource < 0) {
 		return;
 	}
-	int node = vrms_cib_host(errand->cib, resource);
+	int node = vrms_cib_host(task->cib, resource);
 
 	if (node < 0) {
-		node = find_silent_source(errand->cib, resource, machine->source);
+		node = find_silent_source(task->cib, resource, vm->source);
 	}
-	machine->host = NULL;
-	machine->state = "stopped";
+	vm->host = NULL;
+	vm->state = "stopped";
 	if (node < 0) {
 		return;
 	}
-	const struct vrms_cib_node *host = vrms_cib_node(errand->cib, node);
-	struct vrms_cib_run run = vrms_cib_run(errand->cib, resource, node);
+	const struct vrms_cib_node *host = vrms_cib_node(task->cib, node);
+	struct vrms_cib_run run = vrms_cib_run(task->cib, resource, node);
 
-	machine->host = vrms_errand_text(errand, "%s", host->name);
-	machine->state = !host->is_online                  ? "lost"
-			 : run.is_moving || run.is_leaving ? "migrating"
-			 : run.is_busy                     ? "changing"
-			 : run.is_stuck                    ? "failed"
-							   : "running";
+	vm->host = vrms_task_text(task, "%s", host->name);
+	vm->state = !host->is_online                  ? "lost"
+		    : run.is_moving || run.is_leaving ? "migrating"
+		    : run.is_busy                     ? "changing"
+		    : run.is_stuck                    ? "failed"
+						      : "running";
 }
 
 /* Without the file, the name is guessed from the file's, as the agent does. */
-static void identify(struct vrms_errand *errand, struct vrms_machine *machine)
+static void identify(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 	size_t size;
 
-	if (vrms_text_read(machine->config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &size, NULL) < 0 ||
-	    vrms_domain_xml_parse(text, size, machine->config, &xml, NULL) < 0) {
-		const char *file = basename(machine->config), *dot = strrchr(file, '.');
+	if (vrms_text_read(vm->config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &size, NULL) < 0 ||
+	    vrms_domain_xml_parse(text, size, vm->config, &xml, NULL) < 0) {
+		const char *file = basename(vm->config), *dot = strrchr(file, '.');
 
-		machine->name = dot == NULL
-				    ? machine->id
-				    : vrms_errand_text(errand, "%.*s", (int)(dot - file), file);
+		vm->name =
+		    dot == NULL ? vm->id : vrms_task_text(task, "%.*s", (int)(dot - file), file);
 		return;
 	}
-	machine->name = vrms_errand_text(errand, "%s", xml->name);
-	machine->uuid = vrms_errand_text(errand, "%s", xml->uuid);
-	machine->disks = vrms_errand_keep(errand, json_object());
+	vm->name = vrms_task_text(task, "%s", xml->name);
+	vm->uuid = vrms_task_text(task, "%s", xml->uuid);
+	vm->disks = vrms_task_own(task, json_object());
 	for (size_t i = 0; i < xml->drive_count; i++) {
-		json_object_set_new(machine->disks, xml->drives[i].path,
+		json_object_set_new(vm->disks, xml->drives[i].path,
 				    json_string(xml->drives[i].format));
 	}
 }
 
-static int take_resources(struct vrms_errand *errand, const struct vrms_cib *cib)
+static int take_resources(struct vrms_task *task, const struct vrms_cib *cib)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		if (!vrms_cib_is_vm(cib, i)) {
 			continue;
 		}
-		struct vrms_machine machine = {
-		    .id = vrms_errand_text(errand, "%s", vrms_cib_resource(cib, i)->id),
-		    .config =
-			vrms_errand_text(errand, "%s",
-					 vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") ?: ""),
+		struct vrms_managed_vm vm = {
+		    .id = vrms_task_text(task, "%s", vrms_cib_resource(cib, i)->id),
+		    .config = vrms_task_text(task, "%s",
+					     vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") ?: ""),
 		    .state = "unknown",
 		};
 
-		identify(errand, &machine);
-		vrms_machine_locate(errand, &machine);
-		if (vrms_machine_add(errand, &machine) == NULL) {
+		identify(task, &vm);
+		vrms_managed_vm_locate(task, &vm);
+		if (vrms_managed_vm_add(task, &vm) == NULL) {
 			return -ENOMEM;
 		}
 	}
 	return 0;
 }
 
-int vrms_machines_open(struct vrms_errand *errand)
+int vrms_managed_vms_open(struct vrms_task *task)
 {
 	const char *path = getenv("VRMS_CIB") ?: LEFT_CIB; /* as vrms-backup has it, for tests */
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *left VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	size_t size;
-	int rc = vrms_errand_refresh(errand);
+	int rc = vrms_task_refresh(task);
 
 	if (rc != -ENOTCONN) {
-		return rc ?: take_resources(errand, errand->cib);
+		return rc ?: take_resources(task, task->cib);
 	}
-	rc = vrms_file_read(path, CIB_BYTES_MAX, &text, &size, errand->error);
+	rc = vrms_file_read(path, CIB_BYTES_MAX, &text, &size, task->error);
 	if (rc == -ENOENT) {
 		return 0;
 	}
-	rc = rc ?: vrms_cib_read(text, size, path, &left, errand->error);
+	rc = rc ?: vrms_cib_read(text, size, path, &left, task->error);
 	return rc < 0 ? vrms_error_wrap(
-			    errand->error, rc,
+			    task->error, rc,
 			    "Pacemaker does not answer, and which VMs it has cannot be read")
-		      : take_resources(errand, left);
+		      : take_resources(task, left);
 }
 
-static bool is_resource(const struct vrms_errand *errand, const char *name)
+static bool is_resource(const struct vrms_task *task, const char *name)
 {
-	for (const struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (at->id != NULL && (strcmp(at->name, name) == 0 ||
 				       (at->uuid == NULL && strcmp(at->id, name) == 0))) {
 			return true;
@@ -176,81 +173,78 @@ static bool is_resource(const struct vrms_errand *errand, const char *name)
 	return false;
 }
 
-void vrms_machines_ask_hosts(struct vrms_errand *errand)
+void vrms_managed_vms_ask_hosts(struct vrms_task *task)
 {
 	const char *host;
 	json_t *answer, *row;
 	size_t i;
 
-	if (errand->domains != NULL) {
+	if (task->domains != NULL) {
 		return;
 	}
-	errand->domains = vrms_hosts_ask_all(errand, NULL, VRMS_VERB("domains"));
-	errand->silent = vrms_errand_keep(errand, json_object());
-	json_object_foreach(errand->domains, host, answer)
+	task->domains = vrms_hosts_ask_all(task, NULL, VRMS_REQUEST("domains"));
+	task->silent = vrms_task_own(task, json_object());
+	json_object_foreach(task->domains, host, answer)
 	{
-		json_object_set(errand->silent, host, json_object_get(answer, "failure"));
+		json_object_set(task->silent, host, json_object_get(answer, "failure"));
 		json_array_foreach(json_object_get(answer, "domains"), i, row)
 		{
-			const struct vrms_machine machine = {.name = vrms_field_text(row, "name"),
-							     .uuid = vrms_field_text(row, "uuid"),
-							     .host = host,
-							     .state = vrms_field_text(row, "state"),
-							     .disks =
-								 json_object_get(row, "disks")};
+			const struct vrms_managed_vm vm = {.name = vrms_field_text(row, "name"),
+							   .uuid = vrms_field_text(row, "uuid"),
+							   .host = host,
+							   .state = vrms_field_text(row, "state"),
+							   .disks = json_object_get(row, "disks")};
 
-			if (!is_resource(errand, machine.name) &&
-			    vrms_machine_add(errand, &machine) == NULL) {
-				json_object_set_new(errand->silent, host,
+			if (!is_resource(task, vm.name) && vrms_managed_vm_add(task, &vm) == NULL) {
+				json_object_set_new(task->silent, host,
 						    json_string("out of memory"));
 			}
 		}
 	}
 }
 
-static bool is_called(const struct vrms_machine *machine, const char *word)
+static bool is_called(const struct vrms_managed_vm *vm, const char *word)
 {
-	return strcmp(machine->name, word) == 0 || strcmp(machine->id ?: "", word) == 0;
+	return strcmp(vm->name, word) == 0 || strcmp(vm->id ?: "", word) == 0;
 }
 
-static const char *describe(struct vrms_errand *errand, const struct vrms_machine *machine)
+static const char *describe(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	return vrms_errand_text(errand, "the domain '%s' of %s '%s'", machine->name,
-				machine->id != NULL ? "resource" : "host",
-				machine->id ?: machine->host);
+	return vrms_task_text(task, "the domain '%s' of %s '%s'", vm->name,
+			      vm->id != NULL ? "resource" : "host", vm->id ?: vm->host);
 }
 
 /* Of a domain that several hosts have defined, the copy that runs is meant, else this host's. */
-static int rank(struct vrms_errand *errand, const struct vrms_machine *machine)
+static int rank(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	return machine->id != NULL || !vrms_machine_is(machine, "stopped")
+	return vm->id != NULL || !vrms_managed_vm_is(vm, "stopped")
 		   ? 2
-		   : strcmp(machine->host, vrms_hosts_here(errand)) == 0;
+		   : strcmp(vm->host, vrms_hosts_here(task)) == 0;
 }
 
-static int find_known(struct vrms_errand *errand, const char *word,
-		      struct vrms_machine **ret_machine)
+static int find_known(struct vrms_task *task, const char *word,
+		      struct vrms_managed_vm **ret_machine)
 {
-	struct vrms_machine *best = NULL;
-	const struct vrms_machine *rival = NULL;
+	struct vrms_managed_vm *best = NULL;
+	const struct vrms_managed_vm *rival = NULL;
 
-	for (struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (!is_called(at, word)) {
 			continue;
 		}
-		if (best == NULL || rank(errand, at) > rank(errand, best)) {
+		if (best == NULL || rank(task, at) > rank(task, best)) {
 			best = at;
 			rival = NULL;
-		} else if (best->id != NULL || rank(errand, at) == rank(errand, best)) {
+		} else if (best->id != NULL || rank(task, at) == rank(task, best)) {
 			rival = at;
 		}
 	}
 	if (rival != NULL) {
-		return vrms_error_set(errand->error, -ENOTUNIQ, "'%s' may be %s or %s", word,
-				      describe(errand, best), describe(errand, rival));
+		return vrms_error_set(task->error, -ENOTUNIQ, "'%s' may be %s or %s", word,
+				      describe(task, best), describe(task, rival));
 	}
-	if (best != NULL && best->id != NULL && errand->cib == NULL) {
-		return vrms_error_set(errand->error, -ENOTCONN,
+	if (best != NULL && best->id != NULL && task->cib == NULL) {
+		return vrms_error_set(task->error, -ENOTCONN,
 				      "%s is the cluster's (resource '%s') and may run elsewhere: "
 				      "Pacemaker does not answer on this host",
 				      best->name, best->id);
@@ -259,55 +253,54 @@ static int find_known(struct vrms_errand *errand, const char *word,
 	return best != NULL ? 0 : -ENOENT;
 }
 
-int vrms_machine_find(struct vrms_errand *errand, const char *word,
-		      struct vrms_machine **ret_machine)
+int vrms_managed_vm_find(struct vrms_task *task, const char *word,
+			 struct vrms_managed_vm **ret_machine)
 {
 	struct vrms_command_guess guess = {.given = word};
-	int rc = find_known(errand, word, ret_machine);
+	int rc = find_known(task, word, ret_machine);
 
 	/* An id that is not its domain's name may be that of a domain outside the cluster. */
 	if (rc == -ENOENT || (rc == 0 && strcmp((*ret_machine)->name, word) != 0)) {
-		vrms_machines_ask_hosts(errand);
-		rc = find_known(errand, word, ret_machine);
+		vrms_managed_vms_ask_hosts(task);
+		rc = find_known(task, word, ret_machine);
 	}
 	if (rc != -ENOENT) {
 		return rc;
 	}
-	for (const struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		vrms_command_guess_add(&guess, at->name);
 	}
-	const char *silent = json_object_iter_key(json_object_iter(errand->silent));
+	const char *silent = json_object_iter_key(json_object_iter(task->silent));
 
-	return vrms_error_set(errand->error, rc, "unknown VM '%s'%s", word,
+	return vrms_error_set(task->error, rc, "unknown VM '%s'%s", word,
 			      guess.name != NULL
-				  ? vrms_errand_text(errand, "; did you mean '%s'?", guess.name)
+				  ? vrms_task_text(task, "; did you mean '%s'?", guess.name)
 			      : silent != NULL
-				  ? vrms_errand_text(errand, " (%s: %s)", silent,
-						     vrms_field_text(errand->silent, silent))
+				  ? vrms_task_text(task, " (%s: %s)", silent,
+						   vrms_field_text(task->silent, silent))
 				  : "");
 }
 
-int vrms_machine_open(struct vrms_errand *errand, struct vrms_machine **ret_machine)
+int vrms_managed_vm_open(struct vrms_task *task, struct vrms_managed_vm **ret_machine)
 {
-	return vrms_machines_open(errand)
-		   ?: vrms_machine_find(errand, errand->words[0], ret_machine);
+	return vrms_managed_vms_open(task)
+		   ?: vrms_managed_vm_find(task, task->words[0], ret_machine);
 }
 
-static int mark_matches(struct vrms_errand *errand, const char *pattern)
+static int mark_matches(struct vrms_task *task, const char *pattern)
 {
 	int count = 0;
 
-	vrms_machines_ask_hosts(errand);
-	for (struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
-		struct vrms_machine *meant = at;
+	vrms_managed_vms_ask_hosts(task);
+	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
+		struct vrms_managed_vm *meant = at;
 
 		if (fnmatch(pattern, at->name, 0) != 0 &&
 		    (at->id == NULL || fnmatch(pattern, at->id, 0) != 0)) {
 			continue;
 		}
-		int rc = at->id != NULL && errand->cib != NULL
-			     ? 0
-			     : find_known(errand, at->name, &meant);
+		int rc =
+		    at->id != NULL && task->cib != NULL ? 0 : find_known(task, at->name, &meant);
 
 		if (rc < 0) {
 			return rc;
@@ -315,45 +308,43 @@ static int mark_matches(struct vrms_errand *errand, const char *pattern)
 		meant->is_chosen = true;
 		count++;
 	}
-	return count > 0 ? 0
-			 : vrms_error_set(errand->error, -ENOENT, "no VM matches '%s'", pattern);
+	return count > 0 ? 0 : vrms_error_set(task->error, -ENOENT, "no VM matches '%s'", pattern);
 }
 
-static int mark(struct vrms_errand *errand, bool *ret_is_typed)
+static int mark(struct vrms_task *task, bool *ret_is_typed)
 {
 	int rc = 0;
 
-	*ret_is_typed = errand->word_count > 0;
-	if (*ret_is_typed ? errand->options.all
-			  : !errand->options.all && errand->options.on == NULL) {
-		return vrms_error_set(errand->error, -EINVAL,
+	*ret_is_typed = task->word_count > 0;
+	if (*ret_is_typed ? task->options.all : !task->options.all && task->options.on == NULL) {
+		return vrms_error_set(task->error, -EINVAL,
 				      "which VMs? Either names, --all or --on NODE");
 	}
-	for (int i = 0; rc == 0 && i < errand->word_count; i++) {
-		struct vrms_machine *machine = NULL;
+	for (int i = 0; rc == 0 && i < task->word_count; i++) {
+		struct vrms_managed_vm *vm = NULL;
 
-		rc = vrms_machine_find(errand, errand->words[i], &machine);
+		rc = vrms_managed_vm_find(task, task->words[i], &vm);
 		if (rc == 0) {
-			machine->is_chosen = true;
-		} else if (rc == -ENOENT && strpbrk(errand->words[i], "*?[") != NULL) {
-			rc = mark_matches(errand, errand->words[i]);
+			vm->is_chosen = true;
+		} else if (rc == -ENOENT && strpbrk(task->words[i], "*?[") != NULL) {
+			rc = mark_matches(task, task->words[i]);
 			*ret_is_typed = false;
 		}
 	}
-	return errand->word_count > 0 ? rc : mark_matches(errand, "*");
+	return task->word_count > 0 ? rc : mark_matches(task, "*");
 }
 
-int vrms_machines_choose(struct vrms_errand *errand, const char *verb,
-			 struct vrms_machine **ret_first)
+int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
+			    struct vrms_managed_vm **ret_first)
 {
-	struct vrms_machine **end = ret_first;
-	const char *on = errand->options.on;
+	struct vrms_managed_vm **end = ret_first;
+	const char *on = task->options.on;
 	bool is_typed = true;
 	int count = 0,
-	    rc = (on == NULL ? 0 : vrms_hosts_find(errand, on, &on)) ?: mark(errand, &is_typed);
+	    rc = (on == NULL ? 0 : vrms_hosts_find(task, on, &on)) ?: mark(task, &is_typed);
 
 	*end = NULL;
-	for (struct vrms_machine *at = errand->machines; rc == 0 && at != NULL; at = at->next) {
+	for (struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
 		if (at->is_chosen && (on == NULL || strcmp(on, at->host ?: "") == 0)) {
 			*end = at;
 			end = &at->next_chosen;
@@ -362,23 +353,22 @@ int vrms_machines_choose(struct vrms_errand *errand, const char *verb,
 	}
 	if (rc < 0 || count == 0) {
 		return rc
-			   ?: vrms_error_set(errand->error, -ENOENT, "no such VM is on %s",
+			   ?: vrms_error_set(task->error, -ENOENT, "no such VM is on %s",
 					     on ?: "any host");
 	}
 	if (is_typed || count == 1) {
 		return 0;
 	}
-	for (const struct vrms_machine *at = *ret_first; at != NULL; at = at->next_chosen) {
-		vrms_errand_say(errand, "chosen", "%s", at->name);
+	for (const struct vrms_managed_vm *at = *ret_first; at != NULL; at = at->next_chosen) {
+		vrms_task_print(task, "chosen", "%s", at->name);
 	}
-	return vrms_errand_confirm(errand,
-				   vrms_errand_text(errand, "this would %s %d VMs", verb, count));
+	return vrms_task_confirm(task, vrms_task_text(task, "this would %s %d VMs", verb, count));
 }
 
-int vrms_machine_check_managed(struct vrms_errand *errand, const struct vrms_machine *machine)
+int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	const struct vrms_cib *cib = errand->cib;
-	int resource = vrms_machine_resource(errand, machine);
+	const struct vrms_cib *cib = task->cib;
+	int resource = vrms_managed_vm_resource(task, vm);
 	const char *why = NULL;
 
 	if (resource < 0) {
@@ -393,49 +383,46 @@ int vrms_machine_check_managed(struct vrms_errand *errand, const struct vrms_mac
 		why = "the cluster is in maintenance (maintenance-mode)";
 	} else if (!vrms_cib_is_managed(cib, resource, vrms_cib_host(cib, resource))) {
 		why =
-		    vrms_delta_find(cib, VRMS_DELTA_HOLD_PREFIX, machine->id) != NULL
+		    vrms_delta_find(cib, VRMS_DELTA_HOLD_PREFIX, vm->id) != NULL
 			? "the VM's resource is held; \"vrms vm resume\" gives it back to Pacemaker"
 			: "Pacemaker does not manage it now (is-managed, or maintenance of the "
 			  "resource or its host)";
 	}
-	return why == NULL ? 0
-			   : vrms_error_set(errand->error, -EPERM, "%s: %s", machine->name, why);
+	return why == NULL ? 0 : vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, why);
 }
 
-int vrms_machine_check_here(struct vrms_errand *errand, const struct vrms_machine *machine)
+int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	return machine->id != NULL || strcmp(machine->host, vrms_hosts_here(errand)) == 0
+	return vm->id != NULL || strcmp(vm->host, vrms_hosts_here(task)) == 0
 		   ? 0
-		   : vrms_error_set(errand->error, -EREMOTE,
-				    "%s is a VM of %s alone: give this command there",
-				    machine->name, machine->host);
+		   : vrms_error_set(task->error, -EREMOTE,
+				    "%s is a VM of %s alone: give this command there", vm->name,
+				    vm->host);
 }
 
-int vrms_machine_check_lasting(struct vrms_errand *errand, const struct vrms_machine *machine)
+int vrms_managed_vm_check_persistent(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	json_t *look = NULL;
-	int rc = machine->id != NULL
-		     ? 0
-		     : vrms_hosts_ask(errand, machine, machine->host, VRMS_VERB("look"), &look);
+	int rc =
+	    vm->id != NULL ? 0 : vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look);
 
 	return json_is_false(json_object_get(look, "persistent"))
-		   ? vrms_error_set(errand->error, -ENOTSUP,
-				    "%s is transient: libvirt forgets it when it stops",
-				    machine->name)
+		   ? vrms_error_set(task->error, -ENOTSUP,
+				    "%s is transient: libvirt forgets it when it stops", vm->name)
 		   : rc;
 }
 
-int64_t vrms_machine_timeout_ms(const struct vrms_errand *errand,
-				const struct vrms_machine *machine, const char *operation)
+int64_t vrms_managed_vm_timeout_ms(const struct vrms_task *task, const struct vrms_managed_vm *vm,
+				   const char *operation)
 {
-	int index = vrms_machine_resource(errand, machine);
+	int index = vrms_managed_vm_resource(task, vm);
 
 	if (index < 0) {
 		return 0;
 	}
-	const struct vrms_cib_resource *resource = vrms_cib_resource(errand->cib, index);
+	const struct vrms_cib_resource *resource = vrms_cib_resource(task->cib, index);
 	const xmlNode *places[] = {resource->element, resource->template,
-				   vrms_cib_section(errand->cib, "op_defaults")};
+				   vrms_cib_section(task->cib, "op_defaults")};
 	int64_t longest_ms = 0, ms;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(places); i++) {
@@ -454,22 +441,23 @@ int64_t vrms_machine_timeout_ms(const struct vrms_errand *errand,
 	return longest_ms;
 }
 
-json_t *vrms_machine_next_hosts(struct vrms_errand *errand, const struct vrms_machine *machine)
+json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_failover *planned VRMS_CLEANUP(vrms_failover_freep) = NULL;
-	json_t *hosts = vrms_errand_keep(errand, json_array());
-	int top = vrms_cib_resource(errand->cib, vrms_machine_resource(errand, machine))->top,
+	json_t *hosts = vrms_task_own(task, json_array());
+	int top = vrms_cib_resource(task->cib, vrms_managed_vm_resource(task, vm))->top,
 	    count = VRMS_LIST_MAX;
-	int vm = vrms_import_text(errand->cib_text, "CIB", NULL, &model, NULL)
-		     ?: vrms_model_find_vm(model, vrms_cib_resource(errand->cib, top)->id);
+	int model_vm = vrms_import_text(task->cib_text, "CIB", NULL, &model, NULL)
+			   ?: vrms_model_find_vm(model, vrms_cib_resource(task->cib, top)->id);
 	int *written VRMS_CLEANUP(vrms_freep) =
-	    vm < 0 ? NULL : calloc((size_t)vrms_model_vm_count(model), VRMS_LIST_MAX * sizeof(int));
+	    model_vm < 0 ? NULL
+			 : calloc((size_t)vrms_model_vm_count(model), VRMS_LIST_MAX * sizeof(int));
 
-	if (written == NULL || vrms_cib_read_lists(errand->cib_text, model, written, NULL) < 0) {
+	if (written == NULL || vrms_cib_read_lists(task->cib_text, model, written, NULL) < 0) {
 		return hosts;
 	}
-	const int *list = written + (size_t)vm * VRMS_LIST_MAX;
+	const int *list = written + (size_t)model_vm * VRMS_LIST_MAX;
 
 	if (list[0] == VRMS_NODE_NONE) {
 		struct vrms_failover_config config;
@@ -477,10 +465,10 @@ json_t *vrms_machine_next_hosts(struct vrms_errand *errand, const struct vrms_ma
 		vrms_failover_config_default(&config, model);
 		config.losses = 1;
 		planned = vrms_failover_new(model, NULL, &config);
-		list = planned == NULL ? list : vrms_failover_list(planned, vm, &count);
+		list = planned == NULL ? list : vrms_failover_list(planned, model_vm, &count);
 	}
 	for (int i = 0; i < count && list[i] != VRMS_NODE_NONE; i++) {
-		if (list[i] != vrms_model_vm_host(model, vm)) {
+		if (list[i] != vrms_model_vm_host(model, model_vm)) {
 			json_array_append_new(hosts,
 					      json_string(vrms_model_node_name(model, list[i])));
 		}
@@ -488,40 +476,38 @@ json_t *vrms_machine_next_hosts(struct vrms_errand *errand, const struct vrms_ma
 	return hosts;
 }
 
-int vrms_machine_read(struct vrms_errand *errand, const struct vrms_machine *machine,
-		      struct vrms_blueprint *blueprint)
+int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			 struct vrms_xml_edit *definition)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	json_t *look = NULL;
 
-	if (machine->id != NULL) {
-		return vrms_text_read_some(machine->config, VRMS_DOMAIN_XML_BYTES_MAX, &text,
-					   errand->error)
-			   ?: vrms_blueprint_open(blueprint, text, machine->config, errand->error);
+	if (vm->id != NULL) {
+		return vrms_text_read_some(vm->config, VRMS_DOMAIN_XML_BYTES_MAX, &text,
+					   task->error)
+			   ?: vrms_xml_edit_open(definition, text, vm->config, task->error);
 	}
-	return vrms_hosts_ask(errand, machine, machine->host, VRMS_VERB("look"), &look)
-		   ?: vrms_blueprint_open(blueprint, vrms_field_text(look, "definition"),
-					  machine->name, errand->error);
+	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look)
+		   ?: vrms_xml_edit_open(definition, vrms_field_text(look, "definition"), vm->name,
+					 task->error);
 }
 
-void vrms_machine_tell(struct vrms_errand *errand, const struct vrms_machine *machine,
-		       const char *what)
+void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			    const char *what)
 {
-	const char *through = machine->id != NULL ? "Pacemaker" : "libvirt";
+	const char *through = vm->id != NULL ? "Pacemaker" : "libvirt";
 
-	if (errand->options.dry_run != NULL) {
+	if (task->options.dry_run != NULL) {
 		return;
 	}
 	if (what == NULL) {
-		what = errand->options.no_wait ? "asked for, not waited for"
-		       : machine->host == NULL
-			   ? machine->state
-			   : vrms_errand_text(errand, "%s on %s", machine->state, machine->host);
+		what = task->options.no_wait ? "asked for, not waited for"
+		       : vm->host == NULL    ? vm->state
+					  : vrms_task_text(task, "%s on %s", vm->state, vm->host);
 	}
-	vrms_errand_report(errand, "vms",
-			   json_pack("{ss ss? ss? ss ss}", "name", machine->name, "resource",
-				     machine->id, "host", machine->host, "state", machine->state,
-				     "through", through));
-	vrms_errand_say(errand, "results", "%s: %s (%s, %.1f s)", machine->name, what, through,
-			(double)vrms_errand_elapsed_ms(errand) / 1000);
+	vrms_task_report(task, "vms",
+			 json_pack("{ss ss? ss? ss ss}", "name", vm->name, "resource", vm->id,
+				   "host", vm->host, "state", vm->state, "through", through));
+	vrms_task_print(task, "results", "%s: %s (%s, %.1f s)", vm->name, what, through,
+			(double)vrms_task_elapsed_ms(task) / 1000);
 }

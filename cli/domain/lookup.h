@@ -11,13 +11,13 @@
 
 /* A guest that the command shuts down itself (shutdown.h).  Times count from the command's start.
  */
-struct vrms_machine_shutdown {
+struct vrms_managed_vm_shutdown {
 	bool is_held;
 	int64_t ask_at_ms;
 	int64_t destroy_at_ms; /* 0: it has not been asked yet */
 };
 
-struct vrms_machine {
+struct vrms_managed_vm {
 	const char *name;   /* the domain's; a guess when `uuid` is NULL */
 	const char *uuid;   /* "": it has none; NULL: its definition cannot be read on this host */
 	const char *id;     /* the resource's; NULL: the cluster does not know it */
@@ -27,70 +27,69 @@ struct vrms_machine {
 	const char *state;  /* "running", "stopped", "paused", ... as last seen */
 	json_t *disks;      /* {path: format} */
 	json_t *params;     /* of a resource that is not made yet */
-	struct vrms_machine *next;        /* of all that the errand knows */
-	struct vrms_machine *next_chosen; /* of those that the admin named */
+	struct vrms_managed_vm *next;        /* of all that the errand knows */
+	struct vrms_managed_vm *next_chosen; /* of those that the admin named */
 	bool is_chosen;
-	struct vrms_machine_shutdown shutdown;
+	struct vrms_managed_vm_shutdown shutdown;
 };
 
 /* Reads the CIB, if Pacemaker answers, and knows the VMs in it; else those in the CIB that
  * Pacemaker has left on the disk, which are never handed out. */
-VRMS_MUST_CHECK int vrms_machines_open(struct vrms_errand *errand);
-void vrms_machines_free(struct vrms_machine *machines);
+VRMS_MUST_CHECK int vrms_managed_vms_open(struct vrms_task *task);
+void vrms_managed_vms_free(struct vrms_managed_vm *vms);
 
 /* Adds, once, the domains of all hosts that are no resources. */
-void vrms_machines_ask_hosts(struct vrms_errand *errand);
+void vrms_managed_vms_ask_hosts(struct vrms_task *task);
 
 /* Adds a copy; NULL: out of memory. */
-struct vrms_machine *vrms_machine_add(struct vrms_errand *errand,
-				      const struct vrms_machine *machine);
+struct vrms_managed_vm *vrms_managed_vm_add(struct vrms_task *task,
+					    const struct vrms_managed_vm *vm);
 
 /* By resource id or domain name.  -ENOENT names a near one; -ENOTUNIQ: it may be two; -ENOTCONN: it
  * is the cluster's, and Pacemaker does not answer. */
-VRMS_MUST_CHECK int vrms_machine_find(struct vrms_errand *errand, const char *word,
-				      struct vrms_machine **ret_machine);
+VRMS_MUST_CHECK int vrms_managed_vm_find(struct vrms_task *task, const char *word,
+					 struct vrms_managed_vm **ret_machine);
 
 /* _open(), and _find() of the first argument. */
-VRMS_MUST_CHECK int vrms_machine_open(struct vrms_errand *errand,
-				      struct vrms_machine **ret_machine);
+VRMS_MUST_CHECK int vrms_managed_vm_open(struct vrms_task *task,
+					 struct vrms_managed_vm **ret_machine);
 
 /* Those of the arguments, which may be patterns, of --all and of --on; asks when these find several
  * that the admin has not typed.  verb: "stop", for that question. */
-VRMS_MUST_CHECK int vrms_machines_choose(struct vrms_errand *errand, const char *verb,
-					 struct vrms_machine **ret_first);
+VRMS_MUST_CHECK int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
+					    struct vrms_managed_vm **ret_first);
 
 /* Its number in the errand's CIB, or VRMS_CIB_NONE. */
-int vrms_machine_resource(const struct vrms_errand *errand, const struct vrms_machine *machine);
+int vrms_managed_vm_resource(const struct vrms_task *task, const struct vrms_managed_vm *vm);
 
 /* Takes a resource's host and state from the errand's CIB. */
-void vrms_machine_locate(struct vrms_errand *errand, struct vrms_machine *machine);
-bool vrms_machine_is(const struct vrms_machine *machine, const char *state);
+void vrms_managed_vm_locate(struct vrms_task *task, struct vrms_managed_vm *vm);
+bool vrms_managed_vm_is(const struct vrms_managed_vm *vm, const char *state);
 
 /* -EPERM, with the reason, unless Pacemaker would act on it now; one outside the cluster passes. */
-VRMS_MUST_CHECK int vrms_machine_check_managed(struct vrms_errand *errand,
-					       const struct vrms_machine *machine);
+VRMS_MUST_CHECK int vrms_managed_vm_check_managed(struct vrms_task *task,
+						  const struct vrms_managed_vm *vm);
 
 /* For a VM outside the cluster.  -EREMOTE: it is another host's, whose files this one may not have;
  * -ENOTSUP: it is transient. */
-VRMS_MUST_CHECK int vrms_machine_check_here(struct vrms_errand *errand,
-					    const struct vrms_machine *machine);
-VRMS_MUST_CHECK int vrms_machine_check_lasting(struct vrms_errand *errand,
-					       const struct vrms_machine *machine);
+VRMS_MUST_CHECK int vrms_managed_vm_check_local(struct vrms_task *task,
+						const struct vrms_managed_vm *vm);
+VRMS_MUST_CHECK int vrms_managed_vm_check_persistent(struct vrms_task *task,
+						     const struct vrms_managed_vm *vm);
 
 /* The longest time-out that the resource, its template or a default has for an operation; or 0. */
-int64_t vrms_machine_timeout_ms(const struct vrms_errand *errand,
-				const struct vrms_machine *machine, const char *operation);
+int64_t vrms_managed_vm_timeout_ms(const struct vrms_task *task, const struct vrms_managed_vm *vm,
+				   const char *operation);
 
 /* Names of the hosts of a resource's fail-over list: the one in the CIB, else the planner's. */
-json_t *vrms_machine_next_hosts(struct vrms_errand *errand, const struct vrms_machine *machine);
+json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm);
 
 /* What it starts from the next time. */
-VRMS_MUST_CHECK int vrms_machine_read(struct vrms_errand *errand,
-				      const struct vrms_machine *machine,
-				      struct vrms_blueprint *blueprint);
+VRMS_MUST_CHECK int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
+					 struct vrms_xml_edit *definition);
 
 /* The result: "web1: running on node2 (Pacemaker, 1.2 s)".  what: NULL for its state. */
-void vrms_machine_tell(struct vrms_errand *errand, const struct vrms_machine *machine,
-		       const char *what);
+void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			    const char *what);
 
 #endif

@@ -44,161 +44,157 @@ int vrms_vm_check_members(const struct vrms_cib *cib, json_t *online, struct vrm
 /* ---- what the CIB says */
 
 /* The history of a lost host stays in the CIB until the fence, but nothing goes on there. */
-static struct vrms_cib_run run_on(const struct vrms_errand *errand, const struct vrms_vm_move *move,
+static struct vrms_cib_run run_on(const struct vrms_task *task, const struct vrms_vm_move *move,
 				  const char *host)
 {
-	int node = vrms_cib_find_node(errand->cib, host),
-	    resource = vrms_machine_resource(errand, move->machine);
+	int node = vrms_cib_find_node(task->cib, host),
+	    resource = vrms_managed_vm_resource(task, move->vm);
 
-	return node < 0 || resource < 0 || !vrms_cib_node(errand->cib, node)->is_online
+	return node < 0 || resource < 0 || !vrms_cib_node(task->cib, node)->is_online
 		   ? (struct vrms_cib_run){0}
-		   : vrms_cib_run(errand->cib, resource, node);
+		   : vrms_cib_run(task->cib, resource, node);
 }
 
 /* From the beginning of migrate_to until the stop on the source. */
-static bool is_migrating(const struct vrms_errand *errand, const struct vrms_vm_move *move)
+static bool is_migrating(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	struct vrms_cib_run source = run_on(errand, move, move->from);
+	struct vrms_cib_run source = run_on(task, move, move->from);
 
 	return source.is_moving || source.is_leaving ||
-	       (source.is_busy && run_on(errand, move, move->to).is_running);
+	       (source.is_busy && run_on(task, move, move->to).is_running);
 }
 
 static bool is_running_on(const struct vrms_vm_move *move, const char *host)
 {
-	return vrms_machine_is(move->machine, "running") && strcmp(move->machine->host, host) == 0;
+	return vrms_managed_vm_is(move->vm, "running") && strcmp(move->vm->host, host) == 0;
 }
 
 /* NULL: the agent does not hold the VM.  Without vrmsd, an expired hold may stay in the CIB. */
-static const xmlNode *find_agent_hold(const struct vrms_errand *errand,
-				      const struct vrms_vm_move *move)
+static const xmlNode *find_agent_hold(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	const xmlNode *hold = vrms_delta_find(errand->cib, AGENT_HOLD_PREFIX, move->machine->id);
+	const xmlNode *hold = vrms_delta_find(task->cib, AGENT_HOLD_PREFIX, move->vm->id);
 	const xmlNode *rule = vrms_xml_child(hold, "rule");
 
-	return rule == NULL || vrms_cib_rule_holds_now(errand->cib, rule, VRMS_CIB_NONE) ? hold
-											 : NULL;
+	return rule == NULL || vrms_cib_rule_holds_now(task->cib, rule, VRMS_CIB_NONE) ? hold
+										       : NULL;
 }
 
-static bool is_any_held_by_agent(const struct vrms_errand *errand,
-				 const struct vrms_vm_moves *moves)
+static bool is_any_held_by_agent(const struct vrms_task *task, const struct vrms_vm_moves *moves)
 {
 	for (int i = 0; i < moves->count; i++) {
-		if (find_agent_hold(errand, &moves->rows[i]) != NULL) {
+		if (find_agent_hold(task, &moves->rows[i]) != NULL) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static void read_agent_hold(struct vrms_errand *errand, struct vrms_vm_moves *moves,
+static void read_agent_hold(struct vrms_task *task, struct vrms_vm_moves *moves,
 			    struct vrms_vm_move *move)
 {
-	for (const xmlNode *pair = vrms_xml_child(find_agent_hold(errand, move), "nvpair");
+	for (const xmlNode *pair = vrms_xml_child(find_agent_hold(task, move), "nvpair");
 	     pair != NULL; pair = vrms_xml_next(pair, "nvpair")) {
 		const char *value = vrms_xml_get(pair, "value") ?: "";
 
 		if (move->failure == NULL && vrms_xml_has(pair, "name", "vrms-abort-reason")) {
-			move->failure = vrms_errand_text(errand, "%s", value);
+			move->failure = vrms_task_text(task, "%s", value);
 		} else if (moves->lost == NULL && vrms_xml_has(pair, "name", "vrms-lost-host")) {
-			moves->lost = vrms_errand_text(errand, "%s", value);
+			moves->lost = vrms_task_text(task, "%s", value);
 		}
 	}
 }
 
 /* After a failure that the agent has not hidden, Pacemaker starts the VM anew on the target. */
-static void note_arrival(struct vrms_errand *errand, struct vrms_vm_move *move)
+static void note_arrival(struct vrms_task *task, struct vrms_vm_move *move)
 {
-	const struct vrms_machine *vm = move->machine;
-	int source = vrms_cib_find_node(errand->cib, move->from);
+	const struct vrms_managed_vm *vm = move->vm;
+	int source = vrms_cib_find_node(task->cib, move->from);
 
 	move->has_arrived = true;
 	move->failure = NULL;
-	if (source >= 0 && !vrms_commit_has_migrated(errand->cib_text, vm->id)) {
+	if (source >= 0 && !vrms_commit_has_migrated(task->cib_text, vm->id)) {
 		move->failure = json_string_value(
-		    vrms_errand_keep(errand,
-				     vrms_why_failed(errand->cib, vrms_machine_resource(errand, vm),
-						     source)));
+		    vrms_task_own(task, vrms_explain_failure(task->cib,
+							     vrms_managed_vm_resource(task, vm),
+							     source)));
 	}
 }
 
 /* ---- following */
 
 /* NULL: libvirt sends nothing now.  The time-out is short, as the source may have just died. */
-static const json_t *ask_figures(struct vrms_errand *errand, const struct vrms_vm_move *move)
+static const json_t *ask_figures(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	json_t *request = json_pack("{ss si}", "verb", "job", "timeout_ms", ASK_MS), *job = NULL;
 
-	return vrms_hosts_ask(errand, move->machine, move->from, request, &job) == 0 &&
+	return vrms_hosts_ask(task, move->vm, move->from, request, &job) == 0 &&
 		       vrms_field_int(job, "data_total") > 0
 		   ? job
 		   : NULL;
 }
 
-static void show_progress(struct vrms_errand *errand, struct vrms_vm_moves *moves,
+static void show_progress(struct vrms_task *task, struct vrms_vm_moves *moves,
 			  const struct vrms_vm_move *move)
 {
-	if (!run_on(errand, move, move->from).is_moving || !isatty(STDERR_FILENO) ||
-	    moves->lost != NULL || vrms_errand_elapsed_ms(errand) <= moves->progress_ms) {
+	if (!run_on(task, move, move->from).is_moving || !isatty(STDERR_FILENO) ||
+	    moves->lost != NULL || vrms_task_elapsed_ms(task) <= moves->progress_ms) {
 		return;
 	}
-	const json_t *job = ask_figures(errand, move);
+	const json_t *job = ask_figures(task, move);
 
-	moves->progress_ms = vrms_errand_elapsed_ms(errand) + PROGRESS_MS;
+	moves->progress_ms = vrms_task_elapsed_ms(task) + PROGRESS_MS;
 	if (job != NULL) {
-		vrms_errand_progress(
-		    errand,
-		    vrms_errand_text(
-			errand,
+		vrms_task_progress(
+		    task,
+		    vrms_task_text(
+			task,
 			"%s: %lld of %lld MiB left, %lld MiB/s, the pause will be about %lld ms",
-			move->machine->name, vrms_field_int(job, "data_remaining") >> 20,
+			move->vm->name, vrms_field_int(job, "data_remaining") >> 20,
 			vrms_field_int(job, "data_total") >> 20,
 			vrms_field_int(job, "memory_bps") >> 20, vrms_field_int(job, "downtime")));
 	}
 }
 
 /* Returns 1 when the move has ended, well or not; 0 when it has not; or a negative errno. */
-static int has_ended(struct vrms_errand *errand, struct vrms_vm_moves *moves,
-		     struct vrms_vm_move *move)
+static int has_ended(struct vrms_task *task, struct vrms_vm_moves *moves, struct vrms_vm_move *move)
 {
-	const struct vrms_machine *vm = move->machine;
+	const struct vrms_managed_vm *vm = move->vm;
 
-	if (vrms_machine_resource(errand, vm) < 0 || move->has_arrived) {
+	if (vrms_managed_vm_resource(task, vm) < 0 || move->has_arrived) {
 		return 1;
 	}
 	/* The constraint stays during a migration: if Pacemaker chose another host between
 	 * migrate_to and migrate_from, it would restart the VM. */
-	if (find_agent_hold(errand, move) != NULL || is_migrating(errand, move)) {
-		show_progress(errand, moves, move);
+	if (find_agent_hold(task, move) != NULL || is_migrating(task, move)) {
+		show_progress(task, moves, move);
 		return 0;
 	}
-	if (vrms_machine_is(vm, "running") && strcmp(vm->host, move->from) != 0) {
-		note_arrival(errand, move);
+	if (vrms_managed_vm_is(vm, "running") && strcmp(vm->host, move->from) != 0) {
+		note_arrival(task, move);
 		return 1;
 	}
-	if (vrms_delta_find(errand->cib, VRMS_CIB_MOVE_PREFIX, vm->id) == NULL) {
+	if (vrms_delta_find(task->cib, VRMS_CIB_MOVE_PREFIX, vm->id) == NULL) {
 		return 1;
 	}
 	/* Pacemaker would begin this migration together with the fail-over. */
-	return moves->lost == NULL ? 0 : vrms_commit_one(errand, VRMS_DELTA_UNMOVE, vm->id);
+	return moves->lost == NULL ? 0 : vrms_commit_one(task, VRMS_DELTA_UNMOVE, vm->id);
 }
 
-static int have_all_ended(struct vrms_errand *errand, struct vrms_machine *first, void *context)
+static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first, void *context)
 {
 	struct vrms_vm_moves *moves = context;
-	int departed = find_departed_host(errand->cib, moves->online), all = 1;
+	int departed = find_departed_host(task->cib, moves->online), all = 1;
 
 	(void)first;
 	/* A host that is shut down in good order is expected to be down. */
 	if (departed >= 0 &&
-	    !vrms_xml_has(vrms_cib_node(errand->cib, departed)->state, "expected", "down")) {
-		moves->lost =
-		    vrms_errand_text(errand, "%s", vrms_cib_node(errand->cib, departed)->name);
+	    !vrms_xml_has(vrms_cib_node(task->cib, departed)->state, "expected", "down")) {
+		moves->lost = vrms_task_text(task, "%s", vrms_cib_node(task->cib, departed)->name);
 	}
 	for (int i = 0; i < moves->count; i++) {
-		vrms_machine_locate(errand, moves->rows[i].machine);
-		read_agent_hold(errand, moves, &moves->rows[i]);
-		int rc = has_ended(errand, moves, &moves->rows[i]);
+		vrms_managed_vm_locate(task, moves->rows[i].vm);
+		read_agent_hold(task, moves, &moves->rows[i]);
+		int rc = has_ended(task, moves, &moves->rows[i]);
 
 		if (rc < 0) {
 			return rc;
@@ -209,41 +205,41 @@ static int have_all_ended(struct vrms_errand *errand, struct vrms_machine *first
 }
 
 /* The end of a message about a VM that has not moved as it should. */
-static const char *describe_fate(struct vrms_errand *errand, const struct vrms_vm_move *move)
+static const char *describe_fate(struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	const struct vrms_machine *vm = move->machine;
+	const struct vrms_managed_vm *vm = move->vm;
 
 	if (is_running_on(move, move->from)) {
-		return vrms_errand_text(errand, "%s stays on %s", vm->name, vm->host);
+		return vrms_task_text(task, "%s stays on %s", vm->name, vm->host);
 	}
-	if (!vrms_machine_is(vm, "running")) {
-		return vrms_errand_text(errand, "%s is %s, and Pacemaker recovers it", vm->name,
-					vm->state);
+	if (!vrms_managed_vm_is(vm, "running")) {
+		return vrms_task_text(task, "%s is %s, and Pacemaker recovers it", vm->name,
+				      vm->state);
 	}
-	return vrms_errand_text(errand, "%s %s on %s", vm->name,
-				move->failure == NULL ? "had arrived already" : "was started anew",
-				vm->host);
+	return vrms_task_text(task, "%s %s on %s", vm->name,
+			      move->failure == NULL ? "had arrived already" : "was started anew",
+			      vm->host);
 }
 
-static int report_failure(struct vrms_errand *errand, const struct vrms_vm_moves *moves)
+static int report_failure(struct vrms_task *task, const struct vrms_vm_moves *moves)
 {
 	for (int i = 0; i < moves->count; i++) {
 		const struct vrms_vm_move *move = &moves->rows[i];
 
 		if ((move->has_arrived && move->failure == NULL) ||
-		    vrms_machine_resource(errand, move->machine) < 0) {
+		    vrms_managed_vm_resource(task, move->vm) < 0) {
 			continue;
 		}
 		if (moves->lost != NULL) {
 			return vrms_error_set(
-			    errand->error, -EHOSTDOWN,
+			    task->error, -EHOSTDOWN,
 			    "the migration to %s was aborted, because %s was lost; %s", move->to,
-			    moves->lost, describe_fate(errand, move));
+			    moves->lost, describe_fate(task, move));
 		}
-		return vrms_error_set(errand->error, -EREMOTEIO,
+		return vrms_error_set(task->error, -EREMOTEIO,
 				      "the migration to %s has failed (%.300s); %s", move->to,
 				      move->failure ?: "its constraint was removed",
-				      describe_fate(errand, move));
+				      describe_fate(task, move));
 	}
 	return 0;
 }
@@ -251,121 +247,118 @@ static int report_failure(struct vrms_errand *errand, const struct vrms_vm_moves
 /* ---- aborting */
 
 /* Pacemaker is idle once each migrate_to has ended, or will not begin any more. */
-static int are_aborted(struct vrms_errand *errand, struct vrms_machine *first, void *context)
+static int are_aborted(struct vrms_task *task, struct vrms_managed_vm *first, void *context)
 {
 	const struct vrms_vm_moves *moves = context;
-	bool is_busy = is_any_held_by_agent(errand, moves);
+	bool is_busy = is_any_held_by_agent(task, moves);
 
 	(void)first;
 	for (int i = 0; i < moves->count; i++) {
 		const struct vrms_vm_move *move = &moves->rows[i];
-		struct vrms_cib_run source = run_on(errand, move, move->from);
+		struct vrms_cib_run source = run_on(task, move, move->from);
 
-		if (source.is_moving && ask_figures(errand, move) != NULL) {
+		if (source.is_moving && ask_figures(task, move) != NULL) {
 			/* A refusal is no error: the migration then ends by itself. */
-			is_busy = vrms_hosts_ask(errand, move->machine, move->from,
-						 VRMS_VERB("domjobabort"), NULL) == 0 ||
+			is_busy = vrms_hosts_ask(task, move->vm, move->from,
+						 VRMS_REQUEST("domjobabort"), NULL) == 0 ||
 				  is_busy;
 		}
-		is_busy = is_busy || source.is_busy || run_on(errand, move, move->to).is_busy;
+		is_busy = is_busy || source.is_busy || run_on(task, move, move->to).is_busy;
 	}
-	return !is_busy && vrms_commit_is_idle(errand);
+	return !is_busy && vrms_commit_is_idle(task);
 }
 
 /* Pacemaker forgets the attempt and probes the VM, which may have arrived in the last moment. */
-static int forget_attempt(struct vrms_errand *errand, const struct vrms_vm_move *move)
+static int forget_attempt(struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	int rc = vrms_errand_refresh(errand);
+	int rc = vrms_task_refresh(task);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_machine_locate(errand, move->machine);
+	vrms_managed_vm_locate(task, move->vm);
 	if (is_running_on(move, move->from)) { /* no migration is on record */
 		return 0;
 	}
-	int resource = vrms_machine_resource(errand, move->machine);
+	int resource = vrms_managed_vm_resource(task, move->vm);
 
-	if (!vrms_vm_is_probe_certain(errand->cib, resource,
-				      vrms_cib_find_node(errand->cib, move->from)) ||
-	    !vrms_vm_is_probe_certain(errand->cib, resource,
-				      vrms_cib_find_node(errand->cib, move->to))) {
+	if (!vrms_vm_is_probe_certain(task->cib, resource,
+				      vrms_cib_find_node(task->cib, move->from)) ||
+	    !vrms_vm_is_probe_certain(task->cib, resource,
+				      vrms_cib_find_node(task->cib, move->to))) {
 		return 0; /* Pacemaker restarts the VM, which is better than a second copy. */
 	}
-	rc = vrms_errand_call(errand, VRMS_ARGV("crm_resource", "--refresh", "--force",
-						"--resource", move->machine->id));
+	rc = vrms_task_call(task, VRMS_ARGV("crm_resource", "--refresh", "--force", "--resource",
+					    move->vm->id));
 	return rc < 0 ? rc
-		      : vrms_commit_await(errand, move->machine, "turning back",
-					  vrms_commit_is_settled, NULL);
+		      : vrms_commit_await(task, move->vm, "turning back", vrms_commit_is_settled,
+					  NULL);
 }
 
-static int abort_held(struct vrms_errand *errand, struct vrms_vm_moves *moves)
+static int abort_held(struct vrms_task *task, struct vrms_vm_moves *moves)
 {
-	int rc =
-	    vrms_commit_await(errand, moves->rows[0].machine, "turning back", are_aborted, moves);
+	int rc = vrms_commit_await(task, moves->rows[0].vm, "turning back", are_aborted, moves);
 
 	for (int i = 0; rc == 0 && i < moves->count; i++) {
-		rc = moves->rows[i].has_arrived ? 0 : forget_attempt(errand, &moves->rows[i]);
+		rc = moves->rows[i].has_arrived ? 0 : forget_attempt(task, &moves->rows[i]);
 	}
 	return rc;
 }
 
-static int abort_all(struct vrms_errand *errand, struct vrms_vm_moves *moves)
+static int abort_all(struct vrms_task *task, struct vrms_vm_moves *moves)
 {
 	struct vrms_deltas hold = {0}, release VRMS_CLEANUP(vrms_deltas_done) = {0};
 
-	errand->is_undoing = true;
+	task->is_undoing = true;
 	for (int i = 0; i < moves->count; i++) {
-		const struct vrms_machine *vm = moves->rows[i].machine;
+		const struct vrms_managed_vm *vm = moves->rows[i].vm;
 
 		if (!moves->rows[i].has_arrived) {
 			VRMS_DELTA(&hold, HOLD, vm->id, moves->rows[i].from,
-				   .until = vrms_power_deadline(errand, vm, "migrate_to"));
+				   .until = vrms_power_deadline(task, vm, "migrate_to"));
 			VRMS_DELTA(&hold, UNMOVE, vm->id);
 			VRMS_DELTA(&release, UNHOLD, vm->id);
 		}
 	}
-	int rc = vrms_commit(errand, &hold, false);
+	int rc = vrms_commit(task, &hold, false);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = abort_held(errand, moves);
-	return vrms_commit(errand, &release, false) ?: rc;
+	rc = abort_held(task, moves);
+	return vrms_commit(task, &release, false) ?: rc;
 }
 
 /* code, and the errand's error: why the moves are given up.  Returns the code, or the abort's. */
-static int give_up(struct vrms_errand *errand, struct vrms_vm_moves *moves, int code)
+static int give_up(struct vrms_task *task, struct vrms_vm_moves *moves, int code)
 {
-	const char *text = vrms_errand_text(errand, "%s", errand->error->text);
-	int rc = abort_all(errand, moves);
+	const char *text = vrms_task_text(task, "%s", task->error->text);
+	int rc = abort_all(task, moves);
 
 	if (rc < 0) {
-		return vrms_error_wrap(errand->error, rc == VRMS_ERRAND_NOT_SO ? code : rc, "%s",
-				       text);
+		return vrms_error_wrap(task->error, rc == VRMS_TASK_NOT_SO ? code : rc, "%s", text);
 	}
 	for (int i = 0; i < moves->count; i++) {
-		text = vrms_errand_text(errand, "%s; %s", text,
-					describe_fate(errand, &moves->rows[i]));
+		text = vrms_task_text(task, "%s; %s", text, describe_fate(task, &moves->rows[i]));
 	}
-	return vrms_error_set(errand->error, code, "%s", text);
+	return vrms_error_set(task->error, code, "%s", text);
 }
 
-int vrms_vm_moves_follow(struct vrms_errand *errand, struct vrms_vm_moves *moves, bool may_abort)
+int vrms_vm_moves_follow(struct vrms_task *task, struct vrms_vm_moves *moves, bool may_abort)
 {
 	int rc;
 
 	for (int i = 0; i < moves->count; i++) {
-		moves->rows[i].machine->source = moves->rows[i].from;
+		moves->rows[i].vm->source = moves->rows[i].from;
 	}
 	do { /* Pacemaker is idle for some seconds before the agent ends its hold */
-		rc = vrms_commit_await(errand, moves->rows[0].machine, NULL, have_all_ended, moves);
-		int ended = rc < 0 ? vrms_errand_sleep(errand, 1) : 0;
+		rc = vrms_commit_await(task, moves->rows[0].vm, NULL, have_all_ended, moves);
+		int ended = rc < 0 ? vrms_task_sleep(task, 1) : 0;
 
 		if (ended < 0) {
 			ended = ended == -EINTR ? ended : -ETIMEDOUT;
-			return may_abort ? give_up(errand, moves, ended) : ended;
+			return may_abort ? give_up(task, moves, ended) : ended;
 		}
-	} while (rc == VRMS_ERRAND_NOT_SO && is_any_held_by_agent(errand, moves));
-	return rc < 0 || errand->options.dry_run != NULL ? rc : report_failure(errand, moves);
+	} while (rc == VRMS_TASK_NOT_SO && is_any_held_by_agent(task, moves));
+	return rc < 0 || task->options.dry_run != NULL ? rc : report_failure(task, moves);
 }

@@ -16,7 +16,7 @@
 
 /* The caller fills in the members up to `problems`, and zeroes the others. */
 struct vrms_vm_move {
-	struct vrms_machine *machine;
+	struct vrms_managed_vm *vm;
 	const char *from, *to;
 	bool is_cold;        /* the VM is stopped and started */
 	bool brings_storage; /* the target need not have the VM's disks and networks yet */
@@ -42,27 +42,26 @@ VRMS_MUST_CHECK int vrms_vm_check_members(const struct vrms_cib *cib, json_t *on
 					  struct vrms_error *error);
 
 /* Waits while the VM has a libvirt job, such as a backup, which a move would cancel.
- * Returns 1 when it has waited, 0 when there was no job, -EINTR, VRMS_ERRAND_NOT_SO (the time-out)
+ * Returns 1 when it has waited, 0 when there was no job, -EINTR, VRMS_TASK_NOT_SO (the time-out)
  * or -EHOSTDOWN (a host has left). */
-VRMS_MUST_CHECK int vrms_vm_move_await_job(struct vrms_errand *errand,
-					   const struct vrms_vm_move *move, json_t *online);
+VRMS_MUST_CHECK int vrms_vm_move_await_job(struct vrms_task *task, const struct vrms_vm_move *move,
+					   json_t *online);
 
 /* Notes the problems that keep the VM from leaving its host.  -EIO: that host does not answer. */
-VRMS_MUST_CHECK int vrms_vm_move_check_source(struct vrms_errand *errand,
-					      struct vrms_vm_move *move);
+VRMS_MUST_CHECK int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move);
 
 /* Notes the problems that keep the VM from arriving on `to`.  The source is checked before. */
-void vrms_vm_move_check_target(struct vrms_errand *errand, struct vrms_vm_move *move);
+void vrms_vm_move_check_target(struct vrms_task *task, struct vrms_vm_move *move);
 
 /* Follows live migrations, whose constraints are in the CIB, until each has ended.  After the loss
  * of a host it removes each constraint as soon as no migration depends on it.
  *
  * may_abort: a signal or the time-out aborts the migrations; otherwise they go on.
  * Returns 0 when all VMs have arrived, also if a host was lost; -EHOSTDOWN when one has not, and a
- * host was lost; -EREMOTEIO when a migration has failed; -EINTR; -ETIMEDOUT; VRMS_ERRAND_NOT_SO
+ * host was lost; -EREMOTEIO when a migration has failed; -EINTR; -ETIMEDOUT; VRMS_TASK_NOT_SO
  * when Pacemaker is idle and has not moved a VM; or another negative errno.
  */
-VRMS_MUST_CHECK int vrms_vm_moves_follow(struct vrms_errand *errand, struct vrms_vm_moves *moves,
+VRMS_MUST_CHECK int vrms_vm_moves_follow(struct vrms_task *task, struct vrms_vm_moves *moves,
 					 bool may_abort);
 
 #endif

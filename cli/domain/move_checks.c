@@ -5,48 +5,47 @@
 
 enum { CONNECT_MS = 20000, JOB_POLL_MS = 1000 };
 
-#define PROBLEM(move, ...) json_array_append_new((move)->problems, vrms_sentence(__VA_ARGS__))
+#define PROBLEM(move, ...) json_array_append_new((move)->problems, vrms_json_message(__VA_ARGS__))
 
 /* ---- has it a job? */
 
 /* NULL: it has none, or its host does not say, which the check of the source reports. */
-static const char *ask_job(struct vrms_errand *errand, const struct vrms_vm_move *move)
+static const char *ask_job(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	json_t *answer = NULL;
 
-	return vrms_hosts_ask(errand, move->machine, move->from, VRMS_VERB("job"), &answer) < 0
+	return vrms_hosts_ask(task, move->vm, move->from, VRMS_REQUEST("job"), &answer) < 0
 		   ? NULL
 		   : json_string_value(json_object_get(answer, "kind"));
 }
 
 /* Sleeps, and reads the CIB again.  -EHOSTDOWN: a host has left. */
-static int watch_hosts(struct vrms_errand *errand, int64_t sleep_ms, json_t *online)
+static int watch_hosts(struct vrms_task *task, int64_t sleep_ms, json_t *online)
 {
-	int rc = vrms_errand_sleep(errand, sleep_ms);
+	int rc = vrms_task_sleep(task, sleep_ms);
 
-	if (rc < 0 || errand->cib == NULL) {
+	if (rc < 0 || task->cib == NULL) {
 		return rc;
 	}
-	rc = vrms_errand_refresh(errand);
-	return rc < 0 ? rc : vrms_vm_check_members(errand->cib, online, errand->error);
+	rc = vrms_task_refresh(task);
+	return rc < 0 ? rc : vrms_vm_check_members(task->cib, online, task->error);
 }
 
-int vrms_vm_move_await_job(struct vrms_errand *errand, const struct vrms_vm_move *move,
-			   json_t *online)
+int vrms_vm_move_await_job(struct vrms_task *task, const struct vrms_vm_move *move, json_t *online)
 {
-	const char *name = move->machine->name, *kind;
+	const char *name = move->vm->name, *kind;
 	int polls = 0;
 
-	for (; (kind = ask_job(errand, move)) != NULL; polls++) {
+	for (; (kind = ask_job(task, move)) != NULL; polls++) {
 		if (polls == 0) {
-			vrms_errand_say(errand, "notes",
+			vrms_task_print(task, "notes",
 					"%s: waiting for the end of its %s; --force does not wait",
 					name, kind);
 		}
-		int rc = watch_hosts(errand, polls == 0 ? 0 : JOB_POLL_MS, online);
+		int rc = watch_hosts(task, polls == 0 ? 0 : JOB_POLL_MS, online);
 
 		if (rc < 0) {
-			return vrms_error_wrap(errand->error, rc,
+			return vrms_error_wrap(task->error, rc,
 					       "%s waited for its %s and stays on %s", name, kind,
 					       move->from);
 		}
@@ -56,39 +55,34 @@ int vrms_vm_move_await_job(struct vrms_errand *errand, const struct vrms_vm_move
 
 /* ---- can it leave? */
 
-static bool has_option(struct vrms_errand *errand, const struct vrms_vm_move *move,
-		       const char *word)
+static bool has_option(struct vrms_task *task, const struct vrms_vm_move *move, const char *word)
 {
-	return strstr(vrms_hosts_param(errand, move->machine, "migrate_options") ?: "", word) !=
-	       NULL;
+	return strstr(vrms_hosts_param(task, move->vm, "migrate_options") ?: "", word) != NULL;
 }
 
-static json_t *fit_request(struct vrms_errand *errand, const struct vrms_vm_move *move)
+static json_t *fit_request(struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	return vrms_hosts_fit_request(errand, move->machine, vrms_field_text(move->look, "live"),
-				      NULL);
+	return vrms_hosts_fit_request(task, move->vm, vrms_field_text(move->look, "live"), NULL);
 }
 
 /* Source: qemuMigrationSrcIsAllowed() and qemuMigrationSrcIsSafe() of libvirt. */
-int vrms_vm_move_check_source(struct vrms_errand *errand, struct vrms_vm_move *move)
+int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 {
-	struct vrms_blueprint live VRMS_CLEANUP(vrms_blueprint_done) = {0};
-	int rc = vrms_hosts_ask(errand, move->machine, move->from, VRMS_VERB("look"), &move->look);
+	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	int rc = vrms_hosts_ask(task, move->vm, move->from, VRMS_REQUEST("look"), &move->look);
 
+	rc = rc ?: vrms_hosts_ask(task, move->vm, move->from, fit_request(task, move), &move->home);
 	rc = rc
-		 ?: vrms_hosts_ask(errand, move->machine, move->from, fit_request(errand, move),
-				   &move->home);
-	rc = rc
-		 ?: vrms_blueprint_open(&live, vrms_field_text(move->look, "live"),
-					move->machine->name, errand->error);
+		 ?: vrms_xml_edit_open(&live, vrms_field_text(move->look, "live"), move->vm->name,
+				       task->error);
 	if (rc < 0 || move->is_cold) {
 		return rc;
 	}
 	const char *unshared =
 	    json_object_iter_key(json_object_iter(json_object_get(move->home, "unshared")));
 
-	if (unshared != NULL && !has_option(errand, move, "--unsafe") &&
-	    !has_option(errand, move, "--copy-storage")) {
+	if (unshared != NULL && !has_option(task, move, "--unsafe") &&
+	    !has_option(task, move, "--copy-storage")) {
 		PROBLEM(move,
 			"libvirt does not take %s for shared storage, and migrate_options lacks "
 			"--unsafe",
@@ -127,27 +121,26 @@ static void excuse_processor(json_t *problems, const json_t *at_home)
 	}
 }
 
-void vrms_vm_move_check_target(struct vrms_errand *errand, struct vrms_vm_move *move)
+void vrms_vm_move_check_target(struct vrms_task *task, struct vrms_vm_move *move)
 {
-	const struct vrms_machine *machine = move->machine;
+	const struct vrms_managed_vm *vm = move->vm;
 	const char *uri = NULL;
 	json_t *fit = NULL;
-	int rc = vrms_hosts_ask(errand, machine, move->to, fit_request(errand, move), &fit);
+	int rc = vrms_hosts_ask(task, vm, move->to, fit_request(task, move), &fit);
 
 	move->is_target_unreachable = rc < 0;
 	excuse_processor(json_object_get(fit, "problems"), json_object_get(move->home, "problems"));
-	if (!move->brings_storage &&
-	    (move->is_cold || !has_option(errand, move, "--copy-storage"))) {
-		vrms_hosts_judge_fit(move->to, fit, move->home, move->problems);
+	if (!move->brings_storage && (move->is_cold || !has_option(task, move, "--copy-storage"))) {
+		vrms_hosts_add_problems(move->to, fit, move->home, move->problems);
 	}
 	if (rc == 0 && !move->is_cold) {
-		rc = vrms_hosts_uri(errand, machine, move->to, &uri)
-			 ?: vrms_hosts_ask(errand, machine, move->from,
+		rc = vrms_hosts_uri(task, vm, move->to, &uri)
+			 ?: vrms_hosts_ask(task, vm, move->from,
 					   json_pack("{ss ss si}", "verb", "connect", "uri", uri,
 						     "timeout_ms", CONNECT_MS),
 					   NULL);
 	}
 	if (rc < 0) {
-		PROBLEM(move, "%s is not reached: %s", uri ?: move->to, errand->error->text);
+		PROBLEM(move, "%s is not reached: %s", uri ?: move->to, task->error->text);
 	}
 }

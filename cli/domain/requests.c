@@ -18,7 +18,7 @@
 
 enum { LOG_BYTES = 8192, EVENTS_MAX = 200, EVENTS_MS = 30000 };
 
-static int judge(const struct vrms_verb_call *call, bool is_done)
+static int judge(const struct vrms_request_call *call, bool is_done)
 {
 	return is_done ? 0
 		       : vrms_error_set(call->error, -EIO, "libvirt: %s", virGetLastErrorMessage());
@@ -66,7 +66,7 @@ static json_t *describe(virDomainPtr domain)
 	return row;
 }
 
-static int list_domains(struct vrms_verb_call *call)
+static int list_domains(struct vrms_request_call *call)
 {
 	virDomainPtr *domains VRMS_CLEANUP(vrms_freep) = NULL;
 	int count = virConnectListAllDomains(call->connection, &domains, 0);
@@ -80,7 +80,7 @@ static int list_domains(struct vrms_verb_call *call)
 	return judge(call, count >= 0);
 }
 
-static int tell_xml(struct vrms_verb_call *call, const char *key, unsigned int flags)
+static int tell_xml(struct vrms_request_call *call, const char *key, unsigned int flags)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(call->domain, flags);
 
@@ -88,7 +88,7 @@ static int tell_xml(struct vrms_verb_call *call, const char *key, unsigned int f
 	return judge(call, text != NULL);
 }
 
-static int look(struct vrms_verb_call *call)
+static int look(struct vrms_request_call *call)
 {
 	bool is_persistent = virDomainIsPersistent(call->domain) == 1;
 	int snapshots = virDomainSnapshotNum(call->domain, 0);
@@ -105,7 +105,7 @@ static int look(struct vrms_verb_call *call)
 /* The figures of an outgoing migration, by libvirt's names (VIR_DOMAIN_JOB_*); none: no such job.
  * "kind" names the domain's job, also one that is no migration.
  */
-static int tell_job(struct vrms_verb_call *call)
+static int tell_job(struct vrms_request_call *call)
 {
 	bool is_over = json_is_true(json_object_get(call->request, "completed"));
 	virTypedParameterPtr figures = NULL;
@@ -116,7 +116,8 @@ static int tell_job(struct vrms_verb_call *call)
 		return judge(call, false);
 	}
 	virTypedParamsGetInt(figures, count, VIR_DOMAIN_JOB_OPERATION, &operation);
-	json_object_set_new(call->answer, "kind", json_string(vrms_census_job_kind(operation)));
+	json_object_set_new(call->answer, "kind",
+			    json_string(vrms_domain_stats_job_kind(operation)));
 	for (int i = 0;
 	     i < count && (is_over || operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT); i++) {
 		if (figures[i].type == VIR_TYPED_PARAM_ULLONG) {
@@ -129,7 +130,7 @@ static int tell_job(struct vrms_verb_call *call)
 }
 
 /* "path" to "bytes".  QEMU would also cut it; libvirt refuses during a migration. */
-static int grow_disk(struct vrms_verb_call *call)
+static int grow_disk(struct vrms_request_call *call)
 {
 	const char *path = vrms_field_text(call->request, "path");
 	json_int_t bytes = vrms_field_int(call->request, "bytes");
@@ -146,7 +147,7 @@ static int grow_disk(struct vrms_verb_call *call)
 }
 
 /* A VM outside the cluster has no agent that would. */
-static int map_volumes(struct vrms_verb_call *call)
+static int map_volumes(struct vrms_request_call *call)
 {
 	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
 	json_auto_t *row = describe(call->domain);
@@ -160,10 +161,10 @@ static int map_volumes(struct vrms_verb_call *call)
 			json_array_append_new(paths, json_string(path));
 		}
 	}
-	return json_array_size(paths) == 0 ? 0 : vrms_storage_answer(request, &answer, call->error);
+	return json_array_size(paths) == 0 ? 0 : vrms_peers_answer(request, &answer, call->error);
 }
 
-static int define(struct vrms_verb_call *call)
+static int define(struct vrms_request_call *call)
 {
 	virDomainPtr domain =
 	    virDomainDefineXML(call->connection, vrms_field_text(call->request, "xml"));
@@ -182,7 +183,7 @@ static int undefine(virDomainPtr domain)
 }
 
 /* Source: libvirt's kbase "Debug Logs": one file for each domain, which outlives it. */
-static int tell_log(struct vrms_verb_call *call)
+static int tell_log(struct vrms_request_call *call)
 {
 	const char *name = vrms_field_text(call->request, "name");
 	char path[PATH_MAX], text[LOG_BYTES + 1] = "";
@@ -198,12 +199,12 @@ static int tell_log(struct vrms_verb_call *call)
 		return vrms_error_errno(call->error, -errno, "%s", path);
 	}
 	json_object_set_new(call->answer, "log",
-			    vrms_sentence("%s", is_cut ? strchrnul(text, '\n') : text));
+			    vrms_json_message("%s", is_cut ? strchrnul(text, '\n') : text));
 	return 0;
 }
 
 /* The last "count" lines of "vrms explain vm". */
-static int tell_events(struct vrms_verb_call *call)
+static int tell_events(struct vrms_request_call *call)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const struct vrms_child_spec spec = {.argv =
@@ -216,7 +217,7 @@ static int tell_events(struct vrms_verb_call *call)
 
 	for (char *rest = rc == 0 && result.exit_code == 0 ? result.output : NULL, *line;
 	     (line = strsep(&rest, "\n")) != NULL && rest != NULL;) {
-		json_array_append_new(events, vrms_sentence("%s", line));
+		json_array_append_new(events, vrms_json_message("%s", line));
 		if ((long long)json_array_size(events) > most) {
 			json_array_remove(events, 0);
 		}
@@ -225,7 +226,7 @@ static int tell_events(struct vrms_verb_call *call)
 	return rc;
 }
 
-static int compare_file(struct vrms_verb_call *call)
+static int compare_file(struct vrms_request_call *call)
 {
 	const char *path = vrms_field_text(call->request, "path");
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -242,17 +243,17 @@ enum need { HOST, LIBVIRT, ANY_DOMAIN, DOMAIN };
 static const struct verb {
 	const char *name;
 	enum need need;
-	int (*run)(struct vrms_verb_call *call);
+	int (*run)(struct vrms_request_call *call);
 	int (*act)(virDomainPtr domain); /* libvirt's own, named as by virsh */
 } verbs[] = {
     {"log", HOST, tell_log},
     {"events", HOST, tell_events},
     {"compare", HOST, compare_file},
-    {"take", HOST, vrms_verb_take},
+    {"take", HOST, vrms_request_take},
     {"connect", LIBVIRT},
     {"domains", LIBVIRT, list_domains},
-    {"fit", LIBVIRT, vrms_verb_fit},
-    {"model", LIBVIRT, vrms_verb_model},
+    {"fit", LIBVIRT, vrms_request_fit},
+    {"model", LIBVIRT, vrms_request_model},
     {"define", LIBVIRT, define},
     {"state", ANY_DOMAIN},
     {"look", DOMAIN, look},
@@ -267,7 +268,7 @@ static const struct verb {
     {"undefine", DOMAIN, .act = undefine},
 };
 
-static int carry_out(const struct verb *verb, struct vrms_verb_call *call)
+static int carry_out(const struct verb *verb, struct vrms_request_call *call)
 {
 	int rc = 0;
 
@@ -299,10 +300,10 @@ static void keep_quiet(void *context, virErrorPtr error)
 	(void)error;
 }
 
-int vrms_verbs_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
+int vrms_requests_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
 	json_t *answer = json_object();
-	struct vrms_verb_call call = {.request = request, .answer = answer, .error = error};
+	struct vrms_request_call call = {.request = request, .answer = answer, .error = error};
 	const char *name = vrms_field_text(request, "verb");
 	int rc = vrms_error_set(error, -ENOSYS, "this vrms does not know the request '%s'", name);
 
@@ -311,7 +312,7 @@ int vrms_verbs_answer(const json_t *request, json_t **ret_answer, struct vrms_er
 		rc = strcmp(verbs[i].name, name) == 0 ? carry_out(&verbs[i], &call) : rc;
 	}
 	if (rc < 0) {
-		json_object_set_new(answer, "failure", vrms_sentence("%s", error->text));
+		json_object_set_new(answer, "failure", vrms_json_message("%s", error->text));
 	}
 	if (call.domain != NULL) {
 		virDomainFree(call.domain);

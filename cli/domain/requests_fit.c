@@ -18,11 +18,11 @@
 #include "lvm/call.h"
 #include "lvm/group.h"
 
-#define PROBLEM(call, kind, ...) add_problem(call, kind, vrms_sentence(__VA_ARGS__))
+#define PROBLEM(call, kind, ...) add_problem(call, kind, vrms_json_message(__VA_ARGS__))
 
 enum { ZFS_MAGIC = 0x2fc12fc1 };
 
-static void add_problem(struct vrms_verb_call *call, const char *kind, json_t *sentence)
+static void add_problem(struct vrms_request_call *call, const char *kind, json_t *sentence)
 {
 	json_object_set(vrms_field_need(call->answer, "lacks", json_object), kind, sentence);
 	json_array_append_new(json_object_get(call->answer, "problems"), sentence);
@@ -45,7 +45,7 @@ static bool is_of_one_host(const char *path)
 
 /* A volume has a device only where its VM runs.  The doctor asks about all VMs in one process,
  * which reads a group once. */
-static void check_volume(struct vrms_verb_call *call, const char *path, const struct vrms_lv *lv,
+static void check_volume(struct vrms_request_call *call, const char *path, const struct vrms_lv *lv,
 			 bool is_planned)
 {
 	static json_t *groups;
@@ -57,8 +57,8 @@ static void check_volume(struct vrms_verb_call *call, const char *path, const st
 	if (volumes == NULL) {
 		json_auto_t *request = json_pack("{ss ss}", "verb", "volumes", "group", lv->group);
 
-		if (vrms_storage_answer(request, &volumes, &error) < 0) {
-			volumes = vrms_sentence("%s", error.text);
+		if (vrms_peers_answer(request, &volumes, &error) < 0) {
+			volumes = vrms_json_message("%s", error.text);
 		}
 		json_object_set_new(groups, lv->group, volumes);
 	}
@@ -73,7 +73,8 @@ static void check_volume(struct vrms_verb_call *call, const char *path, const st
 	}
 }
 
-static void check_path(struct vrms_verb_call *call, const char *what, const char *path, bool is_own)
+static void check_path(struct vrms_request_call *call, const char *what, const char *path,
+		       bool is_own)
 {
 	char *boot VRMS_CLEANUP(vrms_freep) = NULL;
 	char copy[PATH_MAX];
@@ -96,31 +97,31 @@ static void check_path(struct vrms_verb_call *call, const char *what, const char
 		int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 64, &boot, NULL, NULL);
 
 		json_object_set_new(json_object_get(call->answer, "unshared"), path,
-				    vrms_sentence("%.36s %x %jx %jx", rc < 0 ? "" : boot,
-						  rc < 0 ? arc4random() : 0,
-						  (uintmax_t)status.st_dev,
-						  (uintmax_t)status.st_ino));
+				    vrms_json_message("%.36s %x %jx %jx", rc < 0 ? "" : boot,
+						      rc < 0 ? arc4random() : 0,
+						      (uintmax_t)status.st_dev,
+						      (uintmax_t)status.st_ino));
 	}
 }
 
-static void check_host(struct vrms_verb_call *call, const struct vrms_blueprint *blueprint)
+static void check_host(struct vrms_request_call *call, const struct vrms_xml_edit *definition)
 {
 	static const char *const files[] = {"kernel", "initrd", "loader"};
-	const xmlNode *os = vrms_xml_child(blueprint->root, "os");
+	const xmlNode *os = vrms_xml_child(definition->root, "os");
 
-	for (size_t i = 0; i < blueprint->domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &blueprint->domain->drives[i];
+	for (size_t i = 0; i < definition->domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &definition->domain->drives[i];
 
-		check_path(call, "disk", drive->path, vrms_blueprint_owns(blueprint, drive));
+		check_path(call, "disk", drive->path, vrms_xml_edit_owns_disk(definition, drive));
 		for (char **below = drive->below; below != NULL && *below != NULL; below++) {
 			check_path(call, "backing file", *below, false);
 		}
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(files); i++) {
-		check_path(call, files[i], vrms_blueprint_content(vrms_xml_child(os, files[i])),
+		check_path(call, files[i], vrms_xml_edit_content(vrms_xml_child(os, files[i])),
 			   false);
 	}
-	for (const xmlNode *at = vrms_xml_child(blueprint->devices, "interface"); at != NULL;
+	for (const xmlNode *at = vrms_xml_child(definition->devices, "interface"); at != NULL;
 	     at = vrms_xml_next(at, "interface")) {
 		bool is_direct = vrms_xml_has(at, "type", "direct");
 		const xmlNode *source = vrms_xml_child(at, "source");
@@ -135,7 +136,7 @@ static void check_host(struct vrms_verb_call *call, const struct vrms_blueprint 
 	}
 }
 
-static void check_libvirt(struct vrms_verb_call *call, const struct vrms_domain_xml *domain)
+static void check_libvirt(struct vrms_request_call *call, const struct vrms_domain_xml *domain)
 {
 	bool is_started = json_is_true(json_object_get(call->request, "start_resources"));
 
@@ -167,23 +168,26 @@ static void check_libvirt(struct vrms_verb_call *call, const struct vrms_domain_
 
 /* Libvirt holds a named model against the host only with KVM and unless check='none'
  * (qemuProcessUpdateGuestCPU); qemu64 starts everywhere though it names AMD's "svm". */
-static bool is_cpu_checked(const struct vrms_blueprint *blueprint, const xmlNode *cpu)
+static bool is_cpu_checked(const struct vrms_xml_edit *definition, const xmlNode *cpu)
 {
-	return strcmp(blueprint->domain->type, "kvm") == 0 && !vrms_xml_has(cpu, "check", "none") &&
-	       strcmp(vrms_blueprint_content(vrms_xml_child(cpu, "model")), "qemu64") != 0;
+	return strcmp(definition->domain->type, "kvm") == 0 &&
+	       !vrms_xml_has(cpu, "check", "none") &&
+	       strcmp(vrms_xml_edit_content(vrms_xml_child(cpu, "model")), "qemu64") != 0;
 }
 
-static void check_machine(struct vrms_verb_call *call, const struct vrms_blueprint *blueprint)
+static void check_machine_type(struct vrms_request_call *call,
+			       const struct vrms_xml_edit *definition)
 {
-	const xmlNode *os = vrms_xml_child(vrms_xml_child(blueprint->root, "os"), "type");
-	const xmlNode *cpu = vrms_xml_child(blueprint->root, "cpu");
+	const xmlNode *os = vrms_xml_child(vrms_xml_child(definition->root, "os"), "type");
+	const xmlNode *cpu = vrms_xml_child(definition->root, "cpu");
 	const char *emulator =
-	    vrms_blueprint_content(vrms_xml_child(blueprint->devices, "emulator"));
-	const char *model = vrms_blueprint_content(vrms_xml_child(cpu, "model"));
-	const char *arch = vrms_xml_get(os, "arch"), *machine = vrms_xml_get(os, "machine");
-	const char *type = blueprint->domain->type;
+	    vrms_xml_edit_content(vrms_xml_child(definition->devices, "emulator"));
+	const char *model = vrms_xml_edit_content(vrms_xml_child(cpu, "model"));
+	const char *arch = vrms_xml_get(os, "arch"), *machine_type = vrms_xml_get(os, "machine");
+	const char *type = definition->domain->type;
 	char *able VRMS_CLEANUP(vrms_freep) =
-	    virConnectGetDomainCapabilities(call->connection, emulator, arch, machine, type, 0);
+	    virConnectGetDomainCapabilities(call->connection, emulator, arch, machine_type, type,
+					    0);
 	char listed[128];
 
 	if (able == NULL && virGetLastErrorCode() != VIR_ERR_NO_SUPPORT) {
@@ -198,21 +202,21 @@ static void check_machine(struct vrms_verb_call *call, const struct vrms_bluepri
 	snprintf(listed, sizeof(listed), ">%s</model>", model);
 	if (strstr(able, listed) == NULL) {
 		PROBLEM(call, "cpu", "QEMU does not know the processor %s", model);
-	} else if (is_cpu_checked(blueprint, cpu) &&
-		   xmlNodeDump(text, blueprint->document, (xmlNode *)cpu, 0, 0) > 0 &&
-		   virConnectCompareHypervisorCPU(call->connection, emulator, arch, machine, type,
-						  (const char *)xmlBufferContent(text),
+	} else if (is_cpu_checked(definition, cpu) &&
+		   xmlNodeDump(text, definition->document, (xmlNode *)cpu, 0, 0) > 0 &&
+		   virConnectCompareHypervisorCPU(call->connection, emulator, arch, machine_type,
+						  type, (const char *)xmlBufferContent(text),
 						  VIR_CONNECT_COMPARE_CPU_FAIL_INCOMPATIBLE) < 0) {
 		PROBLEM(call, "cpu", "processor %s: %s", model, virGetLastErrorMessage());
 	}
 	xmlBufferFree(text);
 }
 
-int vrms_verb_fit(struct vrms_verb_call *call)
+int vrms_request_fit(struct vrms_request_call *call)
 {
-	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
-	int rc = vrms_blueprint_open(&blueprint, vrms_field_text(call->request, "xml"),
-				     "definition", call->error);
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	int rc = vrms_xml_edit_open(&definition, vrms_field_text(call->request, "xml"),
+				    "definition", call->error);
 	bool is_afar = json_is_true(json_object_get(call->request, "afar"));
 	virNodeInfo node;
 
@@ -221,19 +225,19 @@ int vrms_verb_fit(struct vrms_verb_call *call)
 	}
 	json_object_update_new(call->answer, json_pack("{s[] s{}}", "problems", "unshared"));
 	if (!is_afar) {
-		check_host(call, &blueprint);
+		check_host(call, &definition);
 	}
-	check_libvirt(call, blueprint.domain);
-	check_machine(call, &blueprint);
+	check_libvirt(call, definition.domain);
+	check_machine_type(call, &definition);
 	if (virNodeGetInfo(call->connection, &node) == 0 &&
-	    node.memory / 1024 < blueprint.memory_mib) {
+	    node.memory / 1024 < definition.memory_mib) {
 		PROBLEM(call, "machine", "the host has only %lu MiB of memory", node.memory / 1024);
 	}
 	return 0;
 }
 
 /* The machine type with its version: "q35" alone would change with QEMU, and from host to host. */
-int vrms_verb_model(struct vrms_verb_call *call)
+int vrms_request_model(struct vrms_request_call *call)
 {
 	const char *type = json_string_value(json_object_get(call->request, "type"));
 	char *able VRMS_CLEANUP(vrms_freep) =
@@ -251,9 +255,9 @@ int vrms_verb_model(struct vrms_verb_call *call)
 
 	json_object_update_new(
 	    call->answer, json_pack("{ss? ss? ss?}", "type",
-				    vrms_blueprint_content(vrms_xml_child(root, "domain")), "arch",
-				    vrms_blueprint_content(vrms_xml_child(root, "arch")), "machine",
-				    vrms_blueprint_content(vrms_xml_child(root, "machine"))));
+				    vrms_xml_edit_content(vrms_xml_child(root, "domain")), "arch",
+				    vrms_xml_edit_content(vrms_xml_child(root, "arch")), "machine",
+				    vrms_xml_edit_content(vrms_xml_child(root, "machine"))));
 	xmlFreeDoc(document);
 	return rc;
 }

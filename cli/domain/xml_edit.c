@@ -57,86 +57,87 @@ static xmlNode *put(xmlNode *parent, const char *name, const char *text)
 	return element;
 }
 
-const char *vrms_blueprint_content(const xmlNode *element)
+const char *vrms_xml_edit_content(const xmlNode *element)
 {
 	return element == NULL || element->children == NULL
 		   ? NULL
 		   : (const char *)element->children->content;
 }
 
-static int read_sizes(struct vrms_blueprint *blueprint, const char *origin,
+static int read_sizes(struct vrms_xml_edit *definition, const char *origin,
 		      struct vrms_error *error)
 {
-	const xmlNode *memory = child(blueprint->root, "memory"),
-		      *cpus = child(blueprint->root, "vcpu");
+	const xmlNode *memory = child(definition->root, "memory"),
+		      *cpus = child(definition->root, "vcpu");
 	const char *unit = vrms_xml_get(memory, "unit") ?: "KiB";
 	char number[48], size[64];
 	uint64_t bytes;
 
-	snprintf(number, sizeof(number), "%s", vrms_blueprint_content(memory) ?: "");
+	snprintf(number, sizeof(number), "%s", vrms_xml_edit_content(memory) ?: "");
 	snprintf(size, sizeof(size), "%s%.8s", vrms_utf8_trim(number), unit[0] == 'b' ? "" : unit);
 	if (vrms_size_parse(size, &bytes, NULL) < 0 || bytes == 0) {
 		return vrms_error_set(error, -EINVAL, "%s:%d: <memory> is missing, or no size",
-				      origin, vrms_xml_line(memory ?: blueprint->root));
+				      origin, vrms_xml_line(memory ?: definition->root));
 	}
-	blueprint->memory_mib = ((bytes - 1) >> 20) + 1;
-	snprintf(number, sizeof(number), "%s", vrms_xml_get(cpus, "current") ?: vrms_blueprint_content(cpus) ?: "1");
-	int rc = vrms_int_parse(vrms_utf8_trim(number), 1, INT32_MAX, &blueprint->cpu_count, error);
+	definition->memory_mib = ((bytes - 1) >> 20) + 1;
+	snprintf(number, sizeof(number), "%s", vrms_xml_get(cpus, "current") ?: vrms_xml_edit_content(cpus) ?: "1");
+	int rc =
+	    vrms_int_parse(vrms_utf8_trim(number), 1, INT32_MAX, &definition->cpu_count, error);
 
 	return rc < 0
 		   ? vrms_error_wrap(error, -EINVAL, "%s:%d: <vcpu>", origin, vrms_xml_line(cpus))
 		   : 0;
 }
 
-static int take_text(struct vrms_blueprint *blueprint, const char *text, const char *origin,
+static int take_text(struct vrms_xml_edit *definition, const char *text, const char *origin,
 		     struct vrms_error *error)
 {
-	free(blueprint->text);
-	vrms_domain_xml_free(VRMS_TAKE(blueprint->domain));
-	blueprint->text = text == NULL ? NULL : strdup(text);
-	if (blueprint->text == NULL) {
+	free(definition->text);
+	vrms_domain_xml_free(VRMS_TAKE(definition->domain));
+	definition->text = text == NULL ? NULL : strdup(text);
+	if (definition->text == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	int rc = vrms_domain_xml_parse(text, strlen(text), origin, &blueprint->domain, error);
+	int rc = vrms_domain_xml_parse(text, strlen(text), origin, &definition->domain, error);
 
-	return rc < 0 ? rc : read_sizes(blueprint, origin, error);
+	return rc < 0 ? rc : read_sizes(definition, origin, error);
 }
 
-int vrms_blueprint_open(struct vrms_blueprint *blueprint, const char *text, const char *origin,
-			struct vrms_error *error)
+int vrms_xml_edit_open(struct vrms_xml_edit *definition, const char *text, const char *origin,
+		       struct vrms_error *error)
 {
-	int rc = vrms_xml_read(text, strlen(text), origin, &blueprint->document, error);
+	int rc = vrms_xml_read(text, strlen(text), origin, &definition->document, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	blueprint->root = xmlDocGetRootElement(blueprint->document);
-	blueprint->devices = need(blueprint->root, "devices");
-	return take_text(blueprint, text, origin, error);
+	definition->root = xmlDocGetRootElement(definition->document);
+	definition->devices = need(definition->root, "devices");
+	return take_text(definition, text, origin, error);
 }
 
-void vrms_blueprint_done(struct vrms_blueprint *blueprint)
+void vrms_xml_edit_done(struct vrms_xml_edit *definition)
 {
-	xmlFreeDoc(blueprint->document);
-	free(blueprint->text);
-	vrms_domain_xml_free(blueprint->domain);
-	*blueprint = (struct vrms_blueprint){0};
+	xmlFreeDoc(definition->document);
+	free(definition->text);
+	vrms_domain_xml_free(definition->domain);
+	*definition = (struct vrms_xml_edit){0};
 }
 
-int vrms_blueprint_seal(struct vrms_blueprint *blueprint, struct vrms_error *error)
+int vrms_xml_edit_serialize(struct vrms_xml_edit *definition, struct vrms_error *error)
 {
 	xmlChar *text = NULL;
 	int size;
 
-	xmlDocDumpFormatMemoryEnc(blueprint->document, &text, &size, "UTF-8", 1);
-	int rc = take_text(blueprint, (const char *)text, "the new definition", error);
+	xmlDocDumpFormatMemoryEnc(definition->document, &text, &size, "UTF-8", 1);
+	int rc = take_text(definition, (const char *)text, "the new definition", error);
 
 	xmlFree(text);
 	return rc;
 }
 
-int vrms_blueprint_begin(struct vrms_blueprint *blueprint, const struct vrms_blueprint_model *model,
-			 struct vrms_error *error)
+int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
+			     const struct vrms_xml_edit_model *model, struct vrms_error *error)
 {
 	static const char bare[] =
 	    "<domain type='kvm'><name>new</name><memory unit='MiB'>1024</memory><vcpu>1</vcpu>"
@@ -145,29 +146,29 @@ int vrms_blueprint_begin(struct vrms_blueprint *blueprint, const struct vrms_blu
 	    "<devices><serial type='pty'/><input type='tablet' bus='usb'/>"
 	    "<graphics type='vnc' autoport='yes' listen='127.0.0.1'/>"
 	    "<video><model type='vga'/></video></devices></domain>";
-	int rc = vrms_blueprint_open(blueprint, bare, "the new definition", error);
+	int rc = vrms_xml_edit_open(definition, bare, "the new definition", error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	xmlNode *type = child(child(blueprint->root, "os"), "type");
+	xmlNode *type = child(child(definition->root, "os"), "type");
 
-	put(blueprint->root, "name", model->name);
-	set(blueprint->root, "type", model->type);
+	put(definition->root, "name", model->name);
+	set(definition->root, "type", model->type);
 	set(type, "arch", model->arch);
-	set(type, "machine", model->machine);
+	set(type, "machine", model->machine_type);
 	if (strcmp(model->type, "kvm") != 0) {
-		drop(blueprint->root, "cpu");
+		drop(definition->root, "cpu");
 	}
 	if (model->is_windows) {
-		set(child(blueprint->root, "clock"), "offset", "localtime");
+		set(child(definition->root, "clock"), "offset", "localtime");
 	}
 	return 0;
 }
 
-static xmlNode *find_disk(const struct vrms_blueprint *blueprint, const char *target)
+static xmlNode *find_disk(const struct vrms_xml_edit *definition, const char *target)
 {
-	const xmlNode *at = child(blueprint->devices, "disk");
+	const xmlNode *at = child(definition->devices, "disk");
 
 	while (at != NULL && !vrms_xml_has(child(at, "target"), "dev", target)) {
 		at = vrms_xml_next(at, "disk");
@@ -175,15 +176,15 @@ static xmlNode *find_disk(const struct vrms_blueprint *blueprint, const char *ta
 	return (xmlNode *)at;
 }
 
-bool vrms_blueprint_has_disk(const struct vrms_blueprint *blueprint, const char *target)
+bool vrms_xml_edit_has_disk(const struct vrms_xml_edit *definition, const char *target)
 {
-	return find_disk(blueprint, target) != NULL;
+	return find_disk(definition, target) != NULL;
 }
 
-void vrms_blueprint_move_disk(struct vrms_blueprint *blueprint, const char *target,
-			      const struct vrms_blueprint_disk *disk)
+void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *target,
+			     const struct vrms_xml_edit_disk *disk)
 {
-	xmlNode *element = find_disk(blueprint, target);
+	xmlNode *element = find_disk(definition, target);
 
 	drop(element, "source");
 	drop(element, "auth");
@@ -198,16 +199,16 @@ void vrms_blueprint_move_disk(struct vrms_blueprint *blueprint, const char *targ
 
 /* No cache of the host, or libvirt refuses to migrate; an I/O error pauses, which the agent sees.
  */
-void vrms_blueprint_add_disk(struct vrms_blueprint *blueprint,
-			     const struct vrms_blueprint_disk *disk, bool is_windows)
+void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_xml_edit_disk *disk,
+			    bool is_windows)
 {
 	bool is_sata = disk->target != NULL ? disk->target[0] == 's' : is_windows || disk->is_cdrom;
 	char target[] = {is_sata ? 's' : 'v', 'd', disk->target != NULL ? disk->target[2] : 'a',
 			 '\0'};
 	xmlNode *element =
-	    add(blueprint->devices, "disk", "device", disk->is_cdrom ? "cdrom" : "disk", NULL);
+	    add(definition->devices, "disk", "device", disk->is_cdrom ? "cdrom" : "disk", NULL);
 
-	while (find_disk(blueprint, target) != NULL) {
+	while (find_disk(definition, target) != NULL) {
 		target[2]++;
 	}
 	if (disk->is_cdrom) {
@@ -217,38 +218,38 @@ void vrms_blueprint_add_disk(struct vrms_blueprint *blueprint,
 		    "rerror_policy", "stop", NULL);
 	}
 	add(element, "target", "dev", target, "bus", is_sata ? "sata" : "virtio", NULL);
-	vrms_blueprint_move_disk(blueprint, target, disk);
+	vrms_xml_edit_move_disk(definition, target, disk);
 }
 
-void vrms_blueprint_add_net(struct vrms_blueprint *blueprint, const char *net, bool is_windows)
+void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bool is_windows)
 {
 	const char *type = strncmp(net, "network=", strlen("network=")) == 0 ? "network" : "bridge";
 	bool has_type = strncmp(net, type, strlen(type)) == 0 && net[strlen(type)] == '=';
-	xmlNode *element = add(blueprint->devices, "interface", "type", type, NULL);
+	xmlNode *element = add(definition->devices, "interface", "type", type, NULL);
 
 	add(element, "source", type, has_type ? net + strlen(type) + 1 : net, NULL);
 	add(element, "model", "type", is_windows ? "e1000e" : "virtio", NULL);
 }
 
-void vrms_blueprint_add_watchdog(struct vrms_blueprint *blueprint, const char *action)
+void vrms_xml_edit_add_watchdog(struct vrms_xml_edit *definition, const char *action)
 {
-	if (child(blueprint->devices, "watchdog") == NULL) {
-		add(blueprint->devices, "watchdog", "model", "i6300esb", "action", action, NULL);
+	if (child(definition->devices, "watchdog") == NULL) {
+		add(definition->devices, "watchdog", "model", "i6300esb", "action", action, NULL);
 	}
 }
 
-void vrms_blueprint_add_agent(struct vrms_blueprint *blueprint)
+void vrms_xml_edit_add_agent(struct vrms_xml_edit *definition)
 {
-	if (!blueprint->domain->has_guest_agent) {
-		add(add(blueprint->devices, "channel", "type", "unix", NULL), "target", "type",
+	if (!definition->domain->has_guest_agent) {
+		add(add(definition->devices, "channel", "type", "unix", NULL), "target", "type",
 		    "virtio", "name", "org.qemu.guest_agent.0", NULL);
 	}
 }
 
-int vrms_blueprint_resize(struct vrms_blueprint *blueprint, uint64_t memory_mib, int64_t cpu_count,
-			  struct vrms_error *error)
+int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, int64_t cpu_count,
+			 struct vrms_error *error)
 {
-	xmlNode *root = blueprint->root;
+	xmlNode *root = definition->root;
 	const xmlNode *cpu = child(root, "cpu"), *bound = child(cpu, "numa");
 	char number[24];
 
@@ -272,18 +273,18 @@ int vrms_blueprint_resize(struct vrms_blueprint *blueprint, uint64_t memory_mib,
 	return 0;
 }
 
-void vrms_blueprint_identify(struct vrms_blueprint *blueprint)
+void vrms_xml_edit_assign_ids(struct vrms_xml_edit *definition)
 {
 	char text[64];
 
-	if (child(blueprint->root, "uuid") == NULL) { /* RFC 4122, version 4 */
+	if (child(definition->root, "uuid") == NULL) { /* RFC 4122, version 4 */
 		snprintf(text, sizeof(text), "%08x-%04x-4%03x-%04x-%04x%08x", arc4random(),
 			 arc4random() & 0xffff, arc4random() & 0xfff,
 			 0x8000 | (arc4random() & 0x3fff), arc4random() & 0xffff, arc4random());
-		xmlAddNextSibling(child(blueprint->root, "name"),
-				  put(blueprint->root, "uuid", text));
+		xmlAddNextSibling(child(definition->root, "name"),
+				  put(definition->root, "uuid", text));
 	}
-	for (xmlNode *at = blueprint->devices->children; at != NULL; at = at->next) {
+	for (xmlNode *at = definition->devices->children; at != NULL; at = at->next) {
 		if (vrms_xml_is_named(at, "interface") && child(at, "mac") == NULL) {
 			snprintf(text, sizeof(text), "52:54:00:%02x:%02x:%02x", arc4random() & 0xff,
 				 arc4random() & 0xff, arc4random() & 0xff);
@@ -313,26 +314,26 @@ static void part_device(xmlNode *device)
 	}
 }
 
-void vrms_blueprint_rename(struct vrms_blueprint *blueprint, const char *name)
+void vrms_xml_edit_rename(struct vrms_xml_edit *definition, const char *name)
 {
-	put(blueprint->root, "name", name);
-	drop(blueprint->root, "uuid");
-	drop(child(blueprint->root, "sysinfo"), "system"); /* UUID and serial number once more */
-	drop(blueprint->devices, "lease");
-	xmlNodeSetContent(child(blueprint->root, "genid"), NULL);
-	for (xmlNode *at = blueprint->devices->children; at != NULL; at = at->next) {
+	put(definition->root, "name", name);
+	drop(definition->root, "uuid");
+	drop(child(definition->root, "sysinfo"), "system"); /* UUID and serial number once more */
+	drop(definition->devices, "lease");
+	xmlNodeSetContent(child(definition->root, "genid"), NULL);
+	for (xmlNode *at = definition->devices->children; at != NULL; at = at->next) {
 		part_device(at);
 	}
 }
 
-void vrms_blueprint_move_nvram(struct vrms_blueprint *blueprint, const char *path)
+void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path)
 {
-	xmlUnsetProp(put(need(blueprint->root, "os"), "nvram", path), BAD_CAST "type");
+	xmlUnsetProp(put(need(definition->root, "os"), "nvram", path), BAD_CAST "type");
 }
 
-bool vrms_blueprint_owns(const struct vrms_blueprint *blueprint,
-			 const struct vrms_domain_drive *drive)
+bool vrms_xml_edit_owns_disk(const struct vrms_xml_edit *definition,
+			     const struct vrms_domain_drive *drive)
 {
 	return drive->has_source && !drive->is_readonly && drive->device != VRMS_DRIVE_REMOVABLE &&
-	       child(find_disk(blueprint, drive->target), "shareable") == NULL;
+	       child(find_disk(definition, drive->target), "shareable") == NULL;
 }

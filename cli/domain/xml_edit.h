@@ -10,7 +10,7 @@
 #include "common/xml.h"
 #include "hypervisor/domain_xml.h"
 
-struct vrms_blueprint {
+struct vrms_xml_edit {
 	xmlDoc *document;
 	xmlNode *root, *devices;
 	/* As of the last _open() or _seal(). */
@@ -22,62 +22,63 @@ struct vrms_blueprint {
 
 /* Returns 0, -EINVAL (no domain, or none with a memory size; the text begins with the origin) or
  * -ENOMEM; call _done in every case. */
-VRMS_MUST_CHECK int vrms_blueprint_open(struct vrms_blueprint *blueprint, const char *text,
-					const char *origin, struct vrms_error *error);
-void vrms_blueprint_done(struct vrms_blueprint *blueprint); /* accepts a zeroed one */
+VRMS_MUST_CHECK int vrms_xml_edit_open(struct vrms_xml_edit *definition, const char *text,
+				       const char *origin, struct vrms_error *error);
+void vrms_xml_edit_done(struct vrms_xml_edit *definition); /* accepts a zeroed one */
 
 /* After changes: brings text, domain and sizes up to date.  Returns as _open() does. */
-VRMS_MUST_CHECK int vrms_blueprint_seal(struct vrms_blueprint *blueprint, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_xml_edit_serialize(struct vrms_xml_edit *definition,
+					    struct vrms_error *error);
 
-struct vrms_blueprint_model {
-	const char *name, *type, *arch, *machine; /* type: "kvm" or "qemu" */
-	bool is_windows;                          /* devices for which its installer has drivers */
+struct vrms_xml_edit_model {
+	const char *name, *type, *arch, *machine_type; /* type: "kvm" or "qemu" */
+	bool is_windows; /* devices for which its installer has drivers */
 };
 
 /* A machine with a serial line and a screen, without disks and networks.  Returns as _open(). */
-VRMS_MUST_CHECK int vrms_blueprint_begin(struct vrms_blueprint *blueprint,
-					 const struct vrms_blueprint_model *model,
-					 struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
+					     const struct vrms_xml_edit_model *model,
+					     struct vrms_error *error);
 
-struct vrms_blueprint_disk {
+struct vrms_xml_edit_disk {
 	const char *path, *format;
 	bool is_device, is_cdrom;
 	const char *target; /* of a new one, "vdX" or "sdX"; NULL: the next */
 };
 
-enum { VRMS_BLUEPRINT_DISKS_MAX = 26 }; /* of _add_disk(): a letter each */
-void vrms_blueprint_add_disk(struct vrms_blueprint *blueprint,
-			     const struct vrms_blueprint_disk *disk, bool is_windows);
-bool vrms_blueprint_has_disk(const struct vrms_blueprint *blueprint, const char *target);
+enum { VRMS_XML_EDIT_DISKS_MAX = 26 }; /* of _add_disk(): a letter each */
+void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_xml_edit_disk *disk,
+			    bool is_windows);
+bool vrms_xml_edit_has_disk(const struct vrms_xml_edit *definition, const char *target);
 /* net: a bridge, or "network=NAME" for one of libvirt's. */
-void vrms_blueprint_add_net(struct vrms_blueprint *blueprint, const char *net, bool is_windows);
+void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bool is_windows);
 
 /* Each only where there is none.  action: "pause", "reset". */
-void vrms_blueprint_add_watchdog(struct vrms_blueprint *blueprint, const char *action);
-void vrms_blueprint_add_agent(struct vrms_blueprint *blueprint);
+void vrms_xml_edit_add_watchdog(struct vrms_xml_edit *definition, const char *action);
+void vrms_xml_edit_add_agent(struct vrms_xml_edit *definition);
 
 /* 0: as it is.  Returns 0, or -ENOTSUP where NUMA cells, a topology or pinning depend on it. */
-VRMS_MUST_CHECK int vrms_blueprint_resize(struct vrms_blueprint *blueprint, uint64_t memory_mib,
-					  int64_t cpu_count, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib,
+					 int64_t cpu_count, struct vrms_error *error);
 
 /* Gives it a UUID and MAC addresses where it has none: libvirt would draw new ones at each start of
  * a transient domain. */
-void vrms_blueprint_identify(struct vrms_blueprint *blueprint);
+void vrms_xml_edit_assign_ids(struct vrms_xml_edit *definition);
 
 /* Makes it another machine: this name, and no UUID, address, port or file of the first but disks.
  */
-void vrms_blueprint_rename(struct vrms_blueprint *blueprint, const char *name);
+void vrms_xml_edit_rename(struct vrms_xml_edit *definition, const char *name);
 
 /* The disk with this target ("vda") is another one now, with nothing below it. */
-void vrms_blueprint_move_disk(struct vrms_blueprint *blueprint, const char *target,
-			      const struct vrms_blueprint_disk *disk);
-void vrms_blueprint_move_nvram(struct vrms_blueprint *blueprint, const char *path);
+void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *target,
+			     const struct vrms_xml_edit_disk *disk);
+void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path);
 
 /* Is that a disk which this machine alone writes to? */
-bool vrms_blueprint_owns(const struct vrms_blueprint *blueprint,
-			 const struct vrms_domain_drive *drive);
+bool vrms_xml_edit_owns_disk(const struct vrms_xml_edit *definition,
+			     const struct vrms_domain_drive *drive);
 
 /* An element's text, borrowed; NULL: none, or no element. */
-const char *vrms_blueprint_content(const xmlNode *element);
+const char *vrms_xml_edit_content(const xmlNode *element);
 
 #endif

@@ -17,38 +17,39 @@ enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6 };
 /* What a move of mean cost must gain; see vrms_rebalance_config. */
 static const double GAIN_MIN = 0.2;
 
-static int parallel_of(const struct vrms_desk_options *options)
+static int parallel_of(const struct vrms_planning_options *options)
 {
 	return options->parallel > 0 ? (int)options->parallel : PARALLEL;
 }
 
 /* In the running cluster nothing is begun that would leave a VM down. */
-static int check_whole(const struct vrms_desk *desk, struct vrms_error *error)
+static int check_whole(const struct vrms_planning *planning, struct vrms_error *error)
 {
-	if (desk->text != NULL && (desk->outcome->stopped_count > 0 || !desk->outcome->ordered)) {
+	if (planning->text != NULL &&
+	    (planning->outcome->stopped_count > 0 || !planning->outcome->ordered)) {
 		return vrms_error_set(error, -ECANCELED,
 				      "not all VMs can move without stopping one");
 	}
 	return 0;
 }
 
-static int drain(struct vrms_desk *desk, const struct vrms_desk_options *options,
+static int drain(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		 struct vrms_error *error)
 {
-	int rc = vrms_desk_find(desk, "node", (const char *const *)options->names, 1,
-				vrms_model_find_node, error);
+	int rc = vrms_planning_find(planning, "node", (const char *const *)options->names, 1,
+				    vrms_model_find_node, error);
 
-	if (rc == 0 && !vrms_planner_is_alive(desk->planner, desk->indices[0])) {
+	if (rc == 0 && !vrms_planner_is_alive(planning->planner, planning->indices[0])) {
 		rc = vrms_error_set(error, -EINVAL, "node '%s' is offline", options->names[0]);
 	}
 	if (rc == 0) {
-		vrms_planner_drain(desk->planner, desk->indices[0], parallel_of(options),
-				   desk->outcome);
+		vrms_planner_drain(planning->planner, planning->indices[0], parallel_of(options),
+				   planning->outcome);
 	}
 	return rc;
 }
 
-static int rebalance(struct vrms_desk *desk, const struct vrms_desk_options *options,
+static int rebalance(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		     struct vrms_error *error)
 {
 	struct vrms_rebalance_config config = {
@@ -59,118 +60,120 @@ static int rebalance(struct vrms_desk *desk, const struct vrms_desk_options *opt
 	    .keeps_survival = true,
 	};
 	bool *fixed VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)vrms_model_vm_count(desk->model) + 1, sizeof(*fixed));
-	int rc = options->fill == NULL
-		     ? 0
-		     : vrms_desk_find(desk, "node", &options->fill, 1, vrms_model_find_node, error);
+	    calloc((size_t)vrms_model_vm_count(planning->model) + 1, sizeof(*fixed));
+	int rc = options->fill == NULL ? 0
+				       : vrms_planning_find(planning, "node", &options->fill, 1,
+							    vrms_model_find_node, error);
 
 	if (fixed == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	for (int vm = 0; vm < vrms_model_vm_count(desk->model); vm++) {
-		fixed[vm] =
-		    json_object_get(options->fixed, vrms_model_vm_name(desk->model, vm)) != NULL;
+	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
+		fixed[vm] = json_object_get(options->fixed,
+					    vrms_model_vm_name(planning->model, vm)) != NULL;
 	}
 	config.fixed = fixed;
 	if (rc == 0) {
-		config.only_to = options->fill == NULL ? VRMS_NODE_NONE : desk->indices[0];
-		vrms_planner_rebalance(desk->planner, &config, desk->outcome);
+		config.only_to = options->fill == NULL ? VRMS_NODE_NONE : planning->indices[0];
+		vrms_planner_rebalance(planning->planner, &config, planning->outcome);
 	}
 	return rc;
 }
 
-static int place(struct vrms_desk *desk, const struct vrms_desk_options *options,
+static int place(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		 struct vrms_error *error)
 {
 	int left = 0;
-	int rc = vrms_desk_find(desk, "vm", (const char *const *)options->names,
-				options->name_count, vrms_model_find_vm, error);
+	int rc = vrms_planning_find(planning, "vm", (const char *const *)options->names,
+				    options->name_count, vrms_model_find_vm, error);
 
 	for (int i = 0; rc == 0 && i < options->name_count; i++) {
-		int node = vrms_planner_where(desk->planner, desk->indices[i]);
+		int node = vrms_planner_where(planning->planner, planning->indices[i]);
 
-		if (node >= 0 && desk->text == NULL) {
+		if (node >= 0 && planning->text == NULL) {
 			rc = vrms_error_set(error, -EEXIST, "vm '%s' already runs on '%s'",
 					    options->names[i],
-					    vrms_model_node_name(desk->model, node));
+					    vrms_model_node_name(planning->model, node));
 		} else if (node < 0) {
-			desk->indices[left++] = desk->indices[i];
+			planning->indices[left++] = planning->indices[i];
 		}
 	}
 	if (rc == 0) {
-		vrms_planner_place(desk->planner, desk->indices, left, desk->outcome);
+		vrms_planner_place(planning->planner, planning->indices, left, planning->outcome);
 	}
 	return rc;
 }
 
 /* One command: how it decides, and what the running cluster gets from it. */
 struct job {
-	int (*decide)(struct vrms_desk *desk, const struct vrms_desk_options *options,
+	int (*decide)(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		      struct vrms_error *error);
-	int (*decide_live)(struct vrms_desk *desk, const struct vrms_desk_options *options,
-			   struct vrms_error *error);
+	int (*decide_live)(struct vrms_planning *planning,
+			   const struct vrms_planning_options *options, struct vrms_error *error);
 	bool closes;
 };
 
-static int drain_live(struct vrms_desk *desk, const struct vrms_desk_options *options,
+static int drain_live(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		      struct vrms_error *error)
 {
-	int rc = drain(desk, options, error);
+	int rc = drain(planning, options, error);
 
-	return rc < 0 ? rc : check_whole(desk, error);
+	return rc < 0 ? rc : check_whole(planning, error);
 }
 
 /* What is left of a limit is counted by whoever carries the moves out. */
-static int place_live(struct vrms_desk *desk, const struct vrms_desk_options *options,
+static int place_live(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		      struct vrms_error *error)
 {
-	int rc = place(desk, options, error);
+	int rc = place(planning, options, error);
 
-	return rc < 0 ? rc : check_whole(desk, error);
+	return rc < 0 ? rc : check_whole(planning, error);
 }
 
 /* What is going to happen. */
 struct course_ahead {
-	struct vrms_scene scene; /* the cluster afterwards, when Pacemaker's scheduler was asked */
+	struct vrms_dry_run
+	    cluster; /* the cluster afterwards, when Pacemaker's scheduler was asked */
 	bool holds;
 	bool by_itself;        /* Pacemaker does it by its own choice */
 	struct vrms_error why; /* it does not hold */
 };
 
 /* Lets Pacemaker have its own way: what comes of it is the plan, or as far as it gets. */
-static int follow(struct vrms_desk *desk, const struct job *job,
-		  const struct vrms_desk_options *options, struct course_ahead *ahead)
+static int follow(struct vrms_planning *planning, const struct job *job,
+		  const struct vrms_planning_options *options, struct course_ahead *ahead)
 {
 	struct vrms_model *after VRMS_CLEANUP(vrms_model_freep) = NULL;
-	const struct vrms_steer steer = {.options = options,
-					 .close = job->closes ? options->names[0] : NULL};
-	int vms = vrms_model_vm_count(desk->model), rc, read;
+	const struct vrms_relocation steer = {.options = options,
+					      .close = job->closes ? options->names[0] : NULL};
+	int vms = vrms_model_vm_count(planning->model), rc, read;
 	int *where VRMS_CLEANUP(vrms_freep) = calloc((size_t)vms + 1, sizeof(*where));
 
-	vrms_scene_done(&ahead->scene);
-	rc = vrms_steer_rehearse(&steer, desk->cib, &ahead->scene, options->fixed, &ahead->why);
+	vrms_dry_run_done(&ahead->cluster);
+	rc = vrms_relocate_simulate(&steer, planning->cib, &ahead->cluster, options->fixed,
+				    &ahead->why);
 	if (rc < 0 && rc != -ECANCELED) {
 		return rc;
 	}
-	read = vrms_import_text(ahead->scene.cib, "CIB", NULL, &after, &ahead->why);
+	read = vrms_import_text(ahead->cluster.cib, "CIB", NULL, &after, &ahead->why);
 	if (read < 0 || where == NULL) {
 		return read < 0 ? read : vrms_error_set(&ahead->why, -ENOMEM, "out of memory");
 	}
 	for (int vm = 0; vm < vms; vm++) {
-		int there = vrms_model_find_vm(after, vrms_model_vm_name(desk->model, vm));
+		int there = vrms_model_find_vm(after, vrms_model_vm_name(planning->model, vm));
 		int node = there < 0 ? VRMS_NODE_NONE : vrms_model_vm_host(after, there);
 
-		where[vm] =
-		    node < 0 ? VRMS_NODE_NONE
-			     : vrms_model_find_node(desk->model, vrms_model_node_name(after, node));
+		where[vm] = node < 0 ? VRMS_NODE_NONE
+				     : vrms_model_find_node(planning->model,
+							    vrms_model_node_name(after, node));
 	}
-	vrms_planner_reset(desk->planner);
-	vrms_planner_follow(desk->planner, where, job->closes ? desk->indices[0] : VRMS_NODE_NONE,
-			    desk->outcome);
+	vrms_planner_reset(planning->planner);
+	vrms_planner_follow(planning->planner, where,
+			    job->closes ? planning->indices[0] : VRMS_NODE_NONE, planning->outcome);
 	ahead->by_itself = true;
-	ahead->holds = rc == 0 && (!job->closes || desk->outcome->stopped_count == 0);
+	ahead->holds = rc == 0 && (!job->closes || planning->outcome->stopped_count == 0);
 	for (int i = 0; !job->closes && i < options->name_count; i++) {
-		int vm = vrms_model_find_vm(desk->model, options->names[i]);
+		int vm = vrms_model_find_vm(planning->model, options->names[i]);
 
 		ahead->holds = ahead->holds && where[vm] >= 0;
 	}
@@ -178,19 +181,19 @@ static int follow(struct vrms_desk *desk, const struct job *job,
 }
 
 /* VMs that would not stay where they are moved are left alone. */
-static int try_again(struct vrms_desk *desk, const struct job *job,
-		     const struct vrms_desk_options *options, struct vrms_error *error)
+static int try_again(struct vrms_planning *planning, const struct job *job,
+		     const struct vrms_planning_options *options, struct vrms_error *error)
 {
-	vrms_planner_reset(desk->planner);
-	return job->decide(desk, options, error);
+	vrms_planner_reset(planning->planner);
+	return job->decide(planning, options, error);
 }
 
 /* Does Pacemaker's scheduler go along?  If not, is there another way? */
-static int rehearse(struct vrms_desk *desk, const struct job *job,
-		    const struct vrms_desk_options *options, struct course_ahead *ahead,
+static int rehearse(struct vrms_planning *planning, const struct job *job,
+		    const struct vrms_planning_options *options, struct course_ahead *ahead,
 		    struct vrms_error *error)
 {
-	const struct vrms_steer steer = {
+	const struct vrms_relocation steer = {
 	    .options = options,
 	    .decide = job->decide_live,
 	    .close = job->closes ? options->names[0] : NULL,
@@ -198,30 +201,30 @@ static int rehearse(struct vrms_desk *desk, const struct job *job,
 	};
 	int rc = -ECANCELED;
 
-	if (vrms_steer_is_busy(&desk->facts)) {
-		return vrms_steer_refuse(&desk->facts, error);
+	if (vrms_relocate_is_busy(&planning->facts)) {
+		return vrms_relocate_refuse(&planning->facts, error);
 	}
 	for (int tries = 0; ahead->holds && rc == -ECANCELED && tries < REHEARSALS; tries++) {
 		size_t fixed = json_object_size(options->fixed);
 
-		vrms_scene_done(&ahead->scene);
-		rc = vrms_steer_rehearse(&steer, desk->cib, &ahead->scene, options->fixed,
-					 &ahead->why);
+		vrms_dry_run_done(&ahead->cluster);
+		rc = vrms_relocate_simulate(&steer, planning->cib, &ahead->cluster, options->fixed,
+					    &ahead->why);
 		if (rc != -ECANCELED || job->decide != rebalance ||
 		    json_object_size(options->fixed) == fixed) {
 			break;
 		}
-		rc = try_again(desk, job, options, error);
+		rc = try_again(planning, job, options, error);
 		rc = rc < 0 ? rc : -ECANCELED;
 	}
 	if (rc == -ENOENT && options->state != NULL) { /* a file, and no Pacemaker to ask */
-		vrms_desk_note(desk, ahead->why.text);
+		vrms_planning_note(planning, ahead->why.text);
 		vrms_error_clear(&ahead->why);
-		desk->cib = NULL;
+		planning->cib = NULL;
 		return 0;
 	}
 	if (rc == -ECANCELED && job->decide != rebalance) {
-		rc = follow(desk, job, options, ahead);
+		rc = follow(planning, job, options, ahead);
 	}
 	if (rc == -ECANCELED) {
 		ahead->holds = false;
@@ -236,66 +239,66 @@ static int rehearse(struct vrms_desk *desk, const struct job *job,
 }
 
 /* What would the next loss cost?  The answer is in next->survival. */
-static int look_ahead(const struct vrms_desk_options *options, struct course_ahead *ahead,
-		      struct vrms_desk *desk, struct vrms_desk *next, struct vrms_report *report,
-		      struct vrms_error *error)
+static int look_ahead(const struct vrms_planning_options *options, struct course_ahead *ahead,
+		      struct vrms_planning *planning, struct vrms_planning *next,
+		      struct vrms_report *report, struct vrms_error *error)
 {
-	struct vrms_desk_options later = *options;
+	struct vrms_planning_options later = *options;
 
 	later.name_count = 0;
 	later.next_only = true;
 	later.survive = 1;
-	if (ahead->scene.cib == NULL) { /* the planner alone knows */
-		*report = (struct vrms_report){.model = desk->model};
-		return vrms_desk_prove(desk, &later, report, error);
+	if (ahead->cluster.cib == NULL) { /* the planner alone knows */
+		*report = (struct vrms_report){.model = planning->model};
+		return vrms_planning_prove(planning, &later, report, error);
 	}
 	later.state = NULL;
-	later.scene = &ahead->scene;
-	int rc = vrms_desk_open(next, &later, error);
+	later.cluster = &ahead->cluster;
+	int rc = vrms_planning_open(next, &later, error);
 
 	*report = (struct vrms_report){.model = next->model};
-	return rc < 0 ? rc : vrms_desk_prove(next, &later, report, error);
+	return rc < 0 ? rc : vrms_planning_prove(next, &later, report, error);
 }
 
-static bool is_carried_out(const struct vrms_desk_options *options,
+static bool is_carried_out(const struct vrms_planning_options *options,
 			   const struct course_ahead *ahead)
 {
 	return ahead->holds && options->state == NULL && !options->dry_run;
 }
 
 /* Plans on the cluster as it is, and shows that. */
-static int preview(const struct job *job, const struct vrms_desk_options *options,
+static int preview(const struct job *job, const struct vrms_planning_options *options,
 		   struct course_ahead *ahead, struct vrms_error *error)
 {
-	struct vrms_desk desk = {0}, afterwards = {0};
+	struct vrms_planning planning = {0}, afterwards = {0};
 	struct vrms_report report, next;
-	int rc = vrms_desk_open(&desk, options, error);
+	int rc = vrms_planning_open(&planning, options, error);
 
-	rc = rc < 0 ? rc : job->decide(&desk, options, error);
+	rc = rc < 0 ? rc : job->decide(&planning, options, error);
 	if (rc == 0) {
-		ahead->holds = desk.outcome->stopped_count == 0 && desk.outcome->ordered;
-		rc = desk.cib == NULL ? 0 : rehearse(&desk, job, options, ahead, error);
+		ahead->holds = planning.outcome->stopped_count == 0 && planning.outcome->ordered;
+		rc = planning.cib == NULL ? 0 : rehearse(&planning, job, options, ahead, error);
 	}
 	if (rc == 0 && job->closes && ahead->holds) {
-		rc = look_ahead(options, ahead, &desk, &afterwards, &next, error);
+		rc = look_ahead(options, ahead, &planning, &afterwards, &next, error);
 	}
 	if (rc == 0) {
-		report = (struct vrms_report){.model = desk.model,
-					      .notes = &desk.notes,
-					      .planner = desk.planner,
-					      .outcome = desk.outcome,
+		report = (struct vrms_report){.model = planning.model,
+					      .notes = &planning.notes,
+					      .planner = planning.planner,
+					      .outcome = planning.outcome,
 					      .reason = ahead->why.text,
 					      .next = job->closes && ahead->holds ? &next : NULL,
 					      .closed = options->names[0],
 					      .holds = ahead->holds};
-		rc = vrms_desk_show(options, &report, error);
+		rc = vrms_planning_show(options, &report, error);
 		fflush(stdout);
 	}
 	if (rc == 0 && ahead->by_itself && is_carried_out(options, ahead)) {
-		rc = vrms_batch_check_plan(&desk, options, error);
+		rc = vrms_batch_check_plan(&planning, options, error);
 	}
-	vrms_desk_close(&desk);
-	vrms_desk_close(&afterwards);
+	vrms_planning_close(&planning);
+	vrms_planning_close(&afterwards);
 	return rc;
 }
 
@@ -316,36 +319,36 @@ static json_t *measure(void)
 
 static int run(const struct vrms_call *call, const struct job *job, struct vrms_error *error)
 {
-	struct vrms_desk_options options;
+	struct vrms_planning_options options;
 	struct course_ahead ahead = {0};
 
-	vrms_desk_options_init(&options, call);
+	vrms_planning_options_init(&options, call);
 	options.load = job->decide == rebalance && options.state == NULL ? measure() : NULL;
 	int rc = preview(job, &options, &ahead, error);
 
-	vrms_scene_done(&ahead.scene);
+	vrms_dry_run_done(&ahead.cluster);
 	if (rc == 0 && is_carried_out(&options, &ahead)) {
-		const struct vrms_steer steer = {
+		const struct vrms_relocation steer = {
 		    .options = &options,
 		    .decide = ahead.by_itself ? NULL : job->decide_live,
 		    .close = job->closes ? options.names[0] : NULL,
 		    .moves_max = options.moves >= 0 ? (int)options.moves : INT_MAX,
 		};
 
-		rc = vrms_steer_run(&steer, error);
+		rc = vrms_relocate_run(&steer, error);
 	}
 	if (rc == 0 && job->decide == rebalance && json_object_size(options.denied) > 0) {
 		rc = vrms_error_set(error, -ECANCELED, "not all planned moves were possible");
 	}
-	rc = vrms_desk_conclude(rc, ahead.holds, error);
-	vrms_desk_options_done(&options);
+	rc = vrms_planning_conclude(rc, ahead.holds, error);
+	vrms_planning_options_done(&options);
 	return rc;
 }
 
 int vrms_command_drain(const struct vrms_call *call, struct vrms_error *error)
 {
 	static const struct job job = {.decide = drain, .decide_live = drain_live, .closes = true};
-	const struct vrms_desk_options *options = call->settings;
+	const struct vrms_planning_options *options = call->settings;
 
 	if (options->reboot && options->force) {
 		return vrms_error_set(error, -EINVAL,
@@ -369,41 +372,42 @@ int vrms_command_place(const struct vrms_call *call, struct vrms_error *error)
 }
 
 /* Is it closed?  Says so; undrain of an open node changes nothing. */
-static int check_node(const struct vrms_desk_options *options, struct vrms_error *error)
+static int check_node(const struct vrms_planning_options *options, struct vrms_error *error)
 {
-	struct vrms_desk desk = {0};
-	int rc = vrms_desk_open(&desk, options, error);
+	struct vrms_planning planning = {0};
+	int rc = vrms_planning_open(&planning, options, error);
 
 	rc = rc < 0 ? rc
-		    : vrms_desk_find(&desk, "node", (const char *const *)options->names, 1,
-				     vrms_model_find_node, error);
+		    : vrms_planning_find(&planning, "node", (const char *const *)options->names, 1,
+					 vrms_model_find_node, error);
 	if (rc == 0) {
 		bool closed =
-		    vrms_model_node_state(desk.model, desk.indices[0]) == VRMS_NODE_STANDBY;
+		    vrms_model_node_state(planning.model, planning.indices[0]) == VRMS_NODE_STANDBY;
 
-		printf("%s %s\n", vrms_show(options->names[0]).text,
+		printf("%s %s\n", vrms_printable(options->names[0]).text,
 		       !closed            ? "is not in standby"
 		       : options->dry_run ? "would leave standby"
 					  : "leaves standby; \"vrms rebalance\" brings VMs back");
 		fflush(stdout);
 	}
-	vrms_desk_close(&desk);
+	vrms_planning_close(&planning);
 	return rc;
 }
 
 int vrms_command_undrain(const struct vrms_call *call, struct vrms_error *error)
 {
-	struct vrms_desk_options options;
+	struct vrms_planning_options options;
 
-	vrms_desk_options_init(&options, call);
+	vrms_planning_options_init(&options, call);
 	int rc = check_node(&options, error);
 
 	if (rc == 0 && !options.dry_run) {
-		const struct vrms_steer steer = {.options = &options, .reopen = options.names[0]};
+		const struct vrms_relocation steer = {.options = &options,
+						      .reopen = options.names[0]};
 
-		rc = vrms_steer_run(&steer, error);
+		rc = vrms_relocate_run(&steer, error);
 	}
-	rc = vrms_desk_conclude(rc, true, error);
-	vrms_desk_options_done(&options);
+	rc = vrms_planning_conclude(rc, true, error);
+	vrms_planning_options_done(&options);
 	return rc;
 }

@@ -55,7 +55,7 @@ static bool may_stay_on(const struct vrms_outage *outage)
 static int introduce(const struct vrms_outage *outage, struct vrms_error *error)
 {
 	struct vrms_devices devices = vrms_devices_of(outage->cib, outage->node);
-	struct vrms_shown host = vrms_show(outage->host);
+	struct vrms_printable host = vrms_printable(outage->host);
 
 	if (outage->is_self) {
 		return vrms_error_set(
@@ -79,7 +79,7 @@ static int introduce(const struct vrms_outage *outage, struct vrms_error *error)
 	}
 	if (outage->boot == 0) {
 		fprintf(stderr, "VMs outside the cluster are not seen, and would end: %s\n",
-			vrms_show(outage->no_boot.text).text);
+			vrms_printable(outage->no_boot.text).text);
 	}
 	return 0;
 }
@@ -117,7 +117,7 @@ static int check_silence(const struct vrms_outage *outage, struct vrms_error *er
 	vrms_error_set(error, -EIO,
 		       "the device reported success, but %s runs on: look at its plug or address, "
 		       "and at the other hosts",
-		       vrms_show(outage->host).text);
+		       vrms_printable(outage->host).text);
 	return VRMS_EXIT_NOT_SO;
 }
 
@@ -145,7 +145,7 @@ static int fence(const struct vrms_outage *outage, struct vrms_error *error)
 				  error);
 
 	if (rc < 0) {
-		vrms_error_wrap(error, rc, "%s was not fenced", vrms_show(outage->host).text);
+		vrms_error_wrap(error, rc, "%s was not fenced", vrms_printable(outage->host).text);
 	}
 	return rc == -EIO ? VRMS_EXIT_NOT_SO : rc;
 }

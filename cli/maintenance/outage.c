@@ -40,7 +40,7 @@ int64_t vrms_outage_step(struct vrms_outage *outage, const char *what)
 	json_array_append_new(outage->steps,
 			      json_pack("{s:s, s:I}", "step", what, "ms", (json_int_t)took_ms));
 	fprintf(outage->json ? stderr : stdout, "%6.1f s  %s is %s\n", (double)took_ms / 1000,
-		vrms_show(outage->host).text, what);
+		vrms_printable(outage->host).text, what);
 	fflush(stdout);
 	return took_ms;
 }
@@ -108,7 +108,7 @@ int vrms_outage_check_domains(const json_t *facts, bool of_cluster, struct vrms_
 		if (vrms_field_true(domain, "active") && (of_cluster || !is_defined(facts, name))) {
 			return vrms_error_set(error, -EBUSY,
 					      "the host runs %s, which the cluster does not move",
-					      vrms_show(name).text);
+					      vrms_printable(name).text);
 		}
 	}
 	return 0;
@@ -139,9 +139,9 @@ static int check_spare(const struct vrms_outage *outage, const struct vrms_cib *
 		rc = vrms_gather_one("facts", NULL, outage->host, VRMS_FACTS_MS, &facts, error);
 		rc = rc < 0 ? rc : vrms_outage_check_domains(facts, outage->is_drained, error);
 	}
-	return rc < 0
-		   ? vrms_error_wrap(error, rc, "%s cannot be spared", vrms_show(outage->host).text)
-		   : 0;
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s cannot be spared",
+					vrms_printable(outage->host).text)
+		      : 0;
 }
 
 int vrms_outage_open(struct vrms_outage *outage, struct vrms_error *error)
@@ -156,7 +156,7 @@ int vrms_outage_open(struct vrms_outage *outage, struct vrms_error *error)
 	if (outage->node < 0 ||
 	    vrms_cib_node(outage->cib, outage->node)->kind == VRMS_CIB_NODE_GUEST) {
 		return vrms_error_set(error, -ENOENT, "unknown node '%s'",
-				      vrms_show(outage->host).text);
+				      vrms_printable(outage->host).text);
 	}
 	outage->steps = json_array();
 	outage->host = vrms_cib_node(outage->cib, outage->node)->name;
@@ -171,7 +171,7 @@ int vrms_outage_open(struct vrms_outage *outage, struct vrms_error *error)
 static int run_sister(const struct vrms_outage *outage, const char *name, const char *option,
 		      const char *last)
 {
-	static vrms_command_rows *const parts[] = {vrms_desk_rows, NULL};
+	static vrms_command_rows *const parts[] = {vrms_planning_rows, NULL};
 	static const struct vrms_command command = {.name = "vrms", .parts = parts};
 	static const struct vrms_program program = {.command = &command,
 						    .usage_status = VRMS_EXIT_ERROR,
@@ -281,11 +281,12 @@ int vrms_outage_await(struct vrms_outage *outage, struct vrms_error *error)
 			return 0;
 		}
 	}
-	return rc < 0 ? rc
-		      : vrms_error_set(error, -ETIMEDOUT,
-				       "%s is not back from a boot after %" PRId64
-				       " s; do Pacemaker and vrmsd start there?",
-				       vrms_show(outage->host).text, outage->timeout_ms / 1000);
+	return rc < 0
+		   ? rc
+		   : vrms_error_set(error, -ETIMEDOUT,
+				    "%s is not back from a boot after %" PRId64
+				    " s; do Pacemaker and vrmsd start there?",
+				    vrms_printable(outage->host).text, outage->timeout_ms / 1000);
 }
 
 int vrms_outage_refill(struct vrms_outage *outage, struct vrms_error *error)
@@ -309,7 +310,7 @@ int vrms_outage_refill(struct vrms_outage *outage, struct vrms_error *error)
 
 int vrms_outage_close(struct vrms_outage *outage, int rc)
 {
-	struct vrms_shown host = vrms_show(outage->host);
+	struct vrms_printable host = vrms_printable(outage->host);
 
 	if (outage->is_drained) {
 		fprintf(stderr,

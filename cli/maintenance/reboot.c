@@ -53,7 +53,7 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 								 .timeout_ms = VRMS_PROBE_MS},
 				       &why);
 	*ret_answer =
-	    rc < 0 ? json_pack("{s:s}", "refused", vrms_show(why.text).text) : json_object();
+	    rc < 0 ? json_pack("{s:s}", "refused", vrms_printable(why.text).text) : json_object();
 	return 0;
 }
 
@@ -64,14 +64,15 @@ static int order(const struct vrms_outage *outage, bool now, struct vrms_error *
 	int rc = vrms_gather_one("reboot", arguments, outage->host, ORDER_MS, &answer, error);
 
 	if (rc < 0 && now && !outage->is_self) { /* it may have gone before its answer */
-		fprintf(stderr, "%s; waiting for it all the same\n", vrms_show(error->text).text);
+		fprintf(stderr, "%s; waiting for it all the same\n",
+			vrms_printable(error->text).text);
 		vrms_error_clear(error);
 		return 0;
 	}
 	if (vrms_field_has(answer, "refused")) {
 		return vrms_error_set(error, -EPERM, "%s does not reboot: %s",
-				      vrms_show(outage->host).text,
-				      vrms_show(vrms_field_text(answer, "refused")).text);
+				      vrms_printable(outage->host).text,
+				      vrms_printable(vrms_field_text(answer, "refused")).text);
 	}
 	return rc;
 }
@@ -90,13 +91,13 @@ static void name_next(const struct vrms_outage *outage)
 		}
 	}
 	if (next != NULL && !outage->json) {
-		printf("next: vrms drain %s --reboot\n", vrms_show(next).text);
+		printf("next: vrms drain %s --reboot\n", vrms_printable(next).text);
 	}
 }
 
 int vrms_command_reboot(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_desk_options *options = call->settings;
+	const struct vrms_planning_options *options = call->settings;
 	struct vrms_outage outage = {.host = call->argv[0],
 				     .timeout_ms = options->timeout_ms,
 				     .parallel = options->parallel,

@@ -107,7 +107,7 @@ static void collect_journal(struct round *round)
 	}
 	if (rc == 0 && !json_equal(tally, before)) {
 		rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, &error);
-		rc = rc < 0 ? rc : vrms_kept_save(TALLY, tally, &error);
+		rc = rc < 0 ? rc : vrms_cache_save(TALLY, tally, &error);
 	}
 	if (rc < 0 && rc != -ENOENT) {
 		fprintf(stderr, "vrms metrics: fences, failures and downtime may be wrong: %s\n",
@@ -164,13 +164,13 @@ static void collect_cluster(struct round *round)
 	if (!round->is_coordinator && round->overview.cib != NULL) {
 		return;
 	}
-	json_auto_t *known =
-			json_pack("{s:o*}", "backups", vrms_look_at_backups(VRMS_BACKUPS_PATIENT)),
+	json_auto_t *known = json_pack("{s:o*}", "backups",
+				       vrms_repository_status(VRMS_BACKUPS_PATIENT)),
 		    *status = NULL;
 	struct vrms_error error;
 
 	vrms_samples_of_backups(round->sheet, json_object_get(known, "backups"));
-	if (round->is_coordinator && vrms_look(known, &status, &error) == 0) {
+	if (round->is_coordinator && vrms_snapshot_take(known, &status, &error) == 0) {
 		vrms_samples_of_cluster(round->sheet, status);
 	}
 }
@@ -200,9 +200,10 @@ static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
 	    vrms_sheet_print(round.sheet, vrms_field_text(round.ring, "cluster"));
 
 	/* The node exporter is another user. */
-	return text == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-			    : vrms_page_deliver(settings->output != NULL ? settings->output : "-",
-						text, 0644, error);
+	return text == NULL
+		   ? vrms_error_set(error, -ENOMEM, "out of memory")
+		   : vrms_page_write_file(settings->output != NULL ? settings->output : "-", text,
+					  0644, error);
 }
 
 const struct vrms_command *vrms_metrics_rows(void)

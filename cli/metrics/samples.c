@@ -207,8 +207,8 @@ struct counter {
 static bool is_new(const struct counter *counter, const json_t *thing, const char *what,
 		   const char *name)
 {
-	struct vrms_words key =
-	    vrms_words("%lld %s %s", vrms_field_int(thing, "at_ms"), what, name);
+	struct vrms_format key =
+	    vrms_format("%lld %s %s", vrms_field_int(thing, "at_ms"), what, name);
 
 	json_object_set_new(counter->seen, key.text, json_true());
 	return !vrms_field_has(counter->before, key.text);

@@ -13,10 +13,10 @@ void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon);
 /* vm: a row of cli/status/overview.h. */
 void vrms_samples_of_vm(json_t *sheet, const json_t *vm);
 
-/* What only the coordinator exports.  status: of vrms_look(). */
+/* What only the coordinator exports.  status: of vrms_snapshot_take(). */
 void vrms_samples_of_cluster(json_t *sheet, const json_t *status);
 
-/* backups: of vrms_look_at_backups(); may be NULL. */
+/* backups: of vrms_repository_status(); may be NULL. */
 void vrms_samples_of_backups(json_t *sheet, const json_t *backups);
 
 /* Counts what a journal tells, each thing once.  A journal forgets, and a counter that falls would

@@ -3,14 +3,14 @@
 
 #include "cli/domain/move.h"
 
-struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_desk *desk)
+struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning)
 {
-	const struct vrms_model *model = desk->model;
-	int count = desk->outcome->move_count;
+	const struct vrms_model *model = planning->model;
+	int count = planning->outcome->move_count;
 	struct vrms_planned_move *moves = calloc((size_t)count + 1, sizeof(*moves));
 
 	for (int i = 0; moves != NULL && i < count; i++) {
-		const struct vrms_move *move = &desk->outcome->moves[i];
+		const struct vrms_move *move = &planning->outcome->moves[i];
 
 		moves[i] = (struct vrms_planned_move){
 		    .vm = strdup(vrms_model_vm_name(model, move->vm)),
@@ -38,15 +38,15 @@ void vrms_planned_moves_free(struct vrms_planned_move *moves, int count)
 	free(moves);
 }
 
-static int open_task(const struct vrms_batch *batch, struct vrms_errand *task,
+static int open_task(const struct vrms_batch *batch, struct vrms_task *task,
 		     struct vrms_error *error)
 {
 	/* With `json` the task prints nothing. */
-	const struct vrms_errand_options options = {.timeout_ms = batch->options->timeout_ms,
-						    .json = batch->is_recovery};
+	const struct vrms_task_options options = {.timeout_ms = batch->options->timeout_ms,
+						  .json = batch->is_recovery};
 
-	vrms_errand_init(task, &options, stderr, error);
-	int rc = vrms_machines_open(task);
+	vrms_task_init(task, &options, stderr, error);
+	int rc = vrms_managed_vms_open(task);
 
 	if (rc == 0 && task->cib == NULL) {
 		return vrms_error_set(error, -ENOTCONN, "Pacemaker does not answer on this host");
@@ -55,28 +55,28 @@ static int open_task(const struct vrms_batch *batch, struct vrms_errand *task,
 }
 
 /* The planner places whole groups, so its name for a VM may be that of the VM's group. */
-static bool is_moved_by(const struct vrms_errand *task, const struct vrms_machine *vm,
+static bool is_moved_by(const struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const struct vrms_planned_move *planned)
 {
-	int resource = vrms_machine_resource(task, vm);
+	int resource = vrms_managed_vm_resource(task, vm);
 
 	return resource >= 0 && planned->from[0] != '\0' &&
 	       vrms_cib_resource(task->cib, resource)->top ==
 		   vrms_cib_find_resource(task->cib, planned->vm);
 }
 
-static struct vrms_vm_move make_move(struct vrms_errand *task, struct vrms_machine *vm,
+static struct vrms_vm_move make_move(struct vrms_task *task, struct vrms_managed_vm *vm,
 				     const struct vrms_planned_move *planned)
 {
 	bool is_cold = planned->is_cold || strcmp(vm->id, planned->vm) != 0;
 
 	/* The storage of a VM that moves cold may be a resource that moves with it. */
-	return (struct vrms_vm_move){.machine = vm,
+	return (struct vrms_vm_move){.vm = vm,
 				     .from = planned->from,
 				     .to = planned->to,
 				     .is_cold = is_cold,
 				     .brings_storage = is_cold,
-				     .problems = vrms_errand_keep(task, json_array())};
+				     .problems = vrms_task_own(task, json_array())};
 }
 
 /* ---- before */
@@ -102,14 +102,14 @@ static void deny(json_t *denied, const struct vrms_model *model, const char *vm,
 
 /* Returns 0, -EAGAIN (the move is refused and denied), or -ECANCELED (a new plan would not help).
  */
-static int check_hosts(struct vrms_errand *task, struct vrms_vm_move *move, const char *planned_vm,
+static int check_hosts(struct vrms_task *task, struct vrms_vm_move *move, const char *planned_vm,
 		       const struct vrms_model *model, json_t *denied)
 {
 	if (vrms_vm_move_check_source(task, move) < 0) {
 		if (move->is_cold) { /* the agent can stop a VM without libvirt */
 			return 0;
 		}
-		json_array_append_new(move->problems, vrms_sentence("%s", task->error->text));
+		json_array_append_new(move->problems, vrms_json_message("%s", task->error->text));
 	}
 	bool can_leave = json_array_size(move->problems) == 0;
 
@@ -120,7 +120,7 @@ static int check_hosts(struct vrms_errand *task, struct vrms_vm_move *move, cons
 		return 0;
 	}
 	VRMS_EACH (problem, move->problems) {
-		vrms_errand_say(task, "reasons", "%s cannot move to %s: %s", move->machine->name,
+		vrms_task_print(task, "reasons", "%s cannot move to %s: %s", move->vm->name,
 				move->to, json_string_value(problem));
 	}
 	json_auto_t *before = json_deep_copy(denied);
@@ -128,18 +128,18 @@ static int check_hosts(struct vrms_errand *task, struct vrms_vm_move *move, cons
 	deny(denied, model, move->is_target_unreachable ? NULL : planned_vm,
 	     can_leave ? move->to : NULL);
 	return vrms_error_set(task->error, json_equal(before, denied) ? -ECANCELED : -EAGAIN,
-			      "%s cannot move to %s", move->machine->name, move->to);
+			      "%s cannot move to %s", move->vm->name, move->to);
 }
 
 /* Returns 1 when it has waited for a job instead; otherwise as vrms_batch_check() does. */
-static int check_vm(const struct vrms_batch *batch, struct vrms_errand *task,
-		    const struct vrms_model *model, struct vrms_machine *vm,
+static int check_vm(const struct vrms_batch *batch, struct vrms_task *task,
+		    const struct vrms_model *model, struct vrms_managed_vm *vm,
 		    const struct vrms_planned_move *planned)
 {
 	struct vrms_vm_move move = make_move(task, vm, planned);
 
 	if (vm->uuid == NULL) {
-		vrms_errand_say(task, "notes",
+		vrms_task_print(task, "notes",
 				"%s is not checked: its definition cannot be read on this host",
 				vm->id);
 		return 0;
@@ -150,11 +150,11 @@ static int check_vm(const struct vrms_batch *batch, struct vrms_errand *task,
 	return rc != 0 ? rc : check_hosts(task, &move, planned->vm, model, batch->options->denied);
 }
 
-static int check_each(const struct vrms_batch *batch, struct vrms_errand *task,
+static int check_each(const struct vrms_batch *batch, struct vrms_task *task,
 		      const struct vrms_model *model)
 {
 	for (int i = 0; i < batch->count; i++) {
-		for (struct vrms_machine *at = task->machines; at != NULL; at = at->next) {
+		for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 			int rc = is_moved_by(task, at, &batch->moves[i])
 				     ? check_vm(batch, task, model, at, &batch->moves[i])
 				     : 0;
@@ -170,7 +170,7 @@ static int check_each(const struct vrms_batch *batch, struct vrms_errand *task,
 int vrms_batch_check(const struct vrms_batch *batch, const struct vrms_model *model,
 		     struct vrms_error *error)
 {
-	struct vrms_errand task VRMS_CLEANUP(vrms_errand_done) = {0};
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 
 	if (batch->options->force) {
 		return 0;
@@ -186,10 +186,10 @@ int vrms_batch_check(const struct vrms_batch *batch, const struct vrms_model *mo
 	return rc;
 }
 
-int vrms_batch_check_plan(const struct vrms_desk *desk, const struct vrms_desk_options *options,
-			  struct vrms_error *error)
+int vrms_batch_check_plan(const struct vrms_planning *planning,
+			  const struct vrms_planning_options *options, struct vrms_error *error)
 {
-	struct vrms_planned_move *moves = vrms_planned_moves_new(desk);
+	struct vrms_planned_move *moves = vrms_planned_moves_new(planning);
 
 	if (moves == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -197,9 +197,9 @@ int vrms_batch_check_plan(const struct vrms_desk *desk, const struct vrms_desk_o
 	json_auto_t *online = json_object();
 	const struct vrms_batch all = {.options = options,
 				       .moves = moves,
-				       .count = desk->outcome->move_count,
+				       .count = planning->outcome->move_count,
 				       .online = online};
-	int rc = vrms_batch_check(&all, desk->model, error);
+	int rc = vrms_batch_check(&all, planning->model, error);
 
 	vrms_planned_moves_free(moves, all.count);
 	return rc;
@@ -215,11 +215,11 @@ int vrms_batch_check_members(const char *cib_text, json_t *online, struct vrms_e
 
 /* ---- under way */
 
-static void list_migrations(const struct vrms_batch *batch, struct vrms_errand *task,
+static void list_migrations(const struct vrms_batch *batch, struct vrms_task *task,
 			    struct vrms_vm_moves *moves)
 {
 	for (int i = 0; i < batch->count; i++) {
-		for (struct vrms_machine *at = task->machines; at != NULL; at = at->next) {
+		for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 			if (is_moved_by(task, at, &batch->moves[i])) {
 				moves->rows[moves->count] = make_move(task, at, &batch->moves[i]);
 				moves->count += !moves->rows[moves->count].is_cold;
@@ -231,7 +231,7 @@ static void list_migrations(const struct vrms_batch *batch, struct vrms_errand *
 
 int vrms_batch_follow(const struct vrms_batch *batch, int *ret_undone, struct vrms_error *error)
 {
-	struct vrms_errand task VRMS_CLEANUP(vrms_errand_done) = {0};
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 	struct vrms_vm_move *rows VRMS_CLEANUP(vrms_freep) =
 	    calloc((size_t)batch->count + 1, sizeof(*rows));
 	struct vrms_vm_moves moves = {.rows = rows, .online = batch->online};
@@ -252,7 +252,7 @@ int vrms_batch_follow(const struct vrms_batch *batch, int *ret_undone, struct vr
 	for (int i = 0; i < moves.count; i++) {
 		*ret_undone += !rows[i].has_arrived;
 	}
-	if (rc != 0 && rc != VRMS_ERRAND_NOT_SO) {
+	if (rc != 0 && rc != VRMS_TASK_NOT_SO) {
 		return rc;
 	}
 	return moves.lost == NULL ? 0

@@ -17,15 +17,15 @@ struct vrms_planned_move {
 };
 
 /* The moves of desk->outcome, as many as its move_count.  NULL: out of memory. */
-struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_desk *desk);
+struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning);
 void vrms_planned_moves_free(struct vrms_planned_move *moves, int count);
 
 struct vrms_batch {
-	const struct vrms_desk_options *options;
+	const struct vrms_planning_options *options;
 	const struct vrms_planned_move *moves;
 	int count;
 	json_t *online;   /* as in struct vrms_vm_moves */
-	bool is_recovery; /* as in struct vrms_steer */
+	bool is_recovery; /* as in struct vrms_relocation */
 };
 
 /* Waits for the VMs' backups, and checks the hosts of each move.
@@ -37,8 +37,8 @@ VRMS_MUST_CHECK int vrms_batch_check(const struct vrms_batch *batch, const struc
 				     struct vrms_error *error);
 
 /* The same for all moves of desk->outcome, which Pacemaker is going to make by its own choice. */
-VRMS_MUST_CHECK int vrms_batch_check_plan(const struct vrms_desk *desk,
-					  const struct vrms_desk_options *options,
+VRMS_MUST_CHECK int vrms_batch_check_plan(const struct vrms_planning *planning,
+					  const struct vrms_planning_options *options,
 					  struct vrms_error *error);
 
 /* vrms_vm_check_members() on the text of a CIB. */

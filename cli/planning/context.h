@@ -13,13 +13,13 @@
 #include "placement/io/import.h"
 
 enum {
-	VRMS_DESK_TRIES = 10,     /* when others keep changing the CIB */
-	VRMS_DESK_STALE_MS = 100, /* the pause between those tries */
+	VRMS_PLANNING_TRIES = 10,     /* when others keep changing the CIB */
+	VRMS_PLANNING_STALE_MS = 100, /* the pause between those tries */
 };
 
 /* All the commands' options; which of them a command takes is in desk_table.c. */
-struct vrms_desk_options {
-	struct vrms_scene *scene; /* what stands for the cluster when `state` is NULL */
+struct vrms_planning_options {
+	struct vrms_dry_run *cluster; /* what stands for the cluster when `state` is NULL */
 	const char *state, *fill;
 	struct vrms_texts failing;
 	const char **fail; /* the rows of failing, which the call has */
@@ -34,11 +34,11 @@ struct vrms_desk_options {
 	json_t *load;   /* measured, as vrms_import_look() takes it; NULL: sizes alone count */
 	char **names;   /* the arguments that are no options */
 	int name_count;
-	struct vrms_scene live; /* the running cluster */
+	struct vrms_dry_run live; /* the running cluster */
 };
 
 /* What a command works with. */
-struct vrms_desk {
+struct vrms_planning {
 	char *text;      /* the live CIB, or the rehearsed one; NULL with a file */
 	char *file;      /* the CIB in the file; NULL: the file is none */
 	const char *cib; /* one of both, or NULL: nothing to ask Pacemaker's scheduler about */
@@ -60,47 +60,50 @@ vrms_command_run vrms_command_plan, vrms_command_drain, vrms_command_undrain,
     vrms_command_rebalance, vrms_command_place;
 
 /* From the call's settings and arguments, which must outlive them. */
-void vrms_desk_options_init(struct vrms_desk_options *options, const struct vrms_call *call);
-void vrms_desk_options_done(struct vrms_desk_options *options);
+void vrms_planning_options_init(struct vrms_planning_options *options,
+				const struct vrms_call *call);
+void vrms_planning_options_done(struct vrms_planning_options *options);
 
 /* The cluster from the file of --state, or the live one; call _close in every case. */
-VRMS_MUST_CHECK int vrms_desk_open(struct vrms_desk *desk, const struct vrms_desk_options *options,
-				   struct vrms_error *error);
-void vrms_desk_close(struct vrms_desk *desk);
+VRMS_MUST_CHECK int vrms_planning_open(struct vrms_planning *planning,
+				       const struct vrms_planning_options *options,
+				       struct vrms_error *error);
+void vrms_planning_close(struct vrms_planning *planning);
 
 /* Turns names into desk->indices; `find` is one of vrms_model_find_*(). */
-VRMS_MUST_CHECK int vrms_desk_find(struct vrms_desk *desk, const char *what,
-				   const char *const *names, int count,
-				   int (*find)(const struct vrms_model *, const char *),
-				   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_planning_find(struct vrms_planning *planning, const char *what,
+				       const char *const *names, int count,
+				       int (*find)(const struct vrms_model *, const char *),
+				       struct vrms_error *error);
 
 /* Lists for the cluster as the desk's planner has it; k: losses they shall be made for, next_only:
  * those of one node and no others.
  */
-VRMS_MUST_CHECK int vrms_desk_list(struct vrms_desk *desk, int k, bool next_only,
-				   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only,
+				       struct vrms_error *error);
 
 /* Lists and proof for the cluster as it is after what was planned so far. */
-VRMS_MUST_CHECK int vrms_desk_prove(struct vrms_desk *desk, const struct vrms_desk_options *options,
-				    struct vrms_report *report, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_planning_prove(struct vrms_planning *planning,
+					const struct vrms_planning_options *options,
+					struct vrms_report *report, struct vrms_error *error);
 
 /* Notes something that the plan does not take into account. */
-void vrms_desk_note(struct vrms_desk *desk, const char *text);
+void vrms_planning_note(struct vrms_planning *planning, const char *text);
 
 /* As tables, or as JSON with --json. */
-VRMS_MUST_CHECK int vrms_desk_show(const struct vrms_desk_options *options,
-				   const struct vrms_report *report, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_planning_show(const struct vrms_planning_options *options,
+				       const struct vrms_report *report, struct vrms_error *error);
 
 /* Turns a return code and a verdict into what a command returns. */
-int vrms_desk_conclude(int rc, bool holds, struct vrms_error *error);
+int vrms_planning_conclude(int rc, bool holds, struct vrms_error *error);
 
 /* Makes desk->after: the CIB without anything that is ours, as it was before. */
-VRMS_MUST_CHECK int vrms_desk_clear(struct vrms_desk *desk, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_planning_clear(struct vrms_planning *planning, struct vrms_error *error);
 
 /* Writes the lists of the running cluster anew, if it has some, after VMs have moved.  When no VM
  * has another host left, as while one of two is drained, the old ones stay for the time afterwards.
  */
-VRMS_MUST_CHECK int vrms_desk_refresh_lists(const struct vrms_desk_options *given,
-					    struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_planning_refresh_lists(const struct vrms_planning_options *given,
+						struct vrms_error *error);
 
 #endif

@@ -7,50 +7,51 @@
 #include "cli/base/live.h"
 #include "pacemaker/cib_change.h"
 
-int vrms_scene_rehearse(struct vrms_scene *scene, const char *cib, struct vrms_error *error)
+int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib, struct vrms_error *error)
 {
-	*scene = (struct vrms_scene){0};
-	return vrms_scheduler_prepare(cib, &scene->cib, error);
+	*cluster = (struct vrms_dry_run){0};
+	return vrms_scheduler_prepare(cib, &cluster->cib, error);
 }
 
-int vrms_scene_settle(struct vrms_scene *scene, struct vrms_error *error)
+int vrms_dry_run_settle(struct vrms_dry_run *cluster, struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
-	int rc = scene->is_resting
-		     ? 0
-		     : vrms_scheduler_settle(scene->cib, NULL, 0, VRMS_SCHEDULER_MS, &rest, error);
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	int rc = cluster->is_stable ? 0
+				    : vrms_scheduler_settle(cluster->cib, NULL, 0,
+							    VRMS_SCHEDULER_MS, &rest, error);
 
-	if (rc == 0 && !scene->is_resting) {
-		free(scene->cib);
-		scene->cib = VRMS_TAKE(rest.cib);
-		scene->is_resting = true;
+	if (rc == 0 && !cluster->is_stable) {
+		free(cluster->cib);
+		cluster->cib = VRMS_TAKE(rest.cib);
+		cluster->is_stable = true;
 	}
 	return rc;
 }
 
-void vrms_scene_done(struct vrms_scene *scene)
+void vrms_dry_run_done(struct vrms_dry_run *cluster)
 {
-	free(scene->cib);
-	scene->cib = NULL;
+	free(cluster->cib);
+	cluster->cib = NULL;
 }
 
-int vrms_scene_query(const struct vrms_scene *scene, char **ret_text, struct vrms_error *error)
+int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
+		       struct vrms_error *error)
 {
-	if (scene->cib == NULL) {
+	if (cluster->cib == NULL) {
 		return vrms_live_query(ret_text, error);
 	}
-	*ret_text = strdup(scene->cib);
+	*ret_text = strdup(cluster->cib);
 	return *ret_text == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
 }
 
 /* What stops or is interrupted in `rest`, and does not do so anyway. */
-static int look_for_harm(const char *before, const struct vrms_rest *rest,
+static int look_for_harm(const char *before, const struct vrms_simulation *rest,
 			 const struct vrms_model *model, struct vrms_error *error)
 {
-	struct vrms_rest now VRMS_CLEANUP(vrms_rest_done) = {0};
+	struct vrms_simulation now VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char stopped[300], cut[300] = "", already[300];
-	int stops = vrms_rest_stopped(rest, stopped, sizeof(stopped)), rc;
-	int cuts = model == NULL ? 0 : vrms_rest_interrupted(rest, model, cut, sizeof(cut));
+	int stops = vrms_simulation_stopped(rest, stopped, sizeof(stopped)), rc;
+	int cuts = model == NULL ? 0 : vrms_simulation_interrupted(rest, model, cut, sizeof(cut));
 
 	if (stops <= 0 && cuts <= 0) {
 		return 0;
@@ -59,21 +60,21 @@ static int look_for_harm(const char *before, const struct vrms_rest *rest,
 	if (rc < 0) {
 		return rc;
 	}
-	if (stops > vrms_rest_stopped(&now, already, sizeof(already))) {
+	if (stops > vrms_simulation_stopped(&now, already, sizeof(already))) {
 		return vrms_error_set(error, -ECANCELED, "Pacemaker would stop %s", stopped);
 	}
-	if (cuts > 0 && cuts > vrms_rest_interrupted(&now, model, already, sizeof(already))) {
+	if (cuts > 0 && cuts > vrms_simulation_interrupted(&now, model, already, sizeof(already))) {
 		return vrms_error_set(error, -ECANCELED,
 				      "Pacemaker would stop %s and start it elsewhere", cut);
 	}
 	return 0;
 }
 
-int vrms_scene_check(const char *before, const char *after, const struct vrms_model *model,
-		     struct vrms_error *error)
+int vrms_dry_run_check(const char *before, const char *after, const struct vrms_model *model,
+		       struct vrms_error *error)
 {
 	char *old VRMS_CLEANUP(vrms_freep) = NULL, *new VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
 	int rc = vrms_scheduler_prepare(before, &old, error);
 
 	rc = rc < 0 ? rc : vrms_scheduler_prepare(after, &new, error);
@@ -84,30 +85,30 @@ int vrms_scene_check(const char *before, const char *after, const struct vrms_mo
 		   : vrms_error_wrap(error, -ECANCELED, "nothing is written");
 }
 
-int vrms_scene_change(struct vrms_scene *scene, const char *before, const char *after,
-		      struct vrms_error *error)
+int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before, const char *after,
+			struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
 	int rc;
 
-	if (scene->cib == NULL) {
-		rc = vrms_scene_check(before, after, NULL, error);
+	if (cluster->cib == NULL) {
+		rc = vrms_dry_run_check(before, after, NULL, error);
 		return rc < 0 ? rc : vrms_cib_change(before, after, error);
 	}
 	rc = vrms_scheduler_step(after, VRMS_SCHEDULER_MS, &rest, error);
 	rc = rc < 0 ? rc : look_for_harm(before, &rest, NULL, error);
 	if (rc == 0) {
-		free(scene->cib);
-		scene->cib = VRMS_TAKE(rest.cib);
-		scene->is_resting = rest.is_over;
+		free(cluster->cib);
+		cluster->cib = VRMS_TAKE(rest.cib);
+		cluster->is_stable = rest.is_stable;
 	}
 	return rc;
 }
 
-int vrms_scene_is_idle(struct vrms_scene *scene, const char *controller, bool *ret_idle,
-		       struct vrms_error *error)
+int vrms_dry_run_is_idle(struct vrms_dry_run *cluster, const char *controller, bool *ret_idle,
+			 struct vrms_error *error)
 {
 	*ret_idle = true;
-	return scene->cib != NULL ? vrms_scene_settle(scene, error)
-				  : vrms_live_is_idle(controller, ret_idle, error);
+	return cluster->cib != NULL ? vrms_dry_run_settle(cluster, error)
+				    : vrms_live_is_idle(controller, ret_idle, error);
 }

@@ -37,7 +37,7 @@ static bool query(const char *node, struct vrms_child_result *result)
 	       (result->exit_code == 0 || strstr(result->errors, "does not exist") != NULL);
 }
 
-char *vrms_mover_vouch(void)
+char *vrms_move_owner_register(void)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char node[256], end;
@@ -63,7 +63,7 @@ static long find(const char *node)
 	return found == NULL ? 0 : strtol(found + strlen(value), NULL, 10);
 }
 
-bool vrms_mover_is_gone(const char *node)
+bool vrms_move_owner_is_gone(const char *node)
 {
 	long pid = find(node);
 

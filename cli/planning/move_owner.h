@@ -13,10 +13,10 @@
 
 /* Vouches for the moves to come.  Returns this node's name, fit to be part of an id in the
  * CIB, which the caller frees; NULL: Pacemaker did not take it. */
-char *vrms_mover_vouch(void);
+char *vrms_move_owner_register(void);
 
 /* True when it is certain that who vouched on that node is gone: its host has left the cluster
  * since, or it ran on this host and has ended. */
-bool vrms_mover_is_gone(const char *node);
+bool vrms_move_owner_is_gone(const char *node);
 
 #endif

@@ -24,14 +24,14 @@ int64_t vrms_proof_price_ms(const struct vrms_model *model)
 
 /* ---- writing */
 
-int vrms_proof_has_lists(const struct vrms_desk *desk)
+int vrms_proof_has_lists(const struct vrms_planning *planning)
 {
 	int lists = 0;
 
-	for (int vm = 0; vm < vrms_model_vm_count(desk->model); vm++) {
+	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
 		int count;
 
-		vrms_failover_list(desk->lists, vm, &count);
+		vrms_failover_list(planning->lists, vm, &count);
 		lists += count > 0;
 	}
 	return lists;
@@ -45,43 +45,43 @@ struct comparison {
 	bool looked;  /* was[] is Pacemaker's answer, not just where the VM runs */
 };
 
-static int look_before(const struct vrms_desk *desk, struct comparison *comparison,
+static int look_before(const struct vrms_planning *planning, struct comparison *comparison,
 		       struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
 	int rc =
 	    vrms_scheduler_settle(comparison->before, NULL, 0, VRMS_SCHEDULER_MS, &rest, error);
 
 	if (rc == 0) {
-		vrms_rest_where(&rest, desk->model, comparison->was);
+		vrms_simulation_where(&rest, planning->model, comparison->was);
 		comparison->looked = true;
 	}
 	return rc;
 }
 
-static int count_moved(const struct vrms_desk *desk, const struct comparison *comparison)
+static int count_moved(const struct vrms_planning *planning, const struct comparison *comparison)
 {
 	int moved = 0;
 
-	for (int vm = 0; vm < vrms_model_vm_count(desk->model); vm++) {
+	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
 		moved += comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm];
 	}
 	return moved;
 }
 
 /* Takes the lists of VMs that would move from them; returns how many had one. */
-static int unlist_moved(struct vrms_desk *desk, const struct comparison *comparison)
+static int unlist_moved(struct vrms_planning *planning, const struct comparison *comparison)
 {
 	int unlisted = 0;
 
-	for (int vm = 0; vm < vrms_model_vm_count(desk->model); vm++) {
+	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
 		int count;
 
-		vrms_failover_list(desk->lists, vm, &count);
+		vrms_failover_list(planning->lists, vm, &count);
 		if (comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm] &&
 		    count > 0) {
-			vrms_failover_forget(desk->lists, vm);
-			desk->unlisted[vm] = true;
+			vrms_failover_forget(planning->lists, vm);
+			planning->unlisted[vm] = true;
 			unlisted++;
 		}
 	}
@@ -89,44 +89,45 @@ static int unlist_moved(struct vrms_desk *desk, const struct comparison *compari
 }
 
 /* Writes the lists as they are now; *ret_done: nothing that runs moves or stops. */
-static int try_to_write(struct vrms_desk *desk, struct comparison *comparison,
+static int try_to_write(struct vrms_planning *planning, struct comparison *comparison,
 			struct vrms_cib_write_config *config, bool *ret_done,
 			struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	char names[300];
 	int stopped, rc;
 
-	free(desk->after);
-	desk->after = NULL;
-	rc = vrms_cib_write(desk->cib, desk->model, desk->lists, config, &desk->after, error);
-	if (rc < 0 || desk->after == NULL) {
+	free(planning->after);
+	planning->after = NULL;
+	rc = vrms_cib_write(planning->cib, planning->model, planning->lists, config,
+			    &planning->after, error);
+	if (rc < 0 || planning->after == NULL) {
 		*ret_done = true; /* it says so already */
 		return rc;
 	}
-	rc = vrms_scheduler_prepare(desk->after, &prepared, error);
+	rc = vrms_scheduler_prepare(planning->after, &prepared, error);
 	rc =
 	    rc < 0 ? rc : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, &rest, error);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_rest_where(&rest, desk->model, comparison->is);
-	if (count_moved(desk, comparison) > 0 && !comparison->looked) {
-		rc = look_before(desk, comparison, error);
+	vrms_simulation_where(&rest, planning->model, comparison->is);
+	if (count_moved(planning, comparison) > 0 && !comparison->looked) {
+		rc = look_before(planning, comparison, error);
 	}
-	stopped = vrms_rest_stopped(&rest, names, sizeof(names));
-	*ret_done =
-	    rc == 0 && count_moved(desk, comparison) == 0 && (stopped == 0 || comparison->looked);
+	stopped = vrms_simulation_stopped(&rest, names, sizeof(names));
+	*ret_done = rc == 0 && count_moved(planning, comparison) == 0 &&
+		    (stopped == 0 || comparison->looked);
 	if (rc < 0 || *ret_done) {
 		return rc;
 	}
 	if (stopped > 0 && !config->count_nothing) {
 		config->count_nothing = true;
-		snprintf(desk->uncounted, sizeof(desk->uncounted), "%s", names);
+		snprintf(planning->uncounted, sizeof(planning->uncounted), "%s", names);
 		return 0;
 	}
-	return unlist_moved(desk, comparison) > 0 && vrms_proof_has_lists(desk) > 0
+	return unlist_moved(planning, comparison) > 0 && vrms_proof_has_lists(planning) > 0
 		   ? 0
 		   : vrms_error_set(
 			 error, -ECANCELED,
@@ -134,14 +135,14 @@ static int try_to_write(struct vrms_desk *desk, struct comparison *comparison,
 			 "a higher resource-stickiness keeps them where they are");
 }
 
-int vrms_proof_write(struct vrms_desk *desk, const struct vrms_desk_options *options,
+int vrms_proof_write(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		     struct vrms_error *error)
 {
 	struct vrms_cib_write_config config = {
-	    .exclusive = options->exclusive || (options->keep && desk->facts.has_exclusive),
-	    .count_nothing = desk->notes.unlimited[0] != '\0',
+	    .exclusive = options->exclusive || (options->keep && planning->facts.has_exclusive),
+	    .count_nothing = planning->notes.unlimited[0] != '\0',
 	};
-	size_t vms = (size_t)vrms_model_vm_count(desk->model) + 1;
+	size_t vms = (size_t)vrms_model_vm_count(planning->model) + 1;
 	char *before VRMS_CLEANUP(vrms_freep) = NULL;
 	int *was VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*was));
 	int *is VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*is));
@@ -152,20 +153,20 @@ int vrms_proof_write(struct vrms_desk *desk, const struct vrms_desk_options *opt
 	if (was == NULL || is == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	if (desk->notes.undeclared[0] != '\0') {
+	if (planning->notes.undeclared[0] != '\0') {
 		return vrms_error_set(
 		    error, -EINVAL,
 		    "some hosts declare sizes that others lack: %s; \"crm_attribute "
 		    "--node HOST --utilization --name SIZE --update N\" declares one",
-		    desk->notes.undeclared);
+		    planning->notes.undeclared);
 	}
-	rc = vrms_scheduler_prepare(desk->cib, &before, error);
+	rc = vrms_scheduler_prepare(planning->cib, &before, error);
 	comparison.before = before;
 	for (int vm = 0; vm + 1 < (int)vms; vm++) {
-		was[vm] = vrms_model_vm_host(desk->model, vm);
+		was[vm] = vrms_model_vm_host(planning->model, vm);
 	}
 	for (int i = 0; rc == 0 && !done && i < REWRITES_MAX; i++) {
-		rc = try_to_write(desk, &comparison, &config, &done, error);
+		rc = try_to_write(planning, &comparison, &config, &done, error);
 	}
 	return rc == 0 && !done
 		   ? vrms_error_set(error, -ECANCELED, "Pacemaker would move VMs that run")
@@ -175,80 +176,83 @@ int vrms_proof_write(struct vrms_desk *desk, const struct vrms_desk_options *opt
 /* ---- one loss */
 
 /* The cluster with the lists that "plan --apply" would write, or as it is when it would not. */
-static int prepare_loss(struct vrms_desk *desk, const struct vrms_desk_options *options,
+static int prepare_loss(struct vrms_planning *planning, const struct vrms_planning_options *options,
 			char **ret_prepared, struct vrms_error *error)
 {
 	struct vrms_error ignored;
 	int rc;
 
-	vrms_planner_reset(desk->planner);
-	rc = vrms_desk_list(desk, 1, false, error);
+	vrms_planner_reset(planning->planner);
+	rc = vrms_planning_list(planning, 1, false, error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_proof_write(desk, options, &ignored);
-	return vrms_scheduler_prepare(rc == 0 && desk->after != NULL ? desk->after : desk->cib,
+	rc = vrms_proof_write(planning, options, &ignored);
+	return vrms_scheduler_prepare(rc == 0 && planning->after != NULL ? planning->after
+									 : planning->cib,
 				      ret_prepared, error);
 }
 
-static int count_down(const struct vrms_desk *desk, const int *where)
+static int count_down(const struct vrms_planning *planning, const int *where)
 {
 	int down = 0;
 
-	for (int vm = 0; vm < vrms_model_vm_count(desk->model); vm++) {
+	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
 		down += where[vm] < 0;
 	}
 	return down;
 }
 
-int vrms_proof_fail(struct vrms_desk *desk, const struct vrms_desk_options *options,
+int vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		    struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	const char **lost VRMS_CLEANUP(vrms_freep) =
 	    calloc((size_t)options->fail_count + 1, sizeof(*lost));
 	int *where VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)vrms_model_vm_count(desk->model) + 1, sizeof(*where));
-	int planned = desk->outcome->stopped_count, rc;
+	    calloc((size_t)vrms_model_vm_count(planning->model) + 1, sizeof(*where));
+	int planned = planning->outcome->stopped_count, rc;
 
 	if (lost == NULL || where == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	if (vrms_proof_price_ms(desk->model) > VRMS_SCHEDULER_MS) {
-		vrms_desk_note(desk, "Pacemaker's scheduler: this cluster is too large to ask it");
+	if (vrms_proof_price_ms(planning->model) > VRMS_SCHEDULER_MS) {
+		vrms_planning_note(planning,
+				   "Pacemaker's scheduler: this cluster is too large to ask it");
 		return 0;
 	}
 	for (int i = 0; i < options->fail_count; i++) {
-		lost[i] = vrms_model_node_name(desk->model, desk->indices[i]);
+		lost[i] = vrms_model_node_name(planning->model, planning->indices[i]);
 	}
-	rc = prepare_loss(desk, options, &prepared, error);
+	rc = prepare_loss(planning, options, &prepared, error);
 	rc = rc < 0 ? rc
 		    : vrms_scheduler_settle(prepared, lost, options->fail_count, VRMS_SCHEDULER_MS,
 					    &rest, error);
 	if (rc < 0) { /* the plan has to do */
-		vrms_desk_note(desk, error->text);
-		vrms_planner_reset(desk->planner);
-		vrms_planner_fail(desk->planner, desk->indices, options->fail_count, desk->outcome);
+		vrms_planning_note(planning, error->text);
+		vrms_planner_reset(planning->planner);
+		vrms_planner_fail(planning->planner, planning->indices, options->fail_count,
+				  planning->outcome);
 		return rc == -ENOMEM ? rc : 0;
 	}
-	vrms_rest_where(&rest, desk->model, where);
-	if (options->fail_count > 0 && count_down(desk, where) > planned) {
+	vrms_simulation_where(&rest, planning->model, where);
+	if (options->fail_count > 0 && count_down(planning, where) > planned) {
 		json_t *fixed = json_object();
 
-		vrms_keep_rehearse(rest.cib, desk->model, where, fixed);
+		vrms_make_room_simulate(rest.cib, planning->model, where, fixed);
 		json_decref(fixed);
 	}
-	vrms_planner_lose(desk->planner, desk->indices, options->fail_count);
-	vrms_planner_follow(desk->planner, where, VRMS_NODE_NONE, desk->outcome);
+	vrms_planner_lose(planning->planner, planning->indices, options->fail_count);
+	vrms_planner_follow(planning->planner, where, VRMS_NODE_NONE, planning->outcome);
 	return 0;
 }
 
 /* ---- asking */
 
 struct questions {
-	struct vrms_desk *desk;
-	const struct vrms_desk_options *options;
+	struct vrms_planning *planning;
+	const struct vrms_planning_options *options;
 	char *cib;     /* prepared, with the lists */
 	bool *special; /* [vm] a constraint may take it elsewhere than its list */
 	int *where;    /* [vm] scratch */
@@ -258,16 +262,16 @@ struct questions {
 /* Does nothing but the lists and room decide? */
 static bool is_plain(const struct questions *questions, const struct vrms_case *found)
 {
-	const struct vrms_model *model = questions->desk->model;
+	const struct vrms_model *model = questions->planning->model;
 
 	if (!found->by_list || questions->someone_is_down) {
 		return false;
 	}
 	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
-		int host = vrms_planner_where(questions->desk->planner, vm);
+		int host = vrms_planner_where(questions->planning->planner, vm);
 
 		if (host >= 0 && (host == found->node[0] || host == found->node[1]) &&
-		    (questions->special[vm] || questions->desk->unlisted[vm])) {
+		    (questions->special[vm] || questions->planning->unlisted[vm])) {
 			return false;
 		}
 	}
@@ -276,11 +280,11 @@ static bool is_plain(const struct questions *questions, const struct vrms_case *
 
 static int ask(struct questions *questions, int index, struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
-	struct vrms_desk *desk = questions->desk;
-	const struct vrms_case *found = vrms_failover_case(desk->lists, index);
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_planning *planning = questions->planning;
+	const struct vrms_case *found = vrms_failover_case(planning->lists, index);
 	int planned = found->down, shifts = found->shifts, down = 0;
-	const struct vrms_desk_options *options = questions->options;
+	const struct vrms_planning_options *options = questions->options;
 	const char **lost VRMS_CLEANUP(vrms_freep) =
 	    calloc((size_t)options->fail_count + 2, sizeof(*lost));
 	int count = 0, rc;
@@ -292,34 +296,35 @@ static int ask(struct questions *questions, int index, struct vrms_error *error)
 		lost[count] = options->fail[count];
 	}
 	for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
-		lost[count++] = vrms_model_node_name(desk->model, found->node[k]);
+		lost[count++] = vrms_model_node_name(planning->model, found->node[k]);
 	}
 	rc = vrms_scheduler_settle(questions->cib, lost, count, VRMS_SCHEDULER_MS, &rest, error);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_rest_where(&rest, desk->model, questions->where);
-	for (int vm = 0; vm < vrms_model_vm_count(desk->model); vm++) {
-		down += questions->where[vm] < 0 && vrms_planner_where(desk->planner, vm) >= 0;
+	vrms_simulation_where(&rest, planning->model, questions->where);
+	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
+		down += questions->where[vm] < 0 && vrms_planner_where(planning->planner, vm) >= 0;
 	}
 	/* With live migrations, by "plan --keep", more of them may find room. */
 	if (down > planned && shifts > 0) {
 		json_t *fixed = json_object();
 
-		shifts = vrms_keep_rehearse(rest.cib, desk->model, questions->where, fixed);
+		shifts =
+		    vrms_make_room_simulate(rest.cib, planning->model, questions->where, fixed);
 		json_decref(fixed);
 	} else {
 		shifts = 0;
 	}
-	vrms_failover_amend(desk->lists, index, questions->where, shifts);
+	vrms_failover_amend(planning->lists, index, questions->where, shifts);
 	return 0;
 }
 
 /* Asks about all losses of so many nodes, as far as that is possible in the time. */
 static void ask_all(struct questions *questions, int losses, int64_t limit_ms)
 {
-	struct vrms_failover *lists = questions->desk->lists;
-	int64_t price = vrms_proof_price_ms(questions->desk->model), spent = 0;
+	struct vrms_failover *lists = questions->planning->lists;
+	int64_t price = vrms_proof_price_ms(questions->planning->model), spent = 0;
 	struct vrms_error error;
 
 	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
@@ -335,28 +340,28 @@ static void ask_all(struct questions *questions, int losses, int64_t limit_ms)
 	}
 }
 
-int vrms_proof_ask(struct vrms_desk *desk, const struct vrms_desk_options *options, const char *cib,
-		   struct vrms_error *error)
+int vrms_proof_ask(struct vrms_planning *planning, const struct vrms_planning_options *options,
+		   const char *cib, struct vrms_error *error)
 {
-	size_t vms = (size_t)vrms_model_vm_count(desk->model) + 1;
+	size_t vms = (size_t)vrms_model_vm_count(planning->model) + 1;
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	int *where VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*where));
 	bool *special VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*special));
-	struct questions questions = {.desk = desk,
+	struct questions questions = {.planning = planning,
 				      .options = options,
 				      .where = where,
 				      .special = special};
 	int rc = where == NULL || special == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
 						  : vrms_scheduler_prepare(cib, &prepared, error);
 
-	rc = rc < 0 ? rc : vrms_plain_find(cib, desk->model, special, error);
+	rc = rc < 0 ? rc : vrms_find_constrained_vms(cib, planning->model, special, error);
 	if (rc < 0) {
 		return rc;
 	}
 	questions.cib = prepared;
 	for (int vm = 0; vm + 1 < (int)vms; vm++) {
 		questions.someone_is_down =
-		    questions.someone_is_down || vrms_planner_where(desk->planner, vm) < 0;
+		    questions.someone_is_down || vrms_planner_where(planning->planner, vm) < 0;
 	}
 	ask_all(&questions, 1, SINGLES_MS);
 	ask_all(&questions, 2, PAIRS_MS);

@@ -18,29 +18,31 @@
  * Returns 0; -ECANCELED: whatever is written, Pacemaker would move or stop something, or it does
  * not answer; -EINVAL: some hosts lack a size that others declare.
  */
-VRMS_MUST_CHECK int vrms_proof_write(struct vrms_desk *desk,
-				     const struct vrms_desk_options *options,
+VRMS_MUST_CHECK int vrms_proof_write(struct vrms_planning *planning,
+				     const struct vrms_planning_options *options,
 				     struct vrms_error *error);
 
 /* What becomes of the loss of the nodes in desk->indices (or of none: who is down now and stays
  * so), with lists in the CIB: corrects desk->outcome, which has what the planner thinks, and the
  * planner.  Leaves it, with a note, when there is no scheduler to ask.
  */
-VRMS_MUST_CHECK int vrms_proof_fail(struct vrms_desk *desk, const struct vrms_desk_options *options,
+VRMS_MUST_CHECK int vrms_proof_fail(struct vrms_planning *planning,
+				    const struct vrms_planning_options *options,
 				    struct vrms_error *error);
 
 /* How long one question to the scheduler takes in a cluster of this size. */
 int64_t vrms_proof_price_ms(const struct vrms_model *model);
 
 /* How many VMs have a list in desk->lists? */
-int vrms_proof_has_lists(const struct vrms_desk *desk);
+int vrms_proof_has_lists(const struct vrms_planning *planning);
 
 /* Asks the scheduler about the cases of desk->lists and corrects them.
  *
  * cib: with the lists in it.
  * Those that would take too long are marked as open.  Returns 0 or -ENOMEM.
  */
-VRMS_MUST_CHECK int vrms_proof_ask(struct vrms_desk *desk, const struct vrms_desk_options *options,
-				   const char *cib, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_proof_ask(struct vrms_planning *planning,
+				   const struct vrms_planning_options *options, const char *cib,
+				   struct vrms_error *error);
 
 #endif

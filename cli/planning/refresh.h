@@ -14,7 +14,7 @@
  * Prints one line of JSON: {"state": "frozen"|"good"|"stale"|"written"|"room", "text": why,
  * "survives": k, "moves": n}.  Returns an exit status.
  */
-int vrms_keep(const struct vrms_desk_options *options, struct vrms_error *error);
+int vrms_refresh_plan(const struct vrms_planning_options *options, struct vrms_error *error);
 
 /* Would live migrations that make room let more VMs run in this cluster, as Pacemaker sees it?
  *
@@ -22,6 +22,7 @@ int vrms_keep(const struct vrms_desk_options *options, struct vrms_error *error)
  * fixed: gets the names of VMs that do not start or move whatever is done.
  * Returns how many VMs move for it, or 0.
  */
-int vrms_keep_rehearse(const char *cib, const struct vrms_model *model, int *where, json_t *fixed);
+int vrms_make_room_simulate(const char *cib, const struct vrms_model *model, int *where,
+			    json_t *fixed);
 
 #endif

@@ -26,7 +26,7 @@ enum {
 
 /* A decision being carried out. */
 struct course {
-	struct vrms_scene *scene;
+	struct vrms_dry_run *cluster;
 	const char *empty;  /* a node that no VM shall be left on, or NULL */
 	json_t *told;       /* VM: the node it was told to go to last */
 	const char *origin; /* rehearsal: the CIB before all of it */
@@ -52,16 +52,16 @@ static void now_plus(int64_t seconds, char text[32])
 	strftime(text, 32, "%Y-%m-%dT%H:%M:%SZ", &parts);
 }
 
-bool vrms_steer_is_busy(const struct vrms_cib_facts *facts)
+bool vrms_relocate_is_busy(const struct vrms_cib_facts *facts)
 {
 	char now[32];
 
 	now_plus(0, now);
 	return facts->moves > 0 && strcmp(facts->until, now) > 0 &&
-	       !(facts->mover[0] != '\0' && vrms_mover_is_gone(facts->mover));
+	       !(facts->mover[0] != '\0' && vrms_move_owner_is_gone(facts->mover));
 }
 
-int vrms_steer_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error)
+int vrms_relocate_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error)
 {
 	return vrms_error_set(error, -EBUSY,
 			      "VMs are being moved already (until %s at most); if nobody waits for "
@@ -85,11 +85,12 @@ static const char *node_or_none(const struct vrms_model *model, int node)
 }
 
 /* Notes what was decided. */
-static int take(struct course *course, const struct vrms_desk *desk, struct vrms_error *error)
+static int take(struct course *course, const struct vrms_planning *planning,
+		struct vrms_error *error)
 {
 	forget(course);
-	course->legs = vrms_planned_moves_new(desk);
-	course->count = course->legs == NULL ? 0 : desk->outcome->move_count;
+	course->legs = vrms_planned_moves_new(planning);
+	course->count = course->legs == NULL ? 0 : planning->outcome->move_count;
 	course->moves = calloc((size_t)course->count + 1, sizeof(*course->moves));
 	if (course->legs == NULL || course->moves == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -163,21 +164,21 @@ static void hold_signals(void)
 /* Changes the CIB to say just this, whoever else changes it at the same time.  force: even if
  * Pacemaker would stop something; what was moved for a plan that has failed must not stay pinned.
  */
-static int settle(struct vrms_scene *scene, const struct vrms_cib_steering *steering, bool force,
+static int settle(struct vrms_dry_run *cluster, const struct vrms_cib_moves *steering, bool force,
 		  struct vrms_error *error)
 {
 	int rc = -ESTALE;
 
-	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_DESK_TRIES; tries++) {
+	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_PLANNING_TRIES; tries++) {
 		char *before VRMS_CLEANUP(vrms_freep) = NULL;
 		char *after VRMS_CLEANUP(vrms_freep) = NULL;
 
-		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_DESK_STALE_MS : 0);
-		rc = vrms_scene_query(scene, &before, error);
-		rc = rc < 0 ? rc : vrms_cib_steer(before, steering, &after, error);
+		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_PLANNING_STALE_MS : 0);
+		rc = vrms_dry_run_query(cluster, &before, error);
+		rc = rc < 0 ? rc : vrms_cib_write_moves(before, steering, &after, error);
 		if (rc == 0 && after != NULL) {
 			rc = force ? vrms_cib_change(before, after, error)
-				   : vrms_scene_change(scene, before, after, error);
+				   : vrms_dry_run_change(cluster, before, after, error);
 		}
 	}
 	return rc;
@@ -216,8 +217,8 @@ static bool have_arrived(const struct course *course, const struct vrms_model *m
 
 static int check_members(const struct course *course, const char *text, struct vrms_error *error)
 {
-	return course->scene->cib != NULL ? 0
-					  : vrms_batch_check_members(text, course->online, error);
+	return course->cluster->cib != NULL ? 0
+					    : vrms_batch_check_members(text, course->online, error);
 }
 
 static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
@@ -226,7 +227,7 @@ static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_cib_facts facts;
-	int rc = vrms_scene_query(course->scene, &text, error);
+	int rc = vrms_dry_run_query(course->cluster, &text, error);
 
 	rc = rc < 0 ? rc : vrms_cib_facts_read(text, &facts, error);
 	rc = rc < 0 ? rc : vrms_import_text(text, "live CIB", NULL, &model, error);
@@ -241,7 +242,7 @@ static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
 		return rc;
 	}
 	*ret_arrived = have_arrived(course, model);
-	return vrms_scene_is_idle(course->scene, facts.controller, ret_idle, error);
+	return vrms_dry_run_is_idle(course->cluster, facts.controller, ret_idle, error);
 }
 
 /* Until all VMs are where they were told to go and nothing else goes on. */
@@ -259,7 +260,7 @@ static int wait_for(const struct course *course, int64_t timeout_ms, struct vrms
 			return rc;
 		}
 		idle_ms = !idle ? 0 : idle_ms == 0 ? now_ms : idle_ms;
-		if (course->scene->cib != NULL && !rested) {
+		if (course->cluster->cib != NULL && !rested) {
 			rested = true;
 			continue;
 		}
@@ -286,7 +287,8 @@ static int compare(const struct course *course, struct vrms_error *error)
 	struct vrms_model *new VRMS_CLEANUP(vrms_model_freep) = NULL;
 	int rc = vrms_import_text(course->origin, "CIB", NULL, &old, error);
 
-	rc = rc < 0 ? rc : vrms_import_text(course->scene->cib, "rehearsed CIB", NULL, &new, error);
+	rc = rc < 0 ? rc
+		    : vrms_import_text(course->cluster->cib, "rehearsed CIB", NULL, &new, error);
 	for (int vm = 0; new != NULL &&vm < vrms_model_vm_count(new); vm++) {
 		const char *name = vrms_model_vm_name(new, vm);
 		const char *host = node_or_none(new, vrms_model_vm_host(new, vm));
@@ -309,24 +311,24 @@ static int compare(const struct course *course, struct vrms_error *error)
 
 /* ---- rounds */
 
-static int write_batch(const struct vrms_desk *desk, struct course *course, int64_t timeout_ms,
-		       struct vrms_error *error)
+static int write_batch(const struct vrms_planning *planning, struct course *course,
+		       int64_t timeout_ms, struct vrms_error *error)
 {
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	char until[32];
-	struct vrms_cib_steering steering = {.moves = course->moves,
-					     .move_count = course->end - course->first,
-					     .until = until};
+	struct vrms_cib_moves steering = {.moves = course->moves,
+					  .move_count = course->end - course->first,
+					  .until = until};
 	int rc;
 
 	now_plus(timeout_ms / 1000 + LIFE_SPARE_S, until);
 	char *mover VRMS_CLEANUP(vrms_freep) =
-	    course->scene->cib == NULL ? vrms_mover_vouch() : NULL;
+	    course->cluster->cib == NULL ? vrms_move_owner_register() : NULL;
 
 	steering.mover = mover;
-	rc = vrms_cib_steer(desk->text, &steering, &after, error);
+	rc = vrms_cib_write_moves(planning->text, &steering, &after, error);
 	if (rc == 0 && after != NULL) {
-		rc = vrms_scene_change(course->scene, desk->text, after, error);
+		rc = vrms_dry_run_change(course->cluster, planning->text, after, error);
 	}
 	if (rc == 0) {
 		memcpy(course->until, until, sizeof(until));
@@ -334,32 +336,33 @@ static int write_batch(const struct vrms_desk *desk, struct course *course, int6
 	return rc;
 }
 
-static int check_peace(const struct vrms_desk *desk, const struct course *course,
+static int check_peace(const struct vrms_planning *planning, const struct course *course,
 		       struct vrms_error *error)
 {
-	if (!desk->facts.has_quorum) {
+	if (!planning->facts.has_quorum) {
 		return vrms_error_set(error, -ENOTCONN,
 				      "this partition has no quorum: nothing is changed");
 	}
-	if (strcmp(desk->facts.until, course->until) != 0 && vrms_steer_is_busy(&desk->facts)) {
-		return vrms_steer_refuse(&desk->facts, error);
+	if (strcmp(planning->facts.until, course->until) != 0 &&
+	    vrms_relocate_is_busy(&planning->facts)) {
+		return vrms_relocate_refuse(&planning->facts, error);
 	}
-	return check_members(course, desk->text, error);
+	return check_members(course, planning->text, error);
 }
 
-static void tell(const struct vrms_steer *steer, struct course *course)
+static void tell(const struct vrms_relocation *steer, struct course *course)
 {
 	for (int i = course->first; i < course->end; i++) {
 		const struct vrms_planned_move *leg = &course->legs[i];
 
 		json_object_set_new(course->told, leg->vm, json_string(leg->to));
-		if (steer->is_recovery || course->scene->cib != NULL) {
+		if (steer->is_recovery || course->cluster->cib != NULL) {
 			continue;
 		}
 		fprintf(stderr, "%s %s: %s -> %s\n", vrms_move_kind_name(leg->kind),
-			vrms_show(leg->vm).text,
-			vrms_show(leg->from[0] != '\0' ? leg->from : "-").text,
-			vrms_show(leg->to).text);
+			vrms_printable(leg->vm).text,
+			vrms_printable(leg->from[0] != '\0' ? leg->from : "-").text,
+			vrms_printable(leg->to).text);
 	}
 }
 
@@ -396,7 +399,7 @@ static int check_recovered(struct course *course, const struct vrms_model *model
 	return 0;
 }
 
-static struct vrms_batch batch_of(const struct vrms_steer *steer, const struct course *course)
+static struct vrms_batch batch_of(const struct vrms_relocation *steer, const struct course *course)
 {
 	return (struct vrms_batch){.options = steer->options,
 				   .moves = course->legs + course->first,
@@ -408,45 +411,45 @@ static struct vrms_batch batch_of(const struct vrms_steer *steer, const struct c
 /* Goes on as decided, or decides anew when things are not as they were meant to be, or when
  * all of it is done: there may be more to do.
  */
-static int choose(const struct vrms_steer *steer, struct vrms_desk *desk, struct course *course,
-		  struct vrms_error *error)
+static int choose(const struct vrms_relocation *steer, struct vrms_planning *planning,
+		  struct course *course, struct vrms_error *error)
 {
 	int rc;
 
-	if (is_on_course(course, desk->model) && course->end < course->count) {
+	if (is_on_course(course, planning->model) && course->end < course->count) {
 		return 0;
 	}
-	rc = steer->decide(desk, steer->options, error);
-	if (rc == 0 && course->done > 2 * vrms_model_vm_count(desk->model) + SPARE_MOVES) {
+	rc = steer->decide(planning, steer->options, error);
+	if (rc == 0 && course->done > 2 * vrms_model_vm_count(planning->model) + SPARE_MOVES) {
 		rc = vrms_error_set(error, -ECANCELED, "VMs do not stay where they are moved");
 	}
-	return rc < 0 ? rc : take(course, desk, error);
+	return rc < 0 ? rc : take(course, planning, error);
 }
 
 /* Carries out one batch; *ret_done: there was nothing to do. */
-static int go_round(const struct vrms_steer *steer, struct course *course, bool *ret_done,
+static int go_round(const struct vrms_relocation *steer, struct course *course, bool *ret_done,
 		    struct vrms_error *error)
 {
-	struct vrms_desk desk = {0};
+	struct vrms_planning planning = {0};
 	int64_t timeout_ms = steer->options->timeout_ms;
-	bool is_live = course->scene->cib == NULL;
+	bool is_live = course->cluster->cib == NULL;
 	int undone = 0;
-	int rc = vrms_desk_open(&desk, steer->options, error);
+	int rc = vrms_planning_open(&planning, steer->options, error);
 
-	rc = rc < 0 ? rc : check_peace(&desk, course, error);
-	rc = rc < 0 ? rc : choose(steer, &desk, course, error);
-	rc = rc < 0 ? rc : check_recovered(course, desk.model, error);
+	rc = rc < 0 ? rc : check_peace(&planning, course, error);
+	rc = rc < 0 ? rc : choose(steer, &planning, course, error);
+	rc = rc < 0 ? rc : check_recovered(course, planning.model, error);
 	*ret_done = rc == 0 && !next_batch(course);
 	const struct vrms_batch batch = batch_of(steer, course);
 
 	if (rc == 0 && !*ret_done && is_live && course->checked < course->end) {
-		rc = vrms_batch_check(&batch, desk.model, error);
+		rc = vrms_batch_check(&batch, planning.model, error);
 		course->checked = course->end;
 	}
 	if (rc == 0 && !*ret_done) {
-		rc = write_batch(&desk, course, timeout_ms, error);
+		rc = write_batch(&planning, course, timeout_ms, error);
 	}
-	vrms_desk_close(&desk);
+	vrms_planning_close(&planning);
 	if (rc < 0 || *ret_done) {
 		course->end = course->first; /* not begun */
 		return rc;
@@ -461,17 +464,17 @@ static int go_round(const struct vrms_steer *steer, struct course *course, bool 
 
 /* Takes the constraints out, waits until Pacemaker has done the fail-over, and drops the plan.
  * error: says what has happened. */
-static int yield_to_failover(const struct vrms_steer *steer, struct course *course,
+static int yield_to_failover(const struct vrms_relocation *steer, struct course *course,
 			     struct vrms_error *error)
 {
 	if (!steer->is_recovery) {
 		fprintf(stderr, "%s; planning again after the fail-over\n",
-			vrms_show(error->text).text);
+			vrms_printable(error->text).text);
 	}
 	forget(course);
 	course->has_lost_host = true;
 	if (course->until[0] != '\0') {
-		int rc = settle(course->scene, &(struct vrms_cib_steering){0}, true, error);
+		int rc = settle(course->cluster, &(struct vrms_cib_moves){0}, true, error);
 
 		if (rc < 0) {
 			return rc;
@@ -481,7 +484,8 @@ static int yield_to_failover(const struct vrms_steer *steer, struct course *cour
 	return wait_for(course, steer->options->timeout_ms, error);
 }
 
-static int do_moves(const struct vrms_steer *steer, struct course *course, struct vrms_error *error)
+static int do_moves(const struct vrms_relocation *steer, struct course *course,
+		    struct vrms_error *error)
 {
 	int stale = 0, rc;
 	bool done = steer->decide == NULL;
@@ -492,8 +496,8 @@ static int do_moves(const struct vrms_steer *steer, struct course *course, struc
 		rc = pause_for(0, error); /* the last one may not have had to wait */
 		rc = rc < 0 ? rc : go_round(steer, course, &done, error);
 		stale = rc == -ESTALE ? stale + 1 : 0;
-		if (rc == -ESTALE && stale <= VRMS_DESK_TRIES) {
-			rc = pause_for(VRMS_DESK_STALE_MS, error);
+		if (rc == -ESTALE && stale <= VRMS_PLANNING_TRIES) {
+			rc = pause_for(VRMS_PLANNING_STALE_MS, error);
 		} else if (rc == -EHOSTDOWN) {
 			rc = yield_to_failover(steer, course, error);
 		} else if (rc == -EAGAIN) { /* the next plan avoids the move that was refused */
@@ -513,10 +517,10 @@ static void course_done(struct course *course)
 }
 
 /* Moves, and what the nodes are to be in the end; call course_done() in every case. */
-static int carry_out(const struct vrms_steer *steer, struct course *course,
+static int carry_out(const struct vrms_relocation *steer, struct course *course,
 		     struct vrms_error *error)
 {
-	const struct vrms_cib_steering end = {.close = steer->close, .reopen = steer->reopen};
+	const struct vrms_cib_moves end = {.close = steer->close, .reopen = steer->reopen};
 	struct vrms_error later;
 	int rc, undone;
 
@@ -524,11 +528,11 @@ static int carry_out(const struct vrms_steer *steer, struct course *course,
 	course->online = json_object();
 	course->running = json_object();
 	course->left = steer->moves_max;
-	course->scene = steer->options->scene;
+	course->cluster = steer->options->cluster;
 	rc = do_moves(steer, course, error);
 	if (rc == 0 &&
 	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
-		rc = settle(course->scene, &end, false, error);
+		rc = settle(course->cluster, &end, false, error);
 		if (rc == 0) {
 			course->first = course->end; /* all have arrived before */
 			course->empty = steer->close;
@@ -538,9 +542,9 @@ static int carry_out(const struct vrms_steer *steer, struct course *course,
 		}
 	}
 	if (rc < 0 && course->until[0] != '\0') {
-		undone = course->scene->cib != NULL
+		undone = course->cluster->cib != NULL
 			     ? 0
-			     : settle(course->scene, &(struct vrms_cib_steering){0}, true, &later);
+			     : settle(course->cluster, &(struct vrms_cib_moves){0}, true, &later);
 		if (undone < 0) {
 			fprintf(stderr, "the moves stay in the CIB until %s: %s\n", course->until,
 				later.text);
@@ -549,7 +553,7 @@ static int carry_out(const struct vrms_steer *steer, struct course *course,
 	return rc;
 }
 
-int vrms_steer_run(const struct vrms_steer *steer, struct vrms_error *error)
+int vrms_relocate_run(const struct vrms_relocation *steer, struct vrms_error *error)
 {
 	struct course course = {0};
 	int rc;
@@ -557,23 +561,23 @@ int vrms_steer_run(const struct vrms_steer *steer, struct vrms_error *error)
 	hold_signals();
 	rc = carry_out(steer, &course, error);
 	course_done(&course);
-	return rc < 0 ? rc : vrms_desk_refresh_lists(steer->options, error);
+	return rc < 0 ? rc : vrms_planning_refresh_lists(steer->options, error);
 }
 
-int vrms_steer_rehearse(const struct vrms_steer *steer, const char *cib, struct vrms_scene *scene,
-			json_t *strays, struct vrms_error *error)
+int vrms_relocate_simulate(const struct vrms_relocation *steer, const char *cib,
+			   struct vrms_dry_run *cluster, json_t *strays, struct vrms_error *error)
 {
-	struct vrms_desk_options options = *steer->options;
-	struct vrms_steer rehearsed = *steer;
+	struct vrms_planning_options options = *steer->options;
+	struct vrms_relocation rehearsed = *steer;
 	struct course course = {.origin = steer->decide == NULL ? NULL : cib, .strays = strays};
 	struct vrms_error more;
-	int rc = vrms_scene_rehearse(scene, cib, error), odd;
+	int rc = vrms_dry_run_begin(cluster, cib, error), odd;
 
-	options.scene = scene;
+	options.cluster = cluster;
 	options.state = NULL;
 	rehearsed.options = &options;
 	rc = rc < 0 ? rc : carry_out(&rehearsed, &course, error);
-	rc = rc < 0 ? rc : vrms_scene_settle(scene, error);
+	rc = rc < 0 ? rc : vrms_dry_run_settle(cluster, error);
 	if (course.origin != NULL && (rc == 0 || rc == -ECANCELED)) {
 		odd = compare(&course, rc == 0 ? error : &more);
 		rc = rc < 0 ? rc : odd;

@@ -15,12 +15,12 @@
 
 #include "cli/planning/context.h"
 
-struct vrms_steer {
-	const struct vrms_desk_options *options; /* its scene is where all of it happens */
+struct vrms_relocation {
+	const struct vrms_planning_options *options; /* its scene is where all of it happens */
 	/* Decides what is to be done on the cluster that is on the desk: desk->outcome.
 	 * NULL: nothing is moved, but by Pacemaker itself when a node is closed.
 	 */
-	int (*decide)(struct vrms_desk *desk, const struct vrms_desk_options *options,
+	int (*decide)(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		      struct vrms_error *error);
 	const char *close, *reopen; /* nodes, in the end; or NULL */
 	int moves_max;
@@ -36,25 +36,26 @@ struct vrms_steer {
  * -EREMOTEIO (a migration has failed), or another negative errno; the constraints are out again in
  * each case.
  */
-VRMS_MUST_CHECK int vrms_steer_run(const struct vrms_steer *steer, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_relocate_run(const struct vrms_relocation *steer,
+				      struct vrms_error *error);
 
-/* vrms_steer_run() on a copy of the cluster, in which Pacemaker's scheduler decides; writes no
+/* vrms_relocate_run() on a copy of the cluster, in which Pacemaker's scheduler decides; writes no
  * lists.
  *
  * cib:    where it begins.
- * scene:  the cluster afterwards; to be closed by vrms_scene_done() in every case.
+ * scene:  the cluster afterwards; to be closed by vrms_dry_run_done() in every case.
  * strays: an object that gets the names of VMs that are not where they were told to go, or were.
  * Returns 0 when there are none, or nothing was decided; -ECANCELED when there are, or when
- * Pacemaker would not do it, or stop something; else what vrms_steer_run() may.
+ * Pacemaker would not do it, or stop something; else what vrms_relocate_run() may.
  */
-VRMS_MUST_CHECK int vrms_steer_rehearse(const struct vrms_steer *steer, const char *cib,
-					struct vrms_scene *scene, json_t *strays,
-					struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_relocate_simulate(const struct vrms_relocation *steer, const char *cib,
+					   struct vrms_dry_run *cluster, json_t *strays,
+					   struct vrms_error *error);
 
 /* Is somebody moving VMs right now? */
-bool vrms_steer_is_busy(const struct vrms_cib_facts *facts);
+bool vrms_relocate_is_busy(const struct vrms_cib_facts *facts);
 
 /* Says so, and how to go on.  Returns -EBUSY. */
-int vrms_steer_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error);
+int vrms_relocate_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error);
 
 #endif

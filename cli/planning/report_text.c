@@ -12,14 +12,14 @@ enum {
 	COLUMN_MAX = 40,
 };
 
-static struct vrms_shown name_of(const struct vrms_report *report, int node)
+static struct vrms_printable name_of(const struct vrms_report *report, int node)
 {
-	return vrms_show(node < 0 ? "-" : vrms_model_node_name(report->model, node));
+	return vrms_printable(node < 0 ? "-" : vrms_model_node_name(report->model, node));
 }
 
-static struct vrms_shown vm_name(const struct vrms_report *report, int vm)
+static struct vrms_printable vm_name(const struct vrms_report *report, int vm)
 {
-	return vrms_show(vrms_model_vm_name(report->model, vm));
+	return vrms_printable(vrms_model_vm_name(report->model, vm));
 }
 
 /* The widest name, for a column. */
@@ -29,7 +29,7 @@ static int widest(const char *(*get)(const struct vrms_model *, int),
 	int columns = least;
 
 	for (int i = 0; i < count; i++) {
-		int one = vrms_show(get(model, i)).columns;
+		int one = vrms_printable(get(model, i)).columns;
 
 		columns = one > columns ? one : columns;
 	}
@@ -61,14 +61,14 @@ static void print_hosts(const struct vrms_report *report)
 
 	for (int d = 0; d < dims; d++) {
 		printf("\n");
-		vrms_show_padded(vrms_model_dim_name(report->model, d), columns + 2);
+		vrms_printable_pad(vrms_model_dim_name(report->model, d), columns + 2);
 		printf(" %-29s  %s\n", "before", "after");
 		for (int n = 0; n < vrms_model_node_count(report->model); n++) {
 			double capacity = (double)vrms_model_limit(report->model, n, d);
 			double one = capacity > 0 ? 1.0 / capacity : 0;
 
 			printf("  ");
-			vrms_show_padded(vrms_model_node_name(report->model, n), columns);
+			vrms_printable_pad(vrms_model_node_name(report->model, n), columns);
 			printf(" ");
 			print_bar((double)report->outcome->before[n * dims + d] * one);
 			printf("  ");
@@ -94,7 +94,7 @@ static void print_moves(const struct vrms_report *report, const struct vrms_outc
 			last = move->batch;
 		}
 		printf("    %-9s ", vrms_move_kind_name(move->kind));
-		vrms_show_padded(vrms_model_vm_name(report->model, move->vm), 20);
+		vrms_printable_pad(vrms_model_vm_name(report->model, move->vm), 20);
 		printf(" %s -> %s%s\n", name_of(report, move->from).text,
 		       name_of(report, move->to).text,
 		       move->cold ? "  (stop and start: cannot be live-migrated)" : "");
@@ -120,7 +120,7 @@ static void print_bounds(const struct vrms_report *report, const struct vrms_out
 	printf("\nHighest load (measured where known):");
 	for (int d = 0; d < vrms_model_dim_count(report->model); d++) {
 		printf("  %s %.1f %% before, %.1f %% after (no plan can get below %.1f %%)",
-		       vrms_show(vrms_model_dim_name(report->model, d)).text,
+		       vrms_printable(vrms_model_dim_name(report->model, d)).text,
 		       100 * outcome->highest_before[d], 100 * outcome->highest_after[d],
 		       100 * outcome->bound[d]);
 	}
@@ -156,7 +156,7 @@ static void print_failure(const struct vrms_report *report, const struct vrms_ca
 		 found->node[1] < 0 ? "" : " + ",
 		 found->node[1] < 0 ? "" : name_of(report, found->node[1]).text);
 	printf("  ");
-	vrms_show_padded(nodes, 24);
+	vrms_printable_pad(nodes, 24);
 	for (int d = 0; d < vrms_model_dim_count(report->model); d++) {
 		printf("  %6.1f %% (%5.1f)", 100 * found->highest[d], 100 * found->bound[d]);
 	}
@@ -179,7 +179,7 @@ static void print_failures(const struct vrms_report *report)
 	printf("\n%-26s", "Loss of");
 	for (int d = 0; d < vrms_model_dim_count(report->model); d++) {
 		printf("  ");
-		vrms_show_padded(vrms_model_dim_name(report->model, d), 16);
+		vrms_printable_pad(vrms_model_dim_name(report->model, d), 16);
 	}
 	printf("  VMs\n%-26s", "");
 	for (int d = 0; d < vrms_model_dim_count(report->model); d++) {
@@ -206,7 +206,7 @@ static void print_failures(const struct vrms_report *report)
 static void print_broken(void *context, const char *what, const char *name)
 {
 	(void)context;
-	printf("Broken: %s '%s'\n", what, vrms_show(name).text);
+	printf("Broken: %s '%s'\n", what, vrms_printable(name).text);
 }
 
 static void print_survival(const struct vrms_report *report)
@@ -243,7 +243,7 @@ static void print_next(const struct vrms_report *report)
 {
 	const struct vrms_survival *survival = report->next->survival;
 
-	printf("\nWhile %s is drained, ", vrms_show(report->closed).text);
+	printf("\nWhile %s is drained, ", vrms_printable(report->closed).text);
 	if (survival->fatal > 0) {
 		printf("the loss of %s would leave %d VM%s down%s.\n",
 		       name_of(report->next, survival->worst.node[0]).text, survival->worst.down,
@@ -262,7 +262,7 @@ static void print_notes(const struct vrms_import_notes *notes)
 
 	for (int i = 0; i < count && i < VRMS_IMPORT_NOTES_MAX; i++) {
 		printf("%sNot taken into account: %s\n", i == 0 ? "\n" : "",
-		       vrms_show(notes->text[i]).text);
+		       vrms_printable(notes->text[i]).text);
 	}
 	if (count > VRMS_IMPORT_NOTES_MAX) {
 		printf("... and %d more\n", count - VRMS_IMPORT_NOTES_MAX);
@@ -300,7 +300,7 @@ void vrms_report_print(const struct vrms_report *report)
 	}
 	print_stopped(report);
 	if (report->reason != NULL && report->reason[0] != '\0') {
-		printf("\nNot possible: %s.\n", vrms_show(report->reason).text);
+		printf("\nNot possible: %s.\n", vrms_printable(report->reason).text);
 	}
 	print_bounds(report, last);
 	if (report->lists != NULL) {

@@ -124,14 +124,14 @@ int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_err
 
 /* ---- the answer */
 
-void vrms_rest_done(struct vrms_rest *rest)
+void vrms_simulation_done(struct vrms_simulation *rest)
 {
 	free(rest->cib);
 	if (rest->before != rest->last) {
 		xmlFreeDoc(rest->before);
 	}
 	xmlFreeDoc(rest->last);
-	*rest = (struct vrms_rest){0};
+	*rest = (struct vrms_simulation){0};
 }
 
 /* What it gave as reason; "-" when nothing. */
@@ -243,12 +243,12 @@ static bool is_at_rest(const xmlDoc *document)
 }
 
 static int run_transitions(const char *prepared, const char *const *lost, int count, int most,
-			   int64_t limit_ms, struct vrms_rest *rest, struct vrms_error *error)
+			   int64_t limit_ms, struct vrms_simulation *rest, struct vrms_error *error)
 {
 	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system()) + limit_ms;
 
-	*rest = (struct vrms_rest){0};
-	for (int i = 0; i < most && !rest->is_over; i++) {
+	*rest = (struct vrms_simulation){0};
+	for (int i = 0; i < most && !rest->is_stable; i++) {
 		int64_t left_ms = end_ms - vrms_clock_now_ms(vrms_clock_system());
 		xmlDoc *document = NULL;
 		char *cib = NULL;
@@ -266,19 +266,19 @@ static int run_transitions(const char *prepared, const char *const *lost, int co
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "Pacemaker's scheduler");
 		}
-		rest->is_over = (i > 0 || count == 0) && is_at_rest(document);
+		rest->is_stable = (i > 0 || count == 0) && is_at_rest(document);
 	}
 	return 0;
 }
 
-int vrms_scheduler_step(const char *prepared, int64_t limit_ms, struct vrms_rest *rest,
+int vrms_scheduler_step(const char *prepared, int64_t limit_ms, struct vrms_simulation *rest,
 			struct vrms_error *error)
 {
 	return run_transitions(prepared, NULL, 0, 1, limit_ms, rest, error);
 }
 
 int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,
-			  int64_t limit_ms, struct vrms_rest *rest, struct vrms_error *error)
+			  int64_t limit_ms, struct vrms_simulation *rest, struct vrms_error *error)
 {
 	return run_transitions(prepared, lost, count, TRANSITIONS_MAX, limit_ms, rest, error);
 }
@@ -342,7 +342,8 @@ static void read_where(const xmlNode *resources, const struct vrms_model *model,
 	}
 }
 
-void vrms_rest_where(const struct vrms_rest *rest, const struct vrms_model *model, int *where)
+void vrms_simulation_where(const struct vrms_simulation *rest, const struct vrms_model *model,
+			   int *where)
 {
 	read_where(resources_of(rest->last, "revised_cluster_status"), model, where);
 }
@@ -383,7 +384,7 @@ static void add_name(char *names, size_t size, int count, const char *name)
 	}
 }
 
-int vrms_rest_stopped(const struct vrms_rest *rest, char *names, size_t size)
+int vrms_simulation_stopped(const struct vrms_simulation *rest, char *names, size_t size)
 {
 	const xmlNode *before = resources_of(rest->before, "cluster_status");
 	int limit = (int)xmlChildElementCount((xmlNode *)before) * MEMBERS_MAX + 1, count = 0;
@@ -409,7 +410,7 @@ int vrms_rest_stopped(const struct vrms_rest *rest, char *names, size_t size)
 	return count;
 }
 
-static bool is_live(const struct vrms_rest *rest, const char *vm)
+static bool is_live(const struct vrms_simulation *rest, const char *vm)
 {
 	const xmlNode *actions = child_of(xmlDocGetRootElement(rest->before), "actions");
 
@@ -422,8 +423,8 @@ static bool is_live(const struct vrms_rest *rest, const char *vm)
 	return false;
 }
 
-int vrms_rest_interrupted(const struct vrms_rest *rest, const struct vrms_model *model, char *names,
-			  size_t size)
+int vrms_simulation_interrupted(const struct vrms_simulation *rest, const struct vrms_model *model,
+				char *names, size_t size)
 {
 	size_t room = (size_t)vrms_model_vm_count(model) + 1;
 	int *before = calloc(room, sizeof(*before)), *after = calloc(room, sizeof(*after));
@@ -432,7 +433,7 @@ int vrms_rest_interrupted(const struct vrms_rest *rest, const struct vrms_model 
 	names[0] = '\0';
 	if (count == 0) {
 		read_where(resources_of(rest->before, "cluster_status"), model, before);
-		vrms_rest_where(rest, model, after);
+		vrms_simulation_where(rest, model, after);
 	}
 	for (int v = 0; count >= 0 && v < vrms_model_vm_count(model); v++) {
 		const char *name = vrms_model_vm_name(model, v);

@@ -22,43 +22,44 @@ VRMS_MUST_CHECK int vrms_scheduler_prepare(const char *cib, char **ret_prepared,
 					   struct vrms_error *error);
 
 /* The cluster at rest. */
-struct vrms_rest {
-	bool is_over;          /* it is: the last transition did nothing */
+struct vrms_simulation {
+	bool is_stable;        /* it is: the last transition did nothing */
 	char *cib;             /* as it is then */
 	xmlDoc *before, *last; /* crm_simulate's words about the first and the last transition */
 };
 
-void vrms_rest_done(struct vrms_rest *rest); /* accepts a zeroed one */
+void vrms_simulation_done(struct vrms_simulation *rest); /* accepts a zeroed one */
 
-/* Lets the cluster do one transition, as Pacemaker would from here; rest->is_over: there was
+/* Lets the cluster do one transition, as Pacemaker would from here; rest->is_stable: there was
  * nothing to do.  Otherwise like vrms_scheduler_settle().
  */
 VRMS_MUST_CHECK int vrms_scheduler_step(const char *prepared, int64_t limit_ms,
-					struct vrms_rest *rest, struct vrms_error *error);
+					struct vrms_simulation *rest, struct vrms_error *error);
 
 /* Lets the cluster come to rest after these hosts have died at once (unames; count may be 0).
  *
  * prepared: by vrms_scheduler_prepare(), or the cib of an earlier rest.
  * limit_ms: for all of it.
  * Returns 0; -ETIMEDOUT; -EIO: the scheduler takes this CIB for wrong; -ENOENT: no crm_simulate.
- * Call vrms_rest_done() in every case.
+ * Call vrms_simulation_done() in every case.
  */
 VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,
-					  int64_t limit_ms, struct vrms_rest *rest,
+					  int64_t limit_ms, struct vrms_simulation *rest,
 					  struct vrms_error *error);
 
 /* where[vm] of the model: a node, or VRMS_NODE_NONE.  A group runs when all its members do. */
-void vrms_rest_where(const struct vrms_rest *rest, const struct vrms_model *model, int *where);
+void vrms_simulation_where(const struct vrms_simulation *rest, const struct vrms_model *model,
+			   int *where);
 
 /* Resources, VMs or not, that ran before and do not run (or on fewer hosts) at rest: how many, and
  * the first names, separated by ", ".
  */
-int vrms_rest_stopped(const struct vrms_rest *rest, char *names, size_t size);
+int vrms_simulation_stopped(const struct vrms_simulation *rest, char *names, size_t size);
 
 /* The same for VMs of the model that were stopped to be started on another host: not those that
  * moved live.
  */
-int vrms_rest_interrupted(const struct vrms_rest *rest, const struct vrms_model *model, char *names,
-			  size_t size);
+int vrms_simulation_interrupted(const struct vrms_simulation *rest, const struct vrms_model *model,
+				char *names, size_t size);
 
 #endif

@@ -105,8 +105,8 @@ static int read_resources(struct finder *finder)
 	return rc;
 }
 
-int vrms_plain_find(const char *text, const struct vrms_model *model, bool *special,
-		    struct vrms_error *error)
+int vrms_find_constrained_vms(const char *text, const struct vrms_model *model, bool *special,
+			      struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct finder finder = {.model = model, .special = special};

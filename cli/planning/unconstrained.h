@@ -13,7 +13,7 @@
 /* Sets special[vm] for each VM that is not plain; when in doubt it is not.
  * Returns 0, -EINVAL (not a CIB) or -ENOMEM.
  */
-VRMS_MUST_CHECK int vrms_plain_find(const char *cib, const struct vrms_model *model, bool *special,
-				    struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_find_constrained_vms(const char *cib, const struct vrms_model *model,
+					      bool *special, struct vrms_error *error);
 
 #endif

@@ -172,11 +172,11 @@ static int check_device(const struct vrms_setup *setup, const char *path)
 		why = "serves a fence device: the beats need a LUN of their own";
 	} else if (setup->beats != NULL && strcmp(setup->beats, path) != 0) {
 		return vrms_error_set(setup->error, -EEXIST, "the beat area is %s already",
-				      vrms_show(setup->beats).text);
+				      vrms_printable(setup->beats).text);
 	}
-	return why == NULL
-		   ? 0
-		   : vrms_error_set(setup->error, -EINVAL, "'%s' %s", vrms_show(path).text, why);
+	return why == NULL ? 0
+			   : vrms_error_set(setup->error, -EINVAL, "'%s' %s",
+					    vrms_printable(path).text, why);
 }
 
 /* Only a path that was typed in this run, and that the cluster does not know, is written to. */
@@ -212,13 +212,13 @@ static void print_measured(const char *name, const json_t *host)
 	const json_t *tuning = json_object_get(json_object_get(host, "vrmsd"), "tuning");
 	const json_t *delays = json_object_get(json_object_get(tuning, "measured"), "scheduling");
 
-	printf("#   %s: ", vrms_show(name).text);
+	printf("#   %s: ", vrms_printable(name).text);
 	if (!vrms_field_has(delays, "tail")) {
 		puts("too little was measured yet; ask again later by \"vrms setup\"");
 		return;
 	}
 	printf("watched for %s, longest delay of the day %.1f ms, token %lld ms instead of %lld\n",
-	       vrms_words_span(vrms_exam_int(tuning, "watched_ms")).text,
+	       vrms_format_span(vrms_exam_int(tuning, "watched_ms")).text,
 	       vrms_field_real(delays, "day_max_us") / 1000, vrms_field_int(tuning, "wish_ms"),
 	       vrms_field_int(tuning, "configured_ms"));
 }
@@ -254,7 +254,7 @@ static int offer_tuning(struct vrms_setup *setup, const struct settings *setting
 
 /* ---- showing */
 
-/* In pieces, since vrms_show() is made for names. */
+/* In pieces, since vrms_printable() is made for names. */
 static void print_line(const char *before, const char *text)
 {
 	fputs(before, stdout);
@@ -264,7 +264,7 @@ static void print_line(const char *before, const char *text)
 		while ((text[length] & 0xc0) == 0x80) {
 			length++;
 		}
-		fputs(vrms_show(vrms_words("%.*s", (int)length, text).text).text, stdout);
+		fputs(vrms_printable(vrms_format("%.*s", (int)length, text).text).text, stdout);
 		text += length;
 	}
 	putchar('\n');
@@ -342,8 +342,8 @@ static void print_left(const struct vrms_setup *setup, const char *command, cons
 {
 	print_line("\n", json_array_size(setup->left) == 0
 			     ? otherwise
-			     : vrms_words("%s is done. Left: \"%s\" on %s.", setup->host, command,
-					  vrms_words_list(setup->left, 32).text)
+			     : vrms_format("%s is done. Left: \"%s\" on %s.", setup->host, command,
+					   vrms_format_list(setup->left, 32).text)
 				   .text);
 }
 
@@ -456,7 +456,7 @@ static int check_cluster(struct vrms_setup *setup)
 	if (node < 0 || vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
 		return vrms_error_set(setup->error, -ENOENT,
 				      "'%s' is no member of the cluster's ring",
-				      vrms_show(setup->host).text);
+				      vrms_printable(setup->host).text);
 	}
 	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true)) {
 		return vrms_error_set(setup->error, -ENOTCONN,

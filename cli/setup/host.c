@@ -354,7 +354,7 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 
 		/* What a line is about may be gone by now; the other lines are still due. */
 		if (vrms_field_true(step, "run") && shell(vrms_field_text(step, "crm"), &why) < 0) {
-			fprintf(stderr, "left to you: %s\n", vrms_show(why.text).text);
+			fprintf(stderr, "left to you: %s\n", vrms_printable(why.text).text);
 			failed++;
 		}
 	}

@@ -55,7 +55,7 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 int vrms_leave_foresee(const struct vrms_cib_edit *edit, const char *cib, json_t **ret_actions,
 		       struct vrms_error *error)
 {
-	struct vrms_rest rest VRMS_CLEANUP(vrms_rest_done) = {0};
+	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_scheduler_prepare(cib, &prepared, error);
 

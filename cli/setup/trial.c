@@ -63,9 +63,9 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 	}
 	if (rc == 0 && json_array_size(digests) == 0) {
 		return vrms_error_set(error, -ENODATA, "no journal of a trial: %s",
-				      vrms_show(json_string_value(json_object_iter_value(
-						    json_object_iter(unread)))
-						    ?: "--facts-from needs --file")
+				      vrms_printable(json_string_value(json_object_iter_value(
+							 json_object_iter(unread)))
+							 ?: "--facts-from needs --file")
 					  .text);
 	}
 	return rc;
@@ -233,7 +233,7 @@ static int run_report(const struct vrms_call *call, struct vrms_error *error)
 	return rc;
 }
 
-const struct vrms_command *vrms_trial_rows(void)
+const struct vrms_command *vrms_setup_report_rows(void)
 {
 	static const struct vrms_param options[] = {
 	    {.name = "html",

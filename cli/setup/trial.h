@@ -26,7 +26,7 @@ VRMS_MUST_CHECK int vrms_trial_digest(const char *path, bool is_on, json_t **ret
 				      struct vrms_error *error);
 
 /* This host's digest: the question "trial". */
-vrms_gather_answer_fn vrms_trial_answer;
+vrms_gather_answer_fn vrms_setup_report_answer;
 
 /* Sets losses, stalls, harmless and false_alarms of the report (vrms-setup(8)), by runs of
  * vrms-sim. host_count: of the ring. */

@@ -168,7 +168,7 @@ int vrms_trial_digest(const char *path, bool is_on, json_t **ret_digest, struct 
 	return 0;
 }
 
-int vrms_trial_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+int vrms_setup_report_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	json_auto_t *settings = vrms_answer_settings(true);
 	bool is_on = vrms_field_true(settings, "trial");

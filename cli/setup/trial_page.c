@@ -13,14 +13,14 @@
 
 enum { ROWS_MAX = 40, TILES = 4, HEAD_LINES = 3 };
 
-static struct vrms_words span(const json_t *object, const char *key)
+static struct vrms_format span(const json_t *object, const char *key)
 {
-	return vrms_words_span(vrms_exam_int(object, key));
+	return vrms_format_span(vrms_exam_int(object, key));
 }
 
-static struct vrms_words date(const json_t *object, const char *key)
+static struct vrms_format date(const json_t *object, const char *key)
 {
-	return vrms_words_date(vrms_exam_int(object, key) / 1000);
+	return vrms_format_date(vrms_exam_int(object, key) / 1000);
 }
 
 static json_t *add_section(json_t *sections, const char *title, size_t figure, const char *lead)
@@ -50,13 +50,14 @@ static void add_losses(json_t *sections, const json_t *report)
 	json_t *section = add_section(sections, "Losses of hosts", json_array_size(losses), "");
 
 	VRMS_EACH (loss, losses) {
-		add_row(section, date(loss, "at_ms").text,
-			vrms_words("%s %s: noticed after about %s, with tuning after %s (token %s)",
-				   vrms_field_text(loss, "host"), vrms_field_text(loss, "why"),
-				   span(loss, "noticed_ms").text, span(loss, "tuned_ms").text,
-				   span(loss, "token_ms").text)
-			    .text,
-			false);
+		add_row(
+		    section, date(loss, "at_ms").text,
+		    vrms_format("%s %s: noticed after about %s, with tuning after %s (token %s)",
+				vrms_field_text(loss, "host"), vrms_field_text(loss, "why"),
+				span(loss, "noticed_ms").text, span(loss, "tuned_ms").text,
+				span(loss, "token_ms").text)
+			.text,
+		    false);
 	}
 }
 
@@ -73,8 +74,8 @@ static void add_stalls(json_t *sections, const json_t *report)
 	json_t *section =
 	    add_section(sections, "False alarms with tuning",
 			(size_t)vrms_field_int(report, "false_alarms"),
-			vrms_words("Harmless delays below a second, not listed: %lld.",
-				   vrms_field_int(report, "harmless"))
+			vrms_format("Harmless delays below a second, not listed: %lld.",
+				    vrms_field_int(report, "harmless"))
 			    .text);
 	int64_t fatal_ms = 0;
 
@@ -83,10 +84,10 @@ static void add_stalls(json_t *sections, const json_t *report)
 		     is_fenced = vrms_field_is(stall, "outcome", "fenced");
 
 		add_row(section, date(stall, "at_ms").text,
-			vrms_words("%s %s %s: %s (token %s)", vrms_field_text(stall, "host"),
-				   is_host ? "stood still for" : "missed the token for at least",
-				   span(stall, "for_ms").text, outcome_of(stall),
-				   span(stall, "token_ms").text)
+			vrms_format("%s %s %s: %s (token %s)", vrms_field_text(stall, "host"),
+				    is_host ? "stood still for" : "missed the token for at least",
+				    span(stall, "for_ms").text, outcome_of(stall),
+				    span(stall, "token_ms").text)
 			    .text,
 			is_fenced);
 		if (is_host && is_fenced && vrms_exam_int(stall, "for_ms") > fatal_ms) {
@@ -94,11 +95,12 @@ static void add_stalls(json_t *sections, const json_t *report)
 		}
 	}
 	if (fatal_ms > 0) {
-		add_row(section, "before tuning",
-			vrms_words("find the cause, or write longest_pause = %llds into vrmsd.conf",
-				   (long long)fatal_ms / 1000 + 1)
-			    .text,
-			true);
+		add_row(
+		    section, "before tuning",
+		    vrms_format("find the cause, or write longest_pause = %llds into vrmsd.conf",
+				(long long)fatal_ms / 1000 + 1)
+			.text,
+		    true);
 	}
 }
 
@@ -122,7 +124,7 @@ static void add_dangers(json_t *sections, const json_t *report)
 		? ""
 		: "No repository of vrms-backup was read; backups by other software are not seen.");
 	if (json_array_size(vms) > 0) {
-		add_row(section, "no backup", vrms_words_list(vms, ROWS_MAX).text, true);
+		add_row(section, "no backup", vrms_format_list(vms, ROWS_MAX).text, true);
 	}
 }
 
@@ -142,25 +144,25 @@ static json_t *make_sections(const json_t *report)
 
 	VRMS_EACH (failure, failures) {
 		add_row(section, date(failure, "at_ms").text,
-			vrms_words("%s: %s", vrms_field_text(failure, "vm"),
-				   vrms_field_text(failure, "text"))
+			vrms_format("%s: %s", vrms_field_text(failure, "vm"),
+				    vrms_field_text(failure, "text"))
 			    .text,
 			false);
 	}
 	section = add_section(sections, "Findings of vrms doctor", json_array_size(findings), "");
 	VRMS_EACH (finding, findings) {
 		add_row(section, vrms_field_text(finding, "level"),
-			vrms_words("%s (%s)", vrms_field_text(finding, "text"),
-				   vrms_field_text(finding, "id"))
+			vrms_format("%s (%s)", vrms_field_text(finding, "text"),
+				    vrms_field_text(finding, "id"))
 			    .text,
 			vrms_level_of(finding) == VRMS_ERROR);
 	}
 	VRMS_EACH (each, sections) {
 		if (vrms_field_has(each, "more")) {
 			vrms_field_set_text(each, "lead",
-					    vrms_words("%lld more rows are in --json. %s",
-						       vrms_field_int(each, "more"),
-						       vrms_field_text(each, "lead"))
+					    vrms_format("%lld more rows are in --json. %s",
+							vrms_field_int(each, "more"),
+							vrms_field_text(each, "lead"))
 						.text);
 		}
 	}
@@ -181,12 +183,12 @@ static json_t *make_head(const json_t *report)
 	    json_sprintf("Trial of %s: %s",
 			 vrms_field_is(report, "cluster", "") ? "the cluster"
 							      : vrms_field_text(report, "cluster"),
-			 vrms_words_span(vrms_exam_int(report, "to_ms") -
-					 vrms_exam_int(report, "from_ms"))
+			 vrms_format_span(vrms_exam_int(report, "to_ms") -
+					  vrms_exam_int(report, "from_ms"))
 			     .text),
 	    json_sprintf("%s to %s %s, on %s", date(report, "from_ms").text,
 			 date(report, "to_ms").text, parts.tm_zone,
-			 vrms_words_list(json_object_get(report, "hosts"), ROWS_MAX).text),
+			 vrms_format_list(json_object_get(report, "hosts"), ROWS_MAX).text),
 	    json_sprintf(
 		"Token: %s; the tuner's last choice: %s. Results with tuning are simulated.",
 		span(report, "configured_ms").text, span(report, "token_ms").text));
@@ -222,7 +224,7 @@ void vrms_trial_print(const json_t *report)
 			vrms_page_entry(
 			    &page,
 			    vrms_field_true(row, "bad") ? VRMS_STYLE_ERROR : VRMS_STYLE_PLAIN,
-			    vrms_words("  %-*s", width, vrms_field_text(row, "label")).text,
+			    vrms_format("  %-*s", width, vrms_field_text(row, "label")).text,
 			    vrms_field_text(row, "text"), "");
 		}
 		if (!vrms_field_is(section, "lead", "")) {
@@ -246,8 +248,8 @@ static void put_section(FILE *out, const json_t *section)
 {
 	fputs("<section>", out);
 	put(out, "h2", "",
-	    vrms_words("%s: %lld", vrms_field_text(section, "title"),
-		       vrms_field_int(section, "figure"))
+	    vrms_format("%s: %lld", vrms_field_text(section, "title"),
+			vrms_field_int(section, "figure"))
 		.text);
 	fputs("<table class=\"keyed\">", out);
 	VRMS_EACH (row, json_object_get(section, "rows")) {

@@ -68,14 +68,14 @@ static int64_t token_at(const struct replay *replay, int64_t at_ms)
 	return token_ms ?: replay->configured_ms;
 }
 
-static struct vrms_words fault_of(const json_t *incident, int64_t for_ms)
+static struct vrms_format fault_of(const json_t *incident, int64_t for_ms)
 {
 	if (vrms_field_is(incident, "what", "host")) {
-		return vrms_words("freeze node2 for %" PRId64 "ms", for_ms);
+		return vrms_format("freeze node2 for %" PRId64 "ms", for_ms);
 	}
 	return vrms_field_is(incident, "what", "ring")
-		   ? vrms_words("isolate node2\n%" PRId64 "ms reconnect node2", FAULT_MS + for_ms)
-		   : vrms_words("down node2");
+		   ? vrms_format("isolate node2\n%" PRId64 "ms reconnect node2", FAULT_MS + for_ms)
+		   : vrms_format("down node2");
 }
 
 /* The cluster as "vrms setup" leaves it, with vrmsd's default beats: vrms-sim-scenario(5). */
@@ -84,7 +84,7 @@ static int simulate(const struct replay *replay, const json_t *incident, json_t 
 	static const char *const argv[] = {"vrms-sim", "run", "/dev/stdin", "--json", NULL};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int64_t for_ms = MIN(vrms_exam_int(incident, "for_ms"), FAULT_MS_MAX);
-	struct vrms_words scenario = vrms_words(
+	struct vrms_format scenario = vrms_format(
 	    "[cluster]\nnodes = %d\ntwo_node = %s\ntoken = %" PRId64 "ms\ntoken_coefficient = 0\n"
 	    "[pacemaker]\nno_quorum_policy = freeze\ntransition_delay = 50ms\n"
 	    "[vrmsd]\nenabled = yes\nbeat_interval = 150ms\nsilent_count = 4\ngrace = %" PRId64

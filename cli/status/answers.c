@@ -27,37 +27,37 @@ enum {
 	STACK_BYTES = 2 << 20
 };
 
-struct errand {
+struct task {
 	json_t *(*work)(json_t *argument);
 	json_t *argument, *result;
 };
 
-static void *run_errand(void *context)
+static void *run_task(void *context)
 {
-	struct errand *errand = context;
+	struct task *task = context;
 
-	errand->result = errand->work(errand->argument);
+	task->result = task->work(task->argument);
 	return NULL;
 }
 
 json_t *vrms_answer_within(json_t *(*work)(json_t *argument), const json_t *argument,
 			   int64_t timeout_ms)
 {
-	struct errand *errand VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*errand));
-	const struct vrms_thread_job job = {run_errand, errand, STACK_BYTES};
+	struct task *task VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*task));
+	const struct vrms_thread_job job = {run_task, task, STACK_BYTES};
 	pthread_t thread;
 
-	if (errand == NULL) {
+	if (task == NULL) {
 		return NULL;
 	}
-	*errand = (struct errand){.work = work, .argument = json_deep_copy(argument)};
+	*task = (struct task){.work = work, .argument = json_deep_copy(argument)};
 	if (vrms_thread_start(&job, NULL, &thread, NULL) == 0 &&
 	    vrms_thread_join_within(thread, timeout_ms) < 0) {
-		(void)VRMS_TAKE(errand); /* it stays the thread's */
+		(void)VRMS_TAKE(task); /* it stays the thread's */
 		return NULL;
 	}
-	json_decref(errand->argument);
-	return errand->result;
+	json_decref(task->argument);
+	return task->result;
 }
 
 static void be_silent(void *context, virErrorPtr error)
@@ -77,7 +77,7 @@ static json_t *count_domains(json_t *uri)
 	if (connection != NULL && virNodeGetInfo(connection, &node) == 0) {
 		answer = json_pack("{s:i, s:I, s:o}", "processors", (int)node.cpus, "memory_bytes",
 				   (json_int_t)node.memory * 1024, "domains",
-				   vrms_census_domains(connection, 0));
+				   vrms_domain_stats_query(connection, 0));
 	}
 	if (answer == NULL) {
 		answer = json_pack("{s:s+}", "no_libvirt", "libvirt: ", virGetLastErrorMessage());
@@ -95,7 +95,7 @@ static json_t *count_jobs(json_t *uri)
 	if (connection == NULL) {
 		return NULL;
 	}
-	json_t *jobs = vrms_census_jobs(connection);
+	json_t *jobs = vrms_domain_stats_jobs(connection);
 
 	virConnectClose(connection);
 	return jobs;
@@ -133,9 +133,9 @@ json_t *vrms_answer_settings(bool asks_daemon)
 static void add_daemon(json_t *answer, json_t *status)
 {
 	json_t *resources = vrms_field_need(answer, "resources", json_object);
-	json_t *machines = json_object_get(status, "machines"), *limited = json_array();
+	json_t *vms = json_object_get(status, "machines"), *limited = json_array();
 
-	VRMS_EACH (vm, json_object_get(machines, "vms")) {
+	VRMS_EACH (vm, json_object_get(vms, "vms")) {
 		if (vrms_field_true(vm, "managed")) {
 			json_object_set(resources, vrms_field_text(vm, "resource"),
 					json_object_get(vm, "vm"));
@@ -144,7 +144,7 @@ static void add_daemon(json_t *answer, json_t *status)
 			json_array_append(limited, vm);
 		}
 	}
-	json_object_set_new(machines, "vms", limited);
+	json_object_set_new(vms, "vms", limited);
 	json_object_del(status, "members");
 	json_object_del(json_object_get(status, "beats"), "slots");
 	json_object_del(json_object_get(status, "tuning"), "measured");

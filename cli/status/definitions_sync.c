@@ -80,8 +80,8 @@ static int take_all(const char *folder, const json_t *records, json_t *have,
 	return 0;
 }
 
-int vrms_spread_answer(const char *folder, const json_t *arguments, json_t **ret_answer,
-		       struct vrms_error *error)
+int vrms_sync_answer(const char *folder, const json_t *arguments, json_t **ret_answer,
+		     struct vrms_error *error)
 {
 	json_auto_t *answer = json_object(), *records = NULL;
 	int rc;
@@ -114,7 +114,7 @@ int vrms_spread_answer(const char *folder, const json_t *arguments, json_t **ret
 }
 
 /* Takes over `arguments`. */
-static int ask(const struct vrms_spread *spread, json_t *arguments, const char *host,
+static int ask(const struct vrms_sync *spread, json_t *arguments, const char *host,
 	       json_t **ret_hosts, struct vrms_error *error)
 {
 	int rc = spread->ask(arguments, host, ret_hosts, error);
@@ -135,8 +135,7 @@ static json_t *said(const json_t *body, const char *key)
 
 /* ---- one change */
 
-static int choose_version(const struct vrms_spread *spread, json_t *record,
-			  struct vrms_error *error)
+static int choose_version(const struct vrms_sync *spread, json_t *record, struct vrms_error *error)
 {
 	const char *name = vrms_field_text(record, "name"), *host;
 	json_auto_t *hosts = NULL;
@@ -162,8 +161,8 @@ static int choose_version(const struct vrms_spread *spread, json_t *record,
 	return rc;
 }
 
-int vrms_spread_change(const struct vrms_spread *spread, const char *name, const char *xml,
-		       json_t **ret_missed, struct vrms_error *error)
+int vrms_sync_change(const struct vrms_sync *spread, const char *name, const char *xml,
+		     json_t **ret_missed, struct vrms_error *error)
 {
 	json_auto_t *record = json_pack("{s:s, s:i}", "name", name, "version", 1);
 	json_auto_t *hosts = NULL, *missed = json_object();
@@ -203,7 +202,7 @@ int vrms_spread_change(const struct vrms_spread *spread, const char *name, const
 /* ---- all of them */
 
 /* One message each way.  Returns how many records have gone either way. */
-static int exchange(const struct vrms_spread *spread, const char *host, int part,
+static int exchange(const struct vrms_sync *spread, const char *host, int part,
 		    struct vrms_error *error)
 {
 	json_auto_t *own = NULL, *hosts = NULL, *taken = NULL;
@@ -226,7 +225,7 @@ static int exchange(const struct vrms_spread *spread, const char *host, int part
 }
 
 /* own: this host's sums, which are brought up to date. */
-static int meet(const struct vrms_spread *spread, const char *host, const json_t *sums, json_t *own,
+static int meet(const struct vrms_sync *spread, const char *host, const json_t *sums, json_t *own,
 		struct vrms_error *error)
 {
 	for (size_t part = 0; part < VRMS_STORE_PARTS; part++) {
@@ -244,7 +243,7 @@ static int meet(const struct vrms_spread *spread, const char *host, const json_t
 }
 
 /* Returns how many others agree, or -EAGAIN when one did not. */
-static int go_round(const struct vrms_spread *spread, bool confirms, json_t *own,
+static int go_round(const struct vrms_sync *spread, bool confirms, json_t *own,
 		    struct vrms_error *error)
 {
 	json_auto_t *hosts = NULL;
@@ -271,7 +270,7 @@ static int go_round(const struct vrms_spread *spread, bool confirms, json_t *own
 	return rc < 0 ? rc : agreeing;
 }
 
-int vrms_spread_compare(const struct vrms_spread *spread, bool is_quorate, struct vrms_error *error)
+int vrms_sync_compare(const struct vrms_sync *spread, bool is_quorate, struct vrms_error *error)
 {
 	json_auto_t *own = json_array();
 	int rc = add_sums(spread->folder, own, error);

@@ -18,7 +18,7 @@
 
 #include "common/error.h"
 
-struct vrms_spread {
+struct vrms_sync {
 	const char *folder;
 	/* As vrms_gather() of cli/base/gather.h; host NULL: all, this one among them. */
 	int (*ask)(const json_t *arguments, const char *host, json_t **ret_hosts,
@@ -26,14 +26,14 @@ struct vrms_spread {
 };
 
 /* Answers the question for the host with that folder. */
-VRMS_MUST_CHECK int vrms_spread_answer(const char *folder, const json_t *arguments,
-				       json_t **ret_answer, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_sync_answer(const char *folder, const json_t *arguments,
+				     json_t **ret_answer, struct vrms_error *error);
 
 /* Gives all hosts a version above any that one of them has.  xml: NULL removes.
  * Returns as vrms_definitions_put() of cli/status/definitions.h. */
-VRMS_MUST_CHECK int vrms_spread_change(const struct vrms_spread *spread, const char *name,
-				       const char *xml, json_t **ret_missed,
-				       struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_sync_change(const struct vrms_sync *spread, const char *name,
+				     const char *xml, json_t **ret_missed,
+				     struct vrms_error *error);
 
 /* Fetches what others have newer, and brings them what they lack.
  *
@@ -41,7 +41,7 @@ VRMS_MUST_CHECK int vrms_spread_change(const struct vrms_spread *spread, const c
  * Returns how many other hosts have the same now, or a negative errno when one that answers has
  * not; the rest is brought up to date all the same.
  */
-VRMS_MUST_CHECK int vrms_spread_compare(const struct vrms_spread *spread, bool is_quorate,
-					struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_sync_compare(const struct vrms_sync *spread, bool is_quorate,
+				      struct vrms_error *error);
 
 #endif

@@ -32,7 +32,7 @@ static int ask_members(json_t *sightings, json_t *unread, struct vrms_error *err
 	if (rc == 0 && !has_one) {
 		body = json_object_iter_value(json_object_iter(hosts));
 		return vrms_error_set(error, -EIO, "no journal could be read: %s",
-				      vrms_show(vrms_field_text(body, "error")).text);
+				      vrms_printable(vrms_field_text(body, "error")).text);
 	}
 	return rc;
 }
@@ -57,17 +57,18 @@ static void add_story(struct vrms_page *page, const json_t *story)
 
 	vrms_page_gap(page);
 	vrms_page_entry(page, VRMS_STYLE_HEAD,
-			vrms_words_date(vrms_field_int(story, "at_ms") / 1000).text,
+			vrms_format_date(vrms_field_int(story, "at_ms") / 1000).text,
 			vrms_field_text(story, "text"), "");
 	VRMS_EACH (step, json_object_get(story, "steps")) {
 		vrms_page_entry(
 		    page, VRMS_STYLE_PLAIN,
-		    vrms_words("%9.2f s", vrms_field_real(step, "after_ms") / 1000).text,
+		    vrms_format("%9.2f s", vrms_field_real(step, "after_ms") / 1000).text,
 		    vrms_field_text(step, "text"), "");
 	}
 	VRMS_EACH (vm, vms) {
-		struct vrms_words end = vrms_words("%s, down for %.2f s", vrms_field_text(vm, "to"),
-						   vrms_field_real(vm, "down_ms") / 1000);
+		struct vrms_format end =
+		    vrms_format("%s, down for %.2f s", vrms_field_text(vm, "to"),
+				vrms_field_real(vm, "down_ms") / 1000);
 		bool is_back = vrms_field_has(vm, "to");
 
 		vrms_page_add(page, is_back ? VRMS_STYLE_PLAIN : VRMS_STYLE_WARNING,

@@ -19,7 +19,7 @@ enum { STEP_MS = 2000, REST_MS = 500, LOOK_S = 60, CHANGES_MAX = 50 };
 static json_t *failure(const char *why)
 {
 	return json_pack("{s:b, s:I, s:s, s:s}", "ok", false, "at_s", (json_int_t)time(NULL),
-			 "health", "error", "verdict", vrms_words("%s", why).text);
+			 "health", "error", "verdict", vrms_format("%s", why).text);
 }
 
 static void be_child(const struct vrms_feed *feed)
@@ -34,7 +34,7 @@ static void be_child(const struct vrms_feed *feed)
 	signal(SIGTSTP, SIG_DFL);
 	signal(SIGWINCH, SIG_DFL);
 	alarm(LOOK_S);
-	if (vrms_look(feed->status, &status, &error) < 0) {
+	if (vrms_snapshot_take(feed->status, &status, &error) < 0) {
 		status = failure(error.text);
 	}
 	_exit(out == NULL || json_dumpf(status, out, JSON_COMPACT) < 0 || fclose(out) != 0);
@@ -49,10 +49,10 @@ static json_t *sentences_of(const json_t *status)
 	json_array_extend(rows, json_object_get(status, "hosts"));
 	json_array_extend(rows, json_object_get(status, "vms"));
 	VRMS_EACH (row, rows) {
-		struct vrms_words words = vrms_words("%s is %s%s%s", vrms_field_text(row, "name"),
-						     vrms_field_text(row, "state"),
-						     vrms_field_has(row, "host") ? " on " : "",
-						     vrms_field_text(row, "host"));
+		struct vrms_format words = vrms_format("%s is %s%s%s", vrms_field_text(row, "name"),
+						       vrms_field_text(row, "state"),
+						       vrms_field_has(row, "host") ? " on " : "",
+						       vrms_field_text(row, "host"));
 
 		json_object_set_new(sentences, words.text, json_true());
 	}

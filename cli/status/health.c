@@ -46,7 +46,7 @@ static const char *find_bar(const json_t *status, const struct vrms_cib *cib, co
 		   : NULL;
 }
 
-static struct vrms_words tell_loss(const json_t *loss)
+static struct vrms_format tell_loss(const json_t *loss)
 {
 	const json_t *down = json_object_get(loss, "down");
 	json_int_t restart = vrms_field_int(loss, "restart"),
@@ -54,20 +54,20 @@ static struct vrms_words tell_loss(const json_t *loss)
 	const char *start = restart == 1 ? "starts" : "start";
 
 	if (vrms_field_has(loss, "barred")) {
-		return vrms_words("%s: nothing starts again", vrms_field_text(loss, "barred"));
+		return vrms_format("%s: nothing starts again", vrms_field_text(loss, "barred"));
 	}
 	if (json_array_size(down) > 0) {
-		return vrms_words("%lld %s again, %s %s no room", restart, start,
-				  vrms_words_list(down, 1).text,
-				  json_array_size(down) == 1 ? "finds" : "find");
+		return vrms_format("%lld %s again, %s %s no room", restart, start,
+				   vrms_format_list(down, 1).text,
+				   json_array_size(down) == 1 ? "finds" : "find");
 	}
 	if (moves > 0) {
-		return vrms_words("%lld %s again after %lld migration%s", restart, start, moves,
-				  moves == 1 ? "" : "s");
+		return vrms_format("%lld %s again after %lld migration%s", restart, start, moves,
+				   moves == 1 ? "" : "s");
 	}
-	return restart == 0
-		   ? vrms_words("-")
-		   : vrms_words("%s %s again elsewhere", vrms_words_vms(restart).text, start);
+	return restart == 0 ? vrms_format("-")
+			    : vrms_format("%s %s again elsewhere",
+					  vrms_format_vm_count(restart).text, start);
 }
 
 /* vrmsd's check of the plan asks Pacemaker's scheduler, which knows more than the planner. */
@@ -89,7 +89,7 @@ static bool is_doubted(const struct vrms_overview *overview)
 	return false;
 }
 
-static struct vrms_words judge_losses(json_t *status, const struct vrms_overview *overview)
+static struct vrms_format judge_losses(json_t *status, const struct vrms_overview *overview)
 {
 	json_auto_t *fatal = json_array();
 	size_t known = 0;
@@ -116,20 +116,20 @@ static struct vrms_words judge_losses(json_t *status, const struct vrms_overview
 				       : json_integer(json_array_size(fatal) == 0 &&
 						      !is_doubted(overview)));
 	if (known == 0) {
-		return vrms_words("%s", "");
+		return vrms_format("%s", "");
 	}
 	if (json_array_size(fatal) == known) {
-		return vrms_words(", survives no loss of a host");
+		return vrms_format(", survives no loss of a host");
 	}
 	if (json_array_size(fatal) > 0) {
-		return vrms_words(", does not survive the loss of %s",
-				  vrms_words_list(fatal, 1).text);
+		return vrms_format(", does not survive the loss of %s",
+				   vrms_format_list(fatal, 1).text);
 	}
-	return vrms_words(is_doubted(overview) ? ", may not survive the loss of a host"
-					       : ", survives the loss of any 1 host");
+	return vrms_format(is_doubted(overview) ? ", may not survive the loss of a host"
+						: ", survives the loss of any 1 host");
 }
 
-static struct vrms_words count_vms(const struct vrms_overview *overview)
+static struct vrms_format count_vms(const struct vrms_overview *overview)
 {
 	int running = 0, meant = 0;
 
@@ -141,34 +141,35 @@ static struct vrms_words count_vms(const struct vrms_overview *overview)
 		}
 	}
 	return running == meant
-		   ? vrms_words("%s run%s", vrms_words_vms(meant).text, meant == 1 ? "s" : "")
-		   : vrms_words("%d of %s run", running, vrms_words_vms(meant).text);
+		   ? vrms_format("%s run%s", vrms_format_vm_count(meant).text,
+				 meant == 1 ? "s" : "")
+		   : vrms_format("%d of %s run", running, vrms_format_vm_count(meant).text);
 }
 
-void vrms_health_judge(json_t *status, const struct vrms_overview *overview)
+void vrms_health_evaluate(json_t *status, const struct vrms_overview *overview)
 {
 	const json_t *votes = json_object_get(status, "votes");
-	struct vrms_words losses = judge_losses(status, overview);
-	struct vrms_words count = vrms_words("%lld of %lld", vrms_field_int(votes, "total"),
-					     vrms_field_int(votes, "expected"));
+	struct vrms_format losses = judge_losses(status, overview);
+	struct vrms_format count = vrms_format("%lld of %lld", vrms_field_int(votes, "total"),
+					       vrms_field_int(votes, "expected"));
 	json_t *problems = vrms_health_problems(status, overview);
 	const char *worst = vrms_field_text(json_array_get(problems, 0), "level");
 
 	if (!vrms_field_true(status, "attached") && overview->cib == NULL) {
-		count = vrms_words("in no cluster");
+		count = vrms_format("in no cluster");
 	} else {
 		count =
-		    vrms_words(vrms_field_true(status, "quorate") ? "quorum %s" : "no quorum (%s)",
-			       count.text);
+		    vrms_format(vrms_field_true(status, "quorate") ? "quorum %s" : "no quorum (%s)",
+				count.text);
 	}
 	vrms_field_set_text(status, "health",
 			    worst[0] == '\0' || strcmp(worst, "note") == 0 ? "ok" : worst);
 	vrms_field_set_text(status, "verdict",
-			    vrms_words("%s: %s, %s%s",
-				       vrms_field_text(status, vrms_field_has(status, "cluster")
-								   ? "cluster"
-								   : "node"),
-				       count.text, count_vms(overview).text, losses.text)
+			    vrms_format("%s: %s, %s%s",
+					vrms_field_text(status, vrms_field_has(status, "cluster")
+								    ? "cluster"
+								    : "node"),
+					count.text, count_vms(overview).text, losses.text)
 				.text);
 	json_object_set_new(status, "problems", problems);
 }

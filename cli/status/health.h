@@ -9,7 +9,7 @@
 
 /* Adds survives, problems, health and verdict to a status, and the sentence to each host's if_lost.
  */
-void vrms_health_judge(json_t *status, const struct vrms_overview *overview);
+void vrms_health_evaluate(json_t *status, const struct vrms_overview *overview);
 
 /* [{id, level, text, mend}], the worst first; things of a kind are one problem. */
 json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview);

@@ -43,7 +43,7 @@ static void put_plain(FILE *out, const json_t *status)
 	page.is_terminal = false;
 	vrms_screen_status(&page, status);
 	fprintf(out, "<pre id=\"plain\">%s\n",
-		vrms_words_date(vrms_field_int(status, "at_s")).text);
+		vrms_format_date(vrms_field_int(status, "at_s")).text);
 	VRMS_EACH (line, page.lines) {
 		xmlChar *text = xmlEncodeSpecialChars(NULL, BAD_CAST vrms_field_text(line, "text"));
 
@@ -98,5 +98,5 @@ int vrms_html_write(const char *path, json_t *status, struct vrms_error *error)
 	if (out == NULL || fclose(out) != 0 || rc < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	return vrms_page_deliver(path, text, 0666 & ~mask, error);
+	return vrms_page_write_file(path, text, 0666 & ~mask, error);
 }

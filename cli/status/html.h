@@ -9,7 +9,7 @@
 
 #include "common/error.h"
 
-/* path: "-" is standard output.  status: of vrms_look(); it is changed.
+/* path: "-" is standard output.  status: of vrms_snapshot_take(); it is changed.
  * Errors: -ENOMEM, and as vrms_file_write(). */
 VRMS_MUST_CHECK int vrms_html_write(const char *path, json_t *status, struct vrms_error *error);
 

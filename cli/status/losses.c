@@ -187,7 +187,7 @@ static void take_action(struct reader *reader, json_t *line)
 	json_object_update_missing_new(
 	    vrms_field_need(sighting, "actions", json_object),
 	    json_pack("{s:{s:s, s:s, s:s, s:I}}",
-		      vrms_words("%s %s %s", resource, operation, node).text, "resource", resource,
+		      vrms_format("%s %s %s", resource, operation, node).text, "resource", resource,
 		      "operation", operation, "node", node, "after_ms",
 		      reader->now_ms - vrms_field_int(sighting, "mono_ms")));
 }

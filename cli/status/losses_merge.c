@@ -144,8 +144,8 @@ static json_int_t add_steps(json_t *story, const json_t *loss)
 
 		if (step != NULL) {
 			add_step(story, words[i][0], vrms_field_int(step, "after_ms") - zero_ms,
-				 vrms_words("%s%s%s", words[i][1], text[0] != '\0' ? ": " : "",
-					    text)
+				 vrms_format("%s%s%s", words[i][1], text[0] != '\0' ? ": " : "",
+					     text)
 				     .text);
 		}
 	}
@@ -192,8 +192,8 @@ static void add_wait(json_t *story, const json_t *loss, json_int_t zero_ms)
 			    json_pack("{s:s, s:s, s:s, s:I}", "resource", resource, "operation",
 				      operation, "node", node, "waited_ms", waited_ms));
 	add_step(story, "waited", waited_ms - zero_ms,
-		 vrms_words("the fence has waited %s for the %s of %s on %s",
-			    vrms_words_span(waited_ms).text, operation, resource, node)
+		 vrms_format("the fence has waited %s for the %s of %s on %s",
+			     vrms_format_span(waited_ms).text, operation, resource, node)
 		     .text);
 }
 
@@ -249,17 +249,18 @@ static json_t *tell(const json_t *loss)
 	json_int_t zero_ms = add_steps(story, loss);
 	int missing = add_vms(story, loss, zero_ms);
 	int again = (int)json_array_size(json_object_get(story, "vms")) - missing;
-	struct vrms_words text = vrms_words("%s %s", vrms_field_text(loss, "host"), find_why(loss));
+	struct vrms_format text =
+	    vrms_format("%s %s", vrms_field_text(loss, "host"), find_why(loss));
 
 	add_wait(story, loss, zero_ms);
 	if (again > 0) {
-		text =
-		    vrms_words("%s; %s ran again after %s", text.text, vrms_words_vms(again).text,
-			       vrms_words_span(vrms_field_int(story, "down_ms")).text);
+		text = vrms_format("%s; %s ran again after %s", text.text,
+				   vrms_format_vm_count(again).text,
+				   vrms_format_span(vrms_field_int(story, "down_ms")).text);
 	}
 	if (missing > 0) {
-		text =
-		    vrms_words("%s; %s not seen to start", text.text, vrms_words_vms(missing).text);
+		text = vrms_format("%s; %s not seen to start", text.text,
+				   vrms_format_vm_count(missing).text);
 	}
 	vrms_field_set_int(story, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);
 	vrms_field_set_text(story, "text", text.text);

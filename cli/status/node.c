@@ -17,7 +17,7 @@ int vrms_command_node_list(const struct vrms_call *call, struct vrms_error *erro
 	const struct vrms_status_options *options = call->settings;
 	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
 	json_auto_t *status = NULL;
-	int rc = vrms_look(NULL, &status, error);
+	int rc = vrms_snapshot_take(NULL, &status, error);
 
 	if (rc == 0 && options->json) {
 		vrms_page_print_json(json_object_get(status, "hosts"), false);
@@ -40,7 +40,7 @@ static void find_links(json_t *host, const json_t *hosts)
 		return;
 	}
 	VRMS_EACH (link, json_object_get(answer, "links")) {
-		struct vrms_words id = vrms_words("%lld", vrms_field_int(link, "node"));
+		struct vrms_format id = vrms_format("%lld", vrms_field_int(link, "node"));
 		const json_t *peer = vrms_field_find(hosts, "id", id.text);
 
 		if (peer != host) {
@@ -51,7 +51,7 @@ static void find_links(json_t *host, const json_t *hosts)
 	}
 }
 
-static void add_fact(struct vrms_page *page, const char *label, struct vrms_words text)
+static void add_fact(struct vrms_page *page, const char *label, struct vrms_format text)
 {
 	vrms_page_entry(page, VRMS_STYLE_PLAIN, label, text.text, "");
 }
@@ -60,19 +60,19 @@ static void add_load(struct vrms_page *page, const json_t *host)
 {
 	if (vrms_field_has(host, "memory")) {
 		add_fact(page, "memory",
-			 vrms_words("%s of %s are given to VMs",
-				    vrms_words_share(json_object_get(host, "memory")).text,
-				    vrms_words_bytes(vrms_field_int(host, "memory_bytes")).text));
+			 vrms_format("%s of %s are given to VMs",
+				     vrms_format_percent(json_object_get(host, "memory")).text,
+				     vrms_format_bytes(vrms_field_int(host, "memory_bytes")).text));
 	}
 	if (vrms_field_has(host, "cpu")) {
 		add_fact(page, "cpu",
-			 vrms_words("its VMs use %s of %lld processors, %s over the last hour",
-				    vrms_words_share(json_object_get(host, "cpu")).text,
-				    vrms_field_int(host, "cpus"),
-				    vrms_words_share(json_object_get(host, "cpu_hour")).text));
+			 vrms_format("its VMs use %s of %lld processors, %s over the last hour",
+				     vrms_format_percent(json_object_get(host, "cpu")).text,
+				     vrms_field_int(host, "cpus"),
+				     vrms_format_percent(json_object_get(host, "cpu_hour")).text));
 	}
 	if (vrms_field_has(host, "cpu_history")) {
-		add_fact(page, "", vrms_words("%s (5 min each)", vrms_screen_history(host).text));
+		add_fact(page, "", vrms_format("%s (5 min each)", vrms_screen_history(host).text));
 	}
 }
 
@@ -84,29 +84,29 @@ static void print_host(const json_t *host)
 
 	vrms_page_add(&page, VRMS_STYLE_HEAD, "%s: %s, %s%s%s", vrms_field_text(host, "name"),
 		      vrms_field_text(host, "state"),
-		      vrms_words_vms(vrms_field_int(host, "vms")).text,
+		      vrms_format_vm_count(vrms_field_int(host, "vms")).text,
 		      vrms_field_true(host, "controller") ? ", the designated controller" : "",
 		      vrms_field_true(host, "remote") ? ", under pacemaker_remote" : "");
 	add_load(&page, host);
 	if (vrms_field_has(host, "need_ms")) {
 		add_fact(&page, "token",
-			 vrms_words("needs %lld ms: %s", vrms_field_int(host, "need_ms"),
-				    vrms_field_text(host, "need_reason")));
+			 vrms_format("needs %lld ms: %s", vrms_field_int(host, "need_ms"),
+				     vrms_field_text(host, "need_reason")));
 	}
 	VRMS_EACH (link, json_object_get(host, "links")) {
-		struct vrms_words state =
-		    vrms_words("connected, %.2f ms", vrms_field_real(link, "latency_us") / 1000);
+		struct vrms_format state =
+		    vrms_format("connected, %.2f ms", vrms_field_real(link, "latency_us") / 1000);
 
-		add_fact(&page, vrms_words("link %lld", vrms_field_int(link, "link")).text,
-			 vrms_words("to %s: %s", vrms_field_text(link, "to"),
-				    vrms_field_true(link, "connected") ? state.text : "down"));
+		add_fact(&page, vrms_format("link %lld", vrms_field_int(link, "link")).text,
+			 vrms_format("to %s: %s", vrms_field_text(link, "to"),
+				     vrms_field_true(link, "connected") ? state.text : "down"));
 	}
 	if (vrms_field_has(host, "no_links")) {
 		add_fact(&page, "links",
-			 vrms_words("not known: %s", vrms_field_text(host, "no_links")));
+			 vrms_format("not known: %s", vrms_field_text(host, "no_links")));
 	}
 	if (loss != NULL) {
-		add_fact(&page, "if lost", vrms_words("%s", vrms_field_text(loss, "text")));
+		add_fact(&page, "if lost", vrms_format("%s", vrms_field_text(loss, "text")));
 	}
 	if (json_array_size(vms) > 0) {
 		vrms_page_gap(&page);
@@ -125,8 +125,8 @@ static json_t *find_host(const json_t *hosts, const char *name, struct vrms_erro
 		}
 		json_array_append(names, json_object_get(host, "name"));
 	}
-	vrms_error_set(error, -ENOENT, "unknown node '%s'; there are %s", vrms_show(name).text,
-		       vrms_show(vrms_words_list(names, NAMES_SHOWN).text).text);
+	vrms_error_set(error, -ENOENT, "unknown node '%s'; there are %s", vrms_printable(name).text,
+		       vrms_printable(vrms_format_list(names, NAMES_SHOWN).text).text);
 	return NULL;
 }
 
@@ -134,7 +134,7 @@ int vrms_command_node_show(const struct vrms_call *call, struct vrms_error *erro
 {
 	const struct vrms_status_options *options = call->settings;
 	json_auto_t *status = NULL, *vms = json_array();
-	int rc = vrms_look(NULL, &status, error);
+	int rc = vrms_snapshot_take(NULL, &status, error);
 	json_t *host =
 	    rc < 0 ? NULL : find_host(json_object_get(status, "hosts"), call->argv[0], error);
 

@@ -24,7 +24,7 @@ static void add(json_t *found, struct kind kind, const char *name)
 		json_object_set_new(found, kind.text,
 				    json_pack("{s:s, s:s, s:s, s:s+, s:[]}", "id", kind.id, "level",
 					      kind.level, "text", kind.text, "mend", kind.mend,
-					      takes_name ? vrms_words_argument(name).text : "",
+					      takes_name ? vrms_format_argument(name).text : "",
 					      "names"));
 	}
 	json_array_append_new(json_object_get(json_object_get(found, kind.text), "names"),
@@ -68,8 +68,8 @@ static void add_cluster(json_t *found, const json_t *status, const struct vrms_o
 	if (vrms_field_has(status, "no_vrmsd")) {
 		add(found,
 		    (struct kind){"vrmsd.silent", "warning",
-				  vrms_words("%s: load, token and other hosts' libvirt not known",
-					     vrms_field_text(status, "no_vrmsd"))
+				  vrms_format("%s: load, token and other hosts' libvirt not known",
+					      vrms_field_text(status, "no_vrmsd"))
 				      .text,
 				  "systemctl start vrmsd"},
 		    NULL);
@@ -94,7 +94,7 @@ static void add_cluster(json_t *found, const json_t *status, const struct vrms_o
 	if (overview->no_plan.text[0] != '\0') {
 		add(found,
 		    (struct kind){"plan.failed", "warning",
-				  vrms_words("no plan: %s", overview->no_plan.text).text,
+				  vrms_format("no plan: %s", overview->no_plan.text).text,
 				  "vrms plan"},
 		    NULL);
 	}
@@ -123,10 +123,11 @@ static void add_vms(json_t *found, const struct vrms_overview *overview)
 		if (vrms_field_has(vm, "also_on")) {
 			add(found,
 			    (struct kind){"vm.stray", "error",
-					  vrms_words("running on %s without Pacemaker's knowledge",
-						     vrms_words_list(json_object_get(vm, "also_on"),
-								     NAMES_SHOWN)
-							 .text)
+					  vrms_format("running on %s without Pacemaker's knowledge",
+						      vrms_format_list(json_object_get(vm,
+										       "also_on"),
+								       NAMES_SHOWN)
+							  .text)
 					      .text,
 					  "vrms vm show "},
 			    name);
@@ -150,8 +151,8 @@ static void add_detection(json_t *found, const json_t *daemon, const char *host)
 	VRMS_EACH (row, json_object_get(patience, "missing")) {
 		add(found,
 		    (struct kind){"detection.missing", "note",
-				  vrms_words("missing for a short token: %s",
-					     vrms_field_text(row, "text"))
+				  vrms_format("missing for a short token: %s",
+					      vrms_field_text(row, "text"))
 				      .text,
 				  vrms_field_text(row, "line")},
 		    host);
@@ -159,8 +160,8 @@ static void add_detection(json_t *found, const json_t *daemon, const char *host)
 	VRMS_EACH (row, json_object_get(patience, "remarks")) {
 		add(found,
 		    (struct kind){"detection.slower", "note",
-				  vrms_words("slower: %s",
-					     json_is_string(row) ? json_string_value(row) : "")
+				  vrms_format("slower: %s",
+					      json_is_string(row) ? json_string_value(row) : "")
 				      .text,
 				  ""},
 		    NULL);
@@ -168,8 +169,8 @@ static void add_detection(json_t *found, const json_t *daemon, const char *host)
 	if (false_losses > 0) {
 		add(found,
 		    (struct kind){"detection.false-loss", "warning",
-				  vrms_words("%lld false losses seen: hosts were lost that lived",
-					     false_losses)
+				  vrms_format("%lld false losses seen: hosts were lost that lived",
+					      false_losses)
 				      .text,
 				  "vrms failovers"},
 		    NULL);
@@ -177,9 +178,9 @@ static void add_detection(json_t *found, const json_t *daemon, const char *host)
 	if (beats != NULL && (!vrms_field_true(beats, "open") || vrms_field_true(beats, "late"))) {
 		add(found,
 		    (struct kind){"beats.failed", "warning",
-				  vrms_words("the beat area does not answer%s%s",
-					     vrms_field_is(beats, "text", "") ? "" : ": ",
-					     vrms_field_text(beats, "text"))
+				  vrms_format("the beat area does not answer%s%s",
+					      vrms_field_is(beats, "text", "") ? "" : ": ",
+					      vrms_field_text(beats, "text"))
 				      .text,
 				  "vrms tune status"},
 		    host);
@@ -209,9 +210,9 @@ static void add_daemon(json_t *found, const json_t *daemon, const char *host)
 			add(found,
 			    (struct kind){
 				"vm.flapping", "warning",
-				vrms_words(
+				vrms_format(
 				    "has failed too often: left to its monitor for another %s",
-				    vrms_words_span(vrms_field_int(vm, "limited_ms")).text)
+				    vrms_format_span(vrms_field_int(vm, "limited_ms")).text)
 				    .text,
 				"vrms explain vm "},
 			    vrms_field_text(vm, "vm"));
@@ -243,12 +244,12 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 		     vrms_field_int(status, "at_s") - confirmed_s > DEFINITIONS_OLD_S)) {
 			add(found,
 			    (struct kind){"definitions.old", "note",
-					  vrms_words("definitions of VMs as of %s, %s old",
-						     vrms_words_date(confirmed_s).text,
-						     vrms_words_span(
-							 1000 * (vrms_field_int(status, "at_s") -
-								 confirmed_s))
-							 .text)
+					  vrms_format("definitions of VMs as of %s, %s old",
+						      vrms_format_date(confirmed_s).text,
+						      vrms_format_span(
+							  1000 * (vrms_field_int(status, "at_s") -
+								  confirmed_s))
+							  .text)
 					      .text,
 					  ""},
 			    name);
@@ -373,8 +374,8 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 			if (json_array_size(names) > 0) {
 				vrms_field_set_text(
 				    problem, "text",
-				    vrms_words("%s: %s", vrms_words_list(names, NAMES_SHOWN).text,
-					       text)
+				    vrms_format("%s: %s", vrms_format_list(names, NAMES_SHOWN).text,
+						text)
 					.text);
 			}
 			json_array_append(problems, problem);

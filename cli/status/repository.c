@@ -63,20 +63,20 @@ static json_t *ask(int64_t timeout_ms)
 		json_object_update_new(backups, vrms_answer_within(measure_space, NULL, HASTY_MS));
 	} else {
 		vrms_field_set_text(backups, "error",
-				    vrms_words("%s", rc < 0 ? error.text : result.errors).text);
+				    vrms_format("%s", rc < 0 ? error.text : result.errors).text);
 	}
 	vrms_field_set_int(backups, "took_ms", vrms_clock_now_ms(vrms_clock_system()) - began_ms);
 	return backups;
 }
 
-json_t *vrms_look_at_backups(enum vrms_backups_haste haste)
+json_t *vrms_repository_status(enum vrms_backups_haste haste)
 {
 	bool is_patient = haste != VRMS_BACKUPS_HASTY;
 
 	if (access(CONF, R_OK) < 0) {
 		return NULL;
 	}
-	json_auto_t *kept = vrms_kept_read("backups", KEPT_MS);
+	json_auto_t *kept = vrms_cache_read("backups", KEPT_MS);
 	json_int_t took_ms = vrms_field_int(kept, "took_ms");
 	bool was_cut_short = is_patient && vrms_field_true(kept, "slow") && took_ms < PATIENT_MS;
 
@@ -87,7 +87,7 @@ json_t *vrms_look_at_backups(enum vrms_backups_haste haste)
 	json_t *backups = ask(is_patient ? PATIENT_MS : HASTY_MS);
 
 	if (took_ms > QUICK_MS || vrms_field_int(backups, "took_ms") > QUICK_MS) {
-		vrms_kept_write("backups", backups);
+		vrms_cache_write("backups", backups);
 	}
 	return backups;
 }

@@ -17,6 +17,6 @@ enum vrms_backups_haste {
  *
  * A repository that is slow to read is asked seldom, at least every ten minutes.
  */
-json_t *vrms_look_at_backups(enum vrms_backups_haste haste);
+json_t *vrms_repository_status(enum vrms_backups_haste haste);
 
 #endif

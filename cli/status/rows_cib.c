@@ -32,7 +32,7 @@ static const char *state_of_host(const struct vrms_cib *cib, int number)
 
 		return vrms_cib_is_true(told, told != NULL) ? "drained" : "joining";
 	}
-	return node->is_leaving ? "leaving" : node->is_ill ? "ill" : "online";
+	return node->is_leaving ? "leaving" : node->is_unhealthy ? "ill" : "online";
 }
 
 static const char *state_of_vm(const struct vrms_cib *cib, int resource, int host)

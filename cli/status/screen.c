@@ -25,10 +25,11 @@ static void add_problems(struct vrms_page *page, const json_t *problems)
 		const char *level = vrms_field_text(problem, "level");
 
 		if (page->is_live && vrms_page_rows_left(page) <= page->rows * 2 / 3) {
-			vrms_page_entry(
-			    page, VRMS_STYLE_PLAIN, "",
-			    vrms_words("and %zu more", json_array_size(problems) - problem_at).text,
-			    "vrms status");
+			vrms_page_entry(page, VRMS_STYLE_PLAIN, "",
+					vrms_format("and %zu more",
+						    json_array_size(problems) - problem_at)
+					    .text,
+					"vrms status");
 			return;
 		}
 		vrms_page_entry(page, style_of(level), level, vrms_field_text(problem, "text"),
@@ -37,9 +38,9 @@ static void add_problems(struct vrms_page *page, const json_t *problems)
 }
 
 /* "a, b starting; c stopping" of the rows that are in one of those states. */
-static struct vrms_words by_state(const json_t *rows, const char *const *states)
+static struct vrms_format by_state(const json_t *rows, const char *const *states)
 {
-	struct vrms_words words = {""};
+	struct vrms_format words = {""};
 
 	for (; *states != NULL; states++) {
 		json_auto_t *names = json_array();
@@ -51,8 +52,8 @@ static struct vrms_words by_state(const json_t *rows, const char *const *states)
 		}
 		if (json_array_size(names) > 0) {
 			words =
-			    vrms_words("%s%s%s %s", words.text, words.text[0] != '\0' ? "; " : "",
-				       vrms_words_list(names, NAMES_SHOWN).text, *states);
+			    vrms_format("%s%s%s %s", words.text, words.text[0] != '\0' ? "; " : "",
+					vrms_format_list(names, NAMES_SHOWN).text, *states);
 		}
 	}
 	return words;
@@ -61,7 +62,7 @@ static struct vrms_words by_state(const json_t *rows, const char *const *states)
 static void add_now(struct vrms_page *page, const json_t *status)
 {
 	static const char *const states[] = {"starting", "stopping", "migrating", NULL};
-	struct vrms_words now = by_state(json_object_get(status, "vms"), states);
+	struct vrms_format now = by_state(json_object_get(status, "vms"), states);
 	const json_t *jobs = json_object_get(status, "jobs");
 
 	if (now.text[0] != '\0') {
@@ -71,19 +72,19 @@ static void add_now(struct vrms_page *page, const json_t *status)
 		if ((int)job_at > page->rows / 8) {
 			vrms_page_entry(
 			    page, VRMS_STYLE_PLAIN, "",
-			    vrms_words("and %zu more", json_array_size(jobs) - job_at).text, "");
+			    vrms_format("and %zu more", json_array_size(jobs) - job_at).text, "");
 			return;
 		}
-		struct vrms_words text =
-		    vrms_words("%s of %s on %s for %s", vrms_field_text(job, "kind"),
-			       vrms_field_text(job, "vm"), vrms_field_text(job, "host"),
-			       vrms_words_span(vrms_field_int(job, "elapsed_ms")).text);
+		struct vrms_format text =
+		    vrms_format("%s of %s on %s for %s", vrms_field_text(job, "kind"),
+				vrms_field_text(job, "vm"), vrms_field_text(job, "host"),
+				vrms_format_span(vrms_field_int(job, "elapsed_ms")).text);
 
 		if (vrms_field_int(job, "total_bytes") > 0) { /* not while it is being prepared */
 			text =
-			    vrms_words("%s, %s of %s left", text.text,
-				       vrms_words_bytes(vrms_field_int(job, "left_bytes")).text,
-				       vrms_words_bytes(vrms_field_int(job, "total_bytes")).text);
+			    vrms_format("%s, %s of %s left", text.text,
+					vrms_format_bytes(vrms_field_int(job, "left_bytes")).text,
+					vrms_format_bytes(vrms_field_int(job, "total_bytes")).text);
 		}
 		vrms_page_entry(page, VRMS_STYLE_PLAIN, "job", text.text, "");
 	}
@@ -93,20 +94,20 @@ static void add_detection(struct vrms_page *page, const json_t *status)
 {
 	static const char *const states[] = {"fresh", "silent", "stopped", NULL};
 	const json_t *tuning = json_object_get(status, "tuning");
-	struct vrms_words beats =
+	struct vrms_format beats =
 	    by_state(json_object_get(json_object_get(status, "beats"), "slots"), states);
 	json_int_t token_ms = vrms_field_int(tuning, "token_ms");
 	json_int_t pause_ms = vrms_field_int(json_object_get(tuning, "patience"), "borne_pause_ms");
-	struct vrms_words token =
-	    vrms_words("%lld ms in force: %s", token_ms, vrms_field_text(tuning, "reason"));
+	struct vrms_format token =
+	    vrms_format("%lld ms in force: %s", token_ms, vrms_field_text(tuning, "reason"));
 
 	if (vrms_field_is(tuning, "mode", "observe")) {
-		token = vrms_words("%s; observing, it would need %lld ms", token.text,
-				   vrms_field_int(tuning, "wish_ms"));
+		token = vrms_format("%s; observing, it would need %lld ms", token.text,
+				    vrms_field_int(tuning, "wish_ms"));
 	}
 	if (pause_ms > 0 && token_ms < vrms_field_int(tuning, "configured_ms")) {
-		token = vrms_words("%s; a host that pauses for more than %s is lost", token.text,
-				   vrms_words_span(pause_ms).text);
+		token = vrms_format("%s; a host that pauses for more than %s is lost", token.text,
+				    vrms_format_span(pause_ms).text);
 	}
 	vrms_page_entry(page, VRMS_STYLE_PLAIN, "token", token.text, "");
 	if (beats.text[0] != '\0') {
@@ -127,8 +128,9 @@ void vrms_screen_status(struct vrms_page *page, const json_t *status)
 	if (last != NULL) {
 		vrms_page_entry(
 		    &foot, VRMS_STYLE_PLAIN, "last failure",
-		    vrms_words("%s %s", vrms_words_date(vrms_field_int(last, "at_ms") / 1000).text,
-			       vrms_field_text(last, "text"))
+		    vrms_format("%s %s",
+				vrms_format_date(vrms_field_int(last, "at_ms") / 1000).text,
+				vrms_field_text(last, "text"))
 			.text,
 		    "vrms failovers");
 	}

@@ -24,6 +24,6 @@ void vrms_screen_vms(struct vrms_page *page, const json_t *vms, size_t first, co
 json_t *vrms_screen_sort(const json_t *vms, const char *key, bool is_by_host);
 
 /* A host's load over the last hours, a character for five minutes. */
-struct vrms_words vrms_screen_history(const json_t *host);
+struct vrms_format vrms_screen_history(const json_t *host);
 
 #endif

@@ -6,18 +6,18 @@
 enum { WIDE_COLUMNS = 150, LOSS_COLUMNS = 48, VM_FACTS_COLUMNS = 42 };
 static const double BUSY = 0.9;
 
-struct vrms_words vrms_screen_history(const json_t *host)
+struct vrms_format vrms_screen_history(const json_t *host)
 {
 	static const char *const bars[] = {"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
-	struct vrms_words words = {""};
+	struct vrms_format words = {""};
 
 	VRMS_EACH (share, json_object_get(host, "cpu_history")) {
 		double height = 8 * json_number_value(share);
 
-		words = vrms_words("%s%s", words.text,
-				   bars[height >= 7  ? 7
-					: height > 0 ? (int)height
-						     : 0]);
+		words = vrms_format("%s%s", words.text,
+				    bars[height >= 7  ? 7
+					 : height > 0 ? (int)height
+						      : 0]);
 	}
 	return words;
 }
@@ -31,18 +31,18 @@ static bool is_well(const json_t *host)
 static void add_host(struct vrms_page *page, const json_t *host, int names, int states)
 {
 	const char *loss = vrms_field_text(json_object_get(host, "if_lost"), "text");
-	struct vrms_words rest = vrms_words("%s", loss[0] != '\0' ? loss : "-");
+	struct vrms_format rest = vrms_format("%s", loss[0] != '\0' ? loss : "-");
 
 	if (page->columns >= WIDE_COLUMNS) {
-		rest = vrms_words("%s %s", vrms_page_cell(rest.text, LOSS_COLUMNS).text,
-				  vrms_screen_history(host).text);
+		rest = vrms_format("%s %s", vrms_page_cell(rest.text, LOSS_COLUMNS).text,
+				   vrms_screen_history(host).text);
 	}
 	vrms_page_add(page, is_well(host) ? VRMS_STYLE_PLAIN : VRMS_STYLE_WARNING,
 		      "%s  %-*s %4lld  %6s %5s  %s",
 		      vrms_page_cell(vrms_field_text(host, "name"), names).text, states,
 		      vrms_field_text(host, "state"), vrms_field_int(host, "vms"),
-		      vrms_words_share(json_object_get(host, "memory")).text,
-		      vrms_words_share(json_object_get(host, "cpu")).text, rest.text);
+		      vrms_format_percent(json_object_get(host, "memory")).text,
+		      vrms_format_percent(json_object_get(host, "cpu")).text, rest.text);
 }
 
 void vrms_screen_hosts(struct vrms_page *page, const json_t *hosts, int rows_max)
@@ -67,11 +67,11 @@ void vrms_screen_hosts(struct vrms_page *page, const json_t *hosts, int rows_max
 	}
 	if (hidden > 0) {
 		vrms_page_entry(page, VRMS_STYLE_PLAIN,
-				vrms_words(shown > 0 ? "%d more" : "%d hosts", hidden).text,
-				vrms_words("with %s; %s", vrms_words_vms(vms).text,
-					   unwell == 0
-					       ? "all online and well"
-					       : vrms_words("%d of them not well", unwell).text)
+				vrms_format(shown > 0 ? "%d more" : "%d hosts", hidden).text,
+				vrms_format("with %s; %s", vrms_format_vm_count(vms).text,
+					    unwell == 0
+						? "all online and well"
+						: vrms_format("%d of them not well", unwell).text)
 				    .text,
 				"vrms node list");
 	}
@@ -111,10 +111,10 @@ void vrms_screen_vms(struct vrms_page *page, const json_t *vms, size_t first, co
 			      vrms_page_cell(vrms_field_text(vm, "name"), names).text,
 			      vrms_field_text(vm, "state"),
 			      vrms_page_cell(text_or_dash(vm, "host"), hosts).text,
-			      vrms_words_share(json_object_get(vm, "load")).text,
-			      vrms_words_share(json_object_get(vm, "load_hour")).text,
+			      vrms_format_percent(json_object_get(vm, "load")).text,
+			      vrms_format_percent(json_object_get(vm, "load_hour")).text,
 			      vrms_field_has(vm, "memory_bytes")
-				  ? vrms_words_bytes(vrms_field_int(vm, "memory_bytes")).text
+				  ? vrms_format_bytes(vrms_field_int(vm, "memory_bytes")).text
 				  : "-",
 			      vrms_field_true(vm, "protected") ? text_or_dash(vm, "next_host")
 							       : "not protected");

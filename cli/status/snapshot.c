@@ -26,7 +26,7 @@ static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
 
 	(void)uname(&own);
 	return json_pack("{s:b, s:s, s:b, s:b, s:i, s:i, s:{}, s:[], s:s}", "ok", true, "node",
-			 vrms_words("%s", own.nodename).text, "attached", false, "quorate",
+			 vrms_format("%s", own.nodename).text, "attached", false, "quorate",
 			 vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true),
 			 "ring", 0, "ring_age_ms", 0, "tuning", "members", "no_vrmsd", why);
 }
@@ -78,7 +78,7 @@ static json_t *ask_backups(const json_t *before)
 
 	return llabs(time(NULL) - vrms_field_int(known, "at_s")) < BACKUPS_KEPT_S
 		   ? json_incref(known)
-		   : vrms_look_at_backups(VRMS_BACKUPS_HASTY);
+		   : vrms_repository_status(VRMS_BACKUPS_HASTY);
 }
 
 static void add_answers(json_t *status, const struct vrms_overview *overview)
@@ -118,7 +118,7 @@ static void add_doctor(json_t *status, const struct vrms_overview *overview)
 	if (overview->cib == NULL) {
 		return;
 	}
-	json_auto_t *findings = vrms_doctor_glance(overview->cib);
+	json_auto_t *findings = vrms_doctor_quick_check(overview->cib);
 
 	VRMS_EACH (finding, findings) {
 		if (vrms_field_is(finding, "level", "error")) {
@@ -138,12 +138,13 @@ static void add_reasons(const struct vrms_overview *overview)
 			int resource =
 			    vrms_cib_find_resource(overview->cib, vrms_field_text(vm, "resource"));
 
-			json_object_set_new(vm, "why", vrms_why_down(overview->cib, resource));
+			json_object_set_new(vm, "why",
+					    vrms_explain_not_running(overview->cib, resource));
 		}
 	}
 }
 
-int vrms_look(const json_t *before, json_t **ret_status, struct vrms_error *error)
+int vrms_snapshot_take(const json_t *before, json_t **ret_status, struct vrms_error *error)
 {
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
 	json_auto_t *status = NULL;
@@ -176,7 +177,7 @@ int vrms_look(const json_t *before, json_t **ret_status, struct vrms_error *erro
 	add_doctor(status, &overview);
 	add_reasons(&overview);
 	add_answers(status, &overview);
-	vrms_health_judge(status, &overview);
+	vrms_health_evaluate(status, &overview);
 	*ret_status = VRMS_TAKE(status);
 	return 0;
 }

@@ -13,6 +13,7 @@
 
 /* before: the last look, or NULL; what is slow to find out is taken from it for a minute.
  * Returns 0, -ENOTCONN (neither vrmsd nor Pacemaker runs here), or as vrms_overview_read(). */
-VRMS_MUST_CHECK int vrms_look(const json_t *before, json_t **ret_status, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_snapshot_take(const json_t *before, json_t **ret_status,
+				       struct vrms_error *error);
 
 #endif

@@ -24,7 +24,7 @@ static void print(const json_t *status)
 }
 
 /* The room that the status leaves goes to what has changed, and then to the busiest VMs. */
-static struct vrms_words draw(void *context, const struct vrms_feed *feed, struct vrms_page *page)
+static struct vrms_format draw(void *context, const struct vrms_feed *feed, struct vrms_page *page)
 {
 	json_auto_t *vms = vrms_screen_sort(json_object_get(feed->status, "vms"), "load", false);
 	int kept = json_array_size(feed->changes) > 0 ? CHANGES_LEAST + 1 : 0;
@@ -39,7 +39,7 @@ static struct vrms_words draw(void *context, const struct vrms_feed *feed, struc
 	VRMS_EACH (change, feed->changes) {
 		if ((int)change_at < room || change_at < CHANGES_LEAST) {
 			vrms_page_add(page, VRMS_STYLE_PLAIN, "%s  %s",
-				      vrms_words_date(vrms_field_int(change, "at_s")).text,
+				      vrms_format_date(vrms_field_int(change, "at_s")).text,
 				      vrms_field_text(change, "text"));
 		}
 	}
@@ -47,8 +47,8 @@ static struct vrms_words draw(void *context, const struct vrms_feed *feed, struc
 	if (vrms_page_rows_left(page) > 1 && json_array_size(vms) > 0) {
 		vrms_screen_vms(page, vms, 0, NULL);
 	}
-	return vrms_words("as of %s  q quit",
-			  vrms_words_date(vrms_field_int(feed->status, "at_s")).text);
+	return vrms_format("as of %s  q quit",
+			   vrms_format_date(vrms_field_int(feed->status, "at_s")).text);
 }
 
 static bool press(void *context, int key)
@@ -72,7 +72,7 @@ static int follow(bool as_json, struct vrms_error *error)
 			vrms_page_print_json(feed.status, true);
 		} else {
 			printf("---- %s\n",
-			       vrms_words_date(vrms_field_int(feed.status, "at_s")).text);
+			       vrms_format_date(vrms_field_int(feed.status, "at_s")).text);
 			print(feed.status);
 		}
 	}
@@ -85,22 +85,22 @@ static int tell_monitor(void)
 	static const char *const words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
 	json_auto_t *status = NULL;
 	struct vrms_error error;
-	int code = vrms_look(NULL, &status, &error) < 0 ? 3
+	int code = vrms_snapshot_take(NULL, &status, &error) < 0 ? 3
 		   : vrms_field_is(status, "health", "error")
 		       ? 2
 		       : vrms_field_is(status, "health", "warning");
-	struct vrms_words text =
-	    vrms_words("%s", code == 3 ? error.text : vrms_field_text(status, "verdict"));
+	struct vrms_format text =
+	    vrms_format("%s", code == 3 ? error.text : vrms_field_text(status, "verdict"));
 
 	VRMS_EACH (problem, json_object_get(status, "problems")) {
 		if (!vrms_field_is(problem, "level", "note")) {
-			text = vrms_words("%s; %s", text.text, vrms_field_text(problem, "text"));
+			text = vrms_format("%s; %s", text.text, vrms_field_text(problem, "text"));
 		}
 	}
 	for (char *bar; (bar = strchr(text.text, '|')) != NULL;) {
 		*bar = '/';
 	}
-	printf("VRMS %s - %s\n", words[code], vrms_show(text.text).text);
+	printf("VRMS %s - %s\n", words[code], vrms_printable(text.text).text);
 	return code;
 }
 
@@ -118,7 +118,7 @@ int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
 		fclose(score);
 	}
 	alarm(CHECKUP_S);
-	json_decref(vrms_look_at_backups(VRMS_BACKUPS_ANEW));
+	json_decref(vrms_repository_status(VRMS_BACKUPS_ANEW));
 	return vrms_checkup_run(error);
 }
 
@@ -126,12 +126,12 @@ int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
 static int write_page(const char *path, struct vrms_error *error)
 {
 	json_auto_t *known =
-			json_pack("{s:o*}", "backups", vrms_look_at_backups(VRMS_BACKUPS_ANEW)),
+			json_pack("{s:o*}", "backups", vrms_repository_status(VRMS_BACKUPS_ANEW)),
 		    *status = NULL;
 	struct vrms_error why;
 
 	(void)!vrms_checkup_run(&why); /* the page says when the doctor has not looked */
-	int rc = vrms_look(known, &status, error);
+	int rc = vrms_snapshot_take(known, &status, error);
 
 	rc = rc < 0 ? rc : vrms_html_write(path, status, error);
 	return rc < 0 ? rc : vrms_field_true(status, "quorate") ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
@@ -156,7 +156,7 @@ int vrms_command_status(const struct vrms_call *call, struct vrms_error *error)
 	if (options->follow) {
 		return follow(options->json, error);
 	}
-	int rc = vrms_look(NULL, &status, error);
+	int rc = vrms_snapshot_take(NULL, &status, error);
 
 	if (rc < 0) {
 		return rc;

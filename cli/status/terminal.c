@@ -19,7 +19,7 @@ static void draw(const struct vrms_view *view, const struct vrms_feed *feed)
 							      .rows = LINES - 1,
 							      .is_terminal = true,
 							      .is_live = true};
-	struct vrms_words last = vrms_words("looking at the cluster");
+	struct vrms_format last = vrms_format("looking at the cluster");
 
 	if (feed->status != NULL) {
 		last = view->draw(view->context, feed, &page);

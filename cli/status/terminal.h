@@ -11,8 +11,8 @@
 struct vrms_view {
 	void *context;
 	/* Fills the page; returns the last line of the screen.  The feed has a status. */
-	struct vrms_words (*draw)(void *context, const struct vrms_feed *feed,
-				  struct vrms_page *page);
+	struct vrms_format (*draw)(void *context, const struct vrms_feed *feed,
+				   struct vrms_page *page);
 	/* key: as getch() gives it.  False: the end. */
 	bool (*press)(void *context, int key);
 };

@@ -87,7 +87,7 @@ static void add_help(struct vrms_page *page)
 	}
 }
 
-static struct vrms_words draw(void *context, const struct vrms_feed *feed, struct vrms_page *page)
+static struct vrms_format draw(void *context, const struct vrms_feed *feed, struct vrms_page *page)
 {
 	struct top *top = context;
 
@@ -95,7 +95,7 @@ static struct vrms_words draw(void *context, const struct vrms_feed *feed, struc
 	vrms_page_gap(page);
 	if (top->shows_help) {
 		add_help(page);
-		return vrms_words("any key goes back");
+		return vrms_format("any key goes back");
 	}
 	vrms_screen_hosts(page, json_object_get(feed->status, "hosts"), page->rows / 4);
 	vrms_page_gap(page);
@@ -106,15 +106,16 @@ static struct vrms_words draw(void *context, const struct vrms_feed *feed, struc
 	top->first = (int)json_array_size(top->vms) <= top->rows ? 0 : top->first;
 	vrms_screen_vms(page, top->vms, (size_t)top->first, top->chosen);
 	if (top->asked != NULL) {
-		return vrms_words("%s %s? y/n", top->asked, vrms_field_text(top->chosen, "name"));
+		return vrms_format("%s %s? y/n", top->asked, vrms_field_text(top->chosen, "name"));
 	}
 	if (top->is_typing) {
-		return vrms_words("/%s", top->filter);
+		return vrms_format("/%s", top->filter);
 	}
-	return vrms_words("%s by %s  /%s  Enter show  l log  %s  ? help  q quit",
-			  vrms_words_vms((int64_t)json_array_size(top->vms)).text,
-			  orders[top->order].word, top->filter[0] != '\0' ? top->filter : " filter",
-			  top->is_read_only ? "(read-only)" : "m migrate  s stop");
+	return vrms_format("%s by %s  /%s  Enter show  l log  %s  ? help  q quit",
+			   vrms_format_vm_count((int64_t)json_array_size(top->vms)).text,
+			   orders[top->order].word,
+			   top->filter[0] != '\0' ? top->filter : " filter",
+			   top->is_read_only ? "(read-only)" : "m migrate  s stop");
 }
 
 static void run(const struct top *top, const char *command)

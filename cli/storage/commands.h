@@ -7,7 +7,7 @@
 
 #include "cli/base/task.h"
 
-vrms_errand_work vrms_storage_work_add, vrms_storage_work_remove; /* groups.c */
-vrms_errand_work vrms_storage_work_list, vrms_storage_work_show;  /* show.c */
+vrms_task_work vrms_storage_work_add, vrms_storage_work_remove; /* groups.c */
+vrms_task_work vrms_storage_work_list, vrms_storage_work_show;  /* show.c */
 
 #endif

@@ -78,54 +78,53 @@ static bool has_device(const json_t *devices, const char *path)
 }
 
 /* Appends the typed devices that the group lacks to both arrays. */
-static int choose(struct vrms_errand *errand, json_t *all, json_t *new)
+static int choose(struct vrms_task *task, json_t *all, json_t *new)
 {
-	for (int i = 1; i < errand->word_count; i++) {
-		if (!has_device(all, errand->words[i])) {
-			json_array_append_new(all, json_string(errand->words[i]));
-			json_array_append_new(new, json_string(errand->words[i]));
+	for (int i = 1; i < task->word_count; i++) {
+		if (!has_device(all, task->words[i])) {
+			json_array_append_new(all, json_string(task->words[i]));
+			json_array_append_new(new, json_string(task->words[i]));
 		}
 	}
-	int rc = vrms_vg_check_devices(all, errand->error);
+	int rc = vrms_vg_check_devices(all, task->error);
 
 	VRMS_EACH (device, new) {
-		rc = rc ?: check_blank(json_string_value(device), errand->error);
-		rc = rc ?: vrms_disks_check_nobodys(errand, json_string_value(device));
+		rc = rc ?: check_blank(json_string_value(device), task->error);
+		rc = rc ?: vrms_disks_check_unowned(task, json_string_value(device));
 	}
 	return rc
-		   ?: vrms_storage_ask(errand,
-				       json_pack("{ss ss sO}", "verb", "check", "group",
-						 errand->words[0], "devices", new),
-				       true, NULL);
+		   ?: vrms_peers_ask(task,
+				     json_pack("{ss ss sO}", "verb", "check", "group",
+					       task->words[0], "devices", new),
+				     true, NULL);
 }
 
 /* That every host has such devices does not prove that they are the same LUNs; the labels do. */
-static int check_shared(struct vrms_errand *errand, json_t *devices)
+static int check_shared(struct vrms_task *task, json_t *devices)
 {
 	json_t *answers = NULL, *labels, *first = NULL;
 	const char *host;
-	int rc =
-	    vrms_storage_ask(errand, json_pack("{ss sO}", "verb", "labels", "devices", devices),
-			     true, &answers);
+	int rc = vrms_peers_ask(task, json_pack("{ss sO}", "verb", "labels", "devices", devices),
+				true, &answers);
 
 	json_object_foreach(answers, host, labels)
 	{
 		first = first ?: labels;
 		if (rc == 0 && (json_object_size(labels) != json_array_size(devices) ||
 				!json_equal(labels, first))) {
-			rc = vrms_error_set(errand->error, -EXDEV,
+			rc = vrms_error_set(task->error, -EXDEV,
 					    "%s sees other LUNs under these names", host);
 		}
 	}
 	return rc;
 }
 
-static int store(struct vrms_errand *errand, json_t *devices)
+static int store(struct vrms_task *task, json_t *devices)
 {
-	return vrms_storage_ask(errand,
-				json_pack("{ss ss sO*}", "verb", "store", "group", errand->words[0],
-					  "devices", devices),
-				true, NULL);
+	return vrms_peers_ask(task,
+			      json_pack("{ss ss sO*}", "verb", "store", "group", task->words[0],
+					"devices", devices),
+			      true, NULL);
 }
 
 /* pvremove leaves the header of the metadata area, with which the device would not be blank. */
@@ -133,7 +132,7 @@ static int unlabel(const struct vrms_writer *writer, const char *path, struct vr
 {
 	json_auto_t *alone = json_pack("[s]", path);
 	uint64_t range[] = {0, LABEL_BYTES};
-	int rc = vrms_lvm_run(alone, VRMS_ARGV("pvremove", path), writer->seat_fd, error);
+	int rc = vrms_lvm_run(alone, VRMS_ARGV("pvremove", path), writer->host_lock_fd, error);
 	int fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? -1 : open(path, O_WRONLY | O_EXCL | O_CLOEXEC);
 
 	return rc < 0 || (fd >= 0 && ioctl(fd, BLKZEROOUT, range) == 0 && fsync(fd) == 0)
@@ -144,33 +143,33 @@ static int unlabel(const struct vrms_writer *writer, const char *path, struct vr
 /* All hosts know a device before the group has it.  16 MiB of metadata hold some 25,000 volumes. */
 static int label(const struct vrms_writer *writer, json_t *all, const json_t *new)
 {
-	struct vrms_errand *errand = writer->errand;
+	struct vrms_task *task = writer->task;
 	size_t count = 0;
 	int rc = 0;
 
 	while (rc == 0 && count < json_array_size(new)) {
 		const char *path = json_string_value(json_array_get(new, count));
 
-		rc = check_blank(path, errand->error) /* it may be another path to the one before */
-			 ?: vrms_lvm_run(vrms_errand_keep(errand, json_pack("[s]", path)),
+		rc = check_blank(path, task->error) /* it may be another path to the one before */
+			 ?: vrms_lvm_run(vrms_task_own(task, json_pack("[s]", path)),
 					 VRMS_ARGV("pvcreate", "--metadatasize=16m", path),
-					 writer->seat_fd, errand->error);
+					 writer->host_lock_fd, task->error);
 		count += rc == 0;
 	}
-	rc = rc ?: check_shared(errand, all);
+	rc = rc ?: check_shared(task, all);
 	for (struct vrms_error why; rc < 0 && count-- > 0;) {
 		if (unlabel(writer, json_string_value(json_array_get(new, count)), &why) < 0) {
-			vrms_errand_say(errand, "notes", "a label stays: %s", why.text);
+			vrms_task_print(task, "notes", "a label stays: %s", why.text);
 		}
 	}
-	return rc ?: store(errand, all);
+	return rc ?: store(task, all);
 }
 
 /* Goes by the labels, and so also finishes what a killed command has begun. */
 static int join(const struct vrms_writer *writer, const char *group, const json_t *all)
 {
 	json_auto_t *rows = NULL;
-	int rc = vrms_lvm_report(all, "pvs", "pv_name,vg_name", NULL, &rows, writer->errand->error);
+	int rc = vrms_lvm_report(all, "pvs", "pv_name,vg_name", NULL, &rows, writer->task->error);
 	bool exists = vrms_field_find(rows, "vg_name", group) != NULL;
 
 	VRMS_EACH (row, rows) {
@@ -187,91 +186,91 @@ static int join(const struct vrms_writer *writer, const char *group, const json_
 	return rc;
 }
 
-static int check_fencing(struct vrms_errand *errand, const char *path)
+static int check_fencing(struct vrms_task *task, const char *path)
 {
-	const char *fence = errand->cib == NULL
+	const char *fence = task->cib == NULL
 				? NULL
-				: vrms_devices_find_lacking(errand->cib, path, vrms_device_is_same);
+				: vrms_devices_find_lacking(task->cib, path, vrms_device_is_same);
 
 	if (fence != NULL) {
-		return vrms_errand_confirm(
-		    errand, vrms_errand_text(errand,
-					     "the fence device %s does not name %s, so a "
-					     "fenced host could write to it",
-					     fence, path));
+		return vrms_task_confirm(
+		    task, vrms_task_text(task,
+					 "the fence device %s does not name %s, so a "
+					 "fenced host could write to it",
+					 fence, path));
 	}
 	return 0;
 }
 
-int vrms_storage_work_add(struct vrms_errand *errand)
+int vrms_storage_work_add(struct vrms_task *task)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
-	const char *group = errand->words[0];
+	const char *group = task->words[0];
 	json_auto_t *all = json_array();
 	json_auto_t *new = json_array();
-	int rc = vrms_vg_check_name(group, VRMS_VG_NAME_MAX, errand->error)
-		     ?: vrms_machines_open(errand);
+	int rc =
+	    vrms_vg_check_name(group, VRMS_VG_NAME_MAX, task->error) ?: vrms_managed_vms_open(task);
 
-	for (int i = 1; rc == 0 && i < errand->word_count; i++) {
-		rc = check_fencing(errand, errand->words[i]);
+	for (int i = 1; rc == 0 && i < task->word_count; i++) {
+		rc = check_fencing(task, task->words[i]);
 	}
-	rc = rc ?: vrms_writer_begin(&writer, errand);
+	rc = rc ?: vrms_writer_begin(&writer, task);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_vg_devices(group, all, errand->error);
-	rc = rc < 0 && (rc != -ENOENT || errand->word_count == 1) ? rc : choose(errand, all, new);
+	rc = vrms_vg_devices(group, all, task->error);
+	rc = rc < 0 && (rc != -ENOENT || task->word_count == 1) ? rc : choose(task, all, new);
 	rc = rc ?: label(&writer, all, new);
 	rc = rc ?: join(&writer, group, all);
 	if (rc == 0) {
-		vrms_errand_say(errand, "results",
+		vrms_task_print(task, "results",
 				"%s: a volume group on %zu LUN%s, which every host knows", group,
 				json_array_size(all), json_array_size(all) == 1 ? "" : "s");
-		vrms_errand_say(
-		    errand, "notes",
+		vrms_task_print(
+		    task, "notes",
 		    "keep each host's own LVM off those LUNs by global_filter: vrms-storage(8)");
 	}
 	return rc;
 }
 
 /* Without --force, vgremove refuses a group that has volumes. */
-int vrms_storage_work_remove(struct vrms_errand *errand)
+int vrms_storage_work_remove(struct vrms_task *task)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
-	const char *group = errand->words[0];
+	const char *group = task->words[0];
 	json_auto_t *devices = json_array();
 	json_auto_t *rows = NULL;
-	int rc = vrms_vg_devices(group, devices, errand->error);
+	int rc = vrms_vg_devices(group, devices, task->error);
 
 	rc = rc
-		 ?: vrms_errand_confirm(
-			errand,
-			vrms_errand_text(errand, "the group %s and the labels on its LUNs would go",
-					 group));
-	rc = rc ?: vrms_writer_begin(&writer, errand);
-	rc = rc ?: vrms_storage_ask(errand, json_pack("{ss}", "verb", "mappings"), true, NULL);
+		 ?: vrms_task_confirm(
+			task,
+			vrms_task_text(task, "the group %s and the labels on its LUNs would go",
+				       group));
+	rc = rc ?: vrms_writer_begin(&writer, task);
+	rc = rc ?: vrms_peers_ask(task, json_pack("{ss}", "verb", "mappings"), true, NULL);
 	VRMS_EACH (device, devices) {
 		if (rc == 0 && !vrms_device_forget(json_string_value(device))) {
-			return vrms_error_set(errand->error, -ENODEV, "this host does not see %s",
+			return vrms_error_set(task->error, -ENODEV, "this host does not see %s",
 					      json_string_value(device));
 		}
 	}
 	rc = rc
 		 ?: vrms_lvm_report(devices, "pvs", "pv_name,vg_name,lv_count", NULL, &rows,
-				    errand->error);
+				    task->error);
 	const json_t *member = vrms_field_find(rows, "vg_name", group);
 
 	if (vrms_lvm_number(member, "lv_count") > 0) {
-		return vrms_error_set(errand->error, -ENOTEMPTY,
+		return vrms_error_set(task->error, -ENOTEMPTY,
 				      "%s still has volumes: vrms storage show %s", group, group);
 	}
 	rc = member == NULL ? rc : vrms_writer_run(&writer, group, VRMS_ARGV("vgremove", group));
 	VRMS_EACH (row, rows) {
-		rc = rc ?: unlabel(&writer, vrms_field_text(row, "pv_name"), errand->error);
+		rc = rc ?: unlabel(&writer, vrms_field_text(row, "pv_name"), task->error);
 	}
-	rc = rc ?: store(errand, NULL);
+	rc = rc ?: store(task, NULL);
 	if (rc == 0) {
-		vrms_errand_say(errand, "results",
+		vrms_task_print(task, "results",
 				"%s: removed; what was not wiped is still on its LUNs", group);
 	}
 	return rc;

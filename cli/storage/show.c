@@ -9,22 +9,22 @@
 #include "lvm/call.h"
 #include "lvm/group.h"
 
-static const char *size_of(struct vrms_errand *errand, const json_t *row, const char *key)
+static const char *size_of(struct vrms_task *task, const json_t *row, const char *key)
 {
 	json_int_t mib = vrms_field_int(row, key) >> 20;
 
-	return mib < 1024 ? vrms_errand_text(errand, "%lld MiB", mib)
-			  : vrms_errand_text(errand, "%.1f GiB", (double)mib / 1024);
+	return mib < 1024 ? vrms_task_text(task, "%lld MiB", mib)
+			  : vrms_task_text(task, "%.1f GiB", (double)mib / 1024);
 }
 
-static int describe_group(struct vrms_errand *errand, const char *name, json_t *table)
+static int describe_group(struct vrms_task *task, const char *name, json_t *table)
 {
 	json_auto_t *devices = json_array();
 	json_auto_t *rows = NULL;
 	int rc =
-	    vrms_vg_devices(name, devices, errand->error)
+	    vrms_vg_devices(name, devices, task->error)
 		?: vrms_lvm_report(devices, "vgs", "vg_size,vg_free,lv_count,vg_missing_pv_count",
-				   name, &rows, errand->error);
+				   name, &rows, task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -36,45 +36,45 @@ static int describe_group(struct vrms_errand *errand, const char *name, json_t *
 	vrms_field_set_int(group, "bytes", vrms_lvm_number(row, "vg_size"));
 	vrms_field_set_int(group, "free_bytes", vrms_lvm_number(row, "vg_free"));
 	vrms_field_set_int(group, "volume_count", vrms_lvm_number(row, "lv_count"));
-	json_array_append_new(table, json_pack("[sssss]", name, size_of(errand, group, "bytes"),
-					       size_of(errand, group, "free_bytes"),
+	json_array_append_new(table, json_pack("[sssss]", name, size_of(task, group, "bytes"),
+					       size_of(task, group, "free_bytes"),
 					       vrms_field_text(row, "lv_count"), luns));
-	vrms_errand_report(errand, "groups", group);
+	vrms_task_report(task, "groups", group);
 	return vrms_lvm_number(row, "vg_missing_pv_count") == 0
 		   ? 0
-		   : vrms_error_set(errand->error, VRMS_ERRAND_NOT_SO,
+		   : vrms_error_set(task->error, VRMS_TASK_NOT_SO,
 				    "this host does not see all LUNs of %s", name);
 }
 
-static int list_groups(struct vrms_errand *errand, const json_t *names)
+static int list_groups(struct vrms_task *task, const json_t *names)
 {
 	json_auto_t *table = json_pack("[[sssss]]", "group", "size", "free", "volumes", "LUNs");
 	int rc = 0;
 
-	vrms_field_need(errand->report, "groups", json_array);
+	vrms_field_need(task->report, "groups", json_array);
 	VRMS_EACH (name, names) {
-		int one = describe_group(errand, json_string_value(name), table);
+		int one = describe_group(task, json_string_value(name), table);
 
 		rc = one < 0 ? one : rc;
 	}
 	if (json_array_size(table) > 1) {
-		vrms_list_print(errand, table);
+		vrms_list_print(task, table);
 	}
 	return rc;
 }
 
-int vrms_storage_work_list(struct vrms_errand *errand)
+int vrms_storage_work_list(struct vrms_task *task)
 {
 	json_auto_t *names = vrms_vg_names();
 
 	if (json_array_size(names) == 0) {
-		vrms_errand_say(errand, "notes",
+		vrms_task_print(task, "notes",
 				"no volume group yet: vrms storage add GROUP DEVICE...");
 	}
-	return list_groups(errand, names);
+	return list_groups(task, names);
 }
 
-static json_t *describe_volume(struct vrms_errand *errand, const char *path, const json_t *volume,
+static json_t *describe_volume(struct vrms_task *task, const char *path, const json_t *volume,
 			       json_t *mappings)
 {
 	json_auto_t *states =
@@ -87,7 +87,7 @@ static json_t *describe_volume(struct vrms_errand *errand, const char *path, con
 	       *mapped;
 	const char *host;
 
-	for (const struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (vrms_field_has(at->disks, path)) {
 			vrms_field_set_text(row, "vm", at->name);
 		}
@@ -101,37 +101,37 @@ static json_t *describe_volume(struct vrms_errand *errand, const char *path, con
 	return row;
 }
 
-int vrms_storage_work_show(struct vrms_errand *errand)
+int vrms_storage_work_show(struct vrms_task *task)
 {
 	json_auto_t *table =
 	    json_pack("[[] [sssss]]", "volume", "size", "state", "VM", "mapped on");
 	json_auto_t *volumes = NULL;
 	json_t *mappings = NULL, *volume;
 	const char *path;
-	int rc = vrms_lvm_volumes(errand->words[0], &volumes, errand->error)
-		     ?: vrms_machines_open(errand);
+	int rc =
+	    vrms_lvm_volumes(task->words[0], &volumes, task->error) ?: vrms_managed_vms_open(task);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (vrms_storage_ask(errand, json_pack("{ss}", "verb", "mappings"), true, &mappings) < 0) {
-		vrms_errand_say(errand, "notes", "no volume can be freed now: %s",
-				errand->error->text);
+	if (vrms_peers_ask(task, json_pack("{ss}", "verb", "mappings"), true, &mappings) < 0) {
+		vrms_task_print(task, "notes", "no volume can be freed now: %s", task->error->text);
 	}
-	vrms_field_need(errand->report, "volumes", json_array);
+	vrms_field_need(task->report, "volumes", json_array);
 	json_object_foreach(volumes, path, volume)
 	{
-		json_t *row = describe_volume(errand, path, volume, mappings);
+		json_t *row = describe_volume(task, path, volume, mappings);
 		char *hosts VRMS_CLEANUP(vrms_freep) =
 		    vrms_lvm_join(json_object_get(row, "hosts"), "", " ");
 
-		json_array_append_new(
-		    table, json_pack("[sssss]", path, size_of(errand, row, "bytes"),
-				     vrms_field_text(row, "state"),
-				     json_string_value(json_object_get(row, "vm")) ?: "-", hosts));
-		vrms_errand_report(errand, "volumes", row);
+		json_array_append_new(table, json_pack("[sssss]", path, size_of(task, row, "bytes"),
+						       vrms_field_text(row, "state"),
+						       json_string_value(json_object_get(row, "vm"))
+							   ?: "-",
+						       hosts));
+		vrms_task_report(task, "volumes", row);
 	}
-	rc = list_groups(errand, vrms_errand_keep(errand, json_pack("[s]", errand->words[0])));
-	vrms_list_print(errand, table);
+	rc = list_groups(task, vrms_task_own(task, json_pack("[s]", task->words[0])));
+	vrms_list_print(task, table);
 	return rc;
 }

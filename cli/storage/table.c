@@ -18,94 +18,93 @@
 
 enum { MAP_MS = 90000, STEP_BYTES_MIN = 64 << 20 };
 
-static int work_create(struct vrms_errand *errand)
+static int work_create(struct vrms_task *task)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	const char *path = errand->words[0];
+	const char *path = task->words[0];
 	uint64_t bytes = 0;
-	int rc = vrms_storage_read_size(errand->words[1], &bytes, errand->error)
-		     ?: vrms_storage_begin(errand, path, bytes, &use);
+	int rc = vrms_volumes_parse_size(task->words[1], &bytes, task->error)
+		     ?: vrms_volumes_create(task, path, bytes, &use);
 
-	rc = rc ?: vrms_storage_finish(errand, path);
+	rc = rc ?: vrms_volumes_mark_ready(task, path);
 	if (rc == 0) {
-		vrms_errand_say(errand, "results", "%s: an empty qcow2 disk", path);
+		vrms_task_print(task, "results", "%s: an empty qcow2 disk", path);
 	}
 	return rc;
 }
 
-static int work_delete(struct vrms_errand *errand)
+static int work_delete(struct vrms_task *task)
 {
-	const char *path = errand->words[0];
+	const char *path = task->words[0];
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, errand->error) ?: vrms_machines_open(errand);
+	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_managed_vms_open(task);
 
-	rc = rc ?: vrms_disks_check_nobodys(errand, path);
+	rc = rc ?: vrms_disks_check_unowned(task, path);
 	rc = rc
-		 ?: vrms_errand_confirm(errand,
-					vrms_errand_text(errand, "%s would be deleted for good",
-							 path));
-	return rc ?: vrms_storage_delete(errand, path, errand->options.wipe);
+		 ?: vrms_task_confirm(task,
+				      vrms_task_text(task, "%s would be deleted for good", path));
+	return rc ?: vrms_volumes_delete(task, path, task->options.wipe);
 }
 
 /* A thin LUN that is full gives a guest the same error, and no extension ends that. */
-static int work_extend(struct vrms_errand *errand)
+static int work_extend(struct vrms_task *task)
 {
-	const char *path = errand->words[0];
+	const char *path = task->words[0];
 	json_auto_t *volume = NULL;
 	uint64_t disk_bytes = 0;
-	int rc = vrms_lvm_volume(path, &volume, errand->error)
-		     ?: vrms_storage_disk_bytes(errand, path, "qcow2", &disk_bytes);
+	int rc = vrms_lvm_volume(path, &volume, task->error)
+		     ?: vrms_volumes_disk_bytes(task, path, "qcow2", &disk_bytes);
 	uint64_t bytes = (uint64_t)vrms_field_int(volume, "bytes");
 
 	if (rc == 0 && bytes >= 2 * vrms_lv_bytes_for(disk_bytes)) {
 		return vrms_error_set(
-		    errand->error, -ENOSPC,
+		    task->error, -ENOSPC,
 		    "%s has twice the size that its disk needs: is the array full?", path);
 	}
 	bytes = (bytes + MAX(bytes / 10, STEP_BYTES_MIN)) >> 20 << 20;
-	rc = rc ?: vrms_storage_extend(errand, path, bytes);
+	rc = rc ?: vrms_volumes_extend(task, path, bytes);
 	if (rc == 0) {
-		vrms_errand_say(errand, "results", "%s: extended to %" PRIu64 " MiB", path,
+		vrms_task_print(task, "results", "%s: extended to %" PRIu64 " MiB", path,
 				bytes >> 20);
 	}
 	return rc;
 }
 
 /* For vrms-backup, which is about to write a disk of that size over the volume. */
-static int work_prepare(struct vrms_errand *errand)
+static int work_prepare(struct vrms_task *task)
 {
 	uint64_t bytes = 0;
-	int rc = vrms_storage_read_size(errand->words[1], &bytes, errand->error)
-		     ?: vrms_storage_check_idle(errand, errand->words[0]);
+	int rc = vrms_volumes_parse_size(task->words[1], &bytes, task->error)
+		     ?: vrms_volumes_check_idle(task, task->words[0]);
 
-	return rc ?: vrms_storage_extend(errand, errand->words[0], vrms_lv_bytes_for(bytes));
+	return rc ?: vrms_volumes_extend(task, task->words[0], vrms_lv_bytes_for(bytes));
 }
 
-static int work_activate(struct vrms_errand *errand)
+static int work_activate(struct vrms_task *task)
 {
 	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
 	json_auto_t *answer = NULL;
 
-	for (int i = 0; i < errand->word_count; i++) {
+	for (int i = 0; i < task->word_count; i++) {
 		json_array_append_new(json_object_get(request, "paths"),
-				      json_string(errand->words[i]));
+				      json_string(task->words[i]));
 	}
-	return errand->options.on == NULL ? vrms_storage_answer(request, &answer, errand->error)
-					  : vrms_gather_one("storage", request, errand->options.on,
-							    MAP_MS, &answer, errand->error);
+	return task->options.on == NULL ? vrms_peers_answer(request, &answer, task->error)
+					: vrms_gather_one("storage", request, task->options.on,
+							  MAP_MS, &answer, task->error);
 }
 
-static int work_deactivate(struct vrms_errand *errand)
+static int work_deactivate(struct vrms_task *task)
 {
 	int rc = 0;
 
-	for (int i = 0; rc == 0 && i < errand->word_count; i++) {
-		rc = vrms_lv_unmap(errand->words[i], VRMS_LV_UNMAP_MS, errand->error);
+	for (int i = 0; rc == 0 && i < task->word_count; i++) {
+		rc = vrms_lv_unmap(task->words[i], VRMS_LV_UNMAP_MS, task->error);
 	}
 	return rc;
 }
 
-static int work_tidy(struct vrms_errand *errand)
+static int work_tidy(struct vrms_task *task)
 {
 	json_auto_t *groups = vrms_vg_names();
 	int rc = 0;
@@ -113,31 +112,31 @@ static int work_tidy(struct vrms_errand *errand)
 	/* Neither vrmsd's priority nor its descriptors. */
 	(void)setpriority(PRIO_PROCESS, 0, 0);
 	closefrom(STDERR_FILENO + 1);
-	if (vrms_storage_is_confined()) {
-		return vrms_errand_spawn(errand,
-					 VRMS_ARGV(VRMS_STORAGE_UNCONFINED, "storage", "tidy",
-						   errand->options.mappings ? "--mappings" : NULL));
+	if (vrms_peers_is_confined()) {
+		return vrms_task_spawn(task,
+				       VRMS_ARGV(VRMS_PEERS_UNCONFINED, "storage", "tidy",
+						 task->options.mappings ? "--mappings" : NULL));
 	}
-	if (errand->options.mappings) {
+	if (task->options.mappings) {
 		(void)!vrms_lv_unmap_all(NULL); /* those of running VMs stay */
 	}
 	VRMS_EACH (group, groups) {
-		int one = vrms_storage_sweep(errand, json_string_value(group));
+		int one = vrms_volumes_reclaim(task, json_string_value(group));
 
 		rc = one < 0 ? one : rc;
 	}
 	return rc;
 }
 
-#define FLAG(field) VRMS_FLAG_IN(struct vrms_errand_options, field)
+#define FLAG(field) VRMS_FLAG_IN(struct vrms_task_options, field)
 
 static const struct vrms_param options[] = {
-    {"on", VRMS_STRING_IN(struct vrms_errand_options, on), .value = "NODE",
+    {"on", VRMS_STRING_IN(struct vrms_task_options, on), .value = "NODE",
      .shortdesc = "on that host, not on this one"},
     {"wipe", FLAG(wipe), .shortdesc = "write zeros over it before it is freed"},
     {"mappings", FLAG(mappings),
      .shortdesc = "also deactivate this host's volumes that nobody has open"},
-    {"timeout", VRMS_DURATION_IN(struct vrms_errand_options, timeout_ms), .value = "TIME",
+    {"timeout", VRMS_DURATION_IN(struct vrms_task_options, timeout_ms), .value = "TIME",
      .minimum = 100, .maximum = 86400000,
      .shortdesc = "wait so long for the lock; without it 2min"},
     {"yes", FLAG(yes), .option = 'y', .shortdesc = "go on where it would ask"},
@@ -145,14 +144,14 @@ static const struct vrms_param options[] = {
 };
 
 /* A host that knows groups reads and maps them also while its vrmsd is down. */
-static int check_host(struct vrms_errand *errand)
+static int check_host(struct vrms_task *task)
 {
 	json_t *hosts;
 
 	if (geteuid() != 0) {
-		return vrms_error_set(errand->error, -EPERM, "only root may use the storage");
+		return vrms_error_set(task->error, -EPERM, "only root may use the storage");
 	}
-	return vrms_vg_is_any() ? 0 : vrms_writer_hosts(errand, &hosts);
+	return vrms_vg_is_any() ? 0 : vrms_writer_hosts(task, &hosts);
 }
 
 /* clang-format off */
@@ -172,24 +171,24 @@ static int check_host(struct vrms_errand *errand)
 /* clang-format on */
 
 #define RUN(name, work, ...)                                                          \
-	static int check_and_##name(struct vrms_errand *errand)                       \
+	static int check_and_##name(struct vrms_task *task)                           \
 	{                                                                             \
-		return check_host(errand) ?: work(errand);                            \
+		return check_host(task) ?: work(task);                                \
 	}                                                                             \
 	static int run_##name(const struct vrms_call *call, struct vrms_error *error) \
 	{                                                                             \
-		return vrms_errand_run(call, check_and_##name, error);                \
+		return vrms_task_run(call, check_and_##name, error);                  \
 	}
 COMMANDS(RUN)
 
-#define ROW(name, work, arguments, names, summary)             \
-	{#name,                                                \
-	 arguments,                                            \
-	 summary,                                              \
-	 .options = options,                                   \
-	 .option_count = VRMS_COUNT_OF(options),               \
-	 .takes = names " json",                               \
-	 .settings_bytes = sizeof(struct vrms_errand_options), \
+#define ROW(name, work, arguments, names, summary)           \
+	{#name,                                              \
+	 arguments,                                          \
+	 summary,                                            \
+	 .options = options,                                 \
+	 .option_count = VRMS_COUNT_OF(options),             \
+	 .takes = names " json",                             \
+	 .settings_bytes = sizeof(struct vrms_task_options), \
 	 .run = run_##name},
 
 static const struct vrms_command *command_rows(void)

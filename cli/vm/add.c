@@ -15,26 +15,26 @@
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes names of files from it */
 
 struct birth {
-	struct vrms_blueprint blueprint;
+	struct vrms_xml_edit definition;
 	json_t *plan; /* of disks */
-	struct vrms_machine *machine;
-	struct vrms_machine *original; /* of a clone */
-	struct vrms_machine *imported;
+	struct vrms_managed_vm *vm;
+	struct vrms_managed_vm *original; /* of a clone */
+	struct vrms_managed_vm *imported;
 };
 
 static void birth_done(struct birth *birth)
 {
-	vrms_blueprint_done(&birth->blueprint);
+	vrms_xml_edit_done(&birth->definition);
 }
 
 /* ---- checks */
 
-static int check_name(struct vrms_errand *errand, const char *name)
+static int check_name(struct vrms_task *task, const char *name)
 {
 	if (strlen(name) > NAME_BYTES_MAX || strchr(name, '/') != NULL || name[0] == '.' ||
 	    name[0] == ' ' || name[strlen(name) - 1] == ' ' ||
-	    strcmp(vrms_show(name).text, name) != 0) {
-		return vrms_error_set(errand->error, -EINVAL,
+	    strcmp(vrms_printable(name).text, name) != 0) {
+		return vrms_error_set(task->error, -EINVAL,
 				      "'%.80s' is no name for a VM: at most %d bytes, no '/' or "
 				      "control character, no dot in front, no blank at an end",
 				      name, NAME_BYTES_MAX);
@@ -42,20 +42,19 @@ static int check_name(struct vrms_errand *errand, const char *name)
 	return 0;
 }
 
-static int check_unique(struct vrms_errand *errand, const struct birth *birth)
+static int check_unique(struct vrms_task *task, const struct birth *birth)
 {
-	const struct vrms_domain_xml *domain = birth->blueprint.domain;
+	const struct vrms_domain_xml *domain = birth->definition.domain;
 
-	vrms_machines_ask_hosts(errand);
-	for (const struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+	vrms_managed_vms_ask_hosts(task);
+	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		bool has_name =
 		    strcmp(at->name, domain->name) == 0 || strcmp(at->id ?: "", domain->name) == 0;
 		bool has_uuid = strcmp(at->uuid ?: "", domain->uuid) == 0;
 		bool is_same = birth->imported != NULL && at->id == NULL && has_name && has_uuid;
 
 		if ((has_name || has_uuid) && !is_same) {
-			return vrms_error_set(errand->error, -EEXIST,
-					      "the %s is taken by %s (%s %s)",
+			return vrms_error_set(task->error, -EEXIST, "the %s is taken by %s (%s %s)",
 					      has_name ? "name" : "UUID", at->name,
 					      at->id != NULL ? "resource" : "libvirt of",
 					      at->id ?: at->host);
@@ -64,153 +63,150 @@ static int check_unique(struct vrms_errand *errand, const struct birth *birth)
 	return 0;
 }
 
-static int name_machine(struct vrms_errand *errand, struct birth *birth)
+static int name_machine(struct vrms_task *task, struct birth *birth)
 {
-	const struct vrms_domain_xml *domain = birth->blueprint.domain;
-	struct vrms_machine machine = {.name = vrms_errand_text(errand, "%s", domain->name),
-				       .uuid = vrms_errand_text(errand, "%s", domain->uuid),
-				       .state = "stopped",
-				       .is_chosen = true};
+	const struct vrms_domain_xml *domain = birth->definition.domain;
+	struct vrms_managed_vm vm = {.name = vrms_task_text(task, "%s", domain->name),
+				     .uuid = vrms_task_text(task, "%s", domain->uuid),
+				     .state = "stopped",
+				     .is_chosen = true};
 	char id[VRMS_DELTA_ID_BYTES];
 
-	if (errand->cib != NULL && (birth->original == NULL || birth->original->id != NULL)) {
-		vrms_delta_id_of(machine.name, id);
-		machine.id = vrms_errand_text(errand, "%s", id);
-		machine.config =
-		    vrms_errand_text(errand, "%s/%s.xml",
-				     vrms_errand_path(errand, errand->options.config_folder
-								  ?: VRMS_DEFINITIONS_FOLDER),
-				     vrms_delta_is_storable(machine.name) ? machine.name : id);
-		vrms_resource_choose_params(errand, &machine);
+	if (task->cib != NULL && (birth->original == NULL || birth->original->id != NULL)) {
+		vrms_delta_id_of(vm.name, id);
+		vm.id = vrms_task_text(task, "%s", id);
+		vm.config = vrms_task_text(task, "%s/%s.xml",
+					   vrms_task_path(task, task->options.config_folder
+								    ?: VRMS_DEFINITIONS_FOLDER),
+					   vrms_delta_is_storable(vm.name) ? vm.name : id);
+		vrms_resource_choose_params(task, &vm);
 	} else {
-		machine.host = vrms_hosts_here(errand);
+		vm.host = vrms_hosts_here(task);
 	}
-	if (errand->options.backup == NULL && !vrms_backups_has_policy(errand, machine.name)) {
-		errand->options.backup = "daily";
+	if (task->options.backup == NULL && !vrms_backups_has_policy(task, vm.name)) {
+		task->options.backup = "daily";
 	}
-	int rc = vrms_resource_check_options(errand, machine.id != NULL);
+	int rc = vrms_resource_check_options(task, vm.id != NULL);
 
-	birth->machine = vrms_machine_add(errand, &machine);
-	return birth->machine == NULL ? -ENOMEM : rc;
+	birth->vm = vrms_managed_vm_add(task, &vm);
+	return birth->vm == NULL ? -ENOMEM : rc;
 }
 
-static int check_all(struct vrms_errand *errand, struct birth *birth)
+static int check_all(struct vrms_task *task, struct birth *birth)
 {
-	struct vrms_blueprint *blueprint = &birth->blueprint;
+	struct vrms_xml_edit *definition = &birth->definition;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 
-	vrms_blueprint_identify(blueprint);
-	int rc = vrms_blueprint_seal(blueprint, errand->error)
-		     ?: check_name(errand, blueprint->domain->name);
+	vrms_xml_edit_assign_ids(definition);
+	int rc = vrms_xml_edit_serialize(definition, task->error)
+		     ?: check_name(task, definition->domain->name);
 
-	rc = rc ?: check_unique(errand, birth);
-	rc = rc ?: vrms_disks_check_unused(errand, blueprint);
-	rc = rc ?: name_machine(errand, birth);
-	rc = rc ?: vrms_config_check_hosts(errand, birth->machine, blueprint->text, birth->plan);
-	if (rc < 0 || birth->machine->id == NULL || errand->options.no_start) {
+	rc = rc ?: check_unique(task, birth);
+	rc = rc ?: vrms_disks_check_unused(task, definition);
+	rc = rc ?: name_machine(task, birth);
+	rc = rc ?: vrms_config_check_hosts(task, birth->vm, definition->text, birth->plan);
+	if (rc < 0 || birth->vm->id == NULL || task->options.no_start) {
 		return rc;
 	}
-	vrms_resource_create(errand, birth->machine, blueprint, true, &deltas);
-	return vrms_commit_check_room(errand, &deltas, birth->machine);
+	vrms_resource_create(task, birth->vm, definition, true, &deltas);
+	return vrms_commit_check_room(task, &deltas, birth->vm);
 }
 
 /* ---- making */
 
-static int take_out(struct vrms_errand *errand, const char *name, const char *old)
+static int take_out(struct vrms_task *task, const char *name, const char *old)
 {
-	struct vrms_machine *machine = NULL;
-	int rc = vrms_machine_find(errand, name, &machine);
+	struct vrms_managed_vm *vm = NULL;
+	int rc = vrms_managed_vm_find(task, name, &vm);
 
 	(void)old;
-	if (rc == 0 && machine->id == NULL) {
-		rc = vrms_hosts_act(errand, machine, "state")
-			 ?: vrms_power_off(errand, machine, true);
-		return rc ?: vrms_hosts_act(errand, machine, "undefine");
+	if (rc == 0 && vm->id == NULL) {
+		rc = vrms_hosts_act(task, vm, "state") ?: vrms_power_off(task, vm, true);
+		return rc ?: vrms_hosts_act(task, vm, "undefine");
 	}
-	rc = rc ?: vrms_errand_refresh(errand);
-	rc = rc ?: vrms_power_off(errand, machine, true);
-	return rc ?: vrms_commit_one(errand, VRMS_DELTA_DELETE, machine->id);
+	rc = rc ?: vrms_task_refresh(task);
+	rc = rc ?: vrms_power_off(task, vm, true);
+	return rc ?: vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
 }
 
-static void conclude(struct vrms_errand *errand, const struct birth *birth)
+static void conclude(struct vrms_task *task, const struct birth *birth)
 {
-	const struct vrms_machine *machine = birth->machine;
-	const struct vrms_domain_xml *domain = birth->blueprint.domain;
+	const struct vrms_managed_vm *vm = birth->vm;
+	const struct vrms_domain_xml *domain = birth->definition.domain;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = machine->id == NULL && errand->options.backup != NULL
-		     ? vrms_backups_set_policy(errand, machine->name, errand->options.backup)
+	int rc = vm->id == NULL && task->options.backup != NULL
+		     ? vrms_backups_set_policy(task, vm->name, task->options.backup)
 		     : 0;
 
 	if (rc < 0 ||
-	    (strcmp(errand->options.backup ?: "no", "no") != 0 && vrms_backups_check(errand) < 0)) {
-		vrms_errand_say(errand, "notes", "--backup %s is not in force: %s",
-				errand->options.backup, errand->error->text);
+	    (strcmp(task->options.backup ?: "no", "no") != 0 && vrms_backups_check(task) < 0)) {
+		vrms_task_print(task, "notes", "--backup %s is not in force: %s",
+				task->options.backup, task->error->text);
 	}
-	vrms_disks_tell_raw_luns(errand, &birth->blueprint);
-	if (machine->id != NULL && (domain->has_tpm || domain->has_nvram)) {
-		vrms_errand_say(errand, "notes",
+	vrms_disks_warn_raw_luns(task, &birth->definition);
+	if (vm->id != NULL && (domain->has_tpm || domain->has_nvram)) {
+		vrms_task_print(task, "notes",
 				"UEFI variables and a TPM's state follow a fail-over only if they "
 				"are on shared storage");
 	}
-	if (machine->id != NULL && errand->options.dry_run == NULL) {
-		vrms_resource_create(errand, machine, &birth->blueprint, !errand->options.no_start,
+	if (vm->id != NULL && task->options.dry_run == NULL) {
+		vrms_resource_create(task, vm, &birth->definition, !task->options.no_start,
 				     &deltas);
-		vrms_commit_print(errand, &deltas);
+		vrms_commit_print(task, &deltas);
 	}
-	vrms_commit_relist(errand);
-	vrms_machine_tell(errand, machine, NULL);
+	vrms_commit_relist(task);
+	vrms_managed_vm_report(task, vm, NULL);
 }
 
 /* A copy of disks that were written meanwhile is of no use. */
-static int check_still_off(struct vrms_errand *errand, struct vrms_machine *original)
+static int check_still_off(struct vrms_task *task, struct vrms_managed_vm *original)
 {
-	if (original == NULL || !vrms_machine_is(original, "stopped")) {
+	if (original == NULL || !vrms_managed_vm_is(original, "stopped")) {
 		return 0;
 	}
-	int rc = original->id == NULL ? vrms_hosts_act(errand, original, "state") : 0;
+	int rc = original->id == NULL ? vrms_hosts_act(task, original, "state") : 0;
 
-	vrms_machine_locate(errand, original);
-	return rc < 0 || vrms_machine_is(original, "stopped")
+	vrms_managed_vm_locate(task, original);
+	return rc < 0 || vrms_managed_vm_is(original, "stopped")
 		   ? rc
-		   : vrms_error_set(errand->error, -EBUSY,
+		   : vrms_error_set(task->error, -EBUSY,
 				    "%s was started while its disks were copied", original->name);
 }
 
-static int bear(struct vrms_errand *errand, struct birth *birth)
+static int bear(struct vrms_task *task, struct birth *birth)
 {
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = check_all(errand, birth) ?: vrms_disks_make(errand, birth->plan, birth->original);
-	struct vrms_machine *machine = birth->machine;
+	int rc = check_all(task, birth) ?: vrms_disks_make(task, birth->plan, birth->original);
+	struct vrms_managed_vm *vm = birth->vm;
 
 	/* That each host has the folder does not prove that it is the same one. */
-	if (rc == 0 && json_object_size(birth->plan) > 0 && errand->options.dry_run == NULL) {
-		rc = vrms_config_check_hosts(errand, machine, birth->blueprint.text, NULL);
+	if (rc == 0 && json_object_size(birth->plan) > 0 && task->options.dry_run == NULL) {
+		rc = vrms_config_check_hosts(task, vm, birth->definition.text, NULL);
 	}
-	rc = rc < 0 || machine->id == NULL ? rc : vrms_errand_refresh(errand);
-	rc = rc ?: check_still_off(errand, birth->original);
-	rc = rc ?: vrms_errand_sleep(errand, 0);
-	rc = rc ?: vrms_config_put(errand, machine, birth->blueprint.text, NULL);
-	if (rc == 0 && machine->id != NULL) {
-		vrms_resource_create(errand, machine, &birth->blueprint, !errand->options.no_start,
+	rc = rc < 0 || vm->id == NULL ? rc : vrms_task_refresh(task);
+	rc = rc ?: check_still_off(task, birth->original);
+	rc = rc ?: vrms_task_sleep(task, 0);
+	rc = rc ?: vrms_config_put(task, vm, birth->definition.text, NULL);
+	if (rc == 0 && vm->id != NULL) {
+		vrms_resource_create(task, vm, &birth->definition, !task->options.no_start,
 				     &deltas);
-		rc = vrms_commit(errand, &deltas, true);
+		rc = vrms_commit(task, &deltas, true);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_errand_push_undo(
-	    errand, (struct vrms_errand_undo){
-			take_out, machine->name,
-			.by_hand = vrms_errand_text(errand, "vrms vm remove --force %s",
-						    vrms_errand_argument(errand, machine->name))});
-	if (!errand->options.no_start) {
-		rc = machine->id != NULL ? vrms_power_await(errand, machine)
-					 : vrms_hosts_act(errand, machine, "start");
+	vrms_task_push_undo(task, (struct vrms_task_undo){take_out, vm->name,
+							  .by_hand = vrms_task_text(
+							      task, "vrms vm remove --force %s",
+							      vrms_task_argument(task, vm->name))});
+	if (!task->options.no_start) {
+		rc =
+		    vm->id != NULL ? vrms_power_await(task, vm) : vrms_hosts_act(task, vm, "start");
 	}
 	if (rc < 0) {
-		return vrms_error_wrap(errand->error, -EIO, "%s is not added", machine->name);
+		return vrms_error_wrap(task->error, -EIO, "%s is not added", vm->name);
 	}
-	conclude(errand, birth);
+	conclude(task, birth);
 	return 0;
 }
 
@@ -221,180 +217,178 @@ static bool is_file(const char *word)
 	return strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0;
 }
 
-static int draft(struct vrms_errand *errand, struct vrms_blueprint *blueprint, bool is_windows)
+static int draft(struct vrms_task *task, struct vrms_xml_edit *definition, bool is_windows)
 {
-	const char *word = errand->words[0];
+	const char *word = task->words[0];
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	json_t *model = NULL;
 
-	if (is_file(word) && errand->options.virt_type != NULL) {
-		return vrms_error_set(errand->error, -EINVAL, "--virt-type: %s has its own", word);
+	if (is_file(word) && task->options.virt_type != NULL) {
+		return vrms_error_set(task->error, -EINVAL, "--virt-type: %s has its own", word);
 	}
 	if (is_file(word)) {
-		return vrms_text_read_some(word, VRMS_DOMAIN_XML_BYTES_MAX, &text, errand->error)
-			   ?: vrms_blueprint_open(blueprint, text, word, errand->error);
+		return vrms_text_read_some(word, VRMS_DOMAIN_XML_BYTES_MAX, &text, task->error)
+			   ?: vrms_xml_edit_open(definition, text, word, task->error);
 	}
-	if (errand->options.memory_bytes == 0) {
+	if (task->options.memory_bytes == 0) {
 		return vrms_error_set(
-		    errand->error, -EINVAL,
+		    task->error, -EINVAL,
 		    "a new VM needs --memory; the name of a file has a '/' or ends in .xml");
 	}
-	int rc = check_name(errand, word)
-		     ?: vrms_hosts_ask(errand, NULL, NULL,
+	int rc = check_name(task, word)
+		     ?: vrms_hosts_ask(task, NULL, NULL,
 				       json_pack("{ss ss*}", "verb", "model", "type",
-						 errand->options.virt_type),
+						 task->options.virt_type),
 				       &model);
 
-	if (rc == 0 && errand->options.virt_type == NULL &&
+	if (rc == 0 && task->options.virt_type == NULL &&
 	    strcmp(vrms_field_text(model, "type"), "kvm") != 0) {
-		vrms_errand_say(errand, "notes", "this host has no KVM: %s is emulated, and slow",
+		vrms_task_print(task, "notes", "this host has no KVM: %s is emulated, and slow",
 				word);
 	}
 	return rc
-		   ?: vrms_blueprint_begin(blueprint,
-					   &(struct vrms_blueprint_model){
-					       word, vrms_field_text(model, "type"),
-					       vrms_field_text(model, "arch"),
-					       vrms_field_text(model, "machine"), is_windows},
-					   errand->error);
+		   ?: vrms_xml_edit_new_domain(definition,
+					       &(struct vrms_xml_edit_model){
+						   word, vrms_field_text(model, "type"),
+						   vrms_field_text(model, "arch"),
+						   vrms_field_text(model, "machine"), is_windows},
+					       task->error);
 }
 
-int vrms_work_add(struct vrms_errand *errand)
+int vrms_work_add(struct vrms_task *task)
 {
-	const struct vrms_errand_options *options = &errand->options;
-	struct birth birth VRMS_CLEANUP(birth_done) = {.plan =
-							   vrms_errand_keep(errand, json_object())};
+	const struct vrms_task_options *options = &task->options;
+	struct birth birth VRMS_CLEANUP(birth_done) = {.plan = vrms_task_own(task, json_object())};
 	bool is_windows = strncasecmp(options->os ?: "", "win", 3) == 0;
-	int rc = vrms_machines_open(errand) ?: draft(errand, &birth.blueprint, is_windows);
+	int rc = vrms_managed_vms_open(task) ?: draft(task, &birth.definition, is_windows);
 
-	if (rc == 0 && errand->cib == NULL && errand->machines != NULL) {
-		rc = vrms_errand_confirm(
-		    errand,
+	if (rc == 0 && task->cib == NULL && task->vms != NULL) {
+		rc = vrms_task_confirm(
+		    task,
 		    "Pacemaker does not answer on this host, so the VM would be libvirt's alone");
 	}
 	rc = rc
-		 ?: vrms_blueprint_resize(&birth.blueprint, options->memory_bytes >> 20,
-					  options->cpu_count, errand->error);
-	rc = rc ?: vrms_disks_plan_new(errand, &birth.blueprint, is_windows, birth.plan);
+		 ?: vrms_xml_edit_resize(&birth.definition, options->memory_bytes >> 20,
+					 options->cpu_count, task->error);
+	rc = rc ?: vrms_disks_plan_new(task, &birth.definition, is_windows, birth.plan);
 	if (rc < 0) {
 		return rc;
 	}
 	for (size_t i = 0; i < options->nets.count; i++) {
-		vrms_blueprint_add_net(&birth.blueprint, options->nets.rows[i], is_windows);
+		vrms_xml_edit_add_net(&birth.definition, options->nets.rows[i], is_windows);
 	}
 	if (!options
 		 ->no_watchdog) { /* a cluster sees the pause, counts it, and starts the VM anew */
-		vrms_blueprint_add_watchdog(&birth.blueprint,
-					    errand->cib != NULL ? "pause" : "reset");
+		vrms_xml_edit_add_watchdog(&birth.definition,
+					   task->cib != NULL ? "pause" : "reset");
 	}
 	if (!options->no_agent) {
-		vrms_blueprint_add_agent(&birth.blueprint);
+		vrms_xml_edit_add_agent(&birth.definition);
 	}
-	return bear(errand, &birth);
+	return bear(task, &birth);
 }
 
 /* ---- clone */
 
-int vrms_work_clone(struct vrms_errand *errand)
+int vrms_work_clone(struct vrms_task *task)
 {
-	struct birth birth VRMS_CLEANUP(birth_done) = {.plan =
-							   vrms_errand_keep(errand, json_object())};
-	const char *name = errand->words[1];
-	int rc = check_name(errand, name) ?: vrms_machine_open(errand, &birth.original);
+	struct birth birth VRMS_CLEANUP(birth_done) = {.plan = vrms_task_own(task, json_object())};
+	const char *name = task->words[1];
+	int rc = check_name(task, name) ?: vrms_managed_vm_open(task, &birth.original);
 
-	rc = rc ?: vrms_machine_check_here(errand, birth.original);
-	if (rc == 0 && !vrms_machine_is(birth.original, "stopped")) {
-		rc = errand->options.running
-			 ? vrms_backups_check(errand)
+	rc = rc ?: vrms_managed_vm_check_local(task, birth.original);
+	if (rc == 0 && !vrms_managed_vm_is(birth.original, "stopped")) {
+		rc = task->options.running
+			 ? vrms_backups_check(task)
 			 : vrms_error_set(
-			       errand->error, -EBUSY,
+			       task->error, -EBUSY,
 			       "%s runs: stop it, or --running clones it from a restore point",
 			       birth.original->name);
 	}
-	rc = rc ?: vrms_machine_read(errand, birth.original, &birth.blueprint);
-	rc = rc ?: vrms_disks_plan_copies(errand, &birth.blueprint, name, birth.plan);
+	rc = rc ?: vrms_managed_vm_read(task, birth.original, &birth.definition);
+	rc = rc ?: vrms_disks_plan_copies(task, &birth.definition, name, birth.plan);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_blueprint_rename(&birth.blueprint, name);
-	return bear(errand, &birth);
+	vrms_xml_edit_rename(&birth.definition, name);
+	return bear(task, &birth);
 }
 
 /* ---- import */
 
 /* Held until Pacemaker has found it running, and is known to leave it so.  There is no undo:
  * Pacemaker stops a resource that is deleted. */
-static int hand_over(struct vrms_errand *errand, const struct birth *birth)
+static int hand_over(struct vrms_task *task, const struct birth *birth)
 {
-	struct vrms_machine *machine = birth->machine;
+	struct vrms_managed_vm *vm = birth->vm;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	bool runs = !errand->options.no_start;
+	bool runs = !task->options.no_start;
 
-	vrms_resource_create(errand, machine, &birth->blueprint, runs, &deltas);
+	vrms_resource_create(task, vm, &birth->definition, runs, &deltas);
 	if (runs) {
-		VRMS_DELTA(&deltas, HOLD, machine->id);
+		VRMS_DELTA(&deltas, HOLD, vm->id);
 	}
-	int rc = vrms_commit(errand, &deltas, true);
+	int rc = vrms_commit(task, &deltas, true);
 
 	if (rc < 0 || !runs) {
 		return rc;
 	}
-	errand->undo_count = 0;
-	rc = vrms_commit_await(errand, machine, "looking for", vrms_commit_is_settled, NULL);
-	machine->is_chosen = false; /* that it would move is asked about, too */
-	VRMS_DELTA(&deltas, UNHOLD, machine->id);
-	rc = rc ?: vrms_commit(errand, &deltas, errand->options.dry_run == NULL);
+	task->undo_count = 0;
+	rc = vrms_commit_await(task, vm, "looking for", vrms_commit_is_settled, NULL);
+	vm->is_chosen = false; /* that it would move is asked about, too */
+	VRMS_DELTA(&deltas, UNHOLD, vm->id);
+	rc = rc ?: vrms_commit(task, &deltas, task->options.dry_run == NULL);
 	return rc == 0
 		   ? 0
 		   : vrms_error_wrap(
-			 errand->error, rc,
+			 task->error, rc,
 			 "%s runs on untouched; its resource is held until \"vrms vm resume %s\"",
-			 machine->name, machine->id);
+			 vm->name, vm->id);
 }
 
-int vrms_work_import(struct vrms_errand *errand)
+int vrms_work_import(struct vrms_task *task)
 {
 	struct birth birth VRMS_CLEANUP(birth_done) = {0};
 	json_t *look = NULL;
-	int rc = vrms_machine_open(errand, &birth.imported);
-	struct vrms_machine *old = birth.imported;
+	int rc = vrms_managed_vm_open(task, &birth.imported);
+	struct vrms_managed_vm *old = birth.imported;
 
-	if (rc < 0 || errand->cib == NULL || old->id != NULL) {
+	if (rc < 0 || task->cib == NULL || old->id != NULL) {
 		return rc
-			   ?: vrms_error_set(errand->error, -EINVAL, "%s: %s", old->name,
+			   ?: vrms_error_set(task->error, -EINVAL, "%s: %s", old->name,
 					     old->id != NULL
 						 ? "the VM is a resource already"
 						 : "no cluster runs here that could take it");
 	}
-	errand->options.no_start = vrms_machine_is(old, "stopped");
-	rc = vrms_machine_check_here(errand, old)
-		 ?: vrms_hosts_ask(errand, old, NULL, VRMS_VERB("look"), &look);
+	task->options.no_start = vrms_managed_vm_is(old, "stopped");
+	rc = vrms_managed_vm_check_local(task, old)
+		 ?: vrms_hosts_ask(task, old, NULL, VRMS_REQUEST("look"), &look);
 	if (rc == 0 && (json_is_true(json_object_get(look, "saved")) ||
 			vrms_field_int(look, "snapshots") > 0)) {
 		return vrms_error_set(
-		    errand->error, -EBUSY,
+		    task->error, -EBUSY,
 		    "libvirt has saved memory or snapshots of %s, which a cluster would lose: "
 		    "start it, or delete them (virsh snapshot-delete)",
 		    old->name);
 	}
 	rc = rc
-		 ?: vrms_blueprint_open(&birth.blueprint, vrms_field_text(look, "definition"),
-					old->name, errand->error);
-	rc = rc ?: check_all(errand, &birth);
-	rc = rc ?: vrms_config_put(errand, birth.machine, birth.blueprint.text, NULL);
-	rc = rc ?: hand_over(errand, &birth);
+		 ?: vrms_xml_edit_open(&birth.definition, vrms_field_text(look, "definition"),
+				       old->name, task->error);
+	rc = rc ?: check_all(task, &birth);
+	rc = rc ?: vrms_config_put(task, birth.vm, birth.definition.text, NULL);
+	rc = rc ?: hand_over(task, &birth);
 	if (rc < 0) {
 		return rc;
 	}
 	/* Libvirt deletes the TPM's state at the end of a transient domain that does not say to
 	 * keep it; then the agent undefines it, before its next start. */
 	if (json_is_true(json_object_get(look, "persistent")) &&
-	    !birth.blueprint.domain->loses_tpm_state &&
-	    vrms_hosts_act(errand, old, "undefine") < 0) {
-		vrms_errand_say(errand, "notes",
+	    !birth.definition.domain->loses_tpm_state &&
+	    vrms_hosts_act(task, old, "undefine") < 0) {
+		vrms_task_print(task, "notes",
 				"libvirt's own definition stays; never start it by virsh: %s",
-				errand->error->text);
+				task->error->text);
 	}
-	conclude(errand, &birth);
+	conclude(task, &birth);
 	return 0;
 }

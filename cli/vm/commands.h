@@ -8,36 +8,36 @@
 #include "cli/vm/commit.h"
 
 /* power.c */
-vrms_errand_work vrms_work_start, vrms_work_stop, vrms_work_restart, vrms_work_pause,
+vrms_task_work vrms_work_start, vrms_work_stop, vrms_work_restart, vrms_work_pause,
     vrms_work_resume;
 
 /* Start and stop the machine and those chosen behind it, and wait; they print no result. */
-VRMS_MUST_CHECK int vrms_power_on(struct vrms_errand *errand, struct vrms_machine *first);
-VRMS_MUST_CHECK int vrms_power_off(struct vrms_errand *errand, struct vrms_machine *first,
+VRMS_MUST_CHECK int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first);
+VRMS_MUST_CHECK int vrms_power_off(struct vrms_task *task, struct vrms_managed_vm *first,
 				   bool force);
 
 /* Waits until a resource runs, and tells why when it does not. */
-VRMS_MUST_CHECK int vrms_power_await(struct vrms_errand *errand, struct vrms_machine *machine);
+VRMS_MUST_CHECK int vrms_power_await(struct vrms_task *task, struct vrms_managed_vm *vm);
 
 /* Stops a resource and starts it on that host. */
-VRMS_MUST_CHECK int vrms_power_cycle(struct vrms_errand *errand, struct vrms_machine *machine,
+VRMS_MUST_CHECK int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm,
 				     const char *host, bool force);
 
 /* When a constraint for that operation may end: after its time-out, and some minutes more. */
-const char *vrms_power_deadline(struct vrms_errand *errand, const struct vrms_machine *machine,
+const char *vrms_power_deadline(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				const char *operation);
 
 /* list.c; a table is an array of rows of eight texts at most, and is not printed with --json. */
-vrms_errand_work vrms_work_list;
-void vrms_list_print(const struct vrms_errand *errand, const json_t *table);
+vrms_task_work vrms_work_list;
+void vrms_list_print(const struct vrms_task *task, const json_t *table);
 
-vrms_errand_work vrms_work_migrate;
-vrms_errand_work vrms_work_console;
+vrms_task_work vrms_work_migrate;
+vrms_task_work vrms_work_console;
 
-vrms_errand_work vrms_work_show, vrms_work_log;
-vrms_errand_work vrms_work_add, vrms_work_import, vrms_work_clone;
-vrms_errand_work vrms_work_edit;
-vrms_errand_work vrms_work_remove;
-vrms_errand_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_revert;
+vrms_task_work vrms_work_show, vrms_work_log;
+vrms_task_work vrms_work_add, vrms_work_import, vrms_work_clone;
+vrms_task_work vrms_work_edit;
+vrms_task_work vrms_work_remove;
+vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_revert;
 
 #endif

@@ -12,48 +12,46 @@
 /* Makes the change in one patch and empties the list; --dry-run prints it.
  * asks: tells first what would stop or move that the admin did not name, and asks; sets the
  * errand's forecast.  -ECANCELED: refused; -EBUSY: it has a move, and somebody else moves VMs. */
-VRMS_MUST_CHECK int vrms_commit(struct vrms_errand *errand, struct vrms_deltas *deltas, bool asks);
+VRMS_MUST_CHECK int vrms_commit(struct vrms_task *task, struct vrms_deltas *deltas, bool asks);
 
 /* Only tells and asks as vrms_commit() does; nothing is changed. */
-VRMS_MUST_CHECK int vrms_commit_ask(struct vrms_errand *errand, const struct vrms_deltas *deltas);
+VRMS_MUST_CHECK int vrms_commit_ask(struct vrms_task *task, const struct vrms_deltas *deltas);
 
 /* vrms_commit() for one delta that needs nothing but a resource, without asking. */
-VRMS_MUST_CHECK int vrms_commit_one(struct vrms_errand *errand, enum vrms_delta_kind kind,
+VRMS_MUST_CHECK int vrms_commit_one(struct vrms_task *task, enum vrms_delta_kind kind,
 				    const char *resource);
 
 /* Prints the change as commands. */
-void vrms_commit_print(struct vrms_errand *errand, const struct vrms_deltas *deltas);
+void vrms_commit_print(struct vrms_task *task, const struct vrms_deltas *deltas);
 
 /* *cib, the errand's or an earlier result, becomes the cluster at rest after the change. */
-VRMS_MUST_CHECK int vrms_commit_foresee(struct vrms_errand *errand,
-					const struct vrms_deltas *deltas, const char **cib);
+VRMS_MUST_CHECK int vrms_commit_foresee(struct vrms_task *task, const struct vrms_deltas *deltas,
+					const char **cib);
 
 /* Where the resource runs in such a CIB; "": nowhere. */
-const char *vrms_commit_host_in(struct vrms_errand *errand, const char *cib, const char *resource);
+const char *vrms_commit_host_in(struct vrms_task *task, const char *cib, const char *resource);
 
 /* Did it come there by a live migration? */
 bool vrms_commit_has_migrated(const char *cib, const char *resource);
 
 /* Tells why it runs nowhere there. */
-void vrms_commit_explain(struct vrms_errand *errand, const char *cib, const char *resource);
+void vrms_commit_explain(struct vrms_task *task, const char *cib, const char *resource);
 
 /* -ENOSPC unless it runs after the change; asks when the cluster then survives no loss of a host.
  */
-VRMS_MUST_CHECK int vrms_commit_check_room(struct vrms_errand *errand,
-					   const struct vrms_deltas *deltas,
-					   const struct vrms_machine *machine);
+VRMS_MUST_CHECK int vrms_commit_check_room(struct vrms_task *task, const struct vrms_deltas *deltas,
+					   const struct vrms_managed_vm *vm);
 
 /* 1: it is so; 0: not yet; or an error.  The CIB and the machine's state are fresh. */
-typedef int vrms_commit_test(struct vrms_errand *errand, struct vrms_machine *machine,
-			     void *context);
+typedef int vrms_commit_test(struct vrms_task *task, struct vrms_managed_vm *vm, void *context);
 
 /* Waits for a resource as long as Pacemaker works.  what: for the line of progress; NULL: the test
- * writes that.  VRMS_ERRAND_NOT_SO: Pacemaker has nothing left to do, or --timeout; -EINTR. */
-VRMS_MUST_CHECK int vrms_commit_await(struct vrms_errand *errand, struct vrms_machine *machine,
+ * writes that.  VRMS_TASK_NOT_SO: Pacemaker has nothing left to do, or --timeout; -EINTR. */
+VRMS_MUST_CHECK int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm,
 				      const char *what, vrms_commit_test *test, void *context);
 
 /* Has Pacemaker nothing to do? */
-bool vrms_commit_is_idle(const struct vrms_errand *errand);
+bool vrms_commit_is_idle(const struct vrms_task *task);
 
 /* Tests: it runs; it runs nowhere (context: a bool, it ran well before); it runs, nothing of it has
  * failed, and Pacemaker is idle. */
@@ -61,6 +59,6 @@ vrms_commit_test vrms_commit_is_running, vrms_commit_is_stopped, vrms_commit_is_
 
 /* Brings the fail-over lists up to date where the CIB has some; the last thing that a command does.
  */
-void vrms_commit_relist(struct vrms_errand *errand);
+void vrms_commit_relist(struct vrms_task *task);
 
 #endif

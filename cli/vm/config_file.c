@@ -9,42 +9,41 @@
 #include "cli/domain/explain.h"
 #include "common/file.h"
 
-static bool may_get(struct vrms_errand *errand, const struct vrms_machine *machine,
-		    const char *host)
+static bool may_get(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host)
 {
-	int resource = vrms_machine_resource(errand, machine);
+	int resource = vrms_managed_vm_resource(task, vm);
 
-	if (machine->id == NULL) {
-		return strcmp(host, machine->host) == 0;
+	if (vm->id == NULL) {
+		return strcmp(host, vm->host) == 0;
 	}
-	if (errand->options.only != NULL) {
-		return strstr(vrms_errand_text(errand, ",%s,", errand->options.only),
-			      vrms_errand_text(errand, ",%s,", host)) != NULL;
+	if (task->options.only != NULL) {
+		return strstr(vrms_task_text(task, ",%s,", task->options.only),
+			      vrms_task_text(task, ",%s,", host)) != NULL;
 	}
-	int node = vrms_cib_find_node(errand->cib, host);
+	int node = vrms_cib_find_node(task->cib, host);
 
-	return node >= 0 && (resource < 0 || !vrms_why_is_banned(errand->cib, resource, node));
+	return node >= 0 && (resource < 0 || !vrms_explain_is_banned(task->cib, resource, node));
 }
 
-static int conclude(struct vrms_errand *errand, const json_t *problems, const char *text)
+static int conclude(struct vrms_task *task, const json_t *problems, const char *text)
 {
-	vrms_errand_say_all(errand, "reasons", problems);
-	return json_array_size(problems) == 0 || errand->options.force
+	vrms_task_print_all(task, "reasons", problems);
+	return json_array_size(problems) == 0 || task->options.force
 		   ? 0
-		   : vrms_error_set(errand->error, -ENODEV, "%s", text);
+		   : vrms_error_set(task->error, -ENODEV, "%s", text);
 }
 
-static void tell_unchecked(struct vrms_errand *errand, const struct vrms_machine *machine,
+static void tell_unchecked(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   const json_t *answers)
 {
-	for (int i = 0; errand->cib != NULL && i < vrms_cib_node_count(errand->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(errand->cib, i);
+	for (int i = 0; task->cib != NULL && i < vrms_cib_node_count(task->cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
 		bool is_afar =
 		    json_is_true(json_object_get(json_object_get(answers, node->name), "afar"));
 
 		if ((is_afar || !node->is_online) && node->kind != VRMS_CIB_NODE_GUEST &&
-		    may_get(errand, machine, node->name)) {
-			vrms_errand_say(errand, "notes", "%s %s", node->name,
+		    may_get(task, vm, node->name)) {
+			vrms_task_print(task, "notes", "%s %s", node->name,
 					is_afar
 					    ? "has no vrmsd: its files and bridges were not checked"
 					    : "is offline and was not checked");
@@ -52,150 +51,145 @@ static void tell_unchecked(struct vrms_errand *errand, const struct vrms_machine
 	}
 }
 
-int vrms_config_check_hosts(struct vrms_errand *errand, const struct vrms_machine *machine,
+int vrms_config_check_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			    const char *xml, json_t *planned)
 {
 	json_auto_t *problems = json_array();
 	const char *host;
 	int sharing = 0, count = 0;
 
-	vrms_errand_progress(errand, "asking the hosts");
-	json_t *answers = vrms_hosts_ask_all(errand, machine,
-					     vrms_hosts_fit_request(errand, machine, xml, planned));
+	vrms_task_progress(task, "asking the hosts");
+	json_t *answers =
+	    vrms_hosts_ask_all(task, vm, vrms_hosts_fit_request(task, vm, xml, planned));
 	json_t *home = NULL, *fit;
 
 	json_object_foreach(answers, host, fit)
 	{
-		if (may_get(errand, machine, host)) {
+		if (may_get(task, vm, host)) {
 			home = home ?: fit;
-			vrms_hosts_judge_fit(host, fit, home, problems);
+			vrms_hosts_add_problems(host, fit, home, problems);
 			sharing += json_equal(json_object_get(fit, "unshared"),
 					      json_object_get(home, "unshared"));
 			count++;
 		}
 	}
-	if (json_object_size(planned) == 0 || errand->options.dry_run != NULL) {
-		tell_unchecked(errand, machine, answers);
+	if (json_object_size(planned) == 0 || task->options.dry_run != NULL) {
+		tell_unchecked(task, vm, answers);
 	}
 	/* Hosts that are containers of one kernel share a local file system, which libvirt cannot
 	 * know. */
 	if (count > 1 && sharing == count &&
 	    json_object_size(json_object_get(home, "unshared")) > 0) {
-		json_object_update_missing_new(machine->params,
+		json_object_update_missing_new(vm->params,
 					       json_pack("{ss}", "migrate_options", "--unsafe"));
 	}
-	return conclude(errand, problems,
-			vrms_errand_text(errand, "%s can run %s%s",
-					 count > 1 ? "not every host" : "no host", machine->name,
-					 count > 1 ? "; --only NODE,... keeps it to the others"
-						   : ""));
+	return conclude(task, problems,
+			vrms_task_text(task, "%s can run %s%s",
+				       count > 1 ? "not every host" : "no host", vm->name,
+				       count > 1 ? "; --only NODE,... keeps it to the others"
+						 : ""));
 }
 
 /* The name under which vrmsd spreads the file; NULL: it does not. */
-static const char *spread_name(struct vrms_errand *errand, const char *path)
+static const char *spread_name(struct vrms_task *task, const char *path)
 {
 	const char *file = basename(path);
 	const char *name =
-	    vrms_errand_text(errand, "%.*s", (int)((strrchr(file, '.') ?: file) - file), file);
+	    vrms_task_text(task, "%.*s", (int)((strrchr(file, '.') ?: file) - file), file);
 
-	return strcmp(path, vrms_errand_text(errand, VRMS_DEFINITIONS_FOLDER "/%s.xml", name)) == 0
+	return strcmp(path, vrms_task_text(task, VRMS_DEFINITIONS_FOLDER "/%s.xml", name)) == 0
 		   ? name
 		   : NULL;
 }
 
 /* xml NULL: removes it. */
-static int write_file(struct vrms_errand *errand, const char *path, const char *xml)
+static int write_file(struct vrms_task *task, const char *path, const char *xml)
 {
-	const char *name = spread_name(errand, path);
+	const char *name = spread_name(task, path);
 	char *real VRMS_CLEANUP(vrms_freep) = realpath(path, NULL);
 	struct stat status;
 
 	if (name != NULL) {
-		return xml != NULL ? vrms_definitions_put(name, xml, NULL, errand->error)
-				   : vrms_definitions_remove(name, NULL, errand->error);
+		return xml != NULL ? vrms_definitions_put(name, xml, NULL, task->error)
+				   : vrms_definitions_remove(name, NULL, task->error);
 	}
 	if (xml == NULL) {
-		return unlink(path) < 0 ? vrms_error_errno(errand->error, -errno, "%s", path) : 0;
+		return unlink(path) < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
 	}
 	return vrms_file_write(real ?: path, xml, strlen(xml),
 			       stat(path, &status) == 0 ? status.st_mode & 0777 : 0600,
-			       errand->error);
+			       task->error);
 }
 
 /* A host without vrmsd cannot be asked; it has a shared file, perhaps, but never a spread one. */
-static int check_copies(struct vrms_errand *errand, const struct vrms_machine *machine,
-			const char *xml)
+static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *xml)
 {
-	json_t *answers = vrms_hosts_ask_all(errand, machine,
+	json_t *answers = vrms_hosts_ask_all(task, vm,
 					     json_pack("{ss ss ss}", "verb", "compare", "path",
-						       machine->config, "xml", xml)),
+						       vm->config, "xml", xml)),
 	       *answer;
 	json_auto_t *problems = json_array();
 	const char *host;
 
 	json_object_foreach(answers, host, answer)
 	{
-		if (may_get(errand, machine, host) &&
-		    (spread_name(errand, machine->config) != NULL ||
-		     !json_is_true(json_object_get(answer, "afar")))) {
-			vrms_hosts_judge_fit(host, answer, NULL, problems);
+		if (may_get(task, vm, host) && (spread_name(task, vm->config) != NULL ||
+						!json_is_true(json_object_get(answer, "afar")))) {
+			vrms_hosts_add_problems(host, answer, NULL, problems);
 		}
 	}
 	return conclude(
-	    errand, problems,
+	    task, problems,
 	    "the definition has not reached every host; --force leaves the copying to you");
 }
 
-int vrms_config_put(struct vrms_errand *errand, const struct vrms_machine *machine, const char *xml,
+int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *xml,
 		    const char *old)
 {
-	const char *path = machine->config;
+	const char *path = vm->config;
 
-	if (machine->id != NULL && old == NULL && access(path, F_OK) == 0) {
-		return vrms_error_set(errand->error, -EEXIST, "%s exists already", path);
+	if (vm->id != NULL && old == NULL && access(path, F_OK) == 0) {
+		return vrms_error_set(task->error, -EEXIST, "%s exists already", path);
 	}
-	if (errand->options.dry_run != NULL) {
-		vrms_errand_say(errand, "commands", "%s <<'END OF XML'%s",
-				machine->id == NULL
+	if (task->options.dry_run != NULL) {
+		vrms_task_print(task, "commands", "%s <<'END OF XML'%s",
+				vm->id == NULL
 				    ? "virsh define /dev/stdin"
-				    : vrms_errand_text(errand, "cat >%s",
-						       vrms_errand_quote(errand, path)),
-				machine->id == NULL ? "" : " # for every host");
-		vrms_errand_say_lines(errand, "commands",
-				      vrms_errand_text(errand, "%s\nEND OF XML", xml));
+				    : vrms_task_text(task, "cat >%s", vrms_task_quote(task, path)),
+				vm->id == NULL ? "" : " # for every host");
+		vrms_task_print_lines(task, "commands",
+				      vrms_task_text(task, "%s\nEND OF XML", xml));
 		return 0;
 	}
-	if (machine->id == NULL) {
-		return vrms_hosts_ask(errand, machine, machine->host,
+	if (vm->id == NULL) {
+		return vrms_hosts_ask(task, vm, vm->host,
 				      json_pack("{ss ss}", "verb", "define", "xml", xml), NULL);
 	}
-	int rc = write_file(errand, path, xml);
+	int rc = write_file(task, path, xml);
 
 	if (rc < 0) {
 		return rc != -ECONNREFUSED || old != NULL
 			   ? rc
-			   : vrms_error_wrap(errand->error, rc,
+			   : vrms_error_wrap(task->error, rc,
 					     "name a shared folder by --config-folder, for nothing "
 					     "spreads the definition");
 	}
-	vrms_errand_push_undo(errand,
-			      (struct vrms_errand_undo){
-				  write_file, path, old,
-				  old == NULL
-				      ? vrms_errand_text(errand, "rm %s # on every host",
-							 vrms_errand_quote(errand, path))
-				      : vrms_errand_text(errand,
-							 "vrms vm edit %s # back to what it was",
-							 machine->id)});
-	return check_copies(errand, machine, xml);
+	vrms_task_push_undo(
+	    task,
+	    (struct vrms_task_undo){
+		write_file, path, old,
+		old == NULL
+		    ? vrms_task_text(task, "rm %s # on every host", vrms_task_quote(task, path))
+		    : vrms_task_text(task, "vrms vm edit %s # back to what it was", vm->id)});
+	return check_copies(task, vm, xml);
 }
 
-int vrms_config_remove(struct vrms_errand *errand, const char *path)
+int vrms_config_remove(struct vrms_task *task, const char *path)
 {
-	if (spread_name(errand, path) == NULL) {
-		vrms_errand_say(errand, "notes", "%s stays: vrmsd does not keep it", path);
+	if (spread_name(task, path) == NULL) {
+		vrms_task_print(task, "notes", "%s stays: vrmsd does not keep it", path);
 		return 0;
 	}
-	return errand->options.dry_run != NULL ? vrms_errand_call(errand, VRMS_ARGV("rm", path))
-					       : write_file(errand, path, NULL);
+	return task->options.dry_run != NULL ? vrms_task_call(task, VRMS_ARGV("rm", path))
+					     : write_file(task, path, NULL);
 }

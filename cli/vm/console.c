@@ -4,13 +4,13 @@
 #include "cli/domain/hosts.h"
 
 /* The tunnel stays for as long as the viewer uses it. */
-static int print_viewer(struct vrms_errand *errand, const struct vrms_machine *machine)
+static int print_viewer(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	struct vrms_blueprint live VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	json_t *look = NULL;
-	int rc = vrms_hosts_ask(errand, machine, machine->host, VRMS_VERB("look"), &look)
-		     ?: vrms_blueprint_open(&live, vrms_field_text(look, "live"), machine->name,
-					    errand->error);
+	int rc =
+	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look)
+		?: vrms_xml_edit_open(&live, vrms_field_text(look, "live"), vm->name, task->error);
 	const xmlNode *screen = vrms_xml_child(live.devices, "graphics");
 	const char *address = vrms_xml_get(screen, "listen") ?: "127.0.0.1",
 		   *socket = vrms_xml_get(screen, "socket");
@@ -19,69 +19,67 @@ static int print_viewer(struct vrms_errand *errand, const struct vrms_machine *m
 	if (rc < 0 || port <= 0) {
 		return rc
 			   ?: vrms_error_set(
-				  errand->error, -ENODEV,
+				  task->error, -ENODEV,
 				  "%s has no screen (<graphics>); --serial opens its serial line",
-				  machine->name);
+				  vm->name);
 	}
 	const char *end =
 	    socket
-		?: vrms_errand_text(errand, strchr(address, ':') != NULL ? "[%s]:%ld" : "%s:%ld",
-				    address, port);
+		?: vrms_task_text(task, strchr(address, ':') != NULL ? "[%s]:%ld" : "%s:%ld",
+				  address, port);
 
-	vrms_errand_say(errand, "commands",
+	vrms_task_print(task, "commands",
 			"ssh -f -o ExitOnForwardFailure=yes -L %ld:%s %s sleep 10 && remote-viewer "
 			"%s://localhost:%ld",
-			port, vrms_errand_quote(errand, end),
-			vrms_errand_quote(errand, machine->host),
+			port, vrms_task_quote(task, end), vrms_task_quote(task, vm->host),
 			vrms_xml_has(screen, "type", "spice") ? "spice" : "vnc", port);
 	return 0;
 }
 
 /* 1: the console has ended because the VM left its host, and it runs on another now. */
-static int follow(struct vrms_errand *errand, struct vrms_machine *machine)
+static int follow(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	const char *before = machine->host;
+	const char *before = vm->host;
 
-	if (machine->id == NULL || vrms_errand_refresh(errand) < 0) {
+	if (vm->id == NULL || vrms_task_refresh(task) < 0) {
 		return 0;
 	}
-	vrms_machine_locate(errand, machine);
-	if (!vrms_machine_is(machine, "migrating") && !vrms_machine_is(machine, "lost") &&
-	    strcmp(machine->host ?: before, before) == 0) {
+	vrms_managed_vm_locate(task, vm);
+	if (!vrms_managed_vm_is(vm, "migrating") && !vrms_managed_vm_is(vm, "lost") &&
+	    strcmp(vm->host ?: before, before) == 0) {
 		return 0;
 	}
-	return vrms_commit_await(errand, machine, "moving", vrms_commit_is_running, NULL)
-		   ?: strcmp(machine->host, before) != 0;
+	return vrms_commit_await(task, vm, "moving", vrms_commit_is_running, NULL)
+		   ?: strcmp(vm->host, before) != 0;
 }
 
-int vrms_work_console(struct vrms_errand *errand)
+int vrms_work_console(struct vrms_task *task)
 {
-	struct vrms_machine *machine = NULL;
-	const char *argv[VRMS_HOSTS_WORDS_MAX];
-	int rc = errand->options.vnc && errand->options.serial
-		     ? vrms_error_set(errand->error, -EINVAL, "one of --serial and --vnc")
-		     : vrms_machine_open(errand, &machine);
+	struct vrms_managed_vm *vm = NULL;
+	const char *argv[VRMS_HOSTS_ARGS_MAX];
+	int rc = task->options.vnc && task->options.serial
+		     ? vrms_error_set(task->error, -EINVAL, "one of --serial and --vnc")
+		     : vrms_managed_vm_open(task, &vm);
 
-	if (rc == 0 && vrms_machine_is(machine, "stopped")) {
-		rc = vrms_error_set(errand->error, -ESRCH,
-				    "%s does not run; \"vrms vm show\" says why", machine->name);
+	if (rc == 0 && vrms_managed_vm_is(vm, "stopped")) {
+		rc = vrms_error_set(task->error, -ESRCH,
+				    "%s does not run; \"vrms vm show\" says why", vm->name);
 	}
-	if (rc < 0 || errand->options.vnc) {
-		return rc ?: print_viewer(errand, machine);
+	if (rc < 0 || task->options.vnc) {
+		return rc ?: print_viewer(task, vm);
 	}
-	while ((rc = vrms_hosts_virsh(errand, machine, "console", argv)) > 0) {
-		if (errand->options.show_cmd || errand->options.json) {
-			vrms_errand_print_command(errand, argv);
+	while ((rc = vrms_hosts_virsh(task, vm, "console", argv)) > 0) {
+		if (task->options.show_cmd || task->options.json) {
+			vrms_task_print_command(task, argv);
 			return 0;
 		}
-		rc = vrms_errand_spawn(errand, argv);
-		int moved = follow(errand, machine);
+		rc = vrms_task_spawn(task, argv);
+		int moved = follow(task, vm);
 
 		if (moved <= 0) {
 			return moved ?: rc;
 		}
-		vrms_errand_say(errand, "notes", "%s has moved to %s", machine->name,
-				machine->host);
+		vrms_task_print(task, "notes", "%s has moved to %s", vm->name, vm->host);
 	}
 	return rc;
 }

@@ -15,7 +15,7 @@
 #include "lvm/group.h"
 #include "lvm/mapping.h"
 
-enum { INFO_MS = 30000, PLAN_MAX = VRMS_ERRAND_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
+enum { INFO_MS = 30000, PLAN_MAX = VRMS_TASK_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
 
 int64_t vrms_disks_bytes(const char *path)
 {
@@ -32,7 +32,7 @@ const char *vrms_disks_format(const struct vrms_domain_drive *drive)
 
 /* ---- plans */
 
-static int plan_file(struct vrms_errand *errand, json_t *plan, const char *path, json_t *how)
+static int plan_file(struct vrms_task *task, json_t *plan, const char *path, json_t *how)
 {
 	struct stat status;
 	const char *why = lstat(path, &status) == 0 || json_object_get(plan, path) != NULL
@@ -45,25 +45,24 @@ static int plan_file(struct vrms_errand *errand, json_t *plan, const char *path,
 	if (json_object_set_new(plan, path, how) < 0) {
 		why = "is not UTF-8";
 	}
-	return why == NULL
-		   ? 0
-		   : vrms_error_set(errand->error, -EEXIST, "the new disk %s %s", path, why);
+	return why == NULL ? 0
+			   : vrms_error_set(task->error, -EEXIST, "the new disk %s %s", path, why);
 }
 
 /* What is in a disk never decides its format: a guest writes what it likes into a raw one. */
-static int take_existing(struct vrms_errand *errand, struct vrms_blueprint_disk *disk)
+static int take_existing(struct vrms_task *task, struct vrms_xml_edit_disk *disk)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(disk->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct stat status;
 	char magic[4] = "";
 
 	if (fd < 0 || fstat(fd, &status) < 0 || read(fd, magic, sizeof(magic)) < 0) {
-		return vrms_error_errno(errand->error, -errno, "%s%s", disk->path,
+		return vrms_error_errno(task->error, -errno, "%s%s", disk->path,
 					disk->is_cdrom ? "" : " (,size=SIZE makes a new disk)");
 	}
 	if (disk->format == NULL && memcmp(magic, "QFI\xfb", sizeof(magic)) == 0) {
 		return vrms_error_set(
-		    errand->error, -EINVAL,
+		    task->error, -EINVAL,
 		    "%s begins like a qcow2 image: say ,format=qcow2 or ,format=raw", disk->path);
 	}
 	disk->format = disk->format ?: "raw";
@@ -72,17 +71,17 @@ static int take_existing(struct vrms_errand *errand, struct vrms_blueprint_disk 
 }
 
 /* "PATH[,size=SIZE][,format=FORMAT]", from its end: a path may have commas. */
-static int read_disk(struct vrms_errand *errand, const char *text, struct vrms_blueprint_disk *disk,
+static int read_disk(struct vrms_task *task, const char *text, struct vrms_xml_edit_disk *disk,
 		     uint64_t *ret_bytes)
 {
 	for (const char *at; (at = strrchr(text, ',')) != NULL && strchr(at, '=') != NULL;
-	     text = vrms_errand_text(errand, "%.*s", (int)(at - text), text)) {
+	     text = vrms_task_text(task, "%.*s", (int)(at - text), text)) {
 		if (strcmp(at, ",format=raw") == 0 || strcmp(at, ",format=qcow2") == 0) {
 			disk->format = strchr(at, '=') + 1;
 		} else if (strncmp(at, ",size=", strlen(",size=")) != 0 ||
 			   vrms_size_parse(strchr(at, '=') + 1, ret_bytes, NULL) < 0 ||
 			   *ret_bytes < DISK_BYTES_MIN || *ret_bytes > INT64_MAX) {
-			return vrms_error_set(errand->error, -EINVAL,
+			return vrms_error_set(task->error, -EINVAL,
 					      "--disk: '%s' is not format=qcow2, format=raw, or a "
 					      "size from 1M on such as size=40G",
 					      at + 1);
@@ -93,84 +92,83 @@ static int read_disk(struct vrms_errand *errand, const char *text, struct vrms_b
 	if (disk->format == NULL && (strcmp(end, ".qcow2") == 0 || strcmp(end, ".raw") == 0)) {
 		disk->format = end + 1;
 	}
-	disk->path = vrms_errand_path(errand, text);
+	disk->path = vrms_task_path(task, text);
 	return 0;
 }
 
-static int plan_disk(struct vrms_errand *errand, struct vrms_blueprint_disk *disk, uint64_t bytes,
+static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, uint64_t bytes,
 		     json_t *plan)
 {
 	disk->is_device = vrms_lv_is(disk->path);
 	if (bytes == 0 && !disk->is_device) {
-		return take_existing(errand, disk);
+		return take_existing(task, disk);
 	}
 	disk->format = disk->format ?: "qcow2";
 	if (disk->is_device && strcmp(disk->format, "qcow2") != 0) {
-		return vrms_error_set(errand->error, -EINVAL,
+		return vrms_error_set(task->error, -EINVAL,
 				      "%s: a volume holds qcow2; a raw one would show old data",
 				      disk->path);
 	}
 	return bytes == 0 ? 0
-			  : plan_file(errand, plan, disk->path,
+			  : plan_file(task, plan, disk->path,
 				      json_pack("{ss sI}", "format", disk->format, "bytes",
 						(json_int_t)bytes));
 }
 
-int vrms_disks_plan_volume(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
-			   const struct vrms_disk_wish *wish, bool is_windows, json_t *plan)
+int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
+			   const struct vrms_disk_request *wish, bool is_windows, json_t *plan)
 {
-	struct vrms_blueprint_disk disk = {.target = wish->target};
+	struct vrms_xml_edit_disk disk = {.target = wish->target};
 
 	if (disk.target != NULL && (fnmatch("[sv]d[a-z]", disk.target, 0) != 0 ||
-				    vrms_blueprint_has_disk(blueprint, disk.target))) {
-		return vrms_error_set(errand->error, -EINVAL,
+				    vrms_xml_edit_has_disk(definition, disk.target))) {
+		return vrms_error_set(task->error, -EINVAL,
 				      "--disk: '%s' is no free target of vda to vdz, or sda to sdz",
 				      disk.target);
 	}
 	int rc =
-	    vrms_disks_name_volume(errand, wish->group,
-				   vrms_blueprint_content(vrms_xml_child(blueprint->root, "name")),
+	    vrms_disks_name_volume(task, wish->group,
+				   vrms_xml_edit_content(vrms_xml_child(definition->root, "name")),
 				   &disk.path)
-		?: plan_disk(errand, &disk, wish->bytes, plan);
+		?: plan_disk(task, &disk, wish->bytes, plan);
 
 	if (rc == 0) {
-		vrms_blueprint_add_disk(blueprint, &disk, is_windows);
+		vrms_xml_edit_add_disk(definition, &disk, is_windows);
 	}
 	return rc;
 }
 
-static int plan_text(struct vrms_errand *errand, struct vrms_blueprint *blueprint, const char *text,
+static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, const char *text,
 		     bool is_windows, json_t *plan)
 {
-	struct vrms_blueprint_disk disk = {.is_cdrom = text == errand->options.iso};
-	struct vrms_disk_wish wish = {0};
-	int rc = disk.is_cdrom ? 0 : vrms_disks_read_wish(errand, text, &wish);
+	struct vrms_xml_edit_disk disk = {.is_cdrom = text == task->options.iso};
+	struct vrms_disk_request wish = {0};
+	int rc = disk.is_cdrom ? 0 : vrms_disks_parse_request(task, text, &wish);
 
 	if (rc != 0) {
 		return rc < 0 ? rc
-			      : vrms_disks_plan_volume(errand, blueprint, &wish, is_windows, plan);
+			      : vrms_disks_plan_volume(task, definition, &wish, is_windows, plan);
 	}
-	rc = read_disk(errand, text, &disk, &wish.bytes)
-		 ?: plan_disk(errand, &disk, wish.bytes, plan);
+	rc = read_disk(task, text, &disk, &wish.bytes) ?: plan_disk(task, &disk, wish.bytes, plan);
 	if (rc == 0) {
-		vrms_blueprint_add_disk(blueprint, &disk, is_windows);
+		vrms_xml_edit_add_disk(definition, &disk, is_windows);
 	}
 	return rc;
 }
 
-int vrms_disks_plan_new(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
-			bool is_windows, json_t *plan)
+int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition, bool is_windows,
+			json_t *plan)
 {
-	const struct vrms_texts *texts = &errand->options.disks;
+	const struct vrms_texts *texts = &task->options.disks;
 
-	if (blueprint->domain->drive_count + texts->count >= VRMS_BLUEPRINT_DISKS_MAX &&
-	    (texts->count > 0 || errand->options.iso != NULL)) {
-		return vrms_error_set(errand->error, -E2BIG,
+	if (definition->domain->drive_count + texts->count >= VRMS_XML_EDIT_DISKS_MAX &&
+	    (texts->count > 0 || task->options.iso != NULL)) {
+		return vrms_error_set(task->error, -E2BIG,
 				      "so many disks have to be described in a file");
 	}
-	for (size_t i = 0; i < texts->count + (errand->options.iso != NULL); i++) {
-		int rc = plan_text(errand, blueprint,
-				   i == texts->count ? errand->options.iso : texts->rows[i],
+	for (size_t i = 0; i < texts->count + (task->options.iso != NULL); i++) {
+		int rc = plan_text(task, definition,
+				   i == texts->count ? task->options.iso : texts->rows[i],
 				   is_windows, plan);
 
 		if (rc < 0) {
@@ -181,7 +179,7 @@ int vrms_disks_plan_new(struct vrms_errand *errand, struct vrms_blueprint *bluep
 }
 
 /* wishes: {part: path}; the one that is used is taken out. */
-static const char *place_copy(struct vrms_errand *errand, json_t *wishes, const json_t *how,
+static const char *place_copy(struct vrms_task *task, json_t *wishes, const json_t *how,
 			      const char *stem)
 {
 	const char *part = vrms_field_text(how, "part"), *from = vrms_field_text(how, "from"),
@@ -191,201 +189,197 @@ static const char *place_copy(struct vrms_errand *errand, json_t *wishes, const 
 	struct vrms_lv lv;
 
 	if (json_object_get(wishes, part) != NULL) {
-		path = vrms_errand_text(errand, "%s", vrms_field_text(wishes, part));
+		path = vrms_task_text(task, "%s", vrms_field_text(wishes, part));
 		json_object_del(wishes, part);
 	} else if (vrms_lv_read(from, &lv, NULL) == 0) {
-		return vrms_disks_name_volume(errand, lv.group, stem, &path) < 0 ? NULL : path;
+		return vrms_disks_name_volume(task, lv.group, stem, &path) < 0 ? NULL : path;
 	} else if (from[0] == '/' && stat(from, &status) == 0 && S_ISREG(status.st_mode)) {
-		path = vrms_errand_text(errand, "%.*s/%s-%s.%s", (int)(strrchr(from, '/') - from),
-					from, stem, part, vrms_field_text(how, "format"));
+		path = vrms_task_text(task, "%.*s/%s-%s.%s", (int)(strrchr(from, '/') - from), from,
+				      stem, part, vrms_field_text(how, "format"));
 	}
 	return path;
 }
 
-static int plan_copies(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
-		       const char *stem, json_t *wishes, json_t *plan)
+static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition, const char *stem,
+		       json_t *wishes, json_t *plan)
 {
-	const struct vrms_domain_xml *domain = blueprint->domain;
+	const struct vrms_domain_xml *domain = definition->domain;
 
 	for (size_t i = 0; i < domain->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &domain->drives[i];
 
-		if (!vrms_blueprint_owns(blueprint, drive)) {
+		if (!vrms_xml_edit_owns_disk(definition, drive)) {
 			continue;
 		}
 		json_auto_t *how = json_pack("{ss ss ss}", "format", vrms_disks_format(drive),
 					     "part", drive->target, "from", drive->path);
-		const char *path = place_copy(errand, wishes, how, stem);
+		const char *path = place_copy(task, wishes, how, stem);
 
 		if (drive->is_encrypted || drive->device == VRMS_DRIVE_LUN ||
-		    (drive->path[0] == '\0' && !errand->options.running)) {
-			return vrms_error_set(errand->error, -ENOTSUP,
+		    (drive->path[0] == '\0' && !task->options.running)) {
+			return vrms_error_set(task->error, -ENOTSUP,
 					      "the disk %s is encrypted, passed through, or has no "
 					      "path: it cannot be copied",
 					      drive->target);
 		}
-		int rc = path == NULL ? vrms_error_set(errand->error, -EINVAL,
+		int rc = path == NULL ? vrms_error_set(task->error, -EINVAL,
 						       "the disk %s is no file here: where shall "
 						       "its copy be? (--disk %s=FILE)",
 						       drive->target, drive->target)
-				      : plan_file(errand, plan, path, json_incref(how));
+				      : plan_file(task, plan, path, json_incref(how));
 
 		if (rc < 0) {
 			return rc;
 		}
-		vrms_blueprint_move_disk(blueprint, drive->target,
-					 &(struct vrms_blueprint_disk){
-					     path,
-					     vrms_lv_is(path) ? "qcow2" : vrms_disks_format(drive),
-					     vrms_lv_is(path)});
+		vrms_xml_edit_move_disk(definition, drive->target,
+					&(struct vrms_xml_edit_disk){path,
+								     vrms_lv_is(path)
+									 ? "qcow2"
+									 : vrms_disks_format(drive),
+								     vrms_lv_is(path)});
 	}
 	if (!domain->has_nvram) {
 		return 0;
 	}
 	json_auto_t *how =
 	    json_pack("{ss ss ss}", "format", "raw", "part", "nvram", "from", domain->nvram);
-	const char *path = place_copy(errand, wishes, how, stem);
+	const char *path = place_copy(task, wishes, how, stem);
 
-	vrms_blueprint_move_nvram(blueprint, path ?: "");
+	vrms_xml_edit_move_nvram(definition, path ?: "");
 	if (path == NULL) {
-		vrms_errand_say(
-		    errand, "notes",
+		vrms_task_print(
+		    task, "notes",
 		    "the UEFI variables are in no file of this host: the clone gets blank ones");
 	}
-	return path == NULL ? 0 : plan_file(errand, plan, path, json_incref(how));
+	return path == NULL ? 0 : plan_file(task, plan, path, json_incref(how));
 }
 
-int vrms_disks_plan_copies(struct vrms_errand *errand, struct vrms_blueprint *blueprint,
+int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 			   const char *stem, json_t *plan)
 {
 	json_auto_t *wishes = json_object();
 
-	for (size_t i = 0; i < errand->options.disks.count; i++) {
-		const char *text = errand->options.disks.rows[i], *end = strchr(text, '=');
+	for (size_t i = 0; i < task->options.disks.count; i++) {
+		const char *text = task->options.disks.rows[i], *end = strchr(text, '=');
 
 		if (end == NULL ||
 		    json_object_setn_new(wishes, text, (size_t)(end - text),
-					 json_string(vrms_errand_path(errand, end + 1))) < 0) {
-			return vrms_error_set(errand->error, -EINVAL,
+					 json_string(vrms_task_path(task, end + 1))) < 0) {
+			return vrms_error_set(task->error, -EINVAL,
 					      "--disk: '%s' is not TARGET=FILE", text);
 		}
 	}
-	int rc = plan_copies(errand, blueprint, stem, wishes, plan);
+	int rc = plan_copies(task, definition, stem, wishes, plan);
 
 	return rc < 0 || json_object_size(wishes) == 0
 		   ? rc
-		   : vrms_error_set(errand->error, -ENOENT,
+		   : vrms_error_set(task->error, -ENOENT,
 				    "--disk: the VM has no disk '%s' of its own",
 				    json_object_iter_key(json_object_iter(wishes)));
 }
 
 /* ---- making */
 
-static int delete_file(struct vrms_errand *errand, const char *path, const char *old)
+static int delete_file(struct vrms_task *task, const char *path, const char *old)
 {
 	(void)old;
-	if (errand->options.dry_run != NULL) {
-		return vrms_errand_call(errand, VRMS_ARGV("rm", path));
+	if (task->options.dry_run != NULL) {
+		return vrms_task_call(task, VRMS_ARGV("rm", path));
 	}
 	if (vrms_image_is_written(path)) {
-		return vrms_error_set(errand->error, -EBUSY, "%s stays: a process writes to it",
+		return vrms_error_set(task->error, -EBUSY, "%s stays: a process writes to it",
 				      path);
 	}
 	return unlink(path) < 0 && errno != ENOENT
-		   ? vrms_error_errno(errand->error, -errno, "%s", path)
+		   ? vrms_error_errno(task->error, -errno, "%s", path)
 		   : 0;
 }
 
 /* qemu-img would write over a file that somebody has made meanwhile, and let everybody read it. */
-static int claim(struct vrms_errand *errand, const char *path)
+static int claim(struct vrms_task *task, const char *path)
 {
-	if (errand->options.dry_run != NULL) {
+	if (task->options.dry_run != NULL) {
 		return 0;
 	}
 	int fd VRMS_CLEANUP(vrms_closep) =
 	    open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
 	if (fd < 0) {
-		return vrms_error_errno(errand->error, -errno, "%s", path);
+		return vrms_error_errno(task->error, -errno, "%s", path);
 	}
-	vrms_errand_push_undo(errand,
-			      (struct vrms_errand_undo){
-				  delete_file, path,
-				  .by_hand = vrms_errand_text(errand, "rm %s",
-							      vrms_errand_quote(errand, path))});
+	vrms_task_push_undo(
+	    task, (struct vrms_task_undo){delete_file, path,
+					  .by_hand = vrms_task_text(task, "rm %s",
+								    vrms_task_quote(task, path))});
 	return 0;
 }
 
 /* "convert" flushes nothing unless it is given a cache mode, and another host may start the VM. */
-static int fill(struct vrms_errand *errand, const char *path, const json_t *how)
+static int fill(struct vrms_task *task, const char *path, const json_t *how)
 {
 	const char *format = vrms_field_text(how, "format");
 
 	if (json_object_get(how, "from") == NULL) {
-		return vrms_errand_call(errand,
-					VRMS_ARGV("qemu-img", "create", "-q", "-f", format, path,
-						  vrms_errand_text(errand, "%lld",
-								   vrms_field_int(how, "bytes"))));
+		return vrms_task_call(task,
+				      VRMS_ARGV("qemu-img", "create", "-q", "-f", format, path,
+						vrms_task_text(task, "%lld",
+							       vrms_field_int(how, "bytes"))));
 	}
 	const char *from = vrms_field_text(how, "from");
 	struct stat status;
 	/* What this host has cached of a device may be older than what another wrote. */
 	bool is_device = stat(from, &status) == 0 && S_ISBLK(status.st_mode);
 
-	return vrms_errand_spawn(errand,
-				 VRMS_ARGV("qemu-img", "convert",
-					   isatty(STDOUT_FILENO) ? "-p" : "-q", "-T",
-					   is_device ? "none" : "writeback", "-t", "writeback",
-					   "-f", format, "-O", format, from, path));
+	return vrms_task_spawn(task,
+			       VRMS_ARGV("qemu-img", "convert", isatty(STDOUT_FILENO) ? "-p" : "-q",
+					 "-T", is_device ? "none" : "writeback", "-t", "writeback",
+					 "-f", format, "-O", format, from, path));
 }
 
-static int make_one(struct vrms_errand *errand, const char *path, const json_t *how,
-		    bool is_by_point)
+static int make_one(struct vrms_task *task, const char *path, const json_t *how, bool is_by_point)
 {
 	struct vrms_lv_use source VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	int rc =
-	    is_by_point ? 0 : vrms_lv_use_add(&source, vrms_field_text(how, "from"), errand->error);
+	    is_by_point ? 0 : vrms_lv_use_add(&source, vrms_field_text(how, "from"), task->error);
 
-	rc = rc ?: vrms_lv_use_map(&source, VRMS_LV_READY, errand->error);
+	rc = rc ?: vrms_lv_use_map(&source, VRMS_LV_READY, task->error);
 	if (rc == 0 && vrms_lv_is(path)) {
-		return vrms_disks_make_volume(errand, path, how, is_by_point);
+		return vrms_disks_make_volume(task, path, how, is_by_point);
 	}
-	rc = rc ?: claim(errand, path);
-	return rc < 0 || is_by_point ? rc : fill(errand, path, how);
+	rc = rc ?: claim(task, path);
+	return rc < 0 || is_by_point ? rc : fill(task, path, how);
 }
 
-int vrms_disks_make(struct vrms_errand *errand, json_t *plan, const struct vrms_machine *original)
+int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_managed_vm *original)
 {
-	bool is_by_point =
-	    original != NULL && !vrms_machine_is(original, "stopped") && json_object_size(plan) > 0;
+	bool is_by_point = original != NULL && !vrms_managed_vm_is(original, "stopped") &&
+			   json_object_size(plan) > 0;
 	json_auto_t *targets = json_object();
 	json_t *how, *point = NULL;
 	const char *path;
-	int rc =
-	    is_by_point ? vrms_backups_take(errand, original, "for a clone", false, &point) : 0;
+	int rc = is_by_point ? vrms_backups_take(task, original, "for a clone", false, &point) : 0;
 
 	json_object_foreach(plan, path, how)
 	{
-		rc = rc ?: make_one(errand, path, how, is_by_point);
+		rc = rc ?: make_one(task, path, how, is_by_point);
 		json_object_set_new(targets, vrms_field_text(how, "part"), json_string(path));
 	}
 	return rc < 0 || !is_by_point
 		   ? rc
-		   : vrms_backups_restore(errand, original,
-					  vrms_backups_name(errand, original->name, point),
-					  targets);
+		   : vrms_backups_restore(task, original,
+					  vrms_backups_name(task, original->name, point), targets);
 }
 
 /* ---- who uses what */
 
 /* The same for all names of one file or device. */
-static const char *identity_of(struct vrms_errand *errand, const char *path)
+static const char *identity_of(struct vrms_task *task, const char *path)
 {
 	const char *volume =
 	    json_string_value(
-		vrms_errand_keep(errand, strncmp(path, "/dev/mapper/", strlen("/dev/mapper/")) == 0
-					     ? vrms_lv_path_of(basename(path))
-					     : NULL))
+		vrms_task_own(task, strncmp(path, "/dev/mapper/", strlen("/dev/mapper/")) == 0
+					? vrms_lv_path_of(basename(path))
+					: NULL))
 		?: path;
 	struct stat status;
 
@@ -395,15 +389,14 @@ static const char *identity_of(struct vrms_errand *errand, const char *path)
 	if (stat(path, &status) < 0) {
 		return path;
 	}
-	return S_ISBLK(status.st_mode)
-		   ? vrms_errand_text(errand, "%jx", (uintmax_t)status.st_rdev)
-		   : vrms_errand_text(errand, "%jx %jx", (uintmax_t)status.st_dev,
-				      (uintmax_t)status.st_ino);
+	return S_ISBLK(status.st_mode) ? vrms_task_text(task, "%jx", (uintmax_t)status.st_rdev)
+				       : vrms_task_text(task, "%jx %jx", (uintmax_t)status.st_dev,
+							(uintmax_t)status.st_ino);
 }
 
 /* A definition seldom names the images below a disk.  Bytes 8 to 15 of a qcow2 image are zero when
  * it has none (QEMU's docs/interop/qcow2.txt), which spares most runs of qemu-img. */
-static void note_chain(struct vrms_errand *errand, const char *path, json_t *user, json_t *users)
+static void note_chain(struct vrms_task *task, const char *path, json_t *user, json_t *users)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("qemu-img", "info", "-U", "-f",
@@ -424,13 +417,13 @@ static void note_chain(struct vrms_errand *errand, const char *path, json_t *use
 	}
 	for (size_t i = 0; i < json_array_size(chain); i++) {
 		json_object_set(users,
-				identity_of(errand,
+				identity_of(task,
 					    vrms_field_text(json_array_get(chain, i), "filename")),
 				user);
 	}
 }
 
-static void note_disks(struct vrms_errand *errand, const char *vm, json_t *disks, json_t *users)
+static void note_disks(struct vrms_task *task, const char *vm, json_t *disks, json_t *users)
 {
 	json_auto_t *user = json_string(vm);
 	const char *path;
@@ -442,34 +435,34 @@ static void note_disks(struct vrms_errand *errand, const char *vm, json_t *disks
 	json_object_foreach(disks, path, format)
 	{
 		if (path[0] != '\0') {
-			json_object_set(users, identity_of(errand, path), user);
+			json_object_set(users, identity_of(task, path), user);
 		}
 		if (strcmp(json_string_value(format) ?: "", "qcow2") == 0) {
-			note_chain(errand, path, user, users);
+			note_chain(task, path, user, users);
 		}
 	}
 }
 
 /* {identity: VM} of all VMs but one, as defined and as they run; "": one whose disks are unknown.
  */
-static json_t *list_users(struct vrms_errand *errand, const char *but)
+static json_t *list_users(struct vrms_task *task, const char *but)
 {
-	json_t *users = vrms_errand_keep(errand, json_object()), *answer, *row;
+	json_t *users = vrms_task_own(task, json_object()), *answer, *row;
 	const char *host;
 	size_t i;
 
-	vrms_machines_ask_hosts(errand);
-	for (const struct vrms_machine *at = errand->machines; at != NULL; at = at->next) {
+	vrms_managed_vms_ask_hosts(task);
+	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (at->id != NULL && strcmp(at->name, but) != 0) {
-			note_disks(errand, at->name, at->disks, users);
+			note_disks(task, at->name, at->disks, users);
 		}
 	}
-	json_object_foreach(errand->domains, host, answer)
+	json_object_foreach(task->domains, host, answer)
 	{
 		json_array_foreach(json_object_get(answer, "domains"), i, row)
 		{
 			if (strcmp(vrms_field_text(row, "name"), but) != 0) {
-				note_disks(errand, vrms_field_text(row, "name"),
+				note_disks(task, vrms_field_text(row, "name"),
 					   json_object_get(row, "disks"), users);
 			}
 		}
@@ -477,18 +470,18 @@ static json_t *list_users(struct vrms_errand *errand, const char *but)
 	return users;
 }
 
-int vrms_disks_check_unused(struct vrms_errand *errand, const struct vrms_blueprint *blueprint)
+int vrms_disks_check_unused(struct vrms_task *task, const struct vrms_xml_edit *definition)
 {
-	const json_t *users = list_users(errand, blueprint->domain->name);
+	const json_t *users = list_users(task, definition->domain->name);
 
-	for (size_t i = 0; i < blueprint->domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &blueprint->domain->drives[i];
-		const char *user = vrms_field_text(users, identity_of(errand, drive->path));
+	for (size_t i = 0; i < definition->domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &definition->domain->drives[i];
+		const char *user = vrms_field_text(users, identity_of(task, drive->path));
 
 		if (drive->path[0] != '\0' && user[0] != '\0' &&
-		    vrms_blueprint_owns(blueprint, drive)) {
+		    vrms_xml_edit_owns_disk(definition, drive)) {
 			return vrms_error_set(
-			    errand->error, -EBUSY,
+			    task->error, -EBUSY,
 			    "the disk %s is used by %s; one that both may write needs <shareable/>",
 			    drive->path, user);
 		}
@@ -496,89 +489,86 @@ int vrms_disks_check_unused(struct vrms_errand *errand, const struct vrms_bluepr
 	return 0;
 }
 
-int vrms_disks_check_nobodys(struct vrms_errand *errand, const char *path)
+int vrms_disks_check_unowned(struct vrms_task *task, const char *path)
 {
-	const json_t *users = list_users(errand, "");
-	const char *user = vrms_field_text(users, identity_of(errand, path));
+	const json_t *users = list_users(task, "");
+	const char *user = vrms_field_text(users, identity_of(task, path));
 
 	if (user[0] != '\0') {
-		return vrms_error_set(errand->error, -EBUSY, "%s is a disk of %s", path, user);
+		return vrms_error_set(task->error, -EBUSY, "%s is a disk of %s", path, user);
 	}
 	return !vrms_field_has(users, "")
 		   ? 0
-		   : vrms_error_set(errand->error, -EAGAIN, "it is not known which disks %s uses",
+		   : vrms_error_set(task->error, -EAGAIN, "it is not known which disks %s uses",
 				    vrms_field_text(users, ""));
 }
 
-void vrms_disks_tell_raw_luns(struct vrms_errand *errand, const struct vrms_blueprint *blueprint)
+void vrms_disks_warn_raw_luns(struct vrms_task *task, const struct vrms_xml_edit *definition)
 {
-	for (size_t i = 0; i < blueprint->domain->drive_count; i++) {
-		if (vrms_domain_drive_is_raw_lun(&blueprint->domain->drives[i])) {
-			vrms_errand_say(errand, "notes", "%s " VRMS_RAW_LUN_ADVICE,
-					blueprint->domain->drives[i].target);
+	for (size_t i = 0; i < definition->domain->drive_count; i++) {
+		if (vrms_domain_drive_is_raw_lun(&definition->domain->drives[i])) {
+			vrms_task_print(task, "notes", "%s " VRMS_RAW_LUN_ADVICE,
+					definition->domain->drives[i].target);
 		}
 	}
 }
 
-static void sort_out(struct vrms_errand *errand, const json_t *users, const char *path,
-		     json_t *paths)
+static void sort_out(struct vrms_task *task, const json_t *users, const char *path, json_t *paths)
 {
-	const char *user = vrms_field_text(users, identity_of(errand, path));
+	const char *user = vrms_field_text(users, identity_of(task, path));
 	struct stat status;
 
 	if (!vrms_lv_is(path) &&
 	    (path[0] != '/' || lstat(path, &status) < 0 || !S_ISREG(status.st_mode))) {
-		vrms_errand_say(errand, "notes", "%s stays: it is no plain file of this host",
-				path);
+		vrms_task_print(task, "notes", "%s stays: it is no plain file of this host", path);
 	} else if (user[0] != '\0') {
-		vrms_errand_say(errand, "notes", "%s stays: %s uses it", path, user);
+		vrms_task_print(task, "notes", "%s stays: %s uses it", path, user);
 	} else {
 		json_array_append_new(paths, json_string(path));
-		if (errand->options.wipe && !vrms_lv_is(path)) {
-			vrms_errand_say(errand, "notes", "%s is not wiped: it is no volume", path);
+		if (task->options.wipe && !vrms_lv_is(path)) {
+			vrms_task_print(task, "notes", "%s is not wiped: it is no volume", path);
 		}
 	}
 }
 
-int vrms_disks_plan_deletion(struct vrms_errand *errand, const struct vrms_blueprint *blueprint,
+int vrms_disks_plan_deletion(struct vrms_task *task, const struct vrms_xml_edit *definition,
 			     json_t *paths)
 {
-	const struct vrms_domain_xml *domain = blueprint->domain;
-	const json_t *users = list_users(errand, domain->name);
+	const struct vrms_domain_xml *domain = definition->domain;
+	const json_t *users = list_users(task, domain->name);
 	const char *unknown = json_string_value(json_object_get(users, ""))
-				  ?: json_object_iter_key(json_object_iter(errand->silent));
+				  ?: json_object_iter_key(json_object_iter(task->silent));
 
 	if (unknown != NULL) {
 		return vrms_error_set(
-		    errand->error, -EAGAIN,
+		    task->error, -EAGAIN,
 		    "no disk is deleted while it is not known which disks %s uses", unknown);
 	}
 	for (size_t i = 0; i < domain->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &domain->drives[i];
 
-		if (vrms_blueprint_owns(blueprint, drive)) {
-			sort_out(errand, users,
-				 drive->path[0] != '\0' ? drive->path : drive->target, paths);
+		if (vrms_xml_edit_owns_disk(definition, drive)) {
+			sort_out(task, users, drive->path[0] != '\0' ? drive->path : drive->target,
+				 paths);
 		} else if (drive->has_source) {
-			vrms_errand_say(errand, "notes", "%s stays: it is read-only or shareable",
+			vrms_task_print(task, "notes", "%s stays: it is read-only or shareable",
 					drive->path);
 		}
 	}
 	if (domain->nvram[0] != '\0') {
-		sort_out(errand, users, domain->nvram, paths);
+		sort_out(task, users, domain->nvram, paths);
 	}
 	return 0;
 }
 
-int vrms_disks_delete(struct vrms_errand *errand, const json_t *paths)
+int vrms_disks_delete(struct vrms_task *task, const json_t *paths)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < json_array_size(paths); i++) {
 		const char *path = json_string_value(json_array_get(paths, i));
 
-		rc =
-		    (vrms_lv_is(path) ? vrms_disks_delete_volume : delete_file)(errand, path, NULL);
+		rc = (vrms_lv_is(path) ? vrms_disks_delete_volume : delete_file)(task, path, NULL);
 	}
 	return rc;
 }

@@ -14,42 +14,39 @@
 /* A plan is {path: {"format", and "bytes" for an empty disk or "part" and "from" for a copy}}. */
 
 /* Adds the disks of --disk and --iso to the blueprint, and the new ones to the plan. */
-VRMS_MUST_CHECK int vrms_disks_plan_new(struct vrms_errand *errand,
-					struct vrms_blueprint *blueprint, bool is_windows,
-					json_t *plan);
+VRMS_MUST_CHECK int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition,
+					bool is_windows, json_t *plan);
 
 /* The same for one new volume. */
-VRMS_MUST_CHECK int vrms_disks_plan_volume(struct vrms_errand *errand,
-					   struct vrms_blueprint *blueprint,
-					   const struct vrms_disk_wish *wish, bool is_windows,
+VRMS_MUST_CHECK int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
+					   const struct vrms_disk_request *wish, bool is_windows,
 					   json_t *plan);
 
 /* Gives the blueprint of a clone its own disks and UEFI variables: beside the first VM's, called
  * STEM-TARGET, or where --disk TARGET=PATH says. */
-VRMS_MUST_CHECK int vrms_disks_plan_copies(struct vrms_errand *errand,
-					   struct vrms_blueprint *blueprint, const char *stem,
-					   json_t *plan);
+VRMS_MUST_CHECK int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
+					   const char *stem, json_t *plan);
 
 /* Makes them, each with its undo.  original: whose copies they are, or NULL; one that runs is read
  * through a restore point. */
-VRMS_MUST_CHECK int vrms_disks_make(struct vrms_errand *errand, json_t *plan,
-				    const struct vrms_machine *original);
+VRMS_MUST_CHECK int vrms_disks_make(struct vrms_task *task, json_t *plan,
+				    const struct vrms_managed_vm *original);
 
 /* -EBUSY when a disk that the blueprint would write is another VM's, or lies below one. */
-VRMS_MUST_CHECK int vrms_disks_check_unused(struct vrms_errand *errand,
-					    const struct vrms_blueprint *blueprint);
+VRMS_MUST_CHECK int vrms_disks_check_unused(struct vrms_task *task,
+					    const struct vrms_xml_edit *definition);
 
 /* -EBUSY when a VM has this disk; -EAGAIN: that is not known. */
-VRMS_MUST_CHECK int vrms_disks_check_nobodys(struct vrms_errand *errand, const char *path);
+VRMS_MUST_CHECK int vrms_disks_check_unowned(struct vrms_task *task, const char *path);
 
 /* Tells what the blueprint's raw LUNs mean for backups. */
-void vrms_disks_tell_raw_luns(struct vrms_errand *errand, const struct vrms_blueprint *blueprint);
+void vrms_disks_warn_raw_luns(struct vrms_task *task, const struct vrms_xml_edit *definition);
 
 /* Appends to `paths` the files that are this VM's alone, and says why its other disks stay.
  * -EAGAIN: what other VMs use is not known. */
-VRMS_MUST_CHECK int vrms_disks_plan_deletion(struct vrms_errand *errand,
-					     const struct vrms_blueprint *blueprint, json_t *paths);
-VRMS_MUST_CHECK int vrms_disks_delete(struct vrms_errand *errand, const json_t *paths);
+VRMS_MUST_CHECK int vrms_disks_plan_deletion(struct vrms_task *task,
+					     const struct vrms_xml_edit *definition, json_t *paths);
+VRMS_MUST_CHECK int vrms_disks_delete(struct vrms_task *task, const json_t *paths);
 
 /* Of a file or device; 0: not known. */
 int64_t vrms_disks_bytes(const char *path);

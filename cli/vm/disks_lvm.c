@@ -17,32 +17,31 @@
 
 enum { STEM_BYTES = 32 };
 
-int vrms_disks_read_wish(struct vrms_errand *errand, const char *text,
-			 struct vrms_disk_wish *ret_wish)
+int vrms_disks_parse_request(struct vrms_task *task, const char *text,
+			     struct vrms_disk_request *ret_wish)
 {
 	const char *equals = strchr(text, '='), *rest = equals != NULL ? equals + 1 : text,
 		   *colon = strchr(rest, ':');
-	struct vrms_disk_wish wish = {
-	    .target = equals == NULL ? NULL
-				     : vrms_errand_text(errand, "%.*s", (int)(equals - text), text),
-	    .group =
-		colon == NULL ? NULL : vrms_errand_text(errand, "%.*s", (int)(colon - rest), rest),
+	struct vrms_disk_request wish = {
+	    .target =
+		equals == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(equals - text), text),
+	    .group = colon == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(colon - rest), rest),
 	};
 
 	if (strpbrk(text, "/,") != NULL || access(text, F_OK) == 0) {
 		return 0;
 	}
-	if (vrms_storage_read_size(colon != NULL ? colon + 1 : rest, &wish.bytes, errand->error) <
+	if (vrms_volumes_parse_size(colon != NULL ? colon + 1 : rest, &wish.bytes, task->error) <
 	    0) {
 		return equals == NULL && colon == NULL
 			   ? 0
-			   : vrms_error_wrap(errand->error, -EINVAL, "--disk");
+			   : vrms_error_wrap(task->error, -EINVAL, "--disk");
 	}
 	*ret_wish = wish;
 	return 1;
 }
 
-int vrms_disks_name_volume(struct vrms_errand *errand, const char *group, const char *vm,
+int vrms_disks_name_volume(struct vrms_task *task, const char *group, const char *vm,
 			   const char **ret_path)
 {
 	json_auto_t *groups = vrms_vg_names();
@@ -53,7 +52,7 @@ int vrms_disks_name_volume(struct vrms_errand *errand, const char *group, const 
 
 	if (group == NULL && json_array_size(groups) != 1) {
 		return vrms_error_set(
-		    errand->error, -EINVAL, "--disk: %s",
+		    task->error, -EINVAL, "--disk: %s",
 		    json_array_size(groups) == 0
 			? "there is no volume group (vrms storage add); PATH,size=SIZE makes a file"
 			: "there are several volume groups: say GROUP:SIZE");
@@ -66,149 +65,144 @@ int vrms_disks_name_volume(struct vrms_errand *errand, const char *group, const 
 		}
 	}
 	group = group ?: json_string_value(json_array_get(groups, 0));
-	*ret_path = vrms_errand_text(errand, "/dev/%s/%.*s-%08x", group,
-				     (int)used - (stem[used - 1] == '-'), stem, arc4random());
-	return vrms_vg_devices(group, devices, errand->error);
+	*ret_path = vrms_task_text(task, "/dev/%s/%.*s-%08x", group,
+				   (int)used - (stem[used - 1] == '-'), stem, arc4random());
+	return vrms_vg_devices(group, devices, task->error);
 }
 
-int vrms_disks_delete_volume(struct vrms_errand *errand, const char *path, const char *unused)
+int vrms_disks_delete_volume(struct vrms_task *task, const char *path, const char *unused)
 {
 	(void)unused;
-	if (errand->options.dry_run != NULL) {
-		return vrms_errand_call(errand, VRMS_ARGV("vrms", "storage", "delete", path,
-							  errand->options.wipe ? "--wipe" : NULL));
+	if (task->options.dry_run != NULL) {
+		return vrms_task_call(task, VRMS_ARGV("vrms", "storage", "delete", path,
+						      task->options.wipe ? "--wipe" : NULL));
 	}
-	int rc = vrms_storage_delete(errand, path, errand->options.wipe);
+	int rc = vrms_volumes_delete(task, path, task->options.wipe);
 
 	return rc == -ENOENT || rc == 0
 		   ? 0
-		   : vrms_error_wrap(errand->error, rc, "%s stays (vrms storage delete)", path);
+		   : vrms_error_wrap(task->error, rc, "%s stays (vrms storage delete)", path);
 }
 
-int vrms_disks_make_volume(struct vrms_errand *errand, const char *path, const json_t *how,
+int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_t *how,
 			   bool is_filled_later)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	const char *from = vrms_field_text(how, "from"), *format = vrms_field_text(how, "format");
 	uint64_t bytes = (uint64_t)vrms_field_int(how, "bytes");
-	bool is_dry = errand->options.dry_run != NULL;
-	int rc = from[0] == '\0' ? 0 : vrms_storage_disk_bytes(errand, from, format, &bytes);
+	bool is_dry = task->options.dry_run != NULL;
+	int rc = from[0] == '\0' ? 0 : vrms_volumes_disk_bytes(task, from, format, &bytes);
 
 	if (rc == 0 && is_dry) {
-		vrms_errand_print_command(errand,
-					  VRMS_ARGV("vrms", "storage", "create", path,
-						    vrms_errand_text(errand, "%" PRIu64, bytes)));
-		vrms_errand_print_command(errand, VRMS_ARGV("vrms", "storage", "activate", path,
-							    vrms_lv_is(from) ? from : NULL));
+		vrms_task_print_command(task, VRMS_ARGV("vrms", "storage", "create", path,
+							vrms_task_text(task, "%" PRIu64, bytes)));
+		vrms_task_print_command(task, VRMS_ARGV("vrms", "storage", "activate", path,
+							vrms_lv_is(from) ? from : NULL));
 	}
-	rc = rc < 0 || is_dry ? rc : vrms_storage_begin(errand, path, bytes, &use);
+	rc = rc < 0 || is_dry ? rc : vrms_volumes_create(task, path, bytes, &use);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_errand_push_undo(
-	    errand,
-	    (struct vrms_errand_undo){vrms_disks_delete_volume, path,
-				      .by_hand = vrms_errand_text(errand, "vrms storage delete %s",
-								  path)});
+	vrms_task_push_undo(task,
+			    (struct vrms_task_undo){
+				vrms_disks_delete_volume, path,
+				.by_hand = vrms_task_text(task, "vrms storage delete %s", path)});
 	if (from[0] != '\0' && !is_filled_later) {
-		rc = vrms_errand_spawn(errand, VRMS_ARGV("qemu-img", "convert",
-							 isatty(STDOUT_FILENO) ? "-p" : "-q", "-n",
-							 "--target-is-zero", "-t", "none", "-f",
-							 format, "-O", "qcow2", from, path));
+		rc = vrms_task_spawn(task, VRMS_ARGV("qemu-img", "convert",
+						     isatty(STDOUT_FILENO) ? "-p" : "-q", "-n",
+						     "--target-is-zero", "-t", "none", "-f", format,
+						     "-O", "qcow2", from, path));
 	}
-	return rc < 0 || is_dry ? rc : vrms_storage_finish(errand, path);
+	return rc < 0 || is_dry ? rc : vrms_volumes_mark_ready(task, path);
 }
 
-static int resize_image(struct vrms_errand *errand, const struct vrms_domain_drive *drive,
+static int resize_image(struct vrms_task *task, const struct vrms_domain_drive *drive,
 			uint64_t bytes)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	int rc = vrms_lv_is(drive->path) ? vrms_storage_check_idle(errand, drive->path) : 0;
+	int rc = vrms_lv_is(drive->path) ? vrms_volumes_check_idle(task, drive->path) : 0;
 
-	rc = rc ?: vrms_lv_use_add(&use, drive->path, errand->error);
-	rc = rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, errand->error);
+	rc = rc ?: vrms_lv_use_add(&use, drive->path, task->error);
+	rc = rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, task->error);
 	return rc
-		   ?: vrms_errand_call(errand,
-				       VRMS_ARGV("qemu-img", "resize", "-q", "-f",
-						 vrms_disks_format(drive), drive->path,
-						 vrms_errand_text(errand, "%" PRIu64, bytes)));
+		   ?: vrms_task_call(task, VRMS_ARGV("qemu-img", "resize", "-q", "-f",
+						     vrms_disks_format(drive), drive->path,
+						     vrms_task_text(task, "%" PRIu64, bytes)));
 }
 
 /* QEMU's locks on a device do not reach other hosts, so Pacemaker is kept from starting the VM. */
-static int resize_stopped(struct vrms_errand *errand, struct vrms_machine *machine,
+static int resize_stopped(struct vrms_task *task, struct vrms_managed_vm *vm,
 			  const struct vrms_domain_drive *drive, uint64_t bytes)
 {
-	if (machine->id == NULL) {
-		return resize_image(errand, drive, bytes);
+	if (vm->id == NULL) {
+		return resize_image(task, drive, bytes);
 	}
-	int rc = vrms_machine_check_managed(errand, machine)
-		     ?: vrms_commit_one(errand, VRMS_DELTA_HOLD, machine->id);
+	int rc = vrms_managed_vm_check_managed(task, vm)
+		     ?: vrms_commit_one(task, VRMS_DELTA_HOLD, vm->id);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_errand_refresh(errand);
-	vrms_machine_locate(errand, machine);
-	int resource = vrms_machine_resource(errand, machine);
+	rc = vrms_task_refresh(task);
+	vrms_managed_vm_locate(task, vm);
+	int resource = vrms_managed_vm_resource(task, vm);
 
-	if (rc == 0 && (machine->host != NULL || resource < 0 ||
-			!vrms_cib_is_stopped(errand->cib, resource))) {
-		rc = vrms_error_set(errand->error, -EBUSY,
+	if (rc == 0 &&
+	    (vm->host != NULL || resource < 0 || !vrms_cib_is_stopped(task->cib, resource))) {
+		rc = vrms_error_set(task->error, -EBUSY,
 				    "%s may start at any moment: stop it, or wait until it runs",
-				    machine->name);
+				    vm->name);
 	}
-	rc = rc ?: resize_image(errand, drive, bytes);
-	return vrms_commit_one(errand, VRMS_DELTA_UNHOLD, machine->id) ?: rc;
+	rc = rc ?: resize_image(task, drive, bytes);
+	return vrms_commit_one(task, VRMS_DELTA_UNHOLD, vm->id) ?: rc;
 }
 
-static int check_growth(struct vrms_errand *errand, const struct vrms_domain_drive *drive,
+static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *drive,
 			uint64_t bytes)
 {
 	bool is_volume = vrms_lv_is(drive->path) && strcmp(drive->format, "qcow2") == 0;
 	uint64_t old_bytes = 0;
 
 	if (!is_volume && strcmp(drive->type, "file") != 0) {
-		return vrms_error_set(errand->error, -ENOTSUP,
+		return vrms_error_set(task->error, -ENOTSUP,
 				      "the disk %s is neither a file nor qcow2 on a volume",
 				      drive->target);
 	}
-	int rc = vrms_storage_disk_bytes(errand, drive->path, vrms_disks_format(drive), &old_bytes);
+	int rc = vrms_volumes_disk_bytes(task, drive->path, vrms_disks_format(drive), &old_bytes);
 
 	return rc < 0 || bytes >= old_bytes
 		   ? rc
-		   : vrms_error_set(errand->error, -EINVAL,
+		   : vrms_error_set(task->error, -EINVAL,
 				    "the disk %s has %" PRIu64 " MiB, and disks only grow",
 				    drive->target, old_bytes >> 20);
 }
 
-int vrms_disks_grow(struct vrms_errand *errand, struct vrms_machine *machine,
+int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 		    const struct vrms_domain_drive *drive, uint64_t bytes)
 {
-	int rc = vrms_machine_check_here(errand, machine) ?: check_growth(errand, drive, bytes);
+	int rc = vrms_managed_vm_check_local(task, vm) ?: check_growth(task, drive, bytes);
 
-	if (rc == 0 && errand->options.dry_run != NULL) {
-		vrms_errand_say(errand, "effects", "%s would grow to %" PRIu64 " MiB", drive->path,
+	if (rc == 0 && task->options.dry_run != NULL) {
+		vrms_task_print(task, "effects", "%s would grow to %" PRIu64 " MiB", drive->path,
 				bytes >> 20);
 		return 0;
 	}
 	if (rc == 0 && vrms_lv_is(drive->path)) {
-		rc = vrms_storage_extend(errand, drive->path, vrms_lv_bytes_for(bytes));
+		rc = vrms_volumes_extend(task, drive->path, vrms_lv_bytes_for(bytes));
 	}
-	rc = rc
-		 ?: machine->id != NULL ? vrms_errand_refresh(errand)
-					: vrms_hosts_act(errand, machine, "state");
+	rc = rc ?: vm->id != NULL ? vrms_task_refresh(task) : vrms_hosts_act(task, vm, "state");
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_machine_locate(errand, machine);
-	rc = machine->host == NULL || vrms_machine_is(machine, "stopped")
-		 ? resize_stopped(errand, machine, drive, bytes)
-		 : vrms_hosts_ask(errand, machine, machine->host,
+	vrms_managed_vm_locate(task, vm);
+	rc = vm->host == NULL || vrms_managed_vm_is(vm, "stopped")
+		 ? resize_stopped(task, vm, drive, bytes)
+		 : vrms_hosts_ask(task, vm, vm->host,
 				  json_pack("{ss ss sI}", "verb", "blockresize", "path",
 					    drive->path, "bytes", (json_int_t)bytes),
 				  NULL);
 	if (rc == 0) {
-		vrms_errand_say(errand, "results", "%s: %s has %" PRIu64 " MiB", machine->name,
+		vrms_task_print(task, "results", "%s: %s has %" PRIu64 " MiB", vm->name,
 				drive->target, bytes >> 20);
 	}
 	return rc;

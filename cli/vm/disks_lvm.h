@@ -12,28 +12,28 @@
 #include "cli/domain/lookup.h"
 
 /* "[TARGET=][GROUP:]SIZE" of --disk. */
-struct vrms_disk_wish {
+struct vrms_disk_request {
 	const char *target, *group; /* NULL: not said */
 	uint64_t bytes;
 };
 
 /* Returns 1, 0 when the text has another form (a path), or -EINVAL. */
-VRMS_MUST_CHECK int vrms_disks_read_wish(struct vrms_errand *errand, const char *text,
-					 struct vrms_disk_wish *ret_wish);
+VRMS_MUST_CHECK int vrms_disks_parse_request(struct vrms_task *task, const char *text,
+					     struct vrms_disk_request *ret_wish);
 
 /* A path for a new volume of that VM, which no earlier volume had.  group: NULL for the only one.
  */
-VRMS_MUST_CHECK int vrms_disks_name_volume(struct vrms_errand *errand, const char *group,
+VRMS_MUST_CHECK int vrms_disks_name_volume(struct vrms_task *task, const char *group,
 					   const char *vm, const char **ret_path);
 
 /* Carries out the entry of a plan, with its undo.  is_filled_later: a copy is left empty. */
-VRMS_MUST_CHECK int vrms_disks_make_volume(struct vrms_errand *errand, const char *path,
+VRMS_MUST_CHECK int vrms_disks_make_volume(struct vrms_task *task, const char *path,
 					   const json_t *how, bool is_filled_later);
-VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_errand *errand, const char *path,
+VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_task *task, const char *path,
 					     const char *unused);
 
 /* Makes a volume or an image file larger, for a running guest too.  There is no undo. */
-VRMS_MUST_CHECK int vrms_disks_grow(struct vrms_errand *errand, struct vrms_machine *machine,
+VRMS_MUST_CHECK int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 				    const struct vrms_domain_drive *drive, uint64_t bytes);
 
 #endif

@@ -11,20 +11,20 @@
 
 enum { COLUMNS_MAX = 8, GAP = 2, BACKUPS_MS = 2000 };
 
-void vrms_list_print(const struct vrms_errand *errand, const json_t *table)
+void vrms_list_print(const struct vrms_task *task, const json_t *table)
 {
 	int widths[COLUMNS_MAX] = {0};
 	json_t *row, *cell;
 	size_t i, k;
 
-	if (errand->options.json) {
+	if (task->options.json) {
 		return;
 	}
 	json_array_foreach(table, i, row)
 	{
 		json_array_foreach(row, k, cell)
 		{
-			int columns = vrms_show(json_string_value(cell)).columns;
+			int columns = vrms_printable(json_string_value(cell)).columns;
 
 			widths[k] = columns > widths[k] ? columns : widths[k];
 		}
@@ -33,42 +33,42 @@ void vrms_list_print(const struct vrms_errand *errand, const json_t *table)
 	{
 		json_array_foreach(row, k, cell)
 		{
-			vrms_show_padded(json_string_value(cell),
-					 k + 1 < json_array_size(row) ? widths[k] + GAP : 0);
+			vrms_printable_pad(json_string_value(cell),
+					   k + 1 < json_array_size(row) ? widths[k] + GAP : 0);
 		}
 		putchar('\n');
 	}
 }
 
-static bool is_wanted(const struct vrms_errand *errand, const json_t *vm)
+static bool is_wanted(const struct vrms_task *task, const json_t *vm)
 {
 	const char *state = vrms_field_text(vm, "state"), *name = vrms_field_text(vm, "name");
-	const char *pattern = errand->word_count > 0 ? errand->words[0] : name;
+	const char *pattern = task->word_count > 0 ? task->words[0] : name;
 
-	if (errand->options.failed && strcmp(state, "failed") != 0 && strcmp(state, "down") != 0 &&
+	if (task->options.failed && strcmp(state, "failed") != 0 && strcmp(state, "down") != 0 &&
 	    strcmp(state, "lost") != 0) {
 		return false;
 	}
-	if (errand->options.on != NULL &&
-	    strcasecmp(errand->options.on, vrms_field_text(vm, "host")) != 0) {
+	if (task->options.on != NULL &&
+	    strcasecmp(task->options.on, vrms_field_text(vm, "host")) != 0) {
 		return false;
 	}
 	return strcmp(pattern, name) == 0 || fnmatch(pattern, name, 0) == 0 ||
 	       fnmatch(pattern, vrms_field_text(vm, "resource"), 0) == 0;
 }
 
-static const char *age(struct vrms_errand *errand, long long time_s)
+static const char *age(struct vrms_task *task, long long time_s)
 {
 	long long s = time(NULL) > time_s ? time(NULL) - time_s : 0;
 
 	return time_s <= 0  ? "-"
-	       : s < 120    ? vrms_errand_text(errand, "%lld s", s)
-	       : s < 7200   ? vrms_errand_text(errand, "%lld min", s / 60)
-	       : s < 172800 ? vrms_errand_text(errand, "%lld h", s / 3600)
-			    : vrms_errand_text(errand, "%lld d", s / 86400);
+	       : s < 120    ? vrms_task_text(task, "%lld s", s)
+	       : s < 7200   ? vrms_task_text(task, "%lld min", s / 60)
+	       : s < 172800 ? vrms_task_text(task, "%lld h", s / 3600)
+			    : vrms_task_text(task, "%lld d", s / 86400);
 }
 
-static json_t *row_of(struct vrms_errand *errand, const json_t *vm, bool knows_backups)
+static json_t *row_of(struct vrms_task *task, const json_t *vm, bool knows_backups)
 {
 	long long mib = vrms_field_int(vm, "memory_bytes") >> 20, cpus = vrms_field_int(vm, "cpus");
 	const char *next = vrms_field_text(vm, "resource")[0] == '\0' ? "not protected"
@@ -78,22 +78,22 @@ static json_t *row_of(struct vrms_errand *errand, const json_t *vm, bool knows_b
 
 	return json_pack("[ssssssss]", vrms_field_text(vm, "name"), vrms_field_text(vm, "state"),
 			 json_string_value(json_object_get(vm, "host")) ?: "-",
-			 age(errand, vrms_field_int(vm, "since_s")),
+			 age(task, vrms_field_int(vm, "since_s")),
 			 mib == 0          ? "-"
-			 : mib % 1024 == 0 ? vrms_errand_text(errand, "%lld GiB", mib / 1024)
-					   : vrms_errand_text(errand, "%lld MiB", mib),
-			 cpus == 0 ? "-" : vrms_errand_text(errand, "%lld", cpus),
-			 knows_backups ? age(errand, vrms_field_int(vm, "backup_s")) : "?",
+			 : mib % 1024 == 0 ? vrms_task_text(task, "%lld GiB", mib / 1024)
+					   : vrms_task_text(task, "%lld MiB", mib),
+			 cpus == 0 ? "-" : vrms_task_text(task, "%lld", cpus),
+			 knows_backups ? age(task, vrms_field_int(vm, "backup_s")) : "?",
 			 next ?: "-");
 }
 
 /* {VM: time of its last point}; NULL: not known.  A repository that hangs must not hold up the
  * list. */
-static json_t *read_backups(struct vrms_errand *errand)
+static json_t *read_backups(struct vrms_task *task)
 {
-	json_t *times = vrms_errand_keep(errand, json_object()), *rows = NULL, *row;
+	json_t *times = vrms_task_own(task, json_object()), *rows = NULL, *row;
 	size_t i;
-	int rc = vrms_backups_query(errand, "status", NULL, BACKUPS_MS, &rows);
+	int rc = vrms_backups_query(task, "status", NULL, BACKUPS_MS, &rows);
 
 	json_array_foreach(rows, i, row)
 	{
@@ -102,59 +102,58 @@ static json_t *read_backups(struct vrms_errand *errand)
 	return rc == 0 || rc == -ENOENT ? times : NULL;
 }
 
-static int read_overview(struct vrms_errand *errand, struct vrms_overview *overview)
+static int read_overview(struct vrms_task *task, struct vrms_overview *overview)
 {
-	if (errand->options.connect != NULL) {
-		setenv("LIBVIRT_DEFAULT_URI", errand->options.connect, true);
+	if (task->options.connect != NULL) {
+		setenv("LIBVIRT_DEFAULT_URI", task->options.connect, true);
 	}
-	vrms_errand_let_end(true);
-	return vrms_overview_read(overview, errand->error);
+	vrms_task_exit_on_signal(true);
+	return vrms_overview_read(overview, task->error);
 }
 
-int vrms_work_list(struct vrms_errand *errand)
+int vrms_work_list(struct vrms_task *task)
 {
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
 	json_auto_t *table = json_pack("[[ssssssss]]", "vm", "state", "host", "since", "memory",
 				       "cpus", "backup", "next host");
 	json_t *vm;
 	size_t i;
-	int rc = read_overview(errand, &overview);
+	int rc = read_overview(task, &overview);
 
-	errand->cib = VRMS_TAKE(overview.cib);
-	rc = rc < 0 || errand->options.on == NULL
+	task->cib = VRMS_TAKE(overview.cib);
+	rc = rc < 0 || task->options.on == NULL
 		 ? rc
-		 : vrms_hosts_find(errand, errand->options.on, &errand->options.on);
+		 : vrms_hosts_find(task, task->options.on, &task->options.on);
 	const char *silent = json_object_iter_key(json_object_iter(overview.silent));
 
-	if (rc < 0 ||
-	    (errand->cib == NULL && silent != NULL && json_array_size(overview.vms) == 0)) {
+	if (rc < 0 || (task->cib == NULL && silent != NULL && json_array_size(overview.vms) == 0)) {
 		return rc
-			   ?: vrms_error_set(errand->error, -ENOTCONN,
+			   ?: vrms_error_set(task->error, -ENOTCONN,
 					     "neither Pacemaker nor libvirt answers: %s",
 					     vrms_field_text(overview.silent, silent));
 	}
-	const json_t *backups = read_backups(errand);
+	const json_t *backups = read_backups(task);
 
-	json_object_update_new(errand->report,
+	json_object_update_new(task->report,
 			       json_pack("{s[] sO}", "vms", "silent", overview.silent));
 	json_array_foreach(overview.vms, i, vm)
 	{
-		if (is_wanted(errand, vm)) {
+		if (is_wanted(task, vm)) {
 			json_object_set(vm, "backup_s",
 					json_object_get(backups, vrms_field_text(vm, "name"))
 					    ?: json_null());
-			json_array_append_new(table, row_of(errand, vm, backups != NULL));
-			vrms_errand_report(errand, "vms", json_incref(vm));
+			json_array_append_new(table, row_of(task, vm, backups != NULL));
+			vrms_task_report(task, "vms", json_incref(vm));
 		}
 	}
-	vrms_list_print(errand, table);
+	vrms_list_print(task, table);
 	if (silent != NULL) {
-		vrms_errand_say(errand, "notes", "libvirt was not heard on %s%s: %s", silent,
+		vrms_task_print(task, "notes", "libvirt was not heard on %s%s: %s", silent,
 				json_object_size(overview.silent) > 1 ? " and others" : "",
 				vrms_field_text(overview.silent, silent));
 	}
 	if (backups == NULL) {
-		vrms_errand_say(errand, "notes", "backups are not known: %s", errand->error->text);
+		vrms_task_print(task, "notes", "backups are not known: %s", task->error->text);
 	}
 	return 0;
 }

@@ -13,7 +13,7 @@
 
 enum { PROBE_MS = 5000, MIGRATE_S_MIN = 120, MIGRATE_MIB_PER_S = 100 };
 
-static int check_param(struct vrms_errand *errand, const char *pair)
+static int check_param(struct vrms_task *task, const char *pair)
 {
 	struct vrms_vm_config config = {0};
 	size_t count;
@@ -21,28 +21,28 @@ static int check_param(struct vrms_errand *errand, const char *pair)
 	const char *end = strchrnul(pair, '=');
 	const struct vrms_param *param =
 	    vrms_param_find(all, count, NULL,
-			    vrms_errand_text(errand, "%.*s", (int)(end - pair), pair));
+			    vrms_task_text(task, "%.*s", (int)(end - pair), pair));
 
 	if (*end == '\0' || param == NULL || param->required) {
-		return vrms_error_set(errand->error, -EINVAL,
+		return vrms_error_set(task->error, -EINVAL,
 				      "--param: '%s' is not NAME=VALUE with a parameter of "
 				      "ocf_vrms_VirtualMachine(7) other than config",
 				      pair);
 	}
-	int rc = vrms_param_read(param, end + 1, &config, errand->error);
+	int rc = vrms_param_read(param, end + 1, &config, task->error);
 
-	return rc < 0 ? vrms_error_wrap(errand->error, rc, "--param %s", param->name) : 0;
+	return rc < 0 ? vrms_error_wrap(task->error, rc, "--param %s", param->name) : 0;
 }
 
-static int find_partners(struct vrms_errand *errand, struct vrms_texts *names)
+static int find_partners(struct vrms_task *task, struct vrms_texts *names)
 {
 	for (size_t i = 0; i < names->count; i++) {
-		struct vrms_machine *partner = NULL;
-		int rc = vrms_machine_find(errand, names->rows[i], &partner);
+		struct vrms_managed_vm *partner = NULL;
+		int rc = vrms_managed_vm_find(task, names->rows[i], &partner);
 
 		if (rc < 0 || partner->id == NULL || partner->is_chosen) {
 			return rc
-				   ?: vrms_error_set(errand->error, -EINVAL,
+				   ?: vrms_error_set(task->error, -EINVAL,
 						     "--apart, --together: %s is no other resource "
 						     "of the cluster",
 						     partner->name);
@@ -52,29 +52,28 @@ static int find_partners(struct vrms_errand *errand, struct vrms_texts *names)
 	return 0;
 }
 
-static int find_nodes(struct vrms_errand *errand, const char **list)
+static int find_nodes(struct vrms_task *task, const char **list)
 {
 	const char *found = "", *at = *list, *node = NULL;
 
 	do {
 		int rc =
-		    vrms_hosts_find(errand,
-				    vrms_errand_text(errand, "%.*s", (int)strcspn(at, ","), at),
+		    vrms_hosts_find(task, vrms_task_text(task, "%.*s", (int)strcspn(at, ","), at),
 				    &node);
 
 		if (rc < 0) {
 			return rc;
 		}
-		found = vrms_errand_text(errand, "%s,%s", found, node);
+		found = vrms_task_text(task, "%s,%s", found, node);
 		at = strchrnul(at, ',');
 	} while (*at++ != '\0');
 	*list = found + 1;
 	return 0;
 }
 
-int vrms_resource_check_options(struct vrms_errand *errand, bool is_resource)
+int vrms_resource_check_options(struct vrms_task *task, bool is_resource)
 {
-	struct vrms_errand_options *options = &errand->options;
+	struct vrms_task_options *options = &task->options;
 	int rc = 0;
 
 	if (!is_resource &&
@@ -82,48 +81,48 @@ int vrms_resource_check_options(struct vrms_errand *errand, bool is_resource)
 	     options->only != NULL || options->config_folder != NULL ||
 	     options->apart.count + options->together.count + options->params.count > 0)) {
 		return vrms_error_set(
-		    errand->error, -EINVAL,
+		    task->error, -EINVAL,
 		    "--priority, --prefer, --only, --apart, --together, --stop-timeout, --param "
 		    "and --config-folder are for resources of a cluster");
 	}
 	for (size_t i = 0; rc == 0 && i < options->params.count; i++) {
-		rc = check_param(errand, options->params.rows[i]);
+		rc = check_param(task, options->params.rows[i]);
 	}
 	if (rc == 0 && options->prefer != NULL && options->prefer[0] != '\0') {
-		rc = vrms_hosts_find(errand, options->prefer, &options->prefer);
+		rc = vrms_hosts_find(task, options->prefer, &options->prefer);
 	}
-	rc = rc < 0 || options->only == NULL ? rc : find_nodes(errand, &options->only);
-	rc = rc ?: find_partners(errand, &options->apart);
-	return rc ?: find_partners(errand, &options->together);
+	rc = rc < 0 || options->only == NULL ? rc : find_nodes(task, &options->only);
+	rc = rc ?: find_partners(task, &options->apart);
+	return rc ?: find_partners(task, &options->together);
 }
 
-static const char *find_peer(struct vrms_errand *errand)
+static const char *find_peer(struct vrms_task *task)
 {
-	for (int i = 0; i < vrms_cib_node_count(errand->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(errand->cib, i);
+	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
 
 		if (node->is_online && node->kind == VRMS_CIB_NODE_MEMBER &&
-		    strcmp(node->name, vrms_hosts_here(errand)) != 0) {
+		    strcmp(node->name, vrms_hosts_here(task)) != 0) {
 			return node->name;
 		}
 	}
 	return NULL;
 }
 
-void vrms_resource_choose_params(struct vrms_errand *errand, struct vrms_machine *machine)
+void vrms_resource_choose_params(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	const char *peer = find_peer(errand), *uri = NULL;
+	const char *peer = find_peer(task), *uri = NULL;
 
-	machine->params = vrms_hosts_usual_params(errand);
-	if (peer == NULL || json_object_get(machine->params, "migration_transport") != NULL ||
-	    json_object_get(machine->params, "remoteuri") != NULL) {
+	vm->params = vrms_hosts_common_params(task);
+	if (peer == NULL || json_object_get(vm->params, "migration_transport") != NULL ||
+	    json_object_get(vm->params, "remoteuri") != NULL) {
 		return;
 	}
 	for (const char *const *way = VRMS_ARGV("tls", "tcp", "ssh"); *way != NULL; way++) {
-		json_object_set_new(machine->params, "migration_transport", json_string(*way));
+		json_object_set_new(vm->params, "migration_transport", json_string(*way));
 		/* no_tty: ssh asks for no password, as it cannot for the agent. */
-		if (vrms_hosts_uri(errand, machine, peer, &uri) == 0 &&
-		    vrms_hosts_ask(errand, NULL, NULL,
+		if (vrms_hosts_uri(task, vm, peer, &uri) == 0 &&
+		    vrms_hosts_ask(task, NULL, NULL,
 				   json_pack("{ss ss+ si}", "verb", "connect", "uri", uri,
 					     strchr(uri, '?') != NULL ? "&no_tty=1" : "?no_tty=1",
 					     "timeout_ms", PROBE_MS),
@@ -131,11 +130,11 @@ void vrms_resource_choose_params(struct vrms_errand *errand, struct vrms_machine
 			return;
 		}
 	}
-	json_object_del(machine->params, "migration_transport");
-	vrms_errand_say(errand, "notes",
+	json_object_del(vm->params, "migration_transport");
+	vrms_task_print(task, "notes",
 			"the libvirt of %s answers by none of tls, tcp and ssh: %s can fail over, "
 			"but not migrate",
-			peer, machine->name);
+			peer, vm->name);
 }
 
 static int note_name(void *names, const char *name, const char *value, int line)
@@ -146,61 +145,60 @@ static int note_name(void *names, const char *name, const char *value, int line)
 }
 
 /* Only sizes that hosts declare: where Pacemaker counts, a host has none of any other. */
-static void add_sizes(struct vrms_errand *errand, const struct vrms_machine *machine,
-		      const struct vrms_blueprint *blueprint, struct vrms_deltas *deltas)
+static void add_sizes(struct vrms_task *task, const struct vrms_managed_vm *vm,
+		      const struct vrms_xml_edit *definition, struct vrms_deltas *deltas)
 {
 	json_auto_t *names = json_object();
-	int resource = vrms_machine_resource(errand, machine);
-	int rc =
-	    resource < 0 ? 0 : vrms_cib_resource_sizes(errand->cib, resource, note_name, names);
+	int resource = vrms_managed_vm_resource(task, vm);
+	int rc = resource < 0 ? 0 : vrms_cib_resource_sizes(task->cib, resource, note_name, names);
 
-	for (int node = 0; rc == 0 && node < vrms_cib_node_count(errand->cib); node++) {
-		rc = vrms_cib_node_sizes(errand->cib, node, note_name, names);
+	for (int node = 0; rc == 0 && node < vrms_cib_node_count(task->cib); node++) {
+		rc = vrms_cib_node_sizes(task->cib, node, note_name, names);
 	}
 	if (json_object_size(names) == 0 &&
-	    strcmp(vrms_cib_property(errand->cib, "placement-strategy") ?: "default", "default") ==
+	    strcmp(vrms_cib_property(task->cib, "placement-strategy") ?: "default", "default") ==
 		0) {
 		json_object_update_new(names, json_pack("{sb sb}", "cpu", true, "hv_memory", true));
 	}
 	for (const char *const *name = VRMS_ARGV("cpu", "hv_memory", "host_memory", "memory");
 	     *name != NULL; name++) {
 		if (json_object_get(names, *name) != NULL) {
-			VRMS_DELTA(deltas, SIZE, machine->id, *name,
-				   vrms_errand_text(errand, "%lld",
-						    strcmp(*name, "cpu") == 0
-							? (long long)blueprint->cpu_count
-							: (long long)blueprint->memory_mib));
+			VRMS_DELTA(deltas, SIZE, vm->id, *name,
+				   vrms_task_text(task, "%lld",
+						  strcmp(*name, "cpu") == 0
+						      ? (long long)definition->cpu_count
+						      : (long long)definition->memory_mib));
 		}
 	}
 }
 
-static const char *seconds(struct vrms_errand *errand, int64_t ms)
+static const char *seconds(struct vrms_task *task, int64_t ms)
 {
-	return vrms_errand_text(errand, "%llds", (long long)(ms + 999) / 1000);
+	return vrms_task_text(task, "%llds", (long long)(ms + 999) / 1000);
 }
 
-static int64_t migration_ms(const struct vrms_blueprint *blueprint)
+static int64_t migration_ms(const struct vrms_xml_edit *definition)
 {
-	int64_t s = (int64_t)blueprint->memory_mib / MIGRATE_MIB_PER_S;
+	int64_t s = (int64_t)definition->memory_mib / MIGRATE_MIB_PER_S;
 
 	return (s > MIGRATE_S_MIN ? s : MIGRATE_S_MIN) * 1000;
 }
 
-static void add_wishes(struct vrms_errand *errand, const struct vrms_machine *machine,
-		       const struct vrms_blueprint *resized, struct vrms_deltas *deltas)
+static void add_wishes(struct vrms_task *task, const struct vrms_managed_vm *vm,
+		       const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
-	const struct vrms_errand_options *options = &errand->options;
-	const char *id = machine->id;
+	const struct vrms_task_options *options = &task->options;
+	const char *id = vm->id;
 
 	if (options->priority >= 0) {
 		VRMS_DELTA(deltas, META, id, "priority",
-			   vrms_errand_text(errand, "%lld", (long long)options->priority));
+			   vrms_task_text(task, "%lld", (long long)options->priority));
 	}
 	if (options->backup != NULL) {
 		VRMS_DELTA(deltas, META, id, VRMS_BACKUPS_META, options->backup);
 	}
 	if (resized != NULL) {
-		add_sizes(errand, machine, resized, deltas);
+		add_sizes(task, vm, resized, deltas);
 	}
 	if (options->prefer != NULL && options->prefer[0] != '\0') {
 		VRMS_DELTA(deltas, PREFER, id, options->prefer, PREFER_SCORE);
@@ -216,66 +214,65 @@ static void add_wishes(struct vrms_errand *errand, const struct vrms_machine *ma
 	}
 }
 
-void vrms_resource_create(struct vrms_errand *errand, const struct vrms_machine *machine,
-			  const struct vrms_blueprint *blueprint, bool starts,
+void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			  const struct vrms_xml_edit *definition, bool starts,
 			  struct vrms_deltas *deltas)
 {
-	const char *id = machine->id, *name;
+	const char *id = vm->id, *name;
 	json_t *value;
 
 	/* The agent would write all three sizes, also those that no host declares. */
-	json_object_update_missing_new(machine->params,
+	json_object_update_missing_new(vm->params,
 				       json_pack("{ss ss ss}", "autoset_utilization_cpu", "false",
 						 "autoset_utilization_hv_memory", "false",
 						 "autoset_utilization_host_memory", "false"));
 	VRMS_DELTA(deltas, CREATE, id);
-	VRMS_DELTA(deltas, PARAM, id, "config", machine->config);
-	json_object_foreach(machine->params, name, value)
+	VRMS_DELTA(deltas, PARAM, id, "config", vm->config);
+	json_object_foreach(vm->params, name, value)
 	{
 		VRMS_DELTA(deltas, PARAM, id, name, json_string_value(value));
 	}
 	/* Pacemaker's own 20 s would fence a host for a slow guest. */
 	VRMS_DELTA(deltas, TIMEOUT, id, "start", "90s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "stop",
-		   errand->options.stop_timeout_ms > 0
-		       ? seconds(errand, errand->options.stop_timeout_ms)
-		       : "90s");
+		   task->options.stop_timeout_ms > 0 ? seconds(task, task->options.stop_timeout_ms)
+						     : "90s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "monitor", "30s");
-	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_to", seconds(errand, migration_ms(blueprint)));
+	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_to", seconds(task, migration_ms(definition)));
 	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_from", "60s");
 	VRMS_DELTA(deltas, META, id, "allow-migrate", "true");
 	VRMS_DELTA(deltas, META, id, "target-role", starts ? "Started" : "Stopped");
-	if (vrms_cib_edit_find_pair((xmlNode *)vrms_cib_section(errand->cib, "rsc_defaults"),
+	if (vrms_cib_edit_find_pair((xmlNode *)vrms_cib_section(task->cib, "rsc_defaults"),
 				    "meta_attributes", "resource-stickiness") == NULL) {
 		VRMS_DELTA(deltas, META, id, "resource-stickiness", STICKINESS);
 	}
-	add_wishes(errand, machine, blueprint, deltas);
-	if (!vrms_cib_is_true(vrms_cib_property(errand->cib, "symmetric-cluster"), true)) {
+	add_wishes(task, vm, definition, deltas);
+	if (!vrms_cib_is_true(vrms_cib_property(task->cib, "symmetric-cluster"), true)) {
 		VRMS_DELTA(deltas, PREFER, id, NULL, "0");
 	}
 }
 
-void vrms_resource_change(struct vrms_errand *errand, const struct vrms_machine *machine,
-			  const struct vrms_blueprint *resized, struct vrms_deltas *deltas)
+void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			  const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
-	for (size_t i = 0; i < errand->options.params.count; i++) {
-		const char *pair = errand->options.params.rows[i], *end = strchrnul(pair, '=');
+	for (size_t i = 0; i < task->options.params.count; i++) {
+		const char *pair = task->options.params.rows[i], *end = strchrnul(pair, '=');
 
-		VRMS_DELTA(deltas, PARAM, machine->id,
-			   vrms_errand_text(errand, "%.*s", (int)(end - pair), pair), end + 1);
+		VRMS_DELTA(deltas, PARAM, vm->id,
+			   vrms_task_text(task, "%.*s", (int)(end - pair), pair), end + 1);
 	}
-	if (errand->options.stop_timeout_ms > 0) {
-		VRMS_DELTA(deltas, TIMEOUT, machine->id, "stop",
-			   seconds(errand, errand->options.stop_timeout_ms));
+	if (task->options.stop_timeout_ms > 0) {
+		VRMS_DELTA(deltas, TIMEOUT, vm->id, "stop",
+			   seconds(task, task->options.stop_timeout_ms));
 	}
 	if (resized != NULL &&
-	    migration_ms(resized) > vrms_machine_timeout_ms(errand, machine, "migrate_to")) {
-		VRMS_DELTA(deltas, TIMEOUT, machine->id, "migrate_to",
-			   seconds(errand, migration_ms(resized)));
+	    migration_ms(resized) > vrms_managed_vm_timeout_ms(task, vm, "migrate_to")) {
+		VRMS_DELTA(deltas, TIMEOUT, vm->id, "migrate_to",
+			   seconds(task, migration_ms(resized)));
 	}
-	if (errand->options.prefer != NULL &&
-	    vrms_delta_find(errand->cib, VRMS_DELTA_PREFER_PREFIX, machine->id) != NULL) {
-		VRMS_DELTA(deltas, UNPREFER, machine->id);
+	if (task->options.prefer != NULL &&
+	    vrms_delta_find(task->cib, VRMS_DELTA_PREFER_PREFIX, vm->id) != NULL) {
+		VRMS_DELTA(deltas, UNPREFER, vm->id);
 	}
-	add_wishes(errand, machine, resized, deltas);
+	add_wishes(task, vm, resized, deltas);
 }

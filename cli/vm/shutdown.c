@@ -14,13 +14,13 @@ enum {
 /* ---- which guests */
 
 /* These parameters change what the agent's stop does with a running guest. */
-static bool needs_agent(struct vrms_errand *errand, const struct vrms_machine *machine)
+static bool needs_agent(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	static const char *const names[] = {"force_stop", "snapshot", "shutdown_mode",
 					    "save_config_on_stop", "sync_config_on_stop"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		const char *value = vrms_hosts_param(errand, machine, names[i]) ?: "";
+		const char *value = vrms_hosts_param(task, vm, names[i]) ?: "";
 
 		if (value[0] != '\0' && vrms_cib_is_true(value, true)) {
 			return true;
@@ -43,57 +43,57 @@ static bool is_ordered(const struct vrms_cib *cib, int resource)
 	for (const xmlNode *order =
 		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_order");
 	     order != NULL; order = vrms_xml_next(order, "rsc_order")) {
-		if (vrms_why_concerns(cib, order, resource)) {
+		if (vrms_explain_applies_to(cib, order, resource)) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static bool can_shut_down(struct vrms_errand *errand, const struct vrms_machine *machine)
+static bool can_shut_down(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	int resource = vrms_machine_resource(errand, machine);
+	int resource = vrms_managed_vm_resource(task, vm);
 
-	return resource >= 0 && machine->uuid != NULL && vrms_machine_is(machine, "running") &&
-	       strcmp(vrms_cib_resource(errand->cib, resource)->type, "Xen") != 0 &&
-	       vrms_cib_is_managed(errand->cib, resource, vrms_cib_host(errand->cib, resource)) &&
-	       !needs_agent(errand, machine) && !is_ordered(errand->cib, resource);
+	return resource >= 0 && vm->uuid != NULL && vrms_managed_vm_is(vm, "running") &&
+	       strcmp(vrms_cib_resource(task->cib, resource)->type, "Xen") != 0 &&
+	       vrms_cib_is_managed(task->cib, resource, vrms_cib_host(task->cib, resource)) &&
+	       !needs_agent(task, vm) && !is_ordered(task->cib, resource);
 }
 
-static int64_t stop_timeout_ms(const struct vrms_errand *errand, const struct vrms_machine *machine)
+static int64_t stop_timeout_ms(const struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	return vrms_cib_op(errand->cib, vrms_machine_resource(errand, machine), "stop").timeout_ms;
+	return vrms_cib_op(task->cib, vrms_managed_vm_resource(task, vm), "stop").timeout_ms;
 }
 
-int vrms_shutdown_begin(struct vrms_errand *errand, struct vrms_machine *first, size_t count,
+int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first, size_t count,
 			struct vrms_deltas *deltas)
 {
 	bool has_holds = false;
 
-	for (struct vrms_machine *at = first; at != NULL && count > 0;
+	for (struct vrms_managed_vm *at = first; at != NULL && count > 0;
 	     at = at->next_chosen, count--) {
-		at->shutdown = (struct vrms_machine_shutdown){
-		    .is_held = errand->options.dry_run == NULL && can_shut_down(errand, at)};
+		at->shutdown = (struct vrms_managed_vm_shutdown){
+		    .is_held = task->options.dry_run == NULL && can_shut_down(task, at)};
 		has_holds = has_holds || at->shutdown.is_held;
 	}
 	if (!has_holds) {
-		return vrms_commit(errand, deltas, true);
+		return vrms_commit(task, deltas, true);
 	}
 	/* With the holds in the CIB, the scheduler would not show what the stop leads to. */
-	int rc = vrms_commit_ask(errand, deltas);
+	int rc = vrms_commit_ask(task, deltas);
 
 	if (rc < 0) {
 		vrms_deltas_done(deltas);
 		return rc;
 	}
-	for (struct vrms_machine *at = first; at != NULL; at = at->next_chosen) {
+	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_chosen) {
 		if (at->shutdown.is_held) {
 			VRMS_DELTA(deltas, HOLD, at->id, at->host,
-				   .until = vrms_errand_date(errand, stop_timeout_ms(errand, at) +
-									 HOLD_SPARE_MS));
+				   .until = vrms_task_date(task, stop_timeout_ms(task, at) +
+								     HOLD_SPARE_MS));
 		}
 	}
-	return vrms_commit(errand, deltas, false);
+	return vrms_commit(task, deltas, false);
 }
 
 /* ---- one guest */
@@ -102,7 +102,7 @@ int vrms_shutdown_begin(struct vrms_errand *errand, struct vrms_machine *first, 
 static bool is_monitored(const struct vrms_cib *cib, int resource, int node)
 {
 	for (const xmlNode *op =
-		 vrms_xml_child(vrms_why_history(cib, resource, node), "lrm_rsc_op");
+		 vrms_xml_child(vrms_explain_history(cib, resource, node), "lrm_rsc_op");
 	     op != NULL; op = vrms_xml_next(op, "lrm_rsc_op")) {
 		if (!vrms_xml_has(op, "interval", "0") &&
 		    strstr(vrms_xml_get(op, "id") ?: "", "_last_failure_0") == NULL) {
@@ -114,74 +114,74 @@ static bool is_monitored(const struct vrms_cib *cib, int resource, int node)
 
 /* libvirt turns the shutdown of a domain with on_poweroff=restart into a reboot
  * (qemuDomainShutdownFlags()); only the agent changes that setting first. */
-static bool would_reboot(struct vrms_errand *errand, const struct vrms_machine *machine)
+static bool would_reboot(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	json_t *look = NULL;
 
-	return vrms_hosts_ask(errand, machine, machine->host, VRMS_VERB("look"), &look) < 0 ||
+	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look) < 0 ||
 	       strstr(vrms_field_text(look, "live"), "<on_poweroff>restart") != NULL;
 }
 
 /* Returns false when libvirt has refused the request. */
-static bool ask_guest(struct vrms_errand *errand, struct vrms_machine *machine)
+static bool ask_guest(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	if (vrms_machine_is(machine, "paused") && vrms_hosts_act(errand, machine, "resume") < 0) {
+	if (vrms_managed_vm_is(vm, "paused") && vrms_hosts_act(task, vm, "resume") < 0) {
 		return false;
 	}
-	int64_t began_ms = vrms_errand_elapsed_ms(errand);
+	int64_t began_ms = vrms_task_elapsed_ms(task);
 
-	machine->shutdown.ask_at_ms = began_ms + ASK_AGAIN_MS;
-	return vrms_hosts_ask(errand, machine, machine->host,
+	vm->shutdown.ask_at_ms = began_ms + ASK_AGAIN_MS;
+	return vrms_hosts_ask(task, vm, vm->host,
 			      json_pack("{ss si}", "verb", "shutdown", "timeout_ms", REQUEST_MS),
 			      NULL) == 0 ||
-	       vrms_errand_elapsed_ms(errand) - began_ms >= REQUEST_MS;
+	       vrms_task_elapsed_ms(task) - began_ms >= REQUEST_MS;
 }
 
 /* Takes the next step with a guest.  Returns false when the rest is up to Pacemaker. */
-static bool advance(struct vrms_errand *errand, struct vrms_machine *machine)
+static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	struct vrms_machine_shutdown *shutdown = &machine->shutdown;
-	int resource = vrms_machine_resource(errand, machine);
+	struct vrms_managed_vm_shutdown *shutdown = &vm->shutdown;
+	int resource = vrms_managed_vm_resource(task, vm);
 
-	vrms_machine_locate(errand, machine);
-	int node = vrms_cib_find_node(errand->cib, machine->host);
+	vrms_managed_vm_locate(task, vm);
+	int node = vrms_cib_find_node(task->cib, vm->host);
 
-	if (resource < 0 || !vrms_machine_is(machine, "running") ||
-	    vrms_cib_is_managed(errand->cib, resource, node) ||
-	    vrms_cib_node(errand->cib, node)->is_leaving) {
+	if (resource < 0 || !vrms_managed_vm_is(vm, "running") ||
+	    vrms_cib_is_managed(task->cib, resource, node) ||
+	    vrms_cib_node(task->cib, node)->is_leaving) {
 		return false;
 	}
-	if (is_monitored(errand->cib, resource, node)) {
+	if (is_monitored(task->cib, resource, node)) {
 		return true;
 	}
-	if (vrms_hosts_act(errand, machine, "state") < 0 || vrms_machine_is(machine, "stopped") ||
-	    vrms_machine_is(machine, "failed")) {
+	if (vrms_hosts_act(task, vm, "state") < 0 || vrms_managed_vm_is(vm, "stopped") ||
+	    vrms_managed_vm_is(vm, "failed")) {
 		return false;
 	}
-	int64_t now_ms = vrms_errand_elapsed_ms(errand);
+	int64_t now_ms = vrms_task_elapsed_ms(task);
 
 	if (shutdown->destroy_at_ms == 0) {
-		shutdown->destroy_at_ms = now_ms + stop_timeout_ms(errand, machine);
-		return !would_reboot(errand, machine) && ask_guest(errand, machine);
+		shutdown->destroy_at_ms = now_ms + stop_timeout_ms(task, vm);
+		return !would_reboot(task, vm) && ask_guest(task, vm);
 	}
 	if (now_ms >= shutdown->destroy_at_ms) {
-		if (vrms_hosts_act(errand, machine, "destroy") == 0) {
-			vrms_errand_say(errand, "notes",
+		if (vrms_hosts_act(task, vm, "destroy") == 0) {
+			vrms_task_print(task, "notes",
 					"%s did not shut down within its stop time-out, and was "
 					"switched off",
-					machine->name);
+					vm->name);
 		}
 		return false;
 	}
 	if (now_ms >= shutdown->ask_at_ms) {
-		(void)ask_guest(errand, machine); /* a guest that is going down may refuse */
+		(void)ask_guest(task, vm); /* a guest that is going down may refuse */
 	}
 	return true;
 }
 
 /* ---- all of them */
 
-static const struct vrms_machine *first_held(const struct vrms_machine *at)
+static const struct vrms_managed_vm *first_held(const struct vrms_managed_vm *at)
 {
 	while (at != NULL && !at->shutdown.is_held) {
 		at = at->next_chosen;
@@ -190,55 +190,55 @@ static const struct vrms_machine *first_held(const struct vrms_machine *at)
 }
 
 /* Removes the hold of each guest that is done with, or with `all` every hold. */
-static int release(struct vrms_errand *errand, struct vrms_machine *first, bool all)
+static int release(struct vrms_task *task, struct vrms_managed_vm *first, bool all)
 {
 	struct vrms_deltas deltas = {0};
 
-	for (struct vrms_machine *at = first; at != NULL; at = at->next_chosen) {
-		if (!at->shutdown.is_held || (!all && advance(errand, at))) {
+	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_chosen) {
+		if (!at->shutdown.is_held || (!all && advance(task, at))) {
 			continue;
 		}
 		at->shutdown.is_held = false;
-		if (vrms_machine_resource(errand, at) >= 0) {
+		if (vrms_managed_vm_resource(task, at) >= 0) {
 			VRMS_DELTA(&deltas, UNHOLD, at->id);
 		}
-		vrms_machine_locate(errand, at);
+		vrms_managed_vm_locate(task, at);
 	}
-	return vrms_commit(errand, &deltas, false);
+	return vrms_commit(task, &deltas, false);
 }
 
-static int await_guests(struct vrms_errand *errand, struct vrms_machine *first)
+static int await_guests(struct vrms_task *task, struct vrms_managed_vm *first)
 {
 	while (first_held(first) != NULL) {
 		const char *name = first_held(first)->name;
 
-		vrms_errand_progress(errand, vrms_errand_text(errand, "%s: shutting down", name));
-		int rc = vrms_errand_refresh(errand) ?: release(errand, first, false);
+		vrms_task_progress(task, vrms_task_text(task, "%s: shutting down", name));
+		int rc = vrms_task_refresh(task) ?: release(task, first, false);
 
 		if (rc < 0 || first_held(first) == NULL) {
 			return rc;
 		}
-		rc = vrms_errand_sleep(errand, POLL_MS);
+		rc = vrms_task_sleep(task, POLL_MS);
 		if (rc < 0) {
-			return vrms_error_wrap(errand->error, rc, "Pacemaker goes on stopping %s",
+			return vrms_error_wrap(task->error, rc, "Pacemaker goes on stopping %s",
 					       name);
 		}
 	}
 	return 0;
 }
 
-int vrms_shutdown_finish(struct vrms_errand *errand, struct vrms_machine *first, int rc)
+int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first, int rc)
 {
-	rc = rc ?: await_guests(errand, first);
+	rc = rc ?: await_guests(task, first);
 	if (rc == 0) {
 		return 0;
 	}
-	const struct vrms_error why = *errand->error;
+	const struct vrms_error why = *task->error;
 
-	if (release(errand, first, true) < 0) {
-		vrms_errand_say(errand, "notes", "%s; Pacemaker goes on when the hold has expired",
-				errand->error->text);
+	if (release(task, first, true) < 0) {
+		vrms_task_print(task, "notes", "%s; Pacemaker goes on when the hold has expired",
+				task->error->text);
 	}
-	*errand->error = why;
+	*task->error = why;
 	return rc;
 }

@@ -14,14 +14,14 @@
 
 /* Commits the deltas that stop the VMs, as vrms_commit() does when it asks, and adds a hold for
  * each guest that needs nothing from the agent's stop.  count: so many VMs of the list, at most. */
-VRMS_MUST_CHECK int vrms_shutdown_begin(struct vrms_errand *errand, struct vrms_machine *first,
+VRMS_MUST_CHECK int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first,
 					size_t count, struct vrms_deltas *deltas);
 
 /* Shuts the held guests down, all at the same time, and destroys one that still runs after its stop
  * time-out.  The holds are removed in every case, also after an interrupt.  A guest that cannot be
  * asked is left to the agent.  rc: an error that the caller has met since the beginning, or 0; with
  * an error the holds are only removed, and it is returned. */
-VRMS_MUST_CHECK int vrms_shutdown_finish(struct vrms_errand *errand, struct vrms_machine *first,
+VRMS_MUST_CHECK int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first,
 					 int rc);
 
 #endif

@@ -10,16 +10,16 @@
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
 /* To vrms-backup a VM without points is an error; the whole list tells that from any other. */
-static int open_points(struct vrms_errand *errand, struct vrms_machine **ret_machine,
+static int open_points(struct vrms_task *task, struct vrms_managed_vm **ret_machine,
 		       json_t **ret_points)
 {
-	int rc = vrms_machine_open(errand, ret_machine);
+	int rc = vrms_managed_vm_open(task, ret_machine);
 
 	if (rc < 0 ||
-	    vrms_backups_query(errand, "list", (*ret_machine)->name, LIST_MS, ret_points) == 0) {
+	    vrms_backups_query(task, "list", (*ret_machine)->name, LIST_MS, ret_points) == 0) {
 		return rc;
 	}
-	rc = vrms_backups_query(errand, "list", NULL, LIST_MS, ret_points);
+	rc = vrms_backups_query(task, "list", NULL, LIST_MS, ret_points);
 	for (size_t i = json_array_size(*ret_points); i-- > 0;) {
 		if (!vrms_field_is(json_array_get(*ret_points, i), "vm", (*ret_machine)->name)) {
 			json_array_remove(*ret_points, i);
@@ -29,36 +29,36 @@ static int open_points(struct vrms_errand *errand, struct vrms_machine **ret_mac
 }
 
 /* The newest of that name, or "@3". */
-static const json_t *find_point(struct vrms_errand *errand, const json_t *points, const char *name)
+static const json_t *find_point(struct vrms_task *task, const json_t *points, const char *name)
 {
 	for (size_t i = json_array_size(points); i-- > 0;) {
 		const json_t *point = json_array_get(points, i);
 
 		if (strcmp(vrms_field_text(point, "note"), name) == 0 ||
-		    strcmp(vrms_backups_name(errand, "", point), name) == 0) {
+		    strcmp(vrms_backups_name(task, "", point), name) == 0) {
 			return point;
 		}
 	}
 	return NULL;
 }
 
-static const char *name_by_time(struct vrms_errand *errand, const char *prefix)
+static const char *name_by_time(struct vrms_task *task, const char *prefix)
 {
 	time_t now = time(NULL);
 	struct tm parts;
 	char text[32];
 
 	strftime(text, sizeof(text), "%Y%m%d-%H%M%S", localtime_r(&now, &parts));
-	return vrms_errand_text(errand, "%s%s", prefix, text);
+	return vrms_task_text(task, "%s%s", prefix, text);
 }
 
-static void tell_raw_disks(struct vrms_errand *errand, const struct vrms_machine *machine)
+static void tell_raw_disks(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
-	int rc = vrms_machine_read(errand, machine, &blueprint);
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	int rc = vrms_managed_vm_read(task, vm, &definition);
 
-	for (size_t i = 0; rc == 0 && i < blueprint.domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &blueprint.domain->drives[i];
+	for (size_t i = 0; rc == 0 && i < definition.domain->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &definition.domain->drives[i];
 		const char *path = drive->path;
 		long long mib =
 		    drive->device == VRMS_DRIVE_REMOVABLE || strcmp(drive->format, "qcow2") == 0
@@ -66,7 +66,7 @@ static void tell_raw_disks(struct vrms_errand *errand, const struct vrms_machine
 			: vrms_disks_bytes(path) >> 20;
 
 		if (mib > 0) {
-			vrms_errand_say(errand, "notes",
+			vrms_task_print(task, "notes",
 					"%s is raw and keeps no record of changes: all %lld MiB "
 					"are read, in %lld s at %d MiB/s",
 					path, mib, mib / READ_MIB_PER_S + 1, READ_MIB_PER_S);
@@ -74,84 +74,83 @@ static void tell_raw_disks(struct vrms_errand *errand, const struct vrms_machine
 	}
 }
 
-int vrms_work_snapshot(struct vrms_errand *errand)
+int vrms_work_snapshot(struct vrms_task *task)
 {
-	const char *name = errand->word_count > 1 ? errand->words[1] : name_by_time(errand, "");
-	struct vrms_machine *machine = NULL;
+	const char *name = task->word_count > 1 ? task->words[1] : name_by_time(task, "");
+	struct vrms_managed_vm *vm = NULL;
 	json_t *points = NULL, *point = NULL;
-	int rc = open_points(errand, &machine, &points);
+	int rc = open_points(task, &vm, &points);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (name[0] == '@' || find_point(errand, points, name) != NULL) {
-		return vrms_error_set(errand->error, -EEXIST, "the name '%s' %s", name,
+	if (name[0] == '@' || find_point(task, points, name) != NULL) {
+		return vrms_error_set(task->error, -EEXIST, "the name '%s' %s", name,
 				      name[0] == '@' ? "would be read as the number of a point"
 						     : "is that of another snapshot");
 	}
-	tell_raw_disks(errand, machine);
-	rc = vrms_backups_take(errand, machine, name, true, &point);
+	tell_raw_disks(task, vm);
+	rc = vrms_backups_take(task, vm, name, true, &point);
 	if (rc < 0 || point == NULL) {
 		return rc;
 	}
-	json_object_set(errand->report, "point", point);
-	vrms_errand_say(errand, "results",
+	json_object_set(task->report, "point", point);
+	vrms_task_print(task, "results",
 			"%s: snapshot '%s' is the restore point @%lld, of disks and not of memory "
 			"(consistency: %s, %.1f s)",
-			machine->name, name, vrms_field_int(point, "sequence"),
+			vm->name, name, vrms_field_int(point, "sequence"),
 			vrms_field_text(point, "consistency"),
-			(double)vrms_errand_elapsed_ms(errand) / 1000);
+			(double)vrms_task_elapsed_ms(task) / 1000);
 	return json_array_size(json_object_get(point, "missing")) == 0
 		   ? 0
 		   : vrms_error_set(
-			 errand->error, VRMS_ERRAND_NOT_SO,
+			 task->error, VRMS_TASK_NOT_SO,
 			 "the point is incomplete; \"vrms backup show\" names what it lacks");
 }
 
-int vrms_work_snapshots(struct vrms_errand *errand)
+int vrms_work_snapshots(struct vrms_task *task)
 {
-	struct vrms_machine *machine = NULL;
+	struct vrms_managed_vm *vm = NULL;
 	json_t *points = NULL, *point;
 	json_auto_t *kept = json_array();
 	json_auto_t *table = json_pack("[[ssss]]", "snapshot", "point", "taken", "consistency");
 	size_t i;
-	int rc = open_points(errand, &machine, &points);
+	int rc = open_points(task, &vm, &points);
 
 	json_array_foreach(points, i, point)
 	{
 		if (json_is_true(json_object_get(point, "keep"))) {
 			json_array_append(kept, point);
 			json_array_append_new(
-			    table,
-			    json_pack("[ssss]", vrms_field_text(point, "note"),
-				      vrms_backups_name(errand, "", point),
-				      vrms_errand_time(errand, vrms_field_int(point, "time")),
-				      vrms_field_text(point, "consistency")));
+			    table, json_pack("[ssss]", vrms_field_text(point, "note"),
+					     vrms_backups_name(task, "", point),
+					     vrms_task_time(task, vrms_field_int(point, "time")),
+					     vrms_field_text(point, "consistency")));
 		}
 	}
 	if (rc == 0) {
-		json_object_set(errand->report, "snapshots", kept);
-		vrms_list_print(errand, table);
+		json_object_set(task->report, "snapshots", kept);
+		vrms_list_print(task, table);
 	}
 	return rc;
 }
 
 /* Where disks are written comes from today's definition, never from the repository. */
-static int match_disks(struct vrms_errand *errand, const struct vrms_blueprint *blueprint,
+static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *definition,
 		       const json_t *point, json_t *targets)
 {
-	const struct vrms_domain_xml *domain = blueprint->domain;
+	const struct vrms_domain_xml *domain = definition->domain;
 
 	for (size_t i = 0; i < domain->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &domain->drives[i];
 		const json_t *part = vrms_backups_part(point, drive->target);
 
-		if (!vrms_blueprint_owns(blueprint, drive)) {
+		if (!vrms_xml_edit_owns_disk(definition, drive)) {
 			continue;
 		}
 		if (part == NULL || drive->path[0] == '\0' || drive->is_encrypted ||
 		    strcmp(vrms_field_text(part, "format"), vrms_disks_format(drive)) != 0) {
-			return vrms_error_set(errand->error, -ENOTSUP,
+			return vrms_error_set(task->error, -ENOTSUP,
 					      "the disk %s %s; \"vrms backup restore\" can put "
 					      "back what the point has",
 					      drive->target,
@@ -162,97 +161,93 @@ static int match_disks(struct vrms_errand *errand, const struct vrms_blueprint *
 		json_object_set_new(targets, drive->target, json_string(drive->path));
 	}
 	if (json_object_size(targets) == 0) {
-		return vrms_error_set(errand->error, -ENOENT, "%s has no disk of its own",
+		return vrms_error_set(task->error, -ENOENT, "%s has no disk of its own",
 				      domain->name);
 	}
 	if (domain->nvram[0] != '\0' && vrms_backups_part(point, "nvram") != NULL) {
 		json_object_set_new(targets, "nvram", json_string(domain->nvram));
 	}
 	if (domain->uuid[0] != '\0' && strcmp(domain->uuid, vrms_field_text(point, "uuid")) != 0) {
-		return vrms_errand_confirm(errand, "the point is of another VM that had this name");
+		return vrms_task_confirm(task, "the point is of another VM that had this name");
 	}
 	return 0;
 }
 
-static int start_again(struct vrms_errand *errand, const char *name, const char *old)
+static int start_again(struct vrms_task *task, const char *name, const char *old)
 {
-	struct vrms_machine *machine = NULL;
+	struct vrms_managed_vm *vm = NULL;
 
 	(void)old;
-	return vrms_machine_find(errand, name, &machine) ?: vrms_power_on(errand, machine);
+	return vrms_managed_vm_find(task, name, &vm) ?: vrms_power_on(task, vm);
 }
 
-static int put_back(struct vrms_errand *errand, struct vrms_machine *machine, const json_t *point,
+static int put_back(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
 		    json_t *targets)
 {
-	const char *before = name_by_time(errand, "before-revert-");
-	bool was_up = !vrms_machine_is(machine, "stopped");
+	const char *before = name_by_time(task, "before-revert-");
+	bool was_up = !vrms_managed_vm_is(vm, "stopped");
 	json_t *saved = NULL;
-	int rc = vrms_power_off(errand, machine, errand->options.force);
+	int rc = vrms_power_off(task, vm, task->options.force);
 
 	if (rc == 0 && was_up) {
-		vrms_errand_push_undo(
-		    errand,
-		    (struct vrms_errand_undo){
-			start_again, machine->id ?: machine->name,
-			.by_hand = vrms_errand_text(errand, "vrms vm start %s",
-						    vrms_errand_argument(errand, machine->name))});
+		vrms_task_push_undo(task,
+				    (struct vrms_task_undo){
+					start_again, vm->id ?: vm->name,
+					.by_hand =
+					    vrms_task_text(task, "vrms vm start %s",
+							   vrms_task_argument(task, vm->name))});
 	}
-	if (rc == 0 && !errand->options.no_save) {
-		rc = vrms_backups_take(errand, machine, before, true, &saved)
-			 ?: vrms_errand_sleep(errand, 0);
+	if (rc == 0 && !task->options.no_save) {
+		rc = vrms_backups_take(task, vm, before, true, &saved) ?: vrms_task_sleep(task, 0);
 		if (rc < 0) {
-			return vrms_error_wrap(errand->error, rc,
+			return vrms_error_wrap(task->error, rc,
 					       "nothing is reverted (--no-save does without a "
 					       "snapshot of the present state)");
 		}
-		vrms_errand_say(errand, "notes", "the state until now is the snapshot '%s'",
-				before);
+		vrms_task_print(task, "notes", "the state until now is the snapshot '%s'", before);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	errand->undo_count = 0; /* what is half restored must not start */
-	rc = vrms_backups_restore(errand, machine, vrms_backups_name(errand, machine->name, point),
-				  targets);
+	task->undo_count = 0; /* what is half restored must not start */
+	rc = vrms_backups_restore(task, vm, vrms_backups_name(task, vm->name, point), targets);
 	if (rc < 0) {
 		return vrms_error_wrap(
-		    errand->error, rc,
+		    task->error, rc,
 		    "%s stays stopped, for its disks may be half restored; revert it again",
-		    machine->name);
+		    vm->name);
 	}
-	rc = machine->id == NULL ? 0 : vrms_errand_refresh(errand);
-	return rc < 0 || !was_up ? rc : vrms_power_on(errand, machine);
+	rc = vm->id == NULL ? 0 : vrms_task_refresh(task);
+	return rc < 0 || !was_up ? rc : vrms_power_on(task, vm);
 }
 
-int vrms_work_revert(struct vrms_errand *errand)
+int vrms_work_revert(struct vrms_task *task)
 {
-	struct vrms_blueprint blueprint VRMS_CLEANUP(vrms_blueprint_done) = {0};
-	struct vrms_machine *machine = NULL;
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	struct vrms_managed_vm *vm = NULL;
 	json_auto_t *targets = json_object();
 	json_t *points = NULL;
-	int rc = open_points(errand, &machine, &points);
-	const json_t *point = find_point(errand, points, errand->words[1]);
+	int rc = open_points(task, &vm, &points);
+	const json_t *point = find_point(task, points, task->words[1]);
 
 	if (rc < 0 || point == NULL) {
 		return rc
 			   ?: vrms_error_set(
-				  errand->error, -ENOENT,
+				  task->error, -ENOENT,
 				  "%s has no snapshot '%s'; \"vrms vm snapshots\" lists them",
-				  machine->name, errand->words[1]);
+				  vm->name, task->words[1]);
 	}
-	rc =
-	    vrms_machine_check_here(errand, machine) ?: vrms_machine_check_lasting(errand, machine);
-	rc = rc ?: vrms_machine_read(errand, machine, &blueprint);
-	rc = rc ?: match_disks(errand, &blueprint, point, targets);
-	rc = rc < 0 || !errand->options.no_save
+	rc = vrms_managed_vm_check_local(task, vm) ?: vrms_managed_vm_check_persistent(task, vm);
+	rc = rc ?: vrms_managed_vm_read(task, vm, &definition);
+	rc = rc ?: match_disks(task, &definition, point, targets);
+	rc = rc < 0 || !task->options.no_save
 		 ? rc
-		 : vrms_errand_confirm(errand, "the present content of the disks would be lost");
-	rc = rc ?: put_back(errand, machine, point, targets);
+		 : vrms_task_confirm(task, "the present content of the disks would be lost");
+	rc = rc ?: put_back(task, vm, point, targets);
 	if (rc == 0) {
-		vrms_errand_say(errand, "results", "%s: its disks are those of %s", machine->name,
-				vrms_errand_time(errand, vrms_field_int(point, "time")));
-		vrms_machine_tell(errand, machine, NULL);
+		vrms_task_print(task, "results", "%s: its disks are those of %s", vm->name,
+				vrms_task_time(task, vrms_field_int(point, "time")));
+		vrms_managed_vm_report(task, vm, NULL);
 	}
 	return rc;
 }

@@ -8,15 +8,15 @@
 #include "cli/vm/commands.h"
 #include "common/utf8.h"
 
-#define FLAG(field)       VRMS_FLAG_IN(struct vrms_errand_options, field)
-#define TEXT(field, word) VRMS_STRING_IN(struct vrms_errand_options, field), .value = word
-#define LIST(field, word) VRMS_LIST_IN(struct vrms_errand_options, field), .value = word
-#define COUNT(field)      VRMS_INTEGER_IN(struct vrms_errand_options, field), .value = "N"
-#define TIME(field)       VRMS_DURATION_IN(struct vrms_errand_options, field), .value = "TIME"
+#define FLAG(field)       VRMS_FLAG_IN(struct vrms_task_options, field)
+#define TEXT(field, word) VRMS_STRING_IN(struct vrms_task_options, field), .value = word
+#define LIST(field, word) VRMS_LIST_IN(struct vrms_task_options, field), .value = word
+#define COUNT(field)      VRMS_INTEGER_IN(struct vrms_task_options, field), .value = "N"
+#define TIME(field)       VRMS_DURATION_IN(struct vrms_task_options, field), .value = "TIME"
 #define DAY_MS            INT64_C(86400000)
 
 static const char *const dialects[] = {"crm", "pcs", NULL};
-static const char *const policies[] = {VRMS_BACKUPS_WORDS, NULL};
+static const char *const policies[] = {VRMS_BACKUPS_INTERVALS, NULL};
 static const char *const types[] = {"kvm", "qemu", NULL};
 
 static const struct vrms_param options[] = {
@@ -32,7 +32,7 @@ static const struct vrms_param options[] = {
     {"show-cmd", FLAG(show_cmd), .shortdesc = "only print the command"},
     {"running", FLAG(running),
      .shortdesc = "the VM may run: copy a restore point that is taken now"},
-    {"memory", VRMS_SIZE_IN(struct vrms_errand_options, memory_bytes), .value = "SIZE",
+    {"memory", VRMS_SIZE_IN(struct vrms_task_options, memory_bytes), .value = "SIZE",
      .minimum = 1 << 20, .maximum = INT64_C(1) << 46, .shortdesc = "the VM's memory, such as 4G"},
     {"cpus", COUNT(cpu_count), .minimum = 1, .maximum = 4096, .shortdesc = "the VM's processors"},
     {"disk", LIST(disks, "DISK"), .shortdesc = "a disk, as said above"},
@@ -92,7 +92,7 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 	if (!vrms_utf8_is(text) || strchr(text, '\n') != NULL ||
 	    (choice != NULL && *choice == NULL)) {
 		return vrms_error_set(error, -EINVAL, "--%s: '%.200s' is not %s", option->name,
-				      vrms_show(text).text,
+				      vrms_printable(text).text,
 				      choice != NULL ? "one of those that --help lists"
 						     : "one line of UTF-8");
 	}
@@ -100,7 +100,7 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 }
 
 /* Texts go into XML and JSON. */
-static int run(const struct vrms_call *call, vrms_errand_work *work, struct vrms_error *error)
+static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error)
 {
 	int rc = 0;
 
@@ -117,7 +117,7 @@ static int run(const struct vrms_call *call, vrms_errand_work *work, struct vrms
 			rc = check_text(&options[i], list->rows[k], error);
 		}
 	}
-	return rc ?: vrms_errand_run(call, work, error);
+	return rc ?: vrms_task_run(call, work, error);
 }
 
 #define ASKS         " yes dry-run"
@@ -171,15 +171,15 @@ static int run(const struct vrms_call *call, vrms_errand_work *work, struct vrms
 	}
 COMMANDS(RUN)
 
-#define ROW(name, arguments, names, summary, details)          \
-	{#name,                                                \
-	 arguments,                                            \
-	 summary,                                              \
-	 details,                                              \
-	 options,                                              \
-	 VRMS_COUNT_OF(options),                               \
-	 names " connect json",                                \
-	 .settings_bytes = sizeof(struct vrms_errand_options), \
+#define ROW(name, arguments, names, summary, details)        \
+	{#name,                                              \
+	 arguments,                                          \
+	 summary,                                            \
+	 details,                                            \
+	 options,                                            \
+	 VRMS_COUNT_OF(options),                             \
+	 names " connect json",                              \
+	 .settings_bytes = sizeof(struct vrms_task_options), \
 	 .run = run_##name},
 
 static const struct vrms_command *command_rows(void)
@@ -208,25 +208,26 @@ const struct vrms_command *vrms_vm_rows(void)
 
 static void offer(const char *name, const char *begun)
 {
-	if (strncmp(name, begun, strlen(begun)) == 0 && strcmp(vrms_show(name).text, name) == 0) {
+	if (strncmp(name, begun, strlen(begun)) == 0 &&
+	    strcmp(vrms_printable(name).text, name) == 0) {
 		puts(name);
 	}
 }
 
-static int offer_names(struct vrms_errand *errand)
+static int offer_names(struct vrms_task *task)
 {
-	const char *kind = errand->words[0], *begun = errand->words[1];
+	const char *kind = task->words[0], *begun = task->words[1];
 
-	vrms_errand_let_end(true);
-	if (vrms_machines_open(errand) < 0 || errand->cib == NULL) {
+	vrms_task_exit_on_signal(true);
+	if (vrms_managed_vms_open(task) < 0 || task->cib == NULL) {
 		return 0;
 	}
-	for (const struct vrms_machine *at = errand->machines;
-	     strstr(kind, "VM") != NULL && at != NULL; at = at->next) {
+	for (const struct vrms_managed_vm *at = task->vms; strstr(kind, "VM") != NULL && at != NULL;
+	     at = at->next) {
 		offer(at->name, begun);
 	}
-	for (int i = 0; strstr(kind, "NODE") != NULL && i < vrms_cib_node_count(errand->cib); i++) {
-		offer(vrms_cib_node(errand->cib, i)->name, begun);
+	for (int i = 0; strstr(kind, "NODE") != NULL && i < vrms_cib_node_count(task->cib); i++) {
+		offer(vrms_cib_node(task->cib, i)->name, begun);
 	}
 	return 0;
 }
@@ -239,14 +240,14 @@ static void give_up(int number)
 
 void vrms_vm_offer(const char *kind, const char *begun)
 {
-	struct vrms_errand_options none = {0};
+	struct vrms_task_options none = {0};
 	struct vrms_error ignored;
 
 	if (strstr(kind, "VM") != NULL || strstr(kind, "NODE") != NULL) {
 		signal(SIGALRM, give_up); /* a cluster that hangs must not hang the shell */
 		alarm(1);
-		vrms_errand_run(&(struct vrms_call){.settings = &none,
-						    .argv = (char **)VRMS_ARGV(kind, begun)},
-				offer_names, &ignored);
+		vrms_task_run(&(struct vrms_call){.settings = &none,
+						  .argv = (char **)VRMS_ARGV(kind, begun)},
+			      offer_names, &ignored);
 	}
 }

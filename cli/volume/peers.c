@@ -16,7 +16,7 @@
 
 enum { ASK_MS = 90000 };
 
-bool vrms_storage_is_confined(void)
+bool vrms_peers_is_confined(void)
 {
 	return prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN) == 0 && getenv("VRMS_UNCONFINED") == NULL &&
 	       access("/run/systemd/system", F_OK) == 0;
@@ -46,7 +46,7 @@ static int unmap(const json_t *request, json_t *answer, struct vrms_error *error
 		json_object_set_new(answer, path,
 				    vrms_lv_unmap(path, VRMS_LV_UNMAP_MS, error) == 0
 					? json_true()
-					: vrms_sentence("%s", error->text));
+					: vrms_json_message("%s", error->text));
 	}
 	return 0;
 }
@@ -145,7 +145,7 @@ static int answer_unconfined(const json_t *request, json_t **ret_answer, struct 
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request, JSON_COMPACT);
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_STORAGE_UNCONFINED, "answer",
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_PEERS_UNCONFINED, "answer",
 							       "storage"),
 					     .input = input,
 					     .timeout_ms = ASK_MS};
@@ -162,9 +162,9 @@ static int answer_unconfined(const json_t *request, json_t **ret_answer, struct 
 	return 0;
 }
 
-int vrms_storage_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
+int vrms_peers_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
-	if (vrms_storage_is_confined()) {
+	if (vrms_peers_is_confined()) {
 		return answer_unconfined(request, ret_answer, error);
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {
@@ -180,22 +180,21 @@ int vrms_storage_answer(const json_t *request, json_t **ret_answer, struct vrms_
 			      vrms_field_text(request, "verb"));
 }
 
-int vrms_storage_ask(struct vrms_errand *errand, json_t *request, bool needs_all,
-		     json_t **ret_answers)
+int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json_t **ret_answers)
 {
-	json_t *answers = vrms_errand_keep(errand, json_object()), *listed = NULL, *body;
+	json_t *answers = vrms_task_own(task, json_object()), *listed = NULL, *body;
 	json_auto_t *hosts = NULL;
 	const char *host;
 
-	vrms_errand_keep(errand, request);
-	int rc = vrms_writer_hosts(errand, &listed)
-		     ?: vrms_gather("storage", request, NULL, ASK_MS, &hosts, errand->error);
+	vrms_task_own(task, request);
+	int rc = vrms_writer_hosts(task, &listed)
+		     ?: vrms_gather("storage", request, NULL, ASK_MS, &hosts, task->error);
 
 	json_object_foreach(hosts, host, body)
 	{
 		if (vrms_field_has(body, "alone") ||
 		    json_object_set(answers, host, json_object_get(body, "answer")) < 0) {
-			rc = vrms_error_set(errand->error, -EREMOTEIO, "%s: %s", host,
+			rc = vrms_error_set(task->error, -EREMOTEIO, "%s: %s", host,
 					    vrms_field_text(body, vrms_field_has(body, "alone")
 								      ? "alone"
 								      : "error"));
@@ -203,7 +202,7 @@ int vrms_storage_ask(struct vrms_errand *errand, json_t *request, bool needs_all
 	}
 	VRMS_EACH (name, listed) {
 		if (rc == 0 && needs_all && !vrms_field_has(answers, json_string_value(name))) {
-			rc = vrms_error_set(errand->error, -EHOSTDOWN, "%s is away",
+			rc = vrms_error_set(task->error, -EHOSTDOWN, "%s is away",
 					    json_string_value(name));
 		}
 	}

@@ -21,7 +21,7 @@
 
 enum { INFO_MS = 30000, WIPE_BYTES = 256 << 20, SECTOR_BYTES = 512 };
 
-int vrms_storage_read_size(const char *text, uint64_t *ret_bytes, struct vrms_error *error)
+int vrms_volumes_parse_size(const char *text, uint64_t *ret_bytes, struct vrms_error *error)
 {
 	uint64_t bytes;
 
@@ -34,7 +34,7 @@ int vrms_storage_read_size(const char *text, uint64_t *ret_bytes, struct vrms_er
 	return 0;
 }
 
-int vrms_storage_disk_bytes(struct vrms_errand *errand, const char *path, const char *format,
+int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char *format,
 			    uint64_t *ret_bytes)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -43,15 +43,15 @@ int vrms_storage_disk_bytes(struct vrms_errand *errand, const char *path, const 
 							       "--output=json", "-f", format, "--",
 							       path),
 					     .timeout_ms = INFO_MS};
-	int rc = vrms_device_forget(path) ? 0 : vrms_lv_use_add(&use, path, errand->error);
+	int rc = vrms_device_forget(path) ? 0 : vrms_lv_use_add(&use, path, task->error);
 
-	rc = rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, errand->error);
-	rc = rc ?: vrms_child_run(&spec, &result, errand->error);
+	rc = rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, task->error);
+	rc = rc ?: vrms_child_run(&spec, &result, task->error);
 	json_auto_t *info = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
 
 	if (vrms_field_int(info, "virtual-size") <= 0) {
 		return rc
-			   ?: vrms_error_set(errand->error, -EIO,
+			   ?: vrms_error_set(task->error, -EIO,
 					     "the size of '%s' is not known: %.*s", path,
 					     (int)strcspn(result.errors, "\n"), result.errors);
 	}
@@ -59,52 +59,49 @@ int vrms_storage_disk_bytes(struct vrms_errand *errand, const char *path, const 
 	return 0;
 }
 
-static int create(struct vrms_errand *errand, const struct vrms_lv *lv, uint64_t bytes)
+static int create(struct vrms_task *task, const struct vrms_lv *lv, uint64_t bytes)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 
-	return vrms_writer_begin(&writer, errand)
+	return vrms_writer_begin(&writer, task)
 		   ?: vrms_writer_run(&writer, lv->group,
 				      VRMS_ARGV("lvcreate", "--type=linear", "-an", "-Zn", "-Wn",
 						"--setautoactivation=n", "--addtag", VRMS_LV_NEW,
-						"-L",
-						vrms_errand_text(errand, "%" PRIu64 "b", bytes),
+						"-L", vrms_task_text(task, "%" PRIu64 "b", bytes),
 						"-n", lv->name, lv->group));
 }
 
 /* Without preallocation a guest reads zeros where it has not written, whatever the extents hold. */
-int vrms_storage_begin(struct vrms_errand *errand, const char *path, uint64_t disk_bytes,
-		       struct vrms_lv_use *use)
+int vrms_volumes_create(struct vrms_task *task, const char *path, uint64_t disk_bytes,
+			struct vrms_lv_use *use)
 {
 	struct vrms_lv lv;
-	int rc =
-	    vrms_lv_read(path, &lv, errand->error) ?: vrms_lv_use_add(use, path, errand->error);
+	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_lv_use_add(use, path, task->error);
 
-	rc = rc ?: create(errand, &lv, vrms_lv_bytes_for(disk_bytes));
-	rc = rc ?: vrms_lv_use_map(use, VRMS_LV_NEW, errand->error);
+	rc = rc ?: create(task, &lv, vrms_lv_bytes_for(disk_bytes));
+	rc = rc ?: vrms_lv_use_map(use, VRMS_LV_NEW, task->error);
 	return rc
-		   ?: vrms_errand_call(errand,
-				       VRMS_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-o",
-						 "preallocation=off", path,
-						 vrms_errand_text(errand, "%" PRIu64, disk_bytes)));
+		   ?: vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f", "qcow2",
+						     "-o", "preallocation=off", path,
+						     vrms_task_text(task, "%" PRIu64, disk_bytes)));
 }
 
 /* from: the tag that it must have; NULL: any of ours. */
-static int retag(struct vrms_errand *errand, const char *path, const char *from, const char *to)
+static int retag(struct vrms_task *task, const char *path, const char *from, const char *to)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	json_auto_t *volume = NULL;
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, errand->error) ?: vrms_writer_begin(&writer, errand);
+	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_writer_begin(&writer, task);
 
-	rc = rc ?: vrms_lvm_volume(path, &volume, errand->error);
+	rc = rc ?: vrms_lvm_volume(path, &volume, task->error);
 	const char *tag = vrms_field_text(volume, "tag");
 
 	if (rc < 0 || strcmp(tag, to) == 0 || (from == NULL && strcmp(tag, VRMS_LV_DIRTY) == 0)) {
 		return rc;
 	}
 	if (tag[0] == '\0' || strcmp(tag, from ?: tag) != 0) {
-		return vrms_error_set(errand->error, -EPERM, "%s %s", path,
+		return vrms_error_set(task->error, -EPERM, "%s %s", path,
 				      tag[0] == '\0' ? "was not made by VRMS"
 						     : "was removed meanwhile");
 	}
@@ -112,46 +109,44 @@ static int retag(struct vrms_errand *errand, const char *path, const char *from,
 			       VRMS_ARGV("lvchange", "--deltag", tag, "--addtag", to, path));
 }
 
-static int flush(struct vrms_errand *errand, const char *path)
+static int flush(struct vrms_task *task, const char *path)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
 
-	return fd < 0 || fsync(fd) < 0 ? vrms_error_errno(errand->error, -errno, "%s", path) : 0;
+	return fd < 0 || fsync(fd) < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
 }
 
-int vrms_storage_finish(struct vrms_errand *errand, const char *path)
+int vrms_volumes_mark_ready(struct vrms_task *task, const char *path)
 {
-	return flush(errand, path) ?: retag(errand, path, VRMS_LV_NEW, VRMS_LV_READY);
+	return flush(task, path) ?: retag(task, path, VRMS_LV_NEW, VRMS_LV_READY);
 }
 
 /* The target of a migration has it mapped, too; with the old size it would damage the image. */
-int vrms_storage_extend(struct vrms_errand *errand, const char *path, uint64_t bytes)
+int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	json_auto_t *volume = NULL;
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, errand->error) ?: vrms_writer_begin(&writer, errand);
+	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_writer_begin(&writer, task);
 
-	rc = rc ?: vrms_lvm_volume(path, &volume, errand->error);
+	rc = rc ?: vrms_lvm_volume(path, &volume, task->error);
 	if (rc == 0 && !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
-		return vrms_error_set(errand->error, -EPERM,
+		return vrms_error_set(task->error, -EPERM,
 				      "%s is removed, not finished, or not made by VRMS", path);
 	}
 	if (rc == 0 && (uint64_t)vrms_field_int(volume, "bytes") < bytes) {
 		rc = vrms_writer_run(&writer, lv.group,
 				     VRMS_ARGV("lvextend", "-L",
-					       vrms_errand_text(errand, "%" PRIu64 "b", bytes),
-					       path));
+					       vrms_task_text(task, "%" PRIu64 "b", bytes), path));
 	}
 	vrms_writer_done(&writer);
 	return rc
-		   ?: vrms_storage_ask(errand,
-				       json_pack("{ss ss}", "verb", "refresh", "path", path), false,
-				       NULL);
+		   ?: vrms_peers_ask(task, json_pack("{ss ss}", "verb", "refresh", "path", path),
+				     false, NULL);
 }
 
 /* answers: to "unmap". */
-static int check_let_go(struct vrms_errand *errand, json_t *answers, const char *path)
+static int check_let_go(struct vrms_task *task, json_t *answers, const char *path)
 {
 	const char *host;
 	json_t *answer;
@@ -159,46 +154,46 @@ static int check_let_go(struct vrms_errand *errand, json_t *answers, const char 
 	json_object_foreach(answers, host, answer)
 	{
 		if (!vrms_field_true(answer, path)) {
-			return vrms_error_set(errand->error, -EBUSY, "%s: %s", host,
+			return vrms_error_set(task->error, -EBUSY, "%s: %s", host,
 					      vrms_field_text(answer, path));
 		}
 	}
 	return 0;
 }
 
-int vrms_storage_check_idle(struct vrms_errand *errand, const char *path)
+int vrms_volumes_check_idle(struct vrms_task *task, const char *path)
 {
 	json_t *answers = NULL;
 
-	return vrms_storage_ask(errand, json_pack("{ss s[s]}", "verb", "unmap", "paths", path),
-				false, &answers)
-		   ?: check_let_go(errand, answers, path);
+	return vrms_peers_ask(task, json_pack("{ss s[s]}", "verb", "unmap", "paths", path), false,
+			      &answers)
+		   ?: check_let_go(task, answers, path);
 }
 
 /* BLKZEROOUT leaves the work to the array where that can do it. */
-static int wipe(struct vrms_errand *errand, const char *path)
+static int wipe(struct vrms_task *task, const char *path)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_WRONLY | O_CLOEXEC);
 	off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
-	int rc = size < 0 ? vrms_error_errno(errand->error, -errno, "%s", path) : 0;
+	int rc = size < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
 
 	for (off_t at = 0; rc == 0 && at < size; at += WIPE_BYTES) {
 		uint64_t range[] = {(uint64_t)at, (uint64_t)MIN(WIPE_BYTES, size - at)};
 
-		vrms_errand_progress(errand, vrms_errand_text(errand, "wiping %s: %d %%", path,
-							      (int)(100 * at / size)));
+		vrms_task_progress(task, vrms_task_text(task, "wiping %s: %d %%", path,
+							(int)(100 * at / size)));
 		rc = ioctl(fd, BLKZEROOUT, range) < 0
-			 ? vrms_error_errno(errand->error, -errno, "wiping %s", path)
-			 : vrms_errand_sleep(errand, 0);
+			 ? vrms_error_errno(task->error, -errno, "wiping %s", path)
+			 : vrms_task_sleep(task, 0);
 	}
-	return rc ?: flush(errand, path) ?: retag(errand, path, VRMS_LV_DIRTY, VRMS_LV_GONE);
+	return rc ?: flush(task, path) ?: retag(task, path, VRMS_LV_DIRTY, VRMS_LV_GONE);
 }
 
 /* Appends the paths of those that are ours and not ready. */
-static int list_waste(struct vrms_errand *errand, const char *group, json_t **ret_volumes,
+static int list_waste(struct vrms_task *task, const char *group, json_t **ret_volumes,
 		      json_t *paths)
 {
-	int rc = vrms_lvm_volumes(group, ret_volumes, errand->error);
+	int rc = vrms_lvm_volumes(group, ret_volumes, task->error);
 	const char *path;
 	json_t *volume;
 
@@ -213,43 +208,43 @@ static int list_waste(struct vrms_errand *errand, const char *group, json_t **re
 }
 
 /* Those to be wiped first go into `dirty`, whose use keeps other sweepers off them. */
-static int free_waste(struct vrms_errand *errand, const char *group, struct vrms_lv_use *dirty)
+static int free_waste(struct vrms_task *task, const char *group, struct vrms_lv_use *dirty)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	json_auto_t *volumes = NULL;
 	json_auto_t *paths = json_array();
 	json_t *answers = NULL;
-	int rc = vrms_writer_begin(&writer, errand) ?: list_waste(errand, group, &volumes, paths);
+	int rc = vrms_writer_begin(&writer, task) ?: list_waste(task, group, &volumes, paths);
 
 	if (rc == 0 && json_array_size(paths) > 0) {
-		rc = vrms_storage_ask(errand, json_pack("{ss sO}", "verb", "unmap", "paths", paths),
-				      true, &answers);
+		rc = vrms_peers_ask(task, json_pack("{ss sO}", "verb", "unmap", "paths", paths),
+				    true, &answers);
 	}
 	for (size_t i = 0; rc == 0 && i < json_array_size(paths); i++) {
 		const char *path = json_string_value(json_array_get(paths, i));
 		const char *tag = vrms_field_text(json_object_get(volumes, path), "tag");
 
-		if (check_let_go(errand, answers, path) == 0) {
+		if (check_let_go(task, answers, path) == 0) {
 			rc = strcmp(tag, VRMS_LV_DIRTY) == 0
-				 ? vrms_lv_use_add(dirty, path, errand->error)
+				 ? vrms_lv_use_add(dirty, path, task->error)
 				 : vrms_writer_run(&writer, group,
 						   VRMS_ARGV("lvremove", "--yes", path));
 		} else if (strcmp(tag, VRMS_LV_NEW) != 0) {
-			vrms_errand_say(errand, "notes", "freed later: %s", errand->error->text);
+			vrms_task_print(task, "notes", "freed later: %s", task->error->text);
 		}
 	}
 	return rc;
 }
 
-static int sweep(struct vrms_errand *errand, const char *group)
+static int sweep(struct vrms_task *task, const char *group)
 {
 	for (;;) {
 		struct vrms_lv_use dirty VRMS_CLEANUP(vrms_lv_use_done) = {0};
-		int rc = free_waste(errand, group, &dirty)
-			     ?: vrms_lv_use_map(&dirty, VRMS_LV_DIRTY, errand->error);
+		int rc = free_waste(task, group, &dirty)
+			     ?: vrms_lv_use_map(&dirty, VRMS_LV_DIRTY, task->error);
 
 		VRMS_EACH (path, dirty.paths) {
-			rc = rc ?: wipe(errand, json_string_value(path));
+			rc = rc ?: wipe(task, json_string_value(path));
 		}
 		if (rc < 0 || dirty.paths == NULL) {
 			return rc;
@@ -257,25 +252,24 @@ static int sweep(struct vrms_errand *errand, const char *group)
 	}
 }
 
-int vrms_storage_sweep(struct vrms_errand *errand, const char *group)
+int vrms_volumes_reclaim(struct vrms_task *task, const char *group)
 {
 	json_auto_t *volumes = NULL;
 	json_auto_t *paths = json_array();
-	int rc = list_waste(errand, group, &volumes, paths);
+	int rc = list_waste(task, group, &volumes, paths);
 
-	return json_array_size(paths) == 0 ? rc : sweep(errand, group);
+	return json_array_size(paths) == 0 ? rc : sweep(task, group);
 }
 
-int vrms_storage_delete(struct vrms_errand *errand, const char *path, bool wipes)
+int vrms_volumes_delete(struct vrms_task *task, const char *path, bool wipes)
 {
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, errand->error)
-		     ?: retag(errand, path, NULL, wipes ? VRMS_LV_DIRTY : VRMS_LV_GONE);
+	int rc = vrms_lv_read(path, &lv, task->error)
+		     ?: retag(task, path, NULL, wipes ? VRMS_LV_DIRTY : VRMS_LV_GONE);
 
-	if (rc == 0 && sweep(errand, lv.group) < 0) {
-		vrms_errand_say(errand, "notes",
-				"%s is marked as removed, and vrmsd %s it later: %s", path,
-				wipes ? "wipes and frees" : "frees", errand->error->text);
+	if (rc == 0 && sweep(task, lv.group) < 0) {
+		vrms_task_print(task, "notes", "%s is marked as removed, and vrmsd %s it later: %s",
+				path, wipes ? "wipes and frees" : "frees", task->error->text);
 	}
 	return rc;
 }

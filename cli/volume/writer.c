@@ -17,40 +17,40 @@
 
 enum { WAIT_MS = 120000, PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500 };
 
-static int ask(struct vrms_errand *errand, json_t *request, json_t **ret_reply)
+static int ask(struct vrms_task *task, json_t *request, json_t **ret_reply)
 {
 	vrms_field_set_text(request, "command", "lock");
-	int rc = vrms_ipc_ask(json_incref(request), ret_reply, errand->error);
+	int rc = vrms_ipc_ask(json_incref(request), ret_reply, task->error);
 
 	if (rc == -ECONNREFUSED) {
 		return vrms_error_wrap(
-		    errand->error, rc,
+		    task->error, rc,
 		    "volume groups need vrmsd, so hosts under pacemaker_remote cannot take part");
 	}
-	return rc == -EREMOTEIO ? vrms_error_wrap(errand->error, rc, "vrmsd's lock") : rc;
+	return rc == -EREMOTEIO ? vrms_error_wrap(task->error, rc, "vrmsd's lock") : rc;
 }
 
-int vrms_writer_hosts(struct vrms_errand *errand, json_t **ret_hosts)
+int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
 {
 	json_auto_t *request = json_object();
 	json_t *reply = NULL;
-	int rc = ask(errand, request, &reply);
+	int rc = ask(task, request, &reply);
 
-	*ret_hosts = json_object_get(vrms_errand_keep(errand, reply), "hosts");
+	*ret_hosts = json_object_get(vrms_task_own(task, reply), "hosts");
 	return rc < 0 || json_array_size(*ret_hosts) > 0
 		   ? rc
-		   : vrms_error_set(errand->error, -ENOTCONN, "this host's vrmsd is in no ring");
+		   : vrms_error_set(task->error, -ENOTCONN, "this host's vrmsd is in no ring");
 }
 
 /* A fence and a clean stop both set "expected" to "down" (Pacemaker Explained, "Node Status"). Only
  * a member may write: the loss of any other host would look like such a stop.  Returns 1 when this
  * host is one. */
-static int read_cib(struct vrms_errand *errand, json_int_t self, json_t *off)
+static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_fetch(&text, errand->error)
-		     ?: vrms_cib_read(text, strlen(text), "CIB", &cib, errand->error);
+	int rc = vrms_cib_fetch(&text, task->error)
+		     ?: vrms_cib_read(text, strlen(text), "CIB", &cib, task->error);
 	bool is_member = false;
 
 	json_array_clear(off);
@@ -66,28 +66,27 @@ static int read_cib(struct vrms_errand *errand, json_int_t self, json_t *off)
 			json_array_append_new(off, json_integer(id));
 		}
 	}
-	return rc < 0 ? vrms_error_wrap(errand->error, rc, "the storage's lock needs Pacemaker")
+	return rc < 0 ? vrms_error_wrap(task->error, rc, "the storage's lock needs Pacemaker")
 		      : is_member;
 }
 
 /* One attempt.  reply: the last one, which is replaced.  -EAGAIN says what is waited for. */
 static int try(struct vrms_writer *writer, json_t *request, json_t **reply)
 {
-	struct vrms_errand *errand = writer->errand;
+	struct vrms_task *task = writer->task;
 
 	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) { /* a taken seat would keep the host out */
-		return vrms_error_set(errand->error, -EACCES, "the storage has shut this host out");
+		return vrms_error_set(task->error, -EACCES, "the storage has shut this host out");
 	}
-	int rc = *reply == NULL ? ask(errand, request, reply) : 0;
+	int rc = *reply == NULL ? ask(task, request, reply) : 0;
 
-	if (rc == 0 && !vrms_seat_take(writer->seat_fd)) {
-		return vrms_error_set(errand->error, -EAGAIN,
-				      "another command of this host has it");
+	if (rc == 0 && !vrms_host_lock_take_writer(writer->host_lock_fd)) {
+		return vrms_error_set(task->error, -EAGAIN, "another command of this host has it");
 	}
 	if (rc == 0 && (!vrms_field_has(request, "writer") || vrms_field_true(*reply, "lost"))) {
-		rc = read_cib(errand, vrms_field_int(*reply, "self"),
+		rc = read_cib(task, vrms_field_int(*reply, "self"),
 			      vrms_field_need(request, "off", json_array))
-			 ?: vrms_error_set(errand->error, -EAGAIN,
+			 ?: vrms_error_set(task->error, -EAGAIN,
 					   "this host has not joined Pacemaker's cluster");
 		vrms_field_copy(request, *reply, "view");
 	}
@@ -98,32 +97,32 @@ static int try(struct vrms_writer *writer, json_t *request, json_t **reply)
 	json_object_update_missing_new(request,
 				       json_pack("{sI}", "writer",
 						 (json_int_t)getpid() << 32 | arc4random()));
-	rc = ask(errand, request, reply);
+	rc = ask(task, request, reply);
 	return rc < 0 || vrms_field_true(*reply, "held")
 		   ? rc
-		   : vrms_error_set(errand->error, -EAGAIN, "%s", vrms_field_text(*reply, "why"));
+		   : vrms_error_set(task->error, -EAGAIN, "%s", vrms_field_text(*reply, "why"));
 }
 
-int vrms_writer_begin(struct vrms_writer *writer, struct vrms_errand *errand)
+int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)
 {
-	int64_t began_ms = vrms_errand_elapsed_ms(errand), limit_ms = errand->is_undoing ? WAIT_MS : errand->options.timeout_ms ?: WAIT_MS;
+	int64_t began_ms = vrms_task_elapsed_ms(task), limit_ms = task->is_undoing ? WAIT_MS : task->options.timeout_ms ?: WAIT_MS;
 	json_auto_t *request = json_object();
 	json_auto_t *reply = NULL;
-	int rc = vrms_seat_open(errand->error);
+	int rc = vrms_host_lock_open(task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	*writer = (struct vrms_writer){errand, rc};
+	*writer = (struct vrms_writer){task, rc};
 	while ((rc = try(writer, request, &reply)) == -EAGAIN) {
-		int64_t waited_ms = vrms_errand_elapsed_ms(errand) - began_ms;
+		int64_t waited_ms = vrms_task_elapsed_ms(task) - began_ms;
 
-		vrms_error_wrap(errand->error, rc, "waiting for the storage's lock");
-		vrms_errand_progress(errand, errand->error->text);
+		vrms_error_wrap(task->error, rc, "waiting for the storage's lock");
+		vrms_task_progress(task, task->error->text);
 		if (waited_ms > limit_ms) {
-			return vrms_error_wrap(errand->error, -ETIMEDOUT, "given up");
+			return vrms_error_wrap(task->error, -ETIMEDOUT, "given up");
 		}
-		if (vrms_errand_sleep(errand, MIN(PAUSE_MS_MIN + waited_ms / 8, PAUSE_MS_MAX)) ==
+		if (vrms_task_sleep(task, MIN(PAUSE_MS_MIN + waited_ms / 8, PAUSE_MS_MAX)) ==
 		    -EINTR) {
 			return -EINTR;
 		}
@@ -135,8 +134,8 @@ void vrms_writer_done(struct vrms_writer *writer)
 {
 	json_auto_t *reply = NULL;
 
-	if (VRMS_TAKE(writer->errand) != NULL) {
-		close(writer->seat_fd);
+	if (VRMS_TAKE(writer->task) != NULL) {
+		close(writer->host_lock_fd);
 		(void)!vrms_ipc_ask(json_pack("{ss}", "command", "lock"), &reply,
 				    NULL); /* or at its next tick */
 	}
@@ -146,6 +145,6 @@ int vrms_writer_run(const struct vrms_writer *writer, const char *group, const c
 {
 	json_auto_t *devices = json_array();
 
-	return vrms_vg_devices(group, devices, writer->errand->error)
-		   ?: vrms_lvm_run(devices, words, writer->seat_fd, writer->errand->error);
+	return vrms_vg_devices(group, devices, writer->task->error)
+		   ?: vrms_lvm_run(devices, words, writer->host_lock_fd, writer->task->error);
 }

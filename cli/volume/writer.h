@@ -11,13 +11,13 @@
 
 /* Begin with zeros. */
 struct vrms_writer {
-	struct vrms_errand *errand; /* NULL: it has no seat */
-	int seat_fd;
+	struct vrms_task *task; /* NULL: it has no seat */
+	int host_lock_fd;
 };
 
 /* Waits for the lock: two minutes, or as long as --timeout says.  Reads a CIB of its own.
  * Errors: as vrms_writer_hosts(); -ENOTCONN (Pacemaker), -ETIMEDOUT with the reason, -EINTR. */
-VRMS_MUST_CHECK int vrms_writer_begin(struct vrms_writer *writer, struct vrms_errand *errand);
+VRMS_MUST_CHECK int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task);
 void vrms_writer_done(struct vrms_writer *writer); /* also after a failure */
 
 /* Runs an lvm command that writes to the group; see lvm/call.h. */
@@ -25,6 +25,6 @@ VRMS_MUST_CHECK int vrms_writer_run(const struct vrms_writer *writer, const char
 				    const char *const *words);
 
 /* The names in corosync's node list.  -ECONNREFUSED: this host cannot take part. */
-VRMS_MUST_CHECK int vrms_writer_hosts(struct vrms_errand *errand, json_t **ret_hosts);
+VRMS_MUST_CHECK int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts);
 
 #endif

@@ -35,7 +35,7 @@ struct chaos {
 	struct vrms_lab *lab;
 	struct vrms_lab_observed vms;
 	struct vrms_lab_observer *observer;
-	struct vrms_chaos_deck deck;
+	struct vrms_chaos_generator generator;
 	unsigned failed[VRMS_CHAOS_KINDS_MAX];
 	char *first_counts; /* of measure */
 	int round;
@@ -47,22 +47,21 @@ static int64_t now_ms(void)
 	return vrms_clock_now_ms(vrms_clock_system());
 }
 
-/* words: a function of the script and up to VRMS_CHAOS_DEEDS_MAX arguments. */
+/* words: a function of the script and up to VRMS_CHAOS_ACTIONS_MAX arguments. */
 static int script(const struct chaos *chaos, const char *const *words, char **ret_output,
 		  struct vrms_error *error)
 {
 	char program[32], count[16];
-	const char *argv[SCRIPT_WORDS + VRMS_CHAOS_DEEDS_MAX + 2] = {"bash",
-								     "-c",
-								     vrms_lab_chaos_script,
-								     "chaos",
-								     program,
-								     vrms_lab_name(chaos->lab),
-								     vrms_lab_dir(chaos->lab),
-								     count,
-								     vrms_lab_has_vrmsd(chaos->lab)
-									 ? "vrmsd"
-									 : "-"};
+	const char *argv[SCRIPT_WORDS + VRMS_CHAOS_ACTIONS_MAX + 2] = {
+	    "bash",
+	    "-c",
+	    vrms_lab_chaos_script,
+	    "chaos",
+	    program,
+	    vrms_lab_name(chaos->lab),
+	    vrms_lab_dir(chaos->lab),
+	    count,
+	    vrms_lab_has_vrmsd(chaos->lab) ? "vrmsd" : "-"};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = SCRIPT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
@@ -170,18 +169,18 @@ static int heal(struct chaos *chaos, struct vrms_error *error)
 static int strike(struct chaos *chaos, struct vrms_error *error)
 {
 	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
-	struct vrms_chaos_deed deeds[VRMS_CHAOS_DEEDS_MAX];
-	char texts[VRMS_CHAOS_DEEDS_MAX][160];
-	const char *words[VRMS_CHAOS_DEEDS_MAX + 2] = {"strike"};
+	struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX];
+	char texts[VRMS_CHAOS_ACTIONS_MAX][160];
+	const char *words[VRMS_CHAOS_ACTIONS_MAX + 2] = {"strike"};
 	char *failed VRMS_CLEANUP(vrms_freep) = NULL;
-	int count = vrms_chaos_draw(&chaos->deck, deeds);
+	int count = vrms_chaos_draw(&chaos->generator, actions);
 
 	printf("round %d:", ++chaos->round);
 	for (int i = 0; i < count; i++) {
-		snprintf(texts[i], sizeof(texts[i]), "%s %s %s %s %d", kinds[deeds[i].kind].name,
-			 vrms_lab_node_name(chaos->lab, deeds[i].node),
-			 vrms_lab_node_name(chaos->lab, deeds[i].other),
-			 chaos->vms.names[deeds[i].vm], deeds[i].for_ms);
+		snprintf(texts[i], sizeof(texts[i]), "%s %s %s %s %d", kinds[actions[i].kind].name,
+			 vrms_lab_node_name(chaos->lab, actions[i].node),
+			 vrms_lab_node_name(chaos->lab, actions[i].other),
+			 chaos->vms.names[actions[i].vm], actions[i].for_ms);
 		words[1 + i] = texts[i];
 		printf(" %s ms;", texts[i]);
 	}
@@ -218,8 +217,8 @@ static void sum_up(const struct chaos *chaos)
 
 	printf("\n%-16s %5s %6s\n", "KIND", "DRAWN", "FAILED");
 	for (int i = 0; kinds[i].name != NULL; i++) {
-		if (chaos->deck.counts[i] > 0) {
-			printf("%-16s %5u %6u\n", kinds[i].name, chaos->deck.counts[i],
+		if (chaos->generator.counts[i] > 0) {
+			printf("%-16s %5u %6u\n", kinds[i].name, chaos->generator.counts[i],
 			       chaos->failed[i]);
 		}
 	}
@@ -265,18 +264,18 @@ static int prepare(struct chaos *chaos, struct vrms_error *error)
 			       VRMS_LAB_VIEW_NAME_SIZE);
 		}
 	}
-	chaos->deck = (struct vrms_chaos_deck){
+	chaos->generator = (struct vrms_chaos_generator){
 	    .has = (vrms_lab_has_vrmsd(chaos->lab) ? VRMS_CHAOS_VRMSD : 0U) |
 		   (vrms_lab_has_iscsi(chaos->lab) ? VRMS_CHAOS_LUNS : VRMS_CHAOS_FOLDER),
 	    .node_count = vrms_lab_node_count(chaos->lab),
 	    .vm_count = chaos->vms.count,
 	};
-	if (chaos->deck.node_count < 2 || chaos->vms.count == 0) {
+	if (chaos->generator.node_count < 2 || chaos->vms.count == 0) {
 		return vrms_error_set(error, -EINVAL,
 				      "lab \"%s\" needs two nodes and a VM (vrms-lab vm add NAME)",
 				      vrms_lab_name(chaos->lab));
 	}
-	vrms_random_init(&chaos->deck.random, (uint64_t)chaos->settings.seed);
+	vrms_random_init(&chaos->generator.random, (uint64_t)chaos->settings.seed);
 	return vrms_lab_observer_start(chaos->lab, &chaos->vms, &chaos->observer, error);
 }
 

@@ -30,10 +30,10 @@ static const struct vrms_chaos_kind kinds[] = {
     {"storage_paused", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
     {"storage_slow", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
     {"storage_gone", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
-    {"switch_slow", VRMS_CHAOS_HANDICAP, 0},
-    {"switch_dead", VRMS_CHAOS_HANDICAP, 0},
-    {"guests_cable", VRMS_CHAOS_HANDICAP, 0},
-    {"full_cib", VRMS_CHAOS_HANDICAP, 0},
+    {"switch_slow", VRMS_CHAOS_LATENT, 0},
+    {"switch_dead", VRMS_CHAOS_LATENT, 0},
+    {"guests_cable", VRMS_CHAOS_LATENT, 0},
+    {"full_cib", VRMS_CHAOS_LATENT, 0},
     {"drain", VRMS_CHAOS_WORK, 0},
     {"migrate", VRMS_CHAOS_WORK, 0},
     {"rebalance", VRMS_CHAOS_WORK, 0},
@@ -48,59 +48,62 @@ const struct vrms_chaos_kind *vrms_chaos_kinds(void)
 	return kinds;
 }
 
-static int below(struct vrms_chaos_deck *deck, int bound)
+static int below(struct vrms_chaos_generator *generator, int bound)
 {
-	return (int)vrms_random_below(&deck->random, (uint64_t)bound);
+	return (int)vrms_random_below(&generator->random, (uint64_t)bound);
 }
 
-static int draw_kind(struct vrms_chaos_deck *deck, enum vrms_chaos_role role)
+static int draw_kind(struct vrms_chaos_generator *generator, enum vrms_chaos_role role)
 {
 	int chosen = 0, equals = 0;
 
 	for (int i = 0; kinds[i].name != NULL; i++) {
-		if (kinds[i].role != role || (kinds[i].needs & ~deck->has) != 0) {
+		if (kinds[i].role != role || (kinds[i].needs & ~generator->has) != 0) {
 			continue;
 		}
-		if (equals == 0 || deck->counts[i] < deck->counts[chosen]) {
+		if (equals == 0 || generator->counts[i] < generator->counts[chosen]) {
 			chosen = i;
 			equals = 1;
-		} else if (deck->counts[i] == deck->counts[chosen] && below(deck, ++equals) == 0) {
+		} else if (generator->counts[i] == generator->counts[chosen] &&
+			   below(generator, ++equals) == 0) {
 			chosen = i;
 		}
 	}
-	deck->counts[chosen]++;
+	generator->counts[chosen]++;
 	return chosen;
 }
 
-static struct vrms_chaos_deed draw_deed(struct vrms_chaos_deck *deck, enum vrms_chaos_role role)
+static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generator,
+					    enum vrms_chaos_role role)
 {
-	struct vrms_chaos_deed deed = {.kind = draw_kind(deck, role)};
-	double share = vrms_random_unit(&deck->random);
+	struct vrms_chaos_action action = {.kind = draw_kind(generator, role)};
+	double share = vrms_random_unit(&generator->random);
 
 	/* Half of them under 5 s: what ends while the cluster decides is the hardest. */
-	deed.for_ms = 300 + (int)(19700 * share * share);
-	deed.node = below(deck, deck->node_count);
-	deed.other = (deed.node + 1 + below(deck, deck->node_count - 1)) % deck->node_count;
-	deed.vm = below(deck, deck->vm_count);
-	return deed;
+	action.for_ms = 300 + (int)(19700 * share * share);
+	action.node = below(generator, generator->node_count);
+	action.other =
+	    (action.node + 1 + below(generator, generator->node_count - 1)) % generator->node_count;
+	action.vm = below(generator, generator->vm_count);
+	return action;
 }
 
-int vrms_chaos_draw(struct vrms_chaos_deck *deck,
-		    struct vrms_chaos_deed deeds[VRMS_CHAOS_DEEDS_MAX])
+int vrms_chaos_draw(struct vrms_chaos_generator *generator,
+		    struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX])
 {
-	const struct vrms_chaos_deed fault = draw_deed(deck, VRMS_CHAOS_FAULT);
+	const struct vrms_chaos_action fault = draw_action(generator, VRMS_CHAOS_FAULT);
 	int count = 0;
 
-	if (below(deck, 3) == 0) {
-		deeds[count] = fault;
-		deeds[count++].kind = draw_kind(deck, VRMS_CHAOS_HANDICAP);
+	if (below(generator, 3) == 0) {
+		actions[count] = fault;
+		actions[count++].kind = draw_kind(generator, VRMS_CHAOS_LATENT);
 	}
-	if (below(deck, 2) == 0) {
-		deeds[count++] = draw_deed(deck, VRMS_CHAOS_WORK);
+	if (below(generator, 2) == 0) {
+		actions[count++] = draw_action(generator, VRMS_CHAOS_WORK);
 	}
-	deeds[count++] = fault;
-	if (below(deck, 3) == 0) {
-		deeds[count++] = draw_deed(deck, VRMS_CHAOS_FAULT);
+	actions[count++] = fault;
+	if (below(generator, 3) == 0) {
+		actions[count++] = draw_action(generator, VRMS_CHAOS_FAULT);
 	}
 	return count;
 }

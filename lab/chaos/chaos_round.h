@@ -14,8 +14,8 @@
 
 enum vrms_chaos_role {
 	VRMS_CHAOS_FAULT,
-	VRMS_CHAOS_HANDICAP, /* shows only beside a fault */
-	VRMS_CHAOS_WORK,     /* an admin's, under way when the fault strikes */
+	VRMS_CHAOS_LATENT, /* shows only beside a fault */
+	VRMS_CHAOS_WORK,   /* an admin's, under way when the fault strikes */
 };
 
 /* What a lab has. */
@@ -27,17 +27,17 @@ struct vrms_chaos_kind {
 	unsigned needs;
 };
 
-enum { VRMS_CHAOS_KINDS_MAX = 64, VRMS_CHAOS_DEEDS_MAX = 4 };
+enum { VRMS_CHAOS_KINDS_MAX = 64, VRMS_CHAOS_ACTIONS_MAX = 4 };
 
 /* All of them; the last row has no name. */
 const struct vrms_chaos_kind *vrms_chaos_kinds(void);
 
-struct vrms_chaos_deed {
+struct vrms_chaos_action {
 	int kind, node, other, vm; /* indexes; other is another node */
 	int for_ms;
 };
 
-struct vrms_chaos_deck {
+struct vrms_chaos_generator {
 	struct vrms_random random;
 	unsigned has;
 	int node_count, vm_count; /* >= 2, >= 1 */
@@ -46,7 +46,7 @@ struct vrms_chaos_deck {
 
 /* Draws what happens at the same time in one round; returns how many deeds.  No kind comes again
  * before all of its role have had their turn.  The seed alone decides, not what the cluster did. */
-int vrms_chaos_draw(struct vrms_chaos_deck *deck,
-		    struct vrms_chaos_deed deeds[VRMS_CHAOS_DEEDS_MAX]);
+int vrms_chaos_draw(struct vrms_chaos_generator *generator,
+		    struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX]);
 
 #endif

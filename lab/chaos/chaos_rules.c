@@ -12,11 +12,11 @@ int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,
 	const struct vrms_lab_copy *old = one->start_ticks <= other->start_ticks ? one : other;
 	const struct vrms_lab_copy *young = old == one ? other : one;
 
-	if (old->node == young->node || (old->is_incoming && old->is_parked)) {
+	if (old->node == young->node || (old->is_incoming && old->is_paused)) {
 		return VRMS_LAB_FOR_EVER;
 	}
 	if (young->is_incoming) {
-		return old->is_parked || young->is_parked ? VRMS_LAB_FOR_EVER : HANDOVER_MS;
+		return old->is_paused || young->is_paused ? VRMS_LAB_FOR_EVER : HANDOVER_MS;
 	}
 	if (is_san_fenced) {
 		return old->is_frozen ? VRMS_LAB_FOR_EVER : SHUT_OUT_MS;

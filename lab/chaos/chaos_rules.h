@@ -14,7 +14,7 @@ struct vrms_lab_copy {
 	int node;
 	uint64_t start_ticks;
 	bool is_incoming; /* it was started as the target of a migration */
-	bool is_parked;   /* libvirt holds its processors for a start or a migration */
+	bool is_paused;   /* libvirt holds its processors for a start or a migration */
 	bool is_frozen;   /* by SIGSTOP */
 };
 

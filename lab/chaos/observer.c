@@ -36,7 +36,7 @@ struct vrms_lab_observer {
 };
 
 /* By the file in which libvirtd keeps a domain's state over its own restart. */
-static bool is_parked(pid_t pid, const char *name)
+static bool is_paused(pid_t pid, const char *name)
 {
 	char path[VRMS_LAB_PATH_SIZE];
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -72,7 +72,7 @@ static void take_process(struct vrms_lab_observer *observer, int node, pid_t pid
 			    .node = node,
 			    .start_ticks = process.start_ticks,
 			    .is_incoming = memmem(words, bytes, "-incoming", sizeof("-incoming")),
-			    .is_parked = is_parked(pid, vm->name),
+			    .is_paused = is_paused(pid, vm->name),
 			    .is_frozen = vrms_lab_process_is_stopped(pid),
 			};
 		}

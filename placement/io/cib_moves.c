@@ -20,7 +20,7 @@ static void set_expression(xmlNode *rule, const char *kind, const char *id, cons
 }
 
 static void write_move(xmlNode *constraints, const struct vrms_cib_move *move,
-		       const struct vrms_cib_steering *steering)
+		       const struct vrms_cib_moves *steering)
 {
 	char id[512];
 	xmlNode *location, *rule;
@@ -104,7 +104,7 @@ static int write_node(struct vrms_cib_edit *edit, const char *uname,
 	return 0;
 }
 
-static int write_moves(struct vrms_cib_edit *edit, const struct vrms_cib_steering *steering,
+static int write_moves(struct vrms_cib_edit *edit, const struct vrms_cib_moves *steering,
 		       struct vrms_error *error)
 {
 	xmlNode *constraints = vrms_cib_edit_section(edit, "constraints", "fencing-topology");
@@ -124,8 +124,8 @@ static int write_moves(struct vrms_cib_edit *edit, const struct vrms_cib_steerin
 	return 0;
 }
 
-int vrms_cib_steer(const char *cib_text, const struct vrms_cib_steering *steering, char **ret_text,
-		   struct vrms_error *error)
+int vrms_cib_write_moves(const char *cib_text, const struct vrms_cib_moves *steering,
+			 char **ret_text, struct vrms_error *error)
 {
 	struct vrms_cib_edit edit;
 	int rc = vrms_cib_edit_open(&edit, cib_text, error);

@@ -17,7 +17,7 @@ struct vrms_cib_move {
 };
 
 /* What the CIB shall say. */
-struct vrms_cib_steering {
+struct vrms_cib_moves {
 	const struct vrms_cib_move *moves; /* all there are to be; those of before are taken out */
 	int move_count;
 	const char *until; /* ISO 8601 with zone: when the moves end by themselves */
@@ -31,8 +31,9 @@ struct vrms_cib_steering {
  *
  * Returns 0, -EINVAL (not a CIB), -ENOENT (no such node) or -ENOMEM.
  */
-VRMS_MUST_CHECK int vrms_cib_steer(const char *cib_text, const struct vrms_cib_steering *steering,
-				   char **ret_text, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_cib_write_moves(const char *cib_text,
+					 const struct vrms_cib_moves *steering, char **ret_text,
+					 struct vrms_error *error);
 
 /* What a CIB says about itself, besides its nodes and resources. */
 struct vrms_cib_facts {
@@ -41,7 +42,7 @@ struct vrms_cib_facts {
 	bool has_exclusive;  /* written with `exclusive` */
 	int moves;           /* move constraints in it */
 	char until[32];      /* when the last of them ends; "" when there are none */
-	char mover[256];     /* as in struct vrms_cib_steering; "" when there is none */
+	char mover[256];     /* as in struct vrms_cib_moves; "" when there is none */
 	char controller[64]; /* uname of the designated controller; "" when there is none */
 };
 

@@ -47,7 +47,7 @@ static int find_stopped_leaders(const struct writer *writer, xmlNode *constraint
 	if (at == NULL || writer->config->exclusive) { /* that would be the leader's only host */
 		return 0;
 	}
-	int rc = vrms_cib_look(xmlDocGetRootElement(at->doc), "the CIB", &cib, writer->error);
+	int rc = vrms_cib_from_tree(xmlDocGetRootElement(at->doc), "the CIB", &cib, writer->error);
 
 	for (; rc == 0 && at != NULL; at = vrms_cib_next(at, "rsc_colocation")) {
 		const char *name = vrms_cib_peek(at, "with-rsc");

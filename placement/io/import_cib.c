@@ -86,8 +86,8 @@ static enum vrms_node_state state_of(const struct vrms_cib_node *node)
 	if (node->is_maintenance) {
 		return VRMS_NODE_MAINTENANCE;
 	}
-	return node->is_standby || node->is_leaving || node->is_ill ? VRMS_NODE_STANDBY
-								    : VRMS_NODE_ONLINE;
+	return node->is_standby || node->is_leaving || node->is_unhealthy ? VRMS_NODE_STANDBY
+									  : VRMS_NODE_ONLINE;
 }
 
 /* The node's domain of a kind, unless that is known already. */

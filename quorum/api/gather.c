@@ -187,7 +187,7 @@ static void fill(struct vrms_gather *gather, struct slot *slot, const json_t *bo
 static void take_question(struct vrms_gather *gather, struct vrms_gather_ticket ticket,
 			  const json_t *head, const json_t *body)
 {
-	const struct vrms_gather_question question = {
+	const struct vrms_gather_request question = {
 	    .name = json_string_value(json_object_get(head, "ask")),
 	    .arguments = body,
 	    .is_from_root = json_is_true(json_object_get(head, "root")),
@@ -245,7 +245,7 @@ static struct ask *find_free(struct vrms_gather *gather, bool is_root)
 	return NULL;
 }
 
-int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_question *question,
+int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_request *question,
 		      int64_t uid, const struct vrms_gather_host *hosts, size_t host_count,
 		      int64_t *ret_id, struct vrms_error *error)
 {

@@ -33,7 +33,7 @@ struct vrms_gather_ticket {
 	int64_t id;
 };
 
-struct vrms_gather_question {
+struct vrms_gather_request {
 	const char *name;
 	const json_t *arguments; /* an object */
 	bool is_from_root;
@@ -45,7 +45,7 @@ struct vrms_gather_port {
 	/* To the whole group, this node included. */
 	int (*send)(void *context, const char *message, struct vrms_error *error);
 	/* Calls vrms_gather_reply(), now or later. */
-	void (*asked)(void *context, const struct vrms_gather_question *question,
+	void (*asked)(void *context, const struct vrms_gather_request *question,
 		      struct vrms_gather_ticket ticket);
 };
 
@@ -74,7 +74,7 @@ void vrms_gather_reply(struct vrms_gather *gather, struct vrms_gather_ticket tic
 
 /* Asks one host, or all members, for the user `uid`.  Errors: -EBUSY, -E2BIG, the port's. */
 VRMS_MUST_CHECK int vrms_gather_begin(struct vrms_gather *gather,
-				      const struct vrms_gather_question *question, int64_t uid,
+				      const struct vrms_gather_request *question, int64_t uid,
 				      const struct vrms_gather_host *hosts, size_t host_count,
 				      int64_t *ret_id, struct vrms_error *error);
 

@@ -27,7 +27,7 @@ static int make_socket(const char *path, struct sockaddr_un *address, int *ret_f
 	return 0;
 }
 
-int vrms_verdict_line_open(const char *path, int *ret_fd)
+int vrms_verdict_socket_open(const char *path, int *ret_fd)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
 	struct sockaddr_un address;
@@ -44,7 +44,7 @@ int vrms_verdict_line_open(const char *path, int *ret_fd)
 	return 0;
 }
 
-int vrms_verdict_line_send(int fd, json_t *object)
+int vrms_verdict_socket_send(int fd, json_t *object)
 {
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
@@ -53,13 +53,13 @@ int vrms_verdict_line_send(int fd, json_t *object)
 	if (text == NULL) {
 		return -ENOMEM;
 	}
-	if (strlen(text) > VRMS_VERDICT_LINE_BYTES_MAX) {
+	if (strlen(text) > VRMS_VERDICT_SOCKET_BYTES_MAX) {
 		return -EMSGSIZE;
 	}
 	return send(fd, text, strlen(text), MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-int vrms_verdict_line_listen(const char *path, int *ret_fd, struct vrms_error *error)
+int vrms_verdict_socket_listen(const char *path, int *ret_fd, struct vrms_error *error)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
 	struct sockaddr_un address;
@@ -81,16 +81,16 @@ int vrms_verdict_line_listen(const char *path, int *ret_fd, struct vrms_error *e
 	return 0;
 }
 
-int vrms_verdict_line_receive(int fd, json_t **ret_object)
+int vrms_verdict_socket_receive(int fd, json_t **ret_object)
 {
-	char text[VRMS_VERDICT_LINE_BYTES_MAX + 1];
+	char text[VRMS_VERDICT_SOCKET_BYTES_MAX + 1];
 	ssize_t got = recv(fd, text, sizeof(text), MSG_TRUNC);
 
 	if (got < 0) {
 		return -errno;
 	}
 	json_t *object =
-	    got > VRMS_VERDICT_LINE_BYTES_MAX ? NULL : json_loadb(text, (size_t)got, 0, NULL);
+	    got > VRMS_VERDICT_SOCKET_BYTES_MAX ? NULL : json_loadb(text, (size_t)got, 0, NULL);
 
 	if (!json_is_object(object)) {
 		json_decref(object);
@@ -100,29 +100,29 @@ int vrms_verdict_line_receive(int fd, json_t **ret_object)
 	return 0;
 }
 
-#define WISH "{s:I, s:b, s:b, s:I, s:I}"
+#define REQUEST "{s:I, s:b, s:b, s:I, s:I}"
 
-json_t *vrms_verdict_line_pack_wish(const struct vrms_claim_wish *wish)
+json_t *vrms_verdict_socket_pack_request(const struct vrms_claim_request *request)
 {
-	return json_pack(WISH, "ticket", (json_int_t)wish->ticket, "wants", wish->wants, "shot",
-			 wish->is_shot, "hold_ms", (json_int_t)wish->hold_ms, "boot",
-			 (json_int_t)wish->target_boot);
+	return json_pack(REQUEST, "ticket", (json_int_t)request->ticket, "wants", request->wants,
+			 "shot", request->is_fencing, "hold_ms", (json_int_t)request->hold_ms,
+			 "boot", (json_int_t)request->target_boot);
 }
 
-bool vrms_verdict_line_unpack_wish(json_t *object, struct vrms_claim_wish *ret_wish)
+bool vrms_verdict_socket_unpack_request(json_t *object, struct vrms_claim_request *ret_request)
 {
 	json_int_t ticket, hold_ms, boot;
-	int wants, is_shot;
+	int wants, is_fencing;
 
-	if (json_unpack(object, WISH, "ticket", &ticket, "wants", &wants, "shot", &is_shot,
+	if (json_unpack(object, REQUEST, "ticket", &ticket, "wants", &wants, "shot", &is_fencing,
 			"hold_ms", &hold_ms, "boot", &boot) < 0 ||
 	    hold_ms < 0 || hold_ms > INT32_MAX) {
 		return false;
 	}
-	*ret_wish = (struct vrms_claim_wish){.ticket = (uint32_t)ticket,
-					     .wants = wants != 0,
-					     .is_shot = is_shot != 0,
-					     .hold_ms = hold_ms,
-					     .target_boot = (uint64_t)boot};
+	*ret_request = (struct vrms_claim_request){.ticket = (uint32_t)ticket,
+						   .wants = wants != 0,
+						   .is_fencing = is_fencing != 0,
+						   .hold_ms = hold_ms,
+						   .target_boot = (uint64_t)boot};
 	return true;
 }

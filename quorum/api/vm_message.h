@@ -12,35 +12,36 @@
 #include "quorum/fencing/host_policy.h"
 #include "quorum/core/vm_failure.h"
 
-enum vrms_vm_word_kind {
+enum vrms_vm_message_kind {
 	/* from libvirt, about `domain` */
-	VRMS_VM_WORD_NOTE,     /* text: for the journal only */
-	VRMS_VM_WORD_RUNNING,  /* it runs */
-	VRMS_VM_WORD_EVIDENCE, /* reason: it has failed */
-	VRMS_VM_WORD_MOVING,   /* somebody migrates it away */
-	VRMS_VM_WORD_MOVED,    /* it runs on another host now */
-	VRMS_VM_WORD_PROCESS,  /* process: its QEMU, which the receiver closes */
-	VRMS_VM_WORD_LISTED,   /* as RUNNING and PROCESS, from a list of all active domains */
+	VRMS_VM_MESSAGE_NOTE,     /* text: for the journal only */
+	VRMS_VM_MESSAGE_RUNNING,  /* it runs */
+	VRMS_VM_MESSAGE_EVIDENCE, /* reason: it has failed */
+	VRMS_VM_MESSAGE_MOVING,   /* somebody migrates it away */
+	VRMS_VM_MESSAGE_MOVED,    /* it runs on another host now */
+	VRMS_VM_MESSAGE_PROCESS,  /* process: its QEMU, which the receiver closes */
+	VRMS_VM_MESSAGE_LISTED,   /* as RUNNING and PROCESS, from a list of all active domains */
 	/* from libvirt, about all domains */
-	VRMS_VM_WORD_LIST_BEGIN, /* LISTED (and MOVING) or EVIDENCE of every active domain follow */
-	VRMS_VM_WORD_LIST_END,
-	VRMS_VM_WORD_LIBVIRT, /* yes: connected; no: connection lost or not made, text */
+	VRMS_VM_MESSAGE_LIST_BEGIN, /* LISTED (and MOVING) or EVIDENCE of every active domain follow
+				     */
+	VRMS_VM_MESSAGE_LIST_END,
+	VRMS_VM_MESSAGE_LIBVIRT, /* yes: connected; no: connection lost or not made, text */
 	/* from Pacemaker */
-	VRMS_VM_WORD_RESOURCE, /* resource: its state has changed */
-	VRMS_VM_WORD_REPORTED, /* yes: the controller has the report about `domain`; no: text */
-	VRMS_VM_WORD_CLUSTER,  /* yes: connected; no: text */
-	VRMS_VM_WORD_FENCING,  /* fencing: how it fences this host, when that has changed */
-	VRMS_VM_WORD_FENCED,   /* node `domain` was fenced; yes: with success; text */
-	VRMS_VM_WORD_STANDING, /* standing: when it has changed */
+	VRMS_VM_MESSAGE_RESOURCE, /* resource: its state has changed */
+	VRMS_VM_MESSAGE_REPORTED, /* yes: the controller has the report about `domain`; no: text */
+	VRMS_VM_MESSAGE_CLUSTER,  /* yes: connected; no: text */
+	VRMS_VM_MESSAGE_FENCING,  /* fencing: how it fences this host, when that has changed */
+	VRMS_VM_MESSAGE_FENCED,   /* node `domain` was fenced; yes: with success; text */
+	VRMS_VM_MESSAGE_HOST_POLICY, /* standing: when it has changed */
 	/* to Pacemaker */
-	VRMS_VM_WORD_FAIL, /* the resource that runs `domain` has failed */
+	VRMS_VM_MESSAGE_FAIL, /* the resource that runs `domain` has failed */
 	/* from Pacemaker: node `domain` is offline, and ran `resource`, if that has an id */
-	VRMS_VM_WORD_DISPLACED,
+	VRMS_VM_MESSAGE_DISPLACED,
 	/* the CIB has changed; `resource`, if that has an id, has begun to run on node `domain` */
-	VRMS_VM_WORD_NEWS,
+	VRMS_VM_MESSAGE_CHANGED,
 	/* an action of `resource` that was pending at the loss of node `domain` has ended; text:
 	 * its operation, a blank, and its node */
-	VRMS_VM_WORD_ACTION_ENDED,
+	VRMS_VM_MESSAGE_ACTION_ENDED,
 };
 
 enum vrms_vm_io_policy {
@@ -61,15 +62,15 @@ struct vrms_vm_resource {
 	enum vrms_vm_io_policy io_policy;
 };
 
-struct vrms_vm_word {
-	enum vrms_vm_word_kind kind;
+struct vrms_vm_message {
+	enum vrms_vm_message_kind kind;
 	char domain[VRMS_FAULT_NAME_MAX];
 	bool yes;
 	enum vrms_reason reason;
 	struct vrms_qemu_process process; /* pid 0: none */
 	struct vrms_vm_resource resource;
-	struct vrms_patience_cluster fencing;
-	struct vrms_standing standing;
+	struct vrms_preconditions_cluster fencing;
+	struct vrms_host_policy host_policy;
 	bool is_unfencing; /* of FENCED */
 	unsigned incident; /* of FAIL: its number, the same when it is said again */
 	char text[VRMS_VM_TEXT_MAX];

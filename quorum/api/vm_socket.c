@@ -32,18 +32,18 @@ static void become(const char *program, const char *uri, int fd)
 		(void)setpriority(PRIO_PROCESS, 0, 0); /* and so is its urgency */
 	}
 	/* Two steps: dup2() onto itself would keep the close-on-exec flag. */
-	int copy = fcntl(fd, F_DUPFD, VRMS_VM_LINE_FD + 1);
+	int copy = fcntl(fd, F_DUPFD, VRMS_VM_SOCKET_FD + 1);
 
-	if (copy < 0 || dup2(copy, VRMS_VM_LINE_FD) < 0) {
+	if (copy < 0 || dup2(copy, VRMS_VM_SOCKET_FD) < 0) {
 		_exit(127);
 	}
-	(void)close_range(VRMS_VM_LINE_FD + 1, ~0U, 0);
+	(void)close_range(VRMS_VM_SOCKET_FD + 1, ~0U, 0);
 	execv(program, (char *const *)argv);
 	_exit(127);
 }
 
-int vrms_vm_line_start(const char *program, const char *uri, pid_t *ret_pid, int *ret_fd,
-		       struct vrms_error *error)
+int vrms_vm_socket_start(const char *program, const char *uri, pid_t *ret_pid, int *ret_fd,
+			 struct vrms_error *error)
 {
 	static const int bytes = BUFFER_BYTES;
 	int fds[2];
@@ -73,7 +73,7 @@ int vrms_vm_line_start(const char *program, const char *uri, pid_t *ret_pid, int
 	return 0;
 }
 
-int vrms_vm_line_send(int fd, const struct vrms_vm_word *word)
+int vrms_vm_socket_send(int fd, const struct vrms_vm_message *word)
 {
 	union control control = {.head = {.cmsg_level = SOL_SOCKET,
 					  .cmsg_type = SCM_RIGHTS,
@@ -106,7 +106,7 @@ static int take_descriptor(struct msghdr *message)
 	return fd;
 }
 
-static void terminate_texts(struct vrms_vm_word *word)
+static void terminate_texts(struct vrms_vm_message *word)
 {
 	word->domain[sizeof(word->domain) - 1] = '\0';
 	word->text[sizeof(word->text) - 1] = '\0';
@@ -116,7 +116,7 @@ static void terminate_texts(struct vrms_vm_word *word)
 	word->resource.type[sizeof(word->resource.type) - 1] = '\0';
 }
 
-int vrms_vm_line_receive(int fd, struct vrms_vm_word *ret_word)
+int vrms_vm_socket_receive(int fd, struct vrms_vm_message *ret_word)
 {
 	union control control;
 	struct iovec part = {.iov_base = ret_word, .iov_len = sizeof(*ret_word)};

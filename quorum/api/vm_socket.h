@@ -17,18 +17,18 @@
  * uri: its only argument, the hypervisor.
  * Returns 0 with its pid and this end of the line (non-blocking), or -errno.
  */
-VRMS_MUST_CHECK int vrms_vm_line_start(const char *program, const char *uri, pid_t *ret_pid,
-				       int *ret_fd, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_vm_socket_start(const char *program, const char *uri, pid_t *ret_pid,
+					 int *ret_fd, struct vrms_error *error);
 
 /* The other end, in the program. */
-enum { VRMS_VM_LINE_FD = 3 };
+enum { VRMS_VM_SOCKET_FD = 3 };
 
 /* Sends a word from any thread, and a copy of its pidfd with it.  -EAGAIN: a non-blocking line is
  * full; -EPIPE: the other end is gone. */
-int vrms_vm_line_send(int fd, const struct vrms_vm_word *word);
+int vrms_vm_socket_send(int fd, const struct vrms_vm_message *word);
 
 /* Takes a word; its pidfd, if it has one, is the caller's.  -EAGAIN: there is none now; -EPIPE: the
  * other end is gone; -EBADMSG: the message has another size (vm-watch of another build). */
-VRMS_MUST_CHECK int vrms_vm_line_receive(int fd, struct vrms_vm_word *ret_word);
+VRMS_MUST_CHECK int vrms_vm_socket_receive(int fd, struct vrms_vm_message *ret_word);
 
 #endif

@@ -13,7 +13,7 @@
 
 /* The numbers are on the disk. */
 enum vrms_claim_state {
-	VRMS_CLAIM_UNSPOKEN, /* the writer knows nothing of claims */
+	VRMS_CLAIM_UNSUPPORTED, /* the writer knows nothing of claims */
 	VRMS_CLAIM_NONE,
 	VRMS_CLAIM_WANTS, /* to fence the other one; its order may be on its way */
 	VRMS_CLAIM_FAILED,
@@ -37,27 +37,27 @@ struct vrms_claim {
 	uint64_t boot, target_boot; /* digests: the writer's, and of whom it wants to fence */
 };
 
-struct vrms_claim_wish {
+struct vrms_claim_request {
 	uint32_t ticket; /* another one for each change of mind */
 	bool wants;
-	bool is_shot;    /* the real device has its turn now */
+	bool is_fencing; /* the real device has its turn now */
 	int64_t hold_ms; /* how long the claim stands if nothing more is heard */
 	uint64_t target_boot;
 };
 
-struct vrms_claim_book {
+struct vrms_claim_record {
 	struct vrms_claim claim;
-	bool is_shot;
+	bool is_fencing;
 	int64_t until_ms; /* of WANTS */
 };
 
-void vrms_claim_take_wish(struct vrms_claim_book *book, const struct vrms_claim_wish *wish,
-			  int64_t now_ms);
+void vrms_claim_take_request(struct vrms_claim_record *record,
+			     const struct vrms_claim_request *request, int64_t now_ms);
 
 /* Pacemaker says how a fence of the other host has ended. */
-void vrms_claim_take_outcome(struct vrms_claim_book *book, bool is_fenced);
+void vrms_claim_take_outcome(struct vrms_claim_record *record, bool is_fenced);
 
 /* A few times a second.  ring: the one that both hosts are in; 0: they are apart. */
-void vrms_claim_tick(struct vrms_claim_book *book, uint64_t ring, int64_t now_ms);
+void vrms_claim_tick(struct vrms_claim_record *record, uint64_t ring, int64_t now_ms);
 
 #endif

@@ -9,40 +9,40 @@ enum { TIMEOUT_SPARE_MS = 10000 };
 
 #define LINE(name, line)   line,
 #define REASON(name, line) VRMS_REASON_PATIENCE_##name,
-static const char *const lines[] = {VRMS_PATIENCE_SIGNS(LINE)};
-static const enum vrms_reason reasons[] = {VRMS_PATIENCE_SIGNS(REASON)};
+static const char *const lines[] = {VRMS_PRECONDITIONS(LINE)};
+static const enum vrms_reason reasons[] = {VRMS_PRECONDITIONS(REASON)};
 
-static unsigned unless(bool holds, enum vrms_patience_sign sign)
+static unsigned unless(bool holds, enum vrms_precondition sign)
 {
 	return holds ? 0 : 1U << sign;
 }
 
-unsigned vrms_patience_missing(const struct vrms_patience_facts *facts)
+unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts)
 {
-	const struct vrms_patience_cluster *cluster = &facts->cluster;
-	unsigned missing = unless(facts->beats, VRMS_PATIENCE_BEATS);
+	const struct vrms_preconditions_cluster *cluster = &facts->cluster;
+	unsigned missing = unless(facts->beats, VRMS_PRECONDITION_BEATS);
 
 	if (!cluster->is_known) {
-		return missing | 1U << VRMS_PATIENCE_CIB;
+		return missing | 1U << VRMS_PRECONDITION_CIB;
 	}
-	missing |= unless(cluster->freezes, VRMS_PATIENCE_POLICY);
+	missing |= unless(cluster->freezes, VRMS_PRECONDITION_POLICY);
 	if (!cluster->asks_first) {
-		return missing | 1U << VRMS_PATIENCE_VERDICT;
+		return missing | 1U << VRMS_PRECONDITION_VERDICT;
 	}
 	/* With a grace yet to be written, the time-out has to fit that one. */
 	int64_t grace_ms =
 	    cluster->grace_ms > facts->detection_ms ? cluster->grace_ms : facts->detection_ms;
 
-	missing |= unless(cluster->grace_ms >= facts->detection_ms, VRMS_PATIENCE_GRACE);
-	return missing |
-	       unless(cluster->timeout_ms >= grace_ms + TIMEOUT_SPARE_MS, VRMS_PATIENCE_TIMEOUT);
+	missing |= unless(cluster->grace_ms >= facts->detection_ms, VRMS_PRECONDITION_GRACE);
+	return missing | unless(cluster->timeout_ms >= grace_ms + TIMEOUT_SPARE_MS,
+				VRMS_PRECONDITION_TIMEOUT);
 }
 
-enum vrms_reason vrms_patience_judge(const struct vrms_patience_facts *facts)
+enum vrms_reason vrms_preconditions_evaluate(const struct vrms_preconditions_facts *facts)
 {
-	unsigned missing = facts->host_count == 1 ? 0 : vrms_patience_missing(facts);
+	unsigned missing = facts->host_count == 1 ? 0 : vrms_preconditions_missing(facts);
 
-	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
+	for (unsigned sign = 0; sign < VRMS_PRECONDITION_COUNT; sign++) {
 		if ((missing >> sign & 1) != 0) {
 			return reasons[sign];
 		}
@@ -50,18 +50,19 @@ enum vrms_reason vrms_patience_judge(const struct vrms_patience_facts *facts)
 	return VRMS_REASON_NONE;
 }
 
-enum vrms_reason vrms_patience_reason(enum vrms_patience_sign sign)
+enum vrms_reason vrms_precondition_reason(enum vrms_precondition sign)
 {
-	return (unsigned)sign < VRMS_PATIENCE_SIGN_COUNT ? reasons[sign] : VRMS_REASON_NONE;
+	return (unsigned)sign < VRMS_PRECONDITION_COUNT ? reasons[sign] : VRMS_REASON_NONE;
 }
 
-void vrms_patience_advise(enum vrms_patience_sign sign, const struct vrms_patience_facts *facts,
-			  char *text, size_t bytes)
+void vrms_precondition_advise(enum vrms_precondition sign,
+			      const struct vrms_preconditions_facts *facts, char *text,
+			      size_t bytes)
 {
 	int64_t grace_ms = facts->cluster.grace_ms > facts->detection_ms ? facts->cluster.grace_ms
 									 : facts->detection_ms;
 	int64_t wanted_ms =
-	    sign == VRMS_PATIENCE_TIMEOUT ? grace_ms + TIMEOUT_SPARE_MS : facts->detection_ms;
+	    sign == VRMS_PRECONDITION_TIMEOUT ? grace_ms + TIMEOUT_SPARE_MS : facts->detection_ms;
 	char number[24];
 	const char *gap = strstr(lines[sign], "@s");
 

@@ -27,7 +27,7 @@
 #include "quorum/core/reason.h"
 
 /* X(NAME, "what to do about it"): "@s" stands for seconds.  What it means says the reason. */
-#define VRMS_PATIENCE_SIGNS(X)                                                                  \
+#define VRMS_PRECONDITIONS(X)                                                                   \
 	X(BEATS, "make a beat area (vrms san init DEVICE) and write beat_device = DEVICE into " \
 		 "vrmsd.conf of every host")                                                    \
 	X(CIB, "start Pacemaker; vrmsd.conf needs vm_watch = yes")                              \
@@ -39,12 +39,12 @@
 		   "fence_vrms_verdict to @s")                                                  \
 	X(POLICY, "crm_attribute --name no-quorum-policy --update freeze")
 
-#define VRMS_PATIENCE_ENUM(name, line) VRMS_PATIENCE_##name,
-enum vrms_patience_sign { VRMS_PATIENCE_SIGNS(VRMS_PATIENCE_ENUM) VRMS_PATIENCE_SIGN_COUNT };
-#undef VRMS_PATIENCE_ENUM
+#define VRMS_PRECONDITION_ENUM(name, line) VRMS_PRECONDITION_##name,
+enum vrms_precondition { VRMS_PRECONDITIONS(VRMS_PRECONDITION_ENUM) VRMS_PRECONDITION_COUNT };
+#undef VRMS_PRECONDITION_ENUM
 
 /* What Pacemaker is configured to do, for one host. */
-struct vrms_patience_cluster {
+struct vrms_preconditions_cluster {
 	bool is_known;
 	bool freezes;       /* no-quorum-policy=freeze */
 	bool asks_first;    /* fencing is on, and each level begins with the second opinion */
@@ -52,23 +52,24 @@ struct vrms_patience_cluster {
 	int64_t timeout_ms; /* how long Pacemaker waits for it */
 };
 
-struct vrms_patience_facts {
+struct vrms_preconditions_facts {
 	unsigned host_count;  /* in corosync's node list */
 	bool beats;           /* are written here, and read */
 	int64_t detection_ms; /* from the last packet to a loss, as configured: token + consensus */
-	struct vrms_patience_cluster cluster;
+	struct vrms_preconditions_cluster cluster;
 };
 
-/* What is missing, as 1 << enum vrms_patience_sign; of a ring of one host, too. */
-unsigned vrms_patience_missing(const struct vrms_patience_facts *facts);
+/* What is missing, as 1 << enum vrms_precondition; of a ring of one host, too. */
+unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts);
 
 /* Why the token stays as it is; NONE: it may be short. */
-enum vrms_reason vrms_patience_judge(const struct vrms_patience_facts *facts);
+enum vrms_reason vrms_preconditions_evaluate(const struct vrms_preconditions_facts *facts);
 
-enum vrms_reason vrms_patience_reason(enum vrms_patience_sign sign);
+enum vrms_reason vrms_precondition_reason(enum vrms_precondition sign);
 
 /* The line to write, into `text`. */
-void vrms_patience_advise(enum vrms_patience_sign sign, const struct vrms_patience_facts *facts,
-			  char *text, size_t bytes);
+void vrms_precondition_advise(enum vrms_precondition sign,
+			      const struct vrms_preconditions_facts *facts, char *text,
+			      size_t bytes);
 
 #endif

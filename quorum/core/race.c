@@ -4,12 +4,12 @@
 /* The side without the DC is asked later, on a busy host by more than the 2 s. */
 enum { ASKED_MS = 5000 };
 
-void vrms_duel_begin(struct vrms_duel *duel, const struct vrms_duel_config *config, int64_t now_ms)
+void vrms_race_begin(struct vrms_race *race, const struct vrms_race_config *config, int64_t now_ms)
 {
-	*duel = (struct vrms_duel){
+	*race = (struct vrms_race){
 	    .config = *config,
 	    /* Beyond the tickets of earlier attempts, which may still wait to be written. */
-	    .wish = {.ticket = (uint32_t)now_ms, .hold_ms = config->order_ms},
+	    .request = {.ticket = (uint32_t)now_ms, .hold_ms = config->order_ms},
 	    .begin_ms = now_ms,
 	    .read_ms = now_ms,
 	    .able_ms = now_ms,
@@ -17,25 +17,25 @@ void vrms_duel_begin(struct vrms_duel *duel, const struct vrms_duel_config *conf
 	};
 }
 
-static void wish(struct vrms_duel *duel, bool wants, int64_t now_ms)
+static void request(struct vrms_race *race, bool wants, int64_t now_ms)
 {
-	duel->wish.ticket++;
-	duel->wish.wants = wants;
-	duel->has_wish = true;
-	duel->is_written = false;
-	duel->wished_ms = now_ms;
+	race->request.ticket++;
+	race->request.wants = wants;
+	race->has_request = true;
+	race->is_written = false;
+	race->requested_ms = now_ms;
 }
 
-static enum vrms_verdict_answer end(struct vrms_duel *duel, bool shoots, enum vrms_reason reason,
+static enum vrms_verdict_answer end(struct vrms_race *race, bool shoots, enum vrms_reason reason,
 				    enum vrms_reason *ret_reason)
 {
-	duel->wish.wants = duel->wish.is_shot = shoots;
-	duel->has_wish = duel->has_wish || shoots;
+	race->request.wants = race->request.is_fencing = shoots;
+	race->has_request = race->has_request || shoots;
 	*ret_reason = reason;
 	return shoots ? VRMS_VERDICT_DONE : VRMS_VERDICT_REFUSE;
 }
 
-static bool is_lesser(const struct vrms_duel *duel, const struct vrms_duel_look *look)
+static bool is_lesser(const struct vrms_race *race, const struct vrms_race_observation *look)
 {
 	const struct vrms_claim_rank *own = &look->own.claim.rank, *other = &look->other.claim.rank;
 
@@ -48,16 +48,16 @@ static bool is_lesser(const struct vrms_duel *duel, const struct vrms_duel_look 
 	if (own->vm_count != other->vm_count) {
 		return own->vm_count < other->vm_count;
 	}
-	return !duel->config.is_lower;
+	return !race->config.is_lower;
 }
 
-static bool is_member(const struct vrms_duel_look *look)
+static bool is_member(const struct vrms_race_observation *look)
 {
 	return look->member == VRMS_VERDICT_MEMBER_IN;
 }
 
 /* Rules 1 and 3. */
-static bool lets_other_begin(const struct vrms_duel *duel, const struct vrms_duel_look *look)
+static bool lets_other_begin(const struct vrms_race *race, const struct vrms_race_observation *look)
 {
 	const struct vrms_claim *own = &look->own.claim, *other = &look->other.claim;
 
@@ -66,45 +66,46 @@ static bool lets_other_begin(const struct vrms_duel *duel, const struct vrms_due
 	}
 	if (own->failure_count != other->failure_count) {
 		return own->failure_count > other->failure_count &&
-		       look->now_ms - duel->claimed_ms < duel->config.wait_ms;
+		       look->now_ms - race->claimed_ms < race->config.wait_ms;
 	}
-	return is_lesser(duel, look) &&
-	       look->now_ms - duel->begin_ms < (other->is_asked ? ASKED_MS : VRMS_DUEL_LESSER_MS);
+	return is_lesser(race, look) &&
+	       look->now_ms - race->begin_ms < (other->is_asked ? ASKED_MS : VRMS_RACE_LESSER_MS);
 }
 
-static bool other_claims(const struct vrms_duel *duel, const struct vrms_duel_look *look)
+static bool other_claims(const struct vrms_race *race, const struct vrms_race_observation *look)
 {
 	return look->other.claim.state == VRMS_CLAIM_WANTS &&
-	       look->other.still_ms < duel->config.order_ms;
+	       look->other.still_ms < race->config.order_ms;
 }
 
 /* Rules 2 and 4.  True: it may shoot. */
-static bool contend(struct vrms_duel *duel, const struct vrms_duel_look *look, bool was_written)
+static bool contend(struct vrms_race *race, const struct vrms_race_observation *look,
+		    bool was_written)
 {
-	bool is_barred = other_claims(duel, look);
+	bool is_barred = other_claims(race, look);
 	/* From the level before this one: the turn goes on. */
-	bool is_inherited = !duel->has_wish && look->own.claim.state == VRMS_CLAIM_WANTS;
+	bool is_inherited = !race->has_request && look->own.claim.state == VRMS_CLAIM_WANTS;
 
 	if (is_barred) {
-		duel->claimed_ms = look->now_ms;
+		race->claimed_ms = look->now_ms;
 	}
-	if (!duel->wish.wants) {
-		if (is_inherited || (!is_barred && !lets_other_begin(duel, look))) {
-			wish(duel, true, look->now_ms);
+	if (!race->request.wants) {
+		if (is_inherited || (!is_barred && !lets_other_begin(race, look))) {
+			request(race, true, look->now_ms);
 		}
 		return false;
 	}
 	/* The read that showed the own claim first may have taken the other slot before it. */
-	if (!was_written || !duel->is_written) {
+	if (!was_written || !race->is_written) {
 		return false;
 	}
-	if (is_barred && !duel->config.is_lower) {
-		wish(duel, false, look->now_ms);
+	if (is_barred && !race->config.is_lower) {
+		request(race, false, look->now_ms);
 	}
 	return !is_barred;
 }
 
-static bool is_fenced_itself(const struct vrms_duel_look *look)
+static bool is_fenced_itself(const struct vrms_race_observation *look)
 {
 	const struct vrms_claim *own = &look->own.claim, *other = &look->other.claim;
 
@@ -112,75 +113,76 @@ static bool is_fenced_itself(const struct vrms_duel_look *look)
 	       other->ring == own->ring;
 }
 
-static bool can_write(const struct vrms_duel *duel, const struct vrms_duel_look *look)
+static bool can_write(const struct vrms_race *race, const struct vrms_race_observation *look)
 {
-	return look->own.claim.state != VRMS_CLAIM_UNSPOKEN && !look->own.is_silent &&
-	       (!duel->has_wish || duel->is_written ||
-		look->now_ms - duel->wished_ms < VRMS_DUEL_STUCK_MS);
+	return look->own.claim.state != VRMS_CLAIM_UNSUPPORTED && !look->own.is_silent &&
+	       (!race->has_request || race->is_written ||
+		look->now_ms - race->requested_ms < VRMS_RACE_STUCK_MS);
 }
 
-static bool has_waited(const struct vrms_duel *duel, int64_t waited_ms, int times)
+static bool has_waited(const struct vrms_race *race, int64_t waited_ms, int times)
 {
-	return waited_ms >= (times + (duel->config.is_lower ? 0 : 1)) * duel->config.wait_ms;
+	return waited_ms >= (times + (race->config.is_lower ? 0 : 1)) * race->config.wait_ms;
 }
 
-static enum vrms_verdict_answer take_slots(struct vrms_duel *duel,
-					   const struct vrms_duel_look *look,
+static enum vrms_verdict_answer take_slots(struct vrms_race *race,
+					   const struct vrms_race_observation *look,
 					   enum vrms_reason *ret_reason)
 {
 	bool stands = look->own.claim.state == VRMS_CLAIM_WANTS;
-	bool was_written = duel->is_written;
+	bool was_written = race->is_written;
 
-	duel->read_ms = look->now_ms;
-	duel->wish.target_boot = look->other.claim.boot;
-	duel->is_written =
-	    look->own.claim.ticket == duel->wish.ticket && stands == duel->wish.wants;
+	race->read_ms = look->now_ms;
+	race->request.target_boot = look->other.claim.boot;
+	race->is_written =
+	    look->own.claim.ticket == race->request.ticket && stands == race->request.wants;
 	/* When neither host can claim, rule 5 keeps them apart. */
-	if (look->other.claim.state == VRMS_CLAIM_UNSPOKEN &&
-	    look->own.claim.state != VRMS_CLAIM_UNSPOKEN) {
+	if (look->other.claim.state == VRMS_CLAIM_UNSUPPORTED &&
+	    look->own.claim.state != VRMS_CLAIM_UNSUPPORTED) {
 		return VRMS_VERDICT_DONE;
 	}
 	if (is_fenced_itself(look)) {
-		return end(duel, false, VRMS_REASON_DUEL_LOST, ret_reason);
+		return end(race, false, VRMS_REASON_DUEL_LOST, ret_reason);
 	}
-	if (!can_write(duel, look)) {
+	if (!can_write(race, look)) {
 		/* A claim that cannot be taken back keeps the other one waiting for T first. */
-		return has_waited(duel, look->now_ms - duel->able_ms, stands ? 2 : 1)
-			   ? end(duel, true, VRMS_REASON_DUEL_MUTE, ret_reason)
+		return has_waited(race, look->now_ms - race->able_ms, stands ? 2 : 1)
+			   ? end(race, true, VRMS_REASON_DUEL_MUTE, ret_reason)
 			   : VRMS_VERDICT_WAIT;
 	}
-	duel->able_ms = look->now_ms;
-	if (!contend(duel, look, was_written)) {
+	race->able_ms = look->now_ms;
+	if (!contend(race, look, was_written)) {
 		return VRMS_VERDICT_WAIT;
 	}
 	if (is_member(look)) {
-		return end(duel, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
+		return end(race, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
 	}
-	return end(duel, true,
+	return end(race, true,
 		   look->other.is_silent ? VRMS_REASON_VERDICT_SILENT : VRMS_REASON_DUEL_WON,
 		   ret_reason);
 }
 
-enum vrms_verdict_answer vrms_duel_step(struct vrms_duel *duel, const struct vrms_duel_look *look,
+enum vrms_verdict_answer vrms_race_step(struct vrms_race *race,
+					const struct vrms_race_observation *look,
 					enum vrms_reason *ret_reason)
 {
 	if (is_member(look) &&
-	    (look->is_read ? !can_write(duel, look) && !other_claims(duel, look)
-			   : look->now_ms - duel->read_ms >= VRMS_DUEL_STUCK_MS)) {
-		return end(duel, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
+	    (look->is_read ? !can_write(race, look) && !other_claims(race, look)
+			   : look->now_ms - race->read_ms >= VRMS_RACE_STUCK_MS)) {
+		return end(race, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
 	}
 	if (look->is_read) {
-		return take_slots(duel, look, ret_reason);
+		return take_slots(race, look, ret_reason);
 	}
-	return has_waited(duel, look->now_ms - duel->read_ms, VRMS_DUEL_WAITS - 1)
-		   ? end(duel, true, VRMS_REASON_DUEL_BLIND, ret_reason)
+	return has_waited(race, look->now_ms - race->read_ms, VRMS_RACE_WAITS - 1)
+		   ? end(race, true, VRMS_REASON_DUEL_BLIND, ret_reason)
 		   : VRMS_VERDICT_WAIT;
 }
 
-bool vrms_duel_end(struct vrms_duel *duel, enum vrms_verdict_answer answer)
+bool vrms_race_end(struct vrms_race *race, enum vrms_verdict_answer answer)
 {
 	if (answer == VRMS_VERDICT_REFUSE) {
-		duel->wish.wants = duel->wish.is_shot = false;
+		race->request.wants = race->request.is_fencing = false;
 	}
-	return duel->has_wish;
+	return race->has_request;
 }

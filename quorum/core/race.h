@@ -26,50 +26,51 @@
 #include "quorum/core/verdict.h"
 
 enum {
-	VRMS_DUEL_LESSER_MS = 2000,
-	VRMS_DUEL_STUCK_MS = 3000, /* a read or a write that takes so long does not happen */
-	VRMS_DUEL_WAITS = 4,       /* the longest wait, in T */
+	VRMS_RACE_LESSER_MS = 2000,
+	VRMS_RACE_STUCK_MS = 3000, /* a read or a write that takes so long does not happen */
+	VRMS_RACE_WAITS = 4,       /* the longest wait, in T */
 };
 
-struct vrms_duel_config {
+struct vrms_race_config {
 	int64_t order_ms; /* T */
 	int64_t wait_ms; /* T of the rules 3, 5 and 6: less where Pacemaker would not wait for 4T */
 	bool is_lower;   /* this host's node id */
 };
 
-struct vrms_duel_slot {
+struct vrms_race_slot {
 	struct vrms_claim claim;
 	int64_t still_ms; /* its beat has not changed for at least so long */
 	bool is_silent;
 };
 
-struct vrms_duel_look {
+struct vrms_race_observation {
 	int64_t now_ms;
 	enum vrms_verdict_member member;
 	bool is_read; /* the slots are of a read that began after the last one had ended */
-	struct vrms_duel_slot own, other;
+	struct vrms_race_slot own, other;
 };
 
-/* Plain data: begin it with vrms_duel_begin(). */
-struct vrms_duel {
-	struct vrms_duel_config config;
-	struct vrms_claim_wish wish; /* for vrmsd after each step, when has_wish */
-	bool has_wish, is_written;
-	int64_t begin_ms, wished_ms;
+/* Plain data: begin it with vrms_race_begin(). */
+struct vrms_race {
+	struct vrms_race_config config;
+	struct vrms_claim_request request; /* for vrmsd after each step, when has_request */
+	bool has_request, is_written;
+	int64_t begin_ms, requested_ms;
 	int64_t read_ms, able_ms, claimed_ms; /* last: read, could write, saw the other claim */
 };
 
-void vrms_duel_begin(struct vrms_duel *duel, const struct vrms_duel_config *config, int64_t now_ms);
+void vrms_race_begin(struct vrms_race *race, const struct vrms_race_config *config, int64_t now_ms);
 
 /* Is called only while vrms_verdict_step() says DONE.
  *
  * ret_reason: why DONE or REFUSE; untouched for WAIT, and for the DONE about a host that knows
  * nothing of claims. */
-enum vrms_verdict_answer vrms_duel_step(struct vrms_duel *duel, const struct vrms_duel_look *look,
+enum vrms_verdict_answer vrms_race_step(struct vrms_race *race,
+					const struct vrms_race_observation *look,
 					enum vrms_reason *ret_reason);
 
 /* Takes the agent's final answer: a refusal withdraws the claim.  Returns whether vrmsd has to get
  * the wish once more. */
-bool vrms_duel_end(struct vrms_duel *duel, enum vrms_verdict_answer answer);
+bool vrms_race_end(struct vrms_race *race, enum vrms_verdict_answer answer);
 
 #endif

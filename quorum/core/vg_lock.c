@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/core/vg_lock.h"
 
-static void say(struct vrms_vg_lock_plan *plan, enum vrms_vg_lock_word word, uint64_t ticket,
-		uint32_t life)
+static void say(struct vrms_vg_lock_plan *plan, enum vrms_vg_lock_message_kind kind,
+		uint64_t ticket, uint32_t incarnation)
 {
-	plan->messages[plan->count++] = (struct vrms_vg_lock_message){word, ticket, life};
+	plan->messages[plan->count++] = (struct vrms_vg_lock_message){kind, ticket, incarnation};
 }
 
 /* Tells the others where this host stands.  What they have said so far counts no more. */
@@ -18,7 +18,7 @@ static void announce(struct vrms_vg_lock *lock, struct vrms_vg_lock_plan *plan)
 	}
 	lock->ticket = ((lock->highest_ticket >> 32) + 1) << 32 | lock->view.self_id;
 	lock->highest_ticket = lock->ticket;
-	say(plan, VRMS_VG_LOCK_ASK, lock->ticket, lock->life);
+	say(plan, VRMS_VG_LOCK_ASK, lock->ticket, lock->incarnation);
 }
 
 static void hear(struct vrms_vg_lock *lock, uint64_t bit,
@@ -27,13 +27,15 @@ static void hear(struct vrms_vg_lock *lock, uint64_t bit,
 	if ((bit & lock->view.group_bits & ~lock->view.self_bit) == 0) {
 		return;
 	}
-	if (message->word == VRMS_VG_LOCK_YES) {
+	if (message->kind == VRMS_VG_LOCK_YES) {
 		lock->confirmed_bits |=
-		    message->ticket == lock->ticket && message->life == lock->life ? bit : 0;
+		    message->ticket == lock->ticket && message->incarnation == lock->incarnation
+			? bit
+			: 0;
 		return;
 	}
-	lock->suspect_bits &= ~bit;
-	lock->suspect_bits |= message->word == VRMS_VG_LOCK_HELD ? bit : 0;
+	lock->possible_holder_bits &= ~bit;
+	lock->possible_holder_bits |= message->kind == VRMS_VG_LOCK_HELD ? bit : 0;
 	lock->last[__builtin_ctzll(bit)] = *message;
 	if (message->ticket > lock->highest_ticket) {
 		lock->highest_ticket = message->ticket;
@@ -43,7 +45,7 @@ static void hear(struct vrms_vg_lock *lock, uint64_t bit,
 static void confirm_others(struct vrms_vg_lock *lock, struct vrms_vg_lock_plan *plan)
 {
 	bool may_confirm = lock->phase != VRMS_VG_LOCK_HOLDING &&
-			   (lock->suspect_bits & ~lock->view.group_bits) == 0;
+			   (lock->possible_holder_bits & ~lock->view.group_bits) == 0;
 
 	for (unsigned host = 0; host < VRMS_VG_LOCK_HOSTS_MAX; host++) {
 		struct vrms_vg_lock_message *last = &lock->last[host];
@@ -51,10 +53,10 @@ static void confirm_others(struct vrms_vg_lock *lock, struct vrms_vg_lock_plan *
 
 		if ((lock->view.group_bits & bit) == 0) {
 			*last = (struct vrms_vg_lock_message){0};
-		} else if (last->word == VRMS_VG_LOCK_ASK && may_confirm &&
+		} else if (last->kind == VRMS_VG_LOCK_ASK && may_confirm &&
 			   (lock->phase == VRMS_VG_LOCK_IDLE || last->ticket < lock->ticket)) {
-			lock->suspect_bits |= bit;
-			say(plan, VRMS_VG_LOCK_YES, last->ticket, last->life);
+			lock->possible_holder_bits |= bit;
+			say(plan, VRMS_VG_LOCK_YES, last->ticket, last->incarnation);
 			*last = (struct vrms_vg_lock_message){0};
 		}
 	}
@@ -67,7 +69,7 @@ enum vrms_vg_lock_obstacle vrms_vg_lock_obstacle(const struct vrms_vg_lock *lock
 	const uint64_t bits[] = {
 	    [VRMS_VG_LOCK_NO_DAEMON] = (view->ring_bits | view->self_bit) & ~view->group_bits,
 	    [VRMS_VG_LOCK_LOST] = view->listed_bits & ~view->group_bits & ~lock->off_bits,
-	    [VRMS_VG_LOCK_SUSPECT] = lock->suspect_bits & ~view->group_bits,
+	    [VRMS_VG_LOCK_HOLDER_AWAY] = lock->possible_holder_bits & ~view->group_bits,
 	    [VRMS_VG_LOCK_UNCONFIRMED] = view->group_bits & ~view->self_bit & ~lock->confirmed_bits,
 	};
 
@@ -103,14 +105,14 @@ void vrms_vg_lock_step(struct vrms_vg_lock *lock, const struct vrms_vg_lock_even
 		lock->phase = VRMS_VG_LOCK_IDLE;
 		announce(lock, plan);
 		break;
-	case VRMS_VG_LOCK_HEARD:
+	case VRMS_VG_LOCK_RECEIVED:
 		hear(lock, event->bits, &event->message);
 		break;
 	case VRMS_VG_LOCK_OFF:
 		lock->off_bits = event->bits;
 		break;
 	case VRMS_VG_LOCK_FENCED:
-		lock->suspect_bits &= ~event->bits;
+		lock->possible_holder_bits &= ~event->bits;
 		break;
 	}
 	if (lock->phase == VRMS_VG_LOCK_WAITING &&

@@ -24,12 +24,18 @@ enum { VRMS_VG_LOCK_HOSTS_MAX = 64 };
 enum vrms_vg_lock_phase { VRMS_VG_LOCK_IDLE, VRMS_VG_LOCK_WAITING, VRMS_VG_LOCK_HOLDING };
 
 /* The values go over the wire. */
-enum vrms_vg_lock_word { VRMS_VG_LOCK_FREE, VRMS_VG_LOCK_ASK, VRMS_VG_LOCK_HELD, VRMS_VG_LOCK_YES };
+enum vrms_vg_lock_message_kind {
+	VRMS_VG_LOCK_FREE,
+	VRMS_VG_LOCK_ASK,
+	VRMS_VG_LOCK_HELD,
+	VRMS_VG_LOCK_YES
+};
 
 struct vrms_vg_lock_message {
-	enum vrms_vg_lock_word word;
+	enum vrms_vg_lock_message_kind kind;
 	uint64_t ticket; /* ASK, YES: a count in the upper half, the asker's node id in the lower */
-	uint32_t life;   /* the asker's: a daemon that has begun anew draws the old tickets again */
+	uint32_t
+	    incarnation; /* the asker's: a daemon that has begun anew draws the old tickets again */
 };
 
 struct vrms_vg_lock_view {
@@ -41,20 +47,20 @@ struct vrms_vg_lock_view {
 
 /* Begin with zeros, a new .life, the last daemon's suspects, and HOLDING if its writer lives. */
 struct vrms_vg_lock {
-	uint32_t life;
+	uint32_t incarnation;
 	struct vrms_vg_lock_view view;
 	enum vrms_vg_lock_phase phase;
 	uint64_t ticket, highest_ticket;
-	uint64_t confirmed_bits, off_bits, suspect_bits;
+	uint64_t confirmed_bits, off_bits, possible_holder_bits;
 	struct vrms_vg_lock_message
 	    last[VRMS_VG_LOCK_HOSTS_MAX]; /* of each host; an ASK until it is answered */
 };
 
 enum vrms_vg_lock_event_kind {
-	VRMS_VG_LOCK_VIEW,  /* view */
-	VRMS_VG_LOCK_WANT,  /* a writer asks, and all earlier ones of this host have ended */
-	VRMS_VG_LOCK_DONE,  /* the writer and its children have ended */
-	VRMS_VG_LOCK_HEARD, /* message, from the host of bits */
+	VRMS_VG_LOCK_VIEW,     /* view */
+	VRMS_VG_LOCK_WANT,     /* a writer asks, and all earlier ones of this host have ended */
+	VRMS_VG_LOCK_DONE,     /* the writer and its children have ended */
+	VRMS_VG_LOCK_RECEIVED, /* message, from the host of bits */
 	VRMS_VG_LOCK_OFF, /* bits: fenced or shut down, as Pacemaker has said since the last VIEW */
 	VRMS_VG_LOCK_FENCED, /* bits */
 };
@@ -66,7 +72,7 @@ struct vrms_vg_lock_event {
 	struct vrms_vg_lock_message message;
 };
 
-/* To be sent to the whole group, in this order, after .suspect_bits are stored. */
+/* To be sent to the whole group, in this order, after .possible_holder_bits are stored. */
 struct vrms_vg_lock_plan {
 	unsigned count;
 	struct vrms_vg_lock_message messages[VRMS_VG_LOCK_HOSTS_MAX + 1];
@@ -81,7 +87,7 @@ enum vrms_vg_lock_obstacle {
 	VRMS_VG_LOCK_NO_QUORUM,
 	VRMS_VG_LOCK_NO_DAEMON,
 	VRMS_VG_LOCK_LOST,
-	VRMS_VG_LOCK_SUSPECT,
+	VRMS_VG_LOCK_HOLDER_AWAY,
 	VRMS_VG_LOCK_UNCONFIRMED,
 };
 

@@ -40,7 +40,7 @@ void vrms_checkup_child_tick(struct vrms_checkup_child *child, const struct vrms
 		return;
 	}
 	child->rests_since_ms = child->begun_ms = now_ms;
-	if (vrms_vm_line_start(VRMS_BINDIR "/vrms", "checkup", &child->pid, &fd, &error) < 0) {
+	if (vrms_vm_socket_start(VRMS_BINDIR "/vrms", "checkup", &child->pid, &fd, &error) < 0) {
 		vrms_log(LOG_WARNING, "the doctor's checks are not run: %s", error.text);
 		return;
 	}

@@ -53,8 +53,8 @@ static void apply(struct vrms_daemon *daemon, const struct vrms_agree_step *step
 	}
 	daemon->expected_ms = step->token_ms;
 	if (vrms_corosync_apply_token(daemon->cluster, step->token_ms, &error) < 0) {
-		vrms_log_trouble(&daemon->upkeep.token, "token %" PRId64 " ms: %s", step->token_ms,
-				 error.text);
+		vrms_log_trouble(&daemon->troubles.token, "token %" PRId64 " ms: %s",
+				 step->token_ms, error.text);
 		return;
 	}
 	vrms_log(LOG_NOTICE, "token %" PRId64 " ms (was %" PRId64 "): %s", step->token_ms, from_ms,
@@ -93,7 +93,7 @@ static void send(struct vrms_daemon *daemon, const struct vrms_agree_step *step)
 		};
 	}
 	if (vrms_corosync_send(daemon->cluster, &message) < 0) {
-		vrms_log_trouble(&daemon->upkeep.messages,
+		vrms_log_trouble(&daemon->troubles.messages,
 				 "corosync does not take messages: one is lost");
 	}
 }
@@ -174,9 +174,9 @@ static void compare_beats(struct vrms_daemon *daemon, const struct vrms_beater_s
 		return; /* the first attempt is under way */
 	}
 	if (strcmp(state, "open") == 0) {
-		vrms_log_no_trouble(&daemon->upkeep.beats, "beats: open again");
+		vrms_log_no_trouble(&daemon->troubles.beats, "beats: open again");
 	} else {
-		vrms_log_trouble(&daemon->upkeep.beats, "beats: %s%s%s", state,
+		vrms_log_trouble(&daemon->troubles.beats, "beats: %s%s%s", state,
 				 now->error.text[0] == '\0' ? "" : ": ", now->error.text);
 	}
 	if (strcmp(state, word_of_beats(old, daemon->beats_are_late)) != 0 ||

@@ -32,7 +32,7 @@ struct vrms_daemon {
 	const struct vrms_settings *settings;
 	qb_loop_t *loop;
 	struct vrms_journal *journal;
-	struct vrms_upkeep upkeep;
+	struct vrms_daemon_troubles troubles;
 	struct vrms_ipc_server *server;
 	struct vrms_daemon_gather *gather; /* quorum/daemon/daemon_gather.h */
 	struct vrms_daemon_lock *lock;     /* quorum/daemon/daemon_lock.h */
@@ -52,10 +52,10 @@ struct vrms_daemon {
 	struct vrms_beater *beater; /* NULL: no beat area */
 	struct vrms_beater_state beats;
 	bool beats_are_late;
-	struct vrms_claim_book book;   /* quorum/daemon/daemon_claim.h */
-	struct vrms_guest_nets *nets;  /* NULL: not one of two hosts */
-	struct vrms_standing standing; /* as the CIB has it */
-	struct vrms_cut_off *cut_off;  /* quorum/daemon/self_stop.h */
+	struct vrms_claim_record claim_record; /* quorum/daemon/daemon_claim.h */
+	struct vrms_guest_nets *nets;          /* NULL: not one of two hosts */
+	struct vrms_host_policy host_policy;   /* as the CIB has it */
+	struct vrms_self_stop *self_stop;      /* quorum/daemon/self_stop.h */
 
 	struct vrms_ring_id ring;
 	uint32_t ring_nodes[VRMS_MEMBERS_MAX];
@@ -75,9 +75,9 @@ struct vrms_daemon {
 	struct vrms_agree_report reports[VRMS_AGREE_NODES_MAX]; /* for people */
 	unsigned report_count;
 	enum vrms_settings_tuning mode;
-	bool is_guarded;                      /* by the second opinion */
-	struct vrms_patience_cluster fencing; /* as Pacemaker is configured */
-	struct vrms_patience_facts patience;
+	bool is_guarded;                           /* by the second opinion */
+	struct vrms_preconditions_cluster fencing; /* as Pacemaker is configured */
+	struct vrms_preconditions_facts preconditions;
 	enum vrms_reason held; /* why the token stays as configured */
 	int64_t held_since_ms;
 	bool is_hold_said;
@@ -137,7 +137,7 @@ void vrms_daemon_token_changes(struct vrms_daemon *daemon, int64_t from_ms);
 void vrms_daemon_forget_ring(struct vrms_daemon *daemon);
 
 /* May the token be short, and does a second opinion stand before a reboot?  About once a second. */
-void vrms_daemon_check_patience(struct vrms_daemon *daemon);
+void vrms_daemon_check_preconditions(struct vrms_daemon *daemon);
 
 /* Takes in what corosync.conf says. */
 void vrms_daemon_take_conf(struct vrms_daemon *daemon);
@@ -146,7 +146,7 @@ void vrms_daemon_take_conf(struct vrms_daemon *daemon);
 void vrms_daemon_take_fence(struct vrms_daemon *daemon, const char *name);
 
 /* For people: what a short token lacks, and which lines to write. */
-json_t *vrms_daemon_describe_patience(const struct vrms_daemon *daemon);
+json_t *vrms_daemon_describe_preconditions(const struct vrms_daemon *daemon);
 
 /* Says what this node needs, to the others. */
 void vrms_daemon_tell_need(struct vrms_daemon *daemon);

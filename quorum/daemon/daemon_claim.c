@@ -36,17 +36,18 @@ static void save(const struct vrms_daemon *daemon)
 {
 	struct vrms_error error;
 
-	if (vrms_file_write(BOOK_PATH, &daemon->book, sizeof(daemon->book), 0600, &error) < 0) {
+	if (vrms_file_write(BOOK_PATH, &daemon->claim_record, sizeof(daemon->claim_record), 0600,
+			    &error) < 0) {
 		vrms_log(LOG_WARNING, "%s", error.text);
 	}
 }
 
-static void publish(struct vrms_daemon *daemon, const struct vrms_claim_book *old)
+static void publish(struct vrms_daemon *daemon, const struct vrms_claim_record *old)
 {
-	const struct vrms_claim *claim = &daemon->book.claim;
+	const struct vrms_claim *claim = &daemon->claim_record.claim;
 
 	if (claim->state != old->claim.state || claim->ring != old->claim.ring ||
-	    daemon->book.until_ms != old->until_ms) {
+	    daemon->claim_record.until_ms != old->until_ms) {
 		save(daemon);
 	}
 	if (daemon->beater != NULL) {
@@ -65,16 +66,17 @@ static void publish(struct vrms_daemon *daemon, const struct vrms_claim_book *ol
 
 void vrms_daemon_open_claim(struct vrms_daemon *daemon)
 {
-	struct vrms_claim_book *book = &daemon->book;
+	struct vrms_claim_record *claim_record = &daemon->claim_record;
 	char *bytes VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 
-	if (vrms_file_read(BOOK_PATH, sizeof(*book), &bytes, &size, NULL) == 0 &&
-	    size == sizeof(*book)) {
-		memcpy(book, bytes, size);
+	if (vrms_file_read(BOOK_PATH, sizeof(*claim_record), &bytes, &size, NULL) == 0 &&
+	    size == sizeof(*claim_record)) {
+		memcpy(claim_record, bytes, size);
 	}
-	if (book->claim.boot != daemon->boot || book->claim.state > VRMS_CLAIM_DONE) {
-		*book = (struct vrms_claim_book){
+	if (claim_record->claim.boot != daemon->boot ||
+	    claim_record->claim.state > VRMS_CLAIM_DONE) {
+		*claim_record = (struct vrms_claim_record){
 		    .claim = {.state = VRMS_CLAIM_NONE, .boot = daemon->boot}};
 	}
 }
@@ -94,48 +96,48 @@ static uint32_t count_broken(struct vrms_daemon *daemon)
 
 void vrms_daemon_check_claim(struct vrms_daemon *daemon)
 {
-	const struct vrms_claim_book old = daemon->book;
+	const struct vrms_claim_record old = daemon->claim_record;
 	bool is_of_two = other_host(daemon) != NULL;
 
 	if (daemon->beater == NULL) {
 		return;
 	}
 	if (is_of_two) {
-		daemon->book.claim.rank = (struct vrms_claim_rank){
+		daemon->claim_record.claim.rank = (struct vrms_claim_rank){
 		    .broken_count = count_broken(daemon),
-		    .priority = daemon->standing.priority,
-		    .vm_count = daemon->standing.vm_count,
+		    .priority = daemon->host_policy.priority,
+		    .vm_count = daemon->host_policy.vm_count,
 		};
 	}
-	vrms_claim_tick(&daemon->book,
+	vrms_claim_tick(&daemon->claim_record,
 			is_of_two && daemon->ring_count == 2 ? daemon->ring.sequence : 0,
 			vrms_daemon_now_ms());
 	publish(daemon, &old);
 }
 
-bool vrms_daemon_hear_claim(struct vrms_daemon *daemon, json_t *object)
+bool vrms_daemon_take_claim_message(struct vrms_daemon *daemon, json_t *object)
 {
-	const struct vrms_claim_book old = daemon->book;
+	const struct vrms_claim_record old = daemon->claim_record;
 	const char *state = json_string_value(json_object_get(object, "state"));
-	struct vrms_claim_wish wish;
-	bool is_wish = vrms_verdict_line_unpack_wish(object, &wish);
+	struct vrms_claim_request request;
+	bool is_request = vrms_verdict_socket_unpack_request(object, &request);
 
-	if (is_wish) {
-		vrms_claim_take_wish(&daemon->book, &wish, vrms_daemon_now_ms());
+	if (is_request) {
+		vrms_claim_take_request(&daemon->claim_record, &request, vrms_daemon_now_ms());
 	} else if (state != NULL && strcmp(state, "seen") != 0) {
-		daemon->book.claim.is_asked = strcmp(state, "asked") == 0;
+		daemon->claim_record.claim.is_asked = strcmp(state, "asked") == 0;
 	}
 	publish(daemon, &old);
-	return is_wish;
+	return is_request;
 }
 
 void vrms_daemon_end_claim(struct vrms_daemon *daemon, const char *target, bool is_fenced)
 {
-	const struct vrms_claim_book old = daemon->book;
+	const struct vrms_claim_record old = daemon->claim_record;
 	const char *other = other_host(daemon);
 
 	if (daemon->beater != NULL && other != NULL && strcasecmp(other, target) == 0) {
-		vrms_claim_take_outcome(&daemon->book, is_fenced);
+		vrms_claim_take_outcome(&daemon->claim_record, is_fenced);
 		publish(daemon, &old);
 	}
 }

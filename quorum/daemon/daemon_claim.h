@@ -15,7 +15,7 @@ void vrms_daemon_check_claim(struct vrms_daemon *daemon);
 
 /* Takes in what fence_vrms_verdict has sent.  True: it was a wish, and is nothing for the journal.
  */
-bool vrms_daemon_hear_claim(struct vrms_daemon *daemon, json_t *object);
+bool vrms_daemon_take_claim_message(struct vrms_daemon *daemon, json_t *object);
 
 /* Pacemaker says how a fence of this node has ended. */
 void vrms_daemon_end_claim(struct vrms_daemon *daemon, const char *target, bool is_fenced);

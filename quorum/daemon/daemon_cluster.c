@@ -300,7 +300,7 @@ static void on_reloaded(void *context)
 	}
 	(void)vrms_daemon_finds_foreign_token(daemon);
 	vrms_daemon_take_conf(daemon);
-	vrms_daemon_check_patience(daemon);
+	vrms_daemon_check_preconditions(daemon);
 }
 
 static void on_lost(void *context)
@@ -362,7 +362,7 @@ void vrms_daemon_retune(struct vrms_daemon *daemon)
 	vrms_agree_set_floor(daemon->agree, tuner.floor_ms);
 	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
 								 .value_ms = is_on});
-	vrms_daemon_check_patience(daemon);
+	vrms_daemon_check_preconditions(daemon);
 	vrms_daemon_tell_need(daemon);
 }
 
@@ -399,7 +399,7 @@ static void introduce(struct vrms_daemon *daemon)
 			       (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
 							 .value_ms = daemon->mode !=
 								     VRMS_SETTINGS_TUNING_NO});
-	vrms_daemon_check_patience(daemon);
+	vrms_daemon_check_preconditions(daemon);
 	vrms_daemon_tell_need(daemon);
 }
 
@@ -427,13 +427,14 @@ void vrms_daemon_connect(struct vrms_daemon *daemon)
 					   &daemon->configured_ms, &error);
 	rc = rc < 0 ? rc : make_cores(daemon);
 	if (rc < 0) {
-		vrms_log_trouble(&daemon->upkeep.corosync, "waiting for corosync: %s", error.text);
+		vrms_log_trouble(&daemon->troubles.corosync, "waiting for corosync: %s",
+				 error.text);
 		vrms_corosync_free(daemon->cluster);
 		daemon->cluster = NULL;
 		daemon->connect_after_ms = vrms_daemon_now_ms() + CONNECT_EVERY_MS;
 		return;
 	}
-	daemon->upkeep.corosync = (struct vrms_log_trouble){0};
+	daemon->troubles.corosync = (struct vrms_log_trouble){0};
 	daemon->expected_ms = daemon->applied_ms;
 	daemon->reported_ms = 0;
 	vrms_corosync_node_name(daemon->cluster, vrms_corosync_self(daemon->cluster),

@@ -23,7 +23,7 @@ static int send_to_group(void *context, const char *message, struct vrms_error *
 	return vrms_gather_group_send(&daemon->gather->group, message, error);
 }
 
-static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_question *question,
+static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_request *question,
 		       struct vrms_gather_ticket ticket, struct vrms_error *error)
 {
 	size_t first = question->is_from_root ? 0 : CHILDREN_MAX - CHILDREN_OF_OTHERS_MAX;
@@ -44,7 +44,7 @@ static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_ques
 	return vrms_error_set(error, -EBUSY, "the host's vrmsd is busy with too many questions");
 }
 
-static void on_asked(void *context, const struct vrms_gather_question *question,
+static void on_asked(void *context, const struct vrms_gather_request *question,
 		     struct vrms_gather_ticket ticket)
 {
 	struct vrms_daemon *daemon = context;
@@ -115,7 +115,7 @@ void vrms_daemon_gather_stop(struct vrms_daemon *daemon)
 	free(VRMS_TAKE(daemon->gather));
 }
 
-static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_question *question,
+static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_request *question,
 		       int64_t uid, const char *host, int64_t *ret_id, struct vrms_error *error)
 {
 	char names[VRMS_MEMBERS_MAX][VRMS_COROSYNC_NAME_BYTES];
@@ -165,7 +165,7 @@ json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *reque
 	    !daemon->gather->group.has_joined) {
 		return json_pack("{s:b, s:s}", "ok", 1, "alone", "vrmsd is in no ring");
 	}
-	const struct vrms_gather_question question = {name, arguments, uid == 0, timeout_ms};
+	const struct vrms_gather_request question = {name, arguments, uid == 0, timeout_ms};
 
 	if (ask_members(daemon, &question, uid, host, &id, &error) < 0) {
 		return refusal(&error);

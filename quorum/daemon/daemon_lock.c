@@ -60,10 +60,10 @@ static void store_suspects(struct vrms_daemon_lock *lock)
 	struct vrms_error error;
 	size_t count = 0;
 
-	if (lock->stored_bits == lock->core.suspect_bits) {
+	if (lock->stored_bits == lock->core.possible_holder_bits) {
 		return;
 	}
-	lock->stored_bits = lock->core.suspect_bits;
+	lock->stored_bits = lock->core.possible_holder_bits;
 	for (uint64_t bits = lock->stored_bits; bits != 0; bits &= bits - 1) {
 		ids[count++] = lock->ids[__builtin_ctzll(bits)];
 	}
@@ -77,9 +77,9 @@ static void load_suspects(struct vrms_daemon_lock *lock)
 	int fd VRMS_CLEANUP(vrms_closep) = open(SUSPECTS_PATH, O_RDONLY | O_CLOEXEC);
 
 	for (uint32_t id; fd >= 0 && read(fd, &id, sizeof(id)) == sizeof(id);) {
-		lock->core.suspect_bits |= bit_of(lock, id);
+		lock->core.possible_holder_bits |= bit_of(lock, id);
 	}
-	lock->stored_bits = lock->core.suspect_bits;
+	lock->stored_bits = lock->core.possible_holder_bits;
 }
 
 static void feed(struct vrms_daemon *daemon, struct vrms_vg_lock_event event)
@@ -98,8 +98,8 @@ static void feed(struct vrms_daemon *daemon, struct vrms_vg_lock_event event)
 		char text[MESSAGE_BYTES];
 
 		snprintf(text, sizeof(text), "[%d,%" PRIu64 ",%" PRIu32 "]",
-			 (int)plan.messages[i].word, plan.messages[i].ticket,
-			 plan.messages[i].life);
+			 (int)plan.messages[i].kind, plan.messages[i].ticket,
+			 plan.messages[i].incarnation);
 		if (vrms_gather_group_send(&lock->group, text, NULL) < 0) {
 			lock->has_lost_word = lock->group.is_open;
 		}
@@ -161,16 +161,17 @@ static void on_message(void *context, uint32_t sender, const char *bytes, size_t
 {
 	struct vrms_daemon *daemon = context;
 	json_auto_t *message = size < MESSAGE_BYTES ? json_loadb(bytes, size, 0, NULL) : NULL;
-	json_int_t word, ticket, life;
+	json_int_t kind, ticket, incarnation;
 
-	if (json_unpack(message, "[III]", &word, &ticket, &life) < 0 || word < 0 ||
-	    word > VRMS_VG_LOCK_YES || ticket < 0) {
+	if (json_unpack(message, "[III]", &kind, &ticket, &incarnation) < 0 || kind < 0 ||
+	    kind > VRMS_VG_LOCK_YES || ticket < 0) {
 		return;
 	}
 	look_around(daemon, false);
-	feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_HEARD, bit_of(daemon->lock, sender),
-						 .message = {(enum vrms_vg_lock_word)word,
-							     (uint64_t)ticket, (uint32_t)life}});
+	feed(daemon,
+	     (struct vrms_vg_lock_event){VRMS_VG_LOCK_RECEIVED, bit_of(daemon->lock, sender),
+					 .message = {(enum vrms_vg_lock_message_kind)kind,
+						     (uint64_t)ticket, (uint32_t)incarnation}});
 }
 
 static void make(struct vrms_daemon *daemon)
@@ -182,8 +183,8 @@ static void make(struct vrms_daemon *daemon)
 	}
 	lock->group =
 	    (struct vrms_gather_group){daemon->loop, "vrmsd-lock", daemon, on_group, on_message};
-	lock->core.life = arc4random();
-	lock->core.phase = vrms_seat_is_taken() ? VRMS_VG_LOCK_HOLDING : VRMS_VG_LOCK_IDLE;
+	lock->core.incarnation = arc4random();
+	lock->core.phase = vrms_host_lock_has_writer() ? VRMS_VG_LOCK_HOLDING : VRMS_VG_LOCK_IDLE;
 	lock->view_number = vrms_daemon_now_ms() * 1000; /* above those of the last daemon */
 	load_suspects(lock);
 }
@@ -206,7 +207,7 @@ void vrms_daemon_lock_tick(struct vrms_daemon *daemon)
 		vrms_gather_group_tick(&lock->group);
 	}
 	look_around(daemon, false);
-	if (lock->core.phase != VRMS_VG_LOCK_IDLE && !vrms_seat_is_taken()) {
+	if (lock->core.phase != VRMS_VG_LOCK_IDLE && !vrms_host_lock_has_writer()) {
 		lock->writer = 0;
 		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_DONE});
 	}
@@ -217,7 +218,7 @@ void vrms_daemon_lock_stop(struct vrms_daemon *daemon)
 	if (daemon->lock == NULL) {
 		return;
 	}
-	if (daemon->lock->core.phase == VRMS_VG_LOCK_WAITING || !vrms_seat_is_taken()) {
+	if (daemon->lock->core.phase == VRMS_VG_LOCK_WAITING || !vrms_host_lock_has_writer()) {
 		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_DONE});
 	}
 	vrms_gather_group_close(&daemon->lock->group);
@@ -226,8 +227,8 @@ void vrms_daemon_lock_stop(struct vrms_daemon *daemon)
 
 void vrms_daemon_lock_take_fence(struct vrms_daemon *daemon, const char *name)
 {
-	for (uint64_t bits = daemon->lock != NULL ? daemon->lock->core.suspect_bits : 0; bits != 0;
-	     bits &= bits - 1) {
+	for (uint64_t bits = daemon->lock != NULL ? daemon->lock->core.possible_holder_bits : 0;
+	     bits != 0; bits &= bits - 1) {
 		json_auto_t *names = names_of(daemon, bits & -bits);
 
 		if (strcasecmp(json_string_value(json_array_get(names, 0)) ?: "", name) == 0) {
@@ -244,7 +245,7 @@ static json_t *describe(const struct vrms_daemon *daemon)
 	    [VRMS_VG_LOCK_NO_QUORUM] = " has no quorum",
 	    [VRMS_VG_LOCK_NO_DAEMON] = " runs no vrmsd, or an older one",
 	    [VRMS_VG_LOCK_LOST] = " is lost and not yet confirmed off",
-	    [VRMS_VG_LOCK_SUSPECT] =
+	    [VRMS_VG_LOCK_HOLDER_AWAY] =
 		" has left with the lock: bring it back, or fence it (stonith_admin --fence)",
 	    [VRMS_VG_LOCK_UNCONFIRMED] = " has the lock, or knows of a host that comes first",
 	};

@@ -20,7 +20,7 @@ static int32_t on_note(int32_t fd, int32_t revents, void *daemon)
 	json_auto_t *note = NULL;
 
 	(void)revents;
-	if (vrms_verdict_line_receive(fd, &note) == 0) {
+	if (vrms_verdict_socket_receive(fd, &note) == 0) {
 		vrms_daemon_record(daemon, "storage",
 				   json_pack("{ss ss}", "state", vrms_field_text(note, "state"),
 					     "text", vrms_field_text(note, "text")));
@@ -33,7 +33,7 @@ static void listen_for_notes(struct vrms_daemon *daemon)
 	struct vrms_error error = {"the event loop refused another file descriptor"};
 	int fd = -1;
 
-	if (vrms_verdict_line_listen(VRMS_LVM_NOTES_PATH, &fd, &error) < 0 ||
+	if (vrms_verdict_socket_listen(VRMS_LVM_NOTES_PATH, &fd, &error) < 0 ||
 	    qb_loop_poll_add(daemon->loop, QB_LOOP_MED, fd, POLLIN, daemon, on_note) < 0) {
 		vrms_log(LOG_WARNING, "calls of lvm are not recorded: %s", error.text);
 		vrms_closep(&fd);

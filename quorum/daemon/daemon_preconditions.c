@@ -56,13 +56,13 @@ static int64_t read_sbd_ms(const char *path, int64_t sbd_ms)
 
 static struct vrms_watchdog watchdog_of(const struct vrms_daemon *daemon)
 {
-	if (daemon->standing.watchdog_ms == 0) {
+	if (daemon->host_policy.watchdog_ms == 0) {
 		return (struct vrms_watchdog){0};
 	}
 	return (struct vrms_watchdog){
-	    .wait_ms = daemon->standing.watchdog_ms,
+	    .wait_ms = daemon->host_policy.watchdog_ms,
 	    .sbd_ms = read_sbd_ms("/etc/default/sbd", read_sbd_ms("/etc/sysconfig/sbd", SBD_MS)),
-	    .resets_at_once = daemon->standing.resets_at_once,
+	    .resets_at_once = daemon->host_policy.resets_at_once,
 	    .detection_ms = detection_ms(daemon),
 	    .floor_ms = daemon->settings->token_floor_ms,
 	};
@@ -99,7 +99,7 @@ static enum vrms_reason find_hold(const struct vrms_daemon *daemon)
 	if (is_mending_links(daemon)) {
 		return VRMS_REASON_TUNER_RELOAD;
 	}
-	return asks ? vrms_patience_judge(&daemon->patience) : VRMS_REASON_NONE;
+	return asks ? vrms_preconditions_evaluate(&daemon->preconditions) : VRMS_REASON_NONE;
 }
 
 static void say_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
@@ -110,9 +110,10 @@ static void say_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
 		vrms_log(LOG_NOTICE, "the token may be short: that costs no host that lives");
 		return;
 	}
-	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
-		if (vrms_patience_reason(sign) == reason) {
-			vrms_patience_advise(sign, &daemon->patience, advice, sizeof(advice));
+	for (unsigned sign = 0; sign < VRMS_PRECONDITION_COUNT; sign++) {
+		if (vrms_precondition_reason(sign) == reason) {
+			vrms_precondition_advise(sign, &daemon->preconditions, advice,
+						 sizeof(advice));
 		}
 	}
 	vrms_log(LOG_NOTICE, "the token stays as configured: %s%s%s", vrms_reason_text(reason),
@@ -121,8 +122,8 @@ static void say_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
 
 static void check_guard(struct vrms_daemon *daemon)
 {
-	bool is_guarded = daemon->patience.beats &&
-			  (daemon->settings->second_opinion || daemon->patience.cluster.asks_first);
+	bool is_guarded = daemon->preconditions.beats && (daemon->settings->second_opinion ||
+							  daemon->preconditions.cluster.asks_first);
 
 	if (is_guarded == daemon->is_guarded) {
 		return;
@@ -157,12 +158,12 @@ static void mend_links(struct vrms_daemon *daemon)
 	}
 }
 
-void vrms_daemon_check_patience(struct vrms_daemon *daemon)
+void vrms_daemon_check_preconditions(struct vrms_daemon *daemon)
 {
 	if (daemon->cluster == NULL) {
 		return;
 	}
-	daemon->patience = (struct vrms_patience_facts){
+	daemon->preconditions = (struct vrms_preconditions_facts){
 	    .host_count = vrms_corosync_conf(daemon->cluster)->host_count,
 	    .beats = has_beats(daemon),
 	    .detection_ms = detection_ms(daemon),
@@ -265,10 +266,10 @@ static json_t *describe_watchdog(const struct vrms_daemon *daemon)
 	return json_pack("{s:s, s:s}", "text", vrms_reason_text(daemon->held), "line", line);
 }
 
-json_t *vrms_daemon_describe_patience(const struct vrms_daemon *daemon)
+json_t *vrms_daemon_describe_preconditions(const struct vrms_daemon *daemon)
 {
 	json_t *missing = json_array(), *remarks = json_array();
-	unsigned bits = vrms_patience_missing(&daemon->patience);
+	unsigned bits = vrms_preconditions_missing(&daemon->preconditions);
 	char text[VRMS_TOTEM_REMARKS_MAX][VRMS_TOTEM_REMARK_BYTES];
 	unsigned count =
 	    daemon->cluster == NULL
@@ -282,13 +283,14 @@ json_t *vrms_daemon_describe_patience(const struct vrms_daemon *daemon)
 		json_array_append_new(missing, describe_watchdog(daemon));
 		bits = 0; /* their lines would gain nothing, and ask for another policy */
 	}
-	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
+	for (unsigned sign = 0; sign < VRMS_PRECONDITION_COUNT; sign++) {
 		if ((bits >> sign & 1) != 0 && daemon->cluster != NULL) {
-			vrms_patience_advise(sign, &daemon->patience, text[0], sizeof(text[0]));
-			json_array_append_new(missing, json_pack("{s:s, s:s}", "text",
-								 vrms_reason_text(
-								     vrms_patience_reason(sign)),
-								 "line", text[0]));
+			vrms_precondition_advise(sign, &daemon->preconditions, text[0],
+						 sizeof(text[0]));
+			json_array_append_new(
+			    missing, json_pack("{s:s, s:s}", "text",
+					       vrms_reason_text(vrms_precondition_reason(sign)),
+					       "line", text[0]));
 		}
 	}
 	int64_t pause_ms =

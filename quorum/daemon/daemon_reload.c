@@ -18,8 +18,8 @@ static void open_journal(struct vrms_daemon *daemon)
 	    .keep = (unsigned)daemon->settings->journal_keep,
 	};
 
-	if (vrms_journal_open(&config, &daemon->journal, &daemon->upkeep.unrecorded) == 0) {
-		vrms_error_clear(&daemon->upkeep.unrecorded);
+	if (vrms_journal_open(&config, &daemon->journal, &daemon->troubles.unrecorded) == 0) {
+		vrms_error_clear(&daemon->troubles.unrecorded);
 		vrms_daemon_record(daemon, "start",
 				   json_pack("{s:s, s:b, s:i}", "version", PACKAGE_VERSION, "trial",
 					     daemon->settings->trial, "pid", (int)getpid()));
@@ -29,15 +29,15 @@ static void open_journal(struct vrms_daemon *daemon)
 /* The line about the loss is also the try whether there is room again. */
 static void tell_loss(struct vrms_daemon *daemon)
 {
-	struct vrms_upkeep *upkeep = &daemon->upkeep;
+	struct vrms_daemon_troubles *troubles = &daemon->troubles;
 	struct vrms_journal_loss loss = vrms_journal_loss(daemon->journal);
 
-	if (loss.count == upkeep->lost_count) {
-		vrms_error_clear(&upkeep->unrecorded);
+	if (loss.count == troubles->lost_count) {
+		vrms_error_clear(&troubles->unrecorded);
 		return;
 	}
-	upkeep->lost_count = loss.count;
-	vrms_error_errno(&upkeep->unrecorded, loss.rc, "%s", daemon->settings->journal);
+	troubles->lost_count = loss.count;
+	vrms_error_errno(&troubles->unrecorded, loss.rc, "%s", daemon->settings->journal);
 	vrms_daemon_record(daemon, "unrecorded",
 			   json_pack("{s:o*}", "text",
 				     json_sprintf("events before this one are lost: %s",
@@ -45,24 +45,24 @@ static void tell_loss(struct vrms_daemon *daemon)
 }
 
 /* A full or read-only disk keeps nobody from noticing a dead host: what can be recorded, is. */
-void vrms_upkeep_check_journal(struct vrms_daemon *daemon, int64_t now_ms)
+void vrms_daemon_check_journal(struct vrms_daemon *daemon, int64_t now_ms)
 {
-	struct vrms_upkeep *upkeep = &daemon->upkeep;
+	struct vrms_daemon_troubles *troubles = &daemon->troubles;
 
-	if (upkeep->unrecorded.text[0] != '\0' && now_ms - upkeep->tried_ms < AGAIN_MS) {
+	if (troubles->unrecorded.text[0] != '\0' && now_ms - troubles->tried_ms < AGAIN_MS) {
 		return;
 	}
-	upkeep->tried_ms = now_ms;
+	troubles->tried_ms = now_ms;
 	if (daemon->journal == NULL) {
 		open_journal(daemon);
 	} else {
 		tell_loss(daemon);
 	}
-	if (upkeep->unrecorded.text[0] != '\0') {
-		vrms_log_trouble(&upkeep->journal, "nothing is recorded: %s",
-				 upkeep->unrecorded.text);
+	if (troubles->unrecorded.text[0] != '\0') {
+		vrms_log_trouble(&troubles->journal, "nothing is recorded: %s",
+				 troubles->unrecorded.text);
 	} else {
-		vrms_log_no_trouble(&upkeep->journal, "events are recorded again");
+		vrms_log_no_trouble(&troubles->journal, "events are recorded again");
 	}
 }
 
@@ -86,10 +86,10 @@ static bool take_setting(struct vrms_daemon *daemon, const struct vrms_param *ro
 	       vrms_param_read(row, after, settings, NULL) == 0;
 }
 
-bool vrms_upkeep_reload(struct vrms_daemon *daemon, struct vrms_settings *settings,
+bool vrms_daemon_reload(struct vrms_daemon *daemon, struct vrms_settings *settings,
 			const char *path)
 {
-	struct vrms_error *refused = &daemon->upkeep.refused;
+	struct vrms_error *refused = &daemon->troubles.refused;
 	struct vrms_settings fresh;
 	size_t count;
 	const struct vrms_param *table = vrms_settings_table(&count);
@@ -126,11 +126,11 @@ static void add_problem(json_t *problems, const char *what, const struct vrms_er
 					text != NULL ? text : json_string(what), "mend", mend));
 }
 
-json_t *vrms_upkeep_add_problems(const struct vrms_upkeep *upkeep, json_t *problems)
+json_t *vrms_daemon_add_problems(const struct vrms_daemon_troubles *troubles, json_t *problems)
 {
-	add_problem(problems, "nothing is recorded", &upkeep->unrecorded,
+	add_problem(problems, "nothing is recorded", &troubles->unrecorded,
 		    "make room on that file system");
 	add_problem(problems, "vrmsd refuses its settings and would not start again",
-		    &upkeep->refused, "mend that line, then: systemctl reload vrmsd");
+		    &troubles->refused, "mend that line, then: systemctl reload vrmsd");
 	return problems;
 }

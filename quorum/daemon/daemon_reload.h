@@ -13,7 +13,7 @@
 
 struct vrms_daemon;
 
-struct vrms_upkeep {
+struct vrms_daemon_troubles {
 	struct vrms_error unrecorded, refused; /* why; "": all is well */
 	int64_t tried_ms;                      /* to open the journal, or to write to it */
 	uint64_t lost_count;                   /* of its lines, at that time */
@@ -21,14 +21,14 @@ struct vrms_upkeep {
 };
 
 /* Opens the journal when it is not open, and logs when events are lost.  At each tick. */
-void vrms_upkeep_check_journal(struct vrms_daemon *daemon, int64_t now_ms);
+void vrms_daemon_check_journal(struct vrms_daemon *daemon, int64_t now_ms);
 
 /* Reads the file anew and takes over into `settings`, the daemon's, what can change while it runs.
  * A file that is refused changes nothing.  Returns true when the daemon has to begin anew. */
-bool vrms_upkeep_reload(struct vrms_daemon *daemon, struct vrms_settings *settings,
+bool vrms_daemon_reload(struct vrms_daemon *daemon, struct vrms_settings *settings,
 			const char *path);
 
 /* Appends {level, text, mend} for each trouble to an array, and returns that array. */
-json_t *vrms_upkeep_add_problems(const struct vrms_upkeep *upkeep, json_t *problems);
+json_t *vrms_daemon_add_problems(const struct vrms_daemon_troubles *troubles, json_t *problems);
 
 #endif

@@ -123,8 +123,9 @@ static json_t *describe_tuning(const struct vrms_daemon *daemon)
 	    "{s:b, s:s, s:I, s:o, s:b, s:I, s:s, s:I, s:s, s:I, s:f, s:f, s:f, s:I, s:I, s:I, s:f, "
 	    "s:f, s:o}",
 	    "on", is_on(daemon), "mode", vrms_settings_tuning_word(daemon->mode), "wish_ms",
-	    (json_int_t)daemon->need.wish_ms, "patience", vrms_daemon_describe_patience(daemon),
-	    "guarded", daemon->is_guarded, "token_ms", (json_int_t)daemon->applied_ms, "reason",
+	    (json_int_t)daemon->need.wish_ms, "patience",
+	    vrms_daemon_describe_preconditions(daemon), "guarded", daemon->is_guarded, "token_ms",
+	    (json_int_t)daemon->applied_ms, "reason",
 	    daemon->token_reason == VRMS_REASON_NONE ? "as corosync is configured"
 						     : vrms_reason_text(daemon->token_reason),
 	    "need_ms", (json_int_t)daemon->need.token_ms, "need_reason",
@@ -142,16 +143,15 @@ static json_t *describe_tuning(const struct vrms_daemon *daemon)
 static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 {
 	(void)request;
-	return json_pack("{s:b, s:s, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o}", "ok", 1,
-			 "node", daemon->node_name, "attached", daemon->cluster != NULL, "quorate",
-			 daemon->quorate, "ring", (json_int_t)daemon->ring.sequence, "ring_age_ms",
-			 (json_int_t)(vrms_daemon_now_ms() - daemon->ring_ms), "tuning",
-			 describe_tuning(daemon), "members",
-			 daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
-			 daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
-			 vrms_vms_status(daemon), "plan", vrms_plan_child_describe(daemon),
-			 "problems",
-			 vrms_upkeep_add_problems(&daemon->upkeep, vrms_cut_off_problems(daemon)));
+	return json_pack(
+	    "{s:b, s:s, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o}", "ok", 1, "node",
+	    daemon->node_name, "attached", daemon->cluster != NULL, "quorate", daemon->quorate,
+	    "ring", (json_int_t)daemon->ring.sequence, "ring_age_ms",
+	    (json_int_t)(vrms_daemon_now_ms() - daemon->ring_ms), "tuning", describe_tuning(daemon),
+	    "members", daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
+	    daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
+	    vrms_vms_status(daemon), "plan", vrms_plan_child_describe(daemon), "problems",
+	    vrms_daemon_add_problems(&daemon->troubles, vrms_self_stop_problems(daemon)));
 }
 
 /* Where this daemon looks, which "-c FILE" may have changed. */
@@ -183,7 +183,7 @@ static json_t *answer_tune(struct vrms_daemon *daemon, const json_t *request)
 	vrms_daemon_record(daemon, "tune", json_pack("{s:b}", "on", is_on(daemon)));
 	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
 								 .value_ms = is_on(daemon)});
-	vrms_daemon_check_patience(daemon);
+	vrms_daemon_check_preconditions(daemon);
 	vrms_daemon_tell_need(daemon);
 	return json_pack("{s:b, s:b}", "ok", 1, "on", is_on(daemon));
 }

@@ -34,10 +34,10 @@ static int32_t on_verdict(int32_t fd, int32_t revents, void *context)
 
 	(void)revents;
 	for (int i = 0; i < AT_ONCE_MAX; i++) {
-		int rc = vrms_verdict_line_receive(fd, &object);
+		int rc = vrms_verdict_socket_receive(fd, &object);
 
 		if (rc == 0) {
-			if (!vrms_daemon_hear_claim(daemon, object)) {
+			if (!vrms_daemon_take_claim_message(daemon, object)) {
 				vrms_daemon_record(daemon, "verdict", without_frame(object));
 			}
 			json_decref(object);
@@ -52,7 +52,7 @@ void vrms_daemon_hear_verdicts(struct vrms_daemon *daemon, const char *path)
 {
 	struct vrms_error error;
 
-	if (vrms_verdict_line_listen(path, &daemon->verdict_fd, &error) < 0) {
+	if (vrms_verdict_socket_listen(path, &daemon->verdict_fd, &error) < 0) {
 		vrms_log(LOG_WARNING, "verdicts are not recorded: %s", error.text);
 		return;
 	}

@@ -74,8 +74,8 @@ static void begin(struct vrms_definitions_child *child, int64_t now_ms)
 
 	child->begun_ms = now_ms;
 	child->due_ms = 0;
-	if (vrms_vm_line_start(VRMS_BINDIR "/vrms", "compare-definitions", &child->pid, &child->fd,
-			       &error) < 0) {
+	if (vrms_vm_socket_start(VRMS_BINDIR "/vrms", "compare-definitions", &child->pid,
+				 &child->fd, &error) < 0) {
 		vrms_log(LOG_WARNING, "definitions of VMs are not spread: %s", error.text);
 		child->is_ready = true;
 	}

@@ -47,7 +47,7 @@ static int32_t on_end(int32_t fd, int32_t revents, void *context)
 }
 
 int vrms_gather_child_start(struct vrms_gather_child *child,
-			    const struct vrms_gather_question *question, struct vrms_error *error)
+			    const struct vrms_gather_request *question, struct vrms_error *error)
 {
 	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(question->arguments, JSON_COMPACT);
 	const char *const argv[] = {VRMS_BINDIR "/vrms", "answer", question->name, NULL};

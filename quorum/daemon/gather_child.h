@@ -22,7 +22,7 @@ struct vrms_gather_child {
 };
 
 VRMS_MUST_CHECK int vrms_gather_child_start(struct vrms_gather_child *child,
-					    const struct vrms_gather_question *question,
+					    const struct vrms_gather_request *question,
 					    struct vrms_error *error);
 
 /* TERM to its process group at .until_ms, KILL half a minute later. */

@@ -239,7 +239,7 @@ void vrms_plan_child_tick(struct vrms_daemon *daemon)
 	case VRMS_KEEPER_BEGIN:
 		rc = begin(plan, writes);
 		if (rc < 0) {
-			vrms_log_trouble(&daemon->upkeep.plan, "plan: %s/vrms: %s", VRMS_BINDIR,
+			vrms_log_trouble(&daemon->troubles.plan, "plan: %s/vrms: %s", VRMS_BINDIR,
 					 strerrordesc_np(-rc));
 			vrms_keeper_ended(&plan->keeper);
 		}

@@ -21,7 +21,7 @@
 
 enum { RESTART_MS = 5000, LINE_BYTES = 16384 };
 
-struct vrms_cut_off {
+struct vrms_self_stop {
 	pid_t child; /* 0: none */
 	int fd;      /* its output; -1: closed */
 	uint32_t storage_hash;
@@ -31,7 +31,7 @@ struct vrms_cut_off {
 	bool is_out;
 };
 
-static bool says(const struct vrms_cut_off *cut, const char *word)
+static bool says(const struct vrms_self_stop *cut, const char *word)
 {
 	return strncmp(cut->line, word, strlen(word)) == 0;
 }
@@ -56,11 +56,11 @@ static bool is_apart(const struct vrms_daemon *daemon)
 
 static void go_out(struct vrms_daemon *daemon)
 {
-	daemon->cut_off->is_out = true;
+	daemon->self_stop->is_out = true;
 	set_mark(VRMS_SHUT_OUT_HOLD, true);
 	set_mark(VRMS_SHUT_OUT_MARK, true);
-	vrms_cut_off_end_pacemaker();
-	(void)vrms_cut_off_end_vms(daemon, daemon->cut_off->line);
+	vrms_self_stop_kill_pacemaker();
+	(void)vrms_self_stop_kill_vms(daemon, daemon->self_stop->line);
 	vrms_log(LOG_CRIT, SHUT_OUT ", and Pacemaker, which starts anew");
 	vrms_daemon_record(daemon, "shut-out",
 			   json_pack("{s:s, s:s, s:s}", "target", daemon->node_name, "state", "out",
@@ -69,8 +69,8 @@ static void go_out(struct vrms_daemon *daemon)
 
 static void come_in(struct vrms_daemon *daemon)
 {
-	daemon->cut_off->is_out = false;
-	daemon->cut_off->line[0] = '\0'; /* it has been acted on */
+	daemon->self_stop->is_out = false;
+	daemon->self_stop->line[0] = '\0'; /* it has been acted on */
 	set_mark(VRMS_SHUT_OUT_HOLD, false);
 	set_mark(VRMS_SHUT_OUT_MARK, false);
 	vrms_daemon_record(daemon, "shut-out",
@@ -80,7 +80,7 @@ static void come_in(struct vrms_daemon *daemon)
 
 static void decide(struct vrms_daemon *daemon)
 {
-	const struct vrms_cut_off *cut = daemon->cut_off;
+	const struct vrms_self_stop *cut = daemon->self_stop;
 
 	if (!cut->is_out) {
 		if (says(cut, "out ") || (says(cut, "maybe ") && is_apart(daemon))) {
@@ -91,7 +91,7 @@ static void decide(struct vrms_daemon *daemon)
 	} else {
 		/* One of two has quorum alone, and would let itself in to fence the winner. */
 		set_mark(VRMS_SHUT_OUT_HOLD,
-			 vrms_cut_off_end_vms(daemon, cut->line) > 0 || is_apart(daemon));
+			 vrms_self_stop_kill_vms(daemon, cut->line) > 0 || is_apart(daemon));
 	}
 }
 
@@ -99,7 +99,7 @@ static void decide(struct vrms_daemon *daemon)
 
 static void end_child(struct vrms_daemon *daemon)
 {
-	struct vrms_cut_off *cut = daemon->cut_off;
+	struct vrms_self_stop *cut = daemon->self_stop;
 
 	if (cut->fd >= 0) {
 		(void)qb_loop_poll_del(daemon->loop, cut->fd);
@@ -114,7 +114,7 @@ static void end_child(struct vrms_daemon *daemon)
 static int32_t on_output(int32_t fd, int32_t revents, void *context)
 {
 	struct vrms_daemon *daemon = context;
-	struct vrms_cut_off *cut = daemon->cut_off;
+	struct vrms_self_stop *cut = daemon->self_stop;
 	ssize_t got =
 	    recv(fd, cut->input + cut->input_bytes, LINE_BYTES - cut->input_bytes, MSG_DONTWAIT);
 
@@ -140,7 +140,7 @@ static int32_t on_output(int32_t fd, int32_t revents, void *context)
 
 static void become_watch(int fd)
 {
-	int input = open(VRMS_STANDING_STORAGE_PATH, O_RDONLY);
+	int input = open(VRMS_HOST_POLICY_STORAGE_PATH, O_RDONLY);
 	sigset_t none;
 
 	sigemptyset(&none);
@@ -155,11 +155,11 @@ static void become_watch(int fd)
 
 static void start_child(struct vrms_daemon *daemon)
 {
-	struct vrms_cut_off *cut = daemon->cut_off;
+	struct vrms_self_stop *cut = daemon->self_stop;
 	int fds[2];
 
 	cut->started_ms = vrms_daemon_now_ms();
-	cut->storage_hash = daemon->standing.storage_hash;
+	cut->storage_hash = daemon->host_policy.storage_hash;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0) {
 		return;
 	}
@@ -180,42 +180,42 @@ static void start_child(struct vrms_daemon *daemon)
 	}
 }
 
-void vrms_cut_off_tick(struct vrms_daemon *daemon)
+void vrms_self_stop_tick(struct vrms_daemon *daemon)
 {
-	struct vrms_cut_off *cut = daemon->cut_off;
+	struct vrms_self_stop *cut = daemon->self_stop;
 
 	if (cut == NULL) {
-		cut = daemon->cut_off = calloc(1, sizeof(*cut));
+		cut = daemon->self_stop = calloc(1, sizeof(*cut));
 		if (cut == NULL) {
 			return;
 		}
 		cut->fd = -1;
 		cut->is_out = access(VRMS_SHUT_OUT_MARK, F_OK) == 0;
 	}
-	if (cut->storage_hash != daemon->standing.storage_hash) {
+	if (cut->storage_hash != daemon->host_policy.storage_hash) {
 		end_child(daemon);
 	}
 	if (cut->fd < 0 && cut->child > 0 && waitpid(cut->child, NULL, WNOHANG) != 0) {
 		cut->child = 0;
 	}
-	if (cut->child == 0 && daemon->standing.storage_hash != 0 && daemon->cluster != NULL &&
+	if (cut->child == 0 && daemon->host_policy.storage_hash != 0 && daemon->cluster != NULL &&
 	    vrms_daemon_now_ms() - cut->started_ms >= RESTART_MS) {
 		start_child(daemon);
 	}
 	decide(daemon);
 }
 
-void vrms_cut_off_stop(struct vrms_daemon *daemon)
+void vrms_self_stop_stop(struct vrms_daemon *daemon)
 {
-	if (daemon->cut_off != NULL) {
+	if (daemon->self_stop != NULL) {
 		end_child(daemon);
-		free(VRMS_TAKE(daemon->cut_off));
+		free(VRMS_TAKE(daemon->self_stop));
 	}
 }
 
-json_t *vrms_cut_off_problems(const struct vrms_daemon *daemon)
+json_t *vrms_self_stop_problems(const struct vrms_daemon *daemon)
 {
-	if (daemon->cut_off == NULL || !daemon->cut_off->is_out) {
+	if (daemon->self_stop == NULL || !daemon->self_stop->is_out) {
 		return json_array();
 	}
 	return json_pack("[{s:s, s:s+, s:s}]", "level", "error", "text", daemon->node_name,

@@ -14,10 +14,10 @@
 #include "quorum/daemon/daemon.h"
 
 /* A few times a second: keeps the child running while the CIB has such a fence device. */
-void vrms_cut_off_tick(struct vrms_daemon *daemon);
-void vrms_cut_off_stop(struct vrms_daemon *daemon);
+void vrms_self_stop_tick(struct vrms_daemon *daemon);
+void vrms_self_stop_stop(struct vrms_daemon *daemon);
 
 /* What vrms status has to say about it: a new array of {level, text, mend}. */
-json_t *vrms_cut_off_problems(const struct vrms_daemon *daemon);
+json_t *vrms_self_stop_problems(const struct vrms_daemon *daemon);
 
 #endif

@@ -36,7 +36,7 @@ static bool is_on_luns(const xmlNode *source, const char *luns)
 	return false;
 }
 
-bool vrms_cut_off_must_end(const char *status, bool is_of_cluster, const char *luns)
+bool vrms_self_stop_must_kill(const char *status, bool is_of_cluster, const char *luns)
 {
 	xmlDoc *document;
 	bool must_end = is_of_cluster;
@@ -70,8 +70,8 @@ static bool end_vm(struct vrms_daemon *daemon, const char *name, const char *lun
 	snprintf(path, sizeof(path), "%s/%s.xml", roots->run, name);
 	int rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &status, NULL, NULL);
 
-	if (!vrms_cut_off_must_end(rc < 0 ? "" : status, vm != NULL && vm->resource.id[0] != '\0',
-				   luns) ||
+	if (!vrms_self_stop_must_kill(rc < 0 ? "" : status,
+				      vm != NULL && vm->resource.id[0] != '\0', luns) ||
 	    vrms_qemu_process_find(roots, name, &process, NULL) < 0) {
 		return false;
 	}
@@ -86,7 +86,7 @@ static bool end_vm(struct vrms_daemon *daemon, const char *name, const char *lun
 	return true;
 }
 
-unsigned vrms_cut_off_end_vms(struct vrms_daemon *daemon, const char *luns)
+unsigned vrms_self_stop_kill_vms(struct vrms_daemon *daemon, const char *luns)
 {
 	glob_t files VRMS_CLEANUP(globfree) = {0};
 	char pattern[PATH_MAX];
@@ -120,7 +120,7 @@ static bool is_program(const char *folder, const char *prefix)
 	       own.st_ino == its.st_ino;
 }
 
-void vrms_cut_off_end_pacemaker(void)
+void vrms_self_stop_kill_pacemaker(void)
 {
 	/* First the one that would start the others again. */
 	static const char *const prefixes[] = {"pacemakerd", "pacemaker-"};

@@ -15,13 +15,13 @@
  * status: libvirtd's file about it, <domstatus>.
  * luns:   words, of which "target/lun" and "naa.HEX" count.
  */
-bool vrms_cut_off_must_end(const char *status, bool is_of_cluster, const char *luns);
+bool vrms_self_stop_must_kill(const char *status, bool is_of_cluster, const char *luns);
 
 /* SIGKILL to each of them, without libvirtd and without waiting.  Returns how many still lived. */
-unsigned vrms_cut_off_end_vms(struct vrms_daemon *daemon, const char *luns);
+unsigned vrms_self_stop_kill_vms(struct vrms_daemon *daemon, const char *luns);
 
 /* SIGKILL to all of Pacemaker's daemons: a new pacemakerd would adopt those that are left, and
  * pacemaker.service is restarted after a failure only. */
-void vrms_cut_off_end_pacemaker(void);
+void vrms_self_stop_kill_pacemaker(void);
 
 #endif

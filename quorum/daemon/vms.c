@@ -34,7 +34,7 @@ static void take_running(struct vrms_vm_row *vm)
 
 /* A list may be older than an event that has come meanwhile: it opens no eyes and closes no
  * incident. */
-static void take_listed(struct vrms_vm_row *vm, struct vrms_vm_word *word)
+static void take_listed(struct vrms_vm_row *vm, struct vrms_vm_message *word)
 {
 	struct vrms_fault_status status;
 
@@ -74,7 +74,7 @@ static void record_resource(const struct vrms_vm_row *vm)
 	}
 }
 
-static void take_resource(struct vrms_vm_row *vm, const struct vrms_vm_word *word)
+static void take_resource(struct vrms_vm_row *vm, const struct vrms_vm_message *word)
 {
 	vm->resource = word->resource;
 	if (!vm->resource.is_busy) {
@@ -104,7 +104,7 @@ static void end_list(struct vrms_vms *vms, bool is_complete)
 	}
 }
 
-static void take_vm_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
+static void take_vm_message(struct vrms_daemon *daemon, struct vrms_vm_message *word)
 {
 	struct vrms_vm_row *vm = vrms_vm_row_need(daemon, word->domain);
 
@@ -112,38 +112,38 @@ static void take_vm_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 		vrms_qemu_process_done(&word->process);
 		return;
 	}
-	if (word->kind != VRMS_VM_WORD_RESOURCE && word->text[0] != '\0') {
+	if (word->kind != VRMS_VM_MESSAGE_RESOURCE && word->text[0] != '\0') {
 		vrms_vm_row_record(vm, "libvirt", word->reason, word->text);
 	}
-	if (word->kind == VRMS_VM_WORD_RUNNING || word->kind == VRMS_VM_WORD_EVIDENCE ||
-	    word->kind == VRMS_VM_WORD_MOVING || word->kind == VRMS_VM_WORD_MOVED) {
+	if (word->kind == VRMS_VM_MESSAGE_RUNNING || word->kind == VRMS_VM_MESSAGE_EVIDENCE ||
+	    word->kind == VRMS_VM_MESSAGE_MOVING || word->kind == VRMS_VM_MESSAGE_MOVED) {
 		vrms_vm_row_explain_death(vm);
 	}
 	switch (word->kind) {
-	case VRMS_VM_WORD_RUNNING:
+	case VRMS_VM_MESSAGE_RUNNING:
 		take_running(vm);
 		break;
-	case VRMS_VM_WORD_EVIDENCE:
+	case VRMS_VM_MESSAGE_EVIDENCE:
 		vm->is_listed = true;
 		vrms_vm_row_take_evidence(vm, word->reason);
 		break;
-	case VRMS_VM_WORD_MOVING:
+	case VRMS_VM_MESSAGE_MOVING:
 		vm->is_migrating = true;
 		vrms_vm_row_tell_busy(vm);
 		break;
-	case VRMS_VM_WORD_MOVED:
+	case VRMS_VM_MESSAGE_MOVED:
 		take_moved(vm);
 		break;
-	case VRMS_VM_WORD_PROCESS:
+	case VRMS_VM_MESSAGE_PROCESS:
 		vrms_vm_row_watch_process(vm, &word->process);
 		break;
-	case VRMS_VM_WORD_LISTED:
+	case VRMS_VM_MESSAGE_LISTED:
 		take_listed(vm, word);
 		break;
-	case VRMS_VM_WORD_RESOURCE:
+	case VRMS_VM_MESSAGE_RESOURCE:
 		take_resource(vm, word);
 		break;
-	case VRMS_VM_WORD_REPORTED:
+	case VRMS_VM_MESSAGE_REPORTED:
 		vrms_vm_row_feed(vm, (struct vrms_fault_event){.kind = VRMS_FAULT_DELIVERED,
 							       .yes = word->yes});
 		break;
@@ -162,7 +162,7 @@ static void forget_migrations(struct vrms_vms *vms)
 }
 
 static void say_connected(struct vrms_daemon *daemon, const char *to,
-			  const struct vrms_vm_word *word)
+			  const struct vrms_vm_message *word)
 {
 	vrms_log(word->yes ? LOG_NOTICE : LOG_WARNING, "%s: %s%s", to,
 		 word->yes ? "watching as " : "", word->text);
@@ -170,7 +170,7 @@ static void say_connected(struct vrms_daemon *daemon, const char *to,
 			   json_pack("{s:b, s:s}", "connected", word->yes, "text", word->text));
 }
 
-static void record_news(struct vrms_daemon *daemon, const struct vrms_vm_word *word)
+static void record_news(struct vrms_daemon *daemon, const struct vrms_vm_message *word)
 {
 	vrms_daemon_record(daemon, "cib",
 			   word->resource.id[0] == '\0'
@@ -179,7 +179,7 @@ static void record_news(struct vrms_daemon *daemon, const struct vrms_vm_word *w
 					   word->domain));
 }
 
-static void record_action(struct vrms_daemon *daemon, const struct vrms_vm_word *word)
+static void record_action(struct vrms_daemon *daemon, const struct vrms_vm_message *word)
 {
 	size_t length = strcspn(word->text, " ");
 
@@ -189,7 +189,7 @@ static void record_action(struct vrms_daemon *daemon, const struct vrms_vm_word 
 				     word->text + length + (word->text[length] == ' ')));
 }
 
-static void take_fence(struct vrms_daemon *daemon, const struct vrms_vm_word *word)
+static void take_fence(struct vrms_daemon *daemon, const struct vrms_vm_message *word)
 {
 	if (!word->is_unfencing) {
 		vrms_daemon_end_claim(daemon, word->domain, word->yes);
@@ -205,20 +205,20 @@ static void take_fence(struct vrms_daemon *daemon, const struct vrms_vm_word *wo
 				     word->yes ? "fenced" : "failed", "text", word->text));
 }
 
-void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
+void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word)
 {
 	struct vrms_vms *vms = daemon->vms;
 
 	switch (word->kind) {
-	case VRMS_VM_WORD_LIST_BEGIN:
+	case VRMS_VM_MESSAGE_LIST_BEGIN:
 		for (unsigned i = 0; i < vms->count; i++) {
 			vms->vms[i]->is_listed = false;
 		}
 		break;
-	case VRMS_VM_WORD_LIST_END:
+	case VRMS_VM_MESSAGE_LIST_END:
 		end_list(vms, word->yes);
 		break;
-	case VRMS_VM_WORD_LIBVIRT:
+	case VRMS_VM_MESSAGE_LIBVIRT:
 		if (word->yes || !vms->was_libvirt_missed) {
 			say_connected(daemon, "libvirt", word);
 		}
@@ -228,35 +228,35 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word)
 			forget_migrations(vms);
 		}
 		break;
-	case VRMS_VM_WORD_CLUSTER:
+	case VRMS_VM_MESSAGE_CLUSTER:
 		say_connected(daemon, "pacemaker", word);
 		vms->has_pacemaker = word->yes;
 		break;
-	case VRMS_VM_WORD_FENCING:
+	case VRMS_VM_MESSAGE_FENCING:
 		daemon->fencing = word->fencing;
 		break;
-	case VRMS_VM_WORD_DISPLACED:
+	case VRMS_VM_MESSAGE_DISPLACED:
 		vrms_daemon_record(daemon, "displaced",
 				   json_pack("{s:s, s:s}", "name", word->domain, "resource",
 					     word->resource.id));
 		break;
-	case VRMS_VM_WORD_NEWS:
+	case VRMS_VM_MESSAGE_CHANGED:
 		record_news(daemon, word);
 		break;
-	case VRMS_VM_WORD_ACTION_ENDED:
+	case VRMS_VM_MESSAGE_ACTION_ENDED:
 		record_action(daemon, word);
 		break;
-	case VRMS_VM_WORD_STANDING:
-		daemon->standing = word->standing;
+	case VRMS_VM_MESSAGE_HOST_POLICY:
+		daemon->host_policy = word->host_policy;
 		break;
-	case VRMS_VM_WORD_FENCED:
+	case VRMS_VM_MESSAGE_FENCED:
 		take_fence(daemon, word);
 		break;
 	default:
 		if (word->domain[0] == '\0') {
 			vrms_log(LOG_WARNING, "%s: not watched: %s", word->resource.id, word->text);
 		} else {
-			take_vm_word(daemon, word);
+			take_vm_message(daemon, word);
 		}
 		break;
 	}
@@ -291,15 +291,15 @@ static bool has_helper(struct vrms_vms *vms)
 static int32_t on_words(int32_t fd, int32_t revents, void *context)
 {
 	struct vrms_daemon *daemon = context;
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	int rc;
 
 	(void)revents;
-	while ((rc = vrms_vm_line_receive(fd, &word)) == 0) {
+	while ((rc = vrms_vm_socket_receive(fd, &word)) == 0) {
 		vrms_vms_take_word(daemon, &word);
 	}
 	if (rc != -EAGAIN) {
-		vrms_log_trouble(&daemon->upkeep.helper, "vm-watch has ended; starting it again");
+		vrms_log_trouble(&daemon->troubles.helper, "vm-watch has ended; starting it again");
 		vrms_daemon_record(daemon, "vm-watch", json_pack("{s:s}", "state", "ended"));
 		end_helper(daemon);
 	}
@@ -312,9 +312,9 @@ static void start_helper(struct vrms_daemon *daemon)
 	struct vrms_error error;
 
 	vms->started_ms = vrms_daemon_now_ms();
-	if (vrms_vm_line_start(VRMS_LIBEXECDIR "/vm-watch", daemon->settings->hypervisor,
-			       &vms->helper, &vms->fd, &error) < 0) {
-		vrms_log_trouble(&daemon->upkeep.helper, "VMs are not watched: %s", error.text);
+	if (vrms_vm_socket_start(VRMS_LIBEXECDIR "/vm-watch", daemon->settings->hypervisor,
+				 &vms->helper, &vms->fd, &error) < 0) {
+		vrms_log_trouble(&daemon->troubles.helper, "VMs are not watched: %s", error.text);
 		vms->fd = -1;
 		vms->helper = 0;
 		return;

@@ -18,7 +18,7 @@ VRMS_MUST_CHECK int vrms_vms_start(struct vrms_daemon *daemon, struct vrms_error
 void vrms_vms_stop(struct vrms_daemon *daemon);
 
 /* Takes in what vm-watch has said; owns the word's descriptor from then on. */
-void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_word *word);
+void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word);
 
 /* Reports that are owed are repeated.  A few times a second. */
 void vrms_vms_tick(struct vrms_daemon *daemon);

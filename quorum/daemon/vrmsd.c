@@ -87,12 +87,12 @@ static void start_beater(struct vrms_daemon *daemon)
 	    .node_id = vrms_corosync_self(daemon->cluster),
 	    .interval_ms = daemon->settings->beat_interval_ms,
 	    .silent_count = daemon->settings->silent_intervals,
-	    .fence = daemon->book.claim,
+	    .fence = daemon->claim_record.claim,
 	};
 	struct vrms_error error;
 
 	if (vrms_beater_start(&config, &daemon->beater, &error) < 0) {
-		vrms_log_trouble(&daemon->upkeep.beats, "beats: %s", error.text);
+		vrms_log_trouble(&daemon->troubles.beats, "beats: %s", error.text);
 	}
 }
 
@@ -118,7 +118,7 @@ static void on_tick(void *context)
 
 	/* libqb spins for up to a millisecond before a timer is due: few timers, few ticks. */
 	every(daemon->loop, wait_ms < TICK_MS ? wait_ms : TICK_MS, on_tick);
-	vrms_upkeep_check_journal(daemon, now_ms);
+	vrms_daemon_check_journal(daemon, now_ms);
 	vrms_daemon_connect(daemon);
 	vrms_daemon_check_token(daemon);
 	if (daemon->beater == NULL && daemon->cluster != NULL &&
@@ -130,7 +130,7 @@ static void on_tick(void *context)
 	vrms_daemon_feed_agree(daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_TICK});
 	if (now_ms - tuner_last_ms >= 1000) {
 		vrms_daemon_take_ring(daemon);
-		vrms_daemon_check_patience(daemon);
+		vrms_daemon_check_preconditions(daemon);
 		tuner_last_ms = now_ms;
 		vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_TICK});
 	}
@@ -144,7 +144,7 @@ static void on_tick(void *context)
 	vrms_daemon_lvm_tick(&lvm_chores, daemon);
 	vrms_vms_tick(daemon);
 	if (!vrms_daemon_is_trial(daemon)) {
-		vrms_cut_off_tick(daemon);
+		vrms_self_stop_tick(daemon);
 	}
 	vrms_plan_child_tick(daemon);
 	vrms_checkup_child_tick(&checkup, daemon);
@@ -206,7 +206,7 @@ static int32_t on_hangup(int32_t number, void *context)
 	struct vrms_daemon *daemon = context;
 
 	(void)number;
-	if (!daemon->is_leaving && vrms_upkeep_reload(daemon, &settings_, settings_path)) {
+	if (!daemon->is_leaving && vrms_daemon_reload(daemon, &settings_, settings_path)) {
 		vrms_log(LOG_NOTICE, "beginning anew with the changed settings");
 		begins_anew = true;
 		leave(daemon);
@@ -286,7 +286,7 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 		return rc;
 	}
 	vrms_daemon_open_claim(daemon);
-	vrms_daemon_hear_verdicts(daemon, VRMS_VERDICT_LINE_PATH);
+	vrms_daemon_hear_verdicts(daemon, VRMS_VERDICT_SOCKET_PATH);
 	daemon->stall_is_realtime = daemon->settings->realtime;
 	rc = vrms_stall_start(&daemon->stall, &daemon->stall_is_realtime, error);
 	if (rc < 0) {
@@ -318,7 +318,7 @@ static void finish(struct vrms_daemon *daemon)
 	vrms_ipc_server_free(daemon->server);
 	vrms_daemon_gather_stop(daemon);
 	vrms_daemon_lock_stop(daemon);
-	vrms_cut_off_stop(daemon);
+	vrms_self_stop_stop(daemon);
 	vrms_vms_stop(daemon);
 	vrms_plan_child_stop(daemon);
 	vrms_definitions_child_stop(&definitions);
@@ -361,7 +361,7 @@ static int run(const struct vrms_settings *settings)
 		}
 		return EXIT_FAILURE;
 	}
-	vrms_upkeep_check_journal(&daemon_, vrms_daemon_now_ms());
+	vrms_daemon_check_journal(&daemon_, vrms_daemon_now_ms());
 	watchdog_ms = vrms_notify_watchdog_ms();
 	if (settings->vm_watch && vrms_vms_start(&daemon_, &error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text); /* the token is tuned all the same */

@@ -165,12 +165,12 @@ static const xmlNode *configuration_of(const xmlNode *cib)
 }
 
 void vrms_cib_fencing_read(const xmlNode *root, const char *node,
-			   struct vrms_patience_cluster *ret_cluster)
+			   struct vrms_preconditions_cluster *ret_cluster)
 {
 	const xmlNode *cib = configuration_of(root);
 	const char *policy = property_of(cib, "no-quorum-policy");
 	int64_t whole_ms = time_of(property_of(cib, "stonith-timeout"), TIMEOUT_MS);
-	struct vrms_patience_cluster cluster = {
+	struct vrms_preconditions_cluster cluster = {
 	    .is_known = true,
 	    .freezes = policy != NULL && strcmp(policy, "freeze") == 0,
 	    .grace_ms = INT64_MAX,

@@ -14,7 +14,7 @@
 
 /* cib: the <cib> element; node: the host that may be fenced, by its name. */
 void vrms_cib_fencing_read(const xmlNode *cib, const char *node,
-			   struct vrms_patience_cluster *ret_cluster);
+			   struct vrms_preconditions_cluster *ret_cluster);
 
 /* What the monitor operation of a primitive says of failures: "restart", unless it or the defaults
  * of operations say otherwise.  Borrowed. */

@@ -83,7 +83,7 @@ static uint32_t count_dark_bridges(const char *folder)
 	return count;
 }
 
-uint32_t vrms_guest_nets_count_dark(const char *folder, const char *names)
+uint32_t vrms_guest_nets_count_down(const char *folder, const char *names)
 {
 	if (names == NULL) {
 		return count_dark_bridges(folder);
@@ -191,7 +191,7 @@ static void *run(void *context)
 		uint32_t silent_count = count_silent(nets);
 
 		nets->broken_count =
-		    silent_count + vrms_guest_nets_count_dark("/sys/class/net", nets->names);
+		    silent_count + vrms_guest_nets_count_down("/sys/class/net", nets->names);
 	}
 	destroy(nets);
 	return NULL;

@@ -19,7 +19,7 @@ struct vrms_guest_nets; /* opaque */
  * folder: "/sys/class/net".
  * names:  blanks or commas between them; NULL: every bridge that has such a port.
  */
-uint32_t vrms_guest_nets_count_dark(const char *folder, const char *names);
+uint32_t vrms_guest_nets_count_down(const char *folder, const char *names);
 
 /* -EINVAL: one of them is no IPv4 or IPv6 address; -E2BIG.  Takes NULL. */
 VRMS_MUST_CHECK int vrms_guest_nets_check(const char *addresses, struct vrms_error *error);

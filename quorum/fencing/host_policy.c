@@ -15,7 +15,7 @@ static bool is(const char *text, const char *word)
 	return text != NULL && strcasecmp(text, word) == 0;
 }
 
-static void weigh(const struct vrms_cib *cib, int node, struct vrms_standing *standing)
+static void weigh(const struct vrms_cib *cib, int node, struct vrms_host_policy *host_policy)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
@@ -29,18 +29,18 @@ static void weigh(const struct vrms_cib *cib, int node, struct vrms_standing *st
 		int64_t score;
 
 		if (text != NULL && vrms_cib_score_parse(text, &score, NULL) == 0 &&
-		    llabs(standing->priority + score) < INT32_MAX) {
-			standing->priority += (int32_t)score;
+		    llabs(host_policy->priority + score) < INT32_MAX) {
+			host_policy->priority += (int32_t)score;
 		}
-		standing->vm_count += vrms_cib_is_vm(cib, i);
+		host_policy->vm_count += vrms_cib_is_vm(cib, i);
 	}
 }
 
-struct vrms_standing vrms_standing_read(const struct vrms_cib *cib, const char *node)
+struct vrms_host_policy vrms_host_policy_read(const struct vrms_cib *cib, const char *node)
 {
 	const char *policy = vrms_cib_property(cib, "no-quorum-policy");
 	const char *wait = vrms_cib_property(cib, "stonith-watchdog-timeout");
-	struct vrms_standing standing = {
+	struct vrms_host_policy host_policy = {
 	    .watchdog_ms = wait == NULL ? 0 : vrms_topology_ms(wait, -1),
 	    .resets_at_once = is(policy, "suicide") || is(policy, "fence"),
 	};
@@ -50,9 +50,9 @@ struct vrms_standing vrms_standing_read(const struct vrms_cib *cib, const char *
 		member_count += vrms_cib_node(cib, i)->kind == VRMS_CIB_NODE_MEMBER;
 	}
 	if (here >= 0 && member_count == 2) {
-		weigh(cib, here, &standing);
+		weigh(cib, here, &host_policy);
 	}
-	return standing;
+	return host_policy;
 }
 
 static bool fences(const struct vrms_cib *cib, int device, const char *node)
@@ -83,7 +83,7 @@ static void print_params(const struct vrms_cib *cib, int device, int node, const
 	}
 }
 
-char *vrms_standing_storage(const struct vrms_cib *cib, const char *node)
+char *vrms_host_policy_storage_input(const struct vrms_cib *cib, const char *node)
 {
 	int here = vrms_cib_find_node(cib, node);
 

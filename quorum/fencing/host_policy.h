@@ -8,12 +8,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Where vm-watch keeps the text of vrms_standing_storage(), for root only. */
-#define VRMS_STANDING_STORAGE_PATH "/run/vrms/storage-fence"
+/* Where vm-watch keeps the text of vrms_host_policy_storage_input(), for root only. */
+#define VRMS_HOST_POLICY_STORAGE_PATH "/run/vrms/storage-fence"
 
 struct vrms_cib; /* pacemaker/cib.h */
 
-struct vrms_standing {
+struct vrms_host_policy {
 	int32_t priority; /* of quorum/core/claim.h; both 0 unless there are two members */
 	uint32_t vm_count;
 	int64_t watchdog_ms;   /* stonith-watchdog-timeout; 0: none; < 0: twice sbd's own */
@@ -22,10 +22,10 @@ struct vrms_standing {
 };
 
 /* All but storage_hash.  node: this host's name; "" when that is not known. */
-struct vrms_standing vrms_standing_read(const struct vrms_cib *cib, const char *node);
+struct vrms_host_policy vrms_host_policy_read(const struct vrms_cib *cib, const char *node);
 
 /* The input with which fence_vrms_scsi watches this host's key: the parameters of the first such
  * device that fences it.  The caller frees it; NULL: there is none. */
-char *vrms_standing_storage(const struct vrms_cib *cib, const char *node);
+char *vrms_host_policy_storage_input(const struct vrms_cib *cib, const char *node);
 
 #endif

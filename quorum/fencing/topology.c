@@ -249,11 +249,11 @@ struct vrms_topology_times vrms_topology_times(const struct vrms_cib *cib)
 		}
 		order_ms = MAX(order_ms, sum_ms);
 	}
-	int64_t room_ms = (timeout_ms - grace_ms - TIMEOUT_SPARE_MS) / VRMS_DUEL_WAITS;
+	int64_t room_ms = (timeout_ms - grace_ms - TIMEOUT_SPARE_MS) / VRMS_RACE_WAITS;
 
 	return (struct vrms_topology_times){
 	    .order_ms = order_ms,
 	    .wait_ms = MIN(order_ms, MAX(room_ms, WAIT_MS_MIN)),
-	    .timeout_ms = VRMS_DUEL_WAITS * order_ms + grace_ms + TIMEOUT_SPARE_MS,
+	    .timeout_ms = VRMS_RACE_WAITS * order_ms + grace_ms + TIMEOUT_SPARE_MS,
 	};
 }

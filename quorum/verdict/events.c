@@ -26,64 +26,64 @@ static const struct {
     [VRMS_VERDICT_MEMBER_PENDING] = {"unknown", "corosync has not answered yet"},
 };
 
-static json_t *new_object(const struct vrms_verdict_teller *teller, const char *state,
+static json_t *new_object(const struct vrms_verdict_events *events, const char *state,
 			  int64_t now_ms, const char *text)
 {
-	return json_pack("{s:s, s:s, s:s, s:I, s:I, s:s}", "target", teller->target, "action",
-			 teller->action, "state", state, "at_ms", (json_int_t)now_ms, "after_ms",
-			 (json_int_t)(now_ms - teller->begin_ms), "text", text);
+	return json_pack("{s:s, s:s, s:s, s:I, s:I, s:s}", "target", events->target, "action",
+			 events->action, "state", state, "at_ms", (json_int_t)now_ms, "after_ms",
+			 (json_int_t)(now_ms - events->begin_ms), "text", text);
 }
 
-void vrms_verdict_teller_begin(struct vrms_verdict_teller *teller, const char *path,
+void vrms_verdict_events_begin(struct vrms_verdict_events *events, const char *path,
 			       const char *target, const char *action, int64_t begin_ms)
 {
-	*teller = (struct vrms_verdict_teller){.fd = -1,
+	*events = (struct vrms_verdict_events){.fd = -1,
 					       .target = target,
 					       .action = action,
 					       .begin_ms = begin_ms,
 					       .beat = "",
 					       .member = ""};
-	if (vrms_verdict_line_open(path, &teller->fd) == 0) {
-		(void)vrms_verdict_line_send(teller->fd, new_object(teller, "asked", begin_ms,
-								    "is it to be fenced?"));
+	if (vrms_verdict_socket_open(path, &events->fd) == 0) {
+		(void)vrms_verdict_socket_send(events->fd, new_object(events, "asked", begin_ms,
+								      "is it to be fenced?"));
 	}
 }
 
-static const char *name_beat(struct vrms_verdict_teller *teller,
+static const char *name_beat(struct vrms_verdict_events *events,
 			     const struct vrms_verdict_look *look)
 {
 	if (look->beat != VRMS_BEAT_READ) {
 		return beats[look->beat].name;
 	}
-	teller->is_moving =
-	    teller->is_moving || (teller->has_beat && look->sequence != teller->sequence);
-	if (!teller->has_beat) {
-		teller->has_beat = true;
-		teller->sequence = look->sequence;
+	events->is_moving =
+	    events->is_moving || (events->has_beat && look->sequence != events->sequence);
+	if (!events->has_beat) {
+		events->has_beat = true;
+		events->sequence = look->sequence;
 	}
-	return look->is_stopped ? "stopped" : teller->is_moving ? "moving" : "read";
+	return look->is_stopped ? "stopped" : events->is_moving ? "moving" : "read";
 }
 
-void vrms_verdict_teller_look(struct vrms_verdict_teller *teller,
-			      const struct vrms_verdict_look *look)
+void vrms_verdict_events_observe(struct vrms_verdict_events *events,
+				 const struct vrms_verdict_look *look)
 {
-	const char *beat = name_beat(teller, look);
+	const char *beat = name_beat(events, look);
 	const char *member = members[look->member].name;
 	char text[160];
 
-	if (teller->fd < 0 ||
-	    (strcmp(beat, teller->beat) == 0 && strcmp(member, teller->member) == 0)) {
+	if (events->fd < 0 ||
+	    (strcmp(beat, events->beat) == 0 && strcmp(member, events->member) == 0)) {
 		return;
 	}
-	teller->beat = beat;
-	teller->member = member;
+	events->beat = beat;
+	events->member = member;
 	snprintf(text, sizeof(text), "%s; %s",
 		 look->beat != VRMS_BEAT_READ ? beats[look->beat].text
 		 : look->is_stopped           ? "its beat has said goodbye"
-		 : teller->is_moving          ? "its beat moves"
+		 : events->is_moving          ? "its beat moves"
 					      : beats[look->beat].text,
 		 members[look->member].text);
-	json_t *object = new_object(teller, "seen", look->now_ms, text);
+	json_t *object = new_object(events, "seen", look->now_ms, text);
 
 	if (object != NULL) {
 		json_object_set_new(object, "beat", json_string(beat));
@@ -91,16 +91,16 @@ void vrms_verdict_teller_look(struct vrms_verdict_teller *teller,
 		json_object_set_new(object, "sequence", json_integer((json_int_t)look->sequence));
 		json_object_set_new(object, "unchanged_ms", json_integer(look->unchanged_ms));
 	}
-	(void)vrms_verdict_line_send(teller->fd, object);
+	(void)vrms_verdict_socket_send(events->fd, object);
 }
 
-void vrms_verdict_teller_end(struct vrms_verdict_teller *teller, enum vrms_verdict_answer answer,
+void vrms_verdict_events_end(struct vrms_verdict_events *events, enum vrms_verdict_answer answer,
 			     enum vrms_reason reason, int64_t now_ms, const char *trouble)
 {
-	if (teller->fd < 0) {
+	if (events->fd < 0) {
 		return;
 	}
-	json_t *object = new_object(teller, answer == VRMS_VERDICT_REFUSE ? "refused" : "done",
+	json_t *object = new_object(events, answer == VRMS_VERDICT_REFUSE ? "refused" : "done",
 				    now_ms, vrms_reason_text(reason));
 
 	if (object != NULL) {
@@ -109,7 +109,7 @@ void vrms_verdict_teller_end(struct vrms_verdict_teller *teller, enum vrms_verdi
 			json_object_set_new(object, "trouble", json_string(trouble));
 		}
 	}
-	(void)vrms_verdict_line_send(teller->fd, object);
-	vrms_closep(&teller->fd);
-	teller->fd = -1;
+	(void)vrms_verdict_socket_send(events->fd, object);
+	vrms_closep(&events->fd);
+	events->fd = -1;
 }

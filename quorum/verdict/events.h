@@ -18,8 +18,8 @@
 
 #include "quorum/core/verdict.h"
 
-/* Plain data: begin it with vrms_verdict_teller_begin(). */
-struct vrms_verdict_teller {
+/* Plain data: begin it with vrms_verdict_events_begin(). */
+struct vrms_verdict_events {
 	int fd; /* -1: nobody listens */
 	const char *target, *action;
 	int64_t begin_ms;
@@ -29,15 +29,15 @@ struct vrms_verdict_teller {
 };
 
 /* path: the daemon's socket.  Never fails and never waits: without a daemon it is silent. */
-void vrms_verdict_teller_begin(struct vrms_verdict_teller *teller, const char *path,
+void vrms_verdict_events_begin(struct vrms_verdict_events *events, const char *path,
 			       const char *target, const char *action, int64_t begin_ms);
 
 /* Sends a look when it differs from the last one in kind. */
-void vrms_verdict_teller_look(struct vrms_verdict_teller *teller,
-			      const struct vrms_verdict_look *look);
+void vrms_verdict_events_observe(struct vrms_verdict_events *events,
+				 const struct vrms_verdict_look *look);
 
 /* The answer, and the end. */
-void vrms_verdict_teller_end(struct vrms_verdict_teller *teller, enum vrms_verdict_answer answer,
+void vrms_verdict_events_end(struct vrms_verdict_events *events, enum vrms_verdict_answer answer,
 			     enum vrms_reason reason, int64_t now_ms, const char *trouble);
 
 #endif

@@ -109,7 +109,7 @@ static const struct vrms_param params[] = {
 	.name = "journal_socket",
 	.type = VRMS_PARAM_STRING,
 	.offset = VRMS_PARAM_FIELD(struct verdict_config, journal, const char *),
-	.fallback = VRMS_VERDICT_LINE_PATH,
+	.fallback = VRMS_VERDICT_SOCKET_PATH,
 	.advanced = true,
 	.option = 'J',
 	.shortdesc = "Socket of the flight recorder",
@@ -195,12 +195,12 @@ static bool is_own_fence(const struct vrms_fence_query *query, uint32_t target, 
 }
 
 /* Logs the answer and returns the agent's exit status. */
-static int report(struct vrms_verdict_teller *journal, enum vrms_verdict_answer answer,
+static int report(struct vrms_verdict_events *journal, enum vrms_verdict_answer answer,
 		  enum vrms_reason reason, const char *detail, struct vrms_error *error)
 {
 	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system());
 
-	vrms_verdict_teller_end(journal, answer, reason, end_ms, detail);
+	vrms_verdict_events_end(journal, answer, reason, end_ms, detail);
 	vrms_error_set(error, 0, "%s: %s after %lld ms: %s%s%s", journal->target,
 		       answer == VRMS_VERDICT_REFUSE ? "not to be fenced" : "to be fenced",
 		       (long long)(end_ms - journal->begin_ms), vrms_reason_text(reason),
@@ -233,12 +233,12 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 		return VRMS_FENCE_OK;
 	}
 	struct vrms_fence_query query = {.target = call->plug};
-	struct vrms_verdict_teller journal;
-	struct vrms_fence_race race = {.sensors = sensors,
-				       .cib = cib,
-				       .socket = config->journal,
-				       .target = target,
-				       .silent_count = config->silent_count};
+	struct vrms_verdict_events journal;
+	struct vrms_race_client race = {.sensors = sensors,
+					.cib = cib,
+					.socket = config->journal,
+					.target = target,
+					.silent_count = config->silent_count};
 	const struct vrms_verdict_loop loop = {.begin_ms = begin_ms,
 					       .grace_ms = config->grace_ms,
 					       .silent_count = config->silent_count,
@@ -252,7 +252,7 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 					       .observe = vrms_sensors_observe};
 	enum vrms_reason reason = VRMS_REASON_NONE;
 
-	vrms_verdict_teller_begin(&journal, config->journal, call->plug, call->action, begin_ms);
+	vrms_verdict_events_begin(&journal, config->journal, call->plug, call->action, begin_ms);
 	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, &reason);
 	const struct vrms_observation *seen = vrms_sensors_observe(sensors, 0);
 

@@ -58,9 +58,9 @@ static bool could_run_a_vm(const void *cib)
 
 /* ---- the race */
 
-static struct vrms_duel_slot slot_of(const struct vrms_observed_slot *slot, int64_t silent_count)
+static struct vrms_race_slot slot_of(const struct vrms_observed_slot *slot, int64_t silent_count)
 {
-	return (struct vrms_duel_slot){
+	return (struct vrms_race_slot){
 	    .claim = slot->beat.fence,
 	    .still_ms = slot->unchanged_ms,
 	    .is_silent = slot->beat.state == VRMS_BEAT_STOPPED ||
@@ -69,18 +69,18 @@ static struct vrms_duel_slot slot_of(const struct vrms_observed_slot *slot, int6
 }
 
 /* Over a new socket each time: vrmsd may have been restarted. */
-static void send_wish(const char *line, const struct vrms_claim_wish *wish)
+static void send_request(const char *line, const struct vrms_claim_request *request)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
 
-	if (vrms_verdict_line_open(line, &fd) == 0) {
-		(void)vrms_verdict_line_send(fd, vrms_verdict_line_pack_wish(wish));
+	if (vrms_verdict_socket_open(line, &fd) == 0) {
+		(void)vrms_verdict_socket_send(fd, vrms_verdict_socket_pack_request(request));
 	}
 }
 
 /* Returns this host's node id when it has to race, or else 0.  Without an answer of corosync, any
  * cluster of two may have two_node. */
-static uint32_t find_racer(const struct vrms_fence_race *race, const struct vrms_fence_ring *ring)
+static uint32_t find_racer(const struct vrms_race_client *race, const struct vrms_fence_ring *ring)
 {
 	uint32_t self = 0;
 	int count = 0;
@@ -98,21 +98,21 @@ static uint32_t find_racer(const struct vrms_fence_race *race, const struct vrms
 	return count == 2 ? self : 0;
 }
 
-static int begin(struct vrms_fence_race *race, uint32_t self, int64_t now_ms)
+static int begin(struct vrms_race_client *race, uint32_t self, int64_t now_ms)
 {
 	struct vrms_topology_times times = vrms_topology_times(race->cib);
-	const struct vrms_duel_config config = {.order_ms = times.order_ms,
+	const struct vrms_race_config config = {.order_ms = times.order_ms,
 						.wait_ms = times.wait_ms,
 						.is_lower = self < race->target};
 
 	race->step_ms = race->clock_ms = now_ms;
-	vrms_duel_begin(&race->duel, &config, now_ms);
+	vrms_race_begin(&race->core, &config, now_ms);
 	return vrms_sensors_watch_own_slot(race->sensors, self);
 }
 
-enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
-					      const struct vrms_observation *seen, int64_t now_ms,
-					      enum vrms_reason *reason)
+enum vrms_verdict_answer vrms_race_client_step(struct vrms_race_client *race,
+					       const struct vrms_observation *seen, int64_t now_ms,
+					       enum vrms_reason *reason)
 {
 	uint32_t self = find_racer(race, &seen->corosync.ring);
 
@@ -127,16 +127,16 @@ enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
 	race->clock_ms += MIN(now_ms - race->step_ms, STEP_MS_MAX);
 	race->step_ms = now_ms;
 	/* A read from before this host stood still says nothing about the present. */
-	const struct vrms_duel_look look = {
+	const struct vrms_race_observation look = {
 	    .now_ms = race->clock_ms,
 	    .member = seen->corosync.member,
 	    .is_read = seen->beats.has_own && seen->beats.begin_ms != race->read_ms &&
-		       now_ms - seen->beats.begin_ms < VRMS_DUEL_STUCK_MS,
+		       now_ms - seen->beats.begin_ms < VRMS_RACE_STUCK_MS,
 	    .own = slot_of(&seen->beats.own, race->silent_count),
 	    .other = slot_of(&seen->beats.target, race->silent_count),
 	};
-	uint32_t ticket = race->duel.wish.ticket;
-	enum vrms_verdict_answer answer = vrms_duel_step(&race->duel, &look, reason);
+	uint32_t ticket = race->core.request.ticket;
+	enum vrms_verdict_answer answer = vrms_race_step(&race->core, &look, reason);
 
 	race->read_ms = seen->beats.begin_ms;
 	if (*reason == VRMS_REASON_DUEL_BLIND &&
@@ -144,17 +144,17 @@ enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
 		*reason = VRMS_REASON_DUEL_NO_DISKS;
 		return VRMS_VERDICT_REFUSE;
 	}
-	if (answer == VRMS_VERDICT_WAIT && race->duel.has_wish &&
-	    (race->duel.wish.ticket != ticket || look.now_ms - race->sent_ms >= RESEND_MS)) {
-		send_wish(race->socket, &race->duel.wish);
+	if (answer == VRMS_VERDICT_WAIT && race->core.has_request &&
+	    (race->core.request.ticket != ticket || look.now_ms - race->sent_ms >= RESEND_MS)) {
+		send_request(race->socket, &race->core.request);
 		race->sent_ms = look.now_ms;
 	}
 	return answer;
 }
 
-void vrms_fence_race_end(struct vrms_fence_race *race, enum vrms_verdict_answer answer)
+void vrms_race_client_end(struct vrms_race_client *race, enum vrms_verdict_answer answer)
 {
-	if (vrms_duel_end(&race->duel, answer)) {
-		send_wish(race->socket, &race->duel.wish);
+	if (vrms_race_end(&race->core, answer)) {
+		send_request(race->socket, &race->core.request);
 	}
 }

@@ -12,7 +12,7 @@
 #include "quorum/core/race.h"
 #include "quorum/verdict/sensors.h"
 
-struct vrms_fence_race {
+struct vrms_race_client {
 	/* The caller sets these members and leaves the others zero. */
 	struct vrms_sensors *sensors;
 	const struct vrms_cib *cib;
@@ -20,7 +20,7 @@ struct vrms_fence_race {
 	uint32_t target;      /* node id */
 	int64_t silent_count; /* beat intervals */
 
-	struct vrms_duel duel;
+	struct vrms_race core;
 	int64_t step_ms;  /* when the last step was taken */
 	int64_t clock_ms; /* the race's own time, which stands still between distant steps; 0: not
 			     begun */
@@ -33,11 +33,11 @@ struct vrms_fence_race {
  *
  * now_ms: CLOCK_MONOTONIC.
  * reason: the verdict's; it is replaced when the race has another. */
-enum vrms_verdict_answer vrms_fence_race_step(struct vrms_fence_race *race,
-					      const struct vrms_observation *seen, int64_t now_ms,
-					      enum vrms_reason *reason);
+enum vrms_verdict_answer vrms_race_client_step(struct vrms_race_client *race,
+					       const struct vrms_observation *seen, int64_t now_ms,
+					       enum vrms_reason *reason);
 
 /* Passes the agent's final answer on to vrmsd, which keeps or withdraws the claim. */
-void vrms_fence_race_end(struct vrms_fence_race *race, enum vrms_verdict_answer answer);
+void vrms_race_client_end(struct vrms_race_client *race, enum vrms_verdict_answer answer);
 
 #endif

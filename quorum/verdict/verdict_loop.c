@@ -63,7 +63,7 @@ enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *l
 		if (interval_ms > 0) {
 			verdict.config.silent_ms = loop->silent_count * interval_ms;
 		}
-		vrms_verdict_teller_look(loop->journal, &look);
+		vrms_verdict_events_observe(loop->journal, &look);
 		/* The race needs several fresh reads in a row, which a slow query before each of
 		 * its steps would prevent. */
 		if (now_ms >= recheck_ms || look.member != member) {
@@ -74,10 +74,10 @@ enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *l
 					 : 0;
 		}
 		if (recheck_ms != 0) {
-			answer = vrms_fence_race_step(loop->race, seen,
-						      vrms_clock_now_ms(loop->clock), ret_reason);
+			answer = vrms_race_client_step(loop->race, seen,
+						       vrms_clock_now_ms(loop->clock), ret_reason);
 		}
 	} while (answer == VRMS_VERDICT_WAIT);
-	vrms_fence_race_end(loop->race, answer);
+	vrms_race_client_end(loop->race, answer);
 	return answer;
 }

@@ -23,8 +23,8 @@ struct vrms_verdict_loop {
 	enum vrms_verdict_policy policy;
 	const struct vrms_clock *clock;
 	struct vrms_verdict_pacemaker pacemaker;
-	struct vrms_verdict_teller *journal;
-	struct vrms_fence_race *race; /* has the last word after each DONE of the verdict */
+	struct vrms_verdict_events *journal;
+	struct vrms_race_client *race; /* has the last word after each DONE of the verdict */
 	struct vrms_sensors *sensors;
 	/* This is vrms_sensors_observe(), except in tests. */
 	const struct vrms_observation *(*observe)(struct vrms_sensors *sensors, int64_t wait_ms);

@@ -15,15 +15,16 @@ static json_t *describe_hosts(const struct vrms_cib *cib)
 
 		json_array_append_new(states,
 				      json_pack("[b, b, b, b, b]", node->is_online,
-						node->is_standby, node->is_ill, node->is_leaving,
+						node->is_standby, node->is_unhealthy,
+						node->is_leaving,
 						vrms_xml_has(node->state, "expected", "member")));
 	}
 	return states;
 }
 
-void vrms_cib_news_each(const struct vrms_cib *cib, json_t *known,
-			void (*take)(void *context, const char *host, const char *resource),
-			void *context)
+void vrms_cib_changes_each(const struct vrms_cib *cib, json_t *known,
+			   void (*take)(void *context, const char *host, const char *resource),
+			   void *context)
 {
 	json_t *states = describe_hosts(cib), *places = json_object();
 	const json_t *before = json_object_get(known, "places");

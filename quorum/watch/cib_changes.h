@@ -16,8 +16,8 @@
  *
  * known: the caller's memory, an empty object at first.
  */
-void vrms_cib_news_each(const struct vrms_cib *cib, json_t *known,
-			void (*take)(void *context, const char *host, const char *resource),
-			void *context);
+void vrms_cib_changes_each(const struct vrms_cib *cib, json_t *known,
+			   void (*take)(void *context, const char *host, const char *resource),
+			   void *context);
 
 #endif

@@ -15,19 +15,20 @@ struct scan {
 	json_t *waits;
 };
 
-static void send_event(const struct scan *scan, struct vrms_vm_word word, const char *host,
+static void send_event(const struct scan *scan, struct vrms_vm_message word, const char *host,
 		       const char *resource)
 {
 	snprintf(word.domain, sizeof(word.domain), "%s", host);
 	snprintf(word.resource.id, sizeof(word.resource.id), "%s", resource);
-	(void)vrms_vm_line_send(scan->fd, &word);
+	(void)vrms_vm_socket_send(scan->fd, &word);
 }
 
 static void send_loss(void *context, const char *host, const char *resource)
 {
 	const struct scan *scan = context;
 
-	send_event(scan, (struct vrms_vm_word){.kind = VRMS_VM_WORD_DISPLACED}, host, resource);
+	send_event(scan, (struct vrms_vm_message){.kind = VRMS_VM_MESSAGE_DISPLACED}, host,
+		   resource);
 	if (resource[0] == '\0') {
 		vrms_cib_waits_add(scan->cib, host, scan->waits);
 	}
@@ -35,7 +36,7 @@ static void send_loss(void *context, const char *host, const char *resource)
 
 static void send_ended_action(void *context, const json_t *wait)
 {
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_ACTION_ENDED};
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_ACTION_ENDED};
 
 	snprintf(word.text, sizeof(word.text), "%s %s", vrms_field_text(wait, "operation"),
 		 vrms_field_text(wait, "node"));
@@ -46,7 +47,7 @@ void vrms_cib_events_send_losses(int fd, const xmlNode *tree, json_t *online, js
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	if (vrms_cib_look(tree, "CIB", &cib, NULL) < 0) {
+	if (vrms_cib_from_tree(tree, "CIB", &cib, NULL) < 0) {
 		return;
 	}
 	struct scan scan = {fd, cib, waits};
@@ -57,10 +58,11 @@ void vrms_cib_events_send_losses(int fd, const xmlNode *tree, json_t *online, js
 
 static void send_change(void *context, const char *host, const char *resource)
 {
-	send_event(context, (struct vrms_vm_word){.kind = VRMS_VM_WORD_NEWS}, host, resource);
+	send_event(context, (struct vrms_vm_message){.kind = VRMS_VM_MESSAGE_CHANGED}, host,
+		   resource);
 }
 
 void vrms_cib_events_send_changes(int fd, const struct vrms_cib *cib, json_t *known)
 {
-	vrms_cib_news_each(cib, known, send_change, &(struct scan){.fd = fd});
+	vrms_cib_changes_each(cib, known, send_change, &(struct scan){.fd = fd});
 }

@@ -48,7 +48,7 @@ int vrms_cib_vms_each(const xmlNode *root, const char *node,
 		      void (*take)(void *context, const struct vrms_cib_vm *vm), void *context)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_look(root, "CIB", &cib, NULL);
+	int rc = vrms_cib_from_tree(root, "CIB", &cib, NULL);
 	int here = rc < 0 ? VRMS_CIB_NONE : vrms_cib_find_node(cib, node);
 
 	for (int i = 0; rc == 0 && i < vrms_cib_resource_count(cib); i++) {

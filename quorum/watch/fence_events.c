@@ -24,7 +24,8 @@ static const char *or_nobody(const char *name)
 
 static void on_fence(stonith_t *fencer, stonith_event_t *event)
 {
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_FENCED, .yes = event->result == pcmk_ok};
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_FENCED,
+				       .yes = event->result == pcmk_ok};
 
 	(void)fencer;
 	word.is_unfencing = g_strcmp0(event->action, "on") == 0;
@@ -33,7 +34,7 @@ static void on_fence(stonith_t *fencer, stonith_event_t *event)
 		 event->action != NULL ? event->action : "fenced", or_nobody(event->executioner),
 		 or_nobody(event->client_origin), or_nobody(event->origin));
 	/* Fails only when vrmsd is gone, and then this process ends. */
-	(void)vrms_vm_line_send(line_fd, &word);
+	(void)vrms_vm_socket_send(line_fd, &word);
 }
 
 /* In the callback of a library that is still using it: taken apart at the next attempt. */

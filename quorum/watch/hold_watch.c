@@ -25,7 +25,7 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	bool has_holds = false;
 
-	if (root == NULL || vrms_cib_look(root, "CIB", &cib, NULL) < 0 ||
+	if (root == NULL || vrms_cib_from_tree(root, "CIB", &cib, NULL) < 0 ||
 	    vrms_cib_controller(cib) < 0 ||
 	    vrms_cib_controller(cib) != vrms_cib_find_node(cib, node)) {
 		return false;

@@ -10,17 +10,17 @@
 /* Any detail of the event. */
 enum { ANY = -1 };
 
-#define NOTE(words)                                        \
-	{                                                  \
-		VRMS_VM_WORD_NOTE, VRMS_REASON_NONE, words \
+#define NOTE(words)                                           \
+	{                                                     \
+		VRMS_VM_MESSAGE_NOTE, VRMS_REASON_NONE, words \
 	}
-#define IS(kind, words)                                      \
-	{                                                    \
-		VRMS_VM_WORD_##kind, VRMS_REASON_NONE, words \
+#define IS(kind, words)                                         \
+	{                                                       \
+		VRMS_VM_MESSAGE_##kind, VRMS_REASON_NONE, words \
 	}
-#define FAILED(why, words)                                         \
-	{                                                          \
-		VRMS_VM_WORD_EVIDENCE, VRMS_REASON_VM_##why, words \
+#define FAILED(why, words)                                            \
+	{                                                             \
+		VRMS_VM_MESSAGE_EVIDENCE, VRMS_REASON_VM_##why, words \
 	}
 
 /* Looked up from above: an event's special details stand before its ANY. */

@@ -11,7 +11,7 @@
 
 /* What one event says: kind is NOTE, RUNNING, EVIDENCE (with reason), MOVING or MOVED. */
 struct vrms_vm_sign {
-	enum vrms_vm_word_kind kind;
+	enum vrms_vm_message_kind kind;
 	enum vrms_reason reason;
 	const char *text; /* for the journal */
 };

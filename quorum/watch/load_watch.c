@@ -39,7 +39,7 @@ static void *run(void *uri)
 			continue; /* the thread for events says so */
 		}
 		json_auto_t *domains =
-		    vrms_census_domains(connection, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
+		    vrms_domain_stats_query(connection, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
 
 		if (domains == NULL) {
 			virConnectClose(VRMS_TAKE(connection));

@@ -47,13 +47,13 @@ struct vrms_pacemaker {
 	pcmk_ipc_api_t *controller;
 	char node[VRMS_VM_RESOURCE_MAX]; /* this one's name; "": not known yet */
 	bool is_retrying;
-	struct vrms_patience_cluster fencing; /* as vrmsd was told */
-	json_t *online;                       /* hosts: quorum/watch/cib_losses.h */
-	struct vrms_standing standing;        /* likewise */
-	GArray *rows;                         /* of struct row */
-	guint next;                           /* where the next resource is likely to be */
-	json_t *known;                        /* quorum/watch/cib_changes.h */
-	json_t *waits;                        /* quorum/watch/cib_waits.h */
+	struct vrms_preconditions_cluster fencing; /* as vrmsd was told */
+	json_t *online;                            /* hosts: quorum/watch/cib_losses.h */
+	struct vrms_host_policy host_policy;       /* likewise */
+	GArray *rows;                              /* of struct row */
+	guint next;                                /* where the next resource is likely to be */
+	json_t *known;                             /* quorum/watch/cib_changes.h */
+	json_t *waits;                             /* quorum/watch/cib_waits.h */
 	bool has_news;
 	bool is_watching_holds;
 };
@@ -64,9 +64,9 @@ static struct vrms_pacemaker *listener;
 static gboolean on_connect_time(void *context);
 
 static void put(struct vrms_pacemaker *pacemaker, const struct row *row,
-		enum vrms_vm_word_kind kind, bool yes, const char *text)
+		enum vrms_vm_message_kind kind, bool yes, const char *text)
 {
-	struct vrms_vm_word word = {.kind = kind, .yes = yes};
+	struct vrms_vm_message word = {.kind = kind, .yes = yes};
 
 	if (row != NULL) {
 		memcpy(word.domain, row->domain, sizeof(word.domain));
@@ -77,7 +77,7 @@ static void put(struct vrms_pacemaker *pacemaker, const struct row *row,
 	}
 	snprintf(word.text, sizeof(word.text), "%s", text);
 	/* Fails only when vrmsd is gone, and then this process ends. */
-	(void)vrms_vm_line_send(pacemaker->fd, &word);
+	(void)vrms_vm_socket_send(pacemaker->fd, &word);
 }
 
 /* ---- resources */
@@ -112,7 +112,7 @@ static void find_domain(struct vrms_pacemaker *pacemaker, struct row *row)
 	char domain[VRMS_FAULT_NAME_MAX];
 
 	if (read_domain(row->vm.config, domain, sizeof(domain), &row->has_volumes, &error) < 0) {
-		put(pacemaker, row, VRMS_VM_WORD_NOTE, false, error.text);
+		put(pacemaker, row, VRMS_VM_MESSAGE_NOTE, false, error.text);
 		return;
 	}
 	if (strcmp(domain, row->domain) != 0) {
@@ -148,7 +148,7 @@ static struct row *row_of(struct vrms_pacemaker *pacemaker, const char *id)
 static void tell(struct vrms_pacemaker *pacemaker, struct row *row)
 {
 	if (!row->is_told && row->domain[0] != '\0') {
-		put(pacemaker, row, VRMS_VM_WORD_RESOURCE, true, "");
+		put(pacemaker, row, VRMS_VM_MESSAGE_RESOURCE, true, "");
 		row->is_told = true;
 	}
 }
@@ -188,7 +188,7 @@ static void take_resource(void *context, const struct vrms_cib_vm *vm)
 	bool is_new_config = strcmp(row->vm.config, vm->config) != 0;
 	bool is_new_run = !row->vm.resource.is_meant && row->vm.call != vm->call;
 	/* A fence at the storage may come before its end (quorum/daemon/self_stop.h). */
-	bool is_first_start = pacemaker->standing.storage_hash != 0 && row->domain[0] == '\0' &&
+	bool is_first_start = pacemaker->host_policy.storage_hash != 0 && row->domain[0] == '\0' &&
 			      vm->resource.is_busy && !row->vm.resource.is_busy;
 
 	row->is_there = true;
@@ -207,15 +207,15 @@ static void take_resource(void *context, const struct vrms_cib_vm *vm)
 
 static void tell_fencing(struct vrms_pacemaker *pacemaker)
 {
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_FENCING};
-	const struct vrms_patience_cluster *old = &pacemaker->fencing;
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_FENCING};
+	const struct vrms_preconditions_cluster *old = &pacemaker->fencing;
 
 	vrms_cib_fencing_read(pacemaker->tree, pacemaker->node, &word.fencing);
 	if (!old->is_known || old->freezes != word.fencing.freezes ||
 	    old->asks_first != word.fencing.asks_first || old->grace_ms != word.fencing.grace_ms ||
 	    old->timeout_ms != word.fencing.timeout_ms) {
 		pacemaker->fencing = word.fencing;
-		(void)vrms_vm_line_send(pacemaker->fd, &word);
+		(void)vrms_vm_socket_send(pacemaker->fd, &word);
 	}
 }
 
@@ -226,7 +226,8 @@ static gboolean on_news_time(void *context)
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 	pacemaker->has_news = false;
-	if (pacemaker->tree != NULL && vrms_cib_look(pacemaker->tree, "CIB", &cib, NULL) == 0) {
+	if (pacemaker->tree != NULL &&
+	    vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) == 0) {
 		vrms_cib_events_send_changes(pacemaker->fd, cib, pacemaker->known);
 	}
 	return G_SOURCE_REMOVE;
@@ -249,37 +250,37 @@ static gboolean on_holds_time(void *context)
 
 static uint32_t keep_storage(const struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
 {
-	uint32_t old = pacemaker->standing.storage_hash;
+	uint32_t old = pacemaker->host_policy.storage_hash;
 
 	if (pacemaker->node[0] == '\0') {
 		return old;
 	}
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_standing_storage(cib, pacemaker->node);
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_host_policy_storage_input(cib, pacemaker->node);
 	uint32_t hash = text == NULL ? 0 : g_str_hash(text) | 1U << 31;
 
 	if (text != NULL && hash != old &&
-	    vrms_file_write(VRMS_STANDING_STORAGE_PATH, text, strlen(text), 0600, NULL) < 0) {
+	    vrms_file_write(VRMS_HOST_POLICY_STORAGE_PATH, text, strlen(text), 0600, NULL) < 0) {
 		return old; /* again at the next change */
 	}
 	return hash;
 }
 
-static void tell_standing(struct vrms_pacemaker *pacemaker)
+static void send_host_policy(struct vrms_pacemaker *pacemaker)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_STANDING};
-	struct vrms_standing *old = &pacemaker->standing, *now = &word.standing;
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_HOST_POLICY};
+	struct vrms_host_policy *old = &pacemaker->host_policy, *now = &word.host_policy;
 
-	if (vrms_cib_look(pacemaker->tree, "CIB", &cib, NULL) < 0) {
+	if (vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) < 0) {
 		return;
 	}
-	*now = vrms_standing_read(cib, pacemaker->node);
+	*now = vrms_host_policy_read(cib, pacemaker->node);
 	now->storage_hash = keep_storage(pacemaker, cib);
 	if (old->priority != now->priority || old->vm_count != now->vm_count ||
 	    old->watchdog_ms != now->watchdog_ms || old->resets_at_once != now->resets_at_once ||
 	    old->storage_hash != now->storage_hash) {
 		*old = *now;
-		(void)vrms_vm_line_send(pacemaker->fd, &word);
+		(void)vrms_vm_socket_send(pacemaker->fd, &word);
 	}
 }
 
@@ -299,7 +300,7 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 	tell_fencing(pacemaker);
 	vrms_cib_events_send_losses(pacemaker->fd, pacemaker->tree, pacemaker->online,
 				    pacemaker->waits);
-	tell_standing(pacemaker);
+	send_host_policy(pacemaker);
 	for (guint i = 0; i < pacemaker->rows->len; i++) {
 		row_at(pacemaker, i)->is_there = false;
 	}
@@ -349,7 +350,7 @@ static void lose(struct vrms_pacemaker *pacemaker, const char *what)
 		return;
 	}
 	pacemaker->is_retrying = true;
-	put(pacemaker, NULL, VRMS_VM_WORD_CLUSTER, false, what);
+	put(pacemaker, NULL, VRMS_VM_MESSAGE_CLUSTER, false, what);
 	g_timeout_add(RETRY_MS, on_connect_time, pacemaker);
 }
 
@@ -404,7 +405,7 @@ static void on_controller(pcmk_ipc_api_t *api, enum pcmk_ipc_event event, crm_ex
 		   reply->data.node_info.uname != NULL && pacemaker->node[0] == '\0') {
 		snprintf(pacemaker->node, sizeof(pacemaker->node), "%s",
 			 reply->data.node_info.uname);
-		put(pacemaker, NULL, VRMS_VM_WORD_CLUSTER, true, pacemaker->node);
+		put(pacemaker, NULL, VRMS_VM_MESSAGE_CLUSTER, true, pacemaker->node);
 		look_again(pacemaker);
 	}
 }
@@ -464,11 +465,11 @@ static gboolean on_connect_time(void *context)
 	}
 	/* What a watchdog asks of the token holds without a controller, too. */
 	if (pacemaker->is_signed_on && query(pacemaker) >= 0 && pacemaker->tree != NULL) {
-		tell_standing(pacemaker);
+		send_host_policy(pacemaker);
 	}
 	disconnect(pacemaker);
 	if (!pacemaker->is_retrying) {
-		put(pacemaker, NULL, VRMS_VM_WORD_CLUSTER, false, trouble);
+		put(pacemaker, NULL, VRMS_VM_MESSAGE_CLUSTER, false, trouble);
 		pacemaker->is_retrying = true;
 		g_timeout_add(RETRY_MS, on_connect_time, pacemaker);
 		return G_SOURCE_REMOVE;
@@ -527,7 +528,7 @@ static gboolean on_report(void *context)
 
 		snprintf(text, sizeof(text), "left to its monitor, which has on-fail=%s", on_fail);
 		row->incident = report->incident;
-		put(pacemaker, row, VRMS_VM_WORD_REPORTED, true, text);
+		put(pacemaker, row, VRMS_VM_MESSAGE_REPORTED, true, text);
 		return G_SOURCE_REMOVE;
 	}
 	int rc = row->incident == report->incident ? 0 : fail(pacemaker, &row->vm.resource);
@@ -541,7 +542,7 @@ static gboolean on_report(void *context)
 							    row->vm.resource.id);
 		}
 	}
-	put(pacemaker, row, VRMS_VM_WORD_REPORTED, rc == 0, rc == 0 ? "" : pcmk_rc_str(rc));
+	put(pacemaker, row, VRMS_VM_MESSAGE_REPORTED, rc == 0, rc == 0 ? "" : pcmk_rc_str(rc));
 	return G_SOURCE_REMOVE;
 }
 

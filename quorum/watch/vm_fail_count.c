@@ -14,8 +14,8 @@ struct vrms_fail_counts vrms_fail_counts_read(const xmlNode *root, const char *n
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct vrms_fail_counts counts = {0};
 	char reports[2 * VRMS_VM_RESOURCE_MAX], monitors[2 * VRMS_VM_RESOURCE_MAX];
-	int index = vrms_cib_look(root, "CIB", &cib, NULL) < 0 ? VRMS_CIB_NONE
-							       : vrms_cib_find_node(cib, node);
+	int index = vrms_cib_from_tree(root, "CIB", &cib, NULL) < 0 ? VRMS_CIB_NONE
+								    : vrms_cib_find_node(cib, node);
 	const xmlNode *attributes =
 	    index < 0 ? NULL
 		      : vrms_xml_child(vrms_cib_node(cib, index)->state, "transient_attributes");

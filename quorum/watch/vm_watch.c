@@ -36,15 +36,15 @@ struct watch {
 static void put_with(struct watch *watch, const char *domain, const struct vrms_vm_sign *sign,
 		     const struct vrms_qemu_process *process)
 {
-	struct vrms_vm_word word = {.kind = sign->kind,
-				    .reason = sign->reason,
-				    .process = *process};
+	struct vrms_vm_message word = {.kind = sign->kind,
+				       .reason = sign->reason,
+				       .process = *process};
 
 	if (strlen(domain) < sizeof(word.domain)) {
 		snprintf(word.domain, sizeof(word.domain), "%s", domain);
 		snprintf(word.text, sizeof(word.text), "%s", sign->text);
 		/* Fails only when vrmsd is gone, and then this process ends. */
-		(void)vrms_vm_line_send(watch->fd, &word);
+		(void)vrms_vm_socket_send(watch->fd, &word);
 	}
 }
 
@@ -78,7 +78,7 @@ static void want_process(struct watch *watch, const char *domain)
 static void put_process(struct watch *watch, const char *domain, const struct vrms_vm_sign *sign)
 {
 	struct vrms_qemu_process process = VRMS_QEMU_PROCESS_NONE;
-	const struct vrms_vm_sign none = {.kind = VRMS_VM_WORD_NOTE,
+	const struct vrms_vm_sign none = {.kind = VRMS_VM_MESSAGE_NOTE,
 					  .text =
 					      "libvirt says that it is active; it has no process"};
 	struct vrms_error error;
@@ -91,17 +91,17 @@ static void put_process(struct watch *watch, const char *domain, const struct vr
 	}
 }
 
-static void put_all(struct watch *watch, enum vrms_vm_word_kind kind, bool yes, const char *text)
+static void put_all(struct watch *watch, enum vrms_vm_message_kind kind, bool yes, const char *text)
 {
-	struct vrms_vm_word word = {.kind = kind, .yes = yes};
+	struct vrms_vm_message word = {.kind = kind, .yes = yes};
 
 	snprintf(word.text, sizeof(word.text), "%s", text);
-	(void)vrms_vm_line_send(watch->fd, &word);
+	(void)vrms_vm_socket_send(watch->fd, &word);
 }
 
 static void put_note(struct watch *watch, virDomainPtr domain, const char *text)
 {
-	const struct vrms_vm_sign note = {.kind = VRMS_VM_WORD_NOTE, .text = text};
+	const struct vrms_vm_sign note = {.kind = VRMS_VM_MESSAGE_NOTE, .text = text};
 
 	put(watch, virDomainGetName(domain), &note);
 }
@@ -113,10 +113,10 @@ static int on_lifecycle(virConnectPtr connection, virDomainPtr domain, int event
 
 	(void)connection;
 	put(context, virDomainGetName(domain), &sign);
-	if (sign.kind == VRMS_VM_WORD_RUNNING) {
+	if (sign.kind == VRMS_VM_MESSAGE_RUNNING) {
 		want_process(context, virDomainGetName(domain));
 	} else if ((event == VIR_DOMAIN_EVENT_SUSPENDED || event == VIR_DOMAIN_EVENT_CRASHED) &&
-		   sign.kind == VRMS_VM_WORD_NOTE) {
+		   sign.kind == VRMS_VM_MESSAGE_NOTE) {
 		/* A restarted libvirtd says no more than that; the state has the reason. */
 		want_list(context);
 	}
@@ -258,9 +258,9 @@ static bool boots_again(virDomainPtr domain, const struct vrms_vm_sign *sign)
 
 static void put_state(struct watch *watch, virDomainPtr domain)
 {
-	static const struct vrms_vm_sign rebooting = {.kind = VRMS_VM_WORD_MOVING,
+	static const struct vrms_vm_sign rebooting = {.kind = VRMS_VM_MESSAGE_MOVING,
 						      .text = "panicked; libvirt boots it again"};
-	static const struct vrms_vm_sign moving = {.kind = VRMS_VM_WORD_MOVING,
+	static const struct vrms_vm_sign moving = {.kind = VRMS_VM_MESSAGE_MOVING,
 						   .text = "found paused for a migration"};
 	int state, reason;
 
@@ -270,7 +270,7 @@ static void put_state(struct watch *watch, virDomainPtr domain)
 
 		if (boots_again(domain, &sign)) {
 			put(watch, virDomainGetName(domain), &rebooting);
-		} else if (sign.kind == VRMS_VM_WORD_LISTED) {
+		} else if (sign.kind == VRMS_VM_MESSAGE_LISTED) {
 			put_process(watch, virDomainGetName(domain), &sign);
 		} else {
 			put(watch, virDomainGetName(domain), &sign);
@@ -289,21 +289,21 @@ static int list(struct watch *watch, virConnectPtr connection)
 	if (count < 0) {
 		return -EIO;
 	}
-	put_all(watch, VRMS_VM_WORD_LIST_BEGIN, true, "");
+	put_all(watch, VRMS_VM_MESSAGE_LIST_BEGIN, true, "");
 	for (int i = 0; i < count; i++) {
 		put_state(watch, domains[i]);
 		virDomainFree(domains[i]);
 	}
 	free(domains);
 	/* A connection that broke in the middle proves no absence. */
-	put_all(watch, VRMS_VM_WORD_LIST_END, virConnectIsAlive(connection) == 1, "");
+	put_all(watch, VRMS_VM_MESSAGE_LIST_END, virConnectIsAlive(connection) == 1, "");
 	return 0;
 }
 
 /* With the mutex held and `started` not empty. */
 static void find_one(struct watch *watch)
 {
-	static const struct vrms_vm_sign sign = {.kind = VRMS_VM_WORD_PROCESS, .text = ""};
+	static const struct vrms_vm_sign sign = {.kind = VRMS_VM_MESSAGE_PROCESS, .text = ""};
 	char domain[VRMS_FAULT_NAME_MAX];
 
 	memcpy(domain, watch->started[0], sizeof(domain));
@@ -371,18 +371,18 @@ static void live_once(struct watch *watch)
 	virConnectPtr connection = vrms_libvirt_connect_reader(watch->uri);
 
 	if (connection == NULL) {
-		put_all(watch, VRMS_VM_WORD_LIBVIRT, false, virGetLastErrorMessage());
+		put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, false, virGetLastErrorMessage());
 		return;
 	}
 	if (register_all(watch, connection) < 0) {
-		put_all(watch, VRMS_VM_WORD_LIBVIRT, false, virGetLastErrorMessage());
+		put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, false, virGetLastErrorMessage());
 		disconnect(watch, connection);
 		return;
 	}
-	put_all(watch, VRMS_VM_WORD_LIBVIRT, true, watch->uri);
+	put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, true, watch->uri);
 	want_list(watch);
 	stay(watch, connection);
-	put_all(watch, VRMS_VM_WORD_LIBVIRT, false, "connection closed");
+	put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, false, "connection closed");
 	disconnect(watch, connection);
 }
 

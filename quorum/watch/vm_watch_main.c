@@ -24,14 +24,14 @@
 static gboolean on_word(gint fd, GIOCondition condition, gpointer context)
 {
 	struct vrms_pacemaker *pacemaker = context;
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 
 	(void)condition;
-	if (vrms_vm_line_receive(fd, &word) < 0) {
+	if (vrms_vm_socket_receive(fd, &word) < 0) {
 		/* vrmsd has ended.  No goodbyes: a thread may be waiting for a hung libvirtd. */
 		_exit(EXIT_SUCCESS);
 	}
-	if (word.kind == VRMS_VM_WORD_FAIL) {
+	if (word.kind == VRMS_VM_MESSAGE_FAIL) {
 		vrms_pacemaker_fail(pacemaker, word.domain, word.incident);
 	}
 	return G_SOURCE_CONTINUE;
@@ -74,13 +74,13 @@ static void start_for_people(const char *uri, struct vrms_pacemaker *pacemaker)
 static int start(const char *uri, struct vrms_error *error)
 {
 	struct vrms_pacemaker *pacemaker;
-	int rc = vrms_vm_watch_start(uri, VRMS_VM_LINE_FD, error);
+	int rc = vrms_vm_watch_start(uri, VRMS_VM_SOCKET_FD, error);
 
-	rc = rc < 0 ? rc : vrms_pacemaker_start(VRMS_VM_LINE_FD, &pacemaker, error);
+	rc = rc < 0 ? rc : vrms_pacemaker_start(VRMS_VM_SOCKET_FD, &pacemaker, error);
 	if (rc == 0) {
-		vrms_fencer_start(VRMS_VM_LINE_FD);
+		vrms_fencer_start(VRMS_VM_SOCKET_FD);
 		start_for_people(uri, pacemaker);
-		g_unix_fd_add(VRMS_VM_LINE_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
+		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
 	}
 	return rc;
 }

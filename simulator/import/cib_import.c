@@ -246,7 +246,7 @@ static int read_nodes(const struct import *import)
 						     .second = -1};
 		bool is_closed =
 		    from->is_online
-			? from->is_standby || from->is_leaving || from->is_ill
+			? from->is_standby || from->is_leaving || from->is_unhealthy
 			: vrms_cib_is_true(vrms_cib_node_attribute(import->cib, i, "standby"),
 					   false);
 

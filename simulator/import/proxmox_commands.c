@@ -95,7 +95,7 @@ static int read_stats(const struct vrms_sim_folder *folder, int64_t at_us, int v
 	for (const char *key = next_word(rest); rc == 0 && key[0] != '\0'; key = next_word(rest)) {
 		struct vrms_sim_size size = {.from_us = at_us, .vm = vm};
 
-		if (vrms_number_parse(next_word(rest), '.', &size.value) < 0) {
+		if (vrms_csv_number_parse(next_word(rest), '.', &size.value) < 0) {
 			return vrms_error_set(folder->error, -EINVAL, "no number follows \"%s\"",
 					      key);
 		}

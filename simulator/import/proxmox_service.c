@@ -29,7 +29,7 @@ int vrms_sim_proxmox_number(const json_t *object, const char *key, double *ret_n
 		return 0;
 	}
 	bool is_read = json_is_number(value) || json_is_boolean(value) ||
-		       vrms_number_parse(vrms_sim_proxmox_text(object, key), '.', &number) == 0;
+		       vrms_csv_number_parse(vrms_sim_proxmox_text(object, key), '.', &number) == 0;
 
 	if (!is_read || number < 0 || number > number_max) {
 		return vrms_error_set(error, -EINVAL, "%s is no number from 0 to %g", key,

@@ -6,7 +6,7 @@
 
 #include "common/file.h"
 
-struct vrms_sim_words vrms_sim_words_time(double us)
+struct vrms_sim_text vrms_sim_format_time(double us)
 {
 	static const struct {
 		double from_s, unit_s;
@@ -16,7 +16,7 @@ struct vrms_sim_words vrms_sim_words_time(double us)
 		     {180, 60, "min"},
 		     {1, 1, "s"},
 		     {0, 1e-3, "ms"}};
-	struct vrms_sim_words words;
+	struct vrms_sim_text words;
 	size_t row = 0;
 
 	while (row + 1 < VRMS_COUNT_OF(units) && us / 1e6 < units[row].from_s) {
@@ -29,7 +29,7 @@ struct vrms_sim_words vrms_sim_words_time(double us)
 	return words;
 }
 
-static void append(struct vrms_sim_words *words, const char *before, const char *text)
+static void append(struct vrms_sim_text *words, const char *before, const char *text)
 {
 	size_t used = strlen(words->text);
 
@@ -37,11 +37,11 @@ static void append(struct vrms_sim_words *words, const char *before, const char 
 		 text);
 }
 
-struct vrms_sim_words vrms_sim_words_step(const struct vrms_sim_scenario *scenario,
+struct vrms_sim_text vrms_sim_format_step(const struct vrms_sim_scenario *scenario,
 					  const struct vrms_sim_step *step, const char *before_node)
 {
 	const char *text = vrms_sim_step_text((enum vrms_sim_step_kind)step->kind);
-	struct vrms_sim_words words = {""};
+	struct vrms_sim_text words = {""};
 
 	if (step->kind == VRMS_SIM_STEP_MEMBERSHIP) {
 		snprintf(words.text, sizeof(words.text), "%s of %d", text, step->detail);
@@ -69,14 +69,15 @@ struct vrms_sim_words vrms_sim_words_step(const struct vrms_sim_scenario *scenar
 	return words;
 }
 
-struct vrms_sim_words vrms_sim_words_causes(const struct vrms_sim_downtime *account)
+struct vrms_sim_text vrms_sim_format_causes(const struct vrms_sim_downtime *account)
 {
-	struct vrms_sim_words words = {""};
+	struct vrms_sim_text words = {""};
 
 	for (int i = 0; i < VRMS_SIM_CAUSE_COUNT; i++) {
 		if (account->cause_us[i] > 0) {
 			append(&words, ", ", vrms_sim_cause_text((enum vrms_sim_cause)i));
-			append(&words, " ", vrms_sim_words_time((double)account->cause_us[i]).text);
+			append(&words, " ",
+			       vrms_sim_format_time((double)account->cause_us[i]).text);
 		}
 	}
 	return words;
@@ -121,7 +122,7 @@ int vrms_sim_downtime_worst(const struct vrms_sim_result *result, int *ret_vms, 
 	return count;
 }
 
-void vrms_sim_words_escape(FILE *out, const char *text)
+void vrms_sim_format_escape(FILE *out, const char *text)
 {
 	for (; *text != '\0'; text++) {
 		switch (*text) {
@@ -144,8 +145,8 @@ void vrms_sim_words_escape(FILE *out, const char *text)
 	}
 }
 
-int vrms_sim_words_save(const char *path, void (*put)(FILE *out, void *context), void *context,
-			struct vrms_error *error)
+int vrms_sim_save_output(const char *path, void (*put)(FILE *out, void *context), void *context,
+			 struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;

@@ -9,20 +9,20 @@
 
 #include "simulator/world/sim.h"
 
-struct vrms_sim_words {
+struct vrms_sim_text {
 	char text[256];
 };
 
 /* "340 ms", "12.3 s", "61 min", "5.2 h", "14 days" */
-struct vrms_sim_words vrms_sim_words_time(double us);
+struct vrms_sim_text vrms_sim_format_time(double us);
 
 /* "running vm1 on node2"; before_node: what stands between a VM and its node. */
-struct vrms_sim_words vrms_sim_words_step(const struct vrms_sim_scenario *scenario,
+struct vrms_sim_text vrms_sim_format_step(const struct vrms_sim_scenario *scenario,
 					  const struct vrms_sim_step *step,
 					  const char *before_node);
 
 /* "host lost 8 s, no quorum 60 min" */
-struct vrms_sim_words vrms_sim_words_causes(const struct vrms_sim_downtime *account);
+struct vrms_sim_text vrms_sim_format_causes(const struct vrms_sim_downtime *account);
 
 /* The accounts of all VMs as one. */
 struct vrms_sim_downtime vrms_sim_downtime_sum(const struct vrms_sim_result *result);
@@ -31,10 +31,10 @@ struct vrms_sim_downtime vrms_sim_downtime_sum(const struct vrms_sim_result *res
 int vrms_sim_downtime_worst(const struct vrms_sim_result *result, int *ret_vms, int most);
 
 /* Names come from users: what HTML and XML would take for their own is written otherwise. */
-void vrms_sim_words_escape(FILE *out, const char *text);
+void vrms_sim_format_escape(FILE *out, const char *text);
 
 /* Writes a file of what put() prints, whole or not at all.  -errno. */
-VRMS_MUST_CHECK int vrms_sim_words_save(const char *path, void (*put)(FILE *out, void *context),
-					void *context, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_sim_save_output(const char *path, void (*put)(FILE *out, void *context),
+					 void *context, struct vrms_error *error);
 
 #endif

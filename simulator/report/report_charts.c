@@ -50,10 +50,11 @@ static void put_split(const struct vrms_sim_page *page, const char *label,
 					 page->scenario->settings.vm_boot_us};
 	int64_t whole_us = failure->running_us - failure->at_us + parts_us[PARTS - 1];
 
-	fprintf(page->out, "<p>%s: <b>%s</b>, ", label, vrms_sim_words_time((double)whole_us).text);
-	vrms_sim_words_escape(page->out, page->scenario->node[failure->node].name);
+	fprintf(page->out, "<p>%s: <b>%s</b>, ", label,
+		vrms_sim_format_time((double)whole_us).text);
+	vrms_sim_format_escape(page->out, page->scenario->node[failure->node].name);
 	fprintf(page->out, " lost at %s</p><div role=\"img\" aria-label=\"split of an outage\">",
-		vrms_sim_words_time((double)failure->at_us).text);
+		vrms_sim_format_time((double)failure->at_us).text);
 	vrms_sim_page_bar(page->out, parts_us, PARTS, whole_us, 24);
 	vrms_sim_page_axis(page->out, (double)whole_us, "time since the fault");
 	fputs("</div>\n", page->out);
@@ -149,7 +150,7 @@ void vrms_sim_page_detection(const struct vrms_sim_page *page)
 	fprintf(page->out,
 		"<section><h2>How soon a lost host is noticed</h2><p class=\"dim\">Number of "
 		"failures, in steps of %s.</p>\n",
-		vrms_sim_words_time(whole_us / BINS).text);
+		vrms_sim_format_time(whole_us / BINS).text);
 	double top = open_plot(page->out, "detection latency", 0, most, 1);
 
 	for (int i = 0; i < BINS; i++) {

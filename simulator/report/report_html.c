@@ -16,7 +16,7 @@ static void put_paths(const struct vrms_sim_page *page)
 {
 	for (int i = 0; i < page->inputs->count; i++) {
 		fputs(i > 0 ? ", " : "", page->out);
-		vrms_sim_words_escape(page->out, page->inputs->paths[i]);
+		vrms_sim_format_escape(page->out, page->inputs->paths[i]);
 	}
 }
 
@@ -34,7 +34,7 @@ static void put_head(const struct vrms_sim_page *page)
 	fprintf(page->out, "<h1>%d host%s, %d VM%s, %s</h1><p class=\"dim\">Simulated from <code>",
 		result->node_count, result->node_count == 1 ? "" : "s", result->vm_count,
 		result->vm_count == 1 ? "" : "s",
-		vrms_sim_words_time((double)result->simulated_us).text);
+		vrms_sim_format_time((double)result->simulated_us).text);
 	put_paths(page);
 	fprintf(page->out, "</code> with seed %" PRId64 ". <a href=\"#input\">Settings%s</a></p>\n",
 		page->scenario->settings.seed,
@@ -72,13 +72,13 @@ static void put_news(const struct vrms_sim_page *page)
 	}
 }
 
-static const struct vrms_sim_words none = {"none seen"};
+static const struct vrms_sim_text none = {"none seen"};
 
-static struct vrms_sim_words quantile(const json_t *row, const char *key)
+static struct vrms_sim_text quantile(const json_t *row, const char *key)
 {
 	return json_integer_value(json_object_get(row, "count")) == 0
 		   ? none
-		   : vrms_sim_words_time(json_number_value(json_object_get(row, key)) * 1000);
+		   : vrms_sim_format_time(json_number_value(json_object_get(row, key)) * 1000);
 }
 
 static void put_tile(FILE *out, const char *value, const char *label)
@@ -105,7 +105,7 @@ static void put_tiles(const struct vrms_sim_page *page)
 	snprintf(text, sizeof(text), "%.4f %%", floor(page->result->availability * 1e6) / 1e4);
 	put_tile(out, page->result->vm_count > 0 ? text : "no VMs", "availability");
 	put_tile(out,
-		 sum.outages > 0 ? vrms_sim_words_time((double)sum.longest_us).text : none.text,
+		 sum.outages > 0 ? vrms_sim_format_time((double)sum.longest_us).text : none.text,
 		 "longest outage of a VM");
 	put_tile(out, quantile(json_object_get(page->figures, "detect"), "p50_ms").text,
 		 "host lost: noticed, median");
@@ -181,7 +181,7 @@ static void put_device(FILE *out, const struct vrms_sim_device *device)
 	const struct vrms_param *table = vrms_sim_device_table(&count);
 
 	fputs("<p>Fence device <code>", out);
-	vrms_sim_words_escape(out, device->name);
+	vrms_sim_format_escape(out, device->name);
 	for (size_t i = 0; i < count; i++) {
 		char value[64];
 
@@ -203,10 +203,10 @@ static void put_input(const struct vrms_sim_page *page)
 		"</code>: %zu faults and repairs, %d VMs with rules. The configured token, with "
 		"its coefficient, is %s.</p>\n",
 		scenario->fault_count, scenario->ruled_count,
-		vrms_sim_words_time((double)token_us).text);
+		vrms_sim_format_time((double)token_us).text);
 	for (int i = 0; i < scenario->note_count; i++) {
 		fputs("<p class=\"news\">", out);
-		vrms_sim_words_escape(out, scenario->note[i]);
+		vrms_sim_format_escape(out, scenario->note[i]);
 		fputs("</p>\n", out);
 	}
 	put_settings(page, true);
@@ -246,5 +246,5 @@ int vrms_sim_report_html(const char *path, const struct vrms_sim_inputs *inputs,
 				     .result = result,
 				     .figures = figures};
 
-	return vrms_sim_words_save(path, put_page, &page, error);
+	return vrms_sim_save_output(path, put_page, &page, error);
 }

@@ -36,16 +36,17 @@ static void put_group(const struct vrms_sim_page *page, size_t first, size_t end
 	fprintf(out, "<summary>%.3f s: ", (double)head->at_us / 1e6);
 	if (head->kind == VRMS_SIM_STEP_FAULT) {
 		fprintf(out, "%s of ", vrms_sim_fault_word((enum vrms_sim_fault_kind)head->fault));
-		vrms_sim_words_escape(out, page->scenario->node[head->node].name);
+		vrms_sim_format_escape(out, page->scenario->node[head->node].name);
 	} else {
-		vrms_sim_words_escape(out, vrms_sim_words_step(page->scenario, head, " on ").text);
+		vrms_sim_format_escape(out,
+				       vrms_sim_format_step(page->scenario, head, " on ").text);
 	}
 	fputs("</summary><table class=\"keyed\">\n", out);
 	for (size_t i = first + 1; i < end; i++) {
 		fprintf(out, "<tr><td>+%.3f s</td><td>",
 			(double)(step[i].at_us - head->at_us) / 1e6);
-		vrms_sim_words_escape(out,
-				      vrms_sim_words_step(page->scenario, &step[i], " on ").text);
+		vrms_sim_format_escape(out,
+				       vrms_sim_format_step(page->scenario, &step[i], " on ").text);
 		fputs("</td></tr>\n", out);
 	}
 	if (end == first + 1) {
@@ -81,7 +82,7 @@ void vrms_sim_page_steps(const struct vrms_sim_page *page)
 		fprintf(page->out,
 			"<p class=\"news\">The %" PRId64
 			" steps after %s are left out here. --json with --rows lists them.</p>\n",
-			left_out, vrms_sim_words_time((double)record->step[at - 1].at_us).text);
+			left_out, vrms_sim_format_time((double)record->step[at - 1].at_us).text);
 	}
 	fputs("</section>\n", page->out);
 }

@@ -53,16 +53,16 @@ static void print_downtime(FILE *out, const struct vrms_sim_scenario *scenario,
 	fprintf(out, "  VMs out of service %.1f s, availability %.6f, migrations %" PRId64 "\n",
 		result->vm_lost_s, result->availability, record->migrations);
 	if (sum.lost_us > 0) {
-		fprintf(out, "    %s; most of all:\n", vrms_sim_words_causes(&sum).text);
+		fprintf(out, "    %s; most of all:\n", vrms_sim_format_causes(&sum).text);
 	}
 	for (int i = 0; i < count && record->downtime[vms[i]].lost_us > 0; i++) {
 		fprintf(out, "    %s: %s\n", scenario->vm[vms[i]].name,
-			vrms_sim_words_causes(&record->downtime[vms[i]]).text);
+			vrms_sim_format_causes(&record->downtime[vms[i]]).text);
 	}
 	if (record->unfinished > 0) {
 		fprintf(out, "  STILL DOWN at the end: %" PRId64 " of the VMs, for up to %s\n",
 			record->unfinished,
-			vrms_sim_words_time((double)record->unfinished_us).text);
+			vrms_sim_format_time((double)record->unfinished_us).text);
 	}
 	if (record->refused_moves > 0) {
 		fprintf(out, "  refused requests to migrate or relocate: %" PRId64 "\n",
@@ -90,7 +90,7 @@ static void print_failures(FILE *out, const struct vrms_sim_scenario *scenario,
 		}
 		if (shown > 0) {
 			fprintf(out, "  %+12.3f s  %s\n", (double)(step->at_us - from_us) / 1e6,
-				vrms_sim_words_step(scenario, step, " ").text);
+				vrms_sim_format_step(scenario, step, " ").text);
 		}
 	}
 	int64_t left_out = (int64_t)(record->step_count - i) + record->steps_left_out;

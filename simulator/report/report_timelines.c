@@ -82,7 +82,7 @@ static int64_t put_limits(const struct vrms_sim_page *page, const struct timelin
 	fprintf(page->out,
 		"<p class=\"dim\">Pale green: in service. A low mark: for less than half of a "
 		"slice of %s.",
-		vrms_sim_words_time((double)until_us / SLICES).text);
+		vrms_sim_format_time((double)until_us / SLICES).text);
 	if (timeline->row_count < timeline->count) {
 		fprintf(
 		    page->out,
@@ -100,7 +100,7 @@ static int64_t put_limits(const struct vrms_sim_page *page, const struct timelin
 		fprintf(page->out,
 			"<p class=\"news\">Outages that begin after %s are left out of this "
 			"drawing, not out of the figures. A larger --rows draws them.</p>\n",
-			vrms_sim_words_time((double)until_us).text);
+			vrms_sim_format_time((double)until_us).text);
 	}
 	return until_us;
 }
@@ -118,9 +118,9 @@ static void put_timeline(const struct vrms_sim_page *page, const struct timeline
 						      : page->scenario->vm[row].name;
 
 		fputs("<div title=\"", out);
-		vrms_sim_words_escape(out, name);
+		vrms_sim_format_escape(out, name);
 		fputs("\">", out);
-		vrms_sim_words_escape(out, name);
+		vrms_sim_format_escape(out, name);
 		fputs("</div>\n", out);
 	}
 	fprintf(out,
@@ -199,13 +199,13 @@ static void put_account(const struct vrms_sim_page *page, int vm, int64_t most_u
 	const struct vrms_sim_downtime *account = &page->result->record.downtime[vm];
 
 	fputs("<tr><td>", page->out);
-	vrms_sim_words_escape(page->out, page->scenario->vm[vm].name);
+	vrms_sim_format_escape(page->out, page->scenario->vm[vm].name);
 	fprintf(page->out,
 		"</td><td><b>%s</b> in %" PRId64 " outage%s%s <span class=\"dim\">(%s)</span>",
-		vrms_sim_words_time((double)account->lost_us).text, account->outages,
+		vrms_sim_format_time((double)account->lost_us).text, account->outages,
 		account->outages == 1 ? "" : "s",
 		account->is_down ? ", <b class=\"bad\">still down</b>" : "",
-		vrms_sim_words_causes(account).text);
+		vrms_sim_format_causes(account).text);
 	vrms_sim_page_bar(page->out, account->cause_us, VRMS_SIM_CAUSE_COUNT, most_us, 7);
 	fputs("</td></tr>\n", page->out);
 }

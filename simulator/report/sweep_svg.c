@@ -66,7 +66,7 @@ static double y_of(const struct picture *picture, double rate)
 static void put_text(FILE *out, double x, double y, const char *anchor, const char *text)
 {
 	fprintf(out, "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\">", x, y, anchor);
-	vrms_sim_words_escape(out, text);
+	vrms_sim_format_escape(out, text);
 	fputs("</text>\n", out);
 }
 
@@ -123,12 +123,12 @@ static void put_rivals(const struct picture *picture)
 }
 
 /* The cell's label without its token; ret_token: that, as it was written, or the one in force. */
-static struct vrms_sim_words series_of(const struct vrms_sim_cell *cell, char ret_token[48])
+static struct vrms_sim_text series_of(const struct vrms_sim_cell *cell, char ret_token[48])
 {
-	struct vrms_sim_words others = {""};
+	struct vrms_sim_text others = {""};
 	size_t used = 0;
 
-	snprintf(ret_token, 48, "%.32s", vrms_sim_words_time(cell->token_ms * 1000).text);
+	snprintf(ret_token, 48, "%.32s", vrms_sim_format_time(cell->token_ms * 1000).text);
 	for (const char *at = cell->label; *at != '\0';) {
 		size_t length = strcspn(at, " "), whole = length + (at[length] == ' ');
 
@@ -164,7 +164,7 @@ static bool begins_series(const struct picture *picture, int index)
 static void put_mark(FILE *out, double x, double y, size_t series, const char *title)
 {
 	fprintf(out, "<g transform=\"translate(%.1f %.1f)\"><title>", x, y);
-	vrms_sim_words_escape(out, title);
+	vrms_sim_format_escape(out, title);
 	fprintf(out, "</title>%s fill-opacity=\"0\" stroke=\"%s\" stroke-width=\"2\"/></g>\n",
 		shapes[series % VRMS_COUNT_OF(shapes)], colours[series % VRMS_COUNT_OF(colours)]);
 }
@@ -333,5 +333,5 @@ int vrms_sim_sweep_svg(const char *path, const struct vrms_sim_inputs *inputs,
 		widen(&picture.rates, cells[i].mistakes_per_node_year);
 		widen(&picture.rates, cells[i].needless_per_node_year);
 	}
-	return vrms_sim_words_save(path, put_picture, &picture, error);
+	return vrms_sim_save_output(path, put_picture, &picture, error);
 }

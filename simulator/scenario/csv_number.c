@@ -78,7 +78,7 @@ static char decimal_of(const struct shape *shape)
 	return shape->behind != 3 || shape->is_plain_head || shape->groups > 0 ? shape->last : 0;
 }
 
-char vrms_number_decimal(const char *text)
+char vrms_csv_number_decimal(const char *text)
 {
 	struct shape shape;
 
@@ -102,7 +102,7 @@ static int read_plain(const char *text, char decimal, double *ret_number)
 	return *end == '\0' && end != plain ? 0 : -EINVAL;
 }
 
-int vrms_number_parse(const char *text, char decimal, double *ret_number)
+int vrms_csv_number_parse(const char *text, char decimal, double *ret_number)
 {
 	struct shape shape;
 	char *end;

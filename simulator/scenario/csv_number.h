@@ -14,9 +14,9 @@
  * decimal: ',' or '.' when it is known which of them separates the fraction, else 0.
  * Returns 0; -EINVAL: it is no number; -EDOM: "1,234" may be two numbers.
  */
-VRMS_MUST_CHECK int vrms_number_parse(const char *text, char decimal, double *ret_number);
+VRMS_MUST_CHECK int vrms_csv_number_parse(const char *text, char decimal, double *ret_number);
 
 /* Which sign separates the fraction, ',' or '.'; 0: this text does not show it. */
-char vrms_number_decimal(const char *text);
+char vrms_csv_number_decimal(const char *text);
 
 #endif

@@ -10,14 +10,14 @@
 /* A quoted cell of more lines is one whose second quotation mark was forgotten. */
 enum { QUOTED_LINES_MAX = 50 };
 
-void vrms_row_done(struct vrms_row *row)
+void vrms_csv_row_done(struct vrms_csv_row *row)
 {
 	free(row->text);
 	free(row->cell);
-	*row = (struct vrms_row){0};
+	*row = (struct vrms_csv_row){0};
 }
 
-static bool reserve(struct vrms_row *row, size_t more)
+static bool reserve(struct vrms_csv_row *row, size_t more)
 {
 	size_t capacity = 2 * (row->used + more);
 	char *grown;
@@ -40,7 +40,7 @@ static size_t line_length(const char *text)
 
 /* What stands between quotation marks, two of which are one; may go on over lines.
  * Returns 0, -EINVAL when it does not end, or -ENOMEM. */
-static int take_quoted(struct vrms_row *row, const char **cursor)
+static int take_quoted(struct vrms_csv_row *row, const char **cursor)
 {
 	const char *at = *cursor + 1;
 
@@ -65,7 +65,7 @@ static bool is_ink(char sign)
 }
 
 /* Ends the cell that began at `first`; nearly none has blanks around it. */
-static void end_cell(struct vrms_row *row, size_t first)
+static void end_cell(struct vrms_csv_row *row, size_t first)
 {
 	char *cell = row->text + first;
 	bool is_plain = row->used == first || (is_ink(cell[0]) && is_ink(row->text[row->used - 1]));
@@ -76,7 +76,7 @@ static void end_cell(struct vrms_row *row, size_t first)
 }
 
 /* One cell, and what separates it from the next. */
-static int take_cell(struct vrms_row *row, const char **cursor)
+static int take_cell(struct vrms_csv_row *row, const char **cursor)
 {
 	const char *at = *cursor;
 	size_t first = row->used, blank;
@@ -99,7 +99,7 @@ static int take_cell(struct vrms_row *row, const char **cursor)
 	return 0;
 }
 
-static bool reserve_cell(struct vrms_row *row)
+static bool reserve_cell(struct vrms_csv_row *row)
 {
 	int capacity = row->cell_capacity == 0 ? 32 : 2 * row->cell_capacity;
 	size_t *grown;
@@ -115,7 +115,7 @@ static bool reserve_cell(struct vrms_row *row)
 	return grown != NULL;
 }
 
-int vrms_row_next(struct vrms_row *row)
+int vrms_csv_row_next(struct vrms_csv_row *row)
 {
 	const char *at = row->next;
 	int rc;
@@ -141,16 +141,16 @@ int vrms_row_next(struct vrms_row *row)
 	return rc < 0 ? rc : 1;
 }
 
-const char *vrms_row_cell(const struct vrms_row *row, int cell)
+const char *vrms_csv_row_cell(const struct vrms_csv_row *row, int cell)
 {
 	return cell < row->cell_count ? row->text + row->cell[cell] : "";
 }
 
-int vrms_row_count_filled(const struct vrms_row *row)
+int vrms_csv_row_count_filled(const struct vrms_csv_row *row)
 {
 	int count = row->cell_count;
 
-	while (count > 0 && *vrms_row_cell(row, count - 1) == '\0') {
+	while (count > 0 && *vrms_csv_row_cell(row, count - 1) == '\0') {
 		count--;
 	}
 	return count;

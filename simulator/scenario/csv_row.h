@@ -12,7 +12,7 @@
 #include "common/cleanup.h"
 
 /* Begin with {.next = text, .next_line = 1, .separator = ','}. */
-struct vrms_row {
+struct vrms_csv_row {
 	const char *begin, *next; /* the row at hand, and what follows it */
 	int line, next_line;
 	char separator;
@@ -24,13 +24,13 @@ struct vrms_row {
 
 /* Cuts the next row.  Returns 1, 0 at the end, -ENOMEM, or -EINVAL: a quotation mark has no second
  * one; the row after it begins at the next line. */
-VRMS_MUST_CHECK int vrms_row_next(struct vrms_row *row);
-void vrms_row_done(struct vrms_row *row);
+VRMS_MUST_CHECK int vrms_csv_row_next(struct vrms_csv_row *row);
+void vrms_csv_row_done(struct vrms_csv_row *row);
 
 /* Borrowed until the next row; "" when there are fewer. */
-const char *vrms_row_cell(const struct vrms_row *row, int cell);
+const char *vrms_csv_row_cell(const struct vrms_csv_row *row, int cell);
 
 /* How many cells there are up to the last that is not empty. */
-int vrms_row_count_filled(const struct vrms_row *row);
+int vrms_csv_row_count_filled(const struct vrms_csv_row *row);
 
 #endif

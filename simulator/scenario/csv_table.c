@@ -13,22 +13,22 @@
 /* The headings are looked for in so many rows. */
 enum { TITLE_ROWS_MAX = 20 };
 
-struct vrms_table {
-	struct vrms_row row;
+struct vrms_csv_table {
+	struct vrms_csv_row row;
 	bool is_decimal_known;
 	char decimal; /* 0: the file does not show it */
 	bool is_open;
 	int least; /* cells that a row must have */
-	int column[VRMS_TABLE_COLUMNS], column_count;
-	struct vrms_row heading;
+	int column[VRMS_CSV_TABLE_COLUMNS], column_count;
+	struct vrms_csv_row heading;
 	int heading_count;
 };
 
-void vrms_table_close(struct vrms_table *table)
+void vrms_csv_table_close(struct vrms_csv_table *table)
 {
 	if (table != NULL) {
-		vrms_row_done(&table->row);
-		vrms_row_done(&table->heading);
+		vrms_csv_row_done(&table->row);
+		vrms_csv_row_done(&table->heading);
 		free(table);
 	}
 }
@@ -49,9 +49,9 @@ static bool is_error(const char *text)
 }
 
 /* A lone word is a comment in any case: "#WRONG!". */
-static bool is_comment(const struct vrms_row *row)
+static bool is_comment(const struct vrms_csv_row *row)
 {
-	const char *first = vrms_row_cell(row, 0);
+	const char *first = vrms_csv_row_cell(row, 0);
 
 	return first[0] == '#' && (row->cell_count == 1 || !is_error(first));
 }
@@ -78,7 +78,7 @@ static bool is_same_heading(const char *one, const char *other)
 }
 
 /* Are these the headings of the form?  -EINVAL: one of them stands there twice. */
-static int match(struct vrms_table *table, const struct vrms_table_form *form,
+static int match(struct vrms_csv_table *table, const struct vrms_csv_table_form *form,
 		 struct vrms_error *error)
 {
 	table->least = 0;
@@ -87,7 +87,7 @@ static int match(struct vrms_table *table, const struct vrms_table_form *form,
 		int found = -1;
 
 		for (int cell = 0; cell < table->row.cell_count; cell++) {
-			if (!is_same_heading(vrms_row_cell(&table->row, cell),
+			if (!is_same_heading(vrms_csv_row_cell(&table->row, cell),
 					     form->column[table->column_count])) {
 				continue;
 			}
@@ -117,22 +117,23 @@ static char named_separator(const char *text)
 }
 
 /* Rows above the headings may be a title, but no data: sorting a file moves its headings. */
-static int check_above(const struct vrms_table *table, const char *text, struct vrms_error *error)
+static int check_above(const struct vrms_csv_table *table, const char *text,
+		       struct vrms_error *error)
 {
-	struct vrms_row row VRMS_CLEANUP(
-	    vrms_row_done) = {.next = text, .next_line = 1, .separator = table->row.separator};
+	struct vrms_csv_row row VRMS_CLEANUP(
+	    vrms_csv_row_done) = {.next = text, .next_line = 1, .separator = table->row.separator};
 	int rc;
 
-	while ((rc = vrms_row_next(&row)) != 0 && row.begin < table->heading.begin) {
+	while ((rc = vrms_csv_row_next(&row)) != 0 && row.begin < table->heading.begin) {
 		bool has_number = false;
 		int filled = 0;
 		double number;
 
 		for (int cell = 0; rc == 1 && cell < row.cell_count; cell++) {
-			const char *value = vrms_row_cell(&row, cell);
+			const char *value = vrms_csv_row_cell(&row, cell);
 
 			filled += *value != '\0';
-			has_number |= vrms_number_parse(value, '.', &number) == 0;
+			has_number |= vrms_csv_number_parse(value, '.', &number) == 0;
 		}
 		if (filled >= table->column_count && has_number && !is_comment(&row)) {
 			return vrms_error_set(error, -EINVAL,
@@ -143,15 +144,16 @@ static int check_above(const struct vrms_table *table, const char *text, struct 
 }
 
 /* Looks for headings among the first rows, as this separator cuts them. */
-static int look(struct vrms_table *table, const char *text, const struct vrms_table_form *forms,
-		size_t form_count, struct vrms_error *error)
+static int look(struct vrms_csv_table *table, const char *text,
+		const struct vrms_csv_table_form *forms, size_t form_count,
+		struct vrms_error *error)
 {
 	int rows = 0, rc;
 
 	table->row.next = text;
 	table->row.next_line = 1;
-	while (rows < TITLE_ROWS_MAX && (rc = vrms_row_next(&table->row)) != 0) {
-		rows += vrms_row_count_filled(&table->row) > 0;
+	while (rows < TITLE_ROWS_MAX && (rc = vrms_csv_row_next(&table->row)) != 0) {
+		rows += vrms_csv_row_count_filled(&table->row) > 0;
 		for (size_t i = 0; rc == 1 && table->row.cell_count > 1 && i < form_count; i++) {
 			int matches = match(table, &forms[i], error);
 
@@ -166,10 +168,12 @@ static int look(struct vrms_table *table, const char *text, const struct vrms_ta
 	return -ENOENT;
 }
 
-int vrms_table_open(const char *text, const struct vrms_table_form *forms, size_t form_count,
-		    struct vrms_table **ret_table, struct vrms_error *error)
+int vrms_csv_table_open(const char *text, const struct vrms_csv_table_form *forms,
+			size_t form_count, struct vrms_csv_table **ret_table,
+			struct vrms_error *error)
 {
-	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = calloc(1, sizeof(*table));
+	struct vrms_csv_table *table VRMS_CLEANUP(vrms_csv_table_closep) =
+	    calloc(1, sizeof(*table));
 	char named = named_separator(text);
 	const char all[] = {named != 0 ? named : ',', ';', '\t', '\0'};
 	int form = -ENOENT, rc = 0;
@@ -185,10 +189,10 @@ int vrms_table_open(const char *text, const struct vrms_table_form *forms, size_
 		return form;
 	}
 	table->heading = table->row;
-	table->heading_count = vrms_row_count_filled(&table->heading);
-	table->row = (struct vrms_row){.next = table->heading.next,
-				       .next_line = table->heading.next_line,
-				       .separator = table->heading.separator};
+	table->heading_count = vrms_csv_row_count_filled(&table->heading);
+	table->row = (struct vrms_csv_row){.next = table->heading.next,
+					   .next_line = table->heading.next_line,
+					   .separator = table->heading.separator};
 	rc = check_above(table, text, error);
 	if (rc < 0) {
 		return rc;
@@ -197,10 +201,10 @@ int vrms_table_open(const char *text, const struct vrms_table_form *forms, size_
 	return form;
 }
 
-int vrms_table_open_bare(const char *text, char separator, int least, struct vrms_table **ret_table,
-			 struct vrms_error *error)
+int vrms_csv_table_open_bare(const char *text, char separator, int least,
+			     struct vrms_csv_table **ret_table, struct vrms_error *error)
 {
-	struct vrms_table *table = calloc(1, sizeof(*table));
+	struct vrms_csv_table *table = calloc(1, sizeof(*table));
 
 	if (table == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -212,7 +216,7 @@ int vrms_table_open_bare(const char *text, char separator, int least, struct vrm
 	table->is_open = true;
 	table->is_decimal_known = true;
 	table->decimal = '.';
-	for (int i = 0; i < VRMS_TABLE_COLUMNS; i++) {
+	for (int i = 0; i < VRMS_CSV_TABLE_COLUMNS; i++) {
 		table->column[i] = i;
 	}
 	*ret_table = table;
@@ -220,7 +224,7 @@ int vrms_table_open_bare(const char *text, char separator, int least, struct vrm
 }
 
 /* Files that were joined have their headings again. */
-static bool is_heading_again(const struct vrms_table *table)
+static bool is_heading_again(const struct vrms_csv_table *table)
 {
 	const char *heading = table->heading.begin;
 	size_t length = heading == NULL ? 0 : strcspn(heading, "\n");
@@ -230,7 +234,7 @@ static bool is_heading_again(const struct vrms_table *table)
 }
 
 /* A last row of sums is no node and no VM.  Others may be called so: only the last row counts. */
-static bool is_total(const struct vrms_table *table)
+static bool is_total(const struct vrms_csv_table *table)
 {
 	static const char *const words[] = {"total",  "totals", "sum",  "grand total",
 					    "gesamt", "summe",  "suma", "somme"};
@@ -240,24 +244,24 @@ static bool is_total(const struct vrms_table *table)
 	if (rest[strspn(rest, " \t\n,;\"")] != '\0') {
 		return false;
 	}
-	while (cell < table->row.cell_count && *vrms_row_cell(&table->row, cell) == '\0') {
+	while (cell < table->row.cell_count && *vrms_csv_row_cell(&table->row, cell) == '\0') {
 		cell++;
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
-		if (strcasecmp(vrms_row_cell(&table->row, cell), words[i]) == 0) {
+		if (strcasecmp(vrms_csv_row_cell(&table->row, cell), words[i]) == 0) {
 			return true;
 		}
 	}
 	return false;
 }
 
-int vrms_table_next(struct vrms_table *table, struct vrms_error *error)
+int vrms_csv_table_next(struct vrms_csv_table *table, struct vrms_error *error)
 {
 	int rc, filled;
 
 	do {
-		rc = vrms_row_next(&table->row);
-		filled = rc == 1 ? vrms_row_count_filled(&table->row) : 0;
+		rc = vrms_csv_row_next(&table->row);
+		filled = rc == 1 ? vrms_csv_row_count_filled(&table->row) : 0;
 	} while (rc == 1 && (filled == 0 || is_comment(&table->row) || is_heading_again(table)));
 	if (rc == -ENOMEM) {
 		return vrms_error_set(error, rc, "out of memory");
@@ -279,29 +283,29 @@ int vrms_table_next(struct vrms_table *table, struct vrms_error *error)
 	return rc;
 }
 
-int vrms_table_line(const struct vrms_table *table)
+int vrms_table_line(const struct vrms_csv_table *table)
 {
 	return table->row.line;
 }
 
-int vrms_table_fail(const struct vrms_table *table, const char *path, int rc,
-		    struct vrms_error *error)
+int vrms_csv_table_fail(const struct vrms_csv_table *table, const char *path, int rc,
+			struct vrms_error *error)
 {
 	vrms_utf8_explain(error, rc, table->row.begin, true);
 	return vrms_error_wrap(error, rc, "%s:%d", path, table->row.line);
 }
 
-int vrms_table_heading_count(const struct vrms_table *table)
+int vrms_csv_table_heading_count(const struct vrms_csv_table *table)
 {
 	return table->heading_count;
 }
 
-const char *vrms_table_heading(const struct vrms_table *table, int cell)
+const char *vrms_csv_table_heading(const struct vrms_csv_table *table, int cell)
 {
-	return vrms_row_cell(&table->heading, cell);
+	return vrms_csv_row_cell(&table->heading, cell);
 }
 
-int vrms_table_cell_of(const struct vrms_table *table, int column)
+int vrms_table_cell_of(const struct vrms_csv_table *table, int column)
 {
 	return table->column[column];
 }
@@ -313,25 +317,26 @@ static int check_cell(const char *text, struct vrms_error *error)
 		   : 0;
 }
 
-int vrms_table_text(const struct vrms_table *table, int column, const char **ret_text,
-		    struct vrms_error *error)
+int vrms_csv_table_text(const struct vrms_csv_table *table, int column, const char **ret_text,
+			struct vrms_error *error)
 {
-	*ret_text = vrms_row_cell(&table->row, table->column[column]);
+	*ret_text = vrms_csv_row_cell(&table->row, table->column[column]);
 	return check_cell(*ret_text, error);
 }
 
 /* Which sign the numbers of the whole file have before their fraction; 0: it is not shown, or both
  * are there. */
-static char find_decimal(const struct vrms_table *table)
+static char find_decimal(const struct vrms_csv_table *table)
 {
-	struct vrms_row row VRMS_CLEANUP(vrms_row_done) = {.next = table->heading.begin,
-							   .next_line = 1,
-							   .separator = table->row.separator};
+	struct vrms_csv_row row VRMS_CLEANUP(vrms_csv_row_done) = {.next = table->heading.begin,
+								   .next_line = 1,
+								   .separator =
+								       table->row.separator};
 	bool points = false, commas = false;
 
-	while (vrms_row_next(&row) != 0) {
+	while (vrms_csv_row_next(&row) != 0) {
 		for (int cell = 0; cell < row.cell_count; cell++) {
-			char decimal = vrms_number_decimal(vrms_row_cell(&row, cell));
+			char decimal = vrms_csv_number_decimal(vrms_csv_row_cell(&row, cell));
 
 			points |= decimal == '.';
 			commas |= decimal == ',';
@@ -341,7 +346,7 @@ static char find_decimal(const struct vrms_table *table)
 }
 
 /* What is known of the sign before the fraction where a number has this one. */
-static char decimal_for(struct vrms_table *table, const char *text)
+static char decimal_for(struct vrms_csv_table *table, const char *text)
 {
 	bool has_comma = strchr(text, ',') != NULL;
 
@@ -358,13 +363,13 @@ static char decimal_for(struct vrms_table *table, const char *text)
 									       : table->decimal;
 }
 
-int vrms_table_cell_number(struct vrms_table *table, int cell, double minimum, double maximum,
-			   double *ret_number, struct vrms_error *error)
+int vrms_csv_table_cell_number(struct vrms_csv_table *table, int cell, double minimum,
+			       double maximum, double *ret_number, struct vrms_error *error)
 {
-	const char *text = vrms_row_cell(&table->row, cell);
+	const char *text = vrms_csv_row_cell(&table->row, cell);
 	char decimal = strpbrk(text, ".,") == NULL ? '.' : decimal_for(table, text);
 	double number = 0;
-	int rc = vrms_number_parse(text, decimal, &number);
+	int rc = vrms_csv_number_parse(text, decimal, &number);
 
 	if (rc == -EDOM) {
 		return vrms_error_set(error, -EINVAL,
@@ -380,9 +385,9 @@ int vrms_table_cell_number(struct vrms_table *table, int cell, double minimum, d
 	return 0;
 }
 
-int vrms_table_number(struct vrms_table *table, int column, double minimum, double maximum,
-		      double *ret_number, struct vrms_error *error)
+int vrms_csv_table_number(struct vrms_csv_table *table, int column, double minimum, double maximum,
+			  double *ret_number, struct vrms_error *error)
 {
-	return vrms_table_cell_number(table, table->column[column], minimum, maximum, ret_number,
-				      error);
+	return vrms_csv_table_cell_number(table, table->column[column], minimum, maximum,
+					  ret_number, error);
 }

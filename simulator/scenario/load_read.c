@@ -17,7 +17,7 @@ enum { ROW_VM };
 enum { SAMPLE_END, SAMPLE_VM, SAMPLE_DURATION, SAMPLE_MHZ };
 enum { MACHINE_VM, MACHINE_VCPU, MACHINE_MHZ, MACHINE_KB };
 
-static const struct vrms_table_form forms[] = {
+static const struct vrms_csv_table_form forms[] = {
     [FORM_ROWS] = {.column = {"vm", "t0"}},
     [FORM_SAMPLES] = {.column = {"end_s", "vm", "duration_s", "cpu_mhz"}, .is_open = true},
     [FORM_MACHINES] = {.column = {"vm", "vcpu", "cpu_capacity_mhz", "mem_kb"}, .is_open = true},
@@ -32,9 +32,9 @@ struct reader {
 
 bool vrms_sim_load_is(const char *text)
 {
-	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = NULL;
+	struct vrms_csv_table *table VRMS_CLEANUP(vrms_csv_table_closep) = NULL;
 
-	return vrms_table_open(text, forms, VRMS_COUNT_OF(forms), &table, NULL) != -ENOENT;
+	return vrms_csv_table_open(text, forms, VRMS_COUNT_OF(forms), &table, NULL) != -ENOENT;
 }
 
 /* "t300": the time of a column.  Others, "remarks" or the VM's name, have none. */
@@ -56,17 +56,17 @@ static int read_heading(const char *text, int64_t *ret_us, struct vrms_error *er
 	return 0;
 }
 
-static int read_headings(struct reader *reader, const struct vrms_table *table,
+static int read_headings(struct reader *reader, const struct vrms_csv_table *table,
 			 struct vrms_error *error)
 {
-	int count = vrms_table_heading_count(table), rc = 0;
+	int count = vrms_csv_table_heading_count(table), rc = 0;
 
 	reader->at_us = calloc((size_t)count, sizeof(*reader->at_us));
 	if (reader->at_us == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	for (int i = 0; i < count && rc == 0; i++) {
-		rc = read_heading(vrms_table_heading(table, i), &reader->at_us[i], error);
+		rc = read_heading(vrms_csv_table_heading(table, i), &reader->at_us[i], error);
 	}
 	return rc;
 }
@@ -82,19 +82,19 @@ static int add_point(struct reader *reader, int vm, int64_t at_us, double pct,
 }
 
 /* A VM by row: its name, then percent of its CPUs for each column. */
-static int read_loads(struct reader *reader, struct vrms_table *table, struct vrms_error *error)
+static int read_loads(struct reader *reader, struct vrms_csv_table *table, struct vrms_error *error)
 {
 	const char *name;
 	size_t before = reader->scenario->load_count;
-	int rc = vrms_table_text(table, ROW_VM, &name, error);
+	int rc = vrms_csv_table_text(table, ROW_VM, &name, error);
 	int vm = rc < 0 ? rc : vrms_sim_scenario_add_vm(reader->scenario, name, error);
 
 	rc = vm < 0 ? vm : 0;
-	for (int i = 0; rc == 0 && i < vrms_table_heading_count(table); i++) {
+	for (int i = 0; rc == 0 && i < vrms_csv_table_heading_count(table); i++) {
 		double pct = 0;
 
 		if (reader->at_us[i] >= 0) {
-			rc = vrms_table_cell_number(table, i, 0, 1000, &pct, error);
+			rc = vrms_csv_table_cell_number(table, i, 0, 1000, &pct, error);
 			rc = rc < 0 ? rc : add_point(reader, vm, reader->at_us[i], pct, error);
 		}
 	}
@@ -114,15 +114,17 @@ static int find_vm(struct reader *reader, const char *name)
 }
 
 /* end_s,vm,duration_s,cpu_mhz: the mean over the time that ends at end_s. */
-static int read_sample(struct reader *reader, struct vrms_table *table, struct vrms_error *error)
+static int read_sample(struct reader *reader, struct vrms_csv_table *table,
+		       struct vrms_error *error)
 {
 	double end_s = 0, duration_s = 0, mhz = 0;
 	const char *name;
-	int rc = vrms_table_number(table, SAMPLE_END, 0, 4e9, &end_s, error);
+	int rc = vrms_csv_table_number(table, SAMPLE_END, 0, 4e9, &end_s, error);
 
-	rc = rc < 0 ? rc : vrms_table_text(table, SAMPLE_VM, &name, error);
-	rc = rc < 0 ? rc : vrms_table_number(table, SAMPLE_DURATION, 0, end_s, &duration_s, error);
-	rc = rc < 0 ? rc : vrms_table_number(table, SAMPLE_MHZ, 0, 1e9, &mhz, error);
+	rc = rc < 0 ? rc : vrms_csv_table_text(table, SAMPLE_VM, &name, error);
+	rc = rc < 0 ? rc
+		    : vrms_csv_table_number(table, SAMPLE_DURATION, 0, end_s, &duration_s, error);
+	rc = rc < 0 ? rc : vrms_csv_table_number(table, SAMPLE_MHZ, 0, 1e9, &mhz, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -139,15 +141,16 @@ static int read_sample(struct reader *reader, struct vrms_table *table, struct v
 			 mhz / reader->scenario->vm[vm].capacity_mhz * 100, error);
 }
 
-static int read_machine(struct reader *reader, struct vrms_table *table, struct vrms_error *error)
+static int read_machine(struct reader *reader, struct vrms_csv_table *table,
+			struct vrms_error *error)
 {
 	const char *name;
 	double vcpu = 0, mhz = 0, kb = 0;
-	int rc = vrms_table_text(table, MACHINE_VM, &name, error);
+	int rc = vrms_csv_table_text(table, MACHINE_VM, &name, error);
 
-	rc = rc < 0 ? rc : vrms_table_number(table, MACHINE_VCPU, 1, 100000, &vcpu, error);
-	rc = rc < 0 ? rc : vrms_table_number(table, MACHINE_MHZ, 1, 1e9, &mhz, error);
-	rc = rc < 0 ? rc : vrms_table_number(table, MACHINE_KB, 1, 1e12, &kb, error);
+	rc = rc < 0 ? rc : vrms_csv_table_number(table, MACHINE_VCPU, 1, 100000, &vcpu, error);
+	rc = rc < 0 ? rc : vrms_csv_table_number(table, MACHINE_MHZ, 1, 1e9, &mhz, error);
+	rc = rc < 0 ? rc : vrms_csv_table_number(table, MACHINE_KB, 1, 1e12, &kb, error);
 
 	int vm = rc < 0 ? rc : vrms_sim_scenario_add_vm(reader->scenario, name, error);
 
@@ -160,7 +163,7 @@ static int read_machine(struct reader *reader, struct vrms_table *table, struct 
 	return 0;
 }
 
-static int read_row(void *context, struct vrms_table *table, struct vrms_error *error)
+static int read_row(void *context, struct vrms_csv_table *table, struct vrms_error *error)
 {
 	struct reader *reader = context;
 
@@ -177,11 +180,11 @@ static int read_row(void *context, struct vrms_table *table, struct vrms_error *
 int vrms_sim_load_read(struct vrms_sim_scenario *scenario, const char *text,
 		       const struct vrms_sim_trace_options *options, struct vrms_error *error)
 {
-	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = NULL;
+	struct vrms_csv_table *table VRMS_CLEANUP(vrms_csv_table_closep) = NULL;
 	struct reader reader = {.scenario = scenario};
 	int rc;
 
-	reader.form = vrms_table_open(text, forms, VRMS_COUNT_OF(forms), &table, error);
+	reader.form = vrms_csv_table_open(text, forms, VRMS_COUNT_OF(forms), &table, error);
 	rc = reader.form;
 	if (reader.form == FORM_ROWS) {
 		rc = read_headings(&reader, table, error);

@@ -3,16 +3,16 @@
 
 #include <errno.h>
 
-int vrms_sim_rows_read(struct vrms_sim_scenario *scenario, struct vrms_table *table,
+int vrms_sim_rows_read(struct vrms_sim_scenario *scenario, struct vrms_csv_table *table,
 		       const struct vrms_sim_trace_options *options, vrms_sim_row_reader *read,
 		       void *context, struct vrms_error *error)
 {
 	int rc;
 
-	while ((rc = vrms_table_next(table, error)) != 0) {
+	while ((rc = vrms_csv_table_next(table, error)) != 0) {
 		rc = rc < 0 ? rc : read(context, table, error);
 		if (rc < 0 && (rc == -ENOMEM || rc == -ENOSPC || !options->skip_bad)) {
-			return vrms_table_fail(table, options->path, rc, error);
+			return vrms_csv_table_fail(table, options->path, rc, error);
 		}
 		scenario->skipped_lines += rc < 0 ? 1 : 0;
 	}

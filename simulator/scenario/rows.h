@@ -9,10 +9,12 @@
 #include "simulator/scenario/reader.h"
 
 /* Takes in the row at hand.  0 or an error whose text does not name the place. */
-typedef int vrms_sim_row_reader(void *context, struct vrms_table *table, struct vrms_error *error);
+typedef int vrms_sim_row_reader(void *context, struct vrms_csv_table *table,
+				struct vrms_error *error);
 
 /* Reads all rows.  With options->skip_bad, broken ones are counted in scenario->skipped_lines. */
-VRMS_MUST_CHECK int vrms_sim_rows_read(struct vrms_sim_scenario *scenario, struct vrms_table *table,
+VRMS_MUST_CHECK int vrms_sim_rows_read(struct vrms_sim_scenario *scenario,
+				       struct vrms_csv_table *table,
 				       const struct vrms_sim_trace_options *options,
 				       vrms_sim_row_reader *read, void *context,
 				       struct vrms_error *error);

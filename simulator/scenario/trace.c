@@ -22,7 +22,7 @@ enum { OUTAGE_NODE, OUTAGE_DOWN, OUTAGE_UP };
 enum { LANL_SYSTEM, LANL_NODE, LANL_STARTED, LANL_FIXED };
 enum { FTA_NODE_ID = 2, FTA_NODE_NAME = 4, FTA_TYPE, FTA_START, FTA_STOP, FTA_COLUMNS };
 
-static const struct vrms_table_form forms[] = {
+static const struct vrms_csv_table_form forms[] = {
     [FORM_EVENTS] = {.column = {"time_s", "node", "event"}},
     [FORM_OUTAGES] = {.column = {"node", "down_s", "up_s"}, .is_open = true},
     [FORM_LANL] = {.column = {"System", "nodenumz", "Prob Started", "Prob Fixed"}, .is_open = true},
@@ -55,12 +55,12 @@ static bool is_fta(const char *text)
 }
 
 /* Returns the form, or -ENOENT: it is no trace. */
-static int open_table(const char *text, struct vrms_table **ret_table, struct vrms_error *error)
+static int open_table(const char *text, struct vrms_csv_table **ret_table, struct vrms_error *error)
 {
-	int form = vrms_table_open(text, forms, VRMS_COUNT_OF(forms), ret_table, error);
+	int form = vrms_csv_table_open(text, forms, VRMS_COUNT_OF(forms), ret_table, error);
 
 	if (form == -ENOENT && is_fta(text)) {
-		int rc = vrms_table_open_bare(text, '\t', FTA_COLUMNS, ret_table, error);
+		int rc = vrms_csv_table_open_bare(text, '\t', FTA_COLUMNS, ret_table, error);
 
 		return rc < 0 ? rc : FORM_FTA;
 	}
@@ -69,16 +69,16 @@ static int open_table(const char *text, struct vrms_table **ret_table, struct vr
 
 bool vrms_sim_trace_is(const char *text)
 {
-	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = NULL;
+	struct vrms_csv_table *table VRMS_CLEANUP(vrms_csv_table_closep) = NULL;
 
 	return open_table(text, &table, NULL) != -ENOENT;
 }
 
-static int read_seconds(struct vrms_table *table, int column, int64_t *ret_us,
+static int read_seconds(struct vrms_csv_table *table, int column, int64_t *ret_us,
 			struct vrms_error *error)
 {
 	double seconds = 0;
-	int rc = vrms_table_number(table, column, 0, 4e9, &seconds, error);
+	int rc = vrms_csv_table_number(table, column, 0, 4e9, &seconds, error);
 
 	*ret_us = (int64_t)llround(seconds * 1e6);
 	return rc < 0 ? vrms_error_wrap(error, rc, "time in seconds") : 0;
@@ -109,15 +109,15 @@ static int name_node(struct vrms_sim_scenario *scenario, const char *name, bool 
 	return node;
 }
 
-static int read_event(struct vrms_sim_scenario *scenario, struct vrms_table *table,
+static int read_event(struct vrms_sim_scenario *scenario, struct vrms_csv_table *table,
 		      struct vrms_error *error)
 {
 	const char *name, *word;
 	int64_t at_us;
 	int rc = read_seconds(table, EVENT_TIME, &at_us, error);
 
-	rc = rc < 0 ? rc : vrms_table_text(table, EVENT_NODE, &name, error);
-	rc = rc < 0 ? rc : vrms_table_text(table, EVENT_WORD, &word, error);
+	rc = rc < 0 ? rc : vrms_csv_table_text(table, EVENT_NODE, &name, error);
+	rc = rc < 0 ? rc : vrms_csv_table_text(table, EVENT_WORD, &word, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -154,14 +154,14 @@ static int add_outage(struct vrms_sim_scenario *scenario, const char *name, int6
 }
 
 /* Reads where an outage begins and ends; an empty end is -1. */
-static int read_outage(struct vrms_sim_scenario *scenario, struct vrms_table *table, int name,
+static int read_outage(struct vrms_sim_scenario *scenario, struct vrms_csv_table *table, int name,
 		       int down, int up, struct vrms_error *error)
 {
 	const char *node, *end;
 	int64_t down_us, up_us = -1;
-	int rc = vrms_table_text(table, name, &node, error);
+	int rc = vrms_csv_table_text(table, name, &node, error);
 
-	rc = rc < 0 ? rc : vrms_table_text(table, up, &end, error);
+	rc = rc < 0 ? rc : vrms_csv_table_text(table, up, &end, error);
 	rc = rc < 0 ? rc : read_seconds(table, down, &down_us, error);
 	if (rc == 0 && end[0] != '\0' && strcasecmp(end, "NULL") != 0) {
 		rc = read_seconds(table, up, &up_us, error);
@@ -169,11 +169,11 @@ static int read_outage(struct vrms_sim_scenario *scenario, struct vrms_table *ta
 	return rc < 0 ? rc : add_outage(scenario, node, down_us, up_us, error);
 }
 
-static int name_machine(struct reader *reader, const struct vrms_table *table, int column,
+static int name_machine(struct reader *reader, const struct vrms_csv_table *table, int column,
 			struct vrms_error *error)
 {
 	const char *name;
-	int rc = vrms_table_text(table, column, &name, error);
+	int rc = vrms_csv_table_text(table, column, &name, error);
 
 	if (rc < 0 || strcmp(name, reader->machine) == 0) {
 		return rc;
@@ -188,13 +188,13 @@ static int name_machine(struct reader *reader, const struct vrms_table *table, i
 
 /* event_id component_id node_id platform_id node_name event_type start stop ...; type 0:
  * unavailable. */
-static int read_fta(struct reader *reader, struct vrms_table *table, struct vrms_error *error)
+static int read_fta(struct reader *reader, struct vrms_csv_table *table, struct vrms_error *error)
 {
 	const char *type, *name, *first;
-	int rc = vrms_table_text(table, FTA_TYPE, &type, error);
+	int rc = vrms_csv_table_text(table, FTA_TYPE, &type, error);
 
-	rc = rc < 0 ? rc : vrms_table_text(table, FTA_NODE_NAME, &name, error);
-	rc = rc < 0 ? rc : vrms_table_text(table, 0, &first, error);
+	rc = rc < 0 ? rc : vrms_csv_table_text(table, FTA_NODE_NAME, &name, error);
+	rc = rc < 0 ? rc : vrms_csv_table_text(table, 0, &first, error);
 	if (rc < 0 || strcmp(first, "event_id") == 0) {
 		return rc;
 	}
@@ -234,19 +234,19 @@ static int read_minute(const char *text, int64_t *ret_minute, struct vrms_error 
 }
 
 /* The first record that is taken says which system it is, and how large. */
-static void open_system(struct reader *reader, struct vrms_table *table, const char *system)
+static void open_system(struct reader *reader, struct vrms_csv_table *table, const char *system)
 {
 	snprintf(reader->system, sizeof(reader->system), "%s", system);
-	for (int i = 0; i < vrms_table_heading_count(table); i++) {
-		if (strcasecmp(vrms_table_heading(table, i), "nodes") == 0 &&
-		    vrms_table_cell_number(table, i, 0, 1e9, &reader->system_nodes, NULL) < 0) {
+	for (int i = 0; i < vrms_csv_table_heading_count(table); i++) {
+		if (strcasecmp(vrms_csv_table_heading(table, i), "nodes") == 0 &&
+		    vrms_csv_table_cell_number(table, i, 0, 1e9, &reader->system_nodes, NULL) < 0) {
 			reader->system_nodes = 0;
 		}
 	}
 }
 
 /* One record of the failure data that Los Alamos National Laboratory has published.  */
-static int read_lanl(struct reader *reader, struct vrms_table *table, struct vrms_error *error)
+static int read_lanl(struct reader *reader, struct vrms_csv_table *table, struct vrms_error *error)
 {
 	const char *wanted = reader->options->system;
 	const char *cell[] = {NULL, NULL, NULL, NULL};
@@ -255,7 +255,7 @@ static int read_lanl(struct reader *reader, struct vrms_table *table, struct vrm
 	int rc = 0;
 
 	for (int i = LANL_SYSTEM; i <= LANL_FIXED && rc == 0; i++) {
-		rc = vrms_table_text(table, i, &cell[i], error);
+		rc = vrms_csv_table_text(table, i, &cell[i], error);
 	}
 	if (rc < 0 || (wanted != NULL && strcmp(wanted, cell[LANL_SYSTEM]) != 0)) {
 		return rc;
@@ -290,7 +290,7 @@ static int read_lanl(struct reader *reader, struct vrms_table *table, struct vrm
 				   fixed < 0 ? -1 : fixed * MINUTE_US, error);
 }
 
-static int read_row(void *context, struct vrms_table *table, struct vrms_error *error)
+static int read_row(void *context, struct vrms_csv_table *table, struct vrms_error *error)
 {
 	struct reader *reader = context;
 
@@ -353,7 +353,7 @@ static int close_archive(const struct reader *reader, struct vrms_error *error)
 int vrms_sim_trace_read(struct vrms_sim_scenario *scenario, const char *text,
 			const struct vrms_sim_trace_options *options, struct vrms_error *error)
 {
-	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = NULL;
+	struct vrms_csv_table *table VRMS_CLEANUP(vrms_csv_table_closep) = NULL;
 	struct vrms_sim_scenario machines VRMS_CLEANUP(vrms_sim_scenario_done) = {0};
 	struct reader reader = {.scenario = scenario,
 				.options = options,

@@ -37,7 +37,7 @@ struct vrms_sim_daemon {
 	struct vrms_agree *agree;
 	struct vrms_members *members;
 	struct vrms_tuner_need need;
-	struct vrms_patience_facts preconditions;
+	struct vrms_preconditions_facts preconditions;
 	enum vrms_reason held; /* why the token stays as configured; NONE: it may be short */
 	int64_t configured_ms;
 	int64_t ring_us; /* the membership has been this since */
@@ -249,12 +249,12 @@ static bool is_verdict_first_in_each_level(const struct vrms_sim_scenario *scena
 	return scenario->settings.stonith && (real_bits & ~verdict_bits) == 0;
 }
 
-static struct vrms_patience_facts preconditions_of(const struct vrms_sim_scenario *scenario)
+static struct vrms_preconditions_facts preconditions_of(const struct vrms_sim_scenario *scenario)
 {
 	const struct vrms_sim_settings *settings = &scenario->settings;
 	int64_t token_us = vrms_sim_token_us(settings, scenario->node_count);
 
-	return (struct vrms_patience_facts){
+	return (struct vrms_preconditions_facts){
 	    .host_count = (unsigned)scenario->node_count,
 	    .detection_ms = (token_us + vrms_sim_consensus_us(settings, token_us)) / 1000,
 	    .cluster = {.is_known = true,
@@ -265,38 +265,39 @@ static struct vrms_patience_facts preconditions_of(const struct vrms_sim_scenari
 	};
 }
 
-static void note_hold(struct vrms_sim_scenario *scenario, enum vrms_patience_sign sign,
+static void note_hold(struct vrms_sim_scenario *scenario, enum vrms_precondition sign,
 		      const char *change)
 {
 	vrms_sim_scenario_note(scenario, "vrmsd keeps the token long: %s; set %s",
-			       vrms_reason_text(vrms_patience_reason(sign)), change);
+			       vrms_reason_text(vrms_precondition_reason(sign)), change);
 }
 
 void vrms_sim_daemon_note_holds(struct vrms_sim_scenario *scenario)
 {
 	const struct vrms_sim_settings *settings = &scenario->settings;
-	struct vrms_patience_facts facts = preconditions_of(scenario);
+	struct vrms_preconditions_facts facts = preconditions_of(scenario);
 	char grace[64];
 
 	facts.beats = true; /* only a fault stops the beats */
 	if (!settings->vrmsd || !settings->tuner || settings->tuner_always ||
-	    vrms_patience_judge(&facts) == VRMS_REASON_NONE) {
+	    vrms_preconditions_evaluate(&facts) == VRMS_REASON_NONE) {
 		return;
 	}
-	unsigned missing = vrms_patience_missing(&facts);
+	unsigned missing = vrms_preconditions_missing(&facts);
 
-	if ((missing & 1U << VRMS_PATIENCE_VERDICT) != 0) {
-		note_hold(scenario, VRMS_PATIENCE_VERDICT,
+	if ((missing & 1U << VRMS_PRECONDITION_VERDICT) != 0) {
+		note_hold(scenario, VRMS_PRECONDITION_VERDICT,
 			  "pacemaker.stonith = yes, and vrmsd.verdict = yes or a verdict device "
 			  "per level");
 	}
-	if ((missing & 1U << VRMS_PATIENCE_GRACE) != 0) {
+	if ((missing & 1U << VRMS_PRECONDITION_GRACE) != 0) {
 		snprintf(grace, sizeof(grace), "vrmsd.grace = %lldms",
 			 (long long)facts.detection_ms);
-		note_hold(scenario, VRMS_PATIENCE_GRACE, grace);
+		note_hold(scenario, VRMS_PRECONDITION_GRACE, grace);
 	}
-	if ((missing & 1U << VRMS_PATIENCE_POLICY) != 0) {
-		note_hold(scenario, VRMS_PATIENCE_POLICY, "pacemaker.no_quorum_policy = freeze");
+	if ((missing & 1U << VRMS_PRECONDITION_POLICY) != 0) {
+		note_hold(scenario, VRMS_PRECONDITION_POLICY,
+			  "pacemaker.no_quorum_policy = freeze");
 	}
 }
 
@@ -309,7 +310,7 @@ static void check_preconditions(struct vrms_sim_world *world, int index)
 	    vrms_sim_writes_beats(world, node) || world->now_us - node->silent_us < BEATS_US;
 	enum vrms_reason held = world->settings->tuner_always
 				    ? VRMS_REASON_NONE
-				    : vrms_patience_judge(&daemon->preconditions);
+				    : vrms_preconditions_evaluate(&daemon->preconditions);
 
 	if (held != daemon->held) {
 		daemon->held = held;

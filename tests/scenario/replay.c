@@ -133,7 +133,7 @@ static void verdict_open(const struct line *line)
 	vrms_verdict_begin(&verdict, &config, number_of(line, "begin", 0));
 }
 
-static void verdict_line(const struct line *line)
+static void verdict_socket(const struct line *line)
 {
 	static const char *const beats[] = {"read", "absent", "unreadable", "pending", NULL};
 	static const char *const members[] = {"unknown", "out", "in", "pending", NULL};
@@ -397,7 +397,7 @@ static void patience_open(const struct line *line)
 
 static void patience_facts(const struct line *line)
 {
-	const struct vrms_patience_facts facts = {
+	const struct vrms_preconditions_facts facts = {
 	    .host_count = (unsigned)number_of(line, "hosts", 3),
 	    .beats = number_of(line, "beats", 1) != 0,
 	    .detection_ms = number_of(line, "detection", 8030),
@@ -407,17 +407,17 @@ static void patience_facts(const struct line *line)
 			.timeout_ms = number_of(line, "timeout", 60000),
 			.freezes = number_of(line, "freezes", 1) != 0},
 	};
-	enum vrms_reason reason = vrms_patience_judge(&facts);
-	unsigned missing = vrms_patience_missing(&facts);
+	enum vrms_reason reason = vrms_preconditions_evaluate(&facts);
+	unsigned missing = vrms_preconditions_missing(&facts);
 
 	printf("%" PRId64 " %s\n", line->time_ms,
 	       reason == VRMS_REASON_NONE ? "may be short" : vrms_reason_text(reason));
-	for (unsigned sign = 0; sign < VRMS_PATIENCE_SIGN_COUNT; sign++) {
+	for (unsigned sign = 0; sign < VRMS_PRECONDITION_COUNT; sign++) {
 		char text[256];
 
 		if ((missing >> sign & 1) != 0) {
-			vrms_patience_advise((enum vrms_patience_sign)sign, &facts, text,
-					     sizeof(text));
+			vrms_precondition_advise((enum vrms_precondition)sign, &facts, text,
+						 sizeof(text));
 			printf("%" PRId64 " - %s\n", line->time_ms, text);
 		}
 	}
@@ -454,9 +454,9 @@ static const struct {
 	void (*open)(const struct line *line);
 	void (*play)(const struct line *line);
 } cores[] = {
-    {"agree", agree_open, agree_line},       {"fault", fault_open, fault_line},
-    {"members", members_open, members_line}, {"tuner", tuner_open, tuner_line},
-    {"verdict", verdict_open, verdict_line}, {"patience", patience_open, patience_line},
+    {"agree", agree_open, agree_line},         {"fault", fault_open, fault_line},
+    {"members", members_open, members_line},   {"tuner", tuner_open, tuner_line},
+    {"verdict", verdict_open, verdict_socket}, {"patience", patience_open, patience_line},
 };
 
 /* Splits the text; false for an empty line. */

@@ -197,7 +197,7 @@ START_TEST(a_trial_is_made_from_what_it_needs)
 	struct vrms_definition wanted = {.name = "trial", .disks = &disk, .disk_count = 1};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
-	ck_assert_int_eq(vrms_definition_trial(busy, &wanted, "/tmp/said", &text, NULL), 0);
+	ck_assert_int_eq(vrms_definition_for_test(busy, &wanted, "/tmp/said", &text, NULL), 0);
 	struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = parse(text);
 
 	ck_assert_msg(strstr(text, "host") == NULL, "%s", text);

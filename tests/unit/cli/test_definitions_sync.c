@@ -28,7 +28,7 @@ static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
 		json_t *answer = NULL;
 
 		if (host == NULL || host[0] == *at) {
-			int rc = vrms_spread_answer(name, arguments, &answer, why);
+			int rc = vrms_sync_answer(name, arguments, &answer, why);
 
 			ck_assert_uint_le(json_dumpb(answer, NULL, 0, JSON_COMPACT),
 					  VRMS_GATHER_BYTES_MAX);
@@ -54,7 +54,7 @@ static void clean_up(void)
 	nftw(top, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 
-static struct vrms_spread among(const char *ring)
+static struct vrms_sync among(const char *ring)
 {
 	static char folder[2];
 
@@ -63,24 +63,24 @@ static struct vrms_spread among(const char *ring)
 	}
 	members = ring;
 	folder[0] = ring[0];
-	return (struct vrms_spread){folder, ask};
+	return (struct vrms_sync){folder, ask};
 }
 
 /* Returns how many hosts have missed it. */
 static int put(const char *ring, const char *name, const char *xml)
 {
-	struct vrms_spread spread = among(ring);
+	struct vrms_sync spread = among(ring);
 	json_auto_t *missed = NULL;
-	int rc = vrms_spread_change(&spread, name, xml, &missed, &error);
+	int rc = vrms_sync_change(&spread, name, xml, &missed, &error);
 
 	return rc < 0 ? rc : (int)json_object_size(missed);
 }
 
 static void compare(const char *ring)
 {
-	struct vrms_spread spread = among(ring);
+	struct vrms_sync spread = among(ring);
 
-	ck_assert_int_eq(vrms_spread_compare(&spread, true, &error), (int)strlen(ring) - 1);
+	ck_assert_int_eq(vrms_sync_compare(&spread, true, &error), (int)strlen(ring) - 1);
 }
 
 static bool has(const char *path, const char *xml)

@@ -69,17 +69,17 @@ END_TEST
 START_TEST(bans_are_reasons_while_they_hold)
 {
 	int db = apply((struct vrms_delta){VRMS_DELTA_ONLY, "db", "n1"});
-	json_auto_t *only = vrms_why_down(cib, db);
+	json_auto_t *only = vrms_explain_not_running(cib, db);
 
 	ck_assert_str_eq(json_string_value(json_array_get(only, 0)),
 			 "n2: the constraint vrms-only-db bans it");
 	db = apply((struct vrms_delta){VRMS_DELTA_OFF, "db", .until = "2999-01-01T00:00:00Z"});
-	json_auto_t *off = vrms_why_down(cib, db);
+	json_auto_t *off = vrms_explain_not_running(cib, db);
 
 	ck_assert_str_eq(json_string_value(json_array_get(off, 0)),
 			 "the VM was stopped until 2999-01-01T00:00:00Z");
 	db = apply((struct vrms_delta){VRMS_DELTA_OFF, "db", .until = "2001-01-01T00:00:00Z"});
-	json_auto_t *over = vrms_why_down(cib, db);
+	json_auto_t *over = vrms_explain_not_running(cib, db);
 
 	ck_assert_uint_eq(json_array_size(over), 0);
 }

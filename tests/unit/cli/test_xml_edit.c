@@ -16,16 +16,16 @@ static const char first[] =
 
 START_TEST(a_clone_has_nothing_of_the_first_but_what_is_shared)
 {
-	struct vrms_blueprint clone VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	struct vrms_xml_edit clone VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
-	ck_assert_int_eq(vrms_blueprint_open(&clone, first, "file", NULL), 0);
-	ck_assert(vrms_blueprint_owns(&clone, &clone.domain->drives[0]));
-	ck_assert(!vrms_blueprint_owns(&clone, &clone.domain->drives[1]));
-	vrms_blueprint_rename(&clone, "<b>&amp;\"二\"");
-	vrms_blueprint_move_disk(&clone, "vda", &(struct vrms_blueprint_disk){"/a&b", "raw"});
-	vrms_blueprint_move_nvram(&clone, "/second.fd");
-	vrms_blueprint_identify(&clone);
-	ck_assert_int_eq(vrms_blueprint_seal(&clone, NULL), 0);
+	ck_assert_int_eq(vrms_xml_edit_open(&clone, first, "file", NULL), 0);
+	ck_assert(vrms_xml_edit_owns_disk(&clone, &clone.domain->drives[0]));
+	ck_assert(!vrms_xml_edit_owns_disk(&clone, &clone.domain->drives[1]));
+	vrms_xml_edit_rename(&clone, "<b>&amp;\"二\"");
+	vrms_xml_edit_move_disk(&clone, "vda", &(struct vrms_xml_edit_disk){"/a&b", "raw"});
+	vrms_xml_edit_move_nvram(&clone, "/second.fd");
+	vrms_xml_edit_assign_ids(&clone);
+	ck_assert_int_eq(vrms_xml_edit_serialize(&clone, NULL), 0);
 	ck_assert_str_eq(clone.domain->name, "<b>&amp;\"二\"");
 	ck_assert_str_eq(clone.domain->drives[0].path, "/a&b");
 	ck_assert_uint_eq(strlen(clone.domain->uuid), 36);
@@ -37,14 +37,14 @@ END_TEST
 
 START_TEST(sizes_change_only_where_nothing_else_depends_on_them)
 {
-	struct vrms_blueprint vm VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	struct vrms_xml_edit vm VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
-	ck_assert_int_eq(vrms_blueprint_open(&vm, first, "file", NULL), 0);
+	ck_assert_int_eq(vrms_xml_edit_open(&vm, first, "file", NULL), 0);
 	ck_assert_uint_eq(vm.memory_mib, 2048);
 	ck_assert_int_eq(vm.cpu_count, 2);
-	ck_assert_int_eq(vrms_blueprint_resize(&vm, 0, 8, NULL), -ENOTSUP);
-	ck_assert_int_eq(vrms_blueprint_resize(&vm, 512, 0, NULL), 0);
-	ck_assert_int_eq(vrms_blueprint_seal(&vm, NULL), 0);
+	ck_assert_int_eq(vrms_xml_edit_resize(&vm, 0, 8, NULL), -ENOTSUP);
+	ck_assert_int_eq(vrms_xml_edit_resize(&vm, 512, 0, NULL), 0);
+	ck_assert_int_eq(vrms_xml_edit_serialize(&vm, NULL), 0);
 	ck_assert_uint_eq(vm.memory_mib, 512);
 	ck_assert_ptr_null(strstr(vm.text, "currentMemory"));
 }
@@ -52,22 +52,21 @@ END_TEST
 
 START_TEST(disks_and_cds_get_targets_of_their_own)
 {
-	struct vrms_blueprint vm VRMS_CLEANUP(vrms_blueprint_done) = {0};
+	struct vrms_xml_edit vm VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
-	ck_assert_int_eq(vrms_blueprint_begin(&vm,
-					      &(struct vrms_blueprint_model){"w", "kvm", "x86_64",
-									     "q35", true},
-					      NULL),
+	ck_assert_int_eq(vrms_xml_edit_new_domain(
+			     &vm, &(struct vrms_xml_edit_model){"w", "kvm", "x86_64", "q35", true},
+			     NULL),
 			 0);
-	vrms_blueprint_add_disk(&vm,
-				&(struct vrms_blueprint_disk){"/dev/x", "raw", .is_device = true},
-				true);
-	vrms_blueprint_add_disk(&vm, &(struct vrms_blueprint_disk){"/cd", "raw", .is_cdrom = true},
-				true);
-	ck_assert_int_eq(vrms_blueprint_seal(&vm, NULL), 0);
+	vrms_xml_edit_add_disk(&vm,
+			       &(struct vrms_xml_edit_disk){"/dev/x", "raw", .is_device = true},
+			       true);
+	vrms_xml_edit_add_disk(&vm, &(struct vrms_xml_edit_disk){"/cd", "raw", .is_cdrom = true},
+			       true);
+	ck_assert_int_eq(vrms_xml_edit_serialize(&vm, NULL), 0);
 	ck_assert_str_eq(vm.domain->drives[0].type, "block");
 	ck_assert_str_eq(vm.domain->drives[1].target, "sdb");
-	ck_assert(!vrms_blueprint_owns(&vm, &vm.domain->drives[1]));
+	ck_assert(!vrms_xml_edit_owns_disk(&vm, &vm.domain->drives[1]));
 }
 END_TEST
 

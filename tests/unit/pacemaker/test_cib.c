@@ -118,7 +118,7 @@ START_TEST(a_host_is_what_its_state_says)
 {
 	static const struct {
 		const char *status;
-		bool is_online, is_standby, is_leaving, is_ill;
+		bool is_online, is_standby, is_leaving, is_unhealthy;
 	} rows[] = {
 	    {STATE("crmd='online'", ""), true, false, false, false},
 	    {STATE("in_ccm='true' crmd='online' join='member' expected='member'", ""), true, false,
@@ -145,7 +145,7 @@ START_TEST(a_host_is_what_its_state_says)
 		ck_assert_msg(node->is_online == rows[i].is_online &&
 				  node->is_standby == rows[i].is_standby &&
 				  node->is_leaving == rows[i].is_leaving &&
-				  node->is_ill == rows[i].is_ill,
+				  node->is_unhealthy == rows[i].is_unhealthy,
 			      "%s", rows[i].status);
 		ck_assert(!vrms_cib_node(cib, 1)->is_online); /* never seen */
 	}

@@ -185,17 +185,17 @@ static int count_of(const char *text, const char *part)
 START_TEST(moves_are_written_once_expire_and_are_no_rules)
 {
 	const struct vrms_cib_move moves[] = {{"v0", "n3"}, {"v1", "n2"}};
-	const struct vrms_cib_steering steering = {.moves = moves,
-						   .move_count = 2,
-						   .until = "2030-01-01T00:00:00Z",
-						   .close = "n0"};
+	const struct vrms_cib_moves steering = {.moves = moves,
+						.move_count = 2,
+						.until = "2030-01-01T00:00:00Z",
+						.close = "n0"};
 	char *cib VRMS_CLEANUP(vrms_freep) = cib_of("00112233", even);
 	char *moved VRMS_CLEANUP(vrms_freep) = NULL, *again = NULL;
 	struct vrms_cib_facts facts;
 
-	ck_assert_int_eq(vrms_cib_steer(cib, &steering, &moved, &error), 0);
+	ck_assert_int_eq(vrms_cib_write_moves(cib, &steering, &moved, &error), 0);
 	ck_assert_ptr_nonnull(strstr(moved, "epoch=\"2\""));
-	ck_assert_int_eq(vrms_cib_steer(moved, &steering, &again, &error), 0);
+	ck_assert_int_eq(vrms_cib_write_moves(moved, &steering, &again, &error), 0);
 	ck_assert_ptr_null(again);
 	ck_assert_int_eq(vrms_cib_facts_read(moved, &facts, &error), 0);
 	ck_assert_int_eq(facts.moves, 2);
@@ -207,9 +207,9 @@ START_TEST(moves_are_written_once_expire_and_are_no_rules)
 
 	ck_assert_int_eq(vrms_model_node_state(model, 0), VRMS_NODE_STANDBY);
 
-	const struct vrms_cib_steering none = {.reopen = "n0"};
+	const struct vrms_cib_moves none = {.reopen = "n0"};
 
-	ck_assert_int_eq(vrms_cib_steer(moved, &none, &again, &error), 0);
+	ck_assert_int_eq(vrms_cib_write_moves(moved, &none, &again, &error), 0);
 	ck_assert_int_eq(count_of(again, VRMS_CIB_MOVE_PREFIX), 0);
 	ck_assert_int_eq(count_of(again, "standby"), 0);
 	free(again);
@@ -219,9 +219,9 @@ END_TEST
 START_TEST(the_order_of_attributes_and_blanks_between_elements_mean_nothing)
 {
 	const struct vrms_cib_move move = {"v0", "n3"};
-	const struct vrms_cib_steering steering = {.moves = &move,
-						   .move_count = 1,
-						   .until = "2030-01-01T00:00:00Z"};
+	const struct vrms_cib_moves steering = {.moves = &move,
+						.move_count = 1,
+						.until = "2030-01-01T00:00:00Z"};
 	static const char there[] =
 	    "<cib epoch=\"1\"><configuration><constraints>\n  <rsc_location rsc=\"v0\" "
 	    "id=\"vrms-move-v0\">\n <rule boolean-op=\"and\" score=\"INFINITY\" "
@@ -231,7 +231,7 @@ START_TEST(the_order_of_attributes_and_blanks_between_elements_mean_nothing)
 	    "</constraints></configuration></cib>";
 	char *after = NULL;
 
-	ck_assert_int_eq(vrms_cib_steer(there, &steering, &after, &error), 0);
+	ck_assert_int_eq(vrms_cib_write_moves(there, &steering, &after, &error), 0);
 	ck_assert_ptr_null(after);
 }
 END_TEST
@@ -241,11 +241,12 @@ START_TEST(what_is_no_cib_or_names_no_node_is_refused)
 	char *cib VRMS_CLEANUP(vrms_freep) = cib_of("0", even), *after = NULL;
 	struct vrms_cib_facts facts;
 
-	ck_assert_int_eq(vrms_cib_steer(cib, &(struct vrms_cib_steering){.close = "oak"}, &after,
-					&error),
+	ck_assert_int_eq(vrms_cib_write_moves(cib, &(struct vrms_cib_moves){.close = "oak"}, &after,
+					      &error),
 			 -ENOENT);
 	ck_assert_str_eq(error.text, "unknown node 'oak'");
-	ck_assert_int_eq(vrms_cib_steer("<cib/>", &(struct vrms_cib_steering){0}, &after, &error),
+	ck_assert_int_eq(vrms_cib_write_moves("<cib/>", &(struct vrms_cib_moves){0}, &after,
+					      &error),
 			 -EINVAL);
 	ck_assert_int_eq(vrms_cib_facts_read("<cib", &facts, &error), -EINVAL);
 	ck_assert_ptr_null(after);

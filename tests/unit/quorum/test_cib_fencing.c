@@ -34,9 +34,9 @@ static const xmlNode *cib_of(const char *properties, const char *resources, cons
 	return xmlDocGetRootElement(document);
 }
 
-static struct vrms_patience_cluster read_levels(const char *resources, const char *levels)
+static struct vrms_preconditions_cluster read_levels(const char *resources, const char *levels)
 {
-	struct vrms_patience_cluster cluster;
+	struct vrms_preconditions_cluster cluster;
 
 	vrms_cib_fencing_read(cib_of("", resources, levels), "kvm1", &cluster);
 	return cluster;
@@ -44,7 +44,7 @@ static struct vrms_patience_cluster read_levels(const char *resources, const cha
 
 START_TEST(patience_is_what_each_level_begins_with)
 {
-	struct vrms_patience_cluster got;
+	struct vrms_preconditions_cluster got;
 
 	got = read_levels(VERDICT("v", PAIR("grace", "9s")) POWER,
 			  "<fencing-level target='KVM1' index='1' devices='v, power'/>");
@@ -88,7 +88,7 @@ END_TEST
 START_TEST(policy_and_time_out_count)
 {
 	static const char level[] = "<fencing-level target='kvm1' index='1' devices='v,power'/>";
-	struct vrms_patience_cluster got;
+	struct vrms_preconditions_cluster got;
 
 	vrms_cib_fencing_read(cib_of(PAIR("no-quorum-policy", "freeze")
 					 PAIR("stonith-timeout", "120s"),

@@ -115,7 +115,7 @@ START_TEST(a_watchdog_needs_room_for_the_longest_token)
 	ck_assert_int_eq(vrms_watchdog_needed_ms(&three), 18630);
 	for (size_t i = 0; i < VRMS_COUNT_OF(waits); i++) {
 		cluster.properties = waits[i];
-		three.wait_ms = vrms_standing_read(cib_of(&cluster), "").watchdog_ms;
+		three.wait_ms = vrms_host_policy_read(cib_of(&cluster), "").watchdog_ms;
 		ck_assert_int_eq(vrms_watchdog_leaves_room(&three), i >= 2);
 	}
 }
@@ -139,8 +139,8 @@ START_TEST(a_guests_tap_is_no_uplink)
 	      "tap;"
 	      "for i in *; do echo 1 >$i/carrier; done; echo 0 >eth0/carrier; : >tap/tun_flags",
 	      folder);
-	uint32_t of_all = vrms_guest_nets_count_dark(folder, NULL);
-	uint32_t of_named = vrms_guest_nets_count_dark(folder, "well, eth1 cut absent");
+	uint32_t of_all = vrms_guest_nets_count_down(folder, NULL);
+	uint32_t of_named = vrms_guest_nets_count_down(folder, "well, eth1 cut absent");
 
 	shell("rm -r $0", folder);
 	ck_assert_uint_eq(of_all, 1);

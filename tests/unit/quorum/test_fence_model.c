@@ -43,12 +43,12 @@ struct host {
 	bool is_mute; /* its Pacemaker answers no query of the agent */
 	struct facts cib;
 	enum stage stage; /* of its request for the other's fence */
-	bool is_admin, is_racing, has_wish_in_flight;
+	bool is_admin, is_racing, has_request_in_flight;
 	uint8_t level, attempts;
 	int32_t now_ms; /* since the agent began */
 	struct vrms_verdict verdict;
-	struct vrms_duel duel;
-	struct vrms_claim_book book;
+	struct vrms_race race;
+	struct vrms_claim_record book;
 };
 
 struct world {
@@ -167,26 +167,25 @@ static bool has_given_up(const struct host *host)
 static enum vrms_verdict_answer race(struct host *host, const struct host *other, int who,
 				     enum vrms_verdict_member member)
 {
-	const struct vrms_duel_config config = {ORDER_MS, ORDER_MS, who == 0};
+	const struct vrms_race_config config = {ORDER_MS, ORDER_MS, who == 0};
 	/* The claim of a dead host runs out only when its order is no longer on its way. */
-	const struct vrms_duel_look look = {RACE_NOW_MS,
-					    member,
-					    true,
-					    {host->book.claim},
-					    {other->book.claim,
-					     other->is_dead && other->stage != SWITCHING ? ORDER_MS
-											 : 0,
-					     other->is_dead}};
+	const struct vrms_race_observation look = {
+	    RACE_NOW_MS,
+	    member,
+	    true,
+	    {host->book.claim},
+	    {other->book.claim, other->is_dead && other->stage != SWITCHING ? ORDER_MS : 0,
+	     other->is_dead}};
 	enum vrms_reason reason;
 
 	if (!host->is_racing) {
-		vrms_duel_begin(&host->duel, &config, host->book.claim.ticket + 1);
+		vrms_race_begin(&host->race, &config, host->book.claim.ticket + 1);
 		host->is_racing = true;
 	}
-	uint32_t ticket = host->duel.wish.ticket;
-	enum vrms_verdict_answer answer = vrms_duel_step(&host->duel, &look, &reason);
+	uint32_t ticket = host->race.request.ticket;
+	enum vrms_verdict_answer answer = vrms_race_step(&host->race, &look, &reason);
 
-	host->has_wish_in_flight |= host->duel.wish.ticket != ticket;
+	host->has_request_in_flight |= host->race.request.ticket != ticket;
 	return answer;
 }
 
@@ -216,10 +215,10 @@ static void look(struct world *world, int who, bool is_in_sync)
 	if (answer == VRMS_VERDICT_WAIT) {
 		return;
 	}
-	if (host->is_racing && vrms_duel_end(&host->duel, answer)) {
-		vrms_claim_take_wish(&host->book, &host->duel.wish, RACE_NOW_MS);
+	if (host->is_racing && vrms_race_end(&host->race, answer)) {
+		vrms_claim_take_request(&host->book, &host->race.request, RACE_NOW_MS);
 	}
-	host->is_racing = host->has_wish_in_flight = false;
+	host->is_racing = host->has_request_in_flight = false;
 	if (answer == VRMS_VERDICT_REFUSE) {
 		violation = host->is_admin ? "an admin's fence is refused" : violation;
 		fail_level(host);
@@ -274,9 +273,9 @@ static bool step_cluster(struct world *world, int who, enum event event)
 		host->stage = DECIDING;
 		host->now_ms = 0;
 		vrms_verdict_begin(&host->verdict, &config, 0);
-	} else if (event == WRITE_CLAIM && host->has_wish_in_flight) {
-		vrms_claim_take_wish(&host->book, &host->duel.wish, RACE_NOW_MS);
-		host->has_wish_in_flight = false;
+	} else if (event == WRITE_CLAIM && host->has_request_in_flight) {
+		vrms_claim_take_request(&host->book, &host->race.request, RACE_NOW_MS);
+		host->has_request_in_flight = false;
 	} else {
 		return event >= LOOK && event <= LOOK_IN_SYNC && host->stage == DECIDING &&
 		       step_agent(world, who, event);
@@ -389,7 +388,7 @@ static uint64_t append(uint64_t key, unsigned value, int bits)
 /* Has all that the next steps depend on; of times and tickets only how they compare. */
 static uint64_t key_of_host(const struct host *host)
 {
-	const struct vrms_duel *duel = &host->duel;
+	const struct vrms_race *race = &host->race;
 	bool is_deciding = host->stage == DECIDING, is_unsure = host->verdict.unsure_ms >= 0;
 	const bool flags[] = {host->lacks_controller,
 			      host->has_failed_stop,
@@ -400,7 +399,7 @@ static uint64_t key_of_host(const struct host *host)
 			      host->cib.has_failed_stop,
 			      host->cib.is_quorate,
 			      host->cib.is_fenced,
-			      host->has_wish_in_flight,
+			      host->has_request_in_flight,
 			      host->stage != IDLE && host->is_admin,
 			      host->stage != IDLE && host->level > 0,
 			      is_deciding && host->now_ms >= GRACE_MS,
@@ -408,10 +407,10 @@ static uint64_t key_of_host(const struct host *host)
 			      is_deciding && is_unsure &&
 				  host->now_ms - host->verdict.unsure_ms >= VRMS_VERDICT_SETTLE_MS,
 			      host->is_racing,
-			      host->is_racing && duel->has_wish,
-			      host->is_racing && duel->is_written,
-			      host->is_racing && duel->wish.wants,
-			      host->is_racing && duel->wish.ticket == host->book.claim.ticket};
+			      host->is_racing && race->has_request,
+			      host->is_racing && race->is_written,
+			      host->is_racing && race->request.wants,
+			      host->is_racing && race->request.ticket == host->book.claim.ticket};
 	uint64_t key = append(host->is_dead, host->book.claim.state, 3);
 
 	if (host->is_dead) {

@@ -31,7 +31,7 @@ static int deliver(void *context, const char *message, struct vrms_error *error)
 	return 0;
 }
 
-static void asked(void *context, const struct vrms_gather_question *question,
+static void asked(void *context, const struct vrms_gather_request *question,
 		  struct vrms_gather_ticket ticket)
 {
 	struct node *node = context;
@@ -62,8 +62,8 @@ static int ask(int64_t uid, size_t first, size_t count)
 		form((uint32_t[]){1, 2, 3}, 3);
 	}
 	return vrms_gather_begin(nodes[0].gather,
-				 &(struct vrms_gather_question){"q", arguments, uid == 0, 1000},
-				 uid, hosts + first, count, &id, NULL);
+				 &(struct vrms_gather_request){"q", arguments, uid == 0, 1000}, uid,
+				 hosts + first, count, &id, NULL);
 }
 
 static void reply(int node, int bytes)

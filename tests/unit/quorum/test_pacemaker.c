@@ -185,14 +185,14 @@ gboolean g_spawn_async(const gchar *folder, gchar **argv, gchar **environment, G
 /* ---- vm-watch */
 
 /* Lets the main loop run until nothing is left to do, and gives the last word of that kind. */
-static bool hear(int line, enum vrms_vm_word_kind kind, struct vrms_vm_word *ret_word)
+static bool hear(int line, enum vrms_vm_message_kind kind, struct vrms_vm_message *ret_word)
 {
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	bool is_heard = false;
 
 	while (g_main_context_iteration(NULL, FALSE)) {
 	}
-	while (vrms_vm_line_receive(line, &word) == 0) {
+	while (vrms_vm_socket_receive(line, &word) == 0) {
 		if (word.kind == kind) {
 			*ret_word = word;
 			is_heard = true;
@@ -205,7 +205,7 @@ static struct vrms_pacemaker *start(int *ret_line)
 {
 	static const char domain[] = "<domain type='qemu'><name>vm1</name></domain>";
 	struct vrms_pacemaker *pacemaker;
-	struct vrms_vm_word word = {.domain = ""};
+	struct vrms_vm_message word = {.domain = ""};
 	int fds[2];
 
 	snprintf(config, sizeof(config), "test_quorum_pacemaker.%d.xml", (int)getpid());
@@ -213,7 +213,7 @@ static struct vrms_pacemaker *start(int *ret_line)
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, fds), 0);
 	ck_assert_int_eq(vrms_pacemaker_start(fds[0], &pacemaker, NULL), 0);
 	*ret_line = fds[1];
-	ck_assert(hear(fds[1], VRMS_VM_WORD_RESOURCE, &word));
+	ck_assert(hear(fds[1], VRMS_VM_MESSAGE_RESOURCE, &word));
 	unlink(config);
 	ck_assert_str_eq(word.domain, "vm1");
 	ck_assert(word.resource.is_meant);
@@ -222,35 +222,35 @@ static struct vrms_pacemaker *start(int *ret_line)
 
 START_TEST(an_incident_that_is_told_twice_is_one_failure)
 {
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	int line;
 	struct vrms_pacemaker *pacemaker = start(&line);
 
 	vrms_pacemaker_fail(pacemaker, "vm1", 1);
 	vrms_pacemaker_fail(pacemaker, "vm1", 1); /* vrmsd had no answer for a second */
-	ck_assert(hear(line, VRMS_VM_WORD_REPORTED, &word));
+	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert(word.yes);
 	ck_assert_msg(fail_count == 1, "the fail count would be %u", fail_count);
 	vrms_pacemaker_fail(pacemaker, "vm1", 2);
-	ck_assert(hear(line, VRMS_VM_WORD_REPORTED, &word));
+	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert_uint_eq(fail_count, 2);
 }
 END_TEST
 
 START_TEST(a_report_that_the_controller_did_not_take_is_made_again)
 {
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	int line;
 	struct vrms_pacemaker *pacemaker = start(&line);
 
 	fail_rc = ENOTCONN;
 	vrms_pacemaker_fail(pacemaker, "vm1", 1);
-	ck_assert(hear(line, VRMS_VM_WORD_REPORTED, &word));
+	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert(!word.yes);
 	ck_assert_str_ne(word.text, "");
 	fail_rc = 0;
 	vrms_pacemaker_fail(pacemaker, "vm1", 1);
-	ck_assert(hear(line, VRMS_VM_WORD_REPORTED, &word));
+	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert(word.yes);
 	ck_assert_uint_eq(fail_count, 2);
 }
@@ -259,7 +259,7 @@ END_TEST
 /* A change that does not fit makes it ask for all of the CIB, and nobody answers. */
 START_TEST(a_cib_that_cannot_be_read_is_asked_for_again)
 {
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	int line;
 	xmlNode *message;
 
@@ -268,12 +268,12 @@ START_TEST(a_cib_that_cannot_be_read_is_asked_for_again)
 	query_rc = -ETIME;
 	on_change("cib_diff_notify", message);
 	free_xml(message);
-	ck_assert_msg(hear(line, VRMS_VM_WORD_CLUSTER, &word) && !word.yes,
+	ck_assert_msg(hear(line, VRMS_VM_MESSAGE_CLUSTER, &word) && !word.yes,
 		      "what it knew of the CIB would be old until the next change");
 	query_rc = 0;
 	do { /* after half a second */
 		g_main_context_iteration(NULL, TRUE);
-	} while (!hear(line, VRMS_VM_WORD_CLUSTER, &word));
+	} while (!hear(line, VRMS_VM_MESSAGE_CLUSTER, &word));
 	ck_assert(word.yes);
 }
 END_TEST
@@ -282,19 +282,19 @@ END_TEST
 START_TEST(without_pacemaker_no_controller_is_looked_for)
 {
 	struct vrms_pacemaker *pacemaker;
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	int fds[2];
 
 	sign_on_rc = -ENOTCONN;
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, fds), 0);
 	ck_assert_int_eq(vrms_pacemaker_start(fds[0], &pacemaker, NULL), 0);
-	ck_assert(hear(fds[1], VRMS_VM_WORD_CLUSTER, &word));
+	ck_assert(hear(fds[1], VRMS_VM_MESSAGE_CLUSTER, &word));
 	ck_assert(!word.yes);
 	ck_assert_uint_eq(controller_count, 0);
 	sign_on_rc = 0;
 	do { /* after half a second */
 		g_main_context_iteration(NULL, TRUE);
-	} while (!hear(fds[1], VRMS_VM_WORD_CLUSTER, &word));
+	} while (!hear(fds[1], VRMS_VM_MESSAGE_CLUSTER, &word));
 	ck_assert(word.yes);
 	ck_assert_uint_eq(controller_count, 1);
 }
@@ -325,25 +325,25 @@ static void change_cib(bool is_node2_online, int op_status)
 
 START_TEST(only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends)
 {
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	int line;
 
 	(void)start(&line);
 	change_cib(true, -1);
-	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	ck_assert(!hear(line, VRMS_VM_MESSAGE_ACTION_ENDED, &word));
 	change_cib(true, 0);
-	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	ck_assert(!hear(line, VRMS_VM_MESSAGE_ACTION_ENDED, &word));
 	change_cib(false, -1);
-	ck_assert(hear(line, VRMS_VM_WORD_DISPLACED, &word));
+	ck_assert(hear(line, VRMS_VM_MESSAGE_DISPLACED, &word));
 	change_cib(false, -1);
-	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	ck_assert(!hear(line, VRMS_VM_MESSAGE_ACTION_ENDED, &word));
 	change_cib(false, 0);
-	ck_assert(hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	ck_assert(hear(line, VRMS_VM_MESSAGE_ACTION_ENDED, &word));
 	ck_assert_str_eq(word.domain, "node2");
 	ck_assert_str_eq(word.resource.id, "ip");
 	ck_assert_str_eq(word.text, "start node1");
 	change_cib(false, 0);
-	ck_assert(!hear(line, VRMS_VM_WORD_ACTION_ENDED, &word));
+	ck_assert(!hear(line, VRMS_VM_MESSAGE_ACTION_ENDED, &word));
 }
 END_TEST
 

@@ -18,12 +18,12 @@ enum stage { IDLE, DUELS, SHOOTS, OVER };
 struct host {
 	enum stage stage;
 	bool is_dead;
-	struct vrms_duel duel;
-	bool is_wish_on_its_way;
-	struct vrms_claim_book book;
+	struct vrms_race race;
+	bool is_request_on_its_way;
+	struct vrms_claim_record book;
 	struct vrms_claim slot;
 	bool is_reading; /* it has the other's slot, and not its own yet: the worse order */
-	struct vrms_duel_slot read;
+	struct vrms_race_slot read;
 };
 
 struct world {
@@ -43,21 +43,21 @@ static struct world first_world(void)
 
 static void begin(struct host *host, bool is_lower, int64_t now_ms)
 {
-	const struct vrms_duel_config config = {T_MS, T_MS, is_lower};
+	const struct vrms_race_config config = {T_MS, T_MS, is_lower};
 
-	vrms_duel_begin(&host->duel, &config, now_ms);
+	vrms_race_begin(&host->race, &config, now_ms);
 	host->stage = DUELS;
 }
 
-static void step(struct host *host, const struct vrms_duel_look *look)
+static void step(struct host *host, const struct vrms_race_observation *look)
 {
 	enum vrms_reason reason;
-	enum vrms_verdict_answer answer = vrms_duel_step(&host->duel, look, &reason);
+	enum vrms_verdict_answer answer = vrms_race_step(&host->race, look, &reason);
 
 	host->stage = answer == VRMS_VERDICT_WAIT   ? DUELS
 		      : answer == VRMS_VERDICT_DONE ? SHOOTS
 						    : OVER;
-	host->is_wish_on_its_way = host->duel.has_wish;
+	host->is_request_on_its_way = host->race.has_request;
 }
 
 /* ---- every order; the clock stands still, beyond the lesser host's delay */
@@ -70,14 +70,14 @@ static void read_a_slot(struct host *host, const struct host *other)
 	if (host->is_reading) {
 		/* T is over only when no order is on its way. */
 		host->read =
-		    (struct vrms_duel_slot){other->slot,
+		    (struct vrms_race_slot){other->slot,
 					    other->is_dead && other->stage != SHOOTS ? T_MS : 0,
 					    other->is_dead};
 		return;
 	}
-	step(host, &(struct vrms_duel_look){
+	step(host, &(struct vrms_race_observation){
 		       NOW_MS, VRMS_VERDICT_MEMBER_OUT, true, {host->slot}, host->read});
-	host->read = (struct vrms_duel_slot){0};
+	host->read = (struct vrms_race_slot){0};
 }
 
 static void act(struct world *world, int who, enum deed deed)
@@ -85,7 +85,7 @@ static void act(struct world *world, int who, enum deed deed)
 	struct host *host = &world->hosts[who], *other = &world->hosts[1 - who];
 	bool may_miss = host->book.claim.failure_count < FAILURES_MAX;
 
-	if (host->stage == SHOOTS && (host->is_dead || !host->is_wish_on_its_way) &&
+	if (host->stage == SHOOTS && (host->is_dead || !host->is_request_on_its_way) &&
 	    (deed == HIT || (deed == MISS && may_miss))) {
 		other->is_dead = other->is_dead || deed == HIT;
 		host->stage = deed == HIT ? OVER : IDLE;
@@ -96,9 +96,9 @@ static void act(struct world *world, int who, enum deed deed)
 		begin(host, who == 0, 100 * (int64_t)host->book.claim.failure_count);
 	} else if (deed == READ && host->stage == DUELS) {
 		read_a_slot(host, other);
-	} else if (deed == HEAR && host->is_wish_on_its_way) {
-		vrms_claim_take_wish(&host->book, &host->duel.wish, NOW_MS);
-		host->is_wish_on_its_way = false;
+	} else if (deed == HEAR && host->is_request_on_its_way) {
+		vrms_claim_take_request(&host->book, &host->race.request, NOW_MS);
+		host->is_request_on_its_way = false;
 	} else if (deed == WRITE) {
 		host->slot = host->book.claim;
 	} else if (deed == DIE) {
@@ -114,17 +114,17 @@ static uint64_t key_of(const struct world *world)
 	for (const struct host *host = world->hosts; host < world->hosts + 2; host++) {
 		const struct vrms_claim *claims[] = {&host->slot, &host->book.claim,
 						     &host->read.claim};
-		const struct vrms_duel *duel = &host->duel;
-		const bool flags[] = {host->is_wish_on_its_way,
+		const struct vrms_race *race = &host->race;
+		const bool flags[] = {host->is_request_on_its_way,
 				      host->is_reading,
 				      host->read.is_silent,
 				      host->read.still_ms > 0,
-				      host->book.is_shot,
-				      duel->has_wish,
-				      duel->is_written,
-				      duel->wish.wants,
-				      host->slot.ticket == duel->wish.ticket,
-				      host->book.claim.ticket == duel->wish.ticket};
+				      host->book.is_fencing,
+				      race->has_request,
+				      race->is_written,
+				      race->request.wants,
+				      host->slot.ticket == race->request.ticket,
+				      host->book.claim.ticket == race->request.ticket};
 
 		key = key << 3 | host->stage << 1 | host->is_dead;
 		for (size_t i = 0; i < 3; i++) {
@@ -219,12 +219,12 @@ static void live(struct race *race, int who, int64_t now_ms)
 	} else if (host->stage == IDLE && now_ms >= race->next_ms[who]) {
 		begin(host, who == 0, now_ms);
 	} else if (host->stage == DUELS) {
-		step(host,
-		     &(struct vrms_duel_look){now_ms,
-					      VRMS_VERDICT_MEMBER_OUT,
-					      own != BLIND,
-					      {host->slot, 0, own == MUTE},
-					      {other->slot, is_silent ? now_ms : 0, is_silent}});
+		step(host, &(struct vrms_race_observation){now_ms,
+							   VRMS_VERDICT_MEMBER_OUT,
+							   own != BLIND,
+							   {host->slot, 0, own == MUTE},
+							   {other->slot, is_silent ? now_ms : 0,
+							    is_silent}});
 		race->next_ms[who] = now_ms + 20000;
 		race->shot_ms = host->stage == SHOOTS ? now_ms : race->shot_ms;
 	}
@@ -312,7 +312,7 @@ static enum stage after_reading(struct vrms_claim other, enum vrms_verdict_membe
 	struct host host = first_world().hosts[0];
 
 	begin(&host, true, 0);
-	step(&host, &(struct vrms_duel_look){0, member, true, {host.slot}, {other}});
+	step(&host, &(struct vrms_race_observation){0, member, true, {host.slot}, {other}});
 	return host.stage;
 }
 
@@ -330,7 +330,7 @@ END_TEST
 START_TEST(a_member_that_claims_is_not_shot)
 {
 	struct host host = first_world().hosts[1];
-	struct vrms_duel_look look = {
+	struct vrms_race_observation look = {
 	    0, VRMS_VERDICT_MEMBER_IN, true, {host.slot}, {{.state = VRMS_CLAIM_WANTS}}};
 
 	begin(&host, false, 0);

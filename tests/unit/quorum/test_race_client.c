@@ -12,7 +12,7 @@ static struct vrms_observation seen = {
 	      .target.beat = {.interval_ms = 150, .fence.state = VRMS_CLAIM_WANTS}},
     .corosync = {.member = VRMS_VERDICT_MEMBER_OUT, .ring = {.is_pair = true, .self = 2}},
 };
-static struct vrms_fence_race race;
+static struct vrms_race_client race;
 
 static void begin(const char *nodes)
 {
@@ -22,10 +22,10 @@ static void begin(const char *nodes)
 
 	snprintf(text, sizeof(text), "<configuration><nodes>%s</nodes></configuration>", nodes);
 	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
-	race = (struct vrms_fence_race){.cib = cib,
-					.socket = "/nonexistent",
-					.target = 1,
-					.silent_count = 4};
+	race = (struct vrms_race_client){.cib = cib,
+					 .socket = "/nonexistent",
+					 .target = 1,
+					 .silent_count = 4};
 	ck_assert_int_eq(vrms_sensors_start(&config, &race.sensors, NULL), 0);
 }
 
@@ -40,7 +40,7 @@ static enum vrms_verdict_answer step(int64_t read_ms, int64_t now_ms)
 	enum vrms_reason reason = VRMS_REASON_NONE;
 
 	seen.beats.begin_ms = read_ms;
-	return vrms_fence_race_step(&race, &seen, now_ms, &reason);
+	return vrms_race_client_step(&race, &seen, now_ms, &reason);
 }
 
 START_TEST(a_slow_query_between_two_steps_does_not_end_the_race)
@@ -56,7 +56,7 @@ START_TEST(a_slow_query_between_two_steps_does_not_end_the_race)
 
 	while (step(13020, now_ms += 50) == VRMS_VERDICT_WAIT && now_ms < 20000) {
 	}
-	ck_assert_int_eq(now_ms, 13020 + VRMS_DUEL_STUCK_MS);
+	ck_assert_int_eq(now_ms, 13020 + VRMS_RACE_STUCK_MS);
 	end();
 }
 END_TEST

@@ -25,8 +25,8 @@ START_TEST(only_vms_of_the_cluster_or_on_the_luns_are_ended)
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
-		ck_assert_msg(vrms_cut_off_must_end(rows[i].status, rows[i].is_of_cluster, LUNS) ==
-				  rows[i].must_end,
+		ck_assert_msg(vrms_self_stop_must_kill(rows[i].status, rows[i].is_of_cluster,
+						       LUNS) == rows[i].must_end,
 			      "row %zu", i);
 	}
 }

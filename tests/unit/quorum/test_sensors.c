@@ -104,8 +104,8 @@ static enum vrms_verdict_answer ask(const char *device, enum vrms_reason *reason
 					       .silent_count = 4,
 					       .read_timeout_ms = READ_TIMEOUT_MS,
 					       .clock = vrms_clock_system(),
-					       .journal = &(struct vrms_verdict_teller){.fd = -1},
-					       .race = &(struct vrms_fence_race){0},
+					       .journal = &(struct vrms_verdict_events){.fd = -1},
+					       .race = &(struct vrms_race_client){0},
 					       .sensors = sensors,
 					       .observe = observe};
 	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, reason);

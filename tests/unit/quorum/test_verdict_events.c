@@ -25,7 +25,7 @@ static void begin(void)
 	struct vrms_error error = {""};
 
 	snprintf(path, sizeof(path), "test_quorum_told.%d", (int)getpid());
-	ck_assert_msg(vrms_verdict_line_listen(path, &listener, &error) == 0, "%s", error.text);
+	ck_assert_msg(vrms_verdict_socket_listen(path, &listener, &error) == 0, "%s", error.text);
 }
 
 static void end(void)
@@ -39,7 +39,7 @@ static json_t *expect(const char *state, int64_t after_ms, const char *text)
 {
 	json_t *object = NULL;
 
-	ck_assert_int_eq(vrms_verdict_line_receive(listener, &object), 0);
+	ck_assert_int_eq(vrms_verdict_socket_receive(listener, &object), 0);
 	ck_assert_str_eq(json_string_value(json_object_get(object, "target")), "node3");
 	ck_assert_str_eq(json_string_value(json_object_get(object, "state")), state);
 	if (after_ms >= 0) {
@@ -53,7 +53,7 @@ static void expect_nothing(void)
 {
 	json_t *object = NULL;
 
-	ck_assert_int_eq(vrms_verdict_line_receive(listener, &object), -EAGAIN);
+	ck_assert_int_eq(vrms_verdict_socket_receive(listener, &object), -EAGAIN);
 }
 
 START_TEST(what_changes_is_told_in_order_and_nothing_twice)
@@ -63,24 +63,24 @@ START_TEST(what_changes_is_told_in_order_and_nothing_twice)
 					 .sequence = 7,
 					 .unchanged_ms = 40,
 					 .member = VRMS_VERDICT_MEMBER_OUT};
-	struct vrms_verdict_teller teller;
+	struct vrms_verdict_events events;
 
 	begin();
-	vrms_verdict_teller_begin(&teller, path, "node3", "off", 1000);
-	vrms_verdict_teller_look(&teller, &look);
+	vrms_verdict_events_begin(&events, path, "node3", "off", 1000);
+	vrms_verdict_events_observe(&events, &look);
 	look.now_ms = 1060;
 	look.unchanged_ms = 90;
-	vrms_verdict_teller_look(&teller, &look); /* nothing new */
+	vrms_verdict_events_observe(&events, &look); /* nothing new */
 	look.now_ms = 1110;
 	look.sequence = 8;
-	vrms_verdict_teller_look(&teller, &look);
+	vrms_verdict_events_observe(&events, &look);
 	look.now_ms = 1160;
 	look.sequence = 9;
-	vrms_verdict_teller_look(&teller, &look); /* it moves on */
+	vrms_verdict_events_observe(&events, &look); /* it moves on */
 	look.now_ms = 1210;
 	look.member = VRMS_VERDICT_MEMBER_IN;
-	vrms_verdict_teller_look(&teller, &look);
-	vrms_verdict_teller_end(&teller, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_RETURNED, 1211,
+	vrms_verdict_events_observe(&events, &look);
+	vrms_verdict_events_end(&events, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_RETURNED, 1211,
 				"");
 
 	json_decref(expect("asked", 0, "is it to be fenced?"));
@@ -105,13 +105,13 @@ END_TEST
 START_TEST(without_a_daemon_it_is_silent)
 {
 	struct vrms_verdict_look look = {.beat = VRMS_BEAT_PENDING};
-	struct vrms_verdict_teller teller;
+	struct vrms_verdict_events events;
 
 	begin();
-	vrms_verdict_teller_begin(&teller, "nonexistent", "node3", "off", 0);
-	ck_assert_int_eq(teller.fd, -1);
-	vrms_verdict_teller_look(&teller, &look);
-	vrms_verdict_teller_end(&teller, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_SILENT, 1, "");
+	vrms_verdict_events_begin(&events, "nonexistent", "node3", "off", 0);
+	ck_assert_int_eq(events.fd, -1);
+	vrms_verdict_events_observe(&events, &look);
+	vrms_verdict_events_end(&events, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_SILENT, 1, "");
 	expect_nothing();
 	end();
 }
@@ -119,7 +119,7 @@ END_TEST
 
 START_TEST(what_is_no_object_is_refused)
 {
-	char long_text[VRMS_VERDICT_LINE_BYTES_MAX + 2];
+	char long_text[VRMS_VERDICT_SOCKET_BYTES_MAX + 2];
 	json_t *object = NULL;
 	struct stat status;
 	int fd = -1;
@@ -127,18 +127,19 @@ START_TEST(what_is_no_object_is_refused)
 	begin();
 	ck_assert_int_eq(stat(path, &status), 0);
 	ck_assert_uint_eq(status.st_mode & 0777, 0600); /* root's own */
-	ck_assert_int_eq(vrms_verdict_line_open(path, &fd), 0);
+	ck_assert_int_eq(vrms_verdict_socket_open(path, &fd), 0);
 	ck_assert_int_eq(send(fd, "[1]", 3, 0), 3);
-	ck_assert_int_eq(vrms_verdict_line_receive(listener, &object), -EBADMSG);
+	ck_assert_int_eq(vrms_verdict_socket_receive(listener, &object), -EBADMSG);
 	ck_assert_int_eq(send(fd, "{\"a\":", 5, 0), 5);
-	ck_assert_int_eq(vrms_verdict_line_receive(listener, &object), -EBADMSG);
+	ck_assert_int_eq(vrms_verdict_socket_receive(listener, &object), -EBADMSG);
 	memset(long_text, ' ', sizeof(long_text));
 	memcpy(long_text, "{}", 2);
 	ck_assert_int_eq(send(fd, long_text, sizeof(long_text), 0), (int)sizeof(long_text));
-	ck_assert_int_eq(vrms_verdict_line_receive(listener, &object), -EBADMSG);
+	ck_assert_int_eq(vrms_verdict_socket_receive(listener, &object), -EBADMSG);
 	ck_assert_ptr_null(object);
 	long_text[sizeof(long_text) - 1] = '\0';
-	ck_assert_int_eq(vrms_verdict_line_send(fd, json_pack("{s:s}", "a", long_text)), -EMSGSIZE);
+	ck_assert_int_eq(vrms_verdict_socket_send(fd, json_pack("{s:s}", "a", long_text)),
+			 -EMSGSIZE);
 	vrms_closep(&fd);
 	end();
 }
@@ -219,7 +220,7 @@ START_TEST(the_agent_tells_and_claims_no_power_off)
 	ck_assert_int_eq(run_agent("off", output, sizeof(output)), 0);
 	ck_assert_str_eq(output, "To be fenced: by the device after this one\n");
 	json_decref(expect("asked", 0, "is it to be fenced?"));
-	while (vrms_verdict_line_receive(listener, &object) == 0) {
+	while (vrms_verdict_socket_receive(listener, &object) == 0) {
 		if (strcmp(json_string_value(json_object_get(object, "state")), "done") == 0) {
 			ck_assert_str_eq(json_string_value(json_object_get(object, "reason")),
 					 "VERDICT_NO_SLOT");
@@ -240,8 +241,8 @@ START_TEST(a_daemon_that_does_not_listen_delays_no_fence)
 	int fd = -1, rc, count = 0;
 
 	begin();
-	ck_assert_int_eq(vrms_verdict_line_open(path, &fd), 0);
-	while ((rc = vrms_verdict_line_send(fd, json_object())) == 0 && count < 100000) {
+	ck_assert_int_eq(vrms_verdict_socket_open(path, &fd), 0);
+	while ((rc = vrms_verdict_socket_send(fd, json_object())) == 0 && count < 100000) {
 		count++;
 	}
 	ck_assert_int_eq(rc, -EAGAIN); /* full, and nobody takes anything out */

@@ -124,8 +124,8 @@ static enum vrms_verdict_answer ask(struct world *world, enum vrms_reason *reaso
 					       .read_timeout_ms = 500,
 					       .clock = &clock,
 					       .pacemaker = {NULL, query_client, query_scheduler},
-					       .journal = &(struct vrms_verdict_teller){.fd = -1},
-					       .race = &(struct vrms_fence_race){0},
+					       .journal = &(struct vrms_verdict_events){.fd = -1},
+					       .race = &(struct vrms_race_client){0},
 					       .sensors = (struct vrms_sensors *)world,
 					       .observe = fake_observe};
 	enum vrms_verdict_answer answer = vrms_verdict_loop_run(&loop, reason);

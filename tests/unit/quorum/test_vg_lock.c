@@ -16,7 +16,7 @@
 enum { HOSTS = 3, INBOX = 24, VIEW = 0xff, SEEN = 1 << 20 };
 
 struct letter {
-	uint8_t word, bits, count, id, life; /* bits: the sender, or the hosts of a VIEW */
+	uint8_t kind, bits, count, id, incarnation; /* bits: the sender, or the hosts of a VIEW */
 };
 
 struct host {
@@ -57,14 +57,14 @@ static void feed(struct world *world, int i, struct vrms_vg_lock_event event)
 	vrms_vg_lock_step(&world->hosts[i].lock, &event, &plan);
 	for (unsigned k = 0; k < plan.count; k++) {
 		const struct vrms_vg_lock_message *message = &plan.messages[k];
-		struct letter letter = {message->word, 1 << i, message->ticket >> 32,
-					(uint8_t)message->ticket, message->life};
+		struct letter letter = {message->kind, 1 << i, message->ticket >> 32,
+					(uint8_t)message->ticket, message->incarnation};
 
 		/* A YES means nothing to a third host; id 0, from before the first view, to none.
 		 */
 		post(world,
 		     world->hosts[i].side &
-			 (message->word == VRMS_VG_LOCK_YES ? 1U << letter.id >> 1 : ~(1U << i)),
+			 (message->kind == VRMS_VG_LOCK_YES ? 1U << letter.id >> 1 : ~(1U << i)),
 		     letter);
 	}
 }
@@ -80,10 +80,10 @@ static bool deliver(struct world *world, int i)
 	memmove(host->inbox, host->inbox + 1, --host->inbox_count * sizeof(letter));
 	feed(world, i,
 	     (struct vrms_vg_lock_event){
-		 letter.word == VIEW ? VRMS_VG_LOCK_VIEW : VRMS_VG_LOCK_HEARD,
+		 letter.kind == VIEW ? VRMS_VG_LOCK_VIEW : VRMS_VG_LOCK_RECEIVED,
 		 letter.bits,
 		 {1U << i, (1U << world->count) - 1, letter.bits, letter.bits, i + 1, true},
-		 {letter.word, (uint64_t)letter.count << 32 | letter.id, letter.life}});
+		 {letter.kind, (uint64_t)letter.count << 32 | letter.id, letter.incarnation}});
 	return true;
 }
 
@@ -108,8 +108,8 @@ static bool restart(struct world *world, int i)
 		return false;
 	}
 	world->restarts--;
-	host->lock = (struct vrms_vg_lock){.life = host->lock.life + 1,
-					   .suspect_bits = host->lock.suspect_bits,
+	host->lock = (struct vrms_vg_lock){.incarnation = host->lock.incarnation + 1,
+					   .possible_holder_bits = host->lock.possible_holder_bits,
 					   .phase = host->lock.phase == VRMS_VG_LOCK_HOLDING
 							? VRMS_VG_LOCK_HOLDING
 							: VRMS_VG_LOCK_IDLE};
@@ -145,7 +145,7 @@ static bool hear_fence(struct world *world, int i)
 {
 	const struct vrms_vg_lock *lock = &world->hosts[i].lock;
 
-	if (!world->hosts[0].is_off || (lock->suspect_bits & 1) == 0) {
+	if (!world->hosts[0].is_off || (lock->possible_holder_bits & 1) == 0) {
 		return false;
 	}
 	feed(world, i, (struct vrms_vg_lock_event){VRMS_VG_LOCK_FENCED, 1});
@@ -176,20 +176,15 @@ static bool is_new(const struct world *world)
 
 	for (const struct host *host = world->hosts; host < world->hosts + world->count; host++) {
 		const struct vrms_vg_lock *lock = &host->lock;
-		const uint64_t values[] = {host->side,
-					   host->wishes,
-					   host->inbox_count,
-					   lock->view.group_bits,
-					   lock->phase,
-					   lock->ticket,
-					   lock->highest_ticket,
-					   lock->confirmed_bits,
-					   lock->off_bits,
-					   lock->suspect_bits,
-					   lock->life};
+		const uint64_t values[] = {host->side,           host->wishes,
+					   host->inbox_count,    lock->view.group_bits,
+					   lock->phase,          lock->ticket,
+					   lock->highest_ticket, lock->confirmed_bits,
+					   lock->off_bits,       lock->possible_holder_bits,
+					   lock->incarnation};
 
 		for (int k = 0; k < HOSTS; k++) {
-			hash = mix(mix(hash, lock->last[k].ticket), lock->last[k].life);
+			hash = mix(mix(hash, lock->last[k].ticket), lock->last[k].incarnation);
 		}
 
 		for (size_t k = 0; k < VRMS_COUNT_OF(values); k++) {
@@ -197,8 +192,8 @@ static bool is_new(const struct world *world)
 		}
 		for (const struct letter *at = host->inbox; at < host->inbox + host->inbox_count;
 		     at++) {
-			hash = mix(hash, at->word | at->bits << 8 | at->count << 16 | at->id << 24 |
-					     at->life << 28);
+			hash = mix(hash, at->kind | at->bits << 8 | at->count << 16 | at->id << 24 |
+					     at->incarnation << 28);
 		}
 	}
 	size_t at = hash % SEEN;

@@ -47,48 +47,48 @@ static void begin(void)
 	line = fds[1];
 }
 
-static void say(enum vrms_vm_word_kind kind)
+static void say(enum vrms_vm_message_kind kind)
 {
-	struct vrms_vm_word word = {.kind = kind,
-				    .domain = "vm1",
-				    .yes = true,
-				    .reason = VRMS_REASON_VM_STOPPED_CRASHED,
-				    .process = VRMS_QEMU_PROCESS_NONE};
+	struct vrms_vm_message word = {.kind = kind,
+				       .domain = "vm1",
+				       .yes = true,
+				       .reason = VRMS_REASON_VM_STOPPED_CRASHED,
+				       .process = VRMS_QEMU_PROCESS_NONE};
 
 	vrms_vms_take_word(&vrmsd, &word);
 }
 
 static void say_resource(bool is_meant, bool is_busy)
 {
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_RESOURCE,
-				    .domain = "vm1",
-				    .process = VRMS_QEMU_PROCESS_NONE,
-				    .resource = {.id = "r1",
-						 .provider = "heartbeat",
-						 .type = "VirtualDomain",
-						 .is_meant = is_meant,
-						 .is_busy = is_busy}};
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_RESOURCE,
+				       .domain = "vm1",
+				       .process = VRMS_QEMU_PROCESS_NONE,
+				       .resource = {.id = "r1",
+						    .provider = "heartbeat",
+						    .type = "VirtualDomain",
+						    .is_meant = is_meant,
+						    .is_busy = is_busy}};
 
 	vrms_vms_take_word(&vrmsd, &word);
 }
 
 static void say_connected(bool yes)
 {
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_LIBVIRT,
-				    .yes = yes,
-				    .text = "libvirtd",
-				    .process = VRMS_QEMU_PROCESS_NONE};
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_LIBVIRT,
+				       .yes = yes,
+				       .text = "libvirtd",
+				       .process = VRMS_QEMU_PROCESS_NONE};
 
 	vrms_vms_take_word(&vrmsd, &word);
 }
 
 /* A child whose end is seen as that of a QEMU. */
-static pid_t say_process(enum vrms_vm_word_kind kind)
+static pid_t say_process(enum vrms_vm_message_kind kind)
 {
 	pid_t pid = start_child();
-	struct vrms_vm_word word = {.kind = kind,
-				    .domain = "vm1",
-				    .process = {.pid = pid, .pidfd = pidfd_open(pid, 0)}};
+	struct vrms_vm_message word = {.kind = kind,
+				       .domain = "vm1",
+				       .process = {.pid = pid, .pidfd = pidfd_open(pid, 0)}};
 
 	ck_assert_int_ge(word.process.pidfd, 0);
 	vrms_vms_take_word(&vrmsd, &word);
@@ -121,11 +121,11 @@ static void end_process(pid_t pid)
 /* How often Pacemaker was to be told since the last look. */
 static unsigned count_reports(void)
 {
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 	unsigned count = 0;
 
-	while (vrms_vm_line_receive(line, &word) == 0) {
-		ck_assert_int_eq(word.kind, VRMS_VM_WORD_FAIL);
+	while (vrms_vm_socket_receive(line, &word) == 0) {
+		ck_assert_int_eq(word.kind, VRMS_VM_MESSAGE_FAIL);
 		ck_assert_str_eq(word.domain, "vm1");
 		count++;
 	}
@@ -136,11 +136,11 @@ START_TEST(a_dead_machine_is_reported_once)
 {
 	begin();
 	say_resource(true, false);
-	pid_t pid = say_process(VRMS_VM_WORD_LISTED);
+	pid_t pid = say_process(VRMS_VM_MESSAGE_LISTED);
 
 	end_process(pid);
 	ck_assert_uint_eq(count_reports(), 1);
-	say(VRMS_VM_WORD_EVIDENCE);
+	say(VRMS_VM_MESSAGE_EVIDENCE);
 	ck_assert_uint_eq(count_reports(), 0);
 	vrms_vms_stop(&vrmsd);
 }
@@ -150,16 +150,16 @@ START_TEST(a_machine_that_is_stopped_or_moved_is_no_failure)
 {
 	begin();
 	say_resource(true, true);
-	end_process(say_process(VRMS_VM_WORD_LISTED));
-	say(VRMS_VM_WORD_EVIDENCE);
+	end_process(say_process(VRMS_VM_MESSAGE_LISTED));
+	say(VRMS_VM_MESSAGE_EVIDENCE);
 	ck_assert_uint_eq(count_reports(), 0);
 
 	say_resource(true, false); /* moved by hand, not by the cluster */
-	pid_t pid = say_process(VRMS_VM_WORD_LISTED);
+	pid_t pid = say_process(VRMS_VM_MESSAGE_LISTED);
 
-	say(VRMS_VM_WORD_MOVING);
+	say(VRMS_VM_MESSAGE_MOVING);
 	end_process(pid);
-	say(VRMS_VM_WORD_MOVED);
+	say(VRMS_VM_MESSAGE_MOVED);
 	ck_assert_uint_eq(count_reports(), 0);
 	ck_assert(!vrmsd.vms->vms[0]->is_migrating);
 	vrms_vms_stop(&vrmsd);
@@ -171,13 +171,13 @@ static pid_t lose_libvirtd_in_a_migration(void)
 {
 	begin();
 	say_resource(true, false);
-	pid_t pid = say_process(VRMS_VM_WORD_LISTED);
+	pid_t pid = say_process(VRMS_VM_MESSAGE_LISTED);
 
-	say(VRMS_VM_WORD_MOVING);
+	say(VRMS_VM_MESSAGE_MOVING);
 	say_connected(false);
 	say_connected(true);
-	say(VRMS_VM_WORD_LIST_BEGIN);
-	say(VRMS_VM_WORD_LISTED);
+	say(VRMS_VM_MESSAGE_LIST_BEGIN);
+	say(VRMS_VM_MESSAGE_LISTED);
 	return pid;
 }
 
@@ -185,7 +185,7 @@ START_TEST(a_migration_that_libvirtd_gave_up_while_it_was_away_is_over)
 {
 	pid_t pid = lose_libvirtd_in_a_migration();
 
-	say(VRMS_VM_WORD_LIST_END);
+	say(VRMS_VM_MESSAGE_LIST_END);
 	ck_assert_msg(!vrmsd.vms->vms[0]->is_migrating, "load would be announced for ever");
 	end_process(pid);
 	ck_assert_uint_eq(count_reports(), 1);
@@ -197,8 +197,8 @@ START_TEST(a_migration_that_goes_on_while_libvirtd_comes_back_is_one)
 {
 	pid_t pid = lose_libvirtd_in_a_migration();
 
-	say(VRMS_VM_WORD_MOVING); /* its state says so */
-	say(VRMS_VM_WORD_LIST_END);
+	say(VRMS_VM_MESSAGE_MOVING); /* its state says so */
+	say(VRMS_VM_MESSAGE_LIST_END);
 	end_process(pid);
 	ck_assert_uint_eq(count_reports(), 0);
 	vrms_vms_stop(&vrmsd);
@@ -209,13 +209,13 @@ START_TEST(a_migration_ends_with_the_machine_that_it_kills)
 {
 	begin();
 	say_resource(true, false);
-	pid_t pid = say_process(VRMS_VM_WORD_LISTED);
+	pid_t pid = say_process(VRMS_VM_MESSAGE_LISTED);
 
-	say(VRMS_VM_WORD_MOVING);
+	say(VRMS_VM_MESSAGE_MOVING);
 	end_process(pid);
 	ck_assert_uint_eq(count_reports(), 0); /* perhaps it has arrived: libvirt will say */
 	ck_assert_msg(!vrmsd.vms->vms[0]->is_migrating, "load would be announced for ever");
-	say(VRMS_VM_WORD_EVIDENCE); /* it crashed */
+	say(VRMS_VM_MESSAGE_EVIDENCE); /* it crashed */
 	ck_assert_uint_eq(count_reports(), 1);
 	vrms_vms_stop(&vrmsd);
 }
@@ -226,13 +226,13 @@ START_TEST(a_machine_that_goes_back_to_a_snapshot_has_not_failed)
 	begin();
 	say_connected(true);
 	say_resource(true, false);
-	pid_t pid = say_process(VRMS_VM_WORD_LISTED);
+	pid_t pid = say_process(VRMS_VM_MESSAGE_LISTED);
 
 	ck_assert_int_eq(kill(pid, SIGKILL), 0);
 	ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
 	run_for_ms(20); /* the end is seen before libvirt's word about it */
-	say(VRMS_VM_WORD_MOVING);
-	say(VRMS_VM_WORD_RUNNING);
+	say(VRMS_VM_MESSAGE_MOVING);
+	say(VRMS_VM_MESSAGE_RUNNING);
 	run_for_ms(400);
 	ck_assert_uint_eq(count_reports(), 0);
 	vrms_vms_stop(&vrmsd);

@@ -163,15 +163,15 @@ int virEventRegisterDefaultImpl(void)
 /* ---- what is heard */
 
 /* The next word of that kind. */
-static struct vrms_vm_word hear(int line, enum vrms_vm_word_kind kind)
+static struct vrms_vm_message hear(int line, enum vrms_vm_message_kind kind)
 {
-	struct vrms_vm_word word;
+	struct vrms_vm_message word;
 
 	do {
 		struct pollfd waited = {.fd = line, .events = POLLIN};
 
 		ck_assert_int_eq(poll(&waited, 1, 20000), 1);
-		ck_assert_int_eq(vrms_vm_line_receive(line, &word), 0);
+		ck_assert_int_eq(vrms_vm_socket_receive(line, &word), 0);
 	} while (word.kind != kind);
 	return word;
 }
@@ -183,17 +183,17 @@ START_TEST(a_lost_connection_is_made_anew_and_let_go)
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds), 0);
 	ck_assert_int_eq(vrms_vm_watch_start("fake:///", fds[0], NULL), 0);
 	for (int i = 0; i < 3; i++) {
-		ck_assert(hear(fds[1], VRMS_VM_WORD_LIBVIRT).yes);
+		ck_assert(hear(fds[1], VRMS_VM_MESSAGE_LIBVIRT).yes);
 		for (int before = 0; before < i; before++) {
 			ck_assert_msg(connections[before].references == 0,
 				      "%d still refer to a connection that is lost",
 				      connections[before].references);
 		}
-		(void)hear(fds[1], VRMS_VM_WORD_LIST_BEGIN);
-		ck_assert_str_eq(hear(fds[1], VRMS_VM_WORD_MOVING).domain, vm1.name);
-		ck_assert(hear(fds[1], VRMS_VM_WORD_LIST_END).yes);
+		(void)hear(fds[1], VRMS_VM_MESSAGE_LIST_BEGIN);
+		ck_assert_str_eq(hear(fds[1], VRMS_VM_MESSAGE_MOVING).domain, vm1.name);
+		ck_assert(hear(fds[1], VRMS_VM_MESSAGE_LIST_END).yes);
 		connections[i].on_close(&connections[i], 0, connections[i].context);
-		ck_assert(!hear(fds[1], VRMS_VM_WORD_LIBVIRT).yes);
+		ck_assert(!hear(fds[1], VRMS_VM_MESSAGE_LIBVIRT).yes);
 	}
 }
 END_TEST

@@ -183,7 +183,8 @@ START_TEST(what_the_cluster_does_not_manage_is_not_meant_to_run)
 }
 END_TEST
 
-static void expect(struct vrms_vm_sign sign, enum vrms_vm_word_kind kind, enum vrms_reason reason)
+static void expect(struct vrms_vm_sign sign, enum vrms_vm_message_kind kind,
+		   enum vrms_reason reason)
 {
 	ck_assert_int_eq(sign.kind, kind);
 	ck_assert_str_eq(vrms_reason_name(sign.reason), vrms_reason_name(reason));
@@ -193,31 +194,31 @@ static void expect(struct vrms_vm_sign sign, enum vrms_vm_word_kind kind, enum v
 START_TEST(events_mean_what_the_table_says)
 {
 	expect(vrms_vm_sign_lifecycle(VIR_DOMAIN_EVENT_STOPPED, VIR_DOMAIN_EVENT_STOPPED_FAILED),
-	       VRMS_VM_WORD_EVIDENCE, VRMS_REASON_VM_STOPPED_FAILED);
+	       VRMS_VM_MESSAGE_EVIDENCE, VRMS_REASON_VM_STOPPED_FAILED);
 	expect(vrms_vm_sign_lifecycle(VIR_DOMAIN_EVENT_STOPPED, VIR_DOMAIN_EVENT_STOPPED_MIGRATED),
-	       VRMS_VM_WORD_MOVED, VRMS_REASON_NONE);
+	       VRMS_VM_MESSAGE_MOVED, VRMS_REASON_NONE);
 	expect(vrms_vm_sign_lifecycle(VIR_DOMAIN_EVENT_SUSPENDED,
 				      VIR_DOMAIN_EVENT_SUSPENDED_PAUSED),
-	       VRMS_VM_WORD_NOTE, VRMS_REASON_NONE);
+	       VRMS_VM_MESSAGE_NOTE, VRMS_REASON_NONE);
 	expect(vrms_vm_sign_lifecycle(VIR_DOMAIN_EVENT_CRASHED, VIR_DOMAIN_EVENT_CRASHED_PANICKED),
-	       VRMS_VM_WORD_NOTE, VRMS_REASON_NONE); /* libvirt may boot it again */
+	       VRMS_VM_MESSAGE_NOTE, VRMS_REASON_NONE); /* libvirt may boot it again */
 	expect(vrms_vm_sign_state(VIR_DOMAIN_CRASHED, VIR_DOMAIN_CRASHED_PANICKED),
-	       VRMS_VM_WORD_EVIDENCE, VRMS_REASON_VM_PANICKED);
+	       VRMS_VM_MESSAGE_EVIDENCE, VRMS_REASON_VM_PANICKED);
 	expect(vrms_vm_sign_lifecycle(VIR_DOMAIN_EVENT_STOPPED,
 				      VIR_DOMAIN_EVENT_STOPPED_FROM_SNAPSHOT),
-	       VRMS_VM_WORD_MOVING, VRMS_REASON_NONE);
-	expect(vrms_vm_sign_lifecycle(4711, 1), VRMS_VM_WORD_NOTE, VRMS_REASON_NONE);
+	       VRMS_VM_MESSAGE_MOVING, VRMS_REASON_NONE);
+	expect(vrms_vm_sign_lifecycle(4711, 1), VRMS_VM_MESSAGE_NOTE, VRMS_REASON_NONE);
 	expect(vrms_vm_sign_io_error(VIR_DOMAIN_EVENT_IO_ERROR_PAUSE, "enospc"),
-	       VRMS_VM_WORD_EVIDENCE, VRMS_REASON_VM_IO_NO_SPACE);
-	expect(vrms_vm_sign_io_error(VIR_DOMAIN_EVENT_IO_ERROR_REPORT, ""), VRMS_VM_WORD_NOTE,
+	       VRMS_VM_MESSAGE_EVIDENCE, VRMS_REASON_VM_IO_NO_SPACE);
+	expect(vrms_vm_sign_io_error(VIR_DOMAIN_EVENT_IO_ERROR_REPORT, ""), VRMS_VM_MESSAGE_NOTE,
 	       VRMS_REASON_NONE);
-	expect(vrms_vm_sign_watchdog(VIR_DOMAIN_EVENT_WATCHDOG_RESET), VRMS_VM_WORD_NOTE,
+	expect(vrms_vm_sign_watchdog(VIR_DOMAIN_EVENT_WATCHDOG_RESET), VRMS_VM_MESSAGE_NOTE,
 	       VRMS_REASON_NONE);
 	expect(vrms_vm_sign_memory_failure(VIR_DOMAIN_EVENT_MEMORY_FAILURE_ACTION_FATAL),
-	       VRMS_VM_WORD_EVIDENCE, VRMS_REASON_VM_MEMORY_FAILURE);
+	       VRMS_VM_MESSAGE_EVIDENCE, VRMS_REASON_VM_MEMORY_FAILURE);
 	expect(vrms_vm_sign_state(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR),
-	       VRMS_VM_WORD_EVIDENCE, VRMS_REASON_VM_IO_ERROR);
-	expect(vrms_vm_sign_state(VIR_DOMAIN_RUNNING, 1), VRMS_VM_WORD_LISTED, VRMS_REASON_NONE);
+	       VRMS_VM_MESSAGE_EVIDENCE, VRMS_REASON_VM_IO_ERROR);
+	expect(vrms_vm_sign_state(VIR_DOMAIN_RUNNING, 1), VRMS_VM_MESSAGE_LISTED, VRMS_REASON_NONE);
 	ck_assert(vrms_vm_sign_is_moving(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_MIGRATION));
 	ck_assert(!vrms_vm_sign_is_moving(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR));
 	ck_assert(!vrms_vm_sign_is_moving(VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_MIGRATED));
@@ -226,24 +227,24 @@ END_TEST
 
 START_TEST(words_and_descriptors_cross_the_line_whole)
 {
-	struct vrms_vm_word word = {.kind = VRMS_VM_WORD_LISTED, .domain = "vm1"}, got;
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_LISTED, .domain = "vm1"}, got;
 	int fds[2];
 
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, fds), 0);
 	word.process = (struct vrms_qemu_process){.pid = 17, .pidfd = fds[0]};
-	ck_assert_int_eq(vrms_vm_line_send(fds[0], &word), 0);
-	ck_assert_int_eq(vrms_vm_line_receive(fds[1], &got), 0);
+	ck_assert_int_eq(vrms_vm_socket_send(fds[0], &word), 0);
+	ck_assert_int_eq(vrms_vm_socket_receive(fds[1], &got), 0);
 	ck_assert_str_eq(got.domain, "vm1");
 	ck_assert_int_eq(got.process.pid, 17);
 	ck_assert_int_ne(got.process.pidfd, fds[0]);
 	ck_assert_int_ge(fcntl(got.process.pidfd, F_GETFD), 0);
 	close(got.process.pidfd);
 
-	ck_assert_int_eq(vrms_vm_line_receive(fds[1], &got), -EAGAIN);
+	ck_assert_int_eq(vrms_vm_socket_receive(fds[1], &got), -EAGAIN);
 	ck_assert_int_eq(send(fds[0], "short", 5, 0), 5);
-	ck_assert_int_eq(vrms_vm_line_receive(fds[1], &got), -EBADMSG);
+	ck_assert_int_eq(vrms_vm_socket_receive(fds[1], &got), -EBADMSG);
 	close(fds[0]);
-	ck_assert_int_eq(vrms_vm_line_receive(fds[1], &got), -EPIPE);
+	ck_assert_int_eq(vrms_vm_socket_receive(fds[1], &got), -EPIPE);
 	close(fds[1]);
 }
 END_TEST
@@ -264,11 +265,11 @@ START_TEST(a_text_that_is_cut_in_a_character_still_goes_into_the_journal)
 
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds), 0);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		struct vrms_vm_word word = {.kind = VRMS_VM_WORD_NOTE, .domain = "vm1"}, got;
+		struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_NOTE, .domain = "vm1"}, got;
 
 		snprintf(word.text, sizeof(word.text), "%s", rows[i].sent);
-		ck_assert_int_eq(vrms_vm_line_send(fds[0], &word), 0);
-		ck_assert_int_eq(vrms_vm_line_receive(fds[1], &got), 0);
+		ck_assert_int_eq(vrms_vm_socket_send(fds[0], &word), 0);
+		ck_assert_int_eq(vrms_vm_socket_receive(fds[1], &got), 0);
 		ck_assert_str_eq(got.text, rows[i].got);
 	}
 	close(fds[0]);
@@ -282,21 +283,21 @@ START_TEST(without_libvirtd_and_pacemaker_the_helper_says_so_and_stays)
 	int attempts = 0, pid, fd;
 	bool is_pacemaker_missed = false;
 
-	ck_assert_msg(vrms_vm_line_start("quorum/vm-watch", "qemu+unix:///system?socket=/none",
-					 &pid, &fd, &error) == 0,
+	ck_assert_msg(vrms_vm_socket_start("quorum/vm-watch", "qemu+unix:///system?socket=/none",
+					   &pid, &fd, &error) == 0,
 		      "%s", error.text);
 	while (attempts < 2 || !is_pacemaker_missed) {
 		struct pollfd line = {.fd = fd, .events = POLLIN};
-		struct vrms_vm_word word;
+		struct vrms_vm_message word;
 
 		ck_assert_int_eq(poll(&line, 1, 20000), 1);
-		ck_assert_int_eq(vrms_vm_line_receive(fd, &word), 0);
-		if (word.kind == VRMS_VM_WORD_CLUSTER && word.yes) {
+		ck_assert_int_eq(vrms_vm_socket_receive(fd, &word), 0);
+		if (word.kind == VRMS_VM_MESSAGE_CLUSTER && word.yes) {
 			unit_skip("Pacemaker runs on this host");
 			break;
 		}
-		attempts += word.kind == VRMS_VM_WORD_LIBVIRT;
-		is_pacemaker_missed |= word.kind == VRMS_VM_WORD_CLUSTER;
+		attempts += word.kind == VRMS_VM_MESSAGE_LIBVIRT;
+		is_pacemaker_missed |= word.kind == VRMS_VM_MESSAGE_CLUSTER;
 		ck_assert(!word.yes);
 		ck_assert_str_ne(word.text, "");
 	}
@@ -322,7 +323,7 @@ START_TEST(the_helper_does_not_inherit_the_urgency_of_the_daemon)
 	ck_assert_ptr_nonnull(file);
 	fprintf(file, "nice >%s\n", out);
 	ck_assert_int_eq(fclose(file), 0);
-	ck_assert_int_eq(vrms_vm_line_start("/bin/sh", script, &pid, &fd, NULL), 0);
+	ck_assert_int_eq(vrms_vm_socket_start("/bin/sh", script, &pid, &fd, NULL), 0);
 	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
 	close(fd);
 	ck_assert_int_eq(vrms_file_read(out, 64, &text, NULL, NULL), 0);

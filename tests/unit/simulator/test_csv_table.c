@@ -6,17 +6,17 @@
 #include "simulator/scenario/csv_number.h"
 #include "tests/unit/unit.h"
 
-static const struct vrms_table_form forms[] = {{.column = {"node", "down_s", "up_s"},
-						.is_open = true},
-					       {.column = {"time_s", "node", "event"}}};
+static const struct vrms_csv_table_form forms[] = {{.column = {"node", "down_s", "up_s"},
+						    .is_open = true},
+						   {.column = {"time_s", "node", "event"}}};
 
 /* All rows as "node=number;", or the first error. */
 static const char *read_all(const char *text)
 {
 	static char buffer[512];
-	struct vrms_table *table VRMS_CLEANUP(vrms_table_closep) = NULL;
+	struct vrms_csv_table *table VRMS_CLEANUP(vrms_csv_table_closep) = NULL;
 	struct vrms_error error = {""};
-	int form = vrms_table_open(text, forms, VRMS_COUNT_OF(forms), &table, &error);
+	int form = vrms_csv_table_open(text, forms, VRMS_COUNT_OF(forms), &table, &error);
 	size_t used = 0;
 	int rc;
 
@@ -25,15 +25,16 @@ static const char *read_all(const char *text)
 		snprintf(buffer, sizeof(buffer), "%d %.400s", form, error.text);
 		return buffer;
 	}
-	while ((rc = vrms_table_next(table, &error)) != 0) {
+	while ((rc = vrms_csv_table_next(table, &error)) != 0) {
 		const char *node = "";
 		double number = 0;
 
-		rc = rc < 0 ? rc : vrms_table_text(table, form == 0 ? 0 : 1, &node, &error);
-		rc = rc < 0 ? rc
-			    : vrms_table_number(table, form == 0 ? 1 : 0, 0, 1e9, &number, &error);
+		rc = rc < 0 ? rc : vrms_csv_table_text(table, form == 0 ? 0 : 1, &node, &error);
+		rc = rc < 0
+			 ? rc
+			 : vrms_csv_table_number(table, form == 0 ? 1 : 0, 0, 1e9, &number, &error);
 		if (rc < 0) {
-			vrms_table_fail(table, "f", rc, &error);
+			vrms_csv_table_fail(table, "f", rc, &error);
 			snprintf(buffer, sizeof(buffer), "%s", error.text);
 			return buffer;
 		}
@@ -139,7 +140,7 @@ START_TEST(numbers_of_all_regions_are_read_or_refused)
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
 		double number = 0;
 
-		ck_assert_msg(vrms_number_parse(rows[i].text, rows[i].decimal, &number) ==
+		ck_assert_msg(vrms_csv_number_parse(rows[i].text, rows[i].decimal, &number) ==
 				  rows[i].rc,
 			      "\"%s\" with '%c'", rows[i].text, rows[i].decimal);
 		ck_assert_double_eq_tol(number, rows[i].number, 1e-9);
