@@ -3,15 +3,11 @@
 bin_PROGRAMS += vrms
 vrms_SOURCES = \
 	cli/planning/batch.c cli/planning/batch.h \
-	cli/base/command.h \
 	cli/tune.c \
 	cli/planning/context.c cli/planning/context.h cli/maintenance/table.c \
 	cli/events.c \
-	cli/base/gather.c cli/base/gather.h \
 	cli/planning/refresh.c cli/planning/refresh.h \
-	cli/base/cache.c cli/base/cache.h \
 	cli/setup/leave.c cli/setup/leave_cib.c cli/setup/leave_cib.h \
-	cli/base/live.c cli/base/live.h \
 	cli/main.c \
 	cli/planning/move_owner.c cli/planning/move_owner.h \
 	cli/maintenance/drain.c \
@@ -29,6 +25,7 @@ vrms_LDADD  = $(QUORUM_CLIENT_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LI
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
 dist_man_MANS += cli/vrms-leave.8
 
+include cli/base/local.mk
 include cli/metrics/local.mk
 include cli/setup/local.mk
 include cli/status/local.mk

@@ -10,12 +10,10 @@ vrms_SOURCES += \
 	cli/status/health.c cli/status/health.h \
 	cli/status/html.c cli/status/html.h \
 	cli/status/incidents.c cli/status/incidents.h \
-	cli/base/cib_query.c cli/base/cib_query.h \
 	cli/status/snapshot.c cli/status/snapshot.h \
 	cli/status/losses.c cli/status/losses.h \
 	cli/status/losses_merge.c \
 	cli/status/node.c \
-	cli/base/text_page.c cli/base/text_page.h \
 	cli/status/problems.c \
 	cli/status/repository.c cli/status/repository.h \
 	cli/status/rows.h \
@@ -29,8 +27,7 @@ vrms_SOURCES += \
 	cli/status/definitions_store.c cli/status/definitions_store.h \
 	cli/status/table.c \
 	cli/status/terminal.c cli/status/terminal.h \
-	cli/status/top.c \
-	cli/base/format.c cli/base/format.h
+	cli/status/top.c
 nodist_vrms_SOURCES = web/page.c web/cluster.c
 vrms_LDADD += hypervisor/libvrms-libvirt.a $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
 	$(CURSES_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)

@@ -17,7 +17,6 @@ vrms_SOURCES += \
 	cli/vm/disks.c cli/vm/disks.h \
 	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
 	cli/vm/edit.c \
-	cli/base/task.c cli/base/task.h \
 	cli/domain/hosts.c cli/domain/hosts.h \
 	cli/vm/list.c \
 	cli/domain/lookup.c cli/domain/lookup.h \
