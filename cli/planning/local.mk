@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+# vrms plan, and the planned moves that drain, rebalance and place carry out.
+vrms_SOURCES += \
+	cli/planning/batch.c cli/planning/batch.h \
+	cli/planning/context.c cli/planning/context.h \
+	cli/planning/dry_run.c cli/planning/dry_run.h \
+	cli/planning/move_owner.c cli/planning/move_owner.h \
+	cli/planning/plan.c \
+	cli/planning/proof.c cli/planning/proof.h \
+	cli/planning/refresh.c cli/planning/refresh.h \
+	cli/planning/relocate.c cli/planning/relocate.h \
+	cli/planning/report.h \
+	cli/planning/report_json.c \
+	cli/planning/report_text.c \
+	cli/planning/scheduler.c cli/planning/scheduler.h \
+	cli/planning/unconstrained.c cli/planning/unconstrained.h
