@@ -3,17 +3,15 @@
 bin_PROGRAMS += vrms
 vrms_SOURCES = \
 	cli/tune.c \
-	cli/maintenance/table.c \
 	cli/events.c \
-	cli/setup/leave.c cli/setup/leave_cib.c cli/setup/leave_cib.h \
 	cli/main.c \
-	cli/maintenance/drain.c \
 	cli/san.c
 vrms_LDADD  = $(QUORUM_CLIENT_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8
 dist_man_MANS += cli/vrms-leave.8
 
 include cli/base/local.mk
+include cli/maintenance/local.mk
 include cli/metrics/local.mk
 include cli/planning/local.mk
 include cli/setup/local.mk

@@ -15,17 +15,14 @@ vrms_SOURCES += \
 	cli/doctor/doctor.h \
 	cli/doctor/facts.c cli/doctor/facts.h \
 	cli/doctor/facts_folder.c \
-	cli/maintenance/fence_test.c \
 	cli/doctor/run_checks.c \
 	cli/doctor/mute.c cli/doctor/mute.h \
-	cli/maintenance/outage.c cli/maintenance/outage.h \
 	cli/doctor/print.c cli/doctor/print.h \
 	cli/doctor/probe.c cli/doctor/probe.h \
 	cli/doctor/probe_cluster.c \
 	cli/doctor/probe_libvirt.c \
 	cli/doctor/probe_ring.c \
-	cli/doctor/probe_system.c \
-	cli/maintenance/reboot.c
+	cli/doctor/probe_system.c
 vrms_LDADD += $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_TOPOLOGY_LIBS) backup/libvrms-backup-core.a \
 	quorum/libvrms-quorum-file.a $(HOST_LIBS) $(QUORUM_CORE_LIBS) $(ZLIB_LIBS)
 

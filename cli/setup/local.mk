@@ -8,6 +8,8 @@ vrms_SOURCES += \
 	cli/setup/draft_parts.c \
 	cli/setup/draft_undo.c \
 	cli/setup/host.c \
+	cli/setup/leave.c \
+	cli/setup/leave_cib.c cli/setup/leave_cib.h \
 	cli/setup/marks.h \
 	cli/setup/setup.c cli/setup/setup.h \
 	cli/setup/trial.c cli/setup/trial.h \
