@@ -10,8 +10,8 @@
 
 #include "cli/base/command.h"
 #include "cli/doctor/checkup.h"
-#include "cli/maintenance/outage.h"
-#include "cli/setup/trial.h"
+#include "cli/maintenance/restart.h"
+#include "cli/setup/report.h"
 #include "cli/status/answers.h"
 #include "cli/volume/peers.h"
 #include "cli/domain/requests.h"

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "cli/doctor/devices.h"
-#include "cli/maintenance/outage.h"
+#include "cli/maintenance/restart.h"
 #include "cli/doctor/print.h"
 #include "common/printable.h"
 #include "common/child.h"

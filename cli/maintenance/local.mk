@@ -3,6 +3,6 @@
 vrms_SOURCES += \
 	cli/maintenance/drain.c \
 	cli/maintenance/fence_test.c \
-	cli/maintenance/outage.c cli/maintenance/outage.h \
+	cli/maintenance/restart.c cli/maintenance/restart.h \
 	cli/maintenance/reboot.c \
 	cli/maintenance/table.c

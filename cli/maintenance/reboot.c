@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "cli/planning/context.h"
-#include "cli/maintenance/outage.h"
+#include "cli/maintenance/restart.h"
 #include "cli/doctor/probe.h"
 #include "common/printable.h"
 #include "common/child.h"

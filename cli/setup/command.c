@@ -13,7 +13,7 @@
 #include "cli/doctor/facts.h"
 #include "cli/doctor/print.h"
 #include "cli/base/gather.h"
-#include "cli/setup/marks.h"
+#include "cli/setup/ids.h"
 #include "cli/setup/setup.h"
 #include "common/printable.h"
 #include "cli/base/format.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cli/planning/scheduler.h"
-#include "cli/setup/marks.h"
+#include "cli/setup/ids.h"
 #include "common/parse.h"
 #include "placement/io/cib_moves.h"
 #include "placement/io/cib_write.h"

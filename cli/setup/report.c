@@ -2,7 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "cli/setup/trial.h"
+#include "cli/setup/report.h"
 
 #include <errno.h>
 #include <sys/param.h>

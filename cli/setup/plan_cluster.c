@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cli/base/command.h"
-#include "cli/setup/draft.h"
+#include "cli/setup/editor.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "placement/io/cib_write.h"

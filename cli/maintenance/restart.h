@@ -1,9 +1,9 @@
-/* outage.h - a host goes away on purpose and comes back: vrms fence test and vrms drain --reboot.
+/* restart.h - a host goes away on purpose and comes back: vrms fence test and vrms drain --reboot.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_MAINTENANCE_OUTAGE_H
-#define VRMS_CLI_MAINTENANCE_OUTAGE_H
+#ifndef VRMS_CLI_MAINTENANCE_RESTART_H
+#define VRMS_CLI_MAINTENANCE_RESTART_H
 
 #include "cli/base/command.h"
 #include "cli/doctor/facts.h"

@@ -1,12 +1,12 @@
-/* draft.h - changes of a copy of the CIB.  Each becomes a step, and is marked (cli/setup/marks.h).
+/* editor.h - changes of a copy of the CIB.  Each becomes a step, and is marked (cli/setup/ids.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_SETUP_DRAFT_H
-#define VRMS_CLI_SETUP_DRAFT_H
+#ifndef VRMS_CLI_SETUP_EDITOR_H
+#define VRMS_CLI_SETUP_EDITOR_H
 
 #include "cli/setup/leave_cib.h"
-#include "cli/setup/marks.h"
+#include "cli/setup/ids.h"
 #include "cli/setup/setup.h"
 
 #define VRMS_PEN_TEXT(pen, ...) VRMS_SETUP_TEXT((pen)->setup, __VA_ARGS__)

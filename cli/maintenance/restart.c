@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/maintenance/outage.h"
+#include "cli/maintenance/restart.h"
 
 #include <errno.h>
 #include <fcntl.h>

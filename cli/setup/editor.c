@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/setup/draft.h"
+#include "cli/setup/editor.h"
 
 #include <ctype.h>
 #include <errno.h>

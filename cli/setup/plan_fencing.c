@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "cli/doctor/devices.h"
-#include "cli/setup/draft.h"
+#include "cli/setup/editor.h"
 #include "quorum/fencing/topology.h"
 
 #define LEVEL  "fencing-level"

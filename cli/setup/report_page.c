@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "cli/doctor/check.h"
-#include "cli/setup/trial.h"
+#include "cli/setup/report.h"
 #include "cli/base/text_page.h"
 #include "web/page.h"
 

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "cli/doctor/check.h"
-#include "cli/setup/trial.h"
+#include "cli/setup/report.h"
 #include "cli/status/answers.h"
 #include "cli/status/losses.h"
 

@@ -1,12 +1,12 @@
-/* marks.h - by what the work of "vrms setup" is known in a CIB, so that any host can take it back.
+/* ids.h - by what the work of "vrms setup" is known in a CIB, so that any host can take it back.
  *
  * A new element has an id that begins with VRMS_SETUP_PREFIX.  The rest is in the record, a set of
  * cluster properties that means nothing to Pacemaker.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_SETUP_MARKS_H
-#define VRMS_CLI_SETUP_MARKS_H
+#ifndef VRMS_CLI_SETUP_IDS_H
+#define VRMS_CLI_SETUP_IDS_H
 
 #define VRMS_SETUP_PREFIX "vrms-setup-"
 #define VRMS_SETUP_RECORD VRMS_SETUP_PREFIX "record"

@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 #include "cli/doctor/check.h"
-#include "cli/setup/trial.h"
+#include "cli/setup/report.h"
 #include "cli/status/losses.h"
 #include "cli/base/format.h"
 #include "common/child.h"

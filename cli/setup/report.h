@@ -1,4 +1,4 @@
-/* trial.h - from the journals of a trial to the page of "vrms report".
+/* report.h - from the journals of a trial to the page of "vrms report".
  *
  * Each host makes a digest of its journal; times are in ms since 1970:
  *
@@ -11,8 +11,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_SETUP_TRIAL_H
-#define VRMS_CLI_SETUP_TRIAL_H
+#ifndef VRMS_CLI_SETUP_REPORT_H
+#define VRMS_CLI_SETUP_REPORT_H
 
 #include <stdio.h>
 

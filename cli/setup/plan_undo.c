@@ -1,10 +1,10 @@
-/* Takes the cluster's part of "vrms setup" back, by the marks of cli/setup/marks.h.
+/* Takes the cluster's part of "vrms setup" back, by the marks of cli/setup/ids.h.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
 
-#include "cli/setup/draft.h"
+#include "cli/setup/editor.h"
 #include "placement/io/cib_write.h"
 
 static void say(struct vrms_pen *pen, const char *text)
