@@ -12,27 +12,27 @@
 enum { LISTED_MAX = 4 };
 
 /* Takes the text over. */
-static const char *keep(struct vrms_exam *exam, char *text)
+static const char *retain(struct vrms_check_ctx *ctx, char *text)
 {
 	assert(text != NULL); /* a finding that is lost would pass for health */
 	vrms_utf8_mend(text);
-	json_t *kept = json_string(text);
-	int rc = json_array_append_new(exam->texts, kept);
+	json_t *retained = json_string(text);
+	int rc = json_array_append_new(ctx->texts, retained);
 
 	assert(rc == 0);
 	free(text);
-	return json_string_value(kept);
+	return json_string_value(retained);
 }
 
 VRMS_PRINTF(2, 0)
-static const char *make_text(struct vrms_exam *exam, const char *format, va_list values)
+static const char *make_text(struct vrms_check_ctx *ctx, const char *format, va_list values)
 {
 	char *text;
 
-	return keep(exam, vasprintf(&text, format, values) < 0 ? NULL : text);
+	return retain(ctx, vasprintf(&text, format, values) < 0 ? NULL : text);
 }
 
-static const char *make_line(struct vrms_exam *exam, const char *format, va_list words)
+static const char *make_shell_line(struct vrms_check_ctx *ctx, const char *format, va_list words)
 {
 	char *text = NULL;
 	size_t size;
@@ -49,32 +49,32 @@ static const char *make_line(struct vrms_exam *exam, const char *format, va_list
 		}
 	}
 	fclose(out);
-	return keep(exam, text);
+	return retain(ctx, text);
 }
 
-const char *vrms_exam_text(struct vrms_exam *exam, const char *format, ...)
+const char *vrms_check_text(struct vrms_check_ctx *ctx, const char *format, ...)
 {
 	va_list values;
 
 	va_start(values, format);
-	const char *text = make_text(exam, format, values);
+	const char *text = make_text(ctx, format, values);
 
 	va_end(values);
 	return text;
 }
 
-const char *vrms_exam_line(struct vrms_exam *exam, const char *format, ...)
+const char *vrms_check_shell(struct vrms_check_ctx *ctx, const char *format, ...)
 {
 	va_list words;
 
 	va_start(words, format);
-	const char *line = make_line(exam, format, words);
+	const char *line = make_shell_line(ctx, format, words);
 
 	va_end(words);
 	return line;
 }
 
-const char *vrms_exam_list(struct vrms_exam *exam, const json_t *texts)
+const char *vrms_check_list(struct vrms_check_ctx *ctx, const json_t *texts)
 {
 	size_t count = json_array_size(texts);
 	const char *list = "";
@@ -82,185 +82,187 @@ const char *vrms_exam_list(struct vrms_exam *exam, const json_t *texts)
 	for (size_t i = 0; i < count && i < LISTED_MAX; i++) {
 		const char *text = json_string_value(json_array_get(texts, i));
 
-		list = vrms_exam_text(exam, "%s%s%s", list, i > 0 ? ", " : "",
-				      text != NULL ? text : "?");
+		list = vrms_check_text(ctx, "%s%s%s", list, i > 0 ? ", " : "",
+				       text != NULL ? text : "?");
 	}
 	return count > LISTED_MAX
-		   ? vrms_exam_text(exam, "%s and %zu more", list, count - LISTED_MAX)
+		   ? vrms_check_text(ctx, "%s and %zu more", list, count - LISTED_MAX)
 		   : list;
 }
 
-const char *vrms_exam_xml(struct vrms_exam *exam, const xmlNode *element)
+const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element)
 {
 	xmlBuffer *buffer = xmlBufferCreate();
 
 	assert(buffer != NULL);
 	xmlNodeDump(buffer, element->doc, (xmlNode *)element, 0, 0);
-	const char *text = vrms_exam_text(exam, "%s", (const char *)xmlBufferContent(buffer));
+	const char *text = vrms_check_text(ctx, "%s", (const char *)xmlBufferContent(buffer));
 
 	xmlBufferFree(buffer);
 	return text;
 }
 
-void vrms_exam_find(struct vrms_exam *exam, const char *object, const char *format, ...)
+void vrms_check_report(struct vrms_check_ctx *ctx, const char *object, const char *format, ...)
 {
 	va_list values;
 
 	va_start(values, format);
-	exam->last = json_pack("{s:s, s:s, s:s, s:s, s:s}", "id", exam->check->id, "level",
-			       vrms_level_word(exam->check->level), "object", object, "text",
-			       make_text(exam, format, values), "mend", "");
+	ctx->last = json_pack("{s:s, s:s, s:s, s:s, s:s}", "id", ctx->check->id, "level",
+			      vrms_level_name(ctx->check->level), "object", object, "text",
+			      make_text(ctx, format, values), "mend", "");
 	va_end(values);
-	int rc = json_array_append_new(exam->findings, exam->last);
+	int rc = json_array_append_new(ctx->findings, ctx->last);
 
 	assert(rc == 0);
 }
 
-void vrms_exam_level(struct vrms_exam *exam, enum vrms_level level)
+void vrms_check_set_level(struct vrms_check_ctx *ctx, enum vrms_level level)
 {
-	vrms_field_set_text(exam->last, "level", vrms_level_word(level));
+	vrms_field_set_text(ctx->last, "level", vrms_level_name(level));
 }
 
-void vrms_exam_advise(struct vrms_exam *exam, const char *format, ...)
+void vrms_check_advise(struct vrms_check_ctx *ctx, const char *format, ...)
 {
 	va_list words;
 
 	va_start(words, format);
-	vrms_field_set_text(exam->last, "mend", make_line(exam, format, words));
+	vrms_field_set_text(ctx->last, "mend", make_shell_line(ctx, format, words));
 	va_end(words);
 }
 
 /* ---- fixes */
 
-void vrms_exam_fix(struct vrms_exam *exam, const char *host, const char *line, const char *undo)
+void vrms_check_fix(struct vrms_check_ctx *ctx, const char *host, const char *line,
+		    const char *undo)
 {
-	if (vrms_field_true(exam->last, "fix")) {
-		line = vrms_exam_text(exam, "%s && %s", vrms_field_text(exam->last, "mend"), line);
-		undo = vrms_exam_text(exam, "%s && %s", undo, vrms_field_text(exam->last, "undo"));
+	if (vrms_field_true(ctx->last, "fix")) {
+		line = vrms_check_text(ctx, "%s && %s", vrms_field_text(ctx->last, "mend"), line);
+		undo = vrms_check_text(ctx, "%s && %s", undo, vrms_field_text(ctx->last, "undo"));
 	}
-	json_object_update_new(exam->last, json_pack("{s:s, s:b, s:s, s:s*}", "mend", line, "fix",
-						     1, "undo", undo, "host", host));
+	json_object_update_new(ctx->last, json_pack("{s:s, s:b, s:s, s:s*}", "mend", line, "fix", 1,
+						    "undo", undo, "host", host));
 }
 
-static void add_change(struct vrms_exam *exam, json_t *change)
+static void add_change(struct vrms_check_ctx *ctx, json_t *change)
 {
-	json_array_append_new(vrms_field_need(exam->last, "changes", json_array), change);
+	json_array_append_new(vrms_field_need(ctx->last, "changes", json_array), change);
 }
 
-static const char *property_line(struct vrms_exam *exam, const char *name, const char *value)
+static const char *property_line(struct vrms_check_ctx *ctx, const char *name, const char *value)
 {
 	return value != NULL
-		   ? vrms_exam_line(exam, "crm_attribute --name %s --update %s", name, value)
-		   : vrms_exam_line(exam, "crm_attribute --name %s --delete", name);
+		   ? vrms_check_shell(ctx, "crm_attribute --name %s --update %s", name, value)
+		   : vrms_check_shell(ctx, "crm_attribute --name %s --delete", name);
 }
 
-void vrms_exam_fix_property(struct vrms_exam *exam, const char *name, const char *value)
+void vrms_check_fix_property(struct vrms_check_ctx *ctx, const char *name, const char *value)
 {
-	add_change(exam, json_pack("{s:s, s:s?}", "property", name, "value", value));
-	vrms_exam_fix(exam, NULL, property_line(exam, name, value),
-		      property_line(exam, name, vrms_cib_property(exam->cib, name)));
+	add_change(ctx, json_pack("{s:s, s:s?}", "property", name, "value", value));
+	vrms_check_fix(ctx, NULL, property_line(ctx, name, value),
+		       property_line(ctx, name, vrms_cib_property(ctx->cib, name)));
 }
 
-static const char *meta_line(struct vrms_exam *exam, const char *id, const char *name,
+static const char *meta_line(struct vrms_check_ctx *ctx, const char *id, const char *name,
 			     const char *value)
 {
 	return value != NULL
-		   ? vrms_exam_line(exam, "crm_resource -r %s --meta -p %s -v %s", id, name, value)
-		   : vrms_exam_line(exam, "crm_resource -r %s --meta -d %s", id, name);
+		   ? vrms_check_shell(ctx, "crm_resource -r %s --meta -p %s -v %s", id, name, value)
+		   : vrms_check_shell(ctx, "crm_resource -r %s --meta -d %s", id, name);
 }
 
-void vrms_exam_fix_meta(struct vrms_exam *exam, int resource, const char *name, const char *value)
+void vrms_check_fix_meta(struct vrms_check_ctx *ctx, int resource, const char *name,
+			 const char *value)
 {
-	const char *id = vrms_cib_resource(exam->cib, resource)->id;
+	const char *id = vrms_cib_resource(ctx->cib, resource)->id;
 
-	add_change(exam,
+	add_change(ctx,
 		   json_pack("{s:s, s:s, s:s?}", "resource", id, "meta", name, "value", value));
-	vrms_exam_fix(exam, NULL, meta_line(exam, id, name, value),
-		      meta_line(exam, id, name, vrms_cib_meta(exam->cib, resource, name)));
+	vrms_check_fix(ctx, NULL, meta_line(ctx, id, name, value),
+		       meta_line(ctx, id, name, vrms_cib_meta(ctx->cib, resource, name)));
 }
 
-static const char *param_line(struct vrms_exam *exam, const char *id, const char *name,
+static const char *param_line(struct vrms_check_ctx *ctx, const char *id, const char *name,
 			      const char *value)
 {
 	return value != NULL
-		   ? vrms_exam_line(exam, "crm_resource -r %s -p %s -v %s", id, name, value)
-		   : vrms_exam_line(exam, "crm_resource -r %s -d %s", id, name);
+		   ? vrms_check_shell(ctx, "crm_resource -r %s -p %s -v %s", id, name, value)
+		   : vrms_check_shell(ctx, "crm_resource -r %s -d %s", id, name);
 }
 
-void vrms_exam_fix_param(struct vrms_exam *exam, int resource, const char *name, const char *value)
+void vrms_check_fix_param(struct vrms_check_ctx *ctx, int resource, const char *name,
+			  const char *value)
 {
-	const char *id = vrms_cib_resource(exam->cib, resource)->id;
-	const char *old = vrms_cib_param(exam->cib, resource, VRMS_CIB_NONE, name);
+	const char *id = vrms_cib_resource(ctx->cib, resource)->id;
+	const char *old = vrms_cib_param(ctx->cib, resource, VRMS_CIB_NONE, name);
 
-	add_change(exam,
+	add_change(ctx,
 		   json_pack("{s:s, s:s, s:s?}", "resource", id, "param", name, "value", value));
-	vrms_exam_fix(exam, NULL, param_line(exam, id, name, value),
-		      param_line(exam, id, name, old));
+	vrms_check_fix(ctx, NULL, param_line(ctx, id, name, value), param_line(ctx, id, name, old));
 }
 
 /* As the value of an attribute: ids in a file need not be what Pacemaker's schema allows. */
-static const char *escaped(struct vrms_exam *exam, const char *text)
+static const char *escaped(struct vrms_check_ctx *ctx, const char *text)
 {
 	xmlChar *plain = xmlEncodeSpecialChars(NULL, (const xmlChar *)text);
-	const char *kept = vrms_exam_text(exam, "%s", plain != NULL ? (char *)plain : "");
+	const char *retained = vrms_check_text(ctx, "%s", plain != NULL ? (char *)plain : "");
 
 	xmlFree(plain);
-	return kept;
+	return retained;
 }
 
-static void change_op(struct vrms_exam *exam, const xmlNode *op, const char *attribute)
+static void change_op(struct vrms_check_ctx *ctx, const xmlNode *op, const char *attribute)
 {
-	const char *xml = vrms_exam_text(exam, "<op id=\"%s\" %s/>",
-					 escaped(exam, vrms_xml_get(op, "id")), attribute);
+	const char *xml = vrms_check_text(ctx, "<op id=\"%s\" %s/>",
+					  escaped(ctx, vrms_xml_get(op, "id")), attribute);
 
-	vrms_exam_fix(exam, NULL, vrms_exam_line(exam, "cibadmin -M -o resources -X %s", xml),
-		      vrms_exam_line(exam, "cibadmin -R -o resources -X %s",
-				     vrms_exam_xml(exam, op)));
+	vrms_check_fix(ctx, NULL, vrms_check_shell(ctx, "cibadmin -M -o resources -X %s", xml),
+		       vrms_check_shell(ctx, "cibadmin -R -o resources -X %s",
+					vrms_check_xml(ctx, op)));
 }
 
-void vrms_exam_fix_op(struct vrms_exam *exam, int resource, const char *name, const char *interval,
-		      int64_t timeout_ms)
+void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *name,
+		       const char *interval, int64_t timeout_ms)
 {
-	const struct vrms_cib_resource *of = vrms_cib_resource(exam->cib, resource);
+	const struct vrms_cib_resource *of = vrms_cib_resource(ctx->cib, resource);
 	const xmlNode *list = vrms_xml_child(of->element, "operations");
-	const xmlNode *op = vrms_cib_op(exam->cib, resource, name).element;
+	const xmlNode *op = vrms_cib_op(ctx->cib, resource, name).element;
 	const char *timeout =
-	    vrms_exam_text(exam, "timeout=\"%" PRId64 "s\"", (timeout_ms + 999) / 1000);
+	    vrms_check_text(ctx, "timeout=\"%" PRId64 "s\"", (timeout_ms + 999) / 1000);
 
-	add_change(exam, json_pack("{s:s, s:s, s:s, s:I}", "resource", of->id, "op", name,
-				   "interval", interval, "timeout_ms", (json_int_t)timeout_ms));
+	add_change(ctx, json_pack("{s:s, s:s, s:s, s:I}", "resource", of->id, "op", name,
+				  "interval", interval, "timeout_ms", (json_int_t)timeout_ms));
 	if (op != NULL) {
-		change_op(exam, op, timeout);
+		change_op(ctx, op, timeout);
 		return;
 	}
 	/* A second one of the same name and interval would be an error. */
 	for (op = vrms_xml_child(list, "op"); op != NULL; op = vrms_xml_next(op, "op")) {
 		if (vrms_xml_has(op, "name", name) &&
 		    !vrms_cib_is_true(vrms_xml_get(op, "enabled"), true)) {
-			change_op(exam, op, "enabled=\"true\"");
+			change_op(ctx, op, "enabled=\"true\"");
 			return;
 		}
 	}
-	const char *id = escaped(exam, of->id);
-	const char *begin = vrms_exam_text(exam, "<op id=\"%s-vrms-%s\"", id, name);
-	const char *xml = vrms_exam_text(exam,
-					 "<primitive id=\"%s\"><operations>%s name=\"%s\" "
-					 "interval=\"%s\" %s/></operations></primitive>",
-					 id, begin, name, interval, timeout);
+	const char *id = escaped(ctx, of->id);
+	const char *begin = vrms_check_text(ctx, "<op id=\"%s-vrms-%s\"", id, name);
+	const char *xml = vrms_check_text(ctx,
+					  "<primitive id=\"%s\"><operations>%s name=\"%s\" "
+					  "interval=\"%s\" %s/></operations></primitive>",
+					  id, begin, name, interval, timeout);
 
-	vrms_exam_fix(exam, NULL, vrms_exam_line(exam, "cibadmin -M -o resources -X %s", xml),
-		      vrms_exam_line(exam, "cibadmin -D -o resources -X %s",
-				     vrms_exam_text(exam, "%s/>", begin)));
+	vrms_check_fix(ctx, NULL, vrms_check_shell(ctx, "cibadmin -M -o resources -X %s", xml),
+		       vrms_check_shell(ctx, "cibadmin -D -o resources -X %s",
+					vrms_check_text(ctx, "%s/>", begin)));
 }
 
 /* ---- reading */
 
-bool vrms_exam_is(const char *text, const char *word)
+bool vrms_value_is(const char *text, const char *word)
 {
 	return text != NULL && strcasecmp(text, word) == 0;
 }
 
-int64_t vrms_exam_ms(const char *text, int64_t fallback_ms)
+int64_t vrms_value_ms(const char *text, int64_t fallback_ms)
 {
 	int64_t ms;
 
@@ -269,7 +271,7 @@ int64_t vrms_exam_ms(const char *text, int64_t fallback_ms)
 		   : fallback_ms;
 }
 
-int64_t vrms_exam_number(const char *text, int64_t fallback)
+int64_t vrms_value_number(const char *text, int64_t fallback)
 {
 	int64_t number;
 
@@ -277,39 +279,39 @@ int64_t vrms_exam_number(const char *text, int64_t fallback)
 										      : fallback;
 }
 
-int64_t vrms_exam_int(const json_t *object, const char *key)
+int64_t vrms_value_int(const json_t *object, const char *key)
 {
 	const double limit = 0x1p50;
 	double number = vrms_field_real(object, key);
 
 	number = number > limit ? limit : number < -limit ? -limit : number;
-	return vrms_exam_number(vrms_field_text(object, key), (int64_t)number);
+	return vrms_value_number(vrms_field_text(object, key), (int64_t)number);
 }
 
-int vrms_exam_count_nodes(const struct vrms_exam *exam, enum vrms_cib_node_kind kind)
+int vrms_check_count_nodes(const struct vrms_check_ctx *ctx, enum vrms_cib_node_kind kind)
 {
 	int count = 0;
 
-	for (int node = 0; node < vrms_cib_node_count(exam->cib); node++) {
-		count += vrms_cib_node(exam->cib, node)->kind == kind;
+	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
+		count += vrms_cib_node(ctx->cib, node)->kind == kind;
 	}
 	return count;
 }
 
-int vrms_exam_count_vms(const struct vrms_exam *exam)
+int vrms_check_count_vms(const struct vrms_check_ctx *ctx)
 {
 	int count = 0;
 
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		count += vrms_cib_is_vm(exam->cib, i);
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		count += vrms_cib_is_vm(ctx->cib, i);
 	}
 	return count;
 }
 
-int vrms_exam_find_type(const struct vrms_exam *exam, const char *type)
+int vrms_check_find_type(const struct vrms_check_ctx *ctx, const char *type)
 {
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		if (vrms_exam_is(vrms_cib_resource(exam->cib, i)->type, type)) {
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		if (vrms_value_is(vrms_cib_resource(ctx->cib, i)->type, type)) {
 			return i;
 		}
 	}

@@ -1,7 +1,7 @@
 /* check.h - a check of `vrms doctor` is a row and a function of the facts; this is what it has.
  *
  * Facts come from other hosts and from files: any member may be missing or of another type, and
- * no text of theirs enters a command but through the %s of vrms_exam_line().
+ * no text of theirs enters a command but through the %s of vrms_check_shell().
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,7 +15,7 @@
 enum vrms_level { VRMS_NOTE, VRMS_WARNING, VRMS_ERROR };
 enum { VRMS_DAY_S = 86400 };
 
-struct vrms_exam {
+struct vrms_check_ctx {
 	const struct vrms_cib *cib;
 	const json_t *cluster, *hosts;
 	const json_t *ring; /* corosync.conf: {"totem.token": "3000", "nodes": [{"name": ...}]} */
@@ -23,7 +23,7 @@ struct vrms_exam {
 	const struct vrms_check *check;
 	json_t *findings;
 	json_t *last;  /* the newest finding */
-	json_t *texts; /* keeps what vrms_exam_text() and _line() return */
+	json_t *texts; /* keeps what vrms_check_text() and _line() return */
 };
 
 struct vrms_check {
@@ -34,10 +34,11 @@ struct vrms_check {
 	const char *about; /* its paragraph in vrms-doctor(7) */
 
 	/* One or more of these. */
-	void (*once)(struct vrms_exam *exam);
-	void (*vm)(struct vrms_exam *exam, int vm, const char *id);
-	void (*node)(struct vrms_exam *exam, int node, const char *name); /* a host in the CIB */
-	void (*host)(struct vrms_exam *exam, const json_t *facts, const char *name);
+	void (*once)(struct vrms_check_ctx *ctx);
+	void (*vm)(struct vrms_check_ctx *ctx, int vm, const char *id);
+	void (*node)(struct vrms_check_ctx *ctx, int node,
+		     const char *name); /* a host in the CIB */
+	void (*host)(struct vrms_check_ctx *ctx, const json_t *facts, const char *name);
 };
 
 /* Each ends with a row without an id. */
@@ -46,43 +47,47 @@ extern const struct vrms_check vrms_checks_fence[], vrms_checks_ring[], vrms_che
 
 const struct vrms_check *vrms_check_at(size_t index); /* NULL behind the last */
 const struct vrms_check *vrms_check_find(const char *id);
-const char *vrms_level_word(enum vrms_level level);
+const char *vrms_level_name(enum vrms_level level);
 enum vrms_level vrms_level_of(const json_t *finding);
 
 /* A text that lasts as long as the exam. */
-const char *vrms_exam_text(struct vrms_exam *exam, const char *format, ...) VRMS_PRINTF(2, 3);
+const char *vrms_check_text(struct vrms_check_ctx *ctx, const char *format, ...) VRMS_PRINTF(2, 3);
 
 /* A line for a shell; the format has %s only, and each becomes one word, whatever it holds. */
-const char *vrms_exam_line(struct vrms_exam *exam, const char *format, ...) VRMS_PRINTF(2, 3);
+const char *vrms_check_shell(struct vrms_check_ctx *ctx, const char *format, ...) VRMS_PRINTF(2, 3);
 
 /* "a, b, c and 9 more" of an array of texts. */
-const char *vrms_exam_list(struct vrms_exam *exam, const json_t *texts);
+const char *vrms_check_list(struct vrms_check_ctx *ctx, const json_t *texts);
 
 /* A finding at the check's level; object: "" for the cluster.  The functions below add to it. */
-void vrms_exam_find(struct vrms_exam *exam, const char *object, const char *format, ...)
+void vrms_check_report(struct vrms_check_ctx *ctx, const char *object, const char *format, ...)
     VRMS_PRINTF(3, 4);
-void vrms_exam_level(struct vrms_exam *exam, enum vrms_level level);
+void vrms_check_set_level(struct vrms_check_ctx *ctx, enum vrms_level level);
 
-/* Advice, which is never run; the format is that of vrms_exam_line(). */
-void vrms_exam_advise(struct vrms_exam *exam, const char *format, ...) VRMS_PRINTF(2, 3);
+/* Advice, which is never run; the format is that of vrms_check_shell(). */
+void vrms_check_advise(struct vrms_check_ctx *ctx, const char *format, ...) VRMS_PRINTF(2, 3);
 
 /* A command that --fix runs, behind those that the finding has.  host: where; NULL: anywhere. */
-void vrms_exam_fix(struct vrms_exam *exam, const char *host, const char *line, const char *undo);
-void vrms_exam_fix_property(struct vrms_exam *exam, const char *name, const char *value);
-void vrms_exam_fix_meta(struct vrms_exam *exam, int resource, const char *name, const char *value);
-void vrms_exam_fix_param(struct vrms_exam *exam, int resource, const char *name, const char *value);
-void vrms_exam_fix_op(struct vrms_exam *exam, int resource, const char *name, const char *interval,
-		      int64_t timeout_ms);
+void vrms_check_fix(struct vrms_check_ctx *ctx, const char *host, const char *line,
+		    const char *undo);
+void vrms_check_fix_property(struct vrms_check_ctx *ctx, const char *name, const char *value);
+void vrms_check_fix_meta(struct vrms_check_ctx *ctx, int resource, const char *name,
+			 const char *value);
+void vrms_check_fix_param(struct vrms_check_ctx *ctx, int resource, const char *name,
+			  const char *value);
+void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *name,
+		       const char *interval, int64_t timeout_ms);
 
 /* The element as XML on one line. */
-const char *vrms_exam_xml(struct vrms_exam *exam, const xmlNode *element);
+const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element);
 
-bool vrms_exam_is(const char *text, const char *word);        /* in any case; text may be NULL */
-int64_t vrms_exam_ms(const char *text, int64_t fallback_ms);  /* fallback: NULL, or no duration */
-int64_t vrms_exam_number(const char *text, int64_t fallback); /* 0 to 2^40 */
-int64_t vrms_exam_int(const json_t *object, const char *key); /* cut to +-2^50: sums are safe */
-int vrms_exam_count_nodes(const struct vrms_exam *exam, enum vrms_cib_node_kind kind);
-int vrms_exam_count_vms(const struct vrms_exam *exam);
-int vrms_exam_find_type(const struct vrms_exam *exam, const char *type); /* a resource, or NONE */
+bool vrms_value_is(const char *text, const char *word);        /* in any case; text may be NULL */
+int64_t vrms_value_ms(const char *text, int64_t fallback_ms);  /* fallback: NULL, or no duration */
+int64_t vrms_value_number(const char *text, int64_t fallback); /* 0 to 2^40 */
+int64_t vrms_value_int(const json_t *object, const char *key); /* cut to +-2^50: sums are safe */
+int vrms_check_count_nodes(const struct vrms_check_ctx *ctx, enum vrms_cib_node_kind kind);
+int vrms_check_count_vms(const struct vrms_check_ctx *ctx);
+int vrms_check_find_type(const struct vrms_check_ctx *ctx,
+			 const char *type); /* a resource, or NONE */
 
 #endif

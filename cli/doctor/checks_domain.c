@@ -9,18 +9,18 @@
 enum { PAUSE_S = 3600 };
 
 /* The resource that runs the domain, by any host's definitions; or NONE. */
-static int resource_of(const struct vrms_exam *exam, const json_t *domain)
+static int resource_of(const struct vrms_check_ctx *ctx, const json_t *domain)
 {
 	const char *name = vrms_field_text(domain, "name");
 
-	VRMS_EACH (host, exam->hosts) {
+	VRMS_EACH (host, ctx->hosts) {
 		json_t *definitions = json_object_get(host, "definitions"), *row;
 		const char *id;
 
 		json_object_foreach(definitions, id, row)
 		{
 			if (vrms_field_is(row, "name", name)) {
-				return vrms_cib_find_resource(exam->cib, id);
+				return vrms_cib_find_resource(ctx->cib, id);
 			}
 		}
 	}
@@ -28,8 +28,8 @@ static int resource_of(const struct vrms_exam *exam, const json_t *domain)
 }
 
 /* seen: {UUID or disk: {host, vm}}.  True: another host has it too, and that is told. */
-static bool is_taken(struct vrms_exam *exam, json_t *seen, const char *key, const char *host,
-		     const json_t *domain)
+static bool report_duplicate(struct vrms_check_ctx *ctx, json_t *seen, const char *key,
+			     const char *host, const json_t *domain)
 {
 	const json_t *first = json_object_get(seen, key);
 	const char *name = vrms_field_text(domain, "name");
@@ -38,27 +38,28 @@ static bool is_taken(struct vrms_exam *exam, json_t *seen, const char *key, cons
 		json_object_set_new(seen, key, json_pack("{s:s, s:s}", "host", host, "vm", name));
 		return false;
 	}
-	const char *other = vrms_field_text(first, "host"), *twin = vrms_field_text(first, "vm");
-	int vm = exam->cib != NULL ? resource_of(exam, domain) : VRMS_CIB_NONE;
-	bool is_meant =
-	    vm >= 0 && vrms_cib_host(exam->cib, vm) == vrms_cib_find_node(exam->cib, host);
+	const char *other = vrms_field_text(first, "host"),
+		   *other_vm = vrms_field_text(first, "vm");
+	int vm = ctx->cib != NULL ? resource_of(ctx, domain) : VRMS_CIB_NONE;
+	bool is_expected =
+	    vm >= 0 && vrms_cib_host(ctx->cib, vm) == vrms_cib_find_node(ctx->cib, host);
 
-	if (strcmp(twin, name) == 0) {
-		vrms_exam_find(exam, name, "%s runs on %s and on %s", name, other, host);
+	if (strcmp(other_vm, name) == 0) {
+		vrms_check_report(ctx, name, "%s runs on %s and on %s", name, other, host);
 	} else {
-		vrms_exam_find(exam, name, "%s on %s and %s on %s both have %s", twin, other, name,
-			       host, key);
+		vrms_check_report(ctx, name, "%s on %s and %s on %s both have %s", other_vm, other,
+				  name, host, key);
 	}
-	vrms_exam_advise(exam, "on %s, now: virsh destroy --domain=%s", is_meant ? other : host,
-			 is_meant ? twin : name);
+	vrms_check_advise(ctx, "on %s, now: virsh destroy --domain=%s", is_expected ? other : host,
+			  is_expected ? other_vm : name);
 	return true;
 }
 
-static void twice(struct vrms_exam *exam)
+static void twice(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *seen = json_object();
 
-	VRMS_EACH (host, exam->hosts) {
+	VRMS_EACH (host, ctx->hosts) {
 		const char *name = vrms_field_text(host, "host");
 
 		VRMS_EACH (domain, json_object_get(host, "domains")) {
@@ -66,55 +67,59 @@ static void twice(struct vrms_exam *exam)
 				       vrms_field_true(domain, "migrating");
 
 			VRMS_EACH (key, json_object_get(domain, "owns")) {
-				is_done = is_done || is_taken(exam, seen, json_string_value(key),
-							      name, domain);
+				is_done =
+				    is_done || report_duplicate(ctx, seen, json_string_value(key),
+								name, domain);
 			}
 		}
 	}
 }
 
-static void unprotected(struct vrms_exam *exam, const json_t *facts, const char *host)
+static void unprotected(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
 		const char *name = vrms_field_text(domain, "name");
 
-		if (vrms_field_true(domain, "active") && resource_of(exam, domain) < 0) {
-			vrms_exam_find(exam, name, "%s runs on %s outside the cluster", name, host);
-			vrms_exam_advise(exam, "on %s: vrms vm import -- %s", host, name);
+		if (vrms_field_true(domain, "active") && resource_of(ctx, domain) < 0) {
+			vrms_check_report(ctx, name, "%s runs on %s outside the cluster", name,
+					  host);
+			vrms_check_advise(ctx, "on %s: vrms vm import -- %s", host, name);
 		}
 	}
 }
 
-static void autostart(struct vrms_exam *exam, const json_t *facts, const char *host)
+static void autostart(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
 		const char *name = vrms_field_text(domain, "name");
 
-		if (vrms_field_true(domain, "autostart") && resource_of(exam, domain) >= 0) {
-			vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", host, name),
-				       "libvirt of %s starts a second %s at each boot", host, name);
-			vrms_exam_fix(exam, host,
-				      vrms_exam_line(exam, "virsh autostart --disable --domain=%s",
-						     name),
-				      vrms_exam_line(exam, "virsh autostart --domain=%s", name));
+		if (vrms_field_true(domain, "autostart") && resource_of(ctx, domain) >= 0) {
+			vrms_check_report(ctx, vrms_check_text(ctx, "%s/%s", host, name),
+					  "libvirt of %s starts a second %s at each boot", host,
+					  name);
+			vrms_check_fix(ctx, host,
+				       vrms_check_shell(ctx,
+							"virsh autostart --disable --domain=%s",
+							name),
+				       vrms_check_shell(ctx, "virsh autostart --domain=%s", name));
 		}
 	}
 }
 
-static void paused(struct vrms_exam *exam, const json_t *facts, const char *host)
+static void paused(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
 		const char *name = vrms_field_text(domain, "name");
-		int64_t for_s = vrms_exam_int(domain, "paused_for_s");
+		int64_t for_s = vrms_value_int(domain, "paused_for_s");
 
 		if (vrms_field_has(domain, "trouble")) {
-			vrms_exam_find(exam, name, "%s on %s: %s", name, host,
-				       vrms_field_text(domain, "trouble"));
-			vrms_exam_advise(exam, "vrms vm show -- %s", name);
+			vrms_check_report(ctx, name, "%s on %s: %s", name, host,
+					  vrms_field_text(domain, "trouble"));
+			vrms_check_advise(ctx, "vrms vm show -- %s", name);
 		} else if (for_s > PAUSE_S) {
-			vrms_exam_find(exam, name, "%s on %s has been paused for %" PRId64 " h",
-				       name, host, for_s / PAUSE_S);
-			vrms_exam_advise(exam, "vrms vm resume -- %s", name);
+			vrms_check_report(ctx, name, "%s on %s has been paused for %" PRId64 " h",
+					  name, host, for_s / PAUSE_S);
+			vrms_check_advise(ctx, "vrms vm resume -- %s", name);
 		}
 	}
 }
@@ -158,35 +163,35 @@ static const char *score_at(const struct vrms_cib *cib, const xmlNode *location,
 
 /* Should the host have all that the VM needs, now?  Not where the VM may not run, and not where
  * another resource brings it along, as a file system or a volume does. */
-static bool should_fit(const struct vrms_cib *cib, int vm, int node)
+static bool must_be_ready(const struct vrms_cib *cib, int vm, int node)
 {
 	const xmlNode *root = vrms_cib_section(cib, "constraints");
 	int parent = vrms_cib_resource(cib, vm)->parent;
 	bool is_allowed = vrms_cib_is_true(vrms_cib_property(cib, "symmetric-cluster"), true);
-	bool is_brought = parent >= 0 && parent != vm - 1;
+	bool is_provided = parent >= 0 && parent != vm - 1;
 
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
 		if (vrms_xml_is_named(at, "rsc_location") &&
 		    names_vm(cib, vrms_xml_get(at, "rsc"), vm)) {
 			const char *score = score_at(cib, at, node);
 
-			if (vrms_exam_is(score, "-INFINITY")) {
+			if (vrms_value_is(score, "-INFINITY")) {
 				return false;
 			}
 			is_allowed = is_allowed || score != NULL;
 		} else if (names_vm(cib, vrms_xml_get(at, "then"), vm)) {
 			int first = vrms_cib_find_resource(cib, vrms_xml_get(at, "first"));
 
-			is_brought =
-			    is_brought || (first >= 0 && !vrms_cib_is_vm(cib, first) &&
-					   (vrms_cib_resource(cib, first)->kind != VRMS_CIB_CLONE ||
-					    vrms_cib_node(cib, node)->is_standby));
+			is_provided = is_provided ||
+				      (first >= 0 && !vrms_cib_is_vm(cib, first) &&
+				       (vrms_cib_resource(cib, first)->kind != VRMS_CIB_CLONE ||
+					vrms_cib_node(cib, node)->is_standby));
 		} else if (vrms_xml_is_named(at, "resource_ref") &&
 			   vrms_xml_is_named(at->parent->parent, "rsc_order")) {
-			is_brought = is_brought || names_vm(cib, vrms_xml_get(at, "id"), vm);
+			is_provided = is_provided || names_vm(cib, vrms_xml_get(at, "id"), vm);
 		}
 	}
-	return is_brought ? vrms_cib_host(cib, vm) == node : is_allowed;
+	return is_provided ? vrms_cib_host(cib, vm) == node : is_allowed;
 }
 
 static const json_t *definition_on(const json_t *host, const char *id)
@@ -194,126 +199,127 @@ static const json_t *definition_on(const json_t *host, const char *id)
 	return json_object_get(json_object_get(host, "definitions"), id);
 }
 
-static bool counts(const struct vrms_exam *exam, int vm, const json_t *host)
+static bool is_candidate(const struct vrms_check_ctx *ctx, int vm, const json_t *host)
 {
-	int node = vrms_cib_find_node(exam->cib, vrms_field_text(host, "host"));
+	int node = vrms_cib_find_node(ctx->cib, vrms_field_text(host, "host"));
 
-	return node >= 0 && should_fit(exam->cib, vm, node);
+	return node >= 0 && must_be_ready(ctx->cib, vm, node);
 }
 
 /* One finding for all hosts whose definition has a text under that key. */
-static bool lacks(struct vrms_exam *exam, int vm, const char *id, const char *key)
+static bool report_missing(struct vrms_check_ctx *ctx, int vm, const char *id, const char *key)
 {
 	json_auto_t *hosts = json_array();
 	const char *why = NULL;
 
-	VRMS_EACH (host, exam->hosts) {
+	VRMS_EACH (host, ctx->hosts) {
 		const json_t *definition = definition_on(host, id);
 
-		if (vrms_field_has(definition, key) && counts(exam, vm, host)) {
+		if (vrms_field_has(definition, key) && is_candidate(ctx, vm, host)) {
 			json_array_append(hosts, json_object_get(host, "host"));
 			why = vrms_field_text(definition, key);
 		}
 	}
 	if (why != NULL) {
-		vrms_exam_find(exam, id, "%s cannot start on %s: %s", id,
-			       vrms_exam_list(exam, hosts), why);
+		vrms_check_report(ctx, id, "%s cannot start on %s: %s", id,
+				  vrms_check_list(ctx, hosts), why);
 	}
 	return why != NULL;
 }
 
 /* One finding when two hosts have different texts under that key. */
-static bool differs(struct vrms_exam *exam, int vm, const char *id, const char *key,
-		    const char *what)
+static bool report_difference(struct vrms_check_ctx *ctx, int vm, const char *id, const char *key,
+			      const char *what)
 {
 	const json_t *first = NULL, *value = NULL;
 
-	VRMS_EACH (host, exam->hosts) {
+	VRMS_EACH (host, ctx->hosts) {
 		const json_t *own = json_object_get(definition_on(host, id), key);
 
 		if (own == NULL || json_equal(own, value)) {
 			continue;
 		}
-		if (first == NULL || !counts(exam, vm, first)) {
+		if (first == NULL || !is_candidate(ctx, vm, first)) {
 			first = host;
 			value = own;
-		} else if (counts(exam, vm, host)) {
-			vrms_exam_find(exam, id, "%s and %s have different %s of %s",
-				       vrms_field_text(first, "host"),
-				       vrms_field_text(host, "host"), what, id);
+		} else if (is_candidate(ctx, vm, host)) {
+			vrms_check_report(ctx, id, "%s and %s have different %s of %s",
+					  vrms_field_text(first, "host"),
+					  vrms_field_text(host, "host"), what, id);
 			return true;
 		}
 	}
 	return false;
 }
 
-static void config_missing(struct vrms_exam *exam, int vm, const char *id)
+static void config_missing(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	const char *config = vrms_cib_param(exam->cib, vm, VRMS_CIB_NONE, "config");
+	const char *config = vrms_cib_param(ctx->cib, vm, VRMS_CIB_NONE, "config");
 
-	if (lacks(exam, vm, id, "error") || differs(exam, vm, id, "digest", "definitions")) {
-		vrms_exam_advise(exam, "copy the right %s to each host",
-				 config != NULL ? config : "file");
+	if (report_missing(ctx, vm, id, "error") ||
+	    report_difference(ctx, vm, id, "digest", "definitions")) {
+		vrms_check_advise(ctx, "copy the right %s to each host",
+				  config != NULL ? config : "file");
 	}
 }
 
-static void disk_missing(struct vrms_exam *exam, int vm, const char *id)
+static void disk_missing(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (lacks(exam, vm, id, "disk") ||
-	    differs(exam, vm, id, "unshared", "local copies of a disk")) {
-		vrms_exam_advise(exam, "put the disk on shared storage, or keep %s off those hosts",
-				 id);
+	if (report_missing(ctx, vm, id, "disk") ||
+	    report_difference(ctx, vm, id, "unshared", "local copies of a disk")) {
+		vrms_check_advise(ctx, "put the disk on shared storage, or keep %s off those hosts",
+				  id);
 	}
 }
 
-static void network_missing(struct vrms_exam *exam, int vm, const char *id)
+static void network_missing(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (lacks(exam, vm, id, "network")) {
-		vrms_exam_advise(exam, "make the network there, or keep %s off those hosts", id);
+	if (report_missing(ctx, vm, id, "network")) {
+		vrms_check_advise(ctx, "make the network there, or keep %s off those hosts", id);
 	}
 }
 
-static void machine_type(struct vrms_exam *exam, int vm, const char *id)
+static void machine_type(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (lacks(exam, vm, id, "machine")) {
-		vrms_exam_advise(exam, "upgrade those hosts, or: vrms vm edit %s", id);
+	if (report_missing(ctx, vm, id, "machine")) {
+		vrms_check_advise(ctx, "upgrade those hosts, or: vrms vm edit %s", id);
 	}
 }
 
-static void cpu(struct vrms_exam *exam, int vm, const char *id)
+static void cpu(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (lacks(exam, vm, id, "cpu") ||
-	    differs(exam, vm, id, "host_cpu", "processors for the host-passthrough")) {
-		vrms_exam_advise(exam, "vrms vm edit %s   # name a CPU model that all hosts have",
-				 id);
+	if (report_missing(ctx, vm, id, "cpu") ||
+	    report_difference(ctx, vm, id, "host_cpu", "processors for the host-passthrough")) {
+		vrms_check_advise(ctx, "vrms vm edit %s   # name a CPU model that all hosts have",
+				  id);
 	}
 }
 
-static void cannot_migrate(struct vrms_exam *exam, const json_t *facts, const char *host)
+static void cannot_migrate(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
 		int vm =
-		    vrms_field_has(domain, "hindrance") ? resource_of(exam, domain) : VRMS_CIB_NONE;
+		    vrms_field_has(domain, "hindrance") ? resource_of(ctx, domain) : VRMS_CIB_NONE;
 
 		if (vm >= 0 &&
-		    vrms_cib_is_true(vrms_cib_meta(exam->cib, vm, "allow-migrate"), false)) {
-			const char *id = vrms_cib_resource(exam->cib, vm)->id;
+		    vrms_cib_is_true(vrms_cib_meta(ctx->cib, vm, "allow-migrate"), false)) {
+			const char *id = vrms_cib_resource(ctx->cib, vm)->id;
 
-			vrms_exam_find(exam, id, "%s cannot migrate from %s: it has %s", id, host,
-				       vrms_field_text(domain, "hindrance"));
-			vrms_exam_advise(
-			    exam,
+			vrms_check_report(ctx, id, "%s cannot migrate from %s: it has %s", id, host,
+					  vrms_field_text(domain, "hindrance"));
+			vrms_check_advise(
+			    ctx,
 			    "remove that, or: crm_resource -r %s --meta -p allow-migrate -v false",
 			    id);
 		}
 	}
 }
 
-static void agent(struct vrms_exam *exam)
+static void agent(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *vms = json_array();
 
-	VRMS_EACH (host, exam->hosts) {
+	VRMS_EACH (host, ctx->hosts) {
 		VRMS_EACH (domain, json_object_get(host, "domains")) {
 			if (json_is_false(json_object_get(domain, "agent")) &&
 			    !vrms_field_true(domain, "migrating")) {
@@ -322,9 +328,9 @@ static void agent(struct vrms_exam *exam)
 		}
 	}
 	if (json_array_size(vms) > 0) {
-		vrms_exam_find(exam, "", "no guest agent is connected in %s",
-			       vrms_exam_list(exam, vms));
-		vrms_exam_advise(exam, "install qemu-guest-agent; the XML needs its channel");
+		vrms_check_report(ctx, "", "no guest agent is connected in %s",
+				  vrms_check_list(ctx, vms));
+		vrms_check_advise(ctx, "install qemu-guest-agent; the XML needs its channel");
 	}
 }
 

@@ -10,60 +10,60 @@
 
 enum { TEST_DAYS = 180, DEFAULT_ATTEMPTS = 10, WANTED_ATTEMPTS = 1000 };
 
-static bool is_real(const struct vrms_exam *exam, int resource)
+static bool is_real_device(const struct vrms_check_ctx *ctx, int resource)
 {
-	return vrms_devices_is_one(exam->cib, resource) &&
-	       !vrms_exam_is(vrms_cib_resource(exam->cib, resource)->type, VRMS_DEVICES_VERDICT);
+	return vrms_devices_is_enabled(ctx->cib, resource) &&
+	       !vrms_value_is(vrms_cib_resource(ctx->cib, resource)->type, VRMS_DEVICES_VERDICT);
 }
 
-static bool has_device(const struct vrms_exam *exam)
+static bool has_device(const struct vrms_check_ctx *ctx)
 {
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		if (is_real(exam, i)) {
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		if (is_real_device(ctx, i)) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static void off(struct vrms_exam *exam)
+static void off(struct vrms_check_ctx *ctx)
 {
-	if (!vrms_devices_are_on(exam->cib)) {
-		vrms_exam_find(exam, "", "fencing is off: the VMs of a silent host run twice");
-		vrms_exam_advise(exam, "crm_attribute --name stonith-enabled --update true");
+	if (!vrms_devices_are_on(ctx->cib)) {
+		vrms_check_report(ctx, "", "fencing is off: the VMs of a silent host run twice");
+		vrms_check_advise(ctx, "crm_attribute --name stonith-enabled --update true");
 	}
 }
 
-static void none(struct vrms_exam *exam)
+static void none(struct vrms_check_ctx *ctx)
 {
-	if (!has_device(exam) && !vrms_devices_has_watchdog(exam->cib)) {
-		vrms_exam_find(exam, "", "there is no fence device, or all are stopped");
-		vrms_exam_advise(exam, "stonith_admin --list-installed   # and vrms_storage(7)");
+	if (!has_device(ctx) && !vrms_devices_has_watchdog(ctx->cib)) {
+		vrms_check_report(ctx, "", "there is no fence device, or all are stopped");
+		vrms_check_advise(ctx, "stonith_admin --list-installed   # and vrms_storage(7)");
 	}
 }
 
-static void uncovered(struct vrms_exam *exam, int node, const char *name)
+static void uncovered(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	const json_t *listed = json_object_get(json_object_get(exam->cluster, "fencers"), name);
-	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
+	const json_t *listed = json_object_get(json_object_get(ctx->cluster, "fencers"), name);
+	struct vrms_devices devices = vrms_devices_of(ctx->cib, node);
 	bool is_covered = false;
 
 	for (int i = 0; i < devices.count; i++) {
 		is_covered =
 		    is_covered || listed == NULL ||
-		    vrms_field_has(listed, vrms_cib_resource(exam->cib, devices.rows[i])->id);
+		    vrms_field_has(listed, vrms_cib_resource(ctx->cib, devices.rows[i])->id);
 	}
-	if (!is_covered && has_device(exam) && !vrms_devices_has_watchdog(exam->cib)) {
-		vrms_exam_find(exam, name, "no device can fence %s", name);
-		vrms_exam_advise(
-		    exam, "add %s to pcmk_host_list or pcmk_host_map of each device of its level",
+	if (!is_covered && has_device(ctx) && !vrms_devices_has_watchdog(ctx->cib)) {
+		vrms_check_report(ctx, name, "no device can fence %s", name);
+		vrms_check_advise(
+		    ctx, "add %s to pcmk_host_list or pcmk_host_map of each device of its level",
 		    name);
 	}
 }
 
-static const json_t *history_of(const struct vrms_exam *exam, const char *name)
+static const json_t *history_of(const struct vrms_check_ctx *ctx, const char *name)
 {
-	return json_object_get(json_object_get(exam->cluster, "fences"), name);
+	return json_object_get(json_object_get(ctx->cluster, "fences"), name);
 }
 
 /* Lost, and not yet known to be off: a fence and a clean stop both set "expected" to "down". */
@@ -73,32 +73,32 @@ static bool is_unclean(const struct vrms_cib_node *node)
 	       !vrms_xml_has(node->state, "join", "pending");
 }
 
-static void failed(struct vrms_exam *exam, int node, const char *name)
+static void failed(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	const json_t *history = history_of(exam, name);
+	const json_t *history = history_of(ctx, name);
 
-	if (vrms_devices_are_on(exam->cib) && is_unclean(vrms_cib_node(exam->cib, node))) {
-		vrms_exam_find(exam, name, "%s is lost and not fenced: its VMs wait", name);
-		vrms_exam_advise(exam, "repair the device, then: stonith_admin --reboot %s", name);
-	} else if (vrms_exam_is(vrms_cib_node_attribute(exam->cib, node, VRMS_DEVICES_TESTED),
-				VRMS_DEVICES_MISSED)) {
-		vrms_exam_find(exam, name, "%s ran on when its fence device reported success",
-			       name);
-		vrms_exam_advise(exam, "mend the plug or address, then: vrms fence test %s", name);
-	} else if (vrms_exam_int(history, "failed_s") > vrms_exam_int(history, "fenced_s")) {
-		vrms_exam_find(exam, name, "the last attempt to fence %s failed", name);
-		vrms_exam_advise(exam, "vrms explain fence %s; vrms fence test %s", name, name);
+	if (vrms_devices_are_on(ctx->cib) && is_unclean(vrms_cib_node(ctx->cib, node))) {
+		vrms_check_report(ctx, name, "%s is lost and not fenced: its VMs wait", name);
+		vrms_check_advise(ctx, "repair the device, then: stonith_admin --reboot %s", name);
+	} else if (vrms_value_is(vrms_cib_node_attribute(ctx->cib, node, VRMS_DEVICES_TESTED),
+				 VRMS_DEVICES_MISSED)) {
+		vrms_check_report(ctx, name, "%s ran on when its fence device reported success",
+				  name);
+		vrms_check_advise(ctx, "mend the plug or address, then: vrms fence test %s", name);
+	} else if (vrms_value_int(history, "failed_s") > vrms_value_int(history, "fenced_s")) {
+		vrms_check_report(ctx, name, "the last attempt to fence %s failed", name);
+		vrms_check_advise(ctx, "vrms explain fence %s; vrms fence test %s", name, name);
 		/* Pacemaker records a second opinion's refusal as a failure, too. */
-		if (vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0 &&
-		    vrms_cib_node(exam->cib, node)->is_online &&
+		if (vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0 &&
+		    vrms_cib_node(ctx->cib, node)->is_online &&
 		    !vrms_field_true(history, "by_hand")) {
-			vrms_exam_level(exam, VRMS_NOTE);
+			vrms_check_set_level(ctx, VRMS_NOTE);
 			vrms_field_set_text(
-			    exam->last, "text",
-			    vrms_exam_text(exam,
-					   "%s came back unfenced: the second opinion spared it, "
-					   "or its device failed",
-					   name));
+			    ctx->last, "text",
+			    vrms_check_text(ctx,
+					    "%s came back unfenced: the second opinion spared it, "
+					    "or its device failed",
+					    name));
 		}
 	}
 }
@@ -107,76 +107,76 @@ struct test {
 	int64_t time_s, digest, took_ms;
 };
 
-static struct test test_of(const struct vrms_exam *exam, int node)
+static struct test test_of(const struct vrms_check_ctx *ctx, int node)
 {
-	const char *record = vrms_cib_node_attribute(exam->cib, node, VRMS_DEVICES_TESTED);
+	const char *record = vrms_cib_node_attribute(ctx->cib, node, VRMS_DEVICES_TESTED);
 	char copy[64], *rest = copy;
 	struct test test;
 
 	snprintf(copy, sizeof(copy), "%s", record != NULL ? record : "");
-	test.time_s = vrms_exam_number(strsep(&rest, " "), 0);
-	test.digest = vrms_exam_number(strsep(&rest, " "), -1);
-	test.took_ms = vrms_exam_number(strsep(&rest, " "), 0);
+	test.time_s = vrms_value_number(strsep(&rest, " "), 0);
+	test.digest = vrms_value_number(strsep(&rest, " "), -1);
+	test.took_ms = vrms_value_number(strsep(&rest, " "), 0);
 	return test;
 }
 
-static void untested(struct vrms_exam *exam, int node, const char *name)
+static void untested(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	struct test test = test_of(exam, node);
-	int64_t fenced_s = vrms_exam_int(history_of(exam, name), "fenced_s");
+	struct test test = test_of(ctx, node);
+	int64_t fenced_s = vrms_value_int(history_of(ctx, name), "fenced_s");
 	int64_t last_s = fenced_s > test.time_s ? fenced_s : test.time_s;
-	int64_t days = (exam->now_s - last_s) / VRMS_DAY_S;
+	int64_t days = (ctx->now_s - last_s) / VRMS_DAY_S;
 
-	if (vrms_devices_of(exam->cib, node).count == 0) {
+	if (vrms_devices_of(ctx->cib, node).count == 0) {
 		return;
 	}
 	if (test.time_s == 0 &&
-	    vrms_cib_node_attribute(exam->cib, node, VRMS_DEVICES_TESTED) != NULL) {
-		vrms_exam_find(exam, name, "the last fence test of %s has not ended well", name);
+	    vrms_cib_node_attribute(ctx->cib, node, VRMS_DEVICES_TESTED) != NULL) {
+		vrms_check_report(ctx, name, "the last fence test of %s has not ended well", name);
 	} else if (last_s == 0) {
-		vrms_exam_find(exam, name, "nothing proves that %s can be fenced", name);
-	} else if (test.time_s > 0 && test.digest != vrms_devices_digest(exam->cib, node)) {
-		vrms_exam_find(exam, name, "the fence devices of %s have changed since their test",
-			       name);
+		vrms_check_report(ctx, name, "nothing proves that %s can be fenced", name);
+	} else if (test.time_s > 0 && test.digest != vrms_devices_digest(ctx->cib, node)) {
+		vrms_check_report(ctx, name,
+				  "the fence devices of %s have changed since their test", name);
 	} else if (days > TEST_DAYS) {
-		vrms_exam_find(exam, name, "%s was last fenced %" PRId64 " days ago", name, days);
+		vrms_check_report(ctx, name, "%s was last fenced %" PRId64 " days ago", name, days);
 	} else {
 		return;
 	}
-	vrms_exam_advise(exam, "vrms fence test %s", name);
+	vrms_check_advise(ctx, "vrms fence test %s", name);
 }
 
-static void slow(struct vrms_exam *exam, int node, const char *name)
+static void slow(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
-	int64_t took_ms = test_of(exam, node).took_ms;
+	struct vrms_devices devices = vrms_devices_of(ctx->cib, node);
+	int64_t took_ms = test_of(ctx, node).took_ms;
 
 	if (devices.count == 0) {
 		return;
 	}
-	int64_t limit_ms = vrms_exam_ms(
-	    vrms_cib_param(exam->cib, devices.rows[0], VRMS_CIB_NONE, "pcmk_reboot_timeout"),
-	    vrms_exam_ms(vrms_cib_property(exam->cib, "stonith-timeout"), VRMS_DEVICES_TIMEOUT_MS));
+	int64_t limit_ms = vrms_value_ms(
+	    vrms_cib_param(ctx->cib, devices.rows[0], VRMS_CIB_NONE, "pcmk_reboot_timeout"),
+	    vrms_value_ms(vrms_cib_property(ctx->cib, "stonith-timeout"), VRMS_DEVICES_TIMEOUT_MS));
 
 	if (3 * took_ms > 2 * limit_ms) {
-		vrms_exam_find(exam, name,
-			       "the fence of %s took %" PRId64 " s of the %" PRId64
-			       " s that it has",
-			       name, took_ms / 1000, limit_ms / 1000);
-		vrms_exam_advise(exam, "crm_resource -r %s -p pcmk_reboot_timeout -v %s",
-				 vrms_cib_resource(exam->cib, devices.rows[0])->id,
-				 vrms_exam_text(exam, "%" PRId64 "s", took_ms / 500 + 1));
+		vrms_check_report(ctx, name,
+				  "the fence of %s took %" PRId64 " s of the %" PRId64
+				  " s that it has",
+				  name, took_ms / 1000, limit_ms / 1000);
+		vrms_check_advise(ctx, "crm_resource -r %s -p pcmk_reboot_timeout -v %s",
+				  vrms_cib_resource(ctx->cib, devices.rows[0])->id,
+				  vrms_check_text(ctx, "%" PRId64 "s", took_ms / 500 + 1));
 	}
 }
 
-static void monitor(struct vrms_exam *exam)
+static void monitor(struct vrms_check_ctx *ctx)
 {
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		const char *id = vrms_cib_resource(exam->cib, i)->id;
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		const char *id = vrms_cib_resource(ctx->cib, i)->id;
 
-		if (is_real(exam, i) && vrms_cib_op(exam->cib, i, "monitor").element == NULL) {
-			vrms_exam_find(exam, id, "nothing monitors the fence device %s", id);
-			vrms_exam_fix_op(exam, i, "monitor", "10min", VRMS_DEVICES_TIMEOUT_MS);
+		if (is_real_device(ctx, i) && vrms_cib_op(ctx->cib, i, "monitor").element == NULL) {
+			vrms_check_report(ctx, id, "nothing monitors the fence device %s", id);
+			vrms_check_fix_op(ctx, i, "monitor", "10min", VRMS_DEVICES_TIMEOUT_MS);
 		}
 	}
 }
@@ -196,32 +196,33 @@ static bool dies_with_host(const struct vrms_cib *cib, int device)
 }
 
 /* Has the host devices, and only such ones? */
-static bool has_only(const struct vrms_exam *exam, int node,
+static bool has_only(const struct vrms_check_ctx *ctx, int node,
 		     bool (*is_such)(const struct vrms_cib *, int))
 {
-	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
+	struct vrms_devices devices = vrms_devices_of(ctx->cib, node);
 
 	for (int i = 0; i < devices.count; i++) {
-		if (!is_such(exam->cib, devices.rows[i])) {
+		if (!is_such(ctx->cib, devices.rows[i])) {
 			return false;
 		}
 	}
 	return devices.count > 0;
 }
 
-static void same_power(struct vrms_exam *exam, int node, const char *name)
+static void same_power(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	if (has_only(exam, node, dies_with_host) && !vrms_devices_has_watchdog(exam->cib)) {
-		vrms_exam_find(exam, name, "%s cannot be fenced once it has lost its power", name);
-		vrms_exam_advise(
-		    exam,
+	if (has_only(ctx, node, dies_with_host) && !vrms_devices_has_watchdog(ctx->cib)) {
+		vrms_check_report(ctx, name, "%s cannot be fenced once it has lost its power",
+				  name);
+		vrms_check_advise(
+		    ctx,
 		    "add a second level, a switched outlet or fence_vrms_scsi: vrms_storage(7)");
 	}
 }
 
-static void beside_luns(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void beside_luns(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	int node = vrms_cib_find_node(exam->cib, name);
+	int node = vrms_cib_find_node(ctx->cib, name);
 	json_auto_t *vms = json_array();
 	json_t *definitions = json_object_get(facts, "definitions"), *definition;
 	const char *id;
@@ -232,200 +233,201 @@ static void beside_luns(struct vrms_exam *exam, const json_t *facts, const char 
 			json_array_append_new(vms, json_string(id));
 		}
 	}
-	if (node >= 0 && json_array_size(vms) > 0 &&
-	    has_only(exam, node, vrms_devices_is_storage)) {
-		vrms_exam_find(
-		    exam, name,
+	if (node >= 0 && json_array_size(vms) > 0 && has_only(ctx, node, vrms_devices_is_storage)) {
+		vrms_check_report(
+		    ctx, name,
 		    "%s is fenced at the LUNs only, and would write on to the files of %s", name,
-		    vrms_exam_list(exam, vms));
-		vrms_exam_advise(
-		    exam,
-		    "put a power device into the same level, or move those disks to the LUNs");
+		    vrms_check_list(ctx, vms));
+		vrms_check_advise(
+		    ctx, "put a power device into the same level, or move those disks to the LUNs");
 	}
 }
 
-static bool has_delay(const struct vrms_exam *exam)
+static bool has_delay(const struct vrms_check_ctx *ctx)
 {
 	static const char *const delays[] = {"pcmk_delay_base", "pcmk_delay_max", "delay"};
 
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		for (size_t k = 0; is_real(exam, i) && k < VRMS_COUNT_OF(delays); k++) {
-			const char *delay = vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, delays[k]);
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		for (size_t k = 0; is_real_device(ctx, i) && k < VRMS_COUNT_OF(delays); k++) {
+			const char *delay = vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, delays[k]);
 
-			if (delay != NULL && vrms_exam_ms(delay, 1) > 0) { /* or "node1:5s" */
+			if (delay != NULL && vrms_value_ms(delay, 1) > 0) { /* or "node1:5s" */
 				return true;
 			}
 		}
 		/* Without priorities the property delays nobody. */
-		if (vrms_exam_number(vrms_cib_meta(exam->cib, i, "priority"), 0) > 0 &&
-		    vrms_exam_ms(vrms_cib_property(exam->cib, "priority-fencing-delay"), 0) > 0) {
+		if (vrms_value_number(vrms_cib_meta(ctx->cib, i, "priority"), 0) > 0 &&
+		    vrms_value_ms(vrms_cib_property(ctx->cib, "priority-fencing-delay"), 0) > 0) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static void race(struct vrms_exam *exam)
+static void race(struct vrms_check_ctx *ctx)
 {
-	if (vrms_exam_count_nodes(exam, VRMS_CIB_NODE_MEMBER) != 2 || !has_device(exam) ||
-	    has_delay(exam) || vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0 ||
-	    vrms_field_has(exam->ring, "quorum.device.model") ||
-	    vrms_field_is(exam->ring, "quorum.auto_tie_breaker", "1")) {
+	if (vrms_check_count_nodes(ctx, VRMS_CIB_NODE_MEMBER) != 2 || !has_device(ctx) ||
+	    has_delay(ctx) || vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0 ||
+	    vrms_field_has(ctx->ring, "quorum.device.model") ||
+	    vrms_field_is(ctx->ring, "quorum.auto_tie_breaker", "1")) {
 		return;
 	}
-	vrms_exam_find(exam, "", "when the two hosts part, each fences the other");
-	vrms_exam_advise(exam, "crm_attribute -n priority-fencing-delay -v 15s && crm_attribute -t "
+	vrms_check_report(ctx, "", "when the two hosts part, each fences the other");
+	vrms_check_advise(ctx, "crm_attribute -n priority-fencing-delay -v 15s && crm_attribute -t "
 			       "rsc_defaults -n priority -v 1");
 }
 
-static void one_by_one(struct vrms_exam *exam)
+static void one_by_one(struct vrms_check_ctx *ctx)
 {
-	const char *version = vrms_cib_property(exam->cib, "dc-version");
+	const char *version = vrms_cib_property(ctx->cib, "dc-version");
 	bool by_default = version != NULL && strverscmp(version, "3") >= 0;
 	int hosts =
-	    vrms_cib_node_count(exam->cib) - vrms_exam_count_nodes(exam, VRMS_CIB_NODE_GUEST);
+	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx, VRMS_CIB_NODE_GUEST);
 
 	if (hosts >= 4 &&
-	    !vrms_cib_is_true(vrms_cib_property(exam->cib, "concurrent-fencing"), by_default)) {
-		vrms_exam_find(exam, "",
-			       "hosts that are lost together are fenced one after the other");
-		vrms_exam_fix_property(exam, "concurrent-fencing", "true");
+	    !vrms_cib_is_true(vrms_cib_property(ctx->cib, "concurrent-fencing"), by_default)) {
+		vrms_check_report(ctx, "",
+				  "hosts that are lost together are fenced one after the other");
+		vrms_check_fix_property(ctx, "concurrent-fencing", "true");
 	}
 }
 
-static void verdict(struct vrms_exam *exam, int node, const char *name)
+static void verdict(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	const json_t *daemon = json_object_get(vrms_field_find(exam->hosts, "host", name), "vrmsd");
+	const json_t *daemon = json_object_get(vrms_field_find(ctx->hosts, "host", name), "vrmsd");
 	bool is_counted_on = vrms_field_true(json_object_get(daemon, "tuning"), "guarded") ||
-			     vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0;
-	struct vrms_devices devices = vrms_devices_of(exam->cib, node);
+			     vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0;
+	struct vrms_devices devices = vrms_devices_of(ctx->cib, node);
 
-	if (!is_counted_on || vrms_cib_node(exam->cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
+	if (!is_counted_on || vrms_cib_node(ctx->cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
 		return;
 	}
 	if (devices.has_empty_level) {
-		vrms_exam_find(exam, name,
-			       "a fencing level of %s has nothing but the second opinion", name);
+		vrms_check_report(ctx, name,
+				  "a fencing level of %s has nothing but the second opinion", name);
 	} else if (!devices.asks_first) {
-		vrms_exam_find(exam, name, "%s can be fenced without the second opinion", name);
+		vrms_check_report(ctx, name, "%s can be fenced without the second opinion", name);
 	} else {
 		return;
 	}
-	vrms_exam_advise(exam,
-			 "give each level of %s the devices VERDICT,DEVICE: fence_vrms_verdict(8)",
-			 name);
+	vrms_check_advise(ctx,
+			  "give each level of %s the devices VERDICT,DEVICE: fence_vrms_verdict(8)",
+			  name);
 }
 
 /* Pacemaker 3.0.2 renamed the property.  It still reads the old name where the new one is not set
  * (Pacemaker Explained, "Cluster Options"), so the old name suits every version. */
-static void attempts(struct vrms_exam *exam)
+static void attempts(struct vrms_check_ctx *ctx)
 {
-	const char *name = vrms_cib_property(exam->cib, "fencing-max-attempts") != NULL
+	const char *name = vrms_cib_property(ctx->cib, "fencing-max-attempts") != NULL
 			       ? "fencing-max-attempts"
 			       : "stonith-max-attempts";
-	const char *text = vrms_cib_property(exam->cib, name);
+	const char *text = vrms_cib_property(ctx->cib, name);
 	int64_t count;
 
 	if (text == NULL || vrms_cib_score_parse(text, &count, NULL) < 0 || count < 1) {
 		count = DEFAULT_ATTEMPTS;
 	}
-	if (count < WANTED_ATTEMPTS && vrms_exam_find_type(exam, VRMS_DEVICES_VERDICT) >= 0) {
-		vrms_exam_find(exam, "",
-			       "Pacemaker stops retrying the fence of a host that the second "
-			       "opinion has spared %" PRId64 " times",
-			       count);
-		vrms_exam_fix_property(exam, name, vrms_exam_text(exam, "%d", WANTED_ATTEMPTS));
+	if (count < WANTED_ATTEMPTS && vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0) {
+		vrms_check_report(ctx, "",
+				  "Pacemaker stops retrying the fence of a host that the second "
+				  "opinion has spared %" PRId64 " times",
+				  count);
+		vrms_check_fix_property(ctx, name, vrms_check_text(ctx, "%d", WANTED_ATTEMPTS));
 	}
 }
 
-static bool is_pair(const struct vrms_exam *exam)
+static bool is_pair(const struct vrms_check_ctx *ctx)
 {
-	return vrms_field_is(exam->ring, "quorum.two_node", "1") &&
-	       json_array_size(json_object_get(exam->ring, "nodes")) == 2;
+	return vrms_field_is(ctx->ring, "quorum.two_node", "1") &&
+	       json_array_size(json_object_get(ctx->ring, "nodes")) == 2;
 }
 
-static void check_each_verdict(struct vrms_exam *exam,
-			       void (*check)(struct vrms_exam *, int verdict, const char *id))
+static void check_each_verdict(struct vrms_check_ctx *ctx,
+			       void (*check)(struct vrms_check_ctx *, int verdict, const char *id))
 {
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		const struct vrms_cib_resource *device = vrms_cib_resource(exam->cib, i);
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		const struct vrms_cib_resource *device = vrms_cib_resource(ctx->cib, i);
 
-		if (vrms_exam_is(device->type, VRMS_DEVICES_VERDICT)) {
-			check(exam, i, device->id);
+		if (vrms_value_is(device->type, VRMS_DEVICES_VERDICT)) {
+			check(ctx, i, device->id);
 		}
 	}
 }
 
-static void check_action_limit(struct vrms_exam *exam, int device, const char *id)
+static void check_action_limit(struct vrms_check_ctx *ctx, int device, const char *id)
 {
-	const char *limit = vrms_cib_param(exam->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
-	int others = vrms_exam_count_nodes(exam, VRMS_CIB_NODE_MEMBER) - 1;
+	const char *limit = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
+	int others = vrms_check_count_nodes(ctx, VRMS_CIB_NODE_MEMBER) - 1;
 
-	if (is_pair(exam)) {
-		if (limit != NULL && !vrms_exam_is(limit, "1")) {
-			vrms_exam_find(exam, id,
-				       "two actions of %s can overwrite the host's one claim", id);
-			vrms_exam_fix_param(exam, device, "pcmk_action_limit", "1");
+	if (is_pair(ctx)) {
+		if (limit != NULL && !vrms_value_is(limit, "1")) {
+			vrms_check_report(ctx, id,
+					  "two actions of %s can overwrite the host's one claim",
+					  id);
+			vrms_check_fix_param(ctx, device, "pcmk_action_limit", "1");
 		}
-	} else if (!vrms_exam_is(limit, "-1") && vrms_exam_number(limit, 1) < others) {
-		vrms_exam_find(exam, id,
-			       "%s can keep a dead host waiting for the grace of a living one", id);
-		vrms_exam_fix_param(exam, device, "pcmk_action_limit", "-1");
+	} else if (!vrms_value_is(limit, "-1") && vrms_value_number(limit, 1) < others) {
+		vrms_check_report(ctx, id,
+				  "%s can keep a dead host waiting for the grace of a living one",
+				  id);
+		vrms_check_fix_param(ctx, device, "pcmk_action_limit", "-1");
 	}
 }
 
-static void action_limit(struct vrms_exam *exam)
+static void action_limit(struct vrms_check_ctx *ctx)
 {
-	check_each_verdict(exam, check_action_limit);
+	check_each_verdict(ctx, check_action_limit);
 }
 
-static void check_timeouts(struct vrms_exam *exam, int device, const char *id)
+static void check_timeouts(struct vrms_check_ctx *ctx, int device, const char *id)
 {
 	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
-	int64_t wanted_ms = vrms_devices_verdict_timeout_ms(exam->cib, device);
-	const char *wanted = vrms_exam_text(exam, "%" PRId64 "s", (wanted_ms + 999) / 1000);
+	int64_t wanted_ms = vrms_devices_verdict_timeout_ms(ctx->cib, device);
+	const char *wanted = vrms_check_text(ctx, "%" PRId64 "s", (wanted_ms + 999) / 1000);
 	bool is_reported = false;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		const char *timeout = vrms_cib_param(exam->cib, device, VRMS_CIB_NONE, names[i]);
+		const char *timeout = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, names[i]);
 
-		if (vrms_exam_ms(timeout, 0) >= wanted_ms) {
+		if (vrms_value_ms(timeout, 0) >= wanted_ms) {
 			continue;
 		}
 		if (!is_reported) {
-			vrms_exam_find(exam, id, "%s of %s is %s, and its grace calls for %s",
-				       names[i], id, timeout != NULL ? timeout : "not set", wanted);
+			vrms_check_report(ctx, id, "%s of %s is %s, and its grace calls for %s",
+					  names[i], id, timeout != NULL ? timeout : "not set",
+					  wanted);
 			is_reported = true;
 		}
-		vrms_exam_fix_param(exam, device, names[i], wanted);
+		vrms_check_fix_param(ctx, device, names[i], wanted);
 	}
 }
 
-static void verdict_timeout(struct vrms_exam *exam)
+static void verdict_timeout(struct vrms_check_ctx *ctx)
 {
 	/* The time-outs of two hosts are those of the fence race, which fence.pair checks. */
-	if (!is_pair(exam)) {
-		check_each_verdict(exam, check_timeouts);
+	if (!is_pair(ctx)) {
+		check_each_verdict(ctx, check_timeouts);
 	}
 }
 
 static void take_advice(void *context, const struct vrms_fence_advice *advice)
 {
-	struct vrms_exam *exam = context;
+	struct vrms_check_ctx *ctx = context;
 
 	/* "fence.pair" has several kinds, of which one is quorum.wait-for-all. */
-	if (strncmp(advice->id, exam->check->id, strlen(exam->check->id)) == 0) {
-		vrms_exam_find(exam, strrchr(advice->id, '.') + 1, "%s", advice->text);
-		vrms_field_set_text(exam->last, "mend", advice->mend);
-		vrms_exam_level(exam, advice->is_error ? VRMS_ERROR : VRMS_WARNING);
+	if (strncmp(advice->id, ctx->check->id, strlen(ctx->check->id)) == 0) {
+		vrms_check_report(ctx, strrchr(advice->id, '.') + 1, "%s", advice->text);
+		vrms_field_set_text(ctx->last, "mend", advice->mend);
+		vrms_check_set_level(ctx, advice->is_error ? VRMS_ERROR : VRMS_WARNING);
 	}
 }
 
-static void advised(struct vrms_exam *exam)
+static void advised(struct vrms_check_ctx *ctx)
 {
-	const struct vrms_fence_ring ring = {.is_pair = is_pair(exam), .waits_for_all = true};
+	const struct vrms_fence_ring ring = {.is_pair = is_pair(ctx), .waits_for_all = true};
 
-	vrms_fence_advise(exam->cib, &ring, take_advice, exam);
+	vrms_fence_advise(ctx->cib, &ring, take_advice, ctx);
 }
 
 const struct vrms_check vrms_checks_fence[] = {

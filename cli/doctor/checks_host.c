@@ -11,21 +11,21 @@
 
 enum { FULL_PCT = 90, UPGRADE_DAYS = 7, THROTTLED_VMS = 5 };
 
-static void unseen(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void unseen(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	VRMS_EACH (gap, json_object_get(facts, "unseen")) {
 		const char *what = vrms_field_text(gap, "what");
 
-		vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", name, what),
-			       "%s: no facts about %s: %s", name, what,
-			       vrms_field_text(gap, "why"));
-		vrms_exam_advise(exam, "mend that, or run vrms doctor as root");
+		vrms_check_report(ctx, vrms_check_text(ctx, "%s/%s", name, what),
+				  "%s: no facts about %s: %s", name, what,
+				  vrms_field_text(gap, "why"));
+		vrms_check_advise(ctx, "mend that, or run vrms doctor as root");
 	}
 }
 
-static void cluster_unseen(struct vrms_exam *exam)
+static void cluster_unseen(struct vrms_check_ctx *ctx)
 {
-	unseen(exam, exam->cluster, "cluster");
+	unseen(ctx, ctx->cluster, "cluster");
 }
 
 static bool has_own_check(const json_t *problem)
@@ -35,32 +35,32 @@ static bool has_own_check(const json_t *problem)
 	return vrms_check_find(id) != NULL || strncmp(id, "fence.pair.", 11) == 0;
 }
 
-static void complaints(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void daemon_problems(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *daemon = json_object_get(facts, "vrmsd");
 
 	VRMS_EACH (problem, json_object_get(daemon, "problems")) {
 		if (!has_own_check(problem)) {
-			vrms_exam_find(exam,
-				       vrms_exam_text(exam, "%s/%s", name,
-						      vrms_field_text(problem, "id")),
-				       "%s: %s", name, vrms_field_text(problem, "text"));
-			vrms_field_set_text(exam->last, "mend", vrms_field_text(problem, "mend"));
-			vrms_exam_level(exam, vrms_level_of(problem));
+			vrms_check_report(ctx,
+					  vrms_check_text(ctx, "%s/%s", name,
+							  vrms_field_text(problem, "id")),
+					  "%s: %s", name, vrms_field_text(problem, "text"));
+			vrms_field_set_text(ctx->last, "mend", vrms_field_text(problem, "mend"));
+			vrms_check_set_level(ctx, vrms_level_of(problem));
 		}
 	}
 	if (json_array_size(json_object_get(daemon, "troubles")) > 0) {
-		vrms_exam_find(exam, name, "%s: %s", name,
-			       vrms_exam_list(exam, json_object_get(daemon, "troubles")));
-		vrms_exam_advise(exam, "on %s: journalctl -u vrmsd", name);
+		vrms_check_report(ctx, name, "%s: %s", name,
+				  vrms_check_list(ctx, json_object_get(daemon, "troubles")));
+		vrms_check_advise(ctx, "on %s: journalctl -u vrmsd", name);
 	}
 }
 
-static void offline(struct vrms_exam *exam, int node, const char *name)
+static void offline(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	if (!vrms_cib_node(exam->cib, node)->is_online) {
-		vrms_exam_find(exam, name, "%s is offline", name);
-		vrms_exam_advise(exam, "on %s: systemctl start pacemaker", name);
+	if (!vrms_cib_node(ctx->cib, node)->is_online) {
+		vrms_check_report(ctx, name, "%s is offline", name);
+		vrms_check_advise(ctx, "on %s: systemctl start pacemaker", name);
 	}
 }
 
@@ -91,19 +91,20 @@ static bool outlasts_pacemaker(const json_t *facts, const char *unit)
 		       unit) != NULL);
 }
 
-static void fix_order(struct vrms_exam *exam, const char *host, const char *file, const char *lines)
+static void fix_order(struct vrms_check_ctx *ctx, const char *host, const char *file,
+		      const char *lines)
 {
-	vrms_exam_fix(exam, host,
-		      vrms_exam_line(exam,
-				     "mkdir -p " DROP_INS
-				     " && printf %s >%s && systemctl daemon-reload",
-				     lines, file),
-		      vrms_exam_line(exam, "rm %s && systemctl daemon-reload", file));
+	vrms_check_fix(ctx, host,
+		       vrms_check_shell(ctx,
+					"mkdir -p " DROP_INS
+					" && printf %s >%s && systemctl daemon-reload",
+					lines, file),
+		       vrms_check_shell(ctx, "rm %s && systemctl daemon-reload", file));
 }
 
 /* libvirt orders each VM's scope before virt-guest-shutdown.target; a target that a target wants
  * is in that one's After= by itself (systemd.target(5)). */
-static void shutdown_order(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void shutdown_order(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const char *daemon =
 	    is_used(facts, "virtqemud.service") ? "virtqemud.service" : "libvirtd.service";
@@ -113,60 +114,61 @@ static void shutdown_order(struct vrms_exam *exam, const json_t *facts, const ch
 	     outlasts_pacemaker(facts, "virt-guest-shutdown.target"))) {
 		return;
 	}
-	vrms_exam_find(exam, name, "a reboot of %s kills its VMs before Pacemaker moves them",
-		       name);
-	fix_order(exam, name, DROP_INS "/vrms-order.conf",
+	vrms_check_report(ctx, name, "a reboot of %s kills its VMs before Pacemaker moves them",
+			  name);
+	fix_order(ctx, name, DROP_INS "/vrms-order.conf",
 		  "[Unit]\\nAfter=libvirtd.service virtqemud.service "
 		  "virt-guest-shutdown.target\\nWants=virt-guest-shutdown.target\\n");
 }
 
-static void libvirt_guests(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void libvirt_guests(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	if (unit_of(facts, "pacemaker.service") != NULL &&
 	    is_used(facts, "libvirt-guests.service") &&
 	    !outlasts_pacemaker(facts, "libvirt-guests.service")) {
-		vrms_exam_find(exam, name,
-			       "libvirt-guests of %s shuts VMs down while Pacemaker moves them",
-			       name);
-		fix_order(exam, name, DROP_INS "/vrms-guests.conf",
+		vrms_check_report(ctx, name,
+				  "libvirt-guests of %s shuts VMs down while Pacemaker moves them",
+				  name);
+		fix_order(ctx, name, DROP_INS "/vrms-guests.conf",
 			  "[Unit]\\nAfter=libvirt-guests.service\\n");
 	}
 }
 
-static void boot(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void boot(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	if (is_enabled(facts, "corosync.service") && !is_enabled(facts, "pacemaker.service")) {
-		vrms_exam_find(exam, name, "%s starts corosync at boot, and not Pacemaker", name);
-		vrms_exam_advise(exam, "on %s: systemctl enable pacemaker   # or disable corosync",
-				 name);
+		vrms_check_report(ctx, name, "%s starts corosync at boot, and not Pacemaker", name);
+		vrms_check_advise(ctx, "on %s: systemctl enable pacemaker   # or disable corosync",
+				  name);
 	} else if (is_used(facts, "vrmsd.service") && !is_enabled(facts, "vrmsd.service")) {
-		vrms_exam_find(exam, name, "vrmsd of %s runs, and will not after a reboot", name);
-		vrms_exam_fix(exam, name, "systemctl enable vrmsd", "systemctl disable vrmsd");
+		vrms_check_report(ctx, name, "vrmsd of %s runs, and will not after a reboot", name);
+		vrms_check_fix(ctx, name, "systemctl enable vrmsd", "systemctl disable vrmsd");
 	}
 }
 
-static void needrestart(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void needrestart(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *conf = json_object_get(facts, "needrestart");
 
 	if (vrms_field_true(conf, "automatic") &&
 	    !(vrms_field_true(conf, "corosync") && vrms_field_true(conf, "pacemaker"))) {
-		vrms_exam_find(exam, name,
-			       "an update of a library restarts the cluster's daemons on %s", name);
-		vrms_exam_fix(
-		    exam, name,
+		vrms_check_report(ctx, name,
+				  "an update of a library restarts the cluster's daemons on %s",
+				  name);
+		vrms_check_fix(
+		    ctx, name,
 		    "echo '$nrconf{override_rc}{qr(^(corosync|pacemaker))} = 0;' >" NEEDRESTART,
 		    "rm " NEEDRESTART);
 	}
 }
 
-static void versions(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void versions(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	VRMS_EACH (own, json_object_get(facts, "versions")) {
 		const char *program = vrms_field_text(own, "name");
 		const json_t *newest = own;
 
-		VRMS_EACH (other, exam->hosts) {
+		VRMS_EACH (other, ctx->hosts) {
 			const json_t *row =
 			    vrms_field_find(json_object_get(other, "versions"), "name", program);
 
@@ -176,74 +178,74 @@ static void versions(struct vrms_exam *exam, const json_t *facts, const char *na
 			}
 		}
 		if (newest != own) {
-			bool is_fresh = exam->now_s - vrms_exam_int(newest, "since_s") <
+			bool is_fresh = ctx->now_s - vrms_value_int(newest, "since_s") <
 					UPGRADE_DAYS * VRMS_DAY_S;
 
-			vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", name, program),
-				       "%s has %s %s, another host %s", name, program,
-				       vrms_field_text(own, "version"),
-				       vrms_field_text(newest, "version"));
-			vrms_exam_advise(exam, "vrms drain %s   # and upgrade it", name);
-			vrms_exam_level(exam, is_fresh ? VRMS_NOTE : VRMS_WARNING);
+			vrms_check_report(ctx, vrms_check_text(ctx, "%s/%s", name, program),
+					  "%s has %s %s, another host %s", name, program,
+					  vrms_field_text(own, "version"),
+					  vrms_field_text(newest, "version"));
+			vrms_check_advise(ctx, "vrms drain %s   # and upgrade it", name);
+			vrms_check_set_level(ctx, is_fresh ? VRMS_NOTE : VRMS_WARNING);
 		}
 	}
 }
 
-static void uuid(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void uuid(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	const json_t *first = vrms_field_find(exam->hosts, "uuid", vrms_field_text(facts, "uuid"));
+	const json_t *first = vrms_field_find(ctx->hosts, "uuid", vrms_field_text(facts, "uuid"));
 
 	if (first != facts) {
-		vrms_exam_find(exam, name, "libvirt takes %s and %s for one host",
-			       vrms_field_text(first, "host"), name);
-		vrms_exam_advise(exam,
-				 "on %s: set host_uuid in /etc/libvirt/libvirtd.conf (uuidgen)",
-				 name);
+		vrms_check_report(ctx, name, "libvirt takes %s and %s for one host",
+				  vrms_field_text(first, "host"), name);
+		vrms_check_advise(ctx,
+				  "on %s: set host_uuid in /etc/libvirt/libvirtd.conf (uuidgen)",
+				  name);
 	}
 }
 
 /* The target tells the source its name, and the source resolves it. */
-static void loopback_name(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void loopback_name(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	VRMS_EACH (row, json_object_get(facts, "names")) {
 		if (vrms_field_true(row, "loopback") &&
 		    vrms_field_is(row, "name", vrms_field_text(facts, "uname"))) {
-			vrms_exam_find(exam, name, "%s resolves its own name to %s", name,
-				       vrms_field_text(row, "address"));
-			vrms_exam_advise(exam, "write the real address of %s into its /etc/hosts",
-					 name);
+			vrms_check_report(ctx, name, "%s resolves its own name to %s", name,
+					  vrms_field_text(row, "address"));
+			vrms_check_advise(ctx, "write the real address of %s into its /etc/hosts",
+					  name);
 		}
 	}
 }
 
-static void migration_path(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void migration_path(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	VRMS_EACH (path, json_object_get(facts, "dead_paths")) {
 		const char *to = vrms_field_text(path, "to");
 
-		vrms_exam_find(exam, vrms_exam_text(exam, "%s/%s", name, to),
-			       "no VM can migrate from %s to %s: %s", name, to,
-			       vrms_field_text(path, "why"));
-		vrms_exam_advise(exam, "on %s: virsh -c %s version", name,
-				 vrms_field_text(path, "uri"));
+		vrms_check_report(ctx, vrms_check_text(ctx, "%s/%s", name, to),
+				  "no VM can migrate from %s to %s: %s", name, to,
+				  vrms_field_text(path, "why"));
+		vrms_check_advise(ctx, "on %s: virsh -c %s version", name,
+				  vrms_field_text(path, "uri"));
 	}
 }
 
-static void space(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void space(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	VRMS_EACH (row, json_object_get(facts, "space")) {
 		const char *path = vrms_field_text(row, "path");
 
-		if (vrms_exam_int(row, "used_pct") > FULL_PCT) {
-			vrms_exam_find(exam, vrms_exam_text(exam, "%s:%s", name, path),
-				       "the file system of %s on %s is %" PRId64 " %% full", path,
-				       name, vrms_exam_int(row, "used_pct"));
-			vrms_exam_advise(exam, "on %s: df -h %s", name, path);
+		if (vrms_value_int(row, "used_pct") > FULL_PCT) {
+			vrms_check_report(ctx, vrms_check_text(ctx, "%s:%s", name, path),
+					  "the file system of %s on %s is %" PRId64 " %% full",
+					  path, name, vrms_value_int(row, "used_pct"));
+			vrms_check_advise(ctx, "on %s: df -h %s", name, path);
 		}
 	}
 }
 
-static void memory(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void memory(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *has = json_object_get(facts, "memory");
 	double promised_mib = 0, total_mib = vrms_field_real(has, "total_mib");
@@ -255,24 +257,24 @@ static void memory(struct vrms_exam *exam, const json_t *facts, const char *name
 	if (total_mib > 0 && promised_mib > total_mib) {
 		bool swaps = vrms_field_int(has, "swapped_mib") > 0;
 
-		vrms_exam_find(exam, name, "%s has promised %.0f MiB of its %.0f%s", name,
-			       promised_mib, total_mib, swaps ? ", and swaps" : "");
-		vrms_exam_advise(exam, "vrms rebalance");
-		vrms_exam_level(exam, swaps ? VRMS_ERROR : VRMS_WARNING);
+		vrms_check_report(ctx, name, "%s has promised %.0f MiB of its %.0f%s", name,
+				  promised_mib, total_mib, swaps ? ", and swaps" : "");
+		vrms_check_advise(ctx, "vrms rebalance");
+		vrms_check_set_level(ctx, swaps ? VRMS_ERROR : VRMS_WARNING);
 	}
 }
 
-static void throttle(struct vrms_exam *exam)
+static void throttle(struct vrms_check_ctx *ctx)
 {
-	const char *threshold = vrms_cib_property(exam->cib, "load-threshold");
+	const char *threshold = vrms_cib_property(ctx->cib, "load-threshold");
 	int hosts =
-	    vrms_cib_node_count(exam->cib) - vrms_exam_count_nodes(exam, VRMS_CIB_NODE_GUEST);
+	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx, VRMS_CIB_NODE_GUEST);
 
-	if ((threshold == NULL || vrms_exam_is(threshold, "80%")) &&
-	    vrms_exam_count_vms(exam) > THROTTLED_VMS * hosts) {
-		vrms_exam_find(exam, "",
-			       "Pacemaker slows a fail-over down while the first VMs boot");
-		vrms_exam_fix_property(exam, "load-threshold", "400%");
+	if ((threshold == NULL || vrms_value_is(threshold, "80%")) &&
+	    vrms_check_count_vms(ctx) > THROTTLED_VMS * hosts) {
+		vrms_check_report(ctx, "",
+				  "Pacemaker slows a fail-over down while the first VMs boot");
+		vrms_check_fix_property(ctx, "load-threshold", "400%");
 	}
 }
 
@@ -285,7 +287,7 @@ const struct vrms_check vrms_checks_host[] = {
     {"host.vrmsd", VRMS_WARNING, "vrmsd",
      "The host's vrmsd reports something that no other check covers, such as a journal that it "
      "cannot write. The level and the remedy are the daemon's.",
-     .host = complaints},
+     .host = daemon_problems},
     {"host.offline", VRMS_WARNING, "cib",
      "Pacemaker does not run on a host of the cluster. The host takes no VM when another one dies.",
      .node = offline},

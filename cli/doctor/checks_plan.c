@@ -6,74 +6,74 @@
 
 #include "cli/doctor/check.h"
 
-static void one_loss(struct vrms_exam *exam)
+static void one_loss(struct vrms_check_ctx *ctx)
 {
-	VRMS_EACH (loss, json_object_get(exam->cluster, "losses")) {
+	VRMS_EACH (loss, json_object_get(ctx->cluster, "losses")) {
 		const char *host = vrms_field_text(loss, "host");
 		const json_t *vms = json_object_get(loss, "vms");
 
 		if (!vrms_field_has(loss, "down")) {
-			vrms_exam_find(exam, host,
-				       "if %s dies, the plan cannot tell whether all VMs come back",
-				       host);
-			vrms_exam_advise(exam, "vrms plan --fail %s", host);
-			vrms_exam_level(exam, VRMS_WARNING);
+			vrms_check_report(
+			    ctx, host, "if %s dies, the plan cannot tell whether all VMs come back",
+			    host);
+			vrms_check_advise(ctx, "vrms plan --fail %s", host);
+			vrms_check_set_level(ctx, VRMS_WARNING);
 			continue;
 		}
-		vrms_exam_find(exam, host, "if %s dies, no host is left for %s", host,
-			       json_array_size(vms) > 0
-				   ? vrms_exam_list(exam, vms)
-				   : vrms_exam_text(exam, "%" PRId64 " of the VMs",
-						    vrms_exam_int(loss, "down")));
-		vrms_exam_advise(exam, "vrms plan --fail %s   # then vrms rebalance, or more room",
-				 host);
+		vrms_check_report(ctx, host, "if %s dies, no host is left for %s", host,
+				  json_array_size(vms) > 0
+				      ? vrms_check_list(ctx, vms)
+				      : vrms_check_text(ctx, "%" PRId64 " of the VMs",
+							vrms_value_int(loss, "down")));
+		vrms_check_advise(ctx, "vrms plan --fail %s   # then vrms rebalance, or more room",
+				  host);
 	}
 }
 
-static void stale(struct vrms_exam *exam)
+static void stale(struct vrms_check_ctx *ctx)
 {
-	const json_t *lists = json_object_get(exam->cluster, "lists");
+	const json_t *lists = json_object_get(ctx->cluster, "lists");
 
 	if (!vrms_field_is(lists, "state", "stale")) {
 		return;
 	}
 	if (vrms_field_true(lists, "written")) {
-		vrms_exam_find(exam, "", "the fail-over lists are out of date: %s",
-			       vrms_field_text(lists, "text"));
+		vrms_check_report(ctx, "", "the fail-over lists are out of date: %s",
+				  vrms_field_text(lists, "text"));
 	} else {
-		vrms_exam_find(exam, "", "no fail-over lists: Pacemaker places VMs one by one");
-		vrms_exam_level(exam, VRMS_NOTE);
+		vrms_check_report(ctx, "", "no fail-over lists: Pacemaker places VMs one by one");
+		vrms_check_set_level(ctx, VRMS_NOTE);
 	}
-	vrms_exam_fix(exam, NULL,
-		      vrms_field_true(lists, "exclusive") ? "vrms plan --apply --exclusive"
-							  : "vrms plan --apply",
-		      "vrms plan --clear");
+	vrms_check_fix(ctx, NULL,
+		       vrms_field_true(lists, "exclusive") ? "vrms plan --apply --exclusive"
+							   : "vrms plan --apply",
+		       "vrms plan --clear");
 }
 
-static void ignored(struct vrms_exam *exam)
+static void ignored(struct vrms_check_ctx *ctx)
 {
-	const char *strategy = vrms_cib_property(exam->cib, "placement-strategy");
+	const char *strategy = vrms_cib_property(ctx->cib, "placement-strategy");
 
-	if ((strategy == NULL || vrms_exam_is(strategy, "default")) &&
-	    vrms_exam_count_vms(exam) > 0) {
-		vrms_exam_find(exam, "", "Pacemaker counts no sizes and may overfill a host");
-		vrms_exam_advise(exam, "vrms plan --apply");
+	if ((strategy == NULL || vrms_value_is(strategy, "default")) &&
+	    vrms_check_count_vms(ctx) > 0) {
+		vrms_check_report(ctx, "", "Pacemaker counts no sizes and may overfill a host");
+		vrms_check_advise(ctx, "vrms plan --apply");
 	}
 }
 
-static void health(struct vrms_exam *exam)
+static void health(struct vrms_check_ctx *ctx)
 {
-	const char *strategy = vrms_cib_property(exam->cib, "node-health-strategy");
+	const char *strategy = vrms_cib_property(ctx->cib, "node-health-strategy");
 
-	if ((strategy == NULL || vrms_exam_is(strategy, "none")) &&
-	    vrms_exam_find_type(exam, "NodeHealth") >= 0) {
-		vrms_exam_find(exam, "", "Pacemaker ignores what NodeHealth finds");
-		vrms_exam_advise(
-		    exam, "crm_attribute --name node-health-strategy --update migrate-on-red");
+	if ((strategy == NULL || vrms_value_is(strategy, "none")) &&
+	    vrms_check_find_type(ctx, "NodeHealth") >= 0) {
+		vrms_check_report(ctx, "", "Pacemaker ignores what NodeHealth finds");
+		vrms_check_advise(
+		    ctx, "crm_attribute --name node-health-strategy --update migrate-on-red");
 	}
 }
 
-static void beats(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void beats(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *daemon = json_object_get(facts, "vrmsd");
 	const json_t *area = json_object_get(daemon, "beats");
@@ -84,15 +84,15 @@ static void beats(struct vrms_exam *exam, const json_t *facts, const char *name)
 							       : NULL;
 
 	if (why != NULL && vrms_field_true(daemon, "attached")) {
-		vrms_exam_find(exam, name, "%s shows no sign of life on the SAN: %s", name, why);
-		vrms_exam_advise(exam, "vrms san %s DEVICE   # beat_device in vrmsd.conf",
-				 area == NULL ? "init" : "show");
+		vrms_check_report(ctx, name, "%s shows no sign of life on the SAN: %s", name, why);
+		vrms_check_advise(ctx, "vrms san %s DEVICE   # beat_device in vrmsd.conf",
+				  area == NULL ? "init" : "show");
 	}
 }
 
-static void backup_late(struct vrms_exam *exam)
+static void backup_late(struct vrms_check_ctx *ctx)
 {
-	const json_t *backups = json_object_get(exam->cluster, "backups");
+	const json_t *backups = json_object_get(ctx->cluster, "backups");
 	const json_t *rows = json_object_get(backups, "vms");
 
 	VRMS_EACH (row, rows) {
@@ -100,37 +100,37 @@ static void backup_late(struct vrms_exam *exam)
 		const json_t *alarms = json_object_get(row, "alarms");
 
 		if (json_array_size(alarms) > 0) {
-			vrms_exam_find(exam, vm, "backups of %s: %s", vm,
-				       vrms_exam_list(exam, alarms));
-			vrms_exam_advise(exam, "vrms backup status -- %s", vm);
+			vrms_check_report(ctx, vm, "backups of %s: %s", vm,
+					  vrms_check_list(ctx, alarms));
+			vrms_check_advise(ctx, "vrms backup status -- %s", vm);
 		}
 	}
-	if (json_array_size(rows) > 0 || exam->cib == NULL || vrms_exam_count_vms(exam) == 0) {
+	if (json_array_size(rows) > 0 || ctx->cib == NULL || vrms_check_count_vms(ctx) == 0) {
 		return;
 	}
 	if (rows != NULL) {
-		vrms_exam_find(exam, "", "no VM has a backup");
-		vrms_exam_advise(exam, "vrms backup take VM");
+		vrms_check_report(ctx, "", "no VM has a backup");
+		vrms_check_advise(ctx, "vrms backup take VM");
 	} else {
-		vrms_exam_find(exam, "", "this host knows of no repository for backups");
-		vrms_exam_advise(exam, "vrms backup init   # and " VRMS_CONFDIR "/backup.conf");
-		vrms_exam_level(exam, VRMS_NOTE);
+		vrms_check_report(ctx, "", "this host knows of no repository for backups");
+		vrms_check_advise(ctx, "vrms backup init   # and " VRMS_CONFDIR "/backup.conf");
+		vrms_check_set_level(ctx, VRMS_NOTE);
 	}
 }
 
-static void same_place(struct vrms_exam *exam)
+static void same_place(struct vrms_check_ctx *ctx)
 {
-	const json_t *backups = json_object_get(exam->cluster, "backups");
+	const json_t *backups = json_object_get(ctx->cluster, "backups");
 	const json_t *host =
-	    vrms_field_find(exam->hosts, "host", vrms_field_text(exam->cluster, "asker"));
+	    vrms_field_find(ctx->hosts, "host", vrms_field_text(ctx->cluster, "asker"));
 
 	VRMS_EACH (row, json_object_get(host, "space")) {
 		if (vrms_field_true(row, "images") &&
 		    json_equal(json_object_get(row, "device"),
 			       json_object_get(backups, "device"))) {
-			vrms_exam_find(exam, "", "the backups are on the same file system as %s",
-				       vrms_field_text(row, "path"));
-			vrms_exam_advise(exam, "vrms backup copy --help   # to other storage");
+			vrms_check_report(ctx, "", "the backups are on the same file system as %s",
+					  vrms_field_text(row, "path"));
+			vrms_check_advise(ctx, "vrms backup copy --help   # to other storage");
 		}
 	}
 }

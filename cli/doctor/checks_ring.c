@@ -13,159 +13,160 @@ enum { LINKS_MAX = 8, FLOOR_MS = 200 /* token_floor's default */, CLOCK_MS = 100
 
 static int64_t number_of(const json_t *section, const char *key, int64_t fallback)
 {
-	return vrms_exam_number(vrms_field_text(section, key), fallback);
+	return vrms_value_number(vrms_field_text(section, key), fallback);
 }
 
-static const json_t *nodes_of(const struct vrms_exam *exam)
+static const json_t *nodes_of(const struct vrms_check_ctx *ctx)
 {
-	return json_object_get(exam->ring, "nodes");
+	return json_object_get(ctx->ring, "nodes");
 }
 
-static bool has_arbiter(const struct vrms_exam *exam)
+static bool has_qdevice(const struct vrms_check_ctx *ctx)
 {
-	return vrms_field_has(exam->ring, "quorum.device.model");
+	return vrms_field_has(ctx->ring, "quorum.device.model");
 }
 
-static int64_t count_votes(const struct vrms_exam *exam)
+static int64_t count_votes(const struct vrms_check_ctx *ctx)
 {
 	int64_t votes = 0;
 
-	VRMS_EACH (node, nodes_of(exam)) {
+	VRMS_EACH (node, nodes_of(ctx)) {
 		votes += number_of(node, "quorum_votes", 1);
 	}
 	return votes;
 }
 
-static void no_quorum(struct vrms_exam *exam)
+static void no_quorum(struct vrms_check_ctx *ctx)
 {
-	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(exam->cib), "have-quorum"), true)) {
-		vrms_exam_find(exam, "", "no quorum: no VM is started or moved");
-		vrms_exam_advise(exam, "corosync-quorumtool -s   # bring the missing hosts back");
+	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(ctx->cib), "have-quorum"), true)) {
+		vrms_check_report(ctx, "", "no quorum: no VM is started or moved");
+		vrms_check_advise(ctx, "corosync-quorumtool -s   # bring the missing hosts back");
 	}
 }
 
-static void policy(struct vrms_exam *exam)
+static void policy(struct vrms_check_ctx *ctx)
 {
-	if (vrms_exam_is(vrms_cib_property(exam->cib, "no-quorum-policy"), "ignore")) {
-		vrms_exam_find(exam, "",
-			       "no-quorum-policy is ignore: each part of a split runs all VMs");
-		vrms_exam_advise(exam, "crm_attribute --name no-quorum-policy --update freeze");
+	if (vrms_value_is(vrms_cib_property(ctx->cib, "no-quorum-policy"), "ignore")) {
+		vrms_check_report(ctx, "",
+				  "no-quorum-policy is ignore: each part of a split runs all VMs");
+		vrms_check_advise(ctx, "crm_attribute --name no-quorum-policy --update freeze");
 	}
 }
 
-static void votes(struct vrms_exam *exam)
+static void votes(struct vrms_check_ctx *ctx)
 {
-	int64_t listed = count_votes(exam);
-	int64_t expected = number_of(exam->ring, "quorum.expected_votes", listed);
+	int64_t listed = count_votes(ctx);
+	int64_t expected = number_of(ctx->ring, "quorum.expected_votes", listed);
 
-	if (listed > 0 && expected != listed && !has_arbiter(exam)) {
-		vrms_exam_find(exam, "",
-			       "expected_votes is %" PRId64 ", the node list has %" PRId64,
-			       expected, listed);
-		vrms_exam_advise(exam, "remove quorum.expected_votes" RELOAD);
+	if (listed > 0 && expected != listed && !has_qdevice(ctx)) {
+		vrms_check_report(ctx, "",
+				  "expected_votes is %" PRId64 ", the node list has %" PRId64,
+				  expected, listed);
+		vrms_check_advise(ctx, "remove quorum.expected_votes" RELOAD);
 	}
 }
 
-static void two_node(struct vrms_exam *exam)
+static void two_node(struct vrms_check_ctx *ctx)
 {
-	size_t count = json_array_size(nodes_of(exam));
-	bool is_set = number_of(exam->ring, "quorum.two_node", 0) != 0;
+	size_t count = json_array_size(nodes_of(ctx));
+	bool is_set = number_of(ctx->ring, "quorum.two_node", 0) != 0;
 
-	if (count == 2 && !is_set && !has_arbiter(exam)) {
-		vrms_exam_find(
-		    exam, "",
-		    "the loss of one of the two hosts can leave the other without quorum");
-		vrms_exam_advise(exam, "set quorum.two_node: 1" RELOAD);
-	} else if (is_set && (count > 2 || has_arbiter(exam))) {
-		vrms_exam_find(exam, "", "two_node is set, and more than two vote");
-		vrms_exam_advise(exam, "remove quorum.two_node" RELOAD);
+	if (count == 2 && !is_set && !has_qdevice(ctx)) {
+		vrms_check_report(
+		    ctx, "", "the loss of one of the two hosts can leave the other without quorum");
+		vrms_check_advise(ctx, "set quorum.two_node: 1" RELOAD);
+	} else if (is_set && (count > 2 || has_qdevice(ctx))) {
+		vrms_check_report(ctx, "", "two_node is set, and more than two vote");
+		vrms_check_advise(ctx, "remove quorum.two_node" RELOAD);
 	}
 }
 
-static void wait_for_all(struct vrms_exam *exam)
+static void wait_for_all(struct vrms_check_ctx *ctx)
 {
-	if (number_of(exam->ring, "quorum.two_node", 0) != 0 &&
-	    number_of(exam->ring, "quorum.wait_for_all", 1) == 0) {
-		vrms_exam_find(exam, "", "a host that boots and hears nobody fences the other");
-		vrms_exam_advise(exam, "remove quorum.wait_for_all" RELOAD);
+	if (number_of(ctx->ring, "quorum.two_node", 0) != 0 &&
+	    number_of(ctx->ring, "quorum.wait_for_all", 1) == 0) {
+		vrms_check_report(ctx, "", "a host that boots and hears nobody fences the other");
+		vrms_check_advise(ctx, "remove quorum.wait_for_all" RELOAD);
 	}
 }
 
-static void even(struct vrms_exam *exam)
+static void even(struct vrms_check_ctx *ctx)
 {
-	if (json_array_size(nodes_of(exam)) >= 4 && count_votes(exam) % 2 == 0 &&
-	    !has_arbiter(exam) && number_of(exam->ring, "quorum.auto_tie_breaker", 0) == 0) {
-		vrms_exam_find(exam, "", "%" PRId64 " votes: a split in halves leaves no quorum",
-			       count_votes(exam));
-		vrms_exam_advise(
-		    exam, "add a quorum device or a host, or set quorum.auto_tie_breaker: 1");
+	if (json_array_size(nodes_of(ctx)) >= 4 && count_votes(ctx) % 2 == 0 && !has_qdevice(ctx) &&
+	    number_of(ctx->ring, "quorum.auto_tie_breaker", 0) == 0) {
+		vrms_check_report(ctx, "", "%" PRId64 " votes: a split in halves leaves no quorum",
+				  count_votes(ctx));
+		vrms_check_advise(
+		    ctx, "add a quorum device or a host, or set quorum.auto_tie_breaker: 1");
 	}
 }
 
-static void consensus(struct vrms_exam *exam)
+static void consensus(struct vrms_check_ctx *ctx)
 {
-	if (number_of(exam->ring, "totem.consensus", 0) > 0) {
-		vrms_exam_find(exam, "",
-			       "consensus is fixed at %s ms instead of following the token",
-			       vrms_field_text(exam->ring, "totem.consensus"));
-		vrms_exam_advise(exam, "remove totem.consensus" RELOAD);
+	if (number_of(ctx->ring, "totem.consensus", 0) > 0) {
+		vrms_check_report(ctx, "",
+				  "consensus is fixed at %s ms instead of following the token",
+				  vrms_field_text(ctx->ring, "totem.consensus"));
+		vrms_check_advise(ctx, "remove totem.consensus" RELOAD);
 	}
 }
 
-static void retransmits(struct vrms_exam *exam)
+static void retransmits(struct vrms_check_ctx *ctx)
 {
 	const struct vrms_totem_lines lines = {
-	    .join_ms = number_of(exam->ring, "totem.join", 0),
-	    .retransmit_ms = number_of(exam->ring, "totem.token_retransmit", 0),
-	    .hold_ms = number_of(exam->ring, "totem.hold", 0),
+	    .join_ms = number_of(ctx->ring, "totem.join", 0),
+	    .retransmit_ms = number_of(ctx->ring, "totem.token_retransmit", 0),
+	    .hold_ms = number_of(ctx->ring, "totem.hold", 0),
 	    .retransmits =
-		(uint16_t)number_of(exam->ring, "totem.token_retransmits_before_loss_const", 4),
+		(uint16_t)number_of(ctx->ring, "totem.token_retransmits_before_loss_const", 4),
 	};
 	const char *line;
 	int64_t floor_ms = vrms_totem_lines_floor_ms(&lines, &line), wanted_ms = 0;
 
-	VRMS_EACH (host, exam->hosts) {
-		int64_t own_ms = vrms_exam_int(json_object_get(host, "vrmsd"), "token_floor_ms");
+	VRMS_EACH (host, ctx->hosts) {
+		int64_t own_ms = vrms_value_int(json_object_get(host, "vrmsd"), "token_floor_ms");
 
 		wanted_ms = own_ms > wanted_ms ? own_ms : wanted_ms;
 	}
 	if (floor_ms > (wanted_ms > 0 ? wanted_ms : FLOOR_MS) &&
-	    vrms_field_has(exam->ring, vrms_exam_text(exam, "totem.%s", line))) {
-		vrms_exam_find(exam, "", "%s allows no token below %" PRId64 " ms", line, floor_ms);
-		vrms_exam_advise(exam, "remove totem.%s" RELOAD, line);
+	    vrms_field_has(ctx->ring, vrms_check_text(ctx, "totem.%s", line))) {
+		vrms_check_report(ctx, "", "%s allows no token below %" PRId64 " ms", line,
+				  floor_ms);
+		vrms_check_advise(ctx, "remove totem.%s" RELOAD, line);
 	}
 }
 
-static bool has_one_link(struct vrms_exam *exam)
+static bool has_one_link(struct vrms_check_ctx *ctx)
 {
-	VRMS_EACH (node, nodes_of(exam)) {
+	VRMS_EACH (node, nodes_of(ctx)) {
 		int count = 0;
 
 		for (int link = 0; link < LINKS_MAX; link++) {
-			count += vrms_field_has(node, vrms_exam_text(exam, "ring%d_addr", link));
+			count += vrms_field_has(node, vrms_check_text(ctx, "ring%d_addr", link));
 		}
 		if (count < 2) {
-			return json_array_size(nodes_of(exam)) > 1;
+			return json_array_size(nodes_of(ctx)) > 1;
 		}
 	}
 	return false;
 }
 
-static void one_link(struct vrms_exam *exam)
+static void one_link(struct vrms_check_ctx *ctx)
 {
-	if (has_one_link(exam)) {
-		vrms_exam_find(exam, "", "the ring has one link: a cable or a switch costs a host");
-		vrms_exam_advise(exam, "give each node a ring1_addr" RELOAD);
+	if (has_one_link(ctx)) {
+		vrms_check_report(ctx, "",
+				  "the ring has one link: a cable or a switch costs a host");
+		vrms_check_advise(ctx, "give each node a ring1_addr" RELOAD);
 	}
 }
 
 /* Migrations go to the nodes' names; does a host know those to be other than the ring's? */
-static bool are_names_apart(const struct vrms_exam *exam)
+static bool are_names_apart(const struct vrms_check_ctx *ctx)
 {
-	const json_t *node = json_array_get(nodes_of(exam), 0);
+	const json_t *node = json_array_get(nodes_of(ctx), 0);
 	const char *link = vrms_field_text(node, "ring0_addr");
 
-	VRMS_EACH (host, exam->hosts) {
+	VRMS_EACH (host, ctx->hosts) {
 		const json_t *names = json_object_get(host, "names");
 		const char *address =
 		    vrms_field_text(vrms_field_find(names, "name", vrms_field_text(node, "name")),
@@ -180,83 +181,81 @@ static bool are_names_apart(const struct vrms_exam *exam)
 	return false;
 }
 
-static void shared(struct vrms_exam *exam)
+static void shared(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *vms = json_array();
 
-	if (!has_one_link(exam) || are_names_apart(exam)) {
+	if (!has_one_link(ctx) || are_names_apart(ctx)) {
 		return;
 	}
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		const char *options =
-		    vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, "migrate_options");
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		const char *options = vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migrate_options");
 
-		if (vrms_cib_is_vm(exam->cib, i) &&
-		    vrms_cib_is_true(vrms_cib_meta(exam->cib, i, "allow-migrate"), false) &&
-		    vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, "migration_network_suffix") ==
+		if (vrms_cib_is_vm(ctx->cib, i) &&
+		    vrms_cib_is_true(vrms_cib_meta(ctx->cib, i, "allow-migrate"), false) &&
+		    vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migration_network_suffix") ==
 			NULL &&
-		    vrms_cib_param(exam->cib, i, VRMS_CIB_NONE, "migrateuri") == NULL &&
+		    vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migrateuri") == NULL &&
 		    (options == NULL || strstr(options, "--migrateuri") == NULL)) {
-			json_array_append_new(vms,
-					      json_string(vrms_cib_resource(exam->cib, i)->id));
+			json_array_append_new(vms, json_string(vrms_cib_resource(ctx->cib, i)->id));
 		}
 	}
 	if (json_array_size(vms) > 0) {
-		vrms_exam_find(exam, "",
-			       "nothing keeps migrations of %s off the ring's only network",
-			       vrms_exam_list(exam, vms));
-		vrms_exam_advise(exam, "crm_resource -r VM -p migration_network_suffix -v SUFFIX");
+		vrms_check_report(ctx, "",
+				  "nothing keeps migrations of %s off the ring's only network",
+				  vrms_check_list(ctx, vms));
+		vrms_check_advise(ctx, "crm_resource -r VM -p migration_network_suffix -v SUFFIX");
 	}
 }
 
-static void plain(struct vrms_exam *exam)
+static void unsigned_ring(struct vrms_check_ctx *ctx)
 {
-	bool is_signed = vrms_field_has(exam->ring, "totem.crypto_hash")
-			     ? !vrms_field_is(exam->ring, "totem.crypto_hash", "none")
-			     : vrms_field_is(exam->ring, "totem.secauth", "on");
+	bool is_signed = vrms_field_has(ctx->ring, "totem.crypto_hash")
+			     ? !vrms_field_is(ctx->ring, "totem.crypto_hash", "none")
+			     : vrms_field_is(ctx->ring, "totem.secauth", "on");
 
 	if (!is_signed) {
-		vrms_exam_find(exam, "", "anybody on the ring's network can join and fence");
-		vrms_exam_advise(exam,
-				 "corosync-keygen; set totem.secauth: on, and no crypto_* none");
+		vrms_check_report(ctx, "", "anybody on the ring's network can join and fence");
+		vrms_check_advise(ctx,
+				  "corosync-keygen; set totem.secauth: on, and no crypto_* none");
 	}
 }
 
-static void link_down(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void link_down(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *down = json_object_get(json_object_get(facts, "corosync"), "links_down");
 
 	if (json_array_size(down) > 0) {
-		vrms_exam_find(exam, name, "%s has lost %s", name, vrms_exam_list(exam, down));
-		vrms_exam_advise(exam,
-				 "on %s: corosync-cfgtool -n   # cable, switch, UDP 5405 and up",
-				 name);
+		vrms_check_report(ctx, name, "%s has lost %s", name, vrms_check_list(ctx, down));
+		vrms_check_advise(ctx,
+				  "on %s: corosync-cfgtool -n   # cable, switch, UDP 5405 and up",
+				  name);
 	}
 }
 
-static void conf_differs(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void conf_differs(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *unloaded = json_object_get(json_object_get(facts, "corosync"), "not_loaded");
 
-	if (!json_equal(json_object_get(facts, "corosync_conf"), exam->ring)) {
-		vrms_exam_find(exam, name, "corosync.conf of %s differs from that of the others",
-			       name);
-		vrms_exam_advise(exam, "copy the right file to all hosts; corosync-cfgtool -R");
+	if (!json_equal(json_object_get(facts, "corosync_conf"), ctx->ring)) {
+		vrms_check_report(ctx, name, "corosync.conf of %s differs from that of the others",
+				  name);
+		vrms_check_advise(ctx, "copy the right file to all hosts; corosync-cfgtool -R");
 	} else if (json_array_size(unloaded) > 0) {
-		vrms_exam_find(exam, name, "corosync of %s has not loaded %s", name,
-			       vrms_exam_list(exam, unloaded));
-		vrms_exam_advise(exam, "corosync-cfgtool -R");
+		vrms_check_report(ctx, name, "corosync of %s has not loaded %s", name,
+				  vrms_check_list(ctx, unloaded));
+		vrms_check_advise(ctx, "corosync-cfgtool -R");
 	}
 }
 
-static void names(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void names(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	json_auto_t *bad = json_array();
 
 	VRMS_EACH (row, json_object_get(facts, "names")) {
 		bool is_bad = !vrms_field_true(row, "in_hosts") || vrms_field_true(row, "loopback");
 
-		VRMS_EACH (other, exam->hosts) {
+		VRMS_EACH (other, ctx->hosts) {
 			const json_t *theirs =
 			    vrms_field_find(json_object_get(other, "names"), "name",
 					    vrms_field_text(row, "name"));
@@ -271,22 +270,22 @@ static void names(struct vrms_exam *exam, const json_t *facts, const char *name)
 		}
 	}
 	if (json_array_size(bad) > 0) {
-		vrms_exam_find(exam, name,
-			       "/etc/hosts of %s has no address, or another one, for %s", name,
-			       vrms_exam_list(exam, bad));
-		vrms_exam_advise(exam, "write the addresses into /etc/hosts of %s", name);
+		vrms_check_report(ctx, name,
+				  "/etc/hosts of %s has no address, or another one, for %s", name,
+				  vrms_check_list(ctx, bad));
+		vrms_check_advise(ctx, "write the addresses into /etc/hosts of %s", name);
 	}
 }
 
-static void no_vrmsd(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void no_vrmsd(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *daemon = json_object_get(facts, "vrmsd");
 
 	if (vrms_field_has(facts, "error") || vrms_field_has(daemon, "error")) {
-		vrms_exam_find(exam, name, "%s: %s%s", name, vrms_field_text(facts, "error"),
-			       vrms_field_text(daemon, "error"));
-		vrms_exam_advise(exam, "on %s: systemctl enable vrmsd; systemctl restart vrmsd",
-				 name);
+		vrms_check_report(ctx, name, "%s: %s%s", name, vrms_field_text(facts, "error"),
+				  vrms_field_text(daemon, "error"));
+		vrms_check_advise(ctx, "on %s: systemctl enable vrmsd; systemctl restart vrmsd",
+				  name);
 	}
 }
 
@@ -295,25 +294,25 @@ static const json_t *tuning_of(const json_t *facts)
 	return json_object_get(json_object_get(facts, "vrmsd"), "tuning");
 }
 
-static void patience(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void preconditions(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *tuning = tuning_of(facts);
-	const json_t *lack =
+	const json_t *missing =
 	    json_array_get(json_object_get(json_object_get(tuning, "patience"), "missing"), 0);
 	bool is_forced = vrms_field_is(tuning, "mode", "always");
 
-	if (lack != NULL && !vrms_field_is(tuning, "mode", "no") &&
-	    json_array_size(nodes_of(exam)) != 1) {
-		vrms_exam_find(exam, name, "%s %s: %s", name,
-			       is_forced ? "risks living hosts" : "keeps the long token",
-			       vrms_field_text(lack, "text"));
-		vrms_field_set_text(exam->last, "mend", vrms_field_text(lack, "line"));
-		vrms_exam_level(exam, vrms_field_is(tuning, "mode", "observe") ? VRMS_NOTE
-									       : VRMS_WARNING);
+	if (missing != NULL && !vrms_field_is(tuning, "mode", "no") &&
+	    json_array_size(nodes_of(ctx)) != 1) {
+		vrms_check_report(ctx, name, "%s %s: %s", name,
+				  is_forced ? "risks living hosts" : "keeps the long token",
+				  vrms_field_text(missing, "text"));
+		vrms_field_set_text(ctx->last, "mend", vrms_field_text(missing, "line"));
+		vrms_check_set_level(ctx, vrms_field_is(tuning, "mode", "observe") ? VRMS_NOTE
+										   : VRMS_WARNING);
 	}
 }
 
-static void false_losses(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void false_losses(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *tuning = tuning_of(facts);
 	double losses = vrms_field_real(tuning, "false_losses"),
@@ -321,43 +320,45 @@ static void false_losses(struct vrms_exam *exam, const json_t *facts, const char
 
 	if (losses >= 2 + 3 * vrms_field_real(tuning, "expected_losses") ||
 	    breaks >= 5 + 3 * vrms_field_real(tuning, "expected_disturbances")) {
-		vrms_exam_find(exam, name, "%s saw %.0f living hosts dropped and %.0f broken rings",
-			       name, losses, breaks);
-		vrms_exam_advise(exam, "raise token_floor in vrmsd.conf");
+		vrms_check_report(ctx, name,
+				  "%s saw %.0f living hosts dropped and %.0f broken rings", name,
+				  losses, breaks);
+		vrms_check_advise(ctx, "raise token_floor in vrmsd.conf");
 	}
 }
 
-static void slow_node(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void slow_node(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	int64_t need_ms = vrms_exam_int(tuning_of(facts), "need_ms"), others_ms = 0;
+	int64_t required_ms = vrms_value_int(tuning_of(facts), "need_ms"), others_ms = 0;
 
-	VRMS_EACH (other, exam->hosts) {
-		int64_t ms = vrms_exam_int(tuning_of(other), "need_ms");
+	VRMS_EACH (other, ctx->hosts) {
+		int64_t ms = vrms_value_int(tuning_of(other), "need_ms");
 
 		others_ms = other != facts && ms > others_ms ? ms : others_ms;
 	}
-	if (others_ms > 0 && need_ms >= 2 * others_ms) {
-		vrms_exam_find(exam, name,
-			       "%s needs a token of %" PRId64 " ms, the others %" PRId64, name,
-			       need_ms, others_ms);
-		vrms_exam_advise(exam, "on %s: vrms tune status", name);
+	if (others_ms > 0 && required_ms >= 2 * others_ms) {
+		vrms_check_report(ctx, name,
+				  "%s needs a token of %" PRId64 " ms, the others %" PRId64, name,
+				  required_ms, others_ms);
+		vrms_check_advise(ctx, "on %s: vrms tune status", name);
 	}
 }
 
-static void clock_offset(struct vrms_exam *exam, const json_t *facts, const char *name)
+static void clock_offset(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *clock = json_object_get(facts, "clock");
-	int64_t offset_ms = vrms_exam_int(clock, "offset_ms");
+	int64_t offset_ms = vrms_value_int(clock, "offset_ms");
 
 	if (llabs(offset_ms) > CLOCK_MS) {
-		vrms_exam_find(exam, name, "the clock of %s is %.1f s %s", name,
-			       (double)llabs(offset_ms) / 1000, offset_ms > 0 ? "ahead" : "behind");
+		vrms_check_report(ctx, name, "the clock of %s is %.1f s %s", name,
+				  (double)llabs(offset_ms) / 1000,
+				  offset_ms > 0 ? "ahead" : "behind");
 	} else if (json_is_false(json_object_get(clock, "synchronised"))) {
-		vrms_exam_find(exam, name, "nothing keeps the clock of %s right", name);
+		vrms_check_report(ctx, name, "nothing keeps the clock of %s right", name);
 	} else {
 		return;
 	}
-	vrms_exam_advise(exam, "on %s: timedatectl set-ntp true   # or chrony", name);
+	vrms_check_advise(ctx, "on %s: timedatectl set-ntp true   # or chrony", name);
 }
 
 const struct vrms_check vrms_checks_ring[] = {
@@ -408,7 +409,7 @@ const struct vrms_check vrms_checks_ring[] = {
     {"ring.plain", VRMS_NOTE, "ring",
      "The ring's packets are not signed. Whoever reaches that network can join the cluster and so "
      "command every host. All hosts need the same /etc/corosync/authkey.",
-     .once = plain},
+     .once = unsigned_ring},
     {"ring.link-down", VRMS_ERROR, "corosync",
      "One link to a member is down while another works. Nothing else shows that the spare is gone.",
      .host = link_down},
@@ -431,7 +432,7 @@ const struct vrms_check vrms_checks_ring[] = {
      "grace and time, and no-quorum-policy=freeze. One of these is missing, so the token stays as "
      "configured; with tuning = always it is short all the same, and a brief outage of the network "
      "costs living hosts. With tuning = observe this is a note.",
-     .host = patience},
+     .host = preconditions},
     {"ring.false-losses", VRMS_WARNING, "vrmsd",
      "Living hosts were dropped, or the ring broke, far more often than vrmsd predicted: its "
      "measurements do not capture what delays this cluster.",

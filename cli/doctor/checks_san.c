@@ -6,46 +6,48 @@
 
 #include "cli/doctor/check.h"
 
-static void paths(struct vrms_exam *exam, const json_t *facts, const char *host)
+static void paths(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
 	json_t *luns = json_object_get(facts, "luns"), *lun;
 	const char *path;
 
 	json_object_foreach(luns, path, lun)
 	{
-		const char *object = vrms_exam_text(exam, "%s:%s", host, path);
-		int64_t all = vrms_exam_int(lun, "paths"), running = vrms_exam_int(lun, "running");
+		const char *object = vrms_check_text(ctx, "%s:%s", host, path);
+		int64_t all = vrms_value_int(lun, "paths"),
+			running = vrms_value_int(lun, "running");
 
 		if (vrms_field_true(lun, "missing") || (all > 0 && running == 0)) {
-			vrms_exam_find(exam, object, "%s does not reach %s", host, path);
-			vrms_exam_level(exam, VRMS_ERROR);
+			vrms_check_report(ctx, object, "%s does not reach %s", host, path);
+			vrms_check_set_level(ctx, VRMS_ERROR);
 		} else if (running < all || running == 1) {
-			vrms_exam_find(exam, object,
-				       "%s reaches %s over %" PRId64 " of %" PRId64 " paths", host,
-				       path, running, all);
+			vrms_check_report(ctx, object,
+					  "%s reaches %s over %" PRId64 " of %" PRId64 " paths",
+					  host, path, running, all);
 		} else {
 			continue;
 		}
-		vrms_exam_advise(exam, "on %s: multipath -ll", host);
+		vrms_check_advise(ctx, "on %s: multipath -ll", host);
 	}
 }
 
-static void unfenced(struct vrms_exam *exam)
+static void unfenced(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *all = json_object();
 	const char *path;
 	json_t *lun;
 
-	VRMS_EACH (host, exam->hosts) {
+	VRMS_EACH (host, ctx->hosts) {
 		json_object_update_missing(all, json_object_get(host, "luns"));
 	}
 	json_object_foreach(all, path, lun)
 	{
 		if (vrms_field_has(lun, "not_in")) {
-			vrms_exam_find(exam, path,
-				       "a fenced host could write on to the volumes on %s", path);
-			vrms_exam_advise(exam, "add %s to the LUNs of %s", path,
-					 vrms_field_text(lun, "not_in"));
+			vrms_check_report(ctx, path,
+					  "a fenced host could write on to the volumes on %s",
+					  path);
+			vrms_check_advise(ctx, "add %s to the LUNs of %s", path,
+					  vrms_field_text(lun, "not_in"));
 		}
 	}
 }

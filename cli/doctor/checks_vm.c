@@ -16,40 +16,41 @@ static int64_t advised_ms(const char *action)
 	vrms_vm_agent_init(&table, NULL);
 	for (size_t i = 0; i < VRMS_VM_ACTION_COUNT; i++) {
 		if (strcmp(table.actions[i].name, action) == 0) {
-			return vrms_exam_ms(table.actions[i].timeout, 0);
+			return vrms_value_ms(table.actions[i].timeout, 0);
 		}
 	}
 	return 0;
 }
 
-static bool migrates(const struct vrms_exam *exam, int vm)
+static bool migrates(const struct vrms_check_ctx *ctx, int vm)
 {
-	return vrms_cib_is_true(vrms_cib_meta(exam->cib, vm, "allow-migrate"), false);
+	return vrms_cib_is_true(vrms_cib_meta(ctx->cib, vm, "allow-migrate"), false);
 }
 
-static void no_migrate(struct vrms_exam *exam, int vm, const char *id)
+static void no_migrate(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (!migrates(exam, vm) &&
-	    vrms_cib_resource(exam->cib, vrms_cib_resource(exam->cib, vm)->top)->kind !=
+	if (!migrates(ctx, vm) &&
+	    vrms_cib_resource(ctx->cib, vrms_cib_resource(ctx->cib, vm)->top)->kind !=
 		VRMS_CIB_CLONE) {
-		vrms_exam_find(exam, id, "%s is stopped and started where it could migrate", id);
-		vrms_exam_fix_meta(exam, vm, "allow-migrate", "true");
+		vrms_check_report(ctx, id, "%s is stopped and started where it could migrate", id);
+		vrms_check_fix_meta(ctx, vm, "allow-migrate", "true");
 	}
 }
 
 /* The largest value of an attribute in the records of its stops; node: NONE for all. */
-static int64_t most_of_stops(const struct vrms_exam *exam, int vm, int node, const char *attribute)
+static int64_t max_of_stops(const struct vrms_check_ctx *ctx, int vm, int node,
+			    const char *attribute)
 {
 	int64_t most = 0;
 
-	for (int i = 0; i < vrms_cib_node_count(exam->cib); i++) {
+	for (int i = 0; i < vrms_cib_node_count(ctx->cib); i++) {
 		const xmlNode *history =
-		    node < 0 || node == i ? vrms_cib_history(exam->cib, vm, i) : NULL;
+		    node < 0 || node == i ? vrms_cib_history(ctx->cib, vm, i) : NULL;
 
 		for (const xmlNode *op = vrms_xml_child(history, "lrm_rsc_op"); op != NULL;
 		     op = vrms_xml_next(op, "lrm_rsc_op")) {
 			int64_t value = vrms_xml_has(op, "operation", "stop")
-					    ? vrms_exam_number(vrms_xml_get(op, attribute), 0)
+					    ? vrms_value_number(vrms_xml_get(op, attribute), 0)
 					    : 0;
 
 			most = value > most ? value : most;
@@ -58,98 +59,98 @@ static int64_t most_of_stops(const struct vrms_exam *exam, int vm, int node, con
 	return most;
 }
 
-static void stop_timeout(struct vrms_exam *exam, int vm, const char *id)
+static void stop_timeout(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	size_t count;
 	const struct vrms_param *params = vrms_vm_params(&count);
 	const struct vrms_param *reserve = vrms_param_find(params, count, NULL, "destroy_reserve");
 	int64_t reserve_ms =
-	    vrms_exam_ms(vrms_cib_param(exam->cib, vm, VRMS_CIB_NONE, reserve->name),
-			 vrms_exam_ms(reserve->fallback, 0));
-	int64_t timeout_ms = vrms_cib_op(exam->cib, vm, "stop").timeout_ms;
-	int64_t seen_ms = most_of_stops(exam, vm, VRMS_CIB_NONE, "exec-time");
+	    vrms_value_ms(vrms_cib_param(ctx->cib, vm, VRMS_CIB_NONE, reserve->name),
+			  vrms_value_ms(reserve->fallback, 0));
+	int64_t timeout_ms = vrms_cib_op(ctx->cib, vm, "stop").timeout_ms;
+	int64_t seen_ms = max_of_stops(ctx, vm, VRMS_CIB_NONE, "exec-time");
 	int64_t wanted_ms = 2 * seen_ms + reserve_ms;
 
 	if (timeout_ms <= VRMS_CIB_TIMEOUT_MS) {
-		vrms_exam_find(exam, id,
-			       "%s has %" PRId64 " s to stop; a late stop fences its host", id,
-			       timeout_ms / 1000);
+		vrms_check_report(ctx, id,
+				  "%s has %" PRId64 " s to stop; a late stop fences its host", id,
+				  timeout_ms / 1000);
 	} else if (seen_ms > 0 && timeout_ms < seen_ms + reserve_ms) {
-		vrms_exam_find(exam, id,
-			       "%s has %" PRId64 " s to stop, and has taken %" PRId64 " s", id,
-			       timeout_ms / 1000, seen_ms / 1000);
+		vrms_check_report(ctx, id,
+				  "%s has %" PRId64 " s to stop, and has taken %" PRId64 " s", id,
+				  timeout_ms / 1000, seen_ms / 1000);
 	} else {
 		return;
 	}
-	vrms_exam_fix_op(exam, vm, "stop", "0",
-			 wanted_ms > advised_ms("stop") ? wanted_ms : advised_ms("stop"));
+	vrms_check_fix_op(ctx, vm, "stop", "0",
+			  wanted_ms > advised_ms("stop") ? wanted_ms : advised_ms("stop"));
 }
 
-static void timeouts(struct vrms_exam *exam, int vm, const char *id)
+static void timeouts(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	static const char *const actions[] = {"start", "migrate_to", "migrate_from"};
 	json_auto_t *tight = json_array();
 
-	for (size_t i = 0; i < (migrates(exam, vm) ? VRMS_COUNT_OF(actions) : 1); i++) {
-		if (vrms_cib_op(exam->cib, vm, actions[i]).timeout_ms < advised_ms(actions[i])) {
+	for (size_t i = 0; i < (migrates(ctx, vm) ? VRMS_COUNT_OF(actions) : 1); i++) {
+		if (vrms_cib_op(ctx->cib, vm, actions[i]).timeout_ms < advised_ms(actions[i])) {
 			json_array_append_new(tight, json_string(actions[i]));
 		}
 	}
 	if (json_array_size(tight) > 0) {
-		vrms_exam_find(exam, id, "%s has less time than advised for %s", id,
-			       vrms_exam_list(exam, tight));
+		vrms_check_report(ctx, id, "%s has less time than advised for %s", id,
+				  vrms_check_list(ctx, tight));
 	}
 	VRMS_EACH (action, tight) {
-		vrms_exam_fix_op(exam, vm, json_string_value(action), "0",
-				 advised_ms(json_string_value(action)));
+		vrms_check_fix_op(ctx, vm, json_string_value(action), "0",
+				  advised_ms(json_string_value(action)));
 	}
 }
 
-static void no_monitor(struct vrms_exam *exam, int vm, const char *id)
+static void no_monitor(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (vrms_cib_op(exam->cib, vm, "monitor").element == NULL) {
-		vrms_exam_find(exam, id, "Pacemaker never looks whether %s still runs", id);
-		vrms_exam_fix_op(exam, vm, "monitor", "10s", advised_ms("monitor"));
+	if (vrms_cib_op(ctx->cib, vm, "monitor").element == NULL) {
+		vrms_check_report(ctx, id, "Pacemaker never looks whether %s still runs", id);
+		vrms_check_fix_op(ctx, vm, "monitor", "10s", advised_ms("monitor"));
 	}
 }
 
-static void failed(struct vrms_exam *exam, int vm, const char *id)
+static void failed(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	json_auto_t *hosts = json_array();
 
-	for (int node = 0; node < vrms_cib_node_count(exam->cib); node++) {
-		if (vrms_cib_failures(exam->cib, vm, node) > 0) {
+	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
+		if (vrms_cib_failures(ctx->cib, vm, node) > 0) {
 			json_array_append_new(hosts,
 					      json_sprintf("%s%s",
-							   vrms_cib_node(exam->cib, node)->name,
-							   vrms_cib_is_barred(exam->cib, vm, node)
+							   vrms_cib_node(ctx->cib, node)->name,
+							   vrms_cib_is_barred(ctx->cib, vm, node)
 							       ? " (now barred)"
 							       : ""));
 		}
 	}
 	if (json_array_size(hosts) > 0) {
-		vrms_exam_find(exam, id, "%s has failed on %s", id, vrms_exam_list(exam, hosts));
-		vrms_exam_advise(exam, "crm_resource -r %s --cleanup", id);
+		vrms_check_report(ctx, id, "%s has failed on %s", id, vrms_check_list(ctx, hosts));
+		vrms_check_advise(ctx, "crm_resource -r %s --cleanup", id);
 	}
 }
 
-static bool holds_vm(const struct vrms_exam *exam, int resource)
+static bool holds_vm(const struct vrms_check_ctx *ctx, int resource)
 {
 	for (int i = resource;
-	     i >= 0 && i < vrms_cib_resource_count(exam->cib) &&
-	     vrms_cib_resource(exam->cib, i)->top == vrms_cib_resource(exam->cib, resource)->top;
+	     i >= 0 && i < vrms_cib_resource_count(ctx->cib) &&
+	     vrms_cib_resource(ctx->cib, i)->top == vrms_cib_resource(ctx->cib, resource)->top;
 	     i++) {
-		if (vrms_cib_is_vm(exam->cib, i)) {
+		if (vrms_cib_is_vm(ctx->cib, i)) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static void banned(struct vrms_exam *exam)
+static void banned(struct vrms_check_ctx *ctx)
 {
 	for (const xmlNode *at =
-		 vrms_xml_child(vrms_cib_section(exam->cib, "constraints"), "rsc_location");
+		 vrms_xml_child(vrms_cib_section(ctx->cib, "constraints"), "rsc_location");
 	     at != NULL; at = vrms_xml_next(at, "rsc_location")) {
 		const xmlNode *rule = vrms_xml_child(at, "rule");
 		const char *id = vrms_xml_get(at, "id"), *vm = vrms_xml_get(at, "rsc");
@@ -159,122 +160,122 @@ static void banned(struct vrms_exam *exam)
 
 		if (id == NULL || node == NULL || strncmp(id, "cli-", 4) != 0 ||
 		    vrms_xml_child(rule, "date_expression") != NULL ||
-		    !holds_vm(exam, vrms_cib_find_resource(exam->cib, vm))) {
+		    !holds_vm(ctx, vrms_cib_find_resource(ctx->cib, vm))) {
 			continue;
 		}
-		vrms_exam_find(exam, vm, "%s %s %s for ever (%s)", vm,
-			       strncmp(id, "cli-prefer-", 11) == 0 ? "is drawn to"
-								   : "may not run on",
-			       node, id);
-		vrms_exam_fix(exam, NULL,
-			      vrms_exam_line(exam, "crm_resource -r %s --clear --node %s", vm,
-					     node),
-			      vrms_exam_line(exam, "cibadmin -C -o constraints -X %s",
-					     vrms_exam_xml(exam, at)));
+		vrms_check_report(ctx, vm, "%s %s %s for ever (%s)", vm,
+				  strncmp(id, "cli-prefer-", 11) == 0 ? "is drawn to"
+								      : "may not run on",
+				  node, id);
+		vrms_check_fix(ctx, NULL,
+			       vrms_check_shell(ctx, "crm_resource -r %s --clear --node %s", vm,
+						node),
+			       vrms_check_shell(ctx, "cibadmin -C -o constraints -X %s",
+						vrms_check_xml(ctx, at)));
 	}
 }
 
 /* The CIB keeps no date with a setting; the stop that followed it has one. */
-static void date_by_stop(struct vrms_exam *exam, int64_t stopped_s)
+static void lower_if_recent(struct vrms_check_ctx *ctx, int64_t stopped_s)
 {
-	if (stopped_s > 0 && exam->now_s - stopped_s <= VRMS_DAY_S) {
-		vrms_exam_level(exam, VRMS_NOTE);
+	if (stopped_s > 0 && ctx->now_s - stopped_s <= VRMS_DAY_S) {
+		vrms_check_set_level(ctx, VRMS_NOTE);
 	}
 }
 
-static bool is_in_maintenance(const struct vrms_exam *exam)
+static bool is_in_maintenance(const struct vrms_check_ctx *ctx)
 {
-	return vrms_cib_is_true(vrms_cib_property(exam->cib, "maintenance-mode"), false);
+	return vrms_cib_is_true(vrms_cib_property(ctx->cib, "maintenance-mode"), false);
 }
 
-static void cluster_left(struct vrms_exam *exam)
+static void cluster_left(struct vrms_check_ctx *ctx)
 {
-	if (is_in_maintenance(exam)) {
-		vrms_exam_find(exam, "", "the cluster is in maintenance: no VM is protected");
-		vrms_exam_fix_property(exam, "maintenance-mode", "false");
+	if (is_in_maintenance(ctx)) {
+		vrms_check_report(ctx, "", "the cluster is in maintenance: no VM is protected");
+		vrms_check_fix_property(ctx, "maintenance-mode", "false");
 	}
 }
 
-static void fix_attribute(struct vrms_exam *exam, int node, const char *name)
+static void fix_attribute(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	const struct vrms_cib_node *of = vrms_cib_node(exam->cib, node);
-	const xmlNode *passing = vrms_xml_child(of->state, "transient_attributes");
+	const struct vrms_cib_node *of = vrms_cib_node(ctx->cib, node);
+	const xmlNode *transient = vrms_xml_child(of->state, "transient_attributes");
 	const char *lifetime = "forever";
 
-	for (const xmlNode *at = passing; at != NULL; at = vrms_xml_walk(passing, at)) {
+	for (const xmlNode *at = transient; at != NULL; at = vrms_xml_walk(transient, at)) {
 		lifetime = vrms_xml_has(at, "name", name) ? "reboot" : lifetime;
 	}
-	vrms_exam_fix(exam, NULL,
-		      vrms_exam_line(exam, "crm_attribute -N %s -l %s -n %s --delete", of->name,
-				     lifetime, name),
-		      vrms_exam_line(exam, "crm_attribute -N %s -l %s -n %s -v on", of->name,
-				     lifetime, name));
+	vrms_check_fix(ctx, NULL,
+		       vrms_check_shell(ctx, "crm_attribute -N %s -l %s -n %s --delete", of->name,
+					lifetime, name),
+		       vrms_check_shell(ctx, "crm_attribute -N %s -l %s -n %s -v on", of->name,
+					lifetime, name));
 }
 
-static void node_left(struct vrms_exam *exam, int node, const char *name)
+static void node_left(struct vrms_check_ctx *ctx, int node, const char *name)
 {
 	int64_t last_s = 0;
 
-	if (vrms_cib_is_true(vrms_cib_node_attribute(exam->cib, node, "maintenance"), false)) {
-		vrms_exam_find(exam, name, "%s is in maintenance: its VMs are not protected", name);
-		fix_attribute(exam, node, "maintenance");
-	} else if (vrms_cib_is_true(vrms_cib_node_attribute(exam->cib, node, "standby"), false)) {
-		for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-			int64_t stopped_s = most_of_stops(exam, i, node, "last-rc-change");
+	if (vrms_cib_is_true(vrms_cib_node_attribute(ctx->cib, node, "maintenance"), false)) {
+		vrms_check_report(ctx, name, "%s is in maintenance: its VMs are not protected",
+				  name);
+		fix_attribute(ctx, node, "maintenance");
+	} else if (vrms_cib_is_true(vrms_cib_node_attribute(ctx->cib, node, "standby"), false)) {
+		for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+			int64_t stopped_s = max_of_stops(ctx, i, node, "last-rc-change");
 
 			last_s = stopped_s > last_s ? stopped_s : last_s;
 		}
-		vrms_exam_find(exam, name, "%s is drained and takes no VM", name);
-		fix_attribute(exam, node, "standby");
-		date_by_stop(exam, last_s);
+		vrms_check_report(ctx, name, "%s is drained and takes no VM", name);
+		fix_attribute(ctx, node, "standby");
+		lower_if_recent(ctx, last_s);
 	}
 }
 
 /* "vrms vm pause" and its sisters hold a VM by a set of their own, which they take out again. */
-static bool is_held(const struct vrms_exam *exam, const char *id)
+static bool is_held(const struct vrms_check_ctx *ctx, const char *id)
 {
-	return vrms_delta_find(exam->cib, VRMS_DELTA_HOLD_PREFIX, id) != NULL;
+	return vrms_delta_find(ctx->cib, VRMS_DELTA_HOLD_PREFIX, id) != NULL;
 }
 
-static void vm_left(struct vrms_exam *exam, int vm, const char *id)
+static void vm_left(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (vrms_cib_is_true(vrms_cib_meta(exam->cib, vm, "maintenance"), false)) {
-		vrms_exam_find(exam, id, "%s is in maintenance, and not protected", id);
-		if (is_held(exam, id)) {
-			vrms_exam_advise(exam, "vrms vm resume %s", id);
-			vrms_exam_level(exam, VRMS_NOTE);
+	if (vrms_cib_is_true(vrms_cib_meta(ctx->cib, vm, "maintenance"), false)) {
+		vrms_check_report(ctx, id, "%s is in maintenance, and not protected", id);
+		if (is_held(ctx, id)) {
+			vrms_check_advise(ctx, "vrms vm resume %s", id);
+			vrms_check_set_level(ctx, VRMS_NOTE);
 		} else {
-			vrms_exam_fix_meta(exam, vm, "maintenance", "false");
+			vrms_check_fix_meta(ctx, vm, "maintenance", "false");
 		}
-	} else if (!vrms_cib_is_managed(exam->cib, vm, VRMS_CIB_NONE)) {
-		vrms_exam_find(exam, id, "%s is not managed, and not protected", id);
-		vrms_exam_fix_meta(exam, vm, "is-managed", "true");
-	} else if (vrms_cib_is_stopped(exam->cib, vm)) {
-		vrms_exam_find(exam, id, "%s has been told to stay stopped", id);
-		vrms_exam_fix_meta(exam, vm, "target-role", "Started");
-		date_by_stop(exam, most_of_stops(exam, vm, VRMS_CIB_NONE, "last-rc-change"));
+	} else if (!vrms_cib_is_managed(ctx->cib, vm, VRMS_CIB_NONE)) {
+		vrms_check_report(ctx, id, "%s is not managed, and not protected", id);
+		vrms_check_fix_meta(ctx, vm, "is-managed", "true");
+	} else if (vrms_cib_is_stopped(ctx->cib, vm)) {
+		vrms_check_report(ctx, id, "%s has been told to stay stopped", id);
+		vrms_check_fix_meta(ctx, vm, "target-role", "Started");
+		lower_if_recent(ctx, max_of_stops(ctx, vm, VRMS_CIB_NONE, "last-rc-change"));
 	}
 }
 
-static void stickiness(struct vrms_exam *exam)
+static void stickiness(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *vms = json_array();
 
-	for (int i = 0; i < vrms_cib_resource_count(exam->cib); i++) {
-		const char *text = vrms_cib_meta(exam->cib, i, "resource-stickiness");
+	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
+		const char *text = vrms_cib_meta(ctx->cib, i, "resource-stickiness");
 		int64_t score;
 
-		if (vrms_cib_is_vm(exam->cib, i) &&
+		if (vrms_cib_is_vm(ctx->cib, i) &&
 		    (text == NULL || vrms_cib_score_parse(text, &score, NULL) < 0 || score <= 0)) {
-			json_array_append_new(vms,
-					      json_string(vrms_cib_resource(exam->cib, i)->id));
+			json_array_append_new(vms, json_string(vrms_cib_resource(ctx->cib, i)->id));
 		}
 	}
 	if (json_array_size(vms) > 0) {
-		vrms_exam_find(exam, "", "a host that comes back may set %s moving",
-			       vrms_exam_list(exam, vms));
-		vrms_exam_advise(exam,
-				 "crm_attribute -t rsc_defaults -n resource-stickiness -v 1000");
+		vrms_check_report(ctx, "", "a host that comes back may set %s moving",
+				  vrms_check_list(ctx, vms));
+		vrms_check_advise(ctx,
+				  "crm_attribute -t rsc_defaults -n resource-stickiness -v 1000");
 	}
 }
 

@@ -15,16 +15,16 @@
 
 enum { VALID_MS = 2 * 3600000, FETCH_MS = 1000, FINDINGS_BYTES = VRMS_GATHER_BYTES_MAX / 2 };
 
-static json_t *own; /* this process's run */
+static json_t *own_result; /* this process's run */
 
-static json_t *mark_of(const struct vrms_cib *cib)
+static json_t *cluster_state(const struct vrms_cib *cib)
 {
-	json_t *mark = json_pack("[s?]", vrms_xml_get(vrms_cib_root(cib), "epoch"));
+	json_t *state = json_pack("[s?]", vrms_xml_get(vrms_cib_root(cib), "epoch"));
 
 	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		json_array_append_new(mark, json_boolean(vrms_cib_node(cib, i)->is_online));
+		json_array_append_new(state, json_boolean(vrms_cib_node(cib, i)->is_online));
 	}
-	return mark;
+	return state;
 }
 
 /* A fix with XML in it is no line to read. */
@@ -55,17 +55,17 @@ static bool is_new(json_t *seen, const json_t *finding)
 	return !was_seen;
 }
 
-void vrms_checkup_keep(const struct vrms_doctor_facts *facts, const json_t *report)
+void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *report)
 {
 	if (facts->cib == NULL) {
 		return;
 	}
-	json_auto_t *glance = vrms_doctor_quick_check(facts->cib), *seen = json_object();
+	json_auto_t *quick = vrms_doctor_quick_check(facts->cib), *seen = json_object();
 	json_auto_t *all = json_copy(json_object_get(report, "findings"));
 	json_t *findings = json_array();
 	size_t bytes = 0;
 
-	VRMS_EACH (finding, glance) {
+	VRMS_EACH (finding, quick) {
 		(void)is_new(seen, finding);
 	}
 	json_array_extend(all, json_object_get(report, "muted")); /* a mute may end */
@@ -77,12 +77,12 @@ void vrms_checkup_keep(const struct vrms_doctor_facts *facts, const json_t *repo
 			json_array_append_new(findings, brief);
 		}
 	}
-	json_decref(own);
-	own = json_pack("{s:o, s:o, s:o}", "id",
-			json_sprintf("%s %lld %d", vrms_field_text(facts->cluster, "asker"),
-				     (long long)time(NULL), (int)getpid()),
-			"mark", mark_of(facts->cib), "findings", findings);
-	vrms_cache_write(NAME, own);
+	json_decref(own_result);
+	own_result = json_pack("{s:o, s:o, s:o}", "id",
+			       json_sprintf("%s %lld %d", vrms_field_text(facts->cluster, "asker"),
+					    (long long)time(NULL), (int)getpid()),
+			       "mark", cluster_state(facts->cib), "findings", findings);
+	vrms_cache_write(NAME, own_result);
 }
 
 int vrms_checkup_run(struct vrms_error *error)
@@ -93,19 +93,19 @@ int vrms_checkup_run(struct vrms_error *error)
 	if (rc < 0 || facts.cib == NULL) {
 		return rc < 0 ? rc : vrms_error_set(error, -ENOTCONN, "Pacemaker does not answer");
 	}
-	json_auto_t *report = vrms_doctor_judge(&facts);
+	json_auto_t *report = vrms_doctor_evaluate(&facts);
 
-	vrms_checkup_keep(&facts, report);
+	vrms_checkup_store(&facts, report);
 	return 0;
 }
 
 json_t *vrms_checkup_offer(void)
 {
-	json_t *kept = vrms_cache_read(NAME, VALID_MS);
+	json_t *cached = vrms_cache_read(NAME, VALID_MS);
 
-	json_object_del(kept, "findings");
-	json_object_del(kept, "mark");
-	return kept;
+	json_object_del(cached, "findings");
+	json_object_del(cached, "mark");
+	return cached;
 }
 
 int vrms_checkup_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
@@ -116,11 +116,11 @@ int vrms_checkup_answer(const json_t *arguments, json_t **ret_answer, struct vrm
 				   : vrms_error_set(error, -ENOENT, "the doctor has not looked");
 }
 
-static json_t *find_youngest(json_t *answers)
+static json_t *find_newest(json_t *answers)
 {
-	json_auto_t *kept = vrms_cache_read(NAME, VALID_MS);
-	json_t *best = kept, *answer, *fetched = NULL;
-	const char *host, *keeper = NULL;
+	json_auto_t *cached = vrms_cache_read(NAME, VALID_MS);
+	json_t *best = cached, *answer, *fetched = NULL;
+	const char *host, *owner = NULL;
 
 	json_object_foreach(answers, host, answer)
 	{
@@ -129,26 +129,27 @@ static json_t *find_youngest(json_t *answers)
 		if (offer != NULL && (best == NULL || vrms_field_int(offer, "age_ms") <
 							  vrms_field_int(best, "age_ms"))) {
 			best = offer;
-			keeper = vrms_field_text(json_object_get(answer, "daemon"), "node");
+			owner = vrms_field_text(json_object_get(answer, "daemon"), "node");
 		}
 	}
-	if (keeper == NULL || vrms_field_is(best, "id", vrms_field_text(kept, "id")) ||
-	    vrms_gather_one("checkup", NULL, keeper, FETCH_MS, &fetched, NULL) < 0) {
-		return VRMS_TAKE(kept);
+	if (owner == NULL || vrms_field_is(best, "id", vrms_field_text(cached, "id")) ||
+	    vrms_gather_one("checkup", NULL, owner, FETCH_MS, &fetched, NULL) < 0) {
+		return VRMS_TAKE(cached);
 	}
 	vrms_cache_write(NAME, fetched);
 	return fetched;
 }
 
-json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const json_t *glance)
+json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const json_t *quick)
 {
-	json_auto_t *kept = own != NULL ? json_deep_copy(own) : find_youngest(answers);
-	json_auto_t *mutes = vrms_mutes_read(cib), *mark = mark_of(cib);
-	json_auto_t *all = json_copy((json_t *)glance), *seen = json_object();
+	json_auto_t *cached =
+	    own_result != NULL ? json_deep_copy(own_result) : find_newest(answers);
+	json_auto_t *mutes = vrms_mutes_read(cib), *state = cluster_state(cib);
+	json_auto_t *all = json_copy((json_t *)quick), *seen = json_object();
 	json_t *checkup = json_pack("{s:[]}", "findings");
 
-	vrms_mutes_apply(mutes, json_object_get(kept, "findings"), time(NULL));
-	json_array_extend(all, json_object_get(kept, "findings"));
+	vrms_mutes_apply(mutes, json_object_get(cached, "findings"), time(NULL));
+	json_array_extend(all, json_object_get(cached, "findings"));
 	for (int level = VRMS_ERROR; level >= VRMS_NOTE; level--) {
 		VRMS_EACH (finding, all) {
 			if ((int)vrms_level_of(finding) == level &&
@@ -158,11 +159,12 @@ json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const jso
 			}
 		}
 	}
-	if (kept != NULL) {
+	if (cached != NULL) {
 		vrms_field_set_int(checkup, "at_s",
-				   time(NULL) - vrms_field_int(kept, "age_ms") / 1000);
+				   time(NULL) - vrms_field_int(cached, "age_ms") / 1000);
 		json_object_set_new(checkup, "current",
-				    json_boolean(json_equal(mark, json_object_get(kept, "mark"))));
+				    json_boolean(
+					json_equal(state, json_object_get(cached, "mark"))));
 	}
 	return checkup;
 }

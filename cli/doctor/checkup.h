@@ -12,9 +12,9 @@
 #include "cli/doctor/doctor.h"
 #include "cli/base/gather.h"
 
-/* Of the running cluster; report: of vrms_doctor_judge().  This process remembers it also where it
- * may not write. */
-void vrms_checkup_keep(const struct vrms_doctor_facts *facts, const json_t *report);
+/* Of the running cluster; report: of vrms_doctor_evaluate().  This process remembers it also where
+ * it may not write. */
+void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *report);
 
 /* Gathers, judges and keeps.  -ENOTCONN: Pacemaker does not answer. */
 VRMS_MUST_CHECK int vrms_checkup_run(struct vrms_error *error);
@@ -30,6 +30,6 @@ vrms_gather_answer_fn vrms_checkup_answer;
  *
  * answers: {host: its answer to "host"}.  glance: of vrms_doctor_quick_check().
  */
-json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const json_t *glance);
+json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const json_t *quick);
 
 #endif

@@ -102,7 +102,8 @@ static int check_settings(const struct settings *settings, struct vrms_error *er
 		   : rc;
 }
 
-static int examine(const struct settings *settings, json_t **ret_report, struct vrms_error *error)
+static int run_checks(const struct settings *settings, json_t **ret_report,
+		      struct vrms_error *error)
 {
 	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
 	int rc = settings->from != NULL ? vrms_facts_load(&facts, settings->from, error)
@@ -114,9 +115,9 @@ static int examine(const struct settings *settings, json_t **ret_report, struct 
 	if (rc < 0) {
 		return rc;
 	}
-	*ret_report = vrms_doctor_judge(&facts);
+	*ret_report = vrms_doctor_evaluate(&facts);
 	if (settings->from == NULL && !has_files(settings)) {
-		vrms_checkup_keep(&facts, *ret_report);
+		vrms_checkup_store(&facts, *ret_report);
 	}
 	vrms_field_copy(*ret_report, facts.cluster, "alone");
 	vrms_field_copy(*ret_report, facts.cluster, "asker");
@@ -124,7 +125,7 @@ static int examine(const struct settings *settings, json_t **ret_report, struct 
 	return 0;
 }
 
-static int check_seen(const json_t *report, struct vrms_error *error)
+static int check_has_cib(const json_t *report, struct vrms_error *error)
 {
 	return vrms_field_true(report, "no_cib")
 		   ? vrms_error_set(error, -ENOTCONN,
@@ -155,7 +156,7 @@ static int show_fixes(const struct settings *settings, json_t *lines, struct vrm
 {
 	json_auto_t *report = NULL;
 	json_auto_t *found = json_array();
-	int rc = examine(settings, &report, error);
+	int rc = run_checks(settings, &report, error);
 
 	VRMS_EACH (id, json_object_get(report, "unjudged")) {
 		if (strcmp(json_string_value(id), settings->fix) == 0) {
@@ -210,9 +211,9 @@ static enum vrms_level worst_of(const json_t *report)
 	return vrms_level_of(json_array_get(json_object_get(report, "findings"), 0));
 }
 
-static int answer_monitor(const json_t *report, int rc, struct vrms_error *error)
+static int print_for_plugin(const json_t *report, int rc, struct vrms_error *error)
 {
-	if (rc < 0 || check_seen(report, error) < 0) {
+	if (rc < 0 || check_has_cib(report, error) < 0) {
 		printf("VRMS UNKNOWN - %s\n", vrms_printable(error->text).text);
 		vrms_error_clear(error);
 		return PLUGIN_UNKNOWN;
@@ -232,10 +233,10 @@ static int run_doctor(const struct vrms_call *call, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		rc = settings->facts ? vrms_facts_answer(NULL, &report, error)
-				     : examine(settings, &report, error);
+				     : run_checks(settings, &report, error);
 	}
 	if (settings->plugin || rc < 0) {
-		return settings->plugin ? answer_monitor(report, rc, error) : rc;
+		return settings->plugin ? print_for_plugin(report, rc, error) : rc;
 	}
 	if (settings->json || settings->facts) {
 		json_dumpf(report, stdout, JSON_INDENT(2));
@@ -246,7 +247,7 @@ static int run_doctor(const struct vrms_call *call, struct vrms_error *error)
 		vrms_doctor_print(report, settings->all);
 	}
 	fflush(stdout);
-	rc = check_seen(report, error);
+	rc = check_has_cib(report, error);
 	return rc < 0 ? rc : worst_of(report) > VRMS_NOTE ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 }
 
@@ -256,7 +257,7 @@ static int run_explain(const struct vrms_call *call, struct vrms_error *error)
 
 	if (call->argc == 0) {
 		for (size_t i = 0; (check = vrms_check_at(i)) != NULL; i++) {
-			printf("%-8s %s\n", vrms_level_word(check->level), check->id);
+			printf("%-8s %s\n", vrms_level_name(check->level), check->id);
 		}
 		return VRMS_EXIT_OK;
 	}
@@ -287,9 +288,9 @@ static int64_t span_s_of(const char *text)
 	if (digits < 10 && (strcmp(text + digits, "d") == 0 || strcmp(text + digits, "w") == 0)) {
 		snprintf(iso, sizeof(iso), "P%.*s%c", (int)digits, text,
 			 toupper((unsigned char)text[digits]));
-		return vrms_exam_ms(iso, 0) / 1000;
+		return vrms_value_ms(iso, 0) / 1000;
 	}
-	return text[digits] == '\0' ? 0 : vrms_exam_ms(text, 0) / 1000;
+	return text[digits] == '\0' ? 0 : vrms_value_ms(text, 0) / 1000;
 }
 
 /* Takes out the mutes that have ended, and those with that name or id; returns how many of these.
@@ -301,25 +302,26 @@ static int remove_mutes(const char *key, const char *value, struct vrms_error *e
 	json_auto_t *mutes = vrms_mutes_read(cib);
 
 	VRMS_EACH (mute, mutes) {
-		bool is_meant = vrms_field_is(mute, key, value);
+		bool matches = vrms_field_is(mute, key, value);
 
-		if (rc == 0 && (is_meant || vrms_field_int(mute, "until_s") <= time(NULL))) {
+		if (rc == 0 && (matches || vrms_field_int(mute, "until_s") <= time(NULL))) {
 			rc = run_program((const char *const[]){"crm_attribute", "--name",
 							       vrms_field_text(mute, "name"),
 							       "--delete", NULL},
 					 error);
-			count += is_meant;
+			count += matches;
 		}
 	}
 	return rc < 0 ? rc : count;
 }
 
-struct wish {
+struct request {
 	const char *id, *object, *why;
 	int64_t until_s;
 };
 
-static int read_wish(const struct vrms_call *call, struct wish *wish, struct vrms_error *error)
+static int parse_mute(const struct vrms_call *call, struct request *request,
+		      struct vrms_error *error)
 {
 	int at = call->argc == 4 || (call->argc == 3 && span_s_of(call->argv[1]) == 0 &&
 				     span_s_of(call->argv[2]) > 0)
@@ -327,16 +329,17 @@ static int read_wish(const struct vrms_call *call, struct wish *wish, struct vrm
 		     : 1;
 	int64_t span_s = span_s_of(call->argv[at]);
 
-	*wish = (struct wish){.id = call->argv[0],
-			      .object = at == 2 ? call->argv[1] : NULL,
-			      .why = at + 1 < call->argc ? call->argv[at + 1] : "no reason given",
-			      .until_s = time(NULL) + span_s};
+	*request =
+	    (struct request){.id = call->argv[0],
+			     .object = at == 2 ? call->argv[1] : NULL,
+			     .why = at + 1 < call->argc ? call->argv[at + 1] : "no reason given",
+			     .until_s = time(NULL) + span_s};
 	if (span_s <= 0 || span_s > (int64_t)MUTE_DAYS_MAX * VRMS_DAY_S) {
 		return vrms_error_set(error, -EINVAL,
 				      "'%s' is no time such as 2h, 3d or 2w (ten years at most)",
 				      vrms_printable(call->argv[at]).text);
 	}
-	int rc = check_id(wish->id, error);
+	int rc = check_id(request->id, error);
 
 	return rc < 0 ? rc : check_live(call->above->settings, "mute", error);
 }
@@ -346,31 +349,32 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 	json_auto_t *report = NULL;
 	json_auto_t *found = json_array();
 	char name[VRMS_MUTE_NAME_BYTES], date[32];
-	struct wish wish;
-	int rc = read_wish(call, &wish, error);
+	struct request request;
+	int rc = parse_mute(call, &request, error);
 
 	rc = rc < 0 ? rc : remove_mutes("name", "", error);
-	rc = rc < 0 ? rc : examine(call->above->settings, &report, error);
+	rc = rc < 0 ? rc : run_checks(call->above->settings, &report, error);
 	if (rc < 0) {
 		return rc;
 	}
-	pick(found, json_object_get(report, "findings"), wish.id, wish.object);
-	pick(found, json_object_get(report, "muted"), wish.id, wish.object);
+	pick(found, json_object_get(report, "findings"), request.id, request.object);
+	pick(found, json_object_get(report, "muted"), request.id, request.object);
 	if (json_array_size(found) == 0) {
-		return vrms_error_set(error, -ENOENT, "%s finds nothing%s", wish.id,
-				      wish.object != NULL ? " with that object (--json shows them)"
-							  : "");
+		return vrms_error_set(error, -ENOENT, "%s finds nothing%s", request.id,
+				      request.object != NULL
+					  ? " with that object (--json shows them)"
+					  : "");
 	}
 	char *value VRMS_CLEANUP(vrms_freep) =
-	    vrms_mute_value(found, wish.until_s, vrms_printable(wish.why).text);
+	    vrms_mute_value(found, request.until_s, vrms_printable(request.why).text);
 
 	/* In a set of its own, which crm and pcs do not hold against Pacemaker's list. */
-	vrms_mute_name(wish.id, wish.object, name);
+	vrms_mute_name(request.id, request.object, name);
 	rc = run_program((const char *const[]){"crm_attribute", "--set-name", "vrms-doctor",
 					       "--name", name, "--update", value, NULL},
 			 error);
 	VRMS_EACH (finding, rc == 0 ? found : NULL) {
-		printf("muted until %s: %s\n", vrms_doctor_date(wish.until_s, date),
+		printf("muted until %s: %s\n", vrms_doctor_date(request.until_s, date),
 		       vrms_printable(vrms_field_text(finding, "text")).text);
 	}
 	return rc;

@@ -7,9 +7,9 @@
 #include "cli/doctor/check.h"
 #include "quorum/fencing/topology.h"
 
-bool vrms_devices_is_one(const struct vrms_cib *cib, int resource)
+bool vrms_devices_is_enabled(const struct vrms_cib *cib, int resource)
 {
-	return resource >= 0 && vrms_exam_is(vrms_cib_resource(cib, resource)->class, "stonith") &&
+	return resource >= 0 && vrms_value_is(vrms_cib_resource(cib, resource)->class, "stonith") &&
 	       vrms_cib_resource(cib, resource)->type != NULL &&
 	       !vrms_cib_is_stopped(cib, resource);
 }
@@ -19,12 +19,12 @@ bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource)
 	const char *type = vrms_cib_resource(cib, resource)->type;
 
 	return strstr(type, "scsi") != NULL || strstr(type, "mpath") != NULL ||
-	       vrms_exam_is(vrms_cib_meta(cib, resource, "provides"), "unfencing");
+	       vrms_value_is(vrms_cib_meta(cib, resource, "provides"), "unfencing");
 }
 
 char *vrms_devices_copy_luns(const struct vrms_cib *cib, int resource)
 {
-	if (!vrms_devices_is_one(cib, resource) || !vrms_devices_is_storage(cib, resource)) {
+	if (!vrms_devices_is_enabled(cib, resource) || !vrms_devices_is_storage(cib, resource)) {
 		return NULL;
 	}
 	const char *luns = vrms_cib_param(cib, resource, VRMS_CIB_NONE, "luns")
@@ -62,7 +62,7 @@ bool vrms_devices_has_watchdog(const struct vrms_cib *cib)
 {
 	const char *timeout = vrms_cib_property(cib, "stonith-watchdog-timeout");
 
-	return timeout != NULL && vrms_exam_ms(timeout, 1) != 0 &&
+	return timeout != NULL && vrms_value_ms(timeout, 1) != 0 &&
 	       vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
 }
 
@@ -84,7 +84,7 @@ static const char *entry_of(const char *list, const char *between, const char *h
 	return NULL;
 }
 
-static const char *plug_of(const struct vrms_cib *cib, int device, int node)
+static const char *host_map_entry(const struct vrms_cib *cib, int device, int node)
 {
 	return entry_of(vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_host_map"), " \t\n;",
 			vrms_cib_node(cib, node)->name);
@@ -92,23 +92,23 @@ static const char *plug_of(const struct vrms_cib *cib, int device, int node)
 
 static bool can_fence(const struct vrms_cib *cib, int device, int node)
 {
-	if (!vrms_devices_is_one(cib, device)) {
+	if (!vrms_devices_is_enabled(cib, device)) {
 		return false;
 	}
 	const char *how = vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_host_check");
 	const char *list = vrms_cib_param(cib, device, VRMS_CIB_NONE, "pcmk_host_list");
-	bool is_static = how != NULL ? vrms_exam_is(how, "static-list")
+	bool is_static = how != NULL ? vrms_value_is(how, "static-list")
 				     : list != NULL || vrms_cib_param(cib, device, VRMS_CIB_NONE,
 								      "pcmk_host_map") != NULL;
 
-	return !is_static || plug_of(cib, device, node) != NULL ||
+	return !is_static || host_map_entry(cib, device, node) != NULL ||
 	       entry_of(list, " \t\n,;", vrms_cib_node(cib, node)->name) != NULL;
 }
 
 static void add(struct vrms_devices *devices, const struct vrms_cib *cib, int device)
 {
 	if (devices->count < VRMS_DEVICES_MAX &&
-	    !vrms_exam_is(vrms_cib_resource(cib, device)->type, VRMS_DEVICES_VERDICT)) {
+	    !vrms_value_is(vrms_cib_resource(cib, device)->type, VRMS_DEVICES_VERDICT)) {
 		devices->rows[devices->count++] = device;
 	}
 }
@@ -190,8 +190,8 @@ uint32_t vrms_devices_digest(const struct vrms_cib *cib, int node)
 		const struct vrms_cib_resource *device = vrms_cib_resource(cib, devices.rows[i]);
 
 		digest += digest_params(device->element) + digest_params(device->template);
-		digest = mix(mix(digest, device->type, ""), plug_of(cib, devices.rows[i], node),
-			     " \t\n;");
+		digest = mix(mix(digest, device->type, ""),
+			     host_map_entry(cib, devices.rows[i], node), " \t\n;");
 	}
 	return digest;
 }

@@ -25,7 +25,7 @@ struct vrms_doctor_facts {
 
 /* Runs every check.  No I/O.
  * Returns {findings: worst first, muted: findings, fine: ids, unjudged: ids that lack facts}. */
-json_t *vrms_doctor_judge(const struct vrms_doctor_facts *facts);
+json_t *vrms_doctor_evaluate(const struct vrms_doctor_facts *facts);
 
 /* The findings, without the muted, that need only the CIB and this host's corosync.conf.  Starts no
  * program and waits for nobody. */

@@ -138,7 +138,7 @@ static void add_pulses(const json_t *answers)
 	{
 		const json_t *host = json_object_get(json_object_get(answers, name), "answer");
 		const json_t *pulse = json_object_get(body, "answer");
-		int64_t ms = vrms_exam_int(pulse, "wall_ms");
+		int64_t ms = vrms_value_int(pulse, "wall_ms");
 
 		if (pulse != NULL) {
 			vrms_field_set_int(json_object_get(host, "clock"), "offset_ms",
@@ -166,7 +166,7 @@ static void insert_sorted(json_t *hosts, json_t *host)
 static const char *name_in(const struct vrms_cib *cib, const char *name)
 {
 	for (int i = 0; cib != NULL && i < vrms_cib_node_count(cib); i++) {
-		if (vrms_exam_is(vrms_cib_node(cib, i)->id, name)) {
+		if (vrms_value_is(vrms_cib_node(cib, i)->id, name)) {
 			return vrms_cib_node(cib, i)->name;
 		}
 	}
@@ -212,14 +212,15 @@ static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	return 0;
 }
 
-static bool sees_twice(const struct vrms_doctor_facts *facts)
+static bool has_duplicate_vm(const struct vrms_doctor_facts *facts)
 {
-	json_auto_t *report = vrms_doctor_judge(&(struct vrms_doctor_facts){.hosts = facts->hosts});
+	json_auto_t *report =
+	    vrms_doctor_evaluate(&(struct vrms_doctor_facts){.hosts = facts->hosts});
 
 	return vrms_field_find(json_object_get(report, "findings"), "id", "vm.twice") != NULL;
 }
 
-static void begin(struct vrms_doctor_facts *facts)
+static void init_facts(struct vrms_doctor_facts *facts)
 {
 	facts->cluster =
 	    json_pack("{s:i, s:I}", "format", VRMS_FACTS_FORMAT, "now_s", (json_int_t)time(NULL));
@@ -236,7 +237,7 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	struct vrms_cib *cib = NULL;
 	struct vrms_error why;
 
-	begin(facts);
+	init_facts(facts);
 	if (vrms_facts_read_cib(NULL, &cib, &why) < 0) {
 		json_object_set_new(facts->cluster, "no_cib", json_true());
 	}
@@ -244,7 +245,7 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	int rc = ask_hosts(facts, error);
 
 	/* Hosts look at different moments, and a migration may have ended between two of them. */
-	rc = rc == 0 && sees_twice(facts) ? ask_hosts(facts, error) : rc;
+	rc = rc == 0 && has_duplicate_vm(facts) ? ask_hosts(facts, error) : rc;
 	if (rc < 0) {
 		return rc;
 	}
@@ -262,7 +263,7 @@ int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,
 	json_t *ring = NULL;
 	int rc = state != NULL ? vrms_facts_read_cib(state, &cib, error) : 0;
 
-	begin(facts);
+	init_facts(facts);
 	facts->cib = cib;
 	rc = rc == 0 && corosync_conf != NULL ? vrms_probe_read_ring(corosync_conf, &ring, error)
 					      : rc;
@@ -289,7 +290,7 @@ json_t *vrms_doctor_quick_check(const struct vrms_cib *cib)
 		       (cib == NULL || vrms_cib_find_node(cib, first) >= 0);
 	json_auto_t *cluster = json_pack("{s:I, s:O*}", "now_s", (json_int_t)time(NULL), "ring",
 					 is_ours ? ring : NULL);
-	json_auto_t *report = vrms_doctor_judge(&(struct vrms_doctor_facts){cib, cluster, NULL});
+	json_auto_t *report = vrms_doctor_evaluate(&(struct vrms_doctor_facts){cib, cluster, NULL});
 
 	json_decref(ring);
 	return json_incref(json_object_get(report, "findings"));

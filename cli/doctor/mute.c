@@ -10,7 +10,7 @@
 
 #define PREFIX "vrms-mute-"
 
-static unsigned long mark_of(const char *object)
+static unsigned long hash_of(const char *object)
 {
 	return crc32_z(0, (const Bytef *)object, strlen(object));
 }
@@ -20,15 +20,15 @@ static json_t *read_mute(const char *name, const char *value)
 	char *copy VRMS_CLEANUP(vrms_freep) = strdup(value);
 	char *rest = copy;
 	const char *id = name + strlen(PREFIX), *end = strstr(id, "--");
-	int64_t until_s = vrms_exam_number(strsep(&rest, " "), 0);
-	const char *marks = strsep(&rest, " ");
+	int64_t until_s = vrms_value_number(strsep(&rest, " "), 0);
+	const char *hashes = strsep(&rest, " ");
 
 	if (rest != NULL) {
 		vrms_utf8_mend(xmlURIUnescapeString(rest, 0, rest));
 	}
 	return json_pack("{s:s, s:s%, s:I, s:s*, s:s*}", "name", name, "id", id,
 			 end != NULL ? (size_t)(end - id) : strlen(id), "until_s",
-			 (json_int_t)until_s, "marks", marks, "why", rest);
+			 (json_int_t)until_s, "marks", hashes, "why", rest);
 }
 
 json_t *vrms_mutes_read(const struct vrms_cib *cib)
@@ -48,10 +48,10 @@ json_t *vrms_mutes_read(const struct vrms_cib *cib)
 
 static bool covers(const json_t *mute, const json_t *finding)
 {
-	char mark[24];
+	char hash[24];
 	int length =
-	    snprintf(mark, sizeof(mark), "%08lx:", mark_of(vrms_field_text(finding, "object")));
-	const char *at = strstr(vrms_field_text(mute, "marks"), mark);
+	    snprintf(hash, sizeof(hash), "%08lx:", hash_of(vrms_field_text(finding, "object")));
+	const char *at = strstr(vrms_field_text(mute, "marks"), hash);
 
 	return at != NULL && (int)vrms_level_of(finding) <= at[length] - '0';
 }
@@ -78,7 +78,7 @@ void vrms_mute_name(const char *id, const char *object, char ret_name[VRMS_MUTE_
 	if (object == NULL) {
 		snprintf(ret_name, VRMS_MUTE_NAME_BYTES, PREFIX "%s", id);
 	} else {
-		snprintf(ret_name, VRMS_MUTE_NAME_BYTES, PREFIX "%s--%08lx", id, mark_of(object));
+		snprintf(ret_name, VRMS_MUTE_NAME_BYTES, PREFIX "%s--%08lx", id, hash_of(object));
 	}
 }
 
@@ -94,12 +94,12 @@ char *vrms_mute_value(const json_t *findings, int64_t until_s, const char *why)
 	fprintf(out, "%" PRId64, until_s);
 	VRMS_EACH (finding, findings) {
 		fprintf(out, "%c%08lx:%d", finding_at == 0 ? ' ' : ',',
-			mark_of(vrms_field_text(finding, "object")), (int)vrms_level_of(finding));
+			hash_of(vrms_field_text(finding, "object")), (int)vrms_level_of(finding));
 	}
-	xmlChar *plain = xmlURIEscapeStr(BAD_CAST why, BAD_CAST " ,:/");
+	xmlChar *escaped = xmlURIEscapeStr(BAD_CAST why, BAD_CAST " ,:/");
 
-	fprintf(out, " %s", plain != NULL ? (char *)plain : "");
-	xmlFree(plain);
+	fprintf(out, " %s", escaped != NULL ? (char *)escaped : "");
+	xmlFree(escaped);
 	fclose(out);
 	return value;
 }

@@ -8,7 +8,7 @@
 #include "common/printable.h"
 #include "cli/base/format.h"
 
-enum { SHOWN_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };
+enum { PRINTED_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };
 
 /* vrms_printable() for a text of any length; returns whether it came out as it is.  out: may be
  * NULL. */
@@ -90,7 +90,7 @@ void vrms_doctor_print_finding(const json_t *finding)
 	print_finding(finding, true);
 }
 
-static void print_rest(const json_t *report)
+static void print_muted_and_fine(const json_t *report)
 {
 	static const char *const lists[] = {"fine", "unjudged"};
 	char date[32];
@@ -146,20 +146,20 @@ void vrms_doctor_print(const json_t *report, bool all)
 		print_member("Only this host and the CIB are judged: ", report, "alone", "\n");
 	}
 	VRMS_EACH (finding, findings) {
-		if (++alike <= SHOWN_MAX || all) {
+		if (++alike <= PRINTED_MAX || all) {
 			print_finding(finding, all);
 		}
 		if (!vrms_field_is(json_array_get(findings, finding_at + 1), "id",
 				   vrms_field_text(finding, "id"))) {
-			if (alike > SHOWN_MAX && !all) {
+			if (alike > PRINTED_MAX && !all) {
 				printf("%*sand %d more of this kind\n", INDENT, "",
-				       alike - SHOWN_MAX);
+				       alike - PRINTED_MAX);
 			}
 			alike = 0;
 		}
 	}
 	if (all) {
-		print_rest(report);
+		print_muted_and_fine(report);
 	}
 	print_summary(report, all);
 }
@@ -224,7 +224,7 @@ static void print_wrapped(const char *text, int columns)
 
 void vrms_doctor_print_check(const struct vrms_check *check)
 {
-	printf("%s (%s)\n\n", check->id, vrms_level_word(check->level));
+	printf("%s (%s)\n\n", check->id, vrms_level_name(check->level));
 	print_wrapped(check->about, COLUMNS);
 }
 
@@ -239,7 +239,7 @@ void vrms_doctor_print_manual(void)
 	     "Those that need only cib, ring and losses also work on two files.\n"
 	     "A finding comes with the command that mends it.\n.SH CHECKS");
 	for (size_t i = 0; (check = vrms_check_at(i)) != NULL; i++) {
-		printf(".TP\n\\fB%s\\fR (%s; %s)\n", check->id, vrms_level_word(check->level),
+		printf(".TP\n\\fB%s\\fR (%s; %s)\n", check->id, vrms_level_name(check->level),
 		       check->needs);
 		print_wrapped(check->about, COLUMNS);
 	}

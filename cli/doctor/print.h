@@ -1,4 +1,4 @@
-/* print.h - the report of vrms_doctor_judge() for people, shells and monitors, and the checks'
+/* print.h - the report of vrms_doctor_evaluate() for people, shells and monitors, and the checks'
  * manual.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

@@ -13,7 +13,7 @@
 #include "common/clock.h"
 #include "common/utf8.h"
 
-enum { LOOK_EVERY_MS = 10, TO_END_MS = 2000, OUTPUT_BYTES_MAX = 256 << 20 };
+enum { POLL_MS = 10, TO_END_MS = 2000, OUTPUT_BYTES_MAX = 256 << 20 };
 
 struct running {
 	pid_t pid;
@@ -30,7 +30,7 @@ void vrms_probe_unseen(json_t *facts, const char *what, const char *why)
 			      json_pack("{s:s, s:s}", "what", what, "why", copy.text));
 }
 
-static _Noreturn void look(const struct vrms_probe *probe, struct vrms_probe_call call, FILE *file)
+static _Noreturn void run(const struct vrms_probe *probe, struct vrms_probe_call call, FILE *file)
 {
 	struct vrms_error error = {""};
 	int nothing = open("/dev/null", O_RDWR);
@@ -44,7 +44,7 @@ static _Noreturn void look(const struct vrms_probe *probe, struct vrms_probe_cal
 	call.what = probe->what;
 	call.facts = json_object();
 	call.error = &error;
-	int rc = probe->look(&call);
+	int rc = probe->run(&call);
 
 	vrms_utf8_mend(error.text);
 	json_dumpf(rc < 0 ? json_string(error.text) : call.facts, file, JSON_ENCODE_ANY);
@@ -61,7 +61,7 @@ static json_t *wait_for(const struct running *running, int64_t until_ms)
 			kill(-running->pid, SIGKILL);
 			return json_string("no answer in time");
 		}
-		vrms_clock_sleep_ms(vrms_clock_system(), LOOK_EVERY_MS);
+		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
 	}
 	rewind(running->file);
 	return json_loadf(running->file, JSON_DECODE_ANY, NULL);
@@ -81,7 +81,7 @@ void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_
 		all[i].file = fdopen(memfd_create("facts", MFD_CLOEXEC), "w+");
 		all[i].pid = all[i].file != NULL ? fork() : -1;
 		if (all[i].pid == 0) {
-			look(&probes[i], call, all[i].file);
+			run(&probes[i], call, all[i].file);
 		}
 	}
 	for (size_t i = 0; i < count; i++) {

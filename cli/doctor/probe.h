@@ -27,7 +27,7 @@ typedef int vrms_probe_fn(const struct vrms_probe_call *call);
 
 struct vrms_probe {
 	const char *what;
-	vrms_probe_fn *look;
+	vrms_probe_fn *run;
 };
 
 /* Runs them side by side, and adds their members to `facts`; for each that fails or is late,

@@ -64,7 +64,8 @@ static const xmlNode *describe_host(virConnectPtr connection)
 }
 
 /* Source: qemuMigrationSrcIsAllowed() of libvirt. */
-static const char *find_hindrance(const struct vrms_xml_edit *definition, virDomainPtr domain)
+static const char *find_migration_blocker(const struct vrms_xml_edit *definition,
+					  virDomainPtr domain)
 {
 	for (const xmlNode *at = vrms_xml_child(definition->devices, "hostdev"); at != NULL;
 	     at = vrms_xml_next(at, "hostdev")) {
@@ -132,7 +133,7 @@ static void describe_active(virDomainPtr domain, json_t *row)
 	json_object_update_new(row, json_pack("{s:o, s:I, s:b, s:s*}", "owns", owns, "memory_mib",
 					      (json_int_t)definition.memory_mib, "agent",
 					      has_agent(&definition), "hindrance",
-					      find_hindrance(&definition, domain)));
+					      find_migration_blocker(&definition, domain)));
 }
 
 static json_t *describe_domain(virDomainPtr domain)

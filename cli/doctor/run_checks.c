@@ -32,7 +32,7 @@ const struct vrms_check *vrms_check_find(const char *id)
 	return vrms_check_at(index);
 }
 
-const char *vrms_level_word(enum vrms_level level)
+const char *vrms_level_name(enum vrms_level level)
 {
 	return level == VRMS_ERROR ? "error" : level == VRMS_WARNING ? "warning" : "note";
 }
@@ -44,14 +44,14 @@ enum vrms_level vrms_level_of(const json_t *finding)
 							    : VRMS_NOTE;
 }
 
-static bool has_needs(const struct vrms_exam *exam, const json_t *host)
+static bool has_needs(const struct vrms_check_ctx *ctx, const json_t *host)
 {
-	for (const char *at = exam->check->needs; *at != '\0'; at += *at == ' ') {
+	for (const char *at = ctx->check->needs; *at != '\0'; at += *at == ' ') {
 		size_t length = strcspn(at, " ");
 		bool is_cib = length == 3 && strncmp(at, "cib", 3) == 0;
 
-		if (is_cib ? exam->cib == NULL
-			   : json_object_getn(exam->cluster, at, length) == NULL &&
+		if (is_cib ? ctx->cib == NULL
+			   : json_object_getn(ctx->cluster, at, length) == NULL &&
 				 json_object_getn(host, at, length) == NULL) {
 			return false;
 		}
@@ -61,67 +61,67 @@ static bool has_needs(const struct vrms_exam *exam, const json_t *host)
 }
 
 /* False: the facts for it are missing. */
-static bool run_check(struct vrms_exam *exam)
+static bool run_check(struct vrms_check_ctx *ctx)
 {
-	const struct vrms_check *check = exam->check;
-	bool is_judged = has_needs(exam, NULL);
+	const struct vrms_check *check = ctx->check;
+	bool is_evaluated = has_needs(ctx, NULL);
 
-	VRMS_EACH (host, exam->hosts) {
-		bool has = has_needs(exam, host);
+	VRMS_EACH (host, ctx->hosts) {
+		bool has = has_needs(ctx, host);
 
 		if (has && check->host != NULL) {
-			check->host(exam, host, vrms_field_text(host, "host"));
+			check->host(ctx, host, vrms_field_text(host, "host"));
 		}
-		is_judged = is_judged || has;
+		is_evaluated = is_evaluated || has;
 	}
-	if (!is_judged) {
+	if (!is_evaluated) {
 		return false;
 	}
 	if (check->once != NULL) {
-		check->once(exam);
+		check->once(ctx);
 	}
-	for (int i = 0; check->node != NULL && i < vrms_cib_node_count(exam->cib); i++) {
-		if (vrms_cib_node(exam->cib, i)->kind != VRMS_CIB_NODE_GUEST) {
-			check->node(exam, i, vrms_cib_node(exam->cib, i)->name);
+	for (int i = 0; check->node != NULL && i < vrms_cib_node_count(ctx->cib); i++) {
+		if (vrms_cib_node(ctx->cib, i)->kind != VRMS_CIB_NODE_GUEST) {
+			check->node(ctx, i, vrms_cib_node(ctx->cib, i)->name);
 		}
 	}
-	for (int i = 0; check->vm != NULL && i < vrms_cib_resource_count(exam->cib); i++) {
-		if (vrms_cib_is_vm(exam->cib, i)) {
-			check->vm(exam, i, vrms_cib_resource(exam->cib, i)->id);
+	for (int i = 0; check->vm != NULL && i < vrms_cib_resource_count(ctx->cib); i++) {
+		if (vrms_cib_is_vm(ctx->cib, i)) {
+			check->vm(ctx, i, vrms_cib_resource(ctx->cib, i)->id);
 		}
 	}
 	return true;
 }
 
-json_t *vrms_doctor_judge(const struct vrms_doctor_facts *facts)
+json_t *vrms_doctor_evaluate(const struct vrms_doctor_facts *facts)
 {
 	json_t *report =
 	    json_pack("{s:[], s:[], s:[], s:[]}", "findings", "muted", "fine", "unjudged");
 	json_auto_t *findings = json_array();
 	json_auto_t *texts = json_array();
-	struct vrms_exam exam = {
+	struct vrms_check_ctx ctx = {
 	    .cib = facts->cib,
 	    .cluster = facts->cluster,
 	    .hosts = facts->hosts,
 	    .ring = json_object_get(facts->cluster, "ring"),
-	    .now_s = vrms_exam_int(facts->cluster, "now_s"),
+	    .now_s = vrms_value_int(facts->cluster, "now_s"),
 	    .findings = findings,
 	    .texts = texts,
 	};
 
-	for (size_t i = 0; (exam.check = vrms_check_at(i)) != NULL; i++) {
+	for (size_t i = 0; (ctx.check = vrms_check_at(i)) != NULL; i++) {
 		size_t before = json_array_size(findings);
-		bool is_judged = run_check(&exam);
+		bool is_evaluated = run_check(&ctx);
 
 		if (json_array_size(findings) == before) {
 			json_array_append_new(json_object_get(report,
-							      is_judged ? "fine" : "unjudged"),
-					      json_string(exam.check->id));
+							      is_evaluated ? "fine" : "unjudged"),
+					      json_string(ctx.check->id));
 		}
 	}
 	json_auto_t *mutes = vrms_mutes_read(facts->cib);
 
-	vrms_mutes_apply(mutes, findings, exam.now_s);
+	vrms_mutes_apply(mutes, findings, ctx.now_s);
 	for (int level = VRMS_ERROR; level >= VRMS_NOTE; level--) {
 		VRMS_EACH (finding, findings) {
 			if ((int)vrms_level_of(finding) == level) {

@@ -17,7 +17,7 @@ enum {
 	FENCE_MS = 3600000 /* the fencer has its own limits */,
 	WRITE_MS = 60000,
 	SILENCE_MS = 10000,
-	LOOK_EVERY_MS = 250
+	POLL_MS = 250
 };
 
 struct settings {
@@ -40,30 +40,30 @@ static const struct vrms_param options[] = {
     {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
 };
 
-static bool may_stay_on(const struct vrms_outage *outage)
+static bool may_stay_on(const struct vrms_restart *restart)
 {
-	struct vrms_devices devices = vrms_devices_of(outage->cib, outage->node);
+	struct vrms_devices devices = vrms_devices_of(restart->cib, restart->node);
 
 	for (int i = 0; i < devices.count; i++) {
-		if (vrms_devices_is_storage(outage->cib, devices.rows[i])) {
+		if (vrms_devices_is_storage(restart->cib, devices.rows[i])) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static int introduce(const struct vrms_outage *outage, struct vrms_error *error)
+static int check_and_explain(const struct vrms_restart *restart, struct vrms_error *error)
 {
-	struct vrms_devices devices = vrms_devices_of(outage->cib, outage->node);
-	struct vrms_printable host = vrms_printable(outage->host);
+	struct vrms_devices devices = vrms_devices_of(restart->cib, restart->node);
+	struct vrms_printable host = vrms_printable(restart->host);
 
-	if (outage->is_self) {
+	if (restart->is_self) {
 		return vrms_error_set(
 		    error, -EINVAL, "this is %s: run the test on another host, which can watch it",
 		    host.text);
 	}
-	if (!vrms_devices_are_on(outage->cib) ||
-	    (devices.count == 0 && !vrms_devices_has_watchdog(outage->cib))) {
+	if (!vrms_devices_are_on(restart->cib) ||
+	    (devices.count == 0 && !vrms_devices_has_watchdog(restart->cib))) {
 		return vrms_error_set(error, -ENODEV,
 				      "nothing can fence %s; \"vrms doctor\" says why", host.text);
 	}
@@ -71,20 +71,20 @@ static int introduce(const struct vrms_outage *outage, struct vrms_error *error)
 		devices.count == 0 ? "its watchdog" : "");
 	for (int i = 0; i < devices.count; i++) {
 		fprintf(stderr, "%s%s", i > 0 ? ", " : "",
-			vrms_cib_resource(outage->cib, devices.rows[i])->id);
+			vrms_cib_resource(restart->cib, devices.rows[i])->id);
 	}
 	fputs(".\nA device with a wrong plug or address hits another host instead.\n", stderr);
-	if (may_stay_on(outage)) {
+	if (may_stay_on(restart)) {
 		fputs("A fence at the storage may leave the host on: reboot it then.\n", stderr);
 	}
-	if (outage->boot == 0) {
+	if (restart->boot == 0) {
 		fprintf(stderr, "VMs outside the cluster are not seen, and would end: %s\n",
-			vrms_printable(outage->no_boot.text).text);
+			vrms_printable(restart->no_boot.text).text);
 	}
 	return 0;
 }
 
-static bool beats(const char *host)
+static bool is_beating(const char *host)
 {
 	json_auto_t *status = NULL;
 
@@ -99,101 +99,101 @@ static bool beats(const char *host)
 }
 
 /* Its leaving the ring shows nothing: a Pacemaker that hears of its own fence ends by itself. */
-static int check_silence(const struct vrms_outage *outage, struct vrms_error *error)
+static int check_silence(const struct vrms_restart *restart, struct vrms_error *error)
 {
-	for (int waited_ms = 0; waited_ms < SILENCE_MS; waited_ms += LOOK_EVERY_MS) {
-		int64_t boot = vrms_outage_boot(outage->host, NULL);
+	for (int waited_ms = 0; waited_ms < SILENCE_MS; waited_ms += POLL_MS) {
+		int64_t boot = vrms_restart_boot_id(restart->host, NULL);
 
-		if (boot != 0 && boot == outage->boot) {
+		if (boot != 0 && boot == restart->boot) {
 			break;
 		}
-		if (boot != 0 || !beats(outage->host)) {
+		if (boot != 0 || !is_beating(restart->host)) {
 			return 0;
 		}
-		if (vrms_outage_pause(LOOK_EVERY_MS, error) < 0) {
+		if (vrms_restart_sleep(POLL_MS, error) < 0) {
 			return -EINTR;
 		}
 	}
 	vrms_error_set(error, -EIO,
 		       "the device reported success, but %s runs on: look at its plug or address, "
 		       "and at the other hosts",
-		       vrms_printable(outage->host).text);
+		       vrms_printable(restart->host).text);
 	return VRMS_EXIT_NOT_SO;
 }
 
-static int record(const struct vrms_outage *outage, const char *value, struct vrms_error *error)
+static int record(const struct vrms_restart *restart, const char *value, struct vrms_error *error)
 {
-	const char *const argv[] = {"crm_attribute",     "--node",   outage->host, "--name",
-				    VRMS_DEVICES_TESTED, "--update", value,        NULL};
+	const char *const argv[] = {"crm_attribute",     "--node",   restart->host, "--name",
+				    VRMS_DEVICES_TESTED, "--update", value,         NULL};
 
 	return vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = WRITE_MS},
 				error);
 }
 
 /* With the time that the cluster itself would give it. */
-static int fence(const struct vrms_outage *outage, struct vrms_error *error)
+static int fence(const struct vrms_restart *restart, struct vrms_error *error)
 {
 	char timeout[32];
-	const char *const argv[] = {"stonith_admin", "--reboot", outage->host,
+	const char *const argv[] = {"stonith_admin", "--reboot", restart->host,
 				    "--timeout",     timeout,    NULL};
 
 	snprintf(timeout, sizeof(timeout), "%" PRId64,
-		 vrms_exam_ms(vrms_cib_property(outage->cib, "stonith-timeout"),
-			      VRMS_DEVICES_TIMEOUT_MS) /
+		 vrms_value_ms(vrms_cib_property(restart->cib, "stonith-timeout"),
+			       VRMS_DEVICES_TIMEOUT_MS) /
 		     1000);
 	int rc = vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = FENCE_MS},
 				  error);
 
 	if (rc < 0) {
-		vrms_error_wrap(error, rc, "%s was not fenced", vrms_printable(outage->host).text);
+		vrms_error_wrap(error, rc, "%s was not fenced", vrms_printable(restart->host).text);
 	}
 	return rc == -EIO ? VRMS_EXIT_NOT_SO : rc;
 }
 
-static int prove(struct vrms_outage *outage, struct vrms_error *error)
+static int prove(struct vrms_restart *restart, struct vrms_error *error)
 {
 	char value[64];
 	/* First of all: the fence may hit this host, and Pacemaker's history would say "success".
 	 */
-	int rc = record(outage, VRMS_DEVICES_BEGUN, error);
+	int rc = record(restart, VRMS_DEVICES_BEGUN, error);
 
-	rc = rc != 0 ? rc : vrms_outage_pause(0, error);
-	rc = rc != 0 ? rc : fence(outage, error);
+	rc = rc != 0 ? rc : vrms_restart_sleep(0, error);
+	rc = rc != 0 ? rc : fence(restart, error);
 	if (rc != 0) {
 		return rc;
 	}
 	snprintf(value, sizeof(value), "%" PRId64 " %" PRIu32 " %" PRId64, (int64_t)time(NULL),
-		 vrms_devices_digest(outage->cib, outage->node),
-		 vrms_outage_step(outage, "reported fenced"));
-	rc = may_stay_on(outage) ? 0 : check_silence(outage, error);
+		 vrms_devices_digest(restart->cib, restart->node),
+		 vrms_restart_step(restart, "reported fenced"));
+	rc = may_stay_on(restart) ? 0 : check_silence(restart, error);
 	if (rc == VRMS_EXIT_NOT_SO) {
-		(void)record(outage, VRMS_DEVICES_MISSED, NULL); /* else it stays at "begun" */
+		(void)record(restart, VRMS_DEVICES_MISSED, NULL); /* else it stays at "begun" */
 	}
-	rc = rc != 0 ? rc : vrms_outage_await(outage, error);
-	return rc != 0 ? rc : record(outage, value, error);
+	rc = rc != 0 ? rc : vrms_restart_wait(restart, error);
+	return rc != 0 ? rc : record(restart, value, error);
 }
 
 static int run_test(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct settings *settings = call->settings;
-	struct vrms_outage outage = {.host = call->argv[0],
-				     .timeout_ms = settings->timeout_ms,
-				     .json = settings->json};
-	int rc = vrms_outage_open(&outage, error);
+	struct vrms_restart restart = {.host = call->argv[0],
+				       .timeout_ms = settings->timeout_ms,
+				       .json = settings->json};
+	int rc = vrms_restart_open(&restart, error);
 
-	rc = rc != 0 ? rc : introduce(&outage, error);
+	rc = rc != 0 ? rc : check_and_explain(&restart, error);
 	rc =
 	    rc != 0 ? rc : vrms_doctor_confirm("Go on?", settings->yes || settings->dry_run, error);
-	rc = rc != 0 ? rc : vrms_outage_empty(&outage, settings->dry_run, error);
+	rc = rc != 0 ? rc : vrms_restart_drain(&restart, settings->dry_run, error);
 	if (rc != 0 || settings->dry_run) {
-		return vrms_outage_close(&outage, rc);
+		return vrms_restart_close(&restart, rc);
 	}
-	rc = prove(&outage, error);
+	rc = prove(&restart, error);
 	if (rc == 0) {
-		vrms_outage_step(&outage, "proved to be fenceable");
-		rc = vrms_outage_refill(&outage, error);
+		vrms_restart_step(&restart, "proved to be fenceable");
+		rc = vrms_restart_undrain(&restart, error);
 	}
-	return vrms_outage_close(&outage, rc);
+	return vrms_restart_close(&restart, rc);
 }
 
 static const struct vrms_command *part_rows(void)

@@ -11,7 +11,7 @@
 #include "common/printable.h"
 #include "common/child.h"
 
-enum { ORDER_MS = 60000 };
+enum { REQUEST_MS = 60000 };
 
 /* The host itself has the last word: it goes only when it is the one that is meant, drained and
  * empty.  Without "now" it only says whether it could reboot at all. */
@@ -46,7 +46,7 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 							 .node = node,
 							 .limit_ms = VRMS_PROBE_MS},
 				facts);
-		rc = vrms_outage_check_domains(facts, true, &why);
+		rc = vrms_restart_check_domains(facts, true, &why);
 	}
 	rc = rc < 0 ? rc
 		    : vrms_child_check(&(struct vrms_child_spec){.argv = argv,
@@ -57,13 +57,13 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 	return 0;
 }
 
-static int order(const struct vrms_outage *outage, bool now, struct vrms_error *error)
+static int request_reboot(const struct vrms_restart *restart, bool now, struct vrms_error *error)
 {
-	json_auto_t *arguments = json_pack("{s:s, s:b}", "host", outage->host, "now", now);
+	json_auto_t *arguments = json_pack("{s:s, s:b}", "host", restart->host, "now", now);
 	json_auto_t *answer = NULL;
-	int rc = vrms_gather_one("reboot", arguments, outage->host, ORDER_MS, &answer, error);
+	int rc = vrms_gather_one("reboot", arguments, restart->host, REQUEST_MS, &answer, error);
 
-	if (rc < 0 && now && !outage->is_self) { /* it may have gone before its answer */
+	if (rc < 0 && now && !restart->is_self) { /* it may have gone before its answer */
 		fprintf(stderr, "%s; waiting for it all the same\n",
 			vrms_printable(error->text).text);
 		vrms_error_clear(error);
@@ -71,26 +71,26 @@ static int order(const struct vrms_outage *outage, bool now, struct vrms_error *
 	}
 	if (vrms_field_has(answer, "refused")) {
 		return vrms_error_set(error, -EPERM, "%s does not reboot: %s",
-				      vrms_printable(outage->host).text,
+				      vrms_printable(restart->host).text,
 				      vrms_printable(vrms_field_text(answer, "refused")).text);
 	}
 	return rc;
 }
 
-static void name_next(const struct vrms_outage *outage)
+static void print_next_host(const struct vrms_restart *restart)
 {
 	const char *next = NULL;
 
-	for (int i = 0; i < vrms_cib_node_count(outage->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(outage->cib, i);
+	for (int i = 0; i < vrms_cib_node_count(restart->cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(restart->cib, i);
 
 		if (node->kind == VRMS_CIB_NODE_MEMBER && node->is_online &&
-		    strverscmp(node->name, outage->host) > 0 &&
+		    strverscmp(node->name, restart->host) > 0 &&
 		    (next == NULL || strverscmp(node->name, next) < 0)) {
 			next = node->name;
 		}
 	}
-	if (next != NULL && !outage->json) {
+	if (next != NULL && !restart->json) {
 		printf("next: vrms drain %s --reboot\n", vrms_printable(next).text);
 	}
 }
@@ -98,33 +98,33 @@ static void name_next(const struct vrms_outage *outage)
 int vrms_command_reboot(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_planning_options *options = call->settings;
-	struct vrms_outage outage = {.host = call->argv[0],
-				     .timeout_ms = options->timeout_ms,
-				     .parallel = options->parallel,
-				     .json = options->json};
+	struct vrms_restart restart = {.host = call->argv[0],
+				       .timeout_ms = options->timeout_ms,
+				       .parallel = options->parallel,
+				       .json = options->json};
 
 	if (options->state != NULL) {
 		return vrms_error_set(error, -EINVAL,
 				      "--reboot is for the running cluster, not for --state");
 	}
-	int rc = vrms_outage_open(&outage, error);
+	int rc = vrms_restart_open(&restart, error);
 
-	rc = rc != 0 ? rc : order(&outage, false, error);
-	rc = rc != 0 ? rc : vrms_outage_empty(&outage, options->dry_run, error);
+	rc = rc != 0 ? rc : request_reboot(&restart, false, error);
+	rc = rc != 0 ? rc : vrms_restart_drain(&restart, options->dry_run, error);
 	if (rc != 0 || options->dry_run) {
-		return vrms_outage_close(&outage, rc);
+		return vrms_restart_close(&restart, rc);
 	}
-	rc = order(&outage, true, error);
+	rc = request_reboot(&restart, true, error);
 	if (rc == 0) {
-		vrms_outage_step(&outage, "rebooting");
+		vrms_restart_step(&restart, "rebooting");
 	}
-	if (rc != 0 || outage.is_self) {
-		return vrms_outage_close(&outage, rc);
+	if (rc != 0 || restart.is_self) {
+		return vrms_restart_close(&restart, rc);
 	}
-	rc = vrms_outage_await(&outage, error);
-	rc = rc != 0 ? rc : vrms_outage_refill(&outage, error);
+	rc = vrms_restart_wait(&restart, error);
+	rc = rc != 0 ? rc : vrms_restart_undrain(&restart, error);
 	if (rc == 0) {
-		name_next(&outage);
+		print_next_host(&restart);
 	}
-	return vrms_outage_close(&outage, rc);
+	return vrms_restart_close(&restart, rc);
 }

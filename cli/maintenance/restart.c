@@ -14,14 +14,14 @@
 #include "common/file.h"
 #include "common/xml.h"
 
-enum { PULSE_MS = 5000, LOOK_EVERY_MS = 500 };
+enum { PULSE_MS = 5000, POLL_MS = 500 };
 
 static int64_t now_ms(void)
 {
 	return vrms_clock_now_ms(vrms_clock_system());
 }
 
-int vrms_outage_pause(int64_t ms, struct vrms_error *error)
+int vrms_restart_sleep(int64_t ms, struct vrms_error *error)
 {
 	sigset_t held; /* by the drain */
 
@@ -32,20 +32,20 @@ int vrms_outage_pause(int64_t ms, struct vrms_error *error)
 		   : 0;
 }
 
-int64_t vrms_outage_step(struct vrms_outage *outage, const char *what)
+int64_t vrms_restart_step(struct vrms_restart *restart, const char *what)
 {
-	int64_t took_ms = now_ms() - outage->step_ms;
+	int64_t took_ms = now_ms() - restart->step_ms;
 
-	outage->step_ms += took_ms;
-	json_array_append_new(outage->steps,
+	restart->step_ms += took_ms;
+	json_array_append_new(restart->steps,
 			      json_pack("{s:s, s:I}", "step", what, "ms", (json_int_t)took_ms));
-	fprintf(outage->json ? stderr : stdout, "%6.1f s  %s is %s\n", (double)took_ms / 1000,
-		vrms_printable(outage->host).text, what);
+	fprintf(restart->json ? stderr : stdout, "%6.1f s  %s is %s\n", (double)took_ms / 1000,
+		vrms_printable(restart->host).text, what);
 	fflush(stdout);
 	return took_ms;
 }
 
-int64_t vrms_outage_boot(const char *host, struct vrms_error *error)
+int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error)
 {
 	json_auto_t *pulse = NULL;
 
@@ -96,7 +96,7 @@ static bool is_defined(const json_t *facts, const char *name)
 	return definitions == NULL;
 }
 
-int vrms_outage_check_domains(const json_t *facts, bool of_cluster, struct vrms_error *error)
+int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms_error *error)
 {
 	if (!json_is_array(json_object_get(facts, "domains"))) {
 		return vrms_error_set(error, -EIO,
@@ -114,20 +114,20 @@ int vrms_outage_check_domains(const json_t *facts, bool of_cluster, struct vrms_
 	return 0;
 }
 
-static int check_spare(const struct vrms_outage *outage, const struct vrms_cib *cib,
-		       struct vrms_error *error)
+static int check_dispensable(const struct vrms_restart *restart, const struct vrms_cib *cib,
+			     struct vrms_error *error)
 {
-	int node = vrms_cib_find_node(cib, outage->host);
+	int node = vrms_cib_find_node(cib, restart->host);
 	const struct vrms_cib_node *of = node >= 0 ? vrms_cib_node(cib, node) : NULL;
 	json_auto_t *facts = NULL;
 	int rc = of == NULL || !of->is_online
 		     ? vrms_error_set(error, -EHOSTDOWN, "the host is offline")
 		 : of->is_maintenance ? vrms_error_set(error, -EPERM, "the host is in maintenance")
-		 : outage->is_drained && !of->is_standby
+		 : restart->is_drained && !of->is_standby
 		     ? vrms_error_set(error, -EPERM, "somebody has ended its standby")
 		     : check_votes(of, error);
 
-	for (int i = 0; rc == 0 && outage->is_drained && i < vrms_cib_resource_count(cib); i++) {
+	for (int i = 0; rc == 0 && restart->is_drained && i < vrms_cib_resource_count(cib); i++) {
 		struct vrms_cib_run run = vrms_cib_run(cib, i, node);
 
 		if (run.is_running || run.is_busy) {
@@ -135,41 +135,42 @@ static int check_spare(const struct vrms_outage *outage, const struct vrms_cib *
 					    vrms_cib_resource(cib, i)->id);
 		}
 	}
-	if (rc == 0 && outage->boot != 0) {
-		rc = vrms_gather_one("facts", NULL, outage->host, VRMS_FACTS_MS, &facts, error);
-		rc = rc < 0 ? rc : vrms_outage_check_domains(facts, outage->is_drained, error);
+	if (rc == 0 && restart->boot != 0) {
+		rc = vrms_gather_one("facts", NULL, restart->host, VRMS_FACTS_MS, &facts, error);
+		rc = rc < 0 ? rc : vrms_restart_check_domains(facts, restart->is_drained, error);
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s cannot be spared",
-					vrms_printable(outage->host).text)
+					vrms_printable(restart->host).text)
 		      : 0;
 }
 
-int vrms_outage_open(struct vrms_outage *outage, struct vrms_error *error)
+int vrms_restart_open(struct vrms_restart *restart, struct vrms_error *error)
 {
 	json_auto_t *own = vrms_facts_own_name();
-	int rc = vrms_facts_read_cib(NULL, &outage->cib, error);
+	int rc = vrms_facts_read_cib(NULL, &restart->cib, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	outage->node = vrms_cib_find_node(outage->cib, outage->host);
-	if (outage->node < 0 ||
-	    vrms_cib_node(outage->cib, outage->node)->kind == VRMS_CIB_NODE_GUEST) {
+	restart->node = vrms_cib_find_node(restart->cib, restart->host);
+	if (restart->node < 0 ||
+	    vrms_cib_node(restart->cib, restart->node)->kind == VRMS_CIB_NODE_GUEST) {
 		return vrms_error_set(error, -ENOENT, "unknown node '%s'",
-				      vrms_printable(outage->host).text);
+				      vrms_printable(restart->host).text);
 	}
-	outage->steps = json_array();
-	outage->host = vrms_cib_node(outage->cib, outage->node)->name;
-	outage->is_self = vrms_cib_find_node(outage->cib, json_string_value(own)) == outage->node;
-	outage->was_drained = vrms_cib_node(outage->cib, outage->node)->is_standby;
-	outage->boot = vrms_outage_boot(outage->host, &outage->no_boot);
-	return check_spare(outage, outage->cib, error);
+	restart->steps = json_array();
+	restart->host = vrms_cib_node(restart->cib, restart->node)->name;
+	restart->is_self =
+	    vrms_cib_find_node(restart->cib, json_string_value(own)) == restart->node;
+	restart->was_drained = vrms_cib_node(restart->cib, restart->node)->is_standby;
+	restart->boot = vrms_restart_boot_id(restart->host, &restart->no_boot);
+	return check_dispensable(restart, restart->cib, error);
 }
 
 /* Another command of vrms, in this process, so that Ctrl-C reaches it.  It tells its own errors.
  * option: or NULL; last: "--", or the option whose value the host is. */
-static int run_sister(const struct vrms_outage *outage, const char *name, const char *option,
-		      const char *last)
+static int run_subcommand(const struct vrms_restart *restart, const char *name, const char *option,
+			  const char *last)
 {
 	static vrms_command_rows *const parts[] = {vrms_planning_rows, NULL};
 	static const struct vrms_command command = {.name = "vrms", .parts = parts};
@@ -180,24 +181,20 @@ static int run_sister(const struct vrms_outage *outage, const char *name, const 
 	int out VRMS_CLEANUP(vrms_closep) = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
 	bool moves = strcmp(name, "undrain") != 0;
 	char timeout[48], parallel[48];
-	const char *const words[] = {"vrms",
-				     name,
-				     moves ? timeout : NULL,
-				     moves && outage->parallel > 0 ? parallel : NULL,
-				     option,
-				     last,
-				     outage->host};
+	const char *const words[] = {
+	    "vrms", name, moves ? timeout : NULL, moves && restart->parallel > 0 ? parallel : NULL,
+	    option, last, restart->host};
 	char *argv[VRMS_COUNT_OF(words) + 1] = {NULL};
 	int argc = 0;
 
-	snprintf(timeout, sizeof(timeout), "--timeout=%" PRId64 "ms", outage->timeout_ms);
-	snprintf(parallel, sizeof(parallel), "--parallel=%" PRId64, outage->parallel);
+	snprintf(timeout, sizeof(timeout), "--timeout=%" PRId64 "ms", restart->timeout_ms);
+	snprintf(parallel, sizeof(parallel), "--parallel=%" PRId64, restart->parallel);
 	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
 		argv[argc] = (char *)words[i];
 		argc += words[i] != NULL;
 	}
 	fflush(stdout);
-	dup2(outage->json ? STDERR_FILENO : STDOUT_FILENO, STDOUT_FILENO);
+	dup2(restart->json ? STDERR_FILENO : STDOUT_FILENO, STDOUT_FILENO);
 	int status = vrms_program_run(&program, argc, argv);
 
 	fflush(stdout);
@@ -206,9 +203,10 @@ static int run_sister(const struct vrms_outage *outage, const char *name, const 
 }
 
 /* Waits until Pacemaker has nothing left to do; *cib is the cluster after that. */
-static int settle(const struct vrms_outage *outage, struct vrms_cib **cib, struct vrms_error *error)
+static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **cib,
+			 struct vrms_error *error)
 {
-	int64_t until_ms = now_ms() + outage->timeout_ms;
+	int64_t until_ms = now_ms() + restart->timeout_ms;
 
 	for (bool is_idle = false; now_ms() < until_ms;) {
 		vrms_cib_free(VRMS_TAKE(*cib));
@@ -219,7 +217,7 @@ static int settle(const struct vrms_outage *outage, struct vrms_cib **cib, struc
 		}
 		int controller = vrms_cib_controller(*cib);
 
-		rc = vrms_outage_pause(LOOK_EVERY_MS, error);
+		rc = vrms_restart_sleep(POLL_MS, error);
 		rc = rc < 0
 			 ? rc
 			 : vrms_live_is_idle(controller >= 0 ? vrms_cib_node(*cib, controller)->name
@@ -232,52 +230,53 @@ static int settle(const struct vrms_outage *outage, struct vrms_cib **cib, struc
 	return vrms_error_set(error, -ETIMEDOUT, "Pacemaker does not come to rest");
 }
 
-int vrms_outage_empty(struct vrms_outage *outage, bool dry_run, struct vrms_error *error)
+int vrms_restart_drain(struct vrms_restart *restart, bool dry_run, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	outage->step_ms = now_ms();
-	int rc = outage->was_drained
+	restart->step_ms = now_ms();
+	int rc = restart->was_drained
 		     ? 0
-		     : run_sister(outage, "drain", dry_run ? "--dry-run" : NULL, "--");
+		     : run_subcommand(restart, "drain", dry_run ? "--dry-run" : NULL, "--");
 
 	if (rc != 0 || dry_run) {
 		return rc;
 	}
-	outage->is_drained = true;
-	rc = settle(outage, &cib, error);
-	rc = rc < 0 ? rc : check_spare(outage, cib, error);
-	rc = rc < 0 ? rc : vrms_outage_pause(0, error);
+	restart->is_drained = true;
+	rc = wait_for_idle(restart, &cib, error);
+	rc = rc < 0 ? rc : check_dispensable(restart, cib, error);
+	rc = rc < 0 ? rc : vrms_restart_sleep(0, error);
 	if (rc == 0) {
-		vrms_outage_step(outage, "empty");
+		vrms_restart_step(restart, "empty");
 	}
 	return rc;
 }
 
-int vrms_outage_await(struct vrms_outage *outage, struct vrms_error *error)
+int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 {
-	int64_t until_ms = now_ms() + outage->timeout_ms;
+	int64_t until_ms = now_ms() + restart->timeout_ms;
 	bool was_away = false;
 	int rc = 0;
 
-	for (; rc == 0 && now_ms() < until_ms; rc = vrms_outage_pause(LOOK_EVERY_MS, error)) {
+	for (; rc == 0 && now_ms() < until_ms; rc = vrms_restart_sleep(POLL_MS, error)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-		int64_t boot = outage->boot != 0 ? vrms_outage_boot(outage->host, NULL) : 0;
+		int64_t boot = restart->boot != 0 ? vrms_restart_boot_id(restart->host, NULL) : 0;
 		int node = vrms_facts_read_cib(NULL, &cib, NULL) < 0
 			       ? VRMS_CIB_NONE
-			       : vrms_cib_find_node(cib, outage->host);
+			       : vrms_cib_find_node(cib, restart->host);
 
 		if (node < 0) {
 			continue;
 		}
 		const struct vrms_cib_node *of = vrms_cib_node(cib, node);
-		bool has_booted = outage->boot != 0 ? boot != 0 && boot != outage->boot : was_away;
+		bool has_booted =
+		    restart->boot != 0 ? boot != 0 && boot != restart->boot : was_away;
 
 		was_away = was_away || !of->is_online;
 		if (has_booted && of->is_online &&
 		    (of->kind != VRMS_CIB_NODE_MEMBER ||
 		     vrms_xml_has(of->state, "join", "member"))) {
-			vrms_outage_step(outage, "back");
+			vrms_restart_step(restart, "back");
 			return 0;
 		}
 	}
@@ -286,46 +285,46 @@ int vrms_outage_await(struct vrms_outage *outage, struct vrms_error *error)
 		   : vrms_error_set(error, -ETIMEDOUT,
 				    "%s is not back from a boot after %" PRId64
 				    " s; do Pacemaker and vrmsd start there?",
-				    vrms_printable(outage->host).text, outage->timeout_ms / 1000);
+				    vrms_printable(restart->host).text, restart->timeout_ms / 1000);
 }
 
-int vrms_outage_refill(struct vrms_outage *outage, struct vrms_error *error)
+int vrms_restart_undrain(struct vrms_restart *restart, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	if (outage->was_drained) {
+	if (restart->was_drained) {
 		return 0;
 	}
-	int rc = settle(outage, &cib, error);
+	int rc = wait_for_idle(restart, &cib, error);
 
-	rc = rc != 0 ? rc : run_sister(outage, "undrain", NULL, "--");
-	outage->is_drained = rc != 0;
-	rc = rc != 0 ? rc : settle(outage, &cib, error);
-	rc = rc != 0 ? rc : run_sister(outage, "rebalance", NULL, "--fill");
+	rc = rc != 0 ? rc : run_subcommand(restart, "undrain", NULL, "--");
+	restart->is_drained = rc != 0;
+	rc = rc != 0 ? rc : wait_for_idle(restart, &cib, error);
+	rc = rc != 0 ? rc : run_subcommand(restart, "rebalance", NULL, "--fill");
 	if (rc == 0) {
-		vrms_outage_step(outage, "in service");
+		vrms_restart_step(restart, "in service");
 	}
 	return rc;
 }
 
-int vrms_outage_close(struct vrms_outage *outage, int rc)
+int vrms_restart_close(struct vrms_restart *restart, int rc)
 {
-	struct vrms_printable host = vrms_printable(outage->host);
+	struct vrms_printable host = vrms_printable(restart->host);
 
-	if (outage->is_drained) {
+	if (restart->is_drained) {
 		fprintf(stderr,
 			"%s stays drained until: vrms undrain %s; vrms rebalance --fill %s\n",
 			host.text, host.text, host.text);
 	}
-	if (outage->json && outage->steps != NULL) {
+	if (restart->json && restart->steps != NULL) {
 		json_auto_t *all =
-		    json_pack("{s:s, s:O, s:b, s:b}", "host", outage->host, "steps", outage->steps,
-			      "drained", outage->is_drained, "holds", rc == 0);
+		    json_pack("{s:s, s:O, s:b, s:b}", "host", restart->host, "steps",
+			      restart->steps, "drained", restart->is_drained, "holds", rc == 0);
 
 		json_dumpf(all, stdout, JSON_INDENT(2));
 		putchar('\n');
 	}
-	json_decref(outage->steps);
-	vrms_cib_free(outage->cib);
+	json_decref(restart->steps);
+	vrms_cib_free(restart->cib);
 	return rc;
 }

@@ -72,14 +72,14 @@ static const struct vrms_param options[] = {
      .shortdesc = "with --facts-from: the CIB as it would be"},
 };
 
-static bool is_rehearsal(const struct settings *settings)
+static bool is_dry_run(const struct settings *settings)
 {
 	return settings->dry_run != NULL || settings->from != NULL;
 }
 
 static bool may_ask(const struct settings *settings)
 {
-	return !settings->yes && !is_rehearsal(settings) && isatty(STDIN_FILENO);
+	return !settings->yes && !is_dry_run(settings) && isatty(STDIN_FILENO);
 }
 
 static const char *find_misuse(const struct settings *settings)
@@ -114,12 +114,12 @@ static const char *find_misuse(const struct settings *settings)
 
 static const char *cluster_name(const struct vrms_setup *setup)
 {
-	return vrms_field_text(setup->pool.ring, "totem.cluster_name");
+	return vrms_field_text(setup->ctx.ring, "totem.cluster_name");
 }
 
 static const char *beats_in(const struct vrms_setup *setup)
 {
-	int verdict = vrms_exam_find_type(&setup->pool, VRMS_DEVICES_VERDICT);
+	int verdict = vrms_check_find_type(&setup->ctx, VRMS_DEVICES_VERDICT);
 
 	return verdict >= 0 ? vrms_cib_param(setup->facts.cib, verdict, VRMS_CIB_NONE, "device")
 			    : vrms_cib_property(setup->facts.cib, VRMS_SETUP_BEATS);
@@ -158,13 +158,13 @@ static bool is_fenced_lun(const struct vrms_cib *cib, const char *path)
 
 static int check_device(const struct vrms_setup *setup, const char *path)
 {
-	bool is_plain = path[0] == '/' && strlen(path) < 256;
+	bool is_valid = path[0] == '/' && strlen(path) < 256;
 	const char *why = NULL;
 
 	for (const char *at = path; *at != '\0'; at++) {
-		is_plain = is_plain && isascii(*at) && isprint(*at);
+		is_valid = is_valid && isascii(*at) && isprint(*at);
 	}
-	if (!is_plain) {
+	if (!is_valid) {
 		why = "is no absolute path of at most 255 ASCII characters";
 	} else if (fnmatch("/dev/@(sd|vd|dm-|nvme)*", path, FNM_EXTMATCH | FNM_PATHNAME) == 0) {
 		why = "may be another disk on another host: use /dev/mapper or /dev/disk/by-id";
@@ -180,7 +180,7 @@ static int check_device(const struct vrms_setup *setup, const char *path)
 }
 
 /* Only a path that was typed in this run, and that the cluster does not know, is written to. */
-static int draft_beats(struct vrms_setup *setup, const struct settings *settings, bool *ret_is_new)
+static int plan_beats(struct vrms_setup *setup, const struct settings *settings, bool *ret_is_new)
 {
 	struct vrms_beat_area *area VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
 	const char *typed = settings->beats
@@ -200,7 +200,7 @@ static int draft_beats(struct vrms_setup *setup, const struct settings *settings
 	*ret_is_new = rc < 0;
 	if (*ret_is_new) {
 		vrms_setup_step(setup, "The beat area; a device that is not empty is refused.",
-				VRMS_SETUP_LINE(setup, "vrms san init %s", typed), NULL);
+				VRMS_SETUP_SHELL(setup, "vrms san init %s", typed), NULL);
 	}
 	return 0;
 }
@@ -218,7 +218,7 @@ static void print_measured(const char *name, const json_t *host)
 		return;
 	}
 	printf("watched for %s, longest delay of the day %.1f ms, token %lld ms instead of %lld\n",
-	       vrms_format_span(vrms_exam_int(tuning, "watched_ms")).text,
+	       vrms_format_span(vrms_value_int(tuning, "watched_ms")).text,
 	       vrms_field_real(delays, "day_max_us") / 1000, vrms_field_int(tuning, "wish_ms"),
 	       vrms_field_int(tuning, "configured_ms"));
 }
@@ -248,8 +248,8 @@ static int offer_tuning(struct vrms_setup *setup, const struct settings *setting
 	json_array_clear(setup->steps);
 	json_array_clear(setup->findings);
 	json_decref(VRMS_TAKE(setup->record));
-	rc = vrms_setup_open_host(setup) ?: vrms_setup_draft_host(setup, "yes");
-	return rc ?: vrms_setup_make_host(setup);
+	rc = vrms_setup_open_host(setup) ?: vrms_setup_plan_host(setup, "yes");
+	return rc ?: vrms_setup_apply_host(setup);
 }
 
 /* ---- showing */
@@ -273,8 +273,8 @@ static void print_line(const char *before, const char *text)
 static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
 {
 	bool has_only_pcs = access("/usr/sbin/crm", X_OK) < 0 && access("/usr/sbin/pcs", X_OK) == 0;
-	bool is_pcs = vrms_exam_is(settings->dry_run, "pcs") ||
-		      (has_only_pcs && !vrms_exam_is(settings->dry_run, "crm"));
+	bool is_pcs = vrms_value_is(settings->dry_run, "pcs") ||
+		      (has_only_pcs && !vrms_value_is(settings->dry_run, "crm"));
 	const char *why = "";
 
 	VRMS_EACH (step, setup->steps) {
@@ -325,7 +325,7 @@ static void find_left(struct vrms_setup *setup)
 		const json_t *pulse =
 		    rc < 0 ? NULL : json_object_get(json_object_get(answers, node->name), "answer");
 		bool is_left =
-		    setup->is_trial
+		    setup->observe_only
 			? !vrms_field_true(pulse, "trial")
 			: pulse != NULL ||
 			      vrms_setup_has_word(vrms_cib_property(cib, VRMS_SETUP_HOSTS),
@@ -351,7 +351,7 @@ static void print_left(const struct vrms_setup *setup, const char *command, cons
 static int propose(struct vrms_setup *setup, const struct settings *settings)
 {
 	print_steps(setup, settings);
-	if (is_rehearsal(settings)) {
+	if (is_dry_run(settings)) {
 		return settings->write == NULL
 			   ? 0
 			   : vrms_file_write(settings->write, setup->after, strlen(setup->after),
@@ -367,7 +367,7 @@ static int propose(struct vrms_setup *setup, const struct settings *settings)
 
 static int undo(struct vrms_setup *setup, const struct settings *settings)
 {
-	int rc = setup->facts.cib != NULL ? vrms_setup_draft_undo(setup) : 0;
+	int rc = setup->facts.cib != NULL ? vrms_setup_plan_cluster_undo(setup) : 0;
 
 	if (setup->facts.cib == NULL) {
 		vrms_setup_note(setup, "Pacemaker does not answer: the cluster's part stays.");
@@ -376,7 +376,7 @@ static int undo(struct vrms_setup *setup, const struct settings *settings)
 				VRMS_SETUP_TEXT(setup, "The journals and the beat area %s stay.",
 						setup->beats));
 	}
-	rc = rc ?: vrms_setup_draft_host_undo(setup);
+	rc = rc ?: vrms_setup_plan_host_undo(setup);
 	rc = rc ?: propose(setup, settings);
 	if (rc <= 0) {
 		return rc;
@@ -391,18 +391,18 @@ static int undo(struct vrms_setup *setup, const struct settings *settings)
 
 static int observe(struct vrms_setup *setup, const struct settings *settings)
 {
-	if (vrms_exam_find_type(&setup->pool, VRMS_DEVICES_VERDICT) >= 0 ||
+	if (vrms_check_find_type(&setup->ctx, VRMS_DEVICES_VERDICT) >= 0 ||
 	    vrms_cib_property(setup->facts.cib, VRMS_SETUP_HOSTS) != NULL) {
 		return vrms_error_set(setup->error, -EEXIST,
 				      "this cluster relies on vrmsd already: a trial needs \"vrms "
 				      "setup --undo\" or \"vrms leave fencing\" first");
 	}
-	int rc = vrms_setup_draft_host(setup, NULL) ?: propose(setup, settings);
+	int rc = vrms_setup_plan_host(setup, NULL) ?: propose(setup, settings);
 
 	if (rc <= 0) {
 		return rc;
 	}
-	rc = vrms_setup_make_host(setup);
+	rc = vrms_setup_apply_host(setup);
 	if (rc == 0) {
 		find_left(setup);
 		print_left(setup, "vrms setup --observe",
@@ -415,10 +415,10 @@ static int observe(struct vrms_setup *setup, const struct settings *settings)
 static int protect(struct vrms_setup *setup, const struct settings *settings)
 {
 	bool makes_area = false;
-	int rc = draft_beats(setup, settings, &makes_area);
+	int rc = plan_beats(setup, settings, &makes_area);
 
-	rc = rc < 0 || settings->from != NULL ? rc : vrms_setup_draft_host(setup, settings->tuning);
-	rc = rc ?: vrms_setup_draft(setup);
+	rc = rc < 0 || settings->from != NULL ? rc : vrms_setup_plan_host(setup, settings->tuning);
+	rc = rc ?: vrms_setup_plan_cluster(setup);
 	int status = note_errors(setup) > 0 ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 
 	rc = rc ?: propose(setup, settings);
@@ -428,9 +428,9 @@ static int protect(struct vrms_setup *setup, const struct settings *settings)
 	rc = makes_area
 		 ? vrms_beat_area_init(setup->beats, cluster_name(setup), false, setup->error)
 		 : 0;
-	rc = rc ?: vrms_setup_make_host(setup);
+	rc = rc ?: vrms_setup_apply_host(setup);
 	rc = rc ?: vrms_setup_commit(setup);
-	if (rc == 0 && setup->observes && setup->beats != NULL && settings->tuning == NULL &&
+	if (rc == 0 && setup->tuning_observes && setup->beats != NULL && settings->tuning == NULL &&
 	    json_array_size(setup->left) == 0) {
 		rc = offer_tuning(setup, settings);
 	}
@@ -471,7 +471,7 @@ static int run_setup(const struct vrms_call *call, struct vrms_error *error)
 	const struct settings *settings = call->settings;
 	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.error = error,
 								 .overcommit = settings->overcommit,
-								 .is_trial = settings->observe};
+								 .observe_only = settings->observe};
 	const char *misuse = find_misuse(settings);
 
 	if (misuse != NULL) {

@@ -42,11 +42,10 @@ const char *vrms_setup_conf_set(struct vrms_setup *setup, const char *text, cons
 	char quoted[2 * PATH_MAX];
 
 	for (const char *line; (line = next_line(setup, &text)) != NULL;) {
-		bool is_meant = vrms_setup_has_word(names_in(setup, line), name);
+		bool matches = vrms_setup_has_word(names_in(setup, line), name);
 
-		if (!is_meant || strstr(line, NEW) == NULL) {
-			after =
-			    VRMS_SETUP_TEXT(setup, "%s%s%s\n", after, is_meant ? OLD : "", line);
+		if (!matches || strstr(line, NEW) == NULL) {
+			after = VRMS_SETUP_TEXT(setup, "%s%s%s\n", after, matches ? OLD : "", line);
 		}
 	}
 	return value == NULL ? after

@@ -19,7 +19,7 @@
 
 #define RECORD VRMS_STATEDIR "/setup.json"
 
-enum { FILE_BYTES_MAX = 65536, COMMAND_MS = 120000, AWAIT_MS = 60000, LOOK_MS = 200 };
+enum { FILE_BYTES_MAX = 65536, COMMAND_MS = 120000, AWAIT_MS = 60000, POLL_MS = 200 };
 
 /* Source: sd_booted(3). */
 static bool has_systemd(void)
@@ -57,15 +57,15 @@ static bool is_daemon(struct vrms_setup *setup, int pid, const char *path)
 
 static int find_daemon(struct vrms_setup *setup)
 {
-	json_auto_t *told = NULL;
-	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &told, setup->error);
+	json_auto_t *reply = NULL;
+	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &reply, setup->error);
 
 	setup->conf_path = VRMS_SETTINGS_PATH;
 	if (rc < 0 && rc != -EREMOTEIO) {
 		return rc == -ECONNREFUSED ? 0 : rc;
 	}
-	setup->daemon = (int)vrms_field_int(told, "pid");
-	setup->conf_path = VRMS_SETUP_TEXT(setup, "%s", vrms_field_text(told, "path"));
+	setup->daemon = (int)vrms_field_int(reply, "pid");
+	setup->conf_path = VRMS_SETUP_TEXT(setup, "%s", vrms_field_text(reply, "path"));
 	return is_daemon(setup, setup->daemon, setup->conf_path)
 		   ? 0
 		   : vrms_error_set(setup->error, -EPROTO,
@@ -107,7 +107,7 @@ static void add_command(struct vrms_setup *setup, const char *why, const char *l
 			       json_pack("{s:b, s:s*}", "run", 1, "undo", undo));
 }
 
-static void set(struct vrms_setup *setup, const char *name, const char *value)
+static void set_option(struct vrms_setup *setup, const char *name, const char *value)
 {
 	setup->conf_after = vrms_setup_conf_set(setup, setup->conf_after, name, value);
 	vrms_setup_step(setup,
@@ -119,15 +119,15 @@ static int note_priority(void *is_realtime, const char *section, const char *key
 			 struct vrms_error *error)
 {
 	(void)error;
-	if (strcmp(section, "system") == 0 && vrms_exam_is(key, "sched_rr")) {
-		*(bool *)is_realtime = vrms_exam_is(value, "yes");
+	if (strcmp(section, "system") == 0 && vrms_value_is(key, "sched_rr")) {
+		*(bool *)is_realtime = vrms_value_is(value, "yes");
 	}
 	return 0;
 }
 
-static void draft_conf(struct vrms_setup *setup, struct vrms_settings *now, const char *tuning)
+static void plan_conf(struct vrms_setup *setup, struct vrms_settings *now, const char *tuning)
 {
-	bool is_realtime = true, was_trial = now->trial;
+	bool is_realtime = true, was_observe_only = now->trial;
 
 	now->trial = false;
 	const char *word = vrms_settings_tuning_word(vrms_settings_tuning(now));
@@ -138,20 +138,20 @@ static void draft_conf(struct vrms_setup *setup, struct vrms_settings *now, cons
 		tuning = "observe";
 	}
 	if (tuning != NULL && strcmp(tuning, word) != 0) {
-		set(setup, "tuning", tuning);
+		set_option(setup, "tuning", tuning);
 	}
-	setup->observes = strcmp(tuning ?: word, "observe") == 0;
-	if (was_trial != setup->is_trial) {
-		set(setup, "trial", setup->is_trial ? "yes" : NULL);
+	setup->tuning_observes = strcmp(tuning ?: word, "observe") == 0;
+	if (was_observe_only != setup->observe_only) {
+		set_option(setup, "trial", setup->observe_only ? "yes" : NULL);
 	}
-	if (!setup->is_trial && setup->beats != NULL &&
+	if (!setup->observe_only && setup->beats != NULL &&
 	    strcmp(now->beat_device ?: "", setup->beats) != 0) {
-		set(setup, "beat_device", setup->beats);
+		set_option(setup, "beat_device", setup->beats);
 	}
 	/* vrmsd has to measure the delays that corosync gets. */
 	if (vrms_corosync_file_read(VRMS_COROSYNC_FILE, note_priority, &is_realtime, NULL) == 0 &&
 	    !is_realtime && now->realtime) {
-		set(setup, "realtime", "no");
+		set_option(setup, "realtime", "no");
 	}
 }
 
@@ -166,10 +166,10 @@ static void add_signal(struct vrms_setup *setup, const char *why, const char *ve
 		    NULL);
 }
 
-static void draft_daemon(struct vrms_setup *setup)
+static void plan_daemon(struct vrms_setup *setup)
 {
 	const char *why =
-	    setup->is_trial
+	    setup->observe_only
 		? "vrmsd only watches, and keeps a journal for \"vrms report\"."
 		: "vrmsd watches the VMs, writes the beats and answers the other hosts.";
 
@@ -190,7 +190,7 @@ static void draft_daemon(struct vrms_setup *setup)
 	}
 }
 
-static void draft_fixes(struct vrms_setup *setup)
+static void plan_fixes(struct vrms_setup *setup)
 {
 	VRMS_EACH (finding, setup->findings) {
 		if (vrms_field_is(finding, "host", setup->host) && vrms_doctor_can_fix(finding) &&
@@ -206,7 +206,7 @@ static void draft_fixes(struct vrms_setup *setup)
 	}
 }
 
-int vrms_setup_draft_host(struct vrms_setup *setup, const char *tuning)
+int vrms_setup_plan_host(struct vrms_setup *setup, const char *tuning)
 {
 	struct vrms_settings now VRMS_CLEANUP(vrms_settings_done) = {0};
 
@@ -219,15 +219,15 @@ int vrms_setup_draft_host(struct vrms_setup *setup, const char *tuning)
 	if (rc < 0) {
 		return rc;
 	}
-	draft_conf(setup, &now, tuning);
-	draft_daemon(setup);
-	if (!setup->is_trial) {
-		draft_fixes(setup);
+	plan_conf(setup, &now, tuning);
+	plan_daemon(setup);
+	if (!setup->observe_only) {
+		plan_fixes(setup);
 	}
 	return 0;
 }
 
-int vrms_setup_draft_host_undo(struct vrms_setup *setup)
+int vrms_setup_plan_host_undo(struct vrms_setup *setup)
 {
 	const char *why = VRMS_SETUP_TEXT(setup, "On %s:", setup->host);
 
@@ -288,7 +288,7 @@ static int save_conf(struct vrms_setup *setup)
 }
 
 /* NULL when vrmsd is as the steps have ordered it. */
-static const char *find_lack(struct vrms_setup *setup, bool runs)
+static const char *find_problem(struct vrms_setup *setup, bool runs)
 {
 	json_auto_t *status = NULL, *settings = NULL;
 	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &settings, NULL);
@@ -300,31 +300,31 @@ static const char *find_lack(struct vrms_setup *setup, bool runs)
 	const json_t *beats = json_object_get(status, "beats");
 
 	return rc < 0 ? "does not answer"
-	       : vrms_field_true(settings, "trial") != setup->is_trial
+	       : vrms_field_true(settings, "trial") != setup->observe_only
 		   ? "has not taken its new settings"
 	       : !vrms_field_true(status, "attached") ? "does not reach corosync"
-	       : !setup->is_trial && setup->beats != NULL && !vrms_field_true(beats, "open")
+	       : !setup->observe_only && setup->beats != NULL && !vrms_field_true(beats, "open")
 		   ? VRMS_SETUP_TEXT(setup, "writes no beats (%s)", vrms_field_text(beats, "text"))
 		   : NULL;
 }
 
-static int await_daemon(struct vrms_setup *setup, bool runs)
+static int wait_for_daemon(struct vrms_setup *setup, bool runs)
 {
 	const struct vrms_clock *clock = vrms_clock_system();
 	int64_t until_ms = vrms_clock_now_ms(clock) + AWAIT_MS;
 
-	for (const char *lack; (lack = find_lack(setup, runs)) != NULL;
-	     vrms_clock_sleep_ms(clock, LOOK_MS)) {
+	for (const char *problem; (problem = find_problem(setup, runs)) != NULL;
+	     vrms_clock_sleep_ms(clock, POLL_MS)) {
 		if (vrms_clock_now_ms(clock) > until_ms) {
 			return vrms_error_set(setup->error, -ETIMEDOUT, "vrmsd %s: see its log",
-					      lack);
+					      problem);
 		}
 	}
 	return 0;
 }
 
 /* The record is written first, so that a run that is cut off can be taken back. */
-int vrms_setup_make_host(struct vrms_setup *setup)
+int vrms_setup_apply_host(struct vrms_setup *setup)
 {
 	if (setup->record == NULL) {
 		setup->record = json_pack("{s:[], s:b, s:b}", "undo", "started", setup->daemon == 0,
@@ -342,7 +342,7 @@ int vrms_setup_make_host(struct vrms_setup *setup)
 			rc = shell(vrms_field_text(step, "crm"), setup->error);
 		}
 	}
-	return rc ?: await_daemon(setup, true);
+	return rc ?: wait_for_daemon(setup, true);
 }
 
 int vrms_setup_undo_host(struct vrms_setup *setup)
@@ -359,7 +359,7 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 		}
 	}
 	if (rc == 0 && vrms_field_true(setup->record, "started")) {
-		rc = await_daemon(setup, false);
+		rc = wait_for_daemon(setup, false);
 	}
 	rc = rc ?: remove_file(RECORD, setup->error);
 	return rc == 0 && failed > 0 ? vrms_error_set(setup->error, -EIO, "all else was taken back")
@@ -368,7 +368,7 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 
 int vrms_setup_forget_host(struct vrms_error *error)
 {
-	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.pool.texts = json_array(),
+	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.ctx.texts = json_array(),
 								 .error = error};
 	int rc = vrms_setup_open_host(&setup);
 

@@ -50,7 +50,7 @@ static int ask_scheduler(const struct vrms_cib_edit *edit, const char *cib,
 			 struct vrms_error *error)
 {
 	json_auto_t *actions = NULL;
-	int rc = vrms_leave_foresee(edit, cib, &actions, error);
+	int rc = vrms_leave_simulate(edit, cib, &actions, error);
 
 	VRMS_EACH (action, actions) {
 		if (!vrms_field_is(action, "action", "migrate")) {
@@ -69,15 +69,15 @@ static int try_step(const struct step *step, bool dry_run, char **cib, struct vr
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
-	FILE *said = open_memstream(&text, &size);
+	FILE *out = open_memstream(&text, &size);
 
-	if (said == NULL) {
+	if (out == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	int rc = vrms_cib_edit_open(&edit, *cib, error);
 
-	rc = rc < 0 ? rc : step->change(&edit, said, error);
-	fclose(said);
+	rc = rc < 0 ? rc : step->change(&edit, out, error);
+	fclose(out);
 	rc = rc < 0 ? rc : vrms_cib_edit_text(&edit, &after, error);
 	if (rc < 0 || after == NULL) {
 		return rc;
@@ -97,7 +97,7 @@ static bool is_paused(const char *cib)
 	return cib != NULL && strstr(cib, "id=\"" VRMS_LEAVE_PAUSE_ID "\"") != NULL;
 }
 
-static int fetch_at_rest(char **cib, struct vrms_error *error)
+static int fetch_when_idle(char **cib, struct vrms_error *error)
 {
 	char *fresh = NULL;
 	int rc = run_program(WORDS("crm_resource", "--wait", "--timeout", "10min"), error);
@@ -117,7 +117,7 @@ static int take_step(const struct step *step, char **cib, struct vrms_error *err
 		     : 0;
 
 	for (int attempt = 0; rc == 0 && attempt < ATTEMPTS; attempt++) {
-		rc = fetch_at_rest(cib, error);
+		rc = fetch_when_idle(cib, error);
 		rc = rc < 0 ? rc : try_step(step, false, cib, error);
 		/* --refresh returns before all hosts have probed. */
 		if ((rc != -ESTALE && !(rc == -EBUSY && step->probes_first)) ||
@@ -157,13 +157,13 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 		return vrms_error_wrap(
 		    error, rc, "the cluster stays in maintenance-mode until this command succeeds");
 	}
-	rc = rc < 0 || dry_run ? rc : fetch_at_rest(&cib, error);
+	rc = rc < 0 || dry_run ? rc : fetch_when_idle(&cib, error);
 	rc = rc < 0 ? rc : vrms_cib_edit_open(&edit, cib, error);
 	if (rc < 0) {
 		return rc;
 	}
 	vrms_error_clear(error);
-	if (is_whole && vrms_leave_tell_rest(&edit, stdout) > 0) {
+	if (is_whole && vrms_leave_list_remaining(&edit, stdout) > 0) {
 		return VRMS_EXIT_NOT_SO;
 	}
 	if (!dry_run) {
@@ -175,7 +175,7 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 /* ---- this host */
 
 /* False: it has failed, which was said. */
-static bool run_aloud(const char *const *argv, bool dry_run)
+static bool print_and_run(const char *const *argv, bool dry_run)
 {
 	struct vrms_error why = {""};
 
@@ -196,7 +196,7 @@ static bool switch_off(const char *unit, bool dry_run)
 	/* Source: sd_booted(3). */
 	return access("/run/systemd/system", F_OK) < 0 ||
 	       run_program(WORDS("systemctl", "cat", unit), &none) < 0 ||
-	       run_aloud(WORDS("systemctl", "disable", "--now", unit), dry_run);
+	       print_and_run(WORDS("systemctl", "disable", "--now", unit), dry_run);
 }
 
 /* A vrmsd that systemd has not started at least gives the token back. */
@@ -234,7 +234,8 @@ static bool release_bitmaps(bool dry_run)
 	}
 	for (char *rest, *vm = strtok_r(list.output, "\n", &rest); vm != NULL;
 	     vm = strtok_r(NULL, "\n", &rest)) {
-		is_done = run_aloud(WORDS("vrms-backup", "release", "--", vm), dry_run) && is_done;
+		is_done =
+		    print_and_run(WORDS("vrms-backup", "release", "--", vm), dry_run) && is_done;
 	}
 	return is_done;
 }

@@ -52,8 +52,8 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 	edit->changed = true;
 }
 
-int vrms_leave_foresee(const struct vrms_cib_edit *edit, const char *cib, json_t **ret_actions,
-		       struct vrms_error *error)
+int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib, json_t **ret_actions,
+			struct vrms_error *error)
 {
 	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
@@ -149,16 +149,16 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 	xmlFree(id);
 }
 
-static void drop_type(struct vrms_cib_edit *edit, const char *type, FILE *said)
+static void drop_type(struct vrms_cib_edit *edit, const char *type, FILE *out)
 {
 	for (xmlNode *at; (at = next_of_type(edit, NULL, type)) != NULL;) {
-		fprintf(said, "remove %s (%s) and all references to it\n", vrms_xml_get(at, "id"),
+		fprintf(out, "remove %s (%s) and all references to it\n", vrms_xml_get(at, "id"),
 			type);
 		vrms_leave_drop(edit, at);
 	}
 }
 
-void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *said)
+void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *out)
 {
 	xmlNode *topology = vrms_cib_child(edit->configuration, "fencing-topology");
 	int count = vrms_cib_edit_remove(topology, VRMS_SETUP_SPARE);
@@ -180,22 +180,22 @@ void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *said)
 		}
 	}
 	if (count > 0) {
-		fputs("remove the fencing levels that vrms setup has added\n", said);
+		fputs("remove the fencing levels that vrms setup has added\n", out);
 		edit->changed = true;
 	}
 }
 
-int vrms_leave_verdicts(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+int vrms_leave_verdicts(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
 	(void)error;
-	drop_type(edit, "fence_vrms_verdict", said);
-	vrms_leave_levels(edit, said);
+	drop_type(edit, "fence_vrms_verdict", out);
+	vrms_leave_levels(edit, out);
 	return 0;
 }
 
 /* ---- placement */
 
-static int clear_plan(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+static int clear_plan(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
 	const struct vrms_cib_write_config config = {.clear = true, .keep_sticky = true};
 	struct vrms_cib_edit cleared VRMS_CLEANUP(vrms_cib_edit_done) = {0};
@@ -221,11 +221,11 @@ static int clear_plan(struct vrms_cib_edit *edit, FILE *said, struct vrms_error 
 	xmlFreeNode(xmlReplaceNode(edit->configuration, copy));
 	edit->configuration = copy;
 	edit->changed = true;
-	fputs("remove the fail-over lists\n", said);
+	fputs("remove the fail-over lists\n", out);
 	return 0;
 }
 
-static void drop_attributes(struct vrms_cib_edit *edit, FILE *said)
+static void drop_attributes(struct vrms_cib_edit *edit, FILE *out)
 {
 	for (const xmlNode *at = edit->configuration, *next; at != NULL; at = next) {
 		const char *name = vrms_xml_get(at, "name") ?: "";
@@ -233,42 +233,42 @@ static void drop_attributes(struct vrms_cib_edit *edit, FILE *said)
 		next = vrms_xml_walk(edit->configuration, at);
 		if (vrms_xml_is_named(at, "nvpair") && at->children == NULL &&
 		    (strstr(name, "vrms-") == name || strstr(name, "#health-vrms-") == name)) {
-			fprintf(said, "remove the attribute %s\n", vrms_xml_get(at, "id"));
+			fprintf(out, "remove the attribute %s\n", vrms_xml_get(at, "id"));
 			drop(edit, (xmlNode *)at);
 		}
 	}
 }
 
-int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
-	int rc = clear_plan(edit, said, error);
+	int rc = clear_plan(edit, out, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "constraints"),
 				 VRMS_CIB_MOVE_PREFIX) > 0) {
-		fputs("remove the constraints of unfinished moves\n", said);
+		fputs("remove the constraints of unfinished moves\n", out);
 		edit->changed = true;
 	}
 	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"), "vrms-doctor") >
 	    0) {
-		fputs("remove the doctor's mutes\n", said);
+		fputs("remove the doctor's mutes\n", out);
 		edit->changed = true;
 	}
 	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"),
 				 VRMS_SETUP_RECORD) > 0) {
-		fputs("remove the record of vrms setup\n", said);
+		fputs("remove the record of vrms setup\n", out);
 		edit->changed = true;
 	}
-	drop_type(edit, "NodeHealth", said); /* its stop takes the hosts' colours back */
-	drop_attributes(edit, said);
+	drop_type(edit, "NodeHealth", out); /* its stop takes the hosts' colours back */
+	drop_attributes(edit, out);
 	return 0;
 }
 
 /* ---- the VMs' agent */
 
-int vrms_leave_pause(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+int vrms_leave_pause(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
 	if (next_of_type(edit, NULL, "VirtualMachine") == NULL ||
 	    is_true(vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID))) {
@@ -290,18 +290,18 @@ int vrms_leave_pause(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *
 	vrms_cib_edit_set(pair, "name", "maintenance-mode");
 	vrms_cib_edit_set(pair, "value", "true");
 	edit->changed = true;
-	fputs("begin maintenance-mode\n", said);
+	fputs("begin maintenance-mode\n", out);
 	return 0;
 }
 
-int vrms_leave_resume(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+int vrms_leave_resume(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
 	xmlNode *pair = vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID);
 
 	(void)error;
 	if (pair != NULL) {
 		drop(edit, pair);
-		fputs("end maintenance-mode\n", said);
+		fputs("end maintenance-mode\n", out);
 	}
 	return 0;
 }
@@ -353,7 +353,7 @@ static xmlNode *find_param(xmlNode *resource, const char *name)
 
 /* template: the resource's, or NULL. */
 static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlNode *template,
-			     FILE *said)
+			     FILE *out)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(own_params); i++) {
 		xmlNode *pair = find_param(resource, own_params[i].name);
@@ -371,7 +371,7 @@ static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlN
 		if (is_kept && options != NULL) {
 			add_options(options, own_params[i].options);
 		} else if (pair != NULL) {
-			fprintf(said, "%s: drop %s, which VirtualDomain lacks\n",
+			fprintf(out, "%s: drop %s, which VirtualDomain lacks\n",
 				vrms_xml_get(resource, "id"), own_params[i].name);
 		}
 		if (pair != NULL) {
@@ -380,7 +380,7 @@ static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlN
 	}
 }
 
-int vrms_leave_agents(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error)
+int vrms_leave_agents(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
 	for (xmlNode *at = NULL; (at = next_of_type(edit, at, "VirtualMachine")) != NULL;) {
 		const char *id = vrms_xml_get(at, "id");
@@ -388,22 +388,22 @@ int vrms_leave_agents(struct vrms_cib_edit *edit, FILE *said, struct vrms_error 
 		if (!is_true(vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID))) {
 			return vrms_error_set(error, -EBUSY, "somebody has ended maintenance-mode");
 		}
-		fprintf(said, "%s: change to ocf:heartbeat:VirtualDomain\n", id);
+		fprintf(out, "%s: change to ocf:heartbeat:VirtualDomain\n", id);
 		vrms_cib_edit_set(at, "provider", "heartbeat");
 		vrms_cib_edit_set(at, "type", "VirtualDomain");
-		for (xmlNode *heir = NULL;
-		     (heir = next_with(edit, heir, "template", id)) != NULL;) {
+		for (xmlNode *derived = NULL;
+		     (derived = next_with(edit, derived, "template", id)) != NULL;) {
 			/* Twice: migrate_options that the first pass makes hide the template's. */
-			translate_params(edit, heir, at, said);
-			translate_params(edit, heir, at, said);
+			translate_params(edit, derived, at, out);
+			translate_params(edit, derived, at, out);
 		}
-		translate_params(edit, at, NULL, said);
+		translate_params(edit, at, NULL, out);
 		edit->changed = true;
 	}
 	return 0;
 }
 
-int vrms_leave_tell_rest(const struct vrms_cib_edit *edit, FILE *said)
+int vrms_leave_list_remaining(const struct vrms_cib_edit *edit, FILE *out)
 {
 	static const struct {
 		const char *type, *instead;
@@ -418,7 +418,7 @@ int vrms_leave_tell_rest(const struct vrms_cib_edit *edit, FILE *said)
 	for (size_t i = 0; i < VRMS_COUNT_OF(rest); i++) {
 		for (xmlNode *at = NULL; (at = next_of_type(edit, at, rest[i].type)) != NULL;
 		     count++) {
-			fprintf(said, "left to you: replace %s (%s) by %s; see vrms-leave(8)\n",
+			fprintf(out, "left to you: replace %s (%s) by %s; see vrms-leave(8)\n",
 				vrms_xml_get(at, "id"), rest[i].type, rest[i].instead);
 		}
 	}

@@ -14,7 +14,7 @@
 #define VRMS_LEAVE_PAUSE_ID "vrms-leave-maintenance"
 
 /* Returns 0 or a negative errno; edit->changed stays false when there is nothing to do. */
-typedef int vrms_leave_change(struct vrms_cib_edit *edit, FILE *said, struct vrms_error *error);
+typedef int vrms_leave_change(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error);
 
 /* Devices of fence_vrms_verdict go, out of all fencing levels and constraints, too. */
 vrms_leave_change vrms_leave_verdicts;
@@ -32,19 +32,19 @@ vrms_leave_change vrms_leave_agents;
 vrms_leave_change vrms_leave_resume;
 
 /* Names the resources that only the admin can replace; returns how many there are. */
-int vrms_leave_tell_rest(const struct vrms_cib_edit *edit, FILE *said);
+int vrms_leave_list_remaining(const struct vrms_cib_edit *edit, FILE *out);
 
 /* Takes an element out, with what it leaves empty, and with all that refers to it. */
 void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element);
 
 /* The levels of "vrms setup" go, once they have lost their second opinions.  They stay beside a
  * level that the admin has added: a host with levels is fenced by no other device. */
-void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *said);
+void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *out);
 
 /* What Pacemaker's scheduler would do next, by `cib`, to the resources that `edit` has, fence
  * devices apart: [{action: "stop", text: "stop web"}].  Errors: cli/planning/scheduler.h. */
-VRMS_MUST_CHECK int vrms_leave_foresee(const struct vrms_cib_edit *edit, const char *cib,
-				       json_t **ret_actions, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib,
+					json_t **ret_actions, struct vrms_error *error);
 
 /* The element of the configuration with that id, or NULL. */
 xmlNode *vrms_leave_find(const struct vrms_cib_edit *edit, const char *id);

@@ -17,164 +17,166 @@
 
 enum { GRACE_MS_MAX = 600000 };
 
-static xmlNode *topology_of(struct vrms_pen *pen)
+static xmlNode *topology_of(struct vrms_editor *editor)
 {
-	return vrms_cib_edit_section(&pen->edit, "fencing-topology", NULL);
+	return vrms_cib_edit_section(&editor->edit, "fencing-topology", NULL);
 }
 
 static bool is_verdict(const struct vrms_cib *cib, int resource)
 {
 	return resource >= 0 &&
-	       vrms_exam_is(vrms_cib_resource(cib, resource)->type, VRMS_DEVICES_VERDICT);
+	       vrms_value_is(vrms_cib_resource(cib, resource)->type, VRMS_DEVICES_VERDICT);
 }
 
-static const char *seconds(struct vrms_pen *pen, int64_t ms)
+static const char *seconds(struct vrms_editor *editor, int64_t ms)
 {
-	return VRMS_PEN_TEXT(pen, "%" PRId64 "s", (ms + 999) / 1000);
+	return VRMS_EDITOR_TEXT(editor, "%" PRId64 "s", (ms + 999) / 1000);
 }
 
-static int64_t ring_number(const struct vrms_pen *pen, const char *key, int64_t fallback)
+static int64_t ring_number(const struct vrms_editor *editor, const char *key, int64_t fallback)
 {
-	return vrms_exam_number(vrms_field_text(pen->setup->pool.ring, key), fallback);
+	return vrms_value_number(vrms_field_text(editor->setup->ctx.ring, key), fallback);
 }
 
 /* What the configured token takes to notice a loss.  Source: corosync.conf(5). */
-static int64_t grace_ms_of(const struct vrms_pen *pen)
+static int64_t grace_ms_of(const struct vrms_editor *editor)
 {
-	int64_t hosts = (int64_t)json_array_size(json_object_get(pen->setup->pool.ring, "nodes"));
-	int64_t token_ms = ring_number(pen, "totem.token", 3000) +
-			   ring_number(pen, "totem.token_coefficient", 650) * MAX(hosts - 2, 0);
+	int64_t hosts = (int64_t)json_array_size(json_object_get(editor->setup->ctx.ring, "nodes"));
+	int64_t token_ms = ring_number(editor, "totem.token", 3000) +
+			   ring_number(editor, "totem.token_coefficient", 650) * MAX(hosts - 2, 0);
 
-	return MIN(token_ms + ring_number(pen, "totem.consensus", token_ms * 12 / 10),
+	return MIN(token_ms + ring_number(editor, "totem.consensus", token_ms * 12 / 10),
 		   GRACE_MS_MAX);
 }
 
-static int check(struct vrms_pen *pen)
+static int check_preconditions(struct vrms_editor *editor)
 {
-	const char *why = !vrms_devices_are_on(pen->cib) ? "stonith-enabled is false"
-			  : vrms_devices_has_watchdog(pen->cib)
+	const char *why = !vrms_devices_are_on(editor->cib) ? "stonith-enabled is false"
+			  : vrms_devices_has_watchdog(editor->cib)
 			      ? "a watchdog fences; see vrms_failures(7)"
-			  : pen->setup->pool.ring == NULL ? "corosync.conf cannot be read"
-			  : pen->setup->beats == NULL     ? "name a shared device with --beats"
-							  : NULL;
+			  : editor->setup->ctx.ring == NULL ? "corosync.conf cannot be read"
+			  : editor->setup->beats == NULL    ? "name a shared device with --beats"
+							    : NULL;
 
 	/* Such a cluster may fail over only because it ignores the quorum. */
-	if (vrms_exam_is(vrms_cib_property(pen->cib, "no-quorum-policy"), "ignore")) {
+	if (vrms_value_is(vrms_cib_property(editor->cib, "no-quorum-policy"), "ignore")) {
 		why = "no-quorum-policy is ignore; mend the quorum first";
 	}
-	for (int node = 0; why == NULL && node < vrms_cib_node_count(pen->cib); node++) {
-		const struct vrms_cib_node *host = vrms_cib_node(pen->cib, node);
-		struct vrms_devices devices = vrms_devices_of(pen->cib, node);
+	for (int node = 0; why == NULL && node < vrms_cib_node_count(editor->cib); node++) {
+		const struct vrms_cib_node *host = vrms_cib_node(editor->cib, node);
+		struct vrms_devices devices = vrms_devices_of(editor->cib, node);
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER && devices.count == 0) {
-			why = VRMS_PEN_TEXT(
-			    pen,
+			why = VRMS_EDITOR_TEXT(
+			    editor,
 			    "no device can fence %s; add a power device, or fence_vrms_scsi for "
 			    "iSCSI and multipath LUNs: vrms_storage(7)",
 			    host->name);
 		}
 		for (int i = 0; i < devices.count; i++) {
 			const struct vrms_cib_resource *device =
-			    vrms_cib_resource(pen->cib, devices.rows[i]);
+			    vrms_cib_resource(editor->cib, devices.rows[i]);
 
-			if (vrms_cib_resource(pen->cib, device->top)->kind == VRMS_CIB_CLONE) {
-				why = VRMS_PEN_TEXT(pen, "%s is cloned; see vrms_failures(7)",
-						    device->id);
+			if (vrms_cib_resource(editor->cib, device->top)->kind == VRMS_CIB_CLONE) {
+				why = VRMS_EDITOR_TEXT(editor, "%s is cloned; see vrms_failures(7)",
+						       device->id);
 			}
 		}
 	}
-	return why == NULL ? 0 : vrms_error_set(pen->setup->error, -ENOTSUP, "%s", why);
+	return why == NULL ? 0 : vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
 }
 
 /* ---- levels */
 
 /* Without levels Pacemaker tries one device after the other; so do these.  fence_kdump, which only
  * listens, is of use only before the others. */
-static void add_levels_of(struct vrms_pen *pen, int node)
+static void add_levels_of(struct vrms_editor *editor, int node)
 {
-	const char *host = vrms_cib_node(pen->cib, node)->name;
-	struct vrms_devices devices = vrms_devices_of(pen->cib, node);
+	const char *host = vrms_cib_node(editor->cib, node)->name;
+	struct vrms_devices devices = vrms_devices_of(editor->cib, node);
 	int index = 0;
 
 	for (int i = 0; i < 2 * devices.count; i++) {
 		const struct vrms_cib_resource *device =
-		    vrms_cib_resource(pen->cib, devices.rows[i % devices.count]);
+		    vrms_cib_resource(editor->cib, devices.rows[i % devices.count]);
 
-		if (vrms_exam_is(device->type, "fence_kdump") != (i < devices.count)) {
+		if (vrms_value_is(device->type, "fence_kdump") != (i < devices.count)) {
 			continue;
 		}
-		xmlNode *level =
-		    vrms_pen_add(pen, topology_of(pen), LEVEL,
-				 VRMS_PEN_TEXT(pen, VRMS_SETUP_LEVEL "%s-%d", host, ++index));
+		xmlNode *level = vrms_editor_add(editor, topology_of(editor), LEVEL,
+						 VRMS_EDITOR_TEXT(editor, VRMS_SETUP_LEVEL "%s-%d",
+								  host, ++index));
 
 		vrms_cib_edit_set(level, "target", host);
-		vrms_cib_edit_set(level, "index", VRMS_PEN_TEXT(pen, "%d", index));
+		vrms_cib_edit_set(level, "index", VRMS_EDITOR_TEXT(editor, "%d", index));
 		vrms_cib_edit_set(level, "devices", device->id);
 	}
 }
 
-static int add_levels(struct vrms_pen *pen)
+static int add_levels(struct vrms_editor *editor)
 {
-	for (int node = 0; node < vrms_cib_node_count(pen->cib); node++) {
-		const struct vrms_cib_node *host = vrms_cib_node(pen->cib, node);
+	for (int node = 0; node < vrms_cib_node_count(editor->cib); node++) {
+		const struct vrms_cib_node *host = vrms_cib_node(editor->cib, node);
 		struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER &&
-		    vrms_topology_levels(pen->cib, host->name, levels) == 0) {
-			add_levels_of(pen, node);
+		    vrms_topology_levels(editor->cib, host->name, levels) == 0) {
+			add_levels_of(editor, node);
 		}
 	}
 	return 0;
 }
 
-static bool needs_verdict(struct vrms_pen *pen, const xmlNode *level)
+static bool needs_verdict(struct vrms_editor *editor, const xmlNode *level)
 {
 	const char *devices = vrms_xml_get(level, "devices") ?: "",
 		   *target = vrms_xml_get(level, "target");
-	int first =
-	    vrms_cib_find_resource(pen->cib,
-				   VRMS_PEN_TEXT(pen, "%.*s", (int)strcspn(devices, ","), devices));
-	int node = vrms_cib_find_node(pen->cib, target);
+	int first = vrms_cib_find_resource(editor->cib,
+					   VRMS_EDITOR_TEXT(editor, "%.*s",
+							    (int)strcspn(devices, ","), devices));
+	int node = vrms_cib_find_node(editor->cib, target);
 
-	return first >= 0 && !is_verdict(pen->cib, first) &&
+	return first >= 0 && !is_verdict(editor->cib, first) &&
 	       !vrms_cib_edit_begins(level, VRMS_SETUP_SPARE) &&
 	       (target == NULL ||
-		(node >= 0 && vrms_cib_node(pen->cib, node)->kind == VRMS_CIB_NODE_MEMBER));
+		(node >= 0 && vrms_cib_node(editor->cib, node)->kind == VRMS_CIB_NODE_MEMBER));
 }
 
 /* As pcs has it. */
-static const char *target_of(struct vrms_pen *pen, const xmlNode *level)
+static const char *target_of(struct vrms_editor *editor, const xmlNode *level)
 {
 	const char *pattern = vrms_xml_get(level, "target-pattern");
 
 	return vrms_xml_get(level, "target")
-		   ?: pattern != NULL ? VRMS_PEN_TEXT(pen, "regexp%%%s", pattern)
-				      : VRMS_PEN_TEXT(pen, "attrib%%%s=%s",
-						      vrms_xml_get(level, "target-attribute") ?: "",
-						      vrms_xml_get(level, "target-value") ?: "");
+		   ?: pattern != NULL
+		      ? VRMS_EDITOR_TEXT(editor, "regexp%%%s", pattern)
+		      : VRMS_EDITOR_TEXT(editor, "attrib%%%s=%s",
+					 vrms_xml_get(level, "target-attribute") ?: "",
+					 vrms_xml_get(level, "target-value") ?: "");
 }
 
-static int64_t last_index(struct vrms_pen *pen, const char *target)
+static int64_t last_index(struct vrms_editor *editor, const char *target)
 {
 	int64_t last = 0;
 
-	for (xmlNode *at = vrms_cib_child(topology_of(pen), LEVEL); at != NULL;
+	for (xmlNode *at = vrms_cib_child(topology_of(editor), LEVEL); at != NULL;
 	     at = vrms_cib_next(at, LEVEL)) {
-		if (strcmp(target_of(pen, at), target) == 0) {
-			last = MAX(last, vrms_exam_number(vrms_xml_get(at, "index"), 0));
+		if (strcmp(target_of(editor, at), target) == 0) {
+			last = MAX(last, vrms_value_number(vrms_xml_get(at, "index"), 0));
 		}
 	}
 	return last;
 }
 
-static void add_spare(struct vrms_pen *pen, const xmlNode *level)
+static void add_spare(struct vrms_editor *editor, const xmlNode *level)
 {
 	static const char *const names[] = {"target", "target-pattern", "target-attribute",
 					    "target-value", "devices"};
-	const char *target = target_of(pen, level);
-	const char *index = VRMS_PEN_TEXT(pen, "%" PRId64, last_index(pen, target) + 1);
-	xmlNode *spare = vrms_pen_add(pen, topology_of(pen), LEVEL,
-				      VRMS_PEN_TEXT(pen, VRMS_SETUP_SPARE "%s-%s", target, index));
+	const char *target = target_of(editor, level);
+	const char *index = VRMS_EDITOR_TEXT(editor, "%" PRId64, last_index(editor, target) + 1);
+	xmlNode *spare =
+	    vrms_editor_add(editor, topology_of(editor), LEVEL,
+			    VRMS_EDITOR_TEXT(editor, VRMS_SETUP_SPARE "%s-%s", target, index));
 
 	vrms_cib_edit_set(spare, "index", index);
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
@@ -185,23 +187,23 @@ static void add_spare(struct vrms_pen *pen, const xmlNode *level)
 }
 
 /* A host that is not set up may lack the agent, and then could run no level that names it. */
-static int keep_spares(struct vrms_pen *pen)
+static int update_spares(struct vrms_editor *editor)
 {
-	bool is_last = json_array_size(pen->setup->left) == 0;
+	bool is_last = json_array_size(editor->setup->left) == 0;
 
-	if (is_last && vrms_cib_edit_remove(topology_of(pen), VRMS_SETUP_SPARE) > 0) {
-		pen->edit.changed = true;
+	if (is_last && vrms_cib_edit_remove(topology_of(editor), VRMS_SETUP_SPARE) > 0) {
+		editor->edit.changed = true;
 	}
-	for (xmlNode *at = vrms_cib_child(topology_of(pen), LEVEL); at != NULL;
+	for (xmlNode *at = vrms_cib_child(topology_of(editor), LEVEL); at != NULL;
 	     at = vrms_cib_next(at, LEVEL)) {
-		if (vrms_exam_number(vrms_xml_get(at, "index"), 0) > VRMS_TOPOLOGY_LEVELS_MAX) {
-			return vrms_error_set(pen->setup->error, -ENOTSUP,
+		if (vrms_value_number(vrms_xml_get(at, "index"), 0) > VRMS_TOPOLOGY_LEVELS_MAX) {
+			return vrms_error_set(editor->setup->error, -ENOTSUP,
 					      "%s would need more than nine fencing levels%s",
-					      target_of(pen, at),
+					      target_of(editor, at),
 					      is_last ? "" : " until all hosts are set up");
 		}
-		if (!is_last && needs_verdict(pen, at)) {
-			add_spare(pen, at);
+		if (!is_last && needs_verdict(editor, at)) {
+			add_spare(editor, at);
 		}
 	}
 	return 0;
@@ -209,162 +211,171 @@ static int keep_spares(struct vrms_pen *pen)
 
 /* ---- second opinions */
 
-static xmlNode *constrain(struct vrms_pen *pen, const char *kind, const char *id)
+static xmlNode *add_constraint(struct vrms_editor *editor, const char *kind, const char *id)
 {
-	return vrms_pen_add(pen,
-			    vrms_cib_edit_section(&pen->edit, "constraints", "fencing-topology"),
-			    kind, id);
+	return vrms_editor_add(editor,
+			       vrms_cib_edit_section(&editor->edit, "constraints",
+						     "fencing-topology"),
+			       kind, id);
 }
 
-static void tie(struct vrms_pen *pen, const char *id, const char *device)
+static void colocate(struct vrms_editor *editor, const char *id, const char *device)
 {
-	xmlNode *with = constrain(pen, "rsc_colocation", VRMS_PEN_TEXT(pen, "%s-with", id));
-	xmlNode *order = constrain(pen, "rsc_order", VRMS_PEN_TEXT(pen, "%s-after", id));
+	xmlNode *with =
+	    add_constraint(editor, "rsc_colocation", VRMS_EDITOR_TEXT(editor, "%s-with", id));
+	xmlNode *order =
+	    add_constraint(editor, "rsc_order", VRMS_EDITOR_TEXT(editor, "%s-after", id));
 
 	vrms_cib_edit_set(with, "rsc", id);
 	vrms_cib_edit_set(with, "with-rsc", device);
 	vrms_cib_edit_set(with, "score", "INFINITY");
 	vrms_cib_edit_set(order, "first", device);
 	vrms_cib_edit_set(order, "then", id);
-	vrms_setup_step(pen->setup, WHY,
-			VRMS_PEN_LINE(pen, "crm configure colocation %s inf: %s %s",
-				      vrms_xml_get(with, "id"), id, device),
-			VRMS_PEN_LINE(pen, "pcs constraint colocation add %s with %s", id, device));
-	vrms_setup_step(pen->setup, WHY,
-			VRMS_PEN_LINE(pen, "crm configure order %s Mandatory: %s %s",
-				      vrms_xml_get(order, "id"), device, id),
-			VRMS_PEN_LINE(pen, "pcs constraint order %s then %s", device, id));
+	vrms_setup_step(editor->setup, WHY,
+			VRMS_EDITOR_SHELL(editor, "crm configure colocation %s inf: %s %s",
+					  vrms_xml_get(with, "id"), id, device),
+			VRMS_EDITOR_SHELL(editor, "pcs constraint colocation add %s with %s", id,
+					  device));
+	vrms_setup_step(editor->setup, WHY,
+			VRMS_EDITOR_SHELL(editor, "crm configure order %s Mandatory: %s %s",
+					  vrms_xml_get(order, "id"), device, id),
+			VRMS_EDITOR_SHELL(editor, "pcs constraint order %s then %s", device, id));
 }
 
 /* A fencer knows only the devices that may run on its host (Pacemaker Explained, "Fence Devices").
  */
-static void allow_everywhere(struct vrms_pen *pen, const char *id)
+static void allow_everywhere(struct vrms_editor *editor, const char *id)
 {
-	const char *word = VRMS_PEN_TEXT(pen, "%s-anywhere", id);
-	xmlNode *location = constrain(pen, "rsc_location", word);
-	xmlNode *rule = vrms_pen_add(pen, location, "rule", word);
-	xmlNode *test = vrms_pen_add(pen, rule, "expression", word);
+	const char *word = VRMS_EDITOR_TEXT(editor, "%s-anywhere", id);
+	xmlNode *location = add_constraint(editor, "rsc_location", word);
+	xmlNode *rule = vrms_editor_add(editor, location, "rule", word);
+	xmlNode *test = vrms_editor_add(editor, rule, "expression", word);
 
 	vrms_cib_edit_set(location, "rsc", id);
 	vrms_cib_edit_set(rule, "score", "0");
 	vrms_cib_edit_set(test, "attribute", "#uname");
 	vrms_cib_edit_set(test, "operation", "defined");
 	vrms_setup_step(
-	    pen->setup, WHY,
-	    VRMS_PEN_LINE(pen, "crm configure location %s %s rule 0: defined '#uname'", word, id),
-	    VRMS_PEN_LINE(pen, "pcs constraint location %s rule score=0 defined '#uname'", id));
+	    editor->setup, WHY,
+	    VRMS_EDITOR_SHELL(editor, "crm configure location %s %s rule 0: defined '#uname'", word,
+			      id),
+	    VRMS_EDITOR_SHELL(editor, "pcs constraint location %s rule score=0 defined '#uname'",
+			      id));
 }
 
 /* hosts: NULL for a level by pattern or attribute, which has to fence hosts yet to come. */
-static void add_verdict(struct vrms_pen *pen, const char *id, const char *hosts,
+static void add_verdict(struct vrms_editor *editor, const char *id, const char *hosts,
 			const char *devices)
 {
 	const char *const params[][2] = {
-	    {"device", pen->setup->beats}, {"grace", seconds(pen, grace_ms_of(pen))},
-	    {"pcmk_off_retries", "1"},     {"pcmk_reboot_retries", "1"},
+	    {"device", editor->setup->beats}, {"grace", seconds(editor, grace_ms_of(editor))},
+	    {"pcmk_off_retries", "1"},        {"pcmk_reboot_retries", "1"},
 	    {"pcmk_host_list", hosts},
 	};
-	xmlNode *verdict = vrms_cib_edit_add(vrms_cib_child(pen->edit.configuration, "resources"),
-					     "primitive", id);
-	const char *words = "", *name = VRMS_PEN_LINE(pen, "%s", id);
+	xmlNode *verdict =
+	    vrms_cib_edit_add(vrms_cib_child(editor->edit.configuration, "resources"), "primitive",
+			      id);
+	const char *words = "", *name = VRMS_EDITOR_SHELL(editor, "%s", id);
 
 	vrms_cib_edit_set(verdict, "class", "stonith");
 	vrms_cib_edit_set(verdict, "type", VRMS_DEVICES_VERDICT);
 	for (size_t i = 0; i < VRMS_COUNT_OF(params) && params[i][1] != NULL; i++) {
-		vrms_pen_pair(pen, verdict, PARAMS, params[i][0], params[i][1]);
-		words = VRMS_PEN_TEXT(pen, "%s %s=%s", words, params[i][0],
-				      VRMS_PEN_LINE(pen, "%s", params[i][1]));
+		vrms_editor_pair(editor, verdict, PARAMS, params[i][0], params[i][1]);
+		words = VRMS_EDITOR_TEXT(editor, "%s %s=%s", words, params[i][0],
+					 VRMS_EDITOR_SHELL(editor, "%s", params[i][1]));
 	}
-	vrms_setup_step(pen->setup, WHY,
-			VRMS_PEN_TEXT(pen,
-				      "crm configure primitive %s stonith:" VRMS_DEVICES_VERDICT
-				      " params%s",
-				      name, words),
-			VRMS_PEN_TEXT(pen,
-				      "pcs stonith create --force %s " VRMS_DEVICES_VERDICT "%s",
-				      name, words));
+	vrms_setup_step(editor->setup, WHY,
+			VRMS_EDITOR_TEXT(editor,
+					 "crm configure primitive %s stonith:" VRMS_DEVICES_VERDICT
+					 " params%s",
+					 name, words),
+			VRMS_EDITOR_TEXT(editor,
+					 "pcs stonith create --force %s " VRMS_DEVICES_VERDICT "%s",
+					 name, words));
 	for (const char *at = devices; *at != '\0'; at += strspn(at, ",")) {
-		const char *device = VRMS_PEN_TEXT(pen, "%.*s", (int)strcspn(at, ","), at);
+		const char *device = VRMS_EDITOR_TEXT(editor, "%.*s", (int)strcspn(at, ","), at);
 
-		if (vrms_cib_find_resource(pen->cib, device) >= 0) {
-			tie(pen, id, device);
+		if (vrms_cib_find_resource(editor->cib, device) >= 0) {
+			colocate(editor, id, device);
 		}
 		at += strlen(device);
 	}
-	if (!vrms_cib_is_true(vrms_cib_property(pen->cib, "symmetric-cluster"), true)) {
-		allow_everywhere(pen, id);
+	if (!vrms_cib_is_true(vrms_cib_property(editor->cib, "symmetric-cluster"), true)) {
+		allow_everywhere(editor, id);
 	}
 }
 
 /* Levels share a second opinion when they have the same index and the same first device. */
-static void put_first(struct vrms_pen *pen, xmlNode *level, json_t *verdicts)
+static void put_first(struct vrms_editor *editor, xmlNode *level, json_t *verdicts)
 {
 	const char *devices = vrms_xml_get(level, "devices"),
 		   *target = vrms_xml_get(level, "target");
 	const char *id =
-	    VRMS_PEN_TEXT(pen, VRMS_SETUP_PREFIX "verdict%s%s-%.*s",
-			  vrms_xml_get(level, "index") ?: "", target == NULL ? "any" : "",
-			  (int)strcspn(devices, ","), devices);
+	    VRMS_EDITOR_TEXT(editor, VRMS_SETUP_PREFIX "verdict%s%s-%.*s",
+			     vrms_xml_get(level, "index") ?: "", target == NULL ? "any" : "",
+			     (int)strcspn(devices, ","), devices);
 	json_t *row = vrms_field_need(verdicts, id, json_object);
-	int known = vrms_cib_find_resource(pen->cib, id);
+	int known = vrms_cib_find_resource(editor->cib, id);
 	const char *hosts = json_string_value(json_object_get(row, "hosts"));
 
 	if (hosts == NULL && known >= 0) {
-		hosts = vrms_cib_param(pen->cib, known, VRMS_CIB_NONE, "pcmk_host_list");
+		hosts = vrms_cib_param(editor->cib, known, VRMS_CIB_NONE, "pcmk_host_list");
 	}
 	if (target != NULL && !vrms_setup_has_word(hosts, target)) {
 		vrms_field_set_text(row, "hosts",
-				    hosts == NULL ? target
-						  : VRMS_PEN_TEXT(pen, "%s %s", hosts, target));
+				    hosts == NULL
+					? target
+					: VRMS_EDITOR_TEXT(editor, "%s %s", hosts, target));
 	}
 	vrms_field_set_text(row, "devices", devices);
-	vrms_cib_edit_set(level, "devices", VRMS_PEN_TEXT(pen, "%s,%s", id, devices));
-	pen->edit.changed = true;
+	vrms_cib_edit_set(level, "devices", VRMS_EDITOR_TEXT(editor, "%s,%s", id, devices));
+	editor->edit.changed = true;
 }
 
-static int add_verdicts(struct vrms_pen *pen)
+static int add_verdicts(struct vrms_editor *editor)
 {
 	json_auto_t *verdicts = json_object();
 	const char *id;
 	json_t *row;
 
-	pen->why = WHY;
-	for (xmlNode *at = vrms_cib_child(topology_of(pen), LEVEL); at != NULL;
+	editor->why = WHY;
+	for (xmlNode *at = vrms_cib_child(topology_of(editor), LEVEL); at != NULL;
 	     at = vrms_cib_next(at, LEVEL)) {
-		if (needs_verdict(pen, at)) {
-			put_first(pen, at, verdicts);
+		if (needs_verdict(editor, at)) {
+			put_first(editor, at, verdicts);
 		}
 	}
 	json_object_foreach(verdicts, id, row)
 	{
 		const char *hosts = json_string_value(json_object_get(row, "hosts"));
 
-		if (vrms_cib_find_resource(pen->cib, id) < 0) {
-			add_verdict(pen, id, hosts, vrms_field_text(row, "devices"));
+		if (vrms_cib_find_resource(editor->cib, id) < 0) {
+			add_verdict(editor, id, hosts, vrms_field_text(row, "devices"));
 		} else if (hosts != NULL) {
-			vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM, id, "pcmk_host_list", hosts);
+			vrms_editor_attribute(editor, VRMS_EDITOR_PARAM, id, "pcmk_host_list",
+					      hosts);
 		}
 	}
 	return 0;
 }
 
 /* Defaults of resources, such as a target-role, could disable the new devices. */
-static int check_result(struct vrms_pen *pen)
+static int check_result(struct vrms_editor *editor)
 {
-	for (int node = 0; node < vrms_cib_node_count(pen->cib); node++) {
-		int before = vrms_devices_of(pen->setup->facts.cib, node).count;
+	for (int node = 0; node < vrms_cib_node_count(editor->cib); node++) {
+		int before = vrms_devices_of(editor->setup->facts.cib, node).count;
 
-		if (before > 0 && vrms_devices_of(pen->cib, node).count == 0) {
-			return vrms_error_set(pen->setup->error, -ENOTSUP,
+		if (before > 0 && vrms_devices_of(editor->cib, node).count == 0) {
+			return vrms_error_set(editor->setup->error, -ENOTSUP,
 					      "no level could fence %s",
-					      vrms_cib_node(pen->cib, node)->name);
+					      vrms_cib_node(editor->cib, node)->name);
 		}
 	}
-	for (int i = 0; i < vrms_cib_resource_count(pen->cib); i++) {
-		if (is_verdict(pen->cib, i) && !vrms_devices_is_one(pen->cib, i)) {
-			return vrms_error_set(pen->setup->error, -ENOTSUP,
+	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
+		if (is_verdict(editor->cib, i) && !vrms_devices_is_enabled(editor->cib, i)) {
+			return vrms_error_set(editor->setup->error, -ENOTSUP,
 					      "target-role would keep %s stopped",
-					      vrms_cib_resource(pen->cib, i)->id);
+					      vrms_cib_resource(editor->cib, i)->id);
 		}
 	}
 	return 0;
@@ -382,33 +393,35 @@ static const xmlNode *find_level(const struct vrms_cib *cib, const xmlNode *like
 	return at;
 }
 
-static const char *pcs_delete(struct vrms_pen *pen, const xmlNode *level)
+static const char *pcs_delete(struct vrms_editor *editor, const xmlNode *level)
 {
-	return VRMS_PEN_LINE(pen, "pcs stonith level delete %s target %s",
-			     vrms_xml_get(level, "index") ?: "", target_of(pen, level));
+	return VRMS_EDITOR_SHELL(editor, "pcs stonith level delete %s target %s",
+				 vrms_xml_get(level, "index") ?: "", target_of(editor, level));
 }
 
-static const char *pcs_add(struct vrms_pen *pen, const xmlNode *level)
+static const char *pcs_add(struct vrms_editor *editor, const xmlNode *level)
 {
-	const char *line = VRMS_PEN_LINE(pen, "pcs stonith level add %s %s",
-					 vrms_xml_get(level, "index") ?: "", target_of(pen, level));
+	const char *line =
+	    VRMS_EDITOR_SHELL(editor, "pcs stonith level add %s %s",
+			      vrms_xml_get(level, "index") ?: "", target_of(editor, level));
 
 	for (const char *at = vrms_xml_get(level, "devices") ?: ""; *at != '\0';
 	     at += strspn(at, ",")) {
-		const char *device = VRMS_PEN_TEXT(pen, "%.*s", (int)strcspn(at, ","), at);
+		const char *device = VRMS_EDITOR_TEXT(editor, "%.*s", (int)strcspn(at, ","), at);
 
-		line = VRMS_PEN_TEXT(pen, "%s %s", line, VRMS_PEN_LINE(pen, "%s", device));
+		line = VRMS_EDITOR_TEXT(editor, "%s %s", line,
+					VRMS_EDITOR_SHELL(editor, "%s", device));
 		at += strlen(device);
 	}
 	return line;
 }
 
 /* crmsh writes a topology only as a whole, and with ids of its own: so cibadmin. */
-static int tell_levels(struct vrms_pen *pen)
+static int add_level_steps(struct vrms_editor *editor)
 {
-	const struct vrms_cib *before = pen->setup->facts.cib;
+	const struct vrms_cib *before = editor->setup->facts.cib;
 
-	for (const xmlNode *at = find_level(pen->cib, NULL); at != NULL;
+	for (const xmlNode *at = find_level(editor->cib, NULL); at != NULL;
 	     at = vrms_xml_next(at, LEVEL)) {
 		const xmlNode *old = find_level(before, at);
 
@@ -416,23 +429,24 @@ static int tell_levels(struct vrms_pen *pen)
 			continue;
 		}
 		vrms_setup_step(
-		    pen->setup,
+		    editor->setup,
 		    vrms_cib_edit_begins(at, VRMS_SETUP_SPARE)
 			? "Until all hosts are set up, spare levels fence without a second opinion."
 			: WHY,
-		    VRMS_PEN_LINE(pen, "cibadmin -M -c -o fencing-topology -X %s",
-				  vrms_exam_xml(&pen->setup->pool, at)),
-		    old == NULL
-			? pcs_add(pen, at)
-			: VRMS_PEN_TEXT(pen, "%s && %s", pcs_delete(pen, old), pcs_add(pen, at)));
+		    VRMS_EDITOR_SHELL(editor, "cibadmin -M -c -o fencing-topology -X %s",
+				      vrms_check_xml(&editor->setup->ctx, at)),
+		    old == NULL ? pcs_add(editor, at)
+				: VRMS_EDITOR_TEXT(editor, "%s && %s", pcs_delete(editor, old),
+						   pcs_add(editor, at)));
 	}
 	for (const xmlNode *at = find_level(before, NULL); at != NULL;
 	     at = vrms_xml_next(at, LEVEL)) {
-		if (find_level(pen->cib, at) == NULL) {
-			vrms_setup_step(pen->setup, "All hosts are set up: the spare levels go.",
-					VRMS_PEN_LINE(pen, "cibadmin -D -o fencing-topology -X %s",
-						      vrms_exam_xml(&pen->setup->pool, at)),
-					pcs_delete(pen, at));
+		if (find_level(editor->cib, at) == NULL) {
+			vrms_setup_step(editor->setup, "All hosts are set up: the spare levels go.",
+					VRMS_EDITOR_SHELL(editor,
+							  "cibadmin -D -o fencing-topology -X %s",
+							  vrms_check_xml(&editor->setup->ctx, at)),
+					pcs_delete(editor, at));
 		}
 	}
 	return 0;
@@ -440,55 +454,56 @@ static int tell_levels(struct vrms_pen *pen)
 
 /* ---- patience: quorum/core/preconditions.h */
 
-static int64_t param_ms(const struct vrms_pen *pen, int device, const char *name,
+static int64_t param_ms(const struct vrms_editor *editor, int device, const char *name,
 			int64_t fallback_ms)
 {
-	return vrms_exam_ms(vrms_cib_param(pen->cib, device, VRMS_CIB_NONE, name), fallback_ms);
+	return vrms_value_ms(vrms_cib_param(editor->cib, device, VRMS_CIB_NONE, name), fallback_ms);
 }
 
-static int raise_graces(struct vrms_pen *pen)
+static int raise_graces(struct vrms_editor *editor)
 {
-	pen->why = "A host that lives gets as much time as the configured token gives it.";
-	for (int i = 0; i < vrms_cib_resource_count(pen->cib); i++) {
-		if (is_verdict(pen->cib, i) && param_ms(pen, i, "grace", 0) < grace_ms_of(pen)) {
-			vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM,
-					   vrms_cib_resource(pen->cib, i)->id, "grace",
-					   seconds(pen, grace_ms_of(pen)));
+	editor->why = "A host that lives gets as much time as the configured token gives it.";
+	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
+		if (is_verdict(editor->cib, i) &&
+		    param_ms(editor, i, "grace", 0) < grace_ms_of(editor)) {
+			vrms_editor_attribute(editor, VRMS_EDITOR_PARAM,
+					      vrms_cib_resource(editor->cib, i)->id, "grace",
+					      seconds(editor, grace_ms_of(editor)));
 		}
 	}
-	pen->why = "A host that hears nobody keeps its VMs running until it is fenced.";
-	vrms_pen_property(pen, "no-quorum-policy", "freeze");
+	editor->why = "A host that hears nobody keeps its VMs running until it is fenced.";
+	vrms_editor_property(editor, "no-quorum-policy", "freeze");
 	return 0;
 }
 
-static int set_timeouts(struct vrms_pen *pen)
+static int set_timeouts(struct vrms_editor *editor)
 {
 	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
-	int64_t pair_ms = ring_number(pen, "quorum.two_node", 0) == 1
-			      ? vrms_topology_times(pen->cib).timeout_ms
+	int64_t pair_ms = ring_number(editor, "quorum.two_node", 0) == 1
+			      ? vrms_topology_times(editor->cib).timeout_ms
 			      : 0;
 
-	pen->why = "Pacemaker waits as long as the second opinion can take, and no longer.";
-	for (int i = 0; i < vrms_cib_resource_count(pen->cib); i++) {
-		for (size_t k = 0; is_verdict(pen->cib, i) && k < VRMS_COUNT_OF(names); k++) {
+	editor->why = "Pacemaker waits as long as the second opinion can take, and no longer.";
+	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
+		for (size_t k = 0; is_verdict(editor->cib, i) && k < VRMS_COUNT_OF(names); k++) {
 			int64_t wanted_ms =
-			    MAX(pair_ms, vrms_devices_verdict_timeout_ms(pen->cib, i));
+			    MAX(pair_ms, vrms_devices_verdict_timeout_ms(editor->cib, i));
 
-			if (param_ms(pen, i, names[k], 0) < wanted_ms) {
-				vrms_pen_attribute(pen, VRMS_PEN_FENCE_PARAM,
-						   vrms_cib_resource(pen->cib, i)->id, names[k],
-						   seconds(pen, wanted_ms));
+			if (param_ms(editor, i, names[k], 0) < wanted_ms) {
+				vrms_editor_attribute(editor, VRMS_EDITOR_PARAM,
+						      vrms_cib_resource(editor->cib, i)->id,
+						      names[k], seconds(editor, wanted_ms));
 			}
 		}
 	}
 	return 0;
 }
 
-int vrms_pen_fencing(struct vrms_setup *setup)
+int vrms_setup_plan_fencing(struct vrms_setup *setup)
 {
-	static vrms_pen_part *const parts[] = {check,        add_levels,   keep_spares,
-					       add_verdicts, check_result, tell_levels,
-					       raise_graces, set_timeouts, NULL};
+	static vrms_editor_pass *const passes[] = {
+	    check_preconditions, add_levels,   update_spares, add_verdicts, check_result,
+	    add_level_steps,     raise_graces, set_timeouts,  NULL};
 
-	return vrms_pen_try(setup, parts, "No second opinion, and so no short token");
+	return vrms_editor_try(setup, passes, "No second opinion, and so no short token");
 }

@@ -48,7 +48,7 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 	for (size_t i = 0; rc == 0 && i < settings->files.count; i++) {
 		json_auto_t *digest = NULL;
 
-		rc = vrms_trial_digest(settings->files.rows[i], false, &digest, error);
+		rc = vrms_setup_report_digest(settings->files.rows[i], false, &digest, error);
 		if (vrms_field_find(digests, "host", vrms_field_text(digest, "host")) == NULL) {
 			json_array_append(digests, digest);
 		}
@@ -74,7 +74,7 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 static void raise_to(json_t *report, const json_t *source, const char *key)
 {
 	vrms_field_set_int(report, key,
-			   MAX(vrms_exam_int(report, key), vrms_exam_int(source, key)));
+			   MAX(vrms_value_int(report, key), vrms_value_int(source, key)));
 }
 
 static void add_hosts(json_t *report, const json_t *digests, const struct vrms_doctor_facts *facts)
@@ -83,8 +83,8 @@ static void add_hosts(json_t *report, const json_t *digests, const struct vrms_d
 
 	VRMS_EACH (digest, digests) {
 		if (digest_at == 0 ||
-		    vrms_exam_int(digest, "from_ms") < vrms_exam_int(report, "from_ms")) {
-			vrms_field_set_int(report, "from_ms", vrms_exam_int(digest, "from_ms"));
+		    vrms_value_int(digest, "from_ms") < vrms_value_int(report, "from_ms")) {
+			vrms_field_set_int(report, "from_ms", vrms_value_int(digest, "from_ms"));
 		}
 		raise_to(report, digest, "to_ms");
 		raise_to(report, digest, "configured_ms");
@@ -115,11 +115,11 @@ static void add_hosts(json_t *report, const json_t *digests, const struct vrms_d
 /* A finding that is muted is a danger all the same. */
 static void add_findings(json_t *report, const struct vrms_doctor_facts *facts)
 {
-	json_auto_t *judged = vrms_doctor_judge(facts);
-	json_auto_t *all = json_copy(json_object_get(judged, "findings"));
+	json_auto_t *evaluated = vrms_doctor_evaluate(facts);
+	json_auto_t *all = json_copy(json_object_get(evaluated, "findings"));
 
-	json_array_extend(all, json_object_get(judged, "muted"));
-	VRMS_EACH (finding, json_object_get(judged, "findings")) {
+	json_array_extend(all, json_object_get(evaluated, "muted"));
+	VRMS_EACH (finding, json_object_get(evaluated, "findings")) {
 		/* These two only say that a trial is no setup. */
 		if (!vrms_setup_has_word("san.beats ring.patience",
 					 vrms_field_text(finding, "id"))) {
@@ -189,7 +189,7 @@ static int write_html(const json_t *report, const char *path, struct vrms_error 
 	FILE *out = open_memstream(&text, &size);
 
 	if (out != NULL) {
-		vrms_trial_print_html(report, out);
+		vrms_setup_report_html(report, out);
 	}
 	return out == NULL || fclose(out) != 0 ? vrms_error_set(error, -ENOMEM, "out of memory")
 					       : vrms_file_write(path, text, size, 0644, error);
@@ -220,15 +220,15 @@ static int run_report(const struct vrms_call *call, struct vrms_error *error)
 	}
 	add_findings(report, &facts);
 	add_backups(report, &facts);
-	rc = vrms_trial_replay(digests,
-			       (int)MAX(json_array_size(json_object_get(ring, "nodes")),
-					json_array_size(digests)),
-			       report, error);
+	rc = vrms_setup_report_replay(digests,
+				      (int)MAX(json_array_size(json_object_get(ring, "nodes")),
+					       json_array_size(digests)),
+				      report, error);
 	rc = rc < 0 || settings->html == NULL ? rc : write_html(report, settings->html, error);
 	if (rc == 0 && settings->json) {
 		vrms_page_print_json(report, false);
 	} else if (rc == 0) {
-		vrms_trial_print(report);
+		vrms_setup_report_print(report);
 	}
 	return rc;
 }

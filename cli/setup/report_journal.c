@@ -12,13 +12,13 @@
 #include "cli/status/losses.h"
 
 /* With 200 losses, these fit into one answer. */
-enum { NEEDS_MAX = 7000, STALLS_MAX = 500, FAILURES_MAX = 100 };
+enum { TOKENS_MAX = 7000, STALLS_MAX = 500, FAILURES_MAX = 100 };
 
 struct reader {
 	json_t *digest;
-	bool is_trial;
+	bool observe_only;
 	bool is_torn; /* the last line was damaged, which only a start after a power cut explains */
-	int64_t need_ms, ring_ms;
+	int64_t required_ms, ring_ms;
 };
 
 static void append(struct reader *reader, const char *key, json_t *row, size_t count_max)
@@ -40,12 +40,12 @@ static void append(struct reader *reader, const char *key, json_t *row, size_t c
 	json_object_set_new(reader->digest, "cut", json_true());
 }
 
-static void add_need(struct reader *reader, json_int_t at_ms, json_int_t token_ms)
+static void add_required_token(struct reader *reader, json_int_t at_ms, json_int_t token_ms)
 {
-	if (token_ms != reader->need_ms || token_ms == 0) {
-		append(reader, "needs", json_pack("[I, I]", at_ms, token_ms), NEEDS_MAX);
+	if (token_ms != reader->required_ms || token_ms == 0) {
+		append(reader, "needs", json_pack("[I, I]", at_ms, token_ms), TOKENS_MAX);
 	}
-	reader->need_ms = token_ms;
+	reader->required_ms = token_ms;
 }
 
 static void add_stall(struct reader *reader, json_int_t end_ms, json_int_t for_ms, const char *what)
@@ -61,21 +61,21 @@ static void take_event(struct reader *reader, const json_t *line, json_int_t at_
 	const char *event = vrms_field_text(line, "event");
 
 	if (strcmp(event, "start") == 0 || strcmp(event, "stop") == 0) {
-		add_need(reader, at_ms, 0);
+		add_required_token(reader, at_ms, 0);
 	} else if (strcmp(event, "need") == 0) {
-		add_need(reader, at_ms, vrms_exam_int(line, "token_ms"));
+		add_required_token(reader, at_ms, vrms_value_int(line, "token_ms"));
 	} else if (strcmp(event, "attached") == 0) {
 		vrms_field_copy(reader->digest, line, "configured_ms");
 	} else if (strcmp(event, "configured") == 0) {
 		vrms_field_set_int(reader->digest, "configured_ms",
-				   vrms_exam_int(line, "token_ms"));
+				   vrms_value_int(line, "token_ms"));
 	} else if (strcmp(event, "stall") == 0) {
-		add_stall(reader, at_ms - vrms_exam_int(line, "ago_ms"),
-			  vrms_exam_int(line, "for_ms"), vrms_field_text(line, "what"));
+		add_stall(reader, at_ms - vrms_value_int(line, "ago_ms"),
+			  vrms_value_int(line, "for_ms"), vrms_field_text(line, "what"));
 	} else if (strcmp(event, "ring") == 0) {
 		reader->ring_ms = at_ms;
 	} else if (vrms_field_is(line, "reason", "RING_BROKE")) {
-		add_stall(reader, reader->ring_ms, vrms_exam_int(reader->digest, "configured_ms"),
+		add_stall(reader, reader->ring_ms, vrms_value_int(reader->digest, "configured_ms"),
 			  "ring");
 	} else if (vrms_field_is(line, "state", "left to its monitor")) {
 		append(reader, "failures",
@@ -95,14 +95,14 @@ static void take_line(struct reader *reader, const json_t *line)
 	if (reader->is_torn && !vrms_field_is(line, "event", "start")) {
 		json_object_set_new(reader->digest, "cut", json_true());
 	}
-	reader->is_torn = reader->is_trial && (at_ms == 0 || vrms_field_is(line, "event", ""));
+	reader->is_torn = reader->observe_only && (at_ms == 0 || vrms_field_is(line, "event", ""));
 	if (vrms_field_is(line, "event", "start")) {
-		if (vrms_field_true(line, "trial") && !reader->is_trial) {
+		if (vrms_field_true(line, "trial") && !reader->observe_only) {
 			json_object_clear(reader->digest);
 		}
-		reader->is_trial = vrms_field_true(line, "trial");
+		reader->observe_only = vrms_field_true(line, "trial");
 	}
-	if (!reader->is_trial || at_ms == 0) {
+	if (!reader->observe_only || at_ms == 0) {
 		return;
 	}
 	if (!vrms_field_has(reader->digest, "from_ms")) {
@@ -119,12 +119,12 @@ static void read_file(struct reader *reader, const char *path)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	FILE *in = fopen(path, "re");
-	size_t room = 0;
+	size_t capacity = 0;
 
 	if (in == NULL) {
 		return; /* there need not be an old one */
 	}
-	for (ssize_t length; (length = getline(&text, &room, in)) > 0;) {
+	for (ssize_t length; (length = getline(&text, &capacity, in)) > 0;) {
 		/* A power cut leaves half a line, or zeros before the next. */
 		json_auto_t *line = json_loads(memchr(text, '{', (size_t)length), 0, NULL);
 
@@ -135,10 +135,11 @@ static void read_file(struct reader *reader, const char *path)
 	fclose(in);
 }
 
-int vrms_trial_digest(const char *path, bool is_on, json_t **ret_digest, struct vrms_error *error)
+int vrms_setup_report_digest(const char *path, bool is_on, json_t **ret_digest,
+			     struct vrms_error *error)
 {
 	json_auto_t *digest = json_object(), *losses = NULL;
-	struct reader reader = {.digest = digest, .is_trial = is_on};
+	struct reader reader = {.digest = digest, .observe_only = is_on};
 	int rc = vrms_losses_read(path, VRMS_LOSSES_ALL_FILES, NULL, &losses, error);
 
 	if (rc < 0) {
@@ -177,7 +178,8 @@ int vrms_setup_report_answer(const json_t *arguments, json_t **ret_answer, struc
 	if (vrms_field_has(settings, "error")) {
 		return vrms_error_set(error, -EINVAL, "%s", vrms_field_text(settings, "error"));
 	}
-	int rc = vrms_trial_digest(vrms_field_text(settings, "journal"), is_on, ret_answer, error);
+	int rc = vrms_setup_report_digest(vrms_field_text(settings, "journal"), is_on, ret_answer,
+					  error);
 
 	if (rc == 0 && is_on) {
 		vrms_field_set_int(*ret_answer, "to_ms", (json_int_t)time(NULL) * 1000);

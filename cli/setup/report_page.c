@@ -15,12 +15,12 @@ enum { ROWS_MAX = 40, TILES = 4, HEAD_LINES = 3 };
 
 static struct vrms_format span(const json_t *object, const char *key)
 {
-	return vrms_format_span(vrms_exam_int(object, key));
+	return vrms_format_span(vrms_value_int(object, key));
 }
 
 static struct vrms_format date(const json_t *object, const char *key)
 {
-	return vrms_format_date(vrms_exam_int(object, key) / 1000);
+	return vrms_format_date(vrms_value_int(object, key) / 1000);
 }
 
 static json_t *add_section(json_t *sections, const char *title, size_t figure, const char *lead)
@@ -90,8 +90,8 @@ static void add_stalls(json_t *sections, const json_t *report)
 				    span(stall, "token_ms").text)
 			    .text,
 			is_fenced);
-		if (is_host && is_fenced && vrms_exam_int(stall, "for_ms") > fatal_ms) {
-			fatal_ms = vrms_exam_int(stall, "for_ms");
+		if (is_host && is_fenced && vrms_value_int(stall, "for_ms") > fatal_ms) {
+			fatal_ms = vrms_value_int(stall, "for_ms");
 		}
 	}
 	if (fatal_ms > 0) {
@@ -172,7 +172,7 @@ static json_t *make_sections(const json_t *report)
 /* The title, two lines about the trial, and a warning for each host that is missing from it. */
 static json_t *make_head(const json_t *report)
 {
-	time_t end_s = vrms_exam_int(report, "to_ms") / 1000;
+	time_t end_s = vrms_value_int(report, "to_ms") / 1000;
 	json_t *why;
 	struct tm parts = {.tm_zone = ""};
 	const char *host;
@@ -183,8 +183,8 @@ static json_t *make_head(const json_t *report)
 	    json_sprintf("Trial of %s: %s",
 			 vrms_field_is(report, "cluster", "") ? "the cluster"
 							      : vrms_field_text(report, "cluster"),
-			 vrms_format_span(vrms_exam_int(report, "to_ms") -
-					  vrms_exam_int(report, "from_ms"))
+			 vrms_format_span(vrms_value_int(report, "to_ms") -
+					  vrms_value_int(report, "from_ms"))
 			     .text),
 	    json_sprintf("%s to %s %s, on %s", date(report, "from_ms").text,
 			 date(report, "to_ms").text, parts.tm_zone,
@@ -201,7 +201,7 @@ static json_t *make_head(const json_t *report)
 	return head;
 }
 
-void vrms_trial_print(const json_t *report)
+void vrms_setup_report_print(const json_t *report)
 {
 	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
 	json_auto_t *head = make_head(report), *sections = make_sections(report);
@@ -237,11 +237,11 @@ void vrms_trial_print(const json_t *report)
 
 static void put(FILE *out, const char *tag, const char *class, const char *text)
 {
-	xmlChar *plain = xmlEncodeSpecialChars(NULL, BAD_CAST text);
+	xmlChar *escaped = xmlEncodeSpecialChars(NULL, BAD_CAST text);
 
-	fprintf(out, "<%s class=\"%s\">%s</%s>\n", tag, class, plain != NULL ? (char *)plain : "",
-		tag);
-	xmlFree(plain);
+	fprintf(out, "<%s class=\"%s\">%s</%s>\n", tag, class,
+		escaped != NULL ? (char *)escaped : "", tag);
+	xmlFree(escaped);
 }
 
 static void put_section(FILE *out, const json_t *section)
@@ -264,7 +264,7 @@ static void put_section(FILE *out, const json_t *section)
 	fputs("</section>\n", out);
 }
 
-void vrms_trial_print_html(const json_t *report, FILE *out)
+void vrms_setup_report_html(const json_t *report, FILE *out)
 {
 	json_auto_t *head = make_head(report), *sections = make_sections(report);
 

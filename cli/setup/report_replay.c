@@ -30,29 +30,29 @@ struct replay {
 
 static int64_t begin_of(const json_t *incident)
 {
-	return vrms_exam_int(incident, "at_ms");
+	return vrms_value_int(incident, "at_ms");
 }
 
 /* 0: the host is lost at that time, and has no say. */
-static int64_t need_at(const struct replay *replay, const json_t *digest, int64_t at_ms)
+static int64_t required_token_at(const struct replay *replay, const json_t *digest, int64_t at_ms)
 {
-	int64_t since_ms = 0, need_ms = 0;
+	int64_t since_ms = 0, required_ms = 0;
 
-	VRMS_EACH (need, json_object_get(digest, "needs")) {
-		if (json_integer_value(json_array_get(need, 0)) <= at_ms) {
-			since_ms = json_integer_value(json_array_get(need, 0));
-			need_ms = json_integer_value(json_array_get(need, 1));
+	VRMS_EACH (entry, json_object_get(digest, "needs")) {
+		if (json_integer_value(json_array_get(entry, 0)) <= at_ms) {
+			since_ms = json_integer_value(json_array_get(entry, 0));
+			required_ms = json_integer_value(json_array_get(entry, 1));
 		}
 	}
 	VRMS_EACH (loss, replay->losses) {
-		int64_t lost_ms = begin_of(loss) + vrms_exam_int(loss, "noticed_ms");
+		int64_t lost_ms = begin_of(loss) + vrms_value_int(loss, "noticed_ms");
 
 		if (vrms_field_is(loss, "host", vrms_field_text(digest, "host")) &&
 		    since_ms < lost_ms && lost_ms < at_ms) {
 			return 0;
 		}
 	}
-	return need_ms > 0 ? MIN(need_ms, replay->configured_ms) : replay->configured_ms;
+	return required_ms > 0 ? MIN(required_ms, replay->configured_ms) : replay->configured_ms;
 }
 
 /* The longest need wins: quorum/core/agree.h. */
@@ -61,9 +61,9 @@ static int64_t token_at(const struct replay *replay, int64_t at_ms)
 	int64_t token_ms = 0;
 
 	VRMS_EACH (digest, replay->digests) {
-		int64_t need_ms = need_at(replay, digest, at_ms);
+		int64_t required_ms = required_token_at(replay, digest, at_ms);
 
-		token_ms = MAX(token_ms, need_ms);
+		token_ms = MAX(token_ms, required_ms);
 	}
 	return token_ms ?: replay->configured_ms;
 }
@@ -83,7 +83,7 @@ static int simulate(const struct replay *replay, const json_t *incident, json_t 
 {
 	static const char *const argv[] = {"vrms-sim", "run", "/dev/stdin", "--json", NULL};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int64_t for_ms = MIN(vrms_exam_int(incident, "for_ms"), FAULT_MS_MAX);
+	int64_t for_ms = MIN(vrms_value_int(incident, "for_ms"), FAULT_MS_MAX);
 	struct vrms_format scenario = vrms_format(
 	    "[cluster]\nnodes = %d\ntwo_node = %s\ntoken = %" PRId64 "ms\ntoken_coefficient = 0\n"
 	    "[pacemaker]\nno_quorum_policy = freeze\ntransition_delay = 50ms\n"
@@ -91,7 +91,7 @@ static int simulate(const struct replay *replay, const json_t *incident, json_t 
 	    "ms\n"
 	    "[faults]\n%dms %s\n",
 	    replay->host_count, replay->host_count == 2 ? "yes" : "no",
-	    vrms_exam_int(incident, "token_ms"), replay->configured_ms * 22 / 10, FAULT_MS,
+	    vrms_value_int(incident, "token_ms"), replay->configured_ms * 22 / 10, FAULT_MS,
 	    fault_of(incident, for_ms).text);
 	int rc = vrms_child_run(&(struct vrms_child_spec){.argv = argv,
 							  .input = scenario.text,
@@ -116,7 +116,7 @@ static int replay_one(const struct replay *replay, json_t *incident)
 
 	vrms_field_set_int(incident, "token_ms", token_ms);
 	/* Below 0.8 tokens no ring breaks: quorum/core/tuner.h. */
-	int rc = is_stall && 10 * vrms_exam_int(incident, "for_ms") < 8 * token_ms
+	int rc = is_stall && 10 * vrms_value_int(incident, "for_ms") < 8 * token_ms
 		     ? 0
 		     : simulate(replay, incident, &figures);
 	const json_t *detect = json_object_get(figures, "detect");
@@ -126,8 +126,8 @@ static int replay_one(const struct replay *replay, json_t *incident)
 		 */
 		vrms_field_set_int(incident, "tuned_ms",
 				   token_ms < replay->configured_ms
-				       ? vrms_exam_int(detect, "max_ms")
-				       : vrms_exam_int(incident, "noticed_ms"));
+				       ? vrms_value_int(detect, "max_ms")
+				       : vrms_value_int(incident, "noticed_ms"));
 		return rc;
 	}
 	const json_t *mistakes = json_object_get(figures, "mistakes");
@@ -146,9 +146,9 @@ static int replay_one(const struct replay *replay, json_t *incident)
 static json_t *find_near(const json_t *incidents, const json_t *stall, const char *length)
 {
 	VRMS_EACH (other, incidents) {
-		if (begin_of(other) < begin_of(stall) + vrms_exam_int(stall, "for_ms") + NEAR_MS &&
-		    begin_of(stall) < begin_of(other) + vrms_exam_int(other, length) + NEAR_MS &&
-		    2 * vrms_exam_int(other, length) >= vrms_exam_int(stall, "for_ms")) {
+		if (begin_of(other) < begin_of(stall) + vrms_value_int(stall, "for_ms") + NEAR_MS &&
+		    begin_of(stall) < begin_of(other) + vrms_value_int(other, length) + NEAR_MS &&
+		    2 * vrms_value_int(other, length) >= vrms_value_int(stall, "for_ms")) {
 			return other;
 		}
 	}
@@ -166,7 +166,7 @@ static void add_stall(struct replay *replay, json_t *stall)
 		json_t *same = find_near(replay->stalls, stall, "for_ms");
 
 		if (vrms_field_is(same, "what", "ring") &&
-		    vrms_exam_int(same, "for_ms") < vrms_exam_int(stall, "for_ms")) {
+		    vrms_value_int(same, "for_ms") < vrms_value_int(stall, "for_ms")) {
 			vrms_field_copy(same, stall, "for_ms");
 		}
 		if (same != NULL || find_near(replay->losses, stall, "noticed_ms") != NULL) {
@@ -198,14 +198,14 @@ static void add_losses(struct replay *replay)
 	VRMS_EACH (digest, replay->digests) {
 		json_array_extend(sightings, json_object_get(digest, "losses"));
 	}
-	json_auto_t *stories = vrms_losses_merge(sightings);
+	json_auto_t *timelines = vrms_losses_merge(sightings);
 
-	VRMS_EACH (story, stories) {
-		const json_t *steps = json_object_get(story, "steps");
-		json_t *row = json_pack("{s:I, s:s}", "at_ms", vrms_field_int(story, "at_ms"),
-					"host", vrms_field_text(story, "host"));
+	VRMS_EACH (timeline, timelines) {
+		const json_t *steps = json_object_get(timeline, "steps");
+		json_t *row = json_pack("{s:I, s:s}", "at_ms", vrms_field_int(timeline, "at_ms"),
+					"host", vrms_field_text(timeline, "host"));
 
-		if (strstr(vrms_field_text(story, "why"), "came back alive") != NULL) {
+		if (strstr(vrms_field_text(timeline, "why"), "came back alive") != NULL) {
 			vrms_field_set_text(row, "what", "ring");
 			vrms_field_set_int(row, "for_ms",
 					   vrms_field_int(vrms_field_find(steps, "step", "back"),
@@ -213,7 +213,7 @@ static void add_losses(struct replay *replay)
 			add_stall(replay, row);
 			continue;
 		}
-		vrms_field_copy(row, story, "why");
+		vrms_field_copy(row, timeline, "why");
 		vrms_field_set_int(row, "noticed_ms",
 				   vrms_field_int(vrms_field_find(steps, "step", "noticed"),
 						  "after_ms"));
@@ -221,8 +221,8 @@ static void add_losses(struct replay *replay)
 	}
 }
 
-int vrms_trial_replay(const json_t *digests, int host_count, json_t *report,
-		      struct vrms_error *error)
+int vrms_setup_report_replay(const json_t *digests, int host_count, json_t *report,
+			     struct vrms_error *error)
 {
 	json_auto_t *stalls = json_array();
 	json_t *listed = vrms_field_need(report, "stalls", json_array);
@@ -230,7 +230,7 @@ int vrms_trial_replay(const json_t *digests, int host_count, json_t *report,
 				vrms_field_need(report, "losses", json_array),
 				stalls,
 				MAX(host_count, 2),
-				vrms_exam_int(report, "configured_ms"),
+				vrms_value_int(report, "configured_ms"),
 				error};
 	int rc = 0;
 
@@ -239,7 +239,7 @@ int vrms_trial_replay(const json_t *digests, int host_count, json_t *report,
 	add_stalls(&replay, "ring");
 	json_object_update_new(
 	    report, json_pack("{s:i, s:i, s:I}", "false_alarms", 0, "harmless", 0, "token_ms",
-			      (json_int_t)token_at(&replay, vrms_exam_int(report, "to_ms"))));
+			      (json_int_t)token_at(&replay, vrms_value_int(report, "to_ms"))));
 	VRMS_EACH (loss, replay.losses) {
 		rc = rc ?: replay_one(&replay, loss);
 	}
@@ -249,7 +249,7 @@ int vrms_trial_replay(const json_t *digests, int host_count, json_t *report,
 				vrms_field_is(stall, "outcome", "spared");
 
 		vrms_field_add(report, "false_alarms", is_alarm);
-		if (is_alarm || vrms_exam_int(stall, "for_ms") >= LISTED_MS) {
+		if (is_alarm || vrms_value_int(stall, "for_ms") >= LISTED_MS) {
 			json_array_append(listed, stall);
 		} else {
 			vrms_field_add(report, "harmless", 1);

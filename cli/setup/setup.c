@@ -12,7 +12,7 @@ enum { ATTEMPTS = 20 };
 
 int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 {
-	setup->pool.texts = json_array();
+	setup->ctx.texts = json_array();
 	setup->steps = json_array();
 	setup->notes = json_array();
 	setup->left = json_array();
@@ -22,14 +22,14 @@ int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 	if (rc < 0) {
 		return rc;
 	}
-	json_auto_t *report = vrms_doctor_judge(&setup->facts);
+	json_auto_t *report = vrms_doctor_evaluate(&setup->facts);
 
 	setup->findings = json_incref(json_object_get(report, "findings"));
 	setup->host = vrms_field_text(setup->facts.cluster, "asker");
-	setup->pool.cib = setup->facts.cib;
-	setup->pool.ring = json_object_get(setup->facts.cluster, "ring");
+	setup->ctx.cib = setup->facts.cib;
+	setup->ctx.ring = json_object_get(setup->facts.cluster, "ring");
 	if (setup->facts.cib != NULL) {
-		setup->before = vrms_exam_xml(&setup->pool, vrms_cib_root(setup->facts.cib));
+		setup->before = vrms_check_xml(&setup->ctx, vrms_cib_root(setup->facts.cib));
 		setup->after = setup->before;
 	}
 	return 0;
@@ -37,8 +37,8 @@ int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 
 void vrms_setup_done(struct vrms_setup *setup)
 {
-	json_t *all[] = {setup->pool.texts, setup->findings, setup->steps,
-			 setup->notes,      setup->left,     setup->record};
+	json_t *all[] = {setup->ctx.texts, setup->findings, setup->steps,
+			 setup->notes,     setup->left,     setup->record};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(all); i++) {
 		json_decref(all[i]);
@@ -71,17 +71,17 @@ bool vrms_setup_has_word(const char *words, const char *word)
 	return false;
 }
 
-int vrms_setup_foresee(struct vrms_setup *setup, const char *before, const char *after)
+int vrms_setup_simulate(struct vrms_setup *setup, const char *before, const char *after)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
 	json_auto_t *anyway = NULL, *actions = NULL, *notes = json_array();
 	int rc = vrms_cib_edit_open(&edit, after, setup->error);
 
-	rc = rc ?: vrms_leave_foresee(&edit, after, &actions, setup->error);
+	rc = rc ?: vrms_leave_simulate(&edit, after, &actions, setup->error);
 	if (rc < 0 || json_array_size(actions) == 0) {
 		return rc;
 	}
-	rc = vrms_leave_foresee(&edit, before, &anyway, setup->error);
+	rc = vrms_leave_simulate(&edit, before, &anyway, setup->error);
 	VRMS_EACH (action, rc == 0 ? actions : NULL) {
 		const char *text = vrms_field_text(action, "text");
 
@@ -99,7 +99,7 @@ int vrms_setup_foresee(struct vrms_setup *setup, const char *before, const char 
 
 /* The status goes on changing while the admin reads, so the new configuration is put into the CIB
  * of this moment.  -EAGAIN: that moment has passed too. */
-static int graft(struct vrms_setup *setup, const char *seen, xmlNode *wanted)
+static int replace_configuration(struct vrms_setup *setup, const char *seen, xmlNode *wanted)
 {
 	struct vrms_cib_edit now VRMS_CLEANUP(vrms_cib_edit_done) = {0};
 	char *before VRMS_CLEANUP(vrms_freep) = NULL;
@@ -110,7 +110,7 @@ static int graft(struct vrms_setup *setup, const char *seen, xmlNode *wanted)
 	if (rc < 0) {
 		return rc;
 	}
-	if (strcmp(seen, vrms_exam_xml(&setup->pool, now.configuration)) != 0) {
+	if (strcmp(seen, vrms_check_xml(&setup->ctx, now.configuration)) != 0) {
 		return vrms_error_set(
 		    setup->error, -ESTALE,
 		    "somebody has changed the configuration meanwhile: repeat the command");
@@ -118,7 +118,7 @@ static int graft(struct vrms_setup *setup, const char *seen, xmlNode *wanted)
 	xmlFreeNode(xmlReplaceNode(now.configuration, xmlDocCopyNode(wanted, now.document, 1)));
 	now.changed = true;
 	rc = vrms_cib_edit_text(&now, &after, setup->error);
-	rc = rc ?: vrms_setup_foresee(setup, before, after);
+	rc = rc ?: vrms_setup_simulate(setup, before, after);
 	rc = rc ?: vrms_cib_change(before, after, setup->error);
 	return rc == -ESTALE ? -EAGAIN : rc;
 }
@@ -131,14 +131,14 @@ int vrms_setup_commit(struct vrms_setup *setup)
 		return 0;
 	}
 	const char *seen =
-	    vrms_exam_xml(&setup->pool,
-			  vrms_xml_child(vrms_cib_root(setup->facts.cib), "configuration"));
+	    vrms_check_xml(&setup->ctx,
+			   vrms_xml_child(vrms_cib_root(setup->facts.cib), "configuration"));
 	int rc = vrms_cib_edit_open(&wanted, setup->after, setup->error);
 
-	rc = rc ?: graft(setup, seen, wanted.configuration);
+	rc = rc ?: replace_configuration(setup, seen, wanted.configuration);
 	for (int attempt = 1; rc == -EAGAIN && attempt < ATTEMPTS; attempt++) {
 		sleep(1);
-		rc = graft(setup, seen, wanted.configuration);
+		rc = replace_configuration(setup, seen, wanted.configuration);
 	}
 	return rc < 0 ? vrms_error_wrap(setup->error, rc, "the CIB was not changed") : 0;
 }

@@ -7,18 +7,18 @@
 
 #include "cli/doctor/check.h"
 
-#define VRMS_SETUP_TEXT(setup, ...) vrms_exam_text(&(setup)->pool, __VA_ARGS__)
-#define VRMS_SETUP_LINE(setup, ...) vrms_exam_line(&(setup)->pool, __VA_ARGS__)
+#define VRMS_SETUP_TEXT(setup, ...)  vrms_check_text(&(setup)->ctx, __VA_ARGS__)
+#define VRMS_SETUP_SHELL(setup, ...) vrms_check_shell(&(setup)->ctx, __VA_ARGS__)
 
 struct vrms_setup {
 	struct vrms_doctor_facts facts;
-	struct vrms_exam pool; /* keeps texts until the run ends */
+	struct vrms_check_ctx ctx; /* keeps texts until the run ends */
 	struct vrms_error *error;
 	json_t *findings;   /* the doctor's; "mended": true where a step does that */
 	const char *host;   /* this one */
 	const char *beats;  /* the beat area; NULL: none */
 	int64_t overcommit; /* virtual processors for each real one */
-	bool is_trial;
+	bool observe_only;
 
 	/* [{why, crm, pcs}]: lines for a shell.  One of this host may have "run": true and "undo".
 	 */
@@ -30,7 +30,7 @@ struct vrms_setup {
 	json_t *record; /* of this host: {undo: [lines], started, made_conf}; NULL: none */
 	const char *conf_path, *conf_before, *conf_after; /* vrmsd.conf; "" for no file */
 	int daemon;                                       /* the pid of vrmsd; 0: none runs */
-	bool observes;                                    /* tuning = observe, after the run */
+	bool tuning_observes;                             /* tuning = observe, after the run */
 };
 
 /* ---- setup.c */
@@ -50,16 +50,16 @@ bool vrms_setup_has_word(const char *words, const char *word);
 
 /* Asks Pacemaker's scheduler about a change.  -EBUSY: a resource would stop or restart because of
  * it. Live migrations and starts become notes. */
-VRMS_MUST_CHECK int vrms_setup_foresee(struct vrms_setup *setup, const char *before,
-				       const char *after);
+VRMS_MUST_CHECK int vrms_setup_simulate(struct vrms_setup *setup, const char *before,
+					const char *after);
 
 /* Writes setup->after in one patch.  -ESTALE: the configuration is no longer setup->before's. */
 VRMS_MUST_CHECK int vrms_setup_commit(struct vrms_setup *setup);
 
 /* ---- draft_*.c: make setup->after and its steps; nothing is written. */
 
-VRMS_MUST_CHECK int vrms_setup_draft(struct vrms_setup *setup);
-VRMS_MUST_CHECK int vrms_setup_draft_undo(struct vrms_setup *setup);
+VRMS_MUST_CHECK int vrms_setup_plan_cluster(struct vrms_setup *setup);
+VRMS_MUST_CHECK int vrms_setup_plan_cluster_undo(struct vrms_setup *setup);
 
 /* ---- host.c */
 
@@ -67,11 +67,11 @@ VRMS_MUST_CHECK int vrms_setup_draft_undo(struct vrms_setup *setup);
 VRMS_MUST_CHECK int vrms_setup_open_host(struct vrms_setup *setup);
 
 /* Add steps.  tuning: the setting's new value, or NULL. */
-VRMS_MUST_CHECK int vrms_setup_draft_host(struct vrms_setup *setup, const char *tuning);
-VRMS_MUST_CHECK int vrms_setup_draft_host_undo(struct vrms_setup *setup);
+VRMS_MUST_CHECK int vrms_setup_plan_host(struct vrms_setup *setup, const char *tuning);
+VRMS_MUST_CHECK int vrms_setup_plan_host_undo(struct vrms_setup *setup);
 
 /* Take these steps. */
-VRMS_MUST_CHECK int vrms_setup_make_host(struct vrms_setup *setup);
+VRMS_MUST_CHECK int vrms_setup_apply_host(struct vrms_setup *setup);
 VRMS_MUST_CHECK int vrms_setup_undo_host(struct vrms_setup *setup);
 
 /* On a host without a running vrmsd: removes setup's lines of vrmsd.conf, and the record. */
