@@ -11,6 +11,18 @@
 
 enum { LISTED_MAX = 4 };
 
+const char *vrms_level_name(enum vrms_level level)
+{
+	return level == VRMS_ERROR ? "error" : level == VRMS_WARNING ? "warning" : "note";
+}
+
+enum vrms_level vrms_level_of(const json_t *finding)
+{
+	return vrms_field_is(finding, "level", "error")     ? VRMS_ERROR
+	       : vrms_field_is(finding, "level", "warning") ? VRMS_WARNING
+							    : VRMS_NOTE;
+}
+
 /* Takes the text over. */
 static const char *retain(struct vrms_check_ctx *ctx, char *text)
 {
@@ -256,37 +268,6 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 }
 
 /* ---- reading */
-
-bool vrms_value_is(const char *text, const char *word)
-{
-	return text != NULL && strcasecmp(text, word) == 0;
-}
-
-int64_t vrms_value_ms(const char *text, int64_t fallback_ms)
-{
-	int64_t ms;
-
-	return text != NULL && vrms_duration_parse(text, &ms, NULL) == 0 && ms < 1LL << 40
-		   ? ms
-		   : fallback_ms;
-}
-
-int64_t vrms_value_number(const char *text, int64_t fallback)
-{
-	int64_t number;
-
-	return text != NULL && vrms_int_parse(text, 0, 1LL << 40, &number, NULL) == 0 ? number
-										      : fallback;
-}
-
-int64_t vrms_value_int(const json_t *object, const char *key)
-{
-	const double limit = 0x1p50;
-	double number = vrms_field_real(object, key);
-
-	number = number > limit ? limit : number < -limit ? -limit : number;
-	return vrms_value_number(vrms_field_text(object, key), (int64_t)number);
-}
 
 int vrms_check_count_nodes(const struct vrms_check_ctx *ctx, enum vrms_cib_node_kind kind)
 {

@@ -9,7 +9,7 @@
 #define VRMS_CLI_DOCTOR_CHECK_H
 
 #include "cli/doctor/doctor.h"
-#include "common/field.h"
+#include "cli/doctor/value.h"
 #include "common/xml.h"
 
 enum vrms_level { VRMS_NOTE, VRMS_WARNING, VRMS_ERROR };
@@ -81,10 +81,6 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 /* The element as XML on one line. */
 const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element);
 
-bool vrms_value_is(const char *text, const char *word);        /* in any case; text may be NULL */
-int64_t vrms_value_ms(const char *text, int64_t fallback_ms);  /* fallback: NULL, or no duration */
-int64_t vrms_value_number(const char *text, int64_t fallback); /* 0 to 2^40 */
-int64_t vrms_value_int(const json_t *object, const char *key); /* cut to +-2^50: sums are safe */
 int vrms_check_count_nodes(const struct vrms_check_ctx *ctx, enum vrms_cib_node_kind kind);
 int vrms_check_count_vms(const struct vrms_check_ctx *ctx);
 int vrms_check_find_type(const struct vrms_check_ctx *ctx,

@@ -11,11 +11,6 @@
 
 enum { LINKS_MAX = 8, FLOOR_MS = 200 /* token_floor's default */, CLOCK_MS = 1000 };
 
-static int64_t number_of(const json_t *section, const char *key, int64_t fallback)
-{
-	return vrms_value_number(vrms_field_text(section, key), fallback);
-}
-
 static const json_t *nodes_of(const struct vrms_check_ctx *ctx)
 {
 	return json_object_get(ctx->ring, "nodes");
@@ -31,7 +26,7 @@ static int64_t count_votes(const struct vrms_check_ctx *ctx)
 	int64_t votes = 0;
 
 	VRMS_EACH (node, nodes_of(ctx)) {
-		votes += number_of(node, "quorum_votes", 1);
+		votes += vrms_value_setting(node, "quorum_votes", 1);
 	}
 	return votes;
 }
@@ -56,7 +51,7 @@ static void policy(struct vrms_check_ctx *ctx)
 static void votes(struct vrms_check_ctx *ctx)
 {
 	int64_t listed = count_votes(ctx);
-	int64_t expected = number_of(ctx->ring, "quorum.expected_votes", listed);
+	int64_t expected = vrms_value_setting(ctx->ring, "quorum.expected_votes", listed);
 
 	if (listed > 0 && expected != listed && !has_qdevice(ctx)) {
 		vrms_check_report(ctx, "",
@@ -69,7 +64,7 @@ static void votes(struct vrms_check_ctx *ctx)
 static void two_node(struct vrms_check_ctx *ctx)
 {
 	size_t count = json_array_size(nodes_of(ctx));
-	bool is_set = number_of(ctx->ring, "quorum.two_node", 0) != 0;
+	bool is_set = vrms_value_setting(ctx->ring, "quorum.two_node", 0) != 0;
 
 	if (count == 2 && !is_set && !has_qdevice(ctx)) {
 		vrms_check_report(
@@ -83,8 +78,8 @@ static void two_node(struct vrms_check_ctx *ctx)
 
 static void wait_for_all(struct vrms_check_ctx *ctx)
 {
-	if (number_of(ctx->ring, "quorum.two_node", 0) != 0 &&
-	    number_of(ctx->ring, "quorum.wait_for_all", 1) == 0) {
+	if (vrms_value_setting(ctx->ring, "quorum.two_node", 0) != 0 &&
+	    vrms_value_setting(ctx->ring, "quorum.wait_for_all", 1) == 0) {
 		vrms_check_report(ctx, "", "a host that boots and hears nobody fences the other");
 		vrms_check_advise(ctx, "remove quorum.wait_for_all" RELOAD);
 	}
@@ -93,7 +88,7 @@ static void wait_for_all(struct vrms_check_ctx *ctx)
 static void even(struct vrms_check_ctx *ctx)
 {
 	if (json_array_size(nodes_of(ctx)) >= 4 && count_votes(ctx) % 2 == 0 && !has_qdevice(ctx) &&
-	    number_of(ctx->ring, "quorum.auto_tie_breaker", 0) == 0) {
+	    vrms_value_setting(ctx->ring, "quorum.auto_tie_breaker", 0) == 0) {
 		vrms_check_report(ctx, "", "%" PRId64 " votes: a split in halves leaves no quorum",
 				  count_votes(ctx));
 		vrms_check_advise(
@@ -103,7 +98,7 @@ static void even(struct vrms_check_ctx *ctx)
 
 static void consensus(struct vrms_check_ctx *ctx)
 {
-	if (number_of(ctx->ring, "totem.consensus", 0) > 0) {
+	if (vrms_value_setting(ctx->ring, "totem.consensus", 0) > 0) {
 		vrms_check_report(ctx, "",
 				  "consensus is fixed at %s ms instead of following the token",
 				  vrms_field_text(ctx->ring, "totem.consensus"));
@@ -114,11 +109,12 @@ static void consensus(struct vrms_check_ctx *ctx)
 static void retransmits(struct vrms_check_ctx *ctx)
 {
 	const struct vrms_totem_lines lines = {
-	    .join_ms = number_of(ctx->ring, "totem.join", 0),
-	    .retransmit_ms = number_of(ctx->ring, "totem.token_retransmit", 0),
-	    .hold_ms = number_of(ctx->ring, "totem.hold", 0),
+	    .join_ms = vrms_value_setting(ctx->ring, "totem.join", 0),
+	    .retransmit_ms = vrms_value_setting(ctx->ring, "totem.token_retransmit", 0),
+	    .hold_ms = vrms_value_setting(ctx->ring, "totem.hold", 0),
 	    .retransmits =
-		(uint16_t)number_of(ctx->ring, "totem.token_retransmits_before_loss_const", 4),
+		(uint16_t)vrms_value_setting(ctx->ring, "totem.token_retransmits_before_loss_const",
+					     4),
 	};
 	const char *line;
 	int64_t floor_ms = vrms_totem_lines_floor_ms(&lines, &line), wanted_ms = 0;

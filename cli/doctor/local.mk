@@ -22,7 +22,8 @@ vrms_SOURCES += \
 	cli/doctor/probe_cluster.c \
 	cli/doctor/probe_libvirt.c \
 	cli/doctor/probe_ring.c \
-	cli/doctor/probe_system.c
+	cli/doctor/probe_system.c \
+	cli/doctor/value.h
 vrms_LDADD += $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_TOPOLOGY_LIBS) backup/libvrms-backup-core.a \
 	quorum/libvrms-quorum-file.a $(HOST_LIBS) $(QUORUM_CORE_LIBS) $(ZLIB_LIBS)
 

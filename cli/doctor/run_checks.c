@@ -32,18 +32,6 @@ const struct vrms_check *vrms_check_find(const char *id)
 	return vrms_check_at(index);
 }
 
-const char *vrms_level_name(enum vrms_level level)
-{
-	return level == VRMS_ERROR ? "error" : level == VRMS_WARNING ? "warning" : "note";
-}
-
-enum vrms_level vrms_level_of(const json_t *finding)
-{
-	return vrms_field_is(finding, "level", "error")     ? VRMS_ERROR
-	       : vrms_field_is(finding, "level", "warning") ? VRMS_WARNING
-							    : VRMS_NOTE;
-}
-
 static bool has_needs(const struct vrms_check_ctx *ctx, const json_t *host)
 {
 	for (const char *at = ctx->check->needs; *at != '\0'; at += *at == ' ') {
