@@ -21,8 +21,8 @@ enum {
 };
 
 /* Runs a program of Pacemaker; `result` is valid in every case. */
-static int ask(const char *const *argv, const char *input, struct vrms_child_result *result,
-	       struct vrms_error *error)
+static int run_program(const char *const *argv, const char *input, struct vrms_child_result *result,
+		       struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {
 	    .argv = argv,
@@ -35,7 +35,7 @@ static int ask(const char *const *argv, const char *input, struct vrms_child_res
 }
 
 /* What the program said last, without its line feed. */
-static const char *last_words(struct vrms_child_result *result)
+static const char *last_error_line(struct vrms_child_result *result)
 {
 	char *text = result->errors, *line;
 	size_t length = text == NULL ? 0 : strlen(text);
@@ -76,7 +76,7 @@ int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_chi
 		return rc;
 	}
 	rc = query->xpath != NULL && answer->exit_code == NO_SUCH_OBJECT ? -ENXIO : -ENOTCONN;
-	return vrms_error_set(error, rc, "cibadmin --query: %s", last_words(answer));
+	return vrms_error_set(error, rc, "cibadmin --query: %s", last_error_line(answer));
 }
 
 int vrms_cib_fetch(char **ret_text, struct vrms_error *error)
@@ -96,7 +96,7 @@ int vrms_cib_fetch(char **ret_text, struct vrms_error *error)
 /* A file in memory that a child can open by the name put into path: a CIB holds secrets, and
  * nothing is left over when we are killed.
  */
-static int share(const char *text, int *ret_fd, char path[32], struct vrms_error *error)
+static int copy_to_memfd(const char *text, int *ret_fd, char path[32], struct vrms_error *error)
 {
 	int fd = memfd_create("cib", 0);
 
@@ -125,17 +125,17 @@ int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struc
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int old_fd VRMS_CLEANUP(vrms_closep) = -1, new_fd VRMS_CLEANUP(vrms_closep) = -1;
 	char old_path[32], new_path[32];
-	int rc = share(before, &old_fd, old_path, error);
+	int rc = copy_to_memfd(before, &old_fd, old_path, error);
 
-	rc = rc < 0 ? rc : share(after, &new_fd, new_path, error);
+	rc = rc < 0 ? rc : copy_to_memfd(after, &new_fd, new_path, error);
 	if (rc == 0) {
-		rc = ask((const char *const[]){"crm_diff", "-o", old_path, "-n", new_path, "-c",
-					       NULL},
-			 NULL, &result, error);
+		rc = run_program((const char *const[]){"crm_diff", "-o", old_path, "-n", new_path,
+						       "-c", NULL},
+				 NULL, &result, error);
 	}
 	if (rc == 0 && result.exit_code != DIFFERS) {
 		rc = vrms_error_set(error, -EIO, "crm_diff: exit code %d %s", result.exit_code,
-				    last_words(&result));
+				    last_error_line(&result));
 	}
 	if (rc == 0) {
 		*ret_patch = VRMS_TAKE(result.output);
@@ -146,9 +146,9 @@ int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struc
 static int send_patch(const char *patch, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc =
-	    ask((const char *const[]){"cibadmin", "--patch", "--sync-call", "--xml-pipe", NULL},
-		patch, &result, error);
+	int rc = run_program((const char *const[]){"cibadmin", "--patch", "--sync-call",
+						   "--xml-pipe", NULL},
+			     patch, &result, error);
 
 	if (rc < 0 || result.exit_code == 0) {
 		return rc;
@@ -156,7 +156,7 @@ static int send_patch(const char *patch, struct vrms_error *error)
 	if (result.exit_code == OLD_DATA) {
 		return vrms_error_set(error, -ESTALE, "the CIB was changed by somebody else");
 	}
-	return vrms_error_set(error, -EIO, "cibadmin --patch: %s", last_words(&result));
+	return vrms_error_set(error, -EIO, "cibadmin --patch: %s", last_error_line(&result));
 }
 
 static int check_quorum(const char *text, struct vrms_error *error)

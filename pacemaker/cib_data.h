@@ -40,7 +40,7 @@ struct vrms_cib {
 /* What the rules of a set may look at; NONE where there is nothing. */
 struct vrms_cib_scope {
 	int node, resource;
-	bool is_lasting;              /* a constraint: what goes by dates is not known for good */
+	bool is_constraint;           /* a constraint: what goes by dates is not known for good */
 	const struct vrms_cib_op *op; /* or NULL */
 };
 

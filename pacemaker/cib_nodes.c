@@ -60,7 +60,7 @@ static bool is_connection(const struct vrms_cib_resource *resource)
 }
 
 /* The name of the node that the resource makes, or NULL. */
-static const char *node_made_by(const struct vrms_cib *cib, int resource)
+static const char *remote_node_of(const struct vrms_cib *cib, int resource)
 {
 	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
 	const struct vrms_cib_resource *of = &cib->resource[resource];
@@ -75,7 +75,7 @@ static const char *node_made_by(const struct vrms_cib *cib, int resource)
 						"value");
 }
 
-static int add_made(struct vrms_cib *cib, int resource, const char *name)
+static int add_remote_node(struct vrms_cib *cib, int resource, const char *name)
 {
 	struct vrms_cib_node node = {
 	    .name = name,
@@ -97,7 +97,7 @@ static int add_made(struct vrms_cib *cib, int resource, const char *name)
 
 /* What is called remote and made by no resource any more is left over; a "ping" node never was a
  * host. */
-static void drop_former(struct vrms_cib *cib)
+static void drop_stale_nodes(struct vrms_cib *cib)
 {
 	int kept = 0;
 
@@ -142,11 +142,11 @@ int vrms_cib_add_nodes(struct vrms_cib *cib, struct vrms_error *error)
 	int rc = add_listed(cib, error);
 
 	for (int i = 0; i < cib->resource_count && rc == 0; i++) {
-		const char *name = node_made_by(cib, i);
+		const char *name = remote_node_of(cib, i);
 
-		rc = name == NULL ? 0 : add_made(cib, i, name);
+		rc = name == NULL ? 0 : add_remote_node(cib, i, name);
 	}
-	drop_former(cib);
+	drop_stale_nodes(cib);
 	if (rc == -EFBIG) {
 		return vrms_error_set(error, -EINVAL, "%s: more than %d nodes", cib->source,
 				      NODES_MAX);
@@ -220,7 +220,7 @@ static const xmlNode *find_state(struct vrms_cib *cib, const struct vrms_cib_nod
 }
 
 /* "true" and "online" until 2.1.6, since then the second in which it came; 0: it is not there. */
-static bool is_there(const char *text)
+static bool is_up(const char *text)
 {
 	int64_t since;
 
@@ -235,8 +235,8 @@ bool vrms_cib_state_is_remote(const xmlNode *state)
 
 bool vrms_cib_state_is_online(const xmlNode *state)
 {
-	return is_there(vrms_xml_get(state, "in_ccm")) &&
-	       (vrms_cib_state_is_remote(state) || is_there(vrms_xml_get(state, "crmd")));
+	return is_up(vrms_xml_get(state, "in_ccm")) &&
+	       (vrms_cib_state_is_remote(state) || is_up(vrms_xml_get(state, "crmd")));
 }
 
 static bool is_one_of(const char *text, const char *one, const char *other)
@@ -255,7 +255,7 @@ static void read_member(const struct vrms_cib *cib, struct vrms_cib_node *node)
 		return;
 	}
 	node->is_online =
-	    (in_ring == NULL || is_there(in_ring)) && is_there(vrms_xml_get(node->state, "crmd"));
+	    (in_ring == NULL || is_up(in_ring)) && is_up(vrms_xml_get(node->state, "crmd"));
 	/* Has come, and is not ready for resources. */
 	node->is_standby = is_one_of(vrms_xml_get(node->state, "join"), "pending", "down") ||
 			   is_one_of(vrms_xml_get(node->state, "expected"), "down", "down");
@@ -268,7 +268,7 @@ static void read_remote(const struct vrms_cib *cib, struct vrms_cib_node *node)
 
 	node->is_online = !has_status || vrms_cib_host(cib, node->resource) >= 0 ||
 			  (cib->resource[node->resource].kind == VRMS_CIB_BUNDLE &&
-			   is_there(vrms_xml_get(node->state, "in_ccm")));
+			   is_up(vrms_xml_get(node->state, "in_ccm")));
 	node->is_maintenance = node->kind == VRMS_CIB_NODE_REMOTE &&
 			       !vrms_cib_is_managed(cib, node->resource, VRMS_CIB_NONE);
 }
@@ -311,8 +311,9 @@ const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const 
 	static const char *const kinds[] = {"cluster", "remote", "container"};
 	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
-	const xmlNode *const passing[2] = {vrms_xml_child(of->state, "transient_attributes"), NULL};
-	const xmlNode *const lasting[2] = {of->element, NULL}, *pair;
+	const xmlNode *const transient[2] = {vrms_xml_child(of->state, "transient_attributes"),
+					     NULL};
+	const xmlNode *const permanent[2] = {of->element, NULL}, *pair;
 
 	if (strcmp(name, "#uname") == 0) {
 		return of->name;
@@ -326,9 +327,9 @@ const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const 
 	if (strcmp(name, "#cluster-name") == 0) {
 		return vrms_cib_property(cib, "cluster-name");
 	}
-	pair = vrms_cib_pair(cib, passing, "instance_attributes", name, nothing, NULL);
+	pair = vrms_cib_pair(cib, transient, "instance_attributes", name, nothing, NULL);
 	if (pair == NULL) {
-		pair = vrms_cib_pair(cib, lasting, "instance_attributes", name, nothing, NULL);
+		pair = vrms_cib_pair(cib, permanent, "instance_attributes", name, nothing, NULL);
 	}
 	return vrms_xml_get(pair, "value");
 }

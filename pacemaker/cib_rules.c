@@ -138,15 +138,15 @@ static int check_part(const struct vrms_cib *cib, const xmlNode *part, struct vr
 	if (vrms_xml_is_named(part, "rule")) {
 		return check(cib, part, scope, depth + 1, ret_holds);
 	}
-	if (vrms_xml_is_named(part, "date_expression") && !scope.is_lasting) {
+	if (vrms_xml_is_named(part, "date_expression") && !scope.is_constraint) {
 		*ret_holds = vrms_cib_date_holds(part, cib->now);
 		return 0;
 	}
-	if (vrms_xml_is_named(part, "rsc_expression") && !scope.is_lasting) {
+	if (vrms_xml_is_named(part, "rsc_expression") && !scope.is_constraint) {
 		*ret_holds = is_of_agent(cib, part, scope.resource);
 		return 0;
 	}
-	if (vrms_xml_is_named(part, "op_expression") && !scope.is_lasting) {
+	if (vrms_xml_is_named(part, "op_expression") && !scope.is_constraint) {
 		*ret_holds = scope.op != NULL && vrms_cib_op_fits(scope.op, part);
 		return 0;
 	}
@@ -157,7 +157,7 @@ static int check(const struct vrms_cib *cib, const xmlNode *rule, struct vrms_ci
 		 int depth, bool *ret_holds)
 {
 	const char *role;
-	bool is_any, is_open = false;
+	bool is_any, is_unknown = false;
 
 	rule = vrms_cib_resolve_ref(cib, rule);
 	role = vrms_xml_get(rule, "role");
@@ -175,10 +175,10 @@ static int check(const struct vrms_cib *cib, const xmlNode *rule, struct vrms_ci
 			*ret_holds = is_any; /* whatever the others say */
 			return 0;
 		}
-		is_open = is_open || rc < 0;
+		is_unknown = is_unknown || rc < 0;
 	}
 	*ret_holds = !is_any;
-	return is_open ? -ENOTSUP : 0;
+	return is_unknown ? -ENOTSUP : 0;
 }
 
 int vrms_cib_rule_check(const struct vrms_cib *cib, const xmlNode *rule,

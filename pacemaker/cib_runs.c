@@ -39,7 +39,7 @@ static long number_of(const xmlNode *operation, const char *name, long fallback)
 /* ---- one resource on one node */
 
 /* What the last finished operation has left. */
-static void judge(const xmlNode *operation, struct vrms_cib_run *run)
+static void apply_result(const xmlNode *operation, struct vrms_cib_run *run)
 {
 	static const char *const starts[] = {"start", "migrate_from", NULL};
 	const char *name = vrms_xml_get(operation, "operation");
@@ -89,7 +89,7 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 			is_starting = is_starting || strcmp(operation, "start") == 0;
 		} else if (call > run.call) {
 			run.call = call;
-			judge(at, &run);
+			apply_result(at, &run);
 		}
 	}
 	/* A start takes the place of the stop that ended an earlier migration away. */
@@ -206,7 +206,7 @@ static bool is_count_of(const char *name, const char *resource)
 }
 
 /* Was the last failure so long ago that it counts no more? */
-static bool is_forgotten(const struct vrms_cib *cib, int resource, int node, const char *count)
+static bool has_expired(const struct vrms_cib *cib, int resource, int node, const char *count)
 {
 	const char *timeout = vrms_cib_meta(cib, resource, "failure-timeout"), *last;
 	char name[512];
@@ -224,11 +224,11 @@ static bool is_forgotten(const struct vrms_cib *cib, int resource, int node, con
 
 int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node)
 {
-	const xmlNode *passing =
+	const xmlNode *transient =
 	    vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
 	int64_t sum = 0, score;
 
-	for (const xmlNode *set = vrms_xml_child(passing, "instance_attributes"); set != NULL;
+	for (const xmlNode *set = vrms_xml_child(transient, "instance_attributes"); set != NULL;
 	     set = vrms_xml_next(set, "instance_attributes")) {
 		for (const xmlNode *pair = vrms_xml_child(set, "nvpair"); pair != NULL;
 		     pair = vrms_xml_next(pair, "nvpair")) {
@@ -238,7 +238,7 @@ int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node)
 			if (name != NULL && value != NULL &&
 			    is_count_of(name, cib->resource[resource].id) &&
 			    vrms_cib_score_parse(value, &score, NULL) == 0 &&
-			    !is_forgotten(cib, resource, node, name)) {
+			    !has_expired(cib, resource, node, name)) {
 				sum += score;
 			}
 		}

@@ -42,7 +42,7 @@ placement_libvrms_placement_io_a_SOURCES = \
 	placement/io/cib_import.h \
 	placement/io/cib_lists.c \
 	placement/io/cib_locations.c \
-	placement/io/cib_needs.c \
+	placement/io/cib_dependencies.c \
 	placement/io/cib_moves.c placement/io/cib_moves.h \
 	placement/io/cib_write.c placement/io/cib_write.h \
 	placement/io/declared.c \

@@ -160,7 +160,7 @@ static int ask_scheduler(struct vrms_planning *planning,
 {
 	bool writes = options->apply || options->keep || options->write != NULL;
 	int rc =
-	    !writes && vrms_proof_price_ms(planning->model) > PATIENCE_MS
+	    !writes && vrms_proof_cost_ms(planning->model) > PATIENCE_MS
 		? vrms_error_set(&planning->why, -ETIMEDOUT,
 				 "Pacemaker's scheduler: a cluster of this size takes it too long")
 		: vrms_proof_write(planning, options, writes ? error : &planning->why);
@@ -174,9 +174,10 @@ static int ask_scheduler(struct vrms_planning *planning,
 	} else if (rc < 0) {
 		vrms_planning_note(planning, planning->why.text);
 	}
-	return vrms_proof_ask(planning, options,
-			      rc == 0 && planning->after != NULL ? planning->after : planning->cib,
-			      error);
+	return vrms_proof_verify_cases(planning, options,
+				       rc == 0 && planning->after != NULL ? planning->after
+									  : planning->cib,
+				       error);
 }
 
 int vrms_planning_prove(struct vrms_planning *planning, const struct vrms_planning_options *options,

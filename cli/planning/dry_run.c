@@ -15,14 +15,14 @@ int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib, struct vrm
 
 int vrms_dry_run_settle(struct vrms_dry_run *cluster, struct vrms_error *error)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
 	int rc = cluster->is_stable ? 0
 				    : vrms_scheduler_settle(cluster->cib, NULL, 0,
-							    VRMS_SCHEDULER_MS, &rest, error);
+							    VRMS_SCHEDULER_MS, &simulation, error);
 
 	if (rc == 0 && !cluster->is_stable) {
 		free(cluster->cib);
-		cluster->cib = VRMS_TAKE(rest.cib);
+		cluster->cib = VRMS_TAKE(simulation.cib);
 		cluster->is_stable = true;
 	}
 	return rc;
@@ -45,27 +45,30 @@ int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 }
 
 /* What stops or is interrupted in `rest`, and does not do so anyway. */
-static int look_for_harm(const char *before, const struct vrms_simulation *rest,
-			 const struct vrms_model *model, struct vrms_error *error)
+static int check_disruption(const char *before, const struct vrms_simulation *simulation,
+			    const struct vrms_model *model, struct vrms_error *error)
 {
-	struct vrms_simulation now VRMS_CLEANUP(vrms_simulation_done) = {0};
-	char stopped[300], cut[300] = "", already[300];
-	int stops = vrms_simulation_stopped(rest, stopped, sizeof(stopped)), rc;
-	int cuts = model == NULL ? 0 : vrms_simulation_interrupted(rest, model, cut, sizeof(cut));
+	struct vrms_simulation unchanged VRMS_CLEANUP(vrms_simulation_done) = {0};
+	char stopped[300], restarted[300] = "", already[300];
+	int stops = vrms_simulation_stopped(simulation, stopped, sizeof(stopped)), rc;
+	int restarts = model == NULL ? 0
+				     : vrms_simulation_interrupted(simulation, model, restarted,
+								   sizeof(restarted));
 
-	if (stops <= 0 && cuts <= 0) {
+	if (stops <= 0 && restarts <= 0) {
 		return 0;
 	}
-	rc = vrms_scheduler_settle(before, NULL, 0, VRMS_SCHEDULER_MS, &now, error);
+	rc = vrms_scheduler_settle(before, NULL, 0, VRMS_SCHEDULER_MS, &unchanged, error);
 	if (rc < 0) {
 		return rc;
 	}
-	if (stops > vrms_simulation_stopped(&now, already, sizeof(already))) {
+	if (stops > vrms_simulation_stopped(&unchanged, already, sizeof(already))) {
 		return vrms_error_set(error, -ECANCELED, "Pacemaker would stop %s", stopped);
 	}
-	if (cuts > 0 && cuts > vrms_simulation_interrupted(&now, model, already, sizeof(already))) {
+	if (restarts > 0 &&
+	    restarts > vrms_simulation_interrupted(&unchanged, model, already, sizeof(already))) {
 		return vrms_error_set(error, -ECANCELED,
-				      "Pacemaker would stop %s and start it elsewhere", cut);
+				      "Pacemaker would stop %s and start it elsewhere", restarted);
 	}
 	return 0;
 }
@@ -74,12 +77,13 @@ int vrms_dry_run_check(const char *before, const char *after, const struct vrms_
 		       struct vrms_error *error)
 {
 	char *old VRMS_CLEANUP(vrms_freep) = NULL, *new VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
 	int rc = vrms_scheduler_prepare(before, &old, error);
 
 	rc = rc < 0 ? rc : vrms_scheduler_prepare(after, &new, error);
-	rc = rc < 0 ? rc : vrms_scheduler_settle(new, NULL, 0, VRMS_SCHEDULER_MS, &rest, error);
-	rc = rc < 0 ? rc : look_for_harm(old, &rest, model, error);
+	rc = rc < 0 ? rc
+		    : vrms_scheduler_settle(new, NULL, 0, VRMS_SCHEDULER_MS, &simulation, error);
+	rc = rc < 0 ? rc : check_disruption(old, &simulation, model, error);
 	return rc == 0 || rc == -ECANCELED
 		   ? rc
 		   : vrms_error_wrap(error, -ECANCELED, "nothing is written");
@@ -88,19 +92,19 @@ int vrms_dry_run_check(const char *before, const char *after, const struct vrms_
 int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before, const char *after,
 			struct vrms_error *error)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
 	int rc;
 
 	if (cluster->cib == NULL) {
 		rc = vrms_dry_run_check(before, after, NULL, error);
 		return rc < 0 ? rc : vrms_cib_change(before, after, error);
 	}
-	rc = vrms_scheduler_step(after, VRMS_SCHEDULER_MS, &rest, error);
-	rc = rc < 0 ? rc : look_for_harm(before, &rest, NULL, error);
+	rc = vrms_scheduler_step(after, VRMS_SCHEDULER_MS, &simulation, error);
+	rc = rc < 0 ? rc : check_disruption(before, &simulation, NULL, error);
 	if (rc == 0) {
 		free(cluster->cib);
-		cluster->cib = VRMS_TAKE(rest.cib);
-		cluster->is_stable = rest.is_stable;
+		cluster->cib = VRMS_TAKE(simulation.cib);
+		cluster->is_stable = simulation.is_stable;
 	}
 	return rc;
 }

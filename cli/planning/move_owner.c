@@ -15,7 +15,7 @@
 
 enum { TIMEOUT_MS = 5000 };
 
-static bool set(void)
+static bool register_pid(void)
 {
 	char value[64];
 	const char *const argv[] = {"attrd_updater", NAME, "--private", "--update", value, NULL};
@@ -42,7 +42,7 @@ char *vrms_move_owner_register(void)
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char node[256], end;
 
-	if (!set() || !query(NULL, &result) ||
+	if (!register_pid() || !query(NULL, &result) ||
 	    sscanf(result.output, "%*s host=\"%255[A-Za-z0-9._-]%c", node, &end) != 2) {
 		return NULL;
 	}
@@ -50,7 +50,7 @@ char *vrms_move_owner_register(void)
 }
 
 /* The process that vouches there; 0: none; -1: not known. */
-static long find(const char *node)
+static long find_owner(const char *node)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	static const char value[] = "value=\"";
@@ -65,12 +65,12 @@ static long find(const char *node)
 
 bool vrms_move_owner_is_gone(const char *node)
 {
-	long pid = find(node);
+	long pid = find_owner(node);
 
 	if (pid <= 0) {
 		return pid == 0;
 	}
 	/* This process may have taken its place already. */
-	return find(NULL) == pid &&
+	return find_owner(NULL) == pid &&
 	       (pid == getpid() || (kill((pid_t)pid, 0) < 0 && errno == ESRCH));
 }

@@ -17,7 +17,7 @@ enum {
 };
 
 /* What a question costs, measured: 25 ms to start, 1 ms for 30 pairs of a VM and a host. */
-int64_t vrms_proof_price_ms(const struct vrms_model *model)
+int64_t vrms_proof_cost_ms(const struct vrms_model *model)
 {
 	return 2 * (25 + (int64_t)vrms_model_vm_count(model) * vrms_model_node_count(model) / 30);
 }
@@ -39,22 +39,22 @@ int vrms_proof_has_lists(const struct vrms_planning *planning)
 
 /* A cluster at rest, and what the same cluster would do anyway. */
 struct comparison {
-	char *before; /* prepared */
-	int *was;     /* [vm] where it ends up without lists */
-	int *is;      /* [vm] and with them */
-	bool looked;  /* was[] is Pacemaker's answer, not just where the VM runs */
+	char *before;      /* prepared */
+	int *was;          /* [vm] where it ends up without lists */
+	int *is;           /* [vm] and with them */
+	bool is_simulated; /* was[] is Pacemaker's answer, not just where the VM runs */
 };
 
-static int look_before(const struct vrms_planning *planning, struct comparison *comparison,
-		       struct vrms_error *error)
+static int simulate_without_lists(const struct vrms_planning *planning,
+				  struct comparison *comparison, struct vrms_error *error)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc =
-	    vrms_scheduler_settle(comparison->before, NULL, 0, VRMS_SCHEDULER_MS, &rest, error);
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
+	int rc = vrms_scheduler_settle(comparison->before, NULL, 0, VRMS_SCHEDULER_MS, &simulation,
+				       error);
 
 	if (rc == 0) {
-		vrms_simulation_where(&rest, planning->model, comparison->was);
-		comparison->looked = true;
+		vrms_simulation_where(&simulation, planning->model, comparison->was);
+		comparison->is_simulated = true;
 	}
 	return rc;
 }
@@ -93,7 +93,7 @@ static int try_to_write(struct vrms_planning *planning, struct comparison *compa
 			struct vrms_cib_write_config *config, bool *ret_done,
 			struct vrms_error *error)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	char names[300];
 	int stopped, rc;
@@ -107,18 +107,19 @@ static int try_to_write(struct vrms_planning *planning, struct comparison *compa
 		return rc;
 	}
 	rc = vrms_scheduler_prepare(planning->after, &prepared, error);
-	rc =
-	    rc < 0 ? rc : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, &rest, error);
+	rc = rc < 0
+		 ? rc
+		 : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, &simulation, error);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_simulation_where(&rest, planning->model, comparison->is);
-	if (count_moved(planning, comparison) > 0 && !comparison->looked) {
-		rc = look_before(planning, comparison, error);
+	vrms_simulation_where(&simulation, planning->model, comparison->is);
+	if (count_moved(planning, comparison) > 0 && !comparison->is_simulated) {
+		rc = simulate_without_lists(planning, comparison, error);
 	}
-	stopped = vrms_simulation_stopped(&rest, names, sizeof(names));
+	stopped = vrms_simulation_stopped(&simulation, names, sizeof(names));
 	*ret_done = rc == 0 && count_moved(planning, comparison) == 0 &&
-		    (stopped == 0 || comparison->looked);
+		    (stopped == 0 || comparison->is_simulated);
 	if (rc < 0 || *ret_done) {
 		return rc;
 	}
@@ -206,7 +207,7 @@ static int count_down(const struct vrms_planning *planning, const int *where)
 int vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		    struct vrms_error *error)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	const char **lost VRMS_CLEANUP(vrms_freep) =
 	    calloc((size_t)options->fail_count + 1, sizeof(*lost));
@@ -217,7 +218,7 @@ int vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_o
 	if (lost == NULL || where == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	if (vrms_proof_price_ms(planning->model) > VRMS_SCHEDULER_MS) {
+	if (vrms_proof_cost_ms(planning->model) > VRMS_SCHEDULER_MS) {
 		vrms_planning_note(planning,
 				   "Pacemaker's scheduler: this cluster is too large to ask it");
 		return 0;
@@ -228,7 +229,7 @@ int vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_o
 	rc = prepare_loss(planning, options, &prepared, error);
 	rc = rc < 0 ? rc
 		    : vrms_scheduler_settle(prepared, lost, options->fail_count, VRMS_SCHEDULER_MS,
-					    &rest, error);
+					    &simulation, error);
 	if (rc < 0) { /* the plan has to do */
 		vrms_planning_note(planning, error->text);
 		vrms_planner_reset(planning->planner);
@@ -236,11 +237,11 @@ int vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_o
 				  planning->outcome);
 		return rc == -ENOMEM ? rc : 0;
 	}
-	vrms_simulation_where(&rest, planning->model, where);
+	vrms_simulation_where(&simulation, planning->model, where);
 	if (options->fail_count > 0 && count_down(planning, where) > planned) {
 		json_t *fixed = json_object();
 
-		vrms_make_room_simulate(rest.cib, planning->model, where, fixed);
+		vrms_make_room_simulate(simulation.cib, planning->model, where, fixed);
 		json_decref(fixed);
 	}
 	vrms_planner_lose(planning->planner, planning->indices, options->fail_count);
@@ -250,41 +251,41 @@ int vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_o
 
 /* ---- asking */
 
-struct questions {
+struct verification {
 	struct vrms_planning *planning;
 	const struct vrms_planning_options *options;
-	char *cib;     /* prepared, with the lists */
-	bool *special; /* [vm] a constraint may take it elsewhere than its list */
-	int *where;    /* [vm] scratch */
-	bool someone_is_down;
+	char *cib;            /* prepared, with the lists */
+	bool *is_constrained; /* [vm] a constraint may take it elsewhere than its list */
+	int *where;           /* [vm] scratch */
+	bool has_stopped_vm;
 };
 
 /* Does nothing but the lists and room decide? */
-static bool is_plain(const struct questions *questions, const struct vrms_case *found)
+static bool is_predictable(const struct verification *verification, const struct vrms_case *found)
 {
-	const struct vrms_model *model = questions->planning->model;
+	const struct vrms_model *model = verification->planning->model;
 
-	if (!found->by_list || questions->someone_is_down) {
+	if (!found->by_list || verification->has_stopped_vm) {
 		return false;
 	}
 	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
-		int host = vrms_planner_where(questions->planning->planner, vm);
+		int host = vrms_planner_where(verification->planning->planner, vm);
 
 		if (host >= 0 && (host == found->node[0] || host == found->node[1]) &&
-		    (questions->special[vm] || questions->planning->unlisted[vm])) {
+		    (verification->is_constrained[vm] || verification->planning->unlisted[vm])) {
 			return false;
 		}
 	}
 	return true;
 }
 
-static int ask(struct questions *questions, int index, struct vrms_error *error)
+static int verify_case(struct verification *verification, int index, struct vrms_error *error)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
-	struct vrms_planning *planning = questions->planning;
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_planning *planning = verification->planning;
 	const struct vrms_case *found = vrms_failover_case(planning->lists, index);
 	int planned = found->down, shifts = found->shifts, down = 0;
-	const struct vrms_planning_options *options = questions->options;
+	const struct vrms_planning_options *options = verification->options;
 	const char **lost VRMS_CLEANUP(vrms_freep) =
 	    calloc((size_t)options->fail_count + 2, sizeof(*lost));
 	int count = 0, rc;
@@ -298,72 +299,76 @@ static int ask(struct questions *questions, int index, struct vrms_error *error)
 	for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
 		lost[count++] = vrms_model_node_name(planning->model, found->node[k]);
 	}
-	rc = vrms_scheduler_settle(questions->cib, lost, count, VRMS_SCHEDULER_MS, &rest, error);
+	rc = vrms_scheduler_settle(verification->cib, lost, count, VRMS_SCHEDULER_MS, &simulation,
+				   error);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_simulation_where(&rest, planning->model, questions->where);
+	vrms_simulation_where(&simulation, planning->model, verification->where);
 	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		down += questions->where[vm] < 0 && vrms_planner_where(planning->planner, vm) >= 0;
+		down +=
+		    verification->where[vm] < 0 && vrms_planner_where(planning->planner, vm) >= 0;
 	}
 	/* With live migrations, by "plan --keep", more of them may find room. */
 	if (down > planned && shifts > 0) {
 		json_t *fixed = json_object();
 
-		shifts =
-		    vrms_make_room_simulate(rest.cib, planning->model, questions->where, fixed);
+		shifts = vrms_make_room_simulate(simulation.cib, planning->model,
+						 verification->where, fixed);
 		json_decref(fixed);
 	} else {
 		shifts = 0;
 	}
-	vrms_failover_amend(planning->lists, index, questions->where, shifts);
+	vrms_failover_amend(planning->lists, index, verification->where, shifts);
 	return 0;
 }
 
 /* Asks about all losses of so many nodes, as far as that is possible in the time. */
-static void ask_all(struct questions *questions, int losses, int64_t limit_ms)
+static void verify_cases(struct verification *verification, int losses, int64_t limit_ms)
 {
-	struct vrms_failover *lists = questions->planning->lists;
-	int64_t price = vrms_proof_price_ms(questions->planning->model), spent = 0;
+	struct vrms_failover *lists = verification->planning->lists;
+	int64_t cost_ms = vrms_proof_cost_ms(verification->planning->model), spent_ms = 0;
 	struct vrms_error error;
 
 	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
 		const struct vrms_case *found = vrms_failover_case(lists, i);
 
-		if ((found->node[1] < 0 ? 1 : 2) != losses || is_plain(questions, found)) {
+		if ((found->node[1] < 0 ? 1 : 2) != losses || is_predictable(verification, found)) {
 			continue;
 		}
-		spent += price;
-		if (spent > limit_ms || ask(questions, i, &error) < 0) {
+		spent_ms += cost_ms;
+		if (spent_ms > limit_ms || verify_case(verification, i, &error) < 0) {
 			vrms_failover_leave_open(lists, i);
 		}
 	}
 }
 
-int vrms_proof_ask(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		   const char *cib, struct vrms_error *error)
+int vrms_proof_verify_cases(struct vrms_planning *planning,
+			    const struct vrms_planning_options *options, const char *cib,
+			    struct vrms_error *error)
 {
 	size_t vms = (size_t)vrms_model_vm_count(planning->model) + 1;
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	int *where VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*where));
-	bool *special VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*special));
-	struct questions questions = {.planning = planning,
-				      .options = options,
-				      .where = where,
-				      .special = special};
-	int rc = where == NULL || special == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-						  : vrms_scheduler_prepare(cib, &prepared, error);
+	bool *is_constrained VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*is_constrained));
+	struct verification verification = {.planning = planning,
+					    .options = options,
+					    .where = where,
+					    .is_constrained = is_constrained};
+	int rc = where == NULL || is_constrained == NULL
+		     ? vrms_error_set(error, -ENOMEM, "out of memory")
+		     : vrms_scheduler_prepare(cib, &prepared, error);
 
-	rc = rc < 0 ? rc : vrms_find_constrained_vms(cib, planning->model, special, error);
+	rc = rc < 0 ? rc : vrms_find_constrained_vms(cib, planning->model, is_constrained, error);
 	if (rc < 0) {
 		return rc;
 	}
-	questions.cib = prepared;
+	verification.cib = prepared;
 	for (int vm = 0; vm + 1 < (int)vms; vm++) {
-		questions.someone_is_down =
-		    questions.someone_is_down || vrms_planner_where(planning->planner, vm) < 0;
+		verification.has_stopped_vm =
+		    verification.has_stopped_vm || vrms_planner_where(planning->planner, vm) < 0;
 	}
-	ask_all(&questions, 1, SINGLES_MS);
-	ask_all(&questions, 2, PAIRS_MS);
+	verify_cases(&verification, 1, SINGLES_MS);
+	verify_cases(&verification, 2, PAIRS_MS);
 	return 0;
 }

@@ -31,7 +31,7 @@ VRMS_MUST_CHECK int vrms_proof_fail(struct vrms_planning *planning,
 				    struct vrms_error *error);
 
 /* How long one question to the scheduler takes in a cluster of this size. */
-int64_t vrms_proof_price_ms(const struct vrms_model *model);
+int64_t vrms_proof_cost_ms(const struct vrms_model *model);
 
 /* How many VMs have a list in desk->lists? */
 int vrms_proof_has_lists(const struct vrms_planning *planning);
@@ -41,8 +41,8 @@ int vrms_proof_has_lists(const struct vrms_planning *planning);
  * cib: with the lists in it.
  * Those that would take too long are marked as open.  Returns 0 or -ENOMEM.
  */
-VRMS_MUST_CHECK int vrms_proof_ask(struct vrms_planning *planning,
-				   const struct vrms_planning_options *options, const char *cib,
-				   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_proof_verify_cases(struct vrms_planning *planning,
+					    const struct vrms_planning_options *options,
+					    const char *cib, struct vrms_error *error);
 
 #endif

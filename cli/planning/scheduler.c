@@ -76,7 +76,7 @@ static xmlNode *add(xmlNode *parent, const char *name, const char *id)
 	return element;
 }
 
-static void forbid_probes(xmlNode *configuration)
+static void disable_probes(xmlNode *configuration)
 {
 	xmlNode *properties = child_of(configuration, "crm_config");
 	xmlNode *set = child_of(properties, "cluster_property_set"), *pair;
@@ -114,7 +114,7 @@ int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_err
 	/* A newer cluster's file may be asked about here; schemas are checked all the same. */
 	xmlSetProp(root, BAD_CAST "crm_feature_set", BAD_CAST "3.0.14");
 	drop_probes(child_of(root, "status"));
-	forbid_probes(configuration);
+	disable_probes(configuration);
 	xmlDocDumpMemory(document, &text, &size);
 	xmlFreeDoc(document);
 	*ret_prepared = text == NULL ? NULL : strdup((const char *)text);
@@ -124,24 +124,24 @@ int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_err
 
 /* ---- the answer */
 
-void vrms_simulation_done(struct vrms_simulation *rest)
+void vrms_simulation_done(struct vrms_simulation *simulation)
 {
-	free(rest->cib);
-	if (rest->before != rest->last) {
-		xmlFreeDoc(rest->before);
+	free(simulation->cib);
+	if (simulation->before != simulation->last) {
+		xmlFreeDoc(simulation->before);
 	}
-	xmlFreeDoc(rest->last);
-	*rest = (struct vrms_simulation){0};
+	xmlFreeDoc(simulation->last);
+	*simulation = (struct vrms_simulation){0};
 }
 
 /* What it gave as reason; "-" when nothing. */
-static void tell_reason(const xmlDoc *document, const struct vrms_child_result *result,
-			char reason[256])
+static void read_failure_reason(const xmlDoc *document, const struct vrms_child_result *result,
+				char reason[256])
 {
 	const xmlNode *status = child_of(xmlDocGetRootElement(document), "status");
-	const xmlNode *said = child_of(child_of(status, "errors"), "error");
-	const char *text = said != NULL && said->children != NULL
-			       ? (const char *)said->children->content
+	const xmlNode *message = child_of(child_of(status, "errors"), "error");
+	const char *text = message != NULL && message->children != NULL
+			       ? (const char *)message->children->content
 			       : vrms_xml_get(status, "message");
 
 	text = text != NULL ? text : result->errors != NULL ? result->errors : "-";
@@ -171,8 +171,9 @@ static int read_back(int fd, char **ret_text, struct vrms_error *error)
 }
 
 /* One transition: *ret_document is what it said, *ret_cib the cluster afterwards. */
-static int step(const char *cib, const char *const *lost, int count, int64_t limit_ms,
-		xmlDoc **ret_document, char **ret_cib, struct vrms_error *error)
+static int simulate_transition(const char *cib, const char *const *lost, int count,
+			       int64_t limit_ms, xmlDoc **ret_document, char **ret_cib,
+			       struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int fd VRMS_CLEANUP(vrms_closep) = memfd_create("cib", 0), rc;
@@ -207,7 +208,7 @@ static int step(const char *cib, const char *const *lost, int count, int64_t lim
 	const char *status = count > 0 ? "cluster_status" : "revised_cluster_status";
 
 	if (result.exit_code != 0 || child_of(xmlDocGetRootElement(document), status) == NULL) {
-		tell_reason(document, &result, reason);
+		read_failure_reason(document, &result, reason);
 		xmlFreeDoc(document);
 		return vrms_error_set(error, -EIO, "crm_simulate: %s", reason);
 	}
@@ -216,7 +217,7 @@ static int step(const char *cib, const char *const *lost, int count, int64_t lim
 }
 
 /* The text of a status, to compare. */
-static xmlBuffer *text_of(const xmlDoc *document, const char *name)
+static xmlBuffer *print_resources(const xmlDoc *document, const char *name)
 {
 	xmlBuffer *buffer = xmlBufferCreate();
 	xmlNode *status = child_of(xmlDocGetRootElement(document), name);
@@ -228,10 +229,10 @@ static xmlBuffer *text_of(const xmlDoc *document, const char *name)
 }
 
 /* Has the transition done nothing?  crm_simulate 3.0 leaves out <actions> after a --node-fail. */
-static bool is_at_rest(const xmlDoc *document)
+static bool has_no_effect(const xmlDoc *document)
 {
-	xmlBuffer *before = text_of(document, "cluster_status"),
-		  *after = text_of(document, "revised_cluster_status");
+	xmlBuffer *before = print_resources(document, "cluster_status"),
+		  *after = print_resources(document, "revised_cluster_status");
 	bool same = before != NULL && after != NULL &&
 		    strcmp((const char *)xmlBufferContent(before),
 			   (const char *)xmlBufferContent(after)) == 0;
@@ -243,51 +244,56 @@ static bool is_at_rest(const xmlDoc *document)
 }
 
 static int run_transitions(const char *prepared, const char *const *lost, int count, int most,
-			   int64_t limit_ms, struct vrms_simulation *rest, struct vrms_error *error)
+			   int64_t limit_ms, struct vrms_simulation *simulation,
+			   struct vrms_error *error)
 {
 	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system()) + limit_ms;
 
-	*rest = (struct vrms_simulation){0};
-	for (int i = 0; i < most && !rest->is_stable; i++) {
+	*simulation = (struct vrms_simulation){0};
+	for (int i = 0; i < most && !simulation->is_stable; i++) {
 		int64_t left_ms = end_ms - vrms_clock_now_ms(vrms_clock_system());
 		xmlDoc *document = NULL;
 		char *cib = NULL;
-		int rc = left_ms <= 0 ? vrms_error_set(error, -ETIMEDOUT, "no time is left")
-				      : step(rest->cib != NULL ? rest->cib : prepared, lost,
-					     i == 0 ? count : 0, left_ms, &document, &cib, error);
+		int rc =
+		    left_ms <= 0
+			? vrms_error_set(error, -ETIMEDOUT, "no time is left")
+			: simulate_transition(simulation->cib != NULL ? simulation->cib : prepared,
+					      lost, i == 0 ? count : 0, left_ms, &document, &cib,
+					      error);
 
-		if (rest->last != rest->before) {
-			xmlFreeDoc(rest->last);
+		if (simulation->last != simulation->before) {
+			xmlFreeDoc(simulation->last);
 		}
-		rest->last = document;
-		rest->before = rest->before != NULL ? rest->before : document;
-		free(rest->cib);
-		rest->cib = cib;
+		simulation->last = document;
+		simulation->before = simulation->before != NULL ? simulation->before : document;
+		free(simulation->cib);
+		simulation->cib = cib;
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "Pacemaker's scheduler");
 		}
-		rest->is_stable = (i > 0 || count == 0) && is_at_rest(document);
+		simulation->is_stable = (i > 0 || count == 0) && has_no_effect(document);
 	}
 	return 0;
 }
 
-int vrms_scheduler_step(const char *prepared, int64_t limit_ms, struct vrms_simulation *rest,
+int vrms_scheduler_step(const char *prepared, int64_t limit_ms, struct vrms_simulation *simulation,
 			struct vrms_error *error)
 {
-	return run_transitions(prepared, NULL, 0, 1, limit_ms, rest, error);
+	return run_transitions(prepared, NULL, 0, 1, limit_ms, simulation, error);
 }
 
 int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,
-			  int64_t limit_ms, struct vrms_simulation *rest, struct vrms_error *error)
+			  int64_t limit_ms, struct vrms_simulation *simulation,
+			  struct vrms_error *error)
 {
-	return run_transitions(prepared, lost, count, TRANSITIONS_MAX, limit_ms, rest, error);
+	return run_transitions(prepared, lost, count, TRANSITIONS_MAX, limit_ms, simulation, error);
 }
 
 /* ---- who runs where */
 
 struct walk {
 	/* For each resource of a status; host: NULL where it does not run. */
-	void (*tell)(struct walk *walk, const xmlNode *resource, const char *host);
+	void (*visit)(struct walk *walk, const xmlNode *resource, const char *host);
 	const struct vrms_model *model;
 	int *where;               /* [vm] */
 	struct vrms_names *names; /* of resources, without the numbers of instances */
@@ -300,7 +306,7 @@ static void each_resource(const xmlNode *parent, struct walk *walk)
 	for (const xmlNode *at = parent == NULL ? NULL : parent->children; at != NULL;
 	     at = at->next) {
 		if (vrms_xml_is_named(at, "resource")) {
-			walk->tell(walk, at, vrms_xml_get(child_of(at, "node"), "name"));
+			walk->visit(walk, at, vrms_xml_get(child_of(at, "node"), "name"));
 		} else if (at->type == XML_ELEMENT_NODE) {
 			each_resource(at, walk);
 		}
@@ -312,7 +318,7 @@ static const xmlNode *resources_of(const xmlDoc *document, const char *status)
 	return child_of(child_of(xmlDocGetRootElement(document), status), "resources");
 }
 
-static void note_where(struct walk *walk, const xmlNode *resource, const char *host)
+static void record_host(struct walk *walk, const xmlNode *resource, const char *host)
 {
 	const char *id = vrms_xml_get(resource, "id");
 	int vm = id == NULL ? -ENOENT : vrms_model_find_vm(walk->model, id);
@@ -329,9 +335,9 @@ static void note_where(struct walk *walk, const xmlNode *resource, const char *h
 	}
 }
 
-static void read_where(const xmlNode *resources, const struct vrms_model *model, int *where)
+static void read_hosts(const xmlNode *resources, const struct vrms_model *model, int *where)
 {
-	struct walk walk = {.tell = note_where, .model = model, .where = where};
+	struct walk walk = {.visit = record_host, .model = model, .where = where};
 
 	for (int v = 0; v < vrms_model_vm_count(model); v++) {
 		where[v] = UNSEEN;
@@ -342,14 +348,14 @@ static void read_where(const xmlNode *resources, const struct vrms_model *model,
 	}
 }
 
-void vrms_simulation_where(const struct vrms_simulation *rest, const struct vrms_model *model,
+void vrms_simulation_where(const struct vrms_simulation *simulation, const struct vrms_model *model,
 			   int *where)
 {
-	read_where(resources_of(rest->last, "revised_cluster_status"), model, where);
+	read_hosts(resources_of(simulation->last, "revised_cluster_status"), model, where);
 }
 
 /* Counts the resource's instances; a promoted one counts twice, so that a demotion is seen. */
-static void note_active(struct walk *walk, const xmlNode *resource, const char *host)
+static void count_instance(struct walk *walk, const xmlNode *resource, const char *host)
 {
 	const char *id = vrms_xml_get(resource, "id");
 	bool promoted =
@@ -384,13 +390,13 @@ static void add_name(char *names, size_t size, int count, const char *name)
 	}
 }
 
-int vrms_simulation_stopped(const struct vrms_simulation *rest, char *names, size_t size)
+int vrms_simulation_stopped(const struct vrms_simulation *simulation, char *names, size_t size)
 {
-	const xmlNode *before = resources_of(rest->before, "cluster_status");
+	const xmlNode *before = resources_of(simulation->before, "cluster_status");
 	int limit = (int)xmlChildElementCount((xmlNode *)before) * MEMBERS_MAX + 1, count = 0;
 	struct vrms_names table = {0};
 	int *active = calloc((size_t)limit, sizeof(*active));
-	struct walk walk = {.tell = note_active, .names = &table, .active = active, .sign = 1};
+	struct walk walk = {.visit = count_instance, .names = &table, .active = active, .sign = 1};
 
 	names[0] = '\0';
 	if (active == NULL || vrms_names_init(&table, limit) < 0) {
@@ -399,7 +405,7 @@ int vrms_simulation_stopped(const struct vrms_simulation *rest, char *names, siz
 	}
 	each_resource(before, &walk);
 	walk.sign = -1;
-	each_resource(resources_of(rest->last, "revised_cluster_status"), &walk);
+	each_resource(resources_of(simulation->last, "revised_cluster_status"), &walk);
 	for (int i = 0; i < table.count; i++) {
 		if (active[i] > 0) {
 			add_name(names, size, count++, table.name[i]);
@@ -410,9 +416,9 @@ int vrms_simulation_stopped(const struct vrms_simulation *rest, char *names, siz
 	return count;
 }
 
-static bool is_live(const struct vrms_simulation *rest, const char *vm)
+static bool is_migrated_live(const struct vrms_simulation *simulation, const char *vm)
 {
-	const xmlNode *actions = child_of(xmlDocGetRootElement(rest->before), "actions");
+	const xmlNode *actions = child_of(xmlDocGetRootElement(simulation->before), "actions");
 
 	for (const xmlNode *at = actions == NULL ? NULL : actions->children; at != NULL;
 	     at = at->next) {
@@ -423,8 +429,8 @@ static bool is_live(const struct vrms_simulation *rest, const char *vm)
 	return false;
 }
 
-int vrms_simulation_interrupted(const struct vrms_simulation *rest, const struct vrms_model *model,
-				char *names, size_t size)
+int vrms_simulation_interrupted(const struct vrms_simulation *simulation,
+				const struct vrms_model *model, char *names, size_t size)
 {
 	size_t room = (size_t)vrms_model_vm_count(model) + 1;
 	int *before = calloc(room, sizeof(*before)), *after = calloc(room, sizeof(*after));
@@ -432,13 +438,14 @@ int vrms_simulation_interrupted(const struct vrms_simulation *rest, const struct
 
 	names[0] = '\0';
 	if (count == 0) {
-		read_where(resources_of(rest->before, "cluster_status"), model, before);
-		vrms_simulation_where(rest, model, after);
+		read_hosts(resources_of(simulation->before, "cluster_status"), model, before);
+		vrms_simulation_where(simulation, model, after);
 	}
 	for (int v = 0; count >= 0 && v < vrms_model_vm_count(model); v++) {
 		const char *name = vrms_model_vm_name(model, v);
 
-		if (before[v] >= 0 && after[v] != before[v] && !is_live(rest, name)) {
+		if (before[v] >= 0 && after[v] != before[v] &&
+		    !is_migrated_live(simulation, name)) {
 			add_name(names, size, count++, name);
 		}
 	}

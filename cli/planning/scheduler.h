@@ -28,13 +28,14 @@ struct vrms_simulation {
 	xmlDoc *before, *last; /* crm_simulate's words about the first and the last transition */
 };
 
-void vrms_simulation_done(struct vrms_simulation *rest); /* accepts a zeroed one */
+void vrms_simulation_done(struct vrms_simulation *simulation); /* accepts a zeroed one */
 
 /* Lets the cluster do one transition, as Pacemaker would from here; rest->is_stable: there was
  * nothing to do.  Otherwise like vrms_scheduler_settle().
  */
 VRMS_MUST_CHECK int vrms_scheduler_step(const char *prepared, int64_t limit_ms,
-					struct vrms_simulation *rest, struct vrms_error *error);
+					struct vrms_simulation *simulation,
+					struct vrms_error *error);
 
 /* Lets the cluster come to rest after these hosts have died at once (unames; count may be 0).
  *
@@ -44,22 +45,22 @@ VRMS_MUST_CHECK int vrms_scheduler_step(const char *prepared, int64_t limit_ms,
  * Call vrms_simulation_done() in every case.
  */
 VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,
-					  int64_t limit_ms, struct vrms_simulation *rest,
+					  int64_t limit_ms, struct vrms_simulation *simulation,
 					  struct vrms_error *error);
 
 /* where[vm] of the model: a node, or VRMS_NODE_NONE.  A group runs when all its members do. */
-void vrms_simulation_where(const struct vrms_simulation *rest, const struct vrms_model *model,
+void vrms_simulation_where(const struct vrms_simulation *simulation, const struct vrms_model *model,
 			   int *where);
 
 /* Resources, VMs or not, that ran before and do not run (or on fewer hosts) at rest: how many, and
  * the first names, separated by ", ".
  */
-int vrms_simulation_stopped(const struct vrms_simulation *rest, char *names, size_t size);
+int vrms_simulation_stopped(const struct vrms_simulation *simulation, char *names, size_t size);
 
 /* The same for VMs of the model that were stopped to be started on another host: not those that
  * moved live.
  */
-int vrms_simulation_interrupted(const struct vrms_simulation *rest, const struct vrms_model *model,
-				char *names, size_t size);
+int vrms_simulation_interrupted(const struct vrms_simulation *simulation,
+				const struct vrms_model *model, char *names, size_t size);
 
 #endif

@@ -11,7 +11,7 @@
 struct finder {
 	const struct vrms_cib *cib;
 	const struct vrms_model *model;
-	bool *special;
+	bool *is_constrained;
 	bool all; /* something concerns everybody */
 };
 
@@ -22,7 +22,7 @@ static int mark(void *context, int resource)
 	int vm = vrms_model_find_vm(finder->model, vrms_cib_resource(finder->cib, top)->id);
 
 	if (vm >= 0) {
-		finder->special[vm] = true;
+		finder->is_constrained[vm] = true;
 	}
 	return 0;
 }
@@ -77,7 +77,7 @@ static int read_constraints(struct finder *finder)
 	return rc;
 }
 
-static int take_size(void *context, const char *name, const char *value, int line)
+static int note_utilization(void *context, const char *name, const char *value, int line)
 {
 	(void)name;
 	(void)value;
@@ -93,23 +93,24 @@ static int read_resources(struct finder *finder)
 
 	for (int i = 0; i < vrms_cib_resource_count(finder->cib) && rc == 0; i++) {
 		const struct vrms_cib_resource *resource = vrms_cib_resource(finder->cib, i);
-		bool takes_room = false;
+		bool has_utilization = false;
 
 		if (resource->kind == VRMS_CIB_GROUP) {
 			rc = mark(finder, i);
 		} else if (vrms_cib_resource(finder->cib, resource->top)->kind == VRMS_CIB_CLONE) {
-			rc = vrms_cib_resource_sizes(finder->cib, i, take_size, &takes_room);
-			finder->all = finder->all || takes_room;
+			rc = vrms_cib_resource_sizes(finder->cib, i, note_utilization,
+						     &has_utilization);
+			finder->all = finder->all || has_utilization;
 		}
 	}
 	return rc;
 }
 
-int vrms_find_constrained_vms(const char *text, const struct vrms_model *model, bool *special,
-			      struct vrms_error *error)
+int vrms_find_constrained_vms(const char *text, const struct vrms_model *model,
+			      bool *is_constrained, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct finder finder = {.model = model, .special = special};
+	struct finder finder = {.model = model, .is_constrained = is_constrained};
 	const char *health;
 	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
 
@@ -124,7 +125,7 @@ int vrms_find_constrained_vms(const char *text, const struct vrms_model *model, 
 	rc = read_resources(&finder);
 	rc = rc < 0 ? rc : read_constraints(&finder);
 	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
-		special[vm] = special[vm] || finder.all;
+		is_constrained[vm] = is_constrained[vm] || finder.all;
 	}
 	return rc;
 }

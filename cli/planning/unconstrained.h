@@ -14,6 +14,6 @@
  * Returns 0, -EINVAL (not a CIB) or -ENOMEM.
  */
 VRMS_MUST_CHECK int vrms_find_constrained_vms(const char *cib, const struct vrms_model *model,
-					      bool *special, struct vrms_error *error);
+					      bool *is_constrained, struct vrms_error *error);
 
 #endif

@@ -107,7 +107,7 @@ static bool is_sequential(const xmlNode *set)
 }
 
 /* The members of a sequence are parted from each other. */
-static int part_members(const struct colocation *colocation, const xmlNode *set, int64_t score)
+static int separate_members(const struct colocation *colocation, const xmlNode *set, int64_t score)
 {
 	struct vrms_draft_rule *rule = begin_rule(colocation, score);
 
@@ -117,7 +117,7 @@ static int part_members(const struct colocation *colocation, const xmlNode *set,
 
 /* Of two neighbouring sets, those of the first are parted from those of the second; of a sequence
  * only its first counts there, and its last here. */
-static int part_sets(struct colocation *colocation, const xmlNode *one, const xmlNode *other)
+static int separate_sets(struct colocation *colocation, const xmlNode *one, const xmlNode *other)
 {
 	int rc = 0;
 
@@ -149,7 +149,7 @@ static int part_sets(struct colocation *colocation, const xmlNode *one, const xm
 	return rc;
 }
 
-static int read_parting_sets(struct colocation *colocation)
+static int read_anti_colocation_sets(struct colocation *colocation)
 {
 	const xmlNode *last = NULL;
 	int rc = 0;
@@ -162,10 +162,10 @@ static int read_parting_sets(struct colocation *colocation)
 			rc = vrms_cib_read_score(colocation->import, set, &score);
 		}
 		if (rc == 0 && is_sequential(set) && score < 0) {
-			rc = part_members(colocation, set, score);
+			rc = separate_members(colocation, set, score);
 		}
 		if (rc == 0 && last != NULL) {
-			rc = part_sets(colocation, last, set);
+			rc = separate_sets(colocation, last, set);
 		}
 		last = set;
 	}
@@ -272,7 +272,7 @@ static int read_colocation(const struct vrms_cib_import *import, const xmlNode *
 		return keep_in_domain(&colocation);
 	}
 	return colocation.score < 0 && vrms_xml_child(element, "resource_set") != NULL
-		   ? read_parting_sets(&colocation)
+		   ? read_anti_colocation_sets(&colocation)
 		   : read_one_rule(&colocation);
 }
 

@@ -10,26 +10,27 @@
 
 /* What is known of a resource on a host, for all resources that are not in a group or clone. */
 enum {
-	VRMS_REACH_WANTED = 1,    /* a location speaks for it */
-	VRMS_REACH_EXCLUSIVE = 2, /* looked for there; with any of these, nowhere else */
-	VRMS_REACH_NEVER = 4,     /* never runs there */
-	VRMS_REACH_UNPROMOTED = 8 /* is never promoted there */
+	VRMS_LOCATION_WANTED = 1,    /* a location speaks for it */
+	VRMS_LOCATION_EXCLUSIVE = 2, /* looked for there; with any of these, nowhere else */
+	VRMS_LOCATION_BANNED = 4,    /* never runs there */
+	VRMS_LOCATION_UNPROMOTED = 8 /* is never promoted there */
 };
 
 struct vrms_cib_import {
 	const struct vrms_cib *cib;
 	struct vrms_draft *draft;
 	struct vrms_error *error;
-	int *place;     /* [node] index among the draft's nodes; -1: no host for VMs */
-	int *vm;        /* [resource] index of the draft's VM that it is or belongs to; -1: none */
-	uint8_t *reach; /* [resource][node of the draft] bits */
+	int *node_index; /* [node] index among the draft's nodes; -1: no host for VMs */
+	int *vm;         /* [resource] index of the draft's VM that it is or belongs to; -1: none */
+	uint8_t *flags;  /* [resource][node of the draft] bits */
 };
 
-static inline uint8_t *vrms_cib_reach(const struct vrms_cib_import *import, int resource, int place)
+static inline uint8_t *vrms_cib_flags(const struct vrms_cib_import *import, int resource,
+				      int node_index)
 {
 	size_t row = (size_t)vrms_cib_resource(import->cib, resource)->top;
 
-	return &import->reach[row * (size_t)import->draft->node_count + (size_t)place];
+	return &import->flags[row * (size_t)import->draft->node_count + (size_t)node_index];
 }
 
 /* cib_locations.c: location constraints become rules. */
@@ -39,7 +40,7 @@ VRMS_MUST_CHECK int vrms_cib_read_locations(const struct vrms_cib_import *import
 VRMS_MUST_CHECK int vrms_cib_read_colocations(const struct vrms_cib_import *import);
 
 /* cib_needs.c: bars VMs from the hosts where they, or what they need, cannot run. */
-VRMS_MUST_CHECK int vrms_cib_read_needs(const struct vrms_cib_import *import);
+VRMS_MUST_CHECK int vrms_cib_read_dependencies(const struct vrms_cib_import *import);
 
 /* cib_locations.c: a rule that ends up in the draft, without VMs and nodes; NULL: out of memory. */
 struct vrms_draft_rule *vrms_cib_add_rule(const struct vrms_cib_import *import,

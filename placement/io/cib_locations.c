@@ -75,7 +75,7 @@ int vrms_cib_read_score(const struct vrms_cib_import *import, const xmlNode *ele
 struct targets {
 	const struct vrms_cib_import *import;
 	struct vrms_draft_list *vms;
-	int place;
+	int node_index;
 	uint8_t bits; /* what is now known of them there */
 };
 
@@ -83,12 +83,12 @@ static int take_target(void *context, int resource)
 {
 	const struct targets *targets = context;
 
-	*vrms_cib_reach(targets->import, resource, targets->place) |= targets->bits;
+	*vrms_cib_flags(targets->import, resource, targets->node_index) |= targets->bits;
 	return vrms_cib_add_vm(targets->import, targets->vms, resource);
 }
 
 /* regcomp(3) builds what a pattern repeats: "((a{999}){999}){999}" is more than any memory. */
-static bool is_tame(const char *pattern)
+static bool is_safe_pattern(const char *pattern)
 {
 	long repeats = 1;
 
@@ -115,7 +115,7 @@ static int each_matching(struct targets *targets, const xmlNode *constraint, con
 	regex_t expression;
 	int rc = 0;
 
-	if (!is_tame(pattern) ||
+	if (!is_safe_pattern(pattern) ||
 	    regcomp(&expression, pattern + inverted, REG_EXTENDED | REG_NOSUB) != 0) {
 		const char *id = vrms_xml_get(constraint, "id");
 
@@ -170,20 +170,20 @@ static bool is_for_promoted(const xmlNode *constraint, const xmlNode *rule)
 static int locate(const struct vrms_cib_import *import, const xmlNode *constraint, bool is_promoted,
 		  int node, int64_t score)
 {
-	struct targets targets = {import, NULL, node < 0 ? -1 : import->place[node], 0};
+	struct targets targets = {import, NULL, node < 0 ? -1 : import->node_index[node], 0};
 	bool is_denied = score <= -VRMS_CIB_INFINITY;
 	struct vrms_draft_rule *rule;
 	int rc;
 
-	if (targets.place < 0) {
+	if (targets.node_index < 0) {
 		return 0;
 	}
-	targets.bits = is_denied && is_promoted ? VRMS_REACH_UNPROMOTED
-		       : is_denied              ? VRMS_REACH_NEVER
-		       : score >= 0             ? VRMS_REACH_WANTED
+	targets.bits = is_denied && is_promoted ? VRMS_LOCATION_UNPROMOTED
+		       : is_denied              ? VRMS_LOCATION_BANNED
+		       : score >= 0             ? VRMS_LOCATION_WANTED
 						: 0;
 	if (vrms_xml_has(constraint, "resource-discovery", "exclusive")) {
-		targets.bits |= VRMS_REACH_EXCLUSIVE;
+		targets.bits |= VRMS_LOCATION_EXCLUSIVE;
 	}
 	rule = vrms_cib_add_rule(import, constraint, is_denied ? VRMS_RULE_DENY : VRMS_RULE_PREFER);
 	targets.vms = rule == NULL ? NULL : &rule->vms;
@@ -191,7 +191,7 @@ static int locate(const struct vrms_cib_import *import, const xmlNode *constrain
 	if (rc == 0) {
 		rule->spec.score = is_denied ? 0 : score;
 		rc = vrms_draft_list_add(import->draft, &rule->nodes,
-					 import->draft->node[targets.place].name);
+					 import->draft->node[targets.node_index].name);
 	}
 	if (rc == 0 && (rule->vms.count == 0 || is_promoted)) {
 		vrms_cib_drop_rule(import);
@@ -204,7 +204,7 @@ static int locate_by_rule(const struct vrms_cib_import *import, const xmlNode *c
 			  const xmlNode *rule)
 {
 	const char *id = vrms_xml_get(constraint, "id");
-	bool is_open = false;
+	bool is_unknown = false;
 	int64_t score;
 	int rc = vrms_cib_read_score(import, rule, &score);
 
@@ -213,13 +213,13 @@ static int locate_by_rule(const struct vrms_cib_import *import, const xmlNode *c
 
 		if (vrms_xml_get(rule, "score-attribute") != NULL ||
 		    vrms_cib_rule_holds(import->cib, rule, n, &holds) < 0) {
-			is_open = true;
+			is_unknown = true;
 		} else if (holds) {
 			rc =
 			    locate(import, constraint, is_for_promoted(constraint, rule), n, score);
 		}
 	}
-	if (rc == 0 && is_open) {
+	if (rc == 0 && is_unknown) {
 		vrms_draft_note(import->draft, vrms_xml_line(rule),
 				"constraint '%s': a rule with dates, roles or scores from "
 				"attributes",
@@ -263,7 +263,7 @@ static int read_location(const struct vrms_cib_import *import, const xmlNode *co
 static bool has_bit(const struct vrms_cib_import *import, int resource, uint8_t bit)
 {
 	for (int n = 0; n < import->draft->node_count; n++) {
-		if ((*vrms_cib_reach(import, resource, n) & bit) != 0) {
+		if ((*vrms_cib_flags(import, resource, n) & bit) != 0) {
 			return true;
 		}
 	}
@@ -283,10 +283,10 @@ static int allow_only(const struct vrms_cib_import *import, int resource, uint8_
 		rc = rule == NULL ? -ENOMEM : vrms_cib_add_vm(import, &rule->vms, resource);
 	}
 	for (int n = 0; n < draft->node_count && rc == 0; n++) {
-		uint8_t *reach = vrms_cib_reach(import, resource, n);
+		uint8_t *flags = vrms_cib_flags(import, resource, n);
 
-		if ((*reach & bit) == 0) {
-			*reach |= VRMS_REACH_NEVER;
+		if ((*flags & bit) == 0) {
+			*flags |= VRMS_LOCATION_BANNED;
 		} else if (rule != NULL) {
 			rc = vrms_draft_list_add(import->draft, &rule->nodes, draft->node[n].name);
 		}
@@ -318,10 +318,10 @@ int vrms_cib_read_locations(const struct vrms_cib_import *import)
 			continue;
 		}
 		if (is_opt_in) {
-			rc = allow_only(import, i, VRMS_REACH_WANTED, "symmetric-cluster=false");
+			rc = allow_only(import, i, VRMS_LOCATION_WANTED, "symmetric-cluster=false");
 		}
-		if (rc == 0 && has_bit(import, i, VRMS_REACH_EXCLUSIVE)) {
-			rc = allow_only(import, i, VRMS_REACH_EXCLUSIVE,
+		if (rc == 0 && has_bit(import, i, VRMS_LOCATION_EXCLUSIVE)) {
+			rc = allow_only(import, i, VRMS_LOCATION_EXCLUSIVE,
 					"resource-discovery=exclusive");
 		}
 	}

@@ -28,9 +28,9 @@ static void lift_limit(struct vrms_draft *draft, int dim)
 	int64_t total = 0;
 
 	for (int v = 0; v < draft->vm_count; v++) {
-		int64_t room = VRMS_AMOUNT_MAX - total, demand = draft->vm[v].spec.demand[dim];
+		int64_t left = VRMS_AMOUNT_MAX - total, demand = draft->vm[v].spec.demand[dim];
 
-		total += demand < room ? demand : room;
+		total += demand < left ? demand : left;
 	}
 	for (int n = 0; n < draft->node_count; n++) {
 		draft->node[n].capacity[dim] = total;

@@ -141,7 +141,7 @@ static int read_node(const struct vrms_cib_import *import, int number)
 	struct sizes sizes = {.import = import};
 	int rc;
 
-	import->place[number] = -1;
+	import->node_index[number] = -1;
 	if (from->kind == VRMS_CIB_NODE_GUEST) {
 		return 0;
 	}
@@ -149,7 +149,7 @@ static int read_node(const struct vrms_cib_import *import, int number)
 	if (node == NULL) {
 		return out_of_memory(import);
 	}
-	import->place[number] = import->draft->node_count - 1;
+	import->node_index[number] = import->draft->node_count - 1;
 	node->line = from->line;
 	node->name = vrms_draft_keep(import->draft, from->name);
 	node->state = state_of(from);
@@ -220,7 +220,7 @@ static int read_vm(const struct vrms_cib_import *import, int top)
 		return rc;
 	}
 	host = host_of(cib, top);
-	host = host < 0 ? host : import->place[host];
+	host = host < 0 ? host : import->node_index[host];
 	if (host < 0 && vrms_cib_is_stopped(cib, top)) {
 		return 0; /* is meant to be down and uses nothing */
 	}
@@ -273,7 +273,8 @@ static int read_clones(const struct vrms_cib_import *import)
 		}
 		rc = add_sizes(import, i, amounts);
 		for (int n = 0; n < import->draft->node_count; n++) {
-			bool is_barred = (*vrms_cib_reach(import, i, n) & VRMS_REACH_NEVER) != 0;
+			bool is_barred =
+			    (*vrms_cib_flags(import, i, n) & VRMS_LOCATION_BANNED) != 0;
 
 			for (int d = 0; d < VRMS_DIM_MAX && !is_barred; d++) {
 				import->draft->node[n].other[d] += amounts[d];
@@ -290,9 +291,9 @@ static int read_all(struct vrms_cib_import *import)
 	size_t resources = (size_t)vrms_cib_resource_count(import->cib) + 1;
 	int nodes = vrms_cib_node_count(import->cib), rc = 0;
 
-	import->place = calloc((size_t)nodes + 1, sizeof(int));
+	import->node_index = calloc((size_t)nodes + 1, sizeof(int));
 	import->vm = calloc(resources, sizeof(int));
-	if (import->place == NULL || import->vm == NULL) {
+	if (import->node_index == NULL || import->vm == NULL) {
 		return out_of_memory(import);
 	}
 	for (int n = 0; n < nodes && rc == 0; n++) {
@@ -302,13 +303,13 @@ static int read_all(struct vrms_cib_import *import)
 	if (rc < 0) {
 		return rc;
 	}
-	import->reach = calloc(resources, (size_t)import->draft->node_count + 1);
-	if (import->reach == NULL) {
+	import->flags = calloc(resources, (size_t)import->draft->node_count + 1);
+	if (import->flags == NULL) {
 		return out_of_memory(import);
 	}
 	rc = vrms_cib_read_locations(import);
 	rc = rc < 0 ? rc : vrms_cib_read_colocations(import);
-	rc = rc < 0 ? rc : vrms_cib_read_needs(import);
+	rc = rc < 0 ? rc : vrms_cib_read_dependencies(import);
 	return rc < 0 ? rc : read_clones(import);
 }
 
@@ -344,10 +345,10 @@ static int read_overcommit(const struct vrms_cib_import *import)
 		rc = read_ratio(import, vrms_cib_property(import->cib, name), name, &permille);
 		draft->permille[d] = permille > 0 ? permille : draft->permille[d];
 		for (int n = 0; rc == 0 && n < vrms_cib_node_count(import->cib); n++) {
-			if (import->place[n] >= 0) {
+			if (import->node_index[n] >= 0) {
 				rc = read_ratio(import,
 						vrms_cib_node_attribute(import->cib, n, name), name,
-						&draft->node[import->place[n]].permille[d]);
+						&draft->node[import->node_index[n]].permille[d]);
 			}
 		}
 		if (rc < 0) {
@@ -364,9 +365,9 @@ int vrms_draft_add_cib(struct vrms_draft *draft, const struct vrms_cib *cib,
 	int rc = read_all(&import);
 
 	rc = rc < 0 ? rc : read_overcommit(&import);
-	free(import.place);
+	free(import.node_index);
 	free(import.vm);
-	free(import.reach);
+	free(import.flags);
 	return rc;
 }
 

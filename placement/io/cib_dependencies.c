@@ -13,49 +13,50 @@
 enum { PASSES_MAX = 64 }; /* a need of a need of a need ... */
 
 /* One resource runs only where another does. */
-struct need {
-	int who, what;
+struct dependency {
+	int dependent, primary;
 	const xmlNode *constraint;
 	bool is_promoted; /* where it is promoted */
 	bool is_order;    /* only that it runs at all */
 };
 
-struct needs {
+struct graph {
 	const struct vrms_cib_import *import;
-	struct need *need;
+	struct dependency *dependency;
 	int count, room;
-	struct need next; /* the one that is being read */
+	struct dependency next; /* the one that is being read */
 };
 
-static int out_of_memory(const struct needs *needs)
+static int out_of_memory(const struct graph *graph)
 {
-	return vrms_error_set(needs->import->error, -ENOMEM, "out of memory");
+	return vrms_error_set(graph->import->error, -ENOMEM, "out of memory");
 }
 
 /* ---- who needs whom */
 
-static int add_need(struct needs *needs)
+static int add_need(struct graph *graph)
 {
-	if (needs->count == needs->room) {
-		int room = needs->room == 0 ? 64 : 2 * needs->room;
-		struct need *more = reallocarray(needs->need, (size_t)room, sizeof(*more));
+	if (graph->count == graph->room) {
+		int room = graph->room == 0 ? 64 : 2 * graph->room;
+		struct dependency *more =
+		    reallocarray(graph->dependency, (size_t)room, sizeof(*more));
 
 		if (more == NULL) {
-			return out_of_memory(needs);
+			return out_of_memory(graph);
 		}
-		needs->need = more;
-		needs->room = room;
+		graph->dependency = more;
+		graph->room = room;
 	}
-	needs->need[needs->count++] = needs->next;
+	graph->dependency[graph->count++] = graph->next;
 	return 0;
 }
 
-static int take_what(void *context, int resource)
+static int take_primary(void *context, int resource)
 {
-	struct needs *needs = context;
+	struct graph *graph = context;
 
-	needs->next.what = vrms_cib_resource(needs->import->cib, resource)->top;
-	return needs->next.what == needs->next.who ? 0 : add_need(needs);
+	graph->next.primary = vrms_cib_resource(graph->import->cib, resource)->top;
+	return graph->next.primary == graph->next.dependent ? 0 : add_need(graph);
 }
 
 static int take_first(void *context, int resource)
@@ -65,21 +66,23 @@ static int take_first(void *context, int resource)
 }
 
 /* Names of one resource each: a tag may stand for many. */
-static int add_pair(struct needs *needs, const char *who, const char *what, const char *role)
+static int add_pair(struct graph *graph, const char *dependent, const char *primary,
+		    const char *role)
 {
 	int found = VRMS_CIB_NONE;
 
-	if (vrms_cib_each_named(needs->import->cib, who, take_first, &found) < 0 || found < 0) {
+	if (vrms_cib_each_named(graph->import->cib, dependent, take_first, &found) < 0 ||
+	    found < 0) {
 		return 0;
 	}
-	needs->next.who = vrms_cib_resource(needs->import->cib, found)->top;
-	needs->next.is_promoted =
+	graph->next.dependent = vrms_cib_resource(graph->import->cib, found)->top;
+	graph->next.is_promoted =
 	    role != NULL && (strcasecmp(role, "Promoted") == 0 || strcasecmp(role, "Master") == 0);
-	return vrms_cib_each_named(needs->import->cib, what, take_what, needs);
+	return vrms_cib_each_named(graph->import->cib, primary, take_primary, graph);
 }
 
 /* In a sequence each one needs the one before it; of two sets, the first needs the second. */
-static int read_sets(struct needs *needs, const xmlNode *constraint)
+static int read_sets(struct graph *graph, const xmlNode *constraint)
 {
 	const xmlNode *before = NULL;
 	int rc = 0;
@@ -94,11 +97,12 @@ static int read_sets(struct needs *needs, const xmlNode *constraint)
 			const char *name = vrms_xml_get(at, "id");
 
 			if (is_sequence && last != NULL) {
-				rc = add_pair(needs, name, last, role);
+				rc = add_pair(graph, name, last, role);
 			}
-			for (const xmlNode *who = vrms_xml_child(before, "resource_ref");
-			     who != NULL && rc == 0; who = vrms_xml_next(who, "resource_ref")) {
-				rc = add_pair(needs, vrms_xml_get(who, "id"), name, role);
+			for (const xmlNode *dependent = vrms_xml_child(before, "resource_ref");
+			     dependent != NULL && rc == 0;
+			     dependent = vrms_xml_next(dependent, "resource_ref")) {
+				rc = add_pair(graph, vrms_xml_get(dependent, "id"), name, role);
 			}
 			last = name;
 		}
@@ -108,12 +112,12 @@ static int read_sets(struct needs *needs, const xmlNode *constraint)
 }
 
 /* What starts after another does not start while that is down. */
-static int read_orders(struct needs *needs)
+static int read_orders(struct graph *graph)
 {
-	const xmlNode *constraints = vrms_cib_section(needs->import->cib, "constraints");
+	const xmlNode *constraints = vrms_cib_section(graph->import->cib, "constraints");
 	int rc = 0;
 
-	needs->next.is_order = true;
+	graph->next.is_order = true;
 	for (const xmlNode *at = vrms_xml_child(constraints, "rsc_order"); at != NULL && rc == 0;
 	     at = vrms_xml_next(at, "rsc_order")) {
 		const char *kind = vrms_xml_get(at, "kind");
@@ -123,18 +127,18 @@ static int read_orders(struct needs *needs)
 		if ((kind == NULL || strcasecmp(kind, "Mandatory") == 0) &&
 		    (action == NULL || strcmp(action, "stop") != 0) &&
 		    (score == NULL || strcmp(score, "0") != 0)) {
-			needs->next.constraint = at;
-			rc = add_pair(needs, vrms_xml_get(at, "then"), vrms_xml_get(at, "first"),
+			graph->next.constraint = at;
+			rc = add_pair(graph, vrms_xml_get(at, "then"), vrms_xml_get(at, "first"),
 				      NULL);
 		}
 	}
-	needs->next.is_order = false;
+	graph->next.is_order = false;
 	return rc;
 }
 
-static int read_colocations(struct needs *needs)
+static int read_colocations(struct graph *graph)
 {
-	const xmlNode *constraints = vrms_cib_section(needs->import->cib, "constraints");
+	const xmlNode *constraints = vrms_cib_section(graph->import->cib, "constraints");
 	int rc = 0;
 
 	for (const xmlNode *at = vrms_xml_child(constraints, "rsc_colocation");
@@ -142,15 +146,15 @@ static int read_colocations(struct needs *needs)
 		const char *domain = vrms_xml_get(at, "node-attribute");
 		int64_t score;
 
-		rc = vrms_cib_read_score(needs->import, at, &score);
+		rc = vrms_cib_read_score(graph->import, at, &score);
 		if (rc < 0 || score < VRMS_CIB_INFINITY ||
 		    (domain != NULL && strcmp(domain, "#uname") != 0)) {
 			continue;
 		}
-		needs->next.constraint = at;
+		graph->next.constraint = at;
 		rc = vrms_xml_child(at, "resource_set") != NULL
-			 ? read_sets(needs, at)
-			 : add_pair(needs, vrms_xml_get(at, "rsc"), vrms_xml_get(at, "with-rsc"),
+			 ? read_sets(graph, at)
+			 : add_pair(graph, vrms_xml_get(at, "rsc"), vrms_xml_get(at, "with-rsc"),
 				    vrms_xml_get(at, "with-rsc-role"));
 	}
 	return rc;
@@ -160,37 +164,38 @@ static int read_colocations(struct needs *needs)
 
 /* Marks a host as none for the resource.  True: a rule has to say so.  Where a VM runs it can run.
  */
-static bool bar(const struct vrms_cib_import *import, int resource, int place)
+static bool ban(const struct vrms_cib_import *import, int resource, int node_index)
 {
 	const struct vrms_draft *draft = import->draft;
 	int vm = import->vm[resource];
 
-	if (vm >= 0 && draft->vm[vm].host == draft->node[place].name) {
+	if (vm >= 0 && draft->vm[vm].host == draft->node[node_index].name) {
 		return false;
 	}
-	*vrms_cib_reach(import, resource, place) |= VRMS_REACH_NEVER;
+	*vrms_cib_flags(import, resource, node_index) |= VRMS_LOCATION_BANNED;
 	return vm >= 0;
 }
 
 /* Where it has failed too often. */
-static int read_failures(const struct needs *needs)
+static int read_failures(const struct graph *graph)
 {
-	const struct vrms_cib_import *import = needs->import;
+	const struct vrms_cib_import *import = graph->import;
 	int count = vrms_cib_resource_count(import->cib);
 
 	for (int n = 0; n < vrms_cib_node_count(import->cib); n++) {
-		for (int i = 0; i < count && import->place[n] >= 0; i++) {
+		for (int i = 0; i < count && import->node_index[n] >= 0; i++) {
 			struct vrms_draft_rule *rule;
 
 			if (!vrms_cib_is_barred(import->cib, i, n) ||
-			    !bar(import, i, import->place[n])) {
+			    !ban(import, i, import->node_index[n])) {
 				continue;
 			}
 			rule = vrms_draft_add_rule(import->draft);
 			if (rule == NULL || vrms_cib_add_vm(import, &rule->vms, i) < 0 ||
 			    vrms_draft_list_add(import->draft, &rule->nodes,
-						import->draft->node[import->place[n]].name) < 0) {
-				return out_of_memory(needs);
+						import->draft->node[import->node_index[n]].name) <
+				0) {
+				return out_of_memory(graph);
 			}
 			rule->name = "migration-threshold";
 			rule->line = vrms_cib_resource(import->cib, i)->line;
@@ -225,9 +230,10 @@ static void read_instances(const struct vrms_cib_import *import, int clone)
 		return;
 	}
 	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
-		if (import->place[n] >= 0 &&
+		if (import->node_index[n] >= 0 &&
 		    !vrms_cib_run(cib, first_of(cib, clone), n).is_running) {
-			*vrms_cib_reach(import, clone, import->place[n]) |= VRMS_REACH_UNPROMOTED;
+			*vrms_cib_flags(import, clone, import->node_index[n]) |=
+			    VRMS_LOCATION_UNPROMOTED;
 		}
 	}
 }
@@ -239,7 +245,7 @@ static bool is_down(const struct vrms_cib_import *import, int resource)
 		return false;
 	}
 	for (int n = 0; n < import->draft->node_count; n++) {
-		if ((*vrms_cib_reach(import, resource, n) & VRMS_REACH_NEVER) == 0) {
+		if ((*vrms_cib_flags(import, resource, n) & VRMS_LOCATION_BANNED) == 0) {
 			return vrms_cib_is_stopped(import->cib, resource);
 		}
 	}
@@ -247,38 +253,43 @@ static bool is_down(const struct vrms_cib_import *import, int resource)
 }
 
 /* Does `who` lack what it needs: everywhere, because that is down, or on the host? */
-static bool is_without(const struct vrms_cib_import *import, const struct need *need)
+static bool is_primary_down(const struct vrms_cib_import *import,
+			    const struct dependency *dependency)
 {
-	return (need->is_order || vrms_cib_is_stopped(import->cib, need->what)) &&
-	       is_down(import, need->what);
+	return (dependency->is_order || vrms_cib_is_stopped(import->cib, dependency->primary)) &&
+	       is_down(import, dependency->primary);
 }
 
-static bool is_missing(const struct vrms_cib_import *import, const struct need *need, int place)
+static bool is_primary_banned(const struct vrms_cib_import *import,
+			      const struct dependency *dependency, int node_index)
 {
-	uint8_t bits = VRMS_REACH_NEVER | (need->is_promoted ? VRMS_REACH_UNPROMOTED : 0);
+	uint8_t bits =
+	    VRMS_LOCATION_BANNED | (dependency->is_promoted ? VRMS_LOCATION_UNPROMOTED : 0);
 
-	return !need->is_order && import->vm[need->what] < 0 &&
-	       (*vrms_cib_reach(import, need->what, place) & bits) != 0;
+	return !dependency->is_order && import->vm[dependency->primary] < 0 &&
+	       (*vrms_cib_flags(import, dependency->primary, node_index) & bits) != 0;
 }
 
 /* What lacks something on a host is itself lacked there. */
-static void spread(const struct needs *needs)
+static void propagate_bans(const struct graph *graph)
 {
-	const struct vrms_cib_import *import = needs->import;
+	const struct vrms_cib_import *import = graph->import;
 	bool is_changed = true;
 
 	for (int pass = 0; pass < PASSES_MAX && is_changed; pass++) {
 		is_changed = false;
-		for (int i = 0; i < needs->count; i++) {
-			const struct need *need = &needs->need[i];
-			bool is_lacking = import->vm[need->who] < 0 && is_without(import, need);
+		for (int i = 0; i < graph->count; i++) {
+			const struct dependency *dependency = &graph->dependency[i];
+			bool is_blocked = import->vm[dependency->dependent] < 0 &&
+					  is_primary_down(import, dependency);
 
 			for (int n = 0; n < import->draft->node_count; n++) {
-				uint8_t *reach = vrms_cib_reach(import, need->who, n);
+				uint8_t *flags = vrms_cib_flags(import, dependency->dependent, n);
 
-				if (import->vm[need->who] < 0 && (*reach & VRMS_REACH_NEVER) == 0 &&
-				    (is_lacking || is_missing(import, need, n))) {
-					*reach |= VRMS_REACH_NEVER;
+				if (import->vm[dependency->dependent] < 0 &&
+				    (*flags & VRMS_LOCATION_BANNED) == 0 &&
+				    (is_blocked || is_primary_banned(import, dependency, n))) {
+					*flags |= VRMS_LOCATION_BANNED;
 					is_changed = true;
 				}
 			}
@@ -288,15 +299,18 @@ static void spread(const struct needs *needs)
 
 /* ---- as rules */
 
-static int deny(const struct needs *needs, const struct need *need)
+static int deny(const struct graph *graph, const struct dependency *dependency)
 {
-	const struct vrms_cib_import *import = needs->import;
-	struct vrms_draft_rule *rule = vrms_cib_add_rule(import, need->constraint, VRMS_RULE_DENY);
-	int rc = rule == NULL ? -ENOMEM : vrms_cib_add_vm(import, &rule->vms, need->who);
-	bool is_lacking = is_without(import, need);
+	const struct vrms_cib_import *import = graph->import;
+	struct vrms_draft_rule *rule =
+	    vrms_cib_add_rule(import, dependency->constraint, VRMS_RULE_DENY);
+	int rc =
+	    rule == NULL ? -ENOMEM : vrms_cib_add_vm(import, &rule->vms, dependency->dependent);
+	bool is_blocked = is_primary_down(import, dependency);
 
 	for (int n = 0; n < import->draft->node_count && rc == 0; n++) {
-		if ((is_lacking || is_missing(import, need, n)) && bar(import, need->who, n)) {
+		if ((is_blocked || is_primary_banned(import, dependency, n)) &&
+		    ban(import, dependency->dependent, n)) {
 			rc = vrms_draft_list_add(import->draft, &rule->nodes,
 						 import->draft->node[n].name);
 		}
@@ -304,64 +318,67 @@ static int deny(const struct needs *needs, const struct need *need)
 	if (rc == 0 && rule->nodes.count == 0) {
 		vrms_cib_drop_rule(import);
 	}
-	return rc < 0 ? out_of_memory(needs) : 0;
+	return rc < 0 ? out_of_memory(graph) : 0;
 }
 
-static int compare_needs(const void *one, const void *other)
+static int compare_dependencies(const void *one, const void *other)
 {
-	const struct need *a = one, *b = other;
+	const struct dependency *a = one, *b = other;
 
 	if (a->is_order != b->is_order) {
 		return a->is_order - b->is_order;
 	}
-	return a->what != b->what ? (a->what > b->what) - (a->what < b->what)
-				  : (a->who > b->who) - (a->who < b->who);
+	return a->primary != b->primary
+		   ? (a->primary > b->primary) - (a->primary < b->primary)
+		   : (a->dependent > b->dependent) - (a->dependent < b->dependent);
 }
 
 /* VMs that need the same single thing, such as an address, run where it does: together. */
-static int join(const struct needs *needs, int first, int count)
+static int keep_together(const struct graph *graph, int first, int count)
 {
-	const struct vrms_cib_import *import = needs->import;
+	const struct vrms_cib_import *import = graph->import;
 	struct vrms_draft_rule *rule =
-	    vrms_cib_add_rule(import, needs->need[first].constraint, VRMS_RULE_TOGETHER);
+	    vrms_cib_add_rule(import, graph->dependency[first].constraint, VRMS_RULE_TOGETHER);
 	int rc = rule == NULL ? -ENOMEM : 0;
 
 	for (int i = first; i < first + count && rc == 0; i++) {
-		rc = vrms_cib_add_vm(import, &rule->vms, needs->need[i].who);
+		rc = vrms_cib_add_vm(import, &rule->vms, graph->dependency[i].dependent);
 	}
 	if (rc == 0 && rule->vms.count < 2) {
 		vrms_cib_drop_rule(import);
 	} else if (rc == 0) {
 		rule->spec.score = VRMS_CIB_INFINITY;
 	}
-	return rc < 0 ? out_of_memory(needs) : 0;
+	return rc < 0 ? out_of_memory(graph) : 0;
 }
 
-static int make_rules(struct needs *needs)
+static int make_rules(struct graph *graph)
 {
-	const struct vrms_cib_import *import = needs->import;
+	const struct vrms_cib_import *import = graph->import;
 	int rc = 0;
 
-	for (int i = 0; i < needs->count && rc == 0; i++) {
-		if (import->vm[needs->need[i].who] >= 0) {
-			rc = deny(needs, &needs->need[i]);
+	for (int i = 0; i < graph->count && rc == 0; i++) {
+		if (import->vm[graph->dependency[i].dependent] >= 0) {
+			rc = deny(graph, &graph->dependency[i]);
 		}
 	}
-	if (needs->count > 0) {
-		qsort(needs->need, (size_t)needs->count, sizeof(*needs->need), compare_needs);
+	if (graph->count > 0) {
+		qsort(graph->dependency, (size_t)graph->count, sizeof(*graph->dependency),
+		      compare_dependencies);
 	}
-	for (int i = 0, next; i < needs->count && rc == 0; i = next) {
-		int what = needs->need[i].what;
-		enum vrms_cib_resource_kind kind = vrms_cib_resource(import->cib, what)->kind;
+	for (int i = 0, next; i < graph->count && rc == 0; i = next) {
+		int primary = graph->dependency[i].primary;
+		enum vrms_cib_resource_kind kind = vrms_cib_resource(import->cib, primary)->kind;
 
-		for (next = i + 1; next < needs->count && needs->need[next].what == what &&
-				   needs->need[next].is_order == needs->need[i].is_order;
+		for (next = i + 1;
+		     next < graph->count && graph->dependency[next].primary == primary &&
+		     graph->dependency[next].is_order == graph->dependency[i].is_order;
 		     next++) {
 		}
-		if (!needs->need[i].is_order && import->vm[what] < 0 && next - i > 1 &&
-		    !vrms_cib_is_stopped(import->cib, what) &&
+		if (!graph->dependency[i].is_order && import->vm[primary] < 0 && next - i > 1 &&
+		    !vrms_cib_is_stopped(import->cib, primary) &&
 		    (kind == VRMS_CIB_PRIMITIVE || kind == VRMS_CIB_GROUP)) {
-			rc = join(needs, i, next - i);
+			rc = keep_together(graph, i, next - i);
 		}
 	}
 	return rc;
@@ -369,15 +386,16 @@ static int make_rules(struct needs *needs)
 
 /* ---- VMs that start nowhere */
 
-static bool is_homeless(const struct vrms_cib_import *import, int resource)
+static bool can_start_nowhere(const struct vrms_cib_import *import, int resource)
 {
-	int vm = import->vm[resource], places = import->draft->node_count;
-	bool is_homeless = vm >= 0 && import->draft->vm[vm].host == NULL && places > 0;
+	int vm = import->vm[resource], node_count = import->draft->node_count;
+	bool can_start_nowhere = vm >= 0 && import->draft->vm[vm].host == NULL && node_count > 0;
 
-	for (int n = 0; n < places && is_homeless; n++) {
-		is_homeless = (*vrms_cib_reach(import, resource, n) & VRMS_REACH_NEVER) != 0;
+	for (int n = 0; n < node_count && can_start_nowhere; n++) {
+		can_start_nowhere =
+		    (*vrms_cib_flags(import, resource, n) & VRMS_LOCATION_BANNED) != 0;
 	}
-	return is_homeless;
+	return can_start_nowhere;
 }
 
 static void forget_vm(struct vrms_draft *draft, const char *name)
@@ -394,7 +412,7 @@ static void forget_vm(struct vrms_draft *draft, const char *name)
 }
 
 /* Nobody has to make room for them, and they are no reason to refuse the others a plan. */
-static void leave_out_homeless(const struct vrms_cib_import *import)
+static void drop_unstartable_vms(const struct vrms_cib_import *import)
 {
 	struct vrms_draft *draft = import->draft;
 	int kept = 0;
@@ -403,7 +421,7 @@ static void leave_out_homeless(const struct vrms_cib_import *import)
 		if (vrms_cib_resource(import->cib, i)->top != i || import->vm[i] < 0) {
 			continue;
 		}
-		if (is_homeless(import, i)) {
+		if (can_start_nowhere(import, i)) {
 			const struct vrms_draft_vm *vm = &draft->vm[import->vm[i]];
 
 			vrms_draft_note(draft, vm->line, "vm '%s' is down and may start nowhere",
@@ -430,23 +448,23 @@ static void leave_out_homeless(const struct vrms_cib_import *import)
 	draft->rule_count = kept;
 }
 
-int vrms_cib_read_needs(const struct vrms_cib_import *import)
+int vrms_cib_read_dependencies(const struct vrms_cib_import *import)
 {
-	struct needs needs = {.import = import};
-	int rc = read_colocations(&needs);
+	struct graph graph = {.import = import};
+	int rc = read_colocations(&graph);
 
-	rc = rc < 0 ? rc : read_orders(&needs);
-	rc = rc < 0 ? rc : read_failures(&needs);
+	rc = rc < 0 ? rc : read_orders(&graph);
+	rc = rc < 0 ? rc : read_failures(&graph);
 	if (rc == 0) {
 		for (int i = 0; i < vrms_cib_resource_count(import->cib); i++) {
 			read_instances(import, i);
 		}
-		spread(&needs);
-		rc = make_rules(&needs);
+		propagate_bans(&graph);
+		rc = make_rules(&graph);
 	}
 	if (rc == 0) {
-		leave_out_homeless(import);
+		drop_unstartable_vms(import);
 	}
-	free(needs.need);
+	free(graph.dependency);
 	return rc;
 }
