@@ -12,6 +12,7 @@ placement_libvrms_placement_a_SOURCES = \
 	placement/core/down.c \
 	placement/core/drain.c \
 	placement/core/failover.c placement/core/failover.h placement/core/failover_data.h \
+	placement/core/failover_case.c \
 	placement/core/follow.c \
 	placement/core/growth.c placement/core/growth.h \
 	placement/core/guard.c placement/core/guard.h \

@@ -9,6 +9,7 @@
 #include "cli/maintenance/restart.h"
 #include "common/printable.h"
 #include "cli/status/rows.h"
+#include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
 #include "quorum/api/ipc.h"
 

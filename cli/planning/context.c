@@ -6,19 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/planning/proof.h"
 #include "common/printable.h"
-#include "common/clock.h"
 #include "common/text.h"
 #include "pacemaker/cib.h"
-#include "pacemaker/cib_change.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 
-enum {
-	CIB_BYTES_MAX = 1 << 30,
-	PATIENCE_MS = 20000, /* of who only looks at a plan, for one question to the scheduler */
-};
+enum { CIB_BYTES_MAX = 1 << 30 };
 
 void vrms_planning_options_init(struct vrms_planning_options *options, const struct vrms_call *call)
 {
@@ -151,67 +145,6 @@ void vrms_planning_note(struct vrms_planning *planning, const char *text)
 	notes->count++;
 }
 
-/* The lists as Pacemaker would have them.  Who only looks at a plan gets one also when nothing
- * could be written, and is told.
- */
-static int ask_scheduler(struct vrms_planning *planning,
-			 const struct vrms_planning_options *options, struct vrms_report *report,
-			 struct vrms_error *error)
-{
-	bool writes = options->apply || options->keep || options->write != NULL;
-	int rc =
-	    !writes && vrms_proof_cost_ms(planning->model) > PATIENCE_MS
-		? vrms_error_set(&planning->why, -ETIMEDOUT,
-				 "Pacemaker's scheduler: a cluster of this size takes it too long")
-		: vrms_proof_write(planning, options, writes ? error : &planning->why);
-
-	if (rc < 0 && writes) {
-		return rc;
-	}
-	if (rc == -ECANCELED || rc == -EINVAL) { /* there would be no lists */
-		report->reason = planning->why.text;
-		memset(planning->unlisted, true, (size_t)vrms_model_vm_count(planning->model));
-	} else if (rc < 0) {
-		vrms_planning_note(planning, planning->why.text);
-	}
-	return vrms_proof_verify_cases(planning, options,
-				       rc == 0 && planning->after != NULL ? planning->after
-									  : planning->cib,
-				       error);
-}
-
-int vrms_planning_prove(struct vrms_planning *planning, const struct vrms_planning_options *options,
-			struct vrms_report *report, struct vrms_error *error)
-{
-	int k = options->survive >= 0 ? (int)options->survive : 1, rc;
-	struct vrms_outcome *scratch VRMS_CLEANUP(vrms_outcome_freep) =
-	    vrms_outcome_new(planning->model);
-	struct vrms_failover_config config;
-
-	choose_losses(planning, k, options->next_only, &config);
-	if (scratch == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = vrms_planning_list(planning, k, options->next_only, error);
-	if (rc == 0 && planning->cib != NULL && !options->clear) {
-		rc = ask_scheduler(planning, options, report, error);
-	}
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_survive(planning->planner, planning->lists, k > config.losses ? k : config.losses,
-			  scratch, &planning->survival);
-	if (rc < 0) {
-		return vrms_error_set(error, rc, "--survive %d: more than %d losses to look at", k,
-				      VRMS_SURVIVE_LOSSES);
-	}
-	report->lists = planning->lists;
-	report->survival = &planning->survival;
-	report->survive = k;
-	report->holds = report->holds && planning->survival.survives >= k;
-	return 0;
-}
-
 int vrms_planning_show(const struct vrms_planning_options *options,
 		       const struct vrms_report *report, struct vrms_error *error)
 {
@@ -263,31 +196,4 @@ int vrms_planning_clear(struct vrms_planning *planning, struct vrms_error *error
 		}
 	}
 	return rc;
-}
-
-int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struct vrms_error *error)
-{
-	struct vrms_planning_options options = *given;
-	int rc = -ESTALE;
-
-	options.load = NULL; /* lists go by sizes, as those of "vrms plan" */
-	options.denied = NULL;
-	options.keep = true; /* in the form in which they are there */
-	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_PLANNING_TRIES; tries++) {
-		struct vrms_planning planning = {0};
-
-		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_PLANNING_STALE_MS : 0);
-		rc = vrms_planning_open(&planning, &options, error);
-		if (rc == 0 && planning.facts.has_lists) {
-			rc = vrms_planning_list(&planning, 1, false, error);
-			rc = rc < 0 || !vrms_proof_has_lists(&planning)
-				 ? rc
-				 : vrms_proof_write(&planning, &options, error);
-			if (rc == 0 && planning.after != NULL) {
-				rc = vrms_cib_change(planning.text, planning.after, error);
-			}
-		}
-		vrms_planning_close(&planning);
-	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "fail-over lists") : 0;
 }

@@ -82,11 +82,6 @@ VRMS_MUST_CHECK int vrms_planning_find(struct vrms_planning *planning, const cha
 VRMS_MUST_CHECK int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only,
 				       struct vrms_error *error);
 
-/* Lists and proof for the cluster as it is after what was planned so far. */
-VRMS_MUST_CHECK int vrms_planning_prove(struct vrms_planning *planning,
-					const struct vrms_planning_options *options,
-					struct vrms_report *report, struct vrms_error *error);
-
 /* Notes something that the plan does not take into account. */
 void vrms_planning_note(struct vrms_planning *planning, const char *text);
 
@@ -99,11 +94,5 @@ int vrms_planning_conclude(int rc, bool holds, struct vrms_error *error);
 
 /* Makes desk->after: the CIB without anything that is ours, as it was before. */
 VRMS_MUST_CHECK int vrms_planning_clear(struct vrms_planning *planning, struct vrms_error *error);
-
-/* Writes the lists of the running cluster anew, if it has some, after VMs have moved.  When no VM
- * has another host left, as while one of two is drained, the old ones stay for the time afterwards.
- */
-VRMS_MUST_CHECK int vrms_planning_refresh_lists(const struct vrms_planning_options *given,
-						struct vrms_error *error);
 
 #endif

@@ -5,14 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/planning/refresh.h"
+#include "cli/planning/lists_write.h"
+#include "cli/planning/make_room.h"
 #include "cli/planning/unconstrained.h"
 #include "common/clock.h"
 #include "placement/io/cib_write.h"
 
 enum {
-	REWRITES_MAX = 8,
-	SINGLES_MS = 60000, /* of the scheduler's time, as estimated: beyond it cases stay open */
+	PATIENCE_MS = 20000, /* of who only looks at a plan, for one question to the scheduler */
+	SINGLES_MS = 60000,  /* of the scheduler's time, as estimated: beyond it cases stay open */
 	PAIRS_MS = 10000,
 };
 
@@ -20,158 +21,6 @@ enum {
 int64_t vrms_proof_cost_ms(const struct vrms_model *model)
 {
 	return 2 * (25 + (int64_t)vrms_model_vm_count(model) * vrms_model_node_count(model) / 30);
-}
-
-/* ---- writing */
-
-int vrms_proof_has_lists(const struct vrms_planning *planning)
-{
-	int lists = 0;
-
-	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		int count;
-
-		vrms_failover_list(planning->lists, vm, &count);
-		lists += count > 0;
-	}
-	return lists;
-}
-
-/* A cluster at rest, and what the same cluster would do anyway. */
-struct comparison {
-	char *before;      /* prepared */
-	int *was;          /* [vm] where it ends up without lists */
-	int *is;           /* [vm] and with them */
-	bool is_simulated; /* was[] is Pacemaker's answer, not just where the VM runs */
-};
-
-static int simulate_without_lists(const struct vrms_planning *planning,
-				  struct comparison *comparison, struct vrms_error *error)
-{
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = vrms_scheduler_settle(comparison->before, NULL, 0, VRMS_SCHEDULER_MS, &simulation,
-				       error);
-
-	if (rc == 0) {
-		vrms_simulation_where(&simulation, planning->model, comparison->was);
-		comparison->is_simulated = true;
-	}
-	return rc;
-}
-
-static int count_moved(const struct vrms_planning *planning, const struct comparison *comparison)
-{
-	int moved = 0;
-
-	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		moved += comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm];
-	}
-	return moved;
-}
-
-/* Takes the lists of VMs that would move from them; returns how many had one. */
-static int unlist_moved(struct vrms_planning *planning, const struct comparison *comparison)
-{
-	int unlisted = 0;
-
-	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		int count;
-
-		vrms_failover_list(planning->lists, vm, &count);
-		if (comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm] &&
-		    count > 0) {
-			vrms_failover_forget(planning->lists, vm);
-			planning->unlisted[vm] = true;
-			unlisted++;
-		}
-	}
-	return unlisted;
-}
-
-/* Writes the lists as they are now; *ret_done: nothing that runs moves or stops. */
-static int try_to_write(struct vrms_planning *planning, struct comparison *comparison,
-			struct vrms_cib_write_config *config, bool *ret_done,
-			struct vrms_error *error)
-{
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	char names[300];
-	int stopped, rc;
-
-	free(planning->after);
-	planning->after = NULL;
-	rc = vrms_cib_write(planning->cib, planning->model, planning->lists, config,
-			    &planning->after, error);
-	if (rc < 0 || planning->after == NULL) {
-		*ret_done = true; /* it says so already */
-		return rc;
-	}
-	rc = vrms_scheduler_prepare(planning->after, &prepared, error);
-	rc = rc < 0
-		 ? rc
-		 : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, &simulation, error);
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_simulation_where(&simulation, planning->model, comparison->is);
-	if (count_moved(planning, comparison) > 0 && !comparison->is_simulated) {
-		rc = simulate_without_lists(planning, comparison, error);
-	}
-	stopped = vrms_simulation_stopped(&simulation, names, sizeof(names));
-	*ret_done = rc == 0 && count_moved(planning, comparison) == 0 &&
-		    (stopped == 0 || comparison->is_simulated);
-	if (rc < 0 || *ret_done) {
-		return rc;
-	}
-	if (stopped > 0 && !config->count_nothing) {
-		config->count_nothing = true;
-		snprintf(planning->uncounted, sizeof(planning->uncounted), "%s", names);
-		return 0;
-	}
-	return unlist_moved(planning, comparison) > 0 && vrms_proof_has_lists(planning) > 0
-		   ? 0
-		   : vrms_error_set(
-			 error, -ECANCELED,
-			 "with fail-over lists Pacemaker would move or stop VMs that run; "
-			 "a higher resource-stickiness keeps them where they are");
-}
-
-int vrms_proof_write(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		     struct vrms_error *error)
-{
-	struct vrms_cib_write_config config = {
-	    .exclusive = options->exclusive || (options->keep && planning->facts.has_exclusive),
-	    .count_nothing = planning->notes.unlimited[0] != '\0',
-	};
-	size_t vms = (size_t)vrms_model_vm_count(planning->model) + 1;
-	char *before VRMS_CLEANUP(vrms_freep) = NULL;
-	int *was VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*was));
-	int *is VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*is));
-	struct comparison comparison = {.was = was, .is = is};
-	bool done = false;
-	int rc;
-
-	if (was == NULL || is == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	if (planning->notes.undeclared[0] != '\0') {
-		return vrms_error_set(
-		    error, -EINVAL,
-		    "some hosts declare sizes that others lack: %s; \"crm_attribute "
-		    "--node HOST --utilization --name SIZE --update N\" declares one",
-		    planning->notes.undeclared);
-	}
-	rc = vrms_scheduler_prepare(planning->cib, &before, error);
-	comparison.before = before;
-	for (int vm = 0; vm + 1 < (int)vms; vm++) {
-		was[vm] = vrms_model_vm_host(planning->model, vm);
-	}
-	for (int i = 0; rc == 0 && !done && i < REWRITES_MAX; i++) {
-		rc = try_to_write(planning, &comparison, &config, &done, error);
-	}
-	return rc == 0 && !done
-		   ? vrms_error_set(error, -ECANCELED, "Pacemaker would move VMs that run")
-		   : rc;
 }
 
 /* ---- one loss */
@@ -370,5 +219,67 @@ int vrms_proof_verify_cases(struct vrms_planning *planning,
 	}
 	verify_cases(&verification, 1, SINGLES_MS);
 	verify_cases(&verification, 2, PAIRS_MS);
+	return 0;
+}
+
+/* The lists as Pacemaker would have them.  Who only looks at a plan gets one also when nothing
+ * could be written, and is told.
+ */
+static int ask_scheduler(struct vrms_planning *planning,
+			 const struct vrms_planning_options *options, struct vrms_report *report,
+			 struct vrms_error *error)
+{
+	bool writes = options->apply || options->keep || options->write != NULL;
+	int rc =
+	    !writes && vrms_proof_cost_ms(planning->model) > PATIENCE_MS
+		? vrms_error_set(&planning->why, -ETIMEDOUT,
+				 "Pacemaker's scheduler: a cluster of this size takes it too long")
+		: vrms_proof_write(planning, options, writes ? error : &planning->why);
+
+	if (rc < 0 && writes) {
+		return rc;
+	}
+	if (rc == -ECANCELED || rc == -EINVAL) { /* there would be no lists */
+		report->reason = planning->why.text;
+		memset(planning->unlisted, true, (size_t)vrms_model_vm_count(planning->model));
+	} else if (rc < 0) {
+		vrms_planning_note(planning, planning->why.text);
+	}
+	return vrms_proof_verify_cases(planning, options,
+				       rc == 0 && planning->after != NULL ? planning->after
+									  : planning->cib,
+				       error);
+}
+
+int vrms_planning_prove(struct vrms_planning *planning, const struct vrms_planning_options *options,
+			struct vrms_report *report, struct vrms_error *error)
+{
+	int k = options->survive >= 0 ? (int)options->survive : 1, rc;
+	struct vrms_outcome *scratch VRMS_CLEANUP(vrms_outcome_freep) =
+	    vrms_outcome_new(planning->model);
+	struct vrms_failover_config config;
+
+	vrms_failover_config_default(&config, planning->model);
+	config.losses = k >= 2 ? 2 : options->next_only ? 1 : config.losses;
+	if (scratch == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	rc = vrms_planning_list(planning, k, options->next_only, error);
+	if (rc == 0 && planning->cib != NULL && !options->clear) {
+		rc = ask_scheduler(planning, options, report, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_survive(planning->planner, planning->lists, k > config.losses ? k : config.losses,
+			  scratch, &planning->survival);
+	if (rc < 0) {
+		return vrms_error_set(error, rc, "--survive %d: more than %d losses to look at", k,
+				      VRMS_SURVIVE_LOSSES);
+	}
+	report->lists = planning->lists;
+	report->survival = &planning->survival;
+	report->survive = k;
+	report->holds = report->holds && planning->survival.survives >= k;
 	return 0;
 }

@@ -11,17 +11,6 @@
 
 #include "cli/planning/context.h"
 
-/* Makes desk->after: the CIB with desk->lists in it.
- *
- * VMs that would move because of their list lose it (desk->unlisted), and sizes are left uncounted
- * where counting would stop or move something.
- * Returns 0; -ECANCELED: whatever is written, Pacemaker would move or stop something, or it does
- * not answer; -EINVAL: some hosts lack a size that others declare.
- */
-VRMS_MUST_CHECK int vrms_proof_write(struct vrms_planning *planning,
-				     const struct vrms_planning_options *options,
-				     struct vrms_error *error);
-
 /* What becomes of the loss of the nodes in desk->indices (or of none: who is down now and stays
  * so), with lists in the CIB: corrects desk->outcome, which has what the planner thinks, and the
  * planner.  Leaves it, with a note, when there is no scheduler to ask.
@@ -33,9 +22,6 @@ VRMS_MUST_CHECK int vrms_proof_fail(struct vrms_planning *planning,
 /* How long one question to the scheduler takes in a cluster of this size. */
 int64_t vrms_proof_cost_ms(const struct vrms_model *model);
 
-/* How many VMs have a list in desk->lists? */
-int vrms_proof_has_lists(const struct vrms_planning *planning);
-
 /* Asks the scheduler about the cases of desk->lists and corrects them.
  *
  * cib: with the lists in it.
@@ -44,5 +30,10 @@ int vrms_proof_has_lists(const struct vrms_planning *planning);
 VRMS_MUST_CHECK int vrms_proof_verify_cases(struct vrms_planning *planning,
 					    const struct vrms_planning_options *options,
 					    const char *cib, struct vrms_error *error);
+
+/* Lists and proof for the cluster as it is after what was planned so far. */
+VRMS_MUST_CHECK int vrms_planning_prove(struct vrms_planning *planning,
+					const struct vrms_planning_options *options,
+					struct vrms_report *report, struct vrms_error *error);
 
 #endif

@@ -7,13 +7,13 @@
 #include <stdlib.h>
 
 #include "cli/base/live.h"
+#include "cli/planning/make_room.h"
+#include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
 #include "pacemaker/cib_change.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 #include "placement/core/keep.h"
-
-enum { REHEARSALS = 4, REHEARSED_MS = 60000 };
 
 /* Old lists may lead to loads that are so much higher than new ones would. */
 static const double TOLERANCE = 0.05;
@@ -56,82 +56,6 @@ static int judge(const struct vrms_planning *planning, struct vrms_keep_verdict 
 	return rc == -ENOMEM ? vrms_error_set(error, rc, "out of memory") : rc;
 }
 
-/* VMs that run nowhere, and survivors that have to move for them; not those that Pacemaker has been
- * seen not to start, whatever room there is.
- */
-static int recover(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		   struct vrms_error *error)
-{
-	int count = 0;
-
-	(void)error;
-	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		if (vrms_planner_where(planning->planner, vm) < 0 &&
-		    json_object_get(options->fixed, vrms_model_vm_name(planning->model, vm)) ==
-			NULL) {
-			planning->indices[count++] = vm;
-		}
-	}
-	vrms_planner_place(planning->planner, planning->indices, count, planning->outcome);
-	return 0;
-}
-
-/* Who runs where in a CIB, by the numbers of another model; returns how many run. */
-static int read_where(const char *cib, const struct vrms_model *model, int *where)
-{
-	struct vrms_model *now VRMS_CLEANUP(vrms_model_freep) = NULL;
-	struct vrms_error error;
-	int running = 0;
-
-	if (vrms_import_text(cib, "rehearsed CIB", NULL, &now, &error) < 0) {
-		return -1;
-	}
-	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
-		int there = vrms_model_find_vm(now, vrms_model_vm_name(model, vm));
-		int node = there < 0 ? VRMS_NODE_NONE : vrms_model_vm_host(now, there);
-
-		where[vm] = node < 0 ? VRMS_NODE_NONE
-				     : vrms_model_find_node(model, vrms_model_node_name(now, node));
-		running += where[vm] >= 0;
-	}
-	return running;
-}
-
-int vrms_make_room_simulate(const char *cib, const struct vrms_model *model, int *where,
-			    json_t *fixed)
-{
-	const struct vrms_planning_options options = {.survive = -1,
-						      .timeout_ms = REHEARSED_MS,
-						      .fixed = fixed};
-	const struct vrms_relocation steer = {.options = &options,
-					      .decide = recover,
-					      .moves_max = INT_MAX,
-					      .is_recovery = true};
-	size_t vms = (size_t)vrms_model_vm_count(model) + 1;
-	int *old VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*old));
-	int *new VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*new));
-	int before = old == NULL || new == NULL ? -1 : read_where(cib, model, old), moved = 0;
-
-	for (int tries = 0; before >= 0 && tries < REHEARSALS; tries++) {
-		struct vrms_dry_run cluster VRMS_CLEANUP(vrms_dry_run_done) = {0};
-		struct vrms_error error;
-		size_t known = json_object_size(fixed);
-		int rc = vrms_relocate_simulate(&steer, cib, &cluster, fixed, &error);
-
-		if (rc == 0 && read_where(cluster.cib, model, new) > before) {
-			for (size_t vm = 0; vm + 1 < vms; vm++) {
-				moved += old[vm] >= 0 && new[vm] != old[vm];
-				where[vm] = new[vm];
-			}
-			return moved;
-		}
-		if (rc != -ECANCELED || json_object_size(fixed) == known) {
-			break;
-		}
-	}
-	return 0;
-}
-
 static int count_room_moves(const struct vrms_outcome *outcome)
 {
 	int count = 0;
@@ -162,7 +86,7 @@ static int make_room(const struct vrms_planning_options *options, struct finding
 		     struct vrms_error *error)
 {
 	const struct vrms_relocation steer = {.options = options,
-					      .decide = recover,
+					      .decide = vrms_make_room_decide,
 					      .moves_max = INT_MAX,
 					      .is_recovery = true};
 
@@ -191,7 +115,7 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 	if (rc < 0 || frozen) {
 		return rc;
 	}
-	rc = recover(planning, options, error);
+	rc = vrms_make_room_decide(planning, options, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -16,13 +16,4 @@
  */
 int vrms_refresh_plan(const struct vrms_planning_options *options, struct vrms_error *error);
 
-/* Would live migrations that make room let more VMs run in this cluster, as Pacemaker sees it?
- *
- * where: [vm] of the model where each is then; untouched when they would not.
- * fixed: gets the names of VMs that do not start or move whatever is done.
- * Returns how many VMs move for it, or 0.
- */
-int vrms_make_room_simulate(const char *cib, const struct vrms_model *model, int *where,
-			    json_t *fixed);
-
 #endif

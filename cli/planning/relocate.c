@@ -10,6 +10,7 @@
 
 #include "cli/planning/batch.h"
 #include "cli/base/live.h"
+#include "cli/planning/lists_write.h"
 #include "cli/planning/move_owner.h"
 #include "common/printable.h"
 #include "common/clock.h"

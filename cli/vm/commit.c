@@ -3,6 +3,7 @@
 
 #include "cli/base/live.h"
 #include "cli/planning/move_owner.h"
+#include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
 #include "cli/domain/explain.h"
 #include "common/clock.h"
