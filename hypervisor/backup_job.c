@@ -8,7 +8,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 
-enum { LOOK_MS = 100, WAIT_MS = 15000 };
+enum { POLL_MS = 100, WAIT_MS = 15000 };
 
 static bool is_ours(virDomainPtr domain)
 {
@@ -33,6 +33,6 @@ void vrms_backup_job_end(virDomainPtr domain)
 		return;
 	}
 	while (!has_left(domain) && vrms_clock_now_ms(clock) < end_ms) {
-		vrms_clock_sleep_ms(clock, LOOK_MS);
+		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 }

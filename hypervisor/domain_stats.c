@@ -22,15 +22,16 @@ static json_t *describe_domain(virDomainPtr domain)
 	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
 	bool has_failed = vrms_vm_health_is_failure(health);
 	bool is_paused = state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_PMSUSPENDED;
-	const char *word = has_failed              ? "failed"
-			   : health == VRMS_VM_OFF ? "stopped"
-			   : is_paused             ? "paused"
-						   : "running";
+	const char *state_name = has_failed              ? "failed"
+				 : health == VRMS_VM_OFF ? "stopped"
+				 : is_paused             ? "paused"
+							 : "running";
 
 	return json_pack("{s:i, s:s, s:s*, s:I, s:i, s:I}", "id", (int)virDomainGetID(domain),
-			 "state", word, "trouble", has_failed ? vrms_vm_health_text(health) : NULL,
-			 "memory_bytes", (json_int_t)info.maxMem * 1024, "cpus",
-			 (int)info.nrVirtCpu, "cpu_ms", (json_int_t)(info.cpuTime / 1000000));
+			 "state", state_name, "trouble",
+			 has_failed ? vrms_vm_health_text(health) : NULL, "memory_bytes",
+			 (json_int_t)info.maxMem * 1024, "cpus", (int)info.nrVirtCpu, "cpu_ms",
+			 (json_int_t)(info.cpuTime / 1000000));
 }
 
 json_t *vrms_domain_stats_query(virConnectPtr connection, unsigned int flags)

@@ -16,7 +16,7 @@
 #include "common/file.h"
 #include "lvm/group.h"
 
-enum { CALL_MS = 60000, WORDS_MAX = 32, READS = 3, REPORT_BYTES_MAX = 64 << 20 };
+enum { CALL_MS = 60000, ARGUMENTS_MAX = 32, READS = 3, REPORT_BYTES_MAX = 64 << 20 };
 
 void vrms_lvm_note(const char *state, const char *text)
 {
@@ -49,8 +49,8 @@ char *vrms_lvm_join(const json_t *texts, const char *prefix, const char *between
 }
 
 /* The cause is seldom in the last line, so all but the warnings are told. */
-static int complain(const char *command, const struct vrms_child_result *result,
-		    struct vrms_error *error)
+static int set_error(const char *command, const struct vrms_child_result *result,
+		     struct vrms_error *error)
 {
 	json_auto_t *lines = json_array();
 
@@ -67,28 +67,28 @@ static int complain(const char *command, const struct vrms_child_result *result,
 			      text ?: "");
 }
 
-static void note_call(const char *const *words, int64_t took_ms, int exit_code)
+static void note_call(const char *const *arguments, int64_t took_ms, int exit_code)
 {
 	char text[512];
 	size_t used =
 	    (size_t)snprintf(text, sizeof(text), "%" PRId64 " ms, exit %d, by %.32s:", took_ms,
 			     exit_code, program_invocation_short_name);
 
-	for (; *words != NULL && used < sizeof(text); words++) {
-		used += (size_t)snprintf(text + used, sizeof(text) - used, " %s", *words);
+	for (; *arguments != NULL && used < sizeof(text); arguments++) {
+		used += (size_t)snprintf(text + used, sizeof(text) - used, " %s", *arguments);
 	}
 	vrms_lvm_note("lvm", text);
 }
 
 /* --devices overrides the host's filters.  Hints are this host's memory of what others change.
  * The seat is standard input, for lvm closes all other descriptors (_close_stray_fds()). */
-static int call(const json_t *devices, const char *const *words, int host_lock_fd,
+static int call(const json_t *devices, const char *const *arguments, int host_lock_fd,
 		struct vrms_child_result *result, struct vrms_error *error)
 {
 	char *list VRMS_CLEANUP(vrms_freep) = vrms_lvm_join(devices, "", ",");
-	const char *argv[WORDS_MAX] = {
-	    "lvm", words[0],   "--devices",
-	    list,  "--config", "devices/hints=\"none\" report/compact_output=0"};
+	const char *argv[ARGUMENTS_MAX] = {
+	    "lvm", arguments[0], "--devices",
+	    list,  "--config",   "devices/hints=\"none\" report/compact_output=0"};
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .timeout_ms = CALL_MS,
 					     .output_max = REPORT_BYTES_MAX,
@@ -96,11 +96,11 @@ static int call(const json_t *devices, const char *const *words, int host_lock_f
 	int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
 
 	if (list == NULL || list[0] == '\0') {
-		return vrms_error_set(error, -EINVAL, "%s: no devices", words[0]);
+		return vrms_error_set(error, -EINVAL, "%s: no devices", arguments[0]);
 	}
-	for (size_t from = 1, to = 6; words[from] != NULL; from++, to++) {
-		assert(to + 1 < WORDS_MAX);
-		argv[to] = words[from];
+	for (size_t from = 1, to = 6; arguments[from] != NULL; from++, to++) {
+		assert(to + 1 < ARGUMENTS_MAX);
+		argv[to] = arguments[from];
 	}
 	int rc = vrms_child_run(&spec, result, error);
 
@@ -108,16 +108,16 @@ static int call(const json_t *devices, const char *const *words, int host_lock_f
 		return vrms_error_set(error, -ENOPKG,
 				      "lvm is not installed (Debian package: lvm2)");
 	}
-	note_call(words, vrms_clock_now_ms(vrms_clock_system()) - began_ms, result->exit_code);
-	return rc < 0 || result->exit_code == 0 ? rc : complain(words[0], result, error);
+	note_call(arguments, vrms_clock_now_ms(vrms_clock_system()) - began_ms, result->exit_code);
+	return rc < 0 || result->exit_code == 0 ? rc : set_error(arguments[0], result, error);
 }
 
-int vrms_lvm_run(const json_t *devices, const char *const *words, int host_lock_fd,
+int vrms_lvm_run(const json_t *devices, const char *const *arguments, int host_lock_fd,
 		 struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
-	return call(devices, words, host_lock_fd, &result, error);
+	return call(devices, arguments, host_lock_fd, &result, error);
 }
 
 /* A reader has no lock, and may meet a half-written header (xapi-project/sm, pull request 561). */

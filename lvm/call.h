@@ -23,8 +23,8 @@
  *
  * host_lock_fd: of lvm/host_lock.h; lvm keeps it open as long as it lives, also when this process
  * is killed. Errors: -EIO with LVM's words, -ETIMEDOUT, -ENOPKG. */
-VRMS_MUST_CHECK int vrms_lvm_run(const json_t *devices, const char *const *words, int host_lock_fd,
-				 struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_lvm_run(const json_t *devices, const char *const *arguments,
+				 int host_lock_fd, struct vrms_error *error);
 
 /* The rows of "lvs", "vgs" or "pvs" as a new array of {field: text}; sizes are bytes.
  * fields: with commas between them.  group: NULL for all on the devices. */

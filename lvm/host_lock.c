@@ -8,8 +8,8 @@
 
 #include "common/file.h"
 
-#define FOLDER "/run/vrms"
-#define SEATS  FOLDER "/lvm-seats"
+#define FOLDER    "/run/vrms"
+#define LOCK_FILE FOLDER "/lvm-seats"
 
 enum { AT_WRITER, AT_GATE, AT_VOLUMES };
 
@@ -38,9 +38,9 @@ int vrms_host_lock_open(struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	int fd = open(SEATS, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
-	return fd < 0 ? vrms_error_errno(error, -errno, SEATS) : fd;
+	return fd < 0 ? vrms_error_errno(error, -errno, LOCK_FILE) : fd;
 }
 
 bool vrms_host_lock_take_writer(int fd)
@@ -51,7 +51,7 @@ bool vrms_host_lock_take_writer(int fd)
 bool vrms_host_lock_has_writer(void)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_start = AT_WRITER, .l_len = 1};
-	int fd VRMS_CLEANUP(vrms_closep) = open(SEATS, O_RDONLY | O_CLOEXEC);
+	int fd VRMS_CLEANUP(vrms_closep) = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
 
 	return fd < 0 ? errno != ENOENT
 		      : fcntl(fd, F_OFD_GETLK, &lock) < 0 || lock.l_type != F_UNLCK;
@@ -61,7 +61,7 @@ int vrms_host_lock_share_volume(int fd, const char *path, struct vrms_error *err
 {
 	int rc = set(fd, F_OFD_SETLKW, F_RDLCK, byte_of(path));
 
-	return rc < 0 ? vrms_error_errno(error, rc, SEATS) : 0;
+	return rc < 0 ? vrms_error_errno(error, rc, LOCK_FILE) : 0;
 }
 
 bool vrms_host_lock_own_volume(int fd, const char *path)
@@ -76,7 +76,7 @@ int vrms_host_lock_enter_gate(bool is_alone, struct vrms_error *error)
 
 	if (rc < 0) {
 		close(fd);
-		return vrms_error_errno(error, rc, SEATS);
+		return vrms_error_errno(error, rc, LOCK_FILE);
 	}
 	return fd;
 }

@@ -74,13 +74,13 @@ int vrms_lv_mappings(json_t **ret_mappings, struct vrms_error *error)
 }
 
 /* Not by lvchange, which hangs without the LUNs and does not know a volume that is gone.
- * is_patient: udev opens a device for a moment after its last writer has closed it. */
-static int remove_mapping(const struct vrms_lv *lv, bool is_patient, int64_t timeout_ms,
+ * retries: udev opens a device for a moment after its last writer has closed it. */
+static int remove_mapping(const struct vrms_lv *lv, bool retries, int64_t timeout_ms,
 			  struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {.argv =
 						 VRMS_LVM_WORDS("dmsetup", "remove", lv->mapping,
-								is_patient ? "--retry" : NULL),
+								retries ? "--retry" : NULL),
 					     .timeout_ms = timeout_ms};
 
 	return vrms_child_check(&spec, error) < 0
@@ -140,11 +140,11 @@ static int change(const struct vrms_lv_use *use, const json_t *devices, const ch
 {
 	char *paths VRMS_CLEANUP(vrms_freep) = vrms_lvm_join(use->paths, "lv_path=", " || ");
 	json_auto_t *choice = json_sprintf("lv_tags={%s} && (%s)", tag, paths ?: "");
-	const char *const *words =
+	const char *const *arguments =
 	    VRMS_LVM_WORDS("lvchange", how, "--select", json_string_value(choice));
-	int rc = vrms_lvm_run(devices, words, use->host_lock_fd, error);
+	int rc = vrms_lvm_run(devices, arguments, use->host_lock_fd, error);
 
-	return rc == -EIO ? vrms_lvm_run(devices, words, use->host_lock_fd, error) : rc;
+	return rc == -EIO ? vrms_lvm_run(devices, arguments, use->host_lock_fd, error) : rc;
 }
 
 /* lvchange succeeds when it selects nothing. */

@@ -207,10 +207,10 @@ static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_act
 {
 	enum vrms_ocf_exit code = VRMS_OCF_SUCCESS;
 	struct vrms_error error = {""};
-	struct vrms_ocf_logged said;
+	struct vrms_ocf_logged logged;
 
 	open_log(agent, call->instance);
-	vrms_ocf_logged_begin(&said, call);
+	vrms_ocf_logged_begin(&logged, call);
 	int rc = run_action(agent, action, call, &code, &error);
 	if (rc < 0) {
 		code = vrms_ocf_exit_from_errno(rc);
@@ -219,7 +219,7 @@ static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_act
 		}
 	}
 	report(call, code, &error);
-	vrms_ocf_logged_end(&said);
+	vrms_ocf_logged_end(&logged);
 	vrms_log_close();
 	return code;
 }

@@ -10,38 +10,39 @@
 #include "common/file.h"
 #include "common/log_lasting.h"
 
-void vrms_ocf_logged_begin(struct vrms_ocf_logged *said, const struct vrms_ocf_call *call)
+void vrms_ocf_logged_begin(struct vrms_ocf_logged *logged, const struct vrms_ocf_call *call)
 {
 	const char *folder = getenv("HA_RSCTMP");
 	char *bytes VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
 
-	*said = (struct vrms_ocf_logged){.began_ms = vrms_clock_now_ms(call->clock)};
+	*logged = (struct vrms_ocf_logged){.began_ms = vrms_clock_now_ms(call->clock)};
 	if (call->interval_ms == 0 || strchr(call->instance, '/') != NULL) {
 		return;
 	}
-	snprintf(said->path, sizeof(said->path), "%s/vrms-%s.%" PRId64 ".said",
+	snprintf(logged->path, sizeof(logged->path), "%s/vrms-%s.%" PRId64 ".said",
 		 folder != NULL && folder[0] != '\0' ? folder : "/run/resource-agents",
 		 call->instance, call->interval_ms);
-	if (vrms_file_read(said->path, sizeof(said->repeats), &bytes, &size, NULL) == 0 &&
-	    size == sizeof(said->repeats)) {
-		memcpy(&said->repeats, bytes, size);
+	if (vrms_file_read(logged->path, sizeof(logged->repeats), &bytes, &size, NULL) == 0 &&
+	    size == sizeof(logged->repeats)) {
+		memcpy(&logged->repeats, bytes, size);
 	}
 	/* Older lines are not the last monitor's: the resource was stopped, or its front answered.
 	 */
-	vrms_repeats_keep_since(&said->repeats,
-				said->began_ms - call->interval_ms - call->timeout_ms);
-	vrms_log_fold(&said->repeats);
+	vrms_repeats_keep_since(&logged->repeats,
+				logged->began_ms - call->interval_ms - call->timeout_ms);
+	vrms_log_fold(&logged->repeats);
 }
 
-void vrms_ocf_logged_end(struct vrms_ocf_logged *said)
+void vrms_ocf_logged_end(struct vrms_ocf_logged *logged)
 {
 	vrms_log_fold(NULL);
-	if (said->path[0] == '\0') {
+	if (logged->path[0] == '\0') {
 		return;
 	}
-	if (!vrms_repeats_keep_since(&said->repeats, said->began_ms) ||
-	    vrms_file_write(said->path, &said->repeats, sizeof(said->repeats), 0600, NULL) < 0) {
-		unlink(said->path);
+	if (!vrms_repeats_keep_since(&logged->repeats, logged->began_ms) ||
+	    vrms_file_write(logged->path, &logged->repeats, sizeof(logged->repeats), 0600, NULL) <
+		0) {
+		unlink(logged->path);
 	}
 }

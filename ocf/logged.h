@@ -19,9 +19,9 @@ struct vrms_ocf_logged {
 };
 
 /* From now on the log leaves out what the monitor before this one has logged. */
-void vrms_ocf_logged_begin(struct vrms_ocf_logged *said, const struct vrms_ocf_call *call);
+void vrms_ocf_logged_begin(struct vrms_ocf_logged *logged, const struct vrms_ocf_call *call);
 
 /* Keeps this monitor's lines for the next one. */
-void vrms_ocf_logged_end(struct vrms_ocf_logged *said);
+void vrms_ocf_logged_end(struct vrms_ocf_logged *logged);
 
 #endif

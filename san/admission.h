@@ -14,18 +14,18 @@
 /* What the host remembers of one LUN since it was booted. */
 enum vrms_san_mark {
 	VRMS_SAN_MARK_NONE,
-	VRMS_SAN_MARK_LEFT,      /* it has removed its key itself */
-	VRMS_SAN_MARK_IN,        /* it had its key, and no witness key */
-	VRMS_SAN_MARK_WITNESSED, /* it had both */
-	VRMS_SAN_MARK_OUT,       /* it has seen that it was fenced */
+	VRMS_SAN_MARK_LEFT,           /* it has removed its key itself */
+	VRMS_SAN_MARK_IN,             /* it had its key, and no witness key */
+	VRMS_SAN_MARK_IN_WITH_MARKER, /* it had both */
+	VRMS_SAN_MARK_OUT,            /* it has seen that it was fenced */
 };
 
 /* What the cluster says of the host. */
-enum vrms_san_standing {
-	VRMS_SAN_STANDING_DOUBT, /* not asked, no quorum, a fence is pending, or no answer */
-	VRMS_SAN_STANDING_GOOD,
-	VRMS_SAN_STANDING_FENCED,
-	VRMS_SAN_STANDING_ALONE, /* there is no cluster to ask */
+enum vrms_san_fence_status {
+	VRMS_SAN_STATUS_UNKNOWN, /* not asked, no quorum, a fence is pending, or no answer */
+	VRMS_SAN_STATUS_NOT_FENCED,
+	VRMS_SAN_STATUS_FENCED,
+	VRMS_SAN_STATUS_NO_CLUSTER, /* there is no cluster to ask */
 };
 
 /* In rising order: of several LUNs the highest counts. */
@@ -41,6 +41,6 @@ enum vrms_san_admission {
 enum vrms_san_admission vrms_san_admission_of(const struct vrms_san_node *node,
 					      const struct vrms_pr_view *view,
 					      enum vrms_san_mark mark,
-					      enum vrms_san_standing standing);
+					      enum vrms_san_fence_status fence_status);
 
 #endif

@@ -15,8 +15,8 @@ enum {
 	KIND_SHIFT = 32,
 	SOON_MS = 20,
 	AGAIN_MS = 500,
-	HOLD_MS = 120000,       /* as open-iscsi's replacement_timeout */
-	UNKEPT_HOLD_MS = 15000, /* for a key that only a monitor of SanLun would bring back */
+	HOLD_MS = 120000,      /* as open-iscsi's replacement_timeout */
+	SHORT_HOLD_MS = 15000, /* for a key that only a monitor of SanLun would bring back */
 	QUICK_TRIES = 3,
 };
 
@@ -41,7 +41,7 @@ int64_t vrms_guest_now_ms(void)
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-void vrms_guest_say(const struct vrms_guest_session *session, const char *what, const char *why)
+void vrms_guest_log(const struct vrms_guest_session *session, const char *what, const char *why)
 {
 	fprintf(stderr, "vrms: LUN %d at %s: %s: %s\n", session->lun, session->portal, what, why);
 }
@@ -49,7 +49,7 @@ void vrms_guest_say(const struct vrms_guest_session *session, const char *what, 
 static void begin_wait(struct vrms_guest_session *session, const char *cause)
 {
 	if (session->cause != cause) {
-		vrms_guest_say(session, "waiting", cause);
+		vrms_guest_log(session, "waiting", cause);
 	}
 	session->cause = cause;
 	if (session->waiting_ms == 0) {
@@ -64,7 +64,7 @@ static void end_wait(struct vrms_guest_session *session)
 
 		snprintf(what, sizeof(what), "goes on, after a wait of %.1f s",
 			 (double)(vrms_guest_now_ms() - session->waiting_ms) / 1000);
-		vrms_guest_say(session, what, session->cause);
+		vrms_guest_log(session, what, session->cause);
 	}
 	session->waiting_ms = 0;
 	session->cause = NULL;
@@ -76,7 +76,7 @@ static struct vrms_sense sense_of(int status, const struct scsi_task *task)
 			    : vrms_sense_of(status, 0, 0);
 }
 
-static bool may_pass(enum vrms_pr_answer answer)
+static bool is_transient(enum vrms_pr_answer answer)
 {
 	return answer == VRMS_PR_AGAIN || answer == VRMS_PR_STANDBY || answer == VRMS_PR_LOST;
 }
@@ -95,25 +95,25 @@ void vrms_guest_leave(struct vrms_guest_session *session)
 	session->ask_ms = 0;
 }
 
-static void go_out(struct vrms_guest_session *session, const char *why)
+static void stop_writing(struct vrms_guest_session *session, const char *why)
 {
-	vrms_guest_say(session, "no writes", why);
+	vrms_guest_log(session, "no writes", why);
 	vrms_guest_leave(session);
 }
 
-struct keys_seen {
-	bool has_node, has_witness;
+struct found_keys {
+	bool has_node, has_marker;
 	bool is_blank; /* none but guests' keys, which reserve nothing */
 };
 
 /* Source: SPC-4, READ KEYS: generation, length, keys. */
-static struct keys_seen read_keys(const struct vrms_san_key_file *keys,
-				  const struct scsi_data *data)
+static struct found_keys read_keys(const struct vrms_san_key_file *keys,
+				   const struct scsi_data *data)
 {
-	struct keys_seen seen = {.is_blank = data->size >= KEY_BYTES};
+	struct found_keys found = {.is_blank = data->size >= KEY_BYTES};
 	uint32_t length = 0;
 
-	if (seen.is_blank) {
+	if (found.is_blank) {
 		memcpy(&length, data->data + 4, sizeof(length));
 	}
 	for (int at = KEY_BYTES; at + KEY_BYTES <= data->size && (uint32_t)at <= be32toh(length);
@@ -122,11 +122,11 @@ static struct keys_seen read_keys(const struct vrms_san_key_file *keys,
 
 		memcpy(&key, data->data + at, sizeof(key));
 		key = be64toh(key);
-		seen.has_node = seen.has_node || key == keys->node;
-		seen.has_witness = seen.has_witness || key == keys->witness;
-		seen.is_blank = seen.is_blank && key >> KIND_SHIFT == keys->guests >> KIND_SHIFT;
+		found.has_node = found.has_node || key == keys->node;
+		found.has_marker = found.has_marker || key == keys->marker;
+		found.is_blank = found.is_blank && key >> KIND_SHIFT == keys->guests >> KIND_SHIFT;
 	}
-	return seen;
+	return found;
 }
 
 static void take_keys(struct vrms_guest_session *session, const struct scsi_task *task)
@@ -135,22 +135,22 @@ static void take_keys(struct vrms_guest_session *session, const struct scsi_task
 
 	/* Read after the keys: the host begins a new term before it registers again. */
 	if (vrms_san_key_file_read(session->key_path, &now) == 0 &&
-	    now.term != session->keys.term) {
-		go_out(session, "this node was fenced after the guest had started");
+	    now.fence_epoch != session->keys.fence_epoch) {
+		stop_writing(session, "this node was fenced after the guest had started");
 		return;
 	}
-	session->keys.is_kept = now.is_kept;
-	struct keys_seen seen = read_keys(&now, &task->datain);
-	if (seen.has_node || (session->was_in && seen.is_blank && !now.is_kept)) {
-		session->state =
-		    session->state == VRMS_GUEST_LOOKING ? VRMS_GUEST_REGISTERING : VRMS_GUEST_IN;
-	} else if (!seen.has_witness && !session->was_in && session->is_optional) {
+	session->keys.has_reregistration = now.has_reregistration;
+	struct found_keys found = read_keys(&now, &task->datain);
+	if (found.has_node || (session->was_in && found.is_blank && !now.has_reregistration)) {
+		session->state = session->state == VRMS_GUEST_READING_KEYS ? VRMS_GUEST_REGISTERING
+									   : VRMS_GUEST_IN;
+	} else if (!found.has_marker && !session->was_in && session->is_optional) {
 		session->state = VRMS_GUEST_UNGUARDED;
-	} else if (seen.has_witness || (!session->was_in && !now.is_kept)) {
-		go_out(session, "this node has no key there, it is fenced");
+	} else if (found.has_marker || (!session->was_in && !now.has_reregistration)) {
+		stop_writing(session, "this node has no key there, it is fenced");
 	} else {
 		begin_wait(session, no_key);
-		session->state = VRMS_GUEST_LOOKING;
+		session->state = VRMS_GUEST_READING_KEYS;
 		session->ask_ms = vrms_guest_now_ms() + AGAIN_MS;
 	}
 	if (session->state == VRMS_GUEST_IN) {
@@ -161,7 +161,7 @@ static void take_keys(struct vrms_guest_session *session, const struct scsi_task
 
 static void take_refusal(struct vrms_guest_session *session, struct vrms_sense sense)
 {
-	if (may_pass(sense.answer) || sense.answer == VRMS_PR_UNSAVED ||
+	if (is_transient(sense.answer) || sense.answer == VRMS_PR_UNSAVED ||
 	    (session->was_in && session->state != VRMS_GUEST_LEAVING)) {
 		if (++session->busy_count > QUICK_TRIES) {
 			begin_wait(session, sense.text);
@@ -170,12 +170,12 @@ static void take_refusal(struct vrms_guest_session *session, struct vrms_sense s
 	} else if (session->state == VRMS_GUEST_LEAVING) {
 		session->state = VRMS_GUEST_OUT;
 	} else if (sense.answer == VRMS_PR_UNKNOWN) {
-		vrms_guest_say(session, "no key can be registered", sense.text);
+		vrms_guest_log(session, "no key can be registered", sense.text);
 		session->state = VRMS_GUEST_UNGUARDED;
 	} else {
-		go_out(session, sense.answer == VRMS_PR_FULL
-				    ? "the target has no room for more keys: raise its limit"
-				    : sense.text);
+		stop_writing(session, sense.answer == VRMS_PR_FULL
+					  ? "the target has no room for more keys: raise its limit"
+					  : sense.text);
 	}
 }
 
@@ -211,7 +211,7 @@ static void on_own_answer(struct iscsi_context *iscsi, int status, void *task, v
 	}
 }
 
-static void ask(struct vrms_guest_session *session)
+static void send_own_command(struct vrms_guest_session *session)
 {
 	/* With APTPL also when the key goes: the last REGISTER decides for the whole LUN. */
 	struct scsi_persistent_reserve_out_basic data = {
@@ -242,7 +242,7 @@ void vrms_guest_reconnecting(struct vrms_guest_session *session)
 {
 	if (!is_out(session) && session->state != VRMS_GUEST_UNGUARDED) {
 		begin_wait(session, "the connection broke");
-		session->state = VRMS_GUEST_LOOKING;
+		session->state = VRMS_GUEST_READING_KEYS;
 		session->is_answer_stale = session->is_asking;
 		session->busy_count = 0;
 	}
@@ -297,7 +297,7 @@ static void on_answer(struct iscsi_context *iscsi, int status, void *task, void 
 
 	(void)iscsi;
 	(void)task;
-	if (may_pass(sense.answer) && !is_for_qemu(session, status, command->task) &&
+	if (is_transient(sense.answer) && !is_for_qemu(session, status, command->task) &&
 	    (command->since_ms == 0 || vrms_guest_now_ms() - command->since_ms < HOLD_MS)) {
 		bool is_first = command->since_ms == 0; /* under load that is no news */
 
@@ -313,7 +313,7 @@ static void on_answer(struct iscsi_context *iscsi, int status, void *task, void 
 		end_wait(session);
 	} else if (sense.answer == VRMS_PR_CONFLICT && session->state == VRMS_GUEST_IN &&
 		   command->task->xfer_dir == SCSI_XFER_WRITE) {
-		go_out(session, "the guest's key was removed, this node is fenced");
+		stop_writing(session, "the guest's key was removed, this node is fenced");
 	}
 	complete(command, status);
 }
@@ -371,16 +371,16 @@ int vrms_guest_submit(struct vrms_guest_session *session, struct scsi_task *task
 }
 
 /* Without a connection QEMU waits for ever, and so do its writes here. */
-static bool is_hopeless(struct vrms_guest_command *command, int64_t now_ms)
+static bool must_fail(struct vrms_guest_command *command, int64_t now_ms)
 {
 	const struct vrms_guest_session *session = command->session;
-	bool is_unkept = session->cause == no_key && !session->keys.is_kept;
+	bool lacks_reregistration = session->cause == no_key && !session->keys.has_reregistration;
 
 	if (!iscsi_is_logged_in(session->iscsi)) {
 		command->since_ms = now_ms;
 	}
 	return is_out(session) ||
-	       now_ms - command->since_ms >= (is_unkept ? UNKEPT_HOLD_MS : HOLD_MS);
+	       now_ms - command->since_ms >= (lacks_reregistration ? SHORT_HOLD_MS : HOLD_MS);
 }
 
 void vrms_guest_advance(struct vrms_guest_session *session)
@@ -391,12 +391,12 @@ void vrms_guest_advance(struct vrms_guest_session *session)
 	int64_t now_ms = vrms_guest_now_ms();
 	if (session->state < VRMS_GUEST_IN && !session->is_asking && now_ms >= session->ask_ms &&
 	    iscsi_is_logged_in(session->iscsi)) {
-		ask(session);
+		send_own_command(session);
 	}
 	for (struct vrms_guest_command *command = TAILQ_FIRST(&session->held), *next;
 	     command != NULL; command = next) {
 		next = TAILQ_NEXT(command, link);
-		if (may_send(command) ? now_ms < command->due_ms : !is_hopeless(command, now_ms)) {
+		if (may_send(command) ? now_ms < command->due_ms : !must_fail(command, now_ms)) {
 			continue;
 		}
 		TAILQ_REMOVE(&session->held, command, link);

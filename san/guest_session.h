@@ -21,7 +21,7 @@
 
 enum vrms_guest_state {
 	/* These send a command of their own. */
-	VRMS_GUEST_LOOKING,
+	VRMS_GUEST_READING_KEYS,
 	VRMS_GUEST_REGISTERING,
 	VRMS_GUEST_CONFIRMING,
 	VRMS_GUEST_LEAVING,
@@ -61,7 +61,7 @@ struct vrms_guest_session {
 int64_t vrms_guest_now_ms(void);
 
 /* A line in QEMU's log. */
-void vrms_guest_say(const struct vrms_guest_session *session, const char *what, const char *why);
+void vrms_guest_log(const struct vrms_guest_session *session, const char *what, const char *why);
 
 /* Takes a command in the place of libiscsi; 0 or -1. */
 int vrms_guest_submit(struct vrms_guest_session *session, struct scsi_task *task,

@@ -96,7 +96,7 @@ static int log_in(const struct vrms_guest_session *session, int64_t end_ms)
 			return -1;
 		}
 		if (is_first) {
-			vrms_guest_say(session, "waiting", "no connection");
+			vrms_guest_log(session, "waiting", "no connection");
 		}
 		iscsi_disconnect(iscsi);
 		sleep(1);

@@ -24,7 +24,7 @@ enum { IN_BYTES = 4096, HEADER_BYTES = 8, SENSE_BYTES = 64, ATTENTIONS_MAX = 20 
 
 /* ---- sysfs */
 
-static bool begins_so(dev_t device, const char *attribute, const char *prefix)
+static bool attribute_begins(dev_t device, const char *attribute, const char *prefix)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_device_attribute(device, attribute);
 
@@ -95,13 +95,13 @@ int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device, struct vrms
 	}
 	dev_t number = S_ISBLK(status.st_mode) ? status.st_rdev : 0;
 
-	if (begins_so(number, "dm/uuid", "mpath-")) {
+	if (attribute_begins(number, "dm/uuid", "mpath-")) {
 		list(number, "slaves/*", &found);
-	} else if (begins_so(number, "device/scsi_level", "")) {
+	} else if (attribute_begins(number, "device/scsi_level", "")) {
 		list(number, "holders/*", &found);
 		/* A link may point to one path of several: the others need the key, too. */
 		dev_t holder = found.gl_pathc == 1 ? number_of(found.gl_pathv[0]) : 0;
-		bool is_part = begins_so(holder, "dm/uuid", "mpath-");
+		bool is_part = attribute_begins(holder, "dm/uuid", "mpath-");
 
 		globfree(&found);
 		list(is_part ? holder : number, is_part ? "slaves/*" : "device/block/*", &found);
@@ -119,8 +119,9 @@ int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device, struct vrms
 static char *find_volume(dev_t device)
 {
 	glob_t found VRMS_CLEANUP(globfree) = {0};
-	char *name =
-	    begins_so(device, "dm/uuid", "LVM-") ? vrms_device_attribute(device, "dm/name") : NULL;
+	char *name = attribute_begins(device, "dm/uuid", "LVM-")
+			 ? vrms_device_attribute(device, "dm/name")
+			 : NULL;
 
 	list(device, "holders/*", &found);
 	for (size_t i = 0; name == NULL && i < found.gl_pathc; i++) {
@@ -140,7 +141,7 @@ char *vrms_kernel_find_volume(const char *device)
 
 /* A status of the target counts also where the kernel has added one of its own, as it does to a
  * conflict (scsi_decide_disposition()).  Sense data: SPC-4, descriptor and fixed format. */
-static struct vrms_sense judge(const struct sg_io_hdr *io)
+static struct vrms_sense decode_sense(const struct sg_io_hdr *io)
 {
 	const unsigned char *sense = io->sbp;
 	bool is_descriptor = (sense[0] & 0x7f) >= 0x72;
@@ -161,7 +162,7 @@ static int open_path(const struct vrms_kernel_lun *lun, const struct vrms_kernel
 	(void)read_id(path->device, id);
 	errno = ENOLINK;
 	return path->is_lost || strcmp(id, lun->id) != 0 ||
-		       !begins_so(path->device, "device/state", "running")
+		       !attribute_begins(path->device, "device/state", "running")
 		   ? -1
 		   : open(name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
@@ -189,7 +190,7 @@ static enum vrms_pr_answer run(struct vrms_kernel_lun *lun, unsigned index, stru
 					.timeout = (unsigned)lun->timeout_ms};
 
 		if (fd >= 0 && ioctl(fd, SG_IO, &one) == 0) {
-			sense = judge(&one);
+			sense = decode_sense(&one);
 		} else {
 			sense =
 			    (struct vrms_sense){errno == EPERM || errno == EACCES ? VRMS_PR_OTHER
@@ -216,8 +217,8 @@ static uint64_t number_at(const unsigned char *bytes, size_t size)
 }
 
 /* A key that was cut off might be the victim's. */
-static enum vrms_pr_answer ask(struct vrms_kernel_lun *lun, unsigned path, int action,
-			       unsigned char data[IN_BYTES], struct vrms_error *error)
+static enum vrms_pr_answer reserve_in(struct vrms_kernel_lun *lun, unsigned path, int action,
+				      unsigned char data[IN_BYTES], struct vrms_error *error)
 {
 	unsigned char cdb[CDB_BYTES] = {PR_IN, (unsigned char)action, [7] = IN_BYTES >> 8};
 	struct sg_io_hdr io = {.cmdp = cdb,
@@ -235,19 +236,19 @@ static enum vrms_pr_answer ask(struct vrms_kernel_lun *lun, unsigned path, int a
 }
 
 /* The keys last: none that is missing then can have slipped in before the reservation. */
-static enum vrms_pr_answer look_over(struct vrms_kernel_lun *lun, unsigned path,
-				     struct vrms_pr_view *ret_view, struct vrms_error *error)
+static enum vrms_pr_answer read_keys_over(struct vrms_kernel_lun *lun, unsigned path,
+					  struct vrms_pr_view *ret_view, struct vrms_error *error)
 {
 	unsigned char data[IN_BYTES];
-	struct vrms_pr_view view = {
-	    .is_persistent = ask(lun, path, REPORT_CAPABILITIES, data, NULL) == VRMS_PR_GOOD &&
-			     (data[3] & 1) != 0};
-	enum vrms_pr_answer answer = ask(lun, path, READ_RESERVATION, data, error);
+	struct vrms_pr_view view = {.is_persistent = reserve_in(lun, path, REPORT_CAPABILITIES,
+								data, NULL) == VRMS_PR_GOOD &&
+						     (data[3] & 1) != 0};
+	enum vrms_pr_answer answer = reserve_in(lun, path, READ_RESERVATION, data, error);
 
 	view.is_reserved = number_at(data + 4, 4) > 0;
 	view.holder = view.is_reserved ? number_at(data + HEADER_BYTES, 8) : 0;
 	view.type = view.is_reserved ? data[21] & 0xf : 0;
-	answer = answer ?: ask(lun, path, READ_KEYS, data, error);
+	answer = answer ?: reserve_in(lun, path, READ_KEYS, data, error);
 	if (answer != VRMS_PR_GOOD) {
 		return answer;
 	}
@@ -260,15 +261,15 @@ static enum vrms_pr_answer look_over(struct vrms_kernel_lun *lun, unsigned path,
 	return answer;
 }
 
-enum vrms_pr_answer vrms_kernel_look(struct vrms_kernel_lun *lun, struct vrms_pr_view *ret_view,
-				     struct vrms_error *error)
+enum vrms_pr_answer vrms_kernel_read_keys(struct vrms_kernel_lun *lun,
+					  struct vrms_pr_view *ret_view, struct vrms_error *error)
 {
 	enum vrms_pr_answer answer = VRMS_PR_LOST;
 	struct vrms_error why = {"the device has no paths"};
 
 	for (unsigned path = 0;
 	     path < lun->count && answer != VRMS_PR_GOOD && answer != VRMS_PR_UNKNOWN; path++) {
-		answer = look_over(lun, path, ret_view, &why);
+		answer = read_keys_over(lun, path, ret_view, &why);
 	}
 	if (answer != VRMS_PR_GOOD) {
 		vrms_error_set(error, 0, "%s", why.text);
@@ -294,9 +295,10 @@ enum vrms_pr_answer vrms_kernel_read(struct vrms_kernel_lun *lun, unsigned path,
 				     struct vrms_error *error)
 {
 	unsigned char cdb[CDB_BYTES] = {READ_10, [8] = 1}, data[VRMS_ISCSI_BLOCK_MAX];
-	unsigned bytes = begins_so(lun->paths[path].device, "queue/logical_block_size", "512")
-			     ? 512
-			     : sizeof(data);
+	unsigned bytes =
+	    attribute_begins(lun->paths[path].device, "queue/logical_block_size", "512")
+		? 512
+		: sizeof(data);
 
 	return run(lun, path, &(struct sg_io_hdr){.cmdp = cdb, .dxferp = data, .dxfer_len = bytes},
 		   error);

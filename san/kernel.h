@@ -37,8 +37,8 @@ VRMS_MUST_CHECK int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *dev
 				    struct vrms_error *error);
 
 /* Keys and reservation, over the first path that answers. */
-enum vrms_pr_answer vrms_kernel_look(struct vrms_kernel_lun *lun, struct vrms_pr_view *ret_view,
-				     struct vrms_error *error);
+enum vrms_pr_answer vrms_kernel_read_keys(struct vrms_kernel_lun *lun,
+					  struct vrms_pr_view *ret_view, struct vrms_error *error);
 enum vrms_pr_answer vrms_kernel_send(struct vrms_kernel_lun *lun, unsigned path,
 				     const struct vrms_paths_command *command,
 				     struct vrms_error *error);

@@ -15,12 +15,12 @@ int vrms_san_key_file_read(const char *path, struct vrms_san_key_file *ret_keys)
 		return -errno;
 	}
 	int count = fscanf(file, "%" SCNx64 " %" SCNx64 " %" SCNx64 " %x %x", &keys.node,
-			   &keys.guests, &keys.witness, &keys.term, &kept);
+			   &keys.guests, &keys.marker, &keys.fence_epoch, &kept);
 	fclose(file);
 	if (count < 2) {
 		return -EINVAL;
 	}
-	keys.is_kept = kept != 0;
+	keys.has_reregistration = kept != 0;
 	*ret_keys = keys;
 	return 0;
 }
@@ -30,5 +30,5 @@ void vrms_san_key_file_print(const struct vrms_san_key_file *keys,
 {
 	snprintf(line, VRMS_SAN_KEY_LINE_BYTES,
 		 "%016" PRIx64 " %016" PRIx64 " %016" PRIx64 " %x %d\n", keys->node, keys->guests,
-		 keys->witness, keys->term, keys->is_kept);
+		 keys->marker, keys->fence_epoch, keys->has_reregistration);
 }

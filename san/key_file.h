@@ -16,9 +16,11 @@
 enum { VRMS_SAN_KEY_LINE_BYTES = 80 };
 
 struct vrms_san_key_file {
-	uint64_t node, guests, witness;
-	unsigned term; /* grows with each fence: a guest of an earlier term never writes again */
-	bool is_kept;  /* a keeper registers the node's key again when the array has forgotten it */
+	uint64_t node, guests, marker;
+	unsigned
+	    fence_epoch; /* grows with each fence: a guest of an earlier term never writes again */
+	bool has_reregistration; /* a keeper registers the node's key again when the array has
+				    forgotten it */
 };
 
 /* Returns 0, -EINVAL (no such line) or -errno of open(2). */

@@ -8,7 +8,7 @@
 
 #include "common/parse.h"
 
-enum { KIND_NODE = 1, KIND_GUESTS = 2, KIND_WITNESS = 3, KIND_FENCER = 4, KIND_CLUSTER = 0xcc };
+enum { KIND_NODE = 1, KIND_GUESTS = 2, KIND_MARKER = 3, KIND_FENCER = 4, KIND_CLUSTER = 0xcc };
 enum { KIND_SHIFT = 32, HASH_SHIFT = 40 };
 
 static const char separators[] = ", \t\n";
@@ -122,7 +122,7 @@ static int derive(enum vrms_san_key_format format, struct vrms_san_cluster *clus
 				? fence_scsi_key(md5, node->place)
 				: hash | (uint64_t)KIND_NODE << KIND_SHIFT | node->id;
 		node->guests_key = hash | (uint64_t)KIND_GUESTS << KIND_SHIFT | node->id;
-		node->witness_key = hash | (uint64_t)KIND_WITNESS << KIND_SHIFT | node->id;
+		node->marker_key = hash | (uint64_t)KIND_MARKER << KIND_SHIFT | node->id;
 		node->fencer_key = hash | (uint64_t)KIND_FENCER << KIND_SHIFT | node->id;
 	}
 	return 0;

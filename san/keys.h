@@ -35,7 +35,7 @@ struct vrms_san_node {
 	uint32_t id;    /* corosync's */
 	uint32_t place; /* in corosync's nodelist */
 	uint64_t key;   /* set by vrms_san_keys_make() */
-	uint64_t guests_key, witness_key, fencer_key;
+	uint64_t guests_key, marker_key, fencer_key;
 };
 
 struct vrms_san_cluster {

@@ -198,7 +198,7 @@ static void close_all(struct run *run)
 
 static void lose_path(struct run *run, int rc)
 {
-	run->lost = vrms_san_may_pass(run->lost) ? run->lost : rc;
+	run->lost = vrms_san_is_transient(run->lost) ? run->lost : rc;
 	close_all(run);
 }
 
@@ -214,7 +214,7 @@ static struct vrms_iscsi *session_of(struct run *run, enum vrms_pr_party party,
 				       &run->sessions[party], error);
 		/* An access list need not know the witness's name: the path is well all the same.
 		 */
-		if (party == VRMS_PR_WITNESS && (!vrms_san_may_pass(rc) || rc == -ECONNRESET)) {
+		if (party == VRMS_PR_MARKER && (!vrms_san_is_transient(rc) || rc == -ECONNRESET)) {
 			return run->sessions[party];
 		}
 		run->fatal = rc == -ESTALE || rc == -EINVAL ? rc : run->fatal;

@@ -25,9 +25,9 @@ static enum vrms_pr_reason reason_of(enum vrms_pr_answer answer)
 	}
 }
 
-static enum vrms_pr_reason look(const struct run *run)
+static enum vrms_pr_reason read_keys(const struct run *run)
 {
-	return reason_of(run->port->look(run->port->context, &run->job->view))
+	return reason_of(run->port->read_keys(run->port->context, &run->job->view))
 		   ?: vrms_pr_what_forbids(run->job);
 }
 
@@ -42,8 +42,8 @@ static size_t count_own(const struct run *run)
 }
 
 /* One REGISTER without APTPL takes the persistence from every key of the LUN. */
-static enum vrms_pr_answer tell(const struct run *run, unsigned path, enum vrms_paths_action action,
-				uint64_t action_key)
+static enum vrms_pr_answer send_command(const struct run *run, unsigned path,
+					enum vrms_paths_action action, uint64_t action_key)
 {
 	struct vrms_pr_job *job = run->job;
 	bool registers = action == VRMS_PATHS_REGISTER || action == VRMS_PATHS_REGISTER_IGNORE;
@@ -55,7 +55,7 @@ static enum vrms_pr_answer tell(const struct run *run, unsigned path, enum vrms_
 
 	if (answer == VRMS_PR_UNKNOWN && command.aptpl && !job->view.is_persistent) {
 		job->without_aptpl = true;
-		return tell(run, path, action, action_key);
+		return send_command(run, path, action, action_key);
 	}
 	/* Linux's target also says so to a RESERVE of a path without a key
 	 * (core_scsi3_pro_reserve()). */
@@ -63,15 +63,15 @@ static enum vrms_pr_answer tell(const struct run *run, unsigned path, enum vrms_
 }
 
 /* Over the first path that takes it.  Of refusals the target's own counts before a lost path. */
-static enum vrms_pr_answer tell_any(const struct run *run, enum vrms_paths_action action,
-				    uint64_t action_key)
+static enum vrms_pr_answer send_on_any_path(const struct run *run, enum vrms_paths_action action,
+					    uint64_t action_key)
 {
 	enum vrms_pr_answer result = VRMS_PR_LOST;
 
 	for (unsigned path = 0;
 	     path < run->port->count && result != VRMS_PR_GOOD && result != VRMS_PR_UNKNOWN;
 	     path++) {
-		enum vrms_pr_answer answer = tell(run, path, action, action_key);
+		enum vrms_pr_answer answer = send_command(run, path, action, action_key);
 
 		result = reason_of(answer) == VRMS_PR_REASON_UNREACHABLE ? result : answer;
 	}
@@ -83,8 +83,8 @@ static enum vrms_pr_answer tell_any(const struct run *run, enum vrms_paths_actio
 static enum vrms_pr_answer try_key(const struct run *run, unsigned path)
 {
 	return run->job->view.type == VRMS_PR_WEAR
-		   ? tell(run, path, VRMS_PATHS_RESERVE, 0)
-		   : tell(run, path, VRMS_PATHS_REGISTER, run->port->key);
+		   ? send_command(run, path, VRMS_PATHS_RESERVE, 0)
+		   : send_command(run, path, VRMS_PATHS_REGISTER, run->port->key);
 }
 
 static bool is_out(const struct run *run)
@@ -101,7 +101,7 @@ static enum vrms_pr_reason add_path(const struct run *run, unsigned path)
 	struct vrms_pr_job *job = run->job;
 
 	for (int round = 0; round < ROUNDS_MAX; round++) {
-		enum vrms_pr_reason reason = look(run)
+		enum vrms_pr_reason reason = read_keys(run)
 						 ?: is_out(run) ? VRMS_PR_REASON_SELF_OUT
 								: VRMS_PR_REASON_NONE;
 		uint32_t generation = job->view.generation;
@@ -111,8 +111,9 @@ static enum vrms_pr_reason add_path(const struct run *run, unsigned path)
 			return reason;
 		}
 		job->has_let_in = had_key;
-		reason = reason_of(tell(run, path, VRMS_PATHS_REGISTER_IGNORE, run->port->key))
-			     ?: look(run);
+		reason =
+		    reason_of(send_command(run, path, VRMS_PATHS_REGISTER_IGNORE, run->port->key))
+			?: read_keys(run);
 		if (reason == VRMS_PR_REASON_NONE &&
 		    (!job->view.is_reserved || count_own(run) > 1 ||
 		     (had_key ? job->view.generation == generation + 1
@@ -120,7 +121,7 @@ static enum vrms_pr_reason add_path(const struct run *run, unsigned path)
 			job->has_let_in = true;
 			return reason;
 		}
-		enum vrms_pr_answer undone = tell(run, path, VRMS_PATHS_REGISTER, 0);
+		enum vrms_pr_answer undone = send_command(run, path, VRMS_PATHS_REGISTER, 0);
 
 		if (reason != VRMS_PR_REASON_NONE ||
 		    (undone != VRMS_PR_GOOD && undone != VRMS_PR_CONFLICT)) {
@@ -149,15 +150,15 @@ static enum vrms_pr_reason add_paths(const struct run *run)
 	return result;
 }
 
-static enum vrms_pr_reason let_in(const struct run *run)
+static enum vrms_pr_reason register_host(const struct run *run)
 {
 	struct vrms_pr_job *job = run->job;
-	enum vrms_pr_reason reason = look(run);
+	enum vrms_pr_reason reason = read_keys(run);
 
 	job->has_let_in = job->has_let_in || count_own(run) > 0;
 	reason = reason ?: add_paths(run);
 	if (reason == VRMS_PR_REASON_NONE && !job->view.is_reserved && !job->without_reserve) {
-		reason = reason_of(tell_any(run, VRMS_PATHS_RESERVE, 0)) ?: look(run);
+		reason = reason_of(send_on_any_path(run, VRMS_PATHS_RESERVE, 0)) ?: read_keys(run);
 	}
 	return reason ?: count_own(run) == 0 ? VRMS_PR_REASON_SELF_OUT : VRMS_PR_REASON_NONE;
 }
@@ -175,31 +176,32 @@ static uint64_t find_subject(const struct vrms_pr_job *job)
 static enum vrms_pr_answer preempt(const struct run *run, uint64_t subject)
 {
 	struct vrms_pr_job *job = run->job;
-	enum vrms_pr_answer answer = tell_any(run, VRMS_PATHS_PREEMPT_ABORT, subject);
+	enum vrms_pr_answer answer = send_on_any_path(run, VRMS_PATHS_PREEMPT_ABORT, subject);
 
 	job->has_aborted = job->has_aborted || answer == VRMS_PR_GOOD;
 	job->is_dirty = job->is_dirty || answer != VRMS_PR_GOOD;
 	job->is_settled = false;
-	return answer == VRMS_PR_UNKNOWN ? tell_any(run, VRMS_PATHS_PREEMPT, subject) : answer;
+	return answer == VRMS_PR_UNKNOWN ? send_on_any_path(run, VRMS_PATHS_PREEMPT, subject)
+					 : answer;
 }
 
-static enum vrms_pr_reason shut_out(const struct run *run)
+static enum vrms_pr_reason remove_subjects(const struct run *run)
 {
 	struct vrms_pr_job *job = run->job;
 	enum vrms_pr_reason reason = VRMS_PR_REASON_NONE;
 
 	job->has_let_in = true; /* who has no key gets none by fencing */
 	for (int round = 0; round < ROUNDS_MAX; round++) {
-		reason = reason ?: look(run);
+		reason = reason ?: read_keys(run);
 		if (reason != VRMS_PR_REASON_NONE || is_out(run)) {
 			return reason ?: VRMS_PR_REASON_SELF_OUT;
 		}
 		uint64_t subject = find_subject(job);
 
 		if (!job->view.is_reserved || subject != 0) {
-			enum vrms_pr_answer answer = job->view.is_reserved
-							 ? preempt(run, subject)
-							 : tell_any(run, VRMS_PATHS_RESERVE, 0);
+			enum vrms_pr_answer answer =
+			    job->view.is_reserved ? preempt(run, subject)
+						  : send_on_any_path(run, VRMS_PATHS_RESERVE, 0);
 
 			reason = answer == VRMS_PR_CONFLICT ? add_paths(run) : reason_of(answer);
 		} else if (job->goal != VRMS_PR_OFF) {
@@ -220,6 +222,6 @@ enum vrms_pr_reason vrms_paths_run(const struct vrms_paths_port *port, struct vr
 {
 	const struct run run = {port, job};
 
-	return job->goal == VRMS_PR_ON || job->goal == VRMS_PR_RENEW ? let_in(&run)
-								     : shut_out(&run);
+	return job->goal == VRMS_PR_ON || job->goal == VRMS_PR_RENEW ? register_host(&run)
+								     : remove_subjects(&run);
 }

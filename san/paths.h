@@ -37,8 +37,8 @@ struct vrms_paths_port {
 	void *context;
 	unsigned count;
 	uint64_t key; /* this host's */
-	enum vrms_pr_answer (*look)(void *context,
-				    struct vrms_pr_view *ret_view); /* over any path */
+	enum vrms_pr_answer (*read_keys)(void *context,
+					 struct vrms_pr_view *ret_view); /* over any path */
 	enum vrms_pr_answer (*send)(void *context, unsigned path,
 				    const struct vrms_paths_command *command);
 	void (*settle)(void *context);

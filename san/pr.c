@@ -130,7 +130,7 @@ static uint64_t key_to_remove(const struct vrms_pr_job *job)
 		return 0;
 	}
 	/* A witness key that is left alone would tell of a fence. */
-	uint64_t ahead = job->goal == VRMS_PR_RELEASE ? job->witness_key : job->rival_fencer_key;
+	uint64_t ahead = job->goal == VRMS_PR_RELEASE ? job->marker_key : job->rival_fencer_key;
 	if (ahead != 0 && vrms_pr_view_has(&job->view, ahead)) {
 		return ahead;
 	}
@@ -215,7 +215,7 @@ static bool is_self_out(const struct vrms_pr_job *job)
 
 	if (job->goal == VRMS_PR_RENEW) {
 		return !vrms_pr_view_has(view, job->subjects[0]) &&
-		       (job->has_let_in || vrms_pr_view_has(view, job->witness_key));
+		       (job->has_let_in || vrms_pr_view_has(view, job->marker_key));
 	}
 	return job->own_key != 0 && view->is_reserved && !job->is_holder &&
 	       !vrms_pr_view_has(view, job->own_key);
@@ -245,10 +245,10 @@ static void decide(struct vrms_pr_job *job, struct vrms_pr_step *step)
 	} else if (unwanted != 0) {
 		act_as_cluster(job, step, VRMS_PR_PREEMPT);
 		step->subject = step->kind == VRMS_PR_PREEMPT ? unwanted : 0;
-	} else if (lacks_node || must_register(job, job->witness_key)) {
+	} else if (lacks_node || must_register(job, job->marker_key)) {
 		step->kind = VRMS_PR_REGISTER;
-		step->party = lacks_node ? VRMS_PR_NODE : VRMS_PR_WITNESS;
-		step->key = lacks_node ? job->subjects[0] : job->witness_key;
+		step->party = lacks_node ? VRMS_PR_NODE : VRMS_PR_MARKER;
+		step->key = lacks_node ? job->subjects[0] : job->marker_key;
 		step->aptpl = !job->without_aptpl;
 	} else {
 		close_job(job, step);
@@ -375,8 +375,8 @@ static void take_register(struct vrms_pr_job *job, const struct vrms_pr_step *st
 		take_registered(job, step); /* the next look or command shows whether it was done */
 	} else if (answer == VRMS_PR_UNKNOWN && may_do_without) {
 		job->without_aptpl = true;
-	} else if (step->party == VRMS_PR_WITNESS) {
-		job->witness_key = 0; /* the node is in without it */
+	} else if (step->party == VRMS_PR_MARKER) {
+		job->marker_key = 0; /* the node is in without it */
 	} else if (answer == VRMS_PR_FULL) {
 		fail(job, VRMS_PR_REASON_FULL);
 	} else {

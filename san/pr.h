@@ -90,7 +90,7 @@ enum vrms_pr_party {
 	VRMS_PR_CLUSTER, /* the session that holds the reservation and preempts */
 	VRMS_PR_NODE,    /* a session in the name of the node: registers its key */
 	VRMS_PR_VICTIM,  /* a session in the name of the victim, never registered */
-	VRMS_PR_WITNESS, /* a session of a name of its own: registers the witness key */
+	VRMS_PR_MARKER,  /* a session of a name of its own: registers the witness key */
 	VRMS_PR_PARTY_COUNT,
 };
 
@@ -130,7 +130,7 @@ struct vrms_pr_job {
 	struct vrms_pr_family families[VRMS_PR_FAMILIES_MAX];
 	/* OFF: a key of neither kind is not the victim's, the admin says. */
 	bool lets_foreign_be;
-	uint64_t witness_key; /* ON, RENEW and OFF register it, RELEASE removes it; 0: none */
+	uint64_t marker_key;  /* ON, RENEW and OFF register it, RELEASE removes it; 0: none */
 	bool without_reserve; /* RENEW: a LUN that is not reserved stays so */
 	/* CUT, of two hosts that cut each other, succeeds for one.  Each registers its session with
 	 * a fencer key, looks then, and removes the other's fencer key before anything else.  The

@@ -14,17 +14,17 @@
 
 enum { ROUND_MS = 2000 };
 
-struct heard {
+struct ring_state {
 	struct vrms_san_ring ring;
 	bool has_joined;
 };
 
-static struct heard *heard_of(cpg_handle_t handle)
+static struct ring_state *state_of(cpg_handle_t handle)
 {
-	void *heard = NULL;
+	void *ring_state = NULL;
 
-	cpg_context_get(handle, &heard);
-	return heard;
+	cpg_context_get(handle, &ring_state);
+	return ring_state;
 }
 
 static void on_group(cpg_handle_t handle, const struct cpg_name *name,
@@ -33,18 +33,18 @@ static void on_group(cpg_handle_t handle, const struct cpg_name *name,
 		     const struct cpg_address *joined, size_t joined_count)
 {
 	(void)name, (void)members, (void)left, (void)left_count, (void)joined, (void)joined_count;
-	heard_of(handle)->has_joined = member_count > 0;
+	state_of(handle)->has_joined = member_count > 0;
 }
 
 static void on_ring(cpg_handle_t handle, struct cpg_ring_id id, uint32_t count,
 		    const uint32_t *members)
 {
 	(void)members;
-	heard_of(handle)->ring = (struct vrms_san_ring){.id = id.seq, .member_count = count};
+	state_of(handle)->ring = (struct vrms_san_ring){.id = id.seq, .member_count = count};
 }
 
 /* A join is a message on the ring, which is sent only with the token (corosync, exec/cpg.c). */
-static int go_round(cpg_handle_t handle, const struct heard *heard)
+static int join_group(cpg_handle_t handle, const struct ring_state *ring_state)
 {
 	struct pollfd fd = {.events = POLLIN};
 	struct cpg_name name = {0};
@@ -56,7 +56,7 @@ static int go_round(cpg_handle_t handle, const struct heard *heard)
 	if (cpg_join(handle, &name) != CS_OK || cpg_fd_get(handle, &fd.fd) != CS_OK) {
 		return -ENOTCONN;
 	}
-	while (!heard->has_joined || heard->ring.member_count == 0) {
+	while (!ring_state->has_joined || ring_state->ring.member_count == 0) {
 		if (poll(&fd, 1, ROUND_MS) <= 0 || cpg_dispatch(handle, CS_DISPATCH_ALL) != CS_OK) {
 			return -ETIMEDOUT;
 		}
@@ -91,18 +91,18 @@ int vrms_san_ring_read(struct vrms_san_ring *ret_ring)
 	cpg_model_v1_data_t model = {.cpg_confchg_fn = on_group,
 				     .cpg_totem_confchg_fn = on_ring,
 				     .flags = CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF};
-	struct heard heard = {.has_joined = false};
+	struct ring_state ring_state = {.has_joined = false};
 	cpg_handle_t handle;
 
-	if (cpg_model_initialize(&handle, CPG_MODEL_V1, (cpg_model_data_t *)&model, &heard) !=
+	if (cpg_model_initialize(&handle, CPG_MODEL_V1, (cpg_model_data_t *)&model, &ring_state) !=
 	    CS_OK) {
 		return -ENOTCONN;
 	}
-	int rc = go_round(handle, &heard);
+	int rc = join_group(handle, &ring_state);
 	cpg_finalize(handle);
-	rc = rc < 0 ? rc : read_quorum(&heard.ring);
+	rc = rc < 0 ? rc : read_quorum(&ring_state.ring);
 	if (rc == 0) {
-		*ret_ring = heard.ring;
+		*ret_ring = ring_state.ring;
 	}
 	return rc;
 }

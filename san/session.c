@@ -15,7 +15,7 @@
 
 #define FOLDER "/run/vrms"
 
-enum { LOOKS_MAX = 20 };
+enum { READS_MAX = 20 };
 
 static int add_device(const struct vrms_san_lun *lun, unsigned path,
 		      const struct vrms_san_access *access, struct vrms_kernel_lun *kernel,
@@ -56,14 +56,14 @@ void vrms_san_session_close(struct vrms_san_session *session)
 	}
 }
 
-int vrms_san_look(struct vrms_san_session *session, struct vrms_pr_view *ret_view,
-		  struct vrms_error *error)
+int vrms_san_session_read_keys(struct vrms_san_session *session, struct vrms_pr_view *ret_view,
+			       struct vrms_error *error)
 {
 	enum vrms_pr_answer answer = session->iscsi == NULL
-					 ? vrms_kernel_look(&session->kernel, ret_view, error)
+					 ? vrms_kernel_read_keys(&session->kernel, ret_view, error)
 					 : VRMS_PR_AGAIN;
 
-	for (int i = 0; session->iscsi != NULL && i < LOOKS_MAX && answer == VRMS_PR_AGAIN; i++) {
+	for (int i = 0; session->iscsi != NULL && i < READS_MAX && answer == VRMS_PR_AGAIN; i++) {
 		answer = vrms_iscsi_pr_read(session->iscsi, ret_view, error);
 	}
 	if (answer == VRMS_PR_UNKNOWN) {
@@ -120,11 +120,11 @@ struct port {
 	struct vrms_error *error;
 };
 
-static enum vrms_pr_answer look(void *context, struct vrms_pr_view *ret_view)
+static enum vrms_pr_answer read_keys(void *context, struct vrms_pr_view *ret_view)
 {
 	struct port *port = context;
 
-	return vrms_kernel_look(&port->kernel, ret_view, port->error);
+	return vrms_kernel_read_keys(&port->kernel, ret_view, port->error);
 }
 
 static enum vrms_pr_answer send_command(void *context, unsigned path,
@@ -187,7 +187,7 @@ int vrms_san_kernel_run(const struct vrms_san_lun *lun, const struct vrms_san_ac
 		 : wait_for_turn(port.kernel.id, &turn, error);
 	if (rc == 0) {
 		job->reason = vrms_paths_run(&(struct vrms_paths_port){&port, port.kernel.count,
-								       access->host_key, look,
+								       access->host_key, read_keys,
 								       send_command, settle},
 					     job);
 	}

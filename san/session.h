@@ -24,8 +24,9 @@ VRMS_DEFINE_CLEANUP(struct vrms_san_session *, vrms_san_session_close);
 
 /* READ KEYS and READ RESERVATION, past unit attentions.
  * -ENOTSUP: the target has no persistent reservations; else as vrms_iscsi_errno_of(). */
-VRMS_MUST_CHECK int vrms_san_look(struct vrms_san_session *session, struct vrms_pr_view *ret_view,
-				  struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_san_session_read_keys(struct vrms_san_session *session,
+					       struct vrms_pr_view *ret_view,
+					       struct vrms_error *error);
 
 /* As vrms_iscsi_identify() and vrms_iscsi_read(). */
 VRMS_MUST_CHECK int vrms_san_session_identify(struct vrms_san_session *session,

@@ -1,30 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "san/shut_out.h"
 
-enum vrms_shut_out_word vrms_shut_out_judge(struct vrms_shut_out *watch,
-					    const struct vrms_pr_view *view)
+enum vrms_key_state vrms_key_watch_update(struct vrms_key_watch *watch,
+					  const struct vrms_pr_view *view)
 {
-	bool has_witness = vrms_pr_view_has(view, watch->witness_key);
+	bool has_marker = vrms_pr_view_has(view, watch->marker_key);
 
 	if (vrms_pr_view_has(view, watch->key)) {
 		watch->had_key = true;
-		watch->had_witness = watch->had_witness || has_witness;
+		watch->had_marker = watch->had_marker || has_marker;
 		watch->has_gap = false;
 		watch->generation = view->generation;
-		return VRMS_SHUT_OUT_IN;
+		return VRMS_KEY_REGISTERED;
 	}
 	if (!watch->had_key || !vrms_pr_view_shuts_out(view)) {
 		watch->has_gap = true;
-		return VRMS_SHUT_OUT_UNKNOWN;
+		return VRMS_KEY_UNKNOWN;
 	}
-	if (has_witness) {
-		return VRMS_SHUT_OUT_OUT;
+	if (has_marker) {
+		return VRMS_KEY_FENCED;
 	}
 	watch->has_gap = watch->has_gap || view->generation <= watch->generation;
 	if (watch->has_gap) {
-		return VRMS_SHUT_OUT_MAYBE;
+		return VRMS_KEY_MAYBE_FENCED;
 	}
 	/* No fence takes a witness key: this host has given its keys back. */
-	watch->had_key = !watch->had_witness;
-	return watch->had_key ? VRMS_SHUT_OUT_OUT : VRMS_SHUT_OUT_UNKNOWN;
+	watch->had_key = !watch->had_marker;
+	return watch->had_key ? VRMS_KEY_FENCED : VRMS_KEY_UNKNOWN;
 }

@@ -9,24 +9,25 @@
 
 #include "san/pr.h"
 
-enum vrms_shut_out_word {
-	VRMS_SHUT_OUT_UNKNOWN, /* no key, and no fence: not let in yet, released, or all is
+enum vrms_key_state {
+	VRMS_KEY_UNKNOWN, /* no key, and no fence: not let in yet, released, or all is
 				  forgotten */
-	VRMS_SHUT_OUT_IN,
-	VRMS_SHUT_OUT_MAYBE, /* fenced, or the target restarted and others were quicker to register
-			      */
-	VRMS_SHUT_OUT_OUT,
+	VRMS_KEY_REGISTERED,
+	VRMS_KEY_MAYBE_FENCED, /* fenced, or the target restarted and others were quicker to
+				* register
+				*/
+	VRMS_KEY_FENCED,
 };
 
 /* Set the keys, and zero the rest. */
-struct vrms_shut_out {
-	uint64_t key, witness_key; /* san/keys.h */
-	bool has_gap;              /* since the key was seen; set it when the session breaks */
-	bool had_key, had_witness;
+struct vrms_key_watch {
+	uint64_t key, marker_key; /* san/keys.h */
+	bool has_gap;             /* since the key was seen; set it when the session breaks */
+	bool had_key, had_marker;
 	uint32_t generation; /* when the key was seen last */
 };
 
-enum vrms_shut_out_word vrms_shut_out_judge(struct vrms_shut_out *watch,
-					    const struct vrms_pr_view *view);
+enum vrms_key_state vrms_key_watch_update(struct vrms_key_watch *watch,
+					  const struct vrms_pr_view *view);
 
 #endif

@@ -7,7 +7,7 @@
 
 enum { PAUSE_MS_MIN = 50, PAUSE_MS_MAX = 800, ROUND_MS_MIN = 100, SLOWNESS_MAX = 4 };
 
-bool vrms_san_may_pass(int rc)
+bool vrms_san_is_transient(int rc)
 {
 	return rc == -EAGAIN || rc == -ETIMEDOUT || rc == -ECONNREFUSED || rc == -ECONNRESET ||
 	       rc == -EHOSTUNREACH || rc == -EHOSTDOWN;
@@ -25,7 +25,7 @@ struct vrms_san_wait vrms_san_wait_begin(const struct vrms_san_lun *lun,
 				      .pause_ms = PAUSE_MS_MIN};
 }
 
-static void tell(const struct vrms_san_wait *wait, const char *what, int64_t ms)
+static void log_wait(const struct vrms_san_wait *wait, const char *what, int64_t ms)
 {
 	struct vrms_error line;
 	char name[VRMS_ISCSI_ID_BYTES];
@@ -60,10 +60,10 @@ bool vrms_san_wait_again(struct vrms_san_wait *wait, int rc, struct vrms_error *
 	if (rc < 0) {
 		drop_own_name(wait->lun, error);
 	} else if (is_waiting) {
-		tell(wait, "answers again, after a wait of", now_ms - wait->begin_ms);
+		log_wait(wait, "answers again, after a wait of", now_ms - wait->begin_ms);
 	}
 	/* A target that starts listens before it has its LUNs. */
-	if (!vrms_san_may_pass(rc) && !(is_waiting && rc == -ENODEV)) {
+	if (!vrms_san_is_transient(rc) && !(is_waiting && rc == -ENODEV)) {
 		return false;
 	}
 	if (access->deadline_ms == 0 || left_ms <= ROUND_MS_MIN) {
@@ -75,7 +75,7 @@ bool vrms_san_wait_again(struct vrms_san_wait *wait, int rc, struct vrms_error *
 	}
 	wait->cause = *error;
 	if (!is_waiting) {
-		tell(wait, "waiting for up to", left_ms);
+		log_wait(wait, "waiting for up to", left_ms);
 	}
 	if (now_ms - wait->round_ms >= access->timeout_ms && access->slowness < SLOWNESS_MAX) {
 		access->slowness++;

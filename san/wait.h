@@ -20,7 +20,7 @@ struct vrms_san_wait {
 };
 
 /* Whether an error of san/ may pass by itself: no answer, no connection, busy, standby. */
-bool vrms_san_may_pass(int rc);
+bool vrms_san_is_transient(int rc);
 
 /* Before the first round.  Without access->deadline_ms that round is the only one. */
 struct vrms_san_wait vrms_san_wait_begin(const struct vrms_san_lun *lun,

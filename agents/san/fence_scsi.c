@@ -183,7 +183,7 @@ static uint64_t foreign_key(const struct vrms_san *san, const struct vrms_pr_vie
 }
 
 struct status {
-	bool is_on, is_unreserved, is_forgetful, lacks_witness;
+	bool is_on, is_unreserved, is_forgetful, lacks_marker;
 };
 
 static int look_for_keys(const struct vrms_san *san, size_t index, void *all,
@@ -201,8 +201,8 @@ static int look_for_keys(const struct vrms_san *san, size_t index, void *all,
 		     foreign_key(san, &view) != 0 || !vrms_pr_view_shuts_out(&view),
 	    .is_unreserved = !view.is_reserved,
 	    .is_forgetful = view.is_reserved && !view.is_persistent,
-	    .lacks_witness = has_key && !vrms_san_is_kernels(&san->luns.luns[index]) &&
-			     !vrms_pr_view_has(&view, san->node->witness_key),
+	    .lacks_marker = has_key && !vrms_san_is_kernels(&san->luns.luns[index]) &&
+			    !vrms_pr_view_has(&view, san->node->marker_key),
 	};
 	return 0;
 }
@@ -221,12 +221,12 @@ static void print_lacks(const struct vrms_san *san, size_t index, const struct s
 		    "Linux's target needs the folder pr in /etc/target or /var/target for that\n",
 		    name);
 	}
-	if (status->lacks_witness) {
+	if (status->lacks_marker) {
 		fprintf(
 		    stderr,
 		    "%s: no witness key: the target needs room for one more key, and has to let in "
 		    "%s; then run \"on\"\n",
-		    name, san->of_node.witness);
+		    name, san->of_node.marker);
 	}
 }
 
@@ -294,12 +294,12 @@ static int check_path(const struct vrms_san *san, const struct vrms_san_wait *wa
 	int rc =
 	    vrms_san_session_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER, &session, error);
 
-	rc = rc < 0 ? rc : vrms_san_look(session, &view, error);
+	rc = rc < 0 ? rc : vrms_san_session_read_keys(session, &view, error);
 	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_san_session_identify(session, id, error);
-	if (vrms_san_may_pass(rc)) {
+	if (vrms_san_is_transient(rc)) {
 		return rc;
 	}
 	note_lun(wait->lun, path, id, &view);

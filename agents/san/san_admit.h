@@ -25,9 +25,9 @@ VRMS_MUST_CHECK int vrms_san_renew(const struct vrms_san *san, struct vrms_error
 /* For a LUN of the kernel's whose view has this host's key: registers paths that have come back.
  * One that is not reserved gets so when every node has its key, or is_overdue; sooner, the other
  * hosts would take the reservation for their fence.  Errors: as vrms_san_run(). */
-VRMS_MUST_CHECK int vrms_san_tend(const struct vrms_san *san, size_t index,
-				  const struct vrms_pr_view *view, bool is_overdue,
-				  struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_san_repair_paths(const struct vrms_san *san, size_t index,
+					  const struct vrms_pr_view *view, bool is_overdue,
+					  struct vrms_error *error);
 
 /* Removes the keys from those LUNs that answer at once; not from the kernel's, where that would
  * look like a fence.  Errors: as vrms_san_run(). */

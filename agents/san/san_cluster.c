@@ -127,9 +127,9 @@ static bool is_since(const char *completed, time_t since)
 	       mktime(&when) >= since;
 }
 
-static enum vrms_san_standing judge_history(const xmlNode *root, time_t since)
+static enum vrms_san_fence_status evaluate_history(const xmlNode *root, time_t since)
 {
-	enum vrms_san_standing standing = VRMS_SAN_STANDING_GOOD;
+	enum vrms_san_fence_status fence_status = VRMS_SAN_STATUS_NOT_FENCED;
 
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
 		if (!vrms_xml_is_named(at, "fence_event") || vrms_xml_has(at, "action", "on") ||
@@ -137,16 +137,16 @@ static enum vrms_san_standing judge_history(const xmlNode *root, time_t since)
 			continue;
 		}
 		if (!vrms_xml_has(at, "status", "success")) {
-			standing = VRMS_SAN_STANDING_DOUBT;
+			fence_status = VRMS_SAN_STATUS_UNKNOWN;
 		} else if (is_since(vrms_xml_get(at, "completed"), since)) {
-			return VRMS_SAN_STANDING_FENCED;
+			return VRMS_SAN_STATUS_FENCED;
 		}
 	}
-	return standing;
+	return fence_status;
 }
 
 /* --broadcast has the other members send their history, in time for the next call. */
-static enum vrms_san_standing ask_fencer(const char *node, time_t since, bool broadcasts)
+static enum vrms_san_fence_status query_fencer(const char *node, time_t since, bool broadcasts)
 {
 	const char *const argv[] = {"stonith_admin",
 				    "--history",
@@ -161,43 +161,44 @@ static enum vrms_san_standing ask_fencer(const char *node, time_t since, bool br
 
 	if (vrms_child_run(&spec, &result, NULL) < 0 || result.exit_code != 0 ||
 	    vrms_xml_read(result.output, result.output_size, argv[0], &document, NULL) < 0) {
-		return VRMS_SAN_STANDING_DOUBT;
+		return VRMS_SAN_STATUS_UNKNOWN;
 	}
-	enum vrms_san_standing standing = judge_history(xmlDocGetRootElement(document), since);
+	enum vrms_san_fence_status fence_status =
+	    evaluate_history(xmlDocGetRootElement(document), since);
 	xmlFreeDoc(document);
-	return standing;
+	return fence_status;
 }
 
 /* Both halves of a pair have quorum.  A host that was fenced or shut down is expected "down". */
-static bool has_the_say(const struct vrms_san *san, const struct vrms_san_ring *ring)
+static bool is_authoritative(const struct vrms_san *san, const struct vrms_san_ring *ring)
 {
 	return ring->is_quorate &&
 	       (!ring->is_pair || ring->member_count > 1 ||
 		cib_has("//node_state[@uname!='%s'][@expected='member']", san->node->name) == 0);
 }
 
-enum vrms_san_standing vrms_san_standing_ask(const struct vrms_san *san, time_t since,
-					     struct vrms_error *why)
+enum vrms_san_fence_status vrms_san_fence_status_query(const struct vrms_san *san, time_t since,
+						       struct vrms_error *why)
 {
 	struct vrms_san_ring before, after;
 
 	if (san->cluster.own_id == 0) {
-		return VRMS_SAN_STANDING_ALONE;
+		return VRMS_SAN_STATUS_NO_CLUSTER;
 	}
 	vrms_error_set(why, 0, "this host has no quorum, or its peer may be alive");
-	if (vrms_san_ring_read(&before) < 0 || !has_the_say(san, &before)) {
-		return VRMS_SAN_STANDING_DOUBT;
+	if (vrms_san_ring_read(&before) < 0 || !is_authoritative(san, &before)) {
+		return VRMS_SAN_STATUS_UNKNOWN;
 	}
 	vrms_error_set(why, 0, "a fence of this host is pending, or the fencer gives no answer");
-	enum vrms_san_standing standing = ask_fencer(san->node->name, since, true);
-	if (standing == VRMS_SAN_STANDING_GOOD) {
-		vrms_clock_sleep_ms(san->access.clock, VRMS_SAN_STANDING_MS);
-		standing = ask_fencer(san->node->name, since, false);
+	enum vrms_san_fence_status fence_status = query_fencer(san->node->name, since, true);
+	if (fence_status == VRMS_SAN_STATUS_NOT_FENCED) {
+		vrms_clock_sleep_ms(san->access.clock, VRMS_SAN_FENCE_STATUS_MS);
+		fence_status = query_fencer(san->node->name, since, false);
 	}
-	if (standing == VRMS_SAN_STANDING_GOOD &&
+	if (fence_status == VRMS_SAN_STATUS_NOT_FENCED &&
 	    (vrms_san_ring_read(&after) < 0 || after.id != before.id || !after.is_quorate)) {
 		vrms_error_set(why, 0, "the cluster's members are changing");
-		return VRMS_SAN_STANDING_DOUBT;
+		return VRMS_SAN_STATUS_UNKNOWN;
 	}
-	return standing;
+	return fence_status;
 }

@@ -10,14 +10,14 @@
 #include "agents/san/san_settings.h"
 #include "san/admission.h"
 
-enum { VRMS_SAN_STANDING_MS = 3000 };
+enum { VRMS_SAN_FENCE_STATUS_MS = 3000 };
 
 /* Whether the cluster counts on this host: it has quorum, no fence of it is pending or was done
  * since `since` (wall clock), and of two hosts the other is a member or known to be down.
- * GOOD takes VRMS_SAN_STANDING_MS: a host that has just woken up has yet to hear of its fence.
+ * GOOD takes VRMS_SAN_FENCE_STATUS_MS: a host that has just woken up has yet to hear of its fence.
  * why: the reason for DOUBT. */
-enum vrms_san_standing vrms_san_standing_ask(const struct vrms_san *san, time_t since,
-					     struct vrms_error *why);
+enum vrms_san_fence_status vrms_san_fence_status_query(const struct vrms_san *san, time_t since,
+						       struct vrms_error *why);
 
 /* 1: Pacemaker has a fence device with these LUNs; 0: it has none; below 0: it gives no answer. */
 int vrms_san_is_configured(const struct vrms_san *san);

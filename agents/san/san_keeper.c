@@ -16,10 +16,10 @@
 #include "common/log.h"
 #include "san/wait.h"
 
-enum { LOOK_MS = 1000, CONFIGURATION_MS = 30000, SILENCES_MAX = 3, PID_BYTES = 16 };
+enum { POLL_MS = 1000, CONFIGURATION_MS = 30000, UNANSWERED_MAX = 3, PID_BYTES = 16 };
 enum { UNRESERVED_MS = 30000 }; /* for all hosts to register; and a look at each LUN more */
 
-struct keeper {
+struct poller {
 	struct vrms_san san;
 	struct vrms_san_session
 	    *sessions[VRMS_SAN_LUNS_MAX]; /* stay open: arrays log every login */
@@ -28,15 +28,15 @@ struct keeper {
 	time_t since;
 	bool is_admitted, is_standby_over;
 	int64_t asked_ms;
-	unsigned silence_count;
-	size_t turn; /* the LUN that is looked at next while all is well */
-	int trouble; /* the last one that was logged */
+	unsigned unanswered_count;
+	size_t next_lun; /* the LUN that is looked at next while all is well */
+	int last_rc;     /* the last one that was logged */
 };
 
 /* Of the keepers of the same LUNs the youngest stays: its parameters are those in force. */
-static int take_office(struct keeper *keeper, struct vrms_error *error)
+static int write_pid_file(struct poller *poller, struct vrms_error *error)
 {
-	const struct vrms_san_luns *luns = &keeper->san.luns;
+	const struct vrms_san_luns *luns = &poller->san.luns;
 	uint32_t sum = 0;
 
 	for (size_t i = 0; i < luns->count; i++) {
@@ -44,62 +44,63 @@ static int take_office(struct keeper *keeper, struct vrms_error *error)
 			sum = sum * 31 + (unsigned char)*c;
 		}
 	}
-	snprintf(keeper->path, sizeof(keeper->path), VRMS_SAN_MARKS_FOLDER "/keeper-%08x.pid", sum);
-	snprintf(keeper->pid, sizeof(keeper->pid), "%d\n", (int)getpid());
+	snprintf(poller->path, sizeof(poller->path), VRMS_SAN_MARKS_FOLDER "/keeper-%08x.pid", sum);
+	snprintf(poller->pid, sizeof(poller->pid), "%d\n", (int)getpid());
 	int rc = vrms_file_mkdir_all(VRMS_SAN_MARKS_FOLDER, 0755, error);
 	return rc < 0
 		   ? rc
-		   : vrms_file_write(keeper->path, keeper->pid, strlen(keeper->pid), 0644, error);
+		   : vrms_file_write(poller->path, poller->pid, strlen(poller->pid), 0644, error);
 }
 
-static bool is_in_office(const struct keeper *keeper)
+static bool should_continue(const struct poller *poller)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
-	return keeper->silence_count < SILENCES_MAX &&
-	       vrms_file_read(keeper->path, PID_BYTES, &text, NULL, NULL) == 0 &&
-	       strcmp(text, keeper->pid) == 0;
+	return poller->unanswered_count < UNANSWERED_MAX &&
+	       vrms_file_read(poller->path, PID_BYTES, &text, NULL, NULL) == 0 &&
+	       strcmp(text, poller->pid) == 0;
 }
 
 /* Pacemaker is asked now and then, and before a key is registered. */
-static bool is_wanted(struct keeper *keeper, bool is_urgent)
+static bool is_wanted(struct poller *poller, bool is_urgent)
 {
-	int64_t now_ms = vrms_clock_now_ms(keeper->san.access.clock);
-	bool is_due = now_ms - keeper->asked_ms >= CONFIGURATION_MS;
-	int rc = is_due || is_urgent ? vrms_san_is_configured(&keeper->san) : 1;
+	int64_t now_ms = vrms_clock_now_ms(poller->san.access.clock);
+	bool is_due = now_ms - poller->asked_ms >= CONFIGURATION_MS;
+	int rc = is_due || is_urgent ? vrms_san_is_configured(&poller->san) : 1;
 
 	if (is_due) {
-		keeper->asked_ms = now_ms;
-		keeper->silence_count = rc < 0 ? keeper->silence_count + 1 : 0;
+		poller->asked_ms = now_ms;
+		poller->unanswered_count = rc < 0 ? poller->unanswered_count + 1 : 0;
 	}
 	return rc != 0;
 }
 
 struct round {
-	struct keeper *keeper;
+	struct poller *poller;
 	atomic_bool is_lost;
 };
 
-static int tend(struct keeper *keeper, size_t index, const struct vrms_pr_view *view,
-		struct vrms_error *error)
+static int repair_paths(struct poller *poller, size_t index, const struct vrms_pr_view *view,
+			struct vrms_error *error)
 {
-	int64_t now_ms = vrms_clock_now_ms(keeper->san.access.clock),
-		*since_ms = &keeper->unreserved_ms[index];
+	int64_t now_ms = vrms_clock_now_ms(poller->san.access.clock),
+		*since_ms = &poller->unreserved_ms[index];
 
 	*since_ms = view->is_reserved ? 0 : *since_ms ?: now_ms;
-	return vrms_san_tend(&keeper->san, index, view,
-			     *since_ms != 0 &&
-				 now_ms - *since_ms >=
-				     UNRESERVED_MS + (int64_t)keeper->san.luns.count * LOOK_MS,
-			     error);
+	return vrms_san_repair_paths(&poller->san, index, view,
+				     *since_ms != 0 &&
+					 now_ms - *since_ms >=
+					     UNRESERVED_MS +
+						 (int64_t)poller->san.luns.count * POLL_MS,
+				     error);
 }
 
-static int look_at_one(const struct vrms_san *san, size_t index, void *round_,
-		       struct vrms_error *error)
+static int poll_lun(const struct vrms_san *san, size_t index, void *round_,
+		    struct vrms_error *error)
 {
 	struct round *round = round_;
 	const struct vrms_san_lun *lun = &san->luns.luns[index];
-	struct vrms_san_session **session = &round->keeper->sessions[index];
+	struct vrms_san_session **session = &round->poller->sessions[index];
 	struct vrms_pr_view view;
 	int rc = 0;
 
@@ -107,117 +108,118 @@ static int look_at_one(const struct vrms_san *san, size_t index, void *round_,
 		rc =
 		    vrms_san_session_open(lun, path, &san->access, VRMS_PR_CLUSTER, session, error);
 	}
-	rc = rc < 0 ? rc : vrms_san_look(*session, &view, error);
+	rc = rc < 0 ? rc : vrms_san_session_read_keys(*session, &view, error);
 	if (rc < 0) {
 		vrms_san_session_close(VRMS_TAKE(*session));
 	} else if (!vrms_pr_view_has(&view, san->node->key)) {
 		enum vrms_san_mark mark = vrms_san_mark_read(san, index).mark;
 
-		if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_WITNESSED) {
+		if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_IN_WITH_MARKER) {
 			round->is_lost = true;
 		}
-		round->keeper->unreserved_ms[index] = 0;
+		round->poller->unreserved_ms[index] = 0;
 	} else {
-		rc = tend(round->keeper, index, &view, error);
+		rc = repair_paths(round->poller, index, &view, error);
 	}
 	return rc;
 }
 
-static int admit_late(struct keeper *keeper, struct vrms_error *error)
+static int admit_late(struct poller *poller, struct vrms_error *error)
 {
-	if (vrms_san_standing_ask(&keeper->san, keeper->since, error) != VRMS_SAN_STANDING_GOOD) {
+	if (vrms_san_fence_status_query(&poller->san, poller->since, error) !=
+	    VRMS_SAN_STATUS_NOT_FENCED) {
 		return -EPERM;
 	}
-	int rc = vrms_san_admit(&keeper->san, true, error);
+	int rc = vrms_san_admit(&poller->san, true, error);
 	if (rc == 0) {
-		keeper->is_admitted = true;
-		vrms_log(LOG_NOTICE, "%s has its key, and leaves standby", keeper->san.node->name);
+		poller->is_admitted = true;
+		vrms_log(LOG_NOTICE, "%s has its key, and leaves standby", poller->san.node->name);
 	}
 	return rc;
 }
 
 /* -ECANCELED: the fence device is gone. */
-static int keep_once(struct keeper *keeper, struct vrms_error *error)
+static int poll_once(struct poller *poller, struct vrms_error *error)
 {
-	struct round round = {.keeper = keeper};
-	const struct vrms_san *san = &keeper->san;
-	bool is_well = keeper->is_admitted && keeper->trouble == 0;
-	int rc = is_well ? look_at_one(san, keeper->turn++ % san->luns.count, &round, error)
-			 : vrms_san_each(san, look_at_one, &round, error);
+	struct round round = {.poller = poller};
+	const struct vrms_san *san = &poller->san;
+	bool is_healthy = poller->is_admitted && poller->last_rc == 0;
+	int rc = is_healthy ? poll_lun(san, poller->next_lun++ % san->luns.count, &round, error)
+			    : vrms_san_each(san, poll_lun, &round, error);
 	bool is_lost = round.is_lost;
 
-	if (!is_wanted(keeper, is_lost)) {
+	if (!is_wanted(poller, is_lost)) {
 		return -ECANCELED;
 	}
-	if (!keeper->is_admitted) {
-		rc = rc < 0 ? rc : admit_late(keeper, error);
+	if (!poller->is_admitted) {
+		rc = rc < 0 ? rc : admit_late(poller, error);
 	} else if (is_lost) {
-		rc = vrms_san_renew(&keeper->san, error);
+		rc = vrms_san_renew(&poller->san, error);
 	}
-	if (rc == 0 && !keeper->is_standby_over) {
-		rc = vrms_san_standby_end(&keeper->san, error);
-		keeper->is_standby_over = rc == 0;
+	if (rc == 0 && !poller->is_standby_over) {
+		rc = vrms_san_standby_end(&poller->san, error);
+		poller->is_standby_over = rc == 0;
 	}
 	return rc;
 }
 
-static void report(struct keeper *keeper, int rc, const struct vrms_error *error)
+static void report(struct poller *poller, int rc, const struct vrms_error *error)
 {
-	if (rc < 0 && rc != keeper->trouble) {
+	if (rc < 0 && rc != poller->last_rc) {
 		vrms_log(LOG_WARNING, "%s%s",
-			 vrms_san_may_pass(rc) ? "waiting for the storage: " : "", error->text);
-	} else if (rc == 0 && vrms_san_may_pass(keeper->trouble)) {
+			 vrms_san_is_transient(rc) ? "waiting for the storage: " : "", error->text);
+	} else if (rc == 0 && vrms_san_is_transient(poller->last_rc)) {
 		vrms_log(LOG_NOTICE, "the storage answers again");
 	}
-	keeper->trouble = rc;
+	poller->last_rc = rc;
 }
 
-static int keep(struct keeper *keeper, struct vrms_error *error)
+static int poll_until_replaced(struct poller *poller, struct vrms_error *error)
 {
-	int rc = take_office(keeper, error);
+	int rc = write_pid_file(poller, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	while (is_in_office(keeper)) {
-		rc = keep_once(keeper, error);
+	while (should_continue(poller)) {
+		rc = poll_once(poller, error);
 		if (rc == -ECANCELED) {
-			unlink(keeper->path);
-			return keeper->is_admitted ? 0 : vrms_san_standby_end(&keeper->san, error);
+			unlink(poller->path);
+			return poller->is_admitted ? 0 : vrms_san_standby_end(&poller->san, error);
 		}
-		report(keeper, rc, error);
-		vrms_clock_sleep_ms(keeper->san.access.clock, LOOK_MS);
+		report(poller, rc, error);
+		vrms_clock_sleep_ms(poller->san.access.clock, POLL_MS);
 	}
 	return 0;
 }
 
-static int start_keeper(const struct vrms_san *san, bool is_admitted, struct vrms_error *error)
+static int start_process(const struct vrms_san *san, bool is_admitted, struct vrms_error *error)
 {
-	int rc = vrms_san_guests_tell(san, VRMS_SAN_NEWS_KEPT, error);
+	int rc = vrms_san_guests_tell(san, VRMS_SAN_NEWS_REREGISTRATION, error);
 
 	rc = rc < 0 ? rc : vrms_san_detach(error);
 	if (rc <= 0) {
 		return rc;
 	}
-	struct keeper keeper = {.san = vrms_san_impatient(san),
+	struct poller poller = {.san = vrms_san_impatient(san),
 				.since = time(NULL),
 				.is_admitted = is_admitted,
 				.asked_ms = vrms_clock_now_ms(san->access.clock)};
-	keeper.san.access.note = NULL;
+	poller.san.access.note = NULL;
 	prctl(PR_SET_NAME, "vrms-san-keeper");
-	rc = keep(&keeper, error);
+	rc = poll_until_replaced(&poller, error);
 	if (rc < 0) {
 		vrms_log(LOG_ERR, "the keeper of the keys ends: %s", error->text);
 	}
 	_exit(rc < 0 ? EXIT_FAILURE : EXIT_SUCCESS);
 }
 
-static int put_off(const struct vrms_san *san, struct vrms_error *error)
+static int postpone(const struct vrms_san *san, struct vrms_error *error)
 {
 	const struct vrms_error cause = *error;
 	int rc = vrms_san_standby_begin(san, error);
 
-	rc = rc < 0 ? rc : start_keeper(san, false, error);
+	rc = rc < 0 ? rc : start_process(san, false, error);
 	return rc < 0 ? rc
 		      : vrms_error_set(error, 0, "in standby until the storage answers: %s",
 				       cause.text);
@@ -230,16 +232,16 @@ int vrms_san_unfence_self(const struct vrms_san *san, struct vrms_error *error)
 	}
 	struct vrms_san once = vrms_san_impatient(san);
 
-	once.has_keeper = true;
+	once.has_reregistration = true;
 	int rc = vrms_san_admit(&once, true, error);
 
-	if (vrms_san_may_pass(rc) || rc == -ENODEV) {
+	if (vrms_san_is_transient(rc) || rc == -ENODEV) {
 		/* Pacemaker also unfences when a parameter changes: standby would stop the VMs. */
 		if (vrms_san_is_idle(san)) {
-			return put_off(san, error);
+			return postpone(san, error);
 		}
 		vrms_error_clear(error);
 		rc = vrms_san_admit(san, true, error);
 	}
-	return rc < 0 ? rc : start_keeper(san, true, error);
+	return rc < 0 ? rc : start_process(san, true, error);
 }

@@ -102,7 +102,7 @@ static int look_at_key(const struct vrms_san *san, size_t index, struct vrms_san
 	bool registers = looking->config->registers;
 	struct vrms_error why;
 	struct vrms_pr_view view;
-	int rc = vrms_san_look(session, &view, error);
+	int rc = vrms_san_session_read_keys(session, &view, error);
 
 	if (rc < 0) {
 		return rc == -ENOTSUP && !registers ? 0 : rc;
@@ -114,7 +114,7 @@ static int look_at_key(const struct vrms_san *san, size_t index, struct vrms_san
 	reading->has_key = has_key && (is_first || reading->has_key);
 	reading->has_reservation = is_reserved && (is_first || reading->has_reservation);
 	reading->needs_key = registers || reading->needs_key || is_ours(san, &view);
-	if (vrms_san_tend(san, index, &view, false, &why) < 0) {
+	if (vrms_san_repair_paths(san, index, &view, false, &why) < 0) {
 		vrms_san_log(LOG_WARNING, why.text);
 	}
 	return 0;
@@ -186,8 +186,10 @@ static int look_round(const struct vrms_san *san, size_t index, const struct loo
 		seen->access.command_ms = is_last_hope ? limits->fail_ms : 0;
 		int rc = look_over(san, index, path, looking, &trouble);
 		standby_count += rc == -EHOSTDOWN;
-		if (rc < 0 && (!vrms_san_may_pass(result) || result == -EHOSTDOWN)) {
-			result = vrms_san_may_pass(result) && !vrms_san_may_pass(rc) ? result : rc;
+		if (rc < 0 && (!vrms_san_is_transient(result) || result == -EHOSTDOWN)) {
+			result = vrms_san_is_transient(result) && !vrms_san_is_transient(rc)
+				     ? result
+				     : rc;
 			seen->trouble = trouble;
 			reading->trouble = seen->trouble.text;
 		}
@@ -211,7 +213,7 @@ static int look_at_lun(const struct vrms_san *san, size_t index, void *looking_,
 		seen->access.deadline_ms = times->deadline_ms;
 		rc = look_round(san, index, looking);
 	} while (vrms_san_wait_again(&wait, rc, &seen->trouble));
-	seen->is_pending = vrms_san_may_pass(rc) && times->deadline_ms < times->patience_ms;
+	seen->is_pending = vrms_san_is_transient(rc) && times->deadline_ms < times->patience_ms;
 	return 0;
 }
 
@@ -251,13 +253,14 @@ static int look_and_renew(const struct vrms_san *san, const struct looking *look
 		return rc;
 	}
 	int64_t now_ms = vrms_clock_now_ms(san->access.clock);
-	bool has_time = times->deadline_ms - now_ms > 2 * VRMS_SAN_STANDING_MS;
-	patient.access.deadline_ms = MAX(san->access.deadline_ms, now_ms + VRMS_SAN_STANDING_MS);
+	bool has_time = times->deadline_ms - now_ms > 2 * VRMS_SAN_FENCE_STATUS_MS;
+	patient.access.deadline_ms =
+	    MAX(san->access.deadline_ms, now_ms + VRMS_SAN_FENCE_STATUS_MS);
 	rc = has_time ? vrms_san_renew(&patient, &why) : -EAGAIN;
 	if (rc == 0) {
 		return look_at_luns(san, looking, look, error);
 	}
-	if (vrms_san_may_pass(rc) && times->deadline_ms < times->patience_ms) {
+	if (vrms_san_is_transient(rc) && times->deadline_ms < times->patience_ms) {
 		*look = (struct vrms_san_lun_look){.is_pending = true};
 	} else if (has_time && look->health != VRMS_LUN_RED) {
 		look->health = VRMS_LUN_RED;

@@ -16,7 +16,7 @@ enum { MARKS_BYTES_MAX = 65536 };
 
 static const char *const words[] = {
     [VRMS_SAN_MARK_NONE] = "none\n", [VRMS_SAN_MARK_LEFT] = "left\n",
-    [VRMS_SAN_MARK_IN] = "in\n",     [VRMS_SAN_MARK_WITNESSED] = "witnessed\n",
+    [VRMS_SAN_MARK_IN] = "in\n",     [VRMS_SAN_MARK_IN_WITH_MARKER] = "witnessed\n",
     [VRMS_SAN_MARK_OUT] = "out\n",
 };
 
@@ -114,9 +114,9 @@ int vrms_san_guests_tell(const struct vrms_san *san, enum vrms_san_news news,
 	vrms_san_key_file_read(path, &keys); /* without one this is the first term */
 	keys.node = san->node->key;
 	keys.guests = san->node->guests_key;
-	keys.witness = san->node->witness_key;
-	keys.term += news == VRMS_SAN_NEWS_FENCED;
-	keys.is_kept = news == VRMS_SAN_NEWS_KEPT || keys.is_kept;
+	keys.marker = san->node->marker_key;
+	keys.fence_epoch += news == VRMS_SAN_NEWS_FENCED;
+	keys.has_reregistration = news == VRMS_SAN_NEWS_REREGISTRATION || keys.has_reregistration;
 	vrms_san_key_file_print(&keys, line);
 	return vrms_file_write(path, line, strlen(line), 0644, error);
 }

@@ -25,7 +25,7 @@ struct vrms_san_marked vrms_san_mark_read(const struct vrms_san *san, size_t ind
 VRMS_MUST_CHECK int vrms_san_mark_write(const struct vrms_san *san, size_t index,
 					enum vrms_san_mark mark, struct vrms_error *error);
 
-enum vrms_san_news { VRMS_SAN_NEWS_NONE, VRMS_SAN_NEWS_FENCED, VRMS_SAN_NEWS_KEPT };
+enum vrms_san_news { VRMS_SAN_NEWS_NONE, VRMS_SAN_NEWS_FENCED, VRMS_SAN_NEWS_REREGISTRATION };
 
 /* Writes the key file (san/key_file.h).  -EINVAL: its path; or as vrms_file_write(). */
 VRMS_MUST_CHECK int vrms_san_guests_tell(const struct vrms_san *san, enum vrms_san_news news,

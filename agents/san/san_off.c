@@ -18,9 +18,9 @@ static int check_own_key(const struct vrms_san *san, const struct vrms_san *own,
 	struct vrms_san_key_file keys;
 	struct vrms_pr_view view;
 	/* The first release's "on" left no mark, only a key file without a witness. */
-	bool has_old_key = vrms_san_key_file_read(own->key_file, &keys) == 0 && keys.witness == 0;
+	bool has_old_key = vrms_san_key_file_read(own->key_file, &keys) == 0 && keys.marker == 0;
 
-	if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_WITNESSED ||
+	if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_IN_WITH_MARKER ||
 	    (mark == VRMS_SAN_MARK_NONE && has_old_key)) {
 		return 0;
 	}
@@ -28,7 +28,7 @@ static int check_own_key(const struct vrms_san *san, const struct vrms_san *own,
 	if (rc < 0 || vrms_pr_view_has(&view, job->own_key)) {
 		return rc;
 	}
-	if (mark == VRMS_SAN_MARK_OUT || vrms_pr_view_has(&view, san->self->witness_key)) {
+	if (mark == VRMS_SAN_MARK_OUT || vrms_pr_view_has(&view, san->self->marker_key)) {
 		return vrms_error_set(error, -EKEYREVOKED, "%s",
 				      vrms_pr_reason_text(VRMS_PR_REASON_SELF_OUT));
 	}
@@ -36,8 +36,8 @@ static int check_own_key(const struct vrms_san *san, const struct vrms_san *own,
 	return 0;
 }
 
-static int cut(const struct vrms_san *san, const struct vrms_san *own, struct vrms_pr_job *job,
-	       struct vrms_error *error)
+static int preempt_on_decider(const struct vrms_san *san, const struct vrms_san *own,
+			      struct vrms_pr_job *job, struct vrms_error *error)
 {
 	size_t index = vrms_san_luns_decider(&san->luns);
 	const struct vrms_san_lun *lun = &san->luns.luns[index];
@@ -67,38 +67,39 @@ static int get_first_keys(const struct vrms_san *own, struct vrms_error *error)
 	return 0;
 }
 
-static int win(const struct vrms_san *san, struct vrms_pr_job *job, struct vrms_error *error)
+static int win_race(const struct vrms_san *san, struct vrms_pr_job *job, struct vrms_error *error)
 {
 	struct vrms_san own = vrms_san_impatient(san);
 	struct vrms_error ignored = {""};
 
 	vrms_san_turn_to_self(&own);
-	int rc = get_first_keys(&own, error) ?: cut(san, &own, job, error);
+	int rc = get_first_keys(&own, error) ?: preempt_on_decider(san, &own, job, error);
 	return rc == -EKEYREVOKED && vrms_san_renew(&own, &ignored) == 0
-		   ? cut(san, &own, job, error)
+		   ? preempt_on_decider(san, &own, job, error)
 		   : rc;
 }
 
-static int off_one(const struct vrms_san *san, size_t index, void *won_, struct vrms_error *error)
+static int off_one(const struct vrms_san *san, size_t index, void *context,
+		   struct vrms_error *error)
 {
-	const struct vrms_pr_job *won = won_;
+	const struct vrms_pr_job *race = context;
 	struct vrms_pr_job job = vrms_san_job(san, VRMS_PR_OFF);
 
 	if (index == vrms_san_luns_decider(&san->luns)) {
-		job.has_aborted = won->has_aborted;
-		job.is_dirty = won->is_dirty;
+		job.has_aborted = race->has_aborted;
+		job.is_dirty = race->is_dirty;
 	}
-	job.path = won->path % san->luns.luns[index].path_count; /* past a dead controller */
+	job.path = race->path % san->luns.luns[index].path_count; /* past a dead controller */
 	return vrms_san_run(&san->luns.luns[index], &san->access, &job, error);
 }
 
 int vrms_san_off(const struct vrms_san *san, struct vrms_error *error)
 {
-	struct vrms_pr_job won = {.goal = VRMS_PR_CUT};
+	struct vrms_pr_job race = {.goal = VRMS_PR_CUT};
 	struct vrms_error trouble;
-	int rc = san->self != NULL && san->self != san->node ? win(san, &won, error) : 0;
+	int rc = san->self != NULL && san->self != san->node ? win_race(san, &race, error) : 0;
 
-	rc = rc < 0 ? rc : vrms_san_each(san, off_one, &won, error);
+	rc = rc < 0 ? rc : vrms_san_each(san, off_one, &race, error);
 	if (rc == 0 && san->self == san->node && vrms_san_note_fence(san, &trouble) < 0) {
 		vrms_log(LOG_WARNING, "%s", trouble.text);
 	}

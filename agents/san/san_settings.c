@@ -133,7 +133,7 @@ static int fill_initiators(const char *text, const char *node, const char *clust
 {
 	int rc = fill_template(text, node, cluster, names->node, error);
 
-	snprintf(names->witness, sizeof(names->witness), "%s.witness", names->node);
+	snprintf(names->marker, sizeof(names->marker), "%s.witness", names->node);
 	return rc;
 }
 
@@ -154,7 +154,7 @@ static int fill_access(const struct vrms_san_settings *settings, const char *nod
 	    .initiators = {[VRMS_PR_CLUSTER] = san->of_self.node,
 			   [VRMS_PR_NODE] = san->of_node.node,
 			   [VRMS_PR_VICTIM] = san->of_node.node,
-			   [VRMS_PR_WITNESS] = san->of_node.witness},
+			   [VRMS_PR_MARKER] = san->of_node.marker},
 	    .host_key = san->self != NULL ? san->self->key : 0,
 	    .tell = tell,
 	    .user = settings->chap_user,
@@ -186,7 +186,7 @@ void vrms_san_turn_to_self(struct vrms_san *san)
 	san->node = san->self;
 	san->access.initiators[VRMS_PR_NODE] = san->of_self.node;
 	san->access.initiators[VRMS_PR_VICTIM] = san->of_self.node;
-	san->access.initiators[VRMS_PR_WITNESS] = san->of_self.witness;
+	san->access.initiators[VRMS_PR_MARKER] = san->of_self.marker;
 }
 
 int vrms_san_make_own(const struct vrms_san_settings *settings, struct vrms_san *ret_san,
@@ -232,7 +232,7 @@ struct vrms_pr_job vrms_san_job(const struct vrms_san *san, enum vrms_pr_goal go
 	if (san->node != NULL) {
 		job.subjects[0] = san->node->key;
 		job.subjects[1] = san->node->guests_key;
-		job.witness_key = san->node->witness_key;
+		job.marker_key = san->node->marker_key;
 	}
 	memcpy(job.families, san->cluster.families, sizeof(job.families));
 	return job;
@@ -248,8 +248,8 @@ static int look_once(const struct vrms_san_wait *wait, struct vrms_pr_view *ret_
 		int rc = vrms_san_session_open(wait->lun, path, &wait->access, VRMS_PR_CLUSTER,
 					       &session, error);
 
-		rc = rc < 0 ? rc : vrms_san_look(session, ret_view, error);
-		result = rc < 0 && vrms_san_may_pass(result) ? result : rc;
+		rc = rc < 0 ? rc : vrms_san_session_read_keys(session, ret_view, error);
+		result = rc < 0 && vrms_san_is_transient(result) ? result : rc;
 	}
 	return result;
 }

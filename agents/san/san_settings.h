@@ -38,14 +38,14 @@ struct vrms_san {
 	const struct vrms_san_node *node; /* the one that this is about; NULL: none */
 	const struct vrms_san_node *self; /* this host; NULL: it is none of the nodes */
 	struct vrms_san_initiators {
-		char node[VRMS_ISCSI_ID_BYTES * 2], witness[VRMS_ISCSI_ID_BYTES * 3];
+		char node[VRMS_ISCSI_ID_BYTES * 2], marker[VRMS_ISCSI_ID_BYTES * 3];
 	} of_self, of_node;
 	const char *key_file;
 	bool shares_keys; /* with fence_mpath or fence_scsi */
 	char *password;
 	bool lets_foreign_be;
-	bool has_keeper; /* which reserves the kernel's LUNs when the other hosts have had their
-			    time */
+	bool has_reregistration; /* which reserves the kernel's LUNs when the other hosts have had
+			    their time */
 	struct vrms_san_access access;
 };
 
@@ -82,7 +82,7 @@ VRMS_MUST_CHECK int vrms_san_each(const struct vrms_san *san, vrms_san_work *wor
 struct vrms_pr_job vrms_san_job(const struct vrms_san *san, enum vrms_pr_goal goal);
 
 /* Keys and reservation of one LUN, over the first path that works before the deadline.
- * -EHOSTUNREACH, or as vrms_san_open() and vrms_san_look() say of the last path. */
+ * -EHOSTUNREACH, or as vrms_san_open() and vrms_san_session_read_keys() say of the last path. */
 VRMS_MUST_CHECK int vrms_san_look_at(const struct vrms_san *san, const struct vrms_san_lun *lun,
 				     struct vrms_pr_view *ret_view, struct vrms_error *error);
 

@@ -37,7 +37,7 @@ static bool file_has(const char *folder, const char *name, const char *part, siz
 	       memmem(text, size, part, part_bytes) != NULL;
 }
 
-static bool file_says(const char *folder, const char *name, const char *text)
+static bool file_has_text(const char *folder, const char *name, const char *text)
 {
 	return file_has(folder, name, text, strlen(text));
 }
@@ -90,9 +90,9 @@ static bool is_qemu(const char *process)
 {
 	struct stat own, libvirts;
 
-	return (file_says(process, "comm", "qemu") || file_says(process, "comm", "kvm")) &&
+	return (file_has_text(process, "comm", "qemu") || file_has_text(process, "comm", "kvm")) &&
 	       stat(process, &own) == 0 &&
-	       (own.st_uid == 0 || file_says(process, "cgroup", ":/machine") ||
+	       (own.st_uid == 0 || file_has_text(process, "cgroup", ":/machine") ||
 		(stat("/var/lib/libvirt/qemu", &libvirts) == 0 && libvirts.st_uid == own.st_uid));
 }
 
@@ -103,11 +103,11 @@ static bool uses_luns(const struct vrms_san *san, const char *process)
 			return true;
 		}
 	}
-	if (file_says(process, "environ", VRMS_SAN_KEY_FILE_VARIABLE "=")) {
-		return file_says(process, "environ", san->key_file);
+	if (file_has_text(process, "environ", VRMS_SAN_KEY_FILE_VARIABLE "=")) {
+		return file_has_text(process, "environ", san->key_file);
 	}
 	return names_target(san, process, "cmdline") ||
-	       file_says(process, "maps", "iscsi-guest.so") ||
+	       file_has_text(process, "maps", "iscsi-guest.so") ||
 	       (vrms_san_kernel_uses(san) && holds_block_device(process));
 }
 
@@ -200,7 +200,7 @@ static int log_in_lun(const struct vrms_san_lun *lun, struct vrms_error *error)
 	for (unsigned path = 0; path < lun->path_count; path++) {
 		int rc = log_in_path(lun->paths[path], error);
 
-		if (rc < 0 && !vrms_san_may_pass(rc)) {
+		if (rc < 0 && !vrms_san_is_transient(rc)) {
 			return rc;
 		}
 		result = rc == 0 ? 0 : result;

@@ -6,18 +6,18 @@
 
 #include "san/shut_out.h"
 
-enum { LOOK_MS = 150, LOGIN_MS = 500 };
+enum { POLL_MS = 150, LOGIN_MS = 500 };
 
-static bool tell(const struct vrms_san *san, enum vrms_shut_out_word word)
+static bool print_state(const struct vrms_san *san, enum vrms_key_state state)
 {
-	static const char *const words[] = {
-	    [VRMS_SHUT_OUT_UNKNOWN] = "unknown",
-	    [VRMS_SHUT_OUT_IN] = "in",
-	    [VRMS_SHUT_OUT_MAYBE] = "maybe",
-	    [VRMS_SHUT_OUT_OUT] = "out",
+	static const char *const names[] = {
+	    [VRMS_KEY_UNKNOWN] = "unknown",
+	    [VRMS_KEY_REGISTERED] = "in",
+	    [VRMS_KEY_MAYBE_FENCED] = "maybe",
+	    [VRMS_KEY_FENCED] = "out",
 	};
 
-	fputs(words[word], stdout);
+	fputs(names[state], stdout);
 	for (size_t i = 0; i < san->luns.count; i++) {
 		const struct vrms_san_lun *lun = &san->luns.luns[i];
 
@@ -29,9 +29,9 @@ static bool tell(const struct vrms_san *san, enum vrms_shut_out_word word)
 int vrms_san_watch(const struct vrms_san *san, struct vrms_error *error)
 {
 	const struct vrms_san_lun *lun = &san->luns.luns[vrms_san_luns_decider(&san->luns)];
-	struct vrms_shut_out watch = {.key = san->node->key, .witness_key = san->node->witness_key};
+	struct vrms_key_watch watch = {.key = san->node->key, .marker_key = san->node->marker_key};
 	struct vrms_san_access access = san->access;
-	enum vrms_shut_out_word told = VRMS_SHUT_OUT_UNKNOWN;
+	enum vrms_key_state printed = VRMS_KEY_UNKNOWN;
 
 	access.deadline_ms = 0;
 	for (unsigned path = 0;; path = (path + 1) % lun->path_count) {
@@ -41,15 +41,15 @@ int vrms_san_watch(const struct vrms_san *san, struct vrms_error *error)
 		    vrms_san_session_open(lun, path, &access, VRMS_PR_CLUSTER, &session, error);
 		int64_t pause_ms = LOGIN_MS;
 
-		while (rc == 0 && vrms_san_look(session, &view, error) == 0) {
-			enum vrms_shut_out_word word = vrms_shut_out_judge(&watch, &view);
+		while (rc == 0 && vrms_san_session_read_keys(session, &view, error) == 0) {
+			enum vrms_key_state state = vrms_key_watch_update(&watch, &view);
 
-			if (word != told && !tell(san, word)) {
+			if (state != printed && !print_state(san, state)) {
 				return vrms_error_set(error, -EPIPE, "standard output is closed");
 			}
-			told = word;
+			printed = state;
 			pause_ms = 0; /* a host that wakes up has to know before it joins */
-			vrms_clock_sleep_ms(access.clock, LOOK_MS);
+			vrms_clock_sleep_ms(access.clock, POLL_MS);
 		}
 		watch.has_gap = true;
 		vrms_clock_sleep_ms(access.clock, pause_ms);

@@ -238,7 +238,7 @@ static bool stays(const struct subject *dependent, const char *id, int depth)
 
 /* ---- the VM */
 
-static const char *judge_constraint(struct subject *vm, const xmlNode *constraint)
+static const char *check_constraint(struct subject *vm, const xmlNode *constraint)
 {
 	bool is_primary = names(vm, constraint, "with-rsc") || names(vm, constraint, "first");
 	const char *needed = needed_by(vm, constraint);
@@ -277,7 +277,7 @@ static bool is_container(const struct subject *vm, const char *id)
 	return vrms_cib_meta(vm->cib, vm->resource, "remote-node") != NULL;
 }
 
-static const char *judge(struct subject *vm)
+static const char *find_obstacle(struct subject *vm)
 {
 	const struct vrms_cib_node *source = vrms_cib_node(vm->cib, vm->node);
 	const struct vrms_cib_resource *resource = vrms_cib_resource(vm->cib, vm->resource);
@@ -298,7 +298,7 @@ static const char *judge(struct subject *vm)
 	}
 	for (const xmlNode *at = first_constraint(vm); at != NULL && obstacle == NULL;
 	     at = next_constraint(at)) {
-		obstacle = judge_constraint(vm, at);
+		obstacle = check_constraint(vm, at);
 	}
 	return obstacle;
 }
@@ -318,5 +318,5 @@ const char *vrms_vm_hold_obstacle(const char *cib_text, const char *resource, co
 	if (vm.resource == VRMS_CIB_NONE || vm.node == VRMS_CIB_NONE) {
 		return "the CIB lacks the resource or this node";
 	}
-	return judge(&vm);
+	return find_obstacle(&vm);
 }

@@ -41,7 +41,7 @@ static int64_t to_ns(struct statx_timestamp time)
 /* When a file was last written, or made: a copy, such as a backup's, may carry an old date.  Asks a
  * file server anew (statx(2), AT_STATX_FORCE_SYNC).  0 for a block device, which has no such time.
  */
-static int64_t changed_ns(const char *path, bool counts_birth)
+static int64_t changed_ns(const char *path, bool counts_creation)
 {
 	struct statx file;
 
@@ -50,8 +50,9 @@ static int64_t changed_ns(const char *path, bool counts_birth)
 	    !S_ISREG(file.stx_mode)) {
 		return 0;
 	}
-	return MAX(to_ns(file.stx_mtime),
-		   counts_birth && (file.stx_mask & STATX_BTIME) != 0 ? to_ns(file.stx_btime) : 0);
+	return MAX(to_ns(file.stx_mtime), counts_creation && (file.stx_mask & STATX_BTIME) != 0
+					      ? to_ns(file.stx_btime)
+					      : 0);
 }
 
 static int64_t disks_changed_ns(struct vrms_vm *vm)

@@ -23,22 +23,22 @@ static void one_line(char *text)
 	}
 }
 
-static int judge_script(const char *script, struct vrms_child_result *result,
+static int check_result(const char *script, struct vrms_child_result *result,
 			struct vrms_error *error)
 {
-	char *said = result->output;
+	char *message = result->output;
 
 	if (result->exit_code == 0) {
 		return 0;
 	}
-	if (said == NULL || said[0] == '\0') {
-		said = result->errors;
+	if (message == NULL || message[0] == '\0') {
+		message = result->errors;
 	}
-	if (said != NULL) {
-		one_line(said);
+	if (message != NULL) {
+		one_line(message);
 	}
 	return vrms_error_set(error, -EIO, "monitor script \"%s\" exited with %d: %.300s", script,
-			      result->exit_code, said == NULL ? "" : said);
+			      result->exit_code, message == NULL ? "" : message);
 }
 
 static int run_script(struct vrms_vm *vm, const char *script, struct vrms_error *error)
@@ -54,7 +54,7 @@ static int run_script(struct vrms_vm *vm, const char *script, struct vrms_error 
 	if (rc < 0) {
 		rc = vrms_error_wrap(error, -EIO, "monitor script \"%s\"", script);
 	} else {
-		rc = judge_script(script, &result, error);
+		rc = check_result(script, &result, error);
 	}
 	vrms_child_result_done(&result);
 	return rc;

@@ -121,7 +121,7 @@ bool vrms_vm_extend_full_volumes(struct vrms_vm *vm, const struct vrms_domain_id
 	struct vrms_hypervisor *hypervisor = vm->hypervisor;
 	char errors[ERRORS_BYTES] = "";
 	struct vrms_error error;
-	bool has_room = true;
+	bool is_extended = true;
 
 	if (xml == NULL || hypervisor->storage->get_disk_errors(hypervisor, id->uuid, errors,
 								sizeof(errors), NULL) < 0) {
@@ -133,10 +133,10 @@ bool vrms_vm_extend_full_volumes(struct vrms_vm *vm, const struct vrms_domain_id
 		if (path == NULL) {
 			return false;
 		}
-		has_room = has_room && extend(vm, path);
+		is_extended = is_extended && extend(vm, path);
 		hypervisor->deadline_ms = vrms_vm_share_ms(vm, ANSWER_PERCENT);
 	}
-	if (has_room && hypervisor->ops->resume(hypervisor, id->uuid, &error) < 0) {
+	if (is_extended && hypervisor->ops->resume(hypervisor, id->uuid, &error) < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", id->name, error.text);
 	}
 	return true;

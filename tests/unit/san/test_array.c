@@ -29,26 +29,26 @@ START_TEST(an_answer_is_told_from_its_sense_data)
 END_TEST
 
 static enum vrms_san_admission verdict(uint64_t key, enum vrms_san_mark mark,
-				       enum vrms_san_standing standing)
+				       enum vrms_san_fence_status fence_status)
 {
-	const struct vrms_san_node node = {.key = NODE1, .witness_key = WITNESS1};
+	const struct vrms_san_node node = {.key = NODE1, .marker_key = WITNESS1};
 	const struct vrms_pr_view view = {.key_count = 2,
 					  .keys = {CLUSTER, key},
 					  .is_reserved = true,
 					  .is_persistent = true};
 
-	return vrms_san_admission_of(&node, &view, mark, standing);
+	return vrms_san_admission_of(&node, &view, mark, fence_status);
 }
 
 START_TEST(a_lost_key_is_forgotten_only_when_lun_and_cluster_know_of_no_fence)
 {
-	const enum vrms_san_standing good = VRMS_SAN_STANDING_GOOD;
-	const enum vrms_san_mark both = VRMS_SAN_MARK_WITNESSED;
+	const enum vrms_san_fence_status good = VRMS_SAN_STATUS_NOT_FENCED;
+	const enum vrms_san_mark both = VRMS_SAN_MARK_IN_WITH_MARKER;
 
 	ck_assert_int_eq(verdict(NODE2, both, good), VRMS_SAN_FORGOTTEN);
-	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STANDING_DOUBT), VRMS_SAN_UNCERTAIN);
-	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STANDING_FENCED), VRMS_SAN_FENCED);
-	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STANDING_ALONE), VRMS_SAN_FENCED);
+	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STATUS_UNKNOWN), VRMS_SAN_UNCERTAIN);
+	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STATUS_FENCED), VRMS_SAN_FENCED);
+	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STATUS_NO_CLUSTER), VRMS_SAN_FENCED);
 	ck_assert_int_eq(verdict(WITNESS1, both, good), VRMS_SAN_FENCED);
 	ck_assert_int_eq(verdict(NODE2, VRMS_SAN_MARK_IN, good), VRMS_SAN_FENCED);
 	ck_assert_int_eq(verdict(NODE2, VRMS_SAN_MARK_OUT, good), VRMS_SAN_FENCED);
@@ -115,7 +115,7 @@ START_TEST(a_renewal_spares_the_guests_and_undoes_no_fence)
 		struct vrms_pr_job job = job_of(VRMS_PR_RENEW);
 		struct lun lun = good_lun();
 
-		job.witness_key = WITNESS1;
+		job.marker_key = WITNESS1;
 		reserve(&lun, register_nexus(&lun, CLUSTER), VRMS_PR_WERO);
 		register_nexus(&lun, is_fenced ? WITNESS1 : GUESTS1);
 		while (!job.is_finished) {

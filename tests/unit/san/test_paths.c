@@ -39,7 +39,7 @@ static void let_rival_act(struct lun *lun)
 	}
 }
 
-static enum vrms_pr_answer look(void *context, struct vrms_pr_view *view)
+static enum vrms_pr_answer read_keys(void *context, struct vrms_pr_view *view)
 {
 	struct lun *lun = context;
 
@@ -102,7 +102,8 @@ static enum vrms_pr_reason run(struct lun *lun, enum vrms_pr_goal goal)
 				  .known = known,
 				  .known_count = 2};
 
-	return vrms_paths_run(&(struct vrms_paths_port){lun, PATHS, OWN, look, obey, settle}, &job);
+	return vrms_paths_run(&(struct vrms_paths_port){lun, PATHS, OWN, read_keys, obey, settle},
+			      &job);
 }
 
 START_TEST(each_path_that_answers_gets_the_key)
