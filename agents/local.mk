@@ -76,7 +76,7 @@ noinst_LIBRARIES += agents/libvrms-sanagent.a
 agents_libvrms_sanagent_a_SOURCES = agents/san/san_params.h agents/san/san_settings.c agents/san/san_settings.h \
 	agents/san/san_admit.c agents/san/san_admit.h \
 	agents/san/san_cluster.c agents/san/san_cluster.h \
-	agents/san/san_keeper.c agents/san/san_keeper.h \
+	agents/san/san_reregister.c agents/san/san_reregister.h \
 	agents/san/san_marks.c agents/san/san_marks.h \
 	agents/san/san_off.c agents/san/san_off.h \
 	agents/san/san_users.c agents/san/san_users.h

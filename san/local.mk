@@ -5,7 +5,7 @@ noinst_LIBRARIES += san/libvrms-san-core.a
 san_libvrms_san_core_a_SOURCES = \
 	san/admission.c san/admission.h \
 	san/sense.c san/sense.h \
-	san/shut_out.c san/shut_out.h \
+	san/key_watch.c san/key_watch.h \
 	san/health.c san/health.h \
 	san/paths.c san/paths.h \
 	san/pr.c san/pr.h
@@ -21,7 +21,7 @@ san_libvrms_san_a_SOURCES = \
 	san/ring.c \
 	san/wait.c san/wait.h \
 	san/keys.c san/keys.h \
-	san/lun.c san/lun.h \
+	san/lun.c san/lun.h san/lun_address.c \
 	san/members.c san/members.h
 
 SAN_LIBS = san/libvrms-san.a san/libvrms-san-core.a $(COMMON_LIBS) $(ISCSI_LIBS) $(CMAP_LIBS) \

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/san/san_keeper.h"
+#include "agents/san/san_reregister.h"
 #include "agents/san/san_off.h"
 #include "agents/san/san_params.h"
 #include "agents/san/san_watch.h"

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "san/shut_out.h"
+#include "san/key_watch.h"
 
 enum { POLL_MS = 150, LOGIN_MS = 500 };
 

@@ -9,7 +9,7 @@
 
 /* Reads the keys of the LUN that decides, over a session that stays open, and changes nothing.
  *
- * Prints a line whenever the judgement about san->node changes (san/shut_out.h): "in", "unknown",
+ * Prints a line whenever the judgement about san->node changes (san/key_watch.h): "in", "unknown",
  * "maybe" or "out", and behind it "target/lun" and the known identifiers of all LUNs.
  * Returns -EPIPE when nobody reads that any more.
  */

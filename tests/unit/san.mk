@@ -8,7 +8,7 @@ san_tests = \
 	tests/unit/san/test_paths \
 	tests/unit/san/test_pr \
 	tests/unit/san/test_pr_random \
-	tests/unit/san/test_shut_out \
+	tests/unit/san/test_key_watch \
 	tests/unit/san/test_lun_commands
 UNIT_TESTS += $(san_tests)
 san_test_libs = $(SAN_LIBS) $(LVM_LIBS) $(COMMON_LIBS) $(QB_LIBS)

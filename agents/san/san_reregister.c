@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "agents/san/san_keeper.h"
+#include "agents/san/san_reregister.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -1,11 +1,11 @@
-/* shut_out.h - does the storage itself say that this host has been fenced?
+/* key_watch.h - does the storage itself say that this host has been fenced?
  *
  * Pure.  Only answers are judged, so storage that is silent or slow never says so.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_SAN_SHUT_OUT_H
-#define VRMS_SAN_SHUT_OUT_H
+#ifndef VRMS_SAN_KEY_WATCH_H
+#define VRMS_SAN_KEY_WATCH_H
 
 #include "san/pr.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "san/shut_out.h"
+#include "san/key_watch.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* san_keeper.h - unfencing this host, and the process that looks after its keys from then on.
+/* san_reregister.h - unfencing this host, and the process that looks after its keys from then on.
  *
  * Pacemaker unfences a host once, and until that has worked it starts nothing on any host, for
  * starts wait for that host's probes.  So a host that joins without its storage goes into standby
@@ -6,8 +6,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_AGENTS_SAN_SAN_KEEPER_H
-#define VRMS_AGENTS_SAN_SAN_KEEPER_H
+#ifndef VRMS_AGENTS_SAN_SAN_REREGISTER_H
+#define VRMS_AGENTS_SAN_SAN_REREGISTER_H
 
 #include "agents/san/san_settings.h"
 

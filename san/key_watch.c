@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "san/shut_out.h"
+#include "san/key_watch.h"
 
 enum vrms_key_state vrms_key_watch_update(struct vrms_key_watch *watch,
 					  const struct vrms_pr_view *view)
