@@ -134,7 +134,7 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/corosync/message.c quorum/corosync/message.h \
 	quorum/daemon/notify.c quorum/daemon/notify.h \
 	quorum/daemon/pauses.c quorum/daemon/pauses.h \
-	quorum/daemon/plan_child.c quorum/daemon/plan_child.h \
+	quorum/daemon/plan_job.c quorum/daemon/plan_job.h \
 	quorum/corosync/ringwatch.c quorum/corosync/ringwatch.h \
 	quorum/api/settings_print.c \
 	quorum/daemon/stall.c quorum/daemon/stall.h \

@@ -26,7 +26,7 @@
 /* Samples of the ring wait for two and a half tokens: corosync's default is 43.3 s at 64 nodes. */
 enum { VRMS_DAEMON_PENDING_MAX = 256 };
 struct vrms_vms;        /* quorum/daemon/vms.h */
-struct vrms_plan_child; /* quorum/daemon/plan_child.h */
+struct vrms_plan_child; /* quorum/daemon/plan_job.h */
 
 struct vrms_daemon {
 	const struct vrms_settings *settings;

@@ -11,7 +11,7 @@
 #include "quorum/daemon/daemon.h"
 #include "quorum/daemon/daemon_gather.h"
 #include "quorum/daemon/daemon_lock.h"
-#include "quorum/daemon/plan_child.h"
+#include "quorum/daemon/plan_job.h"
 #include "quorum/daemon/vms.h"
 
 enum { LOAD_MS_MAX = 24 * 3600000 };

@@ -30,7 +30,7 @@
 #include "quorum/corosync/token_restorer.h"
 #include "quorum/fencing/guest_nets.h"
 #include "quorum/daemon/notify.h"
-#include "quorum/daemon/plan_child.h"
+#include "quorum/daemon/plan_job.h"
 #include "quorum/beat/beat_cache.h"
 #include "quorum/corosync/totem.h"
 #include "quorum/api/verdict_socket.h"

@@ -18,7 +18,7 @@ quorum_tests = \
 	tests/unit/quorum/test_latency \
 	tests/unit/quorum/test_members \
 	tests/unit/quorum/test_pacemaker \
-	tests/unit/quorum/test_plan_child \
+	tests/unit/quorum/test_plan_job \
 	tests/unit/quorum/test_tuner_series \
 	tests/unit/quorum/test_stall_model \
 	tests/unit/quorum/test_verdict_events \

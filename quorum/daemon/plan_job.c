@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/daemon/plan_child.h"
+#include "quorum/daemon/plan_job.h"
 
 #include <errno.h>
 #include <fcntl.h>

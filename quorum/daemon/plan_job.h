@@ -1,9 +1,9 @@
-/* plan_child.h - the plan keeper of a daemon: starts "vrms plan --keep", reads what it says.
+/* plan_job.h - the plan keeper of a daemon: starts "vrms plan --keep", reads what it says.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_QUORUM_DAEMON_PLAN_CHILD_H
-#define VRMS_QUORUM_DAEMON_PLAN_CHILD_H
+#ifndef VRMS_QUORUM_DAEMON_PLAN_JOB_H
+#define VRMS_QUORUM_DAEMON_PLAN_JOB_H
 
 #include <jansson.h>
 

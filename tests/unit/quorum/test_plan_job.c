@@ -2,7 +2,7 @@
  *
  * What vrmsd makes of the plan's end.  In place of the plan: a "nice" of this test's own folder.
  */
-#include "quorum/daemon/plan_child.h"
+#include "quorum/daemon/plan_job.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
