@@ -24,7 +24,7 @@ struct slot {
 	bool is_handed_out;
 };
 
-struct ask {
+struct open_request {
 	int64_t id, uid;
 	int64_t until_ms, collected_ms;
 	struct slot *slots; /* NULL: this ask is free */
@@ -38,7 +38,7 @@ struct vrms_gather {
 	size_t group_count;
 	int64_t next_id, now_ms;
 	size_t held_bytes;
-	struct ask asks[VRMS_GATHER_ASKS_MAX];
+	struct open_request requests[VRMS_GATHER_REQUESTS_MAX];
 };
 
 struct vrms_gather *vrms_gather_new(const struct vrms_gather_port *port, int64_t first_id)
@@ -59,13 +59,13 @@ static void release(struct vrms_gather *gather, struct slot *slot)
 	slot->is_handed_out = true;
 }
 
-static void forget(struct vrms_gather *gather, struct ask *ask)
+static void forget(struct vrms_gather *gather, struct open_request *open_request)
 {
-	for (size_t i = 0; i < ask->slot_count; i++) {
-		release(gather, &ask->slots[i]);
+	for (size_t i = 0; i < open_request->slot_count; i++) {
+		release(gather, &open_request->slots[i]);
 	}
-	free(ask->slots);
-	*ask = (struct ask){0};
+	free(open_request->slots);
+	*open_request = (struct open_request){0};
 }
 
 void vrms_gather_free(struct vrms_gather *gather)
@@ -73,8 +73,8 @@ void vrms_gather_free(struct vrms_gather *gather)
 	if (gather == NULL) {
 		return;
 	}
-	for (size_t i = 0; i < VRMS_GATHER_ASKS_MAX; i++) {
-		forget(gather, &gather->asks[i]);
+	for (size_t i = 0; i < VRMS_GATHER_REQUESTS_MAX; i++) {
+		forget(gather, &gather->requests[i]);
 	}
 	free(gather->group);
 	free(gather);
@@ -86,7 +86,7 @@ static bool waits(const struct slot *slot)
 }
 
 /* NULL: the node is heard. */
-static const char *why_unheard(const struct vrms_gather *gather, uint32_t node, const char *absent)
+static const char *why_ignored(const struct vrms_gather *gather, uint32_t node, const char *absent)
 {
 	size_t count = 0;
 
@@ -106,12 +106,13 @@ void vrms_gather_take_group(struct vrms_gather *gather, uint32_t self, const uin
 	for (size_t i = 0; i < gather->group_count; i++) {
 		gather->group[i] = nodes[i];
 	}
-	for (struct ask *ask = gather->asks; ask < gather->asks + VRMS_GATHER_ASKS_MAX; ask++) {
-		for (size_t i = 0; i < ask->slot_count; i++) {
-			struct slot *slot = &ask->slots[i];
+	for (struct open_request *open_request = gather->requests;
+	     open_request < gather->requests + VRMS_GATHER_REQUESTS_MAX; open_request++) {
+		for (size_t i = 0; i < open_request->slot_count; i++) {
+			struct slot *slot = &open_request->slots[i];
 
 			if (waits(slot)) {
-				slot->why_not = why_unheard(gather, slot->node,
+				slot->why_not = why_ignored(gather, slot->node,
 							    "its vrmsd left before it answered");
 			}
 		}
@@ -157,11 +158,11 @@ void vrms_gather_reply(struct vrms_gather *gather, struct vrms_gather_ticket tic
 	(void)send_message(gather, head, refusal, NULL); /* or the asker's time runs out */
 }
 
-static struct ask *find_ask(struct vrms_gather *gather, int64_t id)
+static struct open_request *find_request(struct vrms_gather *gather, int64_t id)
 {
-	for (size_t i = 0; i < VRMS_GATHER_ASKS_MAX; i++) {
-		if (gather->asks[i].slots != NULL && gather->asks[i].id == id) {
-			return &gather->asks[i];
+	for (size_t i = 0; i < VRMS_GATHER_REQUESTS_MAX; i++) {
+		if (gather->requests[i].slots != NULL && gather->requests[i].id == id) {
+			return &gather->requests[i];
 		}
 	}
 	return NULL;
@@ -184,22 +185,22 @@ static void fill(struct vrms_gather *gather, struct slot *slot, const json_t *bo
 	}
 }
 
-static void take_question(struct vrms_gather *gather, struct vrms_gather_ticket ticket,
-			  const json_t *head, const json_t *body)
+static void take_request(struct vrms_gather *gather, struct vrms_gather_ticket ticket,
+			 const json_t *head, const json_t *body)
 {
-	const struct vrms_gather_request question = {
+	const struct vrms_gather_request request = {
 	    .name = json_string_value(json_object_get(head, "ask")),
 	    .arguments = body,
 	    .is_from_root = json_is_true(json_object_get(head, "root")),
 	    .timeout_ms = json_integer_value(json_object_get(head, "timeout_ms")),
 	};
 
-	if (question.name == NULL || !json_is_object(body) || question.timeout_ms <= 0 ||
-	    question.timeout_ms > VRMS_GATHER_TIMEOUT_MS_MAX) {
+	if (request.name == NULL || !json_is_object(body) || request.timeout_ms <= 0 ||
+	    request.timeout_ms > VRMS_GATHER_TIMEOUT_MS_MAX) {
 		vrms_gather_reply(gather, ticket, NULL, "the question cannot be read");
 		return;
 	}
-	gather->port.asked(gather->port.context, &question, ticket);
+	gather->port.asked(gather->port.context, &request, ticket);
 }
 
 void vrms_gather_take_message(struct vrms_gather *gather, uint32_t sender, const char *bytes,
@@ -209,51 +210,52 @@ void vrms_gather_take_message(struct vrms_gather *gather, uint32_t sender, const
 	json_int_t id, to;
 
 	if (end == NULL || size > HEAD_BYTES_MAX + BODY_BYTES_MAX ||
-	    why_unheard(gather, sender, "") != NULL) {
+	    why_ignored(gather, sender, "") != NULL) {
 		return;
 	}
 	size_t head_bytes = (size_t)(end - bytes);
 	json_auto_t *head = json_loadb(bytes, head_bytes, JSON_REJECT_DUPLICATES, NULL);
-	bool is_question = json_object_get(head, "ask") != NULL;
+	bool is_request = json_object_get(head, "ask") != NULL;
 
 	if (json_unpack(head, "{s:I, s:I}", "id", &id, "to", &to) < 0 ||
-	    (to != gather->self && !(is_question && to == 0))) {
+	    (to != gather->self && !(is_request && to == 0))) {
 		return;
 	}
 	json_auto_t *body = json_loadb(end, size - head_bytes, JSON_REJECT_DUPLICATES, NULL);
 
-	if (is_question) {
-		take_question(gather, (struct vrms_gather_ticket){sender, id}, head, body);
+	if (is_request) {
+		take_request(gather, (struct vrms_gather_ticket){sender, id}, head, body);
 		return;
 	}
-	struct ask *ask = find_ask(gather, id);
+	struct open_request *open_request = find_request(gather, id);
 
-	for (size_t i = 0; ask != NULL && i < ask->slot_count; i++) {
-		if (ask->slots[i].node == sender && waits(&ask->slots[i])) {
-			fill(gather, &ask->slots[i], body);
+	for (size_t i = 0; open_request != NULL && i < open_request->slot_count; i++) {
+		if (open_request->slots[i].node == sender && waits(&open_request->slots[i])) {
+			fill(gather, &open_request->slots[i], body);
 		}
 	}
 }
 
-static struct ask *find_free(struct vrms_gather *gather, bool is_root)
+static struct open_request *find_free(struct vrms_gather *gather, bool is_root)
 {
-	for (size_t i = is_root ? 0 : VRMS_GATHER_ASKS_MAX / 2; i < VRMS_GATHER_ASKS_MAX; i++) {
-		if (gather->asks[i].slots == NULL) {
-			return &gather->asks[i];
+	for (size_t i = is_root ? 0 : VRMS_GATHER_REQUESTS_MAX / 2; i < VRMS_GATHER_REQUESTS_MAX;
+	     i++) {
+		if (gather->requests[i].slots == NULL) {
+			return &gather->requests[i];
 		}
 	}
 	return NULL;
 }
 
-int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_request *question,
+int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_request *request,
 		      int64_t uid, const struct vrms_gather_host *hosts, size_t host_count,
 		      int64_t *ret_id, struct vrms_error *error)
 {
-	const char *why = why_unheard(gather, gather->self, "its vrmsd has not joined the others");
-	struct ask *ask = find_free(gather, question->is_from_root);
+	const char *why = why_ignored(gather, gather->self, "its vrmsd has not joined the others");
+	struct open_request *open_request = find_free(gather, request->is_from_root);
 
 	assert(host_count > 0);
-	if (why != NULL || ask == NULL) {
+	if (why != NULL || open_request == NULL) {
 		return vrms_error_set(error, -EBUSY, "this host: %s",
 				      why != NULL ? why : "too many questions are open");
 	}
@@ -262,49 +264,51 @@ int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_reque
 	if (slots == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	*ask = (struct ask){.id = gather->next_id++,
-			    .uid = uid,
-			    .until_ms = gather->now_ms + question->timeout_ms,
-			    .collected_ms = gather->now_ms,
-			    .slots = slots,
-			    .slot_count = host_count};
+	*open_request = (struct open_request){.id = gather->next_id++,
+					      .uid = uid,
+					      .until_ms = gather->now_ms + request->timeout_ms,
+					      .collected_ms = gather->now_ms,
+					      .slots = slots,
+					      .slot_count = host_count};
 	for (size_t i = 0; i < host_count; i++) {
 		slots[i].node = hosts[i].node;
 		snprintf(slots[i].name, sizeof(slots[i].name), "%s", hosts[i].name);
 		vrms_utf8_mend(slots[i].name);
 		slots[i].why_not =
-		    why_unheard(gather, hosts[i].node, "no vrmsd runs there, or an older one");
+		    why_ignored(gather, hosts[i].node, "no vrmsd runs there, or an older one");
 	}
 	json_auto_t *head =
-	    json_pack("{s:s, s:I, s:I, s:b, s:I}", "ask", question->name, "id", (json_int_t)ask->id,
-		      "to", (json_int_t)(host_count == 1 ? hosts[0].node : 0), "root",
-		      question->is_from_root, "timeout_ms", (json_int_t)question->timeout_ms);
+	    json_pack("{s:s, s:I, s:I, s:b, s:I}", "ask", request->name, "id",
+		      (json_int_t)open_request->id, "to",
+		      (json_int_t)(host_count == 1 ? hosts[0].node : 0), "root",
+		      request->is_from_root, "timeout_ms", (json_int_t)request->timeout_ms);
 	/* A single host must not act on a question that its asker has been told has failed. */
 	int rc = host_count == 1 && !waits(slots)
 		     ? 0
-		     : send_message(gather, head, question->arguments, error);
+		     : send_message(gather, head, request->arguments, error);
 
 	if (rc < 0) {
-		forget(gather, ask);
+		forget(gather, open_request);
 		return rc;
 	}
-	*ret_id = ask->id;
+	*ret_id = open_request->id;
 	return 0;
 }
 
 json_t *vrms_gather_collect(struct vrms_gather *gather, int64_t id, int64_t uid)
 {
-	struct ask *ask = find_ask(gather, id);
+	struct open_request *open_request = find_request(gather, id);
 	size_t room = BODY_BYTES_MAX;
 	bool is_done = true;
 
-	if (ask == NULL || ask->uid != uid) {
+	if (open_request == NULL || open_request->uid != uid) {
 		return NULL;
 	}
 	json_t *hosts = json_object();
 
-	ask->collected_ms = gather->now_ms;
-	for (struct slot *slot = ask->slots; slot < ask->slots + ask->slot_count; slot++) {
+	open_request->collected_ms = gather->now_ms;
+	for (struct slot *slot = open_request->slots;
+	     slot < open_request->slots + open_request->slot_count; slot++) {
 		size_t bytes = slot->body != NULL ? strlen(slot->body) : 0;
 
 		if (waits(slot) || bytes > room) {
@@ -323,7 +327,7 @@ json_t *vrms_gather_collect(struct vrms_gather *gather, int64_t id, int64_t uid)
 		}
 	}
 	if (is_done) {
-		forget(gather, ask);
+		forget(gather, open_request);
 	}
 	return json_pack("{s:o, s:b}", "hosts", hosts, "done", is_done);
 }
@@ -331,13 +335,16 @@ json_t *vrms_gather_collect(struct vrms_gather *gather, int64_t id, int64_t uid)
 void vrms_gather_tick(struct vrms_gather *gather, int64_t now_ms)
 {
 	gather->now_ms = now_ms;
-	for (struct ask *ask = gather->asks; ask < gather->asks + VRMS_GATHER_ASKS_MAX; ask++) {
-		if (now_ms - ask->collected_ms > VRMS_GATHER_LEASE_MS) {
-			forget(gather, ask);
+	for (struct open_request *open_request = gather->requests;
+	     open_request < gather->requests + VRMS_GATHER_REQUESTS_MAX; open_request++) {
+		if (now_ms - open_request->collected_ms > VRMS_GATHER_LEASE_MS) {
+			forget(gather, open_request);
 		}
-		for (size_t i = 0; i < ask->slot_count && now_ms >= ask->until_ms; i++) {
-			if (waits(&ask->slots[i])) {
-				ask->slots[i].why_not = "the host has not answered in time";
+		for (size_t i = 0; i < open_request->slot_count && now_ms >= open_request->until_ms;
+		     i++) {
+			if (waits(&open_request->slots[i])) {
+				open_request->slots[i].why_not =
+				    "the host has not answered in time";
 			}
 		}
 	}

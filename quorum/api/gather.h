@@ -23,8 +23,8 @@
 enum {
 	VRMS_GATHER_BYTES_MAX = 384 * 1024, /* of arguments and of an answer, as compact JSON */
 	VRMS_GATHER_TIMEOUT_MS_MAX = 24 * 3600000,
-	VRMS_GATHER_ASKS_MAX = 32,    /* open at once; half of them for root alone */
-	VRMS_GATHER_LEASE_MS = 60000, /* a question whose client stays away so long is forgotten */
+	VRMS_GATHER_REQUESTS_MAX = 32, /* open at once; half of them for root alone */
+	VRMS_GATHER_LEASE_MS = 60000,  /* a question whose client stays away so long is forgotten */
 };
 
 /* Where an answer has to go. */
@@ -45,7 +45,7 @@ struct vrms_gather_port {
 	/* To the whole group, this node included. */
 	int (*send)(void *context, const char *message, struct vrms_error *error);
 	/* Calls vrms_gather_reply(), now or later. */
-	void (*asked)(void *context, const struct vrms_gather_request *question,
+	void (*asked)(void *context, const struct vrms_gather_request *request,
 		      struct vrms_gather_ticket ticket);
 };
 
@@ -74,7 +74,7 @@ void vrms_gather_reply(struct vrms_gather *gather, struct vrms_gather_ticket tic
 
 /* Asks one host, or all members, for the user `uid`.  Errors: -EBUSY, -E2BIG, the port's. */
 VRMS_MUST_CHECK int vrms_gather_begin(struct vrms_gather *gather,
-				      const struct vrms_gather_request *question, int64_t uid,
+				      const struct vrms_gather_request *request, int64_t uid,
 				      const struct vrms_gather_host *hosts, size_t host_count,
 				      int64_t *ret_id, struct vrms_error *error);
 

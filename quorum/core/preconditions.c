@@ -12,9 +12,9 @@ enum { TIMEOUT_SPARE_MS = 10000 };
 static const char *const lines[] = {VRMS_PRECONDITIONS(LINE)};
 static const enum vrms_reason reasons[] = {VRMS_PRECONDITIONS(REASON)};
 
-static unsigned unless(bool holds, enum vrms_precondition sign)
+static unsigned unless(bool holds, enum vrms_precondition condition)
 {
-	return holds ? 0 : 1U << sign;
+	return holds ? 0 : 1U << condition;
 }
 
 unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts)
@@ -42,35 +42,36 @@ enum vrms_reason vrms_preconditions_evaluate(const struct vrms_preconditions_fac
 {
 	unsigned missing = facts->host_count == 1 ? 0 : vrms_preconditions_missing(facts);
 
-	for (unsigned sign = 0; sign < VRMS_PRECONDITION_COUNT; sign++) {
-		if ((missing >> sign & 1) != 0) {
-			return reasons[sign];
+	for (unsigned condition = 0; condition < VRMS_PRECONDITION_COUNT; condition++) {
+		if ((missing >> condition & 1) != 0) {
+			return reasons[condition];
 		}
 	}
 	return VRMS_REASON_NONE;
 }
 
-enum vrms_reason vrms_precondition_reason(enum vrms_precondition sign)
+enum vrms_reason vrms_precondition_reason(enum vrms_precondition condition)
 {
-	return (unsigned)sign < VRMS_PRECONDITION_COUNT ? reasons[sign] : VRMS_REASON_NONE;
+	return (unsigned)condition < VRMS_PRECONDITION_COUNT ? reasons[condition]
+							     : VRMS_REASON_NONE;
 }
 
-void vrms_precondition_advise(enum vrms_precondition sign,
+void vrms_precondition_advise(enum vrms_precondition condition,
 			      const struct vrms_preconditions_facts *facts, char *text,
 			      size_t bytes)
 {
 	int64_t grace_ms = facts->cluster.grace_ms > facts->detection_ms ? facts->cluster.grace_ms
 									 : facts->detection_ms;
-	int64_t wanted_ms =
-	    sign == VRMS_PRECONDITION_TIMEOUT ? grace_ms + TIMEOUT_SPARE_MS : facts->detection_ms;
+	int64_t wanted_ms = condition == VRMS_PRECONDITION_TIMEOUT ? grace_ms + TIMEOUT_SPARE_MS
+								   : facts->detection_ms;
 	char number[24];
-	const char *gap = strstr(lines[sign], "@s");
+	const char *gap = strstr(lines[condition], "@s");
 
 	if (gap == NULL) {
-		snprintf(text, bytes, "%s", lines[sign]);
+		snprintf(text, bytes, "%s", lines[condition]);
 		return;
 	}
 	snprintf(number, sizeof(number), "%lld", (long long)((wanted_ms + 999) / 1000));
-	snprintf(text, bytes, "%.*s%s%s", (int)(gap - lines[sign]), lines[sign], number,
+	snprintf(text, bytes, "%.*s%s%s", (int)(gap - lines[condition]), lines[condition], number,
 		 gap + strlen("@"));
 }

@@ -65,10 +65,10 @@ unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts
 /* Why the token stays as it is; NONE: it may be short. */
 enum vrms_reason vrms_preconditions_evaluate(const struct vrms_preconditions_facts *facts);
 
-enum vrms_reason vrms_precondition_reason(enum vrms_precondition sign);
+enum vrms_reason vrms_precondition_reason(enum vrms_precondition condition);
 
 /* The line to write, into `text`. */
-void vrms_precondition_advise(enum vrms_precondition sign,
+void vrms_precondition_advise(enum vrms_precondition condition,
 			      const struct vrms_preconditions_facts *facts, char *text,
 			      size_t bytes);
 

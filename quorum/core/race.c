@@ -26,18 +26,19 @@ static void request(struct vrms_race *race, bool wants, int64_t now_ms)
 	race->requested_ms = now_ms;
 }
 
-static enum vrms_verdict_answer end(struct vrms_race *race, bool shoots, enum vrms_reason reason,
+static enum vrms_verdict_answer end(struct vrms_race *race, bool may_fence, enum vrms_reason reason,
 				    enum vrms_reason *ret_reason)
 {
-	race->request.wants = race->request.is_fencing = shoots;
-	race->has_request = race->has_request || shoots;
+	race->request.wants = race->request.is_fencing = may_fence;
+	race->has_request = race->has_request || may_fence;
 	*ret_reason = reason;
-	return shoots ? VRMS_VERDICT_DONE : VRMS_VERDICT_REFUSE;
+	return may_fence ? VRMS_VERDICT_DONE : VRMS_VERDICT_REFUSE;
 }
 
-static bool is_lesser(const struct vrms_race *race, const struct vrms_race_observation *look)
+static bool is_lesser(const struct vrms_race *race, const struct vrms_race_observation *observation)
 {
-	const struct vrms_claim_rank *own = &look->own.claim.rank, *other = &look->other.claim.rank;
+	const struct vrms_claim_rank *own = &observation->own.claim.rank,
+				     *other = &observation->other.claim.rank;
 
 	if (own->broken_count != other->broken_count) {
 		return own->broken_count > other->broken_count;
@@ -51,47 +52,50 @@ static bool is_lesser(const struct vrms_race *race, const struct vrms_race_obser
 	return !race->config.is_lower;
 }
 
-static bool is_member(const struct vrms_race_observation *look)
+static bool is_member(const struct vrms_race_observation *observation)
 {
-	return look->member == VRMS_VERDICT_MEMBER_IN;
+	return observation->member == VRMS_VERDICT_MEMBER_IN;
 }
 
 /* Rules 1 and 3. */
-static bool lets_other_begin(const struct vrms_race *race, const struct vrms_race_observation *look)
+static bool lets_other_begin(const struct vrms_race *race,
+			     const struct vrms_race_observation *observation)
 {
-	const struct vrms_claim *own = &look->own.claim, *other = &look->other.claim;
+	const struct vrms_claim *own = &observation->own.claim, *other = &observation->other.claim;
 
-	if (look->other.is_silent || is_member(look)) {
+	if (observation->other.is_silent || is_member(observation)) {
 		return false;
 	}
 	if (own->failure_count != other->failure_count) {
 		return own->failure_count > other->failure_count &&
-		       look->now_ms - race->claimed_ms < race->config.wait_ms;
+		       observation->now_ms - race->claimed_ms < race->config.wait_ms;
 	}
-	return is_lesser(race, look) &&
-	       look->now_ms - race->begin_ms < (other->is_asked ? ASKED_MS : VRMS_RACE_LESSER_MS);
+	return is_lesser(race, observation) &&
+	       observation->now_ms - race->begin_ms <
+		   (other->is_asked ? ASKED_MS : VRMS_RACE_LESSER_MS);
 }
 
-static bool other_claims(const struct vrms_race *race, const struct vrms_race_observation *look)
+static bool other_claims(const struct vrms_race *race,
+			 const struct vrms_race_observation *observation)
 {
-	return look->other.claim.state == VRMS_CLAIM_WANTS &&
-	       look->other.still_ms < race->config.order_ms;
+	return observation->other.claim.state == VRMS_CLAIM_WANTS &&
+	       observation->other.still_ms < race->config.order_ms;
 }
 
 /* Rules 2 and 4.  True: it may shoot. */
-static bool contend(struct vrms_race *race, const struct vrms_race_observation *look,
+static bool contend(struct vrms_race *race, const struct vrms_race_observation *observation,
 		    bool was_written)
 {
-	bool is_barred = other_claims(race, look);
+	bool is_barred = other_claims(race, observation);
 	/* From the level before this one: the turn goes on. */
-	bool is_inherited = !race->has_request && look->own.claim.state == VRMS_CLAIM_WANTS;
+	bool is_inherited = !race->has_request && observation->own.claim.state == VRMS_CLAIM_WANTS;
 
 	if (is_barred) {
-		race->claimed_ms = look->now_ms;
+		race->claimed_ms = observation->now_ms;
 	}
 	if (!race->request.wants) {
-		if (is_inherited || (!is_barred && !lets_other_begin(race, look))) {
-			request(race, true, look->now_ms);
+		if (is_inherited || (!is_barred && !lets_other_begin(race, observation))) {
+			request(race, true, observation->now_ms);
 		}
 		return false;
 	}
@@ -100,24 +104,25 @@ static bool contend(struct vrms_race *race, const struct vrms_race_observation *
 		return false;
 	}
 	if (is_barred && !race->config.is_lower) {
-		request(race, false, look->now_ms);
+		request(race, false, observation->now_ms);
 	}
 	return !is_barred;
 }
 
-static bool is_fenced_itself(const struct vrms_race_observation *look)
+static bool is_fenced_itself(const struct vrms_race_observation *observation)
 {
-	const struct vrms_claim *own = &look->own.claim, *other = &look->other.claim;
+	const struct vrms_claim *own = &observation->own.claim, *other = &observation->other.claim;
 
 	return other->state == VRMS_CLAIM_DONE && other->target_boot == own->boot &&
 	       other->ring == own->ring;
 }
 
-static bool can_write(const struct vrms_race *race, const struct vrms_race_observation *look)
+static bool can_write(const struct vrms_race *race, const struct vrms_race_observation *observation)
 {
-	return look->own.claim.state != VRMS_CLAIM_UNSUPPORTED && !look->own.is_silent &&
+	return observation->own.claim.state != VRMS_CLAIM_UNSUPPORTED &&
+	       !observation->own.is_silent &&
 	       (!race->has_request || race->is_written ||
-		look->now_ms - race->requested_ms < VRMS_RACE_STUCK_MS);
+		observation->now_ms - race->requested_ms < VRMS_RACE_STUCK_MS);
 }
 
 static bool has_waited(const struct vrms_race *race, int64_t waited_ms, int times)
@@ -126,55 +131,56 @@ static bool has_waited(const struct vrms_race *race, int64_t waited_ms, int time
 }
 
 static enum vrms_verdict_answer take_slots(struct vrms_race *race,
-					   const struct vrms_race_observation *look,
+					   const struct vrms_race_observation *observation,
 					   enum vrms_reason *ret_reason)
 {
-	bool stands = look->own.claim.state == VRMS_CLAIM_WANTS;
+	bool stands = observation->own.claim.state == VRMS_CLAIM_WANTS;
 	bool was_written = race->is_written;
 
-	race->read_ms = look->now_ms;
-	race->request.target_boot = look->other.claim.boot;
+	race->read_ms = observation->now_ms;
+	race->request.target_boot = observation->other.claim.boot;
 	race->is_written =
-	    look->own.claim.ticket == race->request.ticket && stands == race->request.wants;
+	    observation->own.claim.ticket == race->request.ticket && stands == race->request.wants;
 	/* When neither host can claim, rule 5 keeps them apart. */
-	if (look->other.claim.state == VRMS_CLAIM_UNSUPPORTED &&
-	    look->own.claim.state != VRMS_CLAIM_UNSUPPORTED) {
+	if (observation->other.claim.state == VRMS_CLAIM_UNSUPPORTED &&
+	    observation->own.claim.state != VRMS_CLAIM_UNSUPPORTED) {
 		return VRMS_VERDICT_DONE;
 	}
-	if (is_fenced_itself(look)) {
+	if (is_fenced_itself(observation)) {
 		return end(race, false, VRMS_REASON_DUEL_LOST, ret_reason);
 	}
-	if (!can_write(race, look)) {
+	if (!can_write(race, observation)) {
 		/* A claim that cannot be taken back keeps the other one waiting for T first. */
-		return has_waited(race, look->now_ms - race->able_ms, stands ? 2 : 1)
+		return has_waited(race, observation->now_ms - race->able_ms, stands ? 2 : 1)
 			   ? end(race, true, VRMS_REASON_DUEL_MUTE, ret_reason)
 			   : VRMS_VERDICT_WAIT;
 	}
-	race->able_ms = look->now_ms;
-	if (!contend(race, look, was_written)) {
+	race->able_ms = observation->now_ms;
+	if (!contend(race, observation, was_written)) {
 		return VRMS_VERDICT_WAIT;
 	}
-	if (is_member(look)) {
+	if (is_member(observation)) {
 		return end(race, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
 	}
 	return end(race, true,
-		   look->other.is_silent ? VRMS_REASON_VERDICT_SILENT : VRMS_REASON_DUEL_WON,
+		   observation->other.is_silent ? VRMS_REASON_VERDICT_SILENT : VRMS_REASON_DUEL_WON,
 		   ret_reason);
 }
 
 enum vrms_verdict_answer vrms_race_step(struct vrms_race *race,
-					const struct vrms_race_observation *look,
+					const struct vrms_race_observation *observation,
 					enum vrms_reason *ret_reason)
 {
-	if (is_member(look) &&
-	    (look->is_read ? !can_write(race, look) && !other_claims(race, look)
-			   : look->now_ms - race->read_ms >= VRMS_RACE_STUCK_MS)) {
+	if (is_member(observation) &&
+	    (observation->is_read
+		 ? !can_write(race, observation) && !other_claims(race, observation)
+		 : observation->now_ms - race->read_ms >= VRMS_RACE_STUCK_MS)) {
 		return end(race, true, VRMS_REASON_VERDICT_MEMBER, ret_reason);
 	}
-	if (look->is_read) {
-		return take_slots(race, look, ret_reason);
+	if (observation->is_read) {
+		return take_slots(race, observation, ret_reason);
 	}
-	return has_waited(race, look->now_ms - race->read_ms, VRMS_RACE_WAITS - 1)
+	return has_waited(race, observation->now_ms - race->read_ms, VRMS_RACE_WAITS - 1)
 		   ? end(race, true, VRMS_REASON_DUEL_BLIND, ret_reason)
 		   : VRMS_VERDICT_WAIT;
 }

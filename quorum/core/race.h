@@ -66,7 +66,7 @@ void vrms_race_begin(struct vrms_race *race, const struct vrms_race_config *conf
  * ret_reason: why DONE or REFUSE; untouched for WAIT, and for the DONE about a host that knows
  * nothing of claims. */
 enum vrms_verdict_answer vrms_race_step(struct vrms_race *race,
-					const struct vrms_race_observation *look,
+					const struct vrms_race_observation *observation,
 					enum vrms_reason *ret_reason);
 
 /* Takes the agent's final answer: a refusal withdraws the claim.  Returns whether vrmsd has to get

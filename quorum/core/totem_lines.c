@@ -14,7 +14,7 @@ struct floor {
 	const char *line;
 };
 
-static void ask(struct floor *floor, int64_t token_ms, const char *line)
+static void raise_floor(struct floor *floor, int64_t token_ms, const char *line)
 {
 	if (token_ms > floor->token_ms) {
 		*floor = (struct floor){token_ms, line};
@@ -34,19 +34,19 @@ int64_t vrms_totem_lines_floor_ms(const struct vrms_totem_lines *lines, const ch
 	/* Consensus is 1.2 x token.  Shorter than `join` it is an error, and hosts that live give
 	 * each other up before they have repeated their offer. */
 	if (lines->join_ms > 0) {
-		ask(&floor, (10 * JOINS * lines->join_ms + 11) / 12, "join");
+		raise_floor(&floor, (10 * JOINS * lines->join_ms + 11) / 12, "join");
 	}
 	if (lines->retransmit_ms > 0) {
-		ask(&floor, resend_ms(lines->retransmits, lines->retransmit_ms),
-		    "token_retransmit");
+		raise_floor(&floor, resend_ms(lines->retransmits, lines->retransmit_ms),
+			    "token_retransmit");
 	} else {
-		ask(&floor, resend_ms(lines->retransmits, RETRANSMIT_MS_MIN),
-		    "token_retransmits_before_loss_const");
+		raise_floor(&floor, resend_ms(lines->retransmits, RETRANSMIT_MS_MIN),
+			    "token_retransmits_before_loss_const");
 	}
 	/* An idle ring's first host keeps the token for so long: 0.2 x token by default. */
-	ask(&floor, 5 * lines->hold_ms, "hold");
+	raise_floor(&floor, 5 * lines->hold_ms, "hold");
 	if (lines->refuses_reload) {
-		ask(&floor, RELOAD_MS, "a reload");
+		raise_floor(&floor, RELOAD_MS, "a reload");
 	}
 	*ret_line = floor.line;
 	return floor.token_ms;

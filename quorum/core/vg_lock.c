@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/core/vg_lock.h"
 
-static void say(struct vrms_vg_lock_plan *plan, enum vrms_vg_lock_message_kind kind,
-		uint64_t ticket, uint32_t incarnation)
+static void add_message(struct vrms_vg_lock_plan *plan, enum vrms_vg_lock_message_kind kind,
+			uint64_t ticket, uint32_t incarnation)
 {
 	plan->messages[plan->count++] = (struct vrms_vg_lock_message){kind, ticket, incarnation};
 }
@@ -12,17 +12,19 @@ static void announce(struct vrms_vg_lock *lock, struct vrms_vg_lock_plan *plan)
 {
 	lock->ticket = lock->confirmed_bits = lock->off_bits = 0;
 	if (lock->phase != VRMS_VG_LOCK_WAITING) {
-		say(plan, lock->phase == VRMS_VG_LOCK_IDLE ? VRMS_VG_LOCK_FREE : VRMS_VG_LOCK_HELD,
-		    0, 0);
+		add_message(plan,
+			    lock->phase == VRMS_VG_LOCK_IDLE ? VRMS_VG_LOCK_FREE
+							     : VRMS_VG_LOCK_HELD,
+			    0, 0);
 		return;
 	}
 	lock->ticket = ((lock->highest_ticket >> 32) + 1) << 32 | lock->view.self_id;
 	lock->highest_ticket = lock->ticket;
-	say(plan, VRMS_VG_LOCK_ASK, lock->ticket, lock->incarnation);
+	add_message(plan, VRMS_VG_LOCK_ASK, lock->ticket, lock->incarnation);
 }
 
-static void hear(struct vrms_vg_lock *lock, uint64_t bit,
-		 const struct vrms_vg_lock_message *message)
+static void take_message(struct vrms_vg_lock *lock, uint64_t bit,
+			 const struct vrms_vg_lock_message *message)
 {
 	if ((bit & lock->view.group_bits & ~lock->view.self_bit) == 0) {
 		return;
@@ -56,7 +58,7 @@ static void confirm_others(struct vrms_vg_lock *lock, struct vrms_vg_lock_plan *
 		} else if (last->kind == VRMS_VG_LOCK_ASK && may_confirm &&
 			   (lock->phase == VRMS_VG_LOCK_IDLE || last->ticket < lock->ticket)) {
 			lock->possible_holder_bits |= bit;
-			say(plan, VRMS_VG_LOCK_YES, last->ticket, last->incarnation);
+			add_message(plan, VRMS_VG_LOCK_YES, last->ticket, last->incarnation);
 			*last = (struct vrms_vg_lock_message){0};
 		}
 	}
@@ -106,7 +108,7 @@ void vrms_vg_lock_step(struct vrms_vg_lock *lock, const struct vrms_vg_lock_even
 		announce(lock, plan);
 		break;
 	case VRMS_VG_LOCK_RECEIVED:
-		hear(lock, event->bits, &event->message);
+		take_message(lock, event->bits, &event->message);
 		break;
 	case VRMS_VG_LOCK_OFF:
 		lock->off_bits = event->bits;

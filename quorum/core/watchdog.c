@@ -4,14 +4,14 @@
 #include <stdio.h>
 
 enum {
-	TOLD_MS = 2000,      /* until sbd hears that the quorum is lost */
+	NOTICE_MS = 2000,    /* until sbd hears that the quorum is lost */
 	TRUST_MS = 4000,     /* it goes by its last good news, unless the policy is suicide */
 	TOKEN_MS_MIN = 1000, /* for one that nobody lengthens ahead of trouble */
 };
 
 int64_t vrms_watchdog_needed_ms(const struct vrms_watchdog *watchdog)
 {
-	int64_t reset_ms = watchdog->detection_ms + TOLD_MS +
+	int64_t reset_ms = watchdog->detection_ms + NOTICE_MS +
 			   (watchdog->resets_at_once ? 0 : TRUST_MS) + watchdog->sbd_ms;
 
 	return reset_ms - 2 * watchdog->floor_ms;

@@ -25,8 +25,8 @@
 
 /* Samples of the ring wait for two and a half tokens: corosync's default is 43.3 s at 64 nodes. */
 enum { VRMS_DAEMON_PENDING_MAX = 256 };
-struct vrms_vms;        /* quorum/daemon/vms.h */
-struct vrms_plan_child; /* quorum/daemon/plan_job.h */
+struct vrms_vms;      /* quorum/daemon/vms.h */
+struct vrms_plan_job; /* quorum/daemon/plan_job.h */
 
 struct vrms_daemon {
 	const struct vrms_settings *settings;
@@ -80,14 +80,14 @@ struct vrms_daemon {
 	struct vrms_preconditions_facts preconditions;
 	enum vrms_reason held; /* why the token stays as configured */
 	int64_t held_since_ms;
-	bool is_hold_said;
+	bool is_hold_logged;
 	int64_t beats_ms;                     /* when they were last in order; 0: never */
 	int64_t lost_token_ms;                /* in force when a member was lost last */
 	int64_t reloaded_ms, asked_reload_ms; /* corosync.conf; 0: never */
 	struct vrms_pauses *pauses;           /* NULL: not remembered */
 	bool is_virtual;                      /* this host */
 	struct vrms_vms *vms;                 /* NULL: not watching machines */
-	struct vrms_plan_child *plan;         /* NULL: not looking at plans */
+	struct vrms_plan_job *plan;           /* NULL: not looking at plans */
 	int verdict_fd; /* fence_vrms_verdict tells what it sees; -1: it cannot */
 	bool is_leaving;
 	int64_t leave_by_ms;

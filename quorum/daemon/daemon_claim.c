@@ -9,7 +9,7 @@
 #include "quorum/fencing/guest_nets.h"
 #include "quorum/api/verdict_socket.h"
 
-#define BOOK_PATH "/run/vrms/claim"
+#define RECORD_PATH "/run/vrms/claim"
 
 static const struct {
 	const char *name, *text;
@@ -36,7 +36,7 @@ static void save(const struct vrms_daemon *daemon)
 {
 	struct vrms_error error;
 
-	if (vrms_file_write(BOOK_PATH, &daemon->claim_record, sizeof(daemon->claim_record), 0600,
+	if (vrms_file_write(RECORD_PATH, &daemon->claim_record, sizeof(daemon->claim_record), 0600,
 			    &error) < 0) {
 		vrms_log(LOG_WARNING, "%s", error.text);
 	}
@@ -70,7 +70,7 @@ void vrms_daemon_open_claim(struct vrms_daemon *daemon)
 	char *bytes VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 
-	if (vrms_file_read(BOOK_PATH, sizeof(*claim_record), &bytes, &size, NULL) == 0 &&
+	if (vrms_file_read(RECORD_PATH, sizeof(*claim_record), &bytes, &size, NULL) == 0 &&
 	    size == sizeof(*claim_record)) {
 		memcpy(claim_record, bytes, size);
 	}

@@ -10,7 +10,7 @@
 
 struct vrms_gather_row {
 	const char *name;
-	bool is_roots; /* it acts, or tells what the group haclient must not know */
+	bool needs_root; /* it acts, or tells what the group haclient must not know */
 	/* From memory, without waiting for anything; as vrms_gather_answer_fn of cli/base/gather.h.
 	 * NULL: a child answers, "vrms answer NAME". */
 	int (*answer)(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,

@@ -15,7 +15,7 @@
 #include "quorum/daemon/gather_group.h"
 #include "quorum/core/vg_lock.h"
 
-#define SUSPECTS_PATH "/run/vrms/lvm-suspects" /* node ids, as in memory */
+#define HOLDERS_PATH "/run/vrms/lvm-suspects" /* node ids, as in memory */
 
 enum { MESSAGE_BYTES = 48 }; /* "[WORD,TICKET,LIFE]" */
 
@@ -23,7 +23,7 @@ struct vrms_daemon_lock {
 	struct vrms_vg_lock core;
 	struct vrms_gather_group group;
 	uint32_t ids[VRMS_VG_LOCK_HOSTS_MAX]; /* by bit; 0: free */
-	bool has_too_many, has_lost_word;
+	bool has_too_many, has_lost_message;
 	uint64_t group_bits, stored_bits;
 	json_int_t writer, view_number;
 };
@@ -54,7 +54,7 @@ static json_t *names_of(const struct vrms_daemon *daemon, uint64_t bits)
 	return names;
 }
 
-static void store_suspects(struct vrms_daemon_lock *lock)
+static void store_possible_holders(struct vrms_daemon_lock *lock)
 {
 	uint32_t ids[VRMS_VG_LOCK_HOSTS_MAX] = {0};
 	struct vrms_error error;
@@ -67,14 +67,14 @@ static void store_suspects(struct vrms_daemon_lock *lock)
 	for (uint64_t bits = lock->stored_bits; bits != 0; bits &= bits - 1) {
 		ids[count++] = lock->ids[__builtin_ctzll(bits)];
 	}
-	if (vrms_file_write(SUSPECTS_PATH, ids, count * sizeof(ids[0]), 0600, &error) < 0) {
+	if (vrms_file_write(HOLDERS_PATH, ids, count * sizeof(ids[0]), 0600, &error) < 0) {
 		vrms_log(LOG_WARNING, "%s", error.text);
 	}
 }
 
-static void load_suspects(struct vrms_daemon_lock *lock)
+static void load_possible_holders(struct vrms_daemon_lock *lock)
 {
-	int fd VRMS_CLEANUP(vrms_closep) = open(SUSPECTS_PATH, O_RDONLY | O_CLOEXEC);
+	int fd VRMS_CLEANUP(vrms_closep) = open(HOLDERS_PATH, O_RDONLY | O_CLOEXEC);
 
 	for (uint32_t id; fd >= 0 && read(fd, &id, sizeof(id)) == sizeof(id);) {
 		lock->core.possible_holder_bits |= bit_of(lock, id);
@@ -89,7 +89,7 @@ static void feed(struct vrms_daemon *daemon, struct vrms_vg_lock_event event)
 	struct vrms_vg_lock_plan plan;
 
 	vrms_vg_lock_step(&lock->core, &event, &plan);
-	store_suspects(lock);
+	store_possible_holders(lock);
 	if (was_held != (lock->core.phase == VRMS_VG_LOCK_HOLDING)) {
 		vrms_daemon_record(daemon, "storage-lock",
 				   json_pack("{ss}", "state", was_held ? "released" : "held"));
@@ -101,12 +101,12 @@ static void feed(struct vrms_daemon *daemon, struct vrms_vg_lock_event event)
 			 (int)plan.messages[i].kind, plan.messages[i].ticket,
 			 plan.messages[i].incarnation);
 		if (vrms_gather_group_send(&lock->group, text, NULL) < 0) {
-			lock->has_lost_word = lock->group.is_open;
+			lock->has_lost_message = lock->group.is_open;
 		}
 	}
 }
 
-static void look_around(struct vrms_daemon *daemon, bool is_news)
+static void update_view(struct vrms_daemon *daemon, bool has_group_changed)
 {
 	struct vrms_daemon_lock *lock = daemon->lock;
 	const struct vrms_vg_lock_view *old = &lock->core.view;
@@ -126,8 +126,8 @@ static void look_around(struct vrms_daemon *daemon, bool is_news)
 		view.is_quorate = daemon->quorate && !lock->has_too_many &&
 				  (view.listed_bits & view.self_bit) != 0;
 	}
-	if (is_news || view.listed_bits != old->listed_bits || view.ring_bits != old->ring_bits ||
-	    view.is_quorate != old->is_quorate) {
+	if (has_group_changed || view.listed_bits != old->listed_bits ||
+	    view.ring_bits != old->ring_bits || view.is_quorate != old->is_quorate) {
 		lock->view_number++;
 		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_VIEW, .view = view});
 		if (view.is_quorate) { /* a host that the admin has taken off the list cannot be
@@ -154,7 +154,7 @@ static void on_group(void *context, uint32_t self, const uint32_t *nodes, size_t
 		once |= bit;
 	}
 	daemon->lock->group_bits = once & ~twice;
-	look_around(daemon, true);
+	update_view(daemon, true);
 }
 
 static void on_message(void *context, uint32_t sender, const char *bytes, size_t size)
@@ -167,7 +167,7 @@ static void on_message(void *context, uint32_t sender, const char *bytes, size_t
 	    kind > VRMS_VG_LOCK_YES || ticket < 0) {
 		return;
 	}
-	look_around(daemon, false);
+	update_view(daemon, false);
 	feed(daemon,
 	     (struct vrms_vg_lock_event){VRMS_VG_LOCK_RECEIVED, bit_of(daemon->lock, sender),
 					 .message = {(enum vrms_vg_lock_message_kind)kind,
@@ -186,7 +186,7 @@ static void make(struct vrms_daemon *daemon)
 	lock->core.incarnation = arc4random();
 	lock->core.phase = vrms_host_lock_has_writer() ? VRMS_VG_LOCK_HOLDING : VRMS_VG_LOCK_IDLE;
 	lock->view_number = vrms_daemon_now_ms() * 1000; /* above those of the last daemon */
-	load_suspects(lock);
+	load_possible_holders(lock);
 }
 
 void vrms_daemon_lock_tick(struct vrms_daemon *daemon)
@@ -199,14 +199,14 @@ void vrms_daemon_lock_tick(struct vrms_daemon *daemon)
 	if (lock == NULL) {
 		return;
 	}
-	if (lock->has_lost_word) { /* in a new group all say everything again */
+	if (lock->has_lost_message) { /* in a new group all say everything again */
 		vrms_gather_group_close(&lock->group);
-		lock->has_lost_word = false;
+		lock->has_lost_message = false;
 	}
 	if (daemon->cluster != NULL) {
 		vrms_gather_group_tick(&lock->group);
 	}
-	look_around(daemon, false);
+	update_view(daemon, false);
 	if (lock->core.phase != VRMS_VG_LOCK_IDLE && !vrms_host_lock_has_writer()) {
 		lock->writer = 0;
 		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_DONE});

@@ -15,7 +15,7 @@
 
 enum {
 	BEATS_MS = 3000, /* storage that hiccups is no reason to change the token */
-	SAY_MS = 5000,
+	LOG_AFTER_MS = 5000,
 	SBD_MS = 5000, /* the default of SBD_WATCHDOG_TIMEOUT */
 	SBD_BYTES_MAX = 1 << 20,
 	RELOAD_MS = 10000,       /* for the second one */
@@ -79,7 +79,7 @@ static bool has_beats(struct vrms_daemon *daemon)
 	return daemon->beats_ms != 0 && now_ms - daemon->beats_ms < BEATS_MS;
 }
 
-static bool is_mending_links(const struct vrms_daemon *daemon)
+static bool is_repairing_links(const struct vrms_daemon *daemon)
 {
 	return daemon->cluster != NULL && !vrms_daemon_is_trial(daemon) &&
 	       vrms_corosync_conf(daemon->cluster)->has_short_pings && daemon->reloaded_ms != 0 &&
@@ -96,13 +96,13 @@ static enum vrms_reason find_hold(const struct vrms_daemon *daemon)
 	if (!vrms_watchdog_leaves_room(&watchdog)) {
 		return VRMS_REASON_PATIENCE_WATCHDOG;
 	}
-	if (is_mending_links(daemon)) {
+	if (is_repairing_links(daemon)) {
 		return VRMS_REASON_TUNER_RELOAD;
 	}
 	return asks ? vrms_preconditions_evaluate(&daemon->preconditions) : VRMS_REASON_NONE;
 }
 
-static void say_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
+static void log_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
 {
 	char advice[VRMS_TOTEM_REMARK_BYTES] = "";
 
@@ -110,9 +110,9 @@ static void say_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
 		vrms_log(LOG_NOTICE, "the token may be short: that costs no host that lives");
 		return;
 	}
-	for (unsigned sign = 0; sign < VRMS_PRECONDITION_COUNT; sign++) {
-		if (vrms_precondition_reason(sign) == reason) {
-			vrms_precondition_advise(sign, &daemon->preconditions, advice,
+	for (unsigned condition = 0; condition < VRMS_PRECONDITION_COUNT; condition++) {
+		if (vrms_precondition_reason(condition) == reason) {
+			vrms_precondition_advise(condition, &daemon->preconditions, advice,
 						 sizeof(advice));
 		}
 	}
@@ -135,12 +135,12 @@ static void check_guard(struct vrms_daemon *daemon)
 }
 
 /* One of those whose links are wrong asks, when the long token is in force everywhere. */
-static void mend_links(struct vrms_daemon *daemon)
+static void repair_links(struct vrms_daemon *daemon)
 {
 	int64_t now_ms = vrms_daemon_now_ms();
 	struct vrms_error error;
 
-	if (!is_mending_links(daemon) || !vrms_daemon_is_first_of_group(daemon) ||
+	if (!is_repairing_links(daemon) || !vrms_daemon_is_first_of_group(daemon) ||
 	    daemon->applied_ms != daemon->configured_ms ||
 	    (daemon->asked_reload_ms != 0 && now_ms - daemon->asked_reload_ms < RELOAD_AGAIN_MS)) {
 		return;
@@ -175,12 +175,13 @@ void vrms_daemon_check_preconditions(struct vrms_daemon *daemon)
 	if (held != daemon->held) {
 		daemon->held_since_ms = vrms_daemon_now_ms();
 		daemon->held = held;
-		daemon->is_hold_said = false;
+		daemon->is_hold_logged = false;
 	}
 	/* A host that boots lacks everything for a moment. */
-	if (!daemon->is_hold_said && vrms_daemon_now_ms() - daemon->held_since_ms >= SAY_MS) {
-		daemon->is_hold_said = true;
-		say_hold(daemon, held);
+	if (!daemon->is_hold_logged &&
+	    vrms_daemon_now_ms() - daemon->held_since_ms >= LOG_AFTER_MS) {
+		daemon->is_hold_logged = true;
+		log_hold(daemon, held);
 		vrms_daemon_record(daemon, "patience",
 				   json_pack("{s:s, s:s}", "reason", vrms_reason_name(held), "text",
 					     vrms_reason_text(held)));
@@ -193,7 +194,7 @@ void vrms_daemon_check_preconditions(struct vrms_daemon *daemon)
 	}
 	vrms_daemon_feed_tuner(daemon,
 			       (struct vrms_tuner_event){.kind = VRMS_TUNER_HOLD, .reason = held});
-	mend_links(daemon);
+	repair_links(daemon);
 }
 
 void vrms_daemon_take_conf(struct vrms_daemon *daemon)
@@ -206,7 +207,7 @@ void vrms_daemon_take_conf(struct vrms_daemon *daemon)
 	    (struct vrms_tuner_event){.kind = VRMS_TUNER_LINES,
 				      .value_ms = vrms_totem_lines_floor_ms(&conf->lines, &line)});
 	/* What knet has been told with a short token will be mended. */
-	if (!is_mending_links(daemon)) {
+	if (!is_repairing_links(daemon)) {
 		vrms_daemon_feed_tuner(daemon,
 				       (struct vrms_tuner_event){.kind = VRMS_TUNER_LINKS,
 								 .value_ms = conf->link_floor_ms});
@@ -283,14 +284,15 @@ json_t *vrms_daemon_describe_preconditions(const struct vrms_daemon *daemon)
 		json_array_append_new(missing, describe_watchdog(daemon));
 		bits = 0; /* their lines would gain nothing, and ask for another policy */
 	}
-	for (unsigned sign = 0; sign < VRMS_PRECONDITION_COUNT; sign++) {
-		if ((bits >> sign & 1) != 0 && daemon->cluster != NULL) {
-			vrms_precondition_advise(sign, &daemon->preconditions, text[0],
+	for (unsigned condition = 0; condition < VRMS_PRECONDITION_COUNT; condition++) {
+		if ((bits >> condition & 1) != 0 && daemon->cluster != NULL) {
+			vrms_precondition_advise(condition, &daemon->preconditions, text[0],
 						 sizeof(text[0]));
-			json_array_append_new(
-			    missing, json_pack("{s:s, s:s}", "text",
-					       vrms_reason_text(vrms_precondition_reason(sign)),
-					       "line", text[0]));
+			json_array_append_new(missing,
+					      json_pack("{s:s, s:s}", "text",
+							vrms_reason_text(
+							    vrms_precondition_reason(condition)),
+							"line", text[0]));
 		}
 	}
 	int64_t pause_ms =

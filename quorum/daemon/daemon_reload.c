@@ -27,7 +27,7 @@ static void open_journal(struct vrms_daemon *daemon)
 }
 
 /* The line about the loss is also the try whether there is room again. */
-static void tell_loss(struct vrms_daemon *daemon)
+static void record_loss(struct vrms_daemon *daemon)
 {
 	struct vrms_daemon_troubles *troubles = &daemon->troubles;
 	struct vrms_journal_loss loss = vrms_journal_loss(daemon->journal);
@@ -56,7 +56,7 @@ void vrms_daemon_check_journal(struct vrms_daemon *daemon, int64_t now_ms)
 	if (daemon->journal == NULL) {
 		open_journal(daemon);
 	} else {
-		tell_loss(daemon);
+		record_loss(daemon);
 	}
 	if (troubles->unrecorded.text[0] != '\0') {
 		vrms_log_trouble(&troubles->journal, "nothing is recorded: %s",
@@ -114,7 +114,7 @@ bool vrms_daemon_reload(struct vrms_daemon *daemon, struct vrms_settings *settin
 }
 
 static void add_problem(json_t *problems, const char *what, const struct vrms_error *why,
-			const char *mend)
+			const char *fix)
 {
 	if (why->text[0] == '\0') {
 		return;
@@ -123,7 +123,7 @@ static void add_problem(json_t *problems, const char *what, const struct vrms_er
 
 	json_array_append_new(problems,
 			      json_pack("{s:s, s:o, s:s}", "level", "warning", "text",
-					text != NULL ? text : json_string(what), "mend", mend));
+					text != NULL ? text : json_string(what), "mend", fix));
 }
 
 json_t *vrms_daemon_add_problems(const struct vrms_daemon_troubles *troubles, json_t *problems)

@@ -150,7 +150,7 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 	    (json_int_t)(vrms_daemon_now_ms() - daemon->ring_ms), "tuning", describe_tuning(daemon),
 	    "members", daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
 	    daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
-	    vrms_vms_status(daemon), "plan", vrms_plan_child_describe(daemon), "problems",
+	    vrms_vms_status(daemon), "plan", vrms_plan_job_describe(daemon), "problems",
 	    vrms_daemon_add_problems(&daemon->troubles, vrms_self_stop_problems(daemon)));
 }
 

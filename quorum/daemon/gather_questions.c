@@ -23,17 +23,17 @@ static int answer_pulse(struct vrms_daemon *daemon, const json_t *arguments, jso
 }
 
 static const struct vrms_gather_row rows[] = {
-    {.name = "definitions", .is_roots = true},
+    {.name = "definitions", .needs_root = true},
     {.name = "pulse", .answer = answer_pulse},
-    {.name = "reboot", .is_roots = true},
+    {.name = "reboot", .needs_root = true},
     {.name = "checkup"},
     {.name = "facts"},
     {.name = "host"},
     {.name = "links"},
     {.name = "losses"},
-    {.name = "storage", .is_roots = true},
+    {.name = "storage", .needs_root = true},
     {.name = "trial"},
-    {.name = "vm", .is_roots = true},
+    {.name = "vm", .needs_root = true},
 };
 
 int vrms_gather_find_row(const char *name, bool is_root, const struct vrms_gather_row **ret_row,
@@ -43,7 +43,7 @@ int vrms_gather_find_row(const char *name, bool is_root, const struct vrms_gathe
 		if (strcmp(rows[i].name, name) != 0) {
 			continue;
 		}
-		if (rows[i].is_roots && !is_root) {
+		if (rows[i].needs_root && !is_root) {
 			return vrms_error_set(error, -EPERM, "only root may ask \"%s\"", name);
 		}
 		*ret_row = &rows[i];

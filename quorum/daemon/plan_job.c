@@ -24,7 +24,7 @@ enum {
 	SAID_BYTES = 4096,
 };
 
-struct vrms_plan_child {
+struct vrms_plan_job {
 	struct vrms_keeper keeper;
 	pid_t pid; /* 0: none runs */
 	int fd;    /* what it says; -1: none */
@@ -34,7 +34,7 @@ struct vrms_plan_child {
 	int64_t found_ms;
 };
 
-int vrms_plan_child_start(struct vrms_daemon *daemon, struct vrms_error *error)
+int vrms_plan_job_start(struct vrms_daemon *daemon, struct vrms_error *error)
 {
 	const struct vrms_keeper_config config = {
 	    .interval_ms = daemon->settings->plan_interval_ms,
@@ -102,7 +102,7 @@ static int spawn(const char *const *argv, int out, pid_t *ret_pid)
 	return -rc;
 }
 
-static int begin(struct vrms_plan_child *plan, bool writes)
+static int begin(struct vrms_plan_job *plan, bool writes)
 {
 	/* From the daemon's -20, without real-time priority, all the way to 19. */
 	const char *const argv[] = {
@@ -125,7 +125,7 @@ static int begin(struct vrms_plan_child *plan, bool writes)
 	return 0;
 }
 
-static void listen(struct vrms_plan_child *plan)
+static void listen(struct vrms_plan_job *plan)
 {
 	char drop[256];
 
@@ -143,7 +143,7 @@ static void listen(struct vrms_plan_child *plan)
 }
 
 /* What it said as an object; anything but its one line of JSON is an error message. */
-static json_t *understand(struct vrms_plan_child *plan, int status)
+static json_t *understand(struct vrms_plan_job *plan, int status)
 {
 	vrms_utf8_mend(plan->said);
 	json_t *found = json_loads(plan->said, JSON_REJECT_DUPLICATES, NULL);
@@ -172,7 +172,7 @@ static const char *text_of(const json_t *found, const char *key)
 /* The journal gets what is new, and each writing. */
 static void take(struct vrms_daemon *daemon, json_t *found)
 {
-	struct vrms_plan_child *plan = daemon->plan;
+	struct vrms_plan_job *plan = daemon->plan;
 	const char *state = text_of(found, "state");
 	bool is_act = strcmp(state, "written") == 0 || strcmp(state, "room") == 0;
 	json_int_t survives = json_integer_value(json_object_get(found, "survives"));
@@ -197,7 +197,7 @@ static void take(struct vrms_daemon *daemon, json_t *found)
 
 static void reap(struct vrms_daemon *daemon)
 {
-	struct vrms_plan_child *plan = daemon->plan;
+	struct vrms_plan_job *plan = daemon->plan;
 	int status = 0;
 
 	if (plan->pid == 0) {
@@ -219,9 +219,9 @@ static void reap(struct vrms_daemon *daemon)
 	}
 }
 
-void vrms_plan_child_tick(struct vrms_daemon *daemon)
+void vrms_plan_job_tick(struct vrms_daemon *daemon)
 {
-	struct vrms_plan_child *plan = daemon->plan;
+	struct vrms_plan_job *plan = daemon->plan;
 	bool writes =
 	    daemon->settings->plan == VRMS_SETTINGS_PLAN_KEEP && !vrms_daemon_is_trial(daemon);
 	int rc;
@@ -253,9 +253,9 @@ void vrms_plan_child_tick(struct vrms_daemon *daemon)
 	}
 }
 
-void vrms_plan_child_stop(struct vrms_daemon *daemon)
+void vrms_plan_job_stop(struct vrms_daemon *daemon)
 {
-	struct vrms_plan_child *plan = daemon->plan;
+	struct vrms_plan_job *plan = daemon->plan;
 
 	if (plan == NULL) {
 		return;
@@ -275,7 +275,7 @@ void vrms_plan_child_stop(struct vrms_daemon *daemon)
 	daemon->plan = NULL;
 }
 
-json_t *vrms_plan_child_describe(const struct vrms_daemon *daemon)
+json_t *vrms_plan_job_describe(const struct vrms_daemon *daemon)
 {
 	json_t *found = daemon->plan == NULL ? NULL : json_deep_copy(daemon->plan->found);
 

@@ -10,15 +10,15 @@
 #include "quorum/daemon/daemon.h"
 
 /* Does nothing when the setting `plan` is off.  -ENOMEM. */
-VRMS_MUST_CHECK int vrms_plan_child_start(struct vrms_daemon *daemon, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_plan_job_start(struct vrms_daemon *daemon, struct vrms_error *error);
 
 /* To be called often; never waits. */
-void vrms_plan_child_tick(struct vrms_daemon *daemon);
+void vrms_plan_job_tick(struct vrms_daemon *daemon);
 
 /* Ends a look under way. */
-void vrms_plan_child_stop(struct vrms_daemon *daemon);
+void vrms_plan_job_stop(struct vrms_daemon *daemon);
 
 /* What the last look has found, for `vrms status`; NULL: nothing yet. */
-json_t *vrms_plan_child_describe(const struct vrms_daemon *daemon);
+json_t *vrms_plan_job_describe(const struct vrms_daemon *daemon);
 
 #endif

@@ -17,7 +17,7 @@
 #include "common/shut_out_marks.h"
 #include "quorum/daemon/self_stop_kill.h"
 
-#define SHUT_OUT "the storage has shut this host out: its VMs were ended here"
+#define FENCED_TEXT "the storage has shut this host out: its VMs were ended here"
 
 enum { RESTART_MS = 5000, LINE_BYTES = 16384 };
 
@@ -28,12 +28,12 @@ struct vrms_self_stop {
 	int64_t started_ms;
 	char input[LINE_BYTES], line[LINE_BYTES]; /* what is coming, and its last whole line */
 	size_t input_bytes;
-	bool is_out;
+	bool is_fenced;
 };
 
-static bool says(const struct vrms_self_stop *cut, const char *word)
+static bool reports(const struct vrms_self_stop *stop, const char *word)
 {
-	return strncmp(cut->line, word, strlen(word)) == 0;
+	return strncmp(stop->line, word, strlen(word)) == 0;
 }
 
 /* Empty: that works on a full file system, too. */
@@ -54,22 +54,22 @@ static bool is_apart(const struct vrms_daemon *daemon)
 		!vrms_corosync_conf(daemon->cluster)->lines.has_quorum_device);
 }
 
-static void go_out(struct vrms_daemon *daemon)
+static void stop_host(struct vrms_daemon *daemon)
 {
-	daemon->self_stop->is_out = true;
+	daemon->self_stop->is_fenced = true;
 	set_mark(VRMS_SHUT_OUT_HOLD, true);
 	set_mark(VRMS_SHUT_OUT_MARK, true);
 	vrms_self_stop_kill_pacemaker();
 	(void)vrms_self_stop_kill_vms(daemon, daemon->self_stop->line);
-	vrms_log(LOG_CRIT, SHUT_OUT ", and Pacemaker, which starts anew");
+	vrms_log(LOG_CRIT, FENCED_TEXT ", and Pacemaker, which starts anew");
 	vrms_daemon_record(daemon, "shut-out",
 			   json_pack("{s:s, s:s, s:s}", "target", daemon->node_name, "state", "out",
-				     "text", SHUT_OUT));
+				     "text", FENCED_TEXT));
 }
 
-static void come_in(struct vrms_daemon *daemon)
+static void resume_host(struct vrms_daemon *daemon)
 {
-	daemon->self_stop->is_out = false;
+	daemon->self_stop->is_fenced = false;
 	daemon->self_stop->line[0] = '\0'; /* it has been acted on */
 	set_mark(VRMS_SHUT_OUT_HOLD, false);
 	set_mark(VRMS_SHUT_OUT_MARK, false);
@@ -80,18 +80,18 @@ static void come_in(struct vrms_daemon *daemon)
 
 static void decide(struct vrms_daemon *daemon)
 {
-	const struct vrms_self_stop *cut = daemon->self_stop;
+	const struct vrms_self_stop *stop = daemon->self_stop;
 
-	if (!cut->is_out) {
-		if (says(cut, "out ") || (says(cut, "maybe ") && is_apart(daemon))) {
-			go_out(daemon);
+	if (!stop->is_fenced) {
+		if (reports(stop, "out ") || (reports(stop, "maybe ") && is_apart(daemon))) {
+			stop_host(daemon);
 		}
-	} else if (says(cut, "in ") || access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {
-		come_in(daemon);
+	} else if (reports(stop, "in ") || access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {
+		resume_host(daemon);
 	} else {
 		/* One of two has quorum alone, and would let itself in to fence the winner. */
 		set_mark(VRMS_SHUT_OUT_HOLD,
-			 vrms_self_stop_kill_vms(daemon, cut->line) > 0 || is_apart(daemon));
+			 vrms_self_stop_kill_vms(daemon, stop->line) > 0 || is_apart(daemon));
 	}
 }
 
@@ -99,24 +99,24 @@ static void decide(struct vrms_daemon *daemon)
 
 static void end_child(struct vrms_daemon *daemon)
 {
-	struct vrms_self_stop *cut = daemon->self_stop;
+	struct vrms_self_stop *stop = daemon->self_stop;
 
-	if (cut->fd >= 0) {
-		(void)qb_loop_poll_del(daemon->loop, cut->fd);
-		close(cut->fd);
-		kill(cut->child, SIGKILL);
-		cut->fd = -1;
-		cut->input_bytes = 0;
-		cut->line[0] = '\0';
+	if (stop->fd >= 0) {
+		(void)qb_loop_poll_del(daemon->loop, stop->fd);
+		close(stop->fd);
+		kill(stop->child, SIGKILL);
+		stop->fd = -1;
+		stop->input_bytes = 0;
+		stop->line[0] = '\0';
 	}
 }
 
 static int32_t on_output(int32_t fd, int32_t revents, void *context)
 {
 	struct vrms_daemon *daemon = context;
-	struct vrms_self_stop *cut = daemon->self_stop;
+	struct vrms_self_stop *stop = daemon->self_stop;
 	ssize_t got =
-	    recv(fd, cut->input + cut->input_bytes, LINE_BYTES - cut->input_bytes, MSG_DONTWAIT);
+	    recv(fd, stop->input + stop->input_bytes, LINE_BYTES - stop->input_bytes, MSG_DONTWAIT);
 
 	(void)revents;
 	if (got < 0 && errno == EAGAIN) {
@@ -127,12 +127,12 @@ static int32_t on_output(int32_t fd, int32_t revents, void *context)
 		end_child(daemon);
 		return 0;
 	}
-	cut->input_bytes += (size_t)got;
-	for (char *end; (end = memchr(cut->input, '\n', cut->input_bytes)) != NULL;) {
+	stop->input_bytes += (size_t)got;
+	for (char *end; (end = memchr(stop->input, '\n', stop->input_bytes)) != NULL;) {
 		*end++ = '\0';
-		strcpy(cut->line, cut->input);
-		cut->input_bytes -= (size_t)(end - cut->input);
-		memmove(cut->input, end, cut->input_bytes);
+		strcpy(stop->line, stop->input);
+		stop->input_bytes -= (size_t)(end - stop->input);
+		memmove(stop->input, end, stop->input_bytes);
 	}
 	decide(daemon); /* by the last line: what a stalled vrmsd has missed is over */
 	return 0;
@@ -155,11 +155,11 @@ static void become_watch(int fd)
 
 static void start_child(struct vrms_daemon *daemon)
 {
-	struct vrms_self_stop *cut = daemon->self_stop;
+	struct vrms_self_stop *stop = daemon->self_stop;
 	int fds[2];
 
-	cut->started_ms = vrms_daemon_now_ms();
-	cut->storage_hash = daemon->host_policy.storage_hash;
+	stop->started_ms = vrms_daemon_now_ms();
+	stop->storage_hash = daemon->host_policy.storage_hash;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0) {
 		return;
 	}
@@ -173,33 +173,33 @@ static void start_child(struct vrms_daemon *daemon)
 		close(fds[0]);
 		return;
 	}
-	cut->child = pid;
-	cut->fd = fds[0];
-	if (qb_loop_poll_add(daemon->loop, QB_LOOP_HIGH, cut->fd, POLLIN, daemon, on_output) < 0) {
+	stop->child = pid;
+	stop->fd = fds[0];
+	if (qb_loop_poll_add(daemon->loop, QB_LOOP_HIGH, stop->fd, POLLIN, daemon, on_output) < 0) {
 		end_child(daemon);
 	}
 }
 
 void vrms_self_stop_tick(struct vrms_daemon *daemon)
 {
-	struct vrms_self_stop *cut = daemon->self_stop;
+	struct vrms_self_stop *stop = daemon->self_stop;
 
-	if (cut == NULL) {
-		cut = daemon->self_stop = calloc(1, sizeof(*cut));
-		if (cut == NULL) {
+	if (stop == NULL) {
+		stop = daemon->self_stop = calloc(1, sizeof(*stop));
+		if (stop == NULL) {
 			return;
 		}
-		cut->fd = -1;
-		cut->is_out = access(VRMS_SHUT_OUT_MARK, F_OK) == 0;
+		stop->fd = -1;
+		stop->is_fenced = access(VRMS_SHUT_OUT_MARK, F_OK) == 0;
 	}
-	if (cut->storage_hash != daemon->host_policy.storage_hash) {
+	if (stop->storage_hash != daemon->host_policy.storage_hash) {
 		end_child(daemon);
 	}
-	if (cut->fd < 0 && cut->child > 0 && waitpid(cut->child, NULL, WNOHANG) != 0) {
-		cut->child = 0;
+	if (stop->fd < 0 && stop->child > 0 && waitpid(stop->child, NULL, WNOHANG) != 0) {
+		stop->child = 0;
 	}
-	if (cut->child == 0 && daemon->host_policy.storage_hash != 0 && daemon->cluster != NULL &&
-	    vrms_daemon_now_ms() - cut->started_ms >= RESTART_MS) {
+	if (stop->child == 0 && daemon->host_policy.storage_hash != 0 && daemon->cluster != NULL &&
+	    vrms_daemon_now_ms() - stop->started_ms >= RESTART_MS) {
 		start_child(daemon);
 	}
 	decide(daemon);
@@ -215,10 +215,10 @@ void vrms_self_stop_stop(struct vrms_daemon *daemon)
 
 json_t *vrms_self_stop_problems(const struct vrms_daemon *daemon)
 {
-	if (daemon->self_stop == NULL || !daemon->self_stop->is_out) {
+	if (daemon->self_stop == NULL || !daemon->self_stop->is_fenced) {
 		return json_array();
 	}
 	return json_pack("[{s:s, s:s+, s:s}]", "level", "error", "text", daemon->node_name,
-			 ": " SHUT_OUT, "mend",
+			 ": " FENCED_TEXT, "mend",
 			 "mend the network: the host is let in when it joins (vrms_failures(7))");
 }

@@ -39,26 +39,26 @@ static bool is_on_luns(const xmlNode *source, const char *luns)
 bool vrms_self_stop_must_kill(const char *status, bool is_of_cluster, const char *luns)
 {
 	xmlDoc *document;
-	bool must_end = is_of_cluster;
+	bool must_kill = is_of_cluster;
 
 	if (vrms_xml_read(status, strlen(status), "status", &document, NULL) < 0) {
-		return must_end;
+		return must_kill;
 	}
 	const xmlNode *root = xmlDocGetRootElement(document);
 
-	for (const xmlNode *at = root; at != NULL && !must_end; at = vrms_xml_walk(root, at)) {
-		must_end = (at->ns != NULL &&
-			    xmlStrEqual(at->ns->href, (const xmlChar *)VRMS_DOMAIN_MARK_SPACE)) ||
-			   (vrms_xml_is_named(at, "source") && is_on_luns(at, luns));
+	for (const xmlNode *at = root; at != NULL && !must_kill; at = vrms_xml_walk(root, at)) {
+		must_kill = (at->ns != NULL &&
+			     xmlStrEqual(at->ns->href, (const xmlChar *)VRMS_DOMAIN_MARK_SPACE)) ||
+			    (vrms_xml_is_named(at, "source") && is_on_luns(at, luns));
 	}
 	if (vrms_xml_has(root, "state", "paused") && vrms_xml_has(root, "reason", "post-copy")) {
-		must_end = false;
+		must_kill = false;
 	}
 	xmlFreeDoc(document);
-	return must_end;
+	return must_kill;
 }
 
-static bool end_vm(struct vrms_daemon *daemon, const char *name, const char *luns)
+static bool kill_vm(struct vrms_daemon *daemon, const char *name, const char *luns)
 {
 	const struct vrms_qemu_roots *roots = vrms_qemu_roots_system();
 	struct vrms_qemu_process process VRMS_CLEANUP(vrms_qemu_process_done) =
@@ -99,7 +99,7 @@ unsigned vrms_self_stop_kill_vms(struct vrms_daemon *daemon, const char *luns)
 		char *name = strrchr(files.gl_pathv[i], '/') + 1;
 
 		*strrchr(name, '.') = '\0';
-		count += end_vm(daemon, name, luns);
+		count += kill_vm(daemon, name, luns);
 	}
 	return count;
 }

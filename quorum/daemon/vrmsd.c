@@ -146,7 +146,7 @@ static void on_tick(void *context)
 	if (!vrms_daemon_is_trial(daemon)) {
 		vrms_self_stop_tick(daemon);
 	}
-	vrms_plan_child_tick(daemon);
+	vrms_plan_job_tick(daemon);
 	vrms_checkup_child_tick(&checkup, daemon);
 	if (vrms_definitions_child_tick(&definitions, daemon)) {
 		vrms_notify("READY=1");
@@ -320,7 +320,7 @@ static void finish(struct vrms_daemon *daemon)
 	vrms_daemon_lock_stop(daemon);
 	vrms_self_stop_stop(daemon);
 	vrms_vms_stop(daemon);
-	vrms_plan_child_stop(daemon);
+	vrms_plan_job_stop(daemon);
 	vrms_definitions_child_stop(&definitions);
 	vrms_checkup_child_stop(&checkup);
 	vrms_daemon_hear_no_verdicts(daemon);
@@ -366,7 +366,7 @@ static int run(const struct vrms_settings *settings)
 	if (settings->vm_watch && vrms_vms_start(&daemon_, &error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text); /* the token is tuned all the same */
 	}
-	if (vrms_plan_child_start(&daemon_, &error) < 0) {
+	if (vrms_plan_job_start(&daemon_, &error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text);
 	}
 	on_tick(&daemon_);

@@ -19,8 +19,8 @@ struct adviser {
 
 /* format: the text, a newline, the mend. */
 VRMS_PRINTF(4, 5)
-static void say(const struct adviser *adviser, const char *id, bool is_error, const char *format,
-		...)
+static void report(const struct adviser *adviser, const char *id, bool is_error, const char *format,
+		   ...)
 {
 	char both[2048], *mend = both;
 	va_list arguments;
@@ -66,23 +66,24 @@ static void check_device(const struct adviser *adviser, const struct vrms_topolo
 	const char *id = id_of(adviser, device), *first = id_of(adviser, level->devices[0]);
 
 	if (vrms_cib_resource(cib, top)->kind == VRMS_CIB_CLONE) {
-		say(adviser, "fence.cloned", true,
-		    "fence device %s is cloned: after a start of the whole cluster no fencing "
-		    "level "
-		    "finds it, and with a host missing no VM starts\n"
-		    "take it out of its clone: crm --force configure delete %s (pcs: resource "
-		    "unclone)",
-		    id, id_of(adviser, top));
+		report(adviser, "fence.cloned", true,
+		       "fence device %s is cloned: after a start of the whole cluster no fencing "
+		       "level "
+		       "finds it, and with a host missing no VM starts\n"
+		       "take it out of its clone: crm --force configure delete %s (pcs: resource "
+		       "unclone)",
+		       id, id_of(adviser, top));
 	} else if (level->asks_first && place > 0 && !adviser->is_pair &&
 		   !is_tied(adviser, level->devices[0], device)) {
-		say(adviser, "fence.untied", false,
-		    "%s may run on another host than %s: a fence can hang between the two\n"
-		    "crm configure colocation %s-with-%s inf: %s %s; crm configure order "
-		    "%s-after-%s Mandatory: %s %s",
-		    first, id, first, id, first, id, first, id, id, first);
+		report(adviser, "fence.untied", false,
+		       "%s may run on another host than %s: a fence can hang between the two\n"
+		       "crm configure colocation %s-with-%s inf: %s %s; crm configure order "
+		       "%s-after-%s Mandatory: %s %s",
+		       first, id, first, id, first, id, first, id, id, first);
 	}
 	if (adviser->is_pair && vrms_topology_delay_ms(cib, device) > 0) {
-		say(adviser, "fence.pair.delay", false,
+		report(
+		    adviser, "fence.pair.delay", false,
 		    "pcmk_delay_base or pcmk_delay_max holds %s back, though the claim on the SAN "
 		    "decides which host fences\n"
 		    "crm_resource -r %s -d pcmk_delay_base; crm_resource -r %s -d pcmk_delay_max",
@@ -96,14 +97,15 @@ static void check_beginning(const struct adviser *adviser, const char *host,
 	const struct vrms_topology_level *level = &levels[at];
 
 	if (!level->asks_first && adviser->is_pair) {
-		say(adviser, "fence.pair.level", true,
-		    "fencing level %s of %s fences without a claim: both hosts can go off\n"
-		    "begin the level with a device of type fence_vrms_verdict",
-		    level->index, host);
+		report(adviser, "fence.pair.level", true,
+		       "fencing level %s of %s fences without a claim: both hosts can go off\n"
+		       "begin the level with a device of type fence_vrms_verdict",
+		       level->index, host);
 	}
 	for (int i = 0; level->asks_first && i < at; i++) {
 		if (levels[i].asks_first && levels[i].devices[0] == level->devices[0]) {
-			say(adviser, "fence.shared", adviser->is_pair,
+			report(
+			    adviser, "fence.shared", adviser->is_pair,
 			    "fencing levels %s and %s of %s both begin with %s, which a host runs "
 			    "once in a fence: a lone survivor cannot use the later level\n"
 			    "give each level a device of type fence_vrms_verdict of its own",
@@ -134,13 +136,15 @@ static void check_pair(const struct adviser *adviser)
 	struct vrms_topology_times times = vrms_topology_times(adviser->cib);
 
 	if (vrms_topology_ms(vrms_cib_property(adviser->cib, "priority-fencing-delay"), 0) > 0) {
-		say(adviser, "fence.pair.priority", false,
+		report(
+		    adviser, "fence.pair.priority", false,
 		    "priority-fencing-delay holds the claim on the SAN back: a host whose guests' "
 		    "network is broken can win\n"
 		    "crm_attribute --name priority-fencing-delay --delete");
 	}
 	if (times.wait_ms < times.order_ms) {
-		say(adviser, "fence.pair.timeout", false,
+		report(
+		    adviser, "fence.pair.timeout", false,
 		    "a fence may take %lld s, but a host without vrmsd or SAN can leave the other "
 		    "only %lld s for it: both can go off\n"
 		    "set pcmk_off_timeout of each device of type fence_vrms_verdict to %llds, or "
@@ -182,7 +186,8 @@ void vrms_fence_advise(const struct vrms_cib *cib, const struct vrms_fence_ring 
 		check_pair(&adviser);
 	}
 	if (ring->is_pair && !ring->waits_for_all) {
-		say(&adviser, "fence.pair.wait", false,
+		report(
+		    &adviser, "fence.pair.wait", false,
 		    "wait_for_all is 0: a host that was fenced fences the other as soon as it has "
 		    "booted\ntake wait_for_all out of corosync.conf on both hosts");
 	}

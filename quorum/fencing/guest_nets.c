@@ -69,7 +69,7 @@ static bool has_uplink(const char *folder, const char *name, bool fallback)
 	return fallback;
 }
 
-static uint32_t count_dark_bridges(const char *folder)
+static uint32_t count_down_bridges(const char *folder)
 {
 	char pattern[PATH_MAX];
 	glob_t all VRMS_CLEANUP(globfree) = {0};
@@ -86,7 +86,7 @@ static uint32_t count_dark_bridges(const char *folder)
 uint32_t vrms_guest_nets_count_down(const char *folder, const char *names)
 {
 	if (names == NULL) {
-		return count_dark_bridges(folder);
+		return count_down_bridges(folder);
 	}
 	char *copy VRMS_CLEANUP(vrms_freep) = strdup(names);
 	uint32_t count = 0;

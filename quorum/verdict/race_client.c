@@ -69,11 +69,11 @@ static struct vrms_race_slot slot_of(const struct vrms_observed_slot *slot, int6
 }
 
 /* Over a new socket each time: vrmsd may have been restarted. */
-static void send_request(const char *line, const struct vrms_claim_request *request)
+static void send_request(const char *path, const struct vrms_claim_request *request)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
 
-	if (vrms_verdict_socket_open(line, &fd) == 0) {
+	if (vrms_verdict_socket_open(path, &fd) == 0) {
 		(void)vrms_verdict_socket_send(fd, vrms_verdict_socket_pack_request(request));
 	}
 }
@@ -111,10 +111,10 @@ static int begin(struct vrms_race_client *race, uint32_t self, int64_t now_ms)
 }
 
 enum vrms_verdict_answer vrms_race_client_step(struct vrms_race_client *race,
-					       const struct vrms_observation *seen, int64_t now_ms,
-					       enum vrms_reason *reason)
+					       const struct vrms_observation *observation,
+					       int64_t now_ms, enum vrms_reason *reason)
 {
-	uint32_t self = find_racer(race, &seen->corosync.ring);
+	uint32_t self = find_racer(race, &observation->corosync.ring);
 
 	if (self == 0) {
 		return VRMS_VERDICT_DONE;
@@ -127,27 +127,27 @@ enum vrms_verdict_answer vrms_race_client_step(struct vrms_race_client *race,
 	race->clock_ms += MIN(now_ms - race->step_ms, STEP_MS_MAX);
 	race->step_ms = now_ms;
 	/* A read from before this host stood still says nothing about the present. */
-	const struct vrms_race_observation look = {
+	const struct vrms_race_observation input = {
 	    .now_ms = race->clock_ms,
-	    .member = seen->corosync.member,
-	    .is_read = seen->beats.has_own && seen->beats.begin_ms != race->read_ms &&
-		       now_ms - seen->beats.begin_ms < VRMS_RACE_STUCK_MS,
-	    .own = slot_of(&seen->beats.own, race->silent_count),
-	    .other = slot_of(&seen->beats.target, race->silent_count),
+	    .member = observation->corosync.member,
+	    .is_read = observation->beats.has_own && observation->beats.begin_ms != race->read_ms &&
+		       now_ms - observation->beats.begin_ms < VRMS_RACE_STUCK_MS,
+	    .own = slot_of(&observation->beats.own, race->silent_count),
+	    .other = slot_of(&observation->beats.target, race->silent_count),
 	};
 	uint32_t ticket = race->core.request.ticket;
-	enum vrms_verdict_answer answer = vrms_race_step(&race->core, &look, reason);
+	enum vrms_verdict_answer answer = vrms_race_step(&race->core, &input, reason);
 
-	race->read_ms = seen->beats.begin_ms;
+	race->read_ms = observation->beats.begin_ms;
 	if (*reason == VRMS_REASON_DUEL_BLIND &&
 	    !vrms_sensors_test(could_run_a_vm, race->cib, DISKS_MS)) {
 		*reason = VRMS_REASON_DUEL_NO_DISKS;
 		return VRMS_VERDICT_REFUSE;
 	}
 	if (answer == VRMS_VERDICT_WAIT && race->core.has_request &&
-	    (race->core.request.ticket != ticket || look.now_ms - race->sent_ms >= RESEND_MS)) {
+	    (race->core.request.ticket != ticket || input.now_ms - race->sent_ms >= RESEND_MS)) {
 		send_request(race->socket, &race->core.request);
-		race->sent_ms = look.now_ms;
+		race->sent_ms = input.now_ms;
 	}
 	return answer;
 }

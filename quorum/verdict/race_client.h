@@ -34,8 +34,8 @@ struct vrms_race_client {
  * now_ms: CLOCK_MONOTONIC.
  * reason: the verdict's; it is replaced when the race has another. */
 enum vrms_verdict_answer vrms_race_client_step(struct vrms_race_client *race,
-					       const struct vrms_observation *seen, int64_t now_ms,
-					       enum vrms_reason *reason);
+					       const struct vrms_observation *observation,
+					       int64_t now_ms, enum vrms_reason *reason);
 
 /* Passes the agent's final answer on to vrmsd, which keeps or withdraws the claim. */
 void vrms_race_client_end(struct vrms_race_client *race, enum vrms_verdict_answer answer);

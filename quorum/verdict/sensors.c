@@ -29,7 +29,7 @@ struct vrms_sensors {
 	uint32_t self; /* 0: the own slot is not read */
 	pid_t pids[SENSOR_COUNT];
 	int fds[SENSOR_COUNT]; /* -1: the child has ended */
-	struct vrms_observation seen;
+	struct vrms_observation observation;
 };
 
 static int64_t now_ms(void)
@@ -89,28 +89,29 @@ static void poll_beats(const struct vrms_sensors *sensors, int fd)
 	static struct vrms_beat_area_view view;
 	const struct vrms_sensors_config *config = &sensors->config;
 	struct vrms_beat_area *area VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
-	struct vrms_beats_observation seen = {0};
+	struct vrms_beats_observation observation = {0};
 	struct vrms_error error = {""};
 	int rc = vrms_beat_area_open(config->device, config->cluster, false, &area, &error);
 
 	for (; rc == 0; vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS)) {
-		seen.begin_ms = now_ms();
+		observation.begin_ms = now_ms();
 		if (vrms_beat_area_read(area, &view, &error) < 0) {
 			break;
 		}
-		seen.end_ms = now_ms();
-		seen.state = find_slot(config, &view, config->target, seen.begin_ms, &seen.target);
-		seen.has_own = sensors->self != 0 &&
-			       find_slot(config, &view, sensors->self, seen.begin_ms, &seen.own) !=
-				   VRMS_BEAT_PENDING;
-		if (seen.state != VRMS_BEAT_PENDING) {
-			send_message(fd, &seen, sizeof(seen));
+		observation.end_ms = now_ms();
+		observation.state = find_slot(config, &view, config->target, observation.begin_ms,
+					      &observation.target);
+		observation.has_own = sensors->self != 0 &&
+				      find_slot(config, &view, sensors->self, observation.begin_ms,
+						&observation.own) != VRMS_BEAT_PENDING;
+		if (observation.state != VRMS_BEAT_PENDING) {
+			send_message(fd, &observation, sizeof(observation));
 		}
 	}
-	seen = (struct vrms_beats_observation){.state = VRMS_BEAT_UNREADABLE,
-					       .end_ms = now_ms(),
-					       .error = error};
-	send_message(fd, &seen, sizeof(seen));
+	observation = (struct vrms_beats_observation){.state = VRMS_BEAT_UNREADABLE,
+						      .end_ms = now_ms(),
+						      .error = error};
+	send_message(fd, &observation, sizeof(observation));
 }
 
 /* ---- the child that asks corosync */
@@ -125,14 +126,14 @@ static void on_quorum(quorum_handle_t handle, uint32_t is_quorate, uint64_t ring
 		_exit(1);
 	}
 	struct vrms_sensors *sensors = (struct vrms_sensors *)context;
-	struct vrms_corosync_observation *seen = &sensors->seen.corosync;
+	struct vrms_corosync_observation *observation = &sensors->observation.corosync;
 
-	seen->member = VRMS_VERDICT_MEMBER_OUT;
-	seen->is_quorate = is_quorate != 0;
-	seen->at_ms = now_ms();
+	observation->member = VRMS_VERDICT_MEMBER_OUT;
+	observation->is_quorate = is_quorate != 0;
+	observation->at_ms = now_ms();
 	for (uint32_t i = 0; i < count; i++) {
 		if (members[i] == sensors->config.target) {
-			seen->member = VRMS_VERDICT_MEMBER_IN;
+			observation->member = VRMS_VERDICT_MEMBER_IN;
 		}
 	}
 }
@@ -142,7 +143,7 @@ static void on_quorum(quorum_handle_t handle, uint32_t is_quorate, uint64_t ring
  * CS_ERR_TRY_AGAIN (cs_ipcs_check_for_flow_control() in its exec/ipc_glue.c). */
 static void poll_corosync(struct vrms_sensors *sensors, int fd)
 {
-	struct vrms_corosync_observation *seen = &sensors->seen.corosync;
+	struct vrms_corosync_observation *observation = &sensors->observation.corosync;
 	quorum_callbacks_t callbacks = {.quorum_notify_fn = on_quorum};
 	quorum_handle_t quorum;
 	uint32_t type;
@@ -154,17 +155,17 @@ static void poll_corosync(struct vrms_sensors *sensors, int fd)
 	if (rc != CS_OK || quorum_context_set(quorum, sensors) != CS_OK) {
 		return;
 	}
-	while ((seen->ring = vrms_fence_ring_ask()).is_busy) {
+	while ((observation->ring = vrms_fence_ring_ask()).is_busy) {
 		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
 	}
 	for (;; vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS)) {
 		rc = quorum_trackstart(quorum, CS_TRACK_CURRENT);
 		if (rc == CS_ERR_TRY_AGAIN) {
-			seen->member = VRMS_VERDICT_MEMBER_PENDING;
+			observation->member = VRMS_VERDICT_MEMBER_PENDING;
 		} else if (rc != CS_OK || quorum_dispatch(quorum, CS_DISPATCH_ONE) != CS_OK) {
 			return;
 		}
-		send_message(fd, seen, sizeof(*seen));
+		send_message(fd, observation, sizeof(*observation));
 	}
 }
 
@@ -236,8 +237,8 @@ int vrms_sensors_start(const struct vrms_sensors_config *config, struct vrms_sen
 	*sensors = (struct vrms_sensors){
 	    .config = *config,
 	    .fds = {-1, -1},
-	    .seen.beats.state = VRMS_BEAT_PENDING,
-	    .seen.corosync.member =
+	    .observation.beats.state = VRMS_BEAT_PENDING,
+	    .observation.corosync.member =
 		config->target == 0 ? VRMS_VERDICT_MEMBER_UNKNOWN : VRMS_VERDICT_MEMBER_PENDING,
 	};
 	int rc = start_child(sensors, BEATS, error);
@@ -269,16 +270,17 @@ int vrms_sensors_watch_own_slot(struct vrms_sensors *sensors, uint32_t self)
 
 static void receive(struct vrms_sensors *sensors, int which)
 {
-	struct vrms_observation *seen = &sensors->seen;
-	size_t size = which == BEATS ? sizeof(seen->beats) : sizeof(seen->corosync);
-	void *message = which == BEATS ? (void *)&seen->beats : (void *)&seen->corosync;
+	struct vrms_observation *observation = &sensors->observation;
+	size_t size = which == BEATS ? sizeof(observation->beats) : sizeof(observation->corosync);
+	void *message =
+	    which == BEATS ? (void *)&observation->beats : (void *)&observation->corosync;
 
 	if (read(sensors->fds[which], message, size) == (ssize_t)size) {
 		return;
 	}
 	stop_child(sensors, which);
 	if (which == COROSYNC) {
-		seen->corosync.member = VRMS_VERDICT_MEMBER_UNKNOWN;
+		observation->corosync.member = VRMS_VERDICT_MEMBER_UNKNOWN;
 	}
 }
 
@@ -290,7 +292,7 @@ const struct vrms_observation *vrms_sensors_observe(struct vrms_sensors *sensors
 					 {.fd = sensors->fds[COROSYNC], .events = POLLIN}};
 
 		if (poll(polls, SENSOR_COUNT, timeout_ms) <= 0) {
-			return &sensors->seen;
+			return &sensors->observation;
 		}
 		for (int which = 0; which < SENSOR_COUNT; which++) {
 			if (polls[which].revents != 0) {

@@ -6,34 +6,34 @@
 enum { INTERVAL_MS_DEFAULT = 250, TURN_MS = 50, FRESH_MS = 250, RECHECK_MS = 1000 };
 
 /* awake_ms: the loop has been listening since then, so older silence is not the sensors' fault. */
-static struct vrms_verdict_look look_at(const struct vrms_verdict_loop *loop,
-					const struct vrms_observation *seen, int64_t awake_ms,
-					int64_t now_ms)
+static struct vrms_verdict_look make_input(const struct vrms_verdict_loop *loop,
+					   const struct vrms_observation *observation,
+					   int64_t awake_ms, int64_t now_ms)
 {
-	const struct vrms_beats_observation *beats = &seen->beats;
-	struct vrms_verdict_look look = {
+	const struct vrms_beats_observation *beats = &observation->beats;
+	struct vrms_verdict_look input = {
 	    .now_ms = now_ms,
 	    .beat = beats->state,
 	    .sequence = beats->target.beat.sequence,
 	    .boot = vrms_beat_boot_digest(beats->target.beat.boot_id),
 	    .is_stopped = beats->target.beat.state == VRMS_BEAT_STOPPED,
 	    .unchanged_ms = beats->target.unchanged_ms,
-	    .member = seen->corosync.member,
-	    .is_quorate = seen->corosync.is_quorate,
+	    .member = observation->corosync.member,
+	    .is_quorate = observation->corosync.is_quorate,
 	};
 
 	if (now_ms - beats->end_ms >= loop->read_timeout_ms) {
-		look.beat = now_ms - awake_ms >= loop->read_timeout_ms ? VRMS_BEAT_UNREADABLE
-								       : VRMS_BEAT_PENDING;
+		input.beat = now_ms - awake_ms >= loop->read_timeout_ms ? VRMS_BEAT_UNREADABLE
+									: VRMS_BEAT_PENDING;
 	}
-	if (look.member != VRMS_VERDICT_MEMBER_UNKNOWN &&
-	    now_ms - seen->corosync.at_ms >= FRESH_MS) {
-		look.member =
-		    now_ms - MAX(seen->corosync.at_ms, awake_ms) >= VRMS_VERDICT_LOOP_COROSYNC_MS
-			? VRMS_VERDICT_MEMBER_UNKNOWN
-			: VRMS_VERDICT_MEMBER_PENDING;
+	if (input.member != VRMS_VERDICT_MEMBER_UNKNOWN &&
+	    now_ms - observation->corosync.at_ms >= FRESH_MS) {
+		input.member = now_ms - MAX(observation->corosync.at_ms, awake_ms) >=
+				       VRMS_VERDICT_LOOP_COROSYNC_MS
+				   ? VRMS_VERDICT_MEMBER_UNKNOWN
+				   : VRMS_VERDICT_MEMBER_PENDING;
 	}
-	return look;
+	return input;
 }
 
 enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *loop,
@@ -52,29 +52,30 @@ enum vrms_verdict_answer vrms_verdict_loop_run(const struct vrms_verdict_loop *l
 	vrms_verdict_begin(&verdict, &config, loop->begin_ms);
 	do {
 		int64_t last_ms = now_ms, left_ms = vrms_verdict_left_ms(&verdict, now_ms);
-		const struct vrms_observation *seen =
+		const struct vrms_observation *observation =
 		    loop->observe(loop->sensors, left_ms > 0 ? MIN(left_ms, TURN_MS) : TURN_MS);
-		int64_t interval_ms = seen->beats.target.beat.interval_ms;
+		int64_t interval_ms = observation->beats.target.beat.interval_ms;
 
 		now_ms = vrms_clock_now_ms(loop->clock);
 		awake_ms = now_ms - last_ms >= FRESH_MS ? now_ms : awake_ms;
-		const struct vrms_verdict_look look = look_at(loop, seen, awake_ms, now_ms);
+		const struct vrms_verdict_look input =
+		    make_input(loop, observation, awake_ms, now_ms);
 
 		if (interval_ms > 0) {
 			verdict.config.silent_ms = loop->silent_count * interval_ms;
 		}
-		vrms_verdict_events_observe(loop->journal, &look);
+		vrms_verdict_events_observe(loop->journal, &input);
 		/* The race needs several fresh reads in a row, which a slow query before each of
 		 * its steps would prevent. */
-		if (now_ms >= recheck_ms || look.member != member) {
-			answer = vrms_verdict_step(&verdict, &look, &loop->pacemaker, ret_reason);
-			member = look.member;
+		if (now_ms >= recheck_ms || input.member != member) {
+			answer = vrms_verdict_step(&verdict, &input, &loop->pacemaker, ret_reason);
+			member = input.member;
 			recheck_ms = answer == VRMS_VERDICT_DONE
 					 ? vrms_clock_now_ms(loop->clock) + RECHECK_MS
 					 : 0;
 		}
 		if (recheck_ms != 0) {
-			answer = vrms_race_client_step(loop->race, seen,
+			answer = vrms_race_client_step(loop->race, observation,
 						       vrms_clock_now_ms(loop->clock), ret_reason);
 		}
 	} while (answer == VRMS_VERDICT_WAIT);

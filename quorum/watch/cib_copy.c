@@ -45,7 +45,7 @@ static bool is_vain_probe(const xmlNode *history)
 }
 
 /* Only what stays is written to: after fork() each page that changes is copied. */
-static void thin_out(xmlNode *list)
+static void drop_empty_probes(xmlNode *list)
 {
 	xmlNode **link = &list->children;
 
@@ -65,7 +65,7 @@ static int write_copy(int fd, xmlNode *cib)
 		const xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
 
 		if (list != NULL) {
-			thin_out((xmlNode *)list);
+			drop_empty_probes((xmlNode *)list);
 		}
 	}
 	xmlOutputBuffer *out = xmlOutputBufferCreateFd(fd, NULL);
@@ -99,12 +99,12 @@ pid_t vrms_cib_copy_serve(int listener, xmlNode *cib)
 
 static FILE *open_copy(void)
 {
-	const struct timeval patience = {.tv_sec = READ_S};
+	const struct timeval timeout = {.tv_sec = READ_S};
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	FILE *in = NULL;
 
-	if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) == 0 &&
-	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
+	if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0 &&
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) == 0 &&
 	    connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0) {
 		in = fdopen(fd, "r");
 	}

@@ -15,12 +15,12 @@ struct scan {
 	json_t *waits;
 };
 
-static void send_event(const struct scan *scan, struct vrms_vm_message word, const char *host,
+static void send_event(const struct scan *scan, struct vrms_vm_message message, const char *host,
 		       const char *resource)
 {
-	snprintf(word.domain, sizeof(word.domain), "%s", host);
-	snprintf(word.resource.id, sizeof(word.resource.id), "%s", resource);
-	(void)vrms_vm_socket_send(scan->fd, &word);
+	snprintf(message.domain, sizeof(message.domain), "%s", host);
+	snprintf(message.resource.id, sizeof(message.resource.id), "%s", resource);
+	(void)vrms_vm_socket_send(scan->fd, &message);
 }
 
 static void send_loss(void *context, const char *host, const char *resource)
@@ -36,11 +36,12 @@ static void send_loss(void *context, const char *host, const char *resource)
 
 static void send_ended_action(void *context, const json_t *wait)
 {
-	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_ACTION_ENDED};
+	struct vrms_vm_message message = {.kind = VRMS_VM_MESSAGE_ACTION_ENDED};
 
-	snprintf(word.text, sizeof(word.text), "%s %s", vrms_field_text(wait, "operation"),
+	snprintf(message.text, sizeof(message.text), "%s %s", vrms_field_text(wait, "operation"),
 		 vrms_field_text(wait, "node"));
-	send_event(context, word, vrms_field_text(wait, "lost"), vrms_field_text(wait, "resource"));
+	send_event(context, message, vrms_field_text(wait, "lost"),
+		   vrms_field_text(wait, "resource"));
 }
 
 void vrms_cib_events_send_losses(int fd, const xmlNode *tree, json_t *online, json_t *waits)

@@ -47,9 +47,9 @@ static void on_lost(stonith_t *fencer, stonith_event_t *event)
 static bool connect_to(stonith_t *fencer)
 {
 	return fencer->cmds->connect(fencer, "vrmsd", NULL) == pcmk_ok &&
-	       fencer->cmds->register_notification(fencer, VRMS_FENCER_SAYS_GOODBYE, on_lost) ==
-		   pcmk_ok &&
-	       fencer->cmds->register_notification(fencer, VRMS_FENCER_SAYS_FENCED, on_fence) ==
+	       fencer->cmds->register_notification(fencer, VRMS_FENCER_NOTIFY_DISCONNECT,
+						   on_lost) == pcmk_ok &&
+	       fencer->cmds->register_notification(fencer, VRMS_FENCER_NOTIFY_FENCE, on_fence) ==
 		   pcmk_ok;
 }
 

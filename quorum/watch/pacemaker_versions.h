@@ -10,8 +10,8 @@
 
 /* The fencer's notifications.  Until 2.1 crm/stonith-ng.h has them as T_STONITH_NOTIFY_*; since 3.0
  * they are in internal headers only, with the same values on the wire. */
-#define VRMS_FENCER_SAYS_FENCED  "st_notify_fence"
-#define VRMS_FENCER_SAYS_GOODBYE "st_notify_disconnect"
+#define VRMS_FENCER_NOTIFY_FENCE      "st_notify_fence"
+#define VRMS_FENCER_NOTIFY_DISCONNECT "st_notify_disconnect"
 
 /* The document that a message carries in a field; NULL: none.  Borrowed.
  * Until 2.1 this is get_message_xml() of crm/common/xml.h; 3.0 has nothing in its place. */

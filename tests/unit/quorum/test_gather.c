@@ -163,7 +163,7 @@ END_TEST
 
 START_TEST(other_users_leave_room_for_root_and_are_forgotten)
 {
-	for (int i = 0; i < VRMS_GATHER_ASKS_MAX / 2; i++) {
+	for (int i = 0; i < VRMS_GATHER_REQUESTS_MAX / 2; i++) {
 		ck_assert_int_eq(ask(USER, 0, 3), 0);
 	}
 	ck_assert(!nodes[1].by_root);

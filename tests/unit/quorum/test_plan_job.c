@@ -34,13 +34,13 @@ static json_t *look(const char *script)
 	ck_assert_int_eq(mkdir(folder, 0700), 0);
 	ck_assert_int_eq(vrms_file_write(program, script, strlen(script), 0700, NULL), 0);
 	ck_assert_int_eq(setenv("PATH", folder, 1), 0);
-	ck_assert_int_eq(vrms_plan_child_start(&vrmsd, NULL), 0);
+	ck_assert_int_eq(vrms_plan_job_start(&vrmsd, NULL), 0);
 	for (int i = 0; found == NULL && i < 1500; i++) {
-		vrms_plan_child_tick(&vrmsd);
+		vrms_plan_job_tick(&vrmsd);
 		vrms_clock_sleep_ms(vrms_clock_system(), 20);
-		found = vrms_plan_child_describe(&vrmsd);
+		found = vrms_plan_job_describe(&vrmsd);
 	}
-	vrms_plan_child_stop(&vrmsd);
+	vrms_plan_job_stop(&vrmsd);
 	unlink(program);
 	rmdir(folder);
 	ck_assert_msg(found != NULL, "nothing is known");
