@@ -193,7 +193,7 @@ static struct client *make_room(struct vrms_ipc_server *server, int64_t now_ms)
 static int add_client(struct vrms_ipc_server *server, int fd)
 {
 	struct ucred peer = vrms_ipc_peer(fd);
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t now_ms = vrms_now_ms();
 
 	if (!vrms_ipc_is_allowed(peer.uid, peer.gid)) {
 		return -EACCES;

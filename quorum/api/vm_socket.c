@@ -3,9 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -19,56 +17,29 @@ union control {
 	char bytes[CMSG_SPACE(sizeof(int))];
 };
 
-/* In the child: nothing of the daemon is left but the line and the standard streams. */
-static void become(const char *program, const char *uri, int fd)
-{
-	const char *const argv[] = {program, uri, NULL};
-	sigset_t none;
-
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	setsid(); /* a terminal's Ctrl-C is the daemon's affair */
-	if (getpriority(PRIO_PROCESS, 0) < 0) {
-		(void)setpriority(PRIO_PROCESS, 0, 0); /* and so is its urgency */
-	}
-	/* Two steps: dup2() onto itself would keep the close-on-exec flag. */
-	int copy = fcntl(fd, F_DUPFD, VRMS_VM_SOCKET_FD + 1);
-
-	if (copy < 0 || dup2(copy, VRMS_VM_SOCKET_FD) < 0) {
-		_exit(127);
-	}
-	(void)close_range(VRMS_VM_SOCKET_FD + 1, ~0U, 0);
-	execv(program, (char *const *)argv);
-	_exit(127);
-}
-
 int vrms_vm_socket_start(const char *program, const char *uri, pid_t *ret_pid, int *ret_fd,
 			 struct vrms_error *error)
 {
 	static const int bytes = BUFFER_BYTES;
 	int fds[2];
 
-	if (access(program, X_OK) < 0) {
-		return vrms_error_errno(error, -errno, "%s", program);
-	}
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0) {
 		return vrms_error_errno(error, -errno, "socket");
 	}
 	(void)setsockopt(fds[1], SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes));
-	pid_t pid = fork();
-
-	if (pid == 0) {
-		become(program, uri, fds[1]);
-	}
-	int rc = pid < 0 ? -errno : 0;
+	/* A terminal's Ctrl-C and the daemon's priority are not meant for the program. */
+	const struct vrms_child_spec spec = {.argv = (const char *const[]){program, uri, NULL},
+					     .group = VRMS_CHILD_OWN_SESSION,
+					     .kept_fd = fds[1],
+					     .closes_other_fds = true,
+					     .resets_nice = true};
+	int rc = fcntl(fds[0], F_SETFL, O_NONBLOCK) < 0 ? -errno : vrms_child_start(&spec, ret_pid);
 
 	close(fds[1]);
-	if (rc < 0 || fcntl(fds[0], F_SETFL, O_NONBLOCK) < 0) {
-		rc = rc < 0 ? rc : -errno;
+	if (rc < 0) {
 		close(fds[0]);
 		return vrms_error_errno(error, rc, "%s", program);
 	}
-	*ret_pid = pid;
 	*ret_fd = fds[0];
 	return 0;
 }

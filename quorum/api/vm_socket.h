@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#include "common/error.h"
+#include "common/child.h"
 #include "quorum/api/vm_message.h"
 
 /* Starts the program at the other end of a new line.
@@ -21,7 +21,7 @@ VRMS_MUST_CHECK int vrms_vm_socket_start(const char *program, const char *uri, p
 					 int *ret_fd, struct vrms_error *error);
 
 /* The other end, in the program. */
-enum { VRMS_VM_SOCKET_FD = 3 };
+enum { VRMS_VM_SOCKET_FD = VRMS_CHILD_KEPT_FD };
 
 /* Sends a word from any thread, and a copy of its pidfd with it.  -EAGAIN: a non-blocking line is
  * full; -EPIPE: the other end is gone. */

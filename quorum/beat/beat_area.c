@@ -9,9 +9,9 @@
 #include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/device.h"
 #include "common/file.h"
 
@@ -28,14 +28,6 @@ struct vrms_beat_area {
 uint64_t vrms_beat_area_bytes(uint32_t block_bytes)
 {
 	return (uint64_t)block_bytes * (1 + VRMS_BEAT_SLOTS);
-}
-
-static int64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
 static uint8_t *new_buffer(uint64_t bytes)
@@ -187,15 +179,12 @@ static int open_for_init(const char *path, int *ret_fd, struct vrms_error *error
 static int fill_header(struct vrms_beat_header *header, const char *cluster,
 		       struct vrms_error *error)
 {
-	struct timespec now;
-
 	if (strlen(cluster) >= VRMS_BEAT_NAME_BYTES) {
 		return vrms_error_set(error, -EINVAL, "cluster name \"%s\": longer than %d bytes",
 				      cluster, VRMS_BEAT_NAME_BYTES - 1);
 	}
 	memcpy(header->cluster, cluster, strlen(cluster) + 1);
-	clock_gettime(CLOCK_REALTIME, &now);
-	header->created_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	header->created_ms = vrms_wall_ms();
 	if (getrandom(header->area_id, sizeof(header->area_id), 0) !=
 	    (ssize_t)sizeof(header->area_id)) {
 		return vrms_error_errno(error, -errno, "random numbers");
@@ -350,14 +339,14 @@ int vrms_beat_area_read(struct vrms_beat_area *san, struct vrms_beat_area_view *
 {
 	uint32_t block_bytes = san->header.block_bytes;
 	struct vrms_beat_header header;
-	int64_t begin_us = now_us();
+	int64_t begin_us = vrms_now_us();
 	int rc = read_all(san->fd, san->path,
 			  (struct piece){san->buffer, vrms_beat_area_bytes(block_bytes), 0}, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	view->latency_us = now_us() - begin_us;
+	view->latency_us = vrms_now_us() - begin_us;
 	rc = vrms_beat_header_decode(san->buffer, &header, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s", san->path);
@@ -408,7 +397,7 @@ int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_
 	if (rc < 0) {
 		return rc;
 	}
-	int64_t begin_us = now_us();
+	int64_t begin_us = vrms_now_us();
 
 	rc = write_all(san->fd, san->path,
 		       (struct piece){san->block, block_bytes,
@@ -417,7 +406,7 @@ int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_
 	if (rc < 0) {
 		return rc;
 	}
-	*ret_latency_us = now_us() - begin_us;
+	*ret_latency_us = vrms_now_us() - begin_us;
 	return 0;
 }
 

@@ -14,6 +14,7 @@
 
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "common/thread.h"
 #include "quorum/beat/beat_area.h"
 #include "quorum/beat/beat_cache.h"
@@ -41,15 +42,10 @@ struct vrms_beater {
 	int seen_fd;
 };
 
-static int64_t now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
-}
-
 static int read_boot_id(uint8_t boot_id[VRMS_BEAT_ID_BYTES], struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 64, &text, NULL, error);
+	char text[VRMS_BOOT_ID_BYTES];
+	int rc = vrms_host_boot_id(text, error);
 	unsigned nibbles = 0;
 
 	if (rc < 0) {
@@ -72,7 +68,7 @@ static int read_boot_id(uint8_t boot_id[VRMS_BEAT_ID_BYTES], struct vrms_error *
 /* Takes the new view in: what has changed since the last look? */
 static void compare(struct vrms_beater *beater)
 {
-	int64_t at_ms = now_ms();
+	int64_t at_ms = vrms_now_ms();
 
 	beater->read_ms = at_ms;
 	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
@@ -100,7 +96,7 @@ static void compare(struct vrms_beater *beater)
 
 static uint64_t fresh_bits(const struct vrms_beater *beater)
 {
-	int64_t at_ms = now_ms();
+	int64_t at_ms = vrms_now_ms();
 	uint64_t bits = 0;
 
 	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
@@ -116,7 +112,7 @@ static uint64_t fresh_bits(const struct vrms_beater *beater)
 
 static void publish_seen(struct vrms_beater *beater)
 {
-	struct vrms_seen seen = {.read_ms = now_ms()};
+	struct vrms_seen seen = {.read_ms = vrms_now_ms()};
 	uint8_t bytes[VRMS_SEEN_BYTES];
 
 	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
@@ -178,7 +174,7 @@ static int take_slot(struct vrms_beater *beater, struct vrms_error *error)
 static int write_beat(struct vrms_beater *beater, enum vrms_beat_state state,
 		      struct vrms_error *error)
 {
-	int64_t at_ms = now_ms();
+	int64_t at_ms = vrms_now_ms();
 	int64_t latency_us;
 
 	beater->beat.state = state;
@@ -224,7 +220,7 @@ static void publish_state(struct vrms_beater *beater, int rc, const struct vrms_
 	struct vrms_beater_state *state = &beater->state;
 
 	state->is_open = rc == 0;
-	state->round_ms = now_ms();
+	state->round_ms = vrms_now_ms();
 	state->read_ms = beater->read_ms;
 	state->began_ms = 0;
 	state->write_us = beater->beat.last_us;
@@ -242,7 +238,7 @@ static void wait_until(struct vrms_beater *beater, int64_t at_ms)
 {
 	struct timespec at = {.tv_sec = at_ms / 1000, .tv_nsec = at_ms % 1000 * 1000000};
 
-	while (!beater->is_ending && !beater->is_urgent && now_ms() < at_ms) {
+	while (!beater->is_ending && !beater->is_urgent && vrms_now_ms() < at_ms) {
 		pthread_cond_timedwait(&beater->wake, &beater->mutex, &at);
 	}
 }
@@ -265,7 +261,7 @@ static void *run(void *context)
 
 	pthread_mutex_lock(&beater->mutex);
 	while (!beater->is_ending) {
-		int64_t begin_ms = now_ms();
+		int64_t begin_ms = vrms_now_ms();
 		struct vrms_error error = {""};
 
 		beater->state.began_ms = begin_ms;

@@ -4,9 +4,10 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/utsname.h>
 
 #include "common/cleanup.h"
+#include "common/host.h"
+#include "common/nodelist.h"
 #include "quorum/corosync/totem.h"
 
 /* corosync's defaults are 2 pongs and a ping time-out of token / pongs. */
@@ -38,20 +39,17 @@ static void read_name(cmap_handle_t cmap, unsigned at, bool is_self,
 		      struct vrms_corosync_host *host)
 {
 	static const char *const keys[] = {"name", "ring0_addr"};
-	struct utsname kernel;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
-		char key[CMAP_KEYNAME_MAXLEN + 1];
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		char *text VRMS_CLEANUP(vrms_freep) = vrms_nodelist_string(cmap, at, keys[i]);
 
-		snprintf(key, sizeof(key), "nodelist.node.%u.%s", at, keys[i]);
-		if (cmap_get_string(cmap, key, &text) == CS_OK && !is_address(text)) {
+		if (text != NULL && !is_address(text)) {
 			snprintf(host->name, sizeof(host->name), "%s", text);
 			return;
 		}
 	}
-	if (is_self && uname(&kernel) == 0) {
-		snprintf(host->name, sizeof(host->name), "%s", kernel.nodename);
+	if (is_self) {
+		snprintf(host->name, sizeof(host->name), "%s", vrms_host_name());
 	}
 }
 
@@ -60,10 +58,8 @@ static void read_hosts(cmap_handle_t cmap, uint32_t self, struct vrms_corosync_c
 	/* A host that was removed leaves a gap: positions are the file's. */
 	for (unsigned at = 0; at < VRMS_MEMBERS_MAX; at++) {
 		struct vrms_corosync_host *host = &conf->hosts[conf->host_count];
-		char key[CMAP_KEYNAME_MAXLEN + 1];
 
-		snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", at);
-		host->node = get(cmap, key);
+		host->node = vrms_nodelist_id(cmap, at);
 		if (host->node != 0) {
 			read_name(cmap, at, host->node == self, host);
 			conf->host_count++;

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -48,14 +47,6 @@ struct vrms_ringwatch {
 	struct peer peers[VRMS_RINGWATCH_NODES_MAX];
 };
 
-static int64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
 static void disconnect(struct vrms_ringwatch *watch)
 {
 	if (watch->is_connected) {
@@ -77,7 +68,7 @@ static void find_store(struct vrms_ringwatch *watch)
 /* As corosync does it: no fsync(). */
 static uint32_t time_store(const struct vrms_ringwatch *watch)
 {
-	int64_t began_us = now_us();
+	int64_t began_us = vrms_now_us();
 	int fd = open(watch->store, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
 
 	if (fd < 0) {
@@ -85,7 +76,7 @@ static uint32_t time_store(const struct vrms_ringwatch *watch)
 	}
 	(void)!write(fd, &began_us, sizeof(began_us));
 	close(fd);
-	int64_t took_us = now_us() - began_us;
+	int64_t took_us = vrms_now_us() - began_us;
 
 	(void)unlink(watch->store);
 	return took_us < UINT32_MAX ? (uint32_t)took_us + 1 : UINT32_MAX;
@@ -186,12 +177,12 @@ static bool measure(struct vrms_ringwatch *watch, struct vrms_ringwatch_sample *
 {
 	uint64_t age_ms;
 	uint32_t hold_ms;
-	int64_t began_us = now_us();
+	int64_t began_us = vrms_now_us();
 
 	memset(sample, 0, sizeof(*sample));
 	cs_error_t code =
 	    cmap_get_uint64(watch->stats, "stats.srp.time_since_token_last_received", &age_ms);
-	int64_t took_us = now_us() - began_us;
+	int64_t took_us = vrms_now_us() - began_us;
 
 	if (code != CS_OK ||
 	    cmap_get_uint32(watch->config, "runtime.config.totem.hold", &hold_ms) != CS_OK) {

@@ -39,13 +39,13 @@ static void guard(int fd)
 int vrms_guardian_start(int *ret_fd, struct vrms_error *error)
 {
 	int fd;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_PARENT_TO_CHILD, &fd, error);
+	/* A terminal's Ctrl-C goes to the whole process group, so the child leaves it. */
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_TO_CHILD | VRMS_FORK_NEW_SESSION, &fd, error);
 
 	if (pid < 0) {
 		return (int)pid;
 	}
 	if (pid == 0) {
-		setsid(); /* a terminal's Ctrl-C goes to the whole process group */
 		guard(fd);
 	}
 	*ret_fd = fd;

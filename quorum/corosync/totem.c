@@ -260,7 +260,7 @@ int vrms_totem_restore(int64_t step_ms, struct vrms_error *error)
 		token_ms = vrms_agree_rung_ms(token_ms, token_ms, configured_ms);
 		rc = vrms_totem_apply(cmap, token_ms, error);
 		if (rc == 0 && token_ms != configured_ms) {
-			vrms_clock_sleep_ms(vrms_clock_system(), step_ms);
+			vrms_sleep_ms(step_ms);
 		}
 	}
 	cmap_finalize(cmap);

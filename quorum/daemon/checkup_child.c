@@ -24,7 +24,7 @@ static bool is_due(const struct vrms_checkup_child *child, const struct vrms_dae
 
 void vrms_checkup_child_tick(struct vrms_checkup_child *child, const struct vrms_daemon *daemon)
 {
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	struct vrms_error error;
 	int fd;
 

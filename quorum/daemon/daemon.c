@@ -4,13 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/clock.h"
 #include "common/log.h"
-
-int64_t vrms_daemon_now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
-}
 
 void vrms_daemon_record(struct vrms_daemon *daemon, const char *event, json_t *fields)
 {
@@ -19,7 +13,7 @@ void vrms_daemon_record(struct vrms_daemon *daemon, const char *event, json_t *f
 		return;
 	}
 	/* A full disk must not stop the daemon; quorum/daemon/daemon_reload.c tells of it. */
-	(void)vrms_journal_write(daemon->journal, vrms_daemon_now_ms(), event, fields);
+	(void)vrms_journal_write(daemon->journal, vrms_now_ms(), event, fields);
 }
 
 void vrms_daemon_record_stall(struct vrms_daemon *daemon, const char *what, int64_t ended_ms,
@@ -31,7 +25,7 @@ void vrms_daemon_record_stall(struct vrms_daemon *daemon, const char *what, int6
 		vrms_daemon_record(daemon, "stall",
 				   json_pack("{s:s, s:I, s:I}", "what", what, "for_ms",
 					     (json_int_t)us / 1000, "ago_ms",
-					     (json_int_t)(vrms_daemon_now_ms() - ended_ms)));
+					     (json_int_t)(vrms_now_ms() - ended_ms)));
 	}
 }
 
@@ -105,7 +99,7 @@ void vrms_daemon_feed_agree(struct vrms_daemon *daemon, struct vrms_agree_event 
 	if (daemon->agree == NULL) {
 		return;
 	}
-	event.now_ms = vrms_daemon_now_ms();
+	event.now_ms = vrms_now_ms();
 	vrms_agree_step(daemon->agree, &event, &plan);
 	for (unsigned i = 0; i < plan.count; i++) {
 		if (plan.steps[i].kind == VRMS_AGREE_APPLY) {
@@ -139,7 +133,7 @@ void vrms_daemon_feed_tuner(struct vrms_daemon *daemon, struct vrms_tuner_event 
 	if (daemon->tuner == NULL) {
 		return;
 	}
-	event.now_ms = vrms_daemon_now_ms();
+	event.now_ms = vrms_now_ms();
 	vrms_tuner_step(daemon->tuner, &event, &daemon->need);
 	if (!daemon->need.changed && daemon->need.reason == old_reason) {
 		return;
@@ -218,7 +212,7 @@ static void compare_row(struct vrms_daemon *daemon, unsigned slot,
 void vrms_daemon_check_beats(struct vrms_daemon *daemon)
 {
 	struct vrms_beater_state now;
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	int64_t limit_ms = daemon->settings->beat_interval_ms * daemon->settings->silent_intervals;
 
 	if (daemon->beater == NULL) {

@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <qb/qbloop.h>
 
+#include "common/clock.h"
 #include "quorum/core/agree.h"
 #include "quorum/beat/beat_thread.h"
 #include "quorum/corosync/corosync.h"
@@ -93,8 +94,6 @@ struct vrms_daemon {
 	int64_t leave_by_ms;
 	int64_t connect_after_ms;
 };
-
-int64_t vrms_daemon_now_ms(void);
 
 /* One journal line about `event`, with the fields of json_pack()'s format; logs nothing. */
 void vrms_daemon_record(struct vrms_daemon *daemon, const char *event, json_t *fields);

@@ -111,7 +111,7 @@ void vrms_daemon_check_claim(struct vrms_daemon *daemon)
 	}
 	vrms_claim_tick(&daemon->claim_record,
 			is_of_two && daemon->ring_count == 2 ? daemon->ring.sequence : 0,
-			vrms_daemon_now_ms());
+			vrms_now_ms());
 	publish(daemon, &old);
 }
 
@@ -123,7 +123,7 @@ bool vrms_daemon_take_claim_message(struct vrms_daemon *daemon, json_t *object)
 	bool is_request = vrms_verdict_socket_unpack_request(object, &request);
 
 	if (is_request) {
-		vrms_claim_take_request(&daemon->claim_record, &request, vrms_daemon_now_ms());
+		vrms_claim_take_request(&daemon->claim_record, &request, vrms_now_ms());
 	} else if (state != NULL && strcmp(state, "seen") != 0) {
 		daemon->claim_record.claim.is_asked = strcmp(state, "asked") == 0;
 	}

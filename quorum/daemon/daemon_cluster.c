@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "common/log.h"
 #include "quorum/daemon/daemon.h"
@@ -16,14 +15,6 @@ enum {
 	KNOCK_MS = 15000,  /* for a node that boots to get into the ring */
 	STALE_MS = 60000,  /* a node lost and back silences what is measured of the ring for 20 s */
 };
-
-static int64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
 
 static json_t *list_of(const uint32_t *nodes, unsigned count)
 {
@@ -84,7 +75,7 @@ void vrms_daemon_feed_members(struct vrms_daemon *daemon, struct vrms_members_ev
 {
 	struct vrms_members_plan plan;
 
-	event.now_ms = vrms_daemon_now_ms();
+	event.now_ms = vrms_now_ms();
 	vrms_members_step(daemon->members, &event, &plan);
 	for (unsigned i = 0; i < plan.count; i++) {
 		take_note(daemon, &plan.notes[i]);
@@ -107,7 +98,7 @@ static void on_ring(void *context, const struct vrms_ring_id *ring, const uint32
 	memcpy(daemon->ring_nodes, nodes, count * sizeof(nodes[0]));
 	daemon->ring_count = count;
 	daemon->ring = *ring;
-	daemon->ring_ms = vrms_daemon_now_ms();
+	daemon->ring_ms = vrms_now_ms();
 	daemon->ring_token_ms = daemon->applied_ms;
 	vrms_daemon_forget_ring(daemon);
 	if (daemon->ringwatch != NULL) {
@@ -184,7 +175,7 @@ static void on_report(struct vrms_daemon *daemon, uint32_t sender,
 /* The ring number goes with the probe: one that waited for a new ring measured the change. */
 static void on_probe(struct vrms_daemon *daemon, const struct vrms_message *message)
 {
-	int64_t took_us = now_us() - message->values[0];
+	int64_t took_us = vrms_now_us() - message->values[0];
 
 	if (message->values[1] == (int64_t)daemon->ring.sequence && took_us >= 0 &&
 	    took_us < UINT32_MAX) {
@@ -244,13 +235,13 @@ static void on_token(void *context, int64_t token_ms)
 	struct vrms_daemon *daemon = context;
 
 	daemon->reported_ms = token_ms;
-	daemon->reported_at_ms = vrms_daemon_now_ms();
+	daemon->reported_at_ms = vrms_now_ms();
 }
 
 void vrms_daemon_check_token(struct vrms_daemon *daemon)
 {
 	int64_t token_ms = daemon->reported_ms;
-	int64_t age_ms = vrms_daemon_now_ms() - daemon->reported_at_ms;
+	int64_t age_ms = vrms_now_ms() - daemon->reported_at_ms;
 
 	if (daemon->cluster == NULL || token_ms == 0 || token_ms == daemon->applied_ms ||
 	    age_ms < FOREIGN_AFTER_MS) {
@@ -285,7 +276,7 @@ bool vrms_daemon_finds_foreign_token(struct vrms_daemon *daemon)
 		return false;
 	}
 	daemon->reported_ms = token_ms;
-	daemon->reported_at_ms = vrms_daemon_now_ms() - FOREIGN_AFTER_MS;
+	daemon->reported_at_ms = vrms_now_ms() - FOREIGN_AFTER_MS;
 	vrms_daemon_check_token(daemon);
 	return true;
 }
@@ -296,7 +287,7 @@ static void on_reloaded(void *context)
 
 	/* Under the configured token no time-out is short by our doing. */
 	if (daemon->applied_ms < daemon->configured_ms) {
-		daemon->reloaded_ms = vrms_daemon_now_ms();
+		daemon->reloaded_ms = vrms_now_ms();
 	}
 	(void)vrms_daemon_finds_foreign_token(daemon);
 	vrms_daemon_take_conf(daemon);
@@ -311,7 +302,7 @@ static void on_lost(void *context)
 	daemon->ring_count = 0;
 	daemon->group_count = 0;
 	daemon->report_count = 0;
-	daemon->connect_after_ms = vrms_daemon_now_ms() + CONNECT_EVERY_MS;
+	daemon->connect_after_ms = vrms_now_ms() + CONNECT_EVERY_MS;
 	vrms_log(LOG_WARNING, "the connection to corosync is lost");
 	vrms_daemon_record(daemon, "detached", NULL);
 	vrms_daemon_feed_members(daemon, (struct vrms_members_event){.kind = VRMS_MEMBERS_ALONE});
@@ -417,7 +408,7 @@ void vrms_daemon_connect(struct vrms_daemon *daemon)
 	};
 	struct vrms_error error;
 
-	if (daemon->cluster != NULL || vrms_daemon_now_ms() < daemon->connect_after_ms) {
+	if (daemon->cluster != NULL || vrms_now_ms() < daemon->connect_after_ms) {
 		return;
 	}
 	int rc = vrms_corosync_open(daemon->loop, &events, &daemon->cluster, &error);
@@ -431,7 +422,7 @@ void vrms_daemon_connect(struct vrms_daemon *daemon)
 				 error.text);
 		vrms_corosync_free(daemon->cluster);
 		daemon->cluster = NULL;
-		daemon->connect_after_ms = vrms_daemon_now_ms() + CONNECT_EVERY_MS;
+		daemon->connect_after_ms = vrms_now_ms() + CONNECT_EVERY_MS;
 		return;
 	}
 	daemon->troubles.corosync = (struct vrms_log_trouble){0};

@@ -36,7 +36,7 @@ static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_requ
 			    .loop = daemon->loop,
 			    .gather = daemon->gather->core,
 			    .ticket = ticket,
-			    .until_ms = vrms_daemon_now_ms() + question->timeout_ms,
+			    .until_ms = vrms_now_ms() + question->timeout_ms,
 			};
 			return vrms_gather_child_start(child, question, error);
 		}
@@ -79,8 +79,7 @@ static struct vrms_daemon_gather *make(struct vrms_daemon *daemon)
 	if (gather == NULL) {
 		return NULL;
 	}
-	gather->core =
-	    vrms_gather_new(&port, (int64_t)(daemon->boot >> 2) + vrms_daemon_now_ms() * 1000);
+	gather->core = vrms_gather_new(&port, (int64_t)(daemon->boot >> 2) + vrms_now_ms() * 1000);
 	gather->group = (struct vrms_gather_group){daemon->loop, "vrmsd-gather", gather->core,
 						   on_group, on_message};
 	return gather->core != NULL ? VRMS_TAKE(gather) : NULL;
@@ -88,7 +87,7 @@ static struct vrms_daemon_gather *make(struct vrms_daemon *daemon)
 
 void vrms_daemon_gather_tick(struct vrms_daemon *daemon)
 {
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 
 	if (daemon->gather == NULL && (daemon->gather = make(daemon)) == NULL) {
 		return;
@@ -133,7 +132,7 @@ static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_requ
 		return vrms_error_set(error, -ENOENT, "%s is no member of the ring",
 				      host != NULL ? host : "this host");
 	}
-	vrms_gather_tick(daemon->gather->core, vrms_daemon_now_ms());
+	vrms_gather_tick(daemon->gather->core, vrms_now_ms());
 	return vrms_gather_begin(daemon->gather->core, question, uid, hosts, count, ret_id, error);
 }
 

@@ -185,7 +185,7 @@ static void make(struct vrms_daemon *daemon)
 	    (struct vrms_gather_group){daemon->loop, "vrmsd-lock", daemon, on_group, on_message};
 	lock->core.incarnation = arc4random();
 	lock->core.phase = vrms_host_lock_has_writer() ? VRMS_VG_LOCK_HOLDING : VRMS_VG_LOCK_IDLE;
-	lock->view_number = vrms_daemon_now_ms() * 1000; /* above those of the last daemon */
+	lock->view_number = vrms_now_ms() * 1000; /* above those of the last daemon */
 	load_possible_holders(lock);
 }
 

@@ -60,7 +60,7 @@ static void tidy(struct vrms_daemon_lvm *chores, const struct vrms_daemon *daemo
 
 void vrms_daemon_lvm_tick(struct vrms_daemon_lvm *chores, struct vrms_daemon *daemon)
 {
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	int status = 0;
 
 	if (!chores->has_begun) {

@@ -70,7 +70,7 @@ static struct vrms_watchdog watchdog_of(const struct vrms_daemon *daemon)
 
 static bool has_beats(struct vrms_daemon *daemon)
 {
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 
 	if (daemon->beater != NULL && daemon->beats.is_open && !daemon->beats.is_contested &&
 	    !daemon->beats_are_late) {
@@ -83,7 +83,7 @@ static bool is_repairing_links(const struct vrms_daemon *daemon)
 {
 	return daemon->cluster != NULL && !vrms_daemon_is_trial(daemon) &&
 	       vrms_corosync_conf(daemon->cluster)->has_short_pings && daemon->reloaded_ms != 0 &&
-	       vrms_daemon_now_ms() - daemon->reloaded_ms < RELOAD_MS;
+	       vrms_now_ms() - daemon->reloaded_ms < RELOAD_MS;
 }
 
 static enum vrms_reason find_hold(const struct vrms_daemon *daemon)
@@ -137,7 +137,7 @@ static void check_guard(struct vrms_daemon *daemon)
 /* One of those whose links are wrong asks, when the long token is in force everywhere. */
 static void repair_links(struct vrms_daemon *daemon)
 {
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	struct vrms_error error;
 
 	if (!is_repairing_links(daemon) || !vrms_daemon_is_first_of_group(daemon) ||
@@ -173,13 +173,12 @@ void vrms_daemon_check_preconditions(struct vrms_daemon *daemon)
 	enum vrms_reason held = find_hold(daemon);
 
 	if (held != daemon->held) {
-		daemon->held_since_ms = vrms_daemon_now_ms();
+		daemon->held_since_ms = vrms_now_ms();
 		daemon->held = held;
 		daemon->is_hold_logged = false;
 	}
 	/* A host that boots lacks everything for a moment. */
-	if (!daemon->is_hold_logged &&
-	    vrms_daemon_now_ms() - daemon->held_since_ms >= LOG_AFTER_MS) {
+	if (!daemon->is_hold_logged && vrms_now_ms() - daemon->held_since_ms >= LOG_AFTER_MS) {
 		daemon->is_hold_logged = true;
 		log_hold(daemon, held);
 		vrms_daemon_record(daemon, "patience",
@@ -296,7 +295,7 @@ json_t *vrms_daemon_describe_preconditions(const struct vrms_daemon *daemon)
 		}
 	}
 	int64_t pause_ms =
-	    daemon->tuner == NULL ? 0 : vrms_tuner_pause_ms(daemon->tuner, vrms_daemon_now_ms());
+	    daemon->tuner == NULL ? 0 : vrms_tuner_pause_ms(daemon->tuner, vrms_now_ms());
 
 	return json_pack("{s:o, s:o, s:I, s:I, s:I, s:b}", "missing", missing, "remarks", remarks,
 			 "borne_pause_ms", (json_int_t)(2 * daemon->applied_ms), "longest_pause_ms",

@@ -3,7 +3,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <string.h>
-#include <time.h>
 
 #include "quorum/daemon/daemon.h"
 
@@ -15,14 +14,6 @@ enum {
 	KEEP_MOVING_MS_MAX = 500,
 	CHANGE_MS = 250, /* for a change to be in force on all nodes */
 };
-
-static int64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
 
 static void feed(struct vrms_daemon *daemon, enum vrms_tuner_source source, uint32_t value_us)
 {
@@ -69,7 +60,7 @@ static void believe(struct vrms_daemon *daemon, const struct vrms_ringwatch_samp
 /* The representative's timer still runs with the longer time: up to 0.2 of the token before. */
 void vrms_daemon_token_changes(struct vrms_daemon *daemon, int64_t from_ms)
 {
-	int64_t until_ms = vrms_daemon_now_ms() + from_ms / 4 + CHANGE_MS;
+	int64_t until_ms = vrms_now_ms() + from_ms / 4 + CHANGE_MS;
 
 	daemon->holds_until_ms =
 	    until_ms > daemon->holds_until_ms ? until_ms : daemon->holds_until_ms;
@@ -78,7 +69,7 @@ void vrms_daemon_token_changes(struct vrms_daemon *daemon, int64_t from_ms)
 void vrms_daemon_take_ring(struct vrms_daemon *daemon)
 {
 	struct vrms_ringwatch_sample sample;
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	unsigned kept = 0;
 
 	while (daemon->ringwatch != NULL && vrms_ringwatch_take(daemon->ringwatch, &sample)) {
@@ -123,7 +114,7 @@ void vrms_daemon_forget_ring(struct vrms_daemon *daemon)
 void vrms_daemon_probe(struct vrms_daemon *daemon)
 {
 	struct vrms_message probe = {.kind = VRMS_MESSAGE_PROBE,
-				     .values = {now_us(), (int64_t)daemon->ring.sequence}};
+				     .values = {vrms_now_us(), (int64_t)daemon->ring.sequence}};
 
 	if (daemon->cluster != NULL) {
 		(void)vrms_corosync_send_now(daemon->cluster, &probe);

@@ -54,7 +54,7 @@ static json_t *describe_members(const struct vrms_daemon *daemon)
 static json_t *describe_beats(const struct vrms_daemon *daemon)
 {
 	json_t *list = json_array();
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 
 	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
 		const struct vrms_beater_row *row = &daemon->beats.rows[slot];
@@ -147,7 +147,7 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 	    "{s:b, s:s, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o}", "ok", 1, "node",
 	    daemon->node_name, "attached", daemon->cluster != NULL, "quorate", daemon->quorate,
 	    "ring", (json_int_t)daemon->ring.sequence, "ring_age_ms",
-	    (json_int_t)(vrms_daemon_now_ms() - daemon->ring_ms), "tuning", describe_tuning(daemon),
+	    (json_int_t)(vrms_now_ms() - daemon->ring_ms), "tuning", describe_tuning(daemon),
 	    "members", daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
 	    daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
 	    vrms_vms_status(daemon), "plan", vrms_plan_job_describe(daemon), "problems",

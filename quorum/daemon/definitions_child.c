@@ -83,7 +83,7 @@ static void begin(struct vrms_definitions_child *child, int64_t now_ms)
 
 bool vrms_definitions_child_tick(struct vrms_definitions_child *child, struct vrms_daemon *daemon)
 {
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	bool was_ready = child->is_ready;
 
 	child->born_ms = child->born_ms != 0 ? child->born_ms : now_ms;

@@ -4,20 +4,15 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <time.h>
 
 #include "quorum/daemon/daemon_gather.h"
 
 static int answer_pulse(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
 			struct vrms_error *error)
 {
-	struct timespec now;
-
 	(void)arguments;
-	clock_gettime(CLOCK_REALTIME, &now);
 	*ret_answer = json_pack("{s:b, s:I, s:I, s:I}", "trial", daemon->settings->trial, "boot",
-				(json_int_t)daemon->boot, "wall_ms",
-				(json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000,
+				(json_int_t)daemon->boot, "wall_ms", (json_int_t)vrms_wall_ms(),
 				"token_floor_ms", (json_int_t)daemon->settings->token_floor_ms);
 	return *ret_answer != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
 }

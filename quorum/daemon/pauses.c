@@ -95,7 +95,7 @@ void vrms_pauses_note(struct vrms_pauses *pauses, uint32_t us)
 	if (pauses->journal == NULL && vrms_journal_open(&config, &pauses->journal, NULL) < 0) {
 		return; /* it is remembered until vrmsd ends */
 	}
-	(void)vrms_journal_write(pauses->journal, vrms_clock_now_ms(vrms_clock_system()), "pause",
+	(void)vrms_journal_write(pauses->journal, vrms_now_ms(), "pause",
 				 json_pack("{s:I, s:I}", "at_s", (json_int_t)now_s, "us",
 					   (json_int_t)us));
 }

@@ -192,7 +192,7 @@ static void take(struct vrms_daemon *daemon, json_t *found)
 	}
 	json_decref(plan->found);
 	plan->found = found;
-	plan->found_ms = vrms_daemon_now_ms();
+	plan->found_ms = vrms_now_ms();
 }
 
 static void reap(struct vrms_daemon *daemon)
@@ -231,7 +231,7 @@ void vrms_plan_job_tick(struct vrms_daemon *daemon)
 	}
 	reap(daemon);
 	switch (vrms_keeper_step(&plan->keeper,
-				 &(struct vrms_keeper_event){.now_ms = vrms_daemon_now_ms(),
+				 &(struct vrms_keeper_event){.now_ms = vrms_now_ms(),
 							     .changed_ms = daemon->ring_ms,
 							     .is_chosen = is_chosen(daemon)})) {
 	case VRMS_KEEPER_WAIT:
@@ -261,10 +261,10 @@ void vrms_plan_job_stop(struct vrms_daemon *daemon)
 		return;
 	}
 	if (plan->pid > 0) {
-		plan->keeper.asked_ms = vrms_daemon_now_ms();
+		plan->keeper.asked_ms = vrms_now_ms();
 		kill(plan->pid, SIGTERM);
 		for (int waited = 0; plan->pid > 0 && waited < FINAL_MS; waited += 100) {
-			vrms_clock_sleep_ms(vrms_clock_system(), 100);
+			vrms_sleep_ms(100);
 			reap(daemon);
 		}
 	}

@@ -7,17 +7,17 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/child.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "common/shut_out_marks.h"
 #include "quorum/daemon/self_stop_kill.h"
 
-#define FENCED_TEXT "the storage has shut this host out: its VMs were ended here"
+#define FENCED_TEXT      "the storage has shut this host out: its VMs were ended here"
+#define NOT_WATCHED_TEXT "fence_vrms_scsi does not watch this host's key any more"
 
 enum { RESTART_MS = 5000, LINE_BYTES = 16384 };
 
@@ -123,7 +123,7 @@ static int32_t on_output(int32_t fd, int32_t revents, void *context)
 		return 0;
 	}
 	if (got <= 0) {
-		vrms_log(LOG_WARNING, "fence_vrms_scsi does not watch this host's key any more");
+		vrms_log(LOG_WARNING, NOT_WATCHED_TEXT);
 		end_child(daemon);
 		return 0;
 	}
@@ -138,42 +138,31 @@ static int32_t on_output(int32_t fd, int32_t revents, void *context)
 	return 0;
 }
 
-static void become_watch(int fd)
-{
-	int input = open(VRMS_HOST_POLICY_STORAGE_PATH, O_RDONLY);
-	sigset_t none;
-
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (input >= 0 && dup2(input, STDIN_FILENO) >= 0 && dup2(fd, STDOUT_FILENO) >= 0) {
-		(void)close_range(STDERR_FILENO + 1, ~0U, 0);
-		execlp("fence_vrms_scsi", "fence_vrms_scsi", (char *)NULL);
-	}
-	_exit(127);
-}
-
 static void start_child(struct vrms_daemon *daemon)
 {
 	struct vrms_self_stop *stop = daemon->self_stop;
+	int input VRMS_CLEANUP(vrms_closep) =
+	    open(VRMS_HOST_POLICY_STORAGE_PATH, O_RDONLY | O_CLOEXEC);
 	int fds[2];
 
-	stop->started_ms = vrms_daemon_now_ms();
+	stop->started_ms = vrms_now_ms();
 	stop->storage_hash = daemon->host_policy.storage_hash;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0) {
 		return;
 	}
-	pid_t pid = fork();
+	const struct vrms_child_spec spec = {.argv = (const char *const[]){"fence_vrms_scsi", NULL},
+					     .input_fd = input,
+					     .output_fd = fds[1],
+					     .closes_other_fds = true,
+					     .dies_with_parent = true};
+	int rc = input < 0 ? -ENOENT : vrms_child_start(&spec, &stop->child);
 
-	if (pid == 0) {
-		become_watch(fds[1]);
-	}
 	close(fds[1]);
-	if (pid < 0) {
+	if (rc < 0) {
+		vrms_log(LOG_WARNING, NOT_WATCHED_TEXT);
 		close(fds[0]);
 		return;
 	}
-	stop->child = pid;
 	stop->fd = fds[0];
 	if (qb_loop_poll_add(daemon->loop, QB_LOOP_HIGH, stop->fd, POLLIN, daemon, on_output) < 0) {
 		end_child(daemon);
@@ -195,11 +184,11 @@ void vrms_self_stop_tick(struct vrms_daemon *daemon)
 	if (stop->storage_hash != daemon->host_policy.storage_hash) {
 		end_child(daemon);
 	}
-	if (stop->fd < 0 && stop->child > 0 && waitpid(stop->child, NULL, WNOHANG) != 0) {
+	if (stop->fd < 0 && stop->child > 0 && vrms_fork_wait(stop->child, 0) != -ETIMEDOUT) {
 		stop->child = 0;
 	}
 	if (stop->child == 0 && daemon->host_policy.storage_hash != 0 && daemon->cluster != NULL &&
-	    vrms_daemon_now_ms() - stop->started_ms >= RESTART_MS) {
+	    vrms_now_ms() - stop->started_ms >= RESTART_MS) {
 		start_child(daemon);
 	}
 	decide(daemon);

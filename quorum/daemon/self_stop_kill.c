@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/process.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "hypervisor/domain_xml.h"
@@ -38,23 +39,18 @@ static bool is_on_luns(const xmlNode *source, const char *luns)
 
 bool vrms_self_stop_must_kill(const char *status, bool is_of_cluster, const char *luns)
 {
-	xmlDoc *document;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(status);
+	const xmlNode *root = xmlDocGetRootElement(document);
 	bool must_kill = is_of_cluster;
 
-	if (vrms_xml_read(status, strlen(status), "status", &document, NULL) < 0) {
-		return must_kill;
+	if (vrms_xml_has(root, "state", "paused") && vrms_xml_has(root, "reason", "post-copy")) {
+		return false;
 	}
-	const xmlNode *root = xmlDocGetRootElement(document);
-
 	for (const xmlNode *at = root; at != NULL && !must_kill; at = vrms_xml_walk(root, at)) {
 		must_kill = (at->ns != NULL &&
 			     xmlStrEqual(at->ns->href, (const xmlChar *)VRMS_DOMAIN_MARK_SPACE)) ||
 			    (vrms_xml_is_named(at, "source") && is_on_luns(at, luns));
 	}
-	if (vrms_xml_has(root, "state", "paused") && vrms_xml_has(root, "reason", "post-copy")) {
-		must_kill = false;
-	}
-	xmlFreeDoc(document);
 	return must_kill;
 }
 
@@ -105,17 +101,17 @@ unsigned vrms_self_stop_kill_vms(struct vrms_daemon *daemon, const char *luns)
 }
 
 /* Of this host: not of a container or a lab on it. */
-static bool is_program(const char *folder, const char *prefix)
+static bool is_program(pid_t pid, const char *prefix)
 {
 	char path[PATH_MAX], program[PATH_MAX] = "";
 	struct stat own, its;
 
-	snprintf(path, sizeof(path), "%s/exe", folder);
+	snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
 	if (readlink(path, program, sizeof(program) - 1) < 0 ||
 	    strncmp(basename(program), prefix, strlen(prefix)) != 0) {
 		return false;
 	}
-	snprintf(path, sizeof(path), "%s/ns/net", folder);
+	snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)pid);
 	return stat("/proc/self/ns/net", &own) == 0 && stat(path, &its) == 0 &&
 	       own.st_ino == its.st_ino;
 }
@@ -126,14 +122,12 @@ void vrms_self_stop_kill_pacemaker(void)
 	static const char *const prefixes[] = {"pacemakerd", "pacemaker-"};
 
 	for (size_t pass = 0; pass < VRMS_COUNT_OF(prefixes); pass++) {
-		glob_t all VRMS_CLEANUP(globfree) = {0};
+		struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
 
-		(void)glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &all);
-		for (size_t i = 0; i < all.gl_pathc; i++) {
-			int fd VRMS_CLEANUP(vrms_closep) =
-			    pidfd_open(atoi(basename(all.gl_pathv[i])), 0);
+		while (vrms_process_next(&walk) > 0) {
+			int fd VRMS_CLEANUP(vrms_closep) = pidfd_open(walk.pid, 0);
 
-			if (fd >= 0 && is_program(all.gl_pathv[i], prefixes[pass])) {
+			if (fd >= 0 && is_program(walk.pid, prefixes[pass])) {
 				(void)pidfd_send_signal(fd, SIGKILL, NULL, 0);
 			}
 		}

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/thread.h"
 
 enum { REPORT_US = 500000, LONG_US = 20000, STACK_BYTES = 128 * 1024 };
@@ -18,14 +19,6 @@ struct vrms_stall {
 	atomic_bool is_ending;
 	int fds[2];
 };
-
-static int64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
 
 static void sleep_until(int64_t at_us)
 {
@@ -38,14 +31,14 @@ static void sleep_until(int64_t at_us)
 static void *measure(void *context)
 {
 	struct vrms_stall *stall = context;
-	int64_t reported_us = now_us();
+	int64_t reported_us = vrms_now_us();
 	uint32_t largest_us = 0;
 
 	while (!atomic_load(&stall->is_ending)) {
-		int64_t due_us = now_us() + VRMS_STALL_PERIOD_US;
+		int64_t due_us = vrms_now_us() + VRMS_STALL_PERIOD_US;
 
 		sleep_until(due_us);
-		int64_t late_us = now_us() - due_us;
+		int64_t late_us = vrms_now_us() - due_us;
 
 		if (late_us > largest_us) {
 			largest_us = late_us < UINT32_MAX ? (uint32_t)late_us : UINT32_MAX;

@@ -138,7 +138,7 @@ void vrms_vm_row_feed(struct vrms_vm_row *vm, struct vrms_fault_event event)
 {
 	struct vrms_fault_plan plan;
 
-	event.now_ms = vrms_daemon_now_ms();
+	event.now_ms = vrms_now_ms();
 	event.vm = vm->domain;
 	if (vrms_fault_step(vm->daemon->vms->fault, &event, &plan)) {
 		vrms_vm_rows_carry_out(vm->daemon, &plan);

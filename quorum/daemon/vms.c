@@ -6,7 +6,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/log.h"
@@ -282,7 +281,7 @@ static void end_helper(struct vrms_daemon *daemon)
  * for; but there is only one at a time. */
 static bool has_helper(struct vrms_vms *vms)
 {
-	if (vms->fd < 0 && vms->helper > 0 && waitpid(vms->helper, NULL, WNOHANG) != 0) {
+	if (vms->fd < 0 && vms->helper > 0 && vrms_fork_wait(vms->helper, 0) != -ETIMEDOUT) {
 		vms->helper = 0;
 	}
 	return vms->helper > 0;
@@ -311,7 +310,7 @@ static void start_helper(struct vrms_daemon *daemon)
 	struct vrms_vms *vms = daemon->vms;
 	struct vrms_error error;
 
-	vms->started_ms = vrms_daemon_now_ms();
+	vms->started_ms = vrms_now_ms();
 	if (vrms_vm_socket_start(VRMS_LIBEXECDIR "/vm-watch", daemon->settings->hypervisor,
 				 &vms->helper, &vms->fd, &error) < 0) {
 		vrms_log_trouble(&daemon->troubles.helper, "VMs are not watched: %s", error.text);
@@ -386,7 +385,7 @@ static void announce_load(struct vrms_daemon *daemon, int64_t now_ms)
 
 void vrms_vms_tick(struct vrms_daemon *daemon)
 {
-	struct vrms_fault_event event = {.now_ms = vrms_daemon_now_ms(), .kind = VRMS_FAULT_TICK};
+	struct vrms_fault_event event = {.now_ms = vrms_now_ms(), .kind = VRMS_FAULT_TICK};
 	struct vrms_fault_plan plan;
 
 	if (daemon->vms == NULL) {
@@ -410,7 +409,7 @@ static const char *name_state(const struct vrms_fault_status *status)
 
 static json_t *describe(const struct vrms_vm_row *vm, const struct vrms_fault_status *status)
 {
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	int64_t limited_ms =
 	    status->limited_until_ms > now_ms ? status->limited_until_ms - now_ms : 0;
 

@@ -16,8 +16,9 @@
 #include <unistd.h>
 
 #include "common/clock.h"
-#include "common/file.h"
+#include "common/host.h"
 #include "common/log.h"
+#include "common/process.h"
 #include "config.h"
 #include "quorum/daemon/checkup_child.h"
 #include "quorum/daemon/self_stop.h"
@@ -112,7 +113,7 @@ static void check_leaving(struct vrms_daemon *daemon, int64_t now_ms)
 static void on_tick(void *context)
 {
 	struct vrms_daemon *daemon = context;
-	int64_t now_ms = vrms_daemon_now_ms();
+	int64_t now_ms = vrms_now_ms();
 
 	int64_t wait_ms = vrms_daemon_probe_wait_ms(daemon);
 
@@ -162,7 +163,7 @@ static int32_t on_stall(int32_t fd, int32_t revents, void *context)
 	(void)fd;
 	(void)revents;
 	while (vrms_stall_take(daemon->stall, &late_us)) {
-		vrms_daemon_record_stall(daemon, "host", vrms_daemon_now_ms(), late_us);
+		vrms_daemon_record_stall(daemon, "host", vrms_now_ms(), late_us);
 		if (daemon->pauses != NULL) {
 			vrms_pauses_note(daemon->pauses, late_us);
 		}
@@ -179,7 +180,7 @@ static void leave(struct vrms_daemon *daemon)
 	struct vrms_message bye = {.kind = VRMS_MESSAGE_BYE};
 
 	daemon->is_leaving = true;
-	daemon->leave_by_ms = vrms_daemon_now_ms() + LEAVE_MS;
+	daemon->leave_by_ms = vrms_now_ms() + LEAVE_MS;
 	if (daemon->cluster != NULL) {
 		(void)vrms_corosync_send(daemon->cluster, &bye);
 	}
@@ -239,31 +240,20 @@ static uint64_t mix(uint64_t digest, const char *text)
 	return digest;
 }
 
-/* When pid 1 started, as text: a node that is a set of namespaces boots without its kernel.
- * Source: proc(5), /proc/pid/stat, field 22. */
-static const char *find_start_of_init(char *stat)
-{
-	char *word = strrchr(stat, ')');
-
-	word = word != NULL ? strtok(word, " ") : NULL;
-	for (int field = 2; word != NULL && field < 22; field++) {
-		word = strtok(NULL, " ");
-	}
-	return word != NULL ? word : "";
-}
-
+/* The start time of pid 1 counts too, because a node that is a set of namespaces boots without its
+ * kernel.  The digest must not change between versions: claims and other hosts remember it. */
 static int read_boot(struct vrms_daemon *daemon, struct vrms_error *error)
 {
-	char *kernel VRMS_CLEANUP(vrms_freep) = NULL;
-	char *init VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 64, &kernel, NULL, error);
+	char kernel[VRMS_BOOT_ID_BYTES], text[2 * VRMS_BOOT_ID_BYTES];
+	struct vrms_process_stat init;
+	int rc = vrms_host_boot_id(kernel, error);
 
-	rc = rc < 0 ? rc : vrms_file_read("/proc/1/stat", 4096, &init, NULL, error);
+	rc = rc < 0 ? rc : vrms_process_stat(NULL, 1, &init, error);
 	if (rc < 0) {
 		return rc;
 	}
-	daemon->boot = mix(mix(14695981039346656037ULL, kernel), find_start_of_init(init));
-	daemon->boot &= INT64_MAX;
+	snprintf(text, sizeof(text), "%s\n%" PRIu64, kernel, init.start_ticks);
+	daemon->boot = mix(14695981039346656037ULL, text) & INT64_MAX;
 	return 0;
 }
 
@@ -272,7 +262,7 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 	qb_loop_signal_handle handle;
 	int rc = read_boot(daemon, error);
 
-	gethostname(daemon->node_name, sizeof(daemon->node_name) - 1);
+	snprintf(daemon->node_name, sizeof(daemon->node_name), "%s", vrms_host_name());
 	if (rc < 0) {
 		return rc;
 	}
@@ -361,7 +351,7 @@ static int run(const struct vrms_settings *settings)
 		}
 		return EXIT_FAILURE;
 	}
-	vrms_daemon_check_journal(&daemon_, vrms_daemon_now_ms());
+	vrms_daemon_check_journal(&daemon_, vrms_now_ms());
 	watchdog_ms = vrms_notify_watchdog_ms();
 	if (settings->vm_watch && vrms_vms_start(&daemon_, &error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text); /* the token is tuned all the same */
@@ -389,13 +379,12 @@ static int run(const struct vrms_settings *settings)
 static int begin_anew(char **argv)
 {
 	const struct sched_param ordinary = {0};
-	int64_t until_ms = vrms_daemon_now_ms() + REAP_MS;
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, REAP_MS);
 
 	signal(SIGHUP, SIG_IGN);
 	vrms_notify("WATCHDOG=1");
 	/* The next program would know nothing of the guardian and the helpers. */
-	while (waitpid(-1, NULL, WNOHANG) >= 0 && vrms_daemon_now_ms() < until_ms) {
-		vrms_clock_sleep_ms(vrms_clock_system(), REAP_STEP_MS);
+	while (waitpid(-1, NULL, WNOHANG) >= 0 && vrms_deadline_pause(&deadline, REAP_STEP_MS)) {
 	}
 	(void)sched_setscheduler(0, SCHED_OTHER, &ordinary);
 	(void)close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);

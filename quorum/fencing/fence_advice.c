@@ -43,9 +43,7 @@ static bool is_tied(const struct adviser *adviser, int verdict, int device)
 {
 	const struct vrms_cib *cib = adviser->cib;
 
-	for (const xmlNode *at =
-		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_colocation");
-	     at != NULL; at = vrms_xml_next(at, "rsc_colocation")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
 		const char *text = vrms_xml_get(at, "score");
 		int64_t score;
 

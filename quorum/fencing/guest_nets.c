@@ -159,7 +159,7 @@ static uint32_t count_silent(struct vrms_guest_nets *nets)
 	for (int i = 0; i < nets->peer_count; i++) {
 		fds[i] = ping(&nets->peers[i]);
 	}
-	vrms_clock_sleep_ms(vrms_clock_system(), ROUND_MS);
+	vrms_sleep_ms(ROUND_MS);
 	for (int i = 0; i < nets->peer_count; i++) {
 		struct peer *peer = &nets->peers[i];
 		char byte;

@@ -38,11 +38,10 @@ static void weigh(const struct vrms_cib *cib, int node, struct vrms_host_policy 
 
 struct vrms_host_policy vrms_host_policy_read(const struct vrms_cib *cib, const char *node)
 {
-	const char *policy = vrms_cib_property(cib, "no-quorum-policy");
 	const char *wait = vrms_cib_property(cib, "stonith-watchdog-timeout");
 	struct vrms_host_policy host_policy = {
 	    .watchdog_ms = wait == NULL ? 0 : vrms_topology_ms(wait, -1),
-	    .resets_at_once = is(policy, "suicide") || is(policy, "fence"),
+	    .resets_at_once = vrms_cib_no_quorum_policy(cib) == VRMS_CIB_NO_QUORUM_FENCE,
 	};
 	int here = vrms_cib_find_node(cib, node), member_count = 0;
 

@@ -108,9 +108,7 @@ static int check_levels(const struct look *look, struct vrms_error *error)
 {
 	bool is_asked = false;
 
-	for (const xmlNode *at =
-		 vrms_xml_child(vrms_cib_section(look->cib, "fencing-topology"), "fencing-level");
-	     at != NULL; at = vrms_xml_next(at, "fencing-level")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(look->cib, "fencing-topology"), "fencing-level") {
 		int opinions, fences;
 
 		if (!is_for_node(look, at)) {
@@ -169,11 +167,8 @@ int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
 	const struct look look = {.cib = cib, .node = node, .agent = "fence_vrms_verdict"};
 	int found = 0;
 
-	for (const xmlNode *at =
-		 vrms_xml_child(vrms_cib_section(cib, "fencing-topology"), "fencing-level");
-	     at != NULL && found < VRMS_TOPOLOGY_LEVELS_MAX;
-	     at = vrms_xml_next(at, "fencing-level")) {
-		if (is_for_node(&look, at)) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "fencing-topology"), "fencing-level") {
+		if (found < VRMS_TOPOLOGY_LEVELS_MAX && is_for_node(&look, at)) {
 			levels[found++] = read_level(&look, at);
 		}
 	}

@@ -9,51 +9,58 @@
 #include "common/parse.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "pacemaker/cib_change.h"
 #include "quorum/fencing/topology.h"
 
 #define CONTROLLER "pacemaker-controld."
 
 enum { QUERY_MS = 5000, SCHEDULER_MS = 15000, OUTPUT_BYTES_MAX = 1 << 28 };
 
-/* Runs a program that must succeed.  input: a CIB for the scheduler, or NULL.
- * subject: names the thing that the program reads, for the error. */
-static int run(const char *const *argv, const char *input, const char *subject,
-	       struct vrms_child_result *result, struct vrms_error *error)
+/* subject: names the thing that the program was to read. */
+static int fail(const char *subject, const char *program, int exit_code, struct vrms_error *error)
+{
+	return vrms_error_set(error, -EIO, "%s cannot be read: %s ended with %d", subject, program,
+			      exit_code);
+}
+
+/* Reads a section of this host's CIB, or all of it if `scope` is NULL. */
+static int query_cib(const char *scope, struct vrms_child_result *result, struct vrms_error *error)
+{
+	const struct vrms_cibadmin_query query = {.scope = scope,
+						  .is_local = true,
+						  .timeout_ms = QUERY_MS};
+	int rc = vrms_cibadmin_query(&query, result, error);
+
+	return rc == -ENOTCONN ? fail("the CIB", "cibadmin", result->exit_code, error) : rc;
+}
+
+/* Runs a program that answers in XML.  `input` is a CIB for the scheduler, or NULL.  Returns NULL
+ * if the program fails. */
+static xmlDoc *run_xml(const char *const *argv, const char *input, const char *subject,
+		       struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .input = input,
 					     .timeout_ms = input == NULL ? QUERY_MS : SCHEDULER_MS,
 					     .output_max = OUTPUT_BYTES_MAX};
-	int rc = vrms_child_run(&spec, result, error);
-
-	if (rc < 0 || result->exit_code == 0) {
-		return rc;
-	}
-	return vrms_error_set(error, -EIO, "%s cannot be read: %s ended with %d", subject, argv[0],
-			      result->exit_code);
-}
-
-/* The same for a program that answers in XML.  Returns NULL when it fails. */
-static xmlDoc *run_xml(const char *const *argv, const char *input, const char *subject,
-		       struct vrms_error *error)
-{
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	xmlDoc *document = NULL;
 
-	if (run(argv, input, subject, &result, error) < 0 ||
-	    vrms_xml_read(result.output, result.output_size, argv[0], &document, error) < 0) {
+	if (vrms_child_run(&spec, &result, error) < 0) {
 		return NULL;
 	}
-	return document;
+	int rc = result.exit_code != 0
+		     ? fail(subject, argv[0], result.exit_code, error)
+		     : vrms_xml_read(result.output, result.output_size, argv[0], &document, error);
+
+	return rc < 0 ? NULL : document;
 }
 
 int vrms_fence_query_configuration(const char *file, struct vrms_cib **ret_cib,
 				   struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const argv[] = {"cibadmin", "--query",           "--local",
-				    "--scope",  VRMS_TOPOLOGY_SCOPE, NULL};
-	int rc = run(argv, NULL, "the CIB", &result, error);
+	int rc = query_cib(VRMS_TOPOLOGY_SCOPE, &result, error);
 
 	if (rc < 0) {
 		vrms_child_result_done(&result);
@@ -90,12 +97,13 @@ static bool begins_with(const char *text, const char *prefix)
 
 enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib)
 {
-	const char *policy = vrms_cib_property(cib, "no-quorum-policy");
+	enum vrms_cib_no_quorum policy = vrms_cib_no_quorum_policy(cib);
 
-	if (is_word(policy, "suicide") || is_word(policy, "fence")) {
+	if (policy == VRMS_CIB_NO_QUORUM_FENCE) {
 		return VRMS_VERDICT_POLICY_FENCE;
 	}
-	return is_word(policy, "ignore") ? VRMS_VERDICT_POLICY_IGNORE : VRMS_VERDICT_POLICY_WAIT;
+	return policy == VRMS_CIB_NO_QUORUM_IGNORE ? VRMS_VERDICT_POLICY_IGNORE
+						   : VRMS_VERDICT_POLICY_WAIT;
 }
 
 /* A request that joins a pending one shares its result, so one request of another client is enough.
@@ -129,13 +137,11 @@ static enum vrms_verdict_client query_client(void *context)
 	/* Without --verbose the history has no pending requests (pcmk__fence_history()). */
 	const char *const argv[] = {"stonith_admin", "--history",       query->target,
 				    "--verbose",     "--output-as=xml", NULL};
-	xmlDoc *history = run_xml(argv, NULL, "the fence history", &query->detail);
-	enum vrms_verdict_client client = history == NULL
-					      ? VRMS_VERDICT_CLIENT_UNKNOWN
-					      : find_client(xmlDocGetRootElement(history), query);
+	xmlDoc *history VRMS_CLEANUP(xmlFreeDocp) =
+	    run_xml(argv, NULL, "the fence history", &query->detail);
 
-	xmlFreeDoc(history);
-	return client;
+	return history == NULL ? VRMS_VERDICT_CLIENT_UNKNOWN
+			       : find_client(xmlDocGetRootElement(history), query);
 }
 
 /* Looks for the fence among crm_simulate's actions (source: pcmk__output_actions()). */
@@ -161,18 +167,18 @@ static enum vrms_verdict_schedule query_scheduler(void *context)
 	struct vrms_fence_query *query = context;
 	struct vrms_child_result text VRMS_CLEANUP(vrms_child_result_done) = {0};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	const char *const read_argv[] = {"cibadmin", "--query", "--local", NULL};
 	/* Without --save-output, crm_simulate needs room for its working copy on the disk
 	 * (setup_input()).  Its standard input is a file in memory, which it has read by then. */
 	const char *const argv[] = {
 	    "crm_simulate",    "--run",           "--xml-pipe", "--save-output",
 	    "/proc/self/fd/0", "--output-as=xml", NULL};
 
-	if (query->has_failed || run(read_argv, NULL, "the CIB", &text, &query->detail) < 0 ||
+	if (query->has_failed || query_cib(NULL, &text, &query->detail) < 0 ||
 	    vrms_cib_read(text.output, text.output_size, "CIB", &cib, &query->detail) < 0) {
 		return VRMS_VERDICT_SCHEDULE_UNKNOWN;
 	}
-	xmlDoc *answer = run_xml(argv, text.output, "the scheduler's decision", &query->detail);
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) =
+	    run_xml(argv, text.output, "the scheduler's decision", &query->detail);
 
 	if (answer == NULL) {
 		query->has_failed = true;
@@ -181,7 +187,6 @@ static enum vrms_verdict_schedule query_scheduler(void *context)
 	bool is_fenced = has_fence(xmlDocGetRootElement(answer), query->target, &query->detail);
 	int node = vrms_cib_find_node(cib, query->target);
 
-	xmlFreeDoc(answer);
 	if (!is_fenced) {
 		return VRMS_VERDICT_SCHEDULE_NO_FENCE;
 	}

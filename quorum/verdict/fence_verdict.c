@@ -3,13 +3,12 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
-#include "common/file.h"
+#include "common/host.h"
+#include "common/process.h"
 #include "config.h"
 #include "ocf/fence.h"
 #include "quorum/verdict/fence_query.h"
@@ -165,8 +164,6 @@ static int may_be_asked(const struct vrms_fence_call *call, const void *config,
  * unless pcmk_off_action has renamed the action. */
 static bool is_rebooting_alone(const struct vrms_fence_call *call, const struct vrms_cib *cib)
 {
-	char path[32], *parent VRMS_CLEANUP(vrms_freep) = NULL;
-
 	if (strcmp(call->action, "reboot") != 0) {
 		return false;
 	}
@@ -176,29 +173,24 @@ static bool is_rebooting_alone(const struct vrms_fence_call *call, const struct 
 			return false;
 		}
 	}
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)getppid());
-	return vrms_file_read(path, sizeof(path), &parent, NULL, NULL) == 0 &&
-	       strcmp(parent, "pacemaker-fence\n") == 0;
+	return vrms_process_is_named(getppid(), "pacemaker-fence");
 }
 
 /* When a host without peers fences itself, the fencer takes the first device's result for that of
  * the whole fence (send_async_reply() in its fenced_commands.c). */
 static bool is_own_fence(const struct vrms_fence_query *query, uint32_t target, uint32_t self)
 {
-	struct utsname host;
-
 	if (query->is_from_peer) {
 		return false;
 	}
-	return self != 0 ? self == target
-			 : uname(&host) == 0 && strcasecmp(host.nodename, query->target) == 0;
+	return self != 0 ? self == target : strcasecmp(vrms_host_name(), query->target) == 0;
 }
 
 /* Logs the answer and returns the agent's exit status. */
 static int report(struct vrms_verdict_events *journal, enum vrms_verdict_answer answer,
 		  enum vrms_reason reason, const char *detail, struct vrms_error *error)
 {
-	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t end_ms = vrms_now_ms();
 
 	vrms_verdict_events_end(journal, answer, reason, end_ms, detail);
 	vrms_error_set(error, 0, "%s: %s after %lld ms: %s%s%s", journal->target,

@@ -3,14 +3,11 @@
 
 #include <corosync/quorum.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -32,11 +29,6 @@ struct vrms_sensors {
 	struct vrms_observation observation;
 };
 
-static int64_t now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
-}
-
 static void send_message(int fd, const void *message, size_t size)
 {
 	if (write(fd, message, size) != (ssize_t)size) {
@@ -54,10 +46,10 @@ static void update_slot(const struct vrms_sensors_config *config, const struct v
 	int64_t known_ms = vrms_seen_load(config->seen_path, &cache, NULL) < 0
 			       ? -1
 			       : vrms_seen_unchanged_ms(&cache, beat->node_id, beat->sequence,
-							now_ms(), 2 * beat->interval_ms);
+							vrms_now_ms(), 2 * beat->interval_ms);
 
 	if (slot->changed_ms == 0 || beat->sequence != slot->beat.sequence) {
-		slot->changed_ms = now_ms();
+		slot->changed_ms = vrms_now_ms();
 	}
 	slot->beat = *beat;
 	slot->unchanged_ms = MAX(MAX(known_ms, 0), read_ms - slot->changed_ms);
@@ -93,12 +85,12 @@ static void poll_beats(const struct vrms_sensors *sensors, int fd)
 	struct vrms_error error = {""};
 	int rc = vrms_beat_area_open(config->device, config->cluster, false, &area, &error);
 
-	for (; rc == 0; vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS)) {
-		observation.begin_ms = now_ms();
+	for (; rc == 0; vrms_sleep_ms(POLL_MS)) {
+		observation.begin_ms = vrms_now_ms();
 		if (vrms_beat_area_read(area, &view, &error) < 0) {
 			break;
 		}
-		observation.end_ms = now_ms();
+		observation.end_ms = vrms_now_ms();
 		observation.state = find_slot(config, &view, config->target, observation.begin_ms,
 					      &observation.target);
 		observation.has_own = sensors->self != 0 &&
@@ -109,7 +101,7 @@ static void poll_beats(const struct vrms_sensors *sensors, int fd)
 		}
 	}
 	observation = (struct vrms_beats_observation){.state = VRMS_BEAT_UNREADABLE,
-						      .end_ms = now_ms(),
+						      .end_ms = vrms_now_ms(),
 						      .error = error};
 	send_message(fd, &observation, sizeof(observation));
 }
@@ -130,7 +122,7 @@ static void on_quorum(quorum_handle_t handle, uint32_t is_quorate, uint64_t ring
 
 	observation->member = VRMS_VERDICT_MEMBER_OUT;
 	observation->is_quorate = is_quorate != 0;
-	observation->at_ms = now_ms();
+	observation->at_ms = vrms_now_ms();
 	for (uint32_t i = 0; i < count; i++) {
 		if (members[i] == sensors->config.target) {
 			observation->member = VRMS_VERDICT_MEMBER_IN;
@@ -150,15 +142,15 @@ static void poll_corosync(struct vrms_sensors *sensors, int fd)
 	cs_error_t rc;
 
 	while ((rc = quorum_initialize(&quorum, &callbacks, &type)) == CS_ERR_TRY_AGAIN) {
-		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+		vrms_sleep_ms(POLL_MS);
 	}
 	if (rc != CS_OK || quorum_context_set(quorum, sensors) != CS_OK) {
 		return;
 	}
 	while ((observation->ring = vrms_fence_ring_ask()).is_busy) {
-		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+		vrms_sleep_ms(POLL_MS);
 	}
-	for (;; vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS)) {
+	for (;; vrms_sleep_ms(POLL_MS)) {
 		rc = quorum_trackstart(quorum, CS_TRACK_CURRENT);
 		if (rc == CS_ERR_TRY_AGAIN) {
 			observation->member = VRMS_VERDICT_MEMBER_PENDING;
@@ -171,41 +163,34 @@ static void poll_corosync(struct vrms_sensors *sensors, int fd)
 
 /* ---- the parent */
 
-/* In the child: nothing of the parent's stays open, so that nobody waits for this process. */
-static void leave_parent(int keep_fd, pid_t parent)
+/* Forks a child that keeps none of the agent's descriptors, so that Pacemaker does not wait for
+ * that child when it waits for the end of the agent's output. */
+static pid_t fork_child(int *ret_fd, struct vrms_error *error)
 {
-	int null_fd = open("/dev/null", O_RDWR);
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_FROM_CHILD | VRMS_FORK_DIE_WITH_PARENT |
+				  VRMS_FORK_NULL_STDIO | VRMS_FORK_CLOSE_FDS,
+			      ret_fd, error);
 
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (getppid() != parent || null_fd < 0) {
-		_exit(1);
+	if (pid == 0) {
+		signal(SIGPIPE, SIG_IGN);
 	}
-	for (int fd = 0; fd <= 2; fd++) {
-		dup2(null_fd, fd);
-	}
-	signal(SIGPIPE, SIG_IGN);
-	if (keep_fd > 3) {
-		close_range(3, (unsigned)keep_fd - 1, 0);
-	}
-	close_range((unsigned)keep_fd + 1, ~0U, 0);
+	return pid;
 }
 
 static int start_child(struct vrms_sensors *sensors, int which, struct vrms_error *error)
 {
-	pid_t parent = getpid();
 	int fd;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, error);
+	pid_t pid = fork_child(&fd, error);
 
 	if (pid < 0) {
 		return (int)pid;
 	}
 	if (pid == 0) {
-		leave_parent(fd, parent);
 		if (which == COROSYNC) {
 			poll_corosync(sensors, fd);
 			_exit(0);
 		}
-		for (;; vrms_clock_sleep_ms(vrms_clock_system(), REOPEN_MS)) {
+		for (;; vrms_sleep_ms(REOPEN_MS)) {
 			poll_beats(sensors, fd);
 		}
 	}
@@ -219,9 +204,8 @@ static void stop_child(struct vrms_sensors *sensors, int which)
 	if (sensors->fds[which] < 0) {
 		return;
 	}
-	kill(sensors->pids[which], SIGKILL);
 	/* A child that sleeps in the kernel is left to init. */
-	(void)waitpid(sensors->pids[which], NULL, WNOHANG);
+	(void)vrms_fork_end(sensors->pids[which], 0, 0);
 	close(sensors->fds[which]);
 	sensors->fds[which] = -1;
 }
@@ -304,15 +288,13 @@ const struct vrms_observation *vrms_sensors_observe(struct vrms_sensors *sensors
 
 bool vrms_sensors_test(bool (*test)(const void *context), const void *context, int timeout_ms)
 {
-	pid_t parent = getpid();
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, NULL);
+	pid_t pid = fork_child(&fd, NULL);
 
 	if (pid < 0) {
 		return false;
 	}
 	if (pid == 0) {
-		leave_parent(fd, parent);
 		_exit(test(context) && write(fd, "y", 1) == 1 ? 0 : 1);
 	}
 	struct pollfd answer = {.fd = fd, .events = POLLIN};

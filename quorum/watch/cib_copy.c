@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/fork.h"
 #include "common/xml.h"
 
 enum { WAITING_MAX = 16, WRITE_S = 10, READ_S = 2 };
@@ -32,25 +33,13 @@ int vrms_cib_copy_listen(struct vrms_error *error)
 	return fd;
 }
 
-/* One finished look, with OCF_NOT_RUNNING, and nothing else. */
-static bool is_vain_probe(const xmlNode *history)
-{
-	const xmlNode *operation = vrms_xml_child(history, "lrm_rsc_op");
-
-	return vrms_xml_has(operation, "rc-code", "7") &&
-	       vrms_xml_has(operation, "op-status", "0") &&
-	       vrms_xml_has(operation, "interval", "0") &&
-	       vrms_xml_has(operation, "operation", "monitor") &&
-	       vrms_xml_next(operation, "lrm_rsc_op") == NULL;
-}
-
 /* Only what stays is written to: after fork() each page that changes is copied. */
 static void drop_empty_probes(xmlNode *list)
 {
 	xmlNode **link = &list->children;
 
 	for (xmlNode *at = list->children; at != NULL; at = at->next) {
-		if (!is_vain_probe(at)) {
+		if (!vrms_cib_is_empty_probe(at)) {
 			*link = at;
 			link = &at->next;
 		}
@@ -60,12 +49,11 @@ static void drop_empty_probes(xmlNode *list)
 
 static int write_copy(int fd, xmlNode *cib)
 {
-	for (const xmlNode *state = vrms_xml_child(vrms_xml_child(cib, "status"), "node_state");
-	     state != NULL; state = vrms_xml_next(state, "node_state")) {
-		const xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
+	VRMS_XML_FOR_EACH (state, vrms_xml_child(cib, "status"), "node_state") {
+		xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
 
 		if (list != NULL) {
-			drop_empty_probes((xmlNode *)list);
+			drop_empty_probes(list);
 		}
 	}
 	xmlOutputBuffer *out = xmlOutputBufferCreateFd(fd, NULL);
@@ -85,12 +73,10 @@ pid_t vrms_cib_copy_serve(int listener, xmlNode *cib)
 	if (fd < 0 || cib == NULL) {
 		return 0;
 	}
-	pid_t pid = fork();
+	/* vrmsd sees the end of vm-watch by the end of its line. */
+	pid_t pid = vrms_fork(VRMS_FORK_CLOSE_FDS, &fd, NULL);
 
 	if (pid == 0) {
-		/* vrmsd sees the end of vm-watch by the end of its line. */
-		(void)close_range(STDERR_FILENO + 1, (unsigned)fd - 1, 0);
-		(void)close_range((unsigned)fd + 1, ~0U, 0);
 		alarm(WRITE_S);
 		_exit(write_copy(fd, cib) < 0);
 	}

@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/watch/hold_watch.h"
 
-#include <glib.h>
-
+#include "common/child.h"
 #include "common/log.h"
 #include "pacemaker/cib_hold.h"
 
 static void delete_hold(const char *resource, const char *xpath)
 {
-	const char *words[] = {VRMS_CIB_HOLD_DELETE(xpath), NULL};
-	g_auto(GStrv) argv = g_new0(char *, G_N_ELEMENTS(words));
+	const char *const argv[] = {VRMS_CIB_HOLD_DELETE(xpath), NULL};
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .closes_other_fds = true,
+					     .is_detached = true};
 
-	for (size_t i = 0; words[i] != NULL; i++) {
-		argv[i] = g_strdup(words[i]);
-	}
-	if (g_spawn_async(NULL, argv, NULL, G_SPAWN_SEARCH_PATH, NULL, NULL, NULL, NULL)) {
+	if (vrms_child_start(&spec, NULL) == 0) {
 		vrms_log(LOG_NOTICE, "%s: deleting a hold that has expired or whose host is fenced",
 			 resource);
 	}

@@ -33,7 +33,7 @@ static void *run(void *uri)
 	bool is_failing = false;
 
 	json_object_update_new(memory, json_load_file(VRMS_LOAD_PATH, 0, NULL));
-	for (;; vrms_clock_sleep_ms(vrms_clock_system(), VRMS_LOAD_SAMPLE_MS)) {
+	for (;; vrms_sleep_ms(VRMS_LOAD_SAMPLE_MS)) {
 		connection = connection != NULL ? connection : vrms_libvirt_connect_reader(uri);
 		if (connection == NULL) {
 			continue; /* the thread for events says so */
@@ -45,7 +45,7 @@ static void *run(void *uri)
 			virConnectClose(VRMS_TAKE(connection));
 			continue;
 		}
-		vrms_load_take(memory, domains, vrms_clock_now_ms(vrms_clock_system()));
+		vrms_load_take(memory, domains, vrms_now_ms());
 		save(memory, &is_failing);
 	}
 	return NULL;

@@ -173,10 +173,12 @@ static void correct_fail_count(const struct vrms_pacemaker *pacemaker, struct ro
 	}
 	g_autofree char *name = g_strdup_printf("--name=" VRMS_FAIL_COUNT_FORMAT, id);
 	g_autofree char *value = g_strdup_printf("--update=%ld", due);
-	char program[] = "attrd_updater";
+	const char *const argv[] = {"attrd_updater", name, value, NULL};
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .closes_other_fds = true,
+					     .is_detached = true};
 
-	if (g_spawn_async(NULL, (char *[]){program, name, value, NULL}, NULL, G_SPAWN_SEARCH_PATH,
-			  NULL, NULL, NULL, NULL)) {
+	if (vrms_child_start(&spec, NULL) == 0) {
 		row->corrected = due;
 	}
 }

@@ -5,8 +5,7 @@
 #ifndef VRMS_QUORUM_WATCH_PACEMAKER_VERSIONS_H
 #define VRMS_QUORUM_WATCH_PACEMAKER_VERSIONS_H
 
-#include <libxml/tree.h>
-#include <string.h>
+#include "common/xml.h"
 
 /* The fencer's notifications.  Until 2.1 crm/stonith-ng.h has them as T_STONITH_NOTIFY_*; since 3.0
  * they are in internal headers only, with the same values on the wire. */
@@ -17,17 +16,7 @@
  * Until 2.1 this is get_message_xml() of crm/common/xml.h; 3.0 has nothing in its place. */
 static inline xmlNode *vrms_pacemaker_message_xml(const xmlNode *message, const char *field)
 {
-	xmlNode *at = message == NULL ? NULL : message->children;
-
-	while (at != NULL &&
-	       (at->type != XML_ELEMENT_NODE || strcmp((const char *)at->name, field) != 0)) {
-		at = at->next;
-	}
-	at = at == NULL ? NULL : at->children;
-	while (at != NULL && at->type != XML_ELEMENT_NODE) {
-		at = at->next;
-	}
-	return at;
+	return vrms_xml_child(vrms_xml_child(message, field), NULL);
 }
 
 #endif

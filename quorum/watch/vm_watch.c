@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
+#include "common/clock.h"
 #include "common/thread.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
@@ -395,7 +395,7 @@ static void *run(void *context)
 		watch->is_closed = false;
 		pthread_mutex_unlock(&watch->mutex);
 		live_once(watch);
-		usleep(RETRY_MS * 1000);
+		vrms_sleep_ms(RETRY_MS);
 	}
 	return NULL;
 }
