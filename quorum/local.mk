@@ -117,19 +117,17 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon/daemon_cluster.c \
 	quorum/daemon/daemon_gather.c quorum/daemon/daemon_gather.h \
 	quorum/daemon/daemon_lock.c quorum/daemon/daemon_lock.h \
-	quorum/daemon/daemon_lvm.c quorum/daemon/daemon_lvm.h \
 	quorum/daemon/daemon_preconditions.c \
 	quorum/daemon/daemon_ring.c \
 	quorum/daemon/daemon_serve.c \
 	quorum/daemon/daemon_verdict.c \
-	quorum/daemon/checkup_child.c quorum/daemon/checkup_child.h \
-	quorum/daemon/definitions_child.c quorum/daemon/definitions_child.h \
 	quorum/api/gather.c quorum/api/gather.h \
-	quorum/daemon/gather_child.c quorum/daemon/gather_child.h \
 	quorum/daemon/gather_group.c quorum/daemon/gather_group.h \
 	quorum/daemon/gather_questions.c \
 	quorum/corosync/token_restorer.c quorum/corosync/token_restorer.h \
 	quorum/api/ipc.c quorum/api/ipc.h \
+	quorum/daemon/daemon_jobs.c quorum/daemon/daemon_jobs.h \
+	quorum/daemon/job.c quorum/daemon/job.h \
 	quorum/daemon/journal.c quorum/daemon/journal.h \
 	quorum/corosync/message.c quorum/corosync/message.h \
 	quorum/daemon/notify.c quorum/daemon/notify.h \

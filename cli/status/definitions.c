@@ -61,7 +61,7 @@ int vrms_answer_definitions(const json_t *arguments, json_t **ret_answer, struct
 	return vrms_sync_answer(spread.folder, arguments, ret_answer, error);
 }
 
-/* What it writes to its line is a warning in vrmsd's log: quorum/daemon/definitions_child.h. */
+/* What it writes to its line is a warning in vrmsd's log: quorum/daemon/daemon_jobs.h. */
 int vrms_command_compare_definitions(const struct vrms_call *call, struct vrms_error *error)
 {
 	struct vrms_error why;

@@ -9,23 +9,18 @@ void vrms_keeper_init(struct vrms_keeper *keeper, const struct vrms_keeper_confi
 void vrms_keeper_ended(struct vrms_keeper *keeper)
 {
 	keeper->is_running = false;
-	keeper->asked_ms = 0;
+	keeper->is_asked = false;
 }
 
 static enum vrms_keeper_step step_running(struct vrms_keeper *keeper,
 					  const struct vrms_keeper_event *event)
 {
 	/* What it has seen is not true any more, or it is not our business any more. */
-	bool is_over = !event->is_chosen || event->changed_ms > keeper->begun_ms ||
-		       event->now_ms - keeper->begun_ms > keeper->config.limit_ms;
+	bool is_over = !event->is_chosen || event->changed_ms > keeper->begun_ms;
 
-	if (keeper->asked_ms == 0 && is_over) {
-		keeper->asked_ms = event->now_ms;
+	if (!keeper->is_asked && is_over) {
+		keeper->is_asked = true;
 		return VRMS_KEEPER_END;
-	}
-	if (keeper->asked_ms != 0 && event->now_ms - keeper->asked_ms > keeper->config.grace_ms) {
-		keeper->asked_ms = event->now_ms;
-		return VRMS_KEEPER_KILL;
 	}
 	return VRMS_KEEPER_WAIT;
 }

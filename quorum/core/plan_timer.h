@@ -2,7 +2,7 @@
  * while the cluster is changing.
  *
  * Pure.  The look itself ("vrms plan --keep") is a process; this core says when it is to begin
- * and when it has to end.
+ * and when it has to end early.  Its time limit is enforced by quorum/daemon/job.h.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,14 +15,13 @@
 struct vrms_keeper_config {
 	int64_t interval_ms; /* between two beginnings */
 	int64_t settle_ms;   /* quiet time after a change of the membership */
-	int64_t limit_ms;    /* a look may take so long */
-	int64_t grace_ms;    /* and so long to end when it was asked to */
 };
 
 struct vrms_keeper {
 	struct vrms_keeper_config config;
 	bool has_begun, is_running;
-	int64_t begun_ms, asked_ms; /* asked_ms: to end; 0: not asked */
+	bool is_asked; /* to end */
+	int64_t begun_ms;
 };
 
 struct vrms_keeper_event {
@@ -35,7 +34,6 @@ enum vrms_keeper_step {
 	VRMS_KEEPER_WAIT,
 	VRMS_KEEPER_BEGIN, /* start the process; it counts as running from now on */
 	VRMS_KEEPER_END,   /* ask it to end */
-	VRMS_KEEPER_KILL,
 };
 
 void vrms_keeper_init(struct vrms_keeper *keeper, const struct vrms_keeper_config *config);

@@ -166,6 +166,9 @@ json_t *vrms_daemon_answer(void *context, const json_t *request);
 void vrms_daemon_hear_verdicts(struct vrms_daemon *daemon, const char *path);
 void vrms_daemon_hear_no_verdicts(struct vrms_daemon *daemon);
 
+/* Begins to record the notes that lvm/call.h sends about the calls of lvm on this host. */
+void vrms_daemon_hear_lvm(struct vrms_daemon *daemon);
+
 /* Looks at the beats' thread. */
 void vrms_daemon_check_beats(struct vrms_daemon *daemon);
 

@@ -5,15 +5,26 @@
 #include <string.h>
 
 #include "common/utf8.h"
-#include "quorum/daemon/gather_child.h"
 #include "quorum/daemon/gather_group.h"
+#include "quorum/daemon/job.h"
 
-enum { CHILDREN_MAX = 16, CHILDREN_OF_OTHERS_MAX = 4 };
+enum {
+	CHILDREN_MAX = 16,
+	CHILDREN_OF_OTHERS_MAX = 4,
+	OUTPUT_BYTES_MAX = VRMS_GATHER_BYTES_MAX + 64
+};
+
+/* A run of "vrms answer", and the request that it answers. */
+struct child {
+	struct vrms_job job;
+	struct vrms_gather *core;
+	struct vrms_gather_ticket ticket;
+};
 
 struct vrms_daemon_gather {
 	struct vrms_gather *core;
 	struct vrms_gather_group group;
-	struct vrms_gather_child children[CHILDREN_MAX];
+	struct child children[CHILDREN_MAX];
 };
 
 static int send_to_group(void *context, const char *message, struct vrms_error *error)
@@ -23,39 +34,63 @@ static int send_to_group(void *context, const char *message, struct vrms_error *
 	return vrms_gather_group_send(&daemon->gather->group, message, error);
 }
 
-static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_request *question,
+static void on_answered(struct vrms_job *job, int status, char *output)
+{
+	const struct child *child = job->context;
+	json_auto_t *body = json_loads(output, 0, NULL);
+	const char *why = json_string_value(json_object_get(body, "error"));
+
+	(void)status;
+	if (why == NULL) {
+		why = strlen(output) == OUTPUT_BYTES_MAX ? "the answer is more than vrmsd carries"
+		      : job->is_cancelled                ? "the host has not answered in time"
+					  : "\"vrms answer\" ended without an answer";
+	}
+	vrms_gather_reply(child->core, child->ticket, json_incref(json_object_get(body, "answer")),
+			  why);
+}
+
+/* The time limit is the client's, who has given up when it is over. */
+static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_request *request,
 		       struct vrms_gather_ticket ticket, struct vrms_error *error)
 {
-	size_t first = question->is_from_root ? 0 : CHILDREN_MAX - CHILDREN_OF_OTHERS_MAX;
+	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request->arguments, JSON_COMPACT);
+	const struct vrms_job_spec spec = {"vrms answer",
+					   {VRMS_BINDIR "/vrms", "answer"},
+					   .input = input,
+					   .limit_ms = request->timeout_ms,
+					   .streams = VRMS_JOB_STDOUT,
+					   .output_max = OUTPUT_BYTES_MAX,
+					   .done = on_answered};
+	size_t first = request->is_from_root ? 0 : CHILDREN_MAX - CHILDREN_OF_OTHERS_MAX;
 
 	for (size_t i = first; i < CHILDREN_MAX; i++) {
-		struct vrms_gather_child *child = &daemon->gather->children[i];
+		struct child *child = &daemon->gather->children[i];
 
-		if (child->pid == 0) {
-			*child = (struct vrms_gather_child){
-			    .loop = daemon->loop,
-			    .gather = daemon->gather->core,
-			    .ticket = ticket,
-			    .until_ms = vrms_now_ms() + question->timeout_ms,
-			};
-			return vrms_gather_child_start(child, question, error);
+		if (child->job.pid == 0) {
+			child->job.loop = daemon->loop;
+			child->job.context = child;
+			child->core = daemon->gather->core;
+			child->ticket = ticket;
+			return vrms_job_start(&child->job, &spec, request->name, vrms_now_ms(),
+					      error);
 		}
 	}
 	return vrms_error_set(error, -EBUSY, "the host's vrmsd is busy with too many questions");
 }
 
-static void on_asked(void *context, const struct vrms_gather_request *question,
+static void on_asked(void *context, const struct vrms_gather_request *request,
 		     struct vrms_gather_ticket ticket)
 {
 	struct vrms_daemon *daemon = context;
 	const struct vrms_gather_row *row = NULL;
 	struct vrms_error error = {"out of memory"};
 	json_t *answer = NULL;
-	int rc = vrms_gather_find_row(question->name, question->is_from_root, &row, &error);
+	int rc = vrms_gather_find_row(request->name, request->is_from_root, &row, &error);
 
 	if (rc == 0 && row->answer != NULL) {
-		(void)row->answer(daemon, question->arguments, &answer, &error);
-	} else if (rc == 0 && start_child(daemon, question, ticket, &error) == 0) {
+		(void)row->answer(daemon, request->arguments, &answer, &error);
+	} else if (rc == 0 && start_child(daemon, request, ticket, &error) == 0) {
 		return;
 	}
 	vrms_gather_reply(daemon->gather->core, ticket, answer, error.text);
@@ -97,7 +132,7 @@ void vrms_daemon_gather_tick(struct vrms_daemon *daemon)
 	}
 	vrms_gather_tick(daemon->gather->core, now_ms);
 	for (size_t i = 0; i < CHILDREN_MAX; i++) {
-		vrms_gather_child_tick(&daemon->gather->children[i], now_ms);
+		vrms_job_tick(&daemon->gather->children[i].job, now_ms);
 	}
 }
 
@@ -107,14 +142,14 @@ void vrms_daemon_gather_stop(struct vrms_daemon *daemon)
 		return;
 	}
 	for (size_t i = 0; i < CHILDREN_MAX; i++) {
-		vrms_gather_child_abandon(&daemon->gather->children[i]);
+		vrms_job_stop(&daemon->gather->children[i].job, 0);
 	}
 	vrms_gather_group_close(&daemon->gather->group);
 	vrms_gather_free(daemon->gather->core);
 	free(VRMS_TAKE(daemon->gather));
 }
 
-static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_request *question,
+static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_request *request,
 		       int64_t uid, const char *host, int64_t *ret_id, struct vrms_error *error)
 {
 	char names[VRMS_MEMBERS_MAX][VRMS_COROSYNC_NAME_BYTES];
@@ -133,7 +168,7 @@ static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_requ
 				      host != NULL ? host : "this host");
 	}
 	vrms_gather_tick(daemon->gather->core, vrms_now_ms());
-	return vrms_gather_begin(daemon->gather->core, question, uid, hosts, count, ret_id, error);
+	return vrms_gather_begin(daemon->gather->core, request, uid, hosts, count, ret_id, error);
 }
 
 static json_t *refusal(struct vrms_error *error)
@@ -142,7 +177,7 @@ static json_t *refusal(struct vrms_error *error)
 	return json_pack("{s:b, s:s}", "ok", 0, "error", error->text);
 }
 
-json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *request)
+json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *command)
 {
 	struct vrms_error error = {"gather: needs \"question\", an object \"arguments\", and "
 				   "\"timeout_ms\" of a day at most"};
@@ -152,7 +187,7 @@ json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *reque
 	json_int_t uid, timeout_ms;
 	int64_t id = 0;
 
-	if (json_unpack((json_t *)request, "{s:s, s:o, s?s, s:I, s:I}", "question", &name,
+	if (json_unpack((json_t *)command, "{s:s, s:o, s?s, s:I, s:I}", "question", &name,
 			"arguments", &arguments, "host", &host, "timeout_ms", &timeout_ms, "uid",
 			&uid) < 0 ||
 	    !json_is_object(arguments) || timeout_ms <= 0 ||
@@ -164,21 +199,21 @@ json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *reque
 	    !daemon->gather->group.has_joined) {
 		return json_pack("{s:b, s:s}", "ok", 1, "alone", "vrmsd is in no ring");
 	}
-	const struct vrms_gather_request question = {name, arguments, uid == 0, timeout_ms};
+	const struct vrms_gather_request request = {name, arguments, uid == 0, timeout_ms};
 
-	if (ask_members(daemon, &question, uid, host, &id, &error) < 0) {
+	if (ask_members(daemon, &request, uid, host, &id, &error) < 0) {
 		return refusal(&error);
 	}
 	return json_pack("{s:b, s:I}", "ok", 1, "id", (json_int_t)id);
 }
 
-json_t *vrms_daemon_gather_collect(struct vrms_daemon *daemon, const json_t *request)
+json_t *vrms_daemon_gather_collect(struct vrms_daemon *daemon, const json_t *command)
 {
 	json_int_t id, uid;
 	json_t *reply = NULL;
 
 	if (daemon->gather != NULL &&
-	    json_unpack((json_t *)request, "{s:I, s:I}", "id", &id, "uid", &uid) == 0) {
+	    json_unpack((json_t *)command, "{s:I, s:I}", "id", &id, "uid", &uid) == 0) {
 		reply = vrms_gather_collect(daemon->gather->core, id, uid);
 	}
 	if (reply == NULL) {

@@ -6,7 +6,10 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "common/field.h"
+#include "common/file.h"
 #include "common/log.h"
+#include "lvm/call.h"
 #include "quorum/daemon/daemon.h"
 #include "quorum/daemon/daemon_claim.h"
 #include "quorum/api/verdict_socket.h"
@@ -48,21 +51,42 @@ static int32_t on_verdict(int32_t fd, int32_t revents, void *context)
 	return 0;
 }
 
+static int32_t on_lvm_note(int32_t fd, int32_t revents, void *daemon)
+{
+	json_auto_t *note = NULL;
+
+	(void)revents;
+	if (vrms_verdict_socket_receive(fd, &note) == 0) {
+		vrms_daemon_record(daemon, "storage",
+				   json_pack("{ss ss}", "state", vrms_field_text(note, "state"),
+					     "text", vrms_field_text(note, "text")));
+	}
+	return 0;
+}
+
+/* Returns the socket, or logs that `subject` are not recorded and returns -1. */
+static int listen_at(struct vrms_daemon *daemon, const char *path, enum qb_loop_priority priority,
+		     qb_loop_poll_dispatch_fn take, const char *subject)
+{
+	struct vrms_error error = {"the event loop refused another file descriptor"};
+	int fd = -1;
+
+	if (vrms_verdict_socket_listen(path, &fd, &error) < 0 ||
+	    qb_loop_poll_add(daemon->loop, priority, fd, POLLIN, daemon, take) < 0) {
+		vrms_log(LOG_WARNING, "%s are not recorded: %s", subject, error.text);
+		vrms_closep(&fd);
+	}
+	return fd;
+}
+
+void vrms_daemon_hear_lvm(struct vrms_daemon *daemon)
+{
+	(void)listen_at(daemon, VRMS_LVM_NOTES_PATH, QB_LOOP_MED, on_lvm_note, "calls of lvm");
+}
+
 void vrms_daemon_hear_verdicts(struct vrms_daemon *daemon, const char *path)
 {
-	struct vrms_error error;
-
-	if (vrms_verdict_socket_listen(path, &daemon->verdict_fd, &error) < 0) {
-		vrms_log(LOG_WARNING, "verdicts are not recorded: %s", error.text);
-		return;
-	}
-	if (qb_loop_poll_add(daemon->loop, QB_LOOP_HIGH, daemon->verdict_fd, POLLIN, daemon,
-			     on_verdict) < 0) {
-		vrms_log(
-		    LOG_WARNING,
-		    "verdicts are not recorded: the event loop refused another file descriptor");
-		vrms_daemon_hear_no_verdicts(daemon);
-	}
+	daemon->verdict_fd = listen_at(daemon, path, QB_LOOP_HIGH, on_verdict, "verdicts");
 }
 
 void vrms_daemon_hear_no_verdicts(struct vrms_daemon *daemon)

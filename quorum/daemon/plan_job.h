@@ -13,7 +13,7 @@
 VRMS_MUST_CHECK int vrms_plan_job_start(struct vrms_daemon *daemon, struct vrms_error *error);
 
 /* To be called often; never waits. */
-void vrms_plan_job_tick(struct vrms_daemon *daemon);
+void vrms_plan_job_tick(struct vrms_daemon *daemon, int64_t now_ms);
 
 /* Ends a look under way. */
 void vrms_plan_job_stop(struct vrms_daemon *daemon);

@@ -20,13 +20,11 @@
 #include "common/log.h"
 #include "common/process.h"
 #include "config.h"
-#include "quorum/daemon/checkup_child.h"
 #include "quorum/daemon/self_stop.h"
 #include "quorum/daemon/daemon.h"
 #include "quorum/daemon/daemon_gather.h"
 #include "quorum/daemon/daemon_lock.h"
-#include "quorum/daemon/daemon_lvm.h"
-#include "quorum/daemon/definitions_child.h"
+#include "quorum/daemon/daemon_jobs.h"
 #include "quorum/daemon/daemon_claim.h"
 #include "quorum/corosync/token_restorer.h"
 #include "quorum/fencing/guest_nets.h"
@@ -49,9 +47,6 @@ enum {
 
 /* One daemon a process; here, where main() is. */
 static struct vrms_daemon daemon_ = {.verdict_fd = -1};
-static struct vrms_definitions_child definitions;
-static struct vrms_checkup_child checkup;
-static struct vrms_daemon_lvm lvm_chores;
 static int64_t watchdog_ms, watchdog_last_ms;
 static int64_t tuner_last_ms, probe_last_ms;
 static struct vrms_settings settings_;
@@ -142,14 +137,12 @@ static void on_tick(void *context)
 	check_probe(daemon, now_ms);
 	vrms_daemon_gather_tick(daemon);
 	vrms_daemon_lock_tick(daemon);
-	vrms_daemon_lvm_tick(&lvm_chores, daemon);
 	vrms_vms_tick(daemon);
 	if (!vrms_daemon_is_trial(daemon)) {
 		vrms_self_stop_tick(daemon);
 	}
-	vrms_plan_job_tick(daemon);
-	vrms_checkup_child_tick(&checkup, daemon);
-	if (vrms_definitions_child_tick(&definitions, daemon)) {
+	vrms_plan_job_tick(daemon, vrms_now_ms());
+	if (vrms_daemon_jobs_tick(daemon, vrms_now_ms())) {
 		vrms_notify("READY=1");
 	}
 	check_leaving(daemon, now_ms);
@@ -277,6 +270,7 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 	}
 	vrms_daemon_open_claim(daemon);
 	vrms_daemon_hear_verdicts(daemon, VRMS_VERDICT_SOCKET_PATH);
+	vrms_daemon_hear_lvm(daemon);
 	daemon->stall_is_realtime = daemon->settings->realtime;
 	rc = vrms_stall_start(&daemon->stall, &daemon->stall_is_realtime, error);
 	if (rc < 0) {
@@ -311,8 +305,7 @@ static void finish(struct vrms_daemon *daemon)
 	vrms_self_stop_stop(daemon);
 	vrms_vms_stop(daemon);
 	vrms_plan_job_stop(daemon);
-	vrms_definitions_child_stop(&definitions);
-	vrms_checkup_child_stop(&checkup);
+	vrms_daemon_jobs_stop();
 	vrms_daemon_hear_no_verdicts(daemon);
 	vrms_beater_stop(daemon->beater, BEATER_STOP_MS);
 	vrms_guest_nets_free(daemon->nets);

@@ -17,11 +17,13 @@ static const struct vrms_settings settings = {.plan = VRMS_SETTINGS_PLAN_ADVISE,
 static uint64_t cluster[65536]; /* nothing of it is used but the node's id, which is 0 */
 static char folder[64], program[80];
 
-/* What a daemon knows of the plan after one look, in which that script stood for it. */
-static json_t *look(const char *script)
+/* What a daemon knows of the plan once that script, which stands for it, has given a result.
+ * Each tick moves the daemon's time on by step_ms. */
+static json_t *run_plan(const char *script, int64_t step_ms)
 {
 	struct vrms_daemon vrmsd = {
 	    .settings = &settings,
+	    .loop = qb_loop_create(),
 	    .cluster = (struct vrms_corosync *)cluster,
 	    .quorate = true,
 	    .group_count = 1,
@@ -36,15 +38,21 @@ static json_t *look(const char *script)
 	ck_assert_int_eq(setenv("PATH", folder, 1), 0);
 	ck_assert_int_eq(vrms_plan_job_start(&vrmsd, NULL), 0);
 	for (int i = 0; found == NULL && i < 1500; i++) {
-		vrms_plan_job_tick(&vrmsd);
+		vrms_plan_job_tick(&vrmsd, vrms_now_ms() + i * step_ms);
 		vrms_clock_sleep_ms(vrms_clock_system(), 20);
 		found = vrms_plan_job_describe(&vrmsd);
 	}
 	vrms_plan_job_stop(&vrmsd);
+	qb_loop_destroy(vrmsd.loop);
 	unlink(program);
 	rmdir(folder);
 	ck_assert_msg(found != NULL, "nothing is known");
 	return found;
+}
+
+static json_t *look(const char *script)
+{
+	return run_plan(script, 0);
 }
 
 static const char *text_of(const json_t *found, const char *key)
@@ -85,5 +93,21 @@ START_TEST(whatever_it_says_is_told)
 }
 END_TEST
 
+START_TEST(a_plan_that_hangs_is_ended_and_runs_again)
+{
+	char mark[96];
+	json_t *found = run_plan("#!/bin/sh\n"
+				 "[ -e $0.ran ] || { : >$0.ran; exec /bin/sleep 600; }\n"
+				 "echo '{\"state\":\"good\",\"survives\":1}'\n",
+				 60000);
+
+	ck_assert_str_eq(text_of(found, "state"), "good");
+	snprintf(mark, sizeof(mark), "%s.ran", program);
+	ck_assert_int_eq(unlink(mark), 0);
+	rmdir(folder);
+	json_decref(found);
+}
+END_TEST
+
 UNIT_MAIN("quorum_plan_child", what_the_plan_found_is_known, a_plan_that_crashes_is_told_of,
-	  whatever_it_says_is_told)
+	  whatever_it_says_is_told, a_plan_that_hangs_is_ended_and_runs_again)

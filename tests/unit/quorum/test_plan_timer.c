@@ -3,10 +3,7 @@
 
 #include "tests/unit/unit.h"
 
-static const struct vrms_keeper_config config = {.interval_ms = 60000,
-						 .settle_ms = 20000,
-						 .limit_ms = 100000,
-						 .grace_ms = 5000};
+static const struct vrms_keeper_config config = {.interval_ms = 60000, .settle_ms = 20000};
 
 static struct vrms_keeper keeper;
 
@@ -63,20 +60,6 @@ START_TEST(a_lost_node_ends_a_look)
 }
 END_TEST
 
-START_TEST(a_look_over_its_time_is_ended_and_then_killed)
-{
-	vrms_keeper_init(&keeper, &config);
-	ck_assert_int_eq(at(20000, 0, true), VRMS_KEEPER_BEGIN);
-	ck_assert_int_eq(at(120000, 0, true), VRMS_KEEPER_WAIT);
-	ck_assert_int_eq(at(120001, 0, true), VRMS_KEEPER_END);
-	ck_assert_int_eq(at(125001, 0, true), VRMS_KEEPER_WAIT);
-	ck_assert_int_eq(at(125002, 0, true), VRMS_KEEPER_KILL);
-	ck_assert_int_eq(at(125003, 0, true), VRMS_KEEPER_WAIT);
-	ck_assert_int_eq(at(130003, 0, true), VRMS_KEEPER_KILL);
-}
-END_TEST
-
 UNIT_MAIN("quorum_plan_timer", only_the_chosen_member_looks,
 	  a_change_of_the_membership_is_left_to_settle, looks_begin_no_more_often_than_told,
-	  losing_quorum_or_the_office_ends_a_look, a_lost_node_ends_a_look,
-	  a_look_over_its_time_is_ended_and_then_killed)
+	  losing_quorum_or_the_office_ends_a_look, a_lost_node_ends_a_look)

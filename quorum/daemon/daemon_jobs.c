@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/daemon/daemon_jobs.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/utf8.h"
+#include "lvm/group.h"
+#include "quorum/daemon/job.h"
+
+enum { MINUTE_MS = 60000, DAY_MS = 86400000 };
+
+/* ---- vrms storage tidy */
+
+enum { TIDY_SOON_MS = 3000, TIDY_EVERY_MS = 5 * MINUTE_MS };
+
+static struct {
+	bool has_run;
+	int64_t due_ms, pause_ms;
+} tidy;
+
+/* Each host removes its leftover mappings once.  After that the first host works for all. */
+static bool is_tidy_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
+			const char **ret_argument)
+{
+	if (daemon->cluster == NULL || daemon->is_leaving ||
+	    daemon->group_count < vrms_corosync_conf(daemon->cluster)->host_count) {
+		tidy.due_ms = now_ms + TIDY_SOON_MS;
+		tidy.pause_ms = TIDY_SOON_MS;
+		return false;
+	}
+	if (!is_idle || now_ms < tidy.due_ms) {
+		return false;
+	}
+	*ret_argument = tidy.has_run ? NULL : "--mappings";
+	tidy.has_run = true;
+	tidy.due_ms = now_ms + TIDY_EVERY_MS;
+	return (*ret_argument != NULL || vrms_daemon_is_first_of_group(daemon)) && vrms_vg_is_any();
+}
+
+static void on_tidied(struct vrms_job *job, int status, char *output)
+{
+	(void)job;
+	(void)output;
+	if (status == 0) {
+		tidy.pause_ms = TIDY_SOON_MS;
+		return;
+	}
+	tidy.pause_ms = MIN(2 * MAX(tidy.pause_ms, TIDY_SOON_MS), TIDY_EVERY_MS);
+	tidy.due_ms = vrms_now_ms() + tidy.pause_ms;
+}
+
+/* ---- vrms checkup */
+
+/* The checks wait this long after a change of the membership, so that they do not slow down a
+ * fail-over. */
+enum { CHECKUP_CALM_MS = MINUTE_MS };
+
+static struct {
+	int64_t idle_since_ms;
+	int64_t begun_ms; /* of the last run; 0: none yet */
+} checkup;
+
+static bool is_checkup_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
+			   const char **ret_argument)
+{
+	int64_t every_ms = daemon->settings->doctor_interval_ms;
+	bool is_outdated = checkup.begun_ms != 0 && daemon->ring_ms > checkup.begun_ms;
+
+	(void)ret_argument;
+	if (!is_idle || checkup.idle_since_ms == 0) {
+		checkup.idle_since_ms = now_ms;
+	}
+	if (!is_idle || every_ms <= 0 ||
+	    now_ms - daemon->ring_ms < MIN(CHECKUP_CALM_MS, every_ms) ||
+	    (!is_outdated && now_ms - checkup.idle_since_ms < every_ms) ||
+	    daemon->cluster == NULL || daemon->is_leaving ||
+	    !vrms_daemon_is_first_of_group(daemon)) {
+		return false;
+	}
+	checkup.idle_since_ms = checkup.begun_ms = now_ms;
+	return true;
+}
+
+/* ---- vrms compare-definitions */
+
+enum {
+	COROSYNC_MS = 1500, /* leaves time for two attempts to connect */
+	ALONE_MS = 10000,
+	READY_MS = MINUTE_MS, /* systemd allows 90 s for the start */
+	COMPARE_EVERY_MS = MINUTE_MS,
+	JOIN_MS = 500, /* a vrmsd joins the group for requests one tick after the main group */
+	COMPARE_AGAIN_MS = 2000,
+	WARNING_BYTES = 512,
+};
+
+static struct {
+	int64_t first_tick_ms, begun_ms;
+	int64_t due_ms; /* 0: no event has called for a run */
+	bool was_quorate;
+	bool is_ready, was_ready; /* Pacemaker may start */
+	unsigned group_count;
+	char warning[WARNING_BYTES]; /* of the last run */
+} compare;
+
+static bool is_compare_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
+			   const char **ret_argument)
+{
+	(void)ret_argument;
+	if (daemon->cluster == NULL) {
+		return false;
+	}
+	bool is_first = daemon->group_count > 1 && vrms_daemon_is_first_of_group(daemon);
+	/* One of two hosts can have quorum before it has heard from the other. */
+	bool has_peers =
+	    daemon->ring_count > 1 || vrms_corosync_conf(daemon->cluster)->host_count <= 1;
+
+	if (daemon->quorate && !compare.was_quorate) {
+		compare.due_ms = now_ms;
+	} else if (is_first && daemon->group_count > compare.group_count && compare.begun_ms != 0) {
+		compare.due_ms = now_ms + JOIN_MS;
+	}
+	compare.was_quorate = daemon->quorate;
+	compare.group_count = daemon->group_count;
+	bool is_due =
+	    compare.begun_ms == 0
+		? (daemon->quorate && has_peers) || now_ms - compare.first_tick_ms >= ALONE_MS
+		: (compare.due_ms != 0 && now_ms >= compare.due_ms) ||
+		      (is_first && now_ms - compare.begun_ms >= COMPARE_EVERY_MS);
+
+	if (!is_due || !is_idle || daemon->is_leaving) {
+		return false;
+	}
+	compare.begun_ms = now_ms;
+	compare.due_ms = 0;
+	return true;
+}
+
+static void on_compared(struct vrms_job *job, int status, char *warning)
+{
+	int64_t now_ms = vrms_now_ms();
+
+	vrms_utf8_mend(warning);
+	bool is_new = strcmp(warning, compare.warning) != 0;
+
+	if (status != 0) {
+		compare.due_ms = now_ms + (is_new ? COMPARE_AGAIN_MS : COMPARE_EVERY_MS);
+	}
+	if (warning[0] != '\0' && is_new) {
+		vrms_log(LOG_WARNING, "definitions of VMs: %s", warning);
+		vrms_daemon_record(job->context, "definitions",
+				   json_pack("{s:s}", "text", warning));
+	}
+	strcpy(compare.warning, warning);
+	compare.is_ready =
+	    compare.is_ready || status == 0 || now_ms - compare.first_tick_ms > ALONE_MS;
+}
+
+/* ---- the table */
+
+enum { TIDY, CHECKUP, COMPARE, JOB_COUNT };
+
+static const struct {
+	struct vrms_job_spec spec;
+	/* Is called at each tick.  It may return true only if is_idle, and the job then starts. */
+	bool (*is_due)(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
+		       const char **ret_argument);
+	const char *failure; /* the log has this before the error when the job cannot start */
+} rows[JOB_COUNT] = {
+    /* Wiping a large volume can take days, and an interrupted wipe begins again at its start.  A
+     * killed run leaves the volume marked for the next one.  An lvm command that it has started
+     * keeps the storage lock until it ends. */
+    [TIDY] = {{"vrms storage tidy",
+	       {VRMS_BINDIR "/vrms", "storage", "tidy"},
+	       .limit_ms = 7 * DAY_MS,
+	       .done = on_tidied},
+	      is_tidy_due,
+	      ""},
+    /* These two end themselves after ten minutes, so the limit only catches a child that does not.
+     * They replace files atomically, and the next run does what a killed one has left undone. */
+    [CHECKUP] = {{"vrms checkup",
+		  {VRMS_BINDIR "/vrms", "checkup"},
+		  .limit_ms = 15 * MINUTE_MS,
+		  .resets_nice = true},
+		 is_checkup_due,
+		 "the doctor's checks are not run: "},
+    [COMPARE] = {{"vrms compare-definitions",
+		  {VRMS_BINDIR "/vrms", "compare-definitions"},
+		  .limit_ms = 15 * MINUTE_MS,
+		  .resets_nice = true,
+		  .streams = VRMS_JOB_FD_3,
+		  .output_max = WARNING_BYTES - 1,
+		  .done = on_compared},
+		 is_compare_due,
+		 "definitions of VMs are not spread: "},
+};
+
+static struct vrms_job jobs[JOB_COUNT];
+
+bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
+{
+	compare.first_tick_ms = compare.first_tick_ms ?: now_ms;
+	for (int i = 0; i < JOB_COUNT; i++) {
+		const char *argument = NULL;
+		struct vrms_error error;
+
+		jobs[i].loop = daemon->loop;
+		jobs[i].context = daemon;
+		vrms_job_tick(&jobs[i], now_ms);
+		if (rows[i].is_due(daemon, now_ms, jobs[i].pid == 0, &argument) &&
+		    vrms_job_start(&jobs[i], &rows[i].spec, argument, now_ms, &error) < 0) {
+			vrms_log(LOG_WARNING, "%s%s", rows[i].failure, error.text);
+			compare.is_ready = compare.is_ready || i == COMPARE;
+		}
+	}
+	if (now_ms - compare.first_tick_ms >= (daemon->cluster == NULL ? COROSYNC_MS : READY_MS)) {
+		compare.is_ready = true;
+	}
+	bool has_become_ready = compare.is_ready && !compare.was_ready;
+
+	compare.was_ready = compare.is_ready;
+	return has_become_ready;
+}
+
+/* "vrms storage tidy" is left running, so that new settings of vrmsd do not interrupt a wipe. */
+void vrms_daemon_jobs_stop(void)
+{
+	vrms_job_stop(&jobs[CHECKUP], 0);
+	vrms_job_stop(&jobs[COMPARE], 0);
+}

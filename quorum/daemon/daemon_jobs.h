@@ -1,0 +1,31 @@
+/* daemon_jobs.h - decides when vrmsd runs its periodic jobs (quorum/daemon/job.h).
+ *
+ * "vrms storage tidy" frees removed volumes.  It runs when all hosts are together again, and then
+ * every five minutes.
+ *
+ * "vrms checkup" runs the doctor's checks.  The first vrmsd of the group starts it once in
+ * doctor_interval, and when the membership has changed since its last run.
+ *
+ * "vrms compare-definitions" synchronizes the VMs' definitions with the other hosts.  Each vrmsd
+ * runs it at its start and when it gains quorum.  The first vrmsd of the group also runs it when
+ * another one has joined, and once a minute for files that were edited by hand.
+ *
+ * The job that refreshes the fail-over plan is in quorum/daemon/plan_job.h.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_QUORUM_DAEMON_DAEMON_JOBS_H
+#define VRMS_QUORUM_DAEMON_DAEMON_JOBS_H
+
+#include "quorum/daemon/daemon.h"
+
+/* Starts the jobs that are due and enforces their time limits.  Call it often; it never waits.
+ *
+ * Returns true exactly once, when Pacemaker may start.  That is when the definitions have been
+ * compared, corosync does not run, no quorum has come within ten seconds, or a minute has passed.
+ */
+bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms);
+
+void vrms_daemon_jobs_stop(void);
+
+#endif

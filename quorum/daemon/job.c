@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/daemon/job.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/child.h"
+#include "common/clock.h"
+#include "common/file.h"
+
+enum { STOP_PAUSE_MS = 100 };
+
+static void release(struct vrms_job *job)
+{
+	if (job->pidfd >= 0) {
+		(void)qb_loop_poll_del(job->loop, job->pidfd);
+	}
+	vrms_closep(&job->pidfd);
+	vrms_closep(&job->output_fd);
+	job->pid = 0;
+}
+
+/* A child that sleeps in the kernel outlives SIGKILL.  It keeps the job busy until it has ended, so
+ * that such children do not pile up. */
+static void reap(struct vrms_job *job)
+{
+	siginfo_t info = {0};
+	int status = 0;
+
+	if (job->pid == 0 ||
+	    (waitid(P_PID, (id_t)job->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+	     info.si_pid == 0)) {
+		return;
+	}
+	/* The child is still a zombie, so the id of its group cannot have been reused. */
+	if (job->is_cancelled && info.si_pid != 0) {
+		kill(-job->pid, SIGKILL);
+	}
+	(void)waitpid(job->pid, &status, WNOHANG);
+	char *output VRMS_CLEANUP(vrms_freep) = malloc(job->spec.output_max + 1);
+	ssize_t got = output != NULL ? pread(job->output_fd, output, job->spec.output_max, 0) : -1;
+
+	if (got > 0) {
+		output[got] = '\0';
+	}
+	release(job);
+	if (job->spec.done != NULL) {
+		job->spec.done(job, status, got > 0 ? output : (char[]){""});
+	}
+}
+
+static int32_t on_end(int32_t fd, int32_t revents, void *job)
+{
+	(void)fd;
+	(void)revents;
+	reap(job);
+	return 0;
+}
+
+/* The output goes into a file in memory, so the child never waits for vrmsd to read it. */
+static int spawn(struct vrms_job *job, const char *argument)
+{
+	const struct vrms_job_spec *spec = &job->spec;
+	const char *argv[VRMS_JOB_WORDS_MAX + 2] = {0};
+	size_t count = 0;
+
+	for (; count < VRMS_JOB_WORDS_MAX && spec->argv[count] != NULL; count++) {
+		argv[count] = spec->argv[count];
+	}
+	argv[count] = argument;
+	job->output_fd = memfd_create("job", MFD_CLOEXEC);
+	if (job->output_fd < 0) {
+		return -errno;
+	}
+	const struct vrms_child_spec child = {
+	    .argv = argv,
+	    .input = spec->input,
+	    .output_fd = (spec->streams & VRMS_JOB_STDOUT) != 0 ? job->output_fd : 0,
+	    .errors_fd = (spec->streams & VRMS_JOB_STDERR) != 0 ? job->output_fd : 0,
+	    .kept_fd = (spec->streams & VRMS_JOB_FD_3) != 0 ? job->output_fd : 0,
+	    .closes_other_fds = true,
+	    .resets_nice = spec->resets_nice,
+	};
+
+	return vrms_child_start(&child, &job->pid);
+}
+
+int vrms_job_start(struct vrms_job *job, const struct vrms_job_spec *spec, const char *argument,
+		   int64_t now_ms, struct vrms_error *error)
+{
+	assert(job->pid == 0 && spec->limit_ms > 0);
+	job->spec = *spec;
+	job->pidfd = -1;
+	job->until_ms = now_ms + spec->limit_ms;
+	job->is_cancelled = false;
+	int rc = spawn(job, argument);
+
+	if (rc < 0) {
+		release(job);
+		return vrms_error_errno(error, rc, "%s", spec->argv[0]);
+	}
+	/* If the main loop cannot watch the child, the next tick notices its end. */
+	job->pidfd = pidfd_open(job->pid, 0);
+	if (job->pidfd >= 0 &&
+	    qb_loop_poll_add(job->loop, QB_LOOP_MED, job->pidfd, POLLIN, job, on_end) < 0) {
+		vrms_closep(&job->pidfd);
+	}
+	return 0;
+}
+
+static void send_signal(struct vrms_job *job, int number, int64_t now_ms)
+{
+	kill(-job->pid, number);
+	job->is_cancelled = true;
+	job->until_ms = now_ms + (job->spec.grace_ms ?: VRMS_JOB_GRACE_MS);
+}
+
+void vrms_job_tick(struct vrms_job *job, int64_t now_ms)
+{
+	reap(job);
+	if (job->pid == 0 || now_ms <= job->until_ms) {
+		return;
+	}
+	vrms_log_trouble(&job->overdue, "%s %s", job->spec.name,
+			 job->is_cancelled ? "has not ended when asked to, and is killed"
+					   : "has reached its time limit, and is ended");
+	send_signal(job, job->is_cancelled ? SIGKILL : SIGTERM, now_ms);
+}
+
+void vrms_job_cancel(struct vrms_job *job, int64_t now_ms)
+{
+	if (job->pid > 0 && !job->is_cancelled) {
+		send_signal(job, SIGTERM, now_ms);
+	}
+}
+
+void vrms_job_stop(struct vrms_job *job, int64_t wait_ms)
+{
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
+
+	vrms_job_cancel(job, vrms_now_ms());
+	while (job->pid > 0 && vrms_deadline_pause(&deadline, STOP_PAUSE_MS)) {
+		reap(job);
+	}
+	if (job->pid > 0) {
+		release(job);
+	}
+}
