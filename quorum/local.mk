@@ -81,10 +81,7 @@ quorum_libvrms_quorum_vm_a_SOURCES = \
 	quorum/fencing/cib_fencing.c quorum/fencing/cib_fencing.h \
 	quorum/watch/cib_copy.c quorum/watch/cib_copy.h \
 	quorum/watch/cib_events.c quorum/watch/cib_events.h \
-	quorum/watch/cib_losses.c quorum/watch/cib_losses.h \
-	quorum/watch/cib_changes.c quorum/watch/cib_changes.h \
 	quorum/watch/cib_vms.c quorum/watch/cib_vms.h \
-	quorum/watch/cib_waits.c quorum/watch/cib_waits.h \
 	quorum/watch/load.c quorum/watch/load.h \
 	quorum/watch/vm_fail_count.c quorum/watch/vm_fail_count.h \
 	quorum/api/vm_socket.c quorum/api/vm_socket.h \

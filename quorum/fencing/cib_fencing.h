@@ -1,23 +1,22 @@
-/* cib_fencing.h - how patient Pacemaker is with a host, and what it does about failed monitors.
+/* cib_fencing.h - reads from the CIB how Pacemaker reacts to a lost host and to a failed monitor.
  *
- * No I/O, no Pacemaker: a CIB's tree in, answers out.
+ * vm-watch needs the first for the preconditions of a short token (quorum/core/preconditions.h),
+ * and the second before it reports the failure of a VM.  The module does no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_QUORUM_FENCING_CIB_FENCING_H
 #define VRMS_QUORUM_FENCING_CIB_FENCING_H
 
-#include <libxml/tree.h>
-#include <stdbool.h>
-
+#include "pacemaker/cib.h"
 #include "quorum/core/preconditions.h"
 
-/* cib: the <cib> element; node: the host that may be fenced, by its name. */
-void vrms_cib_fencing_read(const xmlNode *cib, const char *node,
-			   struct vrms_preconditions_cluster *ret_cluster);
+/* Returns the settings that apply when the host named `node` is to be fenced. */
+struct vrms_preconditions_cluster vrms_cib_fencing_read(const struct vrms_cib *cib,
+							const char *node);
 
-/* What the monitor operation of a primitive says of failures: "restart", unless it or the defaults
- * of operations say otherwise.  Borrowed. */
-const char *vrms_cib_fencing_on_fail(const xmlNode *cib, const char *resource);
+/* Returns on-fail of a primitive's monitor operation.  That is "restart", unless the operation or
+ * op_defaults set it.  `root` is the <cib> element, from which the string is borrowed. */
+const char *vrms_cib_fencing_on_fail(const xmlNode *root, const char *resource);
 
 #endif

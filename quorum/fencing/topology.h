@@ -45,6 +45,12 @@ int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
 /* A duration of the CIB, 24 days at most; fallback_ms for NULL and what is none. */
 int64_t vrms_topology_ms(const char *text, int64_t fallback_ms);
 
+/* Returns a time-out of the device, such as "pcmk_off_timeout", or else stonith-timeout. */
+int64_t vrms_topology_timeout_ms(const struct vrms_cib *cib, int device, const char *name);
+
+/* Returns the grace period of a device of the type fence_vrms_verdict. */
+int64_t vrms_topology_grace_ms(const struct vrms_cib *cib, int device);
+
 /* The longest wait that pcmk_delay_base and pcmk_delay_max put before a device. */
 int64_t vrms_topology_delay_ms(const struct vrms_cib *cib, int device);
 

@@ -4,66 +4,148 @@
 #include <stdio.h>
 
 #include "common/field.h"
-#include "quorum/watch/cib_losses.h"
-#include "quorum/watch/cib_changes.h"
-#include "quorum/watch/cib_waits.h"
+#include "common/xml.h"
 #include "quorum/api/vm_socket.h"
 
-struct scan {
-	int fd;
-	const struct vrms_cib *cib;
-	json_t *waits;
-};
-
-static void send_event(const struct scan *scan, struct vrms_vm_message message, const char *host,
-		       const char *resource)
+static void send_event(const struct vrms_cib_events *events, enum vrms_vm_message_kind kind,
+		       const char *host, const char *resource, const char *text)
 {
+	struct vrms_vm_message message = {.kind = kind};
+
 	snprintf(message.domain, sizeof(message.domain), "%s", host);
 	snprintf(message.resource.id, sizeof(message.resource.id), "%s", resource);
-	(void)vrms_vm_socket_send(scan->fd, &message);
+	snprintf(message.text, sizeof(message.text), "%s", text);
+	(void)vrms_vm_socket_send(events->fd, &message);
 }
 
-static void send_loss(void *context, const char *host, const char *resource)
-{
-	const struct scan *scan = context;
+/* ---- lost hosts */
 
-	send_event(scan, (struct vrms_vm_message){.kind = VRMS_VM_MESSAGE_DISPLACED}, host,
-		   resource);
-	if (resource[0] == '\0') {
-		vrms_cib_waits_add(scan->cib, host, scan->waits);
+/* With record-pending, the default since Pacemaker 2.0, a running action has the op-status -1. */
+static void add_pending(const xmlNode *history, const char *node, const char *lost, json_t *waits)
+{
+	VRMS_XML_FOR_EACH (op, history, "lrm_rsc_op") {
+		if (vrms_xml_has(op, "op-status", "-1")) {
+			json_array_append_new(waits,
+					      json_pack("{ss ss ss ss ss}", "lost", lost,
+							"resource", vrms_xml_get(history, "id"),
+							"operation", vrms_xml_get(op, "operation"),
+							"node", node, "key",
+							vrms_xml_get(op, "transition-key")));
+		}
 	}
 }
 
-static void send_ended_action(void *context, const json_t *wait)
+/* Appends each action that is pending on an online node.  `lost` names the host whose fence waits
+ * for them. */
+static void add_waits(const struct vrms_cib *cib, const char *lost, json_t *waits)
 {
-	struct vrms_vm_message message = {.kind = VRMS_VM_MESSAGE_ACTION_ENDED};
+	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, n);
 
-	snprintf(message.text, sizeof(message.text), "%s %s", vrms_field_text(wait, "operation"),
-		 vrms_field_text(wait, "node"));
-	send_event(context, message, vrms_field_text(wait, "lost"),
-		   vrms_field_text(wait, "resource"));
-}
-
-void vrms_cib_events_send_losses(int fd, const xmlNode *tree, json_t *online, json_t *waits)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-	if (vrms_cib_from_tree(tree, "CIB", &cib, NULL) < 0) {
-		return;
+		for (int i = 0; node->is_online && i < vrms_cib_resource_count(cib); i++) {
+			add_pending(vrms_cib_history(cib, i, n), node->name, lost, waits);
+		}
 	}
-	struct scan scan = {fd, cib, waits};
-
-	vrms_cib_waits_each_ended(cib, waits, send_ended_action, &scan);
-	vrms_cib_losses_each(cib, online, send_loss, &scan);
 }
 
-static void send_change(void *context, const char *host, const char *resource)
+static void send_ended_actions(struct vrms_cib_events *events, const struct vrms_cib *cib)
 {
-	send_event(context, (struct vrms_vm_message){.kind = VRMS_VM_MESSAGE_CHANGED}, host,
-		   resource);
+	json_auto_t *pending = json_array();
+
+	add_waits(cib, "", pending);
+	for (size_t i = json_array_size(events->waits); i-- > 0;) {
+		const json_t *wait = json_array_get(events->waits, i);
+		char text[VRMS_VM_TEXT_MAX];
+
+		if (vrms_field_find(pending, "key", vrms_field_text(wait, "key")) == NULL) {
+			snprintf(text, sizeof(text), "%s %s", vrms_field_text(wait, "operation"),
+				 vrms_field_text(wait, "node"));
+			send_event(events, VRMS_VM_MESSAGE_ACTION_ENDED,
+				   vrms_field_text(wait, "lost"), vrms_field_text(wait, "resource"),
+				   text);
+			json_array_remove(events->waits, i);
+		}
+	}
 }
 
-void vrms_cib_events_send_changes(int fd, const struct vrms_cib *cib, json_t *known)
+void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vrms_cib *cib)
 {
-	vrms_cib_changes_each(cib, known, send_change, &(struct scan){.fd = fd});
+	if (json_array_size(events->waits) > 0) {
+		send_ended_actions(events, cib);
+	}
+	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, n);
+		bool is_lost = vrms_field_true(events->online, node->name) && !node->is_online;
+
+		json_object_set_new(events->online, node->name,
+				    json_boolean(node->is_online && node->state != NULL));
+		if (!is_lost || node->kind == VRMS_CIB_NODE_GUEST) {
+			continue;
+		}
+		send_event(events, VRMS_VM_MESSAGE_DISPLACED, node->name, "", "");
+		add_waits(cib, node->name, events->waits);
+		for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+			struct vrms_cib_run run = vrms_cib_run(cib, i, n);
+
+			if ((run.is_running || run.is_busy) && vrms_cib_is_vm(cib, i) &&
+			    !vrms_cib_is_stopped(cib, i) && vrms_cib_host(cib, i) == n) {
+				send_event(events, VRMS_VM_MESSAGE_DISPLACED, node->name,
+					   vrms_cib_resource(cib, i)->id, "");
+			}
+		}
+	}
+}
+
+/* ---- other changes */
+
+static json_t *describe_hosts(const struct vrms_cib *cib)
+{
+	json_t *states =
+	    json_pack("[s?, s?, i]", vrms_xml_get(vrms_cib_root(cib), "epoch"),
+		      vrms_xml_get(vrms_cib_root(cib), "have-quorum"), vrms_cib_controller(cib));
+
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+
+		json_array_append_new(states,
+				      json_pack("[b, b, b, b, b]", node->is_online,
+						node->is_standby, node->is_unhealthy,
+						node->is_leaving,
+						vrms_xml_has(node->state, "expected", "member")));
+	}
+	return states;
+}
+
+void vrms_cib_events_send_changes(struct vrms_cib_events *events, const struct vrms_cib *cib)
+{
+	json_auto_t *old_states = events->states, *old_places = events->places;
+	bool has_sent = false;
+
+	events->states = describe_hosts(cib);
+	events->places = json_object();
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_host(cib, i) : VRMS_CIB_NONE;
+
+		if (host < 0) {
+			continue;
+		}
+		const char *id = vrms_cib_resource(cib, i)->id,
+			   *name = vrms_cib_node(cib, host)->name;
+		struct vrms_cib_run run = vrms_cib_run(cib, i, host);
+
+		json_array_append_new(events->states,
+				      json_pack("[i, i, b, b, I]", i, host, run.is_busy,
+						run.is_stuck, (json_int_t)run.since_s));
+		if (!run.is_running) {
+			continue;
+		}
+		vrms_field_set_text(events->places, id, name);
+		if (old_places != NULL && !vrms_field_is(old_places, id, name)) {
+			send_event(events, VRMS_VM_MESSAGE_CHANGED, name, id, "");
+			has_sent = true;
+		}
+	}
+	if (!has_sent && !json_equal(events->states, old_states)) {
+		send_event(events, VRMS_VM_MESSAGE_CHANGED, "", "", "");
+	}
 }

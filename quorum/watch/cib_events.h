@@ -1,7 +1,14 @@
-/* cib_events.h - sends vrmsd the events for its journal that vm-watch finds in the CIB.
+/* cib_events.h - finds the events in the CIB that vrmsd records in its journal, and sends them.
  *
- * The functions write to vm-watch's socket `fd` (quorum/api/vm_socket.h).  Their JSON arguments
- * hold what was found in the last CIB; the named headers describe them.
+ * The CIB shows only the present, so vm-watch compares each version with the previous one:
+ *
+ * - The VMs of a lost host are visible only between the loss and the fence, which erases the host's
+ *   history.  The lost host's own journal is out of reach just then.
+ * - Pacemaker plans a fence only after the actions of the running transition have ended
+ *   (abort_transition_graph() in its controller).  The CIB shows an action as pending only while
+ *   it runs, and later actions overwrite its result.
+ * - With the starts of all VMs in the journal, a client that follows one host learns of the VMs on
+ *   all hosts.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,11 +19,21 @@
 
 #include "pacemaker/cib.h"
 
-/* Sends the lost hosts with their VMs (cib_losses.h), and the end of each action that their fence
- * has waited for (cib_waits.h). */
-void vrms_cib_events_send_losses(int fd, const xmlNode *tree, json_t *online, json_t *waits);
+/* The caller sets the first three members, and leaves the others NULL. */
+struct vrms_cib_events {
+	int fd;         /* the socket to vrmsd: quorum/api/vm_socket.h */
+	json_t *online; /* an object that says which hosts were online; empty at first */
+	json_t *waits;  /* an array of the actions that delay a fence; empty at first */
+	json_t *states; /* the states of the configuration, the hosts and the VMs */
+	json_t *places; /* the host of each running VM */
+};
 
-/* Sends the changes of the configuration, of hosts and of VMs (cib_news.h). */
-void vrms_cib_events_send_changes(int fd, const struct vrms_cib *cib, json_t *known);
+/* Sends the end of each action that a fence has waited for.  Then it sends each host that has gone
+ * offline since the last call, followed by the VMs that ran there. */
+void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vrms_cib *cib);
+
+/* Sends each VM that has begun to run on a host since the last call.  If there is none, it sends
+ * one event without names if anything else has changed that "vrms status" would show. */
+void vrms_cib_events_send_changes(struct vrms_cib_events *events, const struct vrms_cib *cib);
 
 #endif

@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "pacemaker/cib.h"
-
 static void copy(char *to, size_t bytes, const char *text)
 {
 	snprintf(to, bytes, "%s", text == NULL ? "" : text);
@@ -44,14 +42,12 @@ static struct vrms_cib_vm read_vm(const struct vrms_cib *cib, int resource, int 
 	return vm;
 }
 
-int vrms_cib_vms_each(const xmlNode *root, const char *node,
-		      void (*take)(void *context, const struct vrms_cib_vm *vm), void *context)
+void vrms_cib_vms_each(const struct vrms_cib *cib, const char *node,
+		       void (*take)(void *context, const struct vrms_cib_vm *vm), void *context)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_from_tree(root, "CIB", &cib, NULL);
-	int here = rc < 0 ? VRMS_CIB_NONE : vrms_cib_find_node(cib, node);
+	int here = vrms_cib_find_node(cib, node);
 
-	for (int i = 0; rc == 0 && i < vrms_cib_resource_count(cib); i++) {
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
 
 		if (resource->kind == VRMS_CIB_PRIMITIVE && is_ours(resource->type) &&
@@ -61,5 +57,4 @@ int vrms_cib_vms_each(const xmlNode *root, const char *node,
 			take(context, &vm);
 		}
 	}
-	return rc;
 }

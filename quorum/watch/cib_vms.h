@@ -1,7 +1,7 @@
 /* cib_vms.h - which resources run domains, and what the cluster is doing with them on one node.
  *
- * pacemaker/cib.h reads the CIB; here is what of it matters for failures of VMs.  No I/O: an XML
- * tree in, rows out.
+ * pacemaker/cib.h reads the CIB; here is what of it matters for failures of VMs.  No I/O: a
+ * CIB in, rows out.
  *
  * A resource is meant to run on the node when, of the operations that the node's history holds,
  * the one with the highest call number left it running, and neither target-role, is-managed,
@@ -13,9 +13,7 @@
 #ifndef VRMS_QUORUM_WATCH_CIB_VMS_H
 #define VRMS_QUORUM_WATCH_CIB_VMS_H
 
-#include <libxml/tree.h>
-
-#include "common/cleanup.h"
+#include "pacemaker/cib.h"
 #include "quorum/api/vm_message.h"
 
 enum { VRMS_CIB_CONFIG_MAX = 1024 };
@@ -28,12 +26,9 @@ struct vrms_cib_vm {
 
 /* Calls take() for each resource of these agents, in the order of the CIB, rows being borrowed.
  *
- * cib:  the <cib> element, with configuration and status.
  * node: its name.
- * Returns 0, -EINVAL (not a CIB) or -ENOMEM.
  */
-VRMS_MUST_CHECK int vrms_cib_vms_each(const xmlNode *cib, const char *node,
-				      void (*take)(void *context, const struct vrms_cib_vm *vm),
-				      void *context);
+void vrms_cib_vms_each(const struct vrms_cib *cib, const char *node,
+		       void (*take)(void *context, const struct vrms_cib_vm *vm), void *context);
 
 #endif

@@ -48,12 +48,10 @@ struct vrms_pacemaker {
 	char node[VRMS_VM_RESOURCE_MAX]; /* this one's name; "": not known yet */
 	bool is_retrying;
 	struct vrms_preconditions_cluster fencing; /* as vrmsd was told */
-	json_t *online;                            /* hosts: quorum/watch/cib_losses.h */
 	struct vrms_host_policy host_policy;       /* likewise */
 	GArray *rows;                              /* of struct row */
 	guint next;                                /* where the next resource is likely to be */
-	json_t *known;                             /* quorum/watch/cib_changes.h */
-	json_t *waits;                             /* quorum/watch/cib_waits.h */
+	struct vrms_cib_events events;
 	bool has_news;
 	bool is_watching_holds;
 };
@@ -207,12 +205,12 @@ static void take_resource(void *context, const struct vrms_cib_vm *vm)
 	tell(pacemaker, row);
 }
 
-static void tell_fencing(struct vrms_pacemaker *pacemaker)
+static void tell_fencing(struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
 {
 	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_FENCING};
 	const struct vrms_preconditions_cluster *old = &pacemaker->fencing;
 
-	vrms_cib_fencing_read(pacemaker->tree, pacemaker->node, &word.fencing);
+	word.fencing = vrms_cib_fencing_read(cib, pacemaker->node);
 	if (!old->is_known || old->freezes != word.fencing.freezes ||
 	    old->asks_first != word.fencing.asks_first || old->grace_ms != word.fencing.grace_ms ||
 	    old->timeout_ms != word.fencing.timeout_ms) {
@@ -230,7 +228,7 @@ static gboolean on_news_time(void *context)
 	pacemaker->has_news = false;
 	if (pacemaker->tree != NULL &&
 	    vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) == 0) {
-		vrms_cib_events_send_changes(pacemaker->fd, cib, pacemaker->known);
+		vrms_cib_events_send_changes(&pacemaker->events, cib);
 	}
 	return G_SOURCE_REMOVE;
 }
@@ -267,15 +265,11 @@ static uint32_t keep_storage(const struct vrms_pacemaker *pacemaker, const struc
 	return hash;
 }
 
-static void send_host_policy(struct vrms_pacemaker *pacemaker)
+static void send_host_policy(struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_HOST_POLICY};
 	struct vrms_host_policy *old = &pacemaker->host_policy, *now = &word.host_policy;
 
-	if (vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) < 0) {
-		return;
-	}
 	*now = vrms_host_policy_read(cib, pacemaker->node);
 	now->storage_hash = keep_storage(pacemaker, cib);
 	if (old->priority != now->priority || old->vm_count != now->vm_count ||
@@ -288,6 +282,8 @@ static void send_host_policy(struct vrms_pacemaker *pacemaker)
 
 static void look_again(struct vrms_pacemaker *pacemaker)
 {
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
 	if (pacemaker->tree == NULL || pacemaker->node[0] == '\0') {
 		return;
 	}
@@ -299,17 +295,17 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 		pacemaker->is_watching_holds = true;
 		g_timeout_add_full(G_PRIORITY_LOW, HOLDS_MS, on_holds_time, pacemaker, NULL);
 	}
-	tell_fencing(pacemaker);
-	vrms_cib_events_send_losses(pacemaker->fd, pacemaker->tree, pacemaker->online,
-				    pacemaker->waits);
-	send_host_policy(pacemaker);
+	if (vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) < 0) {
+		return; /* what is known stays until it can be read */
+	}
+	tell_fencing(pacemaker, cib);
+	vrms_cib_events_send_losses(&pacemaker->events, cib);
+	send_host_policy(pacemaker, cib);
 	for (guint i = 0; i < pacemaker->rows->len; i++) {
 		row_at(pacemaker, i)->is_there = false;
 	}
 	pacemaker->next = 0;
-	if (vrms_cib_vms_each(pacemaker->tree, pacemaker->node, take_resource, pacemaker) < 0) {
-		return; /* what is known stays until it can be read */
-	}
+	vrms_cib_vms_each(cib, pacemaker->node, take_resource, pacemaker);
 	for (guint i = pacemaker->rows->len; i-- > 0;) {
 		struct row *row = row_at(pacemaker, i);
 
@@ -453,6 +449,7 @@ static const char *connect_controller(struct vrms_pacemaker *pacemaker)
 static gboolean on_connect_time(void *context)
 {
 	struct vrms_pacemaker *pacemaker = context;
+	struct vrms_cib *cib = NULL;
 
 	disconnect(pacemaker);
 	pacemaker->node[0] = '\0';
@@ -466,8 +463,10 @@ static gboolean on_connect_time(void *context)
 		return G_SOURCE_REMOVE;
 	}
 	/* What a watchdog asks of the token holds without a controller, too. */
-	if (pacemaker->is_signed_on && query(pacemaker) >= 0 && pacemaker->tree != NULL) {
-		send_host_policy(pacemaker);
+	if (pacemaker->is_signed_on && query(pacemaker) >= 0 && pacemaker->tree != NULL &&
+	    vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) == 0) {
+		send_host_policy(pacemaker, cib);
+		vrms_cib_free(cib);
 	}
 	disconnect(pacemaker);
 	if (!pacemaker->is_retrying) {
@@ -569,9 +568,7 @@ int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct v
 	/* Its trees need Pacemaker's mark on each node, and libxml2 keeps that hook by thread. */
 	crm_xml_init();
 	pacemaker->fd = fd;
-	pacemaker->online = json_object();
-	pacemaker->known = json_object();
-	pacemaker->waits = json_array();
+	pacemaker->events = (struct vrms_cib_events){fd, json_object(), json_array()};
 	pacemaker->rows = g_array_new(FALSE, TRUE, sizeof(struct row));
 	listener = pacemaker;
 	g_idle_add(on_connect_time, pacemaker);

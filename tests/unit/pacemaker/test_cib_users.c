@@ -144,8 +144,7 @@ START_TEST(failures_are_told_where_it_is_meant_to_run)
 	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
 		struct meant meant = {.node = vrms_cib_node(cib, n)->name};
 
-		ck_assert_int_eq(vrms_cib_vms_each(vrms_cib_root(cib), meant.node, take_vm, &meant),
-				 0);
+		vrms_cib_vms_each(cib, meant.node, take_vm, &meant);
 		ck_assert_uint_eq(meant.seen, VRMS_COUNT_OF(vms));
 	}
 }

@@ -34,12 +34,17 @@ static const xmlNode *cib_of(const char *properties, const char *resources, cons
 	return xmlDocGetRootElement(document);
 }
 
+static struct vrms_preconditions_cluster read_root(const xmlNode *root)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	ck_assert_int_eq(vrms_cib_from_tree(root, "CIB", &cib, NULL), 0);
+	return vrms_cib_fencing_read(cib, "kvm1");
+}
+
 static struct vrms_preconditions_cluster read_levels(const char *resources, const char *levels)
 {
-	struct vrms_preconditions_cluster cluster;
-
-	vrms_cib_fencing_read(cib_of("", resources, levels), "kvm1", &cluster);
-	return cluster;
+	return read_root(cib_of("", resources, levels));
 }
 
 START_TEST(patience_is_what_each_level_begins_with)
@@ -90,15 +95,11 @@ START_TEST(policy_and_time_out_count)
 	static const char level[] = "<fencing-level target='kvm1' index='1' devices='v,power'/>";
 	struct vrms_preconditions_cluster got;
 
-	vrms_cib_fencing_read(cib_of(PAIR("no-quorum-policy", "freeze")
-					 PAIR("stonith-timeout", "120s"),
-				     VERDICT("v", PAIR("pcmk_off_timeout", "30s")) POWER, level),
-			      "kvm1", &got);
+	got = read_root(cib_of(PAIR("no-quorum-policy", "freeze") PAIR("stonith-timeout", "120s"),
+			       VERDICT("v", PAIR("pcmk_off_timeout", "30s")) POWER, level));
 	ck_assert(got.freezes);
 	ck_assert_int_eq(got.timeout_ms, 30000);
-	vrms_cib_fencing_read(cib_of(PAIR("stonith-enabled", "false"), VERDICT("v", "") POWER,
-				     level),
-			      "kvm1", &got);
+	got = read_root(cib_of(PAIR("stonith-enabled", "false"), VERDICT("v", "") POWER, level));
 	ck_assert(!got.asks_first);
 }
 END_TEST

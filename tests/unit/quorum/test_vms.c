@@ -57,6 +57,14 @@ static void take(void *context, const struct vrms_cib_vm *vm)
 	found->vms[found->count++] = *vm;
 }
 
+static void find_vms(xmlDoc *doc, struct found *found)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	ck_assert_int_eq(vrms_cib_from_tree(xmlDocGetRootElement(doc), "CIB", &cib, NULL), 0);
+	vrms_cib_vms_each(cib, "node1", take, found);
+}
+
 static struct found look(const char *properties, const char *meta, const char *history)
 {
 	struct found found = {.count = 0};
@@ -66,7 +74,7 @@ static struct found look(const char *properties, const char *meta, const char *h
 	xmlDoc *doc = xmlReadMemory(text, (int)strlen(text), "cib", NULL, 0);
 
 	ck_assert_ptr_nonnull(doc);
-	ck_assert_int_eq(vrms_cib_vms_each(xmlDocGetRootElement(doc), "node1", take, &found), 0);
+	find_vms(doc, &found);
 	xmlFreeDoc(doc);
 	return found;
 }
@@ -157,9 +165,7 @@ START_TEST(histories_are_found_in_any_order)
 		xmlDoc *doc = xmlReadMemory(text, (int)strlen(text), "cib", NULL, 0);
 
 		ck_assert_ptr_nonnull(doc);
-		ck_assert_int_eq(vrms_cib_vms_each(xmlDocGetRootElement(doc), "node1", take,
-						   &found),
-				 0);
+		find_vms(doc, &found);
 		xmlFreeDoc(doc);
 		ck_assert_uint_eq(found.count, 3);
 		for (int vm = 0; vm < 3; vm++) {
