@@ -27,7 +27,7 @@ struct vrms_beater {
 	pthread_t thread;
 	pthread_mutex_t mutex; /* guards state, config.fence and the flags */
 	pthread_cond_t wake;
-	bool is_ending, has_ended, is_urgent;
+	bool is_ending, is_urgent;
 	struct vrms_beater_state state;
 
 	/* The thread's own. */
@@ -129,7 +129,6 @@ static void publish_seen(struct vrms_beater *beater)
 	/* A lost write makes the file old, and old knowledge is not used. */
 	if (beater->seen_fd >= 0 && pwrite(beater->seen_fd, bytes, sizeof(bytes), 0) < 0) {
 		vrms_closep(&beater->seen_fd);
-		beater->seen_fd = -1;
 	}
 }
 
@@ -281,10 +280,6 @@ static void *run(void *context)
 	}
 	pthread_mutex_unlock(&beater->mutex);
 	say_goodbye(beater);
-	pthread_mutex_lock(&beater->mutex);
-	beater->has_ended = true;
-	pthread_cond_broadcast(&beater->wake);
-	pthread_mutex_unlock(&beater->mutex);
 	return NULL;
 }
 
@@ -358,24 +353,14 @@ void vrms_beater_stop(struct vrms_beater *beater, int64_t timeout_ms)
 	if (beater == NULL) {
 		return;
 	}
-	struct timespec end = vrms_thread_in_ms(timeout_ms);
-	int rc = 0;
 
 	pthread_mutex_lock(&beater->mutex);
 	beater->is_ending = true;
 	pthread_cond_broadcast(&beater->wake);
-	while (!beater->has_ended && rc != ETIMEDOUT) {
-		rc = pthread_cond_timedwait(&beater->wake, &beater->mutex, &end);
-	}
-	bool has_ended = beater->has_ended;
-
 	pthread_mutex_unlock(&beater->mutex);
-	if (!has_ended) {
-		pthread_detach(beater->thread);
-		return;
+	if (vrms_thread_join_within(beater->thread, timeout_ms) == 0) {
+		free_beater(beater);
 	}
-	pthread_join(beater->thread, NULL);
-	free_beater(beater);
 }
 
 void vrms_beater_set_fence(struct vrms_beater *beater, const struct vrms_claim *fence)

@@ -256,14 +256,3 @@ int64_t vrms_members_since_ms(const struct vrms_members *members, uint32_t node)
 
 	return row == NULL ? 0 : row->since_ms;
 }
-
-const char *vrms_member_state_name(enum vrms_member_state state)
-{
-	static const char *const names[] = {
-	    [VRMS_MEMBER_UNKNOWN] = "unknown", [VRMS_MEMBER_IN] = "in",
-	    [VRMS_MEMBER_LEFT] = "left",       [VRMS_MEMBER_LOST] = "lost",
-	    [VRMS_MEMBER_OFF] = "off",
-	};
-
-	return (unsigned)state < VRMS_COUNT_OF(names) ? names[state] : "unknown";
-}

@@ -85,6 +85,5 @@ enum vrms_member_state vrms_members_state(const struct vrms_members *members, ui
 int64_t vrms_members_since_ms(const struct vrms_members *members, uint32_t node);
 
 /* "in", "left", "lost", "off", "unknown". */
-const char *vrms_member_state_name(enum vrms_member_state state);
 
 #endif

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/core/preconditions.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* For the agent's start and Pacemaker's own steps around it. */
 enum { TIMEOUT_SPARE_MS = 10000 };
@@ -30,8 +32,7 @@ unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts
 		return missing | 1U << VRMS_PRECONDITION_VERDICT;
 	}
 	/* With a grace yet to be written, the time-out has to fit that one. */
-	int64_t grace_ms =
-	    cluster->grace_ms > facts->detection_ms ? cluster->grace_ms : facts->detection_ms;
+	int64_t grace_ms = MAX(cluster->grace_ms, facts->detection_ms);
 
 	missing |= unless(cluster->grace_ms >= facts->detection_ms, VRMS_PRECONDITION_GRACE);
 	return missing | unless(cluster->timeout_ms >= grace_ms + TIMEOUT_SPARE_MS,
@@ -42,12 +43,7 @@ enum vrms_reason vrms_preconditions_evaluate(const struct vrms_preconditions_fac
 {
 	unsigned missing = facts->host_count == 1 ? 0 : vrms_preconditions_missing(facts);
 
-	for (unsigned condition = 0; condition < VRMS_PRECONDITION_COUNT; condition++) {
-		if ((missing >> condition & 1) != 0) {
-			return reasons[condition];
-		}
-	}
-	return VRMS_REASON_NONE;
+	return missing == 0 ? VRMS_REASON_NONE : reasons[__builtin_ctz(missing)];
 }
 
 enum vrms_reason vrms_precondition_reason(enum vrms_precondition condition)
@@ -60,18 +56,16 @@ void vrms_precondition_advise(enum vrms_precondition condition,
 			      const struct vrms_preconditions_facts *facts, char *text,
 			      size_t bytes)
 {
-	int64_t grace_ms = facts->cluster.grace_ms > facts->detection_ms ? facts->cluster.grace_ms
-									 : facts->detection_ms;
+	assert((unsigned)condition < VRMS_PRECONDITION_COUNT);
+	int64_t grace_ms = MAX(facts->cluster.grace_ms, facts->detection_ms);
 	int64_t wanted_ms = condition == VRMS_PRECONDITION_TIMEOUT ? grace_ms + TIMEOUT_SPARE_MS
 								   : facts->detection_ms;
-	char number[24];
 	const char *gap = strstr(lines[condition], "@s");
 
 	if (gap == NULL) {
 		snprintf(text, bytes, "%s", lines[condition]);
 		return;
 	}
-	snprintf(number, sizeof(number), "%lld", (long long)((wanted_ms + 999) / 1000));
-	snprintf(text, bytes, "%.*s%s%s", (int)(gap - lines[condition]), lines[condition], number,
-		 gap + strlen("@"));
+	snprintf(text, bytes, "%.*s%lld%s", (int)(gap - lines[condition]), lines[condition],
+		 (long long)((wanted_ms + 999) / 1000), gap + strlen("@"));
 }

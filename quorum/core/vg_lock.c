@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/core/vg_lock.h"
 
+#include <assert.h>
+
 static void add_message(struct vrms_vg_lock_plan *plan, enum vrms_vg_lock_message_kind kind,
 			uint64_t ticket, uint32_t incarnation)
 {
+	assert(plan->count < sizeof(plan->messages) / sizeof(plan->messages[0]));
 	plan->messages[plan->count++] = (struct vrms_vg_lock_message){kind, ticket, incarnation};
 }
 

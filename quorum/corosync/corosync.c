@@ -443,13 +443,12 @@ const struct vrms_corosync_conf *vrms_corosync_conf(const struct vrms_corosync *
 	return &cluster->conf;
 }
 
-int vrms_corosync_reload(struct vrms_corosync *cluster, struct vrms_error *error)
+int vrms_corosync_reload(struct vrms_error *error)
 {
 	corosync_cfg_handle_t cfg;
 	corosync_cfg_callbacks_t callbacks = {0};
 	cs_error_t code = corosync_cfg_initialize(&cfg, &callbacks);
 
-	(void)cluster;
 	if (code != CS_OK) {
 		return failure(code, "connect to cfg", error);
 	}

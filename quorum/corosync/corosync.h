@@ -75,6 +75,6 @@ void vrms_corosync_forget_token(struct vrms_corosync *cluster);
 const struct vrms_corosync_conf *vrms_corosync_conf(const struct vrms_corosync *cluster);
 
 /* Has every corosync of the ring read corosync.conf again. */
-VRMS_MUST_CHECK int vrms_corosync_reload(struct vrms_corosync *cluster, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_corosync_reload(struct vrms_error *error);
 
 #endif

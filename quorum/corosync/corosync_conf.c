@@ -13,19 +13,12 @@
 /* corosync's defaults are 2 pongs and a ping time-out of token / pongs. */
 enum { LINKS_MAX = 8, LOSS_FACTOR = 2, PONGS = 2, RETRANSMITS = 4 };
 
-static uint32_t get(cmap_handle_t cmap, const char *key)
-{
-	uint32_t value;
-
-	return cmap_get_uint32(cmap, key, &value) == CS_OK ? value : 0;
-}
-
 static uint32_t get_link(cmap_handle_t cmap, const char *prefix, unsigned link, const char *what)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 
 	snprintf(key, sizeof(key), "%s.interface.%u.%s", prefix, link, what);
-	return get(cmap, key);
+	return vrms_cmap_get(cmap, key);
 }
 
 static bool is_address(const char *text)
@@ -70,7 +63,7 @@ static void read_hosts(cmap_handle_t cmap, uint32_t self, struct vrms_corosync_c
 static void read_links(cmap_handle_t cmap, struct vrms_corosync_conf *conf)
 {
 	char *mode VRMS_CLEANUP(vrms_freep) = NULL;
-	int64_t token_ms = get(cmap, "runtime.config.totem.token");
+	int64_t token_ms = vrms_cmap_get(cmap, "runtime.config.totem.token");
 	uint32_t slowest_ms = 0;
 	unsigned link_count = 0;
 
@@ -100,16 +93,16 @@ void vrms_corosync_conf_read(cmap_handle_t cmap, uint32_t self, bool refuses_rel
 	char *device VRMS_CLEANUP(vrms_freep) = NULL;
 	char *transport VRMS_CLEANUP(vrms_freep) = NULL;
 	uint32_t retransmits =
-	    get(cmap, "runtime.config.totem.token_retransmits_before_loss_const");
+	    vrms_cmap_get(cmap, "runtime.config.totem.token_retransmits_before_loss_const");
 	bool is_knet = cmap_get_string(cmap, "totem.transport", &transport) != CS_OK ||
 		       strcmp(transport, "knet") == 0;
 
 	memset(ret_conf, 0, sizeof(*ret_conf));
 	ret_conf->lines = (struct vrms_totem_lines){
 	    .consensus_ms = vrms_totem_consensus_ms(cmap),
-	    .join_ms = get(cmap, "totem.join"),
-	    .retransmit_ms = get(cmap, "totem.token_retransmit"),
-	    .hold_ms = get(cmap, "totem.hold"),
+	    .join_ms = vrms_cmap_get(cmap, "totem.join"),
+	    .retransmit_ms = vrms_cmap_get(cmap, "totem.token_retransmit"),
+	    .hold_ms = vrms_cmap_get(cmap, "totem.hold"),
 	    .retransmits = retransmits != 0 ? retransmits : RETRANSMITS,
 	    .has_quorum_device = cmap_get_string(cmap, "quorum.device.model", &device) == CS_OK,
 	    .refuses_reload = refuses_reload && is_knet,

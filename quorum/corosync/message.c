@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/bytes.h"
+
 static const char magic[4] = {'V', 'R', 'M', '1'};
 
 enum { AT_KIND = 4, AT_REASON = 6, AT_VALUES = 8 };
@@ -20,9 +22,7 @@ void vrms_message_encode(const struct vrms_message *message, uint8_t bytes[VRMS_
 	memcpy(bytes + AT_KIND, &kind, sizeof(kind));
 	memcpy(bytes + AT_REASON, &reason, sizeof(reason));
 	for (unsigned i = 0; i < VRMS_MESSAGE_VALUES; i++) {
-		uint64_t value = htole64((uint64_t)message->values[i]);
-
-		memcpy(bytes + AT_VALUES + 8 * i, &value, sizeof(value));
+		vrms_le64_put(bytes + AT_VALUES + 8 * i, (uint64_t)message->values[i]);
 	}
 }
 
@@ -45,10 +45,7 @@ int vrms_message_decode(const void *bytes_, size_t size, struct vrms_message *re
 	ret_message->reason =
 	    reason < VRMS_REASON_COUNT ? (enum vrms_reason)reason : VRMS_REASON_NONE;
 	for (unsigned i = 0; i < VRMS_MESSAGE_VALUES; i++) {
-		uint64_t value;
-
-		memcpy(&value, bytes + AT_VALUES + 8 * i, sizeof(value));
-		ret_message->values[i] = (int64_t)le64toh(value);
+		ret_message->values[i] = (int64_t)vrms_le64_get(bytes + AT_VALUES + 8 * i);
 	}
 	return 0;
 }

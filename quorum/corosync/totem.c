@@ -70,7 +70,7 @@ static int set(cmap_handle_t cmap, const char *key, uint32_t value, struct vrms_
 	return check(cmap_set_uint32(cmap, key, value), "set", key, error);
 }
 
-static uint32_t get_or_zero(cmap_handle_t cmap, const char *key)
+uint32_t vrms_cmap_get(cmap_handle_t cmap, const char *key)
 {
 	uint32_t value;
 
@@ -90,7 +90,7 @@ static bool is_overruled(cmap_handle_t cmap)
 
 static int set_token(cmap_handle_t cmap, uint32_t token, struct vrms_error *error)
 {
-	int rc = set(cmap, KEY_SET_TOKEN_BEFORE, get_or_zero(cmap, KEY_TOKEN), error);
+	int rc = set(cmap, KEY_SET_TOKEN_BEFORE, vrms_cmap_get(cmap, KEY_TOKEN), error);
 
 	rc = rc != 0 ? rc : set(cmap, KEY_SET_TOKEN, token, error);
 	return rc != 0 ? rc : set(cmap, KEY_TOKEN, token, error);
@@ -109,9 +109,9 @@ int vrms_totem_configured(cmap_handle_t cmap, int64_t *ret_token_ms, struct vrms
 
 int64_t vrms_totem_consensus_ms(cmap_handle_t cmap)
 {
-	uint32_t kept = get_or_zero(cmap, KEY_KEPT_CONSENSUS);
+	uint32_t kept = vrms_cmap_get(cmap, KEY_KEPT_CONSENSUS);
 
-	return kept != 0 ? kept : get_or_zero(cmap, KEY_CONSENSUS);
+	return kept != 0 ? kept : vrms_cmap_get(cmap, KEY_CONSENSUS);
 }
 
 /* One that corosync.conf sets does not follow the token: then a lost host is noticed as late as
@@ -126,7 +126,7 @@ static int follow_consensus(cmap_handle_t cmap, int64_t token_ms, struct vrms_er
 		return 0;
 	}
 	if (token_ms == 0 || wanted >= admins) {
-		rc = get_or_zero(cmap, KEY_SET_CONSENSUS) == 0
+		rc = vrms_cmap_get(cmap, KEY_SET_CONSENSUS) == 0
 			 ? 0
 			 : set(cmap, KEY_CONSENSUS, admins, error);
 		cmap_delete(cmap, KEY_KEPT_CONSENSUS);
@@ -149,7 +149,7 @@ static int keep(cmap_handle_t cmap, struct vrms_error *error)
 	}
 	int rc = vrms_totem_read(cmap, &token_ms, error);
 
-	rc = rc != 0 ? rc : set(cmap, KEY_KEPT_TOKEN, get_or_zero(cmap, KEY_TOKEN), error);
+	rc = rc != 0 ? rc : set(cmap, KEY_KEPT_TOKEN, vrms_cmap_get(cmap, KEY_TOKEN), error);
 	/* An absent coefficient counts 650; only a present one may be 0. */
 	if (rc == 0 && cmap_get_uint32(cmap, KEY_COEFFICIENT, &value) == CS_OK) {
 		rc = set(cmap, KEY_KEPT_COEFFICIENT, value, error);
@@ -159,10 +159,10 @@ static int keep(cmap_handle_t cmap, struct vrms_error *error)
 
 void vrms_totem_forget(cmap_handle_t cmap)
 {
-	uint32_t now = get_or_zero(cmap, KEY_CONSENSUS);
+	uint32_t now = vrms_cmap_get(cmap, KEY_CONSENSUS);
 
 	/* A reload of corosync.conf has set it anew, another hand has left ours. */
-	if (now != 0 && now == get_or_zero(cmap, KEY_SET_CONSENSUS)) {
+	if (now != 0 && now == vrms_cmap_get(cmap, KEY_SET_CONSENSUS)) {
 		(void)follow_consensus(cmap, 0, NULL);
 	}
 	cmap_delete(cmap, KEY_KEPT_CONSENSUS);
@@ -191,7 +191,7 @@ uint64_t vrms_totem_life(cmap_handle_t cmap)
 static int put_back(cmap_handle_t cmap, struct vrms_error *error)
 {
 	enum { TOKEN_DEFAULT = 3000, COEFFICIENT_DEFAULT = 650 };
-	uint32_t token = get_or_zero(cmap, KEY_KEPT_TOKEN);
+	uint32_t token = vrms_cmap_get(cmap, KEY_KEPT_TOKEN);
 	uint32_t coefficient;
 	bool has_coefficient = cmap_get_uint32(cmap, KEY_KEPT_COEFFICIENT, &coefficient) == CS_OK;
 

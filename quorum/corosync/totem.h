@@ -17,6 +17,9 @@
 
 #include "common/error.h"
 
+/* Returns the value of a key of the type uint32, or 0 if it cannot be read. */
+uint32_t vrms_cmap_get(cmap_handle_t cmap, const char *key);
+
 /* Token in force, in ms. */
 VRMS_MUST_CHECK int vrms_totem_read(cmap_handle_t cmap, int64_t *ret_token_ms,
 				    struct vrms_error *error);

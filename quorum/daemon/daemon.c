@@ -148,6 +148,20 @@ void vrms_daemon_feed_tuner(struct vrms_daemon *daemon, struct vrms_tuner_event 
 	vrms_daemon_tell_need(daemon);
 }
 
+void vrms_daemon_tune(struct vrms_daemon *daemon, enum vrms_tuner_event_kind kind, int64_t value_ms)
+{
+	vrms_daemon_feed_tuner(daemon,
+			       (struct vrms_tuner_event){.kind = kind, .value_ms = value_ms});
+}
+
+void vrms_daemon_sample(struct vrms_daemon *daemon, enum vrms_tuner_source source,
+			uint32_t value_us)
+{
+	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_SAMPLE,
+								 .source = source,
+								 .value_us = value_us});
+}
+
 /* An attempt that takes long after one that failed is the same outage. */
 static const char *word_of_beats(const struct vrms_beater_state *state, bool are_late)
 {

@@ -113,6 +113,12 @@ void vrms_daemon_feed_tuner(struct vrms_daemon *daemon, struct vrms_tuner_event 
 void vrms_daemon_feed_agree(struct vrms_daemon *daemon, struct vrms_agree_event event);
 void vrms_daemon_feed_members(struct vrms_daemon *daemon, struct vrms_members_event event);
 
+/* These feed the tuner an event that has at most a value_ms, or one measurement. */
+void vrms_daemon_tune(struct vrms_daemon *daemon, enum vrms_tuner_event_kind kind,
+		      int64_t value_ms);
+void vrms_daemon_sample(struct vrms_daemon *daemon, enum vrms_tuner_source source,
+			uint32_t value_us);
+
 /* Connects to corosync when it is not connected and the time has come. */
 void vrms_daemon_connect(struct vrms_daemon *daemon);
 

@@ -58,16 +58,11 @@ static void take_note(struct vrms_daemon *daemon, const struct vrms_members_note
 	}
 
 	if (note->reason == VRMS_REASON_RING_REFORMED && is_shortened) {
-		vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_KNOCK,
-									 .value_ms = KNOCK_MS});
+		vrms_daemon_tune(daemon, VRMS_TUNER_KNOCK, KNOCK_MS);
 	} else if (note->reason == VRMS_REASON_RING_BROKE && is_shortened) {
-		vrms_daemon_feed_tuner(daemon,
-				       (struct vrms_tuner_event){.kind = VRMS_TUNER_DISTURBED,
-								 .value_ms =
-								     daemon->ring_token_ms});
+		vrms_daemon_tune(daemon, VRMS_TUNER_DISTURBED, daemon->ring_token_ms);
 	} else if (was_false_alarm(daemon, note)) {
-		vrms_daemon_feed_tuner(daemon,
-				       (struct vrms_tuner_event){.kind = VRMS_TUNER_FALSE_LOSS});
+		vrms_daemon_tune(daemon, VRMS_TUNER_FALSE_LOSS, 0);
 	}
 }
 
@@ -179,10 +174,7 @@ static void on_probe(struct vrms_daemon *daemon, const struct vrms_message *mess
 
 	if (message->values[1] == (int64_t)daemon->ring.sequence && took_us >= 0 &&
 	    took_us < UINT32_MAX) {
-		vrms_daemon_feed_tuner(daemon,
-				       (struct vrms_tuner_event){.kind = VRMS_TUNER_SAMPLE,
-								 .source = VRMS_TUNER_ANSWER,
-								 .value_us = (uint32_t)took_us});
+		vrms_daemon_sample(daemon, VRMS_TUNER_ANSWER, (uint32_t)took_us);
 	}
 }
 
@@ -224,8 +216,7 @@ static void take_foreign_token(struct vrms_daemon *daemon, int64_t token_ms)
 		 token_ms);
 	vrms_daemon_record(daemon, "configured",
 			   json_pack("{s:I}", "token_ms", (json_int_t)token_ms));
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_CONFIGURED,
-								 .value_ms = token_ms});
+	vrms_daemon_tune(daemon, VRMS_TUNER_CONFIGURED, token_ms);
 }
 
 /* Setting two keys makes corosync report a value in between, so a value that nobody here
@@ -351,8 +342,7 @@ void vrms_daemon_retune(struct vrms_daemon *daemon)
 	}
 	vrms_tuner_configure(daemon->tuner, &tuner);
 	vrms_agree_set_floor(daemon->agree, tuner.floor_ms);
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
-								 .value_ms = is_on});
+	vrms_daemon_tune(daemon, VRMS_TUNER_ENABLE, is_on);
 	vrms_daemon_check_preconditions(daemon);
 	vrms_daemon_tell_need(daemon);
 }
@@ -380,16 +370,10 @@ static void introduce(struct vrms_daemon *daemon)
 {
 	vrms_daemon_feed_agree(daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_APPLIED,
 								 .token_ms = daemon->applied_ms});
-	vrms_daemon_feed_tuner(daemon,
-			       (struct vrms_tuner_event){.kind = VRMS_TUNER_CONFIGURED,
-							 .value_ms = daemon->configured_ms});
+	vrms_daemon_tune(daemon, VRMS_TUNER_CONFIGURED, daemon->configured_ms);
 	vrms_daemon_take_conf(daemon);
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_GUARD,
-								 .value_ms = daemon->is_guarded});
-	vrms_daemon_feed_tuner(daemon,
-			       (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
-							 .value_ms = daemon->mode !=
-								     VRMS_SETTINGS_TUNING_NO});
+	vrms_daemon_tune(daemon, VRMS_TUNER_GUARD, daemon->is_guarded);
+	vrms_daemon_tune(daemon, VRMS_TUNER_ENABLE, daemon->mode != VRMS_SETTINGS_TUNING_NO);
 	vrms_daemon_check_preconditions(daemon);
 	vrms_daemon_tell_need(daemon);
 }

@@ -130,8 +130,7 @@ static void check_guard(struct vrms_daemon *daemon)
 	}
 	daemon->is_guarded = is_guarded;
 	vrms_daemon_record(daemon, "guard", json_pack("{s:b}", "on", is_guarded));
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_GUARD,
-								 .value_ms = is_guarded});
+	vrms_daemon_tune(daemon, VRMS_TUNER_GUARD, is_guarded);
 }
 
 /* One of those whose links are wrong asks, when the long token is in force everywhere. */
@@ -153,7 +152,7 @@ static void repair_links(struct vrms_daemon *daemon)
 	daemon->asked_reload_ms = now_ms;
 	vrms_log(LOG_NOTICE, "corosync.conf is loaded once more: the first time left knet's "
 			     "time-outs as short as the token was");
-	if (vrms_corosync_reload(daemon->cluster, &error) < 0) {
+	if (vrms_corosync_reload(&error) < 0) {
 		vrms_log(LOG_WARNING, "%s", error.text);
 	}
 }
@@ -188,8 +187,7 @@ void vrms_daemon_check_preconditions(struct vrms_daemon *daemon)
 	/* A trial's tuner reckons with the cluster that "vrms setup" would make. */
 	if (vrms_daemon_is_trial(daemon) && held != VRMS_REASON_PATIENCE_WATCHDOG) {
 		held = VRMS_REASON_NONE;
-		vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_GUARD,
-									 .value_ms = 1});
+		vrms_daemon_tune(daemon, VRMS_TUNER_GUARD, 1);
 	}
 	vrms_daemon_feed_tuner(daemon,
 			       (struct vrms_tuner_event){.kind = VRMS_TUNER_HOLD, .reason = held});
@@ -201,15 +199,10 @@ void vrms_daemon_take_conf(struct vrms_daemon *daemon)
 	const struct vrms_corosync_conf *conf = vrms_corosync_conf(daemon->cluster);
 	const char *line;
 
-	vrms_daemon_feed_tuner(
-	    daemon,
-	    (struct vrms_tuner_event){.kind = VRMS_TUNER_LINES,
-				      .value_ms = vrms_totem_lines_floor_ms(&conf->lines, &line)});
+	vrms_daemon_tune(daemon, VRMS_TUNER_LINES, vrms_totem_lines_floor_ms(&conf->lines, &line));
 	/* What knet has been told with a short token will be mended. */
 	if (!is_repairing_links(daemon)) {
-		vrms_daemon_feed_tuner(daemon,
-				       (struct vrms_tuner_event){.kind = VRMS_TUNER_LINKS,
-								 .value_ms = conf->link_floor_ms});
+		vrms_daemon_tune(daemon, VRMS_TUNER_LINKS, conf->link_floor_ms);
 	}
 }
 
@@ -251,8 +244,7 @@ void vrms_daemon_take_fence(struct vrms_daemon *daemon, const char *name)
 					   json_pack("{s:I, s:s, s:I}", "id", (json_int_t)node,
 						     "name", name, "lived_ms",
 						     (json_int_t)lived_ms));
-			vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){
-							   .kind = VRMS_TUNER_FALSE_LOSS});
+			vrms_daemon_tune(daemon, VRMS_TUNER_FALSE_LOSS, 0);
 		}
 	}
 }

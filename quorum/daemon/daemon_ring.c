@@ -15,13 +15,6 @@ enum {
 	CHANGE_MS = 250, /* for a change to be in force on all nodes */
 };
 
-static void feed(struct vrms_daemon *daemon, enum vrms_tuner_source source, uint32_t value_us)
-{
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_SAMPLE,
-								 .source = source,
-								 .value_us = value_us});
-}
-
 _Static_assert(VRMS_DAEMON_PENDING_MAX *VRMS_RINGWATCH_PERIOD_MS >
 		   5 * (3000 + 650 * (VRMS_RINGWATCH_NODES_MAX - 2)) / 2,
 	       "no sample would ever be believed under the default token of a large cluster");
@@ -47,13 +40,13 @@ static void believe(struct vrms_daemon *daemon, const struct vrms_ringwatch_samp
 	/* A token away for longer than its time is a broken ring, which is told of otherwise. */
 	if (overdue_us < limit_us) {
 		vrms_daemon_record_stall(daemon, "ring", sample->began_ms, overdue_us);
-		feed(daemon, VRMS_TUNER_RING, overdue_us);
+		vrms_daemon_sample(daemon, VRMS_TUNER_RING, overdue_us);
 	}
 	if (sample->took_us < limit_us) {
-		feed(daemon, VRMS_TUNER_ANSWER, sample->took_us);
+		vrms_daemon_sample(daemon, VRMS_TUNER_ANSWER, sample->took_us);
 	}
 	if (sample->rotation_us > 0) {
-		feed(daemon, VRMS_TUNER_LINK, sample->rotation_us);
+		vrms_daemon_sample(daemon, VRMS_TUNER_LINK, sample->rotation_us);
 	}
 }
 
@@ -79,7 +72,7 @@ void vrms_daemon_take_ring(struct vrms_daemon *daemon)
 								.tokens_lost = sample.tokens_lost});
 		}
 		if (sample.store_us > 0) {
-			feed(daemon, VRMS_TUNER_DISK, sample.store_us);
+			vrms_daemon_sample(daemon, VRMS_TUNER_DISK, sample.store_us);
 		}
 		if (sample.began_ms < daemon->holds_until_ms) {
 			continue;

@@ -181,8 +181,7 @@ static json_t *answer_tune(struct vrms_daemon *daemon, const json_t *request)
 							    : VRMS_SETTINGS_TUNING_YES;
 	vrms_log(LOG_NOTICE, "tuning is switched %s on this node", is_on(daemon) ? "on" : "off");
 	vrms_daemon_record(daemon, "tune", json_pack("{s:b}", "on", is_on(daemon)));
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_ENABLE,
-								 .value_ms = is_on(daemon)});
+	vrms_daemon_tune(daemon, VRMS_TUNER_ENABLE, is_on(daemon));
 	vrms_daemon_check_preconditions(daemon);
 	vrms_daemon_tell_need(daemon);
 	return json_pack("{s:b, s:b}", "ok", 1, "on", is_on(daemon));
@@ -200,8 +199,7 @@ static json_t *answer_announce(struct vrms_daemon *daemon, const json_t *request
 	}
 	vrms_log(LOG_NOTICE, "load is announced for %" PRId64 " ms: %s", (int64_t)for_ms, what);
 	vrms_daemon_record(daemon, "load", json_pack("{s:I, s:s}", "for_ms", for_ms, "what", what));
-	vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_LOAD,
-								 .value_ms = for_ms});
+	vrms_daemon_tune(daemon, VRMS_TUNER_LOAD, for_ms);
 	return json_pack("{s:b, s:I}", "ok", 1, "need_ms", (json_int_t)daemon->need.token_ms);
 }
 

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "common/clock.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "quorum/daemon/journal.h"
 
@@ -39,11 +40,9 @@ static void read_file(struct vrms_pauses *pauses, const char *path,
 	}
 	for (char *state, *line = strtok_r(text, "\n", &state); line != NULL;
 	     line = strtok_r(NULL, "\n", &state)) {
-		json_t *object = json_loads(line, 0, NULL);
-		json_int_t at_s = json_integer_value(json_object_get(object, "at_s"));
-		json_int_t us = json_integer_value(json_object_get(object, "us"));
+		json_auto_t *object = json_loads(line, 0, NULL);
+		json_int_t at_s = vrms_field_int(object, "at_s"), us = vrms_field_int(object, "us");
 
-		json_decref(object);
 		/* A clock that was set back makes one of the future: as if it had just been. */
 		if (at_s > 0 && us >= LEAST_US && us <= UINT32_MAX) {
 			remember(pauses, at_s, (uint32_t)us);

@@ -376,9 +376,7 @@ static void announce_load(struct vrms_daemon *daemon, int64_t now_ms)
 		if ((vms->vms[i]->resource.is_moving || vms->vms[i]->is_migrating) &&
 		    now_ms - vms->load_ms >= LOAD_AGAIN_MS) {
 			vms->load_ms = now_ms;
-			vrms_daemon_feed_tuner(daemon,
-					       (struct vrms_tuner_event){.kind = VRMS_TUNER_LOAD,
-									 .value_ms = LOAD_MS});
+			vrms_daemon_tune(daemon, VRMS_TUNER_LOAD, LOAD_MS);
 		}
 	}
 }

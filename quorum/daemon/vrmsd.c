@@ -128,7 +128,7 @@ static void on_tick(void *context)
 		vrms_daemon_take_ring(daemon);
 		vrms_daemon_check_preconditions(daemon);
 		tuner_last_ms = now_ms;
-		vrms_daemon_feed_tuner(daemon, (struct vrms_tuner_event){.kind = VRMS_TUNER_TICK});
+		vrms_daemon_tune(daemon, VRMS_TUNER_TICK, 0);
 	}
 	if (watchdog_ms > 0 && now_ms - watchdog_last_ms >= watchdog_ms) {
 		watchdog_last_ms = now_ms;
@@ -160,10 +160,7 @@ static int32_t on_stall(int32_t fd, int32_t revents, void *context)
 		if (daemon->pauses != NULL) {
 			vrms_pauses_note(daemon->pauses, late_us);
 		}
-		vrms_daemon_feed_tuner(daemon,
-				       (struct vrms_tuner_event){.kind = VRMS_TUNER_SAMPLE,
-								 .source = VRMS_TUNER_SCHEDULING,
-								 .value_us = late_us});
+		vrms_daemon_sample(daemon, VRMS_TUNER_SCHEDULING, late_us);
 	}
 	return 0;
 }

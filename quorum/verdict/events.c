@@ -111,5 +111,4 @@ void vrms_verdict_events_end(struct vrms_verdict_events *events, enum vrms_verdi
 	}
 	(void)vrms_verdict_socket_send(events->fd, object);
 	vrms_closep(&events->fd);
-	events->fd = -1;
 }

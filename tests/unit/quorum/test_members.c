@@ -258,7 +258,6 @@ START_TEST(a_node_never_seen_is_unknown)
 
 	ck_assert_int_eq(vrms_members_state(members, 8), VRMS_MEMBER_UNKNOWN);
 	ck_assert_int_eq(vrms_members_state(members, 0), VRMS_MEMBER_UNKNOWN);
-	ck_assert_str_eq(vrms_member_state_name(VRMS_MEMBER_OFF), "off");
 }
 END_TEST
 
