@@ -69,14 +69,22 @@ int vrms_corosync_file_read(const char *path, vrms_corosync_file_take *take, voi
 	struct reader reader = {.take = take, .context = context};
 	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, &text, error);
 
-	rc = rc < 0 ? rc : vrms_ini_begin(&ini, path, text, error);
-	while (rc == 0 && vrms_ini_next(&ini)) {
-		rc = take_line(&reader, ini.text, error);
-		rc = rc < 0 ? vrms_ini_fail(&ini, rc, error) : 0;
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0 && reader.section[0] != '\0') {
+	rc = vrms_ini_begin(&ini, path, text, error);
+	if (rc < 0) {
+		return rc;
+	}
+	while (vrms_ini_next(&ini)) {
+		rc = take_line(&reader, ini.text, error);
+		if (rc < 0) {
+			return vrms_ini_fail(&ini, rc, error);
+		}
+	}
+	if (reader.section[0] != '\0') {
 		return vrms_error_set(error, -EINVAL, "%s: section \"%s\" does not end", path,
 				      reader.section);
 	}
-	return rc;
+	return 0;
 }

@@ -179,9 +179,12 @@ static uint32_t count_silent(struct vrms_guest_nets *nets)
 
 static void destroy(struct vrms_guest_nets *nets)
 {
-	free(nets->names);
-	free(nets);
+	if (nets != NULL) {
+		free(nets->names);
+		free(nets);
+	}
 }
+VRMS_DEFINE_CLEANUP(struct vrms_guest_nets *, destroy);
 
 static void *run(void *context)
 {
@@ -200,25 +203,26 @@ static void *run(void *context)
 int vrms_guest_nets_start(const char *names, const char *addresses,
 			  struct vrms_guest_nets **ret_nets, struct vrms_error *error)
 {
-	struct vrms_guest_nets *nets = calloc(1, sizeof(*nets));
+	struct vrms_guest_nets *nets VRMS_CLEANUP(destroyp) = calloc(1, sizeof(*nets));
 	const struct vrms_thread_job job = {.run = run,
 					    .context = nets,
 					    .stack_bytes = STACK_BYTES};
 	pthread_t thread;
 
 	if (nets == NULL || (names != NULL && (nets->names = strdup(names)) == NULL)) {
-		free(nets);
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	int rc = read_peers(addresses, nets, error);
 
-	rc = rc < 0 ? rc : vrms_thread_start(&job, NULL, &thread, error);
 	if (rc < 0) {
-		destroy(nets);
+		return rc;
+	}
+	rc = vrms_thread_start(&job, NULL, &thread, error);
+	if (rc < 0) {
 		return rc;
 	}
 	pthread_detach(thread);
-	*ret_nets = nets;
+	*ret_nets = VRMS_TAKE(nets);
 	return 0;
 }
 

@@ -227,13 +227,15 @@ int vrms_sensors_start(const struct vrms_sensors_config *config, struct vrms_sen
 	};
 	int rc = start_child(sensors, BEATS, error);
 
-	if (rc == 0 && config->target != 0) {
-		rc = start_child(sensors, COROSYNC, error);
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0) {
-		*ret_sensors = VRMS_TAKE(sensors);
+	rc = config->target != 0 ? start_child(sensors, COROSYNC, error) : 0;
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	*ret_sensors = VRMS_TAKE(sensors);
+	return 0;
 }
 
 void vrms_sensors_free(struct vrms_sensors *sensors)
