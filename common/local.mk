@@ -42,6 +42,7 @@ common_libvrms_system_a_SOURCES = \
 	common/process.c common/process.h \
 	common/progress.c common/progress.h \
 	common/shut_out_marks.h \
+	common/socket_peer.c common/socket_peer.h \
 	common/text.c common/text.h \
 	common/thread.c common/thread.h \
 	common/xml.c common/xml.h \

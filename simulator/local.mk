@@ -108,7 +108,7 @@ SIM_PROGRAM_SOURCES = \
 	simulator/report/sweep.c simulator/report/sweep.h \
 	simulator/calibrate/trial.c \
 	simulator/calibrate/wakeup.c simulator/calibrate/wakeup.h
-SIM_PROGRAM_LIBS   = quorum/libvrms-quorum-file.a \
+SIM_PROGRAM_LIBS   = quorum/libvrms-quorum-corosync.a \
 	$(PLACEMENT_IO_LIBS) $(QUORUM_CORE_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
 
 bin_PROGRAMS += vrms-sim

@@ -24,8 +24,8 @@ vrms_SOURCES += \
 	cli/doctor/probe_ring.c \
 	cli/doctor/probe_system.c \
 	cli/doctor/value.h
-vrms_LDADD += $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_TOPOLOGY_LIBS) backup/libvrms-backup-core.a \
-	quorum/libvrms-quorum-file.a $(HOST_LIBS) $(QUORUM_CORE_LIBS) $(ZLIB_LIBS)
+vrms_LDADD += $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_FENCING_LIBS) backup/libvrms-backup-core.a \
+	quorum/libvrms-quorum-corosync.a $(HOST_LIBS) $(QUORUM_CORE_LIBS) $(ZLIB_LIBS)
 
 dist_man_MANS   += cli/doctor/vrms-doctor.8
 nodist_man_MANS += cli/doctor/vrms-doctor.7

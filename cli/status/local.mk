@@ -29,6 +29,6 @@ vrms_SOURCES += \
 	cli/status/terminal.c cli/status/terminal.h \
 	cli/status/top.c
 nodist_vrms_SOURCES = web/page.c web/cluster.c
-vrms_LDADD += hypervisor/libvrms-libvirt.a $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
+vrms_LDADD += hypervisor/libvrms-libvirt.a $(QUORUM_WATCH_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
 	$(CURSES_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
 dist_man_MANS += cli/status/vrms-status.8

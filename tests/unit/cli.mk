@@ -2,7 +2,7 @@
 
 status_tests = tests/unit/cli/test_load tests/unit/cli/test_definitions_sync
 UNIT_TESTS += $(status_tests)
-status_test_libs = $(PLACEMENT_LIBS) $(QUORUM_VM_LIBS) $(DOMAIN_XML_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
+status_test_libs = $(PLACEMENT_LIBS) $(QUORUM_WATCH_LIBS) $(DOMAIN_XML_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
 $(status_tests): LDADD = $(status_test_libs) $(CHECK_LIBS)
 $(status_tests): $(filter %.a,$(status_test_libs))
 

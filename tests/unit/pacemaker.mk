@@ -6,7 +6,7 @@ pacemaker_tests = \
 	tests/unit/pacemaker/test_cib_users
 UNIT_TESTS += $(pacemaker_tests)
 # All users of the reader.
-pacemaker_test_libs = $(BACKUP_LIVE_LIBS) $(SIM_LIBS) $(QUORUM_VM_LIBS) $(QUORUM_TOPOLOGY_LIBS) \
+pacemaker_test_libs = $(BACKUP_LIVE_LIBS) $(SIM_LIBS) $(QUORUM_WATCH_LIBS) $(QUORUM_FENCING_LIBS) \
 	$(PLACEMENT_IO_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 $(pacemaker_tests): LDADD = $(pacemaker_test_libs) $(CHECK_LIBS)
 $(pacemaker_tests): $(filter %.a,$(pacemaker_test_libs))

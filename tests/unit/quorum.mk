@@ -33,7 +33,7 @@ quorum_tests = \
 	tests/unit/quorum/test_vms \
 	tests/unit/quorum/test_sensors
 UNIT_TESTS += $(quorum_tests)
-quorum_test_libs = $(QUORUM_DAEMON_LIBS) $(QUORUM_TOPOLOGY_LIBS) $(DOMAIN_XML_LIBS) $(PACEMAKER_LIBS)
+quorum_test_libs = $(QUORUM_VERDICT_LIBS) $(QUORUM_WATCH_LIBS) $(QUORUM_DAEMON_LIBS) $(PACEMAKER_LIBS)
 $(quorum_tests): LDADD = $(quorum_test_libs) $(CHECK_LIBS)
 $(quorum_tests): $(filter %.a,$(quorum_test_libs))
 
