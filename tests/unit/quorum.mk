@@ -38,8 +38,7 @@ $(quorum_tests): LDADD = $(quorum_test_libs) $(CHECK_LIBS)
 $(quorum_tests): $(filter %.a,$(quorum_test_libs))
 
 # Without Pacemaker's daemons: they are in the test.
-tests_unit_quorum_test_pacemaker_SOURCES = tests/unit/quorum/test_pacemaker.c quorum/watch/pacemaker.c \
-	quorum/watch/hold_watch.c
+tests_unit_quorum_test_pacemaker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_child_start
 # Without libvirt: it is in the test.
 tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quorum/watch/vm_watch.c \
 	hypervisor/libvirt_connect.c

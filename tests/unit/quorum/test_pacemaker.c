@@ -165,21 +165,15 @@ int pcmk_controld_api_fail(pcmk_ipc_api_t *api, const char *node, const char *ro
 
 static char spawned[1024]; /* the last command line */
 
-gboolean g_spawn_async(const gchar *folder, gchar **argv, gchar **environment, GSpawnFlags flags,
-		       GSpawnChildSetupFunc prepare, gpointer context, GPid *ret_pid,
-		       GError **error)
+/* The linker puts this in the place of vrms_child_start(). */
+int __wrap_vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid);
+int __wrap_vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid)
 {
-	g_autofree char *line = g_strjoinv(" ", argv);
+	g_autofree char *line = g_strjoinv(" ", (char **)spec->argv);
 
-	(void)folder;
-	(void)environment;
-	(void)flags;
-	(void)prepare;
-	(void)context;
-	(void)ret_pid;
-	(void)error;
+	ck_assert(spec->is_detached && ret_pid == NULL);
 	snprintf(spawned, sizeof(spawned), "%s", line);
-	return TRUE;
+	return 0;
 }
 
 /* ---- vm-watch */
