@@ -20,16 +20,16 @@
 
 enum { CALL_MS = 120000, PIECE_BYTES = 400 };
 
-static volatile sig_atomic_t is_interrupted, ends_at_signal;
+static volatile sig_atomic_t is_interrupted, exits_on_signal;
 
 void vrms_task_exit_on_signal(bool may_end)
 {
-	ends_at_signal = may_end;
+	exits_on_signal = may_end;
 }
 
 static void note_signal(int number)
 {
-	if (ends_at_signal) {
+	if (exits_on_signal) {
 		signal(number, SIG_DFL);
 		raise(number);
 	}
@@ -63,12 +63,12 @@ static void need_memory(bool has_it)
 	}
 }
 
-VRMS_PRINTF(2, 0) static json_t *print_string(bool mends, const char *format, va_list values)
+VRMS_PRINTF(2, 0) static json_t *print_string(bool sanitizes, const char *format, va_list values)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
 	need_memory(vasprintf(&text, format, values) >= 0);
-	if (mends) {
+	if (sanitizes) {
 		vrms_utf8_mend(text);
 	}
 	json_t *string = json_string_nocheck(text);
@@ -90,7 +90,7 @@ json_t *vrms_json_message(const char *format, ...)
 
 json_t *vrms_task_own(struct vrms_task *task, json_t *value)
 {
-	need_memory(value == NULL || json_array_append_new(task->kept, value) == 0);
+	need_memory(value == NULL || json_array_append_new(task->owned, value) == 0);
 	return value;
 }
 
@@ -105,16 +105,16 @@ const char *vrms_task_text(struct vrms_task *task, const char *format, ...)
 	return json_string_value(vrms_task_own(task, string));
 }
 
-static const char *join(struct vrms_task *task, const char *const *words)
+static const char *join(struct vrms_task *task, const char *const *args)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 	FILE *out = open_memstream(&text, &size);
 
 	need_memory(out != NULL);
-	for (size_t i = 0; words[i] != NULL; i++) {
+	for (size_t i = 0; args[i] != NULL; i++) {
 		fputs(i > 0 ? " " : "", out);
-		vrms_shell_print(words[i], out);
+		vrms_shell_print(args[i], out);
 	}
 	need_memory(fclose(out) == 0);
 	return vrms_task_text(task, "%s", text);
@@ -254,17 +254,17 @@ const char *vrms_task_prompt(struct vrms_task *task, const char *question)
 	return has_line ? vrms_task_text(task, "%.*s", (int)strcspn(line, "\r\n"), line) : "";
 }
 
-int vrms_task_confirm(struct vrms_task *task, const char *matter)
+int vrms_task_confirm(struct vrms_task *task, const char *warning)
 {
 	if (task->options.yes || task->options.dry_run != NULL || task->is_undoing) {
 		return 0;
 	}
 	if (!isatty(STDIN_FILENO) || task->options.json) {
 		return vrms_error_set(task->error, -ECANCELED, "%s; --yes goes on all the same",
-				      matter);
+				      warning);
 	}
 	const char *answer =
-	    vrms_task_prompt(task, vrms_task_text(task, "%s. Go on? [y/N]", matter));
+	    vrms_task_prompt(task, vrms_task_text(task, "%s. Go on? [y/N]", warning));
 
 	return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0
 		   ? 0
@@ -398,18 +398,18 @@ static void undo_all(struct vrms_task *task)
 			is_stuck = true;
 		}
 		if (is_stuck) {
-			vrms_task_print(task, "left", "%s", undo->by_hand);
+			vrms_task_print(task, "left", "%s", undo->manual_command);
 		}
 	}
 	*task->error = first;
 }
 
-static int check_words(const struct vrms_task *task)
+static int check_args(const struct vrms_task *task)
 {
-	for (int i = 0; i < task->word_count; i++) {
-		if (task->words[i][0] == '\0' || !vrms_utf8_is(task->words[i])) {
+	for (int i = 0; i < task->arg_count; i++) {
+		if (task->args[i][0] == '\0' || !vrms_utf8_is(task->args[i])) {
 			return vrms_error_set(task->error, -EINVAL, "'%s' is empty, or not UTF-8",
-					      task->words[i]);
+					      task->args[i]);
 		}
 	}
 	return 0;
@@ -423,7 +423,7 @@ void vrms_task_init(struct vrms_task *task, const struct vrms_task_options *opti
 	    .out = out,
 	    .error = error,
 	    .report = json_object(),
-	    .kept = json_array(),
+	    .owned = json_array(),
 	    .began_ms = vrms_clock_now_ms(vrms_clock_system()),
 	};
 }
@@ -435,7 +435,7 @@ void vrms_task_done(struct vrms_task *task)
 	vrms_cib_free(task->cib);
 	free(task->cib_text);
 	json_decref(task->report);
-	json_decref(task->kept);
+	json_decref(task->owned);
 }
 
 int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error)
@@ -443,10 +443,10 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 	struct vrms_task task;
 
 	vrms_task_init(&task, call->settings, stdout, error);
-	task.words = call->argv;
-	task.word_count = call->argc;
+	task.args = call->argv;
+	task.arg_count = call->argc;
 	catch_signals();
-	int rc = check_words(&task) ?: work(&task);
+	int rc = check_args(&task) ?: work(&task);
 
 	if (rc < 0) {
 		undo_all(&task);

@@ -40,13 +40,13 @@ struct vrms_managed_vm;
 struct vrms_task_undo {
 	int (*run)(struct vrms_task *task, const char *what, const char *old);
 	const char *what, *old;
-	const char *by_hand; /* the command that does the same */
+	const char *manual_command; /* the command that does the same */
 };
 
 struct vrms_task {
 	struct vrms_task_options options;
-	char **words; /* the arguments */
-	int word_count;
+	char **args; /* the arguments */
+	int arg_count;
 	FILE *out; /* where vrms_task_print() prints */
 	struct vrms_error *error;
 	char *cib_text; /* both NULL: no Pacemaker answers on this host */
@@ -55,9 +55,10 @@ struct vrms_task {
 	json_t *domains;             /* machine.c */
 	struct vrms_managed_vm *vms; /* machine.c: all that are known so far */
 	json_t *silent;              /* machine.c: {host: why its libvirt told nothing} */
-	const char *forecast; /* commit.c: the CIB after the last change that was asked about */
-	json_t *report;       /* what --json prints */
-	json_t *kept;
+	const char
+	    *simulated_cib; /* commit.c: the CIB after the last change that was asked about */
+	json_t *report;     /* what --json prints */
+	json_t *owned;
 	int64_t began_ms;
 	bool is_undoing; /* signals, --no-wait and --timeout count no more, and nobody is asked */
 	bool has_progress;
@@ -104,7 +105,7 @@ void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry);
 void vrms_task_progress(struct vrms_task *task, const char *text);
 
 /* Asks whether to go on in spite of the matter.  -ECANCELED: no, or no terminal and no --yes. */
-VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *matter);
+VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *warning);
 /* A line from standard input; "" when there is none. */
 const char *vrms_task_prompt(struct vrms_task *task, const char *question);
 

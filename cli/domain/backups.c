@@ -14,35 +14,35 @@
 
 #define POLICIES VRMS_CONFDIR "/backup.conf"
 
-enum { POLICIES_BYTES_MAX = 1 << 20, OUTPUT_BYTES_MAX = 1 << 28, WORDS_MAX = 256 };
+enum { POLICIES_BYTES_MAX = 1 << 20, OUTPUT_BYTES_MAX = 1 << 28, ARGS_MAX = 256 };
 
 /* A command line. */
-struct words {
-	const char *argv[WORDS_MAX + 1];
+struct command_line {
+	const char *argv[ARGS_MAX + 1];
 	size_t count;
 	struct vrms_policies *policies;
 };
 
-static void words_done(struct words *words)
+static void command_line_done(struct command_line *command_line)
 {
-	vrms_policies_free(words->policies);
+	vrms_policies_free(command_line->policies);
 }
 
-static void add(struct words *words, const char *const *more)
+static void add(struct command_line *command_line, const char *const *more)
 {
-	while (*more != NULL && words->count < WORDS_MAX) {
-		words->argv[words->count++] = *more++;
+	while (*more != NULL && command_line->count < ARGS_MAX) {
+		command_line->argv[command_line->count++] = *more++;
 	}
 }
 
-static void add_option(struct words *words, const char *option, const char *value)
+static void add_option(struct command_line *command_line, const char *option, const char *value)
 {
 	if (value != NULL && value[0] != '\0') {
-		add(words, VRMS_ARGV(option, value));
+		add(command_line, VRMS_ARGV(option, value));
 	}
 }
 
-static int begin(struct words *words, const char *command, const char *repository,
+static int build(struct command_line *command_line, const char *command, const char *repository,
 		 const char *key_file, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -50,18 +50,18 @@ static int begin(struct words *words, const char *command, const char *repositor
 
 	rc = rc < 0 && rc != -ENOENT
 		 ? rc
-		 : vrms_policies_parse(text ?: "", POLICIES, &words->policies, error);
+		 : vrms_policies_parse(text ?: "", POLICIES, &command_line->policies, error);
 	if (rc < 0) {
 		return rc;
 	}
-	const struct vrms_policies *file = words->policies;
+	const struct vrms_policies *file = command_line->policies;
 
 	repository = repository ?: file->repository;
-	add(words, VRMS_ARGV("vrms-backup", command, "--repository", repository));
-	add_option(words, "--key-file", key_file);
+	add(command_line, VRMS_ARGV("vrms-backup", command, "--repository", repository));
+	add_option(command_line, "--key-file", key_file);
 	if (key_file == NULL && strcmp(repository, file->repository) == 0) {
-		add_option(words, "--key-file", file->key_file);
-		add_option(words, "--key-command", file->key_command);
+		add_option(command_line, "--key-file", file->key_file);
+		add_option(command_line, "--key-command", file->key_command);
 	}
 	return repository[0] != '\0'
 		   ? 0
@@ -70,9 +70,11 @@ static int begin(struct words *words, const char *command, const char *repositor
 				    "and name it in " POLICIES);
 }
 
-static int begin_here(struct vrms_task *task, struct words *words, const char *command)
+static int build_for_task(struct vrms_task *task, struct command_line *command_line,
+			  const char *command)
 {
-	return begin(words, command, task->options.repository, task->options.key_file, task->error);
+	return build(command_line, command, task->options.repository, task->options.key_file,
+		     task->error);
 }
 
 /* 3 is the status of an alarm. */
@@ -101,55 +103,57 @@ static int read_json(const char *const *argv, int64_t timeout_ms, json_t **ret_v
 
 int vrms_backups_check(struct vrms_task *task)
 {
-	struct words words VRMS_CLEANUP(words_done) = {0};
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
 
-	return begin_here(task, &words, "list");
+	return build_for_task(task, &command_line, "list");
 }
 
 int vrms_backups_query(struct vrms_task *task, const char *command, const char *vm,
 		       int64_t timeout_ms, json_t **ret_rows)
 {
-	struct words words VRMS_CLEANUP(words_done) = {0};
-	int rc = begin_here(task, &words, command);
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
+	int rc = build_for_task(task, &command_line, command);
 
-	add(&words, VRMS_ARGV("--json", "--", vm));
-	rc = rc ?: read_json(words.argv, timeout_ms, ret_rows, task->error);
+	add(&command_line, VRMS_ARGV("--json", "--", vm));
+	rc = rc ?: read_json(command_line.argv, timeout_ms, ret_rows, task->error);
 	if (rc == 0) {
 		vrms_task_own(task, *ret_rows);
 	}
 	return rc;
 }
 
-static int word_take(struct words *words, const json_t *request, struct vrms_error *error)
+static int build_take(struct command_line *command_line, const json_t *request,
+		      struct vrms_error *error)
 {
-	int rc = begin(words, "take", json_string_value(json_object_get(request, "repository")),
-		       json_string_value(json_object_get(request, "key_file")), error);
+	int rc =
+	    build(command_line, "take", json_string_value(json_object_get(request, "repository")),
+		  json_string_value(json_object_get(request, "key_file")), error);
 
 	if (rc == 0) {
-		add_option(words, "--connect", vrms_field_text(request, "uri"));
-		add_option(words, "--scratch", words->policies->scratch);
-		add(words,
+		add_option(command_line, "--connect", vrms_field_text(request, "uri"));
+		add_option(command_line, "--scratch", command_line->policies->scratch);
+		add(command_line,
 		    VRMS_ARGV("--lock-wait", "10min", "--note", vrms_field_text(request, "note"),
 			      json_is_true(json_object_get(request, "keep")) ? "--keep" : NULL));
-		add(words, VRMS_ARGV("--json", "--", vrms_field_text(request, "name")));
+		add(command_line, VRMS_ARGV("--json", "--", vrms_field_text(request, "name")));
 	}
 	return rc;
 }
 
 /* systemd.service(5), "Command lines": "$$" is a dollar sign. */
-static const char *double_dollars(const char *word, json_t *kept)
+static const char *double_dollars(const char *word, json_t *owned)
 {
 	json_t *text = json_string("");
 
 	for (;; word++) {
 		size_t length = strcspn(word, "$");
 
-		json_array_append_new(kept, text);
+		json_array_append_new(owned, text);
 		text = vrms_json_message("%s%.*s%s", json_string_value(text), (int)length, word,
 					 word[length] == '$' ? "$$" : "");
 		word += length;
 		if (*word == '\0') {
-			json_array_append_new(kept, text);
+			json_array_append_new(owned, text);
 			return json_string_value(text);
 		}
 	}
@@ -158,22 +162,22 @@ static const char *double_dollars(const char *word, json_t *kept)
 /* vrmsd's unit has neither the memory for a backup nor leave to write it: it gets its own. */
 int vrms_request_take(struct vrms_request_call *call)
 {
-	struct words words VRMS_CLEANUP(words_done) = {0};
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
 	bool needs_unit =
 	    getenv("INVOCATION_ID") != NULL && access("/run/systemd/system", F_OK) == 0;
-	json_auto_t *kept = json_array();
+	json_auto_t *owned = json_array();
 	json_t *point = NULL;
 
 	if (needs_unit) {
-		add(&words,
+		add(&command_line,
 		    VRMS_ARGV("systemd-run", "--quiet", "--wait", "--pipe", "--collect", "--"));
 	}
-	int rc = word_take(&words, call->request, call->error);
+	int rc = build_take(&command_line, call->request, call->error);
 
-	for (size_t i = 0; needs_unit && i < words.count; i++) {
-		words.argv[i] = double_dollars(words.argv[i], kept);
+	for (size_t i = 0; needs_unit && i < command_line.count; i++) {
+		command_line.argv[i] = double_dollars(command_line.argv[i], owned);
 	}
-	rc = rc ?: read_json(words.argv, VRMS_GATHER_TIMEOUT_MS_MAX, &point, call->error);
+	rc = rc ?: read_json(command_line.argv, VRMS_GATHER_TIMEOUT_MS_MAX, &point, call->error);
 	json_object_set_new(call->answer, "point", point);
 	return rc;
 }
@@ -181,7 +185,7 @@ int vrms_request_take(struct vrms_request_call *call)
 int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *note,
 		      bool is_kept, json_t **ret_point)
 {
-	struct words words VRMS_CLEANUP(words_done) = {0};
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
 	json_auto_t *request =
 	    json_pack("{ss ss ss sb ss* ss* ss* si}", "verb", "take", "name", vm->name, "note",
 		      note, "keep", is_kept, "uri", vrms_hosts_param(task, vm, "hypervisor"),
@@ -190,11 +194,11 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 		      VRMS_GATHER_TIMEOUT_MS_MAX);
 	const char *host = vm->host ?: vrms_hosts_here(task);
 	json_t *answer = NULL;
-	int rc = word_take(&words, request, task->error) ?: vrms_task_sleep(task, 0);
+	int rc = build_take(&command_line, request, task->error) ?: vrms_task_sleep(task, 0);
 
 	if (rc == 0 && task->options.dry_run != NULL) {
 		vrms_task_print(task, "notes", "on %s:", host);
-		vrms_task_print_command(task, words.argv);
+		vrms_task_print_command(task, command_line.argv);
 	} else if (rc == 0) {
 		vrms_task_progress(
 		    task,
@@ -230,32 +234,32 @@ const json_t *vrms_backups_part(const json_t *point, const char *name)
 int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			 const char *point, json_t *targets)
 {
-	struct words words VRMS_CLEANUP(words_done) = {0};
-	int rc = begin_here(task, &words, "restore");
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
+	int rc = build_for_task(task, &command_line, "restore");
 	const char *part;
 	json_t *path;
 
-	add_option(&words, "--connect", vrms_hosts_param(task, vm, "hypervisor"));
+	add_option(&command_line, "--connect", vrms_hosts_param(task, vm, "hypervisor"));
 	json_object_foreach(targets, part, path)
 	{
-		add_option(&words, "--disk",
+		add_option(&command_line, "--disk",
 			   vrms_task_text(task, "%s=%s", part, json_string_value(path)));
 	}
-	add(&words, VRMS_ARGV("--lock-wait", "10min", "--overwrite", "--", point));
-	if (rc == 0 && words.count == WORDS_MAX) {
+	add(&command_line, VRMS_ARGV("--lock-wait", "10min", "--overwrite", "--", point));
+	if (rc == 0 && command_line.count == ARGS_MAX) {
 		rc = vrms_error_set(task->error, -E2BIG, "%s has too many disks", vm->name);
 	}
-	return rc ?: vrms_task_spawn(task, words.argv);
+	return rc ?: vrms_task_spawn(task, command_line.argv);
 }
 
 /* ---- policies outside a cluster */
 
 bool vrms_backups_has_policy(struct vrms_task *task, const char *vm)
 {
-	struct words words VRMS_CLEANUP(words_done) = {0};
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
 
-	return begin_here(task, &words, "list") == 0 &&
-	       vrms_policies_find(words.policies, vm) != NULL;
+	return build_for_task(task, &command_line, "list") == 0 &&
+	       vrms_policies_find(command_line.policies, vm) != NULL;
 }
 
 static const char *section_of(struct vrms_task *task, const char *vm, const char *how_often)

@@ -104,7 +104,7 @@ bool vrms_delta_names(const xmlNode *element, const char *id)
 /* ---- taking out */
 
 /* Would the schema refuse the element, now that it has lost a child? */
-static bool is_hollow(const xmlNode *element)
+static bool is_empty(const xmlNode *element)
 {
 	static const char *const needs[][2] = {
 	    {"resource_set", "resource_ref"},
@@ -136,7 +136,7 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 
 	xmlUnlinkNode(element);
 	edit->changed = true;
-	if (is_hollow(parent)) {
+	if (is_empty(parent)) {
 		drop(edit, parent);
 	}
 	while (id != NULL && (at = vrms_xml_walk(edit->configuration, at)) != NULL) {
@@ -295,7 +295,7 @@ static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrm
 	}
 }
 
-static void confine(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
+static void restrict_nodes(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
 	xmlNode *rule =
 	    add_rule(edit, constrain(edit, VRMS_DELTA_ONLY_PREFIX, delta), "-INFINITY", NULL);
@@ -309,8 +309,8 @@ static void confine(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 	}
 }
 
-static void attract(struct vrms_cib_edit *edit, const char *prefix, const char *to,
-		    const struct vrms_delta *delta)
+static void add_preference(struct vrms_cib_edit *edit, const char *prefix, const char *to,
+			   const struct vrms_delta *delta)
 {
 	xmlNode *constraint = constrain(edit, prefix, delta);
 
@@ -366,18 +366,19 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 		drop_ours(edit, VRMS_CIB_MOVE_PREFIX, delta, id);
 		break;
 	case VRMS_DELTA_ONLY:
-		confine(edit, delta);
+		restrict_nodes(edit, delta);
 		break;
 	case VRMS_DELTA_PREFER:
-		attract(edit,
-			delta->name != NULL ? VRMS_DELTA_PREFER_PREFIX : VRMS_DELTA_ANY_PREFIX,
-			"node", delta);
+		add_preference(edit,
+			       delta->name != NULL ? VRMS_DELTA_PREFER_PREFIX
+						   : VRMS_DELTA_ANY_PREFIX,
+			       "node", delta);
 		break;
 	case VRMS_DELTA_UNPREFER:
 		drop_ours(edit, VRMS_DELTA_PREFER_PREFIX, delta, id);
 		break;
 	case VRMS_DELTA_WITH:
-		attract(edit, VRMS_DELTA_WITH_PREFIX, "with-rsc", delta);
+		add_preference(edit, VRMS_DELTA_WITH_PREFIX, "with-rsc", delta);
 		break;
 	}
 }
@@ -411,20 +412,20 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 }
 
 /* A list has one move at most. */
-static int steer(const struct vrms_delta *delta, const char *mover, const char *before,
-		 char **after, struct vrms_error *error)
+static int add_move(const struct vrms_delta *delta, const char *mover, const char *before,
+		    char **after, struct vrms_error *error)
 {
 	const struct vrms_cib_move move = {delta->resource, delta->name};
 	const struct vrms_cib_moves steering = {.moves = &move,
 						.move_count = 1,
 						.until = delta->until,
 						.mover = mover};
-	char *steered = NULL;
-	int rc = vrms_cib_write_moves(*after != NULL ? *after : before, &steering, &steered, error);
+	char *moved = NULL;
+	int rc = vrms_cib_write_moves(*after != NULL ? *after : before, &steering, &moved, error);
 
-	if (steered != NULL) {
+	if (moved != NULL) {
 		free(*after);
-		*after = steered;
+		*after = moved;
 	}
 	return rc;
 }
@@ -443,7 +444,7 @@ int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char
 		move = deltas->rows[i].kind == VRMS_DELTA_MOVE ? &deltas->rows[i] : move;
 	}
 	rc = rc < 0 ? rc : vrms_cib_edit_text(&edit, &after, error);
-	rc = rc < 0 || move == NULL ? rc : steer(move, deltas->mover, before, &after, error);
+	rc = rc < 0 || move == NULL ? rc : add_move(move, deltas->mover, before, &after, error);
 	if (rc == 0) {
 		*ret_after = VRMS_TAKE(after);
 	}

@@ -223,7 +223,7 @@ json_t *vrms_explain_not_on(const struct vrms_cib *cib, int resource, int node)
 	return find_obstacle(cib, resource, node) ?: find_shortage(cib, resource, node);
 }
 
-bool vrms_explain_lacks_room(const struct vrms_cib *cib, int resource)
+bool vrms_explain_lacks_capacity(const struct vrms_cib *cib, int resource)
 {
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		json_auto_t *obstacle = find_obstacle(cib, resource, node),

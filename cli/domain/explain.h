@@ -22,7 +22,7 @@ json_t *vrms_explain_not_on(const struct vrms_cib *cib, int resource, int node);
 bool vrms_explain_is_banned(const struct vrms_cib *cib, int resource, int node);
 
 /* Would some host take it, if only that had room? */
-bool vrms_explain_lacks_room(const struct vrms_cib *cib, int resource);
+bool vrms_explain_lacks_capacity(const struct vrms_cib *cib, int resource);
 
 /* A new string: its last failed operation there, with the agent's words; NULL: none. */
 json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node);

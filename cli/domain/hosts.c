@@ -57,9 +57,9 @@ int vrms_hosts_find(struct vrms_task *task, const char *name, const char **ret_n
 				  : vrms_task_text(task, "; did you mean '%s'?", guess.name));
 }
 
-static const char *usual_param(const struct vrms_cib *cib, const char *name)
+static const char *common_param(const struct vrms_cib *cib, const char *name)
 {
-	const char *usual = NULL;
+	const char *common = NULL;
 
 	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
 		if (!vrms_cib_is_vm(cib, i)) {
@@ -67,12 +67,12 @@ static const char *usual_param(const struct vrms_cib *cib, const char *name)
 		}
 		const char *value = vrms_cib_param(cib, i, VRMS_CIB_NONE, name);
 
-		if (value == NULL || (usual != NULL && strcmp(usual, value) != 0)) {
+		if (value == NULL || (common != NULL && strcmp(common, value) != 0)) {
 			return NULL;
 		}
-		usual = value;
+		common = value;
 	}
-	return usual;
+	return common;
 }
 
 json_t *vrms_hosts_common_params(struct vrms_task *task)
@@ -86,7 +86,7 @@ json_t *vrms_hosts_common_params(struct vrms_task *task)
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
 		json_object_set_new(params, names[i],
-				    json_string(usual_param(task->cib, names[i])));
+				    json_string(common_param(task->cib, names[i])));
 	}
 	json_object_set_new(params, "hypervisor", json_string(task->options.connect));
 	for (size_t i = 0; i < task->options.params.count; i++) {
@@ -135,9 +135,9 @@ int vrms_hosts_uri(struct vrms_task *task, const struct vrms_managed_vm *vm, con
 	return rc;
 }
 
-static json_t *failure(struct vrms_task *task, const char *why)
+static json_t *failure(struct vrms_task *task, const char *reason)
 {
-	return vrms_task_own(task, json_pack("{so}", "failure", vrms_json_message("%s", why)));
+	return vrms_task_own(task, json_pack("{so}", "failure", vrms_json_message("%s", reason)));
 }
 
 static json_t *ask_child(struct vrms_task *task, const json_t *request)
@@ -147,12 +147,12 @@ static json_t *ask_child(struct vrms_task *task, const json_t *request)
 	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("/proc/self/exe", "answer", "vm"),
 					     .input = input,
 					     .timeout_ms = vrms_field_int(request, "timeout_ms")};
-	struct vrms_error why = {""};
-	int rc = vrms_child_run(&spec, &result, &why);
+	struct vrms_error reason = {""};
+	int rc = vrms_child_run(&spec, &result, &reason);
 
 	if (rc < 0) {
 		return failure(task, rc == -ETIMEDOUT ? "libvirt or the storage does not answer"
-						      : why.text);
+						      : reason.text);
 	}
 	return json_object_get(vrms_task_own(task, json_loads(result.output, 0, NULL)), "answer")
 		   ?: failure(task, "\"vrms answer vm\" has ended without an answer");
@@ -171,15 +171,15 @@ static json_t *answer_of(struct vrms_task *task, const struct vrms_managed_vm *v
 	if (vrms_hosts_uri(task, vm, host, &uri) < 0) {
 		return failure(task, task->error->text);
 	}
-	json_t *afar = vrms_task_own(task, json_pack("{ss sb}", "uri", uri, "afar", true));
+	json_t *remote = vrms_task_own(task, json_pack("{ss sb}", "uri", uri, "afar", true));
 
-	json_object_update_missing(afar, request);
-	answer = ask_child(task, afar);
+	json_object_update_missing(remote, request);
+	answer = ask_child(task, remote);
 	json_object_set_new(answer, "afar", json_true());
 	return answer;
 }
 
-static json_t *gather(struct vrms_task *task, const json_t *request, const char *host)
+static json_t *ask_vrmsd(struct vrms_task *task, const json_t *request, const char *host)
 {
 	json_t *hosts = NULL;
 
@@ -189,7 +189,8 @@ static json_t *gather(struct vrms_task *task, const json_t *request, const char 
 		   : vrms_task_own(task, hosts);
 }
 
-static json_t *fill_in(struct vrms_task *task, const struct vrms_managed_vm *vm, json_t *request)
+static json_t *complete_request(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				json_t *request)
 {
 	request = vrms_task_own(task, request ?: json_object());
 	json_object_update_missing_new(request, json_pack("{ss* ss* si}", "uri",
@@ -202,9 +203,9 @@ static json_t *fill_in(struct vrms_task *task, const struct vrms_managed_vm *vm,
 int vrms_hosts_ask(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
 		   json_t *request, json_t **ret_answer)
 {
-	request = fill_in(task, vm, request);
+	request = complete_request(task, vm, request);
 	json_t *answer = answer_of(task, vm, host, request,
-				   is_here(task, host) ? NULL : gather(task, request, host));
+				   is_here(task, host) ? NULL : ask_vrmsd(task, request, host));
 
 	if (json_object_get(answer, "failure") != NULL) {
 		return vrms_error_set(task->error, -EIO, "%s: %s", host ?: vrms_hosts_here(task),
@@ -222,8 +223,8 @@ json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm 
 	json_t *answers = vrms_task_own(task, json_object());
 	const char *here = vrms_hosts_here(task);
 
-	request = fill_in(task, vm, request);
-	const json_t *gathered = task->cib == NULL ? NULL : gather(task, request, NULL);
+	request = complete_request(task, vm, request);
+	const json_t *gathered = task->cib == NULL ? NULL : ask_vrmsd(task, request, NULL);
 
 	json_object_set(answers, here, answer_of(task, vm, here, request, gathered));
 	for (int i = 0; task->cib != NULL && i < vrms_cib_node_count(task->cib); i++) {

@@ -13,7 +13,7 @@
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 
-#define LEFT_CIB "/var/lib/pacemaker/cib/cib.xml"
+#define SAVED_CIB "/var/lib/pacemaker/cib/cib.xml"
 
 enum { CIB_BYTES_MAX = 1 << 30 };
 
@@ -118,7 +118,7 @@ static void identify(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 }
 
-static int take_resources(struct vrms_task *task, const struct vrms_cib *cib)
+static int add_resources(struct vrms_task *task, const struct vrms_cib *cib)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		if (!vrms_cib_is_vm(cib, i)) {
@@ -142,24 +142,24 @@ static int take_resources(struct vrms_task *task, const struct vrms_cib *cib)
 
 int vrms_managed_vms_open(struct vrms_task *task)
 {
-	const char *path = getenv("VRMS_CIB") ?: LEFT_CIB; /* as vrms-backup has it, for tests */
+	const char *path = getenv("VRMS_CIB") ?: SAVED_CIB; /* as vrms-backup has it, for tests */
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_cib *left VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	size_t size;
 	int rc = vrms_task_refresh(task);
 
 	if (rc != -ENOTCONN) {
-		return rc ?: take_resources(task, task->cib);
+		return rc ?: add_resources(task, task->cib);
 	}
 	rc = vrms_file_read(path, CIB_BYTES_MAX, &text, &size, task->error);
 	if (rc == -ENOENT) {
 		return 0;
 	}
-	rc = rc ?: vrms_cib_read(text, size, path, &left, task->error);
+	rc = rc ?: vrms_cib_read(text, size, path, &saved, task->error);
 	return rc < 0 ? vrms_error_wrap(
 			    task->error, rc,
 			    "Pacemaker does not answer, and which VMs it has cannot be read")
-		      : take_resources(task, left);
+		      : add_resources(task, saved);
 }
 
 static bool is_resource(const struct vrms_task *task, const char *name)
@@ -226,7 +226,7 @@ static int find_known(struct vrms_task *task, const char *word,
 		      struct vrms_managed_vm **ret_machine)
 {
 	struct vrms_managed_vm *best = NULL;
-	const struct vrms_managed_vm *rival = NULL;
+	const struct vrms_managed_vm *other = NULL;
 
 	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (!is_called(at, word)) {
@@ -234,14 +234,14 @@ static int find_known(struct vrms_task *task, const char *word,
 		}
 		if (best == NULL || rank(task, at) > rank(task, best)) {
 			best = at;
-			rival = NULL;
+			other = NULL;
 		} else if (best->id != NULL || rank(task, at) == rank(task, best)) {
-			rival = at;
+			other = at;
 		}
 	}
-	if (rival != NULL) {
+	if (other != NULL) {
 		return vrms_error_set(task->error, -ENOTUNIQ, "'%s' may be %s or %s", word,
-				      describe(task, best), describe(task, rival));
+				      describe(task, best), describe(task, other));
 	}
 	if (best != NULL && best->id != NULL && task->cib == NULL) {
 		return vrms_error_set(task->error, -ENOTCONN,
@@ -284,7 +284,7 @@ int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 int vrms_managed_vm_open(struct vrms_task *task, struct vrms_managed_vm **ret_machine)
 {
 	return vrms_managed_vms_open(task)
-		   ?: vrms_managed_vm_find(task, task->words[0], ret_machine);
+		   ?: vrms_managed_vm_find(task, task->args[0], ret_machine);
 }
 
 static int mark_matches(struct vrms_task *task, const char *pattern)
@@ -293,19 +293,19 @@ static int mark_matches(struct vrms_task *task, const char *pattern)
 
 	vrms_managed_vms_ask_hosts(task);
 	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
-		struct vrms_managed_vm *meant = at;
+		struct vrms_managed_vm *match = at;
 
 		if (fnmatch(pattern, at->name, 0) != 0 &&
 		    (at->id == NULL || fnmatch(pattern, at->id, 0) != 0)) {
 			continue;
 		}
 		int rc =
-		    at->id != NULL && task->cib != NULL ? 0 : find_known(task, at->name, &meant);
+		    at->id != NULL && task->cib != NULL ? 0 : find_known(task, at->name, &match);
 
 		if (rc < 0) {
 			return rc;
 		}
-		meant->is_chosen = true;
+		match->is_selected = true;
 		count++;
 	}
 	return count > 0 ? 0 : vrms_error_set(task->error, -ENOENT, "no VM matches '%s'", pattern);
@@ -315,23 +315,23 @@ static int mark(struct vrms_task *task, bool *ret_is_typed)
 {
 	int rc = 0;
 
-	*ret_is_typed = task->word_count > 0;
+	*ret_is_typed = task->arg_count > 0;
 	if (*ret_is_typed ? task->options.all : !task->options.all && task->options.on == NULL) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "which VMs? Either names, --all or --on NODE");
 	}
-	for (int i = 0; rc == 0 && i < task->word_count; i++) {
+	for (int i = 0; rc == 0 && i < task->arg_count; i++) {
 		struct vrms_managed_vm *vm = NULL;
 
-		rc = vrms_managed_vm_find(task, task->words[i], &vm);
+		rc = vrms_managed_vm_find(task, task->args[i], &vm);
 		if (rc == 0) {
-			vm->is_chosen = true;
-		} else if (rc == -ENOENT && strpbrk(task->words[i], "*?[") != NULL) {
-			rc = mark_matches(task, task->words[i]);
+			vm->is_selected = true;
+		} else if (rc == -ENOENT && strpbrk(task->args[i], "*?[") != NULL) {
+			rc = mark_matches(task, task->args[i]);
 			*ret_is_typed = false;
 		}
 	}
-	return task->word_count > 0 ? rc : mark_matches(task, "*");
+	return task->arg_count > 0 ? rc : mark_matches(task, "*");
 }
 
 int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
@@ -345,9 +345,9 @@ int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
 
 	*end = NULL;
 	for (struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
-		if (at->is_chosen && (on == NULL || strcmp(on, at->host ?: "") == 0)) {
+		if (at->is_selected && (on == NULL || strcmp(on, at->host ?: "") == 0)) {
 			*end = at;
-			end = &at->next_chosen;
+			end = &at->next_selected;
 			count++;
 		}
 	}
@@ -359,7 +359,7 @@ int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
 	if (is_typed || count == 1) {
 		return 0;
 	}
-	for (const struct vrms_managed_vm *at = *ret_first; at != NULL; at = at->next_chosen) {
+	for (const struct vrms_managed_vm *at = *ret_first; at != NULL; at = at->next_selected) {
 		vrms_task_print(task, "chosen", "%s", at->name);
 	}
 	return vrms_task_confirm(task, vrms_task_text(task, "this would %s %d VMs", verb, count));
@@ -369,26 +369,26 @@ int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_mana
 {
 	const struct vrms_cib *cib = task->cib;
 	int resource = vrms_managed_vm_resource(task, vm);
-	const char *why = NULL;
+	const char *reason = NULL;
 
 	if (resource < 0) {
 		return 0;
 	}
 	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true)) {
-		why = "this partition has no quorum";
+		reason = "this partition has no quorum";
 	} else if (vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->kind ==
 		   VRMS_CIB_CLONE) {
-		why = "the VM's resource is a clone, which crm or pcs steers";
+		reason = "the VM's resource is a clone, which crm or pcs steers";
 	} else if (vrms_cib_is_true(vrms_cib_property(cib, "maintenance-mode"), false)) {
-		why = "the cluster is in maintenance (maintenance-mode)";
+		reason = "the cluster is in maintenance (maintenance-mode)";
 	} else if (!vrms_cib_is_managed(cib, resource, vrms_cib_host(cib, resource))) {
-		why =
+		reason =
 		    vrms_delta_find(cib, VRMS_DELTA_HOLD_PREFIX, vm->id) != NULL
 			? "the VM's resource is held; \"vrms vm resume\" gives it back to Pacemaker"
 			: "Pacemaker does not manage it now (is-managed, or maintenance of the "
 			  "resource or its host)";
 	}
-	return why == NULL ? 0 : vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, why);
+	return reason == NULL ? 0 : vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, reason);
 }
 
 int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_managed_vm *vm)
@@ -402,11 +402,11 @@ int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_manage
 
 int vrms_managed_vm_check_persistent(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	json_t *look = NULL;
+	json_t *info = NULL;
 	int rc =
-	    vm->id != NULL ? 0 : vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look);
+	    vm->id != NULL ? 0 : vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info);
 
-	return json_is_false(json_object_get(look, "persistent"))
+	return json_is_false(json_object_get(info, "persistent"))
 		   ? vrms_error_set(task->error, -ENOTSUP,
 				    "%s is transient: libvirt forgets it when it stops", vm->name)
 		   : rc;
@@ -480,15 +480,15 @@ int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *v
 			 struct vrms_xml_edit *definition)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	json_t *look = NULL;
+	json_t *info = NULL;
 
 	if (vm->id != NULL) {
 		return vrms_text_read_some(vm->config, VRMS_DOMAIN_XML_BYTES_MAX, &text,
 					   task->error)
 			   ?: vrms_xml_edit_open(definition, text, vm->config, task->error);
 	}
-	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look)
-		   ?: vrms_xml_edit_open(definition, vrms_field_text(look, "definition"), vm->name,
+	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info)
+		   ?: vrms_xml_edit_open(definition, vrms_field_text(info, "definition"), vm->name,
 					 task->error);
 }
 

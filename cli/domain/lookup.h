@@ -27,9 +27,9 @@ struct vrms_managed_vm {
 	const char *state;  /* "running", "stopped", "paused", ... as last seen */
 	json_t *disks;      /* {path: format} */
 	json_t *params;     /* of a resource that is not made yet */
-	struct vrms_managed_vm *next;        /* of all that the errand knows */
-	struct vrms_managed_vm *next_chosen; /* of those that the admin named */
-	bool is_chosen;
+	struct vrms_managed_vm *next;          /* of all that the errand knows */
+	struct vrms_managed_vm *next_selected; /* of those that the admin named */
+	bool is_selected;
 	struct vrms_managed_vm_shutdown shutdown;
 };
 

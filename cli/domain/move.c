@@ -123,7 +123,7 @@ static void note_arrival(struct vrms_task *task, struct vrms_vm_move *move)
 /* ---- following */
 
 /* NULL: libvirt sends nothing now.  The time-out is short, as the source may have just died. */
-static const json_t *ask_figures(struct vrms_task *task, const struct vrms_vm_move *move)
+static const json_t *query_job_stats(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	json_t *request = json_pack("{ss si}", "verb", "job", "timeout_ms", ASK_MS), *job = NULL;
 
@@ -140,7 +140,7 @@ static void show_progress(struct vrms_task *task, struct vrms_vm_moves *moves,
 	    moves->lost != NULL || vrms_task_elapsed_ms(task) <= moves->progress_ms) {
 		return;
 	}
-	const json_t *job = ask_figures(task, move);
+	const json_t *job = query_job_stats(task, move);
 
 	moves->progress_ms = vrms_task_elapsed_ms(task) + PROGRESS_MS;
 	if (job != NULL) {
@@ -205,7 +205,7 @@ static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first,
 }
 
 /* The end of a message about a VM that has not moved as it should. */
-static const char *describe_fate(struct vrms_task *task, const struct vrms_vm_move *move)
+static const char *describe_outcome(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	const struct vrms_managed_vm *vm = move->vm;
 
@@ -234,12 +234,12 @@ static int report_failure(struct vrms_task *task, const struct vrms_vm_moves *mo
 			return vrms_error_set(
 			    task->error, -EHOSTDOWN,
 			    "the migration to %s was aborted, because %s was lost; %s", move->to,
-			    moves->lost, describe_fate(task, move));
+			    moves->lost, describe_outcome(task, move));
 		}
 		return vrms_error_set(task->error, -EREMOTEIO,
 				      "the migration to %s has failed (%.300s); %s", move->to,
 				      move->failure ?: "its constraint was removed",
-				      describe_fate(task, move));
+				      describe_outcome(task, move));
 	}
 	return 0;
 }
@@ -257,7 +257,7 @@ static int are_aborted(struct vrms_task *task, struct vrms_managed_vm *first, vo
 		const struct vrms_vm_move *move = &moves->rows[i];
 		struct vrms_cib_run source = run_on(task, move, move->from);
 
-		if (source.is_moving && ask_figures(task, move) != NULL) {
+		if (source.is_moving && query_job_stats(task, move) != NULL) {
 			/* A refusal is no error: the migration then ends by itself. */
 			is_busy = vrms_hosts_ask(task, move->vm, move->from,
 						 VRMS_REQUEST("domjobabort"), NULL) == 0 ||
@@ -315,7 +315,7 @@ static int abort_all(struct vrms_task *task, struct vrms_vm_moves *moves)
 
 		if (!moves->rows[i].has_arrived) {
 			VRMS_DELTA(&hold, HOLD, vm->id, moves->rows[i].from,
-				   .until = vrms_power_deadline(task, vm, "migrate_to"));
+				   .until = vrms_commit_expiry(task, vm, "migrate_to"));
 			VRMS_DELTA(&hold, UNMOVE, vm->id);
 			VRMS_DELTA(&release, UNHOLD, vm->id);
 		}
@@ -339,7 +339,8 @@ static int give_up(struct vrms_task *task, struct vrms_vm_moves *moves, int code
 		return vrms_error_wrap(task->error, rc == VRMS_TASK_NOT_SO ? code : rc, "%s", text);
 	}
 	for (int i = 0; i < moves->count; i++) {
-		text = vrms_task_text(task, "%s; %s", text, describe_fate(task, &moves->rows[i]));
+		text =
+		    vrms_task_text(task, "%s; %s", text, describe_outcome(task, &moves->rows[i]));
 	}
 	return vrms_error_set(task->error, code, "%s", text);
 }

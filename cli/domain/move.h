@@ -21,7 +21,7 @@ struct vrms_vm_move {
 	bool is_cold;        /* the VM is stopped and started */
 	bool brings_storage; /* the target need not have the VM's disks and networks yet */
 	json_t *problems;    /* an array, to which the checks append sentences */
-	json_t *look, *home; /* the source's answers to "look" and "fit" */
+	json_t *source_info, *source_fit; /* the source's answers to "look" and "fit" */
 	bool is_target_unreachable;
 	bool has_arrived;
 	const char *failure; /* why the migration failed; NULL: no failure is known */

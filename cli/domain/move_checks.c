@@ -10,7 +10,7 @@ enum { CONNECT_MS = 20000, JOB_POLL_MS = 1000 };
 /* ---- has it a job? */
 
 /* NULL: it has none, or its host does not say, which the check of the source reports. */
-static const char *ask_job(struct vrms_task *task, const struct vrms_vm_move *move)
+static const char *query_job(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	json_t *answer = NULL;
 
@@ -36,7 +36,7 @@ int vrms_vm_move_await_job(struct vrms_task *task, const struct vrms_vm_move *mo
 	const char *name = move->vm->name, *kind;
 	int polls = 0;
 
-	for (; (kind = ask_job(task, move)) != NULL; polls++) {
+	for (; (kind = query_job(task, move)) != NULL; polls++) {
 		if (polls == 0) {
 			vrms_task_print(task, "notes",
 					"%s: waiting for the end of its %s; --force does not wait",
@@ -62,24 +62,28 @@ static bool has_option(struct vrms_task *task, const struct vrms_vm_move *move, 
 
 static json_t *fit_request(struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	return vrms_hosts_fit_request(task, move->vm, vrms_field_text(move->look, "live"), NULL);
+	return vrms_hosts_fit_request(task, move->vm, vrms_field_text(move->source_info, "live"),
+				      NULL);
 }
 
 /* Source: qemuMigrationSrcIsAllowed() and qemuMigrationSrcIsSafe() of libvirt. */
 int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	int rc = vrms_hosts_ask(task, move->vm, move->from, VRMS_REQUEST("look"), &move->look);
+	int rc =
+	    vrms_hosts_ask(task, move->vm, move->from, VRMS_REQUEST("look"), &move->source_info);
 
-	rc = rc ?: vrms_hosts_ask(task, move->vm, move->from, fit_request(task, move), &move->home);
 	rc = rc
-		 ?: vrms_xml_edit_open(&live, vrms_field_text(move->look, "live"), move->vm->name,
-				       task->error);
+		 ?: vrms_hosts_ask(task, move->vm, move->from, fit_request(task, move),
+				   &move->source_fit);
+	rc = rc
+		 ?: vrms_xml_edit_open(&live, vrms_field_text(move->source_info, "live"),
+				       move->vm->name, task->error);
 	if (rc < 0 || move->is_cold) {
 		return rc;
 	}
 	const char *unshared =
-	    json_object_iter_key(json_object_iter(json_object_get(move->home, "unshared")));
+	    json_object_iter_key(json_object_iter(json_object_get(move->source_fit, "unshared")));
 
 	if (unshared != NULL && !has_option(task, move, "--unsafe") &&
 	    !has_option(task, move, "--copy-storage")) {
@@ -88,11 +92,11 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 			"--unsafe",
 			unshared);
 	}
-	if (vrms_field_int(move->look, "snapshots") > 0) {
+	if (vrms_field_int(move->source_info, "snapshots") > 0) {
 		PROBLEM(move, "libvirt migrates no domain that has snapshots of libvirt's own");
 	}
-	if (json_object_get(move->look, "illness") != NULL) {
-		PROBLEM(move, "the domain is %s", vrms_field_text(move->look, "illness"));
+	if (json_object_get(move->source_info, "illness") != NULL) {
+		PROBLEM(move, "the domain is %s", vrms_field_text(move->source_info, "illness"));
 	}
 	for (const xmlNode *at = vrms_xml_child(live.devices, "hostdev"); at != NULL;
 	     at = vrms_xml_next(at, "hostdev")) {
@@ -106,7 +110,7 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 /* ---- can it arrive? */
 
 /* What libvirt holds against the processor on the very host where it runs proves nothing. */
-static void excuse_processor(json_t *problems, const json_t *at_home)
+static void drop_known_cpu_problems(json_t *problems, const json_t *at_home)
 {
 	for (size_t k = 0; k < json_array_size(at_home); k++) {
 		const json_t *known = json_array_get(at_home, k);
@@ -129,9 +133,10 @@ void vrms_vm_move_check_target(struct vrms_task *task, struct vrms_vm_move *move
 	int rc = vrms_hosts_ask(task, vm, move->to, fit_request(task, move), &fit);
 
 	move->is_target_unreachable = rc < 0;
-	excuse_processor(json_object_get(fit, "problems"), json_object_get(move->home, "problems"));
+	drop_known_cpu_problems(json_object_get(fit, "problems"),
+				json_object_get(move->source_fit, "problems"));
 	if (!move->brings_storage && (move->is_cold || !has_option(task, move, "--copy-storage"))) {
-		vrms_hosts_add_problems(move->to, fit, move->home, move->problems);
+		vrms_hosts_add_problems(move->to, fit, move->source_fit, move->problems);
 	}
 	if (rc == 0 && !move->is_cold) {
 		rc = vrms_hosts_uri(task, vm, move->to, &uri)

@@ -18,14 +18,14 @@
 
 enum { LOG_BYTES = 8192, EVENTS_MAX = 200, EVENTS_MS = 30000 };
 
-static int judge(const struct vrms_request_call *call, bool is_done)
+static int check_libvirt(const struct vrms_request_call *call, bool is_done)
 {
 	return is_done ? 0
 		       : vrms_error_set(call->error, -EIO, "libvirt: %s", virGetLastErrorMessage());
 }
 
 /* A transient domain is gone once it is off; any other silence is no "stopped". */
-static int tell_state(virDomainPtr domain, json_t *into)
+static int report_state(virDomainPtr domain, json_t *into)
 {
 	int state = VIR_DOMAIN_SHUTOFF, reason = 0;
 
@@ -34,14 +34,14 @@ static int tell_state(virDomainPtr domain, json_t *into)
 		return -EIO;
 	}
 	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
-	bool is_ill = vrms_vm_health_is_failure(health);
+	bool has_failed = vrms_vm_health_is_failure(health);
 
 	json_object_set_new(into, "state",
 			    json_string(state == VIR_DOMAIN_SHUTOFF  ? "stopped"
-					: is_ill                     ? "failed"
+					: has_failed                 ? "failed"
 					: state == VIR_DOMAIN_PAUSED ? "paused"
 								     : "running"));
-	if (is_ill) {
+	if (has_failed) {
 		json_object_set_new(into, "illness", json_string(vrms_vm_health_text(health)));
 	}
 	return 0;
@@ -62,7 +62,7 @@ static json_t *describe(virDomainPtr domain)
 		json_object_set_new(json_object_get(row, "disks"), xml->drives[i].path,
 				    json_string(xml->drives[i].format));
 	}
-	tell_state(domain, row);
+	report_state(domain, row);
 	return row;
 }
 
@@ -77,18 +77,18 @@ static int list_domains(struct vrms_request_call *call)
 		virDomainFree(domains[i]);
 	}
 	json_object_set_new(call->answer, "domains", rows);
-	return judge(call, count >= 0);
+	return check_libvirt(call, count >= 0);
 }
 
-static int tell_xml(struct vrms_request_call *call, const char *key, unsigned int flags)
+static int report_xml(struct vrms_request_call *call, const char *key, unsigned int flags)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(call->domain, flags);
 
 	json_object_set_new(call->answer, key, json_string(text));
-	return judge(call, text != NULL);
+	return check_libvirt(call, text != NULL);
 }
 
-static int look(struct vrms_request_call *call)
+static int inspect(struct vrms_request_call *call)
 {
 	bool is_persistent = virDomainIsPersistent(call->domain) == 1;
 	int snapshots = virDomainSnapshotNum(call->domain, 0);
@@ -98,34 +98,35 @@ static int look(struct vrms_request_call *call)
 					 is_persistent &&
 					     virDomainHasManagedSaveImage(call->domain, 0) == 1,
 					 "snapshots", snapshots > 0 ? snapshots : 0));
-	return tell_xml(call, "live", 0)
-		   ?: tell_xml(call, "definition", VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
+	return report_xml(call, "live", 0)
+		   ?: report_xml(call, "definition",
+				 VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
 }
 
 /* The figures of an outgoing migration, by libvirt's names (VIR_DOMAIN_JOB_*); none: no such job.
  * "kind" names the domain's job, also one that is no migration.
  */
-static int tell_job(struct vrms_request_call *call)
+static int report_job(struct vrms_request_call *call)
 {
 	bool is_over = json_is_true(json_object_get(call->request, "completed"));
-	virTypedParameterPtr figures = NULL;
+	virTypedParameterPtr stats = NULL;
 	int type, count = 0, operation = 0;
 
-	if (virDomainGetJobStats(call->domain, &type, &figures, &count,
+	if (virDomainGetJobStats(call->domain, &type, &stats, &count,
 				 is_over ? VIR_DOMAIN_JOB_STATS_COMPLETED : 0) < 0) {
-		return judge(call, false);
+		return check_libvirt(call, false);
 	}
-	virTypedParamsGetInt(figures, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+	virTypedParamsGetInt(stats, count, VIR_DOMAIN_JOB_OPERATION, &operation);
 	json_object_set_new(call->answer, "kind",
 			    json_string(vrms_domain_stats_job_kind(operation)));
 	for (int i = 0;
 	     i < count && (is_over || operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT); i++) {
-		if (figures[i].type == VIR_TYPED_PARAM_ULLONG) {
-			json_object_set_new(call->answer, figures[i].field,
-					    json_integer((json_int_t)figures[i].value.ul));
+		if (stats[i].type == VIR_TYPED_PARAM_ULLONG) {
+			json_object_set_new(call->answer, stats[i].field,
+					    json_integer((json_int_t)stats[i].value.ul));
 		}
 	}
-	virTypedParamsFree(figures, count);
+	virTypedParamsFree(stats, count);
 	return 0;
 }
 
@@ -135,15 +136,15 @@ static int grow_disk(struct vrms_request_call *call)
 	const char *path = vrms_field_text(call->request, "path");
 	json_int_t bytes = vrms_field_int(call->request, "bytes");
 	virDomainBlockInfo now;
-	int rc = judge(call, virDomainGetBlockInfo(call->domain, path, &now, 0) == 0);
+	int rc = check_libvirt(call, virDomainGetBlockInfo(call->domain, path, &now, 0) == 0);
 
 	if (rc == 0 && bytes < (json_int_t)now.capacity) {
 		return vrms_error_set(call->error, -EINVAL, "%s is larger already", path);
 	}
 	return rc
-		   ?: judge(call,
-			    virDomainBlockResize(call->domain, path, (unsigned long long)bytes,
-						 VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
+		   ?: check_libvirt(call, virDomainBlockResize(call->domain, path,
+							       (unsigned long long)bytes,
+							       VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
 }
 
 /* A VM outside the cluster has no agent that would. */
@@ -169,7 +170,7 @@ static int define(struct vrms_request_call *call)
 	virDomainPtr domain =
 	    virDomainDefineXML(call->connection, vrms_field_text(call->request, "xml"));
 
-	return judge(call, domain != NULL && virDomainFree(domain) == 0);
+	return check_libvirt(call, domain != NULL && virDomainFree(domain) == 0);
 }
 
 /* UEFI variables and the TPM's state stay; drivers but QEMU's have neither, nor the flags. */
@@ -183,7 +184,7 @@ static int undefine(virDomainPtr domain)
 }
 
 /* Source: libvirt's kbase "Debug Logs": one file for each domain, which outlives it. */
-static int tell_log(struct vrms_request_call *call)
+static int report_log(struct vrms_request_call *call)
 {
 	const char *name = vrms_field_text(call->request, "name");
 	char path[PATH_MAX], text[LOG_BYTES + 1] = "";
@@ -204,7 +205,7 @@ static int tell_log(struct vrms_request_call *call)
 }
 
 /* The last "count" lines of "vrms explain vm". */
-static int tell_events(struct vrms_request_call *call)
+static int report_events(struct vrms_request_call *call)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const struct vrms_child_spec spec = {.argv =
@@ -240,14 +241,14 @@ static int compare_file(struct vrms_request_call *call)
 enum need { HOST, LIBVIRT, ANY_DOMAIN, DOMAIN };
 
 /* Those about a domain also answer its "state" afterwards, and an "illness". */
-static const struct verb {
+static const struct handler {
 	const char *name;
 	enum need need;
 	int (*run)(struct vrms_request_call *call);
 	int (*act)(virDomainPtr domain); /* libvirt's own, named as by virsh */
-} verbs[] = {
-    {"log", HOST, tell_log},
-    {"events", HOST, tell_events},
+} handlers[] = {
+    {"log", HOST, report_log},
+    {"events", HOST, report_events},
     {"compare", HOST, compare_file},
     {"take", HOST, vrms_request_take},
     {"connect", LIBVIRT},
@@ -256,8 +257,8 @@ static const struct verb {
     {"model", LIBVIRT, vrms_request_model},
     {"define", LIBVIRT, define},
     {"state", ANY_DOMAIN},
-    {"look", DOMAIN, look},
-    {"job", DOMAIN, tell_job},
+    {"look", DOMAIN, inspect},
+    {"job", DOMAIN, report_job},
     {"blockresize", DOMAIN, grow_disk},
     {"start", DOMAIN, map_volumes, virDomainCreate},
     {"shutdown", DOMAIN, .act = virDomainShutdown},
@@ -268,33 +269,34 @@ static const struct verb {
     {"undefine", DOMAIN, .act = undefine},
 };
 
-static int carry_out(const struct verb *verb, struct vrms_request_call *call)
+static int handle(const struct handler *handler, struct vrms_request_call *call)
 {
 	int rc = 0;
 
-	if (verb->need == HOST && json_is_true(json_object_get(call->request, "afar"))) {
+	if (handler->need == HOST && json_is_true(json_object_get(call->request, "afar"))) {
 		return vrms_error_set(call->error, -ENOTCONN, "no vrmsd answers for that host");
 	}
-	if (verb->need >= LIBVIRT) {
+	if (handler->need >= LIBVIRT) {
 		call->connection = vrms_libvirt_connect_to(
 		    json_string_value(json_object_get(call->request, "uri")), 0);
-		rc = judge(call, call->connection != NULL);
+		rc = check_libvirt(call, call->connection != NULL);
 	}
-	if (rc == 0 && verb->need >= ANY_DOMAIN) {
+	if (rc == 0 && handler->need >= ANY_DOMAIN) {
 		call->domain =
 		    virDomainLookupByName(call->connection, vrms_field_text(call->request, "name"));
-		rc = judge(call,
-			   call->domain != NULL || (verb->need == ANY_DOMAIN &&
-						    virGetLastErrorCode() == VIR_ERR_NO_DOMAIN));
+		rc = check_libvirt(call, call->domain != NULL ||
+					     (handler->need == ANY_DOMAIN &&
+					      virGetLastErrorCode() == VIR_ERR_NO_DOMAIN));
 	}
-	rc = rc < 0 || verb->run == NULL ? rc : verb->run(call);
-	rc = rc < 0 || verb->act == NULL ? rc : judge(call, verb->act(call->domain) == 0);
-	return rc < 0 || verb->need < ANY_DOMAIN
+	rc = rc < 0 || handler->run == NULL ? rc : handler->run(call);
+	rc = rc < 0 || handler->act == NULL ? rc
+					    : check_libvirt(call, handler->act(call->domain) == 0);
+	return rc < 0 || handler->need < ANY_DOMAIN
 		   ? rc
-		   : judge(call, tell_state(call->domain, call->answer) == 0);
+		   : check_libvirt(call, report_state(call->domain, call->answer) == 0);
 }
 
-static void keep_quiet(void *context, virErrorPtr error)
+static void ignore_error(void *context, virErrorPtr error)
 {
 	(void)context;
 	(void)error;
@@ -307,9 +309,9 @@ int vrms_requests_answer(const json_t *request, json_t **ret_answer, struct vrms
 	const char *name = vrms_field_text(request, "verb");
 	int rc = vrms_error_set(error, -ENOSYS, "this vrms does not know the request '%s'", name);
 
-	virSetErrorFunc(NULL, keep_quiet);
-	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {
-		rc = strcmp(verbs[i].name, name) == 0 ? carry_out(&verbs[i], &call) : rc;
+	virSetErrorFunc(NULL, ignore_error);
+	for (size_t i = 0; i < VRMS_COUNT_OF(handlers); i++) {
+		rc = strcmp(handlers[i].name, name) == 0 ? handle(&handlers[i], &call) : rc;
 	}
 	if (rc < 0) {
 		json_object_set_new(answer, "failure", vrms_json_message("%s", error->text));

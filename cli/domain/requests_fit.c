@@ -22,13 +22,13 @@
 
 enum { ZFS_MAGIC = 0x2fc12fc1 };
 
-static void add_problem(struct vrms_request_call *call, const char *kind, json_t *sentence)
+static void add_problem(struct vrms_request_call *call, const char *kind, json_t *message)
 {
-	json_object_set(vrms_field_need(call->answer, "lacks", json_object), kind, sentence);
-	json_array_append_new(json_object_get(call->answer, "problems"), sentence);
+	json_object_set(vrms_field_need(call->answer, "lacks", json_object), kind, message);
+	json_array_append_new(json_object_get(call->answer, "problems"), message);
 }
 
-static bool is_of_one_host(const char *path)
+static bool is_on_local_file_system(const char *path)
 {
 	static const uint32_t kinds[] = {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC,       BTRFS_SUPER_MAGIC,
 					 TMPFS_MAGIC,      OVERLAYFS_SUPER_MAGIC, ZFS_MAGIC};
@@ -93,7 +93,8 @@ static void check_path(struct vrms_request_call *call, const char *what, const c
 	} else if (stat(there, &status) < 0) {
 		PROBLEM(call, "disk", "%s %s: %s", is_planned ? "folder" : what, there,
 			strerror(errno));
-	} else if (is_own && (is_planned || S_ISREG(status.st_mode)) && is_of_one_host(there)) {
+	} else if (is_own && (is_planned || S_ISREG(status.st_mode)) &&
+		   is_on_local_file_system(there)) {
 		int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 64, &boot, NULL, NULL);
 
 		json_object_set_new(json_object_get(call->answer, "unshared"), path,
@@ -185,22 +186,22 @@ static void check_machine_type(struct vrms_request_call *call,
 	const char *model = vrms_xml_edit_content(vrms_xml_child(cpu, "model"));
 	const char *arch = vrms_xml_get(os, "arch"), *machine_type = vrms_xml_get(os, "machine");
 	const char *type = definition->domain->type;
-	char *able VRMS_CLEANUP(vrms_freep) =
+	char *capabilities VRMS_CLEANUP(vrms_freep) =
 	    virConnectGetDomainCapabilities(call->connection, emulator, arch, machine_type, type,
 					    0);
 	char listed[128];
 
-	if (able == NULL && virGetLastErrorCode() != VIR_ERR_NO_SUPPORT) {
+	if (capabilities == NULL && virGetLastErrorCode() != VIR_ERR_NO_SUPPORT) {
 		PROBLEM(call, "machine", "%s", virGetLastErrorMessage());
 	}
-	if (able == NULL || model == NULL ||
+	if (capabilities == NULL || model == NULL ||
 	    strcmp(vrms_xml_get(cpu, "mode") ?: "custom", "custom") != 0) {
 		return;
 	}
 	xmlBuffer *text = xmlBufferCreate();
 
 	snprintf(listed, sizeof(listed), ">%s</model>", model);
-	if (strstr(able, listed) == NULL) {
+	if (strstr(capabilities, listed) == NULL) {
 		PROBLEM(call, "cpu", "QEMU does not know the processor %s", model);
 	} else if (is_cpu_checked(definition, cpu) &&
 		   xmlNodeDump(text, definition->document, (xmlNode *)cpu, 0, 0) > 0 &&
@@ -217,14 +218,14 @@ int vrms_request_fit(struct vrms_request_call *call)
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	int rc = vrms_xml_edit_open(&definition, vrms_field_text(call->request, "xml"),
 				    "definition", call->error);
-	bool is_afar = json_is_true(json_object_get(call->request, "afar"));
+	bool is_remote = json_is_true(json_object_get(call->request, "afar"));
 	virNodeInfo node;
 
 	if (rc < 0) {
 		return rc;
 	}
 	json_object_update_new(call->answer, json_pack("{s[] s{}}", "problems", "unshared"));
-	if (!is_afar) {
+	if (!is_remote) {
 		check_host(call, &definition);
 	}
 	check_libvirt(call, definition.domain);
@@ -240,17 +241,18 @@ int vrms_request_fit(struct vrms_request_call *call)
 int vrms_request_model(struct vrms_request_call *call)
 {
 	const char *type = json_string_value(json_object_get(call->request, "type"));
-	char *able VRMS_CLEANUP(vrms_freep) =
+	char *capabilities VRMS_CLEANUP(vrms_freep) =
 	    virConnectGetDomainCapabilities(call->connection, NULL, NULL, "q35", type, 0);
 	xmlDoc *document = NULL;
 
-	if (able == NULL) {
+	if (capabilities == NULL) {
 		return vrms_error_set(
 		    call->error, -ENOTSUP,
 		    "libvirt offers no q35 machine (%s); describe the VM in a file",
 		    virGetLastErrorMessage());
 	}
-	int rc = vrms_xml_read(able, strlen(able), "domain capabilities", &document, call->error);
+	int rc = vrms_xml_read(capabilities, strlen(capabilities), "domain capabilities", &document,
+			       call->error);
 	const xmlNode *root = xmlDocGetRootElement(document);
 
 	json_object_update_new(

@@ -139,14 +139,14 @@ int vrms_xml_edit_serialize(struct vrms_xml_edit *definition, struct vrms_error 
 int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
 			     const struct vrms_xml_edit_model *model, struct vrms_error *error)
 {
-	static const char bare[] =
+	static const char skeleton[] =
 	    "<domain type='kvm'><name>new</name><memory unit='MiB'>1024</memory><vcpu>1</vcpu>"
 	    "<os><type>hvm</type><boot dev='hd'/><boot dev='cdrom'/></os>"
 	    "<features><acpi/><apic/></features><cpu mode='host-model'/><clock offset='utc'/>"
 	    "<devices><serial type='pty'/><input type='tablet' bus='usb'/>"
 	    "<graphics type='vnc' autoport='yes' listen='127.0.0.1'/>"
 	    "<video><model type='vga'/></video></devices></domain>";
-	int rc = vrms_xml_edit_open(definition, bare, "the new definition", error);
+	int rc = vrms_xml_edit_open(definition, skeleton, "the new definition", error);
 
 	if (rc < 0) {
 		return rc;
@@ -293,7 +293,7 @@ void vrms_xml_edit_assign_ids(struct vrms_xml_edit *definition)
 	}
 }
 
-static void part_device(xmlNode *device)
+static void reset_device(xmlNode *device)
 {
 	if (vrms_xml_is_named(device, "interface")) {
 		drop(device, "mac");
@@ -322,7 +322,7 @@ void vrms_xml_edit_rename(struct vrms_xml_edit *definition, const char *name)
 	drop(definition->devices, "lease");
 	xmlNodeSetContent(child(definition->root, "genid"), NULL);
 	for (xmlNode *at = definition->devices->children; at != NULL; at = at->next) {
-		part_device(at);
+		reset_device(at);
 	}
 }
 

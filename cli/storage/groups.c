@@ -80,10 +80,10 @@ static bool has_device(const json_t *devices, const char *path)
 /* Appends the typed devices that the group lacks to both arrays. */
 static int choose(struct vrms_task *task, json_t *all, json_t *new)
 {
-	for (int i = 1; i < task->word_count; i++) {
-		if (!has_device(all, task->words[i])) {
-			json_array_append_new(all, json_string(task->words[i]));
-			json_array_append_new(new, json_string(task->words[i]));
+	for (int i = 1; i < task->arg_count; i++) {
+		if (!has_device(all, task->args[i])) {
+			json_array_append_new(all, json_string(task->args[i]));
+			json_array_append_new(new, json_string(task->args[i]));
 		}
 	}
 	int rc = vrms_vg_check_devices(all, task->error);
@@ -95,7 +95,7 @@ static int choose(struct vrms_task *task, json_t *all, json_t *new)
 	return rc
 		   ?: vrms_peers_ask(task,
 				     json_pack("{ss ss sO}", "verb", "check", "group",
-					       task->words[0], "devices", new),
+					       task->args[0], "devices", new),
 				     true, NULL);
 }
 
@@ -122,7 +122,7 @@ static int check_shared(struct vrms_task *task, json_t *devices)
 static int store(struct vrms_task *task, json_t *devices)
 {
 	return vrms_peers_ask(task,
-			      json_pack("{ss ss sO*}", "verb", "store", "group", task->words[0],
+			      json_pack("{ss ss sO*}", "verb", "store", "group", task->args[0],
 					"devices", devices),
 			      true, NULL);
 }
@@ -157,9 +157,9 @@ static int label(const struct vrms_writer *writer, json_t *all, const json_t *ne
 		count += rc == 0;
 	}
 	rc = rc ?: check_shared(task, all);
-	for (struct vrms_error why; rc < 0 && count-- > 0;) {
-		if (unlabel(writer, json_string_value(json_array_get(new, count)), &why) < 0) {
-			vrms_task_print(task, "notes", "a label stays: %s", why.text);
+	for (struct vrms_error reason; rc < 0 && count-- > 0;) {
+		if (unlabel(writer, json_string_value(json_array_get(new, count)), &reason) < 0) {
+			vrms_task_print(task, "notes", "a label stays: %s", reason.text);
 		}
 	}
 	return rc ?: store(task, all);
@@ -205,21 +205,21 @@ static int check_fencing(struct vrms_task *task, const char *path)
 int vrms_storage_work_add(struct vrms_task *task)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
-	const char *group = task->words[0];
+	const char *group = task->args[0];
 	json_auto_t *all = json_array();
 	json_auto_t *new = json_array();
 	int rc =
 	    vrms_vg_check_name(group, VRMS_VG_NAME_MAX, task->error) ?: vrms_managed_vms_open(task);
 
-	for (int i = 1; rc == 0 && i < task->word_count; i++) {
-		rc = check_fencing(task, task->words[i]);
+	for (int i = 1; rc == 0 && i < task->arg_count; i++) {
+		rc = check_fencing(task, task->args[i]);
 	}
 	rc = rc ?: vrms_writer_begin(&writer, task);
 	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_vg_devices(group, all, task->error);
-	rc = rc < 0 && (rc != -ENOENT || task->word_count == 1) ? rc : choose(task, all, new);
+	rc = rc < 0 && (rc != -ENOENT || task->arg_count == 1) ? rc : choose(task, all, new);
 	rc = rc ?: label(&writer, all, new);
 	rc = rc ?: join(&writer, group, all);
 	if (rc == 0) {
@@ -237,7 +237,7 @@ int vrms_storage_work_add(struct vrms_task *task)
 int vrms_storage_work_remove(struct vrms_task *task)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
-	const char *group = task->words[0];
+	const char *group = task->args[0];
 	json_auto_t *devices = json_array();
 	json_auto_t *rows = NULL;
 	int rc = vrms_vg_devices(group, devices, task->error);

@@ -109,7 +109,7 @@ int vrms_storage_work_show(struct vrms_task *task)
 	json_t *mappings = NULL, *volume;
 	const char *path;
 	int rc =
-	    vrms_lvm_volumes(task->words[0], &volumes, task->error) ?: vrms_managed_vms_open(task);
+	    vrms_lvm_volumes(task->args[0], &volumes, task->error) ?: vrms_managed_vms_open(task);
 
 	if (rc < 0) {
 		return rc;
@@ -131,7 +131,7 @@ int vrms_storage_work_show(struct vrms_task *task)
 						       hosts));
 		vrms_task_report(task, "volumes", row);
 	}
-	rc = list_groups(task, vrms_task_own(task, json_pack("[s]", task->words[0])));
+	rc = list_groups(task, vrms_task_own(task, json_pack("[s]", task->args[0])));
 	vrms_list_print(task, table);
 	return rc;
 }

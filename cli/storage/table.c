@@ -21,9 +21,9 @@ enum { MAP_MS = 90000, STEP_BYTES_MIN = 64 << 20 };
 static int work_create(struct vrms_task *task)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	const char *path = task->words[0];
+	const char *path = task->args[0];
 	uint64_t bytes = 0;
-	int rc = vrms_volumes_parse_size(task->words[1], &bytes, task->error)
+	int rc = vrms_volumes_parse_size(task->args[1], &bytes, task->error)
 		     ?: vrms_volumes_create(task, path, bytes, &use);
 
 	rc = rc ?: vrms_volumes_mark_ready(task, path);
@@ -35,7 +35,7 @@ static int work_create(struct vrms_task *task)
 
 static int work_delete(struct vrms_task *task)
 {
-	const char *path = task->words[0];
+	const char *path = task->args[0];
 	struct vrms_lv lv;
 	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_managed_vms_open(task);
 
@@ -49,7 +49,7 @@ static int work_delete(struct vrms_task *task)
 /* A thin LUN that is full gives a guest the same error, and no extension ends that. */
 static int work_extend(struct vrms_task *task)
 {
-	const char *path = task->words[0];
+	const char *path = task->args[0];
 	json_auto_t *volume = NULL;
 	uint64_t disk_bytes = 0;
 	int rc = vrms_lvm_volume(path, &volume, task->error)
@@ -74,10 +74,10 @@ static int work_extend(struct vrms_task *task)
 static int work_prepare(struct vrms_task *task)
 {
 	uint64_t bytes = 0;
-	int rc = vrms_volumes_parse_size(task->words[1], &bytes, task->error)
-		     ?: vrms_volumes_check_idle(task, task->words[0]);
+	int rc = vrms_volumes_parse_size(task->args[1], &bytes, task->error)
+		     ?: vrms_volumes_check_idle(task, task->args[0]);
 
-	return rc ?: vrms_volumes_extend(task, task->words[0], vrms_lv_bytes_for(bytes));
+	return rc ?: vrms_volumes_extend(task, task->args[0], vrms_lv_bytes_for(bytes));
 }
 
 static int work_activate(struct vrms_task *task)
@@ -85,9 +85,9 @@ static int work_activate(struct vrms_task *task)
 	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
 	json_auto_t *answer = NULL;
 
-	for (int i = 0; i < task->word_count; i++) {
+	for (int i = 0; i < task->arg_count; i++) {
 		json_array_append_new(json_object_get(request, "paths"),
-				      json_string(task->words[i]));
+				      json_string(task->args[i]));
 	}
 	return task->options.on == NULL ? vrms_peers_answer(request, &answer, task->error)
 					: vrms_gather_one("storage", request, task->options.on,
@@ -98,8 +98,8 @@ static int work_deactivate(struct vrms_task *task)
 {
 	int rc = 0;
 
-	for (int i = 0; rc == 0 && i < task->word_count; i++) {
-		rc = vrms_lv_unmap(task->words[i], VRMS_LV_UNMAP_MS, task->error);
+	for (int i = 0; rc == 0 && i < task->arg_count; i++) {
+		rc = vrms_lv_unmap(task->args[i], VRMS_LV_UNMAP_MS, task->error);
 	}
 	return rc;
 }

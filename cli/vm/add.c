@@ -14,7 +14,7 @@
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes names of files from it */
 
-struct birth {
+struct new_vm {
 	struct vrms_xml_edit definition;
 	json_t *plan; /* of disks */
 	struct vrms_managed_vm *vm;
@@ -22,9 +22,9 @@ struct birth {
 	struct vrms_managed_vm *imported;
 };
 
-static void birth_done(struct birth *birth)
+static void new_vm_done(struct new_vm *new_vm)
 {
-	vrms_xml_edit_done(&birth->definition);
+	vrms_xml_edit_done(&new_vm->definition);
 }
 
 /* ---- checks */
@@ -42,16 +42,16 @@ static int check_name(struct vrms_task *task, const char *name)
 	return 0;
 }
 
-static int check_unique(struct vrms_task *task, const struct birth *birth)
+static int check_unique(struct vrms_task *task, const struct new_vm *new_vm)
 {
-	const struct vrms_domain_xml *domain = birth->definition.domain;
+	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 
 	vrms_managed_vms_ask_hosts(task);
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		bool has_name =
 		    strcmp(at->name, domain->name) == 0 || strcmp(at->id ?: "", domain->name) == 0;
 		bool has_uuid = strcmp(at->uuid ?: "", domain->uuid) == 0;
-		bool is_same = birth->imported != NULL && at->id == NULL && has_name && has_uuid;
+		bool is_same = new_vm->imported != NULL && at->id == NULL && has_name && has_uuid;
 
 		if ((has_name || has_uuid) && !is_same) {
 			return vrms_error_set(task->error, -EEXIST, "the %s is taken by %s (%s %s)",
@@ -63,16 +63,16 @@ static int check_unique(struct vrms_task *task, const struct birth *birth)
 	return 0;
 }
 
-static int name_machine(struct vrms_task *task, struct birth *birth)
+static int register_vm(struct vrms_task *task, struct new_vm *new_vm)
 {
-	const struct vrms_domain_xml *domain = birth->definition.domain;
+	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 	struct vrms_managed_vm vm = {.name = vrms_task_text(task, "%s", domain->name),
 				     .uuid = vrms_task_text(task, "%s", domain->uuid),
 				     .state = "stopped",
-				     .is_chosen = true};
+				     .is_selected = true};
 	char id[VRMS_DELTA_ID_BYTES];
 
-	if (task->cib != NULL && (birth->original == NULL || birth->original->id != NULL)) {
+	if (task->cib != NULL && (new_vm->original == NULL || new_vm->original->id != NULL)) {
 		vrms_delta_id_of(vm.name, id);
 		vm.id = vrms_task_text(task, "%s", id);
 		vm.config = vrms_task_text(task, "%s/%s.xml",
@@ -88,33 +88,33 @@ static int name_machine(struct vrms_task *task, struct birth *birth)
 	}
 	int rc = vrms_resource_check_options(task, vm.id != NULL);
 
-	birth->vm = vrms_managed_vm_add(task, &vm);
-	return birth->vm == NULL ? -ENOMEM : rc;
+	new_vm->vm = vrms_managed_vm_add(task, &vm);
+	return new_vm->vm == NULL ? -ENOMEM : rc;
 }
 
-static int check_all(struct vrms_task *task, struct birth *birth)
+static int check_all(struct vrms_task *task, struct new_vm *new_vm)
 {
-	struct vrms_xml_edit *definition = &birth->definition;
+	struct vrms_xml_edit *definition = &new_vm->definition;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 
 	vrms_xml_edit_assign_ids(definition);
 	int rc = vrms_xml_edit_serialize(definition, task->error)
 		     ?: check_name(task, definition->domain->name);
 
-	rc = rc ?: check_unique(task, birth);
+	rc = rc ?: check_unique(task, new_vm);
 	rc = rc ?: vrms_disks_check_unused(task, definition);
-	rc = rc ?: name_machine(task, birth);
-	rc = rc ?: vrms_config_check_hosts(task, birth->vm, definition->text, birth->plan);
-	if (rc < 0 || birth->vm->id == NULL || task->options.no_start) {
+	rc = rc ?: register_vm(task, new_vm);
+	rc = rc ?: vrms_config_check_hosts(task, new_vm->vm, definition->text, new_vm->plan);
+	if (rc < 0 || new_vm->vm->id == NULL || task->options.no_start) {
 		return rc;
 	}
-	vrms_resource_create(task, birth->vm, definition, true, &deltas);
-	return vrms_commit_check_room(task, &deltas, birth->vm);
+	vrms_resource_create(task, new_vm->vm, definition, true, &deltas);
+	return vrms_preview_check_capacity(task, &deltas, new_vm->vm);
 }
 
 /* ---- making */
 
-static int take_out(struct vrms_task *task, const char *name, const char *old)
+static int undo_create(struct vrms_task *task, const char *name, const char *old)
 {
 	struct vrms_managed_vm *vm = NULL;
 	int rc = vrms_managed_vm_find(task, name, &vm);
@@ -129,10 +129,10 @@ static int take_out(struct vrms_task *task, const char *name, const char *old)
 	return rc ?: vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
 }
 
-static void conclude(struct vrms_task *task, const struct birth *birth)
+static void report_created(struct vrms_task *task, const struct new_vm *new_vm)
 {
-	const struct vrms_managed_vm *vm = birth->vm;
-	const struct vrms_domain_xml *domain = birth->definition.domain;
+	const struct vrms_managed_vm *vm = new_vm->vm;
+	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 	int rc = vm->id == NULL && task->options.backup != NULL
 		     ? vrms_backups_set_policy(task, vm->name, task->options.backup)
@@ -143,18 +143,18 @@ static void conclude(struct vrms_task *task, const struct birth *birth)
 		vrms_task_print(task, "notes", "--backup %s is not in force: %s",
 				task->options.backup, task->error->text);
 	}
-	vrms_disks_warn_raw_luns(task, &birth->definition);
+	vrms_disks_warn_raw_luns(task, &new_vm->definition);
 	if (vm->id != NULL && (domain->has_tpm || domain->has_nvram)) {
 		vrms_task_print(task, "notes",
 				"UEFI variables and a TPM's state follow a fail-over only if they "
 				"are on shared storage");
 	}
 	if (vm->id != NULL && task->options.dry_run == NULL) {
-		vrms_resource_create(task, vm, &birth->definition, !task->options.no_start,
+		vrms_resource_create(task, vm, &new_vm->definition, !task->options.no_start,
 				     &deltas);
 		vrms_commit_print(task, &deltas);
 	}
-	vrms_commit_relist(task);
+	vrms_preview_update_lists(task);
 	vrms_managed_vm_report(task, vm, NULL);
 }
 
@@ -173,30 +173,30 @@ static int check_still_off(struct vrms_task *task, struct vrms_managed_vm *origi
 				    "%s was started while its disks were copied", original->name);
 }
 
-static int bear(struct vrms_task *task, struct birth *birth)
+static int create_vm(struct vrms_task *task, struct new_vm *new_vm)
 {
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = check_all(task, birth) ?: vrms_disks_make(task, birth->plan, birth->original);
-	struct vrms_managed_vm *vm = birth->vm;
+	int rc = check_all(task, new_vm) ?: vrms_disks_make(task, new_vm->plan, new_vm->original);
+	struct vrms_managed_vm *vm = new_vm->vm;
 
 	/* That each host has the folder does not prove that it is the same one. */
-	if (rc == 0 && json_object_size(birth->plan) > 0 && task->options.dry_run == NULL) {
-		rc = vrms_config_check_hosts(task, vm, birth->definition.text, NULL);
+	if (rc == 0 && json_object_size(new_vm->plan) > 0 && task->options.dry_run == NULL) {
+		rc = vrms_config_check_hosts(task, vm, new_vm->definition.text, NULL);
 	}
 	rc = rc < 0 || vm->id == NULL ? rc : vrms_task_refresh(task);
-	rc = rc ?: check_still_off(task, birth->original);
+	rc = rc ?: check_still_off(task, new_vm->original);
 	rc = rc ?: vrms_task_sleep(task, 0);
-	rc = rc ?: vrms_config_put(task, vm, birth->definition.text, NULL);
+	rc = rc ?: vrms_config_put(task, vm, new_vm->definition.text, NULL);
 	if (rc == 0 && vm->id != NULL) {
-		vrms_resource_create(task, vm, &birth->definition, !task->options.no_start,
+		vrms_resource_create(task, vm, &new_vm->definition, !task->options.no_start,
 				     &deltas);
 		rc = vrms_commit(task, &deltas, true);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_push_undo(task, (struct vrms_task_undo){take_out, vm->name,
-							  .by_hand = vrms_task_text(
+	vrms_task_push_undo(task, (struct vrms_task_undo){undo_create, vm->name,
+							  .manual_command = vrms_task_text(
 							      task, "vrms vm remove --force %s",
 							      vrms_task_argument(task, vm->name))});
 	if (!task->options.no_start) {
@@ -206,7 +206,7 @@ static int bear(struct vrms_task *task, struct birth *birth)
 	if (rc < 0) {
 		return vrms_error_wrap(task->error, -EIO, "%s is not added", vm->name);
 	}
-	conclude(task, birth);
+	report_created(task, new_vm);
 	return 0;
 }
 
@@ -217,9 +217,10 @@ static bool is_file(const char *word)
 	return strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0;
 }
 
-static int draft(struct vrms_task *task, struct vrms_xml_edit *definition, bool is_windows)
+static int read_definition(struct vrms_task *task, struct vrms_xml_edit *definition,
+			   bool is_windows)
 {
-	const char *word = task->words[0];
+	const char *word = task->args[0];
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	json_t *model = NULL;
 
@@ -258,9 +259,11 @@ static int draft(struct vrms_task *task, struct vrms_xml_edit *definition, bool 
 int vrms_work_add(struct vrms_task *task)
 {
 	const struct vrms_task_options *options = &task->options;
-	struct birth birth VRMS_CLEANUP(birth_done) = {.plan = vrms_task_own(task, json_object())};
+	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
+							      vrms_task_own(task, json_object())};
 	bool is_windows = strncasecmp(options->os ?: "", "win", 3) == 0;
-	int rc = vrms_managed_vms_open(task) ?: draft(task, &birth.definition, is_windows);
+	int rc =
+	    vrms_managed_vms_open(task) ?: read_definition(task, &new_vm.definition, is_windows);
 
 	if (rc == 0 && task->cib == NULL && task->vms != NULL) {
 		rc = vrms_task_confirm(
@@ -268,63 +271,64 @@ int vrms_work_add(struct vrms_task *task)
 		    "Pacemaker does not answer on this host, so the VM would be libvirt's alone");
 	}
 	rc = rc
-		 ?: vrms_xml_edit_resize(&birth.definition, options->memory_bytes >> 20,
+		 ?: vrms_xml_edit_resize(&new_vm.definition, options->memory_bytes >> 20,
 					 options->cpu_count, task->error);
-	rc = rc ?: vrms_disks_plan_new(task, &birth.definition, is_windows, birth.plan);
+	rc = rc ?: vrms_disks_plan_new(task, &new_vm.definition, is_windows, new_vm.plan);
 	if (rc < 0) {
 		return rc;
 	}
 	for (size_t i = 0; i < options->nets.count; i++) {
-		vrms_xml_edit_add_net(&birth.definition, options->nets.rows[i], is_windows);
+		vrms_xml_edit_add_net(&new_vm.definition, options->nets.rows[i], is_windows);
 	}
 	if (!options
 		 ->no_watchdog) { /* a cluster sees the pause, counts it, and starts the VM anew */
-		vrms_xml_edit_add_watchdog(&birth.definition,
+		vrms_xml_edit_add_watchdog(&new_vm.definition,
 					   task->cib != NULL ? "pause" : "reset");
 	}
 	if (!options->no_agent) {
-		vrms_xml_edit_add_agent(&birth.definition);
+		vrms_xml_edit_add_agent(&new_vm.definition);
 	}
-	return bear(task, &birth);
+	return create_vm(task, &new_vm);
 }
 
 /* ---- clone */
 
 int vrms_work_clone(struct vrms_task *task)
 {
-	struct birth birth VRMS_CLEANUP(birth_done) = {.plan = vrms_task_own(task, json_object())};
-	const char *name = task->words[1];
-	int rc = check_name(task, name) ?: vrms_managed_vm_open(task, &birth.original);
+	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
+							      vrms_task_own(task, json_object())};
+	const char *name = task->args[1];
+	int rc = check_name(task, name) ?: vrms_managed_vm_open(task, &new_vm.original);
 
-	rc = rc ?: vrms_managed_vm_check_local(task, birth.original);
-	if (rc == 0 && !vrms_managed_vm_is(birth.original, "stopped")) {
+	rc = rc ?: vrms_managed_vm_check_local(task, new_vm.original);
+	if (rc == 0 && !vrms_managed_vm_is(new_vm.original, "stopped")) {
 		rc = task->options.running
 			 ? vrms_backups_check(task)
 			 : vrms_error_set(
 			       task->error, -EBUSY,
 			       "%s runs: stop it, or --running clones it from a restore point",
-			       birth.original->name);
+			       new_vm.original->name);
 	}
-	rc = rc ?: vrms_managed_vm_read(task, birth.original, &birth.definition);
-	rc = rc ?: vrms_disks_plan_copies(task, &birth.definition, name, birth.plan);
+	rc = rc ?: vrms_managed_vm_read(task, new_vm.original, &new_vm.definition);
+	rc = rc ?: vrms_disks_plan_copies(task, &new_vm.definition, name, new_vm.plan);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_xml_edit_rename(&birth.definition, name);
-	return bear(task, &birth);
+	vrms_xml_edit_rename(&new_vm.definition, name);
+	return create_vm(task, &new_vm);
 }
 
 /* ---- import */
 
 /* Held until Pacemaker has found it running, and is known to leave it so.  There is no undo:
  * Pacemaker stops a resource that is deleted. */
-static int hand_over(struct vrms_task *task, const struct birth *birth)
+static int create_for_import(struct vrms_task *task, const struct new_vm *new_vm)
 {
-	struct vrms_managed_vm *vm = birth->vm;
+	struct vrms_managed_vm *vm = new_vm->vm;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 	bool runs = !task->options.no_start;
 
-	vrms_resource_create(task, vm, &birth->definition, runs, &deltas);
+	vrms_resource_create(task, vm, &new_vm->definition, runs, &deltas);
 	if (runs) {
 		VRMS_DELTA(&deltas, HOLD, vm->id);
 	}
@@ -335,7 +339,7 @@ static int hand_over(struct vrms_task *task, const struct birth *birth)
 	}
 	task->undo_count = 0;
 	rc = vrms_commit_await(task, vm, "looking for", vrms_commit_is_settled, NULL);
-	vm->is_chosen = false; /* that it would move is asked about, too */
+	vm->is_selected = false; /* that it would move is asked about, too */
 	VRMS_DELTA(&deltas, UNHOLD, vm->id);
 	rc = rc ?: vrms_commit(task, &deltas, task->options.dry_run == NULL);
 	return rc == 0
@@ -348,10 +352,10 @@ static int hand_over(struct vrms_task *task, const struct birth *birth)
 
 int vrms_work_import(struct vrms_task *task)
 {
-	struct birth birth VRMS_CLEANUP(birth_done) = {0};
-	json_t *look = NULL;
-	int rc = vrms_managed_vm_open(task, &birth.imported);
-	struct vrms_managed_vm *old = birth.imported;
+	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {0};
+	json_t *info = NULL;
+	int rc = vrms_managed_vm_open(task, &new_vm.imported);
+	struct vrms_managed_vm *old = new_vm.imported;
 
 	if (rc < 0 || task->cib == NULL || old->id != NULL) {
 		return rc
@@ -362,9 +366,9 @@ int vrms_work_import(struct vrms_task *task)
 	}
 	task->options.no_start = vrms_managed_vm_is(old, "stopped");
 	rc = vrms_managed_vm_check_local(task, old)
-		 ?: vrms_hosts_ask(task, old, NULL, VRMS_REQUEST("look"), &look);
-	if (rc == 0 && (json_is_true(json_object_get(look, "saved")) ||
-			vrms_field_int(look, "snapshots") > 0)) {
+		 ?: vrms_hosts_ask(task, old, NULL, VRMS_REQUEST("look"), &info);
+	if (rc == 0 && (json_is_true(json_object_get(info, "saved")) ||
+			vrms_field_int(info, "snapshots") > 0)) {
 		return vrms_error_set(
 		    task->error, -EBUSY,
 		    "libvirt has saved memory or snapshots of %s, which a cluster would lose: "
@@ -372,23 +376,23 @@ int vrms_work_import(struct vrms_task *task)
 		    old->name);
 	}
 	rc = rc
-		 ?: vrms_xml_edit_open(&birth.definition, vrms_field_text(look, "definition"),
+		 ?: vrms_xml_edit_open(&new_vm.definition, vrms_field_text(info, "definition"),
 				       old->name, task->error);
-	rc = rc ?: check_all(task, &birth);
-	rc = rc ?: vrms_config_put(task, birth.vm, birth.definition.text, NULL);
-	rc = rc ?: hand_over(task, &birth);
+	rc = rc ?: check_all(task, &new_vm);
+	rc = rc ?: vrms_config_put(task, new_vm.vm, new_vm.definition.text, NULL);
+	rc = rc ?: create_for_import(task, &new_vm);
 	if (rc < 0) {
 		return rc;
 	}
 	/* Libvirt deletes the TPM's state at the end of a transient domain that does not say to
 	 * keep it; then the agent undefines it, before its next start. */
-	if (json_is_true(json_object_get(look, "persistent")) &&
-	    !birth.definition.domain->loses_tpm_state &&
+	if (json_is_true(json_object_get(info, "persistent")) &&
+	    !new_vm.definition.domain->loses_tpm_state &&
 	    vrms_hosts_act(task, old, "undefine") < 0) {
 		vrms_task_print(task, "notes",
 				"libvirt's own definition stays; never start it by virsh: %s",
 				task->error->text);
 	}
-	conclude(task, &birth);
+	report_created(task, &new_vm);
 	return 0;
 }

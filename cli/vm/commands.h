@@ -24,8 +24,8 @@ VRMS_MUST_CHECK int vrms_power_cycle(struct vrms_task *task, struct vrms_managed
 				     const char *host, bool force);
 
 /* When a constraint for that operation may end: after its time-out, and some minutes more. */
-const char *vrms_power_deadline(struct vrms_task *task, const struct vrms_managed_vm *vm,
-				const char *operation);
+const char *vrms_commit_expiry(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			       const char *operation);
 
 /* list.c; a table is an array of rows of eight texts at most, and is not printed with --json. */
 vrms_task_work vrms_work_list;

@@ -15,15 +15,15 @@ enum {
 	STALE_MS = 100,
 	POLL_MS_MIN = 40,
 	POLL_MS_MAX = 1000,
-	IDLE_LOOK_MS = 2000,
+	IDLE_POLL_MS = 2000,
 	IDLE_MS = 4000, /* idle for so long: Pacemaker has decided otherwise */
 	UNDO_MS = 600000,
 };
 
 /* ---- what would happen */
 
-static int schedule(struct vrms_task *task, const char *cib, bool to_rest,
-		    struct vrms_simulation *rest)
+static int schedule(struct vrms_task *task, const char *cib, bool until_stable,
+		    struct vrms_simulation *result)
 {
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 
@@ -33,20 +33,21 @@ static int schedule(struct vrms_task *task, const char *cib, bool to_rest,
 	if (rc < 0) {
 		return rc;
 	}
-	return to_rest
-		   ? vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, rest, task->error)
-		   : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, rest, task->error);
+	return until_stable ? vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, result,
+						    task->error)
+			    : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, result, task->error);
 }
 
-int vrms_commit_foresee(struct vrms_task *task, const struct vrms_deltas *deltas, const char **cib)
+int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
+			  const char **cib)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_simulation result VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_deltas_apply(deltas, *cib, &after, task->error)
-		     ?: schedule(task, after ?: *cib, true, &rest);
+		     ?: schedule(task, after ?: *cib, true, &result);
 
 	if (rc == 0) {
-		*cib = vrms_task_text(task, "%s", rest.cib);
+		*cib = vrms_task_text(task, "%s", result.cib);
 	}
 	return rc;
 }
@@ -58,7 +59,7 @@ static int find_in(const char *text, const char *resource, struct vrms_cib **ret
 		   : vrms_cib_find_resource(*ret_cib, resource);
 }
 
-const char *vrms_commit_host_in(struct vrms_task *task, const char *cib, const char *resource)
+const char *vrms_preview_host(struct vrms_task *task, const char *cib, const char *resource)
 {
 	struct vrms_cib *read VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int index = find_in(cib, resource, &read),
@@ -82,7 +83,7 @@ bool vrms_commit_has_migrated(const char *cib, const char *resource)
 	return op != NULL;
 }
 
-void vrms_commit_explain(struct vrms_task *task, const char *cib, const char *resource)
+void vrms_preview_explain(struct vrms_task *task, const char *cib, const char *resource)
 {
 	struct vrms_cib *read VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int index = find_in(cib, resource, &read);
@@ -126,14 +127,14 @@ static int check_survival(struct vrms_task *task, const char *cib)
 				 "the cluster would not be sure to survive the loss of one host");
 }
 
-int vrms_commit_check_room(struct vrms_task *task, const struct vrms_deltas *deltas,
-			   const struct vrms_managed_vm *vm)
+int vrms_preview_check_capacity(struct vrms_task *task, const struct vrms_deltas *deltas,
+				const struct vrms_managed_vm *vm)
 {
 	const char *cib = task->cib_text;
-	int rc = vrms_commit_foresee(task, deltas, &cib);
+	int rc = vrms_preview_simulate(task, deltas, &cib);
 
-	if (rc == 0 && vrms_commit_host_in(task, cib, vm->id)[0] == '\0') {
-		vrms_commit_explain(task, cib, vm->id);
+	if (rc == 0 && vrms_preview_host(task, cib, vm->id)[0] == '\0') {
+		vrms_preview_explain(task, cib, vm->id);
 		return vrms_error_set(task->error, -ENOSPC, "Pacemaker would run %s nowhere",
 				      vm->name);
 	}
@@ -141,13 +142,13 @@ int vrms_commit_check_room(struct vrms_task *task, const struct vrms_deltas *del
 }
 
 /* The name under which a resource is told of; NULL: it is not. */
-static const char *bystander(const struct vrms_task *task, const char *id)
+static const char *affected_name(const struct vrms_task *task, const char *id)
 {
 	int resource = vrms_cib_find_resource(task->cib, id);
 
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (strcmp(at->id ?: "", id) == 0) {
-			return at->is_chosen ? NULL : at->name;
+			return at->is_selected ? NULL : at->name;
 		}
 	}
 	/* Where a fence device is monitored means nothing. */
@@ -158,14 +159,14 @@ static const char *bystander(const struct vrms_task *task, const char *id)
 }
 
 /* {sentence: true}.  Source: <rsc_action> in Pacemaker's API schema of crm_simulate. */
-static json_t *list_effects(struct vrms_task *task, const struct vrms_simulation *rest)
+static json_t *list_effects(struct vrms_task *task, const struct vrms_simulation *result)
 {
-	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(rest->before), "actions");
+	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(result->before), "actions");
 	json_t *effects = vrms_task_own(task, json_object());
 
 	for (const xmlNode *at = vrms_xml_child(actions, "rsc_action"); at != NULL;
 	     at = vrms_xml_next(at, "rsc_action")) {
-		const char *name = bystander(task, vrms_xml_get(at, "resource") ?: "?");
+		const char *name = affected_name(task, vrms_xml_get(at, "resource") ?: "?");
 		const char *action = vrms_xml_get(at, "action") ?: "?",
 			   *to = vrms_xml_get(at, "dest");
 
@@ -184,11 +185,11 @@ static json_t *list_effects(struct vrms_task *task, const struct vrms_simulation
 }
 
 /* What Pacemaker is about to do anyway is not this change's doing.  told: at an earlier try. */
-static int ask_about_effects(struct vrms_task *task, const char *after, json_t *told)
+static int ask_about_effects(struct vrms_task *task, const char *after, json_t *reported)
 {
 	struct vrms_simulation with VRMS_CLEANUP(vrms_simulation_done) = {0},
 				    without VRMS_CLEANUP(vrms_simulation_done) = {0};
-	size_t known = json_object_size(told);
+	size_t known = json_object_size(reported);
 	int rc = schedule(task, after, false, &with);
 	json_t *effects = list_effects(task, &with), *value;
 	const char *effect;
@@ -201,30 +202,31 @@ static int ask_about_effects(struct vrms_task *task, const char *after, json_t *
 	}
 	const json_t *anyway = list_effects(task, &without);
 
-	task->forecast = vrms_task_text(task, "%s", with.cib);
+	task->simulated_cib = vrms_task_text(task, "%s", with.cib);
 	json_object_foreach(effects, effect, value)
 	{
 		if (json_object_get(anyway, effect) == NULL &&
-		    json_object_get(told, effect) == NULL) {
-			json_object_set(told, effect, value);
+		    json_object_get(reported, effect) == NULL) {
+			json_object_set(reported, effect, value);
 			vrms_task_print(task, "effects", "%s", effect);
 		}
 	}
-	return json_object_size(told) == known
+	return json_object_size(reported) == known
 		   ? 0
 		   : vrms_task_confirm(task, "more would stop or move than was asked for");
 }
 
-int vrms_commit_ask(struct vrms_task *task, const struct vrms_deltas *deltas)
+int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas)
 {
-	json_auto_t *told = json_object();
+	json_auto_t *reported = json_object();
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_deltas_apply(deltas, task->cib_text, &after, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	return ask_about_effects(task, after ?: task->cib_text, told) ?: vrms_task_sleep(task, 0);
+	return ask_about_effects(task, after ?: task->cib_text, reported)
+		   ?: vrms_task_sleep(task, 0);
 }
 
 /* ---- the change */
@@ -268,14 +270,14 @@ static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 }
 
 /* told: NULL when nothing is asked. */
-static int attempt(struct vrms_task *task, struct vrms_deltas *deltas, json_t *told)
+static int attempt(struct vrms_task *task, struct vrms_deltas *deltas, json_t *reported)
 {
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = claim_moves(task, deltas)
 		     ?: vrms_deltas_apply(deltas, task->cib_text, &after, task->error);
 
-	if (rc == 0 && told != NULL) {
-		rc = ask_about_effects(task, after ?: task->cib_text, told)
+	if (rc == 0 && reported != NULL) {
+		rc = ask_about_effects(task, after ?: task->cib_text, reported)
 			 ?: vrms_task_sleep(task, 0);
 	}
 	return rc < 0 || after == NULL || task->options.dry_run != NULL
@@ -287,7 +289,7 @@ static int attempt(struct vrms_task *task, struct vrms_deltas *deltas, json_t *t
  * configuration has changed, or on a large and busy cluster no patch would ever be in time. */
 int vrms_commit(struct vrms_task *task, struct vrms_deltas *deltas, bool asks)
 {
-	json_auto_t *told = json_object();
+	json_auto_t *reported = json_object();
 	const char *epoch = NULL;
 	int rc = deltas->count == 0 || (task->options.dry_run != NULL && !asks) ? 0 : -ESTALE;
 
@@ -298,7 +300,7 @@ int vrms_commit(struct vrms_task *task, struct vrms_deltas *deltas, bool asks)
 
 		rc = rc
 			 ?: attempt(task, deltas,
-				    asks && !vrms_xml_has(root, "epoch", epoch) ? told : NULL);
+				    asks && !vrms_xml_has(root, "epoch", epoch) ? reported : NULL);
 		epoch = vrms_task_text(task, "%s", vrms_xml_get(root, "epoch") ?: "");
 	}
 	if (rc == 0 && task->options.dry_run != NULL) {
@@ -316,7 +318,7 @@ int vrms_commit_one(struct vrms_task *task, enum vrms_delta_kind kind, const cha
 	return vrms_commit(task, &deltas, false);
 }
 
-void vrms_commit_relist(struct vrms_task *task)
+void vrms_preview_update_lists(struct vrms_task *task)
 {
 	struct vrms_dry_run live = {0};
 	const struct vrms_planning_options options = {.cluster = &live,
@@ -324,12 +326,12 @@ void vrms_commit_relist(struct vrms_task *task)
 						      .moves = -1,
 						      .parallel = -1,
 						      .fixed = vrms_task_own(task, json_object())};
-	struct vrms_error why = {""};
+	struct vrms_error reason = {""};
 
 	if (task->cib != NULL && task->options.dry_run == NULL && !task->options.no_wait &&
-	    vrms_relocate_run(&(struct vrms_relocation){.options = &options}, &why) < 0) {
+	    vrms_relocate_run(&(struct vrms_relocation){.options = &options}, &reason) < 0) {
 		vrms_task_print(task, "notes", "%s; \"vrms plan --apply\" writes them anew",
-				why.text);
+				reason.text);
 	}
 }
 
@@ -345,7 +347,7 @@ bool vrms_commit_is_idle(const struct vrms_task *task)
 	       idle;
 }
 
-static int look(struct vrms_task *task, struct vrms_managed_vm *vm)
+static int refresh_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	int rc = vrms_task_refresh(task);
 
@@ -374,7 +376,7 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 		delay_ms = 0;
 	}
 	for (;;) {
-		int rc = look(task, vm) ?: test(task, vm, context);
+		int rc = refresh_vm(task, vm) ?: test(task, vm, context);
 		int64_t now_ms = vrms_task_elapsed_ms(task) - began_ms,
 			pause_ms = POLL_MS_MIN + now_ms / 100;
 
@@ -387,7 +389,7 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 					      "%s is %s, and Pacemaker does nothing more about it",
 					      vm->name, vm->state);
 		}
-		if (now_ms - asked_ms > IDLE_LOOK_MS) {
+		if (now_ms - asked_ms > IDLE_POLL_MS) {
 			asked_ms = now_ms;
 			busy_ms = vrms_commit_is_idle(task) ? busy_ms : now_ms;
 		}
@@ -420,7 +422,8 @@ int vrms_commit_is_stopped(struct vrms_task *task, struct vrms_managed_vm *vm, v
 	if (!vrms_managed_vm_is(vm, "stopped") || *was_up) {
 		return vrms_managed_vm_is(vm, "stopped");
 	}
-	return vrms_commit_is_idle(task) ? look(task, vm) ?: vrms_managed_vm_is(vm, "stopped") : 0;
+	return vrms_commit_is_idle(task) ? refresh_vm(task, vm) ?: vrms_managed_vm_is(vm, "stopped")
+					 : 0;
 }
 
 int vrms_commit_is_settled(struct vrms_task *task, struct vrms_managed_vm *vm, void *context)
@@ -429,7 +432,7 @@ int vrms_commit_is_settled(struct vrms_task *task, struct vrms_managed_vm *vm, v
 	if (!vrms_managed_vm_is(vm, "running") || !vrms_commit_is_idle(task)) {
 		return 0;
 	}
-	int rc = look(task, vm), copies = 0;
+	int rc = refresh_vm(task, vm), copies = 0;
 
 	for (int node = 0; rc == 0 && node < vrms_cib_node_count(task->cib); node++) {
 		int resource = vrms_managed_vm_resource(task, vm);

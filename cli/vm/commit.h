@@ -15,7 +15,7 @@
 VRMS_MUST_CHECK int vrms_commit(struct vrms_task *task, struct vrms_deltas *deltas, bool asks);
 
 /* Only tells and asks as vrms_commit() does; nothing is changed. */
-VRMS_MUST_CHECK int vrms_commit_ask(struct vrms_task *task, const struct vrms_deltas *deltas);
+VRMS_MUST_CHECK int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas);
 
 /* vrms_commit() for one delta that needs nothing but a resource, without asking. */
 VRMS_MUST_CHECK int vrms_commit_one(struct vrms_task *task, enum vrms_delta_kind kind,
@@ -25,22 +25,23 @@ VRMS_MUST_CHECK int vrms_commit_one(struct vrms_task *task, enum vrms_delta_kind
 void vrms_commit_print(struct vrms_task *task, const struct vrms_deltas *deltas);
 
 /* *cib, the errand's or an earlier result, becomes the cluster at rest after the change. */
-VRMS_MUST_CHECK int vrms_commit_foresee(struct vrms_task *task, const struct vrms_deltas *deltas,
-					const char **cib);
+VRMS_MUST_CHECK int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
+					  const char **cib);
 
 /* Where the resource runs in such a CIB; "": nowhere. */
-const char *vrms_commit_host_in(struct vrms_task *task, const char *cib, const char *resource);
+const char *vrms_preview_host(struct vrms_task *task, const char *cib, const char *resource);
 
 /* Did it come there by a live migration? */
 bool vrms_commit_has_migrated(const char *cib, const char *resource);
 
 /* Tells why it runs nowhere there. */
-void vrms_commit_explain(struct vrms_task *task, const char *cib, const char *resource);
+void vrms_preview_explain(struct vrms_task *task, const char *cib, const char *resource);
 
 /* -ENOSPC unless it runs after the change; asks when the cluster then survives no loss of a host.
  */
-VRMS_MUST_CHECK int vrms_commit_check_room(struct vrms_task *task, const struct vrms_deltas *deltas,
-					   const struct vrms_managed_vm *vm);
+VRMS_MUST_CHECK int vrms_preview_check_capacity(struct vrms_task *task,
+						const struct vrms_deltas *deltas,
+						const struct vrms_managed_vm *vm);
 
 /* 1: it is so; 0: not yet; or an error.  The CIB and the machine's state are fresh. */
 typedef int vrms_commit_test(struct vrms_task *task, struct vrms_managed_vm *vm, void *context);
@@ -59,6 +60,6 @@ vrms_commit_test vrms_commit_is_running, vrms_commit_is_stopped, vrms_commit_is_
 
 /* Brings the fail-over lists up to date where the CIB has some; the last thing that a command does.
  */
-void vrms_commit_relist(struct vrms_task *task);
+void vrms_preview_update_lists(struct vrms_task *task);
 
 #endif

@@ -9,7 +9,7 @@
 #include "cli/domain/explain.h"
 #include "common/file.h"
 
-static bool may_get(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host)
+static bool may_run_on(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host)
 {
 	int resource = vrms_managed_vm_resource(task, vm);
 
@@ -25,7 +25,7 @@ static bool may_get(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 	return node >= 0 && (resource < 0 || !vrms_explain_is_banned(task->cib, resource, node));
 }
 
-static int conclude(struct vrms_task *task, const json_t *problems, const char *text)
+static int report_problems(struct vrms_task *task, const json_t *problems, const char *text)
 {
 	vrms_task_print_all(task, "reasons", problems);
 	return json_array_size(problems) == 0 || task->options.force
@@ -33,18 +33,18 @@ static int conclude(struct vrms_task *task, const json_t *problems, const char *
 		   : vrms_error_set(task->error, -ENODEV, "%s", text);
 }
 
-static void tell_unchecked(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			   const json_t *answers)
+static void report_unchecked(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			     const json_t *answers)
 {
 	for (int i = 0; task->cib != NULL && i < vrms_cib_node_count(task->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
-		bool is_afar =
+		bool is_remote =
 		    json_is_true(json_object_get(json_object_get(answers, node->name), "afar"));
 
-		if ((is_afar || !node->is_online) && node->kind != VRMS_CIB_NODE_GUEST &&
-		    may_get(task, vm, node->name)) {
+		if ((is_remote || !node->is_online) && node->kind != VRMS_CIB_NODE_GUEST &&
+		    may_run_on(task, vm, node->name)) {
 			vrms_task_print(task, "notes", "%s %s", node->name,
-					is_afar
+					is_remote
 					    ? "has no vrmsd: its files and bridges were not checked"
 					    : "is offline and was not checked");
 		}
@@ -65,7 +65,7 @@ int vrms_config_check_hosts(struct vrms_task *task, const struct vrms_managed_vm
 
 	json_object_foreach(answers, host, fit)
 	{
-		if (may_get(task, vm, host)) {
+		if (may_run_on(task, vm, host)) {
 			home = home ?: fit;
 			vrms_hosts_add_problems(host, fit, home, problems);
 			sharing += json_equal(json_object_get(fit, "unshared"),
@@ -74,7 +74,7 @@ int vrms_config_check_hosts(struct vrms_task *task, const struct vrms_managed_vm
 		}
 	}
 	if (json_object_size(planned) == 0 || task->options.dry_run != NULL) {
-		tell_unchecked(task, vm, answers);
+		report_unchecked(task, vm, answers);
 	}
 	/* Hosts that are containers of one kernel share a local file system, which libvirt cannot
 	 * know. */
@@ -83,15 +83,15 @@ int vrms_config_check_hosts(struct vrms_task *task, const struct vrms_managed_vm
 		json_object_update_missing_new(vm->params,
 					       json_pack("{ss}", "migrate_options", "--unsafe"));
 	}
-	return conclude(task, problems,
-			vrms_task_text(task, "%s can run %s%s",
-				       count > 1 ? "not every host" : "no host", vm->name,
-				       count > 1 ? "; --only NODE,... keeps it to the others"
-						 : ""));
+	return report_problems(task, problems,
+			       vrms_task_text(task, "%s can run %s%s",
+					      count > 1 ? "not every host" : "no host", vm->name,
+					      count > 1 ? "; --only NODE,... keeps it to the others"
+							: ""));
 }
 
 /* The name under which vrmsd spreads the file; NULL: it does not. */
-static const char *spread_name(struct vrms_task *task, const char *path)
+static const char *synchronized_name(struct vrms_task *task, const char *path)
 {
 	const char *file = basename(path);
 	const char *name =
@@ -105,7 +105,7 @@ static const char *spread_name(struct vrms_task *task, const char *path)
 /* xml NULL: removes it. */
 static int write_file(struct vrms_task *task, const char *path, const char *xml)
 {
-	const char *name = spread_name(task, path);
+	const char *name = synchronized_name(task, path);
 	char *real VRMS_CLEANUP(vrms_freep) = realpath(path, NULL);
 	struct stat status;
 
@@ -133,12 +133,13 @@ static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm
 
 	json_object_foreach(answers, host, answer)
 	{
-		if (may_get(task, vm, host) && (spread_name(task, vm->config) != NULL ||
-						!json_is_true(json_object_get(answer, "afar")))) {
+		if (may_run_on(task, vm, host) &&
+		    (synchronized_name(task, vm->config) != NULL ||
+		     !json_is_true(json_object_get(answer, "afar")))) {
 			vrms_hosts_add_problems(host, answer, NULL, problems);
 		}
 	}
-	return conclude(
+	return report_problems(
 	    task, problems,
 	    "the definition has not reached every host; --force leaves the copying to you");
 }
@@ -186,7 +187,7 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 
 int vrms_config_remove(struct vrms_task *task, const char *path)
 {
-	if (spread_name(task, path) == NULL) {
+	if (synchronized_name(task, path) == NULL) {
 		vrms_task_print(task, "notes", "%s stays: vrmsd does not keep it", path);
 		return 0;
 	}

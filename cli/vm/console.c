@@ -7,10 +7,10 @@
 static int print_viewer(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	json_t *look = NULL;
+	json_t *info = NULL;
 	int rc =
-	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look)
-		?: vrms_xml_edit_open(&live, vrms_field_text(look, "live"), vm->name, task->error);
+	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info)
+		?: vrms_xml_edit_open(&live, vrms_field_text(info, "live"), vm->name, task->error);
 	const xmlNode *screen = vrms_xml_child(live.devices, "graphics");
 	const char *address = vrms_xml_get(screen, "listen") ?: "127.0.0.1",
 		   *socket = vrms_xml_get(screen, "socket");

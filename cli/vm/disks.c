@@ -32,25 +32,26 @@ const char *vrms_disks_format(const struct vrms_domain_drive *drive)
 
 /* ---- plans */
 
-static int plan_file(struct vrms_task *task, json_t *plan, const char *path, json_t *how)
+static int plan_file(struct vrms_task *task, json_t *plan, const char *path, json_t *entry)
 {
 	struct stat status;
-	const char *why = lstat(path, &status) == 0 || json_object_get(plan, path) != NULL
-			      ? "exists already"
-			  : strncmp(path, "/dev/", strlen("/dev/")) == 0 && !vrms_lv_is(path)
-			      ? "would be a file among devices"
-			  : json_object_size(plan) == PLAN_MAX ? "is one too many"
-							       : NULL;
+	const char *reason = lstat(path, &status) == 0 || json_object_get(plan, path) != NULL
+				 ? "exists already"
+			     : strncmp(path, "/dev/", strlen("/dev/")) == 0 && !vrms_lv_is(path)
+				 ? "would be a file among devices"
+			     : json_object_size(plan) == PLAN_MAX ? "is one too many"
+								  : NULL;
 
-	if (json_object_set_new(plan, path, how) < 0) {
-		why = "is not UTF-8";
+	if (json_object_set_new(plan, path, entry) < 0) {
+		reason = "is not UTF-8";
 	}
-	return why == NULL ? 0
-			   : vrms_error_set(task->error, -EEXIST, "the new disk %s %s", path, why);
+	return reason == NULL
+		   ? 0
+		   : vrms_error_set(task->error, -EEXIST, "the new disk %s %s", path, reason);
 }
 
 /* What is in a disk never decides its format: a guest writes what it likes into a raw one. */
-static int take_existing(struct vrms_task *task, struct vrms_xml_edit_disk *disk)
+static int inspect_existing(struct vrms_task *task, struct vrms_xml_edit_disk *disk)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(disk->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct stat status;
@@ -101,7 +102,7 @@ static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, ui
 {
 	disk->is_device = vrms_lv_is(disk->path);
 	if (bytes == 0 && !disk->is_device) {
-		return take_existing(task, disk);
+		return inspect_existing(task, disk);
 	}
 	disk->format = disk->format ?: "qcow2";
 	if (disk->is_device && strcmp(disk->format, "qcow2") != 0) {
@@ -116,9 +117,9 @@ static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, ui
 }
 
 int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
-			   const struct vrms_disk_request *wish, bool is_windows, json_t *plan)
+			   const struct vrms_disk_request *request, bool is_windows, json_t *plan)
 {
-	struct vrms_xml_edit_disk disk = {.target = wish->target};
+	struct vrms_xml_edit_disk disk = {.target = request->target};
 
 	if (disk.target != NULL && (fnmatch("[sv]d[a-z]", disk.target, 0) != 0 ||
 				    vrms_xml_edit_has_disk(definition, disk.target))) {
@@ -127,10 +128,10 @@ int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definit
 				      disk.target);
 	}
 	int rc =
-	    vrms_disks_name_volume(task, wish->group,
+	    vrms_disks_name_volume(task, request->group,
 				   vrms_xml_edit_content(vrms_xml_child(definition->root, "name")),
 				   &disk.path)
-		?: plan_disk(task, &disk, wish->bytes, plan);
+		?: plan_disk(task, &disk, request->bytes, plan);
 
 	if (rc == 0) {
 		vrms_xml_edit_add_disk(definition, &disk, is_windows);
@@ -142,14 +143,16 @@ static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, c
 		     bool is_windows, json_t *plan)
 {
 	struct vrms_xml_edit_disk disk = {.is_cdrom = text == task->options.iso};
-	struct vrms_disk_request wish = {0};
-	int rc = disk.is_cdrom ? 0 : vrms_disks_parse_request(task, text, &wish);
+	struct vrms_disk_request request = {0};
+	int rc = disk.is_cdrom ? 0 : vrms_disks_parse_request(task, text, &request);
 
 	if (rc != 0) {
-		return rc < 0 ? rc
-			      : vrms_disks_plan_volume(task, definition, &wish, is_windows, plan);
+		return rc < 0
+			   ? rc
+			   : vrms_disks_plan_volume(task, definition, &request, is_windows, plan);
 	}
-	rc = read_disk(task, text, &disk, &wish.bytes) ?: plan_disk(task, &disk, wish.bytes, plan);
+	rc = read_disk(task, text, &disk, &request.bytes)
+		 ?: plan_disk(task, &disk, request.bytes, plan);
 	if (rc == 0) {
 		vrms_xml_edit_add_disk(definition, &disk, is_windows);
 	}
@@ -179,29 +182,29 @@ int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition
 }
 
 /* wishes: {part: path}; the one that is used is taken out. */
-static const char *place_copy(struct vrms_task *task, json_t *wishes, const json_t *how,
+static const char *place_copy(struct vrms_task *task, json_t *requested, const json_t *entry,
 			      const char *stem)
 {
-	const char *part = vrms_field_text(how, "part"), *from = vrms_field_text(how, "from"),
+	const char *part = vrms_field_text(entry, "part"), *from = vrms_field_text(entry, "from"),
 		   *path = NULL;
 	struct stat status;
 
 	struct vrms_lv lv;
 
-	if (json_object_get(wishes, part) != NULL) {
-		path = vrms_task_text(task, "%s", vrms_field_text(wishes, part));
-		json_object_del(wishes, part);
+	if (json_object_get(requested, part) != NULL) {
+		path = vrms_task_text(task, "%s", vrms_field_text(requested, part));
+		json_object_del(requested, part);
 	} else if (vrms_lv_read(from, &lv, NULL) == 0) {
 		return vrms_disks_name_volume(task, lv.group, stem, &path) < 0 ? NULL : path;
 	} else if (from[0] == '/' && stat(from, &status) == 0 && S_ISREG(status.st_mode)) {
 		path = vrms_task_text(task, "%.*s/%s-%s.%s", (int)(strrchr(from, '/') - from), from,
-				      stem, part, vrms_field_text(how, "format"));
+				      stem, part, vrms_field_text(entry, "format"));
 	}
 	return path;
 }
 
 static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition, const char *stem,
-		       json_t *wishes, json_t *plan)
+		       json_t *requested, json_t *plan)
 {
 	const struct vrms_domain_xml *domain = definition->domain;
 
@@ -211,9 +214,9 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 		if (!vrms_xml_edit_owns_disk(definition, drive)) {
 			continue;
 		}
-		json_auto_t *how = json_pack("{ss ss ss}", "format", vrms_disks_format(drive),
-					     "part", drive->target, "from", drive->path);
-		const char *path = place_copy(task, wishes, how, stem);
+		json_auto_t *entry = json_pack("{ss ss ss}", "format", vrms_disks_format(drive),
+					       "part", drive->target, "from", drive->path);
+		const char *path = place_copy(task, requested, entry, stem);
 
 		if (drive->is_encrypted || drive->device == VRMS_DRIVE_LUN ||
 		    (drive->path[0] == '\0' && !task->options.running)) {
@@ -226,7 +229,7 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 						       "the disk %s is no file here: where shall "
 						       "its copy be? (--disk %s=FILE)",
 						       drive->target, drive->target)
-				      : plan_file(task, plan, path, json_incref(how));
+				      : plan_file(task, plan, path, json_incref(entry));
 
 		if (rc < 0) {
 			return rc;
@@ -241,9 +244,9 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 	if (!domain->has_nvram) {
 		return 0;
 	}
-	json_auto_t *how =
+	json_auto_t *entry =
 	    json_pack("{ss ss ss}", "format", "raw", "part", "nvram", "from", domain->nvram);
-	const char *path = place_copy(task, wishes, how, stem);
+	const char *path = place_copy(task, requested, entry, stem);
 
 	vrms_xml_edit_move_nvram(definition, path ?: "");
 	if (path == NULL) {
@@ -251,31 +254,31 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 		    task, "notes",
 		    "the UEFI variables are in no file of this host: the clone gets blank ones");
 	}
-	return path == NULL ? 0 : plan_file(task, plan, path, json_incref(how));
+	return path == NULL ? 0 : plan_file(task, plan, path, json_incref(entry));
 }
 
 int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 			   const char *stem, json_t *plan)
 {
-	json_auto_t *wishes = json_object();
+	json_auto_t *requested = json_object();
 
 	for (size_t i = 0; i < task->options.disks.count; i++) {
 		const char *text = task->options.disks.rows[i], *end = strchr(text, '=');
 
 		if (end == NULL ||
-		    json_object_setn_new(wishes, text, (size_t)(end - text),
+		    json_object_setn_new(requested, text, (size_t)(end - text),
 					 json_string(vrms_task_path(task, end + 1))) < 0) {
 			return vrms_error_set(task->error, -EINVAL,
 					      "--disk: '%s' is not TARGET=FILE", text);
 		}
 	}
-	int rc = plan_copies(task, definition, stem, wishes, plan);
+	int rc = plan_copies(task, definition, stem, requested, plan);
 
-	return rc < 0 || json_object_size(wishes) == 0
+	return rc < 0 || json_object_size(requested) == 0
 		   ? rc
 		   : vrms_error_set(task->error, -ENOENT,
 				    "--disk: the VM has no disk '%s' of its own",
-				    json_object_iter_key(json_object_iter(wishes)));
+				    json_object_iter_key(json_object_iter(requested)));
 }
 
 /* ---- making */
@@ -296,7 +299,7 @@ static int delete_file(struct vrms_task *task, const char *path, const char *old
 }
 
 /* qemu-img would write over a file that somebody has made meanwhile, and let everybody read it. */
-static int claim(struct vrms_task *task, const char *path)
+static int create_file(struct vrms_task *task, const char *path)
 {
 	if (task->options.dry_run != NULL) {
 		return 0;
@@ -307,25 +310,25 @@ static int claim(struct vrms_task *task, const char *path)
 	if (fd < 0) {
 		return vrms_error_errno(task->error, -errno, "%s", path);
 	}
-	vrms_task_push_undo(
-	    task, (struct vrms_task_undo){delete_file, path,
-					  .by_hand = vrms_task_text(task, "rm %s",
-								    vrms_task_quote(task, path))});
+	vrms_task_push_undo(task, (struct vrms_task_undo){delete_file, path,
+							  .manual_command = vrms_task_text(
+							      task, "rm %s",
+							      vrms_task_quote(task, path))});
 	return 0;
 }
 
 /* "convert" flushes nothing unless it is given a cache mode, and another host may start the VM. */
-static int fill(struct vrms_task *task, const char *path, const json_t *how)
+static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 {
-	const char *format = vrms_field_text(how, "format");
+	const char *format = vrms_field_text(entry, "format");
 
-	if (json_object_get(how, "from") == NULL) {
+	if (json_object_get(entry, "from") == NULL) {
 		return vrms_task_call(task,
 				      VRMS_ARGV("qemu-img", "create", "-q", "-f", format, path,
 						vrms_task_text(task, "%lld",
-							       vrms_field_int(how, "bytes"))));
+							       vrms_field_int(entry, "bytes"))));
 	}
-	const char *from = vrms_field_text(how, "from");
+	const char *from = vrms_field_text(entry, "from");
 	struct stat status;
 	/* What this host has cached of a device may be older than what another wrote. */
 	bool is_device = stat(from, &status) == 0 && S_ISBLK(status.st_mode);
@@ -336,35 +339,35 @@ static int fill(struct vrms_task *task, const char *path, const json_t *how)
 					 "-f", format, "-O", format, from, path));
 }
 
-static int make_one(struct vrms_task *task, const char *path, const json_t *how, bool is_by_point)
+static int make_one(struct vrms_task *task, const char *path, const json_t *entry, bool uses_backup)
 {
 	struct vrms_lv_use source VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	int rc =
-	    is_by_point ? 0 : vrms_lv_use_add(&source, vrms_field_text(how, "from"), task->error);
+	    uses_backup ? 0 : vrms_lv_use_add(&source, vrms_field_text(entry, "from"), task->error);
 
 	rc = rc ?: vrms_lv_use_map(&source, VRMS_LV_READY, task->error);
 	if (rc == 0 && vrms_lv_is(path)) {
-		return vrms_disks_make_volume(task, path, how, is_by_point);
+		return vrms_disks_make_volume(task, path, entry, uses_backup);
 	}
-	rc = rc ?: claim(task, path);
-	return rc < 0 || is_by_point ? rc : fill(task, path, how);
+	rc = rc ?: create_file(task, path);
+	return rc < 0 || uses_backup ? rc : fill(task, path, entry);
 }
 
 int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_managed_vm *original)
 {
-	bool is_by_point = original != NULL && !vrms_managed_vm_is(original, "stopped") &&
+	bool uses_backup = original != NULL && !vrms_managed_vm_is(original, "stopped") &&
 			   json_object_size(plan) > 0;
 	json_auto_t *targets = json_object();
-	json_t *how, *point = NULL;
+	json_t *entry, *point = NULL;
 	const char *path;
-	int rc = is_by_point ? vrms_backups_take(task, original, "for a clone", false, &point) : 0;
+	int rc = uses_backup ? vrms_backups_take(task, original, "for a clone", false, &point) : 0;
 
-	json_object_foreach(plan, path, how)
+	json_object_foreach(plan, path, entry)
 	{
-		rc = rc ?: make_one(task, path, how, is_by_point);
-		json_object_set_new(targets, vrms_field_text(how, "part"), json_string(path));
+		rc = rc ?: make_one(task, path, entry, uses_backup);
+		json_object_set_new(targets, vrms_field_text(entry, "part"), json_string(path));
 	}
-	return rc < 0 || !is_by_point
+	return rc < 0 || !uses_backup
 		   ? rc
 		   : vrms_backups_restore(task, original,
 					  vrms_backups_name(task, original->name, point), targets);
@@ -513,7 +516,8 @@ void vrms_disks_warn_raw_luns(struct vrms_task *task, const struct vrms_xml_edit
 	}
 }
 
-static void sort_out(struct vrms_task *task, const json_t *users, const char *path, json_t *paths)
+static void plan_deletion_of(struct vrms_task *task, const json_t *users, const char *path,
+			     json_t *paths)
 {
 	const char *user = vrms_field_text(users, identity_of(task, path));
 	struct stat status;
@@ -548,15 +552,16 @@ int vrms_disks_plan_deletion(struct vrms_task *task, const struct vrms_xml_edit 
 		const struct vrms_domain_drive *drive = &domain->drives[i];
 
 		if (vrms_xml_edit_owns_disk(definition, drive)) {
-			sort_out(task, users, drive->path[0] != '\0' ? drive->path : drive->target,
-				 paths);
+			plan_deletion_of(task, users,
+					 drive->path[0] != '\0' ? drive->path : drive->target,
+					 paths);
 		} else if (drive->has_source) {
 			vrms_task_print(task, "notes", "%s stays: it is read-only or shareable",
 					drive->path);
 		}
 	}
 	if (domain->nvram[0] != '\0') {
-		sort_out(task, users, domain->nvram, paths);
+		plan_deletion_of(task, users, domain->nvram, paths);
 	}
 	return 0;
 }

@@ -19,7 +19,7 @@ VRMS_MUST_CHECK int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_
 
 /* The same for one new volume. */
 VRMS_MUST_CHECK int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
-					   const struct vrms_disk_request *wish, bool is_windows,
+					   const struct vrms_disk_request *request, bool is_windows,
 					   json_t *plan);
 
 /* Gives the blueprint of a clone its own disks and UEFI variables: beside the first VM's, called

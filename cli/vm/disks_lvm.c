@@ -22,7 +22,7 @@ int vrms_disks_parse_request(struct vrms_task *task, const char *text,
 {
 	const char *equals = strchr(text, '='), *rest = equals != NULL ? equals + 1 : text,
 		   *colon = strchr(rest, ':');
-	struct vrms_disk_request wish = {
+	struct vrms_disk_request request = {
 	    .target =
 		equals == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(equals - text), text),
 	    .group = colon == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(colon - rest), rest),
@@ -31,13 +31,13 @@ int vrms_disks_parse_request(struct vrms_task *task, const char *text,
 	if (strpbrk(text, "/,") != NULL || access(text, F_OK) == 0) {
 		return 0;
 	}
-	if (vrms_volumes_parse_size(colon != NULL ? colon + 1 : rest, &wish.bytes, task->error) <
+	if (vrms_volumes_parse_size(colon != NULL ? colon + 1 : rest, &request.bytes, task->error) <
 	    0) {
 		return equals == NULL && colon == NULL
 			   ? 0
 			   : vrms_error_wrap(task->error, -EINVAL, "--disk");
 	}
-	*ret_wish = wish;
+	*ret_wish = request;
 	return 1;
 }
 
@@ -84,12 +84,13 @@ int vrms_disks_delete_volume(struct vrms_task *task, const char *path, const cha
 		   : vrms_error_wrap(task->error, rc, "%s stays (vrms storage delete)", path);
 }
 
-int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_t *how,
+int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_t *entry,
 			   bool is_filled_later)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	const char *from = vrms_field_text(how, "from"), *format = vrms_field_text(how, "format");
-	uint64_t bytes = (uint64_t)vrms_field_int(how, "bytes");
+	const char *from = vrms_field_text(entry, "from"),
+		   *format = vrms_field_text(entry, "format");
+	uint64_t bytes = (uint64_t)vrms_field_int(entry, "bytes");
 	bool is_dry = task->options.dry_run != NULL;
 	int rc = from[0] == '\0' ? 0 : vrms_volumes_disk_bytes(task, from, format, &bytes);
 
@@ -104,9 +105,9 @@ int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_
 		return rc;
 	}
 	vrms_task_push_undo(task,
-			    (struct vrms_task_undo){
-				vrms_disks_delete_volume, path,
-				.by_hand = vrms_task_text(task, "vrms storage delete %s", path)});
+			    (struct vrms_task_undo){vrms_disks_delete_volume, path,
+						    .manual_command = vrms_task_text(
+							task, "vrms storage delete %s", path)});
 	if (from[0] != '\0' && !is_filled_later) {
 		rc = vrms_task_spawn(task, VRMS_ARGV("qemu-img", "convert",
 						     isatty(STDOUT_FILENO) ? "-p" : "-q", "-n",

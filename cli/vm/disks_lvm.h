@@ -28,7 +28,7 @@ VRMS_MUST_CHECK int vrms_disks_name_volume(struct vrms_task *task, const char *g
 
 /* Carries out the entry of a plan, with its undo.  is_filled_later: a copy is left empty. */
 VRMS_MUST_CHECK int vrms_disks_make_volume(struct vrms_task *task, const char *path,
-					   const json_t *how, bool is_filled_later);
+					   const json_t *entry, bool is_filled_later);
 VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_task *task, const char *path,
 					     const char *unused);
 

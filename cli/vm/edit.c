@@ -17,7 +17,7 @@ struct revision {
 	struct vrms_deltas deltas;
 	json_t *plan; /* of new disks */
 	bool has_grown;
-	const char *draft; /* the editor's file */
+	const char *editor_file; /* the editor's file */
 };
 
 static void revision_done(struct revision *revision)
@@ -39,7 +39,7 @@ static int run_editor(struct vrms_task *task, struct revision *revision)
 	int rc = fd < 0 ? vrms_error_errno(task->error, -errno, "%s", path)
 			: vrms_file_write(path, old, strlen(old), 0600, task->error);
 
-	revision->draft = fd < 0 ? NULL : vrms_task_text(task, "%s", path);
+	revision->editor_file = fd < 0 ? NULL : vrms_task_text(task, "%s", path);
 	rc = rc
 		 ?: vrms_task_spawn(task, VRMS_ARGV("sh", "-c",
 						    "eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$1\"'",
@@ -66,27 +66,27 @@ static const struct vrms_domain_drive *find_own(const struct vrms_xml_edit *defi
 }
 
 /* Twice: new disks are planned first, and old ones grow when everything has been checked. */
-static int take_disks(struct vrms_task *task, struct revision *revision, bool grows)
+static int apply_disk_options(struct vrms_task *task, struct revision *revision, bool grows)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < task->options.disks.count; i++) {
 		const char *text = task->options.disks.rows[i];
-		struct vrms_disk_request wish = {0};
+		struct vrms_disk_request request = {0};
 
-		if (vrms_disks_parse_request(task, text, &wish) <= 0 || wish.target == NULL) {
+		if (vrms_disks_parse_request(task, text, &request) <= 0 || request.target == NULL) {
 			return vrms_error_set(task->error, -EINVAL,
 					      "--disk: '%s' is not TARGET=SIZE, such as vda=80G",
 					      text);
 		}
 		const struct vrms_domain_drive *drive =
-		    wish.group != NULL ? NULL : find_own(&revision->old, wish.target);
+		    request.group != NULL ? NULL : find_own(&revision->old, request.target);
 
 		if (drive == NULL && !grows) {
-			rc = vrms_disks_plan_volume(task, &revision->new, &wish, false,
+			rc = vrms_disks_plan_volume(task, &revision->new, &request, false,
 						    revision->plan);
 		} else if (drive != NULL && grows) {
-			rc = vrms_disks_grow(task, revision->vm, drive, wish.bytes);
+			rc = vrms_disks_grow(task, revision->vm, drive, request.bytes);
 			revision->has_grown = true;
 		}
 	}
@@ -96,15 +96,15 @@ static int take_disks(struct vrms_task *task, struct revision *revision, bool gr
 static int revise(struct vrms_task *task, struct revision *revision)
 {
 	const struct vrms_task_options *options = &task->options;
-	struct vrms_deltas wishes VRMS_CLEANUP(vrms_deltas_done) = {0};
+	struct vrms_deltas requested VRMS_CLEANUP(vrms_deltas_done) = {0};
 	bool resizes = options->memory_bytes > 0 || options->cpu_count > 0;
 	bool has_options = resizes || options->disks.count > 0;
 
 	if (revision->vm->id != NULL) {
-		vrms_resource_change(task, revision->vm, NULL, &wishes);
+		vrms_resource_change(task, revision->vm, NULL, &requested);
 	}
 	if (!has_options &&
-	    (wishes.count > 0 || options->backup != NULL || options->prefer != NULL)) {
+	    (requested.count > 0 || options->backup != NULL || options->prefer != NULL)) {
 		return 0;
 	}
 	int rc = vrms_managed_vm_read(task, revision->vm, &revision->old);
@@ -117,7 +117,7 @@ static int revise(struct vrms_task *task, struct revision *revision)
 	rc = rc
 		 ?: vrms_xml_edit_resize(&revision->new, options->memory_bytes >> 20,
 					 options->cpu_count, task->error);
-	rc = rc ?: take_disks(task, revision, false);
+	rc = rc ?: apply_disk_options(task, revision, false);
 	if (!resizes && json_object_size(revision->plan) == 0) {
 		vrms_xml_edit_done(&revision->new);
 		return rc;
@@ -144,7 +144,7 @@ static int check_definition(struct vrms_task *task, const struct revision *revis
 				      "(save_config_on_stop): stop %s first",
 				      vm->name);
 	}
-	int rc = revision->draft == NULL ? 0 : vrms_disks_check_unused(task, &revision->new);
+	int rc = revision->editor_file == NULL ? 0 : vrms_disks_check_unused(task, &revision->new);
 
 	return rc ?: vrms_config_check_hosts(task, vm, revision->new.text, revision->plan);
 }
@@ -180,7 +180,7 @@ static int plan_resource(struct vrms_task *task, struct revision *revision)
 	vrms_managed_vm_locate(task, revision->vm);
 	vrms_resource_change(task, revision->vm, is_resized ? new : NULL, &revision->deltas);
 	return needs_more && revision->vm->host != NULL
-		   ? vrms_commit_check_room(task, &revision->deltas, revision->vm)
+		   ? vrms_preview_check_capacity(task, &revision->deltas, revision->vm)
 		   : 0;
 }
 
@@ -192,7 +192,7 @@ static int apply(struct vrms_task *task, struct revision *revision)
 
 	rc = rc < 0 || vm->id == NULL ? rc : plan_resource(task, revision);
 	rc = rc ?: vrms_disks_make(task, revision->plan, NULL);
-	rc = rc ?: take_disks(task, revision, true);
+	rc = rc ?: apply_disk_options(task, revision, true);
 	bool has_deltas = revision->deltas.count > 0 || revision->has_grown;
 
 	rc = rc < 0 || !is_redefined ? rc : write_definition(task, revision);
@@ -203,7 +203,7 @@ static int apply(struct vrms_task *task, struct revision *revision)
 		has_deltas = true;
 	}
 	if (rc == 0) {
-		vrms_commit_relist(task);
+		vrms_preview_update_lists(task);
 		vrms_managed_vm_report(
 		    task, vm,
 		    !is_redefined ? (has_deltas ? "the change holds now" : "nothing was changed")
@@ -222,15 +222,15 @@ int vrms_work_edit(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	revision.vm->is_chosen = true; /* no partner of its own */
+	revision.vm->is_selected = true; /* no partner of its own */
 	rc = vrms_resource_check_options(task, revision.vm->id != NULL);
-	revision.vm->is_chosen = false; /* that it would move or restart is asked about */
+	revision.vm->is_selected = false; /* that it would move or restart is asked about */
 	rc = rc ?: revise(task, &revision);
 	rc = rc ?: apply(task, &revision);
-	if (revision.draft != NULL && rc < 0) {
-		vrms_task_print(task, "notes", "your text is kept in %s", revision.draft);
-	} else if (revision.draft != NULL) {
-		unlink(revision.draft);
+	if (revision.editor_file != NULL && rc < 0) {
+		vrms_task_print(task, "notes", "your text is kept in %s", revision.editor_file);
+	} else if (revision.editor_file != NULL) {
+		unlink(revision.editor_file);
 	}
 	return rc;
 }

@@ -43,7 +43,7 @@ void vrms_list_print(const struct vrms_task *task, const json_t *table)
 static bool is_wanted(const struct vrms_task *task, const json_t *vm)
 {
 	const char *state = vrms_field_text(vm, "state"), *name = vrms_field_text(vm, "name");
-	const char *pattern = task->word_count > 0 ? task->words[0] : name;
+	const char *pattern = task->arg_count > 0 ? task->args[0] : name;
 
 	if (task->options.failed && strcmp(state, "failed") != 0 && strcmp(state, "down") != 0 &&
 	    strcmp(state, "lost") != 0) {

@@ -16,13 +16,14 @@ enum {
 	SPARE_MS = 300000,
 };
 
-static bool has(const struct vrms_task *task, const struct vrms_managed_vm *vm, const char *prefix)
+static bool has_entry(const struct vrms_task *task, const struct vrms_managed_vm *vm,
+		      const char *prefix)
 {
 	return vm->id != NULL && vrms_delta_find(task->cib, prefix, vm->id) != NULL;
 }
 
-const char *vrms_power_deadline(struct vrms_task *task, const struct vrms_managed_vm *vm,
-				const char *operation)
+const char *vrms_commit_expiry(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			       const char *operation)
 {
 	return vrms_task_date(task, vrms_managed_vm_timeout_ms(task, vm, operation) + SPARE_MS);
 }
@@ -30,7 +31,7 @@ const char *vrms_power_deadline(struct vrms_task *task, const struct vrms_manage
 /* ---- on */
 
 /* A resource whose definition this host cannot read may be this very domain. */
-static int start_loose(struct vrms_task *task, struct vrms_managed_vm *vm)
+static int start_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	if (!vrms_managed_vm_is(vm, "stopped") && task->options.dry_run == NULL) {
 		return 0;
@@ -62,15 +63,15 @@ static int is_unbarred(struct vrms_task *task, struct vrms_managed_vm *vm, void 
 }
 
 /* For a resource that Pacemaker would not start as things are. */
-static int clear_way(struct vrms_task *task, struct vrms_managed_vm *vm)
+static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	const char *cib = task->forecast;
-	int rc = vrms_commit_foresee(task, &(struct vrms_deltas){0}, &cib);
+	const char *cib = task->simulated_cib;
+	int rc = vrms_preview_simulate(task, &(struct vrms_deltas){0}, &cib);
 
-	if (rc < 0 || vrms_commit_host_in(task, cib, vm->id)[0] != '\0') {
+	if (rc < 0 || vrms_preview_host(task, cib, vm->id)[0] != '\0') {
 		return rc;
 	}
-	vrms_commit_explain(task, cib, vm->id);
+	vrms_preview_explain(task, cib, vm->id);
 	if (!is_unbarred(task, vm, NULL)) {
 		vrms_task_print(task, "notes", "%s: clearing its fail counts", vm->name);
 		return vrms_task_call(task,
@@ -78,7 +79,7 @@ static int clear_way(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	int resource = vrms_managed_vm_resource(task, vm);
 
-	if (vrms_explain_lacks_room(task->cib, resource)) {
+	if (vrms_explain_lacks_capacity(task->cib, resource)) {
 		const char *top =
 		    vrms_cib_resource(task->cib, vrms_cib_resource(task->cib, resource)->top)->id;
 
@@ -99,17 +100,17 @@ int vrms_power_await(struct vrms_task *task, struct vrms_managed_vm *vm)
 		     : vrms_commit_await(task, vm, "starting", vrms_commit_is_running, NULL);
 
 	if (rc == VRMS_TASK_NOT_SO && vm->host == NULL) {
-		vrms_commit_explain(task, task->cib_text, vm->id);
+		vrms_preview_explain(task, task->cib_text, vm->id);
 	}
 	return rc;
 }
 
-static void want(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *role,
-		 struct vrms_deltas *deltas)
+static void set_role(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *role,
+		     struct vrms_deltas *deltas)
 {
 	int group = vrms_cib_resource(task->cib, vrms_managed_vm_resource(task, vm))->parent;
 
-	if (has(task, vm, VRMS_DELTA_OFF_PREFIX)) {
+	if (has_entry(task, vm, VRMS_DELTA_OFF_PREFIX)) {
 		VRMS_DELTA(deltas, UNOFF, vm->id);
 	}
 	if (group >= 0 && strcmp(role, "Started") == 0 && vrms_cib_is_stopped(task->cib, group)) {
@@ -139,25 +140,25 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 	int rc = 0;
 
-	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
+	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
 		rc = delete_stale_hold(task, at);
 		if (rc < 0) {
 			return rc;
 		}
 		rc = vrms_managed_vm_check_managed(task, at);
 		if (at->id != NULL) {
-			want(task, at, "Started", &deltas);
+			set_role(task, at, "Started", &deltas);
 		}
 	}
 	rc = rc ?: vrms_commit(task, &deltas, true);
-	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
+	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
 		if (at->id == NULL) {
-			rc = start_loose(task, at);
-		} else if (vrms_commit_host_in(task, task->forecast, at->id)[0] == '\0') {
-			rc = clear_way(task, at);
+			rc = start_standalone(task, at);
+		} else if (vrms_preview_host(task, task->simulated_cib, at->id)[0] == '\0') {
+			rc = make_startable(task, at);
 		}
 	}
-	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
+	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
 		rc = at->id == NULL ? 0 : vrms_power_await(task, at);
 	}
 	return rc;
@@ -165,7 +166,7 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 
 /* ---- off */
 
-static int ask_loose(struct vrms_task *task, struct vrms_managed_vm *vm, bool force)
+static int stop_standalone(struct vrms_task *task, struct vrms_managed_vm *vm, bool force)
 {
 	if (vrms_managed_vm_is(vm, "stopped")) {
 		return 0;
@@ -176,7 +177,7 @@ static int ask_loose(struct vrms_task *task, struct vrms_managed_vm *vm, bool fo
 	return rc ?: vrms_hosts_act(task, vm, force ? "destroy" : "shutdown");
 }
 
-static int await_loose(struct vrms_task *task, struct vrms_managed_vm *vm)
+static int await_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	int64_t began_ms = vrms_task_elapsed_ms(task);
 	int rc = 0;
@@ -241,11 +242,11 @@ static int await_off(struct vrms_task *task, struct vrms_managed_vm *vm, bool fo
 					force ? is_switched_off : vrms_commit_is_stopped, &was_up);
 }
 
-static int want_off(struct vrms_task *task, struct vrms_managed_vm *vm, struct vrms_deltas *deltas)
+static int plan_stop(struct vrms_task *task, struct vrms_managed_vm *vm, struct vrms_deltas *deltas)
 {
 	int64_t for_ms = task->options.for_ms;
 
-	vm->is_chosen = true;
+	vm->is_selected = true;
 	if (vm->id == NULL) {
 		return for_ms == 0
 			   ? 0
@@ -254,11 +255,11 @@ static int want_off(struct vrms_task *task, struct vrms_managed_vm *vm, struct v
 				 "--for: %s is no resource, so nothing would start it again",
 				 vm->name);
 	}
-	want(task, vm, for_ms > 0 ? "Started" : "Stopped", deltas);
+	set_role(task, vm, for_ms > 0 ? "Started" : "Stopped", deltas);
 	if (for_ms > 0) {
 		VRMS_DELTA(deltas, OFF, vm->id, .until = vrms_task_date(task, for_ms));
 	}
-	if (has(task, vm, VRMS_DELTA_HOLD_PREFIX)) {
+	if (has_entry(task, vm, VRMS_DELTA_HOLD_PREFIX)) {
 		VRMS_DELTA(deltas, UNHOLD, vm->id);
 		return 0;
 	}
@@ -271,8 +272,8 @@ int vrms_power_off(struct vrms_task *task, struct vrms_managed_vm *first, bool f
 	bool waits = force || !task->options.no_wait;
 	int rc = 0;
 
-	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
-		rc = want_off(task, at, &deltas);
+	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
+		rc = plan_stop(task, at, &deltas);
 	}
 	if (rc < 0) {
 		return rc;
@@ -282,20 +283,20 @@ int vrms_power_off(struct vrms_task *task, struct vrms_managed_vm *first, bool f
 	if (rc < 0) {
 		return rc;
 	}
-	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
-		rc = at->id == NULL ? ask_loose(task, at, force) : 0;
+	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
+		rc = at->id == NULL ? stop_standalone(task, at, force) : 0;
 	}
 	rc = vrms_shutdown_finish(task, first, rc);
 	for (struct vrms_managed_vm *at = first; rc == 0 && waits && at != NULL;
-	     at = at->next_chosen) {
-		rc = at->id == NULL ? await_loose(task, at) : await_off(task, at, force);
+	     at = at->next_selected) {
+		rc = at->id == NULL ? await_standalone(task, at) : await_off(task, at, force);
 	}
 	return rc;
 }
 
 /* ---- off and on */
 
-static int let_go(struct vrms_task *task, const char *id, const char *old)
+static int undo_cycle(struct vrms_task *task, const char *id, const char *old)
 {
 	struct vrms_deltas deltas = {0};
 
@@ -311,7 +312,7 @@ static int let_go(struct vrms_task *task, const char *id, const char *old)
 int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm, const char *host,
 		     bool force)
 {
-	const char *until = vrms_power_deadline(task, vm, "stop"), *id = vm->id;
+	const char *until = vrms_commit_expiry(task, vm, "stop"), *id = vm->id;
 	struct vrms_deltas deltas = {0};
 
 	VRMS_DELTA(&deltas, OFF, id, .until = until);
@@ -324,8 +325,8 @@ int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm, const c
 	}
 	vrms_task_push_undo(
 	    task,
-	    (struct vrms_task_undo){let_go, id,
-				    .by_hand =
+	    (struct vrms_task_undo){undo_cycle, id,
+				    .manual_command =
 					vrms_task_text(task,
 						       "crm configure delete " VRMS_DELTA_OFF_PREFIX
 						       "%s " VRMS_CIB_MOVE_PREFIX "%s",
@@ -359,8 +360,8 @@ static int restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	int rc = vrms_managed_vm_check_persistent(task, vm);
 
-	rc = rc ?: ask_loose(task, vm, force);
-	rc = rc ?: await_loose(task, vm);
+	rc = rc ?: stop_standalone(task, vm, force);
+	rc = rc ?: await_standalone(task, vm);
 	return rc ?: vrms_hosts_act(task, vm, "start");
 }
 
@@ -392,7 +393,7 @@ static int resume_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (rc == 0 && !vrms_managed_vm_is(vm, "running") && !vrms_managed_vm_is(vm, "stopped")) {
 		rc = vrms_hosts_act(task, vm, "resume");
 	}
-	return rc < 0 || !has(task, vm, VRMS_DELTA_HOLD_PREFIX)
+	return rc < 0 || !has_entry(task, vm, VRMS_DELTA_HOLD_PREFIX)
 		   ? rc
 		   : vrms_commit_one(task, VRMS_DELTA_UNHOLD, vm->id);
 }
@@ -405,12 +406,12 @@ static int each_running(struct vrms_task *task, const char *verb,
 	struct vrms_managed_vm *first = NULL;
 	int rc = vrms_managed_vms_open(task) ?: vrms_managed_vms_select(task, verb, &first);
 
-	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_chosen) {
+	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
 		vrms_managed_vm_locate(task, at);
 		if (!vrms_managed_vm_is(at, "stopped") ||
-		    (act == resume_one && has(task, at, VRMS_DELTA_HOLD_PREFIX))) {
+		    (act == resume_one && has_entry(task, at, VRMS_DELTA_HOLD_PREFIX))) {
 			rc = act(task, at);
-		} else if (first->next_chosen == NULL) {
+		} else if (first->next_selected == NULL) {
 			rc = vrms_error_set(task->error, -ESRCH,
 					    "%s does not run; \"vrms vm start\" starts it",
 					    at->name);
@@ -443,7 +444,7 @@ int vrms_work_start(struct vrms_task *task)
 	int rc = vrms_managed_vms_open(task) ?: vrms_managed_vms_select(task, "start", &first);
 
 	rc = rc ?: vrms_power_on(task, first);
-	for (; rc == 0 && first != NULL; first = first->next_chosen) {
+	for (; rc == 0 && first != NULL; first = first->next_selected) {
 		vrms_managed_vm_report(task, first, NULL);
 	}
 	return rc;
@@ -456,7 +457,7 @@ int vrms_work_stop(struct vrms_task *task)
 	const char *end = vrms_task_time(task, time(NULL) + task->options.for_ms / 1000);
 
 	rc = rc ?: vrms_power_off(task, first, task->options.force);
-	for (; rc == 0 && first != NULL; first = first->next_chosen) {
+	for (; rc == 0 && first != NULL; first = first->next_selected) {
 		vrms_managed_vm_report(task, first,
 				       task->options.for_ms > 0 && !task->options.no_wait
 					   ? vrms_task_text(task, "stopped until %s", end)

@@ -34,7 +34,7 @@ static void empty_trash(const char *folder)
 	closedir(files);
 }
 
-static int keep_definition(struct vrms_task *task, const char *name, const char *xml)
+static int save_definition(struct vrms_task *task, const char *name, const char *xml)
 {
 	const char *folder = task->options.trash;
 	const char *path =
@@ -91,7 +91,7 @@ static int plan(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	return rc;
 }
 
-static int take_out(struct vrms_task *task, struct vrms_managed_vm *vm)
+static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	struct vrms_deltas deltas = {0};
 	int rc = vrms_managed_vm_check_persistent(task, vm);
@@ -127,12 +127,12 @@ int vrms_work_remove(struct vrms_task *task)
 		: vrms_managed_vm_open(task, &vm);
 
 	rc = rc ?: plan(task, vm, &definition, paths);
-	rc = rc ?: keep_definition(task, vm->name, definition.text);
-	rc = rc ?: take_out(task, vm);
+	rc = rc ?: save_definition(task, vm->name, definition.text);
+	rc = rc ?: remove_vm(task, vm);
 	rc = rc ?: vrms_disks_delete(task, paths);
 	if (rc == 0) {
 		vm->state = "removed";
-		vrms_commit_relist(task);
+		vrms_preview_update_lists(task);
 		vrms_managed_vm_report(task, vm,
 				       json_array_size(paths) > 0
 					   ? "removed, and those files are deleted"

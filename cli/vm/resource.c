@@ -40,7 +40,7 @@ static int find_partners(struct vrms_task *task, struct vrms_texts *names)
 		struct vrms_managed_vm *partner = NULL;
 		int rc = vrms_managed_vm_find(task, names->rows[i], &partner);
 
-		if (rc < 0 || partner->id == NULL || partner->is_chosen) {
+		if (rc < 0 || partner->id == NULL || partner->is_selected) {
 			return rc
 				   ?: vrms_error_set(task->error, -EINVAL,
 						     "--apart, --together: %s is no other resource "
@@ -118,8 +118,9 @@ void vrms_resource_choose_params(struct vrms_task *task, struct vrms_managed_vm 
 	    json_object_get(vm->params, "remoteuri") != NULL) {
 		return;
 	}
-	for (const char *const *way = VRMS_ARGV("tls", "tcp", "ssh"); *way != NULL; way++) {
-		json_object_set_new(vm->params, "migration_transport", json_string(*way));
+	for (const char *const *transport = VRMS_ARGV("tls", "tcp", "ssh"); *transport != NULL;
+	     transport++) {
+		json_object_set_new(vm->params, "migration_transport", json_string(*transport));
 		/* no_tty: ssh asks for no password, as it cannot for the agent. */
 		if (vrms_hosts_uri(task, vm, peer, &uri) == 0 &&
 		    vrms_hosts_ask(task, NULL, NULL,
@@ -184,8 +185,8 @@ static int64_t migration_ms(const struct vrms_xml_edit *definition)
 	return (s > MIGRATE_S_MIN ? s : MIGRATE_S_MIN) * 1000;
 }
 
-static void add_wishes(struct vrms_task *task, const struct vrms_managed_vm *vm,
-		       const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
+static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
 	const struct vrms_task_options *options = &task->options;
 	const char *id = vm->id;
@@ -246,7 +247,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 				    "meta_attributes", "resource-stickiness") == NULL) {
 		VRMS_DELTA(deltas, META, id, "resource-stickiness", STICKINESS);
 	}
-	add_wishes(task, vm, definition, deltas);
+	add_options(task, vm, definition, deltas);
 	if (!vrms_cib_is_true(vrms_cib_property(task->cib, "symmetric-cluster"), true)) {
 		VRMS_DELTA(deltas, PREFER, id, NULL, "0");
 	}
@@ -274,5 +275,5 @@ void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *
 	    vrms_delta_find(task->cib, VRMS_DELTA_PREFER_PREFIX, vm->id) != NULL) {
 		VRMS_DELTA(deltas, UNPREFER, vm->id);
 	}
-	add_wishes(task, vm, resized, deltas);
+	add_options(task, vm, resized, deltas);
 }

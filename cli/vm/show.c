@@ -47,7 +47,7 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	struct vrms_xml_edit next VRMS_CLEANUP(vrms_xml_edit_done) = {0},
 				  live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	json_t *look = NULL;
+	json_t *info = NULL;
 	bool has_next = vrms_managed_vm_read(task, vm, &next) == 0, has_live = false;
 
 	ITEM(task, "definition", "%s", !has_next ? task->error->text : vm->config ?: "libvirt's own");
@@ -55,8 +55,8 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 		ITEM(task, "why", "the host is lost; the VM starts elsewhere once %s is fenced",
 		     vm->host);
 	} else if (!vrms_managed_vm_is(vm, "stopped")) {
-		has_live = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look) == 0 &&
-			   vrms_xml_edit_open(&live, vrms_field_text(look, "live"), vm->name,
+		has_live = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info) == 0 &&
+			   vrms_xml_edit_open(&live, vrms_field_text(info, "live"), vm->name,
 					      task->error) == 0;
 		if (!has_live) {
 			ITEM(task, "why", "the state is not confirmed by libvirt: %s",
@@ -64,11 +64,11 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 		}
 	}
 	if (has_live && vrms_managed_vm_is(vm, "running")) {
-		vm->state = vrms_field_text(look, "state");
+		vm->state = vrms_field_text(info, "state");
 	}
-	if (json_object_get(look, "illness") != NULL || vrms_managed_vm_is(vm, "paused")) {
+	if (json_object_get(info, "illness") != NULL || vrms_managed_vm_is(vm, "paused")) {
 		ITEM(task, "why", "it is %s",
-		     json_string_value(json_object_get(look, "illness"))
+		     json_string_value(json_object_get(info, "illness"))
 			 ?: "paused; \"vrms vm resume\" lets it go on");
 	}
 	if (has_live || has_next) {
@@ -192,7 +192,7 @@ static const char *last_host(struct vrms_task *task, const struct vrms_managed_v
 int vrms_work_show(struct vrms_task *task)
 {
 	struct vrms_managed_vm *vm = NULL;
-	json_t *story = NULL, *item;
+	json_t *answer = NULL, *item;
 	size_t k;
 	int rc = vrms_managed_vm_open(task, &vm);
 
@@ -210,8 +210,8 @@ int vrms_work_show(struct vrms_task *task)
 	show_backup(task, vm);
 	if (vrms_hosts_ask(task, vm, last_host(task, vm),
 			   json_pack("{ss si}", "verb", "events", "count", EVENTS_SHOWN),
-			   &story) == 0) {
-		json_object_set(task->report, "events", json_object_get(story, "events"));
+			   &answer) == 0) {
+		json_object_set(task->report, "events", json_object_get(answer, "events"));
 	}
 	json_object_update_new(task->report, json_pack("{ss ss? ss? ss? ss}", "name", vm->name,
 						       "resource", vm->id, "uuid", vm->uuid, "host",
@@ -246,9 +246,9 @@ int vrms_work_log(struct vrms_task *task)
 		return rc;
 	}
 	vrms_task_exit_on_signal(true);
-	json_t *stories = vrms_hosts_ask_all(task, vm, VRMS_REQUEST("events"));
+	json_t *answers = vrms_hosts_ask_all(task, vm, VRMS_REQUEST("events"));
 
-	json_object_foreach(stories, host, answer)
+	json_object_foreach(answers, host, answer)
 	{
 		if (json_array_size(json_object_get(answer, "events")) > 0) {
 			vrms_task_print(task, "events", "--- flight recorder of %s", host);

@@ -8,7 +8,7 @@ enum {
 	POLL_MS = 250,
 	REQUEST_MS = 2000,      /* libvirt may wait for the guest's agent, and goes on without us */
 	ASK_AGAIN_MS = 10000,   /* a guest in its firmware loses the first request */
-	HOLD_SPARE_MS = 120000, /* shorter than the spare time of vrms_power_deadline() */
+	HOLD_SPARE_MS = 120000, /* shorter than the spare time of vrms_commit_expiry() */
 };
 
 /* ---- which guests */
@@ -71,7 +71,7 @@ int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first, s
 	bool has_holds = false;
 
 	for (struct vrms_managed_vm *at = first; at != NULL && count > 0;
-	     at = at->next_chosen, count--) {
+	     at = at->next_selected, count--) {
 		at->shutdown = (struct vrms_managed_vm_shutdown){
 		    .is_held = task->options.dry_run == NULL && can_shut_down(task, at)};
 		has_holds = has_holds || at->shutdown.is_held;
@@ -80,13 +80,13 @@ int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first, s
 		return vrms_commit(task, deltas, true);
 	}
 	/* With the holds in the CIB, the scheduler would not show what the stop leads to. */
-	int rc = vrms_commit_ask(task, deltas);
+	int rc = vrms_preview_confirm(task, deltas);
 
 	if (rc < 0) {
 		vrms_deltas_done(deltas);
 		return rc;
 	}
-	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_chosen) {
+	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
 		if (at->shutdown.is_held) {
 			VRMS_DELTA(deltas, HOLD, at->id, at->host,
 				   .until = vrms_task_date(task, stop_timeout_ms(task, at) +
@@ -116,14 +116,14 @@ static bool is_monitored(const struct vrms_cib *cib, int resource, int node)
  * (qemuDomainShutdownFlags()); only the agent changes that setting first. */
 static bool would_reboot(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	json_t *look = NULL;
+	json_t *info = NULL;
 
-	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &look) < 0 ||
-	       strstr(vrms_field_text(look, "live"), "<on_poweroff>restart") != NULL;
+	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info) < 0 ||
+	       strstr(vrms_field_text(info, "live"), "<on_poweroff>restart") != NULL;
 }
 
 /* Returns false when libvirt has refused the request. */
-static bool ask_guest(struct vrms_task *task, struct vrms_managed_vm *vm)
+static bool request_shutdown(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	if (vrms_managed_vm_is(vm, "paused") && vrms_hosts_act(task, vm, "resume") < 0) {
 		return false;
@@ -162,7 +162,7 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 	if (shutdown->destroy_at_ms == 0) {
 		shutdown->destroy_at_ms = now_ms + stop_timeout_ms(task, vm);
-		return !would_reboot(task, vm) && ask_guest(task, vm);
+		return !would_reboot(task, vm) && request_shutdown(task, vm);
 	}
 	if (now_ms >= shutdown->destroy_at_ms) {
 		if (vrms_hosts_act(task, vm, "destroy") == 0) {
@@ -174,7 +174,7 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return false;
 	}
 	if (now_ms >= shutdown->ask_at_ms) {
-		(void)ask_guest(task, vm); /* a guest that is going down may refuse */
+		(void)request_shutdown(task, vm); /* a guest that is going down may refuse */
 	}
 	return true;
 }
@@ -184,7 +184,7 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 static const struct vrms_managed_vm *first_held(const struct vrms_managed_vm *at)
 {
 	while (at != NULL && !at->shutdown.is_held) {
-		at = at->next_chosen;
+		at = at->next_selected;
 	}
 	return at;
 }
@@ -194,7 +194,7 @@ static int release(struct vrms_task *task, struct vrms_managed_vm *first, bool a
 {
 	struct vrms_deltas deltas = {0};
 
-	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_chosen) {
+	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
 		if (!at->shutdown.is_held || (!all && advance(task, at))) {
 			continue;
 		}
@@ -233,12 +233,12 @@ int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first, 
 	if (rc == 0) {
 		return 0;
 	}
-	const struct vrms_error why = *task->error;
+	const struct vrms_error reason = *task->error;
 
 	if (release(task, first, true) < 0) {
 		vrms_task_print(task, "notes", "%s; Pacemaker goes on when the hold has expired",
 				task->error->text);
 	}
-	*task->error = why;
+	*task->error = reason;
 	return rc;
 }

@@ -52,7 +52,7 @@ static const char *name_by_time(struct vrms_task *task, const char *prefix)
 	return vrms_task_text(task, "%s%s", prefix, text);
 }
 
-static void tell_raw_disks(struct vrms_task *task, const struct vrms_managed_vm *vm)
+static void warn_raw_disks(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	int rc = vrms_managed_vm_read(task, vm, &definition);
@@ -76,7 +76,7 @@ static void tell_raw_disks(struct vrms_task *task, const struct vrms_managed_vm 
 
 int vrms_work_snapshot(struct vrms_task *task)
 {
-	const char *name = task->word_count > 1 ? task->words[1] : name_by_time(task, "");
+	const char *name = task->arg_count > 1 ? task->args[1] : name_by_time(task, "");
 	struct vrms_managed_vm *vm = NULL;
 	json_t *points = NULL, *point = NULL;
 	int rc = open_points(task, &vm, &points);
@@ -89,7 +89,7 @@ int vrms_work_snapshot(struct vrms_task *task)
 				      name[0] == '@' ? "would be read as the number of a point"
 						     : "is that of another snapshot");
 	}
-	tell_raw_disks(task, vm);
+	warn_raw_disks(task, vm);
 	rc = vrms_backups_take(task, vm, name, true, &point);
 	if (rc < 0 || point == NULL) {
 		return rc;
@@ -181,8 +181,8 @@ static int start_again(struct vrms_task *task, const char *name, const char *old
 	return vrms_managed_vm_find(task, name, &vm) ?: vrms_power_on(task, vm);
 }
 
-static int put_back(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
-		    json_t *targets)
+static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
+		  json_t *targets)
 {
 	const char *before = name_by_time(task, "before-revert-");
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
@@ -193,7 +193,7 @@ static int put_back(struct vrms_task *task, struct vrms_managed_vm *vm, const js
 		vrms_task_push_undo(task,
 				    (struct vrms_task_undo){
 					start_again, vm->id ?: vm->name,
-					.by_hand =
+					.manual_command =
 					    vrms_task_text(task, "vrms vm start %s",
 							   vrms_task_argument(task, vm->name))});
 	}
@@ -228,14 +228,14 @@ int vrms_work_revert(struct vrms_task *task)
 	json_auto_t *targets = json_object();
 	json_t *points = NULL;
 	int rc = open_points(task, &vm, &points);
-	const json_t *point = find_point(task, points, task->words[1]);
+	const json_t *point = find_point(task, points, task->args[1]);
 
 	if (rc < 0 || point == NULL) {
 		return rc
 			   ?: vrms_error_set(
 				  task->error, -ENOENT,
 				  "%s has no snapshot '%s'; \"vrms vm snapshots\" lists them",
-				  vm->name, task->words[1]);
+				  vm->name, task->args[1]);
 	}
 	rc = vrms_managed_vm_check_local(task, vm) ?: vrms_managed_vm_check_persistent(task, vm);
 	rc = rc ?: vrms_managed_vm_read(task, vm, &definition);
@@ -243,7 +243,7 @@ int vrms_work_revert(struct vrms_task *task)
 	rc = rc < 0 || !task->options.no_save
 		 ? rc
 		 : vrms_task_confirm(task, "the present content of the disks would be lost");
-	rc = rc ?: put_back(task, vm, point, targets);
+	rc = rc ?: revert(task, vm, point, targets);
 	if (rc == 0) {
 		vrms_task_print(task, "results", "%s: its disks are those of %s", vm->name,
 				vrms_task_time(task, vrms_field_int(point, "time")));

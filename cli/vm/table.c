@@ -216,7 +216,7 @@ static void offer(const char *name, const char *begun)
 
 static int offer_names(struct vrms_task *task)
 {
-	const char *kind = task->words[0], *begun = task->words[1];
+	const char *kind = task->args[0], *begun = task->args[1];
 
 	vrms_task_exit_on_signal(true);
 	if (vrms_managed_vms_open(task) < 0 || task->cib == NULL) {

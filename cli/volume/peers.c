@@ -59,7 +59,7 @@ static int refresh(const json_t *request, json_t *answer, struct vrms_error *err
 }
 
 /* Answers as vrms_lv_mappings(). */
-static int tell_mappings(const json_t *request, json_t *answer, struct vrms_error *error)
+static int report_mappings(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	json_auto_t *mappings = NULL;
 	int rc = vrms_lv_mappings(&mappings, error);
@@ -70,7 +70,7 @@ static int tell_mappings(const json_t *request, json_t *answer, struct vrms_erro
 }
 
 /* "group"; answers as vrms_lvm_volumes(). */
-static int tell_volumes(const json_t *request, json_t *answer, struct vrms_error *error)
+static int report_volumes(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	json_auto_t *volumes = NULL;
 	int rc = vrms_lvm_volumes(vrms_field_text(request, "group"), &volumes, error);
@@ -105,7 +105,7 @@ static int check_free(const json_t *request, json_t *answer, struct vrms_error *
 }
 
 /* "devices"; answers {UUID: group} of the labels on them. */
-static int tell_labels(const json_t *request, json_t *answer, struct vrms_error *error)
+static int report_labels(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	const json_t *devices = json_object_get(request, "devices");
 	json_auto_t *rows = NULL;
@@ -134,11 +134,11 @@ static int store(const json_t *request, json_t *answer, struct vrms_error *error
 static const struct {
 	const char *name;
 	int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
-} verbs[] = {
+} handlers[] = {
     {"map", map},          {"unmap", unmap},
-    {"refresh", refresh},  {"mappings", tell_mappings},
-    {"check", check_free}, {"labels", tell_labels},
-    {"store", store},      {"volumes", tell_volumes},
+    {"refresh", refresh},  {"mappings", report_mappings},
+    {"check", check_free}, {"labels", report_labels},
+    {"store", store},      {"volumes", report_volumes},
 };
 
 static int answer_unconfined(const json_t *request, json_t **ret_answer, struct vrms_error *error)
@@ -167,10 +167,10 @@ int vrms_peers_answer(const json_t *request, json_t **ret_answer, struct vrms_er
 	if (vrms_peers_is_confined()) {
 		return answer_unconfined(request, ret_answer, error);
 	}
-	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {
-		if (vrms_field_is(request, "verb", verbs[i].name)) {
+	for (size_t i = 0; i < VRMS_COUNT_OF(handlers); i++) {
+		if (vrms_field_is(request, "verb", handlers[i].name)) {
 			json_auto_t *answer = json_object();
-			int rc = verbs[i].run(request, answer, error);
+			int rc = handlers[i].run(request, answer, error);
 
 			*ret_answer = rc < 0 ? NULL : VRMS_TAKE(answer);
 			return rc;

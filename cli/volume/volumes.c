@@ -146,7 +146,7 @@ int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes
 }
 
 /* answers: to "unmap". */
-static int check_let_go(struct vrms_task *task, json_t *answers, const char *path)
+static int check_unmapped(struct vrms_task *task, json_t *answers, const char *path)
 {
 	const char *host;
 	json_t *answer;
@@ -167,7 +167,7 @@ int vrms_volumes_check_idle(struct vrms_task *task, const char *path)
 
 	return vrms_peers_ask(task, json_pack("{ss s[s]}", "verb", "unmap", "paths", path), false,
 			      &answers)
-		   ?: check_let_go(task, answers, path);
+		   ?: check_unmapped(task, answers, path);
 }
 
 /* BLKZEROOUT leaves the work to the array where that can do it. */
@@ -190,8 +190,8 @@ static int wipe(struct vrms_task *task, const char *path)
 }
 
 /* Appends the paths of those that are ours and not ready. */
-static int list_waste(struct vrms_task *task, const char *group, json_t **ret_volumes,
-		      json_t *paths)
+static int list_reclaimable(struct vrms_task *task, const char *group, json_t **ret_volumes,
+			    json_t *paths)
 {
 	int rc = vrms_lvm_volumes(group, ret_volumes, task->error);
 	const char *path;
@@ -208,13 +208,13 @@ static int list_waste(struct vrms_task *task, const char *group, json_t **ret_vo
 }
 
 /* Those to be wiped first go into `dirty`, whose use keeps other sweepers off them. */
-static int free_waste(struct vrms_task *task, const char *group, struct vrms_lv_use *dirty)
+static int free_reclaimable(struct vrms_task *task, const char *group, struct vrms_lv_use *dirty)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	json_auto_t *volumes = NULL;
 	json_auto_t *paths = json_array();
 	json_t *answers = NULL;
-	int rc = vrms_writer_begin(&writer, task) ?: list_waste(task, group, &volumes, paths);
+	int rc = vrms_writer_begin(&writer, task) ?: list_reclaimable(task, group, &volumes, paths);
 
 	if (rc == 0 && json_array_size(paths) > 0) {
 		rc = vrms_peers_ask(task, json_pack("{ss sO}", "verb", "unmap", "paths", paths),
@@ -224,7 +224,7 @@ static int free_waste(struct vrms_task *task, const char *group, struct vrms_lv_
 		const char *path = json_string_value(json_array_get(paths, i));
 		const char *tag = vrms_field_text(json_object_get(volumes, path), "tag");
 
-		if (check_let_go(task, answers, path) == 0) {
+		if (check_unmapped(task, answers, path) == 0) {
 			rc = strcmp(tag, VRMS_LV_DIRTY) == 0
 				 ? vrms_lv_use_add(dirty, path, task->error)
 				 : vrms_writer_run(&writer, group,
@@ -236,11 +236,11 @@ static int free_waste(struct vrms_task *task, const char *group, struct vrms_lv_
 	return rc;
 }
 
-static int sweep(struct vrms_task *task, const char *group)
+static int reclaim(struct vrms_task *task, const char *group)
 {
 	for (;;) {
 		struct vrms_lv_use dirty VRMS_CLEANUP(vrms_lv_use_done) = {0};
-		int rc = free_waste(task, group, &dirty)
+		int rc = free_reclaimable(task, group, &dirty)
 			     ?: vrms_lv_use_map(&dirty, VRMS_LV_DIRTY, task->error);
 
 		VRMS_EACH (path, dirty.paths) {
@@ -256,9 +256,9 @@ int vrms_volumes_reclaim(struct vrms_task *task, const char *group)
 {
 	json_auto_t *volumes = NULL;
 	json_auto_t *paths = json_array();
-	int rc = list_waste(task, group, &volumes, paths);
+	int rc = list_reclaimable(task, group, &volumes, paths);
 
-	return json_array_size(paths) == 0 ? rc : sweep(task, group);
+	return json_array_size(paths) == 0 ? rc : reclaim(task, group);
 }
 
 int vrms_volumes_delete(struct vrms_task *task, const char *path, bool wipes)
@@ -267,7 +267,7 @@ int vrms_volumes_delete(struct vrms_task *task, const char *path, bool wipes)
 	int rc = vrms_lv_read(path, &lv, task->error)
 		     ?: retag(task, path, NULL, wipes ? VRMS_LV_DIRTY : VRMS_LV_GONE);
 
-	if (rc == 0 && sweep(task, lv.group) < 0) {
+	if (rc == 0 && reclaim(task, lv.group) < 0) {
 		vrms_task_print(task, "notes", "%s is marked as removed, and vrmsd %s it later: %s",
 				path, wipes ? "wipes and frees" : "frees", task->error->text);
 	}

@@ -17,7 +17,7 @@
 
 enum { WAIT_MS = 120000, PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500 };
 
-static int ask(struct vrms_task *task, json_t *request, json_t **ret_reply)
+static int ask_vrmsd(struct vrms_task *task, json_t *request, json_t **ret_reply)
 {
 	vrms_field_set_text(request, "command", "lock");
 	int rc = vrms_ipc_ask(json_incref(request), ret_reply, task->error);
@@ -34,7 +34,7 @@ int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
 {
 	json_auto_t *request = json_object();
 	json_t *reply = NULL;
-	int rc = ask(task, request, &reply);
+	int rc = ask_vrmsd(task, request, &reply);
 
 	*ret_hosts = json_object_get(vrms_task_own(task, reply), "hosts");
 	return rc < 0 || json_array_size(*ret_hosts) > 0
@@ -71,14 +71,14 @@ static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 }
 
 /* One attempt.  reply: the last one, which is replaced.  -EAGAIN says what is waited for. */
-static int try(struct vrms_writer *writer, json_t *request, json_t **reply)
+static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 {
 	struct vrms_task *task = writer->task;
 
 	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) { /* a taken seat would keep the host out */
 		return vrms_error_set(task->error, -EACCES, "the storage has shut this host out");
 	}
-	int rc = *reply == NULL ? ask(task, request, reply) : 0;
+	int rc = *reply == NULL ? ask_vrmsd(task, request, reply) : 0;
 
 	if (rc == 0 && !vrms_host_lock_take_writer(writer->host_lock_fd)) {
 		return vrms_error_set(task->error, -EAGAIN, "another command of this host has it");
@@ -97,7 +97,7 @@ static int try(struct vrms_writer *writer, json_t *request, json_t **reply)
 	json_object_update_missing_new(request,
 				       json_pack("{sI}", "writer",
 						 (json_int_t)getpid() << 32 | arc4random()));
-	rc = ask(task, request, reply);
+	rc = ask_vrmsd(task, request, reply);
 	return rc < 0 || vrms_field_true(*reply, "held")
 		   ? rc
 		   : vrms_error_set(task->error, -EAGAIN, "%s", vrms_field_text(*reply, "why"));
@@ -114,7 +114,7 @@ int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)
 		return rc;
 	}
 	*writer = (struct vrms_writer){task, rc};
-	while ((rc = try(writer, request, &reply)) == -EAGAIN) {
+	while ((rc = try_lock(writer, request, &reply)) == -EAGAIN) {
 		int64_t waited_ms = vrms_task_elapsed_ms(task) - began_ms;
 
 		vrms_error_wrap(task->error, rc, "waiting for the storage's lock");
@@ -141,10 +141,10 @@ void vrms_writer_done(struct vrms_writer *writer)
 	}
 }
 
-int vrms_writer_run(const struct vrms_writer *writer, const char *group, const char *const *words)
+int vrms_writer_run(const struct vrms_writer *writer, const char *group, const char *const *args)
 {
 	json_auto_t *devices = json_array();
 
 	return vrms_vg_devices(group, devices, writer->task->error)
-		   ?: vrms_lvm_run(devices, words, writer->host_lock_fd, writer->task->error);
+		   ?: vrms_lvm_run(devices, args, writer->host_lock_fd, writer->task->error);
 }

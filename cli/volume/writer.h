@@ -22,7 +22,7 @@ void vrms_writer_done(struct vrms_writer *writer); /* also after a failure */
 
 /* Runs an lvm command that writes to the group; see lvm/call.h. */
 VRMS_MUST_CHECK int vrms_writer_run(const struct vrms_writer *writer, const char *group,
-				    const char *const *words);
+				    const char *const *args);
 
 /* The names in corosync's node list.  -ECONNREFUSED: this host cannot take part. */
 VRMS_MUST_CHECK int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts);
