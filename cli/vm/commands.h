@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_VM_COMMANDS_H
 #define VRMS_CLI_VM_COMMANDS_H
 
-#include "cli/vm/commit.h"
+#include "cli/domain/commit.h"
 
 /* power.c */
 vrms_task_work vrms_work_start, vrms_work_stop, vrms_work_restart, vrms_work_pause,

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cli/volume/volumes.h"
-#include "cli/vm/commit.h"
+#include "cli/domain/commit.h"
 #include "cli/vm/disks.h"
 #include "cli/domain/hosts.h"
 #include "lvm/call.h"

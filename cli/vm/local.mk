@@ -11,7 +11,7 @@ CLI_VM_LIBS = cli/libvrms-vm-core.a $(PLACEMENT_IO_LIBS) $(DOMAIN_XML_LIBS) $(JA
 vrms_SOURCES += \
 	cli/vm/add.c \
 	cli/domain/backups.c cli/domain/backups.h \
-	cli/vm/commit.c cli/vm/commit.h \
+	cli/domain/commit.c cli/domain/commit.h \
 	cli/vm/config_file.c cli/vm/config_file.h \
 	cli/vm/console.c \
 	cli/vm/disks.c cli/vm/disks.h \

@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_VM_RESOURCE_H
 #define VRMS_CLI_VM_RESOURCE_H
 
-#include "cli/vm/commit.h"
+#include "cli/domain/commit.h"
 
 /* Checks the options, and spells the nodes and VMs in them as the CIB does.  is_resource false:
  * those that only a resource has are refused. */

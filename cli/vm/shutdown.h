@@ -10,7 +10,7 @@
 #ifndef VRMS_CLI_VM_SHUTDOWN_H
 #define VRMS_CLI_VM_SHUTDOWN_H
 
-#include "cli/vm/commit.h"
+#include "cli/domain/commit.h"
 
 /* Commits the deltas that stop the VMs, as vrms_commit() does when it asks, and adds a hold for
  * each guest that needs nothing from the agent's stop.  count: so many VMs of the list, at most. */

@@ -3,8 +3,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_VM_COMMIT_H
-#define VRMS_CLI_VM_COMMIT_H
+#ifndef VRMS_CLI_DOMAIN_COMMIT_H
+#define VRMS_CLI_DOMAIN_COMMIT_H
 
 #include "cli/domain/delta.h"
 #include "cli/domain/lookup.h"

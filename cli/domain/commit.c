@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/vm/commit.h"
+#include "cli/domain/commit.h"
 
 #include "cli/base/live.h"
 #include "cli/planning/move_owner.h"
