@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -11,12 +10,11 @@
 
 #include "common/printable.h"
 #include "cli/base/format.h"
-#include "cli/domain/delta.h"
-#include "cli/domain/lookup.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/utf8.h"
 #include "pacemaker/cib_change.h"
+#include "common/array.h"
 
 enum { CALL_MS = 120000, PIECE_BYTES = 400 };
 
@@ -54,27 +52,22 @@ static void catch_signals(void)
 
 /* ---- texts */
 
-/* Without memory for a line of text, no undo could run either. */
-static void need_memory(bool has_it)
+VRMS_PRINTF(1, 0) static char *format_text(const char *format, va_list values)
 {
-	if (!has_it) {
-		fputs("vrms vm: out of memory\n", stderr);
-		exit(VRMS_EXIT_ERROR);
+	char *text;
+
+	if (vasprintf(&text, format, values) < 0) {
+		vrms_out_of_memory();
 	}
+	return text;
 }
 
-VRMS_PRINTF(2, 0) static json_t *print_string(bool sanitizes, const char *format, va_list values)
+VRMS_PRINTF(1, 0) static json_t *format_message(const char *format, va_list values)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = format_text(format, values);
 
-	need_memory(vasprintf(&text, format, values) >= 0);
-	if (sanitizes) {
-		vrms_utf8_mend(text);
-	}
-	json_t *string = json_string_nocheck(text);
-
-	need_memory(string != NULL);
-	return string;
+	vrms_utf8_mend(text);
+	return VRMS_ALLOCATED(json_string_nocheck(text));
 }
 
 json_t *vrms_json_message(const char *format, ...)
@@ -82,7 +75,7 @@ json_t *vrms_json_message(const char *format, ...)
 	va_list values;
 
 	va_start(values, format);
-	json_t *string = print_string(true, format, values);
+	json_t *string = format_message(format, values);
 
 	va_end(values);
 	return string;
@@ -90,8 +83,16 @@ json_t *vrms_json_message(const char *format, ...)
 
 json_t *vrms_task_own(struct vrms_task *task, json_t *value)
 {
-	need_memory(value == NULL || json_array_append_new(task->owned, value) == 0);
+	if (value != NULL && json_array_append_new(task->owned, value) < 0) {
+		vrms_out_of_memory();
+	}
 	return value;
+}
+
+void *vrms_task_adopt(struct vrms_task *task, void *memory)
+{
+	*VRMS_APPEND(task->blocks, task->block_count) = memory;
+	return memory;
 }
 
 const char *vrms_task_text(struct vrms_task *task, const char *format, ...)
@@ -99,25 +100,26 @@ const char *vrms_task_text(struct vrms_task *task, const char *format, ...)
 	va_list values;
 
 	va_start(values, format);
-	json_t *string = print_string(false, format, values);
+	char *text = format_text(format, values);
 
 	va_end(values);
-	return json_string_value(vrms_task_own(task, string));
+	return vrms_task_adopt(task, text);
 }
 
 static const char *join(struct vrms_task *task, const char *const *args)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
 
-	need_memory(out != NULL);
 	for (size_t i = 0; args[i] != NULL; i++) {
 		fputs(i > 0 ? " " : "", out);
 		vrms_shell_print(args[i], out);
 	}
-	need_memory(fclose(out) == 0);
-	return vrms_task_text(task, "%s", text);
+	if (fclose(out) != 0) {
+		vrms_out_of_memory();
+	}
+	return vrms_task_adopt(task, text);
 }
 
 const char *vrms_task_quote(struct vrms_task *task, const char *word)
@@ -163,7 +165,7 @@ const char *vrms_task_time(struct vrms_task *task, int64_t time_s)
 
 int64_t vrms_task_elapsed_ms(const struct vrms_task *task)
 {
-	return vrms_clock_now_ms(vrms_clock_system()) - task->began_ms;
+	return vrms_now_ms() - task->began_ms;
 }
 
 /* ---- the admin */
@@ -174,8 +176,14 @@ static void clear_progress(struct vrms_task *task)
 	task->has_progress = false;
 }
 
-void vrms_task_progress(struct vrms_task *task, const char *text)
+void vrms_task_progress(struct vrms_task *task, const char *format, ...)
 {
+	va_list values;
+
+	va_start(values, format);
+	char *text VRMS_CLEANUP(vrms_freep) = format_text(format, values);
+
+	va_end(values);
 	if (isatty(STDERR_FILENO)) { /* not wrapped (DECAWM), or it could not be written over */
 		fprintf(stderr, "\r\033[?7l%3lld s  %s\033[K\033[?7h",
 			(long long)vrms_task_elapsed_ms(task) / 1000, vrms_printable(text).text);
@@ -203,10 +211,7 @@ static void print_line(const char *text, FILE *out)
 
 void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry)
 {
-	if (json_object_get(task->report, key) == NULL) {
-		json_object_set_new(task->report, key, json_array());
-	}
-	json_array_append_new(json_object_get(task->report, key), entry);
+	json_array_append_new(vrms_field_need(task->report, key, json_array), entry);
 }
 
 void vrms_task_print(struct vrms_task *task, const char *key, const char *format, ...)
@@ -214,7 +219,7 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
 	va_list values;
 
 	va_start(values, format);
-	json_t *line = print_string(true, format, values);
+	json_t *line = format_message(format, values);
 
 	va_end(values);
 	if (!task->options.json) {
@@ -229,8 +234,8 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
 
 void vrms_task_print_all(struct vrms_task *task, const char *key, const json_t *lines)
 {
-	for (size_t i = 0; i < json_array_size(lines); i++) {
-		vrms_task_print(task, key, "%s", json_string_value(json_array_get(lines, i)));
+	VRMS_EACH (line, lines) {
+		vrms_task_print(task, key, "%s", json_string_value(line));
 	}
 }
 
@@ -238,6 +243,13 @@ void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *
 {
 	for (; *(text += strspn(text, "\n")) != '\0'; text = strchrnul(text, '\n')) {
 		vrms_task_print(task, key, "%.*s", (int)strcspn(text, "\n"), text);
+	}
+}
+
+void vrms_task_print_table(const struct vrms_task *task, const struct vrms_columns *table)
+{
+	if (!task->options.json) {
+		vrms_columns_print(table, task->out);
 	}
 }
 
@@ -250,12 +262,18 @@ const char *vrms_task_prompt(struct vrms_task *task, const char *question)
 	bool has_line = !is_interrupted && fgets(line, sizeof(line), stdin) != NULL;
 
 	fputs(has_line && isatty(STDIN_FILENO) ? "" : "\n", stderr);
-	task->began_ms = vrms_clock_now_ms(vrms_clock_system()); /* thinking is not timed */
+	task->began_ms = vrms_now_ms(); /* thinking is not timed */
 	return has_line ? vrms_task_text(task, "%.*s", (int)strcspn(line, "\r\n"), line) : "";
 }
 
-int vrms_task_confirm(struct vrms_task *task, const char *warning)
+int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
 {
+	va_list values;
+
+	va_start(values, format);
+	const char *warning = vrms_task_adopt(task, format_text(format, values));
+
+	va_end(values);
 	if (task->options.yes || task->options.dry_run != NULL || task->is_undoing) {
 		return 0;
 	}
@@ -327,7 +345,9 @@ int vrms_task_call(struct vrms_task *task, const char *const *argv)
 /* Not by common/child.h, whose children have a process group of their own, and so no terminal. */
 int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 {
-	posix_spawn_file_actions_t actions;
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .group = VRMS_CHILD_FOREGROUND,
+					     .output_fd = task->options.json ? STDERR_FILENO : 0};
 	pid_t pid;
 	int status = -1, rc = vrms_task_sleep(task, 0);
 
@@ -335,12 +355,7 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 		return rc < 0 ? rc : vrms_task_call(task, argv);
 	}
 	clear_progress(task);
-	posix_spawn_file_actions_init(&actions);
-	if (task->options.json) {
-		posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-	}
-	rc = -posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
+	rc = vrms_child_start(&spec, &pid);
 	if (rc < 0) {
 		return vrms_error_errno(task->error, rc, "%s", argv[0]);
 	}
@@ -350,8 +365,8 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 	if (status == 0) {
 		return 0;
 	}
-	return vrms_task_sleep(task, 0)
-		   ?: vrms_error_set(task->error, -EIO, "%s has failed", argv[0]);
+	rc = vrms_task_sleep(task, 0);
+	return rc < 0 ? rc : vrms_error_set(task->error, -EIO, "%s has failed", argv[0]);
 }
 
 /* ---- the run */
@@ -362,21 +377,32 @@ int vrms_task_refresh(struct vrms_task *task)
 	struct vrms_cib *cib = NULL;
 	int rc = vrms_cib_fetch(&text, task->error);
 
-	rc = rc < 0 ? rc : vrms_cib_read(text, strlen(text), "CIB", &cib, task->error);
-	if (rc == 0) {
-		vrms_cib_free(task->cib);
-		free(task->cib_text);
-		task->cib = cib;
-		task->cib_text = VRMS_TAKE(text);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = vrms_cib_read(text, strlen(text), "CIB", &cib, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_cib_free(task->cib);
+	free(task->cib_text);
+	task->cib = cib;
+	task->cib_text = VRMS_TAKE(text);
+	return 0;
 }
 
-void vrms_task_push_undo(struct vrms_task *task, struct vrms_task_undo undo)
+void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const char *what,
+			 const char *old, const char *format, ...)
 {
+	va_list values;
+
+	va_start(values, format);
+	const char *command = vrms_task_adopt(task, format_text(format, values));
+
+	va_end(values);
 	assert(task->undo_count < VRMS_TASK_UNDOS_MAX);
 	if (task->options.dry_run == NULL && !task->is_undoing) {
-		task->undos[task->undo_count++] = undo;
+		task->undos[task->undo_count++] = (struct vrms_task_undo){run, what, old, command};
 	}
 }
 
@@ -404,7 +430,7 @@ static void undo_all(struct vrms_task *task)
 	*task->error = first;
 }
 
-static int check_args(const struct vrms_task *task)
+static int check_and_work(struct vrms_task *task, vrms_task_work *work)
 {
 	for (int i = 0; i < task->arg_count; i++) {
 		if (task->args[i][0] == '\0' || !vrms_utf8_is(task->args[i])) {
@@ -412,7 +438,7 @@ static int check_args(const struct vrms_task *task)
 					      task->args[i]);
 		}
 	}
-	return 0;
+	return work(task);
 }
 
 void vrms_task_init(struct vrms_task *task, const struct vrms_task_options *options, FILE *out,
@@ -424,14 +450,17 @@ void vrms_task_init(struct vrms_task *task, const struct vrms_task_options *opti
 	    .error = error,
 	    .report = json_object(),
 	    .owned = json_array(),
-	    .began_ms = vrms_clock_now_ms(vrms_clock_system()),
+	    .began_ms = vrms_now_ms(),
 	};
 }
 
 void vrms_task_done(struct vrms_task *task)
 {
 	clear_progress(task);
-	vrms_managed_vms_free(task->vms);
+	while (task->block_count > 0) {
+		free(task->blocks[--task->block_count]);
+	}
+	free(task->blocks);
 	vrms_cib_free(task->cib);
 	free(task->cib_text);
 	json_decref(task->report);
@@ -446,7 +475,7 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 	task.args = call->argv;
 	task.arg_count = call->argc;
 	catch_signals();
-	int rc = check_args(&task) ?: work(&task);
+	int rc = check_and_work(&task, work);
 
 	if (rc < 0) {
 		undo_all(&task);
@@ -457,8 +486,7 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 	clear_progress(&task);
 	if (task.options.json) {
 		json_object_set_new(task.report, "holds", json_boolean(rc == 0));
-		json_object_set_new(task.report, "took_ms",
-				    json_integer(vrms_task_elapsed_ms(&task)));
+		vrms_field_set_int(task.report, "took_ms", vrms_task_elapsed_ms(&task));
 		json_dumpf(task.report, stdout, JSON_INDENT(1));
 		putchar('\n');
 	}

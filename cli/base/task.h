@@ -16,6 +16,7 @@
 #include "cli/base/command.h"
 #include "common/field.h"
 #include "pacemaker/cib.h"
+#include "common/columns.h"
 
 enum {
 	VRMS_TASK_NOT_SO = -EDOM, /* it was done and does not hold: exit status 2 */
@@ -37,8 +38,10 @@ struct vrms_task_options {
 struct vrms_task;
 struct vrms_managed_vm;
 
+typedef int vrms_task_undo_fn(struct vrms_task *task, const char *what, const char *old);
+
 struct vrms_task_undo {
-	int (*run)(struct vrms_task *task, const char *what, const char *old);
+	vrms_task_undo_fn *run;
 	const char *what, *old;
 	const char *manual_command; /* the command that does the same */
 };
@@ -59,6 +62,8 @@ struct vrms_task {
 	    *simulated_cib; /* commit.c: the CIB after the last change that was asked about */
 	json_t *report;     /* what --json prints */
 	json_t *owned;
+	void **blocks;
+	size_t block_count;
 	int64_t began_ms;
 	bool is_undoing; /* signals, --no-wait and --timeout count no more, and nobody is asked */
 	bool has_progress;
@@ -81,6 +86,7 @@ VRMS_MUST_CHECK int vrms_task_refresh(struct vrms_task *task);
 
 /* Keeps a value (the reference is taken over) or a text until the end. */
 json_t *vrms_task_own(struct vrms_task *task, json_t *value);
+void *vrms_task_adopt(struct vrms_task *task, void *memory);
 const char *vrms_task_text(struct vrms_task *task, const char *format, ...) VRMS_PRINTF(2, 3);
 /* As a word for a shell; as a command's last argument, behind "--" where it needs that. */
 const char *vrms_task_quote(struct vrms_task *task, const char *word);
@@ -98,14 +104,16 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
     VRMS_PRINTF(3, 4);
 void vrms_task_print_all(struct vrms_task *task, const char *key, const json_t *lines);
 void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *text);
+void vrms_task_print_table(const struct vrms_task *task, const struct vrms_columns *table);
 /* An entry, which is taken over, for --json alone. */
 void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry);
 
 /* What goes on, in one line that is written over, where standard error is a terminal. */
-void vrms_task_progress(struct vrms_task *task, const char *text);
+void vrms_task_progress(struct vrms_task *task, const char *format, ...) VRMS_PRINTF(2, 3);
 
 /* Asks whether to go on in spite of the matter.  -ECANCELED: no, or no terminal and no --yes. */
-VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *warning);
+VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
+    VRMS_PRINTF(2, 3);
 /* A line from standard input; "" when there is none. */
 const char *vrms_task_prompt(struct vrms_task *task, const char *question);
 
@@ -124,7 +132,8 @@ void vrms_task_print_command(struct vrms_task *task, const char *const *argv);
 #define VRMS_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* To be done, the last first, when the work fails. */
-void vrms_task_push_undo(struct vrms_task *task, struct vrms_task_undo undo);
+void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const char *what,
+			 const char *old, const char *format, ...) VRMS_PRINTF(5, 6);
 
 /* A JSON string of a formatted text, whatever bytes that has. */
 json_t *vrms_json_message(const char *format, ...) VRMS_PRINTF(1, 2);

@@ -235,7 +235,7 @@ static void node_left(struct vrms_check_ctx *ctx, int node, const char *name)
 /* "vrms vm pause" and its sisters hold a VM by a set of their own, which they take out again. */
 static bool is_held(const struct vrms_check_ctx *ctx, const char *id)
 {
-	return vrms_delta_find(ctx->cib, VRMS_DELTA_HOLD_PREFIX, id) != NULL;
+	return vrms_delta_find(ctx->cib, VRMS_CIB_HOLD_PREFIX, id) != NULL;
 }
 
 static void vm_left(struct vrms_check_ctx *ctx, int vm, const char *id)

@@ -187,8 +187,8 @@ int vrms_probe_domains(const struct vrms_probe_call *call)
 		json_array_append_new(rows, describe_domain(domains[i]));
 	}
 	json_object_set_new(call->facts, "uuid",
-			    json_string(vrms_xml_edit_content(
-				vrms_xml_child(describe_host(connection), "uuid"))));
+			    json_string(
+				vrms_xml_text(vrms_xml_child(describe_host(connection), "uuid"))));
 	return 0;
 }
 
@@ -297,7 +297,7 @@ int vrms_probe_definitions(const struct vrms_probe_call *call)
 	for (; vm >= 0; vm = next_vm(call, vm)) {
 		json_object_set_new(rows, vrms_cib_resource(call->cib, vm)->id,
 				    describe_definition(call, vm, connection,
-							vrms_xml_edit_content(
+							vrms_xml_text(
 							    vrms_xml_child(cpu, "model"))));
 	}
 	add_space(call, "/var/lib/pacemaker", NULL);

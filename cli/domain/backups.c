@@ -11,6 +11,7 @@
 #include "common/file.h"
 #include "common/text.h"
 #include "quorum/api/gather.h"
+#include "common/alloc.h"
 
 #define POLICIES VRMS_CONFDIR "/backup.conf"
 
@@ -48,9 +49,10 @@ static int build(struct command_line *command_line, const char *command, const c
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_text_read(POLICIES, POLICIES_BYTES_MAX, &text, NULL, error);
 
-	rc = rc < 0 && rc != -ENOENT
-		 ? rc
-		 : vrms_policies_parse(text ?: "", POLICIES, &command_line->policies, error);
+	if (rc < 0 && rc != -ENOENT) {
+		return rc;
+	}
+	rc = vrms_policies_parse(text ?: "", POLICIES, &command_line->policies, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -114,8 +116,11 @@ int vrms_backups_query(struct vrms_task *task, const char *command, const char *
 	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
 	int rc = build_for_task(task, &command_line, command);
 
+	if (rc < 0) {
+		return rc;
+	}
 	add(&command_line, VRMS_ARGV("--json", "--", vm));
-	rc = rc ?: read_json(command_line.argv, timeout_ms, ret_rows, task->error);
+	rc = read_json(command_line.argv, timeout_ms, ret_rows, task->error);
 	if (rc == 0) {
 		vrms_task_own(task, *ret_rows);
 	}
@@ -129,34 +134,30 @@ static int build_take(struct command_line *command_line, const json_t *request,
 	    build(command_line, "take", json_string_value(json_object_get(request, "repository")),
 		  json_string_value(json_object_get(request, "key_file")), error);
 
-	if (rc == 0) {
-		add_option(command_line, "--connect", vrms_field_text(request, "uri"));
-		add_option(command_line, "--scratch", command_line->policies->scratch);
-		add(command_line,
-		    VRMS_ARGV("--lock-wait", "10min", "--note", vrms_field_text(request, "note"),
-			      json_is_true(json_object_get(request, "keep")) ? "--keep" : NULL));
-		add(command_line, VRMS_ARGV("--json", "--", vrms_field_text(request, "name")));
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	add_option(command_line, "--connect", vrms_field_text(request, "uri"));
+	add_option(command_line, "--scratch", command_line->policies->scratch);
+	add(command_line,
+	    VRMS_ARGV("--lock-wait", "10min", "--note", vrms_field_text(request, "note"),
+		      vrms_field_true(request, "keep") ? "--keep" : NULL));
+	add(command_line, VRMS_ARGV("--json", "--", vrms_field_text(request, "name")));
+	return 0;
 }
 
 /* systemd.service(5), "Command lines": "$$" is a dollar sign. */
 static const char *double_dollars(const char *word, json_t *owned)
 {
-	json_t *text = json_string("");
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(strlen(word) + 1, 2);
 
-	for (;; word++) {
-		size_t length = strcspn(word, "$");
-
-		json_array_append_new(owned, text);
-		text = vrms_json_message("%s%.*s%s", json_string_value(text), (int)length, word,
-					 word[length] == '$' ? "$$" : "");
-		word += length;
-		if (*word == '\0') {
-			json_array_append_new(owned, text);
-			return json_string_value(text);
-		}
+	for (char *end = text; *word != '\0'; word++) {
+		end = *word == '$' ? stpcpy(end, "$$") : mempcpy(end, word, 1);
 	}
+	json_t *copy = vrms_json_message("%s", text);
+
+	json_array_append_new(owned, copy);
+	return json_string_value(copy);
 }
 
 /* vrmsd's unit has neither the memory for a backup nor leave to write it: it gets its own. */
@@ -174,10 +175,13 @@ int vrms_request_take(struct vrms_request_call *call)
 	}
 	int rc = build_take(&command_line, call->request, call->error);
 
+	if (rc < 0) {
+		return rc;
+	}
 	for (size_t i = 0; needs_unit && i < command_line.count; i++) {
 		command_line.argv[i] = double_dollars(command_line.argv[i], owned);
 	}
-	rc = rc ?: read_json(command_line.argv, VRMS_GATHER_TIMEOUT_MS_MAX, &point, call->error);
+	rc = read_json(command_line.argv, VRMS_GATHER_TIMEOUT_MS_MAX, &point, call->error);
 	json_object_set_new(call->answer, "point", point);
 	return rc;
 }
@@ -194,20 +198,24 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 		      VRMS_GATHER_TIMEOUT_MS_MAX);
 	const char *host = vm->host ?: vrms_hosts_here(task);
 	json_t *answer = NULL;
-	int rc = build_take(&command_line, request, task->error) ?: vrms_task_sleep(task, 0);
+	int rc = build_take(&command_line, request, task->error);
 
-	if (rc == 0 && task->options.dry_run != NULL) {
+	*ret_point = NULL;
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_task_sleep(task, 0) < 0) {
+		return -EINTR;
+	}
+	if (task->options.dry_run != NULL) {
 		vrms_task_print(task, "notes", "on %s:", host);
 		vrms_task_print_command(task, command_line.argv);
-	} else if (rc == 0) {
-		vrms_task_progress(
-		    task,
-		    vrms_task_text(task, "%s takes a restore point, to its end also after Ctrl-C",
-				   host));
-		vrms_task_exit_on_signal(task->undo_count == 0);
-		rc = vrms_hosts_ask(task, vm, host, json_incref(request), &answer);
-		vrms_task_exit_on_signal(false);
+		return 0;
 	}
+	vrms_task_progress(task, "%s takes a restore point, to its end also after Ctrl-C", host);
+	vrms_task_exit_on_signal(task->undo_count == 0);
+	rc = vrms_hosts_ask(task, vm, host, json_incref(request), &answer);
+	vrms_task_exit_on_signal(false);
 	*ret_point = json_object_get(answer, "point");
 	return rc;
 }
@@ -219,37 +227,28 @@ const char *vrms_backups_name(struct vrms_task *task, const char *vm, const json
 		   : vrms_task_text(task, "%s@%lld", vm, vrms_field_int(point, "sequence"));
 }
 
-const json_t *vrms_backups_part(const json_t *point, const char *name)
-{
-	const json_t *parts = json_object_get(point, "parts");
-
-	for (size_t i = 0; i < json_array_size(parts); i++) {
-		if (strcmp(vrms_field_text(json_array_get(parts, i), "name"), name) == 0) {
-			return json_array_get(parts, i);
-		}
-	}
-	return NULL;
-}
-
 int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			 const char *point, json_t *targets)
+			 const json_t *point, json_t *targets)
 {
 	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
-	int rc = build_for_task(task, &command_line, "restore");
-	const char *part;
+	const char *part, *name = vrms_backups_name(task, vm->name, point);
 	json_t *path;
+	int rc = build_for_task(task, &command_line, "restore");
 
+	if (rc < 0) {
+		return rc;
+	}
 	add_option(&command_line, "--connect", vrms_hosts_param(task, vm, "hypervisor"));
 	json_object_foreach(targets, part, path)
 	{
 		add_option(&command_line, "--disk",
 			   vrms_task_text(task, "%s=%s", part, json_string_value(path)));
 	}
-	add(&command_line, VRMS_ARGV("--lock-wait", "10min", "--overwrite", "--", point));
-	if (rc == 0 && command_line.count == ARGS_MAX) {
-		rc = vrms_error_set(task->error, -E2BIG, "%s has too many disks", vm->name);
+	add(&command_line, VRMS_ARGV("--lock-wait", "10min", "--overwrite", "--", name));
+	if (command_line.count == ARGS_MAX) {
+		return vrms_error_set(task->error, -E2BIG, "%s has too many disks", vm->name);
 	}
-	return rc ?: vrms_task_spawn(task, command_line.argv);
+	return vrms_task_spawn(task, command_line.argv);
 }
 
 /* ---- policies outside a cluster */
@@ -295,7 +294,8 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 	}
 	text = vrms_task_text(task, "%s%s", text,
 			      how_often == NULL ? "" : section_of(task, vm, how_often));
-	return vrms_policies_parse(text, POLICIES, &policies, task->error)
-		   ?: vrms_file_write(POLICIES, text, strlen(text), status.st_mode & 0777,
-				      task->error);
+	rc = vrms_policies_parse(text, POLICIES, &policies, task->error);
+	return rc < 0 ? rc
+		      : vrms_file_write(POLICIES, text, strlen(text), status.st_mode & 0777,
+					task->error);
 }

@@ -27,12 +27,9 @@ VRMS_MUST_CHECK int vrms_backups_take(struct vrms_task *task, const struct vrms_
 /* "web1@3"; point NULL: the newest. */
 const char *vrms_backups_name(struct vrms_task *task, const char *vm, const json_t *point);
 
-/* A disk or file of a point, or NULL. */
-const json_t *vrms_backups_part(const json_t *point, const char *name);
-
 /* Writes parts of a point over what is there.  targets: {part: path}. */
 VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
-					 const char *point, json_t *targets);
+					 const json_t *point, json_t *targets);
 
 /* Does this host's backup.conf have the VM backed up? */
 bool vrms_backups_has_policy(struct vrms_task *task, const char *vm);

@@ -1,5 +1,9 @@
-/* commit.h - a change of the running cluster: what Pacemaker's scheduler would make of it, making
- * it, and waiting until it is true.
+/* commit.h - writes a list of changes (delta.h) into the live CIB, and waits for Pacemaker to carry
+ * them out.
+ *
+ * Every command that changes a VM's resource goes through these functions, so that --dry-run, the
+ * retries on a busy cluster, --timeout and Ctrl-C work the same way in all of them.
+ * cli/vm/preview.h adds the questions to the scheduler and to the administrator.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,57 +13,51 @@
 #include "cli/domain/delta.h"
 #include "cli/domain/lookup.h"
 
-/* Makes the change in one patch and empties the list; --dry-run prints it.
- * asks: tells first what would stop or move that the admin did not name, and asks; sets the
- * errand's forecast.  -ECANCELED: refused; -EBUSY: it has a move, and somebody else moves VMs. */
-VRMS_MUST_CHECK int vrms_commit(struct vrms_task *task, struct vrms_deltas *deltas, bool asks);
+/* Reads the CIB, makes the change in one patch, and empties the list.  With --dry-run it prints the
+ * change instead.  A list with a VRMS_DELTA_MOVE needs the checks of vrms_preview_commit(). */
+VRMS_MUST_CHECK int vrms_commit(struct vrms_task *task, struct vrms_deltas *deltas);
 
-/* Only tells and asks as vrms_commit() does; nothing is changed. */
-VRMS_MUST_CHECK int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas);
+/* Does the same, but calls check() before each attempt and gives up if that fails.  Unless
+ * `rereads` is set, the first attempt uses the CIB that the task has already, and --dry-run also
+ * checks. */
+typedef int vrms_commit_check(struct vrms_task *task, struct vrms_deltas *deltas, void *context);
+VRMS_MUST_CHECK int vrms_commit_checked(struct vrms_task *task, struct vrms_deltas *deltas,
+					bool rereads, vrms_commit_check *check, void *context);
 
-/* vrms_commit() for one delta that needs nothing but a resource, without asking. */
+/* Commits one change that needs no other argument than its resource. */
 VRMS_MUST_CHECK int vrms_commit_one(struct vrms_task *task, enum vrms_delta_kind kind,
-				    const char *resource);
+				    const char *id);
 
-/* Prints the change as commands. */
+/* Removes the resource's hold.  Returns the error of doing so, or else `rc`, which is the result of
+ * the work that was done under the hold. */
+VRMS_MUST_CHECK int vrms_commit_release(struct vrms_task *task, const char *id, int rc);
+
+/* Prints the change as crm or pcs commands. */
 void vrms_commit_print(struct vrms_task *task, const struct vrms_deltas *deltas);
 
-/* *cib, the errand's or an earlier result, becomes the cluster at rest after the change. */
-VRMS_MUST_CHECK int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
-					  const char **cib);
+/* Returns the end date for a constraint that has to outlast an operation, such as "stop".  It lies
+ * some minutes after the operation's time-out. */
+const char *vrms_commit_expiry(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			       const char *operation);
 
-/* Where the resource runs in such a CIB; "": nowhere. */
-const char *vrms_preview_host(struct vrms_task *task, const char *cib, const char *resource);
-
-/* Did it come there by a live migration? */
-bool vrms_commit_has_migrated(const char *cib, const char *resource);
-
-/* Tells why it runs nowhere there. */
-void vrms_preview_explain(struct vrms_task *task, const char *cib, const char *resource);
-
-/* -ENOSPC unless it runs after the change; asks when the cluster then survives no loss of a host.
- */
-VRMS_MUST_CHECK int vrms_preview_check_capacity(struct vrms_task *task,
-						const struct vrms_deltas *deltas,
-						const struct vrms_managed_vm *vm);
-
-/* 1: it is so; 0: not yet; or an error.  The CIB and the machine's state are fresh. */
+/* A condition to wait for.  Returns 1 when it holds, 0 when it does not hold yet, or a negative
+ * errno.  The task's CIB and the VM's state have just been read. */
 typedef int vrms_commit_test(struct vrms_task *task, struct vrms_managed_vm *vm, void *context);
 
-/* Waits for a resource as long as Pacemaker works.  what: for the line of progress; NULL: the test
- * writes that.  VRMS_TASK_NOT_SO: Pacemaker has nothing left to do, or --timeout; -EINTR. */
+/* Waits until the condition holds, for as long as Pacemaker is working.  `what` is a word such as
+ * "starting" for the progress line; with NULL the test writes that line itself.
+ *
+ * Returns VRMS_TASK_NOT_SO when Pacemaker has nothing left to do or --timeout is over, and -EINTR
+ * after a signal. */
 VRMS_MUST_CHECK int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm,
 				      const char *what, vrms_commit_test *test, void *context);
 
-/* Has Pacemaker nothing to do? */
+/* Returns whether Pacemaker's controller has nothing to do. */
 bool vrms_commit_is_idle(const struct vrms_task *task);
 
-/* Tests: it runs; it runs nowhere (context: a bool, it ran well before); it runs, nothing of it has
- * failed, and Pacemaker is idle. */
+/* Conditions for vrms_commit_await().  The context of _is_stopped points to a bool that says
+ * whether the VM ran well before.  _is_settled holds when the VM runs exactly once, has no failure
+ * that Pacemaker still has to handle, and Pacemaker is idle. */
 vrms_commit_test vrms_commit_is_running, vrms_commit_is_stopped, vrms_commit_is_settled;
-
-/* Brings the fail-over lists up to date where the CIB has some; the last thing that a command does.
- */
-void vrms_preview_update_lists(struct vrms_task *task);
 
 #endif

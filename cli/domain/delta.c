@@ -2,24 +2,18 @@
 #include "cli/domain/delta.h"
 
 #include <errno.h>
+#include <assert.h>
 
 #include "pacemaker/cib_edit.h"
-#include "pacemaker/cib_hold.h"
 #include "placement/io/cib_moves.h"
+#include "common/array.h"
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS  "0123456789"
 
 void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta)
 {
-	struct vrms_delta *rows = reallocarray(deltas->rows, deltas->count + 1, sizeof(*rows));
-
-	if (rows == NULL) {
-		deltas->is_cut = true;
-		return;
-	}
-	deltas->rows = rows;
-	rows[deltas->count++] = delta;
+	*VRMS_APPEND(deltas->rows, deltas->count) = delta;
 }
 
 void vrms_deltas_done(struct vrms_deltas *deltas)
@@ -89,7 +83,7 @@ const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix, c
 }
 
 /* Source: the attributes of type IDREF in Pacemaker's constraints, tags and acls schemas. */
-bool vrms_delta_names(const xmlNode *element, const char *id)
+static bool refers_to(const xmlNode *element, const char *id)
 {
 	static const char *const names[] = {"rsc", "with-rsc", "first", "then", "reference"};
 
@@ -140,7 +134,7 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 		drop(edit, parent);
 	}
 	while (id != NULL && (at = vrms_xml_walk(edit->configuration, at)) != NULL) {
-		if (vrms_delta_names(at, id)) {
+		if (refers_to(at, id)) {
 			drop(edit, (xmlNode *)at);
 			at = edit->configuration;
 		}
@@ -161,13 +155,13 @@ static xmlNode *add_part(struct vrms_cib_edit *edit, xmlNode *parent, const char
 	for (int n = 2; find_id(edit->configuration, id) != NULL; n++) {
 		snprintf(id, sizeof(id), "%.500s-%.100s-%d", above, word, n);
 	}
-	return vrms_cib_edit_add(parent, name, id);
+	return vrms_xml_add(parent, name, "id", id, NULL);
 }
 
 static void set(struct vrms_cib_edit *edit, xmlNode *element, const char *name, const char *value)
 {
 	if (!vrms_xml_has(element, name, value)) {
-		vrms_cib_edit_set(element, name, value);
+		vrms_xml_set(element, name, value);
 		edit->changed = true;
 	}
 }
@@ -176,14 +170,11 @@ static void set(struct vrms_cib_edit *edit, xmlNode *element, const char *name, 
 static xmlNode *named(struct vrms_cib_edit *edit, xmlNode *parent, const char *kind,
 		      const char *name)
 {
-	xmlNode *at = vrms_cib_child(parent, kind);
+	xmlNode *child =
+	    vrms_xml_find(parent, kind, "name", name) ?: add_part(edit, parent, kind, name);
 
-	while (at != NULL && !vrms_xml_has(at, "name", name)) {
-		at = vrms_cib_next(at, kind);
-	}
-	at = at != NULL ? at : add_part(edit, parent, kind, name);
-	set(edit, at, "name", name);
-	return at;
+	set(edit, child, "name", name);
+	return child;
 }
 
 /* Sets with a rule, and those that are another resource's, are left alone. */
@@ -193,15 +184,13 @@ static void set_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *
 	xmlNode *first = NULL;
 	bool is_set = false;
 
-	for (xmlNode *at = vrms_cib_child(resource, sets); at != NULL;
-	     at = vrms_cib_next(at, sets)) {
+	VRMS_XML_FOR_EACH (at, resource, sets) {
 		if (vrms_xml_get(at, "id") == NULL || vrms_xml_child(at, "rule") != NULL ||
-		    vrms_cib_edit_begins(at, VRMS_DELTA_HOLD_PREFIX)) {
+		    vrms_cib_edit_begins(at, VRMS_CIB_HOLD_PREFIX)) {
 			continue;
 		}
-		first = first != NULL ? first : at;
-		for (xmlNode *pair = vrms_cib_child(at, "nvpair"); pair != NULL;
-		     pair = vrms_cib_next(pair, "nvpair")) {
+		first = first ?: at;
+		VRMS_XML_FOR_EACH (pair, at, "nvpair") {
 			if (vrms_xml_has(pair, "name", delta->name)) {
 				set(edit, pair, "value", delta->value);
 				is_set = true;
@@ -209,7 +198,7 @@ static void set_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *
 		}
 	}
 	if (!is_set) {
-		first = first != NULL ? first : add_part(edit, resource, sets, sets);
+		first = first ?: add_part(edit, resource, sets, sets);
 		set(edit, named(edit, first, "nvpair", delta->name), "value", delta->value);
 	}
 }
@@ -217,9 +206,7 @@ static void set_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *
 static void set_timeout(struct vrms_cib_edit *edit, xmlNode *resource,
 			const struct vrms_delta *delta)
 {
-	xmlNode *all = vrms_cib_child(resource, "operations")
-			   ?: xmlNewChild(resource, NULL, BAD_CAST "operations", NULL);
-	xmlNode *op = named(edit, all, "op", delta->name);
+	xmlNode *op = named(edit, vrms_xml_ensure(resource, "operations"), "op", delta->name);
 
 	if (vrms_xml_get(op, "interval") == NULL) {
 		set(edit, op, "interval",
@@ -252,29 +239,41 @@ static xmlNode *add_node_test(struct vrms_cib_edit *edit, xmlNode *rule, const c
 	return test;
 }
 
-static void drop_ours(struct vrms_cib_edit *edit, const char *prefix,
-		      const struct vrms_delta *delta, char id[VRMS_DELTA_LONG_ID_BYTES])
+/* The id of a hold or constraint is this prefix and the resource's id. */
+static const char *const prefixes[] = {
+    [VRMS_DELTA_HOLD] = VRMS_CIB_HOLD_PREFIX,
+    [VRMS_DELTA_UNHOLD] = VRMS_CIB_HOLD_PREFIX,
+    [VRMS_DELTA_OFF] = VRMS_CIB_OFF_PREFIX,
+    [VRMS_DELTA_UNOFF] = VRMS_CIB_OFF_PREFIX,
+    [VRMS_DELTA_UNMOVE] = VRMS_CIB_MOVE_PREFIX,
+    [VRMS_DELTA_ONLY] = VRMS_DELTA_ONLY_PREFIX,
+    [VRMS_DELTA_PREFER] = VRMS_DELTA_PREFER_PREFIX,
+    [VRMS_DELTA_UNPREFER] = VRMS_DELTA_PREFER_PREFIX,
+    [VRMS_DELTA_WITH] = VRMS_DELTA_WITH_PREFIX,
+};
+
+static void drop_ours(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
+		      char id[VRMS_DELTA_LONG_ID_BYTES])
 {
 	bool is_pair = delta->kind == VRMS_DELTA_WITH;
+	bool is_any = delta->kind == VRMS_DELTA_PREFER && delta->name == NULL;
 
-	snprintf(id, VRMS_DELTA_LONG_ID_BYTES, "%s%s%s%s", prefix, delta->resource,
+	assert(prefixes[delta->kind] != NULL);
+	snprintf(id, VRMS_DELTA_LONG_ID_BYTES, "%s%s%s%s",
+		 is_any ? VRMS_DELTA_ANY_PREFIX : prefixes[delta->kind], delta->resource,
 		 is_pair ? "--" : "", is_pair ? delta->name : "");
 	drop(edit, find_id(edit->configuration, id));
 }
 
-static xmlNode *constrain(struct vrms_cib_edit *edit, const char *prefix,
-			  const struct vrms_delta *delta)
+static xmlNode *constrain(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
+	const char *kind = delta->kind == VRMS_DELTA_WITH ? "rsc_colocation" : "rsc_location";
 	char id[VRMS_DELTA_LONG_ID_BYTES];
 
-	drop_ours(edit, prefix, delta, id);
-	xmlNode *constraint =
-	    vrms_cib_edit_add(vrms_cib_edit_section(edit, "constraints", "fencing-topology"),
-			      delta->kind == VRMS_DELTA_WITH ? "rsc_colocation" : "rsc_location",
-			      id);
-
-	set(edit, constraint, "rsc", delta->resource);
-	return constraint;
+	drop_ours(edit, delta, id);
+	edit->changed = true;
+	return vrms_xml_add(vrms_cib_edit_section(edit, "constraints", "fencing-topology"), kind,
+			    "id", id, "rsc", delta->resource, NULL);
 }
 
 /* Of several sets the one with the highest score counts (Pacemaker Explained, "Rules"). */
@@ -282,8 +281,8 @@ static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrm
 {
 	char id[VRMS_DELTA_LONG_ID_BYTES];
 
-	drop_ours(edit, VRMS_DELTA_HOLD_PREFIX, delta, id);
-	xmlNode *meta = vrms_cib_edit_add(resource, "meta_attributes", id);
+	drop_ours(edit, delta, id);
+	xmlNode *meta = vrms_xml_add(resource, "meta_attributes", "id", id, NULL);
 
 	set(edit, meta, "score", "INFINITY");
 	if (delta->until != NULL) {
@@ -297,8 +296,7 @@ static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrm
 
 static void restrict_nodes(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
-	xmlNode *rule =
-	    add_rule(edit, constrain(edit, VRMS_DELTA_ONLY_PREFIX, delta), "-INFINITY", NULL);
+	xmlNode *rule = add_rule(edit, constrain(edit, delta), "-INFINITY", NULL);
 
 	for (const char *at = delta->name; *at != '\0'; at += strspn(at, ",")) {
 		char node[256];
@@ -309,16 +307,15 @@ static void restrict_nodes(struct vrms_cib_edit *edit, const struct vrms_delta *
 	}
 }
 
-static void add_preference(struct vrms_cib_edit *edit, const char *prefix, const char *to,
-			   const struct vrms_delta *delta)
+static void add_preference(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
-	xmlNode *constraint = constrain(edit, prefix, delta);
+	xmlNode *constraint = constrain(edit, delta);
 
 	if (delta->name == NULL) {
 		add_node_test(edit, add_rule(edit, constraint, delta->value, NULL), "defined");
 		return;
 	}
-	set(edit, constraint, to, delta->name);
+	set(edit, constraint, delta->kind == VRMS_DELTA_WITH ? "with-rsc" : "node", delta->name);
 	set(edit, constraint, "score", delta->value);
 }
 
@@ -350,35 +347,23 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 	case VRMS_DELTA_HOLD:
 		hold(edit, resource, delta);
 		break;
-	case VRMS_DELTA_UNHOLD:
-		drop_ours(edit, VRMS_DELTA_HOLD_PREFIX, delta, id);
-		break;
 	case VRMS_DELTA_OFF:
-		add_rule(edit, constrain(edit, VRMS_DELTA_OFF_PREFIX, delta), "-INFINITY",
-			 delta->until);
+		add_rule(edit, constrain(edit, delta), "-INFINITY", delta->until);
 		break;
-	case VRMS_DELTA_UNOFF:
-		drop_ours(edit, VRMS_DELTA_OFF_PREFIX, delta, id);
-		break;
-	case VRMS_DELTA_MOVE: /* by steer() */
-		break;
-	case VRMS_DELTA_UNMOVE:
-		drop_ours(edit, VRMS_CIB_MOVE_PREFIX, delta, id);
+	case VRMS_DELTA_MOVE: /* add_move() writes it after all other changes. */
 		break;
 	case VRMS_DELTA_ONLY:
 		restrict_nodes(edit, delta);
 		break;
 	case VRMS_DELTA_PREFER:
-		add_preference(edit,
-			       delta->name != NULL ? VRMS_DELTA_PREFER_PREFIX
-						   : VRMS_DELTA_ANY_PREFIX,
-			       "node", delta);
-		break;
-	case VRMS_DELTA_UNPREFER:
-		drop_ours(edit, VRMS_DELTA_PREFER_PREFIX, delta, id);
-		break;
 	case VRMS_DELTA_WITH:
-		add_preference(edit, VRMS_DELTA_WITH_PREFIX, "with-rsc", delta);
+		add_preference(edit, delta);
+		break;
+	case VRMS_DELTA_UNHOLD:
+	case VRMS_DELTA_UNOFF:
+	case VRMS_DELTA_UNMOVE:
+	case VRMS_DELTA_UNPREFER:
+		drop_ours(edit, delta, id);
 		break;
 	}
 }
@@ -400,7 +385,7 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 					      "the CIB has something with the id '%s' already",
 					      delta->resource);
 		}
-		vrms_cib_edit_add(resources, "primitive", delta->resource);
+		vrms_xml_add(resources, "primitive", "id", delta->resource, NULL);
 	}
 	xmlNode *resource = find_id(resources, delta->resource);
 
@@ -413,19 +398,18 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 
 /* A list has one move at most. */
 static int add_move(const struct vrms_delta *delta, const char *mover, const char *before,
-		    char **after, struct vrms_error *error)
+		    char **after, char **ret_after, struct vrms_error *error)
 {
 	const struct vrms_cib_move move = {delta->resource, delta->name};
-	const struct vrms_cib_moves steering = {.moves = &move,
-						.move_count = 1,
-						.until = delta->until,
-						.mover = mover};
+	const struct vrms_cib_moves moves = {.moves = &move,
+					     .move_count = 1,
+					     .until = delta->until,
+					     .mover = mover};
 	char *moved = NULL;
-	int rc = vrms_cib_write_moves(*after != NULL ? *after : before, &steering, &moved, error);
+	int rc = vrms_cib_write_moves(*after ?: before, &moves, &moved, error);
 
-	if (moved != NULL) {
-		free(*after);
-		*after = moved;
+	if (rc == 0) {
+		*ret_after = moved ?: VRMS_TAKE(*after);
 	}
 	return rc;
 }
@@ -436,17 +420,17 @@ int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	const struct vrms_delta *move = NULL;
-	int rc = deltas->is_cut ? vrms_error_set(error, -ENOMEM, "out of memory")
-				: vrms_cib_edit_open(&edit, before, error);
+	int rc = vrms_cib_edit_open(&edit, before, error);
 
 	for (size_t i = 0; rc == 0 && i < deltas->count; i++) {
 		rc = apply_one(&edit, &deltas->rows[i], error);
 		move = deltas->rows[i].kind == VRMS_DELTA_MOVE ? &deltas->rows[i] : move;
 	}
-	rc = rc < 0 ? rc : vrms_cib_edit_text(&edit, &after, error);
-	rc = rc < 0 || move == NULL ? rc : add_move(move, deltas->mover, before, &after, error);
-	if (rc == 0) {
-		*ret_after = VRMS_TAKE(after);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = vrms_cib_edit_text(&edit, move == NULL ? ret_after : &after, error);
+	return rc < 0 || move == NULL
+		   ? rc
+		   : add_move(move, deltas->mover, before, &after, ret_after, error);
 }

@@ -10,11 +10,10 @@
 #include <stdio.h>
 
 #include "pacemaker/cib.h"
+#include "pacemaker/cib_hold.h"
 
 /* Ids of what is written; the resource's id follows. */
 #define VRMS_DELTA_ANY_PREFIX    "vrms-any-"
-#define VRMS_DELTA_HOLD_PREFIX   "vrms-hold-"
-#define VRMS_DELTA_OFF_PREFIX    "vrms-off-"
 #define VRMS_DELTA_ONLY_PREFIX   "vrms-only-"
 #define VRMS_DELTA_PREFER_PREFIX "vrms-prefer-"
 #define VRMS_DELTA_WITH_PREFIX   "vrms-with-"
@@ -54,8 +53,7 @@ struct vrms_deltas {
 	struct vrms_delta *rows;
 	size_t count;
 	const char
-	    *mover;  /* the node that vouches for its move (cli/planning/move_owner.h), or NULL */
-	bool is_cut; /* out of memory: applying fails */
+	    *mover; /* the node that vouches for its move (cli/planning/move_owner.h), or NULL */
 };
 
 void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta);
@@ -74,9 +72,6 @@ void vrms_deltas_print(const struct vrms_deltas *deltas, bool for_pcs, FILE *out
 /* The hold or constraint with one of the prefixes above that a resource has, or NULL. */
 const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix,
 			       const char *resource);
-
-/* Does the element itself name this id, as constraints, their sets and tags do? */
-bool vrms_delta_names(const xmlNode *element, const char *id);
 
 /* May the text be a value in a CIB?  Behind a character that is not ASCII Pacemaker 2.1.5 escapes
  * nothing (crm_xml_escape()), and would write XML that it cannot read again. */

@@ -4,7 +4,6 @@
 
 #include "cli/base/format.h"
 #include "cli/domain/delta.h"
-#include "placement/io/cib_moves.h"
 
 /* In a form: %r the resource, %n the name, %v the value, %u the date, %i an operation's interval,
  * %o a rule for all nodes but those in the name. */
@@ -27,9 +26,9 @@ static const char *const lines[][2] = {
 			 "pcs resource meta %r maintenance=true"},
     [VRMS_DELTA_UNHOLD] = {"crm resource meta %r delete maintenance",
 			   "pcs resource meta %r maintenance="},
-    [VRMS_DELTA_OFF] = {CRM_LOCATION(VRMS_DELTA_OFF_PREFIX) "rule -inf: date lt %u",
-			PCS_RULE(VRMS_DELTA_OFF_PREFIX) "score=-INFINITY date lt %u"},
-    [VRMS_DELTA_UNOFF] = {DROP(VRMS_DELTA_OFF_PREFIX)},
+    [VRMS_DELTA_OFF] = {CRM_LOCATION(VRMS_CIB_OFF_PREFIX) "rule -inf: date lt %u",
+			PCS_RULE(VRMS_CIB_OFF_PREFIX) "score=-INFINITY date lt %u"},
+    [VRMS_DELTA_UNOFF] = {DROP(VRMS_CIB_OFF_PREFIX)},
     [VRMS_DELTA_MOVE] =
 	{CRM_LOCATION(VRMS_CIB_MOVE_PREFIX) "rule inf: '#uname' eq %n and date lt %u",
 	 PCS_RULE(VRMS_CIB_MOVE_PREFIX) "score=INFINITY '#uname' eq %n and date lt %u"},

@@ -6,25 +6,32 @@
 
 #include "cli/domain/delta.h"
 #include "common/xml.h"
+#include "pacemaker/cib_hold.h"
 
-const xmlNode *vrms_explain_history(const struct vrms_cib *cib, int resource, int node)
+bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
+				const char *operation, const char *attribute, const char *value)
 {
-	const xmlNode *all =
-	    vrms_xml_child(vrms_xml_child(vrms_cib_node(cib, node)->state, "lrm"), "lrm_resources");
-	const xmlNode *at = vrms_xml_child(all, "lrm_resource");
-
-	while (at != NULL && !vrms_xml_has(at, "id", vrms_cib_resource(cib, resource)->id)) {
-		at = vrms_xml_next(at, "lrm_resource");
+	VRMS_XML_FOR_EACH (op, node < 0 ? NULL : vrms_cib_history(cib, resource, node),
+			   "lrm_rsc_op") {
+		if (vrms_xml_has(op, "operation", operation) &&
+		    vrms_xml_has(op, attribute, value)) {
+			return true;
+		}
 	}
-	return at;
+	return false;
+}
+
+bool vrms_explain_has_migrated(const struct vrms_cib *cib, int resource)
+{
+	return resource >= 0 &&
+	       vrms_explain_has_operation(cib, resource, vrms_cib_host(cib, resource),
+					  "migrate_from", "rc-code", "0");
 }
 
 /* A probe that finds it running is recorded as a failure, too, with the result 0. */
 json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node)
 {
-	for (const xmlNode *op =
-		 vrms_xml_child(vrms_explain_history(cib, resource, node), "lrm_rsc_op");
-	     op != NULL; op = vrms_xml_next(op, "lrm_rsc_op")) {
+	VRMS_XML_FOR_EACH (op, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
 		const char *reason = vrms_xml_get(op, "exit-reason") ?: "";
 
 		if (strstr(vrms_xml_get(op, "id") ?: "", "_last_failure_0") != NULL &&
@@ -47,7 +54,7 @@ static int stop_at(void *context, int resource)
 	return resource == wanted[0] || resource == wanted[1] ? -EEXIST : 0;
 }
 
-bool vrms_explain_names(const struct vrms_cib *cib, const char *name, int resource)
+static bool refers_to(const struct vrms_cib *cib, const char *name, int resource)
 {
 	int wanted[] = {resource, vrms_cib_resource(cib, resource)->top};
 
@@ -73,13 +80,13 @@ bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constrai
 	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (vrms_explain_names(cib, vrms_xml_get(constraint, names[i]), resource)) {
+		if (refers_to(cib, vrms_xml_get(constraint, names[i]), resource)) {
 			return true;
 		}
 	}
 	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
 		if (vrms_xml_is_named(at, "resource_ref") &&
-		    vrms_explain_names(cib, vrms_xml_get(at, "id"), resource)) {
+		    refers_to(cib, vrms_xml_get(at, "id"), resource)) {
 			return true;
 		}
 	}
@@ -98,8 +105,7 @@ static int64_t score_of(const xmlNode *element)
 
 static bool bans(const struct vrms_cib *cib, const xmlNode *location, int node)
 {
-	for (const xmlNode *rule = vrms_xml_child(location, "rule"); rule != NULL;
-	     rule = vrms_xml_next(rule, "rule")) {
+	VRMS_XML_FOR_EACH (rule, location, "rule") {
 		if (score_of(rule) == -VRMS_CIB_INFINITY &&
 		    vrms_cib_rule_holds_now(cib, rule, node)) {
 			return true;
@@ -111,9 +117,7 @@ static bool bans(const struct vrms_cib *cib, const xmlNode *location, int node)
 
 bool vrms_explain_is_banned(const struct vrms_cib *cib, int resource, int node)
 {
-	for (const xmlNode *at =
-		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_location");
-	     at != NULL; at = vrms_xml_next(at, "rsc_location")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
 		if (bans(cib, at, node) && vrms_explain_applies_to(cib, at, resource) &&
 		    vrms_xml_child(vrms_xml_child(at, "rule"), "date_expression") == NULL) {
 			return true;
@@ -134,8 +138,7 @@ static bool runs_on(const struct vrms_cib *cib, int resource, int node)
 
 static json_t *find_constraint(const struct vrms_cib *cib, int resource, int node)
 {
-	for (xmlNode *at = xmlFirstElementChild((xmlNode *)vrms_cib_section(cib, "constraints"));
-	     at != NULL; at = xmlNextElementSibling(at)) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), NULL) {
 		const char *id = vrms_xml_get(at, "id") ?: "?",
 			   *with = vrms_xml_get(at, "with-rsc");
 		int other = vrms_cib_find_resource(cib, with);
@@ -145,7 +148,7 @@ static json_t *find_constraint(const struct vrms_cib *cib, int resource, int nod
 			return json_sprintf("the constraint %s bans it", id);
 		}
 		if (other >= 0 && llabs(score_of(at)) == VRMS_CIB_INFINITY &&
-		    vrms_explain_names(cib, vrms_xml_get(at, "rsc"), resource) &&
+		    refers_to(cib, vrms_xml_get(at, "rsc"), resource) &&
 		    runs_on(cib, other, node) != (score_of(at) > 0)) {
 			return json_sprintf("the constraint %s keeps it %s %s", id,
 					    score_of(at) > 0 ? "with" : "apart from", with);
@@ -169,16 +172,16 @@ static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
 	json_auto_t *needs = json_object(), *sizes = json_object(), *used = json_object();
 	const char *name;
 	json_t *need;
-	int rc = vrms_cib_resource_sizes(cib, resource, add_size, needs)
-		     ?: vrms_cib_node_sizes(cib, node, add_size, sizes);
-
 	if (strcmp(vrms_cib_property(cib, "placement-strategy") ?: "default", "default") == 0) {
 		return NULL;
 	}
+	int rc = vrms_cib_node_sizes(cib, node, add_size, sizes);
+
 	for (int i = 0; rc == 0 && i < vrms_cib_resource_count(cib); i++) {
-		rc = i != resource && vrms_cib_run(cib, i, node).is_running
-			 ? vrms_cib_resource_sizes(cib, i, add_size, used)
-			 : 0;
+		if (i == resource || vrms_cib_run(cib, i, node).is_running) {
+			rc =
+			    vrms_cib_resource_sizes(cib, i, add_size, i == resource ? needs : used);
+		}
 	}
 	json_object_foreach(needs, name, need)
 	{
@@ -249,9 +252,8 @@ static bool lacks_fencing(const struct vrms_cib *cib)
 
 static void add_settings(const struct vrms_cib *cib, int resource, json_t *reasons)
 {
-	const xmlNode *off = vrms_xml_child(vrms_delta_find(cib, VRMS_DELTA_OFF_PREFIX,
-							    vrms_cib_resource(cib, resource)->id),
-					    "rule");
+	const char *id = vrms_cib_resource(cib, resource)->id;
+	const xmlNode *off = vrms_xml_child(vrms_delta_find(cib, VRMS_CIB_OFF_PREFIX, id), "rule");
 	const struct {
 		bool holds;
 		const char *text;
@@ -273,11 +275,10 @@ static void add_settings(const struct vrms_cib *cib, int resource, json_t *reaso
 		}
 	}
 	if (off != NULL && vrms_cib_rule_holds_now(cib, off, VRMS_CIB_NONE)) {
-		json_array_append_new(
-		    reasons,
-		    json_sprintf("the VM was stopped until %s",
-				 vrms_xml_get(vrms_xml_child(off, "date_expression"), "end")
-				     ?: "?"));
+		const char *end =
+		    vrms_xml_get(vrms_xml_child(off, "date_expression"), "end") ?: "?";
+
+		json_array_append_new(reasons, json_sprintf("the VM was stopped until %s", end));
 	}
 }
 
@@ -293,14 +294,12 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 					 vrms_cib_resource(cib, i)->id));
 		}
 	}
-	for (const xmlNode *at = vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_order");
-	     at != NULL; at = vrms_xml_next(at, "rsc_order")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_order") {
 		int first = vrms_cib_find_resource(cib, vrms_xml_get(at, "first"));
 		bool binds = strcmp(vrms_xml_get(at, "kind") ?: "Mandatory", "Mandatory") == 0 &&
 			     !vrms_xml_has(at, "score", "0");
 
-		if (binds && first >= 0 &&
-		    vrms_explain_names(cib, vrms_xml_get(at, "then"), resource) &&
+		if (binds && first >= 0 && refers_to(cib, vrms_xml_get(at, "then"), resource) &&
 		    vrms_cib_host(cib, first) < 0) {
 			json_array_append_new(
 			    reasons,

@@ -27,11 +27,11 @@ bool vrms_explain_lacks_capacity(const struct vrms_cib *cib, int resource);
 /* A new string: its last failed operation there, with the agent's words; NULL: none. */
 json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node);
 
-/* What the node has on record of it (<lrm_resource>); NULL: it has not even looked for it. */
-const xmlNode *vrms_explain_history(const struct vrms_cib *cib, int resource, int node);
+bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
+				const char *operation, const char *attribute, const char *value);
 
-/* Does a name in a constraint stand for it: its id, its group, a tag or a template?  Takes NULL. */
-bool vrms_explain_names(const struct vrms_cib *cib, const char *name, int resource);
+/* Did it come there by a live migration? */
+bool vrms_explain_has_migrated(const struct vrms_cib *cib, int resource);
 
 /* Does the constraint speak of it: by id, group, tag, template, set or pattern? */
 bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constraint, int resource);

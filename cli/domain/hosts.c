@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/domain/hosts.h"
 
-#include <sys/utsname.h>
-
 #include "agents/vm/vm_peers.h"
 #include "cli/base/gather.h"
 #include "common/child.h"
 #include "common/command_parts.h"
+#include "common/host.h"
 
 enum { ASK_MS = 90000, NAME_MS = 5000 };
 
@@ -15,20 +14,19 @@ const char *vrms_hosts_here(struct vrms_task *task)
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("crm_node", "--name"),
 					     .timeout_ms = NAME_MS};
-	struct utsname own = {0};
 
 	if (task->here != NULL) {
 		return task->here;
 	}
-	uname(&own);
-	int node = task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(task->cib, own.nodename);
+	const char *own = vrms_host_name();
+	int node = task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(task->cib, own);
 
 	if (task->cib != NULL && node < 0 && vrms_child_run(&spec, &result, NULL) == 0) {
 		*strchrnul(result.output, '\n') = '\0';
 		node = vrms_cib_find_node(task->cib, result.output);
 	}
-	task->here = vrms_task_text(task, "%s",
-				    node < 0 ? own.nodename : vrms_cib_node(task->cib, node)->name);
+	task->here =
+	    vrms_task_text(task, "%s", node < 0 ? own : vrms_cib_node(task->cib, node)->name);
 	return task->here;
 }
 
@@ -104,11 +102,13 @@ const char *vrms_hosts_param(struct vrms_task *task, const struct vrms_managed_v
 	int resource = vm == NULL ? VRMS_CIB_NONE : vrms_managed_vm_resource(task, vm);
 
 	if (resource >= 0) {
-		return json_string_value(vrms_task_own(
-		    task, json_string(vrms_cib_param(task->cib, resource, VRMS_CIB_NONE, name))));
+		const char *value = vrms_cib_param(task->cib, resource, VRMS_CIB_NONE, name);
+
+		return json_string_value(vrms_task_own(task, json_string(value)));
 	}
-	return json_string_value(json_object_get(
-	    vm != NULL && vm->params != NULL ? vm->params : vrms_hosts_common_params(task), name));
+	const json_t *params = vm == NULL ? NULL : vm->params;
+
+	return json_string_value(json_object_get(params ?: vrms_hosts_common_params(task), name));
 }
 
 int vrms_hosts_uri(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
@@ -217,6 +217,16 @@ int vrms_hosts_ask(struct vrms_task *task, const struct vrms_managed_vm *vm, con
 	return 0;
 }
 
+int vrms_hosts_inspect(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
+		       const char *key, json_t **ret_info, struct vrms_xml_edit *definition)
+{
+	int rc = vrms_hosts_ask(task, vm, host, VRMS_REQUEST("look"), ret_info);
+
+	return rc < 0 ? rc
+		      : vrms_xml_edit_open(definition, vrms_field_text(*ret_info, key), vm->name,
+					   task->error);
+}
+
 json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   json_t *request)
 {
@@ -273,10 +283,11 @@ int vrms_hosts_act(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 		return rc < 0 ? rc : vrms_task_call(task, argv);
 	}
 	rc = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST(verb), &answer);
-	if (rc == 0) {
-		vm->state = vrms_field_text(answer, "state");
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc, "%s", vm->name);
 	}
-	return rc < 0 ? vrms_error_wrap(task->error, rc, "%s", vm->name) : 0;
+	vm->state = vrms_field_text(answer, "state");
+	return 0;
 }
 
 json_t *vrms_hosts_fit_request(struct vrms_task *task, const struct vrms_managed_vm *vm,
@@ -289,30 +300,24 @@ json_t *vrms_hosts_fit_request(struct vrms_task *task, const struct vrms_managed
 
 void vrms_hosts_add_problems(const char *host, json_t *fit, json_t *home, json_t *problems)
 {
-	const json_t *found = json_object_get(fit, "problems");
 	const char *path;
 	json_t *identity;
 
 	if (json_object_get(fit, "failure") != NULL) {
-		json_array_append_new(problems, vrms_json_message("%s: %s", host,
-								  vrms_field_text(fit, "failure")));
+		VRMS_PROBLEM(problems, "%s: %s", host, vrms_field_text(fit, "failure"));
 	}
-	for (size_t i = 0; i < json_array_size(found); i++) {
-		json_array_append_new(problems,
-				      vrms_json_message("%s: %s", host,
-							json_string_value(json_array_get(found, i))
-							    ?: "?"));
+	VRMS_EACH (problem, json_object_get(fit, "problems")) {
+		VRMS_PROBLEM(problems, "%s: %s", host, json_string_value(problem) ?: "?");
 	}
 	json_object_foreach(json_object_get(fit, "unshared"), path, identity)
 	{
 		const json_t *there = json_object_get(json_object_get(home, "unshared"), path);
 
 		if (there != NULL && !json_equal(there, identity)) {
-			json_array_append_new(
+			VRMS_PROBLEM(
 			    problems,
-			    vrms_json_message(
-				"%s: %s is on that host's own file system, not on shared storage",
-				host, path));
+			    "%s: %s is on that host's own file system, not on shared storage", host,
+			    path);
 		}
 	}
 }

@@ -37,6 +37,10 @@ VRMS_MUST_CHECK int vrms_hosts_uri(struct vrms_task *task, const struct vrms_man
 VRMS_MUST_CHECK int vrms_hosts_ask(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				   const char *host, json_t *request, json_t **ret_answer);
 
+VRMS_MUST_CHECK int vrms_hosts_inspect(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				       const char *host, const char *key, json_t **ret_info,
+				       struct vrms_xml_edit *definition);
+
 /* {host: answer} of all hosts that are online; a "failure" in it says why there is none. */
 json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   json_t *request);
@@ -56,6 +60,8 @@ VRMS_MUST_CHECK int vrms_hosts_virsh(struct vrms_task *task, const struct vrms_m
 /* A new request "fit"; planned: or NULL. */
 json_t *vrms_hosts_fit_request(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			       const char *xml, json_t *planned);
+
+#define VRMS_PROBLEM(problems, ...) json_array_append_new(problems, vrms_json_message(__VA_ARGS__))
 
 /* Appends to `problems` what an answer to "fit" has against the host; home: the answer of the host
  * that has the right disks. */

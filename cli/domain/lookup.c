@@ -12,6 +12,7 @@
 #include "pacemaker/cib_hold.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
+#include "common/alloc.h"
 
 #define SAVED_CIB "/var/lib/pacemaker/cib/cib.xml"
 
@@ -25,28 +26,9 @@ struct vrms_managed_vm *vrms_managed_vm_add(struct vrms_task *task,
 	while (*end != NULL) {
 		end = &(*end)->next;
 	}
-	*end = malloc(sizeof(**end));
-	if (*end == NULL) {
-		vrms_error_set(task->error, -ENOMEM, "out of memory");
-		return NULL;
-	}
+	*end = vrms_task_adopt(task, vrms_xcalloc(1, sizeof(**end)));
 	**end = *vm;
 	return *end;
-}
-
-void vrms_managed_vms_free(struct vrms_managed_vm *vms)
-{
-	while (vms != NULL) {
-		struct vrms_managed_vm *next = vms->next;
-
-		free(vms);
-		vms = next;
-	}
-}
-
-int vrms_managed_vm_resource(const struct vrms_task *task, const struct vrms_managed_vm *vm)
-{
-	return task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_resource(task->cib, vm->id);
 }
 
 bool vrms_managed_vm_is(const struct vrms_managed_vm *vm, const char *state)
@@ -94,6 +76,14 @@ void vrms_managed_vm_locate(struct vrms_task *task, struct vrms_managed_vm *vm)
 						      : "running";
 }
 
+int vrms_managed_vm_refresh(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	int rc = vm->id != NULL ? vrms_task_refresh(task) : vrms_hosts_act(task, vm, "state");
+
+	vrms_managed_vm_locate(task, vm);
+	return rc;
+}
+
 /* Without the file, the name is guessed from the file's, as the agent does. */
 static void identify(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
@@ -118,48 +108,53 @@ static void identify(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 }
 
-static int add_resources(struct vrms_task *task, const struct vrms_cib *cib)
+static void add_resources(struct vrms_task *task, const struct vrms_cib *cib)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		if (!vrms_cib_is_vm(cib, i)) {
 			continue;
 		}
+		const char *config = vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") ?: "";
 		struct vrms_managed_vm vm = {
 		    .id = vrms_task_text(task, "%s", vrms_cib_resource(cib, i)->id),
-		    .config = vrms_task_text(task, "%s",
-					     vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") ?: ""),
+		    .config = vrms_task_text(task, "%s", config),
 		    .state = "unknown",
 		};
 
 		identify(task, &vm);
 		vrms_managed_vm_locate(task, &vm);
-		if (vrms_managed_vm_add(task, &vm) == NULL) {
-			return -ENOMEM;
-		}
+		vrms_managed_vm_add(task, &vm);
 	}
-	return 0;
+}
+
+static int read_saved_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
+{
+	const char *path = getenv("VRMS_CIB") ?: SAVED_CIB; /* as vrms-backup has it, for tests */
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+	int rc = vrms_file_read(path, CIB_BYTES_MAX, &text, &size, error);
+
+	return rc < 0 ? rc : vrms_cib_read(text, size, path, ret_cib, error);
 }
 
 int vrms_managed_vms_open(struct vrms_task *task)
 {
-	const char *path = getenv("VRMS_CIB") ?: SAVED_CIB; /* as vrms-backup has it, for tests */
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	size_t size;
 	int rc = vrms_task_refresh(task);
 
-	if (rc != -ENOTCONN) {
-		return rc ?: add_resources(task, task->cib);
+	if (rc == -ENOTCONN) {
+		rc = read_saved_cib(&saved, task->error);
+		if (rc < 0) {
+			return rc == -ENOENT ? 0
+					     : vrms_error_wrap(task->error, rc,
+							       "Pacemaker does not answer, and "
+							       "which VMs it has cannot be read");
+		}
 	}
-	rc = vrms_file_read(path, CIB_BYTES_MAX, &text, &size, task->error);
-	if (rc == -ENOENT) {
-		return 0;
+	if (rc == 0) {
+		add_resources(task, saved ?: task->cib);
 	}
-	rc = rc ?: vrms_cib_read(text, size, path, &saved, task->error);
-	return rc < 0 ? vrms_error_wrap(
-			    task->error, rc,
-			    "Pacemaker does not answer, and which VMs it has cannot be read")
-		      : add_resources(task, saved);
+	return rc;
 }
 
 static bool is_resource(const struct vrms_task *task, const char *name)
@@ -176,8 +171,7 @@ static bool is_resource(const struct vrms_task *task, const char *name)
 void vrms_managed_vms_ask_hosts(struct vrms_task *task)
 {
 	const char *host;
-	json_t *answer, *row;
-	size_t i;
+	json_t *answer;
 
 	if (task->domains != NULL) {
 		return;
@@ -187,25 +181,18 @@ void vrms_managed_vms_ask_hosts(struct vrms_task *task)
 	json_object_foreach(task->domains, host, answer)
 	{
 		json_object_set(task->silent, host, json_object_get(answer, "failure"));
-		json_array_foreach(json_object_get(answer, "domains"), i, row)
-		{
+		VRMS_EACH (row, json_object_get(answer, "domains")) {
 			const struct vrms_managed_vm vm = {.name = vrms_field_text(row, "name"),
 							   .uuid = vrms_field_text(row, "uuid"),
 							   .host = host,
 							   .state = vrms_field_text(row, "state"),
 							   .disks = json_object_get(row, "disks")};
 
-			if (!is_resource(task, vm.name) && vrms_managed_vm_add(task, &vm) == NULL) {
-				json_object_set_new(task->silent, host,
-						    json_string("out of memory"));
+			if (!is_resource(task, vm.name)) {
+				vrms_managed_vm_add(task, &vm);
 			}
 		}
 	}
-}
-
-static bool is_called(const struct vrms_managed_vm *vm, const char *word)
-{
-	return strcmp(vm->name, word) == 0 || strcmp(vm->id ?: "", word) == 0;
 }
 
 static const char *describe(struct vrms_task *task, const struct vrms_managed_vm *vm)
@@ -229,7 +216,7 @@ static int find_known(struct vrms_task *task, const char *word,
 	const struct vrms_managed_vm *other = NULL;
 
 	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
-		if (!is_called(at, word)) {
+		if (strcmp(at->name, word) != 0 && strcmp(at->id ?: "", word) != 0) {
 			continue;
 		}
 		if (best == NULL || rank(task, at) > rank(task, best)) {
@@ -281,10 +268,11 @@ int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 				  : "");
 }
 
-int vrms_managed_vm_open(struct vrms_task *task, struct vrms_managed_vm **ret_machine)
+int vrms_managed_vm_open(struct vrms_task *task, struct vrms_managed_vm **ret_vm)
 {
-	return vrms_managed_vms_open(task)
-		   ?: vrms_managed_vm_find(task, task->args[0], ret_machine);
+	int rc = vrms_managed_vms_open(task);
+
+	return rc < 0 ? rc : vrms_managed_vm_find(task, task->args[0], ret_vm);
 }
 
 static int mark_matches(struct vrms_task *task, const char *pattern)
@@ -340,21 +328,27 @@ int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
 	struct vrms_managed_vm **end = ret_first;
 	const char *on = task->options.on;
 	bool is_typed = true;
-	int count = 0,
-	    rc = (on == NULL ? 0 : vrms_hosts_find(task, on, &on)) ?: mark(task, &is_typed);
+	int count = 0;
 
 	*end = NULL;
-	for (struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
+	if (on != NULL && vrms_hosts_find(task, on, &on) < 0) {
+		return -ENOENT;
+	}
+	int rc = mark(task, &is_typed);
+
+	if (rc < 0) {
+		return rc;
+	}
+	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (at->is_selected && (on == NULL || strcmp(on, at->host ?: "") == 0)) {
 			*end = at;
 			end = &at->next_selected;
 			count++;
 		}
 	}
-	if (rc < 0 || count == 0) {
-		return rc
-			   ?: vrms_error_set(task->error, -ENOENT, "no such VM is on %s",
-					     on ?: "any host");
+	if (count == 0) {
+		return vrms_error_set(task->error, -ENOENT, "no such VM is on %s",
+				      on ?: "any host");
 	}
 	if (is_typed || count == 1) {
 		return 0;
@@ -362,7 +356,7 @@ int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
 	for (const struct vrms_managed_vm *at = *ret_first; at != NULL; at = at->next_selected) {
 		vrms_task_print(task, "chosen", "%s", at->name);
 	}
-	return vrms_task_confirm(task, vrms_task_text(task, "this would %s %d VMs", verb, count));
+	return vrms_task_confirm(task, "this would %s %d VMs", verb, count);
 }
 
 int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_managed_vm *vm)
@@ -383,7 +377,7 @@ int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_mana
 		reason = "the cluster is in maintenance (maintenance-mode)";
 	} else if (!vrms_cib_is_managed(cib, resource, vrms_cib_host(cib, resource))) {
 		reason =
-		    vrms_delta_find(cib, VRMS_DELTA_HOLD_PREFIX, vm->id) != NULL
+		    vrms_delta_find(cib, VRMS_CIB_HOLD_PREFIX, vm->id) != NULL
 			? "the VM's resource is held; \"vrms vm resume\" gives it back to Pacemaker"
 			: "Pacemaker does not manage it now (is-managed, or maintenance of the "
 			  "resource or its host)";
@@ -446,15 +440,17 @@ json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_man
 	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_failover *planned VRMS_CLEANUP(vrms_failover_freep) = NULL;
 	json_t *hosts = vrms_task_own(task, json_array());
-	int top = vrms_cib_resource(task->cib, vrms_managed_vm_resource(task, vm))->top,
-	    count = VRMS_LIST_MAX;
-	int model_vm = vrms_import_text(task->cib_text, "CIB", NULL, &model, NULL)
-			   ?: vrms_model_find_vm(model, vrms_cib_resource(task->cib, top)->id);
-	int *written VRMS_CLEANUP(vrms_freep) =
-	    model_vm < 0 ? NULL
-			 : calloc((size_t)vrms_model_vm_count(model), VRMS_LIST_MAX * sizeof(int));
+	int top = vrms_cib_resource(task->cib, vrms_managed_vm_resource(task, vm))->top;
+	int count = VRMS_LIST_MAX;
 
-	if (written == NULL || vrms_cib_read_lists(task->cib_text, model, written, NULL) < 0) {
+	if (vrms_import_text(task->cib_text, "CIB", NULL, &model, NULL) < 0) {
+		return hosts;
+	}
+	int model_vm = vrms_model_find_vm(model, vrms_cib_resource(task->cib, top)->id);
+	int *written VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc((size_t)vrms_model_vm_count(model), VRMS_LIST_MAX * sizeof(int));
+
+	if (model_vm < 0 || vrms_cib_read_lists(task->cib_text, model, written, NULL) < 0) {
 		return hosts;
 	}
 	const int *list = written + (size_t)model_vm * VRMS_LIST_MAX;
@@ -476,20 +472,23 @@ json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_man
 	return hosts;
 }
 
+int vrms_managed_vm_read_file(struct vrms_task *task, const char *path,
+			      struct vrms_xml_edit *definition)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_text_read_some(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, task->error);
+
+	return rc < 0 ? rc : vrms_xml_edit_open(definition, text, path, task->error);
+}
+
 int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			 struct vrms_xml_edit *definition)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	json_t *info = NULL;
 
-	if (vm->id != NULL) {
-		return vrms_text_read_some(vm->config, VRMS_DOMAIN_XML_BYTES_MAX, &text,
-					   task->error)
-			   ?: vrms_xml_edit_open(definition, text, vm->config, task->error);
-	}
-	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info)
-		   ?: vrms_xml_edit_open(definition, vrms_field_text(info, "definition"), vm->name,
-					 task->error);
+	return vm->id != NULL
+		   ? vrms_managed_vm_read_file(task, vm->config, definition)
+		   : vrms_hosts_inspect(task, vm, vm->host, "definition", &info, definition);
 }
 
 void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,

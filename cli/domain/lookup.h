@@ -36,7 +36,6 @@ struct vrms_managed_vm {
 /* Reads the CIB, if Pacemaker answers, and knows the VMs in it; else those in the CIB that
  * Pacemaker has left on the disk, which are never handed out. */
 VRMS_MUST_CHECK int vrms_managed_vms_open(struct vrms_task *task);
-void vrms_managed_vms_free(struct vrms_managed_vm *vms);
 
 /* Adds, once, the domains of all hosts that are no resources. */
 void vrms_managed_vms_ask_hosts(struct vrms_task *task);
@@ -60,11 +59,17 @@ VRMS_MUST_CHECK int vrms_managed_vms_select(struct vrms_task *task, const char *
 					    struct vrms_managed_vm **ret_first);
 
 /* Its number in the errand's CIB, or VRMS_CIB_NONE. */
-int vrms_managed_vm_resource(const struct vrms_task *task, const struct vrms_managed_vm *vm);
+static inline int vrms_managed_vm_resource(const struct vrms_task *task,
+					   const struct vrms_managed_vm *vm)
+{
+	return task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_resource(task->cib, vm->id);
+}
 
 /* Takes a resource's host and state from the errand's CIB. */
 void vrms_managed_vm_locate(struct vrms_task *task, struct vrms_managed_vm *vm);
 bool vrms_managed_vm_is(const struct vrms_managed_vm *vm, const char *state);
+
+VRMS_MUST_CHECK int vrms_managed_vm_refresh(struct vrms_task *task, struct vrms_managed_vm *vm);
 
 /* -EPERM, with the reason, unless Pacemaker would act on it now; one outside the cluster passes. */
 VRMS_MUST_CHECK int vrms_managed_vm_check_managed(struct vrms_task *task,
@@ -87,6 +92,8 @@ json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_man
 /* What it starts from the next time. */
 VRMS_MUST_CHECK int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
 					 struct vrms_xml_edit *definition);
+VRMS_MUST_CHECK int vrms_managed_vm_read_file(struct vrms_task *task, const char *path,
+					      struct vrms_xml_edit *definition);
 
 /* The result: "web1: running on node2 (Pacemaker, 1.2 s)".  what: NULL for its state. */
 void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,

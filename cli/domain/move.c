@@ -4,14 +4,11 @@
 #include <unistd.h>
 
 #include "agents/vm/vm_obstacle.h"
-#include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
-#include "placement/io/cib_moves.h"
-
-/* The id of the meta attributes by which the agent keeps a VM in maintenance while it cleans up
- * after a failed migration; the resource's id follows. */
-#define AGENT_HOLD_PREFIX "vrms-abort-"
+#include "pacemaker/cib_hold.h"
+#include "pacemaker/cib_edit.h"
+#include "cli/domain/commit.h"
 
 enum { PROGRESS_MS = 500, ASK_MS = 5000 };
 
@@ -72,7 +69,7 @@ static bool is_running_on(const struct vrms_vm_move *move, const char *host)
 /* NULL: the agent does not hold the VM.  Without vrmsd, an expired hold may stay in the CIB. */
 static const xmlNode *find_agent_hold(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	const xmlNode *hold = vrms_delta_find(task->cib, AGENT_HOLD_PREFIX, move->vm->id);
+	const xmlNode *hold = vrms_delta_find(task->cib, VRMS_CIB_ABORT_PREFIX, move->vm->id);
 	const xmlNode *rule = vrms_xml_child(hold, "rule");
 
 	return rule == NULL || vrms_cib_rule_holds_now(task->cib, rule, VRMS_CIB_NONE) ? hold
@@ -92,31 +89,29 @@ static bool is_any_held_by_agent(const struct vrms_task *task, const struct vrms
 static void read_agent_hold(struct vrms_task *task, struct vrms_vm_moves *moves,
 			    struct vrms_vm_move *move)
 {
-	for (const xmlNode *pair = vrms_xml_child(find_agent_hold(task, move), "nvpair");
-	     pair != NULL; pair = vrms_xml_next(pair, "nvpair")) {
-		const char *value = vrms_xml_get(pair, "value") ?: "";
+	const xmlNode *hold = find_agent_hold(task, move);
+	const xmlNode *reason = vrms_cib_nvpair(hold, VRMS_CIB_ABORT_REASON);
+	const xmlNode *lost = vrms_cib_nvpair(hold, "vrms-lost-host");
 
-		if (move->failure == NULL && vrms_xml_has(pair, "name", "vrms-abort-reason")) {
-			move->failure = vrms_task_text(task, "%s", value);
-		} else if (moves->lost == NULL && vrms_xml_has(pair, "name", "vrms-lost-host")) {
-			moves->lost = vrms_task_text(task, "%s", value);
-		}
+	if (move->failure == NULL && reason != NULL) {
+		move->failure = vrms_task_text(task, "%s", vrms_xml_get(reason, "value") ?: "");
+	}
+	if (moves->lost == NULL && lost != NULL) {
+		moves->lost = vrms_task_text(task, "%s", vrms_xml_get(lost, "value") ?: "");
 	}
 }
 
 /* After a failure that the agent has not hidden, Pacemaker starts the VM anew on the target. */
 static void note_arrival(struct vrms_task *task, struct vrms_vm_move *move)
 {
-	const struct vrms_managed_vm *vm = move->vm;
+	int resource = vrms_managed_vm_resource(task, move->vm);
 	int source = vrms_cib_find_node(task->cib, move->from);
 
 	move->has_arrived = true;
 	move->failure = NULL;
-	if (source >= 0 && !vrms_commit_has_migrated(task->cib_text, vm->id)) {
+	if (source >= 0 && !vrms_explain_has_migrated(task->cib, resource)) {
 		move->failure = json_string_value(
-		    vrms_task_own(task, vrms_explain_failure(task->cib,
-							     vrms_managed_vm_resource(task, vm),
-							     source)));
+		    vrms_task_own(task, vrms_explain_failure(task->cib, resource, source)));
 	}
 }
 
@@ -145,13 +140,10 @@ static void show_progress(struct vrms_task *task, struct vrms_vm_moves *moves,
 	moves->progress_ms = vrms_task_elapsed_ms(task) + PROGRESS_MS;
 	if (job != NULL) {
 		vrms_task_progress(
-		    task,
-		    vrms_task_text(
-			task,
-			"%s: %lld of %lld MiB left, %lld MiB/s, the pause will be about %lld ms",
-			move->vm->name, vrms_field_int(job, "data_remaining") >> 20,
-			vrms_field_int(job, "data_total") >> 20,
-			vrms_field_int(job, "memory_bps") >> 20, vrms_field_int(job, "downtime")));
+		    task, "%s: %lld of %lld MiB left, %lld MiB/s, the pause will be about %lld ms",
+		    move->vm->name, vrms_field_int(job, "data_remaining") >> 20,
+		    vrms_field_int(job, "data_total") >> 20,
+		    vrms_field_int(job, "memory_bps") >> 20, vrms_field_int(job, "downtime"));
 	}
 }
 
@@ -271,14 +263,10 @@ static int are_aborted(struct vrms_task *task, struct vrms_managed_vm *first, vo
 /* Pacemaker forgets the attempt and probes the VM, which may have arrived in the last moment. */
 static int forget_attempt(struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	int rc = vrms_task_refresh(task);
+	int rc = vrms_managed_vm_refresh(task, move->vm);
 
-	if (rc < 0) {
+	if (rc < 0 || is_running_on(move, move->from)) { /* no migration is on record */
 		return rc;
-	}
-	vrms_managed_vm_locate(task, move->vm);
-	if (is_running_on(move, move->from)) { /* no migration is on record */
-		return 0;
 	}
 	int resource = vrms_managed_vm_resource(task, move->vm);
 
@@ -320,13 +308,15 @@ static int abort_all(struct vrms_task *task, struct vrms_vm_moves *moves)
 			VRMS_DELTA(&release, UNHOLD, vm->id);
 		}
 	}
-	int rc = vrms_commit(task, &hold, false);
+	int rc = vrms_commit(task, &hold);
 
 	if (rc < 0) {
 		return rc;
 	}
 	rc = abort_held(task, moves);
-	return vrms_commit(task, &release, false) ?: rc;
+	int released = vrms_commit(task, &release);
+
+	return released < 0 ? released : rc;
 }
 
 /* code, and the errand's error: why the moves are given up.  Returns the code, or the abort's. */

@@ -5,8 +5,6 @@
 
 enum { CONNECT_MS = 20000, JOB_POLL_MS = 1000 };
 
-#define PROBLEM(move, ...) json_array_append_new((move)->problems, vrms_json_message(__VA_ARGS__))
-
 /* ---- has it a job? */
 
 /* NULL: it has none, or its host does not say, which the check of the source reports. */
@@ -70,15 +68,12 @@ static json_t *fit_request(struct vrms_task *task, const struct vrms_vm_move *mo
 int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	int rc =
-	    vrms_hosts_ask(task, move->vm, move->from, VRMS_REQUEST("look"), &move->source_info);
+	int rc = vrms_hosts_inspect(task, move->vm, move->from, "live", &move->source_info, &live);
 
-	rc = rc
-		 ?: vrms_hosts_ask(task, move->vm, move->from, fit_request(task, move),
-				   &move->source_fit);
-	rc = rc
-		 ?: vrms_xml_edit_open(&live, vrms_field_text(move->source_info, "live"),
-				       move->vm->name, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_hosts_ask(task, move->vm, move->from, fit_request(task, move), &move->source_fit);
 	if (rc < 0 || move->is_cold) {
 		return rc;
 	}
@@ -87,21 +82,24 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 
 	if (unshared != NULL && !has_option(task, move, "--unsafe") &&
 	    !has_option(task, move, "--copy-storage")) {
-		PROBLEM(move,
-			"libvirt does not take %s for shared storage, and migrate_options lacks "
-			"--unsafe",
-			unshared);
+		VRMS_PROBLEM(
+		    move->problems,
+		    "libvirt does not take %s for shared storage, and migrate_options lacks "
+		    "--unsafe",
+		    unshared);
 	}
 	if (vrms_field_int(move->source_info, "snapshots") > 0) {
-		PROBLEM(move, "libvirt migrates no domain that has snapshots of libvirt's own");
+		VRMS_PROBLEM(move->problems,
+			     "libvirt migrates no domain that has snapshots of libvirt's own");
 	}
 	if (json_object_get(move->source_info, "illness") != NULL) {
-		PROBLEM(move, "the domain is %s", vrms_field_text(move->source_info, "illness"));
+		VRMS_PROBLEM(move->problems, "the domain is %s",
+			     vrms_field_text(move->source_info, "illness"));
 	}
-	for (const xmlNode *at = vrms_xml_child(live.devices, "hostdev"); at != NULL;
-	     at = vrms_xml_next(at, "hostdev")) {
+	VRMS_XML_FOR_EACH (at, live.devices, "hostdev") {
 		if (!vrms_xml_has(at, "type", "usb")) {
-			PROBLEM(move, "a device of %s is passed through to it", move->from);
+			VRMS_PROBLEM(move->problems, "a device of %s is passed through to it",
+				     move->from);
 		}
 	}
 	return 0;
@@ -112,8 +110,7 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 /* What libvirt holds against the processor on the very host where it runs proves nothing. */
 static void drop_known_cpu_problems(json_t *problems, const json_t *at_home)
 {
-	for (size_t k = 0; k < json_array_size(at_home); k++) {
-		const json_t *known = json_array_get(at_home, k);
+	VRMS_EACH (known, at_home) {
 
 		for (size_t i = json_array_size(problems); i-- > 0;) {
 			if (json_equal(json_array_get(problems, i), known) &&
@@ -125,12 +122,25 @@ static void drop_known_cpu_problems(json_t *problems, const json_t *at_home)
 	}
 }
 
+static int check_connection(struct vrms_task *task, const struct vrms_vm_move *move,
+			    const char **ret_uri)
+{
+	int rc = vrms_hosts_uri(task, move->vm, move->to, ret_uri);
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_t *request =
+	    json_pack("{ss ss si}", "verb", "connect", "uri", *ret_uri, "timeout_ms", CONNECT_MS);
+
+	return vrms_hosts_ask(task, move->vm, move->from, request, NULL);
+}
+
 void vrms_vm_move_check_target(struct vrms_task *task, struct vrms_vm_move *move)
 {
-	const struct vrms_managed_vm *vm = move->vm;
 	const char *uri = NULL;
 	json_t *fit = NULL;
-	int rc = vrms_hosts_ask(task, vm, move->to, fit_request(task, move), &fit);
+	int rc = vrms_hosts_ask(task, move->vm, move->to, fit_request(task, move), &fit);
 
 	move->is_target_unreachable = rc < 0;
 	drop_known_cpu_problems(json_object_get(fit, "problems"),
@@ -138,14 +148,8 @@ void vrms_vm_move_check_target(struct vrms_task *task, struct vrms_vm_move *move
 	if (!move->brings_storage && (move->is_cold || !has_option(task, move, "--copy-storage"))) {
 		vrms_hosts_add_problems(move->to, fit, move->source_fit, move->problems);
 	}
-	if (rc == 0 && !move->is_cold) {
-		rc = vrms_hosts_uri(task, vm, move->to, &uri)
-			 ?: vrms_hosts_ask(task, vm, move->from,
-					   json_pack("{ss ss si}", "verb", "connect", "uri", uri,
-						     "timeout_ms", CONNECT_MS),
-					   NULL);
-	}
-	if (rc < 0) {
-		PROBLEM(move, "%s is not reached: %s", uri ?: move->to, task->error->text);
+	if (rc < 0 || (!move->is_cold && check_connection(task, move, &uri) < 0)) {
+		VRMS_PROBLEM(move->problems, "%s is not reached: %s", uri ?: move->to,
+			     task->error->text);
 	}
 }

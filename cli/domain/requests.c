@@ -98,9 +98,11 @@ static int inspect(struct vrms_request_call *call)
 					 is_persistent &&
 					     virDomainHasManagedSaveImage(call->domain, 0) == 1,
 					 "snapshots", snapshots > 0 ? snapshots : 0));
-	return report_xml(call, "live", 0)
-		   ?: report_xml(call, "definition",
-				 VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
+	int rc = report_xml(call, "live", 0);
+
+	return rc < 0 ? rc
+		      : report_xml(call, "definition",
+				   VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
 }
 
 /* The figures of an outgoing migration, by libvirt's names (VIR_DOMAIN_JOB_*); none: no such job.
@@ -108,7 +110,7 @@ static int inspect(struct vrms_request_call *call)
  */
 static int report_job(struct vrms_request_call *call)
 {
-	bool is_over = json_is_true(json_object_get(call->request, "completed"));
+	bool is_over = vrms_field_true(call->request, "completed");
 	virTypedParameterPtr stats = NULL;
 	int type, count = 0, operation = 0;
 
@@ -122,8 +124,8 @@ static int report_job(struct vrms_request_call *call)
 	for (int i = 0;
 	     i < count && (is_over || operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT); i++) {
 		if (stats[i].type == VIR_TYPED_PARAM_ULLONG) {
-			json_object_set_new(call->answer, stats[i].field,
-					    json_integer((json_int_t)stats[i].value.ul));
+			vrms_field_set_int(call->answer, stats[i].field,
+					   (json_int_t)stats[i].value.ul);
 		}
 	}
 	virTypedParamsFree(stats, count);
@@ -136,15 +138,16 @@ static int grow_disk(struct vrms_request_call *call)
 	const char *path = vrms_field_text(call->request, "path");
 	json_int_t bytes = vrms_field_int(call->request, "bytes");
 	virDomainBlockInfo now;
-	int rc = check_libvirt(call, virDomainGetBlockInfo(call->domain, path, &now, 0) == 0);
 
-	if (rc == 0 && bytes < (json_int_t)now.capacity) {
+	if (virDomainGetBlockInfo(call->domain, path, &now, 0) != 0) {
+		return check_libvirt(call, false);
+	}
+	if (bytes < (json_int_t)now.capacity) {
 		return vrms_error_set(call->error, -EINVAL, "%s is larger already", path);
 	}
-	return rc
-		   ?: check_libvirt(call, virDomainBlockResize(call->domain, path,
-							       (unsigned long long)bytes,
-							       VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
+	return check_libvirt(call,
+			     virDomainBlockResize(call->domain, path, (unsigned long long)bytes,
+						  VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
 }
 
 /* A VM outside the cluster has no agent that would. */
@@ -269,31 +272,39 @@ static const struct handler {
     {"undefine", DOMAIN, .act = undefine},
 };
 
+static int open_libvirt(enum need need, struct vrms_request_call *call)
+{
+	if (need == HOST) {
+		return vrms_field_true(call->request, "afar")
+			   ? vrms_error_set(call->error, -ENOTCONN,
+					    "no vrmsd answers for that host")
+			   : 0;
+	}
+	call->connection =
+	    vrms_libvirt_connect_to(json_string_value(json_object_get(call->request, "uri")), 0);
+	if (call->connection == NULL || need == LIBVIRT) {
+		return check_libvirt(call, call->connection != NULL);
+	}
+	call->domain =
+	    virDomainLookupByName(call->connection, vrms_field_text(call->request, "name"));
+	return check_libvirt(call,
+			     call->domain != NULL || (need == ANY_DOMAIN &&
+						      virGetLastErrorCode() == VIR_ERR_NO_DOMAIN));
+}
+
 static int handle(const struct handler *handler, struct vrms_request_call *call)
 {
-	int rc = 0;
+	int rc = open_libvirt(handler->need, call);
 
-	if (handler->need == HOST && json_is_true(json_object_get(call->request, "afar"))) {
-		return vrms_error_set(call->error, -ENOTCONN, "no vrmsd answers for that host");
+	if (rc < 0) {
+		return rc;
 	}
-	if (handler->need >= LIBVIRT) {
-		call->connection = vrms_libvirt_connect_to(
-		    json_string_value(json_object_get(call->request, "uri")), 0);
-		rc = check_libvirt(call, call->connection != NULL);
+	rc = handler->run == NULL ? 0 : handler->run(call);
+	if (rc < 0 || handler->need < ANY_DOMAIN) {
+		return rc;
 	}
-	if (rc == 0 && handler->need >= ANY_DOMAIN) {
-		call->domain =
-		    virDomainLookupByName(call->connection, vrms_field_text(call->request, "name"));
-		rc = check_libvirt(call, call->domain != NULL ||
-					     (handler->need == ANY_DOMAIN &&
-					      virGetLastErrorCode() == VIR_ERR_NO_DOMAIN));
-	}
-	rc = rc < 0 || handler->run == NULL ? rc : handler->run(call);
-	rc = rc < 0 || handler->act == NULL ? rc
-					    : check_libvirt(call, handler->act(call->domain) == 0);
-	return rc < 0 || handler->need < ANY_DOMAIN
-		   ? rc
-		   : check_libvirt(call, report_state(call->domain, call->answer) == 0);
+	return check_libvirt(call, (handler->act == NULL || handler->act(call->domain) == 0) &&
+				       report_state(call->domain, call->answer) == 0);
 }
 
 static void ignore_error(void *context, virErrorPtr error)

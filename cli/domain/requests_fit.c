@@ -12,11 +12,10 @@
 #include "cli/volume/peers.h"
 #include "cli/domain/xml_edit.h"
 #include "cli/domain/requests.h"
-#include "common/field.h"
-#include "common/file.h"
 #include "common/xml_read.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
+#include "common/host.h"
 
 #define PROBLEM(call, kind, ...) add_problem(call, kind, vrms_json_message(__VA_ARGS__))
 
@@ -76,8 +75,7 @@ static void check_volume(struct vrms_request_call *call, const char *path, const
 static void check_path(struct vrms_request_call *call, const char *what, const char *path,
 		       bool is_own)
 {
-	char *boot VRMS_CLEANUP(vrms_freep) = NULL;
-	char copy[PATH_MAX];
+	char copy[PATH_MAX], boot[VRMS_BOOT_ID_BYTES] = "";
 	struct stat status;
 
 	if (path == NULL || path[0] != '/') {
@@ -95,11 +93,10 @@ static void check_path(struct vrms_request_call *call, const char *what, const c
 			strerror(errno));
 	} else if (is_own && (is_planned || S_ISREG(status.st_mode)) &&
 		   is_on_local_file_system(there)) {
-		int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 64, &boot, NULL, NULL);
+		unsigned int salt = vrms_host_boot_id(boot, NULL) < 0 ? arc4random() : 0;
 
 		json_object_set_new(json_object_get(call->answer, "unshared"), path,
-				    vrms_json_message("%.36s %x %jx %jx", rc < 0 ? "" : boot,
-						      rc < 0 ? arc4random() : 0,
+				    vrms_json_message("%.36s %x %jx %jx", boot, salt,
 						      (uintmax_t)status.st_dev,
 						      (uintmax_t)status.st_ino));
 	}
@@ -119,11 +116,9 @@ static void check_host(struct vrms_request_call *call, const struct vrms_xml_edi
 		}
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(files); i++) {
-		check_path(call, files[i], vrms_xml_edit_content(vrms_xml_child(os, files[i])),
-			   false);
+		check_path(call, files[i], vrms_xml_text(vrms_xml_child(os, files[i])), false);
 	}
-	for (const xmlNode *at = vrms_xml_child(definition->devices, "interface"); at != NULL;
-	     at = vrms_xml_next(at, "interface")) {
+	VRMS_XML_FOR_EACH (at, definition->devices, "interface") {
 		bool is_direct = vrms_xml_has(at, "type", "direct");
 		const xmlNode *source = vrms_xml_child(at, "source");
 		const char *name = vrms_xml_get(source, is_direct ? "dev" : "bridge");
@@ -139,7 +134,7 @@ static void check_host(struct vrms_request_call *call, const struct vrms_xml_edi
 
 static void check_libvirt(struct vrms_request_call *call, const struct vrms_domain_xml *domain)
 {
-	bool is_started = json_is_true(json_object_get(call->request, "start_resources"));
+	bool is_started = vrms_field_true(call->request, "start_resources");
 
 	for (size_t i = 0; i < domain->networks.count; i++) {
 		virNetworkPtr network =
@@ -173,7 +168,7 @@ static bool is_cpu_checked(const struct vrms_xml_edit *definition, const xmlNode
 {
 	return strcmp(definition->domain->type, "kvm") == 0 &&
 	       !vrms_xml_has(cpu, "check", "none") &&
-	       strcmp(vrms_xml_edit_content(vrms_xml_child(cpu, "model")), "qemu64") != 0;
+	       strcmp(vrms_xml_text(vrms_xml_child(cpu, "model")), "qemu64") != 0;
 }
 
 static void check_machine_type(struct vrms_request_call *call,
@@ -181,9 +176,8 @@ static void check_machine_type(struct vrms_request_call *call,
 {
 	const xmlNode *os = vrms_xml_child(vrms_xml_child(definition->root, "os"), "type");
 	const xmlNode *cpu = vrms_xml_child(definition->root, "cpu");
-	const char *emulator =
-	    vrms_xml_edit_content(vrms_xml_child(definition->devices, "emulator"));
-	const char *model = vrms_xml_edit_content(vrms_xml_child(cpu, "model"));
+	const char *emulator = vrms_xml_text(vrms_xml_child(definition->devices, "emulator"));
+	const char *model = vrms_xml_text(vrms_xml_child(cpu, "model"));
 	const char *arch = vrms_xml_get(os, "arch"), *machine_type = vrms_xml_get(os, "machine");
 	const char *type = definition->domain->type;
 	char *capabilities VRMS_CLEANUP(vrms_freep) =
@@ -198,19 +192,17 @@ static void check_machine_type(struct vrms_request_call *call,
 	    strcmp(vrms_xml_get(cpu, "mode") ?: "custom", "custom") != 0) {
 		return;
 	}
-	xmlBuffer *text = xmlBufferCreate();
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_print(cpu, 0);
 
 	snprintf(listed, sizeof(listed), ">%s</model>", model);
 	if (strstr(capabilities, listed) == NULL) {
 		PROBLEM(call, "cpu", "QEMU does not know the processor %s", model);
-	} else if (is_cpu_checked(definition, cpu) &&
-		   xmlNodeDump(text, definition->document, (xmlNode *)cpu, 0, 0) > 0 &&
+	} else if (is_cpu_checked(definition, cpu) && text != NULL &&
 		   virConnectCompareHypervisorCPU(call->connection, emulator, arch, machine_type,
-						  type, (const char *)xmlBufferContent(text),
+						  type, text,
 						  VIR_CONNECT_COMPARE_CPU_FAIL_INCOMPATIBLE) < 0) {
 		PROBLEM(call, "cpu", "processor %s: %s", model, virGetLastErrorMessage());
 	}
-	xmlBufferFree(text);
 }
 
 int vrms_request_fit(struct vrms_request_call *call)
@@ -218,14 +210,13 @@ int vrms_request_fit(struct vrms_request_call *call)
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	int rc = vrms_xml_edit_open(&definition, vrms_field_text(call->request, "xml"),
 				    "definition", call->error);
-	bool is_remote = json_is_true(json_object_get(call->request, "afar"));
 	virNodeInfo node;
 
 	if (rc < 0) {
 		return rc;
 	}
 	json_object_update_new(call->answer, json_pack("{s[] s{}}", "problems", "unshared"));
-	if (!is_remote) {
+	if (!vrms_field_true(call->request, "afar")) {
 		check_host(call, &definition);
 	}
 	check_libvirt(call, definition.domain);
@@ -243,7 +234,7 @@ int vrms_request_model(struct vrms_request_call *call)
 	const char *type = json_string_value(json_object_get(call->request, "type"));
 	char *capabilities VRMS_CLEANUP(vrms_freep) =
 	    virConnectGetDomainCapabilities(call->connection, NULL, NULL, "q35", type, 0);
-	xmlDoc *document = NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 
 	if (capabilities == NULL) {
 		return vrms_error_set(
@@ -255,11 +246,10 @@ int vrms_request_model(struct vrms_request_call *call)
 			       call->error);
 	const xmlNode *root = xmlDocGetRootElement(document);
 
-	json_object_update_new(
-	    call->answer, json_pack("{ss? ss? ss?}", "type",
-				    vrms_xml_edit_content(vrms_xml_child(root, "domain")), "arch",
-				    vrms_xml_edit_content(vrms_xml_child(root, "arch")), "machine",
-				    vrms_xml_edit_content(vrms_xml_child(root, "machine"))));
-	xmlFreeDoc(document);
+	json_object_update_new(call->answer,
+			       json_pack("{ss? ss? ss?}", "type",
+					 vrms_xml_text(vrms_xml_child(root, "domain")), "arch",
+					 vrms_xml_text(vrms_xml_child(root, "arch")), "machine",
+					 vrms_xml_text(vrms_xml_child(root, "machine"))));
 	return rc;
 }

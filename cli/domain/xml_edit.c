@@ -3,84 +3,39 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 
 #include "common/parse.h"
 #include "common/utf8.h"
 #include "common/xml_read.h"
-
-static xmlNode *child(const xmlNode *parent, const char *name)
-{
-	return (xmlNode *)vrms_xml_child(parent, name);
-}
-
-static void set(xmlNode *element, const char *name, const char *value)
-{
-	xmlSetProp(element, BAD_CAST name, BAD_CAST value);
-}
-
-/* Attributes follow as name and value, up to a NULL. */
-__attribute__((sentinel)) static xmlNode *add(xmlNode *parent, const char *name, ...)
-{
-	xmlNode *element = xmlNewChild(parent, NULL, BAD_CAST name, NULL);
-	va_list pairs;
-
-	va_start(pairs, name);
-	for (const char *key; (key = va_arg(pairs, const char *)) != NULL;) {
-		set(element, key, va_arg(pairs, const char *));
-	}
-	va_end(pairs);
-	return element;
-}
-
-static xmlNode *need(xmlNode *parent, const char *name)
-{
-	return child(parent, name) ?: add(parent, name, NULL);
-}
-
-static void drop(const xmlNode *parent, const char *name)
-{
-	for (xmlNode *at; (at = child(parent, name)) != NULL;) {
-		xmlUnlinkNode(at);
-		xmlFreeNode(at);
-	}
-}
+#include "common/alloc.h"
 
 /* xmlNodeSetContent() would read entities in the text; xmlNodeAddContent() does not. */
 static xmlNode *put(xmlNode *parent, const char *name, const char *text)
 {
-	xmlNode *element = need(parent, name);
+	xmlNode *element = vrms_xml_ensure(parent, name);
 
-	xmlNodeSetContent(element, NULL);
-	xmlNodeAddContent(element, BAD_CAST text);
+	vrms_xml_set_text(element, text);
 	return element;
-}
-
-const char *vrms_xml_edit_content(const xmlNode *element)
-{
-	return element == NULL || element->children == NULL
-		   ? NULL
-		   : (const char *)element->children->content;
 }
 
 static int read_sizes(struct vrms_xml_edit *definition, const char *origin,
 		      struct vrms_error *error)
 {
-	const xmlNode *memory = child(definition->root, "memory"),
-		      *cpus = child(definition->root, "vcpu");
+	const xmlNode *memory = vrms_xml_child(definition->root, "memory"),
+		      *cpus = vrms_xml_child(definition->root, "vcpu");
 	const char *unit = vrms_xml_get(memory, "unit") ?: "KiB";
 	char number[48], size[64];
 	uint64_t bytes;
 
-	snprintf(number, sizeof(number), "%s", vrms_xml_edit_content(memory) ?: "");
+	snprintf(number, sizeof(number), "%s", vrms_xml_text(memory) ?: "");
 	snprintf(size, sizeof(size), "%s%.8s", vrms_utf8_trim(number), unit[0] == 'b' ? "" : unit);
 	if (vrms_size_parse(size, &bytes, NULL) < 0 || bytes == 0) {
 		return vrms_error_set(error, -EINVAL, "%s:%d: <memory> is missing, or no size",
 				      origin, vrms_xml_line(memory ?: definition->root));
 	}
 	definition->memory_mib = ((bytes - 1) >> 20) + 1;
-	snprintf(number, sizeof(number), "%s", vrms_xml_get(cpus, "current") ?: vrms_xml_edit_content(cpus) ?: "1");
+	snprintf(number, sizeof(number), "%s", vrms_xml_get(cpus, "current") ?: vrms_xml_text(cpus) ?: "1");
 	int rc =
 	    vrms_int_parse(vrms_utf8_trim(number), 1, INT32_MAX, &definition->cpu_count, error);
 
@@ -89,15 +44,12 @@ static int read_sizes(struct vrms_xml_edit *definition, const char *origin,
 		   : 0;
 }
 
-static int take_text(struct vrms_xml_edit *definition, const char *text, const char *origin,
+static int take_text(struct vrms_xml_edit *definition, char *text, const char *origin,
 		     struct vrms_error *error)
 {
 	free(definition->text);
 	vrms_domain_xml_free(VRMS_TAKE(definition->domain));
-	definition->text = text == NULL ? NULL : strdup(text);
-	if (definition->text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	definition->text = text;
 	int rc = vrms_domain_xml_parse(text, strlen(text), origin, &definition->domain, error);
 
 	return rc < 0 ? rc : read_sizes(definition, origin, error);
@@ -112,8 +64,8 @@ int vrms_xml_edit_open(struct vrms_xml_edit *definition, const char *text, const
 		return rc;
 	}
 	definition->root = xmlDocGetRootElement(definition->document);
-	definition->devices = need(definition->root, "devices");
-	return take_text(definition, text, origin, error);
+	definition->devices = vrms_xml_ensure(definition->root, "devices");
+	return take_text(definition, vrms_xstrdup(text), origin, error);
 }
 
 void vrms_xml_edit_done(struct vrms_xml_edit *definition)
@@ -126,14 +78,9 @@ void vrms_xml_edit_done(struct vrms_xml_edit *definition)
 
 int vrms_xml_edit_serialize(struct vrms_xml_edit *definition, struct vrms_error *error)
 {
-	xmlChar *text = NULL;
-	int size;
+	char *text = vrms_xml_print_document(definition->document, VRMS_XML_INDENT | VRMS_XML_UTF8);
 
-	xmlDocDumpFormatMemoryEnc(definition->document, &text, &size, "UTF-8", 1);
-	int rc = take_text(definition, (const char *)text, "the new definition", error);
-
-	xmlFree(text);
-	return rc;
+	return take_text(definition, VRMS_ALLOCATED(text), "the new definition", error);
 }
 
 int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
@@ -151,29 +98,29 @@ int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
 	if (rc < 0) {
 		return rc;
 	}
-	xmlNode *type = child(child(definition->root, "os"), "type");
+	xmlNode *type = vrms_xml_child(vrms_xml_child(definition->root, "os"), "type");
 
 	put(definition->root, "name", model->name);
-	set(definition->root, "type", model->type);
-	set(type, "arch", model->arch);
-	set(type, "machine", model->machine_type);
+	vrms_xml_set(definition->root, "type", model->type);
+	vrms_xml_set(type, "arch", model->arch);
+	vrms_xml_set(type, "machine", model->machine_type);
 	if (strcmp(model->type, "kvm") != 0) {
-		drop(definition->root, "cpu");
+		vrms_xml_remove_all(definition->root, "cpu");
 	}
 	if (model->is_windows) {
-		set(child(definition->root, "clock"), "offset", "localtime");
+		vrms_xml_set(vrms_xml_child(definition->root, "clock"), "offset", "localtime");
 	}
 	return 0;
 }
 
 static xmlNode *find_disk(const struct vrms_xml_edit *definition, const char *target)
 {
-	const xmlNode *at = child(definition->devices, "disk");
-
-	while (at != NULL && !vrms_xml_has(child(at, "target"), "dev", target)) {
-		at = vrms_xml_next(at, "disk");
+	VRMS_XML_FOR_EACH (disk, definition->devices, "disk") {
+		if (vrms_xml_has(vrms_xml_child(disk, "target"), "dev", target)) {
+			return disk;
+		}
 	}
-	return (xmlNode *)at;
+	return NULL;
 }
 
 bool vrms_xml_edit_has_disk(const struct vrms_xml_edit *definition, const char *target)
@@ -186,15 +133,15 @@ void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *targe
 {
 	xmlNode *element = find_disk(definition, target);
 
-	drop(element, "source");
-	drop(element, "auth");
-	drop(element, "backingStore");
-	set(element, "type", disk->is_device ? "block" : "file");
-	set(need(element, "driver"), "type", disk->format);
+	vrms_xml_remove_all(element, "source");
+	vrms_xml_remove_all(element, "auth");
+	vrms_xml_remove_all(element, "backingStore");
+	vrms_xml_set(element, "type", disk->is_device ? "block" : "file");
+	vrms_xml_set(vrms_xml_ensure(element, "driver"), "type", disk->format);
 	if (disk->is_device && !disk->is_cdrom) { /* other hosts write to it */
-		set(child(element, "driver"), "cache", "none");
+		vrms_xml_set(vrms_xml_child(element, "driver"), "cache", "none");
 	}
-	add(element, "source", disk->is_device ? "dev" : "file", disk->path, NULL);
+	vrms_xml_add(element, "source", disk->is_device ? "dev" : "file", disk->path, NULL);
 }
 
 /* No cache of the host, or libvirt refuses to migrate; an I/O error pauses, which the agent sees.
@@ -205,19 +152,19 @@ void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_
 	bool is_sata = disk->target != NULL ? disk->target[0] == 's' : is_windows || disk->is_cdrom;
 	char target[] = {is_sata ? 's' : 'v', 'd', disk->target != NULL ? disk->target[2] : 'a',
 			 '\0'};
-	xmlNode *element =
-	    add(definition->devices, "disk", "device", disk->is_cdrom ? "cdrom" : "disk", NULL);
+	xmlNode *element = vrms_xml_add(definition->devices, "disk", "device",
+					disk->is_cdrom ? "cdrom" : "disk", NULL);
 
 	while (find_disk(definition, target) != NULL) {
 		target[2]++;
 	}
 	if (disk->is_cdrom) {
-		add(element, "readonly", NULL);
+		vrms_xml_add(element, "readonly", NULL);
 	} else {
-		add(element, "driver", "name", "qemu", "cache", "none", "error_policy", "stop",
-		    "rerror_policy", "stop", NULL);
+		vrms_xml_add(element, "driver", "name", "qemu", "cache", "none", "error_policy",
+			     "stop", "rerror_policy", "stop", NULL);
 	}
-	add(element, "target", "dev", target, "bus", is_sata ? "sata" : "virtio", NULL);
+	vrms_xml_add(element, "target", "dev", target, "bus", is_sata ? "sata" : "virtio", NULL);
 	vrms_xml_edit_move_disk(definition, target, disk);
 }
 
@@ -225,24 +172,25 @@ void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bo
 {
 	const char *type = strncmp(net, "network=", strlen("network=")) == 0 ? "network" : "bridge";
 	bool has_type = strncmp(net, type, strlen(type)) == 0 && net[strlen(type)] == '=';
-	xmlNode *element = add(definition->devices, "interface", "type", type, NULL);
+	xmlNode *element = vrms_xml_add(definition->devices, "interface", "type", type, NULL);
 
-	add(element, "source", type, has_type ? net + strlen(type) + 1 : net, NULL);
-	add(element, "model", "type", is_windows ? "e1000e" : "virtio", NULL);
+	vrms_xml_add(element, "source", type, has_type ? net + strlen(type) + 1 : net, NULL);
+	vrms_xml_add(element, "model", "type", is_windows ? "e1000e" : "virtio", NULL);
 }
 
 void vrms_xml_edit_add_watchdog(struct vrms_xml_edit *definition, const char *action)
 {
-	if (child(definition->devices, "watchdog") == NULL) {
-		add(definition->devices, "watchdog", "model", "i6300esb", "action", action, NULL);
+	if (vrms_xml_child(definition->devices, "watchdog") == NULL) {
+		vrms_xml_add(definition->devices, "watchdog", "model", "i6300esb", "action", action,
+			     NULL);
 	}
 }
 
 void vrms_xml_edit_add_agent(struct vrms_xml_edit *definition)
 {
 	if (!definition->domain->has_guest_agent) {
-		add(add(definition->devices, "channel", "type", "unix", NULL), "target", "type",
-		    "virtio", "name", "org.qemu.guest_agent.0", NULL);
+		vrms_xml_add(vrms_xml_add(definition->devices, "channel", "type", "unix", NULL),
+			     "target", "type", "virtio", "name", "org.qemu.guest_agent.0", NULL);
 	}
 }
 
@@ -250,11 +198,11 @@ int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, 
 			 struct vrms_error *error)
 {
 	xmlNode *root = definition->root;
-	const xmlNode *cpu = child(root, "cpu"), *bound = child(cpu, "numa");
+	const xmlNode *cpu = vrms_xml_child(root, "cpu"), *bound = vrms_xml_child(cpu, "numa");
 	char number[24];
 
 	if (bound == NULL && cpu_count > 0) {
-		bound = child(cpu, "topology") ?: child(root, "vcpus") ?: child(child(root, "cputune"), "vcpupin");
+		bound = vrms_xml_child(cpu, "topology") ?: vrms_xml_child(root, "vcpus") ?: vrms_xml_child(vrms_xml_child(root, "cputune"), "vcpupin");
 	}
 	if (bound != NULL && (memory_mib > 0 || cpu_count > 0)) {
 		return vrms_error_set(error, -ENOTSUP,
@@ -263,12 +211,12 @@ int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, 
 	}
 	if (memory_mib > 0) {
 		snprintf(number, sizeof(number), "%" PRIu64, memory_mib);
-		set(put(root, "memory", number), "unit", "MiB");
-		drop(root, "currentMemory");
+		vrms_xml_set(put(root, "memory", number), "unit", "MiB");
+		vrms_xml_remove_all(root, "currentMemory");
 	}
 	if (cpu_count > 0) {
 		snprintf(number, sizeof(number), "%" PRId64, cpu_count);
-		xmlUnsetProp(put(root, "vcpu", number), BAD_CAST "current");
+		vrms_xml_set(put(root, "vcpu", number), "current", NULL);
 	}
 	return 0;
 }
@@ -277,18 +225,18 @@ void vrms_xml_edit_assign_ids(struct vrms_xml_edit *definition)
 {
 	char text[64];
 
-	if (child(definition->root, "uuid") == NULL) { /* RFC 4122, version 4 */
+	if (vrms_xml_child(definition->root, "uuid") == NULL) { /* RFC 4122, version 4 */
 		snprintf(text, sizeof(text), "%08x-%04x-4%03x-%04x-%04x%08x", arc4random(),
 			 arc4random() & 0xffff, arc4random() & 0xfff,
 			 0x8000 | (arc4random() & 0x3fff), arc4random() & 0xffff, arc4random());
-		xmlAddNextSibling(child(definition->root, "name"),
+		xmlAddNextSibling(vrms_xml_child(definition->root, "name"),
 				  put(definition->root, "uuid", text));
 	}
-	for (xmlNode *at = definition->devices->children; at != NULL; at = at->next) {
-		if (vrms_xml_is_named(at, "interface") && child(at, "mac") == NULL) {
+	VRMS_XML_FOR_EACH (at, definition->devices, "interface") {
+		if (vrms_xml_child(at, "mac") == NULL) {
 			snprintf(text, sizeof(text), "52:54:00:%02x:%02x:%02x", arc4random() & 0xff,
 				 arc4random() & 0xff, arc4random() & 0xff);
-			add(at, "mac", "address", text, NULL);
+			vrms_xml_add(at, "mac", "address", text, NULL);
 		}
 	}
 }
@@ -296,44 +244,45 @@ void vrms_xml_edit_assign_ids(struct vrms_xml_edit *definition)
 static void reset_device(xmlNode *device)
 {
 	if (vrms_xml_is_named(device, "interface")) {
-		drop(device, "mac");
-		drop(device, "target");
-		xmlUnsetProp(child(child(device, "virtualport"), "parameters"),
-			     BAD_CAST "interfaceid");
+		vrms_xml_remove_all(device, "mac");
+		vrms_xml_remove_all(device, "target");
+		vrms_xml_set(vrms_xml_child(vrms_xml_child(device, "virtualport"), "parameters"),
+			     "interfaceid", NULL);
 	} else if (vrms_xml_is_named(device, "graphics") && vrms_xml_get(device, "port") != NULL) {
-		xmlUnsetProp(device, BAD_CAST "port");
-		xmlUnsetProp(device, BAD_CAST "tlsPort");
-		set(device, "autoport", "yes");
+		vrms_xml_set(device, "port", NULL);
+		vrms_xml_set(device, "tlsPort", NULL);
+		vrms_xml_set(device, "autoport", "yes");
 	} else if (vrms_xml_is_named(device, "channel") && vrms_xml_has(device, "type", "unix")) {
-		drop(device, "source"); /* libvirt picks a socket */
+		vrms_xml_remove_all(device, "source"); /* libvirt picks a socket */
 	} else if (vrms_xml_is_named(device, "serial") || vrms_xml_is_named(device, "console")) {
-		set(device, "type", "pty");
-		drop(device, "source");
-		drop(device, "protocol");
-		drop(device, "log");
+		vrms_xml_set(device, "type", "pty");
+		vrms_xml_remove_all(device, "source");
+		vrms_xml_remove_all(device, "protocol");
+		vrms_xml_remove_all(device, "log");
 	}
 }
 
 void vrms_xml_edit_rename(struct vrms_xml_edit *definition, const char *name)
 {
 	put(definition->root, "name", name);
-	drop(definition->root, "uuid");
-	drop(child(definition->root, "sysinfo"), "system"); /* UUID and serial number once more */
-	drop(definition->devices, "lease");
-	xmlNodeSetContent(child(definition->root, "genid"), NULL);
-	for (xmlNode *at = definition->devices->children; at != NULL; at = at->next) {
+	vrms_xml_remove_all(definition->root, "uuid");
+	vrms_xml_remove_all(vrms_xml_child(definition->root, "sysinfo"),
+			    "system"); /* UUID and serial number once more */
+	vrms_xml_remove_all(definition->devices, "lease");
+	xmlNodeSetContent(vrms_xml_child(definition->root, "genid"), NULL);
+	VRMS_XML_FOR_EACH (at, definition->devices, NULL) {
 		reset_device(at);
 	}
 }
 
 void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path)
 {
-	xmlUnsetProp(put(need(definition->root, "os"), "nvram", path), BAD_CAST "type");
+	vrms_xml_set(put(vrms_xml_ensure(definition->root, "os"), "nvram", path), "type", NULL);
 }
 
 bool vrms_xml_edit_owns_disk(const struct vrms_xml_edit *definition,
 			     const struct vrms_domain_drive *drive)
 {
 	return drive->has_source && !drive->is_readonly && drive->device != VRMS_DRIVE_REMOVABLE &&
-	       child(find_disk(definition, drive->target), "shareable") == NULL;
+	       vrms_xml_child(find_disk(definition, drive->target), "shareable") == NULL;
 }

@@ -78,7 +78,4 @@ void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path
 bool vrms_xml_edit_owns_disk(const struct vrms_xml_edit *definition,
 			     const struct vrms_domain_drive *drive);
 
-/* An element's text, borrowed; NULL: none, or no element. */
-const char *vrms_xml_edit_content(const xmlNode *element);
-
 #endif

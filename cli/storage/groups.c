@@ -2,11 +2,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <linux/fs.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -14,7 +11,6 @@
 #include "cli/doctor/devices.h"
 #include "cli/storage/commands.h"
 #include "cli/volume/peers.h"
-#include "cli/volume/volumes.h"
 #include "cli/volume/writer.h"
 #include "cli/vm/disks.h"
 #include "common/device.h"
@@ -77,6 +73,15 @@ static bool has_device(const json_t *devices, const char *path)
 	return false;
 }
 
+/* Sends a request about the group and its devices to every host. */
+static int ask_all(struct vrms_task *task, const char *verb, json_t *devices)
+{
+	json_t *request =
+	    json_pack("{ss ss sO*}", "verb", verb, "group", task->args[0], "devices", devices);
+
+	return vrms_peers_ask(task, request, true, NULL);
+}
+
 /* Appends the typed devices that the group lacks to both arrays. */
 static int choose(struct vrms_task *task, json_t *all, json_t *new)
 {
@@ -88,15 +93,20 @@ static int choose(struct vrms_task *task, json_t *all, json_t *new)
 	}
 	int rc = vrms_vg_check_devices(all, task->error);
 
-	VRMS_EACH (device, new) {
-		rc = rc ?: check_blank(json_string_value(device), task->error);
-		rc = rc ?: vrms_disks_check_unowned(task, json_string_value(device));
+	if (rc < 0) {
+		return rc;
 	}
-	return rc
-		   ?: vrms_peers_ask(task,
-				     json_pack("{ss ss sO}", "verb", "check", "group",
-					       task->args[0], "devices", new),
-				     true, NULL);
+	VRMS_EACH (device, new) {
+		rc = check_blank(json_string_value(device), task->error);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = vrms_disks_check_unowned(task, json_string_value(device));
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return ask_all(task, "check", new);
 }
 
 /* That every host has such devices does not prove that they are the same LUNs; the labels do. */
@@ -119,14 +129,6 @@ static int check_shared(struct vrms_task *task, json_t *devices)
 	return rc;
 }
 
-static int store(struct vrms_task *task, json_t *devices)
-{
-	return vrms_peers_ask(task,
-			      json_pack("{ss ss sO*}", "verb", "store", "group", task->args[0],
-					"devices", devices),
-			      true, NULL);
-}
-
 /* pvremove leaves the header of the metadata area, with which the device would not be blank. */
 static int unlabel(const struct vrms_writer *writer, const char *path, struct vrms_error *error)
 {
@@ -141,28 +143,40 @@ static int unlabel(const struct vrms_writer *writer, const char *path, struct vr
 }
 
 /* All hosts know a device before the group has it.  16 MiB of metadata hold some 25,000 volumes. */
-static int label(const struct vrms_writer *writer, json_t *all, const json_t *new)
+static int label_one(const struct vrms_writer *writer, const char *path, struct vrms_error *error)
 {
-	struct vrms_task *task = writer->task;
-	size_t count = 0;
-	int rc = 0;
+	json_auto_t *alone = json_pack("[s]", path);
+	int rc = check_blank(path, error); /* it may be another path to the one before */
 
-	while (rc == 0 && count < json_array_size(new)) {
-		const char *path = json_string_value(json_array_get(new, count));
+	return rc < 0 ? rc
+		      : vrms_lvm_run(alone, VRMS_ARGV("pvcreate", "--metadatasize=16m", path),
+				     writer->host_lock_fd, error);
+}
 
-		rc = check_blank(path, task->error) /* it may be another path to the one before */
-			 ?: vrms_lvm_run(vrms_task_own(task, json_pack("[s]", path)),
-					 VRMS_ARGV("pvcreate", "--metadatasize=16m", path),
-					 writer->host_lock_fd, task->error);
-		count += rc == 0;
-	}
-	rc = rc ?: check_shared(task, all);
-	for (struct vrms_error reason; rc < 0 && count-- > 0;) {
-		if (unlabel(writer, json_string_value(json_array_get(new, count)), &reason) < 0) {
-			vrms_task_print(task, "notes", "a label stays: %s", reason.text);
+static int label(const struct vrms_writer *writer, json_t *all, const json_t *new, size_t *count)
+{
+	for (; *count < json_array_size(new); ++*count) {
+		int rc = label_one(writer, json_string_value(json_array_get(new, *count)),
+				   writer->task->error);
+
+		if (rc < 0) {
+			return rc;
 		}
 	}
-	return rc ?: store(task, all);
+	return check_shared(writer->task, all);
+}
+
+static int label_or_undo(const struct vrms_writer *writer, json_t *all, const json_t *new)
+{
+	size_t count = 0;
+	int rc = label(writer, all, new, &count);
+
+	for (struct vrms_error reason; rc < 0 && count-- > 0;) {
+		if (unlabel(writer, json_string_value(json_array_get(new, count)), &reason) < 0) {
+			vrms_task_print(writer->task, "notes", "a label stays: %s", reason.text);
+		}
+	}
+	return rc < 0 ? rc : ask_all(writer->task, "store", all);
 }
 
 /* Goes by the labels, and so also finishes what a killed command has begun. */
@@ -186,20 +200,39 @@ static int join(const struct vrms_writer *writer, const char *group, const json_
 	return rc;
 }
 
-static int check_fencing(struct vrms_task *task, const char *path)
+static int check_fencing(struct vrms_task *task)
 {
-	const char *fence = task->cib == NULL
-				? NULL
-				: vrms_devices_find_lacking(task->cib, path, vrms_device_is_same);
+	int rc = vrms_managed_vms_open(task);
 
-	if (fence != NULL) {
-		return vrms_task_confirm(
-		    task, vrms_task_text(task,
-					 "the fence device %s does not name %s, so a "
-					 "fenced host could write to it",
-					 fence, path));
+	for (int i = 1; rc == 0 && task->cib != NULL && i < task->arg_count; i++) {
+		const char *path = task->args[i];
+		const char *fence = vrms_devices_find_lacking(task->cib, path, vrms_device_is_same);
+
+		if (fence != NULL) {
+			rc = vrms_task_confirm(task,
+					       "the fence device %s does not name %s, so a fenced "
+					       "host could write to it",
+					       fence, path);
+		}
 	}
-	return 0;
+	return rc;
+}
+
+static int add_devices(const struct vrms_writer *writer, const char *group, json_t *all)
+{
+	struct vrms_task *task = writer->task;
+	json_auto_t *new = json_array();
+	int rc = vrms_vg_devices(group, all, task->error);
+
+	if (rc < 0 && (rc != -ENOENT || task->arg_count == 1)) {
+		return rc;
+	}
+	rc = choose(task, all, new);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = label_or_undo(writer, all, new);
+	return rc < 0 ? rc : join(writer, group, all);
 }
 
 int vrms_storage_work_add(struct vrms_task *task)
@@ -207,71 +240,90 @@ int vrms_storage_work_add(struct vrms_task *task)
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	const char *group = task->args[0];
 	json_auto_t *all = json_array();
-	json_auto_t *new = json_array();
-	int rc =
-	    vrms_vg_check_name(group, VRMS_VG_NAME_MAX, task->error) ?: vrms_managed_vms_open(task);
+	int rc = vrms_vg_check_name(group, VRMS_VG_NAME_MAX, task->error);
 
-	for (int i = 1; rc == 0 && i < task->arg_count; i++) {
-		rc = check_fencing(task, task->args[i]);
-	}
-	rc = rc ?: vrms_writer_begin(&writer, task);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_vg_devices(group, all, task->error);
-	rc = rc < 0 && (rc != -ENOENT || task->arg_count == 1) ? rc : choose(task, all, new);
-	rc = rc ?: label(&writer, all, new);
-	rc = rc ?: join(&writer, group, all);
-	if (rc == 0) {
-		vrms_task_print(task, "results",
-				"%s: a volume group on %zu LUN%s, which every host knows", group,
-				json_array_size(all), json_array_size(all) == 1 ? "" : "s");
-		vrms_task_print(
-		    task, "notes",
-		    "keep each host's own LVM off those LUNs by global_filter: vrms-storage(8)");
+	rc = check_fencing(task);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = vrms_writer_begin(&writer, task);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = add_devices(&writer, group, all);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_task_print(task, "results", "%s: a volume group on %zu LUN%s, which every host knows",
+			group, json_array_size(all), json_array_size(all) == 1 ? "" : "s");
+	vrms_task_print(
+	    task, "notes",
+	    "keep each host's own LVM off those LUNs by global_filter: vrms-storage(8)");
+	return 0;
 }
 
 /* Without --force, vgremove refuses a group that has volumes. */
-int vrms_storage_work_remove(struct vrms_task *task)
+static int remove_group(const struct vrms_writer *writer, const char *group, const json_t *devices)
 {
-	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
-	const char *group = task->args[0];
-	json_auto_t *devices = json_array();
+	struct vrms_task *task = writer->task;
 	json_auto_t *rows = NULL;
-	int rc = vrms_vg_devices(group, devices, task->error);
 
-	rc = rc
-		 ?: vrms_task_confirm(
-			task,
-			vrms_task_text(task, "the group %s and the labels on its LUNs would go",
-				       group));
-	rc = rc ?: vrms_writer_begin(&writer, task);
-	rc = rc ?: vrms_peers_ask(task, json_pack("{ss}", "verb", "mappings"), true, NULL);
 	VRMS_EACH (device, devices) {
-		if (rc == 0 && !vrms_device_forget(json_string_value(device))) {
+		if (!vrms_device_forget(json_string_value(device))) {
 			return vrms_error_set(task->error, -ENODEV, "this host does not see %s",
 					      json_string_value(device));
 		}
 	}
-	rc = rc
-		 ?: vrms_lvm_report(devices, "pvs", "pv_name,vg_name,lv_count", NULL, &rows,
-				    task->error);
+	int rc =
+	    vrms_lvm_report(devices, "pvs", "pv_name,vg_name,lv_count", NULL, &rows, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	const json_t *member = vrms_field_find(rows, "vg_name", group);
 
 	if (vrms_lvm_number(member, "lv_count") > 0) {
 		return vrms_error_set(task->error, -ENOTEMPTY,
 				      "%s still has volumes: vrms storage show %s", group, group);
 	}
-	rc = member == NULL ? rc : vrms_writer_run(&writer, group, VRMS_ARGV("vgremove", group));
-	VRMS_EACH (row, rows) {
-		rc = rc ?: unlabel(&writer, vrms_field_text(row, "pv_name"), task->error);
+	rc = member == NULL ? 0 : vrms_writer_run(writer, group, VRMS_ARGV("vgremove", group));
+	for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++) {
+		rc = unlabel(writer, vrms_field_text(json_array_get(rows, i), "pv_name"),
+			     task->error);
 	}
-	rc = rc ?: store(task, NULL);
-	if (rc == 0) {
-		vrms_task_print(task, "results",
-				"%s: removed; what was not wiped is still on its LUNs", group);
+	return rc < 0 ? rc : ask_all(task, "store", NULL);
+}
+
+int vrms_storage_work_remove(struct vrms_task *task)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	const char *group = task->args[0];
+	json_auto_t *devices = json_array();
+	int rc = vrms_vg_devices(group, devices, task->error);
+
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	if (vrms_task_confirm(task, "the group %s and the labels on its LUNs would go", group) <
+	    0) {
+		return -ECANCELED;
+	}
+	rc = vrms_writer_begin(&writer, task);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_peers_ask(task, json_pack("{ss}", "verb", "mappings"), true, NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = remove_group(&writer, group, devices);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_task_print(task, "results", "%s: removed; what was not wiped is still on its LUNs",
+			group);
+	return 0;
 }

@@ -5,26 +5,27 @@
 
 #include "cli/storage/commands.h"
 #include "cli/volume/peers.h"
-#include "cli/vm/commands.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
+#include "cli/domain/lookup.h"
+#include "common/units.h"
 
-static const char *size_of(struct vrms_task *task, const json_t *row, const char *key)
+static struct vrms_quantity size_of(const json_t *row, const char *key)
 {
-	json_int_t mib = vrms_field_int(row, key) >> 20;
-
-	return mib < 1024 ? vrms_task_text(task, "%lld MiB", mib)
-			  : vrms_task_text(task, "%.1f GiB", (double)mib / 1024);
+	return vrms_units_capacity(vrms_field_int(row, key) >> 20 << 20);
 }
 
-static int describe_group(struct vrms_task *task, const char *name, json_t *table)
+static int describe_group(struct vrms_task *task, const char *name, struct vrms_columns *table)
 {
 	json_auto_t *devices = json_array();
 	json_auto_t *rows = NULL;
-	int rc =
-	    vrms_vg_devices(name, devices, task->error)
-		?: vrms_lvm_report(devices, "vgs", "vg_size,vg_free,lv_count,vg_missing_pv_count",
-				   name, &rows, task->error);
+	int rc = vrms_vg_devices(name, devices, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_lvm_report(devices, "vgs", "vg_size,vg_free,lv_count,vg_missing_pv_count", name,
+			     &rows, task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -36,9 +37,8 @@ static int describe_group(struct vrms_task *task, const char *name, json_t *tabl
 	vrms_field_set_int(group, "bytes", vrms_lvm_number(row, "vg_size"));
 	vrms_field_set_int(group, "free_bytes", vrms_lvm_number(row, "vg_free"));
 	vrms_field_set_int(group, "volume_count", vrms_lvm_number(row, "lv_count"));
-	json_array_append_new(table, json_pack("[sssss]", name, size_of(task, group, "bytes"),
-					       size_of(task, group, "free_bytes"),
-					       vrms_field_text(row, "lv_count"), luns));
+	vrms_columns_add(table, name, size_of(group, "bytes").text,
+			 size_of(group, "free_bytes").text, vrms_field_text(row, "lv_count"), luns);
 	vrms_task_report(task, "groups", group);
 	return vrms_lvm_number(row, "vg_missing_pv_count") == 0
 		   ? 0
@@ -48,17 +48,19 @@ static int describe_group(struct vrms_task *task, const char *name, json_t *tabl
 
 static int list_groups(struct vrms_task *task, const json_t *names)
 {
-	json_auto_t *table = json_pack("[[sssss]]", "group", "size", "free", "volumes", "LUNs");
+	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
 	int rc = 0;
+
+	vrms_columns_add(&table, "group", "size", "free", "volumes", "LUNs");
 
 	vrms_field_need(task->report, "groups", json_array);
 	VRMS_EACH (name, names) {
-		int one = describe_group(task, json_string_value(name), table);
+		int one = describe_group(task, json_string_value(name), &table);
 
 		rc = one < 0 ? one : rc;
 	}
-	if (json_array_size(table) > 1) {
-		vrms_list_print(task, table);
+	if (table.row_count > 1) {
+		vrms_task_print_table(task, &table);
 	}
 	return rc;
 }
@@ -103,13 +105,16 @@ static json_t *describe_volume(struct vrms_task *task, const char *path, const j
 
 int vrms_storage_work_show(struct vrms_task *task)
 {
-	json_auto_t *table =
-	    json_pack("[[] [sssss]]", "volume", "size", "state", "VM", "mapped on");
+	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
 	json_auto_t *volumes = NULL;
 	json_t *mappings = NULL, *volume;
 	const char *path;
-	int rc =
-	    vrms_lvm_volumes(task->args[0], &volumes, task->error) ?: vrms_managed_vms_open(task);
+	int rc = vrms_lvm_volumes(task->args[0], &volumes, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vms_open(task);
 
 	if (rc < 0) {
 		return rc;
@@ -118,20 +123,20 @@ int vrms_storage_work_show(struct vrms_task *task)
 		vrms_task_print(task, "notes", "no volume can be freed now: %s", task->error->text);
 	}
 	vrms_field_need(task->report, "volumes", json_array);
+	vrms_columns_add_row(&table, NULL, 0);
+	vrms_columns_add(&table, "volume", "size", "state", "VM", "mapped on");
 	json_object_foreach(volumes, path, volume)
 	{
 		json_t *row = describe_volume(task, path, volume, mappings);
 		char *hosts VRMS_CLEANUP(vrms_freep) =
 		    vrms_lvm_join(json_object_get(row, "hosts"), "", " ");
 
-		json_array_append_new(table, json_pack("[sssss]", path, size_of(task, row, "bytes"),
-						       vrms_field_text(row, "state"),
-						       json_string_value(json_object_get(row, "vm"))
-							   ?: "-",
-						       hosts));
+		vrms_columns_add(&table, path, size_of(row, "bytes").text,
+				 vrms_field_text(row, "state"),
+				 json_string_value(json_object_get(row, "vm")) ?: "-", hosts);
 		vrms_task_report(task, "volumes", row);
 	}
 	rc = list_groups(task, vrms_task_own(task, json_pack("[s]", task->args[0])));
-	vrms_list_print(task, table);
+	vrms_task_print_table(task, &table);
 	return rc;
 }

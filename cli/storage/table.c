@@ -2,7 +2,6 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <sys/param.h>
 #include <sys/resource.h>
@@ -23,10 +22,16 @@ static int work_create(struct vrms_task *task)
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	const char *path = task->args[0];
 	uint64_t bytes = 0;
-	int rc = vrms_volumes_parse_size(task->args[1], &bytes, task->error)
-		     ?: vrms_volumes_create(task, path, bytes, &use);
 
-	rc = rc ?: vrms_volumes_mark_ready(task, path);
+	if (vrms_volumes_parse_size(task->args[1], &bytes, task->error) < 0) {
+		return -EINVAL;
+	}
+	int rc = vrms_volumes_create(task, path, bytes, &use);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_volumes_mark_ready(task, path);
 	if (rc == 0) {
 		vrms_task_print(task, "results", "%s: an empty qcow2 disk", path);
 	}
@@ -37,13 +42,21 @@ static int work_delete(struct vrms_task *task)
 {
 	const char *path = task->args[0];
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_managed_vms_open(task);
+	int rc = vrms_lv_read(path, &lv, task->error);
 
-	rc = rc ?: vrms_disks_check_unowned(task, path);
-	rc = rc
-		 ?: vrms_task_confirm(task,
-				      vrms_task_text(task, "%s would be deleted for good", path));
-	return rc ?: vrms_volumes_delete(task, path, task->options.wipe);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vms_open(task);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_disks_check_unowned(task, path);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_task_confirm(task, "%s would be deleted for good", path);
+	return rc < 0 ? rc : vrms_volumes_delete(task, path, task->options.wipe);
 }
 
 /* A thin LUN that is full gives a guest the same error, and no extension ends that. */
@@ -52,17 +65,24 @@ static int work_extend(struct vrms_task *task)
 	const char *path = task->args[0];
 	json_auto_t *volume = NULL;
 	uint64_t disk_bytes = 0;
-	int rc = vrms_lvm_volume(path, &volume, task->error)
-		     ?: vrms_volumes_disk_bytes(task, path, "qcow2", &disk_bytes);
+	int rc = vrms_lvm_volume(path, &volume, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_volumes_disk_bytes(task, path, "qcow2", &disk_bytes);
+	if (rc < 0) {
+		return rc;
+	}
 	uint64_t bytes = (uint64_t)vrms_field_int(volume, "bytes");
 
-	if (rc == 0 && bytes >= 2 * vrms_lv_bytes_for(disk_bytes)) {
+	if (bytes >= 2 * vrms_lv_bytes_for(disk_bytes)) {
 		return vrms_error_set(
 		    task->error, -ENOSPC,
 		    "%s has twice the size that its disk needs: is the array full?", path);
 	}
 	bytes = (bytes + MAX(bytes / 10, STEP_BYTES_MIN)) >> 20 << 20;
-	rc = rc ?: vrms_volumes_extend(task, path, bytes);
+	rc = vrms_volumes_extend(task, path, bytes);
 	if (rc == 0) {
 		vrms_task_print(task, "results", "%s: extended to %" PRIu64 " MiB", path,
 				bytes >> 20);
@@ -74,10 +94,13 @@ static int work_extend(struct vrms_task *task)
 static int work_prepare(struct vrms_task *task)
 {
 	uint64_t bytes = 0;
-	int rc = vrms_volumes_parse_size(task->args[1], &bytes, task->error)
-		     ?: vrms_volumes_check_idle(task, task->args[0]);
 
-	return rc ?: vrms_volumes_extend(task, task->args[0], vrms_lv_bytes_for(bytes));
+	if (vrms_volumes_parse_size(task->args[1], &bytes, task->error) < 0) {
+		return -EINVAL;
+	}
+	int rc = vrms_volumes_check_idle(task, task->args[0]);
+
+	return rc < 0 ? rc : vrms_volumes_extend(task, task->args[0], vrms_lv_bytes_for(bytes));
 }
 
 static int work_activate(struct vrms_task *task)
@@ -144,14 +167,16 @@ static const struct vrms_param options[] = {
 };
 
 /* A host that knows groups reads and maps them also while its vrmsd is down. */
-static int check_host(struct vrms_task *task)
+static int check_and_work(struct vrms_task *task, vrms_task_work *work)
 {
 	json_t *hosts;
 
 	if (geteuid() != 0) {
 		return vrms_error_set(task->error, -EPERM, "only root may use the storage");
 	}
-	return vrms_vg_is_any() ? 0 : vrms_writer_hosts(task, &hosts);
+	int rc = vrms_vg_is_any() ? 0 : vrms_writer_hosts(task, &hosts);
+
+	return rc < 0 ? rc : work(task);
 }
 
 /* clang-format off */
@@ -173,7 +198,7 @@ static int check_host(struct vrms_task *task)
 #define RUN(name, work, ...)                                                          \
 	static int check_and_##name(struct vrms_task *task)                           \
 	{                                                                             \
-		return check_host(task) ?: work(task);                                \
+		return check_and_work(task, work);                                    \
 	}                                                                             \
 	static int run_##name(const struct vrms_call *call, struct vrms_error *error) \
 	{                                                                             \

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms vm add, clone, import: all checks first, then disks, definition and resource. */
-#include <unistd.h>
 
 #include "cli/status/definitions.h"
 #include "common/printable.h"
@@ -10,7 +9,6 @@
 #include "cli/vm/disks.h"
 #include "cli/domain/hosts.h"
 #include "cli/vm/resource.h"
-#include "common/text.h"
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes names of files from it */
 
@@ -25,6 +23,7 @@ struct new_vm {
 static void new_vm_done(struct new_vm *new_vm)
 {
 	vrms_xml_edit_done(&new_vm->definition);
+	json_decref(new_vm->plan);
 }
 
 /* ---- checks */
@@ -60,12 +59,13 @@ static int check_unique(struct vrms_task *task, const struct new_vm *new_vm)
 					      at->id ?: at->host);
 		}
 	}
-	return 0;
+	return vrms_disks_check_unused(task, &new_vm->definition);
 }
 
 static int register_vm(struct vrms_task *task, struct new_vm *new_vm)
 {
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
+	const char *folder = task->options.config_folder ?: VRMS_DEFINITIONS_FOLDER;
 	struct vrms_managed_vm vm = {.name = vrms_task_text(task, "%s", domain->name),
 				     .uuid = vrms_task_text(task, "%s", domain->uuid),
 				     .state = "stopped",
@@ -75,9 +75,7 @@ static int register_vm(struct vrms_task *task, struct new_vm *new_vm)
 	if (task->cib != NULL && (new_vm->original == NULL || new_vm->original->id != NULL)) {
 		vrms_delta_id_of(vm.name, id);
 		vm.id = vrms_task_text(task, "%s", id);
-		vm.config = vrms_task_text(task, "%s/%s.xml",
-					   vrms_task_path(task, task->options.config_folder
-								    ?: VRMS_DEFINITIONS_FOLDER),
+		vm.config = vrms_task_text(task, "%s/%s.xml", vrms_task_path(task, folder),
 					   vrms_delta_is_storable(vm.name) ? vm.name : id);
 		vrms_resource_choose_params(task, &vm);
 	} else {
@@ -89,7 +87,7 @@ static int register_vm(struct vrms_task *task, struct new_vm *new_vm)
 	int rc = vrms_resource_check_options(task, vm.id != NULL);
 
 	new_vm->vm = vrms_managed_vm_add(task, &vm);
-	return new_vm->vm == NULL ? -ENOMEM : rc;
+	return rc;
 }
 
 static int check_all(struct vrms_task *task, struct new_vm *new_vm)
@@ -98,13 +96,24 @@ static int check_all(struct vrms_task *task, struct new_vm *new_vm)
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 
 	vrms_xml_edit_assign_ids(definition);
-	int rc = vrms_xml_edit_serialize(definition, task->error)
-		     ?: check_name(task, definition->domain->name);
+	int rc = vrms_xml_edit_serialize(definition, task->error);
 
-	rc = rc ?: check_unique(task, new_vm);
-	rc = rc ?: vrms_disks_check_unused(task, definition);
-	rc = rc ?: register_vm(task, new_vm);
-	rc = rc ?: vrms_config_check_hosts(task, new_vm->vm, definition->text, new_vm->plan);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_name(task, definition->domain->name);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_unique(task, new_vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = register_vm(task, new_vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_config_check_hosts(task, new_vm->vm, definition->text, new_vm->plan);
 	if (rc < 0 || new_vm->vm->id == NULL || task->options.no_start) {
 		return rc;
 	}
@@ -120,13 +129,19 @@ static int undo_create(struct vrms_task *task, const char *name, const char *old
 	int rc = vrms_managed_vm_find(task, name, &vm);
 
 	(void)old;
-	if (rc == 0 && vm->id == NULL) {
-		rc = vrms_hosts_act(task, vm, "state") ?: vrms_power_off(task, vm, true);
-		return rc ?: vrms_hosts_act(task, vm, "undefine");
+	if (rc < 0) {
+		return rc;
 	}
-	rc = rc ?: vrms_task_refresh(task);
-	rc = rc ?: vrms_power_off(task, vm, true);
-	return rc ?: vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
+	rc = vm->id == NULL ? vrms_hosts_act(task, vm, "state") : vrms_task_refresh(task);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_power_off(task, vm, true);
+	if (rc < 0) {
+		return rc;
+	}
+	return vm->id == NULL ? vrms_hosts_act(task, vm, "undefine")
+			      : vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
 }
 
 static void report_created(struct vrms_task *task, const struct new_vm *new_vm)
@@ -143,7 +158,12 @@ static void report_created(struct vrms_task *task, const struct new_vm *new_vm)
 		vrms_task_print(task, "notes", "--backup %s is not in force: %s",
 				task->options.backup, task->error->text);
 	}
-	vrms_disks_warn_raw_luns(task, &new_vm->definition);
+	for (size_t i = 0; i < domain->drive_count; i++) {
+		if (vrms_domain_drive_is_raw_lun(&domain->drives[i])) {
+			vrms_task_print(task, "notes", "%s " VRMS_RAW_LUN_ADVICE,
+					domain->drives[i].target);
+		}
+	}
 	if (vm->id != NULL && (domain->has_tpm || domain->has_nvram)) {
 		vrms_task_print(task, "notes",
 				"UEFI variables and a TPM's state follow a fail-over only if they "
@@ -173,37 +193,62 @@ static int check_still_off(struct vrms_task *task, struct vrms_managed_vm *origi
 				    "%s was started while its disks were copied", original->name);
 }
 
-static int create_vm(struct vrms_task *task, struct new_vm *new_vm)
+static int make_disks(struct vrms_task *task, const struct new_vm *new_vm)
 {
-	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = check_all(task, new_vm) ?: vrms_disks_make(task, new_vm->plan, new_vm->original);
-	struct vrms_managed_vm *vm = new_vm->vm;
+	int rc = vrms_disks_make(task, new_vm->plan, new_vm->original);
 
+	if (rc < 0 || json_object_size(new_vm->plan) == 0 || task->options.dry_run != NULL) {
+		return rc;
+	}
 	/* That each host has the folder does not prove that it is the same one. */
-	if (rc == 0 && json_object_size(new_vm->plan) > 0 && task->options.dry_run == NULL) {
-		rc = vrms_config_check_hosts(task, vm, new_vm->definition.text, NULL);
-	}
-	rc = rc < 0 || vm->id == NULL ? rc : vrms_task_refresh(task);
-	rc = rc ?: check_still_off(task, new_vm->original);
-	rc = rc ?: vrms_task_sleep(task, 0);
-	rc = rc ?: vrms_config_put(task, vm, new_vm->definition.text, NULL);
-	if (rc == 0 && vm->id != NULL) {
-		vrms_resource_create(task, vm, &new_vm->definition, !task->options.no_start,
-				     &deltas);
-		rc = vrms_commit(task, &deltas, true);
-	}
+	return vrms_config_check_hosts(task, new_vm->vm, new_vm->definition.text, NULL);
+}
+
+static int define_vm(struct vrms_task *task, const struct new_vm *new_vm)
+{
+	const struct vrms_managed_vm *vm = new_vm->vm;
+	struct vrms_deltas deltas = {0};
+	int rc = vm->id == NULL ? 0 : vrms_task_refresh(task);
+
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_push_undo(task, (struct vrms_task_undo){undo_create, vm->name,
-							  .manual_command = vrms_task_text(
-							      task, "vrms vm remove --force %s",
-							      vrms_task_argument(task, vm->name))});
-	if (!task->options.no_start) {
-		rc =
-		    vm->id != NULL ? vrms_power_await(task, vm) : vrms_hosts_act(task, vm, "start");
-	}
+	rc = check_still_off(task, new_vm->original);
 	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_task_sleep(task, 0);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_config_put(task, vm, new_vm->definition.text, NULL);
+	if (rc < 0 || vm->id == NULL) {
+		return rc;
+	}
+	vrms_resource_create(task, vm, &new_vm->definition, !task->options.no_start, &deltas);
+	return vrms_preview_commit(task, &deltas);
+}
+
+static int create_vm(struct vrms_task *task, struct new_vm *new_vm)
+{
+	int rc = check_all(task, new_vm);
+	struct vrms_managed_vm *vm = new_vm->vm;
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = make_disks(task, new_vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = define_vm(task, new_vm);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_task_push_undo(task, undo_create, vm->name, NULL, "vrms vm remove --force %s",
+			    vrms_task_argument(task, vm->name));
+	if (!task->options.no_start &&
+	    (vm->id != NULL ? vrms_power_await(task, vm) : vrms_hosts_act(task, vm, "start")) < 0) {
 		return vrms_error_wrap(task->error, -EIO, "%s is not added", vm->name);
 	}
 	report_created(task, new_vm);
@@ -212,105 +257,124 @@ static int create_vm(struct vrms_task *task, struct new_vm *new_vm)
 
 /* ---- add */
 
-static bool is_file(const char *word)
-{
-	return strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0;
-}
-
 static int read_definition(struct vrms_task *task, struct vrms_xml_edit *definition,
 			   bool is_windows)
 {
-	const char *word = task->args[0];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	const char *word = task->args[0], *type = task->options.virt_type;
 	json_t *model = NULL;
 
-	if (is_file(word) && task->options.virt_type != NULL) {
-		return vrms_error_set(task->error, -EINVAL, "--virt-type: %s has its own", word);
-	}
-	if (is_file(word)) {
-		return vrms_text_read_some(word, VRMS_DOMAIN_XML_BYTES_MAX, &text, task->error)
-			   ?: vrms_xml_edit_open(definition, text, word, task->error);
+	if (strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0) {
+		return type != NULL ? vrms_error_set(task->error, -EINVAL,
+						     "--virt-type: %s has its own", word)
+				    : vrms_managed_vm_read_file(task, word, definition);
 	}
 	if (task->options.memory_bytes == 0) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "a new VM needs --memory; the name of a file has a '/' or ends in .xml");
 	}
-	int rc = check_name(task, word)
-		     ?: vrms_hosts_ask(task, NULL, NULL,
-				       json_pack("{ss ss*}", "verb", "model", "type",
-						 task->options.virt_type),
-				       &model);
+	int rc = check_name(task, word);
 
-	if (rc == 0 && task->options.virt_type == NULL &&
-	    strcmp(vrms_field_text(model, "type"), "kvm") != 0) {
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_hosts_ask(task, NULL, NULL, json_pack("{ss ss*}", "verb", "model", "type", type),
+			    &model);
+	if (rc < 0) {
+		return rc;
+	}
+	if (type == NULL && !vrms_field_is(model, "type", "kvm")) {
 		vrms_task_print(task, "notes", "this host has no KVM: %s is emulated, and slow",
 				word);
 	}
-	return rc
-		   ?: vrms_xml_edit_new_domain(definition,
-					       &(struct vrms_xml_edit_model){
-						   word, vrms_field_text(model, "type"),
-						   vrms_field_text(model, "arch"),
-						   vrms_field_text(model, "machine"), is_windows},
-					       task->error);
+	const struct vrms_xml_edit_model host = {word, vrms_field_text(model, "type"),
+						 vrms_field_text(model, "arch"),
+						 vrms_field_text(model, "machine"), is_windows};
+
+	return vrms_xml_edit_new_domain(definition, &host, task->error);
 }
 
 int vrms_work_add(struct vrms_task *task)
 {
 	const struct vrms_task_options *options = &task->options;
-	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
-							      vrms_task_own(task, json_object())};
+	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan = json_object()};
+	struct vrms_xml_edit *definition = &new_vm.definition;
 	bool is_windows = strncasecmp(options->os ?: "", "win", 3) == 0;
-	int rc =
-	    vrms_managed_vms_open(task) ?: read_definition(task, &new_vm.definition, is_windows);
+	int rc = vrms_managed_vms_open(task);
 
-	if (rc == 0 && task->cib == NULL && task->vms != NULL) {
-		rc = vrms_task_confirm(
-		    task,
-		    "Pacemaker does not answer on this host, so the VM would be libvirt's alone");
+	if (rc < 0) {
+		return rc;
 	}
-	rc = rc
-		 ?: vrms_xml_edit_resize(&new_vm.definition, options->memory_bytes >> 20,
-					 options->cpu_count, task->error);
-	rc = rc ?: vrms_disks_plan_new(task, &new_vm.definition, is_windows, new_vm.plan);
+	rc = read_definition(task, definition, is_windows);
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->cib == NULL && task->vms != NULL &&
+	    vrms_task_confirm(
+		task,
+		"Pacemaker does not answer on this host, so the VM would be libvirt's alone") < 0) {
+		return -ECANCELED;
+	}
+	rc = vrms_xml_edit_resize(definition, options->memory_bytes >> 20, options->cpu_count,
+				  task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_disks_plan_new(task, definition, is_windows, new_vm.plan);
 	if (rc < 0) {
 		return rc;
 	}
 	for (size_t i = 0; i < options->nets.count; i++) {
-		vrms_xml_edit_add_net(&new_vm.definition, options->nets.rows[i], is_windows);
+		vrms_xml_edit_add_net(definition, options->nets.rows[i], is_windows);
 	}
-	if (!options
-		 ->no_watchdog) { /* a cluster sees the pause, counts it, and starts the VM anew */
-		vrms_xml_edit_add_watchdog(&new_vm.definition,
-					   task->cib != NULL ? "pause" : "reset");
+	if (!options->no_watchdog) {
+		/* a cluster sees the pause, counts it, and starts the VM anew */
+		vrms_xml_edit_add_watchdog(definition, task->cib != NULL ? "pause" : "reset");
 	}
 	if (!options->no_agent) {
-		vrms_xml_edit_add_agent(&new_vm.definition);
+		vrms_xml_edit_add_agent(definition);
 	}
 	return create_vm(task, &new_vm);
 }
 
 /* ---- clone */
 
+static int check_original(struct vrms_task *task, const struct vrms_managed_vm *original)
+{
+	int rc = vrms_managed_vm_check_local(task, original);
+
+	if (rc < 0 || vrms_managed_vm_is(original, "stopped")) {
+		return rc;
+	}
+	return task->options.running
+		   ? vrms_backups_check(task)
+		   : vrms_error_set(task->error, -EBUSY,
+				    "%s runs: stop it, or --running clones it from a restore point",
+				    original->name);
+}
+
 int vrms_work_clone(struct vrms_task *task)
 {
-	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
-							      vrms_task_own(task, json_object())};
+	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan = json_object()};
 	const char *name = task->args[1];
-	int rc = check_name(task, name) ?: vrms_managed_vm_open(task, &new_vm.original);
+	int rc = check_name(task, name);
 
-	rc = rc ?: vrms_managed_vm_check_local(task, new_vm.original);
-	if (rc == 0 && !vrms_managed_vm_is(new_vm.original, "stopped")) {
-		rc = task->options.running
-			 ? vrms_backups_check(task)
-			 : vrms_error_set(
-			       task->error, -EBUSY,
-			       "%s runs: stop it, or --running clones it from a restore point",
-			       new_vm.original->name);
+	if (rc < 0) {
+		return rc;
 	}
-	rc = rc ?: vrms_managed_vm_read(task, new_vm.original, &new_vm.definition);
-	rc = rc ?: vrms_disks_plan_copies(task, &new_vm.definition, name, new_vm.plan);
+	rc = vrms_managed_vm_open(task, &new_vm.original);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_original(task, new_vm.original);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_read(task, new_vm.original, &new_vm.definition);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_disks_plan_copies(task, &new_vm.definition, name, new_vm.plan);
 	if (rc < 0) {
 		return rc;
 	}
@@ -320,34 +384,79 @@ int vrms_work_clone(struct vrms_task *task)
 
 /* ---- import */
 
+static int release_imported(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	struct vrms_deltas deltas = {0};
+	int rc = vrms_commit_await(task, vm, "looking for", vrms_commit_is_settled, NULL);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vm->is_selected = false; /* that it would move is asked about, too */
+	VRMS_DELTA(&deltas, UNHOLD, vm->id);
+	return task->options.dry_run != NULL ? vrms_commit(task, &deltas)
+					     : vrms_preview_commit(task, &deltas);
+}
+
 /* Held until Pacemaker has found it running, and is known to leave it so.  There is no undo:
  * Pacemaker stops a resource that is deleted. */
 static int create_for_import(struct vrms_task *task, const struct new_vm *new_vm)
 {
 	struct vrms_managed_vm *vm = new_vm->vm;
-	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
+	struct vrms_deltas deltas = {0};
 	bool runs = !task->options.no_start;
+	int rc = vrms_config_put(task, vm, new_vm->definition.text, NULL);
 
+	if (rc < 0) {
+		return rc;
+	}
 	vrms_resource_create(task, vm, &new_vm->definition, runs, &deltas);
 	if (runs) {
 		VRMS_DELTA(&deltas, HOLD, vm->id);
 	}
-	int rc = vrms_commit(task, &deltas, true);
-
+	rc = vrms_preview_commit(task, &deltas);
 	if (rc < 0 || !runs) {
 		return rc;
 	}
 	task->undo_count = 0;
-	rc = vrms_commit_await(task, vm, "looking for", vrms_commit_is_settled, NULL);
-	vm->is_selected = false; /* that it would move is asked about, too */
-	VRMS_DELTA(&deltas, UNHOLD, vm->id);
-	rc = rc ?: vrms_commit(task, &deltas, task->options.dry_run == NULL);
-	return rc == 0
-		   ? 0
-		   : vrms_error_wrap(
-			 task->error, rc,
-			 "%s runs on untouched; its resource is held until \"vrms vm resume %s\"",
-			 vm->name, vm->id);
+	rc = release_imported(task, vm);
+	if (rc < 0) {
+		return vrms_error_wrap(
+		    task->error, rc,
+		    "%s runs on untouched; its resource is held until \"vrms vm resume %s\"",
+		    vm->name, vm->id);
+	}
+	return 0;
+}
+
+static int read_imported(struct vrms_task *task, struct new_vm *new_vm, json_t **ret_info)
+{
+	const struct vrms_managed_vm *old = new_vm->imported;
+
+	if (task->cib == NULL || old->id != NULL) {
+		return vrms_error_set(task->error, -EINVAL, "%s: %s", old->name,
+				      old->id != NULL ? "the VM is a resource already"
+						      : "no cluster runs here that could take it");
+	}
+	int rc = vrms_managed_vm_check_local(task, old);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_hosts_ask(task, old, NULL, VRMS_REQUEST("look"), ret_info);
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_field_true(*ret_info, "saved") || vrms_field_int(*ret_info, "snapshots") > 0) {
+		return vrms_error_set(
+		    task->error, -EBUSY,
+		    "libvirt has saved memory or snapshots of %s, which a cluster would lose: "
+		    "start it, or delete them (virsh snapshot-delete)",
+		    old->name);
+	}
+	task->options.no_start = vrms_managed_vm_is(old, "stopped");
+	return vrms_xml_edit_open(&new_vm->definition, vrms_field_text(*ret_info, "definition"),
+				  old->name, task->error);
 }
 
 int vrms_work_import(struct vrms_task *task)
@@ -355,40 +464,26 @@ int vrms_work_import(struct vrms_task *task)
 	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {0};
 	json_t *info = NULL;
 	int rc = vrms_managed_vm_open(task, &new_vm.imported);
-	struct vrms_managed_vm *old = new_vm.imported;
 
-	if (rc < 0 || task->cib == NULL || old->id != NULL) {
-		return rc
-			   ?: vrms_error_set(task->error, -EINVAL, "%s: %s", old->name,
-					     old->id != NULL
-						 ? "the VM is a resource already"
-						 : "no cluster runs here that could take it");
+	if (rc < 0) {
+		return rc;
 	}
-	task->options.no_start = vrms_managed_vm_is(old, "stopped");
-	rc = vrms_managed_vm_check_local(task, old)
-		 ?: vrms_hosts_ask(task, old, NULL, VRMS_REQUEST("look"), &info);
-	if (rc == 0 && (json_is_true(json_object_get(info, "saved")) ||
-			vrms_field_int(info, "snapshots") > 0)) {
-		return vrms_error_set(
-		    task->error, -EBUSY,
-		    "libvirt has saved memory or snapshots of %s, which a cluster would lose: "
-		    "start it, or delete them (virsh snapshot-delete)",
-		    old->name);
+	rc = read_imported(task, &new_vm, &info);
+	if (rc < 0) {
+		return rc;
 	}
-	rc = rc
-		 ?: vrms_xml_edit_open(&new_vm.definition, vrms_field_text(info, "definition"),
-				       old->name, task->error);
-	rc = rc ?: check_all(task, &new_vm);
-	rc = rc ?: vrms_config_put(task, new_vm.vm, new_vm.definition.text, NULL);
-	rc = rc ?: create_for_import(task, &new_vm);
+	rc = check_all(task, &new_vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = create_for_import(task, &new_vm);
 	if (rc < 0) {
 		return rc;
 	}
 	/* Libvirt deletes the TPM's state at the end of a transient domain that does not say to
 	 * keep it; then the agent undefines it, before its next start. */
-	if (json_is_true(json_object_get(info, "persistent")) &&
-	    !new_vm.definition.domain->loses_tpm_state &&
-	    vrms_hosts_act(task, old, "undefine") < 0) {
+	if (vrms_field_true(info, "persistent") && !new_vm.definition.domain->loses_tpm_state &&
+	    vrms_hosts_act(task, new_vm.imported, "undefine") < 0) {
 		vrms_task_print(task, "notes",
 				"libvirt's own definition stays; never start it by virsh: %s",
 				task->error->text);

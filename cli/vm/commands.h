@@ -5,7 +5,7 @@
 #ifndef VRMS_CLI_VM_COMMANDS_H
 #define VRMS_CLI_VM_COMMANDS_H
 
-#include "cli/domain/commit.h"
+#include "cli/vm/preview.h"
 
 /* power.c */
 vrms_task_work vrms_work_start, vrms_work_stop, vrms_work_restart, vrms_work_pause,
@@ -23,21 +23,10 @@ VRMS_MUST_CHECK int vrms_power_await(struct vrms_task *task, struct vrms_managed
 VRMS_MUST_CHECK int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm,
 				     const char *host, bool force);
 
-/* When a constraint for that operation may end: after its time-out, and some minutes more. */
-const char *vrms_commit_expiry(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			       const char *operation);
-
-/* list.c; a table is an array of rows of eight texts at most, and is not printed with --json. */
-vrms_task_work vrms_work_list;
-void vrms_list_print(const struct vrms_task *task, const json_t *table);
-
-vrms_task_work vrms_work_migrate;
-vrms_task_work vrms_work_console;
-
-vrms_task_work vrms_work_show, vrms_work_log;
-vrms_task_work vrms_work_add, vrms_work_import, vrms_work_clone;
-vrms_task_work vrms_work_edit;
-vrms_task_work vrms_work_remove;
+vrms_task_work vrms_work_list, vrms_work_migrate, vrms_work_console, vrms_work_edit,
+    vrms_work_remove;
+vrms_task_work vrms_work_show, vrms_work_log;                    /* show.c */
+vrms_task_work vrms_work_add, vrms_work_import, vrms_work_clone; /* add.c */
 vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_revert;
 
 #endif

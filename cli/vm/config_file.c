@@ -38,8 +38,7 @@ static void report_unchecked(struct vrms_task *task, const struct vrms_managed_v
 {
 	for (int i = 0; task->cib != NULL && i < vrms_cib_node_count(task->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
-		bool is_remote =
-		    json_is_true(json_object_get(json_object_get(answers, node->name), "afar"));
+		bool is_remote = vrms_field_true(json_object_get(answers, node->name), "afar");
 
 		if ((is_remote || !node->is_online) && node->kind != VRMS_CIB_NODE_GUEST &&
 		    may_run_on(task, vm, node->name)) {
@@ -124,18 +123,16 @@ static int write_file(struct vrms_task *task, const char *path, const char *xml)
 /* A host without vrmsd cannot be asked; it has a shared file, perhaps, but never a spread one. */
 static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *xml)
 {
-	json_t *answers = vrms_hosts_ask_all(task, vm,
-					     json_pack("{ss ss ss}", "verb", "compare", "path",
-						       vm->config, "xml", xml)),
-	       *answer;
+	json_t *request =
+	    json_pack("{ss ss ss}", "verb", "compare", "path", vm->config, "xml", xml);
+	json_t *answers = vrms_hosts_ask_all(task, vm, request), *answer;
 	json_auto_t *problems = json_array();
 	const char *host;
 
 	json_object_foreach(answers, host, answer)
 	{
-		if (may_run_on(task, vm, host) &&
-		    (synchronized_name(task, vm->config) != NULL ||
-		     !json_is_true(json_object_get(answer, "afar")))) {
+		if (may_run_on(task, vm, host) && (synchronized_name(task, vm->config) != NULL ||
+						   !vrms_field_true(answer, "afar"))) {
 			vrms_hosts_add_problems(host, answer, NULL, problems);
 		}
 	}
@@ -147,17 +144,18 @@ static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm
 int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *xml,
 		    const char *old)
 {
-	const char *path = vm->config;
+	const char *path = vm->config, *quoted = vrms_task_quote(task, path ?: "");
 
 	if (vm->id != NULL && old == NULL && access(path, F_OK) == 0) {
 		return vrms_error_set(task->error, -EEXIST, "%s exists already", path);
 	}
 	if (task->options.dry_run != NULL) {
-		vrms_task_print(task, "commands", "%s <<'END OF XML'%s",
-				vm->id == NULL
-				    ? "virsh define /dev/stdin"
-				    : vrms_task_text(task, "cat >%s", vrms_task_quote(task, path)),
-				vm->id == NULL ? "" : " # for every host");
+		if (vm->id == NULL) {
+			vrms_task_print(task, "commands", "virsh define /dev/stdin <<'END OF XML'");
+		} else {
+			vrms_task_print(task, "commands", "cat >%s <<'END OF XML' # for every host",
+					quoted);
+		}
 		vrms_task_print_lines(task, "commands",
 				      vrms_task_text(task, "%s\nEND OF XML", xml));
 		return 0;
@@ -168,20 +166,18 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 	}
 	int rc = write_file(task, path, xml);
 
-	if (rc < 0) {
-		return rc != -ECONNREFUSED || old != NULL
-			   ? rc
-			   : vrms_error_wrap(task->error, rc,
-					     "name a shared folder by --config-folder, for nothing "
-					     "spreads the definition");
+	if (rc == -ECONNREFUSED && old == NULL) {
+		return vrms_error_wrap(
+		    task->error, rc,
+		    "name a shared folder by --config-folder, for nothing spreads the definition");
 	}
-	vrms_task_push_undo(
-	    task,
-	    (struct vrms_task_undo){
-		write_file, path, old,
-		old == NULL
-		    ? vrms_task_text(task, "rm %s # on every host", vrms_task_quote(task, path))
-		    : vrms_task_text(task, "vrms vm edit %s # back to what it was", vm->id)});
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_task_push_undo(task, write_file, path, old,
+			    old == NULL ? "rm %s # on every host"
+					: "vrms vm edit %s # back to what it was",
+			    old == NULL ? quoted : vm->id);
 	return check_copies(task, vm, xml);
 }
 

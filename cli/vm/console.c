@@ -8,26 +8,24 @@ static int print_viewer(struct vrms_task *task, const struct vrms_managed_vm *vm
 {
 	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	json_t *info = NULL;
-	int rc =
-	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info)
-		?: vrms_xml_edit_open(&live, vrms_field_text(info, "live"), vm->name, task->error);
-	const xmlNode *screen = vrms_xml_child(live.devices, "graphics");
-	const char *address = vrms_xml_get(screen, "listen") ?: "127.0.0.1",
-		   *socket = vrms_xml_get(screen, "socket");
-	long port = socket != NULL ? 5900 : strtol(vrms_xml_get(screen, "port") ?: "0", NULL, 10);
+	int rc = vrms_hosts_inspect(task, vm, vm->host, "live", &info, &live);
 
-	if (rc < 0 || port <= 0) {
-		return rc
-			   ?: vrms_error_set(
-				  task->error, -ENODEV,
-				  "%s has no screen (<graphics>); --serial opens its serial line",
-				  vm->name);
+	if (rc < 0) {
+		return rc;
 	}
-	const char *end =
-	    socket
-		?: vrms_task_text(task, strchr(address, ':') != NULL ? "[%s]:%ld" : "%s:%ld",
-				  address, port);
+	const xmlNode *screen = vrms_xml_child(live.devices, "graphics");
+	const char *address = vrms_xml_get(screen, "listen") ?: "127.0.0.1";
+	const char *end = vrms_xml_get(screen, "socket");
+	long port = end != NULL ? 5900 : strtol(vrms_xml_get(screen, "port") ?: "0", NULL, 10);
 
+	if (port <= 0) {
+		return vrms_error_set(
+		    task->error, -ENODEV,
+		    "%s has no screen (<graphics>); --serial opens its serial line", vm->name);
+	}
+	end = end
+		  ?: vrms_task_text(task, strchr(address, ':') != NULL ? "[%s]:%ld" : "%s:%ld",
+				    address, port);
 	vrms_task_print(task, "commands",
 			"ssh -f -o ExitOnForwardFailure=yes -L %ld:%s %s sleep 10 && remote-viewer "
 			"%s://localhost:%ld",
@@ -41,16 +39,14 @@ static int follow(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	const char *before = vm->host;
 
-	if (vm->id == NULL || vrms_task_refresh(task) < 0) {
+	if (vm->id == NULL || vrms_managed_vm_refresh(task, vm) < 0 ||
+	    (!vrms_managed_vm_is(vm, "migrating") && !vrms_managed_vm_is(vm, "lost") &&
+	     strcmp(vm->host ?: before, before) == 0)) {
 		return 0;
 	}
-	vrms_managed_vm_locate(task, vm);
-	if (!vrms_managed_vm_is(vm, "migrating") && !vrms_managed_vm_is(vm, "lost") &&
-	    strcmp(vm->host ?: before, before) == 0) {
-		return 0;
-	}
-	return vrms_commit_await(task, vm, "moving", vrms_commit_is_running, NULL)
-		   ?: strcmp(vm->host, before) != 0;
+	int rc = vrms_commit_await(task, vm, "moving", vrms_commit_is_running, NULL);
+
+	return rc < 0 ? rc : strcmp(vm->host, before) != 0;
 }
 
 int vrms_work_console(struct vrms_task *task)
@@ -61,12 +57,15 @@ int vrms_work_console(struct vrms_task *task)
 		     ? vrms_error_set(task->error, -EINVAL, "one of --serial and --vnc")
 		     : vrms_managed_vm_open(task, &vm);
 
-	if (rc == 0 && vrms_managed_vm_is(vm, "stopped")) {
-		rc = vrms_error_set(task->error, -ESRCH,
-				    "%s does not run; \"vrms vm show\" says why", vm->name);
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc < 0 || task->options.vnc) {
-		return rc ?: print_viewer(task, vm);
+	if (vrms_managed_vm_is(vm, "stopped")) {
+		return vrms_error_set(task->error, -ESRCH,
+				      "%s does not run; \"vrms vm show\" says why", vm->name);
+	}
+	if (task->options.vnc) {
+		return print_viewer(task, vm);
 	}
 	while ((rc = vrms_hosts_virsh(task, vm, "console", argv)) > 0) {
 		if (task->options.show_cmd || task->options.json) {
@@ -77,7 +76,7 @@ int vrms_work_console(struct vrms_task *task)
 		int moved = follow(task, vm);
 
 		if (moved <= 0) {
-			return moved ?: rc;
+			return moved < 0 ? moved : rc;
 		}
 		vrms_task_print(task, "notes", "%s has moved to %s", vm->name, vm->host);
 	}

@@ -9,26 +9,12 @@
 #include "backup/disk/image_lock.h"
 #include "cli/domain/backups.h"
 #include "common/child.h"
-#include "common/file.h"
 #include "common/parse.h"
-#include "lvm/call.h"
 #include "lvm/group.h"
-#include "lvm/mapping.h"
+#include "cli/volume/volumes.h"
+#include "common/file.h"
 
 enum { INFO_MS = 30000, PLAN_MAX = VRMS_TASK_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
-
-int64_t vrms_disks_bytes(const char *path)
-{
-	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
-
-	return size < 0 ? 0 : size;
-}
-
-const char *vrms_disks_format(const struct vrms_domain_drive *drive)
-{
-	return drive->format[0] != '\0' ? drive->format : "raw";
-}
 
 /* ---- plans */
 
@@ -127,16 +113,18 @@ int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definit
 				      "--disk: '%s' is no free target of vda to vdz, or sda to sdz",
 				      disk.target);
 	}
-	int rc =
-	    vrms_disks_name_volume(task, request->group,
-				   vrms_xml_edit_content(vrms_xml_child(definition->root, "name")),
-				   &disk.path)
-		?: plan_disk(task, &disk, request->bytes, plan);
+	const char *name = vrms_xml_text(vrms_xml_child(definition->root, "name"));
+	int rc = vrms_disks_name_volume(task, request->group, name, &disk.path);
 
-	if (rc == 0) {
-		vrms_xml_edit_add_disk(definition, &disk, is_windows);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = plan_disk(task, &disk, request->bytes, plan);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_xml_edit_add_disk(definition, &disk, is_windows);
+	return 0;
 }
 
 static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, const char *text,
@@ -151,12 +139,16 @@ static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, c
 			   ? rc
 			   : vrms_disks_plan_volume(task, definition, &request, is_windows, plan);
 	}
-	rc = read_disk(task, text, &disk, &request.bytes)
-		 ?: plan_disk(task, &disk, request.bytes, plan);
-	if (rc == 0) {
-		vrms_xml_edit_add_disk(definition, &disk, is_windows);
+	rc = read_disk(task, text, &disk, &request.bytes);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = plan_disk(task, &disk, request.bytes, plan);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_xml_edit_add_disk(definition, &disk, is_windows);
+	return 0;
 }
 
 int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition, bool is_windows,
@@ -225,21 +217,23 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 					      "path: it cannot be copied",
 					      drive->target);
 		}
-		int rc = path == NULL ? vrms_error_set(task->error, -EINVAL,
-						       "the disk %s is no file here: where shall "
-						       "its copy be? (--disk %s=FILE)",
-						       drive->target, drive->target)
-				      : plan_file(task, plan, path, json_incref(entry));
+		if (path == NULL) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "the disk %s is no file here: where shall its copy "
+					      "be? (--disk %s=FILE)",
+					      drive->target, drive->target);
+		}
+		int rc = plan_file(task, plan, path, json_incref(entry));
 
 		if (rc < 0) {
 			return rc;
 		}
-		vrms_xml_edit_move_disk(definition, drive->target,
-					&(struct vrms_xml_edit_disk){path,
-								     vrms_lv_is(path)
-									 ? "qcow2"
+		const struct vrms_xml_edit_disk copy = {path,
+							vrms_lv_is(path) ? "qcow2"
 									 : vrms_disks_format(drive),
-								     vrms_lv_is(path)});
+							vrms_lv_is(path)};
+
+		vrms_xml_edit_move_disk(definition, drive->target, &copy);
 	}
 	if (!domain->has_nvram) {
 		return 0;
@@ -310,46 +304,44 @@ static int create_file(struct vrms_task *task, const char *path)
 	if (fd < 0) {
 		return vrms_error_errno(task->error, -errno, "%s", path);
 	}
-	vrms_task_push_undo(task, (struct vrms_task_undo){delete_file, path,
-							  .manual_command = vrms_task_text(
-							      task, "rm %s",
-							      vrms_task_quote(task, path))});
+	vrms_task_push_undo(task, delete_file, path, NULL, "rm %s", vrms_task_quote(task, path));
 	return 0;
 }
 
 /* "convert" flushes nothing unless it is given a cache mode, and another host may start the VM. */
 static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 {
-	const char *format = vrms_field_text(entry, "format");
-
-	if (json_object_get(entry, "from") == NULL) {
-		return vrms_task_call(task,
-				      VRMS_ARGV("qemu-img", "create", "-q", "-f", format, path,
-						vrms_task_text(task, "%lld",
-							       vrms_field_int(entry, "bytes"))));
-	}
-	const char *from = vrms_field_text(entry, "from");
+	const char *format = vrms_field_text(entry, "format"),
+		   *from = vrms_field_text(entry, "from");
+	const char *bytes = vrms_task_text(task, "%lld", vrms_field_int(entry, "bytes"));
 	struct stat status;
+
+	if (!vrms_field_has(entry, "from")) {
+		return vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f", format,
+						      path, bytes));
+	}
 	/* What this host has cached of a device may be older than what another wrote. */
-	bool is_device = stat(from, &status) == 0 && S_ISBLK(status.st_mode);
+	const char *cache =
+	    stat(from, &status) == 0 && S_ISBLK(status.st_mode) ? "none" : "writeback";
 
 	return vrms_task_spawn(task,
 			       VRMS_ARGV("qemu-img", "convert", isatty(STDOUT_FILENO) ? "-p" : "-q",
-					 "-T", is_device ? "none" : "writeback", "-t", "writeback",
-					 "-f", format, "-O", format, from, path));
+					 "-T", cache, "-t", "writeback", "-f", format, "-O", format,
+					 from, path));
 }
 
 static int make_one(struct vrms_task *task, const char *path, const json_t *entry, bool uses_backup)
 {
 	struct vrms_lv_use source VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	int rc =
-	    uses_backup ? 0 : vrms_lv_use_add(&source, vrms_field_text(entry, "from"), task->error);
+	int rc = uses_backup ? 0 : vrms_volumes_use(task, vrms_field_text(entry, "from"), &source);
 
-	rc = rc ?: vrms_lv_use_map(&source, VRMS_LV_READY, task->error);
-	if (rc == 0 && vrms_lv_is(path)) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_lv_is(path)) {
 		return vrms_disks_make_volume(task, path, entry, uses_backup);
 	}
-	rc = rc ?: create_file(task, path);
+	rc = create_file(task, path);
 	return rc < 0 || uses_backup ? rc : fill(task, path, entry);
 }
 
@@ -362,15 +354,18 @@ int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_mana
 	const char *path;
 	int rc = uses_backup ? vrms_backups_take(task, original, "for a clone", false, &point) : 0;
 
+	if (rc < 0) {
+		return rc;
+	}
 	json_object_foreach(plan, path, entry)
 	{
-		rc = rc ?: make_one(task, path, entry, uses_backup);
+		rc = make_one(task, path, entry, uses_backup);
+		if (rc < 0) {
+			return rc;
+		}
 		json_object_set_new(targets, vrms_field_text(entry, "part"), json_string(path));
 	}
-	return rc < 0 || !uses_backup
-		   ? rc
-		   : vrms_backups_restore(task, original,
-					  vrms_backups_name(task, original->name, point), targets);
+	return uses_backup ? vrms_backups_restore(task, original, point, targets) : 0;
 }
 
 /* ---- who uses what */
@@ -378,12 +373,10 @@ int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_mana
 /* The same for all names of one file or device. */
 static const char *identity_of(struct vrms_task *task, const char *path)
 {
-	const char *volume =
-	    json_string_value(
-		vrms_task_own(task, strncmp(path, "/dev/mapper/", strlen("/dev/mapper/")) == 0
-					? vrms_lv_path_of(basename(path))
-					: NULL))
-		?: path;
+	bool is_mapped = strncmp(path, "/dev/mapper/", strlen("/dev/mapper/")) == 0;
+	const json_t *mapped =
+	    is_mapped ? vrms_task_own(task, vrms_lv_path_of(basename(path))) : NULL;
+	const char *volume = json_string_value(mapped) ?: path;
 	struct stat status;
 
 	if (vrms_lv_is(volume)) { /* its device comes and goes */
@@ -418,11 +411,8 @@ static void note_chain(struct vrms_task *task, const char *path, json_t *user, j
 	if (chain == NULL) {
 		json_object_set(users, "", user);
 	}
-	for (size_t i = 0; i < json_array_size(chain); i++) {
-		json_object_set(users,
-				identity_of(task,
-					    vrms_field_text(json_array_get(chain, i), "filename")),
-				user);
+	VRMS_EACH (image, chain) {
+		json_object_set(users, identity_of(task, vrms_field_text(image, "filename")), user);
 	}
 }
 
@@ -450,9 +440,8 @@ static void note_disks(struct vrms_task *task, const char *vm, json_t *disks, js
  */
 static json_t *list_users(struct vrms_task *task, const char *but)
 {
-	json_t *users = vrms_task_own(task, json_object()), *answer, *row;
+	json_t *users = vrms_task_own(task, json_object()), *answer;
 	const char *host;
-	size_t i;
 
 	vrms_managed_vms_ask_hosts(task);
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
@@ -462,8 +451,7 @@ static json_t *list_users(struct vrms_task *task, const char *but)
 	}
 	json_object_foreach(task->domains, host, answer)
 	{
-		json_array_foreach(json_object_get(answer, "domains"), i, row)
-		{
+		VRMS_EACH (row, json_object_get(answer, "domains")) {
 			if (strcmp(vrms_field_text(row, "name"), but) != 0) {
 				note_disks(task, vrms_field_text(row, "name"),
 					   json_object_get(row, "disks"), users);
@@ -504,16 +492,6 @@ int vrms_disks_check_unowned(struct vrms_task *task, const char *path)
 		   ? 0
 		   : vrms_error_set(task->error, -EAGAIN, "it is not known which disks %s uses",
 				    vrms_field_text(users, ""));
-}
-
-void vrms_disks_warn_raw_luns(struct vrms_task *task, const struct vrms_xml_edit *definition)
-{
-	for (size_t i = 0; i < definition->domain->drive_count; i++) {
-		if (vrms_domain_drive_is_raw_lun(&definition->domain->drives[i])) {
-			vrms_task_print(task, "notes", "%s " VRMS_RAW_LUN_ADVICE,
-					definition->domain->drives[i].target);
-		}
-	}
 }
 
 static void plan_deletion_of(struct vrms_task *task, const json_t *users, const char *path,
@@ -568,12 +546,14 @@ int vrms_disks_plan_deletion(struct vrms_task *task, const struct vrms_xml_edit 
 
 int vrms_disks_delete(struct vrms_task *task, const json_t *paths)
 {
-	int rc = 0;
+	VRMS_EACH (row, paths) {
+		const char *path = json_string_value(row);
+		int rc = vrms_lv_is(path) ? vrms_disks_delete_volume(task, path, NULL)
+					  : delete_file(task, path, NULL);
 
-	for (size_t i = 0; rc == 0 && i < json_array_size(paths); i++) {
-		const char *path = json_string_value(json_array_get(paths, i));
-
-		rc = (vrms_lv_is(path) ? vrms_disks_delete_volume : delete_file)(task, path, NULL);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	return rc;
+	return 0;
 }

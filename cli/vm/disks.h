@@ -39,18 +39,10 @@ VRMS_MUST_CHECK int vrms_disks_check_unused(struct vrms_task *task,
 /* -EBUSY when a VM has this disk; -EAGAIN: that is not known. */
 VRMS_MUST_CHECK int vrms_disks_check_unowned(struct vrms_task *task, const char *path);
 
-/* Tells what the blueprint's raw LUNs mean for backups. */
-void vrms_disks_warn_raw_luns(struct vrms_task *task, const struct vrms_xml_edit *definition);
-
 /* Appends to `paths` the files that are this VM's alone, and says why its other disks stay.
  * -EAGAIN: what other VMs use is not known. */
 VRMS_MUST_CHECK int vrms_disks_plan_deletion(struct vrms_task *task,
 					     const struct vrms_xml_edit *definition, json_t *paths);
 VRMS_MUST_CHECK int vrms_disks_delete(struct vrms_task *task, const json_t *paths);
-
-/* Of a file or device; 0: not known. */
-int64_t vrms_disks_bytes(const char *path);
-/* "raw" where none is said, as for libvirt. */
-const char *vrms_disks_format(const struct vrms_domain_drive *drive);
 
 #endif

@@ -2,42 +2,37 @@
 #include "cli/vm/disks_lvm.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "cli/volume/volumes.h"
 #include "cli/domain/commit.h"
-#include "cli/vm/disks.h"
 #include "cli/domain/hosts.h"
-#include "lvm/call.h"
 #include "lvm/group.h"
 
 enum { STEM_BYTES = 32 };
 
-int vrms_disks_parse_request(struct vrms_task *task, const char *text,
-			     struct vrms_disk_request *ret_wish)
+const char *vrms_disks_format(const struct vrms_domain_drive *drive)
 {
-	const char *equals = strchr(text, '='), *rest = equals != NULL ? equals + 1 : text,
-		   *colon = strchr(rest, ':');
-	struct vrms_disk_request request = {
-	    .target =
-		equals == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(equals - text), text),
-	    .group = colon == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(colon - rest), rest),
-	};
+	return drive->format[0] != '\0' ? drive->format : "raw";
+}
+
+int vrms_disks_parse_request(struct vrms_task *task, const char *text,
+			     struct vrms_disk_request *ret_request)
+{
+	const char *equals = strchr(text, '='), *rest = equals != NULL ? equals + 1 : text;
+	const char *colon = strchr(rest, ':'), *size = colon != NULL ? colon + 1 : rest;
 
 	if (strpbrk(text, "/,") != NULL || access(text, F_OK) == 0) {
 		return 0;
 	}
-	if (vrms_volumes_parse_size(colon != NULL ? colon + 1 : rest, &request.bytes, task->error) <
-	    0) {
-		return equals == NULL && colon == NULL
-			   ? 0
-			   : vrms_error_wrap(task->error, -EINVAL, "--disk");
+	if (vrms_volumes_parse_size(size, &ret_request->bytes, task->error) < 0) {
+		return size == text ? 0 : vrms_error_wrap(task->error, -EINVAL, "--disk");
 	}
-	*ret_wish = request;
+	ret_request->target =
+	    equals == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(equals - text), text);
+	ret_request->group =
+	    colon == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(colon - rest), rest);
 	return 1;
 }
 
@@ -46,8 +41,8 @@ int vrms_disks_name_volume(struct vrms_task *task, const char *group, const char
 {
 	json_auto_t *groups = vrms_vg_names();
 	json_auto_t *devices = json_array();
-	char stem[STEM_BYTES] =
-	    "vm-"; /* LVM keeps some beginnings, and words behind "_", for itself */
+	/* LVM keeps some beginnings, and words behind "_", for itself */
+	char stem[STEM_BYTES] = "vm-";
 	size_t used = strlen(stem);
 
 	if (group == NULL && json_array_size(groups) != 1) {
@@ -91,71 +86,101 @@ int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_
 	const char *from = vrms_field_text(entry, "from"),
 		   *format = vrms_field_text(entry, "format");
 	uint64_t bytes = (uint64_t)vrms_field_int(entry, "bytes");
-	bool is_dry = task->options.dry_run != NULL;
 	int rc = from[0] == '\0' ? 0 : vrms_volumes_disk_bytes(task, from, format, &bytes);
 
-	if (rc == 0 && is_dry) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->options.dry_run != NULL) {
 		vrms_task_print_command(task, VRMS_ARGV("vrms", "storage", "create", path,
 							vrms_task_text(task, "%" PRIu64, bytes)));
 		vrms_task_print_command(task, VRMS_ARGV("vrms", "storage", "activate", path,
 							vrms_lv_is(from) ? from : NULL));
+	} else {
+		rc = vrms_volumes_create(task, path, bytes, &use);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	rc = rc < 0 || is_dry ? rc : vrms_volumes_create(task, path, bytes, &use);
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_task_push_undo(task,
-			    (struct vrms_task_undo){vrms_disks_delete_volume, path,
-						    .manual_command = vrms_task_text(
-							task, "vrms storage delete %s", path)});
+	vrms_task_push_undo(task, vrms_disks_delete_volume, path, NULL, "vrms storage delete %s",
+			    path);
 	if (from[0] != '\0' && !is_filled_later) {
 		rc = vrms_task_spawn(task, VRMS_ARGV("qemu-img", "convert",
 						     isatty(STDOUT_FILENO) ? "-p" : "-q", "-n",
 						     "--target-is-zero", "-t", "none", "-f", format,
 						     "-O", "qcow2", from, path));
 	}
-	return rc < 0 || is_dry ? rc : vrms_volumes_mark_ready(task, path);
+	return rc < 0 || task->options.dry_run != NULL ? rc : vrms_volumes_mark_ready(task, path);
 }
 
 static int resize_image(struct vrms_task *task, const struct vrms_domain_drive *drive,
 			uint64_t bytes)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
+	const char *const *argv =
+	    VRMS_ARGV("qemu-img", "resize", "-q", "-f", vrms_disks_format(drive), drive->path,
+		      vrms_task_text(task, "%" PRIu64, bytes));
 	int rc = vrms_lv_is(drive->path) ? vrms_volumes_check_idle(task, drive->path) : 0;
-
-	rc = rc ?: vrms_lv_use_add(&use, drive->path, task->error);
-	rc = rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, task->error);
-	return rc
-		   ?: vrms_task_call(task, VRMS_ARGV("qemu-img", "resize", "-q", "-f",
-						     vrms_disks_format(drive), drive->path,
-						     vrms_task_text(task, "%" PRIu64, bytes)));
-}
-
-/* QEMU's locks on a device do not reach other hosts, so Pacemaker is kept from starting the VM. */
-static int resize_stopped(struct vrms_task *task, struct vrms_managed_vm *vm,
-			  const struct vrms_domain_drive *drive, uint64_t bytes)
-{
-	if (vm->id == NULL) {
-		return resize_image(task, drive, bytes);
-	}
-	int rc = vrms_managed_vm_check_managed(task, vm)
-		     ?: vrms_commit_one(task, VRMS_DELTA_HOLD, vm->id);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_task_refresh(task);
-	vrms_managed_vm_locate(task, vm);
-	int resource = vrms_managed_vm_resource(task, vm);
+	rc = vrms_volumes_use(task, drive->path, &use);
+	return rc < 0 ? rc : vrms_task_call(task, argv);
+}
 
-	if (rc == 0 &&
-	    (vm->host != NULL || resource < 0 || !vrms_cib_is_stopped(task->cib, resource))) {
-		rc = vrms_error_set(task->error, -EBUSY,
-				    "%s may start at any moment: stop it, or wait until it runs",
-				    vm->name);
+static int check_stays_off(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	int rc = vrms_managed_vm_refresh(task, vm), resource = vrms_managed_vm_resource(task, vm);
+
+	if (rc < 0 ||
+	    (vm->host == NULL && resource >= 0 && vrms_cib_is_stopped(task->cib, resource))) {
+		return rc;
 	}
-	rc = rc ?: resize_image(task, drive, bytes);
-	return vrms_commit_one(task, VRMS_DELTA_UNHOLD, vm->id) ?: rc;
+	return vrms_error_set(task->error, -EBUSY,
+			      "%s may start at any moment: stop it, or wait until it runs",
+			      vm->name);
+}
+
+/* QEMU's locks on a device do not reach other hosts, so Pacemaker is kept from starting the VM. */
+static int resize_held(struct vrms_task *task, struct vrms_managed_vm *vm,
+		       const struct vrms_domain_drive *drive, uint64_t bytes)
+{
+	int rc = vrms_managed_vm_check_managed(task, vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_commit_one(task, VRMS_DELTA_HOLD, vm->id);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_stays_off(task, vm);
+	return vrms_commit_release(task, vm->id, rc < 0 ? rc : resize_image(task, drive, bytes));
+}
+
+static int resize(struct vrms_task *task, struct vrms_managed_vm *vm,
+		  const struct vrms_domain_drive *drive, uint64_t bytes)
+{
+	int rc = vrms_lv_is(drive->path)
+		     ? vrms_volumes_extend(task, drive->path, vrms_lv_bytes_for(bytes))
+		     : 0;
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_refresh(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
+	if (vm->host == NULL || vrms_managed_vm_is(vm, "stopped")) {
+		return vm->id == NULL ? resize_image(task, drive, bytes)
+				      : resize_held(task, vm, drive, bytes);
+	}
+	json_t *request = json_pack("{ss ss sI}", "verb", "blockresize", "path", drive->path,
+				    "bytes", (json_int_t)bytes);
+
+	return vrms_hosts_ask(task, vm, vm->host, request, NULL);
 }
 
 static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *drive,
@@ -181,30 +206,25 @@ static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *
 int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 		    const struct vrms_domain_drive *drive, uint64_t bytes)
 {
-	int rc = vrms_managed_vm_check_local(task, vm) ?: check_growth(task, drive, bytes);
+	int rc = vrms_managed_vm_check_local(task, vm);
 
-	if (rc == 0 && task->options.dry_run != NULL) {
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_growth(task, drive, bytes);
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->options.dry_run != NULL) {
 		vrms_task_print(task, "effects", "%s would grow to %" PRIu64 " MiB", drive->path,
 				bytes >> 20);
 		return 0;
 	}
-	if (rc == 0 && vrms_lv_is(drive->path)) {
-		rc = vrms_volumes_extend(task, drive->path, vrms_lv_bytes_for(bytes));
-	}
-	rc = rc ?: vm->id != NULL ? vrms_task_refresh(task) : vrms_hosts_act(task, vm, "state");
+	rc = resize(task, vm, drive, bytes);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_managed_vm_locate(task, vm);
-	rc = vm->host == NULL || vrms_managed_vm_is(vm, "stopped")
-		 ? resize_stopped(task, vm, drive, bytes)
-		 : vrms_hosts_ask(task, vm, vm->host,
-				  json_pack("{ss ss sI}", "verb", "blockresize", "path",
-					    drive->path, "bytes", (json_int_t)bytes),
-				  NULL);
-	if (rc == 0) {
-		vrms_task_print(task, "results", "%s: %s has %" PRIu64 " MiB", vm->name,
-				drive->target, bytes >> 20);
-	}
-	return rc;
+	vrms_task_print(task, "results", "%s: %s has %" PRIu64 " MiB", vm->name, drive->target,
+			bytes >> 20);
+	return 0;
 }

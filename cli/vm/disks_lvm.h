@@ -5,10 +5,6 @@
 #ifndef VRMS_CLI_VM_DISKS_LVM_H
 #define VRMS_CLI_VM_DISKS_LVM_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "cli/domain/lookup.h"
 
 /* "[TARGET=][GROUP:]SIZE" of --disk. */
@@ -35,5 +31,8 @@ VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_task *task, const char 
 /* Makes a volume or an image file larger, for a running guest too.  There is no undo. */
 VRMS_MUST_CHECK int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 				    const struct vrms_domain_drive *drive, uint64_t bytes);
+
+/* "raw" where none is said, as for libvirt. */
+const char *vrms_disks_format(const struct vrms_domain_drive *drive);
 
 #endif

@@ -9,7 +9,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/vm/resource.h"
 #include "common/file.h"
-#include "common/text.h"
+#include "common/alloc.h"
 
 struct revision {
 	struct vrms_managed_vm *vm;
@@ -30,25 +30,33 @@ static void revision_done(struct revision *revision)
 /* The editor is a command for the shell, as for virsh and git. */
 static int run_editor(struct vrms_task *task, struct revision *revision)
 {
-	const char *dry_run = VRMS_TAKE(task->options.dry_run), *old = revision->old.text;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/vrms-vm-XXXXXX.xml", getenv("TMPDIR") ?: "/tmp");
+	const char *editor = "eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$1\"'",
+		   *old = revision->old.text;
+	char *path = vrms_task_adopt(task, vrms_xasprintf("%s/vrms-vm-XXXXXX.xml",
+							  getenv("TMPDIR") ?: "/tmp"));
 	int fd VRMS_CLEANUP(vrms_closep) = mkstemps(path, strlen(".xml"));
-	int rc = fd < 0 ? vrms_error_errno(task->error, -errno, "%s", path)
-			: vrms_file_write(path, old, strlen(old), 0600, task->error);
 
-	revision->editor_file = fd < 0 ? NULL : vrms_task_text(task, "%s", path);
-	rc = rc
-		 ?: vrms_task_spawn(task, VRMS_ARGV("sh", "-c",
-						    "eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$1\"'",
-						    "sh", path));
+	if (fd < 0) {
+		return vrms_error_errno(task->error, -errno, "%s", path);
+	}
+	revision->editor_file = path;
+	int rc = vrms_file_write(path, old, strlen(old), 0600, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	const char *dry_run = VRMS_TAKE(task->options.dry_run);
+
+	rc = vrms_task_spawn(task, VRMS_ARGV("sh", "-c", editor, "sh", path));
 	task->options.dry_run = dry_run;
-	rc = rc ?: vrms_text_read_some(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, task->error);
-	return rc < 0 || strcmp(text, old) == 0
-		   ? rc
-		   : vrms_xml_edit_open(&revision->new, text, path, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_read_file(task, path, &revision->new);
+	if (rc == 0 && strcmp(revision->new.text, old) == 0) {
+		vrms_xml_edit_done(&revision->new);
+	}
+	return rc;
 }
 
 static const struct vrms_domain_drive *find_own(const struct vrms_xml_edit *definition,
@@ -93,6 +101,27 @@ static int apply_disk_options(struct vrms_task *task, struct revision *revision,
 	return rc;
 }
 
+static int apply_options(struct vrms_task *task, struct revision *revision, bool resizes)
+{
+	struct vrms_xml_edit *new = &revision->new;
+	int rc = vrms_xml_edit_open(new, revision->old.text, revision->vm->name, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_xml_edit_resize(new, task->options.memory_bytes >> 20, task->options.cpu_count,
+				  task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = apply_disk_options(task, revision, false);
+	if (!resizes && json_object_size(revision->plan) == 0) {
+		vrms_xml_edit_done(new);
+		return rc;
+	}
+	return rc < 0 ? rc : vrms_xml_edit_serialize(new, task->error);
+}
+
 static int revise(struct vrms_task *task, struct revision *revision)
 {
 	const struct vrms_task_options *options = &task->options;
@@ -109,20 +138,10 @@ static int revise(struct vrms_task *task, struct revision *revision)
 	}
 	int rc = vrms_managed_vm_read(task, revision->vm, &revision->old);
 
-	if (rc < 0 || !has_options) {
-		return rc ?: run_editor(task, revision);
-	}
-	rc =
-	    vrms_xml_edit_open(&revision->new, revision->old.text, revision->vm->name, task->error);
-	rc = rc
-		 ?: vrms_xml_edit_resize(&revision->new, options->memory_bytes >> 20,
-					 options->cpu_count, task->error);
-	rc = rc ?: apply_disk_options(task, revision, false);
-	if (!resizes && json_object_size(revision->plan) == 0) {
-		vrms_xml_edit_done(&revision->new);
+	if (rc < 0) {
 		return rc;
 	}
-	return rc ?: vrms_xml_edit_serialize(&revision->new, task->error);
+	return has_options ? apply_options(task, revision, resizes) : run_editor(task, revision);
 }
 
 static int check_definition(struct vrms_task *task, const struct revision *revision)
@@ -146,7 +165,7 @@ static int check_definition(struct vrms_task *task, const struct revision *revis
 	}
 	int rc = revision->editor_file == NULL ? 0 : vrms_disks_check_unused(task, &revision->new);
 
-	return rc ?: vrms_config_check_hosts(task, vm, revision->new.text, revision->plan);
+	return rc < 0 ? rc : vrms_config_check_hosts(task, vm, revision->new.text, revision->plan);
 }
 
 static int write_definition(struct vrms_task *task, const struct revision *revision)
@@ -154,13 +173,15 @@ static int write_definition(struct vrms_task *task, const struct revision *revis
 	struct vrms_xml_edit now VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	int rc = vrms_managed_vm_read(task, revision->vm, &now);
 
-	if (rc == 0 && strcmp(now.text, revision->old.text) != 0) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (strcmp(now.text, revision->old.text) != 0) {
 		return vrms_error_set(task->error, -ESTALE,
 				      "somebody else has changed the definition meanwhile");
 	}
-	return rc
-		   ?: vrms_config_put(task, revision->vm, revision->new.text,
-				      vrms_task_text(task, "%s", now.text));
+	return vrms_config_put(task, revision->vm, revision->new.text,
+			       vrms_task_text(task, "%s", now.text));
 }
 
 static int plan_resource(struct vrms_task *task, struct revision *revision)
@@ -172,45 +193,85 @@ static int plan_resource(struct vrms_task *task, struct revision *revision)
 	bool needs_more = new->memory_mib > old->memory_mib || new->cpu_count > old->cpu_count ||
 			  options->apart.count + options->together.count > 0 ||
 			  options->only != NULL;
-	int rc = vrms_task_refresh(task);
+	int rc = vrms_managed_vm_refresh(task, revision->vm);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_managed_vm_locate(task, revision->vm);
 	vrms_resource_change(task, revision->vm, is_resized ? new : NULL, &revision->deltas);
 	return needs_more && revision->vm->host != NULL
 		   ? vrms_preview_check_capacity(task, &revision->deltas, revision->vm)
 		   : 0;
 }
 
+static int set_backup_policy(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	int rc = vrms_managed_vm_check_local(task, vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_backups_check(task);
+	return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, task->options.backup);
+}
+
 static int apply(struct vrms_task *task, struct revision *revision)
 {
 	const struct vrms_managed_vm *vm = revision->vm;
 	bool is_redefined = revision->new.text != NULL;
-	int rc = is_redefined ? check_definition(task, revision) : 0;
+	bool sets_policy = vm->id == NULL && task->options.backup != NULL;
+	int rc = vrms_disks_make(task, revision->plan, NULL);
 
-	rc = rc < 0 || vm->id == NULL ? rc : plan_resource(task, revision);
-	rc = rc ?: vrms_disks_make(task, revision->plan, NULL);
-	rc = rc ?: apply_disk_options(task, revision, true);
-	bool has_deltas = revision->deltas.count > 0 || revision->has_grown;
+	if (rc < 0) {
+		return rc;
+	}
+	rc = apply_disk_options(task, revision, true);
+	if (rc < 0) {
+		return rc;
+	}
+	bool holds_now = revision->deltas.count > 0 || revision->has_grown || sets_policy;
 
-	rc = rc < 0 || !is_redefined ? rc : write_definition(task, revision);
-	rc = rc ?: vrms_commit(task, &revision->deltas, true);
-	if (rc == 0 && vm->id == NULL && task->options.backup != NULL) {
-		rc = vrms_managed_vm_check_local(task, vm) ?: vrms_backups_check(task);
-		rc = rc ?: vrms_backups_set_policy(task, vm->name, task->options.backup);
-		has_deltas = true;
+	rc = is_redefined ? write_definition(task, revision) : 0;
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0) {
-		vrms_preview_update_lists(task);
-		vrms_managed_vm_report(
-		    task, vm,
-		    !is_redefined ? (has_deltas ? "the change holds now" : "nothing was changed")
-		    : has_deltas  ? "the settings hold now, the definition from the next start"
-				  : "the definition holds from the next start");
+	rc = vrms_preview_commit(task, &revision->deltas);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = sets_policy ? set_backup_policy(task, vm) : 0;
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_preview_update_lists(task);
+	vrms_managed_vm_report(task, vm,
+			       !is_redefined
+				   ? (holds_now ? "the change holds now" : "nothing was changed")
+			       : holds_now
+				   ? "the settings hold now, the definition from the next start"
+				   : "the definition holds from the next start");
+	return 0;
+}
+
+static int edit(struct vrms_task *task, struct revision *revision)
+{
+	revision->vm->is_selected = true; /* no partner of its own */
+	int rc = vrms_resource_check_options(task, revision->vm->id != NULL);
+
+	revision->vm->is_selected = false; /* that it would move or restart is asked about */
+	if (rc < 0) {
+		return rc;
+	}
+	rc = revise(task, revision);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = revision->new.text == NULL ? 0 : check_definition(task, revision);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = revision->vm->id == NULL ? 0 : plan_resource(task, revision);
+	return rc < 0 ? rc : apply(task, revision);
 }
 
 int vrms_work_edit(struct vrms_task *task)
@@ -222,11 +283,7 @@ int vrms_work_edit(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	revision.vm->is_selected = true; /* no partner of its own */
-	rc = vrms_resource_check_options(task, revision.vm->id != NULL);
-	revision.vm->is_selected = false; /* that it would move or restart is asked about */
-	rc = rc ?: revise(task, &revision);
-	rc = rc ?: apply(task, &revision);
+	rc = edit(task, &revision);
 	if (revision.editor_file != NULL && rc < 0) {
 		vrms_task_print(task, "notes", "your text is kept in %s", revision.editor_file);
 	} else if (revision.editor_file != NULL) {

@@ -4,41 +4,12 @@
 #include <time.h>
 
 #include "cli/status/overview.h"
-#include "common/printable.h"
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
+#include "common/units.h"
 
-enum { COLUMNS_MAX = 8, GAP = 2, BACKUPS_MS = 2000 };
-
-void vrms_list_print(const struct vrms_task *task, const json_t *table)
-{
-	int widths[COLUMNS_MAX] = {0};
-	json_t *row, *cell;
-	size_t i, k;
-
-	if (task->options.json) {
-		return;
-	}
-	json_array_foreach(table, i, row)
-	{
-		json_array_foreach(row, k, cell)
-		{
-			int columns = vrms_printable(json_string_value(cell)).columns;
-
-			widths[k] = columns > widths[k] ? columns : widths[k];
-		}
-	}
-	json_array_foreach(table, i, row)
-	{
-		json_array_foreach(row, k, cell)
-		{
-			vrms_printable_pad(json_string_value(cell),
-					   k + 1 < json_array_size(row) ? widths[k] + GAP : 0);
-		}
-		putchar('\n');
-	}
-}
+enum { BACKUPS_MS = 2000 };
 
 static bool is_wanted(const struct vrms_task *task, const json_t *vm)
 {
@@ -59,16 +30,12 @@ static bool is_wanted(const struct vrms_task *task, const json_t *vm)
 
 static const char *age(struct vrms_task *task, long long time_s)
 {
-	long long s = time(NULL) > time_s ? time(NULL) - time_s : 0;
-
-	return time_s <= 0  ? "-"
-	       : s < 120    ? vrms_task_text(task, "%lld s", s)
-	       : s < 7200   ? vrms_task_text(task, "%lld min", s / 60)
-	       : s < 172800 ? vrms_task_text(task, "%lld h", s / 3600)
-			    : vrms_task_text(task, "%lld d", s / 86400);
+	return time_s <= 0 ? "-"
+			   : vrms_task_text(task, "%s", vrms_units_age(time(NULL) - time_s).text);
 }
 
-static json_t *row_of(struct vrms_task *task, const json_t *vm, bool knows_backups)
+static void add_row(struct vrms_task *task, struct vrms_columns *table, const json_t *vm,
+		    bool knows_backups)
 {
 	long long mib = vrms_field_int(vm, "memory_bytes") >> 20, cpus = vrms_field_int(vm, "cpus");
 	const char *next = vrms_field_text(vm, "resource")[0] == '\0' ? "not protected"
@@ -76,7 +43,7 @@ static json_t *row_of(struct vrms_task *task, const json_t *vm, bool knows_backu
 			       ? "not managed"
 			       : json_string_value(json_object_get(vm, "next_host"));
 
-	return json_pack("[ssssssss]", vrms_field_text(vm, "name"), vrms_field_text(vm, "state"),
+	vrms_columns_add(table, vrms_field_text(vm, "name"), vrms_field_text(vm, "state"),
 			 json_string_value(json_object_get(vm, "host")) ?: "-",
 			 age(task, vrms_field_int(vm, "since_s")),
 			 mib == 0          ? "-"
@@ -91,12 +58,10 @@ static json_t *row_of(struct vrms_task *task, const json_t *vm, bool knows_backu
  * list. */
 static json_t *read_backups(struct vrms_task *task)
 {
-	json_t *times = vrms_task_own(task, json_object()), *rows = NULL, *row;
-	size_t i;
+	json_t *times = vrms_task_own(task, json_object()), *rows = NULL;
 	int rc = vrms_backups_query(task, "status", NULL, BACKUPS_MS, &rows);
 
-	json_array_foreach(rows, i, row)
-	{
+	VRMS_EACH (row, rows) {
 		json_object_set(times, vrms_field_text(row, "vm"), json_object_get(row, "last_s"));
 	}
 	return rc == 0 || rc == -ENOENT ? times : NULL;
@@ -108,45 +73,46 @@ static int read_overview(struct vrms_task *task, struct vrms_overview *overview)
 		setenv("LIBVIRT_DEFAULT_URI", task->options.connect, true);
 	}
 	vrms_task_exit_on_signal(true);
-	return vrms_overview_read(overview, task->error);
+	int rc = vrms_overview_read(overview, task->error);
+
+	task->cib = VRMS_TAKE(overview->cib);
+	return rc < 0 || task->options.on == NULL
+		   ? rc
+		   : vrms_hosts_find(task, task->options.on, &task->options.on);
 }
 
 int vrms_work_list(struct vrms_task *task)
 {
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
-	json_auto_t *table = json_pack("[[ssssssss]]", "vm", "state", "host", "since", "memory",
-				       "cpus", "backup", "next host");
-	json_t *vm;
-	size_t i;
+	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
 	int rc = read_overview(task, &overview);
 
-	task->cib = VRMS_TAKE(overview.cib);
-	rc = rc < 0 || task->options.on == NULL
-		 ? rc
-		 : vrms_hosts_find(task, task->options.on, &task->options.on);
+	if (rc < 0) {
+		return rc;
+	}
 	const char *silent = json_object_iter_key(json_object_iter(overview.silent));
 
-	if (rc < 0 || (task->cib == NULL && silent != NULL && json_array_size(overview.vms) == 0)) {
-		return rc
-			   ?: vrms_error_set(task->error, -ENOTCONN,
-					     "neither Pacemaker nor libvirt answers: %s",
-					     vrms_field_text(overview.silent, silent));
+	if (task->cib == NULL && silent != NULL && json_array_size(overview.vms) == 0) {
+		return vrms_error_set(task->error, -ENOTCONN,
+				      "neither Pacemaker nor libvirt answers: %s",
+				      vrms_field_text(overview.silent, silent));
 	}
 	const json_t *backups = read_backups(task);
 
 	json_object_update_new(task->report,
 			       json_pack("{s[] sO}", "vms", "silent", overview.silent));
-	json_array_foreach(overview.vms, i, vm)
-	{
+	vrms_columns_add(&table, "vm", "state", "host", "since", "memory", "cpus", "backup",
+			 "next host");
+	VRMS_EACH (vm, overview.vms) {
+		json_t *backup_s = json_object_get(backups, vrms_field_text(vm, "name"));
+
 		if (is_wanted(task, vm)) {
-			json_object_set(vm, "backup_s",
-					json_object_get(backups, vrms_field_text(vm, "name"))
-					    ?: json_null());
-			json_array_append_new(table, row_of(task, vm, backups != NULL));
+			json_object_set(vm, "backup_s", backup_s ?: json_null());
+			add_row(task, &table, vm, backups != NULL);
 			vrms_task_report(task, "vms", json_incref(vm));
 		}
 	}
-	vrms_list_print(task, table);
+	vrms_task_print_table(task, &table);
 	if (silent != NULL) {
 		vrms_task_print(task, "notes", "libvirt was not heard on %s%s: %s", silent,
 				json_object_size(overview.silent) > 1 ? " and others" : "",

@@ -12,6 +12,7 @@ vrms_SOURCES += \
 	cli/vm/add.c \
 	cli/domain/backups.c cli/domain/backups.h \
 	cli/domain/commit.c cli/domain/commit.h \
+	cli/vm/preview.c cli/vm/preview.h \
 	cli/vm/config_file.c cli/vm/config_file.h \
 	cli/vm/console.c \
 	cli/vm/disks.c cli/vm/disks.h \

@@ -6,43 +6,46 @@
 #include "cli/domain/explain.h"
 #include "placement/io/cib_moves.h"
 
-#define PROBLEM(move, ...) json_array_append_new((move)->problems, vrms_json_message(__VA_ARGS__))
-
 /* ---- the target */
 
 /* Would Pacemaker move it there, and leave it there without the constraint? */
 static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 {
-	const char *id = move->vm->id, *cib = task->cib_text;
-	struct vrms_delta delta = {VRMS_DELTA_MOVE, id, move->to,
+	const char *id = move->vm->id, *cib = task->cib_text, *to = move->to;
+	struct vrms_delta delta = {VRMS_DELTA_MOVE, id, to,
 				   .until = vrms_commit_expiry(task, move->vm, "migrate_to")};
 	const struct vrms_deltas deltas = {&delta, 1};
 	int rc = vrms_preview_simulate(task, &deltas, &cib);
 
-	if (rc == 0 && strcmp(vrms_preview_host(task, cib, id), move->to) != 0) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (strcmp(vrms_preview_host(task, cib, id), to) != 0) {
 		json_auto_t *reason =
 		    vrms_explain_not_on(task->cib, vrms_managed_vm_resource(task, move->vm),
-					vrms_cib_find_node(task->cib, move->to));
+					vrms_cib_find_node(task->cib, to));
 
-		PROBLEM(
-		    move, "%s: %s", move->to,
+		VRMS_PROBLEM(
+		    move->problems, "%s: %s", to,
 		    json_string_value(reason)
 			?: "a constraint holds the VM on its host; \"vrms vm show\" lists them");
 		return 0;
 	}
-	if (rc == 0 && !task->options.cold && !vrms_commit_has_migrated(cib, id)) {
-		PROBLEM(move,
-			"%s: Pacemaker would stop it on the way: it lacks allow-migrate, or stands "
-			"on a resource that has to move; --cold accepts that",
-			move->to);
+	if (!task->options.cold && !vrms_preview_has_migrated(cib, id)) {
+		VRMS_PROBLEM(
+		    move->problems,
+		    "%s: Pacemaker would stop it on the way: it lacks allow-migrate, or stands "
+		    "on a resource that has to move; --cold accepts that",
+		    to);
 	}
 	delta.kind = VRMS_DELTA_UNMOVE;
-	rc = rc ?: vrms_preview_simulate(task, &deltas, &cib);
-	if (rc == 0 && strcmp(vrms_preview_host(task, cib, id), move->to) != 0) {
-		PROBLEM(move,
-			"%s: Pacemaker would move the VM away again: a preference outweighs its "
-			"resource-stickiness, or it has none",
-			move->to);
+	rc = vrms_preview_simulate(task, &deltas, &cib);
+	if (rc == 0 && strcmp(vrms_preview_host(task, cib, id), to) != 0) {
+		VRMS_PROBLEM(
+		    move->problems,
+		    "%s: Pacemaker would move the VM away again: a preference outweighs its "
+		    "resource-stickiness, or it has none",
+		    to);
 	}
 	return rc;
 }
@@ -53,14 +56,29 @@ static json_t *rank_hosts(struct vrms_task *task, const struct vrms_vm_move *mov
 	json_t *hosts = vrms_task_own(task, json_object());
 	const json_t *next = vrms_managed_vm_next_hosts(task, move->vm);
 
-	for (size_t i = 0; i < json_array_size(next); i++) {
-		json_object_set_new(hosts, json_string_value(json_array_get(next, i)), json_true());
+	VRMS_EACH (host, next) {
+		json_object_set_new(hosts, json_string_value(host), json_true());
 	}
 	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
 		json_object_set_new(hosts, vrms_cib_node(task->cib, i)->name, json_true());
 	}
 	json_object_del(hosts, move->from);
 	return hosts;
+}
+
+static int check_target(struct vrms_task *task, struct vrms_vm_move *move)
+{
+	size_t known = json_array_size(move->problems);
+	int rc = vrms_task_sleep(task, 0);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = move->vm->id == NULL ? 0 : check_scheduler(task, move);
+	if (rc == 0 && json_array_size(move->problems) == known && !task->options.force) {
+		vrms_vm_move_check_target(task, move);
+	}
+	return rc;
 }
 
 static int choose_host(struct vrms_task *task, struct vrms_vm_move *move)
@@ -74,19 +92,15 @@ static int choose_host(struct vrms_task *task, struct vrms_vm_move *move)
 		size_t known = json_array_size(move->problems);
 
 		move->to = json_object_iter_key(at);
-		rc = vrms_task_sleep(task, 0);
-		rc = rc < 0 || move->vm->id == NULL ? rc : check_scheduler(task, move);
-		if (rc == 0 && json_array_size(move->problems) == known && !task->options.force) {
-			vrms_vm_move_check_target(task, move);
-		}
+		rc = check_target(task, move);
 		if (json_array_size(move->problems) == known) {
 			return rc;
 		}
 	}
 	vrms_task_print_all(task, "reasons", move->problems);
-	return rc
-		   ?: vrms_error_set(task->error, -ECANCELED, "%s cannot move, and stays on %s",
-				     move->vm->name, move->from);
+	return rc < 0 ? rc
+		      : vrms_error_set(task->error, -ECANCELED, "%s cannot move, and stays on %s",
+				       move->vm->name, move->from);
 }
 
 /* ---- on its way */
@@ -95,19 +109,6 @@ static int unmove(struct vrms_task *task, const char *id, const char *old)
 {
 	(void)old;
 	return vrms_commit_one(task, VRMS_DELTA_UNMOVE, id);
-}
-
-/* Pacemaker may have stopped the VM and started it anew without any failure on record. */
-static int check_arrival(struct vrms_task *task, const struct vrms_vm_move *move)
-{
-	const struct vrms_managed_vm *vm = move->vm;
-
-	if (vrms_commit_has_migrated(task->cib_text, vm->id) && strcmp(vm->host, move->to) == 0) {
-		return 0;
-	}
-	return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
-			      "%s was started anew on %s: the VM did not arrive live", vm->name,
-			      vm->host);
 }
 
 static int follow(struct vrms_task *task, struct vrms_vm_move *move)
@@ -133,25 +134,32 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 
 	VRMS_DELTA(&deltas, MOVE, vm->id, move->to,
 		   .until = vrms_commit_expiry(task, vm, "migrate_to"));
-	int rc = vrms_commit(task, &deltas, true);
+	int rc = vrms_preview_commit(task, &deltas);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_push_undo(task, (struct vrms_task_undo){
-				      unmove, vm->id,
-				      .manual_command = vrms_task_text(
-					  task, "crm configure delete " VRMS_CIB_MOVE_PREFIX "%s",
-					  vm->id)});
+	vrms_task_push_undo(task, unmove, vm->id, NULL,
+			    "crm configure delete " VRMS_CIB_MOVE_PREFIX "%s", vm->id);
 	vrms_task_print(task, "notes", "%s: migrating from %s to %s", vm->name, move->from,
 			move->to);
 	rc = follow(task, move);
-	rc = rc ?: unmove(task, vm->id, NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = unmove(task, vm->id, NULL);
 	if (rc < 0 || task->options.dry_run != NULL) {
 		return rc;
 	}
 	task->undo_count--;
-	return check_arrival(task, move);
+	/* Pacemaker may have stopped the VM and started it anew without any failure on record. */
+	if (vrms_explain_has_migrated(task->cib, vrms_managed_vm_resource(task, vm)) &&
+	    strcmp(vm->host, move->to) == 0) {
+		return 0;
+	}
+	return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
+			      "%s was started anew on %s: the VM did not arrive live", vm->name,
+			      vm->host);
 }
 
 /* virsh shows the progress, and aborts at SIGINT. */
@@ -166,9 +174,12 @@ static int migrate_standalone(struct vrms_task *task, struct vrms_vm_move *move)
 		return count;
 	}
 	memcpy(argv + count, flags, sizeof(flags));
-	int rc = vrms_hosts_uri(task, move->vm, move->to, argv + count + VRMS_COUNT_OF(flags))
-		     ?: vrms_task_spawn(task, argv);
+	int rc = vrms_hosts_uri(task, move->vm, move->to, argv + count + VRMS_COUNT_OF(flags));
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_task_spawn(task, argv);
 	move->vm->host = rc < 0 ? move->from : move->to;
 	return rc;
 }
@@ -190,17 +201,14 @@ static int check_request(struct vrms_task *task, const struct vrms_managed_vm *v
 static int prepare(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	int resource = vrms_managed_vm_resource(task, move->vm);
+	bool waits = !task->options.force && task->options.dry_run == NULL;
+	json_auto_t *online = json_object();
 
 	/* A file system in its group moves with it. */
 	move->brings_storage = move->is_cold && vrms_cib_resource(task->cib, resource)->parent >= 0;
-	if (!task->options.force && task->options.dry_run == NULL) {
-		int rc = vrms_vm_move_await_job(task, move, vrms_task_own(task, json_object()));
+	int rc = waits ? vrms_vm_move_await_job(task, move, online) : 0;
 
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return choose_host(task, move);
+	return rc < 0 ? rc : choose_host(task, move);
 }
 
 static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const char *to)
@@ -210,14 +218,16 @@ static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 				    .to = to,
 				    .is_cold = task->options.cold,
 				    .problems = vrms_task_own(task, json_array())};
-	json_t *job = NULL;
 	int rc = check_request(task, vm, to);
 
-	if (rc == 0 && to != NULL && strcmp(to, move.from) == 0) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (to != NULL && strcmp(to, move.from) == 0) {
 		vrms_managed_vm_report(task, vm, vrms_task_text(task, "is on %s already", to));
 		return 0;
 	}
-	rc = rc ?: prepare(task, &move);
+	rc = prepare(task, &move);
 	if (rc < 0) {
 		return rc;
 	}
@@ -227,16 +237,15 @@ static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 	if (rc < 0 || task->options.dry_run != NULL) {
 		return rc;
 	}
-	bool has_pause =
-	    vrms_hosts_ask(task, vm, move.to,
-			   json_pack("{ss sb}", "verb", "job", "completed", true), &job) == 0 &&
-	    json_object_get(job, "downtime") != NULL;
+	json_t *request = json_pack("{ss sb}", "verb", "job", "completed", true), *job = NULL;
+	const char *result = NULL;
 
-	vrms_managed_vm_report(task, vm,
-			       has_pause
-				   ? vrms_task_text(task, "running on %s after a pause of %lld ms",
-						    move.to, vrms_field_int(job, "downtime"))
-				   : NULL);
+	if (vrms_hosts_ask(task, vm, move.to, request, &job) == 0 &&
+	    vrms_field_has(job, "downtime")) {
+		result = vrms_task_text(task, "running on %s after a pause of %lld ms", move.to,
+					vrms_field_int(job, "downtime"));
+	}
+	vrms_managed_vm_report(task, vm, result);
 	return 0;
 }
 
@@ -261,16 +270,22 @@ int vrms_work_migrate(struct vrms_task *task)
 {
 	struct vrms_managed_vm *first = NULL;
 	const char *to = NULL;
-	int rc = vrms_managed_vms_open(task) ?: take_target(task, &to);
+	int rc = vrms_managed_vms_open(task);
 
-	rc = rc ?: vrms_managed_vms_select(task, "migrate", &first);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = take_target(task, &to);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vms_select(task, "migrate", &first);
 	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
-		rc = at == first || at->id == NULL ? 0 : vrms_task_refresh(task);
-		vrms_managed_vm_locate(task, at);
+		rc = at == first || at->id == NULL ? 0 : vrms_managed_vm_refresh(task, at);
 		if (first->next_selected != NULL && vrms_managed_vm_is(at, "stopped")) {
 			vrms_managed_vm_report(task, at, NULL);
-		} else {
-			rc = rc ?: migrate(task, at, to);
+		} else if (rc == 0) {
+			rc = migrate(task, at, to);
 		}
 	}
 	if (rc == 0) {

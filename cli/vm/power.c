@@ -7,13 +7,11 @@
 #include "cli/vm/shutdown.h"
 #include "cli/domain/explain.h"
 #include "pacemaker/cib_hold.h"
-#include "placement/io/cib_moves.h"
 
 enum {
 	POLL_MS = 250,
 	ASK_AGAIN_MS = 10000, /* a guest in its firmware loses the first request */
 	SHUTDOWN_MS = 300000, /* outside the cluster, without --timeout */
-	SPARE_MS = 300000,
 };
 
 static bool has_entry(const struct vrms_task *task, const struct vrms_managed_vm *vm,
@@ -22,44 +20,38 @@ static bool has_entry(const struct vrms_task *task, const struct vrms_managed_vm
 	return vm->id != NULL && vrms_delta_find(task->cib, prefix, vm->id) != NULL;
 }
 
-const char *vrms_commit_expiry(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			       const char *operation)
-{
-	return vrms_task_date(task, vrms_managed_vm_timeout_ms(task, vm, operation) + SPARE_MS);
-}
-
 /* ---- on */
 
 /* A resource whose definition this host cannot read may be this very domain. */
 static int start_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
+	const struct vrms_managed_vm *unread = task->vms;
+
 	if (!vrms_managed_vm_is(vm, "stopped") && task->options.dry_run == NULL) {
 		return 0;
 	}
-	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
-		if (at->uuid == NULL) {
-			return vrms_task_confirm(
-				   task,
-				   vrms_task_text(task,
-						  "%s may be the resource '%s', whose definition "
-						  "'%s' cannot be read on this host",
-						  vm->name, at->id, at->config))
-				   ?: vrms_hosts_act(task, vm, "start");
-		}
+	while (unread != NULL && unread->uuid != NULL) {
+		unread = unread->next;
+	}
+	if (unread != NULL &&
+	    vrms_task_confirm(
+		task,
+		"%s may be the resource '%s', whose definition '%s' cannot be read on this host",
+		vm->name, unread->id, unread->config) < 0) {
+		return -ECANCELED;
 	}
 	return vrms_hosts_act(task, vm, "start");
 }
 
-static int is_unbarred(struct vrms_task *task, struct vrms_managed_vm *vm, void *context)
+static bool is_barred(const struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	(void)context;
 	for (int node = 0; vm->host == NULL && node < vrms_cib_node_count(task->cib); node++) {
 		if (vrms_cib_node(task->cib, node)->is_online &&
 		    vrms_cib_is_barred(task->cib, vrms_managed_vm_resource(task, vm), node)) {
-			return 0;
+			return true;
 		}
 	}
-	return 1;
+	return false;
 }
 
 /* For a resource that Pacemaker would not start as things are. */
@@ -72,25 +64,26 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return rc;
 	}
 	vrms_preview_explain(task, cib, vm->id);
-	if (!is_unbarred(task, vm, NULL)) {
+	if (is_barred(task, vm)) {
 		vrms_task_print(task, "notes", "%s: clearing its fail counts", vm->name);
 		return vrms_task_call(task,
 				      VRMS_ARGV("crm_resource", "--cleanup", "--resource", vm->id));
 	}
 	int resource = vrms_managed_vm_resource(task, vm);
+	const char *top =
+	    vrms_cib_resource(task->cib, vrms_cib_resource(task->cib, resource)->top)->id;
 
-	if (vrms_explain_lacks_capacity(task->cib, resource)) {
-		const char *top =
-		    vrms_cib_resource(task->cib, vrms_cib_resource(task->cib, resource)->top)->id;
-
-		rc = vrms_task_confirm(task, "\"vrms place\" would migrate other VMs to make room")
-			 ?: vrms_task_spawn(task, VRMS_ARGV(program_invocation_name, "place", top));
-		return rc == 0 ? 0
-			       : vrms_error_wrap(task->error, VRMS_TASK_NOT_SO, "%s waits for room",
-						 vm->name);
+	if (!vrms_explain_lacks_capacity(task->cib, resource)) {
+		return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
+				      "%s is meant to run, and Pacemaker can start it nowhere",
+				      vm->name);
 	}
-	return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
-			      "%s is meant to run, and Pacemaker can start it nowhere", vm->name);
+	if (vrms_task_confirm(task, "\"vrms place\" would migrate other VMs to make room") < 0 ||
+	    vrms_task_spawn(task, VRMS_ARGV(program_invocation_name, "place", top)) < 0) {
+		return vrms_error_wrap(task->error, VRMS_TASK_NOT_SO, "%s waits for room",
+				       vm->name);
+	}
+	return 0;
 }
 
 int vrms_power_await(struct vrms_task *task, struct vrms_managed_vm *vm)
@@ -110,7 +103,7 @@ static void set_role(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 {
 	int group = vrms_cib_resource(task->cib, vrms_managed_vm_resource(task, vm))->parent;
 
-	if (has_entry(task, vm, VRMS_DELTA_OFF_PREFIX)) {
+	if (has_entry(task, vm, VRMS_CIB_OFF_PREFIX)) {
 		VRMS_DELTA(deltas, UNOFF, vm->id);
 	}
 	if (group >= 0 && strcmp(role, "Started") == 0 && vrms_cib_is_stopped(task->cib, group)) {
@@ -138,19 +131,23 @@ static int delete_stale_hold(struct vrms_task *task, const struct vrms_managed_v
 int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 {
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = 0;
 
-	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
-		rc = delete_stale_hold(task, at);
+	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
+		int rc = delete_stale_hold(task, at);
+
 		if (rc < 0) {
 			return rc;
 		}
 		rc = vrms_managed_vm_check_managed(task, at);
+		if (rc < 0) {
+			return rc;
+		}
 		if (at->id != NULL) {
 			set_role(task, at, "Started", &deltas);
 		}
 	}
-	rc = rc ?: vrms_commit(task, &deltas, true);
+	int rc = vrms_preview_commit(task, &deltas);
+
 	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
 		if (at->id == NULL) {
 			rc = start_standalone(task, at);
@@ -174,7 +171,7 @@ static int stop_standalone(struct vrms_task *task, struct vrms_managed_vm *vm, b
 	int rc =
 	    !force && vrms_managed_vm_is(vm, "paused") ? vrms_hosts_act(task, vm, "resume") : 0;
 
-	return rc ?: vrms_hosts_act(task, vm, force ? "destroy" : "shutdown");
+	return rc < 0 ? rc : vrms_hosts_act(task, vm, force ? "destroy" : "shutdown");
 }
 
 static int await_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
@@ -184,7 +181,7 @@ static int await_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 	for (int n = 1;
 	     rc == 0 && task->options.dry_run == NULL && !vrms_managed_vm_is(vm, "stopped"); n++) {
-		vrms_task_progress(task, vrms_task_text(task, "%s: stopping", vm->name));
+		vrms_task_progress(task, "%s: stopping", vm->name);
 		rc = vrms_task_sleep(task, POLL_MS);
 		if (rc == 0 && task->options.timeout_ms == 0 &&
 		    vrms_task_elapsed_ms(task) - began_ms > SHUTDOWN_MS) {
@@ -208,17 +205,12 @@ static int await_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
  * what is ordered behind it has not stopped yet. */
 static int is_switched_off(struct vrms_task *task, struct vrms_managed_vm *vm, void *was_up)
 {
-	int node = vrms_cib_find_node(task->cib, vm->host);
-	const xmlNode *history =
-	    node < 0 ? NULL
-		     : vrms_explain_history(task->cib, vrms_managed_vm_resource(task, vm), node);
+	int resource = vrms_managed_vm_resource(task, vm),
+	    node = vrms_cib_find_node(task->cib, vm->host);
 
-	for (const xmlNode *op = vrms_xml_child(history, "lrm_rsc_op"); op != NULL;
-	     op = vrms_xml_next(op, "lrm_rsc_op")) {
-		if (vrms_xml_has(op, "operation", "stop") && vrms_xml_has(op, "op-status", "-1") &&
-		    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("destroy"), NULL) == 0) {
-			return 0;
-		}
+	if (vrms_explain_has_operation(task->cib, resource, node, "stop", "op-status", "-1") &&
+	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("destroy"), NULL) == 0) {
+		return 0;
 	}
 	return vrms_commit_is_stopped(task, vm, was_up);
 }
@@ -237,9 +229,9 @@ static int await_off(struct vrms_task *task, struct vrms_managed_vm *vm, bool fo
 				vm->config);
 		force = false;
 	}
-	return rc
-		   ?: vrms_commit_await(task, vm, "stopping",
-					force ? is_switched_off : vrms_commit_is_stopped, &was_up);
+	vrms_commit_test *is_off = force ? is_switched_off : vrms_commit_is_stopped;
+
+	return rc < 0 ? rc : vrms_commit_await(task, vm, "stopping", is_off, &was_up);
 }
 
 static int plan_stop(struct vrms_task *task, struct vrms_managed_vm *vm, struct vrms_deltas *deltas)
@@ -259,7 +251,7 @@ static int plan_stop(struct vrms_task *task, struct vrms_managed_vm *vm, struct 
 	if (for_ms > 0) {
 		VRMS_DELTA(deltas, OFF, vm->id, .until = vrms_task_date(task, for_ms));
 	}
-	if (has_entry(task, vm, VRMS_DELTA_HOLD_PREFIX)) {
+	if (has_entry(task, vm, VRMS_CIB_HOLD_PREFIX)) {
 		VRMS_DELTA(deltas, UNHOLD, vm->id);
 		return 0;
 	}
@@ -278,7 +270,7 @@ int vrms_power_off(struct vrms_task *task, struct vrms_managed_vm *first, bool f
 	if (rc < 0) {
 		return rc;
 	}
-	rc = force || !waits ? vrms_commit(task, &deltas, true)
+	rc = force || !waits ? vrms_preview_commit(task, &deltas)
 			     : vrms_shutdown_begin(task, first, SIZE_MAX, &deltas);
 	if (rc < 0) {
 		return rc;
@@ -305,7 +297,26 @@ static int undo_cycle(struct vrms_task *task, const char *id, const char *old)
 	VRMS_DELTA(&deltas, UNMOVE, id);
 	vrms_task_print(task, "notes",
 			"Pacemaker finishes a stop that has begun, and starts the VM where it can");
-	return vrms_commit(task, &deltas, false);
+	return vrms_commit(task, &deltas);
+}
+
+static int stop_and_start(struct vrms_task *task, struct vrms_managed_vm *vm, bool force)
+{
+	int rc = vrms_shutdown_finish(task, vm, 0);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = await_off(task, vm, force);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_commit_one(task, VRMS_DELTA_UNOFF, vm->id);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_power_await(task, vm);
+	return rc < 0 ? rc : vrms_commit_one(task, VRMS_DELTA_UNMOVE, vm->id);
 }
 
 /* Both constraints have an end: if this process dies, the VM comes back by itself. */
@@ -318,51 +329,46 @@ int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm, const c
 	VRMS_DELTA(&deltas, OFF, id, .until = until);
 	VRMS_DELTA(&deltas, MOVE, id, host, .until = until);
 	int rc =
-	    force ? vrms_commit(task, &deltas, true) : vrms_shutdown_begin(task, vm, 1, &deltas);
+	    force ? vrms_preview_commit(task, &deltas) : vrms_shutdown_begin(task, vm, 1, &deltas);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_push_undo(
-	    task,
-	    (struct vrms_task_undo){undo_cycle, id,
-				    .manual_command =
-					vrms_task_text(task,
-						       "crm configure delete " VRMS_DELTA_OFF_PREFIX
-						       "%s " VRMS_CIB_MOVE_PREFIX "%s",
-						       id, id)});
-	rc = vrms_shutdown_finish(task, vm, 0);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = await_off(task, vm, force) ?: vrms_commit_one(task, VRMS_DELTA_UNOFF, id);
-	rc = rc ?: vrms_power_await(task, vm);
-	rc = rc ?: vrms_commit_one(task, VRMS_DELTA_UNMOVE, id);
+	vrms_task_push_undo(task, undo_cycle, id, NULL,
+			    "crm configure delete " VRMS_CIB_OFF_PREFIX "%s " VRMS_CIB_MOVE_PREFIX
+			    "%s",
+			    id, id);
+	rc = stop_and_start(task, vm, force);
 	if (rc < 0 || task->options.dry_run != NULL) {
 		return rc;
 	}
 	task->undo_count--;
-	return strcmp(vm->host, host) == 0
-		   ? 0
-		   : vrms_error_set(
-			 task->error, VRMS_TASK_NOT_SO,
-			 "%s has started on %s, not on %s; \"vrms vm show\" has the failures",
-			 vm->name, vm->host, host);
+	if (strcmp(vm->host, host) != 0) {
+		return vrms_error_set(
+		    task->error, VRMS_TASK_NOT_SO,
+		    "%s has started on %s, not on %s; \"vrms vm show\" has the failures", vm->name,
+		    vm->host, host);
+	}
+	return 0;
 }
 
 static int restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	bool force = task->options.force;
+	int rc = vm->id != NULL ? vrms_managed_vm_check_managed(task, vm)
+				: vrms_managed_vm_check_persistent(task, vm);
 
-	if (vm->id != NULL) {
-		return vrms_managed_vm_check_managed(task, vm)
-			   ?: vrms_power_cycle(task, vm, vm->host, force);
+	if (rc < 0) {
+		return rc;
 	}
-	int rc = vrms_managed_vm_check_persistent(task, vm);
-
-	rc = rc ?: stop_standalone(task, vm, force);
-	rc = rc ?: await_standalone(task, vm);
-	return rc ?: vrms_hosts_act(task, vm, "start");
+	if (vm->id != NULL) {
+		return vrms_power_cycle(task, vm, vm->host, task->options.force);
+	}
+	rc = stop_standalone(task, vm, task->options.force);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = await_standalone(task, vm);
+	return rc < 0 ? rc : vrms_hosts_act(task, vm, "start");
 }
 
 /* ---- paused */
@@ -375,15 +381,15 @@ static int pause_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	int rc = vrms_commit_one(task, VRMS_DELTA_HOLD, vm->id);
 
-	if (rc == 0) {
-		vrms_task_print(task, "notes",
-				"%s has monitor_scripts: Pacemaker neither watches nor recovers it "
-				"until \"vrms vm resume\"",
-				vm->name);
-		rc = vrms_hosts_act(task, vm, "suspend");
-		return rc == 0 ? 0 : vrms_commit_one(task, VRMS_DELTA_UNHOLD, vm->id) ?: rc;
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	vrms_task_print(task, "notes",
+			"%s has monitor_scripts: Pacemaker neither watches nor recovers it "
+			"until \"vrms vm resume\"",
+			vm->name);
+	rc = vrms_hosts_act(task, vm, "suspend");
+	return rc < 0 ? vrms_commit_release(task, vm->id, rc) : 0;
 }
 
 static int resume_one(struct vrms_task *task, struct vrms_managed_vm *vm)
@@ -393,23 +399,30 @@ static int resume_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (rc == 0 && !vrms_managed_vm_is(vm, "running") && !vrms_managed_vm_is(vm, "stopped")) {
 		rc = vrms_hosts_act(task, vm, "resume");
 	}
-	return rc < 0 || !has_entry(task, vm, VRMS_DELTA_HOLD_PREFIX)
+	return rc < 0 || !has_entry(task, vm, VRMS_CIB_HOLD_PREFIX)
 		   ? rc
 		   : vrms_commit_one(task, VRMS_DELTA_UNHOLD, vm->id);
 }
 
 /* ---- the commands */
 
+static int select_vms(struct vrms_task *task, const char *verb, struct vrms_managed_vm **ret_first)
+{
+	int rc = vrms_managed_vms_open(task);
+
+	return rc < 0 ? rc : vrms_managed_vms_select(task, verb, ret_first);
+}
+
 static int each_running(struct vrms_task *task, const char *verb,
 			int (*act)(struct vrms_task *, struct vrms_managed_vm *))
 {
 	struct vrms_managed_vm *first = NULL;
-	int rc = vrms_managed_vms_open(task) ?: vrms_managed_vms_select(task, verb, &first);
+	int rc = select_vms(task, verb, &first);
 
 	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
 		vrms_managed_vm_locate(task, at);
 		if (!vrms_managed_vm_is(at, "stopped") ||
-		    (act == resume_one && has_entry(task, at, VRMS_DELTA_HOLD_PREFIX))) {
+		    (act == resume_one && has_entry(task, at, VRMS_CIB_HOLD_PREFIX))) {
 			rc = act(task, at);
 		} else if (first->next_selected == NULL) {
 			rc = vrms_error_set(task->error, -ESRCH,
@@ -441,9 +454,12 @@ int vrms_work_resume(struct vrms_task *task)
 int vrms_work_start(struct vrms_task *task)
 {
 	struct vrms_managed_vm *first = NULL;
-	int rc = vrms_managed_vms_open(task) ?: vrms_managed_vms_select(task, "start", &first);
+	int rc = select_vms(task, "start", &first);
 
-	rc = rc ?: vrms_power_on(task, first);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_power_on(task, first);
 	for (; rc == 0 && first != NULL; first = first->next_selected) {
 		vrms_managed_vm_report(task, first, NULL);
 	}
@@ -453,15 +469,20 @@ int vrms_work_start(struct vrms_task *task)
 int vrms_work_stop(struct vrms_task *task)
 {
 	struct vrms_managed_vm *first = NULL;
-	int rc = vrms_managed_vms_open(task) ?: vrms_managed_vms_select(task, "stop", &first);
-	const char *end = vrms_task_time(task, time(NULL) + task->options.for_ms / 1000);
+	const char *result = NULL;
+	int rc = select_vms(task, "stop", &first);
 
-	rc = rc ?: vrms_power_off(task, first, task->options.force);
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->options.for_ms > 0 && !task->options.no_wait) {
+		result =
+		    vrms_task_text(task, "stopped until %s",
+				   vrms_task_time(task, time(NULL) + task->options.for_ms / 1000));
+	}
+	rc = vrms_power_off(task, first, task->options.force);
 	for (; rc == 0 && first != NULL; first = first->next_selected) {
-		vrms_managed_vm_report(task, first,
-				       task->options.for_ms > 0 && !task->options.no_wait
-					   ? vrms_task_text(task, "stopped until %s", end)
-					   : NULL);
+		vrms_managed_vm_report(task, first, result);
 	}
 	return rc;
 }

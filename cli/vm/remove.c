@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms vm remove. */
 #include <dirent.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -44,8 +43,12 @@ static int save_definition(struct vrms_task *task, const char *name, const char 
 		return 0;
 	}
 	empty_trash(folder);
-	int rc = vrms_file_mkdir_all(folder, 0755, task->error)
-		     ?: vrms_file_write(path, xml, strlen(xml), 0600, task->error);
+	int rc = vrms_file_mkdir_all(folder, 0755, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_file_write(path, xml, strlen(xml), 0600, task->error);
 
 	if (rc == 0) {
 		vrms_task_print(task, "notes", "the definition is kept for %d days: %s", TRASH_DAYS,
@@ -58,9 +61,8 @@ static int save_definition(struct vrms_task *task, const char *name, const char 
 static int ask_for_name(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const json_t *paths)
 {
-	for (size_t i = 0; i < json_array_size(paths); i++) {
-		vrms_task_print(task, "effects", "%s would be deleted",
-				json_string_value(json_array_get(paths, i)));
+	VRMS_EACH (path, paths) {
+		vrms_task_print(task, "effects", "%s would be deleted", json_string_value(path));
 	}
 	if (json_array_size(paths) == 0 || task->options.dry_run != NULL ||
 	    strcmp(vrms_task_prompt(task, "To delete these files for good, type the VM's name:"),
@@ -79,16 +81,20 @@ static int plan(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	}
 	int rc = vrms_managed_vm_read(task, vm, definition);
 
-	if (task->options.delete_disks) {
-		rc = rc ?: vrms_managed_vm_check_local(task, vm);
-		rc = rc ?: vrms_disks_plan_deletion(task, definition, paths);
-		return rc ?: ask_for_name(task, vm, paths);
-	}
-	if (rc < 0 && vm->id != NULL) { /* a resource without a definition must be able to go */
+	/* a resource without a definition must be able to go */
+	if (rc < 0 && vm->id != NULL && !task->options.delete_disks) {
 		vrms_task_print(task, "notes", "%s", task->error->text);
 		return 0;
 	}
-	return rc;
+	if (rc < 0 || !task->options.delete_disks) {
+		return rc;
+	}
+	rc = vrms_managed_vm_check_local(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_disks_plan_deletion(task, definition, paths);
+	return rc < 0 ? rc : ask_for_name(task, vm, paths);
 }
 
 static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
@@ -97,16 +103,19 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 	int rc = vrms_managed_vm_check_persistent(task, vm);
 	bool is_transient = rc == -ENOTSUP;
 
-	rc = rc < 0 && !is_transient ? rc : vrms_power_off(task, vm, task->options.force);
+	if (rc < 0 && !is_transient) {
+		return rc;
+	}
+	rc = vrms_power_off(task, vm, task->options.force);
 	if (rc < 0) {
 		return rc;
 	}
 	if (vm->id == NULL) {
 		rc = is_transient ? 0 : vrms_hosts_act(task, vm, "undefine");
-		return rc ?: vrms_backups_set_policy(task, vm->name, NULL);
+		return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, NULL);
 	}
 	VRMS_DELTA(&deltas, DELETE, vm->id);
-	rc = vrms_commit(task, &deltas, true);
+	rc = vrms_preview_commit(task, &deltas);
 	if (rc < 0) {
 		return vrms_error_wrap(task->error, rc, "%s is stopped, and not removed", vm->name);
 	}
@@ -121,22 +130,36 @@ int vrms_work_remove(struct vrms_task *task)
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	struct vrms_managed_vm *vm = NULL;
 	json_auto_t *paths = json_array();
-	int rc =
-	    task->options.keep_disks && task->options.delete_disks
-		? vrms_error_set(task->error, -EINVAL, "one of --keep-disks and --delete-disks")
-		: vrms_managed_vm_open(task, &vm);
 
-	rc = rc ?: plan(task, vm, &definition, paths);
-	rc = rc ?: save_definition(task, vm->name, definition.text);
-	rc = rc ?: remove_vm(task, vm);
-	rc = rc ?: vrms_disks_delete(task, paths);
-	if (rc == 0) {
-		vm->state = "removed";
-		vrms_preview_update_lists(task);
-		vrms_managed_vm_report(task, vm,
-				       json_array_size(paths) > 0
-					   ? "removed, and those files are deleted"
-					   : "removed; its disks stay");
+	if (task->options.keep_disks && task->options.delete_disks) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "one of --keep-disks and --delete-disks");
 	}
-	return rc;
+	int rc = vrms_managed_vm_open(task, &vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = plan(task, vm, &definition, paths);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = save_definition(task, vm->name, definition.text);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = remove_vm(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_disks_delete(task, paths);
+	if (rc < 0) {
+		return rc;
+	}
+	vm->state = "removed";
+	vrms_preview_update_lists(task);
+	vrms_managed_vm_report(task, vm,
+			       json_array_size(paths) > 0 ? "removed, and those files are deleted"
+							  : "removed; its disks stay");
+	return 0;
 }

@@ -6,6 +6,7 @@
 #include "cli/domain/backups.h"
 #include "cli/domain/hosts.h"
 #include "pacemaker/cib_edit.h"
+#include "common/alloc.h"
 
 /* Above every rank of a fail-over list (placement/io/cib_write.h), below the usual stickiness. */
 #define PREFER_SCORE "90"
@@ -40,12 +41,14 @@ static int find_partners(struct vrms_task *task, struct vrms_texts *names)
 		struct vrms_managed_vm *partner = NULL;
 		int rc = vrms_managed_vm_find(task, names->rows[i], &partner);
 
-		if (rc < 0 || partner->id == NULL || partner->is_selected) {
-			return rc
-				   ?: vrms_error_set(task->error, -EINVAL,
-						     "--apart, --together: %s is no other resource "
-						     "of the cluster",
-						     partner->name);
+		if (rc < 0) {
+			return rc;
+		}
+		if (partner->id == NULL || partner->is_selected) {
+			return vrms_error_set(
+			    task->error, -EINVAL,
+			    "--apart, --together: %s is no other resource of the cluster",
+			    partner->name);
 		}
 		names->rows[i] = partner->id;
 	}
@@ -54,19 +57,17 @@ static int find_partners(struct vrms_task *task, struct vrms_texts *names)
 
 static int find_nodes(struct vrms_task *task, const char **list)
 {
-	const char *found = "", *at = *list, *node = NULL;
+	char *rest = vrms_task_adopt(task, vrms_xstrdup(*list));
+	const char *found = "", *node = NULL;
 
-	do {
-		int rc =
-		    vrms_hosts_find(task, vrms_task_text(task, "%.*s", (int)strcspn(at, ","), at),
-				    &node);
+	while (rest != NULL) {
+		int rc = vrms_hosts_find(task, strsep(&rest, ","), &node);
 
 		if (rc < 0) {
 			return rc;
 		}
 		found = vrms_task_text(task, "%s,%s", found, node);
-		at = strchrnul(at, ',');
-	} while (*at++ != '\0');
+	}
 	*list = found + 1;
 	return 0;
 }
@@ -74,7 +75,6 @@ static int find_nodes(struct vrms_task *task, const char **list)
 int vrms_resource_check_options(struct vrms_task *task, bool is_resource)
 {
 	struct vrms_task_options *options = &task->options;
-	int rc = 0;
 
 	if (!is_resource &&
 	    (options->priority >= 0 || options->stop_timeout_ms > 0 || options->prefer != NULL ||
@@ -85,15 +85,21 @@ int vrms_resource_check_options(struct vrms_task *task, bool is_resource)
 		    "--priority, --prefer, --only, --apart, --together, --stop-timeout, --param "
 		    "and --config-folder are for resources of a cluster");
 	}
-	for (size_t i = 0; rc == 0 && i < options->params.count; i++) {
-		rc = check_param(task, options->params.rows[i]);
+	for (size_t i = 0; i < options->params.count; i++) {
+		int rc = check_param(task, options->params.rows[i]);
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	if (rc == 0 && options->prefer != NULL && options->prefer[0] != '\0') {
-		rc = vrms_hosts_find(task, options->prefer, &options->prefer);
+	if ((options->prefer != NULL && options->prefer[0] != '\0' &&
+	     vrms_hosts_find(task, options->prefer, &options->prefer) < 0) ||
+	    (options->only != NULL && find_nodes(task, &options->only) < 0)) {
+		return -ENOENT;
 	}
-	rc = rc < 0 || options->only == NULL ? rc : find_nodes(task, &options->only);
-	rc = rc ?: find_partners(task, &options->apart);
-	return rc ?: find_partners(task, &options->together);
+	int rc = find_partners(task, &options->apart);
+
+	return rc < 0 ? rc : find_partners(task, &options->together);
 }
 
 static const char *find_peer(struct vrms_task *task)
@@ -163,12 +169,11 @@ static void add_sizes(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	}
 	for (const char *const *name = VRMS_ARGV("cpu", "hv_memory", "host_memory", "memory");
 	     *name != NULL; name++) {
-		if (json_object_get(names, *name) != NULL) {
-			VRMS_DELTA(deltas, SIZE, vm->id, *name,
-				   vrms_task_text(task, "%lld",
-						  strcmp(*name, "cpu") == 0
-						      ? (long long)definition->cpu_count
-						      : (long long)definition->memory_mib));
+		long long size = strcmp(*name, "cpu") == 0 ? definition->cpu_count
+							   : (int64_t)definition->memory_mib;
+
+		if (vrms_field_has(names, *name)) {
+			VRMS_DELTA(deltas, SIZE, vm->id, *name, vrms_task_text(task, "%lld", size));
 		}
 	}
 }
@@ -236,8 +241,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	/* Pacemaker's own 20 s would fence a host for a slow guest. */
 	VRMS_DELTA(deltas, TIMEOUT, id, "start", "90s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "stop",
-		   task->options.stop_timeout_ms > 0 ? seconds(task, task->options.stop_timeout_ms)
-						     : "90s");
+		   seconds(task, task->options.stop_timeout_ms ?: 90000));
 	VRMS_DELTA(deltas, TIMEOUT, id, "monitor", "30s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_to", seconds(task, migration_ms(definition)));
 	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_from", "60s");

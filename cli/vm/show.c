@@ -29,8 +29,7 @@ static void show_devices(struct vrms_task *task, const struct vrms_xml_edit *def
 					      : drive->type,
 		     vrms_disks_format(drive), drive->is_readonly ? ", read-only" : "");
 	}
-	for (xmlNode *at = xmlFirstElementChild(definition->devices); at != NULL;
-	     at = xmlNextElementSibling(at)) {
+	VRMS_XML_FOR_EACH (at, definition->devices, NULL) {
 		const xmlNode *source = vrms_xml_child(at, "source");
 		const char *type = vrms_xml_get(at, "type") ?: "?";
 
@@ -55,9 +54,7 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 		ITEM(task, "why", "the host is lost; the VM starts elsewhere once %s is fenced",
 		     vm->host);
 	} else if (!vrms_managed_vm_is(vm, "stopped")) {
-		has_live = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info) == 0 &&
-			   vrms_xml_edit_open(&live, vrms_field_text(info, "live"), vm->name,
-					      task->error) == 0;
+		has_live = vrms_hosts_inspect(task, vm, vm->host, "live", &info, &live) == 0;
 		if (!has_live) {
 			ITEM(task, "why", "the state is not confirmed by libvirt: %s",
 			     task->error->text);
@@ -83,9 +80,7 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 static void show_constraints(struct vrms_task *task, int resource)
 {
-	for (xmlNode *at =
-		 xmlFirstElementChild((xmlNode *)vrms_cib_section(task->cib, "constraints"));
-	     at != NULL; at = xmlNextElementSibling(at)) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(task->cib, "constraints"), NULL) {
 		const char *text = vrms_xml_get(at, "id") ?: "?";
 
 		if (strncmp(text, VRMS_CIB_PREFIX, strlen(VRMS_CIB_PREFIX)) == 0 ||
@@ -159,9 +154,9 @@ static void show_backup(struct vrms_task *task, const struct vrms_managed_vm *vm
 
 	ITEM(task, "backup", "last: %s, restore test: %s%s",
 	     vrms_task_time(task, vrms_field_int(row, "last_s")), vrms_task_time(task, test_s),
-	     test_s == 0                                       ? ""
-	     : json_is_true(json_object_get(row, "test_good")) ? " (good)"
-							       : " (failed)");
+	     test_s == 0                         ? ""
+	     : vrms_field_true(row, "test_good") ? " (good)"
+						 : " (failed)");
 }
 
 /* Where it runs, else where it was last started or stopped. */
@@ -169,13 +164,10 @@ static const char *last_host(struct vrms_task *task, const struct vrms_managed_v
 {
 	const char *host = vm->host;
 	long long last_s = -1;
+	int resource = vrms_managed_vm_resource(task, vm);
 
 	for (int node = 0; vm->host == NULL && node < vrms_cib_node_count(task->cib); node++) {
-		const xmlNode *history =
-		    vrms_explain_history(task->cib, vrms_managed_vm_resource(task, vm), node);
-
-		for (const xmlNode *op = vrms_xml_child(history, "lrm_rsc_op"); op != NULL;
-		     op = vrms_xml_next(op, "lrm_rsc_op")) {
+		VRMS_XML_FOR_EACH (op, vrms_cib_history(task->cib, resource, node), "lrm_rsc_op") {
 			long long time_s =
 			    strtoll(vrms_xml_get(op, "last-rc-change") ?: "0", NULL, 10);
 
@@ -192,8 +184,8 @@ static const char *last_host(struct vrms_task *task, const struct vrms_managed_v
 int vrms_work_show(struct vrms_task *task)
 {
 	struct vrms_managed_vm *vm = NULL;
-	json_t *answer = NULL, *item;
-	size_t k;
+	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
+	json_t *answer = NULL;
 	int rc = vrms_managed_vm_open(task, &vm);
 
 	if (rc < 0) {
@@ -216,22 +208,24 @@ int vrms_work_show(struct vrms_task *task)
 	json_object_update_new(task->report, json_pack("{ss ss? ss? ss? ss}", "name", vm->name,
 						       "resource", vm->id, "uuid", vm->uuid, "host",
 						       vm->host, "state", vm->state));
-	json_auto_t *table = json_pack("[[ss] [ss++] [ss]]", "vm", vm->name, "state", vm->state,
-				       vm->host != NULL ? " on " : "", vm->host ?: "", "resource",
-				       vm->id ?: "none: it is libvirt's alone, and not protected");
+	vrms_columns_add(&table, "vm", vm->name);
+	vrms_columns_add(&table, "state",
+			 vm->host == NULL ? vm->state
+					  : vrms_task_text(task, "%s on %s", vm->state, vm->host));
+	vrms_columns_add(&table, "resource",
+			 vm->id ?: "none: it is libvirt's alone, and not protected");
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(headings); i++) {
 		char heading[16] = "";
 
 		strcpy(heading, headings[i]);
 		*strchrnul(heading, '_') = ' ';
-		json_array_foreach(json_object_get(task->report, headings[i]), k, item)
-		{
-			json_array_append_new(table, json_pack("[ss]", k == 0 ? heading : "",
-							       json_string_value(item)));
+		VRMS_EACH (item, json_object_get(task->report, headings[i])) {
+			vrms_columns_add(&table, item_at == 0 ? heading : "",
+					 json_string_value(item));
 		}
 	}
-	vrms_list_print(task, table);
+	vrms_task_print_table(task, &table);
 	return 0;
 }
 

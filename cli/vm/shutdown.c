@@ -3,6 +3,7 @@
 
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
+#include "cli/vm/preview.h"
 
 enum {
 	POLL_MS = 250,
@@ -40,9 +41,7 @@ static bool is_ordered(const struct vrms_cib *cib, int resource)
 	     (resource > own->parent + 1 || vrms_xml_next(own->element, "primitive") != NULL))) {
 		return true;
 	}
-	for (const xmlNode *order =
-		 vrms_xml_child(vrms_cib_section(cib, "constraints"), "rsc_order");
-	     order != NULL; order = vrms_xml_next(order, "rsc_order")) {
+	VRMS_XML_FOR_EACH (order, vrms_cib_section(cib, "constraints"), "rsc_order") {
 		if (vrms_explain_applies_to(cib, order, resource)) {
 			return true;
 		}
@@ -77,7 +76,7 @@ int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first, s
 		has_holds = has_holds || at->shutdown.is_held;
 	}
 	if (!has_holds) {
-		return vrms_commit(task, deltas, true);
+		return vrms_preview_commit(task, deltas);
 	}
 	/* With the holds in the CIB, the scheduler would not show what the stop leads to. */
 	int rc = vrms_preview_confirm(task, deltas);
@@ -88,12 +87,13 @@ int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first, s
 	}
 	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
 		if (at->shutdown.is_held) {
+			int64_t hold_ms = stop_timeout_ms(task, at) + HOLD_SPARE_MS;
+
 			VRMS_DELTA(deltas, HOLD, at->id, at->host,
-				   .until = vrms_task_date(task, stop_timeout_ms(task, at) +
-								     HOLD_SPARE_MS));
+				   .until = vrms_task_date(task, hold_ms));
 		}
 	}
-	return vrms_commit(task, deltas, false);
+	return vrms_preview_commit_confirmed(task, deltas);
 }
 
 /* ---- one guest */
@@ -101,9 +101,7 @@ int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first, s
 /* Until Pacemaker has cancelled the monitor, a guest that goes off would count as failed. */
 static bool is_monitored(const struct vrms_cib *cib, int resource, int node)
 {
-	for (const xmlNode *op =
-		 vrms_xml_child(vrms_explain_history(cib, resource, node), "lrm_rsc_op");
-	     op != NULL; op = vrms_xml_next(op, "lrm_rsc_op")) {
+	VRMS_XML_FOR_EACH (op, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
 		if (!vrms_xml_has(op, "interval", "0") &&
 		    strstr(vrms_xml_get(op, "id") ?: "", "_last_failure_0") == NULL) {
 			return true;
@@ -204,7 +202,7 @@ static int release(struct vrms_task *task, struct vrms_managed_vm *first, bool a
 		}
 		vrms_managed_vm_locate(task, at);
 	}
-	return vrms_commit(task, &deltas, false);
+	return vrms_commit(task, &deltas);
 }
 
 static int await_guests(struct vrms_task *task, struct vrms_managed_vm *first)
@@ -212,8 +210,13 @@ static int await_guests(struct vrms_task *task, struct vrms_managed_vm *first)
 	while (first_held(first) != NULL) {
 		const char *name = first_held(first)->name;
 
-		vrms_task_progress(task, vrms_task_text(task, "%s: shutting down", name));
-		int rc = vrms_task_refresh(task) ?: release(task, first, false);
+		vrms_task_progress(task, "%s: shutting down", name);
+		int rc = vrms_task_refresh(task);
+
+		if (rc < 0) {
+			return rc;
+		}
+		rc = release(task, first, false);
 
 		if (rc < 0 || first_held(first) == NULL) {
 			return rc;
@@ -227,9 +230,10 @@ static int await_guests(struct vrms_task *task, struct vrms_managed_vm *first)
 	return 0;
 }
 
-int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first, int rc)
+int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first, int earlier_rc)
 {
-	rc = rc ?: await_guests(task, first);
+	int rc = earlier_rc < 0 ? earlier_rc : await_guests(task, first);
+
 	if (rc == 0) {
 		return 0;
 	}

@@ -22,6 +22,6 @@ VRMS_MUST_CHECK int vrms_shutdown_begin(struct vrms_task *task, struct vrms_mana
  * asked is left to the agent.  rc: an error that the caller has met since the beginning, or 0; with
  * an error the holds are only removed, and it is returned. */
 VRMS_MUST_CHECK int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first,
-					 int rc);
+					 int earlier_rc);
 
 #endif

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms vm snapshot, snapshots, revert: restore points of vrms-backup that are kept. */
+#include <fcntl.h>
+#include <unistd.h>
 #include <time.h>
 
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/disks.h"
 #include "cli/domain/hosts.h"
+#include "common/file.h"
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
@@ -59,17 +62,19 @@ static void warn_raw_disks(struct vrms_task *task, const struct vrms_managed_vm 
 
 	for (size_t i = 0; rc == 0 && i < definition.domain->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &definition.domain->drives[i];
-		const char *path = drive->path;
-		long long mib =
-		    drive->device == VRMS_DRIVE_REMOVABLE || strcmp(drive->format, "qcow2") == 0
-			? 0
-			: vrms_disks_bytes(path) >> 20;
+
+		if (drive->device == VRMS_DRIVE_REMOVABLE || strcmp(drive->format, "qcow2") == 0) {
+			continue;
+		}
+		int fd VRMS_CLEANUP(vrms_closep) =
+		    open(drive->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+		long long mib = fd < 0 ? 0 : lseek(fd, 0, SEEK_END) / (1 << 20);
 
 		if (mib > 0) {
 			vrms_task_print(task, "notes",
 					"%s is raw and keeps no record of changes: all %lld MiB "
 					"are read, in %lld s at %d MiB/s",
-					path, mib, mib / READ_MIB_PER_S + 1, READ_MIB_PER_S);
+					drive->path, mib, mib / READ_MIB_PER_S + 1, READ_MIB_PER_S);
 		}
 	}
 }
@@ -110,29 +115,27 @@ int vrms_work_snapshot(struct vrms_task *task)
 
 int vrms_work_snapshots(struct vrms_task *task)
 {
+	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
 	struct vrms_managed_vm *vm = NULL;
-	json_t *points = NULL, *point;
-	json_auto_t *kept = json_array();
-	json_auto_t *table = json_pack("[[ssss]]", "snapshot", "point", "taken", "consistency");
-	size_t i;
+	json_t *points = NULL;
 	int rc = open_points(task, &vm, &points);
 
-	json_array_foreach(points, i, point)
-	{
-		if (json_is_true(json_object_get(point, "keep"))) {
-			json_array_append(kept, point);
-			json_array_append_new(
-			    table, json_pack("[ssss]", vrms_field_text(point, "note"),
-					     vrms_backups_name(task, "", point),
-					     vrms_task_time(task, vrms_field_int(point, "time")),
-					     vrms_field_text(point, "consistency")));
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_field_need(task->report, "snapshots", json_array);
+	vrms_columns_add(&table, "snapshot", "point", "taken", "consistency");
+	VRMS_EACH (point, points) {
+		if (vrms_field_true(point, "keep")) {
+			vrms_task_report(task, "snapshots", json_incref(point));
+			vrms_columns_add(&table, vrms_field_text(point, "note"),
+					 vrms_backups_name(task, "", point),
+					 vrms_task_time(task, vrms_field_int(point, "time")),
+					 vrms_field_text(point, "consistency"));
 		}
 	}
-	if (rc == 0) {
-		json_object_set(task->report, "snapshots", kept);
-		vrms_list_print(task, table);
-	}
-	return rc;
+	vrms_task_print_table(task, &table);
+	return 0;
 }
 
 /* Where disks are written comes from today's definition, never from the repository. */
@@ -140,10 +143,11 @@ static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *defin
 		       const json_t *point, json_t *targets)
 {
 	const struct vrms_domain_xml *domain = definition->domain;
+	const json_t *parts = json_object_get(point, "parts");
 
 	for (size_t i = 0; i < domain->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &domain->drives[i];
-		const json_t *part = vrms_backups_part(point, drive->target);
+		const json_t *part = vrms_field_find(parts, "name", drive->target);
 
 		if (!vrms_xml_edit_owns_disk(definition, drive)) {
 			continue;
@@ -164,7 +168,7 @@ static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *defin
 		return vrms_error_set(task->error, -ENOENT, "%s has no disk of its own",
 				      domain->name);
 	}
-	if (domain->nvram[0] != '\0' && vrms_backups_part(point, "nvram") != NULL) {
+	if (domain->nvram[0] != '\0' && vrms_field_find(parts, "name", "nvram") != NULL) {
 		json_object_set_new(targets, "nvram", json_string(domain->nvram));
 	}
 	if (domain->uuid[0] != '\0' && strcmp(domain->uuid, vrms_field_text(point, "uuid")) != 0) {
@@ -178,7 +182,17 @@ static int start_again(struct vrms_task *task, const char *name, const char *old
 	struct vrms_managed_vm *vm = NULL;
 
 	(void)old;
-	return vrms_managed_vm_find(task, name, &vm) ?: vrms_power_on(task, vm);
+	int rc = vrms_managed_vm_find(task, name, &vm);
+
+	return rc < 0 ? rc : vrms_power_on(task, vm);
+}
+
+static int save_state(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *name)
+{
+	json_t *saved = NULL;
+	int rc = vrms_backups_take(task, vm, name, true, &saved);
+
+	return rc < 0 ? rc : vrms_task_sleep(task, 0);
 }
 
 static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
@@ -186,19 +200,17 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 {
 	const char *before = name_by_time(task, "before-revert-");
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
-	json_t *saved = NULL;
 	int rc = vrms_power_off(task, vm, task->options.force);
 
-	if (rc == 0 && was_up) {
-		vrms_task_push_undo(task,
-				    (struct vrms_task_undo){
-					start_again, vm->id ?: vm->name,
-					.manual_command =
-					    vrms_task_text(task, "vrms vm start %s",
-							   vrms_task_argument(task, vm->name))});
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0 && !task->options.no_save) {
-		rc = vrms_backups_take(task, vm, before, true, &saved) ?: vrms_task_sleep(task, 0);
+	if (was_up) {
+		vrms_task_push_undo(task, start_again, vm->id ?: vm->name, NULL, "vrms vm start %s",
+				    vrms_task_argument(task, vm->name));
+	}
+	if (!task->options.no_save) {
+		rc = save_state(task, vm, before);
 		if (rc < 0) {
 			return vrms_error_wrap(task->error, rc,
 					       "nothing is reverted (--no-save does without a "
@@ -206,11 +218,8 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 		}
 		vrms_task_print(task, "notes", "the state until now is the snapshot '%s'", before);
 	}
-	if (rc < 0) {
-		return rc;
-	}
 	task->undo_count = 0; /* what is half restored must not start */
-	rc = vrms_backups_restore(task, vm, vrms_backups_name(task, vm->name, point), targets);
+	rc = vrms_backups_restore(task, vm, point, targets);
 	if (rc < 0) {
 		return vrms_error_wrap(
 		    task->error, rc,
@@ -221,33 +230,56 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 	return rc < 0 || !was_up ? rc : vrms_power_on(task, vm);
 }
 
-int vrms_work_revert(struct vrms_task *task)
+static int plan_revert(struct vrms_task *task, const struct vrms_managed_vm *vm,
+		       const json_t *point, json_t *targets)
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	int rc = vrms_managed_vm_check_local(task, vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_check_persistent(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_read(task, vm, &definition);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = match_disks(task, &definition, point, targets);
+	return rc < 0 || !task->options.no_save
+		   ? rc
+		   : vrms_task_confirm(task, "the present content of the disks would be lost");
+}
+
+int vrms_work_revert(struct vrms_task *task)
+{
 	struct vrms_managed_vm *vm = NULL;
 	json_auto_t *targets = json_object();
 	json_t *points = NULL;
 	int rc = open_points(task, &vm, &points);
+
+	if (rc < 0) {
+		return rc;
+	}
 	const json_t *point = find_point(task, points, task->args[1]);
 
-	if (rc < 0 || point == NULL) {
-		return rc
-			   ?: vrms_error_set(
-				  task->error, -ENOENT,
-				  "%s has no snapshot '%s'; \"vrms vm snapshots\" lists them",
-				  vm->name, task->args[1]);
+	if (point == NULL) {
+		return vrms_error_set(task->error, -ENOENT,
+				      "%s has no snapshot '%s'; \"vrms vm snapshots\" lists them",
+				      vm->name, task->args[1]);
 	}
-	rc = vrms_managed_vm_check_local(task, vm) ?: vrms_managed_vm_check_persistent(task, vm);
-	rc = rc ?: vrms_managed_vm_read(task, vm, &definition);
-	rc = rc ?: match_disks(task, &definition, point, targets);
-	rc = rc < 0 || !task->options.no_save
-		 ? rc
-		 : vrms_task_confirm(task, "the present content of the disks would be lost");
-	rc = rc ?: revert(task, vm, point, targets);
-	if (rc == 0) {
-		vrms_task_print(task, "results", "%s: its disks are those of %s", vm->name,
-				vrms_task_time(task, vrms_field_int(point, "time")));
-		vrms_managed_vm_report(task, vm, NULL);
+	rc = plan_revert(task, vm, point, targets);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = revert(task, vm, point, targets);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_task_print(task, "results", "%s: its disks are those of %s", vm->name,
+			vrms_task_time(task, vrms_field_int(point, "time")));
+	vrms_managed_vm_report(task, vm, NULL);
+	return 0;
 }

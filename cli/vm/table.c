@@ -102,22 +102,22 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 /* Texts go into XML and JSON. */
 static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error)
 {
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(options); i++) {
+	for (size_t i = 0; i < VRMS_COUNT_OF(options); i++) {
 		const void *field = (const char *)call->settings + options[i].offset;
 		const struct vrms_texts *list = field;
 		const char *const *text = field;
 
-		if (options[i].type == VRMS_PARAM_STRING && *text != NULL) {
-			rc = check_text(&options[i], *text, error);
+		if (options[i].type == VRMS_PARAM_STRING && *text != NULL &&
+		    check_text(&options[i], *text, error) < 0) {
+			return -EINVAL;
 		}
-		for (size_t k = 0; rc == 0 && options[i].type == VRMS_PARAM_LIST && k < list->count;
-		     k++) {
-			rc = check_text(&options[i], list->rows[k], error);
+		for (size_t k = 0; options[i].type == VRMS_PARAM_LIST && k < list->count; k++) {
+			if (check_text(&options[i], list->rows[k], error) < 0) {
+				return -EINVAL;
+			}
 		}
 	}
-	return rc ?: vrms_task_run(call, work, error);
+	return vrms_task_run(call, work, error);
 }
 
 #define ASKS         " yes dry-run"

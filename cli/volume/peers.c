@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/volume/peers.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
-#include <stdio.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -27,14 +25,21 @@ static int map(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_leave) = {0};
 	struct vrms_lv lv;
-	int rc = 0;
 
 	(void)answer;
-	VRMS_EACH (path, json_object_get(request, "paths")) {
-		rc = rc ?: vrms_lv_read(json_string_value(path) ?: "", &lv, error);
-		rc = rc ?: vrms_lv_use_add(&use, json_string_value(path), error);
+	VRMS_EACH (row, json_object_get(request, "paths")) {
+		const char *path = json_string_value(row) ?: "";
+		int rc = vrms_lv_read(path, &lv, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		rc = vrms_lv_use_add(&use, path, error);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	return rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, error);
+	return vrms_lv_use_map(&use, VRMS_LV_READY, error);
 }
 
 /* "paths"; answers {path: true when it is let go, else why not}. */
@@ -109,9 +114,12 @@ static int report_labels(const json_t *request, json_t *answer, struct vrms_erro
 {
 	const json_t *devices = json_object_get(request, "devices");
 	json_auto_t *rows = NULL;
-	int rc = vrms_vg_check_devices(devices, error)
-		     ?: vrms_lvm_report(devices, "pvs", "pv_uuid,vg_name,pv_missing", NULL, &rows,
-					error);
+	int rc = vrms_vg_check_devices(devices, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_lvm_report(devices, "pvs", "pv_uuid,vg_name,pv_missing", NULL, &rows, error);
 
 	VRMS_EACH (row, rows) {
 		if (!vrms_field_is(row, "pv_missing", "missing") &&
@@ -150,13 +158,15 @@ static int answer_unconfined(const json_t *request, json_t **ret_answer, struct 
 					     .input = input,
 					     .timeout_ms = ASK_MS};
 	int rc = vrms_child_run(&spec, &result, error);
-	json_auto_t *body = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *body = json_loads(result.output, 0, NULL);
 
 	if (!vrms_field_has(body, "answer")) {
-		return rc
-			   ?: vrms_error_set(error, -EIO, "%s",
-					     body != NULL ? vrms_field_text(body, "error")
-							  : result.errors);
+		return vrms_error_set(error, -EIO, "%s",
+				      body != NULL ? vrms_field_text(body, "error")
+						   : result.errors);
 	}
 	*ret_answer = json_incref(json_object_get(body, "answer"));
 	return 0;
@@ -187,27 +197,30 @@ int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json
 	const char *host;
 
 	vrms_task_own(task, request);
-	int rc = vrms_writer_hosts(task, &listed)
-		     ?: vrms_gather("storage", request, NULL, ASK_MS, &hosts, task->error);
+	if (ret_answers != NULL) {
+		*ret_answers = answers;
+	}
+	int rc = vrms_writer_hosts(task, &listed);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_gather("storage", request, NULL, ASK_MS, &hosts, task->error);
 	json_object_foreach(hosts, host, body)
 	{
-		if (vrms_field_has(body, "alone") ||
+		bool is_alone = vrms_field_has(body, "alone");
+
+		if (is_alone ||
 		    json_object_set(answers, host, json_object_get(body, "answer")) < 0) {
 			rc = vrms_error_set(task->error, -EREMOTEIO, "%s: %s", host,
-					    vrms_field_text(body, vrms_field_has(body, "alone")
-								      ? "alone"
-								      : "error"));
+					    vrms_field_text(body, is_alone ? "alone" : "error"));
 		}
 	}
 	VRMS_EACH (name, listed) {
 		if (rc == 0 && needs_all && !vrms_field_has(answers, json_string_value(name))) {
-			rc = vrms_error_set(task->error, -EHOSTDOWN, "%s is away",
-					    json_string_value(name));
+			return vrms_error_set(task->error, -EHOSTDOWN, "%s is away",
+					      json_string_value(name));
 		}
-	}
-	if (ret_answers != NULL) {
-		*ret_answers = answers;
 	}
 	return rc;
 }

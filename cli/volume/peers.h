@@ -7,9 +7,6 @@
 #ifndef VRMS_CLI_VOLUME_PEERS_H
 #define VRMS_CLI_VOLUME_PEERS_H
 
-#include <jansson.h>
-#include <stdbool.h>
-
 #include "cli/base/gather.h"
 #include "cli/base/task.h"
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/volume/volumes.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -34,6 +32,13 @@ int vrms_volumes_parse_size(const char *text, uint64_t *ret_bytes, struct vrms_e
 	return 0;
 }
 
+int vrms_volumes_use(struct vrms_task *task, const char *path, struct vrms_lv_use *use)
+{
+	int rc = vrms_lv_use_add(use, path, task->error);
+
+	return rc < 0 ? rc : vrms_lv_use_map(use, VRMS_LV_READY, task->error);
+}
+
 int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char *format,
 			    uint64_t *ret_bytes)
 {
@@ -43,17 +48,20 @@ int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char
 							       "--output=json", "-f", format, "--",
 							       path),
 					     .timeout_ms = INFO_MS};
-	int rc = vrms_device_forget(path) ? 0 : vrms_lv_use_add(&use, path, task->error);
+	int rc = vrms_device_forget(path) ? 0 : vrms_volumes_use(task, path, &use);
 
-	rc = rc ?: vrms_lv_use_map(&use, VRMS_LV_READY, task->error);
-	rc = rc ?: vrms_child_run(&spec, &result, task->error);
-	json_auto_t *info = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_child_run(&spec, &result, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *info = json_loads(result.output, 0, NULL);
 
 	if (vrms_field_int(info, "virtual-size") <= 0) {
-		return rc
-			   ?: vrms_error_set(task->error, -EIO,
-					     "the size of '%s' is not known: %.*s", path,
-					     (int)strcspn(result.errors, "\n"), result.errors);
+		return vrms_error_set(task->error, -EIO, "the size of '%s' is not known: %.*s",
+				      path, (int)strcspn(result.errors, "\n"), result.errors);
 	}
 	*ret_bytes = (uint64_t)vrms_field_int(info, "virtual-size");
 	return 0;
@@ -62,28 +70,51 @@ int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char
 static int create(struct vrms_task *task, const struct vrms_lv *lv, uint64_t bytes)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	const char *const *argv =
+	    VRMS_ARGV("lvcreate", "--type=linear", "-an", "-Zn", "-Wn", "--setautoactivation=n",
+		      "--addtag", VRMS_LV_NEW, "-L", vrms_task_text(task, "%" PRIu64 "b", bytes),
+		      "-n", lv->name, lv->group);
+	int rc = vrms_writer_begin(&writer, task);
 
-	return vrms_writer_begin(&writer, task)
-		   ?: vrms_writer_run(&writer, lv->group,
-				      VRMS_ARGV("lvcreate", "--type=linear", "-an", "-Zn", "-Wn",
-						"--setautoactivation=n", "--addtag", VRMS_LV_NEW,
-						"-L", vrms_task_text(task, "%" PRIu64 "b", bytes),
-						"-n", lv->name, lv->group));
+	return rc < 0 ? rc : vrms_writer_run(&writer, lv->group, argv);
 }
 
 /* Without preallocation a guest reads zeros where it has not written, whatever the extents hold. */
 int vrms_volumes_create(struct vrms_task *task, const char *path, uint64_t disk_bytes,
 			struct vrms_lv_use *use)
 {
+	const char *const *argv =
+	    VRMS_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-o", "preallocation=off", path,
+		      vrms_task_text(task, "%" PRIu64, disk_bytes));
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_lv_use_add(use, path, task->error);
+	int rc = vrms_lv_read(path, &lv, task->error);
 
-	rc = rc ?: create(task, &lv, vrms_lv_bytes_for(disk_bytes));
-	rc = rc ?: vrms_lv_use_map(use, VRMS_LV_NEW, task->error);
-	return rc
-		   ?: vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f", "qcow2",
-						     "-o", "preallocation=off", path,
-						     vrms_task_text(task, "%" PRIu64, disk_bytes)));
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_lv_use_add(use, path, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = create(task, &lv, vrms_lv_bytes_for(disk_bytes));
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_lv_use_map(use, VRMS_LV_NEW, task->error);
+	return rc < 0 ? rc : vrms_task_call(task, argv);
+}
+
+/* Takes the lock, and then reads the volume's metadata. */
+static int lock_volume(struct vrms_task *task, const char *path, struct vrms_writer *writer,
+		       struct vrms_lv *ret_lv, json_t **ret_volume)
+{
+	int rc = vrms_lv_read(path, ret_lv, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_writer_begin(writer, task);
+	return rc < 0 ? rc : vrms_lvm_volume(path, ret_volume, task->error);
 }
 
 /* from: the tag that it must have; NULL: any of ours. */
@@ -92,9 +123,7 @@ static int retag(struct vrms_task *task, const char *path, const char *from, con
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	json_auto_t *volume = NULL;
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_writer_begin(&writer, task);
-
-	rc = rc ?: vrms_lvm_volume(path, &volume, task->error);
+	int rc = lock_volume(task, path, &writer, &lv, &volume);
 	const char *tag = vrms_field_text(volume, "tag");
 
 	if (rc < 0 || strcmp(tag, to) == 0 || (from == NULL && strcmp(tag, VRMS_LV_DIRTY) == 0)) {
@@ -118,31 +147,39 @@ static int flush(struct vrms_task *task, const char *path)
 
 int vrms_volumes_mark_ready(struct vrms_task *task, const char *path)
 {
-	return flush(task, path) ?: retag(task, path, VRMS_LV_NEW, VRMS_LV_READY);
+	int rc = flush(task, path);
+
+	return rc < 0 ? rc : retag(task, path, VRMS_LV_NEW, VRMS_LV_READY);
+}
+
+static int extend(struct vrms_task *task, const char *path, uint64_t bytes)
+{
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	json_auto_t *volume = NULL;
+	const char *size = vrms_task_text(task, "%" PRIu64 "b", bytes);
+	struct vrms_lv lv;
+	int rc = lock_volume(task, path, &writer, &lv, &volume);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_field_is(volume, "tag", VRMS_LV_READY)) {
+		return vrms_error_set(task->error, -EPERM,
+				      "%s is removed, not finished, or not made by VRMS", path);
+	}
+	return (uint64_t)vrms_field_int(volume, "bytes") >= bytes
+		   ? 0
+		   : vrms_writer_run(&writer, lv.group, VRMS_ARGV("lvextend", "-L", size, path));
 }
 
 /* The target of a migration has it mapped, too; with the old size it would damage the image. */
 int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes)
 {
-	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
-	json_auto_t *volume = NULL;
-	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, task->error) ?: vrms_writer_begin(&writer, task);
+	int rc = extend(task, path, bytes);
 
-	rc = rc ?: vrms_lvm_volume(path, &volume, task->error);
-	if (rc == 0 && !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
-		return vrms_error_set(task->error, -EPERM,
-				      "%s is removed, not finished, or not made by VRMS", path);
-	}
-	if (rc == 0 && (uint64_t)vrms_field_int(volume, "bytes") < bytes) {
-		rc = vrms_writer_run(&writer, lv.group,
-				     VRMS_ARGV("lvextend", "-L",
-					       vrms_task_text(task, "%" PRIu64 "b", bytes), path));
-	}
-	vrms_writer_done(&writer);
-	return rc
-		   ?: vrms_peers_ask(task, json_pack("{ss ss}", "verb", "refresh", "path", path),
-				     false, NULL);
+	return rc < 0 ? rc
+		      : vrms_peers_ask(task, json_pack("{ss ss}", "verb", "refresh", "path", path),
+				       false, NULL);
 }
 
 /* answers: to "unmap". */
@@ -163,11 +200,10 @@ static int check_unmapped(struct vrms_task *task, json_t *answers, const char *p
 
 int vrms_volumes_check_idle(struct vrms_task *task, const char *path)
 {
-	json_t *answers = NULL;
+	json_t *request = json_pack("{ss s[s]}", "verb", "unmap", "paths", path), *answers = NULL;
+	int rc = vrms_peers_ask(task, request, false, &answers);
 
-	return vrms_peers_ask(task, json_pack("{ss s[s]}", "verb", "unmap", "paths", path), false,
-			      &answers)
-		   ?: check_unmapped(task, answers, path);
+	return rc < 0 ? rc : check_unmapped(task, answers, path);
 }
 
 /* BLKZEROOUT leaves the work to the array where that can do it. */
@@ -175,18 +211,24 @@ static int wipe(struct vrms_task *task, const char *path)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_WRONLY | O_CLOEXEC);
 	off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
-	int rc = size < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
 
-	for (off_t at = 0; rc == 0 && at < size; at += WIPE_BYTES) {
+	if (size < 0) {
+		return vrms_error_errno(task->error, -errno, "%s", path);
+	}
+	for (off_t at = 0; at < size; at += WIPE_BYTES) {
 		uint64_t range[] = {(uint64_t)at, (uint64_t)MIN(WIPE_BYTES, size - at)};
 
-		vrms_task_progress(task, vrms_task_text(task, "wiping %s: %d %%", path,
-							(int)(100 * at / size)));
-		rc = ioctl(fd, BLKZEROOUT, range) < 0
-			 ? vrms_error_errno(task->error, -errno, "wiping %s", path)
-			 : vrms_task_sleep(task, 0);
+		vrms_task_progress(task, "wiping %s: %d %%", path, (int)(100 * at / size));
+		if (ioctl(fd, BLKZEROOUT, range) < 0) {
+			return vrms_error_errno(task->error, -errno, "wiping %s", path);
+		}
+		if (vrms_task_sleep(task, 0) < 0) {
+			return -EINTR;
+		}
 	}
-	return rc ?: flush(task, path) ?: retag(task, path, VRMS_LV_DIRTY, VRMS_LV_GONE);
+	int rc = flush(task, path);
+
+	return rc < 0 ? rc : retag(task, path, VRMS_LV_DIRTY, VRMS_LV_GONE);
 }
 
 /* Appends the paths of those that are ours and not ready. */
@@ -214,12 +256,17 @@ static int free_reclaimable(struct vrms_task *task, const char *group, struct vr
 	json_auto_t *volumes = NULL;
 	json_auto_t *paths = json_array();
 	json_t *answers = NULL;
-	int rc = vrms_writer_begin(&writer, task) ?: list_reclaimable(task, group, &volumes, paths);
+	int rc = vrms_writer_begin(&writer, task);
 
-	if (rc == 0 && json_array_size(paths) > 0) {
-		rc = vrms_peers_ask(task, json_pack("{ss sO}", "verb", "unmap", "paths", paths),
-				    true, &answers);
+	if (rc < 0) {
+		return rc;
 	}
+	rc = list_reclaimable(task, group, &volumes, paths);
+	if (rc < 0 || json_array_size(paths) == 0) {
+		return rc;
+	}
+	rc = vrms_peers_ask(task, json_pack("{ss sO}", "verb", "unmap", "paths", paths), true,
+			    &answers);
 	for (size_t i = 0; rc == 0 && i < json_array_size(paths); i++) {
 		const char *path = json_string_value(json_array_get(paths, i));
 		const char *tag = vrms_field_text(json_object_get(volumes, path), "tag");
@@ -240,13 +287,16 @@ static int reclaim(struct vrms_task *task, const char *group)
 {
 	for (;;) {
 		struct vrms_lv_use dirty VRMS_CLEANUP(vrms_lv_use_done) = {0};
-		int rc = free_reclaimable(task, group, &dirty)
-			     ?: vrms_lv_use_map(&dirty, VRMS_LV_DIRTY, task->error);
+		int rc = free_reclaimable(task, group, &dirty);
 
-		VRMS_EACH (path, dirty.paths) {
-			rc = rc ?: wipe(task, json_string_value(path));
-		}
 		if (rc < 0 || dirty.paths == NULL) {
+			return rc;
+		}
+		rc = vrms_lv_use_map(&dirty, VRMS_LV_DIRTY, task->error);
+		for (size_t i = 0; rc == 0 && i < json_array_size(dirty.paths); i++) {
+			rc = wipe(task, json_string_value(json_array_get(dirty.paths, i)));
+		}
+		if (rc < 0) {
 			return rc;
 		}
 	}
@@ -264,8 +314,12 @@ int vrms_volumes_reclaim(struct vrms_task *task, const char *group)
 int vrms_volumes_delete(struct vrms_task *task, const char *path, bool wipes)
 {
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, task->error)
-		     ?: retag(task, path, NULL, wipes ? VRMS_LV_DIRTY : VRMS_LV_GONE);
+	int rc = vrms_lv_read(path, &lv, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = retag(task, path, NULL, wipes ? VRMS_LV_DIRTY : VRMS_LV_GONE);
 
 	if (rc == 0 && reclaim(task, lv.group) < 0) {
 		vrms_task_print(task, "notes", "%s is marked as removed, and vrmsd %s it later: %s",

@@ -8,9 +8,6 @@
 #ifndef VRMS_CLI_VOLUME_VOLUMES_H
 #define VRMS_CLI_VOLUME_VOLUMES_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "cli/base/task.h"
 #include "lvm/mapping.h"
 
@@ -19,6 +16,9 @@
 VRMS_MUST_CHECK int vrms_volumes_create(struct vrms_task *task, const char *path,
 					uint64_t disk_bytes, struct vrms_lv_use *use);
 VRMS_MUST_CHECK int vrms_volumes_mark_ready(struct vrms_task *task, const char *path);
+
+VRMS_MUST_CHECK int vrms_volumes_use(struct vrms_task *task, const char *path,
+				     struct vrms_lv_use *use);
 
 /* Gives the volume at least so many bytes, and every mapping of it that size. */
 VRMS_MUST_CHECK int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes);

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/volume/writer.h"
 
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -47,14 +44,16 @@ int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
  * host is one. */
 static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_fetch(&text, task->error)
-		     ?: vrms_cib_read(text, strlen(text), "CIB", &cib, task->error);
+	struct vrms_task own VRMS_CLEANUP(vrms_task_done) = {.error = task->error};
+	int rc = vrms_task_refresh(&own);
+	const struct vrms_cib *cib = own.cib;
 	bool is_member = false;
 
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc, "the storage's lock needs Pacemaker");
+	}
 	json_array_clear(off);
-	for (int i = 0; rc == 0 && i < vrms_cib_node_count(cib); i++) {
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
 		json_int_t id =
 		    node->kind == VRMS_CIB_NODE_MEMBER ? strtoll(node->id ?: "", NULL, 10) : 0;
@@ -66,8 +65,9 @@ static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 			json_array_append_new(off, json_integer(id));
 		}
 	}
-	return rc < 0 ? vrms_error_wrap(task->error, rc, "the storage's lock needs Pacemaker")
-		      : is_member;
+	return is_member ? 0
+			 : vrms_error_set(task->error, -EAGAIN,
+					  "this host has not joined Pacemaker's cluster");
 }
 
 /* One attempt.  reply: the last one, which is replaced.  -EAGAIN says what is waited for. */
@@ -80,14 +80,15 @@ static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 	}
 	int rc = *reply == NULL ? ask_vrmsd(task, request, reply) : 0;
 
-	if (rc == 0 && !vrms_host_lock_take_writer(writer->host_lock_fd)) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_host_lock_take_writer(writer->host_lock_fd)) {
 		return vrms_error_set(task->error, -EAGAIN, "another command of this host has it");
 	}
-	if (rc == 0 && (!vrms_field_has(request, "writer") || vrms_field_true(*reply, "lost"))) {
+	if (!vrms_field_has(request, "writer") || vrms_field_true(*reply, "lost")) {
 		rc = read_cib(task, vrms_field_int(*reply, "self"),
-			      vrms_field_need(request, "off", json_array))
-			 ?: vrms_error_set(task->error, -EAGAIN,
-					   "this host has not joined Pacemaker's cluster");
+			      vrms_field_need(request, "off", json_array));
 		vrms_field_copy(request, *reply, "view");
 	}
 	json_decref(VRMS_TAKE(*reply));
@@ -105,7 +106,8 @@ static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 
 int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)
 {
-	int64_t began_ms = vrms_task_elapsed_ms(task), limit_ms = task->is_undoing ? WAIT_MS : task->options.timeout_ms ?: WAIT_MS;
+	int64_t began_ms = vrms_task_elapsed_ms(task);
+	int64_t limit_ms = (task->is_undoing ? 0 : task->options.timeout_ms) ?: WAIT_MS;
 	json_auto_t *request = json_object();
 	json_auto_t *reply = NULL;
 	int rc = vrms_host_lock_open(task->error);
@@ -118,7 +120,7 @@ int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)
 		int64_t waited_ms = vrms_task_elapsed_ms(task) - began_ms;
 
 		vrms_error_wrap(task->error, rc, "waiting for the storage's lock");
-		vrms_task_progress(task, task->error->text);
+		vrms_task_progress(task, "%s", task->error->text);
 		if (waited_ms > limit_ms) {
 			return vrms_error_wrap(task->error, -ETIMEDOUT, "given up");
 		}
@@ -145,6 +147,7 @@ int vrms_writer_run(const struct vrms_writer *writer, const char *group, const c
 {
 	json_auto_t *devices = json_array();
 
-	return vrms_vg_devices(group, devices, writer->task->error)
-		   ?: vrms_lvm_run(devices, args, writer->host_lock_fd, writer->task->error);
+	int rc = vrms_vg_devices(group, devices, writer->task->error);
+
+	return rc < 0 ? rc : vrms_lvm_run(devices, args, writer->host_lock_fd, writer->task->error);
 }

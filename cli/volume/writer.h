@@ -5,8 +5,6 @@
 #ifndef VRMS_CLI_VOLUME_WRITER_H
 #define VRMS_CLI_VOLUME_WRITER_H
 
-#include <jansson.h>
-
 #include "cli/base/task.h"
 
 /* Begin with zeros. */

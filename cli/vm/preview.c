@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/preview.h"
+
+#include "cli/planning/move_owner.h"
+#include "cli/planning/proof.h"
+#include "cli/planning/relocate.h"
+#include "cli/domain/explain.h"
+
+/* ---- what would happen */
+
+static int schedule(struct vrms_task *task, const struct vrms_deltas *deltas, const char *cib,
+		    bool until_stable, struct vrms_simulation *result)
+{
+	char *after VRMS_CLEANUP(vrms_freep) = NULL, *prepared VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = deltas == NULL ? 0 : vrms_deltas_apply(deltas, cib, &after, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_task_progress(task, "asking Pacemaker's scheduler");
+	rc = vrms_scheduler_prepare(after ?: cib, &prepared, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return until_stable ? vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, result,
+						    task->error)
+			    : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, result, task->error);
+}
+
+int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
+			  const char **cib)
+{
+	struct vrms_simulation result VRMS_CLEANUP(vrms_simulation_done) = {0};
+	int rc = schedule(task, deltas, *cib, true, &result);
+
+	if (rc == 0) {
+		*cib = vrms_task_text(task, "%s", result.cib);
+	}
+	return rc;
+}
+
+static int find_in(const char *text, const char *resource, struct vrms_cib **ret_cib)
+{
+	return vrms_cib_read(text, strlen(text), "CIB", ret_cib, NULL) < 0
+		   ? VRMS_CIB_NONE
+		   : vrms_cib_find_resource(*ret_cib, resource);
+}
+
+const char *vrms_preview_host(struct vrms_task *task, const char *cib, const char *resource)
+{
+	struct vrms_cib *read VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int index = find_in(cib, resource, &read),
+	    node = index < 0 ? index : vrms_cib_host(read, index);
+
+	return node < 0 ? "" : vrms_task_text(task, "%s", vrms_cib_node(read, node)->name);
+}
+
+bool vrms_preview_has_migrated(const char *cib, const char *resource)
+{
+	struct vrms_cib *read VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int index = find_in(cib, resource, &read);
+
+	return vrms_explain_has_migrated(read, index);
+}
+
+void vrms_preview_explain(struct vrms_task *task, const char *cib, const char *resource)
+{
+	struct vrms_cib *read VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int index = find_in(cib, resource, &read);
+	json_auto_t *reasons = index < 0 ? NULL : vrms_explain_not_running(read, index);
+
+	vrms_task_print_all(task, "reasons", reasons);
+	if (json_array_size(reasons) == 0) {
+		vrms_task_print(task, "reasons",
+				"\"crm_simulate -sL\" has the scores that Pacemaker goes by");
+	}
+}
+
+static struct vrms_planning_options planner_options(struct vrms_task *task,
+						    struct vrms_dry_run *cluster)
+{
+	return (struct vrms_planning_options){.cluster = cluster,
+					      .survive = -1,
+					      .moves = -1,
+					      .parallel = -1,
+					      .fixed = vrms_task_own(task, json_object())};
+}
+
+static int check_survival(struct vrms_task *task, const char *cib)
+{
+	struct vrms_dry_run cluster VRMS_CLEANUP(vrms_dry_run_done) = {0};
+	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
+	struct vrms_planning_options options = planner_options(task, &cluster);
+	struct vrms_report report = {0};
+
+	options.survive = 1;
+	options.next_only = true;
+	if (vrms_dry_run_begin(&cluster, cib, task->error) < 0 ||
+	    vrms_planning_open(&planning, &options, task->error) < 0 ||
+	    vrms_planning_prove(&planning, &options, &report, task->error) < 0) {
+		vrms_task_print(task, "effects", "no plan for the loss of a host: %s",
+				task->error->text);
+	} else if (planning.survival.fatal == 0) {
+		return 0;
+	} else {
+		vrms_task_print(task, "effects", "if %s dies then, %d of the VMs would stay down",
+				vrms_model_node_name(planning.model,
+						     planning.survival.worst.node[0]),
+				planning.survival.worst.down);
+	}
+	return vrms_task_confirm(task,
+				 "the cluster would not be sure to survive the loss of one host");
+}
+
+int vrms_preview_check_capacity(struct vrms_task *task, const struct vrms_deltas *deltas,
+				const struct vrms_managed_vm *vm)
+{
+	const char *cib = task->cib_text;
+	int rc = vrms_preview_simulate(task, deltas, &cib);
+
+	if (rc == 0 && vrms_preview_host(task, cib, vm->id)[0] == '\0') {
+		vrms_preview_explain(task, cib, vm->id);
+		return vrms_error_set(task->error, -ENOSPC, "Pacemaker would run %s nowhere",
+				      vm->name);
+	}
+	return rc < 0 ? rc : check_survival(task, cib);
+}
+
+/* The name under which a resource is told of; NULL: it is not. */
+static const char *affected_name(const struct vrms_task *task, const char *id)
+{
+	int resource = vrms_cib_find_resource(task->cib, id);
+
+	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
+		if (strcmp(at->id ?: "", id) == 0) {
+			return at->is_selected ? NULL : at->name;
+		}
+	}
+	/* Where a fence device is monitored means nothing. */
+	return resource >= 0 &&
+		       strcmp(vrms_cib_resource(task->cib, resource)->class ?: "", "stonith") == 0
+		   ? NULL
+		   : id;
+}
+
+/* {sentence: true}.  Source: <rsc_action> in Pacemaker's API schema of crm_simulate. */
+static json_t *list_effects(struct vrms_task *task, const struct vrms_simulation *result)
+{
+	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(result->before), "actions");
+	json_t *effects = vrms_task_own(task, json_object());
+
+	VRMS_XML_FOR_EACH (at, actions, "rsc_action") {
+		const char *name = affected_name(task, vrms_xml_get(at, "resource") ?: "?");
+		const char *action = vrms_xml_get(at, "action") ?: "?",
+			   *to = vrms_xml_get(at, "dest");
+
+		if (name != NULL && strcmp(action, "start") != 0 &&
+		    strcmp(action, "promote") != 0) {
+			const char *effect =
+			    vrms_task_text(task, "%s would %s%s%s", name,
+					   strcmp(action, "move") == 0 ? "stop and move" : action,
+					   to != NULL ? " to " : "", to ?: "");
+
+			json_object_set_new(effects, effect, json_true());
+		}
+	}
+	return effects;
+}
+
+/* What Pacemaker is about to do anyway is not this change's doing.  told: at an earlier try. */
+static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *deltas,
+			   json_t *reported)
+{
+	struct vrms_simulation with VRMS_CLEANUP(vrms_simulation_done) = {0};
+	struct vrms_simulation without VRMS_CLEANUP(vrms_simulation_done) = {0};
+	size_t known = json_object_size(reported);
+	int rc = schedule(task, deltas, task->cib_text, false, &with);
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_t *effects = list_effects(task, &with), *value;
+	const char *effect;
+
+	rc = json_object_size(effects) == 0 ? 0
+					    : schedule(task, NULL, task->cib_text, false, &without);
+	if (rc < 0) {
+		return rc;
+	}
+	const json_t *anyway = list_effects(task, &without);
+
+	task->simulated_cib = vrms_task_text(task, "%s", with.cib);
+	json_object_foreach(effects, effect, value)
+	{
+		if (!vrms_field_has(anyway, effect) && !vrms_field_has(reported, effect)) {
+			json_object_set(reported, effect, value);
+			vrms_task_print(task, "effects", "%s", effect);
+		}
+	}
+	rc = json_object_size(reported) == known
+		 ? 0
+		 : vrms_task_confirm(task, "more would stop or move than was asked for");
+	return rc < 0 ? rc : vrms_task_sleep(task, 0);
+}
+
+int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas)
+{
+	return confirm_effects(task, deltas, vrms_task_own(task, json_object()));
+}
+
+/* ---- the change */
+
+/* One command at a time moves VMs. */
+static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
+{
+	struct vrms_cib_facts facts;
+	size_t i = 0;
+
+	while (i < deltas->count && deltas->rows[i].kind != VRMS_DELTA_MOVE) {
+		i++;
+	}
+	if (i == deltas->count) {
+		return 0;
+	}
+	int rc = vrms_cib_facts_read(task->cib_text, &facts, task->error);
+
+	if (rc < 0 || vrms_relocate_is_busy(&facts)) {
+		return rc < 0 ? rc : vrms_relocate_refuse(&facts, task->error);
+	}
+	if (deltas->mover == NULL && task->options.dry_run == NULL) {
+		deltas->mover = vrms_task_adopt(task, vrms_move_owner_register());
+	}
+	return 0;
+}
+
+/* What the administrator has confirmed in earlier attempts of one commit. */
+struct confirmed {
+	json_t *effects;
+	const char *epoch; /* of the CIB that was simulated last */
+};
+
+/* Each result of an operation makes a patch stale.  The scheduler is asked again only when the
+ * configuration has changed, because on a large and busy cluster no patch would ever be in time
+ * otherwise.  Without a context it is not asked at all. */
+static int check_attempt(struct vrms_task *task, struct vrms_deltas *deltas, void *context)
+{
+	struct confirmed *confirmed = context;
+	const xmlNode *root = vrms_cib_root(task->cib);
+	int rc = claim_moves(task, deltas);
+
+	if (rc < 0 || confirmed == NULL || vrms_xml_has(root, "epoch", confirmed->epoch)) {
+		return rc;
+	}
+	confirmed->epoch = vrms_task_text(task, "%s", vrms_xml_get(root, "epoch") ?: "");
+	return confirm_effects(task, deltas, confirmed->effects);
+}
+
+int vrms_preview_commit(struct vrms_task *task, struct vrms_deltas *deltas)
+{
+	struct confirmed confirmed = {.effects = vrms_task_own(task, json_object())};
+
+	return vrms_commit_checked(task, deltas, false, check_attempt, &confirmed);
+}
+
+int vrms_preview_commit_confirmed(struct vrms_task *task, struct vrms_deltas *deltas)
+{
+	return vrms_commit_checked(task, deltas, true, check_attempt, NULL);
+}
+
+void vrms_preview_update_lists(struct vrms_task *task)
+{
+	struct vrms_dry_run live = {0};
+	const struct vrms_planning_options options = planner_options(task, &live);
+	struct vrms_error reason = {""};
+
+	if (task->cib != NULL && task->options.dry_run == NULL && !task->options.no_wait &&
+	    vrms_relocate_run(&(struct vrms_relocation){.options = &options}, &reason) < 0) {
+		vrms_task_print(task, "notes", "%s; \"vrms plan --apply\" writes them anew",
+				reason.text);
+	}
+}
