@@ -17,6 +17,7 @@ vrms_SOURCES += \
 	cli/vm/console.c \
 	cli/vm/disks.c cli/vm/disks.h \
 	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
+	cli/vm/disks_users.c \
 	cli/vm/edit.c \
 	cli/domain/hosts.c cli/domain/hosts.h \
 	cli/vm/list.c \
