@@ -3,6 +3,7 @@
 bin_PROGRAMS += vrms
 vrms_SOURCES = \
 	cli/tune.c \
+	cli/answer.c \
 	cli/events.c \
 	cli/main.c \
 	cli/san.c

@@ -2,62 +2,19 @@
 #include "cli/base/gather.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <string.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <unistd.h>
 
-#include "cli/base/command.h"
-#include "cli/doctor/checkup.h"
-#include "cli/maintenance/restart.h"
-#include "cli/setup/report.h"
-#include "cli/status/answers.h"
-#include "cli/volume/peers.h"
-#include "cli/domain/requests.h"
+#include "common/alloc.h"
+#include "common/child.h"
 #include "common/clock.h"
+#include "common/field.h"
+#include "common/host.h"
 #include "common/utf8.h"
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
 
-enum { PAUSE_MS_MIN = 3, PAUSE_MS_MAX = 500 };
+enum { PAUSE_MS_MIN = 3, PAUSE_MS_MAX = 500, OUTPUT_BYTES_MAX = 1 << 30 };
 
-/* What this program answers; quorum/daemon/gather_questions.c says who may ask. */
-static const struct {
-	const char *name;
-	vrms_gather_answer_fn *answer;
-} questions[] = {
-    {"definitions", vrms_answer_definitions},
-    {"host", vrms_answer_host},
-    {"links", vrms_answer_links},
-    {"losses", vrms_answer_losses},
-    {"storage", vrms_peers_answer},
-    {"trial", vrms_setup_report_answer},
-    {"vm", vrms_requests_answer},
-    {"checkup", vrms_checkup_answer},
-    {"facts", vrms_facts_answer},
-    {"reboot", vrms_reboot_answer},
-    {NULL, NULL},
-};
-
-/* {"answer": ...} or {"error": ...}; unknown: the error for a question that has no row. */
-static json_t *answer_here(const char *question, const json_t *arguments, const char *unknown)
-{
-	struct vrms_error error;
-	json_t *answer = NULL;
-
-	vrms_error_set(&error, -ENOENT, "%s", unknown);
-	for (size_t i = 0; questions[i].name != NULL; i++) {
-		if (strcmp(questions[i].name, question) == 0 &&
-		    questions[i].answer(arguments, &answer, &error) >= 0) {
-			return json_pack("{s:o}", "answer", answer);
-		}
-	}
-	vrms_utf8_mend(error.text);
-	return json_pack("{s:s}", "error", error.text);
-}
-
-/* A node list may have the host's name without its domain: corosync.conf(5), "name". */
+/* Corosync's node list may have the host's name without its domain: corosync.conf(5), "name". */
 static bool is_this_host(const char *host, const char *own)
 {
 	size_t length = strlen(host);
@@ -65,35 +22,73 @@ static bool is_this_host(const char *host, const char *own)
 	return strncasecmp(host, own, length) == 0 && (own[length] == '\0' || own[length] == '.');
 }
 
-static json_t *gather_alone(const char *question, const json_t *arguments, const char *host,
-			    const char *why)
+int vrms_gather_run_answer(const char *question, const json_t *arguments, int64_t timeout_ms,
+			   bool is_attached, json_t **ret_body, struct vrms_error *error)
 {
-	struct utsname own = {0};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(arguments, JSON_COMPACT);
+	/* The program need not be installed or in PATH, and an upgrade may have replaced its file.
+	 */
+	const char *const argv[] = {"vrms", "answer", question, NULL};
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .program = "/proc/self/exe",
+					     .input = input,
+					     .timeout_ms = timeout_ms,
+					     .output_max = OUTPUT_BYTES_MAX,
+					     .dies_with_parent = is_attached};
+	int rc = vrms_child_run(&spec, &result, error);
 
-	(void)uname(&own);
-	if (host != NULL && !is_this_host(host, own.nodename)) {
-		return json_pack("{s:{s:s+}}", host, "error", "the host cannot be asked: ", why);
+	if (is_attached && result.errors != NULL) {
+		fputs(result.errors, stderr);
 	}
-	json_t *body = answer_here(question, arguments, why);
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *body = json_loads(result.output, 0, NULL);
 
-	json_object_set_new(body, "self", json_true());
-	json_object_set_new(body, "alone", json_string(why));
-	return json_pack("{s:o}", host != NULL ? host : own.nodename, body);
+	if (!json_is_object(body)) {
+		return vrms_error_set(error, -EPROTO,
+				      "\"vrms answer %s\" has ended without an answer", question);
+	}
+	*ret_body = VRMS_TAKE(body);
+	return 0;
 }
 
-/* vrmsd keeps the time.  Looking again after a quarter of the wait so far costs little of either
- * time or processor. */
+/* Answers for this host alone.  `why` is the reason why vrmsd does not carry the request. */
+static json_t *gather_alone(const char *question, const json_t *arguments, const char *host,
+			    int64_t timeout_ms, const char *why)
+{
+	struct vrms_error error;
+	json_t *body = NULL;
+
+	if (host != NULL && !is_this_host(host, vrms_host_name())) {
+		return json_pack("{s:{s:s+}}", host, "error", "the host cannot be asked: ", why);
+	}
+	if (vrms_gather_run_answer(question, arguments, timeout_ms, true, &body, &error) < 0) {
+		body = json_pack("{s:s}", "error", error.text);
+	}
+	/* Only vrmsd can answer such a question, so its absence is the error. */
+	if (vrms_field_is(body, "error", VRMS_GATHER_UNKNOWN_QUESTION)) {
+		vrms_field_set_text(body, "error", why);
+	}
+	json_object_set_new(body, "self", json_true());
+	vrms_field_set_text(body, "alone", why);
+	return json_pack("{s:o}", host ?: vrms_host_name(), body);
+}
+
+/* Polls vrmsd for the answers to a request; vrmsd enforces the time limit.  Each pause is a quarter
+ * of the wait so far, which costs little time and little processor. */
 static int collect(json_t *id, json_t **ret_hosts, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t began_ms = vrms_clock_now_ms(clock);
+
+	int64_t began_ms = vrms_now_ms();
 	json_auto_t *hosts = json_object();
 
 	for (;;) {
 		json_auto_t *reply = NULL;
 		int rc = vrms_ipc_ask(json_pack("{s:s, s:O}", "command", "gathered", "id", id),
 				      &reply, error);
-		int64_t pause_ms = PAUSE_MS_MIN + (vrms_clock_now_ms(clock) - began_ms) / 4;
+		int64_t pause_ms = PAUSE_MS_MIN + (vrms_now_ms() - began_ms) / 4;
 
 		if (rc == -ECONNREFUSED) {
 			return vrms_error_set(error, -ECONNRESET, "vrmsd ended before the answer");
@@ -107,8 +102,7 @@ static int collect(json_t *id, json_t **ret_hosts, struct vrms_error *error)
 			return 0;
 		}
 		if (json_object_size(json_object_get(reply, "hosts")) == 0) {
-			vrms_clock_sleep_ms(clock,
-					    pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX);
+			vrms_sleep_ms(pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX);
 		}
 	}
 }
@@ -143,12 +137,7 @@ int vrms_gather(const char *question, const json_t *arguments, const char *host,
 	if (alone == NULL) {
 		return collect(json_object_get(reply, "id"), ret_hosts, error);
 	}
-	json_t *hosts = gather_alone(question, given, host, alone);
-
-	if (hosts == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	*ret_hosts = hosts;
+	*ret_hosts = VRMS_ALLOCATED(gather_alone(question, given, host, timeout_ms, alone));
 	return 0;
 }
 
@@ -170,38 +159,4 @@ int vrms_gather_one(const char *question, const json_t *arguments, const char *h
 	}
 	*ret_answer = json_incref(json_object_get(body, "answer"));
 	return 0;
-}
-
-static int run_answer(const struct vrms_call *call, struct vrms_error *error)
-{
-	json_auto_t *arguments = json_loadf(stdin, JSON_REJECT_DUPLICATES, NULL);
-
-	if (!json_is_object(arguments)) {
-		return vrms_error_set(error, -EINVAL, "standard input is no JSON object");
-	}
-	/* Neither vrmsd's priority nor its descriptors; what others print is no part of the answer.
-	 */
-	(void)setpriority(PRIO_PROCESS, 0, 0);
-	closefrom(STDERR_FILENO + 1);
-	FILE *out = fdopen(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1), "w");
-
-	if (out == NULL) {
-		return vrms_error_errno(error, -errno, "standard output");
-	}
-	(void)dup2(STDERR_FILENO, STDOUT_FILENO);
-	json_auto_t *body = answer_here(call->argv[0], arguments, "vrms knows no such question");
-	int rc = json_dumpf(body, out, JSON_COMPACT);
-
-	return fclose(out) != 0 || rc < 0 ? vrms_error_set(error, -EIO, "the answer is not written")
-					  : VRMS_EXIT_OK;
-}
-
-const struct vrms_command *vrms_answer_rows(void)
-{
-	static const struct vrms_command rows[] = {
-	    {"answer", "QUESTION", .run = run_answer},
-	    {0},
-	};
-
-	return rows;
 }

@@ -1,8 +1,9 @@
-/* gather.h - ask every host, or one, a named question: through vrmsd, without ssh.
+/* gather.h - sends a named request, a "question", to one host or to all hosts and collects the
+ * answers.  vrmsd carries the request, so the commands need no ssh between the hosts.
  *
- * A question is a row in quorum/daemon/gather_questions.c.  One that vrmsd does not answer from its
- * own memory has a second row, in cli/base/gather.c: vrmsd runs "vrms answer QUESTION" for it, as
- * root.
+ * Every question has a row in quorum/daemon/gather_questions.c.  A question that vrmsd does not
+ * answer from its own memory has a second row in cli/answer.c, and vrmsd runs "vrms answer
+ * QUESTION" for it as root.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,33 +11,50 @@
 #define VRMS_CLI_BASE_GATHER_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/error.h"
 
-/* Answers for this host.  `arguments` is an object from another host or user: check each member.
+/* The error of "vrms answer" for a question that has no row. */
+#define VRMS_GATHER_UNKNOWN_QUESTION "vrms knows no such question"
+
+/* Answers a question for this host.  `arguments` is an object that comes from another host or user,
+ * so the function must check each member.
+ *
  * ret_answer: a new object of at most VRMS_GATHER_BYTES_MAX (quorum/api/gather.h) as compact JSON.
  */
 typedef int vrms_gather_answer_fn(const json_t *arguments, json_t **ret_answer,
 				  struct vrms_error *error);
 
-/* Asks, and waits until each host has answered, has left, or timeout_ms (a day at most) is over.
+/* Sends the question and waits until each host has answered or left, or until timeout_ms (a day at
+ * most) is over.
  *
- * arguments: an object, borrowed; NULL: none.
- * host:      its name in corosync's node list; NULL: all members of the ring.
- * ret_hosts: {HOST: {"answer": OBJECT} or {"error": TEXT}}.  This host's has "self": true, and
- *            "alone": TEXT, the reason, when no vrmsd carried the question: this process has then
- *            answered, for this host only and without a time limit.  An answer is known to be an
- *            object, no more.
- * Errors: -EREMOTEIO: vrmsd refuses (only root may ask this, too many ask); -E2BIG; those of
- * vrms_ipc_ask() but -ECONNREFUSED.
+ * arguments: a borrowed object, or NULL.
+ * host:      a name in corosync's node list, or NULL for all members of the ring.
+ * ret_hosts: {HOST: {"answer": OBJECT} or {"error": TEXT}}.  The entry of this host has
+ *            "self": true.  When no vrmsd carried the question, a child of this process has
+ *            answered for this host only, and the entry has the reason as "alone": TEXT.  The
+ *            content of an answer has not been checked.
+ * Errors: -EREMOTEIO when vrmsd refuses (only root may ask this, or too many are asking), -E2BIG,
+ * and those of vrms_ipc_ask() except -ECONNREFUSED.
  */
 VRMS_MUST_CHECK int vrms_gather(const char *question, const json_t *arguments, const char *host,
 				int64_t timeout_ms, json_t **ret_hosts, struct vrms_error *error);
 
-/* The answer of one host; that host's error is -EREMOTEIO. */
+/* Returns the answer of one host.  An error on that host is -EREMOTEIO. */
 VRMS_MUST_CHECK int vrms_gather_one(const char *question, const json_t *arguments, const char *host,
 				    int64_t timeout_ms, json_t **ret_answer,
 				    struct vrms_error *error);
+
+/* Runs "vrms answer QUESTION" on this host without vrmsd, as this user and in this environment.
+ *
+ * is_attached: the child is killed when this process ends, and its standard error is passed on.
+ * ret_body:    {"answer": OBJECT} or {"error": TEXT}.
+ * Errors: -EPROTO when the child printed no answer, and those of vrms_child_run().
+ */
+VRMS_MUST_CHECK int vrms_gather_run_answer(const char *question, const json_t *arguments,
+					   int64_t timeout_ms, bool is_attached, json_t **ret_body,
+					   struct vrms_error *error);
 
 #endif
