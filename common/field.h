@@ -87,6 +87,18 @@ static inline json_t *vrms_field_need(json_t *object, const char *key, json_t *(
 	     row##_at++)                                                                        \
 		for (json_t *row = json_array_get(array, row##_at); (row##_in = !row##_in);)
 
+/* Loops over a JSON object, which may be NULL, and declares `key` and `value` for each member.  The
+ * body may remove the current member only if it returns afterwards. */
+#define VRMS_EACH_MEMBER(key, value, object)                                               \
+	for (const char *key = json_object_iter_key(json_object_iter((json_t *)(object))), \
+			*key##_in = NULL;                                                  \
+	     key##_in == NULL && key != NULL;                                              \
+	     key = json_object_iter_key(                                                   \
+		 json_object_iter_next((json_t *)(object), json_object_key_to_iter(key)))) \
+		for (json_t * value __attribute__((unused)) =                              \
+			 json_object_iter_value(json_object_key_to_iter(key));             \
+		     (key##_in = key##_in == NULL ? key : NULL) != NULL;)
+
 /* Returns the first object of an array whose member `key` is that text, or NULL. */
 static inline json_t *vrms_field_find(const json_t *array, const char *key, const char *text)
 {
