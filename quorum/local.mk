@@ -109,7 +109,8 @@ quorum_libvrms_quorum_watch_a_SOURCES = \
 	quorum/watch/pacemaker_versions.h \
 	quorum/watch/vm_fail_count.c quorum/watch/vm_fail_count.h \
 	quorum/watch/vm_watch.c quorum/watch/vm_watch.h
-QUORUM_WATCH_LIBS = quorum/libvrms-quorum-watch.a $(LVM_LIBS) $(HOST_LIBS) $(QUORUM_API_LIBS)
+QUORUM_WATCH_LIBS = quorum/libvrms-quorum-watch.a $(LVM_LIBS) $(HOST_LIBS) $(QUORUM_API_LIBS) \
+	$(DOMAIN_XML_LIBS)
 
 vrmslibexec_PROGRAMS += quorum/vm-watch
 quorum_vm_watch_SOURCES = quorum/watch/vm_watch_main.c
