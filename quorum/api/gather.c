@@ -15,11 +15,12 @@ enum {
 	NAME_BYTES = 256,
 };
 
-/* Waits while it has neither .body nor .why_not. */
+/* The answer of one host to a request.  It is outstanding while it has neither .body nor .why_not.
+ */
 struct slot {
 	uint32_t node;
 	char name[NAME_BYTES];
-	char *body; /* as text: parsed it takes ten times the room */
+	char *body; /* kept as text, because parsed JSON takes ten times the memory */
 	const char *why_not;
 	bool is_handed_out;
 };
@@ -27,7 +28,7 @@ struct slot {
 struct open_request {
 	int64_t id, uid;
 	int64_t until_ms, collected_ms;
-	struct slot *slots; /* NULL: this ask is free */
+	struct slot *slots; /* NULL: this entry is free */
 	size_t slot_count;
 };
 
@@ -85,7 +86,8 @@ static bool waits(const struct slot *slot)
 	return slot->body == NULL && slot->why_not == NULL && !slot->is_handed_out;
 }
 
-/* NULL: the node is heard. */
+/* Returns NULL if exactly one process of the node is in the group.  Otherwise it returns the reason
+ * why the node's messages do not count, which is `absent` if it has no process there. */
 static const char *why_ignored(const struct vrms_gather *gather, uint32_t node, const char *absent)
 {
 	size_t count = 0;
@@ -155,7 +157,8 @@ void vrms_gather_reply(struct vrms_gather *gather, struct vrms_gather_ticket tic
 	vrms_utf8_mend(error.text);
 	json_auto_t *refusal = json_pack("{s:s}", "error", error.text);
 
-	(void)send_message(gather, head, refusal, NULL); /* or the asker's time runs out */
+	/* If this fails too, the request times out at its sender. */
+	(void)send_message(gather, head, refusal, NULL);
 }
 
 static struct open_request *find_request(struct vrms_gather *gather, int64_t id)
@@ -282,7 +285,8 @@ int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_reque
 		      (json_int_t)open_request->id, "to",
 		      (json_int_t)(host_count == 1 ? hosts[0].node : 0), "root",
 		      request->is_from_root, "timeout_ms", (json_int_t)request->timeout_ms);
-	/* A single host must not act on a question that its asker has been told has failed. */
+	/* If the only host already counts as failed, the request is not sent.  The host could
+	 * otherwise act on a request that the client believes to have failed. */
 	int rc = host_count == 1 && !waits(slots)
 		     ? 0
 		     : send_message(gather, head, request->arguments, error);

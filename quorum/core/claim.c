@@ -21,7 +21,8 @@ static void end(struct vrms_claim_record *record, bool is_fenced)
 
 void vrms_claim_take_outcome(struct vrms_claim_record *record, bool is_fenced)
 {
-	/* A failure that is told before the shot is that of an earlier attempt. */
+	/* A failure that is reported before the real device has run belongs to an earlier attempt.
+	 */
 	if (is_fenced || record->is_fencing) {
 		end(record, is_fenced);
 	}
@@ -37,7 +38,8 @@ void vrms_claim_tick(struct vrms_claim_record *record, uint64_t ring, int64_t no
 	}
 	record->claim.ring = ring;
 	record->claim.failure_count = 0;
-	/* No new ring calls an order back. */
+	/* A standing claim is kept, because a new ring does not cancel a fence that is under way.
+	 */
 	if (record->claim.state != VRMS_CLAIM_WANTS) {
 		record->claim.state = VRMS_CLAIM_NONE;
 	}

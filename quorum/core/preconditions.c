@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* For the agent's start and Pacemaker's own steps around it. */
+/* The time-out needs this reserve for the agent's start and for Pacemaker's own steps. */
 enum { TIMEOUT_SPARE_MS = 10000 };
 
 #define LINE(name, line)   line,
@@ -31,7 +31,7 @@ unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts
 	if (!cluster->asks_first) {
 		return missing | 1U << VRMS_PRECONDITION_VERDICT;
 	}
-	/* With a grace yet to be written, the time-out has to fit that one. */
+	/* If the grace is still too short, the time-out must fit the grace that will be advised. */
 	int64_t grace_ms = MAX(cluster->grace_ms, facts->detection_ms);
 
 	missing |= unless(cluster->grace_ms >= facts->detection_ms, VRMS_PRECONDITION_GRACE);

@@ -1,19 +1,23 @@
-/* preconditions.h - may the token be shorter than the admin's? Speed needs two signs of death.
+/* preconditions.h - decides whether the token may be shorter than the one that the admin has
+ * configured.
  *
- * Pure.  A short token takes silence in the network for death after half a second.  A bond that
- * changes over, or a switch that restarts, is silent for seconds.  That costs the living nothing
- * where each of these holds; where one is missing the token stays as the admin configured it:
+ * With a short token, corosync declares a host lost after half a second of silence on the network.
+ * But a bond that fails over, or a switch that restarts, is silent for seconds.  Such a false loss
+ * does no harm to a living host if all of the following conditions hold.  If one of them is
+ * missing, the token stays as configured.
  *
- *   beats     this host writes beats to the SAN: who still does has not died;
- *   verdict   each fencing level for this host begins with fence_vrms_verdict, which waits for a
- *             host whose beats are fresh;
- *   grace     and waits as long as the configured token would have taken to notice;
- *   timeout   and Pacemaker gives it that time: a device that is cut short has failed, and with it
- *             its whole level;
- *   policy    no-quorum-policy=freeze: a host that hears nobody keeps what runs on it.
+ *   beats     This host writes beats to the SAN, which show the others that it is alive.
+ *   verdict   Each fencing level for this host begins with fence_vrms_verdict, which delays
+ *             the fence of a host whose beats are fresh.
+ *   grace     That agent waits at least as long as the configured token would have taken to
+ *             notice the loss.
+ *   timeout   Pacemaker gives the agent that much time.  A device that times out has failed,
+ *             and its whole level fails with it.
+ *   policy    no-quorum-policy is freeze, so a host that loses quorum keeps its VMs running.
  *
- * Each host answers for itself, and the longest token that one asks for wins (quorum/core/agree.h).
- * A ring of one host has nobody to lose.
+ * Each host checks the conditions for itself, and the longest token that any host requires is used
+ * (quorum/core/agree.h).  A cluster of one host needs no conditions, because it cannot lose a
+ * member.  This module is pure: it has no I/O and no clock.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -26,7 +30,8 @@
 
 #include "quorum/core/reason.h"
 
-/* X(NAME, "what to do about it"): "@s" stands for seconds.  What it means says the reason. */
+/* Each row is X(NAME, "advice to the admin").  In the advice, "@s" stands for a number of seconds.
+ * The reason code PATIENCE_NAME describes the missing condition. */
 #define VRMS_PRECONDITIONS(X)                                                                   \
 	X(BEATS, "make a beat area (vrms san init DEVICE) and write beat_device = DEVICE into " \
 		 "vrmsd.conf of every host")                                                    \
@@ -43,31 +48,33 @@
 enum vrms_precondition { VRMS_PRECONDITIONS(VRMS_PRECONDITION_ENUM) VRMS_PRECONDITION_COUNT };
 #undef VRMS_PRECONDITION_ENUM
 
-/* What Pacemaker is configured to do, for one host. */
+/* The settings of the CIB that matter when one particular host is lost. */
 struct vrms_preconditions_cluster {
 	bool is_known;
 	bool freezes;       /* no-quorum-policy=freeze */
 	bool asks_first;    /* fencing is on, and each level begins with the second opinion */
-	int64_t grace_ms;   /* the shortest one of these */
-	int64_t timeout_ms; /* how long Pacemaker waits for it */
+	int64_t grace_ms;   /* the shortest grace among those devices */
+	int64_t timeout_ms; /* the shortest time that Pacemaker gives one of them */
 };
 
 struct vrms_preconditions_facts {
 	unsigned host_count;  /* in corosync's node list */
-	bool beats;           /* are written here, and read */
-	int64_t detection_ms; /* from the last packet to a loss, as configured: token + consensus */
+	bool beats;           /* this host writes and reads the beat area */
+	int64_t detection_ms; /* the configured token plus consensus */
 	struct vrms_preconditions_cluster cluster;
 };
 
-/* What is missing, as 1 << enum vrms_precondition; of a ring of one host, too. */
+/* Returns the missing conditions as bits (1 << enum vrms_precondition).  It also lists them for a
+ * cluster of one host. */
 unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts);
 
-/* Why the token stays as it is; NONE: it may be short. */
+/* Returns the reason why the token must stay as configured, or NONE if it may be short. */
 enum vrms_reason vrms_preconditions_evaluate(const struct vrms_preconditions_facts *facts);
 
+/* Returns the reason code that stands for the lack of this condition. */
 enum vrms_reason vrms_precondition_reason(enum vrms_precondition condition);
 
-/* The line to write, into `text`. */
+/* Writes the advice for a missing condition into `text`. */
 void vrms_precondition_advise(enum vrms_precondition condition,
 			      const struct vrms_preconditions_facts *facts, char *text,
 			      size_t bytes);

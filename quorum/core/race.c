@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/core/race.h"
 
-/* The side without the DC is asked later, on a busy host by more than the 2 s. */
+/* Pacemaker asks the host without the DC later, and on a busy host the delay can exceed the 2 s of
+ * rule 1.  The lesser host therefore waits this long if the other one's agent is already running.
+ */
 enum { ASKED_MS = 5000 };
 
 void vrms_race_begin(struct vrms_race *race, const struct vrms_race_config *config, int64_t now_ms)
 {
 	*race = (struct vrms_race){
 	    .config = *config,
-	    /* Beyond the tickets of earlier attempts, which may still wait to be written. */
+	    /* The time is above the tickets of earlier attempts, which may still wait to be
+	       written. */
 	    .request = {.ticket = (uint32_t)now_ms, .hold_ms = config->order_ms},
 	    .begin_ms = now_ms,
 	    .read_ms = now_ms,
@@ -57,7 +60,7 @@ static bool is_member(const struct vrms_race_observation *observation)
 	return observation->member == VRMS_VERDICT_MEMBER_IN;
 }
 
-/* Rules 1 and 3. */
+/* Applies the rules 1 and 3. */
 static bool lets_other_begin(const struct vrms_race *race,
 			     const struct vrms_race_observation *observation)
 {
@@ -82,12 +85,12 @@ static bool other_claims(const struct vrms_race *race,
 	       observation->other.still_ms < race->config.order_ms;
 }
 
-/* Rules 2 and 4.  True: it may shoot. */
+/* Applies the rules 2 and 4.  Returns true if this host may fence. */
 static bool contend(struct vrms_race *race, const struct vrms_race_observation *observation,
 		    bool was_written)
 {
 	bool is_barred = other_claims(race, observation);
-	/* From the level before this one: the turn goes on. */
+	/* A claim that is left from the previous fencing level is continued without a new wait. */
 	bool is_inherited = !race->has_request && observation->own.claim.state == VRMS_CLAIM_WANTS;
 
 	if (is_barred) {
@@ -99,7 +102,8 @@ static bool contend(struct vrms_race *race, const struct vrms_race_observation *
 		}
 		return false;
 	}
-	/* The read that showed the own claim first may have taken the other slot before it. */
+	/* The first read that shows our claim may have fetched the other slot before the claim was
+	 * written.  Only the read after it counts. */
 	if (!was_written || !race->is_written) {
 		return false;
 	}
@@ -141,7 +145,8 @@ static enum vrms_verdict_answer take_slots(struct vrms_race *race,
 	race->request.target_boot = observation->other.claim.boot;
 	race->is_written =
 	    observation->own.claim.ticket == race->request.ticket && stands == race->request.wants;
-	/* When neither host can claim, rule 5 keeps them apart. */
+	/* The other host knows no claims, so there is no race.  If neither host can claim, rule 5
+	 * keeps their fences apart. */
 	if (observation->other.claim.state == VRMS_CLAIM_UNSUPPORTED &&
 	    observation->own.claim.state != VRMS_CLAIM_UNSUPPORTED) {
 		return VRMS_VERDICT_DONE;
@@ -150,7 +155,8 @@ static enum vrms_verdict_answer take_slots(struct vrms_race *race,
 		return end(race, false, VRMS_REASON_DUEL_LOST, ret_reason);
 	}
 	if (!can_write(race, observation)) {
-		/* A claim that cannot be taken back keeps the other one waiting for T first. */
+		/* If our claim stands and cannot be withdrawn, the other host waits T for it before
+		 * it fences.  This host then has to wait one T longer. */
 		return has_waited(race, observation->now_ms - race->able_ms, stands ? 2 : 1)
 			   ? end(race, true, VRMS_REASON_DUEL_MUTE, ret_reason)
 			   : VRMS_VERDICT_WAIT;

@@ -1,21 +1,27 @@
-/* race.h - two hosts have lost sight of each other, and both have quorum: may this one shoot?
+/* race.h - decides which of two hosts may fence the other, when they have lost contact and both
+ * have quorum.
  *
- * Pure.  A power controller carries out the order of a host that dies meanwhile, so two orders must
- * never be on their way at once.  The SAN is what both see in one order: a host has its claim
- * written, reads the other's slot anew, and shoots only if no claim is there.  Of two that have
- * written, at least one sees the other.  T is the longest time that an order may be on its way.
+ * A power controller completes a command even if the host that sent it dies meanwhile.  If both
+ * hosts had a fence under way at once, both could be switched off.  The hosts therefore use the
+ * SAN, where both see writes in the same order.  A host has its claim written
+ * (quorum/core/claim.h), then reads the other host's slot again, and fences only if it finds no
+ * claim there.  If both have written a claim, at least one of them sees the other's.
  *
- *   1. The lesser host by rank begins 2 s later.
- *   2. Both claim: the higher node id takes its claim back.
- *   3. Who has failed more often lets the other try, unless that is silent or does not ask for T.
- *   4. The claim of a silent host counts for T.
- *   5. No claim can be written here: shoot after T, the higher node id after 2T.
- *   6. The area cannot be read here: after 3T, the higher node id after 4T.
- *   7. The other one has fenced this boot of this host: refuse.
- *   8. The fence of a member is claimed too, where that is possible without a wait: a stop may have
- *      failed on both hosts.
+ * In the following rules, T is the longest time that a fence can be under way.
  *
- * vrms_failures(7) says what follows for admins.
+ *   1.  The host with the lower rank claims 2 s later.
+ *   2.  If both hosts claim, the one with the higher node id withdraws its claim.
+ *   3.  The host whose fences have failed more often lets the other one try first, unless the
+ *      other's beat is silent or it makes no claim for T.
+ *   4.  The claim of a host whose beat is silent stays valid for T.
+ *   5.  A host that cannot write a claim fences after T, or after 2T if it has the higher id.
+ *   6.  A host that cannot read the beat area fences after 3T, or after 4T with the higher id.
+ *   7.  A host refuses to fence if the other one reports that it has fenced this very boot.
+ *   8.  The fence of a member needs a claim too, if one can be written without waiting, because
+ *      a stop may have failed on both hosts.
+ *
+ * vrms_failures(7) explains the consequences for admins.  This module is pure: it has no I/O and no
+ * clock.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -27,14 +33,16 @@
 
 enum {
 	VRMS_RACE_LESSER_MS = 2000,
-	VRMS_RACE_STUCK_MS = 3000, /* a read or a write that takes so long does not happen */
-	VRMS_RACE_WAITS = 4,       /* the longest wait, in T */
+	VRMS_RACE_STUCK_MS = 3000, /* a read or write that takes this long counts as failed */
+	VRMS_RACE_WAITS = 4,       /* the longest wait, as a multiple of T */
 };
 
 struct vrms_race_config {
 	int64_t order_ms; /* T */
-	int64_t wait_ms; /* T of the rules 3, 5 and 6: less where Pacemaker would not wait for 4T */
-	bool is_lower;   /* this host's node id */
+	/* This is T for the rules 3, 5 and 6.  It is shorter than order_ms if Pacemaker would not
+	 * wait 4T for the agent. */
+	int64_t wait_ms;
+	bool is_lower; /* this host has the lower node id */
 };
 
 struct vrms_race_slot {
@@ -46,31 +54,35 @@ struct vrms_race_slot {
 struct vrms_race_observation {
 	int64_t now_ms;
 	enum vrms_verdict_member member;
-	bool is_read; /* the slots are of a read that began after the last one had ended */
+	/* The slots come from a new read, which began after the previous one had ended. */
+	bool is_read;
 	struct vrms_race_slot own, other;
 };
 
-/* Plain data: begin it with vrms_race_begin(). */
+/* The state of one race.  It owns no memory, and vrms_race_begin() initializes it. */
 struct vrms_race {
 	struct vrms_race_config config;
-	struct vrms_claim_request request; /* for vrmsd after each step, when has_request */
+	struct vrms_claim_request request; /* to be sent to vrmsd if has_request is set */
 	bool has_request, is_written;
 	int64_t begin_ms, requested_ms;
-	int64_t read_ms, able_ms, claimed_ms; /* last: read, could write, saw the other claim */
+	/* These are the last times at which this host read the area, was able to write, and saw a
+	 * claim of the other host. */
+	int64_t read_ms, able_ms, claimed_ms;
 };
 
 void vrms_race_begin(struct vrms_race *race, const struct vrms_race_config *config, int64_t now_ms);
 
-/* Is called only while vrms_verdict_step() says DONE.
+/* Advances the race by one observation.  Call it only while vrms_verdict_step() returns DONE.
  *
- * ret_reason: why DONE or REFUSE; untouched for WAIT, and for the DONE about a host that knows
- * nothing of claims. */
+ * ret_reason receives the reason for DONE or REFUSE.  It stays untouched for WAIT, and for the DONE
+ * that is returned when the other host's vrmsd knows no claims.
+ */
 enum vrms_verdict_answer vrms_race_step(struct vrms_race *race,
 					const struct vrms_race_observation *observation,
 					enum vrms_reason *ret_reason);
 
-/* Takes the agent's final answer: a refusal withdraws the claim.  Returns whether vrmsd has to get
- * the wish once more. */
+/* Takes the agent's final answer, and withdraws the claim after a refusal.  Returns true if the
+ * request has to be sent to vrmsd once more. */
 bool vrms_race_end(struct vrms_race *race, enum vrms_verdict_answer answer);
 
 #endif

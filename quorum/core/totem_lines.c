@@ -5,7 +5,7 @@
 
 enum {
 	RETRANSMIT_MS_MIN = 30, /* MINIMUM_TIMEOUT */
-	JOINS = 4,              /* offers that a new ring's hosts may repeat until they are heard */
+	JOINS = 4,              /* how often a host must be able to repeat its join message */
 	RELOAD_MS = 400,
 };
 
@@ -21,7 +21,8 @@ static void raise_floor(struct floor *floor, int64_t token_ms, const char *line)
 	}
 }
 
-/* How long a token takes that is sent again as often as corosync wants: (n + 0.2) x interval. */
+/* Returns the token time-out that leaves time for all retransmissions.  Corosync's formula is
+ * (retransmits + 0.2) x interval. */
 static int64_t resend_ms(int64_t retransmits, int64_t interval_ms)
 {
 	return ((10 * retransmits + 2) * interval_ms + 9) / 10;
@@ -31,8 +32,8 @@ int64_t vrms_totem_lines_floor_ms(const struct vrms_totem_lines *lines, const ch
 {
 	struct floor floor = {0};
 
-	/* Consensus is 1.2 x token.  Shorter than `join` it is an error, and hosts that live give
-	 * each other up before they have repeated their offer. */
+	/* Consensus is 1.2 x token.  A consensus below `join` is an error, and with too short a one
+	 * living hosts give each other up before they have repeated their join messages. */
 	if (lines->join_ms > 0) {
 		raise_floor(&floor, (10 * JOINS * lines->join_ms + 11) / 12, "join");
 	}
@@ -43,7 +44,7 @@ int64_t vrms_totem_lines_floor_ms(const struct vrms_totem_lines *lines, const ch
 		raise_floor(&floor, resend_ms(lines->retransmits, RETRANSMIT_MS_MIN),
 			    "token_retransmits_before_loss_const");
 	}
-	/* An idle ring's first host keeps the token for so long: 0.2 x token by default. */
+	/* The representative of an idle ring holds the token for `hold`, by default 0.2 x token. */
 	raise_floor(&floor, 5 * lines->hold_ms, "hold");
 	if (lines->refuses_reload) {
 		raise_floor(&floor, RELOAD_MS, "a reload");

@@ -1,6 +1,9 @@
-/* totem_lines.h - which tokens corosync.conf leaves room for, and what in it holds detection back.
+/* totem_lines.h - finds the shortest token that the other settings in corosync.conf allow.
  *
- * Pure.  corosync derives its other timers from the token, except those that the file sets.
+ * Corosync derives its other timers from the token, except for those that the file sets explicitly.
+ * Such a fixed timer can make a short token unsafe, or delay the detection of a loss.  This module
+ * computes the resulting limit and words the advice for the admin.  It is pure.
+ *
  * Source: corosync 3.1.7 and 3.1.9, totemconfig.c; corosync.conf(5).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -12,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* 0: the file does not say. */
+/* The settings of the section "totem".  A time is 0 if the file does not set it. */
 struct vrms_totem_lines {
 	int64_t consensus_ms;
 	int64_t join_ms;
@@ -26,15 +29,14 @@ struct vrms_totem_lines {
 	bool refuses_reload;
 };
 
-/* The shortest token that they leave room for, in ms; 0: any.
- *
- * ret_line: which of them asks for it, such as "join"; NULL when none does.
- */
+/* Returns the shortest token in ms that these settings allow, or 0 if they allow any. ret_line
+ * receives the name of the limiting setting, such as "join", or NULL if there is none. */
 int64_t vrms_totem_lines_floor_ms(const struct vrms_totem_lines *lines, const char **ret_line);
 
 enum { VRMS_TOTEM_REMARKS_MAX = 3, VRMS_TOTEM_REMARK_BYTES = 240 };
 
-/* What they cost, for people, with the line to change.  Returns how many remarks there are. */
+/* Writes one remark for each setting that slows detection down, with the line to change.  Returns
+ * the number of remarks. */
 unsigned vrms_totem_lines_remark(const struct vrms_totem_lines *lines,
 				 char remarks[VRMS_TOTEM_REMARKS_MAX][VRMS_TOTEM_REMARK_BYTES]);
 

@@ -10,7 +10,7 @@ static void add_message(struct vrms_vg_lock_plan *plan, enum vrms_vg_lock_messag
 	plan->messages[plan->count++] = (struct vrms_vg_lock_message){kind, ticket, incarnation};
 }
 
-/* Tells the others where this host stands.  What they have said so far counts no more. */
+/* Sends this host's phase to the others.  Their earlier confirmations no longer count. */
 static void announce(struct vrms_vg_lock *lock, struct vrms_vg_lock_plan *plan)
 {
 	lock->ticket = lock->confirmed_bits = lock->off_bits = 0;

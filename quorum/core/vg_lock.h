@@ -1,15 +1,20 @@
-/* vg_lock.h - the one lock of the cluster under which volume groups' metadata is written.
+/* vg_lock.h - the protocol of the cluster-wide lock under which the metadata of volume groups is
+ * written.
  *
- * Pure, and without a clock: the lock never passes on after a time.  A host asks with a ticket
- * above all that it has heard; each other host confirms, unless it holds the lock or waits with a
- * lower ticket (Ricart and Agrawala, CACM 24(1), 1981).  The asker holds the lock when it has
- * quorum, and each host of the node list has confirmed or is known to be off.
+ * LVM's metadata on shared storage is damaged if two hosts write it at once.  A host requests the
+ * lock with a ticket above all tickets that it has received.  Every other host confirms the
+ * request, unless it holds the lock or waits with a lower ticket (Ricart and Agrawala, CACM 24(1),
+ * 1981).  The requester holds the lock once it has quorum and every host of the node list has
+ * confirmed or is known to be off.
  *
- * A host that was confirmed is a suspect until it says that it is done, or is fenced.  Nobody
- * confirms or takes the lock while a suspect is away, however cleanly that one has left.
+ * A host whose request was confirmed counts as a possible holder until it reports that it is done,
+ * or until it is fenced.  While a possible holder is absent, no host confirms a request or takes
+ * the lock, even if the absent host has left cleanly.  The lock never expires, so this pure module
+ * needs no clock.
  *
- * Needs what CPG gives: messages and changes of the group in one order (cpg_overview(3)).
- * Sets of hosts are bits; which host has which bit is the caller's own matter.
+ * The protocol relies on CPG to deliver messages and changes of the group in the same order
+ * everywhere (cpg_overview(3)).  Sets of hosts are bit masks, and the caller assigns the bits to
+ * the hosts.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -23,7 +28,7 @@ enum { VRMS_VG_LOCK_HOSTS_MAX = 64 };
 
 enum vrms_vg_lock_phase { VRMS_VG_LOCK_IDLE, VRMS_VG_LOCK_WAITING, VRMS_VG_LOCK_HOLDING };
 
-/* The values go over the wire. */
+/* These values are sent between hosts and must not change. */
 enum vrms_vg_lock_message_kind {
 	VRMS_VG_LOCK_FREE,
 	VRMS_VG_LOCK_ASK,
@@ -33,19 +38,25 @@ enum vrms_vg_lock_message_kind {
 
 struct vrms_vg_lock_message {
 	enum vrms_vg_lock_message_kind kind;
-	uint64_t ticket; /* ASK, YES: a count in the upper half, the asker's node id in the lower */
+	/* For ASK and YES, the upper half is a counter and the lower half the requester's node id.
+	 */
+	uint64_t ticket;
 	uint32_t
-	    incarnation; /* the asker's: a daemon that has begun anew draws the old tickets again */
+	    /* This identifies the requester's vrmsd process, because a restarted one uses the old
+	     * tickets again. */
+	    incarnation;
 };
 
 struct vrms_vg_lock_view {
 	uint64_t self_bit, listed_bits, ring_bits;
-	uint64_t group_bits; /* their vrmsd hears this one */
+	uint64_t group_bits; /* the hosts whose vrmsd is in the CPG group */
 	uint32_t self_id;
 	bool is_quorate;
 };
 
-/* Begin with zeros, a new .life, the last daemon's suspects, and HOLDING if its writer lives. */
+/* The state of one host.  Initialize it with zeros, a new .incarnation and the possible holders
+ * that the previous vrmsd has stored.  The phase is HOLDING if a writer from that time still runs.
+ */
 struct vrms_vg_lock {
 	uint32_t incarnation;
 	struct vrms_vg_lock_view view;
@@ -53,16 +64,19 @@ struct vrms_vg_lock {
 	uint64_t ticket, highest_ticket;
 	uint64_t confirmed_bits, off_bits, possible_holder_bits;
 	struct vrms_vg_lock_message
-	    last[VRMS_VG_LOCK_HOSTS_MAX]; /* of each host; an ASK until it is answered */
+	    /* The last message of each host.  An ASK stays here until it is confirmed. */
+	    last[VRMS_VG_LOCK_HOSTS_MAX];
 };
 
 enum vrms_vg_lock_event_kind {
-	VRMS_VG_LOCK_VIEW,     /* view */
-	VRMS_VG_LOCK_WANT,     /* a writer asks, and all earlier ones of this host have ended */
-	VRMS_VG_LOCK_DONE,     /* the writer and its children have ended */
-	VRMS_VG_LOCK_RECEIVED, /* message, from the host of bits */
-	VRMS_VG_LOCK_OFF, /* bits: fenced or shut down, as Pacemaker has said since the last VIEW */
-	VRMS_VG_LOCK_FENCED, /* bits */
+	VRMS_VG_LOCK_VIEW, /* the membership has changed to .view */
+	VRMS_VG_LOCK_WANT, /* a writer wants the lock, and this host's earlier writers have ended */
+	VRMS_VG_LOCK_DONE, /* the writer and its children have ended */
+	/* .message has arrived from the host in .bits */
+	VRMS_VG_LOCK_RECEIVED,
+	/* Since the last VIEW, Pacemaker has reported the hosts in .bits as fenced or shut down. */
+	VRMS_VG_LOCK_OFF,
+	VRMS_VG_LOCK_FENCED, /* the hosts in .bits were fenced */
 };
 
 struct vrms_vg_lock_event {
@@ -72,16 +86,18 @@ struct vrms_vg_lock_event {
 	struct vrms_vg_lock_message message;
 };
 
-/* To be sent to the whole group, in this order, after .possible_holder_bits are stored. */
+/* The caller sends these messages to the whole group in this order, but only after it has stored
+ * .possible_holder_bits. */
 struct vrms_vg_lock_plan {
 	unsigned count;
 	struct vrms_vg_lock_message messages[VRMS_VG_LOCK_HOSTS_MAX + 1];
 };
 
+/* Applies one event to the state, and fills `plan` with the messages to send. */
 void vrms_vg_lock_step(struct vrms_vg_lock *lock, const struct vrms_vg_lock_event *event,
 		       struct vrms_vg_lock_plan *plan);
 
-/* What a waiting host waits for; the first that applies. */
+/* The reasons why a host does not get the lock yet, in the order in which they are checked. */
 enum vrms_vg_lock_obstacle {
 	VRMS_VG_LOCK_CLEAR,
 	VRMS_VG_LOCK_NO_QUORUM,
@@ -91,7 +107,7 @@ enum vrms_vg_lock_obstacle {
 	VRMS_VG_LOCK_UNCONFIRMED,
 };
 
-/* ret_bits: the hosts that it is about. */
+/* Returns the first obstacle that applies. ret_bits receives the hosts that cause it. */
 enum vrms_vg_lock_obstacle vrms_vg_lock_obstacle(const struct vrms_vg_lock *lock,
 						 uint64_t *ret_bits);
 

@@ -4,9 +4,11 @@
 #include <stdio.h>
 
 enum {
-	NOTICE_MS = 2000,    /* until sbd hears that the quorum is lost */
-	TRUST_MS = 4000,     /* it goes by its last good news, unless the policy is suicide */
-	TOKEN_MS_MIN = 1000, /* for one that nobody lengthens ahead of trouble */
+	NOTICE_MS = 2000, /* until sbd learns that quorum is lost */
+	/* This is how long sbd trusts its last good state, unless the policy is suicide. */
+	TRUST_MS = 4000,
+	/* This is the least for a fixed token, which vrmsd does not lengthen ahead of load. */
+	TOKEN_MS_MIN = 1000,
 };
 
 int64_t vrms_watchdog_needed_ms(const struct vrms_watchdog *watchdog)

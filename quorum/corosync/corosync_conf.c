@@ -48,7 +48,7 @@ static void read_name(cmap_handle_t cmap, unsigned at, bool is_self,
 
 static void read_hosts(cmap_handle_t cmap, uint32_t self, struct vrms_corosync_conf *conf)
 {
-	/* A host that was removed leaves a gap: positions are the file's. */
+	/* The positions are those of the file, and a removed host leaves a gap. */
 	for (unsigned at = 0; at < VRMS_MEMBERS_MAX; at++) {
 		struct vrms_corosync_host *host = &conf->hosts[conf->host_count];
 

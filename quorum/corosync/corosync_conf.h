@@ -1,4 +1,6 @@
-/* corosync_conf.h - what corosync.conf says, as corosync's cmap has it.
+/* corosync_conf.h - reads the node list and the timer settings of the running corosync from cmap.
+ *
+ * vrmsd keeps a copy of them, because cmap does not answer while corosync forms a ring.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -23,18 +25,19 @@ struct vrms_corosync_conf {
 	unsigned host_count; /* in the node list */
 	struct vrms_corosync_host hosts[VRMS_MEMBERS_MAX];
 	struct vrms_totem_lines lines;
-	int64_t link_floor_ms; /* see vrms_corosync_link_floor_ms() */
-	/* A reload with a short token has left knet's ping time-outs as short as that
-	 * (corosync issue 813): a second one, with the long token in force, mends them. */
+	/* This is the shortest token that outlasts knet's change to another link, or 0 if no link
+	 * can take over or all links are active. */
+	int64_t link_floor_ms;
+	/* This is set if a reload under a short token has left knet's ping time-outs equally short
+	 * (corosync issue 813).  A second reload under the long token repairs them. */
 	bool has_short_pings;
 };
 
-/* Reads all of it.
+/* Fills ret_conf. `self` is this node's id, and struct vrms_totem_lines explains refuses_reload.
  *
- * self:           this node's number.
- * refuses_reload: see struct vrms_totem_lines.
- * Hosts are called as Pacemaker calls them (pcmk__corosync_name()): "name", else ring0_addr unless
- * that is an address, else for this host the kernel's node name; "" when nothing of this is known.
+ * Hosts get the names that Pacemaker gives them (pcmk__corosync_name()).  That is "name", or else
+ * ring0_addr unless it is an IP address, or else for this host the kernel's node name.  The name is
+ * "" if none of these is known.
  */
 void vrms_corosync_conf_read(cmap_handle_t cmap, uint32_t self, bool refuses_reload,
 			     struct vrms_corosync_conf *ret_conf);

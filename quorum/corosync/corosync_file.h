@@ -1,4 +1,7 @@
-/* corosync_file.h - the text of corosync.conf(5), key by key.
+/* corosync_file.h - parses the file corosync.conf(5) and passes each key to a callback.
+ *
+ * The doctor, the setup and the simulator's import use it to learn what the file says, which can
+ * differ from what a running corosync has loaded.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,11 +12,13 @@
 
 #define VRMS_COROSYNC_FILE "/etc/corosync/corosync.conf"
 
-/* section: "nodelist.node".  key and value are NULL where that section ends. */
+/* Receives one key. `section` is a dotted path such as "nodelist.node".  At the end of a section it
+ * is called once more, with NULL as key and value. */
 typedef int vrms_corosync_file_take(void *context, const char *section, const char *key,
 				    const char *value, struct vrms_error *error);
 
-/* Errors, those of take() too, name the file and the line. */
+/* Returns 0 or a negative errno.  The error names the file and the line, also if it comes from
+ * take(). */
 VRMS_MUST_CHECK int vrms_corosync_file_read(const char *path, vrms_corosync_file_take *take,
 					    void *context, struct vrms_error *error);
 

@@ -1,4 +1,5 @@
-/* corosync_versions.h - what differs between versions of corosync.
+/* corosync_versions.h - collects the differences between the supported versions of corosync, so
+ * that no other file has to know a version number.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* 3.1.8 to 3.1.10 refuse a reload with a short token (corosync issue 813).
- * version: what "corosync -v" prints. */
+/* Returns true for the versions 3.1.8 to 3.1.10, which refuse a reload while the token is short
+ * (corosync issue 813). `version` is the output of "corosync -v". */
 static inline bool vrms_corosync_refuses_reload(const char *version)
 {
 	const char *number = strchr(version, '\'');
@@ -21,8 +22,9 @@ static inline bool vrms_corosync_refuses_reload(const char *version)
 	       major == 3 && minor == 1 && patch >= 8 && patch <= 10;
 }
 
-/* Before 3.1.9 corosync takes a time of 32 bits from one of 64: after 49.7 days of uptime the
- * upper half of the token's age is nonsense (its commit 37858299). */
+/* Returns the valid part of the token's age as corosync reports it.  Before 3.1.9, corosync
+ * subtracts a 32-bit time from a 64-bit time, so the upper half is wrong after 49.7 days of uptime
+ * (its commit 37858299). */
 static inline uint32_t vrms_corosync_token_age_ms(uint64_t told_ms)
 {
 	return (uint32_t)told_ms;

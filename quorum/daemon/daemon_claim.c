@@ -20,7 +20,7 @@ static const struct {
     [VRMS_CLAIM_DONE] = {"done", "this host has fenced the other"},
 };
 
-/* NULL unless there are two. */
+/* Returns the name of the other host, or NULL unless the node list has exactly two. */
 static const char *other_host(const struct vrms_daemon *daemon)
 {
 	const struct vrms_corosync_conf *conf =

@@ -1,5 +1,9 @@
-/* daemon_gather.h - vrmsd carries questions to the other hosts, and answers theirs
- * (cli/base/gather.h).
+/* daemon_gather.h - lets vrmsd carry a client's request to the other hosts, and answer the requests
+ * of their clients.
+ *
+ * It connects the protocol of quorum/api/gather.h to a CPG group.  vrmsd answers a request from
+ * memory if it can, and otherwise runs "vrms answer NAME" as a job.  The client's side is in
+ * cli/base/gather.h.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,26 +14,29 @@
 
 struct vrms_gather_row {
 	const char *name;
-	bool needs_root; /* it acts, or tells what the group haclient must not know */
-	/* From memory, without waiting for anything; as vrms_gather_answer_fn of cli/base/gather.h.
-	 * NULL: a child answers, "vrms answer NAME". */
+	bool needs_root; /* it changes something, or its answer is not for the group haclient */
+	/* Answers from memory and must not block, with the contract of vrms_gather_answer_fn in
+	 * cli/base/gather.h.  If it is NULL, the job "vrms answer NAME" answers. */
 	int (*answer)(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
 		      struct vrms_error *error);
 };
 
-/* The question's row.  -ENOENT; -EPERM: it is for root alone. */
+/* Finds the row of a request.  Returns 0, -ENOENT, or -EPERM if only root may send it. */
 VRMS_MUST_CHECK int vrms_gather_find_row(const char *name, bool is_root,
 					 const struct vrms_gather_row **ret_row,
 					 struct vrms_error *error);
 
+/* The first function joins the group and enforces the time limits; call it at each tick.  The
+ * second leaves the group and sends SIGTERM to the running jobs. */
 void vrms_daemon_gather_tick(struct vrms_daemon *daemon);
 void vrms_daemon_gather_stop(struct vrms_daemon *daemon);
 
-/* The request "gather": question, arguments, host, timeout_ms.  The reply has "id", or, while the
- * daemon is in no ring, "alone" with the reason. */
+/* Handles the client command "gather", which has the keys question, arguments, host and timeout_ms.
+ * The reply has "id", or "alone" with the reason while vrmsd is in no ring. */
 json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *request);
 
-/* The request "gathered": id.  See vrms_gather_collect(). */
+/* Handles the client command "gathered", which has the key id.  vrms_gather_collect() describes the
+ * reply. */
 json_t *vrms_daemon_gather_collect(struct vrms_daemon *daemon, const json_t *request);
 
 #endif

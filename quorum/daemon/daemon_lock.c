@@ -15,14 +15,15 @@
 #include "quorum/daemon/gather_group.h"
 #include "quorum/core/vg_lock.h"
 
-#define HOLDERS_PATH "/run/vrms/lvm-suspects" /* node ids, as in memory */
+#define HOLDERS_PATH "/run/vrms/lvm-suspects" /* an array of uint32_t node ids */
 
-enum { MESSAGE_BYTES = 48 }; /* "[WORD,TICKET,LIFE]" */
+/* "[KIND,TICKET,INCARNATION]" */
+enum { MESSAGE_BYTES = 48 };
 
 struct vrms_daemon_lock {
 	struct vrms_vg_lock core;
 	struct vrms_gather_group group;
-	uint32_t ids[VRMS_VG_LOCK_HOSTS_MAX]; /* by bit; 0: free */
+	uint32_t ids[VRMS_VG_LOCK_HOSTS_MAX]; /* the node id of each bit; 0: free */
 	bool has_too_many, has_lost_message;
 	uint64_t group_bits, stored_bits;
 	json_int_t writer, view_number;
@@ -130,8 +131,9 @@ static void update_view(struct vrms_daemon *daemon, bool has_group_changed)
 	    view.ring_bits != old->ring_bits || view.is_quorate != old->is_quorate) {
 		lock->view_number++;
 		feed(daemon, (struct vrms_vg_lock_event){VRMS_VG_LOCK_VIEW, .view = view});
-		if (view.is_quorate) { /* a host that the admin has taken off the list cannot be
-					  fenced any more */
+		/* A host that the admin has removed from the node list can no longer be fenced, so
+		 * it counts as fenced. */
+		if (view.is_quorate) {
 			feed(daemon,
 			     (struct vrms_vg_lock_event){VRMS_VG_LOCK_FENCED,
 							 ~(view.listed_bits | view.ring_bits |
@@ -140,7 +142,7 @@ static void update_view(struct vrms_daemon *daemon, bool has_group_changed)
 	}
 }
 
-/* As in quorum/api/gather.h, a node with a second process in the group is not heard. */
+/* As in quorum/api/gather.h, a node with a second process in the group is ignored. */
 static void on_group(void *context, uint32_t self, const uint32_t *nodes, size_t count)
 {
 	struct vrms_daemon *daemon = context;
@@ -185,7 +187,7 @@ static void make(struct vrms_daemon *daemon)
 	    (struct vrms_gather_group){daemon->loop, "vrmsd-lock", daemon, on_group, on_message};
 	lock->core.incarnation = arc4random();
 	lock->core.phase = vrms_host_lock_has_writer() ? VRMS_VG_LOCK_HOLDING : VRMS_VG_LOCK_IDLE;
-	lock->view_number = vrms_now_ms() * 1000; /* above those of the last daemon */
+	lock->view_number = vrms_now_ms() * 1000; /* above the numbers of the previous vrmsd */
 	load_possible_holders(lock);
 }
 
@@ -199,7 +201,8 @@ void vrms_daemon_lock_tick(struct vrms_daemon *daemon)
 	if (lock == NULL) {
 		return;
 	}
-	if (lock->has_lost_message) { /* in a new group all say everything again */
+	/* After this host has joined the group again, all hosts repeat their state. */
+	if (lock->has_lost_message) {
 		vrms_gather_group_close(&lock->group);
 		lock->has_lost_message = false;
 	}

@@ -1,5 +1,5 @@
-/* May the token be short here?  The facts for quorum/core/preconditions.h, and what follows from
- * them.
+/* daemon_preconditions.c - collects the facts for quorum/core/preconditions.h, and holds the token
+ * at its configured value while a condition is missing.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,15 +14,16 @@
 #include "quorum/core/watchdog.h"
 
 enum {
-	BEATS_MS = 3000, /* storage that hiccups is no reason to change the token */
+	BEATS_MS = 3000, /* a shorter outage of the storage does not change the token */
 	LOG_AFTER_MS = 5000,
 	SBD_MS = 5000, /* the default of SBD_WATCHDOG_TIMEOUT */
 	SBD_BYTES_MAX = 1 << 20,
-	RELOAD_MS = 10000,       /* for the second one */
-	RELOAD_AGAIN_MS = 60000, /* it does not help everywhere */
+	RELOAD_MS = 10000, /* how long the token is held for a second reload */
+	/* A second reload does not help everywhere, so it is repeated at most this often. */
+	RELOAD_AGAIN_MS = 60000,
 };
 
-/* From the last packet of a host to its loss, under the token as configured. */
+/* Returns the time from a host's last packet to its loss, under the configured token. */
 static int64_t detection_ms(const struct vrms_daemon *daemon)
 {
 	int64_t token_ms = daemon->configured_ms;
@@ -92,7 +93,7 @@ static enum vrms_reason find_hold(const struct vrms_daemon *daemon)
 		    daemon->mode == VRMS_SETTINGS_TUNING_OBSERVE;
 	const struct vrms_watchdog watchdog = watchdog_of(daemon);
 
-	/* Whatever the settings say: this one is about two copies of a VM. */
+	/* This check applies whatever the settings are, because it prevents two copies of a VM. */
 	if (!vrms_watchdog_leaves_room(&watchdog)) {
 		return VRMS_REASON_PATIENCE_WATCHDOG;
 	}
@@ -133,7 +134,8 @@ static void check_guard(struct vrms_daemon *daemon)
 	vrms_daemon_tune(daemon, VRMS_TUNER_GUARD, is_guarded);
 }
 
-/* One of those whose links are wrong asks, when the long token is in force everywhere. */
+/* Reloads corosync.conf a second time to repair knet's time-outs (see has_short_pings).  Only the
+ * first vrmsd of the group does so, and only when the configured token is in force on all hosts. */
 static void repair_links(struct vrms_daemon *daemon)
 {
 	int64_t now_ms = vrms_now_ms();
@@ -176,7 +178,8 @@ void vrms_daemon_check_preconditions(struct vrms_daemon *daemon)
 		daemon->held = held;
 		daemon->is_hold_logged = false;
 	}
-	/* A host that boots lacks everything for a moment. */
+	/* A booting host lacks all conditions for a moment, so the log waits until the reason has
+	 * lasted. */
 	if (!daemon->is_hold_logged && vrms_now_ms() - daemon->held_since_ms >= LOG_AFTER_MS) {
 		daemon->is_hold_logged = true;
 		log_hold(daemon, held);
@@ -184,7 +187,7 @@ void vrms_daemon_check_preconditions(struct vrms_daemon *daemon)
 				   json_pack("{s:s, s:s}", "reason", vrms_reason_name(held), "text",
 					     vrms_reason_text(held)));
 	}
-	/* A trial's tuner reckons with the cluster that "vrms setup" would make. */
+	/* In observe mode the tuner assumes the cluster that "vrms setup" would create. */
 	if (vrms_daemon_is_trial(daemon) && held != VRMS_REASON_PATIENCE_WATCHDOG) {
 		held = VRMS_REASON_NONE;
 		vrms_daemon_tune(daemon, VRMS_TUNER_GUARD, 1);
@@ -200,7 +203,8 @@ void vrms_daemon_take_conf(struct vrms_daemon *daemon)
 	const char *line;
 
 	vrms_daemon_tune(daemon, VRMS_TUNER_LINES, vrms_totem_lines_floor_ms(&conf->lines, &line));
-	/* What knet has been told with a short token will be mended. */
+	/* Time-outs that knet has derived from a short token are about to be repaired, and are
+	 * ignored. */
 	if (!is_repairing_links(daemon)) {
 		vrms_daemon_tune(daemon, VRMS_TUNER_LINKS, conf->link_floor_ms);
 	}
@@ -216,8 +220,8 @@ static const struct vrms_beater_row *find_beat(const struct vrms_daemon *daemon,
 	return NULL;
 }
 
-/* One whose beats went on after its loss lived.  When it was cut off before the configured token
- * would have noticed anything, the short token has cost it. */
+/* A fenced host whose beats went on after its loss was alive.  If the fence came before the
+ * configured token would have noticed the loss, the short token has caused it. */
 void vrms_daemon_take_fence(struct vrms_daemon *daemon, const char *name)
 {
 	const struct vrms_corosync_conf *conf =
@@ -273,7 +277,9 @@ json_t *vrms_daemon_describe_preconditions(const struct vrms_daemon *daemon)
 	}
 	if (daemon->held == VRMS_REASON_PATIENCE_WATCHDOG) {
 		json_array_append_new(missing, describe_watchdog(daemon));
-		bits = 0; /* their lines would gain nothing, and ask for another policy */
+		/* The other advice would gain nothing here, and it asks for a different
+		 * no-quorum-policy. */
+		bits = 0;
 	}
 	for (unsigned condition = 0; condition < VRMS_PRECONDITION_COUNT; condition++) {
 		if ((bits >> condition & 1) != 0 && daemon->cluster != NULL) {

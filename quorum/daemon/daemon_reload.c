@@ -26,7 +26,7 @@ static void open_journal(struct vrms_daemon *daemon)
 	}
 }
 
-/* The line about the loss is also the try whether there is room again. */
+/* Records that events were lost.  Writing this line also tests whether the disk has room again. */
 static void record_loss(struct vrms_daemon *daemon)
 {
 	struct vrms_daemon_troubles *troubles = &daemon->troubles;
@@ -44,7 +44,7 @@ static void record_loss(struct vrms_daemon *daemon)
 						  strerrordesc_np(-loss.rc))));
 }
 
-/* A full or read-only disk keeps nobody from noticing a dead host: what can be recorded, is. */
+/* A full or read-only disk must not keep vrmsd from noticing a dead host, so it only retries. */
 void vrms_daemon_check_journal(struct vrms_daemon *daemon, int64_t now_ms)
 {
 	struct vrms_daemon_troubles *troubles = &daemon->troubles;
@@ -66,7 +66,7 @@ void vrms_daemon_check_journal(struct vrms_daemon *daemon, int64_t now_ms)
 	}
 }
 
-/* False: it has changed, and cannot while the daemon runs. */
+/* Returns false if the setting has changed and cannot be applied while the daemon runs. */
 static bool take_setting(struct vrms_daemon *daemon, const struct vrms_param *row,
 			 const struct vrms_settings *fresh, struct vrms_settings *settings)
 {
@@ -81,7 +81,8 @@ static bool take_setting(struct vrms_daemon *daemon, const struct vrms_param *ro
 	vrms_daemon_record(daemon, "setting",
 			   json_pack("{s:s, s:s, s:s}", "name", row->name, "value", after, "was",
 				     before));
-	/* A text would be borrowed from this stack. */
+	/* A string cannot be applied, because the settings would keep a pointer into this stack
+	 * frame. */
 	return row->reloadable && row->type != VRMS_PARAM_STRING &&
 	       vrms_param_read(row, after, settings, NULL) == 0;
 }
@@ -100,7 +101,8 @@ bool vrms_daemon_reload(struct vrms_daemon *daemon, struct vrms_settings *settin
 		return false;
 	}
 	vrms_error_clear(refused);
-	/* Else "vrms tune off" stands: logrotate sends the same signal. */
+	/* The mode is reset only if the file has changed it. logrotate sends the same signal, which
+	 * must not undo "vrms tune off". */
 	if (vrms_settings_tuning(&fresh) != vrms_settings_tuning(settings)) {
 		daemon->mode = vrms_settings_tuning(&fresh);
 	}
@@ -119,7 +121,7 @@ static void add_problem(json_t *problems, const char *what, const struct vrms_er
 	if (why->text[0] == '\0') {
 		return;
 	}
-	json_t *text = json_sprintf("%s: %s", what, why->text); /* NULL: not UTF-8 */
+	json_t *text = json_sprintf("%s: %s", what, why->text); /* NULL if it is not UTF-8 */
 
 	json_array_append_new(problems,
 			      json_pack("{s:s, s:o, s:s}", "level", "warning", "text",

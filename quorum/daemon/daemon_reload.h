@@ -1,5 +1,8 @@
-/* daemon_reload.h - what vrmsd needs to run for years: a journal that tells its losses, and new
- * settings.
+/* daemon_reload.h - reopens vrmsd's journal, logs when events could not be written, and reloads
+ * vrmsd.conf.
+ *
+ * vrmsd runs for years and must go on detecting failures when its disk is full or its new settings
+ * are wrong.  Such troubles are therefore remembered and reported, and never end the daemon.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,22 +16,27 @@
 
 struct vrms_daemon;
 
+/* The lasting troubles of vrmsd, kept so that each is logged only when it begins, changes or ends.
+ */
 struct vrms_daemon_troubles {
-	struct vrms_error unrecorded, refused; /* why; "": all is well */
-	int64_t tried_ms;                      /* to open the journal, or to write to it */
-	uint64_t lost_count;                   /* of its lines, at that time */
+	/* These say why events are not recorded and why the settings were refused, or are empty. */
+	struct vrms_error unrecorded, refused;
+	int64_t tried_ms;    /* the last attempt to open or write the journal */
+	uint64_t lost_count; /* the number of lost lines at that time */
 	struct vrms_log_trouble journal, beats, corosync, messages, token, helper, plan;
 };
 
-/* Opens the journal when it is not open, and logs when events are lost.  At each tick. */
+/* Opens the journal if it is not open, and logs when events are lost.  Call it at each tick. */
 void vrms_daemon_check_journal(struct vrms_daemon *daemon, int64_t now_ms);
 
-/* Reads the file anew and takes over into `settings`, the daemon's, what can change while it runs.
- * A file that is refused changes nothing.  Returns true when the daemon has to begin anew. */
+/* Reads the file again, and copies the values that can change at run time into `settings`, which
+ * are the daemon's own.  A file that is refused changes nothing.  Returns true if another value has
+ * changed, so that vrmsd has to restart itself. */
 bool vrms_daemon_reload(struct vrms_daemon *daemon, struct vrms_settings *settings,
 			const char *path);
 
-/* Appends {level, text, mend} for each trouble to an array, and returns that array. */
+/* Appends an object {level, text, mend} for each trouble to the array `problems`, and returns that
+ * array. */
 json_t *vrms_daemon_add_problems(const struct vrms_daemon_troubles *troubles, json_t *problems);
 
 #endif

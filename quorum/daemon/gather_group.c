@@ -30,7 +30,8 @@ static void on_members(cpg_handle_t handle, const struct cpg_name *name,
 	uint32_t nodes[CPG_MEMBERS_MAX];
 
 	(void)name, (void)left, (void)left_count, (void)joined, (void)joined_count;
-	count = count <= CPG_MEMBERS_MAX ? count : 0; /* a part would hide second processes */
+	/* A truncated list could hide a node's second process, so it counts as empty. */
+	count = count <= CPG_MEMBERS_MAX ? count : 0;
 	for (size_t i = 0; i < count; i++) {
 		nodes[i] = members[i].nodeid;
 	}
@@ -38,7 +39,8 @@ static void on_members(cpg_handle_t handle, const struct cpg_name *name,
 	group->take_group(group->context, group->self, nodes, count);
 }
 
-/* One message a turn of the loop: the token's business comes between two. */
+/* Takes only one message in each turn of the main loop, so that work on the token can run in
+ * between. */
 static int32_t dispatch(int32_t fd, int32_t revents, void *context)
 {
 	struct vrms_gather_group *group = context;

@@ -1,7 +1,8 @@
-/* gather_group.h - a CPG group that carries texts: those of quorum/api/gather.h, or of the lock.
+/* gather_group.h - a CPG group whose members send each other texts.
  *
- * A connection of its own: a long answer never waits in one queue with the token's agreement, and
- * daemons that know no questions never see one.
+ * vrmsd has one such group for the requests of quorum/api/gather.h and one for the storage lock.
+ * Each has a connection of its own.  A long answer therefore never queues in front of the agreement
+ * on the token, and an older vrmsd never receives messages that it does not know.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,12 +16,12 @@
 
 enum { VRMS_GATHER_QUEUE_MAX = 32 };
 
-/* The first five, and zeros; it must not move. */
+/* The caller sets the first five members and leaves the others zero.  The struct must not move. */
 struct vrms_gather_group {
 	qb_loop_t *loop;
 	const char *name;
 	void *context;
-	/* As vrms_gather_take_group() and vrms_gather_take_message(). */
+	/* These are called like vrms_gather_take_group() and vrms_gather_take_message(). */
 	void (*take_group)(void *context, uint32_t self, const uint32_t *nodes, size_t count);
 	void (*take_message)(void *context, uint32_t sender, const char *bytes, size_t size);
 	bool is_open, has_joined;
@@ -31,11 +32,12 @@ struct vrms_gather_group {
 	unsigned queue_count;
 };
 
-/* Connects when it is not connected, and sends what corosync has not taken so far. */
+/* Joins the group if necessary, and sends the messages that corosync has not accepted yet. */
 void vrms_gather_group_tick(struct vrms_gather_group *group);
 void vrms_gather_group_close(struct vrms_gather_group *group);
 
-/* Sends now or at a later tick.  -EAGAIN: not connected, or too much is waiting. */
+/* Sends the message now or at a later tick.  Returns -EAGAIN if there is no connection or the queue
+ * is full. */
 VRMS_MUST_CHECK int vrms_gather_group_send(struct vrms_gather_group *group, const char *message,
 					   struct vrms_error *error);
 

@@ -1,4 +1,4 @@
-/* What a host can be asked: one row a question.
+/* gather_questions.c - the table of the requests that a host accepts from other hosts.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -15,7 +15,7 @@ enum { LEAST_US = 200000, FILE_BYTES_MAX = 65536, DAY_S = 86400 };
 
 struct vrms_pauses {
 	char path[4096], node[128];
-	struct vrms_journal *journal; /* NULL: nothing to write yet */
+	struct vrms_journal *journal; /* NULL until the first pause is written */
 	int64_t day;
 	uint32_t longest_us; /* of that day */
 };
@@ -43,7 +43,8 @@ static void read_file(struct vrms_pauses *pauses, const char *path,
 		json_auto_t *object = json_loads(line, 0, NULL);
 		json_int_t at_s = vrms_field_int(object, "at_s"), us = vrms_field_int(object, "us");
 
-		/* A clock that was set back makes one of the future: as if it had just been. */
+		/* After the clock was set back, a pause can lie in the future.  It then counts as
+		 * recent. */
 		if (at_s > 0 && us >= LEAST_US && us <= UINT32_MAX) {
 			remember(pauses, at_s, (uint32_t)us);
 			take(context, at_s < now_s ? (now_s - at_s) * 1000 : 0, (uint32_t)us);
@@ -92,7 +93,8 @@ void vrms_pauses_note(struct vrms_pauses *pauses, uint32_t us)
 	}
 	remember(pauses, now_s, us);
 	if (pauses->journal == NULL && vrms_journal_open(&config, &pauses->journal, NULL) < 0) {
-		return; /* it is remembered until vrmsd ends */
+		/* The tuner still knows the pause until vrmsd ends. */
+		return;
 	}
 	(void)vrms_journal_write(pauses->journal, vrms_now_ms(), "pause",
 				 json_pack("{s:I, s:I}", "at_s", (json_int_t)now_s, "us",

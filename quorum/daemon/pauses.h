@@ -1,7 +1,8 @@
-/* pauses.h - how long this host stood still in the past weeks, kept over restarts.
+/* pauses.h - remembers how long this host has stalled in the past weeks.
  *
- * A small journal beside the flight recorder, of pauses of 200 ms and more, each longer than the
- * day's before it.
+ * The tuner keeps the token long enough for such pauses, and it must know them after a restart too.
+ * They are stored in a small journal beside the flight recorder.  A pause is stored if it lasts at
+ * least 200 ms and is the longest of its day so far.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,20 +14,20 @@
 
 struct vrms_pauses; /* opaque */
 
-/* Reads what is remembered and calls take() for each, oldest first.
+/* Reads the stored pauses and calls take() for each, the oldest first. age_ms says how long ago the
+ * pause was. `journal` is the path of the flight recorder.
  *
- * journal: the flight recorder's path; age_ms: how long ago the pause was.
- * NULL only when out of memory: a file that is not there or damaged holds no pauses.
+ * Returns NULL only without memory.  A missing or damaged file counts as empty.
  */
 struct vrms_pauses *vrms_pauses_open(const char *journal, const char *node,
 				     void (*take)(void *context, int64_t age_ms, uint32_t us),
 				     void *context);
 void vrms_pauses_free(struct vrms_pauses *pauses); /* accepts NULL */
 
-/* Writes a pause down when it is worth it; waits for no disk. */
+/* Stores a pause if it is long enough.  It does not wait for the disk. */
 void vrms_pauses_note(struct vrms_pauses *pauses, uint32_t us);
 
-/* Is this host a virtual machine?  Source: the kernel's flag "hypervisor" in /proc/cpuinfo. */
+/* Returns true if this host is itself a VM, as the flag "hypervisor" in /proc/cpuinfo shows. */
 bool vrms_pauses_is_virtual(void);
 
 #endif

@@ -23,10 +23,11 @@ enum { RESTART_MS = 5000, LINE_BYTES = 16384 };
 
 struct vrms_self_stop {
 	pid_t child; /* 0: none */
-	int fd;      /* its output; -1: closed */
+	int fd;      /* the child's output; -1: closed */
 	uint32_t storage_hash;
 	int64_t started_ms;
-	char input[LINE_BYTES], line[LINE_BYTES]; /* what is coming, and its last whole line */
+	/* These hold the unfinished line and the last complete line of the child's output. */
+	char input[LINE_BYTES], line[LINE_BYTES];
 	size_t input_bytes;
 	bool is_fenced;
 };
@@ -36,7 +37,7 @@ static bool reports(const struct vrms_self_stop *stop, const char *word)
 	return strncmp(stop->line, word, strlen(word)) == 0;
 }
 
-/* Empty: that works on a full file system, too. */
+/* The mark is an empty file, which can be created on a full file system too. */
 static void set_mark(const char *path, bool is_set)
 {
 	int fd VRMS_CLEANUP(vrms_closep) =
@@ -70,7 +71,7 @@ static void stop_host(struct vrms_daemon *daemon)
 static void resume_host(struct vrms_daemon *daemon)
 {
 	daemon->self_stop->is_fenced = false;
-	daemon->self_stop->line[0] = '\0'; /* it has been acted on */
+	daemon->self_stop->line[0] = '\0'; /* this report has been handled */
 	set_mark(VRMS_SHUT_OUT_HOLD, false);
 	set_mark(VRMS_SHUT_OUT_MARK, false);
 	vrms_daemon_record(daemon, "shut-out",
@@ -89,7 +90,8 @@ static void decide(struct vrms_daemon *daemon)
 	} else if (reports(stop, "in ") || access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {
 		resume_host(daemon);
 	} else {
-		/* One of two has quorum alone, and would let itself in to fence the winner. */
+		/* The hold stays while this host is apart.  One of two hosts has quorum on its own,
+		 * and would otherwise unfence itself and then fence the winner. */
 		set_mark(VRMS_SHUT_OUT_HOLD,
 			 vrms_self_stop_kill_vms(daemon, stop->line) > 0 || is_apart(daemon));
 	}
@@ -134,7 +136,8 @@ static int32_t on_output(int32_t fd, int32_t revents, void *context)
 		stop->input_bytes -= (size_t)(end - stop->input);
 		memmove(stop->input, end, stop->input_bytes);
 	}
-	decide(daemon); /* by the last line: what a stalled vrmsd has missed is over */
+	/* Only the last line counts, because the earlier ones are outdated if vrmsd was stalled. */
+	decide(daemon);
 	return 0;
 }
 

@@ -1,10 +1,11 @@
-/* self_stop.h - the storage has fenced this host, and it lives on: its VMs and its Pacemaker are
- * ended.
+/* self_stop.h - kills this host's VMs and its Pacemaker when the host was fenced at the storage but
+ * is still running.
  *
- * The others start those VMs anew, and the old ones would answer clients from memory.  A Pacemaker
- * that joined with its memory of them would have the good copies stopped too.  What is ended could
- * not write any more, and the storage itself has said so: a child, fence_vrms_scsi's "watch", asks
- * it.
+ * The other hosts restart those VMs, while the old copies would go on answering clients from
+ * memory.  If this host's Pacemaker rejoined and reported these VMs as running, the cluster would
+ * see each twice and stop both copies.  Killing them loses no writes, because the storage has
+ * confirmed that this host is fenced.  vrmsd learns that from a child, which runs the action
+ * "watch" of fence_vrms_scsi.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,11 +14,12 @@
 
 #include "quorum/daemon/daemon.h"
 
-/* A few times a second: keeps the child running while the CIB has such a fence device. */
+/* Keeps the child running while the CIB has such a fence device, and acts on its last report.  Call
+ * it a few times a second. */
 void vrms_self_stop_tick(struct vrms_daemon *daemon);
 void vrms_self_stop_stop(struct vrms_daemon *daemon);
 
-/* What vrms status has to say about it: a new array of {level, text, mend}. */
+/* Returns a new array with the problems for "vrms status", each as {level, text, mend}. */
 json_t *vrms_self_stop_problems(const struct vrms_daemon *daemon);
 
 #endif

@@ -18,7 +18,8 @@
 #include "hypervisor/domain_xml.h"
 #include "quorum/daemon/vm_row.h"
 
-/* A kernel's LUN is known by a path with its identifier, as under /dev/disk/by-id. */
+/* A LUN that the kernel holds is recognized by a path that contains its identifier, as the paths
+ * under /dev/disk/by-id do. */
 static bool is_on_luns(const xmlNode *source, const char *luns)
 {
 	char *copy VRMS_CLEANUP(vrms_freep) = strdup(luns);
@@ -76,7 +77,7 @@ static bool kill_vm(struct vrms_daemon *daemon, const char *name, const char *lu
 		vm->ended_pid = process.pid;
 		vrms_vm_row_record(vm, "ended", VRMS_REASON_VM_SHUT_OUT,
 				   vrms_reason_text(VRMS_REASON_VM_SHUT_OUT));
-		/* No failure to report to the next Pacemaker. */
+		/* The VM's end must not be reported to the next Pacemaker as a failure. */
 		vrms_vm_row_feed(vm, (struct vrms_fault_event){.kind = VRMS_FAULT_MANAGED});
 	}
 	return true;
@@ -88,7 +89,7 @@ unsigned vrms_self_stop_kill_vms(struct vrms_daemon *daemon, const char *luns)
 	char pattern[PATH_MAX];
 	unsigned count = 0;
 
-	/* The status files: the names of pid files are escaped. */
+	/* The names are taken from the status files, because those of the pid files are escaped. */
 	snprintf(pattern, sizeof(pattern), "%s/*.xml", vrms_qemu_roots_system()->run);
 	(void)glob(pattern, GLOB_PERIOD, NULL, &files);
 	for (size_t i = 0; daemon->vms != NULL && i < files.gl_pathc; i++) {
@@ -100,7 +101,8 @@ unsigned vrms_self_stop_kill_vms(struct vrms_daemon *daemon, const char *luns)
 	return count;
 }
 
-/* Of this host: not of a container or a lab on it. */
+/* Returns true if the process runs such a program and belongs to this host, not to a container or a
+ * lab on it. */
 static bool is_program(pid_t pid, const char *prefix)
 {
 	char path[PATH_MAX], program[PATH_MAX] = "";
@@ -118,7 +120,7 @@ static bool is_program(pid_t pid, const char *prefix)
 
 void vrms_self_stop_kill_pacemaker(void)
 {
-	/* First the one that would start the others again. */
+	/* pacemakerd is killed first, because it would restart the others. */
 	static const char *const prefixes[] = {"pacemakerd", "pacemaker-"};
 
 	for (size_t pass = 0; pass < VRMS_COUNT_OF(prefixes); pass++) {

@@ -11,13 +11,15 @@
 
 struct adviser {
 	const struct vrms_cib *cib;
-	bool is_pair; /* and a second opinion decides between the two */
+	bool is_pair; /* two_node is in force, and fence_vrms_verdict decides the race */
 	vrms_fence_take_advice *take;
 	void *context;
-	bool *is_seen; /* by resource: most devices are in the levels of every host */
+	/* This has one flag for each resource, because most devices appear in the levels of every
+	 * host. */
+	bool *is_seen;
 };
 
-/* format: the text, a newline, the mend. */
+/* Reports a finding. `format` has the description, a newline, and the fix. */
 VRMS_PRINTF(4, 5)
 static void report(const struct adviser *adviser, const char *id, bool is_error, const char *format,
 		   ...)
@@ -38,7 +40,7 @@ static const char *id_of(const struct adviser *adviser, int resource)
 	return vrms_cib_resource(adviser->cib, resource)->id;
 }
 
-/* Is the second opinion started only where the device is? */
+/* Returns true if the second opinion is started only on the host where the real device runs. */
 static bool is_tied(const struct adviser *adviser, int verdict, int device)
 {
 	const struct vrms_cib *cib = adviser->cib;

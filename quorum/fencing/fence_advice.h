@@ -1,7 +1,8 @@
-/* fence_advice.h - settings of a cluster that keep a fence from happening, or let the wrong host
- * win.
+/* fence_advice.h - finds cluster settings that can prevent a fence, or let the wrong one of two
+ * hosts win.
  *
- * No I/O.  vrms_failures(7) has the reasons.
+ * "vrms doctor" and "vrms status" both show these findings.  vrms_failures(7) explains the reasons.
+ * The module does no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,16 +12,16 @@
 #include "pacemaker/cib.h"
 #include "quorum/fencing/fence_ring.h"
 
-/* Borrowed for the call. */
+/* One finding.  Its strings are valid only during the call of the callback. */
 struct vrms_fence_advice {
 	const char *id; /* its kind, such as "fence.cloned" */
-	bool is_error;  /* else a warning */
+	bool is_error;  /* otherwise it is a warning */
 	const char *text, *mend;
 };
 
 typedef void vrms_fence_take_advice(void *context, const struct vrms_fence_advice *advice);
 
-/* Calls take() for each finding.  ring: from vrms_fence_ring_ask(). */
+/* Calls take() for each finding. `ring` comes from vrms_fence_ring_ask(). */
 void vrms_fence_advise(const struct vrms_cib *cib, const struct vrms_fence_ring *ring,
 		       vrms_fence_take_advice *take, void *context);
 

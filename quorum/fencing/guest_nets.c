@@ -46,7 +46,8 @@ static bool has_carrier(const char *folder, const char *name)
 	return vrms_file_read(path, 4096, &text, NULL, NULL) == 0 && text[0] == '1';
 }
 
-/* Not the bridge's own carrier, which any guest's tap keeps up.  fallback: without such ports. */
+/* Returns true if a port of the bridge that is not a guest's has a carrier, or `fallback` if there
+ * is no such port.  The bridge's own carrier is of no use, because any guest's tap keeps it up. */
 static bool has_uplink(const char *folder, const char *name, bool fallback)
 {
 	char path[PATH_MAX];
@@ -132,10 +133,10 @@ int vrms_guest_nets_check(const char *addresses, struct vrms_error *error)
 	return read_peers(addresses, &nets, error);
 }
 
-/* Returns a socket that hears this peer only, or -1. */
+/* Sends an echo request.  Returns a socket that receives only from this peer, or -1. */
 static int ping(const struct peer *peer)
 {
-	/* Type, code, checksum; the kernel fills in that of ICMPv6. */
+	/* The bytes are type, code and checksum.  The kernel computes the checksum for ICMPv6. */
 	static const uint8_t echo4[8] = {ICMP_ECHO, 0, 0xf7, 0xff}, echo6[8] = {ICMP6_ECHO_REQUEST};
 	bool is_v4 = peer->address.ss_family == AF_INET;
 	int fd = socket(peer->address.ss_family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
@@ -150,7 +151,8 @@ static int ping(const struct peer *peer)
 	return fd;
 }
 
-/* Whatever comes from a peer shows that the way to it works. */
+/* Pings all peers once and counts the silent ones.  Any packet from a peer shows that it is
+ * reachable. */
 static uint32_t count_silent(struct vrms_guest_nets *nets)
 {
 	int fds[PEERS_MAX] = {0};

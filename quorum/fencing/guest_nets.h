@@ -1,6 +1,8 @@
-/* guest_nets.h - how many of the networks that guests need do not work on this host.
+/* guest_nets.h - counts the networks that guests need and that do not work on this host.
  *
- * A thread looks twice a second: the kernel's answer about a carrier may wait for a driver.
+ * The count is the first criterion of a host's rank in a fence race (quorum/core/claim.h), so that
+ * the host whose guests are reachable survives.  A thread checks twice a second, because reading
+ * the carrier of an interface can block in its driver.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,24 +15,27 @@
 
 struct vrms_guest_nets; /* opaque */
 
-/* Counts the interfaces without a carrier.  A bridge has one when a port of it has that is no
- * guest's.
+/* Counts the interfaces that have no carrier.  A bridge has a carrier if one of its ports has, not
+ * counting the ports of guests.
  *
- * folder: "/sys/class/net".
- * names:  blanks or commas between them; NULL: every bridge that has such a port.
+ * `folder` is "/sys/class/net", except in tests. `names` lists the interfaces, separated by blanks
+ * or commas.  If it is NULL, every bridge with a port that is not a guest's is checked.
  */
 uint32_t vrms_guest_nets_count_down(const char *folder, const char *names);
 
-/* -EINVAL: one of them is no IPv4 or IPv6 address; -E2BIG.  Takes NULL. */
+/* Checks a list of addresses, which may be NULL.  Returns 0, -EINVAL if an entry is no IPv4 or IPv6
+ * address, or -E2BIG if there are too many. */
 VRMS_MUST_CHECK int vrms_guest_nets_check(const char *addresses, struct vrms_error *error);
 
-/* names as above; addresses: are pinged, or NULL.  Both are copied. */
+/* Starts the thread. `names` is as above, and `addresses` lists the addresses to ping.  Both are
+ * copied and may be NULL. */
 VRMS_MUST_CHECK int vrms_guest_nets_start(const char *names, const char *addresses,
 					  struct vrms_guest_nets **ret_nets,
 					  struct vrms_error *error);
 void vrms_guest_nets_free(struct vrms_guest_nets *nets); /* accepts NULL; does not wait */
 
-/* Interfaces without a carrier, and addresses that have missed three pings. */
+/* Returns the number of interfaces without a carrier plus the number of addresses that have missed
+ * three pings in a row. */
 uint32_t vrms_guest_nets_broken(const struct vrms_guest_nets *nets);
 
 #endif

@@ -20,7 +20,8 @@ static void weigh(const struct vrms_cib *cib, int node, struct vrms_host_policy 
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
 
-		/* A default priority would make it count where a fence device happens to run. */
+		/* Fence devices are left out.  With a default priority, the rank would otherwise
+		 * depend on where they happen to run. */
 		if (resource->kind != VRMS_CIB_PRIMITIVE || is(resource->class, "stonith") ||
 		    !vrms_cib_run(cib, i, node).is_running) {
 			continue;
@@ -66,7 +67,7 @@ static bool fences(const struct vrms_cib *cib, int device, const char *node)
 	return is_listed && !vrms_cib_is_stopped(cib, device);
 }
 
-/* Names from the element, values as Pacemaker takes them for the node. */
+/* Prints the parameters that the element names, with the values that Pacemaker uses on the node. */
 static void print_params(const struct vrms_cib *cib, int device, int node, const xmlNode *element,
 			 FILE *out)
 {

@@ -1,4 +1,8 @@
-/* host_policy.h - what the CIB says about this host that counts when it loses the others.
+/* host_policy.h - reads the CIB settings that apply when this host loses contact with the others.
+ *
+ * These are its priority in a fence race, the watchdog time-out, no-quorum-policy and the device
+ * that fences it at the storage.  vrmsd does not read the CIB itself, so vm-watch reads them and
+ * sends them to it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,24 +12,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Where vm-watch keeps the text of vrms_host_policy_storage_input(), for root only. */
+/* vm-watch stores the text of vrms_host_policy_storage_input() here.  Only root can read it. */
 #define VRMS_HOST_POLICY_STORAGE_PATH "/run/vrms/storage-fence"
 
 struct vrms_cib; /* pacemaker/cib.h */
 
 struct vrms_host_policy {
-	int32_t priority; /* of quorum/core/claim.h; both 0 unless there are two members */
+	/* This and vm_count are part of the rank in quorum/core/claim.h.  Both are 0 unless the
+	 * cluster has two members. */
+	int32_t priority;
 	uint32_t vm_count;
 	int64_t watchdog_ms;   /* stonith-watchdog-timeout; 0: none; < 0: twice sbd's own */
 	bool resets_at_once;   /* no-quorum-policy=suicide */
-	uint32_t storage_hash; /* of that file; 0: there is no such device */
+	uint32_t storage_hash; /* of the file above; 0: no such device */
 };
 
-/* All but storage_hash.  node: this host's name; "" when that is not known. */
+/* Fills all members but storage_hash. `node` is this host's name, or "" if that is not known. */
 struct vrms_host_policy vrms_host_policy_read(const struct vrms_cib *cib, const char *node);
 
-/* The input with which fence_vrms_scsi watches this host's key: the parameters of the first such
- * device that fences it.  The caller frees it; NULL: there is none. */
+/* Returns the standard input with which fence_vrms_scsi watches this host's key.  It has the
+ * parameters of the first such device that can fence this host.  The caller frees it.  Returns NULL
+ * if there is no such device. */
 char *vrms_host_policy_storage_input(const struct vrms_cib *cib, const char *node);
 
 #endif

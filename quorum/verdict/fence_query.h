@@ -1,4 +1,4 @@
-/* fence_query.h - asks this host's Pacemaker about a fence, for fence_vrms_verdict.
+/* fence_query.h - lets fence_vrms_verdict query this host's Pacemaker about a fence.
  *
  * The fencer gives an agent only the action and the target (make_args() in Pacemaker's
  * lib/fencing).  The client and the cause of the request have to be queried.  Each query runs one
@@ -28,7 +28,9 @@ struct vrms_fence_query {
 	const char *target;
 	struct vrms_error detail; /* the last answer as a sentence, or why there was none */
 	bool is_from_peer;        /* requests are pending, and none comes from the target itself */
-	bool has_failed;          /* crm_simulate has; the fencer would not wait for a second run */
+	/* crm_simulate has failed once.  It is not run again, because the fencer would not wait for
+	 * that. */
+	bool has_failed;
 };
 
 /* Returns the queries for vrms_verdict_step().  Of `query`, the caller sets only the target. */

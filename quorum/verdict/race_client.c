@@ -21,7 +21,7 @@ static bool is_readable(const char *path)
 	static _Alignas(BLOCK) char block[BLOCK];
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 
-	/* EINVAL: a file system without O_DIRECT has answered. */
+	/* EINVAL comes from a file system without O_DIRECT, which has at least answered. */
 	return fd < 0 ? errno == EINVAL : read(fd, block, sizeof(block)) >= 0;
 }
 
@@ -68,7 +68,7 @@ static struct vrms_race_slot slot_of(const struct vrms_observed_slot *slot, int6
 	};
 }
 
-/* Over a new socket each time: vrmsd may have been restarted. */
+/* Each request uses a new socket, because vrmsd may have been restarted. */
 static void send_request(const char *path, const struct vrms_claim_request *request)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
@@ -78,8 +78,8 @@ static void send_request(const char *path, const struct vrms_claim_request *requ
 	}
 }
 
-/* Returns this host's node id when it has to race, or else 0.  Without an answer of corosync, any
- * cluster of two may have two_node. */
+/* Returns this host's node id if it has to race, or else 0.  If corosync has not answered, any
+ * cluster of two members is assumed to have two_node. */
 static uint32_t find_racer(const struct vrms_race_client *race, const struct vrms_fence_ring *ring)
 {
 	uint32_t self = 0;
@@ -126,7 +126,7 @@ enum vrms_verdict_answer vrms_race_client_step(struct vrms_race_client *race,
 	/* The time that the verdict took is no sign that the area or vrmsd does not answer. */
 	race->clock_ms += MIN(now_ms - race->step_ms, STEP_MS_MAX);
 	race->step_ms = now_ms;
-	/* A read from before this host stood still says nothing about the present. */
+	/* A read that began before this host stalled says nothing about the present. */
 	const struct vrms_race_observation input = {
 	    .now_ms = race->clock_ms,
 	    .member = observation->corosync.member,

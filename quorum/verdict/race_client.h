@@ -1,7 +1,8 @@
-/* race_client.h - settles which of two hosts may fence the other when both have quorum.
+/* race_client.h - runs the fence race for fence_vrms_verdict, when two hosts have lost contact and
+ * both have quorum.
  *
- * The rule is in quorum/core/race.h.  This adapter gives it both slots of the beat area, and asks
- * vrmsd to write this host's claim.
+ * The rules are in quorum/core/race.h.  This adapter gives them both slots of the beat area, and
+ * asks vrmsd to write this host's claim.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -21,18 +22,20 @@ struct vrms_race_client {
 	int64_t silent_count; /* beat intervals */
 
 	struct vrms_race core;
-	int64_t step_ms;  /* when the last step was taken */
-	int64_t clock_ms; /* the race's own time, which stands still between distant steps; 0: not
-			     begun */
-	int64_t read_ms;  /* when the last read that was used began */
-	int64_t sent_ms;  /* when vrmsd got the last request */
+	int64_t step_ms; /* when the last step was taken */
+	/* This is the race's own time, which skips long gaps between two steps.  It is 0 until the
+	 * race begins. */
+	int64_t clock_ms;
+	int64_t read_ms; /* when the last read that was used began */
+	int64_t sent_ms; /* when vrmsd got the last request */
 };
 
-/* Is called while the verdict says DONE.  Returns DONE at once unless two_node is in force, and
- * otherwise WAIT until the race is won or lost.
+/* Advances the race; call it while the verdict is DONE.  Returns DONE at once unless two_node is in
+ * force.  Otherwise it returns WAIT until the race is won or lost.
  *
- * now_ms: CLOCK_MONOTONIC.
- * reason: the verdict's; it is replaced when the race has another. */
+ * now_ms is on CLOCK_MONOTONIC. `reason` holds the verdict's reason, and is replaced if the race
+ * has one of its own.
+ */
 enum vrms_verdict_answer vrms_race_client_step(struct vrms_race_client *race,
 					       const struct vrms_observation *observation,
 					       int64_t now_ms, enum vrms_reason *reason);

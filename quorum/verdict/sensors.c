@@ -38,7 +38,7 @@ static void send_message(int fd, const void *message, size_t size)
 
 /* ---- the child that reads the beat area */
 
-/* Takes in the beat of a read that began at read_ms. */
+/* Updates the slot with the beat from a read that began at read_ms. */
 static void update_slot(const struct vrms_sensors_config *config, const struct vrms_beat *beat,
 			int64_t read_ms, struct vrms_observed_slot *slot)
 {

@@ -1,9 +1,9 @@
-/* sensors.h - two child processes that poll the beat area and corosync for fence_vrms_verdict.
+/* sensors.h - polls the beat area and corosync for fence_vrms_verdict, in two child processes.
  *
- * Storage that hangs puts its reader into a sleep that nothing ends, and an exit waits for all
- * threads of a process.  So the polling is done by children, which hold none of the parent's
- * standard files, die with it as soon as the kernel lets them, and are never waited for.
- * All times are CLOCK_MONOTONIC.
+ * Storage that hangs puts its reader into an uninterruptible sleep, and a process cannot exit
+ * before all its threads have.  The agent must answer in any case, so children do the polling.
+ * They hold none of the parent's standard streams, die with it as soon as the kernel lets them, and
+ * are never waited for.  All times are on CLOCK_MONOTONIC.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,8 +19,8 @@
 struct vrms_sensors_config {
 	const char *device;    /* the beat area */
 	const char *cluster;   /* NULL: any */
-	const char *seen_path; /* of this node's daemon */
-	uint32_t target;       /* corosync's node id; 0: it has none */
+	const char *seen_path; /* the cache of beats that this node's vrmsd keeps */
+	uint32_t target;       /* corosync's id of the target; 0: it has none */
 };
 
 struct vrms_observed_slot {
@@ -55,13 +55,14 @@ VRMS_MUST_CHECK int vrms_sensors_start(const struct vrms_sensors_config *config,
 void vrms_sensors_free(struct vrms_sensors *sensors); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_sensors *, vrms_sensors_free);
 
-/* Has later reads include the slot of this host, whose node id is `self`.  Returns 0 or -errno. */
+/* Makes later reads include the slot of this host, whose node id is `self`. Returns 0 or -errno. */
 VRMS_MUST_CHECK int vrms_sensors_watch_own_slot(struct vrms_sensors *sensors, uint32_t self);
 
 /* Waits for a message for at most wait_ms, and returns the newest observation.  It is borrowed. */
 const struct vrms_observation *vrms_sensors_observe(struct vrms_sensors *sensors, int64_t wait_ms);
 
-/* Calls test() in such a child.  Returns false also when there is no answer in time. */
+/* Calls test() in a child of the same kind and returns its result.  Returns false also if the child
+ * does not answer in time. */
 bool vrms_sensors_test(bool (*test)(const void *context), const void *context, int timeout_ms);
 
 #endif

@@ -5,7 +5,8 @@
 
 enum { INTERVAL_MS_DEFAULT = 250, TURN_MS = 50, FRESH_MS = 250, RECHECK_MS = 1000 };
 
-/* awake_ms: the loop has been listening since then, so older silence is not the sensors' fault. */
+/* Converts an observation into the verdict's input.  The loop has run without a stall since
+ * awake_ms, so only silence after that time is held against the sensors. */
 static struct vrms_verdict_look make_input(const struct vrms_verdict_loop *loop,
 					   const struct vrms_observation *observation,
 					   int64_t awake_ms, int64_t now_ms)

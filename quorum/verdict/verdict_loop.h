@@ -1,7 +1,8 @@
-/* verdict_loop.h - feeds the observations of the sensors to the verdict until it answers.
+/* verdict_loop.h - feeds the observations of the sensors to the verdict (quorum/core/verdict.h)
+ * until it has an answer.
  *
  * The sensors may be slow or dead.  This loop turns an observation that is too old into "pending"
- * or "unreadable", so that the verdict never decides from the past.
+ * or "unreadable", so that the verdict never decides on outdated facts.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -24,7 +25,7 @@ struct vrms_verdict_loop {
 	const struct vrms_clock *clock;
 	struct vrms_verdict_pacemaker pacemaker;
 	struct vrms_verdict_events *journal;
-	struct vrms_race_client *race; /* has the last word after each DONE of the verdict */
+	struct vrms_race_client *race; /* must agree to each DONE of the verdict */
 	struct vrms_sensors *sensors;
 	/* This is vrms_sensors_observe(), except in tests. */
 	const struct vrms_observation *(*observe)(struct vrms_sensors *sensors, int64_t wait_ms);

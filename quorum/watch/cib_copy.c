@@ -33,7 +33,8 @@ int vrms_cib_copy_listen(struct vrms_error *error)
 	return fd;
 }
 
-/* Only what stays is written to: after fork() each page that changes is copied. */
+/* Unlinks the empty probes.  It writes only to the nodes that stay, because the kernel copies each
+ * page that the child changes. */
 static void drop_empty_probes(xmlNode *list)
 {
 	xmlNode **link = &list->children;
@@ -62,7 +63,8 @@ static int write_copy(int fd, xmlNode *cib)
 	if (xmlOutputBufferClose(out) < 0) {
 		return -EIO;
 	}
-	/* Not only at the exit, which takes its time with so much memory. */
+	/* The socket is shut down now, because the exit of a process with so much memory takes a
+	 * while. */
 	return shutdown(fd, SHUT_WR) < 0 ? -errno : 0;
 }
 
@@ -73,7 +75,8 @@ pid_t vrms_cib_copy_serve(int listener, xmlNode *cib)
 	if (fd < 0 || cib == NULL) {
 		return 0;
 	}
-	/* vrmsd sees the end of vm-watch by the end of its line. */
+	/* The child must close the socket to vrmsd, which notices the end of vm-watch by that
+	 * socket. */
 	pid_t pid = vrms_fork(VRMS_FORK_CLOSE_FDS, &fd, NULL);
 
 	if (pid == 0) {
@@ -114,7 +117,7 @@ struct vrms_cib *vrms_cib_copy_fetch(void)
 	ssize_t bytes = getdelim(&text, &room, '\0', in);
 
 	fclose(in);
-	/* Half a copy is no XML. */
+	/* A truncated copy is not well-formed XML, so the parser refuses it. */
 	return bytes > 0 && vrms_cib_read(text, (size_t)bytes, "live CIB", &cib, &error) == 0
 		   ? cib
 		   : NULL;

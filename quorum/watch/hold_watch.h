@@ -1,4 +1,7 @@
-/* hold_watch.h - vm-watch deletes the stale holds of VMs (pacemaker/cib_hold.h).
+/* hold_watch.h - lets vm-watch delete the stale holds of VMs (pacemaker/cib_hold.h).
+ *
+ * A hold is stale when it has expired or its host was fenced.  The command that created it may have
+ * died, so the cluster has to remove it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

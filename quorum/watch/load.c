@@ -20,7 +20,8 @@ static void add_use(json_t *series, int64_t now_ms, int64_t used_ms, int64_t ran
 	vrms_field_set_int(series, "now", 1000 * used_ms / ran_ms);
 }
 
-/* Each QEMU counts from 0, and has an id of its own. */
+/* Each QEMU process counts its time from 0 and has a new domain id, so two samples are compared
+ * only if their ids are equal. */
 static void take_domain(json_t *series, const json_t *domain, int64_t now_ms)
 {
 	int64_t ran_ms = now_ms - vrms_field_int(series, "at_ms");
@@ -61,7 +62,8 @@ void vrms_load_take(json_t *memory, json_t *domains, int64_t now_ms)
 	}
 }
 
-/* The oldest slot counts by the part of it that is within the hour, so that nothing jumps. */
+/* The oldest slot is weighted by the part of it that lies within the hour, so that the sum does not
+ * jump. */
 static json_t *sum_hour(const json_t *series, int64_t now_ms)
 {
 	json_int_t used_ms = 0, ran_ms = 0;

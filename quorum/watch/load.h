@@ -1,7 +1,9 @@
-/* load.h - the processor time that VMs have used on one host, for four hours.
+/* load.h - keeps four hours of the processor time that each VM has used on this host.
  *
- * No clock and no I/O.  The memory is a JSON object by names of domains, which vm-watch keeps in a
- * file: it outlives vrmsd, and not the host, as the monotonic clock that it goes by.
+ * "vrms status" and "vrms rebalance" use these figures.  The state, called `memory` below, is a
+ * JSON object with one member for each domain name.  vm-watch stores it in a file in /run.  It thus
+ * survives a restart of vrmsd but not a reboot, like the monotonic clock that its times refer to.
+ * The module has no clock and no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,15 +17,18 @@
 
 enum { VRMS_LOAD_SAMPLE_MS = 5000, VRMS_LOAD_SLOT_MS = 300000, VRMS_LOAD_SLOTS = 48 };
 
-/* Takes in the domains that run now (hypervisor/domain_stats.h), and forgets what is too old. */
+/* Adds a sample of the running domains (hypervisor/domain_stats.h), and drops the figures that are
+ * too old. */
 void vrms_load_take(json_t *memory, json_t *domains, int64_t now_ms);
 
-/* {name: {used_ms, ran_ms, now}}: processor time, and time watched, within the last hour, also of
- * VMs that have left.  now: thousandths of a processor between the last two looks, if those are
+/* Returns {name: {used_ms, ran_ms, now}} for the last hour, including the VMs that have left.
+ * used_ms is the processor time, and ran_ms is how long the VM was observed.  "now" is the load
+ * between the last two samples in thousandths of a processor, and is missing unless they are
  * recent. */
 json_t *vrms_load_hour(json_t *memory, int64_t now_ms);
 
-/* Thousandths of a processor that all VMs have used in each slot, the oldest first. */
+/* Returns an array with the load of all VMs together in each time slot, the oldest first.  The unit
+ * is a thousandth of a processor. */
 json_t *vrms_load_history(json_t *memory, int64_t now_ms);
 
 #endif

@@ -36,7 +36,7 @@ static void *run(void *uri)
 	for (;; vrms_sleep_ms(VRMS_LOAD_SAMPLE_MS)) {
 		connection = connection != NULL ? connection : vrms_libvirt_connect_reader(uri);
 		if (connection == NULL) {
-			continue; /* the thread for events says so */
+			continue; /* the thread for events reports this failure */
 		}
 		json_auto_t *domains =
 		    vrms_domain_stats_query(connection, VIR_CONNECT_LIST_DOMAINS_ACTIVE);

@@ -1,6 +1,7 @@
-/* load_watch.h - the thread of vm-watch that measures the load of this host's VMs.
+/* load_watch.h - runs the thread of vm-watch that measures the load of this host's VMs
+ * (quorum/watch/load.h).
  *
- * It has a connection of its own, so that no event of libvirt waits behind its questions.
+ * The thread has its own connection to libvirt, so that no event has to wait behind its queries.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,8 +10,8 @@
 
 #include "common/error.h"
 
-/* Keeps VRMS_LOAD_PATH up to date until the process ends.  uri: must stay.
- * Returns as vrms_thread_start(). */
+/* Starts the thread, which keeps VRMS_LOAD_PATH up to date until the process ends. `uri` must stay
+ * valid as long.  Returns the result of vrms_thread_start(). */
 VRMS_MUST_CHECK int vrms_load_watch_start(const char *uri, struct vrms_error *error);
 
 #endif

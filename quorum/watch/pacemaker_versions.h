@@ -1,4 +1,5 @@
-/* pacemaker_versions.h - what Pacemaker's public headers have had and have no more, in our words.
+/* pacemaker_versions.h - replaces the definitions that Pacemaker 3.0 has removed from its public
+ * headers, so that vm-watch builds with both 2.1 and 3.0.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,13 +8,14 @@
 
 #include "common/xml.h"
 
-/* The fencer's notifications.  Until 2.1 crm/stonith-ng.h has them as T_STONITH_NOTIFY_*; since 3.0
- * they are in internal headers only, with the same values on the wire. */
+/* These are the names of the fencer's notifications.  Up to 2.1, crm/stonith-ng.h defines them as
+ * T_STONITH_NOTIFY_*. Since 3.0 only internal headers do, with the same values on the wire. */
 #define VRMS_FENCER_NOTIFY_FENCE      "st_notify_fence"
 #define VRMS_FENCER_NOTIFY_DISCONNECT "st_notify_disconnect"
 
-/* The document that a message carries in a field; NULL: none.  Borrowed.
- * Until 2.1 this is get_message_xml() of crm/common/xml.h; 3.0 has nothing in its place. */
+/* Returns the document that a message carries in a field, or NULL.  It is borrowed from the
+ * message.  Up to 2.1 this was get_message_xml() of crm/common/xml.h, and 3.0 has no replacement.
+ */
 static inline xmlNode *vrms_pacemaker_message_xml(const xmlNode *message, const char *field)
 {
 	return vrms_xml_child(vrms_xml_child(message, field), NULL);

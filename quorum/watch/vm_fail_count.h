@@ -1,10 +1,11 @@
-/* vm_fail_count.h - one failure of a VM that vrmsd reports counts once towards migration-threshold.
+/* vm_fail_count.h - makes a VM failure that vrmsd reports count only once towards
+ * migration-threshold.
  *
  * Pacemaker can count it three times.  Its controller records a report as two history entries, and
  * 2.1.5 raises the fail count for each (process_graph_event() in controld_te_events.c; later
  * versions remember the first by record_outside_event()).  And while another action delays the
  * recovery, the VM's monitor finds the same failure.  vm-watch therefore lowers the count of its
- * own reports afterwards.  No I/O.
+ * own reports afterwards.  This module computes the correction and does no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -21,11 +22,12 @@ struct vrms_fail_counts {
 	long monitors; /* of all its monitor operations */
 };
 
-/* The resource's counts on a node; zeros where the <cib> element has none. */
+/* Returns the fail counts of a resource on a node.  A count that the <cib> element lacks is 0. */
 struct vrms_fail_counts vrms_fail_counts_read(const xmlNode *root, const char *node,
 					      const char *resource);
 
-/* By how much now.reports is too high, when the VM has failed once since `before`; 0: it is not. */
+/* Returns by how much now.reports is too high, given that the VM has failed once since `before`.
+ * Returns 0 if it is right. */
 long vrms_fail_counts_excess(struct vrms_fail_counts before, struct vrms_fail_counts now);
 
 #endif
