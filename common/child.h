@@ -83,6 +83,16 @@ VRMS_MUST_CHECK int vrms_child_run(const struct vrms_child_spec *spec,
 /* As vrms_child_run(), and a non-zero exit is -EIO with the last line of its stderr as text. */
 VRMS_MUST_CHECK int vrms_child_check(const struct vrms_child_spec *spec, struct vrms_error *error);
 
+/* The short form of vrms_child_check() for a program that needs only arguments and a time limit:
+ *
+ *	rc = VRMS_CHILD_CHECK(10000, error, "systemctl", "reload", unit);
+ */
+#define VRMS_CHILD_CHECK(limit_ms, error, ...)                                                   \
+	vrms_child_check(&(struct vrms_child_spec){.argv =                                       \
+						       (const char *const[]){__VA_ARGS__, NULL}, \
+						   .timeout_ms = (limit_ms)},                    \
+			 error)
+
 /* Starts the program and returns once it has been executed.  timeout_ms, passthrough and
  * output_max do not count.  The caller reaps it with vrms_fork_wait() or vrms_fork_end().
  *

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "common/file.h"
 
@@ -25,4 +26,9 @@ int vrms_host_boot_id(char ret_id[VRMS_BOOT_ID_BYTES], struct vrms_error *error)
 	}
 	snprintf(ret_id, VRMS_BOOT_ID_BYTES, "%.*s", (int)strcspn(text, "\n"), text);
 	return 0;
+}
+
+bool vrms_host_has_systemd(void)
+{
+	return access("/run/systemd/system", F_OK) == 0;
 }

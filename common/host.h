@@ -5,6 +5,8 @@
 #ifndef VRMS_COMMON_HOST_H
 #define VRMS_COMMON_HOST_H
 
+#include <stdbool.h>
+
 #include "common/error.h"
 
 enum { VRMS_BOOT_ID_BYTES = 40 };
@@ -16,5 +18,8 @@ const char *vrms_host_name(void);
 /* Reads the UUID that the kernel chose at this boot, without its newline.
  * Errors: those of vrms_file_read().  Source: random(4), boot_id. */
 int vrms_host_boot_id(char ret_id[VRMS_BOOT_ID_BYTES], struct vrms_error *error);
+
+/* Returns true if systemd is this host's init.  Source: sd_booted(3). */
+bool vrms_host_has_systemd(void);
 
 #endif
