@@ -6,7 +6,7 @@
 #include <stdarg.h>
 
 #include "cli/base/format.h"
-#include "common/parse.h"
+#include "common/alloc.h"
 #include "common/utf8.h"
 
 enum { LISTED_MAX = 4 };
@@ -26,12 +26,13 @@ enum vrms_level vrms_level_of(const json_t *finding)
 /* Takes the text over. */
 static const char *retain(struct vrms_check_ctx *ctx, char *text)
 {
-	assert(text != NULL); /* a finding that is lost would pass for health */
-	vrms_utf8_mend(text);
+	/* A finding that is lost for lack of memory would pass for health. */
+	vrms_utf8_mend(VRMS_ALLOCATED(text));
 	json_t *retained = json_string(text);
-	int rc = json_array_append_new(ctx->texts, retained);
 
-	assert(rc == 0);
+	if (json_array_append_new(ctx->texts, retained) < 0) {
+		vrms_out_of_memory();
+	}
 	free(text);
 	return json_string_value(retained);
 }
@@ -48,9 +49,8 @@ static const char *make_shell_line(struct vrms_check_ctx *ctx, const char *forma
 {
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
 
-	assert(out != NULL);
 	for (const char *at = format; *at != '\0'; at++) {
 		if (*at == '%') {
 			at++;
@@ -104,14 +104,12 @@ const char *vrms_check_list(struct vrms_check_ctx *ctx, const json_t *texts)
 
 const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element)
 {
-	xmlBuffer *buffer = xmlBufferCreate();
+	return retain(ctx, vrms_xml_print(element, 0));
+}
 
-	assert(buffer != NULL);
-	xmlNodeDump(buffer, element->doc, (xmlNode *)element, 0, 0);
-	const char *text = vrms_check_text(ctx, "%s", (const char *)xmlBufferContent(buffer));
-
-	xmlBufferFree(buffer);
-	return text;
+const char *vrms_check_seconds(struct vrms_check_ctx *ctx, int64_t ms)
+{
+	return vrms_check_text(ctx, "%" PRId64 "s", (ms + 999) / 1000);
 }
 
 void vrms_check_report(struct vrms_check_ctx *ctx, const char *object, const char *format, ...)
@@ -174,51 +172,47 @@ void vrms_check_fix_property(struct vrms_check_ctx *ctx, const char *name, const
 		       property_line(ctx, name, vrms_cib_property(ctx->cib, name)));
 }
 
-static const char *meta_line(struct vrms_check_ctx *ctx, const char *id, const char *name,
-			     const char *value)
+static const char *resource_line(struct vrms_check_ctx *ctx, bool is_meta, const char *id,
+				 const char *name, const char *value)
 {
-	return value != NULL
-		   ? vrms_check_shell(ctx, "crm_resource -r %s --meta -p %s -v %s", id, name, value)
-		   : vrms_check_shell(ctx, "crm_resource -r %s --meta -d %s", id, name);
+	const char *change = value != NULL ? vrms_check_shell(ctx, "-p %s -v %s", name, value)
+					   : vrms_check_shell(ctx, "-d %s", name);
+
+	return vrms_check_text(ctx, "%s%s %s", vrms_check_shell(ctx, "crm_resource -r %s", id),
+			       is_meta ? " --meta" : "", change);
 }
 
-void vrms_check_fix_meta(struct vrms_check_ctx *ctx, int resource, const char *name,
+static void fix_resource(struct vrms_check_ctx *ctx, bool is_meta, int resource, const char *name,
 			 const char *value)
 {
 	const char *id = vrms_cib_resource(ctx->cib, resource)->id;
+	const char *old = is_meta ? vrms_cib_meta(ctx->cib, resource, name)
+				  : vrms_cib_param(ctx->cib, resource, VRMS_CIB_NONE, name);
 
-	add_change(ctx,
-		   json_pack("{s:s, s:s, s:s?}", "resource", id, "meta", name, "value", value));
-	vrms_check_fix(ctx, NULL, meta_line(ctx, id, name, value),
-		       meta_line(ctx, id, name, vrms_cib_meta(ctx->cib, resource, name)));
+	add_change(ctx, json_pack("{s:s, s:s, s:s?}", "resource", id, is_meta ? "meta" : "param",
+				  name, "value", value));
+	vrms_check_fix(ctx, NULL, resource_line(ctx, is_meta, id, name, value),
+		       resource_line(ctx, is_meta, id, name, old));
 }
 
-static const char *param_line(struct vrms_check_ctx *ctx, const char *id, const char *name,
-			      const char *value)
+void vrms_check_fix_meta(struct vrms_check_ctx *ctx, int vm, const char *name, const char *value)
 {
-	return value != NULL
-		   ? vrms_check_shell(ctx, "crm_resource -r %s -p %s -v %s", id, name, value)
-		   : vrms_check_shell(ctx, "crm_resource -r %s -d %s", id, name);
+	fix_resource(ctx, true, vm, name, value);
 }
 
-void vrms_check_fix_param(struct vrms_check_ctx *ctx, int resource, const char *name,
+void vrms_check_fix_param(struct vrms_check_ctx *ctx, int device, const char *name,
 			  const char *value)
 {
-	const char *id = vrms_cib_resource(ctx->cib, resource)->id;
-	const char *old = vrms_cib_param(ctx->cib, resource, VRMS_CIB_NONE, name);
-
-	add_change(ctx,
-		   json_pack("{s:s, s:s, s:s?}", "resource", id, "param", name, "value", value));
-	vrms_check_fix(ctx, NULL, param_line(ctx, id, name, value), param_line(ctx, id, name, old));
+	fix_resource(ctx, false, device, name, value);
 }
 
-/* As the value of an attribute: ids in a file need not be what Pacemaker's schema allows. */
+/* As the value of an attribute */
 static const char *escaped(struct vrms_check_ctx *ctx, const char *text)
 {
-	xmlChar *plain = xmlEncodeSpecialChars(NULL, (const xmlChar *)text);
-	const char *retained = vrms_check_text(ctx, "%s", plain != NULL ? (char *)plain : "");
+	xmlChar *encoded = xmlEncodeSpecialChars(NULL, BAD_CAST text);
+	const char *retained = vrms_check_text(ctx, "%s", (char *)encoded ?: "");
 
-	xmlFree(plain);
+	xmlFree(encoded);
 	return retained;
 }
 
@@ -236,10 +230,9 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 		       const char *interval, int64_t timeout_ms)
 {
 	const struct vrms_cib_resource *of = vrms_cib_resource(ctx->cib, resource);
-	const xmlNode *list = vrms_xml_child(of->element, "operations");
 	const xmlNode *op = vrms_cib_op(ctx->cib, resource, name).element;
 	const char *timeout =
-	    vrms_check_text(ctx, "timeout=\"%" PRId64 "s\"", (timeout_ms + 999) / 1000);
+	    vrms_check_text(ctx, "timeout=\"%s\"", vrms_check_seconds(ctx, timeout_ms));
 
 	add_change(ctx, json_pack("{s:s, s:s, s:s, s:I}", "resource", of->id, "op", name,
 				  "interval", interval, "timeout_ms", (json_int_t)timeout_ms));
@@ -248,12 +241,10 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 		return;
 	}
 	/* A second one of the same name and interval would be an error. */
-	for (op = vrms_xml_child(list, "op"); op != NULL; op = vrms_xml_next(op, "op")) {
-		if (vrms_xml_has(op, "name", name) &&
-		    !vrms_cib_is_true(vrms_xml_get(op, "enabled"), true)) {
-			change_op(ctx, op, "enabled=\"true\"");
-			return;
-		}
+	op = vrms_check_disabled_op(of->element, name);
+	if (op != NULL) {
+		change_op(ctx, op, "enabled=\"true\"");
+		return;
 	}
 	const char *id = escaped(ctx, of->id);
 	const char *begin = vrms_check_text(ctx, "<op id=\"%s-vrms-%s\"", id, name);
@@ -269,30 +260,60 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 
 /* ---- reading */
 
-int vrms_check_count_nodes(const struct vrms_check_ctx *ctx, enum vrms_cib_node_kind kind)
+int vrms_check_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kind)
 {
 	int count = 0;
 
-	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
-		count += vrms_cib_node(ctx->cib, node)->kind == kind;
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		count += vrms_cib_node(cib, node)->kind == kind;
 	}
 	return count;
 }
 
-int vrms_check_count_vms(const struct vrms_check_ctx *ctx)
+int vrms_check_count_vms(const struct vrms_cib *cib)
 {
 	int count = 0;
 
-	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
-		count += vrms_cib_is_vm(ctx->cib, i);
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		count += vrms_cib_is_vm(cib, i);
 	}
 	return count;
 }
 
-int vrms_check_find_type(const struct vrms_check_ctx *ctx, const char *type)
+bool vrms_check_may_migrate(const struct vrms_cib *cib, int vm)
 {
-	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
-		if (vrms_value_is(vrms_cib_resource(ctx->cib, i)->type, type)) {
+	return vrms_cib_is_true(vrms_cib_meta(cib, vm, "allow-migrate"), false);
+}
+
+const xmlNode *vrms_check_disabled_op(const xmlNode *resource, const char *name)
+{
+	VRMS_XML_FOR_EACH (op, vrms_xml_child(resource, "operations"), "op") {
+		if (vrms_xml_has(op, "name", name) &&
+		    !vrms_cib_is_true(vrms_xml_get(op, "enabled"), true)) {
+			return op;
+		}
+	}
+	return NULL;
+}
+
+const char *vrms_check_resource_of(const json_t *facts, const json_t *domain)
+{
+	const char *id;
+	json_t *row;
+
+	json_object_foreach(json_object_get(facts, "definitions"), id, row)
+	{
+		if (vrms_field_is(row, "name", vrms_field_text(domain, "name"))) {
+			return id;
+		}
+	}
+	return NULL;
+}
+
+int vrms_check_find_type(const struct vrms_cib *cib, const char *type)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_value_is(vrms_cib_resource(cib, i)->type, type)) {
 			return i;
 		}
 	}

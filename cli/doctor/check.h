@@ -21,6 +21,7 @@ struct vrms_check_ctx {
 	const json_t *ring; /* corosync.conf: {"totem.token": "3000", "nodes": [{"name": ...}]} */
 	int64_t now_s;
 	const struct vrms_check *check;
+	const struct vrms_check *(*find_check)(const char *id); /* vrms_check_find() */
 	json_t *findings;
 	json_t *last;  /* the newest finding */
 	json_t *texts; /* keeps what vrms_check_text() and _line() return */
@@ -36,6 +37,7 @@ struct vrms_check {
 	/* One or more of these. */
 	void (*once)(struct vrms_check_ctx *ctx);
 	void (*vm)(struct vrms_check_ctx *ctx, int vm, const char *id);
+	void (*verdict)(struct vrms_check_ctx *ctx, int device, const char *id);
 	void (*node)(struct vrms_check_ctx *ctx, int node,
 		     const char *name); /* a host in the CIB */
 	void (*host)(struct vrms_check_ctx *ctx, const json_t *facts, const char *name);
@@ -71,9 +73,8 @@ void vrms_check_advise(struct vrms_check_ctx *ctx, const char *format, ...) VRMS
 void vrms_check_fix(struct vrms_check_ctx *ctx, const char *host, const char *line,
 		    const char *undo);
 void vrms_check_fix_property(struct vrms_check_ctx *ctx, const char *name, const char *value);
-void vrms_check_fix_meta(struct vrms_check_ctx *ctx, int resource, const char *name,
-			 const char *value);
-void vrms_check_fix_param(struct vrms_check_ctx *ctx, int resource, const char *name,
+void vrms_check_fix_meta(struct vrms_check_ctx *ctx, int vm, const char *name, const char *value);
+void vrms_check_fix_param(struct vrms_check_ctx *ctx, int device, const char *name,
 			  const char *value);
 void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *name,
 		       const char *interval, int64_t timeout_ms);
@@ -81,9 +82,21 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 /* The element as XML on one line. */
 const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element);
 
-int vrms_check_count_nodes(const struct vrms_check_ctx *ctx, enum vrms_cib_node_kind kind);
-int vrms_check_count_vms(const struct vrms_check_ctx *ctx);
-int vrms_check_find_type(const struct vrms_check_ctx *ctx,
-			 const char *type); /* a resource, or NONE */
+/* Formats a duration for Pacemaker, rounded up to whole seconds. */
+const char *vrms_check_seconds(struct vrms_check_ctx *ctx, int64_t ms);
+
+int vrms_check_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kind);
+int vrms_check_count_vms(const struct vrms_cib *cib);
+bool vrms_check_may_migrate(const struct vrms_cib *cib, int vm); /* allow-migrate */
+
+/* Returns the resource element's disabled <op> of that name, or NULL. */
+const xmlNode *vrms_check_disabled_op(const xmlNode *resource, const char *name);
+
+/* Returns the id of the resource whose definition in a host's facts has the domain's name, or
+ * NULL. */
+const char *vrms_check_resource_of(const json_t *facts, const json_t *domain);
+
+/* Returns the first resource with that agent, or VRMS_CIB_NONE. */
+int vrms_check_find_type(const struct vrms_cib *cib, const char *type);
 
 #endif

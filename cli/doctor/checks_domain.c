@@ -11,17 +11,11 @@ enum { PAUSE_S = 3600 };
 /* The resource that runs the domain, by any host's definitions; or NONE. */
 static int resource_of(const struct vrms_check_ctx *ctx, const json_t *domain)
 {
-	const char *name = vrms_field_text(domain, "name");
-
 	VRMS_EACH (host, ctx->hosts) {
-		json_t *definitions = json_object_get(host, "definitions"), *row;
-		const char *id;
+		const char *id = vrms_check_resource_of(host, domain);
 
-		json_object_foreach(definitions, id, row)
-		{
-			if (vrms_field_is(row, "name", name)) {
-				return vrms_cib_find_resource(ctx->cib, id);
-			}
+		if (id != NULL) {
+			return vrms_cib_find_resource(ctx->cib, id);
 		}
 	}
 	return VRMS_CIB_NONE;
@@ -148,8 +142,7 @@ static bool names_vm(const struct vrms_cib *cib, const char *name, int vm)
 /* Its score for the node, or NULL. */
 static const char *score_at(const struct vrms_cib *cib, const xmlNode *location, int node)
 {
-	for (const xmlNode *rule = vrms_xml_child(location, "rule"); rule != NULL;
-	     rule = vrms_xml_next(rule, "rule")) {
+	VRMS_XML_FOR_EACH (rule, location, "rule") {
 		bool holds;
 
 		if (vrms_cib_rule_holds(cib, rule, node, &holds) == 0 && holds) {
@@ -301,8 +294,7 @@ static void cannot_migrate(struct vrms_check_ctx *ctx, const json_t *facts, cons
 		int vm =
 		    vrms_field_has(domain, "hindrance") ? resource_of(ctx, domain) : VRMS_CIB_NONE;
 
-		if (vm >= 0 &&
-		    vrms_cib_is_true(vrms_cib_meta(ctx->cib, vm, "allow-migrate"), false)) {
+		if (vm >= 0 && vrms_check_may_migrate(ctx->cib, vm)) {
 			const char *id = vrms_cib_resource(ctx->cib, vm)->id;
 
 			vrms_check_report(ctx, id, "%s cannot migrate from %s: it has %s", id, host,

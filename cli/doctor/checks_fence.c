@@ -2,6 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <fnmatch.h>
 #include <inttypes.h>
 
 #include "cli/doctor/check.h"
@@ -13,7 +14,7 @@ enum { TEST_DAYS = 180, DEFAULT_ATTEMPTS = 10, WANTED_ATTEMPTS = 1000 };
 static bool is_real_device(const struct vrms_check_ctx *ctx, int resource)
 {
 	return vrms_devices_is_enabled(ctx->cib, resource) &&
-	       !vrms_value_is(vrms_cib_resource(ctx->cib, resource)->type, VRMS_DEVICES_VERDICT);
+	       !vrms_devices_is_verdict(ctx->cib, resource);
 }
 
 static bool has_device(const struct vrms_check_ctx *ctx)
@@ -89,7 +90,7 @@ static void failed(struct vrms_check_ctx *ctx, int node, const char *name)
 		vrms_check_report(ctx, name, "the last attempt to fence %s failed", name);
 		vrms_check_advise(ctx, "vrms explain fence %s; vrms fence test %s", name, name);
 		/* Pacemaker records a second opinion's refusal as a failure, too. */
-		if (vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0 &&
+		if (vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0 &&
 		    vrms_cib_node(ctx->cib, node)->is_online &&
 		    !vrms_field_true(history, "by_hand")) {
 			vrms_check_set_level(ctx, VRMS_NOTE);
@@ -184,15 +185,8 @@ static void monitor(struct vrms_check_ctx *ctx)
 /* A controller on the host's board, or what needs the host's own kernel. */
 static bool dies_with_host(const struct vrms_cib *cib, int device)
 {
-	static const char *const parts[] = {"ipmi", "drac", "ilo",  "redfish", "_imm",
-					    "_amt", "_rsa", "_rsb", "kdump",   "ssh"};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
-		if (strstr(vrms_cib_resource(cib, device)->type, parts[i]) != NULL) {
-			return true;
-		}
-	}
-	return false;
+	return fnmatch("*@(ipmi|drac|ilo|redfish|_imm|_amt|_rsa|_rsb|kdump|ssh)*",
+		       vrms_cib_resource(cib, device)->type, FNM_EXTMATCH) == 0;
 }
 
 /* Has the host devices, and only such ones? */
@@ -266,8 +260,8 @@ static bool has_delay(const struct vrms_check_ctx *ctx)
 
 static void race(struct vrms_check_ctx *ctx)
 {
-	if (vrms_check_count_nodes(ctx, VRMS_CIB_NODE_MEMBER) != 2 || !has_device(ctx) ||
-	    has_delay(ctx) || vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0 ||
+	if (vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) != 2 || !has_device(ctx) ||
+	    has_delay(ctx) || vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0 ||
 	    vrms_field_has(ctx->ring, "quorum.device.model") ||
 	    vrms_field_is(ctx->ring, "quorum.auto_tie_breaker", "1")) {
 		return;
@@ -282,7 +276,7 @@ static void one_by_one(struct vrms_check_ctx *ctx)
 	const char *version = vrms_cib_property(ctx->cib, "dc-version");
 	bool by_default = version != NULL && strverscmp(version, "3") >= 0;
 	int hosts =
-	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx, VRMS_CIB_NODE_GUEST);
+	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
 
 	if (hosts >= 4 &&
 	    !vrms_cib_is_true(vrms_cib_property(ctx->cib, "concurrent-fencing"), by_default)) {
@@ -296,7 +290,7 @@ static void verdict(struct vrms_check_ctx *ctx, int node, const char *name)
 {
 	const json_t *daemon = json_object_get(vrms_field_find(ctx->hosts, "host", name), "vrmsd");
 	bool is_counted_on = vrms_field_true(json_object_get(daemon, "tuning"), "guarded") ||
-			     vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0;
+			     vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0;
 	struct vrms_devices devices = vrms_devices_of(ctx->cib, node);
 
 	if (!is_counted_on || vrms_cib_node(ctx->cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
@@ -328,7 +322,7 @@ static void attempts(struct vrms_check_ctx *ctx)
 	if (text == NULL || vrms_cib_score_parse(text, &count, NULL) < 0 || count < 1) {
 		count = DEFAULT_ATTEMPTS;
 	}
-	if (count < WANTED_ATTEMPTS && vrms_check_find_type(ctx, VRMS_DEVICES_VERDICT) >= 0) {
+	if (count < WANTED_ATTEMPTS && vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0) {
 		vrms_check_report(ctx, "",
 				  "Pacemaker stops retrying the fence of a host that the second "
 				  "opinion has spared %" PRId64 " times",
@@ -343,22 +337,10 @@ static bool is_pair(const struct vrms_check_ctx *ctx)
 	       json_array_size(json_object_get(ctx->ring, "nodes")) == 2;
 }
 
-static void check_each_verdict(struct vrms_check_ctx *ctx,
-			       void (*check)(struct vrms_check_ctx *, int verdict, const char *id))
-{
-	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
-		const struct vrms_cib_resource *device = vrms_cib_resource(ctx->cib, i);
-
-		if (vrms_value_is(device->type, VRMS_DEVICES_VERDICT)) {
-			check(ctx, i, device->id);
-		}
-	}
-}
-
-static void check_action_limit(struct vrms_check_ctx *ctx, int device, const char *id)
+static void action_limit(struct vrms_check_ctx *ctx, int device, const char *id)
 {
 	const char *limit = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
-	int others = vrms_check_count_nodes(ctx, VRMS_CIB_NODE_MEMBER) - 1;
+	int others = vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) - 1;
 
 	if (is_pair(ctx)) {
 		if (limit != NULL && !vrms_value_is(limit, "1")) {
@@ -375,19 +357,15 @@ static void check_action_limit(struct vrms_check_ctx *ctx, int device, const cha
 	}
 }
 
-static void action_limit(struct vrms_check_ctx *ctx)
-{
-	check_each_verdict(ctx, check_action_limit);
-}
-
-static void check_timeouts(struct vrms_check_ctx *ctx, int device, const char *id)
+static void verdict_timeout(struct vrms_check_ctx *ctx, int device, const char *id)
 {
 	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
 	int64_t wanted_ms = vrms_devices_verdict_timeout_ms(ctx->cib, device);
-	const char *wanted = vrms_check_text(ctx, "%" PRId64 "s", (wanted_ms + 999) / 1000);
+	const char *wanted = vrms_check_seconds(ctx, wanted_ms);
 	bool is_reported = false;
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+	/* The time-outs of two hosts are those of the fence race, which fence.pair checks. */
+	for (size_t i = 0; !is_pair(ctx) && i < VRMS_COUNT_OF(names); i++) {
 		const char *timeout = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, names[i]);
 
 		if (vrms_value_ms(timeout, 0) >= wanted_ms) {
@@ -400,14 +378,6 @@ static void check_timeouts(struct vrms_check_ctx *ctx, int device, const char *i
 			is_reported = true;
 		}
 		vrms_check_fix_param(ctx, device, names[i], wanted);
-	}
-}
-
-static void verdict_timeout(struct vrms_check_ctx *ctx)
-{
-	/* The time-outs of two hosts are those of the fence race, which fence.pair checks. */
-	if (!is_pair(ctx)) {
-		check_each_verdict(ctx, check_timeouts);
 	}
 }
 
@@ -500,13 +470,13 @@ const struct vrms_check vrms_checks_fence[] = {
      "are lost together, the second opinion about a dead host then waits for the whole grace of a "
      "living one. A cluster with two_node needs the default of 1, because each host has only "
      "one claim in the fence race.",
-     .once = action_limit},
+     .verdict = action_limit},
     {"fence.verdict-timeout", VRMS_WARNING, "cib ring",
      "The second opinion needs a pcmk_off_timeout and a pcmk_reboot_timeout of its grace plus 20 "
      "s. With less, Pacemaker can cut it short, and the fencing level fails. Without them "
      "stonith-timeout applies, and all fences wait that long when the host that runs the second "
      "opinion dies. A longer value that is set on the device is accepted.",
-     .once = verdict_timeout},
+     .verdict = verdict_timeout},
     {"fence.cloned", VRMS_ERROR, "cib",
      "A device of a fencing level is a clone. Until it has started, Pacemaker's fencer knows it "
      "only as DEVICE:0 and the level finds nobody: after a power failure with one host missing, no "

@@ -28,23 +28,17 @@ static void cluster_unseen(struct vrms_check_ctx *ctx)
 	unseen(ctx, ctx->cluster, "cluster");
 }
 
-static bool has_own_check(const json_t *problem)
-{
-	const char *id = vrms_field_text(problem, "id");
-
-	return vrms_check_find(id) != NULL || strncmp(id, "fence.pair.", 11) == 0;
-}
-
 static void daemon_problems(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *daemon = json_object_get(facts, "vrmsd");
 
 	VRMS_EACH (problem, json_object_get(daemon, "problems")) {
-		if (!has_own_check(problem)) {
-			vrms_check_report(ctx,
-					  vrms_check_text(ctx, "%s/%s", name,
-							  vrms_field_text(problem, "id")),
-					  "%s: %s", name, vrms_field_text(problem, "text"));
+		const char *id = vrms_field_text(problem, "id");
+
+		/* A problem that has a check of its own is reported there. */
+		if (ctx->find_check(id) == NULL && strncmp(id, "fence.pair.", 11) != 0) {
+			vrms_check_report(ctx, vrms_check_text(ctx, "%s/%s", name, id), "%s: %s",
+					  name, vrms_field_text(problem, "text"));
 			vrms_field_set_text(ctx->last, "mend", vrms_field_text(problem, "mend"));
 			vrms_check_set_level(ctx, vrms_level_of(problem));
 		}
@@ -268,10 +262,10 @@ static void throttle(struct vrms_check_ctx *ctx)
 {
 	const char *threshold = vrms_cib_property(ctx->cib, "load-threshold");
 	int hosts =
-	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx, VRMS_CIB_NODE_GUEST);
+	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
 
 	if ((threshold == NULL || vrms_value_is(threshold, "80%")) &&
-	    vrms_check_count_vms(ctx) > THROTTLED_VMS * hosts) {
+	    vrms_check_count_vms(ctx->cib) > THROTTLED_VMS * hosts) {
 		vrms_check_report(ctx, "",
 				  "Pacemaker slows a fail-over down while the first VMs boot");
 		vrms_check_fix_property(ctx, "load-threshold", "400%");

@@ -55,7 +55,7 @@ static void ignored(struct vrms_check_ctx *ctx)
 	const char *strategy = vrms_cib_property(ctx->cib, "placement-strategy");
 
 	if ((strategy == NULL || vrms_value_is(strategy, "default")) &&
-	    vrms_check_count_vms(ctx) > 0) {
+	    vrms_check_count_vms(ctx->cib) > 0) {
 		vrms_check_report(ctx, "", "Pacemaker counts no sizes and may overfill a host");
 		vrms_check_advise(ctx, "vrms plan --apply");
 	}
@@ -66,7 +66,7 @@ static void health(struct vrms_check_ctx *ctx)
 	const char *strategy = vrms_cib_property(ctx->cib, "node-health-strategy");
 
 	if ((strategy == NULL || vrms_value_is(strategy, "none")) &&
-	    vrms_check_find_type(ctx, "NodeHealth") >= 0) {
+	    vrms_check_find_type(ctx->cib, "NodeHealth") >= 0) {
 		vrms_check_report(ctx, "", "Pacemaker ignores what NodeHealth finds");
 		vrms_check_advise(
 		    ctx, "crm_attribute --name node-health-strategy --update migrate-on-red");
@@ -105,7 +105,7 @@ static void backup_late(struct vrms_check_ctx *ctx)
 			vrms_check_advise(ctx, "vrms backup status -- %s", vm);
 		}
 	}
-	if (json_array_size(rows) > 0 || ctx->cib == NULL || vrms_check_count_vms(ctx) == 0) {
+	if (json_array_size(rows) > 0 || ctx->cib == NULL || vrms_check_count_vms(ctx->cib) == 0) {
 		return;
 	}
 	if (rows != NULL) {

@@ -41,7 +41,7 @@ static void no_quorum(struct vrms_check_ctx *ctx)
 
 static void policy(struct vrms_check_ctx *ctx)
 {
-	if (vrms_value_is(vrms_cib_property(ctx->cib, "no-quorum-policy"), "ignore")) {
+	if (vrms_cib_no_quorum_policy(ctx->cib) == VRMS_CIB_NO_QUORUM_IGNORE) {
 		vrms_check_report(ctx, "",
 				  "no-quorum-policy is ignore: each part of a split runs all VMs");
 		vrms_check_advise(ctx, "crm_attribute --name no-quorum-policy --update freeze");
@@ -187,8 +187,7 @@ static void shared(struct vrms_check_ctx *ctx)
 	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
 		const char *options = vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migrate_options");
 
-		if (vrms_cib_is_vm(ctx->cib, i) &&
-		    vrms_cib_is_true(vrms_cib_meta(ctx->cib, i, "allow-migrate"), false) &&
+		if (vrms_cib_is_vm(ctx->cib, i) && vrms_check_may_migrate(ctx->cib, i) &&
 		    vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migration_network_suffix") ==
 			NULL &&
 		    vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migrateuri") == NULL &&

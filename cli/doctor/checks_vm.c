@@ -3,6 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "agents/vm/vm_params.h"
 #include "agents/vm/vm_table.h"
@@ -22,14 +23,9 @@ static int64_t advised_ms(const char *action)
 	return 0;
 }
 
-static bool migrates(const struct vrms_check_ctx *ctx, int vm)
-{
-	return vrms_cib_is_true(vrms_cib_meta(ctx->cib, vm, "allow-migrate"), false);
-}
-
 static void no_migrate(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
-	if (!migrates(ctx, vm) &&
+	if (!vrms_check_may_migrate(ctx->cib, vm) &&
 	    vrms_cib_resource(ctx->cib, vrms_cib_resource(ctx->cib, vm)->top)->kind !=
 		VRMS_CIB_CLONE) {
 		vrms_check_report(ctx, id, "%s is stopped and started where it could migrate", id);
@@ -47,13 +43,10 @@ static int64_t max_of_stops(const struct vrms_check_ctx *ctx, int vm, int node,
 		const xmlNode *history =
 		    node < 0 || node == i ? vrms_cib_history(ctx->cib, vm, i) : NULL;
 
-		for (const xmlNode *op = vrms_xml_child(history, "lrm_rsc_op"); op != NULL;
-		     op = vrms_xml_next(op, "lrm_rsc_op")) {
-			int64_t value = vrms_xml_has(op, "operation", "stop")
-					    ? vrms_value_number(vrms_xml_get(op, attribute), 0)
-					    : 0;
-
-			most = value > most ? value : most;
+		VRMS_XML_FOR_EACH (op, history, "lrm_rsc_op") {
+			if (vrms_xml_has(op, "operation", "stop")) {
+				most = MAX(most, vrms_value_number(vrms_xml_get(op, attribute), 0));
+			}
 		}
 	}
 	return most;
@@ -82,16 +75,16 @@ static void stop_timeout(struct vrms_check_ctx *ctx, int vm, const char *id)
 	} else {
 		return;
 	}
-	vrms_check_fix_op(ctx, vm, "stop", "0",
-			  wanted_ms > advised_ms("stop") ? wanted_ms : advised_ms("stop"));
+	vrms_check_fix_op(ctx, vm, "stop", "0", MAX(wanted_ms, advised_ms("stop")));
 }
 
 static void timeouts(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	static const char *const actions[] = {"start", "migrate_to", "migrate_from"};
+	size_t count = vrms_check_may_migrate(ctx->cib, vm) ? VRMS_COUNT_OF(actions) : 1;
 	json_auto_t *tight = json_array();
 
-	for (size_t i = 0; i < (migrates(ctx, vm) ? VRMS_COUNT_OF(actions) : 1); i++) {
+	for (size_t i = 0; i < count; i++) {
 		if (vrms_cib_op(ctx->cib, vm, actions[i]).timeout_ms < advised_ms(actions[i])) {
 			json_array_append_new(tight, json_string(actions[i]));
 		}
@@ -120,12 +113,12 @@ static void failed(struct vrms_check_ctx *ctx, int vm, const char *id)
 
 	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
 		if (vrms_cib_failures(ctx->cib, vm, node) > 0) {
+			const char *name = vrms_cib_node(ctx->cib, node)->name;
+			bool is_barred = vrms_cib_is_barred(ctx->cib, vm, node);
+
 			json_array_append_new(hosts,
-					      json_sprintf("%s%s",
-							   vrms_cib_node(ctx->cib, node)->name,
-							   vrms_cib_is_barred(ctx->cib, vm, node)
-							       ? " (now barred)"
-							       : ""));
+					      json_sprintf("%s%s", name,
+							   is_barred ? " (now barred)" : ""));
 		}
 	}
 	if (json_array_size(hosts) > 0) {
@@ -149,9 +142,7 @@ static bool holds_vm(const struct vrms_check_ctx *ctx, int resource)
 
 static void banned(struct vrms_check_ctx *ctx)
 {
-	for (const xmlNode *at =
-		 vrms_xml_child(vrms_cib_section(ctx->cib, "constraints"), "rsc_location");
-	     at != NULL; at = vrms_xml_next(at, "rsc_location")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(ctx->cib, "constraints"), "rsc_location") {
 		const xmlNode *rule = vrms_xml_child(at, "rule");
 		const char *id = vrms_xml_get(at, "id"), *vm = vrms_xml_get(at, "rsc");
 		const char *node = rule != NULL
@@ -183,14 +174,9 @@ static void lower_if_recent(struct vrms_check_ctx *ctx, int64_t stopped_s)
 	}
 }
 
-static bool is_in_maintenance(const struct vrms_check_ctx *ctx)
-{
-	return vrms_cib_is_true(vrms_cib_property(ctx->cib, "maintenance-mode"), false);
-}
-
 static void cluster_left(struct vrms_check_ctx *ctx)
 {
-	if (is_in_maintenance(ctx)) {
+	if (vrms_cib_is_true(vrms_cib_property(ctx->cib, "maintenance-mode"), false)) {
 		vrms_check_report(ctx, "", "the cluster is in maintenance: no VM is protected");
 		vrms_check_fix_property(ctx, "maintenance-mode", "false");
 	}

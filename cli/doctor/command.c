@@ -79,6 +79,14 @@ static int check_live(const struct settings *settings, const char *what, struct 
 		   : 0;
 }
 
+static int check_id_and_live(const struct settings *settings, const char *id, const char *what,
+			     struct vrms_error *error)
+{
+	int rc = check_id(id, error);
+
+	return rc < 0 ? rc : check_live(settings, what, error);
+}
+
 static int check_settings(const struct settings *settings, struct vrms_error *error)
 {
 	bool fixes = settings->fix != NULL;
@@ -95,11 +103,9 @@ static int check_settings(const struct settings *settings, struct vrms_error *er
 		return vrms_error_set(error, -EINVAL,
 				      "--facts-to goes with neither --fix nor --facts");
 	}
-	int rc = fixes ? check_id(settings->fix, error) : 0;
-
-	return rc == 0 && (fixes || settings->facts)
-		   ? check_live(settings, fixes ? "--fix" : "--facts", error)
-		   : rc;
+	return fixes             ? check_id_and_live(settings, settings->fix, "--fix", error)
+	       : settings->facts ? check_live(settings, "--facts", error)
+				 : 0;
 }
 
 static int run_checks(const struct settings *settings, json_t **ret_report,
@@ -111,7 +117,10 @@ static int run_checks(const struct settings *settings, json_t **ret_report,
 		     ? vrms_facts_of_files(&facts, settings->state, settings->corosync_conf, error)
 		     : vrms_facts_gather(&facts, error);
 
-	rc = rc == 0 && settings->to != NULL ? vrms_facts_save(&facts, settings->to, error) : rc;
+	if (rc < 0) {
+		return rc;
+	}
+	rc = settings->to != NULL ? vrms_facts_save(&facts, settings->to, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
@@ -144,12 +153,6 @@ static void pick(json_t *picked, const json_t *findings, const char *id, const c
 	}
 }
 
-static int run_program(const char *const *argv, struct vrms_error *error)
-{
-	return vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = COMMAND_MS},
-				error);
-}
-
 /* Looks, and prints the check's findings; lines: gets the fixes that can run here, or NULL.
  * Returns an exit status. */
 static int show_fixes(const struct settings *settings, json_t *lines, struct vrms_error *error)
@@ -158,6 +161,9 @@ static int show_fixes(const struct settings *settings, json_t *lines, struct vrm
 	json_auto_t *found = json_array();
 	int rc = run_checks(settings, &report, error);
 
+	if (rc < 0) {
+		return rc;
+	}
 	VRMS_EACH (id, json_object_get(report, "unjudged")) {
 		if (strcmp(json_string_value(id), settings->fix) == 0) {
 			return vrms_error_set(error, -ENODATA,
@@ -167,18 +173,18 @@ static int show_fixes(const struct settings *settings, json_t *lines, struct vrm
 	}
 	pick(found, json_object_get(report, "findings"), settings->fix, NULL);
 	VRMS_EACH (finding, found) {
-		vrms_doctor_print_finding(finding);
+		vrms_doctor_print_finding(finding, true);
 		if (vrms_doctor_can_fix(finding) &&
 		    (!vrms_field_has(finding, "host") ||
 		     vrms_field_is(finding, "host", vrms_field_text(report, "asker")))) {
 			json_array_append(lines, json_object_get(finding, "mend"));
 		}
 	}
-	if (rc == 0 && json_array_size(found) == 0) {
+	if (json_array_size(found) == 0) {
 		printf("%s has nothing to mend%s\n", settings->fix,
 		       lines == NULL ? " any more" : "");
 	}
-	return rc < 0 ? rc : json_array_size(found) > 0 ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
+	return json_array_size(found) > 0 ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 }
 
 static int fix(const struct settings *settings, struct vrms_error *error)
@@ -197,13 +203,16 @@ static int fix(const struct settings *settings, struct vrms_error *error)
 	}
 	rc = vrms_doctor_confirm("Run the commands that are for this host or the cluster?",
 				 settings->yes, error);
-	VRMS_EACH (line, lines) {
-		rc = rc < 0 ? rc
-			    : run_program((const char *const[]){"sh", "-c", json_string_value(line),
-								NULL},
-					  error);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc < 0 ? rc : show_fixes(settings, NULL, error);
+	VRMS_EACH (line, lines) {
+		rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "sh", "-c", json_string_value(line));
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return show_fixes(settings, NULL, error);
 }
 
 static enum vrms_level worst_of(const json_t *report)
@@ -228,13 +237,14 @@ static int run_doctor(const struct vrms_call *call, struct vrms_error *error)
 	json_auto_t *report = NULL;
 	int rc = check_settings(settings, error);
 
-	if (rc == 0 && settings->fix != NULL) {
+	if (rc < 0) {
+		return settings->plugin ? print_for_plugin(NULL, rc, error) : rc;
+	}
+	if (settings->fix != NULL) {
 		return fix(settings, error);
 	}
-	if (rc == 0) {
-		rc = settings->facts ? vrms_facts_answer(NULL, &report, error)
-				     : run_checks(settings, &report, error);
-	}
+	rc = settings->facts ? vrms_facts_answer(NULL, &report, error)
+			     : run_checks(settings, &report, error);
 	if (settings->plugin || rc < 0) {
 		return settings->plugin ? print_for_plugin(report, rc, error) : rc;
 	}
@@ -299,20 +309,25 @@ static int remove_mutes(const char *key, const char *value, struct vrms_error *e
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_facts_read_cib(NULL, &cib, error), count = 0;
+
+	if (rc < 0) {
+		return rc;
+	}
 	json_auto_t *mutes = vrms_mutes_read(cib);
 
 	VRMS_EACH (mute, mutes) {
 		bool matches = vrms_field_is(mute, key, value);
 
-		if (rc == 0 && (matches || vrms_field_int(mute, "until_s") <= time(NULL))) {
-			rc = run_program((const char *const[]){"crm_attribute", "--name",
-							       vrms_field_text(mute, "name"),
-							       "--delete", NULL},
-					 error);
-			count += matches;
+		if (matches || vrms_field_int(mute, "until_s") <= time(NULL)) {
+			rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "crm_attribute", "--name",
+					      vrms_field_text(mute, "name"), "--delete");
+			if (rc < 0) {
+				return rc;
+			}
 		}
+		count += matches;
 	}
-	return rc < 0 ? rc : count;
+	return count;
 }
 
 struct request {
@@ -339,9 +354,7 @@ static int parse_mute(const struct vrms_call *call, struct request *request,
 				      "'%s' is no time such as 2h, 3d or 2w (ten years at most)",
 				      vrms_printable(call->argv[at]).text);
 	}
-	int rc = check_id(request->id, error);
-
-	return rc < 0 ? rc : check_live(call->above->settings, "mute", error);
+	return check_id_and_live(call->above->settings, request->id, "mute", error);
 }
 
 static int run_mute(const struct vrms_call *call, struct vrms_error *error)
@@ -352,8 +365,14 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 	struct request request;
 	int rc = parse_mute(call, &request, error);
 
-	rc = rc < 0 ? rc : remove_mutes("name", "", error);
-	rc = rc < 0 ? rc : run_checks(call->above->settings, &report, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = remove_mutes("name", "", error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = run_checks(call->above->settings, &report, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -370,9 +389,8 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 
 	/* In a set of its own, which crm and pcs do not hold against Pacemaker's list. */
 	vrms_mute_name(request.id, request.object, name);
-	rc = run_program((const char *const[]){"crm_attribute", "--set-name", "vrms-doctor",
-					       "--name", name, "--update", value, NULL},
-			 error);
+	rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "crm_attribute", "--set-name", "vrms-doctor",
+			      "--name", name, "--update", value);
 	VRMS_EACH (finding, rc == 0 ? found : NULL) {
 		printf("muted until %s: %s\n", vrms_doctor_date(request.until_s, date),
 		       vrms_printable(vrms_field_text(finding, "text")).text);
@@ -383,9 +401,8 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 static int run_unmute(const struct vrms_call *call, struct vrms_error *error)
 {
 	char name[VRMS_MUTE_NAME_BYTES];
-	int rc = check_id(call->argv[0], error);
+	int rc = check_id_and_live(call->above->settings, call->argv[0], "unmute", error);
 
-	rc = rc < 0 ? rc : check_live(call->above->settings, "unmute", error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -4,7 +4,9 @@
 
 #include <zlib.h>
 
-#include "cli/doctor/check.h"
+#include "cli/doctor/value.h"
+#include "common/alloc.h"
+#include "common/xml.h"
 #include "quorum/fencing/topology.h"
 
 bool vrms_devices_is_enabled(const struct vrms_cib *cib, int resource)
@@ -12,6 +14,11 @@ bool vrms_devices_is_enabled(const struct vrms_cib *cib, int resource)
 	return resource >= 0 && vrms_value_is(vrms_cib_resource(cib, resource)->class, "stonith") &&
 	       vrms_cib_resource(cib, resource)->type != NULL &&
 	       !vrms_cib_is_stopped(cib, resource);
+}
+
+bool vrms_devices_is_verdict(const struct vrms_cib *cib, int resource)
+{
+	return vrms_value_is(vrms_cib_resource(cib, resource)->type, VRMS_DEVICES_VERDICT);
 }
 
 bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource)
@@ -30,7 +37,7 @@ char *vrms_devices_copy_luns(const struct vrms_cib *cib, int resource)
 	const char *luns = vrms_cib_param(cib, resource, VRMS_CIB_NONE, "luns")
 			       ?: vrms_cib_param(cib, resource, VRMS_CIB_NONE, "devices");
 
-	return strdup(luns ?: "");
+	return vrms_xstrdup(luns ?: "");
 }
 
 const char *vrms_devices_find_lacking(const struct vrms_cib *cib, const char *path,
@@ -107,8 +114,7 @@ static bool can_fence(const struct vrms_cib *cib, int device, int node)
 
 static void add(struct vrms_devices *devices, const struct vrms_cib *cib, int device)
 {
-	if (devices->count < VRMS_DEVICES_MAX &&
-	    !vrms_value_is(vrms_cib_resource(cib, device)->type, VRMS_DEVICES_VERDICT)) {
+	if (devices->count < VRMS_DEVICES_MAX && !vrms_devices_is_verdict(cib, device)) {
 		devices->rows[devices->count++] = device;
 	}
 }

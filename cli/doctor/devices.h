@@ -29,6 +29,7 @@ struct vrms_devices vrms_devices_of(const struct vrms_cib *cib, int node);
 bool vrms_devices_is_enabled(const struct vrms_cib *cib,
 			     int resource); /* of class stonith, not stopped */
 bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource); /* leaves the power on */
+bool vrms_devices_is_verdict(const struct vrms_cib *cib, int resource); /* a second opinion */
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib);
 bool vrms_devices_are_on(const struct vrms_cib *cib); /* stonith-enabled */
 

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/doctor/facts.h"
 
-#include <corosync/cmap.h>
 #include <errno.h>
-#include <sys/utsname.h>
 #include <time.h>
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
 #include "cli/base/cib_query.h"
+#include "common/clock.h"
+#include "common/host.h"
+#include "common/nodelist.h"
 #include "common/text.h"
 #include "pacemaker/cib_change.h"
 #include "quorum/corosync/corosync_file.h"
@@ -37,21 +38,16 @@ int vrms_facts_read_cib(const char *path, struct vrms_cib **ret_cib, struct vrms
 json_t *vrms_facts_own_name(void)
 {
 	char *name VRMS_CLEANUP(vrms_freep) = NULL;
-	struct utsname own = {0};
 	cmap_handle_t map;
-	uint32_t place;
+	uint32_t position;
 
 	if (cmap_initialize(&map) == CS_OK) {
-		if (cmap_get_uint32(map, "nodelist.local_node_pos", &place) == CS_OK) {
-			char key[64];
-
-			snprintf(key, sizeof(key), "nodelist.node.%u.name", place);
-			(void)cmap_get_string(map, key, &name);
+		if (cmap_get_uint32(map, "nodelist.local_node_pos", &position) == CS_OK) {
+			name = vrms_nodelist_string(map, position, "name");
 		}
 		cmap_finalize(map);
 	}
-	(void)uname(&own);
-	return json_string(name != NULL ? name : own.nodename);
+	return json_string(name ?: vrms_host_name());
 }
 
 /* It takes no arguments: what root looks at is named by the CIB, never by the asker. */
@@ -67,14 +63,12 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct vrms_probe_call call = {.node = VRMS_CIB_NONE, .limit_ms = VRMS_PROBE_MS};
-	struct utsname own = {0};
 	struct vrms_error why;
 	json_t *ring = NULL;
 
 	(void)arguments;
-	(void)uname(&own);
 	json_t *facts = json_pack("{s:i, s:o, s:s}", "format", VRMS_FACTS_FORMAT, "host",
-				  vrms_facts_own_name(), "uname", own.nodename);
+				  vrms_facts_own_name(), "uname", vrms_host_name());
 
 	if (facts == NULL) {
 		return vrms_error_set(error, -EILSEQ, "this host's name is not UTF-8");
@@ -113,26 +107,18 @@ void vrms_facts_choose_ring(struct vrms_doctor_facts *facts)
 	}
 }
 
-static int64_t wall_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /* A clock is off by at least as much as its answer lies outside the time of the asking. */
 static void add_pulses(const json_t *answers)
 {
 	json_auto_t *pulses = NULL;
-	int64_t from_ms = wall_ms();
+	int64_t from_ms = vrms_wall_ms();
 	const char *name;
 	json_t *body;
 
 	if (vrms_gather("pulse", NULL, NULL, PULSE_MS, &pulses, NULL) < 0) {
 		return;
 	}
-	int64_t to_ms = wall_ms();
+	int64_t to_ms = vrms_wall_ms();
 
 	json_object_foreach(pulses, name, body)
 	{
@@ -244,8 +230,11 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	facts->cib = cib;
 	int rc = ask_hosts(facts, error);
 
+	if (rc < 0) {
+		return rc;
+	}
 	/* Hosts look at different moments, and a migration may have ended between two of them. */
-	rc = rc == 0 && has_duplicate_vm(facts) ? ask_hosts(facts, error) : rc;
+	rc = has_duplicate_vm(facts) ? ask_hosts(facts, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
@@ -263,19 +252,25 @@ int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,
 	json_t *ring = NULL;
 	int rc = state != NULL ? vrms_facts_read_cib(state, &cib, error) : 0;
 
+	if (rc < 0) {
+		return rc;
+	}
 	init_facts(facts);
 	facts->cib = cib;
-	rc = rc == 0 && corosync_conf != NULL ? vrms_probe_read_ring(corosync_conf, &ring, error)
-					      : rc;
+	rc = corosync_conf != NULL ? vrms_probe_read_ring(corosync_conf, &ring, error) : 0;
+	if (rc < 0) {
+		return rc;
+	}
 	json_object_set_new(facts->cluster, "ring", ring);
-	if (rc == 0 && cib != NULL) {
-		vrms_probes_run(&(struct vrms_probe){"plan", vrms_probe_losses}, 1,
-				(struct vrms_probe_call){.cib = cib,
-							 .state = state,
-							 .limit_ms = VRMS_PROBE_LONG_MS},
+	if (cib != NULL) {
+		struct vrms_probe_call call = {.cib = cib,
+					       .state = state,
+					       .limit_ms = VRMS_PROBE_LONG_MS};
+
+		vrms_probes_run(&(struct vrms_probe){"plan", vrms_probe_losses}, 1, call,
 				facts->cluster);
 	}
-	return rc;
+	return 0;
 }
 
 json_t *vrms_doctor_quick_check(const struct vrms_cib *cib)

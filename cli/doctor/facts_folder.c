@@ -7,14 +7,14 @@
 #include <fnmatch.h>
 #include <limits.h>
 #include <sys/stat.h>
-#include <time.h>
 
 #include "cli/doctor/devices.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
+#include "common/alloc.h"
 #include "common/file.h"
 #include "common/text.h"
-#include "pacemaker/cib_edit.h"
+#include "common/xml.h"
 
 static int load_json(struct vrms_doctor_facts *facts, const char *path, bool is_cluster,
 		     struct vrms_error *error)
@@ -45,7 +45,10 @@ static int load_json(struct vrms_doctor_facts *facts, const char *path, bool is_
 	}
 	rc = is_cluster ? json_object_update(facts->cluster, object)
 			: json_array_append(facts->hosts, object);
-	return rc < 0 ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
+	if (rc < 0) {
+		vrms_out_of_memory();
+	}
+	return 0;
 }
 
 static int is_known(const struct dirent *entry)
@@ -90,53 +93,44 @@ int vrms_facts_load(struct vrms_doctor_facts *facts, const char *folder, struct 
 	int rc = vrms_facts_of_files(facts, NULL, NULL, error);
 
 	for (int i = 0; i < count; i++) {
-		rc = rc < 0 ? rc : load_file(facts, folder, entries[i]->d_name, error);
+		if (rc == 0) { /* after an error the remaining entries are only freed */
+			rc = load_file(facts, folder, entries[i]->d_name, error);
+		}
 		free(entries[i]);
 	}
 	vrms_facts_choose_ring(facts);
 	return rc;
 }
 
-/* Takes the text over. */
+/* Writes the text into a file of the folder, and frees it. */
 static int save(const char *folder, const char *name, char *text, struct vrms_error *error)
 {
+	char *owned VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(text);
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/%s", folder, name);
-	int rc = text != NULL ? vrms_file_write(path, text, strlen(text), 0600, error)
-			      : vrms_error_set(error, -ENOMEM, "out of memory");
-
-	free(text);
-	return rc;
+	return vrms_file_write(path, owned, strlen(owned), 0600, error);
 }
 
+/* Returns the CIB without passwords, and without the digests of parameters, against which a
+ * password could be guessed. */
 static char *without_secrets(const struct vrms_cib *cib)
 {
-	xmlDoc *copy = xmlCopyDoc(vrms_cib_root(cib)->doc, 1);
-	const xmlNode *root = xmlDocGetRootElement(copy);
-	xmlChar *text = NULL;
-	int size;
+	xmlDoc *copy VRMS_CLEANUP(xmlFreeDocp) = xmlCopyDoc(vrms_cib_root(cib)->doc, 1);
+	xmlNode *root = xmlDocGetRootElement(copy);
 
-	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
-		const char *name =
-		    vrms_xml_is_named(at, "nvpair") ? vrms_xml_get(at, "name") : NULL;
+	for (xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		const char *name = vrms_xml_get(at, "name") ?: "";
+		bool is_secret = strchr(name, '#') == NULL ? vrms_devices_is_secret(name)
+							   : strncmp(name, "#digests-", 9) == 0;
 
-		if (name != NULL && strchr(name, '#') == NULL && vrms_devices_is_secret(name)) {
-			vrms_cib_edit_set((xmlNode *)at, "value", "****");
+		if (is_secret && vrms_xml_is_named(at, "nvpair")) {
+			vrms_xml_set(at, "value", "****");
 		}
-		/* Digests of parameters, against which a password could be guessed. */
-		if (name != NULL && strncmp(name, "#digests-", 9) == 0) {
-			vrms_cib_edit_set((xmlNode *)at, "value", "****");
-		}
-		xmlUnsetProp((xmlNode *)at, BAD_CAST "op-digest");
-		xmlUnsetProp((xmlNode *)at, BAD_CAST "op-restart-digest");
+		vrms_xml_set(at, "op-digest", NULL);
+		vrms_xml_set(at, "op-restart-digest", NULL);
 	}
-	xmlDocDumpFormatMemoryEnc(copy, &text, &size, "UTF-8", 1);
-	char *plain = text != NULL ? strdup((char *)text) : NULL;
-
-	xmlFree(text);
-	xmlFreeDoc(copy);
-	return plain;
+	return vrms_xml_print_document(copy, VRMS_XML_INDENT | VRMS_XML_UTF8);
 }
 
 int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
@@ -147,14 +141,21 @@ int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
 	}
 	int rc = save(folder, "cluster.json", json_dumps(facts->cluster, JSON_INDENT(1)), error);
 
-	if (rc == 0 && facts->cib != NULL) {
-		rc = save(folder, "cib.xml", without_secrets(facts->cib), error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = facts->cib != NULL ? save(folder, "cib.xml", without_secrets(facts->cib), error) : 0;
+	if (rc < 0) {
+		return rc;
 	}
 	VRMS_EACH (host, facts->hosts) {
 		char name[40]; /* by number: a host's name is no safe name of a file */
 
 		snprintf(name, sizeof(name), "host%zu.json", host_at + 1);
-		rc = rc < 0 ? rc : save(folder, name, json_dumps(host, JSON_INDENT(1)), error);
+		rc = save(folder, name, json_dumps(host, JSON_INDENT(1)), error);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	return rc;
+	return 0;
 }

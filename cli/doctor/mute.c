@@ -6,6 +6,7 @@
 #include <zlib.h>
 
 #include "cli/doctor/check.h"
+#include "common/alloc.h"
 #include "common/utf8.h"
 
 #define PREFIX "vrms-mute-"
@@ -17,7 +18,7 @@ static unsigned long hash_of(const char *object)
 
 static json_t *read_mute(const char *name, const char *value)
 {
-	char *copy VRMS_CLEANUP(vrms_freep) = strdup(value);
+	char *copy VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(value);
 	char *rest = copy;
 	const char *id = name + strlen(PREFIX), *end = strstr(id, "--");
 	int64_t until_s = vrms_value_number(strsep(&rest, " "), 0);
@@ -86,11 +87,8 @@ char *vrms_mute_value(const json_t *findings, int64_t until_s, const char *why)
 {
 	char *value = NULL;
 	size_t size;
-	FILE *out = open_memstream(&value, &size);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&value, &size));
 
-	if (out == NULL) {
-		return NULL;
-	}
 	fprintf(out, "%" PRId64, until_s);
 	VRMS_EACH (finding, findings) {
 		fprintf(out, "%c%08lx:%d", finding_at == 0 ? ' ' : ',',

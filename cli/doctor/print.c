@@ -35,12 +35,17 @@ static bool show(const char *text, FILE *out)
 	return is_same;
 }
 
+void vrms_doctor_print_text(const char *before, const char *text, const char *after)
+{
+	fputs(before, stdout);
+	(void)show(text, stdout);
+	fputs(after, stdout);
+}
+
 static void print_member(const char *before, const json_t *object, const char *key,
 			 const char *after)
 {
-	fputs(before, stdout);
-	(void)show(vrms_field_text(object, key), stdout);
-	fputs(after, stdout);
+	vrms_doctor_print_text(before, vrms_field_text(object, key), after);
 }
 
 bool vrms_doctor_can_fix(const json_t *finding)
@@ -69,7 +74,7 @@ static void print_head(const char *word, const char *id)
 	printf("%s%-8s%s %-19s ", is_coloured ? colour : "", word, is_coloured ? "\033[m" : "", id);
 }
 
-static void print_finding(const json_t *finding, bool is_whole)
+void vrms_doctor_print_finding(const json_t *finding, bool is_whole)
 {
 	print_head(vrms_field_text(finding, "level"), vrms_field_text(finding, "id"));
 	print_member("", finding, "text", "\n");
@@ -83,11 +88,6 @@ static void print_finding(const json_t *finding, bool is_whole)
 	} else {
 		print_member("", finding, "mend", "\n");
 	}
-}
-
-void vrms_doctor_print_finding(const json_t *finding)
-{
-	print_finding(finding, true);
 }
 
 static void print_muted_and_fine(const json_t *report)
@@ -147,7 +147,7 @@ void vrms_doctor_print(const json_t *report, bool all)
 	}
 	VRMS_EACH (finding, findings) {
 		if (++alike <= PRINTED_MAX || all) {
-			print_finding(finding, all);
+			vrms_doctor_print_finding(finding, all);
 		}
 		if (!vrms_field_is(json_array_get(findings, finding_at + 1), "id",
 				   vrms_field_text(finding, "id"))) {

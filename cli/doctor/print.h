@@ -8,7 +8,11 @@
 
 #include "cli/doctor/check.h"
 
-void vrms_doctor_print_finding(const json_t *finding);
+/* Prints a text of any length with its control characters replaced, between two trusted texts. */
+void vrms_doctor_print_text(const char *before, const char *text, const char *after);
+
+/* Prints one finding.  Unless `is_whole` is set, "vrms doctor --fix" stands for a long fix. */
+void vrms_doctor_print_finding(const json_t *finding, bool is_whole);
 
 /* Without `all`, three findings of a check, and the others counted. */
 void vrms_doctor_print(const json_t *report, bool all);

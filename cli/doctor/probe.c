@@ -2,18 +2,15 @@
 #include "cli/doctor/probe.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/utf8.h"
 
-enum { POLL_MS = 10, TO_END_MS = 2000, OUTPUT_BYTES_MAX = 256 << 20 };
+enum { TO_END_MS = 2000, OUTPUT_BYTES_MAX = 256 << 20 };
 
 struct running {
 	pid_t pid;
@@ -33,14 +30,7 @@ void vrms_probe_unseen(json_t *facts, const char *what, const char *why)
 static _Noreturn void run(const struct vrms_probe *probe, struct vrms_probe_call call, FILE *file)
 {
 	struct vrms_error error = {""};
-	int nothing = open("/dev/null", O_RDWR);
 
-	/* One that hangs in the kernel must not hold the pipe of whoever reads our output. */
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-		dup2(nothing, fd);
-	}
-	setpgid(0, 0);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	call.what = probe->what;
 	call.facts = json_object();
 	call.error = &error;
@@ -51,17 +41,14 @@ static _Noreturn void run(const struct vrms_probe *probe, struct vrms_probe_call
 	_exit(fflush(file) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
-static json_t *wait_for(const struct running *running, int64_t until_ms)
+static json_t *wait_for(const struct running *running, const struct vrms_deadline *deadline)
 {
 	if (running->pid < 0) {
 		return json_string("no process could be started");
 	}
-	while (waitpid(running->pid, NULL, WNOHANG) == 0) {
-		if (vrms_clock_now_ms(vrms_clock_system()) >= until_ms) {
-			kill(-running->pid, SIGKILL);
-			return json_string("no answer in time");
-		}
-		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+	if (vrms_fork_wait(running->pid, vrms_deadline_left_ms(deadline)) == -ETIMEDOUT) {
+		(void)vrms_fork_end(-running->pid, 0, 0);
+		return json_string("no answer in time");
 	}
 	rewind(running->file);
 	return json_loadf(running->file, JSON_DECODE_ANY, NULL);
@@ -70,27 +57,25 @@ static json_t *wait_for(const struct running *running, int64_t until_ms)
 void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_probe_call call,
 		     json_t *facts)
 {
-	int64_t until_ms = vrms_clock_now_ms(vrms_clock_system()) + call.limit_ms;
-	struct running *all VRMS_CLEANUP(vrms_freep) = calloc(count + 1, sizeof(*all));
+	/* One that hangs in the kernel */
+	const unsigned flags =
+	    VRMS_FORK_NULL_STDIO | VRMS_FORK_NEW_GROUP | VRMS_FORK_DIE_WITH_PARENT;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, call.limit_ms);
+	struct running *all VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*all));
 
-	if (all == NULL) {
-		vrms_probe_unseen(facts, "anything", "out of memory");
-		return;
-	}
 	for (size_t i = 0; i < count; i++) {
 		all[i].file = fdopen(memfd_create("facts", MFD_CLOEXEC), "w+");
-		all[i].pid = all[i].file != NULL ? fork() : -1;
+		all[i].pid = all[i].file != NULL ? vrms_fork(flags, NULL, NULL) : -1;
 		if (all[i].pid == 0) {
 			run(&probes[i], call, all[i].file);
 		}
 	}
 	for (size_t i = 0; i < count; i++) {
-		json_auto_t *got = wait_for(&all[i], until_ms);
+		json_auto_t *got = wait_for(&all[i], &deadline);
 
 		if (json_object_update(facts, got) < 0) {
 			vrms_probe_unseen(facts, probes[i].what,
-					  json_is_string(got) ? json_string_value(got)
-							      : "the probe's process has died");
+					  json_string_value(got) ?: "the probe's process has died");
 		}
 		if (all[i].file != NULL) {
 			fclose(all[i].file);

@@ -8,6 +8,7 @@
 
 #include "backup/policy/policy.h"
 #include "cli/base/command.h"
+#include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
 #include "common/text.h"
 #include "common/xml_read.h"
@@ -28,7 +29,10 @@ static int ask_fencer(const struct vrms_probe_call *call, const char *option, co
 	xmlDoc *document = NULL;
 	int rc = vrms_probe_output(call, argv, 0, &text);
 
-	rc = rc < 0 ? rc : vrms_xml_read(text, strlen(text), argv[0], &document, call->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_xml_read(text, strlen(text), argv[0], &document, call->error);
 	*ret_list = vrms_xml_child(xmlDocGetRootElement(document), "list");
 	return rc;
 }
@@ -49,12 +53,11 @@ static int64_t seconds_of(const char *text)
 int vrms_probe_fences(const struct vrms_probe_call *call)
 {
 	json_t *fences = vrms_field_need(call->facts, "fences", json_object);
-	const xmlNode *list;
+	const xmlNode *list = NULL;
 	int rc = ask_fencer(call, "--history", "*", &list);
 
-	for (const xmlNode *at = vrms_xml_child(list, "fence_event"); at != NULL;
-	     at = vrms_xml_next(at, "fence_event")) {
-		const char *client = vrms_xml_get(at, "client");
+	VRMS_XML_FOR_EACH (at, list, "fence_event") {
+		bool by_hand = strstr(vrms_xml_get(at, "client") ?: "", "stonith_admin") != NULL;
 		const char *key = vrms_xml_has(at, "status", "success") ? "fenced_s" : "failed_s";
 		json_t *row = vrms_field_need(fences, vrms_xml_get(at, "target"), json_object);
 		int64_t time_s = seconds_of(vrms_xml_get(at, "completed"));
@@ -64,10 +67,7 @@ int vrms_probe_fences(const struct vrms_probe_call *call)
 		    time_s > vrms_field_int(row, key)) {
 			vrms_field_set_int(row, key, time_s);
 			if (time_s == vrms_field_int(row, "failed_s")) {
-				json_object_set_new(row, "by_hand",
-						    json_boolean(client != NULL &&
-								 strstr(client, "stonith_admin") !=
-								     NULL));
+				json_object_set_new(row, "by_hand", json_boolean(by_hand));
 			}
 		}
 	}
@@ -100,18 +100,21 @@ static json_t *find_placed(const struct vrms_cib *cib)
 int vrms_probe_fencers(const struct vrms_probe_call *call)
 {
 	json_auto_t *placed = find_placed(call->cib);
-	int rc = 0;
 
-	for (int i = 0; rc == 0 && i < vrms_cib_node_count(call->cib); i++) {
+	for (int i = 0; i < vrms_cib_node_count(call->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(call->cib, i);
 		const xmlNode *list;
 
 		if (node->kind == VRMS_CIB_NODE_GUEST) {
 			continue;
 		}
+		int rc = ask_fencer(call, "--list", node->name, &list);
+
+		if (rc < 0) {
+			return rc;
+		}
 		json_t *devices = json_copy(placed);
 
-		rc = ask_fencer(call, "--list", node->name, &list);
 		for (const xmlNode *at = vrms_xml_child(list, "item");
 		     at != NULL && at->children != NULL; at = vrms_xml_next(at, "item")) {
 			const char *id = (const char *)at->children->content;
@@ -121,7 +124,7 @@ int vrms_probe_fencers(const struct vrms_probe_call *call)
 		json_object_set_new(vrms_field_need(call->facts, "fencers", json_object),
 				    node->name, devices);
 	}
-	return rc;
+	return 0;
 }
 
 static int ask_json(const struct vrms_probe_call *call, const char *const *argv, int also,
@@ -146,16 +149,6 @@ static int ask_plan(const struct vrms_probe_call *call, const char *option, cons
 	return ask_json(call, argv, VRMS_EXIT_NOT_SO, ret_plan);
 }
 
-static bool has_vms(const struct vrms_cib *cib)
-{
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		if (vrms_cib_is_vm(cib, i)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* The plan leaves out the losses that it has not examined. */
 static void add_unexamined(json_t *losses, const json_t *plan)
 {
@@ -178,7 +171,7 @@ int vrms_probe_losses(const struct vrms_probe_call *call)
 {
 	json_t *losses = vrms_field_need(call->facts, "losses", json_array);
 	json_auto_t *plan = NULL;
-	int rc = has_vms(call->cib) ? ask_plan(call, "--survive", "1", &plan) : 0;
+	int rc = vrms_check_count_vms(call->cib) > 0 ? ask_plan(call, "--survive", "1", &plan) : 0;
 
 	VRMS_EACH (loss, json_object_get(plan, "failures")) {
 		const json_t *nodes = json_object_get(loss, "nodes");
@@ -203,16 +196,16 @@ int vrms_probe_lists(const struct vrms_probe_call *call)
 {
 	static const char *const argv[] = {SELF, "plan", "--keep", "--dry-run", NULL};
 	json_auto_t *lists = NULL;
-	int rc = has_vms(call->cib) ? ask_json(call, argv, VRMS_EXIT_NOT_SO, &lists) : 0;
+	int rc = vrms_check_count_vms(call->cib) > 0
+		     ? ask_json(call, argv, VRMS_EXIT_NOT_SO, &lists)
+		     : 0;
 
-	for (const xmlNode *at =
-		 vrms_xml_child(vrms_cib_section(call->cib, "constraints"), "rsc_location");
-	     at != NULL; at = vrms_xml_next(at, "rsc_location")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(call->cib, "constraints"), "rsc_location") {
+		bool is_exclusive = vrms_xml_has(at, "resource-discovery", "exclusive");
+
 		if (vrms_cib_edit_begins(at, VRMS_CIB_PREFIX)) {
-			json_object_update_new(lists,
-					       json_pack("{s:b, s:b}", "written", 1, "exclusive",
-							 vrms_xml_has(at, "resource-discovery",
-								      "exclusive")));
+			json_object_update_new(lists, json_pack("{s:b, s:b}", "written", 1,
+								"exclusive", is_exclusive));
 		}
 	}
 	if (!vrms_field_is(lists, "state", "frozen")) {
@@ -232,8 +225,11 @@ int vrms_probe_backups(const struct vrms_probe_call *call)
 	struct stat status;
 	int rc = vrms_text_read(conf, 1 << 20, &text, NULL, call->error);
 
-	rc = rc < 0 ? rc : vrms_policies_parse(text, conf, &policies, call->error);
 	if (rc < 0 && rc != -ENOENT) {
+		return rc;
+	}
+	rc = text != NULL ? vrms_policies_parse(text, conf, &policies, call->error) : 0;
+	if (rc < 0) {
 		return rc;
 	}
 	repository = (repository == NULL || repository[0] == '\0') && policies != NULL

@@ -13,6 +13,7 @@
 #include <zlib.h>
 
 #include "agents/vm/vm_peers.h"
+#include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
 #include "cli/domain/xml_edit.h"
 #include "cli/domain/requests.h"
@@ -31,8 +32,7 @@ static const char *uri_of(const struct vrms_probe_call *call, int vm)
 {
 	const char *uri = vm >= 0 ? vrms_cib_param(call->cib, vm, call->node, "hypervisor") : NULL;
 
-	uri = uri != NULL ? uri : getenv("LIBVIRT_DEFAULT_URI");
-	return uri != NULL ? uri : "qemu:///system";
+	return uri ?: getenv("LIBVIRT_DEFAULT_URI") ?: "qemu:///system";
 }
 
 /* Begin with NONE, which also ends them. */
@@ -55,20 +55,15 @@ static int failure(const struct vrms_probe_call *call)
 static const xmlNode *describe_host(virConnectPtr connection)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = virConnectGetCapabilities(connection);
-	xmlDoc *document = NULL;
 
-	return text != NULL &&
-		       vrms_xml_read(text, strlen(text), "capabilities", &document, NULL) == 0
-		   ? vrms_xml_child(xmlDocGetRootElement(document), "host")
-		   : NULL;
+	return vrms_xml_child(xmlDocGetRootElement(vrms_xml_parse(text ?: "")), "host");
 }
 
 /* Source: qemuMigrationSrcIsAllowed() of libvirt. */
 static const char *find_migration_blocker(const struct vrms_xml_edit *definition,
 					  virDomainPtr domain)
 {
-	for (const xmlNode *at = vrms_xml_child(definition->devices, "hostdev"); at != NULL;
-	     at = vrms_xml_next(at, "hostdev")) {
+	VRMS_XML_FOR_EACH (at, definition->devices, "hostdev") {
 		if (!vrms_xml_has(at, "type", "usb") && vrms_xml_child(at, "teaming") == NULL) {
 			return "a device of the host";
 		}
@@ -80,8 +75,7 @@ static const char *find_migration_blocker(const struct vrms_xml_edit *definition
 
 static bool has_agent(const struct vrms_xml_edit *definition)
 {
-	for (const xmlNode *at = vrms_xml_child(definition->devices, "channel"); at != NULL;
-	     at = vrms_xml_next(at, "channel")) {
+	VRMS_XML_FOR_EACH (at, definition->devices, "channel") {
 		if (vrms_xml_has(vrms_xml_child(at, "target"), "name", "org.qemu.guest_agent.0")) {
 			return vrms_xml_has(vrms_xml_child(at, "target"), "state", "connected");
 		}
@@ -354,7 +348,7 @@ int vrms_probe_paths(const struct vrms_probe_call *call)
 		return 0;
 	}
 	for (int vm = VRMS_CIB_NONE; (vm = next_vm(call, vm)) >= 0;) {
-		if (vrms_cib_is_true(vrms_cib_meta(call->cib, vm, "allow-migrate"), false)) {
+		if (vrms_check_may_migrate(call->cib, vm)) {
 			add_paths(call, vm, paths);
 		}
 	}
@@ -364,10 +358,7 @@ int vrms_probe_paths(const struct vrms_probe_call *call)
 	}
 	json_t *dead = vrms_field_need(call->facts, "dead_paths", json_array);
 
-	if (count > 0) {
-		vrms_probes_run(probes, count, (struct vrms_probe_call){.limit_ms = PATH_MS},
-				tried);
-	}
+	vrms_probes_run(probes, count, (struct vrms_probe_call){.limit_ms = PATH_MS}, tried);
 	VRMS_EACH (gap, json_object_get(tried, "unseen")) {
 		uri = vrms_field_text(gap, "what");
 		json_array_append_new(dead, json_pack("{s:s, s:s, s:s}", "to",

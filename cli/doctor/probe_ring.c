@@ -4,10 +4,11 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <sys/utsname.h>
+#include <fnmatch.h>
 
 #include "cli/doctor/probe.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "common/parse.h"
 #include "quorum/corosync/corosync_file.h"
 
@@ -21,23 +22,14 @@ static bool begins(const char *text, const char *prefix)
 /* Of those that a check counts with; corosync does not start with anything else there. */
 static int check_number(const char *key, const char *value, struct vrms_error *error)
 {
-	static const char *const keys[] = {"consensus",
-					   "join",
-					   "hold",
-					   "token_retransmit",
-					   "token_retransmits_before_loss_const",
-					   "two_node",
-					   "wait_for_all",
-					   "auto_tie_breaker",
-					   "expected_votes",
-					   "quorum_votes"};
+	static const char keys[] =
+	    "@(consensus|join|hold|token_retransmit|token_retransmits_before_loss_const|"
+	    "two_node|wait_for_all|auto_tie_breaker|expected_votes|quorum_votes)";
 	int64_t number;
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
-		if (strcmp(keys[i], key) == 0 &&
-		    vrms_int_parse(value, 0, UINT32_MAX, &number, error) < 0) {
-			return vrms_error_wrap(error, -EINVAL, "%s", key);
-		}
+	if (fnmatch(keys, key, FNM_EXTMATCH) == 0 &&
+	    vrms_int_parse(value, 0, UINT32_MAX, &number, error) < 0) {
+		return vrms_error_wrap(error, -EINVAL, "%s", key);
 	}
 	return 0;
 }
@@ -160,7 +152,10 @@ int vrms_probe_corosync(const struct vrms_probe_call *call)
 	json_auto_t *map = json_object();
 	int rc = read_map(call, "icmap", map);
 
-	rc = rc < 0 ? rc : read_map(call, "stats", map);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = read_map(call, "stats", map);
 	json_object_set_new(call->facts, "corosync",
 			    json_pack("{s:o, s:o}", "not_loaded", find_unloaded(call->ring, map),
 				      "links_down", find_links_down(call->ring, map)));
@@ -209,11 +204,9 @@ int vrms_probe_names(const struct vrms_probe_call *call)
 	json_t *names = vrms_field_need(call->facts, "names", json_array), *value;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_file_read("/etc/hosts", 64 << 20, &text, NULL, call->error);
-	struct utsname own = {0};
 	const char *key;
 
-	(void)uname(&own);
-	add_name(names, own.nodename, false);
+	add_name(names, vrms_host_name(), false);
 	VRMS_EACH (node, json_object_get(call->ring, "nodes")) {
 		json_object_foreach(node, key, value)
 		{

@@ -6,16 +6,15 @@
 #include <glob.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
-#include <unistd.h>
 
 #include "cli/doctor/devices.h"
 #include "cli/doctor/probe.h"
 #include "common/device.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "lvm/group.h"
 #include "quorum/api/ipc.h"
 
@@ -36,9 +35,7 @@ int vrms_probe_units(const struct vrms_probe_call *call)
 	    NULL};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	json_auto_t *unit = json_object();
-	/* As sd_booted(3) does. */
-	int rc =
-	    access("/run/systemd/system", F_OK) == 0 ? vrms_probe_output(call, argv, 0, &text) : 0;
+	int rc = vrms_host_has_systemd() ? vrms_probe_output(call, argv, 0, &text) : 0;
 
 	for (char *rest = text, *value; (value = strsep(&rest, "\n")) != NULL;) {
 		const char *name = strsep(&value, "=");
@@ -101,18 +98,19 @@ static void read_needrestart(char *text, json_t *found)
 int vrms_probe_needrestart(const struct vrms_probe_call *call)
 {
 	json_t *found = vrms_field_need(call->facts, "needrestart", json_object);
-	glob_t files = {0};
-	int rc = 0;
+	glob_t files VRMS_CLEANUP(globfree) = {0};
 
 	(void)glob("/etc/needrestart/{needrestart,conf.d/*}.conf", GLOB_BRACE, NULL, &files);
-	for (size_t i = 0; rc == 0 && i < files.gl_pathc; i++) {
+	for (size_t i = 0; i < files.gl_pathc; i++) {
 		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		int rc = vrms_file_read(files.gl_pathv[i], 1 << 20, &text, NULL, call->error);
 
-		rc = vrms_file_read(files.gl_pathv[i], 1 << 20, &text, NULL, call->error);
+		if (rc < 0) {
+			return rc;
+		}
 		read_needrestart(text, found);
 	}
-	globfree(&files);
-	return rc;
+	return 0;
 }
 
 /* By sysfs alone: the LUN itself may hang.  A multipath device has its paths as "slaves". */
@@ -147,7 +145,6 @@ int vrms_probe_luns(const struct vrms_probe_call *call)
 	json_t *rows = vrms_field_need(call->facts, "luns", json_object);
 	json_auto_t *groups = vrms_vg_names();
 	json_auto_t *devices = json_array();
-	int rc = 0;
 
 	for (int i = 0; call->cib != NULL && i < vrms_cib_resource_count(call->cib); i++) {
 		char *luns VRMS_CLEANUP(vrms_freep) = vrms_devices_copy_luns(call->cib, i);
@@ -160,7 +157,11 @@ int vrms_probe_luns(const struct vrms_probe_call *call)
 		}
 	}
 	VRMS_EACH (group, groups) {
-		rc = rc ?: vrms_vg_devices(json_string_value(group), devices, call->error);
+		int rc = vrms_vg_devices(json_string_value(group), devices, call->error);
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
 	VRMS_EACH (device, devices) {
 		const char *path = json_string_value(device);
@@ -173,7 +174,7 @@ int vrms_probe_luns(const struct vrms_probe_call *call)
 								    vrms_device_is_same));
 		json_object_set_new(rows, path, row);
 	}
-	return rc;
+	return 0;
 }
 
 /* The first word that is digits and dots: "version '3.1.7'", "(libvirt) 9.0.0". */

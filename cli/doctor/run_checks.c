@@ -3,6 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "cli/doctor/check.h"
+#include "cli/doctor/devices.h"
 #include "cli/doctor/mute.h"
 
 const struct vrms_check *vrms_check_at(size_t index)
@@ -73,9 +74,11 @@ static bool run_check(struct vrms_check_ctx *ctx)
 			check->node(ctx, i, vrms_cib_node(ctx->cib, i)->name);
 		}
 	}
-	for (int i = 0; check->vm != NULL && i < vrms_cib_resource_count(ctx->cib); i++) {
-		if (vrms_cib_is_vm(ctx->cib, i)) {
+	for (int i = 0; ctx->cib != NULL && i < vrms_cib_resource_count(ctx->cib); i++) {
+		if (check->vm != NULL && vrms_cib_is_vm(ctx->cib, i)) {
 			check->vm(ctx, i, vrms_cib_resource(ctx->cib, i)->id);
+		} else if (check->verdict != NULL && vrms_devices_is_verdict(ctx->cib, i)) {
+			check->verdict(ctx, i, vrms_cib_resource(ctx->cib, i)->id);
 		}
 	}
 	return true;
@@ -93,6 +96,7 @@ json_t *vrms_doctor_evaluate(const struct vrms_doctor_facts *facts)
 	    .hosts = facts->hosts,
 	    .ring = json_object_get(facts->cluster, "ring"),
 	    .now_s = vrms_value_int(facts->cluster, "now_s"),
+	    .find_check = vrms_check_find,
 	    .findings = findings,
 	    .texts = texts,
 	};
@@ -113,11 +117,10 @@ json_t *vrms_doctor_evaluate(const struct vrms_doctor_facts *facts)
 	for (int level = VRMS_ERROR; level >= VRMS_NOTE; level--) {
 		VRMS_EACH (finding, findings) {
 			if ((int)vrms_level_of(finding) == level) {
-				json_array_append(json_object_get(report,
-								  vrms_field_has(finding, "muted")
-								      ? "muted"
-								      : "findings"),
-						  finding);
+				const char *key =
+				    vrms_field_has(finding, "muted") ? "muted" : "findings";
+
+				json_array_append(json_object_get(report, key), finding);
 			}
 		}
 	}

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <time.h>
 
+#include "cli/base/format.h"
 #include "cli/doctor/devices.h"
 #include "cli/maintenance/restart.h"
 #include "cli/doctor/print.h"
@@ -52,8 +53,9 @@ static bool may_stay_on(const struct vrms_restart *restart)
 	return false;
 }
 
-static int check_and_explain(const struct vrms_restart *restart, struct vrms_error *error)
+static int check_and_confirm(struct vrms_restart *restart, struct vrms_error *error)
 {
+	const struct settings *settings = restart->call->settings;
 	struct vrms_devices devices = vrms_devices_of(restart->cib, restart->node);
 	struct vrms_printable host = vrms_printable(restart->host);
 
@@ -81,7 +83,7 @@ static int check_and_explain(const struct vrms_restart *restart, struct vrms_err
 		fprintf(stderr, "VMs outside the cluster are not seen, and would end: %s\n",
 			vrms_printable(restart->no_boot.text).text);
 	}
-	return 0;
+	return vrms_doctor_confirm("Go on?", settings->yes || settings->dry_run, error);
 }
 
 static bool is_beating(const char *host)
@@ -123,26 +125,17 @@ static int check_silence(const struct vrms_restart *restart, struct vrms_error *
 
 static int record(const struct vrms_restart *restart, const char *value, struct vrms_error *error)
 {
-	const char *const argv[] = {"crm_attribute",     "--node",   restart->host, "--name",
-				    VRMS_DEVICES_TESTED, "--update", value,         NULL};
-
-	return vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = WRITE_MS},
-				error);
+	return VRMS_CHILD_CHECK(WRITE_MS, error, "crm_attribute", "--node", restart->host, "--name",
+				VRMS_DEVICES_TESTED, "--update", value);
 }
 
 /* With the time that the cluster itself would give it. */
 static int fence(const struct vrms_restart *restart, struct vrms_error *error)
 {
-	char timeout[32];
-	const char *const argv[] = {"stonith_admin", "--reboot", restart->host,
-				    "--timeout",     timeout,    NULL};
-
-	snprintf(timeout, sizeof(timeout), "%" PRId64,
-		 vrms_value_ms(vrms_cib_property(restart->cib, "stonith-timeout"),
-			       VRMS_DEVICES_TIMEOUT_MS) /
-		     1000);
-	int rc = vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = FENCE_MS},
-				  error);
+	int64_t timeout_ms = vrms_value_ms(vrms_cib_property(restart->cib, "stonith-timeout"),
+					   VRMS_DEVICES_TIMEOUT_MS);
+	int rc = VRMS_CHILD_CHECK(FENCE_MS, error, "stonith_admin", "--reboot", restart->host,
+				  "--timeout", vrms_format("%" PRId64, timeout_ms / 1000).text);
 
 	if (rc < 0) {
 		vrms_error_wrap(error, rc, "%s was not fenced", vrms_printable(restart->host).text);
@@ -157,8 +150,13 @@ static int prove(struct vrms_restart *restart, struct vrms_error *error)
 	 */
 	int rc = record(restart, VRMS_DEVICES_BEGUN, error);
 
-	rc = rc != 0 ? rc : vrms_restart_sleep(0, error);
-	rc = rc != 0 ? rc : fence(restart, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_restart_sleep(0, error) < 0) {
+		return -EINTR;
+	}
+	rc = fence(restart, error);
 	if (rc != 0) {
 		return rc;
 	}
@@ -169,31 +167,31 @@ static int prove(struct vrms_restart *restart, struct vrms_error *error)
 	if (rc == VRMS_EXIT_NOT_SO) {
 		(void)record(restart, VRMS_DEVICES_MISSED, NULL); /* else it stays at "begun" */
 	}
-	rc = rc != 0 ? rc : vrms_restart_wait(restart, error);
-	return rc != 0 ? rc : record(restart, value, error);
+	if (rc != 0) {
+		return rc;
+	}
+	rc = vrms_restart_wait(restart, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = record(restart, value, error);
+	if (rc == 0) {
+		vrms_restart_step(restart, "proved to be fenceable");
+	}
+	return rc;
 }
 
 static int run_test(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct settings *settings = call->settings;
-	struct vrms_restart restart = {.host = call->argv[0],
+	struct vrms_restart restart = {.call = call,
+				       .host = call->argv[0],
 				       .timeout_ms = settings->timeout_ms,
-				       .json = settings->json};
-	int rc = vrms_restart_open(&restart, error);
+				       .json = settings->json,
+				       .dry_run = settings->dry_run};
 
-	rc = rc != 0 ? rc : check_and_explain(&restart, error);
-	rc =
-	    rc != 0 ? rc : vrms_doctor_confirm("Go on?", settings->yes || settings->dry_run, error);
-	rc = rc != 0 ? rc : vrms_restart_drain(&restart, settings->dry_run, error);
-	if (rc != 0 || settings->dry_run) {
-		return vrms_restart_close(&restart, rc);
-	}
-	rc = prove(&restart, error);
-	if (rc == 0) {
-		vrms_restart_step(&restart, "proved to be fenceable");
-		rc = vrms_restart_undrain(&restart, error);
-	}
-	return vrms_restart_close(&restart, rc);
+	return vrms_restart_close(&restart,
+				  vrms_restart_run(&restart, check_and_confirm, prove, error));
 }
 
 static const struct vrms_command *part_rows(void)

@@ -7,19 +7,14 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
-#include "cli/base/live.h"
 #include "common/printable.h"
 #include "common/clock.h"
 #include "common/file.h"
-#include "common/xml.h"
+#include "pacemaker/controller.h"
 
 enum { PULSE_MS = 5000, POLL_MS = 500 };
-
-static int64_t now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
-}
 
 int vrms_restart_sleep(int64_t ms, struct vrms_error *error)
 {
@@ -34,7 +29,7 @@ int vrms_restart_sleep(int64_t ms, struct vrms_error *error)
 
 int64_t vrms_restart_step(struct vrms_restart *restart, const char *what)
 {
-	int64_t took_ms = now_ms() - restart->step_ms;
+	int64_t took_ms = vrms_now_ms() - restart->step_ms;
 
 	restart->step_ms += took_ms;
 	json_array_append_new(restart->steps,
@@ -82,20 +77,6 @@ static int check_votes(const struct vrms_cib_node *node, struct vrms_error *erro
 	return rc;
 }
 
-static bool is_defined(const json_t *facts, const char *name)
-{
-	json_t *definitions = json_object_get(facts, "definitions"), *row;
-	const char *id;
-
-	json_object_foreach(definitions, id, row)
-	{
-		if (vrms_field_is(row, "name", name)) {
-			return true;
-		}
-	}
-	return definitions == NULL;
-}
-
 int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms_error *error)
 {
 	if (!json_is_array(json_object_get(facts, "domains"))) {
@@ -104,8 +85,10 @@ int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms
 	}
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
 		const char *name = vrms_field_text(domain, "name");
+		bool is_foreign = json_object_get(facts, "definitions") != NULL &&
+				  vrms_check_resource_of(facts, domain) == NULL;
 
-		if (vrms_field_true(domain, "active") && (of_cluster || !is_defined(facts, name))) {
+		if (vrms_field_true(domain, "active") && (of_cluster || is_foreign)) {
 			return vrms_error_set(error, -EBUSY,
 					      "the host runs %s, which the cluster does not move",
 					      vrms_printable(name).text);
@@ -114,8 +97,8 @@ int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms
 	return 0;
 }
 
-static int check_dispensable(const struct vrms_restart *restart, const struct vrms_cib *cib,
-			     struct vrms_error *error)
+static int find_obstacle(const struct vrms_restart *restart, const struct vrms_cib *cib,
+			 struct vrms_error *error)
 {
 	int node = vrms_cib_find_node(cib, restart->host);
 	const struct vrms_cib_node *of = node >= 0 ? vrms_cib_node(cib, node) : NULL;
@@ -127,24 +110,35 @@ static int check_dispensable(const struct vrms_restart *restart, const struct vr
 		     ? vrms_error_set(error, -EPERM, "somebody has ended its standby")
 		     : check_votes(of, error);
 
-	for (int i = 0; rc == 0 && restart->is_drained && i < vrms_cib_resource_count(cib); i++) {
+	if (rc < 0) {
+		return rc;
+	}
+	for (int i = 0; restart->is_drained && i < vrms_cib_resource_count(cib); i++) {
 		struct vrms_cib_run run = vrms_cib_run(cib, i, node);
 
 		if (run.is_running || run.is_busy) {
-			rc = vrms_error_set(error, -EBUSY, "the host still runs %s",
-					    vrms_cib_resource(cib, i)->id);
+			return vrms_error_set(error, -EBUSY, "the host still runs %s",
+					      vrms_cib_resource(cib, i)->id);
 		}
 	}
-	if (rc == 0 && restart->boot != 0) {
-		rc = vrms_gather_one("facts", NULL, restart->host, VRMS_FACTS_MS, &facts, error);
-		rc = rc < 0 ? rc : vrms_restart_check_domains(facts, restart->is_drained, error);
+	if (restart->boot == 0) {
+		return 0;
 	}
+	rc = vrms_gather_one("facts", NULL, restart->host, VRMS_FACTS_MS, &facts, error);
+	return rc < 0 ? rc : vrms_restart_check_domains(facts, restart->is_drained, error);
+}
+
+static int check_dispensable(const struct vrms_restart *restart, const struct vrms_cib *cib,
+			     struct vrms_error *error)
+{
+	int rc = find_obstacle(restart, cib, error);
+
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s cannot be spared",
 					vrms_printable(restart->host).text)
 		      : 0;
 }
 
-int vrms_restart_open(struct vrms_restart *restart, struct vrms_error *error)
+static int find_host(struct vrms_restart *restart, struct vrms_error *error)
 {
 	json_auto_t *own = vrms_facts_own_name();
 	int rc = vrms_facts_read_cib(NULL, &restart->cib, error);
@@ -172,12 +166,15 @@ int vrms_restart_open(struct vrms_restart *restart, struct vrms_error *error)
 static int run_subcommand(const struct vrms_restart *restart, const char *name, const char *option,
 			  const char *last)
 {
-	static vrms_command_rows *const parts[] = {vrms_planning_rows, NULL};
-	static const struct vrms_command command = {.name = "vrms", .parts = parts};
-	static const struct vrms_program program = {.command = &command,
-						    .usage_status = VRMS_EXIT_ERROR,
-						    .failed_status = VRMS_EXIT_ERROR,
-						    .names_command = true};
+	const struct vrms_call *top = restart->call;
+
+	while (top->above != NULL) {
+		top = top->above;
+	}
+	const struct vrms_program program = {.command = top->command,
+					     .usage_status = VRMS_EXIT_ERROR,
+					     .failed_status = VRMS_EXIT_ERROR,
+					     .names_command = true};
 	int out VRMS_CLEANUP(vrms_closep) = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
 	bool moves = strcmp(name, "undrain") != 0;
 	char timeout[48], parallel[48];
@@ -202,27 +199,26 @@ static int run_subcommand(const struct vrms_restart *restart, const char *name, 
 	return status;
 }
 
-/* Waits until Pacemaker has nothing left to do; *cib is the cluster after that. */
+/* Waits until Pacemaker has nothing left to do, and leaves the CIB of that moment in *cib. */
 static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **cib,
 			 struct vrms_error *error)
 {
-	int64_t until_ms = now_ms() + restart->timeout_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, restart->timeout_ms);
 
-	for (bool is_idle = false; now_ms() < until_ms;) {
+	for (bool is_idle = false; !vrms_deadline_has_passed(&deadline);) {
 		vrms_cib_free(VRMS_TAKE(*cib));
 		int rc = vrms_facts_read_cib(NULL, cib, error);
 
 		if (rc < 0 || is_idle) {
 			return rc;
 		}
-		int controller = vrms_cib_controller(*cib);
+		int dc = vrms_cib_controller(*cib);
 
-		rc = vrms_restart_sleep(POLL_MS, error);
-		rc = rc < 0
-			 ? rc
-			 : vrms_live_is_idle(controller >= 0 ? vrms_cib_node(*cib, controller)->name
-							     : "",
-					     &is_idle, error);
+		if (vrms_restart_sleep(POLL_MS, error) < 0) {
+			return -EINTR;
+		}
+		rc = vrms_controller_is_idle(dc >= 0 ? vrms_cib_node(*cib, dc)->name : "",
+					     VRMS_CONTROLLER_ASK_MS, &is_idle, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -230,22 +226,27 @@ static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **c
 	return vrms_error_set(error, -ETIMEDOUT, "Pacemaker does not come to rest");
 }
 
-int vrms_restart_drain(struct vrms_restart *restart, bool dry_run, struct vrms_error *error)
+static int drain(struct vrms_restart *restart, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	const char *option = restart->dry_run ? "--dry-run" : NULL;
 
-	restart->step_ms = now_ms();
-	int rc = restart->was_drained
-		     ? 0
-		     : run_subcommand(restart, "drain", dry_run ? "--dry-run" : NULL, "--");
+	restart->step_ms = vrms_now_ms();
+	int rc = restart->was_drained ? 0 : run_subcommand(restart, "drain", option, "--");
 
-	if (rc != 0 || dry_run) {
+	if (rc != 0 || restart->dry_run) {
 		return rc;
 	}
 	restart->is_drained = true;
 	rc = wait_for_idle(restart, &cib, error);
-	rc = rc < 0 ? rc : check_dispensable(restart, cib, error);
-	rc = rc < 0 ? rc : vrms_restart_sleep(0, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_dispensable(restart, cib, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_restart_sleep(0, error);
 	if (rc == 0) {
 		vrms_restart_step(restart, "empty");
 	}
@@ -254,11 +255,12 @@ int vrms_restart_drain(struct vrms_restart *restart, bool dry_run, struct vrms_e
 
 int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 {
-	int64_t until_ms = now_ms() + restart->timeout_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, restart->timeout_ms);
 	bool was_away = false;
 	int rc = 0;
 
-	for (; rc == 0 && now_ms() < until_ms; rc = vrms_restart_sleep(POLL_MS, error)) {
+	for (; rc == 0 && !vrms_deadline_has_passed(&deadline);
+	     rc = vrms_restart_sleep(POLL_MS, error)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 		int64_t boot = restart->boot != 0 ? vrms_restart_boot_id(restart->host, NULL) : 0;
 		int node = vrms_facts_read_cib(NULL, &cib, NULL) < 0
@@ -288,23 +290,48 @@ int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 				    vrms_printable(restart->host).text, restart->timeout_ms / 1000);
 }
 
-int vrms_restart_undrain(struct vrms_restart *restart, struct vrms_error *error)
+static int undrain(struct vrms_restart *restart, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-	if (restart->was_drained) {
-		return 0;
-	}
 	int rc = wait_for_idle(restart, &cib, error);
 
-	rc = rc != 0 ? rc : run_subcommand(restart, "undrain", NULL, "--");
-	restart->is_drained = rc != 0;
-	rc = rc != 0 ? rc : wait_for_idle(restart, &cib, error);
-	rc = rc != 0 ? rc : run_subcommand(restart, "rebalance", NULL, "--fill");
+	if (rc < 0) {
+		return rc;
+	}
+	rc = run_subcommand(restart, "undrain", NULL, "--");
+	if (rc != 0) {
+		return rc;
+	}
+	restart->is_drained = false;
+	rc = wait_for_idle(restart, &cib, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = run_subcommand(restart, "rebalance", NULL, "--fill");
 	if (rc == 0) {
 		vrms_restart_step(restart, "in service");
 	}
 	return rc;
+}
+
+int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare, vrms_restart_fn *act,
+		     struct vrms_error *error)
+{
+	vrms_restart_fn *const steps[] = {find_host, prepare, drain};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(steps); i++) {
+		int rc = steps[i](restart, error);
+
+		if (rc != 0) {
+			return rc;
+		}
+	}
+	if (restart->dry_run) {
+		return 0;
+	}
+	int rc = act(restart, error);
+
+	return rc != 0 || restart->is_self || restart->was_drained ? rc : undrain(restart, error);
 }
 
 int vrms_restart_close(struct vrms_restart *restart, int rc)

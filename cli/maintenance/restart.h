@@ -8,12 +8,13 @@
 #include "cli/base/command.h"
 #include "cli/doctor/facts.h"
 
-/* The caller fills the first four. */
+/* The caller sets the members above the empty line. */
 struct vrms_restart {
+	const struct vrms_call *call; /* the command that is running */
 	const char *host;
 	int64_t timeout_ms; /* for a batch of moves, and for the way back */
 	int64_t parallel;   /* <= 0: the default */
-	bool json;
+	bool json, dry_run;
 
 	struct vrms_cib *cib; /* as it was before */
 	int node;
@@ -24,19 +25,24 @@ struct vrms_restart {
 	json_t *steps;
 };
 
-/* Is the host online, and can the others do without it?  Changes nothing. */
-VRMS_MUST_CHECK int vrms_restart_open(struct vrms_restart *restart, struct vrms_error *error);
+/* A step that differs between the commands.  It returns 0, a negative errno or an exit status. */
+typedef int vrms_restart_fn(struct vrms_restart *restart, struct vrms_error *error);
 
-/* Drains it, and makes sure that it runs nothing and can still be spared.
- * Returns 0, a negative errno, or the exit status of the drain. */
-VRMS_MUST_CHECK int vrms_restart_drain(struct vrms_restart *restart, bool dry_run,
-				       struct vrms_error *error);
+/* Runs these steps and stops at the first one that fails:
+ *
+ * 1. Check that the host is online and that the others can do without it.
+ * 2. Call prepare(), which may still refuse.
+ * 3. Drain the host, and check that it runs nothing and is still dispensable.  A dry run ends here.
+ * 4. Call act(), which restarts the host and waits for it, unless it is this host.
+ * 5. End the standby and move VMs back, unless it is this host or it was drained before.
+ *
+ * Returns 0, a negative errno or an exit status.  Call vrms_restart_close() in every case.
+ */
+VRMS_MUST_CHECK int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare,
+				     vrms_restart_fn *act, struct vrms_error *error);
 
 /* Waits until it is online after another boot. */
 VRMS_MUST_CHECK int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error);
-
-/* Ends the standby and moves VMs back, unless it was drained before.  Returns as _empty(). */
-VRMS_MUST_CHECK int vrms_restart_undrain(struct vrms_restart *restart, struct vrms_error *error);
 
 /* Says what is left to do, frees, and returns rc. */
 int vrms_restart_close(struct vrms_restart *restart, int rc);

@@ -18,6 +18,7 @@
 #include "common/printable.h"
 #include "cli/base/format.h"
 #include "common/file.h"
+#include "common/units.h"
 #include "quorum/beat/beat_area.h"
 
 struct settings {
@@ -114,18 +115,18 @@ static const char *find_misuse(const struct settings *settings)
 
 static const char *cluster_name(const struct vrms_setup *setup)
 {
-	return vrms_field_text(setup->ctx.ring, "totem.cluster_name");
+	return vrms_field_text(setup->ring, "totem.cluster_name");
 }
 
 static const char *beats_in(const struct vrms_setup *setup)
 {
-	int verdict = vrms_check_find_type(&setup->ctx, VRMS_DEVICES_VERDICT);
+	int verdict = vrms_check_find_type(setup->facts.cib, VRMS_DEVICES_VERDICT);
 
 	return verdict >= 0 ? vrms_cib_param(setup->facts.cib, verdict, VRMS_CIB_NONE, "device")
 			    : vrms_cib_property(setup->facts.cib, VRMS_SETUP_BEATS);
 }
 
-static const char *ask_device(struct vrms_setup *setup)
+static const char *ask_device(void)
 {
 	char line[PATH_MAX];
 
@@ -137,7 +138,7 @@ static const char *ask_device(struct vrms_setup *setup)
 	if (fgets(line, sizeof(line), stdin) == NULL || line[0] == '\n') {
 		return NULL;
 	}
-	return VRMS_SETUP_TEXT(setup, "%.*s", (int)strcspn(line, "\n"), line);
+	return VRMS_SETUP_TEXT("%.*s", (int)strcspn(line, "\n"), line);
 }
 
 /* By fence_vrms_scsi ("luns"), fence_mpath or fence_scsi ("devices"). */
@@ -184,7 +185,7 @@ static int plan_beats(struct vrms_setup *setup, const struct settings *settings,
 {
 	struct vrms_beat_area *area VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
 	const char *typed = settings->beats
-				?: setup->beats == NULL && may_ask(settings) ? ask_device(setup)
+				?: setup->beats == NULL && may_ask(settings) ? ask_device()
 									     : NULL;
 	int rc = typed != NULL ? check_device(setup, typed) : 0;
 
@@ -200,7 +201,7 @@ static int plan_beats(struct vrms_setup *setup, const struct settings *settings,
 	*ret_is_new = rc < 0;
 	if (*ret_is_new) {
 		vrms_setup_step(setup, "The beat area; a device that is not empty is refused.",
-				VRMS_SETUP_SHELL(setup, "vrms san init %s", typed), NULL);
+				VRMS_SETUP_SHELL("vrms san init %s", typed), NULL);
 	}
 	return 0;
 }
@@ -218,7 +219,7 @@ static void print_measured(const char *name, const json_t *host)
 		return;
 	}
 	printf("watched for %s, longest delay of the day %.1f ms, token %lld ms instead of %lld\n",
-	       vrms_format_span(vrms_value_int(tuning, "watched_ms")).text,
+	       vrms_units_span(vrms_value_int(tuning, "watched_ms")).text,
 	       vrms_field_real(delays, "day_max_us") / 1000, vrms_field_int(tuning, "wish_ms"),
 	       vrms_field_int(tuning, "configured_ms"));
 }
@@ -248,26 +249,19 @@ static int offer_tuning(struct vrms_setup *setup, const struct settings *setting
 	json_array_clear(setup->steps);
 	json_array_clear(setup->findings);
 	json_decref(VRMS_TAKE(setup->record));
-	rc = vrms_setup_open_host(setup) ?: vrms_setup_plan_host(setup, "yes");
-	return rc ?: vrms_setup_apply_host(setup);
+	rc = vrms_setup_open_host(setup);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_setup_plan_host(setup, "yes");
+	return rc < 0 ? rc : vrms_setup_apply_host(setup);
 }
 
 /* ---- showing */
 
-/* In pieces, since vrms_printable() is made for names. */
 static void print_line(const char *before, const char *text)
 {
-	fputs(before, stdout);
-	while (*text != '\0') {
-		size_t length = strnlen(text, 100);
-
-		while ((text[length] & 0xc0) == 0x80) {
-			length++;
-		}
-		fputs(vrms_printable(vrms_format("%.*s", (int)length, text).text).text, stdout);
-		text += length;
-	}
-	putchar('\n');
+	vrms_doctor_print_text(before, text, "\n");
 }
 
 static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
@@ -304,8 +298,7 @@ static int note_errors(struct vrms_setup *setup)
 		    !vrms_setup_has_word("fence.verdict fence.pair host.vrmsd ring.no-vrmsd",
 					 vrms_field_text(finding, "id"))) {
 			vrms_setup_note(setup,
-					VRMS_SETUP_TEXT(setup,
-							"Left to you, see \"vrms doctor\": %s.",
+					VRMS_SETUP_TEXT("Left to you, see \"vrms doctor\": %s.",
 							vrms_field_text(finding, "text")));
 			count++;
 		}
@@ -357,10 +350,10 @@ static int propose(struct vrms_setup *setup, const struct settings *settings)
 			   : vrms_file_write(settings->write, setup->after, strlen(setup->after),
 					     0600, setup->error);
 	}
-	return vrms_doctor_confirm("Make these changes?",
-				   settings->yes || json_array_size(setup->steps) == 0,
-				   setup->error)
-		   ?: 1;
+	bool yes = settings->yes || json_array_size(setup->steps) == 0;
+	int rc = vrms_doctor_confirm("Make these changes?", yes, setup->error);
+
+	return rc < 0 ? rc : 1;
 }
 
 /* ---- the three ways */
@@ -369,36 +362,47 @@ static int undo(struct vrms_setup *setup, const struct settings *settings)
 {
 	int rc = setup->facts.cib != NULL ? vrms_setup_plan_cluster_undo(setup) : 0;
 
+	if (rc < 0) {
+		return rc;
+	}
 	if (setup->facts.cib == NULL) {
 		vrms_setup_note(setup, "Pacemaker does not answer: the cluster's part stays.");
 	} else if (setup->after != setup->before && setup->beats != NULL) {
-		vrms_setup_note(setup,
-				VRMS_SETUP_TEXT(setup, "The journals and the beat area %s stay.",
-						setup->beats));
+		vrms_setup_note(setup, VRMS_SETUP_TEXT("The journals and the beat area %s stay.",
+						       setup->beats));
 	}
-	rc = rc ?: vrms_setup_plan_host_undo(setup);
-	rc = rc ?: propose(setup, settings);
+	vrms_setup_plan_host_undo(setup);
+	rc = propose(setup, settings);
 	if (rc <= 0) {
 		return rc;
 	}
 	find_left(setup);
-	rc = vrms_setup_commit(setup) ?: vrms_setup_undo_host(setup);
-	if (rc == 0) {
-		print_left(setup, "vrms setup --undo", "Taken back.");
+	rc = vrms_setup_commit(setup);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc ?: setup->facts.cib == NULL ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
+	rc = vrms_setup_undo_host(setup);
+	if (rc < 0) {
+		return rc;
+	}
+	print_left(setup, "vrms setup --undo", "Taken back.");
+	return setup->facts.cib == NULL ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 }
 
 static int observe(struct vrms_setup *setup, const struct settings *settings)
 {
-	if (vrms_check_find_type(&setup->ctx, VRMS_DEVICES_VERDICT) >= 0 ||
+	if (vrms_check_find_type(setup->facts.cib, VRMS_DEVICES_VERDICT) >= 0 ||
 	    vrms_cib_property(setup->facts.cib, VRMS_SETUP_HOSTS) != NULL) {
 		return vrms_error_set(setup->error, -EEXIST,
 				      "this cluster relies on vrmsd already: a trial needs \"vrms "
 				      "setup --undo\" or \"vrms leave fencing\" first");
 	}
-	int rc = vrms_setup_plan_host(setup, NULL) ?: propose(setup, settings);
+	int rc = vrms_setup_plan_host(setup, NULL);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = propose(setup, settings);
 	if (rc <= 0) {
 		return rc;
 	}
@@ -411,35 +415,61 @@ static int observe(struct vrms_setup *setup, const struct settings *settings)
 	return rc;
 }
 
-/* The CIB comes last: it counts on a host only when that host's vrmsd has been seen to beat. */
+/* The CIB is changed last, so that it relies on a host only after that host's vrmsd has been seen
+ * to write beats. */
+static int apply(struct vrms_setup *setup, const struct settings *settings, bool makes_area)
+{
+	int rc = makes_area
+		     ? vrms_beat_area_init(setup->beats, cluster_name(setup), false, setup->error)
+		     : 0;
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_setup_apply_host(setup);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_setup_commit(setup);
+	if (rc < 0) {
+		return rc;
+	}
+	bool offers = setup->tuning_observes && setup->beats != NULL && settings->tuning == NULL &&
+		      json_array_size(setup->left) == 0;
+
+	return offers ? offer_tuning(setup, settings) : 0;
+}
+
 static int protect(struct vrms_setup *setup, const struct settings *settings)
 {
 	bool makes_area = false;
 	int rc = plan_beats(setup, settings, &makes_area);
 
-	rc = rc < 0 || settings->from != NULL ? rc : vrms_setup_plan_host(setup, settings->tuning);
-	rc = rc ?: vrms_setup_plan_cluster(setup);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = settings->from != NULL ? 0 : vrms_setup_plan_host(setup, settings->tuning);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_setup_plan_cluster(setup);
+	if (rc < 0) {
+		return rc;
+	}
 	int status = note_errors(setup) > 0 ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 
-	rc = rc ?: propose(setup, settings);
+	rc = propose(setup, settings);
 	if (rc <= 0) {
 		return rc;
 	}
-	rc = makes_area
-		 ? vrms_beat_area_init(setup->beats, cluster_name(setup), false, setup->error)
-		 : 0;
-	rc = rc ?: vrms_setup_apply_host(setup);
-	rc = rc ?: vrms_setup_commit(setup);
-	if (rc == 0 && setup->tuning_observes && setup->beats != NULL && settings->tuning == NULL &&
-	    json_array_size(setup->left) == 0) {
-		rc = offer_tuning(setup, settings);
+	rc = apply(setup, settings, makes_area);
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0) {
-		print_left(setup, "vrms setup",
-			   "All hosts are set up. Next: \"vrms doctor\", and \"vrms fence test\" "
-			   "for each host.");
-	}
-	return rc ?: status;
+	print_left(setup, "vrms setup",
+		   "All hosts are set up. Next: \"vrms doctor\", and \"vrms fence test\" "
+		   "for each host.");
+	return status;
 }
 
 static int check_cluster(struct vrms_setup *setup)
@@ -478,14 +508,21 @@ static int run_setup(const struct vrms_call *call, struct vrms_error *error)
 		return vrms_error_set(error, -EINVAL, "%s", misuse);
 	}
 	int rc = vrms_setup_open(&setup, settings->from);
+
+	if (rc < 0) {
+		return rc;
+	}
 	bool is_alone = settings->undo && settings->from == NULL && setup.facts.cib == NULL;
 
-	rc = rc < 0 || is_alone ? rc : check_cluster(&setup);
-	rc = rc < 0 || settings->from != NULL ? rc : vrms_setup_open_host(&setup);
-	rc = rc
-		 ?: (settings->undo      ? undo
-		     : settings->observe ? observe
-					 : protect)(&setup, settings);
+	rc = is_alone ? 0 : check_cluster(&setup);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = settings->from != NULL ? 0 : vrms_setup_open_host(&setup);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = (settings->undo ? undo : settings->observe ? observe : protect)(&setup, settings);
 	if (rc >= 0) {
 		vrms_error_clear(error);
 	}

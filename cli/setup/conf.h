@@ -10,10 +10,9 @@
 #include "cli/setup/setup.h"
 
 /* The text with that setting; value NULL: with its default.  Kept by the pool. */
-const char *vrms_setup_conf_set(struct vrms_setup *setup, const char *text, const char *name,
-				const char *value);
+const char *vrms_setup_conf_set(const char *text, const char *name, const char *value);
 
 /* The text as before all such changes; lines that others have written meanwhile stay. */
-const char *vrms_setup_conf_undo(struct vrms_setup *setup, const char *text);
+const char *vrms_setup_conf_undo(const char *text);
 
 #endif

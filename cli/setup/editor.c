@@ -10,29 +10,44 @@ static void editor_done(struct vrms_editor *editor)
 	vrms_cib_edit_done(&editor->edit);
 }
 
-int vrms_editor_run(struct vrms_setup *setup, vrms_editor_pass *pass)
+static int run_pass(struct vrms_setup *setup, vrms_editor_pass *pass)
 {
 	struct vrms_editor editor VRMS_CLEANUP(editor_done) = {.setup = setup};
 	int rc =
 	    vrms_cib_read(setup->after, strlen(setup->after), "CIB", &editor.cib, setup->error);
 
-	rc = rc ?: vrms_cib_edit_open(&editor.edit, setup->after, setup->error);
-	rc = rc ?: pass(&editor);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_edit_open(&editor.edit, setup->after, setup->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = pass(&editor);
 	if (rc == 0 && editor.edit.changed) {
-		setup->after = vrms_check_xml(&setup->ctx, editor.edit.root);
+		setup->after = VRMS_SETUP_XML(editor.edit.root);
 	}
 	return rc;
+}
+
+int vrms_editor_run(struct vrms_setup *setup, vrms_editor_pass *const *passes)
+{
+	for (; *passes != NULL; passes++) {
+		int rc = run_pass(setup, *passes);
+
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return 0;
 }
 
 int vrms_editor_try(struct vrms_setup *setup, vrms_editor_pass *const *passes, const char *failure)
 {
 	const char *before = setup->after;
 	size_t count = json_array_size(setup->steps);
-	int rc = 0;
+	int rc = vrms_editor_run(setup, passes);
 
-	while (rc == 0 && *passes != NULL) {
-		rc = vrms_editor_run(setup, *passes++);
-	}
 	if (rc != -ENOTSUP) {
 		return rc;
 	}
@@ -40,12 +55,11 @@ int vrms_editor_try(struct vrms_setup *setup, vrms_editor_pass *const *passes, c
 	while (json_array_size(setup->steps) > count) {
 		json_array_remove(setup->steps, count);
 	}
-	vrms_setup_note(setup, VRMS_SETUP_TEXT(setup, "%s: %s.", failure, setup->error->text));
+	vrms_setup_note(setup, VRMS_SETUP_TEXT("%s: %s.", failure, setup->error->text));
 	return 0;
 }
 
-xmlNode *vrms_editor_add(struct vrms_editor *editor, xmlNode *parent, const char *kind,
-			 const char *word)
+const char *vrms_editor_id(struct vrms_editor *editor, const char *word)
 {
 	char base[256];
 
@@ -54,42 +68,30 @@ xmlNode *vrms_editor_add(struct vrms_editor *editor, xmlNode *parent, const char
 	for (char *at = base; *at != '\0'; at++) {
 		*at = (isascii(*at) && isalnum(*at)) || *at == '_' || *at == '.' ? *at : '-';
 	}
-	const char *id = base;
+	const char *id = VRMS_SETUP_TEXT("%s", base);
 
 	for (int n = 2; vrms_leave_find(&editor->edit, id) != NULL; n++) {
-		id = VRMS_EDITOR_TEXT(editor, "%s-%d", base, n);
+		id = VRMS_SETUP_TEXT("%s-%d", base, n);
 	}
 	editor->edit.changed = true;
-	return vrms_cib_edit_add(parent, kind, id);
+	return id;
 }
 
 xmlNode *vrms_editor_resource(const struct vrms_editor *editor, const char *id)
 {
 	const struct vrms_cib_edit inside = {
-	    .configuration = vrms_cib_child(editor->edit.configuration, "resources")};
+	    .configuration = vrms_xml_child(editor->edit.configuration, "resources")};
 
 	return vrms_leave_find(&inside, id);
 }
 
-static xmlNode *find_pair(const xmlNode *set, const char *name)
-{
-	xmlNode *pair = vrms_cib_child(set, "nvpair");
-
-	while (pair != NULL && !vrms_xml_has(pair, "name", name)) {
-		pair = vrms_cib_next(pair, "nvpair");
-	}
-	return pair;
-}
-
 static bool put_pair(struct vrms_editor *editor, xmlNode *set, const char *name, const char *value)
 {
-	xmlNode *pair = find_pair(set, name);
+	const char *word = VRMS_SETUP_TEXT("%s-%s", vrms_xml_get(set, "id") ?: "", name);
+	xmlNode *pair = vrms_cib_nvpair(set, name);
 
 	if (pair == NULL) {
-		pair = vrms_editor_add(editor, set, "nvpair",
-				       VRMS_EDITOR_TEXT(editor, "%s-%s",
-							vrms_xml_get(set, "id") ?: "", name));
-		vrms_cib_edit_set(pair, "name", name);
+		return vrms_cib_set_nvpair(set, vrms_editor_id(editor, word), name, value);
 	}
 	return vrms_editor_set(editor, pair, "value", value);
 }
@@ -99,9 +101,9 @@ void vrms_editor_record(struct vrms_editor *editor, const char *name, const char
 	xmlNode *set = vrms_leave_find(&editor->edit, VRMS_SETUP_RECORD);
 
 	if (set == NULL) {
-		set = vrms_editor_add(editor,
-				      vrms_cib_edit_section(&editor->edit, "crm_config", "nodes"),
-				      "cluster_property_set", VRMS_SETUP_RECORD);
+		set = vrms_xml_add(vrms_cib_edit_section(&editor->edit, "crm_config", "nodes"),
+				   "cluster_property_set", "id",
+				   vrms_editor_id(editor, VRMS_SETUP_RECORD), NULL);
 	}
 	put_pair(editor, set, name, value);
 }
@@ -110,20 +112,19 @@ void vrms_editor_record(struct vrms_editor *editor, const char *name, const char
 static void remember(struct vrms_editor *editor, const xmlNode *element, const char *name,
 		     const char *value)
 {
-	const char *key = VRMS_EDITOR_TEXT(editor, VRMS_SETUP_WAS "%s.%s", name,
-					   vrms_xml_get(element, "id") ?: "");
+	const char *key =
+	    VRMS_SETUP_TEXT(VRMS_SETUP_WAS "%s.%s", name, vrms_xml_get(element, "id") ?: "");
 	const char *known =
-	    vrms_xml_get(find_pair(vrms_leave_find(&editor->edit, VRMS_SETUP_RECORD), key),
+	    vrms_xml_get(vrms_cib_nvpair(vrms_leave_find(&editor->edit, VRMS_SETUP_RECORD), key),
 			 "value");
 	const char *now = vrms_xml_get(element, name);
-	const char *old = now != NULL ? VRMS_EDITOR_TEXT(editor, " %s", now) : "";
+	const char *old = now != NULL ? VRMS_SETUP_TEXT(" %s", now) : "";
 
 	if (known != NULL &&
-	    vrms_xml_has(element, name,
-			 VRMS_EDITOR_TEXT(editor, "%.*s", (int)strcspn(known, " "), known))) {
+	    vrms_xml_has(element, name, VRMS_SETUP_TEXT("%.*s", (int)strcspn(known, " "), known))) {
 		old = strchrnul(known, ' ');
 	}
-	vrms_editor_record(editor, key, VRMS_EDITOR_TEXT(editor, "%s%s", value, old));
+	vrms_editor_record(editor, key, VRMS_SETUP_TEXT("%s%s", value, old));
 }
 
 bool vrms_editor_set(struct vrms_editor *editor, xmlNode *element, const char *name,
@@ -135,7 +136,7 @@ bool vrms_editor_set(struct vrms_editor *editor, xmlNode *element, const char *n
 	if (!vrms_cib_edit_begins(element, VRMS_SETUP_PREFIX)) {
 		remember(editor, element, name, value);
 	}
-	vrms_cib_edit_set(element, name, value);
+	vrms_xml_set(element, name, value);
 	editor->edit.changed = true;
 	return true;
 }
@@ -155,23 +156,23 @@ bool vrms_editor_pair(struct vrms_editor *editor, xmlNode *owner, const char *se
 	xmlNode *first = NULL;
 	bool is_there = false, is_new = false;
 
-	for (xmlNode *set = vrms_cib_child(owner, sets); set != NULL;
-	     set = vrms_cib_next(set, sets)) {
+	VRMS_XML_FOR_EACH (set, owner, sets) {
 		if (!is_editable(set)) {
 			continue;
 		}
 		if (first == NULL || vrms_xml_has(set, "id", "cib-bootstrap-options")) {
 			first = set;
 		}
-		if (find_pair(set, name) != NULL) {
+		if (vrms_cib_nvpair(set, name) != NULL) {
 			is_there = true;
 			is_new = put_pair(editor, set, name, value) || is_new;
 		}
 	}
 	if (first == NULL) {
-		first = vrms_editor_add(editor, owner, sets,
-					VRMS_EDITOR_TEXT(editor, "%s-%s",
-							 vrms_xml_get(owner, "id") ?: "all", sets));
+		const char *word =
+		    VRMS_SETUP_TEXT("%s-%s", vrms_xml_get(owner, "id") ?: "all", sets);
+
+		first = vrms_xml_add(owner, sets, "id", vrms_editor_id(editor, word), NULL);
 	}
 	return is_there ? is_new : put_pair(editor, first, name, value);
 }
@@ -182,10 +183,8 @@ void vrms_editor_property(struct vrms_editor *editor, const char *name, const ch
 	if (vrms_editor_pair(editor, vrms_cib_edit_section(&editor->edit, "crm_config", "nodes"),
 			     "cluster_property_set", name, value)) {
 		vrms_setup_step(editor->setup, editor->why,
-				VRMS_EDITOR_SHELL(editor, "crm configure property %s=%s", name,
-						  value),
-				VRMS_EDITOR_SHELL(editor, "pcs property set --force %s=%s", name,
-						  value));
+				VRMS_SETUP_SHELL("crm configure property %s=%s", name, value),
+				VRMS_SETUP_SHELL("pcs property set --force %s=%s", name, value));
 	}
 }
 
@@ -203,9 +202,9 @@ void vrms_editor_attribute(struct vrms_editor *editor, enum vrms_editor_kind kin
 	if (vrms_editor_pair(editor, vrms_editor_resource(editor, resource), forms[kind].sets, name,
 			     value)) {
 		vrms_setup_step(editor->setup, editor->why,
-				VRMS_EDITOR_SHELL(editor, "crm resource %s %s set %s %s",
-						  forms[kind].crm, resource, name, value),
-				VRMS_EDITOR_SHELL(editor, "pcs %s %s %s %s=%s", forms[kind].pcs[0],
-						  forms[kind].pcs[1], resource, name, value));
+				VRMS_SETUP_SHELL("crm resource %s %s set %s %s", forms[kind].crm,
+						 resource, name, value),
+				VRMS_SETUP_SHELL("pcs %s %s %s %s=%s", forms[kind].pcs[0],
+						 forms[kind].pcs[1], resource, name, value));
 	}
 }

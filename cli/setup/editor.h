@@ -9,9 +9,6 @@
 #include "cli/setup/ids.h"
 #include "cli/setup/setup.h"
 
-#define VRMS_EDITOR_TEXT(editor, ...)  VRMS_SETUP_TEXT((editor)->setup, __VA_ARGS__)
-#define VRMS_EDITOR_SHELL(editor, ...) VRMS_SETUP_SHELL((editor)->setup, __VA_ARGS__)
-
 struct vrms_editor {
 	struct vrms_setup *setup;
 	struct vrms_cib *cib; /* as it was before this part */
@@ -22,16 +19,16 @@ struct vrms_editor {
 /* A part returns 0, or -ENOTSUP with the reason why its group does not fit this cluster. */
 typedef int vrms_editor_pass(struct vrms_editor *editor);
 
-/* Lets a part change setup->after. */
-VRMS_MUST_CHECK int vrms_editor_run(struct vrms_setup *setup, vrms_editor_pass *pass);
+/* Runs passes, up to a NULL or the first error.  Each may change setup->after. */
+VRMS_MUST_CHECK int vrms_editor_run(struct vrms_setup *setup, vrms_editor_pass *const *passes);
 
 /* Runs parts, up to a NULL, as a whole or not at all; then a note says "LACK: the reason". */
 VRMS_MUST_CHECK int vrms_editor_try(struct vrms_setup *setup, vrms_editor_pass *const *passes,
 				    const char *failure);
 
-/* A new, marked element; its id is made of the word. */
-xmlNode *vrms_editor_add(struct vrms_editor *editor, xmlNode *parent, const char *kind,
-			 const char *word);
+/* Returns the id for an element that the caller is about to add, and counts the CIB as changed.
+ * The id consists of setup's prefix and the word, and is unique in the CIB. */
+const char *vrms_editor_id(struct vrms_editor *editor, const char *word);
 
 /* The element of a resource or template in the edit, or another one inside <resources>. */
 xmlNode *vrms_editor_resource(const struct vrms_editor *editor, const char *id);
@@ -51,6 +48,6 @@ void vrms_editor_attribute(struct vrms_editor *editor, enum vrms_editor_kind kin
 			   const char *resource, const char *name, const char *value);
 
 /* The second opinion before each fence, with all that a short token needs: draft_fence.c. */
-VRMS_MUST_CHECK int vrms_setup_plan_fencing(struct vrms_setup *setup);
+vrms_editor_pass vrms_setup_plan_fencing;
 
 #endif

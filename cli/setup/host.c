@@ -9,9 +9,12 @@
 #include "cli/doctor/print.h"
 #include "cli/setup/conf.h"
 #include "common/printable.h"
+#include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/host.h"
+#include "common/process.h"
 #include "common/text.h"
 #include "quorum/corosync/corosync_file.h"
 #include "quorum/api/ipc.h"
@@ -21,17 +24,9 @@
 
 enum { FILE_BYTES_MAX = 65536, COMMAND_MS = 120000, AWAIT_MS = 60000, POLL_MS = 200 };
 
-/* Source: sd_booted(3). */
-static bool has_systemd(void)
-{
-	return access("/run/systemd/system", F_OK) == 0;
-}
-
 static int shell(const char *line, struct vrms_error *error)
 {
-	const char *const argv[] = {"sh", "-c", line, NULL};
-	int rc = vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = COMMAND_MS},
-				  error);
+	int rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "sh", "-c", line);
 
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s", line) : 0;
 }
@@ -39,17 +34,13 @@ static int shell(const char *line, struct vrms_error *error)
 /* ---- looking */
 
 /* Where no vrmsd runs any user can answer in its place, so the kernel has to confirm both. */
-static bool is_daemon(struct vrms_setup *setup, int pid, const char *path)
+static bool is_daemon(int pid, const char *path)
 {
-	char *words VRMS_CLEANUP(vrms_freep) = NULL;
-	char *status VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
+	char *status VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "status", NULL);
+	char *words VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "cmdline", &size);
 
-	return vrms_file_read(VRMS_SETUP_TEXT(setup, "/proc/%d/status", pid), FILE_BYTES_MAX,
-			      &status, NULL, NULL) == 0 &&
-	       vrms_file_read(VRMS_SETUP_TEXT(setup, "/proc/%d/cmdline", pid), FILE_BYTES_MAX,
-			      &words, &size, NULL) == 0 &&
-	       strstr(status, "Name:\tvrmsd\n") == status &&
+	return status != NULL && words != NULL && strstr(status, "Name:\tvrmsd\n") == status &&
 	       strstr(status, "\nUid:\t0\t") != NULL &&
 	       (strcmp(path, VRMS_SETTINGS_PATH) == 0 ||
 		(path[0] == '/' && memmem(words, size, path, strlen(path) + 1) != NULL));
@@ -65,8 +56,8 @@ static int find_daemon(struct vrms_setup *setup)
 		return rc == -ECONNREFUSED ? 0 : rc;
 	}
 	setup->daemon = (int)vrms_field_int(reply, "pid");
-	setup->conf_path = VRMS_SETUP_TEXT(setup, "%s", vrms_field_text(reply, "path"));
-	return is_daemon(setup, setup->daemon, setup->conf_path)
+	setup->conf_path = VRMS_SETUP_TEXT("%s", vrms_field_text(reply, "path"));
+	return is_daemon(setup->daemon, setup->conf_path)
 		   ? 0
 		   : vrms_error_set(setup->error, -EPROTO,
 				    "the running vrmsd is older than this command, or has a "
@@ -80,18 +71,21 @@ int vrms_setup_open_host(struct vrms_setup *setup)
 	json_error_t where;
 	int rc = find_daemon(setup);
 
-	rc = rc ?: vrms_text_read(setup->conf_path, FILE_BYTES_MAX, &text, NULL, setup->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_text_read(setup->conf_path, FILE_BYTES_MAX, &text, NULL, setup->error);
 	if (rc < 0 && rc != -ENOENT) {
 		return rc;
 	}
-	setup->conf_before = setup->conf_after = VRMS_SETUP_TEXT(setup, "%s", text ?: "");
+	setup->conf_before = setup->conf_after = VRMS_SETUP_TEXT("%s", text ?: "");
 	setup->record = json_load_file(RECORD, 0, &where);
 	if (!json_is_object(setup->record) && access(RECORD, F_OK) == 0) {
 		return vrms_error_set(setup->error, -EINVAL, RECORD " is damaged: %s", where.text);
 	}
 	if (setup->beats == NULL && vrms_settings_load(setup->conf_path, &settings, NULL) == 0) {
 		setup->beats = settings.beat_device != NULL
-				   ? VRMS_SETUP_TEXT(setup, "%s", settings.beat_device)
+				   ? VRMS_SETUP_TEXT("%s", settings.beat_device)
 				   : NULL;
 		vrms_settings_done(&settings);
 	}
@@ -109,10 +103,9 @@ static void add_command(struct vrms_setup *setup, const char *why, const char *l
 
 static void set_option(struct vrms_setup *setup, const char *name, const char *value)
 {
-	setup->conf_after = vrms_setup_conf_set(setup, setup->conf_after, name, value);
-	vrms_setup_step(setup,
-			VRMS_SETUP_TEXT(setup, "In %s of %s:", setup->conf_path, setup->host),
-			VRMS_SETUP_TEXT(setup, "#   %s = %s", name, value ?: "no"), NULL);
+	setup->conf_after = vrms_setup_conf_set(setup->conf_after, name, value);
+	vrms_setup_step(setup, VRMS_SETUP_TEXT("In %s of %s:", setup->conf_path, setup->host),
+			VRMS_SETUP_TEXT("#   %s = %s", name, value ?: "no"), NULL);
 }
 
 static int note_priority(void *is_realtime, const char *section, const char *key, const char *value,
@@ -158,11 +151,11 @@ static void plan_conf(struct vrms_setup *setup, struct vrms_settings *now, const
 static void add_signal(struct vrms_setup *setup, const char *why, const char *verb,
 		       const char *signal)
 {
-	bool is_unit = has_systemd() && shell("systemctl is-active vrmsd", NULL) == 0;
+	bool is_unit = vrms_host_has_systemd() && shell("systemctl is-active vrmsd", NULL) == 0;
 
 	add_command(setup, why,
-		    is_unit ? VRMS_SETUP_TEXT(setup, "systemctl %s vrmsd", verb)
-			    : VRMS_SETUP_TEXT(setup, "kill -%s %d", signal, setup->daemon),
+		    is_unit ? VRMS_SETUP_TEXT("systemctl %s vrmsd", verb)
+			    : VRMS_SETUP_TEXT("kill -%s %d", signal, setup->daemon),
 		    NULL);
 }
 
@@ -173,14 +166,14 @@ static void plan_daemon(struct vrms_setup *setup)
 		? "vrmsd only watches, and keeps a journal for \"vrms report\"."
 		: "vrmsd watches the VMs, writes the beats and answers the other hosts.";
 
-	if (has_systemd() && shell("systemctl is-enabled vrmsd", NULL) < 0) {
+	if (vrms_host_has_systemd() && shell("systemctl is-enabled vrmsd", NULL) < 0) {
 		add_command(setup, why, "systemctl enable vrmsd", "systemctl disable vrmsd");
 	}
 	if (setup->daemon != 0) {
 		if (setup->conf_after != setup->conf_before) {
 			add_signal(setup, why, "reload", "HUP");
 		}
-	} else if (has_systemd()) {
+	} else if (vrms_host_has_systemd()) {
 		add_command(setup, why, "systemctl start vrmsd", NULL);
 	} else {
 		add_command(setup, why, "cd / && setsid -f vrmsd >/dev/null 2>&1", NULL);
@@ -196,8 +189,7 @@ static void plan_fixes(struct vrms_setup *setup)
 		if (vrms_field_is(finding, "host", setup->host) && vrms_doctor_can_fix(finding) &&
 		    !vrms_field_is(finding, "id", "host.boot")) {
 			add_command(setup,
-				    VRMS_SETUP_TEXT(setup, "%s: %s.",
-						    vrms_field_text(finding, "id"),
+				    VRMS_SETUP_TEXT("%s: %s.", vrms_field_text(finding, "id"),
 						    vrms_field_text(finding, "text")),
 				    vrms_field_text(finding, "mend"),
 				    vrms_field_text(finding, "undo"));
@@ -227,17 +219,16 @@ int vrms_setup_plan_host(struct vrms_setup *setup, const char *tuning)
 	return 0;
 }
 
-int vrms_setup_plan_host_undo(struct vrms_setup *setup)
+void vrms_setup_plan_host_undo(struct vrms_setup *setup)
 {
-	const char *why = VRMS_SETUP_TEXT(setup, "On %s:", setup->host);
+	const char *why = VRMS_SETUP_TEXT("On %s:", setup->host);
 
 	if (setup->record == NULL) {
-		return 0;
+		return;
 	}
-	setup->conf_after = vrms_setup_conf_undo(setup, setup->conf_before);
+	setup->conf_after = vrms_setup_conf_undo(setup->conf_before);
 	vrms_setup_step(setup,
-			VRMS_SETUP_TEXT(setup, "remove the lines of vrms setup from %s",
-					setup->conf_path),
+			VRMS_SETUP_TEXT("remove the lines of vrms setup from %s", setup->conf_path),
 			"", NULL);
 	if (setup->daemon != 0) {
 		bool stops = vrms_field_true(setup->record, "started");
@@ -247,20 +238,17 @@ int vrms_setup_plan_host_undo(struct vrms_setup *setup)
 	VRMS_EACH (line, json_object_get(setup->record, "undo")) {
 		add_command(setup, why, json_string_value(line) ?: ":", NULL);
 	}
-	return 0;
 }
 
 /* ---- making */
 
 static int save_record(struct vrms_setup *setup)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(setup->record, JSON_INDENT(1));
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(json_dumps(setup->record, JSON_INDENT(1)));
+	int rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, setup->error);
 
-	if (text == NULL) {
-		return vrms_error_set(setup->error, -ENOMEM, "out of memory");
-	}
-	return vrms_file_mkdir_all(VRMS_STATEDIR, 0755, setup->error)
-		   ?: vrms_file_write(RECORD, text, strlen(text), 0644, setup->error);
+	return rc < 0 ? rc : vrms_file_write(RECORD, text, strlen(text), 0644, setup->error);
 }
 
 static int remove_file(const char *path, struct vrms_error *error)
@@ -281,10 +269,12 @@ static int save_conf(struct vrms_setup *setup)
 		return remove_file(setup->conf_path, setup->error);
 	}
 	(void)stat(setup->conf_path, &status);
-	return vrms_file_mkdir_all(VRMS_CONFDIR, 0755, setup->error)
-		   ?: vrms_file_write(real ?: setup->conf_path, setup->conf_after,
-				      strlen(setup->conf_after), status.st_mode & 0777,
-				      setup->error);
+	int rc = vrms_file_mkdir_all(VRMS_CONFDIR, 0755, setup->error);
+
+	return rc < 0 ? rc
+		      : vrms_file_write(real ?: setup->conf_path, setup->conf_after,
+					strlen(setup->conf_after), status.st_mode & 0777,
+					setup->error);
 }
 
 /* NULL when vrmsd is as the steps have ordered it. */
@@ -296,31 +286,45 @@ static const char *find_problem(struct vrms_setup *setup, bool runs)
 	if (!runs) {
 		return rc == -ECONNREFUSED ? NULL : "has not ended";
 	}
-	rc = rc ?: vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL);
+	if (rc < 0 || vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL) < 0) {
+		return "does not answer";
+	}
 	const json_t *beats = json_object_get(status, "beats");
 
-	return rc < 0 ? "does not answer"
-	       : vrms_field_true(settings, "trial") != setup->observe_only
+	return vrms_field_true(settings, "trial") != setup->observe_only
 		   ? "has not taken its new settings"
 	       : !vrms_field_true(status, "attached") ? "does not reach corosync"
 	       : !setup->observe_only && setup->beats != NULL && !vrms_field_true(beats, "open")
-		   ? VRMS_SETUP_TEXT(setup, "writes no beats (%s)", vrms_field_text(beats, "text"))
+		   ? VRMS_SETUP_TEXT("writes no beats (%s)", vrms_field_text(beats, "text"))
 		   : NULL;
 }
 
 static int wait_for_daemon(struct vrms_setup *setup, bool runs)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t until_ms = vrms_clock_now_ms(clock) + AWAIT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, AWAIT_MS);
 
-	for (const char *problem; (problem = find_problem(setup, runs)) != NULL;
-	     vrms_clock_sleep_ms(clock, POLL_MS)) {
-		if (vrms_clock_now_ms(clock) > until_ms) {
+	for (const char *problem; (problem = find_problem(setup, runs)) != NULL;) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(setup->error, -ETIMEDOUT, "vrmsd %s: see its log",
 					      problem);
 		}
 	}
 	return 0;
+}
+
+/* Runs a step's command, if it has one, after saving the command that reverts it. */
+static int take_step(struct vrms_setup *setup, const json_t *step)
+{
+	if (vrms_field_has(step, "undo")) {
+		json_array_insert(json_object_get(setup->record, "undo"), 0,
+				  json_object_get(step, "undo"));
+		int rc = save_record(setup);
+
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return vrms_field_true(step, "run") ? shell(vrms_field_text(step, "crm"), setup->error) : 0;
 }
 
 /* The record is written first, so that a run that is cut off can be taken back. */
@@ -330,26 +334,32 @@ int vrms_setup_apply_host(struct vrms_setup *setup)
 		setup->record = json_pack("{s:[], s:b, s:b}", "undo", "started", setup->daemon == 0,
 					  "made_conf", access(setup->conf_path, F_OK) < 0);
 	}
-	int rc = save_record(setup) ?: save_conf(setup);
+	int rc = save_record(setup);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = save_conf(setup);
+	if (rc < 0) {
+		return rc;
+	}
 	VRMS_EACH (step, setup->steps) {
-		if (rc == 0 && vrms_field_has(step, "undo")) {
-			json_array_insert(json_object_get(setup->record, "undo"), 0,
-					  json_object_get(step, "undo"));
-			rc = save_record(setup);
-		}
-		if (rc == 0 && vrms_field_true(step, "run")) {
-			rc = shell(vrms_field_text(step, "crm"), setup->error);
+		rc = take_step(setup, step);
+		if (rc < 0) {
+			return rc;
 		}
 	}
-	return rc ?: wait_for_daemon(setup, true);
+	return wait_for_daemon(setup, true);
 }
 
 int vrms_setup_undo_host(struct vrms_setup *setup)
 {
 	int rc = save_conf(setup), failed = 0;
 
-	VRMS_EACH (step, rc == 0 ? setup->steps : NULL) {
+	if (rc < 0) {
+		return rc;
+	}
+	VRMS_EACH (step, setup->steps) {
 		struct vrms_error why;
 
 		/* What a line is about may be gone by now; the other lines are still due. */
@@ -358,18 +368,18 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 			failed++;
 		}
 	}
-	if (rc == 0 && vrms_field_true(setup->record, "started")) {
-		rc = wait_for_daemon(setup, false);
+	rc = vrms_field_true(setup->record, "started") ? wait_for_daemon(setup, false) : 0;
+	if (rc < 0) {
+		return rc;
 	}
-	rc = rc ?: remove_file(RECORD, setup->error);
+	rc = remove_file(RECORD, setup->error);
 	return rc == 0 && failed > 0 ? vrms_error_set(setup->error, -EIO, "all else was taken back")
 				     : rc;
 }
 
 int vrms_setup_forget_host(struct vrms_error *error)
 {
-	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.ctx.texts = json_array(),
-								 .error = error};
+	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.error = error};
 	int rc = vrms_setup_open_host(&setup);
 
 	if (rc < 0) {
@@ -379,6 +389,7 @@ int vrms_setup_forget_host(struct vrms_error *error)
 	if (setup.record == NULL) {
 		return 0;
 	}
-	setup.conf_after = vrms_setup_conf_undo(&setup, setup.conf_before);
-	return save_conf(&setup) ?: remove_file(RECORD, error);
+	setup.conf_after = vrms_setup_conf_undo(setup.conf_before);
+	rc = save_conf(&setup);
+	return rc < 0 ? rc : remove_file(RECORD, error);
 }

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms leave: takes VRMS out of a host or a cluster while the VMs run. */
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "cli/base/command.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
+#include "common/alloc.h"
 #include "common/child.h"
+#include "common/host.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/controller.h"
 #include "quorum/api/ipc.h"
 
-enum { PROGRAM_MS = 660000, ATTEMPTS = 10 };
+enum { IDLE_S = 600, PROGRAM_MS = 660000 };
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
@@ -62,34 +63,41 @@ static int ask_scheduler(const struct vrms_cib_edit *edit, const char *cib,
 	return rc;
 }
 
-/* *cib: before and afterwards. */
+/* Applies a step to *cib, and to the cluster unless this is a dry run. */
 static int try_step(const struct step *step, bool dry_run, char **cib, struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
-
-	if (out == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	int rc = vrms_cib_edit_open(&edit, *cib, error);
 
-	rc = rc < 0 ? rc : step->change(&edit, out, error);
+	if (rc < 0) {
+		return rc;
+	}
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
+
+	rc = step->change(&edit, out, error);
 	fclose(out);
-	rc = rc < 0 ? rc : vrms_cib_edit_text(&edit, &after, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_edit_text(&edit, &after, error);
 	if (rc < 0 || after == NULL) {
 		return rc;
 	}
 	rc = dry_run && step->probes_first ? 0 : ask_scheduler(&edit, after, error);
-	rc = rc < 0 || dry_run ? rc : vrms_cib_change(*cib, after, error);
-	if (rc == 0) {
-		fputs(text, stdout);
-		free(*cib);
-		*cib = VRMS_TAKE(after);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = dry_run ? 0 : vrms_cib_change(*cib, after, error);
+	if (rc < 0) {
+		return rc;
+	}
+	fputs(text, stdout);
+	free(*cib);
+	*cib = VRMS_TAKE(after);
+	return 0;
 }
 
 static bool is_paused(const char *cib)
@@ -100,9 +108,14 @@ static bool is_paused(const char *cib)
 static int fetch_when_idle(char **cib, struct vrms_error *error)
 {
 	char *fresh = NULL;
-	int rc = run_program(WORDS("crm_resource", "--wait", "--timeout", "10min"), error);
 
-	rc = rc < 0 ? rc : vrms_cib_fetch(&fresh, error);
+	fflush(stdout);
+	int rc = vrms_controller_wait_idle(IDLE_S, PROGRAM_MS / 1000, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_fetch(&fresh, error);
 	if (rc == 0) {
 		free(*cib);
 		*cib = fresh;
@@ -112,32 +125,41 @@ static int fetch_when_idle(char **cib, struct vrms_error *error)
 
 static int take_step(const struct step *step, char **cib, struct vrms_error *error)
 {
+	struct vrms_cib_retry retry = {.tries = 10, .pause_ms = 1000};
 	int rc = step->probes_first && is_paused(*cib)
 		     ? run_program(WORDS("crm_resource", "--refresh"), error)
 		     : 0;
 
-	for (int attempt = 0; rc == 0 && attempt < ATTEMPTS; attempt++) {
-		rc = fetch_when_idle(cib, error);
-		rc = rc < 0 ? rc : try_step(step, false, cib, error);
-		/* --refresh returns before all hosts have probed. */
-		if ((rc != -ESTALE && !(rc == -EBUSY && step->probes_first)) ||
-		    attempt == ATTEMPTS - 1) {
-			break;
-		}
-		rc = 0;
-		sleep(1);
+	if (rc < 0) {
+		return rc;
 	}
+	do {
+		rc = fetch_when_idle(cib, error);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = try_step(step, false, cib, error);
+		/* --refresh returns before all hosts have probed, so a refusal is retried too. */
+	} while (vrms_cib_should_retry(&retry, rc == -EBUSY && step->probes_first ? -ESTALE : rc));
 	return rc;
 }
 
-static int check_other_agent(const char *cib, struct vrms_error *error)
+static int take_steps(bool is_whole, bool dry_run, char **cib, struct vrms_error *error)
 {
-	if (strstr(cib, "type=\"VirtualMachine\"") != NULL &&
+	if (is_whole && strstr(*cib, "type=\"VirtualMachine\"") != NULL &&
 	    run_program(WORDS("crm_resource", "--show-metadata", "ocf:heartbeat:VirtualDomain"),
 			error) < 0) {
 		return vrms_error_set(error, -ENOENT,
 				      "ocf:heartbeat:VirtualDomain is missing: install "
 				      "resource-agents on every host");
+	}
+	for (size_t i = 0; i < (is_whole ? VRMS_COUNT_OF(steps) : 1); i++) {
+		int rc = dry_run ? try_step(&steps[i], true, cib, error)
+				 : take_step(&steps[i], cib, error);
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
 	return 0;
 }
@@ -148,17 +170,22 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 	char *cib VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_cib_fetch(&cib, error);
 
-	rc = rc < 0 || !is_whole ? rc : check_other_agent(cib, error);
-	for (size_t i = 0; rc == 0 && i < (is_whole ? VRMS_COUNT_OF(steps) : 1); i++) {
-		rc = dry_run ? try_step(&steps[i], true, &cib, error)
-			     : take_step(&steps[i], &cib, error);
+	if (rc < 0) {
+		return rc;
 	}
+	rc = take_steps(is_whole, dry_run, &cib, error);
 	if (rc < 0 && !dry_run && is_paused(cib)) {
-		return vrms_error_wrap(
+		vrms_error_wrap(
 		    error, rc, "the cluster stays in maintenance-mode until this command succeeds");
 	}
-	rc = rc < 0 || dry_run ? rc : fetch_when_idle(&cib, error);
-	rc = rc < 0 ? rc : vrms_cib_edit_open(&edit, cib, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = dry_run ? 0 : fetch_when_idle(&cib, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_edit_open(&edit, cib, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -191,11 +218,7 @@ static bool print_and_run(const char *const *argv, bool dry_run)
 
 static bool switch_off(const char *unit, bool dry_run)
 {
-	struct vrms_error none;
-
-	/* Source: sd_booted(3). */
-	return access("/run/systemd/system", F_OK) < 0 ||
-	       run_program(WORDS("systemctl", "cat", unit), &none) < 0 ||
+	return !vrms_host_has_systemd() || run_program(WORDS("systemctl", "cat", unit), NULL) < 0 ||
 	       print_and_run(WORDS("systemctl", "disable", "--now", unit), dry_run);
 }
 
@@ -255,10 +278,7 @@ static int leave_host(bool dry_run, struct vrms_error *error)
 	}
 	int rc = dry_run ? 0 : vrms_setup_forget_host(error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	return is_done ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
+	return rc < 0 ? rc : is_done ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
 static int run_leave(const struct vrms_call *call, struct vrms_error *error)

@@ -2,11 +2,10 @@
 #include "cli/setup/leave_cib.h"
 
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cli/planning/scheduler.h"
 #include "cli/setup/ids.h"
+#include "common/alloc.h"
 #include "common/parse.h"
 #include "placement/io/cib_moves.h"
 #include "placement/io/cib_write.h"
@@ -47,8 +46,7 @@ static bool is_true(const xmlNode *pair)
 
 static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 {
-	xmlUnlinkNode(element);
-	xmlFreeNode(element);
+	vrms_xml_remove(element);
 	edit->changed = true;
 }
 
@@ -59,15 +57,17 @@ int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib, json_
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_scheduler_prepare(cib, &prepared, error);
 
-	rc = rc < 0 ? rc : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, &rest, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, &rest, error);
 	if (rc < 0) {
 		return rc;
 	}
 	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(rest.before), "actions");
 
 	*ret_actions = json_array();
-	for (const xmlNode *at = vrms_xml_child(actions, "rsc_action"); at != NULL;
-	     at = vrms_xml_next(at, "rsc_action")) {
+	VRMS_XML_FOR_EACH (at, actions, "rsc_action") {
 		const char *instance = vrms_xml_get(at, "resource") ?: "";
 		const char *action = vrms_xml_get(at, "action") ?: "?";
 		char id[1024];
@@ -104,7 +104,7 @@ static void drop_device(struct vrms_cib_edit *edit, xmlNode *level, const char *
 		drop(edit, level);
 		return;
 	}
-	vrms_cib_edit_set(level, "devices", (const char *)others);
+	vrms_xml_set(level, "devices", (const char *)others);
 	xmlFree(others);
 }
 
@@ -128,7 +128,7 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 {
 	static const char *const references[] = {"id",   "rsc",      "with-rsc", "first",
 						 "then", "template", "reference"};
-	xmlNode *topology = vrms_cib_child(edit->configuration, "fencing-topology");
+	xmlNode *topology = vrms_xml_child(edit->configuration, "fencing-topology");
 	xmlNode *emptied = is_last(element) ? element->parent : NULL;
 	char *id = (char *)xmlGetProp(element, BAD_CAST "id");
 
@@ -141,9 +141,7 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 			vrms_leave_drop(edit, at);
 		}
 	}
-	for (xmlNode *at = vrms_cib_child(topology, "fencing-level"), *next;
-	     id != NULL && at != NULL; at = next) {
-		next = vrms_cib_next(at, "fencing-level");
+	VRMS_XML_FOR_EACH (at, id != NULL ? topology : NULL, "fencing-level") {
 		drop_device(edit, at, id);
 	}
 	xmlFree(id);
@@ -158,71 +156,68 @@ static void drop_type(struct vrms_cib_edit *edit, const char *type, FILE *out)
 	}
 }
 
-void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *out)
+bool vrms_leave_levels(struct vrms_cib_edit *edit)
 {
-	xmlNode *topology = vrms_cib_child(edit->configuration, "fencing-topology");
+	xmlNode *topology = vrms_xml_child(edit->configuration, "fencing-topology");
 	int count = vrms_cib_edit_remove(topology, VRMS_SETUP_SPARE);
 
-	for (xmlNode *at = vrms_cib_child(topology, "fencing-level"), *next; at != NULL;
-	     at = next) {
+	VRMS_XML_FOR_EACH (at, topology, "fencing-level") {
 		bool goes = vrms_cib_edit_begins(at, VRMS_SETUP_LEVEL) &&
 			    strchr(vrms_xml_get(at, "devices") ?: "", ',') == NULL;
 
-		next = vrms_cib_next(at, "fencing-level");
-		for (xmlNode *other = vrms_cib_child(topology, "fencing-level");
-		     goes && other != NULL; other = vrms_cib_next(other, "fencing-level")) {
-			goes = vrms_cib_edit_begins(other, VRMS_SETUP_LEVEL) ||
-			       !vrms_xml_has(other, "target", vrms_xml_get(at, "target"));
+		VRMS_XML_FOR_EACH (other, topology, "fencing-level") {
+			goes = goes && (vrms_cib_edit_begins(other, VRMS_SETUP_LEVEL) ||
+					!vrms_xml_has(other, "target", vrms_xml_get(at, "target")));
 		}
 		if (goes) {
 			drop(edit, at);
 			count++;
 		}
 	}
-	if (count > 0) {
-		fputs("remove the fencing levels that vrms setup has added\n", out);
-		edit->changed = true;
-	}
+	edit->changed = edit->changed || count > 0;
+	return count > 0;
 }
 
 int vrms_leave_verdicts(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
 	(void)error;
 	drop_type(edit, "fence_vrms_verdict", out);
-	vrms_leave_levels(edit, out);
+	if (vrms_leave_levels(edit)) {
+		fputs(VRMS_LEAVE_LEVELS_STEP "\n", out);
+	}
 	return 0;
 }
 
 /* ---- placement */
 
-static int clear_plan(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
+int vrms_leave_replace(struct vrms_cib_edit *edit, const char *cib, struct vrms_error *error)
 {
-	const struct vrms_cib_write_config config = {.clear = true, .keep_sticky = true};
-	struct vrms_cib_edit cleared VRMS_CLEANUP(vrms_cib_edit_done) = {0};
-	char *after VRMS_CLEANUP(vrms_freep) = NULL;
-	xmlChar *before = NULL;
-	int size;
+	struct vrms_cib_edit other VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+	int rc = vrms_cib_edit_open(&other, cib, error);
 
-	xmlDocDumpMemory(edit->document, &before, &size);
-	int rc = before == NULL
-		     ? vrms_error_set(error, -ENOMEM, "out of memory")
-		     : vrms_cib_write((char *)before, NULL, NULL, &config, &after, error);
-
-	xmlFree(before);
-	if (rc < 0 || after == NULL) {
+	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cib_edit_open(&cleared, after, error);
-	xmlNode *copy = rc < 0 ? NULL : xmlDocCopyNode(cleared.configuration, edit->document, 1);
+	xmlNode *copy = VRMS_ALLOCATED(xmlDocCopyNode(other.configuration, edit->document, 1));
 
-	if (copy == NULL) {
-		return rc < 0 ? rc : vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	xmlFreeNode(xmlReplaceNode(edit->configuration, copy));
 	edit->configuration = copy;
 	edit->changed = true;
-	fputs("remove the fail-over lists\n", out);
 	return 0;
+}
+
+static int clear_plan(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
+{
+	const struct vrms_cib_write_config config = {.clear = true, .keep_sticky = true};
+	char *before VRMS_CLEANUP(vrms_freep) = vrms_xml_print_document(edit->document, 0);
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_cib_write(VRMS_ALLOCATED(before), NULL, NULL, &config, &after, error);
+
+	if (rc < 0 || after == NULL) {
+		return rc;
+	}
+	fputs("remove the fail-over lists\n", out);
+	return vrms_leave_replace(edit, after, error);
 }
 
 static void drop_attributes(struct vrms_cib_edit *edit, FILE *out)
@@ -241,25 +236,24 @@ static void drop_attributes(struct vrms_cib_edit *edit, FILE *out)
 
 int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
+	static const struct {
+		const char *section, *prefix, *text;
+	} leftovers[] = {
+	    {"constraints", VRMS_CIB_MOVE_PREFIX, "remove the constraints of unfinished moves\n"},
+	    {"crm_config", "vrms-doctor", "remove the doctor's mutes\n"},
+	    {"crm_config", VRMS_SETUP_RECORD, "remove the record of vrms setup\n"},
+	};
 	int rc = clear_plan(edit, out, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "constraints"),
-				 VRMS_CIB_MOVE_PREFIX) > 0) {
-		fputs("remove the constraints of unfinished moves\n", out);
-		edit->changed = true;
-	}
-	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"), "vrms-doctor") >
-	    0) {
-		fputs("remove the doctor's mutes\n", out);
-		edit->changed = true;
-	}
-	if (vrms_cib_edit_remove(vrms_cib_child(edit->configuration, "crm_config"),
-				 VRMS_SETUP_RECORD) > 0) {
-		fputs("remove the record of vrms setup\n", out);
-		edit->changed = true;
+	for (size_t i = 0; i < VRMS_COUNT_OF(leftovers); i++) {
+		if (vrms_cib_edit_remove(vrms_xml_child(edit->configuration, leftovers[i].section),
+					 leftovers[i].prefix) > 0) {
+			fputs(leftovers[i].text, out);
+			edit->changed = true;
+		}
 	}
 	drop_type(edit, "NodeHealth", out); /* its stop takes the hosts' colours back */
 	drop_attributes(edit, out);
@@ -285,10 +279,11 @@ int vrms_leave_pause(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *e
 		}
 		drop(edit, pair);
 	}
-	set = set ?: vrms_cib_edit_add(properties, "cluster_property_set", "cib-bootstrap-options");
-	pair = vrms_cib_edit_add(set, "nvpair", VRMS_LEAVE_PAUSE_ID);
-	vrms_cib_edit_set(pair, "name", "maintenance-mode");
-	vrms_cib_edit_set(pair, "value", "true");
+	set = set
+		  ?: vrms_xml_add(properties, "cluster_property_set", "id", "cib-bootstrap-options",
+				  NULL);
+	vrms_xml_add(set, "nvpair", "id", VRMS_LEAVE_PAUSE_ID, "name", "maintenance-mode", "value",
+		     "true", NULL);
 	edit->changed = true;
 	fputs("begin maintenance-mode\n", out);
 	return 0;
@@ -336,12 +331,10 @@ static void add_options(xmlNode *pair, const char *options)
 			at = strstr(at + 1, word);
 		}
 		if (at == NULL) {
-			xmlChar *more =
-			    xmlStrncatNew(BAD_CAST value, BAD_CAST " ", value[0] != '\0');
+			char *more VRMS_CLEANUP(vrms_freep) =
+			    vrms_xasprintf("%s%s%s", value, value[0] != '\0' ? " " : "", word);
 
-			more = xmlStrcat(more, BAD_CAST word);
-			vrms_cib_edit_set(pair, "value", (const char *)more);
-			xmlFree(more);
+			vrms_xml_set(pair, "value", more);
 		}
 	}
 }
@@ -365,8 +358,8 @@ static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlN
 			const xmlNode *inherited = find_param(template, "migrate_options");
 
 			options = VRMS_TAKE(pair);
-			vrms_cib_edit_set(options, "name", "migrate_options");
-			vrms_cib_edit_set(options, "value", vrms_xml_get(inherited, "value") ?: "");
+			vrms_xml_set(options, "name", "migrate_options");
+			vrms_xml_set(options, "value", vrms_xml_get(inherited, "value") ?: "");
 		}
 		if (is_kept && options != NULL) {
 			add_options(options, own_params[i].options);
@@ -389,8 +382,8 @@ int vrms_leave_agents(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *
 			return vrms_error_set(error, -EBUSY, "somebody has ended maintenance-mode");
 		}
 		fprintf(out, "%s: change to ocf:heartbeat:VirtualDomain\n", id);
-		vrms_cib_edit_set(at, "provider", "heartbeat");
-		vrms_cib_edit_set(at, "type", "VirtualDomain");
+		vrms_xml_set(at, "provider", "heartbeat");
+		vrms_xml_set(at, "type", "VirtualDomain");
 		for (xmlNode *derived = NULL;
 		     (derived = next_with(edit, derived, "template", id)) != NULL;) {
 			/* Twice: migrate_options that the first pass makes hide the template's. */

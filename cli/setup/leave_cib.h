@@ -39,7 +39,12 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element);
 
 /* The levels of "vrms setup" go, once they have lost their second opinions.  They stay beside a
  * level that the admin has added: a host with levels is fenced by no other device. */
-void vrms_leave_levels(struct vrms_cib_edit *edit, FILE *out);
+bool vrms_leave_levels(struct vrms_cib_edit *edit);
+#define VRMS_LEAVE_LEVELS_STEP "remove the fencing levels that vrms setup has added"
+
+/* Replaces the configuration with that of another CIB.  Returns 0 or -EINVAL. */
+VRMS_MUST_CHECK int vrms_leave_replace(struct vrms_cib_edit *edit, const char *cib,
+				       struct vrms_error *error);
 
 /* What Pacemaker's scheduler would do next, by `cib`, to the resources that `edit` has, fence
  * devices apart: [{action: "stop", text: "stop web"}].  Errors: cli/planning/scheduler.h. */

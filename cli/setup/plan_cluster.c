@@ -32,7 +32,7 @@ static void record_missing(struct vrms_editor *editor)
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(sections); i++) {
 		if (vrms_cib_section(editor->cib, sections[i]) == NULL) {
-			missing = VRMS_EDITOR_TEXT(editor, "%s %s", missing, sections[i]);
+			missing = VRMS_SETUP_TEXT("%s %s", missing, sections[i]);
 		}
 	}
 	vrms_editor_record(editor, VRMS_SETUP_LACKED, missing);
@@ -50,8 +50,7 @@ static int update_record(struct vrms_editor *editor)
 		hosts = NULL; /* those that were set up without a beat area have to come again */
 	}
 	if (!vrms_setup_has_word(hosts, setup->host)) {
-		hosts = hosts == NULL ? setup->host
-				      : VRMS_EDITOR_TEXT(editor, "%s %s", hosts, setup->host);
+		hosts = hosts == NULL ? setup->host : VRMS_SETUP_TEXT("%s %s", hosts, setup->host);
 		vrms_editor_record(editor, VRMS_SETUP_HOSTS, hosts);
 	}
 	if (setup->beats != NULL) {
@@ -79,27 +78,20 @@ static int update_record(struct vrms_editor *editor)
 static xmlNode *add_op(struct vrms_editor *editor, const char *id, const char *name,
 		       const char *interval)
 {
-	xmlNode *resource = vrms_editor_resource(editor, id),
-		*list = vrms_cib_child(resource, "operations");
+	xmlNode *resource = vrms_editor_resource(editor, id);
+	xmlNode *list = vrms_xml_child(resource, "operations");
 
-	for (xmlNode *at = vrms_cib_child(list, "op"); at != NULL; at = vrms_cib_next(at, "op")) {
-		if (vrms_xml_has(at, "name", name) &&
-		    !vrms_cib_is_true(vrms_xml_get(at, "enabled"), true)) {
-			return NULL;
-		}
-	}
-	if (vrms_xml_get(list, "id-ref") != NULL) {
+	if (vrms_check_disabled_op(resource, name) != NULL ||
+	    vrms_xml_get(list, "id-ref") != NULL) {
 		return NULL;
 	}
-	list = list
-		   ?: vrms_editor_add(editor, resource, "operations",
-				      VRMS_EDITOR_TEXT(editor, "%s-ops", id));
-	xmlNode *op =
-	    vrms_editor_add(editor, list, "op", VRMS_EDITOR_TEXT(editor, "%s-%s", id, name));
-
-	vrms_cib_edit_set(op, "name", name);
-	vrms_cib_edit_set(op, "interval", interval);
-	return op;
+	if (list == NULL) {
+		list = vrms_xml_add(resource, "operations", "id",
+				    vrms_editor_id(editor, VRMS_SETUP_TEXT("%s-ops", id)), NULL);
+	}
+	return vrms_xml_add(list, "op", "id",
+			    vrms_editor_id(editor, VRMS_SETUP_TEXT("%s-%s", id, name)), "name",
+			    name, "interval", interval, NULL);
 }
 
 /* crmsh adds no operation outside its editor, and pcs drops what else an old one has. */
@@ -111,26 +103,25 @@ static bool fix_op(struct vrms_editor *editor, int resource, const json_t *chang
 	xmlNode *op =
 	    old != NULL ? vrms_editor_resource(editor, old) : add_op(editor, id, name, interval);
 	int64_t ms = vrms_field_int(change, "timeout_ms");
-	const char *timeout = VRMS_EDITOR_TEXT(editor, "%" PRId64 "s", (ms + 999) / 1000);
+	const char *timeout = vrms_check_seconds(vrms_setup_pool(), ms);
 
 	if (op == NULL || vrms_value_ms(vrms_xml_get(op, "timeout"), 0) >= ms) {
 		return op != NULL; /* of a template, raised for another VM */
 	}
 	vrms_editor_set(editor, op, "timeout", timeout);
-	const char *xml = vrms_check_xml(&editor->setup->ctx, op), *pcs = NULL;
+	const char *xml = VRMS_SETUP_XML(op), *pcs = NULL;
 
 	if (old == NULL) {
 		xml =
-		    VRMS_EDITOR_TEXT(editor,
-				     "<primitive id=\"%s\"><operations>%s</operations></primitive>",
-				     id, xml);
-		pcs = VRMS_EDITOR_SHELL(editor, "pcs %s update %s op %s interval=%s timeout=%s",
-					vrms_cib_is_vm(editor->cib, resource) ? "resource"
-									      : "stonith",
-					id, name, interval, timeout);
+		    VRMS_SETUP_TEXT("<primitive id=\"%s\"><operations>%s</operations></primitive>",
+				    id, xml);
+		pcs =
+		    VRMS_SETUP_SHELL("pcs %s update %s op %s interval=%s timeout=%s",
+				     vrms_cib_is_vm(editor->cib, resource) ? "resource" : "stonith",
+				     id, name, interval, timeout);
 	}
 	vrms_setup_step(editor->setup, editor->why,
-			VRMS_EDITOR_SHELL(editor, "cibadmin -M -o resources -X %s", xml),
+			VRMS_SETUP_SHELL("cibadmin -M -o resources -X %s", xml),
 			vrms_cib_resource(editor->cib, resource)->template == NULL ? pcs : NULL);
 	return true;
 }
@@ -169,8 +160,8 @@ static void fix_findings(struct vrms_editor *editor, const json_t *findings)
 					    : json_object_get(finding, "changes");
 		bool is_fixed = changes != NULL;
 
-		editor->why = VRMS_EDITOR_TEXT(editor, "%s: %s.", vrms_field_text(finding, "id"),
-					       vrms_field_text(finding, "text"));
+		editor->why = VRMS_SETUP_TEXT("%s: %s.", vrms_field_text(finding, "id"),
+					      vrms_field_text(finding, "text"));
 		VRMS_EACH (change, changes) {
 			is_fixed = apply_change(editor, change) && is_fixed;
 		}
@@ -199,7 +190,7 @@ static int apply_fixes(struct vrms_editor *editor)
 		editor->why =
 		    "Pacemaker may otherwise sleep for a second between a loss and the fence.";
 		vrms_editor_property(editor, "transition-delay",
-				     vrms_check_count_nodes(&editor->setup->ctx,
+				     vrms_check_count_nodes(editor->setup->facts.cib,
 							    VRMS_CIB_NODE_MEMBER) > QUICK_RING_HOSTS
 					 ? "300ms"
 					 : "50ms");
@@ -221,7 +212,7 @@ static json_t *sizes_of(struct vrms_editor *editor, int node, int resource)
 {
 	json_t *names = json_object();
 
-	json_array_append_new(editor->setup->ctx.texts, names);
+	json_array_append_new(vrms_setup_pool()->texts, names);
 	int rc = node >= 0 ? vrms_cib_node_sizes(editor->cib, node, note_name, names)
 			   : vrms_cib_resource_sizes(editor->cib, resource, note_name, names);
 
@@ -249,14 +240,11 @@ static const char *const sizes[] = {"cpu", "hv_memory", "host_memory"};
 static int size_hosts(struct vrms_editor *editor)
 {
 	const char *why =
-	    VRMS_EDITOR_TEXT(editor,
-			     "Room for VMs: %" PRId64
-			     " virtual processors for each real one, memory less a reserve.",
-			     editor->setup->overcommit);
+	    VRMS_SETUP_TEXT("Room for VMs: %" PRId64
+			    " virtual processors for each real one, memory less a reserve.",
+			    editor->setup->overcommit);
 
-	for (xmlNode *at =
-		 vrms_cib_child(vrms_cib_child(editor->edit.configuration, "nodes"), "node");
-	     at != NULL; at = vrms_cib_next(at, "node")) {
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(editor->edit.configuration, "nodes"), "node") {
 		const char *host = vrms_xml_get(at, "uname") ?: "";
 		const json_t *facts = vrms_field_find(editor->setup->facts.hosts, "host", host);
 		int node = vrms_cib_find_node(editor->cib, host);
@@ -268,16 +256,15 @@ static int size_hosts(struct vrms_editor *editor)
 			continue;
 		}
 		for (size_t i = 0; i < VRMS_COUNT_OF(sizes); i++) {
-			const char *size = VRMS_EDITOR_TEXT(editor, "%" PRId64,
-							    host_size(editor, facts, sizes[i]));
+			const char *size =
+			    VRMS_SETUP_TEXT("%" PRId64, host_size(editor, facts, sizes[i]));
 
 			vrms_editor_pair(editor, at, "utilization", sizes[i], size);
 			vrms_setup_step(editor->setup, why,
-					VRMS_EDITOR_SHELL(editor,
-							  "crm node utilization %s set %s %s", host,
-							  sizes[i], size),
-					VRMS_EDITOR_SHELL(editor, "pcs node utilization %s %s=%s",
-							  host, sizes[i], size));
+					VRMS_SETUP_SHELL("crm node utilization %s set %s %s", host,
+							 sizes[i], size),
+					VRMS_SETUP_SHELL("pcs node utilization %s %s=%s", host,
+							 sizes[i], size));
 		}
 	}
 	return 0;
@@ -294,7 +281,7 @@ static void size_vm(struct vrms_editor *editor, const char *id, const json_t *de
 
 		if (size > 0 && vrms_field_has(declared, sizes[i])) {
 			vrms_editor_attribute(editor, VRMS_EDITOR_SIZE, id, sizes[i],
-					      VRMS_EDITOR_TEXT(editor, "%" PRId64, size));
+					      VRMS_SETUP_TEXT("%" PRId64, size));
 		}
 	}
 }
@@ -339,19 +326,24 @@ static int plan_in(struct vrms_setup *setup, const char *path, char **ret_cib)
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int rc = vrms_file_write(path, setup->after, strlen(setup->after), 0600, setup->error);
 
-	rc = rc
-		 ?: vrms_child_run(&(struct vrms_child_spec){.argv = argv, .timeout_ms = PLAN_MS},
-				   &result, setup->error);
-	if (rc == 0 && result.exit_code == VRMS_EXIT_NOT_SO) {
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_child_run(&(struct vrms_child_spec){.argv = argv, .timeout_ms = PLAN_MS}, &result,
+			    setup->error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (result.exit_code == VRMS_EXIT_NOT_SO) {
 		return vrms_error_set(
 		    setup->error, -ENOTSUP,
 		    "by these sizes the loss of a host leaves VMs down; see \"vrms plan\"");
 	}
-	if (rc == 0 && result.exit_code != 0) {
+	if (result.exit_code != 0) {
 		return vrms_error_set(setup->error, -ENOTSUP, "%.*s",
 				      (int)strcspn(result.errors, "\n"), result.errors);
 	}
-	return rc ?: vrms_file_read(path, CIB_BYTES_MAX, ret_cib, NULL, setup->error);
+	return vrms_file_read(path, CIB_BYTES_MAX, ret_cib, NULL, setup->error);
 }
 
 static int add_lists(struct vrms_editor *editor)
@@ -366,13 +358,13 @@ static int add_lists(struct vrms_editor *editor)
 	if (mkdtemp(folder) == NULL) {
 		return vrms_error_errno(setup->error, -errno, "%s", folder);
 	}
-	const char *path = VRMS_EDITOR_TEXT(editor, "%s/cib.xml", folder);
+	const char *path = VRMS_SETUP_TEXT("%s/cib.xml", folder);
 	int rc = plan_in(setup, path, &cib);
 
 	(void)unlink(path);
 	(void)rmdir(folder);
 	if (rc == 0 && cib != NULL && strcmp(cib, setup->after) != 0) {
-		setup->after = VRMS_EDITOR_TEXT(editor, "%s", cib);
+		setup->after = VRMS_SETUP_TEXT("%s", cib);
 		vrms_setup_step(setup,
 				"Each VM gets a list of next hosts; Pacemaker counts sizes and "
 				"leaves running VMs in place.",
@@ -381,18 +373,22 @@ static int add_lists(struct vrms_editor *editor)
 	return rc;
 }
 
+static int plan_lists(struct vrms_editor *editor)
+{
+	static vrms_editor_pass *const passes[] = {size_vms, add_lists, NULL};
+
+	return vrms_check_count_vms(editor->cib) > 0
+		   ? vrms_editor_try(editor->setup, passes, "No fail-over lists yet")
+		   : 0;
+}
+
 int vrms_setup_plan_cluster(struct vrms_setup *setup)
 {
-	static vrms_editor_pass *const lists[] = {size_vms, add_lists, NULL};
-	int rc = vrms_editor_run(setup, update_record);
+	static vrms_editor_pass *const passes[] = {
+	    update_record, apply_fixes, vrms_setup_plan_fencing, apply_further_fixes, size_hosts,
+	    plan_lists,    NULL};
+	int rc = vrms_editor_run(setup, passes);
 
-	rc = rc ?: vrms_editor_run(setup, apply_fixes);
-	rc = rc ?: vrms_setup_plan_fencing(setup);
-	rc = rc ?: vrms_editor_run(setup, apply_further_fixes);
-	rc = rc ?: vrms_editor_run(setup, size_hosts);
-	if (rc == 0 && vrms_check_count_vms(&setup->ctx) > 0) {
-		rc = vrms_editor_try(setup, lists, "No fail-over lists yet");
-	}
 	return rc < 0 || setup->after == setup->before
 		   ? rc
 		   : vrms_setup_simulate(setup, setup->before, setup->after);

@@ -17,35 +17,30 @@
 
 enum { GRACE_MS_MAX = 600000 };
 
+/* Returns the next id of a level's list of devices and advances *rest, or NULL at its end. */
+static const char *next_device(const char **rest)
+{
+	const char *at = *rest, *end = strchrnul(at, ',');
+
+	*rest = end + strspn(end, ",");
+	return *at == '\0' ? NULL : VRMS_SETUP_TEXT("%.*s", (int)(end - at), at);
+}
+
 static xmlNode *topology_of(struct vrms_editor *editor)
 {
 	return vrms_cib_edit_section(&editor->edit, "fencing-topology", NULL);
 }
 
-static bool is_verdict(const struct vrms_cib *cib, int resource)
-{
-	return resource >= 0 &&
-	       vrms_value_is(vrms_cib_resource(cib, resource)->type, VRMS_DEVICES_VERDICT);
-}
-
-static const char *seconds(struct vrms_editor *editor, int64_t ms)
-{
-	return VRMS_EDITOR_TEXT(editor, "%" PRId64 "s", (ms + 999) / 1000);
-}
-
-static int64_t ring_number(const struct vrms_editor *editor, const char *key, int64_t fallback)
-{
-	return vrms_value_number(vrms_field_text(editor->setup->ctx.ring, key), fallback);
-}
-
 /* What the configured token takes to notice a loss.  Source: corosync.conf(5). */
 static int64_t grace_ms_of(const struct vrms_editor *editor)
 {
-	int64_t hosts = (int64_t)json_array_size(json_object_get(editor->setup->ctx.ring, "nodes"));
-	int64_t token_ms = ring_number(editor, "totem.token", 3000) +
-			   ring_number(editor, "totem.token_coefficient", 650) * MAX(hosts - 2, 0);
+	const json_t *ring = editor->setup->ring;
+	int64_t hosts = (int64_t)json_array_size(json_object_get(ring, "nodes"));
+	int64_t token_ms =
+	    vrms_value_setting(ring, "totem.token", 3000) +
+	    vrms_value_setting(ring, "totem.token_coefficient", 650) * MAX(hosts - 2, 0);
 
-	return MIN(token_ms + ring_number(editor, "totem.consensus", token_ms * 12 / 10),
+	return MIN(token_ms + vrms_value_setting(ring, "totem.consensus", token_ms * 12 / 10),
 		   GRACE_MS_MAX);
 }
 
@@ -54,12 +49,12 @@ static int check_preconditions(struct vrms_editor *editor)
 	const char *why = !vrms_devices_are_on(editor->cib) ? "stonith-enabled is false"
 			  : vrms_devices_has_watchdog(editor->cib)
 			      ? "a watchdog fences; see vrms_failures(7)"
-			  : editor->setup->ctx.ring == NULL ? "corosync.conf cannot be read"
-			  : editor->setup->beats == NULL    ? "name a shared device with --beats"
-							    : NULL;
+			  : editor->setup->ring == NULL  ? "corosync.conf cannot be read"
+			  : editor->setup->beats == NULL ? "name a shared device with --beats"
+							 : NULL;
 
 	/* Such a cluster may fail over only because it ignores the quorum. */
-	if (vrms_value_is(vrms_cib_property(editor->cib, "no-quorum-policy"), "ignore")) {
+	if (vrms_cib_no_quorum_policy(editor->cib) == VRMS_CIB_NO_QUORUM_IGNORE) {
 		why = "no-quorum-policy is ignore; mend the quorum first";
 	}
 	for (int node = 0; why == NULL && node < vrms_cib_node_count(editor->cib); node++) {
@@ -67,8 +62,7 @@ static int check_preconditions(struct vrms_editor *editor)
 		struct vrms_devices devices = vrms_devices_of(editor->cib, node);
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER && devices.count == 0) {
-			why = VRMS_EDITOR_TEXT(
-			    editor,
+			why = VRMS_SETUP_TEXT(
 			    "no device can fence %s; add a power device, or fence_vrms_scsi for "
 			    "iSCSI and multipath LUNs: vrms_storage(7)",
 			    host->name);
@@ -78,8 +72,8 @@ static int check_preconditions(struct vrms_editor *editor)
 			    vrms_cib_resource(editor->cib, devices.rows[i]);
 
 			if (vrms_cib_resource(editor->cib, device->top)->kind == VRMS_CIB_CLONE) {
-				why = VRMS_EDITOR_TEXT(editor, "%s is cloned; see vrms_failures(7)",
-						       device->id);
+				why = VRMS_SETUP_TEXT("%s is cloned; see vrms_failures(7)",
+						      device->id);
 			}
 		}
 	}
@@ -103,13 +97,11 @@ static void add_levels_of(struct vrms_editor *editor, int node)
 		if (vrms_value_is(device->type, "fence_kdump") != (i < devices.count)) {
 			continue;
 		}
-		xmlNode *level = vrms_editor_add(editor, topology_of(editor), LEVEL,
-						 VRMS_EDITOR_TEXT(editor, VRMS_SETUP_LEVEL "%s-%d",
-								  host, ++index));
+		const char *word = VRMS_SETUP_TEXT(VRMS_SETUP_LEVEL "%s-%d", host, ++index);
 
-		vrms_cib_edit_set(level, "target", host);
-		vrms_cib_edit_set(level, "index", VRMS_EDITOR_TEXT(editor, "%d", index));
-		vrms_cib_edit_set(level, "devices", device->id);
+		vrms_xml_add(topology_of(editor), LEVEL, "id", vrms_editor_id(editor, word),
+			     "target", host, "index", VRMS_SETUP_TEXT("%d", index), "devices",
+			     device->id, NULL);
 	}
 }
 
@@ -131,37 +123,34 @@ static bool needs_verdict(struct vrms_editor *editor, const xmlNode *level)
 {
 	const char *devices = vrms_xml_get(level, "devices") ?: "",
 		   *target = vrms_xml_get(level, "target");
-	int first = vrms_cib_find_resource(editor->cib,
-					   VRMS_EDITOR_TEXT(editor, "%.*s",
-							    (int)strcspn(devices, ","), devices));
+	int first = vrms_cib_find_resource(editor->cib, next_device(&devices));
 	int node = vrms_cib_find_node(editor->cib, target);
 
-	return first >= 0 && !is_verdict(editor->cib, first) &&
+	return first >= 0 && !vrms_devices_is_verdict(editor->cib, first) &&
 	       !vrms_cib_edit_begins(level, VRMS_SETUP_SPARE) &&
 	       (target == NULL ||
 		(node >= 0 && vrms_cib_node(editor->cib, node)->kind == VRMS_CIB_NODE_MEMBER));
 }
 
 /* As pcs has it. */
-static const char *target_of(struct vrms_editor *editor, const xmlNode *level)
+static const char *target_of(const xmlNode *level)
 {
 	const char *pattern = vrms_xml_get(level, "target-pattern");
 
 	return vrms_xml_get(level, "target")
 		   ?: pattern != NULL
-		      ? VRMS_EDITOR_TEXT(editor, "regexp%%%s", pattern)
-		      : VRMS_EDITOR_TEXT(editor, "attrib%%%s=%s",
-					 vrms_xml_get(level, "target-attribute") ?: "",
-					 vrms_xml_get(level, "target-value") ?: "");
+		      ? VRMS_SETUP_TEXT("regexp%%%s", pattern)
+		      : VRMS_SETUP_TEXT("attrib%%%s=%s",
+					vrms_xml_get(level, "target-attribute") ?: "",
+					vrms_xml_get(level, "target-value") ?: "");
 }
 
 static int64_t last_index(struct vrms_editor *editor, const char *target)
 {
 	int64_t last = 0;
 
-	for (xmlNode *at = vrms_cib_child(topology_of(editor), LEVEL); at != NULL;
-	     at = vrms_cib_next(at, LEVEL)) {
-		if (strcmp(target_of(editor, at), target) == 0) {
+	VRMS_XML_FOR_EACH (at, topology_of(editor), LEVEL) {
+		if (strcmp(target_of(at), target) == 0) {
 			last = MAX(last, vrms_value_number(vrms_xml_get(at, "index"), 0));
 		}
 	}
@@ -172,17 +161,14 @@ static void add_spare(struct vrms_editor *editor, const xmlNode *level)
 {
 	static const char *const names[] = {"target", "target-pattern", "target-attribute",
 					    "target-value", "devices"};
-	const char *target = target_of(editor, level);
-	const char *index = VRMS_EDITOR_TEXT(editor, "%" PRId64, last_index(editor, target) + 1);
-	xmlNode *spare =
-	    vrms_editor_add(editor, topology_of(editor), LEVEL,
-			    VRMS_EDITOR_TEXT(editor, VRMS_SETUP_SPARE "%s-%s", target, index));
+	const char *target = target_of(level);
+	const char *index = VRMS_SETUP_TEXT("%" PRId64, last_index(editor, target) + 1);
+	const char *id =
+	    vrms_editor_id(editor, VRMS_SETUP_TEXT(VRMS_SETUP_SPARE "%s-%s", target, index));
+	xmlNode *spare = vrms_xml_add(topology_of(editor), LEVEL, "id", id, "index", index, NULL);
 
-	vrms_cib_edit_set(spare, "index", index);
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (vrms_xml_get(level, names[i]) != NULL) {
-			vrms_cib_edit_set(spare, names[i], vrms_xml_get(level, names[i]));
-		}
+		vrms_xml_set(spare, names[i], vrms_xml_get(level, names[i]));
 	}
 }
 
@@ -194,12 +180,13 @@ static int update_spares(struct vrms_editor *editor)
 	if (is_last && vrms_cib_edit_remove(topology_of(editor), VRMS_SETUP_SPARE) > 0) {
 		editor->edit.changed = true;
 	}
-	for (xmlNode *at = vrms_cib_child(topology_of(editor), LEVEL); at != NULL;
-	     at = vrms_cib_next(at, LEVEL)) {
+	/* This loop must also reach the spare levels that it appends, to check their index. */
+	for (xmlNode *at = vrms_xml_child(topology_of(editor), LEVEL); at != NULL;
+	     at = vrms_xml_next(at, LEVEL)) {
 		if (vrms_value_number(vrms_xml_get(at, "index"), 0) > VRMS_TOPOLOGY_LEVELS_MAX) {
 			return vrms_error_set(editor->setup->error, -ENOTSUP,
 					      "%s would need more than nine fencing levels%s",
-					      target_of(editor, at),
+					      target_of(at),
 					      is_last ? "" : " until all hosts are set up");
 		}
 		if (!is_last && needs_verdict(editor, at)) {
@@ -211,56 +198,48 @@ static int update_spares(struct vrms_editor *editor)
 
 /* ---- second opinions */
 
-static xmlNode *add_constraint(struct vrms_editor *editor, const char *kind, const char *id)
+static xmlNode *constraints_of(struct vrms_editor *editor)
 {
-	return vrms_editor_add(editor,
-			       vrms_cib_edit_section(&editor->edit, "constraints",
-						     "fencing-topology"),
-			       kind, id);
+	return vrms_cib_edit_section(&editor->edit, "constraints", "fencing-topology");
 }
 
 static void colocate(struct vrms_editor *editor, const char *id, const char *device)
 {
-	xmlNode *with =
-	    add_constraint(editor, "rsc_colocation", VRMS_EDITOR_TEXT(editor, "%s-with", id));
-	xmlNode *order =
-	    add_constraint(editor, "rsc_order", VRMS_EDITOR_TEXT(editor, "%s-after", id));
+	const char *with = vrms_editor_id(editor, VRMS_SETUP_TEXT("%s-with", id));
 
-	vrms_cib_edit_set(with, "rsc", id);
-	vrms_cib_edit_set(with, "with-rsc", device);
-	vrms_cib_edit_set(with, "score", "INFINITY");
-	vrms_cib_edit_set(order, "first", device);
-	vrms_cib_edit_set(order, "then", id);
+	vrms_xml_add(constraints_of(editor), "rsc_colocation", "id", with, "rsc", id, "with-rsc",
+		     device, "score", "INFINITY", NULL);
 	vrms_setup_step(editor->setup, WHY,
-			VRMS_EDITOR_SHELL(editor, "crm configure colocation %s inf: %s %s",
-					  vrms_xml_get(with, "id"), id, device),
-			VRMS_EDITOR_SHELL(editor, "pcs constraint colocation add %s with %s", id,
-					  device));
+			VRMS_SETUP_SHELL("crm configure colocation %s inf: %s %s", with, id,
+					 device),
+			VRMS_SETUP_SHELL("pcs constraint colocation add %s with %s", id, device));
+	const char *order = vrms_editor_id(editor, VRMS_SETUP_TEXT("%s-after", id));
+
+	vrms_xml_add(constraints_of(editor), "rsc_order", "id", order, "first", device, "then", id,
+		     NULL);
 	vrms_setup_step(editor->setup, WHY,
-			VRMS_EDITOR_SHELL(editor, "crm configure order %s Mandatory: %s %s",
-					  vrms_xml_get(order, "id"), device, id),
-			VRMS_EDITOR_SHELL(editor, "pcs constraint order %s then %s", device, id));
+			VRMS_SETUP_SHELL("crm configure order %s Mandatory: %s %s", order, device,
+					 id),
+			VRMS_SETUP_SHELL("pcs constraint order %s then %s", device, id));
 }
 
 /* A fencer knows only the devices that may run on its host (Pacemaker Explained, "Fence Devices").
  */
 static void allow_everywhere(struct vrms_editor *editor, const char *id)
 {
-	const char *word = VRMS_EDITOR_TEXT(editor, "%s-anywhere", id);
-	xmlNode *location = add_constraint(editor, "rsc_location", word);
-	xmlNode *rule = vrms_editor_add(editor, location, "rule", word);
-	xmlNode *test = vrms_editor_add(editor, rule, "expression", word);
+	const char *word = VRMS_SETUP_TEXT("%s-anywhere", id);
+	xmlNode *location = vrms_xml_add(constraints_of(editor), "rsc_location", "id",
+					 vrms_editor_id(editor, word), "rsc", id, NULL);
+	xmlNode *rule =
+	    vrms_xml_add(location, "rule", "id", vrms_editor_id(editor, word), "score", "0", NULL);
 
-	vrms_cib_edit_set(location, "rsc", id);
-	vrms_cib_edit_set(rule, "score", "0");
-	vrms_cib_edit_set(test, "attribute", "#uname");
-	vrms_cib_edit_set(test, "operation", "defined");
-	vrms_setup_step(
-	    editor->setup, WHY,
-	    VRMS_EDITOR_SHELL(editor, "crm configure location %s %s rule 0: defined '#uname'", word,
-			      id),
-	    VRMS_EDITOR_SHELL(editor, "pcs constraint location %s rule score=0 defined '#uname'",
-			      id));
+	vrms_xml_add(rule, "expression", "id", vrms_editor_id(editor, word), "attribute", "#uname",
+		     "operation", "defined", NULL);
+	vrms_setup_step(editor->setup, WHY,
+			VRMS_SETUP_SHELL("crm configure location %s %s rule 0: defined '#uname'",
+					 word, id),
+			VRMS_SETUP_SHELL("pcs constraint location %s rule score=0 defined '#uname'",
+					 id));
 }
 
 /* hosts: NULL for a level by pattern or attribute, which has to fence hosts yet to come. */
@@ -268,37 +247,32 @@ static void add_verdict(struct vrms_editor *editor, const char *id, const char *
 			const char *devices)
 {
 	const char *const params[][2] = {
-	    {"device", editor->setup->beats}, {"grace", seconds(editor, grace_ms_of(editor))},
-	    {"pcmk_off_retries", "1"},        {"pcmk_reboot_retries", "1"},
+	    {"device", editor->setup->beats},
+	    {"grace", vrms_check_seconds(vrms_setup_pool(), grace_ms_of(editor))},
+	    {"pcmk_off_retries", "1"},
+	    {"pcmk_reboot_retries", "1"},
 	    {"pcmk_host_list", hosts},
 	};
 	xmlNode *verdict =
-	    vrms_cib_edit_add(vrms_cib_child(editor->edit.configuration, "resources"), "primitive",
-			      id);
-	const char *words = "", *name = VRMS_EDITOR_SHELL(editor, "%s", id);
+	    vrms_xml_add(vrms_xml_child(editor->edit.configuration, "resources"), "primitive", "id",
+			 id, "class", "stonith", "type", VRMS_DEVICES_VERDICT, NULL);
+	const char *words = "", *name = VRMS_SETUP_SHELL("%s", id);
 
-	vrms_cib_edit_set(verdict, "class", "stonith");
-	vrms_cib_edit_set(verdict, "type", VRMS_DEVICES_VERDICT);
 	for (size_t i = 0; i < VRMS_COUNT_OF(params) && params[i][1] != NULL; i++) {
 		vrms_editor_pair(editor, verdict, PARAMS, params[i][0], params[i][1]);
-		words = VRMS_EDITOR_TEXT(editor, "%s %s=%s", words, params[i][0],
-					 VRMS_EDITOR_SHELL(editor, "%s", params[i][1]));
+		words = VRMS_SETUP_TEXT("%s %s=%s", words, params[i][0],
+					VRMS_SETUP_SHELL("%s", params[i][1]));
 	}
 	vrms_setup_step(editor->setup, WHY,
-			VRMS_EDITOR_TEXT(editor,
-					 "crm configure primitive %s stonith:" VRMS_DEVICES_VERDICT
-					 " params%s",
-					 name, words),
-			VRMS_EDITOR_TEXT(editor,
-					 "pcs stonith create --force %s " VRMS_DEVICES_VERDICT "%s",
-					 name, words));
-	for (const char *at = devices; *at != '\0'; at += strspn(at, ",")) {
-		const char *device = VRMS_EDITOR_TEXT(editor, "%.*s", (int)strcspn(at, ","), at);
-
+			VRMS_SETUP_TEXT("crm configure primitive %s stonith:" VRMS_DEVICES_VERDICT
+					" params%s",
+					name, words),
+			VRMS_SETUP_TEXT("pcs stonith create --force %s " VRMS_DEVICES_VERDICT "%s",
+					name, words));
+	for (const char *device; (device = next_device(&devices)) != NULL;) {
 		if (vrms_cib_find_resource(editor->cib, device) >= 0) {
 			colocate(editor, id, device);
 		}
-		at += strlen(device);
 	}
 	if (!vrms_cib_is_true(vrms_cib_property(editor->cib, "symmetric-cluster"), true)) {
 		allow_everywhere(editor, id);
@@ -311,9 +285,9 @@ static void put_first(struct vrms_editor *editor, xmlNode *level, json_t *verdic
 	const char *devices = vrms_xml_get(level, "devices"),
 		   *target = vrms_xml_get(level, "target");
 	const char *id =
-	    VRMS_EDITOR_TEXT(editor, VRMS_SETUP_PREFIX "verdict%s%s-%.*s",
-			     vrms_xml_get(level, "index") ?: "", target == NULL ? "any" : "",
-			     (int)strcspn(devices, ","), devices);
+	    VRMS_SETUP_TEXT(VRMS_SETUP_PREFIX "verdict%s%s-%.*s",
+			    vrms_xml_get(level, "index") ?: "", target == NULL ? "any" : "",
+			    (int)strcspn(devices, ","), devices);
 	json_t *row = vrms_field_need(verdicts, id, json_object);
 	int known = vrms_cib_find_resource(editor->cib, id);
 	const char *hosts = json_string_value(json_object_get(row, "hosts"));
@@ -323,12 +297,11 @@ static void put_first(struct vrms_editor *editor, xmlNode *level, json_t *verdic
 	}
 	if (target != NULL && !vrms_setup_has_word(hosts, target)) {
 		vrms_field_set_text(row, "hosts",
-				    hosts == NULL
-					? target
-					: VRMS_EDITOR_TEXT(editor, "%s %s", hosts, target));
+				    hosts == NULL ? target
+						  : VRMS_SETUP_TEXT("%s %s", hosts, target));
 	}
 	vrms_field_set_text(row, "devices", devices);
-	vrms_cib_edit_set(level, "devices", VRMS_EDITOR_TEXT(editor, "%s,%s", id, devices));
+	vrms_xml_set(level, "devices", VRMS_SETUP_TEXT("%s,%s", id, devices));
 	editor->edit.changed = true;
 }
 
@@ -339,8 +312,7 @@ static int add_verdicts(struct vrms_editor *editor)
 	json_t *row;
 
 	editor->why = WHY;
-	for (xmlNode *at = vrms_cib_child(topology_of(editor), LEVEL); at != NULL;
-	     at = vrms_cib_next(at, LEVEL)) {
+	VRMS_XML_FOR_EACH (at, topology_of(editor), LEVEL) {
 		if (needs_verdict(editor, at)) {
 			put_first(editor, at, verdicts);
 		}
@@ -372,7 +344,8 @@ static int check_result(struct vrms_editor *editor)
 		}
 	}
 	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
-		if (is_verdict(editor->cib, i) && !vrms_devices_is_enabled(editor->cib, i)) {
+		if (vrms_devices_is_verdict(editor->cib, i) &&
+		    !vrms_devices_is_enabled(editor->cib, i)) {
 			return vrms_error_set(editor->setup->error, -ENOTSUP,
 					      "target-role would keep %s stopped",
 					      vrms_cib_resource(editor->cib, i)->id);
@@ -383,35 +356,20 @@ static int check_result(struct vrms_editor *editor)
 
 /* ---- the levels as lines */
 
-static const xmlNode *find_level(const struct vrms_cib *cib, const xmlNode *like)
+static const char *pcs_delete(const xmlNode *level)
 {
-	const xmlNode *at = vrms_xml_child(vrms_cib_section(cib, "fencing-topology"), LEVEL);
-
-	while (at != NULL && like != NULL && !vrms_xml_has(at, "id", vrms_xml_get(like, "id"))) {
-		at = vrms_xml_next(at, LEVEL);
-	}
-	return at;
+	return VRMS_SETUP_SHELL("pcs stonith level delete %s target %s",
+				vrms_xml_get(level, "index") ?: "", target_of(level));
 }
 
-static const char *pcs_delete(struct vrms_editor *editor, const xmlNode *level)
+static const char *pcs_add(const xmlNode *level)
 {
-	return VRMS_EDITOR_SHELL(editor, "pcs stonith level delete %s target %s",
-				 vrms_xml_get(level, "index") ?: "", target_of(editor, level));
-}
+	const char *rest = vrms_xml_get(level, "devices") ?: "";
+	const char *line = VRMS_SETUP_SHELL("pcs stonith level add %s %s",
+					    vrms_xml_get(level, "index") ?: "", target_of(level));
 
-static const char *pcs_add(struct vrms_editor *editor, const xmlNode *level)
-{
-	const char *line =
-	    VRMS_EDITOR_SHELL(editor, "pcs stonith level add %s %s",
-			      vrms_xml_get(level, "index") ?: "", target_of(editor, level));
-
-	for (const char *at = vrms_xml_get(level, "devices") ?: ""; *at != '\0';
-	     at += strspn(at, ",")) {
-		const char *device = VRMS_EDITOR_TEXT(editor, "%.*s", (int)strcspn(at, ","), at);
-
-		line = VRMS_EDITOR_TEXT(editor, "%s %s", line,
-					VRMS_EDITOR_SHELL(editor, "%s", device));
-		at += strlen(device);
+	for (const char *device; (device = next_device(&rest)) != NULL;) {
+		line = VRMS_SETUP_TEXT("%s %s", line, VRMS_SETUP_SHELL("%s", device));
 	}
 	return line;
 }
@@ -419,34 +377,32 @@ static const char *pcs_add(struct vrms_editor *editor, const xmlNode *level)
 /* crmsh writes a topology only as a whole, and with ids of its own: so cibadmin. */
 static int add_level_steps(struct vrms_editor *editor)
 {
-	const struct vrms_cib *before = editor->setup->facts.cib;
+	struct vrms_setup *setup = editor->setup;
+	const xmlNode *before = vrms_cib_section(setup->facts.cib, "fencing-topology");
+	const xmlNode *after = vrms_cib_section(editor->cib, "fencing-topology");
 
-	for (const xmlNode *at = find_level(editor->cib, NULL); at != NULL;
-	     at = vrms_xml_next(at, LEVEL)) {
-		const xmlNode *old = find_level(before, at);
+	VRMS_XML_FOR_EACH (at, after, LEVEL) {
+		const xmlNode *old = vrms_xml_find(before, LEVEL, "id", vrms_xml_get(at, "id"));
 
 		if (vrms_xml_has(old, "devices", vrms_xml_get(at, "devices"))) {
 			continue;
 		}
 		vrms_setup_step(
-		    editor->setup,
+		    setup,
 		    vrms_cib_edit_begins(at, VRMS_SETUP_SPARE)
 			? "Until all hosts are set up, spare levels fence without a second opinion."
 			: WHY,
-		    VRMS_EDITOR_SHELL(editor, "cibadmin -M -c -o fencing-topology -X %s",
-				      vrms_check_xml(&editor->setup->ctx, at)),
-		    old == NULL ? pcs_add(editor, at)
-				: VRMS_EDITOR_TEXT(editor, "%s && %s", pcs_delete(editor, old),
-						   pcs_add(editor, at)));
+		    VRMS_SETUP_SHELL("cibadmin -M -c -o fencing-topology -X %s",
+				     VRMS_SETUP_XML(at)),
+		    old == NULL ? pcs_add(at)
+				: VRMS_SETUP_TEXT("%s && %s", pcs_delete(old), pcs_add(at)));
 	}
-	for (const xmlNode *at = find_level(before, NULL); at != NULL;
-	     at = vrms_xml_next(at, LEVEL)) {
-		if (find_level(editor->cib, at) == NULL) {
-			vrms_setup_step(editor->setup, "All hosts are set up: the spare levels go.",
-					VRMS_EDITOR_SHELL(editor,
-							  "cibadmin -D -o fencing-topology -X %s",
-							  vrms_check_xml(&editor->setup->ctx, at)),
-					pcs_delete(editor, at));
+	VRMS_XML_FOR_EACH (at, before, LEVEL) {
+		if (vrms_xml_find(after, LEVEL, "id", vrms_xml_get(at, "id")) == NULL) {
+			vrms_setup_step(setup, "All hosts are set up: the spare levels go.",
+					VRMS_SETUP_SHELL("cibadmin -D -o fencing-topology -X %s",
+							 VRMS_SETUP_XML(at)),
+					pcs_delete(at));
 		}
 	}
 	return 0;
@@ -454,21 +410,24 @@ static int add_level_steps(struct vrms_editor *editor)
 
 /* ---- patience: quorum/core/preconditions.h */
 
-static int64_t param_ms(const struct vrms_editor *editor, int device, const char *name,
-			int64_t fallback_ms)
+/* Raises a duration parameter of a second opinion to at least that value. */
+static void raise_param(struct vrms_editor *editor, int resource, const char *name, int64_t ms)
 {
-	return vrms_value_ms(vrms_cib_param(editor->cib, device, VRMS_CIB_NONE, name), fallback_ms);
+	const char *now = vrms_cib_param(editor->cib, resource, VRMS_CIB_NONE, name);
+
+	if (vrms_value_ms(now, 0) < ms) {
+		vrms_editor_attribute(editor, VRMS_EDITOR_PARAM,
+				      vrms_cib_resource(editor->cib, resource)->id, name,
+				      vrms_check_seconds(vrms_setup_pool(), ms));
+	}
 }
 
 static int raise_graces(struct vrms_editor *editor)
 {
 	editor->why = "A host that lives gets as much time as the configured token gives it.";
 	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
-		if (is_verdict(editor->cib, i) &&
-		    param_ms(editor, i, "grace", 0) < grace_ms_of(editor)) {
-			vrms_editor_attribute(editor, VRMS_EDITOR_PARAM,
-					      vrms_cib_resource(editor->cib, i)->id, "grace",
-					      seconds(editor, grace_ms_of(editor)));
+		if (vrms_devices_is_verdict(editor->cib, i)) {
+			raise_param(editor, i, "grace", grace_ms_of(editor));
 		}
 	}
 	editor->why = "A host that hears nobody keeps its VMs running until it is fenced.";
@@ -478,32 +437,26 @@ static int raise_graces(struct vrms_editor *editor)
 
 static int set_timeouts(struct vrms_editor *editor)
 {
-	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
-	int64_t pair_ms = ring_number(editor, "quorum.two_node", 0) == 1
-			      ? vrms_topology_times(editor->cib).timeout_ms
-			      : 0;
+	bool is_pair = vrms_value_setting(editor->setup->ring, "quorum.two_node", 0) == 1;
+	int64_t pair_ms = is_pair ? vrms_topology_times(editor->cib).timeout_ms : 0;
 
 	editor->why = "Pacemaker waits as long as the second opinion can take, and no longer.";
 	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
-		for (size_t k = 0; is_verdict(editor->cib, i) && k < VRMS_COUNT_OF(names); k++) {
-			int64_t wanted_ms =
-			    MAX(pair_ms, vrms_devices_verdict_timeout_ms(editor->cib, i));
+		if (vrms_devices_is_verdict(editor->cib, i)) {
+			int64_t ms = MAX(pair_ms, vrms_devices_verdict_timeout_ms(editor->cib, i));
 
-			if (param_ms(editor, i, names[k], 0) < wanted_ms) {
-				vrms_editor_attribute(editor, VRMS_EDITOR_PARAM,
-						      vrms_cib_resource(editor->cib, i)->id,
-						      names[k], seconds(editor, wanted_ms));
-			}
+			raise_param(editor, i, "pcmk_off_timeout", ms);
+			raise_param(editor, i, "pcmk_reboot_timeout", ms);
 		}
 	}
 	return 0;
 }
 
-int vrms_setup_plan_fencing(struct vrms_setup *setup)
+int vrms_setup_plan_fencing(struct vrms_editor *editor)
 {
 	static vrms_editor_pass *const passes[] = {
 	    check_preconditions, add_levels,   update_spares, add_verdicts, check_result,
 	    add_level_steps,     raise_graces, set_timeouts,  NULL};
 
-	return vrms_editor_try(setup, passes, "No second opinion, and so no short token");
+	return vrms_editor_try(editor->setup, passes, "No second opinion, and so no short token");
 }

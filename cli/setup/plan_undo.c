@@ -13,11 +13,12 @@ static void add_step(struct vrms_editor *editor, const char *text)
 }
 
 /* "stop of web", "no-quorum-policy of the cluster" */
-static const char *name_of(struct vrms_editor *editor, const xmlNode *element)
+static const char *name_of(const xmlNode *element)
 {
 	const xmlNode *owner = element->parent->parent;
+	const char *whose = vrms_xml_get(owner, "uname") ?: vrms_xml_get(owner, "id") ?: "the cluster";
 
-	return VRMS_EDITOR_TEXT(editor, "%s of %s", vrms_xml_get(element, "name") ?: "?", vrms_xml_get(owner, "uname") ?: vrms_xml_get(owner, "id") ?: "the cluster");
+	return VRMS_SETUP_TEXT("%s of %s", vrms_xml_get(element, "name") ?: "?", whose);
 }
 
 /* key: "ATTRIBUTE.ID"; values: "NEW OLD" or "NEW". */
@@ -29,21 +30,17 @@ static void restore(struct vrms_editor *editor, const char *key, const char *val
 	if (element == NULL) {
 		return;
 	}
-	const char *name = VRMS_EDITOR_TEXT(editor, "%.*s", (int)(id - key), key);
+	const char *name = VRMS_SETUP_TEXT("%.*s", (int)(id - key), key);
 
-	if (!vrms_xml_has(element, name,
-			  VRMS_EDITOR_TEXT(editor, "%.*s", (int)(old - values), values))) {
-		vrms_setup_note(editor->setup,
-				VRMS_EDITOR_TEXT(editor, "%s was changed since, and stays.",
-						 name_of(editor, element)));
+	if (!vrms_xml_has(element, name, VRMS_SETUP_TEXT("%.*s", (int)(old - values), values))) {
+		vrms_setup_note(editor->setup, VRMS_SETUP_TEXT("%s was changed since, and stays.",
+							       name_of(element)));
 	} else if (*old == '\0') {
-		xmlUnsetProp(element, BAD_CAST name);
-		add_step(editor, VRMS_EDITOR_TEXT(editor, "remove the %s of %s", name,
-						  name_of(editor, element)));
+		vrms_xml_set(element, name, NULL);
+		add_step(editor, VRMS_SETUP_TEXT("remove the %s of %s", name, name_of(element)));
 	} else {
-		vrms_cib_edit_set(element, name, old + 1);
-		add_step(editor, VRMS_EDITOR_TEXT(editor, "set %s back to %s",
-						  name_of(editor, element), old + 1));
+		vrms_xml_set(element, name, old + 1);
+		add_step(editor, VRMS_SETUP_TEXT("set %s back to %s", name_of(element), old + 1));
 	}
 }
 
@@ -51,8 +48,7 @@ static int restore_values(struct vrms_editor *editor)
 {
 	xmlNode *record = vrms_leave_find(&editor->edit, VRMS_SETUP_RECORD);
 
-	for (xmlNode *at = vrms_cib_child(record, "nvpair"); at != NULL;
-	     at = vrms_cib_next(at, "nvpair")) {
+	VRMS_XML_FOR_EACH (at, record, "nvpair") {
 		const char *name = vrms_xml_get(at, "name") ?: "";
 
 		if (strstr(name, VRMS_SETUP_WAS) == name) {
@@ -69,12 +65,6 @@ static int restore_values(struct vrms_editor *editor)
 
 static int drop_fencing(struct vrms_editor *editor)
 {
-	char text[128] = "";
-	FILE *out = fmemopen(text, sizeof(text), "w");
-
-	if (out == NULL) {
-		return vrms_error_set(editor->setup->error, -ENOMEM, "out of memory");
-	}
 	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
 		const struct vrms_cib_resource *device = vrms_cib_resource(editor->cib, i);
 
@@ -82,15 +72,12 @@ static int drop_fencing(struct vrms_editor *editor)
 		    vrms_value_is(device->class, "stonith")) {
 			vrms_leave_drop(&editor->edit, vrms_editor_resource(editor, device->id));
 			add_step(editor,
-				 VRMS_EDITOR_TEXT(editor,
-						  "remove %s, also from levels and constraints",
-						  device->id));
+				 VRMS_SETUP_TEXT("remove %s, also from levels and constraints",
+						 device->id));
 		}
 	}
-	vrms_leave_levels(&editor->edit, out);
-	fclose(out);
-	if (text[0] != '\0') {
-		add_step(editor, VRMS_EDITOR_TEXT(editor, "%.*s", (int)strcspn(text, "\n"), text));
+	if (vrms_leave_levels(&editor->edit)) {
+		add_step(editor, VRMS_LEAVE_LEVELS_STEP);
 	}
 	return 0;
 }
@@ -118,19 +105,16 @@ static bool is_ours(const xmlNode *element)
 /* From the leaves up: a set or section goes only when nothing is left in it. */
 static void prune(struct vrms_editor *editor, xmlNode *parent, const char *sections)
 {
-	for (xmlNode *at = xmlFirstElementChild(parent), *next; at != NULL; at = next) {
-		next = xmlNextElementSibling(at);
+	VRMS_XML_FOR_EACH (at, parent, NULL) {
 		prune(editor, at, NULL);
 		if (xmlFirstElementChild(at) != NULL ||
 		    !(is_ours(at) || vrms_setup_has_word(sections, (const char *)at->name))) {
 			continue;
 		}
 		if (vrms_xml_get(at, "name") != NULL) {
-			add_step(editor,
-				 VRMS_EDITOR_TEXT(editor, "remove %s", name_of(editor, at)));
+			add_step(editor, VRMS_SETUP_TEXT("remove %s", name_of(at)));
 		}
-		xmlUnlinkNode(at);
-		xmlFreeNode(at);
+		vrms_xml_remove(at);
 		editor->edit.changed = true;
 	}
 }
@@ -144,25 +128,29 @@ static int drop_own_elements(struct vrms_editor *editor)
 
 static int plan_undo(struct vrms_setup *setup, bool keeps_stickiness)
 {
+	static vrms_editor_pass *const passes[] = {restore_values, drop_fencing, drop_own_elements,
+						   NULL};
 	const struct vrms_cib_write_config config = {.clear = true,
 						     .keep_sticky = keeps_stickiness};
+	const char *missing = vrms_cib_property(setup->facts.cib, VRMS_SETUP_LACKED);
 	char *cleared VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = 0;
 
 	setup->after = setup->before;
 	json_array_clear(setup->steps);
 	json_array_clear(setup->notes);
-	if (vrms_setup_has_word(vrms_cib_property(setup->facts.cib, VRMS_SETUP_LACKED), "lists")) {
-		rc = vrms_cib_write(setup->before, NULL, NULL, &config, &cleared, setup->error);
+	int rc = vrms_setup_has_word(missing, "lists")
+		     ? vrms_cib_write(setup->before, NULL, NULL, &config, &cleared, setup->error)
+		     : 0;
+
+	if (rc < 0) {
+		return rc;
 	}
 	if (cleared != NULL) {
-		setup->after = VRMS_SETUP_TEXT(setup, "%s", cleared);
+		setup->after = VRMS_SETUP_TEXT("%s", cleared);
 		vrms_setup_step(setup, "remove the fail-over lists", "", NULL);
 	}
-	rc = rc ?: vrms_editor_run(setup, restore_values);
-	rc = rc ?: vrms_editor_run(setup, drop_fencing);
-	rc = rc ?: vrms_editor_run(setup, drop_own_elements);
-	return rc ?: vrms_setup_simulate(setup, setup->before, setup->after);
+	rc = vrms_editor_run(setup, passes);
+	return rc < 0 ? rc : vrms_setup_simulate(setup, setup->before, setup->after);
 }
 
 int vrms_setup_plan_cluster_undo(struct vrms_setup *setup)
@@ -173,9 +161,8 @@ int vrms_setup_plan_cluster_undo(struct vrms_setup *setup)
 	int rc = plan_undo(setup, false);
 
 	if (rc == -EBUSY) {
-		const char *why =
-		    VRMS_SETUP_TEXT(setup, "resource-stickiness stays: without it %s.",
-				    setup->error->text);
+		const char *why = VRMS_SETUP_TEXT("resource-stickiness stays: without it %s.",
+						  setup->error->text);
 
 		rc = plan_undo(setup, true);
 		vrms_setup_note(setup, why);

@@ -12,6 +12,7 @@
 #include "cli/setup/setup.h"
 #include "common/printable.h"
 #include "cli/base/text_page.h"
+#include "common/alloc.h"
 #include "common/file.h"
 
 enum { ANSWER_MS = 60000 };
@@ -45,10 +46,16 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 	int rc =
 	    settings->from != NULL ? 0 : vrms_gather("trial", NULL, NULL, ANSWER_MS, &hosts, error);
 
-	for (size_t i = 0; rc == 0 && i < settings->files.count; i++) {
+	if (rc < 0) {
+		return rc;
+	}
+	for (size_t i = 0; i < settings->files.count; i++) {
 		json_auto_t *digest = NULL;
 
 		rc = vrms_setup_report_digest(settings->files.rows[i], false, &digest, error);
+		if (rc < 0) {
+			return rc;
+		}
 		if (vrms_field_find(digests, "host", vrms_field_text(digest, "host")) == NULL) {
 			json_array_append(digests, digest);
 		}
@@ -61,14 +68,14 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 			json_object_set(unread, host, json_object_get(body, "error"));
 		}
 	}
-	if (rc == 0 && json_array_size(digests) == 0) {
+	if (json_array_size(digests) == 0) {
+		const char *why =
+		    json_string_value(json_object_iter_value(json_object_iter(unread)));
+
 		return vrms_error_set(error, -ENODATA, "no journal of a trial: %s",
-				      vrms_printable(json_string_value(json_object_iter_value(
-							 json_object_iter(unread)))
-							 ?: "--facts-from needs --file")
-					  .text);
+				      vrms_printable(why ?: "--facts-from needs --file").text);
 	}
-	return rc;
+	return 0;
 }
 
 static void raise_to(json_t *report, const json_t *source, const char *key)
@@ -186,13 +193,13 @@ static int write_html(const json_t *report, const char *path, struct vrms_error 
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
 
-	if (out != NULL) {
-		vrms_setup_report_html(report, out);
+	vrms_setup_report_html(report, out);
+	if (fclose(out) != 0) {
+		vrms_out_of_memory();
 	}
-	return out == NULL || fclose(out) != 0 ? vrms_error_set(error, -ENOMEM, "out of memory")
-					       : vrms_file_write(path, text, size, 0644, error);
+	return vrms_file_write(path, text, size, 0644, error);
 }
 
 static int run_report(const struct vrms_call *call, struct vrms_error *error)
@@ -204,9 +211,11 @@ static int run_report(const struct vrms_call *call, struct vrms_error *error)
 					"vm_failures", "not_survived", "no_backup", "findings");
 	int rc = collect(settings, digests, json_object_get(report, "unread"), error);
 
-	rc = rc
-		 ?: settings->from != NULL ? vrms_facts_load(&facts, settings->from, error)
-					   : vrms_facts_gather(&facts, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = settings->from != NULL ? vrms_facts_load(&facts, settings->from, error)
+				    : vrms_facts_gather(&facts, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -224,7 +233,10 @@ static int run_report(const struct vrms_call *call, struct vrms_error *error)
 				      (int)MAX(json_array_size(json_object_get(ring, "nodes")),
 					       json_array_size(digests)),
 				      report, error);
-	rc = rc < 0 || settings->html == NULL ? rc : write_html(report, settings->html, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = settings->html != NULL ? write_html(report, settings->html, error) : 0;
 	if (rc == 0 && settings->json) {
 		vrms_page_print_json(report, false);
 	} else if (rc == 0) {

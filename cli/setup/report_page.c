@@ -9,13 +9,14 @@
 #include "cli/doctor/check.h"
 #include "cli/setup/report.h"
 #include "cli/base/text_page.h"
+#include "common/units.h"
 #include "web/page.h"
 
 enum { ROWS_MAX = 40, TILES = 4, HEAD_LINES = 3 };
 
-static struct vrms_format span(const json_t *object, const char *key)
+static struct vrms_quantity span(const json_t *object, const char *key)
 {
-	return vrms_format_span(vrms_value_int(object, key));
+	return vrms_units_span(vrms_value_int(object, key));
 }
 
 static struct vrms_format date(const json_t *object, const char *key)
@@ -183,8 +184,8 @@ static json_t *make_head(const json_t *report)
 	    json_sprintf("Trial of %s: %s",
 			 vrms_field_is(report, "cluster", "") ? "the cluster"
 							      : vrms_field_text(report, "cluster"),
-			 vrms_format_span(vrms_value_int(report, "to_ms") -
-					  vrms_value_int(report, "from_ms"))
+			 vrms_units_span(vrms_value_int(report, "to_ms") -
+					 vrms_value_int(report, "from_ms"))
 			     .text),
 	    json_sprintf("%s to %s %s, on %s", date(report, "from_ms").text,
 			 date(report, "to_ms").text, parts.tm_zone,

@@ -232,7 +232,6 @@ int vrms_setup_report_replay(const json_t *digests, int host_count, json_t *repo
 				MAX(host_count, 2),
 				vrms_value_int(report, "configured_ms"),
 				error};
-	int rc = 0;
 
 	add_stalls(&replay, "host");
 	add_losses(&replay);
@@ -241,10 +240,18 @@ int vrms_setup_report_replay(const json_t *digests, int host_count, json_t *repo
 	    report, json_pack("{s:i, s:i, s:I}", "false_alarms", 0, "harmless", 0, "token_ms",
 			      (json_int_t)token_at(&replay, vrms_value_int(report, "to_ms"))));
 	VRMS_EACH (loss, replay.losses) {
-		rc = rc ?: replay_one(&replay, loss);
+		int rc = replay_one(&replay, loss);
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
 	VRMS_EACH (stall, stalls) {
-		rc = rc ?: replay_one(&replay, stall);
+		int rc = replay_one(&replay, stall);
+
+		if (rc < 0) {
+			return rc;
+		}
 		bool is_alarm = vrms_field_is(stall, "outcome", "fenced") ||
 				vrms_field_is(stall, "outcome", "spared");
 
@@ -255,5 +262,5 @@ int vrms_setup_report_replay(const json_t *digests, int host_count, json_t *repo
 			vrms_field_add(report, "harmless", 1);
 		}
 	}
-	return rc;
+	return 0;
 }

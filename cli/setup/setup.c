@@ -2,17 +2,21 @@
 #include "cli/setup/setup.h"
 
 #include <errno.h>
-#include <unistd.h>
 
 #include "cli/doctor/facts.h"
 #include "cli/setup/leave_cib.h"
 #include "pacemaker/cib_change.h"
 
-enum { ATTEMPTS = 20 };
+struct vrms_check_ctx *vrms_setup_pool(void)
+{
+	static struct vrms_check_ctx pool;
+
+	pool.texts = pool.texts ?: json_array();
+	return &pool;
+}
 
 int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 {
-	setup->ctx.texts = json_array();
 	setup->steps = json_array();
 	setup->notes = json_array();
 	setup->left = json_array();
@@ -26,10 +30,9 @@ int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 
 	setup->findings = json_incref(json_object_get(report, "findings"));
 	setup->host = vrms_field_text(setup->facts.cluster, "asker");
-	setup->ctx.cib = setup->facts.cib;
-	setup->ctx.ring = json_object_get(setup->facts.cluster, "ring");
+	setup->ring = json_object_get(setup->facts.cluster, "ring");
 	if (setup->facts.cib != NULL) {
-		setup->before = vrms_check_xml(&setup->ctx, vrms_cib_root(setup->facts.cib));
+		setup->before = VRMS_SETUP_XML(vrms_cib_root(setup->facts.cib));
 		setup->after = setup->before;
 	}
 	return 0;
@@ -37,8 +40,7 @@ int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 
 void vrms_setup_done(struct vrms_setup *setup)
 {
-	json_t *all[] = {setup->ctx.texts, setup->findings, setup->steps,
-			 setup->notes,     setup->left,     setup->record};
+	json_t *all[] = {setup->findings, setup->steps, setup->notes, setup->left, setup->record};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(all); i++) {
 		json_decref(all[i]);
@@ -77,7 +79,10 @@ int vrms_setup_simulate(struct vrms_setup *setup, const char *before, const char
 	json_auto_t *anyway = NULL, *actions = NULL, *notes = json_array();
 	int rc = vrms_cib_edit_open(&edit, after, setup->error);
 
-	rc = rc ?: vrms_leave_simulate(&edit, after, &actions, setup->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_leave_simulate(&edit, after, &actions, setup->error);
 	if (rc < 0 || json_array_size(actions) == 0) {
 		return rc;
 	}
@@ -97,48 +102,40 @@ int vrms_setup_simulate(struct vrms_setup *setup, const char *before, const char
 	return rc;
 }
 
-/* The status goes on changing while the admin reads, so the new configuration is put into the CIB
- * of this moment.  -EAGAIN: that moment has passed too. */
-static int replace_configuration(struct vrms_setup *setup, const char *seen, xmlNode *wanted)
+/* Puts the planned configuration into the current CIB, whose status has gone on changing while the
+ * administrator read the steps. */
+static int replace_configuration(void *context, const char *before, char **ret_after,
+				 struct vrms_error *error)
 {
+	struct vrms_setup *setup = context;
+	const xmlNode *seen = vrms_xml_child(vrms_cib_root(setup->facts.cib), "configuration");
 	struct vrms_cib_edit now VRMS_CLEANUP(vrms_cib_edit_done) = {0};
-	char *before VRMS_CLEANUP(vrms_freep) = NULL;
-	char *after VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_cib_fetch(&before, setup->error);
+	int rc = vrms_cib_edit_open(&now, before, error);
 
-	rc = rc ?: vrms_cib_edit_open(&now, before, setup->error);
 	if (rc < 0) {
 		return rc;
 	}
-	if (strcmp(seen, vrms_check_xml(&setup->ctx, now.configuration)) != 0) {
+	if (strcmp(VRMS_SETUP_XML(seen), VRMS_SETUP_XML(now.configuration)) != 0) {
 		return vrms_error_set(
-		    setup->error, -ESTALE,
+		    error, -ESTALE,
 		    "somebody has changed the configuration meanwhile: repeat the command");
 	}
-	xmlFreeNode(xmlReplaceNode(now.configuration, xmlDocCopyNode(wanted, now.document, 1)));
-	now.changed = true;
-	rc = vrms_cib_edit_text(&now, &after, setup->error);
-	rc = rc ?: vrms_setup_simulate(setup, before, after);
-	rc = rc ?: vrms_cib_change(before, after, setup->error);
-	return rc == -ESTALE ? -EAGAIN : rc;
+	rc = vrms_leave_replace(&now, setup->after, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_edit_text(&now, ret_after, error);
+	return rc < 0 ? rc : vrms_setup_simulate(setup, before, *ret_after);
 }
 
 int vrms_setup_commit(struct vrms_setup *setup)
 {
-	struct vrms_cib_edit wanted VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+	const struct vrms_cib_retry retry = {.tries = 20, .pause_ms = 1000};
 
 	if (setup->after == setup->before) {
 		return 0;
 	}
-	const char *seen =
-	    vrms_check_xml(&setup->ctx,
-			   vrms_xml_child(vrms_cib_root(setup->facts.cib), "configuration"));
-	int rc = vrms_cib_edit_open(&wanted, setup->after, setup->error);
+	int rc = vrms_cib_update(retry, replace_configuration, setup, setup->error);
 
-	rc = rc ?: replace_configuration(setup, seen, wanted.configuration);
-	for (int attempt = 1; rc == -EAGAIN && attempt < ATTEMPTS; attempt++) {
-		sleep(1);
-		rc = replace_configuration(setup, seen, wanted.configuration);
-	}
 	return rc < 0 ? vrms_error_wrap(setup->error, rc, "the CIB was not changed") : 0;
 }

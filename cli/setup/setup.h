@@ -7,12 +7,16 @@
 
 #include "cli/doctor/check.h"
 
-#define VRMS_SETUP_TEXT(setup, ...)  vrms_check_text(&(setup)->ctx, __VA_ARGS__)
-#define VRMS_SETUP_SHELL(setup, ...) vrms_check_shell(&(setup)->ctx, __VA_ARGS__)
+/* Setup builds many short texts, and runs once in a process.  They are therefore kept in one pool
+ * that is never freed.  The macros are vrms_check_text(), _shell() and _xml() on that pool. */
+struct vrms_check_ctx *vrms_setup_pool(void);
+#define VRMS_SETUP_TEXT(...)    vrms_check_text(vrms_setup_pool(), __VA_ARGS__)
+#define VRMS_SETUP_SHELL(...)   vrms_check_shell(vrms_setup_pool(), __VA_ARGS__)
+#define VRMS_SETUP_XML(element) vrms_check_xml(vrms_setup_pool(), element)
 
 struct vrms_setup {
 	struct vrms_doctor_facts facts;
-	struct vrms_check_ctx ctx; /* keeps texts until the run ends */
+	const json_t *ring; /* corosync.conf as most hosts have it, or NULL */
 	struct vrms_error *error;
 	json_t *findings;   /* the doctor's; "mended": true where a step does that */
 	const char *host;   /* this one */
@@ -68,7 +72,7 @@ VRMS_MUST_CHECK int vrms_setup_open_host(struct vrms_setup *setup);
 
 /* Add steps.  tuning: the setting's new value, or NULL. */
 VRMS_MUST_CHECK int vrms_setup_plan_host(struct vrms_setup *setup, const char *tuning);
-VRMS_MUST_CHECK int vrms_setup_plan_host_undo(struct vrms_setup *setup);
+void vrms_setup_plan_host_undo(struct vrms_setup *setup);
 
 /* Take these steps. */
 VRMS_MUST_CHECK int vrms_setup_apply_host(struct vrms_setup *setup);
