@@ -9,6 +9,7 @@
 #include "agents/vm/vm_table.h"
 #include "cli/doctor/check.h"
 #include "cli/domain/delta.h"
+#include "pacemaker/cib_hold.h"
 
 static int64_t advised_ms(const char *action)
 {

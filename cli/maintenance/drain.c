@@ -11,6 +11,7 @@
 #include "cli/status/rows.h"
 #include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
+#include "common/alloc.h"
 #include "quorum/api/ipc.h"
 
 enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6 };
@@ -61,14 +62,11 @@ static int rebalance(struct vrms_planning *planning, const struct vrms_planning_
 	    .keeps_survival = true,
 	};
 	bool *fixed VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)vrms_model_vm_count(planning->model) + 1, sizeof(*fixed));
+	    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model), sizeof(*fixed));
 	int rc = options->fill == NULL ? 0
 				       : vrms_planning_find(planning, "node", &options->fill, 1,
 							    vrms_model_find_node, error);
 
-	if (fixed == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
 		fixed[vm] = json_object_get(options->fixed,
 					    vrms_model_vm_name(planning->model, vm)) != NULL;
@@ -148,7 +146,7 @@ static int follow(struct vrms_planning *planning, const struct job *job,
 	const struct vrms_relocation steer = {.options = options,
 					      .close = job->closes ? options->names[0] : NULL};
 	int vms = vrms_model_vm_count(planning->model), rc, read;
-	int *where VRMS_CLEANUP(vrms_freep) = calloc((size_t)vms + 1, sizeof(*where));
+	int *where VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(*where));
 
 	vrms_dry_run_done(&ahead->cluster);
 	rc = vrms_relocate_simulate(&steer, planning->cib, &ahead->cluster, options->fixed,
@@ -157,8 +155,8 @@ static int follow(struct vrms_planning *planning, const struct job *job,
 		return rc;
 	}
 	read = vrms_import_text(ahead->cluster.cib, "CIB", NULL, &after, &ahead->why);
-	if (read < 0 || where == NULL) {
-		return read < 0 ? read : vrms_error_set(&ahead->why, -ENOMEM, "out of memory");
+	if (read < 0) {
+		return read;
 	}
 	for (int vm = 0; vm < vms; vm++) {
 		int there = vrms_model_find_vm(after, vrms_model_vm_name(planning->model, vm));
@@ -181,12 +179,15 @@ static int follow(struct vrms_planning *planning, const struct job *job,
 	return rc;
 }
 
-/* VMs that would not stay where they are moved are left alone. */
-static int try_again(struct vrms_planning *planning, const struct job *job,
-		     const struct vrms_planning_options *options, struct vrms_error *error)
+static struct vrms_relocation relocation_of(const struct job *job,
+					    const struct vrms_planning_options *options)
 {
-	vrms_planner_reset(planning->planner);
-	return job->decide(planning, options, error);
+	return (struct vrms_relocation){
+	    .options = options,
+	    .decide = job->decide_live,
+	    .close = job->closes ? options->names[0] : NULL,
+	    .moves_max = options->moves >= 0 ? (int)options->moves : INT_MAX,
+	};
 }
 
 /* Does Pacemaker's scheduler go along?  If not, is there another way? */
@@ -194,12 +195,7 @@ static int rehearse(struct vrms_planning *planning, const struct job *job,
 		    const struct vrms_planning_options *options, struct course_ahead *ahead,
 		    struct vrms_error *error)
 {
-	const struct vrms_relocation steer = {
-	    .options = options,
-	    .decide = job->decide_live,
-	    .close = job->closes ? options->names[0] : NULL,
-	    .moves_max = options->moves >= 0 ? (int)options->moves : INT_MAX,
-	};
+	const struct vrms_relocation steer = relocation_of(job, options);
 	int rc = -ECANCELED;
 
 	if (vrms_relocate_is_busy(&planning->facts)) {
@@ -215,7 +211,9 @@ static int rehearse(struct vrms_planning *planning, const struct job *job,
 		    json_object_size(options->fixed) == fixed) {
 			break;
 		}
-		rc = try_again(planning, job, options, error);
+		/* VMs that would not stay where they are moved are left alone. */
+		vrms_planner_reset(planning->planner);
+		rc = job->decide(planning, options, error);
 		rc = rc < 0 ? rc : -ECANCELED;
 	}
 	if (rc == -ENOENT && options->state != NULL) { /* a file, and no Pacemaker to ask */
@@ -329,13 +327,9 @@ static int run(const struct vrms_call *call, const struct job *job, struct vrms_
 
 	vrms_dry_run_done(&ahead.cluster);
 	if (rc == 0 && is_carried_out(&options, &ahead)) {
-		const struct vrms_relocation steer = {
-		    .options = &options,
-		    .decide = ahead.by_itself ? NULL : job->decide_live,
-		    .close = job->closes ? options.names[0] : NULL,
-		    .moves_max = options.moves >= 0 ? (int)options.moves : INT_MAX,
-		};
+		struct vrms_relocation steer = relocation_of(job, &options);
 
+		steer.decide = ahead.by_itself ? NULL : steer.decide;
 		rc = vrms_relocate_run(&steer, error);
 	}
 	if (rc == 0 && job->decide == rebalance && json_object_size(options.denied) > 0) {
