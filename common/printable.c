@@ -27,12 +27,12 @@ static bool changes_direction(wchar_t character)
 
 enum { CHARACTER_BYTES = 4 };
 
-static void take(struct vrms_printable *shown, const char *name)
+static void take(struct vrms_printable *printable, const char *name)
 {
 	size_t used = 0, left = strlen(name);
 	mbstate_t state = {0};
 
-	while (left > 0 && used + CHARACTER_BYTES < sizeof(shown->text)) {
+	while (left > 0 && used + CHARACTER_BYTES < sizeof(printable->text)) {
 		wchar_t character;
 		size_t size = mbrtowc(&character, name, left, &state);
 		int width = size == 0 || size > left ? -1 : wcwidth(character);
@@ -42,39 +42,40 @@ static void take(struct vrms_printable *shown, const char *name)
 			state = (mbstate_t){0};
 		}
 		if (width < 0 || changes_direction(character)) {
-			shown->text[used++] = '?';
-			shown->columns++;
+			printable->text[used++] = '?';
+			printable->columns++;
 		} else {
-			memcpy(shown->text + used, name, size);
+			memcpy(printable->text + used, name, size);
 			used += size;
-			shown->columns += width;
+			printable->columns += width;
 		}
 		name += size;
 		left -= size;
 	}
-	shown->text[used] = '\0';
+	printable->text[used] = '\0';
 }
 
 struct vrms_printable vrms_printable(const char *name)
 {
-	struct vrms_printable shown = {.columns = 0};
+	struct vrms_printable printable = {.columns = 0};
 	locale_t all = all_characters(), before;
 
 	if (all == (locale_t)0) { /* then plain ASCII is all there is */
-		take(&shown, name);
-		return shown;
+		take(&printable, name);
+		return printable;
 	}
 	before = uselocale(all);
-	take(&shown, name);
+	take(&printable, name);
 	uselocale(before);
-	return shown;
+	return printable;
 }
 
 void vrms_printable_pad(const char *name, int columns)
 {
-	struct vrms_printable shown = vrms_printable(name);
+	struct vrms_printable printable = vrms_printable(name);
 
-	printf("%s%*s", shown.text, shown.columns < columns ? columns - shown.columns : 0, "");
+	printf("%s%*s", printable.text,
+	       printable.columns < columns ? columns - printable.columns : 0, "");
 }
 
 int vrms_printable_fitting_bytes(const char *text, int columns)

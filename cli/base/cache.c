@@ -10,7 +10,7 @@
 
 #define FOLDER "/run/vrms"
 
-static bool is_elsewhere(void)
+static bool uses_other_cib(void)
 {
 	return getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL ||
 	       getenv("CIB_port") != NULL;
@@ -31,20 +31,20 @@ void vrms_cache_write(const char *name, const json_t *object)
 	vrms_field_set_int(copy, "mono_ms",
 			   vrms_clock_now_ms(vrms_clock_system()) -
 			       vrms_field_int(object, "age_ms"));
-	if (!is_elsewhere() && vrms_file_mkdir_all(FOLDER, 0755, NULL) == 0) {
+	if (!uses_other_cib() && vrms_file_mkdir_all(FOLDER, 0755, NULL) == 0) {
 		(void)!vrms_cache_save(vrms_format(FOLDER "/%s.json", name).text, copy, NULL);
 	}
 }
 
 json_t *vrms_cache_read(const char *name, int64_t age_ms_max)
 {
-	json_auto_t *kept =
-	    is_elsewhere() ? NULL
-			   : json_load_file(vrms_format(FOLDER "/%s.json", name).text, 0, NULL);
-	int64_t age_ms = vrms_clock_now_ms(vrms_clock_system()) - vrms_field_int(kept, "mono_ms");
+	json_auto_t *cached =
+	    uses_other_cib() ? NULL
+			     : json_load_file(vrms_format(FOLDER "/%s.json", name).text, 0, NULL);
+	int64_t age_ms = vrms_clock_now_ms(vrms_clock_system()) - vrms_field_int(cached, "mono_ms");
 
-	vrms_field_set_int(kept, "age_ms", age_ms);
-	return json_object_del(kept, "mono_ms") == 0 && age_ms >= 0 && age_ms <= age_ms_max
-		   ? VRMS_TAKE(kept)
+	vrms_field_set_int(cached, "age_ms", age_ms);
+	return json_object_del(cached, "mono_ms") == 0 && age_ms >= 0 && age_ms <= age_ms_max
+		   ? VRMS_TAKE(cached)
 		   : NULL;
 }

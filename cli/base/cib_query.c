@@ -75,7 +75,7 @@ static bool assemble(xmlNode *cib, xmlNode *part)
 	return part == NULL;
 }
 
-static char *fetch_lean(void)
+static char *fetch_without_empty_probes(void)
 {
 	xmlDoc *outline VRMS_CLEANUP(xmlFreeDocp) =
 	    query("/cib|" STATES "|" PARTS, "--no-children");
@@ -105,7 +105,7 @@ static char *read_saved(const char *path)
 		   : NULL;
 }
 
-int vrms_lean_cib_read(struct vrms_cib **ret_cib, struct vrms_error *error)
+int vrms_cib_query_for_display(struct vrms_cib **ret_cib, struct vrms_error *error)
 {
 	/* With these Pacemaker's programs mean another CIB than this host's: cib_new(). */
 	bool is_shadow = getenv("CIB_shadow") != NULL;
@@ -117,7 +117,8 @@ int vrms_lean_cib_read(struct vrms_cib **ret_cib, struct vrms_error *error)
 		*ret_cib = copy;
 		return 0;
 	}
-	char *text VRMS_CLEANUP(vrms_freep) = saved != NULL ? read_saved(saved) : fetch_lean();
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    saved != NULL ? read_saved(saved) : fetch_without_empty_probes();
 
 	if (text == NULL && vrms_cib_fetch(&text, error) < 0) {
 		return -ENOTCONN;

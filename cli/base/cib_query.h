@@ -9,6 +9,6 @@
 
 /* vrmsd's copy, or Pacemaker's CIB without the probes that found nothing, or all of it.
  * Returns 0, -ENOTCONN (no cluster answers) or as vrms_cib_read(). */
-VRMS_MUST_CHECK int vrms_lean_cib_read(struct vrms_cib **ret_cib, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_cib_query_for_display(struct vrms_cib **ret_cib, struct vrms_error *error);
 
 #endif

@@ -12,14 +12,14 @@
 
 struct vrms_format vrms_format(const char *format, ...)
 {
-	struct vrms_format words;
+	struct vrms_format formatted;
 	va_list values;
 
 	va_start(values, format);
-	vsnprintf(words.text, sizeof(words.text), format, values);
+	vsnprintf(formatted.text, sizeof(formatted.text), format, values);
 	va_end(values);
-	vrms_utf8_mend(words.text);
-	return words;
+	vrms_utf8_mend(formatted.text);
+	return formatted;
 }
 
 struct vrms_format vrms_format_span(int64_t ms)

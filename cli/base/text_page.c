@@ -33,20 +33,20 @@ void vrms_page_done(struct vrms_page *page)
 
 void vrms_page_add(struct vrms_page *page, enum vrms_style style, const char *format, ...)
 {
-	struct vrms_format words;
+	struct vrms_format formatted;
 	va_list values;
 
 	va_start(values, format);
-	vsnprintf(words.text, sizeof(words.text), format, values);
+	vsnprintf(formatted.text, sizeof(formatted.text), format, values);
 	va_end(values);
-	struct vrms_printable shown = vrms_printable(words.text);
-	size_t length = strlen(shown.text);
+	struct vrms_printable printable = vrms_printable(formatted.text);
+	size_t length = strlen(printable.text);
 
-	while (length > 0 && shown.text[length - 1] == ' ') {
+	while (length > 0 && printable.text[length - 1] == ' ') {
 		length--;
 	}
 	json_array_append_new(page->lines, json_pack("{s:i, s:s%}", "style", (int)style, "text",
-						     shown.text, length));
+						     printable.text, length));
 }
 
 void vrms_page_gap(struct vrms_page *page)
@@ -59,10 +59,10 @@ void vrms_page_gap(struct vrms_page *page)
 
 struct vrms_format vrms_page_cell(const char *text, int columns)
 {
-	struct vrms_printable shown = vrms_printable_cut(text, columns);
+	struct vrms_printable printable = vrms_printable_cut(text, columns);
 
-	return vrms_format("%s%*s", shown.text,
-			   columns > shown.columns ? columns - shown.columns : 0, "");
+	return vrms_format("%s%*s", printable.text,
+			   columns > printable.columns ? columns - printable.columns : 0, "");
 }
 
 void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *label,

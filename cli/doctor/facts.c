@@ -73,7 +73,7 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	if (facts == NULL) {
 		return vrms_error_set(error, -EILSEQ, "this host's name is not UTF-8");
 	}
-	if (vrms_lean_cib_read(&cib, &why) < 0) {
+	if (vrms_cib_query_for_display(&cib, &why) < 0) {
 		vrms_probe_unseen(facts, "Pacemaker", why.text);
 	} else {
 		call.node = vrms_cib_find_node(cib, vrms_field_text(facts, "host"));

@@ -20,7 +20,7 @@
 #include "quorum/corosync/corosync_file.h"
 #include "quorum/api/ipc.h"
 
-#define TALLY VRMS_STATEDIR "/counters.json"
+#define COUNTERS VRMS_STATEDIR "/counters.json"
 
 enum { COROSYNC_MS = 2000 };
 
@@ -28,7 +28,7 @@ struct settings {
 	const char *output;
 };
 
-struct round {
+struct scrape {
 	json_t *sheet;
 	json_t *daemon; /* NULL: vrmsd does not answer */
 	json_t *ring;   /* of ask_corosync() */
@@ -36,12 +36,12 @@ struct round {
 	bool is_coordinator;
 };
 
-static void round_done(struct round *round)
+static void scrape_done(struct scrape *scrape)
 {
-	json_decref(round->sheet);
-	json_decref(round->daemon);
-	json_decref(round->ring);
-	vrms_overview_done(&round->overview);
+	json_decref(scrape->sheet);
+	json_decref(scrape->daemon);
+	json_decref(scrape->ring);
+	vrms_overview_done(&scrape->overview);
 }
 
 /* {node, cluster, detection_ms}.  Source: cmap_keys(7). */
@@ -67,60 +67,60 @@ static json_t *ask_corosync(json_t *nothing)
 	return ring;
 }
 
-static void collect_ring(struct round *round)
+static void collect_ring(struct scrape *scrape)
 {
 	bool is_up =
-	    vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &round->daemon, NULL) == 0;
+	    vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &scrape->daemon, NULL) == 0;
 	json_auto_t *file = NULL;
 
-	VRMS_SHEET_SET(round->sheet, build_info, 1, PACKAGE_VERSION);
-	VRMS_SHEET_SET(round->sheet, vrmsd_up, is_up);
+	VRMS_SHEET_SET(scrape->sheet, build_info, 1, PACKAGE_VERSION);
+	VRMS_SHEET_SET(scrape->sheet, vrmsd_up, is_up);
 	if (is_up) {
-		vrms_samples_of_daemon(round->sheet, round->daemon);
+		vrms_samples_of_daemon(scrape->sheet, scrape->daemon);
 	}
 	/* The label must stay the same when corosync has stopped. */
 	if (vrms_probe_read_ring(VRMS_COROSYNC_FILE, &file, NULL) == 0) {
-		json_object_set(round->ring, "cluster",
+		json_object_set(scrape->ring, "cluster",
 				json_object_get(file, "totem.cluster_name"));
 	}
-	json_object_update_new(round->ring, vrms_answer_within(ask_corosync, NULL, COROSYNC_MS));
-	vrms_field_copy(round->ring, round->daemon, "node");
-	if (vrms_field_has(round->ring, "detection_ms")) {
-		VRMS_SHEET_SET(round->sheet, detection_seconds,
-			       vrms_field_real(round->ring, "detection_ms") / 1000);
+	json_object_update_new(scrape->ring, vrms_run_within(ask_corosync, NULL, COROSYNC_MS));
+	vrms_field_copy(scrape->ring, scrape->daemon, "node");
+	if (vrms_field_has(scrape->ring, "detection_ms")) {
+		VRMS_SHEET_SET(scrape->sheet, detection_seconds,
+			       vrms_field_real(scrape->ring, "detection_ms") / 1000);
 	}
 }
 
 /* Who cannot read the journal gets the other metrics, and a warning. */
-static void collect_journal(struct round *round)
+static void collect_journal(struct scrape *scrape)
 {
-	json_auto_t *settings = vrms_answer_settings(round->daemon != NULL);
-	json_auto_t *before = json_load_file(TALLY, 0, NULL), *incidents = json_array(),
-		    *sightings = NULL;
-	json_auto_t *tally = json_is_object(before) ? json_deep_copy(before) : json_object();
+	json_auto_t *settings = vrms_answer_settings(scrape->daemon != NULL);
+	json_auto_t *before = json_load_file(COUNTERS, 0, NULL), *incidents = json_array(),
+		    *observations = NULL;
+	json_auto_t *counters = json_is_object(before) ? json_deep_copy(before) : json_object();
 	struct vrms_error error;
 	int rc = vrms_losses_read(vrms_field_text(settings, "journal"), VRMS_LOSSES_ALL_FILES,
-				  incidents, &sightings, &error);
+				  incidents, &observations, &error);
 
 	if (rc == 0) {
-		vrms_samples_count(tally, sightings, incidents);
+		vrms_samples_count(counters, observations, incidents);
 	}
-	if (rc == 0 && !json_equal(tally, before)) {
+	if (rc == 0 && !json_equal(counters, before)) {
 		rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, &error);
-		rc = rc < 0 ? rc : vrms_cache_save(TALLY, tally, &error);
+		rc = rc < 0 ? rc : vrms_cache_save(COUNTERS, counters, &error);
 	}
 	if (rc < 0 && rc != -ENOENT) {
 		fprintf(stderr, "vrms metrics: fences, failures and downtime may be wrong: %s\n",
 			error.text);
 	}
-	json_object_update(round->sheet, json_object_get(tally, "sheet"));
+	json_object_update(scrape->sheet, json_object_get(counters, "sheet"));
 }
 
-static void collect_host(struct round *round)
+static void collect_host(struct scrape *scrape)
 {
-	json_auto_t *wanted = json_pack("{s:s, s:b}", "only", vrms_field_text(round->ring, "node"),
-					"no_daemon", round->daemon == NULL);
-	struct vrms_overview *overview = &round->overview;
+	json_auto_t *wanted = json_pack("{s:s, s:b}", "only", vrms_field_text(scrape->ring, "node"),
+					"no_daemon", scrape->daemon == NULL);
+	struct vrms_overview *overview = &scrape->overview;
 	struct vrms_error error;
 
 	if (vrms_overview_ask(overview, wanted, &error) < 0) {
@@ -128,50 +128,50 @@ static void collect_host(struct round *round)
 	}
 	const char *self = json_object_iter_key(json_object_iter(overview->answers));
 
-	VRMS_SHEET_SET(round->sheet, pacemaker_up, overview->cib != NULL);
+	VRMS_SHEET_SET(scrape->sheet, pacemaker_up, overview->cib != NULL);
 	if (self == NULL) {
 		return;
 	}
-	VRMS_SHEET_SET(round->sheet, libvirt_up, !vrms_field_has(overview->silent, self));
+	VRMS_SHEET_SET(scrape->sheet, libvirt_up, !vrms_field_has(overview->silent, self));
 	VRMS_EACH (vm, overview->vms) {
 		if (vrms_field_is(vm, "host", self)) {
-			vrms_samples_of_vm(round->sheet, vm);
+			vrms_samples_of_vm(scrape->sheet, vm);
 		}
 	}
 	/* increase() misses the first step of a counter that was not there before. */
 	VRMS_EACH (host, overview->hosts) {
-		VRMS_SHEET_ADD(round->sheet, fences_total, 0, vrms_field_text(host, "name"),
+		VRMS_SHEET_ADD(scrape->sheet, fences_total, 0, vrms_field_text(host, "name"),
 			       "fenced");
-		VRMS_SHEET_ADD(round->sheet, fences_total, 0, vrms_field_text(host, "name"),
+		VRMS_SHEET_ADD(scrape->sheet, fences_total, 0, vrms_field_text(host, "name"),
 			       "failed");
 	}
-	round->is_coordinator =
+	scrape->is_coordinator =
 	    vrms_field_true(vrms_field_find(overview->hosts, "name", self), "controller");
-	if (overview->cib != NULL && round->daemon == NULL) {
-		VRMS_SHEET_SET(round->sheet, quorate,
+	if (overview->cib != NULL && scrape->daemon == NULL) {
+		VRMS_SHEET_SET(scrape->sheet, quorate,
 			       vrms_cib_is_true(vrms_xml_get(vrms_cib_root(overview->cib),
 							     "have-quorum"),
 						false));
 	}
-	if (overview->cib != NULL && !vrms_field_has(round->ring, "cluster")) {
-		vrms_field_set_text(round->ring, "cluster",
+	if (overview->cib != NULL && !vrms_field_has(scrape->ring, "cluster")) {
+		vrms_field_set_text(scrape->ring, "cluster",
 				    vrms_cib_property(overview->cib, "cluster-name"));
 	}
 }
 
-static void collect_cluster(struct round *round)
+static void collect_cluster(struct scrape *scrape)
 {
-	if (!round->is_coordinator && round->overview.cib != NULL) {
+	if (!scrape->is_coordinator && scrape->overview.cib != NULL) {
 		return;
 	}
 	json_auto_t *known = json_pack("{s:o*}", "backups",
-				       vrms_repository_status(VRMS_BACKUPS_PATIENT)),
+				       vrms_repository_status(VRMS_REPOSITORY_LONG_WAIT)),
 		    *status = NULL;
 	struct vrms_error error;
 
-	vrms_samples_of_backups(round->sheet, json_object_get(known, "backups"));
-	if (round->is_coordinator && vrms_snapshot_take(known, &status, &error) == 0) {
-		vrms_samples_of_cluster(round->sheet, status);
+	vrms_samples_of_backups(scrape->sheet, json_object_get(known, "backups"));
+	if (scrape->is_coordinator && vrms_snapshot_take(known, &status, &error) == 0) {
+		vrms_samples_of_cluster(scrape->sheet, status);
 	}
 }
 
@@ -179,25 +179,25 @@ static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
 {
 	static const struct {
 		const char *name;
-		void (*collect)(struct round *round);
+		void (*collect)(struct scrape *scrape);
 	} parts[] = {{"ring", collect_ring},
 		     {"journal", collect_journal},
 		     {"host", collect_host},
 		     {"cluster", collect_cluster}};
-	struct round round VRMS_CLEANUP(round_done) = {.sheet = json_object(),
-						       .ring = json_object()};
+	struct scrape scrape VRMS_CLEANUP(scrape_done) = {.sheet = json_object(),
+							  .ring = json_object()};
 	const struct settings *settings = call->settings;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
 		int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
 
-		parts[i].collect(&round);
-		VRMS_SHEET_SET(round.sheet, metrics_collect_seconds,
+		parts[i].collect(&scrape);
+		VRMS_SHEET_SET(scrape.sheet, metrics_collect_seconds,
 			       (double)(vrms_clock_now_ms(vrms_clock_system()) - began_ms) / 1000,
 			       parts[i].name);
 	}
 	char *text VRMS_CLEANUP(vrms_freep) =
-	    vrms_sheet_print(round.sheet, vrms_field_text(round.ring, "cluster"));
+	    vrms_sheet_print(scrape.sheet, vrms_field_text(scrape.ring, "cluster"));
 
 	/* The node exporter is another user. */
 	return text == NULL

@@ -65,18 +65,18 @@ void vrms_samples_of_vm(json_t *sheet, const json_t *vm)
 	}
 }
 
-static void add_failover(json_t *sheet, const char *node, const json_t *story)
+static void add_failover(json_t *sheet, const char *node, const json_t *timeline)
 {
 	static const char *const names[][2] = {{"noticed", "noticed"},
 					       {"verdict", "verdict"},
 					       {"fenced", "fenced"},
 					       {"started", "last_vm"}};
-	const json_t *first = json_array_get(json_object_get(story, "vms"), 0);
+	const json_t *first = json_array_get(json_object_get(timeline, "vms"), 0);
 
-	VRMS_SHEET_SET(sheet, failover_last_timestamp_seconds, seconds(story, "at_ms"), node);
+	VRMS_SHEET_SET(sheet, failover_last_timestamp_seconds, seconds(timeline, "at_ms"), node);
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
 		const json_t *step =
-		    vrms_field_find(json_object_get(story, "steps"), "step", names[i][0]);
+		    vrms_field_find(json_object_get(timeline, "steps"), "step", names[i][0]);
 
 		if (step != NULL) {
 			VRMS_SHEET_SET(sheet, failover_last_step_seconds, seconds(step, "after_ms"),
@@ -130,7 +130,7 @@ void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
 {
 	json_auto_t *last = json_object();
 	const char *node;
-	json_t *story;
+	json_t *timeline;
 
 	/* Those of which no member speaks. */
 	VRMS_EACH (vm, json_object_get(status, "vms")) {
@@ -144,9 +144,9 @@ void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
 	VRMS_EACH (row, json_object_get(status, "failovers")) {
 		json_object_set(last, vrms_field_text(row, "host"), row);
 	}
-	json_object_foreach(last, node, story)
+	json_object_foreach(last, node, timeline)
 	{
-		add_failover(sheet, node, story);
+		add_failover(sheet, node, timeline);
 	}
 	if (vrms_field_has(status, "survives")) {
 		add_plan(sheet, status);
@@ -234,37 +234,38 @@ static void count_incident(const struct counter *counter, const json_t *incident
 	}
 }
 
-static void count_loss(const struct counter *counter, json_t *sighting)
+static void count_loss(const struct counter *counter, json_t *observation)
 {
-	json_auto_t *alone = json_pack("[O]", sighting);
-	json_auto_t *stories = vrms_losses_merge(alone);
+	json_auto_t *alone = json_pack("[O]", observation);
+	json_auto_t *timelines = vrms_losses_merge(alone);
 
-	VRMS_EACH (vm, json_object_get(json_array_get(stories, 0), "vms")) {
+	VRMS_EACH (vm, json_object_get(json_array_get(timelines, 0), "vms")) {
 		const char *name = vrms_field_text(vm, "name");
 
-		if (vrms_field_int(vm, "down_ms") > 0 && is_new(counter, sighting, "lost", name)) {
+		if (vrms_field_int(vm, "down_ms") > 0 &&
+		    is_new(counter, observation, "lost", name)) {
 			VRMS_SHEET_ADD(counter->sheet, vm_downtime_seconds_total,
 				       seconds(vm, "down_ms"), name, "host");
 		}
 	}
 }
 
-void vrms_samples_count(json_t *tally, const json_t *sightings, const json_t *incidents)
+void vrms_samples_count(json_t *counters, const json_t *observations, const json_t *incidents)
 {
-	const struct counter counter = {.sheet = vrms_field_need(tally, "sheet", json_object),
-					.before = json_object_get(tally, "seen"),
+	const struct counter counter = {.sheet = vrms_field_need(counters, "sheet", json_object),
+					.before = json_object_get(counters, "seen"),
 					.seen = json_object()};
 
 	VRMS_EACH (incident, incidents) {
 		count_incident(&counter, incident);
 	}
-	VRMS_EACH (sighting, sightings) {
-		count_loss(&counter, sighting);
+	VRMS_EACH (observation, observations) {
+		count_loss(&counter, observation);
 	}
 	/* While the journal turns over a reader may miss a file: what was seen stays known for
 	 * long. */
 	if (json_object_size(counter.before) < json_object_size(counter.seen) + FORGOTTEN_MAX) {
 		json_object_update(counter.seen, counter.before);
 	}
-	json_object_set_new(tally, "seen", counter.seen);
+	json_object_set_new(counters, "seen", counter.seen);
 }

@@ -25,6 +25,6 @@ void vrms_samples_of_backups(json_t *sheet, const json_t *backups);
  * tally: {sheet, seen}, as the last call left it; an empty object at first.
  * sightings, incidents: of vrms_losses_read().
  */
-void vrms_samples_count(json_t *tally, const json_t *sightings, const json_t *incidents);
+void vrms_samples_count(json_t *counters, const json_t *observations, const json_t *incidents);
 
 #endif

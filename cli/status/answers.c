@@ -40,8 +40,8 @@ static void *run_task(void *context)
 	return NULL;
 }
 
-json_t *vrms_answer_within(json_t *(*work)(json_t *argument), const json_t *argument,
-			   int64_t timeout_ms)
+json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argument,
+			int64_t timeout_ms)
 {
 	struct task *task VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*task));
 	const struct vrms_thread_job job = {run_task, task, STACK_BYTES};
@@ -60,18 +60,18 @@ json_t *vrms_answer_within(json_t *(*work)(json_t *argument), const json_t *argu
 	return task->result;
 }
 
-static void be_silent(void *context, virErrorPtr error)
+static void ignore_libvirt_error(void *context, virErrorPtr error)
 {
 	(void)context;
 	(void)error;
 }
 
-static json_t *count_domains(json_t *uri)
+static json_t *query_domains(json_t *uri)
 {
 	virNodeInfo node;
 	json_t *answer = NULL;
 
-	virSetErrorFunc(NULL, be_silent);
+	virSetErrorFunc(NULL, ignore_libvirt_error);
 	virConnectPtr connection = vrms_libvirt_connect_reader(json_string_value(uri));
 
 	if (connection != NULL && virNodeGetInfo(connection, &node) == 0) {
@@ -88,7 +88,7 @@ static json_t *count_domains(json_t *uri)
 	return answer;
 }
 
-static json_t *count_jobs(json_t *uri)
+static json_t *query_jobs(json_t *uri)
 {
 	virConnectPtr connection = vrms_libvirt_connect_reader(json_string_value(uri));
 
@@ -111,13 +111,13 @@ static json_t *ask_daemon(const char *command)
 
 json_t *vrms_answer_settings(bool asks_daemon)
 {
-	json_t *told = asks_daemon ? ask_daemon("settings") : NULL;
+	json_t *from_daemon = asks_daemon ? ask_daemon("settings") : NULL;
 	const char *uri = getenv("LIBVIRT_DEFAULT_URI");
 	struct vrms_settings settings;
 	struct vrms_error error;
 
-	if (told != NULL) {
-		return told;
+	if (from_daemon != NULL) {
+		return from_daemon;
 	}
 	if (vrms_settings_load(VRMS_SETTINGS_PATH, &settings, &error) < 0) {
 		return json_pack("{s:s}", "error", error.text);
@@ -151,7 +151,7 @@ static void add_daemon(json_t *answer, json_t *status)
 	json_object_set(answer, "daemon", status);
 }
 
-json_t *vrms_answer_last(json_t *rows)
+json_t *vrms_answer_keep_last(json_t *rows)
 {
 	while (json_array_size(rows) > LAST_FAILURES) {
 		json_array_remove(rows, 0);
@@ -172,17 +172,17 @@ static void add_failures(json_t *answer, const char *journal)
 			json_array_append(crashes, incident);
 		}
 	}
-	json_object_set_new(answer, "losses", vrms_answer_last(losses));
-	json_object_set(answer, "vm_failures", vrms_answer_last(crashes));
+	json_object_set_new(answer, "losses", vrms_answer_keep_last(losses));
+	json_object_set(answer, "vm_failures", vrms_answer_keep_last(crashes));
 }
 
 int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	json_auto_t *status = vrms_field_true(arguments, "no_daemon") ? NULL : ask_daemon("status");
 	json_auto_t *settings = vrms_answer_settings(status != NULL);
-	json_auto_t *memory = json_load_file(VRMS_LOAD_PATH, 0, NULL);
+	json_auto_t *load = json_load_file(VRMS_LOAD_PATH, 0, NULL);
 	const json_t *uri = json_object_get(settings, "hypervisor");
-	json_t *answer = vrms_answer_within(count_domains, uri, LIBVIRT_MS);
+	json_t *answer = vrms_run_within(query_domains, uri, LIBVIRT_MS);
 	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
 
 	answer =
@@ -191,14 +191,14 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (vrms_field_true(arguments, "jobs") && vrms_field_has(answer, "domains")) {
-		json_object_set_new(answer, "jobs", vrms_answer_within(count_jobs, uri, JOBS_MS));
+		json_object_set_new(answer, "jobs", vrms_run_within(query_jobs, uri, JOBS_MS));
 	}
 	if (vrms_field_true(arguments, "losses")) {
 		add_failures(answer, vrms_field_text(settings, "journal"));
 	}
 	json_object_set_new(answer, "checkup", vrms_checkup_offer());
-	json_object_set_new(answer, "load", vrms_load_hour(memory, now_ms));
-	json_object_set_new(answer, "history", vrms_load_history(memory, now_ms));
+	json_object_set_new(answer, "load", vrms_load_hour(load, now_ms));
+	json_object_set_new(answer, "history", vrms_load_history(load, now_ms));
 	vrms_field_set_int(answer, "definitions_s",
 			   vrms_store_confirmed_s(VRMS_DEFINITIONS_FOLDER));
 	add_daemon(answer, status);

@@ -28,12 +28,12 @@ vrms_gather_answer_fn vrms_answer_definitions;
 json_t *vrms_answer_settings(bool asks_daemon);
 
 /* Cuts an array of failures down to the last few, as many as "host" tells, and returns it. */
-json_t *vrms_answer_last(json_t *rows);
+json_t *vrms_answer_keep_last(json_t *rows);
 
 /* Runs work(argument) in a thread and gives it up after that time: then NULL.  For what has no
  * time-out of its own, in a process that ends soon.  argument: borrowed. */
-json_t *vrms_answer_within(json_t *(*work)(json_t *argument), const json_t *argument,
-			   int64_t timeout_ms);
+json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argument,
+			int64_t timeout_ms);
 
 /* vrms_overview_read(), with these arguments for the question "host".  With "only", this host's
  * name, no other host is asked and nothing is planned. */

@@ -29,7 +29,7 @@ static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
 	return rc;
 }
 
-static const struct vrms_sync spread = {VRMS_DEFINITIONS_FOLDER, ask};
+static const struct vrms_sync peers = {VRMS_DEFINITIONS_FOLDER, ask};
 
 static int check_quorum(struct vrms_error *error)
 {
@@ -48,7 +48,7 @@ int vrms_definitions_put(const char *name, const char *xml, json_t **ret_missed,
 {
 	int rc = check_quorum(error);
 
-	return rc < 0 ? rc : vrms_sync_change(&spread, name, xml, ret_missed, error);
+	return rc < 0 ? rc : vrms_sync_change(&peers, name, xml, ret_missed, error);
 }
 
 int vrms_definitions_remove(const char *name, json_t **ret_missed, struct vrms_error *error)
@@ -58,7 +58,7 @@ int vrms_definitions_remove(const char *name, json_t **ret_missed, struct vrms_e
 
 int vrms_answer_definitions(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
-	return vrms_sync_answer(spread.folder, arguments, ret_answer, error);
+	return vrms_sync_answer(peers.folder, arguments, ret_answer, error);
 }
 
 /* What it writes to its line is a warning in vrmsd's log: quorum/daemon/daemon_jobs.h. */
@@ -69,8 +69,8 @@ int vrms_command_compare_definitions(const struct vrms_call *call, struct vrms_e
 	(void)call;
 	(void)error;
 	alarm(COMPARE_S);
-	int others = vrms_sync_compare(&spread, check_quorum(&why) == 0, &why);
-	int64_t confirmed_s = vrms_store_confirmed_s(spread.folder);
+	int others = vrms_sync_compare(&peers, check_quorum(&why) == 0, &why);
+	int64_t confirmed_s = vrms_store_confirmed_s(peers.folder);
 
 	if (others < 0) {
 		dprintf(VRMS_VM_SOCKET_FD, "not compared with all hosts: %s", why.text);

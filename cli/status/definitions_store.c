@@ -144,7 +144,7 @@ static int write_file(const char *folder, const json_t *record, struct vrms_erro
 	return vrms_file_write(file.text, xml, strlen(xml), 0600, error);
 }
 
-static int finish(const char *folder, const char *name, struct vrms_error *error)
+static int finish_pending(const char *folder, const char *name, struct vrms_error *error)
 {
 	json_auto_t *record = read_record(folder, name, ".new");
 
@@ -182,9 +182,10 @@ static json_t *find_edit(const char *folder, const char *name, const json_t *rec
 }
 
 /* With the lock.  ret_record: NULL when the name is not known. */
-static int look(const char *folder, const char *name, json_t **ret_record, struct vrms_error *error)
+static int reconcile(const char *folder, const char *name, json_t **ret_record,
+		     struct vrms_error *error)
 {
-	int rc = finish(folder, name, error);
+	int rc = finish_pending(folder, name, error);
 
 	if (rc < 0) {
 		return rc;
@@ -230,20 +231,20 @@ static int add_names(const char *path, const char *ending, int part, json_t *nam
 int vrms_store_read(const char *folder, int part, json_t **ret_records, struct vrms_error *error)
 {
 	json_auto_t *names = json_object(), *records = json_object();
-	int held VRMS_CLEANUP(vrms_closep) = -1;
+	int lock_fd VRMS_CLEANUP(vrms_closep) = -1;
 	int rc = add_names(folder, ".xml", part, names, error);
 
 	rc = rc < 0 ? rc : add_names(state_of(folder, "", "").text, ".json", part, names, error);
 	rc = rc < 0 ? rc : add_names(state_of(folder, "", "").text, ".new", part, names, error);
 	if (rc == 0 && json_object_size(names) > 0) {
-		held = lock(folder, error);
-		rc = held < 0 ? held : 0;
+		lock_fd = lock(folder, error);
+		rc = lock_fd < 0 ? lock_fd : 0;
 	}
 	for (void *at = json_object_iter(names); rc == 0 && at != NULL;
 	     at = json_object_iter_next(names, at)) {
 		json_t *record = NULL;
 
-		rc = look(folder, json_object_iter_key(at), &record, error);
+		rc = reconcile(folder, json_object_iter_key(at), &record, error);
 		json_object_set_new(records, json_object_iter_key(at), record);
 	}
 	if (rc == 0) {
@@ -258,9 +259,9 @@ int vrms_store_take(const char *folder, const json_t *record, struct vrms_stamp 
 	const char *name = vrms_field_text(record, "name");
 	json_auto_t *own = NULL;
 	int rc = vrms_store_check(record, error);
-	int held VRMS_CLEANUP(vrms_closep) = rc < 0 ? rc : lock(folder, error);
+	int lock_fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? rc : lock(folder, error);
 
-	rc = held < 0 ? held : look(folder, name, &own, error);
+	rc = lock_fd < 0 ? lock_fd : reconcile(folder, name, &own, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -269,7 +270,7 @@ int vrms_store_take(const char *folder, const json_t *record, struct vrms_stamp 
 		return 0;
 	}
 	rc = write_record(folder, record, ".new", error);
-	rc = rc < 0 ? rc : finish(folder, name, error);
+	rc = rc < 0 ? rc : finish_pending(folder, name, error);
 	if (rc == 0) {
 		*ret_stamp = vrms_store_stamp(record);
 	}

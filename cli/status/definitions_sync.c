@@ -114,10 +114,10 @@ int vrms_sync_answer(const char *folder, const json_t *arguments, json_t **ret_a
 }
 
 /* Takes over `arguments`. */
-static int ask(const struct vrms_sync *spread, json_t *arguments, const char *host,
+static int ask(const struct vrms_sync *peers, json_t *arguments, const char *host,
 	       json_t **ret_hosts, struct vrms_error *error)
 {
-	int rc = spread->ask(arguments, host, ret_hosts, error);
+	int rc = peers->ask(arguments, host, ret_hosts, error);
 
 	json_decref(arguments);
 	if (rc == 0 && host != NULL &&
@@ -128,28 +128,29 @@ static int ask(const struct vrms_sync *spread, json_t *arguments, const char *ho
 	return rc;
 }
 
-static json_t *said(const json_t *body, const char *key)
+static json_t *answer_member(const json_t *body, const char *key)
 {
 	return json_object_get(json_object_get(body, "answer"), key);
 }
 
 /* ---- one change */
 
-static int choose_version(const struct vrms_sync *spread, json_t *record, struct vrms_error *error)
+static int choose_version(const struct vrms_sync *peers, json_t *record, struct vrms_error *error)
 {
 	const char *name = vrms_field_text(record, "name"), *host;
 	json_auto_t *hosts = NULL;
 	struct timespec now;
 	json_t *body;
 	int rc =
-	    ask(spread, json_pack("{s:i}", "part", vrms_store_part_of(name)), NULL, &hosts, error);
+	    ask(peers, json_pack("{s:i}", "part", vrms_store_part_of(name)), NULL, &hosts, error);
 
 	clock_gettime(CLOCK_REALTIME, &now);
 	json_int_t version = (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 
 	json_object_foreach(hosts, host, body)
 	{
-		json_int_t has = strtoll(vrms_field_text(said(body, "have"), name), NULL, 10);
+		json_int_t has =
+		    strtoll(vrms_field_text(answer_member(body, "have"), name), NULL, 10);
 
 		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer")) {
 			return vrms_error_set(error, -EIO, "%s: %s", host,
@@ -161,7 +162,7 @@ static int choose_version(const struct vrms_sync *spread, json_t *record, struct
 	return rc;
 }
 
-int vrms_sync_change(const struct vrms_sync *spread, const char *name, const char *xml,
+int vrms_sync_change(const struct vrms_sync *peers, const char *name, const char *xml,
 		     json_t **ret_missed, struct vrms_error *error)
 {
 	json_auto_t *record = json_pack("{s:s, s:i}", "name", name, "version", 1);
@@ -175,16 +176,16 @@ int vrms_sync_change(const struct vrms_sync *spread, const char *name, const cha
 	}
 	int rc = vrms_store_check(record, error);
 
-	rc = rc < 0 ? rc : choose_version(spread, record, error);
-	rc =
-	    rc < 0 ? rc : ask(spread, json_pack("{s:[O]}", "records", record), NULL, &hosts, error);
+	rc = rc < 0 ? rc : choose_version(peers, record, error);
+	rc = rc < 0 ? rc : ask(peers, json_pack("{s:[O]}", "records", record), NULL, &hosts, error);
 	json_object_foreach(hosts, host, body)
 	{
 		const char *why = vrms_field_has(body, "answer")
 				      ? "somebody else has changed it at the same time"
 				      : vrms_field_text(body, "error");
 
-		if (vrms_field_is(said(body, "have"), name, vrms_store_stamp(record).text)) {
+		if (vrms_field_is(answer_member(body, "have"), name,
+				  vrms_store_stamp(record).text)) {
 			continue;
 		}
 		if (vrms_field_true(body, "self")) {
@@ -202,86 +203,86 @@ int vrms_sync_change(const struct vrms_sync *spread, const char *name, const cha
 /* ---- all of them */
 
 /* One message each way.  Returns how many records have gone either way. */
-static int exchange(const struct vrms_sync *spread, const char *host, int part,
+static int exchange(const struct vrms_sync *peers, const char *host, int part,
 		    struct vrms_error *error)
 {
 	json_auto_t *own = NULL, *hosts = NULL, *taken = NULL;
-	int rc = vrms_store_read(spread->folder, part, &own, error);
+	int rc = vrms_store_read(peers->folder, part, &own, error);
 
 	rc = rc < 0 ? rc
-		    : ask(spread, json_pack("{s:i, s:o}", "part", part, "have", index_of(own)),
-			  host, &hosts, error);
+		    : ask(peers, json_pack("{s:i, s:o}", "part", part, "have", index_of(own)), host,
+			  &hosts, error);
 	if (rc < 0) {
 		return rc;
 	}
-	const json_t *theirs = said(json_object_get(hosts, host), "records");
-	json_auto_t *ours = newer_than(own, said(json_object_get(hosts, host), "have"));
+	const json_t *theirs = answer_member(json_object_get(hosts, host), "records");
+	json_auto_t *ours = newer_than(own, answer_member(json_object_get(hosts, host), "have"));
 
-	rc = take_all(spread->folder, theirs, NULL, error);
+	rc = take_all(peers->folder, theirs, NULL, error);
 	if (rc == 0 && json_array_size(ours) > 0) {
-		rc = ask(spread, json_pack("{s:O}", "records", ours), host, &taken, error);
+		rc = ask(peers, json_pack("{s:O}", "records", ours), host, &taken, error);
 	}
 	return rc < 0 ? rc : (int)(json_array_size(theirs) + json_array_size(ours));
 }
 
 /* own: this host's sums, which are brought up to date. */
-static int meet(const struct vrms_sync *spread, const char *host, const json_t *sums, json_t *own,
-		struct vrms_error *error)
+static int sync_host(const struct vrms_sync *peers, const char *host, const json_t *sums,
+		     json_t *own, struct vrms_error *error)
 {
 	for (size_t part = 0; part < VRMS_STORE_PARTS; part++) {
-		int gone = !json_equal(json_array_get(sums, part), json_array_get(own, part));
+		int moved = !json_equal(json_array_get(sums, part), json_array_get(own, part));
 
-		for (int i = 0; gone > 0 && i < EXCHANGES_MAX; i++) {
-			gone = exchange(spread, host, (int)part, error);
+		for (int i = 0; moved > 0 && i < EXCHANGES_MAX; i++) {
+			moved = exchange(peers, host, (int)part, error);
 		}
-		if (gone < 0) {
-			return gone;
+		if (moved < 0) {
+			return moved;
 		}
 	}
 	json_array_clear(own);
-	return add_sums(spread->folder, own, error);
+	return add_sums(peers->folder, own, error);
 }
 
 /* Returns how many others agree, or -EAGAIN when one did not. */
-static int go_round(const struct vrms_sync *spread, bool confirms, json_t *own,
-		    struct vrms_error *error)
+static int sync_round(const struct vrms_sync *peers, bool confirms, json_t *own,
+		      struct vrms_error *error)
 {
 	json_auto_t *hosts = NULL;
 	const char *host;
 	json_t *body;
 	int agreeing = 0;
-	int rc = ask(spread, json_pack("{s:O, s:b}", "sums", own, "quorate", confirms), NULL,
-		     &hosts, error);
+	int rc = ask(peers, json_pack("{s:O, s:b}", "sums", own, "quorate", confirms), NULL, &hosts,
+		     error);
 
 	json_object_foreach(hosts, host, body)
 	{
 		if (vrms_field_true(body, "self") || !vrms_field_has(body, "answer")) {
 			continue;
 		}
-		if (json_equal(said(body, "sums"), own)) {
+		if (json_equal(answer_member(body, "sums"), own)) {
 			agreeing++;
 			continue;
 		}
 		rc = -EAGAIN;
-		if (meet(spread, host, said(body, "sums"), own, error) == 0) {
+		if (sync_host(peers, host, answer_member(body, "sums"), own, error) == 0) {
 			vrms_error_set(error, rc, "the definitions of %s keep changing", host);
 		}
 	}
 	return rc < 0 ? rc : agreeing;
 }
 
-int vrms_sync_compare(const struct vrms_sync *spread, bool is_quorate, struct vrms_error *error)
+int vrms_sync_compare(const struct vrms_sync *peers, bool is_quorate, struct vrms_error *error)
 {
 	json_auto_t *own = json_array();
-	int rc = add_sums(spread->folder, own, error);
+	int rc = add_sums(peers->folder, own, error);
 
 	rc = rc < 0 ? rc : -EAGAIN;
 	for (int round = 0; rc == -EAGAIN && round < ROUNDS_MAX; round++) {
-		rc = go_round(spread, false, own, error);
+		rc = sync_round(peers, false, own, error);
 	}
 	/* Only now is it known that nobody has anything newer. */
-	if (rc > 0 && is_quorate && vrms_store_confirmed_s(spread->folder) != 0) {
-		rc = go_round(spread, true, own, error);
+	if (rc > 0 && is_quorate && vrms_store_confirmed_s(peers->folder) != 0) {
+		rc = sync_round(peers, true, own, error);
 	}
 	return rc;
 }

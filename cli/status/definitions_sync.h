@@ -31,7 +31,7 @@ VRMS_MUST_CHECK int vrms_sync_answer(const char *folder, const json_t *arguments
 
 /* Gives all hosts a version above any that one of them has.  xml: NULL removes.
  * Returns as vrms_definitions_put() of cli/status/definitions.h. */
-VRMS_MUST_CHECK int vrms_sync_change(const struct vrms_sync *spread, const char *name,
+VRMS_MUST_CHECK int vrms_sync_change(const struct vrms_sync *peers, const char *name,
 				     const char *xml, json_t **ret_missed,
 				     struct vrms_error *error);
 
@@ -41,7 +41,7 @@ VRMS_MUST_CHECK int vrms_sync_change(const struct vrms_sync *spread, const char 
  * Returns how many other hosts have the same now, or a negative errno when one that answers has
  * not; the rest is brought up to date all the same.
  */
-VRMS_MUST_CHECK int vrms_sync_compare(const struct vrms_sync *spread, bool is_quorate,
+VRMS_MUST_CHECK int vrms_sync_compare(const struct vrms_sync *peers, bool is_quorate,
 				      struct vrms_error *error);
 
 #endif

@@ -13,7 +13,7 @@
 enum { ANSWER_MS = 20000 };
 
 /* unread: gets {host: why}. */
-static int ask_members(json_t *sightings, json_t *unread, struct vrms_error *error)
+static int ask_members(json_t *observations, json_t *unread, struct vrms_error *error)
 {
 	json_auto_t *hosts = NULL;
 	const char *host;
@@ -24,7 +24,7 @@ static int ask_members(json_t *sightings, json_t *unread, struct vrms_error *err
 	json_object_foreach(hosts, host, body)
 	{
 		has_one = has_one || vrms_field_has(body, "answer");
-		json_array_extend(sightings,
+		json_array_extend(observations,
 				  json_object_get(json_object_get(body, "answer"), "losses"));
 		json_object_set(unread, host, json_object_get(body, "error"));
 		json_object_set(unread, "other hosts", json_object_get(body, "alone"));
@@ -37,7 +37,8 @@ static int ask_members(json_t *sightings, json_t *unread, struct vrms_error *err
 	return rc;
 }
 
-static int read_files(const struct vrms_texts *files, json_t *sightings, struct vrms_error *error)
+static int read_files(const struct vrms_texts *files, json_t *observations,
+		      struct vrms_error *error)
 {
 	int rc = 0;
 
@@ -45,21 +46,21 @@ static int read_files(const struct vrms_texts *files, json_t *sightings, struct 
 		json_auto_t *more = NULL;
 
 		rc = vrms_losses_read(files->rows[i], VRMS_LOSSES_ALL_FILES, NULL, &more, error);
-		json_array_extend(sightings, more);
+		json_array_extend(observations, more);
 	}
 	return rc;
 }
 
-static void add_story(struct vrms_page *page, const json_t *story)
+static void add_timeline(struct vrms_page *page, const json_t *timeline)
 {
-	const json_t *vms = json_object_get(story, "vms");
+	const json_t *vms = json_object_get(timeline, "vms");
 	int names = vrms_page_widest(vms, "name", 8, 255);
 
 	vrms_page_gap(page);
 	vrms_page_entry(page, VRMS_STYLE_HEAD,
-			vrms_format_date(vrms_field_int(story, "at_ms") / 1000).text,
-			vrms_field_text(story, "text"), "");
-	VRMS_EACH (step, json_object_get(story, "steps")) {
+			vrms_format_date(vrms_field_int(timeline, "at_ms") / 1000).text,
+			vrms_field_text(timeline, "text"), "");
+	VRMS_EACH (step, json_object_get(timeline, "steps")) {
 		vrms_page_entry(
 		    page, VRMS_STYLE_PLAIN,
 		    vrms_format("%9.2f s", vrms_field_real(step, "after_ms") / 1000).text,
@@ -77,23 +78,23 @@ static void add_story(struct vrms_page *page, const json_t *story)
 			      vrms_field_has(vm, "from") ? vrms_field_text(vm, "from") : "?",
 			      is_back ? end.text : "not seen to start");
 	}
-	if (vrms_field_int(story, "journals_missing") > 0) {
+	if (vrms_field_int(timeline, "journals_missing") > 0) {
 		vrms_page_add(page, VRMS_STYLE_PLAIN,
 			      "  without the journal of %lld of the hosts that were left",
-			      vrms_field_int(story, "journals_missing"));
+			      vrms_field_int(timeline, "journals_missing"));
 	}
 }
 
-static void print(const json_t *stories, json_t *unread)
+static void print(const json_t *timelines, json_t *unread)
 {
 	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
 	const char *host;
 	json_t *why;
 
-	VRMS_EACH (story, stories) {
-		add_story(&page, story);
+	VRMS_EACH (timeline, timelines) {
+		add_timeline(&page, timeline);
 	}
-	if (json_array_size(stories) == 0) {
+	if (json_array_size(timelines) == 0) {
 		vrms_page_add(&page, VRMS_STYLE_PLAIN, "no loss of a host is on record");
 	}
 	json_object_foreach(unread, host, why)
@@ -107,25 +108,25 @@ static void print(const json_t *stories, json_t *unread)
 int vrms_command_failovers(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_status_options *options = call->settings;
-	json_auto_t *sightings = json_array(), *unread = json_object();
-	int rc = options->files.count > 0 ? read_files(&options->files, sightings, error)
-					  : ask_members(sightings, unread, error);
+	json_auto_t *observations = json_array(), *unread = json_object();
+	int rc = options->files.count > 0 ? read_files(&options->files, observations, error)
+					  : ask_members(observations, unread, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	json_auto_t *stories = vrms_losses_merge(sightings);
-	json_auto_t *all = json_pack("{s:O, s:O}", "failovers", stories, "unread", unread);
+	json_auto_t *timelines = vrms_losses_merge(observations);
+	json_auto_t *all = json_pack("{s:O, s:O}", "failovers", timelines, "unread", unread);
 
-	while (options->since_ms >= 0 && json_array_size(stories) > 0 &&
-	       vrms_field_int(json_array_get(stories, 0), "at_ms") <
+	while (options->since_ms >= 0 && json_array_size(timelines) > 0 &&
+	       vrms_field_int(json_array_get(timelines, 0), "at_ms") <
 		   (int64_t)time(NULL) * 1000 - options->since_ms) {
-		json_array_remove(stories, 0);
+		json_array_remove(timelines, 0);
 	}
 	if (options->json) {
 		vrms_page_print_json(all, false);
 	} else {
-		print(stories, unread);
+		print(timelines, unread);
 	}
 	return VRMS_EXIT_OK;
 }

@@ -14,7 +14,7 @@
 #include "common/field.h"
 #include "common/fork.h"
 
-enum { STEP_MS = 2000, REST_MS = 500, LOOK_S = 60, CHANGES_MAX = 50 };
+enum { PERIOD_MS = 2000, PAUSE_MS_MIN = 500, SNAPSHOT_LIMIT_S = 60, CHANGES_MAX = 50 };
 
 static json_t *failure(const char *why)
 {
@@ -22,7 +22,7 @@ static json_t *failure(const char *why)
 			 "health", "error", "verdict", vrms_format("%s", why).text);
 }
 
-static void be_child(const struct vrms_feed *feed)
+static void write_snapshot(const struct vrms_feed *feed)
 {
 	struct vrms_error error;
 	json_t *status = NULL;
@@ -33,7 +33,7 @@ static void be_child(const struct vrms_feed *feed)
 	signal(SIGTERM, SIG_DFL);
 	signal(SIGTSTP, SIG_DFL);
 	signal(SIGWINCH, SIG_DFL);
-	alarm(LOOK_S);
+	alarm(SNAPSHOT_LIMIT_S);
 	if (vrms_snapshot_take(feed->status, &status, &error) < 0) {
 		status = failure(error.text);
 	}
@@ -41,27 +41,28 @@ static void be_child(const struct vrms_feed *feed)
 }
 
 /* {"node1 is online": true, "web is running on node1": true ...} */
-static json_t *sentences_of(const json_t *status)
+static json_t *describe_states(const json_t *status)
 {
-	json_t *sentences = json_object();
+	json_t *states = json_object();
 	json_auto_t *rows = json_array();
 
 	json_array_extend(rows, json_object_get(status, "hosts"));
 	json_array_extend(rows, json_object_get(status, "vms"));
 	VRMS_EACH (row, rows) {
-		struct vrms_format words = vrms_format("%s is %s%s%s", vrms_field_text(row, "name"),
-						       vrms_field_text(row, "state"),
-						       vrms_field_has(row, "host") ? " on " : "",
-						       vrms_field_text(row, "host"));
+		struct vrms_format description =
+		    vrms_format("%s is %s%s%s", vrms_field_text(row, "name"),
+				vrms_field_text(row, "state"),
+				vrms_field_has(row, "host") ? " on " : "",
+				vrms_field_text(row, "host"));
 
-		json_object_set_new(sentences, words.text, json_true());
+		json_object_set_new(states, description.text, json_true());
 	}
-	return sentences;
+	return states;
 }
 
-static void take(struct vrms_feed *feed, json_t *status)
+static void set_status(struct vrms_feed *feed, json_t *status)
 {
-	json_auto_t *old = sentences_of(feed->status), *new = sentences_of(status);
+	json_auto_t *old = describe_states(feed->status), *new = describe_states(status);
 	const char *text;
 	json_t *value;
 
@@ -101,13 +102,13 @@ bool vrms_feed_wait(struct vrms_feed *feed, int fd)
 	struct vrms_error error;
 
 	if (feed->pid <= 0 && now_ms >= feed->due_ms) {
-		feed->due_ms = now_ms + STEP_MS;
+		feed->due_ms = now_ms + PERIOD_MS;
 		feed->pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &feed->fd, &error);
 		if (feed->pid == 0) {
-			be_child(feed);
+			write_snapshot(feed);
 		}
 		if (feed->pid < 0) {
-			take(feed, failure(error.text));
+			set_status(feed, failure(error.text));
 			return true;
 		}
 	}
@@ -121,9 +122,9 @@ bool vrms_feed_wait(struct vrms_feed *feed, int fd)
 	json_t *status = json_load_callback(read_some, feed, 0, NULL);
 
 	end_child(feed);
-	take(feed, status != NULL ? status : failure("the look at the cluster did not end"));
+	set_status(feed, status != NULL ? status : failure("the look at the cluster did not end"));
 	now_ms = vrms_clock_now_ms(vrms_clock_system());
-	feed->due_ms = feed->due_ms > now_ms + REST_MS ? feed->due_ms : now_ms + REST_MS;
+	feed->due_ms = feed->due_ms > now_ms + PAUSE_MS_MIN ? feed->due_ms : now_ms + PAUSE_MS_MIN;
 	return true;
 }
 

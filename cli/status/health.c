@@ -18,7 +18,8 @@ static bool can_fence(const struct vrms_cib *cib)
 }
 
 /* Why Pacemaker would start nothing, whatever room there is; NULL: it would. */
-static const char *find_bar(const json_t *status, const struct vrms_cib *cib, const json_t *host)
+static const char *find_obstacle(const json_t *status, const struct vrms_cib *cib,
+				 const json_t *host)
 {
 	const json_t *votes = json_object_get(status, "votes");
 	const json_t *own =
@@ -46,7 +47,7 @@ static const char *find_bar(const json_t *status, const struct vrms_cib *cib, co
 		   : NULL;
 }
 
-static struct vrms_format tell_loss(const json_t *loss)
+static struct vrms_format describe_loss(const json_t *loss)
 {
 	const json_t *down = json_object_get(loss, "down");
 	json_int_t restart = vrms_field_int(loss, "restart"),
@@ -71,7 +72,7 @@ static struct vrms_format tell_loss(const json_t *loss)
 }
 
 /* vrmsd's check of the plan asks Pacemaker's scheduler, which knows more than the planner. */
-static bool is_doubted(const struct vrms_overview *overview)
+static bool has_failed_plan_check(const struct vrms_overview *overview)
 {
 	const char *host;
 	json_t *answer;
@@ -89,7 +90,7 @@ static bool is_doubted(const struct vrms_overview *overview)
 	return false;
 }
 
-static struct vrms_format judge_losses(json_t *status, const struct vrms_overview *overview)
+static struct vrms_format evaluate_losses(json_t *status, const struct vrms_overview *overview)
 {
 	json_auto_t *fatal = json_array();
 	size_t known = 0;
@@ -100,8 +101,8 @@ static struct vrms_format judge_losses(json_t *status, const struct vrms_overvie
 		if (loss == NULL) {
 			continue;
 		}
-		vrms_field_set_text(loss, "barred", find_bar(status, overview->cib, host));
-		vrms_field_set_text(loss, "text", tell_loss(loss).text);
+		vrms_field_set_text(loss, "barred", find_obstacle(status, overview->cib, host));
+		vrms_field_set_text(loss, "text", describe_loss(loss).text);
 		bool is_fatal = vrms_field_has(loss, "barred") ||
 				json_array_size(json_object_get(loss, "down")) > 0;
 
@@ -114,7 +115,7 @@ static struct vrms_format judge_losses(json_t *status, const struct vrms_overvie
 	json_object_set_new(status, "survives",
 			    known == 0 ? json_null()
 				       : json_integer(json_array_size(fatal) == 0 &&
-						      !is_doubted(overview)));
+						      !has_failed_plan_check(overview)));
 	if (known == 0) {
 		return vrms_format("%s", "");
 	}
@@ -125,31 +126,31 @@ static struct vrms_format judge_losses(json_t *status, const struct vrms_overvie
 		return vrms_format(", does not survive the loss of %s",
 				   vrms_format_list(fatal, 1).text);
 	}
-	return vrms_format(is_doubted(overview) ? ", may not survive the loss of a host"
-						: ", survives the loss of any 1 host");
+	return vrms_format(has_failed_plan_check(overview) ? ", may not survive the loss of a host"
+							   : ", survives the loss of any 1 host");
 }
 
 static struct vrms_format count_vms(const struct vrms_overview *overview)
 {
-	int running = 0, meant = 0;
+	int running = 0, expected = 0;
 
 	VRMS_EACH (vm, overview->vms) {
 		if (overview->cib == NULL || vrms_field_true(vm, "protected")) {
 			running += vrms_field_is(vm, "state", "running") ||
 				   vrms_field_is(vm, "state", "migrating");
-			meant += !vrms_field_is(vm, "state", "stopped");
+			expected += !vrms_field_is(vm, "state", "stopped");
 		}
 	}
-	return running == meant
-		   ? vrms_format("%s run%s", vrms_format_vm_count(meant).text,
-				 meant == 1 ? "s" : "")
-		   : vrms_format("%d of %s run", running, vrms_format_vm_count(meant).text);
+	return running == expected
+		   ? vrms_format("%s run%s", vrms_format_vm_count(expected).text,
+				 expected == 1 ? "s" : "")
+		   : vrms_format("%d of %s run", running, vrms_format_vm_count(expected).text);
 }
 
 void vrms_health_evaluate(json_t *status, const struct vrms_overview *overview)
 {
 	const json_t *votes = json_object_get(status, "votes");
-	struct vrms_format losses = judge_losses(status, overview);
+	struct vrms_format losses = evaluate_losses(status, overview);
 	struct vrms_format count = vrms_format("%lld of %lld", vrms_field_int(votes, "total"),
 					       vrms_field_int(votes, "expected"));
 	json_t *problems = vrms_health_problems(status, overview);

@@ -90,8 +90,7 @@ int vrms_html_write(const char *path, json_t *status, struct vrms_error *error)
 
 	umask(mask);
 	json_object_set_new(status, "vms",
-			    vrms_answer_within(add_disks, json_object_get(status, "vms"),
-					       CONFIGS_MS));
+			    vrms_run_within(add_disks, json_object_get(status, "vms"), CONFIGS_MS));
 	FILE *out = open_memstream(&text, &bytes);
 	int rc = out == NULL ? -1 : put_page(out, status);
 

@@ -10,7 +10,7 @@
 #include "common/field.h"
 
 enum {
-	SIGHTINGS_MAX = 200,
+	OBSERVATIONS_MAX = 200,
 	FENCE_MS = 5000,  /* from asking for a fence to the silence of its target */
 	QUORUM_MS = 2000, /* its loss is told so soon after the ring's change */
 	GUESS_MS = 60000, /* where nobody noted the host's VMs, those count that start so soon */
@@ -42,29 +42,29 @@ json_int_t vrms_losses_wall_ms(const json_t *line)
 			 (*rest == '.' ? strtol(rest + 1, NULL, 10) % 1000 : 0);
 }
 
-static json_t *step_of(const json_t *sighting, const char *name)
+static json_t *step_of(const json_t *observation, const char *name)
 {
-	return json_object_get(json_object_get(sighting, "steps"), name);
+	return json_object_get(json_object_get(observation, "steps"), name);
 }
 
 /* The first of each kind counts. */
-static void add_step(json_t *sighting, const char *name, json_int_t mono_ms, const json_t *line)
+static void add_step(json_t *observation, const char *name, json_int_t mono_ms, const json_t *line)
 {
-	const json_t *back = step_of(sighting, "back");
-	json_int_t after_ms = mono_ms - vrms_field_int(sighting, "mono_ms");
+	const json_t *back = step_of(observation, "back");
+	json_int_t after_ms = mono_ms - vrms_field_int(observation, "mono_ms");
 
-	if (step_of(sighting, name) != NULL ||
+	if (step_of(observation, name) != NULL ||
 	    (back != NULL && after_ms > vrms_field_int(back, "after_ms") + GUESS_MS)) {
 		return;
 	}
-	json_object_set_new(json_object_get(sighting, "steps"), name,
+	json_object_set_new(json_object_get(observation, "steps"), name,
 			    json_pack("{s:I, s:s, s:s}", "after_ms", after_ms, "text",
 				      vrms_field_text(line, "text"), "reason",
 				      vrms_field_text(line, "reason")));
 }
 
 /* A line of the second opinion, of the fencer, or about the host's VMs. */
-static void add_recovery(json_t *sighting, const json_t *line)
+static void add_recovery(json_t *observation, const json_t *line)
 {
 	static const char *const steps[][2] = {
 	    {"asked", "asked"},   {"done", "verdict"},        {"refused", "verdict"},
@@ -73,7 +73,7 @@ static void add_recovery(json_t *sighting, const json_t *line)
 	bool is_unfencing = strncmp(vrms_field_text(line, "text"), "on by ", strlen("on by ")) == 0;
 
 	if (vrms_field_is(line, "event", "displaced")) {
-		json_t *had = vrms_field_need(sighting, "had", json_object);
+		json_t *had = vrms_field_need(observation, "had", json_object);
 
 		if (!vrms_field_is(line, "resource", "")) {
 			json_object_set_new(had, vrms_field_text(line, "resource"), json_true());
@@ -81,15 +81,15 @@ static void add_recovery(json_t *sighting, const json_t *line)
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(steps) && !is_unfencing; i++) {
 		if (vrms_field_is(line, "state", steps[i][0])) {
-			add_step(sighting, steps[i][1], vrms_field_int(line, "mono_ms"), line);
+			add_step(observation, steps[i][1], vrms_field_int(line, "mono_ms"), line);
 		}
 	}
 }
 
-static void open_sighting(struct reader *reader, const json_t *line)
+static void open_observation(struct reader *reader, const json_t *line)
 {
 	const char *host = vrms_field_text(line, "name");
-	json_t *sighting =
+	json_t *observation =
 	    json_pack("{s:s, s:s, s:[I, I], s:i, s:b, s:b, s:I, s:I, s:I, s:{}, s:{}}", "host",
 		      host, "witness", vrms_field_text(line, "node"), "ring",
 		      vrms_field_int(reader->ring, "representative"),
@@ -103,40 +103,40 @@ static void open_sighting(struct reader *reader, const json_t *line)
 
 	/* Beats that ended long before are another story. */
 	if (beat_ms != 0 && reader->now_ms - beat_ms < 3 * reader->token_ms + GUESS_MS) {
-		add_step(sighting, "silent", beat_ms, NULL);
+		add_step(observation, "silent", beat_ms, NULL);
 	}
 	VRMS_EACH (early, json_object_get(reader->early, host)) {
 		if (reader->now_ms - vrms_field_int(early, "mono_ms") <
 			3 * reader->token_ms + FENCE_MS &&
 		    !vrms_field_is(early, "state", "refused")) {
-			add_recovery(sighting, early);
+			add_recovery(observation, early);
 		}
 	}
 	json_object_del(reader->early, host);
-	json_object_set(reader->open, host, sighting);
-	json_array_append_new(reader->all, sighting);
+	json_object_set(reader->open, host, observation);
+	json_array_append_new(reader->all, observation);
 }
 
 static void take_member(struct reader *reader, json_t *line)
 {
-	json_t *sighting = json_object_get(reader->open, vrms_field_text(line, "name"));
+	json_t *observation = json_object_get(reader->open, vrms_field_text(line, "name"));
 	const char *reason = vrms_field_text(line, "reason"), *host;
 
 	if (strcmp(reason, "MEMBER_LOST") == 0 || strcmp(reason, "MEMBER_LEFT") == 0) {
-		open_sighting(reader, line);
+		open_observation(reader, line);
 	} else if (strcmp(reason, "MEMBER_JOINED") == 0) {
-		add_step(sighting, "back", reader->now_ms, line);
+		add_step(observation, "back", reader->now_ms, line);
 	} else if (strncmp(reason, "MEMBER_BACK_", strlen("MEMBER_BACK_")) == 0) {
-		vrms_field_copy(step_of(sighting, "back"), line, "text");
-		vrms_field_copy(step_of(sighting, "back"), line, "reason");
+		vrms_field_copy(step_of(observation, "back"), line, "text");
+		vrms_field_copy(step_of(observation, "back"), line, "reason");
 	} else if (strcmp(reason, "QUORUM_GAINED") == 0) {
 		reader->has_no_quorum = false;
 	} else if (strcmp(reason, "QUORUM_LOST") == 0) {
 		reader->has_no_quorum = true;
-		json_object_foreach(reader->open, host, sighting)
+		json_object_foreach(reader->open, host, observation)
 		{
-			if (reader->now_ms - vrms_field_int(sighting, "mono_ms") < QUORUM_MS) {
-				json_object_set_new(sighting, "quorate", json_false());
+			if (reader->now_ms - vrms_field_int(observation, "mono_ms") < QUORUM_MS) {
+				json_object_set_new(observation, "quorate", json_false());
 			}
 		}
 	}
@@ -145,7 +145,7 @@ static void take_member(struct reader *reader, json_t *line)
 static void take_beat(struct reader *reader, json_t *line)
 {
 	const char *host = vrms_field_text(line, "name");
-	json_t *sighting = json_object_get(reader->open, host);
+	json_t *observation = json_object_get(reader->open, host);
 	json_int_t last_ms = reader->now_ms - vrms_field_int(line, "unchanged_ms");
 
 	if (!vrms_field_is(line, "state", "silent")) {
@@ -153,8 +153,8 @@ static void take_beat(struct reader *reader, json_t *line)
 		return;
 	}
 	vrms_field_set_int(reader->silent, host, last_ms);
-	if (step_of(sighting, "back") == NULL) {
-		add_step(sighting, "silent", last_ms, NULL);
+	if (step_of(observation, "back") == NULL) {
+		add_step(observation, "silent", last_ms, NULL);
 	}
 }
 
@@ -162,34 +162,34 @@ static void take_recovery(struct reader *reader, json_t *line)
 {
 	bool is_displaced = vrms_field_is(line, "event", "displaced");
 	const char *host = vrms_field_text(line, is_displaced ? "name" : "target");
-	json_t *sighting = json_object_get(reader->open, host);
-	bool is_member = sighting == NULL || step_of(sighting, "back") != NULL;
+	json_t *observation = json_object_get(reader->open, host);
+	bool is_member = observation == NULL || step_of(observation, "back") != NULL;
 
 	if (is_member) {
 		json_array_append(vrms_field_need(reader->early, host, json_array), line);
 	}
 	/* The verdict on a host that has come back follows its return. */
 	if (!is_member || vrms_field_is(line, "state", "refused")) {
-		add_recovery(sighting, line);
+		add_recovery(observation, line);
 	}
 }
 
 static void take_action(struct reader *reader, json_t *line)
 {
-	json_t *sighting = json_object_get(reader->open, vrms_field_text(line, "name"));
+	json_t *observation = json_object_get(reader->open, vrms_field_text(line, "name"));
 	const char *resource = vrms_field_text(line, "resource"),
 		   *operation = vrms_field_text(line, "operation"),
 		   *node = vrms_field_text(line, "on");
 
-	if (sighting == NULL) {
+	if (observation == NULL) {
 		return;
 	}
 	json_object_update_missing_new(
-	    vrms_field_need(sighting, "actions", json_object),
+	    vrms_field_need(observation, "actions", json_object),
 	    json_pack("{s:{s:s, s:s, s:s, s:I}}",
 		      vrms_format("%s %s %s", resource, operation, node).text, "resource", resource,
 		      "operation", operation, "node", node, "after_ms",
-		      reader->now_ms - vrms_field_int(sighting, "mono_ms")));
+		      reader->now_ms - vrms_field_int(observation, "mono_ms")));
 }
 
 /* libvirt says when a domain runs, Pacemaker which resource that is; in either order. */
@@ -197,25 +197,25 @@ static void take_vm(struct reader *reader, json_t *line)
 {
 	const char *vm = vrms_field_text(line, "vm"), *resource = vrms_field_text(line, "resource"),
 		   *host;
-	json_t *sighting;
+	json_t *observation;
 
 	if (vrms_field_is(line, "state", "VM_RUNNING")) {
 		vrms_field_set_int(reader->running, vm, reader->now_ms);
 	} else if (!vrms_field_is(line, "state", "managed")) {
 		return;
 	}
-	json_object_foreach(reader->open, host, sighting)
+	json_object_foreach(reader->open, host, observation)
 	{
 		json_int_t after_ms =
-		    vrms_field_int(reader->running, vm) - vrms_field_int(sighting, "mono_ms");
-		json_t *had = json_object_get(sighting, "had"),
-		       *started = json_object_get(sighting, "started");
-		bool counts =
-		    had != NULL
-			? vrms_field_has(had, resource) && after_ms < STARTS_MS
-			: resource[0] != '\0' && step_of(sighting, "back") == NULL &&
-			      after_ms < vrms_field_int(step_of(sighting, "fenced"), "after_ms") +
-					     GUESS_MS;
+		    vrms_field_int(reader->running, vm) - vrms_field_int(observation, "mono_ms");
+		json_t *had = json_object_get(observation, "had"),
+		       *started = json_object_get(observation, "started");
+		bool counts = had != NULL
+				  ? vrms_field_has(had, resource) && after_ms < STARTS_MS
+				  : resource[0] != '\0' && step_of(observation, "back") == NULL &&
+					after_ms < vrms_field_int(step_of(observation, "fenced"),
+								  "after_ms") +
+						       GUESS_MS;
 
 		if (counts && after_ms > 0 && !vrms_field_has(started, resource)) {
 			json_object_set_new(started, resource,
@@ -324,7 +324,7 @@ static int read_file(struct reader *reader, const char *path, struct vrms_error 
 				    path);
 }
 
-int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t **ret_sightings,
+int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t **ret_observations,
 		     struct vrms_error *error)
 {
 	json_auto_t *all = json_array(), *open = json_object(), *silent = json_object();
@@ -349,15 +349,16 @@ int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t 
 	if (rc < 0) {
 		return rc;
 	}
-	*ret_sightings = json_array();
-	VRMS_EACH (sighting, all) {
+	*ret_observations = json_array();
+	VRMS_EACH (observation, all) {
 		/* A host that was shut down in good order is no loss. */
-		if (!vrms_field_true(sighting, "said_bye") || step_of(sighting, "fenced") != NULL ||
-		    json_object_size(json_object_get(sighting, "had")) > 0) {
-			json_array_append(*ret_sightings, sighting);
+		if (!vrms_field_true(observation, "said_bye") ||
+		    step_of(observation, "fenced") != NULL ||
+		    json_object_size(json_object_get(observation, "had")) > 0) {
+			json_array_append(*ret_observations, observation);
 		}
-		if (json_array_size(*ret_sightings) > SIGHTINGS_MAX) {
-			json_array_remove(*ret_sightings, 0);
+		if (json_array_size(*ret_observations) > OBSERVATIONS_MAX) {
+			json_array_remove(*ret_observations, 0);
 		}
 	}
 	return 0;

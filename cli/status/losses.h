@@ -29,13 +29,13 @@ enum { VRMS_LOSSES_ALL_FILES = 9 };
  * Returns 0, an errno of the file, or -EINVAL: its lines are not as vrmsd writes them.
  */
 VRMS_MUST_CHECK int vrms_losses_read(const char *path, int old_files, json_t *incidents,
-				     json_t **ret_sightings, struct vrms_error *error);
+				     json_t **ret_observations, struct vrms_error *error);
 
 /* When a line of a journal was written, in ms since 1970; 0: the line does not say. */
 json_int_t vrms_losses_wall_ms(const json_t *line);
 
 /* The fail-overs as "vrms failovers --json" has them, the oldest first.  No I/O.
  * sightings: of all journals, in any order. */
-json_t *vrms_losses_merge(const json_t *sightings);
+json_t *vrms_losses_merge(const json_t *observations);
 
 #endif

@@ -27,31 +27,32 @@ static bool are_within(const json_t *one, const json_t *other, json_int_t ms)
 	return llabs(vrms_field_int(one, "at_ms") - vrms_field_int(other, "at_ms")) < ms;
 }
 
-static json_t *find_loss(json_t *losses, const json_t *sighting)
+static json_t *find_loss(json_t *losses, const json_t *observation)
 {
 	VRMS_EACH (loss, losses) {
-		if (vrms_field_is(loss, "host", vrms_field_text(sighting, "host")) &&
-		    json_equal(json_object_get(loss, "ring"), json_object_get(sighting, "ring")) &&
-		    are_within(loss, sighting, SAME_RING_MS)) {
+		if (vrms_field_is(loss, "host", vrms_field_text(observation, "host")) &&
+		    json_equal(json_object_get(loss, "ring"),
+			       json_object_get(observation, "ring")) &&
+		    are_within(loss, observation, SAME_RING_MS)) {
 			return loss;
 		}
 	}
-	json_array_append_new(losses, json_deep_copy(sighting));
+	json_array_append_new(losses, json_deep_copy(observation));
 	return json_array_get(losses, json_array_size(losses) - 1);
 }
 
-static void keep_earliest(json_t *loss, const json_t *sighting, const char *key)
+static void keep_earliest(json_t *loss, const json_t *observation, const char *key)
 {
 	json_t *known = vrms_field_need(loss, key, json_object), *row;
 	const char *name;
 
-	json_object_foreach(json_object_get(sighting, key), name, row)
+	json_object_foreach(json_object_get(observation, key), name, row)
 	{
 		if (!vrms_field_has(known, name) ||
 		    vrms_field_int(row, "after_ms") <=
 			vrms_field_int(json_object_get(known, name), "after_ms")) {
 			json_object_set_new(known, name, json_copy(row));
-			vrms_field_copy(json_object_get(known, name), sighting, "witness");
+			vrms_field_copy(json_object_get(known, name), observation, "witness");
 		}
 	}
 }
@@ -82,7 +83,7 @@ static bool is_mirrored(const json_t *losses, const json_t *loss)
 	return false;
 }
 
-static bool has_beaten_on(const json_t *loss)
+static bool kept_beating(const json_t *loss)
 {
 	return vrms_field_int(step_of(loss, "silent"), "after_ms") > 0 ||
 	       vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_GRACE_OVER");
@@ -98,25 +99,25 @@ static const char *find_why(const json_t *loss)
 	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
 		return "was away and came back alive";
 	}
-	if (has_beaten_on(loss)) {
+	if (kept_beating(loss)) {
 		return "was cut off, alive on the SAN";
 	}
 	return step_of(loss, "silent") != NULL ? "fell silent on network and SAN"
 					       : "fell silent on the network";
 }
 
-static void add_step(json_t *story, const char *name, json_int_t after_ms, const char *text)
+static void add_step(json_t *timeline, const char *name, json_int_t after_ms, const char *text)
 {
-	insert_by(json_object_get(story, "steps"),
+	insert_by(json_object_get(timeline, "steps"),
 		  json_pack("{s:s, s:I, s:s}", "step", name, "after_ms", after_ms, "text", text),
 		  "after_ms");
 }
 
 /* Returns the first silence, counted from the new ring.  Without a last beat it is reckoned:
  * token and consensus, 2.2 tokens by default, go by until the ring forms (corosync.conf(5)). */
-static json_int_t add_steps(json_t *story, const json_t *loss)
+static json_int_t add_steps(json_t *timeline, const json_t *loss)
 {
-	static const char *const words[][2] = {
+	static const char *const descriptions[][2] = {
 	    {"asked", "a second opinion is asked for"},
 	    {"verdict", "second opinion"},
 	    {"fence-failed", "fencing failed"},
@@ -124,28 +125,29 @@ static json_int_t add_steps(json_t *story, const json_t *loss)
 	    {"back", "back"},
 	};
 	const json_t *beat = step_of(loss, "silent");
-	bool is_seen = beat != NULL && !has_beaten_on(loss);
+	bool is_seen = beat != NULL && !kept_beating(loss);
 	json_int_t zero_ms = is_seen ? vrms_field_int(beat, "after_ms")
 				     : -vrms_field_int(loss, "token_ms") * 22 / 10;
 
-	add_step(story, "silent", 0,
+	add_step(timeline, "silent", 0,
 		 is_seen ? "last beat on the SAN"
 			 : "silent on the network (reckoned from the token)");
-	add_step(story, "noticed", -zero_ms,
+	add_step(timeline, "noticed", -zero_ms,
 		 vrms_field_true(loss, "quorate") ? "lost from the membership"
 						  : "lost from the membership, and quorum with it");
 	if (beat != NULL && !is_seen) {
-		add_step(story, "last-beat", vrms_field_int(beat, "after_ms") - zero_ms,
+		add_step(timeline, "last-beat", vrms_field_int(beat, "after_ms") - zero_ms,
 			 "last beat on the SAN");
 	}
-	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
-		const json_t *step = step_of(loss, words[i][0]);
+	for (size_t i = 0; i < VRMS_COUNT_OF(descriptions); i++) {
+		const json_t *step = step_of(loss, descriptions[i][0]);
 		const char *text = i == 0 ? "" : vrms_field_text(step, "text");
 
 		if (step != NULL) {
-			add_step(story, words[i][0], vrms_field_int(step, "after_ms") - zero_ms,
-				 vrms_format("%s%s%s", words[i][1], text[0] != '\0' ? ": " : "",
-					     text)
+			add_step(timeline, descriptions[i][0],
+				 vrms_field_int(step, "after_ms") - zero_ms,
+				 vrms_format("%s%s%s", descriptions[i][1],
+					     text[0] != '\0' ? ": " : "", text)
 				     .text);
 		}
 	}
@@ -176,7 +178,7 @@ static json_t *find_awaited_action(const json_t *loss)
 	return found;
 }
 
-static void add_wait(json_t *story, const json_t *loss, json_int_t zero_ms)
+static void add_wait(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 {
 	const json_t *action = find_awaited_action(loss);
 	const char *resource = vrms_field_text(action, "resource"),
@@ -185,22 +187,22 @@ static void add_wait(json_t *story, const json_t *loss, json_int_t zero_ms)
 	json_int_t waited_ms = vrms_field_int(action, "after_ms");
 
 	if (action == NULL) {
-		json_object_set_new(story, "waited_for", json_null());
+		json_object_set_new(timeline, "waited_for", json_null());
 		return;
 	}
-	json_object_set_new(story, "waited_for",
+	json_object_set_new(timeline, "waited_for",
 			    json_pack("{s:s, s:s, s:s, s:I}", "resource", resource, "operation",
 				      operation, "node", node, "waited_ms", waited_ms));
-	add_step(story, "waited", waited_ms - zero_ms,
+	add_step(timeline, "waited", waited_ms - zero_ms,
 		 vrms_format("the fence has waited %s for the %s of %s on %s",
 			     vrms_format_span(waited_ms).text, operation, resource, node)
 		     .text);
 }
 
 /* Returns how many were not seen to start. */
-static int add_vms(json_t *story, const json_t *loss, json_int_t zero_ms)
+static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 {
-	json_t *vms = json_object_get(story, "vms"), *had = json_object_get(loss, "had");
+	json_t *vms = json_object_get(timeline, "vms"), *had = json_object_get(loss, "had");
 	json_t *started = json_object_get(loss, "started"), *row;
 	const char *resource, *from = had != NULL ? vrms_field_text(loss, "host") : NULL;
 	int missing = 0;
@@ -222,8 +224,8 @@ static int add_vms(json_t *story, const json_t *loss, json_int_t zero_ms)
 	}
 	row = json_array_get(vms, json_array_size(vms) - 1);
 	if (row != NULL) {
-		vrms_field_copy(story, row, "down_ms");
-		add_step(story, "started", vrms_field_int(row, "down_ms"),
+		vrms_field_copy(timeline, row, "down_ms");
+		add_step(timeline, "started", vrms_field_int(row, "down_ms"),
 			 "the last VM has started");
 	}
 	json_object_foreach(had, resource, row)
@@ -238,57 +240,57 @@ static int add_vms(json_t *story, const json_t *loss, json_int_t zero_ms)
 	return missing;
 }
 
-static json_t *tell(const json_t *loss)
+static json_t *make_timeline(const json_t *loss)
 {
 	json_int_t unheard = vrms_field_int(loss, "members") -
 			     (json_int_t)json_object_size(json_object_get(loss, "witnesses"));
-	json_t *story = json_pack("{s:s, s:s, s:b, s:n, s:I, s:[], s:[]}", "host",
-				  vrms_field_text(loss, "host"), "why", find_why(loss), "fenced",
-				  step_of(loss, "fenced") != NULL, "down_ms", "journals_missing",
-				  unheard > 0 ? unheard : 0, "steps", "vms");
-	json_int_t zero_ms = add_steps(story, loss);
-	int missing = add_vms(story, loss, zero_ms);
-	int again = (int)json_array_size(json_object_get(story, "vms")) - missing;
+	json_t *timeline = json_pack("{s:s, s:s, s:b, s:n, s:I, s:[], s:[]}", "host",
+				     vrms_field_text(loss, "host"), "why", find_why(loss), "fenced",
+				     step_of(loss, "fenced") != NULL, "down_ms", "journals_missing",
+				     unheard > 0 ? unheard : 0, "steps", "vms");
+	json_int_t zero_ms = add_steps(timeline, loss);
+	int missing = add_vms(timeline, loss, zero_ms);
+	int again = (int)json_array_size(json_object_get(timeline, "vms")) - missing;
 	struct vrms_format text =
 	    vrms_format("%s %s", vrms_field_text(loss, "host"), find_why(loss));
 
-	add_wait(story, loss, zero_ms);
+	add_wait(timeline, loss, zero_ms);
 	if (again > 0) {
 		text = vrms_format("%s; %s ran again after %s", text.text,
 				   vrms_format_vm_count(again).text,
-				   vrms_format_span(vrms_field_int(story, "down_ms")).text);
+				   vrms_format_span(vrms_field_int(timeline, "down_ms")).text);
 	}
 	if (missing > 0) {
 		text = vrms_format("%s; %s not seen to start", text.text,
 				   vrms_format_vm_count(missing).text);
 	}
-	vrms_field_set_int(story, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);
-	vrms_field_set_text(story, "text", text.text);
-	return story;
+	vrms_field_set_int(timeline, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);
+	vrms_field_set_text(timeline, "text", text.text);
+	return timeline;
 }
 
-json_t *vrms_losses_merge(const json_t *sightings)
+json_t *vrms_losses_merge(const json_t *observations)
 {
 	json_auto_t *losses = json_array();
-	json_t *stories = json_array();
+	json_t *timelines = json_array();
 
-	VRMS_EACH (sighting, sightings) {
-		json_t *loss = find_loss(losses, sighting);
+	VRMS_EACH (observation, observations) {
+		json_t *loss = find_loss(losses, observation);
 
-		keep_earliest(loss, sighting, "steps");
-		keep_earliest(loss, sighting, "started");
-		keep_earliest(loss, sighting, "actions");
-		if (vrms_field_has(sighting, "had")) {
+		keep_earliest(loss, observation, "steps");
+		keep_earliest(loss, observation, "started");
+		keep_earliest(loss, observation, "actions");
+		if (vrms_field_has(observation, "had")) {
 			json_object_update(vrms_field_need(loss, "had", json_object),
-					   json_object_get(sighting, "had"));
+					   json_object_get(observation, "had"));
 		}
 		json_object_set_new(vrms_field_need(loss, "witnesses", json_object),
-				    vrms_field_text(sighting, "witness"), json_true());
+				    vrms_field_text(observation, "witness"), json_true());
 	}
 	VRMS_EACH (loss, losses) {
 		if (!is_mirrored(losses, loss)) {
-			insert_by(stories, tell(loss), "at_ms");
+			insert_by(timelines, make_timeline(loss), "at_ms");
 		}
 	}
-	return stories;
+	return timelines;
 }

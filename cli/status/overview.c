@@ -106,7 +106,7 @@ static void find_domains(struct vrms_overview *overview)
 			json_array_append(paths, json_object_get(vm, "config"));
 		}
 	}
-	json_auto_t *found = vrms_answer_within(read_configs, paths, CONFIGS_MS);
+	json_auto_t *found = vrms_run_within(read_configs, paths, CONFIGS_MS);
 
 	VRMS_EACH (vm, overview->vms) {
 		json_object_update(vm, json_object_get(found, vrms_field_text(vm, "config")));
@@ -124,7 +124,7 @@ int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
 	    overview->silent == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	int rc = vrms_lean_cib_read(&overview->cib, &overview->no_cib);
+	int rc = vrms_cib_query_for_display(&overview->cib, &overview->no_cib);
 
 	if (rc < 0 && rc != -ENOTCONN) {
 		return vrms_error_set(error, rc, "%s", overview->no_cib.text);

@@ -324,14 +324,14 @@ static void add_fencing(json_t *found, const json_t *status, const struct vrms_c
  * "vrms doctor": they would fill the screen. */
 static void add_doctor(json_t *found, const json_t *findings)
 {
-	json_auto_t *said =
+	json_auto_t *reported =
 	    json_pack("{s:b}", "quorum.none", true); /* the CIB's word may be older */
 	const char *text;
 	json_t *problem;
 
 	json_object_foreach(found, text, problem)
 	{
-		json_object_set_new(said,
+		json_object_set_new(reported,
 				    vrms_field_is(problem, "id", "host.lost")
 					? "fence.failed"
 					: vrms_field_text(problem, "id"),
@@ -340,12 +340,12 @@ static void add_doctor(json_t *found, const json_t *findings)
 	VRMS_EACH (finding, findings) {
 		const char *id = vrms_field_text(finding, "id");
 
-		if (vrms_field_is(finding, "level", "error") && !vrms_field_has(said, id)) {
+		if (vrms_field_is(finding, "level", "error") && !vrms_field_has(reported, id)) {
 			add(found,
 			    (struct kind){id, "error", vrms_field_text(finding, "text"),
 					  "vrms doctor"},
 			    NULL);
-			json_object_set_new(said, id, json_true());
+			json_object_set_new(reported, id, json_true());
 		}
 	}
 }

@@ -19,10 +19,10 @@
 
 enum {
 	QUICK_MS = 1000,
-	HASTY_MS = 2000,
-	PATIENT_MS = 60000,
-	KEPT_MS = 600000,
-	KEPT_TIMES = 100, /* as long as the asking took */
+	SHORT_WAIT_MS = 2000,
+	LONG_WAIT_MS = 60000,
+	CACHE_MS_MAX = 600000,
+	CACHE_FACTOR = 100, /* as long as the asking took */
 };
 
 static json_t *measure_space(json_t *nothing)
@@ -60,7 +60,8 @@ static json_t *ask(int64_t timeout_ms)
 		      "vms", rc < 0 ? NULL : json_loads(result.output, 0, NULL));
 
 	if (vrms_field_has(backups, "vms")) {
-		json_object_update_new(backups, vrms_answer_within(measure_space, NULL, HASTY_MS));
+		json_object_update_new(backups,
+				       vrms_run_within(measure_space, NULL, SHORT_WAIT_MS));
 	} else {
 		vrms_field_set_text(backups, "error",
 				    vrms_format("%s", rc < 0 ? error.text : result.errors).text);
@@ -69,22 +70,23 @@ static json_t *ask(int64_t timeout_ms)
 	return backups;
 }
 
-json_t *vrms_repository_status(enum vrms_backups_haste haste)
+json_t *vrms_repository_status(enum vrms_repository_mode mode)
 {
-	bool is_patient = haste != VRMS_BACKUPS_HASTY;
+	bool waits_long = mode != VRMS_REPOSITORY_SHORT_WAIT;
 
 	if (access(CONF, R_OK) < 0) {
 		return NULL;
 	}
-	json_auto_t *kept = vrms_cache_read("backups", KEPT_MS);
-	json_int_t took_ms = vrms_field_int(kept, "took_ms");
-	bool was_cut_short = is_patient && vrms_field_true(kept, "slow") && took_ms < PATIENT_MS;
+	json_auto_t *cached = vrms_cache_read("backups", CACHE_MS_MAX);
+	json_int_t took_ms = vrms_field_int(cached, "took_ms");
+	bool was_cut_short =
+	    waits_long && vrms_field_true(cached, "slow") && took_ms < LONG_WAIT_MS;
 
-	if (haste != VRMS_BACKUPS_ANEW && !was_cut_short && took_ms > QUICK_MS &&
-	    vrms_field_int(kept, "age_ms") < KEPT_TIMES * took_ms) {
-		return VRMS_TAKE(kept);
+	if (mode != VRMS_REPOSITORY_UNCACHED && !was_cut_short && took_ms > QUICK_MS &&
+	    vrms_field_int(cached, "age_ms") < CACHE_FACTOR * took_ms) {
+		return VRMS_TAKE(cached);
 	}
-	json_t *backups = ask(is_patient ? PATIENT_MS : HASTY_MS);
+	json_t *backups = ask(waits_long ? LONG_WAIT_MS : SHORT_WAIT_MS);
 
 	if (took_ms > QUICK_MS || vrms_field_int(backups, "took_ms") > QUICK_MS) {
 		vrms_cache_write("backups", backups);

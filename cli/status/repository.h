@@ -7,16 +7,16 @@
 
 #include <jansson.h>
 
-enum vrms_backups_haste {
-	VRMS_BACKUPS_HASTY,   /* waits two seconds */
-	VRMS_BACKUPS_PATIENT, /* a minute */
-	VRMS_BACKUPS_ANEW,    /* a minute, and takes no earlier answer */
+enum vrms_repository_mode {
+	VRMS_REPOSITORY_SHORT_WAIT, /* waits two seconds */
+	VRMS_REPOSITORY_LONG_WAIT,  /* a minute */
+	VRMS_REPOSITORY_UNCACHED,   /* a minute, and takes no earlier answer */
 };
 
 /* "backups" of vrms-status(8); NULL: this host has no backup.conf.
  *
  * A repository that is slow to read is asked seldom, at least every ten minutes.
  */
-json_t *vrms_repository_status(enum vrms_backups_haste haste);
+json_t *vrms_repository_status(enum vrms_repository_mode mode);
 
 #endif

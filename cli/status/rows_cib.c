@@ -28,9 +28,9 @@ static const char *state_of_host(const struct vrms_cib *cib, int number)
 		return "waiting";
 	}
 	if (node->is_standby) {
-		const char *told = vrms_cib_node_attribute(cib, number, "standby");
+		const char *standby = vrms_cib_node_attribute(cib, number, "standby");
 
-		return vrms_cib_is_true(told, told != NULL) ? "drained" : "joining";
+		return vrms_cib_is_true(standby, standby != NULL) ? "drained" : "joining";
 	}
 	return node->is_leaving ? "leaving" : node->is_unhealthy ? "ill" : "online";
 }

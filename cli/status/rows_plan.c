@@ -17,8 +17,8 @@ static const char *planned_as(const struct vrms_cib *cib, const json_t *vm)
 }
 
 /* to: [vm] gets the new host of each VM of the node, where it finds one. */
-static void lose(struct vrms_planner *planner, const struct vrms_model *model,
-		 const struct vrms_failover *lists, int node, int *to)
+static void simulate_loss(struct vrms_planner *planner, const struct vrms_model *model,
+			  const struct vrms_failover *lists, int node, int *to)
 {
 	struct vrms_outcome *outcome VRMS_CLEANUP(vrms_outcome_freep) = vrms_outcome_new(model);
 
@@ -48,8 +48,8 @@ static int first_listed(const struct vrms_model *model, const int *written, int 
 	return VRMS_NODE_NONE;
 }
 
-static void tell_vms(struct vrms_overview *overview, const struct vrms_model *model, const int *to,
-		     const int *written)
+static void add_next_hosts(struct vrms_overview *overview, const struct vrms_model *model,
+			   const int *to, const int *written)
 {
 	VRMS_EACH (row, overview->vms) {
 		int vm = vrms_model_find_vm(model, planned_as(overview->cib, row));
@@ -99,7 +99,7 @@ static int plan(struct vrms_overview *overview, const struct vrms_model *model)
 			const struct vrms_case *found =
 			    vrms_failover_find(lists, node, VRMS_NODE_NONE);
 
-			lose(planner, model, lists, node, to);
+			simulate_loss(planner, model, lists, node, to);
 			json_object_set_new(host, "if_lost",
 					    json_pack("{s:i, s:[], s:i}", "restart", 0, "down",
 						      "migrations",
@@ -107,7 +107,7 @@ static int plan(struct vrms_overview *overview, const struct vrms_model *model)
 		}
 	}
 	vrms_cib_look_at_lists(vrms_cib_section(overview->cib, "constraints"), model, written);
-	tell_vms(overview, model, to, written);
+	add_next_hosts(overview, model, to, written);
 	return 0;
 }
 

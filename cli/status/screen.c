@@ -40,7 +40,7 @@ static void add_problems(struct vrms_page *page, const json_t *problems)
 /* "a, b starting; c stopping" of the rows that are in one of those states. */
 static struct vrms_format by_state(const json_t *rows, const char *const *states)
 {
-	struct vrms_format words = {""};
+	struct vrms_format summary = {""};
 
 	for (; *states != NULL; states++) {
 		json_auto_t *names = json_array();
@@ -51,12 +51,12 @@ static struct vrms_format by_state(const json_t *rows, const char *const *states
 			}
 		}
 		if (json_array_size(names) > 0) {
-			words =
-			    vrms_format("%s%s%s %s", words.text, words.text[0] != '\0' ? "; " : "",
-					vrms_format_list(names, NAMES_SHOWN).text, *states);
+			summary = vrms_format("%s%s%s %s", summary.text,
+					      summary.text[0] != '\0' ? "; " : "",
+					      vrms_format_list(names, NAMES_SHOWN).text, *states);
 		}
 	}
-	return words;
+	return summary;
 }
 
 static void add_now(struct vrms_page *page, const json_t *status)

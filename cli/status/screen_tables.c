@@ -9,20 +9,20 @@ static const double BUSY = 0.9;
 struct vrms_format vrms_screen_history(const json_t *host)
 {
 	static const char *const bars[] = {"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
-	struct vrms_format words = {""};
+	struct vrms_format history = {""};
 
 	VRMS_EACH (share, json_object_get(host, "cpu_history")) {
 		double height = 8 * json_number_value(share);
 
-		words = vrms_format("%s%s", words.text,
-				    bars[height >= 7  ? 7
-					 : height > 0 ? (int)height
-						      : 0]);
+		history = vrms_format("%s%s", history.text,
+				      bars[height >= 7  ? 7
+					   : height > 0 ? (int)height
+							: 0]);
 	}
-	return words;
+	return history;
 }
 
-static bool is_well(const json_t *host)
+static bool is_healthy(const json_t *host)
 {
 	return vrms_field_is(host, "state", "online") && vrms_field_real(host, "cpu") < BUSY &&
 	       !json_is_false(json_object_get(json_object_get(host, "if_lost"), "survived"));
@@ -37,7 +37,7 @@ static void add_host(struct vrms_page *page, const json_t *host, int names, int 
 		rest = vrms_format("%s %s", vrms_page_cell(rest.text, LOSS_COLUMNS).text,
 				   vrms_screen_history(host).text);
 	}
-	vrms_page_add(page, is_well(host) ? VRMS_STYLE_PLAIN : VRMS_STYLE_WARNING,
+	vrms_page_add(page, is_healthy(host) ? VRMS_STYLE_PLAIN : VRMS_STYLE_WARNING,
 		      "%s  %-*s %4lld  %6s %5s  %s",
 		      vrms_page_cell(vrms_field_text(host, "name"), names).text, states,
 		      vrms_field_text(host, "state"), vrms_field_int(host, "vms"),
@@ -48,7 +48,7 @@ static void add_host(struct vrms_page *page, const json_t *host, int names, int 
 void vrms_screen_hosts(struct vrms_page *page, const json_t *hosts, int rows_max)
 {
 	int names = vrms_page_widest(hosts, "name", 6, page->is_live ? page->columns / 4 : 255);
-	int states = vrms_page_widest(hosts, "state", 7, 16), shown = 0, hidden = 0, unwell = 0;
+	int states = vrms_page_widest(hosts, "state", 7, 16), shown = 0, hidden = 0, unhealthy = 0;
 	bool fits = (int)json_array_size(hosts) <= rows_max;
 	json_int_t vms = 0;
 
@@ -56,24 +56,24 @@ void vrms_screen_hosts(struct vrms_page *page, const json_t *hosts, int rows_max
 		      "host", states, "state", LOSS_COLUMNS, "if it dies now",
 		      page->columns >= WIDE_COLUMNS ? "cpu, last hours" : "");
 	VRMS_EACH (host, hosts) {
-		if (fits || (!is_well(host) && shown + 1 < rows_max)) {
+		if (fits || (!is_healthy(host) && shown + 1 < rows_max)) {
 			add_host(page, host, names, states);
 			shown++;
 			continue;
 		}
 		hidden++;
-		unwell += !is_well(host);
+		unhealthy += !is_healthy(host);
 		vms += vrms_field_int(host, "vms");
 	}
 	if (hidden > 0) {
-		vrms_page_entry(page, VRMS_STYLE_PLAIN,
-				vrms_format(shown > 0 ? "%d more" : "%d hosts", hidden).text,
-				vrms_format("with %s; %s", vrms_format_vm_count(vms).text,
-					    unwell == 0
-						? "all online and well"
-						: vrms_format("%d of them not well", unwell).text)
-				    .text,
-				"vrms node list");
+		vrms_page_entry(
+		    page, VRMS_STYLE_PLAIN,
+		    vrms_format(shown > 0 ? "%d more" : "%d hosts", hidden).text,
+		    vrms_format("with %s; %s", vrms_format_vm_count(vms).text,
+				unhealthy == 0 ? "all online and well"
+					       : vrms_format("%d of them not well", unhealthy).text)
+			.text,
+		    "vrms node list");
 	}
 }
 

@@ -17,7 +17,7 @@
 #include "common/xml.h"
 #include "quorum/api/ipc.h"
 
-enum { VOTES_MS = 1000, REASONS_MAX = 10, BACKUPS_KEPT_S = 60 };
+enum { VOTES_MS = 1000, REASONS_MAX = 10, BACKUPS_CACHE_S = 60 };
 
 /* The keys of vrmsd's answer, as one has them that is in no ring. */
 static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
@@ -76,20 +76,20 @@ static json_t *ask_backups(const json_t *before)
 {
 	json_t *known = json_object_get(before, "backups");
 
-	return llabs(time(NULL) - vrms_field_int(known, "at_s")) < BACKUPS_KEPT_S
+	return llabs(time(NULL) - vrms_field_int(known, "at_s")) < BACKUPS_CACHE_S
 		   ? json_incref(known)
-		   : vrms_repository_status(VRMS_BACKUPS_HASTY);
+		   : vrms_repository_status(VRMS_REPOSITORY_SHORT_WAIT);
 }
 
 static void add_answers(json_t *status, const struct vrms_overview *overview)
 {
 	json_t *jobs = vrms_field_need(status, "jobs", json_array), *answer;
-	json_auto_t *sightings = json_array();
+	json_auto_t *observations = json_array();
 	const char *host;
 
 	json_object_foreach(overview->answers, host, answer)
 	{
-		json_array_extend(sightings, json_object_get(answer, "losses"));
+		json_array_extend(observations, json_object_get(answer, "losses"));
 		json_array_extend(vrms_field_need(status, "vm_failures", json_array),
 				  json_object_get(answer, "vm_failures"));
 		VRMS_EACH (job, json_object_get(answer, "jobs")) {
@@ -97,11 +97,11 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 			json_array_append(jobs, job);
 		}
 	}
-	json_auto_t *stories = vrms_losses_merge(sightings);
+	json_auto_t *timelines = vrms_losses_merge(observations);
 
-	json_object_set(status, "failovers", vrms_answer_last(stories));
+	json_object_set(status, "failovers", vrms_answer_keep_last(timelines));
 	json_object_set(status, "last_failover",
-			json_array_get(stories, json_array_size(stories) - 1));
+			json_array_get(timelines, json_array_size(timelines) - 1));
 	VRMS_EACH (member, json_object_get(status, "members")) {
 		json_t *row =
 		    vrms_field_find(overview->hosts, "name", vrms_field_text(member, "name"));

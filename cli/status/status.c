@@ -27,12 +27,12 @@ static void print(const json_t *status)
 static struct vrms_format draw(void *context, const struct vrms_feed *feed, struct vrms_page *page)
 {
 	json_auto_t *vms = vrms_screen_sort(json_object_get(feed->status, "vms"), "load", false);
-	int kept = json_array_size(feed->changes) > 0 ? CHANGES_LEAST + 1 : 0;
+	int reserved = json_array_size(feed->changes) > 0 ? CHANGES_LEAST + 1 : 0;
 
 	(void)context;
-	page->rows -= kept;
+	page->rows -= reserved;
 	vrms_screen_status(page, feed->status);
-	page->rows += kept;
+	page->rows += reserved;
 	vrms_page_gap(page);
 	int room = vrms_page_rows_left(page) / 3;
 
@@ -80,9 +80,9 @@ static int follow(bool as_json, struct vrms_error *error)
 }
 
 /* Source: the Monitoring Plugins' development guidelines; behind a '|' figures would follow. */
-static int tell_monitor(void)
+static int print_nagios_line(void)
 {
-	static const char *const words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+	static const char *const levels[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
 	json_auto_t *status = NULL;
 	struct vrms_error error;
 	int code = vrms_snapshot_take(NULL, &status, &error) < 0 ? 3
@@ -100,7 +100,7 @@ static int tell_monitor(void)
 	for (char *bar; (bar = strchr(text.text, '|')) != NULL;) {
 		*bar = '/';
 	}
-	printf("VRMS %s - %s\n", words[code], vrms_printable(text.text).text);
+	printf("VRMS %s - %s\n", levels[code], vrms_printable(text.text).text);
 	return code;
 }
 
@@ -118,15 +118,15 @@ int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
 		fclose(score);
 	}
 	alarm(CHECKUP_S);
-	json_decref(vrms_repository_status(VRMS_BACKUPS_ANEW));
+	json_decref(vrms_repository_status(VRMS_REPOSITORY_UNCACHED));
 	return vrms_checkup_run(error);
 }
 
 /* A page is read later and elsewhere, so it waits for the doctor and the backups. */
 static int write_page(const char *path, struct vrms_error *error)
 {
-	json_auto_t *known =
-			json_pack("{s:o*}", "backups", vrms_repository_status(VRMS_BACKUPS_ANEW)),
+	json_auto_t *known = json_pack("{s:o*}", "backups",
+				       vrms_repository_status(VRMS_REPOSITORY_UNCACHED)),
 		    *status = NULL;
 	struct vrms_error why;
 
@@ -151,7 +151,7 @@ int vrms_command_status(const struct vrms_call *call, struct vrms_error *error)
 		return options->json || options->follow
 			   ? vrms_error_set(error, -EINVAL,
 					    "--nagios goes with neither --json nor --follow")
-			   : tell_monitor();
+			   : print_nagios_line();
 	}
 	if (options->follow) {
 		return follow(options->json, error);

@@ -10,7 +10,7 @@
 enum { ESCAPE = 27, DELETE = 127 };
 
 static const struct {
-	const char *key, *word;
+	const char *key, *label;
 } orders[] = {
     {"load", "cpu"},  {"load_hour", "hour"}, {"memory_bytes", "memory"},
     {"name", "name"}, {"state", "state"},
@@ -113,7 +113,7 @@ static struct vrms_format draw(void *context, const struct vrms_feed *feed, stru
 	}
 	return vrms_format("%s by %s  /%s  Enter show  l log  %s  ? help  q quit",
 			   vrms_format_vm_count((int64_t)json_array_size(top->vms)).text,
-			   orders[top->order].word,
+			   orders[top->order].label,
 			   top->filter[0] != '\0' ? top->filter : " filter",
 			   top->is_read_only ? "(read-only)" : "m migrate  s stop");
 }
@@ -164,7 +164,7 @@ static int step_of(const struct top *top, int key)
 	}
 }
 
-static void obey(struct top *top, int key)
+static void handle_key(struct top *top, int key)
 {
 	switch (key) {
 	case '/':
@@ -213,7 +213,7 @@ static bool press(void *context, int key)
 	} else if (key == 'q') {
 		return false;
 	} else {
-		obey(top, key);
+		handle_key(top, key);
 	}
 	return true;
 }
