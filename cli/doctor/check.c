@@ -23,7 +23,7 @@ enum vrms_level vrms_level_of(const json_t *finding)
 							    : VRMS_NOTE;
 }
 
-/* Takes the text over. */
+/* Copies the text into the context, as valid UTF-8, and frees it. */
 static const char *retain(struct vrms_check_ctx *ctx, char *text)
 {
 	/* A finding that is lost for lack of memory would pass for health. */
@@ -206,7 +206,8 @@ void vrms_check_fix_param(struct vrms_check_ctx *ctx, int device, const char *na
 	fix_resource(ctx, false, device, name, value);
 }
 
-/* As the value of an attribute */
+/* Escapes a text for an XML attribute.  The ids in a CIB file may contain characters that
+ * Pacemaker's schema forbids. */
 static const char *escaped(struct vrms_check_ctx *ctx, const char *text)
 {
 	xmlChar *encoded = xmlEncodeSpecialChars(NULL, BAD_CAST text);
@@ -240,7 +241,8 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 		change_op(ctx, op, timeout);
 		return;
 	}
-	/* A second one of the same name and interval would be an error. */
+	/* Enable a disabled operation, because Pacemaker refuses a second one with the same name
+	 * and interval. */
 	op = vrms_check_disabled_op(of->element, name);
 	if (op != NULL) {
 		change_op(ctx, op, "enabled=\"true\"");

@@ -1,7 +1,11 @@
-/* check.h - a check of `vrms doctor` is a row and a function of the facts; this is what it has.
+/* check.h - the interface between "vrms doctor" and its checks.
  *
- * Facts come from other hosts and from files: any member may be missing or of another type, and
- * no text of theirs enters a command but through the %s of vrms_check_shell().
+ * A check is a row in a table (checks_*.c) and a function that reads the facts from a check context
+ * and reports findings into it.  Checks do no I/O, so they also work on saved facts.
+ *
+ * The facts come from other hosts and from files, so any member may be missing or have another
+ * type.  A text from the facts may enter a shell command only through a %s of vrms_check_shell() or
+ * vrms_check_advise(), which quote it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,6 +19,7 @@
 enum vrms_level { VRMS_NOTE, VRMS_WARNING, VRMS_ERROR };
 enum { VRMS_DAY_S = 86400 };
 
+/* The facts that the checks read, and the findings that they have reported so far. */
 struct vrms_check_ctx {
 	const struct vrms_cib *cib;
 	const json_t *cluster, *hosts;
@@ -24,52 +29,57 @@ struct vrms_check_ctx {
 	const struct vrms_check *(*find_check)(const char *id); /* vrms_check_find() */
 	json_t *findings;
 	json_t *last;  /* the newest finding */
-	json_t *texts; /* keeps what vrms_check_text() and _line() return */
+	json_t *texts; /* owns the texts that the functions below return */
 };
 
+/* One check.  `needs` names "cib" or members of the cluster's or a host's facts, and the check is
+ * skipped while one of them is missing. */
 struct vrms_check {
-	const char *id; /* for ever: people search for it, and mute by it */
+	const char *id; /* never changes, because people search for it and mute by it */
 	enum vrms_level level;
-	const char
-	    *needs; /* "cib" and members of the cluster's or a host's facts, between blanks */
+	const char *needs; /* the required facts, separated by spaces */
 	const char *about; /* its paragraph in vrms-doctor(7) */
 
-	/* One or more of these. */
+	/* A check has one or more of these functions.  They are called once for the cluster, for
+	 * each VM, for each node of the CIB except guest nodes, and for each host that has
+	 * delivered the facts. */
 	void (*once)(struct vrms_check_ctx *ctx);
 	void (*vm)(struct vrms_check_ctx *ctx, int vm, const char *id);
 	void (*verdict)(struct vrms_check_ctx *ctx, int device, const char *id);
-	void (*node)(struct vrms_check_ctx *ctx, int node,
-		     const char *name); /* a host in the CIB */
+	void (*node)(struct vrms_check_ctx *ctx, int node, const char *name);
 	void (*host)(struct vrms_check_ctx *ctx, const json_t *facts, const char *name);
 };
 
-/* Each ends with a row without an id. */
+/* Each table ends with a row that has no id. */
 extern const struct vrms_check vrms_checks_fence[], vrms_checks_ring[], vrms_checks_host[],
     vrms_checks_vm[], vrms_checks_domain[], vrms_checks_plan[], vrms_checks_san[];
 
-const struct vrms_check *vrms_check_at(size_t index); /* NULL behind the last */
+const struct vrms_check *vrms_check_at(size_t index); /* NULL after the last check */
 const struct vrms_check *vrms_check_find(const char *id);
 const char *vrms_level_name(enum vrms_level level);
 enum vrms_level vrms_level_of(const json_t *finding);
 
-/* A text that lasts as long as the exam. */
+/* Formats a text, which remains valid as long as the context. */
 const char *vrms_check_text(struct vrms_check_ctx *ctx, const char *format, ...) VRMS_PRINTF(2, 3);
 
-/* A line for a shell; the format has %s only, and each becomes one word, whatever it holds. */
+/* Formats a shell command.  The format may only contain %s, and each argument is quoted so that it
+ * becomes one word, whatever it contains. */
 const char *vrms_check_shell(struct vrms_check_ctx *ctx, const char *format, ...) VRMS_PRINTF(2, 3);
 
-/* "a, b, c and 9 more" of an array of texts. */
+/* Formats an array of texts as "a, b, c, d and 9 more". */
 const char *vrms_check_list(struct vrms_check_ctx *ctx, const json_t *texts);
 
-/* A finding at the check's level; object: "" for the cluster.  The functions below add to it. */
+/* Reports a finding at the level of the current check.  The object is "" for the whole cluster.
+ * The functions that follow add to the newest finding. */
 void vrms_check_report(struct vrms_check_ctx *ctx, const char *object, const char *format, ...)
     VRMS_PRINTF(3, 4);
 void vrms_check_set_level(struct vrms_check_ctx *ctx, enum vrms_level level);
 
-/* Advice, which is never run; the format is that of vrms_check_shell(). */
+/* Adds advice, which is only printed and never run.  The format is that of vrms_check_shell(). */
 void vrms_check_advise(struct vrms_check_ctx *ctx, const char *format, ...) VRMS_PRINTF(2, 3);
 
-/* A command that --fix runs, behind those that the finding has.  host: where; NULL: anywhere. */
+/* Adds a command that --fix runs after those that the finding already has.  `host` names the host
+ * on which it must run, or is NULL if any host will do. */
 void vrms_check_fix(struct vrms_check_ctx *ctx, const char *host, const char *line,
 		    const char *undo);
 void vrms_check_fix_property(struct vrms_check_ctx *ctx, const char *name, const char *value);
@@ -79,7 +89,7 @@ void vrms_check_fix_param(struct vrms_check_ctx *ctx, int device, const char *na
 void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *name,
 		       const char *interval, int64_t timeout_ms);
 
-/* The element as XML on one line. */
+/* Returns the element as XML on one line. */
 const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element);
 
 /* Formats a duration for Pacemaker, rounded up to whole seconds. */

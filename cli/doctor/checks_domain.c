@@ -1,4 +1,4 @@
-/* Checks of what libvirt runs, and of the VMs' definitions on each host.
+/* Checks of the domains that libvirt runs, and of the VMs' definitions on each host.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,7 +8,7 @@
 
 enum { PAUSE_S = 3600 };
 
-/* The resource that runs the domain, by any host's definitions; or NONE. */
+/* Returns the resource whose definition on any host has the domain's name, or VRMS_CIB_NONE. */
 static int resource_of(const struct vrms_check_ctx *ctx, const json_t *domain)
 {
 	VRMS_EACH (host, ctx->hosts) {
@@ -21,7 +21,8 @@ static int resource_of(const struct vrms_check_ctx *ctx, const json_t *domain)
 	return VRMS_CIB_NONE;
 }
 
-/* seen: {UUID or disk: {host, vm}}.  True: another host has it too, and that is told. */
+/* Reports the domain if a domain on another host has the same UUID or disk, and then returns true.
+ * `seen` maps each UUID and disk found so far to {host, vm}. */
 static bool report_duplicate(struct vrms_check_ctx *ctx, json_t *seen, const char *key,
 			     const char *host, const json_t *domain)
 {
@@ -139,7 +140,7 @@ static bool names_vm(const struct vrms_cib *cib, const char *name, int vm)
 	return name != NULL && vrms_cib_each_named(cib, name, stop_at_top, &search) < 0;
 }
 
-/* Its score for the node, or NULL. */
+/* Returns the score that a location constraint gives the node, or NULL. */
 static const char *score_at(const struct vrms_cib *cib, const xmlNode *location, int node)
 {
 	VRMS_XML_FOR_EACH (rule, location, "rule") {
@@ -154,8 +155,9 @@ static const char *score_at(const struct vrms_cib *cib, const xmlNode *location,
 		   : NULL;
 }
 
-/* Should the host have all that the VM needs, now?  Not where the VM may not run, and not where
- * another resource brings it along, as a file system or a volume does. */
+/* Returns true if the host must already have everything that the VM needs.  It need not if the VM
+ * may not run there, or if another resource, such as a file system or a volume, provides the
+ * storage only when the VM starts. */
 static bool must_be_ready(const struct vrms_cib *cib, int vm, int node)
 {
 	const xmlNode *root = vrms_cib_section(cib, "constraints");
@@ -199,7 +201,8 @@ static bool is_candidate(const struct vrms_check_ctx *ctx, int vm, const json_t 
 	return node >= 0 && must_be_ready(ctx->cib, vm, node);
 }
 
-/* One finding for all hosts whose definition has a text under that key. */
+/* Reports one finding for all candidate hosts whose definition of the VM has a problem under that
+ * key.  Returns true if it did. */
 static bool report_missing(struct vrms_check_ctx *ctx, int vm, const char *id, const char *key)
 {
 	json_auto_t *hosts = json_array();
@@ -220,7 +223,8 @@ static bool report_missing(struct vrms_check_ctx *ctx, int vm, const char *id, c
 	return why != NULL;
 }
 
-/* One finding when two hosts have different texts under that key. */
+/* Reports one finding if two candidate hosts have different values under that key.  Returns true if
+ * it did. */
 static bool report_difference(struct vrms_check_ctx *ctx, int vm, const char *id, const char *key,
 			      const char *what)
 {

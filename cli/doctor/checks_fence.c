@@ -67,7 +67,8 @@ static const json_t *history_of(const struct vrms_check_ctx *ctx, const char *na
 	return json_object_get(json_object_get(ctx->cluster, "fences"), name);
 }
 
-/* Lost, and not yet known to be off: a fence and a clean stop both set "expected" to "down". */
+/* Returns true if the node is lost and not yet known to be off.  Both a fence and a clean stop set
+ * "expected" to "down". */
 static bool is_unclean(const struct vrms_cib_node *node)
 {
 	return !node->is_online && vrms_xml_has(node->state, "expected", "member") &&
@@ -182,14 +183,15 @@ static void monitor(struct vrms_check_ctx *ctx)
 	}
 }
 
-/* A controller on the host's board, or what needs the host's own kernel. */
+/* Returns true if the device is a controller on the host's board, or needs the host's own kernel.
+ */
 static bool dies_with_host(const struct vrms_cib *cib, int device)
 {
 	return fnmatch("*@(ipmi|drac|ilo|redfish|_imm|_amt|_rsa|_rsb|kdump|ssh)*",
 		       vrms_cib_resource(cib, device)->type, FNM_EXTMATCH) == 0;
 }
 
-/* Has the host devices, and only such ones? */
+/* Returns true if the host has fence devices and all of them satisfy the predicate. */
 static bool has_only(const struct vrms_check_ctx *ctx, int node,
 		     bool (*is_such)(const struct vrms_cib *, int))
 {
@@ -245,7 +247,8 @@ static bool has_delay(const struct vrms_check_ctx *ctx)
 		for (size_t k = 0; is_real_device(ctx, i) && k < VRMS_COUNT_OF(delays); k++) {
 			const char *delay = vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, delays[k]);
 
-			if (delay != NULL && vrms_value_ms(delay, 1) > 0) { /* or "node1:5s" */
+			if (delay != NULL &&
+			    vrms_value_ms(delay, 1) > 0) { /* a map such as "node1:5s" counts too */
 				return true;
 			}
 		}
@@ -385,7 +388,8 @@ static void take_advice(void *context, const struct vrms_fence_advice *advice)
 {
 	struct vrms_check_ctx *ctx = context;
 
-	/* "fence.pair" has several kinds, of which one is quorum.wait-for-all. */
+	/* The ids are compared by prefix, because fence.pair covers several kinds of advice.  One
+	 * of those is left to the check quorum.wait-for-all. */
 	if (strncmp(advice->id, ctx->check->id, strlen(ctx->check->id)) == 0) {
 		vrms_check_report(ctx, strrchr(advice->id, '.') + 1, "%s", advice->text);
 		vrms_field_set_text(ctx->last, "mend", advice->mend);

@@ -74,7 +74,8 @@ static bool is_used(const json_t *facts, const char *unit)
 	       vrms_field_is(unit_of(facts, unit), "ActiveState", "active");
 }
 
-/* systemd's After= of a unit also has what names it in Before=. */
+/* Returns true if systemd stops the unit after Pacemaker.  The After= that systemd shows for a unit
+ * includes the units that name it in Before=. */
 static bool outlasts_pacemaker(const json_t *facts, const char *unit)
 {
 	const char *after = vrms_field_text(unit_of(facts, "pacemaker.service"), "After");
@@ -96,8 +97,8 @@ static void fix_order(struct vrms_check_ctx *ctx, const char *host, const char *
 		       vrms_check_shell(ctx, "rm %s && systemctl daemon-reload", file));
 }
 
-/* libvirt orders each VM's scope before virt-guest-shutdown.target; a target that a target wants
- * is in that one's After= by itself (systemd.target(5)). */
+/* libvirt orders each VM's scope before virt-guest-shutdown.target.  A target is implicitly ordered
+ * after the targets that it wants (systemd.target(5)). */
 static void shutdown_order(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const char *daemon =
@@ -198,7 +199,7 @@ static void uuid(struct vrms_check_ctx *ctx, const json_t *facts, const char *na
 	}
 }
 
-/* The target tells the source its name, and the source resolves it. */
+/* In a migration the target sends its host name to the source, which resolves it. */
 static void loopback_name(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	VRMS_EACH (row, json_object_get(facts, "names")) {

@@ -156,7 +156,8 @@ static void one_link(struct vrms_check_ctx *ctx)
 	}
 }
 
-/* Migrations go to the nodes' names; does a host know those to be other than the ring's? */
+/* Migrations connect to the nodes' names.  Returns true if a host resolves the first node's name to
+ * another address than that of its ring link. */
 static bool are_names_apart(const struct vrms_check_ctx *ctx)
 {
 	const json_t *node = json_array_get(nodes_of(ctx), 0);

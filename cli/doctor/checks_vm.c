@@ -34,7 +34,8 @@ static void no_migrate(struct vrms_check_ctx *ctx, int vm, const char *id)
 	}
 }
 
-/* The largest value of an attribute in the records of its stops; node: NONE for all. */
+/* Returns the largest value of an attribute in the history of the resource's stop operations.  With
+ * VRMS_CIB_NONE as the node, all nodes count. */
 static int64_t max_of_stops(const struct vrms_check_ctx *ctx, int vm, int node,
 			    const char *attribute)
 {
@@ -167,7 +168,8 @@ static void banned(struct vrms_check_ctx *ctx)
 	}
 }
 
-/* The CIB keeps no date with a setting; the stop that followed it has one. */
+/* Lowers the finding to a note during its first day.  The CIB does not record when a setting was
+ * made, so the time of the stop that followed it is used. */
 static void lower_if_recent(struct vrms_check_ctx *ctx, int64_t stopped_s)
 {
 	if (stopped_s > 0 && ctx->now_s - stopped_s <= VRMS_DAY_S) {
@@ -219,7 +221,8 @@ static void node_left(struct vrms_check_ctx *ctx, int node, const char *name)
 	}
 }
 
-/* "vrms vm pause" and its sisters hold a VM by a set of their own, which they take out again. */
+/* "vrms vm pause" and similar commands put a VM into maintenance by an attribute set of their own,
+ * which they remove again. */
 static bool is_held(const struct vrms_check_ctx *ctx, const char *id)
 {
 	return vrms_delta_find(ctx->cib, VRMS_CIB_HOLD_PREFIX, id) != NULL;

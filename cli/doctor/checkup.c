@@ -15,8 +15,10 @@
 
 enum { VALID_MS = 2 * 3600000, FETCH_MS = 1000, FINDINGS_BYTES = VRMS_GATHER_BYTES_MAX / 2 };
 
-static json_t *own_result; /* this process's run */
+static json_t *own_result; /* the result of this process's own run, or NULL */
 
+/* Returns the CIB's epoch and which nodes are online.  Findings are current while both are
+ * unchanged. */
 static json_t *cluster_state(const struct vrms_cib *cib)
 {
 	json_t *state = json_pack("[s?]", vrms_xml_get(vrms_cib_root(cib), "epoch"));
@@ -27,7 +29,8 @@ static json_t *cluster_state(const struct vrms_cib *cib)
 	return state;
 }
 
-/* A fix with XML in it is no line to read. */
+/* Returns a copy with only the members that are stored.  A fix that contains XML is too long to
+ * read, so the copy names "vrms doctor --fix" instead. */
 static json_t *shorten(const json_t *finding)
 {
 	static const char *const keys[] = {"id", "level", "object", "text", "mend", "host"};
@@ -45,7 +48,8 @@ static json_t *shorten(const json_t *finding)
 	return brief;
 }
 
-/* seen: {id: {text: true}}, which gets the finding. */
+/* Adds the finding to `seen`, which is {id: {text: true}}.  Returns false if it was there already.
+ */
 static bool is_new(json_t *seen, const json_t *finding)
 {
 	json_t *texts = vrms_field_need(seen, vrms_field_text(finding, "id"), json_object);
@@ -68,7 +72,7 @@ void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *rep
 	VRMS_EACH (finding, quick) {
 		(void)is_new(seen, finding);
 	}
-	json_array_extend(all, json_object_get(report, "muted")); /* a mute may end */
+	json_array_extend(all, json_object_get(report, "muted")); /* their mutes may expire */
 	VRMS_EACH (finding, all) {
 		if (is_new(seen, finding) && bytes < FINDINGS_BYTES) {
 			json_t *brief = shorten(finding);

@@ -1,8 +1,10 @@
-/* checkup.h - the doctor's last findings, for commands that cannot wait for new ones.
+/* checkup.h - caches the doctor's last findings for commands such as "vrms status", which cannot
+ * wait for a new run.
  *
- * Each whole run by root leaves them in /run.  Other hosts fetch them when they are asked for a
- * status; the youngest count, by monotonic clocks.  What vrms_doctor_quick_check() finds is not
- * kept but found anew, so that an error in the CIB goes as soon as it is mended.
+ * Each complete run by root stores its findings in /run.  A host that is asked for its status
+ * fetches the newest findings in the cluster; their ages are measured by monotonic clocks.  The
+ * findings of the quick checks are not stored but computed again, so that an error in the CIB
+ * disappears as soon as it has been fixed.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,23 +14,29 @@
 #include "cli/doctor/doctor.h"
 #include "cli/base/gather.h"
 
-/* Of the running cluster; report: of vrms_doctor_evaluate().  This process remembers it also where
- * it may not write. */
+/* Stores a report of vrms_doctor_evaluate() about the running cluster.  This process remembers the
+ * findings even if it may not write the cache. */
 void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *report);
 
-/* Gathers, judges and keeps.  -ENOTCONN: Pacemaker does not answer. */
+/* Collects the facts, runs all checks and stores the findings.  Returns -ENOTCONN if Pacemaker does
+ * not answer. */
 VRMS_MUST_CHECK int vrms_checkup_run(struct vrms_error *error);
 
-/* {id, age_ms} of what this host has, for its answer to "host"; NULL: nothing. */
+/* Returns the {id, age_ms} of this host's stored findings, or NULL if it has none.  They are part
+ * of the answer to the request "host". */
 json_t *vrms_checkup_offer(void);
 
-/* The question "checkup": all of it. */
+/* Answers the request "checkup" with the stored findings. */
 vrms_gather_answer_fn vrms_checkup_answer;
 
-/* {findings: [{id, level, object, text, mend, host}], the worst first, without the muted}, and if
- * a whole run is known at_s, and current: configuration and online hosts are as they were then.
+/* Merges the newest stored findings with those of the quick checks.
  *
- * answers: {host: its answer to "host"}.  glance: of vrms_doctor_quick_check().
+ * `answers` maps each host to its answer to the request "host".  `quick` is the result of
+ * vrms_doctor_quick_check().
+ *
+ * Returns {findings: [{id, level, object, text, mend, host}]}, the worst first and without muted
+ * ones.  If a complete run is known, the object also has its time, at_s, and "current", which is
+ * true if the configuration and the online hosts have not changed since.
  */
 json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const json_t *quick);
 

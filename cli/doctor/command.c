@@ -1,4 +1,4 @@
-/* vrms doctor, and its explain, mute and unmute.
+/* The command "vrms doctor" and its subcommands explain, mute and unmute.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -142,7 +142,8 @@ static int check_has_cib(const json_t *report, struct vrms_error *error)
 		   : 0;
 }
 
-/* object: NULL for all. */
+/* Appends the findings of one check to `picked`.  If `object` is not NULL, only those about that
+ * object are taken. */
 static void pick(json_t *picked, const json_t *findings, const char *id, const char *object)
 {
 	VRMS_EACH (finding, findings) {
@@ -153,8 +154,9 @@ static void pick(json_t *picked, const json_t *findings, const char *id, const c
 	}
 }
 
-/* Looks, and prints the check's findings; lines: gets the fixes that can run here, or NULL.
- * Returns an exit status. */
+/* Runs the checks and prints the findings of the one that --fix names.  The fixes that can run on
+ * this host are appended to `lines`, which may be NULL.  Returns an exit status or a negative
+ * errno. */
 static int show_fixes(const struct settings *settings, json_t *lines, struct vrms_error *error)
 {
 	json_auto_t *report = NULL;
@@ -289,7 +291,8 @@ static int run_manual(const struct vrms_call *call, struct vrms_error *error)
 
 /* ---- mutes */
 
-/* A duration with a unit, and also "3d" and "2w"; 0: it is none. */
+/* Parses a duration with a unit, including days and weeks ("3d", "2w").  Returns 0 if the text is
+ * not a duration. */
 static int64_t span_s_of(const char *text)
 {
 	size_t digits = strspn(text, "0123456789");
@@ -303,8 +306,8 @@ static int64_t span_s_of(const char *text)
 	return text[digits] == '\0' ? 0 : vrms_value_ms(text, 0) / 1000;
 }
 
-/* Takes out the mutes that have ended, and those with that name or id; returns how many of these.
- */
+/* Deletes the mutes whose member `key` has that value, and returns their number.  Expired mutes are
+ * deleted too, but not counted. */
 static int remove_mutes(const char *key, const char *value, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
@@ -387,7 +390,8 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 	char *value VRMS_CLEANUP(vrms_freep) =
 	    vrms_mute_value(found, request.until_s, vrms_printable(request.why).text);
 
-	/* In a set of its own, which crm and pcs do not hold against Pacemaker's list. */
+	/* Mutes have a property set of their own, which crm and pcs do not validate against
+	 * Pacemaker's list of properties. */
 	vrms_mute_name(request.id, request.object, name);
 	rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "crm_attribute", "--set-name", "vrms-doctor",
 			      "--name", name, "--update", value);

@@ -78,7 +78,7 @@ bool vrms_devices_are_on(const struct vrms_cib *cib)
 	return vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
 }
 
-/* The host's entry in "a b,c" or "a:1;b:2,3", or NULL. */
+/* Returns the host's entry in a list such as "a b,c" or "a:1;b:2,3", or NULL. */
 static const char *entry_of(const char *list, const char *between, const char *host)
 {
 	for (const char *at = list; at != NULL && *at != '\0'; at += strcspn(at, between)) {
@@ -171,7 +171,7 @@ static uint32_t mix(uint32_t digest, const char *text, const char *ends)
 			    : (uint32_t)crc32_z(digest, (const Bytef *)text, strcspn(text, ends));
 }
 
-/* A sum, for editors reorder parameters. */
+/* The digest is a sum, because editors of the CIB may reorder the parameters. */
 static uint32_t digest_params(const xmlNode *root)
 {
 	uint32_t sum = 0;

@@ -1,4 +1,7 @@
-/* devices.h - the fence devices of one host, and the record of their last test.  No I/O.
+/* devices.h - finds out from a CIB which fence devices can fence a host.
+ *
+ * The doctor, "vrms setup" and "vrms fence test" must agree about that, and about the node
+ * attribute that records the last fence test.  Nothing here does I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,47 +12,53 @@
 
 #define VRMS_DEVICES_VERDICT "fence_vrms_verdict"
 
-/* A node attribute that "vrms fence test" writes: "SECONDS_SINCE_1970 DIGEST MILLISECONDS". */
+/* "vrms fence test" writes this node attribute.  After a successful test its value is
+ * "SECONDS_SINCE_1970 DIGEST MILLISECONDS". */
 #define VRMS_DEVICES_TESTED "vrms-fence-tested"
 #define VRMS_DEVICES_BEGUN  "begun"  /* its value until the test has ended well */
 #define VRMS_DEVICES_MISSED "missed" /* the device reported success, and the host ran on */
 
 enum { VRMS_DEVICES_MAX = 64, VRMS_DEVICES_TIMEOUT_MS = 60000 /* stonith-timeout's default */ };
 
-/* Those that can fence the host as far as the CIB tells: of its levels where it has levels, else
- * all that are not stopped and whose lists do not leave it out.  A second opinion is none. */
+/* The devices that can fence a host according to the CIB.  If the host has fencing levels, these
+ * are the devices of its levels.  Otherwise they are all devices that are not stopped and whose
+ * host lists do not exclude the host.  A second opinion does not count as a device. */
 struct vrms_devices {
 	int rows[VRMS_DEVICES_MAX];
 	int count;
-	bool asks_first;      /* it has levels, and each begins with a second opinion */
-	bool has_empty_level; /* of a second opinion alone */
+	bool asks_first;      /* the host has levels, and each begins with a second opinion */
+	bool has_empty_level; /* a level consists of a second opinion alone */
 };
 struct vrms_devices vrms_devices_of(const struct vrms_cib *cib, int node);
 
 bool vrms_devices_is_enabled(const struct vrms_cib *cib,
 			     int resource); /* of class stonith, not stopped */
-bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource); /* leaves the power on */
+bool vrms_devices_is_storage(const struct vrms_cib *cib,
+			     int resource); /* it does not cut the power */
 bool vrms_devices_is_verdict(const struct vrms_cib *cib, int resource); /* a second opinion */
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib);
 bool vrms_devices_are_on(const struct vrms_cib *cib); /* stonith-enabled */
 
-/* The time-out that fits a second opinion which has no fence race to decide: its grace, and the
- * time that the agent may need to read the CIB and to ask the scheduler. */
+/* Returns the time-out for a second opinion that has no fence race to decide.  It covers the grace
+ * period and the time that the agent may need to read the CIB and to ask the scheduler. */
 int64_t vrms_devices_verdict_timeout_ms(const struct vrms_cib *cib, int verdict);
 
-/* The list of LUNs of a device that fences at the storage, to be freed; NULL for any other. */
+/* Returns the list of LUNs of a device that fences at the storage, which the caller frees.  Returns
+ * NULL for any other resource. */
 char *vrms_devices_copy_luns(const struct vrms_cib *cib, int resource);
 #define VRMS_DEVICES_BETWEEN_LUNS ", \t\n|#"
 
-/* The id of a device that fences at the storage and does not name this LUN; NULL: there is none. */
+/* Returns the id of a device that fences at the storage but does not name this LUN, or NULL if
+ * there is none. */
 const char *vrms_devices_find_lacking(const struct vrms_cib *cib, const char *path,
 				      bool (*is_same)(const char *path, const char *other));
 
-/* Changes with the devices' agents and parameters and the host's plug; not with passwords,
- * Pacemaker's time-outs, or other hosts' plugs. */
+/* Returns a digest of the host's devices, which shows whether they have changed since a test.  It
+ * covers their agents, their parameters and the host's entry in pcmk_host_map.  It leaves out
+ * passwords, Pacemaker's time-outs and the entries of other hosts. */
 uint32_t vrms_devices_digest(const struct vrms_cib *cib, int node);
 
-/* Does a parameter of this name hold a password, or the like? */
+/* Returns true if a parameter of this name holds a password or another secret. */
 bool vrms_devices_is_secret(const char *name);
 
 #endif

@@ -50,7 +50,8 @@ json_t *vrms_facts_own_name(void)
 	return json_string(name ?: vrms_host_name());
 }
 
-/* It takes no arguments: what root looks at is named by the CIB, never by the asker. */
+/* The request takes no arguments, because the probes run as root.  Only the CIB names what they
+ * read, and never the host that asks. */
 int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	static const struct vrms_probe probes[] = {
@@ -107,7 +108,8 @@ void vrms_facts_choose_ring(struct vrms_doctor_facts *facts)
 	}
 }
 
-/* A clock is off by at least as much as its answer lies outside the time of the asking. */
+/* Adds each host's clock offset and token floor, from its answer to the request "pulse".  A clock
+ * is wrong by at least the amount by which its reading lies outside the duration of the request. */
 static void add_pulses(const json_t *answers)
 {
 	json_auto_t *pulses = NULL;
@@ -166,7 +168,7 @@ static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	const char *name;
 	json_t *body;
 
-	if (rc < 0) { /* a vrmsd that hangs is a finding, and no reason to give up */
+	if (rc < 0) { /* a hanging vrmsd is a finding, so go on with this host alone */
 		struct vrms_error why = *error;
 
 		rc = vrms_facts_answer(NULL, &body, error);
@@ -185,7 +187,8 @@ static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
 		json_t *host =
 		    vrms_field_has(body, "answer") ? json_object_get(body, "answer") : body;
 
-		/* Another host is who corosync says it is, not who it claims to be. */
+		/* Use the name that corosync has for another host, and not the name in its answer.
+		 */
 		if (!vrms_field_has(body, "alone") || host == body) {
 			vrms_field_set_text(host, "host", name_in(facts->cib, name));
 		}
@@ -216,7 +219,7 @@ static void init_facts(struct vrms_doctor_facts *facts)
 int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 {
 	static const struct vrms_probe probes[] = {
-	    {"backups", vrms_probe_backups}, /* the only one that needs no CIB */
+	    {"backups", vrms_probe_backups}, /* must be first: only this probe needs no CIB */
 	    {"fences", vrms_probe_fences},   {"fence devices", vrms_probe_fencers},
 	    {"plan", vrms_probe_losses},     {"fail-over lists", vrms_probe_lists},
 	};
@@ -233,7 +236,8 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	/* Hosts look at different moments, and a migration may have ended between two of them. */
+	/* The hosts are probed at different moments, so a VM that has just migrated can appear on
+	 * two of them.  Ask again before that is reported. */
 	rc = has_duplicate_vm(facts) ? ask_hosts(facts, error) : 0;
 	if (rc < 0) {
 		return rc;
@@ -278,7 +282,7 @@ json_t *vrms_doctor_quick_check(const struct vrms_cib *cib)
 	json_t *ring = NULL;
 	int rc = vrms_probe_read_ring(VRMS_COROSYNC_FILE, &ring, NULL);
 
-	/* A CIB from a file may be another cluster's. */
+	/* A CIB from a file may belong to another cluster than this host's corosync.conf. */
 	const char *first =
 	    vrms_field_text(json_array_get(json_object_get(ring, "nodes"), 0), "name");
 	bool is_ours = rc == 0 && getenv("CIB_file") == NULL &&

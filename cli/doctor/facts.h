@@ -1,4 +1,7 @@
-/* facts.h - getting the facts: from the running cluster, from two files, or from a folder.
+/* facts.h - collects the facts that the doctor's checks read.
+ *
+ * They come from the running cluster, from a CIB file and a corosync.conf, or from a folder that
+ * was saved for a support case.  The checks cannot tell these sources apart.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,30 +13,32 @@
 
 enum { VRMS_FACTS_FORMAT = 1, VRMS_FACTS_MS = 30000 };
 
-/* Each fills zeroed facts; call _done in every case. */
+/* Each of these three functions fills a zeroed structure.  Call vrms_facts_done() even after a
+ * failure. */
 VRMS_MUST_CHECK int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,
 					const char *corosync_conf,
-					struct vrms_error *error); /* either may be NULL */
+					struct vrms_error *error); /* either path may be NULL */
 VRMS_MUST_CHECK int vrms_facts_load(struct vrms_doctor_facts *facts, const char *folder,
 				    struct vrms_error *error);
 void vrms_facts_done(struct vrms_doctor_facts *facts);
 
-/* Into a new folder, with the CIB's passwords blanked. */
+/* Saves the facts in a new folder.  Passwords in the CIB are blanked. */
 VRMS_MUST_CHECK int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
 				    struct vrms_error *error);
 
-/* This host's: the question "facts". */
+/* Answers the request "facts" with the facts of this host. */
 vrms_gather_answer_fn vrms_facts_answer;
 
-/* The CIB in the file; path NULL: that of the running cluster. */
+/* Reads the CIB from a file, or from the running cluster if `path` is NULL. */
 VRMS_MUST_CHECK int vrms_facts_read_cib(const char *path, struct vrms_cib **ret_cib,
 					struct vrms_error *error);
 
-/* This host's name in the cluster, else its own; a new JSON string. */
+/* Returns this host's name in corosync, or else its host name, as a new JSON string. */
 json_t *vrms_facts_own_name(void);
 
-/* Unless the cluster has a "ring", makes it the corosync.conf that most hosts have. */
+/* Sets the member "ring" of the cluster's facts to the corosync.conf that most hosts have, unless
+ * it is set already. */
 void vrms_facts_choose_ring(struct vrms_doctor_facts *facts);
 
 #endif

@@ -1,4 +1,5 @@
-/* A support case: cib.xml, corosync.conf, cluster.json, and any other *.json for a host.
+/* Saves and loads the facts of a support case.  The folder holds cib.xml, corosync.conf and
+ * cluster.json, and every other *.json file holds the facts of one host.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -149,7 +150,7 @@ int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
 		return rc;
 	}
 	VRMS_EACH (host, facts->hosts) {
-		char name[40]; /* by number: a host's name is no safe name of a file */
+		char name[40]; /* numbered, because a host's name is not safe as a file name */
 
 		snprintf(name, sizeof(name), "host%zu.json", host_at + 1);
 		rc = save(folder, name, json_dumps(host, JSON_INDENT(1)), error);

@@ -1,12 +1,13 @@
-/* mute.h - findings that the admin knows of, until a date.  No I/O.
+/* mute.h - hides findings that the administrator has acknowledged, until a date.  Nothing here does
+ * I/O.
  *
- * A mute is a cluster property, so that all hosts have it:
+ * A mute is stored as a cluster property, so that all hosts see it:
  *
- *     vrms-mute-ID[--MARK] = UNTIL MARK:LEVEL,MARK:LEVEL... WHY
+ *     vrms-mute-ID[--HASH] = UNTIL HASH:LEVEL,HASH:LEVEL... WHY
  *
- * A mark is the CRC of a finding's object.  The mute covers what was found when it was made:
- * another object, or a higher level, is shown.  WHY is escaped as in a URI, since crm_attribute
- * takes ASCII only.
+ * HASH is the CRC of a finding's object.  A mute covers only the findings that existed when it was
+ * made, so a finding about another object or at a higher level is still shown.  WHY is escaped as
+ * in a URI, because crm_attribute accepts only ASCII.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -17,16 +18,17 @@
 
 enum { VRMS_MUTE_NAME_BYTES = 96 };
 
-/* [{name, id, until_s, marks, why}], ended ones too.  cib: may be NULL. */
+/* Returns all mutes as [{name, id, until_s, marks, why}], including those that have expired.
+ * "marks" is the list of hashes.  `cib` may be NULL. */
 json_t *vrms_mutes_read(const struct vrms_cib *cib);
 
 /* Sets "muted" in the findings that are covered. */
 void vrms_mutes_apply(const json_t *mutes, json_t *findings, int64_t now_s);
 
-/* object: NULL for all. */
+/* Makes the name of the property.  `object` is NULL for a mute of all findings of the check. */
 void vrms_mute_name(const char *id, const char *object, char ret_name[VRMS_MUTE_NAME_BYTES]);
 
-/* The value that covers these findings, to be freed; NULL: out of memory. */
+/* Returns the value of a property that mutes these findings.  The caller frees it. */
 char *vrms_mute_value(const json_t *findings, int64_t until_s, const char *why);
 
 #endif

@@ -10,8 +10,8 @@
 
 enum { PRINTED_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };
 
-/* vrms_printable() for a text of any length; returns whether it came out as it is.  out: may be
- * NULL. */
+/* Prints a text of any length through vrms_printable(), and returns true if nothing in it was
+ * replaced.  If `out` is NULL, the text is only tested. */
 static bool show(const char *text, FILE *out)
 {
 	bool is_same = true;
@@ -198,7 +198,7 @@ void vrms_doctor_print_plugin(const json_t *report)
 		counts[vrms_level_of(finding)]++;
 	}
 	for (char *at = shown.text; (at = strchr(at, '|')) != NULL;) {
-		*at = '?'; /* figures begin there */
+		*at = '?'; /* a bar would start the performance data */
 	}
 	printf("VRMS %s - ", words[vrms_level_of(worst)]);
 	if (vrms_level_of(worst) == VRMS_NOTE) {

@@ -1,5 +1,7 @@
-/* print.h - the report of vrms_doctor_evaluate() for people, shells and monitors, and the checks'
- * manual.
+/* print.h - prints the report of vrms_doctor_evaluate() as text, as a shell script or for a
+ * monitoring system, and prints the manual of the checks.
+ *
+ * The texts of findings come from other hosts, so they are escaped for the terminal.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,24 +16,26 @@ void vrms_doctor_print_text(const char *before, const char *text, const char *af
 /* Prints one finding.  Unless `is_whole` is set, "vrms doctor --fix" stands for a long fix. */
 void vrms_doctor_print_finding(const json_t *finding, bool is_whole);
 
-/* Without `all`, three findings of a check, and the others counted. */
+/* Prints the report.  Without `all`, it prints three findings of each check and counts the others.
+ */
 void vrms_doctor_print(const json_t *report, bool all);
 
-/* Fixes as commands, advice as comments. */
+/* Prints a shell script in which fixes are commands and advice is a comment. */
 void vrms_doctor_print_script(const json_t *report);
 
-/* One line, as the Monitoring Plugins' guidelines have it. */
+/* Prints one line in the format of the Monitoring Plugins' guidelines. */
 void vrms_doctor_print_plugin(const json_t *report);
 
 void vrms_doctor_print_check(const struct vrms_check *check);
 void vrms_doctor_print_manual(void);
 
-/* Is it a fix, of which the admin sees every character? */
+/* Returns true if the finding has a fix that prints unchanged, so that the administrator sees every
+ * character of what would run. */
 bool vrms_doctor_can_fix(const json_t *finding);
 
 const char *vrms_doctor_date(int64_t time_s, char text[32]); /* local time */
 
-/* Asks on the terminal, unless `yes`.  Returns 0, or -ECANCELED. */
+/* Asks for confirmation on the terminal, unless `yes` is set.  Returns 0 or -ECANCELED. */
 VRMS_MUST_CHECK int vrms_doctor_confirm(const char *question, bool yes, struct vrms_error *error);
 
 #endif

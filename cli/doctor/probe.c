@@ -14,7 +14,7 @@ enum { TO_END_MS = 2000, OUTPUT_BYTES_MAX = 256 << 20 };
 
 struct running {
 	pid_t pid;
-	FILE *file; /* gets its facts, or as a JSON string why it has none */
+	FILE *file; /* receives the probe's facts, or its error as a JSON string */
 };
 
 void vrms_probe_unseen(json_t *facts, const char *what, const char *why)
@@ -57,7 +57,7 @@ static json_t *wait_for(const struct running *running, const struct vrms_deadlin
 void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_probe_call call,
 		     json_t *facts)
 {
-	/* One that hangs in the kernel */
+	/* A probe that hangs in the kernel must not keep the pipe of our output open. */
 	const unsigned flags =
 	    VRMS_FORK_NULL_STDIO | VRMS_FORK_NEW_GROUP | VRMS_FORK_DIE_WITH_PARENT;
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, call.limit_ms);

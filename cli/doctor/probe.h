@@ -1,5 +1,8 @@
-/* probe.h - where facts come from.  A probe only reads, and runs in a process of its own: libvirt,
- * a file server or a name server may never answer, and that is a fact as well.
+/* probe.h - the probes that read the doctor's facts from a host and from the cluster.
+ *
+ * A probe changes nothing.  Each one runs in a process of its own with a time limit, because
+ * libvirt, a file server or a name server may never answer.  A probe that fails or hangs is
+ * recorded as a fact too.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,13 +16,13 @@ enum { VRMS_PROBE_MS = 10000, VRMS_PROBE_LONG_MS = 120000 };
 
 struct vrms_probe_call {
 	const struct vrms_cib *cib; /* or NULL */
-	int node;                   /* this host in it, or NONE */
-	const char *state;          /* the file that it is from; NULL: the running cluster */
+	int node;                   /* this host's number in the CIB, or VRMS_CIB_NONE */
+	const char *state;          /* the CIB's file; NULL for the running cluster */
 	const json_t *ring;         /* this host's corosync.conf, or NULL */
 	int64_t limit_ms;
-	/* Set for each probe. */
+	/* vrms_probes_run() sets these for each probe. */
 	const char *what;
-	json_t *facts; /* it adds its members; none where there is nothing of the kind */
+	json_t *facts; /* the probe adds its members here, if the host has such a thing */
 	struct vrms_error *error;
 };
 
@@ -30,13 +33,14 @@ struct vrms_probe {
 	vrms_probe_fn *run;
 };
 
-/* Runs them side by side, and adds their members to `facts`; for each that fails or is late,
- * {what, why} to the array "unseen". */
+/* Runs the probes in parallel and adds their members to `facts`.  For each probe that fails or
+ * times out it adds {what, why} to the array "unseen". */
 void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_probe_call call,
 		     json_t *facts);
 void vrms_probe_unseen(json_t *facts, const char *what, const char *why);
 
-/* What a program prints, to be freed.  also: an exit status that is as good as 0. */
+/* Runs a program and returns its output, which the caller frees.  `also` is an exit status that
+ * counts as success besides 0. */
 VRMS_MUST_CHECK int vrms_probe_output(const struct vrms_probe_call *call, const char *const *argv,
 				      int also, char **ret_output);
 
@@ -45,7 +49,8 @@ vrms_probe_fn vrms_probe_units, vrms_probe_kernel, vrms_probe_needrestart, vrms_
     vrms_probe_vrmsd, vrms_probe_luns;
 /* probe_ring.c */
 vrms_probe_fn vrms_probe_corosync, vrms_probe_names;
-/* The sections totem and quorum as {"totem.token": "3000"}, without the key, and "nodes". */
+/* Reads a corosync.conf.  The sections totem and quorum become members such as "totem.token":
+ * "3000", and the node list becomes the array "nodes".  The secret key is left out. */
 VRMS_MUST_CHECK int vrms_probe_read_ring(const char *path, json_t **ret_ring,
 					 struct vrms_error *error);
 /* probe_libvirt.c */

@@ -1,4 +1,5 @@
-/* Facts that are the same from every host: the fencer's, the plan's, the repository's.
+/* Probes for the facts that all hosts share: the fence history, the fence devices, the plan and the
+ * backups.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,7 +20,8 @@
 
 enum { NAMED_LOSSES_MAX = 3, BACKUP_ALARMS = 3 /* an exit status */ };
 
-/* The <list> of an answer, which lasts as long as the probe's process; NULL: it is empty. */
+/* Runs stonith_admin and returns the <list> of its answer, or NULL if that is empty.  The document
+ * is freed only when the probe's process ends. */
 static int ask_fencer(const struct vrms_probe_call *call, const char *option, const char *node,
 		      const xmlNode **ret_list)
 {
@@ -37,7 +39,8 @@ static int ask_fencer(const struct vrms_probe_call *call, const char *option, co
 	return rc;
 }
 
-/* "2026-12-03 02:16:56Z", "2026-12-03 03:16:56.123456 +01:00"; 0: neither. */
+/* Parses "2026-12-03 02:16:56Z" or "2026-12-03 03:16:56.123456 +01:00".  Returns 0 for anything
+ * else. */
 static int64_t seconds_of(const char *text)
 {
 	struct tm time = {0}, zone = {0};
@@ -62,7 +65,8 @@ int vrms_probe_fences(const struct vrms_probe_call *call)
 		json_t *row = vrms_field_need(fences, vrms_xml_get(at, "target"), json_object);
 		int64_t time_s = seconds_of(vrms_xml_get(at, "completed"));
 
-		/* "a human" is stonith_admin --confirm, which proves no device. */
+		/* The delegate "a human" stands for stonith_admin --confirm, which does not prove
+		 * that a device works. */
 		if (!vrms_xml_has(at, "action", "on") && !vrms_xml_has(at, "delegate", "a human") &&
 		    time_s > vrms_field_int(row, key)) {
 			vrms_field_set_int(row, key, time_s);
@@ -74,8 +78,8 @@ int vrms_probe_fences(const struct vrms_probe_call *call)
 	return rc;
 }
 
-/* A fencer lists only devices that may run on its own host, so those that a constraint places are
- * taken to be there. */
+/* Pacemaker's fencer lists only the devices that may run on its own host.  Devices that a
+ * constraint places are therefore assumed to be available. */
 static json_t *find_placed(const struct vrms_cib *cib)
 {
 	const xmlNode *root = vrms_cib_section(cib, "constraints");
@@ -149,7 +153,8 @@ static int ask_plan(const struct vrms_probe_call *call, const char *option, cons
 	return ask_json(call, argv, VRMS_EXIT_NOT_SO, ret_plan);
 }
 
-/* The plan leaves out the losses that it has not examined. */
+/* Adds a row without "down" for each host whose loss the plan has not examined, because the plan's
+ * answer omits those. */
 static void add_unexamined(json_t *losses, const json_t *plan)
 {
 	VRMS_EACH (host, json_object_get(plan, "hosts")) {
@@ -182,7 +187,8 @@ int vrms_probe_losses(const struct vrms_probe_call *call)
 			continue;
 		}
 		if (json_array_size(losses) < NAMED_LOSSES_MAX) {
-			(void)ask_plan(call, "--fail", host, &after); /* else the number will do */
+			(void)ask_plan(call, "--fail", host,
+				       &after); /* on failure only the count is shown */
 		}
 		json_array_append_new(losses, json_pack("{s:s, s:I, s:O*}", "host", host, "down",
 							vrms_field_int(loss, "down"), "vms",

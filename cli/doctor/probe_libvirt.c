@@ -1,4 +1,5 @@
-/* Facts about libvirt: what it runs, what it could run, and whether it reaches the other hosts.
+/* Probes of libvirt: the domains that it runs, whether it could start each VM of the cluster, and
+ * whether it reaches the other hosts.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -26,7 +27,8 @@
 
 enum { PATH_MS = 5000, PATHS_MAX = 128 };
 
-/* A probe's process ends with it: connections and domains are not given back. */
+/* Connections and domains are not released here, because each probe's process ends with the probe.
+ */
 
 static const char *uri_of(const struct vrms_probe_call *call, int vm)
 {
@@ -35,7 +37,7 @@ static const char *uri_of(const struct vrms_probe_call *call, int vm)
 	return uri ?: getenv("LIBVIRT_DEFAULT_URI") ?: "qemu:///system";
 }
 
-/* Begin with NONE, which also ends them. */
+/* Iterates over the VMs that libvirt runs.  VRMS_CIB_NONE both begins and ends the iteration. */
 static int next_vm(const struct vrms_probe_call *call, int vm)
 {
 	while (call->cib != NULL && ++vm < vrms_cib_resource_count(call->cib)) {
@@ -59,7 +61,8 @@ static const xmlNode *describe_host(virConnectPtr connection)
 	return vrms_xml_child(xmlDocGetRootElement(vrms_xml_parse(text ?: "")), "host");
 }
 
-/* Source: qemuMigrationSrcIsAllowed() of libvirt. */
+/* Returns what keeps libvirt from migrating the domain, or NULL.  Source:
+ * qemuMigrationSrcIsAllowed() of libvirt. */
 static const char *find_migration_blocker(const struct vrms_xml_edit *definition,
 					  virDomainPtr domain)
 {
@@ -91,7 +94,8 @@ static bool is_on_file_server(const struct statfs *system)
 	       type == CEPH_SUPER_MAGIC || type == FUSE_SUPER_MAGIC;
 }
 
-/* Does the path mean one disk on all hosts?  Not /dev/sdb, nor a file on a host's own disk. */
+/* Returns true if the path names the same disk on all hosts.  That is not so for /dev/sdb or for a
+ * file on a local file system. */
 static bool is_same_everywhere(const char *path)
 {
 	enum { GFS2 = 0x01161970 };
@@ -172,7 +176,7 @@ int vrms_probe_domains(const struct vrms_probe_call *call)
 	virDomainPtr *domains = NULL;
 	int count = connection != NULL ? virConnectListAllDomains(connection, &domains, 0) : -1;
 
-	if (count < 0) { /* a member that only votes has never had a libvirt */
+	if (count < 0) { /* a node that only votes may have no libvirt at all */
 		return access("/run/libvirt", F_OK) < 0 && access("/var/lib/libvirt", F_OK) < 0
 			   ? 0
 			   : failure(call);
@@ -188,7 +192,8 @@ int vrms_probe_domains(const struct vrms_probe_call *call)
 
 /* ---- definitions */
 
-/* One row a file system.  definition: of the VM whose image the path is; NULL: it is a folder. */
+/* Records the usage of the path's file system, with one row for each file system.  For a disk
+ * image, `definition` is the row of its VM.  For a folder it is NULL. */
 static void add_space(const struct vrms_probe_call *call, const char *path, json_t *definition)
 {
 	json_t *rows = vrms_field_need(call->facts, "space", json_array);
@@ -220,7 +225,8 @@ static json_int_t digest_of(const char *text)
 	return text != NULL ? (json_int_t)crc32_z(0, (const Bytef *)text, strlen(text)) : 0;
 }
 
-/* As "vrms vm add" asks it. */
+/* Checks whether this host has everything that the VM needs, by the same request as "vrms vm add".
+ */
 static void add_fit(virConnectPtr connection, const char *xml, bool starts_resources, json_t *row)
 {
 	json_auto_t *request =
@@ -267,7 +273,7 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 				 false),
 		row);
 	if (vrms_cib_param(call->cib, vm, call->node, "backingfile") != NULL) {
-		json_object_del(row, "disk"); /* the agent makes it at the start */
+		json_object_del(row, "disk"); /* the agent creates the disk at the start */
 		json_object_del(row, "unshared");
 	}
 	for (size_t i = 0; i < definition.domain->written_files.count; i++) {
@@ -299,7 +305,7 @@ int vrms_probe_definitions(const struct vrms_probe_call *call)
 	return 0;
 }
 
-/* ---- the ways to other hosts */
+/* ---- migration paths */
 
 static int try_path(const struct vrms_probe_call *call)
 {
@@ -312,7 +318,7 @@ static int try_path(const struct vrms_probe_call *call)
 	return 0;
 }
 
-/* paths: {URI: host} */
+/* Adds the VM's migration URIs to `paths`, which maps each URI to its host. */
 static void add_paths(const struct vrms_probe_call *call, int vm, json_t *paths)
 {
 	const struct vrms_vm_config config = {

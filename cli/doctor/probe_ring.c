@@ -1,4 +1,5 @@
-/* Facts about corosync: its file, what it has loaded, its links, the names in it.
+/* Probes of corosync: its configuration file, the configuration that it has loaded, its links, and
+ * the host names that it uses.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,7 +20,8 @@ static bool begins(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Of those that a check counts with; corosync does not start with anything else there. */
+/* Validates the numbers that the checks calculate with.  Corosync itself does not start if one of
+ * them is not a number. */
 static int check_number(const char *key, const char *value, struct vrms_error *error)
 {
 	static const char keys[] =
@@ -89,7 +91,8 @@ static int read_map(const struct vrms_probe_call *call, const char *name, json_t
 	return rc;
 }
 
-/* Not the totem's keys: vrmsd changes those while corosync runs. */
+/* Lists the settings of the file that the running corosync does not have.  The totem section is
+ * left out, because vrmsd changes it at run time. */
 static json_t *find_unloaded(const json_t *ring, const json_t *map)
 {
 	const json_t *nodes = json_object_get(ring, "nodes");
@@ -198,7 +201,7 @@ static void read_hosts_line(char *line, const json_t *names)
 	}
 }
 
-/* /etc/hosts alone: that is what is left when the name server is down. */
+/* Only /etc/hosts is read, because nothing else resolves names while the name server is down. */
 int vrms_probe_names(const struct vrms_probe_call *call)
 {
 	json_t *names = vrms_field_need(call->facts, "names", json_array), *value;

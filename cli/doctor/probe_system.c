@@ -1,4 +1,4 @@
-/* Facts about this host's system.
+/* Probes of this host: systemd units, memory, clock, needrestart, LUNs, versions and vrmsd.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -113,7 +113,8 @@ int vrms_probe_needrestart(const struct vrms_probe_call *call)
 	return 0;
 }
 
-/* By sysfs alone: the LUN itself may hang.  A multipath device has its paths as "slaves". */
+/* Only sysfs is read, because I/O to the LUN may hang.  The paths of a multipath device are its
+ * "slaves". */
 static json_t *describe_lun(const char *path)
 {
 	glob_t states VRMS_CLEANUP(globfree) = {0};
@@ -177,7 +178,8 @@ int vrms_probe_luns(const struct vrms_probe_call *call)
 	return 0;
 }
 
-/* The first word that is digits and dots: "version '3.1.7'", "(libvirt) 9.0.0". */
+/* Returns the first word that begins with digits and dots, as in "version '3.1.7'" or "(libvirt)
+ * 9.0.0". */
 static json_t *version_in(char *text)
 {
 	for (const char *word; (word = strsep(&text, " '\n")) != NULL;) {

@@ -1,4 +1,4 @@
-/* Runs the checks.
+/* Runs all checks on a set of facts and sorts their findings into a report.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -49,7 +49,7 @@ static bool has_needs(const struct vrms_check_ctx *ctx, const json_t *host)
 	return true;
 }
 
-/* False: the facts for it are missing. */
+/* Returns false if the facts that the check needs are missing. */
 static bool run_check(struct vrms_check_ctx *ctx)
 {
 	const struct vrms_check *check = ctx->check;

@@ -1,4 +1,5 @@
-/* vrms fence test.  A device's word is no proof: with a wrong plug it reports success as well.
+/* The command "vrms fence test" fences a drained host and checks that it really went down.  The
+ * device's result is no proof, because a device with a wrong plug reports success too.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -100,7 +101,8 @@ static bool is_beating(const char *host)
 			     "fresh");
 }
 
-/* Its leaving the ring shows nothing: a Pacemaker that hears of its own fence ends by itself. */
+/* Checks that the host has stopped answering and writing beats.  It is not enough that it has left
+ * the ring, because a Pacemaker that learns of its own fence exits by itself. */
 static int check_silence(const struct vrms_restart *restart, struct vrms_error *error)
 {
 	for (int waited_ms = 0; waited_ms < SILENCE_MS; waited_ms += POLL_MS) {
@@ -129,7 +131,7 @@ static int record(const struct vrms_restart *restart, const char *value, struct 
 				VRMS_DEVICES_TESTED, "--update", value);
 }
 
-/* With the time that the cluster itself would give it. */
+/* Fences the host with the time-out that the cluster itself would use. */
 static int fence(const struct vrms_restart *restart, struct vrms_error *error)
 {
 	int64_t timeout_ms = vrms_value_ms(vrms_cib_property(restart->cib, "stonith-timeout"),
@@ -146,8 +148,8 @@ static int fence(const struct vrms_restart *restart, struct vrms_error *error)
 static int prove(struct vrms_restart *restart, struct vrms_error *error)
 {
 	char value[64];
-	/* First of all: the fence may hit this host, and Pacemaker's history would say "success".
-	 */
+	/* Record the beginning first.  The fence may hit this host by mistake, and Pacemaker's
+	 * history would then show a success. */
 	int rc = record(restart, VRMS_DEVICES_BEGUN, error);
 
 	if (rc < 0) {
@@ -165,7 +167,7 @@ static int prove(struct vrms_restart *restart, struct vrms_error *error)
 		 vrms_restart_step(restart, "reported fenced"));
 	rc = may_stay_on(restart) ? 0 : check_silence(restart, error);
 	if (rc == VRMS_EXIT_NOT_SO) {
-		(void)record(restart, VRMS_DEVICES_MISSED, NULL); /* else it stays at "begun" */
+		(void)record(restart, VRMS_DEVICES_MISSED, NULL); /* on failure it stays "begun" */
 	}
 	if (rc != 0) {
 		return rc;

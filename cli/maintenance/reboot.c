@@ -1,4 +1,4 @@
-/* vrms drain --reboot.
+/* The command "vrms drain --reboot", and the request with which it asks a host to reboot.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -33,8 +33,8 @@ static int reboot_if_empty(const char *host, struct vrms_error *why)
 	return rc < 0 ? rc : VRMS_CHILD_CHECK(VRMS_PROBE_MS, why, "systemctl", "reboot");
 }
 
-/* The host itself has the last word: it goes only when it is the one that is meant, drained and
- * empty.  Without "now" it only says whether it could reboot at all. */
+/* The host checks the request itself.  It reboots only if the request names it, and if it is
+ * drained and runs no domain.  Without "now" it only answers whether it could reboot at all. */
 int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	json_auto_t *own = vrms_facts_own_name();
@@ -62,7 +62,7 @@ static int request_reboot(const struct vrms_restart *restart, bool now, struct v
 	json_auto_t *answer = NULL;
 	int rc = vrms_gather_one("reboot", arguments, restart->host, REQUEST_MS, &answer, error);
 
-	if (rc < 0 && now && !restart->is_self) { /* it may have gone before its answer */
+	if (rc < 0 && now && !restart->is_self) { /* it may have rebooted before it answered */
 		fprintf(stderr, "%s; waiting for it all the same\n",
 			vrms_printable(error->text).text);
 		vrms_error_clear(error);

@@ -18,7 +18,7 @@ enum { PULSE_MS = 5000, POLL_MS = 500 };
 
 int vrms_restart_sleep(int64_t ms, struct vrms_error *error)
 {
-	sigset_t held; /* by the drain */
+	sigset_t held; /* the drain has blocked the signals that interrupt a command */
 
 	sigprocmask(SIG_BLOCK, NULL, &held);
 	sigdelset(&held, SIGCHLD);
@@ -49,8 +49,9 @@ int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error)
 		   : vrms_field_int(pulse, "boot");
 }
 
-/* corosync-quorumtool has the lines "Total votes: N", "Quorum: N", and "ID VOTES ..." of each
- * member.  A tie breaker is not counted on. */
+/* Checks that the other hosts keep their quorum, without relying on a tie breaker.
+ * corosync-quorumtool prints the lines "Total votes: N" and "Quorum: N", and "ID VOTES ..." for
+ * each member. */
 static int check_votes(const struct vrms_cib_node *node, struct vrms_error *error)
 {
 	static const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
@@ -161,8 +162,9 @@ static int find_host(struct vrms_restart *restart, struct vrms_error *error)
 	return check_dispensable(restart, restart->cib, error);
 }
 
-/* Another command of vrms, in this process, so that Ctrl-C reaches it.  It tells its own errors.
- * option: or NULL; last: "--", or the option whose value the host is. */
+/* Runs another vrms command in this process, so that Ctrl-C reaches it.  The command prints its own
+ * errors.  `option` may be NULL.  `last` stands before the host's name, and is either "--" or the
+ * option that takes the name. */
 static int run_subcommand(const struct vrms_restart *restart, const char *name, const char *option,
 			  const char *last)
 {

@@ -1,4 +1,8 @@
-/* restart.h - a host goes away on purpose and comes back: vrms fence test and vrms drain --reboot.
+/* restart.h - takes a host out of service for a planned restart, and brings it back.
+ *
+ * "vrms fence test" and "vrms drain --reboot" share these steps: check that the cluster can do
+ * without the host, drain it, wait until it has booted again, and move VMs back.  They differ in
+ * how they restart the host.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,14 +16,14 @@
 struct vrms_restart {
 	const struct vrms_call *call; /* the command that is running */
 	const char *host;
-	int64_t timeout_ms; /* for a batch of moves, and for the way back */
-	int64_t parallel;   /* <= 0: the default */
+	int64_t timeout_ms; /* for a batch of migrations, and for the host to come back */
+	int64_t parallel;   /* migrations at a time; 0 or less for the default */
 	bool json, dry_run;
 
 	struct vrms_cib *cib; /* as it was before */
 	int node;
 	bool is_self, was_drained, is_drained;
-	int64_t boot; /* which boot its vrmsd is of; 0: it cannot be asked */
+	int64_t boot; /* the boot id that its vrmsd reports; 0 if that cannot be asked */
 	struct vrms_error no_boot;
 	int64_t step_ms;
 	json_t *steps;
@@ -41,24 +45,28 @@ typedef int vrms_restart_fn(struct vrms_restart *restart, struct vrms_error *err
 VRMS_MUST_CHECK int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare,
 				     vrms_restart_fn *act, struct vrms_error *error);
 
-/* Waits until it is online after another boot. */
+/* Waits until the host is online after a new boot. */
 VRMS_MUST_CHECK int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error);
 
-/* Says what is left to do, frees, and returns rc. */
+/* Prints what the administrator still has to do, frees the members, and returns rc. */
 int vrms_restart_close(struct vrms_restart *restart, int rc);
 
-/* Tells that a step is done; returns how many milliseconds it took. */
+/* Prints that a step is done, and returns how many milliseconds it took. */
 int64_t vrms_restart_step(struct vrms_restart *restart, const char *what);
 
-int64_t vrms_restart_boot_id(const char *host,
-			     struct vrms_error *error); /* 0: it does not answer */
-VRMS_MUST_CHECK int vrms_restart_sleep(int64_t ms, struct vrms_error *error); /* -EINTR: a signal */
+/* Asks the host's vrmsd for a number that changes with each boot.  Returns 0 if it does not answer.
+ */
+int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error);
+/* Sleeps, and returns -EINTR if a signal such as Ctrl-C is pending or arrives. */
+VRMS_MUST_CHECK int vrms_restart_sleep(int64_t ms, struct vrms_error *error);
 
-/* -EBUSY when a host's facts have a running domain; of_cluster: a resource's counts, too. */
+/* Returns -EBUSY if a host's facts have a running domain.  Domains that are cluster resources count
+ * only if `of_cluster` is set. */
 VRMS_MUST_CHECK int vrms_restart_check_domains(const json_t *facts, bool of_cluster,
 					       struct vrms_error *error);
 
-/* reboot.c: the command, with the settings of cli/planning/context.h, and the question "reboot". */
+/* reboot.c has "vrms drain --reboot", which takes the options of cli/planning/context.h, and the
+ * answer to the request "reboot". */
 vrms_command_run vrms_command_reboot;
 vrms_gather_answer_fn vrms_reboot_answer;
 

@@ -1,4 +1,4 @@
-/* vrms setup: looks, shows, asks, makes.
+/* The command "vrms setup" examines the cluster, shows its planned changes, asks, and applies them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -141,7 +141,7 @@ static const char *ask_device(void)
 	return VRMS_SETUP_TEXT("%.*s", (int)strcspn(line, "\n"), line);
 }
 
-/* By fence_vrms_scsi ("luns"), fence_mpath or fence_scsi ("devices"). */
+/* Returns true if fence_vrms_scsi ("luns"), fence_mpath or fence_scsi ("devices") uses the LUN. */
 static bool is_fenced_lun(const struct vrms_cib *cib, const char *path)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
@@ -180,7 +180,8 @@ static int check_device(const struct vrms_setup *setup, const char *path)
 					    vrms_printable(path).text, why);
 }
 
-/* Only a path that was typed in this run, and that the cluster does not know, is written to. */
+/* Plans the beat area.  It is initialized only if the administrator gave its path in this run and
+ * the cluster does not know one yet. */
 static int plan_beats(struct vrms_setup *setup, const struct settings *settings, bool *ret_is_new)
 {
 	struct vrms_beat_area *area VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
@@ -288,7 +289,7 @@ static void print_steps(const struct vrms_setup *setup, const struct settings *s
 	}
 }
 
-/* Errors that only the admin can mend; returns how many. */
+/* Adds a note for each error that only the administrator can fix, and returns their number. */
 static int note_errors(struct vrms_setup *setup)
 {
 	int count = 0;
@@ -306,7 +307,8 @@ static int note_errors(struct vrms_setup *setup)
 	return count;
 }
 
-/* A trial leaves no word in the CIB, and the first undo removes the record: vrmsd is asked. */
+/* Finds the hosts on which the command still has to run.  It asks each vrmsd, because observe mode
+ * leaves no trace in the CIB and the first undo removes setup's record. */
 static void find_left(struct vrms_setup *setup)
 {
 	const struct vrms_cib *cib = setup->facts.cib;
@@ -340,7 +342,8 @@ static void print_left(const struct vrms_setup *setup, const char *command, cons
 				   .text);
 }
 
-/* Returns 1 when the steps are to be taken. */
+/* Prints the steps and asks for confirmation.  Returns 1 if they are to be applied, 0 after a dry
+ * run, or a negative errno. */
 static int propose(struct vrms_setup *setup, const struct settings *settings)
 {
 	print_steps(setup, settings);
@@ -356,7 +359,7 @@ static int propose(struct vrms_setup *setup, const struct settings *settings)
 	return rc < 0 ? rc : 1;
 }
 
-/* ---- the three ways */
+/* ---- undo, observe mode and the full setup */
 
 static int undo(struct vrms_setup *setup, const struct settings *settings)
 {

@@ -8,7 +8,7 @@
 #define NEW " # by vrms setup"
 #define OLD "# before vrms setup: "
 
-/* The names that a text sets, each behind a blank. */
+/* Returns the names of the settings in a text, each preceded by a space. */
 static const char *names_in(const char *text)
 {
 	const char *names = "", *name;

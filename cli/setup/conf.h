@@ -1,6 +1,8 @@
-/* conf.h - lines of vrmsd.conf that can be taken back.  No I/O.
+/* conf.h - edits the text of vrmsd.conf so that "vrms setup --undo" can revert the edits.  Nothing
+ * here does I/O.
  *
- * A new line ends in a mark, and the line that it replaces stays as a marked comment.
+ * Each new line ends in a comment that identifies it, and the line that it replaces stays in the
+ * file as a comment.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,10 +11,10 @@
 
 #include "cli/setup/setup.h"
 
-/* The text with that setting; value NULL: with its default.  Kept by the pool. */
+/* Returns the text with that setting, or with the setting's default if `value` is NULL. */
 const char *vrms_setup_conf_set(const char *text, const char *name, const char *value);
 
-/* The text as before all such changes; lines that others have written meanwhile stay. */
+/* Returns the text without setup's edits.  Lines that others have written in the meantime stay. */
 const char *vrms_setup_conf_undo(const char *text);
 
 #endif

@@ -108,7 +108,8 @@ void vrms_editor_record(struct vrms_editor *editor, const char *name, const char
 	put_pair(editor, set, name, value);
 }
 
-/* After several changes in a row, the value before the first one counts. */
+/* Saves an attribute's old value in setup's record.  After several changes in a row, the value
+ * before the first one is kept. */
 static void remember(struct vrms_editor *editor, const xmlNode *element, const char *name,
 		     const char *value)
 {
@@ -141,7 +142,8 @@ bool vrms_editor_set(struct vrms_editor *editor, xmlNode *element, const char *n
 	return true;
 }
 
-/* Not one with a rule, another resource's, or one that another command of ours will take away. */
+/* Returns true if setup may write into the set.  It leaves alone a set that has a rule, one that
+ * refers to another resource's set, and one that another vrms command will remove. */
 static bool is_editable(const xmlNode *set)
 {
 	return vrms_xml_get(set, "id") != NULL && vrms_xml_child(set, "rule") == NULL &&
@@ -177,7 +179,7 @@ bool vrms_editor_pair(struct vrms_editor *editor, xmlNode *owner, const char *se
 	return is_there ? is_new : put_pair(editor, first, name, value);
 }
 
-/* --force: pcs 0.11 knows no milliseconds. */
+/* pcs needs --force, because its version 0.11 does not accept milliseconds. */
 void vrms_editor_property(struct vrms_editor *editor, const char *name, const char *value)
 {
 	if (vrms_editor_pair(editor, vrms_cib_edit_section(&editor->edit, "crm_config", "nodes"),

@@ -1,4 +1,9 @@
-/* editor.h - changes of a copy of the CIB.  Each becomes a step, and is marked (cli/setup/ids.h).
+/* editor.h - edits setup's copy of the CIB, so that each change can be shown before it is made and
+ * reverted later.
+ *
+ * The changes are planned in passes.  Each pass sees the result of the one before, and adds a step
+ * with crm and pcs commands for each change.  New elements get an id with setup's prefix, and
+ * overwritten values are saved in setup's record (cli/setup/ids.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,18 +16,20 @@
 
 struct vrms_editor {
 	struct vrms_setup *setup;
-	struct vrms_cib *cib; /* as it was before this part */
+	struct vrms_cib *cib; /* the CIB as it was before this pass */
 	struct vrms_cib_edit edit;
-	const char *why; /* of the next steps */
+	const char *why; /* the reason that is shown for the next steps */
 };
 
-/* A part returns 0, or -ENOTSUP with the reason why its group does not fit this cluster. */
+/* A pass returns 0 or a negative errno.  -ENOTSUP means that its group of passes does not suit this
+ * cluster, and the error's text gives the reason. */
 typedef int vrms_editor_pass(struct vrms_editor *editor);
 
 /* Runs passes, up to a NULL or the first error.  Each may change setup->after. */
 VRMS_MUST_CHECK int vrms_editor_run(struct vrms_setup *setup, vrms_editor_pass *const *passes);
 
-/* Runs parts, up to a NULL, as a whole or not at all; then a note says "LACK: the reason". */
+/* Runs a group of passes, which ends with NULL.  If one returns -ENOTSUP, the changes and steps of
+ * the whole group are dropped and the note "FAILURE: reason" is added. */
 VRMS_MUST_CHECK int vrms_editor_try(struct vrms_setup *setup, vrms_editor_pass *const *passes,
 				    const char *failure);
 
@@ -30,24 +37,28 @@ VRMS_MUST_CHECK int vrms_editor_try(struct vrms_setup *setup, vrms_editor_pass *
  * The id consists of setup's prefix and the word, and is unique in the CIB. */
 const char *vrms_editor_id(struct vrms_editor *editor, const char *word);
 
-/* The element of a resource or template in the edit, or another one inside <resources>. */
+/* Returns the element with that id inside <resources>, such as a resource, a template or an
+ * operation. */
 xmlNode *vrms_editor_resource(const struct vrms_editor *editor, const char *id);
 
-/* Set an attribute, a pair in the owner's sets of that kind, a pair of the record.  No step is
- * added. False: it was so already. */
+/* These functions set an XML attribute, an nvpair in the owner's sets of that kind, and an nvpair
+ * in setup's record.  They add no step.  The first two return false if the value was already set.
+ */
 bool vrms_editor_set(struct vrms_editor *editor, xmlNode *element, const char *name,
 		     const char *value);
 bool vrms_editor_pair(struct vrms_editor *editor, xmlNode *owner, const char *sets,
 		      const char *name, const char *value);
 void vrms_editor_record(struct vrms_editor *editor, const char *name, const char *value);
 
-/* These add their steps. */
+/* These functions set a cluster property or an attribute of a resource, and add a step if the value
+ * changes. */
 void vrms_editor_property(struct vrms_editor *editor, const char *name, const char *value);
 enum vrms_editor_kind { VRMS_EDITOR_PARAM, VRMS_EDITOR_META, VRMS_EDITOR_SIZE };
 void vrms_editor_attribute(struct vrms_editor *editor, enum vrms_editor_kind kind,
 			   const char *resource, const char *name, const char *value);
 
-/* The second opinion before each fence, with all that a short token needs: draft_fence.c. */
+/* Plans a second opinion before each fence device, and the other preconditions for a short token
+ * (plan_fencing.c). */
 vrms_editor_pass vrms_setup_plan_fencing;
 
 #endif

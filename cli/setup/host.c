@@ -1,4 +1,5 @@
-/* One host's part of "vrms setup": vrmsd.conf, vrmsd, and the doctor's fixes for this host.
+/* Plans and applies the changes of "vrms setup" to this host: vrmsd.conf, the service vrmsd, and
+ * the doctor's fixes.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -31,9 +32,10 @@ static int shell(const char *line, struct vrms_error *error)
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s", line) : 0;
 }
 
-/* ---- looking */
+/* ---- reading the host's state */
 
-/* Where no vrmsd runs any user can answer in its place, so the kernel has to confirm both. */
+/* Verifies the pid and the settings path that vrmsd has reported against /proc.  While no vrmsd
+ * runs, any user can answer in its place. */
 static bool is_daemon(int pid, const char *path)
 {
 	size_t size = 0;
@@ -92,7 +94,7 @@ int vrms_setup_open_host(struct vrms_setup *setup)
 	return 0;
 }
 
-/* ---- drafting */
+/* ---- planning */
 
 static void add_command(struct vrms_setup *setup, const char *why, const char *line,
 			const char *undo)
@@ -125,7 +127,8 @@ static void plan_conf(struct vrms_setup *setup, struct vrms_settings *now, const
 	now->trial = false;
 	const char *word = vrms_settings_tuning_word(vrms_settings_tuning(now));
 
-	/* "yes" is the default of the setting, but no answer of the admin. */
+	/* "yes" is the setting's default, so it does not show that the administrator has agreed to
+	 * tuning. */
 	if (tuning == NULL && setup->record == NULL && setup->daemon == 0 &&
 	    strcmp(word, "yes") == 0) {
 		tuning = "observe";
@@ -141,7 +144,7 @@ static void plan_conf(struct vrms_setup *setup, struct vrms_settings *now, const
 	    strcmp(now->beat_device ?: "", setup->beats) != 0) {
 		set_option(setup, "beat_device", setup->beats);
 	}
-	/* vrmsd has to measure the delays that corosync gets. */
+	/* vrmsd must run at corosync's priority to measure the same delays. */
 	if (vrms_corosync_file_read(VRMS_COROSYNC_FILE, note_priority, &is_realtime, NULL) == 0 &&
 	    !is_realtime && now->realtime) {
 		set_option(setup, "realtime", "no");
@@ -240,7 +243,7 @@ void vrms_setup_plan_host_undo(struct vrms_setup *setup)
 	}
 }
 
-/* ---- making */
+/* ---- applying */
 
 static int save_record(struct vrms_setup *setup)
 {
@@ -277,7 +280,8 @@ static int save_conf(struct vrms_setup *setup)
 					setup->error);
 }
 
-/* NULL when vrmsd is as the steps have ordered it. */
+/* Returns NULL if vrmsd is in the state that the steps should have produced, or else a text that
+ * says what is wrong. */
 static const char *find_problem(struct vrms_setup *setup, bool runs)
 {
 	json_auto_t *status = NULL, *settings = NULL;
@@ -327,7 +331,7 @@ static int take_step(struct vrms_setup *setup, const json_t *step)
 	return vrms_field_true(step, "run") ? shell(vrms_field_text(step, "crm"), setup->error) : 0;
 }
 
-/* The record is written first, so that a run that is cut off can be taken back. */
+/* The record is written first, so that an interrupted run can be undone. */
 int vrms_setup_apply_host(struct vrms_setup *setup)
 {
 	if (setup->record == NULL) {
@@ -362,7 +366,8 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 	VRMS_EACH (step, setup->steps) {
 		struct vrms_error why;
 
-		/* What a line is about may be gone by now; the other lines are still due. */
+		/* A command may fail because its object is gone by now.  The other commands must
+		 * run all the same. */
 		if (vrms_field_true(step, "run") && shell(vrms_field_text(step, "crm"), &why) < 0) {
 			fprintf(stderr, "left to you: %s\n", vrms_printable(why.text).text);
 			failed++;

@@ -1,7 +1,8 @@
-/* ids.h - by what the work of "vrms setup" is known in a CIB, so that any host can take it back.
+/* ids.h - the ids and names that identify the changes of "vrms setup" in a CIB, so that any host
+ * can revert them.
  *
- * A new element has an id that begins with VRMS_SETUP_PREFIX.  The rest is in the record, a set of
- * cluster properties that means nothing to Pacemaker.
+ * The id of every new element begins with VRMS_SETUP_PREFIX.  Everything else that an undo needs is
+ * in the record, a set of cluster properties that Pacemaker ignores.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,10 +14,12 @@
 #define VRMS_SETUP_LEVEL  VRMS_SETUP_PREFIX "level-"
 #define VRMS_SETUP_SPARE  VRMS_SETUP_PREFIX "spare-"
 
-/* Names in the record. */
-#define VRMS_SETUP_HOSTS  "vrms-hosts"  /* that are set up, between blanks */
+/* These are the names of the properties in the record. */
+#define VRMS_SETUP_HOSTS  "vrms-hosts"  /* the hosts that are set up, separated by spaces */
 #define VRMS_SETUP_BEATS  "vrms-beats"  /* the beat area */
-#define VRMS_SETUP_LACKED "vrms-lacked" /* sections that the CIB did not have, and "lists" */
-#define VRMS_SETUP_WAS    "vrms-was-"   /* + "ATTRIBUTE.ID" = "NEW OLD", or "NEW" where none was */
+#define VRMS_SETUP_LACKED "vrms-lacked" /* what the CIB lacked: names of sections, and "lists" */
+/* For each overwritten value, this prefix is followed by "ATTRIBUTE.ID".  The property's value is
+ * "NEW OLD", or "NEW" if the attribute was not set before. */
+#define VRMS_SETUP_WAS "vrms-was-"
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms leave: takes VRMS out of a host or a cluster while the VMs run. */
+/* The command "vrms leave" removes VRMS from a host or a cluster while the VMs keep running. */
 #include <errno.h>
 #include <unistd.h>
 
@@ -34,7 +34,7 @@ static int run_program(const char *const *argv, struct vrms_error *error)
 
 struct step {
 	vrms_leave_change *change;
-	bool probes_first; /* in our maintenance-mode: Pacemaker asks the new agent what runs */
+	bool probes_first; /* Pacemaker must first probe the VMs with their new agent */
 };
 
 static const struct step steps[] = {
@@ -45,8 +45,8 @@ static const struct step steps[] = {
     {vrms_leave_resume, .probes_first = true},
 };
 
-/* Resources that stay may migrate, and no more.  A start counts, too: it may be that of a VM which
- * runs and which the new agent has not seen. */
+/* Refuses a change after which Pacemaker would do more than migrate the remaining resources.  A
+ * start is refused too, because the VM may be running without the new agent having seen it. */
 static int ask_scheduler(const struct vrms_cib_edit *edit, const char *cib,
 			 struct vrms_error *error)
 {
@@ -201,7 +201,7 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 
 /* ---- this host */
 
-/* False: it has failed, which was said. */
+/* Prints the command and runs it.  If it fails, this prints the reason and returns false. */
 static bool print_and_run(const char *const *argv, bool dry_run)
 {
 	struct vrms_error why = {""};
@@ -222,7 +222,8 @@ static bool switch_off(const char *unit, bool dry_run)
 	       print_and_run(WORDS("systemctl", "disable", "--now", unit), dry_run);
 }
 
-/* A vrmsd that systemd has not started at least gives the token back. */
+/* Returns true if no vrmsd runs.  One that systemd has not started cannot be stopped here, so it is
+ * at least asked to restore the configured token. */
 static bool is_daemon_gone(void)
 {
 	json_t *reply VRMS_CLEANUP(json_decrefp) = NULL;
@@ -236,7 +237,8 @@ static bool is_daemon_gone(void)
 	return rc == -ECONNREFUSED;
 }
 
-/* Of VMs that run here only: one that is merely defined here may have its images open elsewhere. */
+/* Releases the backup bitmaps of the VMs that run on this host.  A VM that is only defined here may
+ * have its images open on another host. */
 static bool release_bitmaps(bool dry_run)
 {
 	struct vrms_child_result list VRMS_CLEANUP(vrms_child_result_done) = {0};

@@ -10,7 +10,8 @@
 #include "placement/io/cib_moves.h"
 #include "placement/io/cib_write.h"
 
-/* The next element of the configuration with that value; at: NULL for the first. */
+/* Returns the next element of the configuration whose attribute has that value.  With `at` NULL it
+ * returns the first. */
 static xmlNode *next_with(const struct vrms_cib_edit *edit, const xmlNode *at, const char *name,
 			  const char *value)
 {
@@ -26,7 +27,7 @@ xmlNode *vrms_leave_find(const struct vrms_cib_edit *edit, const char *id)
 	return next_with(edit, NULL, "id", id);
 }
 
-/* The next primitive or template with that agent of ours. */
+/* Returns the next primitive or template that uses this VRMS agent. */
 static xmlNode *next_of_type(const struct vrms_cib_edit *edit, xmlNode *at, const char *type)
 {
 	do {
@@ -108,8 +109,8 @@ static void drop_device(struct vrms_cib_edit *edit, xmlNode *level, const char *
 	xmlFree(others);
 }
 
-/* Is it the last of those that its parent needs one of?  Source: Pacemaker's resources-*.rng,
- * constraints-*.rng and tags-*.rng. */
+/* Returns true if the schema requires the parent to have such a child and this is the only one.
+ * Source: Pacemaker's resources-*.rng, constraints-*.rng and tags-*.rng. */
 static bool is_last(const xmlNode *element)
 {
 	static const char *const members[] = {"primitive", "group", "resource_ref", "resource_set",
@@ -255,7 +256,7 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 			edit->changed = true;
 		}
 	}
-	drop_type(edit, "NodeHealth", out); /* its stop takes the hosts' colours back */
+	drop_type(edit, "NodeHealth", out); /* its stop clears the health attributes */
 	drop_attributes(edit, out);
 	return 0;
 }
@@ -301,8 +302,8 @@ int vrms_leave_resume(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *
 	return 0;
 }
 
-/* Parameters that VirtualDomain lacks, and their words in its migrate_options (virsh(1), migrate).
- */
+/* The parameters that VirtualDomain lacks, each with the options that replace it in
+ * migrate_options, if there are any (virsh(1), migrate). */
 static const struct {
 	const char *name, *options;
 } own_params[] = {
@@ -317,7 +318,8 @@ static const struct {
     {"peers"},
 };
 
-/* virsh refuses an option that comes twice. */
+/* Appends the options that the value does not have yet, because virsh refuses an option that is
+ * given twice. */
 static void add_options(xmlNode *pair, const char *options)
 {
 	char words[64];
@@ -344,7 +346,7 @@ static xmlNode *find_param(xmlNode *resource, const char *name)
 	return vrms_cib_edit_find_pair(resource, "instance_attributes", name);
 }
 
-/* template: the resource's, or NULL. */
+/* `template` is the resource's template, or NULL. */
 static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlNode *template,
 			     FILE *out)
 {
@@ -386,7 +388,8 @@ int vrms_leave_agents(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *
 		vrms_xml_set(at, "type", "VirtualDomain");
 		for (xmlNode *derived = NULL;
 		     (derived = next_with(edit, derived, "template", id)) != NULL;) {
-			/* Twice: migrate_options that the first pass makes hide the template's. */
+			/* This takes two passes.  The first may give the resource its own
+			 * migrate_options, which hide those of the template. */
 			translate_params(edit, derived, at, out);
 			translate_params(edit, derived, at, out);
 		}

@@ -1,4 +1,7 @@
-/* leave_cib.h - the changes that take VRMS out of a CIB.  Each tells `said` what it does, by lines.
+/* leave_cib.h - the edits that remove VRMS from a CIB while its VMs keep running.
+ *
+ * "vrms leave" applies them one after the other, and "vrms setup --undo" uses some of them.  Each
+ * edit describes its changes on the stream `out`, one on a line.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,35 +13,38 @@
 
 #include "pacemaker/cib_edit.h"
 
-/* The id of the pair that sets maintenance-mode: by it a command that was cut off is taken up. */
+/* The id of the nvpair with which "vrms leave" sets maintenance-mode.  By this id a new run
+ * recognizes and continues an interrupted one. */
 #define VRMS_LEAVE_PAUSE_ID "vrms-leave-maintenance"
 
 /* Returns 0 or a negative errno; edit->changed stays false when there is nothing to do. */
 typedef int vrms_leave_change(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error);
 
-/* Devices of fence_vrms_verdict go, out of all fencing levels and constraints, too. */
+/* Removes the fence_vrms_verdict devices, also from all fencing levels and constraints. */
 vrms_leave_change vrms_leave_verdicts;
 
-/* Fail-over lists, moves, NodeHealth and attributes go.  The plan's stickiness stays. */
+/* Removes the fail-over lists, move constraints, NodeHealth resources and VRMS's attributes.  The
+ * stickiness that the plan has set stays. */
 vrms_leave_change vrms_leave_placement;
 
-/* Sets maintenance-mode when VMs have our agent.  -EBUSY: somebody else has set it. */
+/* Sets maintenance-mode if any VM uses our agent.  Returns -EBUSY if somebody else has set it. */
 vrms_leave_change vrms_leave_pause;
 
-/* VMs get ocf:heartbeat:VirtualDomain, and the parameters that it knows. */
+/* Changes the VMs' agent to ocf:heartbeat:VirtualDomain and translates the parameters for it. */
 vrms_leave_change vrms_leave_agents;
 
 /* Undoes vrms_leave_pause(). */
 vrms_leave_change vrms_leave_resume;
 
-/* Names the resources that only the admin can replace; returns how many there are. */
+/* Lists the resources that only the administrator can replace, and returns their number. */
 int vrms_leave_list_remaining(const struct vrms_cib_edit *edit, FILE *out);
 
-/* Takes an element out, with what it leaves empty, and with all that refers to it. */
+/* Removes an element, the parents that would be left empty, and everything that refers to it. */
 void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element);
 
-/* The levels of "vrms setup" go, once they have lost their second opinions.  They stay beside a
- * level that the admin has added: a host with levels is fenced by no other device. */
+/* Removes the fencing levels of "vrms setup" that have lost their second opinion.  They stay if the
+ * administrator has added a level for the same host, because Pacemaker uses no device outside the
+ * levels of a host that has any.  Returns true if a level was removed. */
 bool vrms_leave_levels(struct vrms_cib_edit *edit);
 #define VRMS_LEAVE_LEVELS_STEP "remove the fencing levels that vrms setup has added"
 
@@ -46,12 +52,13 @@ bool vrms_leave_levels(struct vrms_cib_edit *edit);
 VRMS_MUST_CHECK int vrms_leave_replace(struct vrms_cib_edit *edit, const char *cib,
 				       struct vrms_error *error);
 
-/* What Pacemaker's scheduler would do next, by `cib`, to the resources that `edit` has, fence
- * devices apart: [{action: "stop", text: "stop web"}].  Errors: cli/planning/scheduler.h. */
+/* Asks Pacemaker's scheduler what it would do next with `cib`.  Returns the actions on the
+ * resources that `edit` has, except fence devices, as [{action: "stop", text: "stop web"}].
+ * cli/planning/scheduler.h lists the errors. */
 VRMS_MUST_CHECK int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib,
 					json_t **ret_actions, struct vrms_error *error);
 
-/* The element of the configuration with that id, or NULL. */
+/* Returns the element of the configuration with that id, or NULL. */
 xmlNode *vrms_leave_find(const struct vrms_cib_edit *edit, const char *id);
 
 #endif

@@ -1,4 +1,5 @@
-/* The cluster's part of "vrms setup": the record, the doctor's fixes, sizes and lists.
+/* Plans the changes of "vrms setup" to the CIB: its record, the doctor's fixes, the sizes of hosts
+ * and VMs, and the fail-over lists.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,7 +16,7 @@
 
 enum {
 	QUICK_RING_HOSTS = 4, /* a larger ring is still synchronising after 50 ms: vrmsd(8) */
-	RESERVE_MIB = 1024,   /* of a host's memory, or a sixteenth, is not for VMs */
+	RESERVE_MIB = 1024,   /* the host keeps this much memory, or a sixteenth if that is more */
 	PLAN_MS = 300000,
 	CIB_BYTES_MAX = 1 << 30,
 };
@@ -47,7 +48,7 @@ static int update_record(struct vrms_editor *editor)
 		record_missing(editor);
 	}
 	if (setup->beats != NULL && vrms_cib_property(editor->cib, VRMS_SETUP_BEATS) == NULL) {
-		hosts = NULL; /* those that were set up without a beat area have to come again */
+		hosts = NULL; /* hosts that were set up without a beat area must run setup again */
 	}
 	if (!vrms_setup_has_word(hosts, setup->host)) {
 		hosts = hosts == NULL ? setup->host : VRMS_SETUP_TEXT("%s %s", hosts, setup->host);
@@ -72,9 +73,10 @@ static int update_record(struct vrms_editor *editor)
 	return 0;
 }
 
-/* ---- what the doctor would mend */
+/* ---- the doctor's fixes */
 
-/* NULL: the list is another resource's, or the admin has disabled such an operation. */
+/* Adds an operation.  Returns NULL if the list of operations belongs to another resource, or if the
+ * administrator has disabled such an operation. */
 static xmlNode *add_op(struct vrms_editor *editor, const char *id, const char *name,
 		       const char *interval)
 {
@@ -94,7 +96,8 @@ static xmlNode *add_op(struct vrms_editor *editor, const char *id, const char *n
 			    name, "interval", interval, NULL);
 }
 
-/* crmsh adds no operation outside its editor, and pcs drops what else an old one has. */
+/* The step uses cibadmin, because crmsh adds operations only in its editor, and pcs drops the other
+ * attributes of an existing operation. */
 static bool fix_op(struct vrms_editor *editor, int resource, const json_t *change)
 {
 	const char *id = vrms_field_text(change, "resource"), *name = vrms_field_text(change, "op");
@@ -106,7 +109,7 @@ static bool fix_op(struct vrms_editor *editor, int resource, const json_t *chang
 	const char *timeout = vrms_check_seconds(vrms_setup_pool(), ms);
 
 	if (op == NULL || vrms_value_ms(vrms_xml_get(op, "timeout"), 0) >= ms) {
-		return op != NULL; /* of a template, raised for another VM */
+		return op != NULL; /* a template's operation may have been raised already */
 	}
 	vrms_editor_set(editor, op, "timeout", timeout);
 	const char *xml = VRMS_SETUP_XML(op), *pcs = NULL;
@@ -145,7 +148,7 @@ static bool apply_change(struct vrms_editor *editor, const json_t *change)
 		return true;
 	}
 	if (vrms_cib_meta(editor->cib, resource, vrms_field_text(change, "meta")) != NULL) {
-		return false; /* the admin has said otherwise */
+		return false; /* the administrator has set another value */
 	}
 	vrms_editor_attribute(editor, VRMS_EDITOR_META, id, vrms_field_text(change, "meta"), value);
 	return true;
@@ -154,7 +157,8 @@ static bool apply_change(struct vrms_editor *editor, const json_t *change)
 static void fix_findings(struct vrms_editor *editor, const json_t *findings)
 {
 	VRMS_EACH (finding, findings) {
-		/* Maintenance and stopped VMs are somebody's decision. */
+		/* Somebody has chosen maintenance or stopped a VM on purpose, so setup does not
+		 * revert that. */
 		const json_t *changes = vrms_field_is(finding, "id", "vm.left")
 					    ? NULL
 					    : json_object_get(finding, "changes");
@@ -207,7 +211,8 @@ static int note_name(void *names, const char *name, const char *value, int line)
 	return json_object_set_new(names, name, json_true());
 }
 
-/* {name: true}, kept by the pool, of a node's sizes, or else of a resource's. */
+/* Returns the names of a node's utilization attributes as {name: true}, or those of a resource if
+ * `node` is VRMS_CIB_NONE.  The result belongs to setup's pool. */
 static json_t *sizes_of(struct vrms_editor *editor, int node, int resource)
 {
 	json_t *names = json_object();
@@ -219,8 +224,8 @@ static json_t *sizes_of(struct vrms_editor *editor, int node, int resource)
 	return rc == 0 ? names : NULL;
 }
 
-/* Pacemaker knows no overcommit, so the host declares that many more processors; where the
- * planner has a ratio of its own, the real ones. */
+/* Pacemaker has no overcommit, so the host declares a multiple of its processors.  If the planner
+ * has its own ratio, the host declares the real number. */
 static int64_t host_size(const struct vrms_editor *editor, const json_t *facts, const char *name)
 {
 	int64_t mib = vrms_value_int(json_object_get(facts, "memory"), "total_mib");
@@ -234,7 +239,7 @@ static int64_t host_size(const struct vrms_editor *editor, const json_t *facts, 
 		    : editor->setup->overcommit);
 }
 
-/* Those that both VM agents write by default. */
+/* Both VM agents write these utilization attributes by default. */
 static const char *const sizes[] = {"cpu", "hv_memory", "host_memory"};
 
 static int size_hosts(struct vrms_editor *editor)
@@ -249,7 +254,7 @@ static int size_hosts(struct vrms_editor *editor)
 		const json_t *facts = vrms_field_find(editor->setup->facts.hosts, "host", host);
 		int node = vrms_cib_find_node(editor->cib, host);
 
-		/* An admin who has declared sizes has a scheme. */
+		/* Sizes that the administrator has declared are left alone. */
 		if (node < 0 || json_object_size(sizes_of(editor, node, VRMS_CIB_NONE)) > 0 ||
 		    host_size(editor, facts, "cpu") <= 0 ||
 		    host_size(editor, facts, "hv_memory") <= 0) {
@@ -317,8 +322,9 @@ static int size_vms(struct vrms_editor *editor)
 
 /* ---- lists */
 
-/* With the lists Pacemaker begins to count sizes.  Where a loss would then leave VMs down that
- * start today, that is for the admin to decide. */
+/* Runs "vrms plan" on a copy of the CIB.  With the lists, Pacemaker begins to count sizes.  If the
+ * loss of a host would then leave VMs down that start today, the lists are left to the
+ * administrator. */
 static int plan_in(struct vrms_setup *setup, const char *path, char **ret_cib)
 {
 	const char *const argv[] = {"/proc/self/exe", "plan", "--state", path,

@@ -1,5 +1,5 @@
-/* A second opinion before each fence device; fence_vrms_verdict(8) and vrms_failures(7) have the
- * reasons for its parameters and constraints.
+/* Plans a second opinion (fence_vrms_verdict) before each fence device.  fence_vrms_verdict(8) and
+ * vrms_failures(7) give the reasons for its parameters and constraints.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -31,7 +31,8 @@ static xmlNode *topology_of(struct vrms_editor *editor)
 	return vrms_cib_edit_section(&editor->edit, "fencing-topology", NULL);
 }
 
-/* What the configured token takes to notice a loss.  Source: corosync.conf(5). */
+/* Returns the time that corosync takes to notice a loss with the configured token.  Source:
+ * corosync.conf(5). */
 static int64_t grace_ms_of(const struct vrms_editor *editor)
 {
 	const json_t *ring = editor->setup->ring;
@@ -53,7 +54,8 @@ static int check_preconditions(struct vrms_editor *editor)
 			  : editor->setup->beats == NULL ? "name a shared device with --beats"
 							 : NULL;
 
-	/* Such a cluster may fail over only because it ignores the quorum. */
+	/* Such a cluster's fail-over may depend on ignoring the quorum, so "freeze" could break it.
+	 */
 	if (vrms_cib_no_quorum_policy(editor->cib) == VRMS_CIB_NO_QUORUM_IGNORE) {
 		why = "no-quorum-policy is ignore; mend the quorum first";
 	}
@@ -82,8 +84,9 @@ static int check_preconditions(struct vrms_editor *editor)
 
 /* ---- levels */
 
-/* Without levels Pacemaker tries one device after the other; so do these.  fence_kdump, which only
- * listens, is of use only before the others. */
+/* Gives each device of the host its own level, because without levels Pacemaker also tries one
+ * device after the other.  fence_kdump comes first, because it only listens and is useless after
+ * the others. */
 static void add_levels_of(struct vrms_editor *editor, int node)
 {
 	const char *host = vrms_cib_node(editor->cib, node)->name;
@@ -132,7 +135,7 @@ static bool needs_verdict(struct vrms_editor *editor, const xmlNode *level)
 		(node >= 0 && vrms_cib_node(editor->cib, node)->kind == VRMS_CIB_NODE_MEMBER));
 }
 
-/* As pcs has it. */
+/* Returns the level's target in the syntax of pcs. */
 static const char *target_of(const xmlNode *level)
 {
 	const char *pattern = vrms_xml_get(level, "target-pattern");
@@ -172,7 +175,8 @@ static void add_spare(struct vrms_editor *editor, const xmlNode *level)
 	}
 }
 
-/* A host that is not set up may lack the agent, and then could run no level that names it. */
+/* Keeps spare levels without a second opinion until all hosts are set up.  A host that is not set
+ * up may lack the agent, and could then execute no level that names it. */
 static int update_spares(struct vrms_editor *editor)
 {
 	bool is_last = json_array_size(editor->setup->left) == 0;
@@ -223,8 +227,8 @@ static void colocate(struct vrms_editor *editor, const char *id, const char *dev
 			VRMS_SETUP_SHELL("pcs constraint order %s then %s", device, id));
 }
 
-/* A fencer knows only the devices that may run on its host (Pacemaker Explained, "Fence Devices").
- */
+/* In an opt-in cluster the new device needs a location constraint, because a fencer knows only the
+ * devices that may run on its host (Pacemaker Explained, "Fence Devices"). */
 static void allow_everywhere(struct vrms_editor *editor, const char *id)
 {
 	const char *word = VRMS_SETUP_TEXT("%s-anywhere", id);
@@ -242,7 +246,8 @@ static void allow_everywhere(struct vrms_editor *editor, const char *id)
 					 id));
 }
 
-/* hosts: NULL for a level by pattern or attribute, which has to fence hosts yet to come. */
+/* `hosts` is NULL for a level by pattern or attribute, which must also fence hosts that join later.
+ */
 static void add_verdict(struct vrms_editor *editor, const char *id, const char *hosts,
 			const char *devices)
 {
@@ -354,7 +359,7 @@ static int check_result(struct vrms_editor *editor)
 	return 0;
 }
 
-/* ---- the levels as lines */
+/* ---- the commands that are shown for the levels */
 
 static const char *pcs_delete(const xmlNode *level)
 {
@@ -374,7 +379,8 @@ static const char *pcs_add(const xmlNode *level)
 	return line;
 }
 
-/* crmsh writes a topology only as a whole, and with ids of its own: so cibadmin. */
+/* The steps use cibadmin in place of crm, because crmsh writes a topology only as a whole and with
+ * ids of its own. */
 static int add_level_steps(struct vrms_editor *editor)
 {
 	struct vrms_setup *setup = editor->setup;
@@ -408,7 +414,7 @@ static int add_level_steps(struct vrms_editor *editor)
 	return 0;
 }
 
-/* ---- patience: quorum/core/preconditions.h */
+/* ---- the preconditions for a short token (quorum/core/preconditions.h) */
 
 /* Raises a duration parameter of a second opinion to at least that value. */
 static void raise_param(struct vrms_editor *editor, int resource, const char *name, int64_t ms)

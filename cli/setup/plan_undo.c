@@ -1,4 +1,5 @@
-/* Takes the cluster's part of "vrms setup" back, by the marks of cli/setup/ids.h.
+/* Plans how to revert the changes of "vrms setup" to the CIB.  It finds them by the ids and the
+ * record of cli/setup/ids.h.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,7 +13,7 @@ static void add_step(struct vrms_editor *editor, const char *text)
 	vrms_setup_step(editor->setup, text, "", NULL);
 }
 
-/* "stop of web", "no-quorum-policy of the cluster" */
+/* Returns a name such as "stop of web" or "no-quorum-policy of the cluster". */
 static const char *name_of(const xmlNode *element)
 {
 	const xmlNode *owner = element->parent->parent;
@@ -21,7 +22,8 @@ static const char *name_of(const xmlNode *element)
 	return VRMS_SETUP_TEXT("%s of %s", vrms_xml_get(element, "name") ?: "?", whose);
 }
 
-/* key: "ATTRIBUTE.ID"; values: "NEW OLD" or "NEW". */
+/* Restores one saved value, unless somebody has changed it since.  `key` is "ATTRIBUTE.ID", and
+ * `values` is "NEW OLD" or "NEW". */
 static void restore(struct vrms_editor *editor, const char *key, const char *values)
 {
 	const char *id = strchr(key, '.'), *old = strchrnul(values, ' ');
@@ -82,8 +84,9 @@ static int drop_fencing(struct vrms_editor *editor)
 	return 0;
 }
 
-/* crm and pcs name a pair after its set, so what the admin has put into a set of ours is marked,
- * too. */
+/* Returns true if setup has added the element.  The id is not enough for an nvpair: crm and pcs
+ * derive it from the set's id, so a pair that the administrator adds to one of setup's sets has
+ * setup's prefix too. */
 static bool is_ours(const xmlNode *element)
 {
 	static const char pairs[] =
@@ -102,7 +105,8 @@ static bool is_ours(const xmlNode *element)
 				   kind);
 }
 
-/* From the leaves up: a set or section goes only when nothing is left in it. */
+/* Removes setup's elements from the leaves upwards, so that a set or section is removed only when
+ * it has become empty. */
 static void prune(struct vrms_editor *editor, xmlNode *parent, const char *sections)
 {
 	VRMS_XML_FOR_EACH (at, parent, NULL) {

@@ -1,4 +1,4 @@
-/* vrms report.
+/* The command "vrms report" combines the hosts' digests with the doctor's findings.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -23,7 +23,8 @@ struct settings {
 	bool json;
 };
 
-/* Checks whose findings mean that VMs stay down or are damaged after a failure. */
+/* For each kind of failure, these are the checks whose findings mean that VMs would stay down or be
+ * damaged. */
 static const struct {
 	const char *failure, *ids;
 } dangers[] = {
@@ -36,7 +37,8 @@ static const struct {
     {"a VM crashes", "vm.no-monitor"},
 };
 
-/* A file takes the place of its host's answer. */
+/* Collects the digest of each host.  A journal that is given with --file replaces the answer of its
+ * host. */
 static int collect(const struct settings *settings, json_t *digests, json_t *unread,
 		   struct vrms_error *error)
 {
@@ -119,7 +121,7 @@ static void add_hosts(json_t *report, const json_t *digests, const struct vrms_d
 	}
 }
 
-/* A finding that is muted is a danger all the same. */
+/* Muted findings still count among the failures that the cluster would not survive. */
 static void add_findings(json_t *report, const struct vrms_doctor_facts *facts)
 {
 	json_auto_t *evaluated = vrms_doctor_evaluate(facts);
@@ -127,7 +129,8 @@ static void add_findings(json_t *report, const struct vrms_doctor_facts *facts)
 
 	json_array_extend(all, json_object_get(evaluated, "muted"));
 	VRMS_EACH (finding, json_object_get(evaluated, "findings")) {
-		/* These two only say that a trial is no setup. */
+		/* These two findings are expected in observe mode, where the cluster is not set up
+		 * yet. */
 		if (!vrms_setup_has_word("san.beats ring.patience",
 					 vrms_field_text(finding, "id"))) {
 			json_array_append(json_object_get(report, "findings"), finding);

@@ -1,4 +1,4 @@
-/* One host's journal of a trial, made small enough to travel.
+/* Reduces one host's journal to a digest that is small enough to be sent to another host.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,16 +11,18 @@
 #include "cli/status/answers.h"
 #include "cli/status/losses.h"
 
-/* With 200 losses, these fit into one answer. */
+/* Together with 200 losses, this many entries fit into one answer. */
 enum { TOKENS_MAX = 7000, STALLS_MAX = 500, FAILURES_MAX = 100 };
 
 struct reader {
 	json_t *digest;
 	bool observe_only;
-	bool is_torn; /* the last line was damaged, which only a start after a power cut explains */
+	bool is_torn; /* the last line was damaged; only a following start excuses that */
 	int64_t required_ms, ring_ms;
 };
 
+/* Appends a row.  When the array is full, the shortest stall or the oldest other entry is dropped.
+ */
 static void append(struct reader *reader, const char *key, json_t *row, size_t count_max)
 {
 	json_t *rows = vrms_field_need(reader->digest, key, json_array);
@@ -122,7 +124,7 @@ static void read_file(struct reader *reader, const char *path)
 	size_t capacity = 0;
 
 	if (in == NULL) {
-		return; /* there need not be an old one */
+		return; /* a rotated file need not exist */
 	}
 	for (ssize_t length; (length = getline(&text, &capacity, in)) > 0;) {
 		/* A power cut leaves half a line, or zeros before the next. */

@@ -1,5 +1,5 @@
-/* The report in words: sections {title, figure, bad, lead, rows: [{label, text, bad}]}, which are
- * printed or written as HTML.
+/* Lays the report out as sections {title, figure, bad, lead, rows: [{label, text, bad}]}, and
+ * prints them as text or as HTML.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -170,7 +170,8 @@ static json_t *make_sections(const json_t *report)
 	return sections;
 }
 
-/* The title, two lines about the trial, and a warning for each host that is missing from it. */
+/* Returns the title, two lines about the observed period, and a warning for each host whose journal
+ * is incomplete. */
 static json_t *make_head(const json_t *report)
 {
 	time_t end_s = vrms_value_int(report, "to_ms") / 1000;

@@ -1,4 +1,5 @@
-/* What a trial's losses and stalls would have become under the tuner's token of that moment.
+/* Simulates how each observed loss and stall would have ended with the token that the tuner had
+ * chosen at that moment.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -16,8 +17,8 @@ enum {
 	SIM_MS = 60000,
 	FAULT_MS = 10000, /* in simulated time */
 	FAULT_MS_MAX = 3600000,
-	LISTED_MS = 1000, /* a stall of this length is listed, however it would have ended */
-	NEAR_MS = 2000,   /* corosync tells of an overdue token up to 1.5 s late */
+	LISTED_MS = 1000, /* a stall of this length is listed even if it is harmless */
+	NEAR_MS = 2000,   /* corosync reports an overdue token up to 1.5 s late */
 };
 
 struct replay {
@@ -33,7 +34,8 @@ static int64_t begin_of(const json_t *incident)
 	return vrms_value_int(incident, "at_ms");
 }
 
-/* 0: the host is lost at that time, and has no say. */
+/* Returns the token that the host required at that time, or 0 if the host was lost then and did not
+ * count. */
 static int64_t required_token_at(const struct replay *replay, const json_t *digest, int64_t at_ms)
 {
 	int64_t since_ms = 0, required_ms = 0;
@@ -55,7 +57,7 @@ static int64_t required_token_at(const struct replay *replay, const json_t *dige
 	return required_ms > 0 ? MIN(required_ms, replay->configured_ms) : replay->configured_ms;
 }
 
-/* The longest need wins: quorum/core/agree.h. */
+/* The cluster uses the longest token that any host requires (quorum/core/agree.h). */
 static int64_t token_at(const struct replay *replay, int64_t at_ms)
 {
 	int64_t token_ms = 0;
@@ -78,7 +80,8 @@ static struct vrms_format fault_of(const json_t *incident, int64_t for_ms)
 		   : vrms_format("down node2");
 }
 
-/* The cluster as "vrms setup" leaves it, with vrmsd's default beats: vrms-sim-scenario(5). */
+/* The scenario is the cluster as "vrms setup" leaves it, with vrmsd's default beats.
+ * vrms-sim-scenario(5) describes its format. */
 static int simulate(const struct replay *replay, const json_t *incident, json_t **ret_figures)
 {
 	static const char *const argv[] = {"vrms-sim", "run", "/dev/stdin", "--json", NULL};
@@ -115,15 +118,15 @@ static int replay_one(const struct replay *replay, json_t *incident)
 	bool is_stall = vrms_field_has(incident, "what");
 
 	vrms_field_set_int(incident, "token_ms", token_ms);
-	/* Below 0.8 tokens no ring breaks: quorum/core/tuner.h. */
+	/* A stall of less than 0.8 tokens does not break the ring (quorum/core/tuner.h). */
 	int rc = is_stall && 10 * vrms_value_int(incident, "for_ms") < 8 * token_ms
 		     ? 0
 		     : simulate(replay, incident, &figures);
 	const json_t *detect = json_object_get(figures, "detect");
 
 	if (!is_stall) {
-		/* Under the same token a difference would be the simulator's chance, and no gain.
-		 */
+		/* If the token is unchanged, the observed time is used.  A difference from it would
+		 * only be random variation in the simulator. */
 		vrms_field_set_int(incident, "tuned_ms",
 				   token_ms < replay->configured_ms
 				       ? vrms_value_int(detect, "max_ms")
@@ -155,8 +158,9 @@ static json_t *find_near(const json_t *incidents, const json_t *stall, const cha
 	return NULL;
 }
 
-/* Takes the stall over.  Every host misses the token when one stands still or dies, or when the
- * network does: that is one incident. */
+/* Inserts a stall in the order of time, and takes over the reference.  All hosts miss the token
+ * when one host stalls or dies, or when the network fails.  Their overlapping reports are merged
+ * into one incident. */
 static void add_stall(struct replay *replay, json_t *stall)
 {
 	json_auto_t *owned = stall;
