@@ -300,11 +300,7 @@ const xmlNode *vrms_check_disabled_op(const xmlNode *resource, const char *name)
 
 const char *vrms_check_resource_of(const json_t *facts, const json_t *domain)
 {
-	const char *id;
-	json_t *row;
-
-	json_object_foreach(json_object_get(facts, "definitions"), id, row)
-	{
+	VRMS_EACH_MEMBER (id, row, json_object_get(facts, "definitions")) {
 		if (vrms_field_is(row, "name", vrms_field_text(domain, "name"))) {
 			return id;
 		}

@@ -220,11 +220,8 @@ static void beside_luns(struct vrms_check_ctx *ctx, const json_t *facts, const c
 {
 	int node = vrms_cib_find_node(ctx->cib, name);
 	json_auto_t *vms = json_array();
-	json_t *definitions = json_object_get(facts, "definitions"), *definition;
-	const char *id;
 
-	json_object_foreach(definitions, id, definition)
-	{
+	VRMS_EACH_MEMBER (id, definition, json_object_get(facts, "definitions")) {
 		if (vrms_field_true(definition, "on_file_server")) {
 			json_array_append_new(vms, json_string(id));
 		}

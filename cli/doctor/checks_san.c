@@ -8,11 +8,7 @@
 
 static void paths(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
-	json_t *luns = json_object_get(facts, "luns"), *lun;
-	const char *path;
-
-	json_object_foreach(luns, path, lun)
-	{
+	VRMS_EACH_MEMBER (path, lun, json_object_get(facts, "luns")) {
 		const char *object = vrms_check_text(ctx, "%s:%s", host, path);
 		int64_t all = vrms_value_int(lun, "paths"),
 			running = vrms_value_int(lun, "running");
@@ -34,14 +30,11 @@ static void paths(struct vrms_check_ctx *ctx, const json_t *facts, const char *h
 static void unfenced(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *all = json_object();
-	const char *path;
-	json_t *lun;
 
 	VRMS_EACH (host, ctx->hosts) {
 		json_object_update_missing(all, json_object_get(host, "luns"));
 	}
-	json_object_foreach(all, path, lun)
-	{
+	VRMS_EACH_MEMBER (path, lun, all) {
 		if (vrms_field_has(lun, "not_in")) {
 			vrms_check_report(ctx, path,
 					  "a fenced host could write on to the volumes on %s",

@@ -123,11 +123,10 @@ int vrms_checkup_answer(const json_t *arguments, json_t **ret_answer, struct vrm
 static json_t *find_newest(json_t *answers)
 {
 	json_auto_t *cached = vrms_cache_read(NAME, VALID_MS);
-	json_t *best = cached, *answer, *fetched = NULL;
-	const char *host, *owner = NULL;
+	json_t *best = cached, *fetched = NULL;
+	const char *owner = NULL;
 
-	json_object_foreach(answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, answers) {
 		json_t *offer = json_object_get(answer, "checkup");
 
 		if (offer != NULL && (best == NULL || vrms_field_int(offer, "age_ms") <

@@ -114,16 +114,13 @@ static void add_pulses(const json_t *answers)
 {
 	json_auto_t *pulses = NULL;
 	int64_t from_ms = vrms_wall_ms();
-	const char *name;
-	json_t *body;
 
 	if (vrms_gather("pulse", NULL, NULL, PULSE_MS, &pulses, NULL) < 0) {
 		return;
 	}
 	int64_t to_ms = vrms_wall_ms();
 
-	json_object_foreach(pulses, name, body)
-	{
+	VRMS_EACH_MEMBER (name, body, pulses) {
 		const json_t *host = json_object_get(json_object_get(answers, name), "answer");
 		const json_t *pulse = json_object_get(body, "answer");
 		int64_t ms = vrms_value_int(pulse, "wall_ms");
@@ -151,7 +148,7 @@ static void insert_sorted(json_t *hosts, json_t *host)
 }
 
 /* vrmsd calls a node by its number where corosync.conf gives it no name. */
-static const char *name_in(const struct vrms_cib *cib, const char *name)
+static const char *node_name_of(const struct vrms_cib *cib, const char *name)
 {
 	for (int i = 0; cib != NULL && i < vrms_cib_node_count(cib); i++) {
 		if (vrms_value_is(vrms_cib_node(cib, i)->id, name)) {
@@ -165,11 +162,10 @@ static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
 {
 	json_auto_t *answers = NULL;
 	int rc = vrms_gather("facts", NULL, NULL, VRMS_FACTS_MS, &answers, error);
-	const char *name;
-	json_t *body;
 
 	if (rc < 0) { /* a hanging vrmsd is a finding, so go on with this host alone */
 		struct vrms_error why = *error;
+		json_t *body;
 
 		rc = vrms_facts_answer(NULL, &body, error);
 		if (rc < 0) {
@@ -182,15 +178,14 @@ static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
 		add_pulses(answers);
 	}
 	json_array_clear(facts->hosts);
-	json_object_foreach(answers, name, body)
-	{
+	VRMS_EACH_MEMBER (name, body, answers) {
 		json_t *host =
 		    vrms_field_has(body, "answer") ? json_object_get(body, "answer") : body;
 
 		/* Use the name that corosync has for another host, and not the name in its answer.
 		 */
 		if (!vrms_field_has(body, "alone") || host == body) {
-			vrms_field_set_text(host, "host", name_in(facts->cib, name));
+			vrms_field_set_text(host, "host", node_name_of(facts->cib, name));
 		}
 		if (vrms_field_true(body, "self")) {
 			json_object_set(facts->cluster, "asker", json_object_get(host, "host"));

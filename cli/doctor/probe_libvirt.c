@@ -347,8 +347,6 @@ int vrms_probe_paths(const struct vrms_probe_call *call)
 	json_auto_t *paths = json_object();
 	json_auto_t *tried = json_object();
 	size_t count = 0;
-	const char *uri;
-	json_t *host;
 
 	if (call->node < 0) {
 		return 0;
@@ -358,15 +356,15 @@ int vrms_probe_paths(const struct vrms_probe_call *call)
 			add_paths(call, vm, paths);
 		}
 	}
-	json_object_foreach(paths, uri, host)
-	{
+	VRMS_EACH_MEMBER (uri, host, paths) {
 		probes[count++] = (struct vrms_probe){uri, try_path};
 	}
 	json_t *dead = vrms_field_need(call->facts, "dead_paths", json_array);
 
 	vrms_probes_run(probes, count, (struct vrms_probe_call){.limit_ms = PATH_MS}, tried);
 	VRMS_EACH (gap, json_object_get(tried, "unseen")) {
-		uri = vrms_field_text(gap, "what");
+		const char *uri = vrms_field_text(gap, "what");
+
 		json_array_append_new(dead, json_pack("{s:s, s:s, s:s}", "to",
 						      vrms_field_text(paths, uri), "uri", uri,
 						      "why", vrms_field_text(gap, "why")));

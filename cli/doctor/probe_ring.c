@@ -96,19 +96,16 @@ static int read_map(const struct vrms_probe_call *call, const char *name, json_t
 static json_t *find_unloaded(const json_t *ring, const json_t *map)
 {
 	const json_t *nodes = json_object_get(ring, "nodes");
-	json_t *unloaded = json_array(), *value;
+	json_t *unloaded = json_array();
 	char path[KEY_BYTES];
-	const char *key;
 
-	json_object_foreach((json_t *)ring, key, value)
-	{
+	VRMS_EACH_MEMBER (key, value, ring) {
 		if (begins(key, "quorum.") && !json_equal(value, json_object_get(map, key))) {
 			json_array_append_new(unloaded, json_string(key));
 		}
 	}
 	VRMS_EACH (node, nodes) {
-		json_object_foreach(node, key, value)
-		{
+		VRMS_EACH_MEMBER (key, value, node) {
 			snprintf(path, sizeof(path), "nodelist.node.%zu.%s", node_at, key);
 			if (!json_equal(value, json_object_get(map, path))) {
 				json_array_append_new(unloaded, json_string(path));
@@ -125,11 +122,9 @@ static json_t *find_unloaded(const json_t *ring, const json_t *map)
 /* Source: cmap_keys(7). */
 static json_t *find_links_down(const json_t *ring, json_t *map)
 {
-	json_t *down = json_array(), *value;
-	const char *key;
+	json_t *down = json_array();
 
-	json_object_foreach(map, key, value)
-	{
+	VRMS_EACH_MEMBER (key, value, map) {
 		char id[16], link[4], last[16], member[KEY_BYTES];
 
 		if (sscanf(key, "stats.knet.node%15[0-9].link%3[0-9].%15s", id, link, last) != 3 ||
@@ -204,15 +199,13 @@ static void read_hosts_line(char *line, const json_t *names)
 /* Only /etc/hosts is read, because nothing else resolves names while the name server is down. */
 int vrms_probe_names(const struct vrms_probe_call *call)
 {
-	json_t *names = vrms_field_need(call->facts, "names", json_array), *value;
+	json_t *names = vrms_field_need(call->facts, "names", json_array);
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_file_read("/etc/hosts", 64 << 20, &text, NULL, call->error);
-	const char *key;
 
 	add_name(names, vrms_host_name(), false);
 	VRMS_EACH (node, json_object_get(call->ring, "nodes")) {
-		json_object_foreach(node, key, value)
-		{
+		VRMS_EACH_MEMBER (key, value, node) {
 			if (begins(key, "ring") || strcmp(key, "name") == 0) {
 				add_name(names, json_string_value(value), begins(key, "ring"));
 			}

@@ -228,8 +228,6 @@ static void print_measured(const char *name, const json_t *host)
 static int offer_tuning(struct vrms_setup *setup, const struct settings *settings)
 {
 	json_auto_t *hosts = NULL;
-	const char *name;
-	json_t *body;
 	int rc = vrms_gather("facts", NULL, NULL, VRMS_FACTS_MS, &hosts, setup->error);
 
 	if (rc < 0) {
@@ -237,8 +235,7 @@ static int offer_tuning(struct vrms_setup *setup, const struct settings *setting
 	}
 	puts("\n# Tuning: a dead host is noticed after 2.2 tokens, and a host that stands still\n"
 	     "# for two tokens is fenced. vrmsd would set the longest token that a host needs:");
-	json_object_foreach(hosts, name, body)
-	{
+	VRMS_EACH_MEMBER (name, body, hosts) {
 		print_measured(name, json_object_get(body, "answer"));
 	}
 	if (!may_ask(settings) ||

@@ -313,8 +313,6 @@ static void put_first(struct vrms_editor *editor, xmlNode *level, json_t *verdic
 static int add_verdicts(struct vrms_editor *editor)
 {
 	json_auto_t *verdicts = json_object();
-	const char *id;
-	json_t *row;
 
 	editor->why = WHY;
 	VRMS_XML_FOR_EACH (at, topology_of(editor), LEVEL) {
@@ -322,8 +320,7 @@ static int add_verdicts(struct vrms_editor *editor)
 			put_first(editor, at, verdicts);
 		}
 	}
-	json_object_foreach(verdicts, id, row)
-	{
+	VRMS_EACH_MEMBER (id, row, verdicts) {
 		const char *hosts = json_string_value(json_object_get(row, "hosts"));
 
 		if (vrms_cib_find_resource(editor->cib, id) < 0) {

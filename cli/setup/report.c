@@ -43,8 +43,6 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 		   struct vrms_error *error)
 {
 	json_auto_t *hosts = NULL;
-	const char *host;
-	json_t *body;
 	int rc =
 	    settings->from != NULL ? 0 : vrms_gather("trial", NULL, NULL, ANSWER_MS, &hosts, error);
 
@@ -62,8 +60,7 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 			json_array_append(digests, digest);
 		}
 	}
-	json_object_foreach(hosts, host, body)
-	{
+	VRMS_EACH_MEMBER (host, body, hosts) {
 		if (vrms_field_find(digests, "host", host) == NULL) {
 			vrms_field_set_text(json_object_get(body, "answer"), "host", host);
 			json_array_append(digests, json_object_get(body, "answer"));
@@ -181,9 +178,7 @@ static void add_backups(json_t *report, const struct vrms_doctor_facts *facts)
 			json_object_set_new(vms, vrms_field_text(domain, "name"), json_true());
 		}
 	}
-	for (void *at = json_object_iter(vms); at != NULL; at = json_object_iter_next(vms, at)) {
-		const char *name = json_object_iter_key(at);
-
+	VRMS_EACH_MEMBER (name, unused, vms) {
 		if (vrms_field_int(vrms_field_find(rows, "vm", name), "points") == 0) {
 			json_array_append_new(json_object_get(report, "no_backup"),
 					      json_string(name));
@@ -240,12 +235,15 @@ static int run_report(const struct vrms_call *call, struct vrms_error *error)
 		return rc;
 	}
 	rc = settings->html != NULL ? write_html(report, settings->html, error) : 0;
-	if (rc == 0 && settings->json) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (settings->json) {
 		vrms_page_print_json(report, false);
-	} else if (rc == 0) {
+	} else {
 		vrms_setup_report_print(report);
 	}
-	return rc;
+	return 0;
 }
 
 const struct vrms_command *vrms_setup_report_rows(void)

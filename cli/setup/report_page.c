@@ -175,9 +175,7 @@ static json_t *make_sections(const json_t *report)
 static json_t *make_head(const json_t *report)
 {
 	time_t end_s = vrms_value_int(report, "to_ms") / 1000;
-	json_t *why;
 	struct tm parts = {.tm_zone = ""};
-	const char *host;
 
 	localtime_r(&end_s, &parts);
 	json_t *head = json_pack(
@@ -195,8 +193,7 @@ static json_t *make_head(const json_t *report)
 		"Token: %s; the tuner's last choice: %s. Results with tuning are simulated.",
 		span(report, "configured_ms").text, span(report, "token_ms").text));
 
-	json_object_foreach(json_object_get(report, "unread"), host, why)
-	{
+	VRMS_EACH_MEMBER (host, why, json_object_get(report, "unread")) {
 		json_array_append_new(head, json_sprintf("Incomplete for %s: %s", host,
 							 json_string_value(why) ?: "?"));
 	}
