@@ -4,17 +4,19 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
+#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/doctor/print.h"
-#include "cli/setup/conf.h"
+#include "cli/setup/setup.h"
 #include "common/printable.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/host.h"
+#include "common/ini.h"
 #include "common/process.h"
 #include "common/text.h"
 #include "quorum/corosync/corosync_file.h"
@@ -30,6 +32,82 @@ static int shell(const char *line, struct vrms_error *error)
 	int rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "sh", "-c", line);
 
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s", line) : 0;
+}
+
+/* ---- reversible edits of vrmsd.conf */
+
+/* Each new line ends in a comment that identifies it, and the line that it replaces stays in the
+ * file as a comment. */
+#define NEW " # by vrms setup"
+#define OLD "# before vrms setup: "
+
+/* Returns the names of the settings in a text, each preceded by a space. */
+static const char *names_in(const char *text)
+{
+	const char *names = "", *name;
+	struct vrms_ini ini;
+	char *value;
+
+	if (vrms_ini_begin(&ini, "", text, NULL) < 0) {
+		return names;
+	}
+	while (vrms_ini_next(&ini)) {
+		if (vrms_ini_setting(&ini, &name, &value, NULL) == 0) {
+			names = VRMS_SETUP_TEXT("%s %s", names, name);
+		}
+	}
+	vrms_ini_done(&ini);
+	return names;
+}
+
+static const char *next_line(const char **rest)
+{
+	const char *line = *rest, *end = strchrnul(line, '\n');
+
+	*rest = end + (*end == '\n');
+	return *line == '\0' ? NULL : VRMS_SETUP_TEXT("%.*s", (int)(end - line), line);
+}
+
+/* Returns the text with that setting, or with the setting's default if `value` is NULL. */
+static const char *conf_set(const char *text, const char *name, const char *value)
+{
+	const char *after = "";
+	char quoted[2 * PATH_MAX];
+
+	for (const char *line; (line = next_line(&text)) != NULL;) {
+		bool matches = vrms_setup_has_word(names_in(line), name);
+
+		if (!matches || strstr(line, NEW) == NULL) {
+			after = VRMS_SETUP_TEXT("%s%s%s\n", after, matches ? OLD : "", line);
+		}
+	}
+	return value == NULL ? after
+			     : VRMS_SETUP_TEXT("%s%s = %s" NEW "\n", after, name,
+					       vrms_ini_quote(value, quoted, sizeof(quoted)));
+}
+
+/* Returns the text without setup's edits.  Lines that others have written in the meantime stay. */
+static const char *conf_undo(const char *text)
+{
+	const char *theirs = "", *after = "";
+
+	for (const char *line; (line = next_line(&text)) != NULL;) {
+		if (strstr(line, NEW) == NULL) {
+			theirs = VRMS_SETUP_TEXT("%s%s\n", theirs, line);
+		}
+	}
+	const char *names = names_in(theirs); /* vrmsd refuses a name that comes twice */
+
+	for (const char *line; (line = next_line(&theirs)) != NULL;) {
+		const char *name = strstr(line, OLD) == line ? names_in(line + strlen(OLD)) : "";
+
+		if (name[0] != '\0' && !vrms_setup_has_word(names, name + 1)) {
+			names = VRMS_SETUP_TEXT("%s%s", names, name);
+			line += strlen(OLD);
+		}
+		after = VRMS_SETUP_TEXT("%s%s\n", after, line);
+	}
+	return after;
 }
 
 /* ---- reading the host's state */
@@ -105,7 +183,7 @@ static void add_command(struct vrms_setup *setup, const char *why, const char *l
 
 static void set_option(struct vrms_setup *setup, const char *name, const char *value)
 {
-	setup->conf_after = vrms_setup_conf_set(setup->conf_after, name, value);
+	setup->conf_after = conf_set(setup->conf_after, name, value);
 	vrms_setup_step(setup, VRMS_SETUP_TEXT("In %s of %s:", setup->conf_path, setup->host),
 			VRMS_SETUP_TEXT("#   %s = %s", name, value ?: "no"), NULL);
 }
@@ -229,7 +307,7 @@ void vrms_setup_plan_host_undo(struct vrms_setup *setup)
 	if (setup->record == NULL) {
 		return;
 	}
-	setup->conf_after = vrms_setup_conf_undo(setup->conf_before);
+	setup->conf_after = conf_undo(setup->conf_before);
 	vrms_setup_step(setup,
 			VRMS_SETUP_TEXT("remove the lines of vrms setup from %s", setup->conf_path),
 			"", NULL);
@@ -394,7 +472,7 @@ int vrms_setup_forget_host(struct vrms_error *error)
 	if (setup.record == NULL) {
 		return 0;
 	}
-	setup.conf_after = vrms_setup_conf_undo(setup.conf_before);
+	setup.conf_after = conf_undo(setup.conf_before);
 	rc = save_conf(&setup);
 	return rc < 0 ? rc : remove_file(RECORD, error);
 }

@@ -2,7 +2,6 @@
 
 vrms_SOURCES += \
 	cli/setup/command.c \
-	cli/setup/conf.c cli/setup/conf.h \
 	cli/setup/editor.c cli/setup/editor.h \
 	cli/setup/plan_fencing.c \
 	cli/setup/plan_cluster.c \
