@@ -157,13 +157,13 @@ int vrms_cluster_pause_begin(const char *vm, struct vrms_cluster_pause *ret_paus
 int vrms_cluster_pause_end(struct vrms_cluster_pause *pause, const char *config,
 			   struct vrms_error *error)
 {
-	bool says_managed = false;
-	int rc = config != NULL ? vrms_cluster_put_config(config, &says_managed, error) : 0;
+	bool sets_managed = false;
+	int rc = config != NULL ? vrms_cluster_put_config(config, &sets_managed, error) : 0;
 
 	if (rc == 0 && config != NULL) {
 		printf("cluster configuration written\n");
 	}
-	if (rc == 0 && pause->is_held && !says_managed) {
+	if (rc == 0 && pause->is_held && !sets_managed) {
 		rc = vrms_cluster_release(pause->resource, pause->managed, error);
 	}
 	if (rc == 0 && pause->is_held) {

@@ -85,7 +85,7 @@ static int add_state(const struct vrms_domain_xml *vm, struct vrms_take_files *f
 
 /* Pacemaker's programs take as long as libvirt takes to begin a backup: they run meanwhile. */
 struct cluster_file {
-	struct vrms_behind *behind;
+	struct vrms_async *async;
 	const char *vm;
 	struct vrms_take_files *files;
 	char *text;
@@ -94,7 +94,7 @@ struct cluster_file {
 
 static void cluster_file_done(struct cluster_file *file)
 {
-	vrms_behind_free(file->behind);
+	vrms_async_free(file->async);
 	free(file->text);
 }
 
@@ -113,16 +113,16 @@ static int ask_cluster(void *context, struct vrms_error *error)
 
 static int begin_cluster(struct cluster_file *file, struct vrms_error *error)
 {
-	file->behind = vrms_behind_new();
-	return file->behind != NULL ? vrms_behind_start(file->behind, ask_cluster, file, error)
-				    : vrms_error_set(error, -ENOMEM, "out of memory");
+	file->async = vrms_async_new();
+	return file->async != NULL ? vrms_async_start(file->async, ask_cluster, file, error)
+				   : vrms_error_set(error, -ENOMEM, "out of memory");
 }
 
 static int gather(void *context, const struct vrms_job_file **ret_files, size_t *ret_count,
 		  struct vrms_error *error)
 {
 	struct cluster_file *file = context;
-	int rc = vrms_behind_wait(file->behind, error);
+	int rc = vrms_async_wait(file->async, error);
 
 	if (file->why.text[0] != '\0') {
 		vrms_cli_note(file->why.text);

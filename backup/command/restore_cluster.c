@@ -131,16 +131,16 @@ static int try_merge(const char *config, struct vrms_error *error)
 {
 	char *before VRMS_CLEANUP(vrms_freep) = NULL;
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
-	bool says_managed;
+	bool sets_managed;
 	int rc = vrms_cib_fetch(&before, error);
 
 	return rc < 0 ? rc
-		      : vrms_cluster_config_merge(before, config, &after, &says_managed, error);
+		      : vrms_cluster_config_merge(before, config, &after, &sets_managed, error);
 }
 
 /* The cluster's own word on the file goes before the point's. */
-static int settle(const struct vrms_restore_request *request, char **config,
-		  struct vrms_error *error)
+static int choose_config_file(const struct vrms_restore_request *request, char **config,
+			      struct vrms_error *error)
 {
 	const struct vrms_cluster *cluster = request->restored_vm->cluster;
 	const char *own = vrms_cluster_param(cluster, request->point->vm, "config");
@@ -182,7 +182,7 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 		rc = vrms_sanitize_cluster_config(&request->restored_vm->sanitizer,
 						  vrms_cluster_cib(cluster), saved, &config, error);
 	}
-	rc = rc < 0 ? rc : settle(request, &config, error);
+	rc = rc < 0 ? rc : choose_config_file(request, &config, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "cluster configuration");
 	}
@@ -231,7 +231,7 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 			      const struct vrms_definition *disks, char **config,
 			      struct vrms_error *error)
 {
-	bool is_admins =
+	bool is_trusted_path =
 	    request->cli->trust ||
 	    vrms_cluster_param(request->restored_vm->cluster, request->point->vm, "config") != NULL;
 	char *resource VRMS_CLEANUP(vrms_freep) = NULL;
@@ -239,7 +239,7 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 	char path[PATH_MAX];
 	int rc = vrms_config_file_find(*config, &resource, &saved, error);
 
-	if (rc < 0 || saved == NULL || (is_admins && is_current(saved, disks))) {
+	if (rc < 0 || saved == NULL || (is_trusted_path && is_current(saved, disks))) {
 		return rc;
 	}
 	rc = name_file(request, disks, path, error);

@@ -158,7 +158,7 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 }
 
 /* Where it was, when the VM itself is put back. */
-static bool is_put_back(const struct vrms_restore_request *request)
+static bool is_in_place(const struct vrms_restore_request *request)
 {
 	return request->cli->define && request->cli->name == NULL && request->cli->output == NULL;
 }
@@ -224,7 +224,7 @@ int vrms_restore_find(const struct vrms_restore_request *request,
 		rc = default_path(request, part, ret_path);
 		return rc < 0 ? vrms_error_set(error, rc, "out of memory") : 0;
 	}
-	if (path == NULL && part->is_disk && is_put_back(request) && part->source[0] != '\0') {
+	if (path == NULL && part->is_disk && is_in_place(request) && part->source[0] != '\0') {
 		path = part->source;
 		rc = check_source(request, part, error);
 	}

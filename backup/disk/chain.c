@@ -39,7 +39,7 @@ static void name_device(const struct stat *status, char *ret_name, size_t size)
 static char *describe(const char *path, bool is_below)
 {
 	char *real VRMS_CLEANUP(vrms_freep) = NULL;
-	char name[PATH_MAX], held[80] = "";
+	char name[PATH_MAX], state[80] = "";
 	struct stat status;
 	char *text;
 
@@ -50,11 +50,11 @@ static char *describe(const char *path, bool is_below)
 	} else {
 		real = realpath(path, NULL);
 		snprintf(name, sizeof(name), "%ju", (uintmax_t)status.st_ino);
-		snprintf(held, sizeof(held), "\t%jd.%09ld %jd", (intmax_t)status.st_mtim.tv_sec,
+		snprintf(state, sizeof(state), "\t%jd.%09ld %jd", (intmax_t)status.st_mtim.tv_sec,
 			 status.st_mtim.tv_nsec, (intmax_t)status.st_size);
 	}
-	return asprintf(&text, "%s\t%s%s", real != NULL ? real : path, name, is_below ? held : "") <
-		       0
+	return asprintf(&text, "%s\t%s%s", real != NULL ? real : path, name,
+			is_below ? state : "") < 0
 		   ? NULL
 		   : text;
 }
@@ -107,7 +107,7 @@ static bool is_same_image(const char *a, const char *b)
 	return length == identity_length(b) && memcmp(a, b, length) == 0;
 }
 
-const char *vrms_chain_refuse(const char *then, const char *now, bool sees_all)
+const char *vrms_chain_refuse(const char *then, const char *now, bool reads_whole_chain)
 {
 	size_t then_count = count_lines(then), now_count = count_lines(now);
 	const char *then_below, *now_below;
@@ -119,7 +119,7 @@ const char *vrms_chain_refuse(const char *then, const char *now, bool sees_all)
 	 * are on top. */
 	if (then_count > now_count) {
 		then = skip_lines(then, then_count - now_count);
-	} else if (now_count > then_count && !sees_all) {
+	} else if (now_count > then_count && !reads_whole_chain) {
 		return "a snapshot has put another image on top";
 	} else {
 		now = skip_lines(now, now_count - then_count);

@@ -20,8 +20,8 @@ char *vrms_chain_describe(const char *image, const char *const *below);
 /* Why the bitmap that began in the images `then` cannot tell what changed until `now`; NULL: it
  * can.
  *
- * sees_all: who reads the bitmap reads those of all images in the chain, as libvirt does; then
- * images may have been put on top since. */
-const char *vrms_chain_refuse(const char *then, const char *now, bool sees_all);
+ * reads_whole_chain: who reads the bitmap reads those of all images in the chain, as libvirt does;
+ * then images may have been put on top since. */
+const char *vrms_chain_refuse(const char *then, const char *now, bool reads_whole_chain);
 
 #endif

@@ -58,9 +58,9 @@ static void explain(const struct vrms_plan_disk *disk, const struct vrms_point *
 		snprintf(to, size,
 			 "the disk has no good bitmap '%s' of point %llu any more" READ_IN_FULL,
 			 part->bitmap, (unsigned long long)point->sequence);
-	} else if (vrms_chain_refuse(part->image, disk->image, disk->sees_all) != NULL) {
+	} else if (vrms_chain_refuse(part->image, disk->image, disk->reads_whole_chain) != NULL) {
 		snprintf(to, size, "%s" READ_IN_FULL,
-			 vrms_chain_refuse(part->image, disk->image, disk->sees_all));
+			 vrms_chain_refuse(part->image, disk->image, disk->reads_whole_chain));
 	}
 }
 

@@ -17,7 +17,7 @@ struct vrms_plan_disk {
 	const char *const *bitmaps; /* good ones, NULL-terminated; NULL: none */
 	const char *no_bitmap;      /* why it can have none; NULL when it can */
 	const char *image;          /* vrms_chain_describe() */
-	bool sees_all;              /* the bitmaps of all images in the chain are read */
+	bool reads_whole_chain;     /* the bitmaps of all images in the chain are read */
 };
 
 struct vrms_plan_choice {

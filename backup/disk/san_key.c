@@ -10,23 +10,24 @@
 #define PRELOAD "LD_PRELOAD="
 
 const char *const *vrms_san_key_command(const char *disk, const char *const *argv,
-					struct vrms_san_key_buffer *room)
+					struct vrms_san_key_buffer *buffer)
 {
 	const char *folder = getenv("VRMS_LIBEXECDIR"); /* for runs from a build tree */
 	size_t count = 0;
 
-	snprintf(room->preload, sizeof(room->preload), PRELOAD "%s/iscsi-guest.so",
+	snprintf(buffer->preload, sizeof(buffer->preload), PRELOAD "%s/iscsi-guest.so",
 		 folder != NULL && folder[0] != '\0' ? folder : VRMS_LIBEXECDIR);
 	if (strncmp(disk, "iscsi://", strlen("iscsi://")) != 0 ||
-	    access(room->preload + strlen(PRELOAD), R_OK) < 0) {
+	    access(buffer->preload + strlen(PRELOAD), R_OK) < 0) {
 		return argv;
 	}
-	room->argv[count++] = "env";
-	room->argv[count++] = room->preload;
-	room->argv[count++] = "VRMS_SAN_KEY_OPTIONAL=1"; /* the LUN may be none of the cluster's */
+	buffer->argv[count++] = "env";
+	buffer->argv[count++] = buffer->preload;
+	buffer->argv[count++] =
+	    "VRMS_SAN_KEY_OPTIONAL=1"; /* the LUN may be none of the cluster's */
 	do {
 		assert(count < VRMS_SAN_KEY_ARGUMENTS_MAX);
-		room->argv[count++] = *argv;
+		buffer->argv[count++] = *argv;
 	} while (*argv++ != NULL);
-	return room->argv;
+	return buffer->argv;
 }

@@ -17,6 +17,6 @@ struct vrms_san_key_buffer {
 /* The command line to run in the place of argv, which writes to `disk`: for "iscsi://..." one that
  * preloads iscsi-guest.so (vrms_storage(7)), kept in *room; else argv itself. */
 const char *const *vrms_san_key_command(const char *disk, const char *const *argv,
-					struct vrms_san_key_buffer *room);
+					struct vrms_san_key_buffer *buffer);
 
 #endif

@@ -5,112 +5,112 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
-struct vrms_behind {
+struct vrms_async {
 	pthread_t thread;
 	bool has_thread;
 	bool is_ending;
 	pthread_mutex_t lock; /* over all below */
 	pthread_cond_t changed;
-	vrms_behind_call call; /* NULL: idle */
+	vrms_async_call call; /* NULL: idle */
 	void *context;
 	int rc; /* first failure */
 	struct vrms_error error;
 };
 
-struct vrms_behind *vrms_behind_new(void)
+struct vrms_async *vrms_async_new(void)
 {
-	struct vrms_behind *behind = calloc(1, sizeof(*behind));
+	struct vrms_async *async = calloc(1, sizeof(*async));
 
-	if (behind != NULL) {
-		pthread_mutex_init(&behind->lock, NULL);
-		pthread_cond_init(&behind->changed, NULL);
+	if (async != NULL) {
+		pthread_mutex_init(&async->lock, NULL);
+		pthread_cond_init(&async->changed, NULL);
 	}
-	return behind;
+	return async;
 }
 
 static void *work(void *argument)
 {
-	struct vrms_behind *behind = argument;
+	struct vrms_async *async = argument;
 
-	pthread_mutex_lock(&behind->lock);
+	pthread_mutex_lock(&async->lock);
 	while (true) {
 		struct vrms_error error = {0};
 		int rc;
 
-		while (behind->call == NULL && !behind->is_ending) {
-			pthread_cond_wait(&behind->changed, &behind->lock);
+		while (async->call == NULL && !async->is_ending) {
+			pthread_cond_wait(&async->changed, &async->lock);
 		}
-		if (behind->call == NULL) {
+		if (async->call == NULL) {
 			break;
 		}
-		pthread_mutex_unlock(&behind->lock);
-		rc = behind->call(behind->context, &error);
-		pthread_mutex_lock(&behind->lock);
+		pthread_mutex_unlock(&async->lock);
+		rc = async->call(async->context, &error);
+		pthread_mutex_lock(&async->lock);
 		if (rc < 0) {
-			behind->rc = rc;
-			behind->error = error;
+			async->rc = rc;
+			async->error = error;
 		}
-		behind->call = NULL;
-		pthread_cond_broadcast(&behind->changed);
+		async->call = NULL;
+		pthread_cond_broadcast(&async->changed);
 	}
-	pthread_mutex_unlock(&behind->lock);
+	pthread_mutex_unlock(&async->lock);
 	return NULL;
 }
 
-void vrms_behind_free(struct vrms_behind *behind)
+void vrms_async_free(struct vrms_async *async)
 {
-	if (behind == NULL) {
+	if (async == NULL) {
 		return;
 	}
-	pthread_mutex_lock(&behind->lock);
-	behind->is_ending = true;
-	pthread_cond_broadcast(&behind->changed);
-	pthread_mutex_unlock(&behind->lock);
-	if (behind->has_thread) {
-		pthread_join(behind->thread, NULL);
+	pthread_mutex_lock(&async->lock);
+	async->is_ending = true;
+	pthread_cond_broadcast(&async->changed);
+	pthread_mutex_unlock(&async->lock);
+	if (async->has_thread) {
+		pthread_join(async->thread, NULL);
 	}
-	pthread_cond_destroy(&behind->changed);
-	pthread_mutex_destroy(&behind->lock);
-	free(behind);
+	pthread_cond_destroy(&async->changed);
+	pthread_mutex_destroy(&async->lock);
+	free(async);
 }
 
-int vrms_behind_start(struct vrms_behind *behind, vrms_behind_call call, void *context,
-		      struct vrms_error *error)
+int vrms_async_start(struct vrms_async *async, vrms_async_call call, void *context,
+		     struct vrms_error *error)
 {
-	int rc = vrms_behind_wait(behind, error);
+	int rc = vrms_async_wait(async, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (!behind->has_thread) {
-		behind->has_thread = pthread_create(&behind->thread, NULL, work, behind) == 0;
+	if (!async->has_thread) {
+		async->has_thread = pthread_create(&async->thread, NULL, work, async) == 0;
 	}
-	if (!behind->has_thread) {
-		behind->rc = call(context, &behind->error);
+	if (!async->has_thread) {
+		async->rc = call(context, &async->error);
 		return 0;
 	}
-	pthread_mutex_lock(&behind->lock);
-	behind->call = call;
-	behind->context = context;
-	pthread_cond_broadcast(&behind->changed);
-	pthread_mutex_unlock(&behind->lock);
+	pthread_mutex_lock(&async->lock);
+	async->call = call;
+	async->context = context;
+	pthread_cond_broadcast(&async->changed);
+	pthread_mutex_unlock(&async->lock);
 	return 0;
 }
 
-int vrms_behind_wait(struct vrms_behind *behind, struct vrms_error *error)
+int vrms_async_wait(struct vrms_async *async, struct vrms_error *error)
 {
 	int rc;
 
-	pthread_mutex_lock(&behind->lock);
-	while (behind->call != NULL) {
-		pthread_cond_wait(&behind->changed, &behind->lock);
+	pthread_mutex_lock(&async->lock);
+	while (async->call != NULL) {
+		pthread_cond_wait(&async->changed, &async->lock);
 	}
-	rc = behind->rc;
-	pthread_mutex_unlock(&behind->lock);
-	return rc < 0 ? vrms_error_set(error, rc, "%s", behind->error.text) : 0;
+	rc = async->rc;
+	pthread_mutex_unlock(&async->lock);
+	return rc < 0 ? vrms_error_set(error, rc, "%s", async->error.text) : 0;
 }
 
-void vrms_behind_reset(struct vrms_behind *behind)
+void vrms_async_reset(struct vrms_async *async)
 {
-	behind->rc = 0;
+	async->rc = 0;
 }

@@ -9,24 +9,24 @@
 
 #include "common/error.h"
 
-struct vrms_behind; /* of one caller */
+struct vrms_async; /* of one caller */
 
-typedef int (*vrms_behind_call)(void *context, struct vrms_error *error);
+typedef int (*vrms_async_call)(void *context, struct vrms_error *error);
 
 /* The caller owns the result; NULL: out of memory.  No thread before the first call. */
-struct vrms_behind *vrms_behind_new(void);
+struct vrms_async *vrms_async_new(void);
 /* Waits for the call that runs.  Accepts NULL. */
-void vrms_behind_free(struct vrms_behind *behind);
+void vrms_async_free(struct vrms_async *async);
 
 /* Begins a call, once the last one has ended.  Without a thread it is made here and now.
  * Returns 0 (begun), or the first failure of a call before: then and from then on none is made. */
-VRMS_MUST_CHECK int vrms_behind_start(struct vrms_behind *behind, vrms_behind_call call,
-				      void *context, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_async_start(struct vrms_async *async, vrms_async_call call, void *context,
+				     struct vrms_error *error);
 
 /* Waits for the last call's end.  Returns the first failure of any call. */
-VRMS_MUST_CHECK int vrms_behind_wait(struct vrms_behind *behind, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_async_wait(struct vrms_async *async, struct vrms_error *error);
 
 /* Forgets a failure, for something new; nothing may be running. */
-void vrms_behind_reset(struct vrms_behind *behind);
+void vrms_async_reset(struct vrms_async *async);
 
 #endif

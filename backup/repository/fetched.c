@@ -12,7 +12,7 @@
 #include "common/utf8.h"
 
 /* A loss is told for a week; what the source has not had for a year is forgotten. */
-enum { TOLD_S = 7 * 86400, KEPT_S = 366 * 86400, MOST_MIN = 3 };
+enum { REPORT_LOSS_S = 7 * 86400, REMEMBER_S = 366 * 86400, SUSPICIOUS_LOSS_MIN = 3 };
 
 static const char path[] = "fetched";
 
@@ -74,7 +74,7 @@ int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 	}
 	json_object_foreach_safe(fetched->rows, next, origin, row)
 	{
-		if (number(row, "seen_s") < fetched->last_s - KEPT_S) {
+		if (number(row, "seen_s") < fetched->last_s - REMEMBER_S) {
 			json_object_del(fetched->rows, origin);
 		}
 	}
@@ -159,16 +159,16 @@ static bool is_from(const struct vrms_fetched *fetched, const json_t *row, const
 }
 
 /* Of one VM at one source. */
-struct census {
+struct point_counts {
 	int64_t here, newest_here; /* that it has */
 	int64_t gone, newest_gone; /* that it had within a week */
 	int64_t gone_since_last;   /* that it had at the last fetch */
 };
 
-static struct census count(const struct vrms_fetched *fetched, const char *source, const char *vm,
-			   int64_t now_s)
+static struct point_counts count(const struct vrms_fetched *fetched, const char *source,
+				 const char *vm, int64_t now_s)
 {
-	struct census census = {0};
+	struct point_counts point_counts = {0};
 	const char *origin;
 	json_t *row;
 
@@ -180,35 +180,39 @@ static struct census count(const struct vrms_fetched *fetched, const char *sourc
 			continue;
 		}
 		if (seen_s == now_s) {
-			census.here++;
-			census.newest_here =
-			    sequence > census.newest_here ? sequence : census.newest_here;
-		} else if (now_s - seen_s <= TOLD_S) {
-			census.gone++;
-			census.gone_since_last += seen_s == fetched->last_s;
-			census.newest_gone =
-			    sequence > census.newest_gone ? sequence : census.newest_gone;
+			point_counts.here++;
+			point_counts.newest_here = sequence > point_counts.newest_here
+						       ? sequence
+						       : point_counts.newest_here;
+		} else if (now_s - seen_s <= REPORT_LOSS_S) {
+			point_counts.gone++;
+			point_counts.gone_since_last += seen_s == fetched->last_s;
+			point_counts.newest_gone = sequence > point_counts.newest_gone
+						       ? sequence
+						       : point_counts.newest_gone;
 		}
 	}
-	return census;
+	return point_counts;
 }
 
 /* A prune keeps the newest point and goes by days: it takes neither all nor most at once. */
-static bool describe(const struct census *census, const char *vm, char *ret_text, size_t size)
+static bool describe(const struct point_counts *point_counts, const char *vm, char *ret_text,
+		     size_t size)
 {
-	if (census->gone > 0 && census->here == 0) {
+	if (point_counts->gone > 0 && point_counts->here == 0) {
 		snprintf(ret_text, size, "%s: the source had %" PRId64 " points and has none", vm,
-			 census->gone);
-	} else if (census->newest_gone > census->newest_here) {
+			 point_counts->gone);
+	} else if (point_counts->newest_gone > point_counts->newest_here) {
 		snprintf(ret_text, size,
 			 "%s: the source has lost its newest point, %" PRId64
 			 ", without a newer one",
-			 vm, census->newest_gone);
-	} else if (census->gone_since_last >= MOST_MIN && census->gone_since_last > census->here) {
+			 vm, point_counts->newest_gone);
+	} else if (point_counts->gone_since_last >= SUSPICIOUS_LOSS_MIN &&
+		   point_counts->gone_since_last > point_counts->here) {
 		snprintf(ret_text, size,
 			 "%s: the source has lost %" PRId64
 			 " points since the last copy, and has %" PRId64,
-			 vm, census->gone_since_last, census->here);
+			 vm, point_counts->gone_since_last, point_counts->here);
 	} else {
 		return false;
 	}
@@ -216,9 +220,9 @@ static bool describe(const struct census *census, const char *vm, char *ret_text
 }
 
 int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct vrms_id *from,
-			       int64_t now_s, void (*seen)(const char *text))
+			       int64_t now_s, void (*report)(const char *text))
 {
-	json_t *told VRMS_CLEANUP(json_decrefp) = json_object();
+	json_t *reported VRMS_CLEANUP(json_decrefp) = json_object();
 	char source[VRMS_ID_TEXT_BYTES];
 	const char *origin;
 	json_t *row;
@@ -228,16 +232,16 @@ int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct 
 	json_object_foreach(fetched->rows, origin, row)
 	{
 		const char *vm = text(row, "vm");
-		struct census census;
+		struct point_counts point_counts;
 		char line[400];
 
-		if (json_object_get(told, vm) != NULL || !is_from(fetched, row, source)) {
+		if (json_object_get(reported, vm) != NULL || !is_from(fetched, row, source)) {
 			continue;
 		}
-		json_object_set_new(told, vm, json_true());
-		census = count(fetched, source, vm, now_s);
-		if (describe(&census, vm, line, sizeof(line))) {
-			seen(line);
+		json_object_set_new(reported, vm, json_true());
+		point_counts = count(fetched, source, vm, now_s);
+		if (describe(&point_counts, vm, line, sizeof(line))) {
+			report(line);
 			losses++;
 		}
 	}

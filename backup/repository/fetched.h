@@ -41,6 +41,6 @@ VRMS_MUST_CHECK int vrms_fetched_note(struct vrms_fetched *fetched, const struct
  * explains: all, the newest, or most of what it had at the last fetch.  To be asked after all that
  * the source has was noted with now_s.  Returns how many. */
 int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct vrms_id *from,
-			       int64_t now_s, void (*seen)(const char *text));
+			       int64_t now_s, void (*report)(const char *text));
 
 #endif

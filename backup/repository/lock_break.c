@@ -14,7 +14,7 @@
 #include "backup/repository/lock_watch.h"
 #include "common/clock.h"
 
-enum { LOOK_MS = 500 };
+enum { POLL_MS = 500 };
 
 static int open_locks(const char *root, char **ret_folder, DIR **ret_stream,
 		      struct vrms_error *error)
@@ -61,7 +61,7 @@ struct search {
 	int removed, alive, unsure; /* of those left: known to live, or not known yet */
 };
 
-static void judge(struct search *search, const char *name, struct vrms_error *error)
+static void check_lock(struct search *search, const char *name, struct vrms_error *error)
 {
 	char path[4096];
 	struct vrms_lock_holder other;
@@ -104,7 +104,7 @@ int vrms_lock_break_dead(const char *root, const atomic_bool *stop, int *ret_ali
 
 		free(folder);
 		if (search.unsure > 0) {
-			vrms_clock_sleep_ms(vrms_clock_system(), LOOK_MS);
+			vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
 		}
 		rc = open_locks(root, &folder, &stream, error);
 		if (rc < 0) {
@@ -114,7 +114,7 @@ int vrms_lock_break_dead(const char *root, const atomic_bool *stop, int *ret_ali
 		search.alive = search.unsure = 0;
 		for (const struct dirent *row = readdir(stream); row != NULL;
 		     row = readdir(stream)) {
-			judge(&search, row->d_name, error);
+			check_lock(&search, row->d_name, error);
 		}
 		closedir(stream);
 	} while (search.unsure > 0 && !(stop != NULL && atomic_load(stop)));

@@ -40,7 +40,7 @@ static bool is_held_by(const char *path, const struct vrms_lock_holder *holder)
 
 /* exFAT, SMB and others have no hard links: there the file is empty for a moment, which others
  * take for a lock that they cannot read yet. */
-static int make_here(const char *path, const char *text)
+static int create_in_place(const char *path, const char *text)
 {
 	int fd VRMS_CLEANUP(vrms_closep) =
 	    open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -82,7 +82,7 @@ int vrms_lock_file_make(const char *folder, const char *name, const struct vrms_
 		return vrms_error_errno(error, rc, "lock");
 	}
 	/* The file gets its content before its name: others never see half of it. */
-	rc = make_here(temporary, text);
+	rc = create_in_place(temporary, text);
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "%s", temporary);
 	}
@@ -94,7 +94,7 @@ int vrms_lock_file_make(const char *folder, const char *name, const struct vrms_
 		return 0;
 	}
 	if (rc < 0 && rc != -EEXIST) {
-		rc = make_here(path, text);
+		rc = create_in_place(path, text);
 	}
 	return rc < 0 && rc != -EEXIST ? vrms_error_errno(error, rc, "%s", path) : rc;
 }

@@ -11,8 +11,8 @@ static void copy_path(const char *path, char ret_path[PATH_BYTES])
 	snprintf(ret_path, PATH_BYTES, "%s.copy", path);
 }
 
-int vrms_twin_write(const struct vrms_store *store, const char *path, const json_t *value,
-		    struct vrms_error *error)
+int vrms_mirrored_write(const struct vrms_store *store, const char *path, const json_t *value,
+			struct vrms_error *error)
 {
 	char copy[PATH_BYTES];
 	int rc;
@@ -22,8 +22,8 @@ int vrms_twin_write(const struct vrms_store *store, const char *path, const json
 	return rc < 0 ? rc : vrms_document_write(store, path, NULL, value, error);
 }
 
-int vrms_twin_read(const struct vrms_store *store, const char *path, json_t **ret_value,
-		   struct vrms_error *error)
+int vrms_mirrored_read(const struct vrms_store *store, const char *path, json_t **ret_value,
+		       struct vrms_error *error)
 {
 	char copy[PATH_BYTES];
 	int rc = vrms_document_read(store, path, NULL, ret_value, error);
@@ -58,7 +58,7 @@ static void read_pair(const struct vrms_store *store, const char *path, struct p
 	ret_pair->copy_rc = vrms_document_read(store, copy, NULL, &ret_pair->copy, NULL);
 }
 
-bool vrms_twin_is_damaged(const struct vrms_store *store, const char *path)
+bool vrms_mirrored_is_damaged(const struct vrms_store *store, const char *path)
 {
 	struct pair pair VRMS_CLEANUP(pair_done) = {0};
 
@@ -68,7 +68,7 @@ bool vrms_twin_is_damaged(const struct vrms_store *store, const char *path)
 	       (pair.rc == 0 && pair.copy_rc == 0 && json_equal(pair.value, pair.copy) == 0);
 }
 
-int vrms_twin_mend(const struct vrms_store *store, const char *path, struct vrms_error *error)
+int vrms_mirrored_repair(const struct vrms_store *store, const char *path, struct vrms_error *error)
 {
 	struct pair pair VRMS_CLEANUP(pair_done) = {0};
 	char copy[PATH_BYTES];

@@ -13,19 +13,19 @@
 #define VRMS_KEYS_PATH       "keys/master"
 
 /* Replaces both, durably.  They are not encrypted. */
-VRMS_MUST_CHECK int vrms_twin_write(const struct vrms_store *store, const char *path,
-				    const json_t *value, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_mirrored_write(const struct vrms_store *store, const char *path,
+					const json_t *value, struct vrms_error *error);
 
 /* Reads one of them, as vrms_document_read() does. */
-VRMS_MUST_CHECK int vrms_twin_read(const struct vrms_store *store, const char *path,
-				   json_t **ret_value, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_mirrored_read(const struct vrms_store *store, const char *path,
+				       json_t **ret_value, struct vrms_error *error);
 
 /* Whether one of them is damaged, PATH is lost, or they differ; a copy that was never made is not.
  */
-bool vrms_twin_is_damaged(const struct vrms_store *store, const char *path);
+bool vrms_mirrored_is_damaged(const struct vrms_store *store, const char *path);
 
 /* Makes them alike again: after PATH when it is good, else after the copy. */
-VRMS_MUST_CHECK int vrms_twin_mend(const struct vrms_store *store, const char *path,
-				   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_mirrored_repair(const struct vrms_store *store, const char *path,
+					 struct vrms_error *error);
 
 #endif

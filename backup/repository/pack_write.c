@@ -27,7 +27,7 @@ struct vrms_pack_writer {
 		size_t size;
 		uint64_t offset;
 	} writing;
-	struct vrms_behind *behind;
+	struct vrms_async *async;
 	uint8_t *sealed; /* scratch for one record */
 	size_t sealed_capacity;
 	pthread_mutex_t lock;            /* over the table below: others look while one writes */
@@ -54,7 +54,7 @@ int vrms_pack_writer_new(const struct vrms_store *store, const struct vrms_pack_
 		pthread_mutex_init(&writer->lock, NULL);
 		writer->store = store;
 		writer->options = *options;
-		writer->behind = vrms_behind_new();
+		writer->async = vrms_async_new();
 		for (size_t i = 0; i < STAGINGS; i++) {
 			writer->stagings[i] = aligned_alloc(VRMS_STORE_ALIGN, STAGING_BYTES);
 		}
@@ -62,7 +62,7 @@ int vrms_pack_writer_new(const struct vrms_store *store, const struct vrms_pack_
 		writer->entries = malloc(ENTRIES_MAX * sizeof(*writer->entries));
 		writer->slots = calloc(SLOTS, sizeof(*writer->slots));
 	}
-	if (writer == NULL || writer->behind == NULL || writer->stagings[0] == NULL ||
+	if (writer == NULL || writer->async == NULL || writer->stagings[0] == NULL ||
 	    writer->stagings[1] == NULL || writer->entries == NULL || writer->slots == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
@@ -87,7 +87,7 @@ void vrms_pack_writer_free(struct vrms_pack_writer *writer)
 	if (writer == NULL) {
 		return;
 	}
-	vrms_behind_free(writer->behind);
+	vrms_async_free(writer->async);
 	drop_file(writer);
 	for (size_t i = 0; i < STAGINGS; i++) {
 		free(writer->stagings[i]);
@@ -101,7 +101,7 @@ void vrms_pack_writer_free(struct vrms_pack_writer *writer)
 
 void vrms_pack_writer_reset(struct vrms_pack_writer *writer)
 {
-	vrms_behind_reset(writer->behind);
+	vrms_async_reset(writer->async);
 	drop_file(writer);
 	writer->staged_bytes = 0;
 	writer->file_bytes = 0;
@@ -161,7 +161,7 @@ static int write_behind(void *context, struct vrms_error *error)
  * buffer. */
 static int flush(struct vrms_pack_writer *writer, size_t size, struct vrms_error *error)
 {
-	int rc = vrms_behind_wait(writer->behind, error);
+	int rc = vrms_async_wait(writer->async, error);
 
 	if (rc < 0) {
 		return rc;
@@ -169,7 +169,7 @@ static int flush(struct vrms_pack_writer *writer, size_t size, struct vrms_error
 	writer->writing.data = writer->staging;
 	writer->writing.size = size;
 	writer->writing.offset = writer->file_bytes;
-	rc = vrms_behind_start(writer->behind, write_behind, writer, error);
+	rc = vrms_async_start(writer->async, write_behind, writer, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -398,13 +398,13 @@ int vrms_pack_writer_finish(struct vrms_pack_writer *writer, struct vrms_error *
 
 	sort_entries(writer);
 	rc = stage_table(writer, error);
-	return rc < 0 ? rc : vrms_behind_start(writer->behind, end_behind, writer, error);
+	return rc < 0 ? rc : vrms_async_start(writer->async, end_behind, writer, error);
 }
 
 int vrms_pack_writer_wait(struct vrms_pack_writer *writer, struct vrms_index_pack *ret_pack,
 			  struct vrms_error *error)
 {
-	int rc = vrms_behind_wait(writer->behind, error);
+	int rc = vrms_async_wait(writer->async, error);
 
 	if (rc < 0) {
 		return rc;

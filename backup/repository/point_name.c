@@ -11,7 +11,7 @@
 #include "backup/repository/format.h"
 #include "common/parse.h"
 
-enum { FOLDER_MAX = 255, KEPT_MAX = 200, HASH_BYTES = 16 }; /* NAME_MAX of Linux's file systems */
+enum { FOLDER_MAX = 255, PREFIX_MAX = 200, HASH_BYTES = 16 }; /* NAME_MAX of Linux's file systems */
 
 static void escape(const char *vm, char *to)
 {
@@ -32,7 +32,7 @@ int vrms_point_folder(const char *vm, char ret_path[VRMS_POINT_FOLDER_BYTES],
 {
 	char escaped[3 * VRMS_VM_BYTES_MAX + 1], hash[2 * HASH_BYTES + 1];
 	uint8_t digest[VRMS_DIGEST_BYTES];
-	size_t length = strlen(vm), kept = KEPT_MAX;
+	size_t length = strlen(vm), prefix_length = PREFIX_MAX;
 	int rc;
 
 	if (length == 0 || length > VRMS_VM_BYTES_MAX) {
@@ -48,11 +48,13 @@ int vrms_point_folder(const char *vm, char ret_path[VRMS_POINT_FOLDER_BYTES],
 	if (rc < 0) {
 		return rc;
 	}
-	while (escaped[kept - 1] == '%' || escaped[kept - 2] == '%') { /* no half of a %XX */
-		kept--;
+	while (escaped[prefix_length - 1] == '%' ||
+	       escaped[prefix_length - 2] == '%') { /* no half of a %XX */
+		prefix_length--;
 	}
 	vrms_hex_print(digest, HASH_BYTES, hash);
-	snprintf(ret_path, VRMS_POINT_FOLDER_BYTES, "points/%.*s%%-%s", (int)kept, escaped, hash);
+	snprintf(ret_path, VRMS_POINT_FOLDER_BYTES, "points/%.*s%%-%s", (int)prefix_length, escaped,
+		 hash);
 	return 0;
 }
 

@@ -115,7 +115,7 @@ int vrms_repository_create(const struct vrms_store *store,
 	}
 	/* This file makes it a repository, so it comes last. */
 	value = vrms_repository_config_encode(&ready);
-	return vrms_twin_write(store, config_path, value, error);
+	return vrms_mirrored_write(store, config_path, value, error);
 }
 
 static int read_damages(struct vrms_repository *repository, struct vrms_error *error)
@@ -172,7 +172,7 @@ static int load_damages(struct vrms_repository *repository, struct vrms_error *e
 static int load_config(struct vrms_repository *repository, struct vrms_error *error)
 {
 	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
-	int rc = vrms_twin_read(repository->store, config_path, &value, error);
+	int rc = vrms_mirrored_read(repository->store, config_path, &value, error);
 
 	if (rc == -ENOENT) {
 		return vrms_error_set(error, -ENOENT, "not a backup repository (no file '%s')",

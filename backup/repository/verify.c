@@ -459,7 +459,7 @@ static void check_documents(struct work *work)
 		work->result.damaged_packs++;
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(twins); i++) {
-		if (vrms_twin_is_damaged(vrms_repository_store(repository), twins[i])) {
+		if (vrms_mirrored_is_damaged(vrms_repository_store(repository), twins[i])) {
 			char line[64];
 
 			snprintf(line, sizeof(line), "%s, or its copy", twins[i]);

@@ -265,10 +265,10 @@ int vrms_repair_run(struct vrms_repository *repository, struct vrms_repair_resul
 	struct vrms_index *index;
 	size_t count;
 	const struct vrms_store *store = vrms_repository_store(repository);
-	int rc = vrms_twin_mend(store, VRMS_REPOSITORY_PATH, error);
+	int rc = vrms_mirrored_repair(store, VRMS_REPOSITORY_PATH, error);
 
 	if (rc == 0) {
-		rc = vrms_twin_mend(store, VRMS_KEYS_PATH, error);
+		rc = vrms_mirrored_repair(store, VRMS_KEYS_PATH, error);
 	}
 	if (rc == 0) {
 		rc = vrms_repository_index(repository, &index, error);

@@ -33,14 +33,14 @@ static int compare(void *context, const char *name, struct vrms_error *error)
 	return 0;
 }
 
-static int64_t since(int64_t before_ms, bool is_so)
+static int64_t since(int64_t before_ms, bool holds)
 {
 	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
 
-	return !is_so ? 0 : before_ms != 0 ? before_ms : now_ms;
+	return !holds ? 0 : before_ms != 0 ? before_ms : now_ms;
 }
 
-static bool lasts(int64_t since_ms)
+static bool has_settled(int64_t since_ms)
 {
 	return since_ms != 0 && vrms_clock_now_ms(vrms_clock_system()) - since_ms >= SETTLE_MS;
 }
@@ -57,10 +57,10 @@ static bool is_settled(struct work *work)
 	work->idle_since_ms = since(work->idle_since_ms, !vrms_live_has_job(work->live));
 	work->ours_since_ms =
 	    since(work->ours_since_ms, vrms_live_is_own_job(work->live, note->socket));
-	if (note->has_begun || lasts(work->idle_since_ms)) {
+	if (note->has_begun || has_settled(work->idle_since_ms)) {
 		return true;
 	}
-	if (!lasts(work->ours_since_ms)) {
+	if (!has_settled(work->ours_since_ms)) {
 		return false;
 	}
 	return !note->has_checkpoint ||
@@ -76,14 +76,14 @@ static int undo(struct work *work, struct vrms_error *error)
 		rc = vrms_live_remove(work->live, work->note->checkpoint, true, error);
 	}
 	if (rc == 0) {
-		vrms_live_go_on(work->live);
+		vrms_live_resume(work->live);
 		rc = vrms_live_bases_forget(work->live, error);
 	}
 	return rc;
 }
 
 /* 0: all is right. */
-static int try(struct work *work, struct vrms_error *error)
+static int try_cleanup(struct work *work, struct vrms_error *error)
 {
 	const char *uri = work->note->uri[0] != '\0' ? work->note->uri : NULL;
 	int rc = 0;
@@ -118,11 +118,11 @@ int vrms_cleanup_job(const struct vrms_job_note *note, struct vrms_error *error)
 	const struct vrms_clock *clock = vrms_clock_system();
 	int64_t end_ms = vrms_clock_now_ms(clock) + LIMIT_MS;
 	struct work work = {.note = note};
-	int rc = try(&work, error);
+	int rc = try_cleanup(&work, error);
 
 	while (rc < 0 && vrms_clock_now_ms(clock) < end_ms) {
 		vrms_clock_sleep_ms(clock, TRY_MS);
-		rc = try(&work, error);
+		rc = try_cleanup(&work, error);
 	}
 	vrms_live_close(work.live);
 	if (rc == 0) {

@@ -67,10 +67,10 @@ VRMS_MUST_CHECK int vrms_cluster_release(const char *resource, const char *manag
  * stays.  Anybody may have written the text: only the resource of a VM gets in, and constraints
  * that name it and nothing that the cluster does not have.
  *
- * ret_says_managed: it also says whether the resource is managed.
+ * ret_sets_managed: it also says whether the resource is managed.
  * Returns 0, -EBADMSG (no such document), -EPERM (the resource runs no VM), or an error of
  * vrms_cib_change(). */
-VRMS_MUST_CHECK int vrms_cluster_put_config(const char *text, bool *ret_says_managed,
+VRMS_MUST_CHECK int vrms_cluster_put_config(const char *text, bool *ret_sets_managed,
 					    struct vrms_error *error);
 
 #endif

@@ -28,7 +28,8 @@ const char *vrms_cluster_own_managed(const xmlNode *primitive)
 typedef bool name_check(const void *context, const char *name);
 
 /* Of the resources that a constraint names: does the check hold for one, or for all? */
-static bool names(const xmlNode *constraint, name_check *check, const void *context, bool is_all)
+static bool check_resource_names(const xmlNode *constraint, name_check *check, const void *context,
+				 bool is_all)
 {
 	static const char *const attributes[] = {"rsc", "with-rsc", "first", "then"};
 
@@ -100,7 +101,8 @@ static bool save_constraints(const struct vrms_cib *cib, const char *resource, x
 
 	for (const xmlNode *at = section == NULL ? NULL : section->children; at != NULL;
 	     at = at->next) {
-		if (at->type == XML_ELEMENT_NODE && names(at, is_same, resource, false) &&
+		if (at->type == XML_ELEMENT_NODE &&
+		    check_resource_names(at, is_same, resource, false) &&
 		    add_copy(to, at) == NULL) {
 			return false;
 		}
@@ -248,7 +250,7 @@ static void merge_resource(struct merging *merging)
 }
 
 /* Does the cluster have it: a resource, a template or a tag? */
-static bool is_there(const void *context, const char *name)
+static bool has_id(const void *context, const char *name)
 {
 	const xmlNode *configuration = context;
 
@@ -262,29 +264,30 @@ static bool is_there(const void *context, const char *name)
 
 bool vrms_cluster_config_has(const struct vrms_cib *cib, const char *id)
 {
-	return is_there(vrms_xml_child(vrms_cib_root(cib), "configuration"), id);
+	return has_id(vrms_xml_child(vrms_cib_root(cib), "configuration"), id);
 }
 
-struct lack {
+struct missing_resource {
 	const struct vrms_cib *cib;
 	const char *own, **ret_name;
 };
 
-static bool is_lacking(const void *context, const char *name)
+static bool is_missing(const void *context, const char *name)
 {
-	const struct lack *lack = context;
+	const struct missing_resource *missing_resource = context;
 
-	*lack->ret_name = name;
-	return strcmp(name, lack->own) != 0 && !vrms_cluster_config_has(lack->cib, name);
+	*missing_resource->ret_name = name;
+	return strcmp(name, missing_resource->own) != 0 &&
+	       !vrms_cluster_config_has(missing_resource->cib, name);
 }
 
-const char *vrms_cluster_config_lacks(const struct vrms_cib *cib, const xmlNode *constraint,
-				      const char *own)
+const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
+						 const xmlNode *constraint, const char *own)
 {
 	const char *name = NULL;
-	struct lack lack = {cib, own, &name};
+	struct missing_resource missing_resource = {cib, own, &name};
 
-	return names(constraint, is_lacking, &lack, false) ? name : NULL;
+	return check_resource_names(constraint, is_missing, &missing_resource, false) ? name : NULL;
 }
 
 int vrms_cluster_config_adopt(char **config, const char *other, struct vrms_error *error)
@@ -303,7 +306,7 @@ int vrms_cluster_config_adopt(char **config, const char *other, struct vrms_erro
 	for (xmlNode *at =
 		 xmlFirstElementChild(vrms_cib_child(xmlDocGetRootElement(theirs), "constraints"));
 	     at != NULL; at = xmlNextElementSibling(at)) {
-		if (names(at, is_same, resource, false) &&
+		if (check_resource_names(at, is_same, resource, false) &&
 		    find(to, (const char *)at->name, vrms_xml_get(at, "id")) == NULL) {
 			add_copy(to, at);
 		}
@@ -329,9 +332,11 @@ static void merge_constraints(struct merging *merging)
 			const char *id = vrms_xml_get(at, "id");
 			xmlNode *own = id == NULL ? NULL : find(section, constraints[i], id);
 
-			if (id == NULL || !names(at, is_same, merging->resource, false) ||
-			    (own != NULL && !names(own, is_same, merging->resource, false)) ||
-			    !names(at, is_there, merging->edit.configuration, true)) {
+			if (id == NULL ||
+			    !check_resource_names(at, is_same, merging->resource, false) ||
+			    (own != NULL &&
+			     !check_resource_names(own, is_same, merging->resource, false)) ||
+			    !check_resource_names(at, has_id, merging->edit.configuration, true)) {
 				continue;
 			}
 			if (own != NULL) {
@@ -344,8 +349,10 @@ static void merge_constraints(struct merging *merging)
 	}
 }
 
-/* Pacemaker runs a resource's agent as root on every node.  may_lack: when it is not there yet. */
-static int check_resource(const struct merging *merging, bool may_lack, struct vrms_error *error)
+/* Pacemaker runs a resource's agent as root on every node.  may_be_absent: when it is not there
+ * yet. */
+static int check_resource(const struct merging *merging, bool may_be_absent,
+			  struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_from_tree(merging->edit.root, "CIB", &cib, error);
@@ -353,7 +360,7 @@ static int check_resource(const struct merging *merging, bool may_lack, struct v
 	const struct vrms_cib_resource *resource =
 	    number < 0 ? NULL : vrms_cib_resource(cib, number);
 
-	if (rc < 0 || (resource == NULL && may_lack)) {
+	if (rc < 0 || (resource == NULL && may_be_absent)) {
 		return rc;
 	}
 	if (resource == NULL || !vrms_cib_is_vm(cib, number) || resource->provider == NULL ||
@@ -392,7 +399,7 @@ static int merge_all(struct merging *merging, char **ret_text, struct vrms_error
 }
 
 int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_text,
-			      bool *ret_says_managed, struct vrms_error *error)
+			      bool *ret_sets_managed, struct vrms_error *error)
 {
 	struct merging merging = {.resource = NULL};
 	xmlDoc *saved = NULL;
@@ -405,14 +412,14 @@ int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_te
 	rc = vrms_cib_edit_open(&merging.edit, cib, error);
 	rc = rc < 0 ? rc : merge_all(&merging, ret_text, error);
 	if (rc == 0) {
-		*ret_says_managed = vrms_cluster_own_managed(merging.primitive) != NULL;
+		*ret_sets_managed = vrms_cluster_own_managed(merging.primitive) != NULL;
 	}
 	vrms_cib_edit_done(&merging.edit);
 	xmlFreeDoc(saved);
 	return rc;
 }
 
-int vrms_cluster_put_config(const char *text, bool *ret_says_managed, struct vrms_error *error)
+int vrms_cluster_put_config(const char *text, bool *ret_sets_managed, struct vrms_error *error)
 {
 	int rc = -ESTALE;
 
@@ -423,7 +430,7 @@ int vrms_cluster_put_config(const char *text, bool *ret_says_managed, struct vrm
 		rc = vrms_cib_fetch(&before, error);
 		rc = rc < 0
 			 ? rc
-			 : vrms_cluster_config_merge(before, text, &after, ret_says_managed, error);
+			 : vrms_cluster_config_merge(before, text, &after, ret_sets_managed, error);
 		if (rc == 0 && after != NULL) {
 			rc = vrms_cib_change(before, after, error);
 		}

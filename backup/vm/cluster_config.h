@@ -18,14 +18,14 @@ const char *vrms_cluster_own_managed(const xmlNode *primitive);
 /* See vrms_cluster_put_config(); from a CIB's text to the text that it becomes, to be freed, or
  * NULL when it says so already. */
 VRMS_MUST_CHECK int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_text,
-					      bool *ret_says_managed, struct vrms_error *error);
+					      bool *ret_sets_managed, struct vrms_error *error);
 
 /* Whether the configuration has an element with this id. */
 bool vrms_cluster_config_has(const struct vrms_cib *cib, const char *id);
 
 /* What a constraint names, other than `own`, that the cluster does not have; NULL: nothing. */
-const char *vrms_cluster_config_lacks(const struct vrms_cib *cib, const xmlNode *constraint,
-				      const char *own);
+const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
+						 const xmlNode *constraint, const char *own);
 
 /* Adds to a saved configuration those constraints of another VM's that name its resource.
  * config: replaced.  Returns 0, -EINVAL (no XML) or -ENOMEM. */

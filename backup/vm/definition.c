@@ -105,10 +105,11 @@ static void drop_all(xmlNode *parent, const char *name)
 }
 
 /* A second VM must not empty the first one's logs, nor take its sockets and ports. */
-static void part_device(xmlNode *node)
+static void detach_from_original(xmlNode *node)
 {
-	bool is_line = vrms_xml_is_named(node, "serial") || vrms_xml_is_named(node, "console") ||
-		       vrms_xml_is_named(node, "parallel") || vrms_xml_is_named(node, "channel");
+	bool is_character_device =
+	    vrms_xml_is_named(node, "serial") || vrms_xml_is_named(node, "console") ||
+	    vrms_xml_is_named(node, "parallel") || vrms_xml_is_named(node, "channel");
 
 	drop_all(node, "log");
 	if (vrms_xml_is_named(node, "interface")) {
@@ -117,7 +118,8 @@ static void part_device(xmlNode *node)
 	} else if (vrms_xml_is_named(node, "graphics") && vrms_xml_get(node, "port") != NULL) {
 		vrms_definition_set(node, "autoport", "yes");
 		vrms_definition_set(node, "port", "-1");
-	} else if (is_line && vrms_xml_get(vrms_xml_child(node, "source"), "path") != NULL) {
+	} else if (is_character_device &&
+		   vrms_xml_get(vrms_xml_child(node, "source"), "path") != NULL) {
 		drop_all(node, "source");
 		if (!vrms_xml_is_named(node, "channel") || !vrms_xml_has(node, "type", "unix")) {
 			vrms_definition_set(node, "type", "pty");
@@ -135,7 +137,7 @@ static void rename_domain(xmlNode *root, const char *name)
 	for (xmlNode *node = devices != NULL ? devices->children : NULL; node != NULL;
 	     node = node->next) {
 		if (node->type == XML_ELEMENT_NODE) {
-			part_device(node);
+			detach_from_original(node);
 		}
 	}
 }
@@ -194,7 +196,7 @@ static void move_disk(xmlNode *node, const struct vrms_definition_disk *place)
 }
 
 /* Two VMs that write to one disk destroy it; they may read the same CD. */
-static bool is_for_one(const xmlNode *disk)
+static bool is_exclusive(const xmlNode *disk)
 {
 	return !vrms_xml_has(disk, "device", "cdrom") && !vrms_xml_has(disk, "device", "floppy") &&
 	       vrms_definition_child(disk, "readonly") == NULL;
@@ -212,7 +214,7 @@ static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 		if (place != NULL) {
 			move_disk(node, place);
 		} else if (vrms_xml_is_named(node, "disk") && wanted->name != NULL &&
-			   is_for_one(node)) {
+			   is_exclusive(node)) {
 			vrms_definition_drop(node);
 		}
 		if (place != NULL && wanted->pauses_on_error) {

@@ -59,13 +59,13 @@ static void copy_whole(const xmlNode *root, xmlNode *parent, const char *name)
 /* Firmware is a file that QEMU reads: only one that came with a package. */
 static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 {
-	static const char *const kept[] = {"type", "secure", NULL};
+	static const char *const attributes[] = {"type", "secure", NULL};
 	const xmlNode *loader = vrms_definition_child(os, "loader");
 	char *path VRMS_CLEANUP(vrms_freep) = vrms_xml_content(loader);
 
 	if (path != NULL && strncmp(path, firmware_folder, strlen(firmware_folder)) == 0 &&
 	    strstr(path, "/../") == NULL) {
-		vrms_definition_set(copy_element(loader, new_os, kept), "readonly", "yes");
+		vrms_definition_set(copy_element(loader, new_os, attributes), "readonly", "yes");
 	} else if (vrms_xml_has(os, "firmware", "efi") || vrms_xml_has(loader, "type", "pflash")) {
 		vrms_definition_set(new_os, "firmware", "efi");
 		copy_whole(os, new_os, "firmware"); /* features that choose it: Secure Boot */
@@ -83,12 +83,12 @@ static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 
 static void add_os(const xmlNode *root, xmlNode *new_root, const char *nvram)
 {
-	static const char *const kept[] = {"arch", "machine", NULL};
+	static const char *const attributes[] = {"arch", "machine", NULL};
 	static const char *const dev[] = {"dev", NULL};
 	const xmlNode *os = vrms_definition_child(root, "os");
 	xmlNode *new_os = vrms_definition_add(new_root, "os", NULL);
 
-	copy_element(vrms_definition_child(os, "type"), new_os, kept);
+	copy_element(vrms_definition_child(os, "type"), new_os, attributes);
 	add_loader(os, new_os, nvram);
 	for (const xmlNode *node = os != NULL ? os->children : NULL; node != NULL;
 	     node = node->next) {
@@ -176,8 +176,9 @@ int vrms_definition_for_test(const char *saved, const struct vrms_definition *wa
 	static const char *const clock[] = {"offset", "timezone", NULL};
 	static const char *const type[] = {"type", NULL};
 	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	xmlDocPtr trial VRMS_CLEANUP(xmlFreeDocp) = xmlNewDoc((const xmlChar *)"1.0");
-	xmlNode *new_root = trial != NULL ? xmlNewNode(NULL, (const xmlChar *)"domain") : NULL;
+	xmlDocPtr test_domain VRMS_CLEANUP(xmlFreeDocp) = xmlNewDoc((const xmlChar *)"1.0");
+	xmlNode *new_root =
+	    test_domain != NULL ? xmlNewNode(NULL, (const xmlChar *)"domain") : NULL;
 	int rc = vrms_definition_read(saved, &document, error);
 	const xmlNode *root;
 
@@ -189,7 +190,7 @@ int vrms_definition_for_test(const char *saved, const struct vrms_definition *wa
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	root = xmlDocGetRootElement(document);
-	xmlDocSetRootElement(trial, new_root);
+	xmlDocSetRootElement(test_domain, new_root);
 	copy_attributes(root, new_root, type);
 	vrms_definition_add(new_root, "name", wanted->name);
 	copy_element(vrms_definition_child(root, "memory"), new_root, unit);
@@ -199,5 +200,5 @@ int vrms_definition_for_test(const char *saved, const struct vrms_definition *wa
 	copy_whole(root, new_root, "cpu");
 	copy_element(vrms_definition_child(root, "clock"), new_root, clock);
 	add_devices(root, new_root, wanted, console);
-	return vrms_definition_print(trial, ret_text, error);
+	return vrms_definition_print(test_domain, ret_text, error);
 }

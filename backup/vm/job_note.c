@@ -14,7 +14,7 @@
 
 #include "common/clock.h"
 
-enum { LOOK_MS = 200, NOTE_BYTES_MAX = 1 << 20 };
+enum { POLL_MS = 200, NOTE_BYTES_MAX = 1 << 20 };
 
 void vrms_job_note_done(struct vrms_job_note *note)
 {
@@ -71,7 +71,7 @@ int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, char **ret_path
 			close(fd);
 			return vrms_error_set(error, -EBUSY, "another backup of the VM runs");
 		}
-		vrms_clock_sleep_ms(clock, LOOK_MS);
+		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 	*ret_fd = fd;
 	return 0;

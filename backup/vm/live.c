@@ -335,7 +335,7 @@ int vrms_live_end(struct vrms_live *live, const char *socket, struct vrms_error 
 	return virDomainAbortJob(live->domain) < 0 ? fail(error) : 0;
 }
 
-void vrms_live_go_on(struct vrms_live *live)
+void vrms_live_resume(struct vrms_live *live)
 {
 	int state, reason;
 

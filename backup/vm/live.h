@@ -79,7 +79,7 @@ bool vrms_live_is_own_job(struct vrms_live *live, const char *socket);
 VRMS_MUST_CHECK int vrms_live_end(struct vrms_live *live, const char *socket,
 				  struct vrms_error *error);
 /* Resumes a VM that QEMU has paused for an I/O error; others are left as they are. */
-void vrms_live_go_on(struct vrms_live *live);
+void vrms_live_resume(struct vrms_live *live);
 /* Connects anew when libvirt has gone meanwhile. */
 VRMS_MUST_CHECK int vrms_live_reconnect(struct vrms_live *live, const char *uri, const char *vm,
 					struct vrms_error *error);

@@ -193,7 +193,7 @@ static void look_at_space(struct watch *watch)
 		if (is_short(watch->note.scratches[i]) && open_vm(watch, &live, NULL) == 0 &&
 		    vrms_live_end(live, watch->note.socket, NULL) == 0) {
 			watch->has_given_up = true;
-			vrms_live_go_on(live);
+			vrms_live_resume(live);
 			return;
 		}
 	}

@@ -19,7 +19,7 @@
 
 /* A request that failed while the server was away may have to fail once more before QEMU's client
  * connects anew (QEMU, block/nbd.c, without reconnect-delay). */
-enum { LISTEN_MS = 30000, LOOK_MS = 100, TRIES = 10, TRY_MS = 500 };
+enum { LISTEN_MS = 30000, POLL_MS = 100, TRIES = 10, TRY_MS = 500 };
 enum { RULES_BYTES_MAX = 1 << 20 };
 
 /* libvirt tells it as the label of its DAC driver: "+64055:+104" (formatcaps, secmodel). */
@@ -55,7 +55,7 @@ void vrms_qemu_own_socket(const char *uri, const char *socket)
 
 /* Debian 12's kernel asks the profile when a socket is made, not when it is connected to.  Those
  * that do say so.  Source: Linux, security/apparmor/net.c. */
-static bool watches_connections(void)
+static bool apparmor_checks_connections(void)
 {
 	return access("/sys/kernel/security/apparmor/features/network/af_unix", F_OK) == 0 ||
 	       access("/sys/kernel/security/apparmor/features/network_v9/af_unix", F_OK) == 0;
@@ -82,7 +82,7 @@ int vrms_qemu_check_socket(const char *uri, const char *vm, const char *socket,
 	size_t size;
 
 	if ((mark != NULL && strcmp(mark + strlen(VRMS_QEMU_SOCKET_MARK), vm) == 0) ||
-	    slash == NULL || !watches_connections() || !has_apparmor(uri)) {
+	    slash == NULL || !apparmor_checks_connections() || !has_apparmor(uri)) {
 		return 0;
 	}
 	/* AppArmor's patterns are not judged here: a rule about the folder is taken to be the one.
@@ -147,11 +147,11 @@ void vrms_qemu_resume_guests(const char *uri, const char *socket)
 	int64_t end_ms = vrms_clock_now_ms(clock) + LISTEN_MS;
 	virConnectPtr connection;
 
-	while (vrms_nbd_server_knock(socket) < 0) {
+	while (vrms_nbd_server_probe(socket) < 0) {
 		if (vrms_clock_now_ms(clock) > end_ms) {
 			return;
 		}
-		vrms_clock_sleep_ms(clock, LOOK_MS);
+		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 	connection = virConnectOpen(uri);
 	if (connection == NULL) {

@@ -189,8 +189,8 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 }
 
 /* Two VMs that write to one disk destroy it: vrms_definition_edit() leaves these out. */
-static void tell_left_disks(const struct vrms_restored_vm *restored_vm,
-			    const struct vrms_point *point)
+static void report_omitted_disks(const struct vrms_restored_vm *restored_vm,
+				 const struct vrms_point *point)
 {
 	for (size_t i = 0; restored_vm->is_renamed && i < point->gaps.count; i++) {
 		vrms_sanitize_note(&restored_vm->sanitizer,
@@ -229,7 +229,7 @@ int vrms_restored_vm_define(const struct vrms_restored_vm *restored_vm,
 	wanted.name = restored_vm->is_renamed ? restored_vm->vm : NULL;
 	wanted.uuid = restored_vm->uuid;
 	wanted.nvram = restored_vm->nvram;
-	tell_left_disks(restored_vm, point);
+	report_omitted_disks(restored_vm, point);
 	rc = make_xml(restored_vm, &wanted, ret_xml, error);
 	if (rc == 0) {
 		rc = vrms_vm_state_put(repository, point, &state, error);

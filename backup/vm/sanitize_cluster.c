@@ -8,7 +8,7 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:%@+- "
+#define SAFE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:%@+- "
 
 /* They run programs, or write, copy or resume files.  Sources: ocf:heartbeat:VirtualDomain;
  * ocf-shellfuncs (trace_); Pacemaker Explained, "Guest Nodes". */
@@ -17,8 +17,8 @@ static const char *const dangerous[] = {"monitor_scripts", "backingfile", "copyi
 					"remote-node",     "container"};
 static const char *const hypervisors[] = {"qemu:///system", "qemu+unix:///system", "xen:///system",
 					  "xen:///"};
-static const char *const parts[] = {"instance_attributes", "meta_attributes", "utilization",
-				    "operations"};
+static const char *const allowed_children[] = {"instance_attributes", "meta_attributes",
+					       "utilization", "operations"};
 
 static bool is_among(const char *word, const char *const *words, size_t count)
 {
@@ -37,7 +37,7 @@ static bool is_harmless(const xmlNode *set, const char *name, const char *value)
 {
 	bool is_uri = strcmp(name, "remoteuri") == 0 || strcmp(name, "migrateuri") == 0;
 
-	if (IS_AMONG(name, dangerous) || name[strspn(name, PLAIN)] != '\0') {
+	if (IS_AMONG(name, dangerous) || name[strspn(name, SAFE_CHARACTERS)] != '\0') {
 		return false;
 	}
 	if (!vrms_xml_is_named(set, "instance_attributes") || strcmp(name, "config") == 0) {
@@ -46,75 +46,75 @@ static bool is_harmless(const xmlNode *set, const char *name, const char *value)
 	if (strcmp(name, "hypervisor") == 0) {
 		return IS_AMONG(value, hypervisors);
 	}
-	return value[strspn(value, is_uri ? PLAIN "/[]" : PLAIN)] == '\0';
+	return value[strspn(value, is_uri ? SAFE_CHARACTERS "/[]" : SAFE_CHARACTERS)] == '\0';
 }
 
-struct vetting {
+struct context {
 	const struct vrms_sanitizer *sanitizer;
 	const struct vrms_cib *cib;
 	const char *resource;
 };
 
-static bool is_known(const struct vetting *vetting, const char *name, const char *value)
+static bool is_known(const struct context *context, const char *name, const char *value)
 {
-	int own = vrms_cib_find_resource(vetting->cib, vetting->resource);
-	const char *now = own < 0 ? NULL : vrms_cib_param(vetting->cib, own, VRMS_CIB_NONE, name);
+	int own = vrms_cib_find_resource(context->cib, context->resource);
+	const char *now = own < 0 ? NULL : vrms_cib_param(context->cib, own, VRMS_CIB_NONE, name);
 
-	now = own < 0 || now != NULL ? now : vrms_cib_meta(vetting->cib, own, name);
+	now = own < 0 || now != NULL ? now : vrms_cib_meta(context->cib, own, name);
 	return now != NULL && strcmp(now, value) == 0;
 }
 
-static bool stays(const struct vetting *vetting, const xmlNode *node)
+static bool accept_element(const struct context *context, const xmlNode *node)
 {
 	const char *name = vrms_xml_get(node, "name"), *value = vrms_xml_get(node, "value");
 	const char *other = vrms_xml_get(node, "id-ref");
 
-	if (other != NULL && !vrms_cluster_config_has(vetting->cib, other)) {
-		vrms_sanitize_note(vetting->sanitizer, "<%s> is left out: the cluster has no '%s'",
+	if (other != NULL && !vrms_cluster_config_has(context->cib, other)) {
+		vrms_sanitize_note(context->sanitizer, "<%s> is left out: the cluster has no '%s'",
 				   node->name, other);
 		return false;
 	}
 	if (vrms_xml_is_named(node->parent, "primitive") ||
 	    vrms_xml_is_named(node->parent, "template")) {
-		return IS_AMONG((const char *)node->name, parts);
+		return IS_AMONG((const char *)node->name, allowed_children);
 	}
 	name = name != NULL ? name : "?";
 	value = value != NULL ? value : "";
-	if (vetting->sanitizer->is_trusted || !vrms_xml_is_named(node, "nvpair") ||
-	    is_harmless(node->parent, name, value) || is_known(vetting, name, value)) {
+	if (context->sanitizer->is_trusted || !vrms_xml_is_named(node, "nvpair") ||
+	    is_harmless(node->parent, name, value) || is_known(context, name, value)) {
 		return true;
 	}
 	vrms_sanitize_note(
-	    vetting->sanitizer,
+	    context->sanitizer,
 	    "%s='%s' is left out of resource '%s': it reaches beyond the VM (--trust keeps it)",
-	    name, value, vetting->resource);
+	    name, value, context->resource);
 	return false;
 }
 
-static void vet_children(const struct vetting *vetting, xmlNode *parent)
+static void sanitize_children(const struct context *context, xmlNode *parent)
 {
 	for (xmlNode *node = xmlFirstElementChild(parent), *next; node != NULL; node = next) {
 		next = xmlNextElementSibling(node);
-		if (stays(vetting, node)) {
-			vet_children(vetting, node);
+		if (accept_element(context, node)) {
+			sanitize_children(context, node);
 		} else {
 			vrms_definition_drop(node);
 		}
 	}
 }
 
-static void tell_constraint(const struct vetting *vetting, const xmlNode *constraint)
+static void report_constraint(const struct context *context, const xmlNode *constraint)
 {
 	const char *id = vrms_xml_get(constraint, "id");
 	const char *lacking =
-	    vrms_cluster_config_lacks(vetting->cib, constraint, vetting->resource);
+	    vrms_cluster_config_missing_resource(context->cib, constraint, context->resource);
 
 	if (id == NULL) {
 		return;
 	}
 	if (lacking != NULL) {
 		vrms_sanitize_note(
-		    vetting->sanitizer,
+		    context->sanitizer,
 		    "constraint '%s' waits for '%s': it is written when that VM is restored", id,
 		    lacking);
 	}
@@ -122,9 +122,9 @@ static void tell_constraint(const struct vetting *vetting, const xmlNode *constr
 		const char *host =
 		    vrms_xml_get(at, vrms_xml_has(at, "attribute", "#uname") ? "value" : "node");
 
-		if (host != NULL && vrms_cib_find_node(vetting->cib, host) < 0) {
+		if (host != NULL && vrms_cib_find_node(context->cib, host) < 0) {
 			vrms_sanitize_note(
-			    vetting->sanitizer,
+			    context->sanitizer,
 			    "constraint '%s' names host '%s', which this cluster does not have", id,
 			    host);
 		}
@@ -139,12 +139,12 @@ static int check_shape(const struct vrms_sanitizer *sanitizer, const xmlNode *ro
 
 	for (const xmlNode *at = root; at != NULL && !sanitizer->is_trusted;
 	     at = vrms_xml_walk(root, at)) {
-		bool is_odd = at->ns != NULL || IS_AMONG((const char *)at->name, multiplying);
+		bool is_refused = at->ns != NULL || IS_AMONG((const char *)at->name, multiplying);
 
 		for (const xmlAttr *pair = at->properties; pair != NULL; pair = pair->next) {
-			is_odd = is_odd || pair->ns != NULL;
+			is_refused = is_refused || pair->ns != NULL;
 		}
-		if (is_odd) {
+		if (is_refused) {
 			return vrms_error_set(error, -EPERM, "<%s> is not that of one VM (--trust)",
 					      at->name);
 		}
@@ -158,19 +158,19 @@ int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer, const s
 	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_xml_read(saved, strlen(saved), "cluster.xml", &document, error);
 	xmlNode *root = xmlDocGetRootElement(document);
-	struct vetting vetting = {sanitizer, cib, vrms_xml_get(root, "resource")};
+	struct context context = {sanitizer, cib, vrms_xml_get(root, "resource")};
 
 	rc = rc < 0 ? rc : check_shape(sanitizer, root, error);
 	if (rc < 0) {
 		return rc;
 	}
-	if (vetting.resource == NULL) {
+	if (context.resource == NULL) {
 		return vrms_error_set(error, -EINVAL, "cluster.xml names no resource");
 	}
-	vet_children(&vetting, vrms_definition_child(root, "resources"));
+	sanitize_children(&context, vrms_definition_child(root, "resources"));
 	for (xmlNode *at = xmlFirstElementChild(vrms_definition_child(root, "constraints"));
 	     at != NULL; at = xmlNextElementSibling(at)) {
-		tell_constraint(&vetting, at);
+		report_constraint(&context, at);
 	}
 	return vrms_definition_print(document, ret_text, error);
 }

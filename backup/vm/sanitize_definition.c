@@ -29,12 +29,12 @@ static const char *const system_folders[] = {"/bin/",          "/boot/",
 static const char *const emulators[] = {"/usr/bin/qemu-system-", "/usr/bin/kvm",
 					"/usr/libexec/qemu-kvm"};
 static const char *const packaged[] = {"/usr/share/", "/usr/lib/ipxe/"};
-static const char *const nobodys[] = {"/dev/urandom",
-				      "/dev/random",
-				      "/dev/null",
-				      "/dev/pts/",
-				      "/var/lib/libvirt/qemu/channel/",
-				      "/run/libvirt/qemu/channel/"};
+static const char *const harmless_paths[] = {"/dev/urandom",
+					     "/dev/random",
+					     "/dev/null",
+					     "/dev/pts/",
+					     "/var/lib/libvirt/qemu/channel/",
+					     "/run/libvirt/qemu/channel/"};
 
 void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *format, ...)
 {
@@ -129,14 +129,14 @@ static bool is_path(const xmlAttr *attribute)
 	return value[0] == '/';
 }
 
-struct vetting {
+struct context {
 	const struct vrms_sanitizer *sanitizer;
 	const xmlNode *known; /* NULL: none */
 	const char *const *placed;
 };
 
 /* Whether `known` says all that `node` says; libvirt adds addresses and aliases by itself. */
-static bool is_within(const xmlNode *node, const xmlNode *known)
+static bool is_subset_of(const xmlNode *node, const xmlNode *known)
 {
 	if (strcmp(text_of(node->children), text_of(known->children)) != 0) {
 		return false;
@@ -149,28 +149,28 @@ static bool is_within(const xmlNode *node, const xmlNode *known)
 	}
 	for (const xmlNode *child = node->children; child != NULL; child = child->next) {
 		const char *name = (const char *)child->name;
-		const xmlNode *twin;
+		const xmlNode *match;
 
 		if (child->type != XML_ELEMENT_NODE || strcmp(name, "address") == 0 ||
 		    strcmp(name, "alias") == 0) {
 			continue;
 		}
-		twin = vrms_xml_child(known, name);
-		while (twin != NULL && !is_within(child, twin)) {
-			twin = vrms_xml_next(twin, name);
+		match = vrms_xml_child(known, name);
+		while (match != NULL && !is_subset_of(child, match)) {
+			match = vrms_xml_next(match, name);
 		}
-		if (twin == NULL) {
+		if (match == NULL) {
 			return false;
 		}
 	}
 	return true;
 }
 
-static bool is_known(const struct vetting *vetting, const xmlNode *node)
+static bool is_known(const struct context *context, const xmlNode *node)
 {
-	for (const xmlNode *at = vetting->known; at != NULL;
-	     at = vrms_xml_walk(vetting->known, at)) {
-		if (vrms_xml_is_named(at, (const char *)node->name) && is_within(node, at)) {
+	for (const xmlNode *at = context->known; at != NULL;
+	     at = vrms_xml_walk(context->known, at)) {
+		if (vrms_xml_is_named(at, (const char *)node->name) && is_subset_of(node, at)) {
 			return true;
 		}
 	}
@@ -178,13 +178,13 @@ static bool is_known(const struct vetting *vetting, const xmlNode *node)
 }
 
 /* Is its path replaced by the restore, or no path of the host at all? */
-static bool is_settled(const struct vetting *vetting, const xmlNode *node)
+static bool needs_no_path_check(const struct context *context, const xmlNode *node)
 {
 	const xmlNode *target = vrms_xml_child(node, "target");
 
-	for (size_t i = 0; vetting->placed[i] != NULL; i++) {
+	for (size_t i = 0; context->placed[i] != NULL; i++) {
 		if (vrms_xml_is_named(node, "disk") &&
-		    vrms_xml_has(target, "dev", vetting->placed[i])) {
+		    vrms_xml_has(target, "dev", context->placed[i])) {
 			return true;
 		}
 	}
@@ -192,7 +192,7 @@ static bool is_settled(const struct vetting *vetting, const xmlNode *node)
 	       (vrms_xml_is_named(node, "nvram") && vrms_xml_get(node, "template") == NULL);
 }
 
-static bool is_only_read(const xmlNode *device)
+static bool is_read_only(const xmlNode *device)
 {
 	return vrms_xml_is_named(device, "disk")     ? vrms_xml_child(device, "readonly") != NULL
 	       : vrms_xml_is_named(device, "loader") ? vrms_xml_has(device, "readonly", "yes") ||
@@ -201,39 +201,39 @@ static bool is_only_read(const xmlNode *device)
 }
 
 /* Whether the device may stay, whose element `at` names this path. */
-static bool vet_path(const struct vetting *vetting, const xmlNode *device, const xmlNode *at,
-		     const char *path)
+static bool accept_path(const struct context *context, const xmlNode *device, const xmlNode *at,
+			const char *path)
 {
-	bool is_read = is_only_read(device) || vrms_xml_is_named(at, "rom");
+	bool is_read = is_read_only(device) || vrms_xml_is_named(at, "rom");
 
-	if (BEGINS_WITH(path, nobodys) || (is_read && BEGINS_WITH(path, packaged)) ||
-	    is_known(vetting, at)) {
+	if (BEGINS_WITH(path, harmless_paths) || (is_read && BEGINS_WITH(path, packaged)) ||
+	    is_known(context, at)) {
 		return true;
 	}
 	if (vrms_sanitize_is_system_path(path)) {
 		vrms_sanitize_note(
-		    vetting->sanitizer,
+		    context->sanitizer,
 		    "<%s> is left out: it names '%s' of the host's own system (--trust keeps it)",
 		    device->name, path);
 		return false;
 	}
-	vrms_sanitize_note(vetting->sanitizer, "the VM's <%s> opens '%s' of this host",
+	vrms_sanitize_note(context->sanitizer, "the VM's <%s> opens '%s' of this host",
 			   device->name, path);
 	return true;
 }
 
 /* device: a child of <devices>, <os> or <sysinfo>.  Returns whether it stays. */
-static bool vet_paths(const struct vetting *vetting, const xmlNode *device)
+static bool accept_paths(const struct context *context, const xmlNode *device)
 {
 	for (const xmlNode *at = device; at != NULL; at = vrms_xml_walk(device, at)) {
 		const char *text = vrms_xml_is_named(at, "nvram") ? "" : text_of(at->children);
 
-		if (text[0] == '/' && !vet_path(vetting, device, at, text)) {
+		if (text[0] == '/' && !accept_path(context, device, at, text)) {
 			return false;
 		}
 		for (const xmlAttr *pair = at->properties; pair != NULL; pair = pair->next) {
 			if (is_path(pair) &&
-			    !vet_path(vetting, device, at, text_of(pair->children))) {
+			    !accept_path(context, device, at, text_of(pair->children))) {
 				return false;
 			}
 		}
@@ -241,7 +241,7 @@ static bool vet_paths(const struct vetting *vetting, const xmlNode *device)
 	return true;
 }
 
-static void vet_children(const struct vetting *vetting, xmlNode *parent)
+static void sanitize_children(const struct context *context, xmlNode *parent)
 {
 	bool has_devices = vrms_xml_is_named(parent, "devices") ||
 			   vrms_xml_is_named(parent, "os") || vrms_xml_is_named(parent, "sysinfo");
@@ -253,16 +253,17 @@ static void vet_children(const struct vetting *vetting, xmlNode *parent)
 		}
 		join_text(node);
 		if (!is_dangerous(node)) {
-			vet_children(vetting, node);
-		} else if (!is_known(vetting, node)) {
+			sanitize_children(context, node);
+		} else if (!is_known(context, node)) {
 			vrms_sanitize_note(
-			    vetting->sanitizer,
+			    context->sanitizer,
 			    "<%s> is left out: it reaches beyond the VM (--trust keeps it)",
 			    node->name);
 			vrms_definition_drop(node);
 			continue;
 		}
-		if (has_devices && !is_settled(vetting, node) && !vet_paths(vetting, node)) {
+		if (has_devices && !needs_no_path_check(context, node) &&
+		    !accept_paths(context, node)) {
 			vrms_definition_drop(node);
 		}
 	}
@@ -283,9 +284,9 @@ int vrms_sanitize_definition(const struct vrms_sanitizer *sanitizer,
 		return rc;
 	}
 	if (!sanitizer->is_trusted) {
-		struct vetting vetting = {sanitizer, xmlDocGetRootElement(known), domain->placed};
+		struct context context = {sanitizer, xmlDocGetRootElement(known), domain->placed};
 
-		vet_children(&vetting, xmlDocGetRootElement(saved));
+		sanitize_children(&context, xmlDocGetRootElement(saved));
 	}
 	return vrms_definition_print(saved, ret_text, error);
 }

@@ -198,7 +198,7 @@ int vrms_serve_clear(const char *path, struct vrms_error *error)
 		return vrms_error_set(error, -ENAMETOOLONG, "socket '%s': the name is too long",
 				      path);
 	}
-	rc = vrms_nbd_server_knock(path);
+	rc = vrms_nbd_server_probe(path);
 	if (rc == 0) {
 		return vrms_error_set(error, -EADDRINUSE, "socket '%s': somebody listens there",
 				      path);

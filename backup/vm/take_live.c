@@ -122,7 +122,7 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 	struct vrms_plan_disk plan = {
 	    .name = wanted->target,
 	    .bitmaps = run->bases[i].names,
-	    .sees_all = true,
+	    .reads_whole_chain = true,
 	};
 	int rc = vrms_live_disk_bytes(run->request->live, wanted->target, &plan.bytes, error);
 

@@ -37,7 +37,7 @@ static void empty(int folder)
 }
 
 /* Nobody holds its lock: whoever made it is dead. */
-static bool is_left(int folder)
+static bool is_abandoned(int folder)
 {
 	int lock VRMS_CLEANUP(vrms_closep) =
 	    openat(folder, lock_name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -63,7 +63,7 @@ static void clear_old(const char *root)
 		}
 		folder = openat(dirfd(stream), row->d_name,
 				O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-		if (folder >= 0 && is_left(folder)) {
+		if (folder >= 0 && is_abandoned(folder)) {
 			empty(folder);
 			unlinkat(dirfd(stream), row->d_name, AT_REMOVEDIR);
 		}

@@ -4,7 +4,7 @@
 
 out   = tests/fuzz/objects
 parts = $(addprefix common/,clock error file parse random utf8) hypervisor/libvirt_rpc tests/fuzz/one_file \
-	$(addprefix backup/repository/,behind coder crypto document format index_segment pack_read pack_window \
+	$(addprefix backup/repository/,async_call coder crypto document format index_segment pack_read pack_window \
 		pack_write point point_name repository_config store)
 
 all: $(addprefix tests/fuzz/fuzz_,document index libvirt pack)

@@ -124,13 +124,13 @@ START_TEST(lost_settings_and_keys_have_a_copy)
 	struct world *world = world_with_a_point(5, true);
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(paths); i++) {
-		ck_assert(!vrms_twin_is_damaged(world->store, paths[i]));
+		ck_assert(!vrms_mirrored_is_damaged(world->store, paths[i]));
 		ck_assert_int_eq(world->store->remove(world->store->context, paths[i], NULL), 0);
-		ck_assert(vrms_twin_is_damaged(world->store, paths[i]));
+		ck_assert(vrms_mirrored_is_damaged(world->store, paths[i]));
 		world_reopen(world);
 		ck_assert_uint_eq(world_check_all(world), 1);
-		ck_assert_int_eq(vrms_twin_mend(world->store, paths[i], NULL), 0);
-		ck_assert(!vrms_twin_is_damaged(world->store, paths[i]));
+		ck_assert_int_eq(vrms_mirrored_repair(world->store, paths[i], NULL), 0);
+		ck_assert(!vrms_mirrored_is_damaged(world->store, paths[i]));
 	}
 	world_free(world);
 }
