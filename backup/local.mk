@@ -46,7 +46,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/repository/pack.h backup/repository/pack_read.c backup/repository/pack_write.c \
 	backup/repository/pack_window.c backup/repository/pack_window.h \
 	backup/disk/pipeline.c backup/disk/pipeline.h \
-	backup/disk/pipeline_line.h backup/disk/pipeline_read.c \
+	backup/disk/pipeline_line.c backup/disk/pipeline_line.h backup/disk/pipeline_read.c \
 	backup/disk/plan.c backup/disk/plan.h \
 	backup/repository/point.c backup/repository/point.h backup/repository/points.c \
 	backup/repository/point_name.c backup/repository/point_name.h \
@@ -96,7 +96,6 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/cleanup_job.c backup/vm/cleanup_job.h \
 	backup/vm/qemu_guest.c backup/vm/qemu_guest.h \
 	backup/vm/serve.c backup/vm/serve.h \
-	backup/vm/stopped.c backup/vm/stopped.h \
 	backup/vm/take_live.c backup/vm/take_live.h \
 	backup/vm/test_folder.c backup/vm/test_folder.h \
 	backup/vm/sanitize.h backup/vm/sanitize_cluster.c backup/vm/sanitize_definition.c \
@@ -136,7 +135,6 @@ vrms_backup_SOURCES = \
 	backup/command/export_chain.c \
 	backup/command/restore_cluster.c backup/command/restore_cluster.h \
 	backup/command/restore_target.c backup/command/restore_target.h \
-	backup/command/restore_volume.c backup/command/restore_volume.h \
 	backup/command/main.c
 vrms_backup_LDADD  = $(LVM_LIBS) $(BACKUP_LIVE_LIBS)
 

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/vm/stopped.h"
 #include "common/text.h"
 
 enum { CONFIG_BYTES_MAX = 1 << 20 };

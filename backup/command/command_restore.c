@@ -13,7 +13,6 @@
 #include "backup/command/cli.h"
 #include "backup/command/command_cluster.h"
 #include "backup/command/restore_cluster.h"
-#include "backup/command/restore_volume.h"
 #include "backup/disk/image.h"
 #include "backup/disk/space.h"
 #include "common/file.h"

@@ -16,7 +16,6 @@
 #include "backup/vm/live.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/status_record.h"
-#include "backup/vm/stopped.h"
 #include "hypervisor/domain_xml.h"
 
 enum { LOCK_WAIT_MS = 3600 * 1000, PRUNE_WAIT_MS = 300 * 1000 };

@@ -12,7 +12,7 @@
 #include "backup/command/command_cluster.h"
 #include "backup/command/command_take.h"
 #include "backup/vm/drives.h"
-#include "backup/vm/stopped.h"
+#include "backup/vm/live_list.h"
 #include "backup/vm/take_live.h"
 #include "backup/vm/vm_state.h"
 #include "backup/vm/volume.h"

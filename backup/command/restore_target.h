@@ -8,6 +8,7 @@
 #include "backup/command/cli.h"
 #include "backup/disk/restore.h"
 #include "backup/vm/restored_vm.h"
+#include "lvm/mapping.h"
 
 struct vrms_restore_request {
 	const struct vrms_cli *cli;
@@ -43,5 +44,18 @@ VRMS_MUST_CHECK int vrms_restore_check_target(const struct vrms_restore_request 
 VRMS_MUST_CHECK int vrms_restore_open(const struct vrms_restore_request *request,
 				      const struct vrms_point_part *part, const char *path,
 				      struct vrms_target *ret_target, struct vrms_error *error);
+
+/* Changes nothing.  Returns 1 when the volume exists, 0 when it has to be made; -EEXIST without
+ * --overwrite, -EINVAL for another format than qcow2. */
+VRMS_MUST_CHECK int vrms_restore_volume_check(const struct vrms_restore_request *request,
+					      const struct vrms_point_part *part, const char *path,
+					      struct vrms_error *error);
+
+/* Afterwards the volume is large enough, mapped here and in `use`, and no other host has it open.
+ */
+VRMS_MUST_CHECK int vrms_restore_volume_prepare(const struct vrms_restore_request *request,
+						const struct vrms_point_part *part,
+						const char *path, struct vrms_lv_use *use,
+						struct vrms_error *error);
 
 #endif

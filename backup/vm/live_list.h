@@ -9,6 +9,8 @@
 #include <stddef.h>
 
 #include "common/error.h"
+#include "hypervisor/domain_xml.h"
+#include "pacemaker/cib.h"
 
 struct vrms_live_vm {
 	char *name;
@@ -29,5 +31,15 @@ VRMS_MUST_CHECK int vrms_live_list_read(const char *uri, struct vrms_live_list *
 
 /* NULL when it is not there. */
 const struct vrms_live_vm *vrms_live_list_find(const struct vrms_live_list *list, const char *vm);
+
+/* The definition of a resource's VM, to be freed; NULL when this host cannot read it.
+ * ret_name: VRMS_DOMAIN_NAME_BYTES; the VM's, or without a definition the resource's. */
+char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_name);
+
+/* Adds those that are not in the list.  Without a cluster there are none. */
+VRMS_MUST_CHECK int vrms_stopped_add(struct vrms_live_list *list, struct vrms_error *error);
+
+/* The definition of one.  The caller frees *ret_xml.  Returns -ENOENT when there is none. */
+VRMS_MUST_CHECK int vrms_stopped_read(const char *vm, char **ret_xml, struct vrms_error *error);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "backup/disk/image.h"
 #include "backup/disk/restore.h"
-#include "backup/vm/stopped.h"
+#include "backup/vm/live_list.h"
 #include "backup/vm/volume.h"
 
 void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm)
