@@ -47,7 +47,7 @@ static int adopt_constraints(struct vrms_repository *repository, const struct vr
 		if (is_newest && other->time_s >= point->time_s &&
 		    strcmp(other->vm, point->vm) != 0 &&
 		    read_saved(repository, other, &text, NULL) == 0) {
-			(void)!vrms_cluster_config_adopt(config, text, NULL);
+			vrms_cluster_config_adopt(config, text);
 		}
 	}
 	return rc;

@@ -13,6 +13,7 @@
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/controller.h"
 
 enum { ASK_MS = 30000, DOMAIN_XML_BYTES_MAX = 4 << 20 };
 
@@ -109,21 +110,17 @@ bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
 static bool config_names(const char *path, const char *vm)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	size_t bytes;
-	xmlDoc *document;
-	const xmlNode *root, *name;
-	bool is_same;
 
 	if (vrms_file_read(path, DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) < 0 ||
 	    vrms_xml_read(text, bytes, path, &document, NULL) < 0) {
 		return false;
 	}
-	root = xmlDocGetRootElement(document);
-	name = vrms_xml_is_named(root, "domain") ? vrms_xml_child(root, "name") : NULL;
-	is_same = name != NULL && name->children != NULL && name->children->content != NULL &&
-		  strcmp((const char *)name->children->content, vm) == 0;
-	xmlFreeDoc(document);
-	return is_same;
+	const xmlNode *root = xmlDocGetRootElement(document);
+	const char *name = vrms_xml_text(vrms_xml_child(root, "name"));
+
+	return vrms_xml_is_named(root, "domain") && name != NULL && strcmp(name, vm) == 0;
 }
 
 static int find_resource(const struct vrms_cib *cib, const char *vm)
@@ -218,10 +215,7 @@ int vrms_cluster_hold(const char *resource, struct vrms_error *error)
 					    "false", NULL},
 		      error);
 
-	return rc < 0
-		   ? rc
-		   : tell((const char *const[]){"crm_resource", "--wait", "--timeout", "60s", NULL},
-			  error);
+	return rc < 0 ? rc : vrms_controller_wait_idle(60, 3 * ASK_MS / 1000, error);
 }
 
 int vrms_cluster_release(const char *resource, const char *managed, struct vrms_error *error)

@@ -7,6 +7,7 @@
 
 #include "backup/vm/cluster.h"
 #include "backup/vm/definition_xml.h"
+#include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
@@ -58,13 +59,6 @@ static bool is_same(const void *context, const char *name)
 
 /* ---- saving */
 
-static xmlNode *add_copy(xmlNode *to, const xmlNode *from)
-{
-	xmlNode *made = xmlDocCopyNode((xmlNode *)from, to->doc, 1);
-
-	return made == NULL ? NULL : xmlAddChild(to, made);
-}
-
 /* A copy of the primitive, in bare copies of the groups and clones around it up to the section, so
  * that it finds its place.  NULL: out of memory. */
 static xmlNode *copy_with_place(const xmlNode *primitive, xmlDoc *document)
@@ -83,79 +77,39 @@ static xmlNode *copy_with_place(const xmlNode *primitive, xmlDoc *document)
 	return made;
 }
 
-static bool save_resource(const struct vrms_cib *cib, int number, xmlNode *to)
-{
-	const struct vrms_cib_resource *resource = vrms_cib_resource(cib, number);
-	xmlNode *made;
-
-	if (resource->template != NULL && add_copy(to, resource->template) == NULL) {
-		return false;
-	}
-	made = copy_with_place(resource->element, to->doc);
-	return made != NULL && xmlAddChild(to, made) != NULL;
-}
-
-static bool save_constraints(const struct vrms_cib *cib, const char *resource, xmlNode *to)
-{
-	const xmlNode *section = vrms_cib_section(cib, "constraints");
-
-	for (const xmlNode *at = section == NULL ? NULL : section->children; at != NULL;
-	     at = at->next) {
-		if (at->type == XML_ELEMENT_NODE &&
-		    check_resource_names(at, is_same, resource, false) &&
-		    add_copy(to, at) == NULL) {
-			return false;
-		}
-	}
-	return true;
-}
-
-static char *print(xmlNode *node)
-{
-	xmlBuffer *buffer = xmlBufferCreate();
-	char *text = NULL;
-
-	if (buffer != NULL && xmlNodeDump(buffer, node->doc, node, 0, 1) >= 0) {
-		text = strdup((const char *)xmlBufferContent(buffer));
-	}
-	xmlBufferFree(buffer);
-	return text;
-}
-
 int vrms_cluster_config_save(const struct vrms_cib *cib, const char *vm, const char *resource,
 			     char **ret_text, struct vrms_error *error)
 {
 	int number = vrms_cib_find_resource(cib, resource);
-	xmlDoc *document = xmlNewDoc((const xmlChar *)"1.0");
-	xmlNode *root = xmlNewDocNode(document, NULL, (const xmlChar *)"vrms-cluster-config", NULL);
-	char *text = NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("vrms-cluster-config");
+	xmlNode *root = xmlDocGetRootElement(document);
+	xmlNode *resources = vrms_xml_add(root, "resources", NULL);
+	xmlNode *others = vrms_xml_add(root, "constraints", NULL);
 
-	if (document != NULL && root != NULL) {
-		xmlDocSetRootElement(document, root);
-		vrms_cib_edit_set(root, "version", "1");
-		vrms_cib_edit_set(root, "vm", vm);
-		vrms_cib_edit_set(root, "resource", resource);
-		xmlNode *resources = xmlNewChild(root, NULL, (const xmlChar *)"resources", NULL);
-		xmlNode *others = xmlNewChild(root, NULL, (const xmlChar *)"constraints", NULL);
+	vrms_xml_set(root, "version", "1");
+	vrms_xml_set(root, "vm", vm);
+	vrms_xml_set(root, "resource", resource);
+	if (number >= 0) {
+		const struct vrms_cib_resource *own = vrms_cib_resource(cib, number);
 
-		if (resources != NULL && others != NULL &&
-		    (number < 0 || save_resource(cib, number, resources)) &&
-		    save_constraints(cib, resource, others)) {
-			text = print(root);
+		vrms_xml_add_copy(resources, own->template);
+		if (xmlAddChild(resources, copy_with_place(own->element, document)) == NULL) {
+			return vrms_error_set(error, -ENOMEM, "out of memory");
 		}
 	}
-	xmlFreeDoc(document);
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+	VRMS_XML_FOR_EACH (constraint, vrms_cib_section(cib, "constraints"), NULL) {
+		if (check_resource_names(constraint, is_same, resource, false)) {
+			vrms_xml_add_copy(others, constraint);
+		}
 	}
-	*ret_text = text;
-	return 0;
+	*ret_text = vrms_xml_print(root, VRMS_XML_INDENT);
+	return *ret_text != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
 }
 
 /* ---- writing back */
 
 /* The element of that name and id, anywhere in a section. */
-static xmlNode *find(xmlNode *section, const char *name, const char *id)
+static xmlNode *find(const xmlNode *section, const char *name, const char *id)
 {
 	for (const xmlNode *at = section; at != NULL; at = vrms_xml_walk(section, at)) {
 		if (vrms_xml_is_named(at, name) && vrms_xml_has(at, "id", id)) {
@@ -172,24 +126,19 @@ static void merge(xmlNode *to, const xmlNode *from, bool *changed)
 		const char *name = (const char *)at->name, *value = vrms_xml_get(from, name);
 
 		if (value != NULL && !vrms_xml_has(to, name, value)) {
-			vrms_cib_edit_set(to, name, value);
+			vrms_xml_set(to, name, value);
 			*changed = true;
 		}
 	}
-	for (const xmlNode *at = from->children; at != NULL; at = at->next) {
-		const char *id = at->type == XML_ELEMENT_NODE ? vrms_xml_get(at, "id") : NULL;
-		xmlNode *own = vrms_cib_child(to, (const char *)at->name);
+	VRMS_XML_FOR_EACH (at, from, NULL) {
+		const char *name = (const char *)at->name, *id = vrms_xml_get(at, "id");
+		xmlNode *own =
+		    id != NULL ? vrms_xml_find(to, name, "id", id) : vrms_xml_child(to, name);
 
-		if (at->type != XML_ELEMENT_NODE) {
-			continue;
-		}
-		while (id != NULL && own != NULL && !vrms_xml_has(own, "id", id)) {
-			own = vrms_cib_next(own, (const char *)at->name);
-		}
 		if (own != NULL) {
 			merge(own, at, changed);
 		} else {
-			add_copy(to, at);
+			vrms_xml_add_copy(to, at);
 			*changed = true;
 		}
 	}
@@ -202,13 +151,17 @@ struct merging {
 	const xmlNode *primitive; /* of the saved text */
 };
 
+static void merging_done(struct merging *merging)
+{
+	vrms_cib_edit_done(&merging->edit);
+}
+
 /* Into the group that held it, when that is still there; else by itself. */
 static xmlNode *place_for(const struct merging *merging, xmlNode *resources)
 {
 	for (const xmlNode *at = merging->primitive->parent; at != merging->saved;
 	     at = at->parent) {
-		const char *id = vrms_xml_get(at, "id");
-		xmlNode *own = id == NULL ? NULL : find(resources, (const char *)at->name, id);
+		xmlNode *own = find(resources, (const char *)at->name, vrms_xml_get(at, "id"));
 
 		if (own != NULL) {
 			return own;
@@ -220,12 +173,11 @@ static xmlNode *place_for(const struct merging *merging, xmlNode *resources)
 static void merge_template(struct merging *merging, xmlNode *resources)
 {
 	const char *name = vrms_xml_get(merging->primitive, "template");
-	const xmlNode *saved =
-	    name == NULL ? NULL : find((xmlNode *)merging->saved, "template", name);
+	const xmlNode *saved = find(merging->saved, "template", name);
 
 	/* One that is there may be others' as well, and stays as it is. */
 	if (saved != NULL && find(resources, "template", name) == NULL) {
-		add_copy(resources, saved);
+		vrms_xml_add_copy(resources, saved);
 		merging->edit.changed = true;
 	}
 }
@@ -244,7 +196,7 @@ static void merge_resource(struct merging *merging)
 	if (place == resources) {
 		xmlAddChild(place, copy_with_place(merging->primitive, place->doc));
 	} else {
-		add_copy(place, merging->primitive);
+		vrms_xml_add_copy(place, merging->primitive);
 	}
 	merging->edit.changed = true;
 }
@@ -252,14 +204,7 @@ static void merge_resource(struct merging *merging)
 /* Does the cluster have it: a resource, a template or a tag? */
 static bool has_id(const void *context, const char *name)
 {
-	const xmlNode *configuration = context;
-
-	for (const xmlNode *at = configuration; at != NULL; at = vrms_xml_walk(configuration, at)) {
-		if (vrms_xml_has(at, "id", name)) {
-			return true;
-		}
-	}
-	return false;
+	return find(context, NULL, name) != NULL;
 }
 
 bool vrms_cluster_config_has(const struct vrms_cib *cib, const char *id)
@@ -290,34 +235,28 @@ const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
 	return check_resource_names(constraint, is_missing, &missing_resource, false) ? name : NULL;
 }
 
-int vrms_cluster_config_adopt(char **config, const char *other, struct vrms_error *error)
+void vrms_cluster_config_adopt(char **config, const char *other)
 {
-	xmlDocPtr own VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	xmlDocPtr theirs VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	int rc = vrms_xml_read(*config, strlen(*config), "cluster.xml", &own, error);
-	xmlNode *root = xmlDocGetRootElement(own), *to = vrms_cib_child(root, "constraints");
+	xmlDoc *own VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(*config);
+	xmlDoc *theirs VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(other);
+	xmlNode *root = xmlDocGetRootElement(own), *to = vrms_xml_child(root, "constraints");
 	const char *resource = vrms_xml_get(root, "resource");
-	char *text;
 
-	rc = rc < 0 ? rc : vrms_xml_read(other, strlen(other), "cluster.xml", &theirs, error);
-	if (rc < 0 || to == NULL || resource == NULL) {
-		return rc;
+	if (theirs == NULL || to == NULL || resource == NULL) {
+		return;
 	}
-	for (xmlNode *at =
-		 xmlFirstElementChild(vrms_cib_child(xmlDocGetRootElement(theirs), "constraints"));
-	     at != NULL; at = xmlNextElementSibling(at)) {
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(xmlDocGetRootElement(theirs), "constraints"), NULL) {
 		if (check_resource_names(at, is_same, resource, false) &&
 		    find(to, (const char *)at->name, vrms_xml_get(at, "id")) == NULL) {
-			add_copy(to, at);
+			vrms_xml_add_copy(to, at);
 		}
 	}
-	text = print(root);
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+	char *text = vrms_xml_print(root, VRMS_XML_INDENT);
+
+	if (text != NULL) {
+		free(*config);
+		*config = text;
 	}
-	free(*config);
-	*config = text;
-	return 0;
 }
 
 static void merge_constraints(struct merging *merging)
@@ -325,12 +264,10 @@ static void merge_constraints(struct merging *merging)
 	xmlNode *section = vrms_cib_edit_section(&merging->edit, "constraints", "fencing-topology");
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(constraints); i++) {
-		for (const xmlNode *at =
-			 vrms_xml_child(vrms_xml_child(merging->saved, "constraints"),
-					constraints[i]);
-		     at != NULL; at = vrms_xml_next(at, constraints[i])) {
+		VRMS_XML_FOR_EACH (at, vrms_xml_child(merging->saved, "constraints"),
+				   constraints[i]) {
 			const char *id = vrms_xml_get(at, "id");
-			xmlNode *own = id == NULL ? NULL : find(section, constraints[i], id);
+			xmlNode *own = find(section, constraints[i], id);
 
 			if (id == NULL ||
 			    !check_resource_names(at, is_same, merging->resource, false) ||
@@ -342,7 +279,7 @@ static void merge_constraints(struct merging *merging)
 			if (own != NULL) {
 				merge(own, at, &merging->edit.changed);
 			} else {
-				add_copy(section, at);
+				vrms_xml_add_copy(section, at);
 				merging->edit.changed = true;
 			}
 		}
@@ -377,10 +314,8 @@ static int merge_all(struct merging *merging, char **ret_text, struct vrms_error
 	int rc;
 
 	merging->resource = vrms_xml_get(merging->saved, "resource");
-	merging->primitive = merging->resource == NULL
-				 ? NULL
-				 : find((xmlNode *)vrms_xml_child(merging->saved, "resources"),
-					"primitive", merging->resource);
+	merging->primitive =
+	    find(vrms_xml_child(merging->saved, "resources"), "primitive", merging->resource);
 	if (!vrms_xml_is_named(merging->saved, "vrms-cluster-config") ||
 	    merging->primitive == NULL) {
 		return vrms_error_set(error, -EBADMSG, "names no resource that it holds");
@@ -401,39 +336,42 @@ static int merge_all(struct merging *merging, char **ret_text, struct vrms_error
 int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_text,
 			      bool *ret_sets_managed, struct vrms_error *error)
 {
-	struct merging merging = {.resource = NULL};
-	xmlDoc *saved = NULL;
-	int rc = vrms_xml_read(config, strlen(config), "saved text", &saved, error);
+	xmlDoc *saved VRMS_CLEANUP(xmlFreeDocp) = NULL;
 
-	if (rc < 0) {
+	if (vrms_xml_read(config, strlen(config), "saved text", &saved, error) < 0) {
 		return -EBADMSG;
 	}
-	merging.saved = xmlDocGetRootElement(saved);
-	rc = vrms_cib_edit_open(&merging.edit, cib, error);
-	rc = rc < 0 ? rc : merge_all(&merging, ret_text, error);
-	if (rc == 0) {
-		*ret_sets_managed = vrms_cluster_own_managed(merging.primitive) != NULL;
+	struct merging merging VRMS_CLEANUP(merging_done) = {.saved = xmlDocGetRootElement(saved)};
+	int rc = vrms_cib_edit_open(&merging.edit, cib, error);
+
+	if (rc < 0) {
+		return rc;
 	}
-	vrms_cib_edit_done(&merging.edit);
-	xmlFreeDoc(saved);
-	return rc;
+	rc = merge_all(&merging, ret_text, error);
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_sets_managed = vrms_cluster_own_managed(merging.primitive) != NULL;
+	return 0;
+}
+
+struct update {
+	const char *config;
+	bool *ret_sets_managed;
+};
+
+static int edit_cib(void *context, const char *before, char **ret_after, struct vrms_error *error)
+{
+	const struct update *update = context;
+
+	return vrms_cluster_config_merge(before, update->config, ret_after,
+					 update->ret_sets_managed, error);
 }
 
 int vrms_cluster_put_config(const char *text, bool *ret_sets_managed, struct vrms_error *error)
 {
-	int rc = -ESTALE;
+	struct update update = {text, ret_sets_managed};
+	int rc = vrms_cib_update((struct vrms_cib_retry){.tries = TRIES}, edit_cib, &update, error);
 
-	for (int i = 0; i < TRIES && rc == -ESTALE; i++) {
-		char *before VRMS_CLEANUP(vrms_freep) = NULL;
-		char *after VRMS_CLEANUP(vrms_freep) = NULL;
-
-		rc = vrms_cib_fetch(&before, error);
-		rc = rc < 0
-			 ? rc
-			 : vrms_cluster_config_merge(before, text, &after, ret_sets_managed, error);
-		if (rc == 0 && after != NULL) {
-			rc = vrms_cib_change(before, after, error);
-		}
-	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "cluster configuration") : 0;
 }

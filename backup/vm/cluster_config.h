@@ -29,7 +29,6 @@ const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
 
 /* Adds to a saved configuration those constraints of another VM's that name its resource.
  * config: replaced.  Returns 0, -EINVAL (no XML) or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_cluster_config_adopt(char **config, const char *other,
-					      struct vrms_error *error);
+void vrms_cluster_config_adopt(char **config, const char *other);
 
 #endif

@@ -15,18 +15,13 @@ static xmlNode *next_pair(const xmlNode *root, const xmlNode *at)
 		at = vrms_xml_walk(root, at);
 	} while (at != NULL && !(vrms_xml_has(at, "name", "config") &&
 				 vrms_xml_is_named(at->parent, "instance_attributes")));
-	return (xmlNode *)(uintptr_t)at;
-}
-
-static char *copy_of(const char *text)
-{
-	return strdup(text != NULL ? text : "");
+	return (xmlNode *)at;
 }
 
 int vrms_config_file_find(const char *config, char **ret_resource, char **ret_path,
 			  struct vrms_error *error)
 {
-	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_xml_read(config, strlen(config), "cluster.xml", &document, error);
 	const xmlNode *root = xmlDocGetRootElement(document), *pair;
 
@@ -34,8 +29,8 @@ int vrms_config_file_find(const char *config, char **ret_resource, char **ret_pa
 		return rc;
 	}
 	pair = next_pair(root, root);
-	*ret_resource = copy_of(vrms_xml_get(root, "resource"));
-	*ret_path = pair != NULL ? copy_of(vrms_xml_get(pair, "value")) : NULL;
+	*ret_resource = vrms_xml_attribute(root, "resource");
+	*ret_path = pair != NULL ? vrms_xml_attribute(pair, "value") : NULL;
 	return *ret_resource == NULL || (pair != NULL && *ret_path == NULL)
 		   ? vrms_error_set(error, -ENOMEM, "out of memory")
 		   : 0;
@@ -43,7 +38,7 @@ int vrms_config_file_find(const char *config, char **ret_resource, char **ret_pa
 
 int vrms_config_file_move(char **config, const char *path, struct vrms_error *error)
 {
-	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_xml_read(*config, strlen(*config), "cluster.xml", &document, error);
 	const xmlNode *root = xmlDocGetRootElement(document);
 
@@ -51,7 +46,7 @@ int vrms_config_file_move(char **config, const char *path, struct vrms_error *er
 		return rc;
 	}
 	for (xmlNode *pair = next_pair(root, root); pair != NULL; pair = next_pair(root, pair)) {
-		vrms_definition_set(pair, "value", path);
+		vrms_xml_set(pair, "value", path);
 	}
 	free(*config);
 	return vrms_definition_print(document, config, error);

@@ -16,10 +16,10 @@ static const char firmware_folder[] = "/usr/share/";
 static void copy_attributes(const xmlNode *from, xmlNode *to, const char *const *names)
 {
 	for (size_t i = 0; names[i] != NULL; i++) {
-		char *value VRMS_CLEANUP(vrms_freep) = vrms_xml_attribute(from, names[i]);
+		const char *value = vrms_xml_get(from, names[i]);
 
 		if (value != NULL && value[0] != '\0') {
-			vrms_definition_set(to, names[i], value);
+			vrms_xml_set(to, names[i], value);
 		}
 	}
 }
@@ -27,14 +27,13 @@ static void copy_attributes(const xmlNode *from, xmlNode *to, const char *const 
 /* The element with those attributes and, where it has no children, its text. */
 static xmlNode *copy_element(const xmlNode *from, xmlNode *parent, const char *const *names)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_content(from);
-	bool has_children = xmlFirstElementChild((xmlNode *)(uintptr_t)from) != NULL;
-	xmlNode *node;
-
 	if (from == NULL) {
 		return NULL;
 	}
-	node = vrms_definition_add(parent, (const char *)from->name, has_children ? NULL : text);
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_xml_child(from, NULL) == NULL ? vrms_xml_content(from) : NULL;
+	xmlNode *node = vrms_xml_add_text(parent, (const char *)from->name, text);
+
 	copy_attributes(from, node, names);
 	return node;
 }
@@ -42,42 +41,33 @@ static xmlNode *copy_element(const xmlNode *from, xmlNode *parent, const char *c
 /* Of a processor and its features libvirt knows words and numbers only. */
 static void copy_whole(const xmlNode *root, xmlNode *parent, const char *name)
 {
-	xmlNode *from = vrms_definition_child(root, name);
-	xmlNode *node = from != NULL ? xmlDocCopyNode(from, parent->doc, 1) : NULL;
+	xmlNode *copy = vrms_xml_add_copy(parent, vrms_xml_child(root, name));
 
-	if (node != NULL) {
-		xmlNode *numa = vrms_definition_child(node, "numa"); /* counts memory devices */
-
-		xmlAddChild(parent, node);
-		if (numa != NULL) {
-			xmlUnlinkNode(numa);
-			xmlFreeNode(numa);
-		}
-	}
+	vrms_xml_remove(vrms_xml_child(copy, "numa")); /* counts memory devices */
 }
 
 /* Firmware is a file that QEMU reads: only one that came with a package. */
 static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 {
 	static const char *const attributes[] = {"type", "secure", NULL};
-	const xmlNode *loader = vrms_definition_child(os, "loader");
+	const xmlNode *loader = vrms_xml_child(os, "loader");
 	char *path VRMS_CLEANUP(vrms_freep) = vrms_xml_content(loader);
 
 	if (path != NULL && strncmp(path, firmware_folder, strlen(firmware_folder)) == 0 &&
 	    strstr(path, "/../") == NULL) {
-		vrms_definition_set(copy_element(loader, new_os, attributes), "readonly", "yes");
+		vrms_xml_set(copy_element(loader, new_os, attributes), "readonly", "yes");
 	} else if (vrms_xml_has(os, "firmware", "efi") || vrms_xml_has(loader, "type", "pflash")) {
-		vrms_definition_set(new_os, "firmware", "efi");
+		vrms_xml_set(new_os, "firmware", "efi");
 		copy_whole(os, new_os, "firmware"); /* features that choose it: Secure Boot */
 		if (vrms_xml_get(loader, "secure") != NULL) {
-			vrms_definition_set(vrms_definition_add(new_os, "loader", NULL), "secure",
-					    vrms_xml_get(loader, "secure"));
+			vrms_xml_add(new_os, "loader", "secure", vrms_xml_get(loader, "secure"),
+				     NULL);
 		}
 	} else {
 		return;
 	}
 	if (nvram != NULL) {
-		vrms_definition_add(new_os, "nvram", nvram);
+		vrms_xml_add_text(new_os, "nvram", nvram);
 	}
 }
 
@@ -85,16 +75,13 @@ static void add_os(const xmlNode *root, xmlNode *new_root, const char *nvram)
 {
 	static const char *const attributes[] = {"arch", "machine", NULL};
 	static const char *const dev[] = {"dev", NULL};
-	const xmlNode *os = vrms_definition_child(root, "os");
-	xmlNode *new_os = vrms_definition_add(new_root, "os", NULL);
+	const xmlNode *os = vrms_xml_child(root, "os");
+	xmlNode *new_os = vrms_xml_add(new_root, "os", NULL);
 
-	copy_element(vrms_definition_child(os, "type"), new_os, attributes);
+	copy_element(vrms_xml_child(os, "type"), new_os, attributes);
 	add_loader(os, new_os, nvram);
-	for (const xmlNode *node = os != NULL ? os->children : NULL; node != NULL;
-	     node = node->next) {
-		if (vrms_xml_is_named(node, "boot")) {
-			copy_element(node, new_os, dev);
-		}
+	VRMS_XML_FOR_EACH (boot, os, "boot") {
+		copy_element(boot, new_os, dev);
 	}
 }
 
@@ -103,56 +90,33 @@ static void add_disk(const xmlNode *disk, xmlNode *devices,
 {
 	static const char *const target[] = {"dev", "bus", NULL};
 	static const char *const boot[] = {"order", NULL};
-	xmlNode *node = vrms_definition_add(devices, "disk", NULL);
-	xmlNode *driver = vrms_definition_add(node, "driver", NULL);
+	xmlNode *node = vrms_xml_add(devices, "disk", "device", "disk", NULL);
 
-	vrms_definition_set(node, "device", "disk");
-	vrms_definition_set(driver, "name", "qemu");
-	vrms_definition_set(driver, "type", place->format);
+	vrms_xml_add(node, "driver", "name", "qemu", "type", place->format, NULL);
 	vrms_definition_place(node, place);
-	copy_element(vrms_definition_child(disk, "target"), node, target);
-	copy_element(vrms_definition_child(disk, "boot"), node, boot);
+	copy_element(vrms_xml_child(disk, "target"), node, target);
+	copy_element(vrms_xml_child(disk, "boot"), node, boot);
 }
 
-static void add_console(xmlNode *devices, const char *console)
+/* Adds the devices by which the test sees the guest come up, and a screen. */
+static void add_consoles(xmlNode *devices, const char *console)
 {
-	xmlNode *serial = vrms_definition_add(devices, "serial", NULL);
-	xmlNode *video = vrms_definition_add(devices, "video", NULL);
+	xmlNode *serial = vrms_xml_add(devices, "serial", "type", "file", NULL);
 
-	vrms_definition_set(serial, "type", "file");
-	vrms_definition_set(vrms_definition_add(serial, "source", NULL), "path", console);
-	vrms_definition_set(vrms_definition_add(serial, "target", NULL), "port", "0");
-	vrms_definition_set(vrms_definition_add(video, "model", NULL), "type", "vga");
-}
-
-static void add_agent(xmlNode *devices)
-{
-	xmlNode *channel = vrms_definition_add(devices, "channel", NULL);
-	xmlNode *target = vrms_definition_add(channel, "target", NULL);
-
-	vrms_definition_set(channel, "type", "unix");
-	vrms_definition_set(target, "type", "virtio");
-	vrms_definition_set(target, "name", "org.qemu.guest_agent.0");
-}
-
-/* A guest may wait for randomness before it says a word. */
-static void add_random(xmlNode *devices)
-{
-	xmlNode *rng = vrms_definition_add(devices, "rng", NULL);
-
-	vrms_definition_set(rng, "model", "virtio");
-	vrms_definition_set(vrms_definition_add(rng, "backend", NULL), "model", "builtin");
+	vrms_xml_add(serial, "source", "path", console, NULL);
+	vrms_xml_add(serial, "target", "port", "0", NULL);
+	vrms_xml_add(vrms_xml_add(devices, "video", NULL), "model", "type", "vga", NULL);
+	vrms_xml_add(vrms_xml_add(devices, "channel", "type", "unix", NULL), "target", "type",
+		     "virtio", "name", "org.qemu.guest_agent.0", NULL);
 }
 
 static void add_devices(const xmlNode *root, xmlNode *new_root,
 			const struct vrms_definition *wanted, const char *console)
 {
 	static const char *const controller[] = {"type", "index", "model", NULL};
-	const xmlNode *devices = vrms_definition_child(root, "devices");
-	xmlNode *new_devices = vrms_definition_add(new_root, "devices", NULL);
+	xmlNode *new_devices = vrms_xml_add(new_root, "devices", NULL);
 
-	for (const xmlNode *node = devices != NULL ? devices->children : NULL; node != NULL;
-	     node = node->next) {
+	VRMS_XML_FOR_EACH (node, vrms_xml_child(root, "devices"), NULL) {
 		const struct vrms_definition_disk *place =
 		    vrms_xml_is_named(node, "disk") ? vrms_definition_find(wanted, node) : NULL;
 
@@ -162,11 +126,12 @@ static void add_devices(const xmlNode *root, xmlNode *new_root,
 			   vrms_xml_has(node, "type", "scsi")) {
 			copy_element(node, new_devices, controller);
 		} else if (vrms_xml_is_named(node, "rng")) {
-			add_random(new_devices);
+			/* A guest may wait for entropy before it prints anything. */
+			vrms_xml_add(vrms_xml_add(new_devices, "rng", "model", "virtio", NULL),
+				     "backend", "model", "builtin", NULL);
 		}
 	}
-	add_console(new_devices, console);
-	add_agent(new_devices);
+	add_consoles(new_devices, console);
 }
 
 int vrms_definition_for_test(const char *saved, const struct vrms_definition *wanted,
@@ -175,30 +140,23 @@ int vrms_definition_for_test(const char *saved, const struct vrms_definition *wa
 	static const char *const unit[] = {"unit", NULL}, *const none[] = {NULL};
 	static const char *const clock[] = {"offset", "timezone", NULL};
 	static const char *const type[] = {"type", NULL};
-	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	xmlDocPtr test_domain VRMS_CLEANUP(xmlFreeDocp) = xmlNewDoc((const xmlChar *)"1.0");
-	xmlNode *new_root =
-	    test_domain != NULL ? xmlNewNode(NULL, (const xmlChar *)"domain") : NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *test_domain VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("domain");
 	int rc = vrms_definition_read(saved, &document, error);
-	const xmlNode *root;
+	const xmlNode *root = xmlDocGetRootElement(document);
+	xmlNode *new_root = xmlDocGetRootElement(test_domain);
 
 	if (rc < 0) {
-		xmlFreeNode(new_root);
 		return rc;
 	}
-	if (new_root == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	root = xmlDocGetRootElement(document);
-	xmlDocSetRootElement(test_domain, new_root);
 	copy_attributes(root, new_root, type);
-	vrms_definition_add(new_root, "name", wanted->name);
-	copy_element(vrms_definition_child(root, "memory"), new_root, unit);
-	copy_element(vrms_definition_child(root, "vcpu"), new_root, none);
+	vrms_xml_add_text(new_root, "name", wanted->name);
+	copy_element(vrms_xml_child(root, "memory"), new_root, unit);
+	copy_element(vrms_xml_child(root, "vcpu"), new_root, none);
 	add_os(root, new_root, wanted->nvram);
 	copy_whole(root, new_root, "features");
 	copy_whole(root, new_root, "cpu");
-	copy_element(vrms_definition_child(root, "clock"), new_root, clock);
+	copy_element(vrms_xml_child(root, "clock"), new_root, clock);
 	add_devices(root, new_root, wanted, console);
 	return vrms_definition_print(test_domain, ret_text, error);
 }

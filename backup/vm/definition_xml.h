@@ -5,23 +5,14 @@
 #ifndef VRMS_BACKUP_VM_DEFINITION_XML_H
 #define VRMS_BACKUP_VM_DEFINITION_XML_H
 
-#include <libxml/tree.h>
-
 #include "backup/vm/definition.h"
-#include "common/cleanup.h"
 #include "common/xml.h"
 
-VRMS_MUST_CHECK int vrms_definition_read(const char *text, xmlDocPtr *ret_document,
+VRMS_MUST_CHECK int vrms_definition_read(const char *text, xmlDoc **ret_document,
 					 struct vrms_error *error);
 /* The caller frees it; -ENOMEM. */
-VRMS_MUST_CHECK int vrms_definition_print(xmlDocPtr document, char **ret_text,
+VRMS_MUST_CHECK int vrms_definition_print(xmlDoc *document, char **ret_text,
 					  struct vrms_error *error);
-
-/* vrms_xml_child(), to be changed. */
-xmlNode *vrms_definition_child(const xmlNode *parent, const char *name);
-xmlNode *vrms_definition_add(xmlNode *parent, const char *name, const char *text);
-void vrms_definition_drop(xmlNode *node); /* accepts NULL */
-void vrms_definition_set(xmlNode *node, const char *name, const char *value);
 
 /* Where the disk of that target is now; NULL: it is not among them. */
 const struct vrms_definition_disk *vrms_definition_find(const struct vrms_definition *wanted,

@@ -93,12 +93,11 @@ static bool accept_element(const struct context *context, const xmlNode *node)
 
 static void sanitize_children(const struct context *context, xmlNode *parent)
 {
-	for (xmlNode *node = xmlFirstElementChild(parent), *next; node != NULL; node = next) {
-		next = xmlNextElementSibling(node);
+	VRMS_XML_FOR_EACH (node, parent, NULL) {
 		if (accept_element(context, node)) {
 			sanitize_children(context, node);
 		} else {
-			vrms_definition_drop(node);
+			vrms_xml_remove(node);
 		}
 	}
 }
@@ -155,7 +154,7 @@ static int check_shape(const struct vrms_sanitizer *sanitizer, const xmlNode *ro
 int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer, const struct vrms_cib *cib,
 				 const char *saved, char **ret_text, struct vrms_error *error)
 {
-	xmlDocPtr document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_xml_read(saved, strlen(saved), "cluster.xml", &document, error);
 	xmlNode *root = xmlDocGetRootElement(document);
 	struct context context = {sanitizer, cib, vrms_xml_get(root, "resource")};
@@ -167,9 +166,8 @@ int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer, const s
 	if (context.resource == NULL) {
 		return vrms_error_set(error, -EINVAL, "cluster.xml names no resource");
 	}
-	sanitize_children(&context, vrms_definition_child(root, "resources"));
-	for (xmlNode *at = xmlFirstElementChild(vrms_definition_child(root, "constraints"));
-	     at != NULL; at = xmlNextElementSibling(at)) {
+	sanitize_children(&context, vrms_xml_child(root, "resources"));
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(root, "constraints"), NULL) {
 		report_constraint(&context, at);
 	}
 	return vrms_definition_print(document, ret_text, error);

@@ -89,12 +89,10 @@ static const char *text_of(const xmlNode *node)
 /* One text in place of several pieces, so that libvirt reads what is judged here. */
 static void join_text(xmlNode *node)
 {
-	if (node->children != NULL && xmlFirstElementChild(node) == NULL) {
-		xmlChar *text = xmlNodeGetContent(node);
+	if (node->children != NULL && vrms_xml_child(node, NULL) == NULL) {
+		char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_content(node);
 
-		xmlNodeSetContent(node, NULL);
-		xmlNodeAddContent(node, text);
-		xmlFree(text);
+		vrms_xml_set_text(node, text);
 	}
 }
 
@@ -147,15 +145,13 @@ static bool is_subset_of(const xmlNode *node, const xmlNode *known)
 			return false;
 		}
 	}
-	for (const xmlNode *child = node->children; child != NULL; child = child->next) {
+	VRMS_XML_FOR_EACH (child, node, NULL) {
 		const char *name = (const char *)child->name;
-		const xmlNode *match;
+		const xmlNode *match = vrms_xml_child(known, name);
 
-		if (child->type != XML_ELEMENT_NODE || strcmp(name, "address") == 0 ||
-		    strcmp(name, "alias") == 0) {
+		if (strcmp(name, "address") == 0 || strcmp(name, "alias") == 0) {
 			continue;
 		}
-		match = vrms_xml_child(known, name);
 		while (match != NULL && !is_subset_of(child, match)) {
 			match = vrms_xml_next(match, name);
 		}
@@ -246,8 +242,7 @@ static void sanitize_children(const struct context *context, xmlNode *parent)
 	bool has_devices = vrms_xml_is_named(parent, "devices") ||
 			   vrms_xml_is_named(parent, "os") || vrms_xml_is_named(parent, "sysinfo");
 
-	for (xmlNode *node = xmlFirstElementChild(parent), *next; node != NULL; node = next) {
-		next = xmlNextElementSibling(node);
+	VRMS_XML_FOR_EACH (node, parent, NULL) {
 		if (vrms_xml_is_named(node, "metadata")) { /* libvirt keeps it unread */
 			continue;
 		}
@@ -259,12 +254,12 @@ static void sanitize_children(const struct context *context, xmlNode *parent)
 			    context->sanitizer,
 			    "<%s> is left out: it reaches beyond the VM (--trust keeps it)",
 			    node->name);
-			vrms_definition_drop(node);
+			vrms_xml_remove(node);
 			continue;
 		}
 		if (has_devices && !needs_no_path_check(context, node) &&
 		    !accept_paths(context, node)) {
-			vrms_definition_drop(node);
+			vrms_xml_remove(node);
 		}
 	}
 }
@@ -273,8 +268,8 @@ int vrms_sanitize_definition(const struct vrms_sanitizer *sanitizer,
 			     const struct vrms_sanitize_domain *domain, char **ret_text,
 			     struct vrms_error *error)
 {
-	xmlDocPtr saved VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	xmlDocPtr known VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *saved VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *known VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_definition_read(domain->saved, &saved, error);
 
 	if (rc == 0 && domain->known != NULL) {
