@@ -171,20 +171,6 @@ void vrms_cli_note(const char *text)
 	fprintf(stderr, "vrms-backup: note: %s\n", text);
 }
 
-const char *vrms_size_print(uint64_t bytes, char *text)
-{
-	static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
-	double value = (double)bytes;
-	size_t unit = 0;
-
-	while (value >= 1023.95 && unit + 1 < VRMS_COUNT_OF(units)) {
-		value /= 1024;
-		unit++;
-	}
-	snprintf(text, 16, unit == 0 ? "%.0f %s" : "%.1f %s", value, units[unit]);
-	return text;
-}
-
 const char *vrms_time_print(int64_t time_s, char *text)
 {
 	time_t time = time_s;

@@ -63,8 +63,6 @@ void vrms_cli_tell_damaged(const struct vrms_point_list *list);
 /* What a point does not hold, and why. */
 void vrms_cli_print_gaps(const struct vrms_point *point);
 
-/* "1.5 GiB", "512 B". text: 16 bytes. */
-const char *vrms_size_print(uint64_t bytes, char *text);
 /* Local time, "2024-05-01 13:00:00". text: 24 bytes. */
 const char *vrms_time_print(int64_t time_s, char *text);
 

@@ -17,6 +17,7 @@
 #include "backup/disk/space.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/fork.h"
 #include "common/progress.h"
 
 enum { LOOK_MS = 200 };
@@ -107,8 +108,8 @@ int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error)
 		return rc;
 	}
 	print_exports(&point, &serve);
-	vrms_open_done(&open);                    /* the server has a lock of its own */
-	if (cli->socket != NULL && fork() == 0) { /* VMs may wait for it */
+	vrms_open_done(&open); /* the server has a lock of its own */
+	if (cli->socket != NULL && vrms_fork(0, NULL, NULL) == 0) { /* VMs may wait for it */
 		vrms_qemu_resume_guests(NULL, cli->socket);
 		_exit(0);
 	}
@@ -140,7 +141,7 @@ static void boot_done(struct boot *boot)
 
 static double seconds_since(int64_t start_ms)
 {
-	return (double)(vrms_clock_now_ms(vrms_clock_system()) - start_ms) / 1e3;
+	return (double)(vrms_now_ms() - start_ms) / 1e3;
 }
 
 static int refuse_running(struct boot *boot, struct vrms_error *error)
@@ -256,7 +257,7 @@ static int wait_copied(struct boot *boot, const char *disk, struct vrms_error *e
 			printf("%s: QEMU goes on copying\n", disk);
 			return 0;
 		}
-		vrms_clock_sleep_ms(vrms_clock_system(), LOOK_MS);
+		vrms_sleep_ms(LOOK_MS);
 		rc = vrms_live_pull_left(boot->live, disk, &left, error);
 		vrms_progress_expect(left > before ? left - before : 0);
 		vrms_progress_add(left < before ? before - left : 0);
@@ -299,7 +300,7 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct boot boot VRMS_CLEANUP(boot_done) = {
 	    .cli = cli,
-	    .start_ms = vrms_clock_now_ms(vrms_clock_system()),
+	    .start_ms = vrms_now_ms(),
 	};
 	struct vrms_serve serve;
 	struct vrms_overlays_place place;

@@ -10,10 +10,11 @@
 #include "backup/command/cli.h"
 #include "backup/repository/copy.h"
 #include "common/progress.h"
+#include "common/units.h"
 
 static void print_copied(const struct vrms_point *point, uint64_t there, int64_t stored_bytes)
 {
-	char size[16], as[60] = "";
+	char as[60] = "";
 
 	vrms_progress_clear();
 	if (there != point->sequence) {
@@ -23,7 +24,7 @@ static void print_copied(const struct vrms_point *point, uint64_t there, int64_t
 		printf("%s@%" PRIu64 ": is there already%s\n", point->vm, point->sequence, as);
 	} else {
 		printf("%s@%" PRIu64 ": copied%s, stored %s\n", point->vm, point->sequence, as,
-		       vrms_size_print((uint64_t)stored_bytes, size));
+		       vrms_units_size((uint64_t)stored_bytes).text);
 	}
 	fflush(stdout);
 }

@@ -17,6 +17,7 @@
 #include "backup/repository/sweep.h"
 #include "backup/repository/verify.h"
 #include "common/progress.h"
+#include "common/units.h"
 
 enum { THREADS = 2 };
 
@@ -29,8 +30,6 @@ static void print_finding(void *context, const char *text)
 
 static void print_result(const struct vrms_cli *cli, const struct vrms_verify_result *result)
 {
-	char size[16];
-
 	if (cli->json) {
 		printf("{\"read_packs\": %" PRIu64 ", \"read_blocks\": %" PRIu64
 		       ", \"read_bytes\": %" PRIu64 ", \"damaged_blocks\": %" PRIu64
@@ -43,7 +42,7 @@ static void print_result(const struct vrms_cli *cli, const struct vrms_verify_re
 	}
 	printf("read %" PRIu64 " blocks (%s) in %" PRIu64 " packs: %" PRIu64 " damaged; %" PRIu64
 	       " packs or indexes damaged; %" PRIu64 " blocks lost in %" PRIu64 " points\n",
-	       result->read_blocks, vrms_size_print(result->read_bytes, size), result->read_packs,
+	       result->read_blocks, vrms_units_size(result->read_bytes).text, result->read_packs,
 	       result->damaged_blocks, result->damaged_packs, result->lost_blocks,
 	       result->damaged_points);
 }
@@ -241,7 +240,6 @@ static int sweep(const struct vrms_cli *cli, struct vrms_repository *repository,
 	    .live_pct_min = (unsigned int)cli->live_pct,
 	};
 	struct vrms_sweep_result result = {0};
-	char freed[16], live[16];
 	int rc = vrms_sweep_run(&sweep, &result, error);
 
 	vrms_progress_clear();
@@ -249,9 +247,9 @@ static int sweep(const struct vrms_cli *cli, struct vrms_repository *repository,
 		return rc;
 	}
 	printf("%s %s: %u packs removed, %u rewritten; %s in use\n",
-	       cli->dry_run ? "would free" : "freed", vrms_size_print(result.freed_bytes, freed),
+	       cli->dry_run ? "would free" : "freed", vrms_units_size(result.freed_bytes).text,
 	       result.removed_packs, result.rewritten_packs,
-	       vrms_size_print(result.live_bytes, live));
+	       vrms_units_size(result.live_bytes).text);
 	if (result.missing_blocks > 0) {
 		fprintf(stderr, "vrms-backup: %" PRIu64 " blocks are missing: run \"verify\"\n",
 			result.missing_blocks);

@@ -16,6 +16,7 @@
 #include "backup/disk/image.h"
 #include "backup/disk/space.h"
 #include "common/file.h"
+#include "common/units.h"
 #include "common/utf8.h"
 #include "lvm/group.h"
 
@@ -97,7 +98,6 @@ static int restore_disk(struct request *request, const struct vrms_point_part *p
 	    .lost = request->cli->salvage ? note_loss : NULL,
 	    .lost_context = request,
 	};
-	char size[16];
 	int rc = vrms_restore_check_target(&request->target, part, path, error);
 
 	if (rc == 0 && vrms_lv_is(path)) {
@@ -116,7 +116,7 @@ static int restore_disk(struct request *request, const struct vrms_point_part *p
 		rc = note_move(request, part, path, error);
 	}
 	if (rc == 0) {
-		printf("%s: %s to %s\n", part->name, vrms_size_print(part->bytes, size), path);
+		printf("%s: %s to %s\n", part->name, vrms_units_size(part->bytes).text, path);
 	}
 	return rc;
 }

@@ -10,6 +10,7 @@
 #include "backup/command/cli.h"
 #include "backup/command/command_cluster.h"
 #include "backup/disk/restore.h"
+#include "common/units.h"
 
 static uint64_t disk_bytes(const struct vrms_point *point)
 {
@@ -87,13 +88,13 @@ static void list_text(const struct vrms_point_list *list)
 	       "DISKS", "STORED");
 	for (size_t i = 0; i < list->count; i++) {
 		const struct vrms_point *point = &list->points[i];
-		char name[256], time[24], disks[16], stored[16];
+		char name[256], time[24];
 
 		snprintf(name, sizeof(name), "%s@%" PRIu64, point->vm, point->sequence);
 		printf("%-24s %-19s %-12s %-11s %10s %10s%s%s%s", name,
 		       vrms_time_print(point->time_s, time), overall_mode(point),
-		       point->consistency, vrms_size_print(disk_bytes(point), disks),
-		       vrms_size_print(point->stored_bytes, stored),
+		       point->consistency, vrms_units_size(disk_bytes(point)).text,
+		       vrms_units_size(point->stored_bytes).text,
 		       point->is_self_contained ? "  self-contained" : "",
 		       vrms_point_gaps_matter(&point->gaps) ? "  INCOMPLETE" : "",
 		       trial_word(point));
@@ -133,18 +134,18 @@ int vrms_command_list(const struct vrms_cli *cli, struct vrms_error *error)
 
 static void print_part(const struct vrms_point_part *part)
 {
-	char size[16], read[16], changed[16], root[2 * VRMS_NAME_BYTES + 1];
+	char root[2 * VRMS_NAME_BYTES + 1];
 
 	vrms_hex_print(part->tree.root.bytes, VRMS_NAME_BYTES, root);
 	printf("  %s %s: %s (%" PRIu64 " bytes)\n", part->is_disk ? "disk" : "file", part->name,
-	       vrms_size_print(part->bytes, size), part->bytes);
+	       vrms_units_size(part->bytes).text, part->bytes);
 	if (part->is_disk) {
 		printf("    mode        %s%s%s\n", vrms_mode_name(part->mode),
 		       part->reason[0] != '\0' ? ": " : "", part->reason);
 		printf("    source      %s (%s)\n", part->source, part->format);
-		printf("    read        %s, %s %s\n", vrms_size_print(part->read_bytes, read),
+		printf("    read        %s, %s %s\n", vrms_units_size(part->read_bytes).text,
 		       part->mode == VRMS_MODE_FULL ? "data" : "changed",
-		       vrms_size_print(part->changed_bytes, changed));
+		       vrms_units_size(part->changed_bytes).text);
 		printf("    bitmap      %s\n", part->bitmap[0] != '\0' ? part->bitmap : "none");
 	}
 	printf("    root        %s\n", root);
@@ -173,7 +174,7 @@ int vrms_command_show(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
-	char time[24], stored[16];
+	char time[24];
 	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "show", &open, error);
 
 	if (rc == 0) {
@@ -204,7 +205,7 @@ int vrms_command_show(const struct vrms_cli *cli, struct vrms_error *error)
 	printf("  base          %" PRIu64 ", last full %" PRIu64 "\n", point.base_sequence,
 	       point.full_sequence);
 	printf("  generation    %u\n", point.generation);
-	printf("  stored        %s in %.1f s\n", vrms_size_print(point.stored_bytes, stored),
+	printf("  stored        %s in %.1f s\n", vrms_units_size(point.stored_bytes).text,
 	       (double)point.duration_ms / 1000);
 	if (point.checkpoint[0] != '\0') {
 		printf("  checkpoint    %s\n", point.checkpoint);
@@ -264,7 +265,6 @@ static int diff_part(const struct vrms_open *open, const struct vrms_point *from
 	uint64_t block = vrms_repository_config(open->repository)->block_bytes;
 	const struct vrms_point_part *old = vrms_point_find(from, to->name);
 	struct comparison comparison = {0};
-	char changed[16], added[16], removed[16];
 	int rc;
 
 	if (old == NULL) {
@@ -288,9 +288,9 @@ static int diff_part(const struct vrms_open *open, const struct vrms_point *from
 	}
 	printf("%s: %" PRIu64 " blocks: changed %s, added %s, removed %s%s\n", to->name,
 	       comparison.changed + comparison.added + comparison.removed,
-	       vrms_size_print(comparison.changed * block, changed),
-	       vrms_size_print(comparison.added * block, added),
-	       vrms_size_print(comparison.removed * block, removed),
+	       vrms_units_size(comparison.changed * block).text,
+	       vrms_units_size(comparison.added * block).text,
+	       vrms_units_size(comparison.removed * block).text,
 	       old->bytes != to->bytes ? ", another size" : "");
 	return 0;
 }
@@ -353,7 +353,6 @@ int vrms_command_stats(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct totals totals = {0};
-	char packs[16], disks[16];
 	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "stats", &open, error);
 
 	if (rc == 0) {
@@ -373,7 +372,7 @@ int vrms_command_stats(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	printf("%" PRIu64 " points of %" PRIu64 " VMs, together %s of disks, in %" PRIu64
 	       " packs of %s\n",
-	       totals.points, totals.vms, vrms_size_print(totals.disk_bytes, disks), totals.packs,
-	       vrms_size_print(totals.pack_bytes, packs));
+	       totals.points, totals.vms, vrms_units_size(totals.disk_bytes).text, totals.packs,
+	       vrms_units_size(totals.pack_bytes).text);
 	return 0;
 }

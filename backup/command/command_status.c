@@ -13,6 +13,7 @@
 #include "backup/policy/schedule_facts.h"
 #include "backup/policy/status.h"
 #include "backup/repository/status_record.h"
+#include "common/units.h"
 
 enum { EXIT_ALARMS = 3 };
 
@@ -151,34 +152,22 @@ static void fill_row(const struct report *report, struct row *row)
 }
 
 /* "3 h", "2 d", "never" */
-static const char *age_print(int64_t now_s, int64_t time_s, char text[32])
+static struct vrms_quantity age_of(int64_t now_s, int64_t time_s)
 {
-	int64_t age_s = now_s > time_s ? now_s - time_s : 0;
-
-	if (time_s == 0) {
-		return "never";
-	}
-	if (age_s < 2 * 3600) {
-		snprintf(text, 32, "%" PRId64 " min", age_s / 60);
-	} else if (age_s < 2 * 86400) {
-		snprintf(text, 32, "%" PRId64 " h", age_s / 3600);
-	} else {
-		snprintf(text, 32, "%" PRId64 " d", age_s / 86400);
-	}
-	return text;
+	return time_s == 0 ? (struct vrms_quantity){"never"}
+			   : vrms_units_age_in_minutes(now_s - time_s);
 }
 
 static void print_row(const struct report *report, const struct row *row)
 {
 	struct vrms_status_attempt attempt = vrms_status_attempt(report->record, row->vm);
-	char age[32], verify[32], tested[32], disks[16], stored[16];
 
 	printf("%-20s %6zu %-8s %-11s %10s %10s %-8s %-8s %s\n", row->vm, row->count,
-	       age_print(report->now_s, row->facts.last_s, age),
+	       age_of(report->now_s, row->facts.last_s).text,
 	       row->last != NULL ? row->last->consistency : "-",
-	       vrms_size_print(row->disk_bytes, disks), vrms_size_print(row->stored_bytes, stored),
-	       age_print(report->now_s, row->facts.verify_s, verify),
-	       age_print(report->now_s, row->facts.test_s, tested),
+	       vrms_units_size(row->disk_bytes).text, vrms_units_size(row->stored_bytes).text,
+	       age_of(report->now_s, row->facts.verify_s).text,
+	       age_of(report->now_s, row->facts.test_s).text,
 	       row->alarms != 0      ? "ALARM"
 	       : row->policy == NULL ? "no policy"
 				     : "good");

@@ -16,6 +16,7 @@
 #include "backup/vm/live_guard.h"
 #include "backup/repository/repository_config.h"
 #include "common/file.h"
+#include "common/units.h"
 #include "common/utf8.h"
 
 static int read_config(const struct vrms_cli *cli, struct vrms_repository_config *config,
@@ -205,22 +206,19 @@ void vrms_cli_print_gaps(const struct vrms_point *point)
 
 void vrms_take_print(const struct vrms_point *point)
 {
-	char size[16];
-
 	printf("%s@%" PRIu64 ": stored %s in %.1f s, consistency: %s\n", point->vm, point->sequence,
-	       vrms_size_print(point->stored_bytes, size), (double)point->duration_ms / 1000,
+	       vrms_units_size(point->stored_bytes).text, (double)point->duration_ms / 1000,
 	       point->consistency);
 	for (size_t i = 0; i < point->part_count; i++) {
 		const struct vrms_point_part *part = &point->parts[i];
-		char read[16], changed[16];
 
 		if (part->is_disk) {
 			printf("  %s: %s%s%s%s, read %s, %s %s\n", part->name,
 			       vrms_mode_name(part->mode), part->reason[0] != '\0' ? " (" : "",
 			       part->reason, part->reason[0] != '\0' ? ")" : "",
-			       vrms_size_print(part->read_bytes, read),
+			       vrms_units_size(part->read_bytes).text,
 			       part->mode == VRMS_MODE_FULL ? "data" : "changed",
-			       vrms_size_print(part->changed_bytes, changed));
+			       vrms_units_size(part->changed_bytes).text);
 		}
 	}
 	vrms_cli_print_gaps(point);

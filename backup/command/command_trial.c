@@ -17,6 +17,7 @@
 #include "backup/vm/vm_state.h"
 #include "backup/disk/restore.h"
 #include "backup/disk/space.h"
+#include "common/host.h"
 #include "common/progress.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -123,7 +124,7 @@ static bool console_says(const struct run *run)
 static void note(struct run *run, bool is_passed, const char *text)
 {
 	run->trial.is_passed = is_passed;
-	run->trial.took_ms = vrms_clock_now_ms(vrms_clock_system()) - run->start_ms;
+	run->trial.took_ms = vrms_now_ms() - run->start_ms;
 	snprintf(run->trial.text, sizeof(run->trial.text), "%.*s", (int)sizeof(run->trial.text) - 1,
 		 text);
 	vrms_utf8_mend(run->trial.text);
@@ -156,13 +157,14 @@ static bool look(struct run *run)
 
 static int look_until_sign(struct run *run, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
+	struct vrms_deadline deadline =
+	    vrms_deadline_at(NULL, run->start_ms + run->cli->timeout_ms);
 
 	while (!look(run)) {
 		if (atomic_load(run->cli->stop)) {
 			return vrms_error_set(error, -ECANCELED, "stopped");
 		}
-		if (vrms_clock_now_ms(clock) - run->start_ms > run->cli->timeout_ms) {
+		if (!vrms_deadline_pause(&deadline, LOOK_MS)) {
 			char text[200];
 
 			snprintf(text, sizeof(text), "%s within %" PRId64 " s",
@@ -173,7 +175,6 @@ static int look_until_sign(struct run *run, struct vrms_error *error)
 			note(run, false, text);
 			return 0;
 		}
-		vrms_clock_sleep_ms(clock, LOOK_MS);
 	}
 	return 0;
 }
@@ -296,12 +297,12 @@ int vrms_command_test_restore(const struct vrms_cli *cli, struct vrms_error *err
 {
 	struct run run VRMS_CLEANUP(run_done) = {
 	    .cli = cli,
-	    .start_ms = vrms_clock_now_ms(vrms_clock_system()),
+	    .start_ms = vrms_now_ms(),
 	    .trial = {.time_s = time(NULL)},
 	};
 	int rc;
 
-	gethostname(run.trial.host, sizeof(run.trial.host) - 1);
+	snprintf(run.trial.host, sizeof(run.trial.host), "%s", vrms_host_name());
 	rc = run_trial(&run, error);
 	if (rc == 0) {
 		rc = record(cli, &run.point, &run.trial, error);

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/array.h"
+
 void vrms_extents_init(struct vrms_extents *extents)
 {
 	memset(extents, 0, sizeof(*extents));
@@ -26,37 +28,19 @@ uint64_t vrms_extents_end(const struct vrms_extents *extents)
 	return last->offset + last->bytes;
 }
 
-static int grow(struct vrms_extents *extents)
-{
-	size_t capacity = extents->capacity == 0 ? 64 : extents->capacity * 2;
-	struct vrms_extent *rows;
-
-	if (extents->count < extents->capacity) {
-		return 0;
-	}
-	rows = realloc(extents->rows, capacity * sizeof(*rows));
-	if (rows == NULL) {
-		return -ENOMEM;
-	}
-	extents->rows = rows;
-	extents->capacity = capacity;
-	return 0;
-}
-
 static int push(struct vrms_extents *extents, const struct vrms_extent *extent)
 {
 	struct vrms_extent *last = extents->count > 0 ? &extents->rows[extents->count - 1] : NULL;
-	int rc;
 
 	if (last != NULL && last->kind == extent->kind) {
 		last->bytes += extent->bytes;
 		return 0;
 	}
-	rc = grow(extents);
-	if (rc < 0) {
-		return rc;
+	last = VRMS_TRY_APPEND(extents->rows, extents->count);
+	if (last == NULL) {
+		return -ENOMEM;
 	}
-	extents->rows[extents->count++] = *extent;
+	*last = *extent;
 	return 0;
 }
 

@@ -31,7 +31,6 @@ struct vrms_extent {
 struct vrms_extents {
 	struct vrms_extent *rows;
 	size_t count;
-	size_t capacity;
 };
 
 void vrms_extents_init(struct vrms_extents *extents);

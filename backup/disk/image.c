@@ -179,27 +179,6 @@ static bool is_about_lock(const struct vrms_error *error)
 	       strstr(error->text, "\" lock") != NULL;
 }
 
-/* Whether it is worth trying again: QEMU says that somebody holds the image, for less
- * than LOCK_WAIT_MS so far. */
-static bool wait_for_lock(const struct vrms_error *error, int64_t end_ms)
-{
-	const struct vrms_clock *clock = vrms_clock_system();
-
-	if (!is_about_lock(error)) {
-		return false;
-	}
-	if (vrms_clock_now_ms(clock) >= end_ms) {
-		return false;
-	}
-	vrms_clock_sleep_ms(clock, LOCK_LOOK_MS);
-	return true;
-}
-
-static int64_t lock_end_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system()) + LOCK_WAIT_MS;
-}
-
 static int run_info(const struct vrms_child_spec *spec, struct vrms_child_result *result,
 		    struct vrms_error *error)
 {
@@ -299,13 +278,13 @@ static int change_bitmap(const struct vrms_image *image, const char *action, con
 	struct vrms_child_spec spec = {.argv = vrms_san_key_command(image->path, argv, &keyed),
 				       .timeout_ms = QEMU_IMG_MS};
 	struct vrms_error why = {0};
-	int64_t end_ms = lock_end_ms();
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, LOCK_WAIT_MS);
 	int rc;
 
 	do {
 		vrms_device_forget(image->path);
 		rc = run_keeping_date(image->path, &spec, &why);
-	} while (rc < 0 && wait_for_lock(&why, end_ms));
+	} while (rc < 0 && is_about_lock(&why) && vrms_deadline_pause(&deadline, LOCK_LOOK_MS));
 	return rc < 0 ? vrms_error_set(error, rc, "image '%s': %s", image->path, why.text) : 0;
 }
 

@@ -316,7 +316,7 @@ int vrms_job_run(struct vrms_repository *repository, const struct vrms_job *job,
 	    .job = job,
 	    .block_bytes = vrms_repository_config(repository)->block_bytes,
 	};
-	int64_t start_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t start_ms = vrms_now_ms();
 	struct vrms_session_stats stats;
 	int rc = vrms_session_open(repository, job->generation, &run.session, error);
 
@@ -331,7 +331,7 @@ int vrms_job_run(struct vrms_repository *repository, const struct vrms_job *job,
 	}
 	stats = vrms_session_stats(run.session);
 	run.point.stored_bytes = stats.new_stored_bytes + stats.node_stored_bytes;
-	run.point.duration_ms = vrms_clock_now_ms(vrms_clock_system()) - start_ms;
+	run.point.duration_ms = vrms_now_ms() - start_ms;
 	rc = vrms_point_commit(repository, &run.point, error);
 	if (rc == 0) {
 		*ret_point = run.point;

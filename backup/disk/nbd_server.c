@@ -5,21 +5,20 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdbool.h>
-#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/fork.h"
 
 enum { START_MS = 20000, STOP_MS = 20000, POLL_MS = 5, ARGUMENTS_MAX = 32, LEFT_S = 60 };
 
@@ -39,11 +38,6 @@ int vrms_nbd_server_probe(const char *path)
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
 	return fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0 ? 0
 											 : -errno;
-}
-
-static bool is_listening(const struct vrms_nbd_server *server)
-{
-	return vrms_nbd_server_probe(server->socket) == 0;
 }
 
 /* Who is killed with -9 leaves its folder.  One that has rested for a while, and whose socket
@@ -95,47 +89,30 @@ void vrms_nbd_server_explain(struct vrms_nbd_server *server, struct vrms_error *
 	last_words(server, before.text, error);
 }
 
+static int no_program(const char *program, struct vrms_error *error)
+{
+	return vrms_error_set(error, -ENOENT, "no program '%s'", program);
+}
+
 static int wait_listening(struct vrms_nbd_server *server, const char *program,
 			  struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + START_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, START_MS);
 
-	while (!is_listening(server)) {
-		int status;
+	while (vrms_nbd_server_probe(server->socket) != 0) {
+		int exit_code = vrms_fork_wait(server->pid, 0);
 
-		if (waitpid(server->pid, &status, WNOHANG) == server->pid) {
+		if (exit_code >= 0) {
 			server->pid = 0;
-			return WIFEXITED(status) && WEXITSTATUS(status) == 127
-				   ? vrms_error_set(error, -ENOENT, "no program '%s'", program)
-				   : last_words(server, program, error);
+			return exit_code == 127 ? no_program(program, error)
+						: last_words(server, program, error);
 		}
-		if (vrms_clock_now_ms(clock) > end_ms) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT, "%s did not listen for %d s",
 					      program, START_MS / 1000);
 		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 	return 0;
-}
-
-/* Between fork and exec only calls that are safe there. */
-static void become(const char *const *argv, int words, pid_t parent)
-{
-	int null = open("/dev/null", O_RDWR);
-
-	/* KILL, not TERM: who comes after us waits for the image, and an orderly end can take
-	 * long on a busy host.  Nothing is lost: what it wrote is half an image anyway. */
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent) {
-		_exit(126);
-	}
-	/* Ctrl-C is for us: we end it when the work is undone. */
-	setpgid(0, 0);
-	dup2(null, STDIN_FILENO);
-	dup2(null, STDOUT_FILENO);
-	dup2(words, STDERR_FILENO);
-	execvp(argv[0], (char *const *)(uintptr_t)argv);
-	_exit(127);
 }
 
 /* Each request's buffer would be given back to the kernel and faulted in again, page by page, for
@@ -152,7 +129,6 @@ static int spawn(struct vrms_nbd_server *server, const char *const *argv, struct
 	char option[100];
 	size_t count = 0;
 	int words[2];
-	pid_t parent = getpid();
 
 	while (argv[count] != NULL && count < ARGUMENTS_MAX - 2) {
 		arguments[count] = argv[count];
@@ -165,17 +141,21 @@ static int spawn(struct vrms_nbd_server *server, const char *const *argv, struct
 		return vrms_error_errno(error, -errno, "pipe");
 	}
 	keep_buffers();
-	server->pid = fork();
-	if (server->pid == 0) {
-		become(arguments, words[1], parent);
-	}
+	/* The server is killed when we die: the next backup waits for the image, and an orderly end
+	 * can take long on a busy host.  It has a process group of its own, because Ctrl-C is for
+	 * us. */
+	const struct vrms_child_spec spec = {.argv = arguments,
+					     .output_fd = VRMS_CHILD_DEV_NULL,
+					     .errors_fd = words[1],
+					     .dies_with_parent = true};
+	int rc = vrms_child_start(&spec, &server->pid);
+
 	close(words[1]);
 	server->words = words[0];
-	if (server->pid < 0) {
-		server->pid = 0;
-		return vrms_error_errno(error, -errno, "fork");
+	if (rc == -ENOENT) {
+		return no_program(argv[0], error);
 	}
-	return 0;
+	return rc < 0 ? vrms_error_errno(error, rc, "%s", argv[0]) : 0;
 }
 
 int vrms_nbd_server_start(const char *const *argv, struct vrms_nbd_server **ret_server,
@@ -208,30 +188,14 @@ int vrms_nbd_server_start(const char *const *argv, struct vrms_nbd_server **ret_
 	return rc;
 }
 
-/* Ends when the process has ended: only then is its image file closed. */
-static void end_process(pid_t pid)
-{
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + STOP_MS;
-
-	kill(pid, SIGTERM);
-	while (waitpid(pid, NULL, WNOHANG) == 0) {
-		if (vrms_clock_now_ms(clock) > end_ms) {
-			kill(pid, SIGKILL);
-			waitpid(pid, NULL, 0);
-			return;
-		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
-	}
-}
-
 void vrms_nbd_server_stop(struct vrms_nbd_server *server)
 {
 	if (server == NULL) {
 		return;
 	}
 	if (server->pid > 0) {
-		end_process(server->pid);
+		/* Its image file is closed only when the process has ended. */
+		vrms_fork_end(server->pid, STOP_MS, VRMS_FORK_NO_LIMIT);
 	}
 	vrms_closep(&server->words);
 	if (server->folder[0] != '\0') {

@@ -47,7 +47,6 @@ static bool next_piece(struct reader *reader, struct vrms_extent *ret_piece)
 /* Sleeps until the rate allows these bytes too. */
 static void keep_rate(struct reader *reader, uint64_t bytes)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
 	uint64_t rate = reader->line->job->rate_bytes;
 	int64_t due_ms;
 
@@ -57,7 +56,7 @@ static void keep_rate(struct reader *reader, uint64_t bytes)
 	due_ms =
 	    reader->start_ms + (int64_t)((double)reader->granted_bytes * 1000.0 / (double)rate);
 	reader->granted_bytes += bytes;
-	vrms_clock_sleep_ms(clock, due_ms - vrms_clock_now_ms(clock));
+	vrms_sleep_ms(due_ms - vrms_now_ms());
 }
 
 /* The slot for the next piece, or NULL: to wait for, when nothing is in flight, or failed. */
@@ -158,7 +157,7 @@ void *vrms_line_read(void *argument)
 	struct vrms_line *line = argument;
 	struct reader reader = {
 	    .line = line,
-	    .start_ms = vrms_clock_now_ms(vrms_clock_system()),
+	    .start_ms = vrms_now_ms(),
 	};
 	struct vrms_error error = {0};
 	int rc = read_pieces(&reader, &error);

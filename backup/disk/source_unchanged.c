@@ -37,7 +37,7 @@ static int still_submit(void *context, const struct vrms_source_read *read,
 			struct vrms_error *error)
 {
 	struct still_source *source = context;
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t now_ms = vrms_now_ms();
 
 	if (now_ms - source->looked_ms >= LOOK_MS) {
 		source->looked_ms = now_ms;

@@ -6,6 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/host.h"
+
 enum { TAG_BYTES = 4 }; /* of the repository's id */
 
 bool vrms_take_is_own_bitmap(const struct vrms_repository *repository, const char *name)
@@ -102,11 +104,10 @@ int vrms_take_run(struct vrms_repository *repository, const struct vrms_take_pla
 		  struct vrms_point *ret_point, struct vrms_error *error)
 {
 	const struct vrms_take *take = plan->take;
-	char host[80] = "";
 	struct vrms_job job = {
 	    .vm = take->vm,
 	    .uuid = take->uuid,
-	    .host = host,
+	    .host = vrms_host_name(),
 	    .consistency = plan->consistency,
 	    .checkpoint = plan->checkpoint,
 	    .mode = take->mode,
@@ -139,7 +140,6 @@ int vrms_take_run(struct vrms_repository *repository, const struct vrms_take_pla
 		return rc;
 	}
 	job.confirm_context = &questions;
-	gethostname(host, sizeof(host) - 1);
 	name_bases(plan, &job);
 	return vrms_job_run(repository, &job, ret_point, error);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "backup/policy/civil.h"
+#include "common/array.h"
 #include "common/ini.h"
 #include "common/param.h"
 #include "common/utf8.h"
@@ -167,7 +168,6 @@ struct reader {
 static int add_vm(struct reader *reader, const char *vm, struct vrms_error *error)
 {
 	struct vrms_policies *policies = reader->policies;
-	struct vrms_policy *rows;
 
 	for (size_t i = 0; i < policies->count; i++) {
 		if (strcmp(policies->rows[i].vm, vm) == 0) {
@@ -188,14 +188,14 @@ static int add_vm(struct reader *reader, const char *vm, struct vrms_error *erro
 		    "UTF-8",
 		    vm);
 	}
-	rows = reallocarray(policies->rows, policies->count + 1, sizeof(*rows));
-	if (rows == NULL) {
+	struct vrms_policy *policy = VRMS_TRY_APPEND(policies->rows, policies->count);
+
+	if (policy == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	policies->rows = rows;
-	rows[policies->count] =
-	    (struct vrms_policy){.line = (uint32_t)reader->ini.line, .is_backed_up = true};
-	strcpy(rows[policies->count++].vm, vm);
+	policy->line = (uint32_t)reader->ini.line;
+	policy->is_backed_up = true;
+	strcpy(policy->vm, vm);
 	return 0;
 }
 
@@ -394,7 +394,7 @@ int vrms_policies_wish(struct vrms_policies *policies, const char *vm, const cha
 	static const int64_t no_rules[VRMS_KEEP_COUNT];
 	const struct vrms_param *key =
 	    vrms_param_find(policy_keys, VRMS_COUNT_OF(policy_keys), NULL, "incremental");
-	struct vrms_policy policy = policies->defaults, *rows;
+	struct vrms_policy policy = policies->defaults;
 	int rc;
 
 	for (size_t i = 0; i < policies->count; i++) {
@@ -414,12 +414,10 @@ int vrms_policies_wish(struct vrms_policies *policies, const char *vm, const cha
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "VM '%s': meta attribute vrms-backup", vm);
 	}
-	rows = reallocarray(policies->rows, policies->count + 1, sizeof(*rows));
-	if (rows == NULL) {
+	if (VRMS_TRY_RESERVE(policies->rows, policies->count + 1) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	policies->rows = rows;
-	rows[policies->count++] = policy;
+	policies->rows[policies->count++] = policy;
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 #include "backup/repository/index_struct.h"
 #include "backup/repository/pack.h"
 #include "backup/repository/pack_list.h"
+#include "common/array.h"
 
 void vrms_index_unload(struct vrms_index *index)
 {
@@ -36,7 +37,6 @@ void vrms_index_free(struct vrms_index *index)
 int vrms_index_take(struct vrms_index *index, struct vrms_segment *taken)
 {
 	struct vrms_segment *segment VRMS_CLEANUP(vrms_segment_freep) = taken;
-	struct vrms_segment **segments;
 
 	for (uint32_t i = 0; i < segment->pack_count; i++) {
 		int rc =
@@ -46,12 +46,9 @@ int vrms_index_take(struct vrms_index *index, struct vrms_segment *taken)
 			return rc;
 		}
 	}
-	segments =
-	    realloc(index->segments, (index->segment_count + 1) * sizeof(struct vrms_segment *));
-	if (segments == NULL) {
+	if (VRMS_TRY_RESERVE(index->segments, index->segment_count + 1) < 0) {
 		return -ENOMEM;
 	}
-	index->segments = segments;
 	index->segments[index->segment_count++] = VRMS_TAKE(segment);
 	return 0;
 }

@@ -17,6 +17,7 @@
 #include "backup/repository/reserve.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/thread.h"
 #include "common/utf8.h"
 
 enum { BEAT_MS = 5000, LOOK_MS = 200, HALF_WRITTEN_MS = 20, AGAIN_MAX = 50 };
@@ -45,10 +46,8 @@ static void *beat_thread(void *argument)
 
 	pthread_mutex_lock(&lock->lock);
 	while (!lock->is_ending) {
-		struct timespec until;
+		struct timespec until = vrms_thread_in_ms(BEAT_MS);
 
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += BEAT_MS / 1000;
 		pthread_cond_timedwait(&lock->wake, &lock->lock, &until);
 		lock->holder.beat++;
 		if (!lock->is_ending) {
@@ -63,18 +62,14 @@ static void *beat_thread(void *argument)
 static int start_beat(struct vrms_lock *lock, struct vrms_error *error)
 {
 	char *path VRMS_CLEANUP(vrms_freep) = NULL;
-	pthread_condattr_t attributes;
 	int rc = path_of(lock, lock->name, &path);
 
 	lock->fd = rc == 0 ? open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
 	if (lock->fd < 0) {
 		return vrms_error_errno(error, rc < 0 ? rc : -errno, "lock");
 	}
-	pthread_condattr_init(&attributes);
-	pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
 	pthread_mutex_init(&lock->lock, NULL);
-	pthread_cond_init(&lock->wake, &attributes);
-	pthread_condattr_destroy(&attributes);
+	vrms_thread_condition_init(&lock->wake);
 	rc = pthread_create(&lock->thread, NULL, beat_thread, lock);
 	lock->has_thread = rc == 0;
 	return rc != 0 ? vrms_error_errno(error, -rc, "lock") : 0;
@@ -143,7 +138,7 @@ static int read_other(const char *path, struct vrms_lock_holder *ret_other)
 	int rc = vrms_lock_holder_read(path, ret_other);
 
 	for (int i = 0; i < 5 && rc == -EBADMSG; i++) {
-		vrms_clock_sleep_ms(vrms_clock_system(), HALF_WRITTEN_MS);
+		vrms_sleep_ms(HALF_WRITTEN_MS);
 		rc = vrms_lock_holder_read(path, ret_other);
 	}
 	return rc;
@@ -184,8 +179,7 @@ static int is_in_the_way(struct vrms_lock *lock, const char *name, struct vrms_l
 		snprintf(other.host, sizeof(other.host), "some host");
 	}
 	if (vrms_lock_holder_is_dead(&other) ||
-	    vrms_lock_watch_stood_still(watch, name, other.beat,
-					vrms_clock_now_ms(vrms_clock_system()),
+	    vrms_lock_watch_stood_still(watch, name, other.beat, vrms_now_ms(),
 					VRMS_LOCK_LEASE_MS)) {
 		vrms_lock_file_remove_stale(lock->folder, name, &other);
 		return 0;
@@ -234,8 +228,7 @@ static int try_once(struct vrms_lock *lock, struct vrms_lock_watch *watch, struc
 static int wait_for(struct vrms_lock *lock, const struct vrms_lock_request *request,
 		    struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + request->wait_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, request->wait_ms);
 	struct vrms_lock_watch *watch VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*watch));
 	int rc = watch == NULL ? -ENOMEM : -EAGAIN;
 
@@ -248,11 +241,8 @@ static int wait_for(struct vrms_lock *lock, const struct vrms_lock_request *requ
 			rc = vrms_error_set(error, -EBUSY, "%s/%s cannot be removed", lock->folder,
 					    lock->name);
 		}
-		if (rc == -EBUSY) {
-			if (vrms_clock_now_ms(clock) >= end_ms) {
-				return rc;
-			}
-			vrms_clock_sleep_ms(clock, LOOK_MS);
+		if (rc == -EBUSY && !vrms_deadline_pause(&deadline, LOOK_MS)) {
+			return rc;
 		}
 	}
 	return rc;

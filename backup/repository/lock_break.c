@@ -74,8 +74,7 @@ static void check_lock(struct search *search, const char *name, struct vrms_erro
 		return;
 	}
 	if (vrms_lock_holder_is_dead(&other) ||
-	    vrms_lock_watch_stood_still(&search->watch, name, other.beat,
-					vrms_clock_now_ms(vrms_clock_system()),
+	    vrms_lock_watch_stood_still(&search->watch, name, other.beat, vrms_now_ms(),
 					VRMS_LOCK_LEASE_MS)) {
 		vrms_lock_file_remove_stale(search->folder, name, &other);
 		search->removed++;
@@ -104,7 +103,7 @@ int vrms_lock_break_dead(const char *root, const atomic_bool *stop, int *ret_ali
 
 		free(folder);
 		if (search.unsure > 0) {
-			vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+			vrms_sleep_ms(POLL_MS);
 		}
 		rc = open_locks(root, &folder, &stream, error);
 		if (rc < 0) {

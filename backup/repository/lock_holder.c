@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <jansson.h>
@@ -17,35 +16,11 @@
 #include "backup/repository/file_io.h"
 #include "backup/repository/point.h"
 #include "common/file.h"
+#include "common/host.h"
+#include "common/process.h"
 #include "common/utf8.h"
 
-enum { FILE_MAX = 4096, STAT_MAX = 4096 };
-
-/* Start time of a process; -ENOENT when there is none.
- * Source: proc(5), /proc/PID/stat, field 22; the name in field 2 may hold anything. */
-static int process_start(int64_t pid, uint64_t *ret_start)
-{
-	char path[64];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	const char *at;
-	unsigned long long start;
-	int rc;
-
-	snprintf(path, sizeof(path), "/proc/%" PRId64 "/stat", pid);
-	rc = vrms_file_read(path, STAT_MAX, &text, NULL, NULL);
-	if (rc < 0) {
-		return rc == -ESRCH ? -ENOENT : rc;
-	}
-	at = strrchr(text, ')');
-	if (at == NULL || sscanf(at + 1,
-				 " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d "
-				 "%*d %*d %*d %llu",
-				 &start) != 1) {
-		return -EBADMSG;
-	}
-	*ret_start = start;
-	return 0;
-}
+enum { FILE_MAX = 4096 };
 
 /* First line of a small file, cut; empty when it cannot be read. */
 static void read_line(const char *path, char *ret_text, size_t size)
@@ -86,16 +61,16 @@ static uint64_t sum_cards(void)
  * network cards. */
 static void describe_machine(char *ret_text, size_t size)
 {
-	char machine[40], boot[40], space[40], own[20] = "";
+	char machine[40], boot[VRMS_BOOT_ID_BYTES] = "", space[40], own[20] = "";
 	ssize_t length = readlink("/proc/self/ns/pid", space, sizeof(space) - 1);
-	struct utsname names;
+	const char *host = vrms_host_name();
 
 	space[length > 0 ? length : 0] = '\0';
 	read_line("/etc/machine-id", machine, sizeof(machine));
-	read_line("/proc/sys/kernel/random/boot_id", boot, sizeof(boot));
-	if (machine[0] != '\0' && uname(&names) == 0) {
+	(void)!vrms_host_boot_id(boot, NULL);
+	if (machine[0] != '\0') {
 		snprintf(own, sizeof(own), "-%016" PRIx64,
-			 vrms_checksum(names.nodename, strlen(names.nodename)) + sum_cards());
+			 vrms_checksum(host, strlen(host)) + sum_cards());
 	}
 	snprintf(ret_text, size, "%s%s %s %s", machine, own, boot, space);
 }
@@ -103,7 +78,7 @@ static void describe_machine(char *ret_text, size_t size)
 int vrms_lock_holder_fill(struct vrms_lock_holder *holder, struct vrms_error *error)
 {
 	struct vrms_id id;
-	struct utsname names;
+	struct vrms_process_stat process;
 	int rc = vrms_random_fill(&id, sizeof(id), error);
 
 	if (rc < 0) {
@@ -112,11 +87,12 @@ int vrms_lock_holder_fill(struct vrms_lock_holder *holder, struct vrms_error *er
 	vrms_id_print(&id, holder->id);
 	holder->pid = getpid();
 	holder->beat = 1;
-	rc = process_start(holder->pid, &holder->start);
-	if (rc < 0 || uname(&names) < 0) {
-		return vrms_error_errno(error, rc < 0 ? rc : -errno, "lock");
+	rc = vrms_process_stat(NULL, getpid(), &process, NULL);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "lock");
 	}
-	snprintf(holder->host, sizeof(holder->host), "%s", names.nodename);
+	holder->start = process.start_ticks;
+	snprintf(holder->host, sizeof(holder->host), "%s", vrms_host_name());
 	describe_machine(holder->machine, sizeof(holder->machine));
 	return 0;
 }
@@ -202,7 +178,7 @@ bool vrms_lock_holder_is_near(const struct vrms_lock_holder *holder)
 bool vrms_lock_holder_is_dead(const struct vrms_lock_holder *holder)
 {
 	char machine[sizeof(holder->machine)];
-	uint64_t start;
+	struct vrms_process_stat process;
 	int rc;
 
 	describe_machine(machine, sizeof(machine));
@@ -212,6 +188,6 @@ bool vrms_lock_holder_is_dead(const struct vrms_lock_holder *holder)
 	if (strcmp(holder->machine, machine) != 0 || holder->pid <= 0) {
 		return false;
 	}
-	rc = process_start(holder->pid, &start);
-	return rc == -ENOENT || (rc == 0 && start != holder->start);
+	rc = vrms_process_stat(NULL, (pid_t)holder->pid, &process, NULL);
+	return rc == -ENOENT || (rc == 0 && process.start_ticks != holder->start);
 }

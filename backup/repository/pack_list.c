@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
+
 void vrms_pack_list_done(struct vrms_pack_list *known)
 {
 	free(known->rows);
@@ -13,13 +15,9 @@ void vrms_pack_list_done(struct vrms_pack_list *known)
 
 static int add_known(struct vrms_pack_list *known, const struct vrms_store_list *list)
 {
-	struct vrms_pack_list_row *rows =
-	    realloc(known->rows, (known->count + list->count + 1) * sizeof(*rows));
-
-	if (rows == NULL) {
+	if (VRMS_TRY_RESERVE(known->rows, known->count + list->count) < 0) {
 		return -ENOMEM;
 	}
-	known->rows = rows;
 	for (size_t i = 0; i < list->count; i++) {
 		struct vrms_pack_list_row row = {.bytes = list->rows[i].bytes};
 

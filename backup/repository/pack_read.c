@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "backup/repository/pack.h"
+#include "common/array.h"
 #include "common/bytes.h"
 
 struct vrms_pack_reader {
@@ -229,19 +230,11 @@ static int scan(const struct vrms_pack_reader *reader, struct vrms_pack_entry **
 		    vrms_record_header_decode(bytes, &header, NULL) < 0) {
 			break;
 		}
-		if ((count & (count - 1)) == 0) { /* room grows at powers of two */
-			size_t capacity = count == 0 ? 1 : count * 2;
-			struct vrms_pack_entry *larger =
-			    realloc(entries, capacity * sizeof(*larger));
-
-			if (larger == NULL) {
-				return -ENOMEM;
-			}
-			entries = larger;
+		if (VRMS_TRY_RESERVE(entries, count + 1) < 0) {
+			return -ENOMEM;
 		}
-		entries[count].name = header.name;
-		entries[count].offset = (uint32_t)at;
-		entries[count++].stored_bytes = header.stored_bytes;
+		entries[count++] =
+		    (struct vrms_pack_entry){header.name, (uint32_t)at, header.stored_bytes};
 		at += VRMS_RECORD_HEADER_BYTES + header.stored_bytes;
 	}
 	if (count > 0) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/bytes.h"
 
 enum { CAPACITY_MIN = 64 };
@@ -38,20 +39,13 @@ static uint32_t *find_slot(const struct vrms_pack_table *table, const struct vrm
 static int grow(struct vrms_pack_table *table)
 {
 	uint32_t capacity = table->capacity == 0 ? CAPACITY_MIN : table->capacity * 2;
-	struct vrms_index_pack *packs = realloc(table->packs, capacity * sizeof(*packs));
-	bool *is_missing;
-	uint32_t *slots;
 
-	if (packs == NULL) {
+	if (VRMS_TRY_RESERVE(table->packs, capacity) < 0 ||
+	    VRMS_TRY_RESERVE(table->is_missing, capacity) < 0) {
 		return -ENOMEM;
 	}
-	table->packs = packs;
-	is_missing = realloc(table->is_missing, capacity * sizeof(*is_missing));
-	if (is_missing == NULL) {
-		return -ENOMEM;
-	}
-	table->is_missing = is_missing;
-	slots = calloc((size_t)capacity * 2, sizeof(*slots));
+	uint32_t *slots = calloc((size_t)capacity * 2, sizeof(*slots));
+
 	if (slots == NULL) {
 		return -ENOMEM;
 	}
@@ -59,7 +53,7 @@ static int grow(struct vrms_pack_table *table)
 	table->slots = slots;
 	table->capacity = capacity;
 	for (uint32_t row = 0; row < table->count; row++) {
-		*find_slot(table, &packs[row]) = row + 1;
+		*find_slot(table, &table->packs[row]) = row + 1;
 	}
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/utf8.h"
 
 /* Beyond these, sums overflow and walks over a disk do not end. */
@@ -48,14 +49,11 @@ void vrms_point_gaps_done(struct vrms_point_gaps *gaps)
 
 int vrms_point_gaps_add(struct vrms_point_gaps *gaps, const char *name, const char *reason)
 {
-	struct vrms_point_gap *rows = reallocarray(gaps->rows, gaps->count + 1, sizeof(*rows));
-	struct vrms_point_gap *gap;
+	struct vrms_point_gap *gap = VRMS_TRY_APPEND(gaps->rows, gaps->count);
 
-	if (rows == NULL) {
+	if (gap == NULL) {
 		return -ENOMEM;
 	}
-	gaps->rows = rows;
-	gap = &rows[gaps->count++];
 	*gap = (struct vrms_point_gap){strdup(name), strdup(reason)};
 	return gap->name != NULL && gap->reason != NULL ? 0 : -ENOMEM;
 }
@@ -106,24 +104,21 @@ void vrms_point_done(struct vrms_point *point)
 
 struct vrms_point_part *vrms_point_add(struct vrms_point *point, const char *name, bool is_disk)
 {
-	struct vrms_point_part *parts =
-	    realloc(point->parts, (point->part_count + 1) * sizeof(*parts));
-	struct vrms_point_part part = {.is_disk = is_disk};
+	struct vrms_point_part *part = VRMS_TRY_APPEND(point->parts, point->part_count);
 
-	if (parts == NULL) {
+	if (part == NULL) {
 		return NULL;
 	}
-	point->parts = parts;
-	part.name = strdup(name);
-	part.reason = strdup("");
-	part.format = strdup("");
-	part.source = strdup("");
-	part.bitmap = strdup("");
-	part.image = strdup("");
-	parts[point->part_count++] = part;
-	return part.name != NULL && part.reason != NULL && part.format != NULL &&
-		       part.source != NULL && part.bitmap != NULL && part.image != NULL
-		   ? &parts[point->part_count - 1]
+	part->is_disk = is_disk;
+	part->name = strdup(name);
+	part->reason = strdup("");
+	part->format = strdup("");
+	part->source = strdup("");
+	part->bitmap = strdup("");
+	part->image = strdup("");
+	return part->name != NULL && part->reason != NULL && part->format != NULL &&
+		       part->source != NULL && part->bitmap != NULL && part->image != NULL
+		   ? part
 		   : NULL;
 }
 

@@ -11,6 +11,7 @@
 #include "backup/repository/document.h"
 #include "backup/repository/point.h"
 #include "backup/repository/point_name.h"
+#include "common/array.h"
 #include "common/utf8.h"
 
 static const char trial_suffix[] = ".trial";
@@ -87,14 +88,9 @@ static int read_point(struct vrms_repository *repository, const char *path,
 
 static int add_damaged(struct vrms_point_list *list, const char *text)
 {
-	char **damaged = realloc(list->damaged, (list->damaged_count + 1) * sizeof(char *));
+	char **row = VRMS_TRY_APPEND(list->damaged, list->damaged_count);
 
-	if (damaged == NULL) {
-		return -ENOMEM;
-	}
-	list->damaged = damaged;
-	list->damaged[list->damaged_count] = strdup(text);
-	return list->damaged[list->damaged_count++] != NULL ? 0 : -ENOMEM;
+	return row != NULL && (*row = strdup(text)) != NULL ? 0 : -ENOMEM;
 }
 
 /* points/VM/SEQUENCE.trial; one that cannot be read is none: the next trial replaces it. */
@@ -132,17 +128,14 @@ static int read_folder(struct vrms_repository *repository, const char *folder,
 {
 	const struct vrms_store *store = vrms_repository_store(repository);
 	struct vrms_store_list rows VRMS_CLEANUP(vrms_store_list_done) = {0};
-	struct vrms_point *points;
 	int rc = store->list(store->context, folder, &rows, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	points = realloc(list->points, (list->count + rows.count + 1) * sizeof(*points));
-	if (points == NULL) {
+	if (VRMS_TRY_RESERVE(list->points, list->count + rows.count) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	list->points = points;
 	for (size_t i = 0; i < rows.count && rc == 0; i++) {
 		char path[VRMS_POINT_PATH_BYTES];
 

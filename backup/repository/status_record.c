@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "backup/repository/document.h"
+#include "common/host.h"
 #include "common/utf8.h"
 
 static const char path[] = "status";
@@ -155,7 +156,7 @@ int vrms_status_note_attempt(struct vrms_repository *repository, const char *vm,
 	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
 	struct vrms_status_attempt last;
 	json_t *value = NULL;
-	char host[80] = "", line[500];
+	char line[500];
 	int rc = vrms_status_read(repository, &record, error);
 
 	if (rc < 0) {
@@ -168,9 +169,9 @@ int vrms_status_note_attempt(struct vrms_repository *repository, const char *vm,
 	if (failure != NULL) {
 		snprintf(line, sizeof(line), "%s", failure);
 		vrms_utf8_mend(line);
-		gethostname(host, sizeof(host) - 1);
 		value = json_pack("{s:I,s:I,s:s,s:s}", "time_s", (json_int_t)time(NULL), "count",
-				  (json_int_t)last.failed_count + 1, "host", host, "text", line);
+				  (json_int_t)last.failed_count + 1, "host", vrms_host_name(),
+				  "text", line);
 		if (value == NULL) {
 			return vrms_error_set(error, -ENOMEM, "the failure cannot be noted");
 		}

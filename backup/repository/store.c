@@ -9,6 +9,7 @@
 
 #include "backup/repository/crypto.h"
 #include "backup/repository/format.h"
+#include "common/array.h"
 
 void vrms_store_list_done(struct vrms_store_list *list)
 {
@@ -21,23 +22,13 @@ void vrms_store_list_done(struct vrms_store_list *list)
 
 int vrms_store_list_add(struct vrms_store_list *list, const char *name, uint64_t bytes)
 {
-	bool is_full = (list->count & (list->count - 1)) == 0; /* grows at powers of two */
 	char *copy VRMS_CLEANUP(vrms_freep) = strdup(name);
 
-	if (copy == NULL) {
+	if (copy == NULL || VRMS_TRY_RESERVE(list->rows, list->count + 1) < 0) {
 		return -ENOMEM;
 	}
-	if (is_full) {
-		size_t capacity = list->count == 0 ? 1 : list->count * 2;
-		struct vrms_store_row *rows = realloc(list->rows, capacity * sizeof(*rows));
-
-		if (rows == NULL) {
-			return -ENOMEM;
-		}
-		list->rows = rows;
-	}
-	list->rows[list->count].name = VRMS_TAKE(copy);
-	list->rows[list->count++].bytes = bytes;
+	list->rows[list->count++] =
+	    (struct vrms_store_row){.name = VRMS_TAKE(copy), .bytes = bytes};
 	return 0;
 }
 

@@ -11,6 +11,7 @@
 #include "backup/repository/mirrored.h"
 #include "backup/repository/verify_state.h"
 #include "backup/repository/walk.h"
+#include "common/array.h"
 #include "common/progress.h"
 #include "common/random.h"
 
@@ -47,13 +48,10 @@ static void tell(struct work *work, const char *text)
 static int add_damage(struct work *work, const struct vrms_damage *damage, const char *text)
 {
 	struct vrms_verify_result *result = &work->result;
-	struct vrms_damage *damages =
-	    realloc(result->damages, (result->damage_count + 1) * sizeof(*damages));
 
-	if (damages == NULL) {
+	if (VRMS_TRY_RESERVE(result->damages, result->damage_count + 1) < 0) {
 		return -ENOMEM;
 	}
-	result->damages = damages;
 	result->damages[result->damage_count++] = *damage;
 	result->damaged_blocks++;
 	if (text != NULL) {
@@ -65,13 +63,10 @@ static int add_damage(struct work *work, const struct vrms_damage *damage, const
 static int add_verified(struct work *work, const struct vrms_id *pack)
 {
 	struct vrms_verify_result *result = &work->result;
-	struct vrms_id *verified =
-	    realloc(result->verified, (result->verified_count + 1) * sizeof(*verified));
 
-	if (verified == NULL) {
+	if (VRMS_TRY_RESERVE(result->verified, result->verified_count + 1) < 0) {
 		return -ENOMEM;
 	}
-	result->verified = verified;
 	result->verified[result->verified_count++] = *pack;
 	return 0;
 }

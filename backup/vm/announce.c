@@ -9,6 +9,7 @@
 
 #include "common/child.h"
 #include "common/clock.h"
+#include "common/thread.h"
 
 enum { ASK_MS = 5000, SETTLE_MS = 2000, AGAIN_S = 60 };
 static const char lasts[] = "150s"; /* two tries within it */
@@ -32,10 +33,9 @@ static int announce(const char *what)
 static void *announce_thread(void *argument)
 {
 	struct vrms_announce *own = argument;
-	struct timespec until;
+	struct timespec until = vrms_thread_in_ms(0);
 
 	pthread_mutex_lock(&own->lock);
-	clock_gettime(CLOCK_MONOTONIC, &until);
 	while (!own->is_ending) {
 		until.tv_sec += AGAIN_S;
 		while (!own->is_ending &&
@@ -65,21 +65,17 @@ static void free_announce(struct vrms_announce *own)
 struct vrms_announce *vrms_announce_begin(const char *what)
 {
 	struct vrms_announce *own;
-	pthread_condattr_t attributes;
 
 	if (announce(what) < 0) {
 		return NULL;
 	}
-	vrms_clock_sleep_ms(vrms_clock_system(), SETTLE_MS);
+	vrms_sleep_ms(SETTLE_MS);
 	own = calloc(1, sizeof(*own));
 	if (own == NULL) {
 		return NULL;
 	}
-	pthread_condattr_init(&attributes);
-	pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
 	pthread_mutex_init(&own->lock, NULL);
-	pthread_cond_init(&own->wake, &attributes);
-	pthread_condattr_destroy(&attributes);
+	vrms_thread_condition_init(&own->wake);
 	own->what = strdup(what);
 	if (own->what == NULL || pthread_create(&own->thread, NULL, announce_thread, own) != 0) {
 		free_announce(own);

@@ -35,14 +35,14 @@ static int compare(void *context, const char *name, struct vrms_error *error)
 
 static int64_t since(int64_t before_ms, bool holds)
 {
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t now_ms = vrms_now_ms();
 
 	return !holds ? 0 : before_ms != 0 ? before_ms : now_ms;
 }
 
 static bool has_settled(int64_t since_ms)
 {
-	return since_ms != 0 && vrms_clock_now_ms(vrms_clock_system()) - since_ms >= SETTLE_MS;
+	return since_ms != 0 && vrms_now_ms() - since_ms >= SETTLE_MS;
 }
 
 /* libvirt goes on with what a dead client has asked for.  While it begins the job, nothing of it
@@ -115,13 +115,11 @@ void vrms_cleanup_job_files(const struct vrms_job_note *note)
 
 int vrms_cleanup_job(const struct vrms_job_note *note, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + LIMIT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, LIMIT_MS);
 	struct work work = {.note = note};
 	int rc = try_cleanup(&work, error);
 
-	while (rc < 0 && vrms_clock_now_ms(clock) < end_ms) {
-		vrms_clock_sleep_ms(clock, TRY_MS);
+	while (rc < 0 && vrms_deadline_pause(&deadline, TRY_MS)) {
 		rc = try_cleanup(&work, error);
 	}
 	vrms_live_close(work.live);

@@ -50,8 +50,7 @@ int vrms_private_folder(char *ret_path, size_t size, struct vrms_error *error)
 int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, char **ret_path,
 		       struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + wait_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
 	char folder[60];
 	int fd, rc = vrms_private_folder(folder, sizeof(folder), error);
 
@@ -67,11 +66,10 @@ int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, char **ret_path
 		return vrms_error_errno(error, -errno, "%s", *ret_path);
 	}
 	while (flock(fd, LOCK_EX | LOCK_NB) < 0) {
-		if (errno != EWOULDBLOCK || vrms_clock_now_ms(clock) > end_ms) {
+		if (errno != EWOULDBLOCK || !vrms_deadline_pause(&deadline, POLL_MS)) {
 			close(fd);
 			return vrms_error_set(error, -EBUSY, "another backup of the VM runs");
 		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 	*ret_fd = fd;
 	return 0;

@@ -10,13 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "backup/vm/live.h"
 #include "backup/vm/cleanup_job.h"
+#include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/fork.h"
 #include "common/parse.h"
 
 enum {
@@ -34,44 +35,35 @@ struct vrms_live_guard {
 	int pipe;
 };
 
-/* Between fork and exec only calls that are safe there. */
-static void become(const char *note_text, int note, int pipe)
-{
-	const char *const argv[] = {"vrms-backup", "guard", "--", note_text, NULL};
-
-	setsid(); /* Ctrl-C and Ctrl-Z are for the backup */
-	dup2(pipe, STDIN_FILENO);
-	dup2(STDERR_FILENO, STDOUT_FILENO); /* who reads the backup's output need not wait for us */
-	fcntl(note, F_SETFD, 0);
-	execv("/proc/self/exe", (char *const *)(uintptr_t)argv);
-	_exit(127);
-}
-
 int vrms_live_guard_start(int note, struct vrms_live_guard **ret_guard, struct vrms_error *error)
 {
 	struct vrms_live_guard *guard VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*guard));
-	char text[16];
+	const char *const argv[] = {"vrms-backup", "guard", "--", "3", NULL};
 	int ends[2];
 
+	_Static_assert(VRMS_CHILD_KEPT_FD == 3, "the argument is the note's descriptor");
 	if (guard == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (pipe2(ends, O_CLOEXEC) < 0) {
 		return vrms_error_errno(error, -errno, "pipe");
 	}
-	snprintf(text, sizeof(text), "%d", note);
-	guard->pipe = ends[1];
-	guard->pid = fork();
-	if (guard->pid == 0) {
-		become(text, note, ends[0]);
-	}
-	close(ends[0]);
-	if (guard->pid < 0) {
-		int rc = vrms_error_errno(error, -errno, "fork");
+	/* Ctrl-C and Ctrl-Z are for the backup alone, and a reader of the backup's output need not
+	 * wait for the guard. */
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .program = "/proc/self/exe",
+					     .group = VRMS_CHILD_OWN_SESSION,
+					     .input_fd = ends[0],
+					     .output_fd = STDERR_FILENO,
+					     .kept_fd = note};
+	int rc = vrms_child_start(&spec, &guard->pid);
 
-		close(guard->pipe);
-		return rc;
+	close(ends[0]);
+	if (rc < 0) {
+		close(ends[1]);
+		return vrms_error_errno(error, rc, "fork");
 	}
+	guard->pipe = ends[1];
 	*ret_guard = VRMS_TAKE(guard);
 	return 0;
 }
@@ -87,22 +79,15 @@ void vrms_live_guard_tell(struct vrms_live_guard *guard, enum vrms_live_guard_wo
 
 bool vrms_live_guard_end(struct vrms_live_guard *guard, bool is_right)
 {
-	int status = 0;
-
 	if (guard == NULL) {
 		return false;
 	}
 	close(guard->pipe);
-	if (is_right) {
-		waitpid(guard->pid, &status, 0);
-	}
 	/* A job that the guard is just ending cannot be ended once more; it is done in a moment. */
-	for (int ms = 0; !is_right && ms < END_MS && waitpid(guard->pid, &status, WNOHANG) == 0;
-	     ms += TICK_MS) {
-		vrms_clock_sleep_ms(vrms_clock_system(), TICK_MS);
-	}
+	int exit_code = vrms_fork_wait(guard->pid, is_right ? VRMS_FORK_NO_LIMIT : END_MS);
+
 	free(guard);
-	return WIFEXITED(status) && WEXITSTATUS(status) == VRMS_LIVE_GUARD_GAVE_UP;
+	return exit_code == VRMS_LIVE_GUARD_GAVE_UP;
 }
 
 /* QEMU locks its files. */
@@ -201,11 +186,10 @@ static void look_at_space(struct watch *watch)
 
 static void look(struct watch *watch)
 {
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t now_ms = vrms_now_ms();
 
 	if (watch->ask_ms != 0 && now_ms >= watch->ask_ms) {
-		watch->ask_ms =
-		    thaw(watch) ? 0 : vrms_clock_now_ms(vrms_clock_system()) + ASK_AGAIN_MS;
+		watch->ask_ms = thaw(watch) ? 0 : vrms_now_ms() + ASK_AGAIN_MS;
 	}
 	if (watch->has_begun && !watch->has_ended && !watch->has_given_up) {
 		look_at_space(watch);
@@ -214,7 +198,7 @@ static void look(struct watch *watch)
 
 static void hear(struct watch *watch, char word)
 {
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t now_ms = vrms_now_ms();
 
 	switch ((enum vrms_live_guard_word)word) {
 	case VRMS_GUARD_ASKING: /* the backup may be stopped before it tells the answer */
@@ -264,10 +248,9 @@ static void keep_watch(struct watch *watch)
 /* An agent that hangs may obey an old order to freeze as soon as it goes on. */
 static void thaw_late(const struct watch *watch)
 {
-	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system()) + THAW_MS_MAX;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, THAW_MS_MAX);
 
-	while (!thaw(watch) && vrms_clock_now_ms(vrms_clock_system()) < end_ms) {
-		vrms_clock_sleep_ms(vrms_clock_system(), ASK_AGAIN_MS);
+	while (!thaw(watch) && vrms_deadline_pause(&deadline, ASK_AGAIN_MS)) {
 	}
 }
 
@@ -286,12 +269,9 @@ int vrms_live_guard_run(char **arguments, int count, struct vrms_error *error)
 	}
 	fcntl((int)note, F_SETFD, FD_CLOEXEC);
 	keep_watch(&watch);
-	if (watch.ask_ms != 0 && (watch.has_ended || !thaw(&watch)) && fork() == 0) {
-		/* Who waits for us, or for the end of our output, need not wait for the agent. */
-		int null = open("/dev/null", O_WRONLY);
-
-		dup2(null, STDOUT_FILENO);
-		dup2(null, STDERR_FILENO);
+	/* Who waits for us, or for the end of our output, need not wait for the agent. */
+	if (watch.ask_ms != 0 && (watch.has_ended || !thaw(&watch)) &&
+	    vrms_fork(VRMS_FORK_NULL_OUTPUT, NULL, NULL) == 0) {
 		close((int)note);
 		thaw_late(&watch);
 		_exit(0);

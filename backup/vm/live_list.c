@@ -9,6 +9,7 @@
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 
+#include "common/array.h"
 #include "common/file.h"
 #include "pacemaker/cib_change.h"
 
@@ -67,19 +68,14 @@ static int each_vm(int (*seen)(void *context, const char *name, const char *xml)
 static int add_stopped(void *context, const char *name, const char *xml)
 {
 	struct vrms_live_list *list = context;
-	struct vrms_live_vm *rows;
 
 	(void)xml;
 	if (vrms_live_list_find(list, name) != NULL) {
 		return 0;
 	}
-	rows = reallocarray(list->rows, list->count + 1, sizeof(*rows));
-	if (rows == NULL) {
-		return -ENOMEM;
-	}
-	list->rows = rows;
-	rows[list->count] = (struct vrms_live_vm){.name = strdup(name)};
-	return rows[list->count++].name != NULL ? 0 : -ENOMEM;
+	struct vrms_live_vm *vm = VRMS_TRY_APPEND(list->rows, list->count);
+
+	return vm != NULL && (vm->name = strdup(name)) != NULL ? 0 : -ENOMEM;
 }
 
 int vrms_stopped_add(struct vrms_live_list *list, struct vrms_error *error)

@@ -143,15 +143,13 @@ static bool resume_all(virConnectPtr connection, const char *socket)
 
 void vrms_qemu_resume_guests(const char *uri, const char *socket)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + LISTEN_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, LISTEN_MS);
 	virConnectPtr connection;
 
 	while (vrms_nbd_server_probe(socket) < 0) {
-		if (vrms_clock_now_ms(clock) > end_ms) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return;
 		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 	connection = virConnectOpen(uri);
 	if (connection == NULL) {
@@ -159,7 +157,7 @@ void vrms_qemu_resume_guests(const char *uri, const char *socket)
 	}
 	own_socket(connection, socket);
 	for (int i = 0; i < TRIES && resume_all(connection, socket); i++) {
-		vrms_clock_sleep_ms(clock, TRY_MS);
+		vrms_sleep_ms(TRY_MS);
 	}
 	virConnectClose(connection);
 }

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +16,10 @@
 #include "backup/repository/format.h"
 #include "backup/vm/job_note.h"
 #include "backup/vm/qemu_guest.h"
+#include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/fork.h"
 
 enum {
 	ARGUMENTS_MAX = 20,
@@ -26,6 +27,7 @@ enum {
 	STOP_MS = 5000,
 	POLL_MS = 5,
 	SETTINGS = 8,
+	EXIT_NO_PROGRAM = 127,
 	LOG_BYTES_MAX = 1 << 16
 };
 
@@ -225,31 +227,18 @@ int vrms_serve_exec(const struct vrms_serve *serve, struct vrms_error *error)
 	return vrms_error_errno(error, -errno, "%s (Debian package: nbdkit)", program);
 }
 
-/* Between fork and exec only calls that are safe there.  words: a file, for who started the server
- * may end long before it; a guest's I/O error is explained nowhere else. */
-static void become(const struct command *command, int words)
-{
-	int null = open("/dev/null", O_RDWR);
-
-	setsid();
-	dup2(null, STDIN_FILENO);
-	dup2(null, STDOUT_FILENO);
-	dup2(words, STDERR_FILENO);
-	execvp(program, (char *const *)(uintptr_t)command->argv);
-	_exit(127);
-}
-
-static int why_ended(int status, const char *log_path, struct vrms_error *error)
+static int why_ended(int exit_code, const char *log_path, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 127) {
+	if (exit_code == EXIT_NO_PROGRAM) {
 		return vrms_error_set(error, -ENOENT, "no program '%s' (Debian package: nbdkit)",
 				      program);
 	}
 	if (vrms_file_read(log_path, LOG_BYTES_MAX, &text, &size, NULL) < 0 || size == 0) {
-		return vrms_error_set(error, -EIO, "%s ended with status %d", program, status);
+		return vrms_error_set(error, -EIO, "%s ended with status %d", program,
+				      exit_code > 128 ? exit_code - 128 : W_EXITCODE(exit_code, 0));
 	}
 	text[strcspn(text, "\n")] = '\0';
 	return vrms_error_set(error, -EIO, "%s", text);
@@ -259,22 +248,19 @@ static int why_ended(int status, const char *log_path, struct vrms_error *error)
  * end the server. */
 static int wait_ready(const struct command *command, pid_t pid, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + START_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, START_MS);
 
 	while (unlink(command->ready_path) < 0) {
-		int status;
+		int exit_code = vrms_fork_wait(pid, 0);
 
-		if (waitpid(pid, &status, WNOHANG) == pid) {
-			return why_ended(status, command->log_path, error);
+		if (exit_code >= 0) {
+			return why_ended(exit_code, command->log_path, error);
 		}
-		if (vrms_clock_now_ms(clock) > end_ms) {
-			kill(pid, SIGKILL);
-			waitpid(pid, NULL, 0);
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
+			vrms_fork_end(pid, 0, VRMS_FORK_NO_LIMIT);
 			return vrms_error_set(error, -ETIMEDOUT, "%s did not serve for %d s",
 					      program, START_MS / 1000);
 		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 	return 0;
 }
@@ -298,14 +284,20 @@ int vrms_serve_start(const struct vrms_serve *serve, pid_t *ret_pid, struct vrms
 	if (words < 0) {
 		return vrms_error_errno(error, -errno, "%s", command.log_path);
 	}
-	pid = fork();
-	if (pid == 0) {
-		become(&command, words);
+	/* The server writes its errors to a file, because it may outlive us by far, and nothing
+	 * else explains a guest's I/O error. */
+	const struct vrms_child_spec spec = {.argv = command.argv,
+					     .group = VRMS_CHILD_OWN_SESSION,
+					     .output_fd = VRMS_CHILD_DEV_NULL,
+					     .errors_fd = words};
+
+	rc = vrms_child_start(&spec, &pid);
+	if (rc == -ENOENT) {
+		rc = why_ended(EXIT_NO_PROGRAM, command.log_path, error);
+	} else {
+		rc = rc < 0 ? vrms_error_errno(error, rc, "%s", program)
+			    : wait_ready(&command, pid, error);
 	}
-	if (pid < 0) {
-		return vrms_error_errno(error, -errno, "fork");
-	}
-	rc = wait_ready(&command, pid, error);
 	if (rc < 0) {
 		unlink(command.log_path);
 	}
@@ -316,16 +308,8 @@ int vrms_serve_start(const struct vrms_serve *serve, pid_t *ret_pid, struct vrms
 void vrms_serve_stop(const struct vrms_serve *serve, pid_t pid)
 {
 	char log_path[VRMS_SERVE_SOCKET_BYTES + sizeof(".log")];
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + STOP_MS;
 
-	kill(pid, SIGTERM);
-	while (waitpid(pid, NULL, WNOHANG) == 0) {
-		if (vrms_clock_now_ms(clock) > end_ms) {
-			kill(pid, SIGKILL);
-		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
-	}
+	vrms_fork_end(pid, STOP_MS, VRMS_FORK_NO_LIMIT);
 	unlink(serve->socket);
 	snprintf(log_path, sizeof(log_path), "%s.log", serve->socket);
 	unlink(log_path);

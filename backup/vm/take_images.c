@@ -55,16 +55,14 @@ static void run_done(struct run *run)
 /* A VM or a killed backup may just be letting go. */
 static int wait_until_quiet(const char *path, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + QUIET_WAIT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, QUIET_WAIT_MS);
 
 	while (!vrms_image_is_uri(path) && vrms_image_is_written(path)) {
-		if (vrms_clock_now_ms(clock) > end_ms) {
+		if (!vrms_deadline_pause(&deadline, LOOK_MS)) {
 			return vrms_error_set(error, -EBUSY,
 					      "image '%s': a VM or a program has it open to write",
 					      path);
 		}
-		vrms_clock_sleep_ms(clock, LOOK_MS);
 	}
 	return 0;
 }

@@ -261,18 +261,17 @@ static int take_note(struct run *run, struct vrms_error *error)
 /* While another job is under way libvirt would have us wait with the guest frozen. */
 static int wait_for_turn(struct run *run, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + JOB_WAIT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, JOB_WAIT_MS);
 
 	while (vrms_live_has_job(run->request->live)) {
-		if (vrms_clock_now_ms(clock) > end_ms) {
+		if (vrms_deadline_has_passed(&deadline)) {
 			return vrms_error_set(
 			    error, -EBUSY, "the VM has another job under way (virsh domjobinfo)");
 		}
 		if (run->request->take->stop != NULL && atomic_load(run->request->take->stop)) {
 			return vrms_error_set(error, -ECANCELED, "stopped");
 		}
-		vrms_clock_sleep_ms(clock, LOOK_MS);
+		vrms_sleep_ms(LOOK_MS);
 	}
 	return 0;
 }
@@ -302,16 +301,14 @@ static int start_guard(struct run *run, struct vrms_error *error)
  * left so by a backup that died, on this host or on the one that the VM came from. */
 static int wait_thawed(const struct run *run, struct vrms_error *why)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + FORGOTTEN_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, FORGOTTEN_MS);
 	int rc;
 
 	while ((rc = vrms_live_is_frozen(run->request->live, VRMS_FREEZE_WAIT_S, why)) > 0) {
-		if (vrms_clock_now_ms(clock) > end_ms) {
+		if (!vrms_deadline_pause(&deadline, LOOK_MS)) {
 			say(run, "the guest was left frozen: it is thawed");
 			return vrms_live_thaw(run->request->live, why);
 		}
-		vrms_clock_sleep_ms(clock, LOOK_MS);
 	}
 	return rc;
 }
