@@ -18,7 +18,7 @@
 #include "cli/volume/peers.h"
 #include "common/utf8.h"
 
-/* quorum/daemon/gather_questions.c says who may ask each of these questions through vrmsd. */
+/* quorum/daemon/daemon_gather.c says who may ask each of these questions through vrmsd. */
 static const struct {
 	const char *name;
 	vrms_gather_answer_fn *answer;

@@ -133,14 +133,12 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon/daemon_serve.c \
 	quorum/daemon/daemon_verdict.c \
 	quorum/daemon/gather_group.c quorum/daemon/gather_group.h \
-	quorum/daemon/gather_questions.c \
 	quorum/daemon/job.c quorum/daemon/job.h \
 	quorum/daemon/journal.c quorum/daemon/journal.h \
 	quorum/daemon/notify.c quorum/daemon/notify.h \
 	quorum/daemon/pauses.c quorum/daemon/pauses.h \
 	quorum/daemon/plan_job.c quorum/daemon/plan_job.h \
 	quorum/daemon/self_stop.c quorum/daemon/self_stop.h \
-	quorum/daemon/self_stop_kill.c quorum/daemon/self_stop_kill.h \
 	quorum/daemon/stall.c quorum/daemon/stall.h \
 	quorum/daemon/vm_row.c quorum/daemon/vm_row.h \
 	quorum/daemon/vms.c quorum/daemon/vms.h

@@ -1,7 +1,7 @@
 /* gather.h - sends a named request, a "question", to one host or to all hosts and collects the
  * answers.  vrmsd carries the request, so the commands need no ssh between the hosts.
  *
- * Every question has a row in quorum/daemon/gather_questions.c.  A question that vrmsd does not
+ * Every question has a row in quorum/daemon/daemon_gather.c.  A question that vrmsd does not
  * answer from its own memory has a second row in cli/answer.c, and vrmsd runs "vrms answer
  * QUESTION" for it as root.
  *

@@ -2,7 +2,6 @@
 #include "quorum/api/verdict_socket.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>

@@ -12,7 +12,6 @@
 #define VRMS_QUORUM_CORE_TOTEM_LINES_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 /* The settings of the section "totem".  A time is 0 if the file does not set it. */

@@ -22,7 +22,6 @@
 #define VRMS_QUORUM_CORE_VM_FAILURE_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "common/cleanup.h"

@@ -12,7 +12,6 @@
 #define VRMS_QUORUM_COROSYNC_TOTEM_H
 
 #include <corosync/cmap.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/error.h"

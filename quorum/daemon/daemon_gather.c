@@ -27,6 +27,60 @@ struct vrms_daemon_gather {
 	struct child children[CHILDREN_MAX];
 };
 
+/* ---- the requests that a host accepts */
+
+struct row {
+	const char *name;
+	bool needs_root; /* it changes something, or its answer is not for the group haclient */
+	/* Answers from memory and must not block, with the contract of vrms_gather_answer_fn in
+	 * cli/base/gather.h.  If it is NULL, the job "vrms answer NAME" answers. */
+	int (*answer)(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
+		      struct vrms_error *error);
+};
+
+static int answer_pulse(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
+			struct vrms_error *error)
+{
+	(void)arguments;
+	*ret_answer = json_pack("{s:b, s:I, s:I, s:I}", "trial", daemon->settings->trial, "boot",
+				(json_int_t)daemon->boot, "wall_ms", (json_int_t)vrms_wall_ms(),
+				"token_floor_ms", (json_int_t)daemon->settings->token_floor_ms);
+	return *ret_answer != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+}
+
+static const struct row rows[] = {
+    {.name = "definitions", .needs_root = true},
+    {.name = "pulse", .answer = answer_pulse},
+    {.name = "reboot", .needs_root = true},
+    {.name = "checkup"},
+    {.name = "facts"},
+    {.name = "host"},
+    {.name = "links"},
+    {.name = "losses"},
+    {.name = "storage", .needs_root = true},
+    {.name = "trial"},
+    {.name = "vm", .needs_root = true},
+};
+
+/* Returns 0, -ENOENT, or -EPERM if only root may send the request. */
+static int find_row(const char *name, bool is_root, const struct row **ret_row,
+		    struct vrms_error *error)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		if (strcmp(rows[i].name, name) != 0) {
+			continue;
+		}
+		if (rows[i].needs_root && !is_root) {
+			return vrms_error_set(error, -EPERM, "only root may ask \"%s\"", name);
+		}
+		*ret_row = &rows[i];
+		return 0;
+	}
+	return vrms_error_set(error, -ENOENT, "vrmsd knows no question \"%s\"", name);
+}
+
+/* ---- answering them */
+
 static int send_to_group(void *context, const char *message, struct vrms_error *error)
 {
 	struct vrms_daemon *daemon = context;
@@ -83,10 +137,10 @@ static void on_asked(void *context, const struct vrms_gather_request *request,
 		     struct vrms_gather_ticket ticket)
 {
 	struct vrms_daemon *daemon = context;
-	const struct vrms_gather_row *row = NULL;
+	const struct row *row = NULL;
 	struct vrms_error error = {"out of memory"};
 	json_t *answer = NULL;
-	int rc = vrms_gather_find_row(request->name, request->is_from_root, &row, &error);
+	int rc = find_row(request->name, request->is_from_root, &row, &error);
 
 	if (rc == 0 && row->answer != NULL) {
 		(void)row->answer(daemon, request->arguments, &answer, &error);
@@ -95,6 +149,8 @@ static void on_asked(void *context, const struct vrms_gather_request *request,
 	}
 	vrms_gather_reply(daemon->gather->core, ticket, answer, error.text);
 }
+
+/* ---- the group */
 
 static void on_group(void *core, uint32_t self, const uint32_t *nodes, size_t count)
 {
@@ -149,6 +205,8 @@ void vrms_daemon_gather_stop(struct vrms_daemon *daemon)
 	free(VRMS_TAKE(daemon->gather));
 }
 
+/* ---- sending the requests of this host's clients */
+
 static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_request *request,
 		       int64_t uid, const char *host, int64_t *ret_id, struct vrms_error *error)
 {
@@ -181,7 +239,7 @@ json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *comma
 {
 	struct vrms_error error = {"gather: needs \"question\", an object \"arguments\", and "
 				   "\"timeout_ms\" of a day at most"};
-	const struct vrms_gather_row *row;
+	const struct row *row;
 	const char *name, *host = NULL;
 	json_t *arguments;
 	json_int_t uid, timeout_ms;
@@ -191,8 +249,7 @@ json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *comma
 			"arguments", &arguments, "host", &host, "timeout_ms", &timeout_ms, "uid",
 			&uid) < 0 ||
 	    !json_is_object(arguments) || timeout_ms <= 0 ||
-	    timeout_ms > VRMS_GATHER_TIMEOUT_MS_MAX ||
-	    vrms_gather_find_row(name, uid == 0, &row, &error) < 0) {
+	    timeout_ms > VRMS_GATHER_TIMEOUT_MS_MAX || find_row(name, uid == 0, &row, &error) < 0) {
 		return refusal(&error);
 	}
 	if (daemon->cluster == NULL || daemon->gather == NULL ||

@@ -12,20 +12,6 @@
 
 #include "quorum/daemon/daemon.h"
 
-struct vrms_gather_row {
-	const char *name;
-	bool needs_root; /* it changes something, or its answer is not for the group haclient */
-	/* Answers from memory and must not block, with the contract of vrms_gather_answer_fn in
-	 * cli/base/gather.h.  If it is NULL, the job "vrms answer NAME" answers. */
-	int (*answer)(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
-		      struct vrms_error *error);
-};
-
-/* Finds the row of a request.  Returns 0, -ENOENT, or -EPERM if only root may send it. */
-VRMS_MUST_CHECK int vrms_gather_find_row(const char *name, bool is_root,
-					 const struct vrms_gather_row **ret_row,
-					 struct vrms_error *error);
-
 /* The first function joins the group and enforces the time limits; call it at each tick.  The
  * second leaves the group and sends SIGTERM to the running jobs. */
 void vrms_daemon_gather_tick(struct vrms_daemon *daemon);

@@ -3,18 +3,27 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/child.h"
 #include "common/file.h"
 #include "common/log.h"
+#include "common/process.h"
 #include "common/shut_out_marks.h"
-#include "quorum/daemon/self_stop_kill.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+#include "hypervisor/domain_xml.h"
+#include "quorum/daemon/vm_row.h"
 
 #define FENCED_TEXT      "the storage has shut this host out: its VMs were ended here"
 #define NOT_WATCHED_TEXT "fence_vrms_scsi does not watch this host's key any more"
@@ -31,6 +40,133 @@ struct vrms_self_stop {
 	size_t input_bytes;
 	bool is_fenced;
 };
+
+/* ---- killing, which needs no answer from libvirtd or Pacemaker */
+
+/* A LUN that the kernel holds is recognized by a path that contains its identifier, as the paths
+ * under /dev/disk/by-id do. */
+static bool is_on_luns(const xmlNode *source, const char *luns)
+{
+	char *copy VRMS_CLEANUP(vrms_freep) = strdup(luns);
+	const char *device = vrms_xml_get(source, "dev");
+
+	for (char *rest = copy; rest != NULL;) {
+		const char *word = strsep(&rest, " ");
+
+		if ((vrms_xml_has(source, "protocol", "iscsi") &&
+		     vrms_xml_has(source, "name", word)) ||
+		    (device != NULL && strncmp(word, "naa.", 4) == 0 && word[4] != '\0' &&
+		     strcasestr(device, word + 4) != NULL)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool vrms_self_stop_must_kill(const char *status, bool is_of_cluster, const char *luns)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(status);
+	const xmlNode *root = xmlDocGetRootElement(document);
+	bool must_kill = is_of_cluster;
+
+	if (vrms_xml_has(root, "state", "paused") && vrms_xml_has(root, "reason", "post-copy")) {
+		return false;
+	}
+	for (const xmlNode *at = root; at != NULL && !must_kill; at = vrms_xml_walk(root, at)) {
+		must_kill = (at->ns != NULL &&
+			     xmlStrEqual(at->ns->href, (const xmlChar *)VRMS_DOMAIN_MARK_SPACE)) ||
+			    (vrms_xml_is_named(at, "source") && is_on_luns(at, luns));
+	}
+	return must_kill;
+}
+
+static bool kill_vm(struct vrms_daemon *daemon, const char *name, const char *luns)
+{
+	const struct vrms_qemu_roots *roots = vrms_qemu_roots_system();
+	struct vrms_qemu_process process VRMS_CLEANUP(vrms_qemu_process_done) =
+	    VRMS_QEMU_PROCESS_NONE;
+	struct vrms_vm_row *vm = vrms_vm_row_need(daemon, name);
+	char *status VRMS_CLEANUP(vrms_freep) = NULL;
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s.xml", roots->run, name);
+	int rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &status, NULL, NULL);
+
+	if (!vrms_self_stop_must_kill(rc < 0 ? "" : status,
+				      vm != NULL && vm->resource.id[0] != '\0', luns) ||
+	    vrms_qemu_process_find(roots, name, &process, NULL) < 0) {
+		return false;
+	}
+	if (pidfd_send_signal(process.pidfd, SIGKILL, NULL, 0) == 0 && vm != NULL &&
+	    vm->ended_pid != process.pid) {
+		vm->ended_pid = process.pid;
+		vrms_vm_row_record(vm, "ended", VRMS_REASON_VM_SHUT_OUT,
+				   vrms_reason_text(VRMS_REASON_VM_SHUT_OUT));
+		/* The VM's end must not be reported to the next Pacemaker as a failure. */
+		vrms_vm_row_feed(vm, (struct vrms_fault_event){.kind = VRMS_FAULT_MANAGED});
+	}
+	return true;
+}
+
+/* Sends SIGKILL to each such VM, without libvirtd and without waiting.  Returns how many of them
+ * were still alive. */
+static unsigned kill_vms(struct vrms_daemon *daemon, const char *luns)
+{
+	glob_t files VRMS_CLEANUP(globfree) = {0};
+	char pattern[PATH_MAX];
+	unsigned count = 0;
+
+	/* The names are taken from the status files, because those of the pid files are escaped. */
+	snprintf(pattern, sizeof(pattern), "%s/*.xml", vrms_qemu_roots_system()->run);
+	(void)glob(pattern, GLOB_PERIOD, NULL, &files);
+	for (size_t i = 0; daemon->vms != NULL && i < files.gl_pathc; i++) {
+		char *name = strrchr(files.gl_pathv[i], '/') + 1;
+
+		*strrchr(name, '.') = '\0';
+		count += kill_vm(daemon, name, luns);
+	}
+	return count;
+}
+
+/* Returns true if the process runs such a program and belongs to this host, not to a container or a
+ * lab on it. */
+static bool is_program(pid_t pid, const char *prefix)
+{
+	char path[PATH_MAX], program[PATH_MAX] = "";
+	struct stat own, its;
+
+	snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
+	if (readlink(path, program, sizeof(program) - 1) < 0 ||
+	    strncmp(basename(program), prefix, strlen(prefix)) != 0) {
+		return false;
+	}
+	snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)pid);
+	return stat("/proc/self/ns/net", &own) == 0 && stat(path, &its) == 0 &&
+	       own.st_ino == its.st_ino;
+}
+
+/* Sends SIGKILL to all of Pacemaker's daemons.  None may be left, because a new pacemakerd would
+ * adopt it.  They must not end cleanly, because systemd restarts pacemaker.service only after a
+ * failure. */
+static void kill_pacemaker(void)
+{
+	/* pacemakerd is killed first, because it would restart the others. */
+	static const char *const prefixes[] = {"pacemakerd", "pacemaker-"};
+
+	for (size_t pass = 0; pass < VRMS_COUNT_OF(prefixes); pass++) {
+		struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+
+		while (vrms_process_next(&walk) > 0) {
+			int fd VRMS_CLEANUP(vrms_closep) = pidfd_open(walk.pid, 0);
+
+			if (fd >= 0 && is_program(walk.pid, prefixes[pass])) {
+				(void)pidfd_send_signal(fd, SIGKILL, NULL, 0);
+			}
+		}
+	}
+}
+
+/* ---- deciding */
 
 static bool reports(const struct vrms_self_stop *stop, const char *word)
 {
@@ -60,8 +196,8 @@ static void stop_host(struct vrms_daemon *daemon)
 	daemon->self_stop->is_fenced = true;
 	set_mark(VRMS_SHUT_OUT_HOLD, true);
 	set_mark(VRMS_SHUT_OUT_MARK, true);
-	vrms_self_stop_kill_pacemaker();
-	(void)vrms_self_stop_kill_vms(daemon, daemon->self_stop->line);
+	kill_pacemaker();
+	(void)kill_vms(daemon, daemon->self_stop->line);
 	vrms_log(LOG_CRIT, FENCED_TEXT ", and Pacemaker, which starts anew");
 	vrms_daemon_record(daemon, "shut-out",
 			   json_pack("{s:s, s:s, s:s}", "target", daemon->node_name, "state", "out",
@@ -92,8 +228,7 @@ static void decide(struct vrms_daemon *daemon)
 	} else {
 		/* The hold stays while this host is apart.  One of two hosts has quorum on its own,
 		 * and would otherwise unfence itself and then fence the winner. */
-		set_mark(VRMS_SHUT_OUT_HOLD,
-			 vrms_self_stop_kill_vms(daemon, stop->line) > 0 || is_apart(daemon));
+		set_mark(VRMS_SHUT_OUT_HOLD, kill_vms(daemon, stop->line) > 0 || is_apart(daemon));
 	}
 }
 

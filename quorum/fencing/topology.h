@@ -9,8 +9,6 @@
 #ifndef VRMS_QUORUM_FENCING_TOPOLOGY_H
 #define VRMS_QUORUM_FENCING_TOPOLOGY_H
 
-#include <stddef.h>
-
 #include "common/error.h"
 #include "pacemaker/cib.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/daemon/self_stop_kill.h"
+#include "quorum/daemon/self_stop.h"
 #include "tests/unit/unit.h"
 
 #define LUNS         "out iqn.2026-01.x:t/1 naa.6001abc iqn.2026-01.x:t/2 "
