@@ -38,8 +38,7 @@ void vrms_claim_tick(struct vrms_claim_record *record, uint64_t ring, int64_t no
 	}
 	record->claim.ring = ring;
 	record->claim.failure_count = 0;
-	/* A standing claim is kept, because a new ring does not cancel a fence that is under way.
-	 */
+	/* An active claim stays, because a new ring does not cancel a fence that is under way. */
 	if (record->claim.state != VRMS_CLAIM_WANTS) {
 		record->claim.state = VRMS_CLAIM_NONE;
 	}

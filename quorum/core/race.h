@@ -9,15 +9,15 @@
  *
  * In the following rules, T is the longest time that a fence can be under way.
  *
- *   1.  The host with the lower rank claims 2 s later.
- *   2.  If both hosts claim, the one with the higher node id withdraws its claim.
- *   3.  The host whose fences have failed more often lets the other one try first, unless the
+ *   1. The host with the lower rank claims 2 s later.
+ *   2. If both hosts claim, the one with the higher node id withdraws its claim.
+ *   3. The host whose fences have failed more often lets the other one try first, unless the
  *      other's beat is silent or it makes no claim for T.
- *   4.  The claim of a host whose beat is silent stays valid for T.
- *   5.  A host that cannot write a claim fences after T, or after 2T if it has the higher id.
- *   6.  A host that cannot read the beat area fences after 3T, or after 4T with the higher id.
- *   7.  A host refuses to fence if the other one reports that it has fenced this very boot.
- *   8.  The fence of a member needs a claim too, if one can be written without waiting, because
+ *   4. The claim of a host whose beat is silent stays valid for T.
+ *   5. A host that cannot write a claim fences after T, or after 2T if it has the higher id.
+ *   6. A host that cannot read the beat area fences after 3T, or after 4T with the higher id.
+ *   7. A host refuses to fence if the other one reports that it has fenced this very boot.
+ *   8. The fence of a member needs a claim too, if one can be written without waiting, because
  *      a stop may have failed on both hosts.
  *
  * vrms_failures(7) explains the consequences for admins.  This module is pure: it has no I/O and no

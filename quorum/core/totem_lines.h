@@ -2,7 +2,7 @@
  *
  * Corosync derives its other timers from the token, except for those that the file sets explicitly.
  * Such a fixed timer can make a short token unsafe, or delay the detection of a loss.  This module
- * computes the resulting limit and words the advice for the admin.  It is pure.
+ * computes the resulting limit and writes the advice for the admin.  It is pure.
  *
  * Source: corosync 3.1.7 and 3.1.9, totemconfig.c; corosync.conf(5).
  *

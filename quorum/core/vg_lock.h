@@ -38,13 +38,11 @@ enum vrms_vg_lock_message_kind {
 
 struct vrms_vg_lock_message {
 	enum vrms_vg_lock_message_kind kind;
-	/* For ASK and YES, the upper half is a counter and the lower half the requester's node id.
-	 */
+	/* In ASK and YES, the upper half is a counter and the lower half the requester's id. */
 	uint64_t ticket;
-	uint32_t
-	    /* This identifies the requester's vrmsd process, because a restarted one uses the old
-	     * tickets again. */
-	    incarnation;
+	/* This identifies the requester's vrmsd process, because a restarted one uses the old
+	 * tickets again. */
+	uint32_t incarnation;
 };
 
 struct vrms_vg_lock_view {
@@ -63,9 +61,8 @@ struct vrms_vg_lock {
 	enum vrms_vg_lock_phase phase;
 	uint64_t ticket, highest_ticket;
 	uint64_t confirmed_bits, off_bits, possible_holder_bits;
-	struct vrms_vg_lock_message
-	    /* The last message of each host.  An ASK stays here until it is confirmed. */
-	    last[VRMS_VG_LOCK_HOSTS_MAX];
+	/* The last message of each host.  An ASK stays here until it is confirmed. */
+	struct vrms_vg_lock_message last[VRMS_VG_LOCK_HOSTS_MAX];
 };
 
 enum vrms_vg_lock_event_kind {

@@ -25,9 +25,9 @@ static inline bool vrms_corosync_refuses_reload(const char *version)
 /* Returns the valid part of the token's age as corosync reports it.  Before 3.1.9, corosync
  * subtracts a 32-bit time from a 64-bit time, so the upper half is wrong after 49.7 days of uptime
  * (its commit 37858299). */
-static inline uint32_t vrms_corosync_token_age_ms(uint64_t told_ms)
+static inline uint32_t vrms_corosync_token_age_ms(uint64_t reported_ms)
 {
-	return (uint32_t)told_ms;
+	return (uint32_t)reported_ms;
 }
 
 #endif

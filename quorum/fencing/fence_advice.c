@@ -24,15 +24,15 @@ VRMS_PRINTF(4, 5)
 static void report(const struct adviser *adviser, const char *id, bool is_error, const char *format,
 		   ...)
 {
-	char both[2048], *mend = both;
+	char both[2048], *fix = both;
 	va_list arguments;
 
 	va_start(arguments, format);
 	vsnprintf(both, sizeof(both), format, arguments);
 	va_end(arguments);
-	strsep(&mend, "\n");
+	strsep(&fix, "\n");
 	adviser->take(adviser->context,
-		      &(struct vrms_fence_advice){id, is_error, both, mend == NULL ? "" : mend});
+		      &(struct vrms_fence_advice){id, is_error, both, fix == NULL ? "" : fix});
 }
 
 static const char *id_of(const struct adviser *adviser, int resource)
