@@ -34,7 +34,8 @@ static void note_signal(int number)
 	is_interrupted = true;
 }
 
-/* Without SA_RESTART: a question at the terminal ends, too. */
+/* The handler is installed without SA_RESTART, so that a signal also ends a prompt at the terminal.
+ */
 static void catch_signals(void)
 {
 	static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
@@ -44,7 +45,8 @@ static void catch_signals(void)
 		struct sigaction old;
 
 		sigaction(numbers[i], &action, &old);
-		if (numbers[i] == SIGHUP && old.sa_handler == SIG_IGN) { /* under nohup */
+		/* A command under nohup goes on ignoring SIGHUP. */
+		if (numbers[i] == SIGHUP && old.sa_handler == SIG_IGN) {
 			sigaction(SIGHUP, &old, NULL);
 		}
 	}
@@ -168,7 +170,7 @@ int64_t vrms_task_elapsed_ms(const struct vrms_task *task)
 	return vrms_now_ms() - task->began_ms;
 }
 
-/* ---- the admin */
+/* ---- output and questions */
 
 static void clear_progress(struct vrms_task *task)
 {
@@ -184,14 +186,15 @@ void vrms_task_progress(struct vrms_task *task, const char *format, ...)
 	char *text VRMS_CLEANUP(vrms_freep) = format_text(format, values);
 
 	va_end(values);
-	if (isatty(STDERR_FILENO)) { /* not wrapped (DECAWM), or it could not be written over */
+	/* Wrapping (DECAWM) is switched off, because a wrapped line could not be overwritten. */
+	if (isatty(STDERR_FILENO)) {
 		fprintf(stderr, "\r\033[?7l%3lld s  %s\033[K\033[?7h",
 			(long long)vrms_task_elapsed_ms(task) / 1000, vrms_printable(text).text);
 		task->has_progress = true;
 	}
 }
 
-/* In pieces of whole characters: vrms_printable() cuts what is long. */
+/* Prints the line in pieces of whole characters, because vrms_printable() cuts a long text. */
 static void print_line(const char *text, FILE *out)
 {
 	while (*text != '\0') {
@@ -224,7 +227,8 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
 	va_end(values);
 	if (!task->options.json) {
 		clear_progress(task);
-		/* What --dry-run prints is a script. */
+		/* The output of --dry-run is a shell script, so all lines but its commands are
+		 * comments. */
 		fputs(task->options.dry_run != NULL && strcmp(key, "commands") != 0 ? "# " : "",
 		      task->out);
 		print_line(json_string_value(line), task->out);
@@ -262,7 +266,8 @@ const char *vrms_task_prompt(struct vrms_task *task, const char *question)
 	bool has_line = !is_interrupted && fgets(line, sizeof(line), stdin) != NULL;
 
 	fputs(has_line && isatty(STDIN_FILENO) ? "" : "\n", stderr);
-	task->began_ms = vrms_now_ms(); /* thinking is not timed */
+	/* The time that the administrator takes to answer does not count towards --timeout. */
+	task->began_ms = vrms_now_ms();
 	return has_line ? vrms_task_text(task, "%.*s", (int)strcspn(line, "\r\n"), line) : "";
 }
 
@@ -342,7 +347,7 @@ int vrms_task_call(struct vrms_task *task, const char *const *argv)
 				task->error);
 }
 
-/* Not by common/child.h, whose children have a process group of their own, and so no terminal. */
+/* The loop calls waitpid() itself, because it has to pass each signal on to the program. */
 int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 {
 	const struct vrms_child_spec spec = {.argv = argv,
@@ -406,7 +411,8 @@ void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const c
 	}
 }
 
-/* After one has failed no other is tried: disks must not go while their VM may run. */
+/* After one undo step has failed, the remaining ones are only printed.  Otherwise disks could be
+ * deleted while their VM still runs. */
 static void undo_all(struct vrms_task *task)
 {
 	const struct vrms_error first = *task->error;

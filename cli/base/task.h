@@ -1,8 +1,12 @@
-/* task.h - one run of a `vrms vm` command: its options, the CIB as last read, what it tells
- * and asks the admin, and what is undone when it fails.
+/* task.h - one run of a command such as "vrms vm add" or "vrms storage create".
  *
- * Functions that take an errand return 0 or a negative errno, and leave the sentence in its
- * `error`. Texts and JSON values that they give live as long as the errand.
+ * A task holds the command's options, the CIB as it was last read, and the steps that are undone
+ * when the command fails.  All output and all questions to the administrator go through it, so that
+ * --json, --dry-run, --yes, --timeout and Ctrl-C work the same way in every command.
+ *
+ * A function that takes a task returns 0 or a negative errno, and leaves its message in
+ * task->error.  The strings and JSON values that it returns belong to the task and are freed with
+ * it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,18 +23,19 @@
 #include "common/columns.h"
 
 enum {
-	VRMS_TASK_NOT_SO = -EDOM, /* it was done and does not hold: exit status 2 */
+	/* The command has done its work, but the requested state does not hold (exit status 2). */
+	VRMS_TASK_NOT_SO = -EDOM,
 	VRMS_TASK_UNDOS_MAX = 128,
 };
 
-/* Of all commands; which one takes which is in table.c. */
+/* The options of all commands.  cli/vm/table.c and cli/storage/table.c say which command takes
+ * which.  `priority` is -1 when it is not given. */
 struct vrms_task_options {
 	const char *connect, *dry_run, *on, *only, *os, *iso, *prefer, *backup, *virt_type;
 	const char *config_folder, *trash, *repository, *key_file;
 	struct vrms_texts disks, nets, params, apart, together;
 	uint64_t memory_bytes;
-	int64_t cpu_count, priority, timeout_ms, for_ms,
-	    stop_timeout_ms; /* priority -1: not given */
+	int64_t cpu_count, priority, timeout_ms, for_ms, stop_timeout_ms;
 	bool json, yes, all, failed, force, cold, no_wait, serial, vnc, show_cmd, running;
 	bool no_watchdog, no_agent, no_start, no_save, keep_disks, delete_disks, wipe, mappings;
 };
@@ -38,34 +43,39 @@ struct vrms_task_options {
 struct vrms_task;
 struct vrms_managed_vm;
 
+/* Undoes one step.  `what` names the file or resource, and `old` is its former content, or NULL. */
 typedef int vrms_task_undo_fn(struct vrms_task *task, const char *what, const char *old);
 
 struct vrms_task_undo {
 	vrms_task_undo_fn *run;
 	const char *what, *old;
-	const char *manual_command; /* the command that does the same */
+	const char *manual_command; /* does the same by hand */
 };
 
 struct vrms_task {
 	struct vrms_task_options options;
-	char **args; /* the arguments */
+	char **args;
 	int arg_count;
 	FILE *out; /* where vrms_task_print() prints */
 	struct vrms_error *error;
-	char *cib_text; /* both NULL: no Pacemaker answers on this host */
+	char *cib_text; /* Both are NULL when no Pacemaker answers on this host. */
 	struct vrms_cib *cib;
-	const char *here;            /* hosts.c */
-	json_t *domains;             /* machine.c */
-	struct vrms_managed_vm *vms; /* machine.c: all that are known so far */
-	json_t *silent;              /* machine.c: {host: why its libvirt told nothing} */
+	const char *here;            /* this host's node name, once known */
+	json_t *domains;             /* {host: its answer to the request "domains"} */
+	struct vrms_managed_vm *vms; /* all VMs known so far (cli/domain/lookup.h) */
+	json_t *silent;              /* {host: why its libvirt did not answer} */
 	const char
-	    *simulated_cib; /* commit.c: the CIB after the last change that was asked about */
-	json_t *report;     /* what --json prints */
+	    /* The CIB that the scheduler predicted for the last change (cli/vm/preview.h). */
+	    *simulated_cib;
+	json_t *report; /* what --json prints */
+	/* The JSON values and the memory that are freed with the task. */
 	json_t *owned;
 	void **blocks;
 	size_t block_count;
 	int64_t began_ms;
-	bool is_undoing; /* signals, --no-wait and --timeout count no more, and nobody is asked */
+	/* While this is set, signals, --no-wait and --timeout are ignored, and no question is
+	 * asked. */
+	bool is_undoing;
 	bool has_progress;
 	struct vrms_task_undo undos[VRMS_TASK_UNDOS_MAX];
 	int undo_count;
@@ -73,69 +83,83 @@ struct vrms_task {
 
 typedef int vrms_task_work(struct vrms_task *task);
 
-/* Does the work, undoes it when it fails, prints the JSON; returns as a vrms_command_run. */
+/* Runs work() in a new task, undoes its steps if it fails, and prints the report for --json.  It
+ * returns what a vrms_command_run returns. */
 int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error);
 
-/* For a command outside `vrms vm` that takes some of its steps.  _done() accepts a zeroed one. */
+/* These set up and free a task for a caller that only uses some steps of "vrms vm", as "vrms drain"
+ * does.  vrms_task_done() accepts a zeroed task. */
 void vrms_task_init(struct vrms_task *task, const struct vrms_task_options *options, FILE *out,
 		    struct vrms_error *error);
 void vrms_task_done(struct vrms_task *task);
 
-/* Reads the CIB again: what was borrowed from the last one is gone. */
+/* Reads the CIB again.  Pointers into the previous CIB become invalid. */
 VRMS_MUST_CHECK int vrms_task_refresh(struct vrms_task *task);
 
-/* Keeps a value (the reference is taken over) or a text until the end. */
+/* These hand a JSON reference, memory from malloc(), or a newly formatted string to the task, which
+ * frees it at its end.  Each returns the value, and the first two accept NULL. */
 json_t *vrms_task_own(struct vrms_task *task, json_t *value);
 void *vrms_task_adopt(struct vrms_task *task, void *memory);
 const char *vrms_task_text(struct vrms_task *task, const char *format, ...) VRMS_PRINTF(2, 3);
-/* As a word for a shell; as a command's last argument, behind "--" where it needs that. */
+/* These quote a word for the shell.  The second one is for a command's last argument, and puts "--"
+ * before a word that begins with a dash. */
 const char *vrms_task_quote(struct vrms_task *task, const char *word);
 const char *vrms_task_argument(struct vrms_task *task, const char *word);
-/* From the root, for other hosts and programs; NULL stays NULL. */
+/* Makes a path absolute, so that other hosts and programs can use it.  NULL stays NULL. */
 const char *vrms_task_path(struct vrms_task *task, const char *path);
-/* So many milliseconds from now, as Pacemaker's rules take it. */
+/* Returns the time `ms` milliseconds from now, in the format of Pacemaker's rules. */
 const char *vrms_task_date(struct vrms_task *task, int64_t ms);
-/* Seconds since the epoch as local time to the minute; "-" for 0. */
+/* Formats seconds since the epoch as local time, to the minute.  0 gives "-". */
 const char *vrms_task_time(struct vrms_task *task, int64_t time_s);
 int64_t vrms_task_elapsed_ms(const struct vrms_task *task);
 
-/* A line for the admin; with --json an entry of the report's array `key`. */
+/* Prints a line for the administrator, or with --json appends it to the report's array `key`.  The
+ * next two do this for each string of an array and for each line of a text. */
 void vrms_task_print(struct vrms_task *task, const char *key, const char *format, ...)
     VRMS_PRINTF(3, 4);
 void vrms_task_print_all(struct vrms_task *task, const char *key, const json_t *lines);
 void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *text);
+
+/* Prints the table, unless --json is given. */
 void vrms_task_print_table(const struct vrms_task *task, const struct vrms_columns *table);
-/* An entry, which is taken over, for --json alone. */
+/* Appends an entry to the report's array `key`, which only --json prints.  It takes over the
+ * reference. */
 void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry);
 
-/* What goes on, in one line that is written over, where standard error is a terminal. */
+/* Shows what is going on in one line that is overwritten, if standard error is a terminal. */
 void vrms_task_progress(struct vrms_task *task, const char *format, ...) VRMS_PRINTF(2, 3);
 
-/* Asks whether to go on in spite of the matter.  -ECANCELED: no, or no terminal and no --yes. */
+/* Shows the warning and asks whether to go on.  Returns 0, or -ECANCELED when the answer is no or
+ * when there is neither a terminal nor --yes. */
 VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
     VRMS_PRINTF(2, 3);
-/* A line from standard input; "" when there is none. */
+/* Shows the question and returns one line from standard input, or "" if there is none. */
 const char *vrms_task_prompt(struct vrms_task *task, const char *question);
 
-/* While nothing needs undoing, a signal may end the process at once. */
+/* Lets a signal end the process at once.  This is allowed only while nothing needs to be undone. */
 void vrms_task_exit_on_signal(bool may_end);
 
-/* -EINTR: a signal has come; VRMS_TASK_NOT_SO: the time of --timeout is over. */
+/* Sleeps, and returns -EINTR if a signal has arrived or VRMS_TASK_NOT_SO if --timeout is over.
+ * With 0 ms it only checks for a signal. */
 VRMS_MUST_CHECK int vrms_task_sleep(struct vrms_task *task, int64_t ms);
 
-/* Runs a program at the admin's terminal for as long as it takes, and passes signals on.
- * With --dry-run its line is printed instead.  -EIO: it has failed, and has said why. */
+/* Runs a program at the administrator's terminal without a time limit, and passes signals on to it.
+ * With --dry-run it prints the command line instead.  Returns -EIO when the program has failed; the
+ * program has then printed the reason itself. */
 VRMS_MUST_CHECK int vrms_task_spawn(struct vrms_task *task, const char *const *argv);
-/* The same for a short one that has nothing to say. */
+/* Runs a short program whose output is of no interest.  With --dry-run it prints the command line
+ * instead. */
 VRMS_MUST_CHECK int vrms_task_call(struct vrms_task *task, const char *const *argv);
 void vrms_task_print_command(struct vrms_task *task, const char *const *argv);
 #define VRMS_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* To be done, the last first, when the work fails. */
+/* Registers a step that is run if the command fails.  The steps run in reverse order.  The format
+ * gives the command with which the administrator can do the same by hand. */
 void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const char *what,
 			 const char *old, const char *format, ...) VRMS_PRINTF(5, 6);
 
-/* A JSON string of a formatted text, whatever bytes that has. */
+/* Returns a new JSON string with the formatted text.  Bytes that are not valid UTF-8 are replaced.
+ */
 json_t *vrms_json_message(const char *format, ...) VRMS_PRINTF(1, 2);
 
 #endif

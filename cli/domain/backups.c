@@ -17,7 +17,7 @@
 
 enum { POLICIES_BYTES_MAX = 1 << 20, OUTPUT_BYTES_MAX = 1 << 28, ARGS_MAX = 256 };
 
-/* A command line. */
+/* A command line of vrms-backup.  Some of its arguments point into the parsed backup.conf. */
 struct command_line {
 	const char *argv[ARGS_MAX + 1];
 	size_t count;
@@ -79,7 +79,8 @@ static int build_for_task(struct vrms_task *task, struct command_line *command_l
 		     task->error);
 }
 
-/* 3 is the status of an alarm. */
+/* Runs vrms-backup and parses its output.  Exit status 3 reports an alarm, and the output is valid
+ * then too. */
 static int read_json(const char *const *argv, int64_t timeout_ms, json_t **ret_value,
 		     struct vrms_error *error)
 {
@@ -146,7 +147,8 @@ static int build_take(struct command_line *command_line, const json_t *request,
 	return 0;
 }
 
-/* systemd.service(5), "Command lines": "$$" is a dollar sign. */
+/* Escapes a word for systemd, which reads "$$" as a dollar sign (systemd.service(5), "Command
+ * lines"). */
 static const char *double_dollars(const char *word, json_t *owned)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(strlen(word) + 1, 2);
@@ -160,7 +162,8 @@ static const char *double_dollars(const char *word, json_t *owned)
 	return json_string_value(copy);
 }
 
-/* vrmsd's unit has neither the memory for a backup nor leave to write it: it gets its own. */
+/* vrmsd's systemd unit allows neither the memory that a backup needs nor writing to the repository.
+ * So the backup runs in a transient unit of its own. */
 int vrms_request_take(struct vrms_request_call *call)
 {
 	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
@@ -284,7 +287,7 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 		const char *section = section_of(task, vm, *word), *found = strstr(text, section);
 		const char *behind = found == NULL ? NULL : found + strlen(section);
 
-		/* One that the admin has added to is the admin's. */
+		/* A section to which the administrator has added lines is left alone. */
 		if (found != NULL && strchr("[", behind[strspn(behind, "\n")]) != NULL) {
 			text = vrms_task_text(task, "%.*s%s", (int)(found - text), text, behind);
 		}

@@ -13,7 +13,8 @@ enum {
 	POLL_MS_MIN = 40,
 	POLL_MS_MAX = 1000,
 	IDLE_POLL_MS = 2000,
-	IDLE_MS = 4000, /* idle for so long: Pacemaker has decided otherwise */
+	/* When Pacemaker has been idle for this long, it is not going to do what is awaited. */
+	IDLE_MS = 4000,
 	UNDO_MS = 600000,
 	SPARE_MS = 300000,
 };
@@ -126,7 +127,7 @@ static int refresh_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
 	return test(task, vm, context);
 }
 
-/* Looks often at first, and the more seldom the longer it takes. */
+/* The pause between two polls is short at first, and grows the longer the wait takes. */
 int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const char *what,
 		      vrms_commit_test *test, void *context)
 {
@@ -177,8 +178,8 @@ int vrms_commit_is_running(struct vrms_task *task, struct vrms_managed_vm *vm, v
 	return vrms_managed_vm_is(vm, "running");
 }
 
-/* A start that has failed may have left a QEMU: only the stop behind it proves that there is none.
- */
+/* A failed start may have left a QEMU process behind, and only the stop that follows proves that
+ * there is none.  So unless the VM ran well before, Pacemaker also has to be idle. */
 int vrms_commit_is_stopped(struct vrms_task *task, struct vrms_managed_vm *vm, void *context)
 {
 	const bool *was_up = context;

@@ -59,7 +59,8 @@ static bool is_reference(const xmlNode *element)
 	return vrms_xml_is_named(element, "resource_ref") || vrms_xml_is_named(element, "obj_ref");
 }
 
-/* Ids of nodes are of another kind: they may equal any other. */
+/* Finds the element with this id.  Nodes are skipped, because a node's id may equal any other id.
+ */
 static xmlNode *find_id(const xmlNode *root, const char *id)
 {
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
@@ -82,7 +83,8 @@ const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix, c
 	return own != NULL ? own : find_id(vrms_cib_section(cib, "constraints"), id);
 }
 
-/* Source: the attributes of type IDREF in Pacemaker's constraints, tags and acls schemas. */
+/* Returns whether the element itself refers to the id.  The names are the attributes of type IDREF
+ * in Pacemaker's schemas for constraints, tags and ACLs. */
 static bool refers_to(const xmlNode *element, const char *id)
 {
 	static const char *const names[] = {"rsc", "with-rsc", "first", "then", "reference"};
@@ -95,9 +97,9 @@ static bool refers_to(const xmlNode *element, const char *id)
 	return is_reference(element) && vrms_xml_has(element, "id", id);
 }
 
-/* ---- taking out */
+/* ---- removing */
 
-/* Would the schema refuse the element, now that it has lost a child? */
+/* Returns whether the element lacks a child that the schema requires. */
 static bool is_empty(const xmlNode *element)
 {
 	static const char *const needs[][2] = {
@@ -118,7 +120,8 @@ static bool is_empty(const xmlNode *element)
 	return false;
 }
 
-/* Takes the element out, with what is empty without it and what names it. */
+/* Removes the element, every parent that is left empty by that, and everything that refers to it.
+ */
 static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 {
 	if (element == NULL) {
@@ -142,9 +145,9 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 	xmlFreeNode(element);
 }
 
-/* ---- putting in */
+/* ---- adding */
 
-/* A child whose id is made of the nearest one above, and is free. */
+/* Adds a child with an unused id, which is made of the nearest id above it and the word. */
 static xmlNode *add_part(struct vrms_cib_edit *edit, xmlNode *parent, const char *name,
 			 const char *word)
 {
@@ -166,7 +169,7 @@ static void set(struct vrms_cib_edit *edit, xmlNode *element, const char *name, 
 	}
 }
 
-/* The child that is called so; made when there is none. */
+/* Returns the child with this "name" attribute, and adds it if there is none. */
 static xmlNode *named(struct vrms_cib_edit *edit, xmlNode *parent, const char *kind,
 		      const char *name)
 {
@@ -177,7 +180,8 @@ static xmlNode *named(struct vrms_cib_edit *edit, xmlNode *parent, const char *k
 	return child;
 }
 
-/* Sets with a rule, and those that are another resource's, are left alone. */
+/* Sets an nvpair.  Sets that have a rule, references to another resource's set, and the hold are
+ * left alone. */
 static void set_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *sets,
 		     const struct vrms_delta *delta)
 {
@@ -276,7 +280,8 @@ static xmlNode *constrain(struct vrms_cib_edit *edit, const struct vrms_delta *d
 			    "id", id, "rsc", delta->resource, NULL);
 }
 
-/* Of several sets the one with the highest score counts (Pacemaker Explained, "Rules"). */
+/* The hold's score is INFINITY, because the set with the highest score takes precedence (Pacemaker
+ * Explained, "Rules"). */
 static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrms_delta *delta)
 {
 	char id[VRMS_DELTA_LONG_ID_BYTES];
@@ -396,7 +401,7 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 	return 0;
 }
 
-/* A list has one move at most. */
+/* Writes the move constraint.  A list contains at most one move. */
 static int add_move(const struct vrms_delta *delta, const char *mover, const char *before,
 		    char **after, char **ret_after, struct vrms_error *error)
 {

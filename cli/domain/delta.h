@@ -1,6 +1,8 @@
-/* delta.h - what `vrms vm` changes in a CIB, as a list that is either applied or printed.
+/* delta.h - describes the changes that "vrms vm" makes to a CIB.
  *
- * No I/O but to the stream that is given.  Texts are borrowed.
+ * A command collects its changes in a list.  The same list is either applied to the text of a CIB
+ * or printed as crm or pcs commands, so --dry-run shows what the command would do.  The module does
+ * no I/O except to the stream that it is given, and it borrows all strings.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,7 +14,8 @@
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_hold.h"
 
-/* Ids of what is written; the resource's id follows. */
+/* The id of each constraint is one of these prefixes and the resource's id.  pacemaker/cib_hold.h
+ * has the prefixes that other programs need too. */
 #define VRMS_DELTA_ANY_PREFIX    "vrms-any-"
 #define VRMS_DELTA_ONLY_PREFIX   "vrms-only-"
 #define VRMS_DELTA_PREFER_PREFIX "vrms-prefer-"
@@ -23,37 +26,42 @@
 enum { VRMS_DELTA_ID_BYTES = 64, VRMS_DELTA_LONG_ID_BYTES = 640 };
 
 enum vrms_delta_kind {
-	VRMS_DELTA_CREATE,  /* a VirtualMachine; rows of the next four kinds follow in that order */
-	VRMS_DELTA_PARAM,   /* name=value */
-	VRMS_DELTA_TIMEOUT, /* of the operation `name` */
-	VRMS_DELTA_META,    /* name=value */
-	VRMS_DELTA_SIZE,    /* utilization, name=value */
-	VRMS_DELTA_DELETE,  /* with everything that names the resource */
-	/* In maintenance, whatever its own meta attributes say.  A hold with an end names the VM's
-	 * host in `name` (pacemaker/cib_hold.h). */
+	/* Creates a VirtualMachine resource.  Rows of the next four kinds follow it, in that order.
+	 */
+	VRMS_DELTA_CREATE,
+	VRMS_DELTA_PARAM,   /* sets the parameter `name` to `value` */
+	VRMS_DELTA_TIMEOUT, /* sets the time-out of the operation `name` */
+	VRMS_DELTA_META,    /* sets a meta attribute */
+	VRMS_DELTA_SIZE,    /* sets a utilization attribute */
+	VRMS_DELTA_DELETE,  /* also deletes everything that refers to the resource */
+	/* Puts the resource into maintenance, whatever its own meta attributes say.  A hold with an
+	 * end date has the VM's host in `name` (pacemaker/cib_hold.h). */
 	VRMS_DELTA_HOLD,
 	VRMS_DELTA_UNHOLD,
-	VRMS_DELTA_OFF, /* runs nowhere until the date */
+	VRMS_DELTA_OFF, /* bans it from all nodes until the date */
 	VRMS_DELTA_UNOFF,
-	VRMS_DELTA_MOVE, /* runs on the node `name` until the date: placement/io/cib_moves.h */
+	/* Pins the resource to the node `name` until the date (placement/io/cib_moves.h). */
+	VRMS_DELTA_MOVE,
 	VRMS_DELTA_UNMOVE,
-	VRMS_DELTA_ONLY,   /* runs on no node but those in `name`, between commas */
-	VRMS_DELTA_PREFER, /* likes the node `name` (NULL: each) by the score `value` */
+	VRMS_DELTA_ONLY,   /* bans it from all nodes but those in `name`, a list with commas */
+	VRMS_DELTA_PREFER, /* gives the node `name`, or with NULL every node, the score `value` */
 	VRMS_DELTA_UNPREFER,
-	VRMS_DELTA_WITH, /* colocation with the resource `name` by the score `value` */
+	VRMS_DELTA_WITH, /* colocates it with the resource `name`, with the score `value` */
 };
 
 struct vrms_delta {
 	enum vrms_delta_kind kind;
 	const char *resource, *name, *value;
-	const char *until; /* ISO 8601 with zone */
+	const char *until; /* the end date, in ISO 8601 with a time zone */
 };
 
 struct vrms_deltas {
 	struct vrms_delta *rows;
 	size_t count;
 	const char
-	    *mover; /* the node that vouches for its move (cli/planning/move_owner.h), or NULL */
+	    /* The node that is registered as the owner of the move (cli/planning/move_owner.h), or
+	     * NULL. */
+	    *mover;
 };
 
 void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta);
@@ -61,24 +69,28 @@ void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta);
 	vrms_deltas_add(deltas, (struct vrms_delta){VRMS_DELTA_##kind, __VA_ARGS__})
 void vrms_deltas_done(struct vrms_deltas *deltas); /* leaves an empty list */
 
-/* ret_after: the CIB with the changes, to be freed; NULL when it says so already.
+/* Applies the list to the text of a CIB.  *ret_after is the new text, which the caller frees, or
+ * NULL when nothing has changed.
+ *
  * Returns 0, -ENOENT (no such resource), -EEXIST (a new id is taken), -EINVAL or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before,
 				      char **ret_after, struct vrms_error *error);
 
-/* The same as lines for a shell, by crm or by pcs. */
+/* Prints the list as shell commands for crm or for pcs. */
 void vrms_deltas_print(const struct vrms_deltas *deltas, bool for_pcs, FILE *out);
 
-/* The hold or constraint with one of the prefixes above that a resource has, or NULL. */
+/* Returns the resource's hold or constraint whose id has this prefix, or NULL. */
 const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix,
 			       const char *resource);
 
-/* May the text be a value in a CIB?  Behind a character that is not ASCII Pacemaker 2.1.5 escapes
- * nothing (crm_xml_escape()), and would write XML that it cannot read again. */
+/* Returns whether the text may be a value in a CIB.  Pacemaker 2.1.5 escapes nothing after a
+ * character that is not ASCII (crm_xml_escape()), and would then write XML that it cannot read
+ * again. */
 bool vrms_delta_is_storable(const char *text);
 
-/* The resource id for a VM's name: the name where crm, pcs and the schema all take it, else its
- * plain letters and a hash of the whole. */
+/* Makes the resource id for a VM's name.  That is the name itself if crm, pcs and the schema all
+ * accept it.  Otherwise it consists of the name's ASCII letters and digits and a hash of the whole
+ * name. */
 void vrms_delta_id_of(const char *name, char ret_id[VRMS_DELTA_ID_BYTES]);
 
 #endif

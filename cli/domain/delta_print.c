@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes of a CIB in the words of crmsh 4 and pcs 0.11. */
+/* Prints a list of changes as commands for crmsh 4 and pcs 0.11. */
 #include <string.h>
 
 #include "cli/base/format.h"
 #include "cli/domain/delta.h"
 
-/* In a form: %r the resource, %n the name, %v the value, %u the date, %i an operation's interval,
- * %o a rule for all nodes but those in the name. */
+/* In these templates %r stands for the resource, %n for the name, %v for the value, %u for the end
+ * date, %i for an operation's interval, and %o for a rule that matches all nodes but those in the
+ * name. */
 #define CRM_LOCATION(prefix) "crm configure location " prefix "%r %r "
 #define PCS_RULE(prefix)     "pcs constraint location %r rule constraint-id=" prefix "%r "
 #define DROP(prefix)         "crm configure delete " prefix "%r", "pcs constraint delete " prefix "%r"
@@ -48,7 +49,7 @@ static const char *const any_node[2] = {
     PCS_RULE(VRMS_DELTA_ANY_PREFIX) "score=%v defined '#uname'",
 };
 
-/* In the line of a new resource: what stands before the first row of a kind. */
+/* In the command that creates a resource, these words precede the first row of each kind. */
 static const char *const headings[][2] = {
     [VRMS_DELTA_PARAM] = {" params", ""},
     [VRMS_DELTA_TIMEOUT] = {"", ""},

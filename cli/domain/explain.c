@@ -28,7 +28,8 @@ bool vrms_explain_has_migrated(const struct vrms_cib *cib, int resource)
 					  "migrate_from", "rc-code", "0");
 }
 
-/* A probe that finds it running is recorded as a failure, too, with the result 0. */
+/* Pacemaker also records a probe that finds the resource running as a failure.  Its result is 0,
+ * and it is skipped here. */
 json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node)
 {
 	VRMS_XML_FOR_EACH (op, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
@@ -126,7 +127,8 @@ bool vrms_explain_is_banned(const struct vrms_cib *cib, int resource, int node)
 	return false;
 }
 
-/* A group or clone by its first primitive, which comes right behind it. */
+/* A group or clone is represented by its first primitive, which follows it in the list of
+ * resources. */
 static bool runs_on(const struct vrms_cib *cib, int resource, int node)
 {
 	while (vrms_cib_resource(cib, resource)->kind != VRMS_CIB_PRIMITIVE &&
@@ -157,7 +159,7 @@ static json_t *find_constraint(const struct vrms_cib *cib, int resource, int nod
 	return NULL;
 }
 
-/* ---- room */
+/* ---- capacity */
 
 static int add_size(void *sums, const char *name, const char *value, int line)
 {
@@ -196,7 +198,7 @@ static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
 	return NULL;
 }
 
-/* ---- all of it */
+/* ---- all reasons together */
 
 static json_t *find_obstacle(const struct vrms_cib *cib, int resource, int node)
 {

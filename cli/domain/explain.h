@@ -1,6 +1,7 @@
-/* explain.h - what keeps a resource from running, in words.
+/* explain.h - finds the reasons in a CIB why a resource does not run, and words them as messages.
  *
- * Pure.  It explains; whether a resource does start is for Pacemaker's scheduler to say.
+ * Pacemaker gives only scores, which do not tell an administrator what to change.  These functions
+ * only explain; whether a resource starts is decided by Pacemaker's scheduler.  They do no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,29 +12,34 @@
 
 #include "pacemaker/cib.h"
 
-/* A new array of sentences about a primitive that runs nowhere: what holds everywhere, else what
- * each host has against it.  Empty when nothing is found. */
+/* Returns a new array of messages about a primitive that runs nowhere.  These are the reasons that
+ * apply to all hosts or, if there are none, the reasons of each host.  The array is empty when no
+ * reason is found. */
 json_t *vrms_explain_not_running(const struct vrms_cib *cib, int resource);
 
-/* A new string: what the host has against it; NULL: nothing. */
+/* Returns a new string that says why the resource cannot run on the node, or NULL. */
 json_t *vrms_explain_not_on(const struct vrms_cib *cib, int resource, int node);
 
-/* Does a location constraint without an end keep it off the host? */
+/* Returns whether a location constraint without an end date bans the resource from the node. */
 bool vrms_explain_is_banned(const struct vrms_cib *cib, int resource, int node);
 
-/* Would some host take it, if only that had room? */
+/* Returns whether there is a node on which nothing but a lack of capacity prevents the start. */
 bool vrms_explain_lacks_capacity(const struct vrms_cib *cib, int resource);
 
-/* A new string: its last failed operation there, with the agent's words; NULL: none. */
+/* Returns a new string that describes the resource's last failed operation on the node, with the
+ * agent's exit reason, or NULL. */
 json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node);
 
+/* Returns whether the resource's history on the node has the operation with this value of an
+ * attribute.  The node may be VRMS_CIB_NONE. */
 bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
 				const char *operation, const char *attribute, const char *value);
 
-/* Did it come there by a live migration? */
+/* Returns whether the resource has reached its present host by a live migration. */
 bool vrms_explain_has_migrated(const struct vrms_cib *cib, int resource);
 
-/* Does the constraint speak of it: by id, group, tag, template, set or pattern? */
+/* Returns whether the constraint refers to the resource by its id, group, tag or template, in a
+ * set, or by a pattern. */
 bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constraint, int resource);
 
 #endif

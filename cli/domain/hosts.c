@@ -158,7 +158,8 @@ static json_t *ask_child(struct vrms_task *task, const json_t *request)
 		   ?: failure(task, "\"vrms answer vm\" has ended without an answer");
 }
 
-/* gathered: what vrmsd has brought. */
+/* Returns the host's answer from those that vrmsd has gathered.  If it is not among them, a child
+ * of this process asks that host's libvirt. */
 static json_t *answer_of(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
 			 json_t *request, const json_t *gathered)
 {
@@ -264,7 +265,8 @@ int vrms_hosts_virsh(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 	}
 	argv[count++] = verb;
 	argv[count++] = "--domain";
-	/* virsh takes a number for the id of a domain, which may be another's; not with a UUID. */
+	/* virsh reads a number as a domain id, which may be that of another domain.  So a VM whose
+	 * name is a number is named by its UUID. */
 	argv[count++] = vm->name[strspn(vm->name, "+0123456789")] == '\0' && vm->uuid != NULL &&
 				vm->uuid[0] != '\0'
 			    ? vm->uuid

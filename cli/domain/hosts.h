@@ -1,7 +1,8 @@
-/* hosts.h - brings a request of verbs.h to a host.
+/* hosts.h - sends a request (requests.h) to a host and returns the answer.
  *
- * This host answers by a child, another through vrmsd (cli/base/gather.h).  Where no vrmsd answers
- * for a host, a child asks its libvirt by the URI of migrations.
+ * "vrms vm" works from any host, so it has to reach the libvirt and the files of the others.  This
+ * host answers in a child process, and another host answers through vrmsd (cli/base/gather.h).  If
+ * no vrmsd answers for a host, a child connects to its libvirt by the URI that migrations use.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,61 +11,69 @@
 
 #include "cli/domain/lookup.h"
 
-/* This host, as Pacemaker calls it. */
+/* Returns the name that Pacemaker has for this host. */
 const char *vrms_hosts_here(struct vrms_task *task);
 
-/* A node as the CIB spells it.  -ENOENT names a near one. */
+/* Looks a node up and returns its name as the CIB spells it.  Returns -ENOENT otherwise, and the
+ * message then suggests a similar name. */
 VRMS_MUST_CHECK int vrms_hosts_find(struct vrms_task *task, const char *name,
 				    const char **ret_name);
 
-/* A parameter of the machine's resource, or of the one that it would get; NULL: not set. */
+/* Returns a parameter of the VM's resource, or NULL if it is not set.  For a VM without a resource
+ * it returns the value that a new resource would get. */
 const char *vrms_hosts_param(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			     const char *name);
 
-/* {name: value} of the parameters that say how libvirt is reached and how VMs migrate, where all
- * VMs of the cluster have the same; those of --param over them. */
+/* Returns {name: value} of the parameters that say how libvirt is reached and how VMs migrate, as
+ * far as all VMs of the cluster have the same value.  --connect and --param override them. */
 json_t *vrms_hosts_common_params(struct vrms_task *task);
 
-/* The URI of a host's libvirt as seen from another; host NULL: from itself, and then it may be
- * NULL, libvirt's default.  machine: or NULL. */
+/* Returns the URI by which other hosts reach this host's libvirt.  With a NULL host it returns the
+ * local URI, which is NULL for libvirt's default.  `vm` may be NULL. */
 VRMS_MUST_CHECK int vrms_hosts_uri(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				   const char *host, const char **ret_uri);
 
-/* machine: gives "uri" and "name" where the request has none; may be NULL.
- * host:    NULL: this one.
- * request: is taken over; its "timeout_ms" counts.  ret_answer: may be NULL.
- * -EIO: the host's failure or silence. */
+/* Sends a request to a host, or with NULL to this one, and waits for as long as its "timeout_ms"
+ * says.  The request's reference is taken over.  `vm` supplies "uri" and "name" where the request
+ * lacks them.  `vm` and ret_answer may be NULL.
+ *
+ * Returns -EIO when the host reports a failure or does not answer. */
 VRMS_MUST_CHECK int vrms_hosts_ask(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				   const char *host, json_t *request, json_t **ret_answer);
 
+/* Sends the request "look", and parses the domain XML in the answer's member `key`: "live" for the
+ * running domain, or "definition" for its next start. */
 VRMS_MUST_CHECK int vrms_hosts_inspect(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				       const char *host, const char *key, json_t **ret_info,
 				       struct vrms_xml_edit *definition);
 
-/* {host: answer} of all hosts that are online; a "failure" in it says why there is none. */
+/* Sends the request to all online hosts and returns {host: answer}.  The answer of a host that has
+ * failed or is silent has the reason in "failure". */
 json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   json_t *request);
 
 #define VRMS_REQUEST(verb) json_pack("{ss}", "verb", verb)
 
-/* A verb of virsh's on the machine's host; its state is noted.  --dry-run prints the virsh line. */
+/* Sends a request that is named like a virsh command, such as "start", to the VM's host, and
+ * updates vm->state.  With --dry-run it prints the virsh command instead. */
 VRMS_MUST_CHECK int vrms_hosts_act(struct vrms_task *task, struct vrms_managed_vm *vm,
 				   const char *verb);
 
-/* "virsh [-c URI] VERB --domain NAME", to be run on this host, with room for more and a NULL.
- * Returns how many words that are. */
+/* Builds "virsh [-c URI] VERB --domain NAME" to be run on this host, and returns the number of
+ * arguments.  The rest of the array is NULL, so the caller can append more. */
 enum { VRMS_HOSTS_ARGS_MAX = 16 };
 VRMS_MUST_CHECK int vrms_hosts_virsh(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				     const char *verb, const char *argv[VRMS_HOSTS_ARGS_MAX]);
 
-/* A new request "fit"; planned: or NULL. */
+/* Returns a new request "fit" (vrms_request_fit()).  `planned` may be NULL. */
 json_t *vrms_hosts_fit_request(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			       const char *xml, json_t *planned);
 
+/* Appends a formatted message to a JSON array. */
 #define VRMS_PROBLEM(problems, ...) json_array_append_new(problems, vrms_json_message(__VA_ARGS__))
 
-/* Appends to `problems` what an answer to "fit" has against the host; home: the answer of the host
- * that has the right disks. */
+/* Appends the problems from a host's answer to "fit".  `home` is the answer of the host that is
+ * known to have the right disks. */
 void vrms_hosts_add_problems(const char *host, json_t *fit, json_t *home, json_t *problems);
 
 #endif

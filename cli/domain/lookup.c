@@ -84,7 +84,8 @@ int vrms_managed_vm_refresh(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc;
 }
 
-/* Without the file, the name is guessed from the file's, as the agent does. */
+/* Reads the name, UUID and disks from the VM's definition.  If the file cannot be read, the name is
+ * guessed from the file's name, as the agent does. */
 static void identify(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -129,7 +130,8 @@ static void add_resources(struct vrms_task *task, const struct vrms_cib *cib)
 
 static int read_saved_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
 {
-	const char *path = getenv("VRMS_CIB") ?: SAVED_CIB; /* as vrms-backup has it, for tests */
+	/* Tests set this variable, which vrms-backup also reads. */
+	const char *path = getenv("VRMS_CIB") ?: SAVED_CIB;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 	int rc = vrms_file_read(path, CIB_BYTES_MAX, &text, &size, error);
@@ -201,7 +203,8 @@ static const char *describe(struct vrms_task *task, const struct vrms_managed_vm
 			      vm->id != NULL ? "resource" : "host", vm->id ?: vm->host);
 }
 
-/* Of a domain that several hosts have defined, the copy that runs is meant, else this host's. */
+/* When several hosts define the same domain, the name refers to the copy that runs, and otherwise
+ * to this host's copy. */
 static int rank(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	return vm->id != NULL || !vrms_managed_vm_is(vm, "stopped")
@@ -246,7 +249,8 @@ int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 	struct vrms_command_guess guess = {.given = word};
 	int rc = find_known(task, word, ret_machine);
 
-	/* An id that is not its domain's name may be that of a domain outside the cluster. */
+	/* A resource id that differs from its domain's name may also be the name of a domain
+	 * outside the cluster. */
 	if (rc == -ENOENT || (rc == 0 && strcmp((*ret_machine)->name, word) != 0)) {
 		vrms_managed_vms_ask_hosts(task);
 		rc = find_known(task, word, ret_machine);

@@ -1,5 +1,8 @@
-/* lookup.h - a VM as the admin names it: a resource of the cluster, or a domain of one host's
- * libvirt.
+/* lookup.h - finds the VM that the administrator has named, and keeps track of its state.
+ *
+ * A VM is either a resource of the cluster or a domain that only one host's libvirt knows.  The
+ * commands treat both alike, so this module gives them one type and one way to be looked up.  The
+ * VMs belong to the task.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,93 +12,105 @@
 #include "cli/domain/xml_edit.h"
 #include "cli/base/task.h"
 
-/* A guest that the command shuts down itself (shutdown.h).  Times count from the command's start.
- */
+/* The progress of a guest that the command shuts down itself (cli/vm/shutdown.h).  The times count
+ * from the start of the command. */
 struct vrms_managed_vm_shutdown {
 	bool is_held;
 	int64_t ask_at_ms;
-	int64_t destroy_at_ms; /* 0: it has not been asked yet */
+	int64_t destroy_at_ms; /* 0 until the guest has been asked to shut down */
 };
 
 struct vrms_managed_vm {
-	const char *name;   /* the domain's; a guess when `uuid` is NULL */
-	const char *uuid;   /* "": it has none; NULL: its definition cannot be read on this host */
-	const char *id;     /* the resource's; NULL: the cluster does not know it */
-	const char *config; /* the resource's definition */
-	const char *host;   /* where it runs, or libvirt has it; NULL: nowhere */
-	const char *source; /* the host that a migration takes it from, or NULL */
+	const char *name;   /* the domain's name, which is a guess when `uuid` is NULL */
+	const char *uuid;   /* "" if it has none; NULL if this host cannot read the definition */
+	const char *id;     /* the resource id; NULL for a VM outside the cluster */
+	const char *config; /* the path of the resource's domain XML */
+	const char *host;   /* where it runs or libvirt has it defined; NULL if nowhere */
+	const char *source; /* the host that it is migrating from, or NULL */
 	const char *state;  /* "running", "stopped", "paused", ... as last seen */
 	json_t *disks;      /* {path: format} */
-	json_t *params;     /* of a resource that is not made yet */
-	struct vrms_managed_vm *next;          /* of all that the errand knows */
-	struct vrms_managed_vm *next_selected; /* of those that the admin named */
+	json_t *params;     /* the parameters of a resource that is yet to be created */
+	struct vrms_managed_vm *next;          /* the list of all VMs of the task */
+	struct vrms_managed_vm *next_selected; /* the list of the selected VMs */
 	bool is_selected;
 	struct vrms_managed_vm_shutdown shutdown;
 };
 
-/* Reads the CIB, if Pacemaker answers, and knows the VMs in it; else those in the CIB that
- * Pacemaker has left on the disk, which are never handed out. */
+/* Reads the CIB and adds its VMs to the task.  If Pacemaker does not answer, it adds those of the
+ * CIB that Pacemaker has saved on disk.  Looking one of those up fails, because it may run on
+ * another host. */
 VRMS_MUST_CHECK int vrms_managed_vms_open(struct vrms_task *task);
 
-/* Adds, once, the domains of all hosts that are no resources. */
+/* Adds the domains of all hosts that are not resources.  Only the first call asks the hosts. */
 void vrms_managed_vms_ask_hosts(struct vrms_task *task);
 
-/* Adds a copy; NULL: out of memory. */
+/* Adds a copy of the VM to the task and returns it. */
 struct vrms_managed_vm *vrms_managed_vm_add(struct vrms_task *task,
 					    const struct vrms_managed_vm *vm);
 
-/* By resource id or domain name.  -ENOENT names a near one; -ENOTUNIQ: it may be two; -ENOTCONN: it
- * is the cluster's, and Pacemaker does not answer. */
+/* Finds a VM by its resource id or domain name.  Returns -ENOENT with a suggestion in the message,
+ * -ENOTUNIQ when the word fits two VMs, or -ENOTCONN when the VM is a resource and Pacemaker does
+ * not answer. */
 VRMS_MUST_CHECK int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 					 struct vrms_managed_vm **ret_machine);
 
-/* _open(), and _find() of the first argument. */
+/* Calls vrms_managed_vms_open(), and finds the VM that the command's first argument names. */
 VRMS_MUST_CHECK int vrms_managed_vm_open(struct vrms_task *task,
 					 struct vrms_managed_vm **ret_machine);
 
-/* Those of the arguments, which may be patterns, of --all and of --on; asks when these find several
- * that the admin has not typed.  verb: "stop", for that question. */
+/* Selects VMs by the arguments, which may be patterns, and by --all and --on.  It asks for
+ * confirmation when that selects several VMs that were not named one by one.  `verb`, such as
+ * "stop", is used in that question. */
 VRMS_MUST_CHECK int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
 					    struct vrms_managed_vm **ret_first);
 
-/* Its number in the errand's CIB, or VRMS_CIB_NONE. */
+/* Returns the index of the VM's resource in the task's CIB, or VRMS_CIB_NONE. */
 static inline int vrms_managed_vm_resource(const struct vrms_task *task,
 					   const struct vrms_managed_vm *vm)
 {
 	return task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_resource(task->cib, vm->id);
 }
 
-/* Takes a resource's host and state from the errand's CIB. */
+/* Updates the host and state of a resource from the task's CIB. */
 void vrms_managed_vm_locate(struct vrms_task *task, struct vrms_managed_vm *vm);
 bool vrms_managed_vm_is(const struct vrms_managed_vm *vm, const char *state);
 
+/* Updates the VM's state from a new CIB or, for a VM outside the cluster, from its host's libvirt.
+ */
 VRMS_MUST_CHECK int vrms_managed_vm_refresh(struct vrms_task *task, struct vrms_managed_vm *vm);
 
-/* -EPERM, with the reason, unless Pacemaker would act on it now; one outside the cluster passes. */
+/* Returns -EPERM with the reason if Pacemaker would not act on the resource now.  A VM outside the
+ * cluster always passes. */
 VRMS_MUST_CHECK int vrms_managed_vm_check_managed(struct vrms_task *task,
 						  const struct vrms_managed_vm *vm);
 
-/* For a VM outside the cluster.  -EREMOTE: it is another host's, whose files this one may not have;
- * -ENOTSUP: it is transient. */
+/* These checks concern a VM outside the cluster; a resource always passes.  The first returns
+ * -EREMOTE for a VM of another host, whose files this host may not have.  The second returns
+ * -ENOTSUP for a transient domain. */
 VRMS_MUST_CHECK int vrms_managed_vm_check_local(struct vrms_task *task,
 						const struct vrms_managed_vm *vm);
 VRMS_MUST_CHECK int vrms_managed_vm_check_persistent(struct vrms_task *task,
 						     const struct vrms_managed_vm *vm);
 
-/* The longest time-out that the resource, its template or a default has for an operation; or 0. */
+/* Returns the longest time-out that the resource, its template or the defaults have for an
+ * operation, or 0. */
 int64_t vrms_managed_vm_timeout_ms(const struct vrms_task *task, const struct vrms_managed_vm *vm,
 				   const char *operation);
 
-/* Names of the hosts of a resource's fail-over list: the one in the CIB, else the planner's. */
+/* Returns the host names of a resource's fail-over list.  If the CIB has no list, the planner
+ * computes one. */
 json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm);
 
-/* What it starts from the next time. */
+/* Reads the definition that the VM will have at its next start. */
 VRMS_MUST_CHECK int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
 					 struct vrms_xml_edit *definition);
+
+/* Reads a definition from a file. */
 VRMS_MUST_CHECK int vrms_managed_vm_read_file(struct vrms_task *task, const char *path,
 					      struct vrms_xml_edit *definition);
 
-/* The result: "web1: running on node2 (Pacemaker, 1.2 s)".  what: NULL for its state. */
+/* Prints a command's result, such as "web1: running on node2 (Pacemaker, 1.2 s)".  If `what` is
+ * NULL, the VM's state is the result. */
 void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			    const char *what);
 

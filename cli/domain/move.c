@@ -40,7 +40,8 @@ int vrms_vm_check_members(const struct vrms_cib *cib, json_t *online, struct vrm
 
 /* ---- what the CIB says */
 
-/* The history of a lost host stays in the CIB until the fence, but nothing goes on there. */
+/* An offline host counts as running nothing.  Its history stays in the CIB until it is fenced, but
+ * no operation makes progress there. */
 static struct vrms_cib_run run_on(const struct vrms_task *task, const struct vrms_vm_move *move,
 				  const char *host)
 {
@@ -52,7 +53,7 @@ static struct vrms_cib_run run_on(const struct vrms_task *task, const struct vrm
 		   : vrms_cib_run(task->cib, resource, node);
 }
 
-/* From the beginning of migrate_to until the stop on the source. */
+/* A migration lasts from the beginning of migrate_to until the stop on the source has ended. */
 static bool is_migrating(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	struct vrms_cib_run source = run_on(task, move, move->from);
@@ -66,7 +67,8 @@ static bool is_running_on(const struct vrms_vm_move *move, const char *host)
 	return vrms_managed_vm_is(move->vm, "running") && strcmp(move->vm->host, host) == 0;
 }
 
-/* NULL: the agent does not hold the VM.  Without vrmsd, an expired hold may stay in the CIB. */
+/* Returns the agent's hold on the VM, or NULL.  The rule is checked, because an expired hold may
+ * stay in the CIB when vrmsd does not run. */
 static const xmlNode *find_agent_hold(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	const xmlNode *hold = vrms_delta_find(task->cib, VRMS_CIB_ABORT_PREFIX, move->vm->id);
@@ -117,7 +119,8 @@ static void note_arrival(struct vrms_task *task, struct vrms_vm_move *move)
 
 /* ---- following */
 
-/* NULL: libvirt sends nothing now.  The time-out is short, as the source may have just died. */
+/* Returns NULL unless libvirt is transferring the VM now.  The time-out is short, because the
+ * source may have just died. */
 static const json_t *query_job_stats(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	json_t *request = json_pack("{ss si}", "verb", "job", "timeout_ms", ASK_MS), *job = NULL;
@@ -168,7 +171,8 @@ static int has_ended(struct vrms_task *task, struct vrms_vm_moves *moves, struct
 	if (vrms_delta_find(task->cib, VRMS_CIB_MOVE_PREFIX, vm->id) == NULL) {
 		return 1;
 	}
-	/* Pacemaker would begin this migration together with the fail-over. */
+	/* After the loss of a host the move is withdrawn, because Pacemaker would begin the
+	 * migration together with the fail-over. */
 	return moves->lost == NULL ? 0 : vrms_commit_one(task, VRMS_DELTA_UNMOVE, vm->id);
 }
 
@@ -178,7 +182,7 @@ static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first,
 	int departed = find_departed_host(task->cib, moves->online), all = 1;
 
 	(void)first;
-	/* A host that is shut down in good order is expected to be down. */
+	/* Pacemaker sets "expected" to "down" for a host that is shut down cleanly. */
 	if (departed >= 0 &&
 	    !vrms_xml_has(vrms_cib_node(task->cib, departed)->state, "expected", "down")) {
 		moves->lost = vrms_task_text(task, "%s", vrms_cib_node(task->cib, departed)->name);
@@ -196,7 +200,7 @@ static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first,
 	return all;
 }
 
-/* The end of a message about a VM that has not moved as it should. */
+/* Returns the end of a message about a VM that has not moved as it should. */
 static const char *describe_outcome(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	const struct vrms_managed_vm *vm = move->vm;
@@ -260,12 +264,13 @@ static int are_aborted(struct vrms_task *task, struct vrms_managed_vm *first, vo
 	return !is_busy && vrms_commit_is_idle(task);
 }
 
-/* Pacemaker forgets the attempt and probes the VM, which may have arrived in the last moment. */
+/* Makes Pacemaker forget the attempt and probe the VM, which may have arrived at the last moment.
+ */
 static int forget_attempt(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	int rc = vrms_managed_vm_refresh(task, move->vm);
 
-	if (rc < 0 || is_running_on(move, move->from)) { /* no migration is on record */
+	if (rc < 0 || is_running_on(move, move->from)) { /* No migration is on record. */
 		return rc;
 	}
 	int resource = vrms_managed_vm_resource(task, move->vm);
@@ -319,7 +324,8 @@ static int abort_all(struct vrms_task *task, struct vrms_vm_moves *moves)
 	return released < 0 ? released : rc;
 }
 
-/* code, and the errand's error: why the moves are given up.  Returns the code, or the abort's. */
+/* Aborts the moves.  `code` and task->error say why.  Returns that code, or the error of the abort.
+ */
 static int give_up(struct vrms_task *task, struct vrms_vm_moves *moves, int code)
 {
 	const char *text = vrms_task_text(task, "%s", task->error->text);
@@ -342,7 +348,7 @@ int vrms_vm_moves_follow(struct vrms_task *task, struct vrms_vm_moves *moves, bo
 	for (int i = 0; i < moves->count; i++) {
 		moves->rows[i].vm->source = moves->rows[i].from;
 	}
-	do { /* Pacemaker is idle for some seconds before the agent ends its hold */
+	do { /* Pacemaker is idle for some seconds before the agent ends its hold. */
 		rc = vrms_commit_await(task, moves->rows[0].vm, NULL, have_all_ended, moves);
 		int ended = rc < 0 ? vrms_task_sleep(task, 1) : 0;
 

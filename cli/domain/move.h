@@ -20,7 +20,7 @@ struct vrms_vm_move {
 	const char *from, *to;
 	bool is_cold;        /* the VM is stopped and started */
 	bool brings_storage; /* the target need not have the VM's disks and networks yet */
-	json_t *problems;    /* an array, to which the checks append sentences */
+	json_t *problems;    /* an array, to which the checks append messages */
 	json_t *source_info, *source_fit; /* the source's answers to "look" and "fit" */
 	bool is_target_unreachable;
 	bool has_arrived;
@@ -31,7 +31,7 @@ struct vrms_vm_move {
 struct vrms_vm_moves {
 	struct vrms_vm_move *rows;
 	int count;
-	json_t *online;   /* for vrms_vm_check_members(); the caller's */
+	json_t *online;   /* the caller's object for vrms_vm_check_members() */
 	const char *lost; /* a host that was lost meanwhile, or NULL */
 	int64_t progress_ms;
 };
@@ -50,7 +50,8 @@ VRMS_MUST_CHECK int vrms_vm_move_await_job(struct vrms_task *task, const struct 
 /* Notes the problems that keep the VM from leaving its host.  -EIO: that host does not answer. */
 VRMS_MUST_CHECK int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move);
 
-/* Notes the problems that keep the VM from arriving on `to`.  The source is checked before. */
+/* Notes the problems that keep the VM from arriving on `to`.  The source must have been checked
+ * first. */
 void vrms_vm_move_check_target(struct vrms_task *task, struct vrms_vm_move *move);
 
 /* Follows live migrations, whose constraints are in the CIB, until each has ended.  After the loss

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The checks before a VM is moved. */
+/* The part of move.h that checks a VM and its hosts before the VM is moved. */
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
 
 enum { CONNECT_MS = 20000, JOB_POLL_MS = 1000 };
 
-/* ---- has it a job? */
+/* ---- jobs of libvirt */
 
-/* NULL: it has none, or its host does not say, which the check of the source reports. */
+/* Returns the kind of the VM's job, or NULL if it has none.  A host that does not answer also gives
+ * NULL; the check of the source reports that later. */
 static const char *query_job(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	json_t *answer = NULL;
@@ -17,7 +18,7 @@ static const char *query_job(struct vrms_task *task, const struct vrms_vm_move *
 		   : json_string_value(json_object_get(answer, "kind"));
 }
 
-/* Sleeps, and reads the CIB again.  -EHOSTDOWN: a host has left. */
+/* Sleeps and reads the CIB again.  Returns -EHOSTDOWN when a host has left. */
 static int watch_hosts(struct vrms_task *task, int64_t sleep_ms, json_t *online)
 {
 	int rc = vrms_task_sleep(task, sleep_ms);
@@ -51,7 +52,7 @@ int vrms_vm_move_await_job(struct vrms_task *task, const struct vrms_vm_move *mo
 	return polls > 0;
 }
 
-/* ---- can it leave? */
+/* ---- the source */
 
 static bool has_option(struct vrms_task *task, const struct vrms_vm_move *move, const char *word)
 {
@@ -64,7 +65,7 @@ static json_t *fit_request(struct vrms_task *task, const struct vrms_vm_move *mo
 				      NULL);
 }
 
-/* Source: qemuMigrationSrcIsAllowed() and qemuMigrationSrcIsSafe() of libvirt. */
+/* The checks follow libvirt's qemuMigrationSrcIsAllowed() and qemuMigrationSrcIsSafe(). */
 int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
@@ -105,9 +106,10 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 	return 0;
 }
 
-/* ---- can it arrive? */
+/* ---- the target */
 
-/* What libvirt holds against the processor on the very host where it runs proves nothing. */
+/* Removes the complaints about the CPU that libvirt also makes on the source.  The VM runs there,
+ * so they do not show that it cannot run on the target. */
 static void drop_known_cpu_problems(json_t *problems, const json_t *at_home)
 {
 	VRMS_EACH (known, at_home) {

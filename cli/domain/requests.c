@@ -24,7 +24,8 @@ static int check_libvirt(const struct vrms_request_call *call, bool is_done)
 		       : vrms_error_set(call->error, -EIO, "libvirt: %s", virGetLastErrorMessage());
 }
 
-/* A transient domain is gone once it is off; any other silence is no "stopped". */
+/* A transient domain disappears when it is switched off, so a missing domain counts as stopped.
+ * Any other error of libvirt must not be reported as "stopped". */
 static int report_state(virDomainPtr domain, json_t *into)
 {
 	int state = VIR_DOMAIN_SHUTOFF, reason = 0;
@@ -53,7 +54,7 @@ static json_t *describe(virDomainPtr domain)
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 
 	if (text == NULL || vrms_domain_xml_parse(text, strlen(text), "libvirt", &xml, NULL) < 0) {
-		return NULL; /* it has just ended */
+		return NULL; /* The domain has just ended. */
 	}
 	json_t *row = json_pack("{ss ss ss s{}}", "name", xml->name, "uuid", xml->uuid, "state",
 				"unknown", "disks");
@@ -105,9 +106,8 @@ static int inspect(struct vrms_request_call *call)
 				   VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
 }
 
-/* The figures of an outgoing migration, by libvirt's names (VIR_DOMAIN_JOB_*); none: no such job.
- * "kind" names the domain's job, also one that is no migration.
- */
+/* Answers with the statistics of an outgoing migration under libvirt's names (VIR_DOMAIN_JOB_*), if
+ * there is one.  "kind" names the domain's job, even if that is not a migration. */
 static int report_job(struct vrms_request_call *call)
 {
 	bool is_over = vrms_field_true(call->request, "completed");
@@ -132,7 +132,8 @@ static int report_job(struct vrms_request_call *call)
 	return 0;
 }
 
-/* "path" to "bytes".  QEMU would also cut it; libvirt refuses during a migration. */
+/* Grows the disk "path" to "bytes".  The size is checked first, because QEMU would also shrink the
+ * disk.  libvirt refuses the call during a migration. */
 static int grow_disk(struct vrms_request_call *call)
 {
 	const char *path = vrms_field_text(call->request, "path");
@@ -150,7 +151,7 @@ static int grow_disk(struct vrms_request_call *call)
 						  VIR_DOMAIN_BLOCK_RESIZE_BYTES) == 0);
 }
 
-/* A VM outside the cluster has no agent that would. */
+/* Maps the domain's volumes before it starts.  A VM outside the cluster has no agent to do that. */
 static int map_volumes(struct vrms_request_call *call)
 {
 	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
@@ -176,7 +177,8 @@ static int define(struct vrms_request_call *call)
 	return check_libvirt(call, domain != NULL && virDomainFree(domain) == 0);
 }
 
-/* UEFI variables and the TPM's state stay; drivers but QEMU's have neither, nor the flags. */
+/* Keeps the UEFI variables and the TPM's state.  Only the QEMU driver has them and knows these
+ * flags. */
 static int undefine(virDomainPtr domain)
 {
 	bool is_qemu = strcmp(virConnectGetType(virDomainGetConnect(domain)) ?: "", "QEMU") == 0;
@@ -186,7 +188,8 @@ static int undefine(virDomainPtr domain)
 						      : 0);
 }
 
-/* Source: libvirt's kbase "Debug Logs": one file for each domain, which outlives it. */
+/* Answers with the end of QEMU's log.  libvirt keeps one file for each domain, also after the
+ * domain has ended (libvirt's knowledge base, "Debug Logs"). */
 static int report_log(struct vrms_request_call *call)
 {
 	const char *name = vrms_field_text(call->request, "name");
@@ -207,7 +210,7 @@ static int report_log(struct vrms_request_call *call)
 	return 0;
 }
 
-/* The last "count" lines of "vrms explain vm". */
+/* Answers with the last "count" lines of "vrms explain vm". */
 static int report_events(struct vrms_request_call *call)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -243,12 +246,14 @@ static int compare_file(struct vrms_request_call *call)
 
 enum need { HOST, LIBVIRT, ANY_DOMAIN, DOMAIN };
 
-/* Those about a domain also answer its "state" afterwards, and an "illness". */
+/* The answer to a request about a domain also has the domain's "state" after the request, and an
+ * "illness" if the domain has failed. */
 static const struct handler {
 	const char *name;
 	enum need need;
 	int (*run)(struct vrms_request_call *call);
-	int (*act)(virDomainPtr domain); /* libvirt's own, named as by virsh */
+	/* The call of libvirt, for a request that is named like a virsh command. */
+	int (*act)(virDomainPtr domain);
 } handlers[] = {
     {"log", HOST, report_log},
     {"events", HOST, report_events},

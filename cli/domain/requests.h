@@ -1,8 +1,9 @@
-/* requests.h - what `vrms vm` has a host do: a request in JSON, an answer in JSON.
+/* requests.h - carries out on one host what "vrms vm" requests from it.  Requests and answers are
+ * JSON objects, and hosts.h sends them.
  *
- * It runs in a process of its own, `vrms answer vm`, which can be given up: libvirt has no
- * time-outs. A request has "verb" and may have "uri" (which libvirt) and "name" (which domain); the
- * table in verbs.c has the rest.
+ * The work is done in a process of its own, "vrms answer vm".  Calls of libvirt have no time-outs,
+ * and a process that hangs can be abandoned.  A request has a "verb" from the table in requests.c.
+ * It may have a "uri", which selects the libvirt, and the "name" of a domain.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -18,25 +19,30 @@ struct vrms_request_call {
 	const json_t *request;
 	json_t *answer;
 	virConnectPtr connection;
-	virDomainPtr domain; /* NULL: libvirt has none of that name */
+	virDomainPtr domain; /* NULL if libvirt has no domain of that name */
 	struct vrms_error *error;
 };
 
-/* Never fails: what went wrong is the answer's "failure", so that it is not taken for silence. */
+/* Answers one request.  It never fails, but puts an error into the answer's "failure", so that the
+ * caller can tell an error from a host that does not answer. */
 vrms_gather_answer_fn vrms_requests_answer;
 
-/* Can this host run the domain in "xml"?  "planned": {path: true} of disks still to be made;
- * "afar": only libvirt is that host's, files and networks are not.
- * Answers "problems": [sentence], and "unshared": {path: identity} of its own disks on file systems
- * of one host; two hosts have the same identity only where they are one kernel with one file.
- * "lacks" has the last problem of each kind: disk, network, machine, cpu. */
+/* Checks whether this host can run the domain in "xml".  "planned" is {path: true} for the disks
+ * that are yet to be created.  With "afar" the libvirt is another host's, so files and network
+ * interfaces are not checked.
+ *
+ * In the answer, "problems" is an array of messages, and "lacks" has the last problem of each kind:
+ * disk, network, machine and cpu.  "unshared" is {path: identity} for the VM's own disks that lie
+ * on local file systems.  Two hosts report the same identity only if they share one kernel and the
+ * file is the same. */
 int vrms_request_fit(struct vrms_request_call *call);
 
-/* "type", "arch" and "machine" for a new domain; the request may say the "type". */
+/* Answers with the "type", "arch" and "machine" for a new domain.  The request may specify the
+ * "type". */
 int vrms_request_model(struct vrms_request_call *call);
 
-/* Takes a kept restore point of "name" with "note", into "repository" with "key_file"; answers the
- * "point" as vrms-backup prints it. */
+/* Takes a restore point of the VM "name" with the "note", into the "repository" with the
+ * "key_file".  With "keep" it is never pruned.  The answer's "point" is what vrms-backup prints. */
 int vrms_request_take(struct vrms_request_call *call);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this host has for a domain: disks, networks, machine type, processor. */
+/* The requests that check whether this host has a domain's disks, networks, machine type and CPU.
+ */
 #include <libgen.h>
 #include <libvirt/virterror.h>
 #include <limits.h>
@@ -42,8 +43,8 @@ static bool is_on_local_file_system(const char *path)
 	return false;
 }
 
-/* A volume has a device only where its VM runs.  The doctor asks about all VMs in one process,
- * which reads a group once. */
+/* A volume has a device node only where its VM runs, so LVM's metadata is checked instead.  Each
+ * group is read once, because vrms doctor checks all VMs in one process. */
 static void check_volume(struct vrms_request_call *call, const char *path, const struct vrms_lv *lv,
 			 bool is_planned)
 {
@@ -162,8 +163,8 @@ static void check_libvirt(struct vrms_request_call *call, const struct vrms_doma
 	}
 }
 
-/* Libvirt holds a named model against the host only with KVM and unless check='none'
- * (qemuProcessUpdateGuestCPU); qemu64 starts everywhere though it names AMD's "svm". */
+/* libvirt compares a named CPU model with the host's only under KVM, and not with check='none'
+ * (qemuProcessUpdateGuestCPU).  qemu64 starts everywhere, although it lists AMD's feature "svm". */
 static bool is_cpu_checked(const struct vrms_xml_edit *definition, const xmlNode *cpu)
 {
 	return strcmp(definition->domain->type, "kvm") == 0 &&
@@ -228,7 +229,8 @@ int vrms_request_fit(struct vrms_request_call *call)
 	return 0;
 }
 
-/* The machine type with its version: "q35" alone would change with QEMU, and from host to host. */
+/* The answer has the machine type with its version, because the meaning of "q35" alone changes with
+ * QEMU's version and so from host to host. */
 int vrms_request_model(struct vrms_request_call *call)
 {
 	const char *type = json_string_value(json_object_get(call->request, "type"));

@@ -10,7 +10,7 @@
 #include "common/xml_read.h"
 #include "common/alloc.h"
 
-/* xmlNodeSetContent() would read entities in the text; xmlNodeAddContent() does not. */
+/* Sets the text of a child element, and adds that element if it is missing. */
 static xmlNode *put(xmlNode *parent, const char *name, const char *text)
 {
 	xmlNode *element = vrms_xml_ensure(parent, name);
@@ -138,14 +138,15 @@ void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *targe
 	vrms_xml_remove_all(element, "backingStore");
 	vrms_xml_set(element, "type", disk->is_device ? "block" : "file");
 	vrms_xml_set(vrms_xml_ensure(element, "driver"), "type", disk->format);
-	if (disk->is_device && !disk->is_cdrom) { /* other hosts write to it */
+	/* Other hosts write to the device too, so this host must not cache it. */
+	if (disk->is_device && !disk->is_cdrom) {
 		vrms_xml_set(vrms_xml_child(element, "driver"), "cache", "none");
 	}
 	vrms_xml_add(element, "source", disk->is_device ? "dev" : "file", disk->path, NULL);
 }
 
-/* No cache of the host, or libvirt refuses to migrate; an I/O error pauses, which the agent sees.
- */
+/* The host's cache is off, because libvirt refuses to migrate otherwise.  An I/O error pauses the
+ * VM, which the agent notices. */
 void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_xml_edit_disk *disk,
 			    bool is_windows)
 {
@@ -253,7 +254,7 @@ static void reset_device(xmlNode *device)
 		vrms_xml_set(device, "tlsPort", NULL);
 		vrms_xml_set(device, "autoport", "yes");
 	} else if (vrms_xml_is_named(device, "channel") && vrms_xml_has(device, "type", "unix")) {
-		vrms_xml_remove_all(device, "source"); /* libvirt picks a socket */
+		vrms_xml_remove_all(device, "source"); /* libvirt then picks a socket. */
 	} else if (vrms_xml_is_named(device, "serial") || vrms_xml_is_named(device, "console")) {
 		vrms_xml_set(device, "type", "pty");
 		vrms_xml_remove_all(device, "source");
@@ -266,8 +267,8 @@ void vrms_xml_edit_rename(struct vrms_xml_edit *definition, const char *name)
 {
 	put(definition->root, "name", name);
 	vrms_xml_remove_all(definition->root, "uuid");
-	vrms_xml_remove_all(vrms_xml_child(definition->root, "sysinfo"),
-			    "system"); /* UUID and serial number once more */
+	/* The <system> block repeats the UUID and has a serial number. */
+	vrms_xml_remove_all(vrms_xml_child(definition->root, "sysinfo"), "system");
 	vrms_xml_remove_all(definition->devices, "lease");
 	xmlNodeSetContent(vrms_xml_child(definition->root, "genid"), NULL);
 	VRMS_XML_FOR_EACH (at, definition->devices, NULL) {

@@ -1,6 +1,8 @@
-/* xml_edit.h - a domain's XML while it is made or changed; hypervisor/domain_xml.h reads one.
+/* xml_edit.h - creates and changes the XML definition of a libvirt domain.
  *
- * No I/O.  Source: libvirt's formatdomain.
+ * "vrms vm add", "clone" and "edit" have to keep everything in a definition that they do not
+ * understand, so they change its tree in place.  hypervisor/domain_xml.h only reads definitions.
+ * The module does no I/O.  The format is described in libvirt's "formatdomain".
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,29 +15,32 @@
 struct vrms_xml_edit {
 	xmlDoc *document;
 	xmlNode *root, *devices;
-	/* As of the last _open() or _seal(). */
+	/* These members describe the tree as it was when it was last opened or serialized. */
 	char *text;
 	struct vrms_domain_xml *domain;
 	uint64_t memory_mib;
 	int64_t cpu_count;
 };
 
-/* Returns 0, -EINVAL (no domain, or none with a memory size; the text begins with the origin) or
- * -ENOMEM; call _done in every case. */
+/* Parses a definition.  Returns 0, -ENOMEM, or -EINVAL when the text is no domain or has no memory
+ * size.  The message begins with `origin`.  Call vrms_xml_edit_done() in every case. */
 VRMS_MUST_CHECK int vrms_xml_edit_open(struct vrms_xml_edit *definition, const char *text,
 				       const char *origin, struct vrms_error *error);
 void vrms_xml_edit_done(struct vrms_xml_edit *definition); /* accepts a zeroed one */
 
-/* After changes: brings text, domain and sizes up to date.  Returns as _open() does. */
+/* Brings the text, the parsed domain and the sizes up to date after changes of the tree.  It
+ * returns what vrms_xml_edit_open() returns. */
 VRMS_MUST_CHECK int vrms_xml_edit_serialize(struct vrms_xml_edit *definition,
 					    struct vrms_error *error);
 
 struct vrms_xml_edit_model {
-	const char *name, *type, *arch, *machine_type; /* type: "kvm" or "qemu" */
-	bool is_windows; /* devices for which its installer has drivers */
+	const char *name, *type, *arch, *machine_type; /* The type is "kvm" or "qemu". */
+	/* Selects devices for which the installer of Windows has drivers. */
+	bool is_windows;
 };
 
-/* A machine with a serial line and a screen, without disks and networks.  Returns as _open(). */
+/* Opens a new domain with a serial line and a screen, and without disks and networks.  It returns
+ * what vrms_xml_edit_open() returns. */
 VRMS_MUST_CHECK int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
 					     const struct vrms_xml_edit_model *model,
 					     struct vrms_error *error);
@@ -43,38 +48,40 @@ VRMS_MUST_CHECK int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
 struct vrms_xml_edit_disk {
 	const char *path, *format;
 	bool is_device, is_cdrom;
-	const char *target; /* of a new one, "vdX" or "sdX"; NULL: the next */
+	const char *target; /* of a new disk: "vdX", "sdX", or NULL for the next free one */
 };
 
-enum { VRMS_XML_EDIT_DISKS_MAX = 26 }; /* of _add_disk(): a letter each */
+/* vrms_xml_edit_add_disk() names each disk with one letter. */
+enum { VRMS_XML_EDIT_DISKS_MAX = 26 };
 void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_xml_edit_disk *disk,
 			    bool is_windows);
 bool vrms_xml_edit_has_disk(const struct vrms_xml_edit *definition, const char *target);
-/* net: a bridge, or "network=NAME" for one of libvirt's. */
+/* Adds a network card.  `net` is a bridge, or "network=NAME" for a network of libvirt. */
 void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bool is_windows);
 
-/* Each only where there is none.  action: "pause", "reset". */
+/* These add the device unless the domain has one already.  `action` is "pause" or "reset". */
 void vrms_xml_edit_add_watchdog(struct vrms_xml_edit *definition, const char *action);
 void vrms_xml_edit_add_agent(struct vrms_xml_edit *definition);
 
-/* 0: as it is.  Returns 0, or -ENOTSUP where NUMA cells, a topology or pinning depend on it. */
+/* Sets the memory and the number of CPUs; 0 leaves a value as it is.  Returns -ENOTSUP when NUMA
+ * cells, a CPU topology or pinning depend on the value. */
 VRMS_MUST_CHECK int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib,
 					 int64_t cpu_count, struct vrms_error *error);
 
-/* Gives it a UUID and MAC addresses where it has none: libvirt would draw new ones at each start of
- * a transient domain. */
+/* Gives the domain a UUID and MAC addresses where it has none.  libvirt would otherwise choose new
+ * ones at each start of a transient domain. */
 void vrms_xml_edit_assign_ids(struct vrms_xml_edit *definition);
 
-/* Makes it another machine: this name, and no UUID, address, port or file of the first but disks.
- */
+/* Turns the definition into that of another VM.  It sets the name, and removes the original's UUID,
+ * addresses, ports and files, except for its disks. */
 void vrms_xml_edit_rename(struct vrms_xml_edit *definition, const char *name);
 
-/* The disk with this target ("vda") is another one now, with nothing below it. */
+/* Points the disk with this target, such as "vda", to another image without a backing chain. */
 void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *target,
 			     const struct vrms_xml_edit_disk *disk);
 void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path);
 
-/* Is that a disk which this machine alone writes to? */
+/* Returns whether the drive is a disk that only this VM writes to. */
 bool vrms_xml_edit_owns_disk(const struct vrms_xml_edit *definition,
 			     const struct vrms_domain_drive *drive);
 

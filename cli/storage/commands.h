@@ -1,4 +1,5 @@
-/* commands.h - the commands of `vrms storage` about whole groups.
+/* commands.h - declares the commands of "vrms storage" that work on whole volume groups, so that
+ * the table in table.c can list them.  The commands for single volumes are in table.c itself.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -1,4 +1,4 @@
-/* vrms storage add, remove.
+/* The commands "vrms storage add" and "vrms storage remove".
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -24,10 +24,11 @@ enum {
 	SAMPLES = 1024,
 	SAMPLE_BYTES = 4096,
 	DEVICE_BYTES_MIN = 128 << 20,
-	LABEL_BYTES = 17 << 20, /* with the metadata */
+	LABEL_BYTES = 17 << 20, /* the label and the metadata area */
 };
 
-/* Labels of all kinds lie at the two ends; between them samples are taken. */
+/* Checks that the device holds only zeros.  Both ends are read in full, because labels of all kinds
+ * lie there.  Between them only samples are read. */
 static int check_blank(const char *path, struct vrms_error *error)
 {
 	static const char zeros[PIECE_BYTES];
@@ -82,7 +83,8 @@ static int ask_all(struct vrms_task *task, const char *verb, json_t *devices)
 	return vrms_peers_ask(task, request, true, NULL);
 }
 
-/* Appends the typed devices that the group lacks to both arrays. */
+/* Appends the devices from the command line that the group does not have yet to both arrays, and
+ * checks that they are unused on all hosts. */
 static int choose(struct vrms_task *task, json_t *all, json_t *new)
 {
 	for (int i = 1; i < task->arg_count; i++) {
@@ -109,7 +111,8 @@ static int choose(struct vrms_task *task, json_t *all, json_t *new)
 	return ask_all(task, "check", new);
 }
 
-/* That every host has such devices does not prove that they are the same LUNs; the labels do. */
+/* Compares the labels that the hosts see.  Equal device names on all hosts do not prove that they
+ * are the same LUNs. */
 static int check_shared(struct vrms_task *task, json_t *devices)
 {
 	json_t *answers = NULL, *labels, *first = NULL;
@@ -129,7 +132,8 @@ static int check_shared(struct vrms_task *task, json_t *devices)
 	return rc;
 }
 
-/* pvremove leaves the header of the metadata area, with which the device would not be blank. */
+/* Also zeroes the header of the metadata area.  pvremove leaves it behind, and the device would not
+ * count as blank again. */
 static int unlabel(const struct vrms_writer *writer, const char *path, struct vrms_error *error)
 {
 	json_auto_t *alone = json_pack("[s]", path);
@@ -142,11 +146,13 @@ static int unlabel(const struct vrms_writer *writer, const char *path, struct vr
 		   : vrms_error_errno(error, -errno, "%s", path);
 }
 
-/* All hosts know a device before the group has it.  16 MiB of metadata hold some 25,000 volumes. */
+/* 16 MiB of metadata have room for about 25,000 volumes. */
 static int label_one(const struct vrms_writer *writer, const char *path, struct vrms_error *error)
 {
 	json_auto_t *alone = json_pack("[s]", path);
-	int rc = check_blank(path, error); /* it may be another path to the one before */
+	/* The check is repeated, because this may be a second path to a device that was just
+	 * labelled. */
+	int rc = check_blank(path, error);
 
 	return rc < 0 ? rc
 		      : vrms_lvm_run(alone, VRMS_ARGV("pvcreate", "--metadatasize=16m", path),
@@ -166,6 +172,8 @@ static int label(const struct vrms_writer *writer, json_t *all, const json_t *ne
 	return check_shared(writer->task, all);
 }
 
+/* All hosts store the new devices before the group gets them.  If labelling fails, the labels that
+ * were written are removed. */
 static int label_or_undo(const struct vrms_writer *writer, json_t *all, const json_t *new)
 {
 	size_t count = 0;
@@ -179,7 +187,8 @@ static int label_or_undo(const struct vrms_writer *writer, json_t *all, const js
 	return rc < 0 ? rc : ask_all(writer->task, "store", all);
 }
 
-/* Goes by the labels, and so also finishes what a killed command has begun. */
+/* Adds every labelled device that has no group yet.  So this also finishes the work of a command
+ * that was killed. */
 static int join(const struct vrms_writer *writer, const char *group, const json_t *all)
 {
 	json_auto_t *rows = NULL;
@@ -265,7 +274,7 @@ int vrms_storage_work_add(struct vrms_task *task)
 	return 0;
 }
 
-/* Without --force, vgremove refuses a group that has volumes. */
+/* vgremove runs without --force, so it also refuses a group that has volumes. */
 static int remove_group(const struct vrms_writer *writer, const char *group, const json_t *devices)
 {
 	struct vrms_task *task = writer->task;

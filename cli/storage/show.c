@@ -1,4 +1,4 @@
-/* vrms storage list, show.
+/* The commands "vrms storage list" and "vrms storage show".
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -1,4 +1,4 @@
-/* The table of vrms storage, and its commands about single volumes.
+/* The command table of "vrms storage", and its commands for single volumes.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -59,7 +59,8 @@ static int work_delete(struct vrms_task *task)
 	return rc < 0 ? rc : vrms_volumes_delete(task, path, task->options.wipe);
 }
 
-/* A thin LUN that is full gives a guest the same error, and no extension ends that. */
+/* A volume stops growing at twice the size that its disk needs.  A full thin LUN gives the guest
+ * the same error as a full volume, and extending the volume does not help then. */
 static int work_extend(struct vrms_task *task)
 {
 	const char *path = task->args[0];
@@ -90,7 +91,7 @@ static int work_extend(struct vrms_task *task)
 	return rc;
 }
 
-/* For vrms-backup, which is about to write a disk of that size over the volume. */
+/* vrms-backup calls this before it restores a disk of that size onto the volume. */
 static int work_prepare(struct vrms_task *task)
 {
 	uint64_t bytes = 0;
@@ -132,7 +133,8 @@ static int work_tidy(struct vrms_task *task)
 	json_auto_t *groups = vrms_vg_names();
 	int rc = 0;
 
-	/* Neither vrmsd's priority nor its descriptors. */
+	/* vrmsd starts this command, which must keep neither vrmsd's priority nor its descriptors.
+	 */
 	(void)setpriority(PRIO_PROCESS, 0, 0);
 	closefrom(STDERR_FILENO + 1);
 	if (vrms_peers_is_confined()) {
@@ -141,7 +143,7 @@ static int work_tidy(struct vrms_task *task)
 						 task->options.mappings ? "--mappings" : NULL));
 	}
 	if (task->options.mappings) {
-		(void)!vrms_lv_unmap_all(NULL); /* those of running VMs stay */
+		(void)!vrms_lv_unmap_all(NULL); /* The mappings of running VMs stay. */
 	}
 	VRMS_EACH (group, groups) {
 		int one = vrms_volumes_reclaim(task, json_string_value(group));
@@ -166,7 +168,7 @@ static const struct vrms_param options[] = {
     {"json", FLAG(json), .shortdesc = "print JSON"},
 };
 
-/* A host that knows groups reads and maps them also while its vrmsd is down. */
+/* A host that already knows a group can read and map it while its vrmsd is down. */
 static int check_and_work(struct vrms_task *task, vrms_task_work *work)
 {
 	json_t *hosts;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm add, clone, import: all checks first, then disks, definition and resource. */
+/* The commands "vrms vm add", "clone" and "import".  Each makes all checks first, and then creates
+ * the disks, the definition and the resource. */
 
 #include "cli/status/definitions.h"
 #include "common/printable.h"
@@ -10,13 +11,13 @@
 #include "cli/domain/hosts.h"
 #include "cli/vm/resource.h"
 
-enum { NAME_BYTES_MAX = 200 }; /* libvirt makes names of files from it */
+enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
 
 struct new_vm {
 	struct vrms_xml_edit definition;
-	json_t *plan; /* of disks */
+	json_t *plan; /* the disks to be created (disks.h) */
 	struct vrms_managed_vm *vm;
-	struct vrms_managed_vm *original; /* of a clone */
+	struct vrms_managed_vm *original; /* the VM that is cloned, or NULL */
 	struct vrms_managed_vm *imported;
 };
 
@@ -121,7 +122,7 @@ static int check_all(struct vrms_task *task, struct new_vm *new_vm)
 	return vrms_preview_check_capacity(task, &deltas, new_vm->vm);
 }
 
-/* ---- making */
+/* ---- creating */
 
 static int undo_create(struct vrms_task *task, const char *name, const char *old)
 {
@@ -178,7 +179,7 @@ static void report_created(struct vrms_task *task, const struct new_vm *new_vm)
 	vrms_managed_vm_report(task, vm, NULL);
 }
 
-/* A copy of disks that were written meanwhile is of no use. */
+/* If the original was started during the copy, the copied disks are inconsistent. */
 static int check_still_off(struct vrms_task *task, struct vrms_managed_vm *original)
 {
 	if (original == NULL || !vrms_managed_vm_is(original, "stopped")) {
@@ -200,7 +201,8 @@ static int make_disks(struct vrms_task *task, const struct new_vm *new_vm)
 	if (rc < 0 || json_object_size(new_vm->plan) == 0 || task->options.dry_run != NULL) {
 		return rc;
 	}
-	/* That each host has the folder does not prove that it is the same one. */
+	/* The hosts are checked again now that the disks exist.  A folder that every host has may
+	 * still not be the same one. */
 	return vrms_config_check_hosts(task, new_vm->vm, new_vm->definition.text, NULL);
 }
 
@@ -328,7 +330,8 @@ int vrms_work_add(struct vrms_task *task)
 		vrms_xml_edit_add_net(definition, options->nets.rows[i], is_windows);
 	}
 	if (!options->no_watchdog) {
-		/* a cluster sees the pause, counts it, and starts the VM anew */
+		/* In a cluster the agent sees the pause and reports a failure, and Pacemaker
+		 * restarts the VM. */
 		vrms_xml_edit_add_watchdog(definition, task->cib != NULL ? "pause" : "reset");
 	}
 	if (!options->no_agent) {
@@ -392,14 +395,15 @@ static int release_imported(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (rc < 0) {
 		return rc;
 	}
-	vm->is_selected = false; /* that it would move is asked about, too */
+	/* The administrator is also asked if Pacemaker would move this VM. */
+	vm->is_selected = false;
 	VRMS_DELTA(&deltas, UNHOLD, vm->id);
 	return task->options.dry_run != NULL ? vrms_commit(task, &deltas)
 					     : vrms_preview_commit(task, &deltas);
 }
 
-/* Held until Pacemaker has found it running, and is known to leave it so.  There is no undo:
- * Pacemaker stops a resource that is deleted. */
+/* The resource is held until Pacemaker has found the VM running and is known to leave it so.  This
+ * step has no undo, because Pacemaker stops a resource that is deleted. */
 static int create_for_import(struct vrms_task *task, const struct new_vm *new_vm)
 {
 	struct vrms_managed_vm *vm = new_vm->vm;
@@ -480,8 +484,9 @@ int vrms_work_import(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	/* Libvirt deletes the TPM's state at the end of a transient domain that does not say to
-	 * keep it; then the agent undefines it, before its next start. */
+	/* libvirt deletes the TPM's state when a transient domain ends, unless the definition says
+	 * to keep it.  Such a domain stays defined here, and the agent undefines it before its next
+	 * start. */
 	if (vrms_field_true(info, "persistent") && !new_vm.definition.domain->loses_tpm_state &&
 	    vrms_hosts_act(task, new_vm.imported, "undefine") < 0) {
 		vrms_task_print(task, "notes",

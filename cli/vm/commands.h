@@ -1,4 +1,7 @@
-/* commands.h - the commands of `vrms vm`, and what one uses of another.
+/* commands.h - declares the commands of "vrms vm" for the table in table.c.
+ *
+ * It also declares the functions of power.c that start and stop VMs, because add, migrate, remove
+ * and revert use them as steps.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,12 +14,13 @@
 vrms_task_work vrms_work_start, vrms_work_stop, vrms_work_restart, vrms_work_pause,
     vrms_work_resume;
 
-/* Start and stop the machine and those chosen behind it, and wait; they print no result. */
+/* These start or stop `first` and the selected VMs after it, and wait for that.  They print no
+ * result. */
 VRMS_MUST_CHECK int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first);
 VRMS_MUST_CHECK int vrms_power_off(struct vrms_task *task, struct vrms_managed_vm *first,
 				   bool force);
 
-/* Waits until a resource runs, and tells why when it does not. */
+/* Waits until the resource runs, and prints the reasons if it does not. */
 VRMS_MUST_CHECK int vrms_power_await(struct vrms_task *task, struct vrms_managed_vm *vm);
 
 /* Stops a resource and starts it on that host. */

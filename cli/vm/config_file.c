@@ -75,8 +75,8 @@ int vrms_config_check_hosts(struct vrms_task *task, const struct vrms_managed_vm
 	if (json_object_size(planned) == 0 || task->options.dry_run != NULL) {
 		report_unchecked(task, vm, answers);
 	}
-	/* Hosts that are containers of one kernel share a local file system, which libvirt cannot
-	 * know. */
+	/* Hosts that are containers on one kernel can share a local file system.  libvirt cannot
+	 * know that, and would refuse to migrate. */
 	if (count > 1 && sharing == count &&
 	    json_object_size(json_object_get(home, "unshared")) > 0) {
 		json_object_update_missing_new(vm->params,
@@ -89,7 +89,7 @@ int vrms_config_check_hosts(struct vrms_task *task, const struct vrms_managed_vm
 							: ""));
 }
 
-/* The name under which vrmsd spreads the file; NULL: it does not. */
+/* Returns the name under which vrmsd synchronizes the file, or NULL if it does not. */
 static const char *synchronized_name(struct vrms_task *task, const char *path)
 {
 	const char *file = basename(path);
@@ -101,7 +101,7 @@ static const char *synchronized_name(struct vrms_task *task, const char *path)
 		   : NULL;
 }
 
-/* xml NULL: removes it. */
+/* Writes the file, or removes it if xml is NULL. */
 static int write_file(struct vrms_task *task, const char *path, const char *xml)
 {
 	const char *name = synchronized_name(task, path);
@@ -120,7 +120,9 @@ static int write_file(struct vrms_task *task, const char *path, const char *xml)
 			       task->error);
 }
 
-/* A host without vrmsd cannot be asked; it has a shared file, perhaps, but never a spread one. */
+/* Checks that every host has the new file.  A host without vrmsd cannot be asked.  It is given the
+ * benefit of the doubt for a file in a shared folder, but it cannot have a file that vrmsd
+ * synchronizes. */
 static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *xml)
 {
 	json_t *request =

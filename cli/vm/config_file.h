@@ -1,7 +1,9 @@
-/* config_file.h - a VM's definition on the hosts: whether they can run it, and putting it there.
+/* config_file.h - checks that the hosts can run a VM's definition, and stores it where they find
+ * it.
  *
- * That of a resource is a file which vrmsd spreads (cli/status/definitions.h), or one in a shared
- * folder; that of any other VM is libvirt's.
+ * A VM can only fail over to a host that has its definition.  The definition of a resource is a
+ * file that vrmsd synchronizes (cli/status/definitions.h) or that lies in a shared folder.  libvirt
+ * keeps the definition of any other VM.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,18 +12,20 @@
 
 #include "cli/domain/lookup.h"
 
-/* Asks each host that may get the machine whether it can run it, and tells what they lack.
- * planned: a plan of cli/vm/disks.h that is not carried out yet, or NULL.
- * -ENODEV: some cannot, and there is no --force. */
+/* Asks each host on which the VM may run whether it can run this definition, and prints what is
+ * missing.  `planned` is a plan of disks that do not exist yet (disks.h), or NULL.  Returns -ENODEV
+ * when a host cannot, unless --force is given. */
 VRMS_MUST_CHECK int vrms_config_check_hosts(struct vrms_task *task,
 					    const struct vrms_managed_vm *vm, const char *xml,
 					    json_t *planned);
 
-/* Writes it, with an undo for a resource's.  old: what is there now; NULL: nothing may be. */
+/* Stores the definition, and for a resource registers the undo.  `old` is the present content of
+ * the file; with NULL the file must not exist. */
 VRMS_MUST_CHECK int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				    const char *xml, const char *old);
 
-/* Takes a file that vrmsd spreads off all hosts; any other is the admin's, and stays. */
+/* Removes a file that vrmsd synchronizes from all hosts.  Any other file belongs to the
+ * administrator and stays. */
 VRMS_MUST_CHECK int vrms_config_remove(struct vrms_task *task, const char *path);
 
 #endif

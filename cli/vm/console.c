@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm console. */
+/* The command "vrms vm console". */
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
 
-/* The tunnel stays for as long as the viewer uses it. */
+/* Prints a command that opens an ssh tunnel and a viewer.  ssh keeps the tunnel open for as long as
+ * the viewer uses it. */
 static int print_viewer(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
@@ -34,7 +35,8 @@ static int print_viewer(struct vrms_task *task, const struct vrms_managed_vm *vm
 	return 0;
 }
 
-/* 1: the console has ended because the VM left its host, and it runs on another now. */
+/* Returns 1 when the console has ended because the VM left its host, once the VM runs on another
+ * one. */
 static int follow(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	const char *before = vm->host;

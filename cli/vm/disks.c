@@ -35,7 +35,8 @@ static int plan_file(struct vrms_task *task, json_t *plan, const char *path, jso
 		   : vrms_error_set(task->error, -EEXIST, "the new disk %s %s", path, reason);
 }
 
-/* What is in a disk never decides its format: a guest writes what it likes into a raw one. */
+/* The content of a disk never decides its format, because a guest can write anything into a raw
+ * disk, including a qcow2 header. */
 static int inspect_existing(struct vrms_task *task, struct vrms_xml_edit_disk *disk)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(disk->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -56,7 +57,7 @@ static int inspect_existing(struct vrms_task *task, struct vrms_xml_edit_disk *d
 	return 0;
 }
 
-/* "PATH[,size=SIZE][,format=FORMAT]", from its end: a path may have commas. */
+/* Parses "PATH[,size=SIZE][,format=FORMAT]" from its end, because the path may contain commas. */
 static int read_disk(struct vrms_task *task, const char *text, struct vrms_xml_edit_disk *disk,
 		     uint64_t *ret_bytes)
 {
@@ -172,7 +173,8 @@ int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition
 	return 0;
 }
 
-/* wishes: {part: path}; the one that is used is taken out. */
+/* Chooses the path of a copy, or returns NULL.  `requested` is {part: path} from --disk, and the
+ * entry that is used is removed from it. */
 static const char *place_copy(struct vrms_task *task, json_t *requested, const json_t *entry,
 			      const char *stem)
 {
@@ -274,7 +276,7 @@ int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definit
 				    json_object_iter_key(json_object_iter(requested)));
 }
 
-/* ---- making */
+/* ---- creating and deleting */
 
 static int delete_file(struct vrms_task *task, const char *path, const char *old)
 {
@@ -291,7 +293,8 @@ static int delete_file(struct vrms_task *task, const char *path, const char *old
 		   : 0;
 }
 
-/* qemu-img would write over a file that somebody has made meanwhile, and let everybody read it. */
+/* Creates the file before qemu-img fills it.  qemu-img would overwrite a file that somebody has
+ * created meanwhile, and would make it readable for everybody. */
 static int create_file(struct vrms_task *task, const char *path)
 {
 	if (task->options.dry_run != NULL) {
@@ -307,7 +310,8 @@ static int create_file(struct vrms_task *task, const char *path)
 	return 0;
 }
 
-/* "convert" flushes nothing unless it is given a cache mode, and another host may start the VM. */
+/* "qemu-img convert" flushes its output only if it is given a cache mode.  The flush is needed,
+ * because another host may start the VM. */
 static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 {
 	const char *format = vrms_field_text(entry, "format"),
@@ -319,7 +323,7 @@ static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 		return vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f", format,
 						      path, bytes));
 	}
-	/* What this host has cached of a device may be older than what another wrote. */
+	/* This host's cache of a device may be older than what another host has written to it. */
 	const char *cache =
 	    stat(from, &status) == 0 && S_ISBLK(status.st_mode) ? "none" : "writeback";
 

@@ -41,7 +41,7 @@ int vrms_disks_name_volume(struct vrms_task *task, const char *group, const char
 {
 	json_auto_t *groups = vrms_vg_names();
 	json_auto_t *devices = json_array();
-	/* LVM keeps some beginnings, and words behind "_", for itself */
+	/* LVM reserves some prefixes of names, and some words after an underscore. */
 	char stem[STEM_BYTES] = "vm-";
 	size_t used = strlen(stem);
 
@@ -142,7 +142,8 @@ static int check_stays_off(struct vrms_task *task, struct vrms_managed_vm *vm)
 			      vm->name);
 }
 
-/* QEMU's locks on a device do not reach other hosts, so Pacemaker is kept from starting the VM. */
+/* QEMU's locks on a device do not reach other hosts.  So the resource is held, which keeps
+ * Pacemaker from starting the VM during the resize. */
 static int resize_held(struct vrms_task *task, struct vrms_managed_vm *vm,
 		       const struct vrms_domain_drive *drive, uint64_t bytes)
 {

@@ -11,7 +11,7 @@
 
 enum { INFO_MS = 30000 };
 
-/* The same for all names of one file or device. */
+/* Returns a string that is the same for all paths of one file or device. */
 static const char *identity_of(struct vrms_task *task, const char *path)
 {
 	bool is_mapped = strncmp(path, "/dev/mapper/", strlen("/dev/mapper/")) == 0;
@@ -20,7 +20,8 @@ static const char *identity_of(struct vrms_task *task, const char *path)
 	const char *volume = json_string_value(mapped) ?: path;
 	struct stat status;
 
-	if (vrms_lv_is(volume)) { /* its device comes and goes */
+	/* A volume is identified by its path, because its device exists only while it is mapped. */
+	if (vrms_lv_is(volume)) {
 		return volume;
 	}
 	if (stat(path, &status) < 0) {
@@ -31,8 +32,9 @@ static const char *identity_of(struct vrms_task *task, const char *path)
 							(uintmax_t)status.st_ino);
 }
 
-/* A definition seldom names the images below a disk.  Bytes 8 to 15 of a qcow2 image are zero when
- * it has none (QEMU's docs/interop/qcow2.txt), which spares most runs of qemu-img. */
+/* Adds the backing files of an image, which a definition seldom lists.  Bytes 8 to 15 of a qcow2
+ * image are zero when it has none (QEMU's docs/interop/qcow2.txt), which saves most runs of
+ * qemu-img. */
 static void note_chain(struct vrms_task *task, const char *path, json_t *user, json_t *users)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -77,8 +79,8 @@ static void note_disks(struct vrms_task *task, const char *vm, json_t *disks, js
 	}
 }
 
-/* {identity: VM} of all VMs but one, as defined and as they run; "": one whose disks are unknown.
- */
+/* Returns {identity: VM} for the disks of all VMs except `but`, both as defined and as they run.
+ * The key "" names a VM whose disks are unknown. */
 static json_t *list_users(struct vrms_task *task, const char *but)
 {
 	json_t *users = vrms_task_own(task, json_object()), *answer;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm edit. */
+/* The command "vrms vm edit". */
 #include <unistd.h>
 
 #include "cli/domain/backups.h"
@@ -13,11 +13,11 @@
 
 struct revision {
 	struct vrms_managed_vm *vm;
-	struct vrms_xml_edit old, new; /* new is empty while the definition does not change */
+	struct vrms_xml_edit old, new; /* `new` stays empty if the definition does not change. */
 	struct vrms_deltas deltas;
-	json_t *plan; /* of new disks */
+	json_t *plan; /* the disks to be created (disks.h) */
 	bool has_grown;
-	const char *editor_file; /* the editor's file */
+	const char *editor_file;
 };
 
 static void revision_done(struct revision *revision)
@@ -27,7 +27,8 @@ static void revision_done(struct revision *revision)
 	vrms_deltas_done(&revision->deltas);
 }
 
-/* The editor is a command for the shell, as for virsh and git. */
+/* The shell interprets $VISUAL or $EDITOR, as it does for virsh and git.  The editor also runs with
+ * --dry-run. */
 static int run_editor(struct vrms_task *task, struct revision *revision)
 {
 	const char *editor = "eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$1\"'",
@@ -73,7 +74,8 @@ static const struct vrms_domain_drive *find_own(const struct vrms_xml_edit *defi
 	return NULL;
 }
 
-/* Twice: new disks are planned first, and old ones grow when everything has been checked. */
+/* This is called twice.  The first call plans the new disks.  The second grows the existing ones,
+ * after everything has been checked. */
 static int apply_disk_options(struct vrms_task *task, struct revision *revision, bool grows)
 {
 	int rc = 0;
@@ -255,10 +257,12 @@ static int apply(struct vrms_task *task, struct revision *revision)
 
 static int edit(struct vrms_task *task, struct revision *revision)
 {
-	revision->vm->is_selected = true; /* no partner of its own */
+	/* --apart and --together refuse a selected VM, so the VM cannot be its own partner. */
+	revision->vm->is_selected = true;
 	int rc = vrms_resource_check_options(task, revision->vm->id != NULL);
 
-	revision->vm->is_selected = false; /* that it would move or restart is asked about */
+	/* The administrator is also asked if this VM would move or restart. */
+	revision->vm->is_selected = false;
 	if (rc < 0) {
 		return rc;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm list. */
+/* The command "vrms vm list". */
 #include <fnmatch.h>
 #include <time.h>
 
@@ -54,8 +54,8 @@ static void add_row(struct vrms_task *task, struct vrms_columns *table, const js
 			 next ?: "-");
 }
 
-/* {VM: time of its last point}; NULL: not known.  A repository that hangs must not hold up the
- * list. */
+/* Returns {VM: time of its last restore point}, or NULL if that is unknown.  The time limit is
+ * short, so that a repository that hangs does not hold up the list. */
 static json_t *read_backups(struct vrms_task *task)
 {
 	json_t *times = vrms_task_own(task, json_object()), *rows = NULL;

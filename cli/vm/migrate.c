@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm migrate. */
+/* The command "vrms vm migrate". */
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
@@ -8,7 +8,8 @@
 
 /* ---- the target */
 
-/* Would Pacemaker move it there, and leave it there without the constraint? */
+/* Checks that Pacemaker would move the VM to the target, and would leave it there once the
+ * constraint is removed. */
 static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	const char *id = move->vm->id, *cib = task->cib_text, *to = move->to;
@@ -50,7 +51,8 @@ static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 	return rc;
 }
 
-/* The hosts of its fail-over list, then the others. */
+/* Returns the possible targets as keys: first the hosts of the VM's fail-over list, then the
+ * others. */
 static json_t *rank_hosts(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	json_t *hosts = vrms_task_own(task, json_object());
@@ -103,7 +105,7 @@ static int choose_host(struct vrms_task *task, struct vrms_vm_move *move)
 				       move->vm->name, move->from);
 }
 
-/* ---- on its way */
+/* ---- the migration */
 
 static int unmove(struct vrms_task *task, const char *id, const char *old)
 {
@@ -121,7 +123,8 @@ static int follow(struct vrms_task *task, struct vrms_vm_move *move)
 	if (rc == -EHOSTDOWN || rc == -EREMOTEIO || rc == -ETIMEDOUT) {
 		return VRMS_TASK_NOT_SO;
 	}
-	/* The next VM's migration must not hold up the fail-over. */
+	/* After the loss of a host the command waits, so that the next VM's migration does not hold
+	 * up the fail-over. */
 	return rc < 0 || moves.lost == NULL
 		   ? rc
 		   : vrms_commit_await(task, move->vm, NULL, vrms_commit_is_settled, NULL);
@@ -204,7 +207,7 @@ static int prepare(struct vrms_task *task, struct vrms_vm_move *move)
 	bool waits = !task->options.force && task->options.dry_run == NULL;
 	json_auto_t *online = json_object();
 
-	/* A file system in its group moves with it. */
+	/* A file system in the VM's group moves with the VM. */
 	move->brings_storage = move->is_cold && vrms_cib_resource(task->cib, resource)->parent >= 0;
 	int rc = waits ? vrms_vm_move_await_job(task, move, online) : 0;
 
@@ -249,7 +252,7 @@ static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 	return 0;
 }
 
-/* The last argument is the target if a node is called so, or no VM. */
+/* The last argument is the target if a node has that name, or if no VM has it. */
 static int take_target(struct vrms_task *task, const char **ret_to)
 {
 	struct vrms_managed_vm *vm;

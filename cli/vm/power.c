@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm start, stop, restart, pause, resume. */
+/* The commands "vrms vm start", "stop", "restart", "pause" and "resume". */
 #include <time.h>
 
 #include "cli/vm/commands.h"
@@ -10,8 +10,8 @@
 
 enum {
 	POLL_MS = 250,
-	ASK_AGAIN_MS = 10000, /* a guest in its firmware loses the first request */
-	SHUTDOWN_MS = 300000, /* outside the cluster, without --timeout */
+	ASK_AGAIN_MS = 10000, /* A guest that is still in its firmware misses the first request. */
+	SHUTDOWN_MS = 300000, /* the limit for a VM outside the cluster, without --timeout */
 };
 
 static bool has_entry(const struct vrms_task *task, const struct vrms_managed_vm *vm,
@@ -20,9 +20,10 @@ static bool has_entry(const struct vrms_task *task, const struct vrms_managed_vm
 	return vm->id != NULL && vrms_delta_find(task->cib, prefix, vm->id) != NULL;
 }
 
-/* ---- on */
+/* ---- starting */
 
-/* A resource whose definition this host cannot read may be this very domain. */
+/* Starts a VM outside the cluster.  It asks first if this host cannot read the definition of some
+ * resource, because that resource may be this very domain. */
 static int start_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	const struct vrms_managed_vm *unread = task->vms;
@@ -54,7 +55,8 @@ static bool is_barred(const struct vrms_task *task, const struct vrms_managed_vm
 	return false;
 }
 
-/* For a resource that Pacemaker would not start as things are. */
+/* Handles a resource that Pacemaker would not start now.  It clears the fail counts or makes room,
+ * if one of these is the reason. */
 static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	const char *cib = task->simulated_cib;
@@ -114,7 +116,7 @@ static void set_role(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 	VRMS_DELTA(deltas, META, vm->id, "target-role", role);
 }
 
-/* vrmsd does the same, where it runs. */
+/* vrmsd deletes stale holds too, but it may not be running. */
 static int delete_stale_hold(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	int resource = vrms_managed_vm_resource(task, vm);
@@ -161,7 +163,7 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 	return rc;
 }
 
-/* ---- off */
+/* ---- stopping */
 
 static int stop_standalone(struct vrms_task *task, struct vrms_managed_vm *vm, bool force)
 {
@@ -201,8 +203,8 @@ static int await_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc;
 }
 
-/* Only once the agent's stop has begun: a domain that ends before is a failure to Pacemaker, and
- * what is ordered behind it has not stopped yet. */
+/* Destroys the domain, but only once the agent's stop has begun.  Pacemaker would count an earlier
+ * end as a failure, and the resources that are ordered after the VM would not have stopped yet. */
 static int is_switched_off(struct vrms_task *task, struct vrms_managed_vm *vm, void *was_up)
 {
 	int resource = vrms_managed_vm_resource(task, vm),
@@ -286,7 +288,7 @@ int vrms_power_off(struct vrms_task *task, struct vrms_managed_vm *first, bool f
 	return rc;
 }
 
-/* ---- off and on */
+/* ---- restarting */
 
 static int undo_cycle(struct vrms_task *task, const char *id, const char *old)
 {
@@ -319,7 +321,7 @@ static int stop_and_start(struct vrms_task *task, struct vrms_managed_vm *vm, bo
 	return rc < 0 ? rc : vrms_commit_one(task, VRMS_DELTA_UNMOVE, vm->id);
 }
 
-/* Both constraints have an end: if this process dies, the VM comes back by itself. */
+/* Both constraints have an end date, so the VM comes back by itself if this process dies. */
 int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm, const char *host,
 		     bool force)
 {
@@ -371,9 +373,10 @@ static int restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc < 0 ? rc : vrms_hosts_act(task, vm, "start");
 }
 
-/* ---- paused */
+/* ---- pausing */
 
-/* To both agents a paused domain runs, so it stays protected; only their scripts would fail. */
+/* Both resource agents report a paused domain as running, so it stays protected.  Only
+ * monitor_scripts would fail, so a resource that has them is held. */
 static int pause_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	if (vm->id == NULL || (vrms_hosts_param(task, vm, "monitor_scripts") ?: "")[0] == '\0') {

@@ -8,6 +8,8 @@
 
 /* ---- what would happen */
 
+/* Runs the scheduler on a CIB text with the changes, if any, for one transition or until the
+ * cluster is stable. */
 static int schedule(struct vrms_task *task, const struct vrms_deltas *deltas, const char *cib,
 		    bool until_stable, struct vrms_simulation *result)
 {
@@ -126,7 +128,8 @@ int vrms_preview_check_capacity(struct vrms_task *task, const struct vrms_deltas
 	return rc < 0 ? rc : check_survival(task, cib);
 }
 
-/* The name under which a resource is told of; NULL: it is not. */
+/* Returns the name under which an effect on the resource is reported, or NULL if it is not
+ * reported.  The selected VMs are expected to be affected. */
 static const char *affected_name(const struct vrms_task *task, const char *id)
 {
 	int resource = vrms_cib_find_resource(task->cib, id);
@@ -136,14 +139,15 @@ static const char *affected_name(const struct vrms_task *task, const char *id)
 			return at->is_selected ? NULL : at->name;
 		}
 	}
-	/* Where a fence device is monitored means nothing. */
+	/* It does not matter on which host a fence device is monitored. */
 	return resource >= 0 &&
 		       strcmp(vrms_cib_resource(task->cib, resource)->class ?: "", "stonith") == 0
 		   ? NULL
 		   : id;
 }
 
-/* {sentence: true}.  Source: <rsc_action> in Pacemaker's API schema of crm_simulate. */
+/* Returns {message: true} for each stop or move in the first transition.  The source is
+ * <rsc_action> in Pacemaker's API schema of crm_simulate. */
 static json_t *list_effects(struct vrms_task *task, const struct vrms_simulation *result)
 {
 	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(result->before), "actions");
@@ -167,7 +171,8 @@ static json_t *list_effects(struct vrms_task *task, const struct vrms_simulation
 	return effects;
 }
 
-/* What Pacemaker is about to do anyway is not this change's doing.  told: at an earlier try. */
+/* Actions that Pacemaker is about to take anyway are not effects of the change, so the CIB is also
+ * simulated without it.  `reported` has the effects that an earlier attempt has shown. */
 static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *deltas,
 			   json_t *reported)
 {
@@ -210,7 +215,8 @@ int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *delta
 
 /* ---- the change */
 
-/* One command at a time moves VMs. */
+/* Only one command at a time may move VMs.  If the list has a move, this refuses it while another
+ * command is moving some, and otherwise registers this process as the owner. */
 static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 {
 	struct vrms_cib_facts facts;

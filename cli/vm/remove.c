@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm remove. */
+/* The command "vrms vm remove". */
 #include <dirent.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
@@ -57,7 +57,7 @@ static int save_definition(struct vrms_task *task, const char *name, const char 
 	return rc;
 }
 
-/* No option answers this question. */
+/* No option skips this question, not even --yes. */
 static int ask_for_name(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const json_t *paths)
 {
@@ -81,7 +81,7 @@ static int plan(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	}
 	int rc = vrms_managed_vm_read(task, vm, definition);
 
-	/* a resource without a definition must be able to go */
+	/* It must be possible to remove a resource whose definition cannot be read. */
 	if (rc < 0 && vm->id != NULL && !task->options.delete_disks) {
 		vrms_task_print(task, "notes", "%s", task->error->text);
 		return 0;

@@ -8,7 +8,8 @@
 #include "pacemaker/cib_edit.h"
 #include "common/alloc.h"
 
-/* Above every rank of a fail-over list (placement/io/cib_write.h), below the usual stickiness. */
+/* This score is above every rank of a fail-over list (placement/io/cib_write.h) and below the usual
+ * stickiness. */
 #define PREFER_SCORE "90"
 #define STICKINESS   "1000" /* as "vrms plan --apply" sets it */
 
@@ -127,7 +128,7 @@ void vrms_resource_choose_params(struct vrms_task *task, struct vrms_managed_vm 
 	for (const char *const *transport = VRMS_ARGV("tls", "tcp", "ssh"); *transport != NULL;
 	     transport++) {
 		json_object_set_new(vm->params, "migration_transport", json_string(*transport));
-		/* no_tty: ssh asks for no password, as it cannot for the agent. */
+		/* With no_tty, ssh asks for no password.  The agent could not enter one either. */
 		if (vrms_hosts_uri(task, vm, peer, &uri) == 0 &&
 		    vrms_hosts_ask(task, NULL, NULL,
 				   json_pack("{ss ss+ si}", "verb", "connect", "uri", uri,
@@ -151,7 +152,8 @@ static int note_name(void *names, const char *name, const char *value, int line)
 	return json_object_set_new(names, name, json_true());
 }
 
-/* Only sizes that hosts declare: where Pacemaker counts, a host has none of any other. */
+/* Sets only the utilization attributes that are declared already.  When Pacemaker places by
+ * utilization, a host has no capacity for any other attribute. */
 static void add_sizes(struct vrms_task *task, const struct vrms_managed_vm *vm,
 		      const struct vrms_xml_edit *definition, struct vrms_deltas *deltas)
 {
@@ -227,7 +229,8 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	const char *id = vm->id, *name;
 	json_t *value;
 
-	/* The agent would write all three sizes, also those that no host declares. */
+	/* The agent would otherwise set all three utilization attributes, also those that no host
+	 * declares. */
 	json_object_update_missing_new(vm->params,
 				       json_pack("{ss ss ss}", "autoset_utilization_cpu", "false",
 						 "autoset_utilization_hv_memory", "false",
@@ -238,7 +241,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	{
 		VRMS_DELTA(deltas, PARAM, id, name, json_string_value(value));
 	}
-	/* Pacemaker's own 20 s would fence a host for a slow guest. */
+	/* With Pacemaker's default time-out of 20 s, a slow guest would get its host fenced. */
 	VRMS_DELTA(deltas, TIMEOUT, id, "start", "90s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "stop",
 		   seconds(task, task->options.stop_timeout_ms ?: 90000));

@@ -1,4 +1,8 @@
-/* resource.h - a VM's resource from the options of add, import, clone and edit.
+/* resource.h - turns the options of "vrms vm add", "import", "clone" and "edit" into changes of the
+ * VM's Pacemaker resource.
+ *
+ * The defaults of a new resource, such as its time-outs, are chosen here, so that all of these
+ * commands configure a VM in the same way.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,20 +11,22 @@
 
 #include "cli/domain/commit.h"
 
-/* Checks the options, and spells the nodes and VMs in them as the CIB does.  is_resource false:
- * those that only a resource has are refused. */
+/* Checks the options, and replaces the names of nodes and VMs in them by the CIB's spelling.
+ * Unless is_resource is set, the options that only apply to a resource are refused. */
 VRMS_MUST_CHECK int vrms_resource_check_options(struct vrms_task *task, bool is_resource);
 
-/* machine->params for a new resource: those that the cluster's VMs agree on, and those of --param.
- * Where nothing says how hosts reach each other's libvirt, tls, tcp and ssh are tried. */
+/* Sets vm->params for a new resource to the parameters that all VMs of the cluster share and those
+ * of --param.  If none of them says how the hosts reach each other's libvirt, it tries tls, tcp and
+ * ssh. */
 void vrms_resource_choose_params(struct vrms_task *task, struct vrms_managed_vm *vm);
 
-/* A new resource with all that the options say. */
+/* Appends the changes that create the resource with everything that the options ask for. */
 void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			  const struct vrms_xml_edit *definition, bool starts,
 			  struct vrms_deltas *deltas);
 
-/* What the options say about one that is there; resized: NULL, or its new definition. */
+/* Appends the changes that the options ask for in an existing resource.  `resized` is the new
+ * definition if its memory or CPUs have changed, and otherwise NULL. */
 void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			  const struct vrms_xml_edit *resized, struct vrms_deltas *deltas);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm show, log. */
+/* The commands "vrms vm show" and "vrms vm log". */
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/disks.h"
@@ -41,7 +41,7 @@ static void show_devices(struct vrms_task *task, const struct vrms_xml_edit *def
 	}
 }
 
-/* The domain as it runs where it does, else as it would start. */
+/* Describes the running domain or, if the VM does not run, the definition for its next start. */
 static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	struct vrms_xml_edit next VRMS_CLEANUP(vrms_xml_edit_done) = {0},
@@ -159,7 +159,8 @@ static void show_backup(struct vrms_task *task, const struct vrms_managed_vm *vm
 						 : " (failed)");
 }
 
-/* Where it runs, else where it was last started or stopped. */
+/* Returns the host on which the VM runs, or else the one on which it was last started or stopped.
+ */
 static const char *last_host(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	const char *host = vm->host;

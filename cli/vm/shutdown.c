@@ -7,8 +7,11 @@
 
 enum {
 	POLL_MS = 250,
-	REQUEST_MS = 2000,      /* libvirt may wait for the guest's agent, and goes on without us */
-	ASK_AGAIN_MS = 10000,   /* a guest in its firmware loses the first request */
+	/* libvirt may wait for the guest agent, and goes on with the request after this time-out.
+	 */
+	REQUEST_MS = 2000,
+	/* A guest that is still in its firmware misses the first request. */
+	ASK_AGAIN_MS = 10000,
 	HOLD_SPARE_MS = 120000, /* shorter than the spare time of vrms_commit_expiry() */
 };
 
@@ -172,7 +175,7 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return false;
 	}
 	if (now_ms >= shutdown->ask_at_ms) {
-		(void)request_shutdown(task, vm); /* a guest that is going down may refuse */
+		(void)request_shutdown(task, vm); /* A guest that is going down may refuse. */
 	}
 	return true;
 }
@@ -187,7 +190,8 @@ static const struct vrms_managed_vm *first_held(const struct vrms_managed_vm *at
 	return at;
 }
 
-/* Removes the hold of each guest that is done with, or with `all` every hold. */
+/* Takes the next step with each held guest, and removes the hold of those that are finished.  With
+ * `all` it only removes every hold. */
 static int release(struct vrms_task *task, struct vrms_managed_vm *first, bool all)
 {
 	struct vrms_deltas deltas = {0};

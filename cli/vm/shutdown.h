@@ -12,15 +12,18 @@
 
 #include "cli/domain/commit.h"
 
-/* Commits the deltas that stop the VMs, as vrms_commit() does when it asks, and adds a hold for
- * each guest that needs nothing from the agent's stop.  count: so many VMs of the list, at most. */
+/* Commits the changes that stop the VMs, as vrms_preview_commit() does, and adds a hold for each
+ * guest that needs nothing from the agent's stop.  At most `count` VMs of the list are considered.
+ */
 VRMS_MUST_CHECK int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first,
 					size_t count, struct vrms_deltas *deltas);
 
 /* Shuts the held guests down, all at the same time, and destroys one that still runs after its stop
- * time-out.  The holds are removed in every case, also after an interrupt.  A guest that cannot be
- * asked is left to the agent.  rc: an error that the caller has met since the beginning, or 0; with
- * an error the holds are only removed, and it is returned. */
+ * time-out.  A guest that cannot be asked is left to the agent.  The holds are removed in every
+ * case, also after an interrupt.
+ *
+ * earlier_rc is 0, or an error that the caller has met since vrms_shutdown_begin().  In that case
+ * the holds are only removed, and the error is returned. */
 VRMS_MUST_CHECK int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first,
 					 int earlier_rc);
 

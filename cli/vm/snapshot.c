@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms vm snapshot, snapshots, revert: restore points of vrms-backup that are kept. */
+/* The commands "vrms vm snapshot", "snapshots" and "revert".  A snapshot is a restore point of
+ * vrms-backup that is never pruned. */
 #include <fcntl.h>
 #include <unistd.h>
 #include <time.h>
@@ -12,7 +13,8 @@
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
-/* To vrms-backup a VM without points is an error; the whole list tells that from any other. */
+/* vrms-backup fails when it is asked for a VM without restore points.  To tell that from other
+ * errors, the list of all VMs is read after a failure. */
 static int open_points(struct vrms_task *task, struct vrms_managed_vm **ret_machine,
 		       json_t **ret_points)
 {
@@ -31,7 +33,7 @@ static int open_points(struct vrms_task *task, struct vrms_managed_vm **ret_mach
 	return rc;
 }
 
-/* The newest of that name, or "@3". */
+/* Finds the newest point with that name, or a point by its number, such as "@3". */
 static const json_t *find_point(struct vrms_task *task, const json_t *points, const char *name)
 {
 	for (size_t i = json_array_size(points); i-- > 0;) {
@@ -138,7 +140,7 @@ int vrms_work_snapshots(struct vrms_task *task)
 	return 0;
 }
 
-/* Where disks are written comes from today's definition, never from the repository. */
+/* The paths that are overwritten come from the present definition, never from the repository. */
 static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *definition,
 		       const json_t *point, json_t *targets)
 {
@@ -218,7 +220,8 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 		}
 		vrms_task_print(task, "notes", "the state until now is the snapshot '%s'", before);
 	}
-	task->undo_count = 0; /* what is half restored must not start */
+	/* A VM whose disks are half restored must not be started again. */
+	task->undo_count = 0;
 	rc = vrms_backups_restore(task, vm, point, targets);
 	if (rc < 0) {
 		return vrms_error_wrap(

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of vrms vm. */
+/* The command table of "vrms vm", its options, and the completion of names. */
 #include <signal.h>
 #include <unistd.h>
 
@@ -99,7 +99,7 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 	return 0;
 }
 
-/* Texts go into XML and JSON. */
+/* Checks all text options first, because they are written into XML and JSON. */
 static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(options); i++) {
@@ -244,7 +244,7 @@ void vrms_vm_offer(const char *kind, const char *begun)
 	struct vrms_error ignored;
 
 	if (strstr(kind, "VM") != NULL || strstr(kind, "NODE") != NULL) {
-		signal(SIGALRM, give_up); /* a cluster that hangs must not hang the shell */
+		signal(SIGALRM, give_up); /* A cluster that hangs must not hang the shell. */
 		alarm(1);
 		vrms_task_run(&(struct vrms_call){.settings = &none,
 						  .argv = (char **)VRMS_ARGV(kind, begun)},

@@ -20,7 +20,7 @@ bool vrms_peers_is_confined(void)
 	       access("/run/systemd/system", F_OK) == 0;
 }
 
-/* "paths" */
+/* Maps the volumes in "paths". */
 static int map(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_leave) = {0};
@@ -42,7 +42,8 @@ static int map(const json_t *request, json_t *answer, struct vrms_error *error)
 	return vrms_lv_use_map(&use, VRMS_LV_READY, error);
 }
 
-/* "paths"; answers {path: true when it is let go, else why not}. */
+/* Unmaps the volumes in "paths".  The answer has true for each path that is unmapped, and the
+ * reason for each other one. */
 static int unmap(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	VRMS_EACH (row, json_object_get(request, "paths")) {
@@ -56,14 +57,14 @@ static int unmap(const json_t *request, json_t *answer, struct vrms_error *error
 	return 0;
 }
 
-/* "path" */
+/* Gives the mapping of the volume "path" its present size. */
 static int refresh(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	(void)answer;
 	return vrms_lv_refresh(vrms_field_text(request, "path"), error);
 }
 
-/* Answers as vrms_lv_mappings(). */
+/* Answers with the result of vrms_lv_mappings(). */
 static int report_mappings(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	json_auto_t *mappings = NULL;
@@ -74,7 +75,7 @@ static int report_mappings(const json_t *request, json_t *answer, struct vrms_er
 	return rc;
 }
 
-/* "group"; answers as vrms_lvm_volumes(). */
+/* Answers with the result of vrms_lvm_volumes() for the "group". */
 static int report_volumes(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	json_auto_t *volumes = NULL;
@@ -84,8 +85,8 @@ static int report_volumes(const json_t *request, json_t *answer, struct vrms_err
 	return rc;
 }
 
-/* "group" and "devices" that shall join it.  O_EXCL fails on what is mounted, or a path of a
- * multipath device, or part of anything else (open(2)). */
+/* Checks that the "devices" are free to join the "group".  O_EXCL fails on a device that is
+ * mounted, is a path of a multipath device, or is part of anything else (open(2)). */
 static int check_free(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	const char *group = vrms_field_text(request, "group");
@@ -109,7 +110,7 @@ static int check_free(const json_t *request, json_t *answer, struct vrms_error *
 	return 0;
 }
 
-/* "devices"; answers {UUID: group} of the labels on them. */
+/* Answers with {UUID: group} for the LVM labels on the "devices". */
 static int report_labels(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	const json_t *devices = json_object_get(request, "devices");
@@ -131,7 +132,7 @@ static int report_labels(const json_t *request, json_t *answer, struct vrms_erro
 	return rc;
 }
 
-/* "group", "devices" */
+/* Stores on this host that the "group" consists of the "devices". */
 static int store(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	(void)answer;

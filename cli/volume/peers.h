@@ -1,6 +1,8 @@
-/* peers.h - the question "storage": what a writer wants of the other hosts, and their answers.
+/* peers.h - sends the request "storage" to all hosts, and answers it.
  *
- * A request has a "verb" of the table in peers.c.  No answer writes to a LUN.
+ * The host that changes a volume group needs the others to map, unmap or check volumes and devices,
+ * because each host has its own mappings.  A request has a "verb" from the table in peers.c.  No
+ * host writes to a LUN while it answers.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,20 +12,20 @@
 #include "cli/base/gather.h"
 #include "cli/base/task.h"
 
-/* Also for whatever else vrmsd's children want of LVM: even a reading asks device-mapper about a
- * multipath device. */
+/* Answers one request for this host.  vrmsd's children also call it for everything else that they
+ * need from LVM, because even reading metadata asks device-mapper about multipath devices. */
 vrms_gather_answer_fn vrms_peers_answer;
 
-/* Asks all members; the request is taken over.
+/* Sends the request to all members, and takes over its reference.  Unless ret_answers is NULL, it
+ * gets {host: answer} of the hosts that have answered, also after a failure.
  *
- * needs_all:   a host of the node list that is away is -EHOSTDOWN.
- * ret_answers: NULL, or gets {host: answer} of those that have answered, also after a failure.
- * -EREMOTEIO: a member has failed or is silent. */
+ * Returns -EREMOTEIO when a member has failed or is silent.  With needs_all it returns -EHOSTDOWN
+ * when a host of the node list is not a member. */
 VRMS_MUST_CHECK int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all,
 				   json_t **ret_answers);
 
-/* Is this a child of vrmsd's unit, which may not use device-mapper?  Then it has to run its work
- * behind VRMS_PEERS_UNCONFINED. */
+/* Returns whether this process runs in vrmsd's systemd unit, which may not use device-mapper.  Such
+ * a process has to run its work with the command in VRMS_PEERS_UNCONFINED. */
 bool vrms_peers_is_confined(void);
 #define VRMS_PEERS_UNCONFINED                                                                    \
 	"systemd-run", "--quiet", "--wait", "--pipe", "--collect", "--setenv=VRMS_UNCONFINED=1", \

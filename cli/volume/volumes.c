@@ -79,7 +79,8 @@ static int create(struct vrms_task *task, const struct vrms_lv *lv, uint64_t byt
 	return rc < 0 ? rc : vrms_writer_run(&writer, lv->group, argv);
 }
 
-/* Without preallocation a guest reads zeros where it has not written, whatever the extents hold. */
+/* The image is not preallocated, so a guest reads zeros where it has not written, whatever old data
+ * the extents hold. */
 int vrms_volumes_create(struct vrms_task *task, const char *path, uint64_t disk_bytes,
 			struct vrms_lv_use *use)
 {
@@ -117,7 +118,7 @@ static int lock_volume(struct vrms_task *task, const char *path, struct vrms_wri
 	return rc < 0 ? rc : vrms_lvm_volume(path, ret_volume, task->error);
 }
 
-/* from: the tag that it must have; NULL: any of ours. */
+/* Changes the volume's tag.  It must have the tag `from` or, if that is NULL, any tag of VRMS. */
 static int retag(struct vrms_task *task, const char *path, const char *from, const char *to)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
@@ -172,7 +173,8 @@ static int extend(struct vrms_task *task, const char *path, uint64_t bytes)
 		   : vrms_writer_run(&writer, lv.group, VRMS_ARGV("lvextend", "-L", size, path));
 }
 
-/* The target of a migration has it mapped, too; with the old size it would damage the image. */
+/* All hosts refresh their mappings, because the target of a migration has the volume mapped too.
+ * With the old size it would damage the image. */
 int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes)
 {
 	int rc = extend(task, path, bytes);
@@ -182,7 +184,8 @@ int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes
 				       false, NULL);
 }
 
-/* answers: to "unmap". */
+/* Returns -EBUSY unless every host has confirmed in its answer to "unmap" that it has unmapped the
+ * volume. */
 static int check_unmapped(struct vrms_task *task, json_t *answers, const char *path)
 {
 	const char *host;
@@ -206,7 +209,7 @@ int vrms_volumes_check_idle(struct vrms_task *task, const char *path)
 	return rc < 0 ? rc : check_unmapped(task, answers, path);
 }
 
-/* BLKZEROOUT leaves the work to the array where that can do it. */
+/* With BLKZEROOUT the array writes the zeros itself, if it can. */
 static int wipe(struct vrms_task *task, const char *path)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_WRONLY | O_CLOEXEC);
@@ -231,7 +234,7 @@ static int wipe(struct vrms_task *task, const char *path)
 	return rc < 0 ? rc : retag(task, path, VRMS_LV_DIRTY, VRMS_LV_GONE);
 }
 
-/* Appends the paths of those that are ours and not ready. */
+/* Appends the paths of the volumes that VRMS has made and that are removed or unfinished. */
 static int list_reclaimable(struct vrms_task *task, const char *group, json_t **ret_volumes,
 			    json_t *paths)
 {
@@ -249,7 +252,8 @@ static int list_reclaimable(struct vrms_task *task, const char *group, json_t **
 	return rc;
 }
 
-/* Those to be wiped first go into `dirty`, whose use keeps other sweepers off them. */
+/* Frees the volumes that no host uses.  Those that have to be wiped first are added to `dirty`
+ * instead; that use keeps other processes from reclaiming them meanwhile. */
 static int free_reclaimable(struct vrms_task *task, const char *group, struct vrms_lv_use *dirty)
 {
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};

@@ -1,7 +1,9 @@
-/* volumes.h - the life of a volume: made, grown, marked as removed, freed.
+/* volumes.h - creates, extends, removes and frees the logical volumes that hold the disks of VMs.
  *
- * Extents in use never move, so an old mapping is right until its volume is freed; and that waits
- * for every host's word that it has none.  Copying and wiping are done outside the lock.
+ * Several hosts use one volume group, and the order of the steps here keeps that safe.  Extents in
+ * use never move, so a host's old mapping stays correct until the volume is freed.  A volume is
+ * therefore only marked as removed at first, and is freed when every host has confirmed that it has
+ * no mapping.  Copying and wiping take long, so they are done without the lock (writer.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,33 +13,37 @@
 #include "cli/base/task.h"
 #include "lvm/mapping.h"
 
-/* Makes a volume with an empty qcow2 image of so many bytes, mapped here and added to `use`.
- * Unless _finish() follows while that use lasts, the next sweep frees it. */
+/* Creates a volume with an empty qcow2 image of disk_bytes, maps it on this host and adds it to
+ * `use`.  Unless vrms_volumes_mark_ready() is called while that use lasts, the next
+ * vrms_volumes_reclaim() frees the volume. */
 VRMS_MUST_CHECK int vrms_volumes_create(struct vrms_task *task, const char *path,
 					uint64_t disk_bytes, struct vrms_lv_use *use);
 VRMS_MUST_CHECK int vrms_volumes_mark_ready(struct vrms_task *task, const char *path);
 
+/* Adds a finished volume to `use` and maps it on this host.  Any other kind of path is ignored. */
 VRMS_MUST_CHECK int vrms_volumes_use(struct vrms_task *task, const char *path,
 				     struct vrms_lv_use *use);
 
-/* Gives the volume at least so many bytes, and every mapping of it that size. */
+/* Extends the volume to at least this size, and updates its mappings on all members. */
 VRMS_MUST_CHECK int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes);
 
-/* Marks the volume as removed, and sweeps.  That it cannot be freed yet is said, and no error. */
+/* Marks the volume as removed and tries to free it.  If it cannot be freed yet, that is printed as
+ * a note and is not an error. */
 VRMS_MUST_CHECK int vrms_volumes_delete(struct vrms_task *task, const char *path, bool wipes);
 
-/* Wipes and frees what is removed or was never finished, as far as no host uses it.
- * Errors: as vrms_peers_ask() and vrms_writer_begin(). */
+/* Wipes and frees the volumes that are removed or were never finished, as far as no host uses them.
+ * The errors are those of vrms_peers_ask() and vrms_writer_begin(). */
 VRMS_MUST_CHECK int vrms_volumes_reclaim(struct vrms_task *task, const char *group);
 
-/* Has all members unmap the volume.  -EBUSY: one uses it. */
+/* Makes all members unmap the volume.  Returns -EBUSY when one of them uses it. */
 VRMS_MUST_CHECK int vrms_volumes_check_idle(struct vrms_task *task, const char *path);
 
-/* The size that a guest sees of an image on a volume, another device or in a file. */
+/* Returns the size that a guest sees of an image on a volume, on another device or in a file. */
 VRMS_MUST_CHECK int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path,
 					    const char *format, uint64_t *ret_bytes);
 
-/* Reads the size of a disk: from 1M on, rounded up to sectors.  Returns 0 or -EINVAL. */
+/* Parses the size of a disk, from 1M to 1P, and rounds it up to whole sectors.  Returns 0 or
+ * -EINVAL. */
 VRMS_MUST_CHECK int vrms_volumes_parse_size(const char *text, uint64_t *ret_bytes,
 					    struct vrms_error *error);
 

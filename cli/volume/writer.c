@@ -39,9 +39,10 @@ int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
 		   : vrms_error_set(task->error, -ENOTCONN, "this host's vrmsd is in no ring");
 }
 
-/* A fence and a clean stop both set "expected" to "down" (Pacemaker Explained, "Node Status"). Only
- * a member may write: the loss of any other host would look like such a stop.  Returns 1 when this
- * host is one. */
+/* Collects in `off` the ids of the hosts that are known to be down.  Both a fence and a clean stop
+ * set "expected" to "down" (Pacemaker Explained, "Node Status").  Returns -EAGAIN unless this host
+ * is a member of Pacemaker's cluster, because the loss of a writer that is not a member would look
+ * like a clean stop. */
 static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 {
 	struct vrms_task own VRMS_CLEANUP(vrms_task_done) = {.error = task->error};
@@ -70,12 +71,15 @@ static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 					  "this host has not joined Pacemaker's cluster");
 }
 
-/* One attempt.  reply: the last one, which is replaced.  -EAGAIN says what is waited for. */
+/* Makes one attempt to get the lock.  *reply is vrmsd's last reply, and is replaced.  With -EAGAIN
+ * the message says what has to be waited for. */
 static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 {
 	struct vrms_task *task = writer->task;
 
-	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) { /* a taken seat would keep the host out */
+	/* A host that is fenced at the storage must not take its host lock, which would keep it
+	 * from rejoining. */
+	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) {
 		return vrms_error_set(task->error, -EACCES, "the storage has shut this host out");
 	}
 	int rc = *reply == NULL ? ask_vrmsd(task, request, reply) : 0;
@@ -138,8 +142,8 @@ void vrms_writer_done(struct vrms_writer *writer)
 
 	if (VRMS_TAKE(writer->task) != NULL) {
 		close(writer->host_lock_fd);
-		(void)!vrms_ipc_ask(json_pack("{ss}", "command", "lock"), &reply,
-				    NULL); /* or at its next tick */
+		/* If this request fails, vrmsd notices the release at its next tick. */
+		(void)!vrms_ipc_ask(json_pack("{ss}", "command", "lock"), &reply, NULL);
 	}
 }
 

@@ -1,4 +1,8 @@
-/* writer.h - a command as the cluster's one writer of volume groups (quorum/daemon/daemon_lock.h).
+/* writer.h - takes the cluster-wide lock that a command needs to change a volume group.
+ *
+ * Two hosts that write LVM metadata at the same time would damage it.  A command therefore first
+ * takes this host's lock (lvm/host_lock.h), and then asks vrmsd for the cluster's
+ * (quorum/daemon/daemon_lock.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,22 +11,24 @@
 
 #include "cli/base/task.h"
 
-/* Begin with zeros. */
+/* The caller zeroes this before its first use. */
 struct vrms_writer {
-	struct vrms_task *task; /* NULL: it has no seat */
+	struct vrms_task *task; /* NULL while no descriptor is open */
 	int host_lock_fd;
 };
 
-/* Waits for the lock: two minutes, or as long as --timeout says.  Reads a CIB of its own.
- * Errors: as vrms_writer_hosts(); -ENOTCONN (Pacemaker), -ETIMEDOUT with the reason, -EINTR. */
+/* Waits for the lock for two minutes, or for as long as --timeout says.  The task's CIB is left as
+ * it is.  Returns the errors of vrms_writer_hosts(), -ENOTCONN without Pacemaker, -ETIMEDOUT with
+ * the reason in the message, or -EINTR. */
 VRMS_MUST_CHECK int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task);
-void vrms_writer_done(struct vrms_writer *writer); /* also after a failure */
+void vrms_writer_done(struct vrms_writer *writer); /* Call it after a failure too. */
 
 /* Runs an lvm command that writes to the group; see lvm/call.h. */
 VRMS_MUST_CHECK int vrms_writer_run(const struct vrms_writer *writer, const char *group,
 				    const char *const *args);
 
-/* The names in corosync's node list.  -ECONNREFUSED: this host cannot take part. */
+/* Returns the names in corosync's node list.  -ECONNREFUSED means that this host has no vrmsd and
+ * so cannot use volume groups. */
 VRMS_MUST_CHECK int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts);
 
 #endif
