@@ -64,9 +64,8 @@ struct vrms_task {
 	json_t *domains;             /* {host: its answer to the request "domains"} */
 	struct vrms_managed_vm *vms; /* all VMs known so far (cli/domain/lookup.h) */
 	json_t *silent;              /* {host: why its libvirt did not answer} */
-	const char
-	    /* The CIB that the scheduler predicted for the last change (cli/vm/preview.h). */
-	    *simulated_cib;
+	/* The CIB that the scheduler predicted for the last change (cli/vm/preview.h). */
+	const char *simulated_cib;
 	json_t *report; /* what --json prints */
 	/* The JSON values and the memory that are freed with the task. */
 	json_t *owned;

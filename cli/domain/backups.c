@@ -234,16 +234,14 @@ int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *v
 			 const json_t *point, json_t *targets)
 {
 	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
-	const char *part, *name = vrms_backups_name(task, vm->name, point);
-	json_t *path;
+	const char *name = vrms_backups_name(task, vm->name, point);
 	int rc = build_for_task(task, &command_line, "restore");
 
 	if (rc < 0) {
 		return rc;
 	}
 	add_option(&command_line, "--connect", vrms_hosts_param(task, vm, "hypervisor"));
-	json_object_foreach(targets, part, path)
-	{
+	VRMS_EACH_MEMBER (part, path, targets) {
 		add_option(&command_line, "--disk",
 			   vrms_task_text(task, "%s=%s", part, json_string_value(path)));
 	}

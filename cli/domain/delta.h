@@ -58,10 +58,9 @@ struct vrms_delta {
 struct vrms_deltas {
 	struct vrms_delta *rows;
 	size_t count;
-	const char
-	    /* The node that is registered as the owner of the move (cli/planning/move_owner.h), or
-	     * NULL. */
-	    *mover;
+	/* The node that is registered as the owner of the move (cli/planning/move_owner.h), or
+	 * NULL. */
+	const char *mover;
 };
 
 void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta);

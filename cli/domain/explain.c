@@ -7,6 +7,7 @@
 #include "cli/domain/delta.h"
 #include "common/xml.h"
 #include "pacemaker/cib_hold.h"
+#include "common/field.h"
 
 bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
 				const char *operation, const char *attribute, const char *value)
@@ -172,8 +173,6 @@ static int add_size(void *sums, const char *name, const char *value, int line)
 static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
 {
 	json_auto_t *needs = json_object(), *sizes = json_object(), *used = json_object();
-	const char *name;
-	json_t *need;
 	if (strcmp(vrms_cib_property(cib, "placement-strategy") ?: "default", "default") == 0) {
 		return NULL;
 	}
@@ -185,8 +184,7 @@ static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
 			    vrms_cib_resource_sizes(cib, i, add_size, i == resource ? needs : used);
 		}
 	}
-	json_object_foreach(needs, name, need)
-	{
+	VRMS_EACH_MEMBER (name, need, needs) {
 		double left = json_real_value(json_object_get(sizes, name)) -
 			      json_real_value(json_object_get(used, name));
 

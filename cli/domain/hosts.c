@@ -142,20 +142,14 @@ static json_t *failure(struct vrms_task *task, const char *reason)
 
 static json_t *ask_child(struct vrms_task *task, const json_t *request)
 {
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request, JSON_COMPACT);
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("/proc/self/exe", "answer", "vm"),
-					     .input = input,
-					     .timeout_ms = vrms_field_int(request, "timeout_ms")};
-	struct vrms_error reason = {""};
-	int rc = vrms_child_run(&spec, &result, &reason);
+	struct vrms_error reason = {"\"vrms answer vm\" has ended without an answer"};
+	json_t *body = NULL;
+	int rc = vrms_gather_run_answer("vm", request, vrms_field_int(request, "timeout_ms"), false,
+					&body, &reason);
 
-	if (rc < 0) {
-		return failure(task, rc == -ETIMEDOUT ? "libvirt or the storage does not answer"
-						      : reason.text);
-	}
-	return json_object_get(vrms_task_own(task, json_loads(result.output, 0, NULL)), "answer")
-		   ?: failure(task, "\"vrms answer vm\" has ended without an answer");
+	return json_object_get(vrms_task_own(task, body), "answer")
+		   ?: failure(task, rc == -ETIMEDOUT ? "libvirt or the storage does not answer"
+						     : reason.text);
 }
 
 /* Returns the host's answer from those that vrmsd has gathered.  If it is not among them, a child
@@ -302,17 +296,13 @@ json_t *vrms_hosts_fit_request(struct vrms_task *task, const struct vrms_managed
 
 void vrms_hosts_add_problems(const char *host, json_t *fit, json_t *home, json_t *problems)
 {
-	const char *path;
-	json_t *identity;
-
 	if (json_object_get(fit, "failure") != NULL) {
 		VRMS_PROBLEM(problems, "%s: %s", host, vrms_field_text(fit, "failure"));
 	}
 	VRMS_EACH (problem, json_object_get(fit, "problems")) {
 		VRMS_PROBLEM(problems, "%s: %s", host, json_string_value(problem) ?: "?");
 	}
-	json_object_foreach(json_object_get(fit, "unshared"), path, identity)
-	{
+	VRMS_EACH_MEMBER (path, identity, json_object_get(fit, "unshared")) {
 		const json_t *there = json_object_get(json_object_get(home, "unshared"), path);
 
 		if (there != NULL && !json_equal(there, identity)) {

@@ -172,16 +172,12 @@ static bool is_resource(const struct vrms_task *task, const char *name)
 
 void vrms_managed_vms_ask_hosts(struct vrms_task *task)
 {
-	const char *host;
-	json_t *answer;
-
 	if (task->domains != NULL) {
 		return;
 	}
 	task->domains = vrms_hosts_ask_all(task, NULL, VRMS_REQUEST("domains"));
 	task->silent = vrms_task_own(task, json_object());
-	json_object_foreach(task->domains, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, task->domains) {
 		json_object_set(task->silent, host, json_object_get(answer, "failure"));
 		VRMS_EACH (row, json_object_get(answer, "domains")) {
 			const struct vrms_managed_vm vm = {.name = vrms_field_text(row, "name"),
@@ -262,14 +258,15 @@ int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 		vrms_command_guess_add(&guess, at->name);
 	}
 	const char *silent = json_object_iter_key(json_object_iter(task->silent));
+	const char *hint = "";
 
-	return vrms_error_set(task->error, rc, "unknown VM '%s'%s", word,
-			      guess.name != NULL
-				  ? vrms_task_text(task, "; did you mean '%s'?", guess.name)
-			      : silent != NULL
-				  ? vrms_task_text(task, " (%s: %s)", silent,
-						   vrms_field_text(task->silent, silent))
-				  : "");
+	if (guess.name != NULL) {
+		hint = vrms_task_text(task, "; did you mean '%s'?", guess.name);
+	} else if (silent != NULL) {
+		hint = vrms_task_text(task, " (%s: %s)", silent,
+				      vrms_field_text(task->silent, silent));
+	}
+	return vrms_error_set(task->error, rc, "unknown VM '%s'%s", word, hint);
 }
 
 int vrms_managed_vm_open(struct vrms_task *task, struct vrms_managed_vm **ret_vm)

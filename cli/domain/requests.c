@@ -157,11 +157,9 @@ static int map_volumes(struct vrms_request_call *call)
 	json_auto_t *request = json_pack("{ss s[]}", "verb", "map", "paths");
 	json_auto_t *row = describe(call->domain);
 	json_auto_t *answer = NULL;
-	json_t *paths = json_object_get(request, "paths"), *format;
-	const char *path;
+	json_t *paths = json_object_get(request, "paths");
 
-	json_object_foreach(json_object_get(row, "disks"), path, format)
-	{
+	VRMS_EACH_MEMBER (path, format, json_object_get(row, "disks")) {
 		if (vrms_lv_is(path)) {
 			json_array_append_new(paths, json_string(path));
 		}

@@ -248,10 +248,9 @@ int vrms_request_model(struct vrms_request_call *call)
 			       call->error);
 	const xmlNode *root = xmlDocGetRootElement(document);
 
-	json_object_update_new(call->answer,
-			       json_pack("{ss? ss? ss?}", "type",
-					 vrms_xml_text(vrms_xml_child(root, "domain")), "arch",
-					 vrms_xml_text(vrms_xml_child(root, "arch")), "machine",
-					 vrms_xml_text(vrms_xml_child(root, "machine"))));
+	vrms_field_set_text(call->answer, "type", vrms_xml_text(vrms_xml_child(root, "domain")));
+	vrms_field_set_text(call->answer, "arch", vrms_xml_text(vrms_xml_child(root, "arch")));
+	vrms_field_set_text(call->answer, "machine",
+			    vrms_xml_text(vrms_xml_child(root, "machine")));
 	return rc;
 }

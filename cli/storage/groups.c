@@ -115,13 +115,11 @@ static int choose(struct vrms_task *task, json_t *all, json_t *new)
  * are the same LUNs. */
 static int check_shared(struct vrms_task *task, json_t *devices)
 {
-	json_t *answers = NULL, *labels, *first = NULL;
-	const char *host;
+	json_t *answers = NULL, *first = NULL;
 	int rc = vrms_peers_ask(task, json_pack("{ss sO}", "verb", "labels", "devices", devices),
 				true, &answers);
 
-	json_object_foreach(answers, host, labels)
-	{
+	VRMS_EACH_MEMBER (host, labels, answers) {
 		first = first ?: labels;
 		if (rc == 0 && (json_object_size(labels) != json_array_size(devices) ||
 				!json_equal(labels, first))) {

@@ -82,20 +82,17 @@ static json_t *describe_volume(struct vrms_task *task, const char *path, const j
 	json_auto_t *states =
 	    json_pack("{ss ss ss ss ss}", VRMS_LV_READY, "ready", VRMS_LV_NEW, "unfinished",
 		      VRMS_LV_DIRTY, "to be wiped", VRMS_LV_GONE, "removed", "", "foreign");
-	json_t *row = json_pack("{ss sI ss sn s[]}", "path", path, "bytes",
-				vrms_field_int(volume, "bytes"), "state",
-				vrms_field_text(states, vrms_field_text(volume, "tag")), "vm",
-				"hosts"),
-	       *mapped;
-	const char *host;
+	json_t *row =
+	    json_pack("{ss sI ss sn s[]}", "path", path, "bytes", vrms_field_int(volume, "bytes"),
+		      "state", vrms_field_text(states, vrms_field_text(volume, "tag")), "vm",
+		      "hosts");
 
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (vrms_field_has(at->disks, path)) {
 			vrms_field_set_text(row, "vm", at->name);
 		}
 	}
-	json_object_foreach(mappings, host, mapped)
-	{
+	VRMS_EACH_MEMBER (host, mapped, mappings) {
 		if (vrms_field_has(mapped, path)) {
 			json_array_append_new(json_object_get(row, "hosts"), json_string(host));
 		}
@@ -107,8 +104,7 @@ int vrms_storage_work_show(struct vrms_task *task)
 {
 	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
 	json_auto_t *volumes = NULL;
-	json_t *mappings = NULL, *volume;
-	const char *path;
+	json_t *mappings = NULL;
 	int rc = vrms_lvm_volumes(task->args[0], &volumes, task->error);
 
 	if (rc < 0) {
@@ -125,8 +121,7 @@ int vrms_storage_work_show(struct vrms_task *task)
 	vrms_field_need(task->report, "volumes", json_array);
 	vrms_columns_add_row(&table, NULL, 0);
 	vrms_columns_add(&table, "volume", "size", "state", "VM", "mapped on");
-	json_object_foreach(volumes, path, volume)
-	{
+	VRMS_EACH_MEMBER (path, volume, volumes) {
 		json_t *row = describe_volume(task, path, volume, mappings);
 		char *hosts VRMS_CLEANUP(vrms_freep) =
 		    vrms_lvm_join(json_object_get(row, "hosts"), "", " ");

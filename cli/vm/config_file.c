@@ -54,16 +54,14 @@ int vrms_config_check_hosts(struct vrms_task *task, const struct vrms_managed_vm
 			    const char *xml, json_t *planned)
 {
 	json_auto_t *problems = json_array();
-	const char *host;
 	int sharing = 0, count = 0;
 
 	vrms_task_progress(task, "asking the hosts");
 	json_t *answers =
 	    vrms_hosts_ask_all(task, vm, vrms_hosts_fit_request(task, vm, xml, planned));
-	json_t *home = NULL, *fit;
+	json_t *home = NULL;
 
-	json_object_foreach(answers, host, fit)
-	{
+	VRMS_EACH_MEMBER (host, fit, answers) {
 		if (may_run_on(task, vm, host)) {
 			home = home ?: fit;
 			vrms_hosts_add_problems(host, fit, home, problems);
@@ -109,8 +107,7 @@ static int write_file(struct vrms_task *task, const char *path, const char *xml)
 	struct stat status;
 
 	if (name != NULL) {
-		return xml != NULL ? vrms_definitions_put(name, xml, NULL, task->error)
-				   : vrms_definitions_remove(name, NULL, task->error);
+		return vrms_definitions_put(name, xml, NULL, task->error);
 	}
 	if (xml == NULL) {
 		return unlink(path) < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
@@ -127,12 +124,10 @@ static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm
 {
 	json_t *request =
 	    json_pack("{ss ss ss}", "verb", "compare", "path", vm->config, "xml", xml);
-	json_t *answers = vrms_hosts_ask_all(task, vm, request), *answer;
+	json_t *answers = vrms_hosts_ask_all(task, vm, request);
 	json_auto_t *problems = json_array();
-	const char *host;
 
-	json_object_foreach(answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, answers) {
 		if (may_run_on(task, vm, host) && (synchronized_name(task, vm->config) != NULL ||
 						   !vrms_field_true(answer, "afar"))) {
 			vrms_hosts_add_problems(host, answer, NULL, problems);

@@ -353,15 +353,13 @@ int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_mana
 	bool uses_backup = original != NULL && !vrms_managed_vm_is(original, "stopped") &&
 			   json_object_size(plan) > 0;
 	json_auto_t *targets = json_object();
-	json_t *entry, *point = NULL;
-	const char *path;
+	json_t *point = NULL;
 	int rc = uses_backup ? vrms_backups_take(task, original, "for a clone", false, &point) : 0;
 
 	if (rc < 0) {
 		return rc;
 	}
-	json_object_foreach(plan, path, entry)
-	{
+	VRMS_EACH_MEMBER (path, entry, plan) {
 		rc = make_one(task, path, entry, uses_backup);
 		if (rc < 0) {
 			return rc;

@@ -62,14 +62,11 @@ static void note_chain(struct vrms_task *task, const char *path, json_t *user, j
 static void note_disks(struct vrms_task *task, const char *vm, json_t *disks, json_t *users)
 {
 	json_auto_t *user = json_string(vm);
-	const char *path;
-	json_t *format;
 
 	if (disks == NULL) {
 		json_object_set(users, "", user);
 	}
-	json_object_foreach(disks, path, format)
-	{
+	VRMS_EACH_MEMBER (path, format, disks) {
 		if (path[0] != '\0') {
 			json_object_set(users, identity_of(task, path), user);
 		}
@@ -83,8 +80,7 @@ static void note_disks(struct vrms_task *task, const char *vm, json_t *disks, js
  * The key "" names a VM whose disks are unknown. */
 static json_t *list_users(struct vrms_task *task, const char *but)
 {
-	json_t *users = vrms_task_own(task, json_object()), *answer;
-	const char *host;
+	json_t *users = vrms_task_own(task, json_object());
 
 	vrms_managed_vms_ask_hosts(task);
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
@@ -92,8 +88,7 @@ static json_t *list_users(struct vrms_task *task, const char *but)
 			note_disks(task, at->name, at->disks, users);
 		}
 	}
-	json_object_foreach(task->domains, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, task->domains) {
 		VRMS_EACH (row, json_object_get(answer, "domains")) {
 			if (strcmp(vrms_field_text(row, "name"), but) != 0) {
 				note_disks(task, vrms_field_text(row, "name"),

@@ -4,7 +4,6 @@
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
 #include "cli/domain/explain.h"
-#include "placement/io/cib_moves.h"
 
 /* ---- the target */
 

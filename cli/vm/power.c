@@ -241,13 +241,13 @@ static int plan_stop(struct vrms_task *task, struct vrms_managed_vm *vm, struct 
 	int64_t for_ms = task->options.for_ms;
 
 	vm->is_selected = true;
+	if (vm->id == NULL && for_ms > 0) {
+		return vrms_error_set(task->error, -ENOTSUP,
+				      "--for: %s is no resource, so nothing would start it again",
+				      vm->name);
+	}
 	if (vm->id == NULL) {
-		return for_ms == 0
-			   ? 0
-			   : vrms_error_set(
-				 task->error, -ENOTSUP,
-				 "--for: %s is no resource, so nothing would start it again",
-				 vm->name);
+		return 0;
 	}
 	set_role(task, vm, for_ms > 0 ? "Started" : "Stopped", deltas);
 	if (for_ms > 0) {
@@ -399,12 +399,15 @@ static int resume_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	int rc = vm->host == NULL ? 0 : vrms_hosts_act(task, vm, "state");
 
-	if (rc == 0 && !vrms_managed_vm_is(vm, "running") && !vrms_managed_vm_is(vm, "stopped")) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_managed_vm_is(vm, "running") && !vrms_managed_vm_is(vm, "stopped")) {
 		rc = vrms_hosts_act(task, vm, "resume");
 	}
 	return rc < 0 || !has_entry(task, vm, VRMS_CIB_HOLD_PREFIX)
 		   ? rc
-		   : vrms_commit_one(task, VRMS_DELTA_UNHOLD, vm->id);
+		   : vrms_commit_release(task, vm->id, 0);
 }
 
 /* ---- the commands */

@@ -184,8 +184,7 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 	if (rc < 0) {
 		return rc;
 	}
-	json_t *effects = list_effects(task, &with), *value;
-	const char *effect;
+	json_t *effects = list_effects(task, &with);
 
 	rc = json_object_size(effects) == 0 ? 0
 					    : schedule(task, NULL, task->cib_text, false, &without);
@@ -195,8 +194,7 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 	const json_t *anyway = list_effects(task, &without);
 
 	task->simulated_cib = vrms_task_text(task, "%s", with.cib);
-	json_object_foreach(effects, effect, value)
-	{
+	VRMS_EACH_MEMBER (effect, value, effects) {
 		if (!vrms_field_has(anyway, effect) && !vrms_field_has(reported, effect)) {
 			json_object_set(reported, effect, value);
 			vrms_task_print(task, "effects", "%s", effect);

@@ -226,8 +226,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 			  const struct vrms_xml_edit *definition, bool starts,
 			  struct vrms_deltas *deltas)
 {
-	const char *id = vm->id, *name;
-	json_t *value;
+	const char *id = vm->id;
 
 	/* The agent would otherwise set all three utilization attributes, also those that no host
 	 * declares. */
@@ -237,8 +236,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 						 "autoset_utilization_host_memory", "false"));
 	VRMS_DELTA(deltas, CREATE, id);
 	VRMS_DELTA(deltas, PARAM, id, "config", vm->config);
-	json_object_foreach(vm->params, name, value)
-	{
+	VRMS_EACH_MEMBER (name, value, vm->params) {
 		VRMS_DELTA(deltas, PARAM, id, name, json_string_value(value));
 	}
 	/* With Pacemaker's default time-out of 20 s, a slow guest would get its host fenced. */

@@ -2,10 +2,10 @@
 /* The commands "vrms vm show" and "vrms vm log". */
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
-#include "cli/vm/disks.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
 #include "placement/io/cib_write.h"
+#include "cli/vm/disks_lvm.h"
 
 enum { EVENTS_SHOWN = 5, BACKUPS_MS = 10000 };
 
@@ -233,8 +233,6 @@ int vrms_work_show(struct vrms_task *task)
 int vrms_work_log(struct vrms_task *task)
 {
 	struct vrms_managed_vm *vm = NULL;
-	json_t *answer = NULL;
-	const char *host;
 	int rc = vrms_managed_vm_open(task, &vm);
 
 	if (rc < 0) {
@@ -243,14 +241,15 @@ int vrms_work_log(struct vrms_task *task)
 	vrms_task_exit_on_signal(true);
 	json_t *answers = vrms_hosts_ask_all(task, vm, VRMS_REQUEST("events"));
 
-	json_object_foreach(answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, answers) {
 		if (json_array_size(json_object_get(answer, "events")) > 0) {
 			vrms_task_print(task, "events", "--- flight recorder of %s", host);
 			vrms_task_print_all(task, "events", json_object_get(answer, "events"));
 		}
 	}
-	host = last_host(task, vm);
+	const char *host = last_host(task, vm);
+	json_t *answer = NULL;
+
 	if (vrms_hosts_ask(task, vm, host, VRMS_REQUEST("log"), &answer) < 0) {
 		return vrms_error_wrap(task->error, VRMS_TASK_NOT_SO, "no log of QEMU");
 	}

@@ -7,9 +7,8 @@
 
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
-#include "cli/vm/disks.h"
-#include "cli/domain/hosts.h"
 #include "common/file.h"
+#include "cli/vm/disks_lvm.h"
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
@@ -108,11 +107,12 @@ int vrms_work_snapshot(struct vrms_task *task)
 			vm->name, name, vrms_field_int(point, "sequence"),
 			vrms_field_text(point, "consistency"),
 			(double)vrms_task_elapsed_ms(task) / 1000);
-	return json_array_size(json_object_get(point, "missing")) == 0
-		   ? 0
-		   : vrms_error_set(
-			 task->error, VRMS_TASK_NOT_SO,
-			 "the point is incomplete; \"vrms backup show\" names what it lacks");
+	if (json_array_size(json_object_get(point, "missing")) > 0) {
+		return vrms_error_set(
+		    task->error, VRMS_TASK_NOT_SO,
+		    "the point is incomplete; \"vrms backup show\" names what it lacks");
+	}
+	return 0;
 }
 
 int vrms_work_snapshots(struct vrms_task *task)

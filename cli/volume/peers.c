@@ -193,9 +193,8 @@ int vrms_peers_answer(const json_t *request, json_t **ret_answer, struct vrms_er
 
 int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json_t **ret_answers)
 {
-	json_t *answers = vrms_task_own(task, json_object()), *listed = NULL, *body;
+	json_t *answers = vrms_task_own(task, json_object()), *listed = NULL;
 	json_auto_t *hosts = NULL;
-	const char *host;
 
 	vrms_task_own(task, request);
 	if (ret_answers != NULL) {
@@ -207,8 +206,7 @@ int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json
 		return rc;
 	}
 	rc = vrms_gather("storage", request, NULL, ASK_MS, &hosts, task->error);
-	json_object_foreach(hosts, host, body)
-	{
+	VRMS_EACH_MEMBER (host, body, hosts) {
 		bool is_alone = vrms_field_has(body, "alone");
 
 		if (is_alone ||

@@ -188,11 +188,7 @@ int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes
  * volume. */
 static int check_unmapped(struct vrms_task *task, json_t *answers, const char *path)
 {
-	const char *host;
-	json_t *answer;
-
-	json_object_foreach(answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, answers) {
 		if (!vrms_field_true(answer, path)) {
 			return vrms_error_set(task->error, -EBUSY, "%s: %s", host,
 					      vrms_field_text(answer, path));
@@ -239,11 +235,8 @@ static int list_reclaimable(struct vrms_task *task, const char *group, json_t **
 			    json_t *paths)
 {
 	int rc = vrms_lvm_volumes(group, ret_volumes, task->error);
-	const char *path;
-	json_t *volume;
 
-	json_object_foreach(*ret_volumes, path, volume)
-	{
+	VRMS_EACH_MEMBER (path, volume, *ret_volumes) {
 		if (!vrms_field_is(volume, "tag", "") &&
 		    !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
 			json_array_append_new(paths, json_string(path));

@@ -9,7 +9,6 @@
 #include "lvm/call.h"
 #include "lvm/group.h"
 #include "lvm/host_lock.h"
-#include "pacemaker/cib_change.h"
 #include "quorum/api/ipc.h"
 
 enum { WAIT_MS = 120000, PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500 };
