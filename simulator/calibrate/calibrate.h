@@ -44,14 +44,13 @@ struct vrms_sim_sample {
 
 struct vrms_sim_samples {
 	struct vrms_sim_sample *item;
-	size_t count, capacity;
+	size_t count;
 };
 
 void vrms_sim_samples_done(struct vrms_sim_samples *samples); /* accepts a zeroed one */
 
-/* Keeps the earliest of its round, trial, step and VM.  0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_samples_add(struct vrms_sim_samples *samples,
-					 const struct vrms_sim_sample *sample);
+/* Keeps the earliest of its round, trial, step and VM. */
+void vrms_sim_samples_add(struct vrms_sim_samples *samples, const struct vrms_sim_sample *sample);
 
 const char *vrms_sim_trial_word(enum vrms_sim_trial trial);
 
@@ -71,9 +70,9 @@ struct vrms_sim_lab_fault {
 	const char *victim; /* node or VM */
 };
 
-/* Takes the steps of a fault out of what "vrms-lab logs" prints. 0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_lab_log_parse(const char *text, const struct vrms_sim_lab_fault *fault,
-					   struct vrms_sim_samples *samples);
+/* Takes the steps of a fault out of what "vrms-lab logs" prints. */
+void vrms_sim_lab_log_parse(const char *text, const struct vrms_sim_lab_fault *fault,
+			    struct vrms_sim_samples *samples);
 
 /* Brings a lab up as the scenario says, makes every fault in every round, takes it down.
  * Rounds are numbered on from those that are in the samples already.
@@ -104,7 +103,6 @@ int vrms_sim_samples_last_round(const struct vrms_sim_samples *samples);
 
 /* Both distributions side by side, and how busy the lab's machine was.  Returns how many medians
  * differ by more than 15 % and 100 ms; the rows as JSON in *ret_rows when that is not NULL.
- * -ENOMEM.
  */
 int vrms_sim_calibrate_compare(const struct vrms_sim_samples *lab,
 			       const struct vrms_sim_samples *simulated, FILE *out,

@@ -6,11 +6,11 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/scenario/settings.h"
 
@@ -23,14 +23,9 @@ struct spans {
 };
 
 /* Time from one step to another of each failure of these trials that had both. */
-static int collect(const struct vrms_sim_samples *samples, unsigned trial_bits, int from, int to,
-		   struct spans *spans)
+static void collect(const struct vrms_sim_samples *samples, unsigned trial_bits, int from, int to,
+		    struct spans *spans)
 {
-	spans->count = 0;
-	spans->ms = calloc(samples->count + 1, sizeof(*spans->ms));
-	if (spans->ms == NULL) {
-		return -ENOMEM;
-	}
 	for (size_t i = 0; i < samples->count; i++) {
 		const struct vrms_sim_sample *end = &samples->item[i];
 
@@ -44,14 +39,13 @@ static int collect(const struct vrms_sim_samples *samples, unsigned trial_bits, 
 			if (begin->step == from && begin->round == end->round &&
 			    begin->trial == end->trial &&
 			    (begin->vm == end->vm || begin->vm == 0 || end->vm == 0)) {
-				spans->ms[spans->count++] =
+				*VRMS_APPEND(spans->ms, spans->count) =
 				    fmax(0,
 					 end->ms - begin->ms - spans->wakeups * end->wait_us / 1e3);
 				break;
 			}
 		}
 	}
-	return 0;
 }
 
 enum {
@@ -99,48 +93,32 @@ static double median(struct spans *spans)
 	return vrms_sim_quantile(spans->ms, spans->count, 0.5);
 }
 
-static int learn(const struct vrms_sim_samples *samples, double wakeups, struct learned *learned)
+static void learn(const struct vrms_sim_samples *samples, double wakeups, struct learned *learned)
 {
 	struct spans decided = {0}, again = {0}, fenced = {0}, ended = {0}, noticed = {0},
 		     cleaned = {0}, started = {.wakeups = wakeups}, moved = {.wakeups = wakeups};
-	int rc =
-	    collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED, &decided);
 
-	rc = rc < 0 ? rc
-		    : collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED,
-			      &again);
-	rc = rc < 0
-		 ? rc
-		 : collect(samples, POWER, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &fenced);
+	collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED, &decided);
+
+	collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED, &again);
+	collect(samples, POWER, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &fenced);
 	/* A frozen host still runs: the switch has to end it. */
-	rc = rc < 0
-		 ? rc
-		 : collect(samples, FREEZE, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &ended);
-	rc = rc < 0
-		 ? rc
-		 : collect(samples, KILL, VRMS_SIM_TRIAL_NOTICED, VRMS_SIM_TRIAL_DECIDED, &noticed);
-	rc = rc < 0
-		 ? rc
-		 : collect(samples, KILL, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_STARTED, &cleaned);
-	rc = rc < 0
-		 ? rc
-		 : collect(samples, KILL, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, &started);
-	rc = rc < 0
-		 ? rc
-		 : collect(samples, HOST, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, &moved);
-	if (rc == 0) {
-		learned->retry_pct = 100 * keep(&decided, true);
-		learned->retry_ms = median(&decided);
-		(void)keep(&again, false);
-		learned->scheduler_ms = again.count > 0 ? median(&again) : median(&noticed);
-		learned->retry_ms = fmax(0, learned->retry_ms - learned->scheduler_ms);
-		learned->fence_ms = fenced.count > 0 ? median(&fenced) : median(&ended);
-		learned->power_off_ms = fmax(0, median(&ended) - learned->fence_ms);
-		learned->notice_ms = median(&noticed); /* the scheduler's time after a report */
-		learned->cleanup_ms = median(&cleaned);
-		learned->start_ms = median(&started);
-		learned->elsewhere_ms = fmax(0, median(&moved) - learned->start_ms);
-	}
+	collect(samples, FREEZE, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &ended);
+	collect(samples, KILL, VRMS_SIM_TRIAL_NOTICED, VRMS_SIM_TRIAL_DECIDED, &noticed);
+	collect(samples, KILL, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_STARTED, &cleaned);
+	collect(samples, KILL, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, &started);
+	collect(samples, HOST, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, &moved);
+	learned->retry_pct = 100 * keep(&decided, true);
+	learned->retry_ms = median(&decided);
+	(void)keep(&again, false);
+	learned->scheduler_ms = again.count > 0 ? median(&again) : median(&noticed);
+	learned->retry_ms = fmax(0, learned->retry_ms - learned->scheduler_ms);
+	learned->fence_ms = fenced.count > 0 ? median(&fenced) : median(&ended);
+	learned->power_off_ms = fmax(0, median(&ended) - learned->fence_ms);
+	learned->notice_ms = median(&noticed); /* the scheduler's time after a report */
+	learned->cleanup_ms = median(&cleaned);
+	learned->start_ms = median(&started);
+	learned->elsewhere_ms = fmax(0, median(&moved) - learned->start_ms);
 	free(decided.ms);
 	free(again.ms);
 	free(fenced.ms);
@@ -149,7 +127,6 @@ static int learn(const struct vrms_sim_samples *samples, double wakeups, struct 
 	free(cleaned.ms);
 	free(started.ms);
 	free(moved.ms);
-	return rc;
 }
 
 /* When a QEMU's death is reported, after it. */
@@ -168,16 +145,13 @@ static bool is_wait(const struct vrms_sim_sample *sample, double *ret_us)
 static double median_of(const struct vrms_sim_samples *samples,
 			bool (*take)(const struct vrms_sim_sample *sample, double *ret_value))
 {
-	double *value = calloc(samples->count + 1, sizeof(*value));
+	double *value VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(samples->count, sizeof(*value));
 	size_t count = 0;
 
-	for (size_t i = 0; value != NULL && i < samples->count; i++) {
+	for (size_t i = 0; i < samples->count; i++) {
 		count += take(&samples->item[i], &value[count]) ? 1 : 0;
 	}
-	double result = value == NULL ? 0 : vrms_sim_quantile(value, count, 0.5);
-
-	free(value);
-	return result;
+	return vrms_sim_quantile(value, count, 0.5);
 }
 
 int vrms_sim_calibrate_fit(struct vrms_sim_scenario *scenario,
@@ -186,11 +160,9 @@ int vrms_sim_calibrate_fit(struct vrms_sim_scenario *scenario,
 {
 	struct learned learned = {0};
 	const char *last = NULL;
-	int rc = learn(samples, (double)scenario->settings.vm_start_wakeups, &learned);
+	int rc = 0;
 
-	if (rc < 0) {
-		return vrms_error_set(error, rc, "out of memory for a fit");
-	}
+	learn(samples, (double)scenario->settings.vm_start_wakeups, &learned);
 	/* What the scheduler needs for each VM and node is in the scenario already. */
 	double pairs_ms = (double)scenario->vm_count * scenario->node_count *
 			  (double)scenario->settings.scheduler_per_vm_node_ns / 1e6;

@@ -15,6 +15,7 @@
 
 #include "common/child.h"
 #include "common/clock.h"
+#include "common/field.h"
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/calibrate/wakeup.h"
 
@@ -37,11 +38,6 @@ struct drive {
 	int vm_count;
 };
 
-static void sleep_ms(int64_t ms)
-{
-	vrms_clock_sleep_ms(vrms_clock_system(), ms);
-}
-
 /* Signals wait until the lab is down; which one has come? */
 static int check_interrupted(struct vrms_error *error)
 {
@@ -53,11 +49,6 @@ static int check_interrupted(struct vrms_error *error)
 		return vrms_error_set(error, -EINTR, "interrupted");
 	}
 	return 0;
-}
-
-static int64_t now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
 }
 
 static int64_t ms_of_day(void)
@@ -93,10 +84,8 @@ static int lab(char **ret_output, struct vrms_error *error, ...)
 	}
 	if (result.exit_code != 0) {
 		return vrms_error_set(error, -EIO, "vrms-lab %s: exit status %d: %.*s", argv[3],
-				      result.exit_code,
-				      (int)strcspn(result.errors == NULL ? "" : result.errors,
-						   "\n"),
-				      result.errors == NULL ? "" : result.errors);
+				      result.exit_code, (int)strcspn(result.errors, "\n"),
+				      result.errors);
 	}
 	if (ret_output != NULL) {
 		*ret_output = VRMS_TAKE(result.output);
@@ -114,31 +103,23 @@ static int count_at_home(const struct drive *drive, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = lab(&text, error, "vm", "list", "--json", NULL);
-	json_t *list = rc < 0 ? NULL : json_loads(text, 0, NULL);
-	json_t *row;
-	size_t index;
+	json_auto_t *list = rc < 0 ? NULL : json_loads(text, 0, NULL);
 	int count = 0;
 
-	json_array_foreach(list, index, row)
-	{
-		const char *name = json_string_value(json_object_get(row, "name"));
-		const char *node = json_string_value(json_object_get(row, "node"));
-		const char *state = json_string_value(json_object_get(row, "state"));
+	VRMS_EACH (row, list) {
 		int vm = 0, at = 0;
 
-		if (name != NULL && node != NULL && state != NULL &&
-		    sscanf(name, "vm%d", &vm) == 1 && sscanf(node, "node%d", &at) == 1) {
-			count += strcmp(state, "Started") == 0 && at == home_of(drive, vm) ? 1 : 0;
-		}
+		count += sscanf(vrms_field_text(row, "name"), "vm%d", &vm) == 1 &&
+			 sscanf(vrms_field_text(row, "node"), "node%d", &at) == 1 &&
+			 vrms_field_is(row, "state", "Started") && at == home_of(drive, vm);
 	}
-	json_decref(list);
 	return rc < 0 ? rc : count;
 }
 
 /* Waits until all nodes are online and all VMs at home, then until nothing happens any more. */
 static int wait_until_steady(const struct drive *drive, struct vrms_error *error)
 {
-	int64_t end_ms = now_ms() + STEADY_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, STEADY_TIMEOUT_MS);
 	int rc = lab(NULL, error, "wait", "--timeout", "120s", NULL);
 
 	while (rc == 0) {
@@ -152,13 +133,12 @@ static int wait_until_steady(const struct drive *drive, struct vrms_error *error
 		if (rc < 0) {
 			return rc;
 		}
-		if (now_ms() > end_ms) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT, "only %d of %d VMs are at home",
 					      count, drive->vm_count);
 		}
-		sleep_ms(POLL_MS);
 	}
-	sleep_ms(rc == 0 ? CALM_MS : 0);
+	vrms_sleep_ms(rc == 0 ? CALM_MS : 0);
 	return rc;
 }
 
@@ -297,22 +277,22 @@ static int count_running(const struct vrms_sim_samples *samples,
 static int watch(const struct drive *drive, const struct vrms_sim_lab_fault *fault,
 		 struct vrms_error *error)
 {
-	int64_t end_ms = now_ms() + RECOVER_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, RECOVER_TIMEOUT_MS);
 	int wanted = expected_starts(drive, fault);
 
 	for (;;) {
 		char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
-		sleep_ms(2 * POLL_MS);
+		vrms_sleep_ms(2 * POLL_MS);
 		int rc = lab(&text, error, "logs", "-n", "3000", NULL);
 
-		if (rc == 0 && vrms_sim_lab_log_parse(text, fault, drive->samples) < 0) {
-			rc = vrms_error_set(error, -ENOMEM, "out of memory for samples");
+		if (rc == 0) {
+			vrms_sim_lab_log_parse(text, fault, drive->samples);
 		}
 		if (rc < 0 || count_running(drive->samples, fault) >= wanted) {
 			return rc;
 		}
-		if (now_ms() > end_ms) {
+		if (vrms_deadline_has_passed(&deadline)) {
 			return vrms_error_set(error, -ETIMEDOUT, "%s: not all VMs run again",
 					      vrms_sim_trial_word(
 						  (enum vrms_sim_trial)fault->trial));

@@ -70,8 +70,8 @@ static const struct marker *find_marker(const char *line, int trial, const char 
 	return NULL;
 }
 
-static int take_line(const char *line, const struct vrms_sim_lab_fault *fault,
-		     struct vrms_sim_samples *samples)
+static void take_line(const char *line, const struct vrms_sim_lab_fault *fault,
+		      struct vrms_sim_samples *samples)
 {
 	const char *rest;
 	const struct marker *marker = find_marker(line, fault->trial, &rest);
@@ -81,7 +81,7 @@ static int take_line(const char *line, const struct vrms_sim_lab_fault *fault,
 					 .load = fault->load};
 
 	if (at_ms < 0) {
-		return 0;
+		return;
 	}
 	sample.step = (int)marker->step;
 	sample.vm = marker->of_vm ? read_vm(rest) : 0;
@@ -90,21 +90,19 @@ static int take_line(const char *line, const struct vrms_sim_lab_fault *fault,
 	sample.ms = (double)at_ms;
 	if (at_ms < 0 || at_ms > LATEST_MS || (marker->of_vm && sample.vm == 0) ||
 	    (fault->trial == VRMS_SIM_TRIAL_KILL && read_vm(fault->victim) != sample.vm)) {
-		return 0;
+		return;
 	}
-	return vrms_sim_samples_add(samples, &sample);
+	vrms_sim_samples_add(samples, &sample);
 }
 
-int vrms_sim_lab_log_parse(const char *text, const struct vrms_sim_lab_fault *fault,
-			   struct vrms_sim_samples *samples)
+void vrms_sim_lab_log_parse(const char *text, const struct vrms_sim_lab_fault *fault,
+			    struct vrms_sim_samples *samples)
 {
 	struct vrms_sim_lines lines = {.next = text};
-	int rc = 0;
 
-	while (rc == 0 && vrms_sim_lines_next(&lines)) {
+	while (vrms_sim_lines_next(&lines)) {
 		if (strlen(lines.text) > SOURCE_COLUMNS) {
-			rc = take_line(lines.text + SOURCE_COLUMNS, fault, samples);
+			take_line(lines.text + SOURCE_COLUMNS, fault, samples);
 		}
 	}
-	return rc;
 }

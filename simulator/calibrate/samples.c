@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/calibrate/line.h"
 
@@ -27,7 +28,7 @@ void vrms_sim_samples_done(struct vrms_sim_samples *samples)
 	memset(samples, 0, sizeof(*samples));
 }
 
-int vrms_sim_samples_add(struct vrms_sim_samples *samples, const struct vrms_sim_sample *sample)
+void vrms_sim_samples_add(struct vrms_sim_samples *samples, const struct vrms_sim_sample *sample)
 {
 	for (size_t i = samples->count; i > 0; i--) {
 		struct vrms_sim_sample *known = &samples->item[i - 1];
@@ -35,22 +36,10 @@ int vrms_sim_samples_add(struct vrms_sim_samples *samples, const struct vrms_sim
 		if (known->round == sample->round && known->trial == sample->trial &&
 		    known->step == sample->step && known->vm == sample->vm) {
 			known->ms = fmin(known->ms, sample->ms);
-			return 0;
+			return;
 		}
 	}
-	if (samples->count == samples->capacity) {
-		size_t capacity = samples->capacity == 0 ? 256 : 2 * samples->capacity;
-		struct vrms_sim_sample *grown =
-		    reallocarray(samples->item, capacity, sizeof(*grown));
-
-		if (grown == NULL) {
-			return -ENOMEM;
-		}
-		samples->item = grown;
-		samples->capacity = capacity;
-	}
-	samples->item[samples->count++] = *sample;
-	return 0;
+	*VRMS_APPEND(samples->item, samples->count) = *sample;
 }
 
 static int find_word(const char *const *words, int count, const char *word)
@@ -98,9 +87,8 @@ static int parse_line(const char *text, struct vrms_sim_samples *samples, struct
 		return vrms_error_set(error, -EINVAL, "there is no \"%s\"",
 				      sample.trial < 0 ? trial : step);
 	}
-	return vrms_sim_samples_add(samples, &sample) < 0
-		   ? vrms_error_set(error, -ENOMEM, "out of memory for samples")
-		   : 0;
+	vrms_sim_samples_add(samples, &sample);
+	return 0;
 }
 
 int vrms_sim_samples_parse(const char *path, const char *text, struct vrms_sim_samples *samples,
@@ -170,14 +158,11 @@ struct row {
 	double p10, p50, p90;
 };
 
-static int summarize(const struct vrms_sim_samples *samples, int trial, int step, struct row *row)
+static void summarize(const struct vrms_sim_samples *samples, int trial, int step, struct row *row)
 {
-	double *value = calloc(samples->count + 1, sizeof(*value));
+	double *value = vrms_xcalloc(samples->count, sizeof(*value));
 
 	*row = (struct row){0};
-	if (value == NULL) {
-		return -ENOMEM;
-	}
 	for (size_t i = 0; i < samples->count; i++) {
 		if (samples->item[i].trial == trial && samples->item[i].step == step) {
 			value[row->count++] = samples->item[i].ms;
@@ -187,7 +172,6 @@ static int summarize(const struct vrms_sim_samples *samples, int trial, int step
 	row->p50 = vrms_sim_quantile(value, row->count, 0.5);
 	row->p90 = vrms_sim_quantile(value, row->count, 0.9);
 	free(value);
-	return 0;
 }
 
 /* What a calibration learns: times of the machine.  What it does not is the model's. */
@@ -238,18 +222,15 @@ static double wait_ms_of(const struct vrms_sim_sample *sample)
 }
 
 /* Others at work on the lab's machine disturb what is measured there. */
-static int print_conditions(FILE *out, const struct vrms_sim_samples *lab)
+static void print_conditions(FILE *out, const struct vrms_sim_samples *lab)
 {
 	static const struct {
 		const char *text;
 		double (*of)(const struct vrms_sim_sample *sample);
 	} conditions[] = {{"load average of the lab's machine:", load_of},
 			  {"ms that a woken thread waited there:", wait_ms_of}};
-	double *value = calloc(lab->count + 1, sizeof(*value));
+	double *value = vrms_xcalloc(lab->count, sizeof(*value));
 
-	if (value == NULL) {
-		return -ENOMEM;
-	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(conditions); i++) {
 		size_t count = 0;
 
@@ -265,7 +246,6 @@ static int print_conditions(FILE *out, const struct vrms_sim_samples *lab)
 		}
 	}
 	free(value);
-	return 0;
 }
 
 int vrms_sim_calibrate_compare(const struct vrms_sim_samples *lab,
@@ -282,11 +262,8 @@ int vrms_sim_calibrate_compare(const struct vrms_sim_samples *lab,
 		int trial = i / VRMS_SIM_TRIAL_STEP_COUNT, step = i % VRMS_SIM_TRIAL_STEP_COUNT;
 		struct row one, other;
 
-		if (rows == NULL || summarize(lab, trial, step, &one) < 0 ||
-		    summarize(simulated, trial, step, &other) < 0) {
-			json_decref(rows);
-			return -ENOMEM;
-		}
+		summarize(lab, trial, step, &one);
+		summarize(simulated, trial, step, &other);
 		if (one.count == 0 || other.count == 0) {
 			continue;
 		}
@@ -299,10 +276,7 @@ int vrms_sim_calibrate_compare(const struct vrms_sim_samples *lab,
 						basis_of(trial, step), "lab", describe(&one),
 						"simulated", describe(&other), "agrees", agrees));
 	}
-	if (print_conditions(out, lab) < 0) {
-		json_decref(rows);
-		return -ENOMEM;
-	}
+	print_conditions(out, lab);
 	if (ret_rows != NULL) {
 		*ret_rows = rows;
 	} else {

@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "common/alloc.h"
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/world/sim.h"
 
@@ -25,8 +26,8 @@ static const struct {
     {VRMS_SIM_STEP_RUNNING, VRMS_SIM_TRIAL_RUNNING, true, true},
 };
 
-static int take_step(const struct vrms_sim_step *step, const struct vrms_sim_sample *about,
-		     int64_t fault_us, struct vrms_sim_samples *samples)
+static void take_step(const struct vrms_sim_step *step, const struct vrms_sim_sample *about,
+		      int64_t fault_us, struct vrms_sim_samples *samples)
 {
 	bool of_vm = about->trial == VRMS_SIM_TRIAL_KILL;
 
@@ -38,10 +39,10 @@ static int take_step(const struct vrms_sim_step *step, const struct vrms_sim_sam
 			sample.step = (int)steps[i].step;
 			sample.vm = step->vm >= 0 ? step->vm + 1 : 0;
 			sample.ms = (double)(step->at_us - fault_us) / 1000;
-			return vrms_sim_samples_add(samples, &sample);
+			vrms_sim_samples_add(samples, &sample);
+			return;
 		}
 	}
-	return 0;
 }
 
 /* The last node: as in the lab, not the DC. */
@@ -86,34 +87,31 @@ static int simulate_one(const struct vrms_sim_scenario *base, const struct vrms_
 	struct vrms_sim_scenario scenario;
 	struct vrms_sim_result result = {0};
 	struct vrms_sim_fault fault = make_fault(base, about->trial, about->round);
-	int rc = vrms_sim_scenario_copy(&scenario, base);
 
-	if (rc < 0) {
-		return vrms_error_set(error, rc, "out of memory for a scenario");
-	}
+	vrms_sim_scenario_copy(&scenario, base);
 	scenario.settings.seed += about->round;
 	if (about->wait_us > 0) {
 		scenario.settings.wakeup_us = llround(about->wait_us);
 	}
 	scenario.fault_count = 0;
-	rc = vrms_sim_scenario_add_fault(&scenario, &fault);
-	rc = rc < 0 ? rc : vrms_sim_run(&scenario, &options, &result, error);
+	vrms_sim_scenario_add_fault(&scenario, &fault);
+	int rc = vrms_sim_run(&scenario, &options, &result, error);
 	for (size_t i = 0; rc == 0 && i < result.record.step_count; i++) {
-		rc = take_step(&result.record.step[i], about, fault.at_us, samples);
+		take_step(&result.record.step[i], about, fault.at_us, samples);
 	}
 	vrms_sim_result_done(&result);
 	vrms_sim_scenario_done(&scenario);
-	return rc == -ENOMEM ? vrms_error_set(error, rc, "out of memory for a simulation") : rc;
+	return rc;
 }
 
 int vrms_sim_trial_simulate(const struct vrms_sim_scenario *scenario,
 			    const struct vrms_sim_samples *lab, struct vrms_sim_samples *samples,
 			    struct vrms_error *error)
 {
-	double *waits = calloc(lab->count + 1, sizeof(*waits));
-	int rc = waits == NULL ? vrms_error_set(error, -ENOMEM, "out of memory for waits") : 0;
+	double *waits = vrms_xcalloc(lab->count, sizeof(*waits));
+	int rc = 0;
 
-	if (rc == 0 && (scenario->vm_count == 0 || scenario->node_count < 3)) {
+	if (scenario->vm_count == 0 || scenario->node_count < 3) {
 		rc = vrms_error_set(error, -EINVAL, "needs three nodes and a VM");
 	}
 	for (int trial = 0; rc == 0 && trial < VRMS_SIM_TRIAL_COUNT; trial++) {

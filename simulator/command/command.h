@@ -5,6 +5,8 @@
 #ifndef VRMS_SIMULATOR_COMMAND_COMMAND_H
 #define VRMS_SIMULATOR_COMMAND_COMMAND_H
 
+#include <jansson.h>
+
 #include "common/command.h"
 #include "simulator/scenario/scenario.h"
 
@@ -41,6 +43,13 @@ VRMS_MUST_CHECK int vrms_sim_arguments_bug(const struct vrms_sim_arguments *argu
 
 /* Says on standard error what the input has and the model leaves out. */
 void vrms_sim_print_notes(const struct vrms_sim_scenario *scenario);
+
+/* True when --json writes to standard output, so that no text may go there. */
+bool vrms_sim_arguments_print_json(const struct vrms_sim_arguments *arguments);
+
+/* Writes the figures where --json says, and does nothing without that option. */
+VRMS_MUST_CHECK int vrms_sim_arguments_write_json(const struct vrms_sim_arguments *arguments,
+						  const json_t *figures, struct vrms_error *error);
 
 /* Reads what the arguments name. */
 VRMS_MUST_CHECK int vrms_sim_arguments_read(const struct vrms_sim_arguments *arguments,

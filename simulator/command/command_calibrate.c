@@ -67,19 +67,6 @@ static int measure(const struct vrms_sim_arguments *arguments,
 	return rc;
 }
 
-/* Odd rounds are for the fit, even ones for the check. */
-static int part(const struct vrms_sim_samples *all, int rest, struct vrms_sim_samples *ret_part)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < all->count; i++) {
-		if (all->item[i].round % 2 == rest) {
-			rc = vrms_sim_samples_add(ret_part, &all->item[i]);
-		}
-	}
-	return rc;
-}
-
 static int fit(const char *path, struct vrms_sim_scenario *scenario,
 	       const struct vrms_sim_samples *samples, struct vrms_error *error)
 {
@@ -96,26 +83,12 @@ static int fit(const char *path, struct vrms_sim_scenario *scenario,
 	return rc;
 }
 
-static int print_json(json_t *rows, int outside, struct vrms_error *error)
-{
-	json_t *report = json_pack("{s:O, s:i}", "rows", rows, "outside", outside);
-	char *text VRMS_CLEANUP(vrms_freep) =
-	    report == NULL ? NULL : json_dumps(report, JSON_INDENT(1));
-
-	json_decref(report);
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for the figures");
-	}
-	puts(text);
-	return 0;
-}
-
 static int compare(const struct vrms_sim_arguments *arguments,
 		   const struct vrms_sim_scenario *scenario, const struct vrms_sim_samples *lab,
 		   struct vrms_error *error)
 {
 	struct vrms_sim_samples simulated VRMS_CLEANUP(vrms_sim_samples_done) = {0};
-	json_t *rows = NULL;
+	json_auto_t *rows = NULL;
 	int rc = vrms_sim_trial_simulate(scenario, lab, &simulated, error);
 
 	if (rc < 0) {
@@ -124,14 +97,11 @@ static int compare(const struct vrms_sim_arguments *arguments,
 	int outside = vrms_sim_calibrate_compare(lab, &simulated,
 						 arguments->json == NULL ? stdout : stderr, &rows);
 
-	if (outside < 0) {
-		vrms_error_set(error, outside, "out of memory for the comparison");
-		return VRMS_SIM_EXIT_FAILED;
-	}
-	rc = arguments->json == NULL ? 0 : print_json(rows, outside, error);
-	json_decref(rows);
-	if (rc < 0) {
-		return VRMS_SIM_EXIT_FAILED;
+	if (arguments->json != NULL) {
+		json_auto_t *report = json_pack("{s:O, s:i}", "rows", rows, "outside", outside);
+
+		json_dumpf(report, stdout, JSON_INDENT(1));
+		putchar('\n');
 	}
 	return outside > 0 ? VRMS_SIM_EXIT_BROKEN : VRMS_SIM_EXIT_OK;
 }
@@ -145,9 +115,10 @@ static int calibrate(const struct vrms_sim_arguments *arguments, struct vrms_sim
 	if (arguments->fit == NULL) {
 		return compare(arguments, scenario, lab, error);
 	}
-	if (part(lab, 1, &known) < 0 || part(lab, 0, &held_out) < 0) {
-		vrms_error_set(error, -ENOMEM, "out of memory for samples");
-		return VRMS_SIM_EXIT_FAILED;
+	/* Odd rounds are for the fit, even ones for the check. */
+	for (size_t i = 0; i < lab->count; i++) {
+		vrms_sim_samples_add(lab->item[i].round % 2 == 1 ? &known : &held_out,
+				     &lab->item[i]);
 	}
 	if (fit(arguments->fit, scenario, &known, error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
@@ -162,8 +133,7 @@ int vrms_sim_command_calibrate(const struct vrms_call *call, struct vrms_error *
 {
 	const struct vrms_sim_arguments *arguments = vrms_sim_arguments_of(call);
 	struct vrms_sim_samples lab VRMS_CLEANUP(vrms_sim_samples_done) = {0};
-	struct vrms_sim_scenario scenario;
-	int rc, status = VRMS_SIM_EXIT_FAILED;
+	struct vrms_sim_scenario scenario VRMS_CLEANUP(vrms_sim_scenario_done) = {0};
 
 	if (!arguments->lab && arguments->samples == NULL) {
 		vrms_error_set(error, -EINVAL,
@@ -173,11 +143,8 @@ int vrms_sim_command_calibrate(const struct vrms_call *call, struct vrms_error *
 	if (vrms_sim_arguments_read(arguments, &scenario, error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
-	rc = arguments->lab ? measure(arguments, &scenario, &lab, error)
-			    : read_samples(arguments->samples, &lab, error);
-	if (rc == 0) {
-		status = calibrate(arguments, &scenario, &lab, error);
-	}
-	vrms_sim_scenario_done(&scenario);
-	return status;
+	int rc = arguments->lab ? measure(arguments, &scenario, &lab, error)
+				: read_samples(arguments->samples, &lab, error);
+
+	return rc < 0 ? VRMS_SIM_EXIT_FAILED : calibrate(arguments, &scenario, &lab, error);
 }

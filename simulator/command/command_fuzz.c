@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/file.h"
 #include "common/parse.h"
 #include "simulator/command/command.h"
@@ -45,21 +46,17 @@ static int read_range(const char *text, struct range *range, struct vrms_error *
 static int write_scenario(const char *path, const struct vrms_sim_scenario *scenario, int rule,
 			  struct vrms_error *error)
 {
-	char *text = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
-	int rc;
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
 
-	if (out == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for the scenario");
-	}
 	fprintf(out, "# breaks the rule \"%s\": %s\n", vrms_sim_rule_word((enum vrms_sim_rule)rule),
 		vrms_sim_rule_text((enum vrms_sim_rule)rule));
 	vrms_sim_scenario_print(out, scenario);
-	rc = fclose(out) != 0 ? vrms_error_set(error, -ENOMEM, "out of memory for the scenario")
-			      : vrms_file_write(path, text, size, 0644, error);
-	free(text);
-	return rc;
+	if (fclose(out) != 0) {
+		vrms_out_of_memory();
+	}
+	return vrms_file_write(path, text, size, 0644, error);
 }
 
 /* Shrinks what has failed and leaves it as a file. */

@@ -8,6 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "simulator/command/command.h"
 #include "simulator/command/crm.h"
@@ -53,29 +55,6 @@ int vrms_sim_arguments_read(const struct vrms_sim_arguments *arguments,
 		}
 	}
 	return rc;
-}
-
-static double now_s(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (double)now.tv_sec + (double)now.tv_nsec * 1e-9;
-}
-
-static int write_json(const char *path, const json_t *figures, struct vrms_error *error)
-{
-	char *text VRMS_CLEANUP(vrms_freep) =
-	    json_dumps(figures, JSON_INDENT(1) | JSON_REAL_PRECISION(9));
-
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for the figures");
-	}
-	if (path[0] == '\0' || strcmp(path, "-") == 0) {
-		puts(text);
-		return 0;
-	}
-	return vrms_file_write(path, text, strlen(text), 0644, error);
 }
 
 /* Returns the exit status of all assertions together. */
@@ -124,13 +103,11 @@ static int report(const struct vrms_sim_arguments *arguments,
 		  json_t *figures, double wall_s, struct vrms_error *error)
 {
 	struct vrms_sim_inputs inputs = {arguments->paths, arguments->path_count};
-	bool json_on_stdout = arguments->json != NULL &&
-			      (arguments->json[0] == '\0' || strcmp(arguments->json, "-") == 0);
 
-	if (!json_on_stdout && !arguments->quiet) {
+	if (!vrms_sim_arguments_print_json(arguments) && !arguments->quiet) {
 		vrms_sim_report_text(stdout, scenario, result, figures);
 	}
-	if (arguments->json != NULL && write_json(arguments->json, figures, error) < 0) {
+	if (vrms_sim_arguments_write_json(arguments, figures, error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
 	if (arguments->html != NULL &&
@@ -138,10 +115,7 @@ static int report(const struct vrms_sim_arguments *arguments,
 		return VRMS_SIM_EXIT_FAILED;
 	}
 	/* What is asserted may differ from run to run; what is written may not. */
-	if (json_object_set_new(figures, "wall_s", json_real(wall_s)) < 0) {
-		vrms_error_set(error, -ENOMEM, "out of memory for the figures");
-		return VRMS_SIM_EXIT_FAILED;
-	}
+	json_object_set_new(figures, "wall_s", json_real(wall_s));
 	return check_assertions(arguments, figures, error);
 }
 
@@ -162,22 +136,15 @@ static int simulate(const struct vrms_sim_arguments *arguments,
 	struct vrms_sim_options options = options_of(arguments);
 	int bug = vrms_sim_arguments_bug(arguments, error);
 	struct vrms_sim_result result;
-	double begin_s = now_s();
-	int status = VRMS_SIM_EXIT_FAILED;
-	struct vrms_sim_crm *crm VRMS_CLEANUP(vrms_sim_crm_freep) = NULL;
-	struct vrms_sim_scheduler scheduler;
+	int64_t begin_us = vrms_now_us();
+	json_auto_t *answers = json_object();
+	struct vrms_sim_scheduler scheduler = vrms_sim_crm_scheduler(answers);
 
 	if (bug < 0) {
 		return VRMS_SIM_EXIT_USAGE;
 	}
 	options.plant = bug;
 	if (arguments->policy != NULL && strcmp(arguments->policy, "pacemaker") == 0) {
-		crm = vrms_sim_crm_new();
-		if (crm == NULL) {
-			vrms_error_set(error, -ENOMEM, "out of memory for the scheduler");
-			return VRMS_SIM_EXIT_FAILED;
-		}
-		scheduler = vrms_sim_crm_scheduler(crm);
 		options.scheduler = &scheduler;
 	} else if (arguments->policy != NULL && strcmp(arguments->policy, "model") != 0) {
 		vrms_error_set(error, -EINVAL, "policy \"%s\" is neither model nor pacemaker",
@@ -187,17 +154,15 @@ static int simulate(const struct vrms_sim_arguments *arguments,
 	if (vrms_sim_run(scenario, &options, &result, error) < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
-	double wall_s = now_s() - begin_s;
-	json_t *figures = vrms_sim_report_json(scenario, &result, arguments->timing ? wall_s : -1);
-	bool is_read = arguments->json != NULL || arguments->assertions.count > 0;
+	double wall_s = (double)(vrms_now_us() - begin_us) / 1e6;
+	json_auto_t *figures =
+	    vrms_sim_report_json(scenario, &result, arguments->timing ? wall_s : -1);
 
-	if (figures == NULL || (is_read && vrms_sim_report_history(figures, scenario, &result,
-								   (size_t)arguments->rows) < 0)) {
-		vrms_error_set(error, -ENOMEM, "out of memory for the figures");
-	} else {
-		status = report(arguments, scenario, &result, figures, wall_s, error);
+	if (arguments->json != NULL || arguments->assertions.count > 0) {
+		vrms_sim_report_history(figures, scenario, &result, (size_t)arguments->rows);
 	}
-	json_decref(figures);
+	int status = report(arguments, scenario, &result, figures, wall_s, error);
+
 	vrms_sim_result_done(&result);
 	return status;
 }
@@ -205,8 +170,7 @@ static int simulate(const struct vrms_sim_arguments *arguments,
 int vrms_sim_command_run(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_sim_arguments *arguments = vrms_sim_arguments_of(call);
-	struct vrms_sim_scenario scenario;
-	int status;
+	struct vrms_sim_scenario scenario VRMS_CLEANUP(vrms_sim_scenario_done) = {0};
 
 	if (check_forms(arguments, error) < 0) {
 		return VRMS_SIM_EXIT_USAGE;
@@ -216,9 +180,7 @@ int vrms_sim_command_run(const struct vrms_call *call, struct vrms_error *error)
 	}
 	vrms_sim_daemon_note_holds(&scenario);
 	vrms_sim_print_notes(&scenario);
-	status = simulate(arguments, &scenario, error);
-	vrms_sim_scenario_done(&scenario);
-	return status;
+	return simulate(arguments, &scenario, error);
 }
 
 static void print_table(const struct vrms_param *table, size_t count, const char *section)
@@ -271,4 +233,26 @@ int vrms_sim_command_settings(const struct vrms_call *call, struct vrms_error *e
 		       vrms_sim_fault_text((enum vrms_sim_fault_kind)i));
 	}
 	return VRMS_SIM_EXIT_OK;
+}
+
+bool vrms_sim_arguments_print_json(const struct vrms_sim_arguments *arguments)
+{
+	return arguments->json != NULL &&
+	       (arguments->json[0] == '\0' || strcmp(arguments->json, "-") == 0);
+}
+
+int vrms_sim_arguments_write_json(const struct vrms_sim_arguments *arguments, const json_t *figures,
+				  struct vrms_error *error)
+{
+	if (arguments->json == NULL) {
+		return 0;
+	}
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(json_dumps(figures, JSON_INDENT(1) | JSON_REAL_PRECISION(9)));
+
+	if (vrms_sim_arguments_print_json(arguments)) {
+		puts(text);
+		return 0;
+	}
+	return vrms_file_write(arguments->json, text, strlen(text), 0644, error);
 }

@@ -37,29 +37,26 @@ static int import(const struct vrms_sim_arguments *arguments, struct vrms_sim_sc
 int vrms_sim_command_scenario(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_sim_arguments *arguments = vrms_sim_arguments_of(call);
-	struct vrms_sim_scenario scenario;
-	FILE *out = stdout;
-	int status = VRMS_SIM_EXIT_FAILED;
+	struct vrms_sim_scenario scenario VRMS_CLEANUP(vrms_sim_scenario_done) = {0};
 
 	if (arguments->from_cib == NULL && arguments->corosync_conf == NULL) {
 		vrms_error_set(error, -EINVAL, "scenario needs --from-cib or --corosync-conf");
 		return VRMS_SIM_EXIT_USAGE;
 	}
 	vrms_sim_scenario_init(&scenario);
-	if (import(arguments, &scenario, error) == 0) {
-		out = arguments->output == NULL ? stdout : fopen(arguments->output, "we");
-		if (out == NULL) {
-			vrms_error_errno(error, -errno, "%s", arguments->output);
-		} else {
-			vrms_sim_print_notes(&scenario);
-			vrms_sim_scenario_print(out, &scenario);
-			status = VRMS_SIM_EXIT_OK;
-		}
+	int rc = import(arguments, &scenario, error);
+
+	if (rc < 0) {
+		return rc;
 	}
-	if (out != NULL && out != stdout && fclose(out) != 0) {
-		vrms_error_errno(error, -errno, "%s", arguments->output);
-		status = VRMS_SIM_EXIT_FAILED;
+	FILE *out = arguments->output == NULL ? stdout : fopen(arguments->output, "we");
+
+	if (out == NULL) {
+		return vrms_error_errno(error, -errno, "%s", arguments->output);
 	}
-	vrms_sim_scenario_done(&scenario);
-	return status;
+	vrms_sim_print_notes(&scenario);
+	vrms_sim_scenario_print(out, &scenario);
+	return out != stdout && fclose(out) != 0
+		   ? vrms_error_errno(error, -errno, "%s", arguments->output)
+		   : 0;
 }

@@ -5,10 +5,12 @@
 #include <errno.h>
 #include <jansson.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/file.h"
 #include "common/parse.h"
 #include "simulator/command/command.h"
@@ -72,49 +74,40 @@ static void choose_values(const struct axis *axes, int axis_count, int index,
 static int make_cells(const struct vrms_sim_arguments *arguments, const struct axis *axes,
 		      struct vrms_sim_cell *cells, int count, struct vrms_error *error)
 {
-	char(*texts)[SETTING_BYTES] = calloc((size_t)(int)arguments->grids.count, sizeof(*texts));
+	char(*texts)[SETTING_BYTES] = vrms_xcalloc(arguments->grids.count, sizeof(*texts));
 	struct vrms_sim_arguments own = *arguments;
 	int rc = 0;
 
-	if (texts == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for the grid");
-	}
 	for (int i = 0; i < (int)arguments->grids.count; i++) {
 		own.settings.rows[own.settings.count++] = texts[i];
 	}
 	for (int i = 0; i < count && rc == 0; i++) {
 		choose_values(axes, (int)arguments->grids.count, i, texts, &cells[i]);
 		rc = vrms_sim_arguments_read(&own, &cells[i].scenario, error);
-		cells[i].is_read = rc == 0;
 	}
 	free(texts);
 	return rc;
 }
 
 struct crew {
-	pthread_mutex_t lock;
 	struct vrms_sim_cell *cells;
-	int count, next;
+	int count;
+	atomic_int next;
 };
 
 static void *work(void *context)
 {
 	struct crew *crew = context;
 
-	for (;;) {
-		pthread_mutex_lock(&crew->lock);
-		int index = crew->next < crew->count ? crew->next++ : -1;
-		pthread_mutex_unlock(&crew->lock);
-		if (index < 0) {
-			return NULL;
-		}
+	for (int index = crew->next++; index < crew->count; index = crew->next++) {
 		vrms_sim_cell_run(&crew->cells[index]);
 	}
+	return NULL;
 }
 
 static int run_cells(struct vrms_sim_cell *cells, int count, struct vrms_error *error)
 {
-	struct crew crew = {.lock = PTHREAD_MUTEX_INITIALIZER, .cells = cells, .count = count};
+	struct crew crew = {.cells = cells, .count = count};
 	pthread_t threads[JOBS_MAX];
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
 	int started = 0;
@@ -141,29 +134,14 @@ static int run_cells(struct vrms_sim_cell *cells, int count, struct vrms_error *
 static int write_results(const struct vrms_sim_arguments *arguments,
 			 const struct vrms_sim_cell *cells, int count, struct vrms_error *error)
 {
-	bool json_on_stdout = arguments->json != NULL &&
-			      (arguments->json[0] == '\0' || strcmp(arguments->json, "-") == 0);
-	int rc = 0;
+	json_auto_t *rows = vrms_sim_sweep_json(cells, count);
 
 	vrms_sim_print_notes(&cells[0].scenario);
-	if (!json_on_stdout) {
+	if (!vrms_sim_arguments_print_json(arguments)) {
 		vrms_sim_sweep_print(stdout, cells, count);
 	}
-	if (arguments->json != NULL) {
-		json_t *rows = vrms_sim_sweep_json(cells, count);
-		char *text VRMS_CLEANUP(vrms_freep) =
-		    rows == NULL ? NULL : json_dumps(rows, JSON_INDENT(1) | JSON_REAL_PRECISION(9));
+	int rc = vrms_sim_arguments_write_json(arguments, rows, error);
 
-		json_decref(rows);
-		if (text == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory for the figures");
-		}
-		if (json_on_stdout) {
-			puts(text);
-		} else {
-			rc = vrms_file_write(arguments->json, text, strlen(text), 0644, error);
-		}
-	}
 	if (rc == 0 && arguments->svg != NULL) {
 		struct vrms_sim_inputs inputs = {arguments->paths, arguments->path_count};
 
@@ -175,19 +153,13 @@ static int write_results(const struct vrms_sim_arguments *arguments,
 static int sweep(const struct vrms_sim_arguments *arguments, const struct axis *axes, int count,
 		 struct vrms_error *error)
 {
-	struct vrms_sim_cell *cells = calloc((size_t)count, sizeof(*cells));
-	int rc;
+	struct vrms_sim_cell *cells = vrms_xcalloc((size_t)count, sizeof(*cells));
+	int rc = make_cells(arguments, axes, cells, count, error);
 
-	if (cells == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for the grid");
-	}
-	rc = make_cells(arguments, axes, cells, count, error);
 	rc = rc < 0 ? rc : run_cells(cells, count, error);
 	rc = rc < 0 ? rc : write_results(arguments, cells, count, error);
 	for (int i = 0; i < count; i++) {
-		if (cells[i].is_read) {
-			vrms_sim_scenario_done(&cells[i].scenario);
-		}
+		vrms_sim_scenario_done(&cells[i].scenario);
 	}
 	free(cells);
 	return rc;
@@ -196,13 +168,9 @@ static int sweep(const struct vrms_sim_arguments *arguments, const struct axis *
 int vrms_sim_command_sweep(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_sim_arguments *arguments = vrms_sim_arguments_of(call);
-	struct axis *axes = calloc(VRMS_TEXTS_MAX, sizeof(*axes));
+	struct axis *axes VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(VRMS_TEXTS_MAX, sizeof(*axes));
 	int count = 1, rc = 0;
 
-	if (axes == NULL) {
-		vrms_error_set(error, -ENOMEM, "out of memory for the grid");
-		return VRMS_SIM_EXIT_FAILED;
-	}
 	if ((int)arguments->grids.count == 0) {
 		rc = vrms_error_set(error, -EINVAL, "sweep needs at least one --grid");
 	}
@@ -217,11 +185,5 @@ int vrms_sim_command_sweep(const struct vrms_call *call, struct vrms_error *erro
 	if (rc == 0 && count > CELLS_MAX) {
 		rc = vrms_error_set(error, -E2BIG, "the grid has more than %d points", CELLS_MAX);
 	}
-	if (rc < 0) {
-		free(axes);
-		return VRMS_SIM_EXIT_USAGE;
-	}
-	rc = sweep(arguments, axes, count, error);
-	free(axes);
-	return rc < 0 ? VRMS_SIM_EXIT_FAILED : VRMS_SIM_EXIT_OK;
+	return rc < 0 ? VRMS_SIM_EXIT_USAGE : sweep(arguments, axes, count, error);
 }

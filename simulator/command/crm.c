@@ -9,31 +9,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/child.h"
+#include "common/field.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
 
 enum { TIMEOUT_MS = 30000, RUNNING_ELSEWHERE_RC = 7, TEXT_BYTES = 96 };
-
-struct vrms_sim_crm {
-	json_t *answers; /* by CIB */
-};
-
-struct vrms_sim_crm *vrms_sim_crm_new(void)
-{
-	struct vrms_sim_crm *crm = calloc(1, sizeof(*crm));
-
-	if (crm != NULL) {
-		crm->answers = json_object();
-	}
-	return crm;
-}
-
-void vrms_sim_crm_free(struct vrms_sim_crm *crm)
-{
-	if (crm != NULL) {
-		json_decref(crm->answers);
-		free(crm);
-	}
-}
 
 /* ---- the CIB */
 
@@ -49,32 +31,12 @@ static struct vm_id vm_id(int vm)
 	return id;
 }
 
-static void set(xmlNode *element, const char *name, const char *value)
-{
-	xmlSetProp(element, BAD_CAST name, BAD_CAST value);
-}
-
-static xmlNode *add(xmlNode *parent, const char *name, const char *id)
-{
-	xmlNode *element = xmlNewChild(parent, NULL, BAD_CAST name, NULL);
-
-	if (id != NULL) {
-		set(element, "id", id);
-	}
-	return element;
-}
-
 static void add_pair(xmlNode *parent, const char *name, const char *value)
 {
 	char id[TEXT_BYTES];
-	xmlChar *owner = xmlGetProp(parent, BAD_CAST "id");
 
-	snprintf(id, sizeof(id), "%s-%s", (const char *)owner, name);
-	xmlFree(owner);
-	xmlNode *pair = add(parent, "nvpair", id);
-
-	set(pair, "name", name);
-	set(pair, "value", value);
+	snprintf(id, sizeof(id), "%s-%s", vrms_xml_get(parent, "id"), name);
+	vrms_xml_add(parent, "nvpair", "id", id, "name", name, "value", value, NULL);
 }
 
 static xmlNode *add_set(xmlNode *parent, const char *kind, const char *owner)
@@ -82,7 +44,7 @@ static xmlNode *add_set(xmlNode *parent, const char *kind, const char *owner)
 	char id[TEXT_BYTES];
 
 	snprintf(id, sizeof(id), "%s-%s", owner, kind);
-	return add(parent, kind, id);
+	return vrms_xml_add(parent, kind, "id", id, NULL);
 }
 
 static void add_utilization(xmlNode *parent, const char *owner, int64_t memory)
@@ -96,8 +58,8 @@ static void add_utilization(xmlNode *parent, const char *owner, int64_t memory)
 static void add_options(xmlNode *configuration, const struct vrms_sim_settings *settings)
 {
 	static const char *const policies[] = {"stop", "freeze", "ignore", "suicide"};
-	xmlNode *options =
-	    add(add(configuration, "crm_config", NULL), "cluster_property_set", "options");
+	xmlNode *options = vrms_xml_add(vrms_xml_add(configuration, "crm_config", NULL),
+					"cluster_property_set", "id", "options", NULL);
 
 	add_pair(options, "stonith-enabled", settings->stonith ? "true" : "false");
 	add_pair(options, "stonith-action",
@@ -108,16 +70,15 @@ static void add_options(xmlNode *configuration, const struct vrms_sim_settings *
 
 static void add_nodes(xmlNode *configuration, const struct vrms_sim_view *view)
 {
-	xmlNode *nodes = add(configuration, "nodes", NULL);
+	xmlNode *nodes = vrms_xml_add(configuration, "nodes", NULL);
 
 	for (int i = 0; i < view->scenario->node_count; i++) {
 		const struct vrms_sim_node_spec *spec = &view->scenario->node[i];
 		char id[16];
 
 		snprintf(id, sizeof(id), "%d", i + 1);
-		xmlNode *node = add(nodes, "node", id);
+		xmlNode *node = vrms_xml_add(nodes, "node", "id", id, "uname", spec->name, NULL);
 
-		set(node, "uname", spec->name);
 		add_utilization(node, spec->name, spec->memory);
 		if (view->node[i].standby) {
 			add_pair(add_set(node, "instance_attributes", spec->name), "standby", "on");
@@ -127,23 +88,20 @@ static void add_nodes(xmlNode *configuration, const struct vrms_sim_view *view)
 
 static void add_resources(xmlNode *configuration, const struct vrms_sim_view *view)
 {
-	xmlNode *resources = add(configuration, "resources", NULL);
-	xmlNode *fence = add(resources, "primitive", "fence-device");
+	xmlNode *resources = vrms_xml_add(configuration, "resources", NULL);
+	xmlNode *fence = vrms_xml_add(resources, "primitive", "id", "fence-device", "class",
+				      "stonith", "type", "fence_vrms_lab", NULL);
 	char text[32];
 
-	set(fence, "class", "stonith");
-	set(fence, "type", "fence_vrms_lab");
 	/* Known, so that nodes can be fenced; not started, so that it is nobody's load. */
 	add_pair(add_set(fence, "meta_attributes", "fence-device"), "target-role", "Stopped");
 	for (int i = 0; i < view->scenario->vm_count; i++) {
 		const struct vrms_sim_vm_spec *spec = &view->scenario->vm[i];
 		struct vm_id id = vm_id(i);
-		xmlNode *vm = add(resources, "primitive", id.text);
+		xmlNode *vm = vrms_xml_add(resources, "primitive", "id", id.text, "class", "ocf",
+					   "provider", "vrms", "type", "VirtualMachine", NULL);
 		xmlNode *meta = add_set(vm, "meta_attributes", id.text);
 
-		set(vm, "class", "ocf");
-		set(vm, "provider", "vrms");
-		set(vm, "type", "VirtualMachine");
 		add_pair(meta, "allow-migrate", "true");
 		add_pair(meta, "target-role", view->vm[i].wanted ? "Started" : "Stopped");
 		snprintf(text, sizeof(text), "%" PRId64, spec->priority);
@@ -158,11 +116,8 @@ static void add_location(xmlNode *constraints, const struct vrms_sim_scenario *s
 	char id[TEXT_BYTES];
 
 	snprintf(id, sizeof(id), "likes-%d-%d", vm, node);
-	xmlNode *location = add(constraints, "rsc_location", id);
-
-	set(location, "rsc", vm_id(vm).text);
-	set(location, "node", scenario->node[node].name);
-	set(location, "score", score);
+	vrms_xml_add(constraints, "rsc_location", "id", id, "rsc", vm_id(vm).text, "node",
+		     scenario->node[node].name, "score", score, NULL);
 }
 
 static void add_colocation(xmlNode *constraints, const struct vrms_sim_scenario *scenario, int vm,
@@ -176,11 +131,8 @@ static void add_colocation(xmlNode *constraints, const struct vrms_sim_scenario 
 		return;
 	}
 	snprintf(id, sizeof(id), "with-%d-%d", vm, other);
-	xmlNode *colocation = add(constraints, "rsc_colocation", id);
-
-	set(colocation, "rsc", vm_id(vm).text);
-	set(colocation, "with-rsc", vm_id(other).text);
-	set(colocation, "score", apart ? "-INFINITY" : "INFINITY");
+	vrms_xml_add(constraints, "rsc_colocation", "id", id, "rsc", vm_id(vm).text, "with-rsc",
+		     vm_id(other).text, "score", apart ? "-INFINITY" : "INFINITY", NULL);
 }
 
 /* Above resource-stickiness, unless the VM is to stay where it is. */
@@ -220,7 +172,7 @@ static void add_rules(xmlNode *constraints, const struct vrms_sim_view *view)
 
 static void add_constraints(xmlNode *configuration, const struct vrms_sim_view *view)
 {
-	xmlNode *constraints = add(configuration, "constraints", NULL);
+	xmlNode *constraints = vrms_xml_add(configuration, "constraints", NULL);
 
 	add_rules(constraints, view);
 	for (int i = 0; i < view->scenario->vm_count * VRMS_SIM_VIEW_BANS; i++) {
@@ -231,11 +183,8 @@ static void add_constraints(xmlNode *configuration, const struct vrms_sim_view *
 			continue;
 		}
 		snprintf(id, sizeof(id), "ban-%d", i);
-		xmlNode *location = add(constraints, "rsc_location", id);
-
-		set(location, "rsc", vm_id(vm).text);
-		set(location, "node", view->scenario->node[node].name);
-		set(location, "score", "-INFINITY");
+		vrms_xml_add(constraints, "rsc_location", "id", id, "rsc", vm_id(vm).text, "node",
+			     view->scenario->node[node].name, "score", "-INFINITY", NULL);
 	}
 }
 
@@ -249,23 +198,22 @@ static void add_operation(xmlNode *resource, const char *vm, const char *task, i
 
 	snprintf(id, sizeof(id), "%s_%s", vm, repeats ? "monitor" : call == 1 ? "first" : "last");
 	snprintf(key, sizeof(key), "%s_%s_%s", vm, task, repeats ? monitor : once);
-	xmlNode *op = add(resource, "lrm_rsc_op", id);
+	xmlNode *op =
+	    vrms_xml_add(resource, "lrm_rsc_op", "id", id, "operation", task, "operation_key", key,
+			 "interval", repeats ? monitor : once, NULL);
 
-	set(op, "operation", task);
-	set(op, "operation_key", key);
-	set(op, "interval", repeats ? monitor : once);
 	snprintf(text, sizeof(text), "%d", call);
-	set(op, "call-id", text);
+	vrms_xml_set(op, "call-id", text);
 	snprintf(text, sizeof(text), "%d", rc);
-	set(op, "rc-code", text);
-	set(op, "op-status", status);
-	set(op, "transition-key", "1:1:0:00000000-0000-0000-0000-000000000000");
+	vrms_xml_set(op, "rc-code", text);
+	vrms_xml_set(op, "op-status", status);
+	vrms_xml_set(op, "transition-key", "1:1:0:00000000-0000-0000-0000-000000000000");
 	snprintf(text, sizeof(text), "%s:%d;1:1:0:00000000-0000-0000-0000-000000000000", status,
 		 rc);
-	set(op, "transition-magic", text);
+	vrms_xml_set(op, "transition-magic", text);
 	/* Of no parameters at all: without it Pacemaker believes that they have changed. */
-	set(op, "op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8");
-	set(op, "crm_feature_set", "3.16.2");
+	vrms_xml_set(op, "op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8");
+	vrms_xml_set(op, "crm_feature_set", "3.16.2");
 }
 
 static void add_history(xmlNode *resources, const struct vrms_sim_view *view, int vm)
@@ -273,11 +221,9 @@ static void add_history(xmlNode *resources, const struct vrms_sim_view *view, in
 	const struct vrms_sim_view_vm *shown = &view->vm[vm];
 	struct vm_id id = vm_id(vm);
 	const char *name = id.text;
-	xmlNode *resource = add(resources, "lrm_resource", name);
+	xmlNode *resource = vrms_xml_add(resources, "lrm_resource", "id", name, "class", "ocf",
+					 "provider", "vrms", "type", "VirtualMachine", NULL);
 
-	set(resource, "class", "ocf");
-	set(resource, "provider", "vrms");
-	set(resource, "type", "VirtualMachine");
 	add_operation(resource, name, "start", 1, shown->starting ? 193 : 0);
 	if (shown->stopping) {
 		add_operation(resource, name, "stop", 3, 193);
@@ -302,15 +248,14 @@ static void add_node_state(xmlNode *status, const struct vrms_sim_view *view, in
 	char id[16];
 
 	snprintf(id, sizeof(id), "%d", node + 1);
-	xmlNode *element = add(status, "node_state", id);
+	xmlNode *element =
+	    vrms_xml_add(status, "node_state", "id", id, "uname", view->scenario->node[node].name,
+			 "in_ccm", words[state].in_ccm, "crmd", words[state].crmd, "join",
+			 words[state].join, "expected",
+			 view->node[node].stopping ? "down" : words[state].expected, NULL);
 
-	set(element, "uname", view->scenario->node[node].name);
-	set(element, "in_ccm", words[state].in_ccm);
-	set(element, "crmd", words[state].crmd);
-	set(element, "join", words[state].join);
-	set(element, "expected", view->node[node].stopping ? "down" : words[state].expected);
-
-	xmlNode *resources = add(add(element, "lrm", id), "lrm_resources", NULL);
+	xmlNode *resources =
+	    vrms_xml_add(vrms_xml_add(element, "lrm", "id", id, NULL), "lrm_resources", NULL);
 
 	for (int vm = 0; vm < view->scenario->vm_count; vm++) {
 		if (view->vm[vm].host == node && state != VRMS_SIM_VIEW_OFFLINE) {
@@ -318,62 +263,53 @@ static void add_node_state(xmlNode *status, const struct vrms_sim_view *view, in
 		}
 	}
 	if (view->node[node].stopping) {
-		add_pair(add_set(add(element, "transient_attributes", id), "instance_attributes",
-				 "transient"),
+		add_pair(add_set(vrms_xml_add(element, "transient_attributes", "id", id, NULL),
+				 "instance_attributes", "transient"),
 			 "shutdown", "1");
 	}
 }
 
 static char *make_cib(const struct vrms_sim_view *view)
 {
-	xmlDoc *document = xmlNewDoc(BAD_CAST "1.0");
-	xmlNode *cib = xmlNewNode(NULL, BAD_CAST "cib");
-	xmlChar *text = NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_new("cib"));
+	xmlNode *cib = xmlDocGetRootElement(document);
 	char dc[16];
-	int size;
 
-	xmlDocSetRootElement(document, cib);
-	set(cib, "crm_feature_set", "3.16.2");
-	set(cib, "validate-with", "pacemaker-3.9");
-	set(cib, "admin_epoch", "0");
-	set(cib, "epoch", "1");
-	set(cib, "num_updates", "0");
-	set(cib, "have-quorum", view->quorate ? "1" : "0");
+	vrms_xml_set(cib, "crm_feature_set", "3.16.2");
+	vrms_xml_set(cib, "validate-with", "pacemaker-3.9");
+	vrms_xml_set(cib, "admin_epoch", "0");
+	vrms_xml_set(cib, "epoch", "1");
+	vrms_xml_set(cib, "num_updates", "0");
+	vrms_xml_set(cib, "have-quorum", view->quorate ? "1" : "0");
 	snprintf(dc, sizeof(dc), "%d", view->dc + 1);
-	set(cib, "dc-uuid", dc);
+	vrms_xml_set(cib, "dc-uuid", dc);
 
-	xmlNode *configuration = add(cib, "configuration", NULL);
+	xmlNode *configuration = vrms_xml_add(cib, "configuration", NULL);
 
 	add_options(configuration, &view->scenario->settings);
 	add_nodes(configuration, view);
 	add_resources(configuration, view);
 	add_constraints(configuration, view);
-	add_pair(add_set(add(configuration, "rsc_defaults", NULL), "meta_attributes", "defaults"),
+	add_pair(add_set(vrms_xml_add(configuration, "rsc_defaults", NULL), "meta_attributes",
+			 "defaults"),
 		 "resource-stickiness", "1000");
 
-	xmlNode *status = add(cib, "status", NULL);
+	xmlNode *status = vrms_xml_add(cib, "status", NULL);
 
 	for (int i = 0; i < view->scenario->node_count; i++) {
 		add_node_state(status, view, i);
 	}
-	xmlDocDumpMemory(document, &text, &size);
-	xmlFreeDoc(document);
-	return (char *)text;
+	return VRMS_ALLOCATED(vrms_xml_print_document(document, 0));
 }
 
 /* ---- the answer */
 
-static char *property(xmlNode *element, const char *name)
-{
-	return (char *)xmlGetProp(element, BAD_CAST name);
-}
-
 /* One action of a transition as ["fence", NODE], ["stop", VM] or ["start", VM, NODE]. */
-static void take_action(xmlNode *action, json_t *list)
+static void take_action(const xmlNode *action, json_t *list)
 {
-	char *task = property(action, "action"), *vm = property(action, "resource"),
-	     *node = property(action, "node"), *target = property(action, "dest"),
-	     *fence = property(action, "task");
+	const char *task = vrms_xml_get(action, "action"), *vm = vrms_xml_get(action, "resource"),
+		   *node = vrms_xml_get(action, "node"), *target = vrms_xml_get(action, "dest"),
+		   *fence = vrms_xml_get(action, "task");
 
 	if (fence != NULL && node != NULL && strncmp(fence, "Fence", 5) == 0) {
 		json_array_append_new(list, json_pack("[s, s]", "fence", node));
@@ -389,25 +325,6 @@ static void take_action(xmlNode *action, json_t *list)
 		if ((starts || moves || again) && where != NULL) {
 			json_array_append_new(list, json_pack("[s, s, s]", "start", vm, where));
 		}
-	}
-	xmlFree(task);
-	xmlFree(vm);
-	xmlFree(node);
-	xmlFree(target);
-	xmlFree(fence);
-}
-
-static void walk(xmlNode *element, json_t *list)
-{
-	for (; element != NULL; element = element->next) {
-		if (element->type != XML_ELEMENT_NODE) {
-			continue;
-		}
-		if (strcmp((const char *)element->name, "node_action") == 0 ||
-		    strcmp((const char *)element->name, "rsc_action") == 0) {
-			take_action(element, list);
-		}
-		walk(element->children, list);
 	}
 }
 
@@ -426,32 +343,29 @@ static int ask(const char *cib, json_t **ret_list, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	xmlDoc *document =
-	    result.exit_code != 0
-		? NULL
-		: xmlReadMemory(result.output, (int)strlen(result.output), "crm_simulate", NULL,
-				XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) =
+	    result.exit_code != 0 ? NULL : vrms_xml_parse(result.output);
+
 	if (document == NULL) {
 		return vrms_error_set(error, -EIO, "crm_simulate: exit status %d: %.*s",
-				      result.exit_code,
-				      (int)strcspn(result.errors == NULL ? "" : result.errors,
-						   "\n"),
-				      result.errors == NULL ? "" : result.errors);
+				      result.exit_code, (int)strcspn(result.errors, "\n"),
+				      result.errors);
 	}
+	const xmlNode *root = xmlDocGetRootElement(document);
+
 	*ret_list = json_array();
-	walk(xmlDocGetRootElement(document), *ret_list);
-	xmlFreeDoc(document);
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		if (vrms_xml_is_named(at, "node_action") || vrms_xml_is_named(at, "rsc_action")) {
+			take_action(at, *ret_list);
+		}
+	}
 	return 0;
 }
 
 static void fill(const json_t *list, const struct vrms_sim_view *view,
 		 struct vrms_sim_answer *answer)
 {
-	size_t index;
-	json_t *row;
-
-	json_array_foreach((json_t *)list, index, row)
-	{
+	VRMS_EACH (row, list) {
 		const char *what = json_string_value(json_array_get(row, 0));
 		const char *subject = json_string_value(json_array_get(row, 1));
 		const char *where = json_string_value(json_array_get(row, 2));
@@ -476,25 +390,22 @@ static void fill(const json_t *list, const struct vrms_sim_view *view,
 static int decide(void *context, const struct vrms_sim_view *view, struct vrms_sim_answer *answer,
 		  struct vrms_error *error)
 {
-	struct vrms_sim_crm *crm = context;
-	char *cib = make_cib(view);
-	json_t *known = cib == NULL ? NULL : json_object_get(crm->answers, cib);
-	int rc = cib == NULL ? -ENOMEM : 0;
+	char *cib VRMS_CLEANUP(vrms_freep) = make_cib(view);
+	json_t *known = json_object_get(context, cib);
 
-	if (rc == 0 && known == NULL) {
-		rc = ask(cib, &known, error);
-		if (rc == 0 && json_object_set_new(crm->answers, cib, known) < 0) {
-			rc = -ENOMEM;
+	if (known == NULL) {
+		int rc = ask(cib, &known, error);
+
+		if (rc < 0) {
+			return rc;
 		}
+		json_object_set_new_nocheck(context, cib, known);
 	}
-	if (rc == 0) {
-		fill(known, view, answer);
-	}
-	xmlFree(cib);
-	return rc;
+	fill(known, view, answer);
+	return 0;
 }
 
-struct vrms_sim_scheduler vrms_sim_crm_scheduler(struct vrms_sim_crm *crm)
+struct vrms_sim_scheduler vrms_sim_crm_scheduler(json_t *answers)
 {
-	return (struct vrms_sim_scheduler){.context = crm, .decide = decide};
+	return (struct vrms_sim_scheduler){.context = answers, .decide = decide};
 }

@@ -8,17 +8,13 @@
 #ifndef VRMS_SIMULATOR_COMMAND_CRM_H
 #define VRMS_SIMULATOR_COMMAND_CRM_H
 
+#include <jansson.h>
+
 #include "common/cleanup.h"
 #include "simulator/world/scheduler.h"
 
-struct vrms_sim_crm; /* opaque */
-
-struct vrms_sim_crm *vrms_sim_crm_new(void);      /* NULL only when out of memory */
-void vrms_sim_crm_free(struct vrms_sim_crm *crm); /* accepts NULL */
-VRMS_DEFINE_CLEANUP(struct vrms_sim_crm *, vrms_sim_crm_free);
-
-/* The port; valid as long as crm. Its decide(): -ENOENT without crm_simulate, -EIO when it fails.
- */
-struct vrms_sim_scheduler vrms_sim_crm_scheduler(struct vrms_sim_crm *crm);
+/* The port.  Its decide() returns -ENOENT without crm_simulate, and -EIO when that fails.
+ * answers: an empty JSON object, in which the answers are cached by CIB; borrowed. */
+struct vrms_sim_scheduler vrms_sim_crm_scheduler(json_t *answers);
 
 #endif

@@ -2,6 +2,9 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <jansson.h>
+
+#include "common/alloc.h"
 #include "config.h"
 #include "simulator/command/command.h"
 
@@ -150,6 +153,12 @@ const struct vrms_sim_arguments *vrms_sim_arguments_of(const struct vrms_call *c
 	return arguments;
 }
 
+/* With this allocator jansson cannot run out of memory, so its results need no checks. */
+static void *allocate(size_t size)
+{
+	return VRMS_ALLOCATED(malloc(size));
+}
+
 int main(int argc, char **argv)
 {
 	static vrms_command_rows *const parts[] = {rows, NULL};
@@ -165,5 +174,6 @@ int main(int argc, char **argv)
 	    .failed_status = VRMS_SIM_EXIT_FAILED,
 	};
 
+	json_set_alloc_funcs(allocate, free);
 	return vrms_program_run(&program, argc, argv);
 }

@@ -2,7 +2,6 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +14,6 @@
 #include "simulator/scenario/settings.h"
 
 enum { CIB_BYTES_MAX = 1 << 30 };
-
-static void free_model(struct vrms_model **model)
-{
-	vrms_model_free(*model);
-}
 
 /* Of the names that Pacemaker's agents give memory, the first that is there; -1: none. */
 static int memory_dim(const struct vrms_model *model)
@@ -235,7 +229,7 @@ static int read_operations(const struct import *import, const xmlNode *element)
 /* ---- all */
 
 /* A node that takes no guests is told so at the beginning, also one that is off. */
-static int read_nodes(const struct import *import)
+static void read_nodes(const struct import *import)
 {
 	for (int i = 0; i < vrms_cib_node_count(import->cib); i++) {
 		const struct vrms_cib_node *from = vrms_cib_node(import->cib, i);
@@ -256,12 +250,10 @@ static int read_nodes(const struct import *import)
 		import->scenario->node[node].id =
 		    from->id == NULL ? 0 : strtoll(from->id, NULL, 10);
 		import->scenario->node[node].votes = from->kind == VRMS_CIB_NODE_MEMBER;
-		if ((is_closed || from->is_maintenance) &&
-		    vrms_sim_scenario_add_fault(import->scenario, &fault) < 0) {
-			return vrms_error_set(import->error, -ENOMEM, "out of memory");
+		if (is_closed || from->is_maintenance) {
+			vrms_sim_scenario_add_fault(import->scenario, &fault);
 		}
 	}
-	return 0;
 }
 
 static int read_resources(const struct import *import)
@@ -319,7 +311,7 @@ static int64_t stickiness_of(const struct vrms_cib *cib)
 int vrms_sim_cib_import(struct vrms_sim_scenario *scenario, const char *path,
 			struct vrms_error *error)
 {
-	struct vrms_model *model VRMS_CLEANUP(free_model) = NULL;
+	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_import_notes notes = {.count = 0};
@@ -343,7 +335,7 @@ int vrms_sim_cib_import(struct vrms_sim_scenario *scenario, const char *path,
 	vrms_sim_cib_notes(scenario, cib);
 	rc = read_properties(&import);
 	rc = rc < 0 ? rc : read_resources(&import);
-	rc = rc < 0 ? rc : read_nodes(&import);
+	read_nodes(&import);
 	rc = rc < 0 ? rc : vrms_sim_cib_fencing(scenario, cib, path, error);
 	return rc < 0 ? rc : vrms_sim_cib_rules(scenario, model, stickiness_of(cib), error);
 }

@@ -133,8 +133,7 @@ int vrms_sim_input_read(const struct vrms_sim_input *input, struct vrms_sim_scen
 	int rc;
 
 	vrms_sim_scenario_init(scenario);
-	rc = later.journal == NULL ? vrms_error_set(error, -ENOMEM, "out of memory for a journal")
-				   : read_all(input, scenario, &later, error);
+	rc = read_all(input, scenario, &later, error);
 	free(later.text);
 	vrms_sim_journal_free(later.journal);
 	if (rc == 0) {

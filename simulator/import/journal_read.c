@@ -7,6 +7,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/array.h"
+#include "common/field.h"
+
 enum { LINE_BYTES_MAX = 1 << 16, IDS_MAX = 4096, SAME_CRASH_US = 2000000 };
 
 /* A line of a journal. */
@@ -29,7 +32,7 @@ struct host {
 
 struct vrms_sim_journal {
 	struct entry *entry;
-	size_t count, capacity;
+	size_t count;
 	struct host host[IDS_MAX]; /* by corosync's node id */
 	int64_t token_us;
 	int64_t first_us;
@@ -49,9 +52,9 @@ bool vrms_sim_journal_is(const char *text)
 
 struct vrms_sim_journal *vrms_sim_journal_new(void)
 {
-	struct vrms_sim_journal *journal = calloc(1, sizeof(*journal));
+	struct vrms_sim_journal *journal = vrms_xcalloc(1, sizeof(*journal));
 
-	for (int i = 0; journal != NULL && i < IDS_MAX; i++) {
+	for (int i = 0; i < IDS_MAX; i++) {
 		journal->host[i].node = -1;
 		journal->host[i].silent_us = -1;
 		journal->host[i].fresh_us = -1;
@@ -71,18 +74,6 @@ void vrms_sim_journal_free(struct vrms_sim_journal *journal)
 	free(journal);
 }
 
-static const char *text_of(const json_t *line, const char *key)
-{
-	const char *text = json_string_value(json_object_get(line, key));
-
-	return text == NULL ? "" : text;
-}
-
-static int64_t number_of(const json_t *line, const char *key)
-{
-	return json_integer_value(json_object_get(line, key));
-}
-
 /* "2026-11-23T05:59:03.286Z" */
 static int read_wall(const char *text, int64_t *ret_us)
 {
@@ -100,37 +91,19 @@ static int read_wall(const char *text, int64_t *ret_us)
 	return 0;
 }
 
-static int append(struct vrms_sim_journal *journal, json_t *line, int64_t at_us)
-{
-	if (journal->count == journal->capacity) {
-		size_t capacity = journal->capacity == 0 ? 256 : 2 * journal->capacity;
-		struct entry *grown = reallocarray(journal->entry, capacity, sizeof(*grown));
-
-		if (grown == NULL) {
-			return -ENOMEM;
-		}
-		journal->entry = grown;
-		journal->capacity = capacity;
-	}
-	journal->entry[journal->count] =
-	    (struct entry){.at_us = at_us, .sequence = journal->count, .line = json_incref(line)};
-	journal->count++;
-	return 0;
-}
-
 static int check_line(const json_t *line, int64_t *ret_at_us, struct vrms_error *error)
 {
-	int64_t id = number_of(line, "id");
+	int64_t id = vrms_field_int(line, "id");
 
-	if (number_of(line, "v") != 1) {
+	if (vrms_field_int(line, "v") != 1) {
 		return vrms_error_set(error, -EINVAL, "not of version 1 of the journal");
 	}
-	if (text_of(line, "node")[0] == '\0' || text_of(line, "event")[0] == '\0') {
+	if (vrms_field_text(line, "node")[0] == '\0' || vrms_field_text(line, "event")[0] == '\0') {
 		return vrms_error_set(error, -EINVAL, "without \"node\" or \"event\"");
 	}
-	if (read_wall(text_of(line, "wall"), ret_at_us) < 0) {
+	if (read_wall(vrms_field_text(line, "wall"), ret_at_us) < 0) {
 		return vrms_error_set(error, -EINVAL, "\"%s\" is not a time",
-				      text_of(line, "wall"));
+				      vrms_field_text(line, "wall"));
 	}
 	if (id < 0 || id >= IDS_MAX) {
 		return vrms_error_set(error, -ERANGE, "node id %lld", (long long)id);
@@ -142,7 +115,7 @@ static int add_line(struct vrms_sim_journal *journal, const char *text, size_t l
 		    struct vrms_error *error)
 {
 	json_error_t where;
-	json_t *line = json_loadb(text, length, 0, &where);
+	json_auto_t *line = json_loadb(text, length, 0, &where);
 	int64_t at_us = 0;
 	int rc;
 
@@ -150,10 +123,11 @@ static int add_line(struct vrms_sim_journal *journal, const char *text, size_t l
 		return vrms_error_set(error, -EINVAL, "%s", where.text);
 	}
 	rc = check_line(line, &at_us, error);
-	if (rc == 0 && append(journal, line, at_us) < 0) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory for a journal");
+	if (rc == 0) {
+		struct entry entry = {at_us, journal->count, json_incref(line)};
+
+		*VRMS_APPEND(journal->entry, journal->count) = entry;
 	}
-	json_decref(line);
 	return rc;
 }
 
@@ -165,7 +139,7 @@ int vrms_sim_journal_add(struct vrms_sim_journal *journal, const char *path, con
 		size_t length = strcspn(text, "\n");
 		int rc = length == 0 ? 0 : add_line(journal, text, length, error);
 
-		if (rc < 0 && (!skip_bad || rc == -ENOMEM)) {
+		if (rc < 0 && !skip_bad) {
 			return vrms_error_wrap(error, rc, "%s:%d", path, number);
 		}
 		scenario->skipped_lines += rc < 0 ? 1 : 0;
@@ -185,8 +159,8 @@ static int compare_entries(const void *left, const void *right)
 	return one->sequence < other->sequence ? -1 : one->sequence > other->sequence;
 }
 
-static int add_fault(const struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
-		     enum vrms_sim_fault_kind kind, int subject, int64_t at_us, int64_t for_us)
+static void add_fault(const struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
+		      enum vrms_sim_fault_kind kind, int subject, int64_t at_us, int64_t for_us)
 {
 	int64_t since_us = at_us - journal->first_us;
 	struct vrms_sim_fault fault = {.at_us = since_us > 0 ? since_us : 0,
@@ -195,38 +169,30 @@ static int add_fault(const struct vrms_sim_journal *journal, struct vrms_sim_sce
 				       .link = -1,
 				       .first = subject};
 
-	return vrms_sim_scenario_add_fault(scenario, &fault);
+	vrms_sim_scenario_add_fault(scenario, &fault);
 }
 
 /* What struck a node that is back, or is not. */
-static int settle(const struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
-		  struct host *host, int64_t back_us)
+static void settle(const struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
+		   struct host *host, int64_t back_us)
 {
-	int rc;
-
 	if (back_us < 0 || host->restarted) {
-		rc = add_fault(journal, scenario, VRMS_SIM_FAULT_DOWN, host->node, host->fault_us,
-			       0);
-		if (rc == 0 && back_us >= 0) {
-			rc =
-			    add_fault(journal, scenario, VRMS_SIM_FAULT_UP, host->node, back_us, 0);
+		add_fault(journal, scenario, VRMS_SIM_FAULT_DOWN, host->node, host->fault_us, 0);
+		if (back_us >= 0) {
+			add_fault(journal, scenario, VRMS_SIM_FAULT_UP, host->node, back_us, 0);
 		}
 	} else if (host->was_silent) {
 		int64_t until_us = host->fresh_us >= 0 ? host->fresh_us : back_us;
 
-		rc = add_fault(journal, scenario, VRMS_SIM_FAULT_FREEZE, host->node, host->fault_us,
-			       until_us > host->fault_us ? until_us - host->fault_us : 1000);
+		add_fault(journal, scenario, VRMS_SIM_FAULT_FREEZE, host->node, host->fault_us,
+			  until_us > host->fault_us ? until_us - host->fault_us : 1000);
 	} else {
 		/* It beat all the time: the network was away. */
-		rc = add_fault(journal, scenario, VRMS_SIM_FAULT_ISOLATE, host->node,
-			       host->fault_us, 0);
-		rc = rc < 0 ? rc
-			    : add_fault(journal, scenario, VRMS_SIM_FAULT_RECONNECT, host->node,
-					back_us, 0);
+		add_fault(journal, scenario, VRMS_SIM_FAULT_ISOLATE, host->node, host->fault_us, 0);
+		add_fault(journal, scenario, VRMS_SIM_FAULT_RECONNECT, host->node, back_us, 0);
 	}
 	host->lost = host->returning = host->restarted = false;
 	host->silent_us = host->fresh_us = -1;
-	return rc;
 }
 
 static struct host *by_name(struct vrms_sim_journal *journal, const char *name)
@@ -239,15 +205,14 @@ static struct host *by_name(struct vrms_sim_journal *journal, const char *name)
 	return NULL;
 }
 
-static int take_member(struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
-		       const struct entry *entry)
+static void take_member(struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
+			const struct entry *entry)
 {
-	struct host *host = &journal->host[number_of(entry->line, "id")];
-	const char *reason = text_of(entry->line, "reason");
-	int rc = 0;
+	struct host *host = &journal->host[vrms_field_int(entry->line, "id")];
+	const char *reason = vrms_field_text(entry->line, "reason");
 
 	if (host->node < 0) {
-		return 0;
+		return;
 	}
 	if (strcmp(reason, "MEMBER_LOST") == 0 && !host->lost) {
 		host->lost = true;
@@ -257,52 +222,49 @@ static int take_member(struct vrms_sim_journal *journal, struct vrms_sim_scenari
 		    host->was_silent ? host->silent_us : entry->at_us - journal->token_us * 22 / 10;
 	} else if (strcmp(reason, "MEMBER_LEFT") == 0 && !host->left) {
 		host->left = true;
-		rc = add_fault(journal, scenario, VRMS_SIM_FAULT_SHUTDOWN, host->node, entry->at_us,
-			       0);
+		add_fault(journal, scenario, VRMS_SIM_FAULT_SHUTDOWN, host->node, entry->at_us, 0);
 	} else if (strcmp(reason, "MEMBER_JOINED") == 0 && host->left) {
 		host->left = false;
-		rc = add_fault(journal, scenario, VRMS_SIM_FAULT_UP, host->node, entry->at_us, 0);
+		add_fault(journal, scenario, VRMS_SIM_FAULT_UP, host->node, entry->at_us, 0);
 	} else if (strcmp(reason, "MEMBER_JOINED") == 0 && host->lost && host->restarted) {
-		rc = settle(journal, scenario, host, entry->at_us);
+		settle(journal, scenario, host, entry->at_us);
 	} else if (strncmp(reason, "MEMBER_BACK_", 12) == 0 && host->lost) {
 		host->restarted |= strcmp(reason, "MEMBER_BACK_NEW_BOOT") == 0;
-		rc = settle(journal, scenario, host, entry->at_us);
+		settle(journal, scenario, host, entry->at_us);
 	}
-	return rc;
 }
 
-static int take_beat(struct vrms_sim_journal *journal, const struct entry *entry)
+static void take_beat(struct vrms_sim_journal *journal, const struct entry *entry)
 {
-	struct host *host = &journal->host[number_of(entry->line, "id")];
-	bool silent = strcmp(text_of(entry->line, "state"), "silent") == 0;
+	struct host *host = &journal->host[vrms_field_int(entry->line, "id")];
+	bool silent = strcmp(vrms_field_text(entry->line, "state"), "silent") == 0;
 
 	if (silent && host->silent_us < 0) {
 		host->silent_us =
-		    entry->at_us - number_of(entry->line, "unchanged_ms") * INT64_C(1000);
+		    entry->at_us - vrms_field_int(entry->line, "unchanged_ms") * INT64_C(1000);
 	} else if (!silent && host->lost && host->fresh_us < 0) {
 		host->fresh_us = entry->at_us;
 	} else if (!silent && !host->lost) {
 		host->silent_us = -1;
 	}
-	return 0;
 }
 
 static int take_vm(struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
 		   const struct entry *entry, struct vrms_error *error)
 {
-	const struct host *host = by_name(journal, text_of(entry->line, "node"));
-	int known = vrms_sim_scenario_vm(scenario, text_of(entry->line, "vm"));
-	bool managed = strcmp(text_of(entry->line, "state"), "managed") == 0;
+	const struct host *host = by_name(journal, vrms_field_text(entry->line, "node"));
+	int known = vrms_sim_scenario_vm(scenario, vrms_field_text(entry->line, "vm"));
+	bool managed = strcmp(vrms_field_text(entry->line, "state"), "managed") == 0;
 	int vm = known;
 
 	if (known < 0 && managed && host != NULL) {
-		vm = vrms_sim_scenario_add_vm(scenario, text_of(entry->line, "vm"), error);
+		vm = vrms_sim_scenario_add_vm(scenario, vrms_field_text(entry->line, "vm"), error);
 		if (vm >= 0) {
 			scenario->vm[vm].host = host->node;
 		}
 		return vm < 0 ? vm : 0;
 	}
-	if (vm < 0 || strcmp(text_of(entry->line, "state"), "failed") != 0) {
+	if (vm < 0 || strcmp(vrms_field_text(entry->line, "state"), "failed") != 0) {
 		return 0;
 	}
 	for (size_t i = 0; i < scenario->fault_count; i++) {
@@ -313,34 +275,33 @@ static int take_vm(struct vrms_sim_journal *journal, struct vrms_sim_scenario *s
 			return 0; /* told of already */
 		}
 	}
-	return add_fault(journal, scenario,
-			 strncmp(text_of(entry->line, "reason"), "VM_IO_", 6) == 0
-			     ? VRMS_SIM_FAULT_VM_PAUSE
-			     : VRMS_SIM_FAULT_VM_CRASH,
-			 vm, entry->at_us, 0);
+	add_fault(journal, scenario,
+		  strncmp(vrms_field_text(entry->line, "reason"), "VM_IO_", 6) == 0
+		      ? VRMS_SIM_FAULT_VM_PAUSE
+		      : VRMS_SIM_FAULT_VM_CRASH,
+		  vm, entry->at_us, 0);
+	return 0;
 }
 
 static int take(struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
 		const struct entry *entry, struct vrms_error *error)
 {
-	const char *event = text_of(entry->line, "event");
-	struct host *host = by_name(journal, text_of(entry->line, "node"));
+	const char *event = vrms_field_text(entry->line, "event");
+	struct host *host = by_name(journal, vrms_field_text(entry->line, "node"));
 
 	if (strcmp(event, "member") == 0) {
-		return take_member(journal, scenario, entry);
-	}
-	if (strcmp(event, "beat") == 0) {
-		return take_beat(journal, entry);
-	}
-	if (strcmp(event, "vm") == 0) {
+		take_member(journal, scenario, entry);
+	} else if (strcmp(event, "beat") == 0) {
+		take_beat(journal, entry);
+	} else if (strcmp(event, "vm") == 0) {
 		return take_vm(journal, scenario, entry, error);
 	}
 	if (strcmp(event, "start") == 0 && host != NULL && host->lost) {
 		host->restarted = true;
 	}
 	if (strcmp(event, "load") == 0 && host != NULL && host->node >= 0) {
-		return add_fault(journal, scenario, VRMS_SIM_FAULT_ANNOUNCE, host->node,
-				 entry->at_us, number_of(entry->line, "for_ms") * 1000);
+		add_fault(journal, scenario, VRMS_SIM_FAULT_ANNOUNCE, host->node, entry->at_us,
+			  vrms_field_int(entry->line, "for_ms") * 1000);
 	}
 	return 0;
 }
@@ -351,13 +312,13 @@ static int learn_nodes(struct vrms_sim_journal *journal, struct vrms_sim_scenari
 {
 	for (size_t i = 0; i < journal->count; i++) {
 		const json_t *line = journal->entry[i].line;
-		struct host *host = &journal->host[number_of(line, "id")];
-		const char *name = text_of(line, "name");
+		struct host *host = &journal->host[vrms_field_int(line, "id")];
+		const char *name = vrms_field_text(line, "name");
 
-		if (number_of(line, "configured_ms") > 0) {
-			journal->token_us = number_of(line, "configured_ms") * 1000;
+		if (vrms_field_int(line, "configured_ms") > 0) {
+			journal->token_us = vrms_field_int(line, "configured_ms") * 1000;
 		}
-		if (number_of(line, "id") > 0 && name[0] != '\0' && host->node < 0) {
+		if (vrms_field_int(line, "id") > 0 && name[0] != '\0' && host->node < 0) {
 			host->node = vrms_sim_scenario_add_node(scenario, name, error);
 			if (host->node < 0) {
 				return host->node;
@@ -369,19 +330,6 @@ static int learn_nodes(struct vrms_sim_journal *journal, struct vrms_sim_scenari
 		journal->token_us = 3000000;
 	}
 	return 0;
-}
-
-/* Who has not come back. */
-static int settle_all(struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario)
-{
-	int rc = 0;
-
-	for (int i = 0; i < IDS_MAX && rc == 0; i++) {
-		if (journal->host[i].lost) {
-			rc = settle(journal, scenario, &journal->host[i], -1);
-		}
-	}
-	return rc;
 }
 
 int vrms_sim_journal_finish(struct vrms_sim_journal *journal, struct vrms_sim_scenario *scenario,
@@ -398,11 +346,16 @@ int vrms_sim_journal_finish(struct vrms_sim_journal *journal, struct vrms_sim_sc
 	for (size_t i = 0; i < journal->count && rc == 0; i++) {
 		rc = take(journal, scenario, &journal->entry[i], error);
 	}
-	rc = rc < 0 ? rc : settle_all(journal, scenario);
+	/* Some nodes have not come back. */
+	for (int i = 0; i < IDS_MAX && rc == 0; i++) {
+		if (journal->host[i].lost) {
+			settle(journal, scenario, &journal->host[i], -1);
+		}
+	}
 	if (rc == 0 && sets_cluster) {
 		scenario->settings.token_us = journal->token_us;
 		scenario->settings.token_coefficient_us = 0;
 		scenario->settings.vrmsd = true;
 	}
-	return rc == -ENOMEM ? vrms_error_set(error, rc, "out of memory for a journal") : rc;
+	return rc;
 }

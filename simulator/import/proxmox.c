@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/field.h"
 #include "common/text.h"
 #include "common/utf8.h"
 #include "simulator/import/input.h"
@@ -103,11 +104,11 @@ static int read_node(const struct vrms_sim_folder *folder, const char *name, jso
 
 	spec->cores = size[0] > 0 ? (int64_t)ceil(size[0]) : spec->cores;
 	spec->memory = size[1] > 0 ? (int64_t)size[1] : spec->memory;
-	spec->off = strcmp(vrms_sim_proxmox_text(status, "power"), "on") != 0;
+	spec->off = strcmp(vrms_field_text(status, "power"), "on") != 0;
 	vrms_sim_proxmox_note_others(folder, "hardware_status", status,
 				     " power network cpus memory maxcpu maxmem ");
-	if (!spec->off && strcmp(vrms_sim_proxmox_text(status, "network"), "off") == 0) {
-		return vrms_sim_proxmox_fault(folder, 0, VRMS_SIM_FAULT_ISOLATE, node, -1);
+	if (!spec->off && strcmp(vrms_field_text(status, "network"), "off") == 0) {
+		vrms_sim_proxmox_fault(folder, 0, VRMS_SIM_FAULT_ISOLATE, node, -1);
 	}
 	return 0;
 }

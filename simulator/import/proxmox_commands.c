@@ -70,21 +70,25 @@ static int read_add(const struct vrms_sim_folder *folder, int64_t at_us, const c
 	bool runs = strcmp(next_word(rest), "1") == 0;
 	int kind = kind_of("service", state[0] == '\0' ? "started" : state);
 	int node = vrms_sim_scenario_node(folder->scenario, host);
-	int vm = vrms_sim_scenario_vm(folder->scenario, name), rc;
+	int vm = vrms_sim_scenario_vm(folder->scenario, name);
 
 	if (kind < 0 || is_move(kind)) {
 		return vrms_error_set(folder->error, -EINVAL, "the state \"%s\" is not understood",
 				      state);
 	}
 	if (vm >= 0 && node >= 0) {
-		rc = vrms_sim_proxmox_fault(folder, at_us, VRMS_SIM_FAULT_VM_RELOCATE, vm, node);
+		vrms_sim_proxmox_fault(folder, at_us, VRMS_SIM_FAULT_VM_RELOCATE, vm, node);
 	} else {
-		rc = vm = vrms_sim_proxmox_add(folder, name, host, at_us);
+		vm = vrms_sim_proxmox_add(folder, name, host, at_us);
 	}
-	if (rc >= 0 && runs) {
-		rc = vrms_sim_proxmox_fault(folder, at_us, VRMS_SIM_FAULT_VM_ADOPT, vm, node);
+	if (vm < 0) {
+		return vm;
 	}
-	return rc < 0 ? rc : vrms_sim_proxmox_fault(folder, at_us, kind, vm, -1);
+	if (runs) {
+		vrms_sim_proxmox_fault(folder, at_us, VRMS_SIM_FAULT_VM_ADOPT, vm, node);
+	}
+	vrms_sim_proxmox_fault(folder, at_us, kind, vm, -1);
+	return 0;
 }
 
 /* "KEY NUMBER ...", memory in MiB. */
@@ -128,7 +132,8 @@ static int read_service(const struct vrms_sim_folder *folder, int64_t at_us, con
 	if (is_move(kind) && node < 0) {
 		return vrms_error_set(folder->error, -ENOENT, "%s has no known target", word);
 	}
-	return vrms_sim_proxmox_fault(folder, at_us, kind, vm, node);
+	vrms_sim_proxmox_fault(folder, at_us, kind, vm, node);
+	return 0;
 }
 
 static bool is_isolated(const struct vrms_sim_scenario *scenario, int node)
@@ -147,7 +152,6 @@ static bool is_isolated(const struct vrms_sim_scenario *scenario, int node)
 static int read_command(const struct vrms_sim_folder *folder, int64_t *at_us, const char *line)
 {
 	char text[COMMAND_BYTES], *rest = text;
-	int rc = 0;
 
 	if (line == NULL) {
 		return vrms_error_set(folder->error, -EINVAL, "the command is no text");
@@ -160,8 +164,8 @@ static int read_command(const struct vrms_sim_folder *folder, int64_t *at_us, co
 	}
 	if (strcmp(command, "delay") == 0) {
 		int64_t seconds = 0;
+		int rc = vrms_int_parse(name, 0, 1000000, &seconds, folder->error);
 
-		rc = vrms_int_parse(name, 0, 1000000, &seconds, folder->error);
 		*at_us += seconds * 1000000;
 		return rc;
 	}
@@ -177,9 +181,10 @@ static int read_command(const struct vrms_sim_folder *folder, int64_t *at_us, co
 	}
 	/* Power and network are switched on together. */
 	if (kind == VRMS_SIM_FAULT_UP && is_isolated(folder->scenario, node)) {
-		rc = vrms_sim_proxmox_fault(folder, *at_us, VRMS_SIM_FAULT_RECONNECT, node, -1);
+		vrms_sim_proxmox_fault(folder, *at_us, VRMS_SIM_FAULT_RECONNECT, node, -1);
 	}
-	return rc < 0 ? rc : vrms_sim_proxmox_fault(folder, *at_us, kind, node, -1);
+	vrms_sim_proxmox_fault(folder, *at_us, kind, node, -1);
+	return 0;
 }
 
 int vrms_sim_proxmox_commands(const struct vrms_sim_folder *folder)
@@ -197,7 +202,7 @@ int vrms_sim_proxmox_commands(const struct vrms_sim_folder *folder)
 			int rc = read_command(folder, &at_us,
 					      json_string_value(json_array_get(round, k)));
 
-			if (rc < 0 && (!folder->skip_bad || rc == -ENOMEM)) {
+			if (rc < 0 && !folder->skip_bad) {
 				return vrms_error_wrap(folder->error, rc, "round %zu, command %zu",
 						       i + 1, k + 1);
 			}

@@ -33,12 +33,9 @@ VRMS_MUST_CHECK int vrms_sim_proxmox_size(const struct vrms_sim_folder *folder,
 VRMS_MUST_CHECK int vrms_sim_proxmox_number(const json_t *object, const char *key,
 					    double *ret_number, struct vrms_error *error);
 
-/* A fault of a node or a VM.  -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_proxmox_fault(const struct vrms_sim_folder *folder, int64_t at_us,
-					   int kind, int first, int second);
-
-/* "" when the key is missing or no text. */
-const char *vrms_sim_proxmox_text(const json_t *object, const char *key);
+/* A fault of a node or a VM. */
+void vrms_sim_proxmox_fault(const struct vrms_sim_folder *folder, int64_t at_us, int kind,
+			    int first, int second);
 
 /* Notes the keys that are not in `known`, a list with a blank before and behind each. */
 void vrms_sim_proxmox_note_others(const struct vrms_sim_folder *folder, const char *file,

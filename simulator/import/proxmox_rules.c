@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/field.h"
 #include "common/ini.h"
 #include "simulator/import/proxmox_folder.h"
 
@@ -33,7 +34,7 @@ static int apply(const struct vrms_sim_folder *folder, struct rule *rule, struct
 	for (int vm = 0; vm < scenario->vm_count && rc == 0; vm++) {
 		const json_t *service = json_object_get(folder->services, scenario->vm[vm].name);
 
-		if (strcmp(vrms_sim_proxmox_text(service, "group"), rule->group) != 0) {
+		if (strcmp(vrms_field_text(service, "group"), rule->group) != 0) {
 			continue;
 		}
 		scenario->vm[vm].stays |= rule->stays;

@@ -7,17 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
+#include "common/field.h"
 #include "simulator/scenario/csv_number.h"
 #include "simulator/import/proxmox_folder.h"
 
 static const double number_max = 1e15;
-
-const char *vrms_sim_proxmox_text(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return text == NULL ? "" : text;
-}
 
 int vrms_sim_proxmox_number(const json_t *object, const char *key, double *ret_number,
 			    struct vrms_error *error)
@@ -29,7 +24,7 @@ int vrms_sim_proxmox_number(const json_t *object, const char *key, double *ret_n
 		return 0;
 	}
 	bool is_read = json_is_number(value) || json_is_boolean(value) ||
-		       vrms_csv_number_parse(vrms_sim_proxmox_text(object, key), '.', &number) == 0;
+		       vrms_csv_number_parse(vrms_field_text(object, key), '.', &number) == 0;
 
 	if (!is_read || number < 0 || number > number_max) {
 		return vrms_error_set(error, -EINVAL, "%s is no number from 0 to %g", key,
@@ -39,16 +34,13 @@ int vrms_sim_proxmox_number(const json_t *object, const char *key, double *ret_n
 	return 0;
 }
 
-int vrms_sim_proxmox_fault(const struct vrms_sim_folder *folder, int64_t at_us, int kind, int first,
-			   int second)
+void vrms_sim_proxmox_fault(const struct vrms_sim_folder *folder, int64_t at_us, int kind,
+			    int first, int second)
 {
 	struct vrms_sim_fault fault = {
 	    .at_us = at_us, .kind = (uint16_t)kind, .link = -1, .first = first, .second = second};
 
-	if (vrms_sim_scenario_add_fault(folder->scenario, &fault) < 0) {
-		return vrms_error_set(folder->error, -ENOMEM, "out of memory for faults");
-	}
-	return 0;
+	vrms_sim_scenario_add_fault(folder->scenario, &fault);
 }
 
 void vrms_sim_proxmox_note_others(const struct vrms_sim_folder *folder, const char *file,
@@ -90,7 +82,8 @@ int vrms_sim_proxmox_size(const struct vrms_sim_folder *folder, struct vrms_sim_
 	} else if (size.which == VRMS_SIM_MAX_CPU) {
 		vm->cores = (int64_t)fmax((double)vm->cores, ceil(size.value));
 	}
-	return vrms_sim_scenario_add_size(folder->scenario, &size, folder->error);
+	*VRMS_APPEND(folder->scenario->size, folder->scenario->size_count) = size;
+	return 0;
 }
 
 static int read_sizes(const struct vrms_sim_folder *folder, const json_t *stats, const char *file,
@@ -163,9 +156,9 @@ int vrms_sim_proxmox_add(const struct vrms_sim_folder *folder, const char *name,
 
 static int read_service(const struct vrms_sim_folder *folder, const char *name, json_t *service)
 {
-	const char *state = vrms_sim_proxmox_text(service, "state");
+	const char *state = vrms_field_text(service, "state");
 	double failback = 1, restarts = 1, relocations = 1;
-	int vm = vrms_sim_proxmox_add(folder, name, vrms_sim_proxmox_text(service, "node"), 0);
+	int vm = vrms_sim_proxmox_add(folder, name, vrms_field_text(service, "node"), 0);
 	int rc =
 	    vm < 0 ? vm : vrms_sim_proxmox_number(service, "failback", &failback, folder->error);
 
@@ -214,9 +207,9 @@ int vrms_sim_proxmox_services(const struct vrms_sim_folder *folder)
 static void read_state(struct vrms_sim_scenario *scenario, struct vrms_sim_vm_spec *vm,
 		       const json_t *status)
 {
-	const char *state = vrms_sim_proxmox_text(status, "state");
-	int node = vrms_sim_scenario_node(scenario, vrms_sim_proxmox_text(status, "node"));
-	int target = vrms_sim_scenario_node(scenario, vrms_sim_proxmox_text(status, "target"));
+	const char *state = vrms_field_text(status, "state");
+	int node = vrms_sim_scenario_node(scenario, vrms_field_text(status, "node"));
+	int target = vrms_sim_scenario_node(scenario, vrms_field_text(status, "target"));
 	bool moves = strcmp(state, "migrate") == 0 || strcmp(state, "relocate") == 0;
 
 	vm->placed = moves || strcmp(state, "started") == 0;
@@ -234,7 +227,7 @@ static void read_state(struct vrms_sim_scenario *scenario, struct vrms_sim_vm_sp
 		vrms_sim_scenario_note(scenario,
 				       "manager_status: %s begins as service_config says, not in "
 				       "the state \"%s\" on \"%s\"",
-				       vm->name, state, vrms_sim_proxmox_text(status, "node"));
+				       vm->name, state, vrms_field_text(status, "node"));
 	}
 }
 
@@ -255,13 +248,13 @@ int vrms_sim_proxmox_status(const struct vrms_sim_folder *folder)
 	for (int node = 0; node < scenario->node_count && rc == 0; node++) {
 		const char *name = scenario->node[node].name;
 		const char *state =
-		    vrms_sim_proxmox_text(json_object_get(folder->status, "node_status"), name);
+		    vrms_field_text(json_object_get(folder->status, "node_status"), name);
 		double maintenance = 0;
 
 		rc = vrms_sim_proxmox_number(json_object_get(requests, name), "maintenance",
 					     &maintenance, folder->error);
 		if (maintenance > 0) {
-			rc = vrms_sim_proxmox_fault(folder, 0, VRMS_SIM_FAULT_STANDBY, node, -1);
+			vrms_sim_proxmox_fault(folder, 0, VRMS_SIM_FAULT_STANDBY, node, -1);
 		} else if (strcmp(state, "fence") == 0 || strcmp(state, "maintenance") == 0) {
 			vrms_sim_scenario_note(
 			    scenario, "manager_status: the state \"%s\" of %s is taken as over",

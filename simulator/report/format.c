@@ -1,33 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "simulator/report/format.h"
 
-#include <errno.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/file.h"
-
-struct vrms_sim_text vrms_sim_format_time(double us)
-{
-	static const struct {
-		double from_s, unit_s;
-		const char *name;
-	} units[] = {{3 * 86400, 86400, "days"},
-		     {3 * 3600, 3600, "h"},
-		     {180, 60, "min"},
-		     {1, 1, "s"},
-		     {0, 1e-3, "ms"}};
-	struct vrms_sim_text words;
-	size_t row = 0;
-
-	while (row + 1 < VRMS_COUNT_OF(units) && us / 1e6 < units[row].from_s) {
-		row++;
-	}
-	double value = us / 1e6 / units[row].unit_s;
-
-	snprintf(words.text, sizeof(words.text), value < 100 ? "%.3g %s" : "%.0f %s", value,
-		 units[row].name);
-	return words;
-}
 
 static void append(struct vrms_sim_text *words, const char *before, const char *text)
 {
@@ -77,7 +54,7 @@ struct vrms_sim_text vrms_sim_format_causes(const struct vrms_sim_downtime *acco
 		if (account->cause_us[i] > 0) {
 			append(&words, ", ", vrms_sim_cause_text((enum vrms_sim_cause)i));
 			append(&words, " ",
-			       vrms_sim_format_time((double)account->cause_us[i]).text);
+			       vrms_units_span_precise((double)account->cause_us[i]).text);
 		}
 	}
 	return words;
@@ -150,16 +127,11 @@ int vrms_sim_save_output(const char *path, void (*put)(FILE *out, void *context)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
 
-	if (out == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for %s", path);
-	}
 	put(out, context);
-	bool has_failed = ferror(out) != 0;
-
-	if (fclose(out) != 0 || has_failed) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for %s", path);
+	if (ferror(out) != 0 || fclose(out) != 0) {
+		vrms_out_of_memory();
 	}
 	return vrms_file_write(path, text, size, 0644, error);
 }

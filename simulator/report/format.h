@@ -7,14 +7,12 @@
 
 #include <stdio.h>
 
+#include "common/units.h"
 #include "simulator/world/sim.h"
 
 struct vrms_sim_text {
 	char text[256];
 };
-
-/* "340 ms", "12.3 s", "61 min", "5.2 h", "14 days" */
-struct vrms_sim_text vrms_sim_format_time(double us);
 
 /* "running vm1 on node2"; before_node: what stands between a VM and its node. */
 struct vrms_sim_text vrms_sim_format_step(const struct vrms_sim_scenario *scenario,

@@ -10,17 +10,16 @@
 
 #include "simulator/world/sim.h"
 
-/* All figures as one object; its keys are in vrms-sim(1).  NULL when out of memory.
+/* All figures as one object; its keys are in vrms-sim(1).
  *
  * wall_s: duration of the run; negative: null, as outputs of one seed shall not differ.
  */
 json_t *vrms_sim_report_json(const struct vrms_sim_scenario *scenario,
 			     struct vrms_sim_result *result, double wall_s);
 
-/* Adds what became of each VM, and the events; of each list `rows` at most.  0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_report_history(json_t *figures,
-					    const struct vrms_sim_scenario *scenario,
-					    const struct vrms_sim_result *result, size_t rows);
+/* Adds what became of each VM, and the events; of each list `rows` at most. */
+void vrms_sim_report_history(json_t *figures, const struct vrms_sim_scenario *scenario,
+			     const struct vrms_sim_result *result, size_t rows);
 
 /* The files that were simulated, as they were named. */
 struct vrms_sim_inputs {

@@ -4,6 +4,7 @@
  */
 #include <math.h>
 
+#include "common/field.h"
 #include "simulator/report/report_page.h"
 
 enum { BINS = 40, HEIGHT = 120, PARTS = 5 };
@@ -51,10 +52,10 @@ static void put_split(const struct vrms_sim_page *page, const char *label,
 	int64_t whole_us = failure->running_us - failure->at_us + parts_us[PARTS - 1];
 
 	fprintf(page->out, "<p>%s: <b>%s</b>, ", label,
-		vrms_sim_format_time((double)whole_us).text);
+		vrms_units_span_precise((double)whole_us).text);
 	vrms_sim_format_escape(page->out, page->scenario->node[failure->node].name);
 	fprintf(page->out, " lost at %s</p><div role=\"img\" aria-label=\"split of an outage\">",
-		vrms_sim_format_time((double)failure->at_us).text);
+		vrms_units_span_precise((double)failure->at_us).text);
 	vrms_sim_page_bar(page->out, parts_us, PARTS, whole_us, 24);
 	vrms_sim_page_axis(page->out, (double)whole_us, "time since the fault");
 	fputs("</div>\n", page->out);
@@ -121,7 +122,7 @@ static void close_plot(FILE *out, double whole_us, const char *title)
 
 static double figure(const struct vrms_sim_page *page, const char *object, const char *key)
 {
-	return json_number_value(json_object_get(json_object_get(page->figures, object), key));
+	return vrms_field_real(json_object_get(page->figures, object), key);
 }
 
 void vrms_sim_page_detection(const struct vrms_sim_page *page)
@@ -150,7 +151,7 @@ void vrms_sim_page_detection(const struct vrms_sim_page *page)
 	fprintf(page->out,
 		"<section><h2>How soon a lost host is noticed</h2><p class=\"dim\">Number of "
 		"failures, in steps of %s.</p>\n",
-		vrms_sim_format_time(whole_us / BINS).text);
+		vrms_units_span_precise(whole_us / BINS).text);
 	double top = open_plot(page->out, "detection latency", 0, most, 1);
 
 	for (int i = 0; i < BINS; i++) {

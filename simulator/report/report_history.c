@@ -4,7 +4,6 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 
 #include "simulator/report/report.h"
 #include "simulator/report/format.h"
@@ -14,25 +13,19 @@ static json_t *causes(const struct vrms_sim_downtime *account)
 	json_t *object = json_object();
 
 	for (int i = 0; i < VRMS_SIM_CAUSE_COUNT; i++) {
-		if (json_object_set_new_nocheck(object, vrms_sim_cause_key((enum vrms_sim_cause)i),
-						json_real((double)account->cause_us[i] / 1e6)) <
-		    0) {
-			json_decref(object);
-			return NULL;
-		}
+		json_object_set_new(object, vrms_sim_cause_key((enum vrms_sim_cause)i),
+				    json_real((double)account->cause_us[i] / 1e6));
 	}
 	return object;
 }
 
-static int add_vms(json_t *vms, const struct vrms_sim_scenario *scenario,
-		   const struct vrms_sim_result *result)
+static void add_vms(json_t *vms, const struct vrms_sim_scenario *scenario,
+		    const struct vrms_sim_result *result)
 {
-	int rc = 0;
-
-	for (int vm = 0; vm < result->vm_count && rc == 0; vm++) {
+	for (int vm = 0; vm < result->vm_count; vm++) {
 		const struct vrms_sim_downtime *account = &result->record.downtime[vm];
 
-		rc = json_object_set_new(
+		json_object_set_new(
 		    vms, scenario->vm[vm].name,
 		    json_pack("{s:f, s:f, s:I, s:o, s:s?, s:b, s:[], s:[]}", "lost_s",
 			      (double)account->lost_us / 1e6, "longest_s",
@@ -41,30 +34,25 @@ static int add_vms(json_t *vms, const struct vrms_sim_scenario *scenario,
 			      account->host < 0 ? NULL : scenario->node[account->host].name,
 			      "unrecovered", account->is_down, "down", "ran"));
 	}
-	return rc;
 }
 
-static int add_spans(json_t *vms, const struct vrms_sim_scenario *scenario,
-		     const struct vrms_sim_spans *spans, size_t rows, bool are_stays)
+static void add_spans(json_t *vms, const struct vrms_sim_scenario *scenario,
+		      const struct vrms_sim_spans *spans, size_t rows, bool are_stays)
 {
-	int rc = 0;
-
-	for (size_t i = 0; i < spans->count && i < rows && rc == 0; i++) {
+	for (size_t i = 0; i < spans->count && i < rows; i++) {
 		const struct vrms_sim_span *span = &spans->span[i];
 		const json_t *vm = json_object_get(vms, scenario->vm[span->subject].name);
 		const char *what = are_stays ? scenario->node[span->what].name
 					     : vrms_sim_cause_key((enum vrms_sim_cause)span->what);
 
 		if (are_stays || span->to_us > span->from_us) {
-			rc = json_array_append_new(json_object_get(vm, are_stays ? "ran" : "down"),
-						   json_pack("{s:I, s:I, s:s}", "from_ms",
-							     (json_int_t)(span->from_us / 1000),
-							     "to_ms",
-							     (json_int_t)(span->to_us / 1000),
-							     are_stays ? "node" : "cause", what));
+			json_array_append_new(json_object_get(vm, are_stays ? "ran" : "down"),
+					      json_pack("{s:I, s:I, s:s}", "from_ms",
+							(json_int_t)(span->from_us / 1000), "to_ms",
+							(json_int_t)(span->to_us / 1000),
+							are_stays ? "node" : "cause", what));
 		}
 	}
-	return rc;
 }
 
 static json_t *event(const struct vrms_sim_scenario *scenario, const struct vrms_sim_step *step)
@@ -89,18 +77,18 @@ static json_int_t beyond(size_t kept, int64_t left_out, size_t rows)
 	return left_out + (kept > rows ? (json_int_t)(kept - rows) : 0);
 }
 
-int vrms_sim_report_history(json_t *figures, const struct vrms_sim_scenario *scenario,
-			    const struct vrms_sim_result *result, size_t rows)
+void vrms_sim_report_history(json_t *figures, const struct vrms_sim_scenario *scenario,
+			     const struct vrms_sim_result *result, size_t rows)
 {
 	const struct vrms_sim_record *record = &result->record;
 	struct vrms_sim_downtime sum = vrms_sim_downtime_sum(result);
-	int rc =
-	    json_object_update_new(json_object_get(figures, "vm"),
-				   json_pack("{s:f, s:I, s:o}", "longest_s",
-					     (double)sum.longest_us / 1e6, "outages",
-					     (json_int_t)sum.outages, "cause_s", causes(&sum)));
 
-	rc |= json_object_update_new(
+	json_object_update_new(json_object_get(figures, "vm"),
+			       json_pack("{s:f, s:I, s:o}", "longest_s",
+					 (double)sum.longest_us / 1e6, "outages",
+					 (json_int_t)sum.outages, "cause_s", causes(&sum)));
+
+	json_object_update_new(
 	    figures, json_pack("{s:{s:I, s:f}, s:I, s:[], s:{s:I, s:I, s:I}, s:{}, s:[]}",
 			       "unrecovered", "count", (json_int_t)record->unfinished, "max_ms",
 			       (double)record->unfinished_us / 1000, "refused_moves",
@@ -111,16 +99,15 @@ int vrms_sim_report_history(json_t *figures, const struct vrms_sim_scenario *sce
 			       "timeline"));
 	json_t *vms = json_object_get(figures, "per_vm");
 
-	rc |= add_vms(vms, scenario, result);
-	rc |= add_spans(vms, scenario, &record->outages, rows, false);
-	rc |= add_spans(vms, scenario, &record->stays, rows, true);
-	for (int i = 0; i < scenario->note_count && rc == 0; i++) {
-		rc = json_array_append_new(json_object_get(figures, "notes"),
-					   json_string(scenario->note[i]));
+	add_vms(vms, scenario, result);
+	add_spans(vms, scenario, &record->outages, rows, false);
+	add_spans(vms, scenario, &record->stays, rows, true);
+	for (int i = 0; i < scenario->note_count; i++) {
+		json_array_append_new(json_object_get(figures, "notes"),
+				      json_string(scenario->note[i]));
 	}
-	for (size_t i = 0; i < record->step_count && i < rows && rc == 0; i++) {
-		rc = json_array_append_new(json_object_get(figures, "timeline"),
-					   event(scenario, &record->step[i]));
+	for (size_t i = 0; i < record->step_count && i < rows; i++) {
+		json_array_append_new(json_object_get(figures, "timeline"),
+				      event(scenario, &record->step[i]));
 	}
-	return rc == 0 ? 0 : -ENOMEM;
 }

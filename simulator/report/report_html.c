@@ -8,6 +8,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/field.h"
 #include "simulator/report/report_page.h"
 #include "simulator/scenario/settings.h"
 #include "web/page.h"
@@ -34,7 +35,7 @@ static void put_head(const struct vrms_sim_page *page)
 	fprintf(page->out, "<h1>%d host%s, %d VM%s, %s</h1><p class=\"dim\">Simulated from <code>",
 		result->node_count, result->node_count == 1 ? "" : "s", result->vm_count,
 		result->vm_count == 1 ? "" : "s",
-		vrms_sim_format_time((double)result->simulated_us).text);
+		vrms_units_span_precise((double)result->simulated_us).text);
 	put_paths(page);
 	fprintf(page->out, "</code> with seed %" PRId64 ". <a href=\"#input\">Settings%s</a></p>\n",
 		page->scenario->settings.seed,
@@ -72,13 +73,13 @@ static void put_news(const struct vrms_sim_page *page)
 	}
 }
 
-static const struct vrms_sim_text none = {"none seen"};
+static const struct vrms_quantity none = {"none seen"};
 
-static struct vrms_sim_text quantile(const json_t *row, const char *key)
+static struct vrms_quantity quantile(const json_t *row, const char *key)
 {
-	return json_integer_value(json_object_get(row, "count")) == 0
+	return vrms_field_int(row, "count") == 0
 		   ? none
-		   : vrms_sim_format_time(json_number_value(json_object_get(row, key)) * 1000);
+		   : vrms_units_span_precise(vrms_field_real(row, key) * 1000);
 }
 
 static void put_tile(FILE *out, const char *value, const char *label)
@@ -105,7 +106,7 @@ static void put_tiles(const struct vrms_sim_page *page)
 	snprintf(text, sizeof(text), "%.4f %%", floor(page->result->availability * 1e6) / 1e4);
 	put_tile(out, page->result->vm_count > 0 ? text : "no VMs", "availability");
 	put_tile(out,
-		 sum.outages > 0 ? vrms_sim_format_time((double)sum.longest_us).text : none.text,
+		 sum.outages > 0 ? vrms_units_span_precise((double)sum.longest_us).text : none.text,
 		 "longest outage of a VM");
 	put_tile(out, quantile(json_object_get(page->figures, "detect"), "p50_ms").text,
 		 "host lost: noticed, median");
@@ -121,7 +122,7 @@ static void put_tiles(const struct vrms_sim_page *page)
 static void put_row(FILE *out, const char *label, const json_t *row)
 {
 	static const char *const keys[] = {"p50_ms", "p90_ms", "p99_ms", "max_ms"};
-	int64_t count = json_integer_value(json_object_get(row, "count"));
+	int64_t count = vrms_field_int(row, "count");
 
 	fprintf(out, "<tr><td>%s</td>", label);
 	if (count == 0) {
@@ -203,7 +204,7 @@ static void put_input(const struct vrms_sim_page *page)
 		"</code>: %zu faults and repairs, %d VMs with rules. The configured token, with "
 		"its coefficient, is %s.</p>\n",
 		scenario->fault_count, scenario->ruled_count,
-		vrms_sim_format_time((double)token_us).text);
+		vrms_units_span_precise((double)token_us).text);
 	for (int i = 0; i < scenario->note_count; i++) {
 		fputs("<p class=\"news\">", out);
 		vrms_sim_format_escape(out, scenario->note[i]);

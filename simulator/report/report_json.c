@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "common/field.h"
 #include "simulator/report/report.h"
 
 #include <math.h>
@@ -36,7 +37,7 @@ static json_t *phase(struct vrms_sim_record *record, int which, bool of_vms)
 
 		if ((failure->vm >= 0) == of_vms && moments[which] >= 0 &&
 		    moments[which + 1] >= moments[which]) {
-			vrms_sim_series_add(record, &series,
+			vrms_sim_series_add(&series,
 					    (double)(moments[which + 1] - moments[which]) / 1000);
 		}
 	}
@@ -226,25 +227,22 @@ json_t *vrms_sim_report_json(const struct vrms_sim_scenario *scenario,
 		      wall_s < 0 ? json_null() : number(wall_s), "seed",
 		      (json_int_t)scenario->settings.seed);
 
-	if (figures == NULL) {
-		return NULL;
-	}
 	json_object_set_new(figures, "membership", membership(record));
 	json_object_set_new(figures, "split", split(record));
 	json_object_set_new(figures, "noticed", failures(record, scenario));
 	json_object_set_new(figures, "vm_detect", phase(record, 0, true));
 	json_object_set_new(figures, "mistakes", mistakes(result));
 	json_object_set_new(figures, "rules", rules(record));
-	json_object_set_new(figures, "n_plus_k_violations", json_integer(count_no_room(record)));
-	json_object_set_new(figures, "starts", json_integer(record->starts));
-	json_object_set_new(figures, "failed_starts", json_integer(record->failed_starts));
+	vrms_field_set_int(figures, "n_plus_k_violations", count_no_room(record));
+	vrms_field_set_int(figures, "starts", record->starts);
+	vrms_field_set_int(figures, "failed_starts", record->failed_starts);
 	json_object_set_new(figures, "token", token(result));
 	json_object_set_new(figures, "load", load(&record->load));
 	json_object_set_new(figures, "policy", agreement(&record->agreement));
-	json_object_set_new(figures, "quorum_losses", json_integer(record->quorum_losses));
-	json_object_set_new(figures, "failures", json_integer((json_int_t)record->failure_count));
-	json_object_set_new(figures, "nodes", json_integer(result->node_count));
-	json_object_set_new(figures, "vms", json_integer(result->vm_count));
-	json_object_set_new(figures, "skipped_lines", json_integer(scenario->skipped_lines));
+	vrms_field_set_int(figures, "quorum_losses", record->quorum_losses);
+	vrms_field_set_int(figures, "failures", (json_int_t)record->failure_count);
+	vrms_field_set_int(figures, "nodes", result->node_count);
+	vrms_field_set_int(figures, "vms", result->vm_count);
+	vrms_field_set_int(figures, "skipped_lines", scenario->skipped_lines);
 	return figures;
 }

@@ -71,7 +71,7 @@ void vrms_sim_page_parts(FILE *out, const int64_t *parts_us, const char *const *
 
 		snprintf(colour, sizeof(colour), "part%d", i);
 		snprintf(text, sizeof(text), "%s <b>%.32s</b>", names[i],
-			 vrms_sim_format_time((double)parts_us[i]).text);
+			 vrms_units_span_precise((double)parts_us[i]).text);
 		if (parts_us[i] > 0) {
 			vrms_sim_page_key(out, colour, text);
 		}

@@ -82,7 +82,7 @@ void vrms_sim_page_steps(const struct vrms_sim_page *page)
 		fprintf(page->out,
 			"<p class=\"news\">The %" PRId64
 			" steps after %s are left out here. --json with --rows lists them.</p>\n",
-			left_out, vrms_sim_format_time((double)record->step[at - 1].at_us).text);
+			left_out, vrms_units_span_precise((double)record->step[at - 1].at_us).text);
 	}
 	fputs("</section>\n", page->out);
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/field.h"
 #include "simulator/report/report.h"
 #include "simulator/report/format.h"
 
@@ -17,16 +18,14 @@ static double figure(const json_t *figures, const char *object, const char *key)
 
 static void print_quantiles(FILE *out, const char *label, const json_t *row)
 {
-	if (json_integer_value(json_object_get(row, "count")) == 0) {
+	if (vrms_field_int(row, "count") == 0) {
 		fprintf(out, "  %-28s %10s\n", label, "none seen");
 		return;
 	}
 	fprintf(out, "  %-28s %10.3f %10.3f %10.3f %10.3f %8.0f\n", label,
-		json_number_value(json_object_get(row, "p50_ms")) / 1000,
-		json_number_value(json_object_get(row, "p90_ms")) / 1000,
-		json_number_value(json_object_get(row, "p99_ms")) / 1000,
-		json_number_value(json_object_get(row, "max_ms")) / 1000,
-		json_number_value(json_object_get(row, "count")));
+		vrms_field_real(row, "p50_ms") / 1000, vrms_field_real(row, "p90_ms") / 1000,
+		vrms_field_real(row, "p99_ms") / 1000, vrms_field_real(row, "max_ms") / 1000,
+		vrms_field_real(row, "count"));
 }
 
 static void print_times(FILE *out, const json_t *figures)
@@ -62,7 +61,7 @@ static void print_downtime(FILE *out, const struct vrms_sim_scenario *scenario,
 	if (record->unfinished > 0) {
 		fprintf(out, "  STILL DOWN at the end: %" PRId64 " of the VMs, for up to %s\n",
 			record->unfinished,
-			vrms_sim_format_time((double)record->unfinished_us).text);
+			vrms_units_span_precise((double)record->unfinished_us).text);
 	}
 	if (record->refused_moves > 0) {
 		fprintf(out, "  refused requests to migrate or relocate: %" PRId64 "\n",
@@ -158,7 +157,7 @@ void vrms_sim_report_text(FILE *out, const struct vrms_sim_scenario *scenario,
 			figure(figures, "balance", "gap") * 100);
 	}
 	fprintf(out, "  failures that left a VM without a host: %.0f\n",
-		json_number_value(json_object_get(figures, "n_plus_k_violations")));
+		vrms_field_real(figures, "n_plus_k_violations"));
 	if (record->load.looks > 0) {
 		fprintf(out,
 			"  CPU over time: mean %.1f %%, highest over mean %.3f, variation %.3f, "

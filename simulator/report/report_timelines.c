@@ -82,7 +82,7 @@ static int64_t put_limits(const struct vrms_sim_page *page, const struct timelin
 	fprintf(page->out,
 		"<p class=\"dim\">Pale green: in service. A low mark: for less than half of a "
 		"slice of %s.",
-		vrms_sim_format_time((double)until_us / SLICES).text);
+		vrms_units_span_precise((double)until_us / SLICES).text);
 	if (timeline->row_count < timeline->count) {
 		fprintf(
 		    page->out,
@@ -100,7 +100,7 @@ static int64_t put_limits(const struct vrms_sim_page *page, const struct timelin
 		fprintf(page->out,
 			"<p class=\"news\">Outages that begin after %s are left out of this "
 			"drawing, not out of the figures. A larger --rows draws them.</p>\n",
-			vrms_sim_format_time((double)until_us).text);
+			vrms_units_span_precise((double)until_us).text);
 	}
 	return until_us;
 }
@@ -202,7 +202,7 @@ static void put_account(const struct vrms_sim_page *page, int vm, int64_t most_u
 	vrms_sim_format_escape(page->out, page->scenario->vm[vm].name);
 	fprintf(page->out,
 		"</td><td><b>%s</b> in %" PRId64 " outage%s%s <span class=\"dim\">(%s)</span>",
-		vrms_sim_format_time((double)account->lost_us).text, account->outages,
+		vrms_units_span_precise((double)account->lost_us).text, account->outages,
 		account->outages == 1 ? "" : "s",
 		account->is_down ? ", <b class=\"bad\">still down</b>" : "",
 		vrms_sim_format_causes(account).text);

@@ -25,7 +25,7 @@ static void measure_detection(struct vrms_sim_cell *cell, struct vrms_sim_record
 		const struct vrms_sim_failure *failure = &record->failure[i];
 
 		if (failure->vm < 0 && failure->detected_us >= 0) {
-			vrms_sim_series_add(record, &series,
+			vrms_sim_series_add(&series,
 					    (double)(failure->detected_us - failure->at_us) / 1000);
 		}
 	}

@@ -14,7 +14,6 @@
 struct vrms_sim_cell {
 	char label[256]; /* "token=300ms grace=2s" */
 	struct vrms_sim_scenario scenario;
-	bool is_read;
 	/* set by _run */
 	int rc;
 	struct vrms_error error;

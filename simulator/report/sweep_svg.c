@@ -128,7 +128,7 @@ static struct vrms_sim_text series_of(const struct vrms_sim_cell *cell, char ret
 	struct vrms_sim_text others = {""};
 	size_t used = 0;
 
-	snprintf(ret_token, 48, "%.32s", vrms_sim_format_time(cell->token_ms * 1000).text);
+	snprintf(ret_token, 48, "%.32s", vrms_units_span_precise(cell->token_ms * 1000).text);
 	for (const char *at = cell->label; *at != '\0';) {
 		size_t length = strcspn(at, " "), whole = length + (at[length] == ' ');
 

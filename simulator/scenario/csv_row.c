@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/utf8.h"
 
 /* A quoted cell of more lines is one whose second quotation mark was forgotten. */
@@ -17,29 +18,13 @@ void vrms_csv_row_done(struct vrms_csv_row *row)
 	*row = (struct vrms_csv_row){0};
 }
 
-static bool reserve(struct vrms_csv_row *row, size_t more)
-{
-	size_t capacity = 2 * (row->used + more);
-	char *grown;
-
-	if (row->used + more <= row->capacity) {
-		return true;
-	}
-	grown = realloc(row->text, capacity);
-	if (grown != NULL) {
-		row->text = grown;
-		row->capacity = capacity;
-	}
-	return grown != NULL;
-}
-
 static size_t line_length(const char *text)
 {
 	return strcspn(text, "\n");
 }
 
 /* What stands between quotation marks, two of which are one; may go on over lines.
- * Returns 0, -EINVAL when it does not end, or -ENOMEM. */
+ * Returns 0, or -EINVAL when it does not end. */
 static int take_quoted(struct vrms_csv_row *row, const char **cursor)
 {
 	const char *at = *cursor + 1;
@@ -48,8 +33,8 @@ static int take_quoted(struct vrms_csv_row *row, const char **cursor)
 		if (*at == '\0' || (*at == '\n' && ++lines == QUOTED_LINES_MAX)) {
 			return -EINVAL;
 		}
-		if (*at == '\n' && !reserve(row, line_length(at + 1) + 2)) {
-			return -ENOMEM;
+		if (*at == '\n') {
+			VRMS_RESERVE(row->text, row->used + line_length(at + 1) + 2);
 		}
 		at += *at == '"';
 		row->next_line += *at == '\n';
@@ -71,7 +56,7 @@ static void end_cell(struct vrms_csv_row *row, size_t first)
 	bool is_plain = row->used == first || (is_ink(cell[0]) && is_ink(row->text[row->used - 1]));
 
 	row->text[row->used++] = '\0';
-	row->cell[row->cell_count++] =
+	*VRMS_APPEND(row->cell, row->cell_count) =
 	    is_plain ? first : (size_t)(vrms_utf8_trim(cell) - row->text);
 }
 
@@ -80,39 +65,19 @@ static int take_cell(struct vrms_csv_row *row, const char **cursor)
 {
 	const char *at = *cursor;
 	size_t first = row->used, blank;
-	int rc = 0;
 
 	while (*at != row->separator && (blank = vrms_utf8_blank_bytes(at)) > 0) {
 		at += blank;
 	}
-	if (*at == '"') {
-		rc = take_quoted(row, &at);
+	if (*at == '"' && take_quoted(row, &at) < 0) {
+		return -EINVAL;
 	}
-	while (rc == 0 && *at != row->separator && *at != '\n' && *at != '\0') {
+	while (*at != row->separator && *at != '\n' && *at != '\0') {
 		row->text[row->used++] = *at++;
-	}
-	if (rc < 0) {
-		return rc;
 	}
 	end_cell(row, first);
 	*cursor = at;
 	return 0;
-}
-
-static bool reserve_cell(struct vrms_csv_row *row)
-{
-	int capacity = row->cell_capacity == 0 ? 32 : 2 * row->cell_capacity;
-	size_t *grown;
-
-	if (row->cell_count < row->cell_capacity) {
-		return true;
-	}
-	grown = reallocarray(row->cell, (size_t)capacity, sizeof(*grown));
-	if (grown != NULL) {
-		row->cell = grown;
-		row->cell_capacity = capacity;
-	}
-	return grown != NULL;
 }
 
 int vrms_csv_row_next(struct vrms_csv_row *row)
@@ -129,8 +94,8 @@ int vrms_csv_row_next(struct vrms_csv_row *row)
 	}
 	do {
 		at += row->cell_count > 0 ? 1 : 0; /* the separator */
-		rc = reserve_cell(row) && reserve(row, line_length(at) + 2) ? take_cell(row, &at)
-									    : -ENOMEM;
+		VRMS_RESERVE(row->text, row->used + line_length(at) + 2);
+		rc = take_cell(row, &at);
 	} while (rc == 0 && *at == row->separator && *at != '\0');
 	if (rc == -EINVAL) {
 		at = row->begin + line_length(row->begin);

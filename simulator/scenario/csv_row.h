@@ -17,12 +17,12 @@ struct vrms_csv_row {
 	int line, next_line;
 	char separator;
 	char *text; /* the cells, each ending in NUL */
-	size_t used, capacity;
+	size_t used;
 	size_t *cell; /* where each begins in text[] */
-	int cell_count, cell_capacity;
+	int cell_count;
 };
 
-/* Cuts the next row.  Returns 1, 0 at the end, -ENOMEM, or -EINVAL: a quotation mark has no second
+/* Cuts the next row.  Returns 1, 0 at the end, or -EINVAL: a quotation mark has no second
  * one; the row after it begins at the next line. */
 VRMS_MUST_CHECK int vrms_csv_row_next(struct vrms_csv_row *row);
 void vrms_csv_row_done(struct vrms_csv_row *row);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "simulator/scenario/csv_number.h"
 #include "simulator/scenario/csv_row.h"
 #include "common/utf8.h"
@@ -140,7 +141,7 @@ static int check_above(const struct vrms_csv_table *table, const char *text,
 					      "data above the headings, as sorting leaves them");
 		}
 	}
-	return rc == -ENOMEM ? rc : 0;
+	return 0;
 }
 
 /* Looks for headings among the first rows, as this separator cuts them. */
@@ -161,9 +162,6 @@ static int look(struct vrms_csv_table *table, const char *text,
 				return matches < 0 ? matches : (int)i;
 			}
 		}
-		if (rc == -ENOMEM) {
-			return rc;
-		}
 	}
 	return -ENOENT;
 }
@@ -173,15 +171,12 @@ int vrms_csv_table_open(const char *text, const struct vrms_csv_table_form *form
 			struct vrms_error *error)
 {
 	struct vrms_csv_table *table VRMS_CLEANUP(vrms_csv_table_closep) =
-	    calloc(1, sizeof(*table));
+	    vrms_xcalloc(1, sizeof(*table));
 	char named = named_separator(text);
 	const char all[] = {named != 0 ? named : ',', ';', '\t', '\0'};
 	int form = -ENOENT, rc = 0;
 
 	for (const char *separator = all; *separator != '\0' && form == -ENOENT; separator++) {
-		if (table == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
 		table->row.separator = *separator;
 		form = look(table, text, forms, form_count, error);
 	}
@@ -201,14 +196,10 @@ int vrms_csv_table_open(const char *text, const struct vrms_csv_table_form *form
 	return form;
 }
 
-int vrms_csv_table_open_bare(const char *text, char separator, int least,
-			     struct vrms_csv_table **ret_table, struct vrms_error *error)
+struct vrms_csv_table *vrms_csv_table_open_bare(const char *text, char separator, int least)
 {
-	struct vrms_csv_table *table = calloc(1, sizeof(*table));
+	struct vrms_csv_table *table = vrms_xcalloc(1, sizeof(*table));
 
-	if (table == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	table->row.next = text;
 	table->row.next_line = 1;
 	table->row.separator = separator;
@@ -219,8 +210,7 @@ int vrms_csv_table_open_bare(const char *text, char separator, int least,
 	for (int i = 0; i < VRMS_CSV_TABLE_COLUMNS; i++) {
 		table->column[i] = i;
 	}
-	*ret_table = table;
-	return 0;
+	return table;
 }
 
 /* Files that were joined have their headings again. */
@@ -263,9 +253,6 @@ int vrms_csv_table_next(struct vrms_csv_table *table, struct vrms_error *error)
 		rc = vrms_csv_row_next(&table->row);
 		filled = rc == 1 ? vrms_csv_row_count_filled(&table->row) : 0;
 	} while (rc == 1 && (filled == 0 || is_comment(&table->row) || is_heading_again(table)));
-	if (rc == -ENOMEM) {
-		return vrms_error_set(error, rc, "out of memory");
-	}
 	if (rc < 0) {
 		return vrms_error_set(error, rc, "a quotation mark without its second one");
 	}
@@ -281,11 +268,6 @@ int vrms_csv_table_next(struct vrms_csv_table *table, struct vrms_error *error)
 				      table->heading_count);
 	}
 	return rc;
-}
-
-int vrms_table_line(const struct vrms_csv_table *table)
-{
-	return table->row.line;
 }
 
 int vrms_csv_table_fail(const struct vrms_csv_table *table, const char *path, int rc,
@@ -305,23 +287,13 @@ const char *vrms_csv_table_heading(const struct vrms_csv_table *table, int cell)
 	return vrms_csv_row_cell(&table->heading, cell);
 }
 
-int vrms_table_cell_of(const struct vrms_csv_table *table, int column)
-{
-	return table->column[column];
-}
-
-static int check_cell(const char *text, struct vrms_error *error)
-{
-	return is_error(text)
-		   ? vrms_error_set(error, -EINVAL, "%s is an error of the spreadsheet", text)
-		   : 0;
-}
-
 int vrms_csv_table_text(const struct vrms_csv_table *table, int column, const char **ret_text,
 			struct vrms_error *error)
 {
 	*ret_text = vrms_csv_row_cell(&table->row, table->column[column]);
-	return check_cell(*ret_text, error);
+	return is_error(*ret_text)
+		   ? vrms_error_set(error, -EINVAL, "%s is an error of the spreadsheet", *ret_text)
+		   : 0;
 }
 
 /* Which sign the numbers of the whole file have before their fraction; 0: it is not shown, or both

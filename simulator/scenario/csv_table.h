@@ -31,7 +31,7 @@ struct vrms_csv_table; /* opaque */
  *
  * text: is not copied, and must stay.
  * Returns the index of the form; -ENOENT: none is there; -EINVAL: there are rows above the
- * headings, or a heading stands there twice; -ENOMEM.
+ * headings, or a heading stands there twice.
  */
 VRMS_MUST_CHECK int vrms_csv_table_open(const char *text, const struct vrms_csv_table_form *forms,
 					size_t form_count, struct vrms_csv_table **ret_table,
@@ -39,27 +39,21 @@ VRMS_MUST_CHECK int vrms_csv_table_open(const char *text, const struct vrms_csv_
 
 /* A table without headings: columns are known by their number, and a point is the decimal one.
  * least: cells that a row must have. */
-VRMS_MUST_CHECK int vrms_csv_table_open_bare(const char *text, char separator, int least,
-					     struct vrms_csv_table **ret_table,
-					     struct vrms_error *error);
+struct vrms_csv_table *vrms_csv_table_open_bare(const char *text, char separator, int least);
 void vrms_csv_table_close(struct vrms_csv_table *table); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_csv_table *, vrms_csv_table_close);
 
-/* Goes to the next row.  Returns 1, 0 at the end, -ENOMEM, or -EINVAL for a row that is broken,
+/* Goes to the next row.  Returns 1, 0 at the end, or -EINVAL for a row that is broken,
  * behind which one may go on. */
 VRMS_MUST_CHECK int vrms_csv_table_next(struct vrms_csv_table *table, struct vrms_error *error);
 
 /* Line in which the row at hand begins, from 1; and what is wrong with it, by "path:line: ". */
-int vrms_table_line(const struct vrms_csv_table *table);
 int vrms_csv_table_fail(const struct vrms_csv_table *table, const char *path, int rc,
 			struct vrms_error *error);
 
 /* Further columns: how many headings there are, and which; their cells by vrms_table_cell_...(). */
 int vrms_csv_table_heading_count(const struct vrms_csv_table *table);
 const char *vrms_csv_table_heading(const struct vrms_csv_table *table, int cell);
-
-/* Where a column of the form stands, from 0. */
-int vrms_table_cell_of(const struct vrms_csv_table *table, int column);
 
 /* The text of a cell, borrowed until the next row; may be empty.  -EINVAL: it is the error of a
  * spreadsheet, such as #REF!. */

@@ -2,6 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "common/alloc.h"
 #include "simulator/scenario/reader.h"
 
 #include <errno.h>
@@ -114,9 +115,6 @@ static int read_groups(struct vrms_sim_scenario *scenario, char **rest,
 	int row = vrms_sim_scenario_add_cut(scenario), group = 0, named = 0;
 	char *word = NULL;
 
-	if (row < 0) {
-		return vrms_error_set(error, row, "out of memory for a cut");
-	}
 	fault->first = row;
 	while ((word = vrms_ini_word(rest, " \t,")) != NULL && !is_option(word)) {
 		int32_t node = 0;
@@ -171,13 +169,10 @@ int vrms_sim_fault_parse(struct vrms_sim_scenario *scenario, const char *line,
 			 struct vrms_error *error)
 {
 	struct vrms_sim_fault fault = {.link = -1};
-	char *text VRMS_CLEANUP(vrms_freep) = strdup(line);
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(line);
 	char *rest = text, *word = NULL;
 	int kind, rc;
 
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for faults");
-	}
 	const char *when = vrms_ini_word(&rest, " \t"), *what = vrms_ini_word(&rest, " \t");
 
 	if (when == NULL || what == NULL) {
@@ -207,8 +202,6 @@ int vrms_sim_fault_parse(struct vrms_sim_scenario *scenario, const char *line,
 		return rc;
 	}
 	note_idle_options(scenario, &fault, what);
-	if (vrms_sim_scenario_add_fault(scenario, &fault) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for faults");
-	}
+	vrms_sim_scenario_add_fault(scenario, &fault);
 	return 0;
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "simulator/scenario/rows.h"
 
 enum form { FORM_ROWS, FORM_SAMPLES, FORM_MACHINES };
@@ -61,24 +62,17 @@ static int read_headings(struct reader *reader, const struct vrms_csv_table *tab
 {
 	int count = vrms_csv_table_heading_count(table), rc = 0;
 
-	reader->at_us = calloc((size_t)count, sizeof(*reader->at_us));
-	if (reader->at_us == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	reader->at_us = vrms_xcalloc((size_t)count, sizeof(*reader->at_us));
 	for (int i = 0; i < count && rc == 0; i++) {
 		rc = read_heading(vrms_csv_table_heading(table, i), &reader->at_us[i], error);
 	}
 	return rc;
 }
 
-static int add_point(struct reader *reader, int vm, int64_t at_us, double pct,
-		     struct vrms_error *error)
+static void add_point(struct vrms_sim_scenario *scenario, int vm, int64_t at_us, double pct)
 {
-	struct vrms_sim_load_point point = {.from_us = at_us, .vm = vm, .pct = (float)pct};
-
-	return vrms_sim_scenario_add_load(reader->scenario, &point) < 0
-		   ? vrms_error_set(error, -ENOMEM, "out of memory for load")
-		   : 0;
+	*VRMS_APPEND(scenario->load, scenario->load_count) =
+	    (struct vrms_sim_load_point){.from_us = at_us, .vm = vm, .pct = (float)pct};
 }
 
 /* A VM by row: its name, then percent of its CPUs for each column. */
@@ -95,7 +89,7 @@ static int read_loads(struct reader *reader, struct vrms_csv_table *table, struc
 
 		if (reader->at_us[i] >= 0) {
 			rc = vrms_csv_table_cell_number(table, i, 0, 1000, &pct, error);
-			rc = rc < 0 ? rc : add_point(reader, vm, reader->at_us[i], pct, error);
+			add_point(reader->scenario, vm, reader->at_us[i], pct);
 		}
 	}
 	if (rc < 0) {
@@ -137,8 +131,9 @@ static int read_sample(struct reader *reader, struct vrms_csv_table *table,
 				      name);
 	}
 	reader->last_vm = vm;
-	return add_point(reader, vm, (int64_t)((end_s - duration_s) * 1e6),
-			 mhz / reader->scenario->vm[vm].capacity_mhz * 100, error);
+	add_point(reader->scenario, vm, (int64_t)((end_s - duration_s) * 1e6),
+		  mhz / reader->scenario->vm[vm].capacity_mhz * 100);
+	return 0;
 }
 
 static int read_machine(struct reader *reader, struct vrms_csv_table *table,

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/utf8.h"
 #include "simulator/scenario/scenario.h"
 
@@ -26,12 +27,5 @@ void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *form
 			return;
 		}
 	}
-	void *grown = reallocarray(scenario->note, (size_t)scenario->note_count + 1, sizeof(text));
-
-	if (grown == NULL) {
-		scenario->lost_note = true;
-		return;
-	}
-	scenario->note = grown;
-	strcpy(scenario->note[scenario->note_count++], text);
+	strcpy(*VRMS_APPEND(scenario->note, scenario->note_count), text);
 }

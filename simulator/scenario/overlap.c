@@ -5,9 +5,9 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <stdlib.h>
 
+#include "common/alloc.h"
 #include "simulator/scenario/scenario.h"
 
 enum { DROPPED = VRMS_SIM_FAULT_COUNT };
@@ -62,14 +62,11 @@ static void nest(struct host *hosts, struct vrms_sim_fault *fault)
 	}
 }
 
-int vrms_sim_scenario_merge_outages(struct vrms_sim_scenario *scenario)
+void vrms_sim_scenario_merge_outages(struct vrms_sim_scenario *scenario)
 {
-	struct host *hosts = calloc((size_t)scenario->node_count + 1, sizeof(*hosts));
+	struct host *hosts = vrms_xcalloc((size_t)scenario->node_count, sizeof(*hosts));
 	size_t kept = 0;
 
-	if (hosts == NULL) {
-		return -ENOMEM;
-	}
 	for (size_t i = scenario->fault_count; i > 0; i--) {
 		pair(hosts, &scenario->fault[i - 1]);
 	}
@@ -83,5 +80,4 @@ int vrms_sim_scenario_merge_outages(struct vrms_sim_scenario *scenario)
 	}
 	scenario->fault_count = kept;
 	free(hosts);
-	return 0;
 }

@@ -11,7 +11,7 @@ int vrms_sim_rows_read(struct vrms_sim_scenario *scenario, struct vrms_csv_table
 
 	while ((rc = vrms_csv_table_next(table, error)) != 0) {
 		rc = rc < 0 ? rc : read(context, table, error);
-		if (rc < 0 && (rc == -ENOMEM || rc == -ENOSPC || !options->skip_bad)) {
+		if (rc < 0 && (rc == -ENOSPC || !options->skip_bad)) {
 			return vrms_csv_table_fail(table, options->path, rc, error);
 		}
 		scenario->skipped_lines += rc < 0 ? 1 : 0;

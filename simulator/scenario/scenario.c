@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/random.h"
 #include "common/utf8.h"
 #include "simulator/scenario/settings.h"
@@ -81,65 +82,27 @@ void vrms_sim_scenario_done(struct vrms_sim_scenario *scenario)
 }
 
 /* Duplicates `count` items; NULL stays NULL. */
-static int copy_array(void *ret_copy, const void *from, size_t count, size_t size)
+static void *copy_array(const void *from, size_t count, size_t size)
 {
-	void *copy = NULL;
-
-	if (from != NULL) {
-		copy = reallocarray(NULL, count + 1, size);
-		if (copy == NULL) {
-			return -ENOMEM;
-		}
-		memcpy(copy, from, count * size);
-	}
-	memcpy(ret_copy, &copy, sizeof(copy));
-	return 0;
+	return from == NULL ? NULL : memcpy(vrms_xcalloc(count, size), from, count * size);
 }
 
-int vrms_sim_scenario_copy(struct vrms_sim_scenario *to, const struct vrms_sim_scenario *from)
+void vrms_sim_scenario_copy(struct vrms_sim_scenario *to, const struct vrms_sim_scenario *from)
 {
-	size_t groups = (size_t)from->cut_count * (size_t)from->node_count;
-	int rc;
+	size_t nodes = (size_t)from->node_count, vms = (size_t)from->vm_count;
 
 	*to = *from;
-	to->node = NULL;
-	to->vm = NULL;
-	to->fault = NULL;
-	to->group = NULL;
-	to->load = NULL;
-	to->load_first = NULL;
-	to->preference = NULL;
-	to->ruled = NULL;
-	to->size = NULL;
-	to->note = NULL;
-	rc = copy_array(&to->node, from->node, (size_t)from->node_count, sizeof(*to->node));
-	rc = rc < 0 ? rc : copy_array(&to->vm, from->vm, (size_t)from->vm_count, sizeof(*to->vm));
-	rc = rc < 0 ? rc
-		    : copy_array(&to->fault, from->fault, from->fault_count, sizeof(*to->fault));
-	to->fault_capacity = to->fault_count;
-	rc = rc < 0 ? rc : copy_array(&to->group, from->group, groups, sizeof(*to->group));
-	rc = rc < 0 ? rc : copy_array(&to->load, from->load, from->load_count, sizeof(*to->load));
-	if (rc == 0 && from->load_first != NULL) {
-		rc = copy_array(&to->load_first, from->load_first, (size_t)from->vm_count + 1,
-				sizeof(*to->load_first));
-	}
-	to->load_capacity = to->load_count;
-	rc = rc < 0 ? rc
-		    : copy_array(&to->preference, from->preference, (size_t)from->preference_count,
-				 sizeof(*to->preference));
-	rc = rc < 0 ? rc
-		    : copy_array(&to->ruled, from->ruled, (size_t)from->ruled_count,
-				 sizeof(*to->ruled));
-	rc = rc < 0
-		 ? rc
-		 : copy_array(&to->size, from->size, (size_t)from->size_count, sizeof(*to->size));
-	rc = rc < 0
-		 ? rc
-		 : copy_array(&to->note, from->note, (size_t)from->note_count, sizeof(*to->note));
-	if (rc < 0) {
-		vrms_sim_scenario_done(to);
-	}
-	return rc;
+	to->node = copy_array(from->node, nodes, sizeof(*to->node));
+	to->vm = copy_array(from->vm, vms, sizeof(*to->vm));
+	to->fault = copy_array(from->fault, from->fault_count, sizeof(*to->fault));
+	to->group = copy_array(from->group, (size_t)from->cut_count * nodes, sizeof(*to->group));
+	to->load = copy_array(from->load, from->load_count, sizeof(*to->load));
+	to->load_first = copy_array(from->load_first, vms + 1, sizeof(*to->load_first));
+	to->preference =
+	    copy_array(from->preference, (size_t)from->preference_count, sizeof(*to->preference));
+	to->ruled = copy_array(from->ruled, (size_t)from->ruled_count, sizeof(*to->ruled));
+	to->size = copy_array(from->size, (size_t)from->size_count, sizeof(*to->size));
+	to->note = copy_array(from->note, (size_t)from->note_count, sizeof(*to->note));
 }
 
 int vrms_sim_scenario_node(const struct vrms_sim_scenario *scenario, const char *name)
@@ -160,23 +123,6 @@ int vrms_sim_scenario_vm(const struct vrms_sim_scenario *scenario, const char *n
 		}
 	}
 	return -ENOENT;
-}
-
-/* Grows an array that holds `count` items when its next item needs it (at powers of two). */
-static int make_room(void *array_pointer, size_t count, size_t size)
-{
-	void *array;
-
-	if (count != 0 && (count & (count - 1)) != 0) {
-		return 0;
-	}
-	memcpy(&array, array_pointer, sizeof(array));
-	array = reallocarray(array, count == 0 ? 1 : count * 2, size);
-	if (array == NULL) {
-		return -ENOMEM;
-	}
-	memcpy(array_pointer, &array, sizeof(array));
-	return 0;
 }
 
 static int check_name(const char *name, struct vrms_error *error)
@@ -218,36 +164,25 @@ int vrms_sim_scenario_add_node(struct vrms_sim_scenario *scenario, const char *n
 				      "built for 384 at most; cut the input into clusters",
 				      VRMS_SIM_NODES_MAX);
 	}
-	rc = make_room(&scenario->node, (size_t)scenario->node_count, sizeof(*scenario->node));
-	if (rc < 0) {
-		return vrms_error_set(error, rc, "out of memory for nodes");
-	}
-	struct vrms_sim_node_spec *node = &scenario->node[scenario->node_count];
+	struct vrms_sim_node_spec *node = VRMS_APPEND(scenario->node, scenario->node_count);
 
-	memset(node, 0, sizeof(*node));
 	vrms_params_default(table, count, node);
 	snprintf(node->name, sizeof(node->name), "%s", name);
-	return scenario->node_count++;
+	return scenario->node_count - 1;
 }
 
 static int append_vm(struct vrms_sim_scenario *scenario, const char *name)
 {
 	size_t count;
 	const struct vrms_param *table = vrms_sim_vm_table(&count);
-	int rc = make_room(&scenario->vm, (size_t)scenario->vm_count, sizeof(*scenario->vm));
+	struct vrms_sim_vm_spec *vm = VRMS_APPEND(scenario->vm, scenario->vm_count);
 
-	if (rc < 0) {
-		return rc;
-	}
-	struct vrms_sim_vm_spec *vm = &scenario->vm[scenario->vm_count];
-
-	memset(vm, 0, sizeof(*vm));
 	vrms_params_default(table, count, vm);
 	vm->host = -1;
 	vm->fails_on = -1;
 	vm->restarts = vm->relocations = 1;
 	snprintf(vm->name, sizeof(vm->name), "%s", name);
-	return scenario->vm_count++;
+	return scenario->vm_count - 1;
 }
 
 int vrms_sim_scenario_add_vm(struct vrms_sim_scenario *scenario, const char *name,
@@ -262,74 +197,23 @@ int vrms_sim_scenario_add_vm(struct vrms_sim_scenario *scenario, const char *nam
 	if (scenario->vm_count == VRMS_SIM_VMS_MAX) {
 		return vrms_error_set(error, -ENOSPC, "more than %d VMs", VRMS_SIM_VMS_MAX);
 	}
-	rc = append_vm(scenario, name);
-	return rc < 0 ? vrms_error_set(error, rc, "out of memory for VMs") : rc;
+	return append_vm(scenario, name);
 }
 
-int vrms_sim_scenario_add_fault(struct vrms_sim_scenario *scenario,
-				const struct vrms_sim_fault *fault)
+void vrms_sim_scenario_add_fault(struct vrms_sim_scenario *scenario,
+				 const struct vrms_sim_fault *fault)
 {
-	if (scenario->fault_count == scenario->fault_capacity) {
-		size_t capacity = scenario->fault_capacity == 0 ? 64 : scenario->fault_capacity * 2;
-		struct vrms_sim_fault *grown =
-		    reallocarray(scenario->fault, capacity, sizeof(*grown));
-
-		if (grown == NULL) {
-			return -ENOMEM;
-		}
-		scenario->fault = grown;
-		scenario->fault_capacity = capacity;
-	}
-	scenario->fault[scenario->fault_count++] = *fault;
-	return 0;
+	*VRMS_APPEND(scenario->fault, scenario->fault_count) = *fault;
 }
 
 int vrms_sim_scenario_add_cut(struct vrms_sim_scenario *scenario)
 {
 	size_t width = (size_t)scenario->node_count;
 	size_t rows = (size_t)scenario->cut_count;
-	int16_t *grown = reallocarray(scenario->group, (rows + 1) * width + 1, sizeof(*grown));
 
-	if (grown == NULL) {
-		return -ENOMEM;
-	}
-	memset(&grown[rows * width], 0, width * sizeof(*grown));
-	scenario->group = grown;
+	VRMS_RESERVE(scenario->group, (rows + 1) * width + 1);
+	memset(&scenario->group[rows * width], 0, width * sizeof(*scenario->group));
 	return scenario->cut_count++;
-}
-
-static int add_nodes(struct vrms_sim_scenario *scenario, struct vrms_error *error)
-{
-	/* Names are only made up where none are given, so that a trace may name a few of many. */
-	for (int i = 1; scenario->node_count < scenario->settings.nodes; i++) {
-		char name[VRMS_SIM_NAME_BYTES];
-
-		snprintf(name, sizeof(name), "node%d", i);
-		int rc = vrms_sim_scenario_add_node(scenario, name, error);
-
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return 0;
-}
-
-static int add_vms(struct vrms_sim_scenario *scenario)
-{
-	if (scenario->vm_count > 0) {
-		return 0;
-	}
-	for (int64_t i = 1; i <= scenario->settings.vms; i++) {
-		char name[VRMS_SIM_NAME_BYTES];
-
-		snprintf(name, sizeof(name), "vm%lld", (long long)i);
-		int rc = append_vm(scenario, name);
-
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return 0;
 }
 
 static void fill_in(struct vrms_sim_scenario *scenario)
@@ -359,23 +243,13 @@ static void fill_in(struct vrms_sim_scenario *scenario)
 	}
 }
 
-static int compare_faults(const void *left, const void *right)
-{
-	const struct vrms_sim_fault *a = left, *b = right;
-
-	return (a->at_us > b->at_us) - (a->at_us < b->at_us);
-}
-
 /* Merge sort: equal times keep the order of the file, on every machine. */
-static int sort_faults(struct vrms_sim_scenario *scenario)
+static void sort_faults(struct vrms_sim_scenario *scenario)
 {
 	size_t count = scenario->fault_count;
 	struct vrms_sim_fault *from = scenario->fault;
-	struct vrms_sim_fault *to = reallocarray(NULL, count + 1, sizeof(*to));
+	struct vrms_sim_fault *to = vrms_xcalloc(count, sizeof(*to));
 
-	if (to == NULL) {
-		return -ENOMEM;
-	}
 	for (size_t width = 1; width < count; width *= 2) {
 		for (size_t start = 0; start < count; start += 2 * width) {
 			size_t middle = start + width < count ? start + width : count;
@@ -383,9 +257,9 @@ static int sort_faults(struct vrms_sim_scenario *scenario)
 			size_t left = start, right = middle;
 
 			for (size_t out = start; out < end; out++) {
-				bool take_left = left < middle &&
-						 (right == end ||
-						  compare_faults(&from[left], &from[right]) <= 0);
+				bool take_left =
+				    left < middle &&
+				    (right == end || from[left].at_us <= from[right].at_us);
 
 				to[out] = take_left ? from[left++] : from[right++];
 			}
@@ -395,46 +269,27 @@ static int sort_faults(struct vrms_sim_scenario *scenario)
 		to = swap;
 	}
 	scenario->fault = from;
-	scenario->fault_capacity = count;
 	free(to);
-	return 0;
 }
 
 int vrms_sim_scenario_populate(struct vrms_sim_scenario *scenario, struct vrms_error *error)
 {
-	int rc = add_nodes(scenario, error);
+	bool has_vms = scenario->vm_count > 0;
+	char name[VRMS_SIM_NAME_BYTES];
 
-	if (rc == 0 && add_vms(scenario) < 0) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory for VMs");
-	}
-	return rc;
-}
+	/* Names are only made up where none are given, so that a trace may name a few of many. */
+	for (int i = 1; scenario->node_count < scenario->settings.nodes; i++) {
+		snprintf(name, sizeof(name), "node%d", i);
+		int rc = vrms_sim_scenario_add_node(scenario, name, error);
 
-int vrms_sim_scenario_add_load(struct vrms_sim_scenario *scenario,
-			       const struct vrms_sim_load_point *point)
-{
-	if (scenario->load_count == scenario->load_capacity) {
-		size_t capacity = scenario->load_capacity == 0 ? 1024 : 2 * scenario->load_capacity;
-		struct vrms_sim_load_point *grown =
-		    reallocarray(scenario->load, capacity, sizeof(*grown));
-
-		if (grown == NULL) {
-			return -ENOMEM;
+		if (rc < 0) {
+			return rc;
 		}
-		scenario->load = grown;
-		scenario->load_capacity = capacity;
 	}
-	scenario->load[scenario->load_count++] = *point;
-	return 0;
-}
-
-int vrms_sim_scenario_add_size(struct vrms_sim_scenario *scenario, const struct vrms_sim_size *size,
-			       struct vrms_error *error)
-{
-	if (make_room(&scenario->size, (size_t)scenario->size_count, sizeof(*size)) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for sizes");
+	for (int64_t i = 1; !has_vms && i <= scenario->settings.vms; i++) {
+		snprintf(name, sizeof(name), "vm%lld", (long long)i);
+		append_vm(scenario, name);
 	}
-	scenario->size[scenario->size_count++] = *size;
 	return 0;
 }
 
@@ -447,19 +302,16 @@ static int compare_points(const void *left, const void *right)
 }
 
 /* Puts the points in order, and remembers where each VM's begin. */
-static int index_load(struct vrms_sim_scenario *scenario)
+static void index_load(struct vrms_sim_scenario *scenario)
 {
 	size_t at = 0;
 
 	if (scenario->load_count == 0) {
-		return 0;
+		return;
 	}
 	free(scenario->load_first);
 	scenario->load_first =
-	    calloc((size_t)scenario->vm_count + 1, sizeof(*scenario->load_first));
-	if (scenario->load_first == NULL) {
-		return -ENOMEM;
-	}
+	    vrms_xcalloc((size_t)scenario->vm_count + 1, sizeof(*scenario->load_first));
 	qsort(scenario->load, scenario->load_count, sizeof(*scenario->load), compare_points);
 	for (int vm = 0; vm <= scenario->vm_count; vm++) {
 		scenario->load_first[vm] = (int64_t)at;
@@ -471,7 +323,6 @@ static int index_load(struct vrms_sim_scenario *scenario)
 			at++;
 		}
 	}
-	return 0;
 }
 
 /* Fitted by maximum likelihood to the failure data of Los Alamos National Laboratory,
@@ -515,20 +366,13 @@ int vrms_sim_scenario_complete(struct vrms_sim_scenario *scenario, struct vrms_e
 	const struct vrms_sim_settings *settings = &scenario->settings;
 	int rc = vrms_sim_scenario_populate(scenario, error);
 
-	apply_preset(&scenario->settings);
-	if (rc == 0 && index_load(scenario) < 0) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory for load");
-	}
-	if (rc == 0 && scenario->lost_note) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory for notes");
-	}
-	if (rc == 0 &&
-	    (sort_faults(scenario) < 0 || vrms_sim_scenario_merge_outages(scenario) < 0)) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory for faults");
-	}
 	if (rc < 0) {
 		return rc;
 	}
+	apply_preset(&scenario->settings);
+	index_load(scenario);
+	sort_faults(scenario);
+	vrms_sim_scenario_merge_outages(scenario);
 	if (settings->two_node && voter_count(scenario) != 2) {
 		return vrms_error_set(error, -EINVAL, "two_node with %d nodes",
 				      voter_count(scenario));

@@ -255,11 +255,11 @@ struct vrms_sim_scenario {
 	struct vrms_sim_device device[VRMS_SIM_DEVICES_MAX];
 	int device_count;
 	struct vrms_sim_fault *fault; /* by time once completed */
-	size_t fault_count, fault_capacity;
+	size_t fault_count;
 	int16_t *group; /* [cut][node] group of each node */
 	int cut_count;
 	struct vrms_sim_load_point *load; /* by VM and time once completed */
-	size_t load_count, load_capacity;
+	size_t load_count;
 	int64_t *load_first; /* [vm], and one more: its points in load[] */
 	int64_t load_end_us;
 	int64_t skipped_lines;
@@ -273,7 +273,6 @@ struct vrms_sim_scenario {
 	int64_t least_us;                  /* a run without a duration is at least so long */
 	char (*note)[VRMS_SIM_NOTE_BYTES]; /* what the input says and the model leaves out */
 	int note_count;
-	bool lost_note; /* for lack of memory: _complete() fails */
 };
 
 /* One rule in words. */
@@ -289,17 +288,16 @@ struct vrms_sim_rule_spec {
 void vrms_sim_scenario_init(struct vrms_sim_scenario *scenario);
 void vrms_sim_scenario_done(struct vrms_sim_scenario *scenario); /* accepts a zeroed one */
 
-/* Takes a deep copy.  0 or -ENOMEM; `to` is overwritten and must be empty. */
-VRMS_MUST_CHECK int vrms_sim_scenario_copy(struct vrms_sim_scenario *to,
-					   const struct vrms_sim_scenario *from);
+/* Takes a deep copy. `to` is overwritten and must be empty. */
+void vrms_sim_scenario_copy(struct vrms_sim_scenario *to, const struct vrms_sim_scenario *from);
 
-/* Makes the nodes and VMs that are only given as a number.  -ENOMEM, -ENOSPC. */
+/* Makes the nodes and VMs that are only given as a number.  -ENOSPC. */
 VRMS_MUST_CHECK int vrms_sim_scenario_populate(struct vrms_sim_scenario *scenario,
 					       struct vrms_error *error);
 
 /* Populates, fills in what was left open, sorts the faults.
  *
- * -EINVAL: the parts contradict each other; -ENOMEM.
+ * -EINVAL: the parts contradict each other.
  */
 VRMS_MUST_CHECK int vrms_sim_scenario_complete(struct vrms_sim_scenario *scenario,
 					       struct vrms_error *error);
@@ -317,34 +315,25 @@ VRMS_MUST_CHECK int vrms_sim_scenario_assign(struct vrms_sim_scenario *scenario,
 int vrms_sim_scenario_node(const struct vrms_sim_scenario *scenario, const char *name);
 int vrms_sim_scenario_vm(const struct vrms_sim_scenario *scenario, const char *name);
 
-/* Index by name; added when it is new.  -ENOMEM, -ENOSPC, -ENAMETOOLONG. */
+/* Index by name; added when it is new.  -ENOSPC, -ENAMETOOLONG. */
 VRMS_MUST_CHECK int vrms_sim_scenario_add_node(struct vrms_sim_scenario *scenario, const char *name,
 					       struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_sim_scenario_add_vm(struct vrms_sim_scenario *scenario, const char *name,
 					     struct vrms_error *error);
 
-/* Appends one fault.  0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_scenario_add_fault(struct vrms_sim_scenario *scenario,
-						const struct vrms_sim_fault *fault);
-
-/* Appends one point.  0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_scenario_add_load(struct vrms_sim_scenario *scenario,
-					       const struct vrms_sim_load_point *point);
-
-/* Appends one size, not earlier than the last.  0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_scenario_add_size(struct vrms_sim_scenario *scenario,
-					       const struct vrms_sim_size *size,
-					       struct vrms_error *error);
+/* Appends one fault. */
+void vrms_sim_scenario_add_fault(struct vrms_sim_scenario *scenario,
+				 const struct vrms_sim_fault *fault);
 
 /* Names something of the input that is not modelled; the same words are kept once. */
 void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Makes one of traced outages of a node that overlap or touch; the faults are sorted.  -ENOMEM. */
-VRMS_MUST_CHECK int vrms_sim_scenario_merge_outages(struct vrms_sim_scenario *scenario);
+/* Makes one of traced outages of a node that overlap or touch; the faults are sorted. */
+void vrms_sim_scenario_merge_outages(struct vrms_sim_scenario *scenario);
 
 /* Adds a rule, whose VMs and nodes must be known.  -EINVAL, -ENOENT (no such VM or node), -EEXIST
- * (a VM is in a rule of nodes already), -ENOSPC, -ENOMEM.
+ * (a VM is in a rule of nodes already), -ENOSPC.
  */
 VRMS_MUST_CHECK int vrms_sim_scenario_add_rule(struct vrms_sim_scenario *scenario,
 					       const struct vrms_sim_rule_spec *rule,
@@ -356,7 +345,7 @@ int64_t vrms_sim_scenario_score(const struct vrms_sim_scenario *scenario, int vm
 /* Takes the VM out of all rules. */
 void vrms_sim_scenario_drop_rules(struct vrms_sim_scenario *scenario, int vm);
 
-/* Appends a row for a cut, all nodes in group 0.  Its index or -ENOMEM.  No node may be added
+/* Appends a row for a cut, all nodes in group 0.  Returns its index.  No node may be added
  * later. */
 VRMS_MUST_CHECK int vrms_sim_scenario_add_cut(struct vrms_sim_scenario *scenario);
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/ini.h"
 #include "common/parse.h"
@@ -15,42 +16,10 @@ enum { PRIORITY_MAX = 1000000 };
 
 static const char separators[] = ", \t";
 
-static int no_memory(struct vrms_error *error)
+static void add_preference(struct vrms_sim_scenario *scenario, int vm, int node, int64_t priority)
 {
-	return vrms_error_set(error, -ENOMEM, "out of memory for rules");
-}
-
-static int add_preference(struct vrms_sim_scenario *scenario, int vm, int node, int64_t priority,
-			  struct vrms_error *error)
-{
-	struct vrms_sim_preference *grown =
-	    reallocarray(scenario->preference, (size_t)scenario->preference_count + 1,
-			 sizeof(*grown));
-
-	if (grown == NULL) {
-		return no_memory(error);
-	}
-	scenario->preference = grown;
-	grown[scenario->preference_count++] =
+	*VRMS_APPEND(scenario->preference, scenario->preference_count) =
 	    (struct vrms_sim_preference){.vm = vm, .node = node, .priority = priority};
-	return 0;
-}
-
-static int add_ruled(struct vrms_sim_scenario *scenario, int vm, struct vrms_error *error)
-{
-	int32_t *grown;
-
-	if (scenario->vm[vm].ruled) {
-		return 0;
-	}
-	grown = reallocarray(scenario->ruled, (size_t)scenario->ruled_count + 1, sizeof(*grown));
-	if (grown == NULL) {
-		return no_memory(error);
-	}
-	scenario->ruled = grown;
-	scenario->vm[vm].ruled = true;
-	grown[scenario->ruled_count++] = vm;
-	return 0;
 }
 
 /* "node1:2": the node's number, and 2. */
@@ -72,39 +41,31 @@ static int read_node(const struct vrms_sim_scenario *scenario, char *text, int64
 	return rc < 0 ? vrms_error_set(error, -ENOENT, "there is no node \"%s\"", text) : rc;
 }
 
-/* Whom a negative rule does not name is preferred. */
-static int prefer_others(struct vrms_sim_scenario *scenario, int vm, const bool *named,
-			 struct vrms_error *error)
-{
-	int rc = 0;
-
-	for (int node = 0; node < scenario->node_count && rc == 0; node++) {
-		rc = named[node] ? 0 : add_preference(scenario, vm, node, 0, error);
-	}
-	return rc;
-}
-
 static int prefer_nodes(struct vrms_sim_scenario *scenario, const struct vrms_sim_rule_spec *rule,
 			int vm, struct vrms_error *error)
 {
-	char *list VRMS_CLEANUP(vrms_freep) = strdup(rule->nodes), *rest = list, *word;
-	bool *named = calloc((size_t)scenario->node_count + 1, sizeof(*named));
-	int rc = named == NULL || list == NULL ? no_memory(error) : 0;
+	char *list VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(rule->nodes), *rest = list, *word;
+	bool named[VRMS_SIM_NODES_MAX] = {false};
 
-	while (rc == 0 && (word = vrms_ini_word(&rest, separators)) != NULL) {
+	while ((word = vrms_ini_word(&rest, separators)) != NULL) {
 		int64_t priority = 0;
 		int node = read_node(scenario, word, &priority, error);
 
-		rc = node < 0 ? node : 0;
-		if (rc == 0 && rule->negative) {
-			named[node] = true;
-		} else if (rc == 0) {
-			rc = add_preference(scenario, vm, node, priority, error);
+		if (node < 0) {
+			return node;
+		}
+		named[node] = true;
+		if (!rule->negative) {
+			add_preference(scenario, vm, node, priority);
 		}
 	}
-	rc = rc == 0 && rule->negative ? prefer_others(scenario, vm, named, error) : rc;
-	free(named);
-	return rc;
+	/* A negative rule prefers the nodes that it does not name. */
+	for (int node = 0; rule->negative && node < scenario->node_count; node++) {
+		if (!named[node]) {
+			add_preference(scenario, vm, node, 0);
+		}
+	}
+	return 0;
 }
 
 /* Who runs together with one runs together with all that do so with it. */
@@ -121,10 +82,10 @@ static int apply_to(struct vrms_sim_scenario *scenario, const struct vrms_sim_ru
 		    int vm, struct vrms_error *error)
 {
 	struct vrms_sim_vm_spec *spec = &scenario->vm[vm];
-	int rc = add_ruled(scenario, vm, error);
 
-	if (rc < 0) {
-		return rc;
+	if (!spec->ruled) {
+		spec->ruled = true;
+		*VRMS_APPEND(scenario->ruled, scenario->ruled_count) = vm;
 	}
 	if (!rule->of_nodes && rule->negative) {
 		spec->apart |= UINT64_C(1) << scenario->apart_rules;
@@ -149,8 +110,8 @@ int vrms_sim_scenario_add_rule(struct vrms_sim_scenario *scenario,
 			       const struct vrms_sim_rule_spec *rule, struct vrms_error *error)
 {
 	bool apart = !rule->of_nodes && rule->negative;
-	char *list VRMS_CLEANUP(vrms_freep) = strdup(rule->vms), *rest = list, *word;
-	int rc = list == NULL ? no_memory(error) : 0;
+	char *list VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(rule->vms), *rest = list, *word;
+	int rc = 0;
 
 	if (rule->vms[0] == '\0' || (rule->of_nodes && rule->nodes[0] == '\0')) {
 		return vrms_error_set(error, -EINVAL, "a rule without %s",

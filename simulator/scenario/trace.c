@@ -60,9 +60,8 @@ static int open_table(const char *text, struct vrms_csv_table **ret_table, struc
 	int form = vrms_csv_table_open(text, forms, VRMS_COUNT_OF(forms), ret_table, error);
 
 	if (form == -ENOENT && is_fta(text)) {
-		int rc = vrms_csv_table_open_bare(text, '\t', FTA_COLUMNS, ret_table, error);
-
-		return rc < 0 ? rc : FORM_FTA;
+		*ret_table = vrms_csv_table_open_bare(text, '\t', FTA_COLUMNS);
+		return FORM_FTA;
 	}
 	return form;
 }
@@ -84,7 +83,7 @@ static int read_seconds(struct vrms_csv_table *table, int column, int64_t *ret_u
 	return rc < 0 ? vrms_error_wrap(error, rc, "time in seconds") : 0;
 }
 
-static int add(struct vrms_sim_scenario *scenario, int node, int kind, int64_t at_us)
+static void add(struct vrms_sim_scenario *scenario, int node, int kind, int64_t at_us)
 {
 	struct vrms_sim_fault fault = {.at_us = at_us,
 				       .kind = (uint16_t)kind,
@@ -92,7 +91,7 @@ static int add(struct vrms_sim_scenario *scenario, int node, int kind, int64_t a
 				       .first = node,
 				       .origin = VRMS_SIM_TRACED};
 
-	return vrms_sim_scenario_add_fault(scenario, &fault);
+	vrms_sim_scenario_add_fault(scenario, &fault);
 }
 
 /* Adds the node of a trace; a node whose first word is that it comes was not there before. */
@@ -129,7 +128,11 @@ static int read_event(struct vrms_sim_scenario *scenario, struct vrms_csv_table 
 	}
 	int node = name_node(scenario, name, joins && at_us > 0, error);
 
-	return node < 0 ? node : add(scenario, node, kind, at_us);
+	if (node < 0) {
+		return node;
+	}
+	add(scenario, node, kind, at_us);
+	return 0;
 }
 
 /* up_us -1: it had not ended when the record ended. */
@@ -145,12 +148,17 @@ static int add_outage(struct vrms_sim_scenario *scenario, const char *name, int6
 	up_us = up_us == down_us ? down_us + 1000000 : up_us;
 
 	int node = name_node(scenario, name, false, error);
-	int rc = node < 0 ? node : add(scenario, node, VRMS_SIM_FAULT_DOWN, down_us);
 
-	if (rc == 0 && up_us < 0) {
-		scenario->fault[scenario->fault_count - 1].origin = VRMS_SIM_ENDLESS;
+	if (node < 0) {
+		return node;
 	}
-	return rc < 0 || up_us < 0 ? rc : add(scenario, node, VRMS_SIM_FAULT_UP, up_us);
+	add(scenario, node, VRMS_SIM_FAULT_DOWN, down_us);
+	if (up_us < 0) {
+		scenario->fault[scenario->fault_count - 1].origin = VRMS_SIM_ENDLESS;
+	} else {
+		add(scenario, node, VRMS_SIM_FAULT_UP, up_us);
+	}
+	return 0;
 }
 
 /* Reads where an outage begins and ends; an empty end is -1. */

@@ -57,7 +57,7 @@ static void end_mistakes(struct vrms_sim_world *world, const struct vrms_sim_rin
 		struct vrms_sim_node *node = &world->node[ring->member[i]];
 
 		if (node->lost_us >= 0) {
-			vrms_sim_series_add(&world->record, &world->record.mistake_ms,
+			vrms_sim_series_add(&world->record.mistake_ms,
 					    (double)(world->now_us - node->lost_us) / 1000);
 			node->lost_us = -1;
 			vrms_sim_note(world, VRMS_SIM_STEP_REJOINED, ring->member[i], -1);

@@ -2,10 +2,10 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "simulator/world/world.h"
 
 struct vrms_sim_opinion {
@@ -14,24 +14,17 @@ struct vrms_sim_opinion {
 	struct vrms_sim_answer answer;
 };
 
-int vrms_sim_opinion_new(const struct vrms_sim_world *world, struct vrms_sim_opinion **ret_opinion)
+struct vrms_sim_opinion *vrms_sim_opinion_new(const struct vrms_sim_world *world)
 {
 	size_t nodes = (size_t)world->node_count + 1, vms = (size_t)world->vm_count + 1;
-	struct vrms_sim_opinion *opinion = calloc(1, sizeof(*opinion));
+	struct vrms_sim_opinion *opinion = vrms_xcalloc(1, sizeof(*opinion));
 
-	if (opinion == NULL) {
-		return -ENOMEM;
-	}
-	opinion->node = calloc(nodes, sizeof(*opinion->node));
-	opinion->vm = calloc(vms, sizeof(*opinion->vm));
-	opinion->answer.fence = calloc(nodes, sizeof(bool));
-	opinion->answer.stop = calloc(vms, sizeof(bool));
-	opinion->answer.start = calloc(vms, sizeof(int32_t));
-	*ret_opinion = opinion;
-	return opinion->node == NULL || opinion->vm == NULL || opinion->answer.fence == NULL ||
-		       opinion->answer.stop == NULL || opinion->answer.start == NULL
-		   ? -ENOMEM
-		   : 0;
+	opinion->node = vrms_xcalloc(nodes, sizeof(*opinion->node));
+	opinion->vm = vrms_xcalloc(vms, sizeof(*opinion->vm));
+	opinion->answer.fence = vrms_xcalloc(nodes, sizeof(bool));
+	opinion->answer.stop = vrms_xcalloc(vms, sizeof(bool));
+	opinion->answer.start = vrms_xcalloc(vms, sizeof(int32_t));
+	return opinion;
 }
 
 void vrms_sim_opinion_free(struct vrms_sim_opinion *opinion)

@@ -12,11 +12,11 @@
  */
 #include "simulator/world/daemon.h"
 
-#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "quorum/core/agree.h"
 #include "quorum/core/members.h"
 #include "quorum/core/preconditions.h"
@@ -63,18 +63,8 @@ static int free_slot(struct vrms_sim_world *world)
 			return i;
 		}
 	}
-	size_t count = (size_t)world->message_count;
-	struct vrms_sim_message *grown =
-	    reallocarray(world->message, count + 16, sizeof(*world->message));
-
-	if (grown == NULL) {
-		world->rc = -ENOMEM;
-		return -1;
-	}
-	memset(&grown[count], 0, 16 * sizeof(*grown));
-	world->message = grown;
-	world->message_count += 16;
-	return (int)count;
+	VRMS_RESERVE(world->message, world->message_count + 1);
+	return world->message_count++;
 }
 
 /* It goes out when the token comes by, and is everybody's a turn later. */
@@ -83,9 +73,6 @@ static void post(struct vrms_sim_world *world, int node, const struct vrms_agree
 	int slot = free_slot(world);
 	int64_t hop_us = world->settings->latency_us + world->settings->jitter_us;
 
-	if (slot < 0) {
-		return;
-	}
 	world->message[slot] = (struct vrms_sim_message){
 	    .used = true,
 	    .sender = node,
@@ -481,22 +468,13 @@ void vrms_sim_daemon_boot(struct vrms_sim_world *world, int index)
 		return;
 	}
 	vrms_sim_daemon_free(node);
-	node->daemon = calloc(1, sizeof(*node->daemon));
-	if (node->daemon == NULL) {
-		world->rc = -ENOMEM;
-		return;
-	}
+	node->daemon = vrms_xcalloc(1, sizeof(*node->daemon));
 	node->daemon->configured_ms = world->token_us / 1000;
 	node->daemon->measured_us = world->now_us;
 	node->daemon->preconditions = preconditions_of(world->scenario);
-	node->daemon->tuner = make_tuner(world);
-	node->daemon->agree = vrms_agree_new(&agree);
-	node->daemon->members = vrms_members_new();
-	if (node->daemon->tuner == NULL || node->daemon->agree == NULL ||
-	    node->daemon->members == NULL) {
-		world->rc = -ENOMEM;
-		return;
-	}
+	node->daemon->tuner = VRMS_ALLOCATED(make_tuner(world));
+	node->daemon->agree = VRMS_ALLOCATED(vrms_agree_new(&agree));
+	node->daemon->members = VRMS_ALLOCATED(vrms_members_new());
 	feed_agree(world, index,
 		   (struct vrms_agree_event){.kind = VRMS_AGREE_APPLIED,
 					     .token_ms = node->token_us / 1000});

@@ -135,23 +135,19 @@ static int make_rules(uint64_t seed, struct vrms_sim_scenario *scenario, struct 
 	return rc;
 }
 
-static int add_cut(struct vrms_random *random, struct vrms_sim_scenario *scenario,
-		   struct vrms_sim_fault *fault)
+static void add_cut(struct vrms_random *random, struct vrms_sim_scenario *scenario,
+		    struct vrms_sim_fault *fault)
 {
 	int row = vrms_sim_scenario_add_cut(scenario);
 
-	if (row < 0) {
-		return row;
-	}
 	for (int i = 0; i < scenario->node_count; i++) {
 		scenario->group[row * scenario->node_count + i] = (int16_t)between(random, 0, 1);
 	}
 	fault->first = row;
-	return 0;
 }
 
 /* Of everything that can happen; what stays broken is repaired before the end. */
-static int add_fault(struct vrms_random *random, struct vrms_sim_scenario *scenario, int64_t at_us)
+static void add_fault(struct vrms_random *random, struct vrms_sim_scenario *scenario, int64_t at_us)
 {
 	static const enum vrms_sim_fault_kind kinds[] = {
 	    VRMS_SIM_FAULT_CRASH,      VRMS_SIM_FAULT_CRASH,         VRMS_SIM_FAULT_DOWN,
@@ -167,7 +163,6 @@ static int add_fault(struct vrms_random *random, struct vrms_sim_scenario *scena
 	    VRMS_SIM_FAULT_VM_STOP,    VRMS_SIM_FAULT_VM_START,      VRMS_SIM_FAULT_BMC_DOWN,
 	};
 	struct vrms_sim_fault fault = {.at_us = at_us, .link = -1};
-	int rc = 0;
 
 	fault.kind = (uint16_t)kinds[between(random, 0, VRMS_COUNT_OF(kinds) - 1)];
 	const char *subject = vrms_sim_fault_subject((enum vrms_sim_fault_kind)fault.kind);
@@ -181,43 +176,41 @@ static int add_fault(struct vrms_random *random, struct vrms_sim_scenario *scena
 		fault.for_us = between(random, 1, coin(random, 50) ? 60000 : 4000) * 1000;
 	}
 	if (fault.kind == VRMS_SIM_FAULT_CUT) {
-		rc = add_cut(random, scenario, &fault);
+		add_cut(random, scenario, &fault);
 	}
 	if (subject[0] == 'g' || fault.kind == VRMS_SIM_FAULT_ISOLATE) {
 		fault.link = coin(random, 30) ? 0 : -1;
 	}
-	return rc < 0 ? rc : vrms_sim_scenario_add_fault(scenario, &fault);
+	vrms_sim_scenario_add_fault(scenario, &fault);
 }
 
 /* Somebody changes his mind while a VM moves.  Of a stream of its own, as the rules are. */
-static int add_stops(uint64_t seed, struct vrms_sim_scenario *scenario)
+static void add_stops(uint64_t seed, struct vrms_sim_scenario *scenario)
 {
 	struct vrms_random random;
 	size_t count = scenario->fault_count;
-	int rc = 0;
 
 	vrms_random_init(&random, seed ^ UINT64_C(0x5709));
-	for (size_t i = 0; i < count && rc == 0; i++) {
+	for (size_t i = 0; i < count; i++) {
 		struct vrms_sim_fault stop = scenario->fault[i];
 
 		if (stop.kind == VRMS_SIM_FAULT_VM_MIGRATE && coin(&random, 30)) {
 			stop.kind = VRMS_SIM_FAULT_VM_STOP;
 			stop.at_us += between(&random, 0, 10000) * 1000;
-			rc = vrms_sim_scenario_add_fault(scenario, &stop);
+			vrms_sim_scenario_add_fault(scenario, &stop);
 		}
 	}
-	return rc;
 }
 
 /* In the end everything is repaired, and the cluster has half an hour to put itself in order. */
-static int repair_all(struct vrms_sim_scenario *scenario, int64_t at_us)
+static void repair_all(struct vrms_sim_scenario *scenario, int64_t at_us)
 {
 	struct vrms_sim_fault fault = {.at_us = at_us, .link = -1, .kind = VRMS_SIM_FAULT_HEAL};
-	int rc = vrms_sim_scenario_add_fault(scenario, &fault);
 
+	vrms_sim_scenario_add_fault(scenario, &fault);
 	fault.kind = VRMS_SIM_FAULT_ARRAY_UP;
-	rc = rc < 0 ? rc : vrms_sim_scenario_add_fault(scenario, &fault);
-	for (int i = 0; i < scenario->node_count && rc == 0; i++) {
+	vrms_sim_scenario_add_fault(scenario, &fault);
+	for (int i = 0; i < scenario->node_count; i++) {
 		static const enum vrms_sim_fault_kind kinds[] = {VRMS_SIM_FAULT_THAW,
 								 VRMS_SIM_FAULT_PATHS_BACK,
 								 VRMS_SIM_FAULT_ONLINE,
@@ -225,13 +218,12 @@ static int repair_all(struct vrms_sim_scenario *scenario, int64_t at_us)
 								 VRMS_SIM_FAULT_UP};
 
 		fault.first = i;
-		for (size_t k = 0; k < VRMS_COUNT_OF(kinds) && rc == 0; k++) {
+		for (size_t k = 0; k < VRMS_COUNT_OF(kinds); k++) {
 			fault.kind = (uint16_t)kinds[k];
 			fault.at_us = at_us + (int64_t)k * 60 * SECOND_US;
-			rc = vrms_sim_scenario_add_fault(scenario, &fault);
+			vrms_sim_scenario_add_fault(scenario, &fault);
 		}
 	}
-	return rc;
 }
 
 int vrms_sim_fuzz_make(uint64_t seed, struct vrms_sim_scenario *scenario, struct vrms_error *error)
@@ -252,17 +244,16 @@ int vrms_sim_fuzz_make(uint64_t seed, struct vrms_sim_scenario *scenario, struct
 	for (int i = 0; i < faults && rc == 0; i++) {
 		/* Some follow at once, some when all is calm again. */
 		at_us += between(&random, 0, coin(&random, 60) ? 5000 : 300000) * 1000;
-		rc = add_fault(&random, scenario, at_us);
+		add_fault(&random, scenario, at_us);
 	}
-	rc = rc < 0 ? rc : add_stops(seed, scenario);
-	rc = rc < 0 ? rc : repair_all(scenario, at_us + 300 * SECOND_US);
+	add_stops(seed, scenario);
+	repair_all(scenario, at_us + 300 * SECOND_US);
 	scenario->settings.duration_us = at_us + 2400 * SECOND_US;
 	rc = rc < 0 ? rc : vrms_sim_scenario_complete(scenario, error);
 	if (rc < 0) {
 		vrms_sim_scenario_done(scenario);
-		return vrms_error_set(error, rc, "out of memory for a random scenario");
 	}
-	return 0;
+	return rc;
 }
 
 int vrms_sim_fuzz_try(const struct vrms_sim_scenario *scenario, int plant,
@@ -308,9 +299,7 @@ static bool drop_faults(struct vrms_sim_scenario *scenario, size_t from, size_t 
 {
 	struct vrms_sim_scenario smaller;
 
-	if (vrms_sim_scenario_copy(&smaller, scenario) < 0) {
-		return false;
-	}
+	vrms_sim_scenario_copy(&smaller, scenario);
 	memmove(&smaller.fault[from], &smaller.fault[to],
 		(smaller.fault_count - to) * sizeof(smaller.fault[0]));
 	smaller.fault_count -= to - from;
@@ -322,9 +311,7 @@ static bool drop_rules(struct vrms_sim_scenario *scenario, int vm, int plant, in
 {
 	struct vrms_sim_scenario smaller;
 
-	if (vrms_sim_scenario_copy(&smaller, scenario) < 0) {
-		return false;
-	}
+	vrms_sim_scenario_copy(&smaller, scenario);
 	vrms_sim_scenario_drop_rules(&smaller, vm);
 	return settle_for(scenario, &smaller, plant, rule);
 }
@@ -346,10 +333,10 @@ static bool drop_last_vm(struct vrms_sim_scenario *scenario, int plant, int rule
 {
 	struct vrms_sim_scenario smaller;
 
-	if (scenario->vm_count < 2 || is_used(scenario, scenario->vm_count - 1) ||
-	    vrms_sim_scenario_copy(&smaller, scenario) < 0) {
+	if (scenario->vm_count < 2 || is_used(scenario, scenario->vm_count - 1)) {
 		return false;
 	}
+	vrms_sim_scenario_copy(&smaller, scenario);
 	vrms_sim_scenario_drop_rules(&smaller, --smaller.vm_count);
 	return settle_for(scenario, &smaller, plant, rule);
 }

@@ -11,7 +11,7 @@
 
 #include "simulator/world/sim.h"
 
-/* Makes the small cluster and the faults that belong to a seed; complete.  -ENOMEM. */
+/* Makes the small cluster and the faults that belong to a seed; complete. */
 VRMS_MUST_CHECK int vrms_sim_fuzz_make(uint64_t seed, struct vrms_sim_scenario *scenario,
 				       struct vrms_error *error);
 

@@ -202,10 +202,6 @@ static void form(struct vrms_sim_world *world, int count, int16_t component)
 		vrms_sim_ring_forget(world, world->scratch[i]);
 	}
 	int index = vrms_sim_ring_new(world, world->scratch, count);
-
-	if (index < 0) {
-		return;
-	}
 	struct vrms_sim_ring *ring = &world->ring[index];
 
 	ring->expected = expected;

@@ -5,9 +5,9 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "common/array.h"
 #include "simulator/world/world.h"
 
-#include <errno.h>
 #include <string.h>
 
 static void cut_done(struct vrms_sim_cut *cut)
@@ -18,22 +18,18 @@ static void cut_done(struct vrms_sim_cut *cut)
 	memset(cut, 0, sizeof(*cut));
 }
 
-static int cut_init(struct vrms_sim_cut *cut, int node_count)
+static void cut_init(struct vrms_sim_cut *cut, int node_count)
 {
-	cut->group = calloc((size_t)node_count, sizeof(*cut->group));
-	cut->isolated = calloc((size_t)node_count, sizeof(*cut->isolated));
-	return cut->group == NULL || cut->isolated == NULL ? -ENOMEM : 0;
+	cut->group = vrms_xcalloc((size_t)node_count, sizeof(*cut->group));
+	cut->isolated = vrms_xcalloc((size_t)node_count, sizeof(*cut->isolated));
 }
 
-int vrms_sim_net_init(struct vrms_sim_world *world)
+void vrms_sim_net_init(struct vrms_sim_world *world)
 {
-	int rc = 0;
-
-	for (int link = 0; link < world->settings->links && rc == 0; link++) {
-		rc = cut_init(&world->real[link], world->node_count);
-		rc = rc < 0 ? rc : cut_init(&world->known[link], world->node_count);
+	for (int link = 0; link < world->settings->links; link++) {
+		cut_init(&world->real[link], world->node_count);
+		cut_init(&world->known[link], world->node_count);
 	}
-	return rc;
 }
 
 void vrms_sim_net_done(struct vrms_sim_world *world)
@@ -91,33 +87,26 @@ static void cut_heal(struct vrms_sim_cut *cut, int node_count)
 	cut->any = false;
 }
 
-static int cut_add_oneway(struct vrms_sim_cut *cut, int from, int to)
+static void cut_add_oneway(struct vrms_sim_cut *cut, int from, int to)
 {
-	size_t count = (size_t)cut->oneway_count;
-	int32_t(*grown)[2] = reallocarray(cut->oneway, count + 1, sizeof(*grown));
+	int32_t *pair = *VRMS_APPEND(cut->oneway, cut->oneway_count);
 
-	if (grown == NULL) {
-		return -ENOMEM;
-	}
-	cut->oneway = grown;
-	cut->oneway[count][0] = from;
-	cut->oneway[count][1] = to;
-	cut->oneway_count++;
-	return 0;
+	pair[0] = from;
+	pair[1] = to;
 }
 
-static int cut_change(struct vrms_sim_world *world, struct vrms_sim_cut *cut,
-		      const struct vrms_sim_fault *fault)
+static void cut_change(struct vrms_sim_world *world, struct vrms_sim_cut *cut,
+		       const struct vrms_sim_fault *fault)
 {
 	size_t width = (size_t)world->node_count;
 
 	if (fault->kind == VRMS_SIM_FAULT_HEAL) {
 		cut_heal(cut, world->node_count);
-		return 0;
+		return;
 	}
 	if (fault->kind == VRMS_SIM_FAULT_RECONNECT) {
 		cut->isolated[fault->first] = false;
-		return 0;
+		return;
 	}
 	cut->any = true;
 	if (fault->kind == VRMS_SIM_FAULT_CUT) {
@@ -127,9 +116,8 @@ static int cut_change(struct vrms_sim_world *world, struct vrms_sim_cut *cut,
 	} else if (fault->kind == VRMS_SIM_FAULT_ISOLATE) {
 		cut->isolated[fault->first] = true;
 	} else {
-		return cut_add_oneway(cut, fault->first, fault->second);
+		cut_add_oneway(cut, fault->first, fault->second);
 	}
-	return 0;
 }
 
 /* knet pings every token / 4 and gives a link up, or takes it, after two of them.
@@ -144,9 +132,7 @@ void vrms_sim_net_fault(struct vrms_sim_world *world, const struct vrms_sim_faul
 {
 	for (int link = 0; link < world->settings->links; link++) {
 		if (fault->link < 0 || fault->link == link) {
-			int rc = cut_change(world, &world->real[link], fault);
-
-			world->rc = rc < 0 ? rc : world->rc;
+			cut_change(world, &world->real[link], fault);
 		}
 	}
 	world->any_cut = true;
@@ -171,29 +157,22 @@ void vrms_sim_net_notice(struct vrms_sim_world *world)
 	vrms_sim_schedule(world, world->now_us + knet_delay_us(world), VRMS_SIM_EVENT_KNET, 0, 0);
 }
 
-static int cut_copy(struct vrms_sim_cut *to, const struct vrms_sim_cut *from, int node_count)
+static void cut_copy(struct vrms_sim_cut *to, const struct vrms_sim_cut *from, int node_count)
 {
 	memcpy(to->group, from->group, (size_t)node_count * sizeof(*to->group));
 	memcpy(to->isolated, from->isolated, (size_t)node_count * sizeof(*to->isolated));
 	to->any = from->any;
 	to->oneway_count = 0;
 	for (int i = 0; i < from->oneway_count; i++) {
-		int rc = cut_add_oneway(to, from->oneway[i][0], from->oneway[i][1]);
-
-		if (rc < 0) {
-			return rc;
-		}
+		cut_add_oneway(to, from->oneway[i][0], from->oneway[i][1]);
 	}
-	return 0;
 }
 
 void vrms_sim_net_catch_up(struct vrms_sim_world *world)
 {
 	world->any_cut = false;
 	for (int link = 0; link < world->settings->links; link++) {
-		int rc = cut_copy(&world->known[link], &world->real[link], world->node_count);
-
-		world->rc = rc < 0 ? rc : world->rc;
+		cut_copy(&world->known[link], &world->real[link], world->node_count);
 		world->any_cut |= world->real[link].any;
 	}
 }

@@ -329,7 +329,7 @@ static void account_recovery(struct vrms_sim_world *world, int vm)
 	}
 	item->gone_us = -1;
 	if (since_us != VRMS_SIM_NEVER) {
-		vrms_sim_series_add(&world->record, &world->record.recover_ms,
+		vrms_sim_series_add(&world->record.recover_ms,
 				    (double)(world->now_us - since_us) / 1000);
 	}
 	if (index < 0) {

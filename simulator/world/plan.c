@@ -9,7 +9,7 @@
  */
 #include "simulator/world/plan.h"
 
-#include <errno.h>
+#include "common/alloc.h"
 
 enum { DIM_MEMORY, DIM_CORES, DIMS };
 enum { STEPS = 4000, SHIFTS_MAX = 8, CORES_PERMILLE = 100000 };
@@ -68,12 +68,10 @@ static int build_model(const struct vrms_sim_scenario *scenario, struct vrms_mod
 	struct vrms_model_limits limits = {.nodes = scenario->node_count,
 					   .vms = scenario->vm_count,
 					   .name_bytes = names + 64};
-	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = vrms_model_new(&limits);
+	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) =
+	    VRMS_ALLOCATED(vrms_model_new(&limits));
 	int rc;
 
-	if (model == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for the plan");
-	}
 	rc = vrms_model_add_dim(model, "memory", 1000, error);
 	/* CPU counts for balance; only memory says no. */
 	rc = rc < 0 ? rc : vrms_model_add_dim(model, "cpu", CORES_PERMILLE, error);
@@ -100,26 +98,18 @@ static void empty(struct vrms_sim_plan *plan)
 int vrms_sim_plan_new(const struct vrms_sim_scenario *scenario, struct vrms_sim_plan **ret_plan,
 		      struct vrms_error *error)
 {
-	struct vrms_sim_plan *plan = calloc(1, sizeof(*plan));
-	int rc;
+	struct vrms_model *model = NULL;
+	int rc = build_model(scenario, &model, error);
 
-	if (plan == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory for the plan");
-	}
-	rc = build_model(scenario, &plan->model, error);
-	if (rc == 0) {
-		plan->state = vrms_state_new(plan->model);
-		plan->solver = vrms_solver_new(plan->model);
-		if (plan->state == NULL || plan->solver == NULL) {
-			rc = vrms_error_set(error, -ENOMEM, "out of memory for the plan");
-		} else {
-			empty(plan);
-		}
-	}
 	if (rc < 0) {
-		vrms_sim_plan_free(plan);
 		return rc;
 	}
+	struct vrms_sim_plan *plan = vrms_xcalloc(1, sizeof(*plan));
+
+	plan->model = model;
+	plan->state = VRMS_ALLOCATED(vrms_state_new(model));
+	plan->solver = VRMS_ALLOCATED(vrms_solver_new(model));
+	empty(plan);
 	*ret_plan = plan;
 	return 0;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "simulator/world/proxmox.h"
 
-#include <errno.h>
 #include <string.h>
+
+#include "common/alloc.h"
 
 /* A round of Proxmox's own simulator; each comes just behind the commands of its second. */
 enum { ROUND_US = 20000000, FIRST_US = 1000 };
@@ -26,24 +27,17 @@ void vrms_sim_manager_free(struct vrms_sim_manager *manager)
 	}
 }
 
-int vrms_sim_manager_begin(struct vrms_sim_world *world)
+void vrms_sim_manager_begin(struct vrms_sim_world *world)
 {
 	size_t vms = (size_t)world->vm_count, nodes = (size_t)world->node_count;
-	struct vrms_sim_manager *manager = calloc(1, sizeof(*manager));
+	struct vrms_sim_manager *manager = vrms_xcalloc(1, sizeof(*manager));
 
 	world->manager = manager;
-	if (manager == NULL) {
-		return -ENOMEM;
-	}
-	manager->service = calloc(vms + 1, sizeof(*manager->service));
-	manager->vms = calloc(vms + 1, sizeof(*manager->vms));
-	manager->nodes = calloc(nodes, sizeof(*manager->nodes));
-	manager->use = calloc(nodes, sizeof(*manager->use));
-	manager->allowed = calloc(nodes, sizeof(*manager->allowed));
-	if (manager->service == NULL || manager->vms == NULL || manager->nodes == NULL ||
-	    manager->use == NULL || manager->allowed == NULL) {
-		return -ENOMEM;
-	}
+	manager->service = vrms_xcalloc(vms, sizeof(*manager->service));
+	manager->vms = vrms_xcalloc(vms, sizeof(*manager->vms));
+	manager->nodes = vrms_xcalloc(nodes, sizeof(*manager->nodes));
+	manager->use = vrms_xcalloc(nodes, sizeof(*manager->use));
+	manager->allowed = vrms_xcalloc(nodes, sizeof(*manager->allowed));
 	for (int vm = 0; vm < world->vm_count; vm++) {
 		const struct vrms_sim_vm_spec *spec = &world->scenario->vm[vm];
 
@@ -67,7 +61,6 @@ int vrms_sim_manager_begin(struct vrms_sim_world *world)
 	qsort_r(manager->vms, vms, sizeof(*manager->vms), compare_vms, world->scenario->vm);
 	vrms_sim_manager_read_rules(world);
 	vrms_sim_schedule(world, FIRST_US, VRMS_SIM_EVENT_MANAGER, 0, 0);
-	return world->rc;
 }
 
 static void forget_failed_starts(struct vrms_sim_world *world, int vm)

@@ -40,7 +40,7 @@ struct vrms_sim_manager {
 };
 
 /* proxmox.c: what the world calls */
-int vrms_sim_manager_begin(struct vrms_sim_world *world);     /* sets world->manager; -ENOMEM */
+void vrms_sim_manager_begin(struct vrms_sim_world *world);    /* sets world->manager */
 void vrms_sim_manager_free(struct vrms_sim_manager *manager); /* accepts NULL */
 void vrms_sim_manager_tick(struct vrms_sim_world *world);
 void vrms_sim_manager_decide(struct vrms_sim_world *world);

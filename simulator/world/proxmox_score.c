@@ -5,10 +5,10 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <math.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "simulator/world/proxmox.h"
 
 enum { MEAN_CPU, TOP_CPU, MEAN_MEMORY, TOP_MEMORY, CRITERIA };
@@ -137,15 +137,6 @@ static int fewest(const struct vrms_sim_world *world, int vm)
 	return best;
 }
 
-static struct choice *new_choices(struct vrms_sim_world *world, int vm_count)
-{
-	struct choice *choices =
-	    calloc((size_t)vm_count * (size_t)world->node_count + 1, sizeof(*choices));
-
-	world->rc = choices == NULL ? -ENOMEM : world->rc;
-	return choices;
-}
-
 /* allowed: [node], or NULL for all.  NULL when there is none. */
 static const struct choice *winner(const struct choice *choices, size_t count, const bool *allowed)
 {
@@ -166,10 +157,11 @@ int vrms_sim_manager_best(struct vrms_sim_world *world, int vm)
 	if (world->settings->crs == VRMS_SIM_CRS_BASIC) {
 		return fewest(world, vm);
 	}
-	struct choice *choices VRMS_CLEANUP(vrms_freep) = new_choices(world, 1);
+	struct choice *choices VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc((size_t)world->node_count, sizeof(*choices));
 	size_t count = 0;
 
-	for (int i = 0; i < world->node_count && choices != NULL; i++) {
+	for (int i = 0; i < world->node_count; i++) {
 		int node = world->manager->nodes[i];
 
 		if (vrms_sim_place_is_open(world, node)) {
@@ -238,11 +230,12 @@ static size_t list_moves(struct vrms_sim_world *world, int vm, struct choice *ch
 
 bool vrms_sim_manager_level(struct vrms_sim_world *world, int *ret_vm, int *ret_node)
 {
-	struct choice *choices VRMS_CLEANUP(vrms_freep) = new_choices(world, world->vm_count);
+	struct choice *choices VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc((size_t)world->vm_count * (size_t)world->node_count, sizeof(*choices));
 	double imbalance = vrms_sim_manager_imbalance(world);
 	size_t count = 0;
 
-	for (int i = 0; i < world->vm_count && choices != NULL; i++) {
+	for (int i = 0; i < world->vm_count; i++) {
 		if (leads(world, i)) {
 			count += list_moves(world, world->manager->vms[i], choices + count);
 		}

@@ -2,9 +2,10 @@
 #include "simulator/world/queue.h"
 
 #include <assert.h>
-#include <errno.h>
 
-enum { DIGIT_BITS = 6, DAYS = 1 << DIGIT_BITS, LEVELS = 11, NONE = 0, FIRST_CAPACITY = 1024 };
+#include "common/array.h"
+
+enum { DIGIT_BITS = 6, DAYS = 1 << DIGIT_BITS, LEVELS = 11, NONE = 0 };
 
 struct entry {
 	struct vrms_sim_event event;
@@ -19,7 +20,7 @@ struct vrms_sim_queue {
 	int64_t now_us;
 	size_t count;
 	struct entry *entry; /* entry[0] is never used: its index means "none" */
-	uint32_t capacity, used, free;
+	uint32_t used, free;
 	uint32_t level_bits;       /* levels that have a day in use */
 	uint64_t day_bits[LEVELS]; /* days in use */
 	struct day day[LEVELS][DAYS];
@@ -27,17 +28,8 @@ struct vrms_sim_queue {
 
 struct vrms_sim_queue *vrms_sim_queue_new(void)
 {
-	struct vrms_sim_queue *queue = calloc(1, sizeof(*queue));
+	struct vrms_sim_queue *queue = vrms_xcalloc(1, sizeof(*queue));
 
-	if (queue == NULL) {
-		return NULL;
-	}
-	queue->entry = malloc(FIRST_CAPACITY * sizeof(queue->entry[0]));
-	if (queue->entry == NULL) {
-		free(queue);
-		return NULL;
-	}
-	queue->capacity = FIRST_CAPACITY;
 	queue->used = 1;
 	return queue;
 }
@@ -77,7 +69,7 @@ static inline void file_entry(struct vrms_sim_queue *queue, uint32_t index)
 	day->tail = index;
 }
 
-/* Returns the index of an unused entry, or NONE when out of memory. */
+/* Returns the index of an unused entry. */
 static uint32_t take_unused(struct vrms_sim_queue *queue)
 {
 	uint32_t index = queue->free;
@@ -86,30 +78,16 @@ static uint32_t take_unused(struct vrms_sim_queue *queue)
 		queue->free = queue->entry[index].next;
 		return index;
 	}
-	if (queue->used == queue->capacity) {
-		uint32_t capacity = queue->capacity * 2;
-		struct entry *entry = NULL;
-
-		if (capacity > queue->capacity) {
-			entry = reallocarray(queue->entry, capacity, sizeof(entry[0]));
-		}
-		if (entry == NULL) {
-			return NONE;
-		}
-		queue->entry = entry;
-		queue->capacity = capacity;
-	}
+	assert(queue->used < UINT32_MAX);
+	VRMS_RESERVE(queue->entry, queue->used + 1);
 	return queue->used++;
 }
 
-int vrms_sim_queue_push(struct vrms_sim_queue *queue, const struct vrms_sim_event *event)
+void vrms_sim_queue_push(struct vrms_sim_queue *queue, const struct vrms_sim_event *event)
 {
 	assert(event->at_us >= queue->now_us);
 	uint32_t index = take_unused(queue);
 
-	if (index == NONE) {
-		return -ENOMEM;
-	}
 	struct vrms_sim_event *copy = &queue->entry[index].event;
 
 	/* As the caller has just written it: a wider read would wait for those writes. */
@@ -120,7 +98,6 @@ int vrms_sim_queue_push(struct vrms_sim_queue *queue, const struct vrms_sim_even
 	copy->stamp = event->stamp;
 	file_entry(queue, index);
 	queue->count++;
-	return 0;
 }
 
 /* Takes the whole list out of a day. */

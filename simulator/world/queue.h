@@ -31,15 +31,12 @@ struct vrms_sim_event {
 
 struct vrms_sim_queue; /* opaque */
 
-/* Returns NULL when out of memory. */
 struct vrms_sim_queue *vrms_sim_queue_new(void);
 void vrms_sim_queue_free(struct vrms_sim_queue *queue); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_sim_queue *, vrms_sim_queue_free);
 
-/* Copies the event in.  Returns 0 or -ENOMEM; a time before the present is an error of the program.
- */
-VRMS_MUST_CHECK int vrms_sim_queue_push(struct vrms_sim_queue *queue,
-					const struct vrms_sim_event *event);
+/* Copies the event in.  A time before the present is an error of the program. */
+void vrms_sim_queue_push(struct vrms_sim_queue *queue, const struct vrms_sim_event *event);
 
 /* Takes the earliest event out; false when there is none. */
 bool vrms_sim_queue_pop(struct vrms_sim_queue *queue, struct vrms_sim_event *ret_event);

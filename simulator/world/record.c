@@ -4,6 +4,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/array.h"
+
 static const struct {
 	const char *word, *text;
 } rules[] = {
@@ -66,30 +68,9 @@ void vrms_sim_record_done(struct vrms_sim_record *record)
 	memset(record, 0, sizeof(*record));
 }
 
-/* Makes room for one more item; false (and remembered) when there is no memory. */
-static bool grow(struct vrms_sim_record *record, void *array_pointer, size_t *capacity, size_t size)
+void vrms_sim_series_add(struct vrms_sim_series *series, double value)
 {
-	size_t grown = *capacity == 0 ? 64 : *capacity * 2;
-	void *array;
-
-	memcpy(&array, array_pointer, sizeof(array));
-	array = reallocarray(array, grown, size);
-	if (array == NULL) {
-		record->out_of_memory = true;
-		return false;
-	}
-	memcpy(array_pointer, &array, sizeof(array));
-	*capacity = grown;
-	return true;
-}
-
-void vrms_sim_series_add(struct vrms_sim_record *record, struct vrms_sim_series *series,
-			 double value)
-{
-	if (series->count < series->capacity ||
-	    grow(record, &series->value, &series->capacity, sizeof(double))) {
-		series->value[series->count++] = value;
-	}
+	*VRMS_APPEND(series->value, series->count) = value;
 }
 
 struct vrms_sim_failure vrms_sim_failure_at(int64_t at_us, int node, int vm, int fault)
@@ -110,21 +91,14 @@ struct vrms_sim_failure vrms_sim_failure_at(int64_t at_us, int node, int vm, int
 
 int vrms_sim_record_failure(struct vrms_sim_record *record, const struct vrms_sim_failure *failure)
 {
-	if (record->failure_count == record->failure_capacity &&
-	    !grow(record, &record->failure, &record->failure_capacity, sizeof(*failure))) {
-		return -1;
-	}
-	record->failure[record->failure_count] = *failure;
-	return (int)record->failure_count++;
+	*VRMS_APPEND(record->failure, record->failure_count) = *failure;
+	return (int)record->failure_count - 1;
 }
 
 void vrms_sim_record_membership(struct vrms_sim_record *record,
 				const struct vrms_sim_membership *membership)
 {
-	if (record->membership_count < record->membership_capacity ||
-	    grow(record, &record->membership, &record->membership_capacity, sizeof(*membership))) {
-		record->membership[record->membership_count++] = *membership;
-	}
+	*VRMS_APPEND(record->membership, record->membership_count) = *membership;
 }
 
 void vrms_sim_record_step(struct vrms_sim_record *record, const struct vrms_sim_step *step)
@@ -133,10 +107,7 @@ void vrms_sim_record_step(struct vrms_sim_record *record, const struct vrms_sim_
 		record->steps_left_out++;
 		return;
 	}
-	if (record->step_count < record->step_capacity ||
-	    grow(record, &record->step, &record->step_capacity, sizeof(*step))) {
-		record->step[record->step_count++] = *step;
-	}
+	*VRMS_APPEND(record->step, record->step_count) = *step;
 }
 
 uint32_t vrms_sim_record_span(struct vrms_sim_record *record, struct vrms_sim_spans *spans,
@@ -148,11 +119,7 @@ uint32_t vrms_sim_record_span(struct vrms_sim_record *record, struct vrms_sim_sp
 		}
 		return 0;
 	}
-	if (spans->count == spans->capacity &&
-	    !grow(record, &spans->span, &spans->capacity, sizeof(*span))) {
-		return 0;
-	}
-	spans->span[spans->count++] = *span;
+	*VRMS_APPEND(spans->span, spans->count) = *span;
 	return (uint32_t)spans->count;
 }
 

@@ -142,14 +142,14 @@ struct vrms_sim_span {
 /* In the order of their beginnings. */
 struct vrms_sim_spans {
 	struct vrms_sim_span *span;
-	size_t count, capacity;
+	size_t count;
 	int64_t left_out, until_us; /* beyond the limit; the first of those began then */
 };
 
 /* A growing series of numbers. */
 struct vrms_sim_series {
 	double *value;
-	size_t count, capacity;
+	size_t count;
 };
 
 /* Levels of CPU demand, added up over the looks at it; shares of the hosts' cores. */
@@ -160,11 +160,11 @@ struct vrms_sim_load_record {
 
 struct vrms_sim_record {
 	struct vrms_sim_failure *failure;
-	size_t failure_count, failure_capacity;
+	size_t failure_count;
 	struct vrms_sim_membership *membership;
-	size_t membership_count, membership_capacity;
+	size_t membership_count;
 	struct vrms_sim_step *step;
-	size_t step_count, step_capacity, step_limit;
+	size_t step_count, step_limit;
 	int64_t steps_left_out;
 	struct vrms_sim_downtime *downtime; /* [vm] */
 	struct vrms_sim_spans outages;      /* of VMs; what: the cause */
@@ -190,14 +190,11 @@ struct vrms_sim_record {
 	int64_t lost_us; /* sum over VMs */
 	struct vrms_sim_load_record load;
 	struct vrms_sim_agreement agreement; /* with the other scheduler */
-	bool out_of_memory;
 };
 
 void vrms_sim_record_done(struct vrms_sim_record *record);
 
-/* All of these set out_of_memory instead of failing. */
-void vrms_sim_series_add(struct vrms_sim_record *record, struct vrms_sim_series *series,
-			 double value);
+void vrms_sim_series_add(struct vrms_sim_series *series, double value);
 /* A failure that has just happened, of which nothing is known yet.  vm: -1 for a node's. */
 struct vrms_sim_failure vrms_sim_failure_at(int64_t at_us, int node, int vm, int fault);
 int vrms_sim_record_failure(struct vrms_sim_record *record, const struct vrms_sim_failure *failure);

@@ -5,9 +5,9 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "common/array.h"
 #include "simulator/world/world.h"
 
-#include <errno.h>
 #include <math.h>
 #include <string.h>
 
@@ -18,20 +18,7 @@ static struct vrms_sim_ring *free_ring(struct vrms_sim_world *world)
 			return &world->ring[i];
 		}
 	}
-	if (world->ring_count == world->ring_capacity) {
-		int capacity = world->ring_capacity == 0 ? 16 : world->ring_capacity * 2;
-		struct vrms_sim_ring *grown =
-		    reallocarray(world->ring, (size_t)capacity, sizeof(*grown));
-
-		if (grown == NULL) {
-			return NULL;
-		}
-		memset(&grown[world->ring_capacity], 0,
-		       (size_t)(capacity - world->ring_capacity) * sizeof(*grown));
-		world->ring = grown;
-		world->ring_capacity = capacity;
-	}
-	return &world->ring[world->ring_count++];
+	return VRMS_APPEND(world->ring, world->ring_count);
 }
 
 /* The representative's hold: 0.8 of the time between retransmissions, less 10 ms, unless messages
@@ -56,18 +43,14 @@ int vrms_sim_ring_new(struct vrms_sim_world *world, const int32_t *member, int c
 {
 	struct vrms_sim_ring *ring = free_ring(world);
 
-	if (ring == NULL) {
-		world->rc = -ENOMEM;
-		return -1;
-	}
 	struct vrms_sim_ring fresh = {
 	    .used = true,
 	    .stamp = ring->stamp + 1,
 	    .turn = ring->turn + 1,
 	    .dc_stamp = ring->dc_stamp + 1,
 	    .round_stamp = ring->round_stamp + 1,
-	    .member = reallocarray(NULL, (size_t)count, sizeof(int32_t)),
-	    .last_us = reallocarray(NULL, (size_t)count, sizeof(int64_t)),
+	    .member = vrms_xcalloc((size_t)count, sizeof(int32_t)),
+	    .last_us = vrms_xcalloc((size_t)count, sizeof(int64_t)),
 	    .count = count,
 	    .believers = count,
 	    .stuck_us = VRMS_SIM_NEVER,
@@ -75,11 +58,6 @@ int vrms_sim_ring_new(struct vrms_sim_world *world, const int32_t *member, int c
 	};
 
 	*ring = fresh;
-	if (ring->member == NULL || ring->last_us == NULL) {
-		world->rc = -ENOMEM;
-		ring->count = 0;
-		return -1;
-	}
 	for (int i = 0; i < count; i++) {
 		ring->member[i] = member[i];
 		ring->last_us[i] = world->now_us;

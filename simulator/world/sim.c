@@ -5,15 +5,15 @@
  */
 #include "simulator/world/sim.h"
 
-#include <errno.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "simulator/world/daemon.h"
 #include "simulator/world/proxmox.h"
 
 static void world_done(struct vrms_sim_world *world)
 {
-	for (int i = 0; world->node != NULL && i < world->node_count; i++) {
+	for (int i = 0; i < world->node_count; i++) {
 		vrms_fault_free(world->node[i].faults);
 		vrms_sim_daemon_free(&world->node[i]);
 	}
@@ -111,24 +111,19 @@ static void rank_names(struct vrms_sim_world *world)
 	}
 }
 
-static int world_init(struct vrms_sim_world *world)
+static void world_init(struct vrms_sim_world *world)
 {
 	size_t nodes = (size_t)world->node_count, vms = (size_t)world->vm_count;
 
 	world->queue = vrms_sim_queue_new();
-	world->node = calloc(nodes, sizeof(*world->node));
-	world->vm = calloc(vms + 1, sizeof(*world->vm));
-	world->rank = calloc(nodes + 1, sizeof(*world->rank));
-	world->scratch = calloc(nodes + 1, sizeof(*world->scratch));
-	world->scratch_vm = calloc(4 * vms + 2, sizeof(*world->scratch_vm));
-	world->room = calloc(nodes + 1, sizeof(*world->room));
-	world->component = calloc(nodes, sizeof(*world->component));
-	world->record.downtime = calloc(vms + 1, sizeof(*world->record.downtime));
-	if (world->record.downtime == NULL || world->queue == NULL || world->node == NULL ||
-	    world->vm == NULL || world->rank == NULL || world->scratch == NULL ||
-	    world->scratch_vm == NULL || world->room == NULL || world->component == NULL) {
-		return -ENOMEM;
-	}
+	world->node = vrms_xcalloc(nodes, sizeof(*world->node));
+	world->vm = vrms_xcalloc(vms + 1, sizeof(*world->vm));
+	world->rank = vrms_xcalloc(nodes + 1, sizeof(*world->rank));
+	world->scratch = vrms_xcalloc(nodes + 1, sizeof(*world->scratch));
+	world->scratch_vm = vrms_xcalloc(4 * vms + 2, sizeof(*world->scratch_vm));
+	world->room = vrms_xcalloc(nodes + 1, sizeof(*world->room));
+	world->component = vrms_xcalloc(nodes, sizeof(*world->component));
+	world->record.downtime = vrms_xcalloc(vms + 1, sizeof(*world->record.downtime));
 	for (int i = 0; i < world->node_count; i++) {
 		init_node(world, i);
 	}
@@ -140,7 +135,7 @@ static int world_init(struct vrms_sim_world *world)
 	}
 	rank_names(world);
 	world->todo = (struct vrms_sim_list){.head = -1, .tail = -1};
-	return vrms_sim_net_init(world);
+	vrms_sim_net_init(world);
 }
 
 /* All nodes that are on are members of one ring, whose token is somewhere in its first rotation. */
@@ -157,10 +152,6 @@ static void form_first_ring(struct vrms_sim_world *world)
 		return;
 	}
 	int index = vrms_sim_ring_new(world, world->scratch, count);
-
-	if (index < 0) {
-		return;
-	}
 	struct vrms_sim_ring *ring = &world->ring[index];
 
 	ring->expected = world->votes;
@@ -294,9 +285,11 @@ static int choose_policy(struct vrms_sim_world *world)
 		rc = vrms_sim_plan_new(world->scenario, &world->plan, world->error);
 	}
 	if (rc == 0 && world->scheduler != NULL) {
-		return vrms_sim_opinion_new(world, &world->opinion);
+		world->opinion = vrms_sim_opinion_new(world);
+	} else if (world->settings->policy == VRMS_SIM_PROXMOX) {
+		vrms_sim_manager_begin(world);
 	}
-	return world->settings->policy == VRMS_SIM_PROXMOX ? vrms_sim_manager_begin(world) : rc;
+	return rc;
 }
 
 static void hand_over(struct vrms_sim_world *world, struct vrms_sim_result *ret_result)
@@ -340,10 +333,8 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 	vrms_random_init(&world.random, (uint64_t)world.settings->seed);
 	vrms_random_init(&world.sampler, (uint64_t)world.settings->seed ^ UINT64_C(0x5a3b1e));
 	vrms_random_init(&world.lottery, (uint64_t)world.settings->seed ^ UINT64_C(0x10771e));
-	world.rc = world_init(&world);
-	if (world.rc == 0) {
-		world.rc = choose_policy(&world);
-	}
+	world_init(&world);
+	world.rc = choose_policy(&world);
 	if (world.rc == 0) {
 		begin(&world);
 	}
@@ -351,9 +342,6 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 		world.now_us = event.at_us;
 		world.events++;
 		vrms_sim_handle(&world, &event);
-	}
-	if (world.rc == 0 && world.record.out_of_memory) {
-		world.rc = -ENOMEM;
 	}
 	if (world.rc == 0) {
 		world.now_us = world.end_us;
@@ -363,9 +351,7 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 		hand_over(&world, ret_result);
 	}
 	world_done(&world);
-	return world.rc == -ENOMEM
-		   ? vrms_error_set(error, world.rc, "out of memory for the simulation")
-		   : world.rc;
+	return world.rc;
 }
 
 void vrms_sim_result_done(struct vrms_sim_result *result)

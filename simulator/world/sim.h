@@ -28,7 +28,7 @@ struct vrms_sim_result {
 	double vm_lost_s;
 };
 
-/* Runs it.  The scenario must be complete.  -ENOMEM, or what the scheduler has said; the result is
+/* Runs it.  The scenario must be complete.  or what the scheduler has said; the result is
  * empty then. */
 VRMS_MUST_CHECK int vrms_sim_run(const struct vrms_sim_scenario *scenario,
 				 const struct vrms_sim_options *options,

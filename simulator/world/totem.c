@@ -61,15 +61,12 @@ void vrms_sim_totem_start(struct vrms_sim_world *world, int node)
 	world->node[node].corosync = true;
 	world->node[node].links_us = world->now_us + world->token_us / 2;
 	ring = vrms_sim_ring_new(world, &alone, 1);
-	if (ring >= 0) {
-		world->ring[ring].expected = world->votes;
-		form(world, ring);
-		vrms_sim_schedule(world,
-				  world->node[node].links_us +
-				      (int64_t)(vrms_random_unit(&world->random) *
-						(double)world->settings->merge_us),
-				  VRMS_SIM_EVENT_MERGE, 0, 0);
-	}
+	world->ring[ring].expected = world->votes;
+	form(world, ring);
+	vrms_sim_schedule(world,
+			  world->node[node].links_us + (int64_t)(vrms_random_unit(&world->random) *
+								 (double)world->settings->merge_us),
+			  VRMS_SIM_EVENT_MERGE, 0, 0);
 }
 
 /* Somebody of the ring that is still there notices the good-bye. */

@@ -2,9 +2,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "common/alloc.h"
 #include "simulator/world/world.h"
-
-#include <errno.h>
 
 /* On a host whose I/O hangs: out of service, and paused by an error if that goes on. */
 void vrms_sim_vm_hang(struct vrms_sim_world *world, int vm)
@@ -196,8 +195,7 @@ static struct vrms_fault *classifier(struct vrms_sim_world *world, int node)
 	};
 
 	if (host->faults == NULL) {
-		host->faults = vrms_fault_new(&config);
-		world->rc = host->faults == NULL ? -ENOMEM : world->rc;
+		host->faults = VRMS_ALLOCATED(vrms_fault_new(&config));
 	}
 	return host->faults;
 }

@@ -5,12 +5,9 @@
 
 void vrms_sim_schedule_extra(struct vrms_sim_world *world, const struct vrms_sim_event *event)
 {
-	if (event->at_us > world->end_us) {
-		return;
+	if (event->at_us <= world->end_us) {
+		vrms_sim_queue_push(world->queue, event);
 	}
-	int rc = vrms_sim_queue_push(world->queue, event);
-
-	world->rc = rc < 0 ? rc : world->rc;
 }
 
 void vrms_sim_schedule(struct vrms_sim_world *world, int64_t at_us, enum vrms_sim_event_kind kind,

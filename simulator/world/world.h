@@ -248,7 +248,7 @@ struct vrms_sim_world {
 	struct vrms_sim_node *node;
 	struct vrms_sim_vm *vm;
 	struct vrms_sim_ring *ring;
-	int ring_count, ring_capacity;
+	int ring_count;
 	struct vrms_sim_list todo;     /* VMs that the next round has to do something about */
 	int32_t *rank;                 /* [node] in the order of names: of equals the first wins */
 	int32_t *scratch, *scratch_vm; /* [node], four times [vm] */
@@ -329,7 +329,7 @@ void vrms_sim_waiting_add(struct vrms_sim_world *world, int vm, int node);
 void vrms_sim_waiting_remove(struct vrms_sim_world *world, int vm, int node);
 
 /* net.c */
-int vrms_sim_net_init(struct vrms_sim_world *world);
+void vrms_sim_net_init(struct vrms_sim_world *world);
 void vrms_sim_net_done(struct vrms_sim_world *world);
 bool vrms_sim_passes(const struct vrms_sim_world *world, int from, int to);
 bool vrms_sim_meets(const struct vrms_sim_world *world, int one, int other); /* both ways */
@@ -499,7 +499,7 @@ void vrms_sim_plan_place(struct vrms_sim_world *world, const int32_t *vms, int c
 			 int32_t *target);
 
 /* opinion.c: only where there is a scheduler */
-int vrms_sim_opinion_new(const struct vrms_sim_world *world, struct vrms_sim_opinion **ret_opinion);
+struct vrms_sim_opinion *vrms_sim_opinion_new(const struct vrms_sim_world *world);
 void vrms_sim_opinion_free(struct vrms_sim_opinion *opinion); /* accepts NULL */
 void vrms_sim_opinion_ask(struct vrms_sim_world *world, int ring);
 void vrms_sim_opinion_place(struct vrms_sim_world *world, const int32_t *vms, int count,

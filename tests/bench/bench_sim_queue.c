@@ -30,9 +30,7 @@ static int measure(int pending, long turns, const int64_t *distance)
 
 	for (int i = 0; i < pending; i++) {
 		event.at_us = distance[i % DISTANCES];
-		if (queue == NULL || vrms_sim_queue_push(queue, &event) < 0) {
-			return 1;
-		}
+		vrms_sim_queue_push(queue, &event);
 	}
 	double begin_s = cpu_s();
 
@@ -41,9 +39,7 @@ static int measure(int pending, long turns, const int64_t *distance)
 			return 1;
 		}
 		event.at_us += distance[i % DISTANCES];
-		if (vrms_sim_queue_push(queue, &event) < 0) {
-			return 1;
-		}
+		vrms_sim_queue_push(queue, &event);
 	}
 	printf("%8d pending  %6.1f M events/s\n", pending,
 	       (double)turns / (cpu_s() - begin_s) / 1e6);

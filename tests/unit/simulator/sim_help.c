@@ -38,7 +38,7 @@ void sim_fault(struct vrms_sim_scenario *scenario, int64_t at_ms, enum vrms_sim_
 				       .link = -1,
 				       .first = first};
 
-	ck_assert_int_eq(vrms_sim_scenario_add_fault(scenario, &fault), 0);
+	vrms_sim_scenario_add_fault(scenario, &fault);
 }
 
 void sim_cut(struct vrms_sim_scenario *scenario, int64_t at_ms, unsigned second_bits)

@@ -8,7 +8,7 @@ static void push(struct vrms_sim_queue *queue, int64_t at_us, int32_t subject)
 {
 	struct vrms_sim_event event = {.at_us = at_us, .subject = subject};
 
-	ck_assert_int_eq(vrms_sim_queue_push(queue, &event), 0);
+	vrms_sim_queue_push(queue, &event);
 }
 
 START_TEST(an_empty_queue_gives_nothing)
@@ -76,7 +76,7 @@ START_TEST(order_is_that_of_time_and_then_of_pushing)
 		serial[slot] = next_serial++;
 		struct vrms_sim_event event = {.at_us = at[slot], .stamp = (uint32_t)serial[slot]};
 
-		ck_assert_int_eq(vrms_sim_queue_push(queue, &event), 0);
+		vrms_sim_queue_push(queue, &event);
 	}
 	ck_assert_uint_eq(vrms_sim_queue_count(queue), PENDING);
 }

@@ -12,7 +12,6 @@
 /* Cut to new membership, median of `runs` power cuts at different moments, in seconds. */
 static double membership_s(const char *settings, int runs)
 {
-	struct vrms_sim_record record = {0};
 	struct vrms_sim_series series = {0};
 
 	for (int i = 0; i < runs; i++) {
@@ -26,8 +25,7 @@ static double membership_s(const char *settings, int runs)
 		const struct vrms_sim_failure *failure = &result.record.failure[0];
 
 		ck_assert_int_ge(failure->detected_us, 0);
-		vrms_sim_series_add(&record, &series,
-				    (double)(failure->detected_us - failure->at_us) / 1e6);
+		vrms_sim_series_add(&series, (double)(failure->detected_us - failure->at_us) / 1e6);
 		vrms_sim_result_done(&result);
 	}
 	double median = vrms_sim_series_quantile(&series, 0.5);
