@@ -73,6 +73,7 @@ SIM_PROGRAM_SOURCES = \
 	simulator/import/cib_notes.c \
 	simulator/import/cib_rules.c \
 	simulator/import/cluster_import.h \
+	simulator/command/arguments.c \
 	simulator/command/command.h \
 	simulator/command/command_calibrate.c \
 	simulator/command/command_run.c \

@@ -6,56 +6,17 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "common/alloc.h"
 #include "common/clock.h"
-#include "common/file.h"
 #include "simulator/command/command.h"
 #include "simulator/command/crm.h"
-#include "simulator/import/input.h"
 #include "simulator/report/report.h"
 #include "simulator/scenario/settings.h"
 #include "simulator/world/daemon.h"
 
 /* At least, for the text and the page; a span is 24 bytes. */
 enum { STEPS_KEPT = 5000, SPANS_DRAWN = 2000000 };
-
-void vrms_sim_print_notes(const struct vrms_sim_scenario *scenario)
-{
-	for (int i = 0; i < scenario->note_count; i++) {
-		fprintf(stderr, "vrms-sim: note: %s\n", scenario->note[i]);
-	}
-}
-
-int vrms_sim_arguments_read(const struct vrms_sim_arguments *arguments,
-			    struct vrms_sim_scenario *scenario, struct vrms_error *error)
-{
-	struct vrms_sim_input input = {
-	    .paths = arguments->paths,
-	    .path_count = arguments->path_count,
-	    .settings = arguments->settings.rows,
-	    .setting_count = (int)arguments->settings.count,
-	    .skip_bad = arguments->skip_bad,
-	    .system = arguments->system,
-	};
-
-	int rc = vrms_sim_input_read(&input, scenario, error);
-
-	for (int i = 0; rc < 0 && arguments->json != NULL && arguments->json[0] == '\0' &&
-			i < input.path_count;
-	     i++) {
-		const char *path = input.paths[i], *dot = strrchr(path, '.');
-
-		if (input.path_count > 1 &&
-		    (access(path, F_OK) < 0 || (dot != NULL && strcmp(dot, ".json") == 0))) {
-			return vrms_error_wrap(
-			    error, rc, "to write the figures to a file, say --json=%s; as an input",
-			    path);
-		}
-	}
-	return rc;
-}
 
 /* Returns the exit status of all assertions together. */
 static int check_assertions(const struct vrms_sim_arguments *arguments, const json_t *figures,
@@ -233,26 +194,4 @@ int vrms_sim_command_settings(const struct vrms_call *call, struct vrms_error *e
 		       vrms_sim_fault_text((enum vrms_sim_fault_kind)i));
 	}
 	return VRMS_SIM_EXIT_OK;
-}
-
-bool vrms_sim_arguments_print_json(const struct vrms_sim_arguments *arguments)
-{
-	return arguments->json != NULL &&
-	       (arguments->json[0] == '\0' || strcmp(arguments->json, "-") == 0);
-}
-
-int vrms_sim_arguments_write_json(const struct vrms_sim_arguments *arguments, const json_t *figures,
-				  struct vrms_error *error)
-{
-	if (arguments->json == NULL) {
-		return 0;
-	}
-	char *text VRMS_CLEANUP(vrms_freep) =
-	    VRMS_ALLOCATED(json_dumps(figures, JSON_INDENT(1) | JSON_REAL_PRECISION(9)));
-
-	if (vrms_sim_arguments_print_json(arguments)) {
-		puts(text);
-		return 0;
-	}
-	return vrms_file_write(arguments->json, text, strlen(text), 0644, error);
 }

@@ -144,15 +144,6 @@ static const struct vrms_command *rows(void)
 	return commands;
 }
 
-const struct vrms_sim_arguments *vrms_sim_arguments_of(const struct vrms_call *call)
-{
-	struct vrms_sim_arguments *arguments = call->settings;
-
-	arguments->paths = (const char *const *)call->argv;
-	arguments->path_count = call->argc;
-	return arguments;
-}
-
 /* With this allocator jansson cannot run out of memory, so its results need no checks. */
 static void *allocate(size_t size)
 {

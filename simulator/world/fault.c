@@ -361,13 +361,6 @@ void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fa
 	}
 }
 
-bool vrms_sim_fault_counts(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
-{
-	return fault->at_us <= world->now_us &&
-	       (fault->for_us == 0 || fault->at_us + fault->for_us > world->now_us ||
-		vrms_sim_fault_ended_by(fault->kind) < 0);
-}
-
 static bool is_overlapped(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
 {
 	bool goes_on = false;

@@ -138,6 +138,13 @@ void vrms_sim_net_fault(struct vrms_sim_world *world, const struct vrms_sim_faul
 	world->any_cut = true;
 }
 
+bool vrms_sim_fault_counts(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+{
+	return fault->at_us <= world->now_us &&
+	       (fault->for_us == 0 || fault->at_us + fault->for_us > world->now_us ||
+		vrms_sim_fault_ended_by(fault->kind) < 0);
+}
+
 void vrms_sim_net_expire(struct vrms_sim_world *world)
 {
 	vrms_sim_net_fault(world,

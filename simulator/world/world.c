@@ -67,28 +67,3 @@ bool vrms_sim_chance(struct vrms_sim_world *world, double pct)
 {
 	return pct > 0 && vrms_random_unit(&world->random) * 100 < pct;
 }
-
-/* Its room is there in a moment. */
-static bool is_anybody_joining(const struct vrms_sim_world *world)
-{
-	for (int i = 0; i < world->node_count; i++) {
-		if (world->node[i].state == VRMS_SIM_PENDING) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Said once for each VM and failure. */
-void vrms_sim_note_no_room(struct vrms_sim_world *world, int vm)
-{
-	int failure = world->vm[vm].failure;
-
-	if (world->vm[vm].cause != VRMS_SIM_CAUSE_NO_ROOM && !is_anybody_joining(world)) {
-		vrms_sim_books_blame(world, vm, VRMS_SIM_CAUSE_NO_ROOM);
-	}
-	if (failure >= 0 && !world->record.failure[failure].no_room) {
-		world->record.failure[failure].no_room = true;
-		vrms_sim_note(world, VRMS_SIM_STEP_NO_ROOM, -1, vm);
-	}
-}

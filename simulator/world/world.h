@@ -283,7 +283,6 @@ void vrms_sim_schedule(struct vrms_sim_world *world, int64_t at_us, enum vrms_si
 void vrms_sim_schedule_extra(struct vrms_sim_world *world, const struct vrms_sim_event *event);
 void vrms_sim_note(struct vrms_sim_world *world, enum vrms_sim_step_kind kind, int32_t node,
 		   int32_t vm);
-void vrms_sim_note_no_room(struct vrms_sim_world *world, int vm);
 void vrms_sim_break_rule(struct vrms_sim_world *world, enum vrms_sim_rule rule, int32_t node,
 			 int32_t vm);
 int64_t vrms_sim_vary(struct vrms_sim_world *world, int64_t typical_us); /* lognormal, sigma 0.1 */
@@ -316,6 +315,7 @@ void vrms_sim_books_moved(struct vrms_sim_world *world, int vm);  /* vm->on has 
 void vrms_sim_books_host(struct vrms_sim_world *world, int node); /* its health may have */
 void vrms_sim_books_hosts(struct vrms_sim_world *world);
 void vrms_sim_books_close(struct vrms_sim_world *world);
+void vrms_sim_note_no_room(struct vrms_sim_world *world, int vm);
 
 /* list.c */
 void vrms_sim_resident_add(struct vrms_sim_world *world, int vm, int node);
@@ -333,6 +333,8 @@ void vrms_sim_net_init(struct vrms_sim_world *world);
 void vrms_sim_net_done(struct vrms_sim_world *world);
 bool vrms_sim_passes(const struct vrms_sim_world *world, int from, int to);
 bool vrms_sim_meets(const struct vrms_sim_world *world, int one, int other); /* both ways */
+/* False before the fault begins, and when its "for TIME" is over. */
+bool vrms_sim_fault_counts(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 /* The cuts as they would be had the faults whose time is over never been. */
 void vrms_sim_net_expire(struct vrms_sim_world *world);
 /* A fault acts at once; knet notices it later, and then it catches up; rings merge later still.
@@ -428,8 +430,6 @@ int vrms_sim_host_failure(struct vrms_sim_world *world, int node, int fault);
 /* fault.c */
 /* Ends a fault that another kind ends, unless one like it overlaps and goes on. */
 void vrms_sim_fault_expire(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
-/* False before it begins, and when its "for TIME" is over. */
-bool vrms_sim_fault_counts(const struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 
 /* vm.c: QEMU and the guest in it */
