@@ -9,7 +9,7 @@
 
 #include "lab/chaos/chaos_rules.h"
 #include "lab/node/lab.h"
-#include "lab/cluster/view.h"
+#include "lab/node/view.h"
 
 enum { VRMS_LAB_OBSERVED_MAX = 64 };
 

@@ -6,7 +6,7 @@
 #define VRMS_LAB_CLUSTER_CLUSTER_H
 
 #include "lab/node/lab.h"
-#include "lab/cluster/view.h"
+#include "lab/node/view.h"
 
 /* Runs one of Pacemaker's programs on the first node where Pacemaker answers.
  *

@@ -29,7 +29,7 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/guest/files.S \
 	lab/chaos/observer.c lab/chaos/observer.h \
 	lab/demo/tail.c lab/demo/tail.h \
-	lab/cluster/view.c lab/cluster/view.h \
+	lab/node/view.c lab/node/view.h \
 	lab/guest/vm.h lab/cluster/vm_xml.c \
 	lab/command/command_vm.c \
 	lab/cluster/vm_files.c lab/cluster/vm_files.h \

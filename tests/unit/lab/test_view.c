@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/cluster/view.h"
+#include "lab/node/view.h"
 
 #include <errno.h>
 #include <string.h>

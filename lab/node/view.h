@@ -4,8 +4,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_LAB_CLUSTER_VIEW_H
-#define VRMS_LAB_CLUSTER_VIEW_H
+#ifndef VRMS_LAB_NODE_VIEW_H
+#define VRMS_LAB_NODE_VIEW_H
 
 #include <stdbool.h>
 #include <stddef.h>
