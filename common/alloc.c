@@ -33,3 +33,22 @@ char *vrms_xasprintf(const char *format, ...)
 	va_end(values);
 	return VRMS_ALLOCATED(length < 0 ? NULL : text);
 }
+
+void vrms_xappendf(char **text, const char *format, ...)
+{
+	va_list values;
+	char *more;
+
+	va_start(values, format);
+	int length = vasprintf(&more, format, values);
+
+	va_end(values);
+	if (length < 0) {
+		vrms_out_of_memory();
+	}
+	char *longer = vrms_xasprintf("%s%s", *text != NULL ? *text : "", more);
+
+	free(more);
+	free(*text);
+	*text = longer;
+}

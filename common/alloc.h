@@ -35,4 +35,7 @@ char *vrms_xstrdup(const char *text);
 /* Returns the formatted string, which the caller frees. */
 char *vrms_xasprintf(const char *format, ...) VRMS_PRINTF(1, 2) __attribute__((returns_nonnull));
 
+/* Appends formatted text to a string on the heap, which may begin as NULL. */
+void vrms_xappendf(char **text, const char *format, ...) VRMS_PRINTF(2, 3);
+
 #endif

@@ -402,8 +402,7 @@ int vrms_child_run(const struct vrms_child_spec *spec, struct vrms_child_result 
 	return rc < 0 ? vrms_error_errno(error, rc, "%s", name) : 0;
 }
 
-/* Cuts trailing newlines and returns the last line. */
-static const char *last_line(char *text)
+const char *vrms_child_last_line(char *text)
 {
 	size_t length = strlen(text);
 
@@ -422,7 +421,7 @@ int vrms_child_check(const struct vrms_child_spec *spec, struct vrms_error *erro
 	if (rc < 0 || result.exit_code == 0) {
 		return rc;
 	}
-	const char *line = result.errors != NULL ? last_line(result.errors) : "";
+	const char *line = result.errors != NULL ? vrms_child_last_line(result.errors) : "";
 	if (*line == '\0') {
 		return vrms_error_set(error, -EIO, "%s: exit code %d", spec->argv[0],
 				      result.exit_code);

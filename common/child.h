@@ -93,6 +93,9 @@ VRMS_MUST_CHECK int vrms_child_check(const struct vrms_child_spec *spec, struct 
 						   .timeout_ms = (limit_ms)},                    \
 			 error)
 
+/* Cuts the newlines off the end of a captured text, and returns its last line. */
+const char *vrms_child_last_line(char *text);
+
 /* Starts the program and returns once it has been executed.  timeout_ms, passthrough and
  * output_max do not count.  The caller reaps it with vrms_fork_wait() or vrms_fork_end().
  *

@@ -21,7 +21,7 @@ lab_libvrms_lab_a_SOURCES = \
 	lab/node/lab.c lab/node/lab.h \
 	lab/command/log_line.c lab/command/log_line.h \
 	lab/node/lvm.c lab/node/lvm.h \
-	lab/node/members.c lab/node/members.h \
+	lab/node/view.c lab/node/view.h \
 	lab/node/network.c lab/node/network.h \
 	lab/node/node.c lab/node/node.h \
 	lab/node/node_boot.c \

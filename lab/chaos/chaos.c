@@ -9,12 +9,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "lab/chaos/chaos_round.h"
 #include "lab/cluster/cluster.h"
 #include "lab/node/command_rows.h"
 #include "lab/chaos/observer.h"
-#include "lab/node/requirements.h"
 
 extern const char vrms_lab_chaos_script[]; /* lab/chaos/chaos.sh, by lab/guest/files.S */
 
@@ -41,11 +41,6 @@ struct chaos {
 	int round;
 	int64_t begin_ms, slowest_ms;
 };
-
-static int64_t now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
-}
 
 /* words: a function of the script and up to VRMS_CHAOS_ACTIONS_MAX arguments. */
 static int script(const struct chaos *chaos, const char *const *words, char **ret_output,
@@ -134,16 +129,28 @@ static int check_growth(struct chaos *chaos, struct vrms_error *error)
 	return rc;
 }
 
+/* Repairs the lab.  Returns 0 if the cluster has recovered by now. */
+static int repair_and_check(struct chaos *chaos, struct vrms_error *error)
+{
+	int rc = script(chaos, (const char *[]){"mend", NULL}, NULL, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_vms(chaos, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_growth(chaos, error);
+	return rc < 0 ? rc : script(chaos, (const char *[]){"tidy", NULL}, NULL, error);
+}
+
 static int heal(struct chaos *chaos, struct vrms_error *error)
 {
-	int64_t until_ms = now_ms() + chaos->settings.bound_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, chaos->settings.bound_ms);
 
 	while (*chaos->interrupted == 0) {
-		int rc = script(chaos, (const char *[]){"mend", NULL}, NULL, error);
-
-		rc = rc < 0 ? rc : check_vms(chaos, error);
-		rc = rc < 0 ? rc : check_growth(chaos, error);
-		rc = rc < 0 ? rc : script(chaos, (const char *[]){"tidy", NULL}, NULL, error);
+		int rc = repair_and_check(chaos, error);
 		struct vrms_lab_sight sight = vrms_lab_observer_sight(chaos->observer);
 
 		if (sight.broken.text[0] != '\0') {
@@ -154,11 +161,10 @@ static int heal(struct chaos *chaos, struct vrms_error *error)
 			vrms_error_clear(error);
 			return 0;
 		}
-		if (now_ms() >= until_ms) {
+		if (!vrms_deadline_pause(&deadline, STEP_MS)) {
 			return vrms_error_wrap(error, -ETIMEDOUT, "%" PRId64 " s after healing",
 					       chaos->settings.bound_ms / 1000);
 		}
-		vrms_clock_sleep_ms(vrms_clock_system(), STEP_MS);
 	}
 	return error->text[0] == '\0' ? vrms_error_set(error, -EINTR, "interrupted")
 				      : vrms_error_wrap(error, -EINTR, "interrupted");
@@ -200,10 +206,10 @@ static int strike(struct chaos *chaos, struct vrms_error *error)
 static int go_round(struct chaos *chaos, struct vrms_error *error)
 {
 	int rc = strike(chaos, error);
-	int64_t healed_ms = now_ms();
+	int64_t healed_ms = vrms_now_ms();
 
 	rc = rc < 0 ? rc : heal(chaos, error);
-	int64_t took_ms = now_ms() - healed_ms;
+	int64_t took_ms = vrms_now_ms() - healed_ms;
 
 	chaos->slowest_ms = took_ms > chaos->slowest_ms ? took_ms : chaos->slowest_ms;
 	printf(" %s after %.1f s\n", rc < 0 ? "ended" : "well", (double)took_ms / 1000);
@@ -224,18 +230,19 @@ static void sum_up(const struct chaos *chaos)
 	}
 	printf("seed %" PRId64 ": %d rounds in %.1f minutes, %" PRIu64 " restarts of VMs, %" PRIu64
 	       " looks for two copies and two writers, longest recovery %.1f s\n",
-	       chaos->settings.seed, chaos->round, (double)(now_ms() - chaos->begin_ms) / 60000,
-	       sight.start_count, sight.look_count, (double)chaos->slowest_ms / 1000);
+	       chaos->settings.seed, chaos->round,
+	       (double)(vrms_now_ms() - chaos->begin_ms) / 60000, sight.start_count,
+	       sight.look_count, (double)chaos->slowest_ms / 1000);
 }
 
 /* Outside the lab's folder, which "down" removes. */
 static void keep_logs(const struct chaos *chaos)
 {
-	char *folder VRMS_CLEANUP(vrms_freep) = NULL;
+	char *folder VRMS_CLEANUP(vrms_freep) =
+	    vrms_xasprintf("%s.chaos-XXXXXX", vrms_lab_dir(chaos->lab));
 	struct vrms_error error;
 
-	if (asprintf(&folder, "%s.chaos-XXXXXX", vrms_lab_dir(chaos->lab)) < 0 ||
-	    mkdtemp(folder) == NULL) {
+	if (mkdtemp(folder) == NULL) {
 		vrms_lab_complain("no folder for the logs: they stay in the lab's own");
 		return;
 	}
@@ -286,9 +293,9 @@ static int campaign(struct chaos *chaos, struct vrms_error *error)
 	printf("seed %" PRId64 "\n", settings->seed);
 	int rc = heal(chaos, error);
 
-	chaos->begin_ms = now_ms();
+	chaos->begin_ms = vrms_now_ms();
 	while (rc == 0 && chaos->round != settings->rounds &&
-	       now_ms() - chaos->begin_ms < settings->minutes * 60000) {
+	       vrms_now_ms() - chaos->begin_ms < settings->minutes * 60000) {
 		rc = go_round(chaos, error);
 	}
 	sum_up(chaos);
@@ -303,23 +310,30 @@ static int campaign(struct chaos *chaos, struct vrms_error *error)
 			       chaos->round);
 }
 
+static void chaos_done(struct chaos *chaos)
+{
+	vrms_lab_observer_free(chaos->observer);
+	vrms_lab_free(chaos->lab);
+	free(chaos->first_counts);
+}
+
 static int run_chaos(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
-	struct chaos chaos = {.settings = *(const struct settings *)call->settings,
-			      .interrupted = context->interrupted};
-	int rc = vrms_lab_requirements_root(error);
+	struct chaos chaos VRMS_CLEANUP(chaos_done) = {.settings =
+							   *(const struct settings *)call->settings,
+						       .interrupted = context->interrupted};
+	int rc = vrms_lab_open_as_root(call, &chaos.lab, error);
+
+	if (rc < 0) {
+		return rc;
+	}
 
 	if (chaos.settings.seed < 0) {
 		chaos.settings.seed = time(NULL);
 	}
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, &chaos.lab, error);
-	rc = rc < 0 ? rc : prepare(&chaos, error);
-	rc = rc < 0 ? rc : campaign(&chaos, error);
-	vrms_lab_observer_free(chaos.observer);
-	vrms_lab_free(chaos.lab);
-	free(chaos.first_counts);
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	rc = prepare(&chaos, error);
+	return rc < 0 ? rc : campaign(&chaos, error);
 }
 
 static const struct vrms_param options[] = {

@@ -6,13 +6,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/process.h"
 #include "common/thread.h"
 #include "lab/node/node.h"
 #include "lab/cluster/vm_files.h"
 
-enum { LOOK_MS = 200, STILL_MS = 3000, COPIES_MAX = 4, BYTES_MAX = 1 << 20 };
+enum { LOOK_MS = 200, STILL_MS = 3000, COPIES_MAX = 4 };
 
 struct machine {
 	const char *name;
@@ -39,10 +41,11 @@ struct vrms_lab_observer {
 static bool is_paused(pid_t pid, const char *name)
 {
 	char path[VRMS_LAB_PATH_SIZE];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
-	snprintf(path, sizeof(path), "/proc/%d/root/run/libvirt/qemu/%s.xml", (int)pid, name);
-	return vrms_file_read(path, BYTES_MAX, &text, NULL, NULL) < 0 ||
+	snprintf(path, sizeof(path), "root/run/libvirt/qemu/%s.xml", name);
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, path, NULL);
+
+	return text == NULL ||
 	       strstr(text, "<domstatus state='paused' reason='migration'") != NULL ||
 	       strstr(text, "<domstatus state='paused' reason='starting up'") != NULL ||
 	       strstr(text, "<domstatus state='paused' reason='post-copy'") != NULL;
@@ -50,14 +53,12 @@ static bool is_paused(pid_t pid, const char *name)
 
 static void take_process(struct vrms_lab_observer *observer, int node, pid_t pid)
 {
-	char path[64];
-	char *words VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t bytes;
+	char *words VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "cmdline", &bytes);
 	struct vrms_lab_process process;
 
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	if (vrms_file_read(path, BYTES_MAX, &words, &bytes, NULL) < 0 ||
-	    strstr(words, "qemu-system") == NULL || vrms_lab_process_read(pid, &process) < 0) {
+	if (words == NULL || strstr(words, "qemu-system") == NULL ||
+	    vrms_lab_process_read(pid, &process) < 0) {
 		return;
 	}
 	for (int i = 0; i < observer->count; i++) {
@@ -77,19 +78,6 @@ static void take_process(struct vrms_lab_observer *observer, int node, pid_t pid
 			};
 		}
 	}
-}
-
-static int visit(void *context, pid_t pid)
-{
-	struct vrms_lab_observer *observer = context;
-	uint64_t space = vrms_lab_process_pid_ns(pid);
-
-	for (int node = 0; space != 0 && node < vrms_lab_node_count(observer->lab); node++) {
-		if (observer->spaces[node] == space) {
-			take_process(observer, node, pid);
-		}
-	}
-	return 0;
 }
 
 static void check_copies(const struct vrms_lab *lab, struct machine *vm, int64_t now_ms,
@@ -123,13 +111,11 @@ static void check_copies(const struct vrms_lab *lab, struct machine *vm, int64_t
 static void check_disk(const struct vrms_lab *lab, struct machine *vm, int64_t now_ms,
 		       struct vrms_lab_sight *sight)
 {
-	char path[VRMS_LAB_PATH_SIZE];
 	struct vrms_guest_record now, again;
 
-	vrms_lab_vm_disk_path(lab, vm->name, path);
 	/* Twice: a read may meet a write. */
-	if (vrms_guest_record_read(path, &now, NULL) < 0 ||
-	    vrms_guest_record_read(path, &again, NULL) < 0 ||
+	if (vrms_lab_vm_record_read(lab, vm->name, &now) < 0 ||
+	    vrms_lab_vm_record_read(lab, vm->name, &again) < 0 ||
 	    memcmp(&now, &again, sizeof(now)) != 0 || memcmp(&now, &vm->record, sizeof(now)) == 0) {
 		return;
 	}
@@ -145,6 +131,23 @@ static void check_disk(const struct vrms_lab *lab, struct machine *vm, int64_t n
 	vm->counted_ms = now_ms;
 }
 
+/* If /proc cannot be read, no VM is seen to run. */
+static void find_copies(struct vrms_lab_observer *observer)
+{
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+
+	while (vrms_process_next(&walk) > 0) {
+		uint64_t space = vrms_lab_process_pid_ns(walk.pid);
+
+		for (int node = 0; space != 0 && node < vrms_lab_node_count(observer->lab);
+		     node++) {
+			if (observer->spaces[node] == space) {
+				take_process(observer, node, walk.pid);
+			}
+		}
+	}
+}
+
 static void look(struct vrms_lab_observer *observer, struct vrms_lab_sight *sight)
 {
 	for (int node = 0; node < vrms_lab_node_count(observer->lab); node++) {
@@ -153,8 +156,8 @@ static void look(struct vrms_lab_observer *observer, struct vrms_lab_sight *sigh
 		observer->spaces[node] =
 		    vrms_lab_node_find(observer->lab, node, &init, NULL) == 0 ? init.pid_ns : 0;
 	}
-	(void)vrms_lab_process_walk(visit, observer); /* else no VM is seen to run */
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	find_copies(observer);
+	int64_t now_ms = vrms_now_ms();
 
 	sight->look_count++;
 	vrms_error_clear(&sight->unwell);
@@ -183,7 +186,7 @@ static void *run(void *context)
 		pthread_mutex_lock(&observer->mutex);
 		observer->sight = sight;
 		pthread_mutex_unlock(&observer->mutex);
-		vrms_clock_sleep_ms(vrms_clock_system(), LOOK_MS);
+		vrms_sleep_ms(LOOK_MS);
 	}
 	return NULL;
 }
@@ -191,14 +194,12 @@ static void *run(void *context)
 int vrms_lab_observer_start(const struct vrms_lab *lab, const struct vrms_lab_observed *vms,
 			    struct vrms_lab_observer **ret_observer, struct vrms_error *error)
 {
-	struct vrms_lab_observer *observer VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*observer));
+	struct vrms_lab_observer *observer VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc(1, sizeof(*observer));
 	const struct vrms_thread_job job = {.run = run,
 					    .context = observer,
 					    .stack_bytes = 1 << 20};
 
-	if (observer == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	observer->lab = lab;
 	observer->count = vms->count;
 	for (int i = 0; i < vms->count; i++) {

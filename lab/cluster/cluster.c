@@ -5,12 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
+#include "common/xml.h"
 #include "lab/node/internal.h"
 #include "lab/node/iscsi.h"
 #include "lab/node/node.h"
 #include "lab/node/config_files.h"
-#include "lab/cluster/xml.h"
 
 enum {
 	ASK_TIMEOUT_MS = 30000,
@@ -59,18 +60,6 @@ static const struct setting resource_defaults[] = {
     {"migration-threshold", "3"},
 };
 
-/* Why a program that ran has failed: its last line on stderr. */
-static const char *last_line(char *text)
-{
-	char *line;
-
-	for (size_t length = strlen(text); length > 0 && text[length - 1] == '\n'; length--) {
-		text[length - 1] = '\0';
-	}
-	line = strrchr(text, '\n');
-	return line != NULL ? line + 1 : text;
-}
-
 /* Returns the exit code or a negative errno. */
 static int run_on(const struct vrms_lab *lab, int index, const struct vrms_child_spec *spec,
 		  char **ret_output, struct vrms_error *error)
@@ -83,7 +72,7 @@ static int run_on(const struct vrms_lab *lab, int index, const struct vrms_child
 	}
 	if (result.exit_code != 0) {
 		vrms_error_set(error, -EIO, "%s: %s", spec->argv[0],
-			       result.errors != NULL ? last_line(result.errors) : "failed");
+			       vrms_child_last_line(result.errors));
 	} else if (ret_output != NULL) {
 		*ret_output = VRMS_TAKE(result.output);
 	}
@@ -144,12 +133,12 @@ int vrms_lab_cluster_wait_idle(const struct vrms_lab *lab, int64_t timeout_ms,
 			       struct vrms_error *error)
 {
 	const char *argv[] = {"crm_resource", "--wait", "--timeout", "10s", NULL};
-	int64_t until_ms = vrms_clock_now_ms(vrms_clock_system()) + timeout_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, timeout_ms);
 	int rc;
 
 	do {
 		rc = run_anywhere(lab, argv, NULL, NULL, error);
-	} while (rc > 0 && vrms_clock_now_ms(vrms_clock_system()) < until_ms);
+	} while (rc > 0 && !vrms_deadline_has_passed(&deadline));
 	return rc <= 0 ? rc : vrms_error_wrap(error, -ETIMEDOUT, "Pacemaker does not come to rest");
 }
 
@@ -163,21 +152,21 @@ int vrms_lab_cluster_view(const struct vrms_lab *lab, struct vrms_lab_view *ret_
 	return rc < 0 ? rc : vrms_lab_view_parse(output, ret_view, error);
 }
 
-static void add_settings(struct vrms_xml_text *xml, const char *set, const char *prefix,
+static void add_settings(xmlNode *parent, const char *set, const char *prefix,
 			 const struct setting *settings, size_t count)
 {
-	vrms_xml_text_begin(xml, set, "id", prefix, NULL);
+	xmlNode *element = vrms_xml_add(parent, set, "id", prefix, NULL);
+
 	for (size_t i = 0; i < count; i++) {
 		char id[128];
 
 		snprintf(id, sizeof(id), "%s-%s", prefix, settings[i].name);
-		vrms_xml_text_empty(xml, "nvpair", "id", id, "name", settings[i].name, "value",
-				    settings[i].value, NULL);
+		vrms_xml_add(element, "nvpair", "id", id, "name", settings[i].name, "value",
+			     settings[i].value, NULL);
 	}
-	vrms_xml_text_end(xml);
 }
 
-static void add_properties(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
 {
 	struct setting all[VRMS_COUNT_OF(properties) + 3];
 	bool is_crowded = vrms_lab_is_crowded(&lab->setup);
@@ -194,7 +183,7 @@ static void add_properties(struct vrms_xml_text *xml, const struct vrms_lab *lab
 		all[count++] = policy;
 		all[count++] = attempts;
 	}
-	add_settings(xml, "cluster_property_set", "cib-bootstrap-options", all, count);
+	add_settings(parent, "cluster_property_set", "cib-bootstrap-options", all, count);
 }
 
 enum { HOSTS_SIZE = VRMS_LAB_NODES_MAX * VRMS_LAB_NODE_NAME_SIZE };
@@ -216,22 +205,22 @@ static bool has_claims(const struct vrms_lab *lab)
 	return vrms_lab_has_vrmsd(lab) && vrms_lab_node_count(lab) == 2;
 }
 
-static void add_fence(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
 {
 	char hosts[HOSTS_SIZE];
 
 	list_hosts(lab, hosts);
 	const struct setting params[] = {{"pcmk_host_list", hosts}, {"pcmk_off_timeout", "20s"}};
 
-	vrms_xml_text_begin(xml, "primitive", "id", "fence", "class", "stonith", "type",
-			    "fence_vrms_lab", NULL);
-	add_settings(xml, "instance_attributes", "fence-params", params,
+	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", "fence", "class", "stonith",
+					  "type", "fence_vrms_lab", NULL);
+
+	add_settings(primitive, "instance_attributes", "fence-params", params,
 		     vrms_lab_has_vrmsd(lab) ? 2 : 1);
-	vrms_xml_text_begin(xml, "operations", NULL);
-	vrms_xml_text_empty(xml, "op", "id", "fence-monitor", "name", "monitor", "interval", "60s",
-			    "timeout", "20s", NULL);
-	vrms_xml_text_end(xml);
-	vrms_xml_text_end(xml);
+	xmlNode *operations = vrms_xml_add(primitive, "operations", NULL);
+
+	vrms_xml_add(operations, "op", "id", "fence-monitor", "name", "monitor", "interval", "60s",
+		     "timeout", "20s", NULL);
 }
 
 /* From the last packet to a loss under corosync's own token: token and consensus, 1.2 times that
@@ -245,7 +234,7 @@ static int detection_s(const struct vrms_lab *lab)
 }
 
 /* The second opinion; a refusal is an answer, not a failure to be tried again. */
-static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab, const char *id)
+static void add_verdict(xmlNode *parent, const struct vrms_lab *lab, const char *id)
 {
 	char hosts[HOSTS_SIZE], grace[16], timeout[16], set[64];
 	const struct setting params[] = {
@@ -264,14 +253,14 @@ static void add_verdict(struct vrms_xml_text *xml, const struct vrms_lab *lab, c
 	snprintf(grace, sizeof(grace), "%ds", detection_s(lab));
 	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + (has_claims(lab) ? 360 : 20));
 	snprintf(set, sizeof(set), "%s-params", id);
-	vrms_xml_text_begin(xml, "primitive", "id", id, "class", "stonith", "type",
-			    "fence_vrms_verdict", NULL);
-	add_settings(xml, "instance_attributes", set, params, VRMS_COUNT_OF(params));
-	vrms_xml_text_end(xml);
+	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", id, "class", "stonith", "type",
+					  "fence_vrms_verdict", NULL);
+
+	add_settings(primitive, "instance_attributes", set, params, VRMS_COUNT_OF(params));
 }
 
 /* Cuts a node off from its LUNs at once; its power goes behind that, in nobody's way. */
-static void add_san(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_san(xmlNode *parent, const struct vrms_lab *lab)
 {
 	char luns[VRMS_LAB_LUNS_TEXT_SIZE], hosts[HOSTS_SIZE];
 	const struct setting params[] = {
@@ -285,11 +274,11 @@ static void add_san(struct vrms_xml_text *xml, const struct vrms_lab *lab)
 
 	list_hosts(lab, hosts);
 	vrms_lab_iscsi_luns_print(lab, luns);
-	vrms_xml_text_begin(xml, "primitive", "id", "san", "class", "stonith", "type",
-			    "fence_vrms_scsi", NULL);
-	add_settings(xml, "instance_attributes", "san-params", params, VRMS_COUNT_OF(params));
-	add_settings(xml, "meta_attributes", "san-meta", meta, VRMS_COUNT_OF(meta));
-	vrms_xml_text_end(xml);
+	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", "san", "class", "stonith",
+					  "type", "fence_vrms_scsi", NULL);
+
+	add_settings(primitive, "instance_attributes", "san-params", params, VRMS_COUNT_OF(params));
+	add_settings(primitive, "meta_attributes", "san-meta", meta, VRMS_COUNT_OF(meta));
 }
 
 /* The fence devices in the order of their levels, which count from 0 here; NULL behind the last. */
@@ -306,104 +295,97 @@ static const char *verdict_of(int level)
 	return level == 0 ? "verdict" : "verdict2";
 }
 
-static void add_level(struct vrms_xml_text *xml, const struct vrms_lab *lab, const char *node,
-		      int level)
+static void add_level(xmlNode *parent, const struct vrms_lab *lab, const char *node, int level)
 {
 	char id[64], index[16], both[64];
 
 	snprintf(id, sizeof(id), "level-%s-%d", node, level + 1);
 	snprintf(index, sizeof(index), "%d", level + 1);
 	snprintf(both, sizeof(both), "%s,%s", verdict_of(level), device_of(lab, level));
-	vrms_xml_text_empty(xml, "fencing-level", "id", id, "target", node, "index", index,
-			    "devices", vrms_lab_has_vrmsd(lab) ? both : device_of(lab, level),
-			    NULL);
+	vrms_xml_add(parent, "fencing-level", "id", id, "target", node, "index", index, "devices",
+		     vrms_lab_has_vrmsd(lab) ? both : device_of(lab, level), NULL);
 }
 
-static void add_topology(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_topology(xmlNode *parent, const struct vrms_lab *lab)
 {
 	if (!vrms_lab_has_iscsi(lab) && !vrms_lab_has_vrmsd(lab)) {
 		return;
 	}
-	vrms_xml_text_begin(xml, "fencing-topology", NULL);
+	xmlNode *topology = vrms_xml_add(parent, "fencing-topology", NULL);
+
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
 		for (int level = 0; device_of(lab, level) != NULL; level++) {
-			add_level(xml, lab, vrms_lab_node_name(lab, i), level);
+			add_level(topology, lab, vrms_lab_node_name(lab, i), level);
 		}
 	}
-	vrms_xml_text_end(xml);
 }
 
-static void add_nodes(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_nodes(xmlNode *parent, const struct vrms_lab *lab)
 {
-	vrms_xml_text_begin(xml, "nodes", NULL);
+	xmlNode *nodes = vrms_xml_add(parent, "nodes", NULL);
+
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
 		char id[16], prefix[64];
 
 		snprintf(id, sizeof(id), "%d", i + 1);
 		snprintf(prefix, sizeof(prefix), "%s-capacity", vrms_lab_node_name(lab, i));
-		vrms_xml_text_begin(xml, "node", "id", id, "uname", vrms_lab_node_name(lab, i),
-				    NULL);
+		xmlNode *node = vrms_xml_add(nodes, "node", "id", id, "uname",
+					     vrms_lab_node_name(lab, i), NULL);
+
 		if (!lab->setup.without_sizes) {
-			add_settings(xml, "utilization", prefix, capacity, VRMS_COUNT_OF(capacity));
+			add_settings(node, "utilization", prefix, capacity,
+				     VRMS_COUNT_OF(capacity));
 		}
-		vrms_xml_text_end(xml);
 	}
-	vrms_xml_text_end(xml);
 }
 
-static void add_devices(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_devices(xmlNode *parent, const struct vrms_lab *lab)
 {
-	vrms_xml_text_begin(xml, "resources", NULL);
-	add_fence(xml, lab);
+	xmlNode *resources = vrms_xml_add(parent, "resources", NULL);
+
+	add_fence(resources, lab);
 	if (vrms_lab_has_iscsi(lab)) {
-		add_san(xml, lab);
+		add_san(resources, lab);
 	}
 	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
-		add_verdict(xml, lab, verdict_of(level));
+		add_verdict(resources, lab, verdict_of(level));
 	}
-	vrms_xml_text_end(xml);
 }
 
 /* A second opinion is started only where the device behind it is.  Pacemaker's fencer begins a
  * level as soon as a node has answered on which the first device is started, or else when all have
  * answered.  For the second device it waits likewise, but no later answer wakes it any more
  * (stonith_choose_peer() and process_remote_stonith_query() in fenced_remote.c). */
-static void add_ties(struct vrms_xml_text *xml, const struct vrms_lab *lab)
+static void add_ties(xmlNode *parent, const struct vrms_lab *lab)
 {
-	vrms_xml_text_begin(xml, "constraints", NULL);
+	xmlNode *constraints = vrms_xml_add(parent, "constraints", NULL);
+
 	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
 		const char *verdict = verdict_of(level), *device = device_of(lab, level);
 		char id[64];
 
 		snprintf(id, sizeof(id), "%s-with-%s", verdict, device);
-		vrms_xml_text_empty(xml, "rsc_colocation", "id", id, "rsc", verdict, "with-rsc",
-				    device, "score", "INFINITY", NULL);
+		vrms_xml_add(constraints, "rsc_colocation", "id", id, "rsc", verdict, "with-rsc",
+			     device, "score", "INFINITY", NULL);
 		snprintf(id, sizeof(id), "%s-after-%s", verdict, device);
-		vrms_xml_text_empty(xml, "rsc_order", "id", id, "first", device, "then", verdict,
-				    NULL);
+		vrms_xml_add(constraints, "rsc_order", "id", id, "first", device, "then", verdict,
+			     NULL);
 	}
-	vrms_xml_text_end(xml);
 }
 
 static char *configuration_xml(const struct vrms_lab *lab)
 {
-	struct vrms_xml_text xml;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_new("configuration"));
+	xmlNode *configuration = xmlDocGetRootElement(document);
 
-	vrms_xml_text_init(&xml);
-	vrms_xml_text_begin(&xml, "configuration", NULL);
-	vrms_xml_text_begin(&xml, "crm_config", NULL);
-	add_properties(&xml, lab);
-	vrms_xml_text_end(&xml);
-	add_nodes(&xml, lab);
-	add_devices(&xml, lab);
-	add_ties(&xml, lab);
-	add_topology(&xml, lab);
-	vrms_xml_text_begin(&xml, "rsc_defaults", NULL);
-	add_settings(&xml, "meta_attributes", "rsc-options", resource_defaults,
-		     VRMS_COUNT_OF(resource_defaults));
-	vrms_xml_text_end(&xml);
-	vrms_xml_text_end(&xml);
-	return vrms_xml_text_done(&xml);
+	add_properties(vrms_xml_add(configuration, "crm_config", NULL), lab);
+	add_nodes(configuration, lab);
+	add_devices(configuration, lab);
+	add_ties(configuration, lab);
+	add_topology(configuration, lab);
+	add_settings(vrms_xml_add(configuration, "rsc_defaults", NULL), "meta_attributes",
+		     "rsc-options", resource_defaults, VRMS_COUNT_OF(resource_defaults));
+	return VRMS_ALLOCATED(vrms_xml_print(configuration, VRMS_XML_INDENT));
 }
 
 int vrms_lab_cluster_configure(const struct vrms_lab *lab, struct vrms_error *error)
@@ -421,8 +403,6 @@ int vrms_lab_cluster_configure(const struct vrms_lab *lab, struct vrms_error *er
 	vrms_error_clear(error);
 
 	char *xml VRMS_CLEANUP(vrms_freep) = configuration_xml(lab);
-	if (xml == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+
 	return vrms_lab_cluster_modify(lab, "configuration", xml, error);
 }

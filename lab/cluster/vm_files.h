@@ -5,18 +5,16 @@
 #ifndef VRMS_LAB_CLUSTER_VM_FILES_H
 #define VRMS_LAB_CLUSTER_VM_FILES_H
 
-#include "lab/node/lab.h"
+#include "lab/node/internal.h"
 #include "lab/guest/vm.h"
 
-enum { VRMS_LAB_PATH_SIZE = 512 };
-
 /* Host paths.  vm: its name. */
-void vrms_lab_vm_xml_path(const struct vrms_lab *lab, const char *vm,
-			  char path[VRMS_LAB_PATH_SIZE]);
-void vrms_lab_vm_disk_path(const struct vrms_lab *lab, const char *vm,
-			   char path[VRMS_LAB_PATH_SIZE]);
-void vrms_lab_vm_console_path(const struct vrms_lab *lab, const char *vm,
-			      char path[VRMS_LAB_PATH_SIZE]);
+struct vrms_lab_path vrms_lab_vm_xml_path(const struct vrms_lab *lab, const char *vm);
+struct vrms_lab_path vrms_lab_vm_disk_path(const struct vrms_lab *lab, const char *vm);
+
+/* Reads what the guest has last written to its disk; see vrms_guest_record_read(). */
+VRMS_MUST_CHECK int vrms_lab_vm_record_read(const struct vrms_lab *lab, const char *vm,
+					    struct vrms_guest_record *ret_record);
 
 /* Fills in what the user has not said: name, UUID, memory.
  *
@@ -44,8 +42,7 @@ VRMS_MUST_CHECK int vrms_lab_vm_files_create(const struct vrms_lab *lab,
 VRMS_MUST_CHECK int vrms_lab_vm_files_remove(const struct vrms_lab *lab, const char *vm,
 					     struct vrms_error *error);
 
-/* Memory in MiB as the VM's domain XML says; -ENOENT when there is none. */
-VRMS_MUST_CHECK int vrms_lab_vm_memory_read(const struct vrms_lab *lab, const char *vm,
-					    int *ret_mib, struct vrms_error *error);
+/* Returns the memory in MiB that the VM's domain XML names, or 0 if that cannot be read. */
+int vrms_lab_vm_memory_mib(const struct vrms_lab *lab, const char *vm);
 
 #endif

@@ -9,7 +9,6 @@
 #include "common/parse.h"
 #include "lab/node/array.h"
 #include "lab/node/command_rows.h"
-#include "lab/node/requirements.h"
 
 enum { DURATION_MS_MAX = 86400000 };
 
@@ -78,8 +77,8 @@ static int run_array(const struct vrms_call *call, struct vrms_error *error)
 		vrms_error_set(error, -ERANGE, "\"%s\" is longer than a day", call->argv[1]);
 		return VRMS_LAB_EXIT_USAGE;
 	}
-	int rc = vrms_lab_requirements_root(error);
-	rc = rc < 0 ? rc : vrms_lab_open(&vrms_lab_context_of(call)->place, &lab, error);
+	int rc = vrms_lab_open_as_root(call, &lab, error);
+
 	if (rc == 0 && !vrms_lab_has_iscsi(lab)) {
 		return vrms_error_set(error, -ENODEV,
 				      "lab \"%s\" has no array: it is made by up --san iscsi",

@@ -2,7 +2,6 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,24 +11,15 @@
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
 #include "lab/node/lvm.h"
-#include "lab/node/requirements.h"
 #include "lab/node/wait.h"
 
 enum { TIMEOUT_MS_MAX = 3600000 };
 
 struct up_settings {
-	int64_t node_count, token_ms; /* 0: not given */
-	int64_t boot_delay_ms;        /* -1: not given */
-	int64_t timeout_ms;           /* 0: not given */
-	int san;                      /* index into `sans` */
+	struct vrms_lab_options options;
+	int64_t node_count;
+	int san; /* index into `sans` */
 	struct vrms_texts stages_of;
-	bool without_libvirt;
-	bool with_vrmsd;
-	bool with_locks;
-	bool with_qemu_user;
-	bool is_shared;
-	bool without_sizes;
-	bool without_wait;
 };
 
 static const char *const sans[] = {"folder", "iscsi", "lvm", NULL};
@@ -43,7 +33,7 @@ static const struct vrms_param up_options[] = {
      .maximum = VRMS_LAB_NODES_MAX,
      .shortdesc = "how many nodes; without it 3"},
     {.name = "token",
-     VRMS_INTEGER_IN(struct up_settings, token_ms),
+     VRMS_INTEGER_IN(struct up_settings, options.token_ms),
      .value = "MS",
      .minimum = VRMS_LAB_TOKEN_MS_MIN,
      .maximum = VRMS_LAB_TOKEN_MS_MAX,
@@ -54,10 +44,10 @@ static const struct vrms_param up_options[] = {
      .later = true,
      .shortdesc = "this node runs another staged version"},
     {.name = "no-libvirt",
-     VRMS_FLAG_IN(struct up_settings, without_libvirt),
+     VRMS_FLAG_IN(struct up_settings, options.without_libvirt),
      .shortdesc = "nodes without libvirtd, for many of them"},
     {.name = "vrmsd",
-     VRMS_FLAG_IN(struct up_settings, with_vrmsd),
+     VRMS_FLAG_IN(struct up_settings, options.with_vrmsd),
      .shortdesc = "nodes with vrmsd and beats in the shared folder"},
     {.name = "san",
      VRMS_CHOICE_IN(struct up_settings, san, sans),
@@ -65,30 +55,30 @@ static const struct vrms_param up_options[] = {
      .fallback = "folder",
      .shortdesc = "where disks are; iscsi: LUNs of a target, SAN fencing; lvm: a volume group"},
     {.name = "locks",
-     VRMS_FLAG_IN(struct up_settings, with_locks),
+     VRMS_FLAG_IN(struct up_settings, options.with_locks),
      .shortdesc = "VMs under libvirt's lock manager (virtlockd)"},
     {.name = "qemu-user",
-     VRMS_FLAG_IN(struct up_settings, with_qemu_user),
+     VRMS_FLAG_IN(struct up_settings, options.with_qemu_user),
      .shortdesc = "QEMU runs as libvirt's own user, not as root"},
     {.name = "shared",
-     VRMS_FLAG_IN(struct up_settings, is_shared),
+     VRMS_FLAG_IN(struct up_settings, options.is_shared),
      .shortdesc = "other labs run beside this one: no real-time priority"},
     {.name = "no-sizes",
-     VRMS_FLAG_IN(struct up_settings, without_sizes),
+     VRMS_FLAG_IN(struct up_settings, options.without_sizes),
      .shortdesc = "nodes declare no sizes, and Pacemaker counts none"},
     {.name = "boot-delay",
-     VRMS_DURATION_IN(struct up_settings, boot_delay_ms),
+     VRMS_DURATION_IN(struct up_settings, options.boot_delay_ms),
      .value = "TIME",
      .absent = -1,
      .shortdesc = "from off to on in a power cycle; without it 5s"},
     {.name = "timeout",
-     VRMS_DURATION_IN(struct up_settings, timeout_ms),
+     VRMS_DURATION_IN(struct up_settings, options.timeout_ms),
      .value = "TIME",
      .minimum = 1,
      .maximum = TIMEOUT_MS_MAX,
      .shortdesc = "give up after this; without it 300s"},
     {.name = "no-wait",
-     VRMS_FLAG_IN(struct up_settings, without_wait),
+     VRMS_FLAG_IN(struct up_settings, options.without_wait),
      .shortdesc = "do not wait until all nodes are online"},
 };
 
@@ -118,29 +108,21 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	const struct up_settings *up = call->settings;
-	const struct vrms_clock *clock = vrms_clock_system();
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
-	struct vrms_lab_options options;
+	struct vrms_lab_options options = up->options, defaults;
 	char last[512] = "";
-	int64_t start_ms = vrms_clock_now_ms(clock);
+	int64_t start_ms = vrms_now_ms();
 
-	vrms_lab_options_init(&options);
+	vrms_lab_options_init(&defaults);
 	options.place = context->place;
-	options.node_count = up->node_count > 0 ? (int)up->node_count : options.node_count;
+	options.node_count = up->node_count > 0 ? (int)up->node_count : defaults.node_count;
 	options.stages_of = up->stages_of.rows;
 	options.stage_of_count = up->stages_of.count;
-	options.token_ms = up->token_ms;
-	options.boot_delay_ms = up->boot_delay_ms >= 0 ? up->boot_delay_ms : options.boot_delay_ms;
-	options.timeout_ms = up->timeout_ms > 0 ? up->timeout_ms : options.timeout_ms;
-	options.without_libvirt = up->without_libvirt;
-	options.with_vrmsd = up->with_vrmsd;
+	options.boot_delay_ms =
+	    options.boot_delay_ms >= 0 ? options.boot_delay_ms : defaults.boot_delay_ms;
+	options.timeout_ms = options.timeout_ms > 0 ? options.timeout_ms : defaults.timeout_ms;
 	options.with_iscsi = strcmp(sans[up->san], "iscsi") == 0;
 	options.with_lvm = strcmp(sans[up->san], "lvm") == 0;
-	options.with_locks = up->with_locks;
-	options.with_qemu_user = up->with_qemu_user;
-	options.is_shared = up->is_shared;
-	options.without_sizes = up->without_sizes;
-	options.without_wait = up->without_wait;
 	options.interrupted = context->interrupted;
 	options.progress = isatty(STDERR_FILENO) ? show_progress : NULL;
 	options.progress_context = last;
@@ -158,7 +140,7 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	}
 	printf("lab %s: %d node%s %s after %.1f s\n", vrms_lab_name(lab), options.node_count,
 	       options.node_count > 1 ? "s" : "", options.without_wait ? "booted" : "online",
-	       (double)(vrms_clock_now_ms(clock) - start_ms) / 1000);
+	       (double)(vrms_now_ms() - start_ms) / 1000);
 	return VRMS_LAB_EXIT_OK;
 }
 
@@ -174,14 +156,12 @@ static const struct vrms_param down_options[] = {
 
 static int run_down(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	const struct down_settings *down = call->settings;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 
-	int rc = vrms_lab_requirements_root(error);
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, &lab, error);
-	rc = rc < 0 ? rc : vrms_lab_down(lab, down->keep, error);
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	int rc = vrms_lab_open_as_root(call, &lab, error);
+
+	return rc < 0 ? rc : vrms_lab_down(lab, down->keep, error);
 }
 
 struct wait_settings {
@@ -203,14 +183,12 @@ static int run_wait(const struct vrms_call *call, struct vrms_error *error)
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	const struct wait_settings *given = call->settings;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
-	struct vrms_lab_wait wait = {.interrupted = context->interrupted};
+	struct vrms_lab_wait wait = {.deadline = vrms_deadline_in(NULL, given->timeout_ms),
+				     .interrupted = context->interrupted};
+	int rc = vrms_lab_open_as_root(call, &lab, error);
 
-	wait.until_ms = vrms_clock_now_ms(vrms_clock_system()) + given->timeout_ms;
-	int rc = vrms_lab_requirements_root(error);
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, &lab, error);
 	rc = rc < 0 ? rc : vrms_lab_wait_booted(lab, &wait, error);
-	rc = rc < 0 ? rc : vrms_lab_wait_members(lab, &wait, error);
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc < 0 ? rc : vrms_lab_wait_members(lab, &wait, error);
 }
 
 const struct vrms_command *vrms_lab_lab_rows(void)

@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/file.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
 #include "lab/command/log_line.h"
-#include "lab/node/requirements.h"
 
 enum {
 	LINES_MAX = 1000000,
@@ -71,12 +71,9 @@ static int read_tail(const char *path, char **ret_text, struct vrms_error *error
 {
 	struct stat status;
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
-	char *text VRMS_CLEANUP(vrms_freep) = malloc(TAIL_BYTES_MAX + 1);
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(TAIL_BYTES_MAX + 1, 1);
 	ssize_t got = 0;
 
-	if (text == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "%s", path);
-	}
 	if (fd < 0 && errno != ENOENT) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
@@ -89,7 +86,6 @@ static int read_tail(const char *path, char **ret_text, struct vrms_error *error
 	if (got < 0) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	text[got] = '\0';
 	*ret_text = VRMS_TAKE(text);
 	return 0;
 }
@@ -101,12 +97,10 @@ static int gather(struct sources *sources, struct vrms_lab_log_lines *lines,
 		struct source *source = &sources->items[i];
 		int rc = read_tail(source->path.text, &source->text, error);
 
-		if (rc == 0) {
-			rc = vrms_lab_log_lines_add(lines, source->name, source->text);
-		}
 		if (rc < 0) {
 			return rc;
 		}
+		vrms_lab_log_lines_add(lines, source->name, source->text);
 	}
 	vrms_lab_log_lines_sort(lines);
 	return 0;
@@ -149,16 +143,14 @@ static const struct vrms_param logs_options[] = {
 
 static int run_logs(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	const struct logs_settings *logs = call->settings;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	struct sources sources VRMS_CLEANUP(close_sources) = {.count = 0};
 	struct vrms_lab_log_lines lines VRMS_CLEANUP(vrms_lab_log_lines_done) = {.items = NULL};
 	size_t wanted = (size_t)logs->line_count;
 	int index = -1;
-	int rc = vrms_lab_requirements_root(error);
+	int rc = vrms_lab_open_as_root(call, &lab, error);
 
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, &lab, error);
 	if (rc == 0 && call->argc > 0) {
 		rc = vrms_lab_node_index(lab, call->argv[0], &index, error);
 	}

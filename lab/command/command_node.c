@@ -10,24 +10,14 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/fork.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
 #include "lab/node/network.h"
 #include "lab/node/node.h"
 #include "lab/node/powerd.h"
-#include "lab/node/requirements.h"
 
 enum { ENVIRONMENT_MAX = 16, EXIT_NOT_FOUND = 127, EXIT_NOT_RUN = 126 };
-
-/* Opens the lab and finds the node that argv[0] names. */
-static int open_node(const struct vrms_lab_context *context, const char *name,
-		     struct vrms_lab **ret_lab, int *ret_index, struct vrms_error *error)
-{
-	int rc = vrms_lab_requirements_root(error);
-
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, ret_lab, error);
-	return rc < 0 ? rc : vrms_lab_node_index(*ret_lab, name, ret_index, error);
-}
 
 /* ---- exec, shell ---- */
 
@@ -93,54 +83,51 @@ static void go_in(int node_fd, char **argv, const volatile sig_atomic_t *interru
 		fprintf(stderr, "vrms-lab: the node cannot be entered: %s\n", strerror(errno));
 		_exit(VRMS_LAB_EXIT_FAILED);
 	}
-	pid_t pid = fork();
+	pid_t pid = vrms_fork(0, NULL, NULL);
+
 	if (pid == 0) {
 		become_program(argv);
 	}
 	if (pid < 0) {
-		fprintf(stderr, "vrms-lab: fork: %s\n", strerror(errno));
+		fprintf(stderr, "vrms-lab: fork: %s\n", strerror(-pid));
 		_exit(VRMS_LAB_EXIT_FAILED);
 	}
 	_exit(wait_for_program(pid, interrupted));
 }
 
-static int run_in_node(const struct vrms_lab_context *context, const char *name, char **argv,
-		       struct vrms_error *error)
+static int run_in_node(const struct vrms_call *call, char **argv, struct vrms_error *error)
 {
+	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	int index = 0;
-	int rc = open_node(context, name, &lab, &index, error);
+	int rc = vrms_lab_open_node(call, &lab, &index, error);
 
 	rc = rc < 0 ? rc : check_awake(lab, index, error);
 	int fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? rc : vrms_lab_node_open(lab, index, error);
 	if (fd < 0) {
 		return VRMS_LAB_EXIT_FAILED;
 	}
-	pid_t pid = fork();
+	pid_t pid = vrms_fork(0, NULL, error);
+
 	if (pid == 0) {
 		go_in(fd, argv, context->interrupted);
 	}
-	if (pid < 0) {
-		vrms_error_errno(error, -errno, "fork");
-		return VRMS_LAB_EXIT_FAILED;
-	}
-	return wait_for_program(pid, context->interrupted);
+	return pid < 0 ? pid : wait_for_program(pid, context->interrupted);
 }
 
 static int run_exec(const struct vrms_call *call, struct vrms_error *error)
 {
-	return run_in_node(vrms_lab_context_of(call), call->argv[0], call->argv + 1, error);
+	return run_in_node(call, call->argv + 1, error);
 }
 
 static int run_shell(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	static char bash[] = "bash";
 	static char sh[] = "sh";
 	static char login[] = "-l";
 	char *shell[] = {access("/bin/bash", X_OK) == 0 ? bash : sh, login, NULL};
 
-	return run_in_node(context, call->argv[0], shell, error);
+	return run_in_node(call, shell, error);
 }
 
 /* ---- power ---- */
@@ -194,51 +181,48 @@ static int press(struct vrms_lab *lab, const char *name, enum vrms_lab_power act
 
 static int run_power(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	enum vrms_lab_power action = VRMS_LAB_POWER_STATUS;
 
 	if (find_button(call->argv[0], &action, error) < 0) {
 		return VRMS_LAB_EXIT_USAGE;
 	}
-	int rc = vrms_lab_requirements_root(error);
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, &lab, error);
+	int rc = vrms_lab_open_as_root(call, &lab, error);
+
 	rc = rc < 0 ? rc : revive_switch(lab, error);
 	for (char **name = call->argv + 1; rc == 0 && *name != NULL; name++) {
 		rc = press(lab, *name, action, error);
 	}
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 /* ---- freeze, thaw ---- */
 
-static int change_nodes(const struct vrms_lab_context *context, char **names,
+static int change_nodes(const struct vrms_call *call,
 			int (*change)(struct vrms_lab *lab, int index, struct vrms_error *error),
 			struct vrms_error *error)
 {
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 
-	for (; *names != NULL; names++) {
-		int index = 0;
-		int rc = lab == NULL ? open_node(context, *names, &lab, &index, error)
-				     : vrms_lab_node_index(lab, *names, &index, error);
+	int rc = vrms_lab_open_as_root(call, &lab, error);
 
+	for (int i = 0; rc == 0 && i < call->argc; i++) {
+		int index = 0;
+
+		rc = vrms_lab_node_index(lab, call->argv[i], &index, error);
 		rc = rc < 0 ? rc : change(lab, index, error);
-		if (rc < 0) {
-			return VRMS_LAB_EXIT_FAILED;
-		}
 	}
-	return VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 static int run_freeze(const struct vrms_call *call, struct vrms_error *error)
 {
-	return change_nodes(vrms_lab_context_of(call), call->argv, vrms_lab_freeze, error);
+	return change_nodes(call, vrms_lab_freeze, error);
 }
 
 static int run_thaw(const struct vrms_call *call, struct vrms_error *error)
 {
-	return change_nodes(vrms_lab_context_of(call), call->argv, vrms_lab_thaw, error);
+	return change_nodes(call, vrms_lab_thaw, error);
 }
 
 const struct vrms_command *vrms_lab_node_rows(void)

@@ -9,70 +9,57 @@
 #include "lab/node/command_rows.h"
 #include "lab/node/network.h"
 #include "lab/node/powerd.h"
-#include "lab/node/requirements.h"
 
-/* Opens the lab and finds argv[0], a node; argv[1], when `what` is not NULL, has to be that. */
-static int open_node(const struct vrms_lab_context *context, char **argv, const char *what,
-		     struct vrms_lab **ret_lab, int *ret_index, struct vrms_error *error)
-{
-	int rc = vrms_lab_requirements_root(error);
-
-	if (rc == 0 && what != NULL && strcmp(argv[1], what) != 0) {
-		rc = vrms_error_set(error, -EINVAL, "\"%s\" is not \"%s\"", argv[1], what);
-	}
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, ret_lab, error);
-	return rc < 0 ? rc : vrms_lab_node_index(*ret_lab, argv[0], ret_index, error);
-}
-
-static int set_cable(const struct vrms_lab_context *context, char **argv, bool is_plugged,
-		     struct vrms_error *error)
+static int set_cable(const struct vrms_call *call, bool is_plugged, struct vrms_error *error)
 {
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
+	char **argv = call->argv;
 	int index;
 	bool is_san = strcmp(argv[1], "san") == 0;
 
 	if (!is_san && strcmp(argv[1], "guests") != 0) {
-		vrms_error_set(error, -EINVAL, "\"%s\" is not \"san\" or \"guests\"", argv[1]);
-		return VRMS_LAB_EXIT_FAILED;
+		return vrms_error_set(error, -EINVAL, "\"%s\" is not \"san\" or \"guests\"",
+				      argv[1]);
 	}
-	int rc = open_node(context, argv, NULL, &lab, &index, error);
+	int rc = vrms_lab_open_node(call, &lab, &index, error);
 
 	if (rc == 0) {
 		rc = is_san ? vrms_lab_network_san_set(lab, index, is_plugged, error)
 			    : vrms_lab_network_guests_set(lab, index, is_plugged, error);
 	}
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 static int run_unplug(const struct vrms_call *call, struct vrms_error *error)
 {
-	return set_cable(vrms_lab_context_of(call), call->argv, false, error);
+	return set_cable(call, false, error);
 }
 
 static int run_plug(const struct vrms_call *call, struct vrms_error *error)
 {
-	return set_cable(vrms_lab_context_of(call), call->argv, true, error);
+	return set_cable(call, true, error);
 }
 
 static int run_slow(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	char **argv = call->argv;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	int64_t rate_kbit = 0;
 	int index;
-	int rc = open_node(context, argv, "san", &lab, &index, error);
+
+	if (strcmp(argv[1], "san") != 0) {
+		return vrms_error_set(error, -EINVAL, "\"%s\" is not \"san\"", argv[1]);
+	}
+	int rc = vrms_lab_open_node(call, &lab, &index, error);
 
 	if (rc == 0 && strcmp(argv[2], "off") != 0) {
 		rc = vrms_int_parse(argv[2], 1, 10000000, &rate_kbit, error);
 	}
-	rc = rc < 0 ? rc : vrms_lab_network_san_slow(lab, index, rate_kbit, error);
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc < 0 ? rc : vrms_lab_network_san_slow(lab, index, rate_kbit, error);
 }
 
 static int run_bmc(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	char **argv = call->argv;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	bool is_dead = strcmp(argv[1], "dead") == 0;
@@ -85,10 +72,9 @@ static int run_bmc(const struct vrms_call *call, struct vrms_error *error)
 			       argv[1]);
 		return VRMS_LAB_EXIT_USAGE;
 	}
-	int rc = open_node(context, argv, NULL, &lab, &index, error);
+	int rc = vrms_lab_open_node(call, &lab, &index, error);
 	rc = rc < 0 ? rc : vrms_lab_powerd_set_dead(lab, index, is_dead, error);
-	rc = rc < 0 ? rc : vrms_lab_powerd_set_delay(lab, index, delay_ms, error);
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc < 0 ? rc : vrms_lab_powerd_set_delay(lab, index, delay_ms, error);
 }
 
 const struct vrms_command *vrms_lab_san_rows(void)

@@ -2,21 +2,21 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/file.h"
+#include "common/process.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
-#include "lab/node/members.h"
 #include "lab/node/network.h"
 #include "lab/node/node.h"
 #include "lab/node/powerd.h"
-#include "lab/node/requirements.h"
+#include "lab/node/view.h"
 
-enum { SERVICES = 3, NAME_BYTES_MAX = 64, PARTITION_BYTES_MAX = 4096 };
+enum { SERVICES = 3, PARTITION_BYTES_MAX = 4096 };
 
 /* By the kernel's name of the process. */
 static const char *const services[SERVICES] = {"corosync", "pacemakerd", "libvirtd"};
@@ -41,26 +41,6 @@ static void close_view(struct view *view)
 	free(view->partition);
 }
 
-static int visit_service(void *context, pid_t pid)
-{
-	struct node_view *node = context;
-	char path[64];
-	char *name VRMS_CLEANUP(vrms_freep) = NULL;
-
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
-	if (vrms_lab_process_pid_ns(pid) != node->init.pid_ns ||
-	    vrms_file_read(path, NAME_BYTES_MAX, &name, NULL, NULL) < 0) {
-		return 0;
-	}
-	name[strcspn(name, "\n")] = '\0';
-	for (int i = 0; i < SERVICES; i++) {
-		if (strcmp(name, services[i]) == 0) {
-			node->is_service_running[i] = true;
-		}
-	}
-	return 0;
-}
-
 static int look_at_node(const struct vrms_lab *lab, int index, struct node_view *node,
 			struct vrms_error *error)
 {
@@ -75,7 +55,16 @@ static int look_at_node(const struct vrms_lab *lab, int index, struct node_view 
 		node->state = VRMS_LAB_NODE_OFF;
 		return 0;
 	}
-	return vrms_lab_process_walk(visit_service, node);
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+
+	while ((rc = vrms_lab_process_next(&walk)) > 0) {
+		bool is_inside = vrms_lab_process_pid_ns(walk.pid) == node->init.pid_ns;
+
+		for (int i = 0; is_inside && i < SERVICES; i++) {
+			node->is_service_running[i] |= vrms_process_is_named(walk.pid, services[i]);
+		}
+	}
+	return rc;
 }
 
 /* Pacemaker's view, from the first node that gives one; none is no error. */
@@ -164,7 +153,7 @@ static json_t *describe_node(const struct view *view, int index)
 			 node->member.is_dc, "running", running);
 }
 
-static int print_json(const struct view *view, struct vrms_error *error)
+static void print_json(const struct view *view)
 {
 	json_t *nodes = json_array();
 
@@ -177,11 +166,9 @@ static int print_json(const struct view *view, struct vrms_error *error)
 		      "libvirt", vrms_lab_has_libvirt(view->lab), "network", view->has_switch,
 		      "power_switch", view->has_power_switch, "partition", view->partition, "nodes",
 		      nodes);
-	if (json == NULL || json_dumpf(json, stdout, JSON_INDENT(2)) < 0) {
-		return vrms_error_errno(error, -ENOMEM, "status");
-	}
+
+	json_dumpf(VRMS_ALLOCATED(json), stdout, JSON_INDENT(2));
 	puts("");
-	return 0;
 }
 
 struct status_settings {
@@ -194,20 +181,19 @@ static const struct vrms_param status_options[] = {
 
 static int run_status(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	const struct status_settings *status = call->settings;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	struct view view VRMS_CLEANUP(close_view) = {.partition = NULL};
 
-	int rc = vrms_lab_requirements_root(error);
-	rc = rc < 0 ? rc : vrms_lab_open(&context->place, &lab, error);
+	int rc = vrms_lab_open_as_root(call, &lab, error);
+
 	rc = rc < 0 ? rc : look(lab, &view, error);
 	if (rc == 0 && status->as_json) {
-		rc = print_json(&view, error);
+		print_json(&view);
 	} else if (rc == 0) {
 		print_table(&view);
 	}
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 const struct vrms_command *vrms_lab_status_rows(void)

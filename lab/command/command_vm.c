@@ -87,25 +87,16 @@ static int run_add(const struct vrms_call *call, struct vrms_error *error)
 	} else if (rc == 0) {
 		rc = vrms_lab_vm_add(lab, &vm, error);
 	}
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 /* What the guest itself says; a record of zeros when it has said nothing. */
 static struct vrms_guest_record read_guest(const struct vrms_lab *lab, const char *vm)
 {
-	char path[VRMS_LAB_PATH_SIZE];
 	struct vrms_guest_record record;
 
-	vrms_lab_vm_disk_path(lab, vm, path);
-	return vrms_guest_record_read(path, &record, NULL) == 0 ? record
-								: (struct vrms_guest_record){0};
-}
-
-static int read_memory(const struct vrms_lab *lab, const char *vm)
-{
-	int mib;
-
-	return vrms_lab_vm_memory_read(lab, vm, &mib, NULL) == 0 ? mib : 0;
+	return vrms_lab_vm_record_read(lab, vm, &record) == 0 ? record
+							      : (struct vrms_guest_record){0};
 }
 
 static const char *state_of(const struct vrms_lab_resource *vm)
@@ -132,38 +123,33 @@ static void print_rows(const struct vrms_lab *lab, const struct vrms_lab_view *v
 		struct vrms_guest_record guest = read_guest(lab, vm->name);
 		printf("%-16s %-8s %-10s %6d  %-10s %5u %8u %5u\n", vm->name,
 		       vm->node[0] != '\0' ? vm->node : "-", state_of(vm),
-		       read_memory(lab, vm->name),
+		       vrms_lab_vm_memory_mib(lab, vm->name),
 		       strstr(vm->agent, "heartbeat") != NULL ? "heartbeat" : "vrms",
 		       guest.boot_count, guest.tick_count, guest.fail_count);
 	}
 }
 
-static int print_json(const struct vrms_lab *lab, const struct vrms_lab_view *view)
+static void print_json(const struct vrms_lab *lab, const struct vrms_lab_view *view)
 {
-	json_t *list = json_array();
-	int rc = list != NULL ? 0 : -1;
+	json_auto_t *list = json_array();
 
-	for (size_t i = 0; i < view->count && rc == 0; i++) {
+	for (size_t i = 0; i < view->count; i++) {
 		const struct vrms_lab_resource *vm = &view->resources[i];
 		struct vrms_guest_record guest = read_guest(lab, vm->name);
 
 		if (vrms_lab_resource_is_vm(vm)) {
-			rc = json_array_append_new(
+			json_array_append_new(
 			    list,
 			    json_pack("{s:s, s:s?, s:s, s:b, s:i, s:s, s:i, s:i, s:i}", "name",
 				      vm->name, "node", vm->node[0] != '\0' ? vm->node : NULL,
 				      "state", state_of(vm), "failed", vm->failed, "memory_mib",
-				      read_memory(lab, vm->name), "agent", vm->agent, "boot_count",
-				      (int)guest.boot_count, "tick_count", (int)guest.tick_count,
-				      "fail_count", (int)guest.fail_count));
+				      vrms_lab_vm_memory_mib(lab, vm->name), "agent", vm->agent,
+				      "boot_count", (int)guest.boot_count, "tick_count",
+				      (int)guest.tick_count, "fail_count", (int)guest.fail_count));
 		}
 	}
-	if (rc == 0) {
-		rc = json_dumpf(list, stdout, JSON_INDENT(2));
-		putchar('\n');
-	}
-	json_decref(list);
-	return rc;
+	json_dumpf(list, stdout, JSON_INDENT(2));
+	putchar('\n');
 }
 
 static int run_list(const struct vrms_call *call, struct vrms_error *error)
@@ -171,32 +157,30 @@ static int run_list(const struct vrms_call *call, struct vrms_error *error)
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	const struct list_settings *settings = call->settings;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
-	struct vrms_lab_view view = {0};
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
 	int rc = vrms_lab_open(&context->place, &lab, error);
 
 	if (rc == 0) {
 		rc = vrms_lab_cluster_view(lab, &view, error);
 	}
 	if (rc == 0 && settings->json) {
-		rc = print_json(lab, &view);
+		print_json(lab, &view);
 	} else if (rc == 0) {
 		print_rows(lab, &view);
 	}
-	vrms_lab_view_done(&view);
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 /* 1: yes, 0: not yet. */
 static int is_stopped(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
 {
-	struct vrms_lab_view view = {0};
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
 	int rc = vrms_lab_cluster_view(lab, &view, error);
 
 	if (rc == 0) {
 		const struct vrms_lab_resource *vm = vrms_lab_view_find(&view, name);
 		rc = vm == NULL || (vm->node_count == 0 && vm->pending[0] == '\0');
 	}
-	vrms_lab_view_done(&view);
 	return rc;
 }
 
@@ -217,17 +201,13 @@ static int delete_resource(const struct vrms_lab *lab, const char *name, struct 
 			      "--parameter-value", "Stopped",     NULL};
 	const char *delete[] = {"crm_resource", "--resource", name, "--resource-type",
 				"primitive",    "--delete",   NULL};
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + STOP_WAIT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, STOP_WAIT_MS);
 	int rc = vrms_lab_cluster_run(lab, stop, NULL, NULL, error);
 
 	while (rc == 0) {
 		rc = is_stopped(lab, name, error);
-		if (rc == 0 && vrms_clock_now_ms(clock) > end_ms) {
+		if (rc == 0 && !vrms_deadline_pause(&deadline, 200)) {
 			rc = vrms_error_set(error, -ETIMEDOUT, "%s does not stop", name);
-		}
-		if (rc == 0) {
-			vrms_clock_sleep_ms(clock, 200);
 		}
 	}
 	rc = rc < 0 ? rc : vrms_lab_cluster_run(lab, delete, NULL, NULL, error);
@@ -237,11 +217,9 @@ static int delete_resource(const struct vrms_lab *lab, const char *name, struct 
 static int remove_vm(const struct vrms_lab *lab, const char *name, bool is_resource,
 		     struct vrms_error *error)
 {
-	char path[VRMS_LAB_PATH_SIZE];
 	int rc = 0;
 
-	vrms_lab_vm_xml_path(lab, name, path);
-	if (!is_resource && access(path, F_OK) < 0) {
+	if (!is_resource && access(vrms_lab_vm_xml_path(lab, name).text, F_OK) < 0) {
 		return vrms_error_set(error, -ENOENT, "there is no VM \"%s\"", name);
 	}
 	if (is_resource) {
@@ -255,7 +233,7 @@ static int run_remove(const struct vrms_call *call, struct vrms_error *error)
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	char **argv = call->argv;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
-	struct vrms_lab_view view = {0};
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
 	int rc = vrms_lab_open(&context->place, &lab, error);
 
 	if (rc == 0) {
@@ -267,8 +245,7 @@ static int run_remove(const struct vrms_call *call, struct vrms_error *error)
 	if (rc == 0) {
 		rc = remove_vm(lab, argv[0], vrms_lab_view_find(&view, argv[0]) != NULL, error);
 	}
-	vrms_lab_view_done(&view);
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 static int run_order(const struct vrms_call *call, struct vrms_error *error)
@@ -276,7 +253,6 @@ static int run_order(const struct vrms_call *call, struct vrms_error *error)
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	char **argv = call->argv;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
-	char path[VRMS_LAB_PATH_SIZE];
 	enum vrms_guest_order order;
 	int rc = vrms_lab_open(&context->place, &lab, error);
 
@@ -287,10 +263,9 @@ static int run_order(const struct vrms_call *call, struct vrms_error *error)
 		rc = vrms_guest_order_parse(argv[1], &order, error);
 	}
 	if (rc == 0) {
-		vrms_lab_vm_disk_path(lab, argv[0], path);
-		rc = vrms_guest_order_write(path, order, error);
+		rc = vrms_guest_order_write(vrms_lab_vm_disk_path(lab, argv[0]).text, order, error);
 	}
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return rc;
 }
 
 static const struct vrms_param add_options[] = {

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
+
 void vrms_lab_log_lines_done(struct vrms_lab_log_lines *lines)
 {
 	free(lines->items);
@@ -46,45 +48,24 @@ int vrms_lab_log_moment_parse(const char *line, int64_t *ret_moment_ms)
 	return 0;
 }
 
-static int grow(struct vrms_lab_log_lines *lines)
-{
-	size_t room = lines->room > 0 ? 2 * lines->room : 256;
-	struct vrms_lab_log_line *items = NULL;
-
-	if (lines->count < lines->room) {
-		return 0;
-	}
-	items = reallocarray(lines->items, room, sizeof(*items));
-	if (items == NULL) {
-		return -ENOMEM;
-	}
-	lines->items = items;
-	lines->room = room;
-	return 0;
-}
-
-int vrms_lab_log_lines_add(struct vrms_lab_log_lines *lines, const char *source, char *text)
+void vrms_lab_log_lines_add(struct vrms_lab_log_lines *lines, const char *source, char *text)
 {
 	char *rest = NULL;
 	int64_t moment_ms = 0;
 
 	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
 	     line = strtok_r(NULL, "\n", &rest)) {
-		int rc = grow(lines);
-		if (rc < 0) {
-			return rc;
-		}
+		size_t sequence = lines->count;
+
 		/* On failure it keeps the moment of the line before. */
 		(void)!vrms_lab_log_moment_parse(line, &moment_ms);
-		lines->items[lines->count] = (struct vrms_lab_log_line){
+		*VRMS_APPEND(lines->items, lines->count) = (struct vrms_lab_log_line){
 		    .moment_ms = moment_ms,
-		    .sequence = lines->count,
+		    .sequence = sequence,
 		    .source = source,
 		    .text = line,
 		};
-		lines->count++;
 	}
-	return 0;
 }
 
 static int compare(const void *left_item, const void *right_item)

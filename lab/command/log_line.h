@@ -22,7 +22,6 @@ struct vrms_lab_log_line {
 struct vrms_lab_log_lines {
 	struct vrms_lab_log_line *items;
 	size_t count;
-	size_t room;
 };
 
 void vrms_lab_log_lines_done(struct vrms_lab_log_lines *lines); /* accepts a zeroed one */
@@ -34,10 +33,9 @@ VRMS_MUST_CHECK int vrms_lab_log_moment_parse(const char *line, int64_t *ret_mom
 
 /* Cuts `text` into lines (it is changed and must live on) and adds them.
  *
- * A line without time stamp stays behind the one before it.  -ENOMEM.
+ * A line without time stamp stays behind the one before it.
  */
-VRMS_MUST_CHECK int vrms_lab_log_lines_add(struct vrms_lab_log_lines *lines, const char *source,
-					   char *text);
+void vrms_lab_log_lines_add(struct vrms_lab_log_lines *lines, const char *source, char *text);
 
 /* Sorts by time. */
 void vrms_lab_log_lines_sort(struct vrms_lab_log_lines *lines);

@@ -8,6 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/alloc.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "common/parse.h"
 #include "lab/demo/cpu_idle.h"
@@ -25,34 +27,6 @@ static int64_t cuts_of(const struct vrms_demo_settings *settings, size_t size)
 	return settings->cut_counts[size < last ? size : last];
 }
 
-static void head_cut(struct vrms_demo_run *run, enum vrms_figures_setting setting, int number,
-		     int count, int64_t token_ms)
-{
-	char text[160];
-
-	snprintf(text, sizeof(text), "%s, token %lld ms: power cut %d of %d",
-		 vrms_figures_setting_text(setting), (long long)token_ms, number, count);
-	vrms_demo_show_heading(&run->style, text);
-}
-
-static int keep_story(struct vrms_demo_run *run, enum vrms_figures_setting setting,
-		      const struct vrms_figures_cut *cut)
-{
-	json_t *story;
-
-	if (run->stories == NULL) {
-		return 0;
-	}
-	story = vrms_demo_json(&run->demo);
-	if (story == NULL) {
-		return -ENOMEM;
-	}
-	json_object_set_new(story, "setting", json_string(vrms_figures_setting_word(setting)));
-	json_object_set_new(story, "token_ms", json_integer(cut->token_ms));
-	json_object_set_new(story, "dc", json_boolean(cut->is_dc));
-	return json_array_append_new(run->stories, story) < 0 ? -ENOMEM : 0;
-}
-
 /* One cut, from the token that the setting leads to, to the verdict. */
 static int do_cut(struct vrms_demo_run *run, enum vrms_figures_setting setting, int number,
 		  int count, struct vrms_figures *figures, struct vrms_error *error)
@@ -66,7 +40,9 @@ static int do_cut(struct vrms_demo_run *run, enum vrms_figures_setting setting, 
 	if (rc < 0) {
 		return rc;
 	}
-	head_cut(run, setting, number, count, token_ms);
+	vrms_demo_show_heading(&run->style, "%s, token %lld ms: power cut %d of %d",
+			       vrms_figures_setting_text(setting), (long long)token_ms, number,
+			       count);
 	if (count > DETAILS_CUTS_MAX) {
 		run->style.out = NULL; /* one line a cut is enough */
 	}
@@ -85,8 +61,13 @@ static int do_cut(struct vrms_demo_run *run, enum vrms_figures_setting setting, 
 	cut.is_dc = run->demo.is_dc;
 	vrms_figures_add(figures, setting, &cut);
 	vrms_demo_show_cut(&run->style, figures, &cut);
-	if (keep_story(run, setting, &cut) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+	if (run->stories != NULL) {
+		json_t *story = VRMS_ALLOCATED(vrms_demo_json(&run->demo));
+
+		vrms_field_set_text(story, "setting", vrms_figures_setting_word(setting));
+		vrms_field_set_int(story, "token_ms", cut.token_ms);
+		json_object_set_new(story, "dc", json_boolean(cut.is_dc));
+		json_array_append_new(run->stories, story);
 	}
 	return 0;
 }
@@ -128,32 +109,27 @@ static int do_size(struct vrms_demo_run *run, size_t size, struct vrms_figures *
 	return vrms_demo_take_down(run, rc, error);
 }
 
-static int print_json(const struct vrms_demo_run *run, const struct vrms_figures *figures,
-		      bool all_recovered, struct vrms_error *error)
+static void print_json(const struct vrms_demo_run *run, const struct vrms_figures *figures,
+		       bool all_recovered)
 {
 	json_t *list = json_array();
 
 	for (size_t size = 0; size < run->settings->size_count; size++) {
 		json_array_append_new(list, vrms_demo_json_figures(&figures[size]));
 	}
-	json_t *story = json_pack("{s:O, s:o, s:b}", "cuts", run->stories, "clusters", list,
-				  "recovered", all_recovered);
-	int rc = story != NULL ? json_dumpf(story, stdout, JSON_INDENT(2)) : -1;
+	json_auto_t *story = json_pack("{s:O, s:o, s:b}", "cuts", run->stories, "clusters", list,
+				       "recovered", all_recovered);
 
-	json_decref(story);
-	if (rc < 0) {
-		return vrms_error_set(error, -ENOMEM, "the story cannot be printed");
-	}
+	json_dumpf(VRMS_ALLOCATED(story), stdout, JSON_INDENT(2));
 	putchar('\n');
-	return 0;
 }
 
 static int tell(struct vrms_demo_run *run, bool *all_recovered, struct vrms_error *error)
 {
 	size_t size_count = run->settings->size_count;
 	struct vrms_figures *figures VRMS_CLEANUP(vrms_freep) =
-	    calloc(VRMS_DEMO_SIZES_MAX, sizeof(*figures));
-	int rc = figures == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
+	    vrms_xcalloc(VRMS_DEMO_SIZES_MAX, sizeof(*figures));
+	int rc = 0;
 
 	for (size_t size = 0; rc == 0 && size < size_count; size++) {
 		rc = do_size(run, size, &figures[size], all_recovered, error);
@@ -165,19 +141,19 @@ static int tell(struct vrms_demo_run *run, bool *all_recovered, struct vrms_erro
 	for (size_t size = 0; size < size_count; size++) {
 		vrms_demo_show_figures(&run->style, &figures[size]);
 	}
-	return run->settings->json ? print_json(run, figures, *all_recovered, error) : 0;
+	if (run->settings->json) {
+		print_json(run, figures, *all_recovered);
+	}
+	return 0;
 }
 
 /* "3,8" */
 static int read_list(const char *value, int64_t least, int64_t most, int64_t *numbers,
 		     size_t *ret_count, struct vrms_error *error)
 {
-	char *copy VRMS_CLEANUP(vrms_freep) = strdup(value);
+	char *copy VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(value);
 	char *state = NULL;
 
-	if (copy == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	*ret_count = 0;
 	for (const char *word = strtok_r(copy, ",", &state); word != NULL;
 	     word = strtok_r(NULL, ",", &state)) {
@@ -252,12 +228,9 @@ static int measure(const struct vrms_lab_context *context,
 		   const struct vrms_demo_settings *settings, struct vrms_error *error)
 {
 	struct vrms_lab_context own = *context;
-	struct vrms_demo_run *run VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*run));
+	struct vrms_demo_run *run VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*run));
 	bool all_recovered = true;
 
-	if (run == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	if (own.place.name == NULL) {
 		own.place.name = "demo"; /* a lab of the user's own stays as it is */
 	}
@@ -292,10 +265,8 @@ static int run_demo(const struct vrms_call *call, struct vrms_error *error)
 	if (awake < 0) {
 		vrms_lab_complain(may_sleep.text); /* a warning: it goes on */
 	}
-	int rc = is_short(call->settings) ? vrms_demo_short_play(context, settings.is_shared, error)
-					  : measure(context, &settings, error);
-
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return is_short(call->settings) ? vrms_demo_short_play(context, settings.is_shared, error)
+					: measure(context, &settings, error);
 }
 
 static const struct vrms_param options[] = {

@@ -57,8 +57,10 @@ struct vrms_demo_style {
 /* Looks at the stream, TERM, NO_COLOR and the locale. */
 void vrms_demo_style_init(struct vrms_demo_style *style, FILE *out);
 
-void vrms_demo_show_heading(const struct vrms_demo_style *style, const char *text);
-void vrms_demo_show_note(const struct vrms_demo_style *style, const char *text);
+void vrms_demo_show_heading(const struct vrms_demo_style *style, const char *format, ...)
+    VRMS_PRINTF(2, 3);
+void vrms_demo_show_note(const struct vrms_demo_style *style, const char *format, ...)
+    VRMS_PRINTF(2, 3);
 void vrms_demo_show_load(const struct vrms_demo_style *style, const struct vrms_demo *demo,
 			 bool after);
 /* Shows the events older than `until_ms` that have not been shown; returns their number. */
@@ -66,7 +68,7 @@ int vrms_demo_show_events(const struct vrms_demo_style *style, struct vrms_demo 
 			  int64_t until_ms);
 void vrms_demo_show_verdict(const struct vrms_demo_style *style, const struct vrms_demo *demo);
 
-/* The story for programs; NULL only when out of memory. */
+/* The story for programs. */
 json_t *vrms_demo_json(const struct vrms_demo *demo);
 
 #endif

@@ -7,7 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "lab/demo/demo_run.h"
 #include "lab/cluster/vm_files.h"
 
@@ -50,7 +52,6 @@ struct outcome {
 
 struct act {
 	struct vrms_demo_run run;
-	struct vrms_demo_settings settings;
 	struct vrms_guest_record before[VMS];
 	int victim;
 	bool is_held; /* vrmsd keeps the token long for an hour: hosts were lost that lived */
@@ -59,10 +60,7 @@ struct act {
 
 static int read_vm(const struct act *act, int vm, struct vrms_guest_record *record)
 {
-	char path[VRMS_LAB_PATH_SIZE];
-
-	vrms_lab_vm_disk_path(act->run.lab, act->run.demo.vms[vm].name, path);
-	return vrms_guest_record_read(path, record, NULL);
+	return vrms_lab_vm_record_read(act->run.lab, act->run.demo.vms[vm].name, record);
 }
 
 static int run_on(const struct act *act, int node, const char *script, struct vrms_error *error)
@@ -147,7 +145,8 @@ static int end(struct act *act, const struct scene *scene, struct vrms_error *er
 static int watch(struct act *act, const struct scene *scene, int64_t began_ms,
 		 struct outcome *outcome, struct vrms_error *error)
 {
-	int64_t end_ms = vrms_demo_now_ms() + (is_deadly(scene) ? BACK_MS : WATCH_MS);
+	struct vrms_deadline deadline =
+	    vrms_deadline_in(NULL, is_deadly(scene) ? BACK_MS : WATCH_MS);
 	int missing;
 
 	do {
@@ -164,8 +163,8 @@ static int watch(struct act *act, const struct scene *scene, int64_t began_ms,
 				   (read_vm(act, vm, &now) < 0 ||
 				    now.boot_count <= act->before[vm].boot_count);
 		}
-	} while (vrms_demo_now_ms() < end_ms && (missing > 0 || !is_deadly(scene)));
-	outcome->back_ms = is_deadly(scene) ? vrms_demo_now_ms() - began_ms : 0;
+	} while (!vrms_deadline_has_passed(&deadline) && (missing > 0 || !is_deadly(scene)));
+	outcome->back_ms = is_deadly(scene) ? vrms_now_ms() - began_ms : 0;
 	return missing == 0
 		   ? 0
 		   : vrms_error_set(error, -ETIMEDOUT, "%d machines did not come back", missing);
@@ -211,52 +210,70 @@ static void revive_hosts(struct act *act, const struct scene *scene, struct outc
 static void tell(const struct act *act, const struct scene *scene, const struct outcome *outcome)
 {
 	const struct vrms_demo_style *style = &act->run.style;
-	char text[128];
 
-	snprintf(text, sizeof(text), "The token time-out was %lld ms.",
-		 (long long)outcome->token_ms);
-	vrms_demo_show_note(style, text);
+	vrms_demo_show_note(style, "The token time-out was %lld ms.", (long long)outcome->token_ms);
 	if (is_deadly(scene)) {
-		snprintf(text, sizeof(text), "The dead host's VMs were back after %.1f s.",
-			 (double)outcome->back_ms / 1000);
-		vrms_demo_show_note(style, text);
+		vrms_demo_show_note(style, "The dead host's VMs were back after %.1f s.",
+				    (double)outcome->back_ms / 1000);
 	}
 	if (outcome->stopped + outcome->fenced == 0) {
 		vrms_demo_show_note(style, "No living host was fenced, and their VMs ran on.");
 		return;
 	}
-	snprintf(text, sizeof(text),
-		 "The cluster fenced %d of the living hosts and stopped %d of their VMs.",
-		 outcome->fenced, outcome->stopped);
-	vrms_demo_show_note(style, text);
+	vrms_demo_show_note(
+	    style, "The cluster fenced %d of the living hosts and stopped %d of their VMs.",
+	    outcome->fenced, outcome->stopped);
+}
+
+static int cause_and_watch(struct act *act, const struct scene *scene, struct outcome *outcome,
+			   struct vrms_error *error)
+{
+	int rc = scene->trouble == DEATH_BUSY ? keep_disks_busy(act, error) : 0;
+	int64_t began_ms = vrms_now_ms();
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = begin(act, scene, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_demo_pause(&act->run, scene->ms, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = end(act, scene, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = watch(act, scene, began_ms, outcome, error);
+	return rc < 0 ? rc : count_stopped(act, scene, outcome, error);
 }
 
 static int play(struct act *act, const struct scene *scene, enum vrms_figures_setting setting,
 		struct outcome *outcome, struct vrms_error *error)
 {
 	bool is_tuned = setting == VRMS_FIGURES_TUNED;
-	char text[200];
 	int rc = vrms_demo_settle(&act->run, error);
 
-	rc = rc < 0 ? rc : forget_losses(act, error);
-	rc = rc < 0 ? rc : vrms_demo_tune(&act->run, setting, &outcome->token_ms, error);
 	if (rc < 0) {
 		return rc;
 	}
-	snprintf(text, sizeof(text), "%s: %s", vrms_figures_setting_text(setting), scene->text);
-	vrms_demo_show_heading(&act->run.style, text);
+	rc = forget_losses(act, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_demo_tune(&act->run, setting, &outcome->token_ms, error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_demo_show_heading(&act->run.style, "%s: %s", vrms_figures_setting_text(setting),
+			       scene->text);
 	act->victim = act->run.demo.vms[0].node_before;
 	for (int vm = 0; vm < VMS; vm++) {
 		(void)!read_vm(act, vm, &act->before[vm]);
 	}
-	rc = scene->trouble == DEATH_BUSY ? keep_disks_busy(act, error) : 0;
-	int64_t began_ms = vrms_demo_now_ms();
-
-	rc = rc < 0 ? rc : begin(act, scene, error);
-	rc = rc < 0 ? rc : vrms_demo_pause(&act->run, scene->ms, error);
-	rc = rc < 0 ? rc : end(act, scene, error);
-	rc = rc < 0 ? rc : watch(act, scene, began_ms, outcome, error);
-	rc = rc < 0 ? rc : count_stopped(act, scene, outcome, error);
+	rc = cause_and_watch(act, scene, outcome, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -327,47 +344,27 @@ static int play_all(struct act *act, struct vrms_error *error)
 }
 
 /* Plays in a lab of its own.  Returns -EIO when vrmsd's tuning has cost a living host a VM. */
-static int play_in_lab(const struct vrms_lab_context *context, bool is_shared,
-		       struct vrms_error *error)
+static int run_outages(const struct vrms_call *call, struct vrms_error *error)
 {
-	struct act *act VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*act));
-	struct vrms_lab_context own = *context;
+	struct act *act VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*act));
+	struct vrms_lab_context own = *vrms_lab_context_of(call);
 	char name[VRMS_LAB_NAME_MAX + 1];
 
-	if (act == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	snprintf(name, sizeof(name), "%.28s-net", own.place.name != NULL ? own.place.name : "demo");
 	own.place.name = name;
-	act->settings.is_shared = is_shared;
 	act->run.context = &own;
-	act->run.settings = &act->settings;
+	act->run.settings = call->settings;
 	vrms_demo_style_init(&act->run.style, stdout);
 	int rc = vrms_demo_bring_up(&act->run, NODES, VMS, error);
 
-	rc = rc < 0 ? rc : play_all(act, error);
-	return vrms_demo_take_down(&act->run, rc, error);
-}
-
-/* ---- the command */
-
-struct outage_settings {
-	bool is_shared;
-};
-
-static int run_outages(const struct vrms_call *call, struct vrms_error *error)
-{
-	const struct outage_settings *settings = call->settings;
-	int rc = play_in_lab(vrms_lab_context_of(call), settings->is_shared, error);
-
-	return rc < 0 ? VRMS_LAB_EXIT_FAILED : VRMS_LAB_EXIT_OK;
+	return vrms_demo_take_down(&act->run, rc < 0 ? rc : play_all(act, error), error);
 }
 
 const struct vrms_command *vrms_lab_demo_outages_rows(void)
 {
 	static const struct vrms_param options[] = {
 	    {.name = "shared",
-	     VRMS_FLAG_IN(struct outage_settings, is_shared),
+	     VRMS_FLAG_IN(struct vrms_demo_settings, is_shared),
 	     .shortdesc = "other labs run beside this one: no real-time priority"},
 	};
 	static const struct vrms_command rows[] = {
@@ -380,7 +377,7 @@ const struct vrms_command *vrms_lab_demo_outages_rows(void)
 		    "defaults and under vrmsd, as a table.  About 15 minutes.",
 		.options = options,
 		.option_count = VRMS_COUNT_OF(options),
-		.settings_bytes = sizeof(struct outage_settings),
+		.settings_bytes = sizeof(struct vrms_demo_settings),
 		.run = run_outages,
 	    },
 	    {NULL},

@@ -27,14 +27,9 @@ enum {
 
 static const char *const followed_logs[] = {"corosync", "pacemaker"};
 
-int64_t vrms_demo_now_ms(void)
-{
-	return vrms_clock_now_ms(vrms_clock_system());
-}
-
 void vrms_demo_wait_for(struct vrms_demo_run *run, const char *subject)
 {
-	int64_t now_ms = vrms_demo_now_ms();
+	int64_t now_ms = vrms_now_ms();
 
 	run->waiting = (struct vrms_demo_waiting){subject, now_ms, now_ms};
 }
@@ -42,22 +37,20 @@ void vrms_demo_wait_for(struct vrms_demo_run *run, const char *subject)
 static void break_silence(struct vrms_demo_run *run)
 {
 	struct vrms_demo_waiting *waiting = &run->waiting;
-	int64_t now_ms = vrms_demo_now_ms();
-	char text[128];
+	int64_t now_ms = vrms_now_ms();
 
 	if (waiting->subject == NULL || now_ms - waiting->printed_ms < SILENCE_MS) {
 		return;
 	}
 	waiting->printed_ms = now_ms;
-	snprintf(text, sizeof(text), "Still waiting for %s (%lld s).", waiting->subject,
-		 (long long)(now_ms - waiting->began_ms + 500) / 1000);
-	vrms_demo_show_note(&run->style, text);
+	vrms_demo_show_note(&run->style, "Still waiting for %s (%lld s).", waiting->subject,
+			    (long long)(now_ms - waiting->began_ms + 500) / 1000);
 }
 
 int vrms_demo_pause(struct vrms_demo_run *run, int64_t ms, struct vrms_error *error)
 {
 	break_silence(run);
-	vrms_clock_sleep_ms(vrms_clock_system(), ms);
+	vrms_sleep_ms(ms);
 	if (run->context->interrupted != NULL && *run->context->interrupted) {
 		return vrms_error_set(error, -EINTR, "interrupted");
 	}
@@ -72,7 +65,7 @@ void vrms_demo_progress(void *context, const char *text)
 		break_silence(run);
 	} else if (strncmp(run->progress, text, sizeof(run->progress) - 1) != 0) {
 		snprintf(run->progress, sizeof(run->progress), "%s", text);
-		vrms_demo_show_note(&run->style, text);
+		vrms_demo_show_note(&run->style, "%s", text);
 	}
 }
 
@@ -131,19 +124,10 @@ static int add_vms(struct vrms_demo_run *run, int count, struct vrms_error *erro
 	return rc;
 }
 
-static int read_record(const struct vrms_demo_run *run, const struct vrms_demo_vm *vm,
-		       struct vrms_guest_record *ret_record)
-{
-	char path[VRMS_LAB_PATH_SIZE];
-
-	vrms_lab_vm_disk_path(run->lab, vm->name, path);
-	return vrms_guest_record_read(path, ret_record, NULL);
-}
-
 /* Sets where each VM runs; returns how many run, or a negative errno. */
 static int locate(struct vrms_demo_run *run, bool after, struct vrms_error *error)
 {
-	struct vrms_lab_view view = {0};
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
 	int running = 0;
 	int rc = vrms_lab_cluster_view(run->lab, &view, error);
 
@@ -161,7 +145,6 @@ static int locate(struct vrms_demo_run *run, bool after, struct vrms_error *erro
 		}
 		*(after ? &vm->node_after : &vm->node_before) = node;
 	}
-	vrms_lab_view_done(&view);
 	return rc < 0 ? rc : running;
 }
 
@@ -172,14 +155,15 @@ static int count_living(struct vrms_demo_run *run)
 	for (int i = 0; i < run->demo.vm_count; i++) {
 		struct vrms_demo_vm *vm = &run->demo.vms[i];
 
-		living += read_record(run, vm, &vm->before) == 0 && vm->before.tick_count >= 2;
+		living += vrms_lab_vm_record_read(run->lab, vm->name, &vm->before) == 0 &&
+			  vm->before.tick_count >= 2;
 	}
 	return living;
 }
 
 static int wait_until_all_run(struct vrms_demo_run *run, struct vrms_error *error)
 {
-	int64_t end_ms = vrms_demo_now_ms() + SETTLE_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, SETTLE_TIMEOUT_MS);
 
 	for (;;) {
 		/* A node that was just back may still be unknown to Pacemaker. */
@@ -191,7 +175,7 @@ static int wait_until_all_run(struct vrms_demo_run *run, struct vrms_error *erro
 		if (running == run->demo.vm_count && count_living(run) == running) {
 			return 0;
 		}
-		if (vrms_demo_now_ms() > end_ms) {
+		if (vrms_deadline_has_passed(&deadline)) {
 			return vrms_error_set(error, -ETIMEDOUT, "only %d of %d VMs run", running,
 					      run->demo.vm_count);
 		}
@@ -202,8 +186,19 @@ static int wait_until_all_run(struct vrms_demo_run *run, struct vrms_error *erro
 	}
 }
 
-static int follow_logs(struct vrms_demo_run *run, struct vrms_error *error)
+static void close_logs(struct vrms_demo_run *run)
 {
+	while (run->tail_count > 0) {
+		vrms_lab_tail_close(&run->tails[--run->tail_count]);
+	}
+}
+
+int vrms_demo_begin_timeline(struct vrms_demo_run *run, struct vrms_error *error)
+{
+	struct timespec now;
+	struct tm local;
+
+	close_logs(run);
 	for (int node = 0; node < run->demo.node_count; node++) {
 		for (size_t i = 0; node != run->demo.victim && i < VRMS_COUNT_OF(followed_logs);
 		     i++) {
@@ -216,24 +211,15 @@ static int follow_logs(struct vrms_demo_run *run, struct vrms_error *error)
 			run->tail_count++;
 		}
 	}
+	clock_gettime(CLOCK_REALTIME, &now);
+	run->cut_ms = vrms_now_ms();
+	localtime_r(&now.tv_sec, &local);
+	vrms_timeline_init(&run->demo.timeline, &local, (int)(now.tv_nsec / 1000000),
+			   vrms_lab_node_name(run->lab, run->demo.victim));
 	return 0;
 }
 
-static int cut_power(struct vrms_demo_run *run, struct vrms_error *error)
-{
-	struct timespec now;
-	struct tm local;
-
-	(void)count_living(run); /* the guests' last word before the cut */
-	clock_gettime(CLOCK_REALTIME, &now);
-	run->cut_ms = vrms_demo_now_ms();
-	localtime_r(&now.tv_sec, &local);
-	vrms_timeline_init(&run->demo.timeline, &local, (int)(now.tv_nsec / 1000000),
-			   run->demo.nodes[run->demo.victim]);
-	return vrms_lab_power(run->lab, run->demo.victim, VRMS_LAB_POWER_OFF, NULL, error);
-}
-
-static void read_logs(struct vrms_demo_run *run)
+void vrms_demo_read_logs(struct vrms_demo_run *run)
 {
 	for (int i = 0; i < run->tail_count; i++) {
 		const char *line;
@@ -255,15 +241,14 @@ static const char *started_on(const struct vrms_demo_run *run, const char *vm)
 /* A lost VM lives when a new boot of its guest has written twice. */
 static void watch_lost(struct vrms_demo_run *run, struct vrms_demo_vm *vm)
 {
-	if (vm->lives || read_record(run, vm, &vm->last) < 0 ||
+	if (vm->lives || vrms_lab_vm_record_read(run->lab, vm->name, &vm->last) < 0 ||
 	    vm->last.boot_count <= vm->before.boot_count) {
 		return;
 	}
 	if (vm->first.boot_count != vm->last.boot_count) {
 		vm->first = vm->last;
 		vrms_timeline_add(&run->demo.timeline, VRMS_TIMELINE_GUEST_LIVES,
-				  vrms_demo_now_ms() - run->cut_ms, vm->name,
-				  started_on(run, vm->name));
+				  vrms_now_ms() - run->cut_ms, vm->name, started_on(run, vm->name));
 	}
 	vm->lives = vm->last.tick_count > vm->first.tick_count;
 }
@@ -271,7 +256,7 @@ static void watch_lost(struct vrms_demo_run *run, struct vrms_demo_vm *vm)
 /* Another one lives when it went on: same boot, more ticks. */
 static void watch_survivor(struct vrms_demo_run *run, struct vrms_demo_vm *vm)
 {
-	if (!vm->lives && read_record(run, vm, &vm->last) == 0) {
+	if (!vm->lives && vrms_lab_vm_record_read(run->lab, vm->name, &vm->last) == 0) {
 		vm->lives = !vrms_guest_record_is_restart(&vm->before, &vm->last) &&
 			    vm->last.tick_count > vm->before.tick_count + 1;
 	}
@@ -321,14 +306,14 @@ static int watch_recovery(struct vrms_demo_run *run, struct vrms_error *error)
 	int64_t quiet_ms = -1; /* when the last guest was found alive */
 
 	for (;;) {
-		int64_t after_ms = vrms_demo_now_ms() - run->cut_ms;
+		int64_t after_ms = vrms_now_ms() - run->cut_ms;
 
-		read_logs(run);
+		vrms_demo_read_logs(run);
 		if (quiet_ms < 0 && count_decided(run) == run->demo.vm_count && is_fenced(run)) {
 			quiet_ms = after_ms;
 		}
 		if (vrms_demo_show_events(&run->style, &run->demo, after_ms - HOLD_BACK_MS) > 0) {
-			run->waiting.printed_ms = vrms_demo_now_ms();
+			run->waiting.printed_ms = vrms_now_ms();
 		}
 		if ((quiet_ms >= 0 && after_ms > quiet_ms + HOLD_BACK_MS) ||
 		    after_ms > RECOVERY_TIMEOUT_MS) {
@@ -345,7 +330,7 @@ static int watch_recovery(struct vrms_demo_run *run, struct vrms_error *error)
 /* Both must say so: the guest's counter, and Pacemaker, on a node that has power. */
 static int judge(struct vrms_demo_run *run, struct vrms_error *error)
 {
-	int64_t end_ms = vrms_demo_now_ms() + SETTLE_TIMEOUT_MS / 4;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, SETTLE_TIMEOUT_MS / 4);
 	bool all_live = is_fenced(run);
 	int running;
 
@@ -359,11 +344,11 @@ static int judge(struct vrms_demo_run *run, struct vrms_error *error)
 	do {
 		running = locate(run, true, error);
 	} while (all_live && running >= 0 && running < run->demo.vm_count &&
-		 vrms_demo_now_ms() < end_ms && vrms_demo_pause(run, 300, error) == 0);
+		 !vrms_deadline_has_passed(&deadline) && vrms_demo_pause(run, 300, error) == 0);
 	for (int i = 0; i < run->demo.vm_count; i++) {
 		struct vrms_demo_vm *vm = &run->demo.vms[i];
 
-		(void)read_record(run, vm, &vm->last);
+		(void)!vrms_lab_vm_record_read(run->lab, vm->name, &vm->last);
 		all_live = all_live && vm->node_after >= 0;
 	}
 	run->demo.recovered = all_live && running == run->demo.vm_count;
@@ -373,12 +358,12 @@ static int judge(struct vrms_demo_run *run, struct vrms_error *error)
 int vrms_demo_bring_up(struct vrms_demo_run *run, int node_count, int vm_count,
 		       struct vrms_error *error)
 {
-	char text[160];
 
 	if (run->waiting.subject == NULL) {
-		snprintf(text, sizeof(text), "A cluster of %d nodes with vrmsd and %d VMs (%s)",
-			 node_count, vm_count, vrms_lab_agent_resource(run->settings->agent));
-		vrms_demo_show_heading(&run->style, text);
+		vrms_demo_show_heading(&run->style,
+				       "A cluster of %d nodes with vrmsd and %d VMs (%s)",
+				       node_count, vm_count,
+				       vrms_lab_agent_resource(run->settings->agent));
 	}
 	int rc = start_lab(run, node_count, vm_count, error);
 
@@ -401,10 +386,7 @@ int vrms_demo_settle(struct vrms_demo_run *run, struct vrms_error *error)
 /* What the last cut has left. */
 static void forget_cut(struct vrms_demo_run *run)
 {
-	for (int i = 0; i < run->tail_count; i++) {
-		vrms_lab_tail_close(&run->tails[i]);
-	}
-	run->tail_count = 0;
+	close_logs(run);
 	for (int i = 0; i < run->demo.vm_count; i++) {
 		struct vrms_demo_vm *vm = &run->demo.vms[i];
 
@@ -424,9 +406,11 @@ int vrms_demo_cut(struct vrms_demo_run *run, int number, struct vrms_error *erro
 	vrms_demo_show_load(&run->style, &run->demo, false);
 	run->demo.victim = vrms_demo_choose_victim(&run->demo, dc, number);
 	run->demo.is_dc = run->demo.victim == dc;
-	int rc = follow_logs(run, error);
+	(void)count_living(run); /* the guests' last word before the cut */
+	int rc = vrms_demo_begin_timeline(run, error);
 
-	rc = rc < 0 ? rc : cut_power(run, error);
+	rc = rc < 0 ? rc
+		    : vrms_lab_power(run->lab, run->demo.victim, VRMS_LAB_POWER_OFF, NULL, error);
 	rc = rc < 0 ? rc : watch_recovery(run, error);
 	return rc < 0 ? rc : judge(run, error);
 }

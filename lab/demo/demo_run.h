@@ -51,8 +51,6 @@ struct vrms_demo_run {
 	json_t *stories; /* of all cuts; NULL: not wanted */
 };
 
-int64_t vrms_demo_now_ms(void);
-
 /* From now on a silence of a few seconds is broken by the line "Still waiting for SUBJECT". */
 void vrms_demo_wait_for(struct vrms_demo_run *run, const char *subject);
 
@@ -78,6 +76,12 @@ int vrms_demo_find_dc(const struct vrms_demo_run *run);
  * number: of the cut in its setting, from 1.
  */
 VRMS_MUST_CHECK int vrms_demo_cut(struct vrms_demo_run *run, int number, struct vrms_error *error);
+
+/* Begins the timeline of a cut of demo.victim, and follows the logs of the other nodes. */
+VRMS_MUST_CHECK int vrms_demo_begin_timeline(struct vrms_demo_run *run, struct vrms_error *error);
+
+/* Adds the new lines of those logs to the timeline. */
+void vrms_demo_read_logs(struct vrms_demo_run *run);
 
 /* The victim has power again and is back. */
 VRMS_MUST_CHECK int vrms_demo_rejoin(struct vrms_demo_run *run, struct vrms_error *error);
@@ -107,6 +111,6 @@ void vrms_demo_show_figures(const struct vrms_demo_style *style,
 			    const struct vrms_figures *figures);
 void vrms_demo_show_cut(const struct vrms_demo_style *style, const struct vrms_figures *figures,
 			const struct vrms_figures_cut *cut);
-json_t *vrms_demo_json_figures(const struct vrms_figures *figures); /* NULL: no memory */
+json_t *vrms_demo_json_figures(const struct vrms_figures *figures);
 
 #endif

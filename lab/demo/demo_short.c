@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "lab/demo/demo_run.h"
 #include "lab/node/setup.h"
@@ -196,7 +198,7 @@ static int play(struct cluster *defaults, struct cluster *tuned, struct vrms_err
 	if (rc < 0) {
 		return rc;
 	}
-	tuned->settings.tuning_until_ms = vrms_demo_now_ms() + TUNING_TIMEOUT_MS;
+	tuned->settings.tuning_until_ms = vrms_now_ms() + TUNING_TIMEOUT_MS;
 	tuned->settings.steady_ms = STEADY_MS;
 	rc = start_cluster(defaults, "  The cluster with Corosync's defaults boots.", error);
 	if (rc < 0) {
@@ -221,12 +223,9 @@ static int play(struct cluster *defaults, struct cluster *tuned, struct vrms_err
 int vrms_demo_short_play(const struct vrms_lab_context *context, bool is_shared,
 			 struct vrms_error *error)
 {
-	struct cluster *defaults VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*defaults));
-	struct cluster *tuned VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*tuned));
+	struct cluster *defaults VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*defaults));
+	struct cluster *tuned VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*tuned));
 
-	if (defaults == NULL || tuned == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	init_cluster(defaults, context, "-defaults", is_shared);
 	init_cluster(tuned, context, "", is_shared);

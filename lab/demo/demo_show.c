@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <langinfo.h>
 #include <locale.h>
+#include <stdarg.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -44,27 +45,37 @@ static void ink(const struct vrms_demo_style *style, enum ink which)
 	}
 }
 
-void vrms_demo_show_heading(const struct vrms_demo_style *style, const char *text)
+VRMS_PRINTF(4, 0)
+static void show_line(const struct vrms_demo_style *style, enum ink which, bool is_heading,
+		      const char *format, va_list values)
 {
 	if (style->out != NULL) {
-		fputc('\n', style->out);
-		ink(style, INK_BOLD);
-		fputs(text, style->out);
+		fputs(is_heading ? "\n" : "", style->out);
+		ink(style, which);
+		fputs(is_heading ? "" : "  ", style->out);
+		vfprintf(style->out, format, values);
 		ink(style, INK_NONE);
 		fputc('\n', style->out);
 		fflush(style->out);
 	}
 }
 
-void vrms_demo_show_note(const struct vrms_demo_style *style, const char *text)
+void vrms_demo_show_heading(const struct vrms_demo_style *style, const char *format, ...)
 {
-	if (style->out != NULL) {
-		ink(style, INK_DIM);
-		fprintf(style->out, "  %s", text);
-		ink(style, INK_NONE);
-		fputc('\n', style->out);
-		fflush(style->out);
-	}
+	va_list values;
+
+	va_start(values, format);
+	show_line(style, INK_BOLD, true, format, values);
+	va_end(values);
+}
+
+void vrms_demo_show_note(const struct vrms_demo_style *style, const char *format, ...)
+{
+	va_list values;
+
+	va_start(values, format);
+	show_line(style, INK_DIM, false, format, values);
+	va_end(values);
 }
 
 int vrms_demo_load_mib(const struct vrms_demo *demo, int node, bool after)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "lab/demo/demo_run.h"
 
 enum {
@@ -59,7 +60,7 @@ static int switch_node(struct vrms_demo_run *run, int node, const char *word,
 {
 	const char *const argv[] = {"vrms", "tune", word, NULL};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_TIMEOUT_MS};
-	int64_t end_ms = vrms_demo_now_ms() + SWITCH_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, SWITCH_TIMEOUT_MS);
 
 	for (;;) {
 		struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -68,7 +69,7 @@ static int switch_node(struct vrms_demo_run *run, int node, const char *word,
 		if (rc == 0 && result.exit_code == 0) {
 			return 0;
 		}
-		if (vrms_demo_now_ms() > end_ms) {
+		if (vrms_deadline_has_passed(&deadline)) {
 			return vrms_error_set(error, -ETIMEDOUT, "%s: vrmsd does not answer",
 					      run->demo.nodes[node]);
 		}
@@ -110,14 +111,14 @@ static int wait_token(struct vrms_demo_run *run, enum vrms_figures_setting setti
 		      int64_t *ret_token_ms, struct vrms_error *error)
 {
 	const struct vrms_demo_settings *settings = run->settings;
-	int64_t began_ms = vrms_demo_now_ms(), since_ms = began_ms;
+	int64_t began_ms = vrms_now_ms(), since_ms = began_ms;
 	int64_t steady_ms = settings->steady_ms > 0 ? settings->steady_ms : STEADY_MS;
 	struct tokens last = {0};
 
 	for (;;) {
 		struct tokens now = last;
 		bool is_read = read_tokens(run, &now) == 0;
-		int64_t now_ms = vrms_demo_now_ms();
+		int64_t now_ms = vrms_now_ms();
 
 		if (!is_read || now.high_ms != last.high_ms || now.low_ms != last.low_ms) {
 			since_ms = now_ms;

@@ -3,7 +3,7 @@
  * Which node the demo cuts.
  */
 #include "lab/demo/demo_run.h"
-#include "lab/node/members.h"
+#include "lab/node/view.h"
 
 static int with_most_vms(const struct vrms_demo *demo)
 {

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/child.h"
 #include "common/file.h"
 
@@ -113,10 +114,7 @@ int vrms_guest_linux_build(const char *folder, struct vrms_error *error)
 	if (is_file(folder, "vmlinuz") && is_file(folder, "initrd.gz")) {
 		return 0;
 	}
-	if (asprintf(&init, "GUEST_INIT=%s", vrms_guest_linux_init) < 0) {
-		init = NULL;
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	init = vrms_xasprintf("GUEST_INIT=%s", vrms_guest_linux_init);
 	const char *envp[] = {path, init, NULL};
 	const struct vrms_child_spec spec = {
 	    .argv = argv,

@@ -16,9 +16,8 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/cluster/cluster.c lab/cluster/cluster.h \
 	lab/demo/demo.c lab/demo/demo.h \
 	lab/demo/demo_run.c lab/demo/demo_run.h \
-	lab/demo/command_demo_san.c \
 	lab/demo/demo_outage.c \
-	lab/demo/demo_san.c lab/demo/demo_san.h \
+	lab/demo/demo_san.c \
 	lab/demo/demo_short.c \
 	lab/demo/demo_show.c \
 	lab/demo/demo_table.c \
@@ -29,11 +28,9 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/guest/files.S \
 	lab/chaos/observer.c lab/chaos/observer.h \
 	lab/demo/tail.c lab/demo/tail.h \
-	lab/node/view.c lab/node/view.h \
 	lab/guest/vm.h lab/cluster/vm_xml.c \
 	lab/command/command_vm.c \
-	lab/cluster/vm_files.c lab/cluster/vm_files.h \
-	lab/cluster/xml.c lab/cluster/xml.h
+	lab/cluster/vm_files.c lab/cluster/vm_files.h
 lab_libvrms_vms_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
 EXTRA_DIST += lab/chaos/chaos.sh lab/node/mapper.sh lab/guest/init lab/guest/build-linux.sh
 lab/guest/libvrms_vms_a-files.$(OBJEXT) lab/guest/files.$(OBJEXT): \

@@ -59,7 +59,7 @@ VRMS_MUST_CHECK int vrms_lab_agent_parse(const char *text, enum vrms_lab_agent *
 const char *vrms_lab_agent_resource(enum vrms_lab_agent agent);
 
 /* libvirt's domain XML: TCG, one disk that stops the guest when it fails, a console in a file, the
- * panic device and a watchdog.  NULL only when out of memory; the caller frees it.
+ * panic device and a watchdog; the caller frees it.
  * Source: libvirt's formatdomain.
  */
 char *vrms_lab_vm_domain_xml(const struct vrms_lab_vm *vm);
@@ -68,7 +68,7 @@ char *vrms_lab_vm_domain_xml(const struct vrms_lab_vm *vm);
 char *vrms_lab_vm_template_xml(const struct vrms_lab_vm *vm);
 
 /* The <primitive> of a VM for the CIB: agent, parameters, operations, migration allowed, memory as
- * utilization.  NULL only when out of memory; the caller frees it.
+ * utilization; the caller frees it.
  */
 char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm);
 

@@ -11,6 +11,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "lab/node/internal.h"
 
@@ -21,7 +23,7 @@ enum { OPCODE_MASK = 0x3f, COMMAND = 0x01, RESPONSE = 0x21, DATA_IN = 0x25 };
 enum { INQUIRY = 0x12, PR_IN = 0x5e, PR_OUT = 0x5f, NO_COMMAND = 0xff };
 enum { REGISTER = 0, CAPABILITIES = 2, REGISTER_ANYWAY = 6, AT_NEW_KEY = 8, AT_APTPL = 20 };
 enum { CHECK_CONDITION = 2, BUSY = 8, SENSE_BYTES = 18 };
-enum { PDU_BYTES_MAX = 1 << 20, TAGS = 1024, SILENT_US = 50000 };
+enum { PDU_BYTES_MAX = 1 << 20, TAGS = 1024, SILENT_MS = 50 };
 
 static const struct {
 	uint8_t status, key, asc, ascq;
@@ -175,15 +177,15 @@ static bool receive(int from, uint8_t *bytes, size_t count)
 
 static void pump(struct connection *connection, int from, int to)
 {
-	uint8_t *pdu VRMS_CLEANUP(vrms_freep) = malloc(HEADER_BYTES + PDU_BYTES_MAX);
+	uint8_t *pdu VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(malloc(HEADER_BYTES + PDU_BYTES_MAX));
 	const int yes = 1;
 
 	setsockopt(to, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
-	while (pdu != NULL && receive(from, pdu, HEADER_BYTES) &&
-	       body_bytes(pdu) <= PDU_BYTES_MAX &&
+	while (receive(from, pdu, HEADER_BYTES) && body_bytes(pdu) <= PDU_BYTES_MAX &&
 	       receive(from, pdu + HEADER_BYTES, body_bytes(pdu))) {
 		while (connection->array->mood == VRMS_LAB_ARRAY_SILENT) {
-			usleep(SILENT_US);
+			vrms_sleep_ms(SILENT_MS);
 		}
 		change(connection, pdu);
 		if (send(to, pdu, HEADER_BYTES + body_bytes(pdu), MSG_NOSIGNAL) < 0) {
@@ -229,12 +231,9 @@ static void *serve_connection(void *connection_)
 
 static void accept_one(struct vrms_lab_array *array, int portal, int listener)
 {
-	struct connection *connection = malloc(sizeof(*connection));
+	struct connection *connection = vrms_xcalloc(1, sizeof(*connection));
 	pthread_t thread;
 
-	if (connection == NULL) {
-		return;
-	}
 	*connection = (struct connection){.array = array,
 					  .portal = portal,
 					  .initiator = accept(listener, NULL, NULL),

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "lab/node/requirements.h"
+
 static volatile sig_atomic_t interrupted;
 
 static void note_signal(int number)
@@ -29,6 +31,22 @@ const struct vrms_lab_context *vrms_lab_context_of(const struct vrms_call *call)
 
 	context->interrupted = &interrupted;
 	return context;
+}
+
+int vrms_lab_open_as_root(const struct vrms_call *call, struct vrms_lab **ret_lab,
+			  struct vrms_error *error)
+{
+	int rc = vrms_lab_requirements_root(error);
+
+	return rc < 0 ? rc : vrms_lab_open(&vrms_lab_context_of(call)->place, ret_lab, error);
+}
+
+int vrms_lab_open_node(const struct vrms_call *call, struct vrms_lab **ret_lab, int *ret_index,
+		       struct vrms_error *error)
+{
+	int rc = vrms_lab_open_as_root(call, ret_lab, error);
+
+	return rc < 0 ? rc : vrms_lab_node_index(*ret_lab, call->argv[0], ret_index, error);
 }
 
 void vrms_lab_complain(const char *text)

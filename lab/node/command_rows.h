@@ -25,6 +25,14 @@ struct vrms_lab_context {
 
 const struct vrms_lab_context *vrms_lab_context_of(const struct vrms_call *call);
 
+/* Opens the lab that the command line names.  -EPERM without root. */
+VRMS_MUST_CHECK int vrms_lab_open_as_root(const struct vrms_call *call, struct vrms_lab **ret_lab,
+					  struct vrms_error *error);
+
+/* Does the same, and finds the node that the first argument names. */
+VRMS_MUST_CHECK int vrms_lab_open_node(const struct vrms_call *call, struct vrms_lab **ret_lab,
+				       int *ret_index, struct vrms_error *error);
+
 vrms_command_rows vrms_lab_lab_rows;     /* up, down, wait */
 vrms_command_rows vrms_lab_status_rows;  /* status */
 vrms_command_rows vrms_lab_node_rows;    /* exec, shell, power, freeze, thaw */

@@ -1,7 +1,7 @@
 /* config_files.h - the texts of a node's configuration files.
  *
- * Pure but for the caller's memory: each returns a heap text, NULL only when
- * out of memory.  `index` is that of the node.
+ * Pure but for the caller's memory: each returns a heap text.
+ * `index` is that of the node.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

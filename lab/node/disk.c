@@ -88,38 +88,19 @@ const struct vrms_lab_disk_mount *vrms_lab_disk_mounts(size_t *ret_count)
 	return mounts;
 }
 
-struct ids {
-	uid_t uid;
-	gid_t gid;
-};
-
 /* Source: Pacemaker's CRM_DAEMON_USER and CRM_DAEMON_GROUP as Debian builds it. */
-static int find_cluster_ids(struct ids *ret_ids, struct vrms_error *error)
+static int own(const char *path, mode_t mode, enum owner owner, struct vrms_error *error)
 {
-	const struct passwd *user = getpwnam("hacluster");
-	const struct group *group = getgrnam("haclient");
+	const struct passwd *user = owner == CLUSTER ? getpwnam("hacluster") : NULL;
+	const struct group *group = owner == CLUSTER ? getgrnam("haclient") : NULL;
 
-	if (user == NULL || group == NULL) {
+	if (owner == CLUSTER && (user == NULL || group == NULL)) {
 		return vrms_error_set(error, -ENOENT,
 				      "no user hacluster or group haclient (Debian package: "
 				      "pacemaker)");
 	}
-	ret_ids->uid = user->pw_uid;
-	ret_ids->gid = group->gr_gid;
-	return 0;
-}
-
-static int own(const char *path, mode_t mode, enum owner owner, struct vrms_error *error)
-{
-	struct ids ids = {0, 0};
-
-	if (owner == CLUSTER) {
-		int rc = find_cluster_ids(&ids, error);
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	if (chown(path, ids.uid, ids.gid) < 0 || chmod(path, mode) < 0) {
+	if (chown(path, user != NULL ? user->pw_uid : 0, group != NULL ? group->gr_gid : 0) < 0 ||
+	    chmod(path, mode) < 0) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
 	return 0;
@@ -145,9 +126,6 @@ static int lay_file(const struct vrms_lab *lab, int index, const struct file *fi
 		return 0;
 	}
 	char *text VRMS_CLEANUP(vrms_freep) = file->render(&lab->setup, index);
-	if (text == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "%s", path.text);
-	}
 	int rc = vrms_file_write(path.text, text, strlen(text), file->mode, error);
 	return rc < 0 ? rc : own(path.text, file->mode, file->owner, error);
 }

@@ -62,14 +62,8 @@ static int run_child(void *context, struct vrms_error *error)
 {
 	const struct child_work *work = context;
 
-	return vrms_child_run(work->spec, work->result, error);
-}
-
-static int check_child(void *context, struct vrms_error *error)
-{
-	const struct child_work *work = context;
-
-	return vrms_child_check(work->spec, error);
+	return work->result != NULL ? vrms_child_run(work->spec, work->result, error)
+				    : vrms_child_check(work->spec, error);
 }
 
 int vrms_lab_enter_run(int fd, int flags, const struct vrms_child_spec *spec,
@@ -86,5 +80,5 @@ int vrms_lab_enter_check(int fd, int flags, const struct vrms_child_spec *spec,
 {
 	struct child_work work = {.spec = spec};
 
-	return vrms_lab_enter(fd, flags, check_child, &work, error);
+	return vrms_lab_enter(fd, flags, run_child, &work, error);
 }

@@ -27,7 +27,7 @@ struct vrms_lab {
 struct vrms_lab_path vrms_lab_path(const struct vrms_lab *lab, const char *format, ...)
     VRMS_PRINTF(2, 3);
 
-/* A lab from its parts, without looking at the disk.  NULL only when out of memory. */
+/* A lab from its parts, without looking at the disk.  */
 struct vrms_lab *vrms_lab_new(const struct vrms_lab_setup *setup, const char *dir);
 
 /* Fills in the default name and folder and checks both. */
@@ -41,6 +41,9 @@ VRMS_MUST_CHECK int vrms_lab_place_resolve(const struct vrms_lab_place *place,
  */
 VRMS_MUST_CHECK int vrms_lab_lock(const char *path, int64_t timeout_ms, int *ret_fd,
 				  struct vrms_error *error);
+
+/* Removes a file.  It is no error if there is none. */
+VRMS_MUST_CHECK int vrms_lab_remove_file(const char *path, struct vrms_error *error);
 
 /* -ESHUTDOWN once somebody has begun to take the lab down: from then on nothing is started. */
 VRMS_MUST_CHECK int vrms_lab_check_open(const struct vrms_lab *lab, struct vrms_error *error);

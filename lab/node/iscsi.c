@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/child.h"
@@ -20,7 +19,7 @@
 #include "lab/node/internal.h"
 #include "lab/node/process.h"
 
-enum { START_TIMEOUT_MS = 20000, ADMIN_TIMEOUT_MS = 10000, KILL_TIMEOUT_MS = 10000, POLL_MS = 50 };
+enum { START_TIMEOUT_MS = 20000, ADMIN_TIMEOUT_MS = 10000, POLL_MS = 50 };
 
 static struct vrms_lab_path record_path(const struct vrms_lab *lab, const char *daemon)
 {
@@ -148,28 +147,21 @@ static int run_admin(const struct vrms_lab *lab, const char *const *argv, struct
 	return vrms_child_check(&spec, error);
 }
 
-/* In the daemon to be.  It keeps no descriptor and no terminal of the one who starts it. */
+/* Daemons keep no terminal and no standard stream of the process that starts them. */
+enum { DAEMON_FLAGS = VRMS_FORK_DETACH | VRMS_FORK_NEW_SESSION | VRMS_FORK_NULL_INPUT };
+
+/* Runs in the forked daemon, and moves it into the switch's network namespace. */
 static void become_daemon(const struct vrms_lab *lab, const char *daemon)
 {
-	struct vrms_lab_path log = vrms_lab_path(lab, "log/%s.log", daemon);
-	struct vrms_lab_process self;
 	int network = open(vrms_lab_path(lab, "run/switch.net").text, O_RDONLY | O_CLOEXEC);
-	int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	int output = open(log.text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
 
-	if (fork() != 0) {
-		_exit(EXIT_SUCCESS);
-	}
-	setsid();
 	/* Recorded first: whoever takes the lab down finds this process. */
-	if (vrms_lab_process_read(getpid(), &self) == 0 &&
-	    vrms_lab_process_save(record_path(lab, daemon).text, &self, NULL) == 0 &&
-	    setns(network, CLONE_NEWNET) == 0 && dup2(input, STDIN_FILENO) >= 0 &&
-	    dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0 &&
-	    chdir("/") == 0) {
-		return;
+	if (vrms_lab_process_save_self(record_path(lab, daemon).text, NULL) < 0 ||
+	    setns(network, CLONE_NEWNET) < 0 ||
+	    !vrms_lab_process_print_to(vrms_lab_path(lab, "log/%s.log", daemon).text) ||
+	    chdir("/") < 0) {
+		_exit(EXIT_FAILURE);
 	}
-	_exit(EXIT_FAILURE);
 }
 
 static void become_tgtd(const struct vrms_lab *lab)
@@ -205,15 +197,13 @@ static int wait_until_it_answers(const struct vrms_lab *lab, struct vrms_error *
 {
 	static const char *const argv[] = {"tgtadm", "-C",   "0",    "--mode",
 					   "sys",    "--op", "show", NULL};
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t until_ms = vrms_clock_now_ms(clock) + START_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, START_TIMEOUT_MS);
 
 	while (run_admin(lab, argv, NULL) < 0) {
-		if (vrms_clock_now_ms(clock) >= until_ms) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT, "tgtd does not start; see %s",
 					      vrms_lab_path(lab, "log/tgtd.log").text);
 		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
 	return 0;
 }
@@ -258,35 +248,27 @@ static int start_tgtd(const struct vrms_lab *lab, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	pid_t pid = fork();
+	pid_t pid = vrms_fork(DAEMON_FLAGS, NULL, error);
+
 	if (pid == 0) {
 		become_tgtd(lab);
 	}
-	if (pid < 0) {
-		return vrms_error_errno(error, -errno, "fork");
-	}
-	while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
-	}
-	rc = wait_until_it_answers(lab, error);
+	rc = pid < 0 ? pid : wait_until_it_answers(lab, error);
 	return rc < 0 ? rc : serve_luns(lab, error);
 }
 
 static bool is_running(const struct vrms_lab *lab, const char *daemon)
 {
 	struct vrms_lab_process record;
-	int fd VRMS_CLEANUP(vrms_closep) =
-	    vrms_lab_process_load(record_path(lab, daemon).text, &record, NULL) == 0
-		? vrms_lab_process_open(&record)
-		: -1;
 
-	return fd >= 0;
+	return vrms_lab_process_load_live(record_path(lab, daemon).text, &record);
 }
 
 static int start_controller(const struct vrms_lab *lab, struct vrms_lab_array *array,
 			    struct vrms_error *error)
 {
 	int ready VRMS_CLEANUP(vrms_closep) = -1;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &ready, error);
+	pid_t pid = vrms_fork(DAEMON_FLAGS | VRMS_FORK_PIPE_FROM_CHILD, &ready, error);
 	char byte;
 
 	if (pid < 0) {
@@ -295,7 +277,6 @@ static int start_controller(const struct vrms_lab *lab, struct vrms_lab_array *a
 	if (pid == 0) {
 		become_controller(lab, array, ready);
 	}
-	waitpid(pid, NULL, 0);
 	return read(ready, &byte, 1) == 1
 		   ? 0
 		   : vrms_error_set(error, -EIO, "the array does not start; see %s",
@@ -308,7 +289,7 @@ static int forget_keys(const struct vrms_lab *lab, int lun, struct vrms_error *e
 	int rc = change_lun(lab, "delete", lun, error);
 
 	for (int ms = 0; rc == -EIO && ms < ADMIN_TIMEOUT_MS; ms += POLL_MS) {
-		vrms_clock_sleep_ms(vrms_clock_system(), POLL_MS);
+		vrms_sleep_ms(POLL_MS);
 		rc = change_lun(lab, "delete", lun, error);
 	}
 	return rc < 0 ? rc : change_lun(lab, "new", lun, error);
@@ -336,26 +317,16 @@ int vrms_lab_iscsi_start(const struct vrms_lab *lab, struct vrms_error *error)
 	return rc < 0 ? rc : start_controller(lab, array, error);
 }
 
-static int end_daemon(const struct vrms_lab *lab, const char *daemon, struct vrms_error *error)
-{
-	struct vrms_lab_process record;
-	int rc = vrms_lab_process_load(record_path(lab, daemon).text, &record, NULL);
-
-	if (rc < 0) {
-		return 0;
-	}
-	rc = vrms_lab_process_kill(&record, KILL_TIMEOUT_MS, error);
-	return rc < 0 ? vrms_error_wrap(error, rc, "%s", daemon) : 0;
-}
-
 int vrms_lab_iscsi_power_off(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	return end_daemon(lab, "array", error);
+	return vrms_lab_process_kill_recorded(record_path(lab, "array").text, "array", error);
 }
 
 int vrms_lab_iscsi_stop(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	int rc = vrms_lab_iscsi_power_off(lab, error);
 
-	return rc < 0 ? rc : end_daemon(lab, "tgtd", error);
+	return rc < 0
+		   ? rc
+		   : vrms_lab_process_kill_recorded(record_path(lab, "tgtd").text, "tgtd", error);
 }

@@ -10,6 +10,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "lab/node/internal.h"
@@ -42,11 +43,8 @@ struct vrms_lab_path vrms_lab_path(const struct vrms_lab *lab, const char *forma
 
 struct vrms_lab *vrms_lab_new(const struct vrms_lab_setup *setup, const char *dir)
 {
-	struct vrms_lab *lab = calloc(1, sizeof(*lab));
+	struct vrms_lab *lab = vrms_xcalloc(1, sizeof(*lab));
 
-	if (lab == NULL) {
-		return NULL;
-	}
 	lab->setup = *setup;
 	snprintf(lab->dir, sizeof(lab->dir), "%s", dir);
 	lab->san = vrms_lab_path(lab, "san");
@@ -112,11 +110,7 @@ int vrms_lab_open(const struct vrms_lab_place *place, struct vrms_lab **ret_lab,
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s", path);
 	}
-	struct vrms_lab *lab = vrms_lab_new(&setup, dir);
-	if (lab == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "%s", path);
-	}
-	*ret_lab = lab;
+	*ret_lab = vrms_lab_new(&setup, dir);
 	return 0;
 }
 
@@ -185,8 +179,7 @@ const char *vrms_lab_node_log_path(const struct vrms_lab *lab, int index, const 
 
 int vrms_lab_lock(const char *path, int64_t timeout_ms, int *ret_fd, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t until_ms = vrms_clock_now_ms(clock) + timeout_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, timeout_ms);
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
 	if (fd < 0) {
@@ -196,15 +189,20 @@ int vrms_lab_lock(const char *path, int64_t timeout_ms, int *ret_fd, struct vrms
 		if (errno != EWOULDBLOCK && errno != EINTR) {
 			return vrms_error_errno(error, -errno, "%s", path);
 		}
-		if (vrms_clock_now_ms(clock) >= until_ms) {
+		if (!vrms_deadline_pause(&deadline, LOCK_POLL_MS)) {
 			return vrms_error_set(error, -EBUSY,
 					      "another vrms-lab is at work (%s is locked)", path);
 		}
-		vrms_clock_sleep_ms(clock, LOCK_POLL_MS);
 	}
 	*ret_fd = fd;
 	fd = -1; /* ownership leaves this function */
 	return 0;
+}
+
+int vrms_lab_remove_file(const char *path, struct vrms_error *error)
+{
+	return unlink(path) < 0 && errno != ENOENT ? vrms_error_errno(error, -errno, "%s", path)
+						   : 0;
 }
 
 int vrms_lab_check_open(const struct vrms_lab *lab, struct vrms_error *error)

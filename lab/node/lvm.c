@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/fork.h"
 #include "common/parse.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
@@ -30,20 +31,19 @@ extern const char vrms_lab_mapper_script[];
 
 int vrms_lab_lvm_lay(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	int rc = access("/dev/loop-control", F_OK) < 0
-		     ? vrms_error_errno(error, -errno, "--san lvm needs /dev/loop-control")
-		     : 0;
-
-	for (int i = 1; rc == 0 && i <= LUNS; i++) {
+	if (access("/dev/loop-control", F_OK) < 0) {
+		return vrms_error_errno(error, -errno, "--san lvm needs /dev/loop-control");
+	}
+	for (int i = 1; i <= LUNS; i++) {
 		struct vrms_lab_path path = vrms_lab_path(lab, "san/lab-lun%d", i);
 		int fd VRMS_CLEANUP(vrms_closep) =
 		    open(path.text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
-		rc = fd < 0 || ftruncate(fd, LUN_BYTES) < 0
-			 ? vrms_error_errno(error, -errno, "%s", path.text)
-			 : 0;
+		if (fd < 0 || ftruncate(fd, LUN_BYTES) < 0) {
+			return vrms_error_errno(error, -errno, "%s", path.text);
+		}
 	}
-	return rc;
+	return 0;
 }
 
 /* None of this machine's disks is in it. */
@@ -91,9 +91,11 @@ int vrms_lab_lvm_furnish(struct vrms_error *error)
 		return vrms_error_errno(error, -errno,
 					"the node's own /dev, /etc/lvm and /usr/local/sbin");
 	}
-	return vrms_file_write("/etc/lvm/lvm.conf", settings, strlen(settings), 0644, error)
-		   ?: vrms_file_write("/usr/local/sbin/lvm", vrms_lab_mapper_script,
-				      strlen(vrms_lab_mapper_script), 0755, error);
+	int rc = vrms_file_write("/etc/lvm/lvm.conf", settings, strlen(settings), 0644, error);
+
+	return rc < 0 ? rc
+		      : vrms_file_write("/usr/local/sbin/lvm", vrms_lab_mapper_script,
+					strlen(vrms_lab_mapper_script), 0755, error);
 }
 
 /* A descriptor of a free loop device, whose node is made in /dev; or -1. */
@@ -114,12 +116,12 @@ static int open_free_loop(char name[PATH_MAX])
 								   : open(name, O_RDWR | O_CLOEXEC);
 }
 
-/* The loop device lasts while a process has it open: this one, until the node has no name left. */
+/* Runs in a forked child.  The loop device exists as long as a process has it open, so this one
+ * keeps it open until the last name of its device node has been removed. */
 static void hold(int loop)
 {
 	struct stat status;
 
-	setsid();
 	prctl(PR_SET_NAME, "vrms-lab-loop");
 	dup2(loop, STDIN_FILENO);
 	closefrom(STDOUT_FILENO);
@@ -129,6 +131,21 @@ static void hold(int loop)
 	_exit(EXIT_SUCCESS);
 }
 
+/* Configures the loop device, whose node has the temporary `name`, and links it to `path`. */
+static int attach(int loop, const struct loop_config *config, const char *name, const char *path)
+{
+	if (loop < 0 || ioctl(loop, LOOP_CONFIGURE, config) < 0) {
+		return -errno;
+	}
+	pid_t holder = vrms_fork(VRMS_FORK_NEW_SESSION, NULL, NULL);
+
+	if (holder == 0) {
+		hold(loop);
+	}
+	/* The link comes last, because a device that nobody holds is soon given to someone else. */
+	return holder < 0 ? holder : link(name, path) < 0 ? -errno : 0;
+}
+
 static int map(const char *path, const char *image, const struct loop_info64 *range,
 	       struct vrms_error *error)
 {
@@ -136,19 +153,12 @@ static int map(const char *path, const char *image, const struct loop_info64 *ra
 	struct loop_config config = {.fd = (uint32_t)file, .info = *range};
 	int rc = file < 0 ? -errno : -EBUSY;
 
-	for (int i = 0; i < LOOP_TRIES && (rc == -EBUSY || rc == -ENXIO);
-	     i++) { /* others take free ones, too */
+	/* Another process may take the free device first. */
+	for (int i = 0; i < LOOP_TRIES && (rc == -EBUSY || rc == -ENXIO); i++) {
 		char name[PATH_MAX];
 		int loop VRMS_CLEANUP(vrms_closep) = open_free_loop(name);
 
-		rc = loop < 0 || ioctl(loop, LOOP_CONFIGURE, &config) < 0 ? -errno : 0;
-		pid_t holder = rc < 0 ? -1 : fork();
-
-		if (holder == 0) {
-			hold(loop);
-		}
-		/* Only now: the name of a device that nobody holds would soon be another's. */
-		rc = rc ?: holder < 0 || link(name, path) < 0 ? -errno : 0;
+		rc = attach(loop, &config, name, path);
 		unlink(name);
 	}
 	return rc < 0 && rc != -EEXIST ? vrms_error_errno(error, rc, "%s on %s", path, image) : 0;

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/file.h"
 #include "lab/node/disk.h"
 #include "lab/node/internal.h"
@@ -57,22 +58,19 @@ static int drop_namespace_mounts(struct vrms_error *error)
 {
 	char *targets VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
-	FILE *out = open_memstream(&targets, &size);
 	FILE *mounts = setmntent("/proc/self/mounts", "r");
 
-	for (struct mntent *entry = NULL;
-	     out != NULL && mounts != NULL && (entry = getmntent(mounts)) != NULL;) {
-		if (strcmp(entry->mnt_type, "nsfs") == 0) {
-			fprintf(out, "%s%c", entry->mnt_dir, '\0');
-		}
-	}
-	if (mounts != NULL) {
-		endmntent(mounts);
-	}
-	if (out == NULL || mounts == NULL || fclose(out) != 0) {
+	if (mounts == NULL) {
 		return vrms_error_errno(error, -errno, "/proc/self/mounts");
 	}
-	for (const char *at = targets; at < targets + size; at += strlen(at) + 1) {
+	for (const struct mntent *entry; (entry = getmntent(mounts)) != NULL;) {
+		if (strcmp(entry->mnt_type, "nsfs") == 0) {
+			VRMS_RESERVE(targets, size + strlen(entry->mnt_dir) + 1);
+			size = (size_t)(stpcpy(targets + size, entry->mnt_dir) - targets) + 1;
+		}
+	}
+	endmntent(mounts);
+	for (const char *at = targets; size > 0 && at < targets + size; at += strlen(at) + 1) {
 		if (umount2(at, MNT_DETACH) < 0 && errno != EINVAL && errno != ENOENT) {
 			return vrms_error_errno(error, -errno, "umount %s", at);
 		}

@@ -11,6 +11,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/file.h"
 #include "lab/node/enter.h"
 #include "lab/node/internal.h"
@@ -24,7 +25,6 @@ enum {
 	CABLES_MAX,
 	NSFS_MAGIC = 0x6e736673, /* source: linux/magic.h */
 	TIMEOUT_MS = 20000,
-	BATCH_SIZE = 1024,
 };
 
 static int next_cable(const struct vrms_lab *lab, int network)
@@ -119,12 +119,11 @@ int vrms_lab_network_create(const struct vrms_lab *lab, struct vrms_error *error
 		return rc;
 	}
 	/* Bridges that forward from the first packet on, and have no address of their own. */
-	char batch[BATCH_SIZE] = "link set lo up\n";
-	size_t length = strlen(batch);
+	char *batch VRMS_CLEANUP(vrms_freep) = vrms_xstrdup("link set lo up\n");
 
 	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
-		length += (size_t)snprintf(
-		    batch + length, BATCH_SIZE - length,
+		vrms_xappendf(
+		    &batch,
 		    "link add net%d type bridge stp_state 0 forward_delay 0 mcast_snooping 0\n"
 		    "link set net%d addrgenmode none up\n",
 		    network, network);
@@ -133,10 +132,10 @@ int vrms_lab_network_create(const struct vrms_lab *lab, struct vrms_error *error
 	 * ports', and another one when that node goes: the others would look for the target in vain
 	 * until their neighbour entries are too old, half a minute to a minute later. */
 	if (lab->setup.has_iscsi) {
-		snprintf(batch + length, BATCH_SIZE - length,
-			 "link set net%d address 52:54:00:77:%02x:fe\n"
-			 "addr add " VRMS_LAB_ISCSI_PORTAL "/24 dev net%d\n",
-			 SAN_NETWORK, SAN_NETWORK, SAN_NETWORK);
+		vrms_xappendf(&batch,
+			      "link set net%d address 52:54:00:77:%02x:fe\n"
+			      "addr add " VRMS_LAB_ISCSI_PORTAL "/24 dev net%d\n",
+			      SAN_NETWORK, SAN_NETWORK, SAN_NETWORK);
 	}
 	return run_ip(lab, batch, error);
 }
@@ -160,14 +159,13 @@ int vrms_lab_network_remove(const struct vrms_lab *lab, struct vrms_error *error
 static int each_cable(const struct vrms_lab *lab, int index, const char *verb, const char *rest,
 		      struct vrms_error *error)
 {
-	char batch[BATCH_SIZE] = "";
+	char *batch VRMS_CLEANUP(vrms_freep) = NULL;
 
 	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
 		char port[VRMS_LAB_PORT_SIZE];
-		size_t length = strlen(batch);
 
 		vrms_lab_port_print(index, network, port);
-		snprintf(batch + length, BATCH_SIZE - length, "%s %s%s\n", verb, port, rest);
+		vrms_xappendf(&batch, "%s %s%s\n", verb, port, rest);
 	}
 	return force_ip(lab, batch, error);
 }
@@ -175,18 +173,17 @@ static int each_cable(const struct vrms_lab *lab, int index, const char *verb, c
 int vrms_lab_network_plug(const struct vrms_lab *lab, int index, pid_t pid,
 			  struct vrms_error *error)
 {
-	char batch[BATCH_SIZE] = "";
+	char *batch VRMS_CLEANUP(vrms_freep) = NULL;
 
 	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
 		char port[VRMS_LAB_PORT_SIZE];
-		size_t length = strlen(batch);
 
 		vrms_lab_port_print(index, network, port);
-		snprintf(batch + length, BATCH_SIZE - length,
-			 "link add %s type veth peer name eth%d address 52:54:00:77:%02x:%02x "
-			 "netns %d\n"
-			 "link set %s master net%d addrgenmode none up\n",
-			 port, network, network, index + 1, (int)pid, port, network);
+		vrms_xappendf(&batch,
+			      "link add %s type veth peer name eth%d address 52:54:00:77:%02x:%02x "
+			      "netns %d\n"
+			      "link set %s master net%d addrgenmode none up\n",
+			      port, network, network, index + 1, (int)pid, port, network);
 	}
 	return run_ip(lab, batch, error);
 }
@@ -214,7 +211,7 @@ static int check_san(const struct vrms_lab *lab, struct vrms_error *error)
 static int set_port(const struct vrms_lab *lab, int index, int network, bool is_plugged,
 		    struct vrms_error *error)
 {
-	char batch[BATCH_SIZE];
+	char batch[64];
 	char port[VRMS_LAB_PORT_SIZE];
 
 	vrms_lab_port_print(index, network, port);
@@ -257,9 +254,6 @@ static int apply(const struct vrms_lab *lab, const struct vrms_lab_partition *pa
 	static const char *const argv[] = {"nft", "-f", "-", NULL};
 	char *rules VRMS_CLEANUP(vrms_freep) = vrms_lab_partition_rules(partition);
 
-	if (rules == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "partition");
-	}
 	return run_on_switch(lab, argv, rules, error);
 }
 
@@ -273,9 +267,7 @@ int vrms_lab_partition(struct vrms_lab *lab, const char *spec, int network,
 		return rc;
 	}
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_lab_partition_print(&partition);
-	if (text == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "partition");
-	}
+
 	rc = apply(lab, &partition, error);
 	if (rc < 0) {
 		return rc;
@@ -289,12 +281,5 @@ int vrms_lab_heal(struct vrms_lab *lab, struct vrms_error *error)
 	struct vrms_lab_partition whole = {.network = -1};
 	int rc = apply(lab, &whole, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	struct vrms_lab_path path = vrms_lab_path(lab, "run/partition");
-	if (unlink(path.text) < 0 && errno != ENOENT) {
-		return vrms_error_errno(error, -errno, "%s", path.text);
-	}
-	return 0;
+	return rc < 0 ? rc : vrms_lab_remove_file(vrms_lab_path(lab, "run/partition").text, error);
 }

@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/process.h"
 #include "lab/node/enter.h"
 #include "lab/node/internal.h"
 #include "lab/node/network.h"
@@ -16,7 +17,6 @@
 enum {
 	DEATH_TIMEOUT_MS = 15000, /* less than a fence agent waits for the answer (20 s) */
 	LOCK_TIMEOUT_MS = 60000,  /* a start that goes on is bounded by less */
-	COMMAND_LINE_BYTES_MAX = 65536,
 	FREEZE_ROUNDS_MAX = 50,
 };
 
@@ -30,12 +30,10 @@ static bool is_init_of(const struct vrms_lab *lab, int index, pid_t pid)
 {
 	const char *wanted[] = {"vrms-lab", "node-init", lab->setup.id,
 				vrms_lab_node_name(lab, index)};
-	char path[64];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "cmdline", &size);
 
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	if (vrms_file_read(path, COMMAND_LINE_BYTES_MAX, &text, &size, NULL) < 0) {
+	if (text == NULL) {
 		return false;
 	}
 	const char *at = text;
@@ -48,55 +46,34 @@ static bool is_init_of(const struct vrms_lab *lab, int index, pid_t pid)
 	return true;
 }
 
-struct search {
-	const struct vrms_lab *lab;
-	int index;
-	struct vrms_lab_process init;
-};
-
-static int visit_candidate(void *context, pid_t pid)
-{
-	struct search *search = context;
-
-	/* The boot, a child of pid 1, has the same command line for a moment; its parent
-	 * is in the same namespace, so whichever is found leads there: pid 1 is wanted. */
-	if (!is_init_of(search->lab, search->index, pid) || !vrms_lab_process_is_ns_init(pid)) {
-		return 0;
-	}
-	return vrms_lab_process_read(pid, &search->init) == 0 ? 1 : 0;
-}
-
 /* -ESRCH when no process of the machine is pid 1 of this node. */
 static int search_init(const struct vrms_lab *lab, int index, struct vrms_lab_process *ret_init,
 		       struct vrms_error *error)
 {
-	struct search search = {.lab = lab, .index = index};
-	int rc = vrms_lab_process_walk(visit_candidate, &search);
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+	int rc;
 
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "/proc");
+	while ((rc = vrms_lab_process_next(&walk)) > 0) {
+		/* The boot, a child of pid 1, has the same command line for a moment. */
+		if (is_init_of(lab, index, walk.pid) && vrms_lab_process_is_ns_init(walk.pid) &&
+		    vrms_lab_process_read(walk.pid, ret_init) == 0) {
+			return 0;
+		}
 	}
-	if (rc == 0) {
-		return vrms_error_set(error, -ESRCH, "%s is off", vrms_lab_node_name(lab, index));
-	}
-	*ret_init = search.init;
-	return 0;
+	return rc < 0 ? vrms_error_errno(error, rc, "/proc")
+		      : vrms_error_set(error, -ESRCH, "%s is off", vrms_lab_node_name(lab, index));
 }
 
 int vrms_lab_node_find(const struct vrms_lab *lab, int index, struct vrms_lab_process *ret_init,
 		       struct vrms_error *error)
 {
 	struct vrms_lab_process init;
-	int rc = vrms_lab_process_load(record_path(lab, index).text, &init, NULL);
 
-	if (rc == 0) {
-		int fd VRMS_CLEANUP(vrms_closep) = vrms_lab_process_open(&init);
-		if (fd >= 0) {
-			*ret_init = init;
-			return 0;
-		}
+	if (!vrms_lab_process_load_live(record_path(lab, index).text, &init)) {
+		return search_init(lab, index, ret_init, error);
 	}
-	return search_init(lab, index, ret_init, error);
+	*ret_init = init;
+	return 0;
 }
 
 int vrms_lab_node_get_state(const struct vrms_lab *lab, int index,
@@ -163,25 +140,20 @@ int vrms_lab_node_lock(const struct vrms_lab *lab, int index, int *ret_fd, struc
 			     LOCK_TIMEOUT_MS, ret_fd, error);
 }
 
-/* Any process of one pid namespace. */
-static int visit_inhabitant(void *context, pid_t pid)
-{
-	const uint64_t *pid_ns = context;
-
-	return vrms_lab_process_pid_ns(pid) == *pid_ns ? (int)pid : 0;
-}
-
 /* The kernel reports the death of a namespace's pid 1 only after that of all others in it;
  * this looks again, because a fence must not rest on one witness. */
 static int prove_death(const struct vrms_lab *lab, int index, uint64_t pid_ns,
 		       struct vrms_error *error)
 {
 	struct vrms_lab_process init;
-	int rc = vrms_lab_process_walk(visit_inhabitant, &pid_ns);
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+	int rc;
 
-	if (rc > 0) {
-		return vrms_error_set(error, -EBUSY, "process %d of %s still lives", rc,
-				      vrms_lab_node_name(lab, index));
+	while ((rc = vrms_lab_process_next(&walk)) > 0) {
+		if (vrms_lab_process_pid_ns(walk.pid) == pid_ns) {
+			return vrms_error_set(error, -EBUSY, "process %d of %s still lives",
+					      (int)walk.pid, vrms_lab_node_name(lab, index));
+		}
 	}
 	if (rc == 0) {
 		rc = search_init(lab, index, &init, error);
@@ -229,28 +201,23 @@ int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error 
 			return rc;
 		}
 	}
-	if (unlink(record_path(lab, index).text) < 0 && errno != ENOENT) {
-		return vrms_error_errno(error, -errno, "%s", record_path(lab, index).text);
-	}
-	return 0;
+	return vrms_lab_remove_file(record_path(lab, index).text, error);
 }
 
-struct freeze {
-	uint64_t pid_ns;
-	int signal;
-	int changed; /* processes that were not yet in the wanted state */
-};
-
-static int visit_to_freeze(void *context, pid_t pid)
+/* Signals the processes that are not yet in the wanted state.  Returns their number or -errno. */
+static int signal_once(uint64_t pid_ns, int signal)
 {
-	struct freeze *freeze = context;
-	bool is_wanted = vrms_lab_process_is_stopped(pid) == (freeze->signal == SIGSTOP);
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+	int count = 0, rc;
 
-	if (!is_wanted && vrms_lab_process_pid_ns(pid) == freeze->pid_ns) {
-		kill(pid, freeze->signal);
-		freeze->changed++;
+	while ((rc = vrms_lab_process_next(&walk)) > 0) {
+		if (vrms_lab_process_is_stopped(walk.pid) != (signal == SIGSTOP) &&
+		    vrms_lab_process_pid_ns(walk.pid) == pid_ns) {
+			kill(walk.pid, signal);
+			count++;
+		}
 	}
-	return 0;
+	return rc < 0 ? rc : count;
 }
 
 /* Goes round until a round finds nothing to do: what runs may fork. */
@@ -265,17 +232,12 @@ static int signal_all(const struct vrms_lab *lab, int index, int signal, struct 
 	if (rc < 0) {
 		return rc == -ESRCH ? vrms_error_set(error, -EHOSTDOWN, "%s is off", name) : rc;
 	}
-	struct freeze freeze = {.pid_ns = init.pid_ns, .signal = signal};
 	for (int round = 0; round < FREEZE_ROUNDS_MAX; round++) {
-		freeze.changed = 0;
-		rc = vrms_lab_process_walk(visit_to_freeze, &freeze);
-		if (rc < 0) {
-			return vrms_error_errno(error, rc, "/proc");
+		rc = signal_once(init.pid_ns, signal);
+		if (rc <= 0) {
+			return rc < 0 ? vrms_error_errno(error, rc, "/proc") : 0;
 		}
-		if (freeze.changed == 0) {
-			return 0;
-		}
-		vrms_clock_sleep_ms(vrms_clock_system(), 2);
+		vrms_sleep_ms(2);
 	}
 	return vrms_error_set(error, -EBUSY, "%s: its processes keep changing state", name);
 }

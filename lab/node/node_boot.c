@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "common/fork.h"
+#include "common/process.h"
 #include "lab/node/node.h"
 
 #include <errno.h>
@@ -8,7 +10,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -18,7 +19,7 @@
 #include "lab/node/network.h"
 #include "lab/node/config_files.h"
 
-enum { SETUP_TIMEOUT_MS = 30000, BOOT_STATE_BYTES_MAX = 2048 };
+enum { SETUP_TIMEOUT_MS = 30000 };
 
 /* What the starter and the two processes it makes say to each other.
  *
@@ -44,20 +45,6 @@ static void complain_and_exit(const struct birth *birth, const char *text)
 	_exit(EXIT_FAILURE);
 }
 
-static void redirect(const struct birth *birth, const struct vrms_lab *lab, int index)
-{
-	struct vrms_lab_path log =
-	    vrms_lab_path(lab, "nodes/%s/var/log/boot.log", vrms_lab_node_name(lab, index));
-	int input VRMS_CLEANUP(vrms_closep) = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	int output VRMS_CLEANUP(vrms_closep) =
-	    open(log.text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-
-	if (input < 0 || output < 0 || dup2(input, STDIN_FILENO) < 0 ||
-	    dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0) {
-		complain_and_exit(birth, "boot.log cannot be written");
-	}
-}
-
 /* Pid 1.  It goes on in a fresh image of this program, whose command line names the
  * node: that is how it is found when its record is lost. */
 static void become_init(const struct vrms_lab *lab, int index, const struct birth *birth)
@@ -68,12 +55,13 @@ static void become_init(const struct vrms_lab *lab, int index, const struct birt
 	/* Opened before the mounts change what the path means. */
 	int self = open("/proc/self/exe", O_PATH | O_CLOEXEC);
 
-	setsid();
 	/* End of file instead of a byte: the starter died before it wrote the record. */
 	if (self < 0 || read(birth->go[0], &go, 1) != 1) {
 		_exit(EXIT_FAILURE);
 	}
-	redirect(birth, lab, index);
+	if (!vrms_lab_process_print_to(vrms_lab_node_log_path(lab, index, "boot"))) {
+		complain_and_exit(birth, "boot.log cannot be written");
+	}
 	if (vrms_lab_furnish(lab, index, &error) < 0) {
 		complain_and_exit(birth, error.text);
 	}
@@ -109,7 +97,8 @@ static void be_middle(const struct vrms_lab *lab, int index, struct birth *birth
 	if (unshare(VRMS_LAB_NODE_NAMESPACES) < 0) {
 		complain_and_exit(birth, "the namespaces cannot be made");
 	}
-	pid_t pid = fork();
+	pid_t pid = vrms_fork(VRMS_FORK_NEW_SESSION | VRMS_FORK_NULL_INPUT, NULL, NULL);
+
 	if (pid == 0) {
 		become_init(lab, index, birth);
 	}
@@ -124,37 +113,20 @@ static void be_middle(const struct vrms_lab *lab, int index, struct birth *birth
 	_exit(EXIT_SUCCESS);
 }
 
-/* Reads one more piece of what is told, bounded; 0 at its end. */
-static ssize_t hear(int fd, char *text, size_t size, int64_t until_ms)
-{
-	struct pollfd poll_fd = {.fd = fd, .events = POLLIN};
-	int64_t left_ms = until_ms - vrms_clock_now_ms(vrms_clock_system());
-	int rc = poll(&poll_fd, 1, left_ms > 0 ? (int)left_ms : 0);
-
-	if (rc == 0) {
-		return -ETIMEDOUT;
-	}
-	if (rc < 0) {
-		return errno == EINTR ? -EAGAIN : -errno;
-	}
-	ssize_t got = read(fd, text, size);
-	return got < 0 ? -errno : got;
-}
-
 /* Reads up to and with `stop`, or to the end of file for stop == 0. */
 static int hear_text(int fd, char stop, char *text, size_t size)
 {
-	int64_t until_ms = vrms_clock_now_ms(vrms_clock_system()) + SETUP_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, SETUP_TIMEOUT_MS);
+	struct pollfd input = {.fd = fd, .events = POLLIN};
 	size_t length = 0;
 
 	while (length + 1 < size) {
-		ssize_t got = hear(fd, text + length, 1, until_ms);
+		long ready =
+		    TEMP_FAILURE_RETRY(poll(&input, 1, (int)vrms_deadline_left_ms(&deadline)));
+		ssize_t got = ready > 0 ? read(fd, text + length, 1) : -1;
 
-		if (got == -EAGAIN) {
-			continue;
-		}
 		if (got < 0) {
-			return (int)got;
+			return ready == 0 ? -ETIMEDOUT : -errno;
 		}
 		if (got == 0 || text[length] == stop) {
 			break;
@@ -210,19 +182,19 @@ static int give_birth(const struct vrms_lab *lab, int index, struct vrms_error *
 	if (pipe2(birth.tell, O_CLOEXEC) < 0 || pipe2(birth.go, O_CLOEXEC) < 0) {
 		return vrms_error_errno(error, -errno, "pipe");
 	}
-	pid_t middle = fork();
+	pid_t middle = vrms_fork(0, NULL, error);
+
 	if (middle == 0) {
 		be_middle(lab, index, &birth);
 	}
 	if (middle < 0) {
-		return vrms_error_errno(error, -errno, "fork");
+		return middle;
 	}
 	vrms_closep(&birth.tell[1]);
 	vrms_closep(&birth.go[0]);
 	int rc = bring_up(lab, index, &birth, error);
 	vrms_closep(&birth.go[1]);
-	while (waitpid(middle, NULL, 0) < 0 && errno == EINTR) {
-	}
+	vrms_fork_wait(middle, VRMS_FORK_NO_LIMIT);
 	return rc;
 }
 
@@ -256,8 +228,6 @@ int vrms_lab_node_boot_state(const struct vrms_lab *lab, int index, enum vrms_la
 			     struct vrms_error *error)
 {
 	struct vrms_lab_process init;
-	char path[64];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_lab_node_find(lab, index, &init, error);
 
 	if (rc < 0) {
@@ -265,9 +235,10 @@ int vrms_lab_node_boot_state(const struct vrms_lab *lab, int index, enum vrms_la
 						     vrms_lab_node_name(lab, index))
 				    : rc;
 	}
-	snprintf(path, sizeof(path), "/proc/%d/root" VRMS_LAB_BOOT_STATE, (int)init.pid);
-	rc = vrms_file_read(path, BOOT_STATE_BYTES_MAX, &text, NULL, NULL);
-	if (rc < 0) {
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_process_read(init.pid, "root" VRMS_LAB_BOOT_STATE, NULL);
+
+	if (text == NULL) {
 		*ret_boot = VRMS_LAB_BOOT_GOING_ON;
 	} else if (strcmp(text, "booted") == 0) {
 		*ret_boot = VRMS_LAB_BOOT_DONE;

@@ -13,7 +13,9 @@
 
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/fork.h"
 #include "common/parse.h"
+#include "common/process.h"
 #include "common/shut_out_marks.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/cpu_affinity.h"
@@ -45,9 +47,8 @@ static bool is_corosync_ready(void)
 {
 	static const char *const argv[] = {"corosync-cfgtool", "-s", NULL};
 	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROBE_TIMEOUT_MS};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
-	return vrms_child_run(&spec, &result, NULL) == 0 && result.exit_code == 0;
+	return vrms_child_check(&spec, NULL) == 0;
 }
 
 static bool is_listening(const char *path)
@@ -80,33 +81,20 @@ static int set_addresses(const struct order *order, struct vrms_error *error)
 				       .input = batch,
 				       .timeout_ms = SERVICE_TIMEOUT_MS};
 
-	if (batch == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "addresses");
-	}
 	return vrms_child_check(&spec, error);
-}
-
-/* What this program ignores, its daemons must not. */
-static void forget_signals(void)
-{
-	for (int number = 1; number < NSIG; number++) {
-		signal(number, SIG_DFL); /* fails for KILL and STOP, which cannot be ignored */
-	}
 }
 
 /* Starts a daemon in the foreground of its own session; pid 1 inherits it. */
 static int start(const struct order *order, struct service *service, struct vrms_error *error)
 {
-	service->pid = fork();
+	service->pid = vrms_fork(VRMS_FORK_NEW_SESSION | VRMS_FORK_RESET_SIGNALS, NULL, NULL);
 	if (service->pid < 0) {
-		return vrms_error_errno(error, -errno, "%s", service->name);
+		return vrms_error_errno(error, service->pid, "%s", service->name);
 	}
 	if (service->pid == 0) {
-		setsid();
 		if (order->is_crowded) {
 			vrms_lab_crowd_join(service->crowd_share, service->crowd_nice);
 		}
-		forget_signals();
 		execvp(service->argv[0], (char *const *)service->argv);
 		dprintf(STDERR_FILENO, "%s: %s\n", service->name, strerror(errno));
 		_exit(127);
@@ -116,21 +104,19 @@ static int start(const struct order *order, struct service *service, struct vrms
 
 static int wait_ready(const struct service *service, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t until_ms = vrms_clock_now_ms(clock) + SERVICE_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, SERVICE_TIMEOUT_MS);
 
 	while (service->is_ready != NULL && !service->is_ready()) {
-		if (waitpid(service->pid, NULL, WNOHANG) == service->pid) {
+		if (vrms_fork_wait(service->pid, 0) >= 0) {
 			return vrms_error_set(error, -ECHILD,
 					      "%s ended while it started; its log and boot.log "
 					      "tell why",
 					      service->name);
 		}
-		if (vrms_clock_now_ms(clock) >= until_ms) {
+		if (!vrms_deadline_pause(&deadline, PROBE_POLL_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT, "%s is not ready after %d s",
 					      service->name, SERVICE_TIMEOUT_MS / 1000);
 		}
-		vrms_clock_sleep_ms(clock, PROBE_POLL_MS);
 	}
 	return 0;
 }
@@ -166,7 +152,7 @@ static int start_vrmsd(const struct order *order, struct service *service, struc
 	for (int waited_ms = 0; rc == 0 && waited_ms < SERVICE_TIMEOUT_MS;
 	     waited_ms += PROBE_POLL_MS) {
 		if (poll(&told, 1, PROBE_POLL_MS) > 0 ||
-		    waitpid(service->pid, NULL, WNOHANG) != 0) {
+		    vrms_fork_wait(service->pid, 0) != -ETIMEDOUT) {
 			break;
 		}
 	}
@@ -249,28 +235,10 @@ static int boot(const struct order *order)
 	return EXIT_SUCCESS;
 }
 
-/* Is the next child that waits to be buried a pacemakerd that vrmsd has ended? */
-static bool was_shut_out(pid_t pid)
-{
-	char path[64];
-	char *name VRMS_CLEANUP(vrms_freep) = NULL;
-
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
-	return access(VRMS_SHUT_OUT_MARK, F_OK) == 0 &&
-	       vrms_file_read(path, sizeof(path), &name, NULL, NULL) == 0 &&
-	       strcmp(name, "pacemakerd\n") == 0;
-}
-
 /* As systemd does.  Other daemons stay dead, so that tests can see what follows from that. */
 static void restart_pacemaker(void)
 {
-	sigset_t none;
-
-	if (fork() == 0) {
-		setsid();
-		forget_signals();
-		sigemptyset(&none);
-		sigprocmask(SIG_SETMASK, &none, NULL);
+	if (vrms_fork(VRMS_FORK_NEW_SESSION | VRMS_FORK_RESET_SIGNALS, NULL, NULL) == 0) {
 		sleep(1);
 		execlp("pacemakerd", "pacemakerd", "-f", (char *)NULL);
 		_exit(127);
@@ -286,7 +254,9 @@ static void reap_for_ever(const sigset_t *signals, pid_t boot_pid)
 		sigwaitinfo(signals, NULL);
 		while (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) == 0 &&
 		       child.si_pid > 0) {
-			if (child.si_code == CLD_KILLED && was_shut_out(child.si_pid)) {
+			if (child.si_code == CLD_KILLED && access(VRMS_SHUT_OUT_MARK, F_OK) == 0 &&
+			    vrms_process_is_named(child.si_pid, "pacemakerd")) {
+				/* vrmsd has killed it, because the storage has fenced this node. */
 				restart_pacemaker();
 			}
 			waitpid(child.si_pid, NULL, 0);
@@ -313,7 +283,8 @@ static int run_init(const struct vrms_call *call, struct vrms_error *error)
 	sigfillset(&all);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &all, NULL);
-	pid_t boot_pid = fork();
+	pid_t boot_pid = vrms_fork(0, NULL, NULL);
+
 	if (boot_pid == 0) {
 		sigprocmask(SIG_SETMASK, &none, NULL);
 		const struct order order = {

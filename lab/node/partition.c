@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "lab/node/setup.h"
 
 void vrms_lab_port_print(int index, int network, char port[VRMS_LAB_PORT_SIZE])
@@ -44,35 +45,18 @@ static int parse_group(char *text, int node_count, uint32_t *seen_bits, uint32_t
 	return 0;
 }
 
-/* Cuts at '/'; unlike strtok_r() it does not skip an empty group. */
-static char *next_group(char **rest)
-{
-	char *group = *rest;
-
-	if (group != NULL) {
-		*rest = strchr(group, '/');
-		if (*rest != NULL) {
-			*(*rest)++ = '\0';
-		}
-	}
-	return group;
-}
-
 int vrms_lab_partition_parse(const char *spec, int node_count, int network,
 			     struct vrms_lab_partition *ret_partition, struct vrms_error *error)
 {
 	struct vrms_lab_partition partition = {.network = network};
-	char *copy VRMS_CLEANUP(vrms_freep) = strdup(spec);
+	char *copy VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(spec);
 	uint32_t seen_bits = 0;
 	char *rest = copy;
 
-	if (copy == NULL) {
-		return -ENOMEM;
-	}
 	if (network < -1 || network >= VRMS_LAB_NETWORKS) {
 		return vrms_error_set(error, -ERANGE, "no network %d: there are 0 and 1", network);
 	}
-	for (char *group = next_group(&rest); group != NULL; group = next_group(&rest)) {
+	for (char *group = strsep(&rest, "/"); group != NULL; group = strsep(&rest, "/")) {
 		uint32_t bits = 0;
 		int rc = parse_group(group, node_count, &seen_bits, &bits, error);
 		if (rc < 0) {
@@ -92,7 +76,7 @@ int vrms_lab_partition_parse(const char *spec, int node_count, int network,
 }
 
 /* Writes the names of a group's nodes (its ports when network >= 0), separated by commas. */
-static void print_group(FILE *out, uint32_t bits, int network)
+static void print_group(char **text, uint32_t bits, int network)
 {
 	const char *separator = "";
 
@@ -104,80 +88,56 @@ static void print_group(FILE *out, uint32_t bits, int network)
 		}
 		if (network < 0) {
 			vrms_lab_node_name_print(i, name);
-			fprintf(out, "%s%s", separator, name);
+			vrms_xappendf(text, "%s%s", separator, name);
 		} else {
 			vrms_lab_port_print(i, network, name);
-			fprintf(out, "%s\"%s\"", separator, name);
+			vrms_xappendf(text, "%s\"%s\"", separator, name);
 		}
 		separator = ",";
 	}
 }
 
-/* Ends the memory stream; NULL when it ran out of memory. */
-static char *finish(FILE *out, char **text)
-{
-	bool is_bad = ferror(out) != 0;
-
-	if (fclose(out) != 0 || is_bad) {
-		free(*text);
-		return NULL;
-	}
-	return *text;
-}
-
 char *vrms_lab_partition_print(const struct vrms_lab_partition *partition)
 {
-	char *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
+	char *text = vrms_xstrdup("");
 
-	if (out == NULL) {
-		return NULL;
-	}
 	for (int i = 0; i < partition->group_count; i++) {
-		fputs(i > 0 ? " / " : "", out);
-		print_group(out, partition->groups[i], -1);
+		vrms_xappendf(&text, "%s", i > 0 ? " / " : "");
+		print_group(&text, partition->groups[i], -1);
 	}
-	return finish(out, &text);
+	return text;
 }
 
 /* What enters at a port of one group leaves at no port of any other. */
-static void print_drops(FILE *out, const struct vrms_lab_partition *partition, int network)
+static void print_drops(char **text, const struct vrms_lab_partition *partition, int network)
 {
 	for (int from = 0; from < partition->group_count; from++) {
 		for (int to = 0; to < partition->group_count; to++) {
 			if (from == to) {
 				continue;
 			}
-			fputs("iifname {", out);
-			print_group(out, partition->groups[from], network);
-			fputs("} oifname {", out);
-			print_group(out, partition->groups[to], network);
-			fputs("} drop\n", out);
+			vrms_xappendf(text, "iifname {");
+			print_group(text, partition->groups[from], network);
+			vrms_xappendf(text, "} oifname {");
+			print_group(text, partition->groups[to], network);
+			vrms_xappendf(text, "} drop\n");
 		}
 	}
 }
 
 char *vrms_lab_partition_rules(const struct vrms_lab_partition *partition)
 {
-	char *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
-
-	if (out == NULL) {
-		return NULL;
-	}
 	/* Declared first so that the delete never fails; one transaction, so no packet slips
 	 * through between two partitions. */
-	fputs("table bridge lab\ndelete table bridge lab\n"
-	      "table bridge lab {\nchain forward {\n"
-	      "type filter hook forward priority 0; policy accept;\n",
-	      out);
+	char *text = vrms_xstrdup("table bridge lab\ndelete table bridge lab\n"
+				  "table bridge lab {\nchain forward {\n"
+				  "type filter hook forward priority 0; policy accept;\n");
+
 	for (int network = 0; network < VRMS_LAB_NETWORKS; network++) {
 		if (partition->network < 0 || partition->network == network) {
-			print_drops(out, partition, network);
+			print_drops(&text, partition, network);
 		}
 	}
-	fputs("}\n}\n", out);
-	return finish(out, &text);
+	vrms_xappendf(&text, "}\n}\n");
+	return text;
 }

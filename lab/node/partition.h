@@ -26,12 +26,12 @@ VRMS_MUST_CHECK int vrms_lab_partition_parse(const char *spec, int node_count, i
 					     struct vrms_lab_partition *ret_partition,
 					     struct vrms_error *error);
 
-/* "node1,node2 / node3"; NULL only when out of memory.  The caller frees it. */
+/* "node1,node2 / node3".  The caller frees it. */
 char *vrms_lab_partition_print(const struct vrms_lab_partition *partition);
 
 /* Input of nft -f that replaces the lab's bridge filter; with no groups it lets all through.
  *
- * Ports are named by vrms_lab_port_print().  NULL only when out of memory.
+ * Ports are named by vrms_lab_port_print().
  */
 char *vrms_lab_partition_rules(const struct vrms_lab_partition *partition);
 

@@ -2,7 +2,6 @@
 #include "lab/node/power.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -12,6 +11,7 @@
 #include "common/file.h"
 #include "lab/node/internal.h"
 #include "lab/node/node.h"
+#include "lab/node/process.h"
 
 void vrms_lab_power_note(const struct vrms_lab *lab, const char *format, ...)
 {
@@ -20,8 +20,8 @@ void vrms_lab_power_note(const struct vrms_lab *lab, const char *format, ...)
 	struct timespec now;
 	struct tm local;
 	va_list arguments;
-	int fd VRMS_CLEANUP(vrms_closep) = open(vrms_lab_path(lab, "log/powerd.log").text,
-						O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+	int fd VRMS_CLEANUP(vrms_closep) =
+	    vrms_lab_process_open_log(vrms_lab_path(lab, "log/powerd.log").text);
 
 	clock_gettime(CLOCK_REALTIME, &now);
 	strftime(moment, sizeof(moment), "%F %T", localtime_r(&now.tv_sec, &local));
@@ -80,7 +80,7 @@ int vrms_lab_power_on_later(const struct vrms_lab *lab, int index, const struct 
 {
 	int lock VRMS_CLEANUP(vrms_closep) = -1;
 
-	vrms_clock_sleep_ms(vrms_clock_system(), lab->setup.boot_delay_ms);
+	vrms_sleep_ms(lab->setup.boot_delay_ms);
 	int rc = vrms_lab_node_lock(lab, index, &lock, error);
 	if (rc < 0) {
 		return rc;
@@ -126,7 +126,7 @@ int vrms_lab_power(struct vrms_lab *lab, int index, enum vrms_lab_power action,
 	    [VRMS_LAB_POWER_STATUS] = "status",
 	};
 	enum vrms_lab_node_state state;
-	int64_t start_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t start_ms = vrms_now_ms();
 	int rc = press(lab, index, action, error);
 
 	if (action != VRMS_LAB_POWER_STATUS) {
@@ -135,7 +135,7 @@ int vrms_lab_power(struct vrms_lab *lab, int index, enum vrms_lab_power action,
 				    rc < 0 && error != NULL ? error->text
 				    : rc < 0                ? "failed"
 							    : "done",
-				    (long long)(vrms_clock_now_ms(vrms_clock_system()) - start_ms));
+				    (long long)(vrms_now_ms() - start_ms));
 	}
 	rc = rc < 0 ? rc : vrms_lab_node_get_state(lab, index, &state, error);
 	if (rc == 0 && ret_state != NULL) {

@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
 
@@ -18,12 +19,9 @@ enum { REQUEST_SIZE = 128 };
 /* A socket's address holds 107 bytes only; a folder's descriptor stands for a longer path. */
 static int open_folder(const char *path, struct sockaddr_un *ret_address)
 {
-	char *folder VRMS_CLEANUP(vrms_freep) = strdup(path);
-	char *name VRMS_CLEANUP(vrms_freep) = strdup(path);
+	char *folder VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(path);
+	char *name VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(path);
 
-	if (folder == NULL || name == NULL) {
-		return -ENOMEM;
-	}
 	int fd = open(dirname(folder), O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0) {
 		return -errno;
@@ -56,18 +54,15 @@ static int connect_to(const char *path)
 }
 
 /* Reads to the end of file, bounded by time and room. */
-static int read_answer(int fd, int64_t until_ms, char *text, size_t size)
+static int read_answer(int fd, const struct vrms_deadline *deadline, char *text, size_t size)
 {
 	size_t length = 0;
 
 	for (;;) {
 		struct pollfd poll_fd = {.fd = fd, .events = POLLIN};
-		int64_t left_ms = until_ms - vrms_clock_now_ms(vrms_clock_system());
-		int rc = poll(&poll_fd, 1, left_ms > 0 ? (int)left_ms : 0);
+		long rc =
+		    TEMP_FAILURE_RETRY(poll(&poll_fd, 1, (int)vrms_deadline_left_ms(deadline)));
 
-		if (rc < 0 && errno == EINTR) {
-			continue;
-		}
 		if (rc <= 0) {
 			return rc == 0 ? -ETIMEDOUT : -errno;
 		}
@@ -109,7 +104,7 @@ int vrms_lab_power_ask(const char *socket_path, const char *verb, const char *no
 		       int64_t timeout_ms, char answer[VRMS_LAB_ANSWER_SIZE],
 		       struct vrms_error *error)
 {
-	int64_t until_ms = vrms_clock_now_ms(vrms_clock_system()) + timeout_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, timeout_ms);
 	char request[REQUEST_SIZE];
 	char text[VRMS_LAB_ANSWER_SIZE];
 	int fd VRMS_CLEANUP(vrms_closep) = connect_to(socket_path);
@@ -125,7 +120,7 @@ int vrms_lab_power_ask(const char *socket_path, const char *verb, const char *no
 	if (send(fd, request, (size_t)length, MSG_NOSIGNAL) != length) {
 		return vrms_error_errno(error, -errno, "%s", socket_path);
 	}
-	int rc = read_answer(fd, until_ms, text, sizeof(text));
+	int rc = read_answer(fd, &deadline, text, sizeof(text));
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "no answer from the power switch");
 	}

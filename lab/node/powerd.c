@@ -7,13 +7,14 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
+#include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "lab/node/command_rows.h"
@@ -28,7 +29,6 @@ enum {
 	REQUEST_SIZE = 128,
 	REQUEST_TIMEOUT_MS = 5000,
 	START_TIMEOUT_MS = 10000,
-	KILL_TIMEOUT_MS = 10000,
 	ACCEPT_POLL_MS = 1000,
 };
 
@@ -55,11 +55,6 @@ static void answer_ok(const struct servant *servant, const char *lines)
 	dprintf(servant->fd, "ok\n%s", lines);
 }
 
-static void answer_error(const struct servant *servant, const char *text)
-{
-	dprintf(servant->fd, "error %s\n", text);
-}
-
 static int do_ping(const struct servant *servant, int index, struct vrms_error *error)
 {
 	(void)index;
@@ -68,26 +63,20 @@ static int do_ping(const struct servant *servant, int index, struct vrms_error *
 	return 0;
 }
 
-static const char *power_word(enum vrms_lab_node_state state)
-{
-	return state == VRMS_LAB_NODE_OFF ? "off" : "on";
-}
-
 static int do_list(const struct servant *servant, int index, struct vrms_error *error)
 {
-	char lines[VRMS_LAB_ANSWER_SIZE] = "";
+	char *lines VRMS_CLEANUP(vrms_freep) = NULL;
 
 	(void)index;
 	for (int i = 0; i < vrms_lab_node_count(servant->lab); i++) {
 		enum vrms_lab_node_state state;
-		size_t length = strlen(lines);
 		int rc = vrms_lab_node_get_state(servant->lab, i, &state, error);
 
 		if (rc < 0) {
 			return rc;
 		}
-		snprintf(lines + length, sizeof(lines) - length, "%s %s\n",
-			 vrms_lab_node_name(servant->lab, i), power_word(state));
+		vrms_xappendf(&lines, "%s %s\n", vrms_lab_node_name(servant->lab, i),
+			      state == VRMS_LAB_NODE_OFF ? "off" : "on");
 	}
 	answer_ok(servant, lines);
 	return 0;
@@ -115,7 +104,7 @@ static int cut_power(const struct vrms_lab *lab, int index, struct timespec *ret
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
 	if (vrms_file_read(delay_path(lab, index).text, REQUEST_SIZE, &text, NULL, NULL) == 0) {
-		vrms_clock_sleep_ms(vrms_clock_system(), strtoll(text, NULL, 10));
+		vrms_sleep_ms(strtoll(text, NULL, 10));
 	}
 	return vrms_lab_power_off(lab, index, ret_moment, error);
 }
@@ -214,7 +203,7 @@ static int obey(const struct servant *servant, char *request, struct vrms_error 
 		return vrms_error_set(error, -EINVAL, "%s: which node?", name);
 	}
 	int rc = verb->needs_node ? vrms_lab_node_index(servant->lab, node, &index, error) : 0;
-	int64_t start_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t start_ms = vrms_now_ms();
 	if (rc == 0 && verb->needs_node && access(dead_path(servant->lab, index).text, F_OK) == 0) {
 		rc = stay_silent(servant, error);
 	}
@@ -223,7 +212,7 @@ static int obey(const struct servant *servant, char *request, struct vrms_error 
 		vrms_lab_power_note(servant->lab, "%s %s, asked by %s: %s (%lld ms)",
 				    node != NULL ? node : "-", name, servant->asker,
 				    rc < 0 ? error->text : "done",
-				    (long long)(vrms_clock_now_ms(vrms_clock_system()) - start_ms));
+				    (long long)(vrms_now_ms() - start_ms));
 	}
 	return rc;
 }
@@ -281,7 +270,7 @@ static void serve(struct servant *servant)
 	rc = rc < 0 ? rc : identify(servant, &error);
 	rc = rc < 0 ? rc : obey(servant, request, &error);
 	if (rc < 0) {
-		answer_error(servant, error.text);
+		dprintf(servant->fd, "error %s\n", error.text);
 	}
 }
 
@@ -316,12 +305,13 @@ static void accept_one(const struct vrms_lab *lab, int listen_fd, int *servant_c
 	if (fd < 0) {
 		return;
 	}
-	pid_t pid = fork();
+	/* It ends with the daemon: "down" need look for one process only. */
+	struct vrms_error error;
+	pid_t pid = vrms_fork(VRMS_FORK_DIE_WITH_PARENT, NULL, &error);
+
 	if (pid == 0) {
 		struct servant servant = {.lab = lab, .fd = fd};
 
-		/* It ends with the daemon: "down" need look for one process only. */
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		close(listen_fd);
 		serve(&servant);
 		_exit(EXIT_SUCCESS);
@@ -329,14 +319,7 @@ static void accept_one(const struct vrms_lab *lab, int listen_fd, int *servant_c
 	if (pid > 0) {
 		(*servant_count)++;
 	} else {
-		vrms_lab_power_note(lab, "fork: %s", strerror(errno));
-	}
-}
-
-static void reap_servants(int *servant_count)
-{
-	while (waitpid(-1, NULL, WNOHANG) > 0) {
-		(*servant_count)--;
+		vrms_lab_power_note(lab, "%s", error.text);
 	}
 }
 
@@ -352,19 +335,10 @@ static void serve_all(const struct vrms_lab *lab, int listen_fd,
 		if (poll(&poll_fd, 1, ACCEPT_POLL_MS) > 0) {
 			accept_one(lab, listen_fd, &servant_count);
 		}
-		reap_servants(&servant_count);
+		while (waitpid(-1, NULL, WNOHANG) > 0) {
+			servant_count--;
+		}
 	}
-}
-
-static int record_myself(const struct vrms_lab *lab, struct vrms_error *error)
-{
-	struct vrms_lab_process self;
-	int rc = vrms_lab_process_read(getpid(), &self);
-
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "/proc/self/stat");
-	}
-	return vrms_lab_process_save(record_path(lab).text, &self, error);
 }
 
 static int run_powerd(const struct vrms_call *call, struct vrms_error *error)
@@ -377,7 +351,7 @@ static int run_powerd(const struct vrms_call *call, struct vrms_error *error)
 		rc = vrms_error_set(error, -EEXIST, "lab \"%s\" has its power switch already",
 				    vrms_lab_name(lab));
 	}
-	rc = rc < 0 ? rc : record_myself(lab, error);
+	rc = rc < 0 ? rc : vrms_lab_process_save_self(record_path(lab).text, error);
 	/* Recorded first: whoever takes the lab down finds this process or is found by it. */
 	rc = rc < 0 ? rc : vrms_lab_check_open(lab, error);
 	int fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? -1 : listen_at(lab, error);
@@ -410,12 +384,8 @@ int vrms_lab_powerd_set_dead(const struct vrms_lab *lab, int index, bool is_dead
 {
 	struct vrms_lab_path path = dead_path(lab, index);
 
-	if (is_dead) {
-		return vrms_file_write(path.text, "", 0, 0600, error);
-	}
-	return unlink(path.text) < 0 && errno != ENOENT
-		   ? vrms_error_errno(error, -errno, "%s", path.text)
-		   : 0;
+	return is_dead ? vrms_file_write(path.text, "", 0, 0600, error)
+		       : vrms_lab_remove_file(path.text, error);
 }
 
 int vrms_lab_powerd_set_delay(const struct vrms_lab *lab, int index, int64_t delay_ms,
@@ -431,76 +401,45 @@ bool vrms_lab_powerd_is_running(const struct vrms_lab *lab)
 {
 	struct vrms_lab_process record;
 
-	if (vrms_lab_process_load(record_path(lab).text, &record, NULL) < 0) {
-		return false;
-	}
-	int fd VRMS_CLEANUP(vrms_closep) = vrms_lab_process_open(&record);
-	return fd >= 0;
+	return vrms_lab_process_load_live(record_path(lab).text, &record);
 }
 
 int vrms_lab_powerd_stop(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	struct vrms_lab_process record;
-	int rc = vrms_lab_process_load(record_path(lab).text, &record, NULL);
-
-	if (rc < 0) {
-		return 0;
-	}
-	rc = vrms_lab_process_kill(&record, KILL_TIMEOUT_MS, error);
-	return rc < 0 ? vrms_error_wrap(error, rc, "power switch") : 0;
-}
-
-/* In the daemon to be: away from the terminal and from the one who started it. */
-static void become_daemon(const struct vrms_lab *lab)
-{
-	const char *const argv[] = {"vrms-lab", "--lab",           vrms_lab_name(lab),
-				    "--dir",    vrms_lab_dir(lab), "powerd",
-				    NULL};
-	struct vrms_lab_path log = vrms_lab_path(lab, "log/powerd.log");
-	int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	int output = open(log.text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-
-	if (fork() != 0) {
-		_exit(EXIT_SUCCESS);
-	}
-	setsid();
-	if (input >= 0 && output >= 0 && dup2(input, STDIN_FILENO) >= 0 &&
-	    dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0 &&
-	    chdir("/") == 0) {
-		execv("/proc/self/exe", (char *const *)argv);
-	}
-	_exit(EXIT_FAILURE);
+	return vrms_lab_process_kill_recorded(record_path(lab).text, "power switch", error);
 }
 
 static int wait_until_it_answers(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t until_ms = vrms_clock_now_ms(clock) + START_TIMEOUT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, START_TIMEOUT_MS);
 	char answer[VRMS_LAB_ANSWER_SIZE];
 
 	while (vrms_lab_power_ask(socket_path(lab).text, "ping", NULL, START_TIMEOUT_MS, answer,
 				  NULL) < 0) {
-		if (vrms_clock_now_ms(clock) >= until_ms) {
+		if (!vrms_deadline_pause(&deadline, 10)) {
 			return vrms_error_set(error, -ETIMEDOUT,
 					      "the power switch does not start; see %s",
 					      vrms_lab_path(lab, "log/powerd.log").text);
 		}
-		vrms_clock_sleep_ms(clock, 10);
 	}
 	return 0;
 }
 
 int vrms_lab_powerd_start(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	pid_t pid = fork();
+	const char *const argv[] = {"vrms-lab", "--lab",           vrms_lab_name(lab),
+				    "--dir",    vrms_lab_dir(lab), "powerd",
+				    NULL};
+	int log VRMS_CLEANUP(vrms_closep) =
+	    vrms_lab_process_open_log(vrms_lab_path(lab, "log/powerd.log").text);
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .program = "/proc/self/exe",
+					     .group = VRMS_CHILD_OWN_SESSION,
+					     .output_fd = log,
+					     .errors_fd = log,
+					     .is_detached = true};
+	int rc = log < 0 ? -errno : vrms_child_start(&spec, NULL);
 
-	if (pid == 0) {
-		become_daemon(lab);
-	}
-	if (pid < 0) {
-		return vrms_error_errno(error, -errno, "fork");
-	}
-	while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
-	}
-	return wait_until_it_answers(lab, error);
+	return rc < 0 ? vrms_error_errno(error, rc, "the power switch does not start")
+		      : wait_until_it_answers(lab, error);
 }

@@ -1,68 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "lab/node/process.h"
 
-#include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
-#include <inttypes.h>
+#include <fcntl.h>
 #include <jansson.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/host.h"
 
-enum { STAT_BYTES_MAX = 4096, STATUS_BYTES_MAX = 65536, RECORD_BYTES_MAX = 4096 };
-
-static void closedirp(DIR **dir)
-{
-	if (*dir != NULL) {
-		closedir(*dir);
-	}
-}
-
-/* State letter and start time.  The name before them may hold blanks and brackets, so
- * fields are counted from the last bracket. */
-static int read_stat(pid_t pid, char *ret_state, uint64_t *ret_start_ticks)
-{
-	char path[64];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-
-	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	if (vrms_file_read(path, STAT_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return -ESRCH;
-	}
-	char *after_name = strrchr(text, ')');
-	if (after_name == NULL ||
-	    sscanf(after_name,
-		   ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
-		   "%" SCNu64,
-		   ret_state, ret_start_ticks) != 2) {
-		return -ESRCH;
-	}
-	return 0;
-}
-
-char vrms_lab_process_state(pid_t pid)
-{
-	uint64_t start_ticks;
-	char state = 0;
-
-	return read_stat(pid, &state, &start_ticks) < 0 ? 0 : state;
-}
-
-static bool is_dead_state(char state)
-{
-	return state == 0 || state == 'Z' || state == 'X';
-}
+enum { RECORD_BYTES_MAX = 4096, DAEMON_KILL_MS = 10000 };
 
 bool vrms_lab_process_is_stopped(pid_t pid)
 {
-	return vrms_lab_process_state(pid) == 'T';
+	struct vrms_process_stat stat;
+
+	return vrms_process_stat(NULL, pid, &stat, NULL) == 0 && stat.state == 'T';
 }
 
 uint64_t vrms_lab_process_pid_ns(pid_t pid)
@@ -70,7 +29,7 @@ uint64_t vrms_lab_process_pid_ns(pid_t pid)
 	char path[64];
 	struct stat status;
 
-	if (is_dead_state(vrms_lab_process_state(pid))) {
+	if (!vrms_process_is_alive(pid)) {
 		return 0;
 	}
 	snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)pid);
@@ -79,49 +38,27 @@ uint64_t vrms_lab_process_pid_ns(pid_t pid)
 
 bool vrms_lab_process_is_ns_init(pid_t pid)
 {
-	char path[64];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
-	if (vrms_file_read(path, STATUS_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return false;
-	}
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "status", NULL);
 	/* "NSpid:\t4711\t1": its number in our namespace, then in each one below. */
-	const char *line = strstr(text, "\nNSpid:\t");
+	const char *line = text != NULL ? strstr(text, "\nNSpid:\t") : NULL;
 	int outer = 0;
 	int inner = 0;
 
 	return line != NULL && sscanf(line, "\nNSpid: %d %d", &outer, &inner) == 2 && inner == 1;
 }
 
-static int read_boot_id(char boot_id[40])
-{
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_file_read("/proc/sys/kernel/random/boot_id", 256, &text, NULL, NULL);
-
-	if (rc < 0) {
-		return rc;
-	}
-	text[strcspn(text, "\n")] = '\0';
-	snprintf(boot_id, 40, "%s", text);
-	return 0;
-}
-
 int vrms_lab_process_read(pid_t pid, struct vrms_lab_process *ret_process)
 {
-	struct vrms_lab_process process = {.pid = pid};
-	char state = 0;
-	int rc = read_stat(pid, &state, &process.start_ticks);
+	struct vrms_process_stat stat;
 
-	if (rc < 0 || is_dead_state(state)) {
+	if (vrms_process_stat(NULL, pid, &stat, NULL) < 0 || stat.state == 'Z' ||
+	    stat.state == 'X') {
 		return -ESRCH;
 	}
-	process.pid_ns = vrms_lab_process_pid_ns(pid);
-	rc = read_boot_id(process.boot_id);
-	if (rc == 0) {
-		*ret_process = process;
-	}
-	return rc;
+	*ret_process = (struct vrms_lab_process){.pid = pid,
+						 .start_ticks = stat.start_ticks,
+						 .pid_ns = vrms_lab_process_pid_ns(pid)};
+	return vrms_host_boot_id(ret_process->boot_id, NULL);
 }
 
 int vrms_lab_process_open(const struct vrms_lab_process *process)
@@ -148,11 +85,8 @@ int vrms_lab_process_save(const char *path, const struct vrms_lab_process *proce
 	    json_pack("{s:i, s:I, s:I, s:s}", "pid", (int)process->pid, "start_ticks",
 		      (json_int_t)process->start_ticks, "pid_ns", (json_int_t)process->pid_ns,
 		      "boot_id", process->boot_id);
-	char *text VRMS_CLEANUP(vrms_freep) = json != NULL ? json_dumps(json, 0) : NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(json, 0));
 
-	if (text == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "%s", path);
-	}
 	return vrms_file_write(path, text, strlen(text), 0600, error);
 }
 
@@ -185,29 +119,6 @@ int vrms_lab_process_load(const char *path, struct vrms_lab_process *ret_process
 	return 0;
 }
 
-/* Returns 0 when the process has ended, -ETIMEDOUT otherwise. */
-static int wait_for_end(int pidfd, int64_t timeout_ms)
-{
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t until_ms = vrms_clock_now_ms(clock) + timeout_ms;
-	struct pollfd poll_fd = {.fd = pidfd, .events = POLLIN};
-
-	for (;;) {
-		int64_t left_ms = until_ms - vrms_clock_now_ms(clock);
-		int rc = poll(&poll_fd, 1, left_ms > 0 ? (int)left_ms : 0);
-
-		if (rc > 0) {
-			return 0;
-		}
-		if (rc == 0) {
-			return -ETIMEDOUT;
-		}
-		if (errno != EINTR) {
-			return -errno;
-		}
-	}
-}
-
 int vrms_lab_process_kill(const struct vrms_lab_process *process, int64_t timeout_ms,
 			  struct vrms_error *error)
 {
@@ -222,7 +133,9 @@ int vrms_lab_process_kill(const struct vrms_lab_process *process, int64_t timeou
 	if (pidfd_send_signal(fd, SIGKILL, NULL, 0) < 0 && errno != ESRCH) {
 		return vrms_error_errno(error, -errno, "process %d", (int)process->pid);
 	}
-	int rc = wait_for_end(fd, timeout_ms);
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, timeout_ms);
+	int rc = vrms_process_wait_end(fd, &deadline);
+
 	if (rc == -ETIMEDOUT) {
 		return vrms_error_set(error, rc, "process %d still lives %lld ms after SIGKILL",
 				      (int)process->pid, (long long)timeout_ms);
@@ -230,25 +143,54 @@ int vrms_lab_process_kill(const struct vrms_lab_process *process, int64_t timeou
 	return rc < 0 ? vrms_error_errno(error, rc, "process %d", (int)process->pid) : 0;
 }
 
-int vrms_lab_process_walk(vrms_lab_process_visit *visit, void *context)
+int vrms_lab_process_next(struct vrms_process_walk *walk)
 {
-	DIR *proc VRMS_CLEANUP(closedirp) = opendir("/proc");
+	int rc;
 
-	if (proc == NULL) {
-		return -errno;
+	do {
+		rc = vrms_process_next(walk);
+	} while (rc > 0 && !vrms_process_is_alive(walk->pid));
+	return rc;
+}
+
+int vrms_lab_process_save_self(const char *path, struct vrms_error *error)
+{
+	struct vrms_lab_process self;
+	int rc = vrms_lab_process_read(getpid(), &self);
+
+	return rc < 0 ? vrms_error_errno(error, rc, "/proc/self/stat")
+		      : vrms_lab_process_save(path, &self, error);
+}
+
+bool vrms_lab_process_load_live(const char *path, struct vrms_lab_process *ret_process)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = vrms_lab_process_load(path, ret_process, NULL) == 0
+					       ? vrms_lab_process_open(ret_process)
+					       : -1;
+
+	return fd >= 0;
+}
+
+int vrms_lab_process_kill_recorded(const char *path, const char *name, struct vrms_error *error)
+{
+	struct vrms_lab_process record;
+
+	if (vrms_lab_process_load(path, &record, NULL) < 0) {
+		return 0;
 	}
-	for (const struct dirent *entry = readdir(proc); entry != NULL; entry = readdir(proc)) {
-		if (!isdigit((unsigned char)entry->d_name[0])) {
-			continue;
-		}
-		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-		if (is_dead_state(vrms_lab_process_state(pid))) {
-			continue;
-		}
-		int rc = visit(context, pid);
-		if (rc != 0) {
-			return rc;
-		}
-	}
-	return 0;
+	int rc = vrms_lab_process_kill(&record, DAEMON_KILL_MS, error);
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s", name) : 0;
+}
+
+int vrms_lab_process_open_log(const char *path)
+{
+	return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+}
+
+bool vrms_lab_process_print_to(const char *path)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = vrms_lab_process_open_log(path);
+
+	return dup2(fd, STDOUT_FILENO) >= 0 && dup2(fd, STDERR_FILENO) >= 0;
 }

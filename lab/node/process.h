@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include "common/error.h"
+#include "common/process.h"
 
 struct vrms_lab_process {
 	pid_t pid;
@@ -38,11 +39,24 @@ VRMS_MUST_CHECK int vrms_lab_process_load(const char *path, struct vrms_lab_proc
 VRMS_MUST_CHECK int vrms_lab_process_kill(const struct vrms_lab_process *process,
 					  int64_t timeout_ms, struct vrms_error *error);
 
-/* Called for each live process of the machine; a non-zero return ends the walk. */
-typedef int vrms_lab_process_visit(void *context, pid_t pid);
+/* Works as vrms_process_next(), but skips zombies. */
+int vrms_lab_process_next(struct vrms_process_walk *walk);
 
-/* Walks /proc.  Returns what visit returned, 0 at the end, or a negative errno. */
-int vrms_lab_process_walk(vrms_lab_process_visit *visit, void *context);
+/* The lab's daemons record themselves in a file, so that any process can find and end them. */
+VRMS_MUST_CHECK int vrms_lab_process_save_self(const char *path, struct vrms_error *error);
+
+/* Reads a record.  Returns true only if the recorded process is still alive. */
+bool vrms_lab_process_load_live(const char *path, struct vrms_lab_process *ret_process);
+
+/* Kills the recorded process, if there is one.  name: for the error text. */
+VRMS_MUST_CHECK int vrms_lab_process_kill_recorded(const char *path, const char *name,
+						   struct vrms_error *error);
+
+/* Opens a log file for appending.  Returns the descriptor, or -1 with errno set. */
+int vrms_lab_process_open_log(const char *path);
+
+/* Redirects standard output and standard error to a log file.  Returns false if that fails. */
+bool vrms_lab_process_print_to(const char *path);
 
 /* Inode of a process's pid namespace; 0 when it is gone or a zombie. */
 uint64_t vrms_lab_process_pid_ns(pid_t pid);
@@ -52,8 +66,5 @@ bool vrms_lab_process_is_ns_init(pid_t pid);
 
 /* Is it stopped (state T)? */
 bool vrms_lab_process_is_stopped(pid_t pid);
-
-/* The process's state letter as in /proc/PID/stat; 0 when it is gone. */
-char vrms_lab_process_state(pid_t pid);
 
 #endif

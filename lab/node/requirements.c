@@ -4,9 +4,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
+#include "common/fork.h"
 #include "lab/node/internal.h"
 #include "lab/node/node.h"
 
@@ -62,43 +63,37 @@ static bool is_needed(const struct program *program, const struct vrms_lab_setup
 
 static int check_programs(const struct vrms_lab_setup *setup, struct vrms_error *error)
 {
-	char missing[400] = "";
+	char *missing VRMS_CLEANUP(vrms_freep) = NULL;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(programs); i++) {
 		const struct program *program = &programs[i];
-		size_t length = strlen(missing);
 
-		if (!is_needed(program, setup) || is_installed(program->name)) {
-			continue;
+		if (is_needed(program, setup) && !is_installed(program->name)) {
+			vrms_xappendf(&missing, "%s%s (Debian package: %s)",
+				      missing != NULL ? ", " : "", program->name, program->package);
 		}
-		snprintf(missing + length, sizeof(missing) - length, "%s%s (Debian package: %s)",
-			 length > 0 ? ", " : "", program->name, program->package);
 	}
-	if (missing[0] != '\0') {
-		return vrms_error_set(error, -ENOENT, "a lab needs %s", missing);
-	}
-	return 0;
+	return missing != NULL ? vrms_error_set(error, -ENOENT, "a lab needs %s", missing) : 0;
 }
 
 /* Tried in a child: what a container forbids cannot be read off anything. */
 static int check_namespaces(struct vrms_error *error)
 {
-	int status = 0;
-	pid_t child = fork();
+	pid_t child = vrms_fork(0, NULL, error);
 
 	if (child == 0) {
 		_exit(unshare(VRMS_LAB_NODE_NAMESPACES) < 0 ? errno : 0);
 	}
 	if (child < 0) {
-		return vrms_error_errno(error, -errno, "fork");
+		return child;
 	}
-	while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-	}
-	if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+	int exit_code = vrms_fork_wait(child, VRMS_FORK_NO_LIMIT);
+
+	if (exit_code > 0) {
 		return vrms_error_set(
 		    error, -EPERM,
 		    "this machine or container does not let root make namespaces (unshare: %s)",
-		    WIFEXITED(status) ? strerror(WEXITSTATUS(status)) : "killed");
+		    exit_code < 128 ? strerror(exit_code) : "killed");
 	}
 	return 0;
 }

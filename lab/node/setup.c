@@ -11,21 +11,12 @@
 
 enum { FORMAT = 1 };
 
-static bool is_lower_or_digit(char c)
-{
-	return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-}
-
 int vrms_lab_name_check(const char *name, struct vrms_error *error)
 {
 	size_t length = strlen(name);
-	bool is_good =
-	    length > 0 && length <= VRMS_LAB_NAME_MAX && name[0] >= 'a' && name[0] <= 'z';
 
-	for (size_t i = 1; is_good && i < length; i++) {
-		is_good = is_lower_or_digit(name[i]) || name[i] == '-';
-	}
-	if (!is_good) {
+	if (length > VRMS_LAB_NAME_MAX || name[0] < 'a' || name[0] > 'z' ||
+	    strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != length) {
 		return vrms_error_set(error, -EINVAL,
 				      "\"%.64s\": the name of a lab is a lower case letter, then "
 				      "letters, digits or '-', at most %d",
@@ -85,10 +76,7 @@ static json_t *stages_json(const struct vrms_lab_setup *setup)
 	json_t *stages = json_array();
 
 	for (int i = 0; i < setup->node_count && i < VRMS_LAB_NODES_MAX; i++) {
-		if (json_array_append_new(stages, json_string(setup->stage_of[i])) < 0) {
-			json_decref(stages);
-			return NULL;
-		}
+		json_array_append_new(stages, json_string(setup->stage_of[i]));
 	}
 	return stages;
 }
@@ -113,29 +101,23 @@ static int read_stages(const json_t *stages, struct vrms_lab_setup *setup, struc
 
 char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 {
-	json_t *json VRMS_CLEANUP(json_decrefp) =
-	    json_pack("{s:i, s:s, s:s, s:s, s:i, s:I, s:I, s:b, s:b, s:b, s:b, s:b, s:b}", "format",
-		      FORMAT, "name", setup->name, "id", setup->id, "stage", setup->stage, "nodes",
-		      setup->node_count, "token_ms", (json_int_t)setup->token_ms, "boot_delay_ms",
-		      (json_int_t)setup->boot_delay_ms, "libvirt", setup->has_libvirt, "vrmsd",
-		      setup->has_vrmsd, "iscsi", setup->has_iscsi, "locks", setup->has_locks,
-		      "shared", setup->is_shared, "no_sizes", setup->without_sizes);
+	json_t *json VRMS_CLEANUP(json_decrefp) = json_pack(
+	    "{s:i, s:s, s:s, s:s, s:i, s:I, s:I, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:b, s:b}",
+	    "format", FORMAT, "name", setup->name, "id", setup->id, "stage", setup->stage, "nodes",
+	    setup->node_count, "token_ms", (json_int_t)setup->token_ms, "boot_delay_ms",
+	    (json_int_t)setup->boot_delay_ms, "libvirt", setup->has_libvirt, "vrmsd",
+	    setup->has_vrmsd, "iscsi", setup->has_iscsi, "locks", setup->has_locks, "shared",
+	    setup->is_shared, "no_sizes", setup->without_sizes, "stage_of", stages_json(setup),
+	    "lvm", setup->has_lvm, "qemu_user", setup->has_qemu_user);
 
-	if (json_object_set_new(json, "stage_of", stages_json(setup)) < 0 ||
-	    json_object_set_new(json, "lvm", json_boolean(setup->has_lvm)) < 0 ||
-	    json_object_set_new(json, "qemu_user", json_boolean(setup->has_qemu_user)) < 0) {
-		return NULL;
-	}
 	return json_dumps(json, JSON_INDENT(2));
 }
 
 static int check_id(const char *id, struct vrms_error *error)
 {
-	bool is_good = strlen(id) == VRMS_LAB_ID_SIZE - 1;
+	bool is_good =
+	    strlen(id) == VRMS_LAB_ID_SIZE - 1 && id[strspn(id, "0123456789abcdefABCDEF")] == '\0';
 
-	for (const char *c = id; is_good && *c != '\0'; c++) {
-		is_good = isxdigit((unsigned char)*c) != 0;
-	}
 	return is_good ? 0 : vrms_error_set(error, -EINVAL, "id \"%.64s\" is not one", id);
 }
 

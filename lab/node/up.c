@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "lab/node/disk.h"
@@ -108,10 +109,9 @@ static int make_setup(const struct vrms_lab_options *options, const char *name,
 		rc = take_stage_of(options->stages_of[i], &setup, error);
 	}
 	snprintf(setup.name, sizeof(setup.name), "%s", name);
-	char *text VRMS_CLEANUP(vrms_freep) = rc == 0 ? vrms_lab_setup_print(&setup) : NULL;
-	if (rc == 0 && text == NULL) {
-		rc = vrms_error_errno(error, -ENOMEM, "lab.json");
-	}
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    rc == 0 ? VRMS_ALLOCATED(vrms_lab_setup_print(&setup)) : NULL;
+
 	return rc < 0 ? rc : vrms_lab_setup_parse(text, ret_setup, error);
 }
 
@@ -176,11 +176,8 @@ static int adopt_kept(const struct vrms_lab_place *place, struct vrms_lab_setup 
 
 static int write_state(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_lab_setup_print(&lab->setup);
+	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_lab_setup_print(&lab->setup));
 
-	if (text == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "lab.json");
-	}
 	int rc =
 	    vrms_file_write(vrms_lab_path(lab, "lab.json").text, text, strlen(text), 0644, error);
 	rc = rc < 0 ? rc : vrms_lab_remove_tree(vrms_lab_path(lab, "run").text, error);
@@ -218,7 +215,7 @@ static int start(const struct vrms_lab *lab, const struct vrms_lab_options *opti
 		 struct vrms_error *error)
 {
 	const struct vrms_lab_wait wait = {
-	    .until_ms = vrms_clock_now_ms(vrms_clock_system()) + options->timeout_ms,
+	    .deadline = vrms_deadline_in(NULL, options->timeout_ms),
 	    .interrupted = options->interrupted,
 	    .progress = options->progress,
 	    .progress_context = options->progress_context,
@@ -275,9 +272,6 @@ int vrms_lab_up(const struct vrms_lab_options *options, struct vrms_lab **ret_la
 		return rc;
 	}
 	lab = vrms_lab_new(&setup, dir);
-	if (lab == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "lab");
-	}
 	rc = vrms_lab_lock(vrms_lab_path(lab, "lock").text, 0, &lock, error);
 	rc = rc < 0 ? rc : adopt_kept(&options->place, &lab->setup, &was_kept, error);
 	rc = rc < 0 ? rc : up_locked(options, lab, was_kept, error);

@@ -2,32 +2,20 @@
 #include "lab/node/view.h"
 
 #include <errno.h>
-#include <libxml/parser.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "lab/cluster/xml.h"
+#include "common/array.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+#include "lab/node/setup.h"
+
+enum { ASK_TIMEOUT_MS = 15000 };
 
 /* Copies an attribute; a missing one becomes "". */
 static void get(const xmlNode *element, const char *key, char *to)
 {
-	xmlChar *value = xmlGetProp(element, (const xmlChar *)key);
-
-	snprintf(to, VRMS_LAB_VIEW_NAME_SIZE, "%s", value != NULL ? (const char *)value : "");
-	xmlFree(value);
-}
-
-static bool get_bool(const xmlNode *element, const char *key)
-{
-	char text[VRMS_LAB_VIEW_NAME_SIZE];
-
-	get(element, key, text);
-	return strcmp(text, "true") == 0;
-}
-
-static bool is(const xmlNode *element, const char *name)
-{
-	return element->type == XML_ELEMENT_NODE && strcmp((const char *)element->name, name) == 0;
+	snprintf(to, VRMS_LAB_VIEW_NAME_SIZE, "%s", vrms_xml_get(element, key) ?: "");
 }
 
 static void read_resource(const xmlNode *element, struct vrms_lab_resource *resource)
@@ -36,60 +24,54 @@ static void read_resource(const xmlNode *element, struct vrms_lab_resource *reso
 	get(element, "resource_agent", resource->agent);
 	get(element, "role", resource->role);
 	get(element, "pending", resource->pending);
-	resource->failed = get_bool(element, "failed");
-	resource->blocked = get_bool(element, "blocked");
-	resource->managed = get_bool(element, "managed");
-	resource->orphaned = get_bool(element, "orphaned");
-	for (const xmlNode *node = element->children; node != NULL; node = node->next) {
-		if (is(node, "node") && resource->node_count++ == 0) {
+	resource->failed = vrms_xml_has(element, "failed", "true");
+	resource->blocked = vrms_xml_has(element, "blocked", "true");
+	resource->managed = vrms_xml_has(element, "managed", "true");
+	resource->orphaned = vrms_xml_has(element, "orphaned", "true");
+	VRMS_XML_FOR_EACH (node, element, "node") {
+		if (resource->node_count++ == 0) {
 			get(node, "name", resource->node);
 		}
 	}
 }
 
-static int read_resources(const xmlNode *list, struct vrms_lab_view *view)
+/* Nodes of other names are left out. */
+static void read_member(const xmlNode *node, struct vrms_lab_member *members)
 {
-	for (const xmlNode *element = list->children; element != NULL; element = element->next) {
-		struct vrms_lab_resource *grown;
+	int index = 0;
 
-		if (!is(element, "resource")) {
-			continue;
-		}
-		grown = realloc(view->resources, (view->count + 1) * sizeof(*grown));
-		if (grown == NULL) {
-			return -ENOMEM;
-		}
-		view->resources = grown;
-		memset(&grown[view->count], 0, sizeof(*grown));
-		read_resource(element, &grown[view->count++]);
+	if (vrms_lab_node_name_parse(vrms_xml_get(node, "name") ?: "", VRMS_LAB_NODES_MAX, &index,
+				     NULL) == 0) {
+		members[index] = (struct vrms_lab_member){
+		    .is_known = true,
+		    .is_online = vrms_xml_has(node, "online", "true"),
+		    .is_pending = vrms_xml_has(node, "pending", "true"),
+		    .is_standby = vrms_xml_has(node, "standby", "true"),
+		    .is_unclean = vrms_xml_has(node, "unclean", "true"),
+		    .is_dc = vrms_xml_has(node, "is_dc", "true"),
+		};
 	}
-	return 0;
 }
 
 int vrms_lab_view_parse(const char *text, struct vrms_lab_view *ret_view, struct vrms_error *error)
 {
-	struct vrms_lab_view view = {0};
-	xmlDoc *document VRMS_CLEANUP(vrms_xml_docp) =
-	    xmlReadMemory(text, (int)strlen(text), "crm_mon", NULL,
-			  XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	const xmlNode *root = document != NULL ? xmlDocGetRootElement(document) : NULL;
-	bool found = false;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
+	const xmlNode *root = xmlDocGetRootElement(document);
 
-	if (root == NULL || !is(root, "pacemaker-result")) {
+	if (root == NULL || !vrms_xml_is_named(root, "pacemaker-result")) {
 		return vrms_error_set(error, -EINVAL,
 				      "crm_mon: its answer is not a cluster's state");
 	}
-	for (const xmlNode *part = root->children; part != NULL; part = part->next) {
-		found = found || is(part, "summary");
-		if (is(part, "resources") && read_resources(part, &view) < 0) {
-			vrms_lab_view_done(&view);
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
-	}
-	if (!found) {
+	if (vrms_xml_child(root, "summary") == NULL) {
 		return vrms_error_set(error, -EINVAL, "crm_mon: its answer has no summary");
 	}
-	*ret_view = view;
+	*ret_view = (struct vrms_lab_view){.has_members = vrms_xml_child(root, "nodes") != NULL};
+	VRMS_XML_FOR_EACH (node, vrms_xml_child(root, "nodes"), "node") {
+		read_member(node, ret_view->members);
+	}
+	VRMS_XML_FOR_EACH (element, vrms_xml_child(root, "resources"), "resource") {
+		read_resource(element, VRMS_APPEND(ret_view->resources, ret_view->count));
+	}
 	return 0;
 }
 
@@ -121,4 +103,44 @@ bool vrms_lab_resource_is_settled(const struct vrms_lab_resource *resource)
 {
 	return strcmp(resource->role, "Started") == 0 && resource->pending[0] == '\0' &&
 	       !resource->failed && resource->node_count == 1;
+}
+
+int vrms_lab_members_read(const struct vrms_lab *lab, int index,
+			  struct vrms_lab_member members[VRMS_LAB_NODES_MAX],
+			  struct vrms_error *error)
+{
+	static const char *const argv[] = {"crm_mon", "--one-shot", "--output-as=xml", NULL};
+	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_TIMEOUT_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
+	int rc = vrms_lab_node_run(lab, index, &spec, &result, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	/* While Pacemaker starts, crm_mon succeeds with an answer that has no nodes in it. */
+	if (result.exit_code != 0 || vrms_lab_view_parse(result.output, &view, NULL) < 0 ||
+	    !view.has_members) {
+		return vrms_error_set(error, -ENOTCONN, "pacemaker does not answer on %s",
+				      vrms_lab_node_name(lab, index));
+	}
+	memcpy(members, view.members, sizeof(view.members));
+	return 0;
+}
+
+const char *vrms_lab_member_name(const struct vrms_lab_member *member)
+{
+	if (!member->is_known) {
+		return "unknown";
+	}
+	if (member->is_unclean) {
+		return "unclean";
+	}
+	if (member->is_pending) {
+		return "pending";
+	}
+	if (member->is_standby) {
+		return "standby";
+	}
+	return member->is_online ? "online" : "offline";
 }

@@ -1,7 +1,5 @@
 /* view.h - what Pacemaker says runs where, read from crm_mon's XML.
  *
- * Pure but for the caller's memory.
- *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_LAB_NODE_VIEW_H
@@ -11,6 +9,7 @@
 #include <stddef.h>
 
 #include "common/error.h"
+#include "lab/node/lab.h"
 
 enum { VRMS_LAB_VIEW_NAME_SIZE = 64 };
 
@@ -24,14 +23,25 @@ struct vrms_lab_resource {
 	bool failed, blocked, managed, orphaned;
 };
 
+struct vrms_lab_member {
+	bool is_known; /* Pacemaker has heard of it */
+	bool is_online;
+	bool is_pending; /* online, but still joining */
+	bool is_standby;
+	bool is_unclean;
+	bool is_dc;
+};
+
 struct vrms_lab_view {
 	struct vrms_lab_resource *resources; /* those outside groups and clones */
 	size_t count;
+	bool has_members;                                   /* false while Pacemaker starts */
+	struct vrms_lab_member members[VRMS_LAB_NODES_MAX]; /* by the index of the node */
 };
 
 /* Reads the output of crm_mon --output-as=xml.
  *
- * Returns 0, -EINVAL (not such a text) or -ENOMEM; *ret_view must be released by _done().
+ * Returns 0 or -EINVAL (not such a text); *ret_view must be released by _done().
  */
 VRMS_MUST_CHECK int vrms_lab_view_parse(const char *text, struct vrms_lab_view *ret_view,
 					struct vrms_error *error);
@@ -46,5 +56,13 @@ bool vrms_lab_resource_is_vm(const struct vrms_lab_resource *resource);
 
 /* Runs on exactly one node, has not failed and nothing is under way. */
 bool vrms_lab_resource_is_settled(const struct vrms_lab_resource *resource);
+
+/* Asks Pacemaker on a node.  -ENOTCONN: it does not answer there (yet). */
+VRMS_MUST_CHECK int vrms_lab_members_read(const struct vrms_lab *lab, int index,
+					  struct vrms_lab_member members[VRMS_LAB_NODES_MAX],
+					  struct vrms_error *error);
+
+/* "online", "pending", "unclean", ... for people. */
+const char *vrms_lab_member_name(const struct vrms_lab_member *member);
 
 #endif

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "lab/node/members.h"
 #include "lab/node/node.h"
+#include "lab/node/view.h"
 
 enum { BOOT_POLL_MS = 50, MEMBER_POLL_MS = 200, NAMES_SIZE = 384 };
 
@@ -20,27 +20,23 @@ int vrms_lab_wait_check(const struct vrms_lab_wait *wait, struct vrms_error *err
 	return 0;
 }
 
-static void report(const struct vrms_lab_wait *wait, const char *text)
+/* Shows which nodes are still `activity`, and waits a little.  Returns -EINTR, or -ETIMEDOUT with
+ * the text `too_late`, when the waiting has to end. */
+static int pause_for(struct vrms_lab_wait wait, int64_t ms, const char *activity,
+		     const char *too_late, const char *names, struct vrms_error *error)
 {
-	if (wait->progress != NULL) {
-		wait->progress(wait->progress_context, text);
-	}
-}
+	char text[NAMES_SIZE + 32];
 
-/* Waits a little; -EINTR or -ETIMEDOUT when there is no more to wait for. */
-static int pause_for(const struct vrms_lab_wait *wait, int64_t ms, struct vrms_error *error)
-{
-	const struct vrms_clock *clock = vrms_clock_system();
-	int rc = vrms_lab_wait_check(wait, error);
+	snprintf(text, sizeof(text), "%s: %s", activity, names);
+	if (wait.progress != NULL) {
+		wait.progress(wait.progress_context, text);
+	}
+	int rc = vrms_lab_wait_check(&wait, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0 && !vrms_deadline_pause(&wait.deadline, ms)) {
+		return vrms_error_set(error, -ETIMEDOUT, "%s: %s", too_late, names);
 	}
-	if (vrms_clock_now_ms(clock) >= wait->until_ms) {
-		return -ETIMEDOUT;
-	}
-	vrms_clock_sleep_ms(clock, ms);
-	return 0;
+	return rc;
 }
 
 static void add_name(char names[NAMES_SIZE], const char *name)
@@ -82,18 +78,12 @@ int vrms_lab_wait_booted(const struct vrms_lab *lab, const struct vrms_lab_wait 
 	char names[NAMES_SIZE];
 
 	for (;;) {
-		char text[NAMES_SIZE + 32];
 		int rc = list_booting(lab, names, error);
 
 		if (rc < 0 || names[0] == '\0') {
 			return rc;
 		}
-		snprintf(text, sizeof(text), "booting: %s", names);
-		report(wait, text);
-		rc = pause_for(wait, BOOT_POLL_MS, error);
-		if (rc == -ETIMEDOUT) {
-			return vrms_error_set(error, rc, "still booting: %s", names);
-		}
+		rc = pause_for(*wait, BOOT_POLL_MS, "booting", "still booting", names, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -147,7 +137,6 @@ int vrms_lab_wait_members(const struct vrms_lab *lab, const struct vrms_lab_wait
 	/* Every node is asked: one that was quick to come back is still online for the
 	 * others, who have not noticed yet that it was gone. */
 	for (int witness = 0; witness < vrms_lab_node_count(lab);) {
-		char text[NAMES_SIZE + 32];
 		int rc = check_power(lab, error);
 
 		rc = rc < 0 ? rc : list_absent(lab, witness, names, error);
@@ -158,12 +147,8 @@ int vrms_lab_wait_members(const struct vrms_lab *lab, const struct vrms_lab_wait
 			witness++;
 			continue;
 		}
-		snprintf(text, sizeof(text), "joining: %s", names);
-		report(wait, text);
-		rc = pause_for(wait, MEMBER_POLL_MS, error);
-		if (rc == -ETIMEDOUT) {
-			return vrms_error_set(error, rc, "not online in time: %s", names);
-		}
+		rc =
+		    pause_for(*wait, MEMBER_POLL_MS, "joining", "not online in time", names, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -173,8 +158,7 @@ int vrms_lab_wait_members(const struct vrms_lab *lab, const struct vrms_lab_wait
 
 int vrms_lab_wait_online(struct vrms_lab *lab, int64_t timeout_ms, struct vrms_error *error)
 {
-	const struct vrms_lab_wait wait = {.until_ms =
-					       vrms_clock_now_ms(vrms_clock_system()) + timeout_ms};
+	const struct vrms_lab_wait wait = {.deadline = vrms_deadline_in(NULL, timeout_ms)};
 	int rc = vrms_lab_wait_booted(lab, &wait, error);
 
 	return rc < 0 ? rc : vrms_lab_wait_members(lab, &wait, error);

@@ -5,10 +5,11 @@
 #ifndef VRMS_LAB_NODE_WAIT_H
 #define VRMS_LAB_NODE_WAIT_H
 
+#include "common/clock.h"
 #include "lab/node/lab.h"
 
 struct vrms_lab_wait {
-	int64_t until_ms; /* on the system clock port */
+	struct vrms_deadline deadline;
 	const volatile sig_atomic_t *interrupted;
 	void (*progress)(void *context, const char *text);
 	void *progress_context;

@@ -15,7 +15,7 @@ struct vrms_sim_journal; /* opaque */
 /* Is this text such a journal? */
 bool vrms_sim_journal_is(const char *text);
 
-/*  Frees nothing of the scenario. */
+/* Frees nothing of the scenario. */
 struct vrms_sim_journal *vrms_sim_journal_new(void);
 void vrms_sim_journal_free(struct vrms_sim_journal *journal); /* accepts NULL */
 

@@ -23,7 +23,7 @@ struct vrms_sim_sources {
 /* Reads the sections of a scenario file, all but [faults] and [rule NAME].
  *
  * path: only for messages, "path:line: what is wrong".
- * Returns 0, -EINVAL, -ERANGE, -ENOENT (an unknown key or section).
+ * Returns 0, -EINVAL, -ERANGE or -ENOENT (an unknown key or section).
  */
 VRMS_MUST_CHECK int vrms_sim_scenario_read(struct vrms_sim_scenario *scenario, const char *path,
 					   const char *text, struct vrms_sim_sources *sources,

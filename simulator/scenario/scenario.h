@@ -288,7 +288,7 @@ struct vrms_sim_rule_spec {
 void vrms_sim_scenario_init(struct vrms_sim_scenario *scenario);
 void vrms_sim_scenario_done(struct vrms_sim_scenario *scenario); /* accepts a zeroed one */
 
-/* Takes a deep copy. `to` is overwritten and must be empty. */
+/* Takes a deep copy.  `to` is overwritten and must be empty. */
 void vrms_sim_scenario_copy(struct vrms_sim_scenario *to, const struct vrms_sim_scenario *from);
 
 /* Makes the nodes and VMs that are only given as a number.  -ENOSPC. */

@@ -47,7 +47,7 @@ set_up() {
 	truncate -s 64M "$SAN/disk/bk.raw"
 	mkfs.ext4 -q "$SAN/disk/bk.raw"
 	sed -i 's|/srv/guest/initrd.gz|/srv/guest/agent.gz|
-		s|^  <serial type="file">|  <channel type="unix"><target type="virtio" name="org.qemu.guest_agent.0"/></channel>\n&|' \
+		s|^ *<serial type="file">|  <channel type="unix"><target type="virtio" name="org.qemu.guest_agent.0"/></channel>\n&|' \
 		"$SAN/vm/bk.xml"
 	on virsh -q create /srv/vm/bk.xml
 	wait_until 120 "the guest's agent answers" agent_answers

@@ -243,7 +243,7 @@ on_the_network() {
 	target --mode target --op bind --tid 1 -I ALL
 	target --mode logicalunit --op new --tid 1 --lun 1 -b /srv/disk/lun.img
 	lab vm add far --files-only
-	sed -i 's|^  <serial type="file">|  <disk type="network" device="disk"><driver name="qemu" type="raw" cache="none"/><source protocol="iscsi" name="iqn.2026-01.local.test:far/1"><host name="127.0.0.1" port="3261"/></source><target dev="vdb" bus="virtio"/></disk>\n&|' "$SAN/vm/far.xml"
+	sed -i 's|^ *<serial type="file">|  <disk type="network" device="disk"><driver name="qemu" type="raw" cache="none"/><source protocol="iscsi" name="iqn.2026-01.local.test:far/1"><host name="127.0.0.1" port="3261"/></source><target dev="vdb" bus="virtio"/></disk>\n&|' "$SAN/vm/far.xml"
 	vm_exec virsh -q define /srv/vm/far.xml
 	vm_exec virsh -q start far
 

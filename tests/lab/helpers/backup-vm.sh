@@ -24,7 +24,7 @@ vm_host() { vm_absent_from bk node1 && echo node2 || echo node1; }
 add_data_disk() { # to the VM's XML file, and what it must hold
 	qemu-img create -q -f qcow2 "$SAN/disk/bk-data.qcow2" 256M
 	truncate -s 256M "$SAN/expected"
-	sed -i 's|^  <serial type="file">|  <disk type="file" device="disk"><driver name="qemu" type="qcow2" cache="none" discard="unmap"/><source file="/srv/disk/bk-data.qcow2"/><target dev="vdb" bus="virtio"/></disk>\n&|' "$SAN/vm/bk.xml"
+	sed -i 's|^ *<serial type="file">|  <disk type="file" device="disk"><driver name="qemu" type="qcow2" cache="none" discard="unmap"/><source file="/srv/disk/bk-data.qcow2"/><target dev="vdb" bus="virtio"/></disk>\n&|' "$SAN/vm/bk.xml"
 }
 # change COMMAND...: qemu-io commands, through the VM's QEMU and on the file to compare with
 change() {

@@ -53,8 +53,8 @@ START_TEST(lines_of_two_logs_come_in_the_order_of_time)
 	char second[] = "Nov 23 02:39:00.200 b\n";
 	struct vrms_lab_log_lines lines VRMS_CLEANUP(vrms_lab_log_lines_done) = {.count = 0};
 
-	ck_assert_int_eq(vrms_lab_log_lines_add(&lines, "one", first), 0);
-	ck_assert_int_eq(vrms_lab_log_lines_add(&lines, "two", second), 0);
+	vrms_lab_log_lines_add(&lines, "one", first);
+	vrms_lab_log_lines_add(&lines, "two", second);
 	vrms_lab_log_lines_sort(&lines);
 	ck_assert_uint_eq(lines.count, 4);
 	ck_assert_str_eq(lines.items[1].text, "  continued");
@@ -72,7 +72,7 @@ START_TEST(many_lines_find_room)
 	for (size_t i = 0; i < sizeof(text) - 1; i += 2) {
 		text[i] = 'x';
 	}
-	ck_assert_int_eq(vrms_lab_log_lines_add(&lines, "log", text), 0);
+	vrms_lab_log_lines_add(&lines, "log", text);
 	ck_assert_uint_eq(lines.count, 2000);
 }
 END_TEST

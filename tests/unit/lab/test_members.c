@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/node/members.h"
+#include "lab/node/view.h"
 
 #include <errno.h>
 
@@ -18,29 +18,30 @@ static const char three[] =
 
 START_TEST(members_are_read)
 {
-	struct vrms_lab_member members[VRMS_LAB_NODES_MAX];
+	struct vrms_lab_view view;
 
-	ck_assert_int_eq(vrms_lab_members_parse(three, 3, members, NULL), 0);
-	ck_assert(members[0].is_online && members[0].is_dc && !members[0].is_pending);
-	ck_assert_str_eq(vrms_lab_member_name(&members[0]), "online");
-	ck_assert_str_eq(vrms_lab_member_name(&members[1]), "pending");
-	ck_assert_str_eq(vrms_lab_member_name(&members[2]), "unclean");
+	ck_assert_int_eq(vrms_lab_view_parse(three, &view, NULL), 0);
+	ck_assert(view.members[0].is_online && view.members[0].is_dc &&
+		  !view.members[0].is_pending);
+	ck_assert_str_eq(vrms_lab_member_name(&view.members[0]), "online");
+	ck_assert_str_eq(vrms_lab_member_name(&view.members[1]), "pending");
+	ck_assert_str_eq(vrms_lab_member_name(&view.members[2]), "unclean");
 }
 END_TEST
 
 START_TEST(a_node_that_pacemaker_has_not_heard_of_is_unknown)
 {
-	struct vrms_lab_member members[VRMS_LAB_NODES_MAX];
+	struct vrms_lab_view view;
 
-	ck_assert_int_eq(vrms_lab_members_parse(three, 4, members, NULL), 0);
-	ck_assert(!members[3].is_known && !members[3].is_online);
-	ck_assert_str_eq(vrms_lab_member_name(&members[3]), "unknown");
+	ck_assert_int_eq(vrms_lab_view_parse(three, &view, NULL), 0);
+	ck_assert(!view.members[3].is_known && !view.members[3].is_online);
+	ck_assert_str_eq(vrms_lab_member_name(&view.members[3]), "unknown");
 }
 END_TEST
 
 START_TEST(an_answer_without_nodes_is_none)
 {
-	struct vrms_lab_member members[VRMS_LAB_NODES_MAX];
+	struct vrms_lab_view view;
 	static const char *const answers[] = {
 	    "",
 	    "crm_mon: error",
@@ -49,8 +50,12 @@ START_TEST(an_answer_without_nodes_is_none)
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(answers); i++) {
-		ck_assert_int_eq(vrms_lab_members_parse(answers[i], 3, members, NULL), -EINVAL);
+		ck_assert_int_eq(vrms_lab_view_parse(answers[i], &view, NULL), -EINVAL);
 	}
+	ck_assert_int_eq(vrms_lab_view_parse("<pacemaker-result><summary/></pacemaker-result>",
+					     &view, NULL),
+			 0);
+	ck_assert(!view.has_members);
 }
 END_TEST
 

@@ -78,7 +78,10 @@ START_TEST(killing_returns_when_it_is_dead)
 
 	ck_assert_int_eq(vrms_lab_process_read(pid, &child), 0);
 	ck_assert_int_eq(vrms_lab_process_kill(&child, 5000, NULL), 0);
-	ck_assert_int_eq(vrms_lab_process_state(pid), 'Z');
+	struct vrms_process_stat stat;
+
+	ck_assert_int_eq(vrms_process_stat(NULL, pid, &stat, NULL), 0);
+	ck_assert_int_eq(stat.state, 'Z');
 	waitpid(pid, NULL, 0);
 	ck_assert_int_eq(vrms_lab_process_kill(&child, 5000, NULL), 0);
 }
@@ -121,15 +124,13 @@ START_TEST(a_record_is_read_as_it_was_written)
 }
 END_TEST
 
-static int visit_self(void *context, pid_t pid)
-{
-	(void)context;
-	return pid == getpid() ? 42 : 0;
-}
-
 START_TEST(the_walk_comes_by_here)
 {
-	ck_assert_int_eq(vrms_lab_process_walk(visit_self, NULL), 42);
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+
+	while (walk.pid != getpid()) {
+		ck_assert_int_eq(vrms_lab_process_next(&walk), 1);
+	}
 	ck_assert(!vrms_lab_process_is_ns_init(getpid()));
 }
 END_TEST

@@ -6,7 +6,6 @@
 #include <libxml/xpath.h>
 #include <string.h>
 
-#include "lab/cluster/xml.h"
 #include "tests/unit/unit.h"
 
 static struct vrms_lab_vm small_vm(void)
