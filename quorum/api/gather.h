@@ -63,12 +63,12 @@ struct vrms_gather_host {
 
 struct vrms_gather; /* opaque */
 
-/* Returns NULL without memory. first_id must be above every id that an earlier vrmsd on this node
+/* Returns NULL without memory.  first_id must be above every id that an earlier vrmsd on this node
  * has used, because answers to its requests may still arrive. */
 struct vrms_gather *vrms_gather_new(const struct vrms_gather_port *port, int64_t first_id);
 void vrms_gather_free(struct vrms_gather *gather); /* accepts NULL */
 
-/* Takes a new membership of the group. `nodes` has the node id of each process in it.  Open
+/* Takes a new membership of the group.  `nodes` has the node id of each process in it.  Open
  * requests stop waiting for the nodes that have left. */
 void vrms_gather_take_group(struct vrms_gather *gather, uint32_t self, const uint32_t *nodes,
 			    size_t count);

@@ -66,7 +66,7 @@ void vrms_claim_take_request(struct vrms_claim_record *record,
 void vrms_claim_take_outcome(struct vrms_claim_record *record, bool is_fenced);
 
 /* Lets an old claim expire, and clears an ended one when the hosts are together again.  Call it a
- * few times a second. `ring` is the ring that both hosts are in, or 0 while they are apart. */
+ * few times a second.  `ring` is the ring that both hosts are in, or 0 while they are apart. */
 void vrms_claim_tick(struct vrms_claim_record *record, uint64_t ring, int64_t now_ms);
 
 #endif

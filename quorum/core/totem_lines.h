@@ -28,7 +28,7 @@ struct vrms_totem_lines {
 	bool refuses_reload;
 };
 
-/* Returns the shortest token in ms that these settings allow, or 0 if they allow any. ret_line
+/* Returns the shortest token in ms that these settings allow, or 0 if they allow any.  ret_line
  * receives the name of the limiting setting, such as "join", or NULL if there is none. */
 int64_t vrms_totem_lines_floor_ms(const struct vrms_totem_lines *lines, const char **ret_line);
 

@@ -104,7 +104,7 @@ enum vrms_vg_lock_obstacle {
 	VRMS_VG_LOCK_UNCONFIRMED,
 };
 
-/* Returns the first obstacle that applies. ret_bits receives the hosts that cause it. */
+/* Returns the first obstacle that applies.  ret_bits receives the hosts that cause it. */
 enum vrms_vg_lock_obstacle vrms_vg_lock_obstacle(const struct vrms_vg_lock *lock,
 						 uint64_t *ret_bits);
 

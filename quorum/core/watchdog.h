@@ -31,7 +31,7 @@ int64_t vrms_watchdog_needed_ms(const struct vrms_watchdog *watchdog);
 /* Returns true if the time-out is at least that long, or if there is no watchdog fencing. */
 bool vrms_watchdog_leaves_room(const struct vrms_watchdog *watchdog);
 
-/* Writes advice on the settings that would shorten a fail-over. token_ms is the token that the
+/* Writes advice on the settings that would shorten a fail-over.  token_ms is the token that the
  * measurements allow. */
 void vrms_watchdog_advise(const struct vrms_watchdog *watchdog, int64_t token_ms, char *text,
 			  size_t bytes);

@@ -12,8 +12,8 @@
 
 #define VRMS_COROSYNC_FILE "/etc/corosync/corosync.conf"
 
-/* Receives one key. `section` is a dotted path such as "nodelist.node".  At the end of a section it
- * is called once more, with NULL as key and value. */
+/* Receives one key.  `section` is a dotted path such as "nodelist.node".  At the end of a section
+ * it is called once more, with NULL as key and value. */
 typedef int vrms_corosync_file_take(void *context, const char *section, const char *key,
 				    const char *value, struct vrms_error *error);
 

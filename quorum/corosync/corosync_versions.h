@@ -12,7 +12,7 @@
 #include <string.h>
 
 /* Returns true for the versions 3.1.8 to 3.1.10, which refuse a reload while the token is short
- * (corosync issue 813). `version` is the output of "corosync -v". */
+ * (corosync issue 813).  `version` is the output of "corosync -v". */
 static inline bool vrms_corosync_refuses_reload(const char *version)
 {
 	const char *number = strchr(version, '\'');

@@ -101,8 +101,8 @@ bool vrms_daemon_reload(struct vrms_daemon *daemon, struct vrms_settings *settin
 		return false;
 	}
 	vrms_error_clear(refused);
-	/* The mode is reset only if the file has changed it. logrotate sends the same signal, which
-	 * must not undo "vrms tune off". */
+	/* The mode is reset only if the file has changed it.  logrotate sends the same signal,
+	 * which must not undo "vrms tune off". */
 	if (vrms_settings_tuning(&fresh) != vrms_settings_tuning(settings)) {
 		daemon->mode = vrms_settings_tuning(&fresh);
 	}

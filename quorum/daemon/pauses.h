@@ -14,8 +14,8 @@
 
 struct vrms_pauses; /* opaque */
 
-/* Reads the stored pauses and calls take() for each, the oldest first. age_ms says how long ago the
- * pause was. `journal` is the path of the flight recorder.
+/* Reads the stored pauses and calls take() for each, the oldest first.  age_ms says how long ago
+ * the pause was.  `journal` is the path of the flight recorder.
  *
  * Returns NULL only without memory.  A missing or damaged file counts as empty.
  */

@@ -19,7 +19,7 @@ struct adviser {
 	bool *is_seen;
 };
 
-/* Reports a finding. `format` has the description, a newline, and the fix. */
+/* Reports a finding.  `format` has the description, a newline, and the fix. */
 VRMS_PRINTF(4, 5)
 static void report(const struct adviser *adviser, const char *id, bool is_error, const char *format,
 		   ...)

@@ -21,7 +21,7 @@ struct vrms_fence_advice {
 
 typedef void vrms_fence_take_advice(void *context, const struct vrms_fence_advice *advice);
 
-/* Calls take() for each finding. `ring` comes from vrms_fence_ring_ask(). */
+/* Calls take() for each finding.  `ring` comes from vrms_fence_ring_ask(). */
 void vrms_fence_advise(const struct vrms_cib *cib, const struct vrms_fence_ring *ring,
 		       vrms_fence_take_advice *take, void *context);
 

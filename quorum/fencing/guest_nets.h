@@ -18,7 +18,7 @@ struct vrms_guest_nets; /* opaque */
 /* Counts the interfaces that have no carrier.  A bridge has a carrier if one of its ports has, not
  * counting the ports of guests.
  *
- * `folder` is "/sys/class/net", except in tests. `names` lists the interfaces, separated by blanks
+ * `folder` is "/sys/class/net", except in tests.  `names` lists the interfaces, separated by blanks
  * or commas.  If it is NULL, every bridge with a port that is not a guest's is checked.
  */
 uint32_t vrms_guest_nets_count_down(const char *folder, const char *names);
@@ -27,7 +27,7 @@ uint32_t vrms_guest_nets_count_down(const char *folder, const char *names);
  * address, or -E2BIG if there are too many. */
 VRMS_MUST_CHECK int vrms_guest_nets_check(const char *addresses, struct vrms_error *error);
 
-/* Starts the thread. `names` is as above, and `addresses` lists the addresses to ping.  Both are
+/* Starts the thread.  `names` is as above, and `addresses` lists the addresses to ping.  Both are
  * copied and may be NULL. */
 VRMS_MUST_CHECK int vrms_guest_nets_start(const char *names, const char *addresses,
 					  struct vrms_guest_nets **ret_nets,

@@ -27,7 +27,7 @@ struct vrms_host_policy {
 	uint32_t storage_hash; /* of the file above; 0: no such device */
 };
 
-/* Fills all members but storage_hash. `node` is this host's name, or "" if that is not known. */
+/* Fills all members but storage_hash.  `node` is this host's name, or "" if that is not known. */
 struct vrms_host_policy vrms_host_policy_read(const struct vrms_cib *cib, const char *node);
 
 /* Returns the standard input with which fence_vrms_scsi watches this host's key.  It has the

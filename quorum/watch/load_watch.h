@@ -10,7 +10,7 @@
 
 #include "common/error.h"
 
-/* Starts the thread, which keeps VRMS_LOAD_PATH up to date until the process ends. `uri` must stay
+/* Starts the thread, which keeps VRMS_LOAD_PATH up to date until the process ends.  `uri` must stay
  * valid as long.  Returns the result of vrms_thread_start(). */
 VRMS_MUST_CHECK int vrms_load_watch_start(const char *uri, struct vrms_error *error);
 
