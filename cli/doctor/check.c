@@ -145,6 +145,7 @@ void vrms_check_advise(struct vrms_check_ctx *ctx, const char *format, ...)
 void vrms_check_fix(struct vrms_check_ctx *ctx, const char *host, const char *line,
 		    const char *undo)
 {
+	assert(vrms_field_is(ctx->last, "id", ctx->check->id)); /* the check has reported */
 	if (vrms_field_true(ctx->last, "fix")) {
 		line = vrms_check_text(ctx, "%s && %s", vrms_field_text(ctx->last, "mend"), line);
 		undo = vrms_check_text(ctx, "%s && %s", undo, vrms_field_text(ctx->last, "undo"));

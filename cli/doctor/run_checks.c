@@ -2,6 +2,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <assert.h>
+
 #include "cli/doctor/check.h"
 #include "cli/doctor/devices.h"
 #include "cli/doctor/mute.h"
@@ -66,6 +68,9 @@ static bool run_check(struct vrms_check_ctx *ctx)
 	if (!is_evaluated) {
 		return false;
 	}
+	/* A check of nodes or resources must name "cib" among its needs. */
+	assert(ctx->cib != NULL ||
+	       (check->node == NULL && check->vm == NULL && check->verdict == NULL));
 	if (check->once != NULL) {
 		check->once(ctx);
 	}
