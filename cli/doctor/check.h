@@ -40,9 +40,9 @@ struct vrms_check {
 	const char *needs; /* the required facts, separated by spaces */
 	const char *about; /* its paragraph in vrms-doctor(7) */
 
-	/* A check has one or more of these functions.  They are called once for the cluster, for
-	 * each VM, for each node of the CIB except guest nodes, and for each host that has
-	 * delivered the facts. */
+	/* A check has one or more of these functions.  They are called once for the
+	 * cluster, for each VM, for each second opinion (fence_vrms_verdict), for each node of the
+	 * CIB except guest nodes, and for each host that has delivered the facts. */
 	void (*once)(struct vrms_check_ctx *ctx);
 	void (*vm)(struct vrms_check_ctx *ctx, int vm, const char *id);
 	void (*verdict)(struct vrms_check_ctx *ctx, int device, const char *id);

@@ -57,6 +57,7 @@ int64_t vrms_restart_step(struct vrms_restart *restart, const char *what);
 /* Asks the host's vrmsd for a number that changes with each boot.  Returns 0 if it does not answer.
  */
 int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error);
+
 /* Sleeps, and returns -EINTR if a signal such as Ctrl-C is pending or arrives. */
 VRMS_MUST_CHECK int vrms_restart_sleep(int64_t ms, struct vrms_error *error);
 

@@ -26,7 +26,7 @@ struct vrms_setup {
 	const char *host;   /* the name of this host */
 	const char *beats;  /* the beat area; NULL: none */
 	int64_t overcommit; /* virtual processors for each real one */
-	bool observe_only;
+	bool observe_only;  /* --observe: vrmsd only watches, and the CIB is not changed */
 
 	/* The steps are [{why, crm, pcs}], with a shell command for each of the two tools.  A step
 	 * on this host may also have "run": true and "undo". */
