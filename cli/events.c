@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/base/command.h"
+#include "common/clock.h"
 #include "quorum/api/settings.h"
 
 enum {
@@ -167,7 +168,7 @@ static bool was_rotated(const struct reader *reader, FILE *in)
 
 static int read_journal(struct reader *reader, struct vrms_error *error)
 {
-	const struct timespec pause = {.tv_nsec = FOLLOW_MS * 1000000L};
+
 	FILE *in = fopen(reader->path, "re");
 
 	if (in == NULL) {
@@ -176,7 +177,7 @@ static int read_journal(struct reader *reader, struct vrms_error *error)
 	read_old_files(reader);
 	read_lines(reader, in);
 	while (reader->follow && ferror(stdout) == 0) {
-		nanosleep(&pause, NULL);
+		vrms_sleep_ms(FOLLOW_MS);
 		if (was_rotated(reader, in)) {
 			read_lines(reader, in);
 			in = freopen(reader->path, "re", in);
@@ -213,12 +214,9 @@ struct settings {
 
 static void apply(const struct settings *settings, struct reader *reader)
 {
-	struct timespec now;
 
 	if (settings->since_ms >= 0) {
-		clock_gettime(CLOCK_REALTIME, &now);
-		reader->since_ms =
-		    (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - settings->since_ms;
+		reader->since_ms = vrms_wall_ms() - settings->since_ms;
 	}
 	snprintf(reader->path, sizeof(reader->path), "%s",
 		 settings->file != NULL ? settings->file : "");

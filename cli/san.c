@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "cli/base/command.h"
+#include "common/alloc.h"
 #include "common/clock.h"
+#include "common/nodelist.h"
 #include "quorum/beat/beat_area.h"
 
 enum { SILENT_INTERVALS = 10 }; /* before a slot is freed */
@@ -76,11 +78,7 @@ static void print_slot(const struct vrms_beat_area_view *view, unsigned slot)
 static int show(const char *device, struct vrms_error *error)
 {
 	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
-	struct vrms_beat_area_view *view VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*view));
-
-	if (view == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	struct vrms_beat_area_view *view VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*view));
 	int rc = vrms_beat_area_open(device, NULL, false, &san, error);
 
 	rc = rc < 0 ? rc : vrms_beat_area_read(san, view, error);
@@ -105,11 +103,7 @@ static bool is_configured(uint32_t node_id)
 		return false;
 	}
 	for (unsigned i = 0; i < VRMS_BEAT_SLOTS && !is_there; i++) {
-		char key[64];
-		uint32_t id;
-
-		snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", i);
-		is_there = cmap_get_uint32(cmap, key, &id) == CS_OK && id == node_id;
+		is_there = node_id != 0 && vrms_nodelist_id(cmap, i) == node_id;
 	}
 	cmap_finalize(cmap);
 	return is_there;
@@ -160,7 +154,7 @@ static int free_slot(const char *device, const char *node, bool force, struct vr
 		    "all the same",
 		    node);
 	}
-	vrms_clock_sleep_ms(vrms_clock_system(), SILENT_INTERVALS * before.interval_ms);
+	vrms_sleep_ms(SILENT_INTERVALS * before.interval_ms);
 	rc = vrms_beat_area_read(san, &view, error);
 	if (rc == 0 && (view.states[slot] != VRMS_SLOT_VALID ||
 			view.beats[slot].sequence != before.sequence)) {

@@ -9,6 +9,7 @@
 #include "cli/base/command.h"
 #include "cli/base/format.h"
 #include "common/parse.h"
+#include "common/units.h"
 #include "quorum/api/ipc.h"
 
 static const char *text_of(const json_t *object, const char *key)
@@ -156,7 +157,7 @@ static void print_beats(const json_t *beats)
 
 static void print_age(json_int_t ms)
 {
-	fputs(vrms_format_span(ms).text, stdout);
+	fputs(vrms_units_span(ms).text, stdout);
 }
 
 /* Not those that only once were here. */

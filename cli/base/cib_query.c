@@ -8,7 +8,6 @@
 
 #include <errno.h>
 
-#include "common/child.h"
 #include "common/file.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
@@ -20,56 +19,45 @@ enum { ASK_MS = 10000, CIB_BYTES_MAX = 1 << 30 };
 #define STATES "/cib/status/node_state"
 #define PARTS                                                                            \
 	"/cib/configuration|/cib/status/tickets|" STATES "/transient_attributes|" STATES \
-	"/lrm/lrm_resources/lrm_resource[*[2] or */@rc-code!='7' or */@operation!='monitor']"
+	"/lrm/lrm_resources/lrm_resource" VRMS_CIB_NOT_EMPTY_PROBE
 
-/* NULL unless the answer is a list. */
-static xmlDoc *query(const char *xpath, const char *option)
+/* Returns NULL unless the answer is a list of elements. */
+static xmlDoc *query(const char *xpath, bool no_children)
 {
-	const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, option, NULL};
-	const struct vrms_child_spec spec = {.argv = argv,
-					     .timeout_ms = ASK_MS,
-					     .output_max = CIB_BYTES_MAX};
+	const struct vrms_cibadmin_query request = {.xpath = xpath,
+						    .no_children = no_children,
+						    .timeout_ms = ASK_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	xmlDoc *list VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	struct vrms_error error;
+	xmlDoc *list VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_cibadmin_query(&request, &result, NULL) < 0 ? NULL : vrms_xml_parse(result.output);
 
-	if (vrms_child_run(&spec, &result, &error) < 0 || result.exit_code != 0 ||
-	    vrms_xml_read(result.output, result.output_size, "live CIB", &list, &error) < 0) {
-		return NULL;
-	}
 	return vrms_xml_is_named(xmlDocGetRootElement(list), "xpath-query") ? VRMS_TAKE(list)
 									    : NULL;
-}
-
-static xmlNode *need(xmlNode *parent, const char *name)
-{
-	xmlNode *child = (xmlNode *)vrms_xml_child(parent, name);
-
-	return child != NULL ? child : xmlNewChild(parent, NULL, BAD_CAST name, NULL);
 }
 
 /* Fills `cib`, the first of the outline.  False: the CIB has changed between the two questions. */
 static bool assemble(xmlNode *cib, xmlNode *part)
 {
-	xmlNode *status = need(cib, "status"), *state = NULL;
+	xmlNode *status = vrms_xml_ensure(cib, "status"), *state = NULL;
 
 	for (xmlNode *at = xmlNextElementSibling(cib); at != NULL; at = xmlNextElementSibling(at)) {
 		if (vrms_xml_is_named(at, "node_state")) {
-			state = xmlAddChild(status, xmlDocCopyNode(at, cib->doc, 1));
+			state = vrms_xml_add_copy(status, at);
 			continue;
 		}
-		xmlNode *home = vrms_xml_is_named(at, "configuration") ? cib
-				: vrms_xml_is_named(at, "tickets")     ? status
-				: vrms_xml_is_named(at, "lrm_resource")
-				    ? need(need(state, "lrm"), "lrm_resources")
-				    : state;
+		xmlNode *home =
+		    vrms_xml_is_named(at, "configuration") ? cib
+		    : vrms_xml_is_named(at, "tickets")     ? status
+		    : vrms_xml_is_named(at, "lrm_resource")
+			? vrms_xml_ensure(vrms_xml_ensure(state, "lrm"), "lrm_resources")
+			: state;
 
 		if (part == NULL || home == NULL || !xmlStrEqual(at->name, part->name) ||
 		    !xmlStrEqual(BAD_CAST vrms_xml_get(at, "id"),
 				 BAD_CAST vrms_xml_get(part, "id"))) {
 			return false;
 		}
-		xmlAddChild(home, xmlDocCopyNode(part, cib->doc, 1));
+		vrms_xml_add_copy(home, part);
 		part = xmlNextElementSibling(part);
 	}
 	return part == NULL;
@@ -77,22 +65,15 @@ static bool assemble(xmlNode *cib, xmlNode *part)
 
 static char *fetch_without_empty_probes(void)
 {
-	xmlDoc *outline VRMS_CLEANUP(xmlFreeDocp) =
-	    query("/cib|" STATES "|" PARTS, "--no-children");
-	xmlDoc *parts VRMS_CLEANUP(xmlFreeDocp) = outline == NULL ? NULL : query(PARTS, NULL);
+	xmlDoc *outline VRMS_CLEANUP(xmlFreeDocp) = query("/cib|" STATES "|" PARTS, true);
+	xmlDoc *parts VRMS_CLEANUP(xmlFreeDocp) = outline == NULL ? NULL : query(PARTS, false);
 	xmlNode *cib = xmlFirstElementChild(xmlDocGetRootElement(outline));
 
 	if (parts == NULL || cib == NULL || !vrms_xml_is_named(cib, "cib") ||
 	    !assemble(cib, xmlFirstElementChild(xmlDocGetRootElement(parts)))) {
 		return NULL;
 	}
-	xmlBuffer *buffer = xmlBufferCreate();
-	char *text = xmlNodeDump(buffer, outline, cib, 0, 0) < 0
-			 ? NULL
-			 : strdup((const char *)xmlBufferContent(buffer));
-
-	xmlBufferFree(buffer);
-	return text;
+	return vrms_xml_print(cib, 0);
 }
 
 /* NULL also when it is compressed, as the scheduler's inputs are. */

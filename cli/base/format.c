@@ -55,19 +55,15 @@ struct vrms_format vrms_format_date(int64_t time_s)
 	return vrms_format("%d %s", parts.tm_mday, text);
 }
 
-struct vrms_format vrms_format_bytes(int64_t bytes)
-{
-	return bytes < 1 << 30 ? vrms_format("%.0f MiB", (double)bytes / (1 << 20))
-			       : vrms_format("%.1f GiB", (double)bytes / (1 << 30));
-}
-
 struct vrms_format vrms_format_vm_count(int64_t count)
 {
 	return vrms_format("%lld VM%s", (long long)count, count == 1 ? "" : "s");
 }
 
-struct vrms_format vrms_format_percent(const json_t *share)
+struct vrms_format vrms_format_percent(const json_t *object, const char *key)
 {
+	const json_t *share = json_object_get(object, key);
+
 	return json_is_number(share) ? vrms_format("%.0f %%", 100 * json_number_value(share))
 				     : vrms_format("-");
 }

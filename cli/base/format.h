@@ -19,10 +19,10 @@ struct vrms_format {
 struct vrms_format vrms_format(const char *format, ...) VRMS_PRINTF(1, 2);
 
 struct vrms_format vrms_format_span(int64_t ms); /* "5 ms", "5.0 s", "5 min", "5.0 h", "5.0 d" */
-struct vrms_format vrms_format_date(int64_t time_s);         /* "3 Dec 02:14:07", in local time */
-struct vrms_format vrms_format_bytes(int64_t bytes);         /* "512 MiB", "4.0 GiB" */
-struct vrms_format vrms_format_vm_count(int64_t count);      /* "1 VM", "2 VMs" */
-struct vrms_format vrms_format_percent(const json_t *share); /* "61 %" of 0.61; "-" of no number */
+struct vrms_format vrms_format_date(int64_t time_s);    /* "3 Dec 02:14:07", in local time */
+struct vrms_format vrms_format_vm_count(int64_t count); /* "1 VM", "2 VMs" */
+struct vrms_format vrms_format_percent(const json_t *object,
+				       const char *key); /* "61 %" of 0.61; "-" of no number */
 
 /* Of an array of texts: "a, b, c and 4 more". */
 struct vrms_format vrms_format_list(const json_t *names, size_t shown_max);

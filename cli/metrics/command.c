@@ -189,21 +189,17 @@ static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
 	const struct settings *settings = call->settings;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
-		int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
+		int64_t began_ms = vrms_now_ms();
 
 		parts[i].collect(&scrape);
 		VRMS_SHEET_SET(scrape.sheet, metrics_collect_seconds,
-			       (double)(vrms_clock_now_ms(vrms_clock_system()) - began_ms) / 1000,
-			       parts[i].name);
+			       (double)(vrms_now_ms() - began_ms) / 1000, parts[i].name);
 	}
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    vrms_sheet_print(scrape.sheet, vrms_field_text(scrape.ring, "cluster"));
 
 	/* The node exporter is another user. */
-	return text == NULL
-		   ? vrms_error_set(error, -ENOMEM, "out of memory")
-		   : vrms_page_write_file(settings->output != NULL ? settings->output : "-", text,
-					  0644, error);
+	return vrms_page_write_file(settings->output ?: "-", text, 0644, error);
 }
 
 const struct vrms_command *vrms_metrics_rows(void)

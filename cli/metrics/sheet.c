@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "common/alloc.h"
 #include "common/cleanup.h"
 #include "common/field.h"
 
@@ -35,11 +36,8 @@ json_t *vrms_sheet_sample(json_t *sheet, enum vrms_metric metric, const char *co
 {
 	char *labels VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t bytes;
-	FILE *out = open_memstream(&labels, &bytes);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&labels, &bytes));
 
-	if (out == NULL) {
-		return NULL;
-	}
 	for (const char *at = metrics[metric].labels; *at != '\0'; at += *at == ' ') {
 		int length = (int)strcspn(at, " ");
 
@@ -49,10 +47,11 @@ json_t *vrms_sheet_sample(json_t *sheet, enum vrms_metric metric, const char *co
 		at += length;
 	}
 	assert(*values == NULL);
-	return fclose(out) != 0
-		   ? NULL
-		   : vrms_field_need(vrms_field_need(sheet, metrics[metric].name, json_object),
-				     labels, zero);
+	if (fclose(out) != 0) {
+		vrms_out_of_memory();
+	}
+	return vrms_field_need(vrms_field_need(sheet, metrics[metric].name, json_object), labels,
+			       zero);
 }
 
 void vrms_sheet_add(json_t *sample, double number)
@@ -62,11 +61,11 @@ void vrms_sheet_add(json_t *sample, double number)
 
 char *vrms_sheet_print(const json_t *sheet, const char *cluster)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text = NULL;
 	size_t bytes;
-	FILE *out = open_memstream(&text, &bytes);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &bytes));
 
-	for (size_t i = 0; out != NULL && i < VRMS_COUNT_OF(metrics); i++) {
+	for (size_t i = 0; i < VRMS_COUNT_OF(metrics); i++) {
 		const char *name = metrics[i].name, *labels;
 		json_t *samples = json_object_get(sheet, name), *number;
 
@@ -81,5 +80,5 @@ char *vrms_sheet_print(const json_t *sheet, const char *cluster)
 			fprintf(out, "%s} %.15g\n", labels, json_number_value(number));
 		}
 	}
-	return out != NULL && fclose(out) == 0 ? VRMS_TAKE(text) : NULL;
+	return VRMS_ALLOCATED(fclose(out) == 0 ? text : NULL);
 }

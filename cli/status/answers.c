@@ -8,6 +8,7 @@
 #include "cli/doctor/checkup.h"
 #include "cli/status/losses.h"
 #include "cli/status/definitions_store.h"
+#include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
@@ -43,13 +44,10 @@ static void *run_task(void *context)
 json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argument,
 			int64_t timeout_ms)
 {
-	struct task *task VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*task));
+	struct task *task VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*task));
 	const struct vrms_thread_job job = {run_task, task, STACK_BYTES};
 	pthread_t thread;
 
-	if (task == NULL) {
-		return NULL;
-	}
 	*task = (struct task){.work = work, .argument = json_deep_copy(argument)};
 	if (vrms_thread_start(&job, NULL, &thread, NULL) == 0 &&
 	    vrms_thread_join_within(thread, timeout_ms) < 0) {
@@ -183,13 +181,10 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	json_auto_t *load = json_load_file(VRMS_LOAD_PATH, 0, NULL);
 	const json_t *uri = json_object_get(settings, "hypervisor");
 	json_t *answer = vrms_run_within(query_domains, uri, LIBVIRT_MS);
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t now_ms = vrms_now_ms();
 
-	answer =
-	    answer != NULL ? answer : json_pack("{s:s}", "no_libvirt", "libvirt does not answer");
-	if (answer == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	answer = answer ?: json_pack("{s:s}", "no_libvirt", "libvirt does not answer");
+	(void)error;
 	if (vrms_field_true(arguments, "jobs") && vrms_field_has(answer, "domains")) {
 		json_object_set_new(answer, "jobs", vrms_run_within(query_jobs, uri, JOBS_MS));
 	}

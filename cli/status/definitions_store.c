@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "cli/base/cache.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"
@@ -109,13 +110,8 @@ static int lock(const char *folder, struct vrms_error *error)
 static int write_record(const char *folder, const json_t *record, const char *ending,
 			struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(record, JSON_COMPACT);
-
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return vrms_file_write(state_of(folder, vrms_field_text(record, "name"), ending).text, text,
-			       strlen(text), 0600, error);
+	return vrms_cache_save(state_of(folder, vrms_field_text(record, "name"), ending).text,
+			       record, error);
 }
 
 static json_t *read_record(const char *folder, const char *name, const char *ending)

@@ -2,10 +2,11 @@
 #include "cli/status/definitions_sync.h"
 
 #include <errno.h>
-#include <time.h>
 #include <xxhash.h>
 
 #include "cli/status/definitions_store.h"
+#include "common/alloc.h"
+#include "common/clock.h"
 #include "common/field.h"
 
 enum { ROUNDS_MAX = 4, EXCHANGES_MAX = 1024 };
@@ -53,11 +54,8 @@ static int add_sums(const char *folder, json_t *sums, struct vrms_error *error)
 		}
 		json_auto_t *have = index_of(records);
 		char *text VRMS_CLEANUP(vrms_freep) =
-		    json_dumps(have, JSON_SORT_KEYS | JSON_COMPACT);
+		    VRMS_ALLOCATED(json_dumps(have, JSON_SORT_KEYS | JSON_COMPACT));
 
-		if (text == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
 		json_array_append_new(sums, json_integer(
 						(json_int_t)(XXH64(text, strlen(text), 0) >> 1)));
 	}
@@ -139,13 +137,12 @@ static int choose_version(const struct vrms_sync *peers, json_t *record, struct 
 {
 	const char *name = vrms_field_text(record, "name"), *host;
 	json_auto_t *hosts = NULL;
-	struct timespec now;
+
 	json_t *body;
 	int rc =
 	    ask(peers, json_pack("{s:i}", "part", vrms_store_part_of(name)), NULL, &hosts, error);
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	json_int_t version = (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	json_int_t version = vrms_wall_ms();
 
 	json_object_foreach(hosts, host, body)
 	{

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -90,20 +89,19 @@ static void end_child(struct vrms_feed *feed)
 {
 	if (feed->pid > 0) {
 		close(feed->fd);
-		kill(feed->pid, SIGKILL);
-		(void)TEMP_FAILURE_RETRY(waitpid(feed->pid, NULL, 0));
+		vrms_fork_end(feed->pid, 0, VRMS_FORK_NO_LIMIT);
 	}
 	feed->pid = 0;
 }
 
 bool vrms_feed_wait(struct vrms_feed *feed, int fd)
 {
-	int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t now_ms = vrms_now_ms();
 	struct vrms_error error;
 
 	if (feed->pid <= 0 && now_ms >= feed->due_ms) {
 		feed->due_ms = now_ms + PERIOD_MS;
-		feed->pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &feed->fd, &error);
+		feed->pid = vrms_fork(VRMS_FORK_PIPE_FROM_CHILD, &feed->fd, &error);
 		if (feed->pid == 0) {
 			write_snapshot(feed);
 		}
@@ -123,7 +121,7 @@ bool vrms_feed_wait(struct vrms_feed *feed, int fd)
 
 	end_child(feed);
 	set_status(feed, status != NULL ? status : failure("the look at the cluster did not end"));
-	now_ms = vrms_clock_now_ms(vrms_clock_system());
+	now_ms = vrms_now_ms();
 	feed->due_ms = feed->due_ms > now_ms + PAUSE_MS_MIN ? feed->due_ms : now_ms + PAUSE_MS_MIN;
 	return true;
 }

@@ -24,12 +24,12 @@ static const char *find_obstacle(const json_t *status, const struct vrms_cib *ci
 	const json_t *votes = json_object_get(status, "votes");
 	const json_t *own =
 	    json_object_get(json_object_get(votes, "of"), vrms_field_text(host, "id"));
-	const char *policy = vrms_cib_property(cib, "no-quorum-policy");
+
 	json_int_t left =
 	    vrms_field_int(votes, "total") -
 	    (own != NULL ? json_integer_value(own) : !vrms_field_true(host, "remote"));
 
-	if ((policy == NULL || strcmp(policy, "ignore") != 0) &&
+	if (vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE &&
 	    (left < vrms_field_int(votes, "needed") || !vrms_field_true(status, "quorate"))) {
 		return "no quorum";
 	}

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/status/html.h"
 
-#include <errno.h>
 #include <libxml/entities.h>
 #include <sys/stat.h>
 
 #include "cli/status/answers.h"
 #include "cli/status/screen.h"
+#include "common/alloc.h"
 #include "common/field.h"
 #include "hypervisor/domain_xml.h"
 #include "web/page.h"
@@ -91,11 +91,10 @@ int vrms_html_write(const char *path, json_t *status, struct vrms_error *error)
 	umask(mask);
 	json_object_set_new(status, "vms",
 			    vrms_run_within(add_disks, json_object_get(status, "vms"), CONFIGS_MS));
-	FILE *out = open_memstream(&text, &bytes);
-	int rc = out == NULL ? -1 : put_page(out, status);
+	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &bytes));
 
-	if (out == NULL || fclose(out) != 0 || rc < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+	if (put_page(out, status) < 0 || fclose(out) != 0) {
+		vrms_out_of_memory();
 	}
 	return vrms_page_write_file(path, text, 0666 & ~mask, error);
 }

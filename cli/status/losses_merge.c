@@ -3,6 +3,7 @@
 #include "cli/status/losses.h"
 #include "cli/base/format.h"
 #include "common/field.h"
+#include "common/units.h"
 
 enum {
 	SAME_RING_MS = 86400000, /* a cluster that is set up anew counts its rings anew */
@@ -195,7 +196,7 @@ static void add_wait(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 				      operation, "node", node, "waited_ms", waited_ms));
 	add_step(timeline, "waited", waited_ms - zero_ms,
 		 vrms_format("the fence has waited %s for the %s of %s on %s",
-			     vrms_format_span(waited_ms).text, operation, resource, node)
+			     vrms_units_span(waited_ms).text, operation, resource, node)
 		     .text);
 }
 
@@ -258,7 +259,7 @@ static json_t *make_timeline(const json_t *loss)
 	if (again > 0) {
 		text = vrms_format("%s; %s ran again after %s", text.text,
 				   vrms_format_vm_count(again).text,
-				   vrms_format_span(vrms_field_int(timeline, "down_ms")).text);
+				   vrms_units_span(vrms_field_int(timeline, "down_ms")).text);
 	}
 	if (missing > 0) {
 		text = vrms_format("%s; %s not seen to start", text.text,

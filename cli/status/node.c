@@ -9,6 +9,7 @@
 #include "cli/status/snapshot.h"
 #include "cli/status/screen.h"
 #include "common/field.h"
+#include "common/units.h"
 
 enum { LINKS_MS = 3000, NAMES_SHOWN = 12 };
 
@@ -60,16 +61,16 @@ static void add_load(struct vrms_page *page, const json_t *host)
 {
 	if (vrms_field_has(host, "memory")) {
 		add_fact(page, "memory",
-			 vrms_format("%s of %s are given to VMs",
-				     vrms_format_percent(json_object_get(host, "memory")).text,
-				     vrms_format_bytes(vrms_field_int(host, "memory_bytes")).text));
+			 vrms_format(
+			     "%s of %s are given to VMs", vrms_format_percent(host, "memory").text,
+			     vrms_units_capacity(vrms_field_int(host, "memory_bytes")).text));
 	}
 	if (vrms_field_has(host, "cpu")) {
 		add_fact(page, "cpu",
 			 vrms_format("its VMs use %s of %lld processors, %s over the last hour",
-				     vrms_format_percent(json_object_get(host, "cpu")).text,
+				     vrms_format_percent(host, "cpu").text,
 				     vrms_field_int(host, "cpus"),
-				     vrms_format_percent(json_object_get(host, "cpu_hour")).text));
+				     vrms_format_percent(host, "cpu_hour").text));
 	}
 	if (vrms_field_has(host, "cpu_history")) {
 		add_fact(page, "", vrms_format("%s (5 min each)", vrms_screen_history(host).text));

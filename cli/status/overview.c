@@ -2,13 +2,13 @@
 #include "cli/status/overview.h"
 
 #include <errno.h>
-#include <sys/utsname.h>
 
 #include "cli/status/answers.h"
 #include "cli/base/cib_query.h"
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/host.h"
 
 enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
 
@@ -36,7 +36,7 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 {
 	json_auto_t *given = json_object(), *hosts = NULL;
 	struct vrms_error error;
-	struct utsname own = {0};
+
 	const char *name;
 	json_t *body, *answer;
 
@@ -45,8 +45,8 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 		hosts = json_pack("{s:{s:b}}", vrms_field_text(given, "only"), "self", true);
 	} else if (vrms_field_true(given, "no_daemon") ||
 		   vrms_gather("host", given, NULL, ANSWER_MS, &hosts, &error) < 0) {
-		(void)uname(&own);
-		hosts = json_pack("{s:{s:b}}", own.nodename, "self", true);
+
+		hosts = json_pack("{s:{s:b}}", vrms_host_name(), "self", true);
 		json_object_set_new(given, "no_daemon", json_true());
 	}
 	json_object_foreach(hosts, name, body)
@@ -120,10 +120,7 @@ int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
 					   .vms = json_array(),
 					   .answers = json_object(),
 					   .silent = json_object()};
-	if (overview->hosts == NULL || overview->vms == NULL || overview->answers == NULL ||
-	    overview->silent == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+
 	int rc = vrms_cib_query_for_display(&overview->cib, &overview->no_cib);
 
 	if (rc < 0 && rc != -ENOTCONN) {

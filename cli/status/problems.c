@@ -4,6 +4,7 @@
 #include "cli/status/health.h"
 #include "cli/base/format.h"
 #include "common/field.h"
+#include "common/units.h"
 #include "quorum/fencing/fence_advice.h"
 
 enum { NAMES_SHOWN = 3, DEFINITIONS_OLD_S = 300 };
@@ -212,7 +213,7 @@ static void add_daemon(json_t *found, const json_t *daemon, const char *host)
 				"vm.flapping", "warning",
 				vrms_format(
 				    "has failed too often: left to its monitor for another %s",
-				    vrms_format_span(vrms_field_int(vm, "limited_ms")).text)
+				    vrms_units_span(vrms_field_int(vm, "limited_ms")).text)
 				    .text,
 				"vrms explain vm "},
 			    vrms_field_text(vm, "vm"));
@@ -246,7 +247,7 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 			    (struct kind){"definitions.old", "note",
 					  vrms_format("definitions of VMs as of %s, %s old",
 						      vrms_format_date(confirmed_s).text,
-						      vrms_format_span(
+						      vrms_units_span(
 							  1000 * (vrms_field_int(status, "at_s") -
 								  confirmed_s))
 							  .text)

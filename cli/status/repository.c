@@ -52,7 +52,7 @@ static json_t *ask(int64_t timeout_ms)
 	static const char *const argv[] = {"vrms-backup", "status", "--json", NULL};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = timeout_ms};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t began_ms = vrms_now_ms();
 	struct vrms_error error;
 	int rc = vrms_child_run(&spec, &result, &error);
 	json_t *backups =
@@ -66,7 +66,7 @@ static json_t *ask(int64_t timeout_ms)
 		vrms_field_set_text(backups, "error",
 				    vrms_format("%s", rc < 0 ? error.text : result.errors).text);
 	}
-	vrms_field_set_int(backups, "took_ms", vrms_clock_now_ms(vrms_clock_system()) - began_ms);
+	vrms_field_set_int(backups, "took_ms", vrms_now_ms() - began_ms);
 	return backups;
 }
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Between the overview and the planner. */
-#include <errno.h>
-
 #include "cli/status/rows.h"
+#include "common/alloc.h"
 #include "common/field.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
@@ -20,11 +19,9 @@ static const char *planned_as(const struct vrms_cib *cib, const json_t *vm)
 static void simulate_loss(struct vrms_planner *planner, const struct vrms_model *model,
 			  const struct vrms_failover *lists, int node, int *to)
 {
-	struct vrms_outcome *outcome VRMS_CLEANUP(vrms_outcome_freep) = vrms_outcome_new(model);
+	struct vrms_outcome *outcome VRMS_CLEANUP(vrms_outcome_freep) =
+	    VRMS_ALLOCATED(vrms_outcome_new(model));
 
-	if (outcome == NULL) {
-		return;
-	}
 	vrms_planner_reset(planner);
 	vrms_planner_decide(planner, lists, &node, 1, outcome);
 	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
@@ -74,21 +71,19 @@ static void add_next_hosts(struct vrms_overview *overview, const struct vrms_mod
 	}
 }
 
-static int plan(struct vrms_overview *overview, const struct vrms_model *model)
+static void plan(struct vrms_overview *overview, const struct vrms_model *model)
 {
 	size_t count = (size_t)vrms_model_vm_count(model) + 1;
-	struct vrms_planner *planner VRMS_CLEANUP(vrms_planner_freep) = vrms_planner_new(model);
+	struct vrms_planner *planner VRMS_CLEANUP(vrms_planner_freep) =
+	    VRMS_ALLOCATED(vrms_planner_new(model));
 	struct vrms_failover *lists VRMS_CLEANUP(vrms_failover_freep) = NULL;
-	int *to VRMS_CLEANUP(vrms_freep) = calloc(count, sizeof(int));
-	int *written VRMS_CLEANUP(vrms_freep) = calloc(count * VRMS_LIST_MAX, sizeof(int));
+	int *to VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(int));
+	int *written VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count * VRMS_LIST_MAX, sizeof(int));
 	struct vrms_failover_config config;
 
 	vrms_failover_config_default(&config, model);
 	config.losses = 1;
-	lists = planner == NULL ? NULL : vrms_planner_lists(planner, &config);
-	if (lists == NULL || to == NULL || written == NULL) {
-		return -ENOMEM;
-	}
+	lists = VRMS_ALLOCATED(vrms_planner_lists(planner, &config));
 	for (size_t vm = 0; vm < count; vm++) {
 		to[vm] = VRMS_NODE_NONE;
 	}
@@ -108,7 +103,6 @@ static int plan(struct vrms_overview *overview, const struct vrms_model *model)
 	}
 	vrms_cib_look_at_lists(vrms_cib_section(overview->cib, "constraints"), model, written);
 	add_next_hosts(overview, model, to, written);
-	return 0;
 }
 
 void vrms_rows_add_plan(struct vrms_overview *overview)
@@ -121,9 +115,9 @@ void vrms_rows_add_plan(struct vrms_overview *overview)
 	}
 	if (vrms_import_look(overview->cib, NULL, NULL, NULL, &model, &error) < 0) {
 		overview->no_plan = error;
-	} else if (plan(overview, model) < 0) {
-		vrms_error_set(&overview->no_plan, -ENOMEM, "out of memory");
+		return;
 	}
+	plan(overview, model);
 }
 
 json_t *vrms_rows_load(const struct vrms_overview *overview)

@@ -2,6 +2,7 @@
 #include "cli/status/screen.h"
 
 #include "common/field.h"
+#include "common/units.h"
 
 enum { HOSTS_SHOWN = 12, HOSTS_LEAST = 3, NAMES_SHOWN = 4 };
 
@@ -78,13 +79,13 @@ static void add_now(struct vrms_page *page, const json_t *status)
 		struct vrms_format text =
 		    vrms_format("%s of %s on %s for %s", vrms_field_text(job, "kind"),
 				vrms_field_text(job, "vm"), vrms_field_text(job, "host"),
-				vrms_format_span(vrms_field_int(job, "elapsed_ms")).text);
+				vrms_units_span(vrms_field_int(job, "elapsed_ms")).text);
 
 		if (vrms_field_int(job, "total_bytes") > 0) { /* not while it is being prepared */
-			text =
-			    vrms_format("%s, %s of %s left", text.text,
-					vrms_format_bytes(vrms_field_int(job, "left_bytes")).text,
-					vrms_format_bytes(vrms_field_int(job, "total_bytes")).text);
+			text = vrms_format(
+			    "%s, %s of %s left", text.text,
+			    vrms_units_capacity(vrms_field_int(job, "left_bytes")).text,
+			    vrms_units_capacity(vrms_field_int(job, "total_bytes")).text);
 		}
 		vrms_page_entry(page, VRMS_STYLE_PLAIN, "job", text.text, "");
 	}
@@ -107,7 +108,7 @@ static void add_detection(struct vrms_page *page, const json_t *status)
 	}
 	if (pause_ms > 0 && token_ms < vrms_field_int(tuning, "configured_ms")) {
 		token = vrms_format("%s; a host that pauses for more than %s is lost", token.text,
-				    vrms_format_span(pause_ms).text);
+				    vrms_units_span(pause_ms).text);
 	}
 	vrms_page_entry(page, VRMS_STYLE_PLAIN, "token", token.text, "");
 	if (beats.text[0] != '\0') {

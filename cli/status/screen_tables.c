@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The tables of hosts and of VMs. */
-#include "cli/status/screen.h"
-#include "common/field.h"
+#include <sys/param.h>
 
-enum { WIDE_COLUMNS = 150, LOSS_COLUMNS = 48, VM_FACTS_COLUMNS = 42 };
+#include "cli/status/screen.h"
+#include "common/alloc.h"
+#include "common/columns.h"
+#include "common/field.h"
+#include "common/units.h"
+
+enum { WIDE_COLUMNS = 150, LOSS_COLUMNS = 48, VM_FACTS_COLUMNS = 42, NAME_COLUMNS_MAX = 255 };
 static const double BUSY = 0.9;
 
 struct vrms_format vrms_screen_history(const json_t *host)
@@ -28,36 +33,56 @@ static bool is_healthy(const json_t *host)
 	       !json_is_false(json_object_get(json_object_get(host, "if_lost"), "survived"));
 }
 
-static void add_host(struct vrms_page *page, const json_t *host, int names, int states)
+/* Appends a row of the table to the page. */
+static void add_row(struct vrms_page *page, enum vrms_style style, const struct vrms_columns *table,
+		    size_t row)
 {
-	const char *loss = vrms_field_text(json_object_get(host, "if_lost"), "text");
-	struct vrms_format rest = vrms_format("%s", loss[0] != '\0' ? loss : "-");
+	char *line VRMS_CLEANUP(vrms_freep) = vrms_columns_line(table, row);
 
-	if (page->columns >= WIDE_COLUMNS) {
-		rest = vrms_format("%s %s", vrms_page_cell(rest.text, LOSS_COLUMNS).text,
-				   vrms_screen_history(host).text);
+	vrms_page_add(page, style, "%s", line);
+}
+
+static struct vrms_columns make_host_table(const struct vrms_page *page, const json_t *hosts)
+{
+	bool is_wide = page->columns >= WIDE_COLUMNS;
+	struct vrms_columns table = {
+	    .layout = {{6, page->is_live ? MAX(1, page->columns / 4) : NAME_COLUMNS_MAX,
+			.is_cut = true},
+		       {7, 16},
+		       {4, 4, .is_right = true, .is_close = true},
+		       {6, 6, .is_right = true},
+		       {5, 5, .is_right = true, .is_close = true},
+		       {LOSS_COLUMNS, LOSS_COLUMNS, .is_cut = is_wide},
+		       {.is_close = true}}};
+
+	vrms_columns_add(&table, "host", "state", "VMs", "memory", "cpu", "if it dies now",
+			 is_wide ? "cpu, last hours" : "");
+	VRMS_EACH (host, hosts) {
+		const char *loss = vrms_field_text(json_object_get(host, "if_lost"), "text");
+
+		vrms_columns_add(&table, vrms_field_text(host, "name"),
+				 vrms_field_text(host, "state"),
+				 vrms_format("%lld", vrms_field_int(host, "vms")).text,
+				 vrms_format_percent(host, "memory").text,
+				 vrms_format_percent(host, "cpu").text,
+				 loss[0] != '\0' ? loss : "-",
+				 is_wide ? vrms_screen_history(host).text : "");
 	}
-	vrms_page_add(page, is_healthy(host) ? VRMS_STYLE_PLAIN : VRMS_STYLE_WARNING,
-		      "%s  %-*s %4lld  %6s %5s  %s",
-		      vrms_page_cell(vrms_field_text(host, "name"), names).text, states,
-		      vrms_field_text(host, "state"), vrms_field_int(host, "vms"),
-		      vrms_format_percent(json_object_get(host, "memory")).text,
-		      vrms_format_percent(json_object_get(host, "cpu")).text, rest.text);
+	return table;
 }
 
 void vrms_screen_hosts(struct vrms_page *page, const json_t *hosts, int rows_max)
 {
-	int names = vrms_page_widest(hosts, "name", 6, page->is_live ? page->columns / 4 : 255);
-	int states = vrms_page_widest(hosts, "state", 7, 16), shown = 0, hidden = 0, unhealthy = 0;
+	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = make_host_table(page, hosts);
+	int shown = 0, hidden = 0, unhealthy = 0;
 	bool fits = (int)json_array_size(hosts) <= rows_max;
 	json_int_t vms = 0;
 
-	vrms_page_add(page, VRMS_STYLE_HEAD, "%-*s  %-*s  VMs  memory   cpu  %-*s %s", names,
-		      "host", states, "state", LOSS_COLUMNS, "if it dies now",
-		      page->columns >= WIDE_COLUMNS ? "cpu, last hours" : "");
+	add_row(page, VRMS_STYLE_HEAD, &table, 0);
 	VRMS_EACH (host, hosts) {
 		if (fits || (!is_healthy(host) && shown + 1 < rows_max)) {
-			add_host(page, host, names, states);
+			add_row(page, is_healthy(host) ? VRMS_STYLE_PLAIN : VRMS_STYLE_WARNING,
+				&table, host_at + 1);
 			shown++;
 			continue;
 		}
@@ -95,29 +120,37 @@ static const char *text_or_dash(const json_t *vm, const char *key)
 
 void vrms_screen_vms(struct vrms_page *page, const json_t *vms, size_t first, const json_t *chosen)
 {
-	int hosts = vrms_page_widest(vms, "host", 5, page->is_live ? page->columns / 6 : 255);
-	int names =
-	    vrms_page_widest(vms, "name", 8,
-			     page->is_live ? page->columns - 2 * hosts - VM_FACTS_COLUMNS : 255);
+	int hosts =
+	    vrms_page_widest(vms, "host", 5, page->is_live ? page->columns / 6 : NAME_COLUMNS_MAX);
+	int names_max =
+	    page->is_live ? page->columns - 2 * hosts - VM_FACTS_COLUMNS : NAME_COLUMNS_MAX;
+	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {
+	    .layout = {{8, MAX(1, names_max), .is_cut = true},
+		       {9, 9},
+		       {hosts, hosts, .is_close = true, .is_cut = true},
+		       {6, 6, .is_right = true, .is_close = true},
+		       {6, 6, .is_right = true, .is_close = true},
+		       {9, 9, .is_right = true, .is_close = true}}};
 
-	vrms_page_add(page, VRMS_STYLE_HEAD, "%-*s  %-9s %-*s    cpu   hour    memory  next host",
-		      names, "VM", "state", hosts, "host");
+	vrms_columns_add(&table, "VM", "state", "host", "cpu", "hour", "memory", "next host");
+	/* All VMs are measured, so that the columns keep their place while the list scrolls. */
+	VRMS_EACH (vm, vms) {
+		struct vrms_quantity memory =
+		    vrms_units_capacity(vrms_field_int(vm, "memory_bytes"));
+
+		vrms_columns_add(&table, vrms_field_text(vm, "name"), vrms_field_text(vm, "state"),
+				 text_or_dash(vm, "host"), vrms_format_percent(vm, "load").text,
+				 vrms_format_percent(vm, "load_hour").text,
+				 vrms_field_has(vm, "memory_bytes") ? memory.text : "-",
+				 vrms_field_true(vm, "protected") ? text_or_dash(vm, "next_host")
+								  : "not protected");
+	}
+	add_row(page, VRMS_STYLE_HEAD, &table, 0);
 	for (size_t i = first;
 	     i < json_array_size(vms) && (!page->is_live || vrms_page_rows_left(page) > 0); i++) {
 		const json_t *vm = json_array_get(vms, i);
 
-		vrms_page_add(page, vm == chosen ? VRMS_STYLE_CHOSEN : style_of_vm(vm),
-			      "%s  %-9s %s %6s %6s %9s  %s",
-			      vrms_page_cell(vrms_field_text(vm, "name"), names).text,
-			      vrms_field_text(vm, "state"),
-			      vrms_page_cell(text_or_dash(vm, "host"), hosts).text,
-			      vrms_format_percent(json_object_get(vm, "load")).text,
-			      vrms_format_percent(json_object_get(vm, "load_hour")).text,
-			      vrms_field_has(vm, "memory_bytes")
-				  ? vrms_format_bytes(vrms_field_int(vm, "memory_bytes")).text
-				  : "-",
-			      vrms_field_true(vm, "protected") ? text_or_dash(vm, "next_host")
-							       : "not protected");
+		add_row(page, vm == chosen ? VRMS_STYLE_CHOSEN : style_of_vm(vm), &table, i + 1);
 	}
 }
 
@@ -141,11 +174,7 @@ json_t *vrms_screen_sort(const json_t *vms, const char *key, bool is_by_host)
 {
 	const char *keys[] = {is_by_host ? "host" : key, key, "name", "host", NULL};
 	size_t count = json_array_size(vms);
-	json_t **rows VRMS_CLEANUP(vrms_freep) = calloc(count + 1, sizeof(json_t *));
-
-	if (rows == NULL) {
-		return NULL;
-	}
+	json_t **rows VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(json_t *));
 	json_t *sorted = json_array();
 
 	for (size_t i = 0; i < count; i++) {

@@ -2,7 +2,6 @@
 #include "cli/status/snapshot.h"
 
 #include <errno.h>
-#include <sys/utsname.h>
 #include <time.h>
 
 #include "cli/doctor/checkup.h"
@@ -14,6 +13,7 @@
 #include "cli/domain/explain.h"
 #include "common/child.h"
 #include "common/field.h"
+#include "common/host.h"
 #include "common/xml.h"
 #include "quorum/api/ipc.h"
 
@@ -22,11 +22,9 @@ enum { VOTES_MS = 1000, REASONS_MAX = 10, BACKUPS_CACHE_S = 60 };
 /* The keys of vrmsd's answer, as one has them that is in no ring. */
 static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
 {
-	struct utsname own = {0};
 
-	(void)uname(&own);
 	return json_pack("{s:b, s:s, s:b, s:b, s:i, s:i, s:{}, s:[], s:s}", "ok", true, "node",
-			 vrms_format("%s", own.nodename).text, "attached", false, "quorate",
+			 vrms_format("%s", vrms_host_name()).text, "attached", false, "quorate",
 			 vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true),
 			 "ring", 0, "ring_age_ms", 0, "tuning", "members", "no_vrmsd", why);
 }

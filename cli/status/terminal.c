@@ -5,9 +5,9 @@
 #include <errno.h>
 #include <locale.h>
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/child.h"
 #include "common/field.h"
 
 enum { ESCAPE_MS = 50 };
@@ -88,20 +88,20 @@ int vrms_terminal_show(const struct vrms_view *view, struct vrms_error *error)
 void vrms_terminal_run(const char *const *argv)
 {
 	struct sigaction ignore = {.sa_handler = SIG_IGN}, before;
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .program = "/proc/self/exe",
+					     .group = VRMS_CHILD_FOREGROUND};
 	char line[256];
+	pid_t pid;
 
 	endwin();
 	sigaction(SIGINT, &ignore, &before); /* Ctrl-C is the command's */
-	pid_t pid = fork();
+	int rc = vrms_child_start(&spec, &pid);
 
-	if (pid == 0) {
-		signal(SIGINT, SIG_DFL);
-		execv("/proc/self/exe", (char *const *)argv);
-		perror(argv[0]);
-		_exit(127);
-	}
-	if (pid < 0 || TEMP_FAILURE_RETRY(waitpid(pid, NULL, 0)) < 0) {
-		perror(argv[0]);
+	if (rc < 0) {
+		fprintf(stderr, "%s: %s\n", argv[0], strerror(-rc));
+	} else {
+		vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
 	}
 	sigaction(SIGINT, &before, NULL);
 	fputs("\nEnter goes back. ", stdout);

@@ -7,7 +7,7 @@ $(status_tests): LDADD = $(status_test_libs) $(CHECK_LIBS)
 $(status_tests): $(filter %.a,$(status_test_libs))
 
 tests_unit_cli_test_definitions_sync_SOURCES = tests/unit/cli/test_definitions_sync.c cli/status/definitions_sync.c \
-	cli/status/definitions_store.c
+	cli/status/definitions_store.c cli/base/cache.c cli/base/format.c
 
 cli_vm_tests = \
 	tests/unit/cli/test_xml_edit \
