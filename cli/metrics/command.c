@@ -91,24 +91,33 @@ static void collect_ring(struct scrape *scrape)
 	}
 }
 
-/* Who cannot read the journal gets the other metrics, and a warning. */
+/* Adds the new events of the journal to the counters, and saves these if they have changed. */
+static int update_counters(const char *journal, json_t *counters, struct vrms_error *error)
+{
+	json_auto_t *before = json_deep_copy(counters), *incidents = json_array(),
+		    *observations = NULL;
+	int rc = vrms_losses_read(journal, VRMS_LOSSES_ALL_FILES, incidents, &observations, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_samples_count(counters, observations, incidents);
+	if (json_equal(counters, before)) {
+		return 0;
+	}
+	rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, error);
+	return rc < 0 ? rc : vrms_cache_save(COUNTERS, counters, error);
+}
+
+/* A user who cannot read the journal gets a warning and the other metrics. */
 static void collect_journal(struct scrape *scrape)
 {
 	json_auto_t *settings = vrms_answer_settings(scrape->daemon != NULL);
-	json_auto_t *before = json_load_file(COUNTERS, 0, NULL), *incidents = json_array(),
-		    *observations = NULL;
-	json_auto_t *counters = json_is_object(before) ? json_deep_copy(before) : json_object();
+	json_auto_t *saved = json_load_file(COUNTERS, 0, NULL);
+	json_auto_t *counters = json_is_object(saved) ? json_incref(saved) : json_object();
 	struct vrms_error error;
-	int rc = vrms_losses_read(vrms_field_text(settings, "journal"), VRMS_LOSSES_ALL_FILES,
-				  incidents, &observations, &error);
+	int rc = update_counters(vrms_field_text(settings, "journal"), counters, &error);
 
-	if (rc == 0) {
-		vrms_samples_count(counters, observations, incidents);
-	}
-	if (rc == 0 && !json_equal(counters, before)) {
-		rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, &error);
-		rc = rc < 0 ? rc : vrms_cache_save(COUNTERS, counters, &error);
-	}
 	if (rc < 0 && rc != -ENOENT) {
 		fprintf(stderr, "vrms metrics: fences, failures and downtime may be wrong: %s\n",
 			error.text);

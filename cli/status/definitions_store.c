@@ -224,29 +224,45 @@ static int add_names(const char *path, const char *ending, int part, json_t *nam
 	return 0;
 }
 
+/* Collects the names in one part that have a file, a record or a pending record. */
+static int list_names(const char *folder, int part, json_t *names, struct vrms_error *error)
+{
+	struct path state = state_of(folder, "", "");
+	int rc = add_names(folder, ".xml", part, names, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = add_names(state.text, ".json", part, names, error);
+	return rc < 0 ? rc : add_names(state.text, ".new", part, names, error);
+}
+
 int vrms_store_read(const char *folder, int part, json_t **ret_records, struct vrms_error *error)
 {
 	json_auto_t *names = json_object(), *records = json_object();
 	int lock_fd VRMS_CLEANUP(vrms_closep) = -1;
-	int rc = add_names(folder, ".xml", part, names, error);
+	int rc = list_names(folder, part, names, error);
 
-	rc = rc < 0 ? rc : add_names(state_of(folder, "", "").text, ".json", part, names, error);
-	rc = rc < 0 ? rc : add_names(state_of(folder, "", "").text, ".new", part, names, error);
-	if (rc == 0 && json_object_size(names) > 0) {
-		lock_fd = lock(folder, error);
-		rc = lock_fd < 0 ? lock_fd : 0;
+	if (rc < 0) {
+		return rc;
 	}
-	for (void *at = json_object_iter(names); rc == 0 && at != NULL;
-	     at = json_object_iter_next(names, at)) {
+	if (json_object_size(names) > 0) {
+		lock_fd = lock(folder, error);
+		if (lock_fd < 0) {
+			return lock_fd;
+		}
+	}
+	VRMS_EACH_MEMBER (name, unused, names) {
 		json_t *record = NULL;
 
-		rc = reconcile(folder, json_object_iter_key(at), &record, error);
-		json_object_set_new(records, json_object_iter_key(at), record);
+		rc = reconcile(folder, name, &record, error);
+		if (rc < 0) {
+			return rc;
+		}
+		json_object_set_new(records, name, record);
 	}
-	if (rc == 0) {
-		*ret_records = VRMS_TAKE(records);
-	}
-	return rc;
+	*ret_records = VRMS_TAKE(records);
+	return 0;
 }
 
 int vrms_store_take(const char *folder, const json_t *record, struct vrms_stamp *ret_stamp,
@@ -255,9 +271,16 @@ int vrms_store_take(const char *folder, const json_t *record, struct vrms_stamp 
 	const char *name = vrms_field_text(record, "name");
 	json_auto_t *own = NULL;
 	int rc = vrms_store_check(record, error);
-	int lock_fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? rc : lock(folder, error);
 
-	rc = lock_fd < 0 ? lock_fd : reconcile(folder, name, &own, error);
+	if (rc < 0) {
+		return rc;
+	}
+	int lock_fd VRMS_CLEANUP(vrms_closep) = lock(folder, error);
+
+	if (lock_fd < 0) {
+		return lock_fd;
+	}
+	rc = reconcile(folder, name, &own, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -266,7 +289,10 @@ int vrms_store_take(const char *folder, const json_t *record, struct vrms_stamp 
 		return 0;
 	}
 	rc = write_record(folder, record, ".new", error);
-	rc = rc < 0 ? rc : finish_pending(folder, name, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = finish_pending(folder, name, error);
 	if (rc == 0) {
 		*ret_stamp = vrms_store_stamp(record);
 	}

@@ -173,8 +173,17 @@ int vrms_sync_change(const struct vrms_sync *peers, const char *name, const char
 	}
 	int rc = vrms_store_check(record, error);
 
-	rc = rc < 0 ? rc : choose_version(peers, record, error);
-	rc = rc < 0 ? rc : ask(peers, json_pack("{s:[O]}", "records", record), NULL, &hosts, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = choose_version(peers, record, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = ask(peers, json_pack("{s:[O]}", "records", record), NULL, &hosts, error);
+	if (rc < 0) {
+		return rc;
+	}
 	json_object_foreach(hosts, host, body)
 	{
 		const char *why = vrms_field_has(body, "answer")
@@ -191,10 +200,10 @@ int vrms_sync_change(const struct vrms_sync *peers, const char *name, const char
 		}
 		vrms_field_set_text(missed, host, why);
 	}
-	if (rc == 0 && ret_missed != NULL) {
+	if (ret_missed != NULL) {
 		*ret_missed = VRMS_TAKE(missed);
 	}
-	return rc;
+	return 0;
 }
 
 /* ---- all of them */
@@ -206,9 +215,11 @@ static int exchange(const struct vrms_sync *peers, const char *host, int part,
 	json_auto_t *own = NULL, *hosts = NULL, *taken = NULL;
 	int rc = vrms_store_read(peers->folder, part, &own, error);
 
-	rc = rc < 0 ? rc
-		    : ask(peers, json_pack("{s:i, s:o}", "part", part, "have", index_of(own)), host,
-			  &hosts, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = ask(peers, json_pack("{s:i, s:o}", "part", part, "have", index_of(own)), host, &hosts,
+		 error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -273,7 +284,10 @@ int vrms_sync_compare(const struct vrms_sync *peers, bool is_quorate, struct vrm
 	json_auto_t *own = json_array();
 	int rc = add_sums(peers->folder, own, error);
 
-	rc = rc < 0 ? rc : -EAGAIN;
+	if (rc < 0) {
+		return rc;
+	}
+	rc = -EAGAIN;
 	for (int round = 0; rc == -EAGAIN && round < ROUNDS_MAX; round++) {
 		rc = sync_round(peers, false, own, error);
 	}

@@ -133,7 +133,10 @@ static int write_page(const char *path, struct vrms_error *error)
 	(void)!vrms_checkup_run(&why); /* the page says when the doctor has not looked */
 	int rc = vrms_snapshot_take(known, &status, error);
 
-	rc = rc < 0 ? rc : vrms_html_write(path, status, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_html_write(path, status, error);
 	return rc < 0 ? rc : vrms_field_true(status, "quorate") ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
