@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <jansson.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -11,6 +10,7 @@
 
 #include "cli/base/command.h"
 #include "common/clock.h"
+#include "common/field.h"
 #include "quorum/api/settings.h"
 
 enum {
@@ -34,9 +34,9 @@ struct reader {
 
 static int64_t wall_ms_of(const json_t *line)
 {
-	const char *text = json_string_value(json_object_get(line, "wall"));
+
 	struct tm parts = {0};
-	const char *rest = text == NULL ? NULL : strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
+	const char *rest = strptime(vrms_field_text(line, "wall"), "%Y-%m-%dT%H:%M:%S", &parts);
 
 	if (rest == NULL) {
 		return 0;
@@ -59,13 +59,6 @@ static bool is_frame(const char *key)
 	return false;
 }
 
-static const char *text_of(const json_t *line, const char *key)
-{
-	const char *text = json_string_value(json_object_get(line, key));
-
-	return text == NULL ? "" : text;
-}
-
 static void print_step(struct reader *reader, const json_t *line)
 {
 	int64_t at_ms = wall_ms_of(line);
@@ -83,22 +76,17 @@ static void print_step(struct reader *reader, const json_t *line)
 
 static void print_line(struct reader *reader, const json_t *line)
 {
-	const char *text = json_string_value(json_object_get(line, "text"));
-	const char *wall = json_string_value(json_object_get(line, "wall"));
-	const char *key;
-	json_t *value;
 
 	if (reader->as_json) {
 		json_dumpf(line, stdout, JSON_COMPACT);
 		putchar('\n');
 		return;
 	}
-	printf("%s ", wall == NULL ? "" : wall);
+	printf("%s ", vrms_field_text(line, "wall"));
 	print_step(reader, line);
-	printf("%-8s %-10s %s", text_of(line, "node"), text_of(line, "event"),
-	       text == NULL ? "" : text);
-	json_object_foreach((json_t *)line, key, value)
-	{
+	printf("%-8s %-10s %s", vrms_field_text(line, "node"), vrms_field_text(line, "event"),
+	       vrms_field_text(line, "text"));
+	VRMS_EACH_MEMBER (key, value, line) {
 		if (!is_frame(key)) {
 			printf(" %s=", key);
 			json_dumpf(value, stdout, JSON_ENCODE_ANY | JSON_COMPACT);
@@ -109,7 +97,7 @@ static void print_line(struct reader *reader, const json_t *line)
 
 static void take_line(struct reader *reader, const char *text)
 {
-	json_t *line = json_loads(text, 0, NULL);
+	json_auto_t *line = json_loads(text, 0, NULL);
 
 	/* A line cut off by a crash is no reason to hide the others. */
 	if (json_is_object(line) && wall_ms_of(line) >= reader->since_ms) {
@@ -119,7 +107,6 @@ static void take_line(struct reader *reader, const char *text)
 			reader->take(reader, line);
 		}
 	}
-	json_decref(line);
 }
 
 /* Every whole line from here on. */
@@ -191,47 +178,39 @@ static int read_journal(struct reader *reader, struct vrms_error *error)
 	return 0;
 }
 
-static int find_journal(struct reader *reader, struct vrms_error *error)
-{
-	struct vrms_settings settings;
-	int rc = 0;
-
-	if (reader->path[0] == '\0') {
-		rc = vrms_settings_load(VRMS_SETTINGS_PATH, &settings, error);
-		if (rc == 0) {
-			snprintf(reader->path, sizeof(reader->path), "%s", settings.journal);
-			vrms_settings_done(&settings);
-		}
-	}
-	return rc;
-}
-
 struct settings {
 	const char *file;
 	int64_t since_ms; /* ago; -1: from the beginning */
 	bool follow, json;
 };
 
-static void apply(const struct settings *settings, struct reader *reader)
+/* Reads the journal that the options name, or else the one of vrmsd's settings. */
+static int read_chosen_journal(const struct settings *options, struct reader *reader,
+			       struct vrms_error *error)
 {
+	struct vrms_settings settings;
 
-	if (settings->since_ms >= 0) {
-		reader->since_ms = vrms_wall_ms() - settings->since_ms;
+	reader->since_ms = options->since_ms >= 0 ? vrms_wall_ms() - options->since_ms : 0;
+	reader->follow = options->follow;
+	reader->as_json = options->json;
+	snprintf(reader->path, sizeof(reader->path), "%s", options->file ?: "");
+	if (reader->path[0] == '\0') {
+		int rc = vrms_settings_load(VRMS_SETTINGS_PATH, &settings, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		snprintf(reader->path, sizeof(reader->path), "%s", settings.journal);
+		vrms_settings_done(&settings);
 	}
-	snprintf(reader->path, sizeof(reader->path), "%s",
-		 settings->file != NULL ? settings->file : "");
-	reader->follow = settings->follow;
-	reader->as_json = settings->json;
+	return read_journal(reader, error);
 }
 
 static int run_events(const struct vrms_call *call, struct vrms_error *error)
 {
 	struct reader reader = {0};
 
-	apply(call->settings, &reader);
-	int rc = find_journal(&reader, error);
-
-	return rc < 0 ? rc : read_journal(&reader, error);
+	return read_chosen_journal(call->settings, &reader, error);
 }
 
 /* A line is part of the story when it names the node or VM, or happened around one that does and
@@ -241,14 +220,13 @@ struct story {
 	bool is_fence;
 	int64_t until_ms; /* wall clock: the last line that named it, and some time */
 	unsigned count;
-	json_t *held[HELD_MAX]; /* about the cluster: told when a line that names it follows soon */
-	unsigned held_count;
+	json_t *held; /* about the cluster: told when a line that names it follows soon */
 };
 
 static bool names(const struct story *story, const json_t *line)
 {
-	return strcmp(text_of(line, story->is_fence ? "name" : "vm"), story->name) == 0 ||
-	       strcmp(text_of(line, story->is_fence ? "target" : "resource"), story->name) == 0;
+	return vrms_field_is(line, story->is_fence ? "name" : "vm", story->name) ||
+	       vrms_field_is(line, story->is_fence ? "target" : "resource", story->name);
 }
 
 static bool is_of_cluster(const json_t *line)
@@ -256,32 +234,11 @@ static bool is_of_cluster(const json_t *line)
 	static const char *const events[] = {"ring", "token", "member", "beats", "configured"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(events); i++) {
-		if (strcmp(text_of(line, "event"), events[i]) == 0) {
+		if (vrms_field_is(line, "event", events[i])) {
 			return true;
 		}
 	}
 	return false;
-}
-
-static void hold(struct story *story, json_t *line)
-{
-	if (story->held_count == HELD_MAX) {
-		json_decref(story->held[0]);
-		memmove(story->held, story->held + 1, sizeof(story->held) - sizeof(json_t *));
-		story->held_count--;
-	}
-	story->held[story->held_count++] = json_incref(line);
-}
-
-static void let_go(struct reader *reader, struct story *story, int64_t since_ms)
-{
-	for (unsigned i = 0; i < story->held_count; i++) {
-		if (wall_ms_of(story->held[i]) >= since_ms) {
-			print_line(reader, story->held[i]);
-		}
-		json_decref(story->held[i]);
-	}
-	story->held_count = 0;
 }
 
 static void take_of_story(struct reader *reader, json_t *line)
@@ -290,7 +247,12 @@ static void take_of_story(struct reader *reader, json_t *line)
 	int64_t at_ms = wall_ms_of(line);
 
 	if (names(story, line)) {
-		let_go(reader, story, at_ms - CONTEXT_BEFORE_MS);
+		VRMS_EACH (earlier, story->held) {
+			if (wall_ms_of(earlier) >= at_ms - CONTEXT_BEFORE_MS) {
+				print_line(reader, earlier);
+			}
+		}
+		json_array_clear(story->held);
 		story->until_ms = at_ms + CONTEXT_AFTER_MS;
 		story->count++;
 		print_line(reader, line);
@@ -298,25 +260,27 @@ static void take_of_story(struct reader *reader, json_t *line)
 		if (at_ms <= story->until_ms) {
 			print_line(reader, line);
 		} else {
-			hold(story, line);
+			json_array_append(story->held, line);
+			if (json_array_size(story->held) > HELD_MAX) {
+				json_array_remove(story->held, 0);
+			}
 		}
 	}
 }
 
 static int run_explain(const struct vrms_call *call, struct vrms_error *error)
 {
+	json_auto_t *held = json_array();
 	struct story story = {.name = call->argv[1],
+			      .held = held,
 			      .is_fence = strcmp(call->argv[0], "fence") == 0};
 	struct reader reader = {.take = take_of_story, .context = &story, .has_steps = true};
 
 	if (!story.is_fence && strcmp(call->argv[0], "vm") != 0) {
 		return vrms_error_set(error, -EINVAL, "'%s' is not fence or vm", call->argv[0]);
 	}
-	apply(call->settings, &reader);
-	int rc = find_journal(&reader, error);
+	int rc = read_chosen_journal(call->settings, &reader, error);
 
-	rc = rc < 0 ? rc : read_journal(&reader, error);
-	let_go(&reader, &story, INT64_MAX);
 	if (rc < 0) {
 		return rc;
 	}

@@ -22,6 +22,17 @@ struct vrms_format vrms_format(const char *format, ...)
 	return formatted;
 }
 
+void vrms_format_append(struct vrms_format *formatted, const char *format, ...)
+{
+	size_t used = strlen(formatted->text);
+	va_list values;
+
+	va_start(values, format);
+	vsnprintf(formatted->text + used, sizeof(formatted->text) - used, format, values);
+	va_end(values);
+	vrms_utf8_mend(formatted->text);
+}
+
 struct vrms_format vrms_format_span(int64_t ms)
 {
 	static const struct {
@@ -76,8 +87,7 @@ struct vrms_format vrms_format_list(const json_t *names, size_t shown_max)
 	for (size_t i = 0; i < count && i < shown_max; i++) {
 		const char *name = json_string_value(json_array_get(names, i));
 
-		list =
-		    vrms_format("%s%s%s", list.text, i > 0 ? ", " : "", name != NULL ? name : "?");
+		vrms_format_append(&list, "%s%s", i > 0 ? ", " : "", name != NULL ? name : "?");
 	}
 	return count > shown_max ? vrms_format("%s and %zu more", list.text, count - shown_max)
 				 : list;

@@ -17,6 +17,7 @@ struct vrms_format {
 
 /* As printf(), cut at the end of the room, and always UTF-8. */
 struct vrms_format vrms_format(const char *format, ...) VRMS_PRINTF(1, 2);
+void vrms_format_append(struct vrms_format *formatted, const char *format, ...) VRMS_PRINTF(2, 3);
 
 struct vrms_format vrms_format_span(int64_t ms); /* "5 ms", "5.0 s", "5 min", "5.0 h", "5.0 d" */
 struct vrms_format vrms_format_date(int64_t time_s);    /* "3 Dec 02:14:07", in local time */

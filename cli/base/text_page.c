@@ -95,6 +95,17 @@ void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *
 	}
 }
 
+void vrms_page_fact(struct vrms_page *page, const char *label, const char *format, ...)
+{
+	struct vrms_format formatted;
+	va_list values;
+
+	va_start(values, format);
+	vsnprintf(formatted.text, sizeof(formatted.text), format, values);
+	va_end(values);
+	vrms_page_entry(page, VRMS_STYLE_PLAIN, label, vrms_format("%s", formatted.text).text, "");
+}
+
 int vrms_page_rows_left(const struct vrms_page *page)
 {
 	return page->rows - (int)json_array_size(page->lines);

@@ -42,6 +42,10 @@ void vrms_page_gap(struct vrms_page *page);
 void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *label,
 		     const char *text, const char *command);
 
+/* Appends a plain entry without a command. */
+void vrms_page_fact(struct vrms_page *page, const char *label, const char *format, ...)
+    VRMS_PRINTF(3, 4);
+
 int vrms_page_rows_left(const struct vrms_page *page);
 
 /* With colours on a terminal, unless NO_COLOR is set. */

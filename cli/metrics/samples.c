@@ -129,8 +129,6 @@ static void add_doctor(json_t *sheet, const json_t *checkup)
 void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
 {
 	json_auto_t *last = json_object();
-	const char *node;
-	json_t *timeline;
 
 	/* Those of which no member speaks. */
 	VRMS_EACH (vm, json_object_get(status, "vms")) {
@@ -144,8 +142,7 @@ void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
 	VRMS_EACH (row, json_object_get(status, "failovers")) {
 		json_object_set(last, vrms_field_text(row, "host"), row);
 	}
-	json_object_foreach(last, node, timeline)
-	{
+	VRMS_EACH_MEMBER (node, timeline, last) {
 		add_failover(sheet, node, timeline);
 	}
 	if (vrms_field_has(status, "survives")) {

@@ -66,15 +66,14 @@ char *vrms_sheet_print(const json_t *sheet, const char *cluster)
 	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &bytes));
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(metrics); i++) {
-		const char *name = metrics[i].name, *labels;
-		json_t *samples = json_object_get(sheet, name), *number;
+		const char *name = metrics[i].name;
+		json_t *samples = json_object_get(sheet, name);
 
 		if (json_object_size(samples) > 0) {
 			fprintf(out, "# HELP %s %s.\n# TYPE %s %s\n", name, metrics[i].help, name,
 				strcmp(strrchr(name, '_'), "_total") == 0 ? "counter" : "gauge");
 		}
-		json_object_foreach(samples, labels, number)
-		{
+		VRMS_EACH_MEMBER (labels, number, samples) {
 			fprintf(out, "%s{cluster", name);
 			put_value(out, cluster);
 			fprintf(out, "%s} %.15g\n", labels, json_number_value(number));

@@ -13,11 +13,9 @@ enum { ROUNDS_MAX = 4, EXCHANGES_MAX = 1024 };
 
 static json_t *index_of(json_t *records)
 {
-	json_t *have = json_object(), *record;
-	const char *name;
+	json_t *have = json_object();
 
-	json_object_foreach(records, name, record)
-	{
+	VRMS_EACH_MEMBER (name, record, records) {
 		vrms_field_set_text(have, name, vrms_store_stamp(record).text);
 	}
 	return have;
@@ -25,12 +23,10 @@ static json_t *index_of(json_t *records)
 
 static json_t *newer_than(json_t *records, const json_t *have)
 {
-	json_t *newer = json_array(), *record;
-	const char *name;
+	json_t *newer = json_array();
 	size_t bytes = 0;
 
-	json_object_foreach(records, name, record)
-	{
+	VRMS_EACH_MEMBER (name, record, records) {
 		if (strcmp(vrms_store_stamp(record).text, vrms_field_text(have, name)) <= 0) {
 			continue;
 		}
@@ -135,17 +131,15 @@ static json_t *answer_member(const json_t *body, const char *key)
 
 static int choose_version(const struct vrms_sync *peers, json_t *record, struct vrms_error *error)
 {
-	const char *name = vrms_field_text(record, "name"), *host;
+	const char *name = vrms_field_text(record, "name");
 	json_auto_t *hosts = NULL;
 
-	json_t *body;
 	int rc =
 	    ask(peers, json_pack("{s:i}", "part", vrms_store_part_of(name)), NULL, &hosts, error);
 
 	json_int_t version = vrms_wall_ms();
 
-	json_object_foreach(hosts, host, body)
-	{
+	VRMS_EACH_MEMBER (host, body, hosts) {
 		json_int_t has =
 		    strtoll(vrms_field_text(answer_member(body, "have"), name), NULL, 10);
 
@@ -164,8 +158,6 @@ int vrms_sync_change(const struct vrms_sync *peers, const char *name, const char
 {
 	json_auto_t *record = json_pack("{s:s, s:i}", "name", name, "version", 1);
 	json_auto_t *hosts = NULL, *missed = json_object();
-	const char *host;
-	json_t *body;
 
 	if (record == NULL ||
 	    (xml != NULL && json_object_set_new(record, "xml", json_string(xml)) < 0)) {
@@ -184,8 +176,7 @@ int vrms_sync_change(const struct vrms_sync *peers, const char *name, const char
 	if (rc < 0) {
 		return rc;
 	}
-	json_object_foreach(hosts, host, body)
-	{
+	VRMS_EACH_MEMBER (host, body, hosts) {
 		const char *why = vrms_field_has(body, "answer")
 				      ? "somebody else has changed it at the same time"
 				      : vrms_field_text(body, "error");
@@ -256,14 +247,11 @@ static int sync_round(const struct vrms_sync *peers, bool confirms, json_t *own,
 		      struct vrms_error *error)
 {
 	json_auto_t *hosts = NULL;
-	const char *host;
-	json_t *body;
 	int agreeing = 0;
 	int rc = ask(peers, json_pack("{s:O, s:b}", "sums", own, "quorate", confirms), NULL, &hosts,
 		     error);
 
-	json_object_foreach(hosts, host, body)
-	{
+	VRMS_EACH_MEMBER (host, body, hosts) {
 		if (vrms_field_true(body, "self") || !vrms_field_has(body, "answer")) {
 			continue;
 		}

@@ -16,13 +16,10 @@ enum { ANSWER_MS = 20000 };
 static int ask_members(json_t *observations, json_t *unread, struct vrms_error *error)
 {
 	json_auto_t *hosts = NULL;
-	const char *host;
-	json_t *body;
 	int rc = vrms_gather("losses", NULL, NULL, ANSWER_MS, &hosts, error);
 	bool has_one = false;
 
-	json_object_foreach(hosts, host, body)
-	{
+	VRMS_EACH_MEMBER (host, body, hosts) {
 		has_one = has_one || vrms_field_has(body, "answer");
 		json_array_extend(observations,
 				  json_object_get(json_object_get(body, "answer"), "losses"));
@@ -30,7 +27,8 @@ static int ask_members(json_t *observations, json_t *unread, struct vrms_error *
 		json_object_set(unread, "other hosts", json_object_get(body, "alone"));
 	}
 	if (rc == 0 && !has_one) {
-		body = json_object_iter_value(json_object_iter(hosts));
+		const json_t *body = json_object_iter_value(json_object_iter(hosts));
+
 		return vrms_error_set(error, -EIO, "no journal could be read: %s",
 				      vrms_printable(vrms_field_text(body, "error")).text);
 	}
@@ -61,10 +59,9 @@ static void add_timeline(struct vrms_page *page, const json_t *timeline)
 			vrms_format_date(vrms_field_int(timeline, "at_ms") / 1000).text,
 			vrms_field_text(timeline, "text"), "");
 	VRMS_EACH (step, json_object_get(timeline, "steps")) {
-		vrms_page_entry(
-		    page, VRMS_STYLE_PLAIN,
-		    vrms_format("%9.2f s", vrms_field_real(step, "after_ms") / 1000).text,
-		    vrms_field_text(step, "text"), "");
+		vrms_page_fact(
+		    page, vrms_format("%9.2f s", vrms_field_real(step, "after_ms") / 1000).text,
+		    "%s", vrms_field_text(step, "text"));
 	}
 	VRMS_EACH (vm, vms) {
 		struct vrms_format end =
@@ -88,8 +85,6 @@ static void add_timeline(struct vrms_page *page, const json_t *timeline)
 static void print(const json_t *timelines, json_t *unread)
 {
 	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
-	const char *host;
-	json_t *why;
 
 	VRMS_EACH (timeline, timelines) {
 		add_timeline(&page, timeline);
@@ -97,10 +92,9 @@ static void print(const json_t *timelines, json_t *unread)
 	if (json_array_size(timelines) == 0) {
 		vrms_page_add(&page, VRMS_STYLE_PLAIN, "no loss of a host is on record");
 	}
-	json_object_foreach(unread, host, why)
-	{
+	VRMS_EACH_MEMBER (host, why, unread) {
 		vrms_page_add(&page, VRMS_STYLE_WARNING, "no journal of %s: %s", host,
-			      vrms_field_text(unread, host));
+			      json_string_value(why) ?: "");
 	}
 	vrms_page_print(&page);
 }

@@ -62,12 +62,9 @@ static json_t *describe_states(const json_t *status)
 static void set_status(struct vrms_feed *feed, json_t *status)
 {
 	json_auto_t *old = describe_states(feed->status), *new = describe_states(status);
-	const char *text;
-	json_t *value;
 
 	feed->changes = feed->changes != NULL ? feed->changes : json_array();
-	json_object_foreach(new, text, value)
-	{
+	VRMS_EACH_MEMBER (text, value, new) {
 		if (json_object_size(old) > 0 && !vrms_field_has(old, text)) {
 			json_array_insert_new(feed->changes, 0,
 					      json_pack("{s:I, s:s}", "at_s",

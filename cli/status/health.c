@@ -74,11 +74,8 @@ static struct vrms_format describe_loss(const json_t *loss)
 /* vrmsd's check of the plan asks Pacemaker's scheduler, which knows more than the planner. */
 static bool has_failed_plan_check(const struct vrms_overview *overview)
 {
-	const char *host;
-	json_t *answer;
 
-	json_object_foreach(overview->answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, overview->answers) {
 		const json_t *daemon = json_object_get(answer, "daemon"),
 			     *plan = json_object_get(daemon, "plan");
 

@@ -49,11 +49,8 @@ static void take_vm(json_t *all, json_t *open, const json_t *line, json_int_t at
 
 static void take_start_elsewhere(json_t *open, const json_t *line)
 {
-	const char *vm;
-	json_t *incident;
 
-	json_object_foreach(open, vm, incident)
-	{
+	VRMS_EACH_MEMBER (vm, incident, open) {
 		if (vrms_field_is(incident, "resource", vrms_field_text(line, "started"))) {
 			end(open, vm, line, vrms_field_text(line, "on"));
 			return;

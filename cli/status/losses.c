@@ -120,7 +120,7 @@ static void open_observation(struct reader *reader, const json_t *line)
 static void take_member(struct reader *reader, json_t *line)
 {
 	json_t *observation = json_object_get(reader->open, vrms_field_text(line, "name"));
-	const char *reason = vrms_field_text(line, "reason"), *host;
+	const char *reason = vrms_field_text(line, "reason");
 
 	if (strcmp(reason, "MEMBER_LOST") == 0 || strcmp(reason, "MEMBER_LEFT") == 0) {
 		open_observation(reader, line);
@@ -133,10 +133,9 @@ static void take_member(struct reader *reader, json_t *line)
 		reader->has_no_quorum = false;
 	} else if (strcmp(reason, "QUORUM_LOST") == 0) {
 		reader->has_no_quorum = true;
-		json_object_foreach(reader->open, host, observation)
-		{
-			if (reader->now_ms - vrms_field_int(observation, "mono_ms") < QUORUM_MS) {
-				json_object_set_new(observation, "quorate", json_false());
+		VRMS_EACH_MEMBER (host, lost, reader->open) {
+			if (reader->now_ms - vrms_field_int(lost, "mono_ms") < QUORUM_MS) {
+				json_object_set_new(lost, "quorate", json_false());
 			}
 		}
 	}
@@ -195,17 +194,14 @@ static void take_action(struct reader *reader, json_t *line)
 /* libvirt says when a domain runs, Pacemaker which resource that is; in either order. */
 static void take_vm(struct reader *reader, json_t *line)
 {
-	const char *vm = vrms_field_text(line, "vm"), *resource = vrms_field_text(line, "resource"),
-		   *host;
-	json_t *observation;
+	const char *vm = vrms_field_text(line, "vm"), *resource = vrms_field_text(line, "resource");
 
 	if (vrms_field_is(line, "state", "VM_RUNNING")) {
 		vrms_field_set_int(reader->running, vm, reader->now_ms);
 	} else if (!vrms_field_is(line, "state", "managed")) {
 		return;
 	}
-	json_object_foreach(reader->open, host, observation)
-	{
+	VRMS_EACH_MEMBER (host, observation, reader->open) {
 		json_int_t after_ms =
 		    vrms_field_int(reader->running, vm) - vrms_field_int(observation, "mono_ms");
 		json_t *had = json_object_get(observation, "had"),

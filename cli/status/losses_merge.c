@@ -44,11 +44,9 @@ static json_t *find_loss(json_t *losses, const json_t *observation)
 
 static void keep_earliest(json_t *loss, const json_t *observation, const char *key)
 {
-	json_t *known = vrms_field_need(loss, key, json_object), *row;
-	const char *name;
+	json_t *known = vrms_field_need(loss, key, json_object);
 
-	json_object_foreach(json_object_get(observation, key), name, row)
-	{
+	VRMS_EACH_MEMBER (name, row, json_object_get(observation, key)) {
 		if (!vrms_field_has(known, name) ||
 		    vrms_field_int(row, "after_ms") <=
 			vrms_field_int(json_object_get(known, name), "after_ms")) {
@@ -164,11 +162,9 @@ static json_t *find_awaited_action(const json_t *loss)
 	const json_t *fence = asked ?: step_of(loss, "fence-failed") ?: step_of(loss, "fenced");
 	json_int_t latest_ms = vrms_field_int(fence, "after_ms") + (asked != NULL ? LOG_LAG_MS : 0);
 	json_int_t found_ms = WAIT_MS_MIN;
-	json_t *found = NULL, *action;
-	const char *key;
+	json_t *found = NULL;
 
-	json_object_foreach(json_object_get(loss, "actions"), key, action)
-	{
+	VRMS_EACH_MEMBER (key, action, json_object_get(loss, "actions")) {
 		json_int_t end_ms = vrms_field_int(action, "after_ms");
 
 		if (end_ms >= found_ms && end_ms <= latest_ms) {
@@ -204,16 +200,15 @@ static void add_wait(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 {
 	json_t *vms = json_object_get(timeline, "vms"), *had = json_object_get(loss, "had");
-	json_t *started = json_object_get(loss, "started"), *row;
-	const char *resource, *from = had != NULL ? vrms_field_text(loss, "host") : NULL;
+	json_t *started = json_object_get(loss, "started");
+	const char *from = had != NULL ? vrms_field_text(loss, "host") : NULL;
 	int missing = 0;
 
 	if (step_of(loss, "fenced") == NULL &&
 	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
 		json_object_clear(had); /* they have run on */
 	}
-	json_object_foreach(started, resource, row)
-	{
+	VRMS_EACH_MEMBER (resource, row, started) {
 		if (had == NULL || vrms_field_has(had, resource)) {
 			insert_by(vms,
 				  json_pack("{s:s, s:s, s:s?, s:s, s:I}", "name",
@@ -223,14 +218,14 @@ static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 				  "down_ms");
 		}
 	}
-	row = json_array_get(vms, json_array_size(vms) - 1);
-	if (row != NULL) {
-		vrms_field_copy(timeline, row, "down_ms");
-		add_step(timeline, "started", vrms_field_int(row, "down_ms"),
+	const json_t *last = json_array_get(vms, json_array_size(vms) - 1);
+
+	if (last != NULL) {
+		vrms_field_copy(timeline, last, "down_ms");
+		add_step(timeline, "started", vrms_field_int(last, "down_ms"),
 			 "the last VM has started");
 	}
-	json_object_foreach(had, resource, row)
-	{
+	VRMS_EACH_MEMBER (resource, row, had) {
 		if (!vrms_field_has(started, resource)) {
 			json_array_append_new(vms, json_pack("{s:s, s:s, s:s, s:n, s:n}", "name",
 							     resource, "resource", resource, "from",
@@ -257,12 +252,12 @@ static json_t *make_timeline(const json_t *loss)
 
 	add_wait(timeline, loss, zero_ms);
 	if (again > 0) {
-		text = vrms_format("%s; %s ran again after %s", text.text,
+		vrms_format_append(&text, "; %s ran again after %s",
 				   vrms_format_vm_count(again).text,
 				   vrms_units_span(vrms_field_int(timeline, "down_ms")).text);
 	}
 	if (missing > 0) {
-		text = vrms_format("%s; %s not seen to start", text.text,
+		vrms_format_append(&text, "; %s not seen to start",
 				   vrms_format_vm_count(missing).text);
 	}
 	vrms_field_set_int(timeline, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);

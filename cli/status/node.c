@@ -52,28 +52,21 @@ static void find_links(json_t *host, const json_t *hosts)
 	}
 }
 
-static void add_fact(struct vrms_page *page, const char *label, struct vrms_format text)
-{
-	vrms_page_entry(page, VRMS_STYLE_PLAIN, label, text.text, "");
-}
-
 static void add_load(struct vrms_page *page, const json_t *host)
 {
 	if (vrms_field_has(host, "memory")) {
-		add_fact(page, "memory",
-			 vrms_format(
-			     "%s of %s are given to VMs", vrms_format_percent(host, "memory").text,
-			     vrms_units_capacity(vrms_field_int(host, "memory_bytes")).text));
+		vrms_page_fact(page, "memory", "%s of %s are given to VMs",
+			       vrms_format_percent(host, "memory").text,
+			       vrms_units_capacity(vrms_field_int(host, "memory_bytes")).text);
 	}
 	if (vrms_field_has(host, "cpu")) {
-		add_fact(page, "cpu",
-			 vrms_format("its VMs use %s of %lld processors, %s over the last hour",
-				     vrms_format_percent(host, "cpu").text,
-				     vrms_field_int(host, "cpus"),
-				     vrms_format_percent(host, "cpu_hour").text));
+		vrms_page_fact(page, "cpu",
+			       "its VMs use %s of %lld processors, %s over the last hour",
+			       vrms_format_percent(host, "cpu").text, vrms_field_int(host, "cpus"),
+			       vrms_format_percent(host, "cpu_hour").text);
 	}
 	if (vrms_field_has(host, "cpu_history")) {
-		add_fact(page, "", vrms_format("%s (5 min each)", vrms_screen_history(host).text));
+		vrms_page_fact(page, "", "%s (5 min each)", vrms_screen_history(host).text);
 	}
 }
 
@@ -90,24 +83,22 @@ static void print_host(const json_t *host)
 		      vrms_field_true(host, "remote") ? ", under pacemaker_remote" : "");
 	add_load(&page, host);
 	if (vrms_field_has(host, "need_ms")) {
-		add_fact(&page, "token",
-			 vrms_format("needs %lld ms: %s", vrms_field_int(host, "need_ms"),
-				     vrms_field_text(host, "need_reason")));
+		vrms_page_fact(&page, "token", "needs %lld ms: %s", vrms_field_int(host, "need_ms"),
+			       vrms_field_text(host, "need_reason"));
 	}
 	VRMS_EACH (link, json_object_get(host, "links")) {
 		struct vrms_format state =
 		    vrms_format("connected, %.2f ms", vrms_field_real(link, "latency_us") / 1000);
 
-		add_fact(&page, vrms_format("link %lld", vrms_field_int(link, "link")).text,
-			 vrms_format("to %s: %s", vrms_field_text(link, "to"),
-				     vrms_field_true(link, "connected") ? state.text : "down"));
+		vrms_page_fact(&page, vrms_format("link %lld", vrms_field_int(link, "link")).text,
+			       "to %s: %s", vrms_field_text(link, "to"),
+			       vrms_field_true(link, "connected") ? state.text : "down");
 	}
 	if (vrms_field_has(host, "no_links")) {
-		add_fact(&page, "links",
-			 vrms_format("not known: %s", vrms_field_text(host, "no_links")));
+		vrms_page_fact(&page, "links", "not known: %s", vrms_field_text(host, "no_links"));
 	}
 	if (loss != NULL) {
-		add_fact(&page, "if lost", vrms_format("%s", vrms_field_text(loss, "text")));
+		vrms_page_fact(&page, "if lost", "%s", vrms_field_text(loss, "text"));
 	}
 	if (json_array_size(vms) > 0) {
 		vrms_page_gap(&page);

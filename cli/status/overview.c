@@ -37,9 +37,6 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 	json_auto_t *given = json_object(), *hosts = NULL;
 	struct vrms_error error;
 
-	const char *name;
-	json_t *body, *answer;
-
 	json_object_update(given, (json_t *)arguments);
 	if (!vrms_field_is(given, "only", "")) {
 		hosts = json_pack("{s:{s:b}}", vrms_field_text(given, "only"), "self", true);
@@ -49,9 +46,9 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 		hosts = json_pack("{s:{s:b}}", vrms_host_name(), "self", true);
 		json_object_set_new(given, "no_daemon", json_true());
 	}
-	json_object_foreach(hosts, name, body)
-	{
+	VRMS_EACH_MEMBER (name, body, hosts) {
 		const char *host = name_host(overview->cib, name);
+		json_t *answer;
 
 		/* While the ring is broken not even this host's answer comes round. */
 		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer") &&

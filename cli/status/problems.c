@@ -3,47 +3,51 @@
 #include "backup/policy/status.h"
 #include "cli/status/health.h"
 #include "cli/base/format.h"
+#include "common/alloc.h"
 #include "common/field.h"
 #include "common/units.h"
+#include "common/utf8.h"
 #include "quorum/fencing/fence_advice.h"
 
 enum { NAMES_SHOWN = 3, DEFINITIONS_OLD_S = 300 };
 
-struct kind {
-	const char *id, *level;
-	const char *text; /* behind the names that it is about */
-	const char *mend; /* one that ends in a blank gets the first name */
-};
-
-/* found: {text: problem}.  name: NULL when it is about the cluster. */
-static void add(json_t *found, struct kind kind, const char *name)
+/* Records a problem.  Problems with the same text become one, which lists all their names.
+ *
+ * found:  the problems so far, as {text: problem}.
+ * name:   the host or VM that has the problem, or NULL for the cluster.
+ * fix:    the command that helps.  If it ends in a blank, the first name is appended to it.
+ * format: the text, which is printed behind the names.
+ */
+VRMS_PRINTF(6, 7)
+static void add(json_t *found, const char *name, const char *id, const char *level, const char *fix,
+		const char *format, ...)
 {
-	size_t length = strlen(kind.mend);
-	bool takes_name = name != NULL && length > 0 && kind.mend[length - 1] == ' ';
+	bool takes_name = name != NULL && fix[0] != '\0' && fix[strlen(fix) - 1] == ' ';
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	va_list values;
 
-	if (!vrms_field_has(found, kind.text)) {
-		json_object_set_new(found, kind.text,
-				    json_pack("{s:s, s:s, s:s, s:s+, s:[]}", "id", kind.id, "level",
-					      kind.level, "text", kind.text, "mend", kind.mend,
+	va_start(values, format);
+	if (vasprintf(&text, format, values) < 0) {
+		vrms_out_of_memory();
+	}
+	va_end(values);
+	vrms_utf8_mend(text);
+	if (!vrms_field_has(found, text)) {
+		json_object_set_new(found, text,
+				    json_pack("{s:s, s:s, s:s, s:s+, s:[]}", "id", id, "level",
+					      level, "text", text, "mend", fix,
 					      takes_name ? vrms_format_argument(name).text : "",
 					      "names"));
 	}
-	json_array_append_new(json_object_get(json_object_get(found, kind.text), "names"),
+	json_array_append_new(json_object_get(json_object_get(found, text), "names"),
 			      json_string(name));
-}
-
-/* One that a vrmsd has worded. */
-static void add_foreign(json_t *found, const json_t *problem, const char *name)
-{
-	add(found,
-	    (struct kind){vrms_field_text(problem, "id"), vrms_field_text(problem, "level"),
-			  vrms_field_text(problem, "text"), vrms_field_text(problem, "mend")},
-	    name);
 }
 
 static void add_state(json_t *found, const char *what, const json_t *row)
 {
-	static const struct kind kinds[] = {
+	static const struct {
+		const char *id, *level, *text, *fix;
+	} kinds[] = {
 	    {"host.lost", "error", "lost, and not fenced yet", "vrms explain fence "},
 	    {"host.offline", "warning", "offline", "vrms node show "},
 	    {"host.drained", "warning", "drained", "vrms undrain "},
@@ -59,7 +63,8 @@ static void add_state(json_t *found, const char *what, const json_t *row)
 	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
 		if (strncmp(kinds[i].id, what, strlen(what)) == 0 &&
 		    vrms_field_is(row, "state", kinds[i].id + strlen(what))) {
-			add(found, kinds[i], vrms_field_text(row, "name"));
+			add(found, vrms_field_text(row, "name"), kinds[i].id, kinds[i].level,
+			    kinds[i].fix, "%s", kinds[i].text);
 		}
 	}
 }
@@ -67,44 +72,29 @@ static void add_state(json_t *found, const char *what, const json_t *row)
 static void add_cluster(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
 	if (vrms_field_has(status, "no_vrmsd")) {
-		add(found,
-		    (struct kind){"vrmsd.silent", "warning",
-				  vrms_format("%s: load, token and other hosts' libvirt not known",
-					      vrms_field_text(status, "no_vrmsd"))
-				      .text,
-				  "systemctl start vrmsd"},
-		    NULL);
+		add(found, NULL, "vrmsd.silent", "warning", "systemctl start vrmsd",
+		    "%s: load, token and other hosts' libvirt not known",
+		    vrms_field_text(status, "no_vrmsd"));
 	} else if (!vrms_field_true(status, "attached")) {
-		add(found,
-		    (struct kind){"vrmsd.detached", "error", "vrmsd is not connected to corosync",
-				  "systemctl status corosync"},
-		    NULL);
+		add(found, NULL, "vrmsd.detached", "error", "systemctl status corosync",
+		    "vrmsd is not connected to corosync");
 	}
 	if (!vrms_field_true(status, "quorate")) {
-		add(found,
-		    (struct kind){"quorum.none", "error", "without quorum no VM is started",
-				  "corosync-quorumtool -s"},
-		    NULL);
+		add(found, NULL, "quorum.none", "error", "corosync-quorumtool -s",
+		    "without quorum no VM is started");
 	}
 	if (overview->cib == NULL) {
-		add(found,
-		    (struct kind){"pacemaker.silent", "error", "Pacemaker does not answer here",
-				  "systemctl status pacemaker"},
-		    NULL);
+		add(found, NULL, "pacemaker.silent", "error", "systemctl status pacemaker",
+		    "Pacemaker does not answer here");
 	}
 	if (overview->no_plan.text[0] != '\0') {
-		add(found,
-		    (struct kind){"plan.failed", "warning",
-				  vrms_format("no plan: %s", overview->no_plan.text).text,
-				  "vrms plan"},
-		    NULL);
+		add(found, NULL, "plan.failed", "warning", "vrms plan", "no plan: %s",
+		    overview->no_plan.text);
 	}
 	if (vrms_field_has(status, "survives") && vrms_field_int(status, "survives") == 0 &&
 	    vrms_field_true(status, "quorate")) {
-		add(found,
-		    (struct kind){"plan.fatal", "warning",
-				  "the next loss of a host may leave VMs down", "vrms plan"},
-		    NULL);
+		add(found, NULL, "plan.fatal", "warning", "vrms plan",
+		    "the next loss of a host may leave VMs down");
 	}
 }
 
@@ -116,28 +106,17 @@ static void add_vms(json_t *found, const struct vrms_overview *overview)
 		if (vrms_field_true(vm, "protected")) {
 			add_state(found, "vm.", vm);
 		} else if (overview->cib != NULL && !vrms_field_is(vm, "state", "stopped")) {
-			add(found,
-			    (struct kind){"vm.unprotected", "note", "not protected",
-					  "vrms vm import "},
-			    name);
+			add(found, name, "vm.unprotected", "note", "vrms vm import ",
+			    "not protected");
 		}
 		if (vrms_field_has(vm, "also_on")) {
-			add(found,
-			    (struct kind){"vm.stray", "error",
-					  vrms_format("running on %s without Pacemaker's knowledge",
-						      vrms_format_list(json_object_get(vm,
-										       "also_on"),
-								       NAMES_SHOWN)
-							  .text)
-					      .text,
-					  "vrms vm show "},
-			    name);
+			add(found, name, "vm.stray", "error", "vrms vm show ",
+			    "running on %s without Pacemaker's knowledge",
+			    vrms_format_list(json_object_get(vm, "also_on"), NAMES_SHOWN).text);
 		}
 		if (json_is_false(json_object_get(vm, "listed"))) {
-			add(found,
-			    (struct kind){"plan.unwritten", "note", "no fail-over list",
-					  "vrms plan --apply"},
-			    name);
+			add(found, name, "plan.unwritten", "note", "vrms plan --apply",
+			    "no fail-over list");
 		}
 	}
 }
@@ -150,47 +129,25 @@ static void add_detection(json_t *found, const json_t *daemon, const char *host)
 	json_int_t false_losses = vrms_field_int(tuning, "false_losses");
 
 	VRMS_EACH (row, json_object_get(patience, "missing")) {
-		add(found,
-		    (struct kind){"detection.missing", "note",
-				  vrms_format("missing for a short token: %s",
-					      vrms_field_text(row, "text"))
-				      .text,
-				  vrms_field_text(row, "line")},
-		    host);
+		add(found, host, "detection.missing", "note", vrms_field_text(row, "line"),
+		    "missing for a short token: %s", vrms_field_text(row, "text"));
 	}
 	VRMS_EACH (row, json_object_get(patience, "remarks")) {
-		add(found,
-		    (struct kind){"detection.slower", "note",
-				  vrms_format("slower: %s",
-					      json_is_string(row) ? json_string_value(row) : "")
-				      .text,
-				  ""},
-		    NULL);
+		add(found, NULL, "detection.slower", "note", "", "slower: %s",
+		    json_string_value(row) ?: "");
 	}
 	if (false_losses > 0) {
-		add(found,
-		    (struct kind){"detection.false-loss", "warning",
-				  vrms_format("%lld false losses seen: hosts were lost that lived",
-					      false_losses)
-				      .text,
-				  "vrms failovers"},
-		    NULL);
+		add(found, NULL, "detection.false-loss", "warning", "vrms failovers",
+		    "%lld false losses seen: hosts were lost that lived", false_losses);
 	}
 	if (beats != NULL && (!vrms_field_true(beats, "open") || vrms_field_true(beats, "late"))) {
-		add(found,
-		    (struct kind){"beats.failed", "warning",
-				  vrms_format("the beat area does not answer%s%s",
-					      vrms_field_is(beats, "text", "") ? "" : ": ",
-					      vrms_field_text(beats, "text"))
-				      .text,
-				  "vrms tune status"},
-		    host);
+		add(found, host, "beats.failed", "warning", "vrms tune status",
+		    "the beat area does not answer%s%s",
+		    vrms_field_is(beats, "text", "") ? "" : ": ", vrms_field_text(beats, "text"));
 	}
 	if (vrms_field_true(beats, "contested")) {
-		add(found,
-		    (struct kind){"beats.contested", "error",
-				  "another daemon beats under this node's id", "vrms tune status"},
-		    host);
+		add(found, host, "beats.contested", "error", "vrms tune status",
+		    "another daemon beats under this node's id");
 	}
 }
 
@@ -198,42 +155,34 @@ static void add_daemon(json_t *found, const json_t *daemon, const char *host)
 {
 	add_detection(found, daemon, host);
 	VRMS_EACH (problem, json_object_get(daemon, "problems")) {
-		add_foreign(found, problem, host);
+		add(found, host, vrms_field_text(problem, "id"), vrms_field_text(problem, "level"),
+		    vrms_field_text(problem, "mend"), "%s", vrms_field_text(problem, "text"));
 	}
 	VRMS_EACH (row, json_object_get(daemon, "troubles")) {
-		add(found,
-		    (struct kind){"vrmsd.trouble", "warning",
-				  json_is_string(row) ? json_string_value(row) : "", ""},
-		    host);
+		add(found, host, "vrmsd.trouble", "warning", "", "%s",
+		    json_string_value(row) ?: "");
 	}
 	VRMS_EACH (vm, json_object_get(json_object_get(daemon, "machines"), "vms")) {
 		if (vrms_field_int(vm, "limited_ms") > 0) {
-			add(found,
-			    (struct kind){
-				"vm.flapping", "warning",
-				vrms_format(
-				    "has failed too often: left to its monitor for another %s",
-				    vrms_units_span(vrms_field_int(vm, "limited_ms")).text)
-				    .text,
-				"vrms explain vm "},
-			    vrms_field_text(vm, "vm"));
+			add(found, vrms_field_text(vm, "vm"), "vm.flapping", "warning",
+			    "vrms explain vm ",
+			    "has failed too often: left to its monitor for another %s",
+			    vrms_units_span(vrms_field_int(vm, "limited_ms")).text);
 		}
 	}
 }
 
 static void add_hosts(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
-	const char *self = vrms_field_text(status, "node"), *name;
+	const char *self = vrms_field_text(status, "node");
 	bool is_alone =
 	    json_object_size(overview->answers) < 2 || !vrms_field_true(status, "quorate");
-	json_t *row;
 
 	VRMS_EACH (host, overview->hosts) {
 		add_state(found, "host.", host);
 	}
 	add_daemon(found, status, self);
-	json_object_foreach(overview->answers, name, row)
-	{
+	VRMS_EACH_MEMBER (name, row, overview->answers) {
 		json_int_t confirmed_s = vrms_field_int(row, "definitions_s");
 
 		if (!vrms_field_is(json_object_get(row, "daemon"), "node", self)) {
@@ -243,25 +192,17 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 		    vrms_field_int(json_object_get(status, "votes"), "expected") > 1 &&
 		    (is_alone ||
 		     vrms_field_int(status, "at_s") - confirmed_s > DEFINITIONS_OLD_S)) {
-			add(found,
-			    (struct kind){"definitions.old", "note",
-					  vrms_format("definitions of VMs as of %s, %s old",
-						      vrms_format_date(confirmed_s).text,
-						      vrms_units_span(
-							  1000 * (vrms_field_int(status, "at_s") -
-								  confirmed_s))
-							  .text)
-					      .text,
-					  ""},
-			    name);
+			add(found, name, "definitions.old", "note", "",
+			    "definitions of VMs as of %s, %s old",
+			    vrms_format_date(confirmed_s).text,
+			    vrms_units_span(1000 * (vrms_field_int(status, "at_s") - confirmed_s))
+				.text);
 		}
 	}
-	json_object_foreach(overview->silent, name, row)
-	{
+	VRMS_EACH_MEMBER (name, row, overview->silent) {
 		if (json_is_string(row) && vrms_field_find(overview->hosts, "name", name) != NULL) {
-			add(found,
-			    (struct kind){"host.silent", "warning", json_string_value(row), ""},
-			    name);
+			add(found, name, "host.silent", "warning", "", "%s",
+			    json_string_value(row));
 		}
 	}
 }
@@ -275,11 +216,9 @@ static void add_backups(json_t *found, const json_t *backups)
 	};
 
 	if (backups != NULL && !vrms_field_has(backups, "vms")) {
-		add(found,
-		    (struct kind){"backup.unknown",
-				  vrms_field_true(backups, "slow") ? "note" : "warning",
-				  "the state of the backups is not known", "vrms backup status"},
-		    NULL);
+		add(found, NULL, "backup.unknown",
+		    vrms_field_true(backups, "slow") ? "note" : "warning", "vrms backup status",
+		    "the state of the backups is not known");
 	}
 	VRMS_EACH (row, json_object_get(backups, "vms")) {
 		const char *first =
@@ -290,11 +229,9 @@ static void add_backups(json_t *found, const json_t *backups)
 				      i == VRMS_STATUS_TOO_OLD;
 
 			if (strcmp(first, alarms[i][0]) == 0) {
-				add(found,
-				    (struct kind){"backup.alarm", "warning", alarms[i][1],
-						  is_due ? "vrms backup take "
-							 : "vrms backup status"},
-				    vrms_field_text(row, "vm"));
+				add(found, vrms_field_text(row, "vm"), "backup.alarm", "warning",
+				    is_due ? "vrms backup take " : "vrms backup status", "%s",
+				    alarms[i][1]);
 			}
 		}
 	}
@@ -302,10 +239,8 @@ static void add_backups(json_t *found, const json_t *backups)
 
 static void add_advice(void *found, const struct vrms_fence_advice *advice)
 {
-	add(found,
-	    (struct kind){advice->id, advice->is_error ? "error" : "warning", advice->text,
-			  advice->mend},
-	    NULL);
+	add(found, NULL, advice->id, advice->is_error ? "error" : "warning", advice->mend, "%s",
+	    advice->text);
 }
 
 static void add_fencing(json_t *found, const json_t *status, const struct vrms_cib *cib)
@@ -327,11 +262,8 @@ static void add_doctor(json_t *found, const json_t *findings)
 {
 	json_auto_t *reported =
 	    json_pack("{s:b}", "quorum.none", true); /* the CIB's word may be older */
-	const char *text;
-	json_t *problem;
 
-	json_object_foreach(found, text, problem)
-	{
+	VRMS_EACH_MEMBER (text, problem, found) {
 		json_object_set_new(reported,
 				    vrms_field_is(problem, "id", "host.lost")
 					? "fence.failed"
@@ -342,10 +274,8 @@ static void add_doctor(json_t *found, const json_t *findings)
 		const char *id = vrms_field_text(finding, "id");
 
 		if (vrms_field_is(finding, "level", "error") && !vrms_field_has(reported, id)) {
-			add(found,
-			    (struct kind){id, "error", vrms_field_text(finding, "text"),
-					  "vrms doctor"},
-			    NULL);
+			add(found, NULL, id, "error", "vrms doctor", "%s",
+			    vrms_field_text(finding, "text"));
 			json_object_set_new(reported, id, json_true());
 		}
 	}
@@ -355,8 +285,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 {
 	static const char *const levels[] = {"error", "warning", "note"};
 	json_auto_t *found = json_object();
-	json_t *problems = json_array(), *problem;
-	const char *text;
+	json_t *problems = json_array();
 
 	add_cluster(found, status, overview);
 	add_fencing(found, status, overview->cib);
@@ -365,8 +294,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	add_doctor(found, json_object_get(json_object_get(status, "checkup"), "findings"));
 	add_backups(found, json_object_get(status, "backups"));
 	for (size_t i = 0; i < VRMS_COUNT_OF(levels); i++) {
-		json_object_foreach(found, text, problem)
-		{
+		VRMS_EACH_MEMBER (text, problem, found) {
 			const json_t *names = json_object_get(problem, "names");
 
 			if (!vrms_field_is(problem, "level", levels[i])) {

@@ -17,11 +17,8 @@ static void take_facts(json_t *vm, const json_t *domain, const json_t *load)
 static void take_domains(struct vrms_overview *overview, const char *host, const json_t *answer,
 			 const json_t *of_domain)
 {
-	const char *name;
-	json_t *domain;
 
-	json_object_foreach(json_object_get(answer, "domains"), name, domain)
-	{
+	VRMS_EACH_MEMBER (name, domain, json_object_get(answer, "domains")) {
 		const json_t *load = json_object_get(json_object_get(answer, "load"), name);
 		json_t *vm = json_object_get(of_domain, name);
 
@@ -55,13 +52,9 @@ static void take_domains(struct vrms_overview *overview, const char *host, const
 static void add_hour(struct vrms_overview *overview)
 {
 	json_auto_t *sums = json_object();
-	const char *host, *name;
-	json_t *answer, *load;
 
-	json_object_foreach(overview->answers, host, answer)
-	{
-		json_object_foreach(json_object_get(answer, "load"), name, load)
-		{
+	VRMS_EACH_MEMBER (host, answer, overview->answers) {
+		VRMS_EACH_MEMBER (name, load, json_object_get(answer, "load")) {
 			json_t *sum = vrms_field_need(sums, name, json_object);
 
 			vrms_field_add(sum, "used_ms", vrms_field_int(load, "used_ms"));
@@ -69,11 +62,12 @@ static void add_hour(struct vrms_overview *overview)
 		}
 	}
 	VRMS_EACH (vm, overview->vms) {
-		answer = json_object_get(overview->answers, vrms_field_text(vm, "host"));
-		load = json_object_get(vrms_field_true(vm, "protected")
-					   ? sums
-					   : json_object_get(answer, "load"),
-				       vrms_field_text(vm, "name"));
+		const json_t *answer =
+		    json_object_get(overview->answers, vrms_field_text(vm, "host"));
+		const json_t *loads =
+		    vrms_field_true(vm, "protected") ? sums : json_object_get(answer, "load");
+		const json_t *load = json_object_get(loads, vrms_field_text(vm, "name"));
+
 		if (vrms_field_int(load, "ran_ms") > 0) {
 			json_object_set_new(vm, "load_hour",
 					    json_real(vrms_field_real(load, "used_ms") /
@@ -153,8 +147,6 @@ static void add_sums(struct vrms_overview *overview)
 void vrms_rows_add_answers(struct vrms_overview *overview)
 {
 	json_auto_t *of_domain = json_object();
-	const char *host;
-	json_t *answer;
 
 	VRMS_EACH (vm, overview->vms) {
 		if (vrms_field_has(vm, "domain")) {
@@ -162,8 +154,7 @@ void vrms_rows_add_answers(struct vrms_overview *overview)
 		}
 		json_object_set(of_domain, vrms_field_text(vm, "name"), vm);
 	}
-	json_object_foreach(overview->answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, overview->answers) {
 		take_host(overview, host, answer);
 		take_domains(overview, host, answer, of_domain);
 	}

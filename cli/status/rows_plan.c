@@ -123,11 +123,8 @@ void vrms_rows_add_plan(struct vrms_overview *overview)
 json_t *vrms_rows_load(const struct vrms_overview *overview)
 {
 	json_auto_t *processors = json_object(), *other = json_object(), *vms = json_object();
-	const char *host;
-	json_t *answer;
 
-	json_object_foreach(overview->answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, overview->answers) {
 		json_object_set(processors, host, json_object_get(answer, "processors"));
 	}
 	VRMS_EACH (vm, overview->vms) {

@@ -52,9 +52,8 @@ static struct vrms_format by_state(const json_t *rows, const char *const *states
 			}
 		}
 		if (json_array_size(names) > 0) {
-			summary = vrms_format("%s%s%s %s", summary.text,
-					      summary.text[0] != '\0' ? "; " : "",
-					      vrms_format_list(names, NAMES_SHOWN).text, *states);
+			vrms_format_append(&summary, "%s%s %s", summary.text[0] != '\0' ? "; " : "",
+					   vrms_format_list(names, NAMES_SHOWN).text, *states);
 		}
 	}
 	return summary;
@@ -67,13 +66,11 @@ static void add_now(struct vrms_page *page, const json_t *status)
 	const json_t *jobs = json_object_get(status, "jobs");
 
 	if (now.text[0] != '\0') {
-		vrms_page_entry(page, VRMS_STYLE_PLAIN, "now", now.text, "");
+		vrms_page_fact(page, "now", "%s", now.text);
 	}
 	VRMS_EACH (job, jobs) {
 		if ((int)job_at > page->rows / 8) {
-			vrms_page_entry(
-			    page, VRMS_STYLE_PLAIN, "",
-			    vrms_format("and %zu more", json_array_size(jobs) - job_at).text, "");
+			vrms_page_fact(page, "", "and %zu more", json_array_size(jobs) - job_at);
 			return;
 		}
 		struct vrms_format text =
@@ -87,7 +84,7 @@ static void add_now(struct vrms_page *page, const json_t *status)
 			    vrms_units_capacity(vrms_field_int(job, "left_bytes")).text,
 			    vrms_units_capacity(vrms_field_int(job, "total_bytes")).text);
 		}
-		vrms_page_entry(page, VRMS_STYLE_PLAIN, "job", text.text, "");
+		vrms_page_fact(page, "job", "%s", text.text);
 	}
 }
 
@@ -103,16 +100,16 @@ static void add_detection(struct vrms_page *page, const json_t *status)
 	    vrms_format("%lld ms in force: %s", token_ms, vrms_field_text(tuning, "reason"));
 
 	if (vrms_field_is(tuning, "mode", "observe")) {
-		token = vrms_format("%s; observing, it would need %lld ms", token.text,
-				    vrms_field_int(tuning, "wish_ms"));
+		vrms_format_append(&token, "; observing, it would need %lld ms",
+				   vrms_field_int(tuning, "wish_ms"));
 	}
 	if (pause_ms > 0 && token_ms < vrms_field_int(tuning, "configured_ms")) {
-		token = vrms_format("%s; a host that pauses for more than %s is lost", token.text,
-				    vrms_units_span(pause_ms).text);
+		vrms_format_append(&token, "; a host that pauses for more than %s is lost",
+				   vrms_units_span(pause_ms).text);
 	}
-	vrms_page_entry(page, VRMS_STYLE_PLAIN, "token", token.text, "");
+	vrms_page_fact(page, "token", "%s", token.text);
 	if (beats.text[0] != '\0') {
-		vrms_page_entry(page, VRMS_STYLE_PLAIN, "beat", beats.text, "");
+		vrms_page_fact(page, "beat", "%s", beats.text);
 	}
 }
 

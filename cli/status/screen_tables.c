@@ -19,10 +19,10 @@ struct vrms_format vrms_screen_history(const json_t *host)
 	VRMS_EACH (share, json_object_get(host, "cpu_history")) {
 		double height = 8 * json_number_value(share);
 
-		history = vrms_format("%s%s", history.text,
-				      bars[height >= 7  ? 7
-					   : height > 0 ? (int)height
-							: 0]);
+		vrms_format_append(&history, "%s",
+				   bars[height >= 7  ? 7
+					: height > 0 ? (int)height
+						     : 0]);
 	}
 	return history;
 }

@@ -81,12 +81,10 @@ static json_t *ask_backups(const json_t *before)
 
 static void add_answers(json_t *status, const struct vrms_overview *overview)
 {
-	json_t *jobs = vrms_field_need(status, "jobs", json_array), *answer;
+	json_t *jobs = vrms_field_need(status, "jobs", json_array);
 	json_auto_t *observations = json_array();
-	const char *host;
 
-	json_object_foreach(overview->answers, host, answer)
-	{
+	VRMS_EACH_MEMBER (host, answer, overview->answers) {
 		json_array_extend(observations, json_object_get(answer, "losses"));
 		json_array_extend(vrms_field_need(status, "vm_failures", json_array),
 				  json_object_get(answer, "vm_failures"));

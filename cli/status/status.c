@@ -94,7 +94,7 @@ static int print_nagios_line(void)
 
 	VRMS_EACH (problem, json_object_get(status, "problems")) {
 		if (!vrms_field_is(problem, "level", "note")) {
-			text = vrms_format("%s; %s", text.text, vrms_field_text(problem, "text"));
+			vrms_format_append(&text, "; %s", vrms_field_text(problem, "text"));
 		}
 	}
 	for (char *bar; (bar = strchr(text.text, '|')) != NULL;) {

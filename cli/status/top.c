@@ -83,7 +83,7 @@ static void add_help(struct vrms_page *page)
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
-		vrms_page_entry(page, VRMS_STYLE_PLAIN, keys[i][0], keys[i][1], "");
+		vrms_page_fact(page, keys[i][0], "%s", keys[i][1]);
 	}
 }
 
