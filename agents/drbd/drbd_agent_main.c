@@ -32,8 +32,7 @@ struct drbd_config {
 static const struct vrms_param params[] = {
     {
 	.name = "drbd_resource",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct drbd_config, drbd_resource, const char *),
+	VRMS_STRING_IN(struct drbd_config, drbd_resource),
 	.required = true,
 	.unique = true,
 	.shortdesc = "Name of the DRBD resource",
@@ -42,15 +41,13 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "drbdconf",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct drbd_config, drbdconf, const char *),
+	VRMS_STRING_IN(struct drbd_config, drbdconf),
 	.shortdesc = "DRBD's configuration file",
 	.longdesc = "Full path of a configuration file other than /etc/drbd.conf.",
     },
     {
 	.name = "wfc_timeout",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = VRMS_PARAM_FIELD(struct drbd_config, wfc_timeout_ms, int64_t),
+	VRMS_DURATION_IN(struct drbd_config, wfc_timeout_ms),
 	.fallback = "5s",
 	.maximum = 3600000,
 	.reloadable = true,

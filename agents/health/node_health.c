@@ -38,8 +38,7 @@ static const struct vrms_param params[] = {
 #define SIGNAL_PARAM(NAME, field, limits, counted, what)                                           \
 	{                                                                                          \
 	    .name = #field,                                                                        \
-	    .type = VRMS_PARAM_STRING,                                                             \
-	    .offset = VRMS_PARAM_FIELD(struct health_config, field, const char *),                 \
+	    VRMS_STRING_IN(struct health_config, field),                                           \
 	    .fallback = limits,                                                                    \
 	    .reloadable = true,                                                                    \
 	    .shortdesc = "Limits of this signal, yellow:red",                                      \
@@ -50,8 +49,7 @@ static const struct vrms_param params[] = {
 #undef SIGNAL_PARAM
 	{
 	    .name = "rise",
-	    .type = VRMS_PARAM_INTEGER,
-	    .offset = VRMS_PARAM_FIELD(struct health_config, rise, int64_t),
+	    VRMS_INTEGER_IN(struct health_config, rise),
 	    .fallback = "2",
 	    .minimum = 1,
 	    .maximum = 100,
@@ -63,8 +61,7 @@ static const struct vrms_param params[] = {
 	},
     {
 	.name = "fall",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = VRMS_PARAM_FIELD(struct health_config, fall, int64_t),
+	VRMS_INTEGER_IN(struct health_config, fall),
 	.fallback = "12",
 	.minimum = 1,
 	.maximum = 10000,
@@ -75,8 +72,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "clear_pct",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = VRMS_PARAM_FIELD(struct health_config, clear_pct, int64_t),
+	VRMS_INTEGER_IN(struct health_config, clear_pct),
 	.fallback = "70",
 	.minimum = 1,
 	.maximum = 100,
@@ -88,8 +84,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "san_device",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct health_config, san_device, const char *),
+	VRMS_STRING_IN(struct health_config, san_device),
 	.reloadable = true,
 	.shortdesc = "Device or file of the SAN to read from",
 	.longdesc = "Each monitor reads its first 4 KiB past all caches (O_DIRECT). Without it "
@@ -97,8 +92,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "failover_need",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = VRMS_PARAM_FIELD(struct health_config, failover_need, int64_t),
+	VRMS_INTEGER_IN(struct health_config, failover_need),
 	.fallback = "0",
 	.maximum = INT32_MAX,
 	.reloadable = true,
@@ -108,8 +102,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "set_utilization",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = VRMS_PARAM_FIELD(struct health_config, set_utilization, bool),
+	VRMS_FLAG_IN(struct health_config, set_utilization),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Publish the node's capacity as utilization",
@@ -118,8 +111,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "host_reserve",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = VRMS_PARAM_FIELD(struct health_config, host_reserve, int64_t),
+	VRMS_INTEGER_IN(struct health_config, host_reserve),
 	.fallback = "1024",
 	.maximum = INT32_MAX,
 	.reloadable = true,
@@ -128,8 +120,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "proc_root",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct health_config, proc_root, const char *),
+	VRMS_STRING_IN(struct health_config, proc_root),
 	.fallback = "/proc",
 	.advanced = true,
 	.shortdesc = "Where /proc is",
@@ -137,8 +128,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "sys_root",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct health_config, sys_root, const char *),
+	VRMS_STRING_IN(struct health_config, sys_root),
 	.fallback = "/sys",
 	.advanced = true,
 	.shortdesc = "Where /sys is",

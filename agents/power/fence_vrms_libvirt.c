@@ -25,8 +25,7 @@ struct libvirt_config {
 static const struct vrms_param params[] = {
     {
 	.name = "uri",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct libvirt_config, uri, const char *),
+	VRMS_STRING_IN(struct libvirt_config, uri),
 	.required = true,
 	.option = 'u',
 	.shortdesc = "Libvirt's URIs of the outer hosts",
@@ -37,8 +36,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "single_host",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = VRMS_PARAM_FIELD(struct libvirt_config, single_host, bool),
+	VRMS_FLAG_IN(struct libvirt_config, single_host),
 	.fallback = "false",
 	.shortdesc = "All URIs lead to one host",
 	.longdesc =
@@ -49,8 +47,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "missing_as_off",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = VRMS_PARAM_FIELD(struct libvirt_config, missing_as_off, bool),
+	VRMS_FLAG_IN(struct libvirt_config, missing_as_off),
 	.fallback = "false",
 	.shortdesc = "A domain that nobody knows is off",
 	.longdesc =

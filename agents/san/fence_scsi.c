@@ -20,16 +20,13 @@
 #include "san/members.h"
 #include "san/wait.h"
 
-#define FIELD(field, c_type) VRMS_PARAM_FIELD(struct vrms_san_settings, field, c_type)
-
 /* The texts of enum vrms_san_foreign. */
 static const char *const foreign_choices[] = {"refuse", "allow", NULL};
 
 static const struct vrms_param params[] = {
     {
 	.name = "luns",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(luns, const char *),
+	VRMS_STRING_IN(struct vrms_san_settings, luns),
 	.required = true,
 	.option = 'l',
 	.shortdesc = "LUNs to fence on",
@@ -46,10 +43,8 @@ static const struct vrms_param params[] = {
     VRMS_SAN_PARAMS(struct vrms_san_settings, ),
     {
 	.name = "settle",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(settle_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_san_settings, settle_ms),
 	.fallback = "500ms",
-	.minimum = 0,
 	.maximum = 120000,
 	.shortdesc = "Wait after a preempt without abort",
 	.longdesc = "For targets without PREEMPT AND ABORT (tgt is one): writes that the target "
@@ -59,9 +54,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "foreign_keys",
-	.type = VRMS_PARAM_CHOICE,
-	.offset = FIELD(foreign_keys, int),
-	.choices = foreign_choices,
+	VRMS_CHOICE_IN(struct vrms_san_settings, foreign_keys, foreign_choices),
 	.fallback = "refuse",
 	.shortdesc = "Meaning of a key that belongs to no node",
 	.longdesc =
@@ -72,8 +65,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "behind",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(behind, const char *),
+	VRMS_STRING_IN(struct vrms_san_settings, behind),
 	.shortdesc = "Command to start once the node is cut off",
 	.longdesc = "A shell command, started when off has been proved and not waited for: the "
 		    "node's power follows, without holding up recovery. VRMS_FENCE_NODE is the "
@@ -81,8 +73,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "key_file",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(key_file, const char *),
+	VRMS_STRING_IN(struct vrms_san_settings, key_file),
 	.fallback = VRMS_SAN_KEY_FILE,
 	.advanced = true,
 	.shortdesc = "Where on writes this node's keys",

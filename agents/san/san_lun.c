@@ -23,13 +23,10 @@
 
 enum { COMMAND_TIMEOUT_MS = 15000, STATE_BYTES_MAX = 512, RESERVE_MS = 2000 };
 
-#define FIELD(field, c_type) VRMS_PARAM_FIELD(struct vrms_san_lun_config, field, c_type)
-
 static const struct vrms_param params[] = {
     {
 	.name = "luns",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(san.luns, const char *),
+	VRMS_STRING_IN(struct vrms_san_lun_config, san.luns),
 	.shortdesc = "LUNs that guests live on",
 	.longdesc =
 	    "iscsi://host[:port]/target/lun, blanks between them; several portals of one "
@@ -39,8 +36,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "paths",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(paths, const char *),
+	VRMS_STRING_IN(struct vrms_san_lun_config, paths),
 	.shortdesc = "Block devices and files to look at",
 	.longdesc = "Blanks between them. Behind a block device #ID is its wwid "
 		    "(/sys/block/.../wwid, or the UUID of a device-mapper device). Files are for "
@@ -49,8 +45,7 @@ static const struct vrms_param params[] = {
     VRMS_SAN_PARAMS(struct vrms_san_lun_config, san.),
     {
 	.name = "register",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(registers, bool),
+	VRMS_FLAG_IN(struct vrms_san_lun_config, registers),
 	.fallback = "true",
 	.shortdesc = "Register this node's key",
 	.longdesc = "Start registers the key on every LUN and stop removes it. A monitor "
@@ -63,8 +58,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "login",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(logs_in, bool),
+	VRMS_FLAG_IN(struct vrms_san_lun_config, logs_in),
 	.fallback = "false",
 	.shortdesc = "Log the kernel in at start",
 	.longdesc = "Runs iscsiadm (package open-iscsi) for every portal, so that block devices "
@@ -73,8 +67,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "reads",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(reads, int64_t),
+	VRMS_INTEGER_IN(struct vrms_san_lun_config, reads),
 	.fallback = "3",
 	.minimum = 1,
 	.maximum = 100,
@@ -85,8 +78,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "latency_warn",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(limits.warn_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_san_lun_config, limits.warn_ms),
 	.fallback = "100ms",
 	.minimum = 1,
 	.maximum = 600000,
@@ -96,8 +88,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "latency_fail",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(limits.fail_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_san_lun_config, limits.fail_ms),
 	.fallback = "40s",
 	.minimum = 1,
 	.maximum = 600000,
@@ -109,8 +100,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "paths_min",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(limits.paths_min, int64_t),
+	VRMS_INTEGER_IN(struct vrms_san_lun_config, limits.paths_min),
 	.fallback = "1",
 	.minimum = 1,
 	.maximum = VRMS_SAN_PATHS_MAX,
@@ -120,8 +110,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "publish",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(publishes, bool),
+	VRMS_FLAG_IN(struct vrms_san_lun_config, publishes),
 	.fallback = "true",
 	.reloadable = true,
 	.shortdesc = "Publish node attributes",
@@ -130,8 +119,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "key_file",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(san.key_file, const char *),
+	VRMS_STRING_IN(struct vrms_san_lun_config, san.key_file),
 	.fallback = VRMS_SAN_KEY_FILE,
 	.advanced = true,
 	.shortdesc = "Where start writes this node's keys",

@@ -15,29 +15,25 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 #define VRMS_SAN_PARAMS(structure, prefix)                                                         \
 	{                                                                                          \
 	    .name = "chap_user",                                                                   \
-	    .type = VRMS_PARAM_STRING,                                                             \
-	    .offset = VRMS_PARAM_FIELD(structure, prefix chap_user, const char *),                 \
+	    VRMS_STRING_IN(structure, prefix chap_user),                                           \
 	    .shortdesc = "Name for CHAP",                                                          \
 	    .longdesc = "The name with which the target knows this cluster.",                      \
 	},                                                                                         \
 	    {                                                                                      \
 		.name = "chap_password",                                                           \
-		.type = VRMS_PARAM_STRING,                                                         \
-		.offset = VRMS_PARAM_FIELD(structure, prefix chap_password, const char *),         \
+		VRMS_STRING_IN(structure, prefix chap_password),                                   \
 		.shortdesc = "Password for CHAP",                                                  \
 		.longdesc = "Better kept in a file: the cluster's configuration is readable.",     \
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "chap_password_file",                                                      \
-		.type = VRMS_PARAM_STRING,                                                         \
-		.offset = VRMS_PARAM_FIELD(structure, prefix chap_password_file, const char *),    \
+		VRMS_STRING_IN(structure, prefix chap_password_file),                              \
 		.shortdesc = "File with the password for CHAP",                                    \
 		.longdesc = "Its first line is the password. It has to be on every node.",         \
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "initiator",                                                               \
-		.type = VRMS_PARAM_STRING,                                                         \
-		.offset = VRMS_PARAM_FIELD(structure, prefix initiator, const char *),             \
+		VRMS_STRING_IN(structure, prefix initiator),                                       \
 		.fallback = "iqn.2026-01.local.vrms:%n",                                           \
 		.shortdesc = "Initiator names",                                                    \
 		.longdesc =                                                                        \
@@ -46,24 +42,21 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "cluster",                                                                 \
-		.type = VRMS_PARAM_STRING,                                                         \
-		.offset = VRMS_PARAM_FIELD(structure, prefix cluster, const char *),               \
+		VRMS_STRING_IN(structure, prefix cluster),                                         \
 		.advanced = true,                                                                  \
 		.shortdesc = "Cluster name that the keys are made of",                             \
 		.longdesc = "The default is totem.cluster_name of corosync.",                      \
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "nodes",                                                                   \
-		.type = VRMS_PARAM_STRING,                                                         \
-		.offset = VRMS_PARAM_FIELD(structure, prefix nodes, const char *),                 \
+		VRMS_STRING_IN(structure, prefix nodes),                                           \
 		.advanced = true,                                                                  \
 		.shortdesc = "Names and numbers of the nodes",                                     \
 		.longdesc = "node1:1 node2:2 ...; the default is corosync's nodelist.",            \
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "keys",                                                                    \
-		.type = VRMS_PARAM_STRING,                                                         \
-		.offset = VRMS_PARAM_FIELD(structure, prefix keys, const char *),                  \
+		VRMS_STRING_IN(structure, prefix keys),                                            \
 		.advanced = true,                                                                  \
 		.shortdesc = "Keys that nodes have already",                                       \
 		.longdesc =                                                                        \
@@ -72,9 +65,7 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 	    },                                                                                     \
 	    {                                                                                      \
 		.name = "key_format",                                                              \
-		.type = VRMS_PARAM_CHOICE,                                                         \
-		.offset = VRMS_PARAM_FIELD(structure, prefix key_format, int),                     \
-		.choices = vrms_san_key_formats,                                                   \
+		VRMS_CHOICE_IN(structure, prefix key_format, vrms_san_key_formats),                \
 		.fallback = "vrms",                                                                \
 		.advanced = true,                                                                  \
 		.shortdesc = "How keys are made",                                                  \
@@ -83,8 +74,7 @@ static const char *const vrms_san_key_formats[] = {"vrms", "fence_scsi", NULL};
 			    "with key_value=id makes them, for a change-over with both in use.",   \
 	    },                                                                                     \
 	{                                                                                          \
-		.name = "portal_timeout", .type = VRMS_PARAM_DURATION_MS,                          \
-		.offset = VRMS_PARAM_FIELD(structure, prefix portal_timeout_ms, int64_t),          \
+		.name = "portal_timeout", VRMS_DURATION_IN(structure, prefix portal_timeout_ms),   \
 		.fallback = "3s", .minimum = 50, .maximum = 120000,                                \
 		.shortdesc = "Longest wait for a portal",                                          \
 		.longdesc =                                                                        \

@@ -3,16 +3,13 @@
 
 #include "agents/vm/vm_table.h"
 
-#define FIELD(name, c_type) VRMS_PARAM_FIELD(struct vrms_vm_config, name, c_type)
-
 static const char *const on_io_error_choices[] = {"fail", "resume", "ignore", NULL};
 
 /* Order: ocf:heartbeat:VirtualDomain's own parameters first, in its order. */
 static const struct vrms_param params[] = {
     {
 	.name = "config",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(config, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, config),
 	.required = true,
 	.unique = true,
 	.shortdesc = "Path of the domain's libvirt XML",
@@ -22,8 +19,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "hypervisor",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(hypervisor, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, hypervisor),
 	.shortdesc = "Connection URI of the hypervisor",
 	.longdesc = "URI by which libvirt reaches the local hypervisor, for example "
 		    "qemu:///system. When it is not set, libvirt chooses (the same URI that "
@@ -31,8 +27,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "force_stop",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(force_stop, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, force_stop),
 	.fallback = "0",
 	.reloadable = true,
 	.shortdesc = "Stop by switching off, without asking the guest",
@@ -42,8 +37,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_transport",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(migration_transport, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, migration_transport),
 	.fallback = "",
 	.reloadable = true,
 	.shortdesc = "Transport to the target's libvirt",
@@ -54,8 +48,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_user",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(migration_user, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, migration_user),
 	.reloadable = true,
 	.shortdesc = "User name in the target's URI",
 	.longdesc = "User name put before the target's host name in the connection URI. Not set: "
@@ -63,10 +56,8 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_downtime",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(migration_downtime_ms, int64_t),
+	VRMS_INTEGER_IN(struct vrms_vm_config, migration_downtime_ms),
 	.fallback = "0",
-	.minimum = 0,
 	.maximum = 2000000,
 	.reloadable = true,
 	.shortdesc = "Longest pause at the switch-over of a live migration, in milliseconds",
@@ -76,10 +67,8 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_speed",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(migration_speed_mibs, int64_t),
+	VRMS_INTEGER_IN(struct vrms_vm_config, migration_speed_mibs),
 	.fallback = "0",
-	.minimum = 0,
 	.maximum = 8796093022207,
 	.reloadable = true,
 	.shortdesc = "Bandwidth limit of a live migration, in MiB/s",
@@ -88,8 +77,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_network_suffix",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(migration_network_suffix, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, migration_network_suffix),
 	.fallback = "",
 	.reloadable = true,
 	.shortdesc = "Suffix that makes the target's name on the migration network",
@@ -101,8 +89,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migrateuri",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(migrateuri, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, migrateuri),
 	.reloadable = true,
 	.shortdesc = "URI to which the migration data are sent",
 	.longdesc = "Migration URI, when the one that would be made does not fit; %n stands for "
@@ -111,8 +98,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migrate_options",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(migrate_options, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, migrate_options),
 	.reloadable = true,
 	.shortdesc = "Further options of \"virsh migrate\"",
 	.longdesc =
@@ -124,8 +110,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "monitor_scripts",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(monitor_scripts, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, monitor_scripts),
 	.fallback = "",
 	.reloadable = true,
 	.shortdesc = "Programs that check the services inside the guest",
@@ -136,8 +121,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "autoset_utilization_cpu",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(autoset_utilization_cpu, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, autoset_utilization_cpu),
 	.fallback = "true",
 	.reloadable = true,
 	.shortdesc = "Keep the utilization attribute cpu up to date",
@@ -146,8 +130,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "autoset_utilization_host_memory",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(autoset_utilization_host_memory, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, autoset_utilization_host_memory),
 	.fallback = "true",
 	.reloadable = true,
 	.shortdesc = "Keep the utilization attribute host_memory up to date",
@@ -156,8 +139,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "autoset_utilization_hv_memory",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(autoset_utilization_hv_memory, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, autoset_utilization_hv_memory),
 	.fallback = "true",
 	.reloadable = true,
 	.shortdesc = "Keep the utilization attribute hv_memory up to date",
@@ -166,8 +148,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "unset_utilization_cpu",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(unset_utilization_cpu, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, unset_utilization_cpu),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Remove the utilization attribute cpu",
@@ -176,8 +157,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "unset_utilization_host_memory",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(unset_utilization_host_memory, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, unset_utilization_host_memory),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Remove the utilization attribute host_memory",
@@ -187,8 +167,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "unset_utilization_hv_memory",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(unset_utilization_hv_memory, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, unset_utilization_hv_memory),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Remove the utilization attribute hv_memory",
@@ -197,8 +176,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migrateport",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(migrateport, int64_t),
+	VRMS_INTEGER_IN(struct vrms_vm_config, migrateport),
 	.minimum = 1,
 	.maximum = 65535,
 	.reloadable = true,
@@ -209,8 +187,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "remoteuri",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(remoteuri, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, remoteuri),
 	.reloadable = true,
 	.shortdesc = "Connection URI of the target's libvirt",
 	.longdesc = "URI by which the target's libvirt is reached, when the one that would be made "
@@ -219,8 +196,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "save_config_on_stop",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(save_config_on_stop, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, save_config_on_stop),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Write changes of the running machine back to config",
@@ -230,8 +206,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "sync_config_on_stop",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(sync_config_on_stop, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, sync_config_on_stop),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Distribute config by csync2 after it was written back",
@@ -241,8 +216,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "snapshot",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(snapshot, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, snapshot),
 	.fallback = "",
 	.reloadable = true,
 	.shortdesc = "Folder for the memory image of a stopped machine",
@@ -256,8 +230,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "backingfile",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(backingfile, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, backingfile),
 	.fallback = "",
 	.shortdesc = "Backing file of a copy-on-write disk",
 	.longdesc = "Full path of an image on which a qcow2 file is laid before the machine "
@@ -266,8 +239,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "stateless",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(stateless, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, stateless),
 	.fallback = "false",
 	.shortdesc = "Make the copy-on-write disk anew at each start",
 	.longdesc = "When true, each start begins with a fresh qcow2 file on backingfile, which "
@@ -276,8 +248,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "copyindirs",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(copyindirs, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, copyindirs),
 	.fallback = "",
 	.shortdesc = "Folders copied into a fresh copy-on-write disk",
 	.longdesc = "Files and folders, separated by blanks, that virt-copy-in (package "
@@ -286,8 +257,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "shutdown_mode",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(shutdown_mode, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, shutdown_mode),
 	.fallback = "",
 	.reloadable = true,
 	.shortdesc = "How the guest is asked to shut down",
@@ -298,8 +268,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "start_resources",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(start_resources, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, start_resources),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Start the storage pools and networks that the machine uses",
@@ -309,10 +278,8 @@ static const struct vrms_param params[] = {
 
     {
 	.name = "on_io_error",
-	.type = VRMS_PARAM_CHOICE,
-	.offset = FIELD(on_io_error, int),
+	VRMS_CHOICE_IN(struct vrms_vm_config, on_io_error, on_io_error_choices),
 	.fallback = "fail",
-	.choices = on_io_error_choices,
 	.reloadable = true,
 	.shortdesc = "Result of a monitor for a machine that an I/O error has paused",
 	.longdesc =
@@ -324,10 +291,8 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "io_error_wait",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(io_error_wait_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_vm_config, io_error_wait_ms),
 	.fallback = "15s",
-	.minimum = 0,
 	.maximum = 3600000,
 	.reloadable = true,
 	.advanced = true,
@@ -337,8 +302,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "destroy_reserve",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(destroy_reserve_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_vm_config, destroy_reserve_ms),
 	.fallback = "17s",
 	.minimum = 1000,
 	.maximum = 3600000,
@@ -353,8 +317,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_p2p",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(migration_p2p, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, migration_p2p),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Let the two libvirts migrate between themselves",
@@ -363,8 +326,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_tunnelled",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(migration_tunnelled, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, migration_tunnelled),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Send the migration data through libvirt's connection",
@@ -374,8 +336,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_tls",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(migration_tls, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, migration_tls),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Encrypt the migration data with TLS",
@@ -384,8 +345,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_auto_converge",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(migration_auto_converge, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, migration_auto_converge),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Slow the guest down until its migration converges",
@@ -394,8 +354,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "migration_post_copy",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(migration_post_copy, bool),
+	VRMS_FLAG_IN(struct vrms_vm_config, migration_post_copy),
 	.fallback = "false",
 	.reloadable = true,
 	.shortdesc = "Switch to post-copy when the first pass did not converge",
@@ -405,8 +364,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "peers",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(peers, const char *),
+	VRMS_STRING_IN(struct vrms_vm_config, peers),
 	.reloadable = true,
 	.shortdesc = "Nodes to ask before a start whether the machine runs there",
 	.longdesc = "Node names separated by blanks. A start asks the libvirt of each of them, "
