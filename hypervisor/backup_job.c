@@ -26,13 +26,11 @@ static bool has_left(virDomainPtr domain)
 
 void vrms_backup_job_end(virDomainPtr domain)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + WAIT_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, WAIT_MS);
 
 	if (!is_ours(domain) || virDomainAbortJob(domain) < 0) {
 		return;
 	}
-	while (!has_left(domain) && vrms_clock_now_ms(clock) < end_ms) {
-		vrms_clock_sleep_ms(clock, POLL_MS);
+	while (!has_left(domain) && vrms_deadline_pause(&deadline, POLL_MS)) {
 	}
 }

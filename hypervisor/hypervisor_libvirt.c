@@ -21,32 +21,21 @@ static int on_get_uri(struct vrms_libvirt_call *call, virConnectPtr connection)
 static int get_uri(struct vrms_hypervisor *hypervisor, char *buffer, size_t buffer_bytes,
 		   struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) = NULL;
-	const char *uri = vrms_libvirt_of(hypervisor)->uri;
+	struct vrms_libvirt_call call = {.on_connection = on_get_uri};
+	const char *given = vrms_libvirt_of(hypervisor)->uri;
+	int rc = given != NULL ? 0 : vrms_libvirt_run(hypervisor, NULL, &call, error);
 
-	if (uri == NULL) {
-		call = vrms_libvirt_call_new(hypervisor, NULL, NULL);
-		if (call != NULL) {
-			call->on_connection = on_get_uri;
-		}
-		int rc = vrms_libvirt_call_run(&call, error);
-		if (rc < 0) {
-			return rc;
-		}
-		uri = call->result;
+	if (rc < 0) {
+		return rc;
 	}
+	char *chosen VRMS_CLEANUP(vrms_freep) = call.result;
+	const char *uri = given ?: chosen;
+
 	if (strlen(uri) >= buffer_bytes) {
 		return vrms_error_set(error, -ENAMETOOLONG, "URI \"%.64s...\" is too long", uri);
 	}
 	memcpy(buffer, uri, strlen(uri) + 1);
 	return 0;
-}
-
-static bool is_no_domain(void)
-{
-	const virError *last = virGetLastError();
-
-	return last != NULL && last->code == VIR_ERR_NO_DOMAIN;
 }
 
 /* QEMU is asked only while its monitor is free: the question would wait for it. */
@@ -84,10 +73,10 @@ int vrms_libvirt_view(virDomainPtr domain, struct vrms_domain_view *view)
 /* A domain that ends between two of the questions is not there. */
 static int on_find(struct vrms_libvirt_call *call, virConnectPtr connection)
 {
-	virDomainPtr domain = vrms_libvirt_lookup(connection, &call->id);
+	virDomainPtr domain = virDomainLookupByName(connection, call->text);
 	int rc = domain == NULL ? -1 : vrms_libvirt_view(domain, &call->view);
 
-	if (rc < 0 && is_no_domain()) {
+	if (rc < 0 && virGetLastErrorCode() == VIR_ERR_NO_DOMAIN) {
 		call->view.present = false;
 		rc = 0;
 	}
@@ -101,16 +90,11 @@ static int on_find(struct vrms_libvirt_call *call, virConnectPtr connection)
 static int find(struct vrms_hypervisor *hypervisor, const char *name,
 		struct vrms_domain_view *ret_view, struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, NULL);
+	struct vrms_libvirt_call call = {.on_connection = on_find, .text = name};
+	int rc = vrms_libvirt_run(hypervisor, NULL, &call, error);
 
-	if (call != NULL) {
-		(void)snprintf(call->id.name, sizeof(call->id.name), "%s", name);
-		call->on_connection = on_find;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	if (rc == 0) {
-		*ret_view = call->view;
+		*ret_view = call.view;
 	}
 	return rc;
 }
@@ -130,15 +114,11 @@ static int on_get_size(struct vrms_libvirt_call *call, virDomainPtr domain)
 static int get_size(struct vrms_hypervisor *hypervisor, const char *uuid,
 		    struct vrms_domain_size *ret_size, struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
+	struct vrms_libvirt_call call = {.on_domain = on_get_size};
+	int rc = vrms_libvirt_run(hypervisor, uuid, &call, error);
 
-	if (call != NULL) {
-		call->on_domain = on_get_size;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	if (rc == 0) {
-		*ret_size = call->size;
+		*ret_size = call.size;
 	}
 	return rc;
 }
@@ -159,15 +139,11 @@ static int on_get_xml(struct vrms_libvirt_call *call, virDomainPtr domain)
 static int get_xml(struct vrms_hypervisor *hypervisor, const char *uuid, char **ret_xml,
 		   struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
+	struct vrms_libvirt_call call = {.on_domain = on_get_xml};
+	int rc = vrms_libvirt_run(hypervisor, uuid, &call, error);
 
-	if (call != NULL) {
-		call->on_domain = on_get_xml;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	if (rc == 0) {
-		*ret_xml = VRMS_TAKE(call->result);
+		*ret_xml = call.result;
 	}
 	return rc;
 }
@@ -188,13 +164,9 @@ static int on_create(struct vrms_libvirt_call *call, virConnectPtr connection)
 
 static int create(struct vrms_hypervisor *hypervisor, const char *xml, struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, xml);
+	struct vrms_libvirt_call call = {.on_connection = on_create, .text = xml};
 
-	if (call != NULL) {
-		call->on_connection = on_create;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, NULL, &call, error);
 }
 
 static int on_destroy(struct vrms_libvirt_call *call, virDomainPtr domain)
@@ -243,9 +215,9 @@ static bool is_agent_connected(virDomainPtr domain)
 
 static int on_ping(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
-	call->result =
+	char *answer VRMS_CLEANUP(vrms_freep) =
 	    virDomainQemuAgentCommand(domain, "{\"execute\":\"guest-ping\"}", (int)call->number, 0);
-	if (call->result != NULL) {
+	if (answer != NULL) {
 		return 0;
 	}
 	/* The agent takes one question at a time: virDomainObjBeginAgentJob(). */
@@ -261,16 +233,12 @@ static int on_ping(struct vrms_libvirt_call *call, virDomainPtr domain)
 static int ping_agent(struct vrms_hypervisor *hypervisor, const char *uuid,
 		      struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
 	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
 	int64_t left_s = (hypervisor->deadline_ms - vrms_clock_now_ms(libvirt->clock)) / 1000 - 1;
+	/* It ends before our own deadline does. */
+	struct vrms_libvirt_call call = {.on_domain = on_ping, .number = left_s > 1 ? left_s : 1};
 
-	if (call != NULL) {
-		call->number = left_s > 1 ? left_s : 1; /* ends before our own deadline does */
-		call->on_domain = on_ping;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }
 
 static const struct vrms_hypervisor_ops ops = {
@@ -307,9 +275,9 @@ int vrms_hypervisor_libvirt_new(const char *uri, const struct vrms_clock *clock,
 	virSetErrorFunc(NULL, ignore_error);
 	libvirt->port = (struct vrms_hypervisor){
 	    .ops = &ops,
-	    .storage = vrms_libvirt_storage_ops(),
-	    .definition = vrms_libvirt_definition_ops(),
-	    .migration = vrms_libvirt_migration_ops(),
+	    .storage = &vrms_libvirt_storage_ops,
+	    .definition = &vrms_libvirt_definition_ops,
+	    .migration = &vrms_libvirt_migration_ops,
 	    .context = libvirt,
 	};
 	libvirt->clock = clock;
@@ -342,19 +310,15 @@ void vrms_hypervisor_libvirt_free(struct vrms_hypervisor *hypervisor)
 		return;
 	}
 	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) = NULL;
+	struct vrms_libvirt_call call = {.on_connection = on_close};
 
 	if (libvirt->migration != NULL || libvirt->shutdown != NULL ||
 	    (libvirt->calls != NULL && vrms_worker_is_stuck(libvirt->calls))) {
 		return;
 	}
 	if (libvirt->connection != NULL) {
-		call = vrms_libvirt_call_new(hypervisor, NULL, NULL);
 		hypervisor->deadline_ms = vrms_clock_now_ms(libvirt->clock) + CLOSE_MS;
-		if (call != NULL) {
-			call->on_connection = on_close;
-		}
-		if (vrms_libvirt_call_run(&call, NULL) == -ETIMEDOUT) {
+		if (vrms_libvirt_run(hypervisor, NULL, &call, NULL) == -ETIMEDOUT) {
 			return;
 		}
 	}

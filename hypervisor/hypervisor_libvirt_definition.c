@@ -8,13 +8,6 @@
 
 /* --- Definitions ---------------------------------------------------------------------------- */
 
-static bool is_refused_as(int code)
-{
-	const virError *last = virGetLastError();
-
-	return last != NULL && last->code == code;
-}
-
 /* The next start by libvirt would put that memory over disks that have gone on. */
 static int remove_saved_memory(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
@@ -37,10 +30,10 @@ static int on_undefine(struct vrms_libvirt_call *call, virDomainPtr domain)
 	(void)virDomainSetAutostart(domain, 0);
 	rc = virDomainUndefineFlags(domain, call->flags | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM |
 						VIR_DOMAIN_UNDEFINE_KEEP_TPM);
-	if (rc < 0 && is_refused_as(VIR_ERR_INVALID_ARG)) {
+	if (rc < 0 && virGetLastErrorCode() == VIR_ERR_INVALID_ARG) {
 		rc = virDomainUndefineFlags(domain, call->flags | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM);
 	}
-	if (rc < 0 && is_refused_as(VIR_ERR_OPERATION_INVALID)) {
+	if (rc < 0 && virGetLastErrorCode() == VIR_ERR_OPERATION_INVALID) {
 		(void)vrms_libvirt_take_error(&call->job.error);
 		return -EBUSY;
 	}
@@ -50,16 +43,13 @@ static int on_undefine(struct vrms_libvirt_call *call, virDomainPtr domain)
 int vrms_libvirt_undefine(struct vrms_hypervisor *hypervisor, const char *uuid,
 			  bool drops_snapshots, struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
+	struct vrms_libvirt_call call = {.on_domain = on_undefine,
+					 .flags = drops_snapshots
+						      ? VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |
+							    VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA
+						      : 0};
 
-	if (call != NULL) {
-		call->flags = drops_snapshots ? VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |
-						    VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA
-					      : 0;
-		call->on_domain = on_undefine;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }
 
 static int on_define(struct vrms_libvirt_call *call, virConnectPtr connection)
@@ -75,13 +65,9 @@ static int on_define(struct vrms_libvirt_call *call, virConnectPtr connection)
 
 static int define(struct vrms_hypervisor *hypervisor, const char *xml, struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, xml);
+	struct vrms_libvirt_call call = {.on_connection = on_define, .text = xml};
 
-	if (call != NULL) {
-		call->on_connection = on_define;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, NULL, &call, error);
 }
 
 static int on_forbid_autostart(struct vrms_libvirt_call *call, virDomainPtr domain)
@@ -98,15 +84,11 @@ static int on_forbid_autostart(struct vrms_libvirt_call *call, virDomainPtr doma
 static int forbid_autostart(struct vrms_hypervisor *hypervisor, const char *uuid, bool *ret_was_on,
 			    struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
+	struct vrms_libvirt_call call = {.on_domain = on_forbid_autostart};
+	int rc = vrms_libvirt_run(hypervisor, uuid, &call, error);
 
-	if (call != NULL) {
-		call->on_domain = on_forbid_autostart;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	if (rc == 0) {
-		*ret_was_on = call->number != 0;
+		*ret_was_on = call.number != 0;
 	}
 	return rc;
 }
@@ -115,8 +97,6 @@ static int forbid_autostart(struct vrms_hypervisor *hypervisor, const char *uuid
 
 /* An element of our own in the live definition's <metadata>.  Libvirt keeps one for each name
  * space and sends it along.  Source: formatdomain, "General metadata". */
-#define MARK_SPACE VRMS_DOMAIN_MARK_SPACE
-
 enum { MARK_BYTES = 512 };
 
 /* Pacemaker's names hold nothing that XML would have to escape. */
@@ -132,7 +112,7 @@ static int print_mark(const char *resource, char text[MARK_BYTES], struct vrms_e
 static int on_mark(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
 	return virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, call->text, "vrms",
-				    MARK_SPACE, VIR_DOMAIN_AFFECT_LIVE) < 0
+				    VRMS_DOMAIN_MARK_SPACE, VIR_DOMAIN_AFFECT_LIVE) < 0
 		   ? -1
 		   : 0;
 }
@@ -141,23 +121,17 @@ static int mark(struct vrms_hypervisor *hypervisor, const char *uuid, const char
 		struct vrms_error *error)
 {
 	char text[MARK_BYTES];
+	struct vrms_libvirt_call call = {.on_domain = on_mark,
+					 .text = resource == NULL ? NULL : text};
 	int rc = resource == NULL ? 0 : print_mark(resource, text, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, resource == NULL ? NULL : text);
-	if (call != NULL) {
-		call->on_domain = on_mark;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return rc < 0 ? rc : vrms_libvirt_run(hypervisor, uuid, &call, error);
 }
 
 static bool has_mark(virDomainPtr domain, const char *wanted)
 {
 	char *found VRMS_CLEANUP(vrms_freep) =
-	    virDomainGetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, MARK_SPACE,
+	    virDomainGetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, VRMS_DOMAIN_MARK_SPACE,
 				 VIR_DOMAIN_AFFECT_LIVE);
 
 	/* Libvirt gives the element back without its name space. */
@@ -185,31 +159,22 @@ static int find_marked(struct vrms_hypervisor *hypervisor, const char *resource,
 		       struct vrms_domain_view *ret_view, struct vrms_error *error)
 {
 	char text[MARK_BYTES];
+	struct vrms_libvirt_call call = {.on_connection = on_find_marked, .text = text};
 	int rc = print_mark(resource, text, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, text);
-	if (call != NULL) {
-		call->on_connection = on_find_marked;
-	}
-	rc = vrms_libvirt_call_run(&call, error);
+	rc = vrms_libvirt_run(hypervisor, NULL, &call, error);
 	if (rc == 0) {
-		*ret_view = call->view;
+		*ret_view = call.view;
 	}
 	return rc;
 }
 
-const struct vrms_hypervisor_definition_ops *vrms_libvirt_definition_ops(void)
-{
-	static const struct vrms_hypervisor_definition_ops ops = {
-	    .define = define,
-	    .forbid_autostart = forbid_autostart,
-	    .mark = mark,
-	    .find_marked = find_marked,
-	};
-
-	return &ops;
-}
+const struct vrms_hypervisor_definition_ops vrms_libvirt_definition_ops = {
+    .define = define,
+    .forbid_autostart = forbid_autostart,
+    .mark = mark,
+    .find_marked = find_marked,
+};

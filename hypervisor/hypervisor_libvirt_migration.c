@@ -13,7 +13,7 @@
 
 struct migration_job {
 	struct vrms_worker_job job; /* first */
-	char *local_uri;            /* NULL: libvirt's default */
+	const char *local_uri;      /* of the adapter, which outlives the job; NULL: the default */
 	struct vrms_domain_id id;
 	char *target_uri;
 	unsigned int flags;
@@ -27,7 +27,6 @@ static void free_migration(struct vrms_worker_job *job)
 	struct migration_job *migration = (struct migration_job *)job;
 
 	virTypedParamsFree(migration->params, migration->param_count);
-	free(migration->local_uri);
 	free(migration->target_uri);
 	free(migration);
 }
@@ -53,43 +52,27 @@ static int migrate_managed(struct migration_job *migration, virDomainPtr domain)
 	return rc;
 }
 
-static int migrate_peer_to_peer(struct migration_job *migration, virDomainPtr domain)
+static int migrate(struct vrms_worker_job *job, virDomainPtr domain)
 {
-	if (virDomainMigrateToURI3(domain, migration->target_uri, migration->params,
-				   (unsigned int)migration->param_count, migration->flags) < 0) {
-		return vrms_libvirt_take_error(&migration->job.error);
-	}
-	return 0;
-}
+	struct migration_job *migration = (struct migration_job *)job;
 
-static int migrate(struct migration_job *migration, virConnectPtr connection)
-{
-	virDomainPtr domain = vrms_libvirt_lookup(connection, &migration->id);
-
-	if (domain == NULL) {
-		return vrms_libvirt_take_error(&migration->job.error);
-	}
 	vrms_backup_job_end(domain); /* libvirt moves no VM that has one */
-	int rc = (migration->flags & VIR_MIGRATE_PEER2PEER) != 0
-		     ? migrate_peer_to_peer(migration, domain)
-		     : migrate_managed(migration, domain);
-	(void)virDomainFree(domain);
-	return rc;
+	if ((migration->flags & VIR_MIGRATE_PEER2PEER) == 0) {
+		return migrate_managed(migration, domain);
+	}
+	int rc = virDomainMigrateToURI3(domain, migration->target_uri, migration->params,
+					(unsigned int)migration->param_count, migration->flags);
+
+	return rc < 0 ? vrms_libvirt_take_error(&job->error) : 0;
 }
 
 /* On a connection of its own: where two threads share one and no event loop runs, libvirt 9.0 can
  * lose the wake-up of the second, whose calls then wait for the end of the first's. */
 static int run_migration(struct vrms_worker_job *job)
 {
-	struct migration_job *migration = (struct migration_job *)job;
-	virConnectPtr connection = vrms_libvirt_connect_to(migration->local_uri, 0);
+	const struct migration_job *migration = (struct migration_job *)job;
 
-	if (connection == NULL) {
-		return vrms_libvirt_take_error(&job->error);
-	}
-	int rc = migrate(migration, connection);
-	(void)virConnectClose(connection);
-	return rc;
+	return vrms_libvirt_run_separately(migration->local_uri, &migration->id, job, migrate);
 }
 
 /* --- Its parameters --------------------------------------------------------------------------- */
@@ -182,8 +165,8 @@ static int prepare(const char *local_uri, const struct vrms_migration *migration
 	job->flags = migration->flags;
 	job->target_uri = strdup(migration->target_uri);
 	(void)snprintf(job->id.uuid, sizeof(job->id.uuid), "%s", migration->uuid);
-	job->local_uri = local_uri == NULL ? NULL : strdup(local_uri);
-	if (job->target_uri == NULL || (local_uri != NULL && job->local_uri == NULL)) {
+	job->local_uri = local_uri;
+	if (job->target_uri == NULL) {
 		return vrms_error_errno(error, -ENOMEM, "migration");
 	}
 	return add_params(job, migration, error);
@@ -268,14 +251,11 @@ static int poll_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
 	if (take_outcome(vrms_libvirt_of(hypervisor), ret_progress, error)) {
 		return 0;
 	}
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
-	if (call != NULL) {
-		call->on_domain = on_job_stats;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
+	struct vrms_libvirt_call call = {.on_domain = on_job_stats};
+	int rc = vrms_libvirt_run(hypervisor, uuid, &call, error);
+
 	if (rc == 0) {
-		*ret_progress = call->progress;
+		*ret_progress = call.progress;
 	}
 	/* At its very end the source's domain vanishes before the call returns. */
 	return rc == -ESRCH ? 0 : rc;
@@ -324,21 +304,15 @@ static int switch_to_post_copy(struct vrms_hypervisor *hypervisor, const char *u
 
 static int on_set_downtime(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
-	return virDomainMigrateSetMaxDowntime(domain, (unsigned long long)call->number, 0) < 0 ? -1
-											       : 0;
+	return virDomainMigrateSetMaxDowntime(domain, (unsigned long long)call->number, 0);
 }
 
 static int set_downtime(struct vrms_hypervisor *hypervisor, const char *uuid, int64_t ms,
 			struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
+	struct vrms_libvirt_call call = {.on_domain = on_set_downtime, .number = ms};
 
-	if (call != NULL) {
-		call->number = ms;
-		call->on_domain = on_set_downtime;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }
 
 static int on_suspend(struct vrms_libvirt_call *call, virDomainPtr domain)
@@ -359,7 +333,7 @@ static int open_peer(struct vrms_hypervisor *hypervisor, const char *uri,
 					   error);
 }
 
-static const struct vrms_hypervisor_migration_ops ops = {
+const struct vrms_hypervisor_migration_ops vrms_libvirt_migration_ops = {
     .open_peer = open_peer,
     .close_peer = vrms_hypervisor_libvirt_free,
     .begin = begin,
@@ -369,8 +343,3 @@ static const struct vrms_hypervisor_migration_ops ops = {
     .set_downtime = set_downtime,
     .suspend = suspend,
 };
-
-const struct vrms_hypervisor_migration_ops *vrms_libvirt_migration_ops(void)
-{
-	return &ops;
-}

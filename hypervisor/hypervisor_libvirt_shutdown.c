@@ -11,17 +11,14 @@
  * Source: qemuAgentShutdown(), VIR_DOMAIN_QEMU_AGENT_COMMAND_SHUTDOWN. */
 struct shutdown_job {
 	struct vrms_worker_job job; /* first */
-	char *uri;                  /* NULL: libvirt's default */
+	const char *uri;            /* of the adapter, which outlives the job; NULL: the default */
 	struct vrms_domain_id id;
 	unsigned int flags;
 };
 
 static void free_shutdown(struct vrms_worker_job *job)
 {
-	struct shutdown_job *shutdown = (struct shutdown_job *)job;
-
-	free(shutdown->uri);
-	free(shutdown);
+	free(job);
 }
 
 /* Of a guest that is described to boot again after a power-off, libvirt makes a reboot out of a
@@ -37,27 +34,19 @@ static void let_it_stay_off(virDomainPtr domain)
 	}
 }
 
+static int shut_down(struct vrms_worker_job *job, virDomainPtr domain)
+{
+	let_it_stay_off(domain);
+	int rc = virDomainShutdownFlags(domain, ((struct shutdown_job *)job)->flags);
+
+	return rc < 0 ? vrms_libvirt_take_error(&job->error) : 0;
+}
+
 static int run_shutdown(struct vrms_worker_job *job)
 {
-	struct shutdown_job *shutdown = (struct shutdown_job *)job;
-	virConnectPtr connection = vrms_libvirt_connect_to(shutdown->uri, 0);
+	const struct shutdown_job *shutdown = (struct shutdown_job *)job;
 
-	if (connection == NULL) {
-		return vrms_libvirt_take_error(&job->error);
-	}
-	virDomainPtr domain = vrms_libvirt_lookup(connection, &shutdown->id);
-	int rc = domain == NULL ? -1 : 0;
-
-	if (rc == 0) {
-		let_it_stay_off(domain);
-		rc = virDomainShutdownFlags(domain, shutdown->flags);
-	}
-	rc = rc < 0 ? vrms_libvirt_take_error(&job->error) : 0;
-	if (domain != NULL) {
-		(void)virDomainFree(domain);
-	}
-	(void)virConnectClose(connection);
-	return rc;
+	return vrms_libvirt_run_separately(shutdown->uri, &shutdown->id, job, shut_down);
 }
 
 /* *ret_is_done: it had ended, and its outcome is the return value. */
@@ -80,26 +69,6 @@ static int collect(struct vrms_libvirt *libvirt, int64_t deadline_ms, bool *ret_
 	return rc;
 }
 
-static struct shutdown_job *shutdown_new(const struct vrms_libvirt *libvirt, const char *uuid,
-					 unsigned int flags)
-{
-	struct shutdown_job *shutdown = calloc(1, sizeof(*shutdown));
-
-	if (shutdown == NULL) {
-		return NULL;
-	}
-	shutdown->job.run = run_shutdown;
-	shutdown->job.free = free_shutdown;
-	shutdown->flags = flags;
-	(void)snprintf(shutdown->id.uuid, sizeof(shutdown->id.uuid), "%s", uuid);
-	shutdown->uri = libvirt->uri == NULL ? NULL : strdup(libvirt->uri);
-	if (libvirt->uri != NULL && shutdown->uri == NULL) {
-		free_shutdown(&shutdown->job);
-		return NULL;
-	}
-	return shutdown;
-}
-
 int vrms_libvirt_shut_down(struct vrms_hypervisor *hypervisor, const char *uuid, unsigned int flags,
 			   struct vrms_error *error)
 {
@@ -112,10 +81,14 @@ int vrms_libvirt_shut_down(struct vrms_hypervisor *hypervisor, const char *uuid,
 			return rc;
 		}
 	}
-	struct shutdown_job *shutdown = shutdown_new(libvirt, uuid, flags);
+	struct shutdown_job *shutdown = malloc(sizeof(*shutdown));
 	if (shutdown == NULL) {
 		return vrms_error_errno(error, -ENOMEM, "a shutdown");
 	}
+	*shutdown = (struct shutdown_job){.job = {.run = run_shutdown, .free = free_shutdown},
+					  .uri = libvirt->uri,
+					  .flags = flags};
+	(void)snprintf(shutdown->id.uuid, sizeof(shutdown->id.uuid), "%s", uuid);
 	int rc = vrms_worker_begin(libvirt->shutdowns, &shutdown->job);
 	if (rc < 0) {
 		free_shutdown(&shutdown->job);

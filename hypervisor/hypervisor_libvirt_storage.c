@@ -13,13 +13,9 @@ static int on_save(struct vrms_libvirt_call *call, virDomainPtr domain)
 static int save(struct vrms_hypervisor *hypervisor, const char *uuid, const char *path,
 		struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, path);
+	struct vrms_libvirt_call call = {.on_domain = on_save, .text = path};
 
-	if (call != NULL) {
-		call->on_domain = on_save;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }
 
 static int on_restore(struct vrms_libvirt_call *call, virConnectPtr connection)
@@ -30,13 +26,9 @@ static int on_restore(struct vrms_libvirt_call *call, virConnectPtr connection)
 
 static int restore(struct vrms_hypervisor *hypervisor, const char *path, struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, path);
+	struct vrms_libvirt_call call = {.on_connection = on_restore, .text = path};
 
-	if (call != NULL) {
-		call->on_connection = on_restore;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, NULL, &call, error);
 }
 
 enum { AGAIN_MS = 200, TRY_MS_MAX = 5000 };
@@ -55,13 +47,9 @@ static int64_t try_until_ms(const struct vrms_hypervisor *hypervisor)
  * is active.  Returns true when it is worth another try. */
 static bool may_try_again(struct vrms_libvirt_call *call)
 {
-	const struct vrms_clock *clock = call->libvirt->clock;
+	struct vrms_deadline deadline = vrms_deadline_at(call->libvirt->clock, call->number);
 
-	if (vrms_clock_now_ms(clock) >= call->number) {
-		return false;
-	}
-	vrms_clock_sleep_ms(clock, AGAIN_MS);
-	return true;
+	return vrms_deadline_pause(&deadline, AGAIN_MS);
 }
 
 /* An active one is refreshed, for new files count as its volumes only then; while somebody makes a
@@ -90,14 +78,11 @@ static int on_start_pool(struct vrms_libvirt_call *call, virConnectPtr connectio
 static int start_pool(struct vrms_hypervisor *hypervisor, const char *name,
 		      struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, name);
+	struct vrms_libvirt_call call = {.on_connection = on_start_pool,
+					 .text = name,
+					 .number = try_until_ms(hypervisor)};
+	int rc = vrms_libvirt_run(hypervisor, NULL, &call, error);
 
-	if (call != NULL) {
-		call->number = try_until_ms(hypervisor);
-		call->on_connection = on_start_pool;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	return rc < 0 ? vrms_error_wrap(error, rc, "storage pool \"%s\"", name) : 0;
 }
 
@@ -120,21 +105,18 @@ static int on_start_network(struct vrms_libvirt_call *call, virConnectPtr connec
 static int start_network(struct vrms_hypervisor *hypervisor, const char *name,
 			 struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, name);
+	struct vrms_libvirt_call call = {.on_connection = on_start_network,
+					 .text = name,
+					 .number = try_until_ms(hypervisor)};
+	int rc = vrms_libvirt_run(hypervisor, NULL, &call, error);
 
-	if (call != NULL) {
-		call->number = try_until_ms(hypervisor);
-		call->on_connection = on_start_network;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	return rc < 0 ? vrms_error_wrap(error, rc, "network \"%s\"", name) : 0;
 }
 
 /* call->text: "pool/volume"; a pool's name has no slash (virStoragePoolDefParseXML()). */
 static int on_find_volume(struct vrms_libvirt_call *call, virConnectPtr connection)
 {
-	char *name = call->text;
+	char names[PATH_MAX], *name = strcpy(names, call->text);
 	virStoragePoolPtr pool = virStoragePoolLookupByName(connection, strsep(&name, "/"));
 
 	if (pool == NULL) {
@@ -158,15 +140,12 @@ static int find_volume(struct vrms_hypervisor *hypervisor, const char *pool, con
 	char names[PATH_MAX];
 
 	(void)snprintf(names, sizeof(names), "%.255s/%s", pool, volume);
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, NULL, names);
+	struct vrms_libvirt_call call = {.on_connection = on_find_volume, .text = names};
+	int rc = vrms_libvirt_run(hypervisor, NULL, &call, error);
 
-	if (call != NULL) {
-		call->on_connection = on_find_volume;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	if (rc == 0) {
-		(void)snprintf(ret_path, PATH_MAX, "%s", call->result);
+		(void)snprintf(ret_path, PATH_MAX, "%s", call.result);
+		free(call.result);
 	}
 	return rc;
 }
@@ -199,20 +178,17 @@ static int on_get_disk_errors(struct vrms_libvirt_call *call, virDomainPtr domai
 static int get_disk_errors(struct vrms_hypervisor *hypervisor, const char *uuid, char *buffer,
 			   size_t buffer_bytes, struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
+	struct vrms_libvirt_call call = {.on_domain = on_get_disk_errors};
+	int rc = vrms_libvirt_run(hypervisor, uuid, &call, error);
 
-	if (call != NULL) {
-		call->on_domain = on_get_disk_errors;
-	}
-	int rc = vrms_libvirt_call_run(&call, error);
 	if (rc == 0) {
-		(void)snprintf(buffer, buffer_bytes, "%s", call->result);
+		(void)snprintf(buffer, buffer_bytes, "%s", call.result);
+		free(call.result);
 	}
 	return rc;
 }
 
-static const struct vrms_hypervisor_storage_ops ops = {
+const struct vrms_hypervisor_storage_ops vrms_libvirt_storage_ops = {
     .save = save,
     .restore = restore,
     .start_pool = start_pool,
@@ -220,8 +196,3 @@ static const struct vrms_hypervisor_storage_ops ops = {
     .find_volume = find_volume,
     .get_disk_errors = get_disk_errors,
 };
-
-const struct vrms_hypervisor_storage_ops *vrms_libvirt_storage_ops(void)
-{
-	return &ops;
-}

@@ -30,16 +30,6 @@ int vrms_libvirt_take_error(struct vrms_error *error)
 	return vrms_libvirt_error_from(&failure, error);
 }
 
-void vrms_libvirt_call_free(struct vrms_libvirt_call *call)
-{
-	if (call == NULL) {
-		return;
-	}
-	free(call->text);
-	free(call->result);
-	free(call);
-}
-
 /* --- In the worker's thread -------------------------------------------------------------- */
 
 static void disconnect(struct vrms_libvirt *libvirt)
@@ -66,7 +56,7 @@ static int connect_to(struct vrms_libvirt *libvirt, struct vrms_error *error)
 						    : libvirt->uri);
 }
 
-virDomainPtr vrms_libvirt_lookup(virConnectPtr connection, const struct vrms_domain_id *id)
+static virDomainPtr lookup(virConnectPtr connection, const struct vrms_domain_id *id)
 {
 	return id->uuid[0] == '\0' ? virDomainLookupByName(connection, id->name)
 				   : virDomainLookupByUUIDString(connection, id->uuid);
@@ -74,15 +64,14 @@ virDomainPtr vrms_libvirt_lookup(virConnectPtr connection, const struct vrms_dom
 
 static int call_on_domain(struct vrms_libvirt_call *call, virConnectPtr connection)
 {
-	virDomainPtr domain = vrms_libvirt_lookup(connection, &call->id);
+	virDomainPtr domain = lookup(connection, &call->id);
 
 	if (domain == NULL) {
 		return vrms_libvirt_take_error(&call->job.error);
 	}
 	int rc = call->on_domain(call, domain);
 	if (rc == -1) {
-		const virError *last = virGetLastError();
-		bool is_invalid = last != NULL && last->code == VIR_ERR_OPERATION_INVALID;
+		bool is_invalid = virGetLastErrorCode() == VIR_ERR_OPERATION_INVALID;
 
 		rc = vrms_libvirt_take_error(&call->job.error);
 		/* So libvirt says of what is asked of a domain that has just ended. */
@@ -91,6 +80,25 @@ static int call_on_domain(struct vrms_libvirt_call *call, virConnectPtr connecti
 		}
 	}
 	(void)virDomainFree(domain);
+	return rc;
+}
+
+int vrms_libvirt_run_separately(const char *uri, const struct vrms_domain_id *id,
+				struct vrms_worker_job *job,
+				int (*on_domain)(struct vrms_worker_job *, virDomainPtr))
+{
+	virConnectPtr connection = vrms_libvirt_connect_to(uri, 0);
+
+	if (connection == NULL) {
+		return vrms_libvirt_take_error(&job->error);
+	}
+	virDomainPtr domain = lookup(connection, id);
+	int rc = domain == NULL ? vrms_libvirt_take_error(&job->error) : on_domain(job, domain);
+
+	if (domain != NULL) {
+		(void)virDomainFree(domain);
+	}
+	(void)virConnectClose(connection);
 	return rc;
 }
 
@@ -116,32 +124,8 @@ static int run_call(struct vrms_worker_job *job)
 
 static void free_job(struct vrms_worker_job *job)
 {
-	vrms_libvirt_call_free((struct vrms_libvirt_call *)job);
-}
-
-static char *copy_or_null(const char *text)
-{
-	return text == NULL ? NULL : strdup(text);
-}
-
-struct vrms_libvirt_call *vrms_libvirt_call_new(struct vrms_hypervisor *hypervisor,
-						const char *uuid, const char *text)
-{
-	struct vrms_libvirt_call *call = calloc(1, sizeof(*call));
-
-	if (call == NULL) {
-		return NULL;
-	}
-	call->job.run = run_call;
-	call->job.free = free_job;
-	call->libvirt = vrms_libvirt_of(hypervisor);
-	call->text = copy_or_null(text);
-	(void)snprintf(call->id.uuid, sizeof(call->id.uuid), "%s", uuid == NULL ? "" : uuid);
-	if (text != NULL && call->text == NULL) {
-		vrms_libvirt_call_free(call);
-		return NULL;
-	}
-	return call;
+	free(((struct vrms_libvirt_call *)job)->result);
+	free(job);
 }
 
 static int give_up(const struct vrms_libvirt *libvirt, int rc, struct vrms_error *error)
@@ -153,39 +137,57 @@ static int give_up(const struct vrms_libvirt *libvirt, int rc, struct vrms_error
 			      libvirt->uri == NULL ? "the hypervisor" : libvirt->uri);
 }
 
-int vrms_libvirt_call_run(struct vrms_libvirt_call **call, struct vrms_error *error)
+/* The copy has its text behind it, in the same block. */
+static struct vrms_libvirt_call *copy_call(const struct vrms_libvirt_call *call)
 {
-	if (*call == NULL) {
+	size_t text_bytes = call->text == NULL ? 0 : strlen(call->text) + 1;
+	struct vrms_libvirt_call *copy = malloc(sizeof(*copy) + text_bytes);
+
+	if (copy != NULL) {
+		*copy = *call;
+		copy->job = (struct vrms_worker_job){.run = run_call, .free = free_job};
+		copy->text = call->text == NULL ? NULL : memcpy(copy + 1, call->text, text_bytes);
+	}
+	return copy;
+}
+
+int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
+		     struct vrms_libvirt_call *call, struct vrms_error *error)
+{
+	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
+	struct vrms_libvirt_call *copy = copy_call(call);
+
+	if (copy == NULL) {
 		return vrms_error_errno(error, -ENOMEM, "a call to libvirt");
 	}
-	struct vrms_libvirt *libvirt = (*call)->libvirt;
-	int rc = vrms_worker_begin(libvirt->calls, &(*call)->job);
-
-	if (rc == 0) {
-		rc = vrms_worker_wait(libvirt->calls, libvirt->clock, libvirt->port.deadline_ms,
-				      true);
-		if (rc < 0) {
-			*call = NULL; /* the worker's, for as long as it hangs */
-		}
-	}
+	copy->libvirt = libvirt;
+	(void)snprintf(copy->id.uuid, sizeof(copy->id.uuid), "%s", uuid ?: "");
+	int rc = vrms_worker_begin(libvirt->calls, &copy->job);
 	if (rc < 0) {
+		free_job(&copy->job);
 		return give_up(libvirt, rc, error);
 	}
-	if ((*call)->job.rc < 0 && error != NULL) {
-		*error = (*call)->job.error;
+	rc = vrms_worker_wait(libvirt->calls, libvirt->clock, hypervisor->deadline_ms, true);
+	if (rc < 0) {
+		return give_up(libvirt, rc, error); /* the worker frees the copy, if it returns */
 	}
-	return (*call)->job.rc;
+	rc = copy->job.rc;
+	if (rc < 0) {
+		vrms_error_set(error, rc, "%s", copy->job.error.text);
+	} else {
+		copy->text = call->text;
+		*call = *copy;
+		copy->result = NULL;
+	}
+	free_job(&copy->job);
+	return rc;
 }
 
 int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const char *uuid,
 		    int (*on_domain)(struct vrms_libvirt_call *, virDomainPtr),
 		    struct vrms_error *error)
 {
-	struct vrms_libvirt_call *call VRMS_CLEANUP(vrms_libvirt_call_freep) =
-	    vrms_libvirt_call_new(hypervisor, uuid, NULL);
+	struct vrms_libvirt_call call = {.on_domain = on_domain};
 
-	if (call != NULL) {
-		call->on_domain = on_domain;
-	}
-	return vrms_libvirt_call_run(&call, error);
+	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }

@@ -24,7 +24,7 @@ struct vrms_libvirt {
 	struct vrms_worker_job *shutdown;  /* NULL: none is under way */
 };
 
-/* A call: inputs are copies, results are read after it has ended in time. */
+/* A call with its inputs and results.  The worker runs a copy, which may outlive the caller. */
 struct vrms_libvirt_call {
 	struct vrms_worker_job job; /* first */
 	struct vrms_libvirt *libvirt;
@@ -32,27 +32,22 @@ struct vrms_libvirt_call {
 	int (*on_connection)(struct vrms_libvirt_call *call, virConnectPtr connection);
 	int (*on_domain)(struct vrms_libvirt_call *call, virDomainPtr domain);
 	struct vrms_domain_id id; /* the domain: by UUID, or by name when that is "" */
-	char *text;               /* XML, path, name */
+	const char *text;         /* XML, path, name */
 	unsigned int flags;
 	int64_t number;
 
 	struct vrms_domain_view view;
 	struct vrms_domain_size size;
 	struct vrms_migration_progress progress;
-	char *result; /* freed with the call */
+	char *result; /* after a success the caller frees it */
 };
 
 struct vrms_libvirt *vrms_libvirt_of(struct vrms_hypervisor *hypervisor);
 
-/* uuid, text: may be NULL.  Returns NULL only when out of memory. */
-struct vrms_libvirt_call *vrms_libvirt_call_new(struct vrms_hypervisor *hypervisor,
-						const char *uuid, const char *text);
-void vrms_libvirt_call_free(struct vrms_libvirt_call *call); /* accepts NULL */
-VRMS_DEFINE_CLEANUP(struct vrms_libvirt_call *, vrms_libvirt_call_free);
-
-/* Runs it until the port's deadline.  On -ETIMEDOUT *call becomes NULL: it is the worker's. */
-VRMS_MUST_CHECK int vrms_libvirt_call_run(struct vrms_libvirt_call **call,
-					  struct vrms_error *error);
+/* Runs the call until the port's deadline, and after a success fills in its results.
+ * uuid: of the domain for on_domain(), or NULL.  The caller leaves job, libvirt and id zeroed. */
+VRMS_MUST_CHECK int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
+				     struct vrms_libvirt_call *call, struct vrms_error *error);
 
 /* Makes a call for the domain and runs it, for those without further inputs or results. */
 VRMS_MUST_CHECK int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const char *uuid,
@@ -62,15 +57,18 @@ VRMS_MUST_CHECK int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const ch
 /* libvirt's error of this thread. */
 int vrms_libvirt_take_error(struct vrms_error *error);
 
-/* The lookup of a call's domain; NULL with libvirt's error set. */
-virDomainPtr vrms_libvirt_lookup(virConnectPtr connection, const struct vrms_domain_id *id);
+/* In a job's thread: opens a connection of the job's own and runs on_domain() on the domain.
+ * on_domain() returns 0, or a negative errno with job->error set. */
+int vrms_libvirt_run_separately(const char *uri, const struct vrms_domain_id *id,
+				struct vrms_worker_job *job,
+				int (*on_domain)(struct vrms_worker_job *, virDomainPtr));
 
 /* 0, or -1 with libvirt's error set. */
 int vrms_libvirt_view(virDomainPtr domain, struct vrms_domain_view *ret_view);
 
-const struct vrms_hypervisor_migration_ops *vrms_libvirt_migration_ops(void);
-const struct vrms_hypervisor_storage_ops *vrms_libvirt_storage_ops(void);
-const struct vrms_hypervisor_definition_ops *vrms_libvirt_definition_ops(void);
+extern const struct vrms_hypervisor_migration_ops vrms_libvirt_migration_ops;
+extern const struct vrms_hypervisor_storage_ops vrms_libvirt_storage_ops;
+extern const struct vrms_hypervisor_definition_ops vrms_libvirt_definition_ops;
 /* Of the everyday port, in a file of its own. */
 int vrms_libvirt_undefine(struct vrms_hypervisor *hypervisor, const char *uuid,
 			  bool drops_snapshots, struct vrms_error *error);

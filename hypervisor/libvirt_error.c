@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <libvirt/virterror.h>
+#include <stdbool.h>
 #include <string.h>
 
 static const struct {
@@ -72,17 +73,6 @@ static int store(const struct vrms_libvirt_failure *failure, int rc, const char 
 	return rc;
 }
 
-static int from_system_errno(int number)
-{
-	switch (number) {
-	case EACCES:
-	case EPERM:
-		return -EACCES;
-	default:
-		return -EIO;
-	}
-}
-
 int vrms_libvirt_error_from(const struct vrms_libvirt_failure *failure, struct vrms_error *error)
 {
 	if (failure->domain == VIR_FROM_RPC && failure->code != VIR_ERR_UNKNOWN_HOST) {
@@ -98,8 +88,8 @@ int vrms_libvirt_error_from(const struct vrms_libvirt_failure *failure, struct v
 			return store(failure, by_code[i].rc, NULL, error);
 		}
 	}
-	if (failure->code == VIR_ERR_SYSTEM_ERROR) {
-		return store(failure, from_system_errno(failure->system_errno), NULL, error);
-	}
-	return store(failure, -EIO, NULL, error);
+	bool is_denied = failure->code == VIR_ERR_SYSTEM_ERROR &&
+			 (failure->system_errno == EACCES || failure->system_errno == EPERM);
+
+	return store(failure, is_denied ? -EACCES : -EIO, NULL, error);
 }

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/thread.h"
+
 struct vrms_worker {
 	pthread_mutex_t lock;
 	pthread_cond_t changed; /* counts on CLOCK_MONOTONIC */
@@ -18,16 +20,12 @@ struct vrms_worker {
 struct vrms_worker *vrms_worker_new(void)
 {
 	struct vrms_worker *worker = calloc(1, sizeof(*worker));
-	pthread_condattr_t attributes;
 
 	if (worker == NULL) {
 		return NULL;
 	}
 	pthread_mutex_init(&worker->lock, NULL);
-	pthread_condattr_init(&attributes);
-	pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-	pthread_cond_init(&worker->changed, &attributes);
-	pthread_condattr_destroy(&attributes);
+	vrms_thread_condition_init(&worker->changed);
 	return worker;
 }
 
@@ -126,25 +124,11 @@ int vrms_worker_begin(struct vrms_worker *worker, struct vrms_worker_job *job)
 	return rc;
 }
 
-static struct timespec monotonic_in_ms(int64_t ms)
-{
-	struct timespec time;
-
-	clock_gettime(CLOCK_MONOTONIC, &time);
-	time.tv_sec += ms / 1000;
-	time.tv_nsec += ms % 1000 * 1000000;
-	if (time.tv_nsec >= 1000000000) {
-		time.tv_sec++;
-		time.tv_nsec -= 1000000000;
-	}
-	return time;
-}
-
 int vrms_worker_wait(struct vrms_worker *worker, const struct vrms_clock *clock,
 		     int64_t deadline_ms, bool abandon)
 {
 	int64_t left_ms = deadline_ms - vrms_clock_now_ms(clock);
-	struct timespec until = monotonic_in_ms(left_ms > 0 ? left_ms : 0);
+	struct timespec until = vrms_timespec_in(CLOCK_MONOTONIC, left_ms > 0 ? left_ms : 0);
 	int rc = 0;
 
 	pthread_mutex_lock(&worker->lock);

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "hypervisor/libvirt_call.h"
 #include "hypervisor/libvirt_connect.h"
-#include "hypervisor/libvirt_error.h"
 #include "hypervisor/worker.h"
 
 enum { AGAIN_MS = 200, LOOK_MS = 10, GRACE_MS = 1000 };
@@ -87,18 +87,6 @@ struct question {
 	char *names;
 };
 
-static int take_error(struct vrms_error *error)
-{
-	const virError *last = virGetLastError();
-	const struct vrms_libvirt_failure failure = {
-	    .code = last == NULL ? 0 : last->code,
-	    .domain = last == NULL ? 0 : last->domain,
-	    .message = last == NULL ? "libvirt gives no reason" : last->message,
-	};
-
-	return vrms_libvirt_error_from(&failure, error);
-}
-
 /* Absent is only what libvirt says to be no domain.  A lookup by name that failed for another
  * reason leaves it at that: asked for a UUID, libvirt would say "invalid argument" of a plain name
  * without asking the host at all. */
@@ -125,7 +113,7 @@ static int read_answer(struct question *question, virDomainPtr domain)
 	int is_active = virDomainIsActive(domain);
 
 	if (is_active < 0 && virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
-		return take_error(&question->job.error);
+		return vrms_libvirt_take_error(&question->job.error);
 	}
 	question->answer = is_active == 1 ? VRMS_OUTER_ON : VRMS_OUTER_OFF;
 	return 0;
@@ -150,7 +138,7 @@ static int drop_saved_memory(struct question *question, virDomainPtr domain)
 	    virDomainManagedSaveRemove(domain, 0) == 0) {
 		return 0;
 	}
-	int rc = take_error(&question->job.error);
+	int rc = vrms_libvirt_take_error(&question->job.error);
 	question->answer = VRMS_OUTER_SILENT;
 	return vrms_error_wrap(&question->job.error, rc, "its saved memory");
 }
@@ -171,7 +159,7 @@ static int act(struct question *question, virDomainPtr domain)
 		return 0;
 	}
 	if (rc < 0) {
-		rc = take_error(&question->job.error);
+		rc = vrms_libvirt_take_error(&question->job.error);
 	}
 	/* Whatever it said: what counts is how it is now. */
 	int look_rc = read_answer(question, domain);
@@ -188,7 +176,7 @@ static int ask_about(struct question *question, virConnectPtr connection)
 
 	if (domain == NULL) {
 		if (!is_absent) {
-			return take_error(&question->job.error);
+			return vrms_libvirt_take_error(&question->job.error);
 		}
 		question->answer = VRMS_OUTER_ABSENT;
 		return 0;
@@ -217,7 +205,7 @@ static int list(struct question *question, virConnectPtr connection)
 	int count = virConnectListAllDomains(connection, &domains, 0);
 
 	if (count < 0) {
-		return take_error(&question->job.error);
+		return vrms_libvirt_take_error(&question->job.error);
 	}
 	FILE *out = open_memstream(&question->names, &size);
 	for (int i = 0; i < count; i++) {
@@ -240,7 +228,7 @@ static int run_question(struct vrms_worker_job *job)
 	virConnectPtr connection = vrms_libvirt_connect_to(question->uri, 0);
 
 	if (connection == NULL) {
-		int rc = take_error(&job->error);
+		int rc = vrms_libvirt_take_error(&job->error);
 		return vrms_error_wrap(&job->error, rc, "%s", question->uri);
 	}
 	int rc = question->request == VRMS_OUTER_LIST ? list(question, connection)
