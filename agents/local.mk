@@ -80,7 +80,7 @@ agents_libvrms_sanagent_a_SOURCES = agents/san/san_params.h agents/san/san_setti
 	agents/san/san_marks.c agents/san/san_marks.h \
 	agents/san/san_off.c agents/san/san_off.h \
 	agents/san/san_users.c agents/san/san_users.h
-SAN_AGENT_LIBS = agents/libvrms-sanagent.a $(LVM_LIBS) $(SAN_LIBS) $(OCF_LIBS) $(XML_LIBS) -lpthread
+SAN_AGENT_LIBS = agents/libvrms-sanagent.a $(LVM_LIBS) $(SAN_LIBS) $(OCF_LIBS) $(PACEMAKER_CIB_LIBS) -lpthread
 
 fence_PROGRAMS += agents/fence_vrms_scsi
 agents_fence_vrms_scsi_SOURCES = agents/san/fence_scsi.c agents/san/san_watch.c agents/san/san_watch.h

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/xml.h"
 
@@ -99,12 +100,11 @@ static int read_below(const xmlNode *node, char ***ret_paths)
 
 	for (node = vrms_xml_child(node, "backingStore"); vrms_xml_child(node, "source") != NULL;
 	     node = vrms_xml_child(node, "backingStore")) {
-		char **paths = reallocarray(*ret_paths, count + 2, sizeof(*paths));
-
-		if (paths == NULL) {
+		if (VRMS_TRY_RESERVE(*ret_paths, count + 2) < 0) {
 			return -ENOMEM;
 		}
-		*ret_paths = paths;
+		char **paths = *ret_paths;
+
 		paths[count] = read_path(node);
 		paths[count + 1] = NULL;
 		if (paths[count++] == NULL) {
@@ -124,10 +124,9 @@ static enum vrms_drive_device read_device(const xmlNode *node)
 		   : VRMS_DRIVE_DISK;
 }
 
-int vrms_domain_drive_read(const xmlNode *node, struct vrms_domain_drive *ret_drive)
+int vrms_domain_drive_read(const xmlNode *node, struct vrms_domain_drive *drive)
 {
 	const xmlNode *source = vrms_xml_child(node, "source");
-	struct vrms_domain_drive *drive = ret_drive;
 
 	*drive = (struct vrms_domain_drive){
 	    .device = read_device(node),

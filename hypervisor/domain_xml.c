@@ -8,36 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/xml.h"
 
-static void free_document(xmlDoc *document)
-{
-	xmlFreeDoc(document);
-}
-VRMS_DEFINE_CLEANUP(xmlDoc *, free_document);
-
-static void free_xpath(xmlXPathContext *xpath)
-{
-	xmlXPathFreeContext(xpath);
-}
-VRMS_DEFINE_CLEANUP(xmlXPathContext *, free_xpath);
-
-static void free_object(xmlXPathObject *object)
-{
-	xmlXPathFreeObject(object);
-}
-VRMS_DEFINE_CLEANUP(xmlXPathObject *, free_object);
-
-static void free_parser(xmlParserCtxt *parser)
-{
-	xmlFreeParserCtxt(parser);
-}
-VRMS_DEFINE_CLEANUP(xmlParserCtxt *, free_parser);
-
-static void free_xml_text(void *variable)
-{
-	xmlFree(*(void **)variable);
-}
+VRMS_DEFINE_CLEANUP(xmlXPathContext *, xmlXPathFreeContext);
+VRMS_DEFINE_CLEANUP(xmlXPathObject *, xmlXPathFreeObject);
+VRMS_DEFINE_CLEANUP(xmlParserCtxt *, xmlFreeParserCtxt);
 
 int vrms_uuid_normalise(const char *text, char ret_uuid[VRMS_UUID_TEXT_BYTES])
 {
@@ -111,33 +87,25 @@ static int list_add(struct vrms_string_list *list, const char *text)
 		}
 	}
 
-	char **items = reallocarray(list->items, list->count + 1, sizeof(*items));
-	if (items == NULL) {
-		return -ENOMEM;
-	}
-	list->items = items;
-	items[list->count] = strdup(text);
-	if (items[list->count] == NULL) {
-		return -ENOMEM;
-	}
-	list->count++;
-	return 0;
+	char **item = VRMS_TRY_APPEND(list->items, list->count);
+
+	return item == NULL || (*item = strdup(text)) == NULL ? -ENOMEM : 0;
 }
 
 /* Adds what every node of the expression contains. */
 static int list_collect(xmlXPathContext *xpath, const char *expression,
 			struct vrms_string_list *list)
 {
-	xmlXPathObject *object VRMS_CLEANUP(free_objectp) =
+	xmlXPathObject *object VRMS_CLEANUP(xmlXPathFreeObjectp) =
 	    xmlXPathEvalExpression((const xmlChar *)expression, xpath);
 
 	if (object == NULL) {
 		return -ENOMEM;
 	}
 	for (int i = 0; object->nodesetval != NULL && i < object->nodesetval->nodeNr; i++) {
-		xmlChar *content VRMS_CLEANUP(free_xml_text) =
-		    xmlNodeGetContent(object->nodesetval->nodeTab[i]);
-		int rc = content == NULL ? -ENOMEM : list_add(list, (const char *)content);
+		char *content VRMS_CLEANUP(vrms_freep) =
+		    vrms_xml_content(object->nodesetval->nodeTab[i]);
+		int rc = content == NULL ? -ENOMEM : list_add(list, content);
 
 		if (rc < 0) {
 			return rc;
@@ -148,30 +116,16 @@ static int list_collect(xmlXPathContext *xpath, const char *expression,
 
 static bool exists(xmlXPathContext *xpath, const char *expression)
 {
-	xmlXPathObject *object VRMS_CLEANUP(free_objectp) =
+	xmlXPathObject *object VRMS_CLEANUP(xmlXPathFreeObjectp) =
 	    xmlXPathEvalExpression((const xmlChar *)expression, xpath);
 
 	return object != NULL && object->nodesetval != NULL && object->nodesetval->nodeNr > 0;
 }
 
-/* The text of a child of the root, without blanks at its ends; NULL when there is none. */
-static char *child_text(xmlNode *root, const char *name)
-{
-	for (xmlNode *node = root->children; node != NULL; node = node->next) {
-		if (node->type != XML_ELEMENT_NODE || strcmp((const char *)node->name, name) != 0) {
-			continue;
-		}
-		xmlChar *content VRMS_CLEANUP(free_xml_text) = xmlNodeGetContent(node);
-
-		return content == NULL ? NULL : strdup((const char *)content);
-	}
-	return NULL;
-}
-
 static int read_name(xmlNode *root, const char *origin, struct vrms_domain_xml *xml,
 		     struct vrms_error *error)
 {
-	char *name VRMS_CLEANUP(vrms_freep) = child_text(root, "name");
+	char *name VRMS_CLEANUP(vrms_freep) = vrms_xml_content(vrms_xml_child(root, "name"));
 
 	if (name == NULL || name[strspn(name, " \t\r\n")] == '\0') {
 		return vrms_error_set(error, -EINVAL, "%s: the domain has no <name>", origin);
@@ -187,9 +141,10 @@ static int read_name(xmlNode *root, const char *origin, struct vrms_domain_xml *
 static int read_uuid(xmlNode *root, const char *origin, struct vrms_domain_xml *xml,
 		     struct vrms_error *error)
 {
-	char *uuid VRMS_CLEANUP(vrms_freep) = child_text(root, "uuid");
+	const xmlNode *element = vrms_xml_child(root, "uuid");
+	char *uuid VRMS_CLEANUP(vrms_freep) = vrms_xml_content(element);
 
-	if (uuid == NULL) {
+	if (element == NULL || uuid == NULL) {
 		return 0; /* libvirt makes one up at the start */
 	}
 	if (vrms_uuid_normalise(uuid, xml->uuid) < 0) {
@@ -200,46 +155,34 @@ static int read_uuid(xmlNode *root, const char *origin, struct vrms_domain_xml *
 
 static void read_type(xmlNode *root, struct vrms_domain_xml *xml)
 {
-	xmlChar *type VRMS_CLEANUP(free_xml_text) = xmlGetProp(root, (const xmlChar *)"type");
+	char *type VRMS_CLEANUP(vrms_freep) = vrms_xml_attribute(root, "type");
 
-	if (type != NULL && strlen((const char *)type) < sizeof(xml->type)) {
-		memcpy(xml->type, type, strlen((const char *)type) + 1);
+	if (type != NULL && strlen(type) < sizeof(xml->type)) {
+		strcpy(xml->type, type);
 	}
 }
 
 static int read_devices(xmlDoc *document, struct vrms_domain_xml *xml, struct vrms_error *error)
 {
-	xmlXPathContext *xpath VRMS_CLEANUP(free_xpathp) = xmlXPathNewContext(document);
+	xmlXPathContext *xpath VRMS_CLEANUP(xmlXPathFreeContextp) = xmlXPathNewContext(document);
+	const struct {
+		struct vrms_string_list *list;
+		const char *expression;
+	} lists[] = {
+	    {&xml->disks, "/domain/devices/disk[not(@device) or @device='disk' or @device='lun']"
+			  "/source/@*[name()='file' or name()='dev']"},
+	    {&xml->written_files, "/domain/devices/disk[(not(@device) or @device='disk') and "
+				  "not(readonly)]/source/@file"},
+	    {&xml->raw_files,
+	     "/domain/devices/disk[driver/@type='raw' or not(driver/@type)]/source/@file"},
+	    {&xml->pools, "/domain/devices/*/source/@pool"},
+	    {&xml->networks, "/domain/devices/interface/source/@network"},
+	};
 
-	if (xpath == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "domain XML");
-	}
-
-	int rc = list_collect(xpath,
-			      "/domain/devices/disk[not(@device) or @device='disk' or "
-			      "@device='lun']/source/@*[name()='file' or name()='dev']",
-			      &xml->disks);
-	if (rc == 0) {
-		rc = list_collect(xpath,
-				  "/domain/devices/disk[(not(@device) or @device='disk') and "
-				  "not(readonly)]/source/@file",
-				  &xml->written_files);
-	}
-	if (rc == 0) {
-		rc = list_collect(xpath,
-				  "/domain/devices/disk[driver/@type='raw' or "
-				  "not(driver/@type)]/source/@file",
-				  &xml->raw_files);
-	}
-	if (rc == 0) {
-		rc = list_collect(xpath, "/domain/devices/*/source/@pool", &xml->pools);
-	}
-	if (rc == 0) {
-		rc = list_collect(xpath, "/domain/devices/interface/source/@network",
-				  &xml->networks);
-	}
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "domain XML");
+	for (size_t i = 0; i < VRMS_COUNT_OF(lists); i++) {
+		if (xpath == NULL || list_collect(xpath, lists[i].expression, lists[i].list) < 0) {
+			return vrms_error_errno(error, -ENOMEM, "domain XML");
+		}
 	}
 	xml->has_guest_agent =
 	    exists(xpath,
@@ -270,43 +213,44 @@ static int read_nvram(const xmlNode *root, struct vrms_domain_xml *xml)
 	return xml->nvram != NULL ? 0 : -ENOMEM;
 }
 
-static int add_drive(const xmlNode *node, struct vrms_domain_xml *xml)
-{
-	struct vrms_domain_drive *drives =
-	    reallocarray(xml->drives, xml->drive_count + 1, sizeof(*drives));
-
-	if (drives == NULL) {
-		return -ENOMEM;
-	}
-	xml->drives = drives;
-	return vrms_domain_drive_read(node, &drives[xml->drive_count++]);
-}
-
 static int read_machine(const xmlNode *root, struct vrms_domain_xml *xml, struct vrms_error *error)
 {
 	const xmlNode *devices = vrms_xml_child(root, "devices");
-	int rc = read_nvram(root, xml);
 
-	for (const xmlNode *node = devices != NULL ? devices->children : NULL;
-	     node != NULL && rc == 0; node = node->next) {
-		if (vrms_xml_is_named(node, "disk")) {
-			rc = add_drive(node, xml);
-		} else if (vrms_xml_is_named(node, "tpm")) {
-			xml->has_tpm =
-			    vrms_xml_has(vrms_xml_child(node, "backend"), "type", "emulator");
+	VRMS_XML_FOR_EACH (disk, devices, "disk") {
+		struct vrms_domain_drive *drive = VRMS_TRY_APPEND(xml->drives, xml->drive_count);
+
+		if (drive == NULL || vrms_domain_drive_read(disk, drive) < 0) {
+			return vrms_error_errno(error, -ENOMEM, "domain XML");
 		}
 	}
-	return rc < 0 ? vrms_error_errno(error, rc, "domain XML") : 0;
+	VRMS_XML_FOR_EACH (tpm, devices, "tpm") {
+		xml->has_tpm = vrms_xml_has(vrms_xml_child(tpm, "backend"), "type", "emulator");
+	}
+	return read_nvram(root, xml) < 0 ? vrms_error_errno(error, -ENOMEM, "domain XML") : 0;
 }
 
-/* libxml2's message ends with a line break; ours are one line. */
-static int set_parse_error(xmlParserCtxt *parser, const char *origin, struct vrms_error *error)
+/* Unlike vrms_xml_read(), this keeps the blanks, because the text may be printed again. */
+static int read_text(const char *text, size_t bytes, const char *origin, xmlDoc **ret_document,
+		     struct vrms_error *error)
 {
+	xmlParserCtxt *parser VRMS_CLEANUP(xmlFreeParserCtxtp) = xmlNewParserCtxt();
+
+	if (parser == NULL) {
+		return vrms_error_errno(error, -ENOMEM, "%s", origin);
+	}
+	*ret_document =
+	    xmlCtxtReadMemory(parser, text, (int)bytes, NULL, NULL,
+			      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+	if (*ret_document != NULL) {
+		return 0;
+	}
 	const xmlError *cause = xmlCtxtGetLastError(parser);
 
 	if (cause == NULL || cause->message == NULL) {
 		return vrms_error_set(error, -EINVAL, "%s: not well-formed XML", origin);
 	}
+	/* libxml2's message ends with a line break; ours are one line. */
 	return vrms_error_set(error, -EINVAL, "%s: line %d: not well-formed XML: %.*s", origin,
 			      cause->line, (int)strcspn(cause->message, "\n"), cause->message);
 }
@@ -338,105 +282,51 @@ static int read_document(xmlDoc *document, const char *origin, struct vrms_domai
 int vrms_domain_xml_parse(const char *text, size_t bytes, const char *origin,
 			  struct vrms_domain_xml **ret_xml, struct vrms_error *error)
 {
-	xmlParserCtxt *parser VRMS_CLEANUP(free_parserp) = xmlNewParserCtxt();
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = calloc(1, sizeof(*xml));
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 
-	if (parser == NULL || xml == NULL) {
+	if (xml == NULL) {
 		return vrms_error_errno(error, -ENOMEM, "%s", origin);
 	}
 	if (bytes > VRMS_DOMAIN_XML_BYTES_MAX) {
 		return vrms_error_set(error, -EINVAL, "%s: larger than any domain XML", origin);
 	}
-
-	xmlDoc *document VRMS_CLEANUP(free_documentp) =
-	    xmlCtxtReadMemory(parser, text, (int)bytes, NULL, NULL,
-			      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	if (document == NULL) {
-		return set_parse_error(parser, origin, error);
-	}
-
-	int rc = read_document(document, origin, xml, error);
+	int rc = read_text(text, bytes, origin, &document, error);
 	if (rc < 0) {
 		return rc;
 	}
-	*ret_xml = VRMS_TAKE(xml);
-	return 0;
-}
-
-static int keep_tpm_state(xmlDoc *document)
-{
-	xmlXPathContext *xpath VRMS_CLEANUP(free_xpathp) = xmlXPathNewContext(document);
-	xmlXPathObject *object VRMS_CLEANUP(free_objectp) =
-	    xpath == NULL ? NULL
-			  : xmlXPathEvalExpression((const xmlChar *)tpm_without_state, xpath);
-
-	if (object == NULL) {
-		return -ENOMEM;
+	rc = read_document(document, origin, xml, error);
+	if (rc == 0) {
+		*ret_xml = VRMS_TAKE(xml);
 	}
-	for (int i = 0; object->nodesetval != NULL && i < object->nodesetval->nodeNr; i++) {
-		if (xmlSetProp(object->nodesetval->nodeTab[i], (const xmlChar *)"persistent_state",
-			       (const xmlChar *)"yes") == NULL) {
-			return -ENOMEM;
-		}
-	}
-	return 0;
+	return rc;
 }
 
 int vrms_domain_xml_keep_tpm_state(const char *text, size_t bytes, char **ret_text,
 				   struct vrms_error *error)
 {
-	xmlParserCtxt *parser VRMS_CLEANUP(free_parserp) = xmlNewParserCtxt();
-	xmlChar *printed VRMS_CLEANUP(free_xml_text) = NULL;
-	int size = 0;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	int rc = read_text(text, bytes, "domain XML", &document, error);
 
-	if (parser == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "domain XML");
+	if (rc < 0) {
+		return rc;
 	}
-	xmlDoc *document VRMS_CLEANUP(free_documentp) =
-	    xmlCtxtReadMemory(parser, text, (int)bytes, NULL, NULL,
-			      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	if (document == NULL) {
-		return set_parse_error(parser, "domain XML", error);
-	}
-	int rc = keep_tpm_state(document);
-	if (rc == 0) {
-		xmlDocDumpMemory(document, &printed, &size);
-		*ret_text = printed == NULL ? NULL : strdup((const char *)printed);
-		rc = *ret_text == NULL ? -ENOMEM : 0;
-	}
-	return rc < 0 ? vrms_error_errno(error, rc, "domain XML") : 0;
-}
+	xmlXPathContext *xpath VRMS_CLEANUP(xmlXPathFreeContextp) = xmlXPathNewContext(document);
+	xmlXPathObject *found VRMS_CLEANUP(xmlXPathFreeObjectp) =
+	    xpath == NULL ? NULL : xmlXPathEvalExpression(BAD_CAST tpm_without_state, xpath);
 
-static xmlNode *find_child(xmlNode *parent, const char *name)
-{
-	for (xmlNode *node = parent == NULL ? NULL : parent->children; node != NULL;
-	     node = node->next) {
-		if (node->type == XML_ELEMENT_NODE && strcmp((const char *)node->name, name) == 0) {
-			return node;
-		}
+	for (int i = 0; found != NULL && i < xmlXPathNodeSetGetLength(found->nodesetval); i++) {
+		vrms_xml_set(found->nodesetval->nodeTab[i], "persistent_state", "yes");
 	}
-	return NULL;
-}
-
-static int read_text(const char *text, const char *origin, xmlDoc **ret_document,
-		     struct vrms_error *error)
-{
-	xmlParserCtxt *parser VRMS_CLEANUP(free_parserp) = xmlNewParserCtxt();
-
-	if (parser == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "%s", origin);
-	}
-	*ret_document =
-	    xmlCtxtReadMemory(parser, text, (int)strlen(text), NULL, NULL,
-			      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	return *ret_document == NULL ? set_parse_error(parser, origin, error) : 0;
+	*ret_text = found == NULL ? NULL : vrms_xml_print_document(document, 0);
+	return *ret_text == NULL ? vrms_error_errno(error, -ENOMEM, "domain XML") : 0;
 }
 
 /* Puts a copy of the config's <cpu> in the place of the other one. */
 static int replace_processor(xmlNode *root, xmlNode *config_root)
 {
-	xmlNode *old = find_child(root, "cpu");
-	xmlNode *wanted = find_child(config_root, "cpu");
+	xmlNode *old = vrms_xml_child(root, "cpu");
+	xmlNode *wanted = vrms_xml_child(config_root, "cpu");
 	xmlNode *copy = wanted == NULL ? NULL : xmlDocCopyNode(wanted, root->doc, 1);
 
 	if (wanted != NULL && copy == NULL) {
@@ -446,16 +336,10 @@ static int replace_processor(xmlNode *root, xmlNode *config_root)
 		(void)xmlReplaceNode(old, copy);
 	} else if (copy != NULL) {
 		(void)xmlAddChild(root, copy);
-	} else if (old != NULL) {
-		xmlNode *blanks = old->prev;
-
-		xmlUnlinkNode(old);
-		if (blanks != NULL && xmlIsBlankNode(blanks)) {
-			xmlUnlinkNode(blanks);
-			xmlFreeNode(blanks);
-		}
+	} else if (old != NULL && xmlIsBlankNode(old->prev)) {
+		vrms_xml_remove(old->prev);
 	}
-	xmlFreeNode(old);
+	vrms_xml_remove(old);
 	return 0;
 }
 
@@ -483,32 +367,24 @@ static void use_libvirts_quotes(char *text)
 int vrms_domain_xml_keep_processor(const char *text, const char *config, char **ret_text,
 				   struct vrms_error *error)
 {
-	xmlDoc *document VRMS_CLEANUP(free_documentp) = NULL;
-	xmlDoc *wanted VRMS_CLEANUP(free_documentp) = NULL;
-	xmlBuffer *printed = xmlBufferCreate();
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *wanted VRMS_CLEANUP(xmlFreeDocp) = NULL;
 
 	*ret_text = NULL;
-	int rc = printed == NULL ? vrms_error_errno(error, -ENOMEM, "domain XML") : 0;
+	int rc = read_text(text, strlen(text), "the running definition", &document, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = read_text(config, strlen(config), "config", &wanted, error);
+	if (rc < 0) {
+		return rc;
+	}
+	xmlNode *root = xmlDocGetRootElement(document);
 
-	if (rc == 0) {
-		rc = read_text(text, "the running definition", &document, error);
+	if (replace_processor(root, xmlDocGetRootElement(wanted)) < 0 ||
+	    (*ret_text = vrms_xml_print(root, 0)) == NULL) {
+		return vrms_error_errno(error, -ENOMEM, "domain XML");
 	}
-	if (rc == 0) {
-		rc = read_text(config, "config", &wanted, error);
-	}
-	if (rc == 0) {
-		xmlNode *root = xmlDocGetRootElement(document);
-
-		rc = replace_processor(root, xmlDocGetRootElement(wanted));
-		if (rc == 0 && xmlNodeDump(printed, document, root, 0, 0) >= 0) {
-			*ret_text = strdup((const char *)xmlBufferContent(printed));
-		}
-		if (*ret_text != NULL) {
-			use_libvirts_quotes(*ret_text);
-		}
-		rc = rc < 0 || *ret_text == NULL ? vrms_error_errno(error, -ENOMEM, "domain XML")
-						 : 0;
-	}
-	xmlBufferFree(printed);
-	return rc;
+	use_libvirts_quotes(*ret_text);
+	return 0;
 }

@@ -2,6 +2,7 @@
 #include "pacemaker/cib_change.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -77,6 +78,25 @@ int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_chi
 	}
 	rc = query->xpath != NULL && answer->exit_code == NO_SUCH_OBJECT ? -ENXIO : -ENOTCONN;
 	return vrms_error_set(error, rc, "cibadmin --query: %s", last_error_line(answer));
+}
+
+int vrms_cibadmin_has(int64_t timeout_ms, const char *format, ...)
+{
+	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
+	va_list arguments;
+	char *xpath;
+
+	va_start(arguments, format);
+	int rc = vasprintf(&xpath, format, arguments);
+	va_end(arguments);
+	if (rc < 0) {
+		return -ENOMEM;
+	}
+	const struct vrms_cibadmin_query query = {.xpath = xpath, .timeout_ms = timeout_ms};
+
+	rc = vrms_cibadmin_query(&query, &answer, NULL);
+	free(xpath);
+	return rc == 0 ? 1 : rc == -ENXIO ? 0 : rc;
 }
 
 int vrms_cib_fetch(char **ret_text, struct vrms_error *error)

@@ -42,6 +42,10 @@ struct vrms_cibadmin_query {
 VRMS_MUST_CHECK int vrms_cibadmin_query(const struct vrms_cibadmin_query *query,
 					struct vrms_child_result *answer, struct vrms_error *error);
 
+/* Returns 1 when the XPath, which is given as a format, selects something, 0 when it does not, or
+ * an error of vrms_cibadmin_query(). */
+int vrms_cibadmin_has(int64_t timeout_ms, const char *format, ...) VRMS_PRINTF(2, 3);
+
 /* Queries the whole CIB, including its status.  The caller frees the text.
  * Returns 0, -ENOTCONN (no cluster runs here, or cibadmin is missing), -ETIMEDOUT or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_cib_fetch(char **ret_text, struct vrms_error *error);

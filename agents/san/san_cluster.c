@@ -2,39 +2,20 @@
 #include "agents/san/san_cluster.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/child.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "pacemaker/cib_change.h"
 #include "san/members.h"
 
-enum { TOOL_MS = 8000, NO_SUCH_OBJECT = 105 /* CRM_EX_NOSUCH */, POLL_MS = 100 };
+enum { TOOL_MS = 8000, POLL_MS = 100 };
 
 #define WAITING     "vrms-storage"
 #define OUR_STANDBY "yes" /* crm_standby, crmsh and pcs write "on" */
 #define ATTRIBUTE   "//node_state[@uname='%s']/transient_attributes//nvpair"
-
-/* 1: the CIB has something at this XPath; 0: it has not; below 0: no answer. */
-VRMS_PRINTF(1, 2) static int cib_has(const char *format, ...)
-{
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	char xpath[VRMS_SAN_LUNS_MAX * 300];
-	const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TOOL_MS};
-	va_list arguments;
-
-	va_start(arguments, format);
-	vsnprintf(xpath, sizeof(xpath), format, arguments);
-	va_end(arguments);
-	int rc = vrms_child_run(&spec, &result, NULL);
-	if (rc < 0 || result.exit_code == NO_SUCH_OBJECT) {
-		return rc;
-	}
-	return result.exit_code == 0 ? 1 : -ENOTCONN;
-}
 
 int vrms_san_is_configured(const struct vrms_san *san)
 {
@@ -52,12 +33,15 @@ int vrms_san_is_configured(const struct vrms_san *san)
 					 "[contains(@value,'%.*s')]",
 					 length < 250 ? (int)length : 250, unit);
 	}
-	return cib_has("//resources[.//@type='fence_vrms_scsi']//nvpair[@name='luns']%s", tests);
+	return vrms_cibadmin_has(TOOL_MS,
+				 "//resources[.//@type='fence_vrms_scsi']//nvpair[@name='luns']%s",
+				 tests);
 }
 
 bool vrms_san_is_idle(const struct vrms_san *san)
 {
-	return cib_has(
+	return vrms_cibadmin_has(
+		   TOOL_MS,
 		   "//node_state[@uname='%s']//lrm_resource[@class!='stonith']/lrm_rsc_op"
 		   "[contains(@id,'_last_0')][@operation!='stop'][@rc-code!='7'][@rc-code!='5']",
 		   san->node->name) == 0;
@@ -76,39 +60,47 @@ static int set_attribute(const char *name, const char *value, struct vrms_error 
 
 static bool is_in_standby(const struct vrms_san *san)
 {
-	return cib_has(ATTRIBUTE "[@name='standby'][@value='on' or @value='true' or @value='yes']",
-		       san->node->name) > 0;
+	return vrms_cibadmin_has(TOOL_MS,
+				 ATTRIBUTE
+				 "[@name='standby'][@value='on' or @value='true' or @value='yes']",
+				 san->node->name) > 0;
 }
 
 int vrms_san_standby_begin(const struct vrms_san *san, struct vrms_error *error)
 {
-	const struct vrms_clock *clock = san->access.clock;
 	int rc = set_attribute(WAITING, "waiting", error);
 
-	if (rc == 0 && !is_in_standby(san)) {
-		rc = set_attribute("standby", OUR_STANDBY, error);
+	if (rc < 0) {
+		return rc;
 	}
-	int64_t end_ms = vrms_clock_now_ms(clock) + TOOL_MS;
-	while (rc == 0 && !is_in_standby(san)) {
-		if (vrms_clock_now_ms(clock) >= end_ms) {
+	rc = is_in_standby(san) ? 0 : set_attribute("standby", OUR_STANDBY, error);
+	if (rc < 0) {
+		return rc;
+	}
+	struct vrms_deadline deadline = vrms_deadline_in(san->access.clock, TOOL_MS);
+
+	while (!is_in_standby(san)) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT,
 					      "the standby does not reach the CIB");
 		}
-		vrms_clock_sleep_ms(clock, POLL_MS);
 	}
-	return rc;
+	return 0;
 }
 
 int vrms_san_standby_end(const struct vrms_san *san, struct vrms_error *error)
 {
-	int rc = cib_has(ATTRIBUTE "[@name='" WAITING "'][@value='waiting']", san->node->name);
+	int rc = vrms_cibadmin_has(TOOL_MS, ATTRIBUTE "[@name='" WAITING "'][@value='waiting']",
+				   san->node->name);
 
 	if (rc == 0) {
 		return 0;
 	}
-	rc = rc < 0 ? rc
-		    : cib_has(ATTRIBUTE "[@name='standby'][@value='" OUR_STANDBY "']",
-			      san->node->name);
+	if (rc > 0) {
+		rc = vrms_cibadmin_has(TOOL_MS,
+				       ATTRIBUTE "[@name='standby'][@value='" OUR_STANDBY "']",
+				       san->node->name);
+	}
 	if (rc < 0) {
 		return vrms_error_set(error, rc, "Pacemaker gives no answer");
 	}
@@ -157,16 +149,14 @@ static enum vrms_san_fence_status query_fencer(const char *node, time_t since, b
 				    NULL};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TOOL_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	xmlDoc *document;
 
-	if (vrms_child_run(&spec, &result, NULL) < 0 || result.exit_code != 0 ||
-	    vrms_xml_read(result.output, result.output_size, argv[0], &document, NULL) < 0) {
+	if (vrms_child_run(&spec, &result, NULL) < 0 || result.exit_code != 0) {
 		return VRMS_SAN_STATUS_UNKNOWN;
 	}
-	enum vrms_san_fence_status fence_status =
-	    evaluate_history(xmlDocGetRootElement(document), since);
-	xmlFreeDoc(document);
-	return fence_status;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(result.output);
+
+	return document == NULL ? VRMS_SAN_STATUS_UNKNOWN
+				: evaluate_history(xmlDocGetRootElement(document), since);
 }
 
 /* Both halves of a pair have quorum.  A host that was fenced or shut down is expected "down". */
@@ -174,7 +164,8 @@ static bool is_authoritative(const struct vrms_san *san, const struct vrms_san_r
 {
 	return ring->is_quorate &&
 	       (!ring->is_pair || ring->member_count > 1 ||
-		cib_has("//node_state[@uname!='%s'][@expected='member']", san->node->name) == 0);
+		vrms_cibadmin_has(TOOL_MS, "//node_state[@uname!='%s'][@expected='member']",
+				  san->node->name) == 0);
 }
 
 enum vrms_san_fence_status vrms_san_fence_status_query(const struct vrms_san *san, time_t since,

@@ -6,119 +6,56 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/xml.h"
+
 enum { ID_BYTES_MAX = 512 };
-
-static void free_textp(xmlChar **text)
-{
-	xmlFree(*text);
-}
-
-/* Compares an attribute; a missing one equals nothing. */
-static bool has_attribute(const xmlNode *node, const char *name, const char *value)
-{
-	xmlChar *text VRMS_CLEANUP(free_textp) = xmlGetProp(node, BAD_CAST name);
-
-	return text != NULL && strcmp((const char *)text, value) == 0;
-}
-
-static bool is_element(const xmlNode *node, const char *name)
-{
-	return node->type == XML_ELEMENT_NODE && strcmp((const char *)node->name, name) == 0;
-}
-
-static const xmlNode *first_set(const xmlNode *primitive)
-{
-	for (const xmlNode *node = primitive->children; node != NULL; node = node->next) {
-		if (is_element(node, "utilization")) {
-			return node;
-		}
-	}
-	return NULL;
-}
 
 /* The nvpair of this name in any of the sets; NULL: there is none. */
 static const xmlNode *find_pair(const xmlNode *primitive, const char *name)
 {
-	for (const xmlNode *set = primitive->children; set != NULL; set = set->next) {
-		if (!is_element(set, "utilization")) {
-			continue;
-		}
-		for (const xmlNode *pair = set->children; pair != NULL; pair = pair->next) {
-			if (is_element(pair, "nvpair") && has_attribute(pair, "name", name)) {
-				return pair;
-			}
+	VRMS_XML_FOR_EACH (set, primitive, "utilization") {
+		const xmlNode *pair = vrms_xml_find(set, "nvpair", "name", name);
+
+		if (pair != NULL) {
+			return pair;
 		}
 	}
 	return NULL;
 }
 
-/* Copies an id, or makes one from the parts when there is no node. */
-static int set_id(xmlNode *copy, const xmlNode *node, const char *resource, const char *suffix)
+/* Makes an element that has nothing but the id of the original.  It belongs to no document. */
+static int copy_id(const xmlNode *original, xmlNode **ret_copy)
 {
-	char made[ID_BYTES_MAX];
-	xmlChar *text VRMS_CLEANUP(free_textp) = NULL;
+	const char *id = vrms_xml_get(original, "id");
 
-	if (node != NULL) {
-		text = xmlGetProp(node, BAD_CAST "id");
-		if (text == NULL) {
-			return -EBADMSG;
-		}
-	} else if ((size_t)snprintf(made, sizeof(made), "%s-%s", resource, suffix) >=
-		   sizeof(made)) {
+	if (id == NULL) {
 		return -EBADMSG;
 	}
-	const xmlChar *id = text != NULL ? text : BAD_CAST made;
-	return xmlNewProp(copy, BAD_CAST "id", id) == NULL ? -ENOMEM : 0;
+	*ret_copy = xmlNewNode(NULL, original->name);
+	return vrms_xml_set(*ret_copy, "id", id) ? 0 : -ENOMEM;
 }
 
-/* The copy of this set in the update, made when it is not there yet. */
-static int provide_set(xmlNode *update, const xmlNode *set, const char *resource, xmlNode **ret_set)
-{
-	xmlNode *copy = xmlNewNode(NULL, BAD_CAST "utilization");
-	int rc = copy == NULL ? -ENOMEM : set_id(copy, set, resource, "utilization");
-
-	if (rc < 0) {
-		xmlFreeNode(copy);
-		return rc;
-	}
-	xmlChar *id VRMS_CLEANUP(free_textp) = xmlGetProp(copy, BAD_CAST "id");
-	for (xmlNode *old = update->children; old != NULL; old = old->next) {
-		if (has_attribute(old, "id", (const char *)id)) {
-			xmlFreeNode(copy);
-			*ret_set = old;
-			return 0;
-		}
-	}
-	*ret_set = xmlAddChild(update, copy);
-	return 0;
-}
-
+/* A set and a pair that exist keep their ids. */
 static int add_pair(xmlNode *update, const xmlNode *primitive, const xmlNode *pair,
 		    const char *name, const char *value)
 {
-	xmlChar *resource VRMS_CLEANUP(free_textp) = xmlGetProp(primitive, BAD_CAST "id");
-	char suffix[64];
-	xmlNode *set;
+	const xmlNode *set = pair != NULL ? pair->parent : vrms_xml_child(primitive, "utilization");
+	const char *resource = vrms_xml_get(primitive, "id");
+	char new_set_id[ID_BYTES_MAX], new_pair_id[ID_BYTES_MAX];
 
-	if (resource == NULL) {
+	(void)snprintf(new_set_id, ID_BYTES_MAX, "%s-utilization", resource);
+	int length = snprintf(new_pair_id, ID_BYTES_MAX, "%s-utilization-%s", resource, name);
+	const char *set_id = set != NULL ? vrms_xml_get(set, "id") : new_set_id;
+	const char *pair_id = pair != NULL ? vrms_xml_get(pair, "id") : new_pair_id;
+
+	if (set_id == NULL || pair_id == NULL || (pair == NULL && length >= ID_BYTES_MAX)) {
 		return -EBADMSG;
 	}
-	int rc = provide_set(update, pair != NULL ? pair->parent : first_set(primitive),
-			     (const char *)resource, &set);
-	if (rc < 0) {
-		return rc;
-	}
-	xmlNode *copy = xmlNewChild(set, NULL, BAD_CAST "nvpair", NULL);
-	if (copy == NULL) {
-		return -ENOMEM;
-	}
-	(void)snprintf(suffix, sizeof(suffix), "utilization-%s", name);
-	rc = set_id(copy, pair, (const char *)resource, suffix);
-	if (rc == 0 && (xmlNewProp(copy, BAD_CAST "name", BAD_CAST name) == NULL ||
-			xmlNewProp(copy, BAD_CAST "value", BAD_CAST value) == NULL)) {
-		rc = -ENOMEM;
-	}
-	return rc;
+	xmlNode *copy = vrms_xml_find(update, "utilization", "id", set_id)
+			    ?: vrms_xml_add(update, "utilization", "id", set_id, NULL);
+
+	copy = vrms_xml_add(copy, "nvpair", "id", pair_id, "name", name, "value", value, NULL);
+	return copy == NULL ? -ENOMEM : 0;
 }
 
 static int compare_set(struct vrms_utilization_diff *diff, const xmlNode *primitive,
@@ -128,29 +65,19 @@ static int compare_set(struct vrms_utilization_diff *diff, const xmlNode *primit
 	const xmlNode *pair = find_pair(primitive, name);
 
 	(void)snprintf(value, sizeof(value), "%" PRIu64, number);
-	if (pair != NULL && has_attribute(pair, "value", value)) {
+	if (vrms_xml_has(pair, "value", value)) {
 		return 0;
 	}
-	if (diff->update == NULL) {
-		diff->update = xmlNewNode(NULL, BAD_CAST "primitive");
-		int rc =
-		    diff->update == NULL ? -ENOMEM : set_id(diff->update, primitive, NULL, NULL);
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return add_pair(diff->update, primitive, pair, name, value);
+	int rc = diff->update == NULL ? copy_id(primitive, &diff->update) : 0;
+
+	return rc < 0 ? rc : add_pair(diff->update, primitive, pair, name, value);
 }
 
 static int compare_unset(xmlNode **removal, const xmlNode *primitive, const char *name)
 {
 	const xmlNode *pair = find_pair(primitive, name);
 
-	if (pair == NULL) {
-		return 0;
-	}
-	*removal = xmlNewNode(NULL, BAD_CAST "nvpair");
-	return *removal == NULL ? -ENOMEM : set_id(*removal, pair, NULL, NULL);
+	return pair == NULL ? 0 : copy_id(pair, removal);
 }
 
 int vrms_utilization_compare(const struct vrms_utilization *wanted, const xmlNode *primitive,
@@ -159,8 +86,8 @@ int vrms_utilization_compare(const struct vrms_utilization *wanted, const xmlNod
 	struct vrms_utilization_diff diff = {0};
 	int rc = 0;
 
-	if (!is_element(primitive, "primitive") ||
-	    !has_attribute(primitive, "id", wanted->resource)) {
+	if (!vrms_xml_is_named(primitive, "primitive") ||
+	    !vrms_xml_has(primitive, "id", wanted->resource)) {
 		return vrms_error_set(error, -EBADMSG, "%s: the CIB gave another element",
 				      wanted->resource);
 	}

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_cluster.h"
 
-#include <libxml/parser.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -9,6 +8,8 @@
 #include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_obstacle.h"
 #include "common/xml.h"
+#include "common/xml_read.h"
+#include "pacemaker/cib_change.h"
 
 enum { QUERY_MS = 3000, XPATH_BYTES = 2048 };
 
@@ -22,44 +23,20 @@ enum { QUERY_MS = 3000, XPATH_BYTES = 2048 };
 	" | /cib/status/node_state/lrm/*/lrm_resource[@type='remote']"                           \
 	"[@id=/cib/configuration/resources//primitive/@id]"                                      \
 	"/lrm_rsc_op[@id=concat(../@id,'" REMOTE_FAILURE "')]"                                   \
-	" | /cib/configuration/constraints/*[@id='" VRMS_VM_MOVE_PREFIX "%s']"                   \
-	" | /cib/configuration/resources//*[@id='" VRMS_VM_HOLD_PREFIX "%s']/rule/date_expression"
+	" | /cib/configuration/constraints/*[@id='" VRMS_CIB_MOVE_PREFIX "%s']"                  \
+	" | /cib/configuration/resources//*[@id='" VRMS_CIB_ABORT_PREFIX                         \
+	"%s']/rule/date_expression"
 
-static xmlDoc *query(const struct vrms_vm *vm)
+/* xpath: NULL for the whole CIB. */
+static bool query(const struct vrms_vm *vm, const char *xpath, struct vrms_child_result *answer)
 {
-	char xpath[XPATH_BYTES];
-	const char *const argv[] = {"cibadmin", "--query", "--no-children", "--xpath", xpath, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = QUERY_MS};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_error ignored;
+	const struct vrms_cibadmin_query request = {.xpath = xpath,
+						    .no_children = xpath != NULL,
+						    .timeout_ms = QUERY_MS,
+						    .run = vm->host->run_program,
+						    .context = vm->host->context};
 
-	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance, vm->call->instance);
-	if (vm->host->run_program(vm->host->context, &spec, &result, &ignored) < 0 ||
-	    result.exit_code != 0) {
-		return NULL;
-	}
-	return xmlReadMemory(result.output, (int)strlen(result.output), "cibadmin", NULL,
-			     XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING |
-				 XML_PARSE_NOBLANKS);
-}
-
-/* Since Pacemaker 2.1.7 "in_ccm" and "crmd" hold a time, or 0, in place of a word. */
-static bool is_up(const xmlNode *state, const char *name, const char *word)
-{
-	const char *value = vrms_xml_get(state, name) ?: "";
-
-	return strcmp(value, word) == 0 || strtoll(value, NULL, 10) > 0;
-}
-
-static bool is_remote(const xmlNode *state)
-{
-	return vrms_xml_has(state, "remote_node", "true");
-}
-
-static bool is_online(const xmlNode *state)
-{
-	return is_up(state, "in_ccm", "true") &&
-	       (is_remote(state) || is_up(state, "crmd", "online"));
+	return vrms_cibadmin_query(&request, answer, NULL) == 0;
 }
 
 static bool is_leaving(const xmlNode *state)
@@ -70,13 +47,8 @@ static bool is_leaving(const xmlNode *state)
 /* The first element of that name with the same value of the attribute as `like`, or NULL. */
 static const xmlNode *find_same(const xmlNode *answer, const xmlNode *like, const char *attribute)
 {
-	const char *name = (const char *)like->name;
-	const xmlNode *at = vrms_xml_child(answer, name);
-
-	while (at != NULL && !vrms_xml_has(at, attribute, vrms_xml_get(like, attribute))) {
-		at = vrms_xml_next(at, name);
-	}
-	return at;
+	return vrms_xml_find(answer, (const char *)like->name, attribute,
+			     vrms_xml_get(like, attribute));
 }
 
 /* A remote node stays "in_ccm" until it is fenced; its loss shows as a new failure of its
@@ -86,8 +58,7 @@ static bool has_lost_connection(const xmlNode *first, const xmlNode *now, const 
 	char id[VRMS_VM_NODE_BYTES + sizeof(REMOTE_FAILURE)];
 
 	(void)snprintf(id, sizeof(id), "%s" REMOTE_FAILURE, vrms_xml_get(state, "id") ?: "");
-	for (const xmlNode *op = vrms_xml_child(now, "lrm_rsc_op"); op != NULL;
-	     op = vrms_xml_next(op, "lrm_rsc_op")) {
+	VRMS_XML_FOR_EACH (op, now, "lrm_rsc_op") {
 		if (vrms_xml_has(op, "id", id) &&
 		    find_same(first, op, "transition-magic") == NULL) {
 			return true;
@@ -102,13 +73,13 @@ static bool is_lost(const xmlNode *first, const xmlNode *now, const xmlNode *sta
 {
 	const xmlNode *before = find_same(first, state, "id");
 
-	if (before == NULL || !is_online(before)) {
+	if (before == NULL || !vrms_cib_state_is_online(before)) {
 		return false;
 	}
-	if (is_remote(state)) {
+	if (vrms_cib_state_is_remote(state)) {
 		return has_lost_connection(first, now, state);
 	}
-	return !is_online(state) &&
+	return !vrms_cib_state_is_online(state) &&
 	       (!is_leaving(before) || vrms_xml_has(state, "expected", "member"));
 }
 
@@ -125,12 +96,12 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 	};
 	(void)snprintf(cluster->hold_end, sizeof(cluster->hold_end), "%s",
 		       vrms_xml_get(vrms_xml_child(now, "date_expression"), "end") ?: "");
-	for (const xmlNode *state = vrms_xml_child(now, "node_state"); state != NULL;
-	     state = vrms_xml_next(state, "node_state")) {
+	VRMS_XML_FOR_EACH (state, now, "node_state") {
 		const char *name = vrms_xml_get(state, "uname") ?: "?";
 
 		does_one_leave = does_one_leave || is_leaving(state);
-		does_one_stay = does_one_stay || (is_online(state) && !is_leaving(state));
+		does_one_stay =
+		    does_one_stay || (vrms_cib_state_is_online(state) && !is_leaving(state));
 		if (strcasecmp(name, vm->call->migrate_source) != 0 && has_quorum &&
 		    is_lost(first, now, state)) {
 			(void)snprintf(cluster->lost_node, sizeof(cluster->lost_node), "%s", name);
@@ -141,7 +112,11 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 
 static void poll_once(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
 {
-	xmlDoc *answer = query(vm);
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	char xpath[XPATH_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance, vm->call->instance);
+	xmlDoc *answer = query(vm, xpath, &result) ? vrms_xml_parse(result.output) : NULL;
 
 	if (answer == NULL) {
 		return;
@@ -166,15 +141,10 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
 
 const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm)
 {
-	const char *const argv[] = {"cibadmin", "--query", NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = QUERY_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_error ignored;
-	bool is_read = vm->host->run_program(vm->host->context, &spec, &result, &ignored) == 0 &&
-		       result.exit_code == 0;
 
-	return vrms_vm_hold_obstacle(is_read ? result.output : NULL, vm->call->instance,
-				     vm->call->migrate_source);
+	return vrms_vm_hold_obstacle(query(vm, NULL, &result) ? result.output : NULL,
+				     vm->call->instance, vm->call->migrate_source);
 }
 
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster)

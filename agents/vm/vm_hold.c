@@ -82,12 +82,12 @@ static bool write_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *c
 	char id[ID_BYTES], end[VRMS_VM_DATE_BYTES], xml[TEXT_BYTES];
 	char maintenance[PAIR_BYTES], host[PAIR_BYTES], why[PAIR_BYTES] = "", lost[PAIR_BYTES] = "";
 
-	(void)snprintf(id, sizeof(id), VRMS_VM_HOLD_PREFIX "%s", vm->call->instance);
+	(void)snprintf(id, sizeof(id), VRMS_CIB_ABORT_PREFIX "%s", vm->call->instance);
 	format_date(VRMS_VM_HOLD_S, end);
 	format_pair(id, "maintenance", "true", maintenance);
-	format_pair(id, "vrms-host", vm->call->migrate_source, host);
+	format_pair(id, VRMS_CIB_HOLD_HOST, vm->call->migrate_source, host);
 	if (cluster->hold_end[0] == '\0') {
-		format_pair(id, "vrms-abort-reason", reason, why);
+		format_pair(id, VRMS_CIB_ABORT_REASON, reason, why);
 	}
 	if (cluster->lost_node[0] != '\0') {
 		format_pair(id, "vrms-lost-host", cluster->lost_node, lost);
@@ -119,7 +119,7 @@ void vrms_vm_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluste
 	vrms_log(LOG_NOTICE, "%s: runs on here, in maintenance until the cluster is idle",
 		 vm->call->instance);
 	if (cluster->has_move_constraint) {
-		delete_element(vm, "rsc_location", VRMS_VM_MOVE_PREFIX);
+		delete_element(vm, "rsc_location", VRMS_CIB_MOVE_PREFIX);
 	}
 	vrms_libexec_path("vm-release", release);
 	(void)run(vm, (const char *const[]){release, vm->call->instance, vm->call->migrate_source,
@@ -139,7 +139,7 @@ int vrms_vm_hold_check(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster
 		return vrms_error_set(error, -EBUSY,
 				      "not begun, because the last attempt has just been aborted");
 	}
-	delete_element(vm, "meta_attributes", VRMS_VM_HOLD_PREFIX);
+	delete_element(vm, "meta_attributes", VRMS_CIB_ABORT_PREFIX);
 	cluster->hold_end[0] = '\0';
 	return 0;
 }

@@ -21,12 +21,7 @@
 #define VRMS_AGENTS_VM_VM_HOLD_H
 
 #include "common/error.h"
-
-/* Ids in the CIB; the resource's id follows.  The commands of vrms write the move constraint
- * (placement/io/cib_moves.h), and read the hold's vrms-abort-reason and vrms-lost-host.  Its
- * vrms-host names the source. */
-#define VRMS_VM_HOLD_PREFIX "vrms-abort-"
-#define VRMS_VM_MOVE_PREFIX "vrms-move-"
+#include "pacemaker/cib_hold.h"
 
 enum { VRMS_VM_HOLD_S = 120 };
 

@@ -14,14 +14,9 @@ struct subject {
 	int resource, node;
 };
 
-static const xmlNode *first_constraint(const struct subject *subject)
+static const xmlNode *constraints_of(const struct subject *subject)
 {
-	return xmlFirstElementChild((xmlNode *)vrms_cib_section(subject->cib, "constraints"));
-}
-
-static const xmlNode *next_constraint(const xmlNode *constraint)
-{
-	return xmlNextElementSibling((xmlNode *)constraint);
+	return vrms_cib_section(subject->cib, "constraints");
 }
 
 static int find_subject(void *context, int resource)
@@ -51,10 +46,9 @@ static bool is_in_set(struct subject *subject, const xmlNode *constraint)
 static int64_t score_of(const xmlNode *element, int64_t fallback)
 {
 	const char *text = vrms_xml_get(element, "score");
-	struct vrms_error ignored;
 	int64_t score;
 
-	return text != NULL && vrms_cib_score_parse(text, &score, &ignored) == 0 ? score : fallback;
+	return text != NULL && vrms_cib_score_parse(text, &score, NULL) == 0 ? score : fallback;
 }
 
 /* ---- location constraints */
@@ -76,8 +70,7 @@ static bool names_source(const struct subject *subject, const xmlNode *location)
  * taken to hold. */
 static bool may_score_below(const struct subject *subject, const xmlNode *location, int64_t limit)
 {
-	for (const xmlNode *rule = vrms_xml_child(location, "rule"); rule != NULL;
-	     rule = vrms_xml_next(rule, "rule")) {
+	VRMS_XML_FOR_EACH (rule, location, "rule") {
 		bool holds;
 
 		if (score_of(rule, -VRMS_CIB_INFINITY) < limit &&
@@ -104,8 +97,7 @@ static bool surely_covers_source(struct subject *subject, const xmlNode *locatio
 	if (vrms_xml_get(location, "rsc-pattern") != NULL || is_conditional(location)) {
 		return false;
 	}
-	for (const xmlNode *rule = vrms_xml_child(location, "rule"); rule != NULL;
-	     rule = vrms_xml_next(rule, "rule")) {
+	VRMS_XML_FOR_EACH (rule, location, "rule") {
 		bool holds;
 
 		if (vrms_cib_rule_holds(subject->cib, rule, subject->node, &holds) == 0 && holds) {
@@ -120,7 +112,7 @@ static bool is_discovered(struct subject *subject)
 {
 	bool is_exclusive = false, is_source_listed = false;
 
-	for (const xmlNode *at = first_constraint(subject); at != NULL; at = next_constraint(at)) {
+	VRMS_XML_FOR_EACH (at, constraints_of(subject), NULL) {
 		const char *discovery = vrms_xml_get(at, "resource-discovery") ?: "always";
 
 		if (strcasecmp(discovery, "always") == 0 || !may_locate(subject, at)) {
@@ -218,7 +210,7 @@ static bool stays(const struct subject *dependent, const char *id, int depth)
 	bool is_interleaved =
 	    vrms_cib_is_true(vrms_cib_meta(cib, clone.resource, "interleave"), false);
 
-	for (const xmlNode *at = first_constraint(&clone); at != NULL; at = next_constraint(at)) {
+	VRMS_XML_FOR_EACH (at, constraints_of(&clone), NULL) {
 		const char *needed = needed_by(&clone, at);
 
 		if (is_optional_order(at)) {
@@ -281,7 +273,6 @@ static const char *find_obstacle(struct subject *vm)
 {
 	const struct vrms_cib_node *source = vrms_cib_node(vm->cib, vm->node);
 	const struct vrms_cib_resource *resource = vrms_cib_resource(vm->cib, vm->resource);
-	const char *obstacle = NULL;
 
 	/* A remote node is probed only while its connection is up, which nothing guarantees. */
 	if (source->kind != VRMS_CIB_NODE_MEMBER) {
@@ -296,20 +287,22 @@ static const char *find_obstacle(struct subject *vm)
 	if (!vrms_vm_is_probe_certain(vm->cib, vm->resource, vm->node)) {
 		return "Pacemaker might not probe it on this node";
 	}
-	for (const xmlNode *at = first_constraint(vm); at != NULL && obstacle == NULL;
-	     at = next_constraint(at)) {
-		obstacle = check_constraint(vm, at);
+	VRMS_XML_FOR_EACH (at, constraints_of(vm), NULL) {
+		const char *obstacle = check_constraint(vm, at);
+
+		if (obstacle != NULL) {
+			return obstacle;
+		}
 	}
-	return obstacle;
+	return NULL;
 }
 
 const char *vrms_vm_hold_obstacle(const char *cib_text, const char *resource, const char *node)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct vrms_error ignored;
 
 	if (cib_text == NULL ||
-	    vrms_cib_read(cib_text, strlen(cib_text), "cibadmin", &cib, &ignored) < 0) {
+	    vrms_cib_read(cib_text, strlen(cib_text), "cibadmin", &cib, NULL) < 0) {
 		return "the CIB cannot be read";
 	}
 	struct subject vm = {cib, vrms_cib_find_resource(cib, resource),

@@ -16,6 +16,8 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "pacemaker/cib_change.h"
+#include "pacemaker/controller.h"
 
 enum {
 	PROGRAM_MS = 10000,
@@ -32,19 +34,22 @@ enum {
 #define REFRESH(resource, node) \
 	"crm_resource", "--refresh", "--force", "--resource", resource, "--node", node
 
-/* Returns whether the program has succeeded; ret_output has the first line that it printed. */
-static bool run(const char *const *argv, char ret_output[TEXT_BYTES])
+static bool run(const char *const *argv)
 {
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROGRAM_MS};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_error ignored;
 
-	if (vrms_child_run(&spec, &result, &ignored) < 0 || result.exit_code != 0) {
-		return false;
-	}
-	(void)snprintf(ret_output, TEXT_BYTES, "%.*s", (int)strcspn(result.output, "\n"),
-		       result.output);
-	return true;
+	return vrms_child_check(&spec, NULL) == 0;
+}
+
+/* part: an XPath below the hold, or "" for all of it. */
+static bool delete_from_hold(const char *resource, const char *part)
+{
+	char xpath[TEXT_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath),
+		       "/cib/configuration//meta_attributes[@id='" VRMS_CIB_ABORT_PREFIX "%s']%s",
+		       resource, part);
+	return run(ARGV("cibadmin", "--delete", "--xpath", xpath));
 }
 
 /* crm_resource prints "Cleaned up" when it has sent the request, and then waits for a reply that
@@ -67,69 +72,48 @@ static bool request_refresh(const char *resource, const char *node)
 
 static bool is_cluster_idle(void)
 {
-	char answer[TEXT_BYTES], state[TEXT_BYTES];
+	bool is_idle = false;
 
-	/* The answer is "Designated Controller is: NAME". */
-	if (!run(ARGV("crmadmin", "--dc_lookup"), answer) || strchr(answer, ':') == NULL) {
-		return false;
-	}
-	return run(ARGV("crmadmin", "--status", strrchr(answer, ' ') + 1), state) &&
-	       strstr(state, "S_IDLE") != NULL;
-}
-
-static bool cib_has(const char *xpath)
-{
-	char ignored[TEXT_BYTES];
-
-	return run(ARGV("cibadmin", "--query", "--xpath", xpath), ignored);
+	return vrms_controller_is_idle(NULL, PROGRAM_MS, &is_idle, NULL) == 0 && is_idle;
 }
 
 /* Only while the hold exists.  A pending operation has the status -1. */
 static bool is_failure_recorded(const char *resource, const char *node)
 {
-	char xpath[TEXT_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath),
-		       "/cib[configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']]"
-		       "/status/node_state[@uname='%s']//lrm_resource[@id='%s']"
-		       "/lrm_rsc_op[@operation='migrate_to'][@rc-code!='0'][@op-status!='-1']",
-		       resource, node, resource);
-	return cib_has(xpath);
+	return vrms_cibadmin_has(
+		   PROGRAM_MS,
+		   "/cib[configuration//meta_attributes[@id='" VRMS_CIB_ABORT_PREFIX "%s']]"
+		   "/status/node_state[@uname='%s']//lrm_resource[@id='%s']"
+		   "/lrm_rsc_op[@operation='migrate_to'][@rc-code!='0'][@op-status!='-1']",
+		   resource, node, resource) > 0;
 }
 
 /* A probe beside a migrate_to dates from before the refresh. */
 static bool is_probed(const char *resource, const char *node)
 {
-	char xpath[TEXT_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath),
-		       "/cib/status/node_state[@uname='%s']//lrm_resource[@id='%s']"
-		       "[not(lrm_rsc_op[@operation='migrate_to'])]"
-		       "/lrm_rsc_op[@operation='monitor'][@interval='0'][@op-status!='-1']",
-		       node, resource);
-	return cib_has(xpath);
+	return vrms_cibadmin_has(
+		   PROGRAM_MS,
+		   "/cib/status/node_state[@uname='%s']//lrm_resource[@id='%s']"
+		   "[not(lrm_rsc_op[@operation='migrate_to'])]"
+		   "/lrm_rsc_op[@operation='monitor'][@interval='0'][@op-status!='-1']",
+		   node, resource) > 0;
 }
 
 static bool is_leaving(const char *node)
 {
-	char xpath[TEXT_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath),
-		       "/cib/status/node_state[@uname='%s']/transient_attributes/*"
-		       "/nvpair[@name='shutdown'][@value!='0']",
-		       node);
-	return cib_has(xpath);
+	return vrms_cibadmin_has(PROGRAM_MS,
+				 "/cib/status/node_state[@uname='%s']/transient_attributes/*"
+				 "/nvpair[@name='shutdown'][@value!='0']",
+				 node) > 0;
 }
 
 /* The configuration may have changed since the agent has asked. */
 static bool may_refresh(const char *resource, const char *node)
 {
-	const struct vrms_child_spec spec = {.argv = ARGV("cibadmin", "--query"),
-					     .timeout_ms = PROGRAM_MS};
+	const struct vrms_cibadmin_query query = {.timeout_ms = PROGRAM_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_error ignored;
 
-	return vrms_child_run(&spec, &result, &ignored) == 0 && result.exit_code == 0 &&
+	return vrms_cibadmin_query(&query, &result, NULL) == 0 &&
 	       vrms_vm_hold_obstacle(result.output, resource, node) == NULL;
 }
 
@@ -139,7 +123,7 @@ static bool may_refresh(const char *resource, const char *node)
  * nothing else, and Pacemaker itself drops it at the next election. */
 static void delete_old_migrations(const char *resource, const char *node)
 {
-	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
+	char xpath[TEXT_BYTES];
 
 	(void)
 	    snprintf(xpath, sizeof(xpath),
@@ -147,7 +131,7 @@ static void delete_old_migrations(const char *resource, const char *node)
 		     "/lrm_rsc_op[@operation='migrate_to'][@migrate_target='%s'][@op-status!='-1']"
 		     "[../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id > @call-id]",
 		     resource, node);
-	if (!run(ARGV("cibadmin", "--delete-all", "--force", "--xpath", xpath), ignored)) {
+	if (!run(ARGV("cibadmin", "--delete-all", "--force", "--xpath", xpath))) {
 		vrms_log(LOG_WARNING, "%s: the records of its earlier migrations cannot be deleted",
 			 resource);
 	}
@@ -156,8 +140,6 @@ static void delete_old_migrations(const char *resource, const char *node)
 /* Returns whether Pacemaker knows that the VM is on the node, from a probe or from the failure. */
 static bool settle(const char *resource, const char *node, bool is_late)
 {
-	char ignored[TEXT_BYTES];
-
 	if (!is_failure_recorded(resource, node)) {
 		return is_probed(resource, node);
 	}
@@ -165,7 +147,7 @@ static bool settle(const char *resource, const char *node, bool is_late)
 		return true;
 	}
 	vrms_log(LOG_NOTICE, "%s: its failed migration was recorded; refreshing it", resource);
-	(void)run(ARGV(REFRESH(resource, node)), ignored);
+	(void)run(ARGV(REFRESH(resource, node)));
 	return false;
 }
 
@@ -174,19 +156,13 @@ static bool settle(const char *resource, const char *node, bool is_late)
  * hold loses its end until the probe has been seen. */
 static bool await_probe_at_shutdown(const char *resource, const char *node)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + HOLD_MS;
-	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, HOLD_MS);
 
-	(void)snprintf(xpath, sizeof(xpath),
-		       "/cib/configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']/rule",
-		       resource);
-	(void)run(ARGV("cibadmin", "--delete", "--xpath", xpath), ignored);
+	(void)delete_from_hold(resource, "/rule");
 	while (!settle(resource, node, true)) {
-		if (vrms_clock_now_ms(clock) >= end_ms) {
+		if (!vrms_deadline_pause(&deadline, SHUTDOWN_POLL_MS)) {
 			return false;
 		}
-		vrms_clock_sleep_ms(clock, SHUTDOWN_POLL_MS);
 	}
 	return true;
 }
@@ -194,11 +170,10 @@ static bool await_probe_at_shutdown(const char *resource, const char *node)
 /* Returns false when no probe has come during the whole hold. */
 static bool await_release(const char *resource, const char *node)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t began_ms = vrms_clock_now_ms(clock), due_ms = HOLD_MS_MIN;
+	int64_t began_ms = vrms_now_ms(), due_ms = HOLD_MS_MIN;
 
 	while (!is_leaving(node)) {
-		int64_t held_ms = vrms_clock_now_ms(clock) - began_ms;
+		int64_t held_ms = vrms_now_ms() - began_ms;
 
 		if (held_ms >= HOLD_MS) {
 			return false;
@@ -210,27 +185,21 @@ static bool await_release(const char *resource, const char *node)
 			}
 			due_ms = held_ms + POLL_MS;
 		}
-		vrms_clock_sleep_ms(clock, SHUTDOWN_POLL_MS);
+		vrms_sleep_ms(SHUTDOWN_POLL_MS);
 	}
 	return settle(resource, node, true) || await_probe_at_shutdown(resource, node);
 }
 
 static void release(const char *resource, const char *node)
 {
-	char xpath[TEXT_BYTES], ignored[TEXT_BYTES];
-
 	if (!await_release(resource, node)) {
 		vrms_log(LOG_ERR, "%s: no probe on node %s was seen, so its hold is not removed",
 			 resource, node);
 		return;
 	}
-	(void)snprintf(xpath, sizeof(xpath),
-		       "/cib/configuration//meta_attributes[@id='" VRMS_VM_HOLD_PREFIX "%s']",
-		       resource);
 	vrms_log(LOG_NOTICE, "%s: %s", resource,
-		 run(ARGV("cibadmin", "--delete", "--xpath", xpath), ignored)
-		     ? "Pacemaker manages it again"
-		     : "its hold cannot be removed, and will expire");
+		 delete_from_hold(resource, "") ? "Pacemaker manages it again"
+						: "its hold cannot be removed, and will expire");
 }
 
 int main(int argc, char **argv)
@@ -249,12 +218,11 @@ int main(int argc, char **argv)
 	delete_old_migrations(argv[1], argv[2]);
 
 	bool is_requested = request_refresh(argv[1], argv[2]);
-	pid_t pid = fork();
+	pid_t pid = vrms_fork(VRMS_FORK_NEW_SESSION, NULL, NULL);
 
 	if (pid != 0) {
 		return pid > 0 && is_requested ? 0 : 1;
 	}
-	setsid();
 	release(argv[1], argv[2]);
 	return 0;
 }

@@ -21,7 +21,7 @@ agents: common ocf
 agents/vm: common lvm ocf hypervisor pacemaker agents
 agents/power: common ocf hypervisor
 agents/drbd: common ocf agents
-agents/san: common lvm ocf san
+agents/san: common lvm ocf pacemaker san
 agents/health: common ocf hypervisor agents/vm
 placement/core: common
 placement/io: common pacemaker placement/core
