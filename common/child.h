@@ -38,6 +38,9 @@ enum vrms_child_group {
 	VRMS_CHILD_FOREGROUND,
 };
 
+/* A NULL-terminated list of arguments, which lives until the end of the enclosing block. */
+#define VRMS_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+
 struct vrms_child_spec {
 	const char *const *argv; /* NULL-terminated; argv[0] is looked up in PATH */
 	const char *const *envp; /* NULL: this process's environment */

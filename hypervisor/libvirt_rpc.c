@@ -61,8 +61,7 @@ struct message {
 
 struct session {
 	int fd;
-	const struct vrms_clock *clock;
-	int64_t deadline_ms;
+	struct vrms_deadline deadline;
 	uint32_t serial;
 };
 
@@ -182,8 +181,8 @@ static int parse_uuid(const char *text, uint8_t uuid[UUID_BYTES])
 static int wait_for(const struct session *session, short events, struct vrms_error *error)
 {
 	for (;;) {
-		int64_t left_ms = session->deadline_ms - vrms_clock_now_ms(session->clock);
-		if (left_ms <= 0) {
+		int64_t left_ms = vrms_deadline_left_ms(&session->deadline);
+		if (left_ms == 0) {
 			return vrms_error_set(error, -ETIMEDOUT, "libvirtd does not answer");
 		}
 
@@ -412,7 +411,7 @@ int vrms_libvirt_ask(int fd, const struct vrms_libvirt_question *question,
 		     const struct vrms_clock *clock, int64_t deadline_ms,
 		     struct vrms_libvirt_answer *ret_answer, struct vrms_error *error)
 {
-	struct session session = {.fd = fd, .clock = clock, .deadline_ms = deadline_ms};
+	struct session session = {.fd = fd, .deadline = vrms_deadline_at(clock, deadline_ms)};
 	struct message message;
 
 	int rc = check_auth(&session, &message, error);

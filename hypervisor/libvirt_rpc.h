@@ -42,7 +42,7 @@ VRMS_MUST_CHECK int vrms_libvirt_connect(const char *const *sockets, struct vrms
 /* Asks over a connected stream socket.
  *
  * fd:          non-blocking; the caller closes it.
- * deadline_ms: on `clock`; every wait ends there.
+ * deadline_ms: on `clock`, which is NULL for the system's; every wait ends there.
  * ret_answer:  untouched on failure.
  * Returns 0, -ENOMEDIUM (libvirtd says: no such domain), -EACCES (it wants a
  * log-in), -EREMOTEIO (another error of libvirtd's; its text is in `error`),

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/qemu_process.h"
 
-#include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,12 +10,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/file.h"
 #include "common/parse.h"
+#include "common/process.h"
 
 /* A command line of a guest with hundreds of disks stays below the kernel's own limit. */
 enum { CMDLINE_BYTES_MAX = 4 * 1024 * 1024 };
@@ -36,15 +35,9 @@ const struct vrms_qemu_roots *vrms_qemu_roots_system(void)
 	return &roots;
 }
 
-/* By number: glibc has had wrappers only since 2.36. */
-static int open_pidfd(pid_t pid)
-{
-	return (int)syscall(SYS_pidfd_open, pid, 0);
-}
-
 static int send_signal(int pidfd, int signal)
 {
-	return syscall(SYS_pidfd_send_signal, pidfd, signal, NULL, 0) < 0 ? -errno : 0;
+	return pidfd_send_signal(pidfd, signal, NULL, 0) < 0 ? -errno : 0;
 }
 
 /* A process that ends while we look at it is none, not an error. */
@@ -185,29 +178,6 @@ static int is_machine(const struct vrms_qemu_roots *roots, const char *folder, c
 	return rc;
 }
 
-/* The letter after the last ')': a program may have ')' in its name. */
-static int read_state_letter(const char *proc, pid_t pid, char *ret_letter,
-			     struct vrms_error *error)
-{
-	char path[PATH_BYTES];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-
-	if ((size_t)snprintf(path, sizeof(path), "%s/%d/stat", proc, (int)pid) >= sizeof(path)) {
-		return vrms_error_set(error, -ENAMETOOLONG, "%s: path too long", proc);
-	}
-	int rc = vrms_file_read(path, STAT_BYTES_MAX, &text, NULL, error);
-	if (rc < 0) {
-		return rc;
-	}
-
-	const char *after = strrchr(text, ')');
-	if (after == NULL || after[1] != ' ' || after[2] == '\0') {
-		return vrms_error_set(error, -EBADMSG, "%s: not a process state", path);
-	}
-	*ret_letter = after[2];
-	return 0;
-}
-
 /* Asks the threads of a process whose first thread has ended: they still have the arguments. */
 static int threads_are_ours(const struct vrms_qemu_roots *roots, const char *folder,
 			    const char *name, bool *ret_is_ours, struct vrms_error *error)
@@ -217,30 +187,21 @@ static int threads_are_ours(const struct vrms_qemu_roots *roots, const char *fol
 	if ((size_t)snprintf(path, sizeof(path), "%s/task", folder) >= sizeof(path)) {
 		return vrms_error_set(error, -ENAMETOOLONG, "%s: path too long", folder);
 	}
-	DIR *tasks = opendir(path);
-	if (tasks == NULL) {
-		return vrms_error_errno(error, -errno, "%s", path);
-	}
-
+	struct vrms_process_walk threads VRMS_CLEANUP(vrms_process_walk_done) = {.proc = path};
 	int rc = 0;
-	bool is_ours = false;
-	for (const struct dirent *entry = readdir(tasks); entry != NULL && rc == 0 && !is_ours;
-	     entry = readdir(tasks)) {
-		char thread[PATH_BYTES];
+
+	while (!*ret_is_ours && (rc = vrms_process_next(&threads)) > 0) {
+		char thread[PATH_BYTES + 16];
 		bool is_empty;
-		if (!isdigit((unsigned char)entry->d_name[0]) ||
-		    (size_t)snprintf(thread, sizeof(thread), "%s/%s", path, entry->d_name) >=
-			sizeof(thread)) {
-			continue;
+
+		(void)snprintf(thread, sizeof(thread), "%s/%d", path, (int)threads.pid);
+		rc = is_machine(roots, thread, name, ret_is_ours, &is_empty, error);
+		if (rc < 0 && !has_vanished(rc)) {
+			return rc;
 		}
-		rc = is_machine(roots, thread, name, &is_ours, &is_empty, error);
-		rc = has_vanished(rc) ? 0 : rc;
+		rc = 0;
 	}
-	(void)closedir(tasks);
-	if (rc == 0) {
-		*ret_is_ours = is_ours;
-	}
-	return rc;
+	return rc < 0 ? vrms_error_errno(error, rc, "%s", path) : 0;
 }
 
 static int is_ours(const struct vrms_qemu_roots *roots, pid_t pid, const char *name,
@@ -258,9 +219,9 @@ static int is_ours(const struct vrms_qemu_roots *roots, pid_t pid, const char *n
 		return rc;
 	}
 
-	char letter;
-	rc = read_state_letter(roots->proc, pid, &letter, error);
-	if (rc < 0 || letter != 'Z') {
+	struct vrms_process_stat stat;
+	rc = vrms_process_stat(roots->proc, pid, &stat, error);
+	if (rc < 0 || stat.state != 'Z') {
 		return rc; /* a kernel thread has no arguments either */
 	}
 	return threads_are_ours(roots, folder, name, ret_is_ours, error);
@@ -288,7 +249,7 @@ static int take(const struct vrms_qemu_roots *roots, pid_t pid, const char *name
 	}
 
 	/* The number may have got another owner since: pin the process, then look again. */
-	int pidfd VRMS_CLEANUP(vrms_closep) = open_pidfd(pid);
+	int pidfd VRMS_CLEANUP(vrms_closep) = pidfd_open(pid, 0);
 	if (pidfd < 0) {
 		return errno == ESRCH || errno == EINVAL
 			   ? -ESRCH
@@ -348,28 +309,21 @@ static pid_t read_pid_file(const char *run, const char *name)
 static int scan(const struct vrms_qemu_roots *roots, const char *name,
 		struct vrms_qemu_process *ret_process, struct vrms_error *error)
 {
-	DIR *proc = opendir(roots->proc);
-	if (proc == NULL) {
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {.proc = roots->proc};
+	int rc;
+
+	while ((rc = vrms_process_next(&walk)) > 0) {
+		rc = take(roots, walk.pid, name, ret_process, error);
+		if (rc != -ESRCH) {
+			return rc;
+		}
+	}
+	if (rc < 0) {
 		/* Not -ESRCH or -ENOENT, whatever the reason: this proves nothing. */
-		(void)vrms_error_errno(error, -errno, "%s", roots->proc);
+		(void)vrms_error_errno(error, rc, "%s", roots->proc);
 		return -EIO;
 	}
-
-	int rc = -ESRCH;
-	const struct dirent *entry;
-	errno = 0;
-	while (rc == -ESRCH && (entry = readdir(proc)) != NULL) {
-		int64_t pid;
-		if (vrms_int_parse(entry->d_name, 1, INT32_MAX, &pid, NULL) == 0) {
-			rc = take(roots, (pid_t)pid, name, ret_process, error);
-		}
-		errno = 0;
-	}
-	if (rc == -ESRCH && errno != 0) {
-		rc = vrms_error_errno(error, -EIO, "%s", roots->proc);
-	}
-	(void)closedir(proc);
-	return rc;
+	return -ESRCH;
 }
 
 bool vrms_qemu_has_pid_file(const struct vrms_qemu_roots *roots, const char *name)
@@ -412,9 +366,9 @@ int vrms_qemu_process_state(const struct vrms_qemu_roots *roots,
 			    const struct vrms_qemu_process *process,
 			    enum vrms_qemu_process_state *ret_state, struct vrms_error *error)
 {
-	char letter = '\0';
+	struct vrms_process_stat stat = {0};
 
-	int rc = read_state_letter(roots->proc, process->pid, &letter, error);
+	int rc = vrms_process_stat(roots->proc, process->pid, &stat, error);
 	if (is_dead(process->pidfd)) {
 		*ret_state = VRMS_QEMU_DEAD; /* and what /proc says may be about a successor */
 		return 0;
@@ -423,23 +377,8 @@ int vrms_qemu_process_state(const struct vrms_qemu_roots *roots,
 		return has_vanished(rc) ? -EIO : rc;
 	}
 	/* Source: proc(5).  A zombie that is not dead has threads that still run. */
-	*ret_state = letter == 'T' || letter == 't' ? VRMS_QEMU_STOPPED : VRMS_QEMU_RUNNING;
+	*ret_state = stat.state == 'T' || stat.state == 't' ? VRMS_QEMU_STOPPED : VRMS_QEMU_RUNNING;
 	return 0;
-}
-
-/* True when it died before `until_ms`. */
-static bool wait_for_death(int pidfd, const struct vrms_clock *clock, int64_t until_ms)
-{
-	for (;;) {
-		int64_t left_ms = until_ms - vrms_clock_now_ms(clock);
-		if (left_ms <= 0) {
-			return is_dead(pidfd);
-		}
-		struct pollfd poll_fd = {.fd = pidfd, .events = POLLIN};
-		if (poll(&poll_fd, 1, left_ms < 1000 ? (int)left_ms : 1000) > 0) {
-			return true;
-		}
-	}
 }
 
 /* Time that a KILL needs to take down a guest with much memory, kept back from the grace. */
@@ -457,12 +396,14 @@ int vrms_qemu_process_end(const struct vrms_qemu_process *process, const struct 
 			  int64_t grace_ms, int64_t deadline_ms, struct vrms_error *error)
 {
 	int64_t now_ms = vrms_clock_now_ms(clock);
+	struct vrms_deadline grace =
+	    vrms_deadline_at(clock, grace_end_ms(now_ms, grace_ms, deadline_ms));
+	struct vrms_deadline deadline = vrms_deadline_at(clock, deadline_ms);
 
 	if (grace_ms > 0 && send_signal(process->pidfd, SIGTERM) == 0) {
 		/* A stopped process acts on TERM only when it is let go on. */
 		(void)send_signal(process->pidfd, SIGCONT);
-		if (wait_for_death(process->pidfd, clock,
-				   grace_end_ms(now_ms, grace_ms, deadline_ms))) {
+		if (vrms_process_wait_end(process->pidfd, &grace) == 0) {
 			return 0;
 		}
 	}
@@ -474,7 +415,7 @@ int vrms_qemu_process_end(const struct vrms_qemu_process *process, const struct 
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "killing QEMU, process %d", (int)process->pid);
 	}
-	if (!wait_for_death(process->pidfd, clock, deadline_ms)) {
+	if (vrms_process_wait_end(process->pidfd, &deadline) < 0) {
 		return vrms_error_set(
 		    error, -ETIMEDOUT,
 		    "QEMU, process %d, was killed and does not die: it hangs in the kernel",

@@ -93,7 +93,7 @@ static int call(const json_t *devices, const char *const *arguments, int host_lo
 					     .timeout_ms = CALL_MS,
 					     .output_max = REPORT_BYTES_MAX,
 					     .input_fd = host_lock_fd};
-	int64_t began_ms = vrms_clock_now_ms(vrms_clock_system());
+	int64_t began_ms = vrms_now_ms();
 
 	if (list == NULL || list[0] == '\0') {
 		return vrms_error_set(error, -EINVAL, "%s: no devices", arguments[0]);
@@ -108,7 +108,7 @@ static int call(const json_t *devices, const char *const *arguments, int host_lo
 		return vrms_error_set(error, -ENOPKG,
 				      "lvm is not installed (Debian package: lvm2)");
 	}
-	note_call(arguments, vrms_clock_now_ms(vrms_clock_system()) - began_ms, result->exit_code);
+	note_call(arguments, vrms_now_ms() - began_ms, result->exit_code);
 	return rc < 0 || result->exit_code == 0 ? rc : set_error(arguments[0], result, error);
 }
 
@@ -130,8 +130,8 @@ int vrms_lvm_report(const json_t *devices, const char *command, const char *fiel
 	for (int i = 0; i < READS && rc == -EIO; i++) {
 		vrms_child_result_done(&result);
 		rc = call(devices,
-			  VRMS_LVM_WORDS(command, "--driverloaded=n", "--reportformat=json",
-					 "--units=b", "--nosuffix", "-o", fields, group),
+			  VRMS_ARGV(command, "--driverloaded=n", "--reportformat=json", "--units=b",
+				    "--nosuffix", "-o", fields, group),
 			  -1, &result, error);
 	}
 	json_auto_t *all = rc < 0 ? NULL : json_loads(result.output, 0, NULL);

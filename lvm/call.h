@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "common/child.h"
 #include "common/error.h"
 
 /* A volume of ours has one of these tags, and only a READY one is activated for a VM. */
@@ -17,7 +18,6 @@
 #define VRMS_LV_GONE  "vrms_gone"  /* removed; freed when no host maps it */
 
 #define VRMS_LVM_NOTES_PATH "/run/vrms/lvm-notes"
-#define VRMS_LVM_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* Runs a command, such as {"lvcreate", ...}, of 24 words at most.
  *

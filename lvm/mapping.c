@@ -44,9 +44,9 @@ int vrms_lv_use_add(struct vrms_lv_use *use, const char *path, struct vrms_error
 static int list_mappings(int64_t timeout_ms, json_t **ret_mappings, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {.argv = VRMS_LVM_WORDS("dmsetup", "info", "-c",
-								    "--noheadings", "--separator=:",
-								    "-o", "open,name"),
+	const struct vrms_child_spec spec = {.argv =
+						 VRMS_ARGV("dmsetup", "info", "-c", "--noheadings",
+							   "--separator=:", "-o", "open,name"),
 					     .timeout_ms = timeout_ms};
 	int rc = vrms_child_run(&spec, &result, error);
 
@@ -78,9 +78,8 @@ int vrms_lv_mappings(json_t **ret_mappings, struct vrms_error *error)
 static int remove_mapping(const struct vrms_lv *lv, bool retries, int64_t timeout_ms,
 			  struct vrms_error *error)
 {
-	const struct vrms_child_spec spec = {.argv =
-						 VRMS_LVM_WORDS("dmsetup", "remove", lv->mapping,
-								retries ? "--retry" : NULL),
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("dmsetup", "remove", lv->mapping,
+							       retries ? "--retry" : NULL),
 					     .timeout_ms = timeout_ms};
 
 	return vrms_child_check(&spec, error) < 0
@@ -141,7 +140,7 @@ static int change(const struct vrms_lv_use *use, const json_t *devices, const ch
 	char *paths VRMS_CLEANUP(vrms_freep) = vrms_lvm_join(use->paths, "lv_path=", " || ");
 	json_auto_t *choice = json_sprintf("lv_tags={%s} && (%s)", tag, paths ?: "");
 	const char *const *arguments =
-	    VRMS_LVM_WORDS("lvchange", how, "--select", json_string_value(choice));
+	    VRMS_ARGV("lvchange", how, "--select", json_string_value(choice));
 	int rc = vrms_lvm_run(devices, arguments, use->host_lock_fd, error);
 
 	return rc == -EIO ? vrms_lvm_run(devices, arguments, use->host_lock_fd, error) : rc;
@@ -225,7 +224,5 @@ int vrms_lv_refresh(const char *path, struct vrms_error *error)
 		return rc;
 	}
 	rc = vrms_lv_read(path, &lv, error) ?: vrms_vg_devices(lv.group, devices, error);
-	return rc
-		   ?: vrms_lvm_run(devices, VRMS_LVM_WORDS("lvchange", "--refresh", path), gate,
-				   error);
+	return rc ?: vrms_lvm_run(devices, VRMS_ARGV("lvchange", "--refresh", path), gate, error);
 }

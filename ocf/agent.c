@@ -17,6 +17,14 @@ int64_t vrms_ocf_call_left_ms(const struct vrms_ocf_call *call, int64_t reserve_
 	return left_ms > 0 ? left_ms : 0;
 }
 
+bool vrms_ocf_call_pause(const struct vrms_ocf_call *call, int64_t reserve_ms, int64_t pause_ms)
+{
+	struct vrms_deadline deadline =
+	    vrms_deadline_at(call->clock, call->deadline_ms - reserve_ms);
+
+	return vrms_deadline_pause(&deadline, pause_ms);
+}
+
 void vrms_ocf_exit_reason(const char *text)
 {
 	const char *prefix = getenv("OCF_EXIT_REASON_PREFIX");

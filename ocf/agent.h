@@ -37,6 +37,9 @@ struct vrms_ocf_call {
 /* Milliseconds until the deadline, less `reserve_ms`; never below 0. */
 int64_t vrms_ocf_call_left_ms(const struct vrms_ocf_call *call, int64_t reserve_ms);
 
+/* Sleeps and returns true, unless no more than `reserve_ms` are left of the action's time. */
+bool vrms_ocf_call_pause(const struct vrms_ocf_call *call, int64_t reserve_ms, int64_t pause_ms);
+
 /* One action.
  *
  * Returns 0 with *ret_exit set (VRMS_OCF_SUCCESS beforehand): states such as

@@ -44,12 +44,6 @@ static void set_deadline(const struct job *job)
 	    timeout_ms > 0 ? vrms_clock_now_ms(job->call->clock) + timeout_ms : 0;
 }
 
-static bool is_past_deadline(const struct job *job)
-{
-	return job->call->deadline_ms != 0 &&
-	       vrms_clock_now_ms(job->call->clock) >= job->call->deadline_ms;
-}
-
 /* One request to the device. */
 static int request(const struct job *job, const struct vrms_fence_action *action)
 {
@@ -78,6 +72,9 @@ static int wait_until_off(const struct job *job)
 		return VRMS_FENCE_OK;
 	}
 	set_deadline(job);
+	struct vrms_deadline deadline =
+	    vrms_deadline_at(job->call->clock, job->call->deadline_ms ?: INT64_MAX);
+
 	for (;;) {
 		int rc = request(job, status);
 
@@ -87,13 +84,12 @@ static int wait_until_off(const struct job *job)
 		if (rc != VRMS_FENCE_OK) {
 			return rc;
 		}
-		if (is_past_deadline(job)) {
+		if (!vrms_deadline_pause(&deadline, STATUS_POLL_MS)) {
 			return vrms_error_set(job->error, -ETIMEDOUT,
 					      "%s: still on %" PRId64 " ms after off",
 					      job->call->plug != NULL ? job->call->plug : "node",
 					      job->standard->power_timeout_ms);
 		}
-		vrms_clock_sleep_ms(job->call->clock, STATUS_POLL_MS);
 	}
 }
 

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "san/sense.h"
 
@@ -33,14 +32,6 @@ struct vrms_guest_command {
 
 static const char no_key[] = "this node's key is not on the LUN";
 
-int64_t vrms_guest_now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 void vrms_guest_log(const struct vrms_guest_session *session, const char *what, const char *why)
 {
 	fprintf(stderr, "vrms: LUN %d at %s: %s: %s\n", session->lun, session->portal, what, why);
@@ -53,7 +44,7 @@ static void begin_wait(struct vrms_guest_session *session, const char *cause)
 	}
 	session->cause = cause;
 	if (session->waiting_ms == 0) {
-		session->waiting_ms = vrms_guest_now_ms();
+		session->waiting_ms = vrms_now_ms();
 	}
 }
 
@@ -63,7 +54,7 @@ static void end_wait(struct vrms_guest_session *session)
 		char what[64];
 
 		snprintf(what, sizeof(what), "goes on, after a wait of %.1f s",
-			 (double)(vrms_guest_now_ms() - session->waiting_ms) / 1000);
+			 (double)(vrms_now_ms() - session->waiting_ms) / 1000);
 		vrms_guest_log(session, what, session->cause);
 	}
 	session->waiting_ms = 0;
@@ -151,7 +142,7 @@ static void take_keys(struct vrms_guest_session *session, const struct scsi_task
 	} else {
 		begin_wait(session, no_key);
 		session->state = VRMS_GUEST_READING_KEYS;
-		session->ask_ms = vrms_guest_now_ms() + AGAIN_MS;
+		session->ask_ms = vrms_now_ms() + AGAIN_MS;
 	}
 	if (session->state == VRMS_GUEST_IN) {
 		session->was_in = true;
@@ -165,7 +156,7 @@ static void take_refusal(struct vrms_guest_session *session, struct vrms_sense s
 	    (session->was_in && session->state != VRMS_GUEST_LEAVING)) {
 		if (++session->busy_count > QUICK_TRIES) {
 			begin_wait(session, sense.text);
-			session->ask_ms = vrms_guest_now_ms() + AGAIN_MS;
+			session->ask_ms = vrms_now_ms() + AGAIN_MS;
 		}
 	} else if (session->state == VRMS_GUEST_LEAVING) {
 		session->state = VRMS_GUEST_OUT;
@@ -259,7 +250,7 @@ static void complete(struct vrms_guest_command *command, int status)
 
 static void hold(struct vrms_guest_command *command, int64_t pause_ms)
 {
-	int64_t now_ms = vrms_guest_now_ms();
+	int64_t now_ms = vrms_now_ms();
 
 	command->since_ms = command->since_ms != 0 ? command->since_ms : now_ms;
 	command->due_ms = now_ms + pause_ms;
@@ -298,7 +289,7 @@ static void on_answer(struct iscsi_context *iscsi, int status, void *task, void 
 	(void)iscsi;
 	(void)task;
 	if (is_transient(sense.answer) && !is_for_qemu(session, status, command->task) &&
-	    (command->since_ms == 0 || vrms_guest_now_ms() - command->since_ms < HOLD_MS)) {
+	    (command->since_ms == 0 || vrms_now_ms() - command->since_ms < HOLD_MS)) {
 		bool is_first = command->since_ms == 0; /* under load that is no news */
 
 		if (!is_first) {
@@ -388,7 +379,7 @@ void vrms_guest_advance(struct vrms_guest_session *session)
 	if (session->state >= VRMS_GUEST_IN && TAILQ_EMPTY(&session->held)) {
 		return;
 	}
-	int64_t now_ms = vrms_guest_now_ms();
+	int64_t now_ms = vrms_now_ms();
 	if (session->state < VRMS_GUEST_IN && !session->is_asking && now_ms >= session->ask_ms &&
 	    iscsi_is_logged_in(session->iscsi)) {
 		send_own_command(session);

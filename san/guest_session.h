@@ -17,6 +17,7 @@
 #include <iscsi/scsi-lowlevel.h>
 #include <sys/queue.h>
 
+#include "common/clock.h"
 #include "san/key_file.h"
 
 enum vrms_guest_state {
@@ -56,9 +57,6 @@ struct vrms_guest_session {
 	unsigned busy_count; /* answers in a row that asked to come again */
 	struct vrms_guest_commands held;
 };
-
-/* Milliseconds of the monotonic clock. */
-int64_t vrms_guest_now_ms(void);
 
 /* A line in QEMU's log. */
 void vrms_guest_log(const struct vrms_guest_session *session, const char *what, const char *why);

@@ -59,17 +59,16 @@ static struct vrms_iscsi *begin(struct vrms_iscsi *session)
 /* Serves the connection until the answer is there.  0, -ETIMEDOUT, -EIO. */
 static int wait_for(struct vrms_iscsi *session, int64_t timeout_ms)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-	int64_t end_ms = vrms_clock_now_ms(clock) + timeout_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, timeout_ms);
 
-	if (session->deadline_ms != 0 && session->deadline_ms < end_ms) {
-		end_ms = session->deadline_ms;
+	if (session->deadline_ms != 0 && session->deadline_ms < deadline.end_ms) {
+		deadline.end_ms = session->deadline_ms;
 	}
 	while (!session->is_over) {
 		struct pollfd fd = {.fd = iscsi_get_fd(session->context),
 				    .events = (short)iscsi_which_events(session->context)};
 
-		if (vrms_clock_now_ms(clock) >= end_ms) {
+		if (vrms_deadline_has_passed(&deadline)) {
 			session->is_broken = true;
 			return -ETIMEDOUT;
 		}

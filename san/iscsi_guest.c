@@ -66,7 +66,7 @@ static void set_isid(const struct connected *one)
 static void serve_until_at_rest(struct vrms_guest_session *session, int64_t end_ms)
 {
 	vrms_guest_advance(session);
-	while (session->state < VRMS_GUEST_IN && vrms_guest_now_ms() < end_ms) {
+	while (session->state < VRMS_GUEST_IN && vrms_now_ms() < end_ms) {
 		struct pollfd fd = {.fd = iscsi_get_fd(session->iscsi),
 				    .events = (short)iscsi_which_events(session->iscsi)};
 
@@ -92,21 +92,21 @@ static int log_in(const struct vrms_guest_session *session, int64_t end_ms)
 			return 0;
 		}
 		if (getpeername(iscsi_get_fd(iscsi), (struct sockaddr *)&peer, &size) == 0 ||
-		    errno != ENOTCONN || vrms_guest_now_ms() >= end_ms) {
+		    errno != ENOTCONN || vrms_now_ms() >= end_ms) {
 			return -1;
 		}
 		if (is_first) {
 			vrms_guest_log(session, "waiting", "no connection");
 		}
 		iscsi_disconnect(iscsi);
-		sleep(1);
+		vrms_sleep_ms(1000);
 	}
 }
 
 static int connect_guarded(const struct vrms_guest_session *wanted)
 {
 	struct connected *one = calloc(1, sizeof(*one));
-	int64_t end_ms = vrms_guest_now_ms() + START_MS;
+	int64_t end_ms = vrms_now_ms() + START_MS;
 
 	if (one == NULL || getrandom(one->isid, sizeof(one->isid), 0) != sizeof(one->isid)) {
 		free(one);
@@ -123,7 +123,7 @@ static int connect_guarded(const struct vrms_guest_session *wanted)
 	pthread_mutex_lock(&sessions_lock);
 	LIST_INSERT_HEAD(&sessions, one, link);
 	pthread_mutex_unlock(&sessions_lock);
-	serve_until_at_rest(session, vrms_guest_now_ms() + START_MS);
+	serve_until_at_rest(session, vrms_now_ms() + START_MS);
 	return session->state == VRMS_GUEST_IN || session->state == VRMS_GUEST_UNGUARDED ? 0 : -1;
 }
 
@@ -199,7 +199,7 @@ int iscsi_logout_sync(struct iscsi_context *iscsi)
 
 	if (one != NULL) {
 		vrms_guest_leave(&one->session);
-		serve_until_at_rest(&one->session, vrms_guest_now_ms() + LEAVE_MS);
+		serve_until_at_rest(&one->session, vrms_now_ms() + LEAVE_MS);
 	}
 	return REAL(iscsi_logout_sync)(iscsi);
 }

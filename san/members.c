@@ -1,31 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "san/members.h"
 
-#include <corosync/cmap.h>
 #include <errno.h>
 #include <stdio.h>
+
+#include "common/nodelist.h"
 
 /* The name of one place in the nodelist: "name", or the address in old configurations. */
 static int read_node(cmap_handle_t handle, uint32_t place, struct vrms_san_node *node)
 {
-	static const char *const fields[] = {"name", "ring0_addr"};
-	char key[CMAP_KEYNAME_MAXLEN + 1];
+	char *name VRMS_CLEANUP(vrms_freep) =
+	    vrms_nodelist_string(handle, place, "name")
+		?: vrms_nodelist_string(handle, place, "ring0_addr");
 
-	*node = (struct vrms_san_node){.place = place};
-	snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", place);
-	if (cmap_get_uint32(handle, key, &node->id) != CS_OK) {
-		return -ENOENT;
-	}
-	for (size_t i = 0; i < VRMS_COUNT_OF(fields); i++) {
-		char *name VRMS_CLEANUP(vrms_freep) = NULL;
-
-		snprintf(key, sizeof(key), "nodelist.node.%u.%s", place, fields[i]);
-		if (cmap_get_string(handle, key, &name) == CS_OK) {
-			snprintf(node->name, sizeof(node->name), "%s", name);
-			return 0;
-		}
-	}
-	return -ENOENT;
+	snprintf(node->name, sizeof(node->name), "%s", name ?: "");
+	return name != NULL ? 0 : -ENOENT;
 }
 
 static int read_all(cmap_handle_t handle, struct vrms_san_cluster *cluster,
@@ -39,10 +28,10 @@ static int read_all(cmap_handle_t handle, struct vrms_san_cluster *cluster,
 	snprintf(cluster->name, sizeof(cluster->name), "%s", name);
 	cluster->node_count = 0;
 	for (uint32_t place = 0; place < VRMS_SAN_NODES_MAX; place++) {
-		struct vrms_san_node node;
+		struct vrms_san_node node = {.id = vrms_nodelist_id(handle, place), .place = place};
 
 		/* Places may be missing after a node was removed. */
-		if (read_node(handle, place, &node) == 0) {
+		if (node.id != 0 && read_node(handle, place, &node) == 0) {
 			cluster->nodes[cluster->node_count++] = node;
 		}
 	}

@@ -170,13 +170,12 @@ static int insist(struct view *view, const char *verb, bool (*is_reached)(const 
 			vrms_error_clear(error);
 			return 0;
 		}
-		if (code == EXIT_REFUSED || vrms_ocf_call_left_ms(call, END_RESERVE_MS) == 0) {
+		if (code == EXIT_REFUSED || !vrms_ocf_call_pause(call, END_RESERVE_MS, RETRY_MS)) {
 			return code != 0
 				   ? -EIO
 				   : vrms_error_set(error, -EIO, "drbdadm %s %s had no effect",
 						    verb, view->node.resource);
 		}
-		vrms_clock_sleep_ms(call->clock, RETRY_MS);
 	}
 }
 
@@ -217,14 +216,13 @@ static bool is_connecting(const struct vrms_drbd_resource *state)
 static int settle(struct view *view, int64_t wfc_timeout_ms, struct vrms_error *error)
 {
 	const struct vrms_ocf_call *call = view->node.call;
-	int64_t begin_ms = vrms_clock_now_ms(call->clock);
+	struct vrms_deadline for_peers = vrms_deadline_in(call->clock, wfc_timeout_ms);
 	int rc = look(view, error);
 
-	while (rc == 0 && vrms_ocf_call_left_ms(call, END_RESERVE_MS) > 0 &&
+	while (rc == 0 &&
 	       (is_attaching(&view->state) ||
-		(is_connecting(&view->state) &&
-		 vrms_clock_now_ms(call->clock) - begin_ms < wfc_timeout_ms))) {
-		vrms_clock_sleep_ms(call->clock, POLL_MS);
+		(is_connecting(&view->state) && !vrms_deadline_has_passed(&for_peers))) &&
+	       vrms_ocf_call_pause(call, END_RESERVE_MS, POLL_MS)) {
 		rc = look(view, error);
 	}
 	if (rc == 0 && !view->state.exists) {
@@ -257,10 +255,9 @@ static int bring_up(struct view *view, struct vrms_error *error)
 		vrms_error_clear(error);
 		rc = vrms_drbd_adm(&view->node, "adjust", &code, error);
 		if (code == 0 || attempt == ADJUST_ATTEMPTS ||
-		    vrms_ocf_call_left_ms(call, END_RESERVE_MS) == 0) {
+		    !vrms_ocf_call_pause(call, END_RESERVE_MS, RETRY_MS)) {
 			break;
 		}
-		vrms_clock_sleep_ms(call->clock, RETRY_MS);
 	}
 	if (rc < 0 || code == 0) {
 		return rc;
@@ -354,7 +351,7 @@ static int run_stop(const struct vrms_ocf_call *call, const void *config,
 static int promote(struct view *view, struct vrms_error *error)
 {
 	const struct vrms_ocf_call *call = view->node.call;
-	int64_t until_ms = vrms_clock_now_ms(call->clock) + PROMOTE_RETRY_FOR_MS;
+	struct vrms_deadline retries = vrms_deadline_in(call->clock, PROMOTE_RETRY_FOR_MS);
 
 	while (!is_primary(view)) {
 		int rc = vrms_drbd_check_promotable(&view->state, &view->judgement, error);
@@ -363,11 +360,10 @@ static int promote(struct view *view, struct vrms_error *error)
 			return rc;
 		}
 		rc = insist(view, "primary", is_primary, error);
-		if (rc != -EIO || vrms_clock_now_ms(call->clock) >= until_ms ||
-		    vrms_ocf_call_left_ms(call, END_RESERVE_MS) == 0) {
+		if (rc != -EIO || vrms_deadline_has_passed(&retries) ||
+		    !vrms_ocf_call_pause(call, END_RESERVE_MS, RETRY_MS)) {
 			return rc;
 		}
-		vrms_clock_sleep_ms(call->clock, RETRY_MS);
 		rc = look(view, error);
 		if (rc < 0) {
 			return rc;

@@ -84,13 +84,13 @@ static int quick_monitor(void)
 int main(int argc, char **argv)
 {
 	if (is_plain_monitor(argc, argv)) {
-		int64_t start_ms = vrms_clock_now_ms(vrms_clock_system());
+		int64_t start_ms = vrms_now_ms();
 		int code = quick_monitor();
 
 		if (code >= 0) {
 			return code;
 		}
-		vrms_libexec_shorten_timeout(vrms_clock_now_ms(vrms_clock_system()) - start_ms);
+		vrms_libexec_shorten_timeout(vrms_now_ms() - start_ms);
 	}
 	return vrms_libexec_become(FULL_AGENT, argv);
 }

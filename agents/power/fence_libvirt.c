@@ -351,7 +351,7 @@ void vrms_outers_ask(struct vrms_outers *outers, enum vrms_outer_request request
 {
 	struct vrms_worker *workers[VRMS_OUTER_MAX] = {NULL};
 	struct question *questions[VRMS_OUTER_MAX] = {NULL};
-	int64_t end_ms = deadline_ms;
+	struct vrms_deadline deadline = vrms_deadline_at(clock, deadline_ms);
 
 	for (size_t i = 0; i < outers->count; i++) {
 		if (only < 0 || (size_t)only == i) {
@@ -359,12 +359,13 @@ void vrms_outers_ask(struct vrms_outers *outers, enum vrms_outer_request request
 		}
 	}
 	bool had_enough = false;
-	while (!collect(outers, workers, questions, clock) && vrms_clock_now_ms(clock) < end_ms) {
+	while (!collect(outers, workers, questions, clock) &&
+	       !vrms_deadline_has_passed(&deadline)) {
 		if (!had_enough && is_enough(outers, request)) {
 			int64_t grace_ms = vrms_clock_now_ms(clock) + GRACE_MS;
 
 			had_enough = true;
-			end_ms = grace_ms < end_ms ? grace_ms : end_ms;
+			deadline.end_ms = grace_ms < deadline_ms ? grace_ms : deadline_ms;
 		}
 		vrms_clock_sleep_ms(clock, LOOK_MS);
 	}

@@ -76,16 +76,16 @@ static enum vrms_san_fence_status ask_cluster(const struct vrms_san *san, struct
 
 static void resolve_uncertainty(const struct vrms_san *san, struct survey *survey)
 {
-	const struct vrms_clock *clock = san->access.clock;
+	struct vrms_deadline deadline =
+	    vrms_deadline_at(san->access.clock,
+			     san->access.deadline_ms - 2 * VRMS_SAN_FENCE_STATUS_MS);
 
 	while (survey->worst == VRMS_SAN_UNCERTAIN) {
 		evaluate(san, survey, ask_cluster(san, survey));
 		if (survey->worst != VRMS_SAN_UNCERTAIN ||
-		    san->access.deadline_ms - vrms_clock_now_ms(clock) <
-			2 * VRMS_SAN_FENCE_STATUS_MS) {
+		    !vrms_deadline_pause(&deadline, RETRY_MS)) {
 			return;
 		}
-		vrms_clock_sleep_ms(clock, RETRY_MS);
 	}
 }
 

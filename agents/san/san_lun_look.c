@@ -2,13 +2,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,14 +20,6 @@
 #include "san/wait.h"
 
 enum { BLOCK_BYTES = 4096, WWID_BYTES = 256, SLOW_US = 1000000, AGAIN_MS = 250, CHILD_MS = 1000 };
-
-static int64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
 
 static void add(struct vrms_san_lun_look *look, const struct vrms_lun_reading *reading,
 		const struct vrms_san_lun_config *config)
@@ -54,13 +44,13 @@ static int64_t time_reads(struct vrms_san_session *session, int64_t reads, struc
 	int64_t slowest_us = -1;
 
 	for (int64_t i = 0; i < reads && slowest_us < SLOW_US; i++) {
-		int64_t begin_us = now_us();
+		int64_t begin_us = vrms_now_us();
 		int rc = vrms_san_session_read(session, error);
 
 		if (rc < 0) {
 			return rc;
 		}
-		int64_t took_us = now_us() - begin_us;
+		int64_t took_us = vrms_now_us() - begin_us;
 		slowest_us = took_us > slowest_us ? took_us : slowest_us;
 	}
 	return slowest_us;
@@ -324,7 +314,7 @@ static int64_t time_path(const char *path, const char *id, int64_t reads, struct
 		return fd < 0 ? fd : -ESTALE;
 	}
 	for (int64_t i = 0; i < reads && slowest_us < SLOW_US; i++) {
-		int64_t begin_us = now_us();
+		int64_t begin_us = vrms_now_us();
 
 		ssize_t size = pread(fd, block, BLOCK_BYTES, 0);
 		if (size < 0) {
@@ -333,7 +323,7 @@ static int64_t time_path(const char *path, const char *id, int64_t reads, struct
 		if (size == 0) {
 			return vrms_error_set(error, -ENODATA, "the LUN is empty");
 		}
-		int64_t took_us = now_us() - begin_us;
+		int64_t took_us = vrms_now_us() - begin_us;
 		slowest_us = took_us > slowest_us ? took_us : slowest_us;
 	}
 	return slowest_us;
@@ -350,11 +340,10 @@ static struct timed time_path_within(const char *path, const char *id, int64_t r
 {
 	struct timed timed = {-ETIMEDOUT, {"no answer"}};
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
-	pid_t child = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, &timed.trouble);
+	pid_t child =
+	    vrms_fork(VRMS_FORK_PIPE_FROM_CHILD | VRMS_FORK_NULL_OUTPUT, &fd, &timed.trouble);
 
 	if (child == 0) {
-		close(STDOUT_FILENO);
-		close(STDERR_FILENO);
 		timed.latency_us = time_path(path, id, reads, &timed.trouble);
 		_exit(write(fd, &timed, sizeof(timed)) == sizeof(timed) ? EXIT_SUCCESS
 									: EXIT_FAILURE);
@@ -362,9 +351,9 @@ static struct timed time_path_within(const char *path, const char *id, int64_t r
 	struct pollfd answer = {.fd = fd, .events = POLLIN};
 	if (child > 0 && poll(&answer, 1, (int)timeout_ms) > 0 &&
 	    read(fd, &timed, sizeof(timed)) == sizeof(timed)) {
-		waitpid(child, NULL, 0);
+		vrms_fork_wait(child, VRMS_FORK_NO_LIMIT);
 	} else if (child > 0) {
-		kill(child, SIGKILL);
+		vrms_fork_end(child, 0, 0);
 	}
 	return timed;
 }
@@ -379,23 +368,22 @@ static struct timed time_path_patiently(const char *path, const char *id,
 					const struct looking *looking)
 {
 	const struct vrms_san_lun_times *times = looking->times;
-	const struct vrms_clock *clock = vrms_clock_system();
 	int64_t end_ms = MIN(times->patience_ms, times->deadline_ms);
 
 	for (bool is_first = true;; is_first = false) {
-		int64_t now_ms = vrms_clock_now_ms(clock);
+		int64_t now_ms = vrms_now_ms();
 		int64_t until_ms = MIN(MAX(end_ms, now_ms) + CHILD_MS, times->deadline_ms);
 		struct timed timed =
 		    time_path_within(path, id, looking->config->reads, MAX(until_ms - now_ms, 0));
 
 		if (!may_come_back(timed.latency_us, times) ||
-		    vrms_clock_now_ms(clock) + 2 * AGAIN_MS >= end_ms) {
+		    vrms_now_ms() + 2 * AGAIN_MS >= end_ms) {
 			return timed;
 		}
 		if (is_first) {
 			vrms_log(LOG_NOTICE, "%s: waiting: %s", path, timed.trouble.text);
 		}
-		vrms_clock_sleep_ms(clock, AGAIN_MS);
+		vrms_sleep_ms(AGAIN_MS);
 	}
 }
 

@@ -197,9 +197,12 @@ static int start_process(const struct vrms_san *san, bool is_admitted, struct vr
 {
 	int rc = vrms_san_guests_tell(san, VRMS_SAN_NEWS_REREGISTRATION, error);
 
-	rc = rc < 0 ? rc : vrms_san_detach(error);
-	if (rc <= 0) {
+	if (rc < 0) {
 		return rc;
+	}
+	pid_t pid = vrms_fork(VRMS_SAN_DETACHED, NULL, error);
+	if (pid != 0) {
+		return pid < 0 ? pid : 0;
 	}
 	struct poller poller = {.san = vrms_san_impatient(san),
 				.since = time(NULL),

@@ -2,15 +2,13 @@
 #include "agents/san/san_settings.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/utsname.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/host.h"
 #include "common/log.h"
 #include "san/members.h"
 #include "san/wait.h"
@@ -35,13 +33,11 @@ static void tell(const char *line)
 static const struct vrms_san_node *find_self(const struct vrms_san_cluster *cluster,
 					     const char *in_ring)
 {
-	struct utsname host = {0}, shorter;
+	const char *host = vrms_host_name();
+	char shorter[NAME_BYTES];
 
-	uname(&host);
-	shorter = host;
-	shorter.nodename[strcspn(shorter.nodename, ".")] = '\0';
-	const char *const names[] = {in_ring, getenv("OCF_RESKEY_CRM_meta_on_node"), host.nodename,
-				     shorter.nodename};
+	snprintf(shorter, sizeof(shorter), "%.*s", (int)strcspn(host, "."), host);
+	const char *const names[] = {in_ring, getenv("OCF_RESKEY_CRM_meta_on_node"), host, shorter};
 	const struct vrms_san_node *self = NULL;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names) && self == NULL; i++) {
@@ -140,10 +136,7 @@ static int fill_initiators(const char *text, const char *node, const char *clust
 static int fill_access(const struct vrms_san_settings *settings, const char *node_name,
 		       struct vrms_san *san, struct vrms_error *error)
 {
-	struct utsname host = {0};
-
-	uname(&host);
-	const char *self = san->self != NULL ? san->self->name : host.nodename;
+	const char *self = san->self != NULL ? san->self->name : vrms_host_name();
 	int rc =
 	    fill_initiators(settings->initiator, self, san->cluster.name, &san->of_self, error);
 	if (rc == 0) {
@@ -195,10 +188,7 @@ int vrms_san_make_own(const struct vrms_san_settings *settings, struct vrms_san 
 	int rc = vrms_san_make(settings, NULL, ret_san, error);
 
 	if (rc == 0 && ret_san->self == NULL) {
-		struct utsname host = {0};
-
-		uname(&host);
-		return find_node(host.nodename, ret_san, error);
+		return find_node(vrms_host_name(), ret_san, error);
 	}
 	vrms_san_turn_to_self(ret_san);
 	return rc;
@@ -346,40 +336,14 @@ int vrms_san_run_all(const struct vrms_san *san, enum vrms_pr_goal goal, struct 
 	return vrms_san_each(san, run_job, &goal, error);
 }
 
-int vrms_san_detach(struct vrms_error *error)
-{
-	pid_t pid = fork();
-
-	if (pid < 0) {
-		return vrms_error_errno(error, -errno, "fork");
-	}
-	if (pid == 0) {
-		/* Nobody waits for it, nor for the end of what it prints. */
-		int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-		if (fork() != 0) {
-			_exit(EXIT_SUCCESS);
-		}
-		setsid();
-		dup2(null, STDIN_FILENO);
-		dup2(null, STDOUT_FILENO);
-		dup2(null, STDERR_FILENO);
-		vrms_closep(&null);
-		return 1;
-	}
-	while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
-	}
-	return 0;
-}
-
 int vrms_san_start_behind(const char *command, const char *node, struct vrms_error *error)
 {
-	int rc = vrms_san_detach(error);
+	pid_t pid = vrms_fork(VRMS_SAN_DETACHED, NULL, error);
 
-	if (rc > 0) {
+	if (pid == 0) {
 		setenv("VRMS_FENCE_NODE", node, 1);
 		execl("/bin/sh", "sh", "-c", command, NULL);
 		_exit(EXIT_FAILURE);
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "behind") : 0;
+	return pid < 0 ? vrms_error_wrap(error, pid, "behind") : 0;
 }

@@ -5,6 +5,7 @@
 #ifndef VRMS_AGENTS_SAN_SAN_SETTINGS_H
 #define VRMS_AGENTS_SAN_SAN_SETTINGS_H
 
+#include "common/fork.h"
 #include "san/keys.h"
 #include "san/session.h"
 
@@ -94,7 +95,7 @@ VRMS_MUST_CHECK int vrms_san_run_all(const struct vrms_san *san, enum vrms_pr_go
 VRMS_MUST_CHECK int vrms_san_start_behind(const char *command, const char *node,
 					  struct vrms_error *error);
 
-/* Forks a process that nobody waits for.  Returns 1 in it, 0 in the caller, or -errno. */
-VRMS_MUST_CHECK int vrms_san_detach(struct vrms_error *error);
+/* Flags of vrms_fork() for a process that nobody waits for, nor for the end of what it prints. */
+enum { VRMS_SAN_DETACHED = VRMS_FORK_DETACH | VRMS_FORK_NEW_SESSION | VRMS_FORK_NULL_STDIO };
 
 #endif

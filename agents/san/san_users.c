@@ -10,6 +10,7 @@
 
 #include "common/child.h"
 #include "common/file.h"
+#include "common/process.h"
 #include "lvm/group.h"
 #include "lvm/mapping.h"
 #include "lvm/host_lock.h"
@@ -113,12 +114,14 @@ static bool uses_luns(const struct vrms_san *san, const char *process)
 
 pid_t vrms_san_find_qemu(const struct vrms_san *san)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
 
-	glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &found);
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		if (is_qemu(found.gl_pathv[i]) && uses_luns(san, found.gl_pathv[i])) {
-			return (pid_t)strtol(found.gl_pathv[i] + strlen("/proc/"), NULL, 10);
+	while (vrms_process_next(&walk) > 0) {
+		char folder[32];
+
+		snprintf(folder, sizeof(folder), "/proc/%d", (int)walk.pid);
+		if (is_qemu(folder) && uses_luns(san, folder)) {
+			return walk.pid;
 		}
 	}
 	return 0;

@@ -5,6 +5,7 @@
 #include <libvirt/libvirt.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "agents/vm/vm_record.h"
 #include "common/file.h"
@@ -27,7 +28,6 @@ static int read_config(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		rc = vrms_domain_xml_parse(vm->xml_text, vm->xml_bytes, path, &vm->xml, error);
-		return rc < 0 ? vrms_error_wrap(error, rc, "config") : 0;
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "config") : 0;
 }
@@ -62,19 +62,16 @@ static void identify_by_mark(struct vrms_vm *vm)
 {
 	struct vrms_domain_view domain = {.present = false};
 	struct vrms_error error = {.text = ""};
-	int64_t until_ms = vrms_vm_share_ms(vm, MARK_PERCENT);
+	struct vrms_deadline deadline =
+	    vrms_deadline_at(vm->call->clock, vrms_vm_share_ms(vm, MARK_PERCENT));
 	int rc;
 
-	vm->hypervisor->deadline_ms = until_ms;
-	for (;;) {
+	vm->hypervisor->deadline_ms = deadline.end_ms;
+	do {
 		rc = vm->hypervisor->definition->find_marked(vm->hypervisor, vm->call->instance,
 							     &domain, &error);
-		if (rc != -ENOTCONN || !has_any_machine(vm) ||
-		    vrms_clock_now_ms(vm->call->clock) + MARK_STEP_MS > until_ms) {
-			break;
-		}
-		vrms_clock_sleep_ms(vm->call->clock, MARK_STEP_MS);
-	}
+	} while (rc == -ENOTCONN && has_any_machine(vm) &&
+		 vrms_deadline_pause_within(&deadline, MARK_STEP_MS));
 	if (rc == 0 && domain.present) {
 		vrms_log(LOG_NOTICE, "%s: %s; \"%s\" has migrated here as this resource",
 			 vm->call->instance, vm->config_error.text, domain.id.name);
@@ -167,10 +164,24 @@ bool vrms_vm_is_local_qemu(const struct vrms_vm *vm)
 
 /* --- How it is ------------------------------------------------------------------- */
 
+int64_t vrms_vm_share_up_to_ms(const struct vrms_vm *vm, int percent, int64_t most_ms)
+{
+	int64_t share_ms = vrms_ocf_call_left_ms(vm->call, 0) * percent / 100;
+
+	return vrms_vm_now_ms(vm) + MIN(share_ms, most_ms);
+}
+
 int64_t vrms_vm_share_ms(const struct vrms_vm *vm, int percent)
 {
-	return vrms_clock_now_ms(vm->call->clock) +
-	       vrms_ocf_call_left_ms(vm->call, 0) * percent / 100;
+	return vrms_vm_share_up_to_ms(vm, percent, INT64_MAX);
+}
+
+int vrms_vm_run_program(const struct vrms_vm *vm, const char *const *argv, int64_t timeout_ms,
+			struct vrms_child_result *result, struct vrms_error *error)
+{
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = timeout_ms};
+
+	return vm->host->run_program(vm->host->context, &spec, result, error);
 }
 
 bool vrms_vm_may_still_happen(int rc)
@@ -338,17 +349,13 @@ enum { STEADY_MS = 1000, STEADY_STEP_MS = 100 };
 int vrms_vm_look_steadily(struct vrms_vm *vm, int64_t deadline_ms, struct vrms_vm_look *ret_look,
 			  struct vrms_error *error)
 {
-	int64_t until_ms = vrms_clock_now_ms(vm->call->clock) + STEADY_MS;
+	struct vrms_deadline deadline = vrms_deadline_in(vm->call->clock, STEADY_MS);
+	int rc;
 
-	for (;;) {
-		int rc = vrms_vm_look(vm, deadline_ms, ret_look, error);
-
-		if (rc < 0 || !ret_look->is_orphan ||
-		    vrms_clock_now_ms(vm->call->clock) >= until_ms) {
-			return rc;
-		}
-		vrms_clock_sleep_ms(vm->call->clock, STEADY_STEP_MS);
-	}
+	do {
+		rc = vrms_vm_look(vm, deadline_ms, ret_look, error);
+	} while (rc >= 0 && ret_look->is_orphan && vrms_deadline_pause(&deadline, STEADY_STEP_MS));
+	return rc;
 }
 
 enum { PATIENT_STEP_MS = 250 };
@@ -356,16 +363,15 @@ enum { PATIENT_STEP_MS = 250 };
 int vrms_vm_look_patiently(struct vrms_vm *vm, int64_t deadline_ms, struct vrms_vm_look *ret_look,
 			   struct vrms_error *error)
 {
-	for (;;) {
-		int rc = vrms_vm_look_steadily(vm, deadline_ms, ret_look, error);
+	struct vrms_deadline deadline = vrms_deadline_at(vm->call->clock, deadline_ms);
+	int rc;
 
-		if (rc < 0 || ret_look->source == VRMS_VM_BY_LIBVIRT ||
-		    ret_look->no_libvirt_rc != -ENOTCONN ||
-		    vrms_clock_now_ms(vm->call->clock) + PATIENT_STEP_MS > deadline_ms) {
-			return rc;
-		}
-		vrms_clock_sleep_ms(vm->call->clock, PATIENT_STEP_MS);
-	}
+	do {
+		rc = vrms_vm_look_steadily(vm, deadline_ms, ret_look, error);
+	} while (rc >= 0 && ret_look->source != VRMS_VM_BY_LIBVIRT &&
+		 ret_look->no_libvirt_rc == -ENOTCONN &&
+		 vrms_deadline_pause_within(&deadline, PATIENT_STEP_MS));
+	return rc;
 }
 
 /* --- What is remembered -------------------------------------------------------------- */

@@ -117,6 +117,18 @@ bool vrms_vm_find_drive(struct vrms_vm *vm, const struct vrms_domain_drive *driv
 
 /* A moment that leaves a share of what is left: now + left * percent / 100. */
 int64_t vrms_vm_share_ms(const struct vrms_vm *vm, int percent);
+/* The same, but no more than `most_ms` from now. */
+int64_t vrms_vm_share_up_to_ms(const struct vrms_vm *vm, int percent, int64_t most_ms);
+
+static inline int64_t vrms_vm_now_ms(const struct vrms_vm *vm)
+{
+	return vrms_clock_now_ms(vm->call->clock);
+}
+
+/* Runs a program through vm->host.  Errors: as vrms_child_run(). */
+VRMS_MUST_CHECK int vrms_vm_run_program(const struct vrms_vm *vm, const char *const *argv,
+					int64_t timeout_ms, struct vrms_child_result *result,
+					struct vrms_error *error);
 
 /* --- What happens at the end of an action that found the machine healthy ---------- */
 

@@ -60,13 +60,12 @@ static int await_arrival(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 		if (arrival == NOT_HERE && now_ms >= absent_until_ms) {
 			return vrms_error_set(error, -EIO, "\"%s\" is not here", look->id.name);
 		}
-		if (vrms_ocf_call_left_ms(vm->call, RUN_RESERVE_MS) == 0) {
+		if (!vrms_ocf_call_pause(vm->call, RUN_RESERVE_MS, STEP_MS)) {
 			return rc < 0 ? rc
 				      : vrms_error_set(error, -ETIMEDOUT,
 						       "\"%s\" is here but does not run",
 						       look->id.name);
 		}
-		vrms_clock_sleep_ms(vm->call->clock, STEP_MS);
 	}
 }
 

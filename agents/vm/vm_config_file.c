@@ -113,19 +113,14 @@ static int save_config(struct vrms_vm *vm, const char *uuid, bool *ret_is_writte
 
 static int sync_config(struct vrms_vm *vm, struct vrms_error *error)
 {
-	struct vrms_child_result result = {.exit_code = 0};
-	const char *const argv[] = {sync_program, "-x", vm->config->config, NULL};
-	const struct vrms_child_spec spec = {
-	    .argv = argv,
-	    .timeout_ms = vrms_ocf_call_left_ms(vm->call, 0) / 4 + 1,
-	};
-	int rc = vm->host->run_program(vm->host->context, &spec, &result, error);
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_vm_run_program(vm, VRMS_ARGV(sync_program, "-x", vm->config->config),
+				     vrms_ocf_call_left_ms(vm->call, 0) / 4 + 1, &result, error);
 
 	if (rc == 0 && result.exit_code != 0) {
-		rc = vrms_error_set(error, -EIO, "%s -x %s exited with %d", sync_program,
-				    vm->config->config, result.exit_code);
+		return vrms_error_set(error, -EIO, "%s -x %s exited with %d", sync_program,
+				      vm->config->config, result.exit_code);
 	}
-	vrms_child_result_done(&result);
 	return rc;
 }
 

@@ -91,7 +91,7 @@ static bool read_cache(struct vrms_vm_cache *cache)
 }
 
 /* True only when the domain certainly runs well; false: who knows. */
-static bool runs_well(const struct vrms_clock *clock, int64_t deadline_ms)
+static bool runs_well(int64_t deadline_ms)
 {
 	struct vrms_vm_cache cache;
 	struct vrms_libvirt_answer answer;
@@ -109,7 +109,7 @@ static bool runs_well(const struct vrms_clock *clock, int64_t deadline_ms)
 	const struct vrms_libvirt_question question = {.uri = cache.uri,
 						       .domain = cache.domain,
 						       .uuid = cache.uuid};
-	if (vrms_libvirt_ask(fd, &question, clock, deadline_ms, &answer, NULL) < 0) {
+	if (vrms_libvirt_ask(fd, &question, NULL, deadline_ms, &answer, NULL) < 0) {
 		return false;
 	}
 	return vrms_vm_health_from(answer.state, answer.reason) == VRMS_VM_HEALTHY &&
@@ -131,13 +131,12 @@ int main(int argc, char **argv)
 		return print_metadata();
 	}
 	if (is_plain_monitor(argc, argv)) {
-		const struct vrms_clock *clock = vrms_clock_system();
-		int64_t start_ms = vrms_clock_now_ms(clock);
+		int64_t start_ms = vrms_now_ms();
 
-		if (runs_well(clock, start_ms + quick_ms())) {
+		if (runs_well(start_ms + quick_ms())) {
 			return VRMS_OCF_SUCCESS;
 		}
-		vrms_libexec_shorten_timeout(vrms_clock_now_ms(clock) - start_ms);
+		vrms_libexec_shorten_timeout(vrms_now_ms() - start_ms);
 	}
 	return vrms_libexec_become(FULL_AGENT, argv);
 }

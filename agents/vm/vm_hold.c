@@ -19,10 +19,9 @@ enum {
 
 static bool run(const struct vrms_vm *vm, const char *const *argv)
 {
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROGRAM_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	struct vrms_error error = {.text = ""};
-	int rc = vm->host->run_program(vm->host->context, &spec, &result, &error);
+	int rc = vrms_vm_run_program(vm, argv, PROGRAM_MS, &result, &error);
 
 	if (rc < 0 || result.exit_code != 0) {
 		vrms_log(LOG_WARNING, "%s: %s %s has failed: %s", vm->call->instance, argv[0],
@@ -38,7 +37,7 @@ static void delete_element(const struct vrms_vm *vm, const char *element, const 
 
 	(void)snprintf(xpath, sizeof(xpath), "/cib/configuration//%s[@id='%s%s']", element, prefix,
 		       vm->call->instance);
-	(void)run(vm, (const char *const[]){"cibadmin", "--delete", "--xpath", xpath, NULL});
+	(void)run(vm, VRMS_ARGV("cibadmin", "--delete", "--xpath", xpath));
 }
 
 /* Dates in this form sort as text. */
@@ -98,8 +97,8 @@ static bool write_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *c
 		       "<date_expression id=\"%s.end\" operation=\"lt\" end=\"%s\"/></rule>"
 		       "%s%s%s%s</meta_attributes></primitive>",
 		       vm->call->instance, id, id, id, end, maintenance, host, why, lost);
-	return run(vm, (const char *const[]){"cibadmin", "--modify", "--scope", "resources",
-					     "--xml-text", xml, NULL});
+	return run(vm,
+		   VRMS_ARGV("cibadmin", "--modify", "--scope", "resources", "--xml-text", xml));
 }
 
 void vrms_vm_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster,
@@ -122,8 +121,7 @@ void vrms_vm_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluste
 		delete_element(vm, "rsc_location", VRMS_CIB_MOVE_PREFIX);
 	}
 	vrms_libexec_path("vm-release", release);
-	(void)run(vm, (const char *const[]){release, vm->call->instance, vm->call->migrate_source,
-					    NULL});
+	(void)run(vm, VRMS_ARGV(release, vm->call->instance, vm->call->migrate_source));
 }
 
 int vrms_vm_hold_check(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster,

@@ -14,7 +14,6 @@
 enum {
 	ARGUMENT_COUNT_MAX = 64,
 	PROGRAM_PERCENT = 80, /* of the time left */
-	INFO_MS_MAX = 10000,
 };
 
 int vrms_vm_image_path(const char *config, char *buffer, size_t buffer_bytes)
@@ -36,22 +35,19 @@ static bool is_set(const char *text)
 static int run(struct vrms_vm *vm, const char *const *argv, char **ret_output,
 	       struct vrms_error *error)
 {
-	struct vrms_child_result result = {.exit_code = 0};
-	const struct vrms_child_spec spec = {
-	    .argv = argv,
-	    .timeout_ms = vrms_ocf_call_left_ms(vm->call, 0) * PROGRAM_PERCENT / 100 + 1,
-	};
-	int rc = vm->host->run_program(vm->host->context, &spec, &result, error);
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int64_t timeout_ms = vrms_ocf_call_left_ms(vm->call, 0) * PROGRAM_PERCENT / 100 + 1;
+	int rc = vrms_vm_run_program(vm, argv, timeout_ms, &result, error);
 
 	if (rc == 0 && result.exit_code != 0) {
 		const char *said = result.errors == NULL ? "" : result.errors;
-		rc = vrms_error_set(error, -EIO, "%s exited with %d: %.*s", argv[0],
-				    result.exit_code, (int)strcspn(said, "\n"), said);
+
+		return vrms_error_set(error, -EIO, "%s exited with %d: %.*s", argv[0],
+				      result.exit_code, (int)strcspn(said, "\n"), said);
 	}
 	if (rc == 0 && ret_output != NULL) {
 		*ret_output = VRMS_TAKE(result.output);
 	}
-	vrms_child_result_done(&result);
 	return rc;
 }
 

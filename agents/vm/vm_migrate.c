@@ -17,11 +17,6 @@ enum {
 	EXIT_RESERVE_MS = 500,
 };
 
-static int64_t now_ms(const struct vrms_vm *vm)
-{
-	return vrms_clock_now_ms(vm->call->clock);
-}
-
 static bool is_set(const char *text)
 {
 	return text != NULL && text[0] != '\0';
@@ -282,7 +277,7 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 
 static int await_departure(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_error *error)
 {
-	int64_t until_ms = now_ms(vm) + PROCESS_END_MS_MAX;
+	struct vrms_deadline deadline = vrms_deadline_in(vm->call->clock, PROCESS_END_MS_MAX);
 
 	for (;;) {
 		int rc = vrms_vm_look_steadily(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), look, error);
@@ -290,13 +285,12 @@ static int await_departure(struct vrms_vm *vm, struct vrms_vm_look *look, struct
 		if (rc < 0 || !look->is_active) {
 			return rc;
 		}
-		if (now_ms(vm) >= until_ms ||
-		    vrms_ocf_call_left_ms(vm->call, EXIT_RESERVE_MS) == 0) {
+		if (vrms_deadline_has_passed(&deadline) ||
+		    !vrms_ocf_call_pause(vm->call, EXIT_RESERVE_MS, POLL_MS)) {
 			return vrms_error_set(error, -EIO,
 					      "\"%s\" has migrated and is still active here",
 					      look->id.name);
 		}
-		vrms_clock_sleep_ms(vm->call->clock, POLL_MS);
 	}
 }
 
@@ -389,7 +383,7 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 		return rc;
 	}
 	vrms_log(LOG_INFO, "%s: migrated to node %s in %lld ms", look.domain.id.name,
-		 vm->call->migrate_target, (long long)(now_ms(vm) - journey.started_ms));
+		 vm->call->migrate_target, (long long)(vrms_vm_now_ms(vm) - journey.started_ms));
 	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
 }

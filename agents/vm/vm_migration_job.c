@@ -22,14 +22,9 @@ enum {
 	EXIT_RESERVE_MS = 500,
 };
 
-static int64_t now_ms(const struct vrms_vm *vm)
-{
-	return vrms_clock_now_ms(vm->call->clock);
-}
-
 void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *hypervisor)
 {
-	int64_t until_ms = now_ms(vm) + CALL_MS_MAX;
+	int64_t until_ms = vrms_vm_now_ms(vm) + CALL_MS_MAX;
 	int64_t last_ms = vm->call->deadline_ms - EXIT_RESERVE_MS;
 
 	hypervisor->deadline_ms = until_ms < last_ms ? until_ms : last_ms;
@@ -90,7 +85,7 @@ static int begin(struct vrms_journey *journey, struct vrms_error *error)
 		 vm->call->migrate_target, journey->target_uri,
 		 migration.migrate_uri == NULL ? "" : ", data to ",
 		 migration.migrate_uri == NULL ? "" : migration.migrate_uri);
-	journey->started_ms = now_ms(vm);
+	journey->started_ms = vrms_vm_now_ms(vm);
 	journey->logged_ms = journey->started_ms;
 	journey->alive_ms = journey->started_ms;
 	journey->polled_ms = journey->started_ms;
@@ -105,7 +100,7 @@ static int begin(struct vrms_journey *journey, struct vrms_error *error)
 static void log_progress(struct vrms_journey *journey,
 			 const struct vrms_migration_progress *progress)
 {
-	int64_t now = now_ms(journey->vm);
+	int64_t now = vrms_vm_now_ms(journey->vm);
 
 	if (now - journey->logged_ms < LOG_EVERY_MS) {
 		return;
@@ -155,7 +150,7 @@ static void help_it_converge(struct vrms_journey *journey,
 {
 	const struct vrms_migrate_options *options = &journey->options;
 	bool is_late = options->timeout_ms > 0 &&
-		       now_ms(journey->vm) - journey->started_ms >= options->timeout_ms;
+		       vrms_vm_now_ms(journey->vm) - journey->started_ms >= options->timeout_ms;
 
 	if (journey->is_post_copy || journey->is_suspended) {
 		return;
@@ -180,9 +175,9 @@ static bool is_target_silent(struct vrms_journey *journey,
 	if (progress->remaining_bytes != 0 &&
 	    progress->remaining_bytes != journey->remaining_bytes) {
 		journey->remaining_bytes = progress->remaining_bytes;
-		journey->alive_ms = now_ms(journey->vm);
+		journey->alive_ms = vrms_vm_now_ms(journey->vm);
 	}
-	if (now_ms(journey->vm) - journey->alive_ms < KEEPALIVE_MS) {
+	if (vrms_vm_now_ms(journey->vm) - journey->alive_ms < KEEPALIVE_MS) {
 		return false;
 	}
 	vrms_journey_limit_call(journey->vm, journey->target);
@@ -194,9 +189,9 @@ static bool is_target_silent(struct vrms_journey *journey,
 
 	journey->was_target_away = is_away || has_forgotten;
 	if (!journey->was_target_away) { /* a refusal is a sign of life, too */
-		journey->alive_ms = now_ms(journey->vm);
+		journey->alive_ms = vrms_vm_now_ms(journey->vm);
 	}
-	return now_ms(journey->vm) - journey->alive_ms >= SILENT_MS;
+	return vrms_vm_now_ms(journey->vm) - journey->alive_ms >= SILENT_MS;
 }
 
 static void ask_to_abort(struct vrms_journey *journey)
@@ -208,7 +203,7 @@ static void ask_to_abort(struct vrms_journey *journey)
 		return;
 	}
 	vrms_log(LOG_WARNING, "%s: not migrated after %lld s, aborting", journey->id->name,
-		 (long long)(now_ms(journey->vm) - journey->started_ms) / 1000);
+		 (long long)(vrms_vm_now_ms(journey->vm) - journey->started_ms) / 1000);
 	vrms_journey_limit_call(journey->vm, hypervisor);
 	journey->is_aborted =
 	    hypervisor->migration->abort(hypervisor, journey->id->uuid, &error) == 0;
@@ -251,11 +246,11 @@ static void watch_cluster(struct vrms_journey *journey)
 	const struct vrms_vm_cluster *cluster = &journey->cluster;
 
 	if (journey->is_ending || journey->is_aborted || journey->is_post_copy ||
-	    now_ms(journey->vm) - journey->polled_ms < CLUSTER_POLL_MS) {
+	    vrms_vm_now_ms(journey->vm) - journey->polled_ms < CLUSTER_POLL_MS) {
 		return;
 	}
 	vrms_vm_cluster_poll(journey->vm, &journey->cluster);
-	journey->polled_ms = now_ms(journey->vm);
+	journey->polled_ms = vrms_vm_now_ms(journey->vm);
 	if (cluster->lost_node[0] == '\0' || !can_be_held(journey) ||
 	    !is_before_switch_over(journey)) {
 		return;
@@ -312,7 +307,7 @@ static int follow(struct vrms_journey *journey, int64_t until_ms, struct vrms_er
 			return progress.phase == VRMS_MIGRATION_FAILED ? progress.failure : 0;
 		}
 		watch_cluster(journey);
-		if (now_ms(vm) >= until_ms || becomes_hopeless(journey, &progress)) {
+		if (vrms_vm_now_ms(vm) >= until_ms || becomes_hopeless(journey, &progress)) {
 			return -EINPROGRESS;
 		}
 		if (rc == 0 && journey->hopeless == NULL && !journey->is_aborted) {
@@ -341,7 +336,7 @@ static int end_in_time(struct vrms_journey *journey, struct vrms_error *error)
 	}
 	if (rc < 0 && !journey->is_post_copy) {
 		return vrms_error_set(error, -ETIMEDOUT, "not done after %lld s, aborted",
-				      (long long)(now_ms(vm) - journey->started_ms) / 1000);
+				      (long long)(vrms_vm_now_ms(vm) - journey->started_ms) / 1000);
 	}
 	return rc;
 }
@@ -349,7 +344,7 @@ static int end_in_time(struct vrms_journey *journey, struct vrms_error *error)
 static int give_up(struct vrms_journey *journey, struct vrms_error *error)
 {
 	ask_to_abort(journey); /* if that fails, the stop that follows ends it */
-	if (follow(journey, now_ms(journey->vm) + GIVE_UP_MS, error) == 0) {
+	if (follow(journey, vrms_vm_now_ms(journey->vm) + GIVE_UP_MS, error) == 0) {
 		return 0;
 	}
 	return vrms_error_set(error, -ETIMEDOUT, "given up: %s", journey->hopeless);

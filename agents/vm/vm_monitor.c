@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <libvirt/libvirt.h>
+#include <sys/param.h>
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_overlay.h"
@@ -27,10 +28,7 @@ static int say(enum vrms_ocf_exit *ret_exit, enum vrms_ocf_exit code)
 
 static int64_t answer_until_ms(const struct vrms_vm *vm)
 {
-	int64_t share_ms = vrms_vm_share_ms(vm, ANSWER_PERCENT);
-	int64_t most_ms = vrms_clock_now_ms(vm->call->clock) + ANSWER_MS_MAX;
-
-	return share_ms < most_ms ? share_ms : most_ms;
+	return vrms_vm_share_up_to_ms(vm, ANSWER_PERCENT, ANSWER_MS_MAX);
 }
 
 /* Config is not set, and never was while something ran here. */
@@ -78,23 +76,18 @@ static bool try_resume(struct vrms_vm *vm, const struct vrms_domain_id *id)
 
 static bool resume_in_time(struct vrms_vm *vm, const struct vrms_domain_id *id)
 {
-	int64_t now_ms = vrms_clock_now_ms(vm->call->clock);
-	int64_t wait_ms = vrms_ocf_call_left_ms(vm->call, RESUME_RESERVE_MS + RESUME_PROOF_MS);
+	int64_t left_ms = vrms_ocf_call_left_ms(vm->call, RESUME_RESERVE_MS + RESUME_PROOF_MS);
+	struct vrms_deadline deadline =
+	    vrms_deadline_in(vm->call->clock, MIN(left_ms, vm->config->io_error_wait_ms));
 
-	if (wait_ms > vm->config->io_error_wait_ms) {
-		wait_ms = vm->config->io_error_wait_ms;
-	}
-	vm->hypervisor->deadline_ms = now_ms + wait_ms + RESUME_PROOF_MS;
-	for (int64_t until_ms = now_ms + wait_ms;;) {
-		if (try_resume(vm, id)) {
-			vrms_log(LOG_NOTICE, "%s: continued after an I/O error", id->name);
-			return true;
-		}
-		if (vrms_clock_now_ms(vm->call->clock) + RESUME_RETRY_MS > until_ms) {
+	vm->hypervisor->deadline_ms = deadline.end_ms + RESUME_PROOF_MS;
+	while (!try_resume(vm, id)) {
+		if (!vrms_deadline_pause_within(&deadline, RESUME_RETRY_MS)) {
 			return false;
 		}
-		vrms_clock_sleep_ms(vm->call->clock, RESUME_RETRY_MS);
 	}
+	vrms_log(LOG_NOTICE, "%s: continued after an I/O error", id->name);
+	return true;
 }
 
 /* True when the monitor goes on as if the machine were healthy. */

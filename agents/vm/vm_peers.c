@@ -308,7 +308,7 @@ int vrms_vm_ask_peers(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	for (char *node = strtok_r(peers, " \t\n", &rest); node != NULL && rc == 0;
 	     node = strtok_r(NULL, " \t\n", &rest)) {
-		int64_t until_ms = vrms_clock_now_ms(vm->call->clock) + PEER_MS_MAX;
+		int64_t until_ms = vrms_vm_now_ms(vm) + PEER_MS_MAX;
 
 		if (strcmp(node, vm->call->node) == 0) {
 			continue;

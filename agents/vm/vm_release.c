@@ -30,7 +30,6 @@ enum {
 	TEXT_BYTES = 1024,
 };
 
-#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 #define REFRESH(resource, node) \
 	"crm_resource", "--refresh", "--force", "--resource", resource, "--node", node
 
@@ -49,7 +48,7 @@ static bool delete_from_hold(const char *resource, const char *part)
 	(void)snprintf(xpath, sizeof(xpath),
 		       "/cib/configuration//meta_attributes[@id='" VRMS_CIB_ABORT_PREFIX "%s']%s",
 		       resource, part);
-	return run(ARGV("cibadmin", "--delete", "--xpath", xpath));
+	return run(VRMS_ARGV("cibadmin", "--delete", "--xpath", xpath));
 }
 
 /* crm_resource prints "Cleaned up" when it has sent the request, and then waits for a reply that
@@ -62,7 +61,8 @@ static bool request_refresh(const char *resource, const char *node)
 	if (pipe2(ends, O_CLOEXEC) < 0) {
 		return false;
 	}
-	const struct vrms_child_spec spec = {.argv = ARGV("stdbuf", "-oL", REFRESH(resource, node)),
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("stdbuf", "-oL",
+							       REFRESH(resource, node)),
 					     .output_fd = ends[1]};
 	int rc = vrms_child_start(&spec, NULL);
 
@@ -131,7 +131,7 @@ static void delete_old_migrations(const char *resource, const char *node)
 		     "/lrm_rsc_op[@operation='migrate_to'][@migrate_target='%s'][@op-status!='-1']"
 		     "[../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id > @call-id]",
 		     resource, node);
-	if (!run(ARGV("cibadmin", "--delete-all", "--force", "--xpath", xpath))) {
+	if (!run(VRMS_ARGV("cibadmin", "--delete-all", "--force", "--xpath", xpath))) {
 		vrms_log(LOG_WARNING, "%s: the records of its earlier migrations cannot be deleted",
 			 resource);
 	}
@@ -147,7 +147,7 @@ static bool settle(const char *resource, const char *node, bool is_late)
 		return true;
 	}
 	vrms_log(LOG_NOTICE, "%s: its failed migration was recorded; refreshing it", resource);
-	(void)run(ARGV(REFRESH(resource, node)));
+	(void)run(VRMS_ARGV(REFRESH(resource, node)));
 	return false;
 }
 

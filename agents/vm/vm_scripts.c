@@ -43,21 +43,13 @@ static int check_result(const char *script, struct vrms_child_result *result,
 
 static int run_script(struct vrms_vm *vm, const char *script, struct vrms_error *error)
 {
-	struct vrms_child_result result = {.exit_code = 0};
-	const char *const argv[] = {script, NULL};
-	const struct vrms_child_spec spec = {
-	    .argv = argv,
-	    .timeout_ms = vrms_ocf_call_left_ms(vm->call, SCRIPT_RESERVE_MS) + 1,
-	};
-	int rc = vm->host->run_program(vm->host->context, &spec, &result, error);
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int64_t timeout_ms = vrms_ocf_call_left_ms(vm->call, SCRIPT_RESERVE_MS) + 1;
 
-	if (rc < 0) {
-		rc = vrms_error_wrap(error, -EIO, "monitor script \"%s\"", script);
-	} else {
-		rc = check_result(script, &result, error);
+	if (vrms_vm_run_program(vm, VRMS_ARGV(script), timeout_ms, &result, error) < 0) {
+		return vrms_error_wrap(error, -EIO, "monitor script \"%s\"", script);
 	}
-	vrms_child_result_done(&result);
-	return rc;
+	return check_result(script, &result, error);
 }
 
 int vrms_vm_run_scripts(struct vrms_vm *vm, struct vrms_error *error)
@@ -86,16 +78,14 @@ enum { SCRIPT_RETRY_MS = 1000 };
 
 int vrms_vm_await_scripts(struct vrms_vm *vm, struct vrms_error *error)
 {
-	for (;;) {
-		int rc = vrms_vm_run_scripts(vm, error);
+	int rc;
 
-		if (rc == 0) {
-			vrms_error_clear(error);
-			return 0;
-		}
-		if (vrms_ocf_call_left_ms(vm->call, SCRIPT_RESERVE_MS) <= SCRIPT_RETRY_MS) {
+	while ((rc = vrms_vm_run_scripts(vm, error)) < 0) {
+		if (!vrms_ocf_call_pause(vm->call, SCRIPT_RESERVE_MS + SCRIPT_RETRY_MS,
+					 SCRIPT_RETRY_MS)) {
 			return vrms_error_wrap(error, rc, "until the deadline");
 		}
-		vrms_clock_sleep_ms(vm->call->clock, SCRIPT_RETRY_MS);
 	}
+	vrms_error_clear(error);
+	return 0;
 }

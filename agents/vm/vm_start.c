@@ -106,9 +106,8 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_id *ret_id,
 		int rc =
 		    vm->hypervisor->ops->find(vm->hypervisor, wanted(vm)->name, &domain, error);
 
-		if (rc == -ENOTCONN && vrms_ocf_call_left_ms(vm->call, RUN_RESERVE_MS) > 0) {
-			vrms_clock_sleep_ms(vm->call->clock, RUN_STEP_MS); /* it is restarted */
-			continue;
+		if (rc == -ENOTCONN && vrms_ocf_call_pause(vm->call, RUN_RESERVE_MS, RUN_STEP_MS)) {
+			continue; /* it is restarted */
 		}
 		if (rc < 0) {
 			return rc;
@@ -125,12 +124,11 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_id *ret_id,
 					      "domain \"%s\" did not stay up after its start: %s",
 					      wanted(vm)->name, vrms_vm_health_text(health));
 		}
-		if (vrms_ocf_call_left_ms(vm->call, RUN_RESERVE_MS) == 0) {
+		if (!vrms_ocf_call_pause(vm->call, RUN_RESERVE_MS, RUN_STEP_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT,
 					      "domain \"%s\" was started but stays paused",
 					      wanted(vm)->name);
 		}
-		vrms_clock_sleep_ms(vm->call->clock, RUN_STEP_MS);
 	}
 }
 

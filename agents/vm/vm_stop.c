@@ -40,11 +40,6 @@ static int64_t destroy_at_ms(const struct vrms_vm *vm)
 	return vm->call->deadline_ms - MIN(reserve_ms, vm->call->timeout_ms / 2);
 }
 
-static int64_t now_ms(const struct vrms_vm *vm)
-{
-	return vrms_clock_now_ms(vm->call->clock);
-}
-
 static int64_t earlier_ms(int64_t a_ms, int64_t b_ms)
 {
 	return a_ms < b_ms ? a_ms : b_ms;
@@ -110,7 +105,8 @@ static int request_shutdown(struct vrms_vm *vm, const char *uuid, struct vrms_er
 	unsigned int flags = 0;
 	int rc = vrms_shutdown_mode_parse(mode, &flags, error);
 
-	hypervisor->deadline_ms = earlier_ms(destroy_at_ms(vm), now_ms(vm) + REQUEST_MS_MAX);
+	hypervisor->deadline_ms =
+	    earlier_ms(destroy_at_ms(vm), vrms_vm_now_ms(vm) + REQUEST_MS_MAX);
 	if (rc == 0) {
 		rc = hypervisor->ops->shutdown(hypervisor, uuid, flags, error);
 	}
@@ -132,7 +128,7 @@ static int approach(struct vrms_vm *vm, const struct vrms_domain_view *domain,
 	}
 	if (readiness == HAS_TO_WAKE) {
 		vm->hypervisor->deadline_ms =
-		    earlier_ms(destroy_at_ms(vm), now_ms(vm) + REQUEST_MS_MAX);
+		    earlier_ms(destroy_at_ms(vm), vrms_vm_now_ms(vm) + REQUEST_MS_MAX);
 		int rc = vm->hypervisor->ops->resume(vm->hypervisor, domain->id.uuid, error);
 
 		return rc == 0 ? -EAGAIN : rc;
@@ -154,19 +150,19 @@ static bool ask(struct vrms_vm *vm, const struct vrms_domain_view *domain, enum 
 {
 	struct vrms_error error = {.text = ""};
 
-	if (now_ms(vm) < farewell->ask_at_ms) {
+	if (vrms_vm_now_ms(vm) < farewell->ask_at_ms) {
 		return true;
 	}
 	int rc = approach(vm, domain, readiness, &error);
 	if (rc == 0 && !farewell->was_told) {
 		farewell->was_told = true;
 		vrms_log(LOG_INFO, "%s: asked to shut down, has %lld s for it", domain->id.name,
-			 (long long)(farewell->until_ms - now_ms(vm)) / 1000);
+			 (long long)(farewell->until_ms - vrms_vm_now_ms(vm)) / 1000);
 	} else if (rc < 0 && rc != -EAGAIN && !farewell->was_told) {
 		vrms_log(LOG_WARNING, "%s: cannot be asked to shut down: %s", domain->id.name,
 			 error.text);
 	}
-	farewell->ask_at_ms = now_ms(vm) + (rc == 0 ? ASK_AGAIN_MS : RETRY_MS);
+	farewell->ask_at_ms = vrms_vm_now_ms(vm) + (rc == 0 ? ASK_AGAIN_MS : RETRY_MS);
 	return farewell->was_told || !is_final(rc);
 }
 
@@ -176,9 +172,9 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 {
 	struct vrms_error error = {.text = ""};
 	struct farewell farewell = {.until_ms = destroy_at_ms(vm)};
-	int64_t pause_ms = POLL_MS_MIN, began_ms = now_ms(vm);
+	int64_t pause_ms = POLL_MS_MIN, began_ms = vrms_vm_now_ms(vm);
 
-	while (now_ms(vm) < farewell.until_ms) {
+	while (vrms_vm_now_ms(vm) < farewell.until_ms) {
 		struct vrms_domain_view domain;
 
 		vm->hypervisor->deadline_ms = farewell.until_ms;
@@ -189,7 +185,7 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 			return true;
 		}
 		if (rc == 0 && !farewell.was_told &&
-		    is_stranded(vm, &domain, now_ms(vm) - began_ms)) {
+		    is_stranded(vm, &domain, vrms_vm_now_ms(vm) - began_ms)) {
 			vrms_log(LOG_NOTICE, "%s: paused by a migration that does not end",
 				 id->name);
 			return false;
@@ -204,7 +200,7 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 			return false;
 		}
 		vrms_clock_sleep_ms(vm->call->clock,
-				    earlier_ms(pause_ms, farewell.until_ms - now_ms(vm)));
+				    earlier_ms(pause_ms, farewell.until_ms - vrms_vm_now_ms(vm)));
 		pause_ms = earlier_ms(pause_ms + pause_ms / 4, POLL_MS_MAX);
 	}
 	vrms_log(LOG_NOTICE, "%s: did not shut down in time", id->name);
@@ -294,7 +290,7 @@ static int stop_what_was_seen(struct vrms_vm *vm, const struct vrms_vm_look *loo
 
 static int64_t look_until_ms(const struct vrms_vm *vm)
 {
-	return earlier_ms(vrms_vm_share_ms(vm, LOOK_PERCENT), now_ms(vm) + LOOK_MS_MAX);
+	return vrms_vm_share_up_to_ms(vm, LOOK_PERCENT, LOOK_MS_MAX);
 }
 
 /* A guest can be asked only through libvirt, and a call that was given up blocks all later ones: so
@@ -304,9 +300,7 @@ static int first_look(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms
 	if (vm->config->force_stop || !vrms_vm_has_process(vm)) {
 		return vrms_vm_look_steadily(vm, look_until_ms(vm), look, error);
 	}
-	return vrms_vm_look_patiently(vm,
-				      earlier_ms(vrms_vm_share_ms(vm, REACH_PERCENT),
-						 now_ms(vm) + REACH_MS_MAX),
+	return vrms_vm_look_patiently(vm, vrms_vm_share_up_to_ms(vm, REACH_PERCENT, REACH_MS_MAX),
 				      look, error);
 }
 

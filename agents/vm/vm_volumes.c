@@ -60,8 +60,8 @@ int vrms_vm_map_volumes_on_target(struct vrms_vm *vm, const char *uuid, struct v
 	for (size_t i = 0; rc == 0 && xml != NULL && i < xml->drive_count; i++) {
 		if (vrms_lv_is(xml->drives[i].path)) {
 			rc = run(vm,
-				 VRMS_LVM_WORDS("vrms", "storage", "activate", "--on",
-						vm->call->migrate_target, xml->drives[i].path),
+				 VRMS_ARGV("vrms", "storage", "activate", "--on",
+					   vm->call->migrate_target, xml->drives[i].path),
 				 error);
 		}
 	}
@@ -100,7 +100,7 @@ static bool extend(const struct vrms_vm *vm, const char *path)
 {
 	struct vrms_error error;
 	bool is_done =
-	    run(vm, VRMS_LVM_WORDS("vrms", "storage", "extend", "--timeout=5s", path), &error) == 0;
+	    run(vm, VRMS_ARGV("vrms", "storage", "extend", "--timeout=5s", path), &error) == 0;
 
 	if (is_done) {
 		vrms_error_set(&error, 0, "%s: %s was full, and is extended", vrms_vm_name(vm),

@@ -102,9 +102,9 @@ int vrms_restore_volume_prepare(const struct vrms_restore_request *request,
 {
 	int rc = vrms_restore_volume_check(request, part, path, error);
 	char size[24];
-	const struct vrms_child_spec spec = {.argv = VRMS_LVM_WORDS("vrms", "storage",
-								    rc > 0 ? "prepare" : "create",
-								    path, size),
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("vrms", "storage",
+							       rc > 0 ? "prepare" : "create", path,
+							       size),
 					     .timeout_ms = STORAGE_MS};
 
 	snprintf(size, sizeof(size), "%" PRIu64, MAX(part->bytes, 1 << 20));

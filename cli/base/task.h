@@ -18,6 +18,7 @@
 #include <stdio.h>
 
 #include "cli/base/command.h"
+#include "common/child.h"
 #include "common/field.h"
 #include "pacemaker/cib.h"
 #include "common/columns.h"
@@ -150,7 +151,6 @@ VRMS_MUST_CHECK int vrms_task_spawn(struct vrms_task *task, const char *const *a
  * instead. */
 VRMS_MUST_CHECK int vrms_task_call(struct vrms_task *task, const char *const *argv);
 void vrms_task_print_command(struct vrms_task *task, const char *const *argv);
-#define VRMS_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* Registers a step that is run if the command fails.  The steps run in reverse order.  The format
  * gives the command with which the administrator can do the same by hand. */

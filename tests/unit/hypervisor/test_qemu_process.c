@@ -77,7 +77,8 @@ static void put_process(pid_t pid, const char *cmdline, size_t bytes, char lette
 	char folder[256], stat_text[128];
 
 	(void)snprintf(folder, sizeof(folder), "%s/%d", proc_path, (int)pid);
-	(void)snprintf(stat_text, sizeof(stat_text), "%d (a) b) %c 1 2 3\n", (int)pid, letter);
+	(void)snprintf(stat_text, sizeof(stat_text),
+		       "%d (a) b) %c 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9\n", (int)pid, letter);
 	write_file(folder, "cmdline", cmdline, bytes);
 	write_file(folder, "stat", stat_text, strlen(stat_text));
 	put_program(pid, bytes == 0 ? NULL : "/usr/bin/qemu-system-x86_64", getuid(), "0::/\n");
