@@ -7,16 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/host.h"
 #include "ocf/exit.h"
 
 void vrms_libexec_path(const char *program, char ret_path[PATH_MAX])
 {
-	const char *folder = getenv("VRMS_LIBEXECDIR");
-
-	if (folder == NULL || folder[0] == '\0') {
-		folder = VRMS_LIBEXECDIR;
-	}
-	(void)snprintf(ret_path, PATH_MAX, "%s/%s", folder, program);
+	(void)snprintf(ret_path, PATH_MAX, "%s/%s", vrms_getenv("VRMS_LIBEXECDIR", VRMS_LIBEXECDIR),
+		       program);
 }
 
 void vrms_libexec_shorten_timeout(int64_t spent_ms)

@@ -1,4 +1,4 @@
-/* bytes.h - little-endian integers at any address.
+/* bytes.h - little-endian and big-endian integers at any address.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -35,6 +35,23 @@ static inline uint64_t vrms_le64_get(const uint8_t *from)
 
 	memcpy(&value, from, sizeof(value));
 	return le64toh(value);
+}
+
+/* Reads a big-endian number of up to eight bytes. */
+static inline uint64_t vrms_be_get(const uint8_t *from, size_t size)
+{
+	uint64_t value = 0;
+
+	while (size-- > 0) {
+		value = value << 8 | *from++;
+	}
+	return value;
+}
+
+static inline void vrms_be32_put(uint8_t *to, uint32_t value)
+{
+	value = htobe32(value);
+	memcpy(to, &value, sizeof(value));
 }
 
 #endif

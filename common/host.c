@@ -32,3 +32,15 @@ bool vrms_host_has_systemd(void)
 {
 	return access("/run/systemd/system", F_OK) == 0;
 }
+
+const char *vrms_getenv(const char *name, const char *fallback)
+{
+	const char *value = getenv(name);
+
+	return value != NULL && value[0] != '\0' ? value : fallback;
+}
+
+const char *vrms_host_agent_folder(void)
+{
+	return vrms_getenv("HA_RSCTMP", "/run/resource-agents");
+}

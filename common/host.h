@@ -22,4 +22,10 @@ int vrms_host_boot_id(char ret_id[VRMS_BOOT_ID_BYTES], struct vrms_error *error)
 /* Returns true if systemd is this host's init.  Source: sd_booted(3). */
 bool vrms_host_has_systemd(void);
 
+/* The value of an environment variable, or the fallback when it is not set or empty. */
+const char *vrms_getenv(const char *name, const char *fallback);
+
+/* The folder in which resource agents keep their state until the next boot (HA_RSCTMP). */
+const char *vrms_host_agent_folder(void);
+
 #endif

@@ -101,6 +101,12 @@ struct vrms_param {
 #define VRMS_LIST_IN(structure, field) \
 	.type = VRMS_PARAM_LIST, .offset = VRMS_PARAM_FIELD(structure, field, struct vrms_texts)
 
+/* Whether a STRING parameter has a text.  An empty one counts as not set. */
+static inline bool vrms_param_is_set(const char *text)
+{
+	return text != NULL && text[0] != '\0';
+}
+
 /* Where values come from: returns the text of a parameter or NULL when it is not set. */
 typedef const char *vrms_param_lookup(void *context, const char *name);
 

@@ -266,3 +266,15 @@ int vrms_size_parse(const char *text, uint64_t *ret_bytes, struct vrms_error *er
 	*ret_bytes = bytes;
 	return 0;
 }
+
+bool vrms_next_word(const char **rest, char *ret_word, size_t size)
+{
+	const char *word = *rest == NULL ? "" : *rest + strspn(*rest, " \t\n");
+	size_t length = strcspn(word, " \t\n");
+	size_t kept = length < size ? length : size - 1;
+
+	memcpy(ret_word, word, kept);
+	ret_word[kept] = '\0';
+	*rest = word + length;
+	return length > 0;
+}

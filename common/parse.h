@@ -10,6 +10,7 @@
 #define VRMS_COMMON_PARSE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "common/error.h"
@@ -43,5 +44,9 @@ VRMS_MUST_CHECK int vrms_duration_us_parse(const char *text, int64_t *ret_us,
  */
 VRMS_MUST_CHECK int vrms_size_parse(const char *text, uint64_t *ret_bytes,
 				    struct vrms_error *error);
+
+/* Copies the next word of a list with blanks between its words, and moves *rest behind it.  A word
+ * is cut to `size` bytes with its NUL.  Returns false at the end, and when *rest is NULL. */
+bool vrms_next_word(const char **rest, char *ret_word, size_t size);
 
 #endif

@@ -10,6 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/bytes.h"
 #include "common/file.h"
 
 /* A message, all numbers 32-bit big-endian:
@@ -67,17 +68,9 @@ struct session {
 
 /* --- XDR ----------------------------------------------------------------- */
 
-static void store_u32(uint8_t *at, uint32_t value)
-{
-	at[0] = (uint8_t)(value >> 24);
-	at[1] = (uint8_t)(value >> 16);
-	at[2] = (uint8_t)(value >> 8);
-	at[3] = (uint8_t)value;
-}
-
 static uint32_t load_u32(const uint8_t *at)
 {
-	return (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];
+	return (uint32_t)vrms_be_get(at, 4);
 }
 
 static size_t padded(size_t bytes)
@@ -100,7 +93,7 @@ static void put_u32(struct message *message, uint32_t value)
 {
 	uint8_t bytes[4];
 
-	store_u32(bytes, value);
+	vrms_be32_put(bytes, value);
 	put_bytes(message, bytes, sizeof(bytes));
 }
 
@@ -245,11 +238,11 @@ static int receive_until(const struct session *session, struct message *message,
 static void begin_call(struct message *message, uint32_t procedure)
 {
 	memset(message->bytes, 0, AT_PAYLOAD);
-	store_u32(message->bytes + AT_PROGRAM, REMOTE_PROGRAM);
-	store_u32(message->bytes + AT_VERSION, REMOTE_VERSION);
-	store_u32(message->bytes + AT_PROCEDURE, procedure);
-	store_u32(message->bytes + AT_TYPE, TYPE_CALL);
-	store_u32(message->bytes + AT_STATUS, STATUS_OK);
+	vrms_be32_put(message->bytes + AT_PROGRAM, REMOTE_PROGRAM);
+	vrms_be32_put(message->bytes + AT_VERSION, REMOTE_VERSION);
+	vrms_be32_put(message->bytes + AT_PROCEDURE, procedure);
+	vrms_be32_put(message->bytes + AT_TYPE, TYPE_CALL);
+	vrms_be32_put(message->bytes + AT_STATUS, STATUS_OK);
 	message->used = AT_PAYLOAD;
 	message->at = AT_PAYLOAD;
 	message->bad = false;
@@ -261,8 +254,8 @@ static int send_call(struct session *session, struct message *message, struct vr
 		return vrms_error_set(error, -EINVAL, "a question to libvirtd is too long");
 	}
 	session->serial++;
-	store_u32(message->bytes + AT_SERIAL, session->serial);
-	store_u32(message->bytes + AT_BYTES, (uint32_t)message->used);
+	vrms_be32_put(message->bytes + AT_SERIAL, session->serial);
+	vrms_be32_put(message->bytes + AT_BYTES, (uint32_t)message->used);
 	return send_all(session, message, error);
 }
 

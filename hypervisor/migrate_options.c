@@ -162,30 +162,11 @@ static int add_value(struct reader *reader, const struct word *word,
 	return 0;
 }
 
-static int take_migrateuri(struct reader *reader, struct vrms_migrate_options *options)
-{
-	int rc = take_value(reader);
-
-	if (rc == 0) {
-		options->migrateuri = reader->value;
-	}
-	return rc;
-}
-
-static int take_timeout(struct reader *reader, struct vrms_migrate_options *options)
-{
-	int64_t seconds = 0;
-	int rc = take_number(reader, INT32_MAX, &seconds);
-
-	if (rc == 0) {
-		options->timeout_ms = seconds * 1000;
-	}
-	return rc;
-}
-
 static int take_word(struct reader *reader, struct vrms_migrate_options *options)
 {
 	const struct word *word = find_word(reader->name);
+	int64_t seconds = 0;
+	int rc = 0;
 
 	if (word == NULL) {
 		return vrms_error_set(reader->error, -EINVAL,
@@ -201,9 +182,13 @@ static int take_word(struct reader *reader, struct vrms_migrate_options *options
 	case WORD_VALUE:
 		return add_value(reader, word, options);
 	case WORD_MIGRATEURI:
-		return take_migrateuri(reader, options);
+		rc = take_value(reader);
+		options->migrateuri = reader->value;
+		break;
 	case WORD_TIMEOUT:
-		return take_timeout(reader, options);
+		rc = take_number(reader, INT32_MAX, &seconds);
+		options->timeout_ms = seconds * 1000;
+		break;
 	case WORD_TIMEOUT_SUSPEND:
 		options->on_timeout = VRMS_MIGRATE_TIMEOUT_SUSPEND;
 		break;
@@ -218,7 +203,7 @@ static int take_word(struct reader *reader, struct vrms_migrate_options *options
 				      "migrate_options: --%s cannot be used: %s", reader->name,
 				      word->reason);
 	}
-	return 0;
+	return rc;
 }
 
 static int parse_token(char *token, struct reader *reader, struct vrms_migrate_options *options)

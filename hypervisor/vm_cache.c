@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/host.h"
 
 /* The file, one line each, in this order; then one "param NAME=VALUE" for every parameter:
  *
@@ -61,10 +63,7 @@ int vrms_vm_cache_path(const char *folder, const char *instance, const char *kin
 		       size_t buffer_bytes)
 {
 	if (folder == NULL || folder[0] == '\0') {
-		folder = getenv("HA_RSCTMP");
-	}
-	if (folder == NULL || folder[0] == '\0') {
-		folder = "/run/resource-agents";
+		folder = vrms_host_agent_folder();
 	}
 	if (strchr(instance, '/') != NULL) {
 		return -EINVAL;
@@ -156,16 +155,15 @@ static void print_cache(FILE *out, const struct vrms_vm_cache *cache, char *cons
 	}
 }
 
-static int make_folder_of(const char *path, struct vrms_error *error)
+int vrms_vm_file_write(const char *path, const char *text, struct vrms_error *error)
 {
 	char folder[PATH_MAX];
-	const char *slash = strrchr(path, '/');
 
-	if (slash == NULL || slash == path) {
-		return 0;
-	}
-	(void)snprintf(folder, sizeof(folder), "%.*s", (int)(slash - path), path);
-	return access(folder, F_OK) == 0 ? 0 : vrms_file_mkdir_all(folder, 0755, error);
+	(void)snprintf(folder, sizeof(folder), "%s", path);
+	const char *parent = dirname(folder);
+	int rc = access(parent, F_OK) == 0 ? 0 : vrms_file_mkdir_all(parent, 0755, error);
+
+	return rc < 0 ? rc : vrms_file_write(path, text, strlen(text), 0600, error);
 }
 
 int vrms_vm_cache_write(const char *path, const struct vrms_vm_cache *cache,
@@ -191,8 +189,7 @@ int vrms_vm_cache_write(const char *path, const struct vrms_vm_cache *cache,
 				      path, bytes);
 	}
 
-	rc = make_folder_of(path, error);
-	return rc < 0 ? rc : vrms_file_write(path, text, bytes, 0600, error);
+	return vrms_vm_file_write(path, text, error);
 }
 
 /* --- Reading ------------------------------------------------------------------------ */

@@ -53,6 +53,11 @@ VRMS_MUST_CHECK int vrms_vm_config_identify(const char *path, struct vrms_vm_con
 VRMS_MUST_CHECK int vrms_vm_cache_path(const char *folder, const char *instance, const char *kind,
 				       char *buffer, size_t buffer_bytes);
 
+/* Writes one of a resource's files atomically, with mode 0600, and makes its folder if necessary.
+ */
+VRMS_MUST_CHECK int vrms_vm_file_write(const char *path, const char *text,
+				       struct vrms_error *error);
+
 /* Writes the file atomically (mode 0600), with every OCF_RESKEY_ parameter of `environment`.
  *
  * Parameters whose names start with CRM_meta_ (they differ from call to call),

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/host.h"
 #include "common/log.h"
 #include "common/parse.h"
 #include "ocf/logged.h"
@@ -53,9 +54,7 @@ static const char *lookup_environment(void *context, const char *name)
 
 static const char *lookup_or(const char *name, const char *fallback)
 {
-	const char *value = lookup_environment(NULL, name);
-
-	return value != NULL ? value : fallback;
+	return lookup_environment(NULL, name) ?: fallback;
 }
 
 /* An integer that Pacemaker sets; what is not one counts as not set. */
@@ -83,13 +82,12 @@ static int64_t recommended_timeout_ms(const struct vrms_ocf_action *action)
 static void call_init(struct vrms_ocf_call *call, const struct vrms_ocf_action *action, char **argv,
 		      const struct vrms_clock *clock, int64_t start_ms)
 {
-	const char *instance = getenv("OCF_RESOURCE_INSTANCE");
 	bool is_monitor =
 	    strcmp(action->name, "monitor") == 0 || strcmp(action->name, "status") == 0;
 
 	*call = (struct vrms_ocf_call){
 	    .action = action->name,
-	    .instance = instance != NULL && *instance != '\0' ? instance : "default",
+	    .instance = vrms_getenv("OCF_RESOURCE_INSTANCE", "default"),
 	    .node = lookup_or("CRM_meta_on_node", ""),
 	    .migrate_source = lookup_or("CRM_meta_migrate_source", ""),
 	    .migrate_target = lookup_or("CRM_meta_migrate_target", ""),
@@ -206,7 +204,7 @@ static void open_log(const struct vrms_ocf_agent *agent, const char *instance)
 	char name[160];
 
 	snprintf(name, sizeof(name), "%s(%s)", agent->name, instance);
-	vrms_log_open(agent->log_name != NULL ? agent->log_name : name, false);
+	vrms_log_open(name, false);
 }
 
 /* Runs one action of the table and tells everybody how it went. */

@@ -80,8 +80,6 @@ struct vrms_ocf_agent {
 	/* man page: text for "EXAMPLES" and "SEE ALSO", mdoc source; NULL: none. */
 	const char *man_examples;
 	const char *man_see_also;
-	/* Name shown in the logs; NULL: "Name(instance)" is made of name and instance. */
-	const char *log_name;
 };
 
 /* main() of an agent: reads argv[1] (action) and the environment, runs, logs, returns the exit

@@ -38,17 +38,12 @@ static const char *without_alias(const char *given)
 static int read_config(const struct vrms_fence_agent *agent, struct vrms_fence_options *options,
 		       struct vrms_fence_standard *standard, void *config, struct vrms_error *error)
 {
-	struct vrms_fence_tables all = vrms_fence_tables_of(agent);
-	void *const structures[] = {standard, config};
+	int rc = vrms_params_read(vrms_fence_standard_params, VRMS_FENCE_STANDARD_COUNT,
+				  vrms_fence_options_lookup, options, standard, error);
 
-	for (size_t t = 0; t < VRMS_COUNT_OF(all.tables); t++) {
-		int rc = vrms_params_read(all.tables[t].params, all.tables[t].count,
-					  vrms_fence_options_lookup, options, structures[t], error);
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return 0;
+	return rc < 0 ? rc
+		      : vrms_params_read(agent->params, agent->param_count,
+					 vrms_fence_options_lookup, options, config, error);
 }
 
 /* The node to act on: what the device calls it, or else its cluster name. */

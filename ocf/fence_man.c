@@ -48,8 +48,6 @@ static void print_actions(const struct vrms_fence_agent *agent, FILE *out)
 
 void vrms_fence_man_print(const struct vrms_fence_agent *agent, FILE *out)
 {
-	struct vrms_fence_tables all = vrms_fence_tables_of(agent);
-
 	vrms_mdoc_head_print(out, agent->name, "8", agent->shortdesc);
 	fputs(".Sh SYNOPSIS\n.Nm\n.Op Ar options\n.Sh DESCRIPTION\n", out);
 	vrms_mdoc_text_print(out, agent->longdesc);
@@ -57,10 +55,11 @@ void vrms_fence_man_print(const struct vrms_fence_agent *agent, FILE *out)
 	      ".Ar name Ns = Ns Ar value\na line, as the cluster passes them.\n"
 	      ".Sh OPTIONS\n.Bl -tag -width Ds\n",
 	      out);
-	for (size_t t = VRMS_COUNT_OF(all.tables); t > 0; t--) {
-		for (size_t i = 0; i < all.tables[t - 1].count; i++) {
-			print_parameter(&all.tables[t - 1].params[i], out);
-		}
+	for (size_t i = 0; i < agent->param_count; i++) {
+		print_parameter(&agent->params[i], out);
+	}
+	for (size_t i = 0; i < VRMS_FENCE_STANDARD_COUNT; i++) {
+		print_parameter(&vrms_fence_standard_params[i], out);
 	}
 	fputs(".El\n", out);
 	print_actions(agent, out);
@@ -73,24 +72,21 @@ void vrms_fence_man_print(const struct vrms_fence_agent *agent, FILE *out)
 
 void vrms_fence_usage_print(const struct vrms_fence_agent *agent, FILE *out)
 {
-	struct vrms_fence_tables all = vrms_fence_tables_of(agent);
+	const struct vrms_param *param;
 
 	fprintf(out, "usage: %s [options]\n\n%s.\n\nOptions:\n", agent->name, agent->shortdesc);
-	for (size_t t = 0; t < VRMS_COUNT_OF(all.tables); t++) {
-		for (size_t i = 0; i < all.tables[t].count; i++) {
-			const struct vrms_param *param = &all.tables[t].params[i];
-			char name[64];
-			char letter[8] = "    ";
-			char option[96];
+	for (size_t i = 0; (param = vrms_fence_param_at(agent, i)) != NULL; i++) {
+		char name[64];
+		char letter[8] = "    ";
+		char option[96];
 
-			vrms_fence_long_option_print(param, name, sizeof(name));
-			if (param->option != '\0') {
-				snprintf(letter, sizeof(letter), "-%c, ", param->option);
-			}
-			snprintf(option, sizeof(option), "--%s%s", name,
-				 param->type == VRMS_PARAM_BOOLEAN ? "" : "=VALUE");
-			fprintf(out, "  %s%-24s %s\n", letter, option, param->shortdesc);
+		vrms_fence_long_option_print(param, name, sizeof(name));
+		if (param->option != '\0') {
+			snprintf(letter, sizeof(letter), "-%c, ", param->option);
 		}
+		snprintf(option, sizeof(option), "--%s%s", name,
+			 param->type == VRMS_PARAM_BOOLEAN ? "" : "=VALUE");
+		fprintf(out, "  %s%-24s %s\n", letter, option, param->shortdesc);
 	}
 	fprintf(out, "\nActions (default %s):", agent->default_action);
 	for (size_t i = 0; i < agent->action_count; i++) {

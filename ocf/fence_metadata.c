@@ -24,30 +24,6 @@ static void print_getopt(const struct vrms_param *param, FILE *out)
 	fputs("/>\n", out);
 }
 
-static void print_content(const struct vrms_param *param, const char *fallback, FILE *out)
-{
-	static const char *const types[] = {
-	    [VRMS_PARAM_STRING] = "string",   [VRMS_PARAM_INTEGER] = "integer",
-	    [VRMS_PARAM_BOOLEAN] = "boolean", [VRMS_PARAM_DURATION_MS] = "second",
-	    [VRMS_PARAM_CHOICE] = "select",
-	};
-
-	fputs("\t\t<content", out);
-	vrms_xml_attribute_print(out, "type", types[param->type]);
-	vrms_xml_attribute_print(out, "default", fallback);
-	if (param->type != VRMS_PARAM_CHOICE) {
-		fputs("/>\n", out);
-		return;
-	}
-	fputs(">\n", out);
-	for (const char *const *choice = param->choices; *choice != NULL; choice++) {
-		fputs("\t\t\t<option", out);
-		vrms_xml_attribute_print(out, "value", *choice);
-		fputs("/>\n", out);
-	}
-	fputs("\t\t</content>\n", out);
-}
-
 /* One element; a row that replaces an older name is printed under both. */
 static void print_parameter(const struct vrms_fence_agent *agent, const struct vrms_param *param,
 			    bool under_old_name, FILE *out)
@@ -65,7 +41,9 @@ static void print_parameter(const struct vrms_fence_agent *agent, const struct v
 	}
 	fputs(">\n", out);
 	print_getopt(param, out);
-	print_content(param, is_action ? agent->default_action : param->fallback, out);
+	vrms_xml_param_content_print(out, param,
+				     is_action ? agent->default_action : param->fallback, "second",
+				     "\t\t");
 	/* fence-agents' schema has no place for a long description. */
 	fputs("\t\t<shortdesc lang=\"en\">", out);
 	vrms_xml_text_print(out, param->shortdesc);
@@ -95,7 +73,7 @@ static void print_actions(const struct vrms_fence_agent *agent, FILE *out)
 
 void vrms_fence_metadata_print(const struct vrms_fence_agent *agent, FILE *out)
 {
-	struct vrms_fence_tables all = vrms_fence_tables_of(agent);
+	const struct vrms_param *param;
 
 	fputs("<?xml version=\"1.0\"?>\n<resource-agent", out);
 	vrms_xml_attribute_print(out, "name", agent->name);
@@ -105,14 +83,10 @@ void vrms_fence_metadata_print(const struct vrms_fence_agent *agent, FILE *out)
 	fputs("</longdesc>\n<vendor-url>", out);
 	vrms_xml_text_print(out, agent->vendor_url != NULL ? agent->vendor_url : "");
 	fputs("</vendor-url>\n<parameters>\n", out);
-	for (size_t t = 0; t < VRMS_COUNT_OF(all.tables); t++) {
-		for (size_t i = 0; i < all.tables[t].count; i++) {
-			const struct vrms_param *param = &all.tables[t].params[i];
-
-			print_parameter(agent, param, false, out);
-			if (param->obsoletes != NULL) {
-				print_parameter(agent, param, true, out);
-			}
+	for (size_t i = 0; (param = vrms_fence_param_at(agent, i)) != NULL; i++) {
+		print_parameter(agent, param, false, out);
+		if (param->obsoletes != NULL) {
+			print_parameter(agent, param, true, out);
 		}
 	}
 	fputs("</parameters>\n<actions>\n", out);

@@ -8,7 +8,7 @@
 
 enum { LONG_NAME_BYTES = 48 };
 
-static const struct vrms_param standard_params[] = {
+const struct vrms_param vrms_fence_standard_params[] = {
     {.name = "action",
      VRMS_STRING_IN(struct vrms_fence_standard, action),
      .option = 'o',
@@ -64,12 +64,13 @@ static const struct vrms_param standard_params[] = {
      .longdesc = "A reboot whose power off worked succeeds even when all of them fail."},
 };
 
-struct vrms_fence_tables vrms_fence_tables_of(const struct vrms_fence_agent *agent)
+const struct vrms_param *vrms_fence_param_at(const struct vrms_fence_agent *agent, size_t index)
 {
-	return (struct vrms_fence_tables){{
-	    {standard_params, VRMS_COUNT_OF(standard_params)},
-	    {agent->params, agent->param_count},
-	}};
+	if (index < VRMS_FENCE_STANDARD_COUNT) {
+		return &vrms_fence_standard_params[index];
+	}
+	index -= VRMS_FENCE_STANDARD_COUNT;
+	return index < agent->param_count ? &agent->params[index] : NULL;
 }
 
 void vrms_fence_options_done(struct vrms_fence_options *options)
@@ -90,16 +91,12 @@ void vrms_fence_long_option_print(const struct vrms_param *param, char *buffer, 
 /* The name of the parameter that goes by this name now, or NULL. */
 static const char *find_name(const struct vrms_fence_agent *agent, const char *name)
 {
-	struct vrms_fence_tables all = vrms_fence_tables_of(agent);
+	const struct vrms_param *param;
 
-	for (size_t t = 0; t < VRMS_COUNT_OF(all.tables); t++) {
-		for (size_t i = 0; i < all.tables[t].count; i++) {
-			const struct vrms_param *param = &all.tables[t].params[i];
-
-			if (strcmp(param->name, name) == 0 ||
-			    (param->obsoletes != NULL && strcmp(param->obsoletes, name) == 0)) {
-				return param->name;
-			}
+	for (size_t i = 0; (param = vrms_fence_param_at(agent, i)) != NULL; i++) {
+		if (strcmp(param->name, name) == 0 ||
+		    (param->obsoletes != NULL && strcmp(param->obsoletes, name) == 0)) {
+			return param->name;
 		}
 	}
 	/* Not in the meta-data: Pacemaker passes it to every agent. */
@@ -183,30 +180,28 @@ enum { FIRST_VALUE = 256 };
 
 static void build_getopt_tables(const struct vrms_fence_agent *agent, struct getopt_tables *made)
 {
-	struct vrms_fence_tables all = vrms_fence_tables_of(agent);
+	const struct vrms_param *param;
 	char *letters = made->shorts;
 
 	memset(made, 0, sizeof(*made));
-	for (size_t t = 0; t < VRMS_COUNT_OF(all.tables); t++) {
-		for (size_t i = 0; i < all.tables[t].count && made->count < VRMS_FENCE_OPTIONS_MAX;
-		     i++) {
-			const struct vrms_param *param = &all.tables[t].params[i];
-			bool is_flag = param->type == VRMS_PARAM_BOOLEAN;
-			size_t n = made->count++;
+	for (size_t i = 0; (param = vrms_fence_param_at(agent, i)) != NULL &&
+			   made->count < VRMS_FENCE_OPTIONS_MAX;
+	     i++) {
+		bool is_flag = param->type == VRMS_PARAM_BOOLEAN;
+		size_t n = made->count++;
 
-			vrms_fence_long_option_print(param, made->names[n], LONG_NAME_BYTES);
-			made->rows[n] = param;
-			made->longs[n] = (struct option){
-			    .name = made->names[n],
-			    .has_arg = is_flag ? no_argument : required_argument,
-			    .val = FIRST_VALUE + (int)n,
-			};
-			if (param->option != '\0') {
-				*letters++ = param->option;
-			}
-			if (param->option != '\0' && !is_flag) {
-				*letters++ = ':';
-			}
+		vrms_fence_long_option_print(param, made->names[n], LONG_NAME_BYTES);
+		made->rows[n] = param;
+		made->longs[n] = (struct option){
+		    .name = made->names[n],
+		    .has_arg = is_flag ? no_argument : required_argument,
+		    .val = FIRST_VALUE + (int)n,
+		};
+		if (param->option != '\0') {
+			*letters++ = param->option;
+		}
+		if (param->option != '\0' && !is_flag) {
+			*letters++ = ':';
 		}
 	}
 }

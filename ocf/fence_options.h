@@ -27,14 +27,6 @@ struct vrms_fence_standard {
 	int64_t retry_on;
 };
 
-/* One table of parameters after the other: the library's, then the agent's. */
-struct vrms_fence_tables {
-	struct {
-		const struct vrms_param *params;
-		size_t count;
-	} tables[2];
-};
-
 struct vrms_fence_option {
 	const char *name; /* of the parameter, never an obsolete one unless unknown */
 	const char *value;
@@ -47,8 +39,12 @@ struct vrms_fence_options {
 	char *text; /* what stdin said; the options point into it */
 };
 
-/* Rows of the parameters above; the field of nodename is not there, it stands in for plug. */
-struct vrms_fence_tables vrms_fence_tables_of(const struct vrms_fence_agent *agent);
+/* The rows of the parameters above; nodename has none, it stands in for plug. */
+enum { VRMS_FENCE_STANDARD_COUNT = 10 };
+extern const struct vrms_param vrms_fence_standard_params[VRMS_FENCE_STANDARD_COUNT];
+
+/* Counts through those rows and then the agent's.  Returns NULL behind the last one. */
+const struct vrms_param *vrms_fence_param_at(const struct vrms_fence_agent *agent, size_t index);
 
 void vrms_fence_options_done(struct vrms_fence_options *options);
 

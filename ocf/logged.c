@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/host.h"
 #include "common/log_lasting.h"
 
 void vrms_ocf_logged_begin(struct vrms_ocf_logged *logged, const struct vrms_ocf_call *call)
 {
-	const char *folder = getenv("HA_RSCTMP");
 	char *bytes VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
 
@@ -21,8 +21,7 @@ void vrms_ocf_logged_begin(struct vrms_ocf_logged *logged, const struct vrms_ocf
 		return;
 	}
 	snprintf(logged->path, sizeof(logged->path), "%s/vrms-%s.%" PRId64 ".said",
-		 folder != NULL && folder[0] != '\0' ? folder : "/run/resource-agents",
-		 call->instance, call->interval_ms);
+		 vrms_host_agent_folder(), call->instance, call->interval_ms);
 	if (vrms_file_read(logged->path, sizeof(logged->repeats), &bytes, &size, NULL) == 0 &&
 	    size == sizeof(logged->repeats)) {
 		memcpy(&logged->repeats, bytes, size);

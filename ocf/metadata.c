@@ -46,30 +46,6 @@ static void print_descriptions(const char *longdesc, const char *limits, const c
 	fputs("</shortdesc>\n", out);
 }
 
-static void print_content(const struct vrms_param *param, FILE *out)
-{
-	static const char *const types[] = {
-	    [VRMS_PARAM_STRING] = "string",   [VRMS_PARAM_INTEGER] = "integer",
-	    [VRMS_PARAM_BOOLEAN] = "boolean", [VRMS_PARAM_DURATION_MS] = "time",
-	    [VRMS_PARAM_CHOICE] = "select",
-	};
-
-	fputs("<content", out);
-	vrms_xml_attribute_print(out, "type", types[param->type]);
-	vrms_xml_attribute_print(out, "default", param->fallback);
-	if (param->type != VRMS_PARAM_CHOICE) {
-		fputs("/>\n", out);
-		return;
-	}
-	fputs(">\n", out);
-	for (const char *const *choice = param->choices; *choice != NULL; choice++) {
-		fputs("<option", out);
-		vrms_xml_attribute_print(out, "value", *choice);
-		fputs("/>\n", out);
-	}
-	fputs("</content>\n", out);
-}
-
 static void print_parameter(const struct vrms_param *param, FILE *out)
 {
 	char limits[256];
@@ -86,7 +62,7 @@ static void print_parameter(const struct vrms_param *param, FILE *out)
 	fputs(">\n", out);
 	vrms_param_limits_print(param, limits, sizeof(limits));
 	print_descriptions(param->longdesc, limits, param->shortdesc, out);
-	print_content(param, out);
+	vrms_xml_param_content_print(out, param, param->fallback, "time", "");
 	fputs("</parameter>\n", out);
 }
 

@@ -54,3 +54,28 @@ void vrms_xml_flag_print(FILE *out, const char *name, bool value)
 {
 	fprintf(out, " %s=\"%d\"", name, value);
 }
+
+void vrms_xml_param_content_print(FILE *out, const struct vrms_param *param, const char *fallback,
+				  const char *duration_type, const char *indent)
+{
+	const char *const types[] = {
+	    [VRMS_PARAM_STRING] = "string",   [VRMS_PARAM_INTEGER] = "integer",
+	    [VRMS_PARAM_BOOLEAN] = "boolean", [VRMS_PARAM_DURATION_MS] = duration_type,
+	    [VRMS_PARAM_CHOICE] = "select",
+	};
+
+	fprintf(out, "%s<content", indent);
+	vrms_xml_attribute_print(out, "type", types[param->type]);
+	vrms_xml_attribute_print(out, "default", fallback);
+	if (param->type != VRMS_PARAM_CHOICE) {
+		fputs("/>\n", out);
+		return;
+	}
+	fputs(">\n", out);
+	for (const char *const *choice = param->choices; *choice != NULL; choice++) {
+		fprintf(out, "%s%s<option", indent, indent[0] != '\0' ? "\t" : "");
+		vrms_xml_attribute_print(out, "value", *choice);
+		fputs("/>\n", out);
+	}
+	fprintf(out, "%s</content>\n", indent);
+}

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "common/param.h"
+
 /* Writes character data.  Characters that XML 1.0 has no way to write become '?'. */
 void vrms_xml_text_print(FILE *out, const char *text);
 
@@ -19,5 +21,10 @@ void vrms_xml_attribute_print(FILE *out, const char *name, const char *value);
 
 /* Writes ` name="0"` or ` name="1"`. */
 void vrms_xml_flag_print(FILE *out, const char *name, bool value);
+
+/* The <content> of a parameter in the meta-data.  The two kinds of agents differ in the name of the
+ * type of durations and in their indentation, which is "" or tabs. */
+void vrms_xml_param_content_print(FILE *out, const struct vrms_param *param, const char *fallback,
+				  const char *duration_type, const char *indent);
 
 #endif

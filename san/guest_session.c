@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "san/guest_session.h"
 
-#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bytes.h"
 #include "san/sense.h"
 
 enum {
@@ -102,17 +102,12 @@ static struct found_keys read_keys(const struct vrms_san_key_file *keys,
 				   const struct scsi_data *data)
 {
 	struct found_keys found = {.is_blank = data->size >= KEY_BYTES};
-	uint32_t length = 0;
+	uint64_t length = found.is_blank ? vrms_be_get(data->data + 4, 4) : 0;
 
-	if (found.is_blank) {
-		memcpy(&length, data->data + 4, sizeof(length));
-	}
-	for (int at = KEY_BYTES; at + KEY_BYTES <= data->size && (uint32_t)at <= be32toh(length);
+	for (int at = KEY_BYTES; at + KEY_BYTES <= data->size && (uint64_t)at <= length;
 	     at += KEY_BYTES) {
-		uint64_t key;
+		uint64_t key = vrms_be_get(data->data + at, KEY_BYTES);
 
-		memcpy(&key, data->data + at, sizeof(key));
-		key = be64toh(key);
 		found.has_node = found.has_node || key == keys->node;
 		found.has_marker = found.has_marker || key == keys->marker;
 		found.is_blank = found.is_blank && key >> KIND_SHIFT == keys->guests >> KIND_SHIFT;

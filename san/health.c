@@ -1,28 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "san/health.h"
 
-static int64_t whole_ms(int64_t us)
-{
-	return (us + 999) / 1000;
-}
-
 static enum vrms_lun_health judge_latency(const struct vrms_lun_reading *reading,
 					  const struct vrms_lun_limits *limits,
 					  struct vrms_error *error)
 {
-	int64_t latency_ms = whole_ms(reading->latency_us);
+	int64_t latency_ms = (reading->latency_us + 999) / 1000;
+	bool has_failed = latency_ms > limits->fail_ms;
 
-	if (latency_ms > limits->fail_ms) {
-		vrms_error_set(error, 0, "%s: a read took %lld ms, more than %lld", reading->name,
-			       (long long)latency_ms, (long long)limits->fail_ms);
-		return VRMS_LUN_RED;
+	if (!has_failed && latency_ms <= limits->warn_ms) {
+		return VRMS_LUN_GREEN;
 	}
-	if (latency_ms > limits->warn_ms) {
-		vrms_error_set(error, 0, "%s: a read took %lld ms, more than %lld", reading->name,
-			       (long long)latency_ms, (long long)limits->warn_ms);
-		return VRMS_LUN_YELLOW;
-	}
-	return VRMS_LUN_GREEN;
+	vrms_error_set(error, 0, "%s: a read took %lld ms, more than %lld", reading->name,
+		       (long long)latency_ms,
+		       (long long)(has_failed ? limits->fail_ms : limits->warn_ms));
+	return has_failed ? VRMS_LUN_RED : VRMS_LUN_YELLOW;
 }
 
 enum vrms_lun_health vrms_lun_judge(const struct vrms_lun_reading *reading,

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "common/bytes.h"
 #include "common/device.h"
 #include "common/file.h"
 #include "san/sense.h"
@@ -206,16 +207,6 @@ static enum vrms_pr_answer run(struct vrms_kernel_lun *lun, unsigned index, stru
 	return sense.answer;
 }
 
-static uint64_t number_at(const unsigned char *bytes, size_t size)
-{
-	uint64_t number = 0;
-
-	while (size-- > 0) {
-		number = number << 8 | *bytes++;
-	}
-	return number;
-}
-
 /* A key that was cut off might be the victim's. */
 static enum vrms_pr_answer reserve_in(struct vrms_kernel_lun *lun, unsigned path, int action,
 				      unsigned char data[IN_BYTES], struct vrms_error *error)
@@ -227,7 +218,7 @@ static enum vrms_pr_answer reserve_in(struct vrms_kernel_lun *lun, unsigned path
 	enum vrms_pr_answer answer = run(lun, path, &io, error);
 
 	if (answer == VRMS_PR_GOOD && action != REPORT_CAPABILITIES &&
-	    HEADER_BYTES + number_at(data + 4, 4) + (unsigned)io.resid > IN_BYTES) {
+	    HEADER_BYTES + vrms_be_get(data + 4, 4) + (unsigned)io.resid > IN_BYTES) {
 		vrms_error_set(error, 0, "the answer is cut short, or has more than %d keys",
 			       VRMS_PR_KEYS_MAX);
 		return VRMS_PR_OTHER;
@@ -245,17 +236,17 @@ static enum vrms_pr_answer read_keys_over(struct vrms_kernel_lun *lun, unsigned 
 						     (data[3] & 1) != 0};
 	enum vrms_pr_answer answer = reserve_in(lun, path, READ_RESERVATION, data, error);
 
-	view.is_reserved = number_at(data + 4, 4) > 0;
-	view.holder = view.is_reserved ? number_at(data + HEADER_BYTES, 8) : 0;
+	view.is_reserved = vrms_be_get(data + 4, 4) > 0;
+	view.holder = view.is_reserved ? vrms_be_get(data + HEADER_BYTES, 8) : 0;
 	view.type = view.is_reserved ? data[21] & 0xf : 0;
 	answer = answer ?: reserve_in(lun, path, READ_KEYS, data, error);
 	if (answer != VRMS_PR_GOOD) {
 		return answer;
 	}
-	view.generation = (uint32_t)number_at(data, 4);
-	view.key_count = number_at(data + 4, 4) / 8;
+	view.generation = (uint32_t)vrms_be_get(data, 4);
+	view.key_count = vrms_be_get(data + 4, 4) / 8;
 	for (size_t i = 0; i < view.key_count; i++) {
-		view.keys[i] = number_at(data + HEADER_BYTES + 8 * i, 8);
+		view.keys[i] = vrms_be_get(data + HEADER_BYTES + 8 * i, 8);
 	}
 	*ret_view = view;
 	return answer;

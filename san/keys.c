@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/bytes.h"
 #include "common/parse.h"
 
 enum { KIND_NODE = 1, KIND_GUESTS = 2, KIND_MARKER = 3, KIND_FENCER = 4, KIND_CLUSTER = 0xcc };
@@ -36,8 +37,9 @@ static int take_node(char *word, struct vrms_san_cluster *cluster, struct vrms_e
 	return 0;
 }
 
-int vrms_san_nodes_parse(const char *text, struct vrms_san_cluster *cluster,
-			 struct vrms_error *error)
+static int take_words(const char *text,
+		      int (*take)(char *word, struct vrms_san_cluster *, struct vrms_error *),
+		      struct vrms_san_cluster *cluster, struct vrms_error *error)
 {
 	char *copy VRMS_CLEANUP(vrms_freep) = strdup(text);
 	char *rest = NULL;
@@ -45,15 +47,21 @@ int vrms_san_nodes_parse(const char *text, struct vrms_san_cluster *cluster,
 	if (copy == NULL) {
 		return -ENOMEM;
 	}
-	cluster->node_count = 0;
 	for (char *word = strtok_r(copy, separators, &rest); word != NULL;
 	     word = strtok_r(NULL, separators, &rest)) {
-		int rc = take_node(word, cluster, error);
+		int rc = take(word, cluster, error);
 		if (rc < 0) {
 			return rc;
 		}
 	}
 	return 0;
+}
+
+int vrms_san_nodes_parse(const char *text, struct vrms_san_cluster *cluster,
+			 struct vrms_error *error)
+{
+	cluster->node_count = 0;
+	return take_words(text, take_node, cluster, error);
 }
 
 const struct vrms_san_node *vrms_san_node_find(const struct vrms_san_cluster *cluster,
@@ -71,15 +79,11 @@ const struct vrms_san_node *vrms_san_node_find(const struct vrms_san_cluster *cl
 static int digest_of(const EVP_MD *method, const char *text, size_t bytes, uint64_t *ret_value)
 {
 	unsigned char digest[EVP_MAX_MD_SIZE];
-	uint64_t value = 0;
 
 	if (method == NULL || EVP_Digest(text, strlen(text), digest, NULL, method, NULL) != 1) {
 		return -ENOTSUP;
 	}
-	for (size_t i = 0; i < bytes; i++) {
-		value = value << 8 | digest[i];
-	}
-	*ret_value = value;
+	*ret_value = vrms_be_get(digest, bytes);
 	return 0;
 }
 
@@ -151,24 +155,6 @@ static int take_given(char *word, struct vrms_san_cluster *cluster, struct vrms_
 	return 0;
 }
 
-static int read_given(const char *given, struct vrms_san_cluster *cluster, struct vrms_error *error)
-{
-	char *copy VRMS_CLEANUP(vrms_freep) = strdup(given);
-	char *rest = NULL;
-
-	if (copy == NULL) {
-		return -ENOMEM;
-	}
-	for (char *word = strtok_r(copy, separators, &rest); word != NULL;
-	     word = strtok_r(NULL, separators, &rest)) {
-		int rc = take_given(word, cluster, error);
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return 0;
-}
-
 static const char *name_of(const struct vrms_san_cluster *cluster, size_t known)
 {
 	return cluster->nodes[known / VRMS_SAN_KEYS_PER_NODE].name;
@@ -208,7 +194,7 @@ int vrms_san_keys_make(enum vrms_san_key_format format, const char *given,
 	int rc = derive(format, cluster, error);
 
 	if (rc == 0 && given != NULL) {
-		rc = read_given(given, cluster, error);
+		rc = take_words(given, take_given, cluster, error);
 	}
 	if (rc < 0) {
 		return rc;

@@ -36,7 +36,8 @@ CLEANFILES += san/iscsi-guest.so
 EXTRA_DIST += san/iscsi_guest.c san/guest_session.c san/guest_session.h
 
 san/iscsi-guest.so: san/iscsi_guest.c san/guest_session.c san/guest_session.h san/key_file.c \
-		san/key_file.h san/sense.c san/sense.h san/pr.h common/clock.c common/clock.h Makefile
+		san/key_file.h san/sense.c san/sense.h san/pr.h common/bytes.h common/clock.c common/clock.h \
+		Makefile
 	$(AM_V_GEN)$(MKDIR_P) san && $(CC) $(AM_CPPFLAGS) $(CPPFLAGS) -std=gnu11 $(WARN_CFLAGS) \
 		$(HARDEN_CFLAGS) $(CFLAGS) $(HARDEN_LDFLAGS) $(LDFLAGS) \
 		-fPIC -shared $(ISCSI_CFLAGS) -o $@.tmp $(filter %.c,$^) $(ISCSI_LIBS) -ldl && mv $@.tmp $@

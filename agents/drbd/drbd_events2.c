@@ -220,12 +220,9 @@ int vrms_drbd_events2_parse(const char *text, struct vrms_drbd_resource *resourc
 			    struct vrms_error *error)
 {
 	struct event event;
-	struct vrms_drbd_resource *found VRMS_CLEANUP(vrms_freep) = malloc(sizeof(*found));
+	struct vrms_drbd_resource found;
 
-	if (found == NULL) {
-		return vrms_error_set(error, -ENOMEM, "%s: out of memory", resource->name);
-	}
-	vrms_drbd_resource_init(found, resource->name);
+	vrms_drbd_resource_init(&found, resource->name);
 	for (const char *line = text; *line != '\0';) {
 		size_t size = strcspn(line, "\n");
 		int rc = split(line, size, &event, error);
@@ -235,11 +232,11 @@ int vrms_drbd_events2_parse(const char *text, struct vrms_drbd_resource *resourc
 		}
 		if (event.count >= 2 && strcmp(event.words[0], "exists") == 0) {
 			if (strcmp(event.words[1], "-") == 0) {
-				vrms_drbd_resource_sort(found);
-				*resource = *found;
+				vrms_drbd_resource_sort(&found);
+				*resource = found;
 				return 0;
 			}
-			rc = take(&event, found, error);
+			rc = take(&event, &found, error);
 			if (rc < 0) {
 				return rc;
 			}

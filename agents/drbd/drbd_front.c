@@ -20,39 +20,31 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "ocf/exit.h"
 
 static const char FULL_AGENT[] = "drbd-agent";
 
 enum { QUICK_MS = 2000, PROC_BYTES_MAX = 4 << 20 };
 
-/* The value of a variable; NULL when it is not set or empty. */
-static const char *value_of(const char *name)
-{
-	const char *text = getenv(name);
-
-	return text != NULL && text[0] != '\0' ? text : NULL;
-}
-
 /* A repeated monitor: a probe asks something else. */
 static bool is_plain_monitor(int argc, char **argv)
 {
-	const char *interval = value_of("OCF_RESKEY_CRM_meta_interval");
-	const char *name = value_of("OCF_RESKEY_drbd_resource");
+	const char *interval = vrms_getenv("OCF_RESKEY_CRM_meta_interval", NULL);
+	const char *name = vrms_getenv("OCF_RESKEY_drbd_resource", NULL);
 
 	return argc == 2 && strcmp(argv[1], "monitor") == 0 && name != NULL && name[0] != '-' &&
 	       strlen(name) < VRMS_DRBD_NAME_BYTES && interval != NULL &&
-	       strcmp(interval, "0") != 0 && value_of("OCF_RESOURCE_INSTANCE") != NULL;
+	       strcmp(interval, "0") != 0 && vrms_getenv("OCF_RESOURCE_INSTANCE", NULL) != NULL;
 }
 
 static bool is_known_module(void)
 {
-	const char *path = value_of("VRMS_PROC_DRBD"); /* for tests */
+	const char *path = vrms_getenv("VRMS_PROC_DRBD", "/proc/drbd"); /* for tests */
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_drbd_version module;
 
-	return vrms_file_read(path != NULL ? path : "/proc/drbd", PROC_BYTES_MAX, &text, NULL,
-			      NULL) == 0 &&
+	return vrms_file_read(path, PROC_BYTES_MAX, &text, NULL, NULL) == 0 &&
 	       vrms_drbd_module_version_parse(text, &module, NULL) == 0 &&
 	       vrms_drbd_module_check(&module, NULL) == 0;
 }

@@ -16,15 +16,16 @@ static const struct {
 
 #define BIT(name) (1U << VRMS_DRBD_FINDING_##name)
 
-/* What a peer says of one volume; *ret_connected: whether it says it now. */
-static enum vrms_drbd_disk peer_disk(const struct vrms_drbd_peer *peer, int number)
+/* What a peer says of one volume; of one that it does not list, nothing is known. */
+static struct vrms_drbd_peer_volume peer_volume(const struct vrms_drbd_peer *peer, int number)
 {
 	for (size_t i = 0; i < peer->volume_count; i++) {
 		if (peer->volumes[i].number == number) {
-			return peer->volumes[i].disk;
+			return peer->volumes[i];
 		}
 	}
-	return VRMS_DRBD_DISK_UNKNOWN;
+	return (struct vrms_drbd_peer_volume){.disk = VRMS_DRBD_DISK_UNKNOWN,
+					      .replication = VRMS_DRBD_OFF};
 }
 
 /* --- Score ------------------------------------------------------------------------------- */
@@ -35,7 +36,7 @@ static bool has_good_peer(const struct vrms_drbd_resource *resource, int number)
 		const struct vrms_drbd_peer *peer = &resource->peers[i];
 
 		if (peer->connection == VRMS_DRBD_CONNECTED &&
-		    peer_disk(peer, number) == VRMS_DRBD_UPTODATE) {
+		    peer_volume(peer, number).disk == VRMS_DRBD_UPTODATE) {
 			return true;
 		}
 	}
@@ -46,7 +47,7 @@ static bool has_good_peer(const struct vrms_drbd_resource *resource, int number)
 static bool has_unknown_peer(const struct vrms_drbd_resource *resource, int number)
 {
 	for (size_t i = 0; i < resource->peer_count; i++) {
-		enum vrms_drbd_disk disk = peer_disk(&resource->peers[i], number);
+		enum vrms_drbd_disk disk = peer_volume(&resource->peers[i], number).disk;
 
 		if (disk == VRMS_DRBD_DISK_UNKNOWN || disk == VRMS_DRBD_DISK_OTHER) {
 			return true;
@@ -59,13 +60,8 @@ static bool has_unknown_peer(const struct vrms_drbd_resource *resource, int numb
 static bool is_behind(const struct vrms_drbd_resource *resource, int number)
 {
 	for (size_t i = 0; i < resource->peer_count; i++) {
-		const struct vrms_drbd_peer *peer = &resource->peers[i];
-
-		for (size_t k = 0; k < peer->volume_count; k++) {
-			if (peer->volumes[k].number == number &&
-			    peer->volumes[k].replication == VRMS_DRBD_BEHIND) {
-				return true;
-			}
+		if (peer_volume(&resource->peers[i], number).replication == VRMS_DRBD_BEHIND) {
+			return true;
 		}
 	}
 	return false;
@@ -103,7 +99,8 @@ static bool may_have_diverged(const struct vrms_drbd_resource *resource)
 			continue;
 		}
 		for (size_t k = 0; k < resource->volume_count; k++) {
-			enum vrms_drbd_disk disk = peer_disk(peer, resource->volumes[k].number);
+			enum vrms_drbd_disk disk =
+			    peer_volume(peer, resource->volumes[k].number).disk;
 
 			if (peer->connection == VRMS_DRBD_STANDALONE &&
 			    (disk == VRMS_DRBD_DISK_UNKNOWN || disk == VRMS_DRBD_DISK_OTHER ||
@@ -173,16 +170,12 @@ enum vrms_drbd_score vrms_drbd_score_of(const struct vrms_drbd_resource *resourc
 static bool is_synchronizing(const struct vrms_drbd_resource *resource, int number)
 {
 	for (size_t i = 0; i < resource->peer_count; i++) {
-		const struct vrms_drbd_peer *peer = &resource->peers[i];
+		enum vrms_drbd_replication how =
+		    peer_volume(&resource->peers[i], number).replication;
 
-		for (size_t k = 0; k < peer->volume_count; k++) {
-			enum vrms_drbd_replication how = peer->volumes[k].replication;
-
-			if (peer->volumes[k].number == number &&
-			    (how == VRMS_DRBD_SYNC_TARGET || how == VRMS_DRBD_STARTING_SYNC_T ||
-			     how == VRMS_DRBD_WF_BITMAP_T || how == VRMS_DRBD_WF_SYNC_UUID)) {
-				return true;
-			}
+		if (how == VRMS_DRBD_SYNC_TARGET || how == VRMS_DRBD_STARTING_SYNC_T ||
+		    how == VRMS_DRBD_WF_BITMAP_T || how == VRMS_DRBD_WF_SYNC_UUID) {
+			return true;
 		}
 	}
 	return false;

@@ -79,32 +79,19 @@ static int look_at_proc(const struct vrms_drbd_node *node, const char *proc,
 	return rc < 0 ? rc : vrms_drbd_proc_parse(proc, minors, count, state, error);
 }
 
-static int look_at_json(const struct vrms_drbd_node *node, struct vrms_drbd_resource *state,
-			struct vrms_error *error)
+static int ask_drbdsetup(const struct vrms_drbd_node *node, const char *const argv[],
+			 int (*parse)(const char *, struct vrms_drbd_resource *,
+				      struct vrms_error *),
+			 struct vrms_drbd_resource *state, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const argv[] = {"drbdsetup", "status", "--json", NULL};
 	int rc = run(node, argv, &result, error);
 
 	if (rc == 0 && result.exit_code != 0) {
-		rc = vrms_error_set(error, -EPROTO, "drbdsetup status: exit code %d",
+		rc = vrms_error_set(error, -EPROTO, "drbdsetup %s: exit code %d", argv[1],
 				    result.exit_code);
 	}
-	return rc < 0 ? rc : vrms_drbd_json_parse(result.output, state, error);
-}
-
-static int look_at_events(const struct vrms_drbd_node *node, struct vrms_drbd_resource *state,
-			  struct vrms_error *error)
-{
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const argv[] = {"drbdsetup", "events2", "--now", node->resource, NULL};
-	int rc = run(node, argv, &result, error);
-
-	if (rc == 0 && result.exit_code != 0) {
-		rc = vrms_error_set(error, -EPROTO, "drbdsetup events2: exit code %d",
-				    result.exit_code);
-	}
-	return rc < 0 ? rc : vrms_drbd_events2_parse(result.output, state, error);
+	return rc < 0 ? rc : parse(result.output, state, error);
 }
 
 int vrms_drbd_look(const struct vrms_drbd_node *node, struct vrms_drbd_resource *state,
@@ -128,12 +115,15 @@ int vrms_drbd_look(const struct vrms_drbd_node *node, struct vrms_drbd_resource 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = look_at_events(node, state, error);
+	rc = ask_drbdsetup(node, VRMS_ARGV("drbdsetup", "events2", "--now", node->resource),
+			   vrms_drbd_events2_parse, state, error);
 	/* One source that cannot be understood is not all there is. */
 	if (rc == -EPROTO) {
 		struct vrms_error other = {.text = ""};
-		int other_rc = module.major == 8 ? look_at_proc(node, proc, state, &other)
-						 : look_at_json(node, state, &other);
+		int other_rc = module.major == 8
+				   ? look_at_proc(node, proc, state, &other)
+				   : ask_drbdsetup(node, VRMS_ARGV("drbdsetup", "status", "--json"),
+						   vrms_drbd_json_parse, state, &other);
 
 		if (other_rc == 0) {
 			vrms_error_clear(error);

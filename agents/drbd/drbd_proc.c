@@ -94,25 +94,22 @@ static int take_if_ours(const struct line *line, const struct vrms_drbd_minor *m
 int vrms_drbd_proc_parse(const char *text, const struct vrms_drbd_minor *minors, size_t minor_count,
 			 struct vrms_drbd_resource *resource, struct vrms_error *error)
 {
-	struct vrms_drbd_resource *found VRMS_CLEANUP(vrms_freep) = malloc(sizeof(*found));
+	struct vrms_drbd_resource found;
 
-	if (found == NULL) {
-		return vrms_error_set(error, -ENOMEM, "%s: out of memory", resource->name);
-	}
 	if (strncmp(text, "version: 8.4.", strlen("version: 8.4.")) != 0) {
 		return vrms_error_set(error, -EPROTO, "/proc/drbd is not of version 8.4");
 	}
-	vrms_drbd_resource_init(found, resource->name);
+	vrms_drbd_resource_init(&found, resource->name);
 	for (const char *at = text; at != NULL; at = strchr(at, '\n')) {
 		struct line line;
 
 		at += *at == '\n';
-		if (read_line(at, &line) && take_if_ours(&line, minors, minor_count, found) < 0) {
+		if (read_line(at, &line) && take_if_ours(&line, minors, minor_count, &found) < 0) {
 			return vrms_error_set(error, -E2BIG, "%s: more than %d volumes",
 					      resource->name, VRMS_DRBD_VOLUMES_MAX);
 		}
 	}
-	vrms_drbd_resource_sort(found);
-	*resource = *found;
+	vrms_drbd_resource_sort(&found);
+	*resource = found;
 	return 0;
 }

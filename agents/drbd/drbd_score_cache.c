@@ -11,16 +11,13 @@
 #include "agents/drbd/drbd_judge.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/host.h"
 
 enum { REPEAT_S = 60 };
 
 static void path_of(const char *instance, const char *kind, char *path, size_t size)
 {
-	const char *folder = getenv("HA_RSCTMP");
-
-	(void)snprintf(path, size, "%s/Drbd-%s.%s",
-		       folder != NULL && folder[0] != '\0' ? folder : "/run/resource-agents",
-		       instance, kind);
+	(void)snprintf(path, size, "%s/Drbd-%s.%s", vrms_host_agent_folder(), instance, kind);
 }
 
 bool vrms_drbd_was_told(const char *instance, int score)

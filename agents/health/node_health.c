@@ -15,6 +15,7 @@
 #include "agents/health/node_health_sample.h"
 #include "common/child.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "common/log.h"
 #include "config.h"
 #include "ocf/agent.h"
@@ -177,14 +178,11 @@ struct look {
 
 static void look_init(struct look *look, const struct vrms_ocf_call *call, const void *config)
 {
-	const char *folder = getenv("HA_RSCTMP");
-
 	look->call = call;
 	look->config = config;
 	vrms_health_memory_init(&look->memory);
 	(void)snprintf(look->path, sizeof(look->path), "%s/NodeHealth-%s.json",
-		       folder != NULL && folder[0] != '\0' ? folder : "/run/resource-agents",
-		       call->instance);
+		       vrms_host_agent_folder(), call->instance);
 	(void)snprintf(look->stopped_path, sizeof(look->stopped_path), "%s.stopped", look->path);
 }
 

@@ -91,7 +91,7 @@ static int read_files(const char *root, const struct counter_files *files,
 		      struct vrms_health_counters *counters, struct vrms_error *error)
 {
 	char path[PATH_MAX];
-	glob_t found;
+	glob_t found VRMS_CLEANUP(globfree) = {0};
 
 	(void)snprintf(path, sizeof(path), "%s/%s", root, files->folders);
 	if (glob(path, 0, NULL, &found) != 0) {
@@ -107,7 +107,6 @@ static int read_files(const char *root, const struct counter_files *files,
 				    (double)strtoull(text, NULL, 0));
 		}
 	}
-	globfree(&found);
 	return counters->count > 0
 		   ? 0
 		   : vrms_error_set(error, -ENOENT, "there is no %s/%s", path, files->file);

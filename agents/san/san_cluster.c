@@ -49,11 +49,12 @@ bool vrms_san_is_idle(const struct vrms_san *san)
 
 /* ---- standby ---- */
 
-static int set_attribute(const char *name, const char *value, struct vrms_error *error)
+int vrms_san_set_attribute(const char *name, const char *value, int64_t timeout_ms,
+			   struct vrms_error *error)
 {
 	const char *const argv[] = {"attrd_updater", "-n", name, value != NULL ? "-U" : "-D",
 				    value,           NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TOOL_MS};
+	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = timeout_ms};
 
 	return vrms_child_check(&spec, error);
 }
@@ -68,12 +69,13 @@ static bool is_in_standby(const struct vrms_san *san)
 
 int vrms_san_standby_begin(const struct vrms_san *san, struct vrms_error *error)
 {
-	int rc = set_attribute(WAITING, "waiting", error);
+	int rc = vrms_san_set_attribute(WAITING, "waiting", TOOL_MS, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = is_in_standby(san) ? 0 : set_attribute("standby", OUR_STANDBY, error);
+	rc =
+	    is_in_standby(san) ? 0 : vrms_san_set_attribute("standby", OUR_STANDBY, TOOL_MS, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -104,8 +106,8 @@ int vrms_san_standby_end(const struct vrms_san *san, struct vrms_error *error)
 	if (rc < 0) {
 		return vrms_error_set(error, rc, "Pacemaker gives no answer");
 	}
-	rc = rc > 0 ? set_attribute("standby", NULL, error) : 0;
-	return rc < 0 ? rc : set_attribute(WAITING, NULL, error);
+	rc = rc > 0 ? vrms_san_set_attribute("standby", NULL, TOOL_MS, error) : 0;
+	return rc < 0 ? rc : vrms_san_set_attribute(WAITING, NULL, TOOL_MS, error);
 }
 
 /* ---- standing ---- */

@@ -25,6 +25,11 @@ int vrms_san_is_configured(const struct vrms_san *san);
 /* True when Pacemaker says that no resource is active on this host. */
 bool vrms_san_is_idle(const struct vrms_san *san);
 
+/* Sets a transient attribute of this node, or deletes it when the value is NULL.
+ * Errors: those of vrms_child_check(). */
+VRMS_MUST_CHECK int vrms_san_set_attribute(const char *name, const char *value, int64_t timeout_ms,
+					   struct vrms_error *error);
+
 /* Puts this host into standby until it leaves the cluster, with the attribute vrms-storage=waiting,
  * and returns when the CIB has both.  Errors: as vrms_child_check(). */
 VRMS_MUST_CHECK int vrms_san_standby_begin(const struct vrms_san *san, struct vrms_error *error);

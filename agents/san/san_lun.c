@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agents/san/san_admit.h"
+#include "agents/san/san_cluster.h"
 #include "agents/san/san_params.h"
 #include "agents/san/san_users.h"
 #include "common/child.h"
@@ -157,13 +158,8 @@ static int base_length(const char *instance)
 
 static int publish_one(const char *name, const char *value)
 {
-	const char *const argv[] = {"attrd_updater", "-n", name, "-U", value, NULL};
-	const char *const delete[] = {"attrd_updater", "-n", name, "-D", NULL};
-	const struct vrms_child_spec spec = {.argv = value != NULL ? argv : delete,
-					     .timeout_ms = COMMAND_TIMEOUT_MS};
 	struct vrms_error error = {""};
-
-	int rc = vrms_child_check(&spec, &error);
+	int rc = vrms_san_set_attribute(name, value, COMMAND_TIMEOUT_MS, &error);
 	if (rc < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", name, error.text);
 	}

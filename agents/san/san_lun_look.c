@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "common/file.h"
 #include "common/fork.h"
 #include "common/log.h"
+#include "common/parse.h"
 #include "san/wait.h"
 
 enum { BLOCK_BYTES = 4096, WWID_BYTES = 256, SLOW_US = 1000000, AGAIN_MS = 250, CHILD_MS = 1000 };
@@ -387,18 +389,14 @@ static struct timed time_path_patiently(const char *path, const char *id,
 	}
 }
 
-static int look_at_paths(const struct looking *looking, struct vrms_san_lun_look *look)
+static void look_at_paths(const struct looking *looking, struct vrms_san_lun_look *look)
 {
 	const struct vrms_san_lun_config *config = looking->config;
 	const struct vrms_san_lun_times *times = looking->times;
-	char *text VRMS_CLEANUP(vrms_freep) = strdup(config->paths != NULL ? config->paths : "");
-	char *rest = NULL;
+	const char *rest = config->paths;
+	char path[2 * PATH_MAX];
 
-	if (text == NULL) {
-		return -ENOMEM;
-	}
-	for (char *path = strtok_r(text, " \t\n", &rest); path != NULL;
-	     path = strtok_r(NULL, " \t\n", &rest)) {
+	while (vrms_next_word(&rest, path, sizeof(path))) {
 		char *hash = strchr(path, '#');
 
 		if (hash != NULL) {
@@ -418,7 +416,6 @@ static int look_at_paths(const struct looking *looking, struct vrms_san_lun_look
 		one.limits.paths_min = 1;
 		add(look, &reading, &one);
 	}
-	return 0;
 }
 
 int vrms_san_lun_make(const struct vrms_san_lun_config *config, struct vrms_san *san,
@@ -444,5 +441,8 @@ int vrms_san_lun_take_look(const struct vrms_san_lun_config *config,
 		san.access.deadline_ms = MIN(times->patience_ms, times->deadline_ms);
 		rc = look_and_renew(&san, &looking, look, error);
 	}
-	return rc < 0 ? rc : look_at_paths(&looking, look);
+	if (rc == 0) {
+		look_at_paths(&looking, look);
+	}
+	return rc;
 }

@@ -36,11 +36,9 @@ static bool has_old_mark(const struct vrms_san_lun *lun)
 {
 	char ending[PATH_MAX];
 	bool is_marked = false;
-	glob_t found;
+	glob_t found VRMS_CLEANUP(globfree) = {0};
 
-	if (glob("/run/vrms/SanLun-*.keys", 0, NULL, &found) != 0) {
-		return false;
-	}
+	(void)glob("/run/vrms/SanLun-*.keys", 0, NULL, &found);
 	snprintf(ending, sizeof(ending), "/%s\n", vrms_san_lun_unit(lun));
 	for (size_t i = 0; i < found.gl_pathc && !is_marked; i++) {
 		char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -49,7 +47,6 @@ static bool has_old_mark(const struct vrms_san_lun *lun)
 		    vrms_file_read(found.gl_pathv[i], MARKS_BYTES_MAX, &text, NULL, NULL) == 0 &&
 		    strstr(text, ending) != NULL;
 	}
-	globfree(&found);
 	return is_marked;
 }
 

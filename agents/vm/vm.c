@@ -9,6 +9,7 @@
 
 #include "agents/vm/vm_record.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "common/log.h"
 
 /* --- Who it is ------------------------------------------------------------------- */
@@ -148,14 +149,9 @@ const char *vrms_vm_name(const struct vrms_vm *vm)
 /* "qemu:///system" and "qemu+unix:///session?x=y" are local, "qemu+ssh://host/system" is not. */
 bool vrms_vm_is_local_qemu(const struct vrms_vm *vm)
 {
-	const char *uri = vm->config->hypervisor;
-
-	if (uri == NULL || uri[0] == '\0') {
-		uri = getenv("LIBVIRT_DEFAULT_URI");
-	}
-	if (uri == NULL || uri[0] == '\0') {
-		return true;
-	}
+	const char *uri = vrms_param_is_set(vm->config->hypervisor)
+			      ? vm->config->hypervisor
+			      : vrms_getenv("LIBVIRT_DEFAULT_URI", "qemu:///system");
 
 	const char *slashes = strstr(uri, "://");
 	return strncmp(uri, "qemu", 4) == 0 && (uri[4] == ':' || uri[4] == '+') &&

@@ -89,14 +89,8 @@ static void update_utilization(struct vrms_vm *vm)
 /* The actions of ocf:heartbeat:VirtualDomain that set it: all that run a monitor. */
 static bool sets_utilization(const char *action)
 {
-	static const char *const names[] = {"start", "monitor", "status", "migrate_from"};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (strcmp(names[i], action) == 0) {
-			return true;
-		}
-	}
-	return false;
+	return strcmp(action, "start") == 0 || strcmp(action, "monitor") == 0 ||
+	       strcmp(action, "status") == 0 || strcmp(action, "migrate_from") == 0;
 }
 
 /* Returns 0, or -errno of parameters that are wrong on every host. */

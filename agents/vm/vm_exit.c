@@ -8,45 +8,22 @@
 
 #include "common/cleanup.h"
 
-enum { FAILED = VRMS_OCF_ERR_GENERIC, UNFIT = VRMS_OCF_ERR_INSTALLED };
-
-/* What libvirt's errors (hypervisor/libvirt_error.c makes an errno of each) mean for an action.
+/* When an action fails for a VM that may be running, Pacemaker is told only that the action has
+ * failed.  It then stops the VM here and starts it where it can.
  *
- * Of a machine that may run nothing is said but that the action failed: Pacemaker then stops it
- * here and starts it where it can.  A start may call the host unfit: another one is asked at once,
- * also where start-failure-is-fatal is off.  Nothing that libvirt says is wrong on every host: one
- * has another version, another processor, another disk already. */
-static const struct {
-	int rc;
-	int start;
-	int others; /* monitor, stop, migrate_to, migrate_from */
-} meanings[] = {
-    {-ENOENT, UNFIT, FAILED},        /* config, or a program that the machine needs */
-    {-ENOSYS, UNFIT, FAILED},        /* no such hypervisor here */
-    {-EINVAL, FAILED, FAILED},       /* a description that this libvirt does not take */
-    {-EACCES, FAILED, FAILED},       /* a password or a right that is missing here */
-    {-EBUSY, FAILED, FAILED},        /* a disk that another host has locked, perhaps not for long */
-    {-EEXIST, FAILED, FAILED},       /* another machine has its UUID here */
-    {-ESRCH, FAILED, FAILED},        /* it has ended in the middle of the action */
-    {-ENOTCONN, FAILED, FAILED},     /* libvirtd is away ... */
-    {-ETIMEDOUT, FAILED, FAILED},    /* ... or hangs */
-    {-EHOSTUNREACH, FAILED, FAILED}, /* the target of a migration */
-    {-EIO, FAILED, FAILED},          /* all the rest */
-};
-
+ * A start may also declare the host unfit, so that another host is tried at once even where
+ * start-failure-is-fatal is off.  It does so when config or a program that the VM needs is missing
+ * (-ENOENT), and when the host has no such hypervisor (-ENOSYS).
+ *
+ * No error of libvirt (hypervisor/libvirt_error.c) proves that the VM can run nowhere, not even a
+ * definition that it rejects: another host may have another version, processor or disk. */
 enum vrms_ocf_exit vrms_vm_exit_for(const char *action, int rc)
 {
-	/* An admin asks, not Pacemaker; and an action that there is not, is none of libvirt's. */
+	/* An administrator runs validate-all, and an unknown action is not an error of libvirt. */
 	if (strcmp(action, "validate-all") == 0 || rc == -EOPNOTSUPP) {
 		return vrms_ocf_exit_from_errno(rc);
 	}
-	bool is_start = strcmp(action, "start") == 0;
+	bool is_unfit = strcmp(action, "start") == 0 && (rc == -ENOENT || rc == -ENOSYS);
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(meanings); i++) {
-		if (meanings[i].rc == rc) {
-			return (enum vrms_ocf_exit)(is_start ? meanings[i].start
-							     : meanings[i].others);
-		}
-	}
-	return VRMS_OCF_ERR_GENERIC;
+	return is_unfit ? VRMS_OCF_ERR_INSTALLED : VRMS_OCF_ERR_GENERIC;
 }

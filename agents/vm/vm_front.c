@@ -17,10 +17,12 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "agents/libexec.h"
 #include "agents/vm/vm_table.h"
+#include "common/host.h"
 #include "hypervisor/libvirt_rpc.h"
 #include "hypervisor/qemu_process.h"
 #include "hypervisor/vm_cache.h"
@@ -39,9 +41,7 @@ enum { QUICK_MS_MAX = 2000, QUICK_SHARE = 5, TIMEOUT_MS_DEFAULT = 20000 };
 
 static bool is_set_to_other_than(const char *name, const char *value)
 {
-	const char *text = getenv(name);
-
-	return text != NULL && text[0] != '\0' && strcmp(text, value) != 0;
+	return strcmp(vrms_getenv(name, value), value) != 0;
 }
 
 /* True for a plain monitor, one that a look at the domain's state can answer. */
@@ -53,22 +53,14 @@ static bool is_plain_monitor(int argc, char **argv)
 	       getenv("OCF_RESKEY_monitor_scripts") == NULL;
 }
 
-static int64_t action_timeout_ms(void)
-{
-	const char *text = getenv(TIMEOUT);
-	int64_t timeout_ms = TIMEOUT_MS_DEFAULT;
-
-	if (text == NULL || vrms_int_parse(text, 1, INT32_MAX, &timeout_ms, NULL) < 0) {
-		return TIMEOUT_MS_DEFAULT;
-	}
-	return timeout_ms;
-}
-
 static int64_t quick_ms(void)
 {
-	int64_t share_ms = action_timeout_ms() / QUICK_SHARE;
+	int64_t timeout_ms;
 
-	return share_ms < QUICK_MS_MAX ? share_ms : QUICK_MS_MAX;
+	if (vrms_int_parse(vrms_getenv(TIMEOUT, ""), 1, INT32_MAX, &timeout_ms, NULL) < 0) {
+		timeout_ms = TIMEOUT_MS_DEFAULT;
+	}
+	return MIN(timeout_ms / QUICK_SHARE, QUICK_MS_MAX);
 }
 
 /* Only the socket that libvirt itself would use for this URI is known here. */

@@ -26,11 +26,6 @@ int vrms_vm_image_path(const char *config, char *buffer, size_t buffer_bytes)
 	return length < 0 || (size_t)length >= buffer_bytes ? -ENAMETOOLONG : 0;
 }
 
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
 /* *ret_output: what it printed; the caller frees it. */
 static int run(struct vrms_vm *vm, const char *const *argv, char **ret_output,
 	       struct vrms_error *error)
@@ -98,7 +93,7 @@ static int copy_in(struct vrms_vm *vm, const char *path, struct vrms_error *erro
 	size_t count = 3;
 	char *rest = NULL;
 
-	if (!is_set(vm->config->copyindirs)) {
+	if (!vrms_param_is_set(vm->config->copyindirs)) {
 		return 0;
 	}
 	char *folders VRMS_CLEANUP(vrms_freep) = strdup(vm->config->copyindirs);
@@ -146,7 +141,7 @@ int vrms_vm_make_image(struct vrms_vm *vm, struct vrms_error *error)
 	char path[PATH_MAX];
 	struct stat status;
 
-	if (!is_set(vm->config->backingfile)) {
+	if (!vrms_param_is_set(vm->config->backingfile)) {
 		return 0;
 	}
 	int rc = vrms_vm_image_path(vm->config->config, path, sizeof(path));

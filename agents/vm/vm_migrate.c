@@ -17,11 +17,6 @@ enum {
 	EXIT_RESERVE_MS = 500,
 };
 
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
 /* --- Plans ------------------------------------------------------------------------------ */
 
 static unsigned int choose_flags(const struct vrms_vm_config *config, unsigned int flags)
@@ -70,7 +65,7 @@ static int plan(struct vrms_journey *journey, struct vrms_error *error)
 {
 	const struct vrms_vm_config *config = journey->vm->config;
 
-	if (!is_set(journey->vm->call->migrate_target)) {
+	if (!vrms_param_is_set(journey->vm->call->migrate_target)) {
 		return vrms_error_set(error, -EINVAL,
 				      "OCF_RESKEY_CRM_meta_migrate_target: not set: where to?");
 	}

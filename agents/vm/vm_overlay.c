@@ -12,22 +12,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/bytes.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/log.h"
 
 enum { AT_NAME_OFFSET = 8, AT_NAME_BYTES = 16, HEADER_BYTES = 20, NAME_BYTES_MAX = 1023 };
-
-static uint64_t load(const uint8_t *at, size_t bytes)
-{
-	uint64_t value = 0;
-
-	for (size_t i = 0; i < bytes; i++) {
-		value = value << 8U | at[i];
-	}
-	return value;
-}
 
 /* The backing file's name as the header has it; false: not a qcow2, or it stands alone. */
 static bool read_backing_name(int fd, char name[NAME_BYTES_MAX + 1])
@@ -38,8 +29,8 @@ static bool read_backing_name(int fd, char name[NAME_BYTES_MAX + 1])
 	    memcmp(header, "QFI\xfb", 4) != 0) {
 		return false;
 	}
-	uint64_t offset = load(header + AT_NAME_OFFSET, 8);
-	uint64_t bytes = load(header + AT_NAME_BYTES, 4);
+	uint64_t offset = vrms_be_get(header + AT_NAME_OFFSET, 8);
+	uint64_t bytes = vrms_be_get(header + AT_NAME_BYTES, 4);
 	if (offset == 0 || offset > INT32_MAX || bytes == 0 || bytes > NAME_BYTES_MAX ||
 	    pread(fd, name, bytes, (off_t)offset) != (ssize_t)bytes) {
 		return false;
@@ -144,17 +135,15 @@ static bool names_raw_disk(const char *config, const char *file)
 static bool is_raw_disk(const char *config, const char *file)
 {
 	char pattern[PATH_MAX + 8];
-	glob_t found;
+	glob_t found VRMS_CLEANUP(globfree) = {0};
 	bool is_raw = false;
 	const char *slash = strrchr(config, '/');
 
 	(void)snprintf(pattern, sizeof(pattern), "%.*s/*.xml",
 		       slash == NULL ? 0 : (int)(slash - config), config);
-	if (glob(pattern, 0, NULL, &found) == 0) {
-		for (size_t i = 0; i < found.gl_pathc && !is_raw; i++) {
-			is_raw = names_raw_disk(found.gl_pathv[i], file);
-		}
-		globfree(&found);
+	(void)glob(pattern, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc && !is_raw; i++) {
+		is_raw = names_raw_disk(found.gl_pathv[i], file);
 	}
 	return is_raw;
 }

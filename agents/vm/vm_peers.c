@@ -9,21 +9,13 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/parse.h"
 
-static void free_uri(xmlURI *uri)
-{
-	xmlFreeURI(uri);
-}
-VRMS_DEFINE_CLEANUP(xmlURI *, free_uri);
+VRMS_DEFINE_CLEANUP(xmlURI *, xmlFreeURI);
 
 static void free_xml_text(void *variable)
 {
 	xmlFree(*(void **)variable);
-}
-
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
 }
 
 static int copy_uri(char ret_uri[VRMS_URI_BYTES], const char *text, struct vrms_error *error)
@@ -64,8 +56,7 @@ static int fill_in_node(const char *pattern, const char *node, char ret_uri[VRMS
 static int make_host(const struct vrms_vm_config *config, const char *node,
 		     char ret_host[VRMS_URI_BYTES], struct vrms_error *error)
 {
-	const char *suffix =
-	    is_set(config->migration_network_suffix) ? config->migration_network_suffix : "";
+	const char *suffix = config->migration_network_suffix ?: "";
 	int label = (int)strcspn(node, ".");
 	int length =
 	    snprintf(ret_host, VRMS_URI_BYTES, "%.*s%s%s", label, node, suffix, node + label);
@@ -80,7 +71,7 @@ static int make_host(const struct vrms_vm_config *config, const char *node,
 /* Others are ignored, as ocf:heartbeat:VirtualDomain does. */
 static bool is_user_name(const char *text)
 {
-	if (!is_set(text) || !islower((unsigned char)text[0])) {
+	if (!vrms_param_is_set(text) || !islower((unsigned char)text[0])) {
 		return false;
 	}
 	return text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-")] == '\0';
@@ -102,7 +93,7 @@ static int set_transport(xmlURI *uri, const char *transport)
 {
 	char scheme[VRMS_URI_BYTES];
 
-	if (!is_set(transport)) {
+	if (!vrms_param_is_set(transport)) {
 		return 0;
 	}
 	int driver = (int)strcspn(uri->scheme, "+");
@@ -131,11 +122,11 @@ int vrms_vm_peer_uri(const struct vrms_vm_config *config, const char *local_uri,
 {
 	char host[VRMS_URI_BYTES];
 
-	if (is_set(config->remoteuri)) {
+	if (vrms_param_is_set(config->remoteuri)) {
 		return fill_in_node(config->remoteuri, node, ret_uri, error);
 	}
 
-	xmlURI *uri VRMS_CLEANUP(free_urip) = xmlParseURI(local_uri);
+	xmlURI *uri VRMS_CLEANUP(xmlFreeURIp) = xmlParseURI(local_uri);
 	if (uri == NULL || uri->scheme == NULL) {
 		return vrms_error_set(error, -EINVAL, "hypervisor: \"%s\" is not a URI", local_uri);
 	}
@@ -223,13 +214,15 @@ int vrms_vm_migrate_uri(const struct vrms_vm_config *config, const char *local_u
 	if (rc < 0) {
 		return rc;
 	}
-	const char *pattern = is_set(config->migrateuri) ? config->migrateuri : options_uri;
-	if (is_set(pattern)) {
+	const char *pattern =
+	    vrms_param_is_set(config->migrateuri) ? config->migrateuri : options_uri;
+	if (vrms_param_is_set(pattern)) {
 		/* Source: what VirtualDomain does with %n; its documentation contradicts itself. */
-		return use_pattern(local_uri, pattern, is_set(config->remoteuri) ? node : host,
-				   ret_uri, error);
+		return use_pattern(local_uri, pattern,
+				   vrms_param_is_set(config->remoteuri) ? node : host, ret_uri,
+				   error);
 	}
-	if (!is_set(config->migration_network_suffix)) {
+	if (!vrms_param_is_set(config->migration_network_suffix)) {
 		ret_uri[0] = '\0';
 		return 0;
 	}
@@ -238,7 +231,7 @@ int vrms_vm_migrate_uri(const struct vrms_vm_config *config, const char *local_u
 
 int vrms_vm_local_uri(struct vrms_vm *vm, char ret_uri[VRMS_URI_BYTES], struct vrms_error *error)
 {
-	if (is_set(vm->config->hypervisor)) {
+	if (vrms_param_is_set(vm->config->hypervisor)) {
 		return copy_uri(ret_uri, vm->config->hypervisor, error);
 	}
 	return vm->hypervisor->ops->get_uri(vm->hypervisor, ret_uri, VRMS_URI_BYTES, error);
@@ -295,19 +288,15 @@ int vrms_vm_ask_peers(struct vrms_vm *vm, struct vrms_error *error)
 {
 	char local_uri[VRMS_URI_BYTES];
 
-	if (!is_set(vm->config->peers)) {
+	if (!vrms_param_is_set(vm->config->peers)) {
 		return 0;
 	}
 	int rc = vrms_vm_local_uri(vm, local_uri, error);
-	char *peers VRMS_CLEANUP(vrms_freep) = strdup(vm->config->peers);
-	char *rest = NULL;
+	const char *rest = vm->config->peers;
 	int64_t last_ms = vrms_vm_share_ms(vm, PEERS_PERCENT);
+	char node[PATH_MAX];
 
-	if (peers == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "peers");
-	}
-	for (char *node = strtok_r(peers, " \t\n", &rest); node != NULL && rc == 0;
-	     node = strtok_r(NULL, " \t\n", &rest)) {
+	while (rc == 0 && vrms_next_word(&rest, node, sizeof(node))) {
 		int64_t until_ms = vrms_vm_now_ms(vm) + PEER_MS_MAX;
 
 		if (strcmp(node, vm->call->node) == 0) {

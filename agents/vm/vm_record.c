@@ -14,14 +14,6 @@
 #include "common/parse.h"
 
 /* The file is three lines: a word, UUID (may be empty), name.  A name cannot hold a line break. */
-static const struct {
-	const char *word;
-	bool is_running, is_starting;
-} words[] = {
-    {"off", false, false},
-    {"running", true, false},
-    {"starting", false, true},
-};
 enum { MEMORY_BYTES_MAX = VRMS_UUID_TEXT_BYTES + VRMS_DOMAIN_NAME_BYTES + sizeof("starting") };
 
 static int make_path(const char *instance, char path[PATH_MAX], struct vrms_error *error)
@@ -32,32 +24,6 @@ static int make_path(const char *instance, char path[PATH_MAX], struct vrms_erro
 		       : vrms_error_errno(error, rc, "path of what resource \"%s\" runs", instance);
 }
 
-/* Cuts one line off; NULL when there is no whole line. */
-static char *take_line(char **rest)
-{
-	char *line = *rest;
-	char *end = strchr(line, '\n');
-
-	if (end == NULL) {
-		return NULL;
-	}
-	*end = '\0';
-	*rest = end + 1;
-	return line;
-}
-
-static int take_word(const char *word, struct vrms_vm_memory *memory)
-{
-	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
-		if (strcmp(word, words[i].word) == 0) {
-			memory->is_running = words[i].is_running;
-			memory->is_starting = words[i].is_starting;
-			return 0;
-		}
-	}
-	return -EBADMSG;
-}
-
 static const char *word_for(const struct vrms_vm_memory *memory)
 {
 	return memory->is_running ? "running" : memory->is_starting ? "starting" : "off";
@@ -65,12 +31,14 @@ static const char *word_for(const struct vrms_vm_memory *memory)
 
 static int parse(char *text, struct vrms_vm_memory *memory)
 {
-	const char *word = take_line(&text);
-	const char *uuid = word == NULL ? NULL : take_line(&text);
-	const char *name = uuid == NULL ? NULL : take_line(&text);
+	const char *word = strsep(&text, "\n");
+	const char *uuid = strsep(&text, "\n");
+	const char *name = strsep(&text, "\n");
 
-	if (name == NULL || *text != '\0' || name[0] == '\0' ||
-	    strlen(name) >= sizeof(memory->id.name) || take_word(word, memory) < 0) {
+	memory->is_running = strcmp(word, "running") == 0;
+	memory->is_starting = strcmp(word, "starting") == 0;
+	if (text == NULL || *text != '\0' || name[0] == '\0' ||
+	    strlen(name) >= sizeof(memory->id.name) || strcmp(word, word_for(memory)) != 0) {
 		return -EBADMSG;
 	}
 	memcpy(memory->id.name, name, strlen(name) + 1);
@@ -100,15 +68,6 @@ int vrms_vm_memory_read(const char *instance, struct vrms_vm_memory *ret_memory,
 	return 0;
 }
 
-static int make_folder(const char *path, struct vrms_error *error)
-{
-	char folder[PATH_MAX];
-
-	memcpy(folder, path, strlen(path) + 1);
-	*strrchr(folder, '/') = '\0';
-	return vrms_file_mkdir_all(folder, 0755, error);
-}
-
 int vrms_vm_memory_write(const char *instance, const struct vrms_vm_memory *memory,
 			 struct vrms_error *error)
 {
@@ -127,16 +86,9 @@ int vrms_vm_memory_write(const char *instance, const struct vrms_vm_memory *memo
 	if (rc < 0) {
 		return rc;
 	}
-	int size = snprintf(text, sizeof(text), "%s\n%s\n%s\n", word_for(memory), memory->id.uuid,
-			    memory->id.name);
-	rc = vrms_file_write(path, text, (size_t)size, 0600, error);
-	if (rc == -ENOENT) {
-		rc = make_folder(path, error);
-		if (rc == 0) {
-			rc = vrms_file_write(path, text, (size_t)size, 0600, error);
-		}
-	}
-	return rc;
+	(void)snprintf(text, sizeof(text), "%s\n%s\n%s\n", word_for(memory), memory->id.uuid,
+		       memory->id.name);
+	return vrms_vm_file_write(path, text, error);
 }
 
 int64_t vrms_vm_unasked_since_ms(const char *instance, int64_t now_ms)

@@ -14,11 +14,6 @@
 
 enum { NS_PER_S = 1000000000, ASIDE_BYTES = PATH_MAX + sizeof(".restoring") };
 
-static bool is_wanted(const struct vrms_vm *vm)
-{
-	return vm->config->snapshot != NULL && vm->config->snapshot[0] != '\0';
-}
-
 static int make_path(const struct vrms_vm *vm, const char *name, char path[PATH_MAX],
 		     struct vrms_error *error)
 {
@@ -111,7 +106,7 @@ bool vrms_vm_save_memory(struct vrms_vm *vm, const struct vrms_domain_id *id, in
 	char path[PATH_MAX];
 	struct vrms_error error = {.text = ""};
 
-	if (!is_wanted(vm)) {
+	if (!vrms_param_is_set(vm->config->snapshot)) {
 		return false;
 	}
 	vm->hypervisor->deadline_ms = deadline_ms;
@@ -166,7 +161,7 @@ int vrms_vm_restore_memory(struct vrms_vm *vm, const char *name, struct vrms_err
 {
 	char path[PATH_MAX];
 
-	if (!is_wanted(vm)) {
+	if (!vrms_param_is_set(vm->config->snapshot)) {
 		return 0;
 	}
 	int rc = make_path(vm, name, path, error);

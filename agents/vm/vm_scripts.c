@@ -4,6 +4,7 @@
 
 #include "agents/vm/vm.h"
 #include "common/log.h"
+#include "common/parse.h"
 
 /* Time left for the agent itself after a script was ended at its deadline. */
 enum { SCRIPT_RESERVE_MS = 1500 };
@@ -54,24 +55,14 @@ static int run_script(struct vrms_vm *vm, const char *script, struct vrms_error 
 
 int vrms_vm_run_scripts(struct vrms_vm *vm, struct vrms_error *error)
 {
-	if (vm->config->monitor_scripts == NULL) {
-		return 0;
-	}
+	const char *rest = vm->config->monitor_scripts;
+	char script[PATH_MAX];
+	int rc = 0;
 
-	char *scripts VRMS_CLEANUP(vrms_freep) = strdup(vm->config->monitor_scripts);
-	char *rest = NULL;
-	if (scripts == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "monitor_scripts");
+	while (rc == 0 && vrms_next_word(&rest, script, sizeof(script))) {
+		rc = run_script(vm, script, error);
 	}
-	for (char *script = strtok_r(scripts, " \t\n", &rest); script != NULL;
-	     script = strtok_r(NULL, " \t\n", &rest)) {
-		int rc = run_script(vm, script, error);
-
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return 0;
+	return rc;
 }
 
 enum { SCRIPT_RETRY_MS = 1000 };

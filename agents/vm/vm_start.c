@@ -22,11 +22,6 @@ enum {
 	ATTEMPTS_MAX = 2,       /* more, when libvirtd is restarted in the middle of one */
 };
 
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
 /* --- Never two copies ------------------------------------------------------------------- */
 
 /* The one that config describes; a remembered one with another name is not to be started. */
@@ -216,7 +211,8 @@ static int start_in_spite_of_restarts(struct vrms_vm *vm, struct vrms_vm_look *l
 {
 	int rc = start_it(vm, look, error);
 
-	for (int i = 0; i < ATTEMPTS_MAX && rc == -ENOTCONN && !is_set(vm->config->snapshot); i++) {
+	for (int i = 0;
+	     i < ATTEMPTS_MAX && rc == -ENOTCONN && !vrms_param_is_set(vm->config->snapshot); i++) {
 		vrms_log(LOG_WARNING, "%s: %s; trying again", wanted(vm)->name, error->text);
 		rc = vrms_vm_look_patiently(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), look, error);
 		if (rc == 0) {

@@ -93,11 +93,6 @@ static int check_config(const void *config, struct vrms_error *error)
 	return vrms_vm_config_check(config, error);
 }
 
-static bool is_answered_by_library(const struct vrms_ocf_action *action)
-{
-	return strcmp(action->name, "meta-data") == 0;
-}
-
 void vrms_vm_agent_init(struct vrms_vm_agent *ret_table, vrms_ocf_action_run *run)
 {
 	size_t param_count;
@@ -105,7 +100,7 @@ void vrms_vm_agent_init(struct vrms_vm_agent *ret_table, vrms_ocf_action_run *ru
 
 	memcpy(ret_table->actions, actions, sizeof(actions));
 	for (size_t i = 0; i < VRMS_COUNT_OF(actions); i++) {
-		if (!is_answered_by_library(&actions[i])) {
+		if (strcmp(actions[i].name, "meta-data") != 0) { /* the library answers that */
 			ret_table->actions[i].run = run;
 		}
 	}
@@ -183,11 +178,6 @@ static int check_absolute(const char *name, const char *path, struct vrms_error 
 	return vrms_error_set(error, -EINVAL, "%s: \"%s\" is not an absolute path", name, path);
 }
 
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
 static int check_paths(const struct vrms_vm_config *config, struct vrms_error *error)
 {
 	int rc = check_absolute("config", config->config, error);
@@ -209,12 +199,12 @@ static int check_for_start(const struct vrms_vm_config *config, struct vrms_erro
 	if (rc < 0) {
 		return rc;
 	}
-	if (config->force_stop && is_set(config->snapshot)) {
+	if (config->force_stop && vrms_param_is_set(config->snapshot)) {
 		return vrms_error_set(error, -EINVAL,
 				      "force_stop and snapshot=\"%s\" cannot be used together",
 				      config->snapshot);
 	}
-	if (config->stateless && !is_set(config->backingfile)) {
+	if (config->stateless && !vrms_param_is_set(config->backingfile)) {
 		return vrms_error_set(error, -EINVAL,
 				      "stateless needs backingfile, which is not set");
 	}
@@ -227,13 +217,6 @@ int vrms_vm_config_check(const struct vrms_vm_config *config, struct vrms_error 
 	int rc = check_for_start(config, error);
 
 	return rc < 0 ? rc : vrms_migrate_options_parse(config->migrate_options, &options, error);
-}
-
-static const char *lookup_nothing(void *context, const char *name)
-{
-	(void)context;
-	(void)name;
-	return NULL;
 }
 
 static void read_param_leniently(const struct vrms_param *param, const struct vrms_ocf_call *call,
@@ -249,8 +232,8 @@ static void read_param_leniently(const struct vrms_param *param, const struct vr
 	}
 	*warning = error;
 	/* The default of a row is known to be readable: test_vm_table sees to it. */
-	if (vrms_params_read(&optional, 1, lookup_nothing, NULL, config, &error) < 0) {
-		vrms_error_set(warning, -EINVAL, "%s: no default", param->name);
+	if (param->fallback != NULL) {
+		vrms_params_default(param, 1, config);
 	}
 }
 
@@ -265,7 +248,7 @@ void vrms_vm_config_read_leniently(const struct vrms_ocf_call *call,
 	for (size_t i = 0; i < param_count; i++) {
 		read_param_leniently(&params[i], call, ret_config, warning);
 	}
-	if (ret_config->force_stop && is_set(ret_config->snapshot)) {
+	if (ret_config->force_stop && vrms_param_is_set(ret_config->snapshot)) {
 		vrms_error_set(
 		    warning, -EINVAL,
 		    "force_stop and snapshot=\"%s\" cannot be used together: snapshot is "

@@ -9,15 +9,11 @@
 
 #include "agents/vm/vm.h"
 #include "common/log.h"
-
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
+#include "common/parse.h"
 
 static int check_uri(const char *name, const char *text, struct vrms_error *error)
 {
-	if (!is_set(text)) {
+	if (!vrms_param_is_set(text)) {
 		return 0;
 	}
 
@@ -31,7 +27,7 @@ static int check_folder(const char *name, const char *path, struct vrms_error *e
 {
 	struct stat status;
 
-	if (!is_set(path)) {
+	if (!vrms_param_is_set(path)) {
 		return 0;
 	}
 	if (stat(path, &status) < 0) {
@@ -44,7 +40,7 @@ static int check_folder(const char *name, const char *path, struct vrms_error *e
 
 static int check_access(const char *name, const char *path, int mode, struct vrms_error *error)
 {
-	if (is_set(path) && access(path, mode) < 0) {
+	if (vrms_param_is_set(path) && access(path, mode) < 0) {
 		return vrms_error_errno(error, -errno, "%s: %s", name, path);
 	}
 	return 0;
@@ -81,10 +77,11 @@ static int check_programs(const struct vrms_vm_config *config, struct vrms_error
 	if (config->sync_config_on_stop) {
 		rc = check_program("sync_config_on_stop", "csync2", error);
 	}
-	if (rc == 0 && is_set(config->backingfile)) {
+	if (rc == 0 && vrms_param_is_set(config->backingfile)) {
 		rc = check_program("backingfile", "qemu-img", error);
 	}
-	if (rc == 0 && is_set(config->backingfile) && is_set(config->copyindirs)) {
+	if (rc == 0 && vrms_param_is_set(config->backingfile) &&
+	    vrms_param_is_set(config->copyindirs)) {
 		rc = check_program("copyindirs", "virt-copy-in", error);
 	}
 	return rc;
@@ -92,16 +89,11 @@ static int check_programs(const struct vrms_vm_config *config, struct vrms_error
 
 static int check_scripts(const struct vrms_vm_config *config, struct vrms_error *error)
 {
-	char *scripts VRMS_CLEANUP(vrms_freep) =
-	    strdup(is_set(config->monitor_scripts) ? config->monitor_scripts : "");
-	char *rest = NULL;
+	const char *rest = config->monitor_scripts;
+	char script[PATH_MAX];
 	int rc = 0;
 
-	if (scripts == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "monitor_scripts");
-	}
-	for (char *script = strtok_r(scripts, " \t\n", &rest); script != NULL && rc == 0;
-	     script = strtok_r(NULL, " \t\n", &rest)) {
+	while (rc == 0 && vrms_next_word(&rest, script, sizeof(script))) {
 		rc = script[0] == '/' ? check_access("monitor_scripts", script, X_OK, error)
 				      : check_program("monitor_scripts", script, error);
 	}
