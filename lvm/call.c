@@ -134,12 +134,15 @@ int vrms_lvm_report(const json_t *devices, const char *command, const char *fiel
 				    "--nosuffix", "-o", fields, group),
 			  -1, &result, error);
 	}
-	json_auto_t *all = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *all = json_loads(result.output, 0, NULL);
 	json_t *rows =
 	    json_object_getn(json_array_get(json_object_get(all, "report"), 0), command, 2);
 
 	if (!json_is_array(rows)) {
-		return rc ?: vrms_error_set(error, -EPROTO, "%s has printed no report", command);
+		return vrms_error_set(error, -EPROTO, "%s has printed no report", command);
 	}
 	*ret_rows = json_incref(rows);
 	return 0;
@@ -171,10 +174,13 @@ int vrms_lvm_volumes(const char *group, json_t **ret_volumes, struct vrms_error 
 	json_auto_t *devices = json_array();
 	json_auto_t *rows = NULL;
 	struct vrms_lv lv;
-	int rc = vrms_vg_devices(group, devices, error)
-		     ?: vrms_lvm_report(devices, "lvs", "lv_path,lv_size,lv_tags,lv_health_status",
-					group, &rows, error);
+	int rc = vrms_vg_devices(group, devices, error);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_lvm_report(devices, "lvs", "lv_path,lv_size,lv_tags,lv_health_status", group,
+			     &rows, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -198,10 +204,17 @@ int vrms_lvm_volume(const char *path, json_t **ret_volume, struct vrms_error *er
 {
 	json_auto_t *volumes = NULL;
 	struct vrms_lv lv;
-	int rc = vrms_lv_read(path, &lv, error) ?: vrms_lvm_volumes(lv.group, &volumes, error);
+	int rc = vrms_lv_read(path, &lv, error);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_lvm_volumes(lv.group, &volumes, error);
+	if (rc < 0) {
+		return rc;
+	}
 	if (json_object_get(volumes, path) == NULL) {
-		return rc ?: vrms_error_set(error, -ENOENT, "there is no volume %s", path);
+		return vrms_error_set(error, -ENOENT, "there is no volume %s", path);
 	}
 	*ret_volume = json_incref(json_object_get(volumes, path));
 	return 0;

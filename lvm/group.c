@@ -157,15 +157,19 @@ int vrms_vg_devices(const char *group, json_t *devices, struct vrms_error *error
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	char path[PATH_MAX];
 	json_error_t why;
-	int rc = name_file(group, path, error)
-		     ?: vrms_text_read(path, FILE_BYTES_MAX, &text, NULL, error);
+	int rc = name_file(group, path, error);
 
 	if (rc < 0) {
-		return rc != -ENOENT
-			   ? rc
-			   : vrms_error_set(
-				 error, rc,
-				 "this host knows no volume group '%s' (vrms storage list)", group);
+		return rc;
+	}
+	rc = vrms_text_read(path, FILE_BYTES_MAX, &text, NULL, error);
+	if (rc == -ENOENT) {
+		return vrms_error_set(error, rc,
+				      "this host knows no volume group '%s' (vrms storage list)",
+				      group);
+	}
+	if (rc < 0) {
+		return rc;
 	}
 	json_auto_t *file = json_loads(text, JSON_REJECT_DUPLICATES, &why);
 
@@ -187,13 +191,17 @@ int vrms_vg_store(const char *group, json_t *devices, struct vrms_error *error)
 	int rc = name_file(group, path, error);
 
 	if (rc < 0 || text == NULL) {
-		return rc ?: vrms_error_set(error, -ENOMEM, "out of memory");
+		return rc < 0 ? rc : vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (json_array_size(devices) == 0) {
 		return unlink(path) < 0 && errno != ENOENT
 			   ? vrms_error_errno(error, -errno, "%s", path)
 			   : 0;
 	}
-	rc = vrms_vg_check_devices(devices, error) ?: vrms_file_mkdir_all(FOLDER, 0755, error);
-	return rc ?: vrms_file_write(path, text, strlen(text), 0644, error);
+	rc = vrms_vg_check_devices(devices, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_file_mkdir_all(FOLDER, 0755, error);
+	return rc < 0 ? rc : vrms_file_write(path, text, strlen(text), 0644, error);
 }

@@ -94,10 +94,13 @@ int vrms_lv_unmap(const char *path, int64_t timeout_ms, struct vrms_error *error
 	struct vrms_lv lv;
 	int rc = fd < 0 ? fd : vrms_lv_read(path, &lv, error);
 
-	if (rc == 0 && !vrms_host_lock_own_volume(fd, path)) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_host_lock_own_volume(fd, path)) {
 		return vrms_error_set(error, -EBUSY, "%s is in use by a command", path);
 	}
-	rc = rc ?: list_mappings(timeout_ms, &mappings, error);
+	rc = list_mappings(timeout_ms, &mappings, error);
 	return json_object_get(mappings, path) == NULL
 		   ? rc
 		   : remove_mapping(&lv, true, timeout_ms, error);
@@ -160,21 +163,17 @@ static int check_mapped(const struct vrms_lv_use *use, struct vrms_error *error)
 	return 0;
 }
 
-int vrms_lv_use_map(const struct vrms_lv_use *use, const char *tag, struct vrms_error *error)
+/* Collects the devices of the volumes' groups, and removes the volumes' old mappings.
+ * Returns 1 when an old mapping stays, 0 when none does, or a negative errno. */
+static int prepare_mapping(const struct vrms_lv_use *use, json_t *devices, struct vrms_error *error)
 {
-	if (use->paths == NULL) {
-		return 0;
-	}
-	int gate VRMS_CLEANUP(vrms_closep) = vrms_host_lock_enter_gate(false, error);
-	json_auto_t *devices = json_array();
 	json_auto_t *groups = json_object();
 	bool has_old = false;
-	int rc = gate < 0 ? gate : 0;
 
 	VRMS_EACH (path, use->paths) {
 		struct vrms_lv lv;
+		int rc = vrms_lv_read(json_string_value(path), &lv, error);
 
-		rc = rc ?: vrms_lv_read(json_string_value(path), &lv, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -182,14 +181,34 @@ int vrms_lv_use_map(const struct vrms_lv_use *use, const char *tag, struct vrms_
 						      : vrms_vg_devices(lv.group, devices, error);
 		json_object_set_new(groups, lv.group, json_true());
 		has_old = drop_old_mapping(use, json_string_value(path), &lv) || has_old;
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	rc = rc ?: change(use, devices, tag, "-ay", error);
-	if (rc == 0 &&
-	    check_mapped(use, NULL) < 0) { /* a group that could not be read is passed over */
+	return has_old;
+}
+
+int vrms_lv_use_map(const struct vrms_lv_use *use, const char *tag, struct vrms_error *error)
+{
+	if (use->paths == NULL) {
+		return 0;
+	}
+	int gate VRMS_CLEANUP(vrms_closep) = vrms_host_lock_enter_gate(false, error);
+	json_auto_t *devices = json_array();
+	int has_old = gate < 0 ? gate : prepare_mapping(use, devices, error);
+
+	if (has_old < 0) {
+		return has_old;
+	}
+	int rc = change(use, devices, tag, "-ay", error);
+	/* lvchange skips a group that it could not read, so it gets a second try. */
+	if (rc == 0 && check_mapped(use, NULL) < 0) {
 		rc = change(use, devices, tag, "-ay", error);
 	}
-	rc = rc < 0 || !has_old ? rc : change(use, devices, tag, "--refresh", error);
-	return rc ?: check_mapped(use, error);
+	if (rc == 0 && has_old) {
+		rc = change(use, devices, tag, "--refresh", error);
+	}
+	return rc < 0 ? rc : check_mapped(use, error);
 }
 
 void vrms_lv_use_leave(struct vrms_lv_use *use)
@@ -223,6 +242,12 @@ int vrms_lv_refresh(const char *path, struct vrms_error *error)
 	if (json_object_get(mappings, path) == NULL) {
 		return rc;
 	}
-	rc = vrms_lv_read(path, &lv, error) ?: vrms_vg_devices(lv.group, devices, error);
-	return rc ?: vrms_lvm_run(devices, VRMS_ARGV("lvchange", "--refresh", path), gate, error);
+	rc = vrms_lv_read(path, &lv, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_vg_devices(lv.group, devices, error);
+	return rc < 0
+		   ? rc
+		   : vrms_lvm_run(devices, VRMS_ARGV("lvchange", "--refresh", path), gate, error);
 }

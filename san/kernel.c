@@ -236,10 +236,13 @@ static enum vrms_pr_answer read_keys_over(struct vrms_kernel_lun *lun, unsigned 
 						     (data[3] & 1) != 0};
 	enum vrms_pr_answer answer = reserve_in(lun, path, READ_RESERVATION, data, error);
 
+	if (answer != VRMS_PR_GOOD) {
+		return answer;
+	}
 	view.is_reserved = vrms_be_get(data + 4, 4) > 0;
 	view.holder = view.is_reserved ? vrms_be_get(data + HEADER_BYTES, 8) : 0;
 	view.type = view.is_reserved ? data[21] & 0xf : 0;
-	answer = answer ?: reserve_in(lun, path, READ_KEYS, data, error);
+	answer = reserve_in(lun, path, READ_KEYS, data, error);
 	if (answer != VRMS_PR_GOOD) {
 		return answer;
 	}

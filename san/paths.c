@@ -27,8 +27,9 @@ static enum vrms_pr_reason reason_of(enum vrms_pr_answer answer)
 
 static enum vrms_pr_reason read_keys(const struct run *run)
 {
-	return reason_of(run->port->read_keys(run->port->context, &run->job->view))
-		   ?: vrms_pr_what_forbids(run->job);
+	enum vrms_pr_answer answer = run->port->read_keys(run->port->context, &run->job->view);
+
+	return answer != VRMS_PR_GOOD ? reason_of(answer) : vrms_pr_what_forbids(run->job);
 }
 
 static size_t count_own(const struct run *run)
@@ -93,6 +94,14 @@ static bool is_out(const struct run *run)
 								run->job->view.is_reserved));
 }
 
+/* Reads the keys, and fails when they show that this host is fenced. */
+static enum vrms_pr_reason check_admitted(const struct run *run)
+{
+	enum vrms_pr_reason reason = read_keys(run);
+
+	return reason == VRMS_PR_REASON_NONE && is_out(run) ? VRMS_PR_REASON_SELF_OUT : reason;
+}
+
 /* A fence may come between the look and the registration, which would undo it.  None has come if
  * the LUN is not reserved, or the key is there twice (a fence takes all), or was there and nothing
  * else has changed.  Otherwise the registration is taken back, and the next look tells. */
@@ -101,9 +110,7 @@ static enum vrms_pr_reason add_path(const struct run *run, unsigned path)
 	struct vrms_pr_job *job = run->job;
 
 	for (int round = 0; round < ROUNDS_MAX; round++) {
-		enum vrms_pr_reason reason = read_keys(run)
-						 ?: is_out(run) ? VRMS_PR_REASON_SELF_OUT
-								: VRMS_PR_REASON_NONE;
+		enum vrms_pr_reason reason = check_admitted(run);
 		uint32_t generation = job->view.generation;
 		bool had_key = count_own(run) > 0;
 
@@ -111,9 +118,10 @@ static enum vrms_pr_reason add_path(const struct run *run, unsigned path)
 			return reason;
 		}
 		job->has_let_in = had_key;
-		reason =
-		    reason_of(send_command(run, path, VRMS_PATHS_REGISTER_IGNORE, run->port->key))
-			?: read_keys(run);
+		enum vrms_pr_answer answer =
+		    send_command(run, path, VRMS_PATHS_REGISTER_IGNORE, run->port->key);
+
+		reason = answer == VRMS_PR_GOOD ? read_keys(run) : reason_of(answer);
 		if (reason == VRMS_PR_REASON_NONE &&
 		    (!job->view.is_reserved || count_own(run) > 1 ||
 		     (had_key ? job->view.generation == generation + 1
@@ -156,11 +164,17 @@ static enum vrms_pr_reason register_host(const struct run *run)
 	enum vrms_pr_reason reason = read_keys(run);
 
 	job->has_let_in = job->has_let_in || count_own(run) > 0;
-	reason = reason ?: add_paths(run);
-	if (reason == VRMS_PR_REASON_NONE && !job->view.is_reserved && !job->without_reserve) {
-		reason = reason_of(send_on_any_path(run, VRMS_PATHS_RESERVE, 0)) ?: read_keys(run);
+	if (reason != VRMS_PR_REASON_NONE) {
+		return reason;
 	}
-	return reason ?: count_own(run) == 0 ? VRMS_PR_REASON_SELF_OUT : VRMS_PR_REASON_NONE;
+	reason = add_paths(run);
+	if (reason == VRMS_PR_REASON_NONE && !job->view.is_reserved && !job->without_reserve) {
+		enum vrms_pr_answer answer = send_on_any_path(run, VRMS_PATHS_RESERVE, 0);
+
+		reason = answer == VRMS_PR_GOOD ? read_keys(run) : reason_of(answer);
+	}
+	return reason == VRMS_PR_REASON_NONE && count_own(run) == 0 ? VRMS_PR_REASON_SELF_OUT
+								    : reason;
 }
 
 static uint64_t find_subject(const struct vrms_pr_job *job)
@@ -192,9 +206,11 @@ static enum vrms_pr_reason remove_subjects(const struct run *run)
 
 	job->has_let_in = true; /* who has no key gets none by fencing */
 	for (int round = 0; round < ROUNDS_MAX; round++) {
-		reason = reason ?: read_keys(run);
-		if (reason != VRMS_PR_REASON_NONE || is_out(run)) {
-			return reason ?: VRMS_PR_REASON_SELF_OUT;
+		if (reason == VRMS_PR_REASON_NONE) {
+			reason = check_admitted(run);
+		}
+		if (reason != VRMS_PR_REASON_NONE) {
+			return reason;
 		}
 		uint64_t subject = find_subject(job);
 

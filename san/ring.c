@@ -100,7 +100,10 @@ int vrms_san_ring_read(struct vrms_san_ring *ret_ring)
 	}
 	int rc = join_group(handle, &ring_state);
 	cpg_finalize(handle);
-	rc = rc < 0 ? rc : read_quorum(&ring_state.ring);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = read_quorum(&ring_state.ring);
 	if (rc == 0) {
 		*ret_ring = ring_state.ring;
 	}

@@ -159,11 +159,14 @@ static int wait_for_turn(const char *id, int *ret_fd, struct vrms_error *error)
 	char path[PATH_MAX];
 	int rc = vrms_file_mkdir_all(FOLDER, 0755, error);
 
+	if (rc < 0) {
+		return rc;
+	}
 	snprintf(path, sizeof(path), FOLDER "/paths-%.*s", (int)strcspn(id, "/"), id);
-	*ret_fd = rc < 0 ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	return rc < 0 || (*ret_fd >= 0 && flock(*ret_fd, LOCK_EX) == 0)
-		   ? rc
-		   : vrms_error_errno(error, -errno, "%s", path);
+	*ret_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	return *ret_fd < 0 || flock(*ret_fd, LOCK_EX) < 0
+		   ? vrms_error_errno(error, -errno, "%s", path)
+		   : 0;
 }
 
 int vrms_san_kernel_run(const struct vrms_san_lun *lun, const struct vrms_san_access *access,
@@ -182,14 +185,16 @@ int vrms_san_kernel_run(const struct vrms_san_lun *lun, const struct vrms_san_ac
 	for (unsigned path = 0; path < lun->path_count && (rc == 0 || rc == -ENODEV); path++) {
 		rc = add_device(lun, path, access, &port.kernel, error);
 	}
-	rc = rc < 0 && (rc != -ENODEV || port.kernel.count == 0)
-		 ? rc
-		 : wait_for_turn(port.kernel.id, &turn, error);
-	if (rc == 0) {
-		job->reason = vrms_paths_run(&(struct vrms_paths_port){&port, port.kernel.count,
-								       access->host_key, read_keys,
-								       send_command, settle},
-					     job);
+	if (rc < 0 && (rc != -ENODEV || port.kernel.count == 0)) {
+		return rc;
 	}
-	return rc;
+	rc = wait_for_turn(port.kernel.id, &turn, error);
+	if (rc < 0) {
+		return rc;
+	}
+	const struct vrms_paths_port paths = {&port,     port.kernel.count, access->host_key,
+					      read_keys, send_command,      settle};
+
+	job->reason = vrms_paths_run(&paths, job);
+	return 0;
 }

@@ -160,13 +160,14 @@ static int register_one(const struct vrms_san *san, size_t index, void *survey_,
 		job.has_let_in = survey->luns[index].admission == VRMS_SAN_ADMITTED;
 	}
 	int rc = vrms_san_run(&san->luns.luns[index], &access, &job, error);
+	if (rc < 0) {
+		return rc;
+	}
 	bool has_marker = vrms_pr_view_has(&job.view, san->node->marker_key);
 
-	return rc < 0 ? rc
-		      : vrms_san_mark_write(san, index,
-					    has_marker ? VRMS_SAN_MARK_IN_WITH_MARKER
-						       : VRMS_SAN_MARK_IN,
-					    error);
+	return vrms_san_mark_write(san, index,
+				   has_marker ? VRMS_SAN_MARK_IN_WITH_MARKER : VRMS_SAN_MARK_IN,
+				   error);
 }
 
 int vrms_san_admit(const struct vrms_san *san, bool is_unfencing, struct vrms_error *error)
@@ -184,8 +185,11 @@ int vrms_san_admit(const struct vrms_san *san, bool is_unfencing, struct vrms_er
 	if (survey.worst >= VRMS_SAN_UNCERTAIN) {
 		rc = is_unfencing ? begin_new_epoch(san, error)
 				  : refuse_admission(san, &survey, error);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	rc = rc < 0 ? rc : vrms_san_guests_tell(san, VRMS_SAN_NEWS_NONE, error);
+	rc = vrms_san_guests_tell(san, VRMS_SAN_NEWS_NONE, error);
 	return rc < 0 ? rc : vrms_san_each(san, register_one, &survey, error);
 }
 

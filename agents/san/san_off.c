@@ -48,7 +48,9 @@ static int preempt_on_decider(const struct vrms_san *san, const struct vrms_san 
 	job->own_fencer_key = san->self->fencer_key;
 	job->rival_fencer_key = san->node->fencer_key;
 	int rc = check_own_key(san, own, index, job, error);
-	rc = rc < 0 ? rc : vrms_san_run(lun, &san->access, job, error);
+	if (rc == 0) {
+		rc = vrms_san_run(lun, &san->access, job, error);
+	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s", vrms_san_lun_name(lun, name, sizeof(name)))
 		      : 0;
 }
@@ -73,7 +75,10 @@ static int win_race(const struct vrms_san *san, struct vrms_pr_job *job, struct 
 	struct vrms_error ignored = {""};
 
 	vrms_san_turn_to_self(&own);
-	int rc = get_first_keys(&own, error) ?: preempt_on_decider(san, &own, job, error);
+	int rc = get_first_keys(&own, error);
+	if (rc == 0) {
+		rc = preempt_on_decider(san, &own, job, error);
+	}
 	return rc == -EKEYREVOKED && vrms_san_renew(&own, &ignored) == 0
 		   ? preempt_on_decider(san, &own, job, error)
 		   : rc;
@@ -99,7 +104,10 @@ int vrms_san_off(const struct vrms_san *san, struct vrms_error *error)
 	struct vrms_error trouble;
 	int rc = san->self != NULL && san->self != san->node ? win_race(san, &race, error) : 0;
 
-	rc = rc < 0 ? rc : vrms_san_each(san, off_one, &race, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_san_each(san, off_one, &race, error);
 	if (rc == 0 && san->self == san->node && vrms_san_note_fence(san, &trouble) < 0) {
 		vrms_log(LOG_WARNING, "%s", trouble.text);
 	}

@@ -108,20 +108,24 @@ static int poll_lun(const struct vrms_san *san, size_t index, void *round_,
 		rc =
 		    vrms_san_session_open(lun, path, &san->access, VRMS_PR_CLUSTER, session, error);
 	}
-	rc = rc < 0 ? rc : vrms_san_session_read_keys(*session, &view, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_san_session_read_keys(*session, &view, error);
 	if (rc < 0) {
 		vrms_san_session_close(VRMS_TAKE(*session));
-	} else if (!vrms_pr_view_has(&view, san->node->key)) {
-		enum vrms_san_mark mark = vrms_san_mark_read(san, index).mark;
-
-		if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_IN_WITH_MARKER) {
-			round->is_lost = true;
-		}
-		round->poller->unreserved_ms[index] = 0;
-	} else {
-		rc = repair_paths(round->poller, index, &view, error);
+		return rc;
 	}
-	return rc;
+	if (vrms_pr_view_has(&view, san->node->key)) {
+		return repair_paths(round->poller, index, &view, error);
+	}
+	enum vrms_san_mark mark = vrms_san_mark_read(san, index).mark;
+
+	if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_IN_WITH_MARKER) {
+		round->is_lost = true;
+	}
+	round->poller->unreserved_ms[index] = 0;
+	return 0;
 }
 
 static int admit_late(struct poller *poller, struct vrms_error *error)
@@ -151,9 +155,9 @@ static int poll_once(struct poller *poller, struct vrms_error *error)
 	if (!is_wanted(poller, is_lost)) {
 		return -ECANCELED;
 	}
-	if (!poller->is_admitted) {
-		rc = rc < 0 ? rc : admit_late(poller, error);
-	} else if (is_lost) {
+	if (!poller->is_admitted && rc == 0) {
+		rc = admit_late(poller, error);
+	} else if (poller->is_admitted && is_lost) {
 		rc = vrms_san_renew(&poller->san, error);
 	}
 	if (rc == 0 && !poller->is_standby_over) {
@@ -222,7 +226,10 @@ static int postpone(const struct vrms_san *san, struct vrms_error *error)
 	const struct vrms_error cause = *error;
 	int rc = vrms_san_standby_begin(san, error);
 
-	rc = rc < 0 ? rc : start_process(san, false, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = start_process(san, false, error);
 	return rc < 0 ? rc
 		      : vrms_error_set(error, 0, "in standby until the storage answers: %s",
 				       cause.text);

@@ -187,7 +187,9 @@ static int log_in_path(const char *url, struct vrms_error *error)
 
 	if (code == NO_RECORD) {
 		code = run_iscsiadm(url, "--op=new", error);
-		code = code != 0 ? code : run_iscsiadm(url, "--login", error);
+		if (code == 0) {
+			code = run_iscsiadm(url, "--login", error);
+		}
 	}
 	if (code <= 0 || code == SESSION_EXISTS) {
 		return code < 0 ? code : 0;

@@ -34,20 +34,15 @@ int vrms_vm_describe(struct vrms_vm *vm, const char *uuid, char **ret_text,
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vm->hypervisor->ops->get_xml(vm->hypervisor, uuid, &text, error);
 
-	if (rc == 0 && vm->xml != NULL) {
-		/* Libvirt has put this host's processor in place of "host-model". */
-		char *portable = NULL;
-
-		rc = vrms_domain_xml_keep_processor(text, vm->xml_text, &portable, error);
-		if (rc == 0) {
-			free(text);
-			text = portable;
-		}
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0) {
+	if (vm->xml == NULL) {
 		*ret_text = VRMS_TAKE(text);
+		return 0;
 	}
-	return rc;
+	/* Libvirt has put this host's processor in place of "host-model". */
+	return vrms_domain_xml_keep_processor(text, vm->xml_text, ret_text, error);
 }
 
 /* --- save_config_on_stop, sync_config_on_stop -------------------------------------------- */
@@ -92,9 +87,10 @@ static int save_config(struct vrms_vm *vm, const char *uuid, bool *ret_is_writte
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_vm_describe(vm, uuid, &text, error);
 
-	if (rc == 0) {
-		rc = check_definition(vm, text, error);
+	if (rc < 0) {
+		return rc;
 	}
+	rc = check_definition(vm, text, error);
 	if (rc < 0 || (vm->xml_text != NULL && strcmp(vm->xml_text, text) == 0)) {
 		return rc;
 	}
