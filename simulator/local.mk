@@ -118,7 +118,7 @@ vrms_sim_SOURCES = $(SIM_PROGRAM_SOURCES) simulator/command/command_fuzz.c
 nodist_vrms_sim_SOURCES = web/page.c
 vrms_sim_LDADD   = simulator/libvrms-sim.a $(SIM_PROGRAM_LIBS)
 
-# For the tests of the rules: the files that include plant.h once more, with bugs that can be switched
+# For the tests of the rules: the files that include injected_bugs.h once more, with bugs to switch
 # on.  Their objects stand before libvrms-sim.a, so the linker leaves that archive's own out.
 check_LIBRARIES += simulator/libvrms-sim-planted.a
 simulator_libvrms_sim_planted_a_CFLAGS  = $(AM_CFLAGS) -DVRMS_SIM_PLANTED

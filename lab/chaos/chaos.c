@@ -22,7 +22,7 @@ enum {
 	SCRIPT_MS = 300000,
 	STEP_MS = 1000,
 	GROWTH_SPARE = 30, /* beyond twice the first count: all VMs may have come to one node */
-	SCRIPT_WORDS = 9,
+	SCRIPT_ARGUMENTS = 9,
 };
 
 struct settings {
@@ -43,11 +43,11 @@ struct chaos {
 };
 
 /* words: a function of the script and up to VRMS_CHAOS_ACTIONS_MAX arguments. */
-static int script(const struct chaos *chaos, const char *const *words, char **ret_output,
+static int script(const struct chaos *chaos, const char *const *arguments, char **ret_output,
 		  struct vrms_error *error)
 {
 	char program[32], count[16];
-	const char *argv[SCRIPT_WORDS + VRMS_CHAOS_ACTIONS_MAX + 2] = {
+	const char *argv[SCRIPT_ARGUMENTS + VRMS_CHAOS_ACTIONS_MAX + 2] = {
 	    "bash",
 	    "-c",
 	    vrms_lab_chaos_script,
@@ -62,13 +62,13 @@ static int script(const struct chaos *chaos, const char *const *words, char **re
 
 	snprintf(program, sizeof(program), "/proc/%d/exe", (int)getpid());
 	snprintf(count, sizeof(count), "%d", vrms_lab_node_count(chaos->lab));
-	for (int i = 0; words[i] != NULL; i++) {
-		argv[SCRIPT_WORDS + i] = words[i];
+	for (int i = 0; arguments[i] != NULL; i++) {
+		argv[SCRIPT_ARGUMENTS + i] = arguments[i];
 	}
 	int rc = vrms_child_run(&spec, &result, error);
 
 	if (rc == 0 && result.exit_code != 0) {
-		rc = vrms_error_set(error, -EIO, "%s: %.*s", words[0],
+		rc = vrms_error_set(error, -EIO, "%s: %.*s", arguments[0],
 				    (int)strcspn(result.errors, "\n"), result.errors);
 	}
 	if (rc == 0 && ret_output != NULL) {
@@ -92,10 +92,10 @@ static int check_vms(const struct chaos *chaos, struct vrms_error *error)
 {
 	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
 	int rc = vrms_lab_cluster_view(chaos->lab, &view, error);
-	struct vrms_lab_sight sight = vrms_lab_observer_sight(chaos->observer);
+	struct vrms_lab_observation observation = vrms_lab_observer_latest(chaos->observer);
 
-	if (sight.unwell.text[0] != '\0') {
-		*error = sight.unwell;
+	if (observation.unhealthy.text[0] != '\0') {
+		*error = observation.unhealthy;
 		return -EAGAIN;
 	}
 	for (int i = 0; rc == 0 && i < chaos->vms.count; i++) {
@@ -151,10 +151,10 @@ static int heal(struct chaos *chaos, struct vrms_error *error)
 
 	while (*chaos->interrupted == 0) {
 		int rc = repair_and_check(chaos, error);
-		struct vrms_lab_sight sight = vrms_lab_observer_sight(chaos->observer);
+		struct vrms_lab_observation observation = vrms_lab_observer_latest(chaos->observer);
 
-		if (sight.broken.text[0] != '\0') {
-			*error = sight.broken;
+		if (observation.violation.text[0] != '\0') {
+			*error = observation.violation;
 			return -EEXIST;
 		}
 		if (rc == 0) {
@@ -172,12 +172,12 @@ static int heal(struct chaos *chaos, struct vrms_error *error)
 
 /* ---- rounds */
 
-static int strike(struct chaos *chaos, struct vrms_error *error)
+static int inject_faults(struct chaos *chaos, struct vrms_error *error)
 {
 	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
 	struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX];
 	char texts[VRMS_CHAOS_ACTIONS_MAX][160];
-	const char *words[VRMS_CHAOS_ACTIONS_MAX + 2] = {"strike"};
+	const char *arguments[VRMS_CHAOS_ACTIONS_MAX + 2] = {"strike"};
 	char *failed VRMS_CLEANUP(vrms_freep) = NULL;
 	int count = vrms_chaos_draw(&chaos->generator, actions);
 
@@ -187,11 +187,11 @@ static int strike(struct chaos *chaos, struct vrms_error *error)
 			 vrms_lab_node_name(chaos->lab, actions[i].node),
 			 vrms_lab_node_name(chaos->lab, actions[i].other),
 			 chaos->vms.names[actions[i].vm], actions[i].for_ms);
-		words[1 + i] = texts[i];
+		arguments[1 + i] = texts[i];
 		printf(" %s ms;", texts[i]);
 	}
 	fflush(stdout);
-	int rc = script(chaos, words, &failed, error);
+	int rc = script(chaos, arguments, &failed, error);
 
 	for (char *rest = failed; rest != NULL;) {
 		const char *name = strsep(&rest, "\n");
@@ -203,9 +203,9 @@ static int strike(struct chaos *chaos, struct vrms_error *error)
 	return rc;
 }
 
-static int go_round(struct chaos *chaos, struct vrms_error *error)
+static int run_round(struct chaos *chaos, struct vrms_error *error)
 {
-	int rc = strike(chaos, error);
+	int rc = inject_faults(chaos, error);
 	int64_t healed_ms = vrms_now_ms();
 
 	rc = rc < 0 ? rc : heal(chaos, error);
@@ -216,10 +216,10 @@ static int go_round(struct chaos *chaos, struct vrms_error *error)
 	return rc;
 }
 
-static void sum_up(const struct chaos *chaos)
+static void print_summary(const struct chaos *chaos)
 {
 	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
-	struct vrms_lab_sight sight = vrms_lab_observer_sight(chaos->observer);
+	struct vrms_lab_observation observation = vrms_lab_observer_latest(chaos->observer);
 
 	printf("\n%-16s %5s %6s\n", "KIND", "DRAWN", "FAILED");
 	for (int i = 0; kinds[i].name != NULL; i++) {
@@ -231,8 +231,8 @@ static void sum_up(const struct chaos *chaos)
 	printf("seed %" PRId64 ": %d rounds in %.1f minutes, %" PRIu64 " restarts of VMs, %" PRIu64
 	       " looks for two copies and two writers, longest recovery %.1f s\n",
 	       chaos->settings.seed, chaos->round,
-	       (double)(vrms_now_ms() - chaos->begin_ms) / 60000, sight.start_count,
-	       sight.look_count, (double)chaos->slowest_ms / 1000);
+	       (double)(vrms_now_ms() - chaos->begin_ms) / 60000, observation.start_count,
+	       observation.poll_count, (double)chaos->slowest_ms / 1000);
 }
 
 /* Outside the lab's folder, which "down" removes. */
@@ -286,7 +286,7 @@ static int prepare(struct chaos *chaos, struct vrms_error *error)
 	return vrms_lab_observer_start(chaos->lab, &chaos->vms, &chaos->observer, error);
 }
 
-static int campaign(struct chaos *chaos, struct vrms_error *error)
+static int run_rounds(struct chaos *chaos, struct vrms_error *error)
 {
 	const struct settings *settings = &chaos->settings;
 
@@ -296,9 +296,9 @@ static int campaign(struct chaos *chaos, struct vrms_error *error)
 	chaos->begin_ms = vrms_now_ms();
 	while (rc == 0 && chaos->round != settings->rounds &&
 	       vrms_now_ms() - chaos->begin_ms < settings->minutes * 60000) {
-		rc = go_round(chaos, error);
+		rc = run_round(chaos, error);
 	}
-	sum_up(chaos);
+	print_summary(chaos);
 	if (rc == 0) {
 		puts("no rule was broken");
 		return 0;
@@ -333,7 +333,7 @@ static int run_chaos(const struct vrms_call *call, struct vrms_error *error)
 		chaos.settings.seed = time(NULL);
 	}
 	rc = prepare(&chaos, error);
-	return rc < 0 ? rc : campaign(&chaos, error);
+	return rc < 0 ? rc : run_rounds(&chaos, error);
 }
 
 static const struct vrms_param options[] = {

@@ -2,8 +2,8 @@
 #include "lab/chaos/chaos_rules.h"
 
 enum {
-	HANDOVER_MS = 2000, /* libvirt's files on two nodes are not read at one moment */
-	SHUT_OUT_MS = 8000, /* without vrmsd, a slow power switch ends the old copy */
+	HANDOVER_MS = 2000,       /* libvirt's files on two nodes are not read at one moment */
+	STORAGE_FENCED_MS = 8000, /* without vrmsd, a slow power switch ends the old copy */
 };
 
 int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,
@@ -19,7 +19,7 @@ int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,
 		return old->is_paused || young->is_paused ? VRMS_LAB_FOR_EVER : HANDOVER_MS;
 	}
 	if (is_san_fenced) {
-		return old->is_frozen ? VRMS_LAB_FOR_EVER : SHUT_OUT_MS;
+		return old->is_frozen ? VRMS_LAB_FOR_EVER : STORAGE_FENCED_MS;
 	}
 	return 0;
 }

@@ -14,9 +14,9 @@
 #include "lab/node/node.h"
 #include "lab/cluster/vm_files.h"
 
-enum { LOOK_MS = 200, STILL_MS = 3000, COPIES_MAX = 4 };
+enum { POLL_MS = 200, STALLED_MS = 3000, COPIES_MAX = 4 };
 
-struct machine {
+struct vm_state {
 	const char *name;
 	struct vrms_lab_copy copies[COPIES_MAX];
 	pid_t pids[COPIES_MAX];
@@ -28,12 +28,12 @@ struct machine {
 
 struct vrms_lab_observer {
 	const struct vrms_lab *lab;
-	struct machine machines[VRMS_LAB_OBSERVED_MAX];
+	struct vm_state vms[VRMS_LAB_OBSERVED_MAX];
 	int count;
-	uint64_t spaces[VRMS_LAB_NODES_MAX]; /* the nodes' pid namespaces; 0: off */
+	uint64_t namespaces[VRMS_LAB_NODES_MAX]; /* the nodes' pid namespaces; 0: off */
 	pthread_t thread;
 	pthread_mutex_t mutex; /* guards sight */
-	struct vrms_lab_sight sight;
+	struct vrms_lab_observation observation;
 	atomic_bool is_ending;
 };
 
@@ -51,28 +51,29 @@ static bool is_paused(pid_t pid, const char *name)
 	       strstr(text, "<domstatus state='paused' reason='post-copy'") != NULL;
 }
 
-static void take_process(struct vrms_lab_observer *observer, int node, pid_t pid)
+static void add_if_qemu(struct vrms_lab_observer *observer, int node, pid_t pid)
 {
 	size_t bytes;
-	char *words VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "cmdline", &bytes);
+	char *command_line VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "cmdline", &bytes);
 	struct vrms_lab_process process;
 
-	if (words == NULL || strstr(words, "qemu-system") == NULL ||
+	if (command_line == NULL || strstr(command_line, "qemu-system") == NULL ||
 	    vrms_lab_process_read(pid, &process) < 0) {
 		return;
 	}
 	for (int i = 0; i < observer->count; i++) {
-		struct machine *vm = &observer->machines[i];
+		struct vm_state *vm = &observer->vms[i];
 		char guest[VRMS_LAB_VIEW_NAME_SIZE + 8];
 
 		snprintf(guest, sizeof(guest), "guest=%s,", vm->name);
 		if (vm->copy_count < COPIES_MAX &&
-		    memmem(words, bytes, guest, strlen(guest)) != NULL) {
+		    memmem(command_line, bytes, guest, strlen(guest)) != NULL) {
 			vm->pids[vm->copy_count] = pid;
 			vm->copies[vm->copy_count++] = (struct vrms_lab_copy){
 			    .node = node,
 			    .start_ticks = process.start_ticks,
-			    .is_incoming = memmem(words, bytes, "-incoming", sizeof("-incoming")),
+			    .is_incoming =
+				memmem(command_line, bytes, "-incoming", sizeof("-incoming")),
 			    .is_paused = is_paused(pid, vm->name),
 			    .is_frozen = vrms_lab_process_is_stopped(pid),
 			};
@@ -80,8 +81,8 @@ static void take_process(struct vrms_lab_observer *observer, int node, pid_t pid
 	}
 }
 
-static void check_copies(const struct vrms_lab *lab, struct machine *vm, int64_t now_ms,
-			 struct vrms_error *broken)
+static void check_copies(const struct vrms_lab *lab, struct vm_state *vm, int64_t now_ms,
+			 struct vrms_error *violation)
 {
 	int64_t since_ms = vm->twice_ms != 0 ? vm->twice_ms : now_ms;
 
@@ -99,7 +100,7 @@ static void check_copies(const struct vrms_lab *lab, struct machine *vm, int64_t
 			}
 			vm->twice_ms = since_ms;
 			if (now_ms - since_ms >= allowed_ms) {
-				vrms_error_set(broken, -EEXIST, "%s has a QEMU on %s and on %s",
+				vrms_error_set(violation, -EEXIST, "%s has a QEMU on %s and on %s",
 					       vm->name,
 					       vrms_lab_node_name(lab, vm->copies[a].node),
 					       vrms_lab_node_name(lab, vm->copies[b].node));
@@ -108,8 +109,8 @@ static void check_copies(const struct vrms_lab *lab, struct machine *vm, int64_t
 	}
 }
 
-static void check_disk(const struct vrms_lab *lab, struct machine *vm, int64_t now_ms,
-		       struct vrms_lab_sight *sight)
+static void check_disk(const struct vrms_lab *lab, struct vm_state *vm, int64_t now_ms,
+		       struct vrms_lab_observation *observation)
 {
 	struct vrms_guest_record now, again;
 
@@ -120,13 +121,13 @@ static void check_disk(const struct vrms_lab *lab, struct machine *vm, int64_t n
 		return;
 	}
 	if (vrms_lab_has_two_writers(&vm->record, &now)) {
-		vrms_error_set(&sight->broken, -EEXIST,
+		vrms_error_set(&observation->violation, -EEXIST,
 			       "the disk of %s has two writers: boot %u tick %u follows boot %u "
 			       "tick %u",
 			       vm->name, now.boot_count, now.tick_count, vm->record.boot_count,
 			       vm->record.tick_count);
 	}
-	sight->start_count += vm->counted_ms != 0 && now.boot_count > vm->record.boot_count;
+	observation->start_count += vm->counted_ms != 0 && now.boot_count > vm->record.boot_count;
 	vm->record = now;
 	vm->counted_ms = now_ms;
 }
@@ -137,40 +138,41 @@ static void find_copies(struct vrms_lab_observer *observer)
 	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
 
 	while (vrms_process_next(&walk) > 0) {
-		uint64_t space = vrms_lab_process_pid_ns(walk.pid);
+		uint64_t pid_ns = vrms_lab_process_pid_ns(walk.pid);
 
-		for (int node = 0; space != 0 && node < vrms_lab_node_count(observer->lab);
+		for (int node = 0; pid_ns != 0 && node < vrms_lab_node_count(observer->lab);
 		     node++) {
-			if (observer->spaces[node] == space) {
-				take_process(observer, node, walk.pid);
+			if (observer->namespaces[node] == pid_ns) {
+				add_if_qemu(observer, node, walk.pid);
 			}
 		}
 	}
 }
 
-static void look(struct vrms_lab_observer *observer, struct vrms_lab_sight *sight)
+static void observe(struct vrms_lab_observer *observer, struct vrms_lab_observation *observation)
 {
 	for (int node = 0; node < vrms_lab_node_count(observer->lab); node++) {
 		struct vrms_lab_process init;
 
-		observer->spaces[node] =
+		observer->namespaces[node] =
 		    vrms_lab_node_find(observer->lab, node, &init, NULL) == 0 ? init.pid_ns : 0;
 	}
 	find_copies(observer);
 	int64_t now_ms = vrms_now_ms();
 
-	sight->look_count++;
-	vrms_error_clear(&sight->unwell);
+	observation->poll_count++;
+	vrms_error_clear(&observation->unhealthy);
 	for (int i = 0; i < observer->count; i++) {
-		struct machine *vm = &observer->machines[i];
+		struct vm_state *vm = &observer->vms[i];
 
-		check_copies(observer->lab, vm, now_ms, &sight->broken);
-		check_disk(observer->lab, vm, now_ms, sight);
+		check_copies(observer->lab, vm, now_ms, &observation->violation);
+		check_disk(observer->lab, vm, now_ms, observation);
 		if (vm->copy_count != 1) {
-			vrms_error_set(&sight->unwell, -ESRCH, "%s has %d QEMU processes", vm->name,
-				       vm->copy_count);
-		} else if (now_ms - vm->counted_ms > STILL_MS) {
-			vrms_error_set(&sight->unwell, -ESRCH, "%s writes nothing", vm->name);
+			vrms_error_set(&observation->unhealthy, -ESRCH, "%s has %d QEMU processes",
+				       vm->name, vm->copy_count);
+		} else if (now_ms - vm->counted_ms > STALLED_MS) {
+			vrms_error_set(&observation->unhealthy, -ESRCH, "%s writes nothing",
+				       vm->name);
 		}
 		vm->copy_count = 0;
 	}
@@ -179,14 +181,14 @@ static void look(struct vrms_lab_observer *observer, struct vrms_lab_sight *sigh
 static void *run(void *context)
 {
 	struct vrms_lab_observer *observer = context;
-	struct vrms_lab_sight sight = {0};
+	struct vrms_lab_observation observation = {0};
 
-	while (!observer->is_ending && sight.broken.text[0] == '\0') {
-		look(observer, &sight);
+	while (!observer->is_ending && observation.violation.text[0] == '\0') {
+		observe(observer, &observation);
 		pthread_mutex_lock(&observer->mutex);
-		observer->sight = sight;
+		observer->observation = observation;
 		pthread_mutex_unlock(&observer->mutex);
-		vrms_sleep_ms(LOOK_MS);
+		vrms_sleep_ms(POLL_MS);
 	}
 	return NULL;
 }
@@ -203,9 +205,9 @@ int vrms_lab_observer_start(const struct vrms_lab *lab, const struct vrms_lab_ob
 	observer->lab = lab;
 	observer->count = vms->count;
 	for (int i = 0; i < vms->count; i++) {
-		observer->machines[i].name = vms->names[i];
+		observer->vms[i].name = vms->names[i];
 	}
-	vrms_error_set(&observer->sight.unwell, -EAGAIN, "nothing has been seen yet");
+	vrms_error_set(&observer->observation.unhealthy, -EAGAIN, "nothing has been seen yet");
 	pthread_mutex_init(&observer->mutex, NULL);
 	int rc = vrms_thread_start(&job, NULL, &observer->thread, error);
 
@@ -224,11 +226,11 @@ void vrms_lab_observer_free(struct vrms_lab_observer *observer)
 	}
 }
 
-struct vrms_lab_sight vrms_lab_observer_sight(struct vrms_lab_observer *observer)
+struct vrms_lab_observation vrms_lab_observer_latest(struct vrms_lab_observer *observer)
 {
 	pthread_mutex_lock(&observer->mutex);
-	struct vrms_lab_sight sight = observer->sight;
+	struct vrms_lab_observation observation = observer->observation;
 
 	pthread_mutex_unlock(&observer->mutex);
-	return sight;
+	return observation;
 }

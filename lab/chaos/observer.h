@@ -18,11 +18,11 @@ struct vrms_lab_observed {
 	char names[VRMS_LAB_OBSERVED_MAX][VRMS_LAB_VIEW_NAME_SIZE];
 };
 
-struct vrms_lab_sight {
-	uint64_t look_count;
-	uint64_t start_count;     /* of guests, as their disks tell */
-	struct vrms_error broken; /* the first rule that was; "": none */
-	struct vrms_error unwell; /* a VM that does not run once and count just now; "": none */
+struct vrms_lab_observation {
+	uint64_t poll_count;
+	uint64_t start_count;        /* of guests, as their disks tell */
+	struct vrms_error violation; /* the first rule that was; "": none */
+	struct vrms_error unhealthy; /* a VM that does not run once and count just now; "": none */
 };
 
 struct vrms_lab_observer; /* opaque */
@@ -34,6 +34,6 @@ VRMS_MUST_CHECK int vrms_lab_observer_start(const struct vrms_lab *lab,
 					    struct vrms_error *error);
 void vrms_lab_observer_free(struct vrms_lab_observer *observer); /* accepts NULL */
 
-struct vrms_lab_sight vrms_lab_observer_sight(struct vrms_lab_observer *observer);
+struct vrms_lab_observation vrms_lab_observer_latest(struct vrms_lab_observer *observer);
 
 #endif

@@ -14,16 +14,16 @@ enum { DURATION_MS_MAX = 86400000 };
 
 static const struct event {
 	const char *name;
-	enum vrms_lab_array_mood mood;
+	enum vrms_lab_array_state state;
 	bool goes_off, comes_on, forgets;
 } events[] = {
     {.name = "well"},
-    {.name = "busy", .mood = VRMS_LAB_ARRAY_BUSY},
-    {.name = "silent", .mood = VRMS_LAB_ARRAY_SILENT},
-    {.name = "changing", .mood = VRMS_LAB_ARRAY_CHANGING},
-    {.name = "standby", .mood = VRMS_LAB_ARRAY_STANDBY},
-    {.name = "full", .mood = VRMS_LAB_ARRAY_FULL},
-    {.name = "unsaved", .mood = VRMS_LAB_ARRAY_UNSAVED},
+    {.name = "busy", .state = VRMS_LAB_ARRAY_BUSY},
+    {.name = "silent", .state = VRMS_LAB_ARRAY_SILENT},
+    {.name = "changing", .state = VRMS_LAB_ARRAY_CHANGING},
+    {.name = "standby", .state = VRMS_LAB_ARRAY_STANDBY},
+    {.name = "full", .state = VRMS_LAB_ARRAY_FULL},
+    {.name = "unsaved", .state = VRMS_LAB_ARRAY_UNSAVED},
     {.name = "off", .goes_off = true},
     {.name = "on", .comes_on = true},
     {.name = "restart", .goes_off = true, .comes_on = true},
@@ -31,8 +31,8 @@ static const struct event {
 };
 
 /* duration_ms: -1 when none was given. */
-static int let_happen(const struct vrms_lab *lab, const struct event *event, int64_t duration_ms,
-		      struct vrms_error *error)
+static int apply_event(const struct vrms_lab *lab, const struct event *event, int64_t duration_ms,
+		       struct vrms_error *error)
 {
 	struct vrms_lab_array *array = NULL;
 	int rc = vrms_lab_array_map(lab, &array, error);
@@ -43,13 +43,13 @@ static int let_happen(const struct vrms_lab *lab, const struct event *event, int
 	if (rc < 0) {
 		return rc;
 	}
-	array->mood = event->mood;
+	array->state = event->state;
 	for (int lun = 1; event->forgets && lun <= VRMS_LAB_LUNS; lun++) {
 		array->luns[lun].is_persistent = false;
 	}
 	if (duration_ms >= 0) {
 		poll(NULL, 0, (int)duration_ms); /* a signal ends it early */
-		array->mood = VRMS_LAB_ARRAY_WELL;
+		array->state = VRMS_LAB_ARRAY_NORMAL;
 	}
 	return event->comes_on || (event->goes_off && duration_ms >= 0)
 		   ? vrms_lab_iscsi_start(lab, error)
@@ -84,7 +84,7 @@ static int run_array(const struct vrms_call *call, struct vrms_error *error)
 				      "lab \"%s\" has no array: it is made by up --san iscsi",
 				      vrms_lab_name(lab));
 	}
-	return rc < 0 ? rc : let_happen(lab, event, duration_ms, error);
+	return rc < 0 ? rc : apply_event(lab, event, duration_ms, error);
 }
 
 const struct vrms_command *vrms_lab_array_rows(void)

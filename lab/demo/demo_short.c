@@ -187,7 +187,7 @@ static void print_next_commands(const struct vrms_demo_style *style,
 	print_command(&running, "Remove the cluster again:", "down");
 }
 
-static int play(struct cluster *defaults, struct cluster *tuned, struct vrms_error *error)
+static int run_both_cuts(struct cluster *defaults, struct cluster *tuned, struct vrms_error *error)
 {
 	vrms_demo_show_heading(&tuned->run.style, "Three hosts and six VMs");
 	puts("  This takes about a minute and a half.  Each host is a set of namespaces on this\n"
@@ -229,7 +229,7 @@ int vrms_demo_short_play(const struct vrms_lab_context *context, bool is_shared,
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	init_cluster(defaults, context, "-defaults", is_shared);
 	init_cluster(tuned, context, "", is_shared);
-	int rc = play(defaults, tuned, error);
+	int rc = run_both_cuts(defaults, tuned, error);
 
 	rc = vrms_demo_take_down(&defaults->run, rc, error);
 	rc = vrms_demo_take_down(&tuned->run, rc, error);

@@ -27,7 +27,7 @@ enum { PDU_BYTES_MAX = 1 << 20, TAGS = 1024, SILENT_MS = 50 };
 
 static const struct {
 	uint8_t status, key, asc, ascq;
-} answers[] = {
+} responses[] = {
     [VRMS_LAB_ARRAY_BUSY] = {BUSY, 0, 0, 0},
     [VRMS_LAB_ARRAY_CHANGING] = {CHECK_CONDITION, 2, 0x04, 0x0a},
     [VRMS_LAB_ARRAY_STANDBY] = {CHECK_CONDITION, 2, 0x04, 0x0b},
@@ -36,8 +36,8 @@ static const struct {
 };
 
 /* A command whose answer is to come. */
-struct asked {
-	int mood; /* whose answer it gets */
+struct command {
+	int state; /* whose answer it gets */
 	uint8_t lun, opcode, action;
 	bool aptpl;
 };
@@ -46,7 +46,7 @@ struct connection {
 	struct vrms_lab_array *array;
 	int portal, initiator, target;
 	pthread_mutex_t lock;
-	struct asked asked[TAGS];
+	struct command command[TAGS];
 };
 
 static uint32_t get32(const uint8_t *at)
@@ -68,79 +68,80 @@ static size_t body_bytes(const uint8_t *pdu)
 	return pdu[AT_LENGTHS] * 4U + ((get32(pdu + AT_LENGTHS) & 0xffffff) + 3) / 4 * 4;
 }
 
-static bool is_register(const struct asked *asked)
+static bool is_register(const struct command *command)
 {
-	return asked->opcode == PR_OUT &&
-	       (asked->action == REGISTER || asked->action == REGISTER_ANYWAY);
+	return command->opcode == PR_OUT &&
+	       (command->action == REGISTER || command->action == REGISTER_ANYWAY);
 }
 
-static bool is_hit(const struct connection *connection, const struct asked *asked,
-		   const uint8_t *body)
+static bool is_affected(const struct connection *connection, const struct command *command,
+			const uint8_t *body)
 {
-	switch (asked->mood) {
+	switch (command->state) {
 	case VRMS_LAB_ARRAY_BUSY:
 	case VRMS_LAB_ARRAY_CHANGING:
-		return asked->opcode != INQUIRY;
+		return command->opcode != INQUIRY;
 	case VRMS_LAB_ARRAY_STANDBY: /* as Linux, core_alua_state_standby() */
-		return connection->portal == 0 && asked->opcode != INQUIRY &&
-		       asked->opcode != PR_IN && asked->opcode != PR_OUT;
+		return connection->portal == 0 && command->opcode != INQUIRY &&
+		       command->opcode != PR_IN && command->opcode != PR_OUT;
 	case VRMS_LAB_ARRAY_FULL:
-		return is_register(asked) &&
+		return is_register(command) &&
 		       (get32(body + AT_NEW_KEY) | get32(body + AT_NEW_KEY + 4)) != 0;
 	case VRMS_LAB_ARRAY_UNSAVED:
-		return is_register(asked);
+		return is_register(command);
 	default:
 		return false;
 	}
 }
 
 /* A command that shall not be done becomes one that tgt does not know: tgt keeps the numbering. */
-static void take_command(struct connection *connection, struct asked *asked, uint8_t *pdu)
+static void filter_command(struct connection *connection, struct command *command, uint8_t *pdu)
 {
 	uint8_t *body = pdu + HEADER_BYTES;
 
-	*asked = (struct asked){.mood = connection->array->mood,
-				.lun = pdu[AT_LUN] <= VRMS_LAB_LUNS ? pdu[AT_LUN] : 0,
-				.opcode = pdu[AT_CDB],
-				.action = pdu[AT_CDB + 1] & 0x1f};
-	if (is_register(asked) && body_bytes(pdu) > AT_APTPL) {
-		asked->aptpl = (body[AT_APTPL] & 1) != 0;
+	*command = (struct command){.state = connection->array->state,
+				    .lun = pdu[AT_LUN] <= VRMS_LAB_LUNS ? pdu[AT_LUN] : 0,
+				    .opcode = pdu[AT_CDB],
+				    .action = pdu[AT_CDB + 1] & 0x1f};
+	if (is_register(command) && body_bytes(pdu) > AT_APTPL) {
+		command->aptpl = (body[AT_APTPL] & 1) != 0;
 		body[AT_APTPL] &= 0xfe;
 	}
-	if (!is_hit(connection, asked, body)) {
-		asked->mood = VRMS_LAB_ARRAY_WELL;
-	} else if (asked->mood != VRMS_LAB_ARRAY_UNSAVED) {
+	if (!is_affected(connection, command, body)) {
+		command->state = VRMS_LAB_ARRAY_NORMAL;
+	} else if (command->state != VRMS_LAB_ARRAY_UNSAVED) {
 		pdu[AT_CDB] = NO_COMMAND;
 	}
 }
 
-static void take_response(struct vrms_lab_array_lun *lun, const struct asked *asked, uint8_t *pdu)
+static void filter_response(struct vrms_lab_array_lun *lun, const struct command *command,
+			    uint8_t *pdu)
 {
 	const uint8_t sense[2 + SENSE_BYTES] = {0,
 						SENSE_BYTES,
 						0x70,
 						0,
-						answers[asked->mood].key,
+						responses[command->state].key,
 						[9] = SENSE_BYTES - 8,
-						[14] = answers[asked->mood].asc,
-						answers[asked->mood].ascq};
+						[14] = responses[command->state].asc,
+						responses[command->state].ascq};
 	bool is_done = pdu[AT_STATUS] == 0;
 
-	if (is_register(asked) && is_done) {
-		lun->is_persistent = asked->aptpl && asked->mood == VRMS_LAB_ARRAY_WELL;
+	if (is_register(command) && is_done) {
+		lun->is_persistent = command->aptpl && command->state == VRMS_LAB_ARRAY_NORMAL;
 	}
-	if (asked->mood != VRMS_LAB_ARRAY_WELL &&
-	    (is_done || asked->mood != VRMS_LAB_ARRAY_UNSAVED)) {
-		pdu[AT_STATUS] = answers[asked->mood].status;
+	if (command->state != VRMS_LAB_ARRAY_NORMAL &&
+	    (is_done || command->state != VRMS_LAB_ARRAY_UNSAVED)) {
+		pdu[AT_STATUS] = responses[command->state].status;
 		put32(pdu + AT_LENGTHS, pdu[AT_STATUS] == CHECK_CONDITION ? sizeof(sense) : 0);
 		memcpy(pdu + HEADER_BYTES, sense, sizeof(sense));
 	}
 }
 
-static void take_reservations(struct vrms_lab_array_lun *lun, const struct asked *asked,
-			      uint8_t *body)
+static void filter_reservations(struct vrms_lab_array_lun *lun, const struct command *command,
+				uint8_t *body)
 {
-	if (asked->action == CAPABILITIES) {
+	if (command->action == CAPABILITIES) {
 		body[2] |= 1;                          /* PTPL_C */
 		body[3] |= lun->is_persistent ? 1 : 0; /* PTPL_A */
 		return;
@@ -152,20 +153,20 @@ static void take_reservations(struct vrms_lab_array_lun *lun, const struct asked
 	put32(body, get32(body) - lun->base);
 }
 
-static void change(struct connection *connection, uint8_t *pdu)
+static void filter_pdu(struct connection *connection, uint8_t *pdu)
 {
-	struct asked *asked = &connection->asked[get32(pdu + AT_TAG) % TAGS];
+	struct command *command = &connection->command[get32(pdu + AT_TAG) % TAGS];
 	int opcode = pdu[0] & OPCODE_MASK;
 
 	pthread_mutex_lock(&connection->lock);
-	struct vrms_lab_array_lun *lun = &connection->array->luns[asked->lun];
+	struct vrms_lab_array_lun *lun = &connection->array->luns[command->lun];
 	if (opcode == COMMAND) {
-		take_command(connection, asked, pdu);
+		filter_command(connection, command, pdu);
 	} else if (opcode == RESPONSE) {
-		take_response(lun, asked, pdu);
-	} else if (opcode == DATA_IN && asked->opcode == PR_IN &&
-		   asked->mood == VRMS_LAB_ARRAY_WELL) {
-		take_reservations(lun, asked, pdu + HEADER_BYTES);
+		filter_response(lun, command, pdu);
+	} else if (opcode == DATA_IN && command->opcode == PR_IN &&
+		   command->state == VRMS_LAB_ARRAY_NORMAL) {
+		filter_reservations(lun, command, pdu + HEADER_BYTES);
 	}
 	pthread_mutex_unlock(&connection->lock);
 }
@@ -175,7 +176,7 @@ static bool receive(int from, uint8_t *bytes, size_t count)
 	return count == 0 || recv(from, bytes, count, MSG_WAITALL) == (ssize_t)count;
 }
 
-static void pump(struct connection *connection, int from, int to)
+static void forward(struct connection *connection, int from, int to)
 {
 	uint8_t *pdu VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(malloc(HEADER_BYTES + PDU_BYTES_MAX));
@@ -184,10 +185,10 @@ static void pump(struct connection *connection, int from, int to)
 	setsockopt(to, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
 	while (receive(from, pdu, HEADER_BYTES) && body_bytes(pdu) <= PDU_BYTES_MAX &&
 	       receive(from, pdu + HEADER_BYTES, body_bytes(pdu))) {
-		while (connection->array->mood == VRMS_LAB_ARRAY_SILENT) {
+		while (connection->array->state == VRMS_LAB_ARRAY_SILENT) {
 			vrms_sleep_ms(SILENT_MS);
 		}
-		change(connection, pdu);
+		filter_pdu(connection, pdu);
 		if (send(to, pdu, HEADER_BYTES + body_bytes(pdu), MSG_NOSIGNAL) < 0) {
 			break;
 		}
@@ -196,11 +197,11 @@ static void pump(struct connection *connection, int from, int to)
 	shutdown(to, SHUT_RDWR);
 }
 
-static void *pump_answers(void *connection_)
+static void *forward_responses(void *connection_)
 {
 	struct connection *connection = connection_;
 
-	pump(connection, connection->target, connection->initiator);
+	forward(connection, connection->target, connection->initiator);
 	return NULL;
 }
 
@@ -219,8 +220,8 @@ static void *serve_connection(void *connection_)
 
 	connection->target = socket(AF_INET, SOCK_STREAM, 0);
 	if (connect(connection->target, (struct sockaddr *)&address, sizeof(address)) == 0 &&
-	    pthread_create(&back, NULL, pump_answers, connection) == 0) {
-		pump(connection, connection->initiator, connection->target);
+	    pthread_create(&back, NULL, forward_responses, connection) == 0) {
+		forward(connection, connection->initiator, connection->target);
 		pthread_join(back, NULL);
 	}
 	vrms_closep(&connection->target);

@@ -19,8 +19,8 @@ enum {
 	VRMS_LAB_TGT_PORT = 3269
 };
 
-enum vrms_lab_array_mood {
-	VRMS_LAB_ARRAY_WELL,
+enum vrms_lab_array_state {
+	VRMS_LAB_ARRAY_NORMAL,
 	VRMS_LAB_ARRAY_BUSY,
 	VRMS_LAB_ARRAY_SILENT,
 	VRMS_LAB_ARRAY_CHANGING,
@@ -31,7 +31,7 @@ enum vrms_lab_array_mood {
 
 /* A file that the controller and the commands have mapped. */
 struct vrms_lab_array {
-	atomic_int mood;
+	atomic_int state;
 	struct vrms_lab_array_lun {
 		atomic_bool is_persistent; /* APTPL of the last REGISTER */
 		atomic_bool has_base;

@@ -29,7 +29,7 @@ enum { LUNS = 3, LOOP_TRIES = 100, GROUP_MS = 180000 };
 
 extern const char vrms_lab_mapper_script[];
 
-int vrms_lab_lvm_lay(const struct vrms_lab *lab, struct vrms_error *error)
+int vrms_lab_lvm_create_images(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	if (access("/dev/loop-control", F_OK) < 0) {
 		return vrms_error_errno(error, -errno, "--san lvm needs /dev/loop-control");
@@ -56,38 +56,38 @@ static bool make_dev(void)
 					       {"fd/1", "stdout"},
 					       {"fd/2", "stderr"}};
 	int old VRMS_CLEANUP(vrms_closep) = open("/dev", O_PATH | O_CLOEXEC);
-	bool is_well = mkdir(NEW_DEV, 0755) == 0 &&
-		       mount("tmpfs", NEW_DEV, "tmpfs", MS_NOSUID, "mode=755") == 0 &&
-		       chdir(NEW_DEV) == 0 && mkdir("net", 0755) == 0 && mkdir("pts", 0755) == 0 &&
-		       mkdir("shm", 0755) == 0 &&
-		       mount("/dev/pts", "pts", NULL, MS_BIND, NULL) == 0 &&
-		       mount("/dev/shm", "shm", NULL, MS_BIND, NULL) == 0;
+	bool succeeded = mkdir(NEW_DEV, 0755) == 0 &&
+			 mount("tmpfs", NEW_DEV, "tmpfs", MS_NOSUID, "mode=755") == 0 &&
+			 chdir(NEW_DEV) == 0 && mkdir("net", 0755) == 0 &&
+			 mkdir("pts", 0755) == 0 && mkdir("shm", 0755) == 0 &&
+			 mount("/dev/pts", "pts", NULL, MS_BIND, NULL) == 0 &&
+			 mount("/dev/shm", "shm", NULL, MS_BIND, NULL) == 0;
 
-	for (size_t i = 0; is_well && i < VRMS_COUNT_OF(names); i++) {
+	for (size_t i = 0; succeeded && i < VRMS_COUNT_OF(names); i++) {
 		struct stat status;
 
-		is_well = fstatat(old, names[i], &status, 0) < 0 ||
-			  mknod(names[i], status.st_mode, status.st_rdev) == 0;
+		succeeded = fstatat(old, names[i], &status, 0) < 0 ||
+			    mknod(names[i], status.st_mode, status.st_rdev) == 0;
 	}
-	for (size_t i = 0; is_well && i < VRMS_COUNT_OF(links); i++) {
-		is_well = symlink(links[i][0], links[i][1]) == 0;
+	for (size_t i = 0; succeeded && i < VRMS_COUNT_OF(links); i++) {
+		succeeded = symlink(links[i][0], links[i][1]) == 0;
 	}
-	return is_well && chdir("/") == 0 && mount(NEW_DEV, "/dev", NULL, MS_MOVE, NULL) == 0;
+	return succeeded && chdir("/") == 0 && mount(NEW_DEV, "/dev", NULL, MS_MOVE, NULL) == 0;
 }
 
-int vrms_lab_lvm_furnish(struct vrms_error *error)
+int vrms_lab_lvm_set_up_mounts(struct vrms_error *error)
 {
 	static const char settings[] =
 	    "global { activation = 0 use_aio = 0 }\n"
 	    "devices { obtain_device_list_from_udev = 0 preferred_names = [\"lab-lun\"] }\n"
 	    "backup { archive = 0 }\n";
 	mode_t before = umask(0);
-	bool is_well = make_dev() && mount("tmpfs", "/etc/lvm", "tmpfs", 0, "mode=755") == 0 &&
-		       mount("tmpfs", "/usr/local/sbin", "tmpfs", 0, "mode=755") == 0 &&
-		       symlink("lvm", "/usr/local/sbin/dmsetup") == 0;
+	bool succeeded = make_dev() && mount("tmpfs", "/etc/lvm", "tmpfs", 0, "mode=755") == 0 &&
+			 mount("tmpfs", "/usr/local/sbin", "tmpfs", 0, "mode=755") == 0 &&
+			 symlink("lvm", "/usr/local/sbin/dmsetup") == 0;
 
 	umask(before);
-	if (!is_well) {
+	if (!succeeded) {
 		return vrms_error_errno(error, -errno,
 					"the node's own /dev, /etc/lvm and /usr/local/sbin");
 	}

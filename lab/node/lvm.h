@@ -12,10 +12,11 @@
 #include "lab/node/lab.h"
 
 /* The images; those of a kept lab stay. */
-VRMS_MUST_CHECK int vrms_lab_lvm_lay(const struct vrms_lab *lab, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_lab_lvm_create_images(const struct vrms_lab *lab,
+					       struct vrms_error *error);
 
 /* In a node that has its /run: the mounts and programs; and at its boot, the LUNs' devices. */
-VRMS_MUST_CHECK int vrms_lab_lvm_furnish(struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_lab_lvm_set_up_mounts(struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_lab_lvm_attach(struct vrms_error *error);
 
 /* Makes the group "san" on the first two LUNs; the third stays blank. */

@@ -207,7 +207,7 @@ int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *e
 	rc = rc < 0 ? rc : make_run_folders(error);
 	rc = rc < 0 || !lab->setup.has_qemu_user ? rc : cover_kvm(error);
 	rc = rc < 0 ? rc : bind_disk(lab, index, error);
-	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_furnish(error);
+	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_set_up_mounts(error);
 	rc = rc < 0 ? rc : turn_off_ipv6(error);
 	rc = rc < 0 ? rc : mount_filesystem(&scratch, error);
 	setrlimit(RLIMIT_CORE, &no_core);

@@ -190,7 +190,7 @@ static int lay_disks(const struct vrms_lab *lab, const struct vrms_lab_wait *wai
 {
 	int rc = vrms_lab_san_lay(lab, error);
 
-	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_lay(lab, error);
+	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_create_images(lab, error);
 
 	for (int i = 0; rc == 0 && i < vrms_lab_node_count(lab); i++) {
 		rc = vrms_lab_wait_check(wait, error);

@@ -27,7 +27,7 @@ static void add(struct group *group, bool belongs, const char *name)
 	}
 }
 
-static void say(struct vrms_sim_scenario *scenario, const struct group *group)
+static void add_note(struct vrms_sim_scenario *scenario, const struct group *group)
 {
 	if (group->count > NAMES_SHOWN) {
 		vrms_sim_scenario_note(scenario, "%s: %s and %d more", group->what, group->names,
@@ -50,8 +50,8 @@ static void note_nodes(struct vrms_sim_scenario *scenario, const struct vrms_cib
 		add(&remote, vrms_cib_node(cib, i)->kind == VRMS_CIB_NODE_REMOTE,
 		    vrms_cib_node(cib, i)->name);
 	}
-	say(scenario, &unsized);
-	say(scenario, &remote);
+	add_note(scenario, &unsized);
+	add_note(scenario, &remote);
 }
 
 static bool has_own_meta(const struct vrms_cib *cib, int resource)
@@ -115,7 +115,7 @@ static void note_resources(struct vrms_sim_scenario *scenario, const struct vrms
 		}
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(groups); i++) {
-		say(scenario, &groups[i]);
+		add_note(scenario, &groups[i]);
 	}
 }
 
@@ -134,8 +134,8 @@ static void note_elements(struct vrms_sim_scenario *scenario, const struct vrms_
 	for (const xmlNode *at = resources; at != NULL; at = vrms_xml_walk(resources, at)) {
 		add(&failures, vrms_xml_get(at, "on-fail") != NULL, vrms_xml_get(at, "id"));
 	}
-	say(scenario, &orders);
-	say(scenario, &failures);
+	add_note(scenario, &orders);
+	add_note(scenario, &failures);
 	if (vrms_xml_child(vrms_cib_section(cib, "op_defaults"), "meta_attributes") != NULL) {
 		vrms_sim_scenario_note(scenario, "op_defaults are not modelled");
 	}

@@ -6,58 +6,58 @@
 #include "common/alloc.h"
 #include "common/file.h"
 
-static void append(struct vrms_sim_text *words, const char *before, const char *text)
+static void append(struct vrms_sim_text *result, const char *before, const char *text)
 {
-	size_t used = strlen(words->text);
+	size_t used = strlen(result->text);
 
-	snprintf(words->text + used, sizeof(words->text) - used, "%s%.100s", used > 0 ? before : "",
-		 text);
+	snprintf(result->text + used, sizeof(result->text) - used, "%s%.100s",
+		 used > 0 ? before : "", text);
 }
 
 struct vrms_sim_text vrms_sim_format_step(const struct vrms_sim_scenario *scenario,
 					  const struct vrms_sim_step *step, const char *before_node)
 {
 	const char *text = vrms_sim_step_text((enum vrms_sim_step_kind)step->kind);
-	struct vrms_sim_text words = {""};
+	struct vrms_sim_text result = {""};
 
 	if (step->kind == VRMS_SIM_STEP_MEMBERSHIP) {
-		snprintf(words.text, sizeof(words.text), "%s of %d", text, step->detail);
-		return words;
+		snprintf(result.text, sizeof(result.text), "%s of %d", text, step->detail);
+		return result;
 	}
 	if (step->kind == VRMS_SIM_STEP_TOKEN) {
-		snprintf(words.text, sizeof(words.text), "%s to %d ms", text, step->detail);
+		snprintf(result.text, sizeof(result.text), "%s to %d ms", text, step->detail);
 	} else {
-		append(&words, "", text);
+		append(&result, "", text);
 	}
 	if (step->kind == VRMS_SIM_STEP_FAULT || step->kind == VRMS_SIM_STEP_GIVEN) {
-		append(&words, " ", vrms_sim_fault_word((enum vrms_sim_fault_kind)step->fault));
+		append(&result, " ", vrms_sim_fault_word((enum vrms_sim_fault_kind)step->fault));
 		before_node = " ";
 	}
 	if (step->vm >= 0) {
-		append(&words, " ", scenario->vm[step->vm].name);
+		append(&result, " ", scenario->vm[step->vm].name);
 	}
 	if (step->node >= 0) {
-		append(&words,
+		append(&result,
 		       step->kind == VRMS_SIM_STEP_MOVE_REFUSED ? " to "
 		       : step->vm >= 0                          ? before_node
 								: " ",
 		       scenario->node[step->node].name);
 	}
-	return words;
+	return result;
 }
 
 struct vrms_sim_text vrms_sim_format_causes(const struct vrms_sim_downtime *account)
 {
-	struct vrms_sim_text words = {""};
+	struct vrms_sim_text result = {""};
 
 	for (int i = 0; i < VRMS_SIM_CAUSE_COUNT; i++) {
 		if (account->cause_us[i] > 0) {
-			append(&words, ", ", vrms_sim_cause_text((enum vrms_sim_cause)i));
-			append(&words, " ",
+			append(&result, ", ", vrms_sim_cause_text((enum vrms_sim_cause)i));
+			append(&result, " ",
 			       vrms_units_span_precise((double)account->cause_us[i]).text);
 		}
 	}
-	return words;
+	return result;
 }
 
 struct vrms_sim_downtime vrms_sim_downtime_sum(const struct vrms_sim_result *result)

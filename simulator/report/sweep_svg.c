@@ -237,11 +237,11 @@ static void put_panel(struct picture *picture, bool of_fences)
 }
 
 /* Lines of the caption, broken between characters; without a file they are only counted. */
-static void say(struct picture *picture, int x, const char *before, const char *words)
+static void put_caption_line(struct picture *picture, int x, const char *before, const char *line)
 {
 	char text[1024];
 
-	snprintf(text, sizeof(text), "%s%.900s", before, words);
+	snprintf(text, sizeof(text), "%s%.900s", before, line);
 	for (char *at = text; *at != '\0'; picture->y += LINE + 2) {
 		size_t length = strnlen(at, LINE_BYTES);
 
@@ -272,7 +272,8 @@ static void put_caption(struct picture *picture)
 		if (picture->out != NULL) {
 			put_mark(picture->out, 22, picture->y - 4, series++, "simulated");
 		}
-		say(picture, 44, "simulated ", series_of(&picture->cells[i], text).text);
+		put_caption_line(picture, 44, "simulated ",
+				 series_of(&picture->cells[i], text).text);
 	}
 	for (int i = 0; i < VRMS_SIM_DETECTOR_COUNT; i++) {
 		if (picture->out != NULL) {
@@ -280,21 +281,22 @@ static void put_caption(struct picture *picture)
 				"<path d=\"M8 %dh28\" stroke=\"#777\" stroke-dasharray=\"%s\"/>\n",
 				picture->y - 4, dashes[i]);
 		}
-		say(picture, 44, vrms_sim_detector_name((enum vrms_sim_detector_kind)i),
-		    " detector by formula, where within the axes");
+		put_caption_line(picture, 44,
+				 vrms_sim_detector_name((enum vrms_sim_detector_kind)i),
+				 " detector by formula, where within the axes");
 	}
-	say(picture, 8, "", "Each point is labelled with its token.");
+	put_caption_line(picture, 8, "", "Each point is labelled with its token.");
 	snprintf(text, sizeof(text), "First point: %d nodes, %.3g node-years, seed %lld.",
 		 picture->cells[0].scenario.node_count, picture->cells[0].node_years,
 		 (long long)picture->cells[0].scenario.settings.seed);
-	say(picture, 8, "", text);
+	put_caption_line(picture, 8, "", text);
 	for (int i = 0; i < picture->inputs->count; i++) {
-		say(picture, 8, "Input: ", picture->inputs->paths[i]);
+		put_caption_line(picture, 8, "Input: ", picture->inputs->paths[i]);
 	}
 	for (int i = 0; i < picture->count; i++) {
 		if (picture->cells[i].detections == 0) {
-			say(picture, 8,
-			    "Not drawn, dead nodes: none seen: ", picture->cells[i].label);
+			put_caption_line(picture, 8, "Not drawn, dead nodes: none seen: ",
+					 picture->cells[i].label);
 		}
 	}
 }

@@ -44,7 +44,7 @@ static int take_quoted(struct vrms_csv_row *row, const char **cursor)
 	return 0;
 }
 
-static bool is_ink(char sign)
+static bool is_visible_ascii(char sign)
 {
 	return (unsigned char)sign > ' ' && (unsigned char)sign < 0x80;
 }
@@ -53,7 +53,8 @@ static bool is_ink(char sign)
 static void end_cell(struct vrms_csv_row *row, size_t first)
 {
 	char *cell = row->text + first;
-	bool is_plain = row->used == first || (is_ink(cell[0]) && is_ink(row->text[row->used - 1]));
+	bool is_plain = row->used == first ||
+			(is_visible_ascii(cell[0]) && is_visible_ascii(row->text[row->used - 1]));
 
 	row->text[row->used++] = '\0';
 	*VRMS_APPEND(row->cell, row->cell_count) =

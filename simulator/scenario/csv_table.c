@@ -145,9 +145,9 @@ static int check_above(const struct vrms_csv_table *table, const char *text,
 }
 
 /* Looks for headings among the first rows, as this separator cuts them. */
-static int look(struct vrms_csv_table *table, const char *text,
-		const struct vrms_csv_table_form *forms, size_t form_count,
-		struct vrms_error *error)
+static int find_headings(struct vrms_csv_table *table, const char *text,
+			 const struct vrms_csv_table_form *forms, size_t form_count,
+			 struct vrms_error *error)
 {
 	int rows = 0, rc;
 
@@ -178,7 +178,7 @@ int vrms_csv_table_open(const char *text, const struct vrms_csv_table_form *form
 
 	for (const char *separator = all; *separator != '\0' && form == -ENOENT; separator++) {
 		table->row.separator = *separator;
-		form = look(table, text, forms, form_count, error);
+		form = find_headings(table, text, forms, form_count, error);
 	}
 	if (form < 0) {
 		return form;

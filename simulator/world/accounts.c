@@ -23,7 +23,7 @@ static void end_span(struct vrms_sim_spans *spans, uint32_t number, int64_t at_u
 }
 
 /* The outage is booked up to from_us, and now up to to_us, which may be earlier. */
-static void book(struct vrms_sim_world *world, int vm, int64_t from_us, int64_t to_us)
+static void add_downtime(struct vrms_sim_world *world, int vm, int64_t from_us, int64_t to_us)
 {
 	struct vrms_sim_downtime *account = &world->record.downtime[vm];
 
@@ -34,15 +34,15 @@ static void book(struct vrms_sim_world *world, int vm, int64_t from_us, int64_t 
 }
 
 /* Books all up to this moment and nothing beyond.  Returns whether an outage is going on. */
-static bool settle(struct vrms_sim_world *world, int vm)
+static bool update_account(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 	struct vrms_sim_downtime *account = &world->record.downtime[vm];
 	bool is_out = item->down_us >= 0 || item->serving_us > world->now_us;
 
 	if (is_out) {
-		book(world, vm, item->down_us >= 0 ? item->down_us : item->serving_us,
-		     world->now_us);
+		add_downtime(world, vm, item->down_us >= 0 ? item->down_us : item->serving_us,
+			     world->now_us);
 		item->serving_us = world->now_us;
 		item->down_us = -1;
 	}
@@ -61,7 +61,7 @@ void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_c
 	if (!item->wanted || (item->down_us >= 0 && item->cause == cause)) {
 		return;
 	}
-	if (!settle(world, vm)) {
+	if (!update_account(world, vm)) {
 		item->outage_us = world->now_us;
 		world->record.downtime[vm].outages++;
 	}
@@ -81,13 +81,13 @@ void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us)
 	if (item->down_us < 0 || item->on < 0 || item->paused) {
 		return;
 	}
-	book(world, vm, item->down_us, at_us);
+	add_downtime(world, vm, item->down_us, at_us);
 	item->serving_us = at_us;
 	item->down_us = -1;
 }
 
 /* A VM that runs nowhere waits for another reason from now on. */
-void vrms_sim_books_blame(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
+void vrms_sim_accounts_attribute(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
 {
 	const struct vrms_sim_vm *item = &world->vm[vm];
 	/* Hosts that failed starts have barred are no lack of room. */
@@ -100,7 +100,7 @@ void vrms_sim_books_blame(struct vrms_sim_world *world, int vm, enum vrms_sim_ca
 }
 
 /* The pause at the end of a live migration; a boot takes so much longer. */
-void vrms_sim_books_pause(struct vrms_sim_world *world, int vm, int64_t for_us)
+void vrms_sim_accounts_pause(struct vrms_sim_world *world, int vm, int64_t for_us)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 
@@ -108,7 +108,7 @@ void vrms_sim_books_pause(struct vrms_sim_world *world, int vm, int64_t for_us)
 		return;
 	}
 	if (item->serving_us > world->now_us) {
-		book(world, vm, item->serving_us, item->serving_us + for_us);
+		add_downtime(world, vm, item->serving_us, item->serving_us + for_us);
 		item->serving_us += for_us;
 		return;
 	}
@@ -116,12 +116,12 @@ void vrms_sim_books_pause(struct vrms_sim_world *world, int vm, int64_t for_us)
 	vrms_sim_vm_resume(world, vm, world->now_us + for_us);
 }
 
-void vrms_sim_books_wanted(struct vrms_sim_world *world, int vm)
+void vrms_sim_accounts_wanted(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 
 	if (!item->wanted) {
-		settle(world, vm);
+		update_account(world, vm);
 		item->gone_us = -1;
 		item->rest = open_span(world, &world->record.rests, vm, 0);
 		return;
@@ -136,7 +136,7 @@ void vrms_sim_books_wanted(struct vrms_sim_world *world, int vm)
 	}
 }
 
-void vrms_sim_books_moved(struct vrms_sim_world *world, int vm)
+void vrms_sim_accounts_moved(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 
@@ -161,7 +161,7 @@ static enum vrms_sim_health health_of(const struct vrms_sim_world *world, int in
 	return vrms_sim_place_is_open(world, index) ? VRMS_SIM_WELL : VRMS_SIM_IDLE;
 }
 
-void vrms_sim_books_host(struct vrms_sim_world *world, int index)
+void vrms_sim_accounts_host(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_node *node = &world->node[index];
 	enum vrms_sim_health health = health_of(world, index);
@@ -176,14 +176,14 @@ void vrms_sim_books_host(struct vrms_sim_world *world, int index)
 			    : open_span(world, &world->record.troubles, index, (int)health);
 }
 
-void vrms_sim_books_hosts(struct vrms_sim_world *world)
+void vrms_sim_accounts_hosts(struct vrms_sim_world *world)
 {
 	for (int i = 0; i < world->node_count && world->record.span_limit > 0; i++) {
-		vrms_sim_books_host(world, i);
+		vrms_sim_accounts_host(world, i);
 	}
 }
 
-void vrms_sim_books_close(struct vrms_sim_world *world)
+void vrms_sim_accounts_close(struct vrms_sim_world *world)
 {
 	struct vrms_sim_record *record = &world->record;
 
@@ -196,7 +196,7 @@ void vrms_sim_books_close(struct vrms_sim_world *world)
 		if (item->down_us >= 0 && world->now_us - item->outage_us > record->unfinished_us) {
 			record->unfinished_us = world->now_us - item->outage_us;
 		}
-		settle(world, vm);
+		update_account(world, vm);
 	}
 }
 
@@ -217,7 +217,7 @@ void vrms_sim_note_no_room(struct vrms_sim_world *world, int vm)
 	int failure = world->vm[vm].failure;
 
 	if (world->vm[vm].cause != VRMS_SIM_CAUSE_NO_ROOM && !is_anybody_joining(world)) {
-		vrms_sim_books_blame(world, vm, VRMS_SIM_CAUSE_NO_ROOM);
+		vrms_sim_accounts_attribute(world, vm, VRMS_SIM_CAUSE_NO_ROOM);
 	}
 	if (failure >= 0 && !world->record.failure[failure].no_room) {
 		world->record.failure[failure].no_room = true;

@@ -126,7 +126,7 @@ void vrms_sim_cluster_quorum_changed(struct vrms_sim_world *world, int index)
 		compare_members(world, index);
 	}
 	vrms_sim_round_ask(world, index, vrms_sim_round_us(world));
-	vrms_sim_books_hosts(world);
+	vrms_sim_accounts_hosts(world);
 	vrms_sim_daemon_quorum(world, index);
 }
 
@@ -160,7 +160,7 @@ void vrms_sim_cluster_ring_up(struct vrms_sim_world *world, int index)
 				  world->now_us + world->settings->last_man_standing_window_us,
 				  VRMS_SIM_EVENT_LAST_MAN, index, ring->round_stamp);
 	}
-	vrms_sim_books_hosts(world);
+	vrms_sim_accounts_hosts(world);
 	seek_dc(world, index);
 	vrms_sim_daemon_ring(world, index);
 }
@@ -198,7 +198,7 @@ void vrms_sim_cluster_joined(struct vrms_sim_world *world, int index)
 	node->fence_attempts = 0;
 	vrms_sim_note(world, VRMS_SIM_STEP_ONLINE, index, -1);
 	vrms_sim_round_ask(world, node->ring, vrms_sim_round_us(world));
-	vrms_sim_books_host(world, index);
+	vrms_sim_accounts_host(world, index);
 	if (world->manager != NULL) {
 		return;
 	}

@@ -173,7 +173,7 @@ static void want(struct vrms_sim_world *world, int vm, bool wanted)
 		return;
 	}
 	item->wanted = wanted;
-	vrms_sim_books_wanted(world, vm);
+	vrms_sim_accounts_wanted(world, vm);
 	vrms_sim_todo_add_idle(world, vm);
 	vrms_sim_round_for_all(world);
 }
@@ -198,7 +198,7 @@ static void adopt(struct vrms_sim_world *world, int vm, int node)
 		vrms_sim_guest_add(world, vm, node);
 		vrms_sim_vm_resume(world, vm, world->now_us);
 		vrms_sim_note(world, VRMS_SIM_STEP_ADOPTED, node, vm);
-		world->mends = true;
+		world->may_break_rules = true;
 	}
 	want(world, vm, true);
 }
@@ -353,11 +353,11 @@ void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fa
 		break;
 	default:
 		to_host(world, fault);
-		vrms_sim_books_host(world, fault->first);
+		vrms_sim_accounts_host(world, fault->first);
 		break;
 	}
 	if (world->manager != NULL) {
-		vrms_sim_manager_see(world, fault);
+		vrms_sim_manager_on_fault(world, fault);
 	}
 }
 

@@ -102,7 +102,7 @@ void vrms_sim_host_die(struct vrms_sim_world *world, int index)
 	vrms_sim_daemon_free(node);
 	vrms_sim_totem_dead(world, index);
 	abandon_fences(world, index);
-	vrms_sim_books_host(world, index);
+	vrms_sim_accounts_host(world, index);
 }
 
 void vrms_sim_host_boot(struct vrms_sim_world *world, int index)
@@ -130,7 +130,7 @@ void vrms_sim_host_boot(struct vrms_sim_world *world, int index)
 	vrms_sim_note(world, VRMS_SIM_STEP_BOOTED, index, -1);
 	vrms_sim_daemon_boot(world, index);
 	vrms_sim_totem_start(world, index);
-	vrms_sim_books_host(world, index);
+	vrms_sim_accounts_host(world, index);
 }
 
 void vrms_sim_host_power_off(struct vrms_sim_world *world, int index)
@@ -164,7 +164,7 @@ void vrms_sim_host_freeze(struct vrms_sim_world *world, int index, int64_t for_u
 	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
 		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_FROZEN);
 	}
-	vrms_sim_books_host(world, index);
+	vrms_sim_accounts_host(world, index);
 	vrms_sim_totem_silent(world, index);
 	if (for_us > 0) {
 		vrms_sim_schedule(world, world->now_us + for_us, VRMS_SIM_EVENT_THAW, index,
@@ -207,7 +207,7 @@ void vrms_sim_host_thaw(struct vrms_sim_world *world, int index)
 	begin_beats(world, node);
 	resume_guests(world, node);
 	vrms_sim_totem_back(world, index);
-	vrms_sim_books_host(world, index);
+	vrms_sim_accounts_host(world, index);
 	vrms_sim_daemon_stalled(world, index, world->now_us - node->freeze_us);
 	vrms_sim_operation_thawed(world, index);
 	vrms_sim_round_for_node(world, index, vrms_sim_round_us(world));
@@ -239,7 +239,7 @@ void vrms_sim_host_set_io(struct vrms_sim_world *world, int index, bool works)
 		end_beats(world, node);
 	}
 	node->io_hangs = !works;
-	vrms_sim_books_host(world, index);
+	vrms_sim_accounts_host(world, index);
 	if (works) {
 		begin_beats(world, node);
 		if (vrms_sim_is_live(node)) {

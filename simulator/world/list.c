@@ -122,7 +122,7 @@ void vrms_sim_guest_add(struct vrms_sim_world *world, int vm, int node)
 	struct vrms_sim_list *list = &world->node[node].guests;
 
 	item->on = node;
-	vrms_sim_books_moved(world, vm);
+	vrms_sim_accounts_moved(world, vm);
 	item->guest_prev = list->tail;
 	item->guest_next = -1;
 	if (list->tail >= 0) {
@@ -151,7 +151,7 @@ void vrms_sim_guest_remove(struct vrms_sim_world *world, int vm)
 	}
 	list->count--;
 	item->on = -1;
-	vrms_sim_books_moved(world, vm);
+	vrms_sim_accounts_moved(world, vm);
 }
 
 void vrms_sim_waiting_add(struct vrms_sim_world *world, int vm, int node)

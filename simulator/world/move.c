@@ -16,56 +16,56 @@ static bool is_movable(const struct vrms_sim_world *world, int vm)
 }
 
 /* The VM and its partners that have a host, in a part of scratch_vm. */
-struct party {
+struct colocated {
 	int32_t *vm;
 	int count;
 };
 
-static struct party party_of(const struct vrms_sim_world *world, int vm)
+static struct colocated colocated_with(const struct vrms_sim_world *world, int vm)
 {
 	const struct vrms_sim_scenario *scenario = world->scenario;
-	struct party party = {.vm = world->scratch_vm + 2 * world->vm_count, .count = 1};
+	struct colocated colocated = {.vm = world->scratch_vm + 2 * world->vm_count, .count = 1};
 
-	party.vm[0] = vm;
+	colocated.vm[0] = vm;
 	for (int i = 0; i < scenario->ruled_count && scenario->vm[vm].together != 0; i++) {
 		int other = scenario->ruled[i];
 
 		if (other != vm && scenario->vm[other].together == scenario->vm[vm].together &&
 		    world->vm[other].host >= 0) {
-			party.vm[party.count++] = other;
+			colocated.vm[colocated.count++] = other;
 		}
 	}
-	return party;
+	return colocated;
 }
 
 /* Rules look at where partners are going. */
-static void aim(struct vrms_sim_world *world, const struct party *party, int node)
+static void set_target(struct vrms_sim_world *world, const struct colocated *colocated, int node)
 {
-	for (int i = 0; i < party->count; i++) {
-		struct vrms_sim_vm *item = &world->vm[party->vm[i]];
+	for (int i = 0; i < colocated->count; i++) {
+		struct vrms_sim_vm *item = &world->vm[colocated->vm[i]];
 
 		item->to = item->host == node ? -1 : node;
 	}
 }
 
-static bool all_movable(const struct vrms_sim_world *world, const struct party *party)
+static bool all_movable(const struct vrms_sim_world *world, const struct colocated *colocated)
 {
-	for (int i = 0; i < party->count; i++) {
-		if (!is_movable(world, party->vm[i])) {
+	for (int i = 0; i < colocated->count; i++) {
+		if (!is_movable(world, colocated->vm[i])) {
 			return false;
 		}
 	}
 	return true;
 }
 
-static bool all_fit(struct vrms_sim_world *world, const struct party *party, int node)
+static bool all_fit(struct vrms_sim_world *world, const struct colocated *colocated, int node)
 {
 	int64_t used = world->node[node].used_memory;
 	bool fit = true;
 
-	aim(world, party, node);
-	for (int i = 0; i < party->count && fit; i++) {
-		int vm = party->vm[i];
+	set_target(world, colocated, node);
+	for (int i = 0; i < colocated->count && fit; i++) {
+		int vm = colocated->vm[i];
 
 		if (world->vm[vm].host == node) {
 			fit = vrms_sim_affinity_allows(world, vm, node);
@@ -75,21 +75,21 @@ static bool all_fit(struct vrms_sim_world *world, const struct party *party, int
 		}
 	}
 	world->node[node].used_memory = used;
-	aim(world, party, -1);
+	set_target(world, colocated, -1);
 	return fit;
 }
 
 bool vrms_sim_move(struct vrms_sim_world *world, int vm, int node, bool live)
 {
-	struct party party = party_of(world, vm);
+	struct colocated colocated = colocated_with(world, vm);
 
-	if (!all_movable(world, &party) || !all_fit(world, &party, node)) {
+	if (!all_movable(world, &colocated) || !all_fit(world, &colocated, node)) {
 		return false;
 	}
-	aim(world, &party, node);
-	for (int i = 0; i < party.count; i++) {
-		if (world->vm[party.vm[i]].host != node) {
-			vrms_sim_operation_move(world, party.vm[i], node, live);
+	set_target(world, &colocated, node);
+	for (int i = 0; i < colocated.count; i++) {
+		if (world->vm[colocated.vm[i]].host != node) {
+			vrms_sim_operation_move(world, colocated.vm[i], node, live);
 		}
 	}
 	return true;
@@ -101,13 +101,14 @@ static bool is_misplaced(const struct vrms_sim_world *world, int vm)
 }
 
 /* Is there a node that it likes better, and nothing that holds it? */
-static bool is_drawn(const struct vrms_sim_world *world, int vm)
+static bool prefers_other_node(const struct vrms_sim_world *world, int vm)
 {
 	int64_t here = vrms_sim_scenario_score(world->scenario, vm, world->vm[vm].host);
-	struct party party = party_of(world, vm);
+	struct colocated colocated = colocated_with(world, vm);
 
-	for (int i = 0; i < party.count; i++) {
-		if (world->vm[party.vm[i]].was_sent || world->scenario->vm[party.vm[i]].stays) {
+	for (int i = 0; i < colocated.count; i++) {
+		if (world->vm[colocated.vm[i]].was_sent ||
+		    world->scenario->vm[colocated.vm[i]].stays) {
 			return false;
 		}
 	}
@@ -121,16 +122,16 @@ static bool is_drawn(const struct vrms_sim_world *world, int vm)
 }
 
 /* Nodes that take no guests are emptied by the round itself. */
-static bool is_restless(const struct vrms_sim_world *world, int vm)
+static bool should_move(const struct vrms_sim_world *world, int vm)
 {
 	return world->vm[vm].host >= 0 && vrms_sim_place_is_open(world, world->vm[vm].host) &&
-	       (is_misplaced(world, vm) || is_drawn(world, vm));
+	       (is_misplaced(world, vm) || prefers_other_node(world, vm));
 }
 
 bool vrms_sim_move_is_due(const struct vrms_sim_world *world)
 {
 	for (int i = 0; i < world->scenario->ruled_count; i++) {
-		if (is_restless(world, world->scenario->ruled[i])) {
+		if (should_move(world, world->scenario->ruled[i])) {
 			return true;
 		}
 	}
@@ -138,26 +139,26 @@ bool vrms_sim_move_is_due(const struct vrms_sim_world *world)
 }
 
 /* By what the party prefers, then by the fewest migrations, then by room; -1: none fits. */
-static int best_node(struct vrms_sim_world *world, const struct party *party)
+static int best_node(struct vrms_sim_world *world, const struct colocated *colocated)
 {
 	int best = -1;
 	double most = 0;
 
 	for (int node = 0; node < world->node_count; node++) {
-		double worth = vrms_sim_free_share(world, node) / 2;
+		double score = vrms_sim_free_share(world, node) / 2;
 
-		if (!all_fit(world, party, node)) {
+		if (!all_fit(world, colocated, node)) {
 			continue;
 		}
-		for (int i = 0; i < party->count; i++) {
-			worth +=
-			    (double)vrms_sim_scenario_score(world->scenario, party->vm[i], node) *
-			    (party->count + 1);
-			worth += world->vm[party->vm[i]].host == node;
+		for (int i = 0; i < colocated->count; i++) {
+			score += (double)vrms_sim_scenario_score(world->scenario, colocated->vm[i],
+								 node) *
+				 (colocated->count + 1);
+			score += world->vm[colocated->vm[i]].host == node;
 		}
-		if (best < 0 || worth > most) {
+		if (best < 0 || score > most) {
 			best = node;
-			most = worth;
+			most = score;
 		}
 	}
 	return best;
@@ -182,17 +183,17 @@ static bool must_wait(const struct vrms_sim_world *world, int vm)
 	return false;
 }
 
-void vrms_sim_move_mend(struct vrms_sim_world *world)
+void vrms_sim_move_enforce_rules(struct vrms_sim_world *world)
 {
 	/* The last gives way: Pacemaker assigns in the order of the configuration. */
-	for (int i = world->scenario->ruled_count - 1; i >= 0 && world->mends; i--) {
+	for (int i = world->scenario->ruled_count - 1; i >= 0 && world->may_break_rules; i--) {
 		int vm = world->scenario->ruled[i];
 
-		if (!is_movable(world, vm) || !is_restless(world, vm) || must_wait(world, vm)) {
+		if (!is_movable(world, vm) || !should_move(world, vm) || must_wait(world, vm)) {
 			continue;
 		}
-		struct party party = party_of(world, vm);
-		int node = all_movable(world, &party) ? best_node(world, &party) : -1;
+		struct colocated colocated = colocated_with(world, vm);
+		int node = all_movable(world, &colocated) ? best_node(world, &colocated) : -1;
 
 		if (node >= 0) {
 			vrms_sim_move(world, vm, node, true);

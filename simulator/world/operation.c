@@ -138,7 +138,7 @@ static void settle_move(struct vrms_sim_world *world, int vm)
 {
 	const struct vrms_sim_vm *item = &world->vm[vm];
 
-	world->mends |= world->scenario->vm[vm].together != 0;
+	world->may_break_rules |= world->scenario->vm[vm].together != 0;
 	if (item->on < 0 || item->paused) {
 		vrms_sim_vm_failed(world, vm);
 	} else if (!item->wanted && !vrms_sim_has_bug(world, VRMS_SIM_BUG_STOP)) {
@@ -303,7 +303,7 @@ static void start_failed(struct vrms_sim_world *world, int vm)
 
 	world->record.failed_starts++;
 	vrms_sim_note(world, VRMS_SIM_STEP_START_FAILED, node, vm);
-	vrms_sim_books_blame(world, vm, VRMS_SIM_CAUSE_FAILED_START);
+	vrms_sim_accounts_attribute(world, vm, VRMS_SIM_CAUSE_FAILED_START);
 	item->failed_on = node;
 	if (world->settings->start_failure_is_fatal && world->manager == NULL) {
 		vrms_sim_vm_ban(world, vm, node);

@@ -46,7 +46,7 @@ void vrms_sim_manager_begin(struct vrms_sim_world *world)
 		    .node = spec->host,
 		    .request = -1,
 		    .fallback = -1,
-		    .ruler = vm,
+		    .rule_owner = vm,
 		    .is_disabled = spec->disabled,
 		    .is_placed = spec->placed,
 		    .size = {[VRMS_SIM_MAX_CPU] = (double)spec->cores,
@@ -73,7 +73,7 @@ static void forget_failed_starts(struct vrms_sim_world *world, int vm)
 }
 
 /* Brings the manager's picture up to date. */
-static void look(struct vrms_sim_world *world)
+static void refresh_services(struct vrms_sim_world *world)
 {
 	const struct vrms_sim_scenario *scenario = world->scenario;
 	struct vrms_sim_manager *manager = world->manager;
@@ -101,7 +101,7 @@ static void look(struct vrms_sim_world *world)
 	}
 }
 
-void vrms_sim_manager_see(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
+void vrms_sim_manager_on_fault(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
 {
 	if (fault->kind == VRMS_SIM_FAULT_VM_DISABLE || fault->kind == VRMS_SIM_FAULT_VM_STOP) {
 		world->manager->service[fault->first].is_disabled =
@@ -126,7 +126,7 @@ bool vrms_sim_manager_fences(const struct vrms_sim_world *world, int node)
 
 bool vrms_sim_manager_request(struct vrms_sim_world *world, int vm, int node, bool live)
 {
-	look(world);
+	refresh_services(world);
 	if (!world->vm[vm].managed || !world->node[node].up || world->node[node].standby ||
 	    vrms_sim_manager_forbids(world, vm, node)) {
 		return false;
@@ -275,7 +275,7 @@ void vrms_sim_manager_decide(struct vrms_sim_world *world)
 {
 	static void (*const passes[])(struct vrms_sim_world *, int) = {place, review, carry_out};
 
-	look(world);
+	refresh_services(world);
 	for (size_t pass = 0; pass < VRMS_COUNT_OF(passes); pass++) {
 		for (int i = 0; i < world->vm_count; i++) {
 			passes[pass](world, world->manager->vms[i]);
@@ -288,7 +288,7 @@ static void rebalance(struct vrms_sim_world *world)
 	struct vrms_sim_manager *manager = world->manager;
 	int vm, node;
 
-	look(world);
+	refresh_services(world);
 	if (vrms_sim_manager_imbalance(world) <= world->settings->crs_threshold) {
 		manager->uneven_rounds = 0;
 		return;

@@ -16,8 +16,8 @@ struct vrms_sim_service {
 	int32_t node;         /* that it belongs to, also while it is stopped; -1 */
 	int32_t request;      /* where it has been asked to go; -1 */
 	int32_t fallback;     /* node that it has left for maintenance; -1 */
-	int32_t ruler;        /* whose rule of nodes holds for it: its own, or a partner's */
-	uint64_t party_apart; /* rules that keep it or one of its partners apart */
+	int32_t rule_owner;   /* whose rule of nodes holds for it: its own, or a partner's */
+	uint64_t group_apart; /* rules that keep it or one of its partners apart */
 	int32_t restarts, relocations; /* since its last start that succeeded */
 	bool is_cold;                  /* the request is for a stop and a start */
 	bool is_disabled, is_placed;
@@ -44,7 +44,7 @@ void vrms_sim_manager_begin(struct vrms_sim_world *world);    /* sets world->man
 void vrms_sim_manager_free(struct vrms_sim_manager *manager); /* accepts NULL */
 void vrms_sim_manager_tick(struct vrms_sim_world *world);
 void vrms_sim_manager_decide(struct vrms_sim_world *world);
-void vrms_sim_manager_see(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
+void vrms_sim_manager_on_fault(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
 /* Asks for a move of the VM and its partners; false: refused. */
 bool vrms_sim_manager_request(struct vrms_sim_world *world, int vm, int node, bool live);
 /* Is the lost node fenced?  Only for the sake of a service. */

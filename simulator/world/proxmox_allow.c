@@ -17,26 +17,27 @@ void vrms_sim_manager_read_rules(struct vrms_sim_world *world)
 	const struct vrms_sim_scenario *scenario = world->scenario;
 
 	for (int i = 0; i < scenario->ruled_count; i++) {
-		int vm = scenario->ruled[i], ruler = -1;
+		int vm = scenario->ruled[i], rule_owner = -1;
 		struct vrms_sim_service *service = &world->manager->service[vm];
 
 		for (int k = 0; k < scenario->ruled_count; k++) {
 			if (vrms_sim_manager_is_partner(world, vm, scenario->ruled[k])) {
-				service->party_apart |= scenario->vm[scenario->ruled[k]].apart;
+				service->group_apart |= scenario->vm[scenario->ruled[k]].apart;
 			}
 		}
-		for (int k = 0; k < scenario->preference_count && ruler != vm; k++) {
+		for (int k = 0; k < scenario->preference_count && rule_owner != vm; k++) {
 			if (vrms_sim_manager_is_partner(world, vm, scenario->preference[k].vm)) {
-				ruler = scenario->preference[k].vm;
+				rule_owner = scenario->preference[k].vm;
 			}
 		}
-		service->ruler = ruler >= 0 ? ruler : vm;
+		service->rule_owner = rule_owner >= 0 ? rule_owner : vm;
 	}
 }
 
 static int64_t priority_of(const struct vrms_sim_world *world, int vm, int node)
 {
-	return vrms_sim_scenario_score(world->scenario, world->manager->service[vm].ruler, node);
+	return vrms_sim_scenario_score(world->scenario, world->manager->service[vm].rule_owner,
+				       node);
 }
 
 /* A VM that a rule names is kept from the other's partners; the partners of both may meet. */
@@ -46,8 +47,8 @@ static bool are_apart(const struct vrms_sim_world *world, int one, int other)
 	const struct vrms_sim_service *service = world->manager->service;
 
 	return !vrms_sim_manager_is_partner(world, one, other) &&
-	       ((spec[one].apart & service[other].party_apart) != 0 ||
-		(spec[other].apart & service[one].party_apart) != 0);
+	       ((spec[one].apart & service[other].group_apart) != 0 ||
+		(spec[other].apart & service[one].group_apart) != 0);
 }
 
 static bool is_at(const struct vrms_sim_world *world, int vm, int node)
@@ -88,15 +89,15 @@ static bool ranks_nodes(const struct vrms_sim_world *world, int vm)
 	int64_t seen = -1;
 
 	for (int i = 0; i < world->scenario->preference_count; i++) {
-		const struct vrms_sim_preference *liked = &world->scenario->preference[i];
+		const struct vrms_sim_preference *preference = &world->scenario->preference[i];
 
-		if (liked->vm != world->manager->service[vm].ruler) {
+		if (preference->vm != world->manager->service[vm].rule_owner) {
 			continue;
 		}
-		if (seen >= 0 && liked->priority != seen) {
+		if (seen >= 0 && preference->priority != seen) {
 			return true;
 		}
-		seen = liked->priority;
+		seen = preference->priority;
 	}
 	return false;
 }

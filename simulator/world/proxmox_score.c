@@ -19,7 +19,7 @@ static const double rounding = 1e-11; /* choices that differ by less are equal: 
 struct choice {
 	int vm, node;
 	double criterion[CRITERIA], imbalance;
-	double worth; /* more is better */
+	double score; /* more is better */
 };
 
 /* What runs counts by its use under the dynamic scheduler; everything else by its limits. */
@@ -55,7 +55,7 @@ static void measure(struct vrms_sim_world *world)
 	}
 }
 
-static struct choice judge(const struct vrms_sim_world *world, int vm, int target)
+static struct choice evaluate(const struct vrms_sim_world *world, int vm, int target)
 {
 	struct choice choice = {.vm = vm, .node = target};
 	double *criterion = choice.criterion, sum = 0, squares = 0, count = 0;
@@ -81,7 +81,7 @@ static struct choice judge(const struct vrms_sim_world *world, int vm, int targe
 		criterion[MEAN_MEMORY] = sqrt(criterion[MEAN_MEMORY] / count);
 		choice.imbalance = sqrt(fmax(0, count * squares / (sum * sum) - 1));
 	}
-	choice.worth = -choice.imbalance * choice.imbalance;
+	choice.score = -choice.imbalance * choice.imbalance;
 	return choice;
 }
 
@@ -111,7 +111,7 @@ static void rank(struct choice *choices, size_t count)
 		}
 		double whole = sqrt(to_best) + sqrt(to_worst);
 
-		choices[i].worth = whole > rounding ? sqrt(to_worst) / whole : 0;
+		choices[i].score = whole > rounding ? sqrt(to_worst) / whole : 0;
 	}
 }
 
@@ -144,7 +144,7 @@ static const struct choice *winner(const struct choice *choices, size_t count, c
 
 	for (size_t i = 0; i < count; i++) {
 		if ((allowed == NULL || allowed[choices[i].node]) &&
-		    (best == NULL || choices[i].worth > best->worth + rounding)) {
+		    (best == NULL || choices[i].score > best->score + rounding)) {
 			best = &choices[i];
 		}
 	}
@@ -166,7 +166,7 @@ int vrms_sim_manager_best(struct vrms_sim_world *world, int vm)
 
 		if (vrms_sim_place_is_open(world, node)) {
 			add_use(world, vm, node, false, 1);
-			choices[count++] = judge(world, vm, node);
+			choices[count++] = evaluate(world, vm, node);
 			add_use(world, vm, node, false, -1);
 		}
 	}
@@ -179,7 +179,7 @@ int vrms_sim_manager_best(struct vrms_sim_world *world, int vm)
 double vrms_sim_manager_imbalance(struct vrms_sim_world *world)
 {
 	measure(world);
-	return judge(world, -1, -1).imbalance;
+	return evaluate(world, -1, -1).imbalance;
 }
 
 /* Is the VM the first by name of partners that all run on one node? */
@@ -199,7 +199,7 @@ static bool leads(const struct vrms_sim_world *world, int place)
 	return at >= 0 && world->vm[vm].managed && vrms_sim_place_is_open(world, at);
 }
 
-static void shift_party(struct vrms_sim_world *world, int vm, int node, int sign)
+static void move_group(struct vrms_sim_world *world, int vm, int node, int sign)
 {
 	for (int other = 0; other < world->vm_count; other++) {
 		int at = world->manager->service[other].at;
@@ -220,9 +220,9 @@ static size_t list_moves(struct vrms_sim_world *world, int vm, struct choice *ch
 		int node = world->manager->nodes[i];
 
 		if (world->manager->allowed[node] && node != world->manager->service[vm].at) {
-			shift_party(world, vm, node, 1);
-			choices[count++] = judge(world, vm, node);
-			shift_party(world, vm, node, -1);
+			move_group(world, vm, node, 1);
+			choices[count++] = evaluate(world, vm, node);
+			move_group(world, vm, node, -1);
 		}
 	}
 	return count;

@@ -199,7 +199,7 @@ static void decide(struct vrms_sim_world *world, int index)
 		vrms_sim_manager_decide(world);
 	} else if (!waits) {
 		start_homeless(world, homeless);
-		vrms_sim_move_mend(world);
+		vrms_sim_move_enforce_rules(world);
 	}
 	for (int i = 0; i < world->node_count; i++) {
 		if (world->node[i].waiting.head >= 0) {
@@ -307,7 +307,7 @@ static void blame_quorum(struct vrms_sim_world *world)
 		return;
 	}
 	for (int vm = 0; vm < world->vm_count; vm++) {
-		vrms_sim_books_blame(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
+		vrms_sim_accounts_attribute(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
 	}
 }
 

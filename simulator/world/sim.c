@@ -204,7 +204,7 @@ static void start_first(struct vrms_sim_world *world)
 			world->vm[vm].home = -1;
 			vrms_sim_guest_add(world, vm, world->vm[vm].host);
 		}
-		vrms_sim_books_wanted(world, vm);
+		vrms_sim_accounts_wanted(world, vm);
 	}
 }
 
@@ -220,14 +220,15 @@ static void judge_beginning(struct vrms_sim_world *world)
 		}
 	}
 	for (int vm = world->todo.head; vm >= 0; vm = world->vm[vm].waiting_next) {
-		vrms_sim_books_blame(world, vm,
-				     decides ? VRMS_SIM_CAUSE_NO_ROOM : VRMS_SIM_CAUSE_NO_QUORUM);
+		vrms_sim_accounts_attribute(world, vm,
+					    decides ? VRMS_SIM_CAUSE_NO_ROOM
+						    : VRMS_SIM_CAUSE_NO_QUORUM);
 	}
-	world->mends = vrms_sim_move_is_due(world);
-	if (is_on && (world->mends || !decides)) {
+	world->may_break_rules = vrms_sim_move_is_due(world);
+	if (is_on && (world->may_break_rules || !decides)) {
 		vrms_sim_round_ask(world, 0, vrms_sim_round_us(world));
 	}
-	vrms_sim_books_hosts(world);
+	vrms_sim_accounts_hosts(world);
 }
 
 static int64_t end_of(const struct vrms_sim_scenario *scenario)
@@ -346,7 +347,7 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 	if (world.rc == 0) {
 		world.now_us = world.end_us;
 		vrms_sim_rules_end(&world);
-		vrms_sim_books_close(&world);
+		vrms_sim_accounts_close(&world);
 		vrms_sim_record_token(&world.record, world.end_us, world.record.token_us);
 		hand_over(&world, ret_result);
 	}

@@ -104,7 +104,7 @@ void vrms_sim_vm_move(struct vrms_sim_world *world, int vm, int node)
 	vrms_sim_guest_add(world, vm, node);
 	item->last_on = node;
 	item->run++;
-	vrms_sim_books_pause(world, vm, world->settings->downtime_us / 3);
+	vrms_sim_accounts_pause(world, vm, world->settings->downtime_us / 3);
 	if (world->node[node].io_hangs) {
 		vrms_sim_vm_hang(world, vm);
 	} else {

@@ -151,7 +151,7 @@ struct vrms_sim_vm {
 	int64_t ended_us;   /* when that ended */
 	bool ended_by_host; /* by the death of the host, not by a stop */
 	int32_t guest_next, guest_prev;
-	/* books.c */
+	/* accounts.c */
 	enum vrms_sim_cause cause,
 	    stop_cause;              /* of its outage; of the one that a stop will begin */
 	int64_t outage_us;           /* its last outage began */
@@ -222,7 +222,7 @@ struct vrms_sim_cut {
 };
 
 struct vrms_sim_plan;    /* plan.c */
-struct vrms_sim_opinion; /* opinion.c */
+struct vrms_sim_opinion; /* cross_check.c */
 struct vrms_sim_manager; /* proxmox.h */
 
 /* A report or a proposal on its way. */
@@ -258,9 +258,9 @@ struct vrms_sim_world {
 	struct vrms_sim_cut real[VRMS_SIM_LINKS_MAX], known[VRMS_SIM_LINKS_MAX];
 	bool any_cut;
 	bool array_up, qdevice_up, has_quorum;
-	int votes;        /* of all nodes that have joined */
-	bool mends;       /* a VM may run against its rules */
-	int64_t token_us; /* as configured; in force where no tuner has changed it */
+	int votes;            /* of all nodes that have joined */
+	bool may_break_rules; /* a VM may run against its rules */
+	int64_t token_us;     /* as configured; in force where no tuner has changed it */
 	struct vrms_sim_message *message;
 	int message_count;
 	int operations; /* that run now in the cluster */
@@ -305,16 +305,16 @@ static inline bool vrms_sim_writes_beats(const struct vrms_sim_world *world,
 	return vrms_sim_is_live(node) && node->paths && !node->io_hangs && world->array_up;
 }
 
-/* books.c: when VMs and hosts are out of service, and why */
+/* accounts.c: when VMs and hosts are out of service, and why */
 void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
 void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us);
-void vrms_sim_books_blame(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
-void vrms_sim_books_pause(struct vrms_sim_world *world, int vm, int64_t for_us);
-void vrms_sim_books_wanted(struct vrms_sim_world *world, int vm); /* vm->wanted has changed */
-void vrms_sim_books_moved(struct vrms_sim_world *world, int vm);  /* vm->on has changed */
-void vrms_sim_books_host(struct vrms_sim_world *world, int node); /* its health may have */
-void vrms_sim_books_hosts(struct vrms_sim_world *world);
-void vrms_sim_books_close(struct vrms_sim_world *world);
+void vrms_sim_accounts_attribute(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
+void vrms_sim_accounts_pause(struct vrms_sim_world *world, int vm, int64_t for_us);
+void vrms_sim_accounts_wanted(struct vrms_sim_world *world, int vm); /* vm->wanted has changed */
+void vrms_sim_accounts_moved(struct vrms_sim_world *world, int vm);  /* vm->on has changed */
+void vrms_sim_accounts_host(struct vrms_sim_world *world, int node); /* its health may have */
+void vrms_sim_accounts_hosts(struct vrms_sim_world *world);
+void vrms_sim_accounts_close(struct vrms_sim_world *world);
 void vrms_sim_note_no_room(struct vrms_sim_world *world, int vm);
 
 /* list.c */
@@ -477,7 +477,7 @@ void vrms_sim_affinity_return(struct vrms_sim_world *world, int node);
 /* Moves the VM and those that run together with it; false when one of them cannot. */
 bool vrms_sim_move(struct vrms_sim_world *world, int vm, int node, bool live);
 bool vrms_sim_move_is_due(const struct vrms_sim_world *world); /* is there anything to mend? */
-void vrms_sim_move_mend(struct vrms_sim_world *world);
+void vrms_sim_move_enforce_rules(struct vrms_sim_world *world);
 
 /* place.c: decides where VMs go; target[i] is a node or -1 */
 void vrms_sim_place(struct vrms_sim_world *world, const int32_t *vms, int count, int32_t *target);
@@ -498,7 +498,7 @@ void vrms_sim_plan_take(struct vrms_sim_plan *plan, int vm);
 void vrms_sim_plan_place(struct vrms_sim_world *world, const int32_t *vms, int count,
 			 int32_t *target);
 
-/* opinion.c: only where there is a scheduler */
+/* cross_check.c: only where there is a scheduler */
 struct vrms_sim_opinion *vrms_sim_opinion_new(const struct vrms_sim_world *world);
 void vrms_sim_opinion_free(struct vrms_sim_opinion *opinion); /* accepts NULL */
 void vrms_sim_opinion_ask(struct vrms_sim_world *world, int ring);
