@@ -67,14 +67,17 @@ static int script(const struct chaos *chaos, const char *const *arguments, char 
 	}
 	int rc = vrms_child_run(&spec, &result, error);
 
-	if (rc == 0 && result.exit_code != 0) {
-		rc = vrms_error_set(error, -EIO, "%s: %.*s", arguments[0],
-				    (int)strcspn(result.errors, "\n"), result.errors);
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0 && ret_output != NULL) {
+	if (result.exit_code != 0) {
+		return vrms_error_set(error, -EIO, "%s: %.*s", arguments[0],
+				      (int)strcspn(result.errors, "\n"), result.errors);
+	}
+	if (ret_output != NULL) {
 		*ret_output = VRMS_TAKE(result.output);
 	}
-	return rc;
+	return 0;
 }
 
 /* ---- after a fault */
@@ -205,10 +208,9 @@ static int inject_faults(struct chaos *chaos, struct vrms_error *error)
 
 static int run_round(struct chaos *chaos, struct vrms_error *error)
 {
-	int rc = inject_faults(chaos, error);
+	int injected = inject_faults(chaos, error);
 	int64_t healed_ms = vrms_now_ms();
-
-	rc = rc < 0 ? rc : heal(chaos, error);
+	int rc = injected < 0 ? injected : heal(chaos, error);
 	int64_t took_ms = vrms_now_ms() - healed_ms;
 
 	chaos->slowest_ms = took_ms > chaos->slowest_ms ? took_ms : chaos->slowest_ms;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "lab/chaos/chaos_round.h"
 
+#include <assert.h>
+
 #include "common/cleanup.h"
 
 static const struct vrms_chaos_kind kinds[] = {
@@ -69,6 +71,7 @@ static int draw_kind(struct vrms_chaos_generator *generator, enum vrms_chaos_rol
 			chosen = i;
 		}
 	}
+	assert(equals > 0); /* every role has a kind that needs nothing */
 	generator->counts[chosen]++;
 	return chosen;
 }
@@ -91,6 +94,7 @@ static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generat
 int vrms_chaos_draw(struct vrms_chaos_generator *generator,
 		    struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX])
 {
+	assert(generator->node_count >= 2 && generator->vm_count >= 1);
 	const struct vrms_chaos_action fault = draw_action(generator, VRMS_CHAOS_FAULT);
 	int count = 0;
 
@@ -105,5 +109,6 @@ int vrms_chaos_draw(struct vrms_chaos_generator *generator,
 	if (below(generator, 3) == 0) {
 		actions[count++] = draw_action(generator, VRMS_CHAOS_FAULT);
 	}
+	assert(count <= VRMS_CHAOS_ACTIONS_MAX);
 	return count;
 }

@@ -37,9 +37,10 @@ static int apply_event(const struct vrms_lab *lab, const struct event *event, in
 	struct vrms_lab_array *array = NULL;
 	int rc = vrms_lab_array_map(lab, &array, error);
 
-	if (rc == 0 && event->goes_off) {
-		rc = vrms_lab_iscsi_power_off(lab, error);
+	if (rc < 0) {
+		return rc;
 	}
+	rc = event->goes_off ? vrms_lab_iscsi_power_off(lab, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
@@ -79,12 +80,15 @@ static int run_array(const struct vrms_call *call, struct vrms_error *error)
 	}
 	int rc = vrms_lab_open_as_root(call, &lab, error);
 
-	if (rc == 0 && !vrms_lab_has_iscsi(lab)) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_lab_has_iscsi(lab)) {
 		return vrms_error_set(error, -ENODEV,
 				      "lab \"%s\" has no array: it is made by up --san iscsi",
 				      vrms_lab_name(lab));
 	}
-	return rc < 0 ? rc : apply_event(lab, event, duration_ms, error);
+	return apply_event(lab, event, duration_ms, error);
 }
 
 const struct vrms_command *vrms_lab_array_rows(void)

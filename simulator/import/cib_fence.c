@@ -139,7 +139,10 @@ static int read_targets(const struct import *import, int resource, struct vrms_s
 	int64_t agent_us = 0, most_us = 0;
 	int rc = read_time(import, resource, "delay", NULL, &agent_us);
 
-	rc = rc < 0 ? rc : read_time(import, resource, "pcmk_delay_max", NULL, &most_us);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = read_time(import, resource, "pcmk_delay_max", NULL, &most_us);
 	for (int i = 0; i < import->scenario->node_count && rc == 0; i++) {
 		struct vrms_sim_node_spec *node = &import->scenario->node[i];
 		int64_t *delay_us = is_own && device->level == import->first_level
@@ -228,16 +231,21 @@ static int read_device(const struct import *import, int resource)
 	    new_device(from->id, kind_of(from->type == NULL ? "" : from->type));
 	int rc = read_time(import, resource, "pcmk_reboot_timeout", NULL, &device.timeout_us);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = read_time(import, resource, "pcmk_off_timeout", NULL, &device.timeout_us);
+	if (rc < 0) {
+		return rc;
+	}
 	device.level = level_of(import, from->id);
 	import->scenario->settings.vrmsd |= device.kind == VRMS_SIM_DEVICE_VERDICT;
-	rc =
-	    rc < 0 ? rc : read_time(import, resource, "pcmk_off_timeout", NULL, &device.timeout_us);
-	if (rc == 0 && vrms_cib_is_stopped(import->cib, resource)) {
+	if (vrms_cib_is_stopped(import->cib, resource)) {
 		vrms_sim_scenario_note(import->scenario, "%s is stopped and fences nobody",
 				       from->id);
-	} else if (rc == 0) {
-		rc = read_targets(import, resource, &device);
+		return add_device(import, &device);
 	}
+	rc = read_targets(import, resource, &device);
 	return rc < 0 ? rc : add_device(import, &device);
 }
 

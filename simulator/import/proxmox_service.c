@@ -86,6 +86,14 @@ int vrms_sim_proxmox_size(const struct vrms_sim_folder *folder, struct vrms_sim_
 	return 0;
 }
 
+static int read_size(const struct vrms_sim_folder *folder, const json_t *object, const char *key,
+		     struct vrms_sim_size size)
+{
+	int rc = vrms_sim_proxmox_number(object, key, &size.value, folder->error);
+
+	return rc < 0 ? rc : vrms_sim_proxmox_size(folder, size, key, 1);
+}
+
 static int read_sizes(const struct vrms_sim_folder *folder, const json_t *stats, const char *file,
 		      struct vrms_sim_size size)
 {
@@ -94,9 +102,8 @@ static int read_sizes(const struct vrms_sim_folder *folder, const json_t *stats,
 	for (void *at = json_object_iter(object); at != NULL;
 	     at = json_object_iter_next(object, at)) {
 		const char *key = json_object_iter_key(at);
-		int rc = vrms_sim_proxmox_number(object, key, &size.value, folder->error);
+		int rc = read_size(folder, object, key, size);
 
-		rc = rc < 0 ? rc : vrms_sim_proxmox_size(folder, size, key, 1);
 		if (rc < 0) {
 			return vrms_error_wrap(folder->error, rc, "its %s", file);
 		}
@@ -150,7 +157,10 @@ int vrms_sim_proxmox_add(const struct vrms_sim_folder *folder, const char *name,
 	struct vrms_sim_size size = {.from_us = at_us, .vm = vm};
 	int rc = read_sizes(folder, folder->limits, "static_service_stats", size);
 
-	rc = rc < 0 ? rc : read_sizes(folder, folder->usage, "dynamic_service_stats", size);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = read_sizes(folder, folder->usage, "dynamic_service_stats", size);
 	return rc < 0 ? rc : vm;
 }
 
@@ -159,13 +169,20 @@ static int read_service(const struct vrms_sim_folder *folder, const char *name, 
 	const char *state = vrms_field_text(service, "state");
 	double failback = 1, restarts = 1, relocations = 1;
 	int vm = vrms_sim_proxmox_add(folder, name, vrms_field_text(service, "node"), 0);
-	int rc =
-	    vm < 0 ? vm : vrms_sim_proxmox_number(service, "failback", &failback, folder->error);
 
-	rc =
-	    rc < 0 ? rc : vrms_sim_proxmox_number(service, "max_restart", &restarts, folder->error);
-	rc = rc < 0 ? rc
-		    : vrms_sim_proxmox_number(service, "max_relocate", &relocations, folder->error);
+	if (vm < 0) {
+		return vm;
+	}
+	int rc = vrms_sim_proxmox_number(service, "failback", &failback, folder->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_sim_proxmox_number(service, "max_restart", &restarts, folder->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_sim_proxmox_number(service, "max_relocate", &relocations, folder->error);
 	if (rc < 0) {
 		return rc;
 	}

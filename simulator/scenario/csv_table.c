@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "simulator/scenario/csv_table.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -290,6 +291,7 @@ const char *vrms_csv_table_heading(const struct vrms_csv_table *table, int cell)
 int vrms_csv_table_text(const struct vrms_csv_table *table, int column, const char **ret_text,
 			struct vrms_error *error)
 {
+	assert(column >= 0 && column < VRMS_CSV_TABLE_COLUMNS);
 	*ret_text = vrms_csv_row_cell(&table->row, table->column[column]);
 	return is_error(*ret_text)
 		   ? vrms_error_set(error, -EINVAL, "%s is an error of the spreadsheet", *ret_text)

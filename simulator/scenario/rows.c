@@ -7,10 +7,11 @@ int vrms_sim_rows_read(struct vrms_sim_scenario *scenario, struct vrms_csv_table
 		       const struct vrms_sim_trace_options *options, vrms_sim_row_reader *read,
 		       void *context, struct vrms_error *error)
 {
-	int rc;
+	int found;
 
-	while ((rc = vrms_csv_table_next(table, error)) != 0) {
-		rc = rc < 0 ? rc : read(context, table, error);
+	while ((found = vrms_csv_table_next(table, error)) != 0) {
+		int rc = found < 0 ? found : read(context, table, error);
+
 		if (rc < 0 && (rc == -ENOSPC || !options->skip_bad)) {
 			return vrms_csv_table_fail(table, options->path, rc, error);
 		}

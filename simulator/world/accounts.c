@@ -5,6 +5,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <assert.h>
+
 #include "simulator/world/world.h"
 
 static uint32_t open_span(struct vrms_sim_world *world, struct vrms_sim_spans *spans, int subject,
@@ -17,6 +19,7 @@ static uint32_t open_span(struct vrms_sim_world *world, struct vrms_sim_spans *s
 
 static void end_span(struct vrms_sim_spans *spans, uint32_t number, int64_t at_us)
 {
+	assert(number <= spans->count);
 	if (number > 0) {
 		spans->span[number - 1].to_us = at_us;
 	}
