@@ -1,4 +1,4 @@
-/* child.h - Runs another program: to its end, with a time limit and its output captured, or in the
+/* child.h - runs another program: to its end, with a time limit and its output captured, or in the
  * background.  One description of the child serves both.  Unless it says otherwise, the program
  * reads /dev/null, has a process group of its own and inherits none of our signal settings.
  *

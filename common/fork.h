@@ -1,4 +1,4 @@
-/* fork.h - Starts a child process that goes on running this program's code, and waits for or ends
+/* fork.h - starts a child process that goes on running this program's code, and waits for or ends
  * any child within a time limit.  Work runs in such a child when it can hang in the kernel or has
  * to outlast this process.  common/child.h runs other programs.
  *

@@ -1,4 +1,5 @@
-/* "vrms-lab chaos": rounds of random faults and healing, under the observer's eyes.
+/* The command "vrms-lab chaos".  Each round injects random faults into a running lab, repairs them,
+ * and waits until every VM runs again.  Meanwhile the observer checks that no VM ever runs twice.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -21,7 +22,9 @@ extern const char vrms_lab_chaos_script[]; /* lab/chaos/chaos.sh, by lab/guest/f
 enum {
 	SCRIPT_MS = 300000,
 	STEP_MS = 1000,
-	GROWTH_SPARE = 30, /* beyond twice the first count: all VMs may have come to one node */
+	/* A count may grow to twice its first value and this much more, because all VMs may have
+	 * moved to one node. */
+	GROWTH_SPARE = 30,
 	SCRIPT_ARGUMENTS = 9,
 };
 
@@ -37,12 +40,13 @@ struct chaos {
 	struct vrms_lab_observer *observer;
 	struct vrms_chaos_generator generator;
 	unsigned failed[VRMS_CHAOS_KINDS_MAX];
-	char *first_counts; /* of measure */
+	char *first_counts; /* the first output of the script's function "measure" */
 	int round;
 	int64_t begin_ms, slowest_ms;
 };
 
-/* words: a function of the script and up to VRMS_CHAOS_ACTIONS_MAX arguments. */
+/* Calls a function of chaos.sh.  `arguments` holds its name and up to VRMS_CHAOS_ACTIONS_MAX
+ * arguments, and ends with NULL. */
 static int script(const struct chaos *chaos, const char *const *arguments, char **ret_output,
 		  struct vrms_error *error)
 {
@@ -237,7 +241,7 @@ static void print_summary(const struct chaos *chaos)
 	       observation.poll_count, (double)chaos->slowest_ms / 1000);
 }
 
-/* Outside the lab's folder, which "down" removes. */
+/* Copies the logs to a folder outside the lab's own, because "down" removes that one. */
 static void keep_logs(const struct chaos *chaos)
 {
 	char *folder VRMS_CLEANUP(vrms_freep) =

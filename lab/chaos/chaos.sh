@@ -1,7 +1,9 @@
-# chaos.sh - the hands of vrms-lab chaos, which has this text built in and calls one function of it.
+# chaos.sh - injects and repairs the faults of "vrms-lab chaos".  That program has this script built
+# in, and runs it to call one function.
 #
 # Arguments: the program, the lab's name, its folder, its number of nodes, "vrmsd" or "-", then the
-# function with its own.  Whatever names a process runs inside a node, which sees only its own.
+# function and its arguments.  Commands that find a process by name run inside a node, because a node
+# sees only its own processes.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2016
 
@@ -15,8 +17,8 @@ host() { lab vm list | awk -v vm="$VM" '$1 == vm { print $2 }'; }
 signal() { on "$A" sh -c 'kill -s "$0" $(pidof "$1")' "$@"; } # SIGNAL PROGRAM
 signal_qemu() { on "$A" sh -c 'kill -s "$0" "$(cat "/run/libvirt/qemu/$1.pid")"' "$1" "$VM"; }
 
-# lasts [COMMAND...]: the fault has struck; after its time the command takes it back, unless the node
-# has been fenced meanwhile.
+# lasts [COMMAND...]: waits for the duration of the fault, then undoes it with the command.  The
+# command may fail, because the node may have been fenced meanwhile.
 lasts() {
 	sleep "$TIME"
 	"$@"
@@ -24,7 +26,8 @@ lasts() {
 }
 pause() { signal STOP "$1" && lasts signal CONT "$1"; }
 
-# ---- faults of node $A for $TIME seconds, with node $B and $VM; each fails when it could not strike
+# ---- Faults of node $A that last $TIME seconds; some also involve node $B or $VM.  A function fails
+# if it could not inject its fault.
 
 power_one() { lab power off "$A" && lasts; }
 power_two() { lab power off "$A" "$B" && lasts; }
@@ -86,7 +89,7 @@ restore() {
 
 # ---- what vrms-lab chaos calls
 
-# strike "KIND A B VM MILLISECONDS"...: side by side; prints the kinds that failed.
+# strike "KIND A B VM MILLISECONDS"...: runs the actions in parallel; prints the kinds that failed.
 strike() {
 	local deed kind
 	for deed; do
@@ -103,7 +106,7 @@ strike() {
 runs() { on "$A" pidof -q "$1"; }
 revive() { runs "$1" || on "$A" setsid --fork env PCMK_logfacility=none "$@"; }
 
-# What systemd and somebody at the power buttons would do; nothing about VMs.
+# Does what systemd and an admin at the power buttons would do.  It leaves the VMs to the cluster.
 mend() {
 	for A in "${NODES[@]}"; do
 		if [ "$(lab power status "$A")" = "$A off" ]; then
@@ -121,14 +124,15 @@ mend() {
 	lab wait --timeout 5s
 }
 
-# Only once every VM runs again: the next round begins without the last one's orders and failures.
+# Is called once every VM runs again, so that the next round does not inherit this one's orders and
+# failures.
 tidy() {
 	on node1 cibadmin --delete-all --force \
 		--xpath "//nodes//nvpair[@name='standby'] | //rsc_location[starts-with(@id, 'cli-prefer-')]" &&
 		on node1 crm_resource --cleanup
 }
 
-# What must not grow, a line each: a number and what it counts.
+# Prints the counts that must not grow from round to round, each on a line with its description.
 measure() {
 	for A in "${NODES[@]}"; do
 		on "$A" sh -c '

@@ -82,7 +82,8 @@ static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generat
 	struct vrms_chaos_action action = {.kind = draw_kind(generator, role)};
 	double share = vrms_random_unit(&generator->random);
 
-	/* Half of them under 5 s: what ends while the cluster decides is the hardest. */
+	/* Half of the faults last less than 5 s, because a fault that ends while the cluster
+	 * decides is the hardest case. */
 	action.for_ms = 300 + (int)(19700 * share * share);
 	action.node = below(generator, generator->node_count);
 	action.other =

@@ -1,6 +1,7 @@
-/* chaos_round.h - the faults of vrms-lab chaos, and which of them a seed draws.
+/* chaos_round.h - lists the faults of "vrms-lab chaos" and draws the faults of each round from a
+ * seed, so that a run can be repeated.
  *
- * Pure.  Each is carried out by the function of its name in lab/chaos/chaos.sh.
+ * The module is pure.  The function of the same name in lab/chaos/chaos.sh carries out each fault.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,11 +15,11 @@
 
 enum vrms_chaos_role {
 	VRMS_CHAOS_FAULT,
-	VRMS_CHAOS_LATENT, /* shows only beside a fault */
-	VRMS_CHAOS_WORK,   /* an admin's, under way when the fault strikes */
+	VRMS_CHAOS_LATENT, /* has an effect only together with a fault */
+	VRMS_CHAOS_WORK,   /* an admin's command that is running when the fault occurs */
 };
 
-/* What a lab has. */
+/* The features of a lab that a kind of fault may need. */
 enum { VRMS_CHAOS_VRMSD = 1, VRMS_CHAOS_LUNS = 2, VRMS_CHAOS_FOLDER = 4 };
 
 struct vrms_chaos_kind {
@@ -29,23 +30,24 @@ struct vrms_chaos_kind {
 
 enum { VRMS_CHAOS_KINDS_MAX = 64, VRMS_CHAOS_ACTIONS_MAX = 4 };
 
-/* All of them; the last row has no name. */
+/* Returns the table of all kinds.  Its last row has no name. */
 const struct vrms_chaos_kind *vrms_chaos_kinds(void);
 
 struct vrms_chaos_action {
-	int kind, node, other, vm; /* indexes; other is another node */
+	int kind, node, other, vm; /* indexes; `other` always differs from `node` */
 	int for_ms;
 };
 
 struct vrms_chaos_generator {
 	struct vrms_random random;
 	unsigned has;
-	int node_count, vm_count; /* >= 2, >= 1 */
+	int node_count, vm_count; /* at least two nodes and one VM */
 	unsigned counts[VRMS_CHAOS_KINDS_MAX];
 };
 
-/* Draws what happens at the same time in one round; returns how many deeds.  No kind comes again
- * before all of its role have had their turn.  The seed alone decides, not what the cluster did. */
+/* Draws the actions that happen at the same time in one round, and returns their number.  No kind
+ * is repeated before all other kinds of its role have been drawn.  The result depends only on the
+ * seed, and not on how the cluster has reacted. */
 int vrms_chaos_draw(struct vrms_chaos_generator *generator,
 		    struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX]);
 

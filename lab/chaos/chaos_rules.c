@@ -2,8 +2,9 @@
 #include "lab/chaos/chaos_rules.h"
 
 enum {
-	HANDOVER_MS = 2000,       /* libvirt's files on two nodes are not read at one moment */
-	STORAGE_FENCED_MS = 8000, /* without vrmsd, a slow power switch ends the old copy */
+	HANDOVER_MS = 2000, /* libvirt's state files on two nodes are read at different times */
+	/* Without vrmsd, only the power switch ends the old copy, and the switch may be slow. */
+	STORAGE_FENCED_MS = 8000,
 };
 
 int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,

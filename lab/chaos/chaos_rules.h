@@ -1,6 +1,8 @@
-/* chaos_rules.h - what must never be seen of a VM.
+/* chaos_rules.h - decides whether an observation shows that a VM runs twice.  Two QEMU processes of
+ * one VM are normal during a migration, and for a short time after a fence at the storage, so the
+ * observer cannot simply count them.
  *
- * Pure.
+ * The module is pure.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,19 +16,22 @@ struct vrms_lab_copy {
 	int node;
 	uint64_t start_ticks;
 	bool is_incoming; /* it was started as the target of a migration */
-	bool is_paused;   /* libvirt holds its processors for a start or a migration */
+	bool is_paused;   /* libvirt has paused it for a start or a migration */
 	bool is_frozen;   /* by SIGSTOP */
 };
 
 enum { VRMS_LAB_FOR_EVER = INT32_MAX };
 
-/* For how many milliseconds two processes of one VM may exist side by side.
+/* Returns for how many milliseconds two processes of one VM may exist side by side.
  *
- * is_san_fenced: the storage fences first, and the end of the old process follows. */
+ * is_san_fenced: the cluster fences at the storage first, so the old process ends only after the
+ * new one may have started.
+ */
 int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,
 				   const struct vrms_lab_copy *other, bool is_san_fenced);
 
-/* A guest's record only goes forward; where it goes back, an older copy has written. */
+/* The counters that a guest writes to its disk only go up.  If they have gone down, an older copy
+ * of the VM has written to the disk. */
 bool vrms_lab_has_two_writers(const struct vrms_guest_record *earlier,
 			      const struct vrms_guest_record *later);
 

@@ -21,7 +21,8 @@ struct vm_state {
 	struct vrms_lab_copy copies[COPIES_MAX];
 	pid_t pids[COPIES_MAX];
 	int copy_count;
-	int64_t twice_ms; /* since when there are two that may not stay; 0: there are not */
+	/* Since when the VM has two processes of which one has to end; 0 if it has not. */
+	int64_t twice_ms;
 	struct vrms_guest_record record;
 	int64_t counted_ms;
 };
@@ -37,7 +38,7 @@ struct vrms_lab_observer {
 	atomic_bool is_ending;
 };
 
-/* By the file in which libvirtd keeps a domain's state over its own restart. */
+/* Reads the status file in which libvirtd keeps a domain's state across its own restarts. */
 static bool is_paused(pid_t pid, const char *name)
 {
 	char path[VRMS_LAB_PATH_SIZE];
@@ -93,7 +94,8 @@ static void check_copies(const struct vrms_lab *lab, struct vm_state *vm, int64_
 			    vrms_lab_copies_allowed_ms(&vm->copies[a], &vm->copies[b],
 						       vrms_lab_has_iscsi(lab));
 
-			/* The one that was seen first may have ended before the other began. */
+			/* The process that was found first may have ended before the other one
+			 * began. */
 			if (allowed_ms == VRMS_LAB_FOR_EVER ||
 			    vrms_lab_process_pid_ns(vm->pids[a]) == 0) {
 				continue;
@@ -114,7 +116,7 @@ static void check_disk(const struct vrms_lab *lab, struct vm_state *vm, int64_t 
 {
 	struct vrms_guest_record now, again;
 
-	/* Twice: a read may meet a write. */
+	/* The record is read twice, because a read may overlap with the guest's write. */
 	if (vrms_lab_vm_record_read(lab, vm->name, &now) < 0 ||
 	    vrms_lab_vm_record_read(lab, vm->name, &again) < 0 ||
 	    memcmp(&now, &again, sizeof(now)) != 0 || memcmp(&now, &vm->record, sizeof(now)) == 0) {

@@ -1,6 +1,8 @@
-/* observer.h - looks at the real processes and disks of a lab from outside, five times a second.
+/* observer.h - runs a thread that inspects the QEMU processes and the guests' disks of a lab five
+ * times a second.
  *
- * It asks nothing that runs in the cluster.
+ * It reads /proc and the disk files from outside the nodes.  It asks no program of the cluster,
+ * because those programs are what is being tested.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -20,14 +22,16 @@ struct vrms_lab_observed {
 
 struct vrms_lab_observation {
 	uint64_t poll_count;
-	uint64_t start_count;        /* of guests, as their disks tell */
-	struct vrms_error violation; /* the first rule that was; "": none */
-	struct vrms_error unhealthy; /* a VM that does not run once and count just now; "": none */
+	uint64_t start_count; /* restarts of guests, by the boot counts on their disks */
+	/* The first violation of a rule in chaos_rules.h, or "". */
+	struct vrms_error violation;
+	/* Names a VM that has not exactly one process, or whose guest does not write; or "". */
+	struct vrms_error unhealthy;
 };
 
 struct vrms_lab_observer; /* opaque */
 
-/* Starts its thread.  lab and vms are borrowed. */
+/* Starts the observer's thread.  `lab` and `vms` must stay valid until the observer is freed. */
 VRMS_MUST_CHECK int vrms_lab_observer_start(const struct vrms_lab *lab,
 					    const struct vrms_lab_observed *vms,
 					    struct vrms_lab_observer **ret_observer,

@@ -1,4 +1,5 @@
-/* The command "array": what happens to the storage of a lab with --san iscsi.
+/* The command "vrms-lab array" makes the storage of a lab with --san iscsi fail in the ways in
+ * which real arrays do.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -30,7 +31,8 @@ static const struct event {
     {.name = "forget", .goes_off = true, .comes_on = true, .forgets = true},
 };
 
-/* duration_ms: -1 when none was given. */
+/* Applies the event.  With a duration, it waits that long and ends the event; -1 means that none
+ * was given. */
 static int apply_event(const struct vrms_lab *lab, const struct event *event, int64_t duration_ms,
 		       struct vrms_error *error)
 {

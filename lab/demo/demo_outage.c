@@ -1,7 +1,8 @@
-/* SPDX-License-Identifier: GPL-2.0-or-later
+/* The command "vrms-lab demo-outages" shows what becomes of the VMs when a host dies, and when a
+ * host only seems to be dead.  It causes each fault twice in one lab, under Corosync's defaults and
+ * with vrmsd's tuning.
  *
- * What happens when hosts die, and when they only seem to: each trouble under Corosync's defaults
- * and under vrmsd, in one lab.
+ * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
 #include <stdio.h>
@@ -17,11 +18,11 @@ enum {
 	NODES = 3,
 	VMS = 3,
 	POLL_MS = 100,
-	WATCH_MS = 15000, /* what an outage leads to has begun by then */
+	WATCH_MS = 15000, /* any fence or stop that follows an outage has begun by then */
 	BACK_MS = 120000,
 	ASK_MS = 20000,
 	BUSY_BEFORE_MS = 3000,
-	COUNT_MS = 2500, /* a guest that runs has counted on by then */
+	COUNT_MS = 2500, /* a running guest has increased its counter by then */
 	DEFAULT_DETECTION_MS = 8000,
 };
 
@@ -33,7 +34,7 @@ struct scenario {
 	int64_t ms; /* how long it lasts */
 };
 
-/* The pause comes last: vrmsd remembers it. */
+/* The pause comes last, because vrmsd remembers it when it chooses the token. */
 static const struct scenario scenarios[] = {
     {"a host loses its power", DEATH, 0},
     {"a host loses its power while the others' disks are busy", DEATH_BUSY, 0},
@@ -45,16 +46,17 @@ static const struct scenario scenarios[] = {
 
 struct outcome {
 	int64_t token_ms;
-	int64_t back_ms; /* of a dead host's machines; 0: none was dead */
-	int stopped;     /* machines that could have run on */
-	int fenced;      /* hosts that lived */
+	int64_t back_ms; /* until the dead host's VMs ran again; 0 if no host died */
+	int stopped;     /* VMs that were stopped although their host was alive */
+	int fenced;      /* hosts that were fenced although they were alive */
 };
 
 struct experiment {
 	struct vrms_demo_run run;
 	struct vrms_guest_record before[VMS];
 	int victim;
-	bool is_held; /* vrmsd keeps the token long for an hour: hosts were lost that lived */
+	/* Live hosts were lost, so vrmsd keeps the long token for an hour. */
+	bool is_held;
 	struct outcome outcomes[VRMS_COUNT_OF(scenarios)][VRMS_FIGURES_SETTING_COUNT];
 };
 
@@ -74,7 +76,7 @@ static int run_on(const struct experiment *experiment, int node, const char *scr
 	return vrms_lab_node_run(experiment->run.lab, node, &spec, &result, error);
 }
 
-/* A vrmsd that has forgotten the last outage, as it would after an hour. */
+/* Restarts vrmsd on all nodes, so that it forgets the last outage as it would after an hour. */
 static int forget_losses(struct experiment *experiment, struct vrms_error *error)
 {
 	static const char script[] =
@@ -141,12 +143,13 @@ static int end_fault(struct experiment *experiment, const struct scenario *scena
 	if (scenario->fault != PAUSE) {
 		return vrms_lab_heal(experiment->run.lab, error);
 	}
-	/* A host that was fenced meanwhile cannot be thawed, which is told below. */
+	/* A host that was fenced meanwhile cannot be thawed.  revive_hosts() counts it. */
 	(void)!vrms_lab_thaw(experiment->run.lab, experiment->victim, NULL);
 	return 0;
 }
 
-/* Until the dead host's machines count again, or for as long as an outage may have consequences. */
+/* Waits until the guests of a dead host run again.  After any other fault it waits for as long as
+ * the fault can have consequences. */
 static int watch(struct experiment *experiment, const struct scenario *scenario, int64_t began_ms,
 		 struct outcome *outcome, struct vrms_error *error)
 {
@@ -175,7 +178,7 @@ static int watch(struct experiment *experiment, const struct scenario *scenario,
 		   : vrms_error_set(error, -ETIMEDOUT, "%d machines did not come back", missing);
 }
 
-/* A machine has run on when it still counts, in the boot of before. */
+/* A VM was not interrupted if its guest still counts and has not booted again. */
 static int count_stopped(struct experiment *experiment, const struct scenario *scenario,
 			 struct outcome *outcome, struct vrms_error *error)
 {
@@ -311,7 +314,7 @@ static void print_cell(const struct scenario *scenario, const struct outcome *ou
 	}
 }
 
-/* As Markdown has it, for doc/detection.md. */
+/* Prints the results as a Markdown table, for doc/detection.md. */
 static void print_table(const struct experiment *experiment)
 {
 	FILE *out = experiment->run.style.out;
@@ -355,7 +358,8 @@ static int run_scenarios(struct experiment *experiment, struct vrms_error *error
 			 "with vrmsd's tuning the cluster stopped %d VMs of living hosts", harm);
 }
 
-/* Plays in a lab of its own.  Returns -EIO when vrmsd's tuning has cost a living host a VM. */
+/* Runs all scenarios in a new lab.  Returns -EIO if a VM of a live host was stopped under vrmsd's
+ * tuning. */
 static int run_outages(const struct vrms_call *call, struct vrms_error *error)
 {
 	struct experiment *experiment VRMS_CLEANUP(vrms_freep) =

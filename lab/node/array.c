@@ -16,7 +16,8 @@
 #include "common/file.h"
 #include "lab/node/internal.h"
 
-/* Source: RFC 7143, 11.2 to 11.7; without digests, which tgt does not offer by itself. */
+/* Source: RFC 7143, 11.2 to 11.7.  Digests are not handled, because tgt does not offer them by
+ * default. */
 enum { AT_STATUS = 3, AT_LENGTHS = 4, AT_LUN = 9, AT_TAG = 16, AT_CDB = 32, HEADER_BYTES = 48 };
 enum { OPCODE_MASK = 0x3f, COMMAND = 0x01, RESPONSE = 0x21, DATA_IN = 0x25 };
 /* Source: SPC-4. */
@@ -35,9 +36,9 @@ static const struct {
     [VRMS_LAB_ARRAY_UNSAVED] = {CHECK_CONDITION, 2, 0x08, 0x00},
 };
 
-/* A command whose answer is to come. */
+/* A SCSI command whose response has not come yet. */
 struct command {
-	int state; /* whose answer it gets */
+	int state; /* the array's state, which decides the response */
 	uint8_t lun, opcode, action;
 	bool aptpl;
 };
@@ -94,7 +95,8 @@ static bool is_affected(const struct connection *connection, const struct comman
 	}
 }
 
-/* A command that shall not be done becomes one that tgt does not know: tgt keeps the numbering. */
+/* A command that is to fail is not dropped but gets an unknown opcode, so that tgt's sequence
+ * numbers stay right. */
 static void filter_command(struct connection *connection, struct command *command, uint8_t *pdu)
 {
 	uint8_t *body = pdu + HEADER_BYTES;
@@ -248,7 +250,8 @@ static void accept_one(struct vrms_lab_array *array, int portal, int listener)
 	free(connection);
 }
 
-/* Connections inherit the options; those of a node without power end after half a minute. */
+/* Accepted connections inherit the keep-alive options, so those of a node without power end after
+ * half a minute. */
 static int listen_at(int port)
 {
 	struct sockaddr_in address = address_of(port);

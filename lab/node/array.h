@@ -1,8 +1,11 @@
-/* array.h - the controller in front of the lab's tgtd, which makes it behave as arrays do.
+/* array.h - runs a proxy in front of the lab's tgtd, which makes that target behave like the
+ * controller of a real disk array.
  *
- * tgt answers at once, refuses APTPL, and keeps keys in its memory only.  The controller passes
- * iSCSI through and changes single answers.  When the array loses its power the controller ends and
- * tgtd lives on, as the array's flash memory.  Keys and refusals are always tgt's own.
+ * tgt alone always answers at once, refuses APTPL (reservations that survive a power loss), and
+ * keeps the keys only in memory.  The controller forwards the iSCSI traffic and changes single
+ * responses.  When the array loses its power, the controller ends but tgtd keeps running, and so
+ * plays the array's flash memory.  The keys and the reservation conflicts always come from tgt
+ * itself.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,7 +18,7 @@
 
 enum {
 	VRMS_LAB_ARRAY_PORTALS = 2,
-	VRMS_LAB_ARRAY_PORT = 3260 /* and the next */,
+	VRMS_LAB_ARRAY_PORT = 3260, /* of the first portal; the second has the next port */
 	VRMS_LAB_TGT_PORT = 3269
 };
 
@@ -24,12 +27,12 @@ enum vrms_lab_array_state {
 	VRMS_LAB_ARRAY_BUSY,
 	VRMS_LAB_ARRAY_SILENT,
 	VRMS_LAB_ARRAY_CHANGING,
-	VRMS_LAB_ARRAY_STANDBY, /* the first portal */
+	VRMS_LAB_ARRAY_STANDBY, /* only the first portal is in standby */
 	VRMS_LAB_ARRAY_FULL,
 	VRMS_LAB_ARRAY_UNSAVED,
 };
 
-/* A file that the controller and the commands have mapped. */
+/* The state of the array.  The controller and the commands share it by mapping one file. */
 struct vrms_lab_array {
 	atomic_int state;
 	struct vrms_lab_array_lun {
@@ -39,11 +42,12 @@ struct vrms_lab_array {
 	} luns[VRMS_LAB_LUNS + 1];
 };
 
-/* Maps it until the process ends.  Errors: -errno of open(2) and mmap(2). */
+/* Maps the state until the process ends.  Errors: -errno of open(2) and mmap(2). */
 VRMS_MUST_CHECK int vrms_lab_array_map(const struct vrms_lab *lab,
 				       struct vrms_lab_array **ret_array, struct vrms_error *error);
 
-/* Serves both portals, and writes a byte to `ready` once it listens.  Returns -errno, or never. */
+/* Serves both portals, and writes a byte to `ready` once it listens.  Returns only after an error,
+ * with -errno. */
 int vrms_lab_array_serve(struct vrms_lab_array *array, int ready);
 
 #endif

@@ -46,7 +46,7 @@ int vrms_lab_lvm_create_images(const struct vrms_lab *lab, struct vrms_error *er
 	return 0;
 }
 
-/* None of this machine's disks is in it. */
+/* Replaces /dev by one that has none of this machine's disks. */
 static bool make_dev(void)
 {
 	static const char *const names[] = {"null", "zero", "full",    "random",      "urandom",
@@ -98,7 +98,8 @@ int vrms_lab_lvm_set_up_mounts(struct vrms_error *error)
 					strlen(vrms_lab_mapper_script), 0755, error);
 }
 
-/* A descriptor of a free loop device, whose node is made in /dev; or -1. */
+/* Makes a device node for a free loop device in /dev, and opens it.  Returns the descriptor or -1.
+ */
 static int open_free_loop(char name[PATH_MAX])
 {
 	int control VRMS_CLEANUP(vrms_closep) = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
@@ -191,7 +192,8 @@ int vrms_lab_lvm_make_group(const struct vrms_lab *lab, struct vrms_error *error
 					       : vrms_error_set(error, -EIO, "%s", result.errors);
 }
 
-/* Makes the device, or gives one that is there the new range. */
+/* The internal command "node-map", which mapper.sh calls.  It creates a loop device, or gives an
+ * existing one the new range. */
 static int run_map(const struct vrms_call *call, struct vrms_error *error)
 {
 	int64_t offset = 0, bytes = 0;

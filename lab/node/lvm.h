@@ -1,8 +1,10 @@
-/* lvm.h - "--san lvm": LUNs that are images in the shared folder, under the real LVM.
+/* lvm.h - implements "--san lvm", where the real LVM works on LUNs that are image files in the
+ * shared folder.
  *
- * Nodes share one kernel, and so would share device-mapper's names, if the machine has it at all.
- * So each node has a /dev of its own, and lab/node/mapper.sh stands in front of lvm and dmsetup: a
- * mapping is a loop device over the volume's extents, which ends with its node.
+ * The nodes share one kernel, so they would also share device-mapper's names, if the machine has
+ * device-mapper at all.  Therefore each node has a /dev of its own, and lab/node/mapper.sh wraps
+ * lvm and dmsetup.  It activates a volume as a loop device over the volume's extents, and that
+ * device ends with its node.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,11 +13,12 @@
 
 #include "lab/node/lab.h"
 
-/* The images; those of a kept lab stay. */
+/* Creates the image files.  The images of a lab that was kept retain their content. */
 VRMS_MUST_CHECK int vrms_lab_lvm_create_images(const struct vrms_lab *lab,
 					       struct vrms_error *error);
 
-/* In a node that has its /run: the mounts and programs; and at its boot, the LUNs' devices. */
+/* These two run inside a node.  The first needs the node's /run, and mounts its own /dev, /etc/lvm
+ * and the wrapper.  The second runs during the boot, and creates the devices of the LUNs. */
 VRMS_MUST_CHECK int vrms_lab_lvm_set_up_mounts(struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_lab_lvm_attach(struct vrms_error *error);
 

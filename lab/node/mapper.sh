@@ -1,8 +1,9 @@
 #!/bin/bash
-# mapper.sh - lvm and dmsetup in a node of "--san lvm" (lab/node/lvm.h), as far as VRMS calls them.
+# mapper.sh - stands in for lvm and dmsetup in a node of "--san lvm" (lab/node/lvm.h).  It implements
+# only the calls that VRMS makes.
 #
-# Metadata is the real lvm's.  A loop device has one range only, so a new volume is put into the
-# middle of the largest gap, and grows only where it ends.
+# The real lvm keeps the metadata.  A loop device maps only one range, so a new volume is put into the
+# middle of the largest gap, and can grow only at its end.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -euo pipefail
 shopt -s nullglob

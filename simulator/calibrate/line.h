@@ -1,4 +1,5 @@
-/* line.h - walks through a text line by line without changing it.
+/* line.h - iterates over the lines of a text without changing it.  The calibration reads its
+ * samples and the lab's logs in this way.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,11 +15,11 @@ enum { VRMS_SIM_LINE_BYTES = 4096 };
 struct vrms_sim_lines {
 	const char *next;
 	int number;                     /* of the line in text[], from 1 */
-	bool is_cut;                    /* it was longer than text[] */
+	bool is_cut;                    /* the line was longer than text[] */
 	char text[VRMS_SIM_LINE_BYTES]; /* without the end of line, blanks at both ends removed */
 };
 
-/* Begin with {.next = text}; false at the end. */
+/* Steps to the next line, and returns false at the end.  Initialize with {.next = text}. */
 static inline bool vrms_sim_lines_next(struct vrms_sim_lines *lines)
 {
 	size_t length = strcspn(lines->next, "\n"), kept = length;

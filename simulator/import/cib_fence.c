@@ -1,7 +1,7 @@
-/* cib_fence.c - the fence devices of a CIB as those of a scenario.
+/* cib_fence.c - converts the fence devices of a CIB to those of a scenario.
  *
- * Devices of one kind and level become one; what differs from target to target goes to the nodes.
- * Source: pacemaker-fenced(7).
+ * Devices of the same kind and level are merged into one.  Settings that differ from target to
+ * target are stored with the nodes.  Source: pacemaker-fenced(7).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -18,11 +18,12 @@
 struct import {
 	struct vrms_sim_scenario *scenario;
 	const struct vrms_cib *cib;
-	int64_t first_level; /* the lowest with a device that fences */
+	int64_t first_level; /* the lowest level that has a fence device */
 	struct vrms_error *error;
 };
 
-/* Agents by what they need; the last row takes the rest. */
+/* Maps fence agents to the kinds of devices that the simulator models.  The last row matches all
+ * others. */
 static const struct {
 	const char *pattern;
 	enum vrms_sim_device_kind kind;
@@ -53,7 +54,7 @@ static enum vrms_sim_device_kind kind_of(const char *type)
 	return agents[row].kind;
 }
 
-/* The fencing level in which a device is named; 1 when it is in none. */
+/* Returns the fencing level that names the device, or 1 if no level does. */
 static int64_t level_of(const struct import *import, const char *device)
 {
 	const xmlNode *topology = vrms_cib_section(import->cib, "fencing-topology");
@@ -79,7 +80,8 @@ static const char *parameter(const struct import *import, int resource, const ch
 	return vrms_cib_param(import->cib, resource, VRMS_CIB_NONE, name);
 }
 
-/* What follows the host's name in "a b", "a,b" or "a:1;b:2"; NULL: it is not there. */
+/* Finds a host in a list such as "a b", "a,b" or "a:1;b:2".  Returns the text behind its name, or
+ * NULL. */
 static const char *find_host(const char *list, const char *host)
 {
 	static const char between[] = ",; \t";
@@ -110,7 +112,8 @@ static bool fences(const struct import *import, int resource, const char *host)
 	       find_host(parameter(import, resource, "pcmk_host_map"), host) != NULL;
 }
 
-/* "10s", or one for each host, "kvm1:10s;kvm2:0s".  What is not set leaves the output alone. */
+/* Reads a time such as "10s", or the host's own from a list such as "kvm1:10s;kvm2:0s".  If the
+ * parameter is not set, the output is left unchanged. */
 static int read_time(const struct import *import, int resource, const char *name, const char *host,
 		     int64_t *ret_us)
 {
@@ -130,7 +133,8 @@ static int read_time(const struct import *import, int resource, const char *name
 	return rc < 0 ? vrms_error_wrap(import->error, rc, "%s", name) : 0;
 }
 
-/* The fencer's delay and the agent's own, for each target. */
+/* Marks the nodes that the device can fence.  The delay for each is the sum of the fencer's
+ * pcmk_delay_base and the agent's own delay. */
 static int read_targets(const struct import *import, int resource, struct vrms_sim_device *device)
 {
 	const char *base = parameter(import, resource, "pcmk_delay_base");
@@ -156,7 +160,7 @@ static int read_targets(const struct import *import, int resource, struct vrms_s
 		node->fenceable |= device->kind != VRMS_SIM_DEVICE_VERDICT;
 		rc = read_time(import, resource, "pcmk_delay_base", node->name, &base_us);
 		*delay_us = base_us + agent_us > *delay_us ? base_us + agent_us : *delay_us;
-		/* Base and random part together stay below pcmk_delay_max. */
+		/* pcmk_delay_max limits the sum of the base and the random part. */
 		if (most_us - base_us > device->delay_random_us) {
 			device->delay_random_us = most_us - base_us;
 		}
@@ -255,7 +259,8 @@ static bool is_device(const struct vrms_cib_resource *resource)
 	       strcmp(resource->class, "stonith") == 0;
 }
 
-/* Without a device, hosts that reset themselves by their watchdogs are waited for. */
+/* Handles stonith-watchdog-timeout and the nodes without a device.  In a cluster without any
+ * device, Pacemaker waits until a lost host's watchdog has reset it. */
 static int read_rest(const struct import *import)
 {
 	struct vrms_sim_scenario *scenario = import->scenario;

@@ -1,4 +1,5 @@
-/* cib_notes.c - what a CIB says and a scenario cannot.
+/* cib_notes.c - adds a note to the scenario for each setting of a CIB that the simulator does not
+ * model, so that the user knows the limits of the result.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,7 +11,7 @@
 
 enum { NAMES_SHOWN = 3 };
 
-/* One note for all things of a kind. */
+/* Collects the names of all objects with the same limitation, for a single note. */
 struct group {
 	const char *what;
 	char names[NAMES_SHOWN * 48];

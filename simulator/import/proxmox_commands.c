@@ -1,7 +1,7 @@
-/* proxmox_commands.c - the cmdlist of a Proxmox folder as faults.
+/* proxmox_commands.c - converts the file cmdlist of a Proxmox folder to faults.
  *
- * It is a list of rounds of commands; a round follows every 100 seconds, the first after 20.
- * Source: pve-ha-manager, Sim/Hardware.pm.
+ * The file is a list of rounds of commands.  The first round runs after 20 seconds, and another one
+ * every 100 seconds.  Source: pve-ha-manager, Sim/Hardware.pm.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -16,7 +16,7 @@
 
 enum { FIRST_US = 20000000, ROUND_US = 100000000, LAST_US = 500000000, COMMAND_BYTES = 4096 };
 
-/* "service SID WORD" and "COMMAND NODE [WORD]", and what they are here. */
+/* Maps the commands "service SID WORD" and "COMMAND NODE [WORD]" to kinds of faults. */
 static const struct {
 	const char *command, *word;
 	int kind;
@@ -62,7 +62,7 @@ static bool is_move(int kind)
 	return kind == VRMS_SIM_FAULT_VM_MIGRATE || kind == VRMS_SIM_FAULT_VM_RELOCATE;
 }
 
-/* "NODE [STATE [RUNNING]]"; one that was deleted may be added again. */
+/* Reads "NODE [STATE [RUNNING]]" after "service SID add".  A deleted service may be added again. */
 static int read_add(const struct vrms_sim_folder *folder, int64_t at_us, const char *name,
 		    char **rest)
 {
@@ -91,7 +91,7 @@ static int read_add(const struct vrms_sim_folder *folder, int64_t at_us, const c
 	return 0;
 }
 
-/* "KEY NUMBER ...", memory in MiB. */
+/* Reads pairs "KEY NUMBER", in which memory is counted in MiB. */
 static int read_stats(const struct vrms_sim_folder *folder, int64_t at_us, int vm, char **rest)
 {
 	int rc = 0;

@@ -1,4 +1,5 @@
-/* proxmox_service.c - services of a Proxmox folder: their settings, sizes and first states.
+/* proxmox_service.c - imports the services of a Proxmox folder as VMs, with their settings, sizes
+ * and initial states.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -76,7 +77,7 @@ int vrms_sim_proxmox_size(const struct vrms_sim_folder *folder, struct vrms_sim_
 		return vrms_error_set(folder->error, -EINVAL, "\"%s %g\" is no size", key,
 				      size.value);
 	}
-	/* Room is kept for the largest that it ever is. */
+	/* The scenario reserves capacity for the largest size that the VM ever has. */
 	if (size.which == VRMS_SIM_MAX_MEMORY) {
 		vm->memory = (int64_t)fmax((double)vm->memory, size.value);
 	} else if (size.which == VRMS_SIM_MAX_CPU) {
@@ -111,9 +112,9 @@ static int read_sizes(const struct vrms_sim_folder *folder, const json_t *stats,
 	return 0;
 }
 
-/* The digits of "fa:130" say how it fails: second, starts; third, migrations; fourth, stops;
- * sixth, on which node.  Source: pve-ha-manager, Sim/Resources/VirtFail.pm.
- */
+/* The digits in a name such as "fa:130" say how that test service fails.  The second digit is for
+ * starts, the third for migrations and the fourth for stops.  The sixth names the node on which
+ * they fail.  Source: pve-ha-manager, Sim/Resources/VirtFail.pm. */
 static void read_failing(struct vrms_sim_scenario *scenario, struct vrms_sim_vm_spec *vm)
 {
 	char digits[] = "000010", node[8];
@@ -220,7 +221,8 @@ int vrms_sim_proxmox_services(const struct vrms_sim_folder *folder)
 	return 0;
 }
 
-/* What was under way is over when the simulation begins. */
+/* Applies a service's state from manager_status.  An operation that was in progress counts as
+ * finished when the simulation begins. */
 static void read_state(struct vrms_sim_scenario *scenario, struct vrms_sim_vm_spec *vm,
 		       const json_t *status)
 {
@@ -230,7 +232,7 @@ static void read_state(struct vrms_sim_scenario *scenario, struct vrms_sim_vm_sp
 	bool moves = strcmp(state, "migrate") == 0 || strcmp(state, "relocate") == 0;
 
 	vm->placed = moves || strcmp(state, "started") == 0;
-	/* A move from a node that does not have the guest ends in that state, too. */
+	/* A move from a node that does not have the guest also ends in the state "error". */
 	if (strcmp(state, "error") == 0 || (moves && node != vm->host)) {
 		vm->managed = vm->disabled;
 	} else if (moves && target >= 0) {

@@ -1,4 +1,5 @@
-/* format.h - what the text, the page and the JSON output say alike.
+/* format.h - formats and sums up the results of a simulation.  The text report, the HTML page and
+ * the JSON output share these functions, so that they agree with each other.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,24 +15,27 @@ struct vrms_sim_text {
 	char text[256];
 };
 
-/* "running vm1 on node2"; before_node: what stands between a VM and its node. */
+/* Describes a step, such as "running vm1 on node2".  `before_node` is put between a VM and its
+ * node. */
 struct vrms_sim_text vrms_sim_format_step(const struct vrms_sim_scenario *scenario,
 					  const struct vrms_sim_step *step,
 					  const char *before_node);
 
-/* "host lost 8 s, no quorum 60 min" */
+/* Lists the causes of a downtime, such as "host lost 8 s, no quorum 60 min". */
 struct vrms_sim_text vrms_sim_format_causes(const struct vrms_sim_downtime *account);
 
-/* The accounts of all VMs as one. */
+/* Adds up the downtime accounts of all VMs. */
 struct vrms_sim_downtime vrms_sim_downtime_sum(const struct vrms_sim_result *result);
 
-/* The `most` VMs that have lost most time, the worst first.  Returns how many there are. */
+/* Finds the VMs with the most downtime, the worst first, and at most `most` of them.  Returns their
+ * number. */
 int vrms_sim_downtime_worst(const struct vrms_sim_result *result, int *ret_vms, int most);
 
-/* Names come from users: what HTML and XML would take for their own is written otherwise. */
+/* Prints a text with the special characters of HTML and XML escaped.  Names come from users and may
+ * contain them. */
 void vrms_sim_format_escape(FILE *out, const char *text);
 
-/* Writes a file of what put() prints, whole or not at all.  -errno. */
+/* Writes what put() prints to a file, completely or not at all.  Returns 0 or -errno. */
 VRMS_MUST_CHECK int vrms_sim_save_output(const char *path, void (*put)(FILE *out, void *context),
 					 void *context, struct vrms_error *error);
 

@@ -1,4 +1,5 @@
-/* report_charts.c - the parts of an outage, how soon hosts are missed, how level the load is.
+/* report_charts.c - draws three charts of the HTML page: the phases of a fail-over, the time until
+ * a lost host is noticed, and the balance of the load.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -16,7 +17,8 @@ static bool is_whole(const struct vrms_sim_failure *failure)
 	       failure->fenced_us >= failure->asked_us && failure->running_us >= failure->fenced_us;
 }
 
-/* How many whole fail-overs took at most so long; ret_longest: the longest of those. */
+/* Counts the complete fail-overs that took at most most_us, and sets *ret_longest to the longest of
+ * them. */
 static size_t count_up_to(const struct vrms_sim_record *record, int64_t most_us,
 			  const struct vrms_sim_failure **ret_longest)
 {
@@ -62,7 +64,8 @@ static void put_split(const struct vrms_sim_page *page, const char *label,
 	vrms_sim_page_parts(page->out, parts_us, names, PARTS);
 }
 
-/* Of real fail-overs: medians of the parts would add up to one that never was. */
+/* Draws the median and the longest fail-over.  Both really occurred in the run; the medians of the
+ * single phases would add up to a fail-over that never did. */
 void vrms_sim_page_split(const struct vrms_sim_page *page)
 {
 	const struct vrms_sim_record *record = &page->result->record;
@@ -93,8 +96,8 @@ void vrms_sim_page_split(const struct vrms_sim_page *page)
 	}
 }
 
-/* Begins a plot whose values rise from \"base\" by \"range\" at least.  Returns by how much they
- * do. */
+/* Begins a plot whose vertical axis starts at `base` and covers at least `range`.  Returns the
+ * range that it covers. */
 static double open_plot(FILE *out, const char *label, double base, double range, double least_step)
 {
 	double step = fmax(least_step, vrms_sim_page_step(fmax(range, least_step)));

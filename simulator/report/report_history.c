@@ -1,6 +1,6 @@
-/* report_history.c - for programs: what became of each VM, and the events.
+/* report_history.c - adds the history of each VM and the list of events to the JSON output.
  *
- * Moments are whole milliseconds, so that they stay exact in runs of years.
+ * Points in time are whole milliseconds, so that they stay exact in runs of several years.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -1,4 +1,4 @@
-/* report_steps.c - the failures of the page, step by step.
+/* report_steps.c - prints the section of the HTML page that lists each failure step by step.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -27,7 +27,8 @@ static size_t end_of_group(const struct vrms_sim_record *record, size_t first)
 	return end;
 }
 
-/* Steps that follow from one fault of a host; or those of VMs, when the hosts are well. */
+/* Prints the steps that follow from one fault of a host, or a group of steps of VMs while no host
+ * has failed. */
 static void put_group(const struct vrms_sim_page *page, size_t first, size_t end)
 {
 	const struct vrms_sim_step *step = page->result->record.step, *head = &step[first];

@@ -1,7 +1,7 @@
-/* report_timelines.c - when VMs and hosts were out of service, and for how long.
+/* report_timelines.c - draws when VMs and hosts were out of service, and for how long.
  *
- * A row has SLICES slices of time, so a page of years is as large as one of minutes and misses no
- * outage.
+ * Each row is divided into SLICES slices of time.  So the page for a run of years is no larger than
+ * that for a run of minutes, and still shows every outage.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,7 +12,7 @@
 
 enum { VMS_SHOWN = 40, NODES_SHOWN = 64, SLICES = 1000, ROW = 18, BAR = 14, LOW_BAR = 5 };
 
-/* Spans of one colour. */
+/* A layer draws those spans that have one colour. */
 struct layer {
 	const struct vrms_sim_spans *spans;
 	unsigned what_bits;
@@ -55,7 +55,8 @@ static void put_layer(const struct vrms_sim_page *page, const struct layer *laye
 			share[slice] += fmin(to, slice + 1) - fmax(from, slice);
 		}
 	}
-	/* The ends of a long span are no marks of their own. */
+	/* The partly filled slices at the ends of a long span are drawn at full height, so that
+	 * they do not look like short outages. */
 	for (int slice = 0, from = 0, height = 0; slice <= SLICES; slice++) {
 		int now = height_of(share[slice]);
 
@@ -74,7 +75,7 @@ static void put_layer(const struct vrms_sim_page *page, const struct layer *laye
 	}
 }
 
-/* Says what the drawing leaves out.  Returns up to when it is complete. */
+/* Prints what the drawing leaves out.  Returns the time up to which it is complete. */
 static int64_t put_limits(const struct vrms_sim_page *page, const struct timeline *timeline)
 {
 	int64_t until_us = page->result->simulated_us;
@@ -151,7 +152,7 @@ static void put_timeline(const struct vrms_sim_page *page, const struct timeline
 	fputs("</ul>\n", out);
 }
 
-/* Those that were out longest, in the order of the scenario. */
+/* Chooses the hosts that were out of service longest, and keeps the order of the scenario. */
 static void choose_hosts(const struct vrms_sim_spans *troubles, struct timeline *timeline)
 {
 	int64_t out_us[VRMS_SIM_NODES_MAX] = {0};

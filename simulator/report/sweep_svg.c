@@ -1,7 +1,8 @@
-/* sweep_svg.c - a sweep as a picture: the time to notice a dead node against the price of it.
+/* sweep_svg.c - draws the result of a sweep: the time to notice a dead node against the rates of
+ * live nodes lost and of needless fences.
  *
- * Two panels with logarithmic axes that span the simulated points.  A rate of which no case was
- * seen has no place on such an axis, and stands in a band below it.
+ * The two panels have logarithmic axes that span the simulated points.  A rate of zero has no place
+ * on such an axis, so it is drawn in a band below.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,7 +12,7 @@
 #include "simulator/report/sweep.h"
 #include "simulator/report/format.h"
 
-/* Narrow, so that its words can be read on a phone. */
+/* The picture is narrow, so that its text can be read on a phone. */
 enum { WIDTH = 460, LEFT = 72, RIGHT = 436, PLOT = 200, BAND = 46, PANEL = 330, LINE = 16 };
 enum { LABELS_MAX = 256, LINE_BYTES = 62, LETTER = 7 };
 
@@ -35,7 +36,7 @@ struct picture {
 	const struct vrms_sim_cell *cells;
 	int count;
 	struct decades seconds, rates;
-	struct label label[LABELS_MAX]; /* of the panel at hand */
+	struct label label[LABELS_MAX]; /* of the current panel */
 	int label_count;
 	int y; /* of the next line of the caption */
 };
@@ -122,7 +123,8 @@ static void put_rivals(const struct picture *picture)
 	}
 }
 
-/* The cell's label without its token; ret_token: that, as it was written, or the one in force. */
+/* Returns the cell's label without its token setting; cells with the same result form one series.
+ * ret_token: receives the token as the label has it, or else the mean token of the run. */
 static struct vrms_sim_text series_of(const struct vrms_sim_cell *cell, char ret_token[48])
 {
 	struct vrms_sim_text others = {""};
@@ -160,7 +162,7 @@ static bool begins_series(const struct picture *picture, int index)
 	return true;
 }
 
-/* Hollow and of different sizes, so that marks on one spot all show. */
+/* The marks are hollow and of different sizes, so that several on one spot all stay visible. */
 static void put_mark(FILE *out, double x, double y, size_t series, const char *title)
 {
 	fprintf(out, "<g transform=\"translate(%.1f %.1f)\"><title>", x, y);
@@ -169,7 +171,8 @@ static void put_mark(FILE *out, double x, double y, size_t series, const char *t
 		shapes[series % VRMS_COUNT_OF(shapes)], colours[series % VRMS_COUNT_OF(colours)]);
 }
 
-/* Above its point, and above the labels that are in its way; once for points on one spot. */
+/* Puts a label above its point, and above any label that is in its way.  Points on one spot share
+ * an equal label. */
 static void put_label(struct picture *picture, struct label label)
 {
 	label.x = label.point_x;
@@ -236,7 +239,8 @@ static void put_panel(struct picture *picture, bool of_fences)
 	fputs("</g>\n", picture->out);
 }
 
-/* Lines of the caption, broken between characters; without a file they are only counted. */
+/* Prints a text of the caption, wrapped between UTF-8 characters.  While there is no output file,
+ * it only counts the lines. */
 static void put_caption_line(struct picture *picture, int x, const char *before, const char *line)
 {
 	char text[1024];
@@ -331,7 +335,7 @@ int vrms_sim_sweep_svg(const char *path, const struct vrms_sim_inputs *inputs,
 
 	for (int i = 0; i < count; i++) {
 		widen(&picture.seconds, cells[i].detect_p50_ms / 1000);
-		widen(&picture.rates, 1 / cells[i].node_years); /* the least that can be seen */
+		widen(&picture.rates, 1 / cells[i].node_years); /* one case in the whole run */
 		widen(&picture.rates, cells[i].mistakes_per_node_year);
 		widen(&picture.rates, cells[i].needless_per_node_year);
 	}

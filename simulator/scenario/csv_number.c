@@ -10,16 +10,19 @@
 
 enum { DIGITS_MAX = 64 };
 
-/* A number cut into what matters: "-1.234,5" has the groups 1 and 234. */
+/* The properties of a number's text that decide how it is read.  A group is a run of digits between
+ * separators: "-1.234,5" has the groups 1 and 234. */
 struct shape {
-	int points, commas, groups; /* signs; groups: blanks and apostrophes between thousands */
-	char last;                  /* the last point or comma */
-	int behind;                 /* digits behind it */
-	bool is_grouped;            /* every sign before it has three digits behind it */
-	bool is_plain_head;         /* "0.", ".5" or "1234.": no group stands there */
+	int points, commas; /* how many there are */
+	int groups;         /* how many blanks and apostrophes separate thousands */
+	char last;          /* the last point or comma */
+	int behind;         /* digits behind it */
+	bool is_grouped;    /* every earlier separator has three digits behind it */
+	bool is_plain_head; /* "0.", ".5" or "1234." cannot begin a grouped number */
 };
 
-/* Bytes of what separates thousands but for points and commas; Source: CLDR, "group". */
+/* Returns the length of a thousands separator other than point and comma, or 0.  Source: CLDR,
+ * "group". */
 static size_t group_bytes(const char *at)
 {
 	static const char curly[] = "\xe2\x80\x99";
@@ -85,7 +88,8 @@ char vrms_csv_number_decimal(const char *text)
 	return measure(text, &shape) ? decimal_of(&shape) : 0;
 }
 
-/* Without groups, and with a point. */
+/* Removes the thousands separators, makes the decimal separator a point, and converts the result.
+ */
 static int read_plain(const char *text, char decimal, double *ret_number)
 {
 	char plain[DIGITS_MAX + 4], *to = plain, *end;
@@ -109,7 +113,7 @@ int vrms_csv_number_parse(const char *text, char decimal, double *ret_number)
 	double number = strtod(text, &end);
 	bool is_whole = end != text && *end == '\0';
 
-	/* Nearly all are plain ones; an exponent is never grouped. */
+	/* Nearly all numbers are plain ones, and a number with an exponent is never grouped. */
 	if (is_whole && (decimal == '.' || strchr(text, '.') == NULL || !measure(text, &shape))) {
 		*ret_number = number;
 		return 0;
@@ -128,7 +132,7 @@ int vrms_csv_number_parse(const char *text, char decimal, double *ret_number)
 	}
 	bool has_fraction = own != 0 && shape.last == own;
 
-	/* 12 34 and 1,2345,678 are slips, not groups. */
+	/* 12 34 and 1,2345,678 are typing errors, not grouped numbers. */
 	if (!shape.is_grouped || (!has_fraction && shape.behind != 3) ||
 	    (shape.is_plain_head &&
 	     shape.points + shape.commas + shape.groups > (int)has_fraction) ||

@@ -1,6 +1,7 @@
-/* csv_number.h - numbers as people of all regions write them: 1234.5, "1,234.5", 1.234,5, 1 234,5.
+/* csv_number.h - parses numbers as spreadsheets of different regions write them: 1234.5, "1,234.5",
+ * 1.234,5 and 1 234,5.  It refuses a number that could be read in two ways.
  *
- * Pure.
+ * The module is pure.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,12 +12,13 @@
 
 /* Reads a number.
  *
- * decimal: ',' or '.' when it is known which of them separates the fraction, else 0.
- * Returns 0; -EINVAL: it is no number; -EDOM: "1,234" may be two numbers.
+ * decimal: the decimal separator, ',' or '.', if it is known, and otherwise 0.
+ *
+ * Returns 0, -EINVAL if the text is not a number, or -EDOM if it is ambiguous, as "1,234" is.
  */
 VRMS_MUST_CHECK int vrms_csv_number_parse(const char *text, char decimal, double *ret_number);
 
-/* Which sign separates the fraction, ',' or '.'; 0: this text does not show it. */
+/* Returns the decimal separator of the number, ',' or '.', or 0 if the text does not show it. */
 char vrms_csv_number_decimal(const char *text);
 
 #endif

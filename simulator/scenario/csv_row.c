@@ -8,7 +8,8 @@
 #include "common/array.h"
 #include "common/utf8.h"
 
-/* A quoted cell of more lines is one whose second quotation mark was forgotten. */
+/* A quoted cell with this many lines is taken for one whose closing quotation mark was forgotten.
+ */
 enum { QUOTED_LINES_MAX = 50 };
 
 void vrms_csv_row_done(struct vrms_csv_row *row)
@@ -23,8 +24,8 @@ static size_t line_length(const char *text)
 	return strcspn(text, "\n");
 }
 
-/* What stands between quotation marks, two of which are one; may go on over lines.
- * Returns 0, or -EINVAL when it does not end. */
+/* Copies a quoted text, which may span lines and in which two quotation marks stand for one.
+ * Returns 0, or -EINVAL if it does not end. */
 static int take_quoted(struct vrms_csv_row *row, const char **cursor)
 {
 	const char *at = *cursor + 1;
@@ -49,7 +50,8 @@ static bool is_visible_ascii(char sign)
 	return (unsigned char)sign > ' ' && (unsigned char)sign < 0x80;
 }
 
-/* Ends the cell that began at `first`; nearly none has blanks around it. */
+/* Ends the cell that began at `first`.  Few cells have blanks around them, so the others skip the
+ * trimming. */
 static void end_cell(struct vrms_csv_row *row, size_t first)
 {
 	char *cell = row->text + first;
@@ -61,7 +63,7 @@ static void end_cell(struct vrms_csv_row *row, size_t first)
 	    is_plain ? first : (size_t)(vrms_utf8_trim(cell) - row->text);
 }
 
-/* One cell, and what separates it from the next. */
+/* Copies one cell, and leaves the cursor at the separator or the end of the line. */
 static int take_cell(struct vrms_csv_row *row, const char **cursor)
 {
 	const char *at = *cursor;

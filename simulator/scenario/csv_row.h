@@ -1,6 +1,7 @@
-/* csv_row.h - cuts text into rows of cells; what they mean is simulator/scenario/csv_table.h's.
+/* csv_row.h - splits CSV text into rows and cells.  It knows only the syntax; csv_table.h finds the
+ * headings and reads the values.
  *
- * Pure.  Source: RFC 4180, and blanks around cells do not count.
+ * The module is pure.  It follows RFC 4180, except that it removes the blanks around cells.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,7 +14,7 @@
 
 /* Begin with {.next = text, .next_line = 1, .separator = ','}. */
 struct vrms_csv_row {
-	const char *begin, *next; /* the row at hand, and what follows it */
+	const char *begin, *next; /* the current row, and the text that follows it */
 	int line, next_line;
 	char separator;
 	char *text; /* the cells, each ending in NUL */
@@ -22,15 +23,16 @@ struct vrms_csv_row {
 	int cell_count;
 };
 
-/* Cuts the next row.  Returns 1, 0 at the end, or -EINVAL: a quotation mark has no second
- * one; the row after it begins at the next line. */
+/* Splits the next row.  Returns 1, 0 at the end, or -EINVAL if a quotation mark is not closed.
+ * After that error the next row begins on the following line. */
 VRMS_MUST_CHECK int vrms_csv_row_next(struct vrms_csv_row *row);
 void vrms_csv_row_done(struct vrms_csv_row *row);
 
-/* Borrowed until the next row; "" when there are fewer. */
+/* Returns a cell, or "" if the row has fewer cells.  The text is valid until the next row is read.
+ */
 const char *vrms_csv_row_cell(const struct vrms_csv_row *row, int cell);
 
-/* How many cells there are up to the last that is not empty. */
+/* Returns the number of cells up to the last one that is not empty. */
 int vrms_csv_row_count_filled(const struct vrms_csv_row *row);
 
 #endif

@@ -12,7 +12,7 @@
 #include "simulator/scenario/csv_row.h"
 #include "common/utf8.h"
 
-/* The headings are looked for in so many rows. */
+/* The headings must stand in one of this many first rows. */
 enum { TITLE_ROWS_MAX = 20 };
 
 struct vrms_csv_table {
@@ -35,7 +35,8 @@ void vrms_csv_table_close(struct vrms_csv_table *table)
 	}
 }
 
-/* #REF!, #DIV/0!, #N/A, #NAME?, ##### and their like in other languages; Err:502 of LibreOffice. */
+/* Recognizes the error values of spreadsheets: #REF!, #DIV/0!, #N/A, #NAME?, #####, their
+ * translations, and LibreOffice's Err:502. */
 static bool is_error(const char *text)
 {
 	if (text[0] != '#') {
@@ -50,7 +51,8 @@ static bool is_error(const char *text)
 	       strcmp(text, "#NV") == 0;
 }
 
-/* A lone word is a comment in any case: "#WRONG!". */
+/* A row of one cell that begins with "#" is always a comment, even if it looks like an error value,
+ * as "#WRONG!" does. */
 static bool is_comment(const struct vrms_csv_row *row)
 {
 	const char *first = vrms_csv_row_cell(row, 0);
@@ -58,7 +60,7 @@ static bool is_comment(const struct vrms_csv_row *row)
 	return first[0] == '#' && (row->cell_count == 1 || !is_error(first));
 }
 
-/* Letters and digits count: "Time_s", "TIME S" and "time_s" are one heading. */
+/* Only letters and digits are compared, so "Time_s", "TIME S" and "time_s" are the same heading. */
 static bool is_same_heading(const char *one, const char *other)
 {
 	for (;;) {
@@ -79,7 +81,8 @@ static bool is_same_heading(const char *one, const char *other)
 	}
 }
 
-/* Are these the headings of the form?  -EINVAL: one of them stands there twice. */
+/* Returns 1 if the current row has the headings of the form, 0 if not, or -EINVAL if one of them
+ * appears twice. */
 static int match(struct vrms_csv_table *table, const struct vrms_csv_table_form *form,
 		 struct vrms_error *error)
 {
@@ -110,7 +113,7 @@ static int match(struct vrms_csv_table *table, const struct vrms_csv_table_form 
 	return 1;
 }
 
-/* "sep=;" is for Excel, and no row.  Returns the separator, or 0. */
+/* A first line such as "sep=;" names the separator for Excel.  Returns that separator, or 0. */
 static char named_separator(const char *text)
 {
 	text += *text == '"';
@@ -118,7 +121,8 @@ static char named_separator(const char *text)
 										       : 0;
 }
 
-/* Rows above the headings may be a title, but no data: sorting a file moves its headings. */
+/* A title may stand above the headings, but data may not.  That happens when a file is sorted
+ * together with its headings, and those rows would be lost. */
 static int check_above(const struct vrms_csv_table *table, const char *text,
 		       struct vrms_error *error)
 {
@@ -145,7 +149,7 @@ static int check_above(const struct vrms_csv_table *table, const char *text,
 	return 0;
 }
 
-/* Looks for headings among the first rows, as this separator cuts them. */
+/* Searches the first rows for headings, with the table's current separator. */
 static int find_headings(struct vrms_csv_table *table, const char *text,
 			 const struct vrms_csv_table_form *forms, size_t form_count,
 			 struct vrms_error *error)
@@ -214,7 +218,7 @@ struct vrms_csv_table *vrms_csv_table_open_bare(const char *text, char separator
 	return table;
 }
 
-/* Files that were joined have their headings again. */
+/* A file that was concatenated from several repeats its headings. */
 static bool is_heading_again(const struct vrms_csv_table *table)
 {
 	const char *heading = table->heading.begin;
@@ -224,7 +228,8 @@ static bool is_heading_again(const struct vrms_csv_table *table)
 	       strchr("\n", table->row.begin[length]) != NULL;
 }
 
-/* A last row of sums is no node and no VM.  Others may be called so: only the last row counts. */
+/* Recognizes a row of totals, which is neither a node nor a VM.  Only the last row is checked,
+ * because a real node or VM may have such a name. */
 static bool is_total(const struct vrms_csv_table *table)
 {
 	static const char *const words[] = {"total",  "totals", "sum",  "grand total",
@@ -298,8 +303,8 @@ int vrms_csv_table_text(const struct vrms_csv_table *table, int column, const ch
 		   : 0;
 }
 
-/* Which sign the numbers of the whole file have before their fraction; 0: it is not shown, or both
- * are there. */
+/* Returns the decimal separator that the numbers of the whole file use, or 0 if none of them shows
+ * it or they disagree. */
 static char find_decimal(const struct vrms_csv_table *table)
 {
 	struct vrms_csv_row row VRMS_CLEANUP(vrms_csv_row_done) = {.next = table->heading.begin,
@@ -319,12 +324,12 @@ static char find_decimal(const struct vrms_csv_table *table)
 	return points == commas ? 0 : points ? '.' : ',';
 }
 
-/* What is known of the sign before the fraction where a number has this one. */
+/* Returns the decimal separator to assume for this cell, or 0 if it is not known. */
 static char decimal_for(struct vrms_csv_table *table, const char *text)
 {
 	bool has_comma = strchr(text, ',') != NULL;
 
-	/* Where commas separate cells, points have always been decimal ones. */
+	/* In a file that is separated by commas, a point is always the decimal separator. */
 	if (!has_comma && table->row.separator == ',') {
 		return '.';
 	}
@@ -332,7 +337,8 @@ static char decimal_for(struct vrms_csv_table *table, const char *text)
 		table->decimal = find_decimal(table);
 		table->is_decimal_known = true;
 	}
-	/* Semicolons separate where the comma is taken. */
+	/* Spreadsheets separate by semicolons in regions where the comma is the decimal separator.
+	 */
 	return table->decimal == 0 && has_comma && table->row.separator == ';' ? ','
 									       : table->decimal;
 }

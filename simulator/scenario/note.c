@@ -1,4 +1,4 @@
-/* note.c - what an input says and the model leaves out.
+/* note.c - collects the notes about settings of the input that the simulator does not model.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,7 +19,8 @@ void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *form
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	/* A note quotes the input, and becomes a line of a terminal, of a scenario and of JSON. */
+	/* A note quotes the input and is printed to terminals, scenario files and JSON, so it must
+	 * be valid UTF-8 without control characters. */
 	vrms_utf8_mend(text);
 	vrms_utf8_mask_controls(text);
 	for (int i = 0; i < scenario->note_count; i++) {

@@ -1,7 +1,8 @@
-/* overlap.c - outages of one node that overlap in a trace are one.
+/* overlap.c - merges the outages of a node that overlap in a trace.
  *
- * "down" and "up" pair like brackets, and an "up" inside another pair is dropped.  A "down" that
- * no "up" is left for was only reported twice, unless its record says that it never ended.
+ * The events "down" and "up" are paired like brackets, and an "up" inside another pair is dropped.
+ * A "down" for which no "up" is left counts as a duplicate report, unless its record says that the
+ * outage never ended.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -28,7 +29,8 @@ static bool ends(const struct vrms_sim_fault *fault)
 	return fault->origin != VRMS_SIM_WRITTEN && fault->kind == VRMS_SIM_FAULT_UP;
 }
 
-/* From the last fault to the first. */
+/* Finds the "down" events without an "up".  It is called for the faults from the last to the first.
+ */
 static void pair(struct host *hosts, struct vrms_sim_fault *fault)
 {
 	if (ends(fault)) {
@@ -42,7 +44,8 @@ static void pair(struct host *hosts, struct vrms_sim_fault *fault)
 	}
 }
 
-/* From the first to the last. */
+/* Drops each "up" that does not end the merged outage.  It is called for the faults from the first
+ * to the last. */
 static void nest(struct host *hosts, struct vrms_sim_fault *fault)
 {
 	if (begins(fault)) {

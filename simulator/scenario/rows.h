@@ -1,4 +1,5 @@
-/* rows.h - goes through a table of a trace, row by row; what is broken is named, or counted.
+/* rows.h - passes each row of a CSV table to a reader.  The readers of failure traces and of load
+ * traces share it, so that both report a broken row with its line or, with --skip-bad, count it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,7 +9,8 @@
 #include "simulator/scenario/csv_table.h"
 #include "simulator/scenario/reader.h"
 
-/* Takes in the row at hand.  0 or an error whose text does not name the place. */
+/* Reads the current row.  Returns 0, or an error whose text does not yet name the file and the
+ * line. */
 typedef int vrms_sim_row_reader(void *context, struct vrms_csv_table *table,
 				struct vrms_error *error);
 

@@ -1,7 +1,8 @@
-/* accounts.c - when each VM and each host is out of service, and why.
+/* accounts.c - records when each VM and each host is out of service, and why.
  *
- * A VM is out of service while it is meant to run and does not serve.  Its boot is booked ahead,
- * under the cause of the outage, and taken back when something ends it.
+ * A VM is out of service while it is meant to run and does not serve.  When a VM starts, the time
+ * of its guest's boot is added in advance, under the cause of the outage.  If something ends the
+ * boot early, the rest of that time is subtracted again.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -25,7 +26,7 @@ static void end_span(struct vrms_sim_spans *spans, uint32_t number, int64_t at_u
 	}
 }
 
-/* The outage is booked up to from_us, and now up to to_us, which may be earlier. */
+/* Moves the recorded end of the VM's outage from from_us to to_us, which may be earlier. */
 static void add_downtime(struct vrms_sim_world *world, int vm, int64_t from_us, int64_t to_us)
 {
 	struct vrms_sim_downtime *account = &world->record.downtime[vm];
@@ -36,7 +37,8 @@ static void add_downtime(struct vrms_sim_world *world, int vm, int64_t from_us, 
 	end_span(&world->record.outages, world->vm[vm].outage, to_us);
 }
 
-/* Books all up to this moment and nothing beyond.  Returns whether an outage is going on. */
+/* Brings the VM's account to the present moment, without any time added in advance.  Returns
+ * whether an outage is going on. */
 static bool update_account(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -55,7 +57,7 @@ static bool update_account(struct vrms_sim_world *world, int vm)
 	return is_out;
 }
 
-/* Out of service from now on, or from now on for this cause. */
+/* Begins an outage of the VM, or gives its current outage another cause from now on. */
 void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -76,7 +78,7 @@ void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_c
 	item->outage = open_span(world, &world->record.outages, vm, (int)cause);
 }
 
-/* In service again from at_us on. */
+/* Ends the VM's outage at at_us. */
 void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -89,11 +91,12 @@ void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us)
 	item->down_us = -1;
 }
 
-/* A VM that runs nowhere waits for another reason from now on. */
+/* Attributes the further downtime of a VM that runs nowhere to another cause. */
 void vrms_sim_accounts_attribute(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause)
 {
 	const struct vrms_sim_vm *item = &world->vm[vm];
-	/* Hosts that failed starts have barred are no lack of room. */
+	/* If failed starts have banned the VM from hosts, those starts stay the cause, not a lack
+	 * of capacity. */
 	bool is_barred =
 	    cause == VRMS_SIM_CAUSE_NO_ROOM && item->cause == VRMS_SIM_CAUSE_FAILED_START;
 
@@ -102,7 +105,8 @@ void vrms_sim_accounts_attribute(struct vrms_sim_world *world, int vm, enum vrms
 	}
 }
 
-/* The pause at the end of a live migration; a boot takes so much longer. */
+/* Records the pause at the end of a live migration.  If the guest is still booting, the boot takes
+ * that much longer. */
 void vrms_sim_accounts_pause(struct vrms_sim_world *world, int vm, int64_t for_us)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -203,7 +207,7 @@ void vrms_sim_accounts_close(struct vrms_sim_world *world)
 	}
 }
 
-/* Its room is there in a moment. */
+/* A node that is joining will add its capacity in a moment. */
 static bool is_anybody_joining(const struct vrms_sim_world *world)
 {
 	for (int i = 0; i < world->node_count; i++) {
@@ -214,7 +218,8 @@ static bool is_anybody_joining(const struct vrms_sim_world *world)
 	return false;
 }
 
-/* Said once for each VM and failure. */
+/* Records that no host has capacity for the VM.  The step is recorded only once for each failure.
+ */
 void vrms_sim_note_no_room(struct vrms_sim_world *world, int vm)
 {
 	int failure = world->vm[vm].failure;

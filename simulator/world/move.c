@@ -1,7 +1,8 @@
-/* move.c - VMs that run are moved with their partners: on request, and to mend broken rules.
+/* move.c - moves running VMs, on request or because they break a rule.  A VM always moves with its
+ * partners, which are the VMs that are colocated with it.
  *
- * Source: Pacemaker Explained, location and colocation constraints: a mandatory constraint that is
- * broken moves the resource, or stops it where no node is left.
+ * Source: Pacemaker Explained, location and colocation constraints.  A mandatory constraint that is
+ * broken moves the resource, or stops it if no node is left.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,7 +16,7 @@ static bool is_movable(const struct vrms_sim_world *world, int vm)
 	       !item->paused && item->wanted;
 }
 
-/* The VM and its partners that have a host, in a part of scratch_vm. */
+/* A VM and those of its partners that have a host.  The array is a part of world->scratch_vm. */
 struct colocated {
 	int32_t *vm;
 	int count;
@@ -38,7 +39,8 @@ static struct colocated colocated_with(const struct vrms_sim_world *world, int v
 	return colocated;
 }
 
-/* Rules look at where partners are going. */
+/* Sets the node to which the VMs are going, or clears it with -1.  The checks of the rules read it
+ * for a VM's partners. */
 static void set_target(struct vrms_sim_world *world, const struct colocated *colocated, int node)
 {
 	for (int i = 0; i < colocated->count; i++) {
@@ -100,7 +102,7 @@ static bool is_misplaced(const struct vrms_sim_world *world, int vm)
 	return !vrms_sim_affinity_allows(world, vm, world->vm[vm].host);
 }
 
-/* Is there a node that it likes better, and nothing that holds it? */
+/* True if the VM prefers another node, and neither it nor a partner has to stay where it is. */
 static bool prefers_other_node(const struct vrms_sim_world *world, int vm)
 {
 	int64_t here = vrms_sim_scenario_score(world->scenario, vm, world->vm[vm].host);
@@ -121,7 +123,8 @@ static bool prefers_other_node(const struct vrms_sim_world *world, int vm)
 	return false;
 }
 
-/* Nodes that take no guests are emptied by the round itself. */
+/* VMs on nodes that take no guests do not count here, because the scheduler's round moves them
+ * anyway. */
 static bool should_move(const struct vrms_sim_world *world, int vm)
 {
 	return world->vm[vm].host >= 0 && vrms_sim_place_is_open(world, world->vm[vm].host) &&
@@ -138,7 +141,8 @@ bool vrms_sim_move_is_due(const struct vrms_sim_world *world)
 	return false;
 }
 
-/* By what the party prefers, then by the fewest migrations, then by room; -1: none fits. */
+/* Chooses a node by the VMs' preferences, then by the fewest migrations, then by free memory.
+ * Returns -1 if they fit nowhere. */
 static int best_node(struct vrms_sim_world *world, const struct colocated *colocated)
 {
 	int best = -1;
@@ -164,7 +168,8 @@ static int best_node(struct vrms_sim_world *world, const struct colocated *coloc
 	return best;
 }
 
-/* Is one that the VM must keep apart from, or together with, on its way already? */
+/* True while an operation is in progress for a VM that this one must stay apart from or together
+ * with. */
 static bool must_wait(const struct vrms_sim_world *world, int vm)
 {
 	const struct vrms_sim_scenario *scenario = world->scenario;
@@ -185,7 +190,8 @@ static bool must_wait(const struct vrms_sim_world *world, int vm)
 
 void vrms_sim_move_enforce_rules(struct vrms_sim_world *world)
 {
-	/* The last gives way: Pacemaker assigns in the order of the configuration. */
+	/* The last VM is moved first, because Pacemaker assigns nodes in the order of the
+	 * configuration. */
 	for (int i = world->scenario->ruled_count - 1; i >= 0 && world->may_break_rules; i--) {
 		int vm = world->scenario->ruled[i];
 

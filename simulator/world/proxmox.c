@@ -5,7 +5,8 @@
 
 #include "common/alloc.h"
 
-/* A round of Proxmox's own simulator; each comes just behind the commands of its second. */
+/* The length of a round in Proxmox's own simulator.  Each round runs just after the commands of the
+ * same second. */
 enum { ROUND_US = 20000000, FIRST_US = 1000 };
 
 static int compare_vms(const void *left, const void *right, void *context)
@@ -72,7 +73,7 @@ static void forget_failed_starts(struct vrms_sim_world *world, int vm)
 	}
 }
 
-/* Brings the manager's picture up to date. */
+/* Copies the current sizes and locations of the VMs into the manager's state. */
 static void refresh_services(struct vrms_sim_world *world)
 {
 	const struct vrms_sim_scenario *scenario = world->scenario;
@@ -151,7 +152,8 @@ static int best_node(struct vrms_sim_world *world, int vm)
 		   : vrms_sim_manager_best(world, vm);
 }
 
-/* max_restart tries on the same node, max_relocate on others, then the state "error". */
+/* The manager tries max_restart times on the same node and max_relocate times on others.  Then the
+ * service gets the state "error". */
 static int after_failed_start(struct vrms_sim_world *world, int vm, int node)
 {
 	const struct vrms_sim_vm_spec *spec = &world->scenario->vm[vm];
@@ -172,7 +174,7 @@ static int after_failed_start(struct vrms_sim_world *world, int vm, int node)
 	return other >= 0 ? other : node;
 }
 
-/* Where a VM that runs nowhere starts; -1: nowhere. */
+/* Returns the node on which a VM that runs nowhere is started, or -1. */
 static int first_node(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
@@ -192,7 +194,7 @@ static int first_node(struct vrms_sim_world *world, int vm)
 	return best >= 0 ? best : service->node;
 }
 
-/* Where a VM that has a node should be; -1: there is no better place. */
+/* Returns the node to which a VM should move, or -1 if there is no better one. */
 static int next_node(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_service *service = &world->manager->service[vm];
@@ -243,7 +245,8 @@ static void review(struct vrms_sim_world *world, int vm)
 {
 	const struct vrms_sim_vm *item = &world->vm[vm];
 	struct vrms_sim_service *service = &world->manager->service[vm];
-	/* A round's moves are decided together, when those of the round before are over. */
+	/* The moves of a round are decided together, once those of the previous round have ended.
+	 */
 	bool is_free =
 	    item->host < 0 || (item->state == VRMS_SIM_VM_RUNNING && world->operations == 0);
 

@@ -1,4 +1,5 @@
-/* proxmox_allow.c - the nodes that the rules leave to a VM, as Proxmox HA reads them.
+/* proxmox_allow.c - finds the nodes on which the rules allow a VM to run, as Proxmox HA interprets
+ * them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -40,7 +41,8 @@ static int64_t priority_of(const struct vrms_sim_world *world, int vm, int node)
 				       node);
 }
 
-/* A VM that a rule names is kept from the other's partners; the partners of both may meet. */
+/* A VM that a rule names is also kept apart from the other VM's partners.  The partners of the two
+ * VMs may share a node. */
 static bool are_apart(const struct vrms_sim_world *world, int one, int other)
 {
 	const struct vrms_sim_vm_spec *spec = world->scenario->vm;
@@ -81,9 +83,9 @@ static int partners_at(const struct vrms_sim_world *world, int vm, int node)
 	return count;
 }
 
-/* Proxmox never looks below the highest priority.  Here a VM whose rule ranks its nodes does,
- * when VMs that it is kept apart from have taken them.
- */
+/* True if the VM's rule gives its nodes different priorities.  Proxmox never uses a node below the
+ * highest priority.  The simulator does so for such a VM when VMs that it must stay apart from
+ * occupy the better nodes. */
 static bool ranks_nodes(const struct vrms_sim_world *world, int vm)
 {
 	int64_t seen = -1;

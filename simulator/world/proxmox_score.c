@@ -1,4 +1,4 @@
-/* proxmox_score.c - which node is best for a VM, and which migration levels the load.
+/* proxmox_score.c - finds the best node for a VM, and the migration that balances the load best.
  *
  * Choices are ranked by TOPSIS (Hwang and Yoon 1981).  Source of its criteria and weights, and of
  * the imbalance: proxmox-resource-scheduling, scheduler.rs and node.rs.
@@ -15,14 +15,15 @@ enum { MEAN_CPU, TOP_CPU, MEAN_MEMORY, TOP_MEMORY, CRITERIA };
 static const double weights[CRITERIA] = {1, 2, 5, 10};
 static const double rounding = 1e-11; /* choices that differ by less are equal: the first wins */
 
-/* A VM on a node, and the cluster that would come of it. */
+/* One possible placement of a VM, with the load of the cluster that would result from it. */
 struct choice {
 	int vm, node;
 	double criterion[CRITERIA], imbalance;
 	double score; /* more is better */
 };
 
-/* What runs counts by its use under the dynamic scheduler; everything else by its limits. */
+/* Under the dynamic scheduler a running VM counts with its actual use.  In all other cases a VM
+ * counts with its limits. */
 static void add_use(struct vrms_sim_world *world, int vm, int node, bool runs, int sign)
 {
 	const double *size = world->manager->service[vm].size;
@@ -85,7 +86,8 @@ static struct choice evaluate(const struct vrms_sim_world *world, int vm, int ta
 	return choice;
 }
 
-/* Worth: how much nearer to the best of each criterion than to the worst. */
+/* Scores each choice by how much nearer it is to the best value of each criterion than to the
+ * worst. */
 static void rank(struct choice *choices, size_t count)
 {
 	double low[CRITERIA], high[CRITERIA] = {0}, squares[CRITERIA] = {0};
@@ -115,8 +117,8 @@ static void rank(struct choice *choices, size_t count)
 	}
 }
 
-/* The node with the fewest VMs.  Proxmox counts only; a VM that its node cannot hold would not
- * start, so nodes with room come first here. */
+/* Returns the node with the fewest VMs.  Proxmox only counts them.  The simulator prefers nodes
+ * with enough memory, because the VM would not start on another. */
 static int fewest(const struct vrms_sim_world *world, int vm)
 {
 	const struct vrms_sim_manager *manager = world->manager;
@@ -137,7 +139,8 @@ static int fewest(const struct vrms_sim_world *world, int vm)
 	return best;
 }
 
-/* allowed: [node], or NULL for all.  NULL when there is none. */
+/* Returns the choice with the highest score, or NULL.  `allowed` is indexed by node; NULL allows
+ * all nodes. */
 static const struct choice *winner(const struct choice *choices, size_t count, const bool *allowed)
 {
 	const struct choice *best = NULL;
@@ -182,7 +185,8 @@ double vrms_sim_manager_imbalance(struct vrms_sim_world *world)
 	return evaluate(world, -1, -1).imbalance;
 }
 
-/* Is the VM the first by name of partners that all run on one node? */
+/* True if the VM is the first by name among its partners and all of them run on one node.  So each
+ * group is considered only once. */
 static bool leads(const struct vrms_sim_world *world, int place)
 {
 	const struct vrms_sim_manager *manager = world->manager;
