@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "cli/base/command.h"
 #include "common/clock.h"
@@ -25,7 +24,7 @@ struct reader {
 	char path[4096];
 	bool as_json, follow;
 	int64_t since_ms; /* wall clock; 0: everything */
-	/* Prints the lines that are wanted.  NULL: all are. */
+	/* Prints the line if it is wanted. */
 	void (*take)(struct reader *reader, json_t *line);
 	void *context;
 	bool has_steps; /* a column with the time since the line before */
@@ -46,17 +45,12 @@ static int64_t wall_ms_of(const json_t *line)
 	return (int64_t)timegm(&parts) * 1000 + ms;
 }
 
-static bool is_frame(const char *key)
+static bool is_one_of(const char *text, const char *const *list)
 {
-	static const char *const frame[] = {"v",    "seq",   "mono_ms", "wall",
-					    "node", "event", "text",    "reason"};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(frame); i++) {
-		if (strcmp(frame[i], key) == 0) {
-			return true;
-		}
+	while (*list != NULL && strcmp(*list, text) != 0) {
+		list++;
 	}
-	return false;
+	return *list != NULL;
 }
 
 static void print_step(struct reader *reader, const json_t *line)
@@ -74,8 +68,10 @@ static void print_step(struct reader *reader, const json_t *line)
 	reader->last_ms = at_ms;
 }
 
-static void print_line(struct reader *reader, const json_t *line)
+static void print_line(struct reader *reader, json_t *line)
 {
+	static const char *const frame[] = {"v",     "seq",  "mono_ms", "wall", "node",
+					    "event", "text", "reason",  NULL};
 
 	if (reader->as_json) {
 		json_dumpf(line, stdout, JSON_COMPACT);
@@ -87,7 +83,7 @@ static void print_line(struct reader *reader, const json_t *line)
 	printf("%-8s %-10s %s", vrms_field_text(line, "node"), vrms_field_text(line, "event"),
 	       vrms_field_text(line, "text"));
 	VRMS_EACH_MEMBER (key, value, line) {
-		if (!is_frame(key)) {
+		if (!is_one_of(key, frame)) {
 			printf(" %s=", key);
 			json_dumpf(value, stdout, JSON_ENCODE_ANY | JSON_COMPACT);
 		}
@@ -101,18 +97,14 @@ static void take_line(struct reader *reader, const char *text)
 
 	/* A line cut off by a crash is no reason to hide the others. */
 	if (json_is_object(line) && wall_ms_of(line) >= reader->since_ms) {
-		if (reader->take == NULL) {
-			print_line(reader, line);
-		} else {
-			reader->take(reader, line);
-		}
+		reader->take(reader, line);
 	}
 }
 
 /* Every whole line from here on. */
 static void read_lines(struct reader *reader, FILE *in)
 {
-	char *text = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
 
 	for (long at = ftell(in); getline(&text, &size, in) > 0; at = ftell(in)) {
@@ -122,7 +114,6 @@ static void read_lines(struct reader *reader, FILE *in)
 		}
 		take_line(reader, text);
 	}
-	free(text);
 	clearerr(in);
 	fflush(stdout);
 }
@@ -208,7 +199,7 @@ static int read_chosen_journal(const struct settings *options, struct reader *re
 
 static int run_events(const struct vrms_call *call, struct vrms_error *error)
 {
-	struct reader reader = {0};
+	struct reader reader = {.take = print_line};
 
 	return read_chosen_journal(call->settings, &reader, error);
 }
@@ -229,20 +220,10 @@ static bool names(const struct story *story, const json_t *line)
 	       vrms_field_is(line, story->is_fence ? "target" : "resource", story->name);
 }
 
-static bool is_of_cluster(const json_t *line)
-{
-	static const char *const events[] = {"ring", "token", "member", "beats", "configured"};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(events); i++) {
-		if (vrms_field_is(line, "event", events[i])) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static void take_of_story(struct reader *reader, json_t *line)
 {
+	static const char *const of_cluster[] = {"ring",  "token",      "member",
+						 "beats", "configured", NULL};
 	struct story *story = reader->context;
 	int64_t at_ms = wall_ms_of(line);
 
@@ -256,7 +237,7 @@ static void take_of_story(struct reader *reader, json_t *line)
 		story->until_ms = at_ms + CONTEXT_AFTER_MS;
 		story->count++;
 		print_line(reader, line);
-	} else if (story->is_fence && is_of_cluster(line)) {
+	} else if (story->is_fence && is_one_of(vrms_field_text(line, "event"), of_cluster)) {
 		if (at_ms <= story->until_ms) {
 			print_line(reader, line);
 		} else {

@@ -158,20 +158,23 @@ static void print_machines(const json_t *vms)
 
 static void print_status(const json_t *reply)
 {
+	bool is_attached = vrms_field_true(reply, "attached");
+
 	printf("node       %s, %s, %s\n", vrms_field_text(reply, "node"),
-	       vrms_field_true(reply, "attached") ? "in the cluster" : "not connected to corosync",
+	       is_attached ? "in the cluster" : "not connected to corosync",
 	       vrms_field_true(reply, "quorate") ? "with quorum" : "without quorum");
-	if (!vrms_field_true(reply, "attached")) {
-		print_tuning(json_object_get(reply, "tuning"));
-		print_machines(json_object_get(reply, "machines"));
-		return;
+
+	if (is_attached) {
+		printf("membership ring %lld, %zu members, formed %s ago\n",
+		       vrms_field_int(reply, "ring"),
+		       json_array_size(json_object_get(reply, "members")),
+		       vrms_units_span(vrms_field_int(reply, "ring_age_ms")).text);
 	}
-	printf("membership ring %lld, %zu members, formed %s ago\n", vrms_field_int(reply, "ring"),
-	       json_array_size(json_object_get(reply, "members")),
-	       vrms_units_span(vrms_field_int(reply, "ring_age_ms")).text);
 	print_tuning(json_object_get(reply, "tuning"));
-	print_members(json_object_get(reply, "members"));
-	print_beats(json_object_get(reply, "beats"));
+	if (is_attached) {
+		print_members(json_object_get(reply, "members"));
+		print_beats(json_object_get(reply, "beats"));
+	}
 	print_machines(json_object_get(reply, "machines"));
 }
 

@@ -33,26 +33,6 @@ void vrms_format_append(struct vrms_format *formatted, const char *format, ...)
 	vrms_utf8_mend(formatted->text);
 }
 
-struct vrms_format vrms_format_span(int64_t ms)
-{
-	static const struct {
-		int64_t below_ms;
-		double unit_ms;
-		int digits;
-		const char *name;
-	} units[] = {
-	    {1000, 1, 0, "ms"},          {120000, 1e3, 1, "s"},        {7200000, 60e3, 0, "min"},
-	    {172800000, 3600e3, 1, "h"}, {INT64_MAX, 86400e3, 1, "d"},
-	};
-	size_t at = 0;
-
-	while (at + 1 < VRMS_COUNT_OF(units) && ms >= units[at].below_ms) {
-		at++;
-	}
-	return vrms_format("%.*f %s", units[at].digits, (double)ms / units[at].unit_ms,
-			   units[at].name);
-}
-
 struct vrms_format vrms_format_date(int64_t time_s)
 {
 	time_t when = (time_t)time_s, now = time(NULL);

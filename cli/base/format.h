@@ -19,7 +19,6 @@ struct vrms_format {
 struct vrms_format vrms_format(const char *format, ...) VRMS_PRINTF(1, 2);
 void vrms_format_append(struct vrms_format *formatted, const char *format, ...) VRMS_PRINTF(2, 3);
 
-struct vrms_format vrms_format_span(int64_t ms); /* "5 ms", "5.0 s", "5 min", "5.0 h", "5.0 d" */
 struct vrms_format vrms_format_date(int64_t time_s);    /* "3 Dec 02:14:07", in local time */
 struct vrms_format vrms_format_vm_count(int64_t count); /* "1 VM", "2 VMs" */
 struct vrms_format vrms_format_percent(const json_t *object,

@@ -35,9 +35,4 @@ json_t *vrms_answer_keep_last(json_t *rows);
 json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argument,
 			int64_t timeout_ms);
 
-/* vrms_overview_read(), with these arguments for the question "host".  With "only", this host's
- * name, no other host is asked and nothing is planned. */
-VRMS_MUST_CHECK int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
-				      struct vrms_error *error);
-
 #endif

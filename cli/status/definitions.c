@@ -2,7 +2,6 @@
 #include "cli/status/definitions.h"
 
 #include <errno.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/status/answers.h"
@@ -43,17 +42,11 @@ static int check_quorum(struct vrms_error *error)
 	return rc;
 }
 
-int vrms_definitions_put(const char *name, const char *xml, json_t **ret_missed,
-			 struct vrms_error *error)
+int vrms_definitions_put(const char *name, const char *xml, struct vrms_error *error)
 {
 	int rc = check_quorum(error);
 
-	return rc < 0 ? rc : vrms_sync_change(&peers, name, xml, ret_missed, error);
-}
-
-int vrms_definitions_remove(const char *name, json_t **ret_missed, struct vrms_error *error)
-{
-	return vrms_definitions_put(name, NULL, ret_missed, error);
+	return rc < 0 ? rc : vrms_sync_change(&peers, name, xml, NULL, error);
 }
 
 int vrms_answer_definitions(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)

@@ -23,11 +23,7 @@
  * Returns 0 when this host has it; -EINVAL (name, XML), -EFBIG, -ECONNREFUSED (no vrmsd runs here),
  * -ENOTCONN (no quorum): nothing was changed then; -EIO (this host could not take it).
  */
-VRMS_MUST_CHECK int vrms_definitions_put(const char *name, const char *xml, json_t **ret_missed,
+VRMS_MUST_CHECK int vrms_definitions_put(const char *name, const char *xml,
 					 struct vrms_error *error);
-
-/* Removes a definition from all hosts, in the same way.  One that is not there is no error. */
-VRMS_MUST_CHECK int vrms_definitions_remove(const char *name, json_t **ret_missed,
-					    struct vrms_error *error);
 
 #endif

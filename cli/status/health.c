@@ -148,26 +148,23 @@ void vrms_health_evaluate(json_t *status, const struct vrms_overview *overview)
 {
 	const json_t *votes = json_object_get(status, "votes");
 	struct vrms_format losses = evaluate_losses(status, overview);
-	struct vrms_format count = vrms_format("%lld of %lld", vrms_field_int(votes, "total"),
-					       vrms_field_int(votes, "expected"));
+	struct vrms_format count =
+	    vrms_format(vrms_field_true(status, "quorate") ? "quorum %lld of %lld"
+							   : "no quorum (%lld of %lld)",
+			vrms_field_int(votes, "total"), vrms_field_int(votes, "expected"));
+	const char *name =
+	    vrms_field_text(status, vrms_field_has(status, "cluster") ? "cluster" : "node");
 	json_t *problems = vrms_health_problems(status, overview);
 	const char *worst = vrms_field_text(json_array_get(problems, 0), "level");
 
 	if (!vrms_field_true(status, "attached") && overview->cib == NULL) {
 		count = vrms_format("in no cluster");
-	} else {
-		count =
-		    vrms_format(vrms_field_true(status, "quorate") ? "quorum %s" : "no quorum (%s)",
-				count.text);
 	}
 	vrms_field_set_text(status, "health",
 			    worst[0] == '\0' || strcmp(worst, "note") == 0 ? "ok" : worst);
 	vrms_field_set_text(status, "verdict",
-			    vrms_format("%s: %s, %s%s",
-					vrms_field_text(status, vrms_field_has(status, "cluster")
-								    ? "cluster"
-								    : "node"),
-					count.text, count_vms(overview).text, losses.text)
+			    vrms_format("%s: %s, %s%s", name, count.text, count_vms(overview).text,
+					losses.text)
 				.text);
 	json_object_set_new(status, "problems", problems);
 }

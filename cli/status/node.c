@@ -127,11 +127,14 @@ int vrms_command_node_show(const struct vrms_call *call, struct vrms_error *erro
 	const struct vrms_status_options *options = call->settings;
 	json_auto_t *status = NULL, *vms = json_array();
 	int rc = vrms_snapshot_take(NULL, &status, error);
-	json_t *host =
-	    rc < 0 ? NULL : find_host(json_object_get(status, "hosts"), call->argv[0], error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_t *host = find_host(json_object_get(status, "hosts"), call->argv[0], error);
 
 	if (host == NULL) {
-		return rc < 0 ? rc : -ENOENT;
+		return -ENOENT;
 	}
 	VRMS_EACH (vm, json_object_get(status, "vms")) {
 		if (vrms_field_is(vm, "host", vrms_field_text(host, "name"))) {

@@ -38,6 +38,13 @@ struct vrms_overview {
 /* Looks at the cluster.  What does not answer is noted in the overview, and is no error.
  * Returns 0, -EINVAL (a CIB that cannot be read) or -ENOMEM; call _done in every case. */
 VRMS_MUST_CHECK int vrms_overview_read(struct vrms_overview *overview, struct vrms_error *error);
+
+/* Does the same with these arguments for the question "host" (cli/status/answers.h).  Two more are
+ * for this side: with "only", which is this host's name, no other host is asked and nothing is
+ * planned, and with "no_daemon" vrmsd is not asked. */
+VRMS_MUST_CHECK int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
+				      struct vrms_error *error);
+
 void vrms_overview_done(struct vrms_overview *overview); /* accepts a zeroed one */
 
 /* The definition in a VM's "config", to be freed; NULL: it cannot be read.  The file may hang. */

@@ -184,19 +184,17 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 	add_daemon(found, status, self);
 	VRMS_EACH_MEMBER (name, row, overview->answers) {
 		json_int_t confirmed_s = vrms_field_int(row, "definitions_s");
+		json_int_t age_s = vrms_field_int(status, "at_s") - confirmed_s;
 
 		if (!vrms_field_is(json_object_get(row, "daemon"), "node", self)) {
 			add_daemon(found, json_object_get(row, "daemon"), name);
 		}
 		if (confirmed_s != 0 &&
 		    vrms_field_int(json_object_get(status, "votes"), "expected") > 1 &&
-		    (is_alone ||
-		     vrms_field_int(status, "at_s") - confirmed_s > DEFINITIONS_OLD_S)) {
+		    (is_alone || age_s > DEFINITIONS_OLD_S)) {
 			add(found, name, "definitions.old", "note", "",
 			    "definitions of VMs as of %s, %s old",
-			    vrms_format_date(confirmed_s).text,
-			    vrms_units_span(1000 * (vrms_field_int(status, "at_s") - confirmed_s))
-				.text);
+			    vrms_format_date(confirmed_s).text, vrms_units_span(1000 * age_s).text);
 		}
 	}
 	VRMS_EACH_MEMBER (name, row, overview->silent) {
@@ -243,19 +241,6 @@ static void add_advice(void *found, const struct vrms_fence_advice *advice)
 	    advice->text);
 }
 
-static void add_fencing(json_t *found, const json_t *status, const struct vrms_cib *cib)
-{
-	struct vrms_fence_ring ring = {0};
-
-	if (cib == NULL) {
-		return;
-	}
-	if (vrms_field_int(json_object_get(status, "votes"), "expected") == 2) {
-		ring = vrms_fence_ring_ask();
-	}
-	vrms_fence_advise(cib, &ring, add_advice, found);
-}
-
 /* The first error of each check, unless the same is said already.  Warnings and notes are left to
  * "vrms doctor": they would fill the screen. */
 static void add_doctor(json_t *found, const json_t *findings)
@@ -288,7 +273,13 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	json_t *problems = json_array();
 
 	add_cluster(found, status, overview);
-	add_fencing(found, status, overview->cib);
+	if (overview->cib != NULL) {
+		bool is_pair = vrms_field_int(json_object_get(status, "votes"), "expected") == 2;
+		struct vrms_fence_ring ring =
+		    is_pair ? vrms_fence_ring_ask() : (struct vrms_fence_ring){0};
+
+		vrms_fence_advise(overview->cib, &ring, add_advice, found);
+	}
 	add_hosts(found, status, overview);
 	add_vms(found, overview);
 	add_doctor(found, json_object_get(json_object_get(status, "checkup"), "findings"));
@@ -301,11 +292,10 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 				continue;
 			}
 			if (json_array_size(names) > 0) {
-				vrms_field_set_text(
-				    problem, "text",
-				    vrms_format("%s: %s", vrms_format_list(names, NAMES_SHOWN).text,
-						text)
-					.text);
+				struct vrms_format list = vrms_format_list(names, NAMES_SHOWN);
+
+				vrms_format_append(&list, ": %s", text);
+				vrms_field_set_text(problem, "text", list.text);
 			}
 			json_array_append(problems, problem);
 		}

@@ -107,7 +107,7 @@ static int write_file(struct vrms_task *task, const char *path, const char *xml)
 	struct stat status;
 
 	if (name != NULL) {
-		return vrms_definitions_put(name, xml, NULL, task->error);
+		return vrms_definitions_put(name, xml, task->error);
 	}
 	if (xml == NULL) {
 		return unlink(path) < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
