@@ -18,7 +18,7 @@ static bool is_ours(virDomainPtr domain)
 			       strstr(xml, "/" VRMS_BACKUP_JOB_NAMED) != NULL);
 }
 
-/* The backup, or its guard, removes its checkpoints as soon as its reads fail. */
+/* vrms-backup, or its guard process, removes the checkpoints as soon as its reads fail. */
 static bool has_left(virDomainPtr domain)
 {
 	return !is_ours(domain) && virDomainListAllCheckpoints(domain, NULL, 0) <= 0;

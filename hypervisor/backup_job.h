@@ -1,5 +1,7 @@
-/* backup_job.h - a backup that vrms-backup has under way, as others see it: it can be repeated,
- * what comes in its way cannot.
+/* backup_job.h - recognizes and aborts a backup job that vrms-backup has started in libvirt.
+ *
+ * Such a job blocks other work on the VM, for example a migration.  The backup gives way, because
+ * it can be repeated later.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,13 +10,14 @@
 
 #include <libvirt/libvirt.h>
 
-/* The name of the socket through which such a backup is read; no other tool's has it. */
+/* vrms-backup reads a backup through a socket of this name, which no other tool uses. */
 #define VRMS_BACKUP_JOB_SOCKET "vrms.nbd"
-/* Or this with the VM's name behind it, where AppArmor allows no other. */
+/* Where AppArmor forbids that name, the socket has this prefix followed by the VM's name. */
 #define VRMS_BACKUP_JOB_NAMED "vrms.tunnelmigrate.dest."
 
-/* Ends the VM's backup if it is ours, and waits until what it had in libvirt is gone, which is in
- * the way of a migration.  Another tool's job is left alone. */
+/* Aborts the VM's backup job if vrms-backup has started it.  It then waits until the job and its
+ * checkpoints are gone from libvirt, because they would block a migration.  The job of another tool
+ * is left alone. */
 void vrms_backup_job_end(virDomainPtr domain);
 
 #endif

@@ -33,10 +33,10 @@ void vrms_domain_drive_done(struct vrms_domain_drive *drive)
 	memset(drive, 0, sizeof(*drive));
 }
 
-/* Where QEMU's programs find a disk that is on the network, by libvirt's protocol name. */
+/* The network protocols, by libvirt's names, for which QEMU's tools accept a URI. */
 static const struct {
 	const char *protocol, *port;
-	const char *suffix; /* of a name that has no '/' */
+	const char *suffix; /* appended to a name that has no '/' */
 } networks[] = {
     {"nbd", "10809", ""},
     {"iscsi", "3260", "/0"},
@@ -70,7 +70,8 @@ static char *print_uri(const xmlNode *source, size_t row)
 	return length < 0 ? NULL : uri;
 }
 
-/* "" where a URI alone does not do: other protocols, passwords, TLS. */
+/* Returns "" when a URI alone is not enough to open the disk: with other protocols, a password or
+ * TLS. */
 static char *network_uri(const xmlNode *source)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(networks); i++) {
@@ -83,7 +84,7 @@ static char *network_uri(const xmlNode *source)
 	return strdup("");
 }
 
-/* node: <disk> or <backingStore>, which have the same type and <source>. */
+/* The node is a <disk> or a <backingStore>; both have a type and a <source> of the same form. */
 static char *read_path(const xmlNode *node)
 {
 	const xmlNode *source = vrms_xml_child(node, "source");

@@ -1,4 +1,5 @@
-/* domain_drive.h - a disk device of a domain: what it is, where it lies, what lies below it.
+/* domain_drive.h - reads one <disk> of a domain's XML: the kind of device, its source and its
+ * backing chain.  The agent, the backup and the commands all find a VM's disks through it.
  *
  * Source: libvirt's formatdomain, "Hard drives, floppy disks, CDROMs".
  *
@@ -20,13 +21,16 @@ struct vrms_domain_drive {
 	enum vrms_drive_device device;
 	char *target; /* "vda" */
 	char *type;   /* of its source: "file", "block", "network", "volume", ... */
-	char *path;   /* of a file or a block device; nbd: or iscsi: URI; "" elsewhere or empty */
-	char *format; /* of the driver: "qcow2", "raw"; "" not said */
+	/* The path of a file or a block device, or an nbd: or iscsi: URI.  It is "" for other
+	 * sources and for an empty drive. */
+	char *path;
+	char *format;        /* "qcow2", "raw" and so on; "" when the XML names no format */
 	char *pool, *volume; /* of type "volume" */
-	char **below; /* paths of the images under it, as far as it is said; NULL-terminated */
+	/* The paths of the backing chain, as far as the XML lists it; NULL-terminated. */
+	char **below;
 	bool has_source;
 	bool is_readonly;
-	bool is_encrypted; /* in the image; what QEMU reads of it is plain */
+	bool is_encrypted; /* the image is encrypted, and QEMU decrypts it when it reads */
 };
 
 void vrms_domain_drive_done(struct vrms_domain_drive *drive); /* accepts a zeroed one */

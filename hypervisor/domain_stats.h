@@ -1,6 +1,7 @@
-/* domain_stats.h - the domains of one libvirt with their sizes, processor times and jobs.
+/* domain_stats.h - lists the domains of one libvirt as JSON, with their sizes, processor times and
+ * jobs.
  *
- * Both calls wait as long as libvirt does.
+ * The queries have no time limit of their own; they wait as long as libvirt does.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,16 +11,16 @@
 #include <jansson.h>
 #include <libvirt/libvirt.h>
 
-/* {name: {id, state, trouble, memory_bytes, cpus, cpu_ms}}; NULL: libvirt has failed.
+/* Returns {name: {id, state, trouble, memory_bytes, cpus, cpu_ms}}, or NULL when libvirt has
+ * failed.
  *
- * state: running, paused, stopped, or failed with its trouble.  Asks no QEMU, so one that hangs
- * holds nothing up.
- * flags: virConnectListAllDomainsFlags.
- */
+ * The state is running, paused, stopped or failed, and `trouble` describes a failure.  No QEMU is
+ * asked, so one that hangs does not delay the answer.
+ * flags: virConnectListAllDomainsFlags. */
 json_t *vrms_domain_stats_query(virConnectPtr connection, unsigned int flags);
 
-/* [{vm, kind, elapsed_ms, total_bytes, left_bytes}] of the migrations that leave this host, and of
- * its backups, saves, snapshots and dumps.  Source: virDomainGetJobStats(). */
+/* Returns [{vm, kind, elapsed_ms, total_bytes, left_bytes}] for the outgoing migrations, backups,
+ * saves, snapshots and dumps of this host.  Source: virDomainGetJobStats(). */
 json_t *vrms_domain_stats_jobs(virConnectPtr connection);
 
 /* The `kind` of such a job by its virDomainJobOperation; NULL for other operations. */

@@ -8,7 +8,8 @@
 
 /* --- Definitions ---------------------------------------------------------------------------- */
 
-/* The next start by libvirt would put that memory over disks that have gone on. */
+/* If the managed save stayed, libvirt's next start would resume old memory on disks that have
+ * changed since. */
 static int remove_saved_memory(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
 	if (virDomainHasManagedSaveImage(domain, 0) != 1 ||
@@ -19,7 +20,8 @@ static int remove_saved_memory(struct vrms_libvirt_call *call, virDomainPtr doma
 	return vrms_error_wrap(&call->job.error, -ENOTEMPTY, "its saved memory");
 }
 
-/* A driver without TPM state, or an older libvirt, refuses its flag. */
+/* A driver without TPM state, or an older libvirt, rejects VIR_DOMAIN_UNDEFINE_KEEP_TPM.  The call
+ * is then repeated without that flag. */
 static int on_undefine(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
 	int rc = remove_saved_memory(call, domain);
@@ -95,8 +97,9 @@ static int forbid_autostart(struct vrms_hypervisor *hypervisor, const char *uuid
 
 /* --- Marks ---------------------------------------------------------------------------------- */
 
-/* An element of our own in the live definition's <metadata>.  Libvirt keeps one for each name
- * space and sends it along.  Source: formatdomain, "General metadata". */
+/* A mark names a domain's Pacemaker resource.  It is an element in the <metadata> of the live
+ * definition.  Libvirt keeps one element for each namespace and migrates it with the domain.
+ * Source: formatdomain, "General metadata". */
 enum { MARK_BYTES = 512 };
 
 /* Pacemaker's names hold nothing that XML would have to escape. */

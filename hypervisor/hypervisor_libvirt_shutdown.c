@@ -6,8 +6,8 @@
 #include "hypervisor/libvirt_call.h"
 #include "hypervisor/libvirt_connect.h"
 
-/* Asking by the guest's agent returns when the guest has ended, or after a minute: the agent does
- * not answer this one.  So it has a thread and a connection of its own.
+/* The guest agent does not answer a request to shut down, so libvirt's call returns only when the
+ * guest has ended, or after a minute.  The call therefore has its own thread and connection.
  * Source: qemuAgentShutdown(), VIR_DOMAIN_QEMU_AGENT_COMMAND_SHUTDOWN. */
 struct shutdown_job {
 	struct vrms_worker_job job; /* first */
@@ -21,8 +21,8 @@ static void free_shutdown(struct vrms_worker_job *job)
 	free(job);
 }
 
-/* Of a guest that is described to boot again after a power-off, libvirt makes a reboot out of a
- * shutdown.  Source: qemuDomainShutdownFlags(), onPoweroff. */
+/* If the definition says that the guest restarts after a power-off, libvirt turns a shutdown into a
+ * reboot.  Source: qemuDomainShutdownFlags(), onPoweroff. */
 static void let_it_stay_off(virDomainPtr domain)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);
@@ -49,7 +49,8 @@ static int run_shutdown(struct vrms_worker_job *job)
 	return vrms_libvirt_run_separately(shutdown->uri, &shutdown->id, job, shut_down);
 }
 
-/* *ret_is_done: it had ended, and its outcome is the return value. */
+/* Waits for the pending request.  If it has ended, *ret_is_done is set and its result is
+ * returned. */
 static int collect(struct vrms_libvirt *libvirt, int64_t deadline_ms, bool *ret_is_done,
 		   struct vrms_error *error)
 {

@@ -3,7 +3,7 @@
 
 #include "common/cleanup.h"
 
-/* Called for what auth.conf does not have.  Source: remoteAuthInteract() of libvirt. */
+/* libvirt calls this for credentials that auth.conf lacks.  Source: remoteAuthInteract(). */
 static int ask_nobody(virConnectCredentialPtr credentials, unsigned int count, void *context)
 {
 	(void)credentials;

@@ -1,4 +1,5 @@
-/* libvirt_connect.h - a connection to libvirt for programs that nobody sits in front of.
+/* libvirt_connect.h - connects to libvirt for programs that run unattended and so cannot ask
+ * anybody for a password.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,15 +8,15 @@
 
 #include <libvirt/libvirt.h>
 
-/* Connects, and logs in with what libvirt's auth.conf has for the host; nobody is ever asked.
+/* Connects, and logs in with the credentials that libvirt's auth.conf has for the host.
  *
- * uri:   NULL: libvirt's default.
+ * uri: NULL for libvirt's default.
  * flags: virConnectFlags.
- * Returns NULL with libvirt's error set.
- */
+ * Returns the connection, or NULL with libvirt's error set. */
 virConnectPtr vrms_libvirt_connect_to(const char *uri, unsigned int flags);
 
-/* As that, to look only; where libvirt has no socket for those who only look, by the other one. */
+/* Connects read-only.  If that fails, as it does where libvirt has no read-only socket, it opens an
+ * ordinary connection. */
 virConnectPtr vrms_libvirt_connect_reader(const char *uri);
 
 #endif

@@ -1,4 +1,5 @@
-/* libvirt_versions.h - numbers that newer daemons of libvirt send and the headers of 9.0 lack.
+/* libvirt_versions.h - defines numbers that newer libvirt daemons send and that the headers of
+ * libvirt 9.0 lack, so that a build with those headers understands them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -48,7 +48,7 @@ char *vrms_lvm_join(const json_t *texts, const char *prefix, const char *between
 	return joined;
 }
 
-/* The cause is seldom in the last line, so all but the warnings are told. */
+/* LVM seldom names the cause in its last line, so the error has all lines except the warnings. */
 static int set_error(const char *command, const struct vrms_child_result *result,
 		     struct vrms_error *error)
 {
@@ -80,8 +80,9 @@ static void note_call(const char *const *arguments, int64_t took_ms, int exit_co
 	vrms_lvm_note("lvm", text);
 }
 
-/* --devices overrides the host's filters.  Hints are this host's memory of what others change.
- * The seat is standard input, for lvm closes all other descriptors (_close_stray_fds()). */
+/* --devices overrides the host's filters.  Hints are switched off, because they cache on this host
+ * what other hosts may change.  The host lock is passed as standard input, because lvm closes all
+ * other descriptors (_close_stray_fds()). */
 static int call(const json_t *devices, const char *const *arguments, int host_lock_fd,
 		struct vrms_child_result *result, struct vrms_error *error)
 {
@@ -120,7 +121,8 @@ int vrms_lvm_run(const json_t *devices, const char *const *arguments, int host_l
 	return call(devices, arguments, host_lock_fd, &result, error);
 }
 
-/* A reader has no lock, and may meet a half-written header (xapi-project/sm, pull request 561). */
+/* A reader holds no lock and may find a half-written header, so a failed report is repeated
+ * (xapi-project/sm, pull request 561). */
 int vrms_lvm_report(const json_t *devices, const char *command, const char *fields,
 		    const char *group, json_t **ret_rows, struct vrms_error *error)
 {

@@ -105,7 +105,8 @@ int vrms_lv_read(const char *path, struct vrms_lv *ret_lv, struct vrms_error *er
 			      path, VRMS_LV_NAME_MAX);
 }
 
-/* By "qemu-img measure" the tables of 1 TiB take 168 MB, and each bitmap 2.1 MB. */
+/* According to "qemu-img measure", the tables of a 1 TiB image take 168 MB and each bitmap 2.1
+ * MB. */
 uint64_t vrms_lv_bytes_for(uint64_t disk_bytes)
 {
 	const uint64_t mib = 1 << 20;

@@ -1,7 +1,8 @@
-/* group.h - the shared volume groups that this host knows, and the names of their volumes.
+/* group.h - records which shared volume groups this host knows, and parses the names of their
+ * volumes.
  *
- * A group is a file, VRMS_CONFDIR/storage/GROUP.json: {"devices": [PATH, ...]}.  A volume is known
- * by its path, /dev/GROUP/NAME; LVM's other groups are none of ours.
+ * Each group has a file VRMS_CONFDIR/storage/GROUP.json with {"devices": [PATH, ...]}.  A volume is
+ * identified by its path, /dev/GROUP/NAME.  VRMS leaves all other volume groups alone.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,7 +16,7 @@
 
 #include "common/error.h"
 
-/* device-mapper's name has both with doubled dashes, in 127 bytes. */
+/* A device-mapper name holds both names, with each dash doubled, in at most 127 bytes. */
 enum { VRMS_VG_NAME_MAX = 20, VRMS_LV_NAME_MAX = 42 };
 
 struct vrms_lv {
@@ -23,37 +24,42 @@ struct vrms_lv {
 	char mapping[128]; /* device-mapper's name */
 };
 
-/* Letters, digits, and behind the first also "_", "-" and ".".  Returns 0 or -EINVAL. */
+/* A name consists of letters and digits, and after its first character also of "_", "-" and ".".
+ * Returns 0 or -EINVAL. */
 VRMS_MUST_CHECK int vrms_vg_check_name(const char *name, size_t length_max,
 				       struct vrms_error *error);
 
-/* Takes a path apart, whether or not there is such a group; false: it has another form. */
+/* Splits /dev/GROUP/NAME, whether or not the group exists.  Returns false for any other form. */
 bool vrms_lv_parse(const char *path, struct vrms_lv *ret_lv);
 
-/* The path of the volume that has this mapping, as a new string; NULL: it is no volume's name. */
+/* Returns the path that belongs to a device-mapper name as a new string, or NULL when the name is
+ * not that of a volume. */
 json_t *vrms_lv_path_of(const char *mapping);
 
-/* Is the path in one of this host's groups?  Does not look at the LUNs. */
+/* Is the path in one of this host's groups?  The LUNs are not read for this. */
 bool vrms_lv_is(const char *path);
 
-/* Takes such a path apart.  -EINVAL: it is none. */
+/* Splits a path for which vrms_lv_is() holds.  Returns -EINVAL for any other. */
 VRMS_MUST_CHECK int vrms_lv_read(const char *path, struct vrms_lv *ret_lv,
 				 struct vrms_error *error);
 
-/* Bytes of a volume in which a qcow2 image of so many fits when it is full, bitmaps included. */
+/* Returns the size of a volume that can hold a full qcow2 image of this virtual size, including its
+ * bitmaps. */
 uint64_t vrms_lv_bytes_for(uint64_t disk_bytes);
 
-/* A new array of the groups' names, sorted. */
+/* Returns the sorted names of the groups as a new array. */
 json_t *vrms_vg_names(void);
 bool vrms_vg_is_any(void);
 
-/* Appends the group's devices to the array.  -ENOENT: no such group; -EINVAL: its name or file. */
+/* Appends the group's devices to the array.
+ * Errors: -ENOENT when there is no such group, -EINVAL when its name or its file is not valid. */
 VRMS_MUST_CHECK int vrms_vg_devices(const char *group, json_t *devices, struct vrms_error *error);
 
-/* Paths that LVM can be given, and that outlast a reboot.  Returns 0 or -EINVAL. */
+/* Checks that LVM accepts the paths and that they stay the same over a reboot.
+ * Returns 0 or -EINVAL. */
 VRMS_MUST_CHECK int vrms_vg_check_devices(const json_t *devices, struct vrms_error *error);
 
-/* Writes the group's file; without devices it is removed. */
+/* Writes the group's file, or removes it when there are no devices. */
 VRMS_MUST_CHECK int vrms_vg_store(const char *group, json_t *devices, struct vrms_error *error);
 
 #endif

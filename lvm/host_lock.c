@@ -13,7 +13,8 @@
 
 enum { AT_WRITER, AT_GATE, AT_VOLUMES };
 
-/* FNV-1a.  Two volumes with one byte would only keep each other mapped for longer. */
+/* The hash is FNV-1a.  Two volumes that share a byte would only keep each other mapped for
+ * longer. */
 static off_t byte_of(const char *path)
 {
 	uint32_t hash = 2166136261U;

@@ -1,7 +1,8 @@
-/* host_lock.h - which processes of this one host write metadata, or use a volume.
+/* host_lock.h - coordinates the processes of one host that write LVM's metadata or use a volume.
  *
- * These are locks on bytes of a file in /run, which end with the last descriptor (fcntl(2), "Open
- * file description locks").  They say nothing to other hosts: quorum/core/vg_lock.h does.
+ * The locks are on single bytes of a file in /run.  They end when their last descriptor is closed
+ * (fcntl(2), "Open file description locks"), so a process that dies leaves none behind.  They have
+ * no effect on other hosts; quorum/core/vg_lock.h is the lock between hosts.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,21 +13,25 @@
 
 #include "common/error.h"
 
-/* A descriptor that has nothing yet, or a negative errno.  Closing it gives everything up. */
+/* Returns a descriptor that holds no lock yet, or a negative errno.  Closing it releases all its
+ * locks. */
 VRMS_MUST_CHECK int vrms_host_lock_open(struct vrms_error *error);
 
-/* Takes the seat of this host's one writer; false: another has it. */
+/* Makes the caller this host's only writer of metadata.  Returns false when there is another. */
 bool vrms_host_lock_take_writer(int fd);
-bool vrms_host_lock_has_writer(void); /* true also when that cannot be told */
+bool vrms_host_lock_has_writer(void); /* also true when that cannot be found out */
 
-/* Counts as a user of the volume at this path from now on.  Waits while it is being unmapped. */
+/* Makes the caller a user of the volume at this path.  It waits while the volume is being
+ * unmapped. */
 VRMS_MUST_CHECK int vrms_host_lock_share_volume(int fd, const char *path, struct vrms_error *error);
 
-/* Becomes the volume's only user, until vrms_host_lock_share_volume(); false: it has others. */
+/* Makes the caller the volume's only user, until it calls vrms_host_lock_share_volume().  Returns
+ * false when the volume has other users. */
 bool vrms_host_lock_own_volume(int fd, const char *path);
 
-/* Activations share this gate and a refresh has it alone, so no activation that has read the old
- * size ends behind the refresh.  Waits; returns a descriptor, or a negative errno. */
+/* Waits for a lock that activations share and that a refresh holds alone.  So an activation that
+ * has read a volume's old size cannot finish after the refresh.
+ * Returns a descriptor that holds the lock, or a negative errno. */
 VRMS_MUST_CHECK int vrms_host_lock_enter_gate(bool is_alone, struct vrms_error *error);
 
 #endif

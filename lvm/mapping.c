@@ -73,7 +73,8 @@ int vrms_lv_mappings(json_t **ret_mappings, struct vrms_error *error)
 	return list_mappings(VRMS_LV_UNMAP_MS, ret_mappings, error);
 }
 
-/* Not by lvchange, which hangs without the LUNs and does not know a volume that is gone.
+/* This uses dmsetup, because lvchange hangs without the LUNs and does not know a volume that has
+ * been removed.
  * retries: udev opens a device for a moment after its last writer has closed it. */
 static int remove_mapping(const struct vrms_lv *lv, bool retries, int64_t timeout_ms,
 			  struct vrms_error *error)
@@ -123,7 +124,7 @@ int vrms_lv_unmap_all(struct vrms_error *error)
 	return rc;
 }
 
-/* True: it stays, for somebody uses it. */
+/* Returns true when the old mapping stays because somebody uses it. */
 static bool drop_old_mapping(const struct vrms_lv_use *use, const char *path,
 			     const struct vrms_lv *lv)
 {
@@ -136,7 +137,8 @@ static bool drop_old_mapping(const struct vrms_lv_use *use, const char *path,
 	return vrms_host_lock_share_volume(use->host_lock_fd, path, NULL) < 0 || stays;
 }
 
-/* The tag is checked by the very reading that maps.  A failed reading is repeated: lvm/call.c. */
+/* lvchange checks the tag in the same reading of the metadata from which it maps the volume.  A
+ * failure is repeated once, for the reason given at vrms_lvm_report(). */
 static int change(const struct vrms_lv_use *use, const json_t *devices, const char *tag,
 		  const char *how, struct vrms_error *error)
 {
@@ -149,7 +151,7 @@ static int change(const struct vrms_lv_use *use, const json_t *devices, const ch
 	return rc == -EIO ? vrms_lvm_run(devices, arguments, use->host_lock_fd, error) : rc;
 }
 
-/* lvchange succeeds when it selects nothing. */
+/* lvchange also succeeds when it selects nothing, so the devices themselves are checked. */
 static int check_mapped(const struct vrms_lv_use *use, struct vrms_error *error)
 {
 	VRMS_EACH (path, use->paths) {
@@ -219,8 +221,8 @@ void vrms_lv_use_leave(struct vrms_lv_use *use)
 	}
 }
 
-/* A mapping that stays does no harm: it is renewed before its next use, and asked about before the
- * volume is freed. */
+/* A mapping that stays does no harm.  It is renewed before its next use, and the volume is freed
+ * only when no host maps it. */
 void vrms_lv_use_done(struct vrms_lv_use *use)
 {
 	json_auto_t *paths = json_incref(use->paths);

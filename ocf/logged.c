@@ -26,8 +26,8 @@ void vrms_ocf_logged_begin(struct vrms_ocf_logged *logged, const struct vrms_ocf
 	    size == sizeof(logged->repeats)) {
 		memcpy(&logged->repeats, bytes, size);
 	}
-	/* Older lines are not the last monitor's: the resource was stopped, or its front answered.
-	 */
+	/* Older lines do not come from the previous interval: the resource was stopped in between,
+	 * or the agent's fast path answered. */
 	vrms_repeats_keep_since(&logged->repeats,
 				logged->began_ms - call->interval_ms - call->timeout_ms);
 	vrms_log_fold(&logged->repeats);

@@ -1,6 +1,7 @@
-/* logged.h - what a recurring monitor has logged, kept for the next one in a file of HA_RSCTMP.
+/* logged.h - keeps a recurring monitor from logging the same lines at every interval.
  *
- * Where that file cannot be written, each monitor logs all its lines.
+ * Each monitor is a new process, so it stores the lines that it has logged in a file in HA_RSCTMP
+ * for the next one.  If that file cannot be written, each monitor logs all its lines.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -18,7 +19,7 @@ struct vrms_ocf_logged {
 	int64_t began_ms;
 };
 
-/* From now on the log leaves out what the monitor before this one has logged. */
+/* From now on the log leaves out the lines that the previous monitor has logged. */
 void vrms_ocf_logged_begin(struct vrms_ocf_logged *logged, const struct vrms_ocf_call *call);
 
 /* Keeps this monitor's lines for the next one. */

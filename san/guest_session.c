@@ -14,8 +14,10 @@ enum {
 	KIND_SHIFT = 32,
 	SOON_MS = 20,
 	AGAIN_MS = 500,
-	HOLD_MS = 120000,      /* as open-iscsi's replacement_timeout */
-	SHORT_HOLD_MS = 15000, /* for a key that only a monitor of SanLun would bring back */
+	HOLD_MS = 120000, /* as open-iscsi's replacement_timeout */
+	/* This applies without the re-registration process, when only a monitor of SanLun would
+	 * bring the node's key back. */
+	SHORT_HOLD_MS = 15000,
 	QUICK_TRIES = 3,
 };
 
@@ -24,8 +26,9 @@ struct vrms_guest_command {
 	struct scsi_task *task;
 	iscsi_command_cb done;
 	void *context;
-	struct iscsi_data data; /* until it is sent: libiscsi puts it into the task then */
-	int64_t since_ms;       /* its first trouble; 0: none */
+	/* kept until the command is sent; then libiscsi puts it into the task */
+	struct iscsi_data data;
+	int64_t since_ms; /* when it was first held back; 0: never */
 	int64_t due_ms;
 	TAILQ_ENTRY(vrms_guest_command) link;
 };
@@ -94,7 +97,7 @@ static void stop_writing(struct vrms_guest_session *session, const char *why)
 
 struct found_keys {
 	bool has_node, has_marker;
-	bool is_blank; /* none but guests' keys, which reserve nothing */
+	bool is_blank; /* the LUN has only guests' keys, which reserve nothing */
 };
 
 /* Source: SPC-4, READ KEYS: generation, length, keys. */
@@ -119,7 +122,8 @@ static void take_keys(struct vrms_guest_session *session, const struct scsi_task
 {
 	struct vrms_san_key_file now = session->keys;
 
-	/* Read after the keys: the host begins a new term before it registers again. */
+	/* The file is read after the keys, because a host that was fenced raises its fence epoch
+	 * before it registers again. */
 	if (vrms_san_key_file_read(session->key_path, &now) == 0 &&
 	    now.fence_epoch != session->keys.fence_epoch) {
 		stop_writing(session, "this node was fenced after the guest had started");
@@ -199,7 +203,8 @@ static void on_own_answer(struct iscsi_context *iscsi, int status, void *task, v
 
 static void send_own_command(struct vrms_guest_session *session)
 {
-	/* With APTPL also when the key goes: the last REGISTER decides for the whole LUN. */
+	/* APTPL is also set when the key is removed, because the last REGISTER decides the
+	 * persistence of all keys on the LUN. */
 	struct scsi_persistent_reserve_out_basic data = {
 	    .service_action_reservation_key =
 		session->state == VRMS_GUEST_REGISTERING ? session->keys.guests : 0,
@@ -252,7 +257,7 @@ static void hold(struct vrms_guest_command *command, int64_t pause_ms)
 	TAILQ_INSERT_TAIL(&command->session->held, command, link);
 }
 
-/* As libiscsi does before it sends a task again (iscsi_reconnect_cb()). */
+/* Resets the task as libiscsi does before it sends a task again (iscsi_reconnect_cb()). */
 static void rewind_task(struct scsi_task *task)
 {
 	free(task->datain.data);
@@ -262,9 +267,9 @@ static void rewind_task(struct scsi_task *task)
 	task->iovector_in.consumed = task->iovector_out.consumed = 0;
 }
 
-/* QEMU repeats a command seven times, after random pauses that may add up to a few seconds, and
- * most answers with sense data without a pause or not at all (iscsi_co_generic_cb()).  The first
- * tries are left to QEMU, which is quicker. */
+/* QEMU retries a command seven times, after random pauses that may add up to a few seconds.  Most
+ * answers with sense data it retries without a pause or not at all (iscsi_co_generic_cb()).  The
+ * first retries are left to QEMU, which is quicker. */
 static bool is_for_qemu(struct vrms_guest_session *session, int status,
 			const struct scsi_task *task)
 {
@@ -285,7 +290,8 @@ static void on_answer(struct iscsi_context *iscsi, int status, void *task, void 
 	(void)task;
 	if (is_transient(sense.answer) && !is_for_qemu(session, status, command->task) &&
 	    (command->since_ms == 0 || vrms_now_ms() - command->since_ms < HOLD_MS)) {
-		bool is_first = command->since_ms == 0; /* under load that is no news */
+		/* One busy answer is normal under load, and is not logged. */
+		bool is_first = command->since_ms == 0;
 
 		if (!is_first) {
 			begin_wait(session, sense.text);
@@ -356,7 +362,8 @@ int vrms_guest_submit(struct vrms_guest_session *session, struct scsi_task *task
 	return 0;
 }
 
-/* Without a connection QEMU waits for ever, and so do its writes here. */
+/* QEMU waits for ever while there is no connection, so that time does not count for a held write
+ * either. */
 static bool must_fail(struct vrms_guest_command *command, int64_t now_ms)
 {
 	const struct vrms_guest_session *session = command->session;

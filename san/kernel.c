@@ -32,7 +32,7 @@ static bool attribute_begins(dev_t device, const char *attribute, const char *pr
 	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* pattern: below the device's folder. */
+/* The pattern is relative to the device's directory in sysfs. */
 static void list(dev_t device, const char *pattern, glob_t *found)
 {
 	char path[PATH_MAX];
@@ -42,7 +42,7 @@ static void list(dev_t device, const char *pattern, glob_t *found)
 	(void)glob(path, 0, NULL, found);
 }
 
-/* Of the device with this folder in sysfs; 0: it has just gone. */
+/* Returns the number of the device that has this directory in sysfs, or 0 if it has just gone. */
 static dev_t number_of(const char *folder)
 {
 	char path[PATH_MAX];
@@ -52,7 +52,7 @@ static dev_t number_of(const char *folder)
 	return stat(path, &status) == 0 ? status.st_rdev : 0;
 }
 
-/* False: the kernel does not tell, as for a path that is being deleted. */
+/* Returns false when the kernel reports no wwid, as for a path that is being deleted. */
 static bool read_id(dev_t device, char id[VRMS_ISCSI_ID_BYTES])
 {
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_device_attribute(device, "device/wwid");
@@ -100,7 +100,8 @@ int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device, struct vrms
 		list(number, "slaves/*", &found);
 	} else if (attribute_begins(number, "device/scsi_level", "")) {
 		list(number, "holders/*", &found);
-		/* A link may point to one path of several: the others need the key, too. */
+		/* A link may point to one path of a multipath device.  Its other paths need the
+		 * key, too. */
 		dev_t holder = found.gl_pathc == 1 ? number_of(found.gl_pathv[0]) : 0;
 		bool is_part = attribute_begins(holder, "dm/uuid", "mpath-");
 
@@ -140,8 +141,9 @@ char *vrms_kernel_find_volume(const char *device)
 
 /* ---- commands */
 
-/* A status of the target counts also where the kernel has added one of its own, as it does to a
- * conflict (scsi_decide_disposition()).  Sense data: SPC-4, descriptor and fixed format. */
+/* The target's status counts even when the kernel has added a status of its own, as it does for a
+ * reservation conflict (scsi_decide_disposition()).  Sense data come in descriptor or in fixed
+ * format (SPC-4). */
 static struct vrms_sense decode_sense(const struct sg_io_hdr *io)
 {
 	const unsigned char *sense = io->sbp;
@@ -153,8 +155,9 @@ static struct vrms_sense decode_sense(const struct sg_io_hdr *io)
 			     : vrms_sense_of(status, sense[2] & 0xf, sense[12] << 8 | sense[13]);
 }
 
-/* A name and a number that the kernel has given to another LUN meanwhile are no path any more.
- * Not for writing: udev would probe the disk after each close. */
+/* The wwid is compared again, because the kernel may have given the path's name and number to
+ * another LUN meanwhile.  The path is opened read-only, because udev would otherwise probe the disk
+ * after each close. */
 static int open_path(const struct vrms_kernel_lun *lun, const struct vrms_kernel_path *path)
 {
 	char name[PATH_MAX], id[VRMS_ISCSI_ID_BYTES];
@@ -168,7 +171,7 @@ static int open_path(const struct vrms_kernel_lun *lun, const struct vrms_kernel
 		   : open(name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
-/* io: has command and data; gets .resid. */
+/* The caller sets the command and the data in `io`, and gets .resid back. */
 static enum vrms_pr_answer run(struct vrms_kernel_lun *lun, unsigned index, struct sg_io_hdr *io,
 			       struct vrms_error *error)
 {
@@ -207,7 +210,7 @@ static enum vrms_pr_answer run(struct vrms_kernel_lun *lun, unsigned index, stru
 	return sense.answer;
 }
 
-/* A key that was cut off might be the victim's. */
+/* A truncated answer is an error, because a missing key might be that of the node to be fenced. */
 static enum vrms_pr_answer reserve_in(struct vrms_kernel_lun *lun, unsigned path, int action,
 				      unsigned char data[IN_BYTES], struct vrms_error *error)
 {
@@ -226,7 +229,8 @@ static enum vrms_pr_answer reserve_in(struct vrms_kernel_lun *lun, unsigned path
 	return answer;
 }
 
-/* The keys last: none that is missing then can have slipped in before the reservation. */
+/* The keys are read after the reservation.  In the other order a node could register and the LUN be
+ * reserved between the two reads, and the view would wrongly show that node as shut out. */
 static enum vrms_pr_answer read_keys_over(struct vrms_kernel_lun *lun, unsigned path,
 					  struct vrms_pr_view *ret_view, struct vrms_error *error)
 {

@@ -1,8 +1,9 @@
-/* kernel.h - a LUN that the kernel holds, spoken to by SG_IO over each of its paths.
+/* kernel.h - sends reservation commands and reads to a LUN that the kernel holds, by SG_IO over
+ * each of its paths.
  *
- * Never over the multipath device itself, which would pick one path, or queue the command.  A path
- * that the kernel knows to be down is passed over; one that has just died takes as long as the
- * kernel's error handling does.  Needs CAP_SYS_RAWIO.
+ * The multipath device itself is never used, because it would pick one path or queue the command. A
+ * path that the kernel knows to be down is skipped.  A command on a path that has just died takes
+ * as long as the kernel's error handling does.  The caller needs CAP_SYS_RAWIO.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,7 +20,7 @@
 
 enum { VRMS_KERNEL_PATHS_MAX = 32 };
 
-/* Begin with zeros and .timeout_ms.  Holds nothing open. */
+/* The caller zeroes it and sets timeout_ms.  It holds no open descriptors. */
 struct vrms_kernel_lun {
 	int64_t timeout_ms; /* of each command */
 	unsigned count;
@@ -31,12 +32,13 @@ struct vrms_kernel_lun {
 	char id[VRMS_ISCSI_ID_BYTES]; /* the kernel's wwid, with "_" for blanks */
 };
 
-/* Adds a SCSI disk, or the present paths of a multipath device.
- * -ENODEV: it is not there; -EINVAL: it is something else; -ESTALE: the paths are of two LUNs. */
+/* Adds a SCSI disk, or the current paths of a multipath device.
+ * Errors: -ENODEV when the device is missing, -EINVAL when it is of another kind, -ESTALE when the
+ * paths lead to different LUNs. */
 VRMS_MUST_CHECK int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device,
 				    struct vrms_error *error);
 
-/* Keys and reservation, over the first path that answers. */
+/* Reads the keys and the reservation over the first path that answers. */
 enum vrms_pr_answer vrms_kernel_read_keys(struct vrms_kernel_lun *lun,
 					  struct vrms_pr_view *ret_view, struct vrms_error *error);
 enum vrms_pr_answer vrms_kernel_send(struct vrms_kernel_lun *lun, unsigned path,
@@ -47,7 +49,8 @@ enum vrms_pr_answer vrms_kernel_send(struct vrms_kernel_lun *lun, unsigned path,
 enum vrms_pr_answer vrms_kernel_read(struct vrms_kernel_lun *lun, unsigned path,
 				     struct vrms_error *error);
 
-/* The name of a logical volume that is mapped onto the device, to be freed; NULL: there is none. */
+/* Returns the name of a logical volume that is mapped onto the device, or NULL when there is none.
+ * The caller frees it. */
 char *vrms_kernel_find_volume(const char *device);
 
 #endif

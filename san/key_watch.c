@@ -24,7 +24,8 @@ enum vrms_key_state vrms_key_watch_update(struct vrms_key_watch *watch,
 	if (watch->has_gap) {
 		return VRMS_KEY_MAYBE_FENCED;
 	}
-	/* No fence takes a witness key: this host has given its keys back. */
+	/* No fence removes a marker key.  If that is gone too, this host has removed its keys
+	 * itself. */
 	watch->had_key = !watch->had_marker;
 	return watch->had_key ? VRMS_KEY_FENCED : VRMS_KEY_UNKNOWN;
 }

@@ -1,6 +1,8 @@
-/* key_watch.h - does the storage itself say that this host has been fenced?
+/* key_watch.h - decides from successive readings of a LUN's keys whether this host has been fenced
+ * at the storage.
  *
- * Pure.  Only answers are judged, so storage that is silent or slow never says so.
+ * Only the target's answers are evaluated, so storage that is silent or slow never counts as a
+ * fence.  The module is pure.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,19 +12,22 @@
 #include "san/pr.h"
 
 enum vrms_key_state {
-	VRMS_KEY_UNKNOWN, /* no key, and no fence: not let in yet, released, or all is
-				  forgotten */
+	/* The key is missing, but not because of a fence: it was never registered, the host has
+	 * removed it, or the array has lost everything. */
+	VRMS_KEY_UNKNOWN,
 	VRMS_KEY_REGISTERED,
-	VRMS_KEY_MAYBE_FENCED, /* fenced, or the target restarted and others were quicker to
-				* register
-				*/
+	/* The host was fenced, or the target has restarted and other hosts have registered
+	 * first. */
+	VRMS_KEY_MAYBE_FENCED,
 	VRMS_KEY_FENCED,
 };
 
-/* Set the keys, and zero the rest. */
+/* The caller sets the keys and zeroes the rest. */
 struct vrms_key_watch {
 	uint64_t key, marker_key; /* san/keys.h */
-	bool has_gap;             /* since the key was seen; set it when the session breaks */
+	/* Readings may have been missed since the key was last seen.  The caller sets this when its
+	 * session breaks. */
+	bool has_gap;
 	bool had_key, had_marker;
 	uint32_t generation; /* when the key was seen last */
 };

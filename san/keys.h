@@ -2,15 +2,16 @@
  *
  *   63      40 39   32 31                    0
  *   [  hash   ][ kind ][ corosync node id    ]      kind: 1 a node, 2 its guests' own sessions,
- *                                                         3 its witness, 4 its fencer (pr.h),
+ *                                                         3 its marker, 4 its fencer (pr.h),
  *                                                         0xcc the cluster (node id 0)
  *
  * hash: the first 24 bits of the SHA-256 of the cluster's name, so that a stranger's key is seen
  * to be one.  Guests that QEMU connects to the LUN itself (iscsi:// disks) have sessions of their
  * own, and so a key of their own: it may be registered only while the node's is (iscsi_guest.c).
  *
- * No fence removes the witness key, and nothing writes with it: a LUN that has it, and not the
- * node's key, has not forgotten the node but shut it out.
+ * No fence removes the marker key, and nothing writes with it: a LUN that has it, and not the
+ * node's key, has not forgotten the node but shut it out.  Messages and initiator names call it
+ * the witness key.
  *
  * Beside fence_scsi the nodes have its keys ("%.4s%.4d" of the name's MD5 and the place in the
  * nodelist); fence_mpath's are whatever /etc/multipath.conf says: give them by name.

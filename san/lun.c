@@ -45,7 +45,7 @@ static struct vrms_iscsi *session_of(struct run *run, enum vrms_pr_party party,
 	if (run->sessions[party] == NULL) {
 		int rc = vrms_san_open(run->lun, run->path, run->access, party,
 				       &run->sessions[party], error);
-		/* An access list need not know the witness's name: the path is well all the same.
+		/* An access list need not know the marker's name: the path is well all the same.
 		 */
 		if (party == VRMS_PR_MARKER && (!vrms_san_is_transient(rc) || rc == -ECONNRESET)) {
 			return run->sessions[party];

@@ -42,7 +42,8 @@ static size_t count_own(const struct run *run)
 	return count;
 }
 
-/* One REGISTER without APTPL takes the persistence from every key of the LUN. */
+/* A single REGISTER without APTPL ends the persistence of all keys on the LUN.  So APTPL is dropped
+ * only if the target rejects it and the keys are not persistent anyway. */
 static enum vrms_pr_answer send_command(const struct run *run, unsigned path,
 					enum vrms_paths_action action, uint64_t action_key)
 {
@@ -58,12 +59,13 @@ static enum vrms_pr_answer send_command(const struct run *run, unsigned path,
 		job->without_aptpl = true;
 		return send_command(run, path, action, action_key);
 	}
-	/* Linux's target also says so to a RESERVE of a path without a key
+	/* Linux's target gives this answer also to a RESERVE from a path without a key
 	 * (core_scsi3_pro_reserve()). */
 	return answer != VRMS_PR_UNSAVED ? answer : registers ? VRMS_PR_GOOD : VRMS_PR_CONFLICT;
 }
 
-/* Over the first path that takes it.  Of refusals the target's own counts before a lost path. */
+/* Sends the command over each path until one accepts it.  If none does, a refusal by the target
+ * takes precedence over a lost path. */
 static enum vrms_pr_answer send_on_any_path(const struct run *run, enum vrms_paths_action action,
 					    uint64_t action_key)
 {
@@ -79,8 +81,8 @@ static enum vrms_pr_answer send_on_any_path(const struct run *run, enum vrms_pat
 	return result;
 }
 
-/* CONFLICT: the path has no key.  Neither command changes anything; the first is not even stored.
- */
+/* Tests whether a path is registered; CONFLICT means that it is not.  Neither command changes
+ * anything, and the target does not even store the RESERVE. */
 static enum vrms_pr_answer try_key(const struct run *run, unsigned path)
 {
 	return run->job->view.type == VRMS_PR_WEAR
@@ -102,9 +104,10 @@ static enum vrms_pr_reason check_admitted(const struct run *run)
 	return reason == VRMS_PR_REASON_NONE && is_out(run) ? VRMS_PR_REASON_SELF_OUT : reason;
 }
 
-/* A fence may come between the look and the registration, which would undo it.  None has come if
- * the LUN is not reserved, or the key is there twice (a fence takes all), or was there and nothing
- * else has changed.  Otherwise the registration is taken back, and the next look tells. */
+/* A fence may happen between the reading of the keys and the registration, which would then undo
+ * the fence.  So the keys are read again.  No fence has happened if the LUN is not reserved, if the
+ * key is there twice (a fence removes all copies), or if it was there before and nothing else has
+ * changed.  Otherwise the registration is taken back, and the next round decides. */
 static enum vrms_pr_reason add_path(const struct run *run, unsigned path)
 {
 	struct vrms_pr_job *job = run->job;
@@ -204,7 +207,7 @@ static enum vrms_pr_reason remove_subjects(const struct run *run)
 	struct vrms_pr_job *job = run->job;
 	enum vrms_pr_reason reason = VRMS_PR_REASON_NONE;
 
-	job->has_let_in = true; /* who has no key gets none by fencing */
+	job->has_let_in = true; /* a host without a key must not get one by fencing */
 	for (int round = 0; round < ROUNDS_MAX; round++) {
 		if (reason == VRMS_PR_REASON_NONE) {
 			reason = check_admitted(run);

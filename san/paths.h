@@ -1,9 +1,12 @@
-/* paths.h - the jobs of pr.h on a LUN that the kernel holds.
+/* paths.h - carries out the jobs of pr.h on a LUN that the kernel holds.
  *
- * Pure but for its port.  The host's paths are the only initiators, and all have the node's key: so
- * there is no holder of the cluster's, no witness, and no trial write in the victim's name.  The
- * reservation is Write Exclusive, All Registrants, which lasts while any host has a key.  Only a
- * registered path can preempt, so of two hosts that fence each other the target lets one win.
+ * On such a LUN the host's paths are the only initiators, and all of them have the node's key.  So
+ * there is no session that holds the reservation for the cluster, no marker key, and no test write
+ * in the name of the fenced node.  The reservation is Write Exclusive, All Registrants, which lasts
+ * while any host has a key.  Only a registered path can preempt, so when two hosts fence each other
+ * the target lets exactly one of them win.
+ *
+ * The module is pure; all I/O goes through its port.
  * Source: SPC-4, 5.13 "Persistent reservations".
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -32,7 +35,7 @@ struct vrms_paths_command {
 	bool aptpl;
 };
 
-/* Unit attentions are the port's to repeat. */
+/* The port itself repeats a command that is answered with a unit attention. */
 struct vrms_paths_port {
 	void *context;
 	unsigned count;
@@ -44,11 +47,12 @@ struct vrms_paths_port {
 	void (*settle)(void *context);
 };
 
-/* Does the job; after UNREACHABLE it may be called again.
+/* Carries out the job.  After UNREACHABLE it may be called again.
  *
- * ON, RENEW:         every path that answers has this host's key.  RENEW registers the first one
- *                    only on a LUN that is not reserved, and not at all with .has_let_in.
- * OFF, CUT, RELEASE: a last reading has shown the subjects gone and the reservation standing. */
+ * ON and RENEW succeed when every path that answers has this host's key.  RENEW registers the first
+ * path only on a LUN that is not reserved, and never if .has_let_in is set.
+ * OFF, CUT and RELEASE succeed when a last reading shows that the subjects' keys are gone and the
+ * reservation stands. */
 enum vrms_pr_reason vrms_paths_run(const struct vrms_paths_port *port, struct vrms_pr_job *job);
 
 #endif

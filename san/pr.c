@@ -129,7 +129,7 @@ static uint64_t key_to_remove(const struct vrms_pr_job *job)
 	    (job->goal == VRMS_PR_ON && vrms_pr_view_has(&job->view, subjects[0]))) {
 		return 0;
 	}
-	/* A witness key that is left alone would tell of a fence. */
+	/* A marker key that is left alone would tell of a fence. */
 	uint64_t ahead = job->goal == VRMS_PR_RELEASE ? job->marker_key : job->rival_fencer_key;
 	if (ahead != 0 && vrms_pr_view_has(&job->view, ahead)) {
 		return ahead;

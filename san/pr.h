@@ -90,7 +90,7 @@ enum vrms_pr_party {
 	VRMS_PR_CLUSTER, /* the session that holds the reservation and preempts */
 	VRMS_PR_NODE,    /* a session in the name of the node: registers its key */
 	VRMS_PR_VICTIM,  /* a session in the name of the victim, never registered */
-	VRMS_PR_MARKER,  /* a session of a name of its own: registers the witness key */
+	VRMS_PR_MARKER,  /* a session of a name of its own: registers the marker key */
 	VRMS_PR_PARTY_COUNT,
 };
 

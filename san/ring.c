@@ -1,4 +1,4 @@
-/* ring.c - whether this host is in a working ring at this moment.
+/* ring.c - finds out whether this host is in a working corosync ring at this moment (members.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -43,7 +43,8 @@ static void on_ring(cpg_handle_t handle, struct cpg_ring_id id, uint32_t count,
 	state_of(handle)->ring = (struct vrms_san_ring){.id = id.seq, .member_count = count};
 }
 
-/* A join is a message on the ring, which is sent only with the token (corosync, exec/cpg.c). */
+/* Joining a group is a message on the ring, which corosync sends only when it has the token
+ * (exec/cpg.c).  So the confirmation proves that the ring works now. */
 static int join_group(cpg_handle_t handle, const struct ring_state *ring_state)
 {
 	struct pollfd fd = {.events = POLLIN};

@@ -29,7 +29,8 @@ static const struct {
      {VRMS_PR_STANDBY, "the portal is in standby: name the active controller's portal, too"}},
     {CHECK, NOT_READY, 0x040c, {VRMS_PR_LOST, "the portal's controller is unavailable"}},
     {CHECK, NOT_READY, 0x0412, {VRMS_PR_LOST, "the portal's controller is offline"}},
-    /* Linux, core_scsi3_update_and_write_aptpl(): after a REGISTER was done, with APTPL or not. */
+    /* Linux sends this after a REGISTER that has taken effect, with or without APTPL
+     * (core_scsi3_update_and_write_aptpl()). */
     {CHECK, NOT_READY, 0x0800, {VRMS_PR_UNSAVED, "the target cannot reach or save its own data"}},
     /* Linux, scsi_io_completion_action(), fails these and repeats what is "in progress". */
     {CHECK, NOT_READY, 0x0402, {VRMS_PR_OTHER, "the LUN is stopped: start it at the array"}},

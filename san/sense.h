@@ -1,6 +1,7 @@
-/* sense.h - what an answer of a SCSI target means: one table for every user of a LUN.
+/* sense.h - translates the status and the sense data of a SCSI command into the answers of pr.h.
  *
- * Pure, and of no transport: status and sense data are the same over iSCSI and SG_IO.
+ * All users of a LUN share this table, so they agree on which errors are transient.  Status and
+ * sense data are the same over iSCSI and SG_IO.  The module is pure.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,12 +12,12 @@
 
 struct vrms_sense {
 	enum vrms_pr_answer answer;
-	const char *text; /* for the operator, with the cure where there is one */
+	const char *text; /* for the operator; names the remedy where there is one */
 };
 
-/* status: the status byte (SAM-5, "Status codes"); anything above 0xff: the transport has failed.
- * key, code: of a CHECK CONDITION, the sense key and ASC << 8 | ASCQ.
- */
+/* status: the status byte (SAM-5, "Status codes"); a value above 0xff means that the transport has
+ * failed.
+ * key, code: for a CHECK CONDITION, the sense key and ASC << 8 | ASCQ. */
 struct vrms_sense vrms_sense_of(int status, int key, int code);
 
 #endif

@@ -152,8 +152,8 @@ static void settle(void *context)
 	vrms_clock_sleep_ms(port->access->clock, port->access->settle_ms);
 }
 
-/* One job at a time on this host: a registration that is about to be taken back must not vouch for
- * another, nor fence anybody. */
+/* Only one job runs on a LUN at a time on this host.  A registration that is about to be taken back
+ * must not count as proof for another job, or be used to fence a node. */
 static int wait_for_turn(const char *id, int *ret_fd, struct vrms_error *error)
 {
 	char path[PATH_MAX];

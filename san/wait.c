@@ -38,7 +38,8 @@ static void log_wait(const struct vrms_san_wait *wait, const char *what, int64_t
 	}
 }
 
-/* The failure of a login names its portal; the callers name the LUN by its first one. */
+/* The error of a login names its portal, and the callers put the LUN's first portal before it.
+ * With a single portal the name would appear twice. */
 static void drop_own_name(const struct vrms_san_lun *lun, struct vrms_error *error)
 {
 	const char *name = vrms_san_url_address(lun->paths[0]);
@@ -62,12 +63,14 @@ bool vrms_san_wait_again(struct vrms_san_wait *wait, int rc, struct vrms_error *
 	} else if (is_waiting) {
 		log_wait(wait, "answers again, after a wait of", now_ms - wait->begin_ms);
 	}
-	/* A target that starts listens before it has its LUNs. */
+	/* A target that is starting accepts logins before it has its LUNs, so -ENODEV is transient
+	 * during a wait. */
 	if (!vrms_san_is_transient(rc) && !(is_waiting && rc == -ENODEV)) {
 		return false;
 	}
 	if (access->deadline_ms == 0 || left_ms <= ROUND_MS_MIN) {
-		if (is_waiting) { /* the last round was cut short, and says less */
+		/* The last attempt was cut short, so the earlier error says more. */
+		if (is_waiting) {
 			vrms_error_set(error, rc, "%s, for %.1f s", wait->cause.text,
 				       (double)(now_ms - wait->begin_ms) / 1000);
 		}

@@ -1,4 +1,8 @@
-/* wait.h - asking a LUN again until the operation's time is up, and saying so in the log.
+/* wait.h - retries an operation on a LUN after a transient error until its deadline, and logs the
+ * wait.
+ *
+ * Targets are busy, restart and change their paths in normal operation.  The pause between two
+ * attempts grows, and a slow target gets longer time-outs.
  *
  *	struct vrms_san_wait wait = vrms_san_wait_begin(lun, access);
  *	do {
@@ -13,20 +17,22 @@
 #include "san/lun.h"
 
 struct vrms_san_wait {
-	struct vrms_san_access access; /* for the next round: a slow target gets more time */
+	struct vrms_san_access access; /* for the next attempt, with its time-outs */
 	const struct vrms_san_lun *lun;
 	int64_t begin_ms, round_ms, pause_ms;
-	struct vrms_error cause; /* of the wait; empty: there was none */
+	struct vrms_error cause; /* the error that is waited out; empty before the first retry */
 };
 
-/* Whether an error of san/ may pass by itself: no answer, no connection, busy, standby. */
+/* Returns whether an error of san/ may go away by itself: the target does not answer, cannot be
+ * reached, is busy or is in standby. */
 bool vrms_san_is_transient(int rc);
 
-/* Before the first round.  Without access->deadline_ms that round is the only one. */
+/* Call this before the first attempt.  Without access->deadline_ms there is no second one. */
 struct vrms_san_wait vrms_san_wait_begin(const struct vrms_san_lun *lun,
 					 const struct vrms_san_access *access);
 
-/* After each round, with its result.  True, after a pause, when another round is due. */
+/* Call this with the result of each attempt.  It returns true, after a pause, when another attempt
+ * is due. */
 bool vrms_san_wait_again(struct vrms_san_wait *wait, int rc, struct vrms_error *error);
 
 #endif

@@ -35,7 +35,7 @@ static int survey_one(const struct vrms_san *san, size_t index, void *survey,
 	int rc;
 
 	one->marked = vrms_san_mark_read(san, index);
-	do { /* another agent of this host may be at work */
+	do { /* Another agent on this host may change the mark while the keys are read. */
 		before = one->marked;
 		rc = vrms_san_look_at(san, &san->luns.luns[index], &one->view, error);
 		one->marked = vrms_san_mark_read(san, index);
@@ -151,7 +151,7 @@ static int register_one(const struct vrms_san *san, size_t index, void *survey_,
 	if (survey->only_renews && !renews) {
 		return 0;
 	}
-	if (survey->only_renews) { /* the cluster's word gets old */
+	if (survey->only_renews) { /* The cluster's answer is valid only for a short time. */
 		access.deadline_ms = vrms_clock_now_ms(access.clock) + RENEW_MS;
 	}
 	job.without_reserve = survey->without_reserve;
@@ -195,7 +195,8 @@ int vrms_san_admit(const struct vrms_san *san, bool is_unfencing, struct vrms_er
 
 int vrms_san_renew(const struct vrms_san *san, struct vrms_error *error)
 {
-	/* The kernel's paths have lost their keys too, and a reservation would shut them out. */
+	/* The kernel's paths have lost their keys too, and a reservation would block their
+	 * writes. */
 	struct survey survey = {.only_renews = true, .without_reserve = vrms_san_kernel_uses(san)};
 	int survey_rc = vrms_san_each(san, survey_one, &survey, error);
 
@@ -249,7 +250,8 @@ static int release_one(const struct vrms_san *san, size_t index, void *survey,
 int vrms_san_release(const struct vrms_san *san, struct vrms_error *error)
 {
 	struct survey survey = {0};
-	struct vrms_san once = vrms_san_impatient(san); /* a stop that takes too long is a fence */
+	/* Each portal is tried once, because Pacemaker fences a host whose stop times out. */
+	struct vrms_san once = vrms_san_impatient(san);
 	int survey_rc = vrms_san_each(&once, survey_one, &survey, error);
 
 	evaluate(san, &survey, VRMS_SAN_STATUS_UNKNOWN);

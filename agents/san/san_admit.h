@@ -1,6 +1,9 @@
-/* san_admit.h - this host's own keys: getting them, getting them back, giving them up.
+/* san_admit.h - registers this host's own reservation keys on the LUNs, registers them again after
+ * the array has lost them, and removes them.
  *
- * san->node is this host in all of these.
+ * A host whose key is missing may have been fenced, and must then stay out.  So these functions
+ * first compare the LUNs with the host's marks (san_marks.h), and ask the cluster when that does
+ * not decide it (san/admission.h).  In all of them san->node is this host.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,29 +14,37 @@
 
 /* Registers the keys on every LUN and writes the guests' key file.
  *
- * is_unfencing: an admin or Pacemaker says so, and a host that was fenced may come in.
- * -EACCES: it was fenced; -EBUSY: a QEMU or a mapping from before the fence lives; -EAGAIN: the
- * cluster does not say whether it was fenced; or as vrms_san_run().
- */
+ * is_unfencing: an administrator or Pacemaker has asked for this, so even a host that was fenced is
+ * admitted.
+ * Errors: -EACCES when the host was fenced; -EBUSY when a QEMU or a mapping from before the fence
+ * still exists; -EAGAIN when the cluster cannot say whether the host was fenced; or those of
+ * vrms_san_run(). */
 VRMS_MUST_CHECK int vrms_san_admit(const struct vrms_san *san, bool is_unfencing,
 				   struct vrms_error *error);
 
-/* Registers again where the array has forgotten the keys, and nowhere else; notes a fence.
- * Errors: as vrms_san_admit(). */
+/* Registers the keys again on those LUNs on which the array has lost them, and on no others.  If
+ * the host turns out to be fenced, that is recorded.
+ * Errors: those of vrms_san_admit(). */
 VRMS_MUST_CHECK int vrms_san_renew(const struct vrms_san *san, struct vrms_error *error);
 
-/* For a LUN of the kernel's whose view has this host's key: registers paths that have come back.
- * One that is not reserved gets so when every node has its key, or is_overdue; sooner, the other
- * hosts would take the reservation for their fence.  Errors: as vrms_san_run(). */
+/* Registers the paths that have come back to a LUN that the kernel holds.  It does nothing unless
+ * the view has this host's key.
+ *
+ * A LUN without a reservation is reserved once every node has its key on it, or when is_overdue is
+ * set.  If that happened sooner, the hosts without a key would conclude from the reservation that
+ * they are fenced.
+ * Errors: those of vrms_san_run(). */
 VRMS_MUST_CHECK int vrms_san_repair_paths(const struct vrms_san *san, size_t index,
 					  const struct vrms_pr_view *view, bool is_overdue,
 					  struct vrms_error *error);
 
-/* Removes the keys from those LUNs that answer at once; not from the kernel's, where that would
- * look like a fence.  Errors: as vrms_san_run(). */
+/* Removes the keys from the LUNs that answer at once.  They stay on LUNs that the kernel holds,
+ * where a missing key would look like a fence.
+ * Errors: those of vrms_san_run(). */
 VRMS_MUST_CHECK int vrms_san_release(const struct vrms_san *san, struct vrms_error *error);
 
-/* Remembers until the next unfencing or reboot that the host was fenced, and tells its guests. */
+/* Records that this host was fenced, until the next unfencing or reboot.  The guests' sessions
+ * learn of it from the key file. */
 VRMS_MUST_CHECK int vrms_san_note_fence(const struct vrms_san *san, struct vrms_error *error);
 
 #endif

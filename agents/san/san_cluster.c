@@ -14,7 +14,7 @@
 enum { TOOL_MS = 8000, POLL_MS = 100 };
 
 #define WAITING     "vrms-storage"
-#define OUR_STANDBY "yes" /* crm_standby, crmsh and pcs write "on" */
+#define OUR_STANDBY "yes" /* differs from the "on" of crm_standby, crmsh and pcs */
 #define ATTRIBUTE   "//node_state[@uname='%s']/transient_attributes//nvpair"
 
 int vrms_san_is_configured(const struct vrms_san *san)
@@ -110,9 +110,9 @@ int vrms_san_standby_end(const struct vrms_san *san, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_san_set_attribute(WAITING, NULL, TOOL_MS, error);
 }
 
-/* ---- standing ---- */
+/* ---- the fence status ---- */
 
-/* Pacemaker prints local time.  What cannot be read counts as recent. */
+/* Pacemaker prints local time.  A time that cannot be parsed counts as recent. */
 static bool is_since(const char *completed, time_t since)
 {
 	struct tm when = {.tm_isdst = -1};
@@ -139,7 +139,7 @@ static enum vrms_san_fence_status evaluate_history(const xmlNode *root, time_t s
 	return fence_status;
 }
 
-/* --broadcast has the other members send their history, in time for the next call. */
+/* With --broadcast the other members send their history, which the next query then includes. */
 static enum vrms_san_fence_status query_fencer(const char *node, time_t since, bool broadcasts)
 {
 	const char *const argv[] = {"stonith_admin",
@@ -161,7 +161,9 @@ static enum vrms_san_fence_status query_fencer(const char *node, time_t since, b
 				: evaluate_history(xmlDocGetRootElement(document), since);
 }
 
-/* Both halves of a pair have quorum.  A host that was fenced or shut down is expected "down". */
+/* When a cluster of two splits, both hosts keep quorum.  So a host that is alone trusts its own
+ * fencing history only if the CIB expects the other one to be "down", as it does after a fence or a
+ * shutdown. */
 static bool is_authoritative(const struct vrms_san *san, const struct vrms_san_ring *ring)
 {
 	return ring->is_quorate &&

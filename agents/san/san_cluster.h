@@ -1,4 +1,8 @@
-/* san_cluster.h - what the storage's agents ask of corosync and Pacemaker about this host.
+/* san_cluster.h - asks corosync and Pacemaker about this host on behalf of the storage agents, and
+ * puts the host into standby while it waits for its storage.
+ *
+ * The LUNs alone cannot always show whether a host was fenced, because an array that loses its keys
+ * also loses the traces of a fence.  The cluster's fencing history decides in that case.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,14 +16,18 @@
 
 enum { VRMS_SAN_FENCE_STATUS_MS = 3000 };
 
-/* Whether the cluster counts on this host: it has quorum, no fence of it is pending or was done
- * since `since` (wall clock), and of two hosts the other is a member or known to be down.
- * GOOD takes VRMS_SAN_FENCE_STATUS_MS: a host that has just woken up has yet to hear of its fence.
- * why: the reason for DOUBT. */
+/* Finds out whether the cluster has fenced this host.
+ *
+ * The result is NOT_FENCED only if the host has quorum, no fence of it is pending, and none was
+ * completed after `since` (wall clock).  In a cluster of two, the other host must also be a member
+ * or known to be down.  That result takes VRMS_SAN_FENCE_STATUS_MS, because a host that has just
+ * resumed after a freeze may not have heard of its fence yet.
+ * why: receives the reason when the result is UNKNOWN. */
 enum vrms_san_fence_status vrms_san_fence_status_query(const struct vrms_san *san, time_t since,
 						       struct vrms_error *why);
 
-/* 1: Pacemaker has a fence device with these LUNs; 0: it has none; below 0: it gives no answer. */
+/* Returns 1 when Pacemaker has a fence device with these LUNs, 0 when it has none, or a negative
+ * errno when it does not answer. */
 int vrms_san_is_configured(const struct vrms_san *san);
 
 /* True when Pacemaker says that no resource is active on this host. */
@@ -34,7 +42,8 @@ VRMS_MUST_CHECK int vrms_san_set_attribute(const char *name, const char *value, 
  * and returns when the CIB has both.  Errors: as vrms_child_check(). */
 VRMS_MUST_CHECK int vrms_san_standby_begin(const struct vrms_san *san, struct vrms_error *error);
 
-/* Takes that back, if it is there; an admin's standby stays. */
+/* Undoes vrms_san_standby_begin(), if that is in force.  A standby that an administrator has set
+ * stays. */
 VRMS_MUST_CHECK int vrms_san_standby_end(const struct vrms_san *san, struct vrms_error *error);
 
 #endif

@@ -10,14 +10,15 @@
 #include "common/shut_out_marks.h"
 #include "san/key_file.h"
 
-/* A host that never had a key, or whose SanLun has given it back, fences without one. */
+/* A host that never had a key, or whose SanLun resource has removed it, may fence without one. */
 static int check_own_key(const struct vrms_san *san, const struct vrms_san *own, size_t index,
 			 struct vrms_pr_job *job, struct vrms_error *error)
 {
 	enum vrms_san_mark mark = vrms_san_mark_read(own, index).mark;
 	struct vrms_san_key_file keys;
 	struct vrms_pr_view view;
-	/* The first release's "on" left no mark, only a key file without a witness. */
+	/* The action "on" of the first release wrote no mark, only a key file without a marker
+	 * key. */
 	bool has_old_key = vrms_san_key_file_read(own->key_file, &keys) == 0 && keys.marker == 0;
 
 	if (mark == VRMS_SAN_MARK_IN || mark == VRMS_SAN_MARK_IN_WITH_MARKER ||
@@ -55,8 +56,9 @@ static int preempt_on_decider(const struct vrms_san *san, const struct vrms_san 
 		      : 0;
 }
 
-/* Only a path with a key can fence, and Pacemaker may ask for that before it has unfenced a host
- * that has just booted.  One that was fenced since its boot stays out. */
+/* On a LUN that the kernel holds, only a registered path can fence.  Pacemaker may ask a host that
+ * has just booted to fence before it has unfenced that host, so the host registers first. A host
+ * that was fenced since its boot does not register. */
 static int get_first_keys(const struct vrms_san *own, struct vrms_error *error)
 {
 	for (size_t i = 0; i < own->luns.count; i++) {
@@ -94,7 +96,9 @@ static int off_one(const struct vrms_san *san, size_t index, void *context,
 		job.has_aborted = race->has_aborted;
 		job.is_dirty = race->is_dirty;
 	}
-	job.path = race->path % san->luns.luns[index].path_count; /* past a dead controller */
+	/* Begin with the path that has just worked, so that a dead controller is not tried
+	 * again. */
+	job.path = race->path % san->luns.luns[index].path_count;
 	return vrms_san_run(&san->luns.luns[index], &san->access, &job, error);
 }
 

@@ -1,4 +1,7 @@
-/* san_off.h - cutting another node off, unless this host is cut off itself.
+/* san_off.h - carries out fence_vrms_scsi's action "off", which takes a node's keys from the LUNs.
+ *
+ * Two hosts may try to fence each other at the same time.  Both therefore begin with the same LUN
+ * (vrms_san_luns_decider()), and a host that has lost its own key there fences nobody.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,9 +10,9 @@
 
 #include "agents/san/san_settings.h"
 
-/* Cuts san->node off from every LUN, and proves it.  On a node of the cluster the LUN that decides
- * comes first, and the others follow only if this host has won there.
- * -EKEYREVOKED: this host's own key is gone; or as vrms_san_run(). */
+/* Fences san->node on every LUN and proves that it can no longer write.  On a cluster node the
+ * deciding LUN comes first, and the others follow only if this host has won there.
+ * Errors: -EKEYREVOKED when this host's own key is gone, or those of vrms_san_run(). */
 VRMS_MUST_CHECK int vrms_san_off(const struct vrms_san *san, struct vrms_error *error);
 
 #endif

@@ -17,23 +17,27 @@
 #include "san/wait.h"
 
 enum { POLL_MS = 1000, CONFIGURATION_MS = 30000, UNANSWERED_MAX = 3, PID_BYTES = 16 };
-enum { UNRESERVED_MS = 30000 }; /* for all hosts to register; and a look at each LUN more */
+/* All hosts have this long to register, plus one poll of each LUN, before a LUN is reserved without
+ * them. */
+enum { UNRESERVED_MS = 30000 };
 
 struct poller {
 	struct vrms_san san;
 	struct vrms_san_session
-	    *sessions[VRMS_SAN_LUNS_MAX]; /* stay open: arrays log every login */
+	    *sessions[VRMS_SAN_LUNS_MAX]; /* These stay open, because arrays log every login. */
 	char path[PATH_MAX], pid[PID_BYTES];
-	int64_t unreserved_ms[VRMS_SAN_LUNS_MAX]; /* since when; 0: it is reserved */
+	/* Since when each LUN has had no reservation; 0 while it has one. */
+	int64_t unreserved_ms[VRMS_SAN_LUNS_MAX];
 	time_t since;
 	bool is_admitted, is_standby_over;
 	int64_t asked_ms;
 	unsigned unanswered_count;
-	size_t next_lun; /* the LUN that is looked at next while all is well */
-	int last_rc;     /* the last one that was logged */
+	size_t next_lun; /* the LUN that is polled next while nothing is wrong */
+	int last_rc;     /* the result of the last poll, so that an error is logged once */
 };
 
-/* Of the keepers of the same LUNs the youngest stays: its parameters are those in force. */
+/* When several processes serve the same LUNs, only the newest stays, because it has the current
+ * parameters.  The others end when they find another pid in this file. */
 static int write_pid_file(struct poller *poller, struct vrms_error *error)
 {
 	const struct vrms_san_luns *luns = &poller->san.luns;
@@ -61,7 +65,8 @@ static bool should_continue(const struct poller *poller)
 	       strcmp(text, poller->pid) == 0;
 }
 
-/* Pacemaker is asked now and then, and before a key is registered. */
+/* Returns false once Pacemaker no longer has the fence device.  Pacemaker is asked at intervals,
+ * and always before a key is registered. */
 static bool is_wanted(struct poller *poller, bool is_urgent)
 {
 	int64_t now_ms = vrms_clock_now_ms(poller->san.access.clock);
@@ -142,7 +147,7 @@ static int admit_late(struct poller *poller, struct vrms_error *error)
 	return rc;
 }
 
-/* -ECANCELED: the fence device is gone. */
+/* Returns -ECANCELED when the fence device has been removed. */
 static int poll_once(struct poller *poller, struct vrms_error *error)
 {
 	struct round round = {.poller = poller};
@@ -246,7 +251,8 @@ int vrms_san_unfence_self(const struct vrms_san *san, struct vrms_error *error)
 	int rc = vrms_san_admit(&once, true, error);
 
 	if (vrms_san_is_transient(rc) || rc == -ENODEV) {
-		/* Pacemaker also unfences when a parameter changes: standby would stop the VMs. */
+		/* Pacemaker also unfences a host when a parameter changes.  A standby would then
+		 * stop the host's VMs. */
 		if (vrms_san_is_idle(san)) {
 			return postpone(san, error);
 		}

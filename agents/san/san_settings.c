@@ -123,7 +123,7 @@ static int find_node(const char *name, struct vrms_san *san, struct vrms_error *
 }
 
 /* Linux's target lets every session of an initiator write that has any key
- * (core_scsi3_pr_seq_non_holder()): the witness must not have the node's name. */
+ * (core_scsi3_pr_seq_non_holder()): the marker must not have the node's name. */
 static int fill_initiators(const char *text, const char *node, const char *cluster,
 			   struct vrms_san_initiators *names, struct vrms_error *error)
 {

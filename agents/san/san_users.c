@@ -68,7 +68,8 @@ bool vrms_san_kernel_uses(const struct vrms_san *san)
 	return is_used;
 }
 
-/* Whichever it is: multipath, LVM and partitions stand between a LUN and a guest. */
+/* Any block device counts, because multipath, LVM and partitions may lie between a LUN and a
+ * guest. */
 static bool holds_block_device(const char *process)
 {
 	glob_t found VRMS_CLEANUP(globfree) = {0};
@@ -86,7 +87,8 @@ static bool holds_block_device(const char *process)
 	return false;
 }
 
-/* Any user can call a process "qemu".  libvirt runs QEMU as root or as the owner of its folder. */
+/* Any user can name a process "qemu", so its owner is checked too.  libvirt runs QEMU as root or as
+ * the owner of /var/lib/libvirt/qemu. */
 static bool is_qemu(const char *process)
 {
 	struct stat own, libvirts;
@@ -155,7 +157,7 @@ int vrms_san_drop_mappings(const struct vrms_san *san, struct vrms_error *error)
 
 /* ---- open-iscsi ---- */
 
-/* Its exit code, or a negative errno. */
+/* Returns iscsiadm's exit code, or a negative errno. */
 static int run_iscsiadm(const char *url, const char *action, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -180,7 +182,8 @@ static int run_iscsiadm(const char *url, const char *action, struct vrms_error *
 	return rc < 0 ? rc : result.exit_code;
 }
 
-/* No discovery: it would overwrite, add and delete the records of all targets of that portal. */
+/* This runs no discovery, which would overwrite, add and delete the node records of all targets of
+ * the portal. */
 static int log_in_path(const char *url, struct vrms_error *error)
 {
 	int code = run_iscsiadm(url, "--login", error);

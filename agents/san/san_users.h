@@ -1,4 +1,8 @@
-/* san_users.h - who on this host uses the LUNs: the kernel's initiator, and QEMU processes.
+/* san_users.h - finds the users of the LUNs on this host, which are the kernel's iSCSI initiator,
+ * QEMU processes and mapped volumes, and logs the kernel in.
+ *
+ * A host that was fenced must not get its key back while a user from before the fence is left,
+ * because that user could write again.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,19 +13,22 @@
 
 #include "agents/san/san_settings.h"
 
-/* True when the kernel is logged in to a target of the LUNs, or the keys are another agent's. */
+/* Returns true when the kernel is logged in to a target of the LUNs, or when the keys are shared
+ * with another fence agent. */
 bool vrms_san_kernel_uses(const struct vrms_san *san);
 
-/* A QEMU that may write to one of the LUNs; 0: there is none. */
+/* Returns the pid of a QEMU that may write to one of the LUNs, or 0 when there is none. */
 pid_t vrms_san_find_qemu(const struct vrms_san *san);
 
-/* Removes the mappings of volumes that nobody uses.  -EBUSY: one is left, whose extents may be
- * another volume's by now, or a command lives that believes to have the storage's lock. */
+/* Removes the mappings of volumes that nobody uses.
+ * Returns -EBUSY when a mapping is left, because its extents may belong to another volume by now,
+ * and also when a command still runs that believes it has the storage's lock. */
 VRMS_MUST_CHECK int vrms_san_drop_mappings(const struct vrms_san *san, struct vrms_error *error);
 
-/* Logs the kernel in to every portal that answers, at least one for each LUN.  A record of
- * open-iscsi is made where there is none, and never changed.
- * -ENOENT: no iscsiadm; -EAGAIN: no portal until the deadline; -EIO: refused. */
+/* Logs the kernel in to every portal that answers, and to at least one for each LUN.  A missing
+ * node record of open-iscsi is created; an existing one is never changed.
+ * Errors: -ENOENT when iscsiadm is missing, -EAGAIN when no portal answers before the deadline,
+ * -EIO when a login is refused. */
 VRMS_MUST_CHECK int vrms_san_kernel_log_in(const struct vrms_san *san, struct vrms_error *error);
 
 #endif

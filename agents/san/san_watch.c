@@ -48,7 +48,9 @@ int vrms_san_watch(const struct vrms_san *san, struct vrms_error *error)
 				return vrms_error_set(error, -EPIPE, "standard output is closed");
 			}
 			printed = state;
-			pause_ms = 0; /* a host that wakes up has to know before it joins */
+			/* Log in again at once: a host that resumes after a freeze has to know of
+			 * its fence before it rejoins. */
+			pause_ms = 0;
 			vrms_clock_sleep_ms(access.clock, POLL_MS);
 		}
 		watch.has_gap = true;

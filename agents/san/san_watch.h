@@ -1,4 +1,5 @@
-/* san_watch.h - fence_vrms_scsi's action "watch": vrmsd's eye on this host's key.
+/* san_watch.h - carries out fence_vrms_scsi's action "watch".  vrmsd runs it to learn from the
+ * storage itself that this host has been fenced.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,12 +8,12 @@
 
 #include "agents/san/san_settings.h"
 
-/* Reads the keys of the LUN that decides, over a session that stays open, and changes nothing.
+/* Polls the keys of the deciding LUN over a session that stays open, and changes nothing.
  *
- * Prints a line whenever the judgement about san->node changes (san/key_watch.h): "in", "unknown",
- * "maybe" or "out", and behind it "target/lun" and the known identifiers of all LUNs.
- * Returns -EPIPE when nobody reads that any more.
- */
+ * It prints a line whenever the state of san->node's key changes (san/key_watch.h).  The line has
+ * "in", "unknown", "maybe" or "out", followed by "target/lun" and the identifier, if known, of each
+ * LUN.
+ * Returns -EPIPE when nobody reads the lines any more. */
 VRMS_MUST_CHECK int vrms_san_watch(const struct vrms_san *san, struct vrms_error *error);
 
 #endif

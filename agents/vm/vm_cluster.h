@@ -1,4 +1,4 @@
-/* vm_cluster.h - the state of the cluster's nodes, as a running migrate_to polls it from the CIB.
+/* vm_cluster.h - polls the state of the cluster's nodes from the CIB while migrate_to runs.
  *
  * Pacemaker begins no new transition while an action is under way, so a migration has to find out
  * by itself that a fence or a shutdown is waiting for it.  cibadmin is the source because it also

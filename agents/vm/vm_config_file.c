@@ -1,14 +1,14 @@
-/* vm_config_file.c - the file `config`, and what libvirt keeps about the machine beside it.
+/* vm_config_file.c - reconciles the file that the parameter `config` names with libvirt's own
+ * records of the VM.  Only the file decides what is started.
  *
- * One of them decides what is started: config.
- *
- * - Config is what the admin and all hosts have; only save_config_on_stop writes it.
- * - Libvirt's definition is this host's alone and may be years old.  It is removed before a start
- *   and before the machine arrives; while a machine runs beside it, what runs counts.
- * - A managed save is memory from before; the disks may have gone on at another host.  It is
- *   removed, never resumed.
- * - An external snapshot has moved the machine to another image.  A config that names the image
- *   below is not started (vm_overlay.c).
+ * - The administrator and all hosts share the file.  Only save_config_on_stop writes it.
+ * - A persistent definition in libvirt belongs to this host alone and may be years old.  It is
+ *   removed before a start and before the VM migrates here.  While the VM runs, the running
+ *   definition counts.
+ * - A managed save holds old memory, and the disks may since have been written on another host. It
+ *   is removed and never resumed.
+ * - An external snapshot moves the VM to another image.  A file that still names the backing image
+ *   is not started (vm_overlay.c).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -26,7 +26,7 @@
 
 static const char libvirt_folder[] = "/etc/libvirt/qemu";
 
-/* --- What runs, as text ------------------------------------------------------------------ */
+/* --- The running definition -------------------------------------------------------------- */
 
 int vrms_vm_describe(struct vrms_vm *vm, const char *uuid, char **ret_text,
 		     struct vrms_error *error)
@@ -49,7 +49,7 @@ int vrms_vm_describe(struct vrms_vm *vm, const char *uuid, char **ret_text,
 
 static const char sync_program[] = "csync2";
 
-/* A definition of another machine must never replace this one's. */
+/* The definition of another VM must never replace this VM's file. */
 static int check_definition(struct vrms_vm *vm, const char *text, struct vrms_error *error)
 {
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
@@ -189,7 +189,8 @@ int vrms_vm_undefine(struct vrms_vm *vm, const struct vrms_domain_view *domain,
 	}
 	int rc = hypervisor->ops->undefine(hypervisor, domain->id.uuid, false, error);
 
-	/* With another UUID libvirt would refuse the machine itself. */
+	/* If the old definition stayed with its other UUID, libvirt would refuse to start the
+	 * VM. */
 	if (rc == -EBUSY && vm->xml != NULL && strcmp(domain->id.uuid, vm->xml->uuid) != 0) {
 		vrms_log(LOG_WARNING,
 			 "%s: libvirt's old definition, UUID %s, goes with its list of snapshots",

@@ -1,8 +1,9 @@
-/* vm_exit.h - what Pacemaker is told of an action that failed.
+/* vm_exit.h - chooses the exit status with which the agent reports a failed action.
  *
- * Pure.  An exit status is an order: 6 ends the machine on all hosts, 2 to 5 bar this one until
- * somebody cleans up, a failed stop has the host fenced.
- * Source: Pacemaker Explained, "OCF Return Codes"; unpack_rsc_op_failure() of its scheduler.
+ * The status tells Pacemaker what to do.  After 6 it stops the VM on all hosts, after 2 to 5 it
+ * bans this host until somebody cleans up, and after a failed stop it fences the host.  The module
+ * is pure.
+ * Source: Pacemaker Explained, "OCF Return Codes"; unpack_rsc_op_failure() in its scheduler.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,8 +12,8 @@
 
 #include "ocf/exit.h"
 
-/* rc: the negative errno of vrms_vm_run_action().  What is wrong on every host, the parameters, is
- * found before that and is not asked here. */
+/* rc is the negative errno of vrms_vm_run_action().  Wrong parameters, which are wrong on every
+ * host, are detected earlier and never get here. */
 enum vrms_ocf_exit vrms_vm_exit_for(const char *action, int rc);
 
 #endif

@@ -8,7 +8,7 @@
 
 enum { CLONE_DEPTH_MAX = 8 }; /* ends a loop of constraints */
 
-/* A resource that is inside no other, and the source of the migration. */
+/* A top-level resource, and the node that is the source of the migration. */
 struct subject {
 	const struct vrms_cib *cib;
 	int resource, node;
@@ -53,7 +53,7 @@ static int64_t score_of(const xmlNode *element, int64_t fallback)
 
 /* ---- location constraints */
 
-/* Every pattern is taken to match. */
+/* Can this location constraint apply to the resource?  Every rsc-pattern is assumed to match. */
 static bool may_locate(struct subject *subject, const xmlNode *constraint)
 {
 	return vrms_xml_is_named(constraint, "rsc_location") &&
@@ -188,7 +188,8 @@ static const char *needed_by(struct subject *subject, const xmlNode *constraint)
 	return names(subject, constraint, "rsc") ? vrms_xml_get(constraint, "with-rsc") : NULL;
 }
 
-/* Resource sets and tickets are not looked into. */
+/* Resource sets and tickets are not analysed, so a constraint that names the resource in one of
+ * these ways counts as an obstacle. */
 static bool is_opaque(struct subject *subject, const xmlNode *constraint)
 {
 	return !vrms_xml_is_named(constraint, "rsc_location") &&
@@ -196,7 +197,8 @@ static bool is_opaque(struct subject *subject, const xmlNode *constraint)
 		(vrms_xml_is_named(constraint, "rsc_ticket") && names(subject, constraint, "rsc")));
 }
 
-/* Is that the id of a clone whose instance stays on the source, as do all that it needs? */
+/* Is this the id of a clone whose instance stays on the source, together with all that it depends
+ * on? */
 static bool stays(const struct subject *dependent, const char *id, int depth)
 {
 	const struct vrms_cib *cib = dependent->cib;
@@ -206,7 +208,8 @@ static bool stays(const struct subject *dependent, const char *id, int depth)
 	    !is_steady_clone(&clone) || !is_discovered(&clone)) {
 		return false;
 	}
-	/* Without interleaving, it restarts whenever the other clone starts on any node. */
+	/* A clone that is not interleaved restarts whenever a clone that it depends on starts on
+	 * any node. */
 	bool is_interleaved =
 	    vrms_cib_is_true(vrms_cib_meta(cib, clone.resource, "interleave"), false);
 

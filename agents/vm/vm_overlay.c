@@ -20,7 +20,8 @@
 
 enum { AT_NAME_OFFSET = 8, AT_NAME_BYTES = 16, HEADER_BYTES = 20, NAME_BYTES_MAX = 1023 };
 
-/* The backing file's name as the header has it; false: not a qcow2, or it stands alone. */
+/* Reads the backing file's name from a qcow2 header.  Returns false when the file is not a qcow2
+ * image or has no backing file. */
 static bool read_backing_name(int fd, char name[NAME_BYTES_MAX + 1])
 {
 	uint8_t header[HEADER_BYTES];
@@ -41,11 +42,11 @@ static bool read_backing_name(int fd, char name[NAME_BYTES_MAX + 1])
 
 enum { LINK_BYTES = 2 * PATH_MAX };
 
-/* A disk of the machine, as config names it. */
+/* A disk of the VM, as `config` names it. */
 struct image {
 	char path[PATH_MAX]; /* without symbolic links */
 	struct stat status;
-	char link[LINK_BYTES]; /* to its overlay */
+	char link[LINK_BYTES]; /* the path of the link to its overlay */
 };
 
 static void name_link_of_device(const struct vrms_vm *vm, const struct vrms_domain_drive *drive,
@@ -59,7 +60,8 @@ static bool is_storage(const struct stat *status)
 	return S_ISREG(status->st_mode) || S_ISBLK(status->st_mode);
 }
 
-/* False: the guest does not write to it, or it is not here. */
+/* Returns false when the guest does not write to the drive, or the drive is not a file or a block
+ * device on this host. */
 static bool find_image(struct vrms_vm *vm, const struct vrms_domain_drive *drive,
 		       struct image *image)
 {
@@ -90,7 +92,8 @@ static bool is_image(const char *path, const struct image *image)
 		   : status.st_dev == image->status.st_dev && status.st_ino == image->status.st_ino;
 }
 
-/* A name without a folder counts from that of the overlay, an absolute path. */
+/* A relative name of a backing file is resolved from the overlay's directory.  The overlay's own
+ * path has to be absolute. */
 static bool is_based_on(const char *overlay, const struct image *image)
 {
 	char name[NAME_BYTES_MAX + 1], below[PATH_MAX + sizeof(name)];
@@ -131,7 +134,8 @@ static bool names_raw_disk(const char *config, const char *file)
 	return false;
 }
 
-/* Only asked about a file that looks like an overlay: seldom. */
+/* This reads every definition in the directory.  It runs seldom, because it is called only for a
+ * file that looks like an overlay. */
 static bool is_raw_disk(const char *config, const char *file)
 {
 	char pattern[PATH_MAX + 8];
@@ -148,7 +152,8 @@ static bool is_raw_disk(const char *config, const char *file)
 	return is_raw;
 }
 
-/* Block devices do not tell when they were written. */
+/* A block device has no modification time, so an overlay counts as in use when either of the two is
+ * one. */
 static bool is_in_use(const struct stat *overlay, const struct image *image)
 {
 	return !S_ISREG(overlay->st_mode) || !S_ISREG(image->status.st_mode) ||
@@ -209,9 +214,9 @@ int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error)
 	return 0;
 }
 
-/* --- While libvirt knows it ----------------------------------------------------------------- */
+/* --- While libvirt has the domain -------------------------------------------------------- */
 
-/* Of the drive's chain, the one that lies right on the image; NULL: none does. */
+/* Returns the member of the drive's backing chain whose backing file is the image, or NULL. */
 static const char *find_in_chain(const struct vrms_domain_drive *drive, const struct image *image)
 {
 	if (strcmp(drive->format, "qcow2") != 0) {
@@ -246,7 +251,7 @@ static void note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named
 	const char *overlay = find_image(vm, named, &image) ? find_in_chain(known, &image) : NULL;
 
 	if (overlay == NULL) {
-		/* A copy or a merge, or config was edited. */
+		/* The disk was copied or merged, or `config` was edited. */
 		if (named->device == VRMS_DRIVE_DISK) {
 			vrms_log(LOG_WARNING,
 				 "%s: libvirt has %s on %s%s; %s names %s%s for a start",
@@ -295,7 +300,9 @@ void vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 		if (known != NULL && !has_same_source(named, known)) {
 			note_drive(vm, named, known);
 		} else if (known != NULL && domain->state != VIR_DOMAIN_SHUTOFF) {
-			name_link_of_device(vm, named, link); /* no date tells of a merge there */
+			/* A block device has no modification time that would show a merge, so its
+			 * link is removed here. */
+			name_link_of_device(vm, named, link);
 			(void)unlink(link);
 		}
 	}

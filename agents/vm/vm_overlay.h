@@ -1,7 +1,7 @@
-/* vm_overlay.h - is an image below another one?
+/* vm_overlay.h - keeps a VM from being started on the backing image of its own snapshot.
  *
- * After an external snapshot the guest writes to an overlay, which is valid only as long as the
- * image below it never changes.  Who starts the guest from the image below ruins both.
+ * After an external snapshot the guest writes to an overlay, which is valid only as long as its
+ * backing image never changes.  A start from the backing image would ruin both.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,23 +10,24 @@
 
 #include "agents/vm/vm.h"
 
-/* Refuses a config that names an image on which a qcow2 is based that was written after it.  One
- * that was written before is a snapshot that was merged and not removed: the guest has gone on
- * below it.
+/* Refuses a `config` that names the backing image of a qcow2 overlay, if the overlay was written
+ * more recently than the image.  An older overlay is a snapshot that was merged and not deleted;
+ * the guest has written to the image since.
  *
- * Overlays are looked for in the image's folder, and where vrms_vm_note_overlays() has pointed.
- * A raw disk is all the guest's, who can write such a header into it: what the *.xml files beside
- * config call a raw disk is none.
+ * Overlays are searched for in the image's directory and behind the links that
+ * vrms_vm_note_overlays() has made.  A guest can write a qcow2 header into a raw disk, so a file
+ * does not count as an overlay when a *.xml file beside `config` names it as a raw disk.
  *
- * Returns 0, also when a folder cannot be read, or -EINVAL.
- * Source: QEMU's docs/interop/qcow2.txt, header.
- */
+ * Returns 0, also when a directory cannot be read, or -EINVAL.
+ * Source: QEMU's docs/interop/qcow2.txt, "Header". */
 VRMS_MUST_CHECK int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error);
 
-/* Warns where libvirt has a disk of the domain on another image than config.  To an overlay in
- * another folder it leaves a symbolic link for all hosts: IMAGE.vrms-overlay, or for a block device
- * CONFIG.TARGET.vrms-overlay.  Without a snapshot no disk's storage is touched, for it may hang.
- * Failures are logged. */
+/* Logs a warning when libvirt has a disk of the domain on another image than `config` names.
+ *
+ * If that image is an overlay in another directory, a symbolic link to it is made, so that all
+ * hosts find it.  The link is IMAGE.vrms-overlay, or CONFIG.TARGET.vrms-overlay for a block device.
+ * A disk's storage may hang, so it is not touched unless the images differ.  Failures are
+ * logged. */
 void vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain);
 
 #endif

@@ -26,16 +26,17 @@ static int make_path(const struct vrms_vm *vm, const char *name, char path[PATH_
 	return 0;
 }
 
-/* --- Which is older, memory or disks? ------------------------------------------------------- */
+/* --- Comparing the age of the memory and of the disks ------------------------------------ */
 
 static int64_t to_ns(struct statx_timestamp time)
 {
 	return time.tv_sec * NS_PER_S + time.tv_nsec;
 }
 
-/* When a file was last written, or made: a copy, such as a backup's, may carry an old date.  Asks a
- * file server anew (statx(2), AT_STATX_FORCE_SYNC).  0 for a block device, which has no such time.
- */
+/* Returns the time at which a file was last written, or 0 for a block device, which has no such
+ * time.  The time of creation can count too, because a copy, such as a restored backup, may carry
+ * an old modification time.  A file server is asked for fresh attributes (statx(2),
+ * AT_STATX_FORCE_SYNC). */
 static int64_t changed_ns(const char *path, bool counts_creation)
 {
 	struct statx file;
@@ -67,7 +68,8 @@ static int64_t disks_changed_ns(struct vrms_vm *vm)
 	return last_ns;
 }
 
-/* The disks may have their times from a file server whose clock is ahead. */
+/* The disks may get their times from a file server whose clock is ahead.  The saved memory is then
+ * dated forward, so that it does not look older than they are. */
 static void date_after_disks(struct vrms_vm *vm, const char *path)
 {
 	int64_t disks_ns = disks_changed_ns(vm);
@@ -83,7 +85,7 @@ static void date_after_disks(struct vrms_vm *vm, const char *path)
 
 /* --- Saving ----------------------------------------------------------------------------------- */
 
-/* Under a name that no start looks for, until it is complete. */
+/* Until it is complete, the file has a name that no start uses. */
 static int save_to(struct vrms_vm *vm, const char *uuid, const char *path, struct vrms_error *error)
 {
 	char partial[ASIDE_BYTES];
@@ -120,8 +122,8 @@ bool vrms_vm_save_memory(struct vrms_vm *vm, const struct vrms_domain_id *id, in
 
 /* --- Restoring -------------------------------------------------------------------------------- */
 
-/* Continues from memory that was set aside: once the guest runs on, its disks have left this memory
- * behind, and no start may find it again, not even after a power cut. */
+/* The file is renamed before it is used.  Once the guest runs, its disks are newer than this
+ * memory, so no later start may find the file, not even after a power cut. */
 static int restore_from(struct vrms_vm *vm, const char *path, struct vrms_error *error)
 {
 	char aside[ASIDE_BYTES];
@@ -137,15 +139,16 @@ static int restore_from(struct vrms_vm *vm, const char *path, struct vrms_error 
 	if (rc == 0 && unlink(aside) < 0) {
 		vrms_log(LOG_WARNING, "%s: cannot be removed: %s", aside, strerror(errno));
 	}
-	/* Of one that does not answer it is not known whether the guest will run after all. */
+	/* If libvirt has not answered, the guest may yet run, so the file does not get its name
+	 * back. */
 	if (rc < 0 && !vrms_vm_may_still_happen(rc) && vrms_file_rename(aside, path, &other) < 0) {
 		vrms_log(LOG_ERR, "%s", other.text);
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "restoring %s", path) : 1;
 }
 
-/* The machine has run elsewhere since, or a backup has taken the place of a disk: a guest that went
- * on with its old memory would destroy its file systems. */
+/* The VM has run elsewhere since the save, or a backup has replaced a disk.  A guest that resumed
+ * with its old memory would destroy its file systems. */
 static int set_aside(const char *path, struct vrms_error *error)
 {
 	char aside[ASIDE_BYTES];

@@ -1,4 +1,8 @@
-/* vm_saved.h - the parameter `snapshot`: a stop saves the guest's memory, a start goes on from it.
+/* vm_saved.h - implements the parameter `snapshot`, with which a stop saves the guest's memory to a
+ * file and the next start resumes from that file.
+ *
+ * A guest that resumed with memory that is older than its disks would destroy its file systems. So
+ * each file is used at most once, and only if no image file has changed since it was saved.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,18 +14,17 @@
 
 #include "agents/vm/vm.h"
 
-/* Saves the memory, which ends the machine.
+/* Saves the guest's memory, which also stops the VM.
  *
- * deadline_ms: on the call's clock, for libvirt.
- * Returns false when `snapshot` is not set, or after a failure, which is logged.
- */
+ * deadline_ms: the limit for libvirt, on the call's clock.
+ * Returns false when `snapshot` is not set, or after a failure, which is logged. */
 bool vrms_vm_save_memory(struct vrms_vm *vm, const struct vrms_domain_id *id, int64_t deadline_ms);
 
-/* Starts the machine of this name from its saved memory, which is used up by that.  Memory that is
- * older than an image file is set aside.
+/* Starts the VM of this name from its saved memory and deletes the file.  A file that is older than
+ * one of the VM's images is renamed and not used.
  *
- * Returns 1: it runs; 0: there is no memory to go on from; or -errno of the files and of libvirt.
- */
+ * Returns 1 when the VM runs, 0 when there is no usable memory, or a negative errno of the files or
+ * of libvirt. */
 VRMS_MUST_CHECK int vrms_vm_restore_memory(struct vrms_vm *vm, const char *name,
 					   struct vrms_error *error);
 

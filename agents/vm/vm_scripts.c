@@ -6,10 +6,10 @@
 #include "common/log.h"
 #include "common/parse.h"
 
-/* Time left for the agent itself after a script was ended at its deadline. */
+/* The agent keeps this time for itself, in case a script has to be ended at its deadline. */
 enum { SCRIPT_RESERVE_MS = 1500 };
 
-/* What it said, as one line that fits into an exit reason. */
+/* Turns a script's output into one line, as an exit reason requires. */
 static void one_line(char *text)
 {
 	size_t size = strlen(text);

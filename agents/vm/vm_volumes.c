@@ -12,7 +12,7 @@
 
 enum {
 	ANSWER_PERCENT = 20,
-	RESERVE_MS = 4000, /* a child that hangs takes three seconds to give up */
+	RESERVE_MS = 4000, /* ending a child that hangs takes three seconds */
 	ERRORS_BYTES = 1024
 };
 
@@ -31,7 +31,8 @@ int vrms_vm_map_volumes(const struct vrms_vm *vm, struct vrms_lv_use *use, struc
 	return rc < 0 || vrms_lv_use_map(use, VRMS_LV_READY, error) < 0 ? -EIO : 0;
 }
 
-/* Config may have other disks by now.  NULL: this host has no groups, or libvirt does not tell. */
+/* Reads the running definition, because `config` may name other disks by now.  Returns NULL when
+ * this host has no volume groups or libvirt does not answer. */
 static struct vrms_domain_xml *read_running(struct vrms_vm *vm, const char *uuid)
 {
 	if (!vrms_vg_is_any()) {
@@ -82,7 +83,8 @@ void vrms_vm_unmap_volumes(const struct vrms_vm *vm)
 	}
 }
 
-/* entry: "vda: no space".  NULL: it is another error, or of another kind of disk. */
+/* Returns the path of the volume that an entry such as "vda: no space" is about, or NULL for
+ * another error or another kind of disk. */
 static const char *find_full(const struct vrms_domain_xml *xml, const char *entry)
 {
 	for (size_t i = 0; i < xml->drive_count; i++) {

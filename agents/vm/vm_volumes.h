@@ -1,5 +1,8 @@
-/* vm_volumes.h - a machine's disks on shared volume groups (lvm/mapping.h).  All of these do
- * nothing for a machine without any.
+/* vm_volumes.h - maps, unmaps and extends the disks that a VM has on shared volume groups
+ * (lvm/mapping.h).
+ *
+ * A volume has to be mapped on a host before QEMU can open it there, so a start and a migration map
+ * it first.  For a VM without such disks these functions do nothing.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,20 +14,23 @@
 #include "agents/vm/vm.h"
 #include "lvm/mapping.h"
 
-/* Maps those of config, and keeps them in `use` until QEMU has them open.  Returns 0 or -EIO. */
+/* Maps the volumes that `config` names.  `use` protects them until QEMU has opened them.
+ * Returns 0 or -EIO. */
 VRMS_MUST_CHECK int vrms_vm_map_volumes(const struct vrms_vm *vm, struct vrms_lv_use *use,
 					struct vrms_error *error);
 
-/* Has the vrmsd of the migration's target map those of the running domain.  Returns 0 or -EIO. */
+/* Asks vrmsd on the migration's target to map the volumes of the running domain.
+ * Returns 0 or -EIO. */
 VRMS_MUST_CHECK int vrms_vm_map_volumes_on_target(struct vrms_vm *vm, const char *uuid,
 						  struct vrms_error *error);
 
-/* After the stop.  A failure is logged: a mapping that stays is no reason for a fence. */
+/* Unmaps the volumes after a stop.  A failure is only logged, because a failed stop would have the
+ * host fenced, and a mapping that stays does not justify that. */
 void vrms_vm_unmap_volumes(const struct vrms_vm *vm);
 
-/* For a machine that is paused by an I/O error: true when full volumes are the only cause.  They
- * were extended then and the machine runs, or the log says why it waits; no other host has more
- * room. */
+/* Handles a VM that an I/O error has paused.  Returns true when full volumes are the only cause. In
+ * that case they have been extended and the VM runs again, or the log says why it stays paused. A
+ * fail-over would not help, because no other host has more space. */
 bool vrms_vm_extend_full_volumes(struct vrms_vm *vm, const struct vrms_domain_id *id);
 
 #endif

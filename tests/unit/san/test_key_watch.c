@@ -5,7 +5,7 @@
 
 #include "tests/unit/unit.h"
 
-/* looks: blanks between them; k: the key, w: the witness key, r: reserved, a digit: the generation,
+/* looks: blanks between them; k: the key, w: the marker key, r: reserved, a digit: the generation,
  * '!': a new session.  Returns what the last one says. */
 static enum vrms_key_state after(const char *looks)
 {
