@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "san/paths.h"
 
+#include <assert.h>
+
 enum { ROUNDS_MAX = 8 };
 
 struct run {
@@ -241,6 +243,7 @@ enum vrms_pr_reason vrms_paths_run(const struct vrms_paths_port *port, struct vr
 {
 	const struct run run = {port, job};
 
+	assert(port->key != 0); /* a REGISTER of the key 0 would remove the registration */
 	return job->goal == VRMS_PR_ON || job->goal == VRMS_PR_RENEW ? register_host(&run)
 								     : remove_subjects(&run);
 }

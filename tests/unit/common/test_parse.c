@@ -202,8 +202,23 @@ START_TEST(what_is_not_a_size_is_refused)
 }
 END_TEST
 
-UNIT_MAIN("parse", integers_are_read_whole, what_is_not_quite_an_integer_is_refused,
-	  integers_outside_the_limits_are_a_range_error, the_text_quotes_the_input,
-	  booleans_in_every_spelling_of_the_cluster, durations_in_every_unit,
-	  what_is_not_a_duration_is_refused, durations_that_do_not_fit_are_a_range_error,
-	  sizes_in_every_unit, what_is_not_a_size_is_refused)
+START_TEST(a_list_is_split_at_blanks_and_a_long_word_is_cut)
+{
+	const char *rest = " one\t\nthree ", *none = NULL;
+	char word[4];
+
+	ck_assert(vrms_next_word(&rest, word, sizeof(word)));
+	ck_assert_str_eq(word, "one");
+	ck_assert(vrms_next_word(&rest, word, sizeof(word)));
+	ck_assert_str_eq(word, "thr");
+	ck_assert(!vrms_next_word(&rest, word, sizeof(word)));
+	ck_assert(!vrms_next_word(&none, word, sizeof(word)));
+}
+END_TEST
+
+UNIT_MAIN("parse", a_list_is_split_at_blanks_and_a_long_word_is_cut, integers_are_read_whole,
+	  what_is_not_quite_an_integer_is_refused, integers_outside_the_limits_are_a_range_error,
+	  the_text_quotes_the_input, booleans_in_every_spelling_of_the_cluster,
+	  durations_in_every_unit, what_is_not_a_duration_is_refused,
+	  durations_that_do_not_fit_are_a_range_error, sizes_in_every_unit,
+	  what_is_not_a_size_is_refused)
