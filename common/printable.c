@@ -7,7 +7,7 @@
 #include <string.h>
 #include <wchar.h>
 
-/* wcwidth() knows characters only in a locale that has them, whatever the user's is. */
+/* wcwidth() knows only the characters of the current locale, and the user's may not be UTF-8. */
 static locale_t all_characters(void)
 {
 	static locale_t known;
@@ -37,7 +37,8 @@ static void take(struct vrms_printable *printable, const char *name)
 		size_t size = mbrtowc(&character, name, left, &state);
 		int width = size == 0 || size > left ? -1 : wcwidth(character);
 
-		if (size == 0 || size > left) { /* no character */
+		/* The byte is part of no character. */
+		if (size == 0 || size > left) {
 			size = 1;
 			state = (mbstate_t){0};
 		}
@@ -60,7 +61,8 @@ struct vrms_printable vrms_printable(const char *name)
 	struct vrms_printable printable = {.columns = 0};
 	locale_t all = all_characters(), before;
 
-	if (all == (locale_t)0) { /* then plain ASCII is all there is */
+	/* Without the locale, only ASCII can be printed. */
+	if (all == (locale_t)0) {
 		take(&printable, name);
 		return printable;
 	}

@@ -1,6 +1,7 @@
-/* cache.h - what was slow to find out, kept by root in /run/vrms/NAME.json for the next command.
+/* cache.h - keeps results that were slow to obtain for the next command.
  *
- * Nothing is kept or found while the environment names another CIB than this host's.
+ * Root stores each result as a JSON object in /run/vrms/NAME.json.  The cache is neither written
+ * nor read while the environment names a CIB other than this host's.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,13 +13,15 @@
 
 #include "common/error.h"
 
-/* object: its "age_ms", if it has one, goes on counting.  A failure only costs time later. */
+/* Stores the object.  If it has the member "age_ms", its age goes on counting from there.  A
+ * failure is ignored, because it only makes a later command slower. */
 void vrms_cache_write(const char *name, const json_t *object);
 
-/* The object with its "age_ms"; NULL: there is none that young. */
+/* Returns the object with its age as "age_ms", or NULL if there is none that young. */
 json_t *vrms_cache_read(const char *name, int64_t age_ms_max);
 
-/* An object as a file for root alone.  Errors: -ENOMEM, and as vrms_file_write(). */
+/* Writes an object to any file, which only its owner can read.  Errors: those of vrms_file_write().
+ */
 VRMS_MUST_CHECK int vrms_cache_save(const char *path, const json_t *object,
 				    struct vrms_error *error);
 

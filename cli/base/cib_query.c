@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Pacemaker takes seconds to compress, send and print a large CIB.  An XPath picks the tenth of it
- * that matters, but as a flat list.  So it is asked twice: for these parts, and without children
- * for the same parts among the elements around them, which tells where each belongs. Source:
- * cib_process_xpath() of Pacemaker 2.1 and 3.0.
- */
+/* Pacemaker takes seconds to compress, send and print a large CIB.  An XPath selects the tenth of
+ * it that matters, but the answer is a flat list of elements.  So this file queries twice.  One
+ * query returns the parts with their content.  The other returns an outline: the same parts and the
+ * elements around them, all without children, which shows where each part belongs.
+ * Source: cib_process_xpath() of Pacemaker 2.1 and 3.0. */
 #include "cli/base/cib_query.h"
 
 #include <errno.h>
@@ -35,7 +35,8 @@ static xmlDoc *query(const char *xpath, bool no_children)
 									    : NULL;
 }
 
-/* Fills `cib`, the first of the outline.  False: the CIB has changed between the two questions. */
+/* Builds the CIB below `cib`, which is the first element of the outline.  Returns false if the CIB
+ * has changed between the two queries. */
 static bool assemble(xmlNode *cib, xmlNode *part)
 {
 	xmlNode *status = vrms_xml_ensure(cib, "status"), *state = NULL;
@@ -76,7 +77,8 @@ static char *fetch_without_empty_probes(void)
 	return vrms_xml_print(cib, 0);
 }
 
-/* NULL also when it is compressed, as the scheduler's inputs are. */
+/* Reads a saved CIB.  Returns NULL also for a compressed file, such as an input of the scheduler.
+ */
 static char *read_saved(const char *path)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -88,7 +90,8 @@ static char *read_saved(const char *path)
 
 int vrms_cib_query_for_display(struct vrms_cib **ret_cib, struct vrms_error *error)
 {
-	/* With these Pacemaker's programs mean another CIB than this host's: cib_new(). */
+	/* With these variables Pacemaker's programs use a CIB other than this host's; see
+	 * cib_new(). */
 	bool is_shadow = getenv("CIB_shadow") != NULL;
 	const char *saved = is_shadow ? NULL : getenv("CIB_file");
 	struct vrms_cib *copy =

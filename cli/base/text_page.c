@@ -20,7 +20,8 @@ struct vrms_page vrms_page_open(void)
 
 	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 && size.ws_row > 0) {
 		page.columns = size.ws_col;
-		page.rows = size.ws_row - 1; /* the prompt */
+		/* One row is left for the shell's prompt. */
+		page.rows = size.ws_row - 1;
 		page.is_terminal = true;
 	}
 	return page;

@@ -1,4 +1,7 @@
-/* text_page.h - lines for a terminal: made once, then printed, or drawn by cli/status/terminal.h.
+/* text_page.h - collects the lines of a screen, with their styles, before they are shown.
+ *
+ * The same page can be printed, drawn with curses or put into HTML.  The module breaks long entries
+ * at the terminal's width and makes every line safe to print (common/printable.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -22,23 +25,27 @@ enum vrms_style {
 };
 
 struct vrms_page {
-	json_t *lines; /* [{style, text}], with nothing in them that a terminal obeys */
+	json_t *lines; /* [{style, text}], free of control characters */
 	int columns, rows;
-	bool is_terminal; /* else no line is ever broken */
-	bool is_live;     /* what does not fit is left out */
+	/* Lines are broken only on a terminal. */
+	bool is_terminal;
+	/* The page is redrawn in place, so rows that do not fit are left out. */
+	bool is_live;
 };
 
-/* A page for standard output; 80 columns without end when that is no terminal. */
+/* Opens a page of the size of standard output.  If that is no terminal, the page has 80 columns and
+ * any number of rows. */
 struct vrms_page vrms_page_open(void);
 void vrms_page_done(struct vrms_page *page);
 
 void vrms_page_add(struct vrms_page *page, enum vrms_style style, const char *format, ...)
     VRMS_PRINTF(3, 4);
 
-/* An empty line, unless the last one is. */
+/* Appends an empty line, unless the last line is empty. */
 void vrms_page_gap(struct vrms_page *page);
 
-/* A label, a text that is broken between words, and a command (or "") at the right or below. */
+/* Appends a label and a text, which is broken between words.  The command, which may be "", stands
+ * at the right margin, or below the text if it does not fit there. */
 void vrms_page_entry(struct vrms_page *page, enum vrms_style style, const char *label,
 		     const char *text, const char *command);
 
@@ -48,20 +55,20 @@ void vrms_page_fact(struct vrms_page *page, const char *label, const char *forma
 
 int vrms_page_rows_left(const struct vrms_page *page);
 
-/* With colours on a terminal, unless NO_COLOR is set. */
+/* Prints the page.  It has colours on a terminal, unless NO_COLOR is set. */
 void vrms_page_print(const struct vrms_page *page);
 bool vrms_page_has_colours(void);
 
-/* The text in exactly so many columns: filled with blanks, or cut with a tilde. */
+/* Returns the text in exactly so many columns, filled with blanks or cut with a tilde. */
 struct vrms_format vrms_page_cell(const char *text, int columns);
 
-/* Columns of the widest of that member in an array of objects, within limits. */
+/* Returns the greatest width of the member `key` in an array of objects, within the two limits. */
 int vrms_page_widest(const json_t *rows, const char *key, int least, int most);
 
-/* Prints a value as "--json" does; in one line for a stream of them. */
+/* Prints a value for the option --json.  in_one_line is for a stream of values. */
 void vrms_page_print_json(const json_t *value, bool in_one_line);
 
-/* Replaces a file with the text, as vrms_file_write() does; path "-" is standard output. */
+/* Replaces a file with the text, as vrms_file_write() does.  The path "-" means standard output. */
 VRMS_MUST_CHECK int vrms_page_write_file(const char *path, const char *text, mode_t mode,
 					 struct vrms_error *error);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms metrics. */
+/* "vrms metrics" collects this host's metrics and writes them for Prometheus. */
 #include <corosync/cmap.h>
 #include <errno.h>
 
@@ -31,7 +31,7 @@ struct settings {
 struct scrape {
 	json_t *sheet;
 	json_t *daemon; /* NULL: vrmsd does not answer */
-	json_t *ring;   /* of ask_corosync() */
+	json_t *ring;   /* the result of ask_corosync() */
 	struct vrms_overview overview;
 	bool is_coordinator;
 };
@@ -44,7 +44,7 @@ static void scrape_done(struct scrape *scrape)
 	vrms_overview_done(&scrape->overview);
 }
 
-/* {node, cluster, detection_ms}.  Source: cmap_keys(7). */
+/* Returns {node, cluster, detection_ms}.  Source: cmap_keys(7). */
 static json_t *ask_corosync(json_t *nothing)
 {
 	char *name VRMS_CLEANUP(vrms_freep) = NULL;
@@ -78,7 +78,8 @@ static void collect_ring(struct scrape *scrape)
 	if (is_up) {
 		vrms_samples_of_daemon(scrape->sheet, scrape->daemon);
 	}
-	/* The label must stay the same when corosync has stopped. */
+	/* The label "cluster" must not change when corosync stops, so the name is also read from
+	 * its file. */
 	if (vrms_probe_read_ring(VRMS_COROSYNC_FILE, &file, NULL) == 0) {
 		json_object_set(scrape->ring, "cluster",
 				json_object_get(file, "totem.cluster_name"));
@@ -147,7 +148,8 @@ static void collect_host(struct scrape *scrape)
 			vrms_samples_of_vm(scrape->sheet, vm);
 		}
 	}
-	/* increase() misses the first step of a counter that was not there before. */
+	/* Prometheus's increase() misses the first step of a counter that did not exist before, so
+	 * the counters start at 0. */
 	VRMS_EACH (host, overview->hosts) {
 		VRMS_SHEET_ADD(scrape->sheet, fences_total, 0, vrms_field_text(host, "name"),
 			       "fenced");
@@ -207,7 +209,7 @@ static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    vrms_sheet_print(scrape.sheet, vrms_field_text(scrape.ring, "cluster"));
 
-	/* The node exporter is another user. */
+	/* The node exporter runs as another user and must be able to read the file. */
 	return vrms_page_write_file(settings->output ?: "-", text, 0644, error);
 }
 

@@ -15,7 +15,8 @@ static void add_beats(json_t *sheet, const json_t *daemon)
 	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), "slots")) {
 		const char *node = vrms_field_text(slot, "name");
 
-		if (!vrms_field_is(slot, "state", "stopped")) { /* that one has said good-bye */
+		/* A node that has stopped beating in an orderly way has no age. */
+		if (!vrms_field_is(slot, "state", "stopped")) {
 			VRMS_SHEET_SET(sheet, beat_age_seconds, seconds(slot, "age_ms"), node);
 		}
 		if (vrms_field_is(daemon, "node", node)) {
@@ -130,7 +131,8 @@ void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
 {
 	json_auto_t *last = json_object();
 
-	/* Those of which no member speaks. */
+	/* Each member exports its own VMs, so only those that are on no online member are added
+	 * here. */
 	VRMS_EACH (vm, json_object_get(status, "vms")) {
 		const json_t *host = vrms_field_find(json_object_get(status, "hosts"), "name",
 						     vrms_field_text(vm, "host"));
@@ -259,8 +261,8 @@ void vrms_samples_count(json_t *counters, const json_t *observations, const json
 	VRMS_EACH (observation, observations) {
 		count_loss(&counter, observation);
 	}
-	/* While the journal turns over a reader may miss a file: what was seen stays known for
-	 * long. */
+	/* A reader can miss a file while the journal is being rotated.  So an event that is no
+	 * longer in the journal stays marked as counted for a long time. */
 	if (json_object_size(counter.before) < json_object_size(counter.seen) + FORGOTTEN_MAX) {
 		json_object_update(counter.seen, counter.before);
 	}

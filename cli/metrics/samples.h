@@ -1,4 +1,5 @@
-/* samples.h - from what is known of a host and its cluster to samples on a sheet.  No I/O.
+/* samples.h - converts the JSON objects that describe a host and its cluster into samples on a
+ * sheet (cli/metrics/sheet.h).  The functions do no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,23 +8,24 @@
 
 #include "cli/metrics/sheet.h"
 
-/* daemon: vrmsd's answer to "status". */
+/* Adds the samples from vrmsd's answer to "status". */
 void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon);
 
-/* vm: a row of cli/status/overview.h. */
+/* Adds the samples of one VM row of cli/status/overview.h. */
 void vrms_samples_of_vm(json_t *sheet, const json_t *vm);
 
-/* What only the coordinator exports.  status: of vrms_snapshot_take(). */
+/* Adds the samples of the whole cluster from a snapshot.  Only the DC exports them. */
 void vrms_samples_of_cluster(json_t *sheet, const json_t *status);
 
-/* backups: of vrms_repository_status(); may be NULL. */
+/* Adds the samples from the result of vrms_repository_status(), which may be NULL. */
 void vrms_samples_of_backups(json_t *sheet, const json_t *backups);
 
-/* Counts what a journal tells, each thing once.  A journal forgets, and a counter that falls would
- * be read as a restart, with all of its value as new: so the sums are kept.
+/* Adds each event of a journal to the counters, exactly once.  The sums have to be stored, because
+ * old lines of the journal are rotated away.  Prometheus would take a counter that falls for a
+ * restart, and count its whole value as new.
  *
- * tally: {sheet, seen}, as the last call left it; an empty object at first.
- * sightings, incidents: of vrms_losses_read().
+ * counters:                {sheet, seen} from the last call; an empty object at first.
+ * observations, incidents: the results of vrms_losses_read().
  */
 void vrms_samples_count(json_t *counters, const json_t *observations, const json_t *incidents);
 

@@ -1,6 +1,7 @@
-/* sheet.h - all metrics, and their samples in Prometheus's text format.  No I/O.
+/* sheet.h - defines all metrics in one table, and prints their samples in Prometheus's text format.
  *
- * A sheet is a JSON object, {name: {labels as they are printed: number}}.
+ * The samples are collected on a sheet, which is the JSON object {name: {labels as they are
+ * printed: number}}.  The module does no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -54,7 +55,8 @@ enum vrms_metric {
 #undef ROW
 };
 
-/* Set a sample, or add to it.  Behind the number: a text for each label of the metric. */
+/* These set a sample or add to it.  The number is followed by one string for each label of the
+ * metric. */
 #define VRMS_SHEET_SET(sheet, name, number, ...) \
 	json_real_set(VRMS_SHEET_SAMPLE(sheet, name, __VA_ARGS__), (double)(number))
 #define VRMS_SHEET_ADD(sheet, name, number, ...) \
@@ -62,11 +64,12 @@ enum vrms_metric {
 #define VRMS_SHEET_SAMPLE(sheet, name, ...) \
 	vrms_sheet_sample(sheet, VRMS_METRIC_##name, (const char *const[6]){"", __VA_ARGS__} + 1)
 
-/* The sample, borrowed; a new one is 0.  values: of its labels, ending in NULL. */
+/* Returns the sample, which the sheet owns; a new one is 0.  `values` are the values of its labels
+ * and end with NULL. */
 json_t *vrms_sheet_sample(json_t *sheet, enum vrms_metric metric, const char *const *values);
 void vrms_sheet_add(json_t *sample, double number);
 
-/* The text, with the label "cluster" on each line; to be freed.  NULL: out of memory.
+/* Returns the text, with the label "cluster" on each line.  The caller frees it.
  * Source: Prometheus, "Exposition formats", text format 0.0.4. */
 char *vrms_sheet_print(const json_t *sheet, const char *cluster);
 

@@ -51,7 +51,8 @@ json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argumen
 	*task = (struct task){.work = work, .argument = json_deep_copy(argument)};
 	if (vrms_thread_start(&job, NULL, &thread, NULL) == 0 &&
 	    vrms_thread_join_within(thread, timeout_ms) < 0) {
-		(void)VRMS_TAKE(task); /* it stays the thread's */
+		/* The thread may still use the task, so it is not freed. */
+		(void)VRMS_TAKE(task);
 		return NULL;
 	}
 	json_decref(task->argument);
@@ -127,7 +128,8 @@ json_t *vrms_answer_settings(bool asks_daemon)
 	return found;
 }
 
-/* Without what every host says alike, and without the VMs that are well. */
+/* Adds vrmsd's status to the answer.  To keep the answer small, it leaves out the parts that are
+ * the same on all hosts, and the VMs that have not failed too often. */
 static void add_daemon(json_t *answer, json_t *status)
 {
 	json_t *resources = vrms_field_need(answer, "resources", json_object);
@@ -223,7 +225,8 @@ int vrms_answer_losses(const json_t *arguments, json_t **ret_answer, struct vrms
 	return 0;
 }
 
-/* "stats.knet.node2.link0.connected (u8) = 1", in the order of the keys.  Source: cmap_keys(7). */
+/* corosync-cmapctl prints lines such as "stats.knet.node2.link0.connected (u8) = 1", sorted by key,
+ * so a link's latency follows its "connected".  Source: cmap_keys(7). */
 int vrms_answer_links(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	static const char *const argv[] = {"corosync-cmapctl", "-m", "stats", "stats.knet.node",

@@ -1,4 +1,7 @@
-/* answers.h - what a host answers for status, failovers and the definitions (cli/base/gather.h).
+/* answers.h - answers, for this host, the questions that the status commands send to all hosts.
+ *
+ * Only a host itself can ask its libvirt and read its journal.  cli/base/gather.h carries the
+ * questions, and cli/answer.c calls these functions.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,30 +11,41 @@
 #include "cli/base/gather.h"
 #include "cli/status/overview.h"
 
-/* "host": {processors, memory_bytes, domains (hypervisor/domain_stats.h) or no_libvirt, load and
- * history (quorum/watch/load.h), resources: {id: domain}, daemon: of vrmsd's status, definitions_s,
- * checkup}, and when an argument of that name is true: jobs, losses (the last few, with
- * vm_failures).  Waits two seconds at most for libvirt.
- */
+/* Answers "host" with an object of these members:
+ *   processors, memory_bytes, domains   from libvirt (hypervisor/domain_stats.h)
+ *   no_libvirt      instead of these, the reason why libvirt could not be asked
+ *   load, history   the measured load of the VMs (quorum/watch/load.h)
+ *   resources       {resource id: domain name}
+ *   daemon          a part of vrmsd's status
+ *   definitions_s   see vrms_store_confirmed_s()
+ *   checkup         see vrms_checkup_offer()
+ *   jobs            libvirt's jobs, if the argument "jobs" is true
+ *   losses, vm_failures   the last few, if the argument "losses" is true
+ * It waits at most two seconds for libvirt. */
 vrms_gather_answer_fn vrms_answer_host;
 
-/* "losses": {losses: cli/status/losses.h, the newest that fit}. */
+/* Answers "losses" with {losses}: the newest observations of cli/status/losses.h that fit into a
+ * message. */
 vrms_gather_answer_fn vrms_answer_losses;
 
-/* "links": {links: [{node, link, connected, latency_us}]}, corosync's to the other nodes. */
+/* Answers "links" with corosync's links to the other nodes, as {links: [{node, link, connected,
+ * latency_us}]}. */
 vrms_gather_answer_fn vrms_answer_links;
 
-/* "definitions": cli/status/definitions_sync.h. */
+/* Answers "definitions", which cli/status/definitions_sync.h describes. */
 vrms_gather_answer_fn vrms_answer_definitions;
 
-/* {journal, hypervisor}: as the running vrmsd has them, or else as its file says. */
+/* Returns {journal, hypervisor} from the running vrmsd, or else from its settings file.  If the
+ * file cannot be read, it returns {error}. */
 json_t *vrms_answer_settings(bool asks_daemon);
 
-/* Cuts an array of failures down to the last few, as many as "host" tells, and returns it. */
+/* Removes all but the last few rows of an array of failures, as the answer to "host" does, and
+ * returns the array. */
 json_t *vrms_answer_keep_last(json_t *rows);
 
-/* Runs work(argument) in a thread and gives it up after that time: then NULL.  For what has no
- * time-out of its own, in a process that ends soon.  argument: borrowed. */
+/* Runs work() in a thread on a copy of the argument, and returns its result.  After the time limit
+ * it abandons the thread and returns NULL.  This is for calls without a time-out of their own, in a
+ * process that ends soon. */
 json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argument,
 			int64_t timeout_ms);
 

@@ -1,4 +1,5 @@
-/* commands.h - the commands that show the cluster; their table is cli/status/table.c.
+/* commands.h - declares the commands that display the cluster, and the options that they share.
+ * Their table is cli/status/table.c.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,7 +11,7 @@
 struct vrms_status_options {
 	bool json, follow, nagios, read_only;
 	const char *html;
-	int64_t since_ms; /* ago; -1: from the beginning */
+	int64_t since_ms; /* how far to look back; -1: no limit */
 	struct vrms_texts files;
 };
 

@@ -54,7 +54,8 @@ int vrms_answer_definitions(const json_t *arguments, json_t **ret_answer, struct
 	return vrms_sync_answer(peers.folder, arguments, ret_answer, error);
 }
 
-/* What it writes to its line is a warning in vrmsd's log: quorum/daemon/daemon_jobs.h. */
+/* vrmsd runs this command, and logs as a warning whatever it writes to VRMS_VM_SOCKET_FD
+ * (quorum/daemon/daemon_jobs.h). */
 int vrms_command_compare_definitions(const struct vrms_call *call, struct vrms_error *error)
 {
 	struct vrms_error why;

@@ -1,9 +1,8 @@
-/* definitions.h - the XML of VMs on every host, without a shared folder: /etc/vrms/vm/NAME.xml.
+/* definitions.h - keeps the XML definitions of VMs in /etc/vrms/vm/NAME.xml on every host, so that
+ * the cluster needs no shared folder for them.
  *
- * A change goes through vrmsd to all members, and each confirms that it is on its disk.  Hosts that
- * are away get it when they join.  To read a definition, read its file.
- *
- * name: UTF-8 of 1 to 200 bytes, without '/' and control characters, not beginning with a dot.
+ * vrmsd carries a change to all members, and each confirms that the change is on its disk.  A host
+ * that is away gets it when it joins.  To read a definition, read its file.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -16,12 +15,13 @@
 
 #define VRMS_DEFINITIONS_FOLDER VRMS_CONFDIR "/vm"
 
-/* Makes a domain's XML (256 KiB at most) the definition of that name.
+/* Stores a domain's XML (256 KiB at most) on all hosts under that name.  If xml is NULL, it removes
+ * the definition, which need not exist.  The name is 1 to 200 bytes of UTF-8 without '/' and
+ * control characters, and does not begin with a dot.
  *
- * ret_missed: NULL, or gets an object {host: why} of the members that have not confirmed, such as
- *             those without vrmsd; empty when all have.
- * Returns 0 when this host has it; -EINVAL (name, XML), -EFBIG, -ECONNREFUSED (no vrmsd runs here),
- * -ENOTCONN (no quorum): nothing was changed then; -EIO (this host could not take it).
+ * Returns 0 when this host has the change, and -EIO when this host could not store it.  After the
+ * other errors nothing has changed: -EINVAL (name or XML), -EFBIG, -ECONNREFUSED (no vrmsd runs
+ * here) and -ENOTCONN (no quorum).
  */
 VRMS_MUST_CHECK int vrms_definitions_put(const char *name, const char *xml,
 					 struct vrms_error *error);

@@ -16,7 +16,7 @@
 #include "hypervisor/domain_xml.h"
 
 enum { NAME_BYTES = 200 };
-static const json_int_t VERSION_MAX = 9999999999999999; /* the digits of a stamp */
+static const json_int_t VERSION_MAX = 9999999999999999; /* a stamp has 16 digits */
 
 struct path {
 	char text[PATH_MAX];
@@ -88,7 +88,7 @@ int vrms_store_check(const json_t *record, struct vrms_error *error)
 		   : 0;
 }
 
-/* Returns a descriptor that holds the lock. */
+/* Locks the store, and returns the descriptor that holds the lock or a negative errno. */
 static int lock(const char *folder, struct vrms_error *error)
 {
 	struct path path = state_of(folder, "", "lock");
@@ -121,7 +121,8 @@ static json_t *read_record(const char *folder, const char *name, const char *end
 	return vrms_field_is(record, "name", name) ? VRMS_TAKE(record) : NULL;
 }
 
-/* For root alone: the password of a console may be in it. */
+/* Writes or removes the XML file.  Only root may read it, because it may hold the password of a
+ * console. */
 static int write_file(const char *folder, const json_t *record, struct vrms_error *error)
 {
 	const char *name = vrms_field_text(record, "name"), *xml = vrms_field_text(record, "xml");
@@ -140,6 +141,7 @@ static int write_file(const char *folder, const json_t *record, struct vrms_erro
 	return vrms_file_write(file.text, xml, strlen(xml), 0600, error);
 }
 
+/* Applies the pending record, if there is one. */
 static int finish_pending(const char *folder, const char *name, struct vrms_error *error)
 {
 	json_auto_t *record = read_record(folder, name, ".new");
@@ -154,7 +156,8 @@ static int finish_pending(const char *folder, const char *name, struct vrms_erro
 					 state_of(folder, name, ".json").text, error);
 }
 
-/* The file as the record that follows; NULL: it is unchanged, or no definition. */
+/* Returns the next record if somebody has edited the file.  Returns NULL if the file is unchanged
+ * or not a valid definition. */
 static json_t *find_edit(const char *folder, const char *name, const json_t *record)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
@@ -177,7 +180,8 @@ static json_t *find_edit(const char *folder, const char *name, const json_t *rec
 	return vrms_store_check(edit, &ignored) == 0 ? VRMS_TAKE(edit) : NULL;
 }
 
-/* With the lock.  ret_record: NULL when the name is not known. */
+/* Brings a name's file and record into agreement; the caller holds the lock.  ret_record is NULL if
+ * the name is unknown. */
 static int reconcile(const char *folder, const char *name, json_t **ret_record,
 		     struct vrms_error *error)
 {
@@ -301,8 +305,8 @@ int vrms_store_take(const char *folder, const json_t *record, struct vrms_stamp 
 
 void vrms_store_confirm(const char *folder)
 {
-	(void)utimensat(AT_FDCWD, state_of(folder, "", "lock").text, NULL,
-			0); /* or there are none */
+	/* The lock file's time is the mark.  Without a store there is nothing to confirm. */
+	(void)utimensat(AT_FDCWD, state_of(folder, "", "lock").text, NULL, 0);
 }
 
 int64_t vrms_store_confirmed_s(const char *folder)

@@ -11,6 +11,7 @@
 
 enum { ROUNDS_MAX = 4, EXCHANGES_MAX = 1024 };
 
+/* Returns {name: stamp} for the records. */
 static json_t *index_of(json_t *records)
 {
 	json_t *have = json_object();
@@ -21,6 +22,7 @@ static json_t *index_of(json_t *records)
 	return have;
 }
 
+/* Returns as many of the records that are newer than the stamps in `have` as fit into a message. */
 static json_t *newer_than(json_t *records, const json_t *have)
 {
 	json_t *newer = json_array();
@@ -58,7 +60,7 @@ static int add_sums(const char *folder, json_t *sums, struct vrms_error *error)
 	return 0;
 }
 
-/* have: NULL, or gets their stamps. */
+/* Stores the records.  `have` receives the resulting stamps unless it is NULL. */
 static int take_all(const char *folder, const json_t *records, json_t *have,
 		    struct vrms_error *error)
 {
@@ -107,7 +109,7 @@ int vrms_sync_answer(const char *folder, const json_t *arguments, json_t **ret_a
 	return rc;
 }
 
-/* Takes over `arguments`. */
+/* Sends a request and releases `arguments`.  If one host is named, its error is an error here. */
 static int ask(const struct vrms_sync *peers, json_t *arguments, const char *host,
 	       json_t **ret_hosts, struct vrms_error *error)
 {
@@ -127,7 +129,7 @@ static json_t *answer_member(const json_t *body, const char *key)
 	return json_object_get(json_object_get(body, "answer"), key);
 }
 
-/* ---- one change */
+/* ---- changing one definition */
 
 static int choose_version(const struct vrms_sync *peers, json_t *record, struct vrms_error *error)
 {
@@ -197,9 +199,10 @@ int vrms_sync_change(const struct vrms_sync *peers, const char *name, const char
 	return 0;
 }
 
-/* ---- all of them */
+/* ---- comparing all definitions */
 
-/* One message each way.  Returns how many records have gone either way. */
+/* Exchanges at most one message of records in each direction.  Returns the number of records that
+ * have moved. */
 static int exchange(const struct vrms_sync *peers, const char *host, int part,
 		    struct vrms_error *error)
 {
@@ -224,7 +227,8 @@ static int exchange(const struct vrms_sync *peers, const char *host, int part,
 	return rc < 0 ? rc : (int)(json_array_size(theirs) + json_array_size(ours));
 }
 
-/* own: this host's sums, which are brought up to date. */
+/* Exchanges records with one host for every part whose hash differs.  `own` holds this host's
+ * hashes and is updated. */
 static int sync_host(const struct vrms_sync *peers, const char *host, const json_t *sums,
 		     json_t *own, struct vrms_error *error)
 {
@@ -242,7 +246,7 @@ static int sync_host(const struct vrms_sync *peers, const char *host, const json
 	return add_sums(peers->folder, own, error);
 }
 
-/* Returns how many others agree, or -EAGAIN when one did not. */
+/* Compares with every other host once.  Returns how many agree, or -EAGAIN if one differed. */
 static int sync_round(const struct vrms_sync *peers, bool confirms, json_t *own,
 		      struct vrms_error *error)
 {
@@ -279,7 +283,8 @@ int vrms_sync_compare(const struct vrms_sync *peers, bool is_quorate, struct vrm
 	for (int round = 0; rc == -EAGAIN && round < ROUNDS_MAX; round++) {
 		rc = sync_round(peers, false, own, error);
 	}
-	/* Only now is it known that nobody has anything newer. */
+	/* The hosts may confirm their copies only now, when it is known that none has a newer
+	 * record. */
 	if (rc > 0 && is_quorate && vrms_store_confirmed_s(peers->folder) != 0) {
 		rc = sync_round(peers, true, own, error);
 	}

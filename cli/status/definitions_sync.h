@@ -1,12 +1,13 @@
-/* definitions_sync.h - how hosts come to have the same definitions of VMs
- * (cli/status/definitions_store.h).
+/* definitions_sync.h - brings the definitions of VMs (cli/status/definitions_store.h) to the same
+ * version on all hosts.
  *
- * One host asks, the others answer, and the newer record wins, so any order of questions and any
- * number of hosts that ask come to the same end.  The question has three forms:
+ * One host asks, the others answer, and the newer record always wins.  The result is therefore the
+ * same for any order of the requests and any number of hosts that ask.  A request has one of three
+ * forms:
  *
- *   {sums: [of each part], quorate}    -> {sums}
- *   {part, have: {name: stamp}}        -> {have, records: [newer ones, as many as fit]}
- *   {records: [to be stored]}          -> {have: of those names}
+ *   {sums: [a hash of each part], quorate}  -> {sums}
+ *   {part, have: {name: stamp}}             -> {have, records: [newer ones, as many as fit]}
+ *   {records: [to be stored]}               -> {have: the stamps of those names}
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -20,26 +21,31 @@
 
 struct vrms_sync {
 	const char *folder;
-	/* As vrms_gather() of cli/base/gather.h; host NULL: all, this one among them. */
+	/* Sends a request as vrms_gather() does.  A NULL host means all hosts, including this one.
+	 */
 	int (*ask)(const json_t *arguments, const char *host, json_t **ret_hosts,
 		   struct vrms_error *error);
 };
 
-/* Answers the question for the host with that folder. */
+/* Answers a request from the store in that folder. */
 VRMS_MUST_CHECK int vrms_sync_answer(const char *folder, const json_t *arguments,
 				     json_t **ret_answer, struct vrms_error *error);
 
-/* Gives all hosts a version above any that one of them has.  xml: NULL removes.
- * Returns as vrms_definitions_put() of cli/status/definitions.h. */
+/* Sends the definition to all hosts, with a version above any that one of them has.  A NULL xml
+ * removes it.
+ *
+ * ret_missed: NULL, or receives {host: reason} for the members that have not confirmed.
+ * Returns as vrms_definitions_put() in cli/status/definitions.h.
+ */
 VRMS_MUST_CHECK int vrms_sync_change(const struct vrms_sync *peers, const char *name,
 				     const char *xml, json_t **ret_missed,
 				     struct vrms_error *error);
 
-/* Fetches what others have newer, and brings them what they lack.
+/* Fetches the records that other hosts have in a newer version, and sends them those that they
+ * lack.  If is_quorate is true, the hosts that agree record that they are up to date.
  *
- * is_quorate: then hosts that agree note that they are up to date.
- * Returns how many other hosts have the same now, or a negative errno when one that answers has
- * not; the rest is brought up to date all the same.
+ * Returns the number of other hosts that now have the same records.  It returns a negative errno if
+ * a host answers but still differs; the remaining hosts are synchronized all the same.
  */
 VRMS_MUST_CHECK int vrms_sync_compare(const struct vrms_sync *peers, bool is_quorate,
 				      struct vrms_error *error);

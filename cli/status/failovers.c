@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms failovers. */
+/* "vrms failovers" prints the timeline of each loss of a host. */
 #include <errno.h>
 #include <time.h>
 
@@ -12,7 +12,8 @@
 
 enum { ANSWER_MS = 20000 };
 
-/* unread: gets {host: why}. */
+/* Collects the observations of all members.  `unread` receives {host: reason} for the journals that
+ * could not be read. */
 static int ask_members(json_t *observations, json_t *unread, struct vrms_error *error)
 {
 	json_auto_t *hosts = NULL;

@@ -27,7 +27,7 @@ static void write_snapshot(const struct vrms_feed *feed)
 	json_t *status = NULL;
 	FILE *out = fdopen(feed->fd, "w");
 
-	/* The handlers of curses are the parent's. */
+	/* The signal handlers that curses has installed must run only in the parent. */
 	signal(SIGINT, SIG_DFL);
 	signal(SIGTERM, SIG_DFL);
 	signal(SIGTSTP, SIG_DFL);
@@ -39,7 +39,7 @@ static void write_snapshot(const struct vrms_feed *feed)
 	_exit(out == NULL || json_dumpf(status, out, JSON_COMPACT) < 0 || fclose(out) != 0);
 }
 
-/* {"node1 is online": true, "web is running on node1": true ...} */
+/* Returns a set such as {"node1 is online": true, "web is running on node1": true}. */
 static json_t *describe_states(const json_t *status)
 {
 	json_t *states = json_object();

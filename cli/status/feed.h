@@ -1,6 +1,7 @@
-/* feed.h - a new status every two seconds.
+/* feed.h - delivers a new snapshot of the cluster every two seconds, for the live screens.
  *
- * Each is made by a child: keys are heard meanwhile, and what hangs in libvirt ends with it.
+ * A child process takes each snapshot.  So the screen can react to keys meanwhile, and a call that
+ * hangs in libvirt ends with the child.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,18 +13,20 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Zeros at first. */
+/* A feed starts as zeros. */
 struct vrms_feed {
-	/* The last one; NULL before the first.  When the cluster could not be looked at it has only
-	 * ok (false), at_s, health and, as verdict, the reason. */
+	/* The last snapshot, or NULL before the first.  If the snapshot has failed, it has only the
+	 * members ok (false), at_s, health, and verdict with the reason. */
 	json_t *status;
-	json_t *changes; /* [{at_s, text}] of hosts and VMs since the first, the newest first */
+	/* The changes of the hosts' and VMs' states as [{at_s, text}], the newest first. */
+	json_t *changes;
 	pid_t pid;
 	int fd;
 	int64_t due_ms;
 };
 
-/* Waits for the next status (then true), for input at `fd` (-1: none), or for a signal. */
+/* Waits for the next snapshot, for input on `fd` (-1 for none), or for a signal.  Returns true if
+ * there is a new snapshot. */
 bool vrms_feed_wait(struct vrms_feed *feed, int fd);
 void vrms_feed_done(struct vrms_feed *feed);
 

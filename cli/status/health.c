@@ -17,7 +17,8 @@ static bool can_fence(const struct vrms_cib *cib)
 	return vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
 }
 
-/* Why Pacemaker would start nothing, whatever room there is; NULL: it would. */
+/* Returns the reason why Pacemaker would restart no VM after the loss of this host, however much
+ * capacity is free, or NULL if there is none. */
 static const char *find_obstacle(const json_t *status, const struct vrms_cib *cib,
 				 const json_t *host)
 {
@@ -71,7 +72,8 @@ static struct vrms_format describe_loss(const json_t *loss)
 					  vrms_format_vm_count(restart).text, start);
 }
 
-/* vrmsd's check of the plan asks Pacemaker's scheduler, which knows more than the planner. */
+/* The plan check of vrmsd asks Pacemaker's scheduler, which knows more than the
+ * planner.  So its negative result overrides the planner's. */
 static bool has_failed_plan_check(const struct vrms_overview *overview)
 {
 
@@ -87,6 +89,7 @@ static bool has_failed_plan_check(const struct vrms_overview *overview)
 	return false;
 }
 
+/* Evaluates the loss of each host, and returns the last clause of the verdict. */
 static struct vrms_format evaluate_losses(json_t *status, const struct vrms_overview *overview)
 {
 	json_auto_t *fatal = json_array();

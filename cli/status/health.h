@@ -1,4 +1,5 @@
-/* health.h - is all well?  What is not, with the command that mends it.
+/* health.h - decides whether the cluster is healthy, and lists its problems with the commands that
+ * fix them.  "vrms status" shows the result above everything else.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,11 +8,12 @@
 
 #include "cli/status/overview.h"
 
-/* Adds survives, problems, health and verdict to a status, and the sentence to each host's if_lost.
- */
+/* Adds the members survives, problems, health and verdict to a snapshot.  It also completes the
+ * if_lost of each host with a sentence about the consequences. */
 void vrms_health_evaluate(json_t *status, const struct vrms_overview *overview);
 
-/* [{id, level, text, mend}], the worst first; things of a kind are one problem. */
+/* Returns [{id, level, text, mend, names}], the worst first.  Hosts or VMs that have the same
+ * problem share one entry. */
 json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview);
 
 #endif

@@ -13,7 +13,8 @@
 
 enum { CONFIGS_MS = 10000 };
 
-/* In Cockpit a row asks for them when it is opened. */
+/* Adds each VM's disks.  In Cockpit the page asks for them when a row is opened, but a file cannot.
+ */
 static json_t *add_disks(json_t *vms)
 {
 	VRMS_EACH (vm, vms) {
@@ -35,7 +36,7 @@ static json_t *add_disks(json_t *vms)
 	return json_incref(vms);
 }
 
-/* Readers of mail run no scripts: they get the screen of "vrms status". */
+/* Mail programs run no scripts, so the page also holds the text of "vrms status". */
 static void put_plain(FILE *out, const json_t *status)
 {
 	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
@@ -53,7 +54,8 @@ static void put_plain(FILE *out, const json_t *status)
 	fputs("</pre>\n", out);
 }
 
-/* Only a '<' can end a script element (HTML, 4.12.1.3), and JSON has it only within strings. */
+/* Escapes '<', the only character that can end a script element (HTML, 4.12.1.3).  In JSON it
+ * occurs only inside strings. */
 static int put_json(const char *text, size_t bytes, void *out)
 {
 	for (size_t i = 0; i < bytes; i++) {

@@ -18,7 +18,8 @@ static void end(json_t *open, const char *vm, const json_t *line, const char *ho
 	json_object_del(open, vm);
 }
 
-/* libvirt's word that it has stopped comes before or after vrmsd's that this is a failure. */
+/* libvirt's event that the VM has stopped can come before or after vrmsd's finding that this was a
+ * failure. */
 static void take_vm(json_t *all, json_t *open, const json_t *line, json_int_t at_ms)
 {
 	const char *vm = vrms_field_text(line, "vm");
@@ -72,6 +73,7 @@ void vrms_incidents_take(json_t *all, json_t *open, const json_t *line, json_int
 						"result", vrms_field_text(line, "state")));
 	} else if (vrms_field_is(line, "event", "start") ||
 		   vrms_field_is(line, "event", "pacemaker")) {
-		json_object_clear(open); /* they may have started while nobody listened */
+		/* The VMs may have started while vrmsd was not listening. */
+		json_object_clear(open);
 	}
 }

@@ -1,8 +1,11 @@
-/* incidents.h - fences, and stops of single VMs, from the lines of one journal.  No I/O.
+/* incidents.h - extracts fences and the stops of single VMs from the lines of one journal, for the
+ * metrics and the status.  It does no I/O.  An incident is one of these objects:
  *
- *   {kind: "fence", at_ms, target, result: fenced or failed}
- *   {kind: "vm" (it has failed) or "planned" (it was stopped), at_ms, vm, resource, host, reason,
- * text}, and once it runs again, here or elsewhere: to, down_ms
+ *   {kind: "fence", at_ms, target, result: "fenced" or "failed"}
+ *   {kind: "vm" or "planned", at_ms, vm, resource, host, reason, text}
+ *
+ * The kind "vm" means that the VM has failed, and "planned" that it was stopped.  When the VM runs
+ * again, on this or another host, the incident gets the members "to" and "down_ms".
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,8 +14,12 @@
 
 #include <jansson.h>
 
-/* all: the array that gets them.  open: the reader's memory, an empty object at first.
- * at_ms: the time of the line, since 1970. */
+/* Processes the next line of the journal.
+ *
+ * all:   the array to which new incidents are appended.
+ * open:  the incidents of VMs that are still down; an empty object before the first line.
+ * at_ms: the time of the line, since 1970.
+ */
 void vrms_incidents_take(json_t *all, json_t *open, const json_t *line, json_int_t at_ms);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads one journal and turns each loss of a host into an observation. */
 #include "cli/status/losses.h"
 
 #include <errno.h>
@@ -11,24 +12,26 @@
 
 enum {
 	OBSERVATIONS_MAX = 200,
-	FENCE_MS = 5000,  /* from asking for a fence to the silence of its target */
-	QUORUM_MS = 2000, /* its loss is told so soon after the ring's change */
-	GUESS_MS = 60000, /* where nobody noted the host's VMs, those count that start so soon */
-	STARTS_MS = 86400000, /* and else those of them that start within this */
-
+	FENCE_MS = 5000, /* from the request for a fence to its target's silence */
+	/* The loss of quorum is logged within this time after the ring has changed. */
+	QUORUM_MS = 2000,
+	/* If the journal does not list the lost host's VMs, a start counts within this time. */
+	GUESS_MS = 60000,
+	/* If it lists them, their starts count within this time. */
+	STARTS_MS = 86400000,
 };
 
 struct reader {
 	json_t *all;
 	json_t *incidents, *down; /* cli/status/incidents.h */
-	json_t *open;             /* {host: its last sighting}, since vrmsd's start */
+	json_t *open;             /* {host: its last observation}, since vrmsd's start */
 	json_t *silent;           /* {host: when it wrote its last beat} */
 	json_t *running;          /* {domain: when it began to run here} */
-	json_t *early; /* {host: [lines]}: a member that is fenced is lost only afterwards */
-	json_t *ring;  /* the line of the last one */
+	json_t *early;            /* {host: [lines]} that precede the loss of a fenced member */
+	json_t *ring;             /* the line of the last ring */
 	json_int_t token_ms, now_ms;
 	bool has_no_quorum;
-	bool is_rewritten; /* a line has times that vrmsd does not write so */
+	bool is_rewritten; /* a line's times are not in vrmsd's format */
 };
 
 json_int_t vrms_losses_wall_ms(const json_t *line)
@@ -47,7 +50,7 @@ static json_t *step_of(const json_t *observation, const char *name)
 	return json_object_get(json_object_get(observation, "steps"), name);
 }
 
-/* The first of each kind counts. */
+/* Records a step.  Only the first of each name counts, and none long after the host's return. */
 static void add_step(json_t *observation, const char *name, json_int_t mono_ms, const json_t *line)
 {
 	const json_t *back = step_of(observation, "back");
@@ -63,7 +66,7 @@ static void add_step(json_t *observation, const char *name, json_int_t mono_ms, 
 				      vrms_field_text(line, "reason")));
 }
 
-/* A line of the second opinion, of the fencer, or about the host's VMs. */
+/* Takes a line from the second opinion, from the fencer, or about the lost host's VMs. */
 static void add_recovery(json_t *observation, const json_t *line)
 {
 	static const char *const steps[][2] = {
@@ -101,7 +104,7 @@ static void open_observation(struct reader *reader, const json_t *line)
 		      reader->token_ms, "steps", "started");
 	json_int_t beat_ms = vrms_field_int(reader->silent, host);
 
-	/* Beats that ended long before are another story. */
+	/* Beats that ended long before the loss had another cause. */
 	if (beat_ms != 0 && reader->now_ms - beat_ms < 3 * reader->token_ms + GUESS_MS) {
 		add_step(observation, "silent", beat_ms, NULL);
 	}
@@ -167,7 +170,8 @@ static void take_recovery(struct reader *reader, json_t *line)
 	if (is_member) {
 		json_array_append(vrms_field_need(reader->early, host, json_array), line);
 	}
-	/* The verdict on a host that has come back follows its return. */
+	/* A fence that is refused because the host has come back is logged after its return, but
+	 * belongs to the loss. */
 	if (!is_member || vrms_field_is(line, "state", "refused")) {
 		add_recovery(observation, line);
 	}
@@ -191,7 +195,8 @@ static void take_action(struct reader *reader, json_t *line)
 		      reader->now_ms - vrms_field_int(observation, "mono_ms")));
 }
 
-/* libvirt says when a domain runs, Pacemaker which resource that is; in either order. */
+/* libvirt reports when a domain runs, and Pacemaker reports which resource it is.  The two lines
+ * can come in either order. */
 static void take_vm(struct reader *reader, json_t *line)
 {
 	const char *vm = vrms_field_text(line, "vm"), *resource = vrms_field_text(line, "resource");
@@ -232,7 +237,8 @@ static void take_token(struct reader *reader, json_t *line)
 	reader->token_ms = vrms_field_int(line, "token_ms");
 }
 
-/* The clock may be that of another boot from here on. */
+/* After a start of vrmsd the monotonic clock may be that of another boot, so earlier times cannot
+ * be compared with later ones. */
 static void take_start(struct reader *reader, json_t *line)
 {
 	(void)line;
@@ -253,7 +259,8 @@ static const struct {
     {"pacemaker\"", NULL},        {"action\"", take_action},
 };
 
-/* Most lines are of no interest, and are not parsed.  False: it is no line of a journal. */
+/* Most lines are irrelevant, so the event's name is checked before the JSON is parsed.  Returns
+ * false if the text is not a line of a journal. */
 static bool take_line(struct reader *reader, const char *text)
 {
 	const char *event = strstr(text, "\"event\"");
@@ -274,7 +281,8 @@ static bool take_line(struct reader *reader, const char *text)
 	     strstr(text, "\"managed\"") == NULL)) {
 		return true;
 	}
-	json_auto_t *line = json_loads(text, 0, NULL); /* NULL: cut off by a crash */
+	/* The line is NULL if a crash has cut it off. */
+	json_auto_t *line = json_loads(text, 0, NULL);
 
 	if (line != NULL) {
 		reader->is_rewritten = !json_is_integer(json_object_get(line, "mono_ms")) ||
@@ -337,7 +345,8 @@ int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t 
 		char old[PATH_MAX];
 
 		snprintf(old, sizeof(old), "%s.%d", path, number);
-		(void)read_file(&reader, old, NULL); /* there need not be one */
+		/* The file need not exist. */
+		(void)read_file(&reader, old, NULL);
 	}
 	int rc = read_file(&reader, path, error);
 
@@ -347,7 +356,8 @@ int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t 
 	}
 	*ret_observations = json_array();
 	VRMS_EACH (observation, all) {
-		/* A host that was shut down in good order is no loss. */
+		/* A host that left in an orderly way is a loss only if it was fenced or still had
+		 * VMs. */
 		if (!vrms_field_true(observation, "said_bye") ||
 		    step_of(observation, "fenced") != NULL ||
 		    json_object_size(json_object_get(observation, "had")) > 0) {

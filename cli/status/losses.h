@@ -1,15 +1,18 @@
-/* losses.h - losses of hosts: what one journal knows of each, and the whole story from several.
+/* losses.h - reconstructs the timeline of each lost host from the journals of the other hosts.
  *
- * All members see a new ring within milliseconds.  So each journal's times are taken from that
- * moment, by its own monotonic clock, and the ring's number says which sightings belong together:
- * wall clocks may differ.  A sighting:
+ * Each journal yields an observation of the loss, and the observations are then merged.  The hosts'
+ * wall clocks may differ, but all members see a new ring within milliseconds.  So each observation
+ * counts its times from the new ring, on its own monotonic clock, and the ring's number shows which
+ * observations belong together.  An observation has these members:
  *
- *   host, witness, ring, members, quorate, at_ms (since 1970), token_ms
+ *   host      the lost host
+ *   witness   the host whose journal this is
+ *   ring, members, quorate, at_ms (since 1970), token_ms
  *   steps     {silent|asked|verdict|fence-failed|fenced|back: {after_ms, text, reason}}
  *   actions   {"resource operation node": {resource, operation, node, after_ms}}, the ends of
- *             Pacemaker's actions that were under way at the loss; may be missing
- *   had       {resource: true}, the VMs of the lost host; missing: the journal does not say
- *   started   {resource: {vm, after_ms}}, those that have started on the witness
+ *             Pacemaker's actions that were under way at the loss; it may be missing
+ *   had       {resource: true}, the VMs of the lost host; missing if the journal lacks them
+ *   started   {resource: {vm, after_ms}}, the VMs that have started on the observing host
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -22,20 +25,20 @@
 
 enum { VRMS_LOSSES_ALL_FILES = 9 };
 
-/* The last 200 sightings of a journal, the oldest first.
+/* Reads the last 200 observations of a journal, the oldest first.
  *
- * old_files: so many of PATH.1, PATH.2 ... are read before it.
- * incidents: an array that gets those of cli/status/incidents.h, or NULL.
- * Returns 0, an errno of the file, or -EINVAL: its lines are not as vrmsd writes them.
+ * old_files: the number of rotated files (PATH.1, PATH.2 and so on) that are read before it.
+ * incidents: NULL, or an array that receives the incidents of cli/status/incidents.h.
+ * Returns 0, the negative errno of the file, or -EINVAL if its lines are not in vrmsd's format.
  */
 VRMS_MUST_CHECK int vrms_losses_read(const char *path, int old_files, json_t *incidents,
 				     json_t **ret_observations, struct vrms_error *error);
 
-/* When a line of a journal was written, in ms since 1970; 0: the line does not say. */
+/* Returns the time of a journal's line in milliseconds since 1970, or 0 if it has none in UTC. */
 json_int_t vrms_losses_wall_ms(const json_t *line);
 
-/* The fail-overs as "vrms failovers --json" has them, the oldest first.  No I/O.
- * sightings: of all journals, in any order. */
+/* Merges the observations of all journals, in any order, into the timelines that "vrms failovers
+ * --json" prints, the oldest first.  It does no I/O. */
 json_t *vrms_losses_merge(const json_t *observations);
 
 #endif

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* From what each member saw of a loss to one story. */
+/* Merges the members' observations of each loss into one timeline. */
 #include "cli/status/losses.h"
 #include "cli/base/format.h"
 #include "common/field.h"
 #include "common/units.h"
 
 enum {
-	SAME_RING_MS = 86400000, /* a cluster that is set up anew counts its rings anew */
+	/* A cluster that is set up again reuses ring numbers, so the times must be close too. */
+	SAME_RING_MS = 86400000,
 	SAME_CUT_MS = 120000,
-	WAIT_MS_MIN = 500, /* an action that ends sooner after the loss is not worth a mention */
-	LOG_LAG_MS = 250,  /* an action's end may be logged after the request that it held up */
+	/* An action that ends sooner after the loss is not reported as a delay. */
+	WAIT_MS_MIN = 500,
+	/* The end of an action may be logged after the fence request that it delayed. */
+	LOG_LAG_MS = 250,
 };
 
 static void insert_by(json_t *array, json_t *row, const char *key)
@@ -61,7 +64,8 @@ static const json_t *step_of(const json_t *loss, const char *name)
 	return json_object_get(json_object_get(loss, "steps"), name);
 }
 
-/* A host that is cut off sees all others go.  That is its loss, not theirs. */
+/* A host that is cut off from the network sees all the others as lost.  Returns true for such an
+ * observation, which only mirrors the loss of the observing host. */
 static bool is_mirrored(const json_t *losses, const json_t *loss)
 {
 	if (step_of(loss, "fenced") != NULL) {
@@ -112,8 +116,9 @@ static void add_step(json_t *timeline, const char *name, json_int_t after_ms, co
 		  "after_ms");
 }
 
-/* Returns the first silence, counted from the new ring.  Without a last beat it is reckoned:
- * token and consensus, 2.2 tokens by default, go by until the ring forms (corosync.conf(5)). */
+/* Adds the steps, and returns the time when the host fell silent, counted from the new ring.
+ * Without a last beat that time is estimated: the ring forms after token plus consensus, which are
+ * 2.2 tokens by default (corosync.conf(5)). */
 static json_int_t add_steps(json_t *timeline, const json_t *loss)
 {
 	static const char *const descriptions[][2] = {
@@ -153,9 +158,10 @@ static json_int_t add_steps(json_t *timeline, const json_t *loss)
 	return zero_ms;
 }
 
-/* Of the actions that were under way at the loss, the last to end before the fence began; or NULL.
- * The fence did not wait for one that ended later: a new DC does not wait for the actions of a lost
- * one.  Without a second opinion, the journals have only the end of the fence. */
+/* Returns the action that delayed the fence, or NULL.  Of the actions that were under way at the
+ * loss, it is the last to end before the fence began.  The fence did not wait for one that ended
+ * later, because a new DC does not wait for the actions of a lost DC.  Without a second opinion,
+ * the journals have only the end of the fence. */
 static json_t *find_awaited_action(const json_t *loss)
 {
 	const json_t *asked = step_of(loss, "asked");
@@ -196,7 +202,7 @@ static void add_wait(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 		     .text);
 }
 
-/* Returns how many were not seen to start. */
+/* Adds the lost host's VMs, and returns the number of those whose start no journal shows. */
 static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 {
 	json_t *vms = json_object_get(timeline, "vms"), *had = json_object_get(loss, "had");
@@ -206,7 +212,8 @@ static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 
 	if (step_of(loss, "fenced") == NULL &&
 	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
-		json_object_clear(had); /* they have run on */
+		/* The host came back alive, so its VMs never stopped. */
+		json_object_clear(had);
 	}
 	VRMS_EACH_MEMBER (resource, row, started) {
 		if (had == NULL || vrms_field_has(had, resource)) {

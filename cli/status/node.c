@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms node list, vrms node show. */
+/* "vrms node list" and "vrms node show" print the hosts of a snapshot. */
 #include <errno.h>
 #include <limits.h>
 
@@ -29,7 +29,7 @@ int vrms_command_node_list(const struct vrms_call *call, struct vrms_error *erro
 	return rc;
 }
 
-/* Corosync has a link to its own node, too. */
+/* Adds the host's corosync links, except the one that corosync has to its own node. */
 static void find_links(json_t *host, const json_t *hosts)
 {
 	json_auto_t *answer = NULL;

@@ -12,7 +12,7 @@
 
 enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
 
-/* As the CIB spells it, which may be without the domain. */
+/* Returns the host's name as the CIB spells it, which may be without the domain. */
 static const char *name_host(const struct vrms_cib *cib, const char *name)
 {
 	char *first VRMS_CLEANUP(vrms_freep) = strndup(name, strcspn(name, "."));
@@ -26,8 +26,8 @@ static const char *name_host(const struct vrms_cib *cib, const char *name)
 	for (int i = 0; node < 0 && i < vrms_cib_node_count(cib); i++) {
 		const char *id = vrms_cib_node(cib, i)->id;
 
-		node =
-		    id != NULL && strcmp(id, name) == 0 ? i : node; /* a node list without names */
+		/* If corosync's node list has no names, a host is known by its id. */
+		node = id != NULL && strcmp(id, name) == 0 ? i : node;
 	}
 	return node >= 0 ? vrms_cib_node(cib, node)->name : name;
 }
@@ -50,7 +50,7 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 		const char *host = name_host(overview->cib, name);
 		json_t *answer;
 
-		/* While the ring is broken not even this host's answer comes round. */
+		/* While the ring is broken, vrmsd does not deliver even this host's answer. */
 		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer") &&
 		    vrms_answer_host(given, &answer, &error) == 0) {
 			json_object_set_new(body, "answer", answer);
@@ -76,7 +76,7 @@ struct vrms_domain_xml *vrms_overview_config(const char *path)
 		   : NULL;
 }
 
-/* Of [path], {path: what the file says}. */
+/* Takes an array of paths and returns {path: {domain: the name in that file}}. */
 static json_t *read_configs(json_t *paths)
 {
 	json_t *found = json_object();
@@ -93,7 +93,8 @@ static json_t *read_configs(json_t *paths)
 	return found;
 }
 
-/* For the VMs that no vrmsd has named.  Their files may be on a file server that hangs. */
+/* Reads the domain names that no vrmsd has reported from the VMs' files.  These may be on a file
+ * server that hangs, so the reading has a time limit. */
 static void find_domains(struct vrms_overview *overview)
 {
 	json_auto_t *paths = json_array();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What "vrms status" has to say before the hosts. */
+/* Collects the problems that "vrms status" lists above the table of hosts. */
 #include "backup/policy/status.h"
 #include "cli/status/health.h"
 #include "cli/base/format.h"
@@ -43,6 +43,7 @@ static void add(json_t *found, const char *name, const char *id, const char *lev
 			      json_string(name));
 }
 
+/* Adds a problem if the state of a host or VM is one.  `what` is "host." or "vm.". */
 static void add_state(json_t *found, const char *what, const json_t *row)
 {
 	static const struct {
@@ -241,12 +242,12 @@ static void add_advice(void *found, const struct vrms_fence_advice *advice)
 	    advice->text);
 }
 
-/* The first error of each check, unless the same is said already.  Warnings and notes are left to
- * "vrms doctor": they would fill the screen. */
+/* Adds the first error of each of the doctor's checks, unless the same problem is already listed.
+ * Warnings and notes would fill the screen, so only "vrms doctor" shows them. */
 static void add_doctor(json_t *found, const json_t *findings)
 {
-	json_auto_t *reported =
-	    json_pack("{s:b}", "quorum.none", true); /* the CIB's word may be older */
+	/* The doctor takes the quorum from the CIB, which may be older than vrmsd's status. */
+	json_auto_t *reported = json_pack("{s:b}", "quorum.none", true);
 
 	VRMS_EACH_MEMBER (text, problem, found) {
 		json_object_set_new(reported,

@@ -22,7 +22,8 @@ enum {
 	SHORT_WAIT_MS = 2000,
 	LONG_WAIT_MS = 60000,
 	CACHE_MS_MAX = 600000,
-	CACHE_FACTOR = 100, /* as long as the asking took */
+	/* An answer is cached this many times as long as the query took. */
+	CACHE_FACTOR = 100,
 };
 
 static json_t *measure_space(json_t *nothing)

@@ -1,4 +1,7 @@
-/* repository.h - the state of the backups, for a status and for metrics.
+/* repository.h - asks vrms-backup for the state of the backups, for the status and the metrics.
+ *
+ * A repository can be slow to read or hang, so the query has a time limit and a slow answer is
+ * cached.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,15 +11,13 @@
 #include <jansson.h>
 
 enum vrms_repository_mode {
-	VRMS_REPOSITORY_SHORT_WAIT, /* waits two seconds */
-	VRMS_REPOSITORY_LONG_WAIT,  /* a minute */
-	VRMS_REPOSITORY_UNCACHED,   /* a minute, and takes no earlier answer */
+	VRMS_REPOSITORY_SHORT_WAIT, /* waits two seconds at most */
+	VRMS_REPOSITORY_LONG_WAIT,  /* waits a minute at most */
+	VRMS_REPOSITORY_UNCACHED,   /* waits a minute, and ignores the cache */
 };
 
-/* "backups" of vrms-status(8); NULL: this host has no backup.conf.
- *
- * A repository that is slow to read is asked seldom, at least every ten minutes.
- */
+/* Returns the member "backups" of vrms-status(8), or NULL if this host has no backup.conf.  The
+ * slower a repository is, the longer its answer is cached, but ten minutes at most. */
 json_t *vrms_repository_status(enum vrms_repository_mode mode);
 
 #endif

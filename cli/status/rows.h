@@ -1,4 +1,7 @@
-/* rows.h - the hosts and VMs of an overview, from its CIB and its answers.  No I/O.
+/* rows.h - builds the host and VM rows of an overview from its CIB and from the hosts' answers.
+ *
+ * cli/status/overview.c does the queries and calls the first three functions in this order.  They
+ * do no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,16 +10,17 @@
 
 #include "cli/status/overview.h"
 
-/* Fills hosts and vms with what the CIB says, and the domains that vrmsd knows for resources. */
+/* Creates the hosts and VMs of the CIB, with the domain names that vrmsd has reported. */
 void vrms_rows_of_cib(struct vrms_overview *overview);
 
-/* Adds what libvirt says: states, sizes, loads, and the VMs outside the cluster. */
+/* Adds libvirt's states and sizes, the loads, and the VMs outside the cluster. */
 void vrms_rows_add_answers(struct vrms_overview *overview);
 
-/* Adds the planner's word: if_lost of each host, next_host of each VM; or else no_plan. */
+/* Runs the planner and adds each host's if_lost and each VM's next_host, or else sets no_plan. */
 void vrms_rows_add_plan(struct vrms_overview *overview);
 
-/* The load of the last hour as vrms_import_look() takes it; NULL: nothing was measured. */
+/* Returns the load of the last hour in the form that placement/io/import.h takes, or NULL if
+ * nothing was measured. */
 json_t *vrms_rows_load(const struct vrms_overview *overview);
 
 #endif

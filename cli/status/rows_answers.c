@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hosts and VMs as libvirt knows them. */
+/* Adds the hosts' answers, which come from libvirt and vrmsd, to the rows of an overview. */
 #include "cli/status/rows.h"
 #include "common/field.h"
 
@@ -13,7 +13,8 @@ static void take_facts(json_t *vm, const json_t *domain, const json_t *load)
 	}
 }
 
-/* of_domain: {domain: the VM of the cluster that it is} */
+/* Matches one host's domains with the VMs.  of_domain maps a domain's name to its VM in the
+ * cluster. */
 static void take_domains(struct vrms_overview *overview, const char *host, const json_t *answer,
 			 const json_t *of_domain)
 {
@@ -48,7 +49,8 @@ static void take_domains(struct vrms_overview *overview, const char *host, const
 	}
 }
 
-/* A VM that has moved within the hour was measured on several hosts. */
+/* Sets load_hour.  A VM that has moved within the hour was measured on several hosts, so their
+ * measurements are summed. */
 static void add_hour(struct vrms_overview *overview)
 {
 	json_auto_t *sums = json_object();
@@ -90,7 +92,8 @@ static void take_host(struct vrms_overview *overview, const char *name, const js
 		return;
 	}
 	json_object_set(host, "cpus", json_object_get(answer, "processors"));
-	/* What the admin has declared is what VMs may fill. */
+	/* A capacity that the administrator has declared in the CIB takes precedence over the
+	 * physical memory. */
 	if (!vrms_field_has(host, "memory_bytes")) {
 		vrms_field_copy(host, answer, "memory_bytes");
 	}
@@ -137,7 +140,8 @@ static void add_sums(struct vrms_overview *overview)
 		}
 	}
 	VRMS_EACH (vm, overview->vms) {
-		if (!vrms_field_has(vm, "memory_bytes")) { /* a part would pass for the whole */
+		/* If the size of one VM is unknown, the sum for its host would look too small. */
+		if (!vrms_field_has(vm, "memory_bytes")) {
 			json_object_del(json_object_get(of_name, vrms_field_text(vm, "host")),
 					"memory");
 		}

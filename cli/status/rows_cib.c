@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hosts and VMs as Pacemaker knows them. */
+/* Creates the host and VM rows of an overview from the CIB. */
 #include <errno.h>
 
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/xml.h"
 
-/* Source: determine_online_status_fencing() of Pacemaker: gone, and still expected as a member. */
+/* A host is "lost" if it is offline and still expected to be a member.
+ * Source: determine_online_status_fencing() of Pacemaker. */
 static const char *state_of_host(const struct vrms_cib *cib, int number)
 {
 	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
@@ -54,7 +55,7 @@ static const char *state_of_vm(const struct vrms_cib *cib, int resource, int hos
 	return run.is_stuck ? "failed" : "running";
 }
 
-/* Since when it runs on its host, or since its last stop. */
+/* Returns the time at which the VM started on its host, or of its last stop if it runs nowhere. */
 static json_t *find_since(const struct vrms_cib *cib, int resource, int host)
 {
 	long since_s = host < 0 ? 0 : vrms_cib_run(cib, resource, host).since_s;
@@ -67,7 +68,8 @@ static json_t *find_since(const struct vrms_cib *cib, int resource, int host)
 	return since_s > 0 ? json_integer(since_s) : json_null();
 }
 
-/* As the agents declare them, in MiB; libvirt's word replaces them. */
+/* Takes a utilization attribute as the agents write it, with memory in MiB.  libvirt's values
+ * replace it later. */
 static int take_size(void *row, const char *name, const char *value, int line)
 {
 	json_int_t amount = strtoll(value, NULL, 10);
@@ -105,8 +107,9 @@ static json_t *describe_vm(const struct vrms_overview *overview, int resource)
 	return vm;
 }
 
-/* A Pacemaker that has just started has its configuration from the disk, and no histories until it
- * has joined the others: it would call all hosts online, and their VMs down. */
+/* A Pacemaker that has just started reads its configuration from disk, but has no resource
+ * histories until it has joined the others.  Its CIB would show all hosts as online and their VMs
+ * as down. */
 static bool is_joining(const struct vrms_overview *overview)
 {
 	for (int i = 0; i < vrms_cib_node_count(overview->cib); i++) {
@@ -116,7 +119,8 @@ static bool is_joining(const struct vrms_overview *overview)
 	}
 	const json_t *first = json_object_iter_value(json_object_iter(overview->answers));
 
-	/* Without a vrmsd it may as well be a saved configuration. */
+	/* Without an answer of vrmsd, a CIB that has no histories may simply be a saved
+	 * configuration. */
 	return json_object_size(overview->answers) > 1 ||
 	       (vrms_field_has(first, "daemon") && vrms_cib_controller(overview->cib) < 0);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Between the overview and the planner. */
+/* Runs the planner to find out what the loss of each host would mean for its VMs. */
 #include "cli/status/rows.h"
 #include "common/alloc.h"
 #include "common/field.h"
@@ -15,7 +15,8 @@ static const char *planned_as(const struct vrms_cib *cib, const json_t *vm)
 			    : vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->id;
 }
 
-/* to: [vm] gets the new host of each VM of the node, where it finds one. */
+/* Simulates the loss of the node.  to[vm] receives the new host of each of its VMs, or a negative
+ * value if the VM finds none. */
 static void simulate_loss(struct vrms_planner *planner, const struct vrms_model *model,
 			  const struct vrms_failover *lists, int node, int *to)
 {
@@ -31,7 +32,8 @@ static void simulate_loss(struct vrms_planner *planner, const struct vrms_model 
 	}
 }
 
-/* What stands in the CIB is what Pacemaker goes by. */
+/* Returns the first usable host of the VM's fail-over list in the CIB.  Pacemaker follows that
+ * list, even if the planner would now choose another host. */
 static int first_listed(const struct vrms_model *model, const int *written, int vm)
 {
 	const int *list = &written[(size_t)vm * VRMS_LIST_MAX];

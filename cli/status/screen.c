@@ -38,7 +38,7 @@ static void add_problems(struct vrms_page *page, const json_t *problems)
 	}
 }
 
-/* "a, b starting; c stopping" of the rows that are in one of those states. */
+/* Summarizes the rows that are in one of the states, as in "a, b starting; c stopping". */
 static struct vrms_format by_state(const json_t *rows, const char *const *states)
 {
 	struct vrms_format summary = {""};
@@ -78,7 +78,8 @@ static void add_now(struct vrms_page *page, const json_t *status)
 				vrms_field_text(job, "vm"), vrms_field_text(job, "host"),
 				vrms_units_span(vrms_field_int(job, "elapsed_ms")).text);
 
-		if (vrms_field_int(job, "total_bytes") > 0) { /* not while it is being prepared */
+		/* A job that is still being prepared has no size. */
+		if (vrms_field_int(job, "total_bytes") > 0) {
 			text = vrms_format(
 			    "%s, %s of %s left", text.text,
 			    vrms_units_capacity(vrms_field_int(job, "left_bytes")).text,

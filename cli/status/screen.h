@@ -1,4 +1,7 @@
-/* screen.h - a status (cli/status/snapshot.h) as lines of a page.  No I/O.
+/* screen.h - renders a snapshot (cli/status/snapshot.h) as lines of a text page.
+ *
+ * "vrms status", "vrms top" and "vrms node" compose their screens from these parts.  The functions
+ * do no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,23 +10,25 @@
 
 #include "cli/base/text_page.h"
 
-/* Verdict, problems, hosts, jobs, detection and the last failure. */
+/* Appends the verdict, the problems, the hosts, the jobs, the failure detection and the last
+ * failure. */
 void vrms_screen_status(struct vrms_page *page, const json_t *status);
 
 void vrms_screen_verdict(struct vrms_page *page, const json_t *status);
 
-/* The table of hosts.  When it would have more than rows_max below its head, those that are well
- * become one line. */
+/* Appends the table of hosts.  If it would have more than rows_max rows below its head, one line
+ * sums up the healthy hosts and any others that do not fit. */
 void vrms_screen_hosts(struct vrms_page *page, const json_t *hosts, int rows_max);
 
-/* The table of VMs from `first` on, to the end of the page.  chosen: one of them, or NULL. */
+/* Appends the table of VMs from the index `first` on; a live page gets as many as fit.  The VM
+ * `chosen`, which may be NULL, is highlighted. */
 void vrms_screen_vms(struct vrms_page *page, const json_t *vms, size_t first, const json_t *chosen);
 
-/* A new array of the VMs in the order of that member: texts rise, numbers fall.
- * is_by_host: by their hosts before that. */
+/* Returns a new array of the VMs, sorted by the member `key`: strings ascending and numbers
+ * descending.  With is_by_host they are sorted by their host first. */
 json_t *vrms_screen_sort(const json_t *vms, const char *key, bool is_by_host);
 
-/* A host's load over the last hours, a character for five minutes. */
+/* Returns a host's load over the last hours as a bar chart, with one character for five minutes. */
 struct vrms_format vrms_screen_history(const json_t *host);
 
 #endif

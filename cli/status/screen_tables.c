@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The tables of hosts and of VMs. */
+/* Renders the tables of hosts and of VMs. */
 #include <sys/param.h>
 
 #include "cli/status/screen.h"

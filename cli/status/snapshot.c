@@ -19,7 +19,7 @@
 
 enum { VOTES_MS = 1000, REASONS_MAX = 10, BACKUPS_CACHE_S = 60 };
 
-/* The keys of vrmsd's answer, as one has them that is in no ring. */
+/* Returns a substitute for vrmsd's status, with the keys that a vrmsd outside any ring reports. */
 static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
 {
 
@@ -29,7 +29,7 @@ static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
 			 "ring", 0, "ring_age_ms", 0, "tuning", "members", "no_vrmsd", why);
 }
 
-/* {expected, total, needed, of: {node id: votes}}; NULL: corosync does not say. */
+/* Returns {expected, total, needed, of: {node id: votes}}, or NULL if corosync does not answer. */
 static json_t *count_votes(void)
 {
 	static const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
@@ -57,7 +57,8 @@ static json_t *count_votes(void)
 	return vrms_field_has(votes, "needed") ? VRMS_TAKE(votes) : NULL;
 }
 
-/* A vote for each member, and two_node for two, as crmsh and pcs set clusters up. */
+/* Assumes one vote for each member and two_node for two members, as crmsh and pcs configure a
+ * cluster. */
 static json_t *guess_votes(const json_t *hosts)
 {
 	int expected = 0, total = 0;

@@ -1,6 +1,8 @@
-/* snapshot.h - one look at the whole cluster: the object of "vrms status --json".
+/* snapshot.h - collects the state of the whole cluster into the object that "vrms status --json"
+ * prints.
  *
- * Every screen is a function of that object.  Its keys are in vrms-status(8).
+ * Every screen and the web page are rendered from that object alone, so they cannot disagree.
+ * vrms-status(8) lists its keys.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,8 +13,10 @@
 
 #include "common/error.h"
 
-/* before: the last look, or NULL; what is slow to find out is taken from it for a minute.
- * Returns 0, -ENOTCONN (neither vrmsd nor Pacemaker runs here), or as vrms_overview_read(). */
+/* Takes a snapshot.  `before` is the previous one or NULL; its state of the backups, which is slow
+ * to obtain, is reused for a minute.
+ * Returns 0, -ENOTCONN if neither vrmsd nor Pacemaker runs here, or an error of
+ * vrms_overview_read(). */
 VRMS_MUST_CHECK int vrms_snapshot_take(const json_t *before, json_t **ret_status,
 				       struct vrms_error *error);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms status: once, live, as a page, or as one line for a monitoring system. */
+/* "vrms status" prints the cluster's state once, live, as a web page, or as one line for a
+ * monitoring system. */
 #include <errno.h>
 #include <unistd.h>
 
@@ -23,7 +24,8 @@ static void print(const json_t *status)
 	vrms_page_print(&page);
 }
 
-/* The room that the status leaves goes to what has changed, and then to the busiest VMs. */
+/* Draws the live screen.  The rows that the status leaves free show the recent changes, and then
+ * the busiest VMs. */
 static struct vrms_format draw(void *context, const struct vrms_feed *feed, struct vrms_page *page)
 {
 	json_auto_t *vms = vrms_screen_sort(json_object_get(feed->status, "vms"), "load", false);
@@ -79,7 +81,9 @@ static int follow(bool as_json, struct vrms_error *error)
 	return vrms_error_errno(error, -errno, "standard output");
 }
 
-/* Source: the Monitoring Plugins' development guidelines; behind a '|' figures would follow. */
+/* Prints the line of a monitoring plugin and returns its exit status.  A '|' would begin the
+ * performance data, so it is replaced.
+ * Source: the Monitoring Plugins' development guidelines. */
 static int print_nagios_line(void)
 {
 	static const char *const levels[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
@@ -109,7 +113,8 @@ int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
 	if (geteuid() != 0) {
 		return vrms_error_set(error, -EPERM, "only root's findings are kept");
 	}
-	/* It shares vrmsd's limit of memory, and is the one to go: proc(5). */
+	/* This process shares vrmsd's memory limit, so the OOM killer must choose it first:
+	 * proc(5). */
 	FILE *score = fopen("/proc/self/oom_score_adj", "we");
 
 	(void)call;
@@ -122,7 +127,8 @@ int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
 	return vrms_checkup_run(error);
 }
 
-/* A page is read later and elsewhere, so it waits for the doctor and the backups. */
+/* The page is read later and elsewhere, so it is worth waiting for the doctor's checks and the
+ * state of the backups. */
 static int write_page(const char *path, struct vrms_error *error)
 {
 	json_auto_t *known = json_pack("{s:o*}", "backups",
@@ -130,7 +136,8 @@ static int write_page(const char *path, struct vrms_error *error)
 		    *status = NULL;
 	struct vrms_error why;
 
-	(void)!vrms_checkup_run(&why); /* the page says when the doctor has not looked */
+	/* If the checks fail, the page says that they have not run. */
+	(void)!vrms_checkup_run(&why);
 	int rc = vrms_snapshot_take(known, &status, error);
 
 	if (rc < 0) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of vrms status, failovers, node and top. */
+/* The command table of vrms status, failovers, node and top. */
 #include "cli/status/commands.h"
 
 static const struct vrms_param options[] = {

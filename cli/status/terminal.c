@@ -62,7 +62,8 @@ int vrms_terminal_show(const struct vrms_view *view, struct vrms_error *error)
 		return vrms_error_set(error, -ENOTTY,
 				      "needs a terminal; \"vrms vm list\" prints the VMs");
 	}
-	setlocale(LC_CTYPE, "C.UTF-8"); /* as everything that this program prints */
+	/* Everything that this program prints is UTF-8. */
+	setlocale(LC_CTYPE, "C.UTF-8");
 	SCREEN *screen = newterm(NULL, stdout, stdin);
 
 	if (screen == NULL) {
@@ -95,7 +96,8 @@ void vrms_terminal_run(const char *const *argv)
 	pid_t pid;
 
 	endwin();
-	sigaction(SIGINT, &ignore, &before); /* Ctrl-C is the command's */
+	/* Ctrl-C must end the command and not this screen. */
+	sigaction(SIGINT, &ignore, &before);
 	int rc = vrms_child_start(&spec, &pid);
 
 	if (rc < 0) {

@@ -1,4 +1,7 @@
-/* terminal.h - a live screen: curses, the feed of statuses, and keys.
+/* terminal.h - runs a live screen with curses, for "vrms top" and "vrms status --follow".
+ *
+ * The module owns the terminal and the feed of snapshots.  A view only fills a page and handles
+ * keys.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,18 +13,19 @@
 
 struct vrms_view {
 	void *context;
-	/* Fills the page; returns the last line of the screen.  The feed has a status. */
+	/* Fills the page and returns the bottom line of the screen.  It is called only when the
+	 * feed has a snapshot. */
 	struct vrms_format (*draw)(void *context, const struct vrms_feed *feed,
 				   struct vrms_page *page);
-	/* key: as getch() gives it.  False: the end. */
+	/* Handles a key from getch().  Returns false to end the view. */
 	bool (*press)(void *context, int key);
 };
 
 /* Shows the view until it ends or the terminal is gone.  Returns 0 or -ENOTTY. */
 VRMS_MUST_CHECK int vrms_terminal_show(const struct vrms_view *view, struct vrms_error *error);
 
-/* From a view's press(): leaves the screen, runs this program with those words (the first is its
- * name), and comes back after Enter. */
+/* Leaves the screen, runs this program with these arguments (argv[0] is its name), and returns
+ * after Enter.  Only a view's press() may call it. */
 void vrms_terminal_run(const char *const *argv);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms top: the VMs, live, with keys as in htop. */
+/* "vrms top" shows the VMs live, with keys like those of htop. */
 #include <curses.h>
 
 #include "cli/status/commands.h"
@@ -20,9 +20,9 @@ struct top {
 	bool is_read_only, is_by_host, is_typing, shows_help;
 	size_t order;
 	char filter[128];
-	const char *asked; /* the command that waits for a yes; NULL: none */
-	json_t *vms;       /* as they were drawn last */
-	json_t *chosen;    /* the cursor stays with its VM when the order changes */
+	const char *asked; /* the command that waits for confirmation, or NULL */
+	json_t *vms;       /* the VMs as they were last drawn */
+	json_t *chosen;    /* the VM at the cursor, which follows it through a new order */
 	int at, first, rows;
 };
 
@@ -63,7 +63,8 @@ static void list(struct top *top, const json_t *status)
 			return;
 		}
 	}
-	top->asked = NULL; /* a yes must not hit another VM */
+	/* The chosen VM has gone, and a confirmation must not apply to another one. */
+	top->asked = NULL;
 	choose(top, top->at);
 }
 
