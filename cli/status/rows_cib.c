@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Creates the host and VM rows of an overview from the CIB. */
+#include <assert.h>
 #include <errno.h>
 
 #include "cli/status/rows.h"
@@ -143,6 +144,7 @@ void vrms_rows_of_cib(struct vrms_overview *overview)
 {
 	const struct vrms_cib *cib = overview->cib;
 
+	assert(cib != NULL);
 	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs the planner to find out what the loss of each host would mean for its VMs. */
+#include <assert.h>
+
 #include "cli/status/rows.h"
 #include "common/alloc.h"
 #include "common/field.h"
@@ -112,6 +114,7 @@ void vrms_rows_add_plan(struct vrms_overview *overview)
 	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_error error;
 
+	assert(overview->cib != NULL);
 	if (overview->no_plan.text[0] != '\0') {
 		return;
 	}

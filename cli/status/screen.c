@@ -80,8 +80,8 @@ static void add_now(struct vrms_page *page, const json_t *status)
 
 		/* A job that is still being prepared has no size. */
 		if (vrms_field_int(job, "total_bytes") > 0) {
-			text = vrms_format(
-			    "%s, %s of %s left", text.text,
+			vrms_format_append(
+			    &text, ", %s of %s left",
 			    vrms_units_capacity(vrms_field_int(job, "left_bytes")).text,
 			    vrms_units_capacity(vrms_field_int(job, "total_bytes")).text);
 		}
