@@ -75,10 +75,4 @@ int vrms_fork_wait(pid_t pid, int64_t timeout_ms);
  */
 int vrms_fork_end(pid_t pid, int64_t term_ms, int64_t kill_ms);
 
-enum vrms_fork_pipe {
-	VRMS_FORK_PARENT_TO_CHILD = VRMS_FORK_PIPE_TO_CHILD,
-	VRMS_FORK_CHILD_TO_PARENT = VRMS_FORK_PIPE_FROM_CHILD,
-};
-#define vrms_fork_with_pipe vrms_fork
-
 #endif

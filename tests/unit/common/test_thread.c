@@ -70,7 +70,7 @@ START_TEST(where_realtime_is_refused_it_runs_all_the_same)
 	const struct rlimit none = {0, 0};
 	char word = 0;
 	int fd;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_CHILD_TO_PARENT, &fd, NULL);
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_FROM_CHILD, &fd, NULL);
 
 	if (pid == 0) { /* without the right */
 		bool is_realtime = true;
@@ -140,7 +140,7 @@ END_TEST
 START_TEST(a_child_hears_its_parents_end)
 {
 	int fd, status = -1;
-	pid_t pid = vrms_fork_with_pipe(VRMS_FORK_PARENT_TO_CHILD, &fd, NULL);
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_TO_CHILD, &fd, NULL);
 
 	if (pid == 0) {
 		char word;
