@@ -214,7 +214,7 @@ int vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid)
 				   choose_fd(spec->output_fd, null),
 				   choose_fd(spec->errors_fd, null), choose_fd(spec->kept_fd, -1)};
 	struct vrms_child_spec full = *spec;
-	pid_t unwanted;
+	pid_t unwanted = 0;
 
 	full.program = spec->program != NULL ? spec->program : spec->argv[0];
 	full.envp = spec->envp != NULL ? spec->envp : (const char *const *)environ;

@@ -81,7 +81,18 @@ START_TEST(lack_of_memory_ends_the_program_with_status_1)
 }
 END_TEST
 
-UNIT_MAIN("array", appended_elements_are_zeroed_and_earlier_ones_are_kept,
+START_TEST(text_is_appended_to_a_string_that_began_as_null)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	vrms_xappendf(&text, "node%d", 1);
+	vrms_xappendf(&text, " %s", text);
+	ck_assert_str_eq(text, "node1 node1");
+}
+END_TEST
+
+UNIT_MAIN("array", text_is_appended_to_a_string_that_began_as_null,
+	  appended_elements_are_zeroed_and_earlier_ones_are_kept,
 	  an_array_that_was_allocated_with_its_exact_size_can_grow,
 	  a_size_that_overflows_is_refused_and_changes_nothing,
 	  lack_of_memory_ends_the_program_with_status_1)
