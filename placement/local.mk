@@ -4,6 +4,7 @@
 noinst_LIBRARIES += placement/libvrms-placement.a
 placement_libvrms_placement_a_SOURCES = \
 	placement/core/amend.c \
+	placement/core/arena.h \
 	placement/core/assign.c placement/core/level.c \
 	placement/core/batch.c \
 	placement/core/bound.c placement/core/bound.h \

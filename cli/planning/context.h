@@ -9,6 +9,7 @@
 #include "cli/base/command.h"
 #include "cli/planning/report.h"
 #include "cli/planning/dry_run.h"
+#include "common/alloc.h"
 #include "placement/io/cib_moves.h"
 #include "placement/io/import.h"
 

@@ -43,19 +43,6 @@ static int is_frozen(const struct vrms_planning *planning, struct finding *findi
 	return rc;
 }
 
-static int judge(const struct vrms_planning *planning, struct vrms_keep_verdict *verdict,
-		 struct vrms_error *error)
-{
-	size_t cells = (size_t)vrms_model_vm_count(planning->model) * VRMS_LIST_MAX + 1;
-	int *lists VRMS_CLEANUP(vrms_freep) = calloc(cells, sizeof(*lists));
-	int rc = lists == NULL ? -ENOMEM
-			       : vrms_cib_read_lists(planning->text, planning->model, lists, error);
-
-	rc = rc < 0 ? rc
-		    : vrms_keep_judge(planning->model, lists, planning->lists, TOLERANCE, verdict);
-	return rc == -ENOMEM ? vrms_error_set(error, rc, "out of memory") : rc;
-}
-
 static int count_room_moves(const struct vrms_outcome *outcome)
 {
 	int count = 0;
@@ -107,7 +94,6 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 		struct finding *finding, struct vrms_error *error)
 {
 	struct vrms_report report = {.holds = true};
-	struct vrms_keep_verdict verdict;
 	bool frozen = false;
 	int rc = vrms_planning_open(planning, options, error);
 
@@ -126,10 +112,19 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 	finding->moves = 0;
 	vrms_planner_reset(planning->planner);
 	rc = vrms_planning_prove(planning, options, &report, error);
-	rc = rc < 0 ? rc : judge(planning, &verdict, error);
 	if (rc < 0) {
 		return rc;
 	}
+	int *lists VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model) * VRMS_LIST_MAX, sizeof(int));
+
+	rc = vrms_cib_read_lists(planning->text, planning->model, lists, error);
+	if (rc < 0) {
+		return rc;
+	}
+	struct vrms_keep_verdict verdict =
+	    vrms_keep_judge(planning->model, lists, planning->lists, TOLERANCE);
+
 	finding->survives = planning->survival.survives;
 	vrms_keep_text(&verdict, finding->text, sizeof(finding->text));
 	finding->state = "good";

@@ -21,32 +21,18 @@ static int expected_host(const struct vrms_failover *failover, const struct vrms
 	return VRMS_NODE_NONE;
 }
 
-static void add_detail(struct vrms_failover *failover, struct vrms_case *found, int unit, int to)
-{
-	if (failover->detail_count == failover->config.details) {
-		found->cut = true;
-		return;
-	}
-	failover->detail[failover->detail_count++] =
-	    (struct vrms_detail){.unit = unit, .from = failover->host[unit], .to = to};
-	found->detail_count++;
-}
-
 /* Puts the unit where it ends up, and notes what is not as planned. */
 static void place(struct vrms_failover *failover, struct vrms_case *found, int unit, int to)
 {
 	int from = failover->host[unit];
 	bool lost = is_lost(found, from);
 
-	if (!lost && to != from) {
-		vrms_state_take(failover->state, unit);
-	}
-	if (to >= 0 && (lost || to != from)) {
-		vrms_state_put(failover->state, unit, to);
+	if (lost || to != from) {
+		vrms_state_move(failover->state, unit, to);
 	}
 	if (to < 0 || to != (lost ? expected_host(failover, found, unit) : from)) {
 		found->by_list = false;
-		add_detail(failover, found, unit, to);
+		vrms_failover_add_detail(failover, found, unit, to);
 	}
 }
 
@@ -58,11 +44,8 @@ static void put_back(struct vrms_failover *failover, const struct vrms_case *fou
 		vrms_state_revive(state, found->node[k]);
 	}
 	for (int u = 0; u < failover->model->unit_count; u++) {
-		if (state->where[u] != failover->host[u] && state->where[u] >= 0) {
-			vrms_state_take(state, u);
-		}
 		if (state->where[u] != failover->host[u]) {
-			vrms_state_put(state, u, failover->host[u]);
+			vrms_state_move(state, u, failover->host[u]);
 		}
 	}
 }

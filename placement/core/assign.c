@@ -214,8 +214,6 @@ int vrms_assign_tight(struct vrms_solver *solver, int dim)
 void vrms_assign_clear(struct vrms_solver *solver)
 {
 	for (int i = 0; i < solver->count; i++) {
-		if (solver->state->where[solver->unit[i]] >= 0) {
-			vrms_state_take(solver->state, solver->unit[i]);
-		}
+		vrms_state_move(solver->state, solver->unit[i], VRMS_NODE_NONE);
 	}
 }

@@ -20,35 +20,17 @@ struct vrms_bound_room {
 	double total; /* of all sizes */
 };
 
-struct vrms_bound_room *vrms_bound_room_new(const struct vrms_model *model)
+struct vrms_bound_room *vrms_bound_room_new(const struct vrms_model *model,
+					    struct vrms_arena *arena)
 {
-	struct vrms_bound_room *room VRMS_CLEANUP(vrms_bound_room_freep) = calloc(1, sizeof(*room));
+	struct vrms_bound_room *room = vrms_arena_alloc(arena, 1, sizeof(*room));
 	size_t nodes = (size_t)model->node_count + 1, units = (size_t)model->unit_count + 1;
 
-	if (room == NULL) {
-		return NULL;
-	}
-	room->base = calloc(nodes, sizeof(double));
-	room->capacity = calloc(nodes, sizeof(double));
-	room->size = calloc(units, sizeof(double));
-	room->order = calloc(units, sizeof(int));
-	if (room->base == NULL || room->capacity == NULL || room->size == NULL ||
-	    room->order == NULL) {
-		return NULL;
-	}
-	return VRMS_TAKE(room);
-}
-
-void vrms_bound_room_free(struct vrms_bound_room *room)
-{
-	if (room == NULL) {
-		return;
-	}
-	free(room->base);
-	free(room->capacity);
-	free(room->size);
-	free(room->order);
-	free(room);
+	room->base = vrms_arena_alloc(arena, nodes, sizeof(double));
+	room->capacity = vrms_arena_alloc(arena, nodes, sizeof(double));
+	room->size = vrms_arena_alloc(arena, units, sizeof(double));
+	room->order = vrms_arena_alloc(arena, units, sizeof(int));
+	return room;
 }
 
 static bool water_fits(const struct vrms_bound_room *room, double level)

@@ -12,10 +12,9 @@
 
 struct vrms_bound_room; /* scratch memory for one model; opaque */
 
-/* Returns NULL when out of memory. */
-struct vrms_bound_room *vrms_bound_room_new(const struct vrms_model *model);
-void vrms_bound_room_free(struct vrms_bound_room *room); /* accepts NULL */
-VRMS_DEFINE_CLEANUP(struct vrms_bound_room *, vrms_bound_room_free);
+/* It is freed with the arena. */
+struct vrms_bound_room *vrms_bound_room_new(const struct vrms_model *model,
+					    struct vrms_arena *arena);
 
 /* Lower bound when the listed units (nowhere now) must be placed and nothing else moves.
  *

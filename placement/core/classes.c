@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/core/classes.h"
 
-#include <errno.h>
 #include <string.h>
 
 static bool restricts(const struct vrms_rule *rule)
@@ -9,7 +8,7 @@ static bool restricts(const struct vrms_rule *rule)
 	return rule->kind == VRMS_RULE_ALLOW || rule->kind == VRMS_RULE_DENY;
 }
 
-int vrms_classes_init(struct vrms_classes *classes, const struct vrms_model *model)
+void vrms_classes_init(struct vrms_classes *classes, const struct vrms_model *model)
 {
 	size_t vms = (size_t)model->vm_count + 1, sets = 1;
 
@@ -18,14 +17,9 @@ int vrms_classes_init(struct vrms_classes *classes, const struct vrms_model *mod
 	}
 	sets = sets < vms ? sets : vms;
 	*classes = (struct vrms_classes){.words = (model->node_count + 63) / 64 + 1};
-	classes->parent = malloc(vms * sizeof(int));
-	classes->set_of = malloc(vms * sizeof(int));
-	classes->set = malloc(sets * classes->words * sizeof(uint64_t));
-	if (classes->parent == NULL || classes->set_of == NULL || classes->set == NULL) {
-		vrms_classes_done(classes);
-		return -ENOMEM;
-	}
-	return 0;
+	classes->parent = vrms_xcalloc(vms, sizeof(int));
+	classes->set_of = vrms_xcalloc(vms, sizeof(int));
+	classes->set = vrms_xcalloc(sets * classes->words, sizeof(uint64_t));
 }
 
 void vrms_classes_done(struct vrms_classes *classes)

@@ -14,8 +14,8 @@ struct vrms_classes {
 	int set_count, words;
 };
 
-/* Takes the memory for any selection of the model's rules.  Returns 0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_classes_init(struct vrms_classes *classes, const struct vrms_model *model);
+/* Takes the memory for any selection of the model's rules. */
+void vrms_classes_init(struct vrms_classes *classes, const struct vrms_model *model);
 void vrms_classes_done(struct vrms_classes *classes); /* accepts a zeroed one */
 
 /* Derives the classes from the hard rules whose off[] is false; off NULL: from all. */

@@ -68,19 +68,10 @@ int vrms_planner_decide(struct vrms_planner *planner, const struct vrms_failover
 	    count == 1 || count == 2
 		? vrms_failover_find(lists, nodes[0], count > 1 ? nodes[1] : VRMS_NODE_NONE)
 		: NULL;
-	int job = 0;
 
 	vrms_planner_open_outcome(planner, outcome);
-	for (int i = 0; i < count; i++) {
-		int from = job;
+	int job = vrms_planner_lose(planner, nodes, count);
 
-		if (state->alive[nodes[i]]) {
-			job = vrms_state_fail(state, nodes[i], solver->unit, job);
-		}
-		for (int k = from; k < job; k++) {
-			planner->last[solver->unit[k]] = nodes[i];
-		}
-	}
 	if (found != NULL && !found->by_list && !found->cut) {
 		follow_case(planner, lists, found, outcome);
 	}

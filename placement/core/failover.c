@@ -27,33 +27,31 @@ void vrms_failover_config_default(struct vrms_failover_config *config,
 	};
 }
 
-static bool allocate(struct vrms_failover *failover)
+static void allocate(struct vrms_failover *failover)
 {
+	struct vrms_arena *arena = &failover->arena;
 	const struct vrms_model *model = failover->model;
 	size_t units = (size_t)model->unit_count + 1, nodes = (size_t)model->node_count + 1;
 	size_t cells = nodes * nodes * (size_t)(model->dim_count > 0 ? model->dim_count : 1);
 	size_t cases = nodes + (failover->config.losses > 1 ? nodes * nodes / 2 : 0);
 
-	failover->host = calloc(units, sizeof(int));
-	failover->list = malloc(units * (size_t)failover->config.list_length * sizeof(int));
-	failover->resident = calloc(units, sizeof(int));
-	failover->first = calloc(nodes + 1, sizeof(int));
-	failover->used = calloc(cells, sizeof(*failover->used));
-	failover->weight =
-	    model->measured ? calloc(cells, sizeof(*failover->weight)) : failover->used;
-	failover->displaced = calloc(units, sizeof(int));
-	failover->extra = calloc(nodes * (VRMS_DIM_MAX + 1), sizeof(*failover->extra));
-	failover->cases = calloc(cases, sizeof(*failover->cases));
-	failover->detail = calloc((size_t)failover->config.details + 1, sizeof(*failover->detail));
-	if (failover->list != NULL) {
-		memset(failover->list, 0xff,
-		       units * (size_t)failover->config.list_length * sizeof(int));
-	}
+	failover->host = vrms_arena_alloc(arena, units, sizeof(int));
+	failover->list =
+	    vrms_arena_alloc(arena, units * (size_t)failover->config.list_length, sizeof(int));
+	failover->resident = vrms_arena_alloc(arena, units, sizeof(int));
+	failover->first = vrms_arena_alloc(arena, nodes + 1, sizeof(int));
+	failover->used = vrms_arena_alloc(arena, cells, sizeof(*failover->used));
+	failover->weight = model->measured
+			       ? vrms_arena_alloc(arena, cells, sizeof(*failover->weight))
+			       : failover->used;
+	failover->displaced = vrms_arena_alloc(arena, units, sizeof(int));
+	failover->extra =
+	    vrms_arena_alloc(arena, nodes * (VRMS_DIM_MAX + 1), sizeof(*failover->extra));
+	failover->cases = vrms_arena_alloc(arena, cases, sizeof(*failover->cases));
+	failover->detail = vrms_arena_alloc(arena, (size_t)failover->config.details + 1,
+					    sizeof(*failover->detail));
+	memset(failover->list, 0xff, units * (size_t)failover->config.list_length * sizeof(int));
 	failover->solver = vrms_solver_new(model);
-	return failover->host != NULL && failover->list != NULL && failover->resident != NULL &&
-	       failover->first != NULL && failover->used != NULL && failover->weight != NULL &&
-	       failover->displaced != NULL && failover->extra != NULL && failover->cases != NULL &&
-	       failover->detail != NULL && failover->solver != NULL;
 }
 
 /* Counting sort of the units by host: first[n] .. first[n + 1] in resident[]. */
@@ -141,19 +139,13 @@ struct vrms_failover *vrms_failover_new(const struct vrms_model *model,
 					const struct vrms_state *state,
 					const struct vrms_failover_config *config)
 {
-	struct vrms_failover *failover VRMS_CLEANUP(vrms_failover_freep) =
-	    calloc(1, sizeof(*failover));
+	struct vrms_failover *failover = vrms_xcalloc(1, sizeof(*failover));
 
 	assert(config->list_length > 0 && config->list_length <= VRMS_LIST_MAX);
-	if (failover == NULL) {
-		return NULL;
-	}
 	failover->model = model;
 	failover->config = *config;
 	failover->state = vrms_state_new(model);
-	if (failover->state == NULL || !allocate(failover)) {
-		return NULL;
-	}
+	allocate(failover);
 	if (state != NULL) {
 		vrms_state_copy(failover->state, state);
 	}
@@ -169,7 +161,7 @@ struct vrms_failover *vrms_failover_new(const struct vrms_model *model,
 		vrms_pairs_solve(failover);
 	}
 	vrms_ranks_fill(failover);
-	return VRMS_TAKE(failover);
+	return failover;
 }
 
 void vrms_failover_free(struct vrms_failover *failover)
@@ -179,18 +171,7 @@ void vrms_failover_free(struct vrms_failover *failover)
 	}
 	vrms_state_free(failover->state);
 	vrms_solver_free(failover->solver);
-	if (failover->weight != failover->used) {
-		free(failover->weight);
-	}
-	free(failover->used);
-	free(failover->host);
-	free(failover->list);
-	free(failover->resident);
-	free(failover->first);
-	free(failover->displaced);
-	free(failover->extra);
-	free(failover->cases);
-	free(failover->detail);
+	vrms_arena_done(&failover->arena);
 	free(failover);
 }
 

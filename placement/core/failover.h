@@ -55,7 +55,6 @@ struct vrms_state;
 /* Works out all lists for the cluster as it is in `state` (NULL: as the model says).
  *
  * Takes all its memory here: about 8 * nodes^2 * dimensions bytes and 200 a VM.
- * Returns NULL when out of memory.
  */
 struct vrms_failover *vrms_failover_new(const struct vrms_model *model,
 					const struct vrms_state *state,

@@ -35,10 +35,7 @@ static void bring_back(struct vrms_failover *failover, int unit, int first, int 
 	if (host < 0 || host == first || host == second || failover->state->where[unit] == host) {
 		return;
 	}
-	if (failover->state->where[unit] >= 0) {
-		vrms_state_take(failover->state, unit);
-	}
-	vrms_state_put(failover->state, unit, host);
+	vrms_state_move(failover->state, unit, host);
 }
 
 void vrms_failover_restore(struct vrms_failover *failover, int first, int second, int displaced)
@@ -47,9 +44,7 @@ void vrms_failover_restore(struct vrms_failover *failover, int first, int second
 	struct vrms_solver *solver = failover->solver;
 
 	for (int i = 0; i < displaced; i++) {
-		if (state->where[failover->displaced[i]] >= 0) {
-			vrms_state_take(state, failover->displaced[i]);
-		}
+		vrms_state_move(state, failover->displaced[i], VRMS_NODE_NONE);
 	}
 	for (int i = 0; i < solver->down_count; i++) {
 		bring_back(failover, solver->down[i], first, second);
@@ -72,7 +67,8 @@ void vrms_failover_restore(struct vrms_failover *failover, int first, int second
 	solver->shift_count = solver->down_count = solver->count = 0;
 }
 
-static void add_detail(struct vrms_failover *failover, struct vrms_case *found, int unit, int to)
+void vrms_failover_add_detail(struct vrms_failover *failover, struct vrms_case *found, int unit,
+			      int to)
 {
 	if (failover->detail_count == failover->config.details) {
 		found->cut = true;
@@ -109,13 +105,13 @@ static void add_details(struct vrms_failover *failover, struct vrms_case *found)
 	int displaced = 0;
 
 	for (int i = 0; i < solver->shift_count; i++) {
-		add_detail(failover, found, solver->shift[i].unit,
-			   state->where[solver->shift[i].unit]);
+		vrms_failover_add_detail(failover, found, solver->shift[i].unit,
+					 state->where[solver->shift[i].unit]);
 	}
 	for (int i = 0; i < solver->down_count; i++) {
 		if (is_survivor(failover, found, solver->down[i]) &&
 		    !was_shifted(solver, solver->down[i])) {
-			add_detail(failover, found, solver->down[i], VRMS_NODE_NONE);
+			vrms_failover_add_detail(failover, found, solver->down[i], VRMS_NODE_NONE);
 		}
 	}
 	for (int i = 0; i < solver->count; i++) {
@@ -123,15 +119,15 @@ static void add_details(struct vrms_failover *failover, struct vrms_case *found)
 
 		if (is_survivor(failover, found, u) && !was_shifted(solver, u) &&
 		    state->where[u] != failover->host[u]) {
-			add_detail(failover, found, u, state->where[u]);
+			vrms_failover_add_detail(failover, found, u, state->where[u]);
 		}
 	}
 	for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
 		displaced += failover->first[found->node[k] + 1] - failover->first[found->node[k]];
 	}
 	for (int i = 0; i < displaced; i++) {
-		add_detail(failover, found, failover->displaced[i],
-			   state->where[failover->displaced[i]]);
+		vrms_failover_add_detail(failover, found, failover->displaced[i],
+					 state->where[failover->displaced[i]]);
 	}
 }
 

@@ -1,4 +1,4 @@
-/* failover_data.h - the inside of the fail-over lists, shared by failover.c, pairs.c and ranks.c.
+/* failover_data.h - the inside of the fail-over lists, shared by the files that work them out.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,6 +9,7 @@
 #include "placement/core/solver.h"
 
 struct vrms_failover {
+	struct vrms_arena arena;
 	const struct vrms_model *model;
 	struct vrms_failover_config config;
 	struct vrms_state *state; /* back to the base between failures */
@@ -43,6 +44,10 @@ static inline int *vrms_list_of(const struct vrms_failover *failover, int unit)
 
 /* Adds (sign 1) or removes (-1) the unit among the arrivals on a node after its host failed. */
 void vrms_failover_arrive(struct vrms_failover *failover, int unit, int node, int sign);
+
+/* Appends to the case that the unit goes to that node, or stays down. */
+void vrms_failover_add_detail(struct vrms_failover *failover, struct vrms_case *found, int unit,
+			      int to);
 
 /* Closes a case from what the solver did: loads, shifts, who is down, details. */
 void vrms_failover_record(struct vrms_failover *failover, struct vrms_case *found, bool by_list);

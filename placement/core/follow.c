@@ -8,19 +8,6 @@ static enum vrms_move_kind kind_of(const struct vrms_planner *planner, int from,
 							: VRMS_MOVE_FOLLOW;
 }
 
-void vrms_planner_lose(struct vrms_planner *planner, const int *nodes, int count)
-{
-	for (int i = 0; i < count; i++) {
-		int lost = planner->state->alive[nodes[i]]
-			       ? vrms_state_fail(planner->state, nodes[i], planner->solver->unit, 0)
-			       : 0;
-
-		for (int k = 0; k < lost; k++) {
-			planner->last[planner->solver->unit[k]] = nodes[i];
-		}
-	}
-}
-
 void vrms_planner_follow(struct vrms_planner *planner, const int *where, int closed,
 			 struct vrms_outcome *outcome)
 {
@@ -34,15 +21,12 @@ void vrms_planner_follow(struct vrms_planner *planner, const int *where, int clo
 		if (from == to && (to >= 0 || (closed >= 0 && planner->last[u] < 0))) {
 			continue; /* who was down before is not down because of a drain */
 		}
-		if (from >= 0) {
-			vrms_state_take(state, u);
-		}
+		vrms_state_move(state, u, to);
 		from = from >= 0 ? from : planner->last[u];
 		if (to < 0) {
 			vrms_planner_add_stopped(planner, u, outcome);
 			continue;
 		}
-		vrms_state_put(state, u, to);
 		vrms_planner_add_step(planner,
 				      &(struct vrms_step){.unit = u,
 							  .from = from,

@@ -3,36 +3,17 @@
 
 #include <stdlib.h>
 
-struct vrms_growth *vrms_growth_new(const struct vrms_model *model)
+struct vrms_growth *vrms_growth_new(const struct vrms_model *model, struct vrms_arena *arena)
 {
-	struct vrms_growth *growth = calloc(1, sizeof(*growth));
+	struct vrms_growth *growth = vrms_arena_alloc(arena, 1, sizeof(*growth));
 	size_t cells = ((size_t)model->node_count + VRMS_GROWTH_BLOCK) * VRMS_DIM_MAX;
 
-	if (growth == NULL) {
-		return NULL;
-	}
 	growth->model = model;
-	growth->load = calloc(cells, sizeof(*growth->load));
-	growth->scale = calloc(cells, sizeof(*growth->scale));
-	growth->low_load = calloc(cells, sizeof(*growth->low_load));
-	growth->low_scale = calloc(cells, sizeof(*growth->low_scale));
-	if (growth->load == NULL || growth->scale == NULL || growth->low_load == NULL ||
-	    growth->low_scale == NULL) {
-		vrms_growth_free(growth);
-		return NULL;
-	}
+	growth->load = vrms_arena_alloc(arena, cells, sizeof(*growth->load));
+	growth->scale = vrms_arena_alloc(arena, cells, sizeof(*growth->scale));
+	growth->low_load = vrms_arena_alloc(arena, cells, sizeof(*growth->low_load));
+	growth->low_scale = vrms_arena_alloc(arena, cells, sizeof(*growth->low_scale));
 	return growth;
-}
-
-void vrms_growth_free(struct vrms_growth *growth)
-{
-	if (growth != NULL) {
-		free(growth->load);
-		free(growth->scale);
-		free(growth->low_load);
-		free(growth->low_scale);
-		free(growth);
-	}
 }
 
 static void note_node(struct vrms_growth *growth, const struct vrms_state *state,

@@ -27,9 +27,8 @@ struct vrms_growth_weights {
 	double value[VRMS_DIM_MAX];
 };
 
-/* NULL when out of memory. */
-struct vrms_growth *vrms_growth_new(const struct vrms_model *model);
-void vrms_growth_free(struct vrms_growth *growth); /* accepts NULL */
+/* It is freed with the arena. */
+struct vrms_growth *vrms_growth_new(const struct vrms_model *model, struct vrms_arena *arena);
 
 /* Takes the loads of all nodes, or of one that has changed, from a state; scale: [dim]. */
 void vrms_growth_note_all(struct vrms_growth *growth, const struct vrms_state *state,

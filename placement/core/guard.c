@@ -15,9 +15,6 @@ bool vrms_guard_holds(const struct vrms_planner *planner, const struct vrms_fail
 {
 	struct vrms_failover *after VRMS_CLEANUP(vrms_failover_freep) = vrms_guard_new(planner);
 
-	if (before == NULL || after == NULL) {
-		return false;
-	}
 	for (int i = 0; i < vrms_failover_case_count(after); i++) {
 		const struct vrms_case *is = vrms_failover_case(after, i);
 		const struct vrms_case *was = vrms_failover_find(before, is->node[0], is->node[1]);

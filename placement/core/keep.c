@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/core/keep.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,9 +60,7 @@ static void lose_node(struct judge *judge, const int *lists, int node, struct fu
 		future->highest[d] = highest > future->highest[d] ? highest : future->highest[d];
 	}
 	for (int i = 0; i < count; i++) {
-		if (state->where[judge->unit[i]] >= 0) {
-			vrms_state_take(state, judge->unit[i]);
-		}
+		vrms_state_move(state, judge->unit[i], VRMS_NODE_NONE);
 	}
 	vrms_state_revive(state, node);
 	for (int i = 0; i < count; i++) {
@@ -174,30 +171,24 @@ static void copy_lists(struct judge *judge, const struct vrms_failover *fresh)
 	}
 }
 
-int vrms_keep_judge(const struct vrms_model *model, const int *lists,
-		    const struct vrms_failover *fresh, double tolerance,
-		    struct vrms_keep_verdict *ret_verdict)
+struct vrms_keep_verdict vrms_keep_judge(const struct vrms_model *model, const int *lists,
+					 const struct vrms_failover *fresh, double tolerance)
 {
-	size_t cells = (size_t)model->vm_count * VRMS_LIST_MAX + 1;
 	struct judge judge = {.model = model,
 			      .state = vrms_state_new(model),
-			      .unit = calloc((size_t)model->unit_count + 1, sizeof(int)),
-			      .fresh = calloc(cells, sizeof(int))};
+			      .unit = vrms_xcalloc((size_t)model->unit_count, sizeof(int)),
+			      .fresh = vrms_xcalloc((size_t)model->vm_count * VRMS_LIST_MAX,
+						    sizeof(int))};
 	struct vrms_keep_verdict verdict = {.reason = VRMS_KEEP_GOOD};
-	int rc = -ENOMEM;
 
-	if (judge.state != NULL && judge.unit != NULL && judge.fresh != NULL) {
-		copy_lists(&judge, fresh);
-		if (!vm_lacks(&judge, lists, &verdict) && !node_lacks(&judge, lists, &verdict)) {
-			compare(&judge, lists, tolerance, &verdict);
-		}
-		*ret_verdict = verdict;
-		rc = 0;
+	copy_lists(&judge, fresh);
+	if (!vm_lacks(&judge, lists, &verdict) && !node_lacks(&judge, lists, &verdict)) {
+		compare(&judge, lists, tolerance, &verdict);
 	}
 	vrms_state_free(judge.state);
 	free(judge.unit);
 	free(judge.fresh);
-	return rc;
+	return verdict;
 }
 
 void vrms_keep_text(const struct vrms_keep_verdict *verdict, char *text, size_t size)

@@ -30,11 +30,9 @@ struct vrms_keep_verdict {
 /* lists:     VRMS_LIST_MAX node indices for each VM, best first, VRMS_NODE_NONE behind the last.
  * fresh:     lists made for the model as it is now.
  * tolerance: 0.05: old lists may lead to loads up to 5 % higher than fresh ones.
- * Returns 0 or -ENOMEM.
  */
-VRMS_MUST_CHECK int vrms_keep_judge(const struct vrms_model *model, const int *lists,
-				    const struct vrms_failover *fresh, double tolerance,
-				    struct vrms_keep_verdict *ret_verdict);
+struct vrms_keep_verdict vrms_keep_judge(const struct vrms_model *model, const int *lists,
+					 const struct vrms_failover *fresh, double tolerance);
 
 /* One sentence about the verdict, without a full stop. */
 void vrms_keep_text(const struct vrms_keep_verdict *verdict, char *text, size_t size);

@@ -66,8 +66,7 @@ static bool shift_off(struct vrms_solver *solver, int worst, double ceiling)
 	if (best_unit < 0) {
 		return false;
 	}
-	vrms_state_take(state, best_unit);
-	vrms_state_put(state, best_unit, best_node);
+	vrms_state_move(state, best_unit, best_node);
 	return true;
 }
 

@@ -16,50 +16,45 @@ static bool limits_are_sane(const struct vrms_model_limits *limits)
 	       limits->vms <= VRMS_VM_LIMIT && limits->rules >= 0 && limits->members >= 0;
 }
 
-static bool allocate(struct vrms_model *model)
+static void allocate(struct vrms_model *model)
 {
+	struct vrms_arena *arena = &model->arena;
 	const struct vrms_model_limits *limits = &model->limits;
 	size_t nodes = (size_t)limits->nodes + 1, vms = (size_t)limits->vms + 1;
 	size_t members = (size_t)limits->members + 1;
 
-	model->name_text = malloc(limits->name_bytes + 1);
-	model->node_state = calloc(nodes, sizeof(*model->node_state));
-	model->physical = calloc(nodes * VRMS_DIM_MAX, sizeof(*model->physical));
-	model->capacity = calloc(nodes * VRMS_DIM_MAX, sizeof(*model->capacity));
-	model->other = calloc(nodes * VRMS_DIM_MAX, sizeof(*model->other));
-	model->node_value = malloc(nodes * VRMS_DOMAIN_MAX * sizeof(*model->node_value));
-	model->value_name = calloc(nodes * VRMS_DOMAIN_MAX, sizeof(*model->value_name));
-	model->vm = calloc(vms, sizeof(*model->vm));
-	model->demand = calloc(vms * VRMS_DIM_MAX, sizeof(*model->demand));
-	model->weight = calloc(vms * VRMS_DIM_MAX, sizeof(*model->weight));
-	model->rule = calloc((size_t)limits->rules + 1, sizeof(*model->rule));
-	model->member = calloc(members, sizeof(*model->member));
-	model->mark = calloc(nodes > vms ? nodes : vms, sizeof(*model->mark));
-	if (model->node_value != NULL) {
-		memset(model->node_value, 0xff,
-		       nodes * VRMS_DOMAIN_MAX * sizeof(*model->node_value));
+	model->name_text = vrms_arena_alloc(arena, limits->name_bytes + 1, 1);
+	model->node_state = vrms_arena_alloc(arena, nodes, sizeof(*model->node_state));
+	model->physical = vrms_arena_alloc(arena, nodes * VRMS_DIM_MAX, sizeof(*model->physical));
+	model->capacity = vrms_arena_alloc(arena, nodes * VRMS_DIM_MAX, sizeof(*model->capacity));
+	model->other = vrms_arena_alloc(arena, nodes * VRMS_DIM_MAX, sizeof(*model->other));
+	model->node_value =
+	    vrms_arena_alloc(arena, nodes * VRMS_DOMAIN_MAX, sizeof(*model->node_value));
+	model->value_name =
+	    vrms_arena_alloc(arena, nodes * VRMS_DOMAIN_MAX, sizeof(*model->value_name));
+	model->vm = vrms_arena_alloc(arena, vms, sizeof(*model->vm));
+	model->demand = vrms_arena_alloc(arena, vms * VRMS_DIM_MAX, sizeof(*model->demand));
+	model->weight = vrms_arena_alloc(arena, vms * VRMS_DIM_MAX, sizeof(*model->weight));
+	model->rule = vrms_arena_alloc(arena, (size_t)limits->rules + 1, sizeof(*model->rule));
+	model->member = vrms_arena_alloc(arena, members, sizeof(*model->member));
+	model->mark = vrms_arena_alloc(arena, nodes > vms ? nodes : vms, sizeof(*model->mark));
+	memset(model->node_value, 0xff, nodes * VRMS_DOMAIN_MAX * sizeof(*model->node_value));
+	if (vrms_names_init(&model->node_names, limits->nodes) < 0 ||
+	    vrms_names_init(&model->vm_names, limits->vms) < 0) {
+		vrms_out_of_memory();
 	}
-	return vrms_names_init(&model->node_names, limits->nodes) == 0 &&
-	       vrms_names_init(&model->vm_names, limits->vms) == 0 && model->name_text != NULL &&
-	       model->node_state != NULL && model->physical != NULL && model->capacity != NULL &&
-	       model->other != NULL && model->node_value != NULL && model->value_name != NULL &&
-	       model->vm != NULL && model->demand != NULL && model->weight != NULL &&
-	       model->rule != NULL && model->member != NULL && model->mark != NULL;
 }
 
 struct vrms_model *vrms_model_new(const struct vrms_model_limits *limits)
 {
-	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
-
 	if (!limits_are_sane(limits)) {
 		return NULL;
 	}
-	model = calloc(1, sizeof(*model));
-	if (model == NULL) {
-		return NULL;
-	}
+	struct vrms_model *model = vrms_xcalloc(1, sizeof(*model));
+
 	model->limits = *limits;
-	return allocate(model) ? VRMS_TAKE(model) : NULL;
+	allocate(model);
+	return model;
 }
 
 void vrms_model_free(struct vrms_model *model)
@@ -69,29 +64,8 @@ void vrms_model_free(struct vrms_model *model)
 	}
 	vrms_names_done(&model->node_names);
 	vrms_names_done(&model->vm_names);
-	free(model->name_text);
-	free(model->node_state);
-	free(model->physical);
-	free(model->capacity);
-	free(model->other);
-	free(model->node_value);
-	free(model->value_name);
-	free(model->vm);
-	free(model->demand);
-	free(model->weight);
-	free(model->rule);
-	free(model->member);
-	free(model->mark);
-	free(model->unit);
-	free(model->unit_vm);
-	free(model->unit_demand);
-	free(model->unit_weight);
-	free(model->group);
-	free(model->unit_group);
-	free(model->unit_like);
 	free(model->set);
-	free(model->inverse);
-	free(model->size);
+	vrms_arena_done(&model->arena);
 	free(model);
 }
 

@@ -3,6 +3,7 @@
  * Pure.  A model is built once (dimensions, then nodes, then VMs, then rules),
  * sealed, and never changes afterwards; every solver reads it.  All memory is
  * taken in vrms_model_new() and vrms_model_seal(), bounded by the limits given.
+ * Everywhere in placement/ a lack of memory ends the program (common/alloc.h).
  *
  * Amounts are whole numbers in one unit per dimension, chosen by the caller
  * (MiB, bytes, hundredths of a core ...).
@@ -91,7 +92,7 @@ struct vrms_rule_spec {
 
 struct vrms_model; /* opaque */
 
-/* Returns NULL when a limit is negative or above its maximum, or out of memory. */
+/* Returns NULL when a limit is negative or above its maximum. */
 struct vrms_model *vrms_model_new(const struct vrms_model_limits *limits);
 void vrms_model_free(struct vrms_model *model); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_model *, vrms_model_free);
@@ -125,7 +126,7 @@ VRMS_MUST_CHECK int vrms_model_add_rule(struct vrms_model *model, const struct v
 
 /* Checks the rules against each other and prepares the model for the solvers.
  *
- * Returns 0, -ENOMEM, -EOVERFLOW (a sum of demands), or -EDEADLK when hard rules
+ * Returns 0, -EOVERFLOW (a sum of demands), or -EDEADLK when hard rules
  * contradict each other; the text then names rules that do, none of which can be
  * left out (and no three or fewer contradict if more are named, where the model
  * has at most 40 hard rules).

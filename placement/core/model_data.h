@@ -8,6 +8,7 @@
 #ifndef VRMS_PLACEMENT_CORE_MODEL_DATA_H
 #define VRMS_PLACEMENT_CORE_MODEL_DATA_H
 
+#include "placement/core/arena.h"
 #include "placement/core/model.h"
 #include "common/names.h"
 
@@ -64,6 +65,7 @@ struct vrms_unit {
 };
 
 struct vrms_model {
+	struct vrms_arena arena;
 	struct vrms_model_limits limits;
 	bool sealed, measured; /* measured: some balance weight is not just the demand */
 	char *name_text;
@@ -145,10 +147,10 @@ static inline int vrms_group_value(const struct vrms_model *model, const struct 
 	return group->domain < 0 ? node : model->node_value[node * VRMS_DOMAIN_MAX + group->domain];
 }
 
-/* rules.c: -EDEADLK with the fewest contradicting rules named, -ENOMEM, or 0. */
+/* rules.c: -EDEADLK with the fewest contradicting rules named, or 0. */
 VRMS_MUST_CHECK int vrms_rules_check(const struct vrms_model *model, struct vrms_error *error);
 
-/* units.c: fills everything below "set by seal".  0, -ENOMEM or -EOVERFLOW. */
+/* units.c: fills everything below "set by seal".  0 or -EOVERFLOW. */
 VRMS_MUST_CHECK int vrms_units_build(struct vrms_model *model, struct vrms_error *error);
 
 #endif

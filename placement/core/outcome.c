@@ -5,23 +5,16 @@
 
 struct vrms_outcome *vrms_outcome_new(const struct vrms_model *model)
 {
-	struct vrms_outcome *outcome VRMS_CLEANUP(vrms_outcome_freep) = calloc(1, sizeof(*outcome));
+	struct vrms_outcome *outcome = vrms_xcalloc(1, sizeof(*outcome));
 	size_t vms = (size_t)model->vm_count + 1;
 	size_t cells = (size_t)(model->node_count + 1) * VRMS_DIM_MAX;
 
-	if (outcome == NULL) {
-		return NULL;
-	}
 	/* A VM moves at most twice: to make room, and when its new host fails in turn. */
-	outcome->moves = calloc(2 * vms, sizeof(*outcome->moves));
-	outcome->stopped = calloc(vms, sizeof(*outcome->stopped));
-	outcome->before = calloc(cells, sizeof(*outcome->before));
-	outcome->after = calloc(cells, sizeof(*outcome->after));
-	if (outcome->moves == NULL || outcome->stopped == NULL || outcome->before == NULL ||
-	    outcome->after == NULL) {
-		return NULL;
-	}
-	return VRMS_TAKE(outcome);
+	outcome->moves = vrms_xcalloc(2 * vms, sizeof(*outcome->moves));
+	outcome->stopped = vrms_xcalloc(vms, sizeof(*outcome->stopped));
+	outcome->before = vrms_xcalloc(cells, sizeof(*outcome->before));
+	outcome->after = vrms_xcalloc(cells, sizeof(*outcome->after));
+	return outcome;
 }
 
 void vrms_outcome_free(struct vrms_outcome *outcome)

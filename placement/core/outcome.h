@@ -36,7 +36,7 @@ struct vrms_outcome {
 	bool ordered;               /* every move is possible in its batch; false: see drain */
 };
 
-/* Takes all memory it will ever need; NULL when there is none. */
+/* Takes all memory it will ever need. */
 struct vrms_outcome *vrms_outcome_new(const struct vrms_model *model);
 void vrms_outcome_free(struct vrms_outcome *outcome); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_outcome *, vrms_outcome_free);

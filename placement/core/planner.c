@@ -16,30 +16,24 @@ static void forget(struct vrms_planner *planner)
 
 struct vrms_planner *vrms_planner_new(const struct vrms_model *model)
 {
-	struct vrms_planner *planner VRMS_CLEANUP(vrms_planner_freep) = calloc(1, sizeof(*planner));
+	struct vrms_planner *planner = vrms_xcalloc(1, sizeof(*planner));
+	struct vrms_arena *arena = &planner->arena;
 	size_t units = (size_t)model->unit_count + 1;
 
-	if (planner == NULL) {
-		return NULL;
-	}
 	planner->model = model;
 	planner->effort = (struct vrms_effort){.steps = STEPS, .shifts_max = SHIFTS_MAX};
 	planner->state = vrms_state_new(model);
 	planner->before = vrms_state_new(model);
 	planner->scratch = vrms_state_new(model);
 	planner->solver = vrms_solver_new(model);
-	planner->last = calloc(units, sizeof(*planner->last));
+	planner->last = vrms_arena_alloc(arena, units, sizeof(*planner->last));
 	planner->step_max = 2 * model->unit_count;
-	planner->steps = calloc(2 * units, sizeof(*planner->steps));
-	planner->line = calloc(2 * units, sizeof(*planner->line));
-	planner->busy = calloc((size_t)model->node_count + 1, sizeof(*planner->busy));
-	if (planner->state == NULL || planner->before == NULL || planner->scratch == NULL ||
-	    planner->solver == NULL || planner->last == NULL || planner->steps == NULL ||
-	    planner->line == NULL || planner->busy == NULL) {
-		return NULL;
-	}
+	planner->steps = vrms_arena_alloc(arena, 2 * units, sizeof(*planner->steps));
+	planner->line = vrms_arena_alloc(arena, 2 * units, sizeof(*planner->line));
+	planner->busy =
+	    vrms_arena_alloc(arena, (size_t)model->node_count + 1, sizeof(*planner->busy));
 	forget(planner);
-	return VRMS_TAKE(planner);
+	return planner;
 }
 
 void vrms_planner_free(struct vrms_planner *planner)
@@ -51,10 +45,7 @@ void vrms_planner_free(struct vrms_planner *planner)
 	vrms_state_free(planner->before);
 	vrms_state_free(planner->scratch);
 	vrms_solver_free(planner->solver);
-	free(planner->last);
-	free(planner->steps);
-	free(planner->line);
-	free(planner->busy);
+	vrms_arena_done(&planner->arena);
 	free(planner);
 }
 
@@ -63,9 +54,7 @@ void vrms_planner_reset(struct vrms_planner *planner)
 	const struct vrms_model *model = planner->model;
 
 	for (int u = 0; u < model->unit_count; u++) {
-		if (planner->state->where[u] >= 0) {
-			vrms_state_take(planner->state, u);
-		}
+		vrms_state_move(planner->state, u, VRMS_NODE_NONE);
 	}
 	for (int n = 0; n < model->node_count; n++) {
 		vrms_state_revive(planner->state, n);
@@ -118,6 +107,16 @@ bool vrms_planner_add_step(struct vrms_planner *planner, const struct vrms_step 
 	}
 	planner->steps[planner->step_count++] = *step;
 	return true;
+}
+
+void vrms_planner_migrate(struct vrms_planner *planner, int unit, int to)
+{
+	int from = vrms_state_move(planner->state, unit, to);
+
+	vrms_planner_add_step(planner, &(struct vrms_step){.unit = unit,
+							   .from = from,
+							   .to = to,
+							   .kind = VRMS_MOVE_REBALANCE});
 }
 
 void vrms_planner_add_stopped(struct vrms_planner *planner, int unit, struct vrms_outcome *outcome)
@@ -214,6 +213,23 @@ static void settle(struct vrms_planner *planner, int count, struct vrms_outcome 
 	vrms_planner_close_outcome(planner, outcome);
 }
 
+int vrms_planner_lose(struct vrms_planner *planner, const int *nodes, int count)
+{
+	int *units = planner->solver->unit, lost = 0;
+
+	for (int i = 0; i < count; i++) {
+		int first = lost;
+
+		if (planner->state->alive[nodes[i]]) {
+			lost = vrms_state_fail(planner->state, nodes[i], units, lost);
+		}
+		for (int k = first; k < lost; k++) {
+			planner->last[units[k]] = nodes[i];
+		}
+	}
+	return lost;
+}
+
 void vrms_planner_fail(struct vrms_planner *planner, const int *nodes, int count,
 		       struct vrms_outcome *outcome)
 {
@@ -221,16 +237,8 @@ void vrms_planner_fail(struct vrms_planner *planner, const int *nodes, int count
 	int job = 0;
 
 	vrms_planner_open_outcome(planner, outcome);
-	for (int i = 0; i < count; i++) {
-		if (planner->state->alive[nodes[i]]) {
-			job = vrms_state_fail(planner->state, nodes[i], solver->unit, 0);
-			for (int k = 0; k < job; k++) {
-				planner->last[solver->unit[k]] = nodes[i];
-			}
-		}
-	}
+	vrms_planner_lose(planner, nodes, count);
 	vrms_state_copy(planner->before, planner->state);
-	job = 0;
 	for (int u = 0; u < planner->model->unit_count; u++) {
 		if (planner->state->where[u] < 0) {
 			solver->unit[job++] = u;

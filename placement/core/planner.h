@@ -13,7 +13,7 @@
 
 struct vrms_planner; /* opaque */
 
-/* Begins with the cluster as the model says.  NULL when out of memory. */
+/* Begins with the cluster as the model says. */
 struct vrms_planner *vrms_planner_new(const struct vrms_model *model);
 void vrms_planner_free(struct vrms_planner *planner); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_planner *, vrms_planner_free);
@@ -66,8 +66,9 @@ void vrms_planner_trim(struct vrms_planner *planner, int moves_max, int parallel
 void vrms_planner_drain(struct vrms_planner *planner, int node, int parallel,
 			struct vrms_outcome *outcome);
 
-/* Loses nodes without finding hosts for anybody: vrms_planner_follow() says who goes where. */
-void vrms_planner_lose(struct vrms_planner *planner, const int *nodes, int count);
+/* Loses nodes without finding hosts for anybody: vrms_planner_follow() says who goes where.
+ * Returns how many units ran on them. */
+int vrms_planner_lose(struct vrms_planner *planner, const int *nodes, int count);
 
 /* The cluster becomes what somebody else has made of it.
  *
@@ -77,7 +78,7 @@ void vrms_planner_lose(struct vrms_planner *planner, const int *nodes, int count
 void vrms_planner_follow(struct vrms_planner *planner, const int *where, int closed,
 			 struct vrms_outcome *outcome);
 
-/* Fail-over lists for the cluster as the planner has it now; NULL when out of memory. */
+/* Fail-over lists for the cluster as the planner has it now. */
 struct vrms_failover *vrms_planner_lists(const struct vrms_planner *planner,
 					 const struct vrms_failover_config *config);
 

@@ -17,6 +17,7 @@ struct vrms_step {
 };
 
 struct vrms_planner {
+	struct vrms_arena arena;
 	const struct vrms_model *model;
 	struct vrms_state *state;
 	struct vrms_state *before;  /* the decision being made */
@@ -38,6 +39,9 @@ void vrms_planner_close_outcome(struct vrms_planner *planner, struct vrms_outcom
 
 /* Appends a step; false when there is no room for more. */
 bool vrms_planner_add_step(struct vrms_planner *planner, const struct vrms_step *step);
+
+/* Moves the unit for the sake of the balance, and appends that as a step. */
+void vrms_planner_migrate(struct vrms_planner *planner, int unit, int to);
 
 /* Adds the VMs of a unit that is down to the outcome. */
 void vrms_planner_add_stopped(struct vrms_planner *planner, int unit, struct vrms_outcome *outcome);

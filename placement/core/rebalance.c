@@ -37,9 +37,9 @@ struct levelling {
 	double scale[VRMS_DIM_MAX];
 	double mean_cost;
 	int *units, *others; /* scratch: those of two nodes */
-	int left;            /* moves */
-	int load_dim;        /* VRMS_DIM_LOAD, or below 0 */
-	double doubt;        /* share of a VM's load */
+	int moves_max;
+	int load_dim; /* VRMS_DIM_LOAD, or below 0 */
+	double doubt; /* share of a VM's load */
 	bool is_guarded;
 	struct vrms_failover *guard; /* the cluster before the first move for the balance */
 	struct exchange refused[2 * REFUSALS];
@@ -98,18 +98,6 @@ static bool is_target(const struct levelling *levelling, int node)
 	       (levelling->config->only_to < 0 || levelling->config->only_to == node);
 }
 
-/* May the unit go there, breaking nothing, hard or soft, that it does not break here? */
-static bool may_go(const struct levelling *levelling, int unit, int to)
-{
-	struct vrms_state *state = levelling->state;
-	int from = vrms_state_take(state, unit);
-	bool may = vrms_state_fits(state, unit, to) &&
-		   vrms_state_dislike(state, unit, to) <= vrms_state_dislike(state, unit, from);
-
-	vrms_state_put(state, unit, from);
-	return may;
-}
-
 static bool is_refused(const struct levelling *levelling, int unit, int to, int back)
 {
 	for (int i = 0; i < levelling->refused_count; i++) {
@@ -144,7 +132,8 @@ static void find_move(const struct levelling *levelling, int from, struct exchan
 			gain = relief - unevenness(levelling, n, u, -1) +
 			       unevenness(levelling, n, -1, -1);
 			if (gain >= worth && gain > best->gain &&
-			    !is_refused(levelling, u, n, -1) && may_go(levelling, u, n)) {
+			    !is_refused(levelling, u, n, -1) &&
+			    vrms_state_may_move(levelling->state, u, n)) {
 				*best =
 				    (struct exchange){.unit = u, .to = n, .back = -1, .gain = gain};
 			}
@@ -161,14 +150,12 @@ static bool can_exchange(const struct levelling *levelling, int u, int v, bool *
 	for (int order = 0; order < 2; order++) {
 		int first = order == 0 ? u : v, second = order == 0 ? v : u;
 		int first_to = order == 0 ? b : a, second_to = order == 0 ? a : b;
-		bool works = may_go(levelling, first, first_to);
+		bool works = vrms_state_may_move(levelling->state, first, first_to);
 
 		if (works) {
-			vrms_state_take(state, first);
-			vrms_state_put(state, first, first_to);
-			works = may_go(levelling, second, second_to);
-			vrms_state_take(state, first);
-			vrms_state_put(state, first, order == 0 ? a : b);
+			vrms_state_move(state, first, first_to);
+			works = vrms_state_may_move(levelling->state, second, second_to);
+			vrms_state_move(state, first, order == 0 ? a : b);
 		}
 		if (works) {
 			*ret_back_first = order == 1;
@@ -214,18 +201,6 @@ static void find_exchange(const struct levelling *levelling, int from, struct ex
 	}
 }
 
-static void go(struct levelling *levelling, int unit, int to)
-{
-	int from = vrms_state_take(levelling->state, unit);
-
-	vrms_state_put(levelling->state, unit, to);
-	vrms_planner_add_step(levelling->planner, &(struct vrms_step){.unit = unit,
-								      .from = from,
-								      .to = to,
-								      .kind = VRMS_MOVE_REBALANCE});
-	levelling->left--;
-}
-
 /* The fullest nodes, the fullest first; returns how many. */
 static int find_sources(const struct levelling *levelling, int sources[SOURCES])
 {
@@ -256,8 +231,7 @@ static int find_sources(const struct levelling *levelling, int sources[SOURCES])
 static void shift(struct vrms_state *state, int unit, int to)
 {
 	if (unit >= 0) {
-		vrms_state_take(state, unit);
-		vrms_state_put(state, unit, to);
+		vrms_state_move(state, unit, to);
 	}
 }
 
@@ -306,7 +280,8 @@ static bool level_once(struct levelling *levelling)
 	struct exchange best = choose(levelling, find_move);
 	int to_back;
 
-	if (best.unit < 0 && levelling->left >= 2 && levelling->config->only_to < 0) {
+	if (best.unit < 0 && levelling->planner->step_count + 2 <= levelling->moves_max &&
+	    levelling->config->only_to < 0) {
 		best = choose(levelling, find_exchange);
 	}
 	levelling->refused_count = 0;
@@ -315,11 +290,11 @@ static bool level_once(struct levelling *levelling)
 	}
 	to_back = levelling->state->where[best.unit];
 	if (best.back >= 0 && best.back_first) {
-		go(levelling, best.back, to_back);
+		vrms_planner_migrate(levelling->planner, best.back, to_back);
 	}
-	go(levelling, best.unit, best.to);
+	vrms_planner_migrate(levelling->planner, best.unit, best.to);
 	if (best.back >= 0 && !best.back_first) {
-		go(levelling, best.back, to_back);
+		vrms_planner_migrate(levelling->planner, best.back, to_back);
 	}
 	return true;
 }
@@ -359,7 +334,8 @@ static void mend(struct levelling *levelling)
 {
 	const struct vrms_model *model = levelling->model;
 
-	for (int u = 0; u < model->unit_count && levelling->left > 0; u++) {
+	for (int u = 0;
+	     u < model->unit_count && levelling->planner->step_count < levelling->moves_max; u++) {
 		const struct vrms_unit *unit = &model->unit[u];
 		int at = levelling->state->where[u], to;
 		bool ruled = unit->allowed >= 0 || unit->group_count > 0 || unit->like_count > 0;
@@ -370,7 +346,7 @@ static void mend(struct levelling *levelling)
 		}
 		to = find_remedy(levelling, u);
 		if (to >= 0) {
-			go(levelling, u, to);
+			vrms_planner_migrate(levelling->planner, u, to);
 		}
 	}
 }
@@ -409,14 +385,15 @@ void vrms_planner_rebalance(struct vrms_planner *planner,
 	    .is_guarded = config->keeps_survival && planner->model->measured,
 	    .units = planner->solver->unit,
 	    .others = planner->solver->cut,
-	    .left = config->moves_max < planner->step_max ? config->moves_max : planner->step_max,
+	    .moves_max =
+		config->moves_max < planner->step_max ? config->moves_max : planner->step_max,
 	};
 
 	vrms_planner_open_outcome(planner, outcome);
 	vrms_state_copy(planner->before, planner->state);
 	begin(&levelling);
 	mend(&levelling);
-	while (levelling.left > 0 && level_once(&levelling)) {
+	while (planner->step_count < levelling.moves_max && level_once(&levelling)) {
 		levelling.doubt = DOUBT_TO_GO_ON;
 	}
 	vrms_failover_free(levelling.guard);

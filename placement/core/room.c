@@ -17,48 +17,22 @@
 /* First every limit gets a quick look, then those below the answer get what is left. */
 static const int64_t QUICK_STEPS = 1500;
 
-struct vrms_search *vrms_search_new(const struct vrms_model *model)
+struct vrms_search *vrms_search_new(const struct vrms_model *model, struct vrms_arena *arena)
 {
-	struct vrms_search *search = calloc(1, sizeof(*search));
+	struct vrms_search *search = vrms_arena_alloc(arena, 1, sizeof(*search));
 	size_t units = (size_t)model->unit_count + 1;
 
-	if (search == NULL) {
-		return NULL;
-	}
-	search->pool = calloc(VRMS_OPTION_POOL, sizeof(*search->pool));
-	search->seen = calloc(VRMS_SEEN_SLOTS, sizeof(*search->seen));
-	search->seen_at = calloc(VRMS_SEEN_SLOTS, sizeof(*search->seen_at));
-	search->waiting = calloc(units, sizeof(int));
-	search->origin = malloc(units * sizeof(int));
-	search->lifted = calloc(units, sizeof(int));
-	search->answer = calloc(units, sizeof(int));
-	search->place = calloc(units, sizeof(int));
-	search->shift = calloc(units, sizeof(*search->shift));
-	if (search->pool == NULL || search->seen == NULL || search->seen_at == NULL ||
-	    search->waiting == NULL || search->origin == NULL || search->lifted == NULL ||
-	    search->answer == NULL || search->place == NULL || search->shift == NULL) {
-		vrms_search_free(search);
-		return NULL;
-	}
+	search->pool = vrms_arena_alloc(arena, VRMS_OPTION_POOL, sizeof(*search->pool));
+	search->seen = vrms_arena_alloc(arena, VRMS_SEEN_SLOTS, sizeof(*search->seen));
+	search->seen_at = vrms_arena_alloc(arena, VRMS_SEEN_SLOTS, sizeof(*search->seen_at));
+	search->waiting = vrms_arena_alloc(arena, units, sizeof(int));
+	search->origin = vrms_arena_alloc(arena, units, sizeof(int));
+	search->lifted = vrms_arena_alloc(arena, units, sizeof(int));
+	search->answer = vrms_arena_alloc(arena, units, sizeof(int));
+	search->place = vrms_arena_alloc(arena, units, sizeof(int));
+	search->shift = vrms_arena_alloc(arena, units, sizeof(*search->shift));
 	memset(search->origin, 0xff, units * sizeof(int));
 	return search;
-}
-
-void vrms_search_free(struct vrms_search *search)
-{
-	if (search == NULL) {
-		return;
-	}
-	free(search->pool);
-	free(search->seen);
-	free(search->seen_at);
-	free(search->waiting);
-	free(search->origin);
-	free(search->lifted);
-	free(search->answer);
-	free(search->place);
-	free(search->shift);
-	free(search);
 }
 
 /* A fixed random number for "unit on node" (splitmix64, Steele, Lea, Flood 2014). */
@@ -141,8 +115,7 @@ static bool record(struct vrms_search *search)
 	}
 	ordered = vrms_shift_order(state, search->shift, search->lifted_count);
 	for (int i = search->lifted_count - 1; i >= 0; i--) {
-		vrms_state_take(state, search->shift[i].unit);
-		vrms_state_put(state, search->shift[i].unit, search->shift[i].to);
+		vrms_state_move(state, search->shift[i].unit, search->shift[i].to);
 	}
 	for (int i = solver->count - 1; i >= 0; i--) {
 		vrms_state_put(state, solver->unit[i], search->place[solver->unit[i]]);
@@ -324,8 +297,7 @@ bool vrms_room_make(struct vrms_solver *solver, const struct vrms_effort *effort
 	if (search->found) {
 		improve(search, steps, open);
 		for (int i = 0; i < solver->shift_count; i++) {
-			vrms_state_take(solver->state, solver->shift[i].unit);
-			vrms_state_put(solver->state, solver->shift[i].unit, solver->shift[i].to);
+			vrms_state_move(solver->state, solver->shift[i].unit, solver->shift[i].to);
 		}
 	}
 	for (int i = 0; i < solver->count; i++) {

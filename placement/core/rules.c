@@ -8,9 +8,11 @@
 enum { SMALL_SETS_UP_TO = 3, SMALL_SETS_OF_RULES = 40 };
 
 struct check {
+	struct vrms_arena arena;
 	const struct vrms_model *model;
 	struct vrms_classes classes;
 	bool *off;       /* [rule] left out of this look */
+	bool *saved;     /* [rule] scratch: off[] before a trial */
 	int *seen;       /* [vm] root -> how many members the rule has in it */
 	int *roots;      /* the distinct roots of one rule */
 	int *seat_of;    /* [root's place] matching: the domain value it got, -1: none */
@@ -21,33 +23,19 @@ struct check {
 	int vm;          /* and for whom */
 };
 
-static void check_done(struct check *check)
-{
-	vrms_classes_done(&check->classes);
-	free(check->off);
-	free(check->seen);
-	free(check->roots);
-	free(check->seat_of);
-	free(check->taken);
-	free(check->tried);
-}
-
-static int check_init(struct check *check, const struct vrms_model *model)
+static void check_init(struct check *check, const struct vrms_model *model)
 {
 	size_t vms = (size_t)model->vm_count + 1, nodes = (size_t)model->node_count + 1;
 
 	*check = (struct check){.model = model};
-	check->off = calloc((size_t)model->rule_count + 1, sizeof(bool));
-	check->seen = calloc(vms, sizeof(int));
-	check->roots = calloc(vms, sizeof(int));
-	check->seat_of = calloc(vms, sizeof(int));
-	check->taken = calloc(nodes, sizeof(int));
-	check->tried = calloc(nodes, sizeof(bool));
-	if (check->off == NULL || check->seen == NULL || check->roots == NULL ||
-	    check->seat_of == NULL || check->taken == NULL || check->tried == NULL) {
-		return -ENOMEM;
-	}
-	return vrms_classes_init(&check->classes, model);
+	check->off = vrms_arena_alloc(&check->arena, (size_t)model->rule_count + 1, sizeof(bool));
+	check->seen = vrms_arena_alloc(&check->arena, vms, sizeof(int));
+	check->roots = vrms_arena_alloc(&check->arena, vms, sizeof(int));
+	check->seat_of = vrms_arena_alloc(&check->arena, vms, sizeof(int));
+	check->taken = vrms_arena_alloc(&check->arena, nodes, sizeof(int));
+	check->tried = vrms_arena_alloc(&check->arena, nodes, sizeof(bool));
+	check->saved = vrms_arena_alloc(&check->arena, (size_t)model->rule_count + 1, sizeof(bool));
+	vrms_classes_init(&check->classes, model);
 }
 
 static bool set_is_empty(const uint64_t *set, int words)
@@ -211,17 +199,11 @@ static void shrink(struct check *check)
 			if (!any || run == count) {
 				continue;
 			}
-			bool *kept = malloc((size_t)run * sizeof(bool));
-
-			if (kept == NULL) {
-				return; /* a larger set than need be is still true */
-			}
-			memcpy(kept, &check->off[first], (size_t)(last - first));
+			memcpy(check->saved, &check->off[first], (size_t)(last - first));
 			memset(&check->off[first], true, (size_t)(last - first));
 			if (consistent(check)) {
-				memcpy(&check->off[first], kept, (size_t)(last - first));
+				memcpy(&check->off[first], check->saved, (size_t)(last - first));
 			}
-			free(kept);
 		}
 	}
 }
@@ -259,21 +241,15 @@ static bool find_small(struct check *check, int first, int left)
 static void find_smaller(struct check *check, int on)
 {
 	int count = check->model->rule_count;
-	bool *found = malloc((unsigned)count * sizeof(bool));
 
-	if (found == NULL) {
-		return;
-	}
-	memcpy(found, check->off, (size_t)count * sizeof(bool));
+	memcpy(check->saved, check->off, (size_t)count * sizeof(bool));
 	for (int size = 1; size < on && size <= SMALL_SETS_UP_TO; size++) {
 		memset(check->off, true, (size_t)count * sizeof(bool));
 		if (find_small(check, 0, size)) {
-			free(found);
 			return;
 		}
 	}
-	memcpy(check->off, found, (size_t)count * sizeof(bool));
-	free(found);
+	memcpy(check->off, check->saved, (size_t)count * sizeof(bool));
 }
 
 /* Appends as much of the text as there is room for. */
@@ -306,17 +282,17 @@ static int name_them(struct check *check, struct vrms_error *error)
 int vrms_rules_check(const struct vrms_model *model, struct vrms_error *error)
 {
 	struct check check;
-	int rc = check_init(&check, model);
+	int rc = 0;
 
-	if (rc < 0) {
-		vrms_error_set(error, rc, "out of memory for %d rules", model->rule_count);
-	} else if (!consistent(&check)) {
+	check_init(&check, model);
+	if (!consistent(&check)) {
 		shrink(&check);
 		if (model->rule_count <= SMALL_SETS_OF_RULES) {
 			find_smaller(&check, count_on(&check));
 		}
 		rc = name_them(&check, error);
 	}
-	check_done(&check);
+	vrms_classes_done(&check.classes);
+	vrms_arena_done(&check.arena);
 	return rc;
 }

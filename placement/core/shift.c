@@ -23,8 +23,7 @@ bool vrms_shift_order(struct vrms_state *state, struct vrms_shift *shift, int co
 		at = done;
 	}
 	for (int i = done - 1; i >= 0; i--) {
-		vrms_state_take(state, shift[i].unit);
-		vrms_state_put(state, shift[i].unit, shift[i].from);
+		vrms_state_move(state, shift[i].unit, shift[i].from);
 	}
 	return done == count;
 }

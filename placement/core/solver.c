@@ -8,31 +8,24 @@ static const double SCALE_MIN = 1e-6;
 
 struct vrms_solver *vrms_solver_new(const struct vrms_model *model)
 {
-	struct vrms_solver *solver VRMS_CLEANUP(vrms_solver_freep) = calloc(1, sizeof(*solver));
+	struct vrms_solver *solver = vrms_xcalloc(1, sizeof(*solver));
+	struct vrms_arena *arena = &solver->arena;
 	size_t units = (size_t)model->unit_count + 1;
 
-	if (solver == NULL) {
-		return NULL;
-	}
 	solver->model = model;
-	solver->bounds = vrms_bound_room_new(model);
-	solver->unit = calloc(units, sizeof(*solver->unit));
-	solver->shift = calloc(units, sizeof(*solver->shift));
-	solver->down = calloc(units, sizeof(*solver->down));
-	solver->cut = calloc(units, sizeof(*solver->cut));
-	solver->growth = vrms_growth_new(model);
-	solver->key = calloc(units, sizeof(*solver->key));
-	solver->backup = calloc(units, sizeof(*solver->backup));
-	solver->mine = calloc(units, sizeof(*solver->mine));
-	solver->visited = calloc((size_t)model->node_count + 1, sizeof(*solver->visited));
-	solver->search = vrms_search_new(model);
-	if (solver->bounds == NULL || solver->unit == NULL || solver->shift == NULL ||
-	    solver->down == NULL || solver->growth == NULL || solver->cut == NULL ||
-	    solver->key == NULL || solver->backup == NULL || solver->mine == NULL ||
-	    solver->visited == NULL || solver->search == NULL) {
-		return NULL;
-	}
-	return VRMS_TAKE(solver);
+	solver->bounds = vrms_bound_room_new(model, arena);
+	solver->unit = vrms_arena_alloc(arena, units, sizeof(*solver->unit));
+	solver->shift = vrms_arena_alloc(arena, units, sizeof(*solver->shift));
+	solver->down = vrms_arena_alloc(arena, units, sizeof(*solver->down));
+	solver->cut = vrms_arena_alloc(arena, units, sizeof(*solver->cut));
+	solver->growth = vrms_growth_new(model, arena);
+	solver->key = vrms_arena_alloc(arena, units, sizeof(*solver->key));
+	solver->backup = vrms_arena_alloc(arena, units, sizeof(*solver->backup));
+	solver->mine = vrms_arena_alloc(arena, units, sizeof(*solver->mine));
+	solver->visited =
+	    vrms_arena_alloc(arena, (size_t)model->node_count + 1, sizeof(*solver->visited));
+	solver->search = vrms_search_new(model, arena);
+	return solver;
 }
 
 void vrms_solver_free(struct vrms_solver *solver)
@@ -40,17 +33,7 @@ void vrms_solver_free(struct vrms_solver *solver)
 	if (solver == NULL) {
 		return;
 	}
-	vrms_bound_room_free(solver->bounds);
-	vrms_search_free(solver->search);
-	free(solver->unit);
-	free(solver->shift);
-	free(solver->down);
-	free(solver->cut);
-	vrms_growth_free(solver->growth);
-	free(solver->key);
-	free(solver->backup);
-	free(solver->mine);
-	free(solver->visited);
+	vrms_arena_done(&solver->arena);
 	free(solver);
 }
 

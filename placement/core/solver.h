@@ -23,6 +23,7 @@ struct vrms_effort {
 };
 
 struct vrms_solver {
+	struct vrms_arena arena;
 	const struct vrms_model *model;
 	struct vrms_state *state; /* borrowed: the caller's */
 	struct vrms_bound_room *bounds;
@@ -49,7 +50,6 @@ struct vrms_solver {
 	struct vrms_search *search; /* scratch of room.c */
 };
 
-/* Returns NULL when out of memory. */
 struct vrms_solver *vrms_solver_new(const struct vrms_model *model);
 void vrms_solver_free(struct vrms_solver *solver); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_solver *, vrms_solver_free);
@@ -87,8 +87,7 @@ void vrms_assign_level(struct vrms_solver *solver);
  * Returns whether there is a way within the effort; then the state has it all done.
  */
 bool vrms_room_make(struct vrms_solver *solver, const struct vrms_effort *effort);
-struct vrms_search *vrms_search_new(const struct vrms_model *model);
-void vrms_search_free(struct vrms_search *search); /* accepts NULL */
+struct vrms_search *vrms_search_new(const struct vrms_model *model, struct vrms_arena *arena);
 
 /* shift.c - puts the shifts into an order in which each fits when its turn comes.
  * state: before the shifts, the job not placed.  Returns whether there is such an order.

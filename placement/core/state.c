@@ -4,26 +4,25 @@
 #include <assert.h>
 #include <string.h>
 
-static bool allocate(struct vrms_state *state)
+static void allocate(struct vrms_state *state)
 {
+	struct vrms_arena *arena = &state->arena;
 	const struct vrms_model *model = state->model;
 	size_t nodes = (size_t)model->node_count + 1, units = (size_t)model->unit_count + 1;
 	size_t cells = nodes * VRMS_DIM_MAX;
 
-	state->used = calloc(cells, sizeof(*state->used));
-	state->weight = model->measured ? calloc(cells, sizeof(*state->weight)) : state->used;
-	state->where = malloc(units * sizeof(*state->where));
-	state->head = malloc(nodes * sizeof(*state->head));
-	state->next = calloc(units, sizeof(*state->next));
-	state->prev = calloc(units, sizeof(*state->prev));
-	state->count = calloc(model->counter_count + 1, sizeof(*state->count));
-	state->group_placed = calloc((size_t)model->group_count + 1, sizeof(*state->group_placed));
-	state->alive = calloc(nodes, sizeof(*state->alive));
-	state->open = calloc(nodes, sizeof(*state->open));
-	return state->used != NULL && state->weight != NULL && state->where != NULL &&
-	       state->head != NULL && state->next != NULL && state->prev != NULL &&
-	       state->count != NULL && state->group_placed != NULL && state->alive != NULL &&
-	       state->open != NULL;
+	state->used = vrms_arena_alloc(arena, cells, sizeof(*state->used));
+	state->weight =
+	    model->measured ? vrms_arena_alloc(arena, cells, sizeof(*state->weight)) : state->used;
+	state->where = vrms_arena_alloc(arena, units, sizeof(*state->where));
+	state->head = vrms_arena_alloc(arena, nodes, sizeof(*state->head));
+	state->next = vrms_arena_alloc(arena, units, sizeof(*state->next));
+	state->prev = vrms_arena_alloc(arena, units, sizeof(*state->prev));
+	state->count = vrms_arena_alloc(arena, model->counter_count + 1, sizeof(*state->count));
+	state->group_placed =
+	    vrms_arena_alloc(arena, (size_t)model->group_count + 1, sizeof(*state->group_placed));
+	state->alive = vrms_arena_alloc(arena, nodes, sizeof(*state->alive));
+	state->open = vrms_arena_alloc(arena, nodes, sizeof(*state->open));
 }
 
 static void fill(struct vrms_state *state)
@@ -33,8 +32,7 @@ static void fill(struct vrms_state *state)
 	memset(state->where, 0xff, (size_t)model->unit_count * sizeof(*state->where));
 	memset(state->head, 0xff, (size_t)model->node_count * sizeof(*state->head));
 	for (int n = 0; n < model->node_count; n++) {
-		state->alive[n] = model->node_state[n] != VRMS_NODE_OFFLINE;
-		state->open[n] = model->node_state[n] == VRMS_NODE_ONLINE;
+		vrms_state_revive(state, n);
 	}
 	for (int i = 0; i < model->node_count * model->dim_count; i++) {
 		state->used[i] = model->other[i];
@@ -51,18 +49,13 @@ static void fill(struct vrms_state *state)
 
 struct vrms_state *vrms_state_new(const struct vrms_model *model)
 {
-	struct vrms_state *state VRMS_CLEANUP(vrms_state_freep) = calloc(1, sizeof(*state));
+	struct vrms_state *state = vrms_xcalloc(1, sizeof(*state));
 
 	assert(model->sealed);
-	if (state == NULL) {
-		return NULL;
-	}
 	state->model = model;
-	if (!allocate(state)) {
-		return NULL;
-	}
+	allocate(state);
 	fill(state);
-	return VRMS_TAKE(state);
+	return state;
 }
 
 void vrms_state_free(struct vrms_state *state)
@@ -70,18 +63,7 @@ void vrms_state_free(struct vrms_state *state)
 	if (state == NULL) {
 		return;
 	}
-	if (state->weight != state->used) {
-		free(state->weight);
-	}
-	free(state->used);
-	free(state->where);
-	free(state->head);
-	free(state->next);
-	free(state->prev);
-	free(state->count);
-	free(state->group_placed);
-	free(state->alive);
-	free(state->open);
+	vrms_arena_done(&state->arena);
 	free(state);
 }
 
@@ -184,6 +166,16 @@ int vrms_state_take(struct vrms_state *state, int unit)
 	return node;
 }
 
+int vrms_state_move(struct vrms_state *state, int unit, int node)
+{
+	int from = state->where[unit] < 0 ? VRMS_NODE_NONE : vrms_state_take(state, unit);
+
+	if (node >= 0) {
+		vrms_state_put(state, unit, node);
+	}
+	return from;
+}
+
 void vrms_state_to_front(struct vrms_state *state, int unit)
 {
 	int node = state->where[unit];
@@ -276,6 +268,16 @@ int64_t vrms_state_dislike(const struct vrms_state *state, int unit, int node)
 		}
 	}
 	return dislike;
+}
+
+bool vrms_state_may_move(struct vrms_state *state, int unit, int to)
+{
+	int from = vrms_state_take(state, unit);
+	bool may = vrms_state_fits(state, unit, to) &&
+		   vrms_state_dislike(state, unit, to) <= vrms_state_dislike(state, unit, from);
+
+	vrms_state_put(state, unit, from);
+	return may;
 }
 
 int vrms_state_list(const struct vrms_state *state, int node, int *list)

@@ -11,6 +11,7 @@
 #include "placement/core/model_data.h"
 
 struct vrms_state {
+	struct vrms_arena arena;
 	const struct vrms_model *model;
 	int64_t *used;     /* [node][dim] configured demand, binds capacity */
 	int64_t *weight;   /* [node][dim] for balance; the same array as used when they agree */
@@ -24,7 +25,6 @@ struct vrms_state {
 };
 
 /* As the model says; units of offline nodes and hostless ones are nowhere.
- * Returns NULL when out of memory.
  */
 struct vrms_state *vrms_state_new(const struct vrms_model *model);
 void vrms_state_free(struct vrms_state *state); /* accepts NULL */
@@ -38,6 +38,13 @@ void vrms_state_put(struct vrms_state *state, int unit, int node);
 
 /* The unit must be somewhere; returns where it was. */
 int vrms_state_take(struct vrms_state *state, int unit);
+
+/* Takes the unit from its node, if it has one, and puts it on `node` unless that is VRMS_NODE_NONE.
+ * Returns where it was. */
+int vrms_state_move(struct vrms_state *state, int unit, int node);
+
+/* May a placed unit go there without breaking a rule, hard or soft, that it keeps where it is? */
+bool vrms_state_may_move(struct vrms_state *state, int unit, int to);
 
 /* Makes the unit, which is somewhere, the first of its node: as taking and putting it back does. */
 void vrms_state_to_front(struct vrms_state *state, int unit);

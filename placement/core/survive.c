@@ -123,9 +123,6 @@ int vrms_survive(struct vrms_planner *planner, const struct vrms_failover *lists
 		return 0;
 	}
 	proof.base = vrms_state_new(planner->model);
-	if (proof.base == NULL) {
-		return -ENOMEM;
-	}
 	vrms_state_copy(proof.base, planner->state);
 	for (int losses = 3; losses <= k; losses++) {
 		lose_more(&proof, 0, losses);

@@ -12,24 +12,13 @@ struct trimming {
 	const struct vrms_solver *solver; /* its scale[] measures levels */
 	struct vrms_state *state;
 	int *units; /* scratch: those of the worst node */
-	int left;
+	int moves_max;
 };
 
 struct relief {
 	int unit, to, back; /* unit -1: none; back -1: a plain move, else an exchange */
 	double level;       /* of the higher of the two nodes afterwards */
 };
-
-static bool may_go(const struct trimming *trimming, int unit, int to)
-{
-	struct vrms_state *state = trimming->state;
-	int from = vrms_state_take(state, unit);
-	bool may = vrms_state_fits(state, unit, to) &&
-		   vrms_state_dislike(state, unit, to) <= vrms_state_dislike(state, unit, from);
-
-	vrms_state_put(state, unit, from);
-	return may;
-}
 
 static double without(const struct trimming *trimming, int unit)
 {
@@ -60,7 +49,7 @@ static void find_move(const struct trimming *trimming, int worst, struct relief 
 			}
 			level = vrms_solver_level_with(trimming->solver, u, n);
 			level = level > here ? level : here;
-			if (level < best->level && may_go(trimming, u, n)) {
+			if (level < best->level && vrms_state_may_move(trimming->state, u, n)) {
 				*best =
 				    (struct relief){.unit = u, .to = n, .back = -1, .level = level};
 			}
@@ -75,12 +64,11 @@ static double exchanged(const struct trimming *trimming, int u, int v, double ce
 	int a = state->where[u], b = state->where[v];
 	double level = 2 * ceiling;
 
-	if (!may_go(trimming, u, b)) {
+	if (!vrms_state_may_move(trimming->state, u, b)) {
 		return level;
 	}
-	vrms_state_take(state, u);
-	vrms_state_put(state, u, b);
-	if (may_go(trimming, v, a)) {
+	vrms_state_move(state, u, b);
+	if (vrms_state_may_move(trimming->state, v, a)) {
 		double level_a, level_b;
 
 		vrms_state_take(state, v);
@@ -89,8 +77,7 @@ static double exchanged(const struct trimming *trimming, int u, int v, double ce
 		vrms_state_put(state, v, b);
 		level = level_a > level_b ? level_a : level_b;
 	}
-	vrms_state_take(state, u);
-	vrms_state_put(state, u, a);
+	vrms_state_move(state, u, a);
 	return level;
 }
 
@@ -121,18 +108,6 @@ static void find_exchange(const struct trimming *trimming, int worst, struct rel
 	}
 }
 
-static void go(struct trimming *trimming, int unit, int to)
-{
-	int from = vrms_state_take(trimming->state, unit);
-
-	vrms_state_put(trimming->state, unit, to);
-	vrms_planner_add_step(trimming->planner, &(struct vrms_step){.unit = unit,
-								     .from = from,
-								     .to = to,
-								     .kind = VRMS_MOVE_REBALANCE});
-	trimming->left--;
-}
-
 static bool trim_once(struct trimming *trimming)
 {
 	struct relief best = {.unit = -1};
@@ -152,15 +127,15 @@ static bool trim_once(struct trimming *trimming)
 	}
 	best.level -= WORTHWHILE;
 	find_move(trimming, worst, &best);
-	if (best.unit < 0 && trimming->left >= 2) {
+	if (best.unit < 0 && trimming->planner->step_count + 2 <= trimming->moves_max) {
 		find_exchange(trimming, worst, &best);
 	}
 	if (best.unit < 0) {
 		return false;
 	}
-	go(trimming, best.unit, best.to);
+	vrms_planner_migrate(trimming->planner, best.unit, best.to);
 	if (best.back >= 0) {
-		go(trimming, best.back, worst);
+		vrms_planner_migrate(trimming->planner, best.back, worst);
 	}
 	return true;
 }
@@ -174,7 +149,7 @@ void vrms_planner_trim(struct vrms_planner *planner, int moves_max, int parallel
 	    .solver = solver,
 	    .state = planner->state,
 	    .units = solver->unit,
-	    .left = moves_max < planner->step_max ? moves_max : planner->step_max,
+	    .moves_max = moves_max < planner->step_max ? moves_max : planner->step_max,
 	};
 
 	vrms_planner_open_outcome(planner, outcome);
@@ -184,7 +159,7 @@ void vrms_planner_trim(struct vrms_planner *planner, int moves_max, int parallel
 
 		solver->scale[d] = highest > 0 ? 1.0 / highest : 1.0;
 	}
-	while (trimming.left > 0 && trim_once(&trimming)) {
+	while (planner->step_count < trimming.moves_max && trim_once(&trimming)) {
 	}
 	vrms_bound_free(solver->bounds, planner->before, NULL, 0, outcome->bound);
 	outcome->ordered = vrms_batches_form(planner, planner->before, parallel);

@@ -14,8 +14,9 @@ static bool counts_members(const struct vrms_rule *rule)
 	       (rule->kind == VRMS_RULE_TOGETHER && rule->soft);
 }
 
-static bool allocate(struct vrms_model *model, int words)
+static void allocate(struct vrms_model *model, int words)
 {
+	struct vrms_arena *arena = &model->arena;
 	size_t vms = (size_t)model->vm_count + 1, members = (size_t)model->member_count + 1;
 	size_t likes = 1, cells = (size_t)(model->node_count + 1) * VRMS_DIM_MAX;
 
@@ -25,18 +26,18 @@ static bool allocate(struct vrms_model *model, int words)
 		}
 	}
 	model->set_words = words;
-	model->unit = calloc(vms, sizeof(*model->unit));
-	model->unit_vm = calloc(vms, sizeof(*model->unit_vm));
-	model->unit_demand = calloc(vms * VRMS_DIM_MAX, sizeof(*model->unit_demand));
-	model->unit_weight = calloc(vms * VRMS_DIM_MAX, sizeof(*model->unit_weight));
-	model->group = calloc((size_t)model->rule_count + 1, sizeof(*model->group));
-	model->unit_group = calloc(members, sizeof(*model->unit_group));
-	model->unit_like = calloc(likes, sizeof(*model->unit_like));
-	model->inverse = calloc(cells, sizeof(*model->inverse));
-	model->size = calloc(vms, sizeof(*model->size));
-	return model->unit != NULL && model->unit_vm != NULL && model->unit_demand != NULL &&
-	       model->unit_weight != NULL && model->group != NULL && model->unit_group != NULL &&
-	       model->unit_like != NULL && model->inverse != NULL && model->size != NULL;
+	model->unit = vrms_arena_alloc(arena, vms, sizeof(*model->unit));
+	model->unit_vm = vrms_arena_alloc(arena, vms, sizeof(*model->unit_vm));
+	model->unit_demand =
+	    vrms_arena_alloc(arena, vms * VRMS_DIM_MAX, sizeof(*model->unit_demand));
+	model->unit_weight =
+	    vrms_arena_alloc(arena, vms * VRMS_DIM_MAX, sizeof(*model->unit_weight));
+	model->group =
+	    vrms_arena_alloc(arena, (size_t)model->rule_count + 1, sizeof(*model->group));
+	model->unit_group = vrms_arena_alloc(arena, members, sizeof(*model->unit_group));
+	model->unit_like = vrms_arena_alloc(arena, likes, sizeof(*model->unit_like));
+	model->inverse = vrms_arena_alloc(arena, cells, sizeof(*model->inverse));
+	model->size = vrms_arena_alloc(arena, vms, sizeof(*model->size));
 }
 
 static void open_unit(struct vrms_model *model, int vm)
@@ -306,15 +307,13 @@ static void take_sets(struct vrms_model *model, struct vrms_classes *classes)
 int vrms_units_build(struct vrms_model *model, struct vrms_error *error)
 {
 	struct vrms_classes classes;
-	int rc = vrms_classes_init(&classes, model);
 
-	if (rc < 0 || !allocate(model, classes.words)) {
-		vrms_classes_done(&classes);
-		return vrms_error_set(error, -ENOMEM, "out of memory for %d vms", model->vm_count);
-	}
+	vrms_classes_init(&classes, model);
+	allocate(model, classes.words);
 	vrms_classes_build(&classes, model, NULL);
 	form_units(model, &classes);
-	rc = sum_units(model, error);
+	int rc = sum_units(model, error);
+
 	if (rc == 0) {
 		list_vms(model);
 		make_groups(model);

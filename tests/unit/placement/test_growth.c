@@ -28,7 +28,8 @@ static int look_at_each(const struct vrms_growth *growth, const struct vrms_grow
 START_TEST(blocks_hide_no_node)
 {
 	static const double scale[DIMS] = {1.5, 0.7};
-	struct vrms_growth *growth = vrms_growth_new(&model);
+	struct vrms_arena arena = {0};
+	struct vrms_growth *growth = vrms_growth_new(&model, &arena);
 	struct vrms_random random;
 
 	ck_assert_ptr_nonnull(growth);
@@ -52,7 +53,7 @@ START_TEST(blocks_hide_no_node)
 		weight[like * DIMS] = (int64_t)vrms_random_below(&random, 400);
 		vrms_growth_note(growth, &state, scale, like);
 	}
-	vrms_growth_free(growth);
+	vrms_arena_done(&arena);
 }
 END_TEST
 

@@ -110,7 +110,7 @@ static struct vrms_keep_verdict judge(const int *lists, const char *host, const 
 	struct vrms_failover *fresh VRMS_CLEANUP(vrms_failover_freep) = lists_of(model);
 	struct vrms_keep_verdict verdict;
 
-	ck_assert_int_eq(vrms_keep_judge(model, lists, fresh, 0.05, &verdict), 0);
+	verdict = vrms_keep_judge(model, lists, fresh, 0.05);
 	verdict.name = NULL; /* the model is gone in a moment */
 	return verdict;
 }

@@ -377,7 +377,8 @@ START_TEST(short_cuts_of_levelling_answer_as_the_long_way)
 	for (int run = 0; run < 30; run++) {
 		struct vrms_model *model = many_nodes(&random, run % 3 + 1);
 		struct vrms_state *state = vrms_state_new(model), *other = vrms_state_new(model);
-		struct vrms_growth *growth = vrms_growth_new(model);
+		struct vrms_arena arena = {0};
+		struct vrms_growth *growth = vrms_growth_new(model, &arena);
 
 		vrms_growth_note_all(growth, state, scale);
 		for (int step = 0; step < 300; step++) {
@@ -414,7 +415,7 @@ START_TEST(short_cuts_of_levelling_answer_as_the_long_way)
 		ck_assert_mem_eq(state->where, other->where, bytes);
 		ck_assert_mem_eq(state->next, other->next, bytes);
 		ck_assert_mem_eq(state->prev, other->prev, bytes);
-		vrms_growth_free(growth);
+		vrms_arena_done(&arena);
 		vrms_state_free(state);
 		vrms_state_free(other);
 		vrms_model_free(model);
