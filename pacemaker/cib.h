@@ -207,8 +207,8 @@ bool vrms_cib_is_barred(const struct vrms_cib *cib, int resource, int node);
 
 /* Calls take() for each resource that a name in a constraint stands for: an id, a tag, or a
  * template.  Returns 0 or what take() returned below it. */
-VRMS_MUST_CHECK int vrms_cib_each_named(const struct vrms_cib *cib, const char *name,
-					int (*take)(void *context, int resource), void *context);
+int vrms_cib_each_named(const struct vrms_cib *cib, const char *name,
+			int (*take)(void *context, int resource), void *context);
 
 /* Does a <rule> hold for the node?  node, resource: or NONE.
  *

@@ -19,12 +19,8 @@ struct colocation {
 	const char *domain; /* kind of domain; NULL: the host itself */
 	int64_t score;
 	int pairs;
+	struct vrms_draft_rule *rule; /* the one that is being filled */
 };
-
-static int out_of_memory(const struct colocation *colocation)
-{
-	return vrms_error_set(colocation->import->error, -ENOMEM, "out of memory");
-}
 
 static bool is_domain(const struct vrms_draft *draft, const char *kind)
 {
@@ -36,67 +32,38 @@ static bool is_domain(const struct vrms_draft *draft, const char *kind)
 	return false;
 }
 
-struct list {
-	const struct vrms_cib_import *import;
-	struct vrms_draft_list *vms;
-};
-
 static int take_vm(void *context, int resource)
 {
-	const struct list *list = context;
+	const struct colocation *colocation = context;
 
-	return vrms_cib_add_vm(list->import, list->vms, resource);
+	vrms_cib_add_vm(colocation->import, &colocation->rule->vms, resource);
+	return 0;
 }
 
-/* The VMs that a name stands for. */
-static int add_named(const struct colocation *colocation, struct vrms_draft_list *vms,
-		     const char *name)
+/* Adds the VMs that an attribute of the element names to the current rule. */
+static void add_named(struct colocation *colocation, const xmlNode *element, const char *attribute)
 {
-	struct list list = {colocation->import, vms};
-
-	return vrms_cib_each_named(colocation->import->cib, name, take_vm, &list);
+	vrms_cib_each_named(colocation->import->cib, vrms_xml_get(element, attribute), take_vm,
+			    colocation);
 }
 
-static int add_set(const struct colocation *colocation, struct vrms_draft_list *vms,
-		   const xmlNode *set)
+static void add_set(struct colocation *colocation, const xmlNode *set)
 {
-	int rc = 0;
-
-	for (const xmlNode *ref = vrms_xml_child(set, "resource_ref"); ref != NULL && rc == 0;
-	     ref = vrms_xml_next(ref, "resource_ref")) {
-		rc = add_named(colocation, vms, vrms_xml_get(ref, "id"));
+	VRMS_XML_FOR_EACH (ref, set, "resource_ref") {
+		add_named(colocation, ref, "id");
 	}
-	return rc;
 }
 
-static struct vrms_draft_rule *begin_rule(const struct colocation *colocation, int64_t score)
+static void begin_rule(struct colocation *colocation, int64_t score)
 {
 	enum vrms_rule_kind kind = score > 0                    ? VRMS_RULE_TOGETHER
 				   : colocation->domain != NULL ? VRMS_RULE_SPREAD
 								: VRMS_RULE_APART;
-	struct vrms_draft_rule *rule =
-	    vrms_cib_add_rule(colocation->import, colocation->element, kind);
 
-	if (rule != NULL) {
-		rule->spec.soft = score > -VRMS_CIB_INFINITY && score < VRMS_CIB_INFINITY;
-		rule->spec.score = score > 0 ? score : -score;
-		rule->spec.domain =
-		    colocation->domain == NULL
-			? NULL
-			: vrms_draft_keep(colocation->import->draft, colocation->domain);
-	}
-	return rule;
-}
-
-/* Ends the rule that was begun last, unless it is about nobody. */
-static int end_rule(const struct colocation *colocation, int rc)
-{
-	const struct vrms_draft *draft = colocation->import->draft;
-
-	if (rc == 0 && draft->rule[draft->rule_count - 1].vms.count < 2) {
-		vrms_cib_drop_rule(colocation->import);
-	}
-	return rc < 0 ? out_of_memory(colocation) : 0;
+	colocation->rule = vrms_cib_add_rule(colocation->import, colocation->element, kind);
+	colocation->rule->spec.soft = score > -VRMS_CIB_INFINITY && score < VRMS_CIB_INFINITY;
+	colocation->rule->spec.score = score > 0 ? score : -score;
+	colocation->rule->spec.domain = colocation->domain;
 }
 
 /* ---- sets */
@@ -106,95 +73,79 @@ static bool is_sequential(const xmlNode *set)
 	return vrms_cib_is_true(vrms_xml_get(set, "sequential"), true);
 }
 
-/* The members of a sequence are parted from each other. */
-static int separate_members(const struct colocation *colocation, const xmlNode *set, int64_t score)
-{
-	struct vrms_draft_rule *rule = begin_rule(colocation, score);
-
-	return rule == NULL ? out_of_memory(colocation)
-			    : end_rule(colocation, add_set(colocation, &rule->vms, set));
-}
-
 /* Of two neighbouring sets, those of the first are parted from those of the second; of a sequence
  * only its first counts there, and its last here. */
 static int separate_sets(struct colocation *colocation, const xmlNode *one, const xmlNode *other)
 {
-	int rc = 0;
+	const struct vrms_cib_import *import = colocation->import;
 
-	for (const xmlNode *a = vrms_xml_child(one, "resource_ref"); a != NULL && rc == 0;
-	     a = is_sequential(one) ? NULL : vrms_xml_next(a, "resource_ref")) {
-		for (const xmlNode *b = vrms_xml_child(other, "resource_ref"); b != NULL && rc == 0;
-		     b = vrms_xml_next(b, "resource_ref")) {
-			struct vrms_draft_rule *rule;
-
+	VRMS_XML_FOR_EACH (a, one, "resource_ref") {
+		VRMS_XML_FOR_EACH (b, other, "resource_ref") {
 			if (is_sequential(other) && vrms_xml_next(b, "resource_ref") != NULL) {
 				continue;
 			}
 			if (++colocation->pairs > PAIRS_MAX) {
-				vrms_error_set(colocation->import->error, -ENOSPC,
+				vrms_error_set(import->error, -ENOSPC,
 					       "constraint '%s': more than %d pairs",
 					       vrms_xml_get(colocation->element, "id"), PAIRS_MAX);
-				return vrms_draft_fail(colocation->import->draft,
+				return vrms_draft_fail(import->draft,
 						       vrms_xml_line(colocation->element), -ENOSPC,
-						       colocation->import->error);
+						       import->error);
 			}
-			rule = begin_rule(colocation, colocation->score);
-			rc = rule == NULL
-				 ? -ENOMEM
-				 : add_named(colocation, &rule->vms, vrms_xml_get(a, "id"));
-			rc = rc < 0 ? rc : add_named(colocation, &rule->vms, vrms_xml_get(b, "id"));
-			rc = end_rule(colocation, rc);
+			begin_rule(colocation, colocation->score);
+			add_named(colocation, a, "id");
+			add_named(colocation, b, "id");
+		}
+		if (is_sequential(one)) {
+			break;
 		}
 	}
-	return rc;
+	return 0;
 }
 
 static int read_anti_colocation_sets(struct colocation *colocation)
 {
-	const xmlNode *last = NULL;
-	int rc = 0;
+	const xmlNode *previous = NULL;
 
-	for (const xmlNode *set = vrms_xml_child(colocation->element, "resource_set");
-	     set != NULL && rc == 0; set = vrms_xml_next(set, "resource_set")) {
+	VRMS_XML_FOR_EACH (set, colocation->element, "resource_set") {
 		int64_t score = colocation->score;
+		int rc = vrms_xml_get(set, "score") == NULL
+			     ? 0
+			     : vrms_cib_read_score(colocation->import, set, &score);
 
-		if (vrms_xml_get(set, "score") != NULL) {
-			rc = vrms_cib_read_score(colocation->import, set, &score);
+		if (rc < 0) {
+			return rc;
 		}
-		if (rc == 0 && is_sequential(set) && score < 0) {
-			rc = separate_members(colocation, set, score);
+		/* The members of a sequential set are kept apart from each other. */
+		if (is_sequential(set) && score < 0) {
+			begin_rule(colocation, score);
+			add_set(colocation, set);
 		}
-		if (rc == 0 && last != NULL) {
-			rc = separate_sets(colocation, last, set);
+		rc = separate_sets(colocation, previous, set);
+		if (rc < 0) {
+			return rc;
 		}
-		last = set;
+		previous = set;
 	}
-	return rc;
+	return 0;
 }
 
 /* ---- all that run together, or two that are parted */
 
-static int read_one_rule(const struct colocation *colocation)
+static void read_one_rule(struct colocation *colocation)
 {
-	const xmlNode *element = colocation->element,
-		      *set = vrms_xml_child(element, "resource_set");
-	struct vrms_draft_rule *rule;
-	int rc;
+	const xmlNode *first = vrms_xml_child(colocation->element, "resource_set");
 
 	/* One set without a sequence says nothing about its members. */
-	if (set != NULL && !is_sequential(set) && vrms_xml_next(set, "resource_set") == NULL) {
-		return 0;
+	if (!is_sequential(first) && vrms_xml_next(first, "resource_set") == NULL) {
+		return;
 	}
-	rule = begin_rule(colocation, colocation->score);
-	if (rule == NULL) {
-		return out_of_memory(colocation);
+	begin_rule(colocation, colocation->score);
+	add_named(colocation, colocation->element, "rsc");
+	VRMS_XML_FOR_EACH (set, colocation->element, "resource_set") {
+		add_set(colocation, set);
 	}
-	rc = add_named(colocation, &rule->vms, vrms_xml_get(element, "rsc"));
-	for (; set != NULL && rc == 0; set = vrms_xml_next(set, "resource_set")) {
-		rc = add_set(colocation, &rule->vms, set);
-	}
-	rc = rc < 0 ? rc : add_named(colocation, &rule->vms, vrms_xml_get(element, "with-rsc"));
-	return end_rule(colocation, rc);
+	add_named(colocation, colocation->element, "with-rsc");
 }
 
 /* ---- together in one domain */
@@ -205,13 +156,11 @@ static const char *domain_now(const struct vrms_draft *draft, const struct vrms_
 {
 	for (int i = 0; i < vms->count; i++) {
 		for (int v = 0; v < draft->vm_count; v++) {
-			const char *host =
-			    strcmp(draft->vm[v].name, vms->name[i]) == 0 ? draft->vm[v].host : NULL;
+			const struct vrms_draft_vm *vm = &draft->vm[v];
 
-			for (int n = 0; host != NULL && n < draft->node_count; n++) {
-				if (strcmp(draft->node[n].name, host) == 0) {
-					return vrms_draft_domain(&draft->node[n], kind);
-				}
+			if (vm->host != NULL && strcmp(vm->name, vms->name[i]) == 0) {
+				return vrms_draft_domain(vrms_draft_find_node(draft, vm->host),
+							 kind);
 			}
 		}
 	}
@@ -219,41 +168,34 @@ static const char *domain_now(const struct vrms_draft *draft, const struct vrms_
 }
 
 /* A rule of its own there is not: they stay in the domain where they run now, which is safe. */
-static int keep_in_domain(const struct colocation *colocation)
+static void keep_in_domain(struct colocation *colocation)
 {
-	struct vrms_draft *draft = colocation->import->draft;
-	struct vrms_draft_rule *rule = begin_rule(colocation, colocation->score);
-	const char *now;
-	int rc = rule == NULL ? -ENOMEM
-			      : add_named(colocation, &rule->vms,
-					  vrms_xml_get(colocation->element, "with-rsc"));
+	const struct vrms_draft *draft = colocation->import->draft;
 
-	rc = rc < 0 ? rc
-		    : add_named(colocation, &rule->vms, vrms_xml_get(colocation->element, "rsc"));
-	if (rc < 0) {
-		return out_of_memory(colocation);
-	}
-	now = domain_now(draft, &rule->vms, colocation->domain);
+	begin_rule(colocation, colocation->score);
+	add_named(colocation, colocation->element, "with-rsc");
+	add_named(colocation, colocation->element, "rsc");
+	struct vrms_draft_rule *rule = colocation->rule;
+	const char *now = domain_now(draft, &rule->vms, colocation->domain);
+
 	if (rule->vms.count < 2 || now == NULL || rule->spec.soft) {
 		vrms_cib_drop_rule(colocation->import);
-		return 0;
+		return;
 	}
 	rule->spec = (struct vrms_rule_spec){.kind = VRMS_RULE_ALLOW, .limit = 1};
-	for (int n = 0; n < draft->node_count && rc == 0; n++) {
+	for (int n = 0; n < draft->node_count; n++) {
 		const char *value = vrms_draft_domain(&draft->node[n], colocation->domain);
 
 		if (value != NULL && strcmp(value, now) == 0) {
-			rc = vrms_draft_list_add(draft, &rule->nodes, draft->node[n].name);
+			vrms_draft_list_add(&rule->nodes, draft->node[n].name);
 		}
 	}
-	return rc < 0 ? out_of_memory(colocation) : 0;
 }
 
 static int read_colocation(const struct vrms_cib_import *import, const xmlNode *element)
 {
-	struct colocation colocation = {import, element, vrms_xml_get(element, "node-attribute"), 0,
-					0};
-	const char *id = vrms_xml_get(element, "id");
+	struct colocation colocation = {import, element,
+					.domain = vrms_xml_get(element, "node-attribute")};
 	int rc = vrms_cib_read_score(import, element, &colocation.score);
 
 	if (rc < 0 || colocation.score == 0) {
@@ -265,25 +207,28 @@ static int read_colocation(const struct vrms_cib_import *import, const xmlNode *
 	if (colocation.domain != NULL && !is_domain(import->draft, colocation.domain)) {
 		vrms_draft_note(import->draft, vrms_xml_line(element),
 				"constraint '%s': no node has the attribute '%s'",
-				id == NULL ? "" : id, colocation.domain);
+				vrms_xml_get(element, "id") ?: "", colocation.domain);
 		return 0;
 	}
-	if (colocation.score > 0 && colocation.domain != NULL) {
-		return keep_in_domain(&colocation);
+	if (colocation.score < 0 && vrms_xml_child(element, "resource_set") != NULL) {
+		return read_anti_colocation_sets(&colocation);
 	}
-	return colocation.score < 0 && vrms_xml_child(element, "resource_set") != NULL
-		   ? read_anti_colocation_sets(&colocation)
-		   : read_one_rule(&colocation);
+	if (colocation.score > 0 && colocation.domain != NULL) {
+		keep_in_domain(&colocation);
+	} else {
+		read_one_rule(&colocation);
+	}
+	return 0;
 }
 
 int vrms_cib_read_colocations(const struct vrms_cib_import *import)
 {
-	const xmlNode *constraints = vrms_cib_section(import->cib, "constraints");
-	int rc = 0;
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(import->cib, "constraints"), "rsc_colocation") {
+		int rc = read_colocation(import, at);
 
-	for (const xmlNode *at = vrms_xml_child(constraints, "rsc_colocation");
-	     at != NULL && rc == 0; at = vrms_xml_next(at, "rsc_colocation")) {
-		rc = read_colocation(import, at);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	return rc;
+	return 0;
 }

@@ -42,14 +42,20 @@ VRMS_MUST_CHECK int vrms_cib_read_colocations(const struct vrms_cib_import *impo
 /* cib_needs.c: bars VMs from the hosts where they, or what they need, cannot run. */
 VRMS_MUST_CHECK int vrms_cib_read_dependencies(const struct vrms_cib_import *import);
 
-/* cib_locations.c: a rule that ends up in the draft, without VMs and nodes; NULL: out of memory. */
+/* Appends a rule with the constraint's id and line.  It has no VMs and no nodes yet. */
 struct vrms_draft_rule *vrms_cib_add_rule(const struct vrms_cib_import *import,
 					  const xmlNode *constraint, enum vrms_rule_kind kind);
-void vrms_cib_drop_rule(const struct vrms_cib_import *import); /* the last one */
 
-/* Adds a VM to a rule's list once, even if two members of a group are meant. */
-VRMS_MUST_CHECK int vrms_cib_add_vm(const struct vrms_cib_import *import,
-				    struct vrms_draft_list *list, int resource);
+/* Removes the rule that was appended last.  That is not necessary for a rule with too few VMs,
+ * because vrms_cib_read_dependencies() removes all of those at its end. */
+void vrms_cib_drop_rule(const struct vrms_cib_import *import);
+
+/* Adds the resource's VM to a list, unless it has none or that VM is listed already. */
+void vrms_cib_add_vm(const struct vrms_cib_import *import, struct vrms_draft_list *list,
+		     int resource);
+
+/* Whether a role, which may be NULL, is the promoted one under its new or its old name. */
+bool vrms_cib_is_promoted_role(const char *role);
 
 /* Score of a constraint, a set or a rule; 0 when it has none.  Errors name the line. */
 VRMS_MUST_CHECK int vrms_cib_read_score(const struct vrms_cib_import *import,

@@ -10,7 +10,7 @@
 /* The rank that a score stands for, or -1. */
 static int rank_of(const xmlNode *location)
 {
-	const char *text = vrms_cib_peek(location, "score");
+	const char *text = vrms_xml_get(location, "score");
 	int64_t score;
 
 	if (text == NULL || vrms_int_parse(text, VRMS_CIB_SCORE_STEP,
@@ -23,11 +23,8 @@ static int rank_of(const xmlNode *location)
 static void read_members(const xmlNode *location, const struct vrms_model *model, int node,
 			 int rank, int *lists)
 {
-	xmlNode *set = vrms_cib_child(location, "resource_set");
-
-	for (xmlNode *ref = vrms_cib_child(set, "resource_ref"); ref != NULL;
-	     ref = vrms_cib_next(ref, "resource_ref")) {
-		const char *name = vrms_cib_peek(ref, "id");
+	VRMS_XML_FOR_EACH (ref, vrms_xml_child(location, "resource_set"), "resource_ref") {
+		const char *name = vrms_xml_get(ref, "id");
 		int vm = name == NULL ? -ENOENT : vrms_model_find_vm(model, name);
 
 		if (vm >= 0) {
@@ -58,9 +55,8 @@ void vrms_cib_look_at_lists(const xmlNode *constraints, const struct vrms_model 
 	for (size_t i = 0; i < (size_t)vrms_model_vm_count(model) * VRMS_LIST_MAX; i++) {
 		lists[i] = VRMS_NODE_NONE;
 	}
-	for (xmlNode *at = vrms_cib_child(constraints, "rsc_location"); at != NULL;
-	     at = vrms_cib_next(at, "rsc_location")) {
-		const char *name = vrms_cib_peek(at, "node");
+	VRMS_XML_FOR_EACH (at, constraints, "rsc_location") {
+		const char *name = vrms_xml_get(at, "node");
 		int node = name == NULL ? -ENOENT : vrms_model_find_node(model, name);
 
 		if (vrms_cib_edit_begins(at, VRMS_CIB_PREFIX) && node >= 0 && rank_of(at) >= 0) {
@@ -76,7 +72,7 @@ int vrms_cib_read_lists(const char *cib_text, const struct vrms_model *model, in
 	struct vrms_cib_edit edit;
 	int rc = vrms_cib_edit_open(&edit, cib_text, error);
 
-	vrms_cib_look_at_lists(vrms_cib_child(edit.configuration, "constraints"), model, lists);
+	vrms_cib_look_at_lists(vrms_xml_child(edit.configuration, "constraints"), model, lists);
 	vrms_cib_edit_done(&edit);
 	return rc;
 }

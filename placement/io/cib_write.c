@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/io/cib_write.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_edit.h"
 
-enum { STICKINESS = 1000 };
-
+#define STICKINESS "1000"
 #define PROPERTIES VRMS_CIB_PREFIX "properties"
 #define DEFAULTS   VRMS_CIB_PREFIX "defaults"
 
@@ -42,22 +41,22 @@ static int rank_of(const struct writer *writer, int vm, int node, int *ret_count
 static int find_stopped_leaders(const struct writer *writer, xmlNode *constraints, json_t *leaders)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	xmlNode *at = vrms_cib_child(constraints, "rsc_colocation");
+	xmlNode *at = vrms_xml_child(constraints, "rsc_colocation");
 
 	if (at == NULL || writer->config->exclusive) { /* that would be the leader's only host */
 		return 0;
 	}
 	int rc = vrms_cib_from_tree(xmlDocGetRootElement(at->doc), "the CIB", &cib, writer->error);
 
-	for (; rc == 0 && at != NULL; at = vrms_cib_next(at, "rsc_colocation")) {
-		const char *name = vrms_cib_peek(at, "with-rsc");
+	for (; rc == 0 && at != NULL; at = vrms_xml_next(at, "rsc_colocation")) {
+		const char *name = vrms_xml_get(at, "with-rsc");
 		int leader = vrms_cib_find_resource(cib, name);
-		int follower = vrms_model_find_vm(writer->model, vrms_cib_peek(at, "rsc") ?: "");
+		int follower = vrms_model_find_vm(writer->model, vrms_xml_get(at, "rsc") ?: "");
 		int host = follower < 0 ? -1 : vrms_model_vm_host(writer->model, follower);
 		int64_t score;
 
 		if (leader < 0 || host < 0 || json_object_get(leaders, name) != NULL ||
-		    vrms_cib_score_parse(vrms_cib_peek(at, "score") ?: "0", &score, NULL) < 0) {
+		    vrms_cib_score_parse(vrms_xml_get(at, "score") ?: "0", &score, NULL) < 0) {
 			continue;
 		}
 		if (score > 0 && vrms_cib_is_vm(cib, leader) && vrms_cib_is_stopped(cib, leader) &&
@@ -79,15 +78,12 @@ static xmlNode *add_location(const struct writer *writer, xmlNode *constraints, 
 	snprintf(id, sizeof(id), "%s%s-%s%d", VRMS_CIB_PREFIX, name, kind, rank + 1);
 	snprintf(score, sizeof(score), "%d",
 		 rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank));
-	xmlNode *location = vrms_cib_edit_add(constraints, "rsc_location", id);
+	xmlNode *location = vrms_xml_add(constraints, "rsc_location", "id", id, "node", name,
+					 "score", score, "resource-discovery",
+					 writer->config->exclusive ? "exclusive" : NULL, NULL);
 
-	vrms_cib_edit_set(location, "node", name);
-	vrms_cib_edit_set(location, "score", score);
-	if (writer->config->exclusive) {
-		vrms_cib_edit_set(location, "resource-discovery", "exclusive");
-	}
 	snprintf(id, sizeof(id), "%s%s-%s%d-vms", VRMS_CIB_PREFIX, name, kind, rank + 1);
-	return vrms_cib_edit_add(location, "resource_set", id);
+	return vrms_xml_add(location, "resource_set", "id", id, NULL);
 }
 
 /* One constraint: all VMs that have the node at this rank (rank -1: that run there now). */
@@ -106,13 +102,14 @@ static void write_location(struct writer *writer, xmlNode *constraints, int node
 			continue;
 		}
 		members = members ?: add_location(writer, constraints, node, rank);
-		vrms_cib_edit_add(members, "resource_ref", vrms_model_vm_name(writer->model, vm));
+		vrms_xml_add(members, "resource_ref", "id", vrms_model_vm_name(writer->model, vm),
+			     NULL);
 	}
 	json_object_foreach(leaders, leader, host)
 	{
 		if (rank == 0 && json_integer_value(host) == node) {
 			members = members ?: add_location(writer, constraints, node, rank);
-			vrms_cib_edit_add(members, "resource_ref", leader);
+			vrms_xml_add(members, "resource_ref", "id", leader, NULL);
 		}
 	}
 }
@@ -135,17 +132,15 @@ static void write_tag(struct writer *writer, xmlNode *constraints)
 {
 	xmlNode *tag = NULL;
 
-	for (xmlNode *at = vrms_cib_child(constraints, "rsc_location"); at != NULL;
-	     at = vrms_cib_next(at, "rsc_location")) {
+	VRMS_XML_FOR_EACH (at, constraints, "rsc_location") {
 		if (!vrms_cib_edit_begins(at, VRMS_CIB_PREFIX)) {
 			continue;
 		}
 		if (tag == NULL) {
-			tag = vrms_cib_edit_add(vrms_cib_edit_section(&writer->edit, "tags",
-								      "alerts"),
-						"tag", VRMS_CIB_PREFIX "tag");
+			tag = vrms_xml_add(vrms_cib_edit_section(&writer->edit, "tags", "alerts"),
+					   "tag", "id", VRMS_CIB_PREFIX "tag", NULL);
 		}
-		vrms_cib_edit_add(tag, "obj_ref", vrms_cib_peek(at, "id"));
+		vrms_xml_add(tag, "obj_ref", "id", vrms_xml_get(at, "id"), NULL);
 	}
 }
 
@@ -154,11 +149,11 @@ static int write_lists(struct writer *writer)
 {
 	xmlNode *constraints =
 	    vrms_cib_edit_section(&writer->edit, "constraints", "fencing-topology");
-	char *before VRMS_CLEANUP(vrms_freep) = vrms_cib_edit_text_of(constraints, VRMS_CIB_PREFIX);
-	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	char *before VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(vrms_cib_edit_text_of(constraints, VRMS_CIB_PREFIX));
 
 	vrms_cib_edit_remove(constraints, VRMS_CIB_PREFIX);
-	vrms_cib_edit_remove(vrms_cib_child(writer->edit.configuration, "tags"), VRMS_CIB_PREFIX);
+	vrms_cib_edit_remove(vrms_xml_child(writer->edit.configuration, "tags"), VRMS_CIB_PREFIX);
 	if (!writer->config->clear) {
 		int rc = write_locations(writer, constraints);
 
@@ -167,10 +162,9 @@ static int write_lists(struct writer *writer)
 		}
 		write_tag(writer, constraints);
 	}
-	after = vrms_cib_edit_text_of(constraints, VRMS_CIB_PREFIX);
-	if (before == NULL || after == NULL) {
-		return vrms_error_set(writer->error, -ENOMEM, "out of memory");
-	}
+	char *after VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(vrms_cib_edit_text_of(constraints, VRMS_CIB_PREFIX));
+
 	writer->edit.changed = writer->edit.changed || strcmp(before, after) != 0;
 	return 0;
 }
@@ -178,14 +172,11 @@ static int write_lists(struct writer *writer)
 /* The pair that counts to Pacemaker; ours, in a set that comes last, only remembers. */
 static xmlNode *find_strategy(xmlNode *config, bool ours)
 {
-	for (xmlNode *set = vrms_cib_child(config, "cluster_property_set"); set != NULL;
-	     set = vrms_cib_next(set, "cluster_property_set")) {
-		for (xmlNode *pair = vrms_cib_child(set, "nvpair");
-		     pair != NULL && vrms_cib_edit_begins(set, VRMS_CIB_PREFIX) == ours;
-		     pair = vrms_cib_next(pair, "nvpair")) {
-			if (vrms_cib_is(pair, "name", "placement-strategy")) {
-				return pair;
-			}
+	VRMS_XML_FOR_EACH (set, config, "cluster_property_set") {
+		xmlNode *pair = vrms_xml_find(set, "nvpair", "name", "placement-strategy");
+
+		if (pair != NULL && vrms_cib_edit_begins(set, VRMS_CIB_PREFIX) == ours) {
+			return pair;
 		}
 	}
 	return NULL;
@@ -198,32 +189,33 @@ static void write_strategy(struct writer *writer)
 {
 	xmlNode *config = vrms_cib_edit_section(&writer->edit, "crm_config", "nodes");
 	xmlNode *theirs = find_strategy(config, false), *ours = find_strategy(config, true);
-	const char *before = theirs == NULL ? "utilization" : vrms_cib_peek(theirs, "value");
+	const char *before = theirs == NULL ? "utilization" : vrms_xml_get(theirs, "value") ?: "";
 
-	if (theirs != NULL && vrms_cib_is(theirs, "value", "utilization")) {
+	if (theirs != NULL && vrms_xml_has(theirs, "value", "utilization")) {
 		return;
 	}
 	if (ours == NULL) {
-		vrms_cib_edit_add_pair(config, "cluster_property_set", PROPERTIES,
-				       "placement-strategy", before);
-		vrms_cib_edit_set(config->last, "score", "-1000");
+		xmlNode *set = vrms_xml_add(config, "cluster_property_set", "id", PROPERTIES,
+					    "score", "-1000", NULL);
+
+		vrms_cib_set_nvpair(set, NULL, "placement-strategy", before);
 		writer->edit.changed = true;
 	} else if (theirs != NULL) {
-		vrms_cib_edit_set(ours, "value", before);
+		vrms_xml_set(ours, "value", before);
 	}
 	if (theirs != NULL) {
-		vrms_cib_edit_set(theirs, "value", "utilization");
+		vrms_xml_set(theirs, "value", "utilization");
 		writer->edit.changed = true;
 	}
 }
 
 static void clear_strategy(struct writer *writer)
 {
-	xmlNode *config = vrms_cib_child(writer->edit.configuration, "crm_config");
+	xmlNode *config = vrms_xml_child(writer->edit.configuration, "crm_config");
 	xmlNode *theirs = find_strategy(config, false), *ours = find_strategy(config, true);
 
-	if (theirs != NULL && ours != NULL && vrms_cib_is(theirs, "value", "utilization")) {
-		vrms_cib_edit_set(theirs, "value", vrms_cib_peek(ours, "value"));
+	if (theirs != NULL && ours != NULL && vrms_xml_has(theirs, "value", "utilization")) {
+		vrms_xml_set(theirs, "value", vrms_xml_get(ours, "value") ?: "");
 	}
 	if (vrms_cib_edit_remove(config, PROPERTIES) > 0) {
 		writer->edit.changed = true;
@@ -233,19 +225,17 @@ static void clear_strategy(struct writer *writer)
 static void write_stickiness(struct writer *writer)
 {
 	xmlNode *defaults = vrms_cib_edit_section(&writer->edit, "rsc_defaults", NULL);
-	char text[16];
 
 	if (vrms_cib_edit_find_pair(defaults, "meta_attributes", "resource-stickiness") == NULL) {
-		snprintf(text, sizeof(text), "%d", STICKINESS);
-		vrms_cib_edit_add_pair(defaults, "meta_attributes", DEFAULTS, "resource-stickiness",
-				       text);
+		vrms_cib_set_nvpair(vrms_xml_add(defaults, "meta_attributes", "id", DEFAULTS, NULL),
+				    NULL, "resource-stickiness", STICKINESS);
 		writer->edit.changed = true;
 	}
 }
 
 static void clear_stickiness(struct writer *writer)
 {
-	xmlNode *defaults = vrms_cib_child(writer->edit.configuration, "rsc_defaults");
+	xmlNode *defaults = vrms_xml_child(writer->edit.configuration, "rsc_defaults");
 
 	if (!writer->config->keep_sticky && vrms_cib_edit_remove(defaults, DEFAULTS) > 0) {
 		writer->edit.changed = true;

@@ -15,11 +15,11 @@ static bool is_needed(const struct vrms_draft *draft, int dim)
 	return false;
 }
 
-static void add_word(char *text, size_t size, const char *before, const char *word)
+static void add_word(char text[VRMS_IMPORT_SIZES_BYTES], const char *before, const char *word)
 {
 	size_t used = strlen(text);
 
-	snprintf(text + used, size - used, "%s%s", used > 0 ? before : "", word);
+	snprintf(text + used, VRMS_IMPORT_SIZES_BYTES - used, "%s%s", used > 0 ? before : "", word);
 }
 
 /* Any host could hold all of it, so that the size levels loads and never keeps a VM out. */
@@ -38,27 +38,17 @@ static void lift_limit(struct vrms_draft *draft, int dim)
 	}
 }
 
-/* Where nothing has a size, the number of VMs is what can be levelled. */
-static int count_vms(struct vrms_draft *draft, struct vrms_error *error)
+void vrms_draft_check_declared(struct vrms_draft *draft)
 {
-	int dim = vrms_draft_dim(draft, "VMs", 0, error);
+	char *unlimited = draft->notes.unlimited, *undeclared = draft->notes.undeclared;
 
-	for (int v = 0; v < draft->vm_count && dim >= 0; v++) {
-		draft->vm[v].spec.demand[dim] = 1;
-	}
-	return dim < 0 ? dim : 0;
-}
-
-int vrms_draft_check_declared(struct vrms_draft *draft, struct vrms_error *error)
-{
-	char ignored[sizeof(draft->notes->unlimited)];
-	char *unlimited = draft->notes != NULL ? draft->notes->unlimited : ignored;
-	char *undeclared = draft->notes != NULL ? draft->notes->undeclared : ignored;
-	int rc = 0;
-
-	unlimited[0] = undeclared[0] = '\0';
+	/* Where nothing has a size, the number of VMs is what can be levelled. */
 	if (draft->dim_count == 0) {
-		rc = count_vms(draft, error);
+		int dim = vrms_draft_dim(draft, "VMs", 0, NULL);
+
+		for (int v = 0; v < draft->vm_count; v++) {
+			draft->vm[v].spec.demand[dim] = 1;
+		}
 	}
 	for (int d = 0; d < draft->dim_count; d++) {
 		int lacking = 0, shown = 0;
@@ -70,17 +60,16 @@ int vrms_draft_check_declared(struct vrms_draft *draft, struct vrms_error *error
 			continue;
 		}
 		if (lacking == draft->node_count) {
-			add_word(unlimited, sizeof(ignored), ", ", draft->dim_name[d]);
+			add_word(unlimited, ", ", draft->dim_name[d]);
 			lift_limit(draft, d);
 			continue;
 		}
-		add_word(undeclared, sizeof(ignored), "; ", draft->dim_name[d]);
+		add_word(undeclared, "; ", draft->dim_name[d]);
 		for (int n = 0; n < draft->node_count; n++) {
 			if (draft->node[n].capacity[d] == 0 && shown++ < 8) {
-				add_word(undeclared, sizeof(ignored), shown == 1 ? " on " : ", ",
+				add_word(undeclared, shown == 1 ? " on " : ", ",
 					 draft->node[n].name);
 			}
 		}
 	}
-	return rc;
 }

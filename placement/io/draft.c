@@ -6,70 +6,36 @@
 #include <stdio.h>
 #include <string.h>
 
-struct vrms_draft_text {
-	struct vrms_draft_text *next;
-	char text[];
-};
-
-void vrms_draft_init(struct vrms_draft *draft, const char *source)
-{
-	*draft = (struct vrms_draft){.source = source};
-}
-
 void vrms_draft_done(struct vrms_draft *draft)
 {
 	for (int r = 0; r < draft->rule_count; r++) {
 		free(draft->rule[r].vms.name);
 		free(draft->rule[r].nodes.name);
 	}
-	while (draft->texts != NULL) {
-		struct vrms_draft_text *next = draft->texts->next;
-
-		free(draft->texts);
-		draft->texts = next;
-	}
+	vrms_arena_done(&draft->texts);
 	free(draft->node);
 	free(draft->vm);
 	free(draft->rule);
 }
 
-const char *vrms_draft_keep_part(struct vrms_draft *draft, const char *text, size_t size)
+char *vrms_draft_keep(struct vrms_draft *draft, const char *text, size_t size)
 {
-	struct vrms_draft_text *kept = malloc(sizeof(*kept) + size + 1);
+	return memcpy(vrms_arena_alloc(&draft->texts, size + 1, 1), text, size);
+}
 
-	if (kept == NULL) {
-		return NULL;
+void vrms_draft_note(struct vrms_draft *draft, int line, const char *format, ...)
+{
+	if (draft->notes.count++ >= VRMS_IMPORT_NOTES_MAX) {
+		return;
 	}
-	memcpy(kept->text, text, size);
-	kept->text[size] = '\0';
-	kept->next = draft->texts;
-	draft->texts = kept;
-	return kept->text;
-}
-
-const char *vrms_draft_keep(struct vrms_draft *draft, const char *text)
-{
-	return vrms_draft_keep_part(draft, text, strlen(text));
-}
-
-void vrms_draft_note(const struct vrms_draft *draft, int line, const char *format, ...)
-{
-	struct vrms_import_notes *notes = draft->notes;
+	char *text = draft->notes.text[draft->notes.count - 1];
+	size_t size = sizeof(draft->notes.text[0]);
+	int length = snprintf(text, size, "%.60s:%d: ", draft->source, line);
 	va_list arguments;
-	char *text;
-	int length;
 
-	if (notes != NULL && notes->count < VRMS_IMPORT_NOTES_MAX) {
-		text = notes->text[notes->count];
-		length = snprintf(text, sizeof(notes->text[0]), "%.60s:%d: ", draft->source, line);
-		va_start(arguments, format);
-		vsnprintf(text + length, sizeof(notes->text[0]) - (size_t)length, format,
-			  arguments);
-		va_end(arguments);
-	}
-	if (notes != NULL) {
-		notes->count++;
-	}
+	va_start(arguments, format);
+	vsnprintf(text + length, size - (size_t)length, format, arguments);
+	va_end(arguments);
 }
 
 int vrms_draft_fail(const struct vrms_draft *draft, int line, int rc, struct vrms_error *error)
@@ -78,20 +44,64 @@ int vrms_draft_fail(const struct vrms_draft *draft, int line, int rc, struct vrm
 			: vrms_error_wrap(error, rc, "%s", draft->source);
 }
 
-int vrms_draft_dim(struct vrms_draft *draft, const char *name, int line, struct vrms_error *error)
+int vrms_draft_invalid(const struct vrms_draft *draft, int line, struct vrms_error *error,
+		       const char *format, ...)
+{
+	char text[sizeof(error->text)];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	return vrms_draft_fail(draft, line, vrms_error_set(error, -EINVAL, "%s", text), error);
+}
+
+bool vrms_draft_parse_ratio(const char *text, int64_t *ret_permille)
+{
+	char *end;
+	double ratio = strtod(text, &end);
+
+	if (end == text || *end != '\0' || !(ratio >= 0.001 && ratio <= 100)) {
+		return false;
+	}
+	*ret_permille = (int64_t)(ratio * 1000 + 0.5);
+	return true;
+}
+
+int vrms_draft_find_dim(const struct vrms_draft *draft, const char *name)
 {
 	for (int d = 0; d < draft->dim_count; d++) {
 		if (strcmp(draft->dim_name[d], name) == 0) {
 			return d;
 		}
 	}
+	return -ENOENT;
+}
+
+int vrms_draft_dim(struct vrms_draft *draft, const char *name, int line, struct vrms_error *error)
+{
+	int dim = vrms_draft_find_dim(draft, name);
+
+	if (dim >= 0) {
+		return dim;
+	}
 	if (draft->dim_count == VRMS_DIM_MAX) {
 		vrms_error_set(error, -ENOSPC, "'%s': more than %d dimensions", name, VRMS_DIM_MAX);
 		return vrms_draft_fail(draft, line, -ENOSPC, error);
 	}
-	draft->dim_name[draft->dim_count] = vrms_draft_keep(draft, name);
+	draft->dim_name[draft->dim_count] = name;
 	draft->permille[draft->dim_count] = 1000;
-	return draft->dim_name[draft->dim_count] == NULL ? -ENOMEM : draft->dim_count++;
+	return draft->dim_count++;
+}
+
+struct vrms_draft_node *vrms_draft_find_node(const struct vrms_draft *draft, const char *name)
+{
+	for (int n = 0; n < draft->node_count; n++) {
+		if (strcmp(draft->node[n].name, name) == 0) {
+			return &draft->node[n];
+		}
+	}
+	return NULL;
 }
 
 const char *vrms_draft_domain(const struct vrms_draft_node *node, const char *kind)
@@ -104,66 +114,28 @@ const char *vrms_draft_domain(const struct vrms_draft_node *node, const char *ki
 	return NULL;
 }
 
-/* Makes room in an array that grows by doubling; the new element is zeroed. */
-static void *grow(void *array, int count, size_t size)
+void vrms_draft_add_domain(struct vrms_draft_node *node, const char *kind, const char *value)
 {
-	char *bigger = array;
-
-	if ((count & (count - 1)) == 0) { /* 0, 1, 2, 4 ...: full */
-		bigger = reallocarray(array, count == 0 ? 1 : 2 * (size_t)count, size);
+	if (vrms_draft_domain(node, kind) == NULL && node->domain_count < VRMS_DOMAIN_MAX) {
+		node->kind[node->domain_count] = kind;
+		node->value[node->domain_count++] = value;
 	}
-	if (bigger != NULL) {
-		memset(bigger + (size_t)count * size, 0, size);
-	}
-	return bigger;
 }
 
-struct vrms_draft_node *vrms_draft_add_node(struct vrms_draft *draft)
+struct vrms_draft_rule *vrms_draft_add_rule(struct vrms_draft *draft, const char *name, int line,
+					    enum vrms_rule_kind kind)
 {
-	struct vrms_draft_node *bigger = grow(draft->node, draft->node_count, sizeof(*bigger));
+	struct vrms_draft_rule *rule = VRMS_APPEND(draft->rule, draft->rule_count);
 
-	if (bigger == NULL) {
-		return NULL;
-	}
-	draft->node = bigger;
-	return &bigger[draft->node_count++];
+	*rule = (struct vrms_draft_rule){.name = name,
+					 .line = line,
+					 .spec = {.kind = kind, .limit = 1}};
+	return rule;
 }
 
-struct vrms_draft_vm *vrms_draft_add_vm(struct vrms_draft *draft)
+void vrms_draft_list_add(struct vrms_draft_list *list, const char *name)
 {
-	struct vrms_draft_vm *bigger = grow(draft->vm, draft->vm_count, sizeof(*bigger));
-
-	if (bigger == NULL) {
-		return NULL;
-	}
-	draft->vm = bigger;
-	return &bigger[draft->vm_count++];
-}
-
-struct vrms_draft_rule *vrms_draft_add_rule(struct vrms_draft *draft)
-{
-	struct vrms_draft_rule *bigger = grow(draft->rule, draft->rule_count, sizeof(*bigger));
-
-	if (bigger == NULL) {
-		return NULL;
-	}
-	draft->rule = bigger;
-	return &bigger[draft->rule_count++];
-}
-
-int vrms_draft_list_add(struct vrms_draft *draft, struct vrms_draft_list *list, const char *name)
-{
-	const char **bigger = grow(list->name, list->count, sizeof(*bigger));
-	const char *kept = vrms_draft_keep(draft, name);
-
-	if (bigger != NULL) {
-		list->name = bigger;
-	}
-	if (bigger == NULL || kept == NULL) {
-		return -ENOMEM;
-	}
-	list->name[list->count++] = kept;
-	return 0;
+	*VRMS_APPEND(list->name, list->count) = name;
 }
 
 static size_t size_of(const char *text)
@@ -275,14 +247,11 @@ static int resolve(const struct vrms_model *model, const struct vrms_draft_list 
 static int add_rule(const struct vrms_draft_rule *rule, struct vrms_model *model,
 		    struct vrms_error *error)
 {
-	int *vms VRMS_CLEANUP(vrms_freep) = calloc((size_t)rule->vms.count + 1, sizeof(int));
-	int *nodes VRMS_CLEANUP(vrms_freep) = calloc((size_t)rule->nodes.count + 1, sizeof(int));
+	int *vms VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)rule->vms.count, sizeof(int));
+	int *nodes VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)rule->nodes.count, sizeof(int));
 	struct vrms_rule_spec spec = rule->spec;
 	const char *unknown;
 
-	if (vms == NULL || nodes == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	if (resolve(model, &rule->vms, vrms_model_find_vm, vms, &unknown) < 0) {
 		return vrms_error_set(error, -EINVAL, "rule '%s': unknown vm '%s'", rule->name,
 				      unknown);

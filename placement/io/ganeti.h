@@ -14,8 +14,9 @@ struct vrms_ganeti {
 	int line;
 	char *field[VRMS_GANETI_FIELDS];
 	int field_count;
-	/* per node and VM of the draft: its tags, kept text */
-	const char **node_tags, **vm_tags, **node_group, **group_name, **group_uuid;
+	struct vrms_ganeti_group {
+		const char *name, *uuid;
+	} * group;
 	int group_count;
 	const char *apart_tag[VRMS_GANETI_TAGS], *domain_tag[VRMS_GANETI_TAGS],
 	    *wish_tag[VRMS_GANETI_TAGS];
@@ -24,10 +25,9 @@ struct vrms_ganeti {
 };
 
 /* Takes in a cluster tag; most mean nothing here. */
-VRMS_MUST_CHECK int vrms_ganeti_read_tag(struct vrms_ganeti *reader, const char *line,
-					 struct vrms_error *error);
+void vrms_ganeti_read_tag(struct vrms_ganeti *reader, const char *line);
 
 /* Makes domains and rules of the tags of nodes and instances that the cluster tags announce. */
-VRMS_MUST_CHECK int vrms_ganeti_apply_tags(struct vrms_ganeti *reader);
+void vrms_ganeti_apply_tags(const struct vrms_ganeti *reader);
 
 #endif

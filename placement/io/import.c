@@ -1,104 +1,97 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/io/import.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <string.h>
 
 #include "common/text.h"
+#include "pacemaker/cib.h"
 #include "placement/io/draft.h"
 
 /* The CIB of 1,000 VMs on 32 nodes with its history is 17 MB. */
 static const size_t SIZE_MAX_BYTES = (size_t)1 << 30;
 
+/* ret_cib: the CIB that the draft borrows from, if the text is one. */
+static int read_text(struct vrms_draft *draft, const char *text, struct vrms_cib **ret_cib,
+		     struct vrms_error *error)
+{
+	const char *start = text + strspn(text, " \t\r\n");
+	size_t length = strcspn(start, "\n");
+
+	if (*start == '\0') {
+		return vrms_draft_invalid(draft, 0, error, "the file is empty");
+	}
+	if (*start == '<') {
+		int rc = vrms_cib_read(text, strlen(text), draft->source, ret_cib, error);
+
+		return rc < 0 ? rc : vrms_draft_add_cib(draft, *ret_cib, error);
+	}
+	if (*start == '{' || *start == '[') {
+		return vrms_import_json(draft, text, error);
+	}
+	if (memchr(start, '|', length) == NULL) {
+		return vrms_draft_invalid(
+		    draft, 1, error,
+		    "begins with \"%.*s\": neither a CIB nor JSON nor the text format of Ganeti",
+		    (int)(length < 40 ? length : 40), start);
+	}
+	return vrms_import_ganeti(draft, text, error);
+}
+
 int vrms_import_text(const char *text, const char *name, struct vrms_import_notes *ret_notes,
 		     struct vrms_model **ret_model, struct vrms_error *error)
 {
-	struct vrms_draft draft;
-	const char *start = text + strspn(text, " \t\r\n");
-	int rc;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct vrms_draft draft VRMS_CLEANUP(vrms_draft_done) = {.source = name};
+	int rc = read_text(&draft, text, &cib, error);
 
-	vrms_draft_init(&draft, name);
-	draft.notes = ret_notes;
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_draft_check_declared(&draft);
 	if (ret_notes != NULL) {
-		*ret_notes = (struct vrms_import_notes){0};
+		*ret_notes = draft.notes;
 	}
-	if (*start == '\0') {
-		vrms_error_set(error, -EINVAL, "the file is empty");
-		rc = vrms_draft_fail(&draft, 0, -EINVAL, error);
-	} else if (*start == '<') {
-		rc = vrms_import_cib(&draft, text, error);
-	} else if (*start == '{' || *start == '[') {
-		rc = vrms_import_json(&draft, text, error);
-	} else if (memchr(start, '|', strcspn(start, "\n")) == NULL) {
-		vrms_error_set(
-		    error, -EINVAL,
-		    "begins with \"%.*s\": neither a CIB nor JSON nor the text format of "
-		    "Ganeti",
-		    (int)(strcspn(start, "\n") < 40 ? strcspn(start, "\n") : 40), start);
-		rc = vrms_draft_fail(&draft, 1, -EINVAL, error);
-	} else {
-		rc = vrms_import_ganeti(&draft, text, error);
-	}
-	if (rc == 0) {
-		rc = vrms_draft_check_declared(&draft, error);
-	}
-	if (rc == 0) {
-		rc = vrms_draft_build(&draft, ret_model, error);
-	}
-	vrms_draft_done(&draft);
-	return rc;
-}
-
-static int add_denial(struct vrms_draft *draft, const char *vm, const char *node)
-{
-	struct vrms_draft_rule *rule = vrms_draft_add_rule(draft);
-
-	if (rule == NULL) {
-		return -ENOMEM;
-	}
-	rule->name = "a refused move";
-	rule->spec.kind = VRMS_RULE_DENY;
-	int rc = vrms_draft_list_add(draft, &rule->vms, vm);
-
-	return rc < 0 ? rc : vrms_draft_list_add(draft, &rule->nodes, node);
+	return vrms_draft_build(&draft, ret_model, error);
 }
 
 /* Names that the cluster does not have any more are skipped. */
-static int add_denials(struct vrms_draft *draft, const json_t *denied, struct vrms_error *error)
+static void add_denials(struct vrms_draft *draft, const json_t *denied)
 {
 	for (int v = 0; v < draft->vm_count; v++) {
 		const json_t *nodes = json_object_get(denied, draft->vm[v].name);
 
 		for (int n = 0; nodes != NULL && n < draft->node_count; n++) {
-			if (json_object_get(nodes, draft->node[n].name) != NULL &&
-			    add_denial(draft, draft->vm[v].name, draft->node[n].name) < 0) {
-				return vrms_error_set(error, -ENOMEM, "out of memory");
+			if (json_object_get(nodes, draft->node[n].name) != NULL) {
+				struct vrms_draft_rule *rule =
+				    vrms_draft_add_rule(draft, "a refused move", 0, VRMS_RULE_DENY);
+
+				vrms_draft_list_add(&rule->vms, draft->vm[v].name);
+				vrms_draft_list_add(&rule->nodes, draft->node[n].name);
 			}
 		}
 	}
-	return 0;
 }
 
 int vrms_import_look(const struct vrms_cib *cib, const struct json_t *load,
 		     const struct json_t *denied, struct vrms_import_notes *ret_notes,
 		     struct vrms_model **ret_model, struct vrms_error *error)
 {
-	struct vrms_draft draft;
-
-	vrms_draft_init(&draft, "live CIB");
-	draft.notes = ret_notes;
-	if (ret_notes != NULL) {
-		*ret_notes = (struct vrms_import_notes){0};
-	}
+	struct vrms_draft draft VRMS_CLEANUP(vrms_draft_done) = {.source = "live CIB"};
 	int rc = vrms_draft_add_cib(&draft, cib, error);
 
-	rc = rc < 0 ? rc : vrms_draft_check_declared(&draft, error);
-	rc = rc < 0 || load == NULL ? rc : vrms_draft_add_load(&draft, load, error);
-	rc = rc < 0 ? rc : add_denials(&draft, denied, error);
-	rc = rc < 0 ? rc : vrms_draft_build(&draft, ret_model, error);
-	vrms_draft_done(&draft);
-	return rc;
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_draft_check_declared(&draft);
+	if (load != NULL) {
+		vrms_draft_add_load(&draft, load);
+	}
+	add_denials(&draft, denied);
+	if (ret_notes != NULL) {
+		*ret_notes = draft.notes;
+	}
+	return vrms_draft_build(&draft, ret_model, error);
 }
 
 int vrms_import_file(const char *path, struct vrms_import_notes *ret_notes,

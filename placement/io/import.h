@@ -15,19 +15,21 @@ struct json_t;
 struct vrms_cib;
 
 /* What of the input could not be taken into account, for people; beyond the table: counted. */
-enum { VRMS_IMPORT_NOTES_MAX = 16 };
+enum { VRMS_IMPORT_NOTES_MAX = 16, VRMS_IMPORT_SIZES_BYTES = 256 };
 struct vrms_import_notes {
 	char text[VRMS_IMPORT_NOTES_MAX][160];
 	int count;
-	char unlimited[256];  /* sizes that VMs need and no host declares: they have no limit */
-	char undeclared[256]; /* sizes that some hosts declare, with the hosts that do not */
+	/* sizes that VMs need and no host declares: they have no limit */
+	char unlimited[VRMS_IMPORT_SIZES_BYTES];
+	/* sizes that some hosts declare, with the hosts that do not */
+	char undeclared[VRMS_IMPORT_SIZES_BYTES];
 };
 
 /* Reads the file and seals the model.
  *
  * ret_notes: NULL when nobody wants to know.
  * Returns 0, an errno of open(2) and read(2), -EINVAL (not understood, an unknown
- * name, something declared twice), -EDEADLK (contradicting rules), -ENOMEM ...
+ * name, something declared twice), -EDEADLK (contradicting rules) ...
  */
 VRMS_MUST_CHECK int vrms_import_file(const char *path, struct vrms_import_notes *ret_notes,
 				     struct vrms_model **ret_model, struct vrms_error *error);

@@ -22,11 +22,6 @@ static int fail(const struct vrms_cib_import *import, int line, int rc)
 	return vrms_draft_fail(import->draft, line, rc, import->error);
 }
 
-static int out_of_memory(const struct vrms_cib_import *import)
-{
-	return vrms_error_set(import->error, -ENOMEM, "out of memory");
-}
-
 /* ---- sizes */
 
 struct sizes {
@@ -90,72 +85,48 @@ static enum vrms_node_state state_of(const struct vrms_cib_node *node)
 									  : VRMS_NODE_ONLINE;
 }
 
-/* The node's domain of a kind, unless that is known already. */
-static int read_domain(const struct vrms_cib_import *import, int from, struct vrms_draft_node *node,
-		       const char *kind)
+static void read_domain(const struct vrms_cib *cib, int from, struct vrms_draft_node *node,
+			const char *kind)
 {
-	const char *value = vrms_cib_node_attribute(import->cib, from, kind);
+	const char *value = vrms_cib_node_attribute(cib, from, kind);
 
-	for (int i = 0; i < node->domain_count; i++) {
-		if (strcmp(node->kind[i], kind) == 0) {
-			return 0;
-		}
+	if (value != NULL) {
+		vrms_draft_add_domain(node, kind, value);
 	}
-	if (value == NULL || node->domain_count == VRMS_DOMAIN_MAX) {
-		return 0;
-	}
-	node->kind[node->domain_count] = vrms_draft_keep(import->draft, kind);
-	node->value[node->domain_count] = vrms_draft_keep(import->draft, value);
-	if (node->kind[node->domain_count] == NULL || node->value[node->domain_count] == NULL) {
-		return out_of_memory(import);
-	}
-	node->domain_count++;
-	return 0;
 }
 
-static int read_domains(const struct vrms_cib_import *import, int from,
-			struct vrms_draft_node *node)
+static void read_domains(const struct vrms_cib *cib, int from, struct vrms_draft_node *node)
 {
-	const xmlNode *constraints = vrms_cib_section(import->cib, "constraints");
-	int rc = 0;
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(domain_kinds) && rc == 0; i++) {
-		rc = read_domain(import, from, node, domain_kinds[i]);
+	for (size_t i = 0; i < VRMS_COUNT_OF(domain_kinds); i++) {
+		read_domain(cib, from, node, domain_kinds[i]);
 	}
 	/* And whatever a constraint calls one. */
-	for (const xmlNode *at = vrms_xml_child(constraints, "rsc_colocation");
-	     at != NULL && rc == 0; at = vrms_xml_next(at, "rsc_colocation")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
 		const char *kind = vrms_xml_get(at, "node-attribute");
 
 		if (kind != NULL && kind[0] != '#') {
-			rc = read_domain(import, from, node, kind);
+			read_domain(cib, from, node, kind);
 		}
 	}
-	return rc;
 }
 
 static int read_node(const struct vrms_cib_import *import, int number)
 {
 	const struct vrms_cib_node *from = vrms_cib_node(import->cib, number);
-	struct vrms_draft_node *node;
-	struct sizes sizes = {.import = import};
-	int rc;
 
-	import->node_index[number] = -1;
 	if (from->kind == VRMS_CIB_NODE_GUEST) {
+		import->node_index[number] = -1;
 		return 0;
 	}
-	node = vrms_draft_add_node(import->draft);
-	if (node == NULL) {
-		return out_of_memory(import);
-	}
-	import->node_index[number] = import->draft->node_count - 1;
+	import->node_index[number] = import->draft->node_count;
+	struct vrms_draft_node *node = VRMS_APPEND(import->draft->node, import->draft->node_count);
+	struct sizes sizes = {import, node->capacity};
+
 	node->line = from->line;
-	node->name = vrms_draft_keep(import->draft, from->name);
+	node->name = from->name;
 	node->state = state_of(from);
-	sizes.amounts = node->capacity;
-	rc = node->name == NULL ? out_of_memory(import) : read_domains(import, number, node);
-	return rc < 0 ? rc : vrms_cib_node_sizes(import->cib, number, take_size, &sizes);
+	read_domains(import->cib, number, node);
+	return vrms_cib_node_sizes(import->cib, number, take_size, &sizes);
 }
 
 /* ---- VMs */
@@ -213,7 +184,6 @@ static int read_vm(const struct vrms_cib_import *import, int top)
 	const struct vrms_cib *cib = import->cib;
 	const struct vrms_cib_resource *from = vrms_cib_resource(cib, top);
 	struct vrms_vm_spec spec = {.host = VRMS_NODE_NONE};
-	struct vrms_draft_vm *vm;
 	int host, rc = add_sizes(import, top, spec.demand);
 
 	if (rc < 0 || (!is_needed(spec.demand) && !has_primitive(cib, top, vrms_cib_is_vm))) {
@@ -230,18 +200,14 @@ static int read_vm(const struct vrms_cib_import *import, int top)
 	}
 	spec.cold = has_primitive(cib, top, is_cold);
 	spec.pinned = host >= 0 && has_primitive(cib, top, is_unmanaged);
-	vm = vrms_draft_add_vm(import->draft);
-	if (vm == NULL) {
-		return out_of_memory(import);
-	}
-	*vm = (struct vrms_draft_vm){
-	    .name = vrms_draft_keep(import->draft, from->id),
+	import->vm[top] = import->draft->vm_count;
+	*VRMS_APPEND(import->draft->vm, import->draft->vm_count) = (struct vrms_draft_vm){
+	    .name = from->id,
 	    .host = host < 0 ? NULL : import->draft->node[host].name,
 	    .line = from->line,
 	    .spec = spec,
 	};
-	import->vm[top] = import->draft->vm_count - 1;
-	return vm->name == NULL ? out_of_memory(import) : 0;
+	return 0;
 }
 
 static int read_vms(const struct vrms_cib_import *import)
@@ -291,11 +257,8 @@ static int read_all(struct vrms_cib_import *import)
 	size_t resources = (size_t)vrms_cib_resource_count(import->cib) + 1;
 	int nodes = vrms_cib_node_count(import->cib), rc = 0;
 
-	import->node_index = calloc((size_t)nodes + 1, sizeof(int));
-	import->vm = calloc(resources, sizeof(int));
-	if (import->node_index == NULL || import->vm == NULL) {
-		return out_of_memory(import);
-	}
+	import->node_index = vrms_xcalloc((size_t)nodes, sizeof(int));
+	import->vm = vrms_xcalloc(resources, sizeof(int));
 	for (int n = 0; n < nodes && rc == 0; n++) {
 		rc = read_node(import, n);
 	}
@@ -303,29 +266,21 @@ static int read_all(struct vrms_cib_import *import)
 	if (rc < 0) {
 		return rc;
 	}
-	import->flags = calloc(resources, (size_t)import->draft->node_count + 1);
-	if (import->flags == NULL) {
-		return out_of_memory(import);
-	}
+	import->flags = vrms_xcalloc(resources, (size_t)import->draft->node_count + 1);
 	rc = vrms_cib_read_locations(import);
 	rc = rc < 0 ? rc : vrms_cib_read_colocations(import);
 	rc = rc < 0 ? rc : vrms_cib_read_dependencies(import);
 	return rc < 0 ? rc : read_clones(import);
 }
 
-/* "4" or "1.5", kept in thousandths; 0: not set. */
+/* "4" or "1.5", kept in thousandths; NULL changes nothing. */
 static int read_ratio(const struct vrms_cib_import *import, const char *text, const char *name,
 		      int64_t *ret_permille)
 {
-	char *end;
-	double ratio = text == NULL ? 0 : strtod(text, &end);
-
-	if (text != NULL && (*end != '\0' || end == text || !(ratio >= 0.001 && ratio <= 100))) {
-		vrms_error_set(import->error, -EINVAL, "%s: '%s': must be 0.001 to 100", name,
-			       text);
-		return fail(import, 0, -EINVAL);
+	if (text != NULL && !vrms_draft_parse_ratio(text, ret_permille)) {
+		return vrms_draft_invalid(import->draft, 0, import->error,
+					  "%s: '%s': must be 0.001 to 100", name, text);
 	}
-	*ret_permille = (int64_t)(ratio * 1000 + 0.5);
 	return 0;
 }
 
@@ -338,12 +293,11 @@ static int read_overcommit(const struct vrms_cib_import *import)
 
 	for (int d = 0; d < draft->dim_count; d++) {
 		char name[300];
-		int64_t permille = 0;
 		int rc;
 
 		snprintf(name, sizeof(name), "vrms-overcommit-%s", draft->dim_name[d]);
-		rc = read_ratio(import, vrms_cib_property(import->cib, name), name, &permille);
-		draft->permille[d] = permille > 0 ? permille : draft->permille[d];
+		rc = read_ratio(import, vrms_cib_property(import->cib, name), name,
+				&draft->permille[d]);
 		for (int n = 0; rc == 0 && n < vrms_cib_node_count(import->cib); n++) {
 			if (import->node_index[n] >= 0) {
 				rc = read_ratio(import,
@@ -369,12 +323,4 @@ int vrms_draft_add_cib(struct vrms_draft *draft, const struct vrms_cib *cib,
 	free(import.vm);
 	free(import.flags);
 	return rc;
-}
-
-int vrms_import_cib(struct vrms_draft *draft, const char *text, struct vrms_error *error)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_read(text, strlen(text), draft->source, &cib, error);
-
-	return rc < 0 ? rc : vrms_draft_add_cib(draft, cib, error);
 }

@@ -12,7 +12,6 @@
  *              htools:desiredlocation:X: prefer nodes with the instance's tag X:...
  *   policy     the first vcpu ratio is the overcommit of cpu
  */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,11 +23,6 @@ enum section { GROUPS, NODES, INSTANCES, TAGS, POLICIES };
 
 /* The ratio of virtual to physical cpus that htools assumes where no policy says one. */
 enum { DEFAULT_VCPU_PERMILLE = 4000 };
-
-static int fail(const struct vrms_ganeti *reader, int rc, struct vrms_error *error)
-{
-	return vrms_draft_fail(reader->draft, reader->line, rc, error);
-}
 
 static void split(struct vrms_ganeti *reader, char *line)
 {
@@ -44,9 +38,9 @@ static int need(const struct vrms_ganeti *reader, int count, const char *what,
 		struct vrms_error *error)
 {
 	if (reader->field_count < count) {
-		vrms_error_set(error, -EINVAL, "%s with %d fields: needs at least %d", what,
-			       reader->field_count, count);
-		return fail(reader, -EINVAL, error);
+		return vrms_draft_invalid(reader->draft, reader->line, error,
+					  "%s with %d fields: needs at least %d", what,
+					  reader->field_count, count);
 	}
 	return 0;
 }
@@ -58,22 +52,9 @@ static int number(const struct vrms_ganeti *reader, int field, const char *what,
 
 	if (rc < 0) {
 		vrms_error_wrap(error, rc, "'%s': %s", reader->field[0], what);
-		return fail(reader, rc, error);
+		return vrms_draft_fail(reader->draft, reader->line, rc, error);
 	}
 	return 0;
-}
-
-/* Appends to an array of texts that runs beside one of the draft. */
-static int note(struct vrms_ganeti *reader, const char ***array, int index, const char *text)
-{
-	const char **bigger = reallocarray(*array, (size_t)index + 1, sizeof(**array));
-
-	if (bigger == NULL) {
-		return -ENOMEM;
-	}
-	*array = bigger;
-	bigger[index] = vrms_draft_keep(reader->draft, text);
-	return bigger[index] == NULL ? -ENOMEM : 0;
 }
 
 static int read_group(struct vrms_ganeti *reader, struct vrms_error *error)
@@ -81,20 +62,17 @@ static int read_group(struct vrms_ganeti *reader, struct vrms_error *error)
 	int rc = need(reader, 2, "group", error);
 
 	if (rc == 0) {
-		rc = note(reader, &reader->group_name, reader->group_count, reader->field[0]);
+		*VRMS_APPEND(reader->group, reader->group_count) =
+		    (struct vrms_ganeti_group){reader->field[0], reader->field[1]};
 	}
-	if (rc == 0) {
-		rc = note(reader, &reader->group_uuid, reader->group_count, reader->field[1]);
-	}
-	reader->group_count += rc == 0;
 	return rc;
 }
 
 static const char *find_group(const struct vrms_ganeti *reader, const char *uuid)
 {
 	for (int i = 0; i < reader->group_count; i++) {
-		if (strcmp(reader->group_uuid[i], uuid) == 0) {
-			return reader->group_name[i];
+		if (strcmp(reader->group[i].uuid, uuid) == 0) {
+			return reader->group[i].name;
 		}
 	}
 	return NULL;
@@ -125,17 +103,13 @@ static int read_node(struct vrms_ganeti *reader, struct vrms_error *error)
 	}
 	group = find_group(reader, reader->field[8]);
 	if (group == NULL) {
-		vrms_error_set(error, -EINVAL, "node '%s': unknown group '%s'", reader->field[0],
-			       reader->field[8]);
-		return fail(reader, -EINVAL, error);
+		return vrms_draft_invalid(reader->draft, reader->line, error,
+					  "node '%s': unknown group '%s'", reader->field[0],
+					  reader->field[8]);
 	}
-	node = vrms_draft_add_node(draft);
-	if (node == NULL || note(reader, &reader->node_group, draft->node_count - 1, group) < 0 ||
-	    note(reader, &reader->node_tags, draft->node_count - 1,
-		 reader->field_count > 10 ? reader->field[10] : "") < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	node->name = vrms_draft_keep(draft, reader->field[0]);
+	node = VRMS_APPEND(draft->node, draft->node_count);
+	node->name = reader->field[0];
+	node->tags = reader->field_count > 10 ? reader->field[10] : "";
 	node->line = reader->line;
 	node->state = reader->field[7][0] == 'Y' ? VRMS_NODE_OFFLINE : VRMS_NODE_ONLINE;
 	node->capacity[DIM_MEMORY] = total;
@@ -143,20 +117,8 @@ static int read_node(struct vrms_ganeti *reader, struct vrms_error *error)
 	node->other[DIM_MEMORY] = node->state == VRMS_NODE_OFFLINE ? own : total - left;
 	node->capacity[DIM_CPU] = cpus;
 	node->other[DIM_CPU] = own_cpus;
-	node->kind[0] = "group";
-	node->value[0] = reader->node_group[draft->node_count - 1];
-	node->domain_count = 1;
-	return node->name == NULL ? -ENOMEM : 0;
-}
-
-static struct vrms_draft_node *find_node(const struct vrms_ganeti *reader, const char *name)
-{
-	for (int n = 0; n < reader->draft->node_count; n++) {
-		if (strcmp(reader->draft->node[n].name, name) == 0) {
-			return &reader->draft->node[n];
-		}
-	}
-	return NULL;
+	vrms_draft_add_domain(node, "group", group);
+	return 0;
 }
 
 static bool is_any_of(const char *text, const char *const *words)
@@ -170,71 +132,61 @@ static bool is_any_of(const char *text, const char *const *words)
 }
 
 /* Where the instance's disks allow it to run: its two nodes, or those of its group. */
-static int add_disk_rule(struct vrms_ganeti *reader, const char *vm, const char *disks,
-			 const char *primary, const char *secondary)
+static void add_disk_rule(const struct vrms_ganeti *reader, const struct vrms_draft_node *home)
 {
 	struct vrms_draft *draft = reader->draft;
-	struct vrms_draft_rule *rule = vrms_draft_add_rule(draft);
-	const struct vrms_draft_node *home = find_node(reader, primary);
-	int rc = rule == NULL ? -ENOMEM : 0;
+	const char *secondary = reader->field[7];
+	bool is_drbd = strcmp(reader->field[8], "drbd") == 0;
+	struct vrms_draft_rule *rule =
+	    vrms_draft_add_rule(draft, is_drbd ? "drbd disks" : "node group", reader->line,
+				VRMS_RULE_ALLOW);
 
-	if (rc < 0) {
-		return rc;
+	vrms_draft_list_add(&rule->vms, reader->field[0]);
+	if (is_drbd) {
+		vrms_draft_list_add(&rule->nodes, home->name);
+		if (secondary[0] != '\0') {
+			vrms_draft_list_add(&rule->nodes, secondary);
+		}
+		return;
 	}
-	rule->name = strcmp(disks, "drbd") == 0 ? "drbd disks" : "node group";
-	rule->line = reader->line;
-	rule->spec.kind = VRMS_RULE_ALLOW;
-	rc = vrms_draft_list_add(draft, &rule->vms, vm);
-	if (strcmp(disks, "drbd") == 0) {
-		rc = rc < 0 ? rc : vrms_draft_list_add(draft, &rule->nodes, primary);
-		return rc < 0 || secondary[0] == '\0'
-			   ? rc
-			   : vrms_draft_list_add(draft, &rule->nodes, secondary);
-	}
-	for (int n = 0; n < draft->node_count && rc == 0 && home != NULL; n++) {
+	for (int n = 0; n < draft->node_count; n++) {
 		if (strcmp(draft->node[n].value[0], home->value[0]) == 0) {
-			rc = vrms_draft_list_add(draft, &rule->nodes, draft->node[n].name);
+			vrms_draft_list_add(&rule->nodes, draft->node[n].name);
 		}
 	}
-	return rc;
 }
 
 static int check_home(const struct vrms_ganeti *reader, const char *what, const char *node,
 		      struct vrms_error *error)
 {
-	if (find_node(reader, node) == NULL) {
-		vrms_error_set(error, -EINVAL, "vm '%s': unknown %s node '%s'", reader->field[0],
-			       what, node);
-		return fail(reader, -EINVAL, error);
+	if (vrms_draft_find_node(reader->draft, node) == NULL) {
+		return vrms_draft_invalid(reader->draft, reader->line, error,
+					  "vm '%s': unknown %s node '%s'", reader->field[0], what,
+					  node);
 	}
 	return 0;
 }
 
-static int add_instance(struct vrms_ganeti *reader, int64_t memory, int64_t cpus)
+static void add_instance(const struct vrms_ganeti *reader, int64_t memory, int64_t cpus)
 {
 	static const char *const local_disks[] = {"plain", "file", NULL};
 	struct vrms_draft *draft = reader->draft;
-	struct vrms_draft_vm *vm = vrms_draft_add_vm(draft);
-	struct vrms_draft_node *home = find_node(reader, reader->field[6]);
-	const char *disks = reader->field[8];
+	struct vrms_draft_vm *vm = VRMS_APPEND(draft->vm, draft->vm_count);
+	struct vrms_draft_node *home = vrms_draft_find_node(reader->draft, reader->field[6]);
 
-	if (vm == NULL || note(reader, &reader->vm_tags, draft->vm_count - 1,
-			       reader->field_count > 9 ? reader->field[9] : "") < 0) {
-		return -ENOMEM;
-	}
-	vm->name = vrms_draft_keep(draft, reader->field[0]);
+	vm->name = reader->field[0];
+	vm->tags = reader->field_count > 9 ? reader->field[9] : "";
 	vm->host = home->name;
 	vm->line = reader->line;
 	vm->spec.demand[DIM_MEMORY] = memory;
 	vm->spec.demand[DIM_CPU] = cpus;
-	vm->spec.pinned = is_any_of(disks, local_disks);
+	vm->spec.pinned = is_any_of(reader->field[8], local_disks);
 	if (home->state != VRMS_NODE_OFFLINE) {
 		home->other[DIM_MEMORY] -= memory;
 	}
-	return vm->name == NULL ? -ENOMEM
-	       : vm->spec.pinned
-		   ? 0
-		   : add_disk_rule(reader, vm->name, disks, reader->field[6], reader->field[7]);
+	if (!vm->spec.pinned) {
+		add_disk_rule(reader, home);
+	}
 }
 
 static int read_instance(struct vrms_ganeti *reader, struct vrms_error *error)
@@ -250,30 +202,25 @@ static int read_instance(struct vrms_ganeti *reader, struct vrms_error *error)
 	     (rc = check_home(reader, "secondary", reader->field[7], error)) < 0)) {
 		return rc;
 	}
-	if (is_any_of(reader->field[4], down)) {
-		return 0; /* is down on purpose and uses nothing */
+	if (!is_any_of(reader->field[4], down)) { /* one that is down on purpose uses nothing */
+		add_instance(reader, memory, cpus);
 	}
-	rc = add_instance(reader, memory, cpus);
-	return rc < 0 ? vrms_error_set(error, rc, "out of memory") : 0;
+	return 0;
 }
 
 /* Whole thousandths of a ratio such as "4.0". */
 static int read_policy(struct vrms_ganeti *reader, struct vrms_error *error)
 {
-	char *end;
-	double ratio;
 	int rc = need(reader, 5, "policy", error);
 
 	if (rc < 0 || reader->ratio_known) {
 		return rc;
 	}
-	ratio = strtod(reader->field[4], &end);
-	if (end == reader->field[4] || *end != '\0' || !(ratio >= 0.001 && ratio <= 100)) {
-		vrms_error_set(error, -EINVAL, "vcpu ratio '%s': must be 0.001 to 100",
-			       reader->field[4]);
-		return fail(reader, -EINVAL, error);
+	if (!vrms_draft_parse_ratio(reader->field[4], &reader->draft->permille[DIM_CPU])) {
+		return vrms_draft_invalid(reader->draft, reader->line, error,
+					  "vcpu ratio '%s': must be 0.001 to 100",
+					  reader->field[4]);
 	}
-	reader->draft->permille[DIM_CPU] = (int64_t)(ratio * 1000 + 0.5);
 	reader->ratio_known = true;
 	return 0;
 }
@@ -282,7 +229,8 @@ static int read_line(struct vrms_ganeti *reader, enum section section, char *lin
 		     struct vrms_error *error)
 {
 	if (section == TAGS) {
-		return vrms_ganeti_read_tag(reader, line, error);
+		vrms_ganeti_read_tag(reader, line);
+		return 0;
 	}
 	split(reader, line);
 	switch (section) {
@@ -317,9 +265,9 @@ static int read_lines(struct vrms_ganeti *reader, char *text, struct vrms_error 
 		}
 	}
 	if (section < INSTANCES) {
-		vrms_error_set(error, -EINVAL,
-			       "ends before its instances: cut off, or not a cluster state");
-		return fail(reader, -EINVAL, error);
+		return vrms_draft_invalid(
+		    reader->draft, reader->line, error,
+		    "ends before its instances: cut off, or not a cluster state");
 	}
 	return 0;
 }
@@ -336,36 +284,30 @@ static int check_end(const struct vrms_draft *draft, const char *text, struct vr
 	for (const char *at = text; (at = strchr(at, '\n')) != NULL; at++) {
 		line++;
 	}
-	vrms_error_set(error, -EINVAL, "cut off: the line has no end");
-	return vrms_draft_fail(draft, line, -EINVAL, error);
+	return vrms_draft_invalid(draft, line, error, "cut off: the line has no end");
 }
 
 int vrms_import_ganeti(struct vrms_draft *draft, const char *text, struct vrms_error *error)
 {
 	struct vrms_ganeti reader = {.draft = draft};
-	char *copy VRMS_CLEANUP(vrms_freep) = strdup(text);
-	int rc = copy == NULL ? -ENOMEM : vrms_draft_dim(draft, "memory", 0, error);
+	int rc = check_end(draft, text, error);
 
-	if (rc >= 0) {
-		rc = vrms_draft_dim(draft, "cpu", 0, error);
-		draft->permille[DIM_CPU] = DEFAULT_VCPU_PERMILLE;
+	if (rc < 0) {
+		return rc;
 	}
-	rc = rc < 0 ? rc : check_end(draft, text, error);
-	if (rc >= 0) {
-		rc = read_lines(&reader, copy, error);
+	vrms_draft_dim(draft, "memory", 0, NULL);
+	vrms_draft_dim(draft, "cpu", 0, NULL);
+	draft->permille[DIM_CPU] = DEFAULT_VCPU_PERMILLE;
+	rc = read_lines(&reader, vrms_draft_keep(draft, text, strlen(text)), error);
+	free(reader.group);
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc >= 0) {
-		rc = vrms_ganeti_apply_tags(&reader);
-	}
+	vrms_ganeti_apply_tags(&reader);
 	for (int n = 0; n < draft->node_count; n++) {
 		int64_t *other = &draft->node[n].other[DIM_MEMORY];
 
 		*other = *other > 0 ? *other : 0; /* ballooned guests: more is free than adds up */
 	}
-	free(reader.node_tags);
-	free(reader.vm_tags);
-	free(reader.node_group);
-	free(reader.group_name);
-	free(reader.group_uuid);
-	return rc < 0 ? rc : 0;
+	return 0;
 }

@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "common/field.h"
 #include "common/utf8.h"
 #include "placement/io/draft.h"
 
@@ -19,19 +22,21 @@ struct reader {
 	struct vrms_error *error;
 };
 
-static int fail(const struct reader *reader, int rc)
+VRMS_PRINTF(3, 4) static int fail(const struct reader *reader, int rc, const char *format, ...)
 {
+	char text[sizeof(reader->error->text)];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	vrms_error_set(reader->error, rc, "%s", text);
 	if (reader->name != NULL) {
 		vrms_error_wrap(reader->error, rc, "%s '%s'", reader->what, reader->name);
 	} else if (reader->what != NULL) {
 		vrms_error_wrap(reader->error, rc, "%s", reader->what);
 	}
 	return vrms_draft_fail(reader->draft, reader->line, rc, reader->error);
-}
-
-static int out_of_memory(const struct reader *reader)
-{
-	return vrms_error_set(reader->error, -ENOMEM, "%s: out of memory", reader->draft->source);
 }
 
 /* Where the next object with "name": "..." stands, after the last one found; 0: not found.
@@ -63,8 +68,7 @@ static int check_keys(const struct reader *reader, json_t *object, const char *c
 	json_t *value;
 
 	if (!json_is_object(object)) {
-		vrms_error_set(reader->error, -EINVAL, "must be an object");
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "must be an object");
 	}
 	json_object_foreach(object, key, value)
 	{
@@ -74,8 +78,7 @@ static int check_keys(const struct reader *reader, json_t *object, const char *c
 			i++;
 		}
 		if (known[i] == NULL) {
-			vrms_error_set(reader->error, -EINVAL, "unknown key '%s'", key);
-			return fail(reader, -EINVAL);
+			return fail(reader, -EINVAL, "unknown key '%s'", key);
 		}
 	}
 	return 0;
@@ -90,7 +93,7 @@ static const char *keep(const struct reader *reader, json_t *value)
 	while (length > blanks && strchr(" \t", text[length - 1]) != NULL) {
 		length--;
 	}
-	return vrms_draft_keep_part(reader->draft, text + blanks, length - blanks);
+	return vrms_draft_keep(reader->draft, text + blanks, length - blanks);
 }
 
 /* 12, and 12.0 as some programs write it. */
@@ -119,11 +122,10 @@ static int get_text(const struct reader *reader, json_t *object, const char *key
 		return 0;
 	}
 	if (!json_is_string(value)) {
-		vrms_error_set(reader->error, -EINVAL, "%s: must be a text", key);
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "%s: must be a text", key);
 	}
 	*ret = keep(reader, value);
-	return *ret == NULL ? out_of_memory(reader) : 0;
+	return 0;
 }
 
 static int get_whole(const struct reader *reader, json_t *object, const char *key, int64_t *ret)
@@ -134,8 +136,7 @@ static int get_whole(const struct reader *reader, json_t *object, const char *ke
 		return 0;
 	}
 	if (!is_whole(value, ret)) {
-		vrms_error_set(reader->error, -EINVAL, "%s: must be a whole number", key);
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "%s: must be a whole number", key);
 	}
 	return 0;
 }
@@ -148,8 +149,7 @@ static int get_truth(const struct reader *reader, json_t *object, const char *ke
 		return 0;
 	}
 	if (!json_is_boolean(value)) {
-		vrms_error_set(reader->error, -EINVAL, "%s: must be true or false", key);
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "%s: must be true or false", key);
 	}
 	*ret = json_is_true(value);
 	return 0;
@@ -166,26 +166,16 @@ static int get_amounts(const struct reader *reader, json_t *object, const char *
 		return 0;
 	}
 	if (!json_is_object(list)) {
-		vrms_error_set(reader->error, -EINVAL, "%s: must be an object", key);
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "%s: must be an object", key);
 	}
 	json_object_foreach(list, name, value)
 	{
-		int dim = 0;
+		int dim = vrms_draft_find_dim(reader->draft, name);
 
-		while (dim < reader->draft->dim_count &&
-		       strcmp(reader->draft->dim_name[dim], name) != 0) {
-			dim++;
+		if (dim < 0 || !is_whole(value, &amounts[dim])) {
+			return fail(reader, -EINVAL, "%s: '%s': %s", key, name,
+				    dim < 0 ? "unknown dimension" : "must be a whole number");
 		}
-		int64_t amount = 0;
-
-		if (!is_whole(value, &amount) || dim == reader->draft->dim_count) {
-			vrms_error_set(reader->error, -EINVAL, "%s: '%s': %s", key, name,
-				       dim == reader->draft->dim_count ? "unknown dimension"
-								       : "must be a whole number");
-			return fail(reader, -EINVAL);
-		}
-		amounts[dim] = amount;
 		if (ret_given != NULL) {
 			*ret_given |= 1u << dim;
 		}
@@ -203,8 +193,7 @@ static int get_name(struct reader *reader, json_t *object, const char *what, siz
 	reader->line = 0;
 	rc = json_is_object(object) ? get_text(reader, object, "name", &reader->name) : 0;
 	if (rc == 0 && reader->name == NULL) {
-		vrms_error_set(reader->error, -EINVAL, "number %zu has no name", index + 1);
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "number %zu has no name", index + 1);
 	}
 	reader->line = rc == 0 ? line_of_name(reader, reader->name) : 0;
 	return rc;
@@ -214,31 +203,24 @@ static int read_ratio(const struct reader *reader, const json_t *ratio, int64_t 
 {
 	if (!json_is_number(ratio) || !(json_number_value(ratio) >= 0.001) ||
 	    !(json_number_value(ratio) <= 100)) {
-		vrms_error_set(reader->error, -ERANGE, "overcommit: must be 0.001 to 100");
-		return fail(reader, -ERANGE);
+		return fail(reader, -ERANGE, "overcommit: must be 0.001 to 100");
 	}
 	*ret_permille = (int64_t)(json_number_value(ratio) * 1000 + 0.5);
 	return 0;
 }
 
-static int read_dimension(struct reader *reader, json_t *object, size_t index)
+static int read_dimension(const struct reader *reader, json_t *object)
 {
-	static const char *const known[] = {"name", "overcommit", NULL};
 	json_t *ratio = json_object_get(object, "overcommit");
-	int rc = get_name(reader, object, "dimension", index), dim;
+	int index = reader->draft->dim_count;
+	int dim = vrms_draft_dim(reader->draft, reader->name, reader->line, reader->error);
 
-	if (rc < 0 || (rc = check_keys(reader, object, known)) < 0) {
-		return rc;
-	}
-	dim = vrms_draft_dim(reader->draft, reader->name, reader->line, reader->error);
 	if (dim < 0) {
 		return dim;
 	}
-	if ((size_t)dim != index) {
-		vrms_error_set(reader->error, -EINVAL, "declared twice");
-		return fail(reader, -EINVAL);
+	if (dim != index) {
+		return fail(reader, -EINVAL, "declared twice");
 	}
-	reader->draft->permille[dim] = 1000;
 	return ratio == NULL ? 0 : read_ratio(reader, ratio, &reader->draft->permille[dim]);
 }
 
@@ -250,21 +232,14 @@ static int read_overcommit(const struct reader *reader, json_t *ratios,
 	json_t *ratio;
 
 	if (ratios != NULL && !json_is_object(ratios)) {
-		vrms_error_set(reader->error, -EINVAL, "overcommit: must be an object");
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "overcommit: must be an object");
 	}
 	json_object_foreach(ratios, name, ratio)
 	{
-		int dim = 0, rc;
+		int dim = vrms_draft_find_dim(reader->draft, name), rc;
 
-		while (dim < reader->draft->dim_count &&
-		       strcmp(reader->draft->dim_name[dim], name) != 0) {
-			dim++;
-		}
-		if (dim == reader->draft->dim_count) {
-			vrms_error_set(reader->error, -EINVAL, "overcommit: unknown dimension '%s'",
-				       name);
-			return fail(reader, -EINVAL);
+		if (dim < 0) {
+			return fail(reader, -EINVAL, "overcommit: unknown dimension '%s'", name);
 		}
 		rc = read_ratio(reader, ratio, &node->permille[dim]);
 		if (rc < 0) {
@@ -291,12 +266,9 @@ static int read_state(const struct reader *reader, json_t *object, enum vrms_nod
 			return 0;
 		}
 	}
-	if (rc == 0) {
-		vrms_error_set(reader->error, -EINVAL,
-			       "state '%s': must be online, standby, maintenance or offline", text);
-		rc = fail(reader, -EINVAL);
-	}
-	return rc;
+	return rc < 0 ? rc
+		      : fail(reader, -EINVAL,
+			     "state '%s': must be online, standby, maintenance or offline", text);
 }
 
 static int read_domains(const struct reader *reader, json_t *list, struct vrms_draft_node *node)
@@ -305,77 +277,46 @@ static int read_domains(const struct reader *reader, json_t *list, struct vrms_d
 	json_t *value;
 
 	if (list != NULL && !json_is_object(list)) {
-		vrms_error_set(reader->error, -EINVAL, "domains: must be an object");
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "domains: must be an object");
 	}
 	json_object_foreach(list, kind, value)
 	{
 		if (!json_is_string(value) || node->domain_count == VRMS_DOMAIN_MAX) {
-			vrms_error_set(reader->error, -EINVAL,
-				       "domains: '%s': must be a text, and one of at most %d", kind,
-				       VRMS_DOMAIN_MAX);
-			return fail(reader, -EINVAL);
+			return fail(reader, -EINVAL,
+				    "domains: '%s': must be a text, and one of at most %d", kind,
+				    VRMS_DOMAIN_MAX);
 		}
-		node->kind[node->domain_count] = vrms_draft_keep(reader->draft, kind);
-		node->value[node->domain_count] = keep(reader, value);
-		if (node->kind[node->domain_count] == NULL ||
-		    node->value[node->domain_count] == NULL) {
-			return out_of_memory(reader);
-		}
-		node->domain_count++;
+		vrms_draft_add_domain(node, vrms_draft_keep(reader->draft, kind, strlen(kind)),
+				      keep(reader, value));
 	}
 	return 0;
 }
 
-static int read_node(struct reader *reader, json_t *object, size_t index)
+static int read_node(const struct reader *reader, json_t *object)
 {
-	static const char *const known[] = {"name",  "capacity", "other", "overcommit",
-					    "state", "domains",  NULL};
-	struct vrms_draft_node *node;
-	int rc = get_name(reader, object, "node", index);
+	struct vrms_draft_node *node = VRMS_APPEND(reader->draft->node, reader->draft->node_count);
+	int rc;
 
-	if (rc < 0 || (rc = check_keys(reader, object, known)) < 0) {
-		return rc;
-	}
-	node = vrms_draft_add_node(reader->draft);
-	if (node == NULL) {
-		return out_of_memory(reader);
-	}
 	node->name = reader->name;
 	node->line = reader->line;
-	rc = get_amounts(reader, object, "capacity", node->capacity, NULL);
-	if (rc == 0) {
-		rc = get_amounts(reader, object, "other", node->other, NULL);
-	}
-	if (rc == 0) {
-		rc = read_overcommit(reader, json_object_get(object, "overcommit"), node);
-	}
-	if (rc == 0) {
-		rc = read_state(reader, object, &node->state);
-	}
-	return rc < 0 ? rc : read_domains(reader, json_object_get(object, "domains"), node);
-}
-
-static int read_vm(struct reader *reader, json_t *object, size_t index)
-{
-	static const char *const known[] = {"name",           "host",     "demand",
-					    "measured",       "priority", "pinned",
-					    "live_migration", "dirty",    NULL};
-	struct vrms_draft_vm *vm;
-	struct vrms_vm_spec *spec;
-	bool live = true;
-	int rc = get_name(reader, object, "vm", index);
-
-	if (rc < 0 || (rc = check_keys(reader, object, known)) < 0) {
+	if ((rc = get_amounts(reader, object, "capacity", node->capacity, NULL)) < 0 ||
+	    (rc = get_amounts(reader, object, "other", node->other, NULL)) < 0 ||
+	    (rc = read_overcommit(reader, json_object_get(object, "overcommit"), node)) < 0 ||
+	    (rc = read_state(reader, object, &node->state)) < 0) {
 		return rc;
 	}
-	vm = vrms_draft_add_vm(reader->draft);
-	if (vm == NULL) {
-		return out_of_memory(reader);
-	}
+	return read_domains(reader, json_object_get(object, "domains"), node);
+}
+
+static int read_vm(const struct reader *reader, json_t *object)
+{
+	struct vrms_draft_vm *vm = VRMS_APPEND(reader->draft->vm, reader->draft->vm_count);
+	struct vrms_vm_spec *spec = &vm->spec;
+	bool live = true;
+	int rc;
+
 	vm->name = reader->name;
 	vm->line = reader->line;
-	spec = &vm->spec;
 	if ((rc = get_text(reader, object, "host", &vm->host)) < 0 ||
 	    (rc = get_amounts(reader, object, "demand", spec->demand, NULL)) < 0 ||
 	    (rc = get_amounts(reader, object, "measured", spec->measured, &spec->measured_bits)) <
@@ -397,20 +338,14 @@ static int read_names(const struct reader *reader, json_t *object, const char *k
 	size_t i;
 
 	if (names != NULL && !json_is_array(names)) {
-		vrms_error_set(reader->error, -EINVAL, "%s: must be a list of names", key);
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "%s: must be a list of names", key);
 	}
 	json_array_foreach(names, i, value)
 	{
 		if (!json_is_string(value)) {
-			vrms_error_set(reader->error, -EINVAL, "%s: must be a list of names", key);
-			return fail(reader, -EINVAL);
+			return fail(reader, -EINVAL, "%s: must be a list of names", key);
 		}
-		const char *name = keep(reader, value);
-
-		if (name == NULL || vrms_draft_list_add(reader->draft, list, name) < 0) {
-			return out_of_memory(reader);
-		}
+		vrms_draft_list_add(list, keep(reader, value));
 	}
 	return 0;
 }
@@ -431,32 +366,19 @@ static int read_kind(const struct reader *reader, json_t *object, enum vrms_rule
 			return 0;
 		}
 	}
-	if (rc == 0) {
-		vrms_error_set(reader->error, -EINVAL,
-			       "type '%s': must be allow, deny, prefer, together, apart or spread",
-			       text);
-		rc = fail(reader, -EINVAL);
-	}
-	return rc;
+	return rc < 0 ? rc
+		      : fail(reader, -EINVAL,
+			     "type '%s': must be allow, deny, prefer, together, apart or spread",
+			     text);
 }
 
-static int read_rule(struct reader *reader, json_t *object, size_t index)
+static int read_rule(const struct reader *reader, json_t *object)
 {
-	static const char *const known[] = {"name",  "type",  "vms",  "nodes", "domain",
-					    "limit", "score", "soft", NULL};
-	struct vrms_draft_rule *rule;
+	struct vrms_draft_rule *rule =
+	    vrms_draft_add_rule(reader->draft, reader->name, reader->line, VRMS_RULE_ALLOW);
 	int64_t limit = 1;
-	int rc = get_name(reader, object, "rule", index);
+	int rc;
 
-	if (rc < 0 || (rc = check_keys(reader, object, known)) < 0) {
-		return rc;
-	}
-	rule = vrms_draft_add_rule(reader->draft);
-	if (rule == NULL) {
-		return out_of_memory(reader);
-	}
-	rule->name = reader->name;
-	rule->line = reader->line;
 	if ((rc = read_kind(reader, object, &rule->spec.kind)) < 0 ||
 	    (rc = read_names(reader, object, "vms", &rule->vms)) < 0 ||
 	    (rc = read_names(reader, object, "nodes", &rule->nodes)) < 0 ||
@@ -467,30 +389,44 @@ static int read_rule(struct reader *reader, json_t *object, size_t index)
 		return rc;
 	}
 	if (rule->spec.kind == VRMS_RULE_SPREAD && rule->spec.domain == NULL) {
-		vrms_error_set(reader->error, -EINVAL, "spread needs a domain");
-		return fail(reader, -EINVAL);
+		return fail(reader, -EINVAL, "spread needs a domain");
 	}
 	rule->spec.limit = limit < 0 || limit > INT32_MAX ? 0 : (int)limit;
 	return 0;
 }
 
-static int read_list(struct reader *reader, json_t *root, const char *key,
-		     int (*read)(struct reader *, json_t *, size_t))
-{
-	json_t *list = json_object_get(root, key), *value;
-	size_t i;
+static const struct list {
+	const char *key, *what; /* what: one of its objects, in error texts */
+	int (*read)(const struct reader *reader, json_t *object);
+	const char *known[9];
+} lists[] = {
+    {"dimensions", "dimension", read_dimension, {"name", "overcommit"}},
+    {"nodes", "node", read_node, {"name", "capacity", "other", "overcommit", "state", "domains"}},
+    {"vms",
+     "vm",
+     read_vm,
+     {"name", "host", "demand", "measured", "priority", "pinned", "live_migration", "dirty"}},
+    {"rules",
+     "rule",
+     read_rule,
+     {"name", "type", "vms", "nodes", "domain", "limit", "score", "soft"}},
+};
 
-	if (list != NULL && !json_is_array(list)) {
-		vrms_error_set(reader->error, -EINVAL, "%s: must be a list", key);
-		return vrms_draft_fail(reader->draft, 0, -EINVAL, reader->error);
+static int read_list(struct reader *reader, json_t *root, const struct list *list)
+{
+	json_t *objects = json_object_get(root, list->key);
+	int rc;
+
+	if (objects != NULL && !json_is_array(objects)) {
+		return vrms_draft_invalid(reader->draft, 0, reader->error, "%s: must be a list",
+					  list->key);
 	}
 	reader->cursor = reader->text;
 	reader->cursor_line = 1;
-	json_array_foreach(list, i, value)
-	{
-		int rc = read(reader, value, i);
-
-		if (rc < 0) {
+	VRMS_EACH (object, objects) {
+		if ((rc = get_name(reader, object, list->what, object_at)) < 0 ||
+		    (rc = check_keys(reader, object, list->known)) < 0 ||
+		    (rc = list->read(reader, object)) < 0) {
 			return rc;
 		}
 	}
@@ -541,29 +477,23 @@ static int read_root(struct reader *reader, json_t *root)
 		rc = get_whole(reader, root, "version", &version);
 	}
 	if (rc == 0 && version != 1) {
-		vrms_error_set(reader->error, -EINVAL, "version: must be 1");
-		rc = fail(reader, -EINVAL);
+		rc = fail(reader, -EINVAL, "version: must be 1");
 	}
-	if (rc < 0 || (rc = read_list(reader, root, "dimensions", read_dimension)) < 0 ||
-	    (rc = read_list(reader, root, "nodes", read_node)) < 0 ||
-	    (rc = read_list(reader, root, "vms", read_vm)) < 0) {
-		return rc;
+	for (size_t i = 0; i < VRMS_COUNT_OF(lists) && rc == 0; i++) {
+		rc = read_list(reader, root, &lists[i]);
 	}
-	return read_list(reader, root, "rules", read_rule);
+	return rc;
 }
 
 int vrms_import_json(struct vrms_draft *draft, const char *text, struct vrms_error *error)
 {
 	struct reader reader = {.draft = draft, .text = text, .error = error};
 	json_error_t broken;
-	json_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &broken);
-	int rc;
+	json_auto_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &broken);
 
 	if (root == NULL) {
 		name_last_key(&reader, &broken, -EINVAL);
 		return -EINVAL;
 	}
-	rc = read_root(&reader, root);
-	json_decref(root);
-	return rc;
+	return read_root(&reader, root);
 }

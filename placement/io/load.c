@@ -20,17 +20,17 @@ static json_int_t mean_of(json_t *numbers)
 	return count > 0 ? sum / count : 0;
 }
 
-int vrms_draft_add_load(struct vrms_draft *draft, const json_t *load, struct vrms_error *error)
+void vrms_draft_add_load(struct vrms_draft *draft, const json_t *load)
 {
 	json_t *processors = json_object_get(load, "processors"),
 	       *vms = json_object_get(load, "vms");
 	json_int_t usual_host = mean_of(processors), usual_vm = mean_of(vms);
-	int dim = vrms_draft_dim(draft, VRMS_DIM_LOAD, 0, error), unknown = 0;
+	int dim = vrms_draft_dim(draft, VRMS_DIM_LOAD, 0, NULL), unknown = 0;
 
 	if (dim < 0) {
 		vrms_draft_note(draft, 0, "the measured load: there are %d sizes already",
 				VRMS_DIM_MAX);
-		return 0;
+		return;
 	}
 	for (int n = 0; n < draft->node_count; n++) {
 		struct vrms_draft_node *node = &draft->node[n];
@@ -55,5 +55,4 @@ int vrms_draft_add_load(struct vrms_draft *draft, const json_t *load, struct vrm
 		    "the load of %d VMs is not measured: each counts as the mean of the others",
 		    unknown);
 	}
-	return 0;
 }
