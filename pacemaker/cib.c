@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "common/parse.h"
@@ -21,22 +22,23 @@ bool vrms_cib_is_true(const char *text, bool fallback)
 int vrms_cib_score_parse(const char *text, int64_t *ret_score, struct vrms_error *error)
 {
 	int64_t score;
-	int rc = 0;
 
 	if (strcasecmp(text, "INFINITY") == 0 || strcasecmp(text, "+INFINITY") == 0) {
 		score = VRMS_CIB_INFINITY;
 	} else if (strcasecmp(text, "-INFINITY") == 0) {
 		score = -VRMS_CIB_INFINITY;
-	} else {
-		rc = vrms_int_parse(text, INT64_MIN, INT64_MAX, &score, error);
-	}
-	if (rc < 0) {
+	} else if (vrms_int_parse(text, INT64_MIN, INT64_MAX, &score, error) < 0) {
 		return -EINVAL;
 	}
-	*ret_score = score > VRMS_CIB_INFINITY    ? VRMS_CIB_INFINITY
-		     : score < -VRMS_CIB_INFINITY ? -VRMS_CIB_INFINITY
-						  : score;
+	*ret_score = MAX(-VRMS_CIB_INFINITY, MIN(score, VRMS_CIB_INFINITY));
 	return 0;
+}
+
+int64_t vrms_cib_score_or(const char *text, int64_t fallback)
+{
+	int64_t score;
+
+	return text == NULL || vrms_cib_score_parse(text, &score, NULL) < 0 ? fallback : score;
 }
 
 const xmlNode *vrms_cib_root(const struct vrms_cib *cib)
@@ -52,12 +54,8 @@ const xmlNode *vrms_cib_section(const struct vrms_cib *cib, const char *name)
 
 const char *vrms_cib_property(const struct vrms_cib *cib, const char *name)
 {
-	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
-	const xmlNode *const config[2] = {vrms_cib_section(cib, "crm_config"), NULL};
-
-	return vrms_xml_get(vrms_cib_pair(cib, config, "cluster_property_set", name, nothing,
-					  "cib-bootstrap-options"),
-			    "value");
+	return vrms_cib_value(cib, vrms_cib_section(cib, "crm_config"), "cluster_property_set",
+			      name);
 }
 
 /* Source: unpack_config() in lib/pengine/unpack.c. */
@@ -92,16 +90,14 @@ static int add_named(const xmlNode *section, const char *name, struct vrms_names
 {
 	int count = 0;
 
-	for (const xmlNode *at = vrms_xml_child(section, name); at != NULL;
-	     at = vrms_xml_next(at, name)) {
+	VRMS_XML_FOR_EACH (at, section, name) {
 		count++;
 	}
 	*ret_elements = calloc((size_t)count + 1, sizeof(const xmlNode *));
 	if (*ret_elements == NULL || vrms_names_init(ids, count) < 0) {
 		return -ENOMEM;
 	}
-	for (const xmlNode *at = vrms_xml_child(section, name); at != NULL;
-	     at = vrms_xml_next(at, name)) {
+	VRMS_XML_FOR_EACH (at, section, name) {
 		const char *id = vrms_xml_get(at, "id");
 
 		if (id != NULL && vrms_names_find(ids, id) < 0) {
@@ -113,11 +109,9 @@ static int add_named(const xmlNode *section, const char *name, struct vrms_names
 
 static int fill(struct vrms_cib *cib, struct vrms_error *error)
 {
-	int rc;
-
-	if (cib->root != NULL && vrms_xml_is_named(cib->root, "configuration")) {
+	if (vrms_xml_is_named(cib->root, "configuration")) {
 		cib->configuration = cib->root;
-	} else if (cib->root != NULL && vrms_xml_is_named(cib->root, "cib")) {
+	} else if (vrms_xml_is_named(cib->root, "cib")) {
 		cib->configuration = vrms_xml_child(cib->root, "configuration");
 	}
 	if (cib->configuration == NULL) {
@@ -130,10 +124,13 @@ static int fill(struct vrms_cib *cib, struct vrms_error *error)
 	cib->defaults = vrms_cib_section(cib, "rsc_defaults");
 	cib->now = time_of(cib->root);
 	cib->is_maintenance = vrms_cib_is_true(vrms_cib_property(cib, "maintenance-mode"), false);
-	rc = add_named(cib->resources, "template", &cib->templates, &cib->template);
-	rc = rc < 0 ? rc : add_named(vrms_cib_section(cib, "tags"), "tag", &cib->tags, &cib->tag);
-	rc = rc < 0 ? rc : vrms_cib_add_resources(cib);
-	rc = rc < 0 ? rc : vrms_cib_add_nodes(cib, error);
+	if (add_named(cib->resources, "template", &cib->templates, &cib->template) < 0 ||
+	    add_named(vrms_cib_section(cib, "tags"), "tag", &cib->tags, &cib->tag) < 0 ||
+	    vrms_cib_add_resources(cib) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	int rc = vrms_cib_add_nodes(cib, error);
+
 	return rc == -ENOMEM ? vrms_error_set(error, rc, "out of memory") : rc;
 }
 

@@ -151,10 +151,10 @@ bool vrms_cib_is_stopped(const struct vrms_cib *cib, int resource);
 
 /* Each utilization attribute of a resource, its template among them, or of a node. */
 typedef int vrms_cib_take_pair(void *context, const char *name, const char *value, int line);
-VRMS_MUST_CHECK int vrms_cib_resource_sizes(const struct vrms_cib *cib, int resource,
-					    vrms_cib_take_pair *take, void *context);
-VRMS_MUST_CHECK int vrms_cib_node_sizes(const struct vrms_cib *cib, int node,
-					vrms_cib_take_pair *take, void *context);
+int vrms_cib_resource_sizes(const struct vrms_cib *cib, int resource, vrms_cib_take_pair *take,
+			    void *context);
+int vrms_cib_node_sizes(const struct vrms_cib *cib, int node, vrms_cib_take_pair *take,
+			void *context);
 
 /* An operation of a primitive, such as "stop": its own, its template's, the defaults'.
  * "monitor" is the enabled, recurring one of the running resource. */

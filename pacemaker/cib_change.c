@@ -116,51 +116,42 @@ int vrms_cib_fetch(char **ret_text, struct vrms_error *error)
 /* A file in memory that a child can open by the name put into path: a CIB holds secrets, and
  * nothing is left over when we are killed.
  */
-static int copy_to_memfd(const char *text, int *ret_fd, char path[32], struct vrms_error *error)
+static int copy_to_memfd(const char *text, char path[32])
 {
 	int fd = memfd_create("cib", 0);
 
-	for (size_t left = strlen(text); fd >= 0 && left > 0;) {
-		ssize_t put = write(fd, text, left);
+	if (fd < 0 || dprintf(fd, "%s", text) < 0) {
+		int rc = -errno;
 
-		if (put < 0) {
-			int rc = -errno;
-
-			close(fd);
-			return vrms_error_errno(error, rc, "copy of the CIB");
-		}
-		text += put;
-		left -= (size_t)put;
+		vrms_closep(&fd);
+		return rc;
 	}
-	if (fd < 0) {
-		return vrms_error_errno(error, -errno, "copy of the CIB");
-	}
-	*ret_fd = fd;
 	snprintf(path, 32, "/proc/self/fd/%d", fd);
-	return 0;
+	return fd;
 }
 
 int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int old_fd VRMS_CLEANUP(vrms_closep) = -1, new_fd VRMS_CLEANUP(vrms_closep) = -1;
 	char old_path[32], new_path[32];
-	int rc = copy_to_memfd(before, &old_fd, old_path, error);
+	const char *const argv[] = {"crm_diff", "-o", old_path, "-n", new_path, "-c", NULL};
+	int old_fd VRMS_CLEANUP(vrms_closep) = copy_to_memfd(before, old_path);
+	int new_fd VRMS_CLEANUP(vrms_closep) = copy_to_memfd(after, new_path);
 
-	rc = rc < 0 ? rc : copy_to_memfd(after, &new_fd, new_path, error);
-	if (rc == 0) {
-		rc = run_program((const char *const[]){"crm_diff", "-o", old_path, "-n", new_path,
-						       "-c", NULL},
-				 NULL, &result, error);
+	if (old_fd < 0 || new_fd < 0) {
+		return vrms_error_errno(error, old_fd < 0 ? old_fd : new_fd, "copy of the CIB");
 	}
-	if (rc == 0 && result.exit_code != DIFFERS) {
-		rc = vrms_error_set(error, -EIO, "crm_diff: exit code %d %s", result.exit_code,
-				    last_error_line(&result));
+	int rc = run_program(argv, NULL, &result, error);
+
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0) {
-		*ret_patch = VRMS_TAKE(result.output);
+	if (result.exit_code != DIFFERS) {
+		return vrms_error_set(error, -EIO, "crm_diff: exit code %d %s", result.exit_code,
+				      last_error_line(&result));
 	}
-	return rc;
+	*ret_patch = VRMS_TAKE(result.output);
+	return 0;
 }
 
 static int send_patch(const char *patch, struct vrms_error *error)
@@ -195,7 +186,10 @@ int vrms_cib_change(const char *before, const char *after, struct vrms_error *er
 	char *patch VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = check_quorum(before, error);
 
-	rc = rc < 0 ? rc : vrms_cib_diff(before, after, &patch, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_diff(before, after, &patch, error);
 	return rc < 0 ? rc : send_patch(patch, error);
 }
 

@@ -19,13 +19,13 @@ struct vrms_cib {
 	bool is_maintenance;
 
 	struct vrms_cib_resource *resource;
-	int resource_count, resource_room;
+	int resource_count;
 	struct vrms_names resource_ids;
 	int *resource_of; /* [resource_ids] */
 
 	struct vrms_cib_node *node;
 	bool *is_node_read; /* [node] is_online and so on are known */
-	int node_count, node_room;
+	int node_count;
 	const xmlNode *next_state; /* where the next node's is likely to be */
 
 	const xmlNode **history; /* [node][resource] <lrm_resource> */
@@ -46,16 +46,24 @@ struct vrms_cib_scope {
 
 /* cib_pairs.c: the <nvpair> that counts, of the sets of that kind inside the elements; the second
  * one is a template or NULL.  first: id of a set that counts before all others, or NULL. */
-const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *const elements[2],
-			     const char *sets, const char *name, struct vrms_cib_scope scope,
-			     const char *first);
+const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *element,
+			     const xmlNode *template, const char *sets, const char *name,
+			     struct vrms_cib_scope scope);
+
+/* The value of that pair for an element without a template, in a scope without a node or a
+ * resource. */
+const char *vrms_cib_value(const struct vrms_cib *cib, const xmlNode *element, const char *sets,
+			   const char *name);
+
+/* cib.c: reads a score, and returns the fallback for NULL and for a text that is none. */
+int64_t vrms_cib_score_or(const char *text, int64_t fallback);
 
 /* The element that an id-ref means; itself when it has none; NULL: there is no such. */
 const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *element);
 
 /* cib_rules.c: as vrms_cib_rule_holds(), in a scope. */
-VRMS_MUST_CHECK int vrms_cib_rule_check(const struct vrms_cib *cib, const xmlNode *rule,
-					struct vrms_cib_scope scope, bool *ret_holds);
+bool vrms_cib_rule_holds_in(const struct vrms_cib *cib, const xmlNode *rule,
+			    struct vrms_cib_scope scope);
 
 /* cib_ops.c: is it what an <op_expression> means? */
 bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression);

@@ -58,7 +58,10 @@ xmlNode *vrms_cib_edit_add(xmlNode *parent, const char *name, const char *id);
 xmlNode *vrms_cib_edit_section(struct vrms_cib_edit *edit, const char *name, const char *before);
 
 /* The first nvpair of that name in one set, or NULL.  The set may be NULL. */
-xmlNode *vrms_cib_nvpair(const xmlNode *set, const char *name);
+static inline xmlNode *vrms_cib_nvpair(const xmlNode *set, const char *name)
+{
+	return vrms_xml_find(set, "nvpair", "name", name);
+}
 
 /* Gives the set's nvpair of that name the value, and returns whether that has changed anything.  A
  * missing nvpair is added with the id, or with "SET-NAME" when id is NULL. */
@@ -72,9 +75,5 @@ char *vrms_cib_edit_text_of(xmlNode *parent, const char *prefix);
 
 /* Takes them out; returns how many there were. */
 int vrms_cib_edit_remove(xmlNode *parent, const char *prefix);
-
-/* Adds a set with one pair. */
-void vrms_cib_edit_add_pair(xmlNode *parent, const char *sets, const char *id, const char *name,
-			    const char *value);
 
 #endif

@@ -13,10 +13,7 @@ struct scores {
 
 static int64_t property(const struct vrms_cib *cib, const char *name, int64_t fallback)
 {
-	const char *text = vrms_cib_property(cib, name);
-	int64_t score;
-
-	return text == NULL || vrms_cib_score_parse(text, &score, NULL) < 0 ? fallback : score;
+	return vrms_cib_score_or(vrms_cib_property(cib, name), fallback);
 }
 
 static struct scores scores_of(const struct vrms_cib *cib, const char *strategy)
@@ -39,12 +36,10 @@ static struct scores scores_of(const struct vrms_cib *cib, const char *strategy)
 /* What the health attributes of an element's sets add up to. */
 static int64_t sum(const xmlNode *element, const struct scores *scores)
 {
-	int64_t total = 0, score;
+	int64_t total = 0;
 
-	for (const xmlNode *set = vrms_xml_child(element, "instance_attributes"); set != NULL;
-	     set = vrms_xml_next(set, "instance_attributes")) {
-		for (const xmlNode *pair = vrms_xml_child(set, "nvpair"); pair != NULL;
-		     pair = vrms_xml_next(pair, "nvpair")) {
+	VRMS_XML_FOR_EACH (set, element, "instance_attributes") {
+		VRMS_XML_FOR_EACH (pair, set, "nvpair") {
 			const char *name = vrms_xml_get(pair, "name");
 			const char *value = vrms_xml_get(pair, "value");
 
@@ -57,8 +52,8 @@ static int64_t sum(const xmlNode *element, const struct scores *scores)
 				total += scores->yellow;
 			} else if (strcasecmp(value, "green") == 0) {
 				total += scores->green;
-			} else if (vrms_cib_score_parse(value, &score, NULL) == 0) {
-				total += score;
+			} else {
+				total += vrms_cib_score_or(value, 0);
 			}
 		}
 	}

@@ -25,8 +25,7 @@ static bool is_named(const xmlNode *set, const char *prefix, const char *resourc
 
 static bool is_host_fenced(const struct vrms_cib *cib, const xmlNode *hold)
 {
-	for (const xmlNode *pair = vrms_xml_child(hold, "nvpair"); pair != NULL;
-	     pair = vrms_xml_next(pair, "nvpair")) {
+	VRMS_XML_FOR_EACH (pair, hold, "nvpair") {
 		if (vrms_xml_has(pair, "name", VRMS_CIB_HOLD_HOST)) {
 			int node = vrms_cib_find_node(cib, vrms_xml_get(pair, "value"));
 
@@ -54,8 +53,7 @@ bool vrms_cib_hold_find(const struct vrms_cib *cib, int resource,
 	bool is_found = false;
 
 	ret_stale[0] = '\0';
-	for (const xmlNode *set = vrms_xml_child(vm->element, "meta_attributes"); set != NULL;
-	     set = vrms_xml_next(set, "meta_attributes")) {
+	VRMS_XML_FOR_EACH (set, vm->element, "meta_attributes") {
 		const xmlNode *rule = vrms_xml_child(set, "rule");
 		const char *end = vrms_xml_get(vrms_xml_child(rule, "date_expression"), "end");
 

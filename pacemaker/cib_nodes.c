@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/array.h"
 #include "common/parse.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
@@ -18,16 +19,8 @@ static int add_node(struct vrms_cib *cib, const struct vrms_cib_node *node)
 	if (cib->node_count == NODES_MAX) {
 		return -EFBIG;
 	}
-	if (cib->node_count == cib->node_room) {
-		int room = cib->node_count == 0 ? 16 : 2 * cib->node_count;
-		struct vrms_cib_node *more =
-		    reallocarray(cib->node, (size_t)room, sizeof(*cib->node));
-
-		if (more == NULL) {
-			return -ENOMEM;
-		}
-		cib->node = more;
-		cib->node_room = room;
+	if (VRMS_TRY_RESERVE(cib->node, cib->node_count + 1) < 0) {
+		return -ENOMEM;
 	}
 	cib->node[cib->node_count++] = *node;
 	return 0;
@@ -62,17 +55,14 @@ static bool is_connection(const struct vrms_cib_resource *resource)
 /* The name of the node that the resource makes, or NULL. */
 static const char *remote_node_of(const struct vrms_cib *cib, int resource)
 {
-	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
 	const struct vrms_cib_resource *of = &cib->resource[resource];
-	const xmlNode *const own[2] = {of->element, NULL};
 
 	if (of->kind != VRMS_CIB_PRIMITIVE) {
 		return NULL;
 	}
-	return is_connection(of) ? of->id
-				 : vrms_xml_get(vrms_cib_pair(cib, own, "meta_attributes",
-							      "remote-node", nothing, NULL),
-						"value");
+	return is_connection(of)
+		   ? of->id
+		   : vrms_cib_value(cib, of->element, "meta_attributes", "remote-node");
 }
 
 static int add_remote_node(struct vrms_cib *cib, int resource, const char *name)
@@ -151,20 +141,18 @@ int vrms_cib_add_nodes(struct vrms_cib *cib, struct vrms_error *error)
 		return vrms_error_set(error, -EINVAL, "%s: more than %d nodes", cib->source,
 				      NODES_MAX);
 	}
-	if (rc == 0) {
-		size_t count = (size_t)cib->node_count + 1;
-
-		cib->is_node_read = calloc(count, sizeof(bool));
-		cib->is_history_read = calloc(count, sizeof(bool));
-		/* Large, and touched for the nodes only that are asked about. */
-		cib->history =
-		    calloc(count * ((size_t)cib->resource_count + 1), sizeof(const xmlNode *));
-		rc = cib->is_node_read == NULL || cib->is_history_read == NULL ||
-			     cib->history == NULL
-			 ? -ENOMEM
-			 : 0;
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	size_t count = (size_t)cib->node_count + 1;
+
+	cib->is_node_read = calloc(count, sizeof(bool));
+	cib->is_history_read = calloc(count, sizeof(bool));
+	/* Large, and touched for the nodes only that are asked about. */
+	cib->history = calloc(count * ((size_t)cib->resource_count + 1), sizeof(const xmlNode *));
+	return cib->is_node_read == NULL || cib->is_history_read == NULL || cib->history == NULL
+		   ? -ENOMEM
+		   : 0;
 }
 
 int vrms_cib_node_count(const struct vrms_cib *cib)
@@ -196,10 +184,15 @@ int vrms_cib_controller(const struct vrms_cib *cib)
 
 /* ---- how it is */
 
+static const xmlNode *first_state(const struct vrms_cib *cib)
+{
+	return vrms_xml_child(vrms_xml_child(cib->root, "status"), "node_state");
+}
+
 /* Nodes and their states stand in the same order, nearly always. */
 static const xmlNode *find_state(struct vrms_cib *cib, const struct vrms_cib_node *node)
 {
-	const xmlNode *first = vrms_xml_child(vrms_xml_child(cib->root, "status"), "node_state");
+	const xmlNode *first = first_state(cib);
 	const xmlNode *begin = cib->next_state != NULL ? cib->next_state : first;
 
 	for (const xmlNode *at = begin; at != NULL;) {
@@ -239,9 +232,9 @@ bool vrms_cib_state_is_online(const xmlNode *state)
 	       (vrms_cib_state_is_remote(state) || is_up(vrms_xml_get(state, "crmd")));
 }
 
-static bool is_one_of(const char *text, const char *one, const char *other)
+static bool has_word(const xmlNode *state, const char *attribute, const char *word)
 {
-	return text != NULL && (strcasecmp(text, one) == 0 || strcasecmp(text, other) == 0);
+	return strcasecmp(vrms_xml_get(state, attribute) ?: "", word) == 0;
 }
 
 static void read_member(const struct vrms_cib *cib, struct vrms_cib_node *node)
@@ -250,23 +243,21 @@ static void read_member(const struct vrms_cib *cib, struct vrms_cib_node *node)
 
 	if (node->state == NULL) {
 		/* A configuration without a status: all are meant to be there. */
-		node->is_online =
-		    vrms_xml_child(vrms_xml_child(cib->root, "status"), "node_state") == NULL;
+		node->is_online = first_state(cib) == NULL;
 		return;
 	}
 	node->is_online =
 	    (in_ring == NULL || is_up(in_ring)) && is_up(vrms_xml_get(node->state, "crmd"));
 	/* Has come, and is not ready for resources. */
-	node->is_standby = is_one_of(vrms_xml_get(node->state, "join"), "pending", "down") ||
-			   is_one_of(vrms_xml_get(node->state, "expected"), "down", "down");
+	node->is_standby = has_word(node->state, "join", "pending") ||
+			   has_word(node->state, "join", "down") ||
+			   has_word(node->state, "expected", "down");
 }
 
 /* A remote host or a guest is there while the resource that makes it runs. */
 static void read_remote(const struct vrms_cib *cib, struct vrms_cib_node *node)
 {
-	bool has_status = vrms_xml_child(vrms_xml_child(cib->root, "status"), "node_state") != NULL;
-
-	node->is_online = !has_status || vrms_cib_host(cib, node->resource) >= 0 ||
+	node->is_online = first_state(cib) == NULL || vrms_cib_host(cib, node->resource) >= 0 ||
 			  (cib->resource[node->resource].kind == VRMS_CIB_BUNDLE &&
 			   is_up(vrms_xml_get(node->state, "in_ccm")));
 	node->is_maintenance = node->kind == VRMS_CIB_NODE_REMOTE &&
@@ -276,7 +267,7 @@ static void read_remote(const struct vrms_cib *cib, struct vrms_cib_node *node)
 static void read_node(struct vrms_cib *cib, int number)
 {
 	struct vrms_cib_node *node = &cib->node[number];
-	const char *leaving;
+	const char *standby, *leaving;
 
 	cib->is_node_read[number] = true;
 	node->state = find_state(cib, node);
@@ -286,10 +277,8 @@ static void read_node(struct vrms_cib *cib, int number)
 		read_remote(cib, node);
 	}
 	/* "standby" may also be a lifetime such as "reboot"; any that is not false counts. */
-	node->is_standby =
-	    node->is_standby ||
-	    vrms_cib_is_true(vrms_cib_node_attribute(cib, number, "standby"),
-			     vrms_cib_node_attribute(cib, number, "standby") != NULL);
+	standby = vrms_cib_node_attribute(cib, number, "standby");
+	node->is_standby = node->is_standby || vrms_cib_is_true(standby, standby != NULL);
 	node->is_maintenance =
 	    node->is_maintenance || cib->is_maintenance ||
 	    vrms_cib_is_true(vrms_cib_node_attribute(cib, number, "maintenance"), false);
@@ -309,11 +298,8 @@ const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node)
 const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const char *name)
 {
 	static const char *const kinds[] = {"cluster", "remote", "container"};
-	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
-	const xmlNode *const transient[2] = {vrms_xml_child(of->state, "transient_attributes"),
-					     NULL};
-	const xmlNode *const permanent[2] = {of->element, NULL}, *pair;
+	const xmlNode *transient = vrms_xml_child(of->state, "transient_attributes");
 
 	if (strcmp(name, "#uname") == 0) {
 		return of->name;
@@ -327,9 +313,10 @@ const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const 
 	if (strcmp(name, "#cluster-name") == 0) {
 		return vrms_cib_property(cib, "cluster-name");
 	}
-	pair = vrms_cib_pair(cib, transient, "instance_attributes", name, nothing, NULL);
-	if (pair == NULL) {
-		pair = vrms_cib_pair(cib, permanent, "instance_attributes", name, nothing, NULL);
-	}
-	return vrms_xml_get(pair, "value");
+	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
+	const char *sets = "instance_attributes";
+
+	return vrms_xml_get(vrms_cib_pair(cib, transient, NULL, sets, name, nothing)
+				?: vrms_cib_pair(cib, of->element, NULL, sets, name, nothing),
+			    "value");
 }

@@ -37,8 +37,7 @@ static const xmlNode *operations_of(const struct vrms_cib *cib, const xmlNode *e
 
 static const xmlNode *find_op(const struct vrms_cib *cib, const xmlNode *element, const char *name)
 {
-	for (const xmlNode *op = vrms_xml_child(operations_of(cib, element), "op"); op != NULL;
-	     op = vrms_xml_next(op, "op")) {
+	VRMS_XML_FOR_EACH (op, operations_of(cib, element), "op") {
 		if (vrms_xml_has(op, "name", name) && !vrms_xml_has(op, "role", "Stopped") &&
 		    vrms_cib_is_true(vrms_xml_get(op, "enabled"), true) &&
 		    (ms_of(vrms_xml_get(op, "interval")) > 0) == (strcmp(name, "monitor") == 0)) {
@@ -54,16 +53,14 @@ struct vrms_cib_op vrms_cib_op(const struct vrms_cib *cib, int resource, const c
 	struct vrms_cib_op op = {.name = name, .element = find_op(cib, of->element, name)};
 	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false, &op};
 
-	if (op.element == NULL) {
-		op.element = find_op(cib, of->template, name);
-	}
-	const xmlNode *const places[2][2] = {{op.element}, {vrms_cib_section(cib, "op_defaults")}};
+	op.element = op.element ?: find_op(cib, of->template, name);
+	const xmlNode *const places[] = {op.element, vrms_cib_section(cib, "op_defaults")};
 	const char *timeout = vrms_xml_get(op.element, "timeout");
 
 	op.interval_ms = ms_of(vrms_xml_get(op.element, "interval"));
 	for (size_t i = 0; timeout == NULL && i < VRMS_COUNT_OF(places); i++) {
-		timeout = vrms_xml_get(vrms_cib_pair(cib, places[i], "meta_attributes", "timeout",
-						     scope, NULL),
+		timeout = vrms_xml_get(vrms_cib_pair(cib, places[i], NULL, "meta_attributes",
+						     "timeout", scope),
 				       "value");
 	}
 	op.timeout_ms = ms_of(timeout) > 0 ? ms_of(timeout) : VRMS_CIB_TIMEOUT_MS;

@@ -59,21 +59,17 @@ const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *e
 static bool is_in_effect(const struct vrms_cib *cib, const xmlNode *set,
 			 struct vrms_cib_scope scope)
 {
-	const xmlNode *rule = vrms_xml_child(set, "rule");
-	bool holds = rule == NULL;
-
-	for (; rule != NULL && !holds; rule = vrms_xml_next(rule, "rule")) {
-		if (vrms_cib_rule_check(cib, rule, scope, &holds) < 0) {
-			holds = false;
+	VRMS_XML_FOR_EACH (rule, set, "rule") {
+		if (vrms_cib_rule_holds_in(cib, rule, scope)) {
+			return true;
 		}
 	}
-	return holds;
+	return vrms_xml_child(set, "rule") == NULL;
 }
 
 static const xmlNode *pair_in(const struct vrms_cib *cib, const xmlNode *set, const char *name)
 {
-	for (const xmlNode *at = vrms_xml_child(set, "nvpair"); at != NULL;
-	     at = vrms_xml_next(at, "nvpair")) {
+	VRMS_XML_FOR_EACH (at, set, "nvpair") {
 		const char *called = vrms_xml_get(at, "name"); /* a reference may rename it */
 		const xmlNode *pair;
 
@@ -89,31 +85,28 @@ static const xmlNode *pair_in(const struct vrms_cib *cib, const xmlNode *set, co
 	return NULL;
 }
 
-static int64_t score_of(const xmlNode *set, const char *first)
+static int64_t score_of(const xmlNode *set)
 {
-	const char *text = vrms_xml_get(set, "score");
-	int64_t score;
-
-	if (first != NULL && vrms_xml_has(set, "id", first)) {
+	if (vrms_xml_is_named(set, "cluster_property_set") &&
+	    vrms_xml_has(set, "id", "cib-bootstrap-options")) {
 		return INT64_MAX;
 	}
-	return text == NULL || vrms_cib_score_parse(text, &score, NULL) < 0 ? 0 : score;
+	return vrms_cib_score_or(vrms_xml_get(set, "score"), 0);
 }
 
-const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *const elements[2],
-			     const char *sets, const char *name, struct vrms_cib_scope scope,
-			     const char *first)
+const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *element,
+			     const xmlNode *template, const char *sets, const char *name,
+			     struct vrms_cib_scope scope)
 {
 	const xmlNode *best = NULL;
 	int64_t best_score = INT64_MIN;
 
 	/* A template's sets come before those of what is made from it. */
-	for (int i = 1; i >= 0; i--) {
-		for (const xmlNode *at = vrms_xml_child(elements[i], sets); at != NULL;
-		     at = vrms_xml_next(at, sets)) {
+	for (int i = 0; i < 2; i++) {
+		VRMS_XML_FOR_EACH (at, i == 0 ? template : element, sets) {
 			const xmlNode *set = vrms_cib_resolve_ref(cib, at);
 			const xmlNode *pair = pair_in(cib, set, name);
-			int64_t score = pair == NULL ? 0 : score_of(set, first);
+			int64_t score = pair == NULL ? 0 : score_of(set);
 
 			if (pair != NULL && score >= best_score && is_in_effect(cib, set, scope)) {
 				best = pair;
@@ -124,22 +117,26 @@ const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *const el
 	return best;
 }
 
+const char *vrms_cib_value(const struct vrms_cib *cib, const xmlNode *element, const char *sets,
+			   const char *name)
+{
+	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
+
+	return vrms_xml_get(vrms_cib_pair(cib, element, NULL, sets, name, nothing), "value");
+}
+
 /* ---- resources */
 
 const char *vrms_cib_meta(const struct vrms_cib *cib, int resource, const char *name)
 {
 	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false, NULL};
-	const xmlNode *const defaults[2] = {cib->defaults, NULL}, *pair = NULL;
+	const xmlNode *pair = NULL;
 
 	for (int at = resource; pair == NULL && at >= 0; at = cib->resource[at].parent) {
-		const xmlNode *const own[2] = {cib->resource[at].element,
-					       cib->resource[at].template};
-
-		pair = vrms_cib_pair(cib, own, "meta_attributes", name, scope, NULL);
+		pair = vrms_cib_pair(cib, cib->resource[at].element, cib->resource[at].template,
+				     "meta_attributes", name, scope);
 	}
-	if (pair == NULL) {
-		pair = vrms_cib_pair(cib, defaults, "meta_attributes", name, scope, NULL);
-	}
+	pair = pair ?: vrms_cib_pair(cib, cib->defaults, NULL, "meta_attributes", name, scope);
 	return vrms_xml_get(pair, "value");
 }
 
@@ -147,9 +144,9 @@ const char *vrms_cib_param(const struct vrms_cib *cib, int resource, int node, c
 {
 	const struct vrms_cib_scope scope = {node, resource, false, NULL};
 	const struct vrms_cib_resource *of = &cib->resource[resource];
-	const xmlNode *const own[2] = {of->element, of->template};
 
-	return vrms_xml_get(vrms_cib_pair(cib, own, "instance_attributes", name, scope, NULL),
+	return vrms_xml_get(vrms_cib_pair(cib, of->element, of->template, "instance_attributes",
+					  name, scope),
 			    "value");
 }
 
@@ -162,8 +159,7 @@ static bool is_repeated(const struct vrms_cib *cib, const xmlNode *const element
 			const xmlNode *until, const xmlNode *set)
 {
 	for (int i = 1; i >= 0; i--) {
-		for (const xmlNode *at = vrms_xml_child(elements[i], "utilization"); at != NULL;
-		     at = vrms_xml_next(at, "utilization")) {
+		VRMS_XML_FOR_EACH (at, elements[i], "utilization") {
 			if (at == until) {
 				return false;
 			}
@@ -194,8 +190,8 @@ static int each_size(const struct vrms_cib *cib, const xmlNode *const elements[2
 
 				/* Others of that name in other sets may count instead. */
 				if (name != NULL && value != NULL &&
-				    vrms_cib_pair(cib, elements, "utilization", name, scope,
-						  NULL) == pair) {
+				    vrms_cib_pair(cib, elements[0], elements[1], "utilization",
+						  name, scope) == pair) {
 					rc = take(context, name, value, vrms_xml_line(pair));
 				}
 			}

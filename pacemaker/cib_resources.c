@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/array.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 
@@ -23,51 +24,36 @@ static const xmlNode *template_of(const struct vrms_cib *cib, const xmlNode *ele
 	return index < 0 ? NULL : cib->template[index];
 }
 
-static const char *agent_part(const struct vrms_cib_resource *resource, const char *name)
-{
-	const char *own = vrms_xml_get(resource->element, name);
-
-	return own != NULL ? own : vrms_xml_get(resource->template, name);
-}
-
 /* Returns its number, or -ENOMEM. */
 static int add_resource(struct vrms_cib *cib, const xmlNode *element,
 			enum vrms_cib_resource_kind kind, int parent)
 {
-	struct vrms_cib_resource *resource;
 	int number = cib->resource_count;
+	struct vrms_cib_resource *resource = VRMS_TRY_APPEND(cib->resource, cib->resource_count);
+	const xmlNode *template = template_of(cib, element);
 
-	if (number == cib->resource_room) {
-		int room = number == 0 ? 64 : 2 * number;
-
-		resource = reallocarray(cib->resource, (size_t)room, sizeof(*resource));
-		if (resource == NULL) {
-			return -ENOMEM;
-		}
-		cib->resource = resource;
-		cib->resource_room = room;
+	if (resource == NULL) {
+		return -ENOMEM;
 	}
-	resource = &cib->resource[cib->resource_count++];
 	*resource = (struct vrms_cib_resource){
 	    .id = vrms_xml_get(element, "id"),
 	    .kind = kind,
+	    .class = vrms_xml_get(element, "class") ?: vrms_xml_get(template, "class"),
+	    .provider = vrms_xml_get(element, "provider") ?: vrms_xml_get(template, "provider"),
+	    .type = vrms_xml_get(element, "type") ?: vrms_xml_get(template, "type"),
 	    .element = element,
-	    .template = template_of(cib, element),
+	    .template = template,
 	    .line = vrms_xml_line(element),
 	    .parent = parent,
 	    .top = parent < 0 ? number : cib->resource[parent].top,
 	};
-	resource->class = agent_part(resource, "class");
-	resource->provider = agent_part(resource, "provider");
-	resource->type = agent_part(resource, "type");
 	return number;
 }
 
 /* Groups and clones hold others: never deeper than this, in a CIB that Pacemaker takes. */
 static int add_inside(struct vrms_cib *cib, const xmlNode *around, int parent, int depth)
 {
-	for (const xmlNode *at = around == NULL || depth > 4 ? NULL : around->children; at != NULL;
-	     at = at->next) {
+	VRMS_XML_FOR_EACH (at, depth > 4 ? NULL : around, NULL) {
 		for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
 			int number;
 

@@ -166,10 +166,9 @@ static int check(const struct vrms_cib *cib, const xmlNode *rule, struct vrms_ci
 		return -ENOTSUP;
 	}
 	is_any = vrms_xml_has(rule, "boolean-op", "or");
-	for (const xmlNode *at = rule->children; at != NULL; at = at->next) {
+	VRMS_XML_FOR_EACH (at, rule, NULL) {
 		bool holds = !is_any;
-		int rc =
-		    at->type != XML_ELEMENT_NODE ? 0 : check_part(cib, at, scope, depth, &holds);
+		int rc = check_part(cib, at, scope, depth, &holds);
 
 		if (rc == 0 && holds == is_any) {
 			*ret_holds = is_any; /* whatever the others say */
@@ -181,10 +180,12 @@ static int check(const struct vrms_cib *cib, const xmlNode *rule, struct vrms_ci
 	return is_unknown ? -ENOTSUP : 0;
 }
 
-int vrms_cib_rule_check(const struct vrms_cib *cib, const xmlNode *rule,
-			struct vrms_cib_scope scope, bool *ret_holds)
+bool vrms_cib_rule_holds_in(const struct vrms_cib *cib, const xmlNode *rule,
+			    struct vrms_cib_scope scope)
 {
-	return check(cib, rule, scope, 0, ret_holds);
+	bool holds = false;
+
+	return check(cib, rule, scope, 0, &holds) == 0 && holds;
 }
 
 int vrms_cib_rule_holds(const struct vrms_cib *cib, const xmlNode *rule, int node, bool *ret_holds)
@@ -195,8 +196,6 @@ int vrms_cib_rule_holds(const struct vrms_cib *cib, const xmlNode *rule, int nod
 
 bool vrms_cib_rule_holds_now(const struct vrms_cib *cib, const xmlNode *rule, int node)
 {
-	const struct vrms_cib_scope scope = {node, VRMS_CIB_NONE, false, NULL};
-	bool holds = false;
-
-	return check(cib, rule, scope, 0, &holds) == 0 && holds;
+	return vrms_cib_rule_holds_in(cib, rule,
+				      (struct vrms_cib_scope){node, VRMS_CIB_NONE, false, NULL});
 }

@@ -70,8 +70,7 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 	struct vrms_cib_run run = {.call = -1};
 	bool is_starting = false;
 
-	for (const xmlNode *at = vrms_xml_child(history, "lrm_rsc_op"); at != NULL;
-	     at = vrms_xml_next(at, "lrm_rsc_op")) {
+	VRMS_XML_FOR_EACH (at, history, "lrm_rsc_op") {
 		const char *id = vrms_xml_get(at, "id");
 		const char *operation = vrms_xml_get(at, "operation");
 		long call = number_of(at, "call-id", -1);
@@ -120,8 +119,7 @@ static void read_histories(struct vrms_cib *cib, int node)
 	int next = 0;
 
 	cib->is_history_read[node] = true;
-	for (const xmlNode *at = vrms_xml_child(list, "lrm_resource"); at != NULL;
-	     at = vrms_xml_next(at, "lrm_resource")) {
+	VRMS_XML_FOR_EACH (at, list, "lrm_resource") {
 		const char *id = vrms_xml_get(at, "id");
 		bool is_next = id != NULL && next < cib->resource_count &&
 			       strcmp(cib->resource[next].id, id) == 0;
@@ -226,20 +224,15 @@ int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node)
 {
 	const xmlNode *transient =
 	    vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
-	int64_t sum = 0, score;
+	int64_t sum = 0;
 
-	for (const xmlNode *set = vrms_xml_child(transient, "instance_attributes"); set != NULL;
-	     set = vrms_xml_next(set, "instance_attributes")) {
-		for (const xmlNode *pair = vrms_xml_child(set, "nvpair"); pair != NULL;
-		     pair = vrms_xml_next(pair, "nvpair")) {
+	VRMS_XML_FOR_EACH (set, transient, "instance_attributes") {
+		VRMS_XML_FOR_EACH (pair, set, "nvpair") {
 			const char *name = vrms_xml_get(pair, "name");
-			const char *value = vrms_xml_get(pair, "value");
 
-			if (name != NULL && value != NULL &&
-			    is_count_of(name, cib->resource[resource].id) &&
-			    vrms_cib_score_parse(value, &score, NULL) == 0 &&
+			if (name != NULL && is_count_of(name, cib->resource[resource].id) &&
 			    !has_expired(cib, resource, node, name)) {
-				sum += score;
+				sum += vrms_cib_score_or(vrms_xml_get(pair, "value"), 0);
 			}
 		}
 	}
@@ -248,12 +241,10 @@ int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node)
 
 bool vrms_cib_is_barred(const struct vrms_cib *cib, int resource, int node)
 {
-	int64_t threshold = VRMS_CIB_INFINITY, count = vrms_cib_failures(cib, resource, node);
+	int64_t count = vrms_cib_failures(cib, resource, node);
 	const char *text = count <= 0 ? NULL : vrms_cib_meta(cib, resource, "migration-threshold");
+	int64_t threshold = vrms_cib_score_or(text, VRMS_CIB_INFINITY);
 
-	if (text != NULL && vrms_cib_score_parse(text, &threshold, NULL) < 0) {
-		threshold = VRMS_CIB_INFINITY;
-	}
 	return count > 0 && threshold > 0 && count >= threshold;
 }
 

@@ -13,12 +13,13 @@
 static int crmadmin(const char *option, const char *node, int64_t timeout_ms,
 		    struct vrms_child_result *result, struct vrms_error *error)
 {
-	const char *const argv[] = {"setpriv", "--pdeathsig", "KILL", "crmadmin",
-				    option,    node,          NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = timeout_ms};
+	const char *const argv[] = {"crmadmin", option, node, NULL};
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .timeout_ms = timeout_ms,
+					     .dies_with_parent = true};
 	int rc = vrms_child_run(&spec, result, error);
 
-	if (rc == -ETIMEDOUT) {
+	if (rc == -ETIMEDOUT || rc == -ENOENT) {
 		vrms_error_clear(error);
 		return 0;
 	}

@@ -7,23 +7,20 @@ struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *pla
 {
 	const struct vrms_model *model = planning->model;
 	int count = planning->outcome->move_count;
-	struct vrms_planned_move *moves = calloc((size_t)count + 1, sizeof(*moves));
+	struct vrms_planned_move *moves = vrms_xcalloc((size_t)count, sizeof(*moves));
 
-	for (int i = 0; moves != NULL && i < count; i++) {
+	for (int i = 0; i < count; i++) {
 		const struct vrms_move *move = &planning->outcome->moves[i];
 
 		moves[i] = (struct vrms_planned_move){
-		    .vm = strdup(vrms_model_vm_name(model, move->vm)),
-		    .from = strdup(move->from < 0 ? "" : vrms_model_node_name(model, move->from)),
-		    .to = strdup(move->to < 0 ? "" : vrms_model_node_name(model, move->to)),
+		    .vm = vrms_xstrdup(vrms_model_vm_name(model, move->vm)),
+		    .from =
+			vrms_xstrdup(move->from < 0 ? "" : vrms_model_node_name(model, move->from)),
+		    .to = vrms_xstrdup(move->to < 0 ? "" : vrms_model_node_name(model, move->to)),
 		    .kind = move->kind,
 		    .batch = move->batch,
 		    .is_cold = move->cold,
 		};
-		if (moves[i].vm == NULL || moves[i].from == NULL || moves[i].to == NULL) {
-			vrms_planned_moves_free(moves, count);
-			return NULL;
-		}
 	}
 	return moves;
 }
@@ -190,10 +187,6 @@ int vrms_batch_check_plan(const struct vrms_planning *planning,
 			  const struct vrms_planning_options *options, struct vrms_error *error)
 {
 	struct vrms_planned_move *moves = vrms_planned_moves_new(planning);
-
-	if (moves == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	json_auto_t *online = json_object();
 	const struct vrms_batch all = {.options = options,
 				       .moves = moves,
@@ -233,10 +226,9 @@ int vrms_batch_follow(const struct vrms_batch *batch, int *ret_undone, struct vr
 {
 	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 	struct vrms_vm_move *rows VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)batch->count + 1, sizeof(*rows));
+	    vrms_xcalloc((size_t)batch->count, sizeof(*rows));
 	struct vrms_vm_moves moves = {.rows = rows, .online = batch->online};
-	int rc = rows == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-			      : open_task(batch, &task, error);
+	int rc = open_task(batch, &task, error);
 
 	*ret_undone = 0;
 	if (rc < 0) {

@@ -95,12 +95,8 @@ int vrms_planning_open(struct vrms_planning *planning, const struct vrms_plannin
 	planning->planner = vrms_planner_new(planning->model);
 	planning->outcome = vrms_outcome_new(planning->model);
 	planning->trim = vrms_outcome_new(planning->model);
-	planning->indices = calloc(count, sizeof(*planning->indices));
-	planning->unlisted = calloc(count, sizeof(*planning->unlisted));
-	if (planning->unlisted == NULL || planning->planner == NULL || planning->outcome == NULL ||
-	    planning->trim == NULL || planning->indices == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	planning->indices = vrms_xcalloc(count, sizeof(*planning->indices));
+	planning->unlisted = vrms_xcalloc(count, sizeof(*planning->unlisted));
 	return 0;
 }
 
@@ -117,22 +113,15 @@ int vrms_planning_find(struct vrms_planning *planning, const char *what, const c
 	return 0;
 }
 
-static void choose_losses(const struct vrms_planning *planning, int k, bool next_only,
-			  struct vrms_failover_config *config)
-{
-	vrms_failover_config_default(config, planning->model);
-	config->losses = k >= 2 ? 2 : next_only ? 1 : config->losses;
-}
-
-int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only,
-		       struct vrms_error *error)
+int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only)
 {
 	struct vrms_failover_config config;
 
-	choose_losses(planning, k, next_only, &config);
+	vrms_failover_config_default(&config, planning->model);
+	config.losses = k >= 2 ? 2 : next_only ? 1 : config.losses;
 	vrms_failover_free(planning->lists);
 	planning->lists = vrms_planner_lists(planning->planner, &config);
-	return planning->lists == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
+	return config.losses;
 }
 
 void vrms_planning_note(struct vrms_planning *planning, const char *text)

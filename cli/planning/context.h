@@ -52,7 +52,6 @@ struct vrms_planning {
 	char *after;           /* the CIB with the lists in it; NULL: it has them already */
 	bool *unlisted;        /* [vm] a list would have moved it, so it has none */
 	struct vrms_error why; /* nothing could be written */
-	char uncounted[300];   /* what would stop if Pacemaker counted sizes; "": it counts */
 	struct vrms_survival survival;
 	int *indices; /* nodes or VMs named on the command line */
 };
@@ -79,9 +78,9 @@ VRMS_MUST_CHECK int vrms_planning_find(struct vrms_planning *planning, const cha
 
 /* Lists for the cluster as the desk's planner has it; k: losses they shall be made for, next_only:
  * those of one node and no others.
+ * Returns the number of simultaneous losses that the lists cover.
  */
-VRMS_MUST_CHECK int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only,
-				       struct vrms_error *error);
+int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only);
 
 /* Notes something that the plan does not take into account. */
 void vrms_planning_note(struct vrms_planning *planning, const char *text);

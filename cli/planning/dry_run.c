@@ -4,8 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cli/base/live.h"
+#include "common/alloc.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/controller.h"
 
 int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib, struct vrms_error *error)
 {
@@ -13,17 +14,25 @@ int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib, struct vrm
 	return vrms_scheduler_prepare(cib, &cluster->cib, error);
 }
 
+/* The simulated cluster becomes what the scheduler has made of it. */
+static void adopt(struct vrms_dry_run *cluster, struct vrms_simulation *simulation, bool is_stable)
+{
+	free(cluster->cib);
+	*cluster = (struct vrms_dry_run){VRMS_TAKE(simulation->cib), is_stable};
+}
+
 int vrms_dry_run_settle(struct vrms_dry_run *cluster, struct vrms_error *error)
 {
 	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = cluster->is_stable ? 0
-				    : vrms_scheduler_settle(cluster->cib, NULL, 0,
-							    VRMS_SCHEDULER_MS, &simulation, error);
 
-	if (rc == 0 && !cluster->is_stable) {
-		free(cluster->cib);
-		cluster->cib = VRMS_TAKE(simulation.cib);
-		cluster->is_stable = true;
+	if (cluster->is_stable) {
+		return 0;
+	}
+	int rc =
+	    vrms_scheduler_settle(cluster->cib, NULL, 0, VRMS_SCHEDULER_MS, &simulation, error);
+
+	if (rc == 0) {
+		adopt(cluster, &simulation, true);
 	}
 	return rc;
 }
@@ -37,11 +46,19 @@ void vrms_dry_run_done(struct vrms_dry_run *cluster)
 int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 		       struct vrms_error *error)
 {
-	if (cluster->cib == NULL) {
-		return vrms_live_query(ret_text, error);
+	if (cluster->cib != NULL) {
+		*ret_text = vrms_xstrdup(cluster->cib);
+		return 0;
 	}
-	*ret_text = strdup(cluster->cib);
-	return *ret_text == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
+	struct vrms_error why = {""};
+	int rc = vrms_cib_fetch(ret_text, &why);
+
+	if (rc == -ENOTCONN) {
+		return vrms_error_set(
+		    error, -EIO,
+		    "no live cluster here (%s); a state can be given with --state FILE", why.text);
+	}
+	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : 0;
 }
 
 /* What stops or is interrupted in `rest`, and does not do so anyway. */
@@ -58,7 +75,7 @@ static int check_disruption(const char *before, const struct vrms_simulation *si
 	if (stops <= 0 && restarts <= 0) {
 		return 0;
 	}
-	rc = vrms_scheduler_settle(before, NULL, 0, VRMS_SCHEDULER_MS, &unchanged, error);
+	rc = vrms_scheduler_simulate(before, &unchanged, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -76,14 +93,13 @@ static int check_disruption(const char *before, const struct vrms_simulation *si
 int vrms_dry_run_check(const char *before, const char *after, const struct vrms_model *model,
 		       struct vrms_error *error)
 {
-	char *old VRMS_CLEANUP(vrms_freep) = NULL, *new VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = vrms_scheduler_prepare(before, &old, error);
+	int rc = vrms_scheduler_simulate(after, &simulation, error);
 
-	rc = rc < 0 ? rc : vrms_scheduler_prepare(after, &new, error);
-	rc = rc < 0 ? rc
-		    : vrms_scheduler_settle(new, NULL, 0, VRMS_SCHEDULER_MS, &simulation, error);
-	rc = rc < 0 ? rc : check_disruption(old, &simulation, model, error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, -ECANCELED, "nothing is written");
+	}
+	rc = check_disruption(before, &simulation, model, error);
 	return rc == 0 || rc == -ECANCELED
 		   ? rc
 		   : vrms_error_wrap(error, -ECANCELED, "nothing is written");
@@ -100,11 +116,12 @@ int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before, const 
 		return rc < 0 ? rc : vrms_cib_change(before, after, error);
 	}
 	rc = vrms_scheduler_step(after, VRMS_SCHEDULER_MS, &simulation, error);
-	rc = rc < 0 ? rc : check_disruption(before, &simulation, NULL, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_disruption(before, &simulation, NULL, error);
 	if (rc == 0) {
-		free(cluster->cib);
-		cluster->cib = VRMS_TAKE(simulation.cib);
-		cluster->is_stable = simulation.is_stable;
+		adopt(cluster, &simulation, simulation.is_stable);
 	}
 	return rc;
 }
@@ -113,6 +130,7 @@ int vrms_dry_run_is_idle(struct vrms_dry_run *cluster, const char *controller, b
 			 struct vrms_error *error)
 {
 	*ret_idle = true;
-	return cluster->cib != NULL ? vrms_dry_run_settle(cluster, error)
-				    : vrms_live_is_idle(controller, ret_idle, error);
+	return cluster->cib != NULL
+		   ? vrms_dry_run_settle(cluster, error)
+		   : vrms_controller_is_idle(controller, VRMS_CONTROLLER_ASK_MS, ret_idle, error);
 }

@@ -2,13 +2,11 @@
 #include "cli/planning/lists_write.h"
 
 #include <errno.h>
-#include <stdio.h>
 
-#include "common/clock.h"
 #include "pacemaker/cib_change.h"
 #include "placement/io/cib_write.h"
 
-enum { REWRITES_MAX = 8 };
+enum { REWRITES_MAX = 8, TRY_AGAIN = 1 };
 
 int vrms_proof_has_lists(const struct vrms_planning *planning)
 {
@@ -25,37 +23,41 @@ int vrms_proof_has_lists(const struct vrms_planning *planning)
 
 /* A cluster at rest, and what the same cluster would do anyway. */
 struct comparison {
-	char *before;      /* prepared */
 	int *was;          /* [vm] where it ends up without lists */
 	int *is;           /* [vm] and with them */
 	bool is_simulated; /* was[] is Pacemaker's answer, not just where the VM runs */
 };
 
-static int simulate_without_lists(const struct vrms_planning *planning,
-				  struct comparison *comparison, struct vrms_error *error)
+static int simulate(const char *cib, const struct vrms_model *model, int *where, int *ret_stopped,
+		    struct vrms_error *error)
 {
 	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = vrms_scheduler_settle(comparison->before, NULL, 0, VRMS_SCHEDULER_MS, &simulation,
-				       error);
+	char names[300];
+	int rc = vrms_scheduler_simulate(cib, &simulation, error);
 
 	if (rc == 0) {
-		vrms_simulation_where(&simulation, planning->model, comparison->was);
-		comparison->is_simulated = true;
+		vrms_simulation_where(&simulation, model, where);
+		*ret_stopped = vrms_simulation_stopped(&simulation, names, sizeof(names));
 	}
 	return rc;
 }
 
-static int count_moved(const struct vrms_planning *planning, const struct comparison *comparison)
+static bool is_moved(const struct comparison *comparison, int vm)
 {
-	int moved = 0;
-
-	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		moved += comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm];
-	}
-	return moved;
+	return comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm];
 }
 
-/* Takes the lists of VMs that would move from them; returns how many had one. */
+static bool is_any_moved(const struct vrms_model *model, const struct comparison *comparison)
+{
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		if (is_moved(comparison, vm)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Removes the lists of the VMs that would move, and returns how many of them had one. */
 static int unlist_moved(struct vrms_planning *planning, const struct comparison *comparison)
 {
 	int unlisted = 0;
@@ -64,8 +66,7 @@ static int unlist_moved(struct vrms_planning *planning, const struct comparison 
 		int count;
 
 		vrms_failover_list(planning->lists, vm, &count);
-		if (comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm] &&
-		    count > 0) {
+		if (is_moved(comparison, vm) && count > 0) {
 			vrms_failover_forget(planning->lists, vm);
 			planning->unlisted[vm] = true;
 			unlisted++;
@@ -76,50 +77,42 @@ static int unlist_moved(struct vrms_planning *planning, const struct comparison 
 
 /* Writes the lists as they are now; *ret_done: nothing that runs moves or stops. */
 static int try_to_write(struct vrms_planning *planning, struct comparison *comparison,
-			struct vrms_cib_write_config *config, bool *ret_done,
-			struct vrms_error *error)
+			struct vrms_cib_write_config *config, struct vrms_error *error)
 {
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	char names[300];
-	int stopped, rc;
+	const struct vrms_model *model = planning->model;
+	int stopped, ignored;
 
-	free(planning->after);
-	planning->after = NULL;
-	rc = vrms_cib_write(planning->cib, planning->model, planning->lists, config,
-			    &planning->after, error);
+	free(VRMS_TAKE(planning->after));
+	int rc =
+	    vrms_cib_write(planning->cib, model, planning->lists, config, &planning->after, error);
+
 	if (rc < 0 || planning->after == NULL) {
-		*ret_done = true; /* it says so already */
 		return rc;
 	}
-	rc = vrms_scheduler_prepare(planning->after, &prepared, error);
-	rc = rc < 0
-		 ? rc
-		 : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, &simulation, error);
+	rc = simulate(planning->after, model, comparison->is, &stopped, error);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_simulation_where(&simulation, planning->model, comparison->is);
-	if (count_moved(planning, comparison) > 0 && !comparison->is_simulated) {
-		rc = simulate_without_lists(planning, comparison, error);
+	if (is_any_moved(model, comparison) && !comparison->is_simulated) {
+		rc = simulate(planning->cib, model, comparison->was, &ignored, error);
+		if (rc < 0) {
+			return rc;
+		}
+		comparison->is_simulated = true;
 	}
-	stopped = vrms_simulation_stopped(&simulation, names, sizeof(names));
-	*ret_done = rc == 0 && count_moved(planning, comparison) == 0 &&
-		    (stopped == 0 || comparison->is_simulated);
-	if (rc < 0 || *ret_done) {
-		return rc;
+	if (!is_any_moved(model, comparison) && (stopped == 0 || comparison->is_simulated)) {
+		return 0;
 	}
 	if (stopped > 0 && !config->count_nothing) {
 		config->count_nothing = true;
-		snprintf(planning->uncounted, sizeof(planning->uncounted), "%s", names);
-		return 0;
+		return TRY_AGAIN;
 	}
-	return unlist_moved(planning, comparison) > 0 && vrms_proof_has_lists(planning) > 0
-		   ? 0
-		   : vrms_error_set(
-			 error, -ECANCELED,
-			 "with fail-over lists Pacemaker would move or stop VMs that run; "
-			 "a higher resource-stickiness keeps them where they are");
+	if (unlist_moved(planning, comparison) > 0 && vrms_proof_has_lists(planning) > 0) {
+		return TRY_AGAIN;
+	}
+	return vrms_error_set(error, -ECANCELED,
+			      "with fail-over lists Pacemaker would move or stop VMs that run; "
+			      "a higher resource-stickiness keeps them where they are");
 }
 
 int vrms_proof_write(struct vrms_planning *planning, const struct vrms_planning_options *options,
@@ -129,17 +122,11 @@ int vrms_proof_write(struct vrms_planning *planning, const struct vrms_planning_
 	    .exclusive = options->exclusive || (options->keep && planning->facts.has_exclusive),
 	    .count_nothing = planning->notes.unlimited[0] != '\0',
 	};
-	size_t vms = (size_t)vrms_model_vm_count(planning->model) + 1;
-	char *before VRMS_CLEANUP(vrms_freep) = NULL;
-	int *was VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*was));
-	int *is VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*is));
+	int vms = vrms_model_vm_count(planning->model);
+	int *was VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(*was));
+	int *is VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(*is));
 	struct comparison comparison = {.was = was, .is = is};
-	bool done = false;
-	int rc;
 
-	if (was == NULL || is == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	if (planning->notes.undeclared[0] != '\0') {
 		return vrms_error_set(
 		    error, -EINVAL,
@@ -147,42 +134,48 @@ int vrms_proof_write(struct vrms_planning *planning, const struct vrms_planning_
 		    "--node HOST --utilization --name SIZE --update N\" declares one",
 		    planning->notes.undeclared);
 	}
-	rc = vrms_scheduler_prepare(planning->cib, &before, error);
-	comparison.before = before;
-	for (int vm = 0; vm + 1 < (int)vms; vm++) {
+	for (int vm = 0; vm < vms; vm++) {
 		was[vm] = vrms_model_vm_host(planning->model, vm);
 	}
-	for (int i = 0; rc == 0 && !done && i < REWRITES_MAX; i++) {
-		rc = try_to_write(planning, &comparison, &config, &done, error);
+	for (int i = 0; i < REWRITES_MAX; i++) {
+		int rc = try_to_write(planning, &comparison, &config, error);
+
+		if (rc != TRY_AGAIN) {
+			return rc;
+		}
 	}
-	return rc == 0 && !done
-		   ? vrms_error_set(error, -ECANCELED, "Pacemaker would move VMs that run")
-		   : rc;
+	return vrms_error_set(error, -ECANCELED, "Pacemaker would move VMs that run");
+}
+
+static int refresh_once(const struct vrms_planning_options *options, struct vrms_error *error)
+{
+	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
+	int rc = vrms_planning_open(&planning, options, error);
+
+	if (rc < 0 || !planning.facts.has_lists) {
+		return rc;
+	}
+	vrms_planning_list(&planning, 1, false);
+	if (vrms_proof_has_lists(&planning) == 0) {
+		return 0;
+	}
+	rc = vrms_proof_write(&planning, options, error);
+	return rc < 0 || planning.after == NULL
+		   ? rc
+		   : vrms_cib_change(planning.text, planning.after, error);
 }
 
 int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struct vrms_error *error)
 {
 	struct vrms_planning_options options = *given;
-	int rc = -ESTALE;
+	struct vrms_cib_retry retry = {2 * VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS};
+	int rc;
 
 	options.load = NULL; /* lists go by sizes, as those of "vrms plan" */
 	options.denied = NULL;
 	options.keep = true; /* in the form in which they are there */
-	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_PLANNING_TRIES; tries++) {
-		struct vrms_planning planning = {0};
-
-		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_PLANNING_STALE_MS : 0);
-		rc = vrms_planning_open(&planning, &options, error);
-		if (rc == 0 && planning.facts.has_lists) {
-			rc = vrms_planning_list(&planning, 1, false, error);
-			rc = rc < 0 || !vrms_proof_has_lists(&planning)
-				 ? rc
-				 : vrms_proof_write(&planning, &options, error);
-			if (rc == 0 && planning.after != NULL) {
-				rc = vrms_cib_change(planning.text, planning.after, error);
-			}
-		}
-		vrms_planning_close(&planning);
-	}
+	do {
+		rc = refresh_once(&options, error);
+	} while (vrms_cib_should_retry(&retry, rc));
 	return rc < 0 ? vrms_error_wrap(error, rc, "fail-over lists") : 0;
 }

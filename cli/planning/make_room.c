@@ -4,9 +4,7 @@
 #include <errno.h>
 #include <limits.h>
 
-#include "cli/planning/relocate.h"
-
-enum { REHEARSALS = 4, REHEARSED_MS = 60000 };
+enum { TRIES = 4, BATCH_MS = 60000 };
 
 int vrms_make_room_decide(struct vrms_planning *planning,
 			  const struct vrms_planning_options *options, struct vrms_error *error)
@@ -25,8 +23,16 @@ int vrms_make_room_decide(struct vrms_planning *planning,
 	return 0;
 }
 
+struct vrms_relocation vrms_make_room_relocation(const struct vrms_planning_options *options)
+{
+	return (struct vrms_relocation){.options = options,
+					.decide = vrms_make_room_decide,
+					.moves_max = INT_MAX,
+					.is_recovery = true};
+}
+
 /* Who runs where in a CIB, by the numbers of another model; returns how many run. */
-static int read_where(const char *cib, const struct vrms_model *model, int *where)
+static int read_hosts(const char *cib, const struct vrms_model *model, int *where)
 {
 	struct vrms_model *now VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_error error;
@@ -49,32 +55,30 @@ static int read_where(const char *cib, const struct vrms_model *model, int *wher
 int vrms_make_room_simulate(const char *cib, const struct vrms_model *model, int *where,
 			    json_t *fixed)
 {
+	json_auto_t *stuck = json_incref(fixed) ?: json_object();
 	const struct vrms_planning_options options = {.survive = -1,
-						      .timeout_ms = REHEARSED_MS,
-						      .fixed = fixed};
-	const struct vrms_relocation steer = {.options = &options,
-					      .decide = vrms_make_room_decide,
-					      .moves_max = INT_MAX,
-					      .is_recovery = true};
+						      .timeout_ms = BATCH_MS,
+						      .fixed = stuck};
+	const struct vrms_relocation relocation = vrms_make_room_relocation(&options);
 	size_t vms = (size_t)vrms_model_vm_count(model) + 1;
-	int *old VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*old));
-	int *new VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*new));
-	int before = old == NULL || new == NULL ? -1 : read_where(cib, model, old), moved = 0;
+	int *old VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*old));
+	int *new VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*new));
+	int before = read_hosts(cib, model, old), moved = 0;
 
-	for (int tries = 0; before >= 0 && tries < REHEARSALS; tries++) {
+	for (int tries = 0; before >= 0 && tries < TRIES; tries++) {
 		struct vrms_dry_run cluster VRMS_CLEANUP(vrms_dry_run_done) = {0};
 		struct vrms_error error;
-		size_t known = json_object_size(fixed);
-		int rc = vrms_relocate_simulate(&steer, cib, &cluster, fixed, &error);
+		size_t known = json_object_size(stuck);
+		int rc = vrms_relocate_simulate(&relocation, cib, &cluster, stuck, &error);
 
-		if (rc == 0 && read_where(cluster.cib, model, new) > before) {
+		if (rc == 0 && read_hosts(cluster.cib, model, new) > before) {
 			for (size_t vm = 0; vm + 1 < vms; vm++) {
 				moved += old[vm] >= 0 && new[vm] != old[vm];
 				where[vm] = new[vm];
 			}
 			return moved;
 		}
-		if (rc != -ECANCELED || json_object_size(fixed) == known) {
+		if (rc != -ECANCELED || json_object_size(stuck) == known) {
 			break;
 		}
 	}

@@ -5,13 +5,16 @@
 #ifndef VRMS_CLI_PLANNING_MAKE_ROOM_H
 #define VRMS_CLI_PLANNING_MAKE_ROOM_H
 
-#include "cli/planning/context.h"
+#include "cli/planning/relocate.h"
 
 /* VMs that run nowhere, and survivors that have to move for them; not those that Pacemaker has been
  * seen not to start, whatever room there is.
  */
 int vrms_make_room_decide(struct vrms_planning *planning,
 			  const struct vrms_planning_options *options, struct vrms_error *error);
+
+/* Describes the relocation that carries these decisions out. */
+struct vrms_relocation vrms_make_room_relocation(const struct vrms_planning_options *options);
 
 /* Would live migrations that make room let more VMs run in this cluster, as Pacemaker sees it?
  *

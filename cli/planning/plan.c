@@ -7,7 +7,6 @@
 #include "cli/planning/refresh.h"
 #include "pacemaker/cib_change.h"
 #include "cli/planning/proof.h"
-#include "common/clock.h"
 #include "common/file.h"
 
 enum { PARALLEL = 2, STALE_MS = 200 };
@@ -56,10 +55,7 @@ static int plan(struct vrms_planning *planning, const struct vrms_planning_optio
 	if (planning->cib != NULL &&
 	    (options->fail_count > 0 ||
 	     planning->outcome->move_count + planning->outcome->stopped_count > 0)) {
-		rc = vrms_proof_fail(planning, options, error);
-	}
-	if (rc < 0) {
-		return rc;
+		vrms_proof_fail(planning, options);
 	}
 	*report = (struct vrms_report){.model = planning->model,
 				       .notes = &planning->notes,
@@ -145,13 +141,13 @@ int vrms_command_plan(const struct vrms_call *call, struct vrms_error *error)
 		vrms_planning_options_done(&options);
 		return rc;
 	}
-	for (int tries = 0; rc == 0 || (rc == -ESTALE && tries < VRMS_PLANNING_TRIES); tries++) {
-		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? STALE_MS : 0);
-		vrms_planning_close(&planning);
-		rc = attempt(&planning, &options, &report, error);
-		if (rc == 0) {
-			break;
-		}
+	if (rc == 0) {
+		struct vrms_cib_retry retry = {VRMS_PLANNING_TRIES, STALE_MS};
+
+		do {
+			vrms_planning_close(&planning);
+			rc = attempt(&planning, &options, &report, error);
+		} while (vrms_cib_should_retry(&retry, rc));
 	}
 	if (rc == 0) {
 		rc = vrms_planning_show(&options, &report, error);

@@ -2,14 +2,11 @@
 #include "cli/planning/proof.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "cli/planning/lists_write.h"
 #include "cli/planning/make_room.h"
 #include "cli/planning/unconstrained.h"
-#include "common/clock.h"
-#include "placement/io/cib_write.h"
 
 enum {
 	PATIENCE_MS = 20000, /* of who only looks at a plan, for one question to the scheduler */
@@ -18,7 +15,7 @@ enum {
 };
 
 /* What a question costs, measured: 25 ms to start, 1 ms for 30 pairs of a VM and a host. */
-int64_t vrms_proof_cost_ms(const struct vrms_model *model)
+static int64_t simulation_cost_ms(const struct vrms_model *model)
 {
 	return 2 * (25 + (int64_t)vrms_model_vm_count(model) * vrms_model_node_count(model) / 30);
 }
@@ -26,76 +23,53 @@ int64_t vrms_proof_cost_ms(const struct vrms_model *model)
 /* ---- one loss */
 
 /* The cluster with the lists that "plan --apply" would write, or as it is when it would not. */
-static int prepare_loss(struct vrms_planning *planning, const struct vrms_planning_options *options,
-			char **ret_prepared, struct vrms_error *error)
+static int simulate_loss(struct vrms_planning *planning,
+			 const struct vrms_planning_options *options,
+			 struct vrms_simulation *simulation, struct vrms_error *error)
 {
+	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error ignored;
-	int rc;
 
 	vrms_planner_reset(planning->planner);
-	rc = vrms_planning_list(planning, 1, false, error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_proof_write(planning, options, &ignored);
-	return vrms_scheduler_prepare(rc == 0 && planning->after != NULL ? planning->after
-									 : planning->cib,
-				      ret_prepared, error);
+	vrms_planning_list(planning, 1, false);
+	bool has_lists =
+	    vrms_proof_write(planning, options, &ignored) == 0 && planning->after != NULL;
+	int rc =
+	    vrms_scheduler_prepare(has_lists ? planning->after : planning->cib, &prepared, error);
+
+	return rc < 0 ? rc
+		      : vrms_scheduler_settle(prepared, options->fail, options->fail_count,
+					      VRMS_SCHEDULER_MS, simulation, error);
 }
 
-static int count_down(const struct vrms_planning *planning, const int *where)
-{
-	int down = 0;
-
-	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		down += where[vm] < 0;
-	}
-	return down;
-}
-
-int vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		    struct vrms_error *error)
+void vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_options *options)
 {
 	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	const char **lost VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)options->fail_count + 1, sizeof(*lost));
-	int *where VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)vrms_model_vm_count(planning->model) + 1, sizeof(*where));
-	int planned = planning->outcome->stopped_count, rc;
+	int vms = vrms_model_vm_count(planning->model), down = 0;
+	int *where VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(*where));
+	struct vrms_error error;
 
-	if (lost == NULL || where == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	if (vrms_proof_cost_ms(planning->model) > VRMS_SCHEDULER_MS) {
+	if (simulation_cost_ms(planning->model) > VRMS_SCHEDULER_MS) {
 		vrms_planning_note(planning,
 				   "Pacemaker's scheduler: this cluster is too large to ask it");
-		return 0;
+		return;
 	}
-	for (int i = 0; i < options->fail_count; i++) {
-		lost[i] = vrms_model_node_name(planning->model, planning->indices[i]);
-	}
-	rc = prepare_loss(planning, options, &prepared, error);
-	rc = rc < 0 ? rc
-		    : vrms_scheduler_settle(prepared, lost, options->fail_count, VRMS_SCHEDULER_MS,
-					    &simulation, error);
-	if (rc < 0) { /* the plan has to do */
-		vrms_planning_note(planning, error->text);
+	if (simulate_loss(planning, options, &simulation, &error) < 0) { /* the plan has to do */
+		vrms_planning_note(planning, error.text);
 		vrms_planner_reset(planning->planner);
 		vrms_planner_fail(planning->planner, planning->indices, options->fail_count,
 				  planning->outcome);
-		return rc == -ENOMEM ? rc : 0;
+		return;
 	}
 	vrms_simulation_where(&simulation, planning->model, where);
-	if (options->fail_count > 0 && count_down(planning, where) > planned) {
-		json_t *fixed = json_object();
-
-		vrms_make_room_simulate(simulation.cib, planning->model, where, fixed);
-		json_decref(fixed);
+	for (int vm = 0; vm < vms; vm++) {
+		down += where[vm] < 0;
+	}
+	if (options->fail_count > 0 && down > planning->outcome->stopped_count) {
+		vrms_make_room_simulate(simulation.cib, planning->model, where, NULL);
 	}
 	vrms_planner_lose(planning->planner, planning->indices, options->fail_count);
 	vrms_planner_follow(planning->planner, where, VRMS_NODE_NONE, planning->outcome);
-	return 0;
 }
 
 /* ---- asking */
@@ -133,15 +107,12 @@ static int verify_case(struct verification *verification, int index, struct vrms
 	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
 	struct vrms_planning *planning = verification->planning;
 	const struct vrms_case *found = vrms_failover_case(planning->lists, index);
-	int planned = found->down, shifts = found->shifts, down = 0;
+	int shifts = 0, down = 0;
 	const struct vrms_planning_options *options = verification->options;
 	const char **lost VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)options->fail_count + 2, sizeof(*lost));
+	    vrms_xcalloc((size_t)options->fail_count + 2, sizeof(*lost));
 	int count = 0, rc;
 
-	if (lost == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	for (; count < options->fail_count; count++) { /* those are lost already */
 		lost[count] = options->fail[count];
 	}
@@ -159,14 +130,9 @@ static int verify_case(struct verification *verification, int index, struct vrms
 		    verification->where[vm] < 0 && vrms_planner_where(planning->planner, vm) >= 0;
 	}
 	/* With live migrations, by "plan --keep", more of them may find room. */
-	if (down > planned && shifts > 0) {
-		json_t *fixed = json_object();
-
+	if (down > found->down && found->shifts > 0) {
 		shifts = vrms_make_room_simulate(simulation.cib, planning->model,
-						 verification->where, fixed);
-		json_decref(fixed);
-	} else {
-		shifts = 0;
+						 verification->where, NULL);
 	}
 	vrms_failover_amend(planning->lists, index, verification->where, shifts);
 	return 0;
@@ -176,7 +142,7 @@ static int verify_case(struct verification *verification, int index, struct vrms
 static void verify_cases(struct verification *verification, int losses, int64_t limit_ms)
 {
 	struct vrms_failover *lists = verification->planning->lists;
-	int64_t cost_ms = vrms_proof_cost_ms(verification->planning->model), spent_ms = 0;
+	int64_t cost_ms = simulation_cost_ms(verification->planning->model), spent_ms = 0;
 	struct vrms_error error;
 
 	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
@@ -192,23 +158,24 @@ static void verify_cases(struct verification *verification, int losses, int64_t 
 	}
 }
 
-int vrms_proof_verify_cases(struct vrms_planning *planning,
+static int verify_all_cases(struct vrms_planning *planning,
 			    const struct vrms_planning_options *options, const char *cib,
 			    struct vrms_error *error)
 {
 	size_t vms = (size_t)vrms_model_vm_count(planning->model) + 1;
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	int *where VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*where));
-	bool *is_constrained VRMS_CLEANUP(vrms_freep) = calloc(vms, sizeof(*is_constrained));
+	int *where VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*where));
+	bool *is_constrained VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*is_constrained));
 	struct verification verification = {.planning = planning,
 					    .options = options,
 					    .where = where,
 					    .is_constrained = is_constrained};
-	int rc = where == NULL || is_constrained == NULL
-		     ? vrms_error_set(error, -ENOMEM, "out of memory")
-		     : vrms_scheduler_prepare(cib, &prepared, error);
+	int rc = vrms_scheduler_prepare(cib, &prepared, error);
 
-	rc = rc < 0 ? rc : vrms_find_constrained_vms(cib, planning->model, is_constrained, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_find_constrained_vms(cib, planning->model, is_constrained, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -231,7 +198,7 @@ static int ask_scheduler(struct vrms_planning *planning,
 {
 	bool writes = options->apply || options->keep || options->write != NULL;
 	int rc =
-	    !writes && vrms_proof_cost_ms(planning->model) > PATIENCE_MS
+	    !writes && simulation_cost_ms(planning->model) > PATIENCE_MS
 		? vrms_error_set(&planning->why, -ETIMEDOUT,
 				 "Pacemaker's scheduler: a cluster of this size takes it too long")
 		: vrms_proof_write(planning, options, writes ? error : &planning->why);
@@ -245,10 +212,10 @@ static int ask_scheduler(struct vrms_planning *planning,
 	} else if (rc < 0) {
 		vrms_planning_note(planning, planning->why.text);
 	}
-	return vrms_proof_verify_cases(planning, options,
-				       rc == 0 && planning->after != NULL ? planning->after
-									  : planning->cib,
-				       error);
+	bool has_lists = rc == 0 && planning->after != NULL;
+
+	return verify_all_cases(planning, options, has_lists ? planning->after : planning->cib,
+				error);
 }
 
 int vrms_planning_prove(struct vrms_planning *planning, const struct vrms_planning_options *options,
@@ -257,22 +224,16 @@ int vrms_planning_prove(struct vrms_planning *planning, const struct vrms_planni
 	int k = options->survive >= 0 ? (int)options->survive : 1, rc;
 	struct vrms_outcome *scratch VRMS_CLEANUP(vrms_outcome_freep) =
 	    vrms_outcome_new(planning->model);
-	struct vrms_failover_config config;
+	int covered = vrms_planning_list(planning, k, options->next_only);
 
-	vrms_failover_config_default(&config, planning->model);
-	config.losses = k >= 2 ? 2 : options->next_only ? 1 : config.losses;
-	if (scratch == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = vrms_planning_list(planning, k, options->next_only, error);
-	if (rc == 0 && planning->cib != NULL && !options->clear) {
+	if (planning->cib != NULL && !options->clear) {
 		rc = ask_scheduler(planning, options, report, error);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_survive(planning->planner, planning->lists, k > config.losses ? k : config.losses,
-			  scratch, &planning->survival);
+	rc = vrms_survive(planning->planner, planning->lists, k > covered ? k : covered, scratch,
+			  &planning->survival);
 	if (rc < 0) {
 		return vrms_error_set(error, rc, "--survive %d: more than %d losses to look at", k,
 				      VRMS_SURVIVE_LOSSES);

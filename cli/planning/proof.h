@@ -15,21 +15,7 @@
  * so), with lists in the CIB: corrects desk->outcome, which has what the planner thinks, and the
  * planner.  Leaves it, with a note, when there is no scheduler to ask.
  */
-VRMS_MUST_CHECK int vrms_proof_fail(struct vrms_planning *planning,
-				    const struct vrms_planning_options *options,
-				    struct vrms_error *error);
-
-/* How long one question to the scheduler takes in a cluster of this size. */
-int64_t vrms_proof_cost_ms(const struct vrms_model *model);
-
-/* Asks the scheduler about the cases of desk->lists and corrects them.
- *
- * cib: with the lists in it.
- * Those that would take too long are marked as open.  Returns 0 or -ENOMEM.
- */
-VRMS_MUST_CHECK int vrms_proof_verify_cases(struct vrms_planning *planning,
-					    const struct vrms_planning_options *options,
-					    const char *cib, struct vrms_error *error);
+void vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_options *options);
 
 /* Lists and proof for the cluster as it is after what was planned so far. */
 VRMS_MUST_CHECK int vrms_planning_prove(struct vrms_planning *planning,

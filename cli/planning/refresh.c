@@ -2,15 +2,14 @@
 #include "cli/planning/refresh.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/base/live.h"
 #include "cli/planning/make_room.h"
 #include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/controller.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 #include "placement/core/keep.h"
@@ -29,7 +28,8 @@ static int is_frozen(const struct vrms_planning *planning, struct finding *findi
 		     bool *ret_frozen, struct vrms_error *error)
 {
 	bool idle = false;
-	int rc = vrms_live_is_idle(planning->facts.controller, &idle, error);
+	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS, &idle,
+					 error);
 	const char *why = !planning->facts.has_quorum               ? "no quorum"
 			  : vrms_relocate_is_busy(&planning->facts) ? "VMs are being moved"
 			  : !idle                                   ? "the cluster is not idle"
@@ -72,10 +72,7 @@ static int write_lists(const struct vrms_planning *planning,
 static int make_room(const struct vrms_planning_options *options, struct finding *finding,
 		     struct vrms_error *error)
 {
-	const struct vrms_relocation steer = {.options = options,
-					      .decide = vrms_make_room_decide,
-					      .moves_max = INT_MAX,
-					      .is_recovery = true};
+	const struct vrms_relocation steer = vrms_make_room_relocation(options);
 
 	finding->state = "room";
 	snprintf(finding->text, sizeof(finding->text), "%d live migrations make room for VMs",

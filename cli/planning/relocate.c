@@ -9,7 +9,6 @@
 #include <time.h>
 
 #include "cli/planning/batch.h"
-#include "cli/base/live.h"
 #include "cli/planning/lists_write.h"
 #include "cli/planning/move_owner.h"
 #include "common/printable.h"
@@ -86,17 +85,12 @@ static const char *node_or_none(const struct vrms_model *model, int node)
 }
 
 /* Notes what was decided. */
-static int take(struct course *course, const struct vrms_planning *planning,
-		struct vrms_error *error)
+static void take(struct course *course, const struct vrms_planning *planning)
 {
 	forget(course);
 	course->legs = vrms_planned_moves_new(planning);
-	course->count = course->legs == NULL ? 0 : planning->outcome->move_count;
-	course->moves = calloc((size_t)course->count + 1, sizeof(*course->moves));
-	if (course->legs == NULL || course->moves == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return 0;
+	course->count = planning->outcome->move_count;
+	course->moves = vrms_xcalloc((size_t)course->count, sizeof(*course->moves));
 }
 
 /* The next batch; false: there is none, or none is allowed. */
@@ -136,30 +130,25 @@ static bool is_on_course(const struct course *course, const struct vrms_model *m
 	return course->count > 0;
 }
 
+static sigset_t stop_signals(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGHUP);
+	return set;
+}
+
 /* Sleeps; -EINTR when the admin wants us to stop. */
 static int pause_for(int64_t ms, struct vrms_error *error)
 {
 	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-	sigset_t set;
+	const sigset_t set = stop_signals();
 
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGHUP);
 	return sigtimedwait(&set, NULL, &time) > 0 ? vrms_error_set(error, -EINTR, "interrupted")
 						   : 0;
-}
-
-/* Signals wait until pause_for(), so that what is in the CIB is known at every moment. */
-static void hold_signals(void)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGHUP);
-	sigprocmask(SIG_BLOCK, &set, NULL);
 }
 
 /* Changes the CIB to say just this, whoever else changes it at the same time.  force: even if
@@ -168,20 +157,20 @@ static void hold_signals(void)
 static int settle(struct vrms_dry_run *cluster, const struct vrms_cib_moves *steering, bool force,
 		  struct vrms_error *error)
 {
-	int rc = -ESTALE;
+	struct vrms_cib_retry retry = {2 * VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS};
+	int rc;
 
-	for (int tries = 0; rc == -ESTALE && tries < 2 * VRMS_PLANNING_TRIES; tries++) {
+	do {
 		char *before VRMS_CLEANUP(vrms_freep) = NULL;
 		char *after VRMS_CLEANUP(vrms_freep) = NULL;
 
-		vrms_clock_sleep_ms(vrms_clock_system(), tries > 0 ? VRMS_PLANNING_STALE_MS : 0);
 		rc = vrms_dry_run_query(cluster, &before, error);
 		rc = rc < 0 ? rc : vrms_cib_write_moves(before, steering, &after, error);
 		if (rc == 0 && after != NULL) {
 			rc = force ? vrms_cib_change(before, after, error)
 				   : vrms_dry_run_change(cluster, before, after, error);
 		}
-	}
+	} while (vrms_cib_should_retry(&retry, rc));
 	return rc;
 }
 
@@ -249,11 +238,11 @@ static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
 /* Until all VMs are where they were told to go and nothing else goes on. */
 static int wait_for(const struct course *course, int64_t timeout_ms, struct vrms_error *error)
 {
-	int64_t begin_ms = vrms_clock_now_ms(vrms_clock_system()), idle_ms = 0;
+	int64_t begin_ms = vrms_now_ms(), idle_ms = 0;
 	bool rested = false; /* rehearsal: it has done all that it wanted to */
 
 	for (;;) {
-		int64_t now_ms = vrms_clock_now_ms(vrms_clock_system());
+		int64_t now_ms = vrms_now_ms();
 		bool arrived = false, idle = false;
 		int rc = look(course, &arrived, &idle, error);
 
@@ -421,10 +410,14 @@ static int choose(const struct vrms_relocation *steer, struct vrms_planning *pla
 		return 0;
 	}
 	rc = steer->decide(planning, steer->options, error);
-	if (rc == 0 && course->done > 2 * vrms_model_vm_count(planning->model) + SPARE_MOVES) {
-		rc = vrms_error_set(error, -ECANCELED, "VMs do not stay where they are moved");
+	if (rc < 0) {
+		return rc;
 	}
-	return rc < 0 ? rc : take(course, planning, error);
+	if (course->done > 2 * vrms_model_vm_count(planning->model) + SPARE_MOVES) {
+		return vrms_error_set(error, -ECANCELED, "VMs do not stay where they are moved");
+	}
+	take(course, planning);
+	return 0;
 }
 
 /* Carries out one batch; *ret_done: there was nothing to do. */
@@ -557,9 +550,11 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 int vrms_relocate_run(const struct vrms_relocation *steer, struct vrms_error *error)
 {
 	struct course course = {0};
+	const sigset_t set = stop_signals();
 	int rc;
 
-	hold_signals();
+	/* Signals wait until pause_for(), so that what is in the CIB is known at every moment. */
+	sigprocmask(SIG_BLOCK, &set, NULL);
 	rc = carry_out(steer, &course, error);
 	course_done(&course);
 	return rc < 0 ? rc : vrms_planning_refresh_lists(steer->options, error);

@@ -16,11 +16,6 @@ static void append(json_t *list, json_t *value, bool *ok)
 	*ok = json_array_append_new(list, value) == 0 && *ok;
 }
 
-static const int64_t *after_of(const struct vrms_report *report)
-{
-	return report->trim != NULL ? report->trim->after : report->outcome->after;
-}
-
 static json_t *amounts(const struct vrms_model *model, const int64_t *from, int node, bool *ok)
 {
 	json_t *object = json_object();
@@ -50,7 +45,18 @@ static json_t *node_name(const struct vrms_model *model, int node)
 	return node < 0 ? json_null() : json_string(vrms_model_node_name(model, node));
 }
 
-static json_t *hosts_of(const struct vrms_report *report, bool *ok)
+/* The names of up to `count` nodes; the list ends early at VRMS_NODE_NONE. */
+static json_t *node_names(const struct vrms_model *model, const int *nodes, int count, bool *ok)
+{
+	json_t *list = json_array();
+
+	for (int i = 0; i < count && nodes[i] >= 0; i++) {
+		append(list, node_name(model, nodes[i]), ok);
+	}
+	return list;
+}
+
+static json_t *hosts_of(const struct vrms_report *report, const int64_t *after, bool *ok)
 {
 	json_t *list = json_array();
 
@@ -61,7 +67,7 @@ static json_t *hosts_of(const struct vrms_report *report, bool *ok)
 		set(host, "alive", json_boolean(vrms_planner_is_alive(report->planner, n)), ok);
 		set(host, "capacity", amounts(report->model, NULL, n, ok), ok);
 		set(host, "before", amounts(report->model, report->outcome->before, n, ok), ok);
-		set(host, "after", amounts(report->model, after_of(report), n, ok), ok);
+		set(host, "after", amounts(report->model, after, n, ok), ok);
 		append(list, host, ok);
 	}
 	return list;
@@ -89,14 +95,11 @@ static json_t *lists_of(const struct vrms_report *report, bool *ok)
 	json_t *lists = json_object();
 
 	for (int v = 0; v < vrms_model_vm_count(report->model); v++) {
-		json_t *list = json_array();
 		int count;
 		const int *nodes = vrms_failover_list(report->lists, v, &count);
 
-		for (int i = 0; i < count; i++) {
-			append(list, node_name(report->model, nodes[i]), ok);
-		}
-		set(lists, vrms_model_vm_name(report->model, v), list, ok);
+		set(lists, vrms_model_vm_name(report->model, v),
+		    node_names(report->model, nodes, count, ok), ok);
 	}
 	return lists;
 }
@@ -107,17 +110,13 @@ static json_t *failures_of(const struct vrms_report *report, bool *ok)
 
 	for (int i = 0; i < vrms_failover_case_count(report->lists); i++) {
 		const struct vrms_case *found = vrms_failover_case(report->lists, i);
-		json_t *failure, *nodes;
 
 		if (found->is_open) {
 			continue; /* nothing is promised about it */
 		}
-		failure = json_object();
-		nodes = json_array();
-		for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
-			append(nodes, node_name(report->model, found->node[k]), ok);
-		}
-		set(failure, "nodes", nodes, ok);
+		json_t *failure = json_object();
+
+		set(failure, "nodes", node_names(report->model, found->node, 2, ok), ok);
 		set(failure, "by_list", json_boolean(found->by_list), ok);
 		set(failure, "moves", json_integer(found->shifts), ok);
 		set(failure, "down", json_integer(found->down), ok);
@@ -170,12 +169,9 @@ static json_t *notes_of(const struct vrms_report *report, bool *ok)
 static json_t *next_loss_of(const struct vrms_report *next, bool *ok)
 {
 	const struct vrms_loss *worst = &next->survival->worst;
-	json_t *loss = json_object(), *nodes = json_array();
+	json_t *loss = json_object();
 
-	for (int i = 0; i < worst->count; i++) {
-		append(nodes, node_name(next->model, worst->node[i]), ok);
-	}
-	set(loss, "nodes", nodes, ok);
+	set(loss, "nodes", node_names(next->model, worst->node, worst->count, ok), ok);
 	set(loss, "down", json_integer(worst->down), ok);
 	return loss;
 }
@@ -190,7 +186,7 @@ int vrms_report_json(const struct vrms_report *report, struct vrms_error *error)
 	add_moves(moves, report, report->outcome, &ok);
 	add_moves(moves, report, report->trim, &ok);
 	vrms_planner_broken(report->planner, add_broken, &broken);
-	set(root, "hosts", hosts_of(report, &ok), &ok);
+	set(root, "hosts", hosts_of(report, last->after, &ok), &ok);
 	set(root, "vms", moves, &ok);
 	set(root, "stopped", stopped_of(report, &ok), &ok);
 	set(root, "bound", shares(report->model, last->bound, &ok), &ok);
@@ -198,8 +194,6 @@ int vrms_report_json(const struct vrms_report *report, struct vrms_error *error)
 	set(root, "rules_broken", broken.list, &ok);
 	if (report->survival != NULL) {
 		set(root, "survives", json_integer(report->survival->survives), &ok);
-	}
-	if (report->survival != NULL) {
 		set(root, "not_examined", json_integer(report->survival->open), &ok);
 	}
 	if (report->next != NULL) {

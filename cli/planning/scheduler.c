@@ -2,17 +2,19 @@
 #include "cli/planning/scheduler.h"
 
 #include <errno.h>
-#include <libxml/parser.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <unistd.h>
+#include <sys/param.h>
 
+#include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
-#include "common/xml.h"
 #include "common/names.h"
+#include "common/xml_read.h"
+#include "pacemaker/cib.h"
+#include "pacemaker/cib_edit.h"
 
 enum {
 	OUTPUT_BYTES_MAX = 1 << 30,
@@ -24,102 +26,44 @@ enum {
 	UNSEEN = -2,
 };
 
-static const int parse_options =
-    XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NONET | XML_PARSE_HUGE | XML_PARSE_NOBLANKS;
-
-static xmlNode *child_of(const xmlNode *parent, const char *name)
-{
-	xmlNode *at = parent == NULL ? NULL : parent->children;
-
-	while (at != NULL && !vrms_xml_is_named(at, name)) {
-		at = at->next;
-	}
-	return at;
-}
-
 /* ---- the question */
-
-/* Did a probe find nothing there, and nothing else happen? */
-static bool is_empty_probe(const xmlNode *history)
-{
-	for (const xmlNode *op = history->children; op != NULL; op = op->next) {
-		if (op->type == XML_ELEMENT_NODE &&
-		    !(vrms_xml_has(op, "operation", "monitor") &&
-		      vrms_xml_has(op, "rc-code", "7") && vrms_xml_has(op, "op-status", "0"))) {
-			return false;
-		}
-	}
-	return true;
-}
 
 static void drop_probes(xmlNode *status)
 {
-	for (xmlNode *state = child_of(status, "node_state"); state != NULL; state = state->next) {
-		xmlNode *all = child_of(child_of(state, "lrm"), "lrm_resources");
+	VRMS_XML_FOR_EACH (state, status, "node_state") {
+		xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
 
-		for (xmlNode *at = all == NULL ? NULL : all->children, *next; at != NULL;
-		     at = next) {
-			next = at->next;
-			if (vrms_xml_is_named(at, "lrm_resource") && is_empty_probe(at)) {
-				xmlUnlinkNode(at);
-				xmlFreeNode(at);
+		VRMS_XML_FOR_EACH (history, list, "lrm_resource") {
+			if (vrms_cib_is_empty_probe(history)) {
+				vrms_xml_remove(history);
 			}
 		}
 	}
 }
 
-static xmlNode *add(xmlNode *parent, const char *name, const char *id)
+static void disable_probes(xmlNode *config)
 {
-	xmlNode *element = xmlNewChild(parent, NULL, BAD_CAST name, NULL);
+	const char *name = "enable-startup-probes", *sets = "cluster_property_set";
+	xmlNode *pair = vrms_cib_edit_find_pair(config, sets, name);
+	xmlNode *set = pair != NULL ? pair->parent : vrms_xml_child(config, sets);
 
-	xmlSetProp(element, BAD_CAST "id", BAD_CAST id);
-	return element;
-}
-
-static void disable_probes(xmlNode *configuration)
-{
-	xmlNode *properties = child_of(configuration, "crm_config");
-	xmlNode *set = child_of(properties, "cluster_property_set"), *pair;
-
-	for (xmlNode *at = set; at != NULL; at = at->next) {
-		for (pair = child_of(at, "nvpair"); pair != NULL; pair = pair->next) {
-			if (vrms_xml_has(pair, "name", "enable-startup-probes")) {
-				xmlSetProp(pair, BAD_CAST "value", BAD_CAST "false");
-				return;
-			}
-		}
-	}
-	if (properties == NULL) {
-		properties = xmlNewNode(NULL, BAD_CAST "crm_config");
-		xmlAddPrevSibling(configuration->children, properties);
-	}
-	set = set != NULL ? set : add(properties, "cluster_property_set", "vrms-question");
-	pair = add(set, "nvpair", "vrms-question-probes");
-	xmlSetProp(pair, BAD_CAST "name", BAD_CAST "enable-startup-probes");
-	xmlSetProp(pair, BAD_CAST "value", BAD_CAST "false");
+	vrms_cib_set_nvpair(set ?: vrms_xml_add(config, sets, "id", "vrms-question", NULL),
+			    "vrms-question-probes", name, "false");
 }
 
 int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_error *error)
 {
-	xmlDoc *document = xmlReadMemory(cib, (int)strlen(cib), "cib", NULL, parse_options);
-	xmlNode *root = xmlDocGetRootElement(document),
-		*configuration = child_of(root, "configuration");
-	xmlChar *text = NULL;
-	int size;
+	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
 
-	if (configuration == NULL || configuration->children == NULL) {
-		xmlFreeDoc(document);
+	if (vrms_cib_edit_open(&edit, cib, NULL) < 0 || edit.configuration->children == NULL) {
 		return vrms_error_set(error, -EINVAL, "not a CIB");
 	}
 	/* A newer cluster's file may be asked about here; schemas are checked all the same. */
-	xmlSetProp(root, BAD_CAST "crm_feature_set", BAD_CAST "3.0.14");
-	drop_probes(child_of(root, "status"));
-	disable_probes(configuration);
-	xmlDocDumpMemory(document, &text, &size);
-	xmlFreeDoc(document);
-	*ret_prepared = text == NULL ? NULL : strdup((const char *)text);
-	xmlFree(text);
-	return *ret_prepared == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
+	vrms_xml_set(edit.root, "crm_feature_set", "3.0.14");
+	drop_probes(vrms_xml_child(edit.root, "status"));
+	disable_probes(vrms_cib_edit_section(&edit, "crm_config", "nodes"));
+	*ret_prepared = VRMS_ALLOCATED(vrms_xml_print_document(edit.document, 0));
+	return 0;
 }
 
 /* ---- the answer */
@@ -134,50 +78,36 @@ void vrms_simulation_done(struct vrms_simulation *simulation)
 	*simulation = (struct vrms_simulation){0};
 }
 
-/* What it gave as reason; "-" when nothing. */
-static void read_failure_reason(const xmlDoc *document, const struct vrms_child_result *result,
-				char reason[256])
+/* Returns a top-level element of crm_simulate's output, or NULL. */
+static xmlNode *part_of(const xmlDoc *output, const char *name)
 {
-	const xmlNode *status = child_of(xmlDocGetRootElement(document), "status");
-	const xmlNode *message = child_of(child_of(status, "errors"), "error");
-	const char *text = message != NULL && message->children != NULL
-			       ? (const char *)message->children->content
-			       : vrms_xml_get(status, "message");
-
-	text = text != NULL ? text : result->errors != NULL ? result->errors : "-";
-	snprintf(reason, 256, "%.*s", (int)strcspn(text, "\n"), text);
+	return vrms_xml_child(xmlDocGetRootElement(output), name);
 }
 
-/* The file that crm_simulate has written, which is ours by its descriptor. */
-static int read_back(int fd, char **ret_text, struct vrms_error *error)
+static const xmlNode *resources_of(const xmlDoc *output, const char *status)
 {
-	off_t size = lseek(fd, 0, SEEK_END);
-	char *text VRMS_CLEANUP(vrms_freep) = size < 0 ? NULL : malloc((size_t)size + 1);
+	return vrms_xml_child(part_of(output, status), "resources");
+}
 
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	for (off_t done = 0; done < size;) {
-		ssize_t got = pread(fd, text + done, (size_t)(size - done), done);
+/* Sets the error to the first line of crm_simulate's reason for failing. */
+static int report_failure(const xmlDoc *output, const char *errors, struct vrms_error *error)
+{
+	const xmlNode *status = part_of(output, "status");
+	const char *text = vrms_xml_text(vrms_xml_child(vrms_xml_child(status, "errors"), "error"));
 
-		if (got <= 0) {
-			return vrms_error_set(error, -EIO, "crm_simulate has not kept its answer");
-		}
-		done += got;
-	}
-	text[size] = '\0';
-	*ret_text = VRMS_TAKE(text);
-	return 0;
+	text = text ?: vrms_xml_get(status, "message") ?: errors ?: "-";
+	return vrms_error_set(error, -EIO, "crm_simulate: %.*s", (int)MIN(strcspn(text, "\n"), 255),
+			      text);
 }
 
 /* One transition: *ret_document is what it said, *ret_cib the cluster afterwards. */
 static int simulate_transition(const char *cib, const char *const *lost, int count,
-			       int64_t limit_ms, xmlDoc **ret_document, char **ret_cib,
+			       int64_t limit_ms, struct vrms_simulation *simulation,
 			       struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int fd VRMS_CLEANUP(vrms_closep) = memfd_create("cib", 0), rc;
-	char path[32], reason[256];
+	char path[32];
 	const char *argv[OPTIONS + 2 * LOST_MAX + 1] = {"crm_simulate", "--simulate",
 							"--xml-pipe",   "--save-output",
 							path,           "--output-as=xml"};
@@ -200,78 +130,52 @@ static int simulate_transition(const char *cib, const char *const *lost, int cou
 	if (rc < 0) {
 		return rc;
 	}
-	xmlDoc *document =
-	    xmlReadMemory(result.output, (int)strlen(result.output), "answer", NULL, parse_options);
-
+	if (simulation->last != simulation->before) {
+		xmlFreeDoc(simulation->last);
+	}
+	simulation->last = vrms_xml_parse(result.output);
+	simulation->before = simulation->before ?: simulation->last;
 	/* After a --node-fail, 3.0.0 prints no revised status; the next step, which always follows
 	 * a loss, has it. */
 	const char *status = count > 0 ? "cluster_status" : "revised_cluster_status";
 
-	if (result.exit_code != 0 || child_of(xmlDocGetRootElement(document), status) == NULL) {
-		read_failure_reason(document, &result, reason);
-		xmlFreeDoc(document);
-		return vrms_error_set(error, -EIO, "crm_simulate: %s", reason);
+	if (result.exit_code != 0 || part_of(simulation->last, status) == NULL) {
+		return report_failure(simulation->last, result.errors, error);
 	}
-	*ret_document = document;
-	return read_back(fd, ret_cib, error);
-}
-
-/* The text of a status, to compare. */
-static xmlBuffer *print_resources(const xmlDoc *document, const char *name)
-{
-	xmlBuffer *buffer = xmlBufferCreate();
-	xmlNode *status = child_of(xmlDocGetRootElement(document), name);
-
-	if (buffer != NULL && status != NULL) {
-		xmlNodeDump(buffer, (xmlDoc *)document, child_of(status, "resources"), 0, 0);
-	}
-	return buffer;
+	free(VRMS_TAKE(simulation->cib));
+	return vrms_file_read(path, OUTPUT_BYTES_MAX, &simulation->cib, NULL, error);
 }
 
 /* Has the transition done nothing?  crm_simulate 3.0 leaves out <actions> after a --node-fail. */
-static bool has_no_effect(const xmlDoc *document)
+static bool has_no_effect(const xmlDoc *output)
 {
-	xmlBuffer *before = print_resources(document, "cluster_status"),
-		  *after = print_resources(document, "revised_cluster_status");
-	bool same = before != NULL && after != NULL &&
-		    strcmp((const char *)xmlBufferContent(before),
-			   (const char *)xmlBufferContent(after)) == 0;
+	char *before VRMS_CLEANUP(vrms_freep) =
+	    vrms_xml_print(resources_of(output, "cluster_status"), 0);
+	char *after VRMS_CLEANUP(vrms_freep) =
+	    vrms_xml_print(resources_of(output, "revised_cluster_status"), 0);
 
-	xmlBufferFree(before);
-	xmlBufferFree(after);
-	return same &&
-	       xmlChildElementCount(child_of(xmlDocGetRootElement(document), "actions")) == 0;
+	return strcmp(before ?: "", after ?: "") == 0 &&
+	       vrms_xml_child(part_of(output, "actions"), NULL) == NULL;
 }
 
 static int run_transitions(const char *prepared, const char *const *lost, int count, int most,
 			   int64_t limit_ms, struct vrms_simulation *simulation,
 			   struct vrms_error *error)
 {
-	int64_t end_ms = vrms_clock_now_ms(vrms_clock_system()) + limit_ms;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, limit_ms);
 
 	*simulation = (struct vrms_simulation){0};
 	for (int i = 0; i < most && !simulation->is_stable; i++) {
-		int64_t left_ms = end_ms - vrms_clock_now_ms(vrms_clock_system());
-		xmlDoc *document = NULL;
-		char *cib = NULL;
-		int rc =
-		    left_ms <= 0
-			? vrms_error_set(error, -ETIMEDOUT, "no time is left")
-			: simulate_transition(simulation->cib != NULL ? simulation->cib : prepared,
-					      lost, i == 0 ? count : 0, left_ms, &document, &cib,
-					      error);
+		int64_t left_ms = vrms_deadline_left_ms(&deadline);
+		int rc = left_ms == 0
+			     ? vrms_error_set(error, -ETIMEDOUT, "no time is left")
+			     : simulate_transition(simulation->cib ?: prepared, lost,
+						   i == 0 ? count : 0, left_ms, simulation, error);
 
-		if (simulation->last != simulation->before) {
-			xmlFreeDoc(simulation->last);
-		}
-		simulation->last = document;
-		simulation->before = simulation->before != NULL ? simulation->before : document;
-		free(simulation->cib);
-		simulation->cib = cib;
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "Pacemaker's scheduler");
 		}
-		simulation->is_stable = (i > 0 || count == 0) && has_no_effect(document);
+		simulation->is_stable = (i > 0 || count == 0) && has_no_effect(simulation->last);
 	}
 	return 0;
 }
@@ -289,6 +193,17 @@ int vrms_scheduler_settle(const char *prepared, const char *const *lost, int cou
 	return run_transitions(prepared, lost, count, TRANSITIONS_MAX, limit_ms, simulation, error);
 }
 
+int vrms_scheduler_simulate(const char *cib, struct vrms_simulation *simulation,
+			    struct vrms_error *error)
+{
+	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_scheduler_prepare(cib, &prepared, error);
+
+	return rc < 0
+		   ? rc
+		   : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, simulation, error);
+}
+
 /* ---- who runs where */
 
 struct walk {
@@ -303,19 +218,13 @@ struct walk {
 
 static void each_resource(const xmlNode *parent, struct walk *walk)
 {
-	for (const xmlNode *at = parent == NULL ? NULL : parent->children; at != NULL;
-	     at = at->next) {
+	VRMS_XML_FOR_EACH (at, parent, NULL) {
 		if (vrms_xml_is_named(at, "resource")) {
-			walk->visit(walk, at, vrms_xml_get(child_of(at, "node"), "name"));
-		} else if (at->type == XML_ELEMENT_NODE) {
+			walk->visit(walk, at, vrms_xml_get(vrms_xml_child(at, "node"), "name"));
+		} else {
 			each_resource(at, walk);
 		}
 	}
-}
-
-static const xmlNode *resources_of(const xmlDoc *document, const char *status)
-{
-	return child_of(child_of(xmlDocGetRootElement(document), status), "resources");
 }
 
 static void record_host(struct walk *walk, const xmlNode *resource, const char *host)
@@ -395,13 +304,12 @@ int vrms_simulation_stopped(const struct vrms_simulation *simulation, char *name
 	const xmlNode *before = resources_of(simulation->before, "cluster_status");
 	int limit = (int)xmlChildElementCount((xmlNode *)before) * MEMBERS_MAX + 1, count = 0;
 	struct vrms_names table = {0};
-	int *active = calloc((size_t)limit, sizeof(*active));
+	int *active VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)limit, sizeof(*active));
 	struct walk walk = {.visit = count_instance, .names = &table, .active = active, .sign = 1};
 
 	names[0] = '\0';
-	if (active == NULL || vrms_names_init(&table, limit) < 0) {
-		free(active);
-		return -ENOMEM;
+	if (vrms_names_init(&table, limit) < 0) {
+		vrms_out_of_memory();
 	}
 	each_resource(before, &walk);
 	walk.sign = -1;
@@ -412,44 +320,28 @@ int vrms_simulation_stopped(const struct vrms_simulation *simulation, char *name
 		}
 	}
 	vrms_names_done(&table);
-	free(active);
 	return count;
-}
-
-static bool is_migrated_live(const struct vrms_simulation *simulation, const char *vm)
-{
-	const xmlNode *actions = child_of(xmlDocGetRootElement(simulation->before), "actions");
-
-	for (const xmlNode *at = actions == NULL ? NULL : actions->children; at != NULL;
-	     at = at->next) {
-		if (vrms_xml_has(at, "resource", vm)) {
-			return vrms_xml_has(at, "action", "migrate");
-		}
-	}
-	return false;
 }
 
 int vrms_simulation_interrupted(const struct vrms_simulation *simulation,
 				const struct vrms_model *model, char *names, size_t size)
 {
-	size_t room = (size_t)vrms_model_vm_count(model) + 1;
-	int *before = calloc(room, sizeof(*before)), *after = calloc(room, sizeof(*after));
-	int count = before == NULL || after == NULL ? -ENOMEM : 0;
+	int vms = vrms_model_vm_count(model), count = 0;
+	int *before VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(int));
+	int *after VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(int));
+	const xmlNode *actions = part_of(simulation->before, "actions");
 
 	names[0] = '\0';
-	if (count == 0) {
-		read_hosts(resources_of(simulation->before, "cluster_status"), model, before);
-		vrms_simulation_where(simulation, model, after);
-	}
-	for (int v = 0; count >= 0 && v < vrms_model_vm_count(model); v++) {
+	read_hosts(resources_of(simulation->before, "cluster_status"), model, before);
+	vrms_simulation_where(simulation, model, after);
+	for (int v = 0; v < vms; v++) {
 		const char *name = vrms_model_vm_name(model, v);
 
 		if (before[v] >= 0 && after[v] != before[v] &&
-		    !is_migrated_live(simulation, name)) {
+		    !vrms_xml_has(vrms_xml_find(actions, NULL, "resource", name), "action",
+				  "migrate")) {
 			add_name(names, size, count++, name);
 		}
 	}
-	free(before);
-	free(after);
 	return count;
 }

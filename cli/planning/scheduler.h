@@ -48,6 +48,11 @@ VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *cons
 					  int64_t limit_ms, struct vrms_simulation *simulation,
 					  struct vrms_error *error);
 
+/* Prepares a CIB and lets it settle without a loss, within VRMS_SCHEDULER_MS.  `simulation` must be
+ * zeroed. */
+VRMS_MUST_CHECK int vrms_scheduler_simulate(const char *cib, struct vrms_simulation *simulation,
+					    struct vrms_error *error);
+
 /* where[vm] of the model: a node, or VRMS_NODE_NONE.  A group runs when all its members do. */
 void vrms_simulation_where(const struct vrms_simulation *simulation, const struct vrms_model *model,
 			   int *where);

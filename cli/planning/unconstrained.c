@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/planning/unconstrained.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "common/xml.h"
 #include "pacemaker/cib.h"
+#include "pacemaker/cib_edit.h"
 #include "placement/io/cib_write.h"
 
 struct finder {
@@ -27,23 +27,18 @@ static int mark(void *context, int resource)
 	return 0;
 }
 
-static int mark_named(struct finder *finder, const xmlNode *constraint)
+static void mark_named(struct finder *finder, const xmlNode *constraint)
 {
 	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
-	int rc = 0;
 
 	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
-		for (size_t i = 0; i < VRMS_COUNT_OF(names) && rc == 0; i++) {
-			const char *name = vrms_xml_get(at, names[i]);
-
-			rc =
-			    name == NULL ? 0 : vrms_cib_each_named(finder->cib, name, mark, finder);
+		for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+			vrms_cib_each_named(finder->cib, vrms_xml_get(at, names[i]), mark, finder);
 		}
-		if (vrms_xml_is_named(at, "resource_ref") && rc == 0) {
-			rc = vrms_cib_each_named(finder->cib, vrms_xml_get(at, "id"), mark, finder);
+		if (vrms_xml_is_named(at, "resource_ref")) {
+			vrms_cib_each_named(finder->cib, vrms_xml_get(at, "id"), mark, finder);
 		}
 	}
-	return rc;
 }
 
 /* A host that is barred for good is all the same to the planner and to Pacemaker. */
@@ -58,23 +53,14 @@ static bool is_ban(const xmlNode *constraint)
 	       (discovery == NULL || strcmp(discovery, "always") == 0);
 }
 
-static int read_constraints(struct finder *finder)
+static void read_constraints(struct finder *finder)
 {
-	const xmlNode *constraints = vrms_cib_section(finder->cib, "constraints");
-	int rc = 0;
-
-	for (const xmlNode *at = constraints == NULL ? NULL : constraints->children;
-	     at != NULL && rc == 0; at = at->next) {
-		const char *id = at->type != XML_ELEMENT_NODE ? NULL : vrms_xml_get(at, "id");
-
-		if (at->type != XML_ELEMENT_NODE || is_ban(at) ||
-		    (id != NULL && strncmp(id, VRMS_CIB_PREFIX, strlen(VRMS_CIB_PREFIX)) == 0)) {
-			continue;
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(finder->cib, "constraints"), NULL) {
+		if (!is_ban(at) && !vrms_cib_edit_begins(at, VRMS_CIB_PREFIX)) {
+			finder->all = finder->all || vrms_xml_get(at, "rsc-pattern") != NULL;
+			mark_named(finder, at);
 		}
-		finder->all = finder->all || vrms_xml_get(at, "rsc-pattern") != NULL;
-		rc = mark_named(finder, at);
 	}
-	return rc;
 }
 
 static int note_utilization(void *context, const char *name, const char *value, int line)
@@ -87,23 +73,17 @@ static int note_utilization(void *context, const char *name, const char *value, 
 }
 
 /* Groups start step by step; what takes room beside VMs, such as a clone, is placed before them. */
-static int read_resources(struct finder *finder)
+static void read_resources(struct finder *finder)
 {
-	int rc = 0;
-
-	for (int i = 0; i < vrms_cib_resource_count(finder->cib) && rc == 0; i++) {
+	for (int i = 0; i < vrms_cib_resource_count(finder->cib); i++) {
 		const struct vrms_cib_resource *resource = vrms_cib_resource(finder->cib, i);
-		bool has_utilization = false;
 
 		if (resource->kind == VRMS_CIB_GROUP) {
-			rc = mark(finder, i);
+			mark(finder, i);
 		} else if (vrms_cib_resource(finder->cib, resource->top)->kind == VRMS_CIB_CLONE) {
-			rc = vrms_cib_resource_sizes(finder->cib, i, note_utilization,
-						     &has_utilization);
-			finder->all = finder->all || has_utilization;
+			vrms_cib_resource_sizes(finder->cib, i, note_utilization, &finder->all);
 		}
 	}
-	return rc;
 }
 
 int vrms_find_constrained_vms(const char *text, const struct vrms_model *model,
@@ -122,10 +102,10 @@ int vrms_find_constrained_vms(const char *text, const struct vrms_model *model,
 	finder.all = (health != NULL && strcmp(health, "none") != 0) ||
 		     !vrms_cib_is_true(vrms_cib_property(cib, "symmetric-cluster"), true) ||
 		     strstr(text, "\"fail-count-") != NULL;
-	rc = read_resources(&finder);
-	rc = rc < 0 ? rc : read_constraints(&finder);
+	read_resources(&finder);
+	read_constraints(&finder);
 	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
 		is_constrained[vm] = is_constrained[vm] || finder.all;
 	}
-	return rc;
+	return 0;
 }
