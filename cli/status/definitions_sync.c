@@ -221,7 +221,10 @@ static int exchange(const struct vrms_sync *peers, const char *host, int part,
 	json_auto_t *ours = newer_than(own, answer_member(json_object_get(hosts, host), "have"));
 
 	rc = take_all(peers->folder, theirs, NULL, error);
-	if (rc == 0 && json_array_size(ours) > 0) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (json_array_size(ours) > 0) {
 		rc = ask(peers, json_pack("{s:O}", "records", ours), host, &taken, error);
 	}
 	return rc < 0 ? rc : (int)(json_array_size(theirs) + json_array_size(ours));
