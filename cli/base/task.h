@@ -153,7 +153,8 @@ VRMS_MUST_CHECK int vrms_task_call(struct vrms_task *task, const char *const *ar
 void vrms_task_print_command(struct vrms_task *task, const char *const *argv);
 
 /* Registers a step that is run if the command fails.  The steps run in reverse order.  The format
- * gives the command with which the administrator can do the same by hand. */
+ * gives the command with which the administrator can do the same by hand.  `what` and `old` are
+ * not copied.  They must live as long as the task, because the steps run after the work. */
 void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const char *what,
 			 const char *old, const char *format, ...) VRMS_PRINTF(5, 6);
 

@@ -15,7 +15,8 @@ enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
 
 struct new_vm {
 	struct vrms_xml_edit definition;
-	json_t *plan; /* the disks to be created (disks.h) */
+	/* The disks to be created (disks.h).  The task owns it, because the undo uses its keys. */
+	json_t *plan;
 	struct vrms_managed_vm *vm;
 	struct vrms_managed_vm *original; /* the VM that is cloned, or NULL */
 	struct vrms_managed_vm *imported;
@@ -24,7 +25,6 @@ struct new_vm {
 static void new_vm_done(struct new_vm *new_vm)
 {
 	vrms_xml_edit_done(&new_vm->definition);
-	json_decref(new_vm->plan);
 }
 
 /* ---- checks */
@@ -299,7 +299,8 @@ static int read_definition(struct vrms_task *task, struct vrms_xml_edit *definit
 int vrms_work_add(struct vrms_task *task)
 {
 	const struct vrms_task_options *options = &task->options;
-	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan = json_object()};
+	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
+							      vrms_task_own(task, json_object())};
 	struct vrms_xml_edit *definition = &new_vm.definition;
 	bool is_windows = strncasecmp(options->os ?: "", "win", 3) == 0;
 	int rc = vrms_managed_vms_open(task);
@@ -358,7 +359,8 @@ static int check_original(struct vrms_task *task, const struct vrms_managed_vm *
 
 int vrms_work_clone(struct vrms_task *task)
 {
-	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan = json_object()};
+	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
+							      vrms_task_own(task, json_object())};
 	const char *name = task->args[1];
 	int rc = check_name(task, name);
 

@@ -87,7 +87,11 @@ expect 1 "have to stay" -- env VISUAL="sed -i s/web/other/" "$vrms" vm edit db
 expect 1 "type the VM's name" -- vm remove --delete-disks --yes -- "$WEB"
 expect 0 "$WEB" n2 -- "$vrms" --complete vm migrate db ""
 touch refuse
+# glibc overwrites freed memory here, because the undo runs after the command has returned.
+GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.perturb=165
+export GLIBC_TUNABLES
 expect 1 "cibadmin --patch" -- add --no-start --disk new.qcow2,size=1M
+unset GLIBC_TUNABLES
 rm refuse
 if [ -e new.qcow2 ] || grep -q 新 vm/*; then
 	fail "an add that failed was not undone"
