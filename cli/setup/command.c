@@ -149,7 +149,7 @@ static bool is_fenced_lun(const struct vrms_cib *cib, const char *path)
 				     ?: vrms_cib_param(cib, i, VRMS_CIB_NONE, "devices");
 
 		for (; at != NULL && (at = strstr(at, path)) != NULL; at++) {
-			if (strchr(" ,", at[strlen(path)]) != NULL) {
+			if (strchr(VRMS_DEVICES_BETWEEN_LUNS, at[strlen(path)]) != NULL) {
 				return true;
 			}
 		}

@@ -42,6 +42,11 @@ undone() {
 	[ "$(configuration)" = "$before" ] || fail "after --undo: $(configuration)"
 }
 
+for rest in '#36001' '|/dev/mapper/other' '\&#9;/dev/mapper/other' '\&#10;/dev/mapper/other'; do
+	cluster "s,/dev/mapper/lun,&$rest,; s,fence_mpath,fence_vrms_scsi,; s,\"devices\",\"luns\","
+	expect 1 "a LUN of their own" -- on a --beats /dev/mapper/lun
+done
+
 cluster ''
 expect 1 "another disk" -- on a --beats /dev/sdb
 expect 1 "a LUN of their own" -- on a --beats /dev/mapper/lun
