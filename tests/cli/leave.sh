@@ -59,7 +59,17 @@ cluster ''
 cp "$CIB_file" "$work/before"
 expect 2 "remove verdict" "kind: change to" "end maintenance-mode" -- ./vrms leave cluster --dry-run
 cmp "$CIB_file" "$work/before"
+# Somebody else changes the CIB just before the first patch arrives.  That change must survive.
+cat >"$work/cibadmin" <<END
+#!/bin/sh
+[ "\$1" = --patch ] || exec $(command -v cibadmin) "\$@"
+rm "\$0"
+sed -i 's/score="5"/score="6"/' "\$CIB_file"
+exit 103
+END
+chmod +x "$work/cibadmin"
 expect 0 "remove verdict" -- ./vrms leave fencing
+holds '//rsc_location[@id="theirs" and @score="6"]'
 holds 'count(//fencing-level)=1 and //fencing-level[@devices="verdict-power"] and //clone[@id="healths"]'
 
 touch "$CIB_file.fails"
