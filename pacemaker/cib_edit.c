@@ -62,19 +62,6 @@ bool vrms_cib_edit_begins(const xmlNode *element, const char *prefix)
 	return id != NULL && strncmp(id, prefix, strlen(prefix)) == 0;
 }
 
-void vrms_cib_edit_set(xmlNode *element, const char *name, const char *value)
-{
-	xmlSetProp(element, (const xmlChar *)name, (const xmlChar *)value);
-}
-
-xmlNode *vrms_cib_edit_add(xmlNode *parent, const char *name, const char *id)
-{
-	xmlNode *element = xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
-
-	vrms_xml_set(element, "id", id);
-	return element;
-}
-
 xmlNode *vrms_cib_edit_section(struct vrms_cib_edit *edit, const char *name, const char *before)
 {
 	xmlNode *found = vrms_xml_child(edit->configuration, name);

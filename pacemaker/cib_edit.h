@@ -30,29 +30,8 @@ void vrms_cib_edit_done(struct vrms_cib_edit *edit);
 VRMS_MUST_CHECK int vrms_cib_edit_text(struct vrms_cib_edit *edit, char **ret_text,
 				       struct vrms_error *error);
 
-/* As vrms_xml_child() and its like, for what is being changed. */
-static inline xmlNode *vrms_cib_child(const xmlNode *parent, const char *name)
-{
-	return (xmlNode *)vrms_xml_child(parent, name);
-}
-static inline xmlNode *vrms_cib_next(const xmlNode *element, const char *name)
-{
-	return (xmlNode *)vrms_xml_next(element, name);
-}
-static inline const char *vrms_cib_peek(const xmlNode *element, const char *name)
-{
-	return vrms_xml_get(element, name);
-}
-static inline bool vrms_cib_is(const xmlNode *element, const char *attribute, const char *value)
-{
-	return vrms_xml_has(element, attribute, value);
-}
-
 /* Does the element's id begin so? */
 bool vrms_cib_edit_begins(const xmlNode *element, const char *prefix);
-
-void vrms_cib_edit_set(xmlNode *element, const char *name, const char *value);
-xmlNode *vrms_cib_edit_add(xmlNode *parent, const char *name, const char *id);
 
 /* The section of the configuration, made when it is missing; the schema wants them in order. */
 xmlNode *vrms_cib_edit_section(struct vrms_cib_edit *edit, const char *name, const char *before);
