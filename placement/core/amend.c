@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Cases about which somebody else knows better. */
+#include <assert.h>
+
 #include "placement/core/failover_data.h"
 
 static bool is_lost(const struct vrms_case *found, int node)
@@ -27,6 +29,7 @@ static void place(struct vrms_failover *failover, struct vrms_case *found, int u
 	int from = failover->host[unit];
 	bool lost = is_lost(found, from);
 
+	assert(from >= 0 && to < failover->model->node_count);
 	if (lost || to != from) {
 		vrms_state_move(failover->state, unit, to);
 	}
@@ -55,6 +58,7 @@ void vrms_failover_amend(struct vrms_failover *failover, int index, const int *w
 	const struct vrms_model *model = failover->model;
 	struct vrms_case *found = &failover->cases[index];
 
+	assert(index >= 0 && index < failover->case_count && shifts >= 0);
 	found->by_list = shifts == 0;
 	found->fewest = found->cut = found->is_open = false;
 	found->shifts = shifts;

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes the planner adopt a placement that Pacemaker's scheduler has decided. */
+#include <assert.h>
+
 #include "placement/core/planner_data.h"
 
 static enum vrms_move_kind kind_of(const struct vrms_planner *planner, int from, int closed)
@@ -18,6 +21,7 @@ void vrms_planner_follow(struct vrms_planner *planner, const int *where, int clo
 	for (int u = 0; u < model->unit_count; u++) {
 		int from = state->where[u], to = vrms_unit_where(model, u, where);
 
+		assert(to < model->node_count);
 		if (from == to && (to >= 0 || (closed >= 0 && planner->last[u] < 0))) {
 			continue; /* who was down before is not down because of a drain */
 		}
