@@ -8,7 +8,7 @@
 
 enum { REWRITES_MAX = 8, TRY_AGAIN = 1 };
 
-int vrms_proof_has_lists(const struct vrms_planning *planning)
+int vrms_lists_count(const struct vrms_planning *planning)
 {
 	int lists = 0;
 
@@ -107,7 +107,7 @@ static int try_to_write(struct vrms_planning *planning, struct comparison *compa
 		config->count_nothing = true;
 		return TRY_AGAIN;
 	}
-	if (unlist_moved(planning, comparison) > 0 && vrms_proof_has_lists(planning) > 0) {
+	if (unlist_moved(planning, comparison) > 0 && vrms_lists_count(planning) > 0) {
 		return TRY_AGAIN;
 	}
 	return vrms_error_set(error, -ECANCELED,
@@ -115,7 +115,7 @@ static int try_to_write(struct vrms_planning *planning, struct comparison *compa
 			      "a higher resource-stickiness keeps them where they are");
 }
 
-int vrms_proof_write(struct vrms_planning *planning, const struct vrms_planning_options *options,
+int vrms_lists_write(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		     struct vrms_error *error)
 {
 	struct vrms_cib_write_config config = {
@@ -156,10 +156,10 @@ static int refresh_once(const struct vrms_planning_options *options, struct vrms
 		return rc;
 	}
 	vrms_planning_list(&planning, 1, false);
-	if (vrms_proof_has_lists(&planning) == 0) {
+	if (vrms_lists_count(&planning) == 0) {
 		return 0;
 	}
-	rc = vrms_proof_write(&planning, options, error);
+	rc = vrms_lists_write(&planning, options, error);
 	return rc < 0 || planning.after == NULL
 		   ? rc
 		   : vrms_cib_change(planning.text, planning.after, error);

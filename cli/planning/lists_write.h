@@ -14,12 +14,12 @@
  * Returns 0; -ECANCELED: whatever is written, Pacemaker would move or stop something, or it does
  * not answer; -EINVAL: some hosts lack a size that others declare.
  */
-VRMS_MUST_CHECK int vrms_proof_write(struct vrms_planning *planning,
+VRMS_MUST_CHECK int vrms_lists_write(struct vrms_planning *planning,
 				     const struct vrms_planning_options *options,
 				     struct vrms_error *error);
 
 /* How many VMs have a list in desk->lists? */
-int vrms_proof_has_lists(const struct vrms_planning *planning);
+int vrms_lists_count(const struct vrms_planning *planning);
 
 /* Writes the lists of the running cluster anew, if it has some, after VMs have moved.  When no VM
  * has another host left, as while one of two is drained, the old ones stay for the time afterwards.

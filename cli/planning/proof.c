@@ -9,8 +9,8 @@
 #include "cli/planning/unconstrained.h"
 
 enum {
-	PATIENCE_MS = 20000, /* of who only looks at a plan, for one question to the scheduler */
-	SINGLES_MS = 60000,  /* of the scheduler's time, as estimated: beyond it cases stay open */
+	SHOW_ONLY_MS = 20000, /* of who only looks at a plan, for one question to the scheduler */
+	SINGLES_MS = 60000,   /* of the scheduler's time, as estimated: beyond it cases stay open */
 	PAIRS_MS = 10000,
 };
 
@@ -33,7 +33,7 @@ static int simulate_loss(struct vrms_planning *planning,
 	vrms_planner_reset(planning->planner);
 	vrms_planning_list(planning, 1, false);
 	bool has_lists =
-	    vrms_proof_write(planning, options, &ignored) == 0 && planning->after != NULL;
+	    vrms_lists_write(planning, options, &ignored) == 0 && planning->after != NULL;
 	int rc =
 	    vrms_scheduler_prepare(has_lists ? planning->after : planning->cib, &prepared, error);
 
@@ -192,16 +192,15 @@ static int verify_all_cases(struct vrms_planning *planning,
 /* The lists as Pacemaker would have them.  Who only looks at a plan gets one also when nothing
  * could be written, and is told.
  */
-static int ask_scheduler(struct vrms_planning *planning,
-			 const struct vrms_planning_options *options, struct vrms_report *report,
-			 struct vrms_error *error)
+static int verify_lists(struct vrms_planning *planning, const struct vrms_planning_options *options,
+			struct vrms_report *report, struct vrms_error *error)
 {
 	bool writes = options->apply || options->keep || options->write != NULL;
 	int rc =
-	    !writes && simulation_cost_ms(planning->model) > PATIENCE_MS
+	    !writes && simulation_cost_ms(planning->model) > SHOW_ONLY_MS
 		? vrms_error_set(&planning->why, -ETIMEDOUT,
 				 "Pacemaker's scheduler: a cluster of this size takes it too long")
-		: vrms_proof_write(planning, options, writes ? error : &planning->why);
+		: vrms_lists_write(planning, options, writes ? error : &planning->why);
 
 	if (rc < 0 && writes) {
 		return rc;
@@ -227,7 +226,7 @@ int vrms_planning_prove(struct vrms_planning *planning, const struct vrms_planni
 	int covered = vrms_planning_list(planning, k, options->next_only);
 
 	if (planning->cib != NULL && !options->clear) {
-		rc = ask_scheduler(planning, options, report, error);
+		rc = verify_lists(planning, options, report, error);
 		if (rc < 0) {
 			return rc;
 		}
