@@ -73,7 +73,8 @@ enum vrms_cib_no_quorum vrms_cib_no_quorum_policy(const struct vrms_cib *cib)
 						  : VRMS_CIB_NO_QUORUM_STOP;
 }
 
-/* A saved CIB that the scheduler has seen is judged as it was then, as crm_simulate does. */
+/* Returns the time at which rules are evaluated.  For a saved input of the scheduler that is its
+ * execution date, as in crm_simulate. */
 static int64_t time_of(const xmlNode *root)
 {
 	const char *text = vrms_xml_get(root, "execution-date");

@@ -35,7 +35,7 @@ static int run_program(const char *const *argv, const char *input, struct vrms_c
 	return vrms_child_run(&spec, result, error);
 }
 
-/* What the program said last, without its line feed. */
+/* Returns the last line of the program's standard error, without its line feed. */
 static const char *last_error_line(struct vrms_child_result *result)
 {
 	char *text = result->errors, *line;
@@ -113,9 +113,9 @@ int vrms_cib_fetch(char **ret_text, struct vrms_error *error)
 	return rc;
 }
 
-/* A file in memory that a child can open by the name put into path: a CIB holds secrets, and
- * nothing is left over when we are killed.
- */
+/* Copies the text into a file in memory, which a child can open as `path`.  Returns its descriptor
+ * or a negative errno.  A CIB holds secrets, and such a file is not left behind when this process
+ * is killed. */
 static int copy_to_memfd(const char *text, char path[32])
 {
 	int fd = memfd_create("cib", 0);

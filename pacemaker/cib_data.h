@@ -1,7 +1,8 @@
-/* cib_data.h - the inside of a CIB that has been read.
+/* cib_data.h - declares the data and the functions that the files of the CIB reader share.
  *
- * What only some users ask for is worked out when it is asked for first: a listener to the cluster
- * looks at each change of the CIB and at one node only.
+ * Only pacemaker/ includes this header.  The states and histories of nodes and the targets of
+ * id-refs are read when they are first needed.  That keeps the reader cheap for vrmsd, which parses
+ * the CIB at each change but asks about one node only.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,7 +13,7 @@
 #include "pacemaker/cib.h"
 
 struct vrms_cib {
-	xmlDoc *document; /* NULL: the tree is somebody else's */
+	xmlDoc *document; /* NULL when the caller owns the tree */
 	const xmlNode *root, *configuration, *resources, *defaults;
 	const char *source;
 	int64_t now; /* seconds since 1970, for rules and old failures */
@@ -26,55 +27,60 @@ struct vrms_cib {
 	struct vrms_cib_node *node;
 	bool *is_node_read; /* [node] is_online and so on are known */
 	int node_count;
-	const xmlNode *next_state; /* where the next node's is likely to be */
+	const xmlNode *next_state; /* where the search for the next <node_state> begins */
 
 	const xmlNode **history; /* [node][resource] <lrm_resource> */
 	bool *is_history_read;   /* [node] */
 
 	struct vrms_names templates, tags,
-	    ids; /* ids: of what an id-ref may mean; read when one is met */
+	    /* `ids` has the elements that an id-ref can refer to.  It is filled when the first one
+	     * is met. */
+	    ids;
 	const xmlNode **template, **tag, **element;
 	bool are_ids_read;
 };
 
-/* What the rules of a set may look at; NONE where there is nothing. */
+/* The node, the resource and the operation for which a rule is evaluated.  Each may be absent,
+ * which is VRMS_CIB_NONE or NULL. */
 struct vrms_cib_scope {
 	int node, resource;
-	bool is_constraint;           /* a constraint: what goes by dates is not known for good */
+	/* The result has to stay valid, so a rule that depends on the date counts as unknown. */
+	bool is_constraint;
 	const struct vrms_cib_op *op; /* or NULL */
 };
 
-/* cib_pairs.c: the <nvpair> that counts, of the sets of that kind inside the elements; the second
- * one is a template or NULL.  first: id of a set that counts before all others, or NULL. */
+/* Returns the <nvpair> of that name that takes precedence among the sets called `sets` in the
+ * element and in its template, or NULL.  The template may be NULL. */
 const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *element,
 			     const xmlNode *template, const char *sets, const char *name,
 			     struct vrms_cib_scope scope);
 
-/* The value of that pair for an element without a template, in a scope without a node or a
- * resource. */
+/* Returns the value of that <nvpair> for an element without a template, outside any scope. */
 const char *vrms_cib_value(const struct vrms_cib *cib, const xmlNode *element, const char *sets,
 			   const char *name);
 
-/* cib.c: reads a score, and returns the fallback for NULL and for a text that is none. */
+/* Parses a score.  Returns the fallback when the text is NULL or is not a score. */
 int64_t vrms_cib_score_or(const char *text, int64_t fallback);
 
-/* The element that an id-ref means; itself when it has none; NULL: there is no such. */
+/* Returns the element that an id-ref refers to, or NULL when that does not exist.  An element
+ * without an id-ref is returned itself. */
 const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *element);
 
-/* cib_rules.c: as vrms_cib_rule_holds(), in a scope. */
+/* Returns whether the rule holds in the scope.  A rule that cannot be evaluated does not hold. */
 bool vrms_cib_rule_holds_in(const struct vrms_cib *cib, const xmlNode *rule,
 			    struct vrms_cib_scope scope);
 
-/* cib_ops.c: is it what an <op_expression> means? */
+/* Returns whether an <op_expression> matches the operation. */
 bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression);
 
-/* cib_health.c: do the node's health attributes keep resources away from it? */
+/* Returns whether the node's health attributes keep resources away from it. */
 bool vrms_cib_is_unhealthy(const struct vrms_cib *cib, int node);
 
-/* cib_dates.c: does a <date_expression> hold at that second? */
+/* Returns whether a <date_expression> holds at `now`, in seconds since 1970. */
 bool vrms_cib_date_holds(const xmlNode *expression, int64_t now);
 
-/* cib_resources.c, cib_nodes.c: fill the tables.  0, -ENOMEM, or -EINVAL with its text. */
+/* These fill the tables of resources and of nodes.  They return 0, -ENOMEM, or -EINVAL with an
+ * error text. */
 VRMS_MUST_CHECK int vrms_cib_add_resources(struct vrms_cib *cib);
 VRMS_MUST_CHECK int vrms_cib_add_nodes(struct vrms_cib *cib, struct vrms_error *error);
 

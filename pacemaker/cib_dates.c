@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Date expressions of rules (source: Pacemaker Explained, "Date/Time Expressions"; ISO 8601).
- * Days and hours are those of this host, as for Pacemaker's scheduler.
- */
+/* Evaluates the date expressions of rules.  Like Pacemaker's scheduler, it uses this host's time
+ * zone.  Sources: Pacemaker Explained, "Date/Time Expressions", and ISO 8601. */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +11,8 @@
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 
-/* Exactly `digits` of them, behind an optional separator. */
+/* Reads a number of exactly `digits` digits, which may follow one of the separators, and advances
+ * *at. */
 static bool take_number(const char **at, const char *separators, int digits, int *ret_number)
 {
 	const char *text = *at;
@@ -32,7 +32,8 @@ static bool take_number(const char **at, const char *separators, int digits, int
 	return true;
 }
 
-/* "2005-08-01", "2005-08-01 12:30", "20050801T123000Z", "... +02:00".  Returns -1 for others. */
+/* Parses a date such as "2005-08-01", "2005-08-01 12:30" or "20050801T123000Z", which may end in an
+ * offset such as "+02:00".  Returns seconds since 1970, or -1 for any other form. */
 static int64_t read_date(const char *text)
 {
 	struct tm day = {.tm_isdst = -1};
@@ -91,7 +92,7 @@ static int64_t add_duration(int64_t start, const xmlNode *duration)
 	return mktime(&day);
 }
 
-/* "9", "9-16", "9-" and "-16". */
+/* Returns whether the value lies in a range of the form "9", "9-16", "9-" or "-16". */
 static bool is_within(const char *range, long value)
 {
 	char *end;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Health of nodes (source: Pacemaker Explained, "Tracking Node Health"; lib/pengine/pe_health.c).
- */
+/* Computes the health score of a node.  Sources: Pacemaker Explained, "Tracking Node Health", and
+ * lib/pengine/pe_health.c. */
 #include <string.h>
 #include <strings.h>
 
@@ -33,7 +33,7 @@ static struct scores scores_of(const struct vrms_cib *cib, const char *strategy)
 	};
 }
 
-/* What the health attributes of an element's sets add up to. */
+/* Adds up the scores of the #health attributes in the element's sets. */
 static int64_t sum(const xmlNode *element, const struct scores *scores)
 {
 	int64_t total = 0;

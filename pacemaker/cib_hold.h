@@ -1,10 +1,12 @@
-/* cib_hold.h - finds the holds that nobody will remove any more.
+/* cib_hold.h - names the holds that VRMS writes into the CIB, and finds those that were left
+ * behind.
  *
  * A hold is a set of meta attributes that puts a VM into maintenance (cli/vm/shutdown.h,
- * agents/vm/vm_hold.h).  One with an end date is stale when it has expired, or when the host that
- * it names has been fenced.  In the first case crm_resource would write an administrator's
- * "maintenance" into it, to no effect; in the second it keeps Pacemaker from recovering the VM.
- * A hold without an end date is never stale.  No I/O.
+ * agents/vm/vm_hold.h).  A hold with an end date is stale when it has expired, or when the host
+ * that it names has been fenced.  An expired hold does harm because crm_resource would write an
+ * administrator's "maintenance" into it, where it has no effect.  The hold of a fenced host keeps
+ * Pacemaker from recovering the VM.  A hold without an end date is never stale.  This module does
+ * no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

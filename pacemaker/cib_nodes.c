@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The nodes: who is one, and how each is (source: lib/pengine/unpack.c of Pacemaker 2.1, from
- * unpack_nodes() to determine_online_status(); create_node_state_update() since 2.1.7).
- */
+/* Lists the cluster's nodes and reads their states.  Sources: lib/pengine/unpack.c of Pacemaker
+ * 2.1, from unpack_nodes() to determine_online_status(), and create_node_state_update() since
+ * 2.1.7. */
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
@@ -12,7 +12,9 @@
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 
-enum { NODES_MAX = 16384 }; /* several times what anybody has: they are looked up one by one */
+/* Nodes are searched linearly, so their number is limited, to several times that of any real
+ * cluster. */
+enum { NODES_MAX = 16384 };
 
 static int add_node(struct vrms_cib *cib, const struct vrms_cib_node *node)
 {
@@ -26,9 +28,10 @@ static int add_node(struct vrms_cib *cib, const struct vrms_cib_node *node)
 	return 0;
 }
 
-/* ---- who is a node */
+/* ---- the list of nodes */
 
-/* "web-bundle-0" is the first container of the bundle "web-bundle". */
+/* Finds the bundle that a guest node belongs to.  For example, "web-bundle-0" is the first
+ * container of the bundle "web-bundle". */
 static int bundle_of(const struct vrms_cib *cib, const char *name)
 {
 	const char *dash = strrchr(name, '-');
@@ -52,7 +55,7 @@ static bool is_connection(const struct vrms_cib_resource *resource)
 	       strcmp(resource->provider, "pacemaker") == 0;
 }
 
-/* The name of the node that the resource makes, or NULL. */
+/* Returns the name of the remote or guest node that the resource provides, or NULL. */
 static const char *remote_node_of(const struct vrms_cib *cib, int resource)
 {
 	const struct vrms_cib_resource *of = &cib->resource[resource];
@@ -85,8 +88,8 @@ static int add_remote_node(struct vrms_cib *cib, int resource, const char *name)
 	return 0;
 }
 
-/* What is called remote and made by no resource any more is left over; a "ping" node never was a
- * host. */
+/* Removes the remote nodes whose resource no longer exists, and the nodes of the type "ping", which
+ * never run resources. */
 static void drop_stale_nodes(struct vrms_cib *cib)
 {
 	int kept = 0;
@@ -148,7 +151,8 @@ int vrms_cib_add_nodes(struct vrms_cib *cib, struct vrms_error *error)
 
 	cib->is_node_read = calloc(count, sizeof(bool));
 	cib->is_history_read = calloc(count, sizeof(bool));
-	/* Large, and touched for the nodes only that are asked about. */
+	/* This table is large, but only the rows of the nodes that a caller asks about are ever
+	 * touched. */
 	cib->history = calloc(count * ((size_t)cib->resource_count + 1), sizeof(const xmlNode *));
 	return cib->is_node_read == NULL || cib->is_history_read == NULL || cib->history == NULL
 		   ? -ENOMEM
@@ -182,14 +186,15 @@ int vrms_cib_controller(const struct vrms_cib *cib)
 	return VRMS_CIB_NONE;
 }
 
-/* ---- how it is */
+/* ---- the state of a node */
 
 static const xmlNode *first_state(const struct vrms_cib *cib)
 {
 	return vrms_xml_child(vrms_xml_child(cib->root, "status"), "node_state");
 }
 
-/* Nodes and their states stand in the same order, nearly always. */
+/* The states nearly always have the same order as the nodes, so the search begins after the
+ * previous match and wraps around. */
 static const xmlNode *find_state(struct vrms_cib *cib, const struct vrms_cib_node *node)
 {
 	const xmlNode *first = first_state(cib);
@@ -212,7 +217,8 @@ static const xmlNode *find_state(struct vrms_cib *cib, const struct vrms_cib_nod
 	return NULL;
 }
 
-/* "true" and "online" until 2.1.6, since then the second in which it came; 0: it is not there. */
+/* Reads "in_ccm" or "crmd".  Until Pacemaker 2.1.6 they are "true" and "online" for a node that is
+ * up.  Later versions store the time at which it came up, or 0 when it is down. */
 static bool is_up(const char *text)
 {
 	int64_t since;
@@ -242,19 +248,19 @@ static void read_member(const struct vrms_cib *cib, struct vrms_cib_node *node)
 	const char *in_ring = vrms_xml_get(node->state, "in_ccm");
 
 	if (node->state == NULL) {
-		/* A configuration without a status: all are meant to be there. */
+		/* In a CIB without a status section, all nodes count as online. */
 		node->is_online = first_state(cib) == NULL;
 		return;
 	}
 	node->is_online =
 	    (in_ring == NULL || is_up(in_ring)) && is_up(vrms_xml_get(node->state, "crmd"));
-	/* Has come, and is not ready for resources. */
+	/* A node that is up but has not finished joining cannot run resources yet. */
 	node->is_standby = has_word(node->state, "join", "pending") ||
 			   has_word(node->state, "join", "down") ||
 			   has_word(node->state, "expected", "down");
 }
 
-/* A remote host or a guest is there while the resource that makes it runs. */
+/* A remote or guest node is online while the resource that provides it runs. */
 static void read_remote(const struct vrms_cib *cib, struct vrms_cib_node *node)
 {
 	node->is_online = first_state(cib) == NULL || vrms_cib_host(cib, node->resource) >= 0 ||
@@ -276,7 +282,8 @@ static void read_node(struct vrms_cib *cib, int number)
 	} else {
 		read_remote(cib, node);
 	}
-	/* "standby" may also be a lifetime such as "reboot"; any that is not false counts. */
+	/* "standby" may also hold a lifetime such as "reboot", so every value that is not false
+	 * counts. */
 	standby = vrms_cib_node_attribute(cib, number, "standby");
 	node->is_standby = node->is_standby || vrms_cib_is_true(standby, standby != NULL);
 	node->is_maintenance =

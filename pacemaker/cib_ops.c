@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Operations.  An <op>'s attribute counts before its meta_attributes, and those before op_defaults
- * (source: Pacemaker Explained, "Resource Operations").
- */
+/* Reads the operations of a resource.  An attribute of the <op> takes precedence over its
+ * meta_attributes, and those over op_defaults (Pacemaker Explained, "Resource Operations"). */
 #include "common/parse.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"

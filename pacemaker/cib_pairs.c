@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Names and values: which of several sets counts, and what a resource inherits.
+/* Looks up nvpairs in the way in which Pacemaker resolves several sets and inheritance.
  *
- * Of the sets whose rules hold, the one with the highest score that has the name; of equal ones the
- * last (source: make_pairs() and sort_pairs() in lib/pengine/rules.c of Pacemaker 2.1).
+ * Among the sets that have the name and whose rules hold, the one with the highest score wins.  Of
+ * sets with equal scores the last one wins.  Source: make_pairs() and sort_pairs() in
+ * lib/pengine/rules.c of Pacemaker 2.1.
  */
 #include <string.h>
 
@@ -16,7 +17,8 @@ static bool is_referable(const xmlNode *element)
 		vrms_xml_is_named(element, "rule"));
 }
 
-/* Fails quietly: then an id-ref means nothing, and out of memory is told by whoever asks next. */
+/* Indexes the elements that an id-ref can refer to.  Without memory the index stays empty, and no
+ * id-ref is resolved. */
 static void read_ids(struct vrms_cib *cib)
 {
 	int count = 0;
@@ -55,7 +57,7 @@ const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *e
 		   : NULL;
 }
 
-/* One of its rules has to hold, when it has any. */
+/* A set is in effect when it has no rule, or when one of its rules holds. */
 static bool is_in_effect(const struct vrms_cib *cib, const xmlNode *set,
 			 struct vrms_cib_scope scope)
 {
@@ -70,11 +72,11 @@ static bool is_in_effect(const struct vrms_cib *cib, const xmlNode *set,
 static const xmlNode *pair_in(const struct vrms_cib *cib, const xmlNode *set, const char *name)
 {
 	VRMS_XML_FOR_EACH (at, set, "nvpair") {
-		const char *called = vrms_xml_get(at, "name"); /* a reference may rename it */
+		const char *called = vrms_xml_get(at, "name"); /* a reference may rename the pair */
 		const xmlNode *pair;
 
 		if (called != NULL && strcmp(called, name) != 0) {
-			continue; /* nearly all of them */
+			continue; /* the usual case, which needs no look-up */
 		}
 		pair = vrms_cib_resolve_ref(cib, at);
 		if ((called != NULL || vrms_xml_has(pair, "name", name)) && pair != NULL &&
@@ -101,7 +103,8 @@ const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *element,
 	const xmlNode *best = NULL;
 	int64_t best_score = INT64_MIN;
 
-	/* A template's sets come before those of what is made from it. */
+	/* The template's sets are read first, so that the resource's own win when scores are equal.
+	 */
 	for (int i = 0; i < 2; i++) {
 		VRMS_XML_FOR_EACH (at, i == 0 ? template : element, sets) {
 			const xmlNode *set = vrms_cib_resolve_ref(cib, at);
@@ -152,9 +155,10 @@ const char *vrms_cib_param(const struct vrms_cib *cib, int resource, int node, c
 
 /* ---- utilization */
 
-enum { SETS_MAX = 100 }; /* of one element; each is compared with all others */
+/* The sets of one element are limited because each is compared with all others. */
+enum { SETS_MAX = 100 };
 
-/* Has a set been met before, through another reference to it? */
+/* Returns whether a set before `until` is the same set, or refers to it. */
 static bool is_repeated(const struct vrms_cib *cib, const xmlNode *const elements[2],
 			const xmlNode *until, const xmlNode *set)
 {
@@ -188,7 +192,7 @@ static int each_size(const struct vrms_cib *cib, const xmlNode *const elements[2
 				const char *name = vrms_xml_get(pair, "name");
 				const char *value = vrms_xml_get(pair, "value");
 
-				/* Others of that name in other sets may count instead. */
+				/* A pair of the same name in another set may take precedence. */
 				if (name != NULL && value != NULL &&
 				    vrms_cib_pair(cib, elements[0], elements[1], "utilization",
 						  name, scope) == pair) {

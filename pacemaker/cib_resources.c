@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The resources, and what Pacemaker may do with them. */
+/* Lists the resources, and reads whether Pacemaker manages them and wants them to run. */
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
@@ -24,7 +24,7 @@ static const xmlNode *template_of(const struct vrms_cib *cib, const xmlNode *ele
 	return index < 0 ? NULL : cib->template[index];
 }
 
-/* Returns its number, or -ENOMEM. */
+/* Returns the new resource's number, or -ENOMEM. */
 static int add_resource(struct vrms_cib *cib, const xmlNode *element,
 			enum vrms_cib_resource_kind kind, int parent)
 {
@@ -50,7 +50,8 @@ static int add_resource(struct vrms_cib *cib, const xmlNode *element,
 	return number;
 }
 
-/* Groups and clones hold others: never deeper than this, in a CIB that Pacemaker takes. */
+/* Adds the resources inside an element, recursively.  No CIB that Pacemaker accepts nests them
+ * deeper than the limit. */
 static int add_inside(struct vrms_cib *cib, const xmlNode *around, int parent, int depth)
 {
 	VRMS_XML_FOR_EACH (at, depth > 4 ? NULL : around, NULL) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rules (source: Pacemaker Explained, "Rules"; lib/pengine/rules.c of Pacemaker 2.1). */
+/* Evaluates rules.  Sources: Pacemaker Explained, "Rules", and lib/pengine/rules.c of Pacemaker
+ * 2.1. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,7 @@
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 
-enum { DEPTH_MAX = 100 }; /* of rules in rules: this is followed by recursion */
+enum { DEPTH_MAX = 100 }; /* limits the recursion into nested rules */
 
 static bool read_number(const char *text, double *ret_number)
 {
@@ -19,7 +20,7 @@ static bool read_number(const char *text, double *ret_number)
 	return end != text && *end == '\0';
 }
 
-/* By the parts between the points, as numbers; "1.10" is after "1.9". */
+/* Compares the parts between the dots as numbers, so "1.10" comes after "1.9". */
 static int compare_versions(const char *left, const char *right)
 {
 	while (*left != '\0' || *right != '\0') {
@@ -37,7 +38,8 @@ static int compare_versions(const char *left, const char *right)
 	return 0;
 }
 
-/* As strcmp(); numbers by value where they are meant. */
+/* Returns a result like that of strcmp().  Numbers are compared by value if the type asks for it,
+ * or if there is no type and the operation is an ordering such as "lt". */
 static int compare(const char *left, const char *right, const char *type, bool is_ordered)
 {
 	double a, b;
@@ -57,7 +59,7 @@ static int compare(const char *left, const char *right, const char *type, bool i
 
 struct operation {
 	const char *name;
-	bool is_ordered;          /* needs both values */
+	bool is_ordered;          /* an ordering, which is false when a value is missing */
 	bool below, equal, above; /* holds for these results of a comparison */
 };
 
@@ -84,7 +86,7 @@ static int check_expression(const struct vrms_cib *cib, const xmlNode *expressio
 		return -ENOTSUP;
 	}
 	if (scope.node < 0) {
-		*ret_holds = false; /* whatever it asks of a node: there is none */
+		*ret_holds = false; /* without a node, no test of its attributes holds */
 		return 0;
 	}
 	left = vrms_cib_node_attribute(cib, scope.node, name);
@@ -114,7 +116,8 @@ static bool is_equal_or_unset(const char *wanted, const char *found)
 	return wanted == NULL || (found != NULL && strcmp(wanted, found) == 0);
 }
 
-/* By the agent; a provider that is not named means an agent that has none. */
+/* Matches an <rsc_expression> against the resource's agent.  An expression without a provider
+ * matches only agents that have none. */
 static bool is_of_agent(const struct vrms_cib *cib, const xmlNode *expression, int resource)
 {
 	const struct vrms_cib_resource *of = resource < 0 ? NULL : &cib->resource[resource];
@@ -171,7 +174,7 @@ static int check(const struct vrms_cib *cib, const xmlNode *rule, struct vrms_ci
 		int rc = check_part(cib, at, scope, depth, &holds);
 
 		if (rc == 0 && holds == is_any) {
-			*ret_holds = is_any; /* whatever the others say */
+			*ret_holds = is_any; /* this part decides, even if others are unknown */
 			return 0;
 		}
 		is_unknown = is_unknown || rc < 0;

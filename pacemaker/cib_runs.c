@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where resources run, and where they have failed: from the operation histories and the fail counts
- * that the nodes keep in the status section (source: unpack_rsc_op() and pe_get_failcount() in
- * lib/pengine of Pacemaker 2.1).
- */
+/* Finds out where resources run and where they have failed, from the operation histories and the
+ * fail counts in the status section.  Sources: unpack_rsc_op() and pe_get_failcount() in
+ * lib/pengine of Pacemaker 2.1. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,7 +37,7 @@ static long number_of(const xmlNode *operation, const char *name, long fallback)
 
 /* ---- one resource on one node */
 
-/* What the last finished operation has left. */
+/* Sets the state in which a finished operation has left the resource. */
 static void apply_result(const xmlNode *operation, struct vrms_cib_run *run)
 {
 	static const char *const starts[] = {"start", "migrate_from", NULL};
@@ -54,7 +53,8 @@ static void apply_result(const xmlNode *operation, struct vrms_cib_run *run)
 		run->is_running = run->is_stuck = rc != OCF_SUCCESS;
 		run->is_leaving = is_moving_out && rc == OCF_SUCCESS;
 	} else if (is_probe) {
-		/* A first look that fails says that it cannot run here, not that it does. */
+		/* A probe that fails means that the resource cannot run on this node, not that it
+		 * runs there. */
 		run->is_running =
 		    rc == OCF_SUCCESS || rc == OCF_PROMOTED || rc == OCF_FAILED_PROMOTED;
 	} else {
@@ -75,7 +75,8 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 		const char *operation = vrms_xml_get(at, "operation");
 		long call = number_of(at, "call-id", -1);
 
-		/* A failure is kept beside what came after it. */
+		/* Pacemaker keeps a copy of the last failure even after later operations, so it is
+		 * skipped. */
 		if (id == NULL || operation == NULL || strstr(id, "_last_failure_0") != NULL) {
 			continue;
 		}
@@ -91,12 +92,15 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 			apply_result(at, &run);
 		}
 	}
-	/* A start takes the place of the stop that ended an earlier migration away. */
+	/* A pending start replaces the record of the stop that completed an earlier migration away
+	 * from this node.  The migrate_to that remains does not mean that the resource is leaving.
+	 */
 	run.is_leaving = run.is_leaving && !is_starting;
 	return run;
 }
 
-/* "web:0" is an instance of the clone's "web". */
+/* Finds the resource of a history entry.  An id such as "web:0" is an instance of the cloned
+ * resource "web". */
 static int resource_of(const struct vrms_cib *cib, const char *id)
 {
 	int resource = vrms_cib_find_resource(cib, id);
@@ -110,7 +114,8 @@ static int resource_of(const struct vrms_cib *cib, const char *id)
 	return resource;
 }
 
-/* Resources and their histories stand in the same order, nearly always. */
+/* Indexes the node's history entries.  They nearly always have the same order as the resources, so
+ * the next resource is tried before the hash table. */
 static void read_histories(struct vrms_cib *cib, int node)
 {
 	const xmlNode **row = &cib->history[(size_t)node * (size_t)cib->resource_count];
@@ -145,15 +150,17 @@ struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int n
 	return read_history(vrms_cib_history(cib, resource, node));
 }
 
-/* ---- where it runs */
+/* ---- where a resource runs */
 
-/* The better place of two has the higher rank; 0: it is not there. */
+/* Ranks a node as the resource's host.  The higher rank wins, and 0 means that the resource is not
+ * on the node. */
 static int rank(const struct vrms_cib *cib, int resource, int node)
 {
 	struct vrms_cib_run run = vrms_cib_run(cib, resource, node);
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
 
-	/* While something is done with it there, it may run at any moment, or still. */
+	/* While an operation is pending, the resource may already or still be running on the node.
+	 */
 	if (!run.is_running && !run.is_leaving && !run.is_busy) {
 		return 0;
 	}
@@ -167,11 +174,11 @@ int vrms_cib_host(const struct vrms_cib *cib, int resource)
 	while (cib->resource[resource].kind != VRMS_CIB_PRIMITIVE) {
 		if (resource + 1 == cib->resource_count ||
 		    cib->resource[resource + 1].parent != resource) {
-			return VRMS_CIB_NONE; /* it holds nothing */
+			return VRMS_CIB_NONE; /* an empty group, clone or bundle */
 		}
 		resource++;
 	}
-	/* Only members of the ring, and remote hosts, keep histories of what could be a host. */
+	/* A resource cannot run on the remote or guest node that it provides itself. */
 	for (int node = 0; node < cib->node_count; node++) {
 		int found = cib->node[node].resource == resource ? 0 : rank(cib, resource, node);
 
@@ -183,10 +190,11 @@ int vrms_cib_host(const struct vrms_cib *cib, int resource)
 	return host;
 }
 
-/* ---- where it has failed */
+/* ---- where a resource has failed */
 
-/* Is that the fail count of the resource?  "fail-count-web#start_0", "fail-count-web:1#...", and
- * before Pacemaker 1.1.17 "fail-count-web". */
+/* Returns whether the attribute is a fail count of the resource.  Its name has the form
+ * "fail-count-web#start_0" or "fail-count-web:1#...", and before Pacemaker 1.1.17 "fail-count-web".
+ */
 static bool is_count_of(const char *name, const char *resource)
 {
 	static const char prefix[] = "fail-count-";
@@ -203,7 +211,8 @@ static bool is_count_of(const char *name, const char *resource)
 	return *name == '\0' || *name == '#';
 }
 
-/* Was the last failure so long ago that it counts no more? */
+/* Returns whether the resource's failure-timeout has passed since the last failure of this count.
+ */
 static bool has_expired(const struct vrms_cib *cib, int resource, int node, const char *count)
 {
 	const char *timeout = vrms_cib_meta(cib, resource, "failure-timeout"), *last;

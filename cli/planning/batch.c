@@ -76,9 +76,10 @@ static struct vrms_vm_move make_move(struct vrms_task *task, struct vrms_managed
 				     .problems = vrms_task_own(task, json_array())};
 }
 
-/* ---- before */
+/* ---- checks before a batch */
 
-/* Keeps the planner from sending a VM to a node.  vm, node: a name, or NULL for every one. */
+/* Forbids the planner to send a VM to a node.  A NULL name stands for every VM or for every node.
+ */
 static void deny(json_t *denied, const struct vrms_model *model, const char *vm, const char *node)
 {
 	for (int v = 0; v < vrms_model_vm_count(model); v++) {
@@ -97,13 +98,14 @@ static void deny(json_t *denied, const struct vrms_model *model, const char *vm,
 	}
 }
 
-/* Returns 0, -EAGAIN (the move is refused and denied), or -ECANCELED (a new plan would not help).
- */
+/* Checks the source and the target of a move.  Returns 0, -EAGAIN when the move is refused and the
+ * next plan can avoid it, or -ECANCELED when a new plan would not help. */
 static int check_hosts(struct vrms_task *task, struct vrms_vm_move *move, const char *planned_vm,
 		       const struct vrms_model *model, json_t *denied)
 {
 	if (vrms_vm_move_check_source(task, move) < 0) {
-		if (move->is_cold) { /* the agent can stop a VM without libvirt */
+		/* A cold move can go on, because the agent can stop a VM without libvirt. */
+		if (move->is_cold) {
 			return 0;
 		}
 		json_array_append_new(move->problems, vrms_json_message("%s", task->error->text));
@@ -128,7 +130,8 @@ static int check_hosts(struct vrms_task *task, struct vrms_vm_move *move, const 
 			      "%s cannot move to %s", move->vm->name, move->to);
 }
 
-/* Returns 1 when it has waited for a job instead; otherwise as vrms_batch_check() does. */
+/* Returns 1 when it has waited for a backup job, after which all checks have to be repeated.
+ * Otherwise it returns the same as vrms_batch_check(). */
 static int check_vm(const struct vrms_batch *batch, struct vrms_task *task,
 		    const struct vrms_model *model, struct vrms_managed_vm *vm,
 		    const struct vrms_planned_move *planned)
@@ -177,7 +180,9 @@ int vrms_batch_check(const struct vrms_batch *batch, const struct vrms_model *mo
 	if (rc < 0) {
 		return rc;
 	}
-	do { /* a schedule may begin the backup of one VM as soon as that of another has ended */
+	/* All VMs are checked again after a wait, because a schedule may begin the backup of one VM
+	 * as soon as that of another has ended. */
+	do {
 		rc = check_each(batch, &task, model);
 	} while (rc == 1);
 	return rc;
@@ -206,7 +211,7 @@ int vrms_batch_check_members(const char *cib_text, json_t *online, struct vrms_e
 	return rc < 0 ? rc : vrms_vm_check_members(cib, online, error);
 }
 
-/* ---- under way */
+/* ---- following a batch */
 
 static void list_migrations(const struct vrms_batch *batch, struct vrms_task *task,
 			    struct vrms_vm_moves *moves)
@@ -238,8 +243,8 @@ int vrms_batch_follow(const struct vrms_batch *batch, int *ret_undone, struct vr
 	if (moves.count == 0) {
 		return 0;
 	}
-	/* vrmsd ends a recovery at each change of the membership, and kills it if it lingers: it
-	 * must not put VMs into maintenance then. */
+	/* vrmsd terminates a recovery at each change of the membership, and kills it if it does not
+	 * exit soon.  A recovery must therefore not put VMs into maintenance. */
 	rc = vrms_vm_moves_follow(&task, &moves, !batch->is_recovery);
 	for (int i = 0; i < moves.count; i++) {
 		*ret_undone += !rows[i].has_arrived;

@@ -1,5 +1,8 @@
-/* batch.h - one batch of planned moves in the running cluster.  It takes the steps of
- * "vrms vm migrate" (cli/domain/move.h) for each VM that runs.
+/* batch.h - checks and follows one batch of planned moves in the running cluster.
+ *
+ * A move that drain, rebalance or place has planned needs the same care as one that an
+ * administrator asks for.  So this module takes the steps of "vrms vm migrate" (cli/domain/move.h)
+ * for each running VM of the batch.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,15 +11,16 @@
 
 #include "cli/planning/context.h"
 
-/* The names are copies, because the model that they come from is replaced meanwhile. */
+/* One move of a plan.  The names are copies, because the model is replaced while the plan is
+ * carried out. */
 struct vrms_planned_move {
-	char *vm, *from, *to; /* from: "" when it does not run */
+	char *vm, *from, *to; /* `from` is "" for a VM that does not run */
 	enum vrms_move_kind kind;
 	int batch;
 	bool is_cold;
 };
 
-/* The moves of desk->outcome, as many as its move_count.  NULL: out of memory. */
+/* Returns a copy of the moves of planning->outcome.  There are outcome->move_count of them. */
 struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning);
 void vrms_planned_moves_free(struct vrms_planned_move *moves, int count);
 
@@ -36,12 +40,13 @@ struct vrms_batch {
 VRMS_MUST_CHECK int vrms_batch_check(const struct vrms_batch *batch, const struct vrms_model *model,
 				     struct vrms_error *error);
 
-/* The same for all moves of desk->outcome, which Pacemaker is going to make by its own choice. */
+/* Runs the same checks for all moves of planning->outcome.  It is for moves that Pacemaker is going
+ * to make by itself, without move constraints. */
 VRMS_MUST_CHECK int vrms_batch_check_plan(const struct vrms_planning *planning,
 					  const struct vrms_planning_options *options,
 					  struct vrms_error *error);
 
-/* vrms_vm_check_members() on the text of a CIB. */
+/* Parses the text of a CIB and calls vrms_vm_check_members() on it. */
 VRMS_MUST_CHECK int vrms_batch_check_members(const char *cib_text, json_t *online,
 					     struct vrms_error *error);
 

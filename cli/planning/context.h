@@ -18,7 +18,7 @@ enum {
 	VRMS_PLANNING_STALE_MS = 100, /* the pause between those tries */
 };
 
-/* All the commands' options; which of them a command takes is in desk_table.c. */
+/* All the commands' options; which of them a command takes is in cli/maintenance/table.c. */
 struct vrms_planning_options {
 	struct vrms_dry_run *cluster; /* what stands for the cluster when `state` is NULL */
 	const char *state, *fill;
@@ -70,15 +70,15 @@ VRMS_MUST_CHECK int vrms_planning_open(struct vrms_planning *planning,
 				       struct vrms_error *error);
 void vrms_planning_close(struct vrms_planning *planning);
 
-/* Turns names into desk->indices; `find` is one of vrms_model_find_*(). */
+/* Turns names into planning->indices; `find` is one of vrms_model_find_*(). */
 VRMS_MUST_CHECK int vrms_planning_find(struct vrms_planning *planning, const char *what,
 				       const char *const *names, int count,
 				       int (*find)(const struct vrms_model *, const char *),
 				       struct vrms_error *error);
 
-/* Lists for the cluster as the desk's planner has it; k: losses they shall be made for, next_only:
- * those of one node and no others.
- * Returns the number of simultaneous losses that the lists cover.
+/* Lists for the cluster as the context's planner has it; k: losses they shall be made for,
+ * next_only: those of one node and no others. Returns the number of simultaneous losses that the
+ * lists cover.
  */
 int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only);
 
@@ -92,7 +92,7 @@ VRMS_MUST_CHECK int vrms_planning_show(const struct vrms_planning_options *optio
 /* Turns a return code and a verdict into what a command returns. */
 int vrms_planning_conclude(int rc, bool holds, struct vrms_error *error);
 
-/* Makes desk->after: the CIB without anything that is ours, as it was before. */
+/* Makes planning->after: the CIB without anything that is ours, as it was before. */
 VRMS_MUST_CHECK int vrms_planning_clear(struct vrms_planning *planning, struct vrms_error *error);
 
 #endif

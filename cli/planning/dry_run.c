@@ -14,7 +14,7 @@ int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib, struct vrm
 	return vrms_scheduler_prepare(cib, &cluster->cib, error);
 }
 
-/* The simulated cluster becomes what the scheduler has made of it. */
+/* Replaces the simulated cluster's CIB with the result of a simulation. */
 static void adopt(struct vrms_dry_run *cluster, struct vrms_simulation *simulation, bool is_stable)
 {
 	free(cluster->cib);
@@ -61,7 +61,8 @@ int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : 0;
 }
 
-/* What stops or is interrupted in `rest`, and does not do so anyway. */
+/* Returns -ECANCELED if the simulation stops or restarts more resources than Pacemaker would with
+ * the unchanged CIB `before`.  Restarts count only when there is a model. */
 static int check_disruption(const char *before, const struct vrms_simulation *simulation,
 			    const struct vrms_model *model, struct vrms_error *error)
 {

@@ -1,7 +1,9 @@
-/* dry_run.h - the cluster that a command works on: the running one, or a rehearsal of it.
+/* dry_run.h - gives commands one interface to the running cluster and to a simulation of it.
  *
- * In a rehearsal the cluster is a text, and Pacemaker's scheduler has done what it wants after
- * each change.  What works there is then done in earnest by the same code.
+ * In a dry run the cluster is the text of a CIB, and crm_simulate carries out each change that is
+ * made to it.  A command can thus try out all its moves first, and then make them in the running
+ * cluster with the same code.  In both cases a change is refused if Pacemaker would stop a running
+ * resource because of it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,38 +13,39 @@
 #include "cli/planning/scheduler.h"
 
 struct vrms_dry_run {
-	char *cib;      /* the rehearsed cluster as it is now; NULL: the running one */
-	bool is_stable; /* Pacemaker has nothing left to do there */
+	char *cib;      /* the simulated cluster's current CIB; NULL for the running cluster */
+	bool is_stable; /* the simulated cluster has no actions left to run */
 };
 
-/* Begins a rehearsal with the cluster of `cib`.  Returns 0, -EINVAL (not a CIB) or -ENOMEM. */
+/* Begins a dry run from a copy of `cib`.  Returns 0, or -EINVAL when the text is not a CIB. */
 VRMS_MUST_CHECK int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib,
 				       struct vrms_error *error);
 
-/* Lets the rehearsed cluster come to rest.  Returns as vrms_scheduler_settle() does. */
+/* Runs the simulated cluster until it is stable.  Returns the same as vrms_scheduler_settle(). */
 VRMS_MUST_CHECK int vrms_dry_run_settle(struct vrms_dry_run *cluster, struct vrms_error *error);
 void vrms_dry_run_done(struct vrms_dry_run *cluster); /* accepts a zeroed one */
 
-/* The whole CIB, status included; to be freed.  -EIO: no cluster runs here. */
+/* Gets the whole CIB, including its status.  The caller frees the text.  Returns -EIO when no
+ * cluster runs on this host. */
 VRMS_MUST_CHECK int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 				       struct vrms_error *error);
 
-/* Makes `after` of `before`, unless Pacemaker's scheduler would then stop something that runs.
+/* Changes the CIB from `before` to `after`, unless Pacemaker would then stop a running resource.
  *
- * Returns 0; -ECANCELED: it would, or does not say so in time: nothing was changed; -ESTALE,
- * -ENOTCONN and others as vrms_live_change().
+ * Returns 0, an error of vrms_cib_change() such as -ESTALE, or -ECANCELED when the scheduler would
+ * stop a resource or does not answer in time.  Nothing is changed on an error.
  */
 VRMS_MUST_CHECK int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before,
 					const char *after, struct vrms_error *error);
 
-/* Would the change stop something that runs, or (model: not NULL) move one of its VMs other than
- * live?
- * Returns 0 or -ECANCELED, which names them.
- */
+/* Checks that a change stops no running resource.  With a model it also checks that the model's VMs
+ * move only by live migration.  Returns 0, or -ECANCELED with an error text that names the
+ * resources. */
 VRMS_MUST_CHECK int vrms_dry_run_check(const char *before, const char *after,
 				       const struct vrms_model *model, struct vrms_error *error);
 
-/* Has the controller (its node's name) nothing to do?  In a rehearsal it does it now. */
+/* Asks whether the DC, which runs on the node `controller`, is idle.  A simulated cluster first
+ * runs until it is stable, and is then always idle. */
 VRMS_MUST_CHECK int vrms_dry_run_is_idle(struct vrms_dry_run *cluster, const char *controller,
 					 bool *ret_idle, struct vrms_error *error);
 

@@ -21,11 +21,11 @@ int vrms_lists_count(const struct vrms_planning *planning)
 	return lists;
 }
 
-/* A cluster at rest, and what the same cluster would do anyway. */
+/* The hosts on which the VMs end up without the lists and with them. */
 struct comparison {
-	int *was;          /* [vm] where it ends up without lists */
-	int *is;           /* [vm] and with them */
-	bool is_simulated; /* was[] is Pacemaker's answer, not just where the VM runs */
+	int *was;          /* [vm] its node without the lists */
+	int *is;           /* [vm] its node with the lists */
+	bool is_simulated; /* was[] comes from a simulation, and not from the current status */
 };
 
 static int simulate(const char *cib, const struct vrms_model *model, int *where, int *ret_stopped,
@@ -75,7 +75,9 @@ static int unlist_moved(struct vrms_planning *planning, const struct comparison 
 	return unlisted;
 }
 
-/* Writes the lists as they are now; *ret_done: nothing that runs moves or stops. */
+/* Writes the lists into planning->after and simulates the result.  If a VM would move or stop, it
+ * switches off the counting of sizes or removes lists, and returns TRY_AGAIN.  Otherwise it returns
+ * 0 or an error. */
 static int try_to_write(struct vrms_planning *planning, struct comparison *comparison,
 			struct vrms_cib_write_config *config, struct vrms_error *error)
 {
@@ -171,9 +173,11 @@ int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struc
 	struct vrms_cib_retry retry = {2 * VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS};
 	int rc;
 
-	options.load = NULL; /* lists go by sizes, as those of "vrms plan" */
+	/* Like those of "vrms plan", these lists depend on the VMs' sizes and not on their measured
+	 * load. */
+	options.load = NULL;
 	options.denied = NULL;
-	options.keep = true; /* in the form in which they are there */
+	options.keep = true; /* exclusive lists stay exclusive */
 	do {
 		rc = refresh_once(&options, error);
 	} while (vrms_cib_should_retry(&retry, rc));

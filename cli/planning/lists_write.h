@@ -1,4 +1,8 @@
-/* lists_write.h - writes the fail-over lists.
+/* lists_write.h - writes the fail-over lists into a CIB without disturbing running VMs.
+ *
+ * The lists are location constraints, so writing them can make Pacemaker move or stop a VM.  This
+ * module simulates each version of the CIB before it is used, and leaves out the parts that would
+ * have such an effect.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,23 +11,25 @@
 
 #include "cli/planning/context.h"
 
-/* Makes desk->after: the CIB with desk->lists in it.
+/* Sets planning->after to the CIB with planning->lists in it, or to NULL when the CIB has them
+ * already.
  *
- * VMs that would move because of their list lose it (desk->unlisted), and sizes are left uncounted
- * where counting would stop or move something.
- * Returns 0; -ECANCELED: whatever is written, Pacemaker would move or stop something, or it does
- * not answer; -EINVAL: some hosts lack a size that others declare.
+ * A VM that would move because of its list gets none, which planning->unlisted records.  Pacemaker
+ * is not told to count sizes if that would stop a resource.
+ *
+ * Returns 0, -ECANCELED when Pacemaker would move or stop a VM whatever is written, -EINVAL when
+ * some hosts lack a size that others declare, or an error of vrms_scheduler_settle().
  */
 VRMS_MUST_CHECK int vrms_lists_write(struct vrms_planning *planning,
 				     const struct vrms_planning_options *options,
 				     struct vrms_error *error);
 
-/* How many VMs have a list in desk->lists? */
+/* Returns the number of VMs that have a list in planning->lists. */
 int vrms_lists_count(const struct vrms_planning *planning);
 
-/* Writes the lists of the running cluster anew, if it has some, after VMs have moved.  When no VM
- * has another host left, as while one of two is drained, the old ones stay for the time afterwards.
- */
+/* Renews the lists of the running cluster after VMs have moved, provided that it has lists.  When
+ * no VM has another host left, as while one of two hosts is drained, the old lists stay for the
+ * time afterwards. */
 VRMS_MUST_CHECK int vrms_planning_refresh_lists(const struct vrms_planning_options *given,
 						struct vrms_error *error);
 

@@ -31,7 +31,8 @@ struct vrms_relocation vrms_make_room_relocation(const struct vrms_planning_opti
 					.is_recovery = true};
 }
 
-/* Who runs where in a CIB, by the numbers of another model; returns how many run. */
+/* Sets where[vm] to the node on which each VM of the model runs according to the CIB.  Returns the
+ * number of running VMs, or -1 when the CIB cannot be imported. */
 static int read_hosts(const char *cib, const struct vrms_model *model, int *where)
 {
 	struct vrms_model *now VRMS_CLEANUP(vrms_model_freep) = NULL;

@@ -25,8 +25,10 @@ static bool register_pid(void)
 	return getenv("CIB_file") == NULL && vrms_child_check(&spec, NULL) == 0;
 }
 
-/* Prints name="..." host="..." value="...".  node: NULL for this one.  False: no answer.  The exit
- * status for an attribute that is not set differs between versions. */
+/* Queries the attribute of a node, or of this node when `node` is NULL.  The output has the form
+ * name="..." host="..." value="...".  Returns false when there is no answer.  An attribute that is
+ * not set is recognized by the message, because the exit status for it differs between Pacemaker's
+ * versions. */
 static bool query(const char *node, struct vrms_child_result *result)
 {
 	const char *const argv[] = {
@@ -49,7 +51,8 @@ char *vrms_move_owner_register(void)
 	return end == '"' ? strdup(node) : NULL;
 }
 
-/* The process that vouches there; 0: none; -1: not known. */
+/* Returns the process id that is registered on the node, 0 when there is none, or -1 when that
+ * cannot be found out. */
 static long find_owner(const char *node)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -70,7 +73,8 @@ bool vrms_move_owner_is_gone(const char *node)
 	if (pid <= 0) {
 		return pid == 0;
 	}
-	/* This process may have taken its place already. */
+	/* Only a process on this host can be checked.  If the id is our own, this process has
+	 * already replaced the earlier owner. */
 	return find_owner(NULL) == pid &&
 	       (pid == getpid() || (kill((pid_t)pid, 0) < 0 && errno == ESRCH));
 }

@@ -1,8 +1,9 @@
-/* move_owner.h - does the command that wrote moves into the CIB still live?
+/* move_owner.h - finds out whether the command that wrote move constraints is still running.
  *
- * It vouches for them by a private attribute of its node, its process id.  Such an attribute is in
- * no CIB and starts no transition, and every node forgets it when its node leaves the cluster
- * (attrd_peer_change_cb() of Pacemaker).
+ * Only one command at a time may move VMs, so the constraints of a command that has died would
+ * block all others until they expire.  A command therefore stores its process id in a private
+ * attribute of its node.  Such an attribute is not in the CIB and starts no transition, and all
+ * nodes forget it when its node leaves the cluster (attrd_peer_change_cb() in Pacemaker).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,12 +12,13 @@
 
 #include <stdbool.h>
 
-/* Vouches for the moves to come.  Returns this node's name, fit to be part of an id in the
- * CIB, which the caller frees; NULL: Pacemaker did not take it. */
+/* Registers this process as the owner of the move constraints that it is about to write.  Returns
+ * this node's name, which is valid as a part of an id in the CIB, or NULL when the registration has
+ * failed.  The caller frees the name. */
 char *vrms_move_owner_register(void);
 
-/* True when it is certain that who vouched on that node is gone: its host has left the cluster
- * since, or it ran on this host and has ended. */
+/* Returns true only when the owner that registered on the node is certainly gone.  Either that node
+ * has left the cluster since, or it is this node and the process has ended. */
 bool vrms_move_owner_is_gone(const char *node);
 
 #endif

@@ -9,20 +9,26 @@
 #include "cli/planning/unconstrained.h"
 
 enum {
-	SHOW_ONLY_MS = 20000, /* of who only looks at a plan, for one question to the scheduler */
-	SINGLES_MS = 60000,   /* of the scheduler's time, as estimated: beyond it cases stay open */
+	/* A command that only shows a plan does not try to write the lists when one simulation is
+	 * estimated to take longer than this. */
+	SHOW_ONLY_MS = 20000,
+	/* The estimated time that may be spent on simulating losses of one node, and of two nodes.
+	 * The cases that do not fit stay open. */
+	SINGLES_MS = 60000,
 	PAIRS_MS = 10000,
 };
 
-/* What a question costs, measured: 25 ms to start, 1 ms for 30 pairs of a VM and a host. */
+/* Estimates the time of one simulation.  A run of crm_simulate was measured to take 25 ms to start,
+ * and 1 ms for every 30 pairs of a VM and a host. */
 static int64_t simulation_cost_ms(const struct vrms_model *model)
 {
 	return 2 * (25 + (int64_t)vrms_model_vm_count(model) * vrms_model_node_count(model) / 30);
 }
 
-/* ---- one loss */
+/* ---- the loss that the command line names */
 
-/* The cluster with the lists that "plan --apply" would write, or as it is when it would not. */
+/* Simulates the loss in a CIB that has the lists which "plan --apply" would write.  If it would
+ * write none, the CIB is used as it is. */
 static int simulate_loss(struct vrms_planning *planning,
 			 const struct vrms_planning_options *options,
 			 struct vrms_simulation *simulation, struct vrms_error *error)
@@ -54,7 +60,8 @@ void vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_
 				   "Pacemaker's scheduler: this cluster is too large to ask it");
 		return;
 	}
-	if (simulate_loss(planning, options, &simulation, &error) < 0) { /* the plan has to do */
+	if (simulate_loss(planning, options, &simulation, &error) <
+	    0) { /* the planner's result stands */
 		vrms_planning_note(planning, error.text);
 		vrms_planner_reset(planning->planner);
 		vrms_planner_fail(planning->planner, planning->indices, options->fail_count,
@@ -72,18 +79,19 @@ void vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_
 	vrms_planner_follow(planning->planner, where, VRMS_NODE_NONE, planning->outcome);
 }
 
-/* ---- asking */
+/* ---- all losses that the lists cover */
 
 struct verification {
 	struct vrms_planning *planning;
 	const struct vrms_planning_options *options;
-	char *cib;            /* prepared, with the lists */
-	bool *is_constrained; /* [vm] a constraint may take it elsewhere than its list */
+	char *cib;            /* contains the lists, and is prepared for the scheduler */
+	bool *is_constrained; /* [vm] a constraint may override the VM's list */
 	int *where;           /* [vm] scratch */
 	bool has_stopped_vm;
 };
 
-/* Does nothing but the lists and room decide? */
+/* Returns whether only the lists and the capacities decide this case, so that the planner's result
+ * needs no simulation. */
 static bool is_predictable(const struct verification *verification, const struct vrms_case *found)
 {
 	const struct vrms_model *model = verification->planning->model;
@@ -113,7 +121,7 @@ static int verify_case(struct verification *verification, int index, struct vrms
 	    vrms_xcalloc((size_t)options->fail_count + 2, sizeof(*lost));
 	int count = 0, rc;
 
-	for (; count < options->fail_count; count++) { /* those are lost already */
+	for (; count < options->fail_count; count++) { /* the nodes of --fail are lost, too */
 		lost[count] = options->fail[count];
 	}
 	for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
@@ -129,7 +137,7 @@ static int verify_case(struct verification *verification, int index, struct vrms
 		down +=
 		    verification->where[vm] < 0 && vrms_planner_where(planning->planner, vm) >= 0;
 	}
-	/* With live migrations, by "plan --keep", more of them may find room. */
+	/* More VMs may find a host after the live migrations that "plan --keep" would make. */
 	if (down > found->down && found->shifts > 0) {
 		shifts = vrms_make_room_simulate(simulation.cib, planning->model,
 						 verification->where, NULL);
@@ -138,7 +146,8 @@ static int verify_case(struct verification *verification, int index, struct vrms
 	return 0;
 }
 
-/* Asks about all losses of so many nodes, as far as that is possible in the time. */
+/* Simulates the cases in which `losses` nodes fail at once.  A case stays open when the time is
+ * used up or its simulation fails. */
 static void verify_cases(struct verification *verification, int losses, int64_t limit_ms)
 {
 	struct vrms_failover *lists = verification->planning->lists;
@@ -189,9 +198,9 @@ static int verify_all_cases(struct vrms_planning *planning,
 	return 0;
 }
 
-/* The lists as Pacemaker would have them.  Who only looks at a plan gets one also when nothing
- * could be written, and is told.
- */
+/* Writes the lists into a copy of the CIB and verifies their cases there.  If they cannot be
+ * written, a command that would write them fails.  A command that only shows the plan goes on, and
+ * reports the reason. */
 static int verify_lists(struct vrms_planning *planning, const struct vrms_planning_options *options,
 			struct vrms_report *report, struct vrms_error *error)
 {
@@ -205,7 +214,7 @@ static int verify_lists(struct vrms_planning *planning, const struct vrms_planni
 	if (rc < 0 && writes) {
 		return rc;
 	}
-	if (rc == -ECANCELED || rc == -EINVAL) { /* there would be no lists */
+	if (rc == -ECANCELED || rc == -EINVAL) { /* the cluster would get no lists */
 		report->reason = planning->why.text;
 		memset(planning->unlisted, true, (size_t)vrms_model_vm_count(planning->model));
 	} else if (rc < 0) {

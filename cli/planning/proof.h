@@ -1,8 +1,9 @@
-/* proof.h - fail-over lists that Pacemaker keeps, and promises held against its scheduler.
+/* proof.h - checks the planner's predictions with Pacemaker's own scheduler.
  *
- * The planner proposes.  Here its lists are written into a copy of the CIB so that nothing that
- * runs moves or stops, and the scheduler says what becomes of every loss for which a constraint
- * could make it decide in another way than the planner does.
+ * The planner has a simpler model of the cluster than Pacemaker, so Pacemaker may decide
+ * differently.  This module writes the fail-over lists into a copy of the CIB and simulates each
+ * loss in which a constraint could make a difference.  The results replace the planner's, so that a
+ * command promises only what the cluster would really do.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,13 +12,16 @@
 
 #include "cli/planning/context.h"
 
-/* What becomes of the loss of the nodes in desk->indices (or of none: who is down now and stays
- * so), with lists in the CIB: corrects desk->outcome, which has what the planner thinks, and the
- * planner.  Leaves it, with a note, when there is no scheduler to ask.
+/* Simulates the loss of the nodes of --fail, whose indices are in planning->indices, in a CIB with
+ * the lists.  Without such nodes it finds the VMs that are down now and stay down.
+ *
+ * The result replaces the planner's in planning->outcome and planning->planner.  When the scheduler
+ * cannot be run, the planner's result stays and a note is added.
  */
 void vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_options *options);
 
-/* Lists and proof for the cluster as it is after what was planned so far. */
+/* Computes the lists for the cluster as it is after the moves planned so far, verifies them, and
+ * enters into the report how many losses the cluster survives. */
 VRMS_MUST_CHECK int vrms_planning_prove(struct vrms_planning *planning,
 					const struct vrms_planning_options *options,
 					struct vrms_report *report, struct vrms_error *error);

@@ -17,7 +17,7 @@
 
 struct vrms_relocation {
 	const struct vrms_planning_options *options; /* its scene is where all of it happens */
-	/* Decides what is to be done on the cluster that is on the desk: desk->outcome.
+	/* Decides what is to be done on the cluster of the planning context: planning->outcome.
 	 * NULL: nothing is moved, but by Pacemaker itself when a node is closed.
 	 */
 	int (*decide)(struct vrms_planning *planning, const struct vrms_planning_options *options,

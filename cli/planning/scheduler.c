@@ -18,7 +18,7 @@
 
 enum {
 	OUTPUT_BYTES_MAX = 1 << 30,
-	TRANSITIONS_MAX = 12, /* one that is not at rest by then never is */
+	TRANSITIONS_MAX = 12, /* a cluster that is not stable by then never will be */
 	LOST_MAX = 8,
 	OPTIONS = 6,
 	NAMES_SHOWN = 5,
@@ -26,7 +26,7 @@ enum {
 	UNSEEN = -2,
 };
 
-/* ---- the question */
+/* ---- preparing a CIB */
 
 static void drop_probes(xmlNode *status)
 {
@@ -58,7 +58,8 @@ int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_err
 	if (vrms_cib_edit_open(&edit, cib, NULL) < 0 || edit.configuration->children == NULL) {
 		return vrms_error_set(error, -EINVAL, "not a CIB");
 	}
-	/* A newer cluster's file may be asked about here; schemas are checked all the same. */
+	/* The CIB may come from a newer Pacemaker than this host has, so it gets an old feature
+	 * set.  crm_simulate still validates it against its schema. */
 	vrms_xml_set(edit.root, "crm_feature_set", "3.0.14");
 	drop_probes(vrms_xml_child(edit.root, "status"));
 	disable_probes(vrms_cib_edit_section(&edit, "crm_config", "nodes"));
@@ -66,7 +67,7 @@ int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_err
 	return 0;
 }
 
-/* ---- the answer */
+/* ---- running crm_simulate */
 
 void vrms_simulation_done(struct vrms_simulation *simulation)
 {
@@ -100,7 +101,8 @@ static int report_failure(const xmlDoc *output, const char *errors, struct vrms_
 			      text);
 }
 
-/* One transition: *ret_document is what it said, *ret_cib the cluster afterwards. */
+/* Simulates one transition after the loss of the nodes, and stores crm_simulate's output and the
+ * resulting CIB in `simulation`. */
 static int simulate_transition(const char *cib, const char *const *lost, int count,
 			       int64_t limit_ms, struct vrms_simulation *simulation,
 			       struct vrms_error *error)
@@ -135,8 +137,8 @@ static int simulate_transition(const char *cib, const char *const *lost, int cou
 	}
 	simulation->last = vrms_xml_parse(result.output);
 	simulation->before = simulation->before ?: simulation->last;
-	/* After a --node-fail, 3.0.0 prints no revised status; the next step, which always follows
-	 * a loss, has it. */
+	/* With --node-fail, crm_simulate 3.0.0 prints no revised status.  The next transition,
+	 * which always follows a loss, provides it. */
 	const char *status = count > 0 ? "cluster_status" : "revised_cluster_status";
 
 	if (result.exit_code != 0 || part_of(simulation->last, status) == NULL) {
@@ -146,7 +148,8 @@ static int simulate_transition(const char *cib, const char *const *lost, int cou
 	return vrms_file_read(path, OUTPUT_BYTES_MAX, &simulation->cib, NULL, error);
 }
 
-/* Has the transition done nothing?  crm_simulate 3.0 leaves out <actions> after a --node-fail. */
+/* Returns whether the transition has done nothing.  The statuses are compared as well, because
+ * crm_simulate 3.0 leaves out <actions> after --node-fail. */
 static bool has_no_effect(const xmlDoc *output)
 {
 	char *before VRMS_CLEANUP(vrms_freep) =
@@ -204,14 +207,15 @@ int vrms_scheduler_simulate(const char *cib, struct vrms_simulation *simulation,
 		   : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, simulation, error);
 }
 
-/* ---- who runs where */
+/* ---- reading the result */
 
 struct walk {
-	/* For each resource of a status; host: NULL where it does not run. */
+	/* Is called for each resource of a status.  `host` is NULL when the resource does not run.
+	 */
 	void (*visit)(struct walk *walk, const xmlNode *resource, const char *host);
 	const struct vrms_model *model;
 	int *where;               /* [vm] */
-	struct vrms_names *names; /* of resources, without the numbers of instances */
+	struct vrms_names *names; /* resource ids, without the numbers of clone instances */
 	int *active;              /* [name] */
 	int sign;
 };
@@ -274,10 +278,11 @@ static void count_instance(struct walk *walk, const xmlNode *resource, const cha
 
 	if (id == NULL || host == NULL ||
 	    strncmp(vrms_xml_get(resource, "resource_agent") ?: "", "stonith:", 8) == 0) {
-		return; /* where a fence device is monitored means nothing */
+		return; /* it does not matter where a fence device is monitored */
 	}
 	if (colon != NULL) {
-		*colon = '\0'; /* "store:1"; ids have no colons of their own */
+		/* A colon occurs only before the number of an instance, as in "store:1". */
+		*colon = '\0';
 	}
 	index = vrms_names_find(walk->names, id);
 	if (index < 0 && walk->names->count < walk->names->limit) {

@@ -1,7 +1,8 @@
-/* scheduler.h - Pacemaker's own scheduler says what would become of a CIB.
+/* scheduler.h - runs Pacemaker's scheduler on a CIB and reads what it would do.
  *
- * crm_simulate does what the scheduler decides, again and again, until nothing is left to do.
- * What this program believes about Pacemaker is a proposal; this is the proof.
+ * VRMS cannot know all of Pacemaker's rules, so it checks a change or a loss with crm_simulate
+ * before it relies on its own prediction.  One run of crm_simulate carries out one transition.
+ * This module repeats the run until no action is left.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,34 +16,33 @@
 /* Nothing is written when the scheduler has not answered after this time. */
 enum { VRMS_SCHEDULER_MS = 60000 };
 
-/* A copy of the CIB for questions: without the probes that found nothing, which are most of a
- * status section and of the scheduler's time, and told not to probe again.  To be freed.
- */
+/* Makes a copy of the CIB for simulations, which the caller frees.  The probes that found nothing
+ * are removed, because they are most of the status section and take most of the scheduler's time.
+ * Probing is switched off in the copy, so that the scheduler does not repeat them. */
 VRMS_MUST_CHECK int vrms_scheduler_prepare(const char *cib, char **ret_prepared,
 					   struct vrms_error *error);
 
-/* The cluster at rest. */
+/* The result of a simulation. */
 struct vrms_simulation {
-	bool is_stable;        /* it is: the last transition did nothing */
-	char *cib;             /* as it is then */
-	xmlDoc *before, *last; /* crm_simulate's words about the first and the last transition */
+	bool is_stable;        /* the last transition did nothing */
+	char *cib;             /* the CIB after the last transition */
+	xmlDoc *before, *last; /* crm_simulate's output for the first and the last transition */
 };
 
 void vrms_simulation_done(struct vrms_simulation *simulation); /* accepts a zeroed one */
 
-/* Lets the cluster do one transition, as Pacemaker would from here; rest->is_stable: there was
- * nothing to do.  Otherwise like vrms_scheduler_settle().
- */
+/* Simulates only the next transition.  simulation->is_stable is set if it had nothing to do.  The
+ * arguments and results are those of vrms_scheduler_settle(). */
 VRMS_MUST_CHECK int vrms_scheduler_step(const char *prepared, int64_t limit_ms,
 					struct vrms_simulation *simulation,
 					struct vrms_error *error);
 
-/* Lets the cluster come to rest after these hosts have died at once (unames; count may be 0).
+/* Simulates the simultaneous loss of `count` nodes, which may be 0, and the transitions that follow
+ * until the cluster is stable.
  *
- * prepared: by vrms_scheduler_prepare(), or the cib of an earlier rest.
- * limit_ms: for all of it.
- * Returns 0; -ETIMEDOUT; -EIO: the scheduler takes this CIB for wrong; -ENOENT: no crm_simulate.
- * Call vrms_simulation_done() in every case.
+ * `prepared` comes from vrms_scheduler_prepare() or from an earlier simulation.  `limit_ms` covers
+ * all transitions.  Returns 0, -ETIMEDOUT, -EIO when the scheduler rejects the CIB, or -ENOENT when
+ * crm_simulate is missing.  Call vrms_simulation_done() in every case.
  */
 VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,
 					  int64_t limit_ms, struct vrms_simulation *simulation,
@@ -53,18 +53,17 @@ VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *cons
 VRMS_MUST_CHECK int vrms_scheduler_simulate(const char *cib, struct vrms_simulation *simulation,
 					    struct vrms_error *error);
 
-/* where[vm] of the model: a node, or VRMS_NODE_NONE.  A group runs when all its members do. */
+/* Sets where[vm] to the node on which each VM of the model ends up, or to VRMS_NODE_NONE.  A group
+ * counts as running only when all its members run. */
 void vrms_simulation_where(const struct vrms_simulation *simulation, const struct vrms_model *model,
 			   int *where);
 
-/* Resources, VMs or not, that ran before and do not run (or on fewer hosts) at rest: how many, and
- * the first names, separated by ", ".
- */
+/* Counts the resources of any kind that ran at the start and run on fewer hosts, or on none, at the
+ * end.  `names` gets the first few of their ids, separated by commas. */
 int vrms_simulation_stopped(const struct vrms_simulation *simulation, char *names, size_t size);
 
-/* The same for VMs of the model that were stopped to be started on another host: not those that
- * moved live.
- */
+/* Counts and names in the same way the model's VMs that have left their host by other means than a
+ * live migration. */
 int vrms_simulation_interrupted(const struct vrms_simulation *simulation,
 				const struct vrms_model *model, char *names, size_t size);
 

@@ -12,7 +12,7 @@ struct finder {
 	const struct vrms_cib *cib;
 	const struct vrms_model *model;
 	bool *is_constrained;
-	bool all; /* something concerns everybody */
+	bool all; /* a setting affects the placement of all VMs */
 };
 
 static int mark(void *context, int resource)
@@ -41,7 +41,7 @@ static void mark_named(struct finder *finder, const xmlNode *constraint)
 	}
 }
 
-/* A host that is barred for good is all the same to the planner and to Pacemaker. */
+/* Recognizes a permanent ban from one node, which the planner and Pacemaker treat alike. */
 static bool is_ban(const xmlNode *constraint)
 {
 	const char *discovery = vrms_xml_get(constraint, "resource-discovery");
@@ -72,7 +72,8 @@ static int note_utilization(void *context, const char *name, const char *value, 
 	return 0;
 }
 
-/* Groups start step by step; what takes room beside VMs, such as a clone, is placed before them. */
+/* The members of a group start one after the other, so a group counts as constrained.  A clone with
+ * utilization is placed before the VMs and takes capacity from them, so it affects them all. */
 static void read_resources(struct finder *finder)
 {
 	for (int i = 0; i < vrms_cib_resource_count(finder->cib); i++) {

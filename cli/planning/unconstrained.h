@@ -1,7 +1,8 @@
-/* unconstrained.h - VMs about which Pacemaker decides by nothing but lists, room and hosts that are
- * barred.
+/* unconstrained.h - finds the VMs whose placement depends only on fail-over lists, capacity and
+ * bans.
  *
- * For those the planner's word is enough; the others are asked about.
+ * The planner's result is trusted for these VMs.  For all others it is checked with crm_simulate,
+ * which takes much longer (cli/planning/proof.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,9 +11,8 @@
 
 #include "placement/core/model.h"
 
-/* Sets special[vm] for each VM that is not plain; when in doubt it is not.
- * Returns 0, -EINVAL (not a CIB) or -ENOMEM.
- */
+/* Sets is_constrained[vm] for each of the other VMs, and for each VM that is in doubt.  Returns 0,
+ * -EINVAL when the text is not a CIB, or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_find_constrained_vms(const char *cib, const struct vrms_model *model,
 					      bool *is_constrained, struct vrms_error *error);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Cases about which somebody else knows better. */
+/* Corrects the planned cases of the fail-over lists with the results of Pacemaker's scheduler. */
 #include <assert.h>
 
 #include "placement/core/failover_data.h"
@@ -9,7 +9,7 @@ static bool is_lost(const struct vrms_case *found, int node)
 	return node >= 0 && (node == found->node[0] || node == found->node[1]);
 }
 
-/* The first host of its list that is left. */
+/* Returns the first host of the unit's list that survives this case, or VRMS_NODE_NONE. */
 static int expected_host(const struct vrms_failover *failover, const struct vrms_case *found,
 			 int unit)
 {
@@ -23,7 +23,8 @@ static int expected_host(const struct vrms_failover *failover, const struct vrms
 	return VRMS_NODE_NONE;
 }
 
-/* Puts the unit where it ends up, and notes what is not as planned. */
+/* Moves the unit to the node on which it ends up.  If its list does not predict that node, a detail
+ * of the case records it. */
 static void place(struct vrms_failover *failover, struct vrms_case *found, int unit, int to)
 {
 	int from = failover->host[unit];

@@ -23,7 +23,7 @@ void vrms_planner_follow(struct vrms_planner *planner, const int *where, int clo
 
 		assert(to < model->node_count);
 		if (from == to && (to >= 0 || (closed >= 0 && planner->last[u] < 0))) {
-			continue; /* who was down before is not down because of a drain */
+			continue; /* a drain is not the reason why this unit is down */
 		}
 		vrms_state_move(state, u, to);
 		from = from >= 0 ? from : planner->last[u];

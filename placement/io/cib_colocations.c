@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Colocations as rules (source: Pacemaker Explained, "Colocation Sets"; unpack_colocation_set() and
- * colocate_rsc_sets() in lib/pacemaker/pcmk_sched_colocation.c of 2.1).
+/* Turns colocation constraints between VMs into the planner's rules.
  *
- * Those between VMs stay what they are.  A VM that needs what is no VM, such as a clone of its
- * storage, is barred from the hosts where that never runs: see cib_needs.c.
+ * A colocation of a VM with another kind of resource, such as the clone of its storage, is handled
+ * in cib_dependencies.c.  Sources: Pacemaker Explained, "Colocation Sets", and
+ * unpack_colocation_set() and colocate_rsc_sets() in lib/pacemaker/pcmk_sched_colocation.c of
+ * Pacemaker 2.1.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,7 +17,7 @@ enum { PAIRS_MAX = 100000 };
 struct colocation {
 	const struct vrms_cib_import *import;
 	const xmlNode *element;
-	const char *domain; /* kind of domain; NULL: the host itself */
+	const char *domain; /* the constraint's node attribute; NULL for the host itself */
 	int64_t score;
 	int pairs;
 	struct vrms_draft_rule *rule; /* the one that is being filled */
@@ -73,8 +74,8 @@ static bool is_sequential(const xmlNode *set)
 	return vrms_cib_is_true(vrms_xml_get(set, "sequential"), true);
 }
 
-/* Of two neighbouring sets, those of the first are parted from those of the second; of a sequence
- * only its first counts there, and its last here. */
+/* Keeps the members of a set apart from those of the next set.  If `one` is sequential, only its
+ * first member counts.  If `other` is sequential, only its last member does. */
 static int separate_sets(struct colocation *colocation, const xmlNode *one, const xmlNode *other)
 {
 	const struct vrms_cib_import *import = colocation->import;
@@ -130,13 +131,13 @@ static int read_anti_colocation_sets(struct colocation *colocation)
 	return 0;
 }
 
-/* ---- all that run together, or two that are parted */
+/* ---- a constraint that becomes one rule */
 
 static void read_one_rule(struct colocation *colocation)
 {
 	const xmlNode *first = vrms_xml_child(colocation->element, "resource_set");
 
-	/* One set without a sequence says nothing about its members. */
+	/* A single set that is not sequential does not constrain its members. */
 	if (!is_sequential(first) && vrms_xml_next(first, "resource_set") == NULL) {
 		return;
 	}
@@ -150,7 +151,7 @@ static void read_one_rule(struct colocation *colocation)
 
 /* ---- together in one domain */
 
-/* The value that counts for the first VM of a rule that runs; NULL: none runs. */
+/* Returns the failure domain of the first listed VM that runs, or NULL when none of them runs. */
 static const char *domain_now(const struct vrms_draft *draft, const struct vrms_draft_list *vms,
 			      const char *kind)
 {
@@ -167,7 +168,8 @@ static const char *domain_now(const struct vrms_draft *draft, const struct vrms_
 	return NULL;
 }
 
-/* A rule of its own there is not: they stay in the domain where they run now, which is safe. */
+/* The planner has no rule that keeps VMs together in one failure domain.  So they are confined to
+ * the domain in which they run now, which is stricter and therefore safe. */
 static void keep_in_domain(struct colocation *colocation)
 {
 	const struct vrms_draft *draft = colocation->import->draft;

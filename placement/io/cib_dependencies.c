@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hosts where a VM cannot run though no constraint of its own says so: it has failed there too
- * often, or what it needs never runs there, such as the clone of its storage.
- */
+/* Finds the nodes on which a VM cannot run although no location constraint bans it.  Either the VM
+ * has failed there too often, or it depends on a resource that never runs there, such as the clone
+ * of its storage. */
 #include <string.h>
 #include <strings.h>
 
@@ -9,14 +9,14 @@
 #include "common/xml.h"
 #include "placement/io/cib_import.h"
 
-enum { PASSES_MAX = 64 }; /* a need of a need of a need ... */
+enum { PASSES_MAX = 64 }; /* the longest chain of dependencies that is followed */
 
-/* One resource runs only where another does. */
+/* The dependent resource can run only on a node on which the primary runs. */
 struct dependency {
 	int dependent, primary;
 	const xmlNode *constraint;
-	bool is_promoted; /* where it is promoted */
-	bool is_order;    /* only that it runs at all */
+	bool is_promoted; /* the primary has to be promoted on that node */
+	bool is_order;    /* the primary only has to run somewhere */
 };
 
 struct graph {
@@ -26,7 +26,7 @@ struct graph {
 	struct dependency next; /* the one that is being read */
 };
 
-/* ---- who needs whom */
+/* ---- reading the dependencies */
 
 static int take_primary(void *context, int resource)
 {
@@ -45,7 +45,8 @@ static int take_first(void *context, int resource)
 	return 1;
 }
 
-/* Names of one resource each: a tag may stand for many. */
+/* Adds the dependencies between two names of a constraint.  A tag or a template can stand for many
+ * resources.  All of those count as primaries, but only the first counts as the dependent. */
 static void add_pair(struct graph *graph, const char *dependent, const char *primary,
 		     const char *role)
 {
@@ -59,7 +60,8 @@ static void add_pair(struct graph *graph, const char *dependent, const char *pri
 	}
 }
 
-/* In a sequence each one needs the one before it; of two sets, the first needs the second. */
+/* In a sequential set, each member depends on the one before it.  The members of a set also depend
+ * on those of the next set. */
 static void read_sets(struct graph *graph, const xmlNode *constraint)
 {
 	const xmlNode *previous_set = NULL;
@@ -83,7 +85,7 @@ static void read_sets(struct graph *graph, const xmlNode *constraint)
 	}
 }
 
-/* What starts after another does not start while that is down. */
+/* With a mandatory ordering, the second resource cannot start while the first one is down. */
 static void read_orders(struct graph *graph)
 {
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(graph->import->cib, "constraints"), "rsc_order") {
@@ -120,10 +122,10 @@ static int read_colocations(struct graph *graph)
 	return 0;
 }
 
-/* ---- where they cannot run */
+/* ---- bans */
 
-/* Marks a host as none for the resource.  True: a rule has to say so.  Where a VM runs it can run.
- */
+/* Bans the resource from a node.  Returns true if it is a VM, for which the caller then adds a
+ * rule.  A VM is never banned from the node on which it runs. */
 static bool ban(const struct vrms_cib_import *import, int resource, int node_index)
 {
 	const struct vrms_draft *draft = import->draft;
@@ -136,7 +138,7 @@ static bool ban(const struct vrms_cib_import *import, int resource, int node_ind
 	return vm >= 0;
 }
 
-/* Where it has failed too often. */
+/* Bans each resource from the nodes on which it has reached its migration-threshold. */
 static void read_failures(const struct vrms_cib_import *import)
 {
 	for (int n = 0; n < vrms_cib_node_count(import->cib); n++) {
@@ -157,7 +159,7 @@ static void read_failures(const struct vrms_cib_import *import)
 	}
 }
 
-/* The first primitive that it holds, or itself. */
+/* Returns the first primitive inside the resource, or the resource itself. */
 static int first_of(const struct vrms_cib *cib, int resource)
 {
 	while (vrms_cib_resource(cib, resource)->kind != VRMS_CIB_PRIMITIVE &&
@@ -168,7 +170,8 @@ static int first_of(const struct vrms_cib *cib, int resource)
 	return resource;
 }
 
-/* Fewer instances than hosts: the data of a promotable one, such as DRBD, is where they run. */
+/* A promotable clone with fewer instances than there are nodes, such as DRBD, has its data on the
+ * nodes where it runs now.  It cannot be promoted on any other. */
 static void read_instances(const struct vrms_cib_import *import, int clone)
 {
 	const struct vrms_cib *cib = import->cib;
@@ -200,7 +203,8 @@ static bool is_banned_everywhere(const struct vrms_cib_import *import, int resou
 	return true;
 }
 
-/* Does `who` lack what it needs: everywhere, because that is down, or on the host? */
+/* Returns whether the primary is down and will stay down, which blocks the dependent on all nodes.
+ */
 static bool is_primary_down(const struct vrms_cib_import *import,
 			    const struct dependency *dependency)
 {
@@ -219,7 +223,7 @@ static bool is_primary_banned(const struct vrms_cib_import *import,
 	       (*vrms_cib_flags(import, dependency->primary, node_index) & bits) != 0;
 }
 
-/* What lacks something on a host is itself lacked there. */
+/* Passes bans on from primaries to the dependents that are not VMs, until nothing changes. */
 static void propagate_bans(const struct graph *graph)
 {
 	const struct vrms_cib_import *import = graph->import;
@@ -246,7 +250,7 @@ static void propagate_bans(const struct graph *graph)
 	}
 }
 
-/* ---- as rules */
+/* ---- rules for the VMs */
 
 static void deny(const struct vrms_cib_import *import, const struct dependency *dependency)
 {
@@ -276,7 +280,9 @@ static int compare_dependencies(const void *one, const void *other)
 	return a->primary != b->primary ? a->primary - b->primary : a->dependent - b->dependent;
 }
 
-/* VMs that need the same single thing, such as an address, run where it does: together. */
+/* VMs that are colocated with the same primitive or group, such as an IP address, have to run
+ * together.  Sorting makes the colocations with one primary adjacent, and puts the orderings last.
+ */
 static void keep_together(const struct graph *graph)
 {
 	const struct vrms_cib_import *import = graph->import;
@@ -303,7 +309,7 @@ static void keep_together(const struct graph *graph)
 	}
 }
 
-/* ---- VMs that start nowhere */
+/* ---- VMs that cannot start on any node */
 
 static void forget_vm(struct vrms_draft *draft, const char *name)
 {
@@ -318,7 +324,8 @@ static void forget_vm(struct vrms_draft *draft, const char *name)
 	}
 }
 
-/* Nobody has to make room for them, and they are no reason to refuse the others a plan. */
+/* Removes these VMs from the draft.  They need no capacity, and must not keep the other VMs from
+ * getting a plan. */
 static void drop_unstartable_vms(const struct vrms_cib_import *import)
 {
 	struct vrms_draft *draft = import->draft;
@@ -341,7 +348,7 @@ static void drop_unstartable_vms(const struct vrms_cib_import *import)
 	draft->vm_count = kept;
 }
 
-/* A rule about too few is none. */
+/* Removes the rules without a VM, and the rules between VMs that have only one. */
 static void drop_empty_rules(struct vrms_draft *draft)
 {
 	int kept = 0;

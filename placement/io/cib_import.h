@@ -1,4 +1,8 @@
-/* cib_import.h - the inside of the importer of a CIB: what Pacemaker knows becomes a draft.
+/* cib_import.h - declares what the files of the CIB importer share.
+ *
+ * The importer translates Pacemaker's nodes, resources and constraints into a draft of the
+ * planner's model (draft.h).  Only VMs become part of the model, but they depend on other
+ * resources.  So the importer also records for every resource on which nodes it may run.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,21 +12,21 @@
 #include "pacemaker/cib.h"
 #include "placement/io/draft.h"
 
-/* What is known of a resource on a host, for all resources that are not in a group or clone. */
+/* The flags of a top-level resource on one node. */
 enum {
-	VRMS_LOCATION_WANTED = 1,    /* a location speaks for it */
-	VRMS_LOCATION_EXCLUSIVE = 2, /* looked for there; with any of these, nowhere else */
-	VRMS_LOCATION_BANNED = 4,    /* never runs there */
-	VRMS_LOCATION_UNPROMOTED = 8 /* is never promoted there */
+	VRMS_LOCATION_WANTED = 1,    /* a location constraint has a score of 0 or more here */
+	VRMS_LOCATION_EXCLUSIVE = 2, /* resource-discovery=exclusive, which bans all other nodes */
+	VRMS_LOCATION_BANNED = 4,    /* the resource can never run here */
+	VRMS_LOCATION_UNPROMOTED = 8 /* the resource can never be promoted here */
 };
 
 struct vrms_cib_import {
 	const struct vrms_cib *cib;
 	struct vrms_draft *draft;
 	struct vrms_error *error;
-	int *node_index; /* [node] index among the draft's nodes; -1: no host for VMs */
-	int *vm;         /* [resource] index of the draft's VM that it is or belongs to; -1: none */
-	uint8_t *flags;  /* [resource][node of the draft] bits */
+	int *node_index; /* [node] its index in the draft; -1 if it cannot host VMs */
+	int *vm;         /* [resource] the draft's VM that it is or belongs to, or -1 */
+	uint8_t *flags;  /* [resource][node of the draft] VRMS_LOCATION_* */
 };
 
 static inline uint8_t *vrms_cib_flags(const struct vrms_cib_import *import, int resource,
@@ -33,13 +37,14 @@ static inline uint8_t *vrms_cib_flags(const struct vrms_cib_import *import, int 
 	return &import->flags[row * (size_t)import->draft->node_count + (size_t)node_index];
 }
 
-/* cib_locations.c: location constraints become rules. */
+/* Turns the location constraints into rules and flags. */
 VRMS_MUST_CHECK int vrms_cib_read_locations(const struct vrms_cib_import *import);
 
-/* cib_colocations.c: colocations of VMs become rules. */
+/* Turns the colocations between VMs into rules. */
 VRMS_MUST_CHECK int vrms_cib_read_colocations(const struct vrms_cib_import *import);
 
-/* cib_needs.c: bars VMs from the hosts where they, or what they need, cannot run. */
+/* Bans VMs from the nodes on which they, or the resources that they depend on, cannot run.  It has
+ * to run after the other two, because it ends by removing VMs and rules from the draft. */
 VRMS_MUST_CHECK int vrms_cib_read_dependencies(const struct vrms_cib_import *import);
 
 /* Appends a rule with the constraint's id and line.  It has no VMs and no nodes yet. */
@@ -57,7 +62,8 @@ void vrms_cib_add_vm(const struct vrms_cib_import *import, struct vrms_draft_lis
 /* Whether a role, which may be NULL, is the promoted one under its new or its old name. */
 bool vrms_cib_is_promoted_role(const char *role);
 
-/* Score of a constraint, a set or a rule; 0 when it has none.  Errors name the line. */
+/* Reads the score of a constraint, a set or a rule, which is 0 when there is none.  An error text
+ * names the line. */
 VRMS_MUST_CHECK int vrms_cib_read_score(const struct vrms_cib_import *import,
 					const xmlNode *element, int64_t *ret_score);
 

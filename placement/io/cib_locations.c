@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Location constraints as rules.
+/* Turns location constraints into the planner's rules.
  *
- * What cannot be a rule here (expressions on dates and roles, order) is left to Pacemaker, which
- * obeys it whatever the plan says.  A node that is no host for VMs, or is gone, has no effect.
+ * Expressions on dates and roles, and orderings, have no equivalent in the planner.  They are left
+ * to Pacemaker, which obeys them whatever the plan says.  A constraint on a node that cannot host
+ * VMs, or that no longer exists, has no effect.
  */
 #include <errno.h>
 #include <regex.h>
@@ -70,13 +71,13 @@ int vrms_cib_read_score(const struct vrms_cib_import *import, const xmlNode *ele
 	return 0;
 }
 
-/* ---- whom a constraint is about */
+/* ---- the resources of a constraint */
 
 struct targets {
 	const struct vrms_cib_import *import;
 	struct vrms_draft_list *vms;
 	int node_index;
-	uint8_t bits; /* what is now known of them there */
+	uint8_t bits; /* the flags that the resources get on that node */
 };
 
 static int take_target(void *context, int resource)
@@ -88,7 +89,8 @@ static int take_target(void *context, int resource)
 	return 0;
 }
 
-/* regcomp(3) builds what a pattern repeats: "((a{999}){999}){999}" is more than any memory. */
+/* regcomp(3) expands counted repetitions, so a pattern such as "((a{999}){999}){999}" would exhaust
+ * any memory. */
 static bool is_safe_pattern(const char *pattern)
 {
 	long repeats = 1;
@@ -108,7 +110,7 @@ static bool is_safe_pattern(const char *pattern)
 	return repeats <= REPEATS_MAX;
 }
 
-/* The resources whose ids match; a '!' before it means those that do not. */
+/* Visits the top-level resources whose ids match the pattern.  A leading '!' inverts the match. */
 static int each_matching(struct targets *targets, const xmlNode *constraint, const char *pattern)
 {
 	const struct vrms_cib_import *import = targets->import;
@@ -132,7 +134,8 @@ static int each_matching(struct targets *targets, const xmlNode *constraint, con
 	return 0;
 }
 
-/* Those of rsc="...", of a pattern, and of all resource sets of a constraint. */
+/* Visits the resources that a constraint names by "rsc", by "rsc-pattern" or in its resource sets.
+ */
 static int each_target(struct targets *targets, const xmlNode *constraint)
 {
 	const struct vrms_cib *cib = targets->import->cib;
@@ -149,9 +152,10 @@ static int each_target(struct targets *targets, const xmlNode *constraint)
 	return rc;
 }
 
-/* ---- where they shall run */
+/* ---- the nodes and scores of a constraint */
 
-/* One location with a plain node and score.  A role that no VM has concerns clones only. */
+/* Applies the constraint with one score on one node.  `role` is that of its rule, or NULL.  A
+ * constraint on the promoted role only sets flags, because no VM has that role. */
 static int locate(const struct vrms_cib_import *import, const xmlNode *constraint, const char *role,
 		  int node, int64_t score)
 {
@@ -183,7 +187,7 @@ static int locate(const struct vrms_cib_import *import, const xmlNode *constrain
 	return rc;
 }
 
-/* A rule: its score counts on each node for which it holds. */
+/* Applies the score of a <rule> on each node for which the rule holds. */
 static int locate_by_rule(const struct vrms_cib_import *import, const xmlNode *constraint,
 			  const xmlNode *rule)
 {
@@ -214,7 +218,7 @@ static int read_location(const struct vrms_cib_import *import, const xmlNode *co
 {
 	int64_t score;
 
-	/* What was planned before must not pin down what is planned now. */
+	/* The constraints of an earlier plan must not restrict the new one. */
 	if (vrms_cib_edit_begins(constraint, VRMS_CIB_PREFIX) ||
 	    vrms_cib_edit_begins(constraint, VRMS_CIB_MOVE_PREFIX)) {
 		return 0;
@@ -238,7 +242,7 @@ static int read_location(const struct vrms_cib_import *import, const xmlNode *co
 	return 0;
 }
 
-/* ---- who may run only where somebody says so */
+/* ---- resources that may run only on nodes that a constraint names */
 
 static bool has_bit(const struct vrms_cib_import *import, int resource, uint8_t bit)
 {
@@ -250,7 +254,7 @@ static bool has_bit(const struct vrms_cib_import *import, int resource, uint8_t 
 	return false;
 }
 
-/* The VM runs on the hosts with the bit only; what is no VM is barred from the others. */
+/* Bans the resource from all nodes that lack the flag.  For a VM this also makes a rule. */
 static void allow_only(const struct vrms_cib_import *import, int resource, uint8_t bit,
 		       const char *why)
 {

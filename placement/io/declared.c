@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sizes that hosts declare, or do not. */
+/* Handles the sizes (utilization attributes) that VMs need but that some or all hosts do not
+ * declare. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,7 +23,8 @@ static void add_word(char text[VRMS_IMPORT_SIZES_BYTES], const char *before, con
 	snprintf(text + used, VRMS_IMPORT_SIZES_BYTES - used, "%s%s", used > 0 ? before : "", word);
 }
 
-/* Any host could hold all of it, so that the size levels loads and never keeps a VM out. */
+/* Gives every host the capacity for all VMs together.  The size then still counts for the balance,
+ * but never keeps a VM from a host. */
 static void lift_limit(struct vrms_draft *draft, int dim)
 {
 	int64_t total = 0;
@@ -42,7 +44,7 @@ void vrms_draft_check_declared(struct vrms_draft *draft)
 {
 	char *unlimited = draft->notes.unlimited, *undeclared = draft->notes.undeclared;
 
-	/* Where nothing has a size, the number of VMs is what can be levelled. */
+	/* When there are no sizes at all, the number of VMs on each host is balanced. */
 	if (draft->dim_count == 0) {
 		int dim = vrms_draft_dim(draft, "VMs", 0, NULL);
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The measured load of a running cluster becomes one more dimension.  No VM demands any of it, so
- * it keeps none from a host: it only counts for the balance. */
+/* Adds the measured processor load of a running cluster to the draft as one more dimension.  No VM
+ * demands any of it, so it counts only for the balance and never keeps a VM from a host. */
 #include "common/field.h"
 #include "placement/io/draft.h"
 
-/* Thousandths of a processor.  VMs that use less count alike: their differences are noise. */
+/* The least load that a VM counts with, in thousandths of a processor.  Differences below it are
+ * noise. */
 enum { IDLE = 20 };
 
 static json_int_t mean_of(json_t *numbers)
