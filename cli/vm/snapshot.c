@@ -179,11 +179,17 @@ static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *defin
 	return 0;
 }
 
-static int start_again(struct vrms_task *task, const char *name, const char *old)
+/* `id` is NULL for a VM outside the cluster.  A resource is found by its id alone, because
+ * vrms_managed_vm_find() refuses an id that is also the name of another VM. */
+static int start_again(struct vrms_task *task, const char *name, const char *id)
 {
 	struct vrms_managed_vm *vm = NULL;
 
-	(void)old;
+	for (vm = task->vms; id != NULL && vm != NULL; vm = vm->next) {
+		if (strcmp(vm->id ?: "", id) == 0) {
+			return vrms_power_on(task, vm);
+		}
+	}
 	int rc = vrms_managed_vm_find(task, name, &vm);
 
 	return rc < 0 ? rc : vrms_power_on(task, vm);
@@ -208,7 +214,7 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 		return rc;
 	}
 	if (was_up) {
-		vrms_task_push_undo(task, start_again, vm->id ?: vm->name, NULL, "vrms vm start %s",
+		vrms_task_push_undo(task, start_again, vm->name, vm->id, "vrms vm start %s",
 				    vrms_task_argument(task, vm->name));
 	}
 	if (!task->options.no_save) {

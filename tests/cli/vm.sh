@@ -98,6 +98,17 @@ if [ -e new.qcow2 ] || grep -q 新 vm/*; then
 fi
 unchanged
 
+# A revert that cannot save the present state starts the VM again, although the id of its resource
+# is the name of another VM.
+cat >bin/vrms-backup <<'END'
+#!/bin/sh
+[ "$1" = list ] && echo '[{"keep": true, "note": "old", "parts": [{"name": "vda", "format": "qcow2", "kind": "disk"}]}]'
+END
+chmod +x bin/vrms-backup
+expect 1 "nothing is reverted" -- vm revert --force --yes --repository points -- "$WEB" old
+rm bin/vrms-backup
+expect 0 "running on n1" -- vm show -- "$WEB"
+
 # ---- and what is done
 expect 0 '"through": "Pacemaker"' '"state": "stopped"' -- vm stop --yes --json db
 expect 2 "the VM waits for db" -- vm start -- "$WEB"
