@@ -144,7 +144,10 @@ static void execute(const struct vrms_child_spec *spec, const int fds[FD_COUNT])
 		}
 	}
 	if (spec->closes_other_fds) {
-		close_range((unsigned)first_fd_to_close(spec), ~0U, CLOSE_RANGE_CLOEXEC);
+		/* A child whose exec hangs must not keep the sockets and locks of a parent that
+		 * goes on.  A parent that waits still needs the pipe for the report. */
+		close_range((unsigned)first_fd_to_close(spec), ~0U,
+			    spec->returns_before_exec ? 0 : CLOSE_RANGE_CLOEXEC);
 	}
 	if (spec->group == VRMS_CHILD_FOREGROUND) {
 		signal(SIGINT, SIG_DFL);
@@ -153,7 +156,7 @@ static void execute(const struct vrms_child_spec *spec, const int fds[FD_COUNT])
 }
 
 /* Does what spawn() does, for the options that posix_spawn(3) lacks.  The child reports a failure
- * through a pipe, which a successful exec closes. */
+ * through a pipe, which a successful exec closes.  With returns_before_exec there is no pipe. */
 static int fork_and_execute(const struct vrms_child_spec *spec, const int fds[FD_COUNT],
 			    pid_t *ret_pid)
 {
@@ -162,7 +165,12 @@ static int fork_and_execute(const struct vrms_child_spec *spec, const int fds[FD
 	    [VRMS_CHILD_OWN_SESSION] = VRMS_FORK_NEW_SESSION | VRMS_FORK_RESET_SIGNALS,
 	    [VRMS_CHILD_FOREGROUND] = 0,
 	};
-	unsigned flags = group_flags[spec->group] | VRMS_FORK_PIPE_FROM_CHILD |
+	bool waits = !spec->returns_before_exec;
+
+	if (!waits && strchr(spec->program, '/') != NULL && access(spec->program, X_OK) < 0) {
+		return -errno;
+	}
+	unsigned flags = group_flags[spec->group] | (waits ? VRMS_FORK_PIPE_FROM_CHILD : 0) |
 			 (spec->dies_with_parent ? VRMS_FORK_DIE_WITH_PARENT : 0) |
 			 (spec->resets_nice ? VRMS_FORK_RESET_NICE : 0) |
 			 (spec->is_detached ? VRMS_FORK_DETACH : 0);
@@ -174,13 +182,16 @@ static int fork_and_execute(const struct vrms_child_spec *spec, const int fds[FD
 		return pid;
 	}
 	if (pid == 0) {
-		report = fcntl(report, F_DUPFD_CLOEXEC, FD_COUNT);
+		report = waits ? fcntl(report, F_DUPFD_CLOEXEC, FD_COUNT) : -1;
 		execute(spec, fds);
 		failure = errno;
-		(void)!write(report, &failure, sizeof(failure));
+		if (waits) {
+			(void)!write(report, &failure, sizeof(failure));
+		}
 		_exit(127);
 	}
-	if (TEMP_FAILURE_RETRY(read(report, &failure, sizeof(failure))) == sizeof(failure)) {
+	if (waits &&
+	    TEMP_FAILURE_RETRY(read(report, &failure, sizeof(failure))) == sizeof(failure)) {
 		vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
 		return -failure;
 	}
@@ -219,7 +230,8 @@ int vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid)
 	full.program = spec->program != NULL ? spec->program : spec->argv[0];
 	full.envp = spec->envp != NULL ? spec->envp : (const char *const *)environ;
 	ret_pid = ret_pid != NULL ? ret_pid : &unwanted;
-	return spec->dies_with_parent || spec->resets_nice || spec->is_detached
+	return spec->dies_with_parent || spec->resets_nice || spec->is_detached ||
+		       spec->returns_before_exec
 		   ? fork_and_execute(&full, fds, ret_pid)
 		   : spawn(&full, fds, ret_pid);
 }

@@ -61,6 +61,10 @@ struct vrms_child_spec {
 	int output_fd;    /* above 0, or VRMS_CHILD_DEV_NULL: standard output; otherwise ours */
 	int errors_fd;    /* standard error, likewise */
 	bool is_detached; /* init adopts the program, so the caller need not reap it */
+	/* The caller does not wait until the program has been executed, which takes as long as its
+	 * disk hangs.  A failed exec shows only as the exit code 127, except that a program with
+	 * a slash in its name is checked with access(2) first. */
+	bool returns_before_exec;
 };
 
 struct vrms_child_result {
@@ -103,7 +107,8 @@ const char *vrms_child_last_line(char *text);
  * output_max do not count.  The caller reaps it with vrms_fork_wait() or vrms_fork_end().
  *
  * This uses posix_spawn(3), which does not copy this process's memory and so does not stall a
- * real-time thread.  Only dies_with_parent, resets_nice and is_detached need a fork.
+ * real-time thread.  Only dies_with_parent, resets_nice, is_detached and
+ * returns_before_exec need a fork.
  *
  * ret_pid: may be NULL.
  * Returns 0, -ENOENT when there is no such program, or another negative errno.

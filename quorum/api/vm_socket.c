@@ -32,7 +32,8 @@ int vrms_vm_socket_start(const char *program, const char *uri, pid_t *ret_pid, i
 					     .group = VRMS_CHILD_OWN_SESSION,
 					     .kept_fd = fds[1],
 					     .closes_other_fds = true,
-					     .resets_nice = true};
+					     .resets_nice = true,
+					     .returns_before_exec = true};
 	int rc = fcntl(fds[0], F_SETFL, O_NONBLOCK) < 0 ? -errno : vrms_child_start(&spec, ret_pid);
 
 	close(fds[1]);

@@ -86,6 +86,7 @@ static int spawn(struct vrms_job *job, const char *argument)
 	    .kept_fd = (spec->streams & VRMS_JOB_FD_3) != 0 ? job->output_fd : 0,
 	    .closes_other_fds = true,
 	    .resets_nice = spec->resets_nice,
+	    .returns_before_exec = spec->resets_nice,
 	};
 
 	return vrms_child_start(&child, &job->pid);

@@ -39,7 +39,9 @@ struct vrms_job_spec {
 	const char *input; /* the standard input, or NULL */
 	int64_t limit_ms;
 	int64_t grace_ms; /* between SIGTERM and SIGKILL; 0: VRMS_JOB_GRACE_MS */
-	bool resets_nice; /* the child does not inherit a negative nice value, which costs a fork */
+	/* The child does not inherit a negative nice value.  That costs a fork, and in return vrmsd
+	 * does not wait for the exec, as it does with posix_spawn(3). */
+	bool resets_nice;
 	unsigned streams; /* VRMS_JOB_STDOUT and so on */
 	size_t output_max;
 	/* Is called when the child has ended, unless it is NULL.  `status` is that of waitpid(2).

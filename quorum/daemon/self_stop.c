@@ -292,7 +292,8 @@ static void start_child(struct vrms_daemon *daemon)
 					     .input_fd = input,
 					     .output_fd = fds[1],
 					     .closes_other_fds = true,
-					     .dies_with_parent = true};
+					     .dies_with_parent = true,
+					     .returns_before_exec = true};
 	int rc = input < 0 ? -ENOENT : vrms_child_start(&spec, &stop->child);
 
 	close(fds[1]);

@@ -6,13 +6,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/process.h"
+#include "quorum/api/vm_socket.h"
 #include "tests/unit/unit.h"
 
 enum { BEGIN_MS = 20000, LIMIT_MS = 100000, GRACE_MS = 5000, QUIET_MS = 150 };
@@ -205,7 +208,43 @@ START_TEST(the_end_of_vrmsd_waits_for_a_job_only_as_long_as_told)
 }
 END_TEST
 
-UNIT_MAIN("quorum_job", the_main_loop_delivers_status_and_output_without_a_tick,
+/* A lease on the program's file stands for a disk that hangs, because it blocks execve(2). */
+START_TEST(a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors)
+{
+	static const char script[] = "#!/bin/sh\nexit 7\n";
+	struct vrms_job_spec spec = shell();
+	char program[64];
+	int ends[2], fd;
+	pid_t helper;
+
+	snprintf(program, sizeof(program), "./test_job.%d", (int)getpid());
+	ck_assert_int_eq(vrms_file_write(program, script, strlen(script), 0700, NULL), 0);
+	int lease = open(program, O_RDONLY | O_CLOEXEC);
+
+	signal(SIGIO, SIG_IGN);
+	if (fcntl(lease, F_SETLEASE, F_WRLCK) < 0) {
+		unlink(program);
+		return; /* this file system has no leases */
+	}
+	ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
+	spec.argv[0] = program;
+	spec.resets_nice = true;
+	start(spec, NULL);
+	ck_assert_int_eq(vrms_vm_socket_start(program, "uri", &helper, &fd, NULL), 0);
+	close(ends[1]);
+	ck_assert_int_eq(poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, 10000), 1);
+	ck_assert(!ends_at(BEGIN_MS, QUIET_MS));
+	close(lease);
+	ck_assert(ends_at(BEGIN_MS, 10000));
+	ck_assert_int_eq(WEXITSTATUS(last_status), 7);
+	ck_assert_int_eq(vrms_fork_wait(helper, 10000), 7);
+	unlink(program);
+	ck_assert_int_eq(vrms_job_start(&job, &spec, NULL, BEGIN_MS, NULL), -ENOENT);
+}
+END_TEST
+
+UNIT_MAIN("quorum_job", a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors,
+	  the_main_loop_delivers_status_and_output_without_a_tick,
 	  the_chosen_streams_are_captured_up_to_the_limit,
 	  a_hanging_job_is_ended_with_its_group_and_runs_again,
 	  a_job_over_its_time_is_ended_and_then_killed,
