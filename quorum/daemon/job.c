@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -14,7 +15,12 @@
 #include "common/clock.h"
 #include "common/file.h"
 
-enum { STOP_PAUSE_MS = 100 };
+enum {
+	STOP_PAUSE_MS = 100,
+	/* The kernel refuses a write by pages, which may be huge, so the file needs this reserve.
+	 */
+	SPARE_BYTES = 4 * 1024 * 1024,
+};
 
 static void release(struct vrms_job *job)
 {
@@ -63,7 +69,9 @@ static int32_t on_end(int32_t fd, int32_t revents, void *job)
 	return 0;
 }
 
-/* The output goes into a file in memory, so the child never waits for vrmsd to read it. */
+/* The output goes into a file in memory, so the child never waits for vrmsd to read it.  That
+ * memory counts against the limit of vrmsd's unit, so the file has a fixed size, and writes beyond
+ * it fail.  The part that was not written takes no memory and reads as NUL bytes. */
 static int spawn(struct vrms_job *job, const char *argument)
 {
 	const struct vrms_job_spec *spec = &job->spec;
@@ -74,8 +82,10 @@ static int spawn(struct vrms_job *job, const char *argument)
 		argv[count] = spec->argv[count];
 	}
 	argv[count] = argument;
-	job->output_fd = memfd_create("job", MFD_CLOEXEC);
-	if (job->output_fd < 0) {
+	job->output_fd = memfd_create("job", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	if (job->output_fd < 0 ||
+	    ftruncate(job->output_fd, (off_t)spec->output_max + SPARE_BYTES) < 0 ||
+	    fcntl(job->output_fd, F_ADD_SEALS, F_SEAL_GROW) < 0) {
 		return -errno;
 	}
 	const struct vrms_child_spec child = {

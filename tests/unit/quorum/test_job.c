@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -66,7 +67,7 @@ static pid_t printed_pid(void)
 {
 	char text[32] = "";
 
-	while (pread(job.output_fd, text, sizeof(text) - 1, 0) <= 0) {
+	while (pread(job.output_fd, text, sizeof(text) - 1, 0) <= 0 || text[0] == '\0') {
 		vrms_sleep_ms(5);
 	}
 	return atoi(text);
@@ -104,6 +105,20 @@ START_TEST(the_chosen_streams_are_captured_up_to_the_limit)
 	ck_assert(ends_at(BEGIN_MS, 10000));
 	ck_assert_int_eq(last_status, 0);
 	ck_assert_str_eq(last_output, "abcd");
+}
+END_TEST
+
+START_TEST(endless_output_does_not_fill_the_memory)
+{
+	struct stat file;
+
+	start(shell(), "yes 2>/dev/null | head -c 40000000 2>/dev/null");
+	int output = dup(job.output_fd);
+
+	ck_assert(ends_at(BEGIN_MS, 30000));
+	ck_assert_int_eq(fstat(output, &file), 0);
+	ck_assert_int_lt(file.st_blocks * 512, 8000000);
+	ck_assert_uint_eq(strlen(last_output), sizeof(last_output) - 1);
 }
 END_TEST
 
@@ -243,7 +258,8 @@ START_TEST(a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors)
 }
 END_TEST
 
-UNIT_MAIN("quorum_job", a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors,
+UNIT_MAIN("quorum_job", endless_output_does_not_fill_the_memory,
+	  a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors,
 	  the_main_loop_delivers_status_and_output_without_a_tick,
 	  the_chosen_streams_are_captured_up_to_the_limit,
 	  a_hanging_job_is_ended_with_its_group_and_runs_again,
