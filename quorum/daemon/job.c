@@ -128,6 +128,7 @@ int vrms_job_start(struct vrms_job *job, const struct vrms_job_spec *spec, const
 static void send_signal(struct vrms_job *job, int number, int64_t now_ms)
 {
 	kill(-job->pid, number);
+	kill(-job->pid, SIGCONT); /* a stopped process would not act on SIGTERM */
 	job->is_cancelled = true;
 	job->until_ms = now_ms + (job->spec.grace_ms ?: VRMS_JOB_GRACE_MS);
 }

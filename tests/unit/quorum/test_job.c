@@ -159,6 +159,19 @@ START_TEST(a_job_over_its_time_is_ended_and_then_killed)
 }
 END_TEST
 
+START_TEST(a_stopped_job_can_clean_up_when_it_is_ended)
+{
+	siginfo_t info;
+
+	start(shell(), "trap 'exit 5' TERM; kill -STOP $$; exit 6");
+	ck_assert_int_eq(waitid(P_PID, (id_t)job.pid, &info, WSTOPPED | WNOWAIT), 0);
+	ck_assert(!ends_at(BEGIN_MS, 0));
+	vrms_job_stop(&job, 10000);
+	ck_assert_int_eq(done_count, 1);
+	ck_assert_int_eq(WEXITSTATUS(last_status), 5);
+}
+END_TEST
+
 START_TEST(a_job_that_ends_by_itself_may_leave_a_process_behind)
 {
 	start(shell(), "sleep 60 & echo $!");
@@ -258,7 +271,8 @@ START_TEST(a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors)
 }
 END_TEST
 
-UNIT_MAIN("quorum_job", endless_output_does_not_fill_the_memory,
+UNIT_MAIN("quorum_job", a_stopped_job_can_clean_up_when_it_is_ended,
+	  endless_output_does_not_fill_the_memory,
 	  a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors,
 	  the_main_loop_delivers_status_and_output_without_a_tick,
 	  the_chosen_streams_are_captured_up_to_the_limit,
