@@ -11,14 +11,15 @@
 struct vrms_preconditions_cluster vrms_cib_fencing_read(const struct vrms_cib *cib,
 							const char *node)
 {
-	struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
-	int count = vrms_topology_levels(cib, node, levels), guarded = 0;
+	struct vrms_topology_level level;
+	const xmlNode *cursor = NULL;
+	int count = 0, guarded = 0;
 	int64_t grace_ms = INT64_MAX, timeout_ms = INT64_MAX;
 
-	for (int i = 0; i < count; i++) {
-		int device = levels[i].devices[0];
+	for (; vrms_topology_next_level(cib, node, &cursor, &level); count++) {
+		int device = level.devices[0];
 
-		if (levels[i].asks_first) {
+		if (level.asks_first && !level.begins_with_unknown) {
 			guarded++;
 			grace_ms = MIN(grace_ms, vrms_topology_grace_ms(cib, device));
 			timeout_ms = MIN(timeout_ms,

@@ -156,21 +156,42 @@ static struct vrms_topology_level read_level(const struct look *look, const xmlN
 			level.asks_first |=
 			    level.device_count == 0 && is_opinion(look, name, strlen(name));
 			level.devices[level.device_count++] = device;
+		} else if (level.device_count == 0 && name[0] != '\0') {
+			level.begins_with_unknown = true;
 		}
 	}
 	return level;
 }
 
+bool vrms_topology_next_level(const struct vrms_cib *cib, const char *node, const xmlNode **cursor,
+			      struct vrms_topology_level *ret_level)
+{
+	const struct look look = {.cib = cib, .node = node, .agent = "fence_vrms_verdict"};
+	const xmlNode *at =
+	    *cursor != NULL
+		? vrms_xml_next(*cursor, "fencing-level")
+		: vrms_xml_child(vrms_cib_section(cib, "fencing-topology"), "fencing-level");
+
+	while (at != NULL && !is_for_node(&look, at)) {
+		at = vrms_xml_next(at, "fencing-level");
+	}
+	if (at == NULL) {
+		return false;
+	}
+	*cursor = at;
+	*ret_level = read_level(&look, at);
+	return true;
+}
+
 int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
 			 struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX])
 {
-	const struct look look = {.cib = cib, .node = node, .agent = "fence_vrms_verdict"};
+	const xmlNode *cursor = NULL;
 	int found = 0;
 
-	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "fencing-topology"), "fencing-level") {
-		if (found < VRMS_TOPOLOGY_LEVELS_MAX && is_for_node(&look, at)) {
-			levels[found++] = read_level(&look, at);
-		}
+	while (found < VRMS_TOPOLOGY_LEVELS_MAX &&
+	       vrms_topology_next_level(cib, node, &cursor, &levels[found])) {
+		found++;
 	}
 	return found;
 }

@@ -34,11 +34,20 @@ struct vrms_topology_level {
 	int devices[VRMS_TOPOLOGY_DEVICES_MAX]; /* resources; names of none are left out */
 	int device_count;
 	bool asks_first; /* devices[0] is a second opinion */
+	/* A name that is no resource precedes devices[0].  The fencer may know it all the same, as
+	 * it knows "watchdog" and the devices of "stonith_admin --register". */
+	bool begins_with_unknown;
 };
 
 /* The levels for a node, in the order of the CIB; returns how many. */
 int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
 			 struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX]);
+
+/* Steps through all levels for a node.  There can be more than VRMS_TOPOLOGY_LEVELS_MAX, because
+ * its name, patterns and attributes each have their own.  *cursor is NULL at first.  Returns false
+ * after the last level. */
+bool vrms_topology_next_level(const struct vrms_cib *cib, const char *node, const xmlNode **cursor,
+			      struct vrms_topology_level *ret_level);
 
 /* A duration of the CIB, 24 days at most; fallback_ms for NULL and what is none. */
 int64_t vrms_topology_ms(const char *text, int64_t fallback_ms);

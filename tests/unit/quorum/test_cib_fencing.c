@@ -90,6 +90,34 @@ START_TEST(levels_are_found_by_pattern_and_attribute)
 }
 END_TEST
 
+START_TEST(a_first_device_that_is_no_resource_would_fence_without_asking)
+{
+	ck_assert(
+	    !read_levels(VERDICT("v", "") POWER,
+			 "<fencing-level target='kvm1' index='1' devices='watchdog,v,power'/>")
+		 .asks_first);
+	ck_assert(read_levels(VERDICT("v", ""),
+			      "<fencing-level target='kvm1' index='1' devices='v,watchdog'/>")
+		      .asks_first);
+}
+END_TEST
+
+#define BY_PATTERN(index) \
+	"<fencing-level target-pattern='kvm.*' index='" #index "' devices='v,power'/>"
+
+START_TEST(a_level_behind_nine_others_counts)
+{
+	static const char nine[] = BY_PATTERN(1) BY_PATTERN(2) BY_PATTERN(3) BY_PATTERN(4)
+	    BY_PATTERN(5) BY_PATTERN(6) BY_PATTERN(7) BY_PATTERN(8) BY_PATTERN(9);
+	char ten[1024];
+
+	snprintf(ten, sizeof(ten), "%s<fencing-level target='kvm1' index='1' devices='power'/>",
+		 nine);
+	ck_assert(read_levels(VERDICT("v", "") POWER, nine).asks_first);
+	ck_assert(!read_levels(VERDICT("v", "") POWER, ten).asks_first);
+}
+END_TEST
+
 START_TEST(policy_and_time_out_count)
 {
 	static const char level[] = "<fencing-level target='kvm1' index='1' devices='v,power'/>";
@@ -128,6 +156,7 @@ START_TEST(the_monitor_says_what_a_failure_means)
 }
 END_TEST
 
-UNIT_MAIN("quorum_cib_fencing", patience_is_what_each_level_begins_with,
+UNIT_MAIN("quorum_cib_fencing", a_first_device_that_is_no_resource_would_fence_without_asking,
+	  a_level_behind_nine_others_counts, patience_is_what_each_level_begins_with,
 	  levels_are_found_by_pattern_and_attribute, policy_and_time_out_count,
 	  the_monitor_says_what_a_failure_means)
