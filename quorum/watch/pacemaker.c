@@ -205,13 +205,16 @@ static void take_resource(void *context, const struct vrms_cib_vm *vm)
 	tell(pacemaker, row);
 }
 
+/* `cib` is NULL if it cannot be read.  vrmsd must then not keep a short token on outdated facts. */
 static void tell_fencing(struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
 {
 	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_FENCING};
 	const struct vrms_preconditions_cluster *old = &pacemaker->fencing;
 
-	word.fencing = vrms_cib_fencing_read(cib, pacemaker->node);
-	if (!old->is_known || old->freezes != word.fencing.freezes ||
+	if (cib != NULL) {
+		word.fencing = vrms_cib_fencing_read(cib, pacemaker->node);
+	}
+	if (old->is_known != word.fencing.is_known || old->freezes != word.fencing.freezes ||
 	    old->asks_first != word.fencing.asks_first || old->grace_ms != word.fencing.grace_ms ||
 	    old->timeout_ms != word.fencing.timeout_ms) {
 		pacemaker->fencing = word.fencing;
@@ -296,7 +299,8 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 		g_timeout_add_full(G_PRIORITY_LOW, HOLDS_MS, on_holds_time, pacemaker, NULL);
 	}
 	if (vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) < 0) {
-		return; /* what is known stays until it can be read */
+		tell_fencing(pacemaker, NULL);
+		return; /* what is known of the VMs stays until it can be read */
 	}
 	tell_fencing(pacemaker, cib);
 	vrms_cib_events_send_losses(&pacemaker->events, cib);

@@ -341,6 +341,23 @@ START_TEST(only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends)
 }
 END_TEST
 
+START_TEST(the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed)
+{
+	struct vrms_vm_message word;
+	int line;
+
+	(void)start(&line);
+	xmlNode *message = read_xml("<notify/>");
+
+	whole_cib = "<cib><configuration><nodes><node id='1'/></nodes></configuration></cib>";
+	on_change("cib_diff_notify", message);
+	free_xml(message);
+	ck_assert(hear(line, VRMS_VM_MESSAGE_FENCING, &word) && !word.fencing.is_known);
+	change_cib(true, 0);
+	ck_assert(hear(line, VRMS_VM_MESSAGE_FENCING, &word) && word.fencing.is_known);
+}
+END_TEST
+
 /* The CIB becomes one with this DC, in which r1 has a hold that ends in two seconds. */
 static void hold_briefly(int dc)
 {
@@ -379,7 +396,8 @@ START_TEST(the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster)
 }
 END_TEST
 
-UNIT_MAIN("quorum_pacemaker", the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,
+UNIT_MAIN("quorum_pacemaker", the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
+	  the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,
 	  only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends,
 	  an_incident_that_is_told_twice_is_one_failure,
 	  a_report_that_the_controller_did_not_take_is_made_again,
