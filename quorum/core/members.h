@@ -84,6 +84,4 @@ enum vrms_member_state vrms_members_state(const struct vrms_members *members, ui
 /* When the node came into its present state; 0 when never seen. */
 int64_t vrms_members_since_ms(const struct vrms_members *members, uint32_t node);
 
-/* "in", "left", "lost", "off", "unknown". */
-
 #endif
