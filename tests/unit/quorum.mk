@@ -6,6 +6,7 @@ quorum_tests = \
 	tests/unit/quorum/test_cib_fencing \
 	tests/unit/quorum/test_self_stop \
 	tests/unit/quorum/test_daemon \
+	tests/unit/quorum/test_daemon_jobs \
 	tests/unit/quorum/test_gather \
 	tests/unit/quorum/test_race \
 	tests/unit/quorum/test_fence_advice \
@@ -39,6 +40,10 @@ $(quorum_tests): $(filter %.a,$(quorum_test_libs))
 
 # Without Pacemaker's daemons: they are in the test.
 tests_unit_quorum_test_pacemaker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_child_start
+# The test replaces the clock, the cluster and the children.
+tests_unit_quorum_test_daemon_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_ms \
+	-Wl,--wrap=vrms_vg_is_any,--wrap=vrms_daemon_is_first_of_group,--wrap=vrms_corosync_conf \
+	-Wl,--wrap=vrms_job_tick,--wrap=vrms_job_start
 # Without libvirt: it is in the test.
 tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quorum/watch/vm_watch.c \
 	hypervisor/libvirt_connect.c
