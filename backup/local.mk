@@ -55,7 +55,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/disk/restore.c backup/disk/restore.h backup/disk/restore_changes.c \
 	backup/policy/schedule_facts.c backup/policy/schedule_facts.h \
 	backup/repository/session.c backup/repository/session.h \
-	backup/disk/source.h backup/disk/source_file.c backup/disk/source_nbd.c backup/disk/source_unchanged.c \
+	backup/disk/source.h backup/disk/source_file.c backup/disk/source_nbd.c \
 	backup/repository/status_record.c backup/repository/status_record.h \
 	backup/repository/reserve.c backup/repository/reserve.h \
 	backup/disk/space.c backup/disk/space.h \
@@ -66,7 +66,6 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/disk/target_file.c backup/disk/target_nbd.c \
 	backup/disk/target_path.c backup/disk/target_path.h \
 	backup/disk/san_key.c backup/disk/san_key.h \
-	backup/disk/target_uri.c \
 	backup/repository/tree.c backup/repository/tree.h \
 	backup/repository/mirrored.c backup/repository/mirrored.h \
 	backup/repository/verify.c backup/repository/verify.h \

@@ -16,6 +16,7 @@ common_libvrms_base_a_SOURCES = \
 	common/repeats.c common/repeats.h \
 	common/units.c common/units.h \
 	common/utf8.c common/utf8.h \
+	common/word_list.h \
 	common/field.h
 common_libvrms_base_a_CFLAGS = $(AM_CFLAGS) -fPIC
 PURE_ARCHIVES += common/libvrms-base.a

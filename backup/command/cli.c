@@ -149,6 +149,15 @@ int vrms_open_repository(const struct vrms_cli *cli, enum vrms_lock_kind kind, c
 	return rc < 0 ? vrms_error_wrap(error, rc, "repository '%s'", cli->repository) : 0;
 }
 
+int vrms_open_point(const struct vrms_cli *cli, const char *purpose, const char *name,
+		    struct vrms_open *ret_open, struct vrms_point *ret_point,
+		    struct vrms_error *error)
+{
+	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, purpose, ret_open, error);
+
+	return rc < 0 ? rc : vrms_point_read(ret_open->repository, name, ret_point, error);
+}
+
 int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_kind kind, const char *purpose,
 		     struct vrms_open *ret_open, struct vrms_error *error)
 {

@@ -45,7 +45,13 @@ VRMS_MUST_CHECK int vrms_open_repository(const struct vrms_cli *cli, enum vrms_l
 					 const char *purpose, struct vrms_open *ret_open,
 					 struct vrms_error *error);
 
-/* As above for one that --to and --to-key-file name. */
+/* Opens the repository as a reader, and reads the point of that name.  The caller calls _done on
+ * both in every case. */
+VRMS_MUST_CHECK int vrms_open_point(const struct vrms_cli *cli, const char *purpose,
+				    const char *name, struct vrms_open *ret_open,
+				    struct vrms_point *ret_point, struct vrms_error *error);
+
+/* As vrms_open_repository() for one that --to and --to-key-file name. */
 VRMS_MUST_CHECK int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_kind kind,
 				     const char *purpose, struct vrms_open *ret_open,
 				     struct vrms_error *error);

@@ -88,11 +88,8 @@ int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
 	char socket[VRMS_SERVE_SOCKET_BYTES];
 	struct vrms_serve serve;
-	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "serve", &open, error);
+	int rc = vrms_open_point(cli, "serve", cli->arguments[0], &open, &point, error);
 
-	if (rc == 0) {
-		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
-	}
 	if (rc == 0) {
 		rc = check_served(cli, &point, error);
 	}
@@ -215,7 +212,7 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 			   ? vrms_error_wrap(error, rc, "VM '%s' stays defined", boot->name)
 			   : rc;
 	}
-	vrms_overlays_keep(&boot->overlays);
+	boot->overlays.is_kept = true;
 	printf("VM '%s' runs from %s@%" PRIu64 " after %.2f s\n", boot->name, boot->point.vm,
 	       boot->point.sequence, seconds_since(boot->start_ms));
 	fflush(stdout);
@@ -304,12 +301,9 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 	};
 	struct vrms_serve serve;
 	struct vrms_overlays_place place;
-	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "boot", &open, error);
+	int rc = vrms_open_point(cli, "boot", cli->arguments[0], &open, &boot.point, error);
 
-	if (rc == 0) {
-		boot.repository = open.repository;
-		rc = vrms_point_read(open.repository, cli->arguments[0], &boot.point, error);
-	}
+	boot.repository = open.repository;
 	boot.name = cli->name != NULL ? cli->name : boot.point.vm;
 	boot.restored_vm.connect = cli->connect;
 	boot.restored_vm.sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};

@@ -61,11 +61,7 @@ static int copy_list(const struct vrms_copy *copy, const struct vrms_point_list 
 	int rc = 0, failed = 0;
 
 	for (size_t i = 0, count; i < list->count && rc >= 0; i += count) {
-		count = 1;
-		while (i + count < list->count &&
-		       strcmp(list->points[i + count].vm, list->points[i].vm) == 0) {
-			count++;
-		}
+		count = vrms_point_list_count_of_vm(list, i);
 		rc = vrms_copy_points(copy, &list->points[i], count, error);
 		failed += rc > 0 ? rc : 0;
 	}

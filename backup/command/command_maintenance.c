@@ -191,11 +191,7 @@ static int judge(const struct vrms_cli *cli, const struct vrms_policies *policie
 	for (size_t first = 0, count; first < list->count && rc == 0; first += count) {
 		const char *vm = list->points[first].vm;
 
-		count = 1;
-		while (first + count < list->count &&
-		       strcmp(list->points[first + count].vm, vm) == 0) {
-			count++;
-		}
+		count = vrms_point_list_count_of_vm(list, first);
 		if (policies != NULL || cli->argument_count == 0 ||
 		    strcmp(cli->arguments[0], vm) == 0) {
 			struct vrms_retention rules = find_rules(cli, policies, vm);
@@ -257,16 +253,6 @@ static int sweep(const struct vrms_cli *cli, struct vrms_repository *repository,
 	return result.missing_blocks > 0;
 }
 
-static bool has_vm(const struct vrms_point_list *list, const char *vm)
-{
-	for (size_t i = 0; i < list->count; i++) {
-		if (strcmp(list->points[i].vm, vm) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 int vrms_care_prune(const struct vrms_cli *cli, const struct vrms_policies *policies,
 		    struct vrms_error *error)
 {
@@ -284,7 +270,8 @@ int vrms_care_prune(const struct vrms_cli *cli, const struct vrms_policies *poli
 	if (rc < 0) {
 		return rc;
 	}
-	if (policies == NULL && cli->argument_count > 0 && !has_vm(&list, cli->arguments[0])) {
+	if (policies == NULL && cli->argument_count > 0 &&
+	    !vrms_point_list_has_vm(&list, cli->arguments[0])) {
 		return vrms_error_set(error, -ENOENT, "no backup of VM '%s'", cli->arguments[0]);
 	}
 	if (list.damaged_count > 0 && !cli->force) {

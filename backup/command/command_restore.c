@@ -17,7 +17,6 @@
 #include "backup/disk/space.h"
 #include "common/file.h"
 #include "common/units.h"
-#include "common/utf8.h"
 #include "lvm/group.h"
 
 enum { THREADS = 4, EXIT_LOSSES = 1 };
@@ -369,7 +368,7 @@ static int prepare(struct request *request, struct vrms_error *error)
 	return rc == 0 ? check_targets(request, error) : rc;
 }
 
-static int run(const struct vrms_cli *cli, struct vrms_error *error)
+int vrms_command_restore(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
@@ -379,12 +378,8 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 
 	request.target = (struct vrms_restore_request){cli, &point, &request.restored_vm};
 	snprintf(purpose, sizeof(purpose), "a restore of %.50s", cli->arguments[0]);
-	vrms_utf8_mend(purpose);
-	rc = vrms_open_repository(cli, VRMS_LOCK_READER, purpose, &open, error);
-	if (rc == 0) {
-		request.repository = open.repository;
-		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
-	}
+	rc = vrms_open_point(cli, purpose, cli->arguments[0], &open, &point, error);
+	request.repository = open.repository;
 	if (rc == 0) {
 		rc = prepare(&request, error);
 	}
@@ -398,11 +393,6 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 	return request.lost_bytes > 0 ? EXIT_LOSSES : 0;
 }
 
-int vrms_command_restore(const struct vrms_cli *cli, struct vrms_error *error)
-{
-	return run(cli, error);
-}
-
 int vrms_command_export(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_cli plain = *cli;
@@ -411,5 +401,5 @@ int vrms_command_export(const struct vrms_cli *cli, struct vrms_error *error)
 		return vrms_error_set(error, -EINVAL, "where to? (--output DIR)");
 	}
 	plain.format = "qcow2";
-	return cli->chain ? vrms_export_chain(&plain, error) : run(&plain, error);
+	return cli->chain ? vrms_export_chain(&plain, error) : vrms_command_restore(&plain, error);
 }

@@ -12,16 +12,6 @@
 #include "backup/disk/restore.h"
 #include "common/units.h"
 
-static uint64_t disk_bytes(const struct vrms_point *point)
-{
-	uint64_t bytes = 0;
-
-	for (size_t i = 0; i < point->part_count; i++) {
-		bytes += point->parts[i].is_disk ? point->parts[i].bytes : 0;
-	}
-	return bytes;
-}
-
 /* The mode of all disks, or "mixed". */
 static const char *overall_mode(const struct vrms_point *point)
 {
@@ -93,7 +83,7 @@ static void list_text(const struct vrms_point_list *list)
 		snprintf(name, sizeof(name), "%s@%" PRIu64, point->vm, point->sequence);
 		printf("%-24s %-19s %-12s %-11s %10s %10s%s%s%s", name,
 		       vrms_time_print(point->time_s, time), overall_mode(point),
-		       point->consistency, vrms_units_size(disk_bytes(point)).text,
+		       point->consistency, vrms_units_size(vrms_point_disk_bytes(point)).text,
 		       vrms_units_size(point->stored_bytes).text,
 		       point->is_self_contained ? "  self-contained" : "",
 		       vrms_point_gaps_matter(&point->gaps) ? "  INCOMPLETE" : "",
@@ -175,11 +165,8 @@ int vrms_command_show(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
 	char time[24];
-	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "show", &open, error);
+	int rc = vrms_open_point(cli, "show", cli->arguments[0], &open, &point, error);
 
-	if (rc == 0) {
-		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -301,11 +288,8 @@ int vrms_command_diff(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_point from VRMS_CLEANUP(vrms_point_done) = {0};
 	struct vrms_point to VRMS_CLEANUP(vrms_point_done) = {0};
 	json_t *rows VRMS_CLEANUP(json_decrefp) = cli->json ? json_array() : NULL;
-	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "diff", &open, error);
+	int rc = vrms_open_point(cli, "diff", cli->arguments[0], &open, &from, error);
 
-	if (rc == 0) {
-		rc = vrms_point_read(open.repository, cli->arguments[0], &from, error);
-	}
 	if (rc == 0) {
 		rc = vrms_point_read(open.repository, cli->arguments[1], &to, error);
 	}
@@ -342,7 +326,7 @@ static int add_up(struct vrms_repository *repository, struct totals *totals,
 	}
 	for (size_t i = 0; i < list.count && rc == 0; i++) {
 		totals->points++;
-		totals->disk_bytes += disk_bytes(&list.points[i]);
+		totals->disk_bytes += vrms_point_disk_bytes(&list.points[i]);
 		totals->stored_bytes += list.points[i].stored_bytes;
 		totals->vms += i == 0 || strcmp(list.points[i].vm, list.points[i - 1].vm) != 0;
 	}

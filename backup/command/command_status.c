@@ -44,16 +44,6 @@ struct row {
 	uint32_t alarms;
 };
 
-static uint64_t disk_bytes(const struct vrms_point *point)
-{
-	uint64_t bytes = 0;
-
-	for (size_t i = 0; i < point->part_count; i++) {
-		bytes += point->parts[i].is_disk ? point->parts[i].bytes : 0;
-	}
-	return bytes;
-}
-
 static uint32_t count_damaged(const struct report *report, const char *vm)
 {
 	char folder[VRMS_POINT_FOLDER_BYTES + 1];
@@ -144,7 +134,7 @@ static void fill_row(const struct report *report, struct row *row)
 	    .damaged_points = count_damaged(report, row->vm),
 	};
 	look_at_care(report, &row->facts);
-	row->disk_bytes = row->last != NULL ? disk_bytes(row->last) : 0;
+	row->disk_bytes = row->last != NULL ? vrms_point_disk_bytes(row->last) : 0;
 	for (size_t i = 0; i < row->count; i++) {
 		row->stored_bytes += row->points[i].stored_bytes;
 	}
@@ -281,16 +271,6 @@ static int report_vm(struct report *report, const char *vm, const struct vrms_po
 	return row_json(report, &row) == 0 ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
 }
 
-static bool has_points(const struct vrms_point_list *list, const char *vm)
-{
-	for (size_t i = 0; i < list->count; i++) {
-		if (strcmp(list->points[i].vm, vm) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* Those with backups, then those that should have some. */
 static int report_all(struct report *report, struct vrms_error *error)
 {
@@ -299,17 +279,14 @@ static int report_all(struct report *report, struct vrms_error *error)
 	int rc = 0;
 
 	for (size_t i = 0, count; i < list->count && rc == 0; i += count) {
-		for (count = 1; i + count < list->count &&
-				strcmp(list->points[i + count].vm, list->points[i].vm) == 0;) {
-			count++;
-		}
+		count = vrms_point_list_count_of_vm(list, i);
 		rc = report_vm(report, list->points[i].vm, &list->points[i], count, error);
 	}
 	for (size_t i = 0; i < policies->count && rc == 0; i++) {
 		const char *vm = policies->rows[i].vm;
 
 		if (strcmp(vm, "*") != 0 && policies->rows[i].is_backed_up &&
-		    !has_points(list, vm)) {
+		    !vrms_point_list_has_vm(list, vm)) {
 			rc = report_vm(report, vm, NULL, 0, error);
 		}
 	}
@@ -317,7 +294,8 @@ static int report_all(struct report *report, struct vrms_error *error)
 		const char *vm = report->world->vms.rows[i].name;
 		const struct vrms_policy *policy = vrms_policies_find(policies, vm);
 
-		if (policy != NULL && strcmp(policy->vm, "*") == 0 && !has_points(list, vm)) {
+		if (policy != NULL && strcmp(policy->vm, "*") == 0 &&
+		    !vrms_point_list_has_vm(list, vm)) {
 			rc = report_vm(report, vm, NULL, 0, error);
 		}
 	}

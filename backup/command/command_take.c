@@ -17,7 +17,6 @@
 #include "backup/repository/repository_config.h"
 #include "common/file.h"
 #include "common/units.h"
-#include "common/utf8.h"
 
 static int read_config(const struct vrms_cli *cli, struct vrms_repository_config *config,
 		       struct vrms_error *error)
@@ -152,15 +151,10 @@ struct inputs {
 	char disk_names[VRMS_CLI_LIST_MAX][64];
 	char file_names[VRMS_CLI_LIST_MAX][64];
 	struct vrms_take_image images[VRMS_CLI_LIST_MAX];
-	struct vrms_take_files files;
 };
 
-static void inputs_done(struct inputs *inputs)
-{
-	vrms_take_files_done(&inputs->files);
-}
-
-static int read_inputs(const struct vrms_cli *cli, struct inputs *inputs, struct vrms_error *error)
+static int read_inputs(const struct vrms_cli *cli, struct inputs *inputs,
+		       struct vrms_take_files *files, struct vrms_error *error)
 {
 	/* Of those that are named, each is wanted. */
 	int rc = cli->images.count > 0 && cli->excluded.count > 0
@@ -187,8 +181,7 @@ static int read_inputs(const struct vrms_cli *cli, struct inputs *inputs, struct
 
 		rc = split("file", cli->files.rows[i], inputs->file_names[i], &path, error);
 		if (rc == 0) {
-			rc = vrms_take_files_read(&inputs->files, inputs->file_names[i], path,
-						  error);
+			rc = vrms_take_files_read(files, inputs->file_names[i], path, error);
 		}
 	}
 	return rc;
@@ -238,7 +231,8 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
-	struct inputs inputs VRMS_CLEANUP(inputs_done) = {0};
+	struct vrms_take_files files VRMS_CLEANUP(vrms_take_files_done) = {0};
+	struct inputs inputs = {0};
 	struct vrms_take take = {
 	    .vm = cli->arguments[0],
 	    .is_self_contained = cli->self_contained,
@@ -261,21 +255,20 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 				    VRMS_NOTE_BYTES_MAX);
 	}
 	if (rc == 0) {
-		rc = read_inputs(cli, &inputs, error);
+		rc = read_inputs(cli, &inputs, &files, error);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	take.files = inputs.files.rows;
-	take.file_count = inputs.files.count;
+	take.files = files.rows;
+	take.file_count = files.count;
 	snprintf(purpose, sizeof(purpose), "a backup of %.50s", take.vm);
-	vrms_utf8_mend(purpose);
 	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, purpose, &open, error);
 	if (rc == 0 && cli->images.count > 0) {
 		rc = vrms_take_images(open.repository, &take, inputs.images, cli->images.count,
 				      &point, error);
 	} else if (rc == 0) {
-		rc = vrms_take_vm(cli, open.repository, &take, &inputs.files, &point, error);
+		rc = vrms_take_vm(cli, open.repository, &take, &files, &point, error);
 	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "backup of '%s'", cli->arguments[0]);
@@ -293,5 +286,5 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 
 int vrms_command_guard(const struct vrms_cli *cli, struct vrms_error *error)
 {
-	return vrms_live_guard_run(cli->arguments, cli->argument_count, error);
+	return vrms_live_guard_run(cli->arguments[0], error);
 }

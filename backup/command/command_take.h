@@ -20,9 +20,6 @@ void vrms_take_files_done(struct vrms_take_files *files); /* accepts a zeroed on
 /* Reads a file of the VM to be saved with it.  name is borrowed. */
 VRMS_MUST_CHECK int vrms_take_files_read(struct vrms_take_files *files, const char *name,
 					 const char *path, struct vrms_error *error);
-/* Adds a text, which becomes theirs to free. */
-VRMS_MUST_CHECK int vrms_take_files_add(struct vrms_take_files *files, const char *name, char *text,
-					struct vrms_error *error);
 
 /* Takes a VM that libvirt knows, running or not, with its XML, NVRAM and TPM state. */
 VRMS_MUST_CHECK int vrms_take_vm(const struct vrms_cli *cli, struct vrms_repository *repository,

@@ -50,8 +50,8 @@ int vrms_take_files_read(struct vrms_take_files *files, const char *name, const 
 	return rc < 0 ? rc : append(files, name, data, size, error);
 }
 
-int vrms_take_files_add(struct vrms_take_files *files, const char *name, char *text,
-			struct vrms_error *error)
+static int add_text(struct vrms_take_files *files, const char *name, char *text,
+		    struct vrms_error *error)
 {
 	return append(files, name, text, strlen(text), error);
 }
@@ -104,10 +104,9 @@ static int ask_cluster(void *context, struct vrms_error *error)
 
 	(void)error;
 	/* What cannot be asked now is no reason to have no backup. */
-	if (vrms_cluster_save(file->vm, &file->text, &file->why) < 0) {
-		return 0;
+	if (vrms_cluster_save(file->vm, &file->text, &file->why) == 0) {
+		vrms_error_clear(&file->why);
 	}
-	vrms_error_clear(&file->why);
 	return 0;
 }
 
@@ -128,8 +127,7 @@ static int gather(void *context, const struct vrms_job_file **ret_files, size_t 
 		vrms_cli_note(file->why.text);
 	}
 	if (rc == 0 && file->text != NULL) {
-		rc = vrms_take_files_add(file->files, VRMS_CLUSTER_FILE, VRMS_TAKE(file->text),
-					 error);
+		rc = add_text(file->files, VRMS_CLUSTER_FILE, VRMS_TAKE(file->text), error);
 	}
 	*ret_files = file->files->rows;
 	*ret_count = file->files->count;
@@ -144,7 +142,7 @@ static int add_definition(struct vrms_live *live, const char *vm, struct vrms_ta
 	int rc = live != NULL ? vrms_live_xml(live, true, &xml, error)
 			      : vrms_stopped_read(vm, &xml, error);
 
-	return rc == 0 ? vrms_take_files_add(files, "domain.xml", xml, error) : rc;
+	return rc == 0 ? add_text(files, "domain.xml", xml, error) : rc;
 }
 
 /* Who encrypts an image may not want its content elsewhere in plain. */

@@ -53,21 +53,13 @@ static void fill(struct drop_in *drop_in, const struct vrms_policies *policies)
 	add_times(drop_in, &policies->verify);
 }
 
-static int systemctl(const char *const *argv, struct vrms_error *error)
-{
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = SYSTEMCTL_MS};
-
-	return vrms_child_check(&spec, error);
-}
-
 static int switch_on(struct vrms_error *error)
 {
-	int rc = systemctl((const char *const[]){"systemctl", "daemon-reload", NULL}, error);
+	int rc = VRMS_CHILD_CHECK(SYSTEMCTL_MS, error, "systemctl", "daemon-reload");
 
 	return rc < 0 ? rc
-		      : systemctl((const char *const[]){"systemctl", "enable", "--now",
-							"vrms-backup.timer", NULL},
-				  error);
+		      : VRMS_CHILD_CHECK(SYSTEMCTL_MS, error, "systemctl", "enable", "--now",
+					 "vrms-backup.timer");
 }
 
 int vrms_install_timers(const struct vrms_cli *cli, struct vrms_error *error)

@@ -71,10 +71,9 @@ static int make_folder(struct run *run, struct vrms_error *error)
 /* A copy of its UEFI variables: boot entries and Secure Boot keys are part of what is tried. */
 static int put_nvram(struct run *run, struct vrms_error *error)
 {
-	const struct vrms_point_part *part = vrms_point_find(&run->point, "nvram");
 	struct vrms_vm_state state = {run->nvram, "", VRMS_VM_STATE_REPLACE};
 
-	if (part == NULL || part->is_disk) {
+	if (vrms_point_find_file(&run->point, "nvram") == NULL) {
 		return 0;
 	}
 	snprintf(run->nvram, sizeof(run->nvram), "%s/vars.fd", run->folder.path);
@@ -83,11 +82,11 @@ static int put_nvram(struct run *run, struct vrms_error *error)
 
 static int saved_xml(const struct run *run, char **ret_xml, struct vrms_error *error)
 {
-	const struct vrms_point_part *part = vrms_point_find(&run->point, "domain.xml");
+	const struct vrms_point_part *part = vrms_point_find_file(&run->point, "domain.xml");
 	uint8_t *saved = NULL;
 	int rc;
 
-	if (part == NULL || part->is_disk) {
+	if (part == NULL) {
 		return vrms_error_set(error, -ENOENT, "the point has no 'domain.xml' to start");
 	}
 	rc = vrms_restore_read(run->repository, part, &saved, error);
@@ -284,12 +283,8 @@ static int run_trial(struct run *run, struct vrms_error *error)
 	int rc;
 
 	snprintf(purpose, sizeof(purpose), "a trial of %.50s", run->cli->arguments[0]);
-	vrms_utf8_mend(purpose);
-	rc = vrms_open_repository(run->cli, VRMS_LOCK_READER, purpose, &open, error);
-	if (rc == 0) {
-		run->repository = open.repository;
-		rc = vrms_point_read(open.repository, run->cli->arguments[0], &run->point, error);
-	}
+	rc = vrms_open_point(run->cli, purpose, run->cli->arguments[0], &open, &run->point, error);
+	run->repository = open.repository;
 	return rc < 0 ? rc : try_point(run, error);
 }
 

@@ -11,6 +11,7 @@
 #include "backup/command/cli.h"
 #include "backup/disk/restore.h"
 #include "common/file.h"
+#include "common/word_list.h"
 
 enum { THREADS = 4 };
 
@@ -29,12 +30,7 @@ static void chain_done(struct chain *chain)
 
 static bool is_wanted(const struct vrms_cli *cli, const char *disk)
 {
-	for (size_t i = 0; i < cli->disks.count; i++) {
-		if (strcmp(cli->disks.rows[i], disk) == 0) {
-			return true;
-		}
-	}
-	return cli->disks.count == 0;
+	return cli->disks.count == 0 || vrms_word_list_has(cli->disks.rows, cli->disks.count, disk);
 }
 
 /* "DIR/VM-DISK-7.qcow2"; NULL: out of memory. */

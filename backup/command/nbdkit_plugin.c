@@ -19,7 +19,6 @@
 
 #include "backup/command/cli.h"
 #include "backup/repository/part_reader.h"
-#include "common/utf8.h"
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_SERIALIZE_REQUESTS
 
@@ -153,12 +152,8 @@ static int served_after_fork(void)
 	int rc;
 
 	snprintf(purpose, sizeof(purpose), "serving %.50s", served.point_name);
-	vrms_utf8_mend(purpose);
-	rc = vrms_open_repository(&served.cli, VRMS_LOCK_READER, purpose, &served.open, &error);
-	if (rc == 0) {
-		rc = vrms_point_read(served.open.repository, served.point_name, &served.point,
-				     &error);
-	}
+	rc = vrms_open_point(&served.cli, purpose, served.point_name, &served.open, &served.point,
+			     &error);
 	if (rc == 0) {
 		rc = vrms_repository_index(served.open.repository, &index, &error);
 	}

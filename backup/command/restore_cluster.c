@@ -19,9 +19,9 @@
 static int read_saved(struct vrms_repository *repository, const struct vrms_point *point,
 		      char **ret_text, struct vrms_error *error)
 {
-	const struct vrms_point_part *part = vrms_point_find(point, VRMS_CLUSTER_FILE);
+	const struct vrms_point_part *part = vrms_point_find_file(point, VRMS_CLUSTER_FILE);
 	uint8_t *data = NULL;
-	int rc = part != NULL && !part->is_disk
+	int rc = part != NULL
 		     ? vrms_restore_read(repository, part, &data, error)
 		     : vrms_error_set(error, -ENOENT,
 				      "the point has no cluster configuration: the VM was in none");

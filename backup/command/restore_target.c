@@ -14,12 +14,15 @@
 #include "backup/disk/image_lock.h"
 #include "backup/disk/target_path.h"
 #include "common/child.h"
+#include "common/word_list.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
 
 enum { STORAGE_MS = 600000 };
 
-int vrms_restore_wanted(const struct vrms_cli *cli, const char *disk, const char **ret_target)
+/* Looks for "--disk NAME[=TARGET]".  *ret_target is NULL when no target is given.  Returns -ENOENT
+ * when other disks are named and this one is not. */
+static int find_disk_option(const struct vrms_cli *cli, const char *disk, const char **ret_target)
 {
 	size_t length = strlen(disk);
 
@@ -77,9 +80,12 @@ const char *vrms_restore_format(const struct vrms_restore_request *request,
 	return format[0] != '\0' ? format : "raw";
 }
 
-int vrms_restore_volume_check(const struct vrms_restore_request *request,
-			      const struct vrms_point_part *part, const char *path,
-			      struct vrms_error *error)
+/* Checks a target that is a volume of a shared group, and changes nothing.  Returns 1 when the
+ * volume exists, 0 when it has to be created, -EEXIST without --overwrite, or -EINVAL for another
+ * format than qcow2. */
+static int check_volume(const struct vrms_restore_request *request,
+			const struct vrms_point_part *part, const char *path,
+			struct vrms_error *error)
 {
 	json_auto_t *volume = NULL;
 
@@ -100,7 +106,7 @@ int vrms_restore_volume_prepare(const struct vrms_restore_request *request,
 				const struct vrms_point_part *part, const char *path,
 				struct vrms_lv_use *use, struct vrms_error *error)
 {
-	int rc = vrms_restore_volume_check(request, part, path, error);
+	int rc = check_volume(request, part, path, error);
 	char size[24];
 	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("vrms", "storage",
 							       rc > 0 ? "prepare" : "create", path,
@@ -155,7 +161,7 @@ int vrms_restore_check_target(const struct vrms_restore_request *request,
 		return 0;
 	}
 	if (vrms_lv_is(path)) {
-		int rc = vrms_restore_volume_check(request, part, path, error);
+		int rc = check_volume(request, part, path, error);
 
 		return rc < 0 ? rc : 0;
 	}
@@ -202,18 +208,17 @@ static bool is_in_place(const struct vrms_restore_request *request)
 	return request->cli->define && request->cli->name == NULL && request->cli->output == NULL;
 }
 
-/* DIR/VM-DISK.FORMAT, DIR/VM-NAME of a file. */
-static int default_path(const struct vrms_restore_request *request,
-			const struct vrms_point_part *part, char **ret_path)
+/* Returns DIR/VM-DISK.FORMAT for a disk and DIR/VM-NAME for a file, or NULL for lack of memory. */
+static char *default_path(const struct vrms_restore_request *request,
+			  const struct vrms_point_part *part)
 {
-	const char *vm = request->cli->name != NULL ? request->cli->name : request->point->vm;
 	char ending[16] = "";
 
 	if (part->is_disk) {
 		snprintf(ending, sizeof(ending), ".%s", vrms_restore_format(request, part));
 	}
-	*ret_path = vrms_point_part_path(request->cli->output, vm, part->name, ending);
-	return *ret_path == NULL ? -ENOMEM : 0;
+	return vrms_point_part_path(request->cli->output, request->cli->name ?: request->point->vm,
+				    part->name, ending);
 }
 
 /* Programs that act on whatever lies in a folder (cron, systemd, sudo, ssh) pass over these. */
@@ -223,12 +228,7 @@ static bool is_image_name(const char *path)
 					   ".vmdk",  ".vhdx", ".vdi", ".qed",  ".iso"};
 	const char *end = strrchr(path, '.');
 
-	for (size_t i = 0; end != NULL && i < VRMS_COUNT_OF(ends); i++) {
-		if (strcmp(end, ends[i]) == 0) {
-			return true;
-		}
-	}
-	return false;
+	return end != NULL && VRMS_WORD_LIST_HAS(ends, end);
 }
 
 static int check_source(const struct vrms_restore_request *request,
@@ -256,12 +256,12 @@ int vrms_restore_find(const struct vrms_restore_request *request,
 	int rc = 0;
 
 	*ret_path = NULL;
-	if (vrms_restore_wanted(request->cli, part->name, &path) < 0) {
+	if (find_disk_option(request->cli, part->name, &path) < 0) {
 		return 0;
 	}
 	if (path == NULL && request->cli->output != NULL) {
-		rc = default_path(request, part, ret_path);
-		return rc < 0 ? vrms_error_set(error, rc, "out of memory") : 0;
+		*ret_path = default_path(request, part);
+		return *ret_path == NULL ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
 	}
 	if (path == NULL && part->is_disk && is_in_place(request) && part->source[0] != '\0') {
 		path = part->source;

@@ -16,10 +16,6 @@ struct vrms_restore_request {
 	const struct vrms_restored_vm *restored_vm; /* who has the VM's name here now */
 };
 
-/* "--disk vda=/path": the target of a disk; NULL when it names none; -ENOENT when others are
- * named and this one is not. */
-int vrms_restore_wanted(const struct vrms_cli *cli, const char *disk, const char **ret_target);
-
 /* Whether each --disk can be what it says. */
 VRMS_MUST_CHECK int vrms_restore_check_disks(const struct vrms_restore_request *request,
 					     struct vrms_error *error);
@@ -44,12 +40,6 @@ VRMS_MUST_CHECK int vrms_restore_check_target(const struct vrms_restore_request 
 VRMS_MUST_CHECK int vrms_restore_open(const struct vrms_restore_request *request,
 				      const struct vrms_point_part *part, const char *path,
 				      struct vrms_target *ret_target, struct vrms_error *error);
-
-/* Changes nothing.  Returns 1 when the volume exists, 0 when it has to be made; -EEXIST without
- * --overwrite, -EINVAL for another format than qcow2. */
-VRMS_MUST_CHECK int vrms_restore_volume_check(const struct vrms_restore_request *request,
-					      const struct vrms_point_part *part, const char *path,
-					      struct vrms_error *error);
 
 /* Afterwards the volume is large enough, mapped here and in `use`, and no other host has it open.
  */

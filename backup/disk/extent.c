@@ -6,15 +6,10 @@
 
 #include "common/array.h"
 
-void vrms_extents_init(struct vrms_extents *extents)
-{
-	memset(extents, 0, sizeof(*extents));
-}
-
 void vrms_extents_done(struct vrms_extents *extents)
 {
 	free(extents->rows);
-	vrms_extents_init(extents);
+	memset(extents, 0, sizeof(*extents));
 }
 
 uint64_t vrms_extents_end(const struct vrms_extents *extents)

@@ -33,7 +33,6 @@ struct vrms_extents {
 	size_t count;
 };
 
-void vrms_extents_init(struct vrms_extents *extents);
 void vrms_extents_done(struct vrms_extents *extents); /* for VRMS_CLEANUP; accepts a zeroed one */
 
 /* Adds an extent behind all others; a gap to the last one becomes SKIP.

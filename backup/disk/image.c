@@ -15,6 +15,7 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/device.h"
+#include "common/field.h"
 
 /* A process that held the image may just be ending: a killed backup's, a VM's. */
 enum { QEMU_IMG_MS = 60000, CONNECTIONS = 2, LOCK_WAIT_MS = 5000, LOCK_LOOK_MS = 100 };
@@ -58,11 +59,7 @@ bool vrms_image_is_same(const char *path, const char *other)
 
 static bool has_flag(const json_t *bitmap, const char *wanted)
 {
-	json_t *flag;
-	size_t i;
-
-	json_array_foreach(json_object_get(bitmap, "flags"), i, flag)
-	{
+	VRMS_EACH (flag, json_object_get(bitmap, "flags")) {
 		if (json_is_string(flag) && strcmp(json_string_value(flag), wanted) == 0) {
 			return true;
 		}
@@ -77,8 +74,7 @@ static int take_bitmaps(const json_t *info, struct vrms_image *image)
 	json_t *data = json_object_get(json_object_get(info, "format-specific"), "data");
 	json_t *list = json_object_get(data, "bitmaps");
 	const char *compat = json_string_value(json_object_get(data, "compat"));
-	json_t *bitmap;
-	size_t i, good_count = 0, broken_count = 0;
+	size_t good_count = 0, broken_count = 0;
 
 	image->can_bitmap =
 	    strcmp(image->format, "qcow2") == 0 && compat != NULL && strcmp(compat, "0.10") != 0;
@@ -87,8 +83,7 @@ static int take_bitmaps(const json_t *info, struct vrms_image *image)
 	if (image->bitmaps == NULL || image->broken == NULL) {
 		return -ENOMEM;
 	}
-	json_array_foreach(list, i, bitmap)
-	{
+	VRMS_EACH (bitmap, list) {
 		const char *name = json_string_value(json_object_get(bitmap, "name"));
 		bool is_good = !has_flag(bitmap, "in-use") && has_flag(bitmap, "auto");
 		char **place = is_good ? &image->bitmaps[good_count] : &image->broken[broken_count];
@@ -179,14 +174,6 @@ static bool is_about_lock(const struct vrms_error *error)
 	       strstr(error->text, "\" lock") != NULL;
 }
 
-static int run_info(const struct vrms_child_spec *spec, struct vrms_child_result *result,
-		    struct vrms_error *error)
-{
-	int rc = vrms_child_run(spec, result, error);
-
-	return rc == 0 && result->exit_code != 0 ? say_why(result, error) : rc;
-}
-
 const char *vrms_image_format_of(const char *path)
 {
 	static const char *const formats[] = {"qcow2", "raw", "qcow", "qed", "vmdk", "vdi", "vhdx"};
@@ -216,7 +203,10 @@ static int inspect(const char *path, const char *format, struct vrms_image *ret_
 		argv[count++] = format;
 	}
 	argv[count] = path;
-	rc = run_info(&spec, &result, error);
+	rc = vrms_child_run(&spec, &result, error);
+	if (rc == 0 && result.exit_code != 0) {
+		rc = say_why(&result, error);
+	}
 	if (rc == 0) {
 		image.path = strdup(path);
 		rc = image.path == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
@@ -322,9 +312,7 @@ static int start_server(const struct vrms_image *image, const char *bitmap,
 	char format[64], bitmap_option[128];
 	const char *argv[12] = {"qemu-nbd", "--persistent", "--shared=8", "--read-only"};
 	char *name VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_error why = {0};
 	size_t count = 4;
-	int rc;
 
 	if (vrms_image_is_uri(image->path)) {
 		name = strdup(image->path);
@@ -341,8 +329,7 @@ static int start_server(const struct vrms_image *image, const char *bitmap,
 		argv[count++] = bitmap_option;
 	}
 	argv[count] = name;
-	rc = vrms_nbd_server_start(argv, ret_server, &why);
-	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : 0;
+	return vrms_nbd_server_start(argv, ret_server, error);
 }
 
 int vrms_image_open(const struct vrms_image *image, const char *bitmap,

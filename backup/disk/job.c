@@ -27,13 +27,6 @@ static void run_done(struct run *run)
 	vrms_point_done(&run->point);
 }
 
-static int take_text(char **ret_text, const char *text)
-{
-	free(*ret_text);
-	*ret_text = strdup(text != NULL ? text : "");
-	return *ret_text != NULL ? 0 : -ENOMEM;
-}
-
 static uint64_t count_blocks(const struct run *run, uint64_t bytes)
 {
 	return bytes / run->block_bytes + (bytes % run->block_bytes != 0);
@@ -190,11 +183,11 @@ static int take_disk(struct run *run, const struct vrms_job_disk *disk, struct v
 	struct vrms_pipeline_result result;
 	int rc;
 
-	if (part == NULL || take_text(&part->format, disk->format) < 0 ||
-	    take_text(&part->source, disk->path) < 0 ||
-	    take_text(&part->bitmap, disk->bitmap) < 0 ||
-	    take_text(&part->image, disk->image) < 0 ||
-	    take_text(&part->reason, disk->reason) < 0) {
+	if (part == NULL || vrms_point_set_text(&part->format, disk->format) < 0 ||
+	    vrms_point_set_text(&part->source, disk->path) < 0 ||
+	    vrms_point_set_text(&part->bitmap, disk->bitmap) < 0 ||
+	    vrms_point_set_text(&part->image, disk->image) < 0 ||
+	    vrms_point_set_text(&part->reason, disk->reason) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	part->mode = disk->mode;
@@ -209,7 +202,7 @@ static int take_disk(struct run *run, const struct vrms_job_disk *disk, struct v
 			 "clean: read in full",
 			 (unsigned long long)result.audit_failures,
 			 (unsigned long long)result.audited_blocks);
-		if (take_text(&part->reason, reason) < 0) {
+		if (vrms_point_set_text(&part->reason, reason) < 0) {
 			return vrms_error_set(error, -ENOMEM, "out of memory");
 		}
 		part->mode = VRMS_MODE_FULL;
@@ -268,11 +261,12 @@ static int describe(struct run *run)
 	point->mode = job->mode;
 	point->base_sequence = job->base_sequence;
 	point->full_sequence = job->full_sequence;
-	return take_text(&point->vm, job->vm) < 0 || take_text(&point->uuid, job->uuid) < 0 ||
-		       take_text(&point->host, job->host) < 0 ||
-		       take_text(&point->note, job->note) < 0 ||
-		       take_text(&point->consistency, job->consistency) < 0 ||
-		       take_text(&point->checkpoint, job->checkpoint) < 0
+	return vrms_point_set_text(&point->vm, job->vm) < 0 ||
+		       vrms_point_set_text(&point->uuid, job->uuid) < 0 ||
+		       vrms_point_set_text(&point->host, job->host) < 0 ||
+		       vrms_point_set_text(&point->note, job->note) < 0 ||
+		       vrms_point_set_text(&point->consistency, job->consistency) < 0 ||
+		       vrms_point_set_text(&point->checkpoint, job->checkpoint) < 0
 		   ? -ENOMEM
 		   : 0;
 }
@@ -317,7 +311,6 @@ int vrms_job_run(struct vrms_repository *repository, const struct vrms_job *job,
 	    .block_bytes = vrms_repository_config(repository)->block_bytes,
 	};
 	int64_t start_ms = vrms_now_ms();
-	struct vrms_session_stats stats;
 	int rc = vrms_session_open(repository, job->generation, &run.session, error);
 
 	if (rc == 0) {
@@ -329,13 +322,12 @@ int vrms_job_run(struct vrms_repository *repository, const struct vrms_job *job,
 	if (rc < 0) {
 		return rc;
 	}
-	stats = vrms_session_stats(run.session);
-	run.point.stored_bytes = stats.new_stored_bytes + stats.node_stored_bytes;
+	run.point.stored_bytes = vrms_session_stored_bytes(run.session);
 	run.point.duration_ms = vrms_now_ms() - start_ms;
 	rc = vrms_point_commit(repository, &run.point, error);
 	if (rc == 0) {
 		*ret_point = run.point;
-		vrms_point_init(&run.point);
+		run.point = (struct vrms_point){0};
 	}
 	return rc;
 }

@@ -4,10 +4,11 @@
  */
 #include <errno.h>
 
+#include "backup/disk/image_lock.h"
 #include "backup/disk/pipeline_line.h"
 #include "common/clock.h"
 
-enum { REAP_MAX = 32 };
+enum { REAP_MAX = 32, WATCH_MS = 100 };
 
 struct reader {
 	struct vrms_line *line;
@@ -16,6 +17,7 @@ struct reader {
 	size_t in_flight;
 	int64_t start_ms;
 	uint64_t granted_bytes;
+	int64_t watched_ms; /* when the source's watched_path was checked last */
 };
 
 /* Cuts the next piece from the extents; false at the end. */
@@ -121,6 +123,13 @@ static int start_piece(struct reader *reader, struct vrms_line_slot *slot,
 		return 0;
 	}
 	keep_rate(reader, piece->bytes);
+	if (source->watched_path != NULL && vrms_now_ms() - reader->watched_ms >= WATCH_MS) {
+		reader->watched_ms = vrms_now_ms();
+		if (vrms_image_is_written(source->watched_path)) {
+			return vrms_error_set(error, -EBUSY, "%s: " VRMS_SOURCE_WRITTEN,
+					      source->watched_path);
+		}
+	}
 	rc = source->submit(source->context, &read, error);
 	reader->in_flight += rc == 0;
 	return rc;

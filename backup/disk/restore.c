@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/repository/part_reader.h"
 #include "common/progress.h"
 
 enum { THREADS_MAX = 16, RUN_BYTES = 1 << 20, READ_BYTES_MAX = 64 << 20 };
@@ -260,36 +261,24 @@ int vrms_restore_run(const struct vrms_restore *restore, struct vrms_error *erro
 int vrms_restore_read(struct vrms_repository *repository, const struct vrms_point_part *part,
 		      uint8_t **ret_data, struct vrms_error *error)
 {
-	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
-	struct vrms_tree_cursor *cursor VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
-	uint32_t block_bytes = vrms_repository_config(repository)->block_bytes;
-	uint8_t *data VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc;
+	struct vrms_part_reader *reader VRMS_CLEANUP(vrms_part_reader_freep) = NULL;
 
 	if (part->bytes > READ_BYTES_MAX) {
 		return vrms_error_set(error, -EFBIG, "'%s' is too large for memory", part->name);
 	}
-	data = malloc(part->tree.block_count * block_bytes + 1);
+	uint8_t *data VRMS_CLEANUP(vrms_freep) = malloc(part->bytes + 1);
+
 	if (data == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_block_reader_new(repository, &reader, error);
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &part->tree, &cursor, error);
-	}
-	for (uint64_t i = 0; i < part->tree.block_count && rc == 0; i++) {
-		const struct vrms_name *names;
+	int rc = vrms_part_reader_new(repository, part, &reader, error);
 
-		rc = vrms_tree_cursor_leaf(cursor, i / VRMS_TREE_FAN, &names, error);
-		if (rc == 0) {
-			struct vrms_want want = {names[i % VRMS_TREE_FAN], part->tree.generation,
-						 block_bytes};
-
-			rc = vrms_block_reader_get(reader, &want, data + i * block_bytes, error);
-		}
-	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "'%s'", part->name);
+	}
+	rc = vrms_part_reader_read(reader, data, part->bytes, 0, error);
+	if (rc < 0) {
+		return rc;
 	}
 	data[part->bytes] = '\0';
 	*ret_data = VRMS_TAKE(data);

@@ -26,6 +26,8 @@ struct vrms_source {
 	void *context;
 	uint64_t bytes; /* of the disk */
 	size_t in_flight_max;
+	/* If it is set, reading ends with -EBUSY as soon as somebody may write to this image. */
+	const char *watched_path;
 	/* What the disk holds, as DATA and ZERO, from 0 to its end. */
 	int (*content)(void *context, struct vrms_extents *ret_extents, struct vrms_error *error);
 	/* What changed since the bitmap began, as DATA and SKIP, from 0 to the end.
@@ -47,10 +49,6 @@ VRMS_MUST_CHECK int vrms_source_file_open(const char *path, struct vrms_source *
 					  struct vrms_error *error);
 
 #define VRMS_SOURCE_WRITTEN "the VM was started while its disk was read, and goes before"
-
-/* Has reads of an open source fail with -EBUSY as soon as somebody may write to the image. */
-VRMS_MUST_CHECK int vrms_source_unchanged(const char *path, struct vrms_source *source,
-					  struct vrms_error *error);
 
 struct vrms_nbd_options {
 	const char *uri;             /* "nbd://host/vda"; NULL: the next two */

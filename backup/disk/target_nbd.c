@@ -11,6 +11,7 @@
 
 #include "backup/disk/nbd_server.h"
 #include "backup/disk/restore.h"
+#include "backup/disk/san_key.h"
 #include "backup/disk/target_path.h"
 #include "common/child.h"
 #include "common/device.h"
@@ -23,21 +24,21 @@ struct nbd_target {
 	unsigned int lane_count;
 	uint64_t bytes;
 	struct vrms_nbd_server *server; /* NULL: somebody else's */
-	struct vrms_target_path path;   /* of the image behind our server */
+	struct vrms_target_path path;   /* of the qcow2 image behind our server; else zeroed */
 };
-
-static int fail(struct vrms_error *error, const char *what)
-{
-	int number = nbd_get_errno();
-
-	return vrms_error_set(error, number > 0 ? -number : -EIO, "%s: %s", what, nbd_get_error());
-}
 
 static int last_errno(void)
 {
 	int number = nbd_get_errno();
 
 	return number > 0 ? -number : -EIO;
+}
+
+static int fail(struct vrms_error *error, const char *what)
+{
+	int rc = last_errno();
+
+	return vrms_error_set(error, rc, "%s: %s", what, nbd_get_error());
 }
 
 /* Of `size` bytes, those that fill no whole block of the export: the end of a disk of 512-byte
@@ -130,7 +131,7 @@ static int target_flush(void *context, struct vrms_error *error)
 			return fail(error, "closing the NBD connection");
 		}
 	}
-	if (target->server == NULL) {
+	if (target->path.final == NULL) {
 		return 0;
 	}
 	/* Only an ended server has written all of its metadata. */
@@ -189,15 +190,21 @@ static int connect_lanes(struct nbd_target *target, const char *uri, uint64_t by
 	/* Lanes write apart from each other, and all are flushed: our own server needs no
 	 * promise about several connections. */
 	while (rc == 0 && target->lane_count < LANES &&
-	       (target->server != NULL || nbd_can_multi_conn(target->handles[0]) == 1)) {
+	       (target->path.final != NULL || nbd_can_multi_conn(target->handles[0]) == 1)) {
 		rc = connect_lane(target, target->lane_count, uri, error);
 		target->lane_count += rc == 0;
 	}
 	return rc;
 }
 
-static void fill_port(struct nbd_target *target, bool is_zeroed, struct vrms_target *ret_target)
+/* Hands the target to the caller, or closes it when rc is the error of opening it. */
+static int finish_open(struct nbd_target *target, int rc, bool is_zeroed,
+		       struct vrms_target *ret_target)
 {
+	if (rc < 0) {
+		target_close(target);
+		return rc;
+	}
 	*ret_target = (struct vrms_target){
 	    .context = target,
 	    .bytes = target->bytes,
@@ -208,24 +215,42 @@ static void fill_port(struct nbd_target *target, bool is_zeroed, struct vrms_tar
 	    .flush = target_flush,
 	    .close = target_close,
 	};
+	return 0;
 }
 
 int vrms_target_nbd_open(const char *uri, uint64_t bytes, struct vrms_target *ret_target,
 			 struct vrms_error *error)
 {
 	struct nbd_target *target = calloc(1, sizeof(*target));
-	int rc;
 
 	if (target == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = connect_lanes(target, uri, bytes, error);
-	if (rc < 0) {
-		target_close(target);
-		return rc;
+	return finish_open(target, connect_lanes(target, uri, bytes, error), false, ret_target);
+}
+
+int vrms_target_uri_open(const char *uri, uint64_t bytes, struct vrms_target *ret_target,
+			 struct vrms_error *error)
+{
+	const char *const argv[] = {
+	    "qemu-nbd", "--persistent", "--shared=8", "--format=raw", "--cache=none", uri, NULL};
+	struct nbd_target *target = calloc(1, sizeof(*target));
+	struct vrms_san_key_buffer buffer = {0};
+
+	if (target == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	fill_port(target, false, ret_target);
-	return 0;
+	int rc =
+	    vrms_nbd_server_start(vrms_san_key_command(uri, argv, &buffer), &target->server, error);
+
+	if (rc == 0) {
+		rc = connect_lanes(target, vrms_nbd_server_uri(target->server), bytes, error);
+		if (rc < 0 && rc != -ENOSPC && rc != -EROFS) {
+			vrms_nbd_server_explain(target->server, error);
+		}
+	}
+	rc = finish_open(target, rc, false, ret_target);
+	return rc < 0 ? vrms_error_wrap(error, rc, "'%s'", uri) : 0;
 }
 
 static int create_image(const struct vrms_qcow2 *image, const char *path, struct vrms_error *error)
@@ -288,10 +313,5 @@ int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *r
 		rc =
 		    connect_lanes(target, vrms_nbd_server_uri(target->server), image->bytes, error);
 	}
-	if (rc < 0) {
-		target_close(target);
-		return rc;
-	}
-	fill_port(target, image->below == NULL, ret_target);
-	return 0;
+	return finish_open(target, rc, image->below == NULL, ret_target);
 }

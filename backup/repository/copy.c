@@ -299,7 +299,6 @@ static int copy_point(struct run *run, const struct vrms_point *point, const cha
 		      uint64_t number, struct vrms_point *ret_there, struct vrms_error *error)
 {
 	struct vrms_point there VRMS_CLEANUP(vrms_point_done) = {0};
-	struct vrms_session_stats stats;
 	int rc = twin(point, &there, error);
 
 	if (rc == 0) {
@@ -318,15 +317,14 @@ static int copy_point(struct run *run, const struct vrms_point *point, const cha
 		if (number == 0) { /* what it names are numbers of the source */
 			there.base_sequence = there.full_sequence = 0;
 		}
-		stats = vrms_session_stats(run->session);
-		there.stored_bytes = stats.new_stored_bytes + stats.node_stored_bytes;
+		there.stored_bytes = vrms_session_stored_bytes(run->session);
 		rc = vrms_point_commit(run->copy->to, &there, error);
 	}
 	vrms_session_close(run->session);
 	run->session = NULL;
 	if (rc == 0) {
 		*ret_there = there;
-		vrms_point_init(&there);
+		there = (struct vrms_point){0};
 	}
 	return rc;
 }

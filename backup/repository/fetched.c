@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "backup/repository/document.h"
+#include "common/field.h"
 #include "common/utf8.h"
 
 /* A loss is told for a week; what the source has not had for a year is forgotten. */
@@ -29,18 +30,6 @@ void vrms_fetched_free(struct vrms_fetched *fetched)
 		json_decref(fetched->rows);
 		free(fetched);
 	}
-}
-
-static int64_t number(const json_t *row, const char *name)
-{
-	return json_integer_value(json_object_get(row, name));
-}
-
-static const char *text(const json_t *row, const char *name)
-{
-	const char *value = json_string_value(json_object_get(row, name));
-
-	return value != NULL ? value : "";
 }
 
 int vrms_fetched_read(struct vrms_repository *repository, const char *place,
@@ -68,13 +57,13 @@ int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 	}
 	json_object_foreach(fetched->rows, origin, row)
 	{
-		int64_t seen_s = number(row, "seen_s");
+		int64_t seen_s = vrms_field_int(row, "seen_s");
 
 		fetched->last_s = seen_s > fetched->last_s ? seen_s : fetched->last_s;
 	}
 	json_object_foreach_safe(fetched->rows, next, origin, row)
 	{
-		if (number(row, "seen_s") < fetched->last_s - REMEMBER_S) {
+		if (vrms_field_int(row, "seen_s") < fetched->last_s - REMEMBER_S) {
 			json_object_del(fetched->rows, origin);
 		}
 	}
@@ -154,8 +143,7 @@ int vrms_fetched_note(struct vrms_fetched *fetched, const struct vrms_id *from, 
 
 static bool is_from(const struct vrms_fetched *fetched, const json_t *row, const char *source)
 {
-	return strcmp(text(row, "from"), source) == 0 ||
-	       strcmp(text(row, "place"), fetched->place) == 0;
+	return vrms_field_is(row, "from", source) || vrms_field_is(row, "place", fetched->place);
 }
 
 /* Of one VM at one source. */
@@ -169,14 +157,12 @@ static struct point_counts count(const struct vrms_fetched *fetched, const char 
 				 const char *vm, int64_t now_s)
 {
 	struct point_counts point_counts = {0};
-	const char *origin;
-	json_t *row;
 
-	json_object_foreach(fetched->rows, origin, row)
-	{
-		int64_t seen_s = number(row, "seen_s"), sequence = number(row, "number");
+	VRMS_EACH_MEMBER (origin, row, fetched->rows) {
+		int64_t seen_s = vrms_field_int(row, "seen_s"),
+			sequence = vrms_field_int(row, "number");
 
-		if (!is_from(fetched, row, source) || strcmp(text(row, "vm"), vm) != 0) {
+		if (!is_from(fetched, row, source) || !vrms_field_is(row, "vm", vm)) {
 			continue;
 		}
 		if (seen_s == now_s) {
@@ -224,14 +210,11 @@ int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct 
 {
 	json_t *reported VRMS_CLEANUP(json_decrefp) = json_object();
 	char source[VRMS_ID_TEXT_BYTES];
-	const char *origin;
-	json_t *row;
 	int losses = 0;
 
 	vrms_id_print(from, source);
-	json_object_foreach(fetched->rows, origin, row)
-	{
-		const char *vm = text(row, "vm");
+	VRMS_EACH_MEMBER (origin, row, fetched->rows) {
+		const char *vm = vrms_field_text(row, "vm");
 		struct point_counts point_counts;
 		char line[400];
 

@@ -204,6 +204,12 @@ int vrms_record_header_decode(const uint8_t *bytes, struct vrms_record_header *r
 	return 0;
 }
 
+int vrms_pack_entry_compare(const void *a, const void *b)
+{
+	return vrms_name_compare(&((const struct vrms_pack_entry *)a)->name,
+				 &((const struct vrms_pack_entry *)b)->name);
+}
+
 void vrms_pack_entry_encode(const struct vrms_pack_entry *entry, uint8_t *ret_bytes)
 {
 	memcpy(ret_bytes, entry->name.bytes, VRMS_NAME_BYTES);

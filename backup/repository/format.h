@@ -121,6 +121,7 @@ struct vrms_pack_entry {
  *       32     4  offset of the record header
  *       36     4  bytes stored after the record header
  */
+int vrms_pack_entry_compare(const void *a, const void *b); /* by name, for qsort() */
 void vrms_pack_entry_encode(const struct vrms_pack_entry *entry, uint8_t *ret_bytes);
 void vrms_pack_entry_decode(const uint8_t *bytes, struct vrms_pack_entry *ret_entry);
 

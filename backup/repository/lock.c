@@ -25,6 +25,7 @@ enum { BEAT_MS = 5000, LOOK_MS = 200, HALF_WRITTEN_MS = 20, AGAIN_MAX = 50 };
 struct vrms_lock {
 	char *folder; /* ROOT/locks */
 	char name[16 + VRMS_ID_TEXT_BYTES];
+	char *path; /* FOLDER/NAME */
 	struct vrms_lock_holder holder;
 	int fd; /* of the file, for beats */
 	pthread_t thread;
@@ -61,12 +62,11 @@ static void *beat_thread(void *argument)
 
 static int start_beat(struct vrms_lock *lock, struct vrms_error *error)
 {
-	char *path VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = path_of(lock, lock->name, &path);
+	int rc;
 
-	lock->fd = rc == 0 ? open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+	lock->fd = open(lock->path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	if (lock->fd < 0) {
-		return vrms_error_errno(error, rc < 0 ? rc : -errno, "lock");
+		return vrms_error_errno(error, -errno, "lock");
 	}
 	pthread_mutex_init(&lock->lock, NULL);
 	vrms_thread_condition_init(&lock->wake);
@@ -77,32 +77,19 @@ static int start_beat(struct vrms_lock *lock, struct vrms_error *error)
 
 int vrms_lock_check(const struct vrms_lock *lock, struct vrms_error *error)
 {
-	char *path VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_lock_holder now;
 	int rc;
 
 	if (lock->is_phantom) {
 		return 0;
 	}
-	rc = path_of(lock, lock->name, &path);
-	if (rc == 0) {
-		rc = vrms_lock_holder_read(path, &now);
-	}
+	rc = vrms_lock_holder_read(lock->path, &now);
 	if (rc == -ENOENT || (rc == 0 && strcmp(now.id, lock->holder.id) != 0)) {
 		return vrms_error_set(error, -ESTALE,
 				      "another program took over the repository's lock, because "
 				      "this one had not renewed it in time");
 	}
-	return rc < 0 ? vrms_error_errno(error, rc, "%s/%s", lock->folder, lock->name) : 0;
-}
-
-static void remove_own(const struct vrms_lock *lock)
-{
-	char *path VRMS_CLEANUP(vrms_freep) = NULL;
-
-	if (path_of(lock, lock->name, &path) == 0) {
-		unlink(path);
-	}
+	return rc < 0 ? vrms_error_errno(error, rc, "%s", lock->path) : 0;
 }
 
 void vrms_lock_release(struct vrms_lock *lock)
@@ -117,11 +104,12 @@ void vrms_lock_release(struct vrms_lock *lock)
 		pthread_mutex_unlock(&lock->lock);
 		pthread_join(lock->thread, NULL);
 		if (vrms_lock_check(lock, NULL) == 0) {
-			remove_own(lock);
+			unlink(lock->path);
 		}
 	}
 	vrms_closep(&lock->fd);
 	free(lock->folder);
+	free(lock->path);
 	free(lock);
 }
 
@@ -220,7 +208,7 @@ static int try_once(struct vrms_lock *lock, struct vrms_lock_watch *watch, struc
 	}
 	rc = look(lock, watch, error);
 	if (rc != 0 && !lock->is_phantom) {
-		remove_own(lock);
+		unlink(lock->path);
 	}
 	return rc > 0 ? -EBUSY : rc;
 }
@@ -265,6 +253,10 @@ static int prepare(struct vrms_lock *lock, const struct vrms_lock_request *reque
 	snprintf(lock->name, sizeof(lock->name), "%s%s",
 		 request->kind == VRMS_LOCK_READER ? "reader-" : "writer",
 		 request->kind == VRMS_LOCK_READER ? lock->holder.id : "");
+	if (path_of(lock, lock->name, &lock->path) < 0) {
+		lock->path = NULL;
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
 	return rc;
 }
 

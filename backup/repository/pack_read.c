@@ -208,12 +208,6 @@ static int read_table(const struct vrms_pack_reader *reader, struct vrms_pack_en
 	return 0;
 }
 
-static int compare_entries(const void *a, const void *b)
-{
-	return vrms_name_compare(&((const struct vrms_pack_entry *)a)->name,
-				 &((const struct vrms_pack_entry *)b)->name);
-}
-
 /* Follows the records from the start as far as their headers are good. */
 static int scan(const struct vrms_pack_reader *reader, struct vrms_pack_entry **ret_entries,
 		size_t *ret_count)
@@ -238,7 +232,7 @@ static int scan(const struct vrms_pack_reader *reader, struct vrms_pack_entry **
 		at += VRMS_RECORD_HEADER_BYTES + header.stored_bytes;
 	}
 	if (count > 0) {
-		qsort(entries, count, sizeof(*entries), compare_entries);
+		qsort(entries, count, sizeof(*entries), vrms_pack_entry_compare);
 	}
 	*ret_entries = VRMS_TAKE(entries);
 	*ret_count = count;

@@ -311,17 +311,12 @@ int vrms_pack_writer_append(struct vrms_pack_writer *writer, const struct vrms_b
 	return 0;
 }
 
-static int compare_entries(const void *a, const void *b)
-{
-	return vrms_name_compare(&((const struct vrms_pack_entry *)a)->name,
-				 &((const struct vrms_pack_entry *)b)->name);
-}
-
 /* Also afterwards the table is looked into: until the index has the pack. */
 static void sort_entries(struct vrms_pack_writer *writer)
 {
 	pthread_mutex_lock(&writer->lock);
-	qsort(writer->entries, writer->entry_count, sizeof(*writer->entries), compare_entries);
+	qsort(writer->entries, writer->entry_count, sizeof(*writer->entries),
+	      vrms_pack_entry_compare);
 	memset(writer->slots, 0, SLOTS * sizeof(*writer->slots));
 	for (size_t i = 0; i < writer->entry_count; i++) {
 		writer->slots[find_slot(writer, &writer->entries[i].name)] = (uint32_t)i + 1;

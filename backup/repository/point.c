@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "common/field.h"
 #include "common/utf8.h"
 
 /* Beyond these, sums overflow and walks over a disk do not end. */
@@ -74,11 +75,6 @@ bool vrms_point_is_note(const char *text)
 	       !vrms_utf8_has_control(text);
 }
 
-void vrms_point_init(struct vrms_point *point)
-{
-	memset(point, 0, sizeof(*point));
-}
-
 void vrms_point_done(struct vrms_point *point)
 {
 	for (size_t i = 0; i < point->part_count; i++) {
@@ -99,7 +95,7 @@ void vrms_point_done(struct vrms_point *point)
 	free(point->host);
 	free(point->note);
 	free(point->checkpoint);
-	vrms_point_init(point);
+	memset(point, 0, sizeof(*point));
 }
 
 struct vrms_point_part *vrms_point_add(struct vrms_point *point, const char *name, bool is_disk)
@@ -130,6 +126,23 @@ const struct vrms_point_part *vrms_point_find(const struct vrms_point *point, co
 		}
 	}
 	return NULL;
+}
+
+const struct vrms_point_part *vrms_point_find_file(const struct vrms_point *point, const char *name)
+{
+	const struct vrms_point_part *part = vrms_point_find(point, name);
+
+	return part != NULL && !part->is_disk ? part : NULL;
+}
+
+uint64_t vrms_point_disk_bytes(const struct vrms_point *point)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < point->part_count; i++) {
+		bytes += point->parts[i].is_disk ? point->parts[i].bytes : 0;
+	}
+	return bytes;
 }
 
 static const char *or_empty(const char *text)
@@ -197,11 +210,11 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 		   : VRMS_TAKE(value);
 }
 
-static int take_text(char **ret_text, const char *text)
+int vrms_point_set_text(char **field, const char *text)
 {
-	free(*ret_text);
-	*ret_text = strdup(text);
-	return *ret_text != NULL ? 0 : -ENOMEM;
+	free(*field);
+	*field = strdup(or_empty(text));
+	return *field != NULL ? 0 : -ENOMEM;
 }
 
 static int decode_part(json_t *value, struct vrms_point *point, struct vrms_error *error)
@@ -222,9 +235,11 @@ static int decode_part(json_t *value, struct vrms_point *point, struct vrms_erro
 		return vrms_error_set(error, -EBADMSG, "%s", problem.text);
 	}
 	part = vrms_point_add(point, name, strcmp(kind, "disk") == 0);
-	if (part == NULL || take_text(&part->reason, reason) < 0 ||
-	    take_text(&part->format, format) < 0 || take_text(&part->source, source) < 0 ||
-	    take_text(&part->bitmap, bitmap) < 0 || take_text(&part->image, image) < 0) {
+	if (part == NULL || vrms_point_set_text(&part->reason, reason) < 0 ||
+	    vrms_point_set_text(&part->format, format) < 0 ||
+	    vrms_point_set_text(&part->source, source) < 0 ||
+	    vrms_point_set_text(&part->bitmap, bitmap) < 0 ||
+	    vrms_point_set_text(&part->image, image) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	rc = vrms_mode_parse(mode, &part->mode, error);
@@ -246,11 +261,12 @@ struct texts {
 
 static int take_texts(struct vrms_point *point, const struct texts *texts)
 {
-	return take_text(&point->vm, texts->vm) < 0 || take_text(&point->uuid, texts->uuid) < 0 ||
-		       take_text(&point->consistency, texts->consistency) < 0 ||
-		       take_text(&point->host, texts->host) < 0 ||
-		       take_text(&point->note, texts->note) < 0 ||
-		       take_text(&point->checkpoint, texts->checkpoint) < 0
+	return vrms_point_set_text(&point->vm, texts->vm) < 0 ||
+		       vrms_point_set_text(&point->uuid, texts->uuid) < 0 ||
+		       vrms_point_set_text(&point->consistency, texts->consistency) < 0 ||
+		       vrms_point_set_text(&point->host, texts->host) < 0 ||
+		       vrms_point_set_text(&point->note, texts->note) < 0 ||
+		       vrms_point_set_text(&point->checkpoint, texts->checkpoint) < 0
 		   ? -ENOMEM
 		   : 0;
 }
@@ -258,11 +274,7 @@ static int take_texts(struct vrms_point *point, const struct texts *texts)
 /* Older points have no such list. */
 static int decode_gaps(const json_t *value, struct vrms_point *point, struct vrms_error *error)
 {
-	const json_t *gap;
-	size_t i;
-
-	json_array_foreach(json_object_get(value, "missing"), i, gap)
-	{
+	VRMS_EACH (gap, json_object_get(value, "missing")) {
 		const char *name = json_string_value(json_object_get(gap, "name"));
 		const char *reason = json_string_value(json_object_get(gap, "reason"));
 
@@ -279,12 +291,10 @@ static int decode_gaps(const json_t *value, struct vrms_point *point, struct vrm
 static int decode(json_t *value, struct vrms_point *point, struct vrms_error *error)
 {
 	json_int_t sequence, time_s, generation, base, full, stored, duration;
-	const char *origin;
 	struct texts texts;
-	json_t *parts, *part;
+	json_t *parts;
 	json_error_t problem;
 	int is_self_contained, rc;
-	size_t i;
 
 	if (json_unpack_ex(value, &problem, 0,
 			   "{s:s,s:s,s:I,s:I,s:I,s:b,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:o}", "vm",
@@ -296,11 +306,11 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 			   &parts) != 0) {
 		return vrms_error_set(error, -EBADMSG, "%s", problem.text);
 	}
-	texts.note = or_empty(json_string_value(json_object_get(value, "note")));
+	texts.note = vrms_field_text(value, "note");
 	if (take_texts(point, &texts) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	point->fetched_s = json_integer_value(json_object_get(value, "fetched"));
+	point->fetched_s = vrms_field_int(value, "fetched");
 	if (sequence <= 0 || sequence > VRMS_SEQUENCE_MAX || time_s < 0 || time_s > time_s_max ||
 	    point->fetched_s < 0 || point->fetched_s > time_s_max || generation < 0 ||
 	    generation > UINT32_MAX || base < 0 || full < 0 || stored < 0 || texts.vm[0] == '\0' ||
@@ -316,11 +326,9 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 	point->full_sequence = (uint64_t)full;
 	point->stored_bytes = (uint64_t)stored;
 	point->duration_ms = duration;
-	point->is_kept = json_is_true(json_object_get(value, "keep"));
-	origin = json_string_value(json_object_get(value, "origin"));
-	snprintf(point->origin, sizeof(point->origin), "%s", origin != NULL ? origin : "");
-	json_array_foreach(parts, i, part)
-	{
+	point->is_kept = vrms_field_true(value, "keep");
+	snprintf(point->origin, sizeof(point->origin), "%s", vrms_field_text(value, "origin"));
+	VRMS_EACH (part, parts) {
 		if (rc == 0) {
 			rc = decode_part(part, point, error);
 		}
@@ -358,7 +366,7 @@ int vrms_point_decode(const json_t *value, struct vrms_point *ret_point, struct 
 	if (rc == 0) {
 		disarm_texts(&point);
 		*ret_point = point;
-		vrms_point_init(&point);
+		point = (struct vrms_point){0};
 	}
 	return rc;
 }

@@ -101,13 +101,22 @@ enum { VRMS_NOTE_BYTES_MAX = 1000 };
 /* Whether a text can be a point's note: one line of whole characters, and not too long. */
 bool vrms_point_is_note(const char *text);
 
-void vrms_point_init(struct vrms_point *point);
 void vrms_point_done(struct vrms_point *point); /* for VRMS_CLEANUP; accepts a zeroed one */
 
 /* Adds a zeroed part with empty texts; NULL when out of memory. */
 struct vrms_point_part *vrms_point_add(struct vrms_point *point, const char *name, bool is_disk);
 /* NULL when there is none. */
 const struct vrms_point_part *vrms_point_find(const struct vrms_point *point, const char *name);
+/* The same, but NULL also when the part is a disk. */
+const struct vrms_point_part *vrms_point_find_file(const struct vrms_point *point,
+						   const char *name);
+
+/* The size of all its disks together. */
+uint64_t vrms_point_disk_bytes(const struct vrms_point *point);
+
+/* Replaces one of the texts of a point or a part by a copy; NULL becomes "".  Returns 0 or -ENOMEM.
+ */
+VRMS_MUST_CHECK int vrms_point_set_text(char **field, const char *text);
 
 /* The caller owns the result; NULL when out of memory. */
 json_t *vrms_point_encode(const struct vrms_point *point);
@@ -122,6 +131,11 @@ struct vrms_point_list {
 	size_t damaged_count;
 };
 void vrms_point_list_done(struct vrms_point_list *list);
+
+bool vrms_point_list_has_vm(const struct vrms_point_list *list, const char *vm);
+
+/* Counts the points from `first` on that belong to the same VM as that one. */
+size_t vrms_point_list_count_of_vm(const struct vrms_point_list *list, size_t first);
 
 /* Damaged ones are listed, not an error. */
 VRMS_MUST_CHECK int vrms_points_read(struct vrms_repository *repository, const char *vm,

@@ -30,6 +30,26 @@ void vrms_point_list_done(struct vrms_point_list *list)
 	memset(list, 0, sizeof(*list));
 }
 
+bool vrms_point_list_has_vm(const struct vrms_point_list *list, const char *vm)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		if (strcmp(list->points[i].vm, vm) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+size_t vrms_point_list_count_of_vm(const struct vrms_point_list *list, size_t first)
+{
+	size_t end = first;
+
+	while (end < list->count && strcmp(list->points[end].vm, list->points[first].vm) == 0) {
+		end++;
+	}
+	return end - first;
+}
+
 /* Sizes that contradict each other: another program's fault, or a stranger's work.  Nothing is
  * allocated or written by them. */
 static int check_sizes(const struct vrms_repository *repository, const struct vrms_point *point,
@@ -82,7 +102,7 @@ static int read_point(struct vrms_repository *repository, const char *path,
 				      point.vm, point.sequence);
 	}
 	*ret_point = point;
-	vrms_point_init(&point);
+	point = (struct vrms_point){0};
 	return 0;
 }
 

@@ -12,6 +12,8 @@
 #include "backup/repository/repository_config.h"
 #include "backup/repository/repository_struct.h"
 #include "backup/repository/mirrored.h"
+#include "common/field.h"
+#include "common/word_list.h"
 
 static const char config_path[] = VRMS_REPOSITORY_PATH;
 static const char damage_path[] = "damaged";
@@ -48,15 +50,13 @@ static bool has_own_only(const char *folder, const struct vrms_store_list *list)
 static int is_leftover(const struct vrms_store *store, const char *name, struct vrms_error *error)
 {
 	struct vrms_store_list list VRMS_CLEANUP(vrms_store_list_done) = {0};
-	int rc;
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(folders); i++) {
-		if (strcmp(name, folders[i]) == 0) {
-			rc = store->list(store->context, name, &list, error);
-			return rc < 0 ? rc : has_own_only(name, &list);
-		}
+	if (!VRMS_WORD_LIST_HAS(folders, name)) {
+		return strcmp(name, "lost+found") == 0;
 	}
-	return strcmp(name, "lost+found") == 0;
+	int rc = store->list(store->context, name, &list, error);
+
+	return rc < 0 ? rc : has_own_only(name, &list);
 }
 
 static int check_empty(const struct vrms_store *store, struct vrms_error *error)
@@ -121,8 +121,6 @@ int vrms_repository_create(const struct vrms_store *store,
 static int read_damages(struct vrms_repository *repository, struct vrms_error *error)
 {
 	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
-	json_t *row;
-	size_t i;
 	int rc = vrms_document_read(repository->store, damage_path,
 				    vrms_repository_master(repository), &value, error);
 
@@ -136,9 +134,8 @@ static int read_damages(struct vrms_repository *repository, struct vrms_error *e
 	if (repository->damages == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	json_array_foreach(value, i, row)
-	{
-		struct vrms_damage *damage = &repository->damages[i];
+	VRMS_EACH (row, value) {
+		struct vrms_damage *damage = &repository->damages[row_at];
 		const char *pack, *name;
 		json_int_t offset;
 
@@ -147,7 +144,7 @@ static int read_damages(struct vrms_repository *repository, struct vrms_error *e
 		    vrms_hex_parse(pack, damage->pack.bytes, sizeof(damage->pack.bytes)) < 0 ||
 		    vrms_hex_parse(name, damage->name.bytes, sizeof(damage->name.bytes)) < 0) {
 			return vrms_error_set(error, -EBADMSG, "%s: row %zu is damaged",
-					      damage_path, i);
+					      damage_path, row_at);
 		}
 		damage->offset = (uint32_t)offset;
 		repository->damage_count++;

@@ -25,7 +25,7 @@ struct vrms_session {
 	uint8_t *compressed; /* VRMS_BLOCK_BYTES_MAX */
 	struct lane lanes[KINDS];
 	size_t unsaved; /* entries that no index file has yet */
-	struct vrms_session_stats stats;
+	uint64_t stored_bytes;
 	pthread_t thread; /* that stores */
 	bool has_thread;
 };
@@ -217,20 +217,6 @@ static void check_thread(struct vrms_session *session)
 	assert(pthread_equal(session->thread, pthread_self()));
 }
 
-static void count_block(struct vrms_session *session, enum vrms_pack_kind kind,
-			const struct vrms_block *block)
-{
-	uint64_t stored = block->size + VRMS_RECORD_HEADER_BYTES;
-
-	if (kind == VRMS_PACK_NODES) {
-		session->stats.node_stored_bytes += stored;
-		return;
-	}
-	session->stats.new_blocks++;
-	session->stats.new_raw_bytes += block->raw_bytes;
-	session->stats.new_stored_bytes += stored;
-}
-
 static int append(struct vrms_session *session, enum vrms_pack_kind kind,
 		  const struct vrms_block *block, struct vrms_error *error)
 {
@@ -241,7 +227,7 @@ static int append(struct vrms_session *session, enum vrms_pack_kind kind,
 	check_thread(session);
 	rc = vrms_pack_writer_append(writer, block, error);
 	if (rc == 0) {
-		count_block(session, kind, block);
+		session->stored_bytes += block->size + VRMS_RECORD_HEADER_BYTES;
 	}
 	return rc == 0 && vrms_pack_writer_is_full(writer) ? end_pack(session, lane, error) : rc;
 }
@@ -254,11 +240,7 @@ int vrms_session_put(struct vrms_session *session, enum vrms_pack_kind kind,
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "index");
 	}
-	if (rc > 0) {
-		session->stats.known_blocks += kind == VRMS_PACK_DATA;
-		return 0;
-	}
-	return append(session, kind, block, error);
+	return rc > 0 ? 0 : append(session, kind, block, error);
 }
 
 static void compress(struct vrms_session *session, struct vrms_block *block)
@@ -298,7 +280,6 @@ int vrms_session_put_raw(struct vrms_session *session, enum vrms_pack_kind kind,
 	*ret_name = block.name;
 	rc = vrms_session_has(session, &block.name);
 	if (rc != 0) {
-		session->stats.known_blocks += rc > 0 && kind == VRMS_PACK_DATA;
 		return rc < 0 ? vrms_error_errno(error, rc, "index") : 0;
 	}
 	compress(session, &block);
@@ -333,7 +314,7 @@ struct vrms_repository *vrms_session_repository(struct vrms_session *session)
 	return session->repository;
 }
 
-struct vrms_session_stats vrms_session_stats(const struct vrms_session *session)
+uint64_t vrms_session_stored_bytes(const struct vrms_session *session)
 {
-	return session->stats;
+	return session->stored_bytes;
 }

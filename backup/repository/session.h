@@ -9,14 +9,6 @@
 
 struct vrms_session;
 
-struct vrms_session_stats {
-	uint64_t new_blocks;
-	uint64_t new_raw_bytes;
-	uint64_t new_stored_bytes; /* with record headers, without tables */
-	uint64_t node_stored_bytes;
-	uint64_t known_blocks; /* were there already */
-};
-
 /* Removes the unfinished files of writers that died.  Needs the write lock. */
 VRMS_MUST_CHECK int vrms_session_clear_leftovers(const struct vrms_store *store,
 						 struct vrms_error *error);
@@ -54,6 +46,7 @@ VRMS_MUST_CHECK int vrms_session_flush(struct vrms_session *session, struct vrms
 
 uint32_t vrms_session_generation(const struct vrms_session *session);
 struct vrms_repository *vrms_session_repository(struct vrms_session *session);
-struct vrms_session_stats vrms_session_stats(const struct vrms_session *session);
+/* How much the session has added, with record headers and without tables. */
+uint64_t vrms_session_stored_bytes(const struct vrms_session *session);
 
 #endif

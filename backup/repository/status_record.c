@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "backup/repository/document.h"
+#include "common/field.h"
 #include "common/host.h"
 #include "common/utf8.h"
 
@@ -36,26 +37,14 @@ int vrms_status_read(struct vrms_repository *repository, json_t **ret_record,
 	return 0;
 }
 
-static int64_t number(const json_t *object, const char *name)
-{
-	return json_integer_value(json_object_get(object, name));
-}
-
-static const char *text(const json_t *object, const char *name)
-{
-	const char *value = json_string_value(json_object_get(object, name));
-
-	return value != NULL ? value : "";
-}
-
 int64_t vrms_status_care(const json_t *record, enum vrms_status_care care, int64_t *ret_findings)
 {
 	const json_t *row = json_object_get(record, cares[care]);
 
 	if (ret_findings != NULL) {
-		*ret_findings = number(row, "findings");
+		*ret_findings = vrms_field_int(row, "findings");
 	}
-	return number(row, "time_s");
+	return vrms_field_int(row, "time_s");
 }
 
 int64_t vrms_status_read_s(const json_t *record)
@@ -77,10 +66,10 @@ struct vrms_status_attempt vrms_status_attempt(const json_t *record, const char 
 	const json_t *row = json_object_get(vm_row(record, vm), "failure");
 
 	return (struct vrms_status_attempt){
-	    .failed_s = number(row, "time_s"),
-	    .failed_count = (uint32_t)number(row, "count"),
-	    .host = text(row, "host"),
-	    .text = text(row, "text"),
+	    .failed_s = vrms_field_int(row, "time_s"),
+	    .failed_count = (uint32_t)vrms_field_int(row, "count"),
+	    .host = vrms_field_text(row, "host"),
+	    .text = vrms_field_text(row, "text"),
 	};
 }
 
@@ -94,60 +83,42 @@ static int write_record(struct vrms_repository *repository, json_t *record,
 					    vrms_repository_master(repository), record, error);
 }
 
-int vrms_status_note_care(struct vrms_repository *repository, enum vrms_status_care care,
-			  int64_t findings, struct vrms_error *error)
+/* Sets one member of the record, and takes `value` over in every case. */
+static int note(struct vrms_repository *repository, const char *key, json_t *value,
+		struct vrms_error *error)
 {
+	json_t *owned VRMS_CLEANUP(json_decrefp) = value;
 	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
 	int rc = vrms_status_read(repository, &record, error);
 
-	if (rc == 0 && json_object_set_new(record, cares[care],
-					   json_pack("{s:I,s:I}", "time_s", (json_int_t)time(NULL),
-						     "findings", (json_int_t)findings)) != 0) {
+	if (rc == 0 && json_object_set(record, key, owned) != 0) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	return rc < 0 ? rc : write_record(repository, record, error);
+}
+
+int vrms_status_note_care(struct vrms_repository *repository, enum vrms_status_care care,
+			  int64_t findings, struct vrms_error *error)
+{
+	return note(repository, cares[care],
+		    json_pack("{s:I,s:I}", "time_s", (json_int_t)time(NULL), "findings",
+			      (json_int_t)findings),
+		    error);
 }
 
 int vrms_status_note_read(struct vrms_repository *repository, int64_t read_s,
 			  struct vrms_error *error)
 {
-	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
-	int rc = vrms_status_read(repository, &record, error);
-
-	if (rc == 0 && json_object_set_new(record, "read_s", json_integer(read_s)) != 0) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return rc < 0 ? rc : write_record(repository, record, error);
+	return note(repository, "read_s", json_integer(read_s), error);
 }
 
-/* Sets or, with NULL, removes one entry of a VM.  Takes `value` over in every case. */
-static int note_vm(struct vrms_repository *repository, const char *vm, const char *name,
-		   json_t *value, struct vrms_error *error)
+/* Returns the member, after replacing whatever is not an object by an empty one. */
+static json_t *need_object(json_t *parent, const char *key)
 {
-	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
-	int rc = vrms_status_read(repository, &record, error);
-	json_t *vms, *row;
-
-	if (rc < 0) {
-		json_decref(value);
-		return rc;
+	if (!json_is_object(json_object_get(parent, key))) {
+		json_object_set_new(parent, key, json_object());
 	}
-	vms = json_object_get(record, "vms");
-	if (!json_is_object(vms)) {
-		json_object_set_new(record, "vms", json_object());
-		vms = json_object_get(record, "vms");
-	}
-	row = json_object_get(vms, vm);
-	if (!json_is_object(row)) {
-		json_object_set_new(vms, vm, json_object());
-		row = json_object_get(vms, vm);
-	}
-	if (value == NULL) {
-		json_object_del(row, name);
-	} else if (json_object_set_new(row, name, value) != 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return write_record(repository, record, error);
+	return json_object_get(parent, key);
 }
 
 int vrms_status_note_attempt(struct vrms_repository *repository, const char *vm,
@@ -155,7 +126,6 @@ int vrms_status_note_attempt(struct vrms_repository *repository, const char *vm,
 {
 	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
 	struct vrms_status_attempt last;
-	json_t *value = NULL;
 	char line[500];
 	int rc = vrms_status_read(repository, &record, error);
 
@@ -166,15 +136,19 @@ int vrms_status_note_attempt(struct vrms_repository *repository, const char *vm,
 	if (failure == NULL && last.failed_s == 0) {
 		return 0;
 	}
-	if (failure != NULL) {
-		snprintf(line, sizeof(line), "%s", failure);
-		vrms_utf8_mend(line);
-		value = json_pack("{s:I,s:I,s:s,s:s}", "time_s", (json_int_t)time(NULL), "count",
-				  (json_int_t)last.failed_count + 1, "host", vrms_host_name(),
-				  "text", line);
-		if (value == NULL) {
-			return vrms_error_set(error, -ENOMEM, "the failure cannot be noted");
-		}
+	json_t *row = need_object(need_object(record, "vms"), vm);
+
+	if (failure == NULL) {
+		json_object_del(row, "failure");
+		return write_record(repository, record, error);
 	}
-	return note_vm(repository, vm, "failure", value, error);
+	snprintf(line, sizeof(line), "%s", failure);
+	vrms_utf8_mend(line);
+	if (json_object_set_new(row, "failure",
+				json_pack("{s:I,s:I,s:s,s:s}", "time_s", (json_int_t)time(NULL),
+					  "count", (json_int_t)last.failed_count + 1, "host",
+					  vrms_host_name(), "text", line)) != 0) {
+		return vrms_error_set(error, -ENOMEM, "the failure cannot be noted");
+	}
+	return write_record(repository, record, error);
 }

@@ -81,9 +81,7 @@ int vrms_store_put(const struct vrms_store *store, const char *path, const void 
 	}
 	if (rc < 0) {
 		/* The first failure is the one to tell; a leftover in tmp/ harms nobody. */
-		if (store->remove(store->context, temporary, NULL) < 0) {
-			return rc;
-		}
+		(void)!store->remove(store->context, temporary, NULL);
 	}
 	return rc;
 }

@@ -52,19 +52,27 @@ static bool is_good(const struct run *run, const struct vrms_index_entry *entry)
 	return !vrms_repository_is_damaged(run->repository, &pack.pack, entry->offset);
 }
 
+/* Reads the index entry at `position`.  Returns 1 when it is a copy of that block, 0 when the
+ * copies have ended, or a negative errno. */
+static int read_copy(const struct run *run, const struct vrms_name *name, uint64_t position,
+		     struct vrms_index_entry *ret_entry)
+{
+	if (position >= run->entry_count) {
+		return 0;
+	}
+	int rc = vrms_index_read(run->index, position, 1, ret_entry);
+
+	return rc < 0 ? rc : vrms_name_compare(&ret_entry->name, name) == 0;
+}
+
 /* No copy is good: the disk may yet give one of them back. */
 static int keep_bad_copies(struct run *run, const struct vrms_name *name, uint64_t first)
 {
-	int rc = 0;
+	struct vrms_index_entry entry;
+	int rc;
 
 	run->result.missing_blocks++;
-	for (uint64_t i = first; i < run->entry_count; i++) {
-		struct vrms_index_entry entry;
-
-		rc = vrms_index_read(run->index, i, 1, &entry);
-		if (rc < 0 || vrms_name_compare(&entry.name, name) != 0) {
-			break;
-		}
+	for (uint64_t i = first; (rc = read_copy(run, name, i, &entry)) > 0; i++) {
 		run->packs[entry.pack].has_only_copy = true;
 	}
 	return rc;
@@ -75,29 +83,20 @@ static int keep_bad_copies(struct run *run, const struct vrms_name *name, uint64
 static int mark(void *context, const struct vrms_walk_step *step)
 {
 	struct run *run = context;
+	struct vrms_index_entry entry;
 	uint64_t first, foreign = 0;
 	int rc = vrms_index_position(run->index, &step->name, &first);
 
-	for (uint64_t i = first; rc == 0 && i < run->entry_count; i++) {
-		struct vrms_index_entry entry;
-
-		rc = vrms_index_read(run->index, i, 1, &entry);
-		if (rc < 0 || vrms_name_compare(&entry.name, &step->name) != 0) {
-			break;
-		}
+	for (uint64_t i = first; rc >= 0 && (rc = read_copy(run, &step->name, i, &entry)) > 0;
+	     i++) {
 		if (is_good(run, &entry) &&
 		    vrms_index_pack(run->index, entry.pack).generation == step->generation) {
 			run->marks[i / 8] |= (uint8_t)(1U << i % 8);
 			return 0;
 		}
 	}
-	for (uint64_t i = first; rc == 0 && i < run->entry_count; i++) {
-		struct vrms_index_entry entry;
-
-		rc = vrms_index_read(run->index, i, 1, &entry);
-		if (rc < 0 || vrms_name_compare(&entry.name, &step->name) != 0) {
-			break;
-		}
+	for (uint64_t i = first; rc >= 0 && (rc = read_copy(run, &step->name, i, &entry)) > 0;
+	     i++) {
 		if (is_good(run, &entry)) {
 			run->marks[i / 8] |= (uint8_t)(1U << i % 8);
 			foreign++;
@@ -183,16 +182,11 @@ static int count_use(struct run *run, const struct vrms_index_entry *entry, void
 
 static bool has_good_copy(const struct run *run, const struct vrms_name *name)
 {
+	struct vrms_index_entry entry;
 	uint64_t at;
 	int rc = vrms_index_position(run->index, name, &at);
 
-	for (; rc == 0 && at < run->entry_count; at++) {
-		struct vrms_index_entry entry;
-
-		if (vrms_index_read(run->index, at, 1, &entry) < 0 ||
-		    vrms_name_compare(&entry.name, name) != 0) {
-			break;
-		}
+	for (; rc == 0 && read_copy(run, name, at, &entry) > 0; at++) {
 		if (is_good(run, &entry)) {
 			return true;
 		}

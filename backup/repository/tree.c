@@ -16,7 +16,7 @@ struct vrms_tree_cursor {
 	struct vrms_block_reader *reader;
 	struct vrms_tree tree;
 	unsigned int depth;
-	struct node *nodes; /* one per level */
+	struct node nodes[VRMS_TREE_DEPTH_MAX]; /* one per level */
 };
 
 struct vrms_tree_builder {
@@ -26,7 +26,7 @@ struct vrms_tree_builder {
 	unsigned int base_depth; /* 0 without base */
 	uint64_t block_count;
 	unsigned int depth;
-	struct node *nodes;
+	struct node nodes[VRMS_TREE_DEPTH_MAX];
 };
 
 unsigned int vrms_tree_depth(uint64_t block_count)
@@ -40,20 +40,6 @@ unsigned int vrms_tree_depth(uint64_t block_count)
 	return depth;
 }
 
-void vrms_tree_node_encode(const struct vrms_name *names, uint8_t *ret_bytes)
-{
-	for (size_t i = 0; i < VRMS_TREE_FAN; i++) {
-		memcpy(ret_bytes + i * VRMS_NAME_BYTES, names[i].bytes, VRMS_NAME_BYTES);
-	}
-}
-
-void vrms_tree_node_decode(const uint8_t *bytes, struct vrms_name *ret_names)
-{
-	for (size_t i = 0; i < VRMS_TREE_FAN; i++) {
-		memcpy(ret_names[i].bytes, bytes + i * VRMS_NAME_BYTES, VRMS_NAME_BYTES);
-	}
-}
-
 static int read_node(struct vrms_block_reader *reader, const struct vrms_name *name,
 		     uint32_t generation, struct node *node, struct vrms_error *error)
 {
@@ -62,40 +48,28 @@ static int read_node(struct vrms_block_reader *reader, const struct vrms_name *n
 	    .generation = generation,
 	    .raw_bytes = VRMS_TREE_NODE_BYTES,
 	};
-	uint8_t bytes[VRMS_TREE_NODE_BYTES];
-	int rc = vrms_block_reader_get(reader, &want, bytes, error);
 
-	if (rc == 0) {
-		vrms_tree_node_decode(bytes, node->names);
-	}
-	return rc;
+	return vrms_block_reader_get(reader, &want, node->names, error);
 }
 
 int vrms_tree_cursor_new(struct vrms_block_reader *reader, const struct vrms_tree *tree,
 			 struct vrms_tree_cursor **ret_cursor, struct vrms_error *error)
 {
-	struct vrms_tree_cursor *cursor VRMS_CLEANUP(vrms_tree_cursor_freep) =
-	    calloc(1, sizeof(*cursor));
+	struct vrms_tree_cursor *cursor = calloc(1, sizeof(*cursor));
 
-	if (cursor != NULL) {
-		cursor->reader = reader;
-		cursor->tree = *tree;
-		cursor->depth = vrms_tree_depth(tree->block_count);
-		cursor->nodes = calloc(cursor->depth, sizeof(*cursor->nodes));
-	}
-	if (cursor == NULL || cursor->nodes == NULL) {
+	if (cursor == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	*ret_cursor = VRMS_TAKE(cursor);
+	cursor->reader = reader;
+	cursor->tree = *tree;
+	cursor->depth = vrms_tree_depth(tree->block_count);
+	*ret_cursor = cursor;
 	return 0;
 }
 
 void vrms_tree_cursor_free(struct vrms_tree_cursor *cursor)
 {
-	if (cursor != NULL) {
-		free(cursor->nodes);
-		free(cursor);
-	}
+	free(cursor);
 }
 
 static int seek_node(struct vrms_tree_cursor *cursor, unsigned int level, uint64_t index,
@@ -133,8 +107,10 @@ static uint64_t node_count(uint64_t block_count, unsigned int level)
 	return (block_count >> bits) + ((block_count & mask) != 0);
 }
 
-int vrms_tree_cursor_subtree(struct vrms_tree_cursor *cursor, unsigned int level, uint64_t index,
-			     struct vrms_name *ret_name, struct vrms_error *error)
+/* The name of the subtree `index` at `level`, which is below the tree's depth; zero beyond the end.
+ */
+static int subtree_name(struct vrms_tree_cursor *cursor, unsigned int level, uint64_t index,
+			struct vrms_name *ret_name, struct vrms_error *error)
 {
 	int rc;
 
@@ -183,9 +159,9 @@ static int skip_equal(struct vrms_tree_cursor *from, struct vrms_tree_cursor *to
 		if ((*block & (((uint64_t)1 << bits) - 1)) != 0) {
 			continue;
 		}
-		rc = vrms_tree_cursor_subtree(from, level, *block >> bits, &a, error);
+		rc = subtree_name(from, level, *block >> bits, &a, error);
 		if (rc == 0) {
-			rc = vrms_tree_cursor_subtree(to, level, *block >> bits, &b, error);
+			rc = subtree_name(to, level, *block >> bits, &b, error);
 		}
 		if (rc < 0) {
 			return rc;
@@ -277,16 +253,14 @@ static int flush_node(struct vrms_tree_builder *builder, unsigned int level,
 		      struct vrms_error *error)
 {
 	struct node *node = &builder->nodes[level];
-	uint8_t bytes[VRMS_TREE_NODE_BYTES];
 	struct vrms_name name;
 	int rc;
 
 	if (!node->is_dirty) {
 		return 0;
 	}
-	vrms_tree_node_encode(node->names, bytes);
-	rc = vrms_session_put_raw(builder->session, VRMS_PACK_NODES, bytes, sizeof(bytes), &name,
-				  error);
+	rc = vrms_session_put_raw(builder->session, VRMS_PACK_NODES, node->names,
+				  sizeof(node->names), &name, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -342,20 +316,13 @@ int vrms_tree_builder_new(struct vrms_session *session, struct vrms_block_reader
 		builder->base = *base;
 		builder->base_depth = vrms_tree_depth(base->block_count);
 	}
-	builder->nodes = calloc(builder->depth, sizeof(*builder->nodes));
-	if (builder->nodes == NULL) {
-		return -ENOMEM;
-	}
 	*ret_builder = VRMS_TAKE(builder);
 	return 0;
 }
 
 void vrms_tree_builder_free(struct vrms_tree_builder *builder)
 {
-	if (builder != NULL) {
-		free(builder->nodes);
-		free(builder);
-	}
+	free(builder);
 }
 
 int vrms_tree_builder_set(struct vrms_tree_builder *builder, uint64_t block,

@@ -19,6 +19,9 @@ enum {
 	VRMS_TREE_DEPTH_MAX = 9,
 };
 
+_Static_assert(sizeof(struct vrms_name[VRMS_TREE_FAN]) == VRMS_TREE_NODE_BYTES,
+	       "a node is stored as it lies in memory");
+
 struct vrms_tree {
 	struct vrms_name root;
 	uint64_t block_count;
@@ -28,9 +31,6 @@ struct vrms_tree {
 /* Levels of nodes over so many blocks; at least 1. */
 unsigned int vrms_tree_depth(uint64_t block_count);
 
-void vrms_tree_node_encode(const struct vrms_name *names, uint8_t *ret_bytes);
-void vrms_tree_node_decode(const uint8_t *bytes, struct vrms_name *ret_names);
-
 /* Reads a tree; remembers the nodes on the way to the last block. */
 struct vrms_tree_cursor;
 VRMS_MUST_CHECK int vrms_tree_cursor_new(struct vrms_block_reader *reader,
@@ -39,12 +39,6 @@ VRMS_MUST_CHECK int vrms_tree_cursor_new(struct vrms_block_reader *reader,
 					 struct vrms_error *error);
 void vrms_tree_cursor_free(struct vrms_tree_cursor *cursor); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_tree_cursor *, vrms_tree_cursor_free);
-
-/* The name of the subtree `index` at `level` (0: a level 0 node); zero beyond the end.
- * Level must be below the tree's depth. */
-VRMS_MUST_CHECK int vrms_tree_cursor_subtree(struct vrms_tree_cursor *cursor, unsigned int level,
-					     uint64_t index, struct vrms_name *ret_name,
-					     struct vrms_error *error);
 
 /* The VRMS_TREE_FAN names of the level 0 node `index`; zeros beyond the end. Borrowed. */
 VRMS_MUST_CHECK int vrms_tree_cursor_leaf(struct vrms_tree_cursor *cursor, uint64_t index,

@@ -13,6 +13,7 @@
 #include "backup/repository/mirrored.h"
 #include "backup/repository/verify.h"
 #include "backup/repository/walk.h"
+#include "common/field.h"
 
 static const char path[] = "verified", times_path[] = "verified.times";
 
@@ -66,8 +67,6 @@ int vrms_verified_packs_read(struct vrms_repository *repository,
 {
 	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
 	struct vrms_verified_packs packs VRMS_CLEANUP(vrms_verified_packs_done) = {0};
-	json_t *row;
-	size_t i;
 	int rc = vrms_document_read(vrms_repository_store(repository), path,
 				    vrms_repository_master(repository), &value, error);
 
@@ -78,8 +77,7 @@ int vrms_verified_packs_read(struct vrms_repository *repository,
 	if (packs.rows == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	json_array_foreach(value, i, row)
-	{
+	VRMS_EACH (row, value) {
 		if (!json_is_string(row) ||
 		    vrms_hex_parse(json_string_value(row), packs.rows[packs.count].id.bytes,
 				   VRMS_ID_BYTES) < 0) {

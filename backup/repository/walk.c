@@ -115,13 +115,11 @@ static int read_names(struct descent *descent, const struct vrms_walk_step *step
 		      struct vrms_name *ret_names, bool *ret_lost)
 {
 	struct vrms_want want = {step->name, step->generation, VRMS_TREE_NODE_BYTES};
-	uint8_t bytes[VRMS_TREE_NODE_BYTES];
 	struct vrms_error text = {0};
-	int rc = vrms_block_reader_get(descent->walk->reader, &want, bytes, &text);
+	int rc = vrms_block_reader_get(descent->walk->reader, &want, ret_names, &text);
 
 	*ret_lost = rc < 0;
 	if (rc == 0) {
-		vrms_tree_node_decode(bytes, ret_names);
 		return 0;
 	}
 	if (descent->calls->lost != NULL && (rc == -ENOENT || rc == -EBADMSG)) {

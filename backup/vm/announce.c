@@ -24,10 +24,7 @@ struct vrms_announce {
 
 static int announce(const char *what)
 {
-	const char *const argv[] = {"vrms", "announce", lasts, what, NULL};
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_MS};
-
-	return vrms_child_check(&spec, NULL);
+	return VRMS_CHILD_CHECK(ASK_MS, NULL, "vrms", "announce", lasts, what);
 }
 
 static void *announce_thread(void *argument)

@@ -19,18 +19,11 @@ struct work {
 	int64_t ours_since_ms; /* the job has been ours since then; 0: it is not */
 };
 
-struct lookup {
-	const char *name;
-	bool is_there;
-};
-
-static int compare(void *context, const char *name, struct vrms_error *error)
+/* Ends vrms_live_each() with 1 at the checkpoint whose name is the context. */
+static int is_wanted(void *context, const char *name, struct vrms_error *error)
 {
-	struct lookup *lookup = context;
-
 	(void)error;
-	lookup->is_there = lookup->is_there || strcmp(name, lookup->name) == 0;
-	return 0;
+	return strcmp(name, context) == 0;
 }
 
 static int64_t since(int64_t before_ms, bool holds)
@@ -52,7 +45,6 @@ static bool has_settled(int64_t since_ms)
 static bool is_settled(struct work *work)
 {
 	const struct vrms_job_note *note = work->note;
-	struct lookup lookup = {note->checkpoint, false};
 
 	work->idle_since_ms = since(work->idle_since_ms, !vrms_live_has_job(work->live));
 	work->ours_since_ms =
@@ -63,9 +55,8 @@ static bool is_settled(struct work *work)
 	if (!has_settled(work->ours_since_ms)) {
 		return false;
 	}
-	return !note->has_checkpoint ||
-	       (vrms_live_each(work->live, note->checkpoint, compare, &lookup, NULL) == 0 &&
-		lookup.is_there);
+	return !note->has_checkpoint || vrms_live_each(work->live, note->checkpoint, is_wanted,
+						       (void *)note->checkpoint, NULL) > 0;
 }
 
 static int undo(struct work *work, struct vrms_error *error)
@@ -85,12 +76,10 @@ static int undo(struct work *work, struct vrms_error *error)
 /* 0: all is right. */
 static int try_cleanup(struct work *work, struct vrms_error *error)
 {
-	const char *uri = work->note->uri[0] != '\0' ? work->note->uri : NULL;
-	int rc = 0;
+	int rc = work->live != NULL
+		     ? 0
+		     : vrms_live_open(work->note->uri, work->note->vm, &work->live, error);
 
-	if (work->live == NULL) {
-		rc = vrms_live_open(uri, work->note->vm, &work->live, error);
-	}
 	if (rc < 0) {
 		return rc == -ENOENT ? 0 : rc; /* the VM has moved or ended: so has its job */
 	}

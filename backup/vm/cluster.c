@@ -15,7 +15,7 @@
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
 
-enum { ASK_MS = 30000, DOMAIN_XML_BYTES_MAX = 4 << 20 };
+enum { ASK_MS = 30000, CHANGE_MS = 90000, DOMAIN_XML_BYTES_MAX = 4 << 20 };
 
 struct vrms_cluster {
 	struct vrms_cib *cib;
@@ -82,19 +82,19 @@ void vrms_cluster_close(struct vrms_cluster *cluster)
 
 /* ---- the partition */
 
-static bool has_quorum(const struct vrms_cluster *cluster, bool fallback)
+static bool has_quorum(const struct vrms_cluster *cluster)
 {
-	return vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cluster->cib), "have-quorum"), fallback);
+	return vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cluster->cib), "have-quorum"), false);
 }
 
 bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster)
 {
-	return vrms_cib_controller(cluster->cib) >= 0 && has_quorum(cluster, false);
+	return vrms_cib_controller(cluster->cib) >= 0 && has_quorum(cluster);
 }
 
 bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster)
 {
-	return vrms_cib_controller(cluster->cib) >= 0 && !has_quorum(cluster, false);
+	return vrms_cib_controller(cluster->cib) >= 0 && !has_quorum(cluster);
 }
 
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
@@ -201,31 +201,25 @@ int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, cons
 
 /* ---- telling Pacemaker */
 
-static int tell(const char *const *argv, struct vrms_error *error)
+/* Sets the resource's is-managed, or deletes it when the value is NULL. */
+static int set_managed(const char *resource, const char *value, struct vrms_error *error)
 {
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = 3 * ASK_MS};
-
-	return vrms_child_check(&spec, error);
+	if (value == NULL) {
+		return VRMS_CHILD_CHECK(CHANGE_MS, error, "crm_resource", "--resource", resource,
+					"--meta", "--delete-parameter", "is-managed");
+	}
+	return VRMS_CHILD_CHECK(CHANGE_MS, error, "crm_resource", "--resource", resource, "--meta",
+				"--set-parameter", "is-managed", "--parameter-value", value);
 }
 
 int vrms_cluster_hold(const char *resource, struct vrms_error *error)
 {
-	int rc = tell((const char *const[]){"crm_resource", "--resource", resource, "--meta",
-					    "--set-parameter", "is-managed", "--parameter-value",
-					    "false", NULL},
-		      error);
+	int rc = set_managed(resource, "false", error);
 
-	return rc < 0 ? rc : vrms_controller_wait_idle(60, 3 * ASK_MS / 1000, error);
+	return rc < 0 ? rc : vrms_controller_wait_idle(60, CHANGE_MS / 1000, error);
 }
 
 int vrms_cluster_release(const char *resource, const char *managed, struct vrms_error *error)
 {
-	return managed == NULL
-		   ? tell((const char *const[]){"crm_resource", "--resource", resource, "--meta",
-						"--delete-parameter", "is-managed", NULL},
-			  error)
-		   : tell((const char *const[]){"crm_resource", "--resource", resource, "--meta",
-						"--set-parameter", "is-managed",
-						"--parameter-value", managed, NULL},
-			  error);
+	return set_managed(resource, managed, error);
 }

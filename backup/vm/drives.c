@@ -4,15 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-static bool is_excluded(const struct vrms_drives_choice *choice, const char *target)
-{
-	for (size_t i = 0; i < choice->excluded_count; i++) {
-		if (strcmp(choice->excluded[i], target) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
+#include "common/word_list.h"
 
 /* Why a disk cannot be saved now; NULL: it can.  What a guest sends to a passed-through SCSI device
  * goes by QEMU's block layer, which a backup of a running VM stands on (QEMU, scsi-block).  Of a
@@ -55,9 +47,10 @@ int vrms_drives_choose(struct vrms_domain_xml *vm, const struct vrms_drives_choi
 
 	while (rc == 0 && i < vm->drive_count) {
 		const struct vrms_domain_drive *drive = &vm->drives[i];
-		const char *obstacle = is_excluded(choice, drive->target)
-					   ? VRMS_GAP_EXCLUDED
-					   : find_obstacle(drive, choice->is_active);
+		const char *obstacle =
+		    vrms_word_list_has(choice->excluded, choice->excluded_count, drive->target)
+			? VRMS_GAP_EXCLUDED
+			: find_obstacle(drive, choice->is_active);
 		bool is_data = drive->device != VRMS_DRIVE_REMOVABLE && drive->has_source;
 
 		if (is_data && obstacle == NULL) {

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,19 +14,14 @@
 #include <jansson.h>
 
 #include "common/clock.h"
+#include "common/field.h"
 
 enum { POLL_MS = 200, NOTE_BYTES_MAX = 1 << 20 };
 
 void vrms_job_note_done(struct vrms_job_note *note)
 {
-	for (size_t i = 0; i < note->scratch_count; i++) {
-		free(note->scratches[i]);
-	}
 	free(note->scratches);
-	free(note->uri);
-	free(note->vm);
-	free(note->checkpoint);
-	free(note->socket);
+	json_decref(note->document);
 	memset(note, 0, sizeof(*note));
 }
 
@@ -47,23 +43,19 @@ int vrms_private_folder(char *ret_path, size_t size, struct vrms_error *error)
 		   : vrms_error_set(error, -EPERM, "%s is not a folder of our own", ret_path);
 }
 
-int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, char **ret_path,
-		       struct vrms_error *error)
+int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
-	char folder[60];
+	char folder[60], path[PATH_MAX];
 	int fd, rc = vrms_private_folder(folder, sizeof(folder), error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (asprintf(ret_path, "%s/%s.job", folder, vm) < 0) {
-		*ret_path = NULL;
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	fd = open(*ret_path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	snprintf(path, sizeof(path), "%s/%s.job", folder, vm);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0) {
-		return vrms_error_errno(error, -errno, "%s", *ret_path);
+		return vrms_error_errno(error, -errno, "%s", path);
 	}
 	while (flock(fd, LOCK_EX | LOCK_NB) < 0) {
 		if (errno != EWOULDBLOCK || !vrms_deadline_pause(&deadline, POLL_MS)) {
@@ -75,38 +67,28 @@ int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, char **ret_path
 	return 0;
 }
 
-static int decode(const json_t *value, struct vrms_job_note *note)
+static bool decode(struct vrms_job_note *note)
 {
-	const char *uri, *vm, *checkpoint, *socket;
 	int has_checkpoint, has_begun;
 	json_t *scratches;
 
-	if (json_unpack((json_t *)(uintptr_t)value, "{s:s,s:s,s:s,s:s,s:b,s:b,s:o}", "uri", &uri,
-			"vm", &vm, "checkpoint", &checkpoint, "socket", &socket, "has_checkpoint",
-			&has_checkpoint, "has_begun", &has_begun, "scratches", &scratches) != 0) {
-		return -EBADMSG;
+	if (json_unpack(note->document, "{s:s,s:s,s:s,s:s,s:b,s:b,s:o}", "uri", &note->uri, "vm",
+			&note->vm, "checkpoint", &note->checkpoint, "socket", &note->socket,
+			"has_checkpoint", &has_checkpoint, "has_begun", &has_begun, "scratches",
+			&scratches) != 0) {
+		return false;
 	}
-	note->uri = strdup(uri);
-	note->vm = strdup(vm);
-	note->checkpoint = strdup(checkpoint);
-	note->socket = strdup(socket);
+	note->uri = note->uri[0] != '\0' ? note->uri : NULL;
 	note->has_checkpoint = has_checkpoint != 0;
 	note->has_begun = has_begun != 0;
 	note->scratches = calloc(json_array_size(scratches) + 1, sizeof(char *));
-	if (note->uri == NULL || note->vm == NULL || note->checkpoint == NULL ||
-	    note->socket == NULL || note->scratches == NULL) {
-		return -ENOMEM;
+	if (note->scratches == NULL) {
+		return false;
 	}
-	for (size_t i = 0; i < json_array_size(scratches); i++) {
-		const char *path = json_string_value(json_array_get(scratches, i));
-
-		note->scratches[note->scratch_count] = strdup(path != NULL ? path : "");
-		if (note->scratches[note->scratch_count] == NULL) {
-			return -ENOMEM;
-		}
-		note->scratch_count++;
+	VRMS_EACH (path, scratches) {
+		note->scratches[note->scratch_count++] = json_string_value(path) ?: "";
 	}
-	return 0;
+	return true;
 }
 
 int vrms_job_note_read(int fd, struct vrms_job_note *ret_note, struct vrms_error *error)
@@ -114,18 +96,14 @@ int vrms_job_note_read(int fd, struct vrms_job_note *ret_note, struct vrms_error
 	struct vrms_job_note note VRMS_CLEANUP(vrms_job_note_done) = {0};
 	char *text VRMS_CLEANUP(vrms_freep) = calloc(1, NOTE_BYTES_MAX);
 	ssize_t size = text != NULL ? pread(fd, text, NOTE_BYTES_MAX - 1, 0) : -1;
-	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
 
 	if (size < 0) {
 		return vrms_error_errno(error, text != NULL ? -errno : -ENOMEM, "a note");
 	}
 	/* Its writer may have died before it cut off the end of a longer one. */
-	value = json_loadb(text, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
-	if (value == NULL) { /* empty, or cut short: then nothing had begun yet */
-		return 0;
-	}
-	if (decode(value, &note) < 0) {
-		return 0;
+	note.document = json_loadb(text, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
+	if (note.document == NULL || !decode(&note)) {
+		return 0; /* The file is empty or was cut short, so no job had begun yet. */
 	}
 	*ret_note = note;
 	memset(&note, 0, sizeof(note));
@@ -142,7 +120,7 @@ int vrms_job_note_write(int fd, const struct vrms_job_note *note, struct vrms_er
 	for (size_t i = 0; i < note->scratch_count; i++) {
 		json_array_append_new(scratches, json_string(note->scratches[i]));
 	}
-	value = json_pack("{s:s,s:s,s:s,s:s,s:b,s:b,s:o}", "uri", note->uri, "vm", note->vm,
+	value = json_pack("{s:s,s:s,s:s,s:s,s:b,s:b,s:o}", "uri", note->uri ?: "", "vm", note->vm,
 			  "checkpoint", note->checkpoint, "socket", note->socket, "has_checkpoint",
 			  (int)note->has_checkpoint, "has_begun", (int)note->has_begun, "scratches",
 			  scratches);
@@ -159,7 +137,6 @@ int vrms_job_note_write(int fd, const struct vrms_job_note *note, struct vrms_er
 
 void vrms_job_note_clear(int fd)
 {
-	if (ftruncate(fd, 0) < 0) {
-		return; /* the next run finds nothing of it, and goes on */
-	}
+	/* If this fails, the next backup finds nothing of what the note names, and goes on. */
+	(void)!ftruncate(fd, 0);
 }

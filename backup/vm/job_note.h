@@ -9,17 +9,20 @@
 #ifndef VRMS_BACKUP_VM_JOB_NOTE_H
 #define VRMS_BACKUP_VM_JOB_NOTE_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 
 #include "common/error.h"
 
 struct vrms_job_note {
-	char *uri; /* libvirt's; "" its default */
-	char *vm;  /* UUID */
-	char *checkpoint;
-	char *socket;
-	char **scratches; /* paths */
+	json_t *document; /* owns the strings of a note that was read; NULL in one that is to be
+			     written */
+	const char *uri;  /* of libvirt; NULL means its default */
+	const char *vm;   /* the UUID */
+	const char *checkpoint;
+	const char *socket;
+	const char **scratches; /* the paths of the scratch files */
 	size_t scratch_count;
 	bool has_checkpoint; /* the job makes one */
 	bool has_begun;      /* libvirt has said so; else it may still be at it */
@@ -31,7 +34,7 @@ void vrms_job_note_done(struct vrms_job_note *note); /* accepts a zeroed one */
  * ret_fd: holds the lock, also in processes that inherit it.
  * ret_path: the caller's to free.
  * Returns -EBUSY after wait_ms. */
-VRMS_MUST_CHECK int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, char **ret_path,
+VRMS_MUST_CHECK int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd,
 				       struct vrms_error *error);
 
 /* Returns 1 when there is a note, 0 when the file is empty. */

@@ -45,6 +45,20 @@ static const struct {
     {VIR_ERR_ARGUMENT_UNSUPPORTED, -EOPNOTSUPP},
 };
 
+void vrms_live_silence(void)
+{
+	virSetErrorFunc(NULL, stay_silent);
+}
+
+int vrms_live_error(int rc, struct vrms_error *error)
+{
+	virErrorPtr failure = virGetLastError();
+
+	return vrms_error_set(error, rc, "libvirt: %s",
+			      failure != NULL && failure->message != NULL ? failure->message
+									  : "no reason given");
+}
+
 static int fail(struct vrms_error *error)
 {
 	virErrorPtr failure = virGetLastError();
@@ -53,38 +67,24 @@ static int fail(struct vrms_error *error)
 	for (size_t i = 0; i < VRMS_COUNT_OF(meanings) && failure != NULL; i++) {
 		rc = meanings[i].code == failure->code ? meanings[i].rc : rc;
 	}
-	return vrms_error_set(error, rc, "libvirt: %s",
-			      failure != NULL && failure->message != NULL ? failure->message
-									  : "no reason given");
-}
-
-static int no_answer(struct vrms_error *error)
-{
-	(void)fail(error);
-	return -ENOTCONN;
-}
-
-static int open_connection(const char *uri, virConnectPtr *ret_connection, struct vrms_error *error)
-{
-	virSetErrorFunc(NULL, stay_silent);
-	*ret_connection = virConnectOpen(uri);
-	return *ret_connection != NULL ? 0 : no_answer(error);
+	return vrms_live_error(rc, error);
 }
 
 /* Connected, with no domain yet. */
 static int connect_live(const char *uri, struct vrms_live **ret_live, struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = calloc(1, sizeof(*live));
-	int rc;
 
 	if (live == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = open_connection(uri, &live->connection, error);
-	if (rc == 0) {
-		*ret_live = VRMS_TAKE(live);
+	vrms_live_silence();
+	live->connection = virConnectOpen(uri);
+	if (live->connection == NULL) {
+		return vrms_live_error(-ENOTCONN, error);
 	}
-	return rc;
+	*ret_live = VRMS_TAKE(live);
+	return 0;
 }
 
 /* -ENOENT is only what libvirt says to be no domain.  A lookup that failed for another reason,
@@ -105,7 +105,7 @@ static int find_domain(struct vrms_live *live, const char *vm, struct vrms_error
 	return by_name == VIR_ERR_NO_DOMAIN &&
 		       (by_uuid == VIR_ERR_NO_DOMAIN || by_uuid == VIR_ERR_INVALID_ARG)
 		   ? vrms_error_set(error, -ENOENT, "libvirt of this host knows no VM '%s'", vm)
-		   : no_answer(error);
+		   : vrms_live_error(-ENOTCONN, error);
 }
 
 int vrms_live_open(const char *uri, const char *vm, struct vrms_live **ret_live,
@@ -383,20 +383,14 @@ void vrms_live_folder(struct vrms_live *live, char *ret_path, size_t size)
 
 int vrms_live_define(const char *uri, const char *xml, struct vrms_error *error)
 {
-	virConnectPtr connection;
-	virDomainPtr domain;
-	int rc = open_connection(uri, &connection, error);
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	int rc = connect_live(uri, &live, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	domain = virDomainDefineXML(connection, xml);
-	rc = domain == NULL ? fail(error) : 0;
-	if (domain != NULL) {
-		virDomainFree(domain);
-	}
-	virConnectClose(connection);
-	return rc;
+	live->domain = virDomainDefineXML(live->connection, xml);
+	return live->domain == NULL ? fail(error) : 0;
 }
 
 bool vrms_live_has_memory(struct vrms_live *live)
@@ -452,14 +446,10 @@ int vrms_live_destroy(struct vrms_live *live, struct vrms_error *error)
 
 int vrms_live_ping(struct vrms_live *live, int wait_s, struct vrms_error *error)
 {
-	char *answer =
+	char *answer VRMS_CLEANUP(vrms_freep) =
 	    virDomainQemuAgentCommand(live->domain, "{\"execute\":\"guest-ping\"}", wait_s, 0);
 
-	if (answer == NULL) {
-		return fail(error);
-	}
-	free(answer);
-	return 0;
+	return answer == NULL ? fail(error) : 0;
 }
 
 int vrms_live_pull(struct vrms_live *live, const char *disk, uint64_t rate_mib,

@@ -169,16 +169,12 @@ static bool is_named(const struct vrms_point_list *points, const char *bitmap)
 
 /* One that libvirt still knows is left of a run that died: a point's is looked at
  * anew, the others began nothing. */
-struct leftover {
-	struct vrms_live *live;
-	const struct vrms_point_list *points;
-};
 
 static int clear_leftover(void *context, const char *name, struct vrms_error *error)
 {
-	const struct leftover *leftover = context;
+	const struct search *search = context;
 
-	return vrms_live_remove(leftover->live, name, !is_named(leftover->points, name), error);
+	return vrms_live_remove(search->live, name, !is_named(search->points, name), error);
 }
 
 int vrms_live_bases_find(struct vrms_live *live, const struct vrms_domain_xml *vm,
@@ -186,8 +182,7 @@ int vrms_live_bases_find(struct vrms_live *live, const struct vrms_domain_xml *v
 			 struct vrms_error *error)
 {
 	struct search search VRMS_CLEANUP(search_done) = {live, vm, points, ret_bases, NULL};
-	struct leftover leftover = {live, points};
-	int rc = vrms_live_each(live, VRMS_TAKE_BITMAP_PREFIX, clear_leftover, &leftover, error);
+	int rc = vrms_live_each(live, VRMS_TAKE_BITMAP_PREFIX, clear_leftover, &search, error);
 
 	memset(ret_bases, 0, vm->drive_count * sizeof(*ret_bases));
 	if (rc == 0 && search_init(&search) < 0) {

@@ -133,19 +133,12 @@ static void watch_done(struct watch *watch)
 	vrms_job_note_done(&watch->note);
 }
 
-static int open_vm(const struct watch *watch, struct vrms_live **ret_live, struct vrms_error *error)
-{
-	const char *uri = watch->note.uri[0] != '\0' ? watch->note.uri : NULL;
-
-	return vrms_live_open(uri, watch->note.vm, ret_live, error);
-}
-
 /* Whether nothing is frozen any more: the agent says so, or the VM is gone. */
 static bool thaw(const struct watch *watch)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	bool is_active = true;
-	int rc = open_vm(watch, &live, NULL);
+	int rc = vrms_live_open(watch->note.uri, watch->note.vm, &live, NULL);
 
 	if (rc < 0) {
 		return rc == -ENOENT;
@@ -175,7 +168,8 @@ static void look_at_space(struct watch *watch)
 	for (size_t i = 0; i < watch->note.scratch_count; i++) {
 		struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 
-		if (is_short(watch->note.scratches[i]) && open_vm(watch, &live, NULL) == 0 &&
+		if (is_short(watch->note.scratches[i]) &&
+		    vrms_live_open(watch->note.uri, watch->note.vm, &live, NULL) == 0 &&
 		    vrms_live_end(live, watch->note.socket, NULL) == 0) {
 			watch->has_given_up = true;
 			vrms_live_resume(live);
@@ -254,13 +248,12 @@ static void thaw_late(const struct watch *watch)
 	}
 }
 
-int vrms_live_guard_run(char **arguments, int count, struct vrms_error *error)
+int vrms_live_guard_run(const char *argument, struct vrms_error *error)
 {
 	struct watch watch VRMS_CLEANUP(watch_done) = {0};
 	int64_t note = -1;
-	int rc = vrms_int_parse(arguments[0], 3, INT32_MAX, &note, error);
+	int rc = vrms_int_parse(argument, 3, INT32_MAX, &note, error);
 
-	(void)count;
 	if (rc == 0) {
 		rc = vrms_job_note_read((int)note, &watch.note, error);
 	}

@@ -39,8 +39,8 @@ void vrms_live_guard_tell(struct vrms_live_guard *guard, enum vrms_live_guard_wo
 bool vrms_live_guard_end(struct vrms_live_guard *guard, bool is_right);
 
 /* What the guard's process runs; standard input is the pipe, its argument the note's descriptor. */
-VRMS_MUST_CHECK int vrms_live_guard_run(char **arguments, int count, struct vrms_error *error);
-enum { VRMS_LIVE_GUARD_ARGUMENTS = 1, VRMS_LIVE_GUARD_GAVE_UP = 3 };
+VRMS_MUST_CHECK int vrms_live_guard_run(const char *argument, struct vrms_error *error);
+enum { VRMS_LIVE_GUARD_GAVE_UP = 3 };
 
 /* Removes older scratch files of the same VM and disk in the same folder.  A host that lost its
  * power leaves them on storage that it shares.  Those that a QEMU holds belong to a backup that

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include <libvirt/libvirt.h>
-#include <libvirt/virterror.h>
 
+#include "backup/vm/live.h"
 #include "common/array.h"
 #include "common/file.h"
 #include "pacemaker/cib_change.h"
@@ -36,93 +36,60 @@ char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_
 	return is_read ? VRMS_TAKE(xml) : NULL;
 }
 
-/* Calls `seen` with each VM that a file describes, until it returns other than 0.  One that is off
- * and has no file here comes without XML: it cannot be saved, and must be missed. */
-static int each_vm(int (*seen)(void *context, const char *name, const char *xml), void *context)
+/* Returns NULL when this host is in no cluster, or when the cluster does not answer. */
+static struct vrms_cib *read_cib(void)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_cib_fetch(&text, NULL);
+	struct vrms_cib *cib;
 
-	if (rc == 0) {
-		rc = vrms_cib_read(text, strlen(text), "CIB", &cib, NULL);
-	}
-	if (rc < 0) {
-		return 0; /* no cluster here, or none that answers */
-	}
-	for (int i = 0; i < vrms_cib_resource_count(cib) && rc == 0; i++) {
-		char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	return vrms_cib_fetch(&text, NULL) == 0 &&
+		       vrms_cib_read(text, strlen(text), "CIB", &cib, NULL) == 0
+		   ? cib
+		   : NULL;
+}
+
+/* Adds the cluster's VMs that libvirt does not know.  A VM that is off and has no file on this host
+ * is added too: it cannot be backed up, and that has to be noticed. */
+static int add_stopped(struct vrms_live_list *list, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = read_cib();
+
+	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
 		char name[VRMS_DOMAIN_NAME_BYTES];
 
 		if (!vrms_cib_is_vm(cib, i)) {
 			continue;
 		}
-		xml = vrms_stopped_describe(cib, i, name);
-		if (xml != NULL || vrms_cib_host(cib, i) < 0) {
-			rc = seen(context, name, xml);
+		char *xml VRMS_CLEANUP(vrms_freep) = vrms_stopped_describe(cib, i, name);
+
+		if ((xml == NULL && vrms_cib_host(cib, i) >= 0) ||
+		    vrms_live_list_find(list, name) != NULL) {
+			continue;
+		}
+		struct vrms_live_vm *vm = VRMS_TRY_APPEND(list->rows, list->count);
+
+		if (vm == NULL || (vm->name = strdup(name)) == NULL) {
+			return vrms_error_set(error, -ENOMEM, "out of memory");
 		}
 	}
-	return rc;
-}
-
-static int add_stopped(void *context, const char *name, const char *xml)
-{
-	struct vrms_live_list *list = context;
-
-	(void)xml;
-	if (vrms_live_list_find(list, name) != NULL) {
-		return 0;
-	}
-	struct vrms_live_vm *vm = VRMS_TRY_APPEND(list->rows, list->count);
-
-	return vm != NULL && (vm->name = strdup(name)) != NULL ? 0 : -ENOMEM;
-}
-
-int vrms_stopped_add(struct vrms_live_list *list, struct vrms_error *error)
-{
-	return each_vm(add_stopped, list) < 0 ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
-}
-
-struct search {
-	const char *name;
-	char *xml;
-};
-
-static int match(void *context, const char *name, const char *xml)
-{
-	struct search *search = context;
-
-	if (xml == NULL || strcmp(name, search->name) != 0) {
-		return 0;
-	}
-	search->xml = strdup(xml);
-	return 1;
+	return 0;
 }
 
 int vrms_stopped_read(const char *vm, char **ret_xml, struct vrms_error *error)
 {
-	struct search search = {.name = vm};
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = read_cib();
 
-	if (each_vm(match, &search) <= 0 || search.xml == NULL) {
-		return vrms_error_set(error, -ENOENT, "libvirt of this host knows no VM '%s'", vm);
+	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
+		char name[VRMS_DOMAIN_NAME_BYTES];
+		char *xml VRMS_CLEANUP(vrms_freep) =
+		    vrms_cib_is_vm(cib, i) ? vrms_stopped_describe(cib, i, name) : NULL;
+
+		if (xml != NULL && strcmp(name, vm) == 0) {
+			*ret_xml = VRMS_TAKE(xml);
+			return 0;
+		}
 	}
-	*ret_xml = search.xml;
-	return 0;
-}
-
-static void stay_silent(void *context, virErrorPtr failure)
-{
-	(void)context;
-	(void)failure;
-}
-
-static int fail(int rc, struct vrms_error *error)
-{
-	virErrorPtr failure = virGetLastError();
-
-	return vrms_error_set(error, rc, "libvirt: %s",
-			      failure != NULL && failure->message != NULL ? failure->message
-									  : "no reason given");
+	return vrms_error_set(error, -ENOENT, "libvirt of this host knows no VM '%s'", vm);
 }
 
 /* One that ends meanwhile is left out. */
@@ -154,13 +121,13 @@ int vrms_live_list_read(const char *uri, struct vrms_live_list *ret_list, struct
 	virDomainPtr *domains = NULL;
 	int count, rc = 0;
 
-	virSetErrorFunc(NULL, stay_silent);
+	vrms_live_silence();
 	connection = virConnectOpenReadOnly(uri);
 	if (connection == NULL) {
-		return fail(-ENOTCONN, error);
+		return vrms_live_error(-ENOTCONN, error);
 	}
 	count = virConnectListAllDomains(connection, &domains, 0);
-	rc = count < 0 ? fail(-EIO, error) : 0;
+	rc = count < 0 ? vrms_live_error(-EIO, error) : 0;
 	list.rows = calloc((size_t)(count > 0 ? count : 0) + 1, sizeof(*list.rows));
 	for (int i = 0; i < count; i++) {
 		if (rc == 0 && (list.rows == NULL || add(&list, domains[i]) < 0)) {
@@ -173,7 +140,7 @@ int vrms_live_list_read(const char *uri, struct vrms_live_list *ret_list, struct
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_stopped_add(&list, error);
+	rc = add_stopped(&list, error);
 	if (rc < 0) {
 		return rc;
 	}

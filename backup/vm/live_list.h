@@ -36,9 +36,6 @@ const struct vrms_live_vm *vrms_live_list_find(const struct vrms_live_list *list
  * ret_name: VRMS_DOMAIN_NAME_BYTES; the VM's, or without a definition the resource's. */
 char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_name);
 
-/* Adds those that are not in the list.  Without a cluster there are none. */
-VRMS_MUST_CHECK int vrms_stopped_add(struct vrms_live_list *list, struct vrms_error *error);
-
 /* The definition of one.  The caller frees *ret_xml.  Returns -ENOENT when there is none. */
 VRMS_MUST_CHECK int vrms_stopped_read(const char *vm, char **ret_xml, struct vrms_error *error);
 

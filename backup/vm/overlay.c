@@ -142,11 +142,6 @@ int vrms_overlays_restore(const struct vrms_point *point, struct vrms_repository
 	return rc;
 }
 
-void vrms_overlays_keep(struct vrms_overlays *overlays)
-{
-	overlays->is_kept = true;
-}
-
 void vrms_overlays_done(struct vrms_overlays *overlays)
 {
 	if (!overlays->is_kept && overlays->server > 0) {

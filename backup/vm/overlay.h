@@ -17,6 +17,8 @@ struct vrms_overlays {
 	pid_t server;
 	struct vrms_definition_disk moves[VRMS_OVERLAY_MAX]; /* paths are ours */
 	size_t count;
+	/* The caller sets it once a VM owns the images: they stay, and so does the server until
+	 * QEMU lets go. */
 	bool is_kept;
 };
 
@@ -44,10 +46,8 @@ VRMS_MUST_CHECK int vrms_overlays_restore(const struct vrms_point *point,
 					  const char *name, struct vrms_overlays *ret_overlays,
 					  struct vrms_error *error);
 
-/* From now on the images belong to a VM: they stay, and so does the server until QEMU lets go. */
-void vrms_overlays_keep(struct vrms_overlays *overlays);
-
-/* Without _keep ends the server and removes the images.  For VRMS_CLEANUP; accepts a zeroed one. */
+/* Unless is_kept is set, ends the server and removes the images.  For VRMS_CLEANUP; accepts a
+ * zeroed one. */
 void vrms_overlays_done(struct vrms_overlays *overlays);
 
 #endif

@@ -132,8 +132,7 @@ static int choose_uuid(struct vrms_restored_vm *restored_vm, const struct vrms_d
 static int choose_nvram(struct vrms_restored_vm *restored_vm, const struct vrms_point *point,
 			const struct vrms_domain_xml *saved)
 {
-	const struct vrms_point_part *part = vrms_point_find(point, "nvram");
-	bool is_saved = part != NULL && !part->is_disk;
+	bool is_saved = vrms_point_find_file(point, "nvram") != NULL;
 	int length;
 
 	if (!saved->has_nvram && !saved->has_default_nvram) {
@@ -157,12 +156,11 @@ static int choose_nvram(struct vrms_restored_vm *restored_vm, const struct vrms_
 int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repository *repository,
 			  const struct vrms_point *point, struct vrms_error *error)
 {
-	const struct vrms_point_part *part = vrms_point_find(point, "domain.xml");
+	const struct vrms_point_part *part = vrms_point_find_file(point, "domain.xml");
 	struct vrms_domain_xml *saved VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 	uint8_t *text = NULL;
-	int rc = part != NULL && !part->is_disk
-		     ? vrms_restore_read(repository, part, &text, error)
-		     : vrms_error_set(error, -ENOENT, "the point has no 'domain.xml'");
+	int rc = part != NULL ? vrms_restore_read(repository, part, &text, error)
+			      : vrms_error_set(error, -ENOENT, "the point has no 'domain.xml'");
 
 	if (rc < 0) {
 		return rc;

@@ -5,6 +5,7 @@
 #include "backup/vm/cluster_config.h"
 #include "backup/vm/definition_xml.h"
 #include "backup/vm/sanitize.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 
@@ -20,31 +21,20 @@ static const char *const hypervisors[] = {"qemu:///system", "qemu+unix:///system
 static const char *const allowed_children[] = {"instance_attributes", "meta_attributes",
 					       "utilization", "operations"};
 
-static bool is_among(const char *word, const char *const *words, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(word, words[i]) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-#define IS_AMONG(word, words) is_among(word, words, VRMS_COUNT_OF(words))
-
 /* VirtualDomain hands its parameters to a shell, and behind a '?' a URI of libvirt may name a
  * program (libvirt, uri.html, "command").  "config" is the restore's own to choose. */
 static bool is_harmless(const xmlNode *set, const char *name, const char *value)
 {
 	bool is_uri = strcmp(name, "remoteuri") == 0 || strcmp(name, "migrateuri") == 0;
 
-	if (IS_AMONG(name, dangerous) || name[strspn(name, SAFE_CHARACTERS)] != '\0') {
+	if (VRMS_WORD_LIST_HAS(dangerous, name) || name[strspn(name, SAFE_CHARACTERS)] != '\0') {
 		return false;
 	}
 	if (!vrms_xml_is_named(set, "instance_attributes") || strcmp(name, "config") == 0) {
 		return true;
 	}
 	if (strcmp(name, "hypervisor") == 0) {
-		return IS_AMONG(value, hypervisors);
+		return VRMS_WORD_LIST_HAS(hypervisors, value);
 	}
 	return value[strspn(value, is_uri ? SAFE_CHARACTERS "/[]" : SAFE_CHARACTERS)] == '\0';
 }
@@ -76,7 +66,7 @@ static bool accept_element(const struct context *context, const xmlNode *node)
 	}
 	if (vrms_xml_is_named(node->parent, "primitive") ||
 	    vrms_xml_is_named(node->parent, "template")) {
-		return IS_AMONG((const char *)node->name, allowed_children);
+		return VRMS_WORD_LIST_HAS(allowed_children, (const char *)node->name);
 	}
 	name = name != NULL ? name : "?";
 	value = value != NULL ? value : "";
@@ -138,7 +128,8 @@ static int check_shape(const struct vrms_sanitizer *sanitizer, const xmlNode *ro
 
 	for (const xmlNode *at = root; at != NULL && !sanitizer->is_trusted;
 	     at = vrms_xml_walk(root, at)) {
-		bool is_refused = at->ns != NULL || IS_AMONG((const char *)at->name, multiplying);
+		bool is_refused =
+		    at->ns != NULL || VRMS_WORD_LIST_HAS(multiplying, (const char *)at->name);
 
 		for (const xmlAttr *pair = at->properties; pair != NULL; pair = pair->next) {
 			is_refused = is_refused || pair->ns != NULL;

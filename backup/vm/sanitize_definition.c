@@ -9,6 +9,7 @@
 #include "backup/vm/definition_xml.h"
 #include "backup/vm/sanitize.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 
 /* Elements by which libvirt runs a program, runs QEMU as somebody else, or opens the host's files
@@ -102,10 +103,8 @@ static bool is_dangerous(const xmlNode *node)
 	    BEGINS_WITH(text_of(node->children), emulators)) {
 		return node->children->next != NULL;
 	}
-	for (size_t i = 0; i < VRMS_COUNT_OF(dangerous); i++) {
-		if (vrms_xml_is_named(node, dangerous[i])) {
-			return true;
-		}
+	if (VRMS_WORD_LIST_HAS(dangerous, (const char *)node->name)) {
+		return true;
 	}
 	if (vrms_xml_is_named(node, "seclabel")) {
 		return vrms_xml_has(node, "type", "static") ||
@@ -119,12 +118,8 @@ static bool is_path(const xmlAttr *attribute)
 	static const char *const names[] = {"file", "path", "socket", "template"};
 	const char *value = text_of(attribute->children);
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (strcmp((const char *)attribute->name, names[i]) == 0) {
-			return value[0] != '\0';
-		}
-	}
-	return value[0] == '/';
+	return VRMS_WORD_LIST_HAS(names, (const char *)attribute->name) ? value[0] != '\0'
+									: value[0] == '/';
 }
 
 struct context {

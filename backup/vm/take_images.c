@@ -112,9 +112,7 @@ static int open_disk(struct run *run, size_t i, struct vrms_error *error)
 				     disk->choice.base != NULL ? disk->choice.base->bitmap : NULL,
 				     &disk->source, &disk->server, error);
 	}
-	if (rc == 0) {
-		rc = vrms_source_unchanged(disk->image.path, &disk->source, error);
-	}
+	disk->source.watched_path = disk->image.path;
 	job->name = run->images[i].disk;
 	job->format = disk->image.format;
 	job->path = disk->image.path;

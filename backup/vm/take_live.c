@@ -51,8 +51,7 @@ struct run {
 	char checkpoint[VRMS_TAKE_BITMAP_BYTES]; /* and bitmap, that begins now */
 	char folder[64];                         /* made for the socket; "": libvirt's is used */
 	char socket[108];
-	int note_fd; /* holds the lock on the VM's note */
-	char *note_path;
+	int note_fd;               /* holds the lock on the VM's note */
 	struct vrms_job_note note; /* texts are borrowed */
 	struct vrms_live_guard *guard;
 	bool has_begun;
@@ -73,7 +72,6 @@ static void run_done(struct run *run)
 	free(run->rows);
 	free(run->job_disks);
 	free(run->choices);
-	free(run->note_path);
 	vrms_closep(&run->note_fd);
 	vrms_point_list_done(&run->points);
 }
@@ -238,8 +236,7 @@ static int place_socket(struct run *run, struct vrms_error *error)
 static int take_note(struct run *run, struct vrms_error *error)
 {
 	struct vrms_job_note old VRMS_CLEANUP(vrms_job_note_done) = {0};
-	int rc =
-	    vrms_job_note_lock(run->vm->uuid, JOB_WAIT_MS, &run->note_fd, &run->note_path, error);
+	int rc = vrms_job_note_lock(run->vm->uuid, JOB_WAIT_MS, &run->note_fd, error);
 
 	if (rc == 0) {
 		rc = vrms_job_note_read(run->note_fd, &old, error);
@@ -278,16 +275,14 @@ static int wait_for_turn(struct run *run, struct vrms_error *error)
 
 static int start_guard(struct run *run, struct vrms_error *error)
 {
-	const char *uri = run->request->uri;
 	int rc;
 
-	/* Only read: texts of others are not changed through it. */
 	run->note = (struct vrms_job_note){
-	    .uri = (char *)(uintptr_t)(uri != NULL ? uri : ""),
-	    .vm = (char *)(uintptr_t)run->vm->uuid,
+	    .uri = run->request->uri,
+	    .vm = run->vm->uuid,
 	    .checkpoint = run->checkpoint,
 	    .socket = run->socket,
-	    .scratches = (char **)(uintptr_t)run->scratches,
+	    .scratches = run->scratches,
 	    .scratch_count = run->vm->drive_count,
 	};
 	for (size_t i = 0; i < run->vm->drive_count; i++) {

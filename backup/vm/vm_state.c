@@ -74,13 +74,6 @@ static void give_to_swtpm(const char *path)
 	}
 }
 
-static const struct vrms_point_part *find_file(const struct vrms_point *point, const char *name)
-{
-	const struct vrms_point_part *part = vrms_point_find(point, name);
-
-	return part != NULL && !part->is_disk ? part : NULL;
-}
-
 static int put_tpm(struct vrms_repository *repository, const struct vrms_point *point,
 		   const struct vrms_vm_state *state, struct vrms_error *error)
 {
@@ -89,7 +82,7 @@ static int put_tpm(struct vrms_repository *repository, const struct vrms_point *
 	int rc = 0;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names) && rc == 0; i++) {
-		const struct vrms_point_part *part = find_file(point, names[i]);
+		const struct vrms_point_part *part = vrms_point_find_file(point, names[i]);
 
 		if (part != NULL) {
 			print_tpm_path(state->uuid, i, path);
@@ -103,7 +96,7 @@ static int put_tpm(struct vrms_repository *repository, const struct vrms_point *
 int vrms_vm_state_put(struct vrms_repository *repository, const struct vrms_point *point,
 		      const struct vrms_vm_state *state, struct vrms_error *error)
 {
-	const struct vrms_point_part *nvram = find_file(point, "nvram");
+	const struct vrms_point_part *nvram = vrms_point_find_file(point, "nvram");
 	int rc = 0;
 
 	if (nvram != NULL && state->nvram != NULL) {

@@ -9,7 +9,7 @@
 /* One letter a byte: '.' skip, '0' zero, 'd' data, 'a' audit. */
 static void from_text(const char *text, struct vrms_extents *extents)
 {
-	vrms_extents_init(extents);
+	*extents = (struct vrms_extents){0};
 	for (size_t i = 0; text[i] != '\0'; i++) {
 		struct vrms_extent extent = {
 		    .offset = i,
