@@ -164,7 +164,7 @@ int vrms_cluster_pause_end(struct vrms_cluster_pause *pause, const char *config,
 		printf("cluster configuration written\n");
 	}
 	if (rc == 0 && pause->is_held && !sets_managed) {
-		rc = vrms_cluster_release(pause->resource, pause->managed, error);
+		rc = vrms_cluster_set_managed(pause->resource, pause->managed, error);
 	}
 	if (rc == 0 && pause->is_held) {
 		pause->is_held = false;
@@ -178,7 +178,7 @@ void vrms_cluster_pause_fail(struct vrms_cluster_pause *pause, bool is_untouched
 	if (!pause->is_held) {
 		return;
 	}
-	if (!is_untouched || vrms_cluster_release(pause->resource, pause->managed, NULL) < 0) {
+	if (!is_untouched || vrms_cluster_set_managed(pause->resource, pause->managed, NULL) < 0) {
 		fprintf(stderr,
 			"vrms-backup: note: resource '%s' stays unmanaged, so that Pacemaker does "
 			"not start a half-restored VM (crm_resource --resource %s --meta "

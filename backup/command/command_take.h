@@ -11,8 +11,7 @@
 enum { VRMS_TAKE_FILE_BYTES_MAX = 64 << 20, VRMS_TAKE_FILES_MAX = VRMS_CLI_LIST_MAX + 8 };
 
 struct vrms_take_files {
-	struct vrms_job_file rows[VRMS_TAKE_FILES_MAX];
-	char *contents[VRMS_TAKE_FILES_MAX];
+	struct vrms_job_file rows[VRMS_TAKE_FILES_MAX]; /* their data is ours to free */
 	size_t count;
 };
 

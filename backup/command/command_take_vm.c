@@ -23,7 +23,7 @@
 void vrms_take_files_done(struct vrms_take_files *files)
 {
 	for (size_t i = 0; i < files->count; i++) {
-		free(files->contents[i]);
+		free((void *)files->rows[i].data);
 	}
 	memset(files, 0, sizeof(*files));
 }
@@ -35,7 +35,6 @@ static int append(struct vrms_take_files *files, const char *name, char *data, s
 		free(data);
 		return vrms_error_set(error, -E2BIG, "more than %d files", VRMS_TAKE_FILES_MAX);
 	}
-	files->contents[files->count] = data;
 	files->rows[files->count++] = (struct vrms_job_file){name, data, size};
 	return 0;
 }
@@ -288,8 +287,6 @@ int vrms_take_vm(const struct vrms_cli *cli, struct vrms_repository *repository,
 	take.gather_context = &cluster;
 	take.vm = vm->name;
 	take.uuid = vm->uuid;
-	take.files = files->rows;
-	take.file_count = files->count;
 	take.gaps = &gaps;
 	note_encrypted(vm, repository);
 	note_raw_luns(vm);

@@ -24,7 +24,8 @@ struct vrms_job_disk {
 	/* What to change.  With FULL: what the content is compared with to count
 	 * changes and to heal; may be NULL. */
 	const struct vrms_point_part *base;
-	const struct vrms_source *source; /* its bitmap began at the base, unless FULL */
+	const struct vrms_point *base_point; /* that has the base; NULL in a full */
+	const struct vrms_source *source;    /* its bitmap began at the base, unless FULL */
 };
 
 struct vrms_job_file {

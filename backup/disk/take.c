@@ -76,7 +76,7 @@ static int pick_generation(struct vrms_repository *repository, const struct vrms
 static void name_bases(const struct vrms_take_plan *plan, struct vrms_job *job)
 {
 	for (size_t i = 0; i < plan->disk_count; i++) {
-		const struct vrms_point *base = plan->choices[i]->base_point;
+		const struct vrms_point *base = plan->disks[i].base_point;
 
 		if (base != NULL) {
 			job->base_sequence = base->sequence;
@@ -85,16 +85,10 @@ static void name_bases(const struct vrms_take_plan *plan, struct vrms_job *job)
 	}
 }
 
-struct questions {
-	const struct vrms_take *take;
-	const struct vrms_take_plan *plan;
-};
-
 static int confirm(void *context, struct vrms_error *error)
 {
-	const struct questions *questions = context;
-	const struct vrms_take *take = questions->take;
-	const struct vrms_take_plan *plan = questions->plan;
+	const struct vrms_take_plan *plan = context;
+	const struct vrms_take *take = plan->take;
 	int rc = plan->confirm != NULL ? plan->confirm(plan->confirm_context, error) : 0;
 
 	return rc == 0 && take->confirm != NULL ? take->confirm(take->confirm_context, error) : rc;
@@ -124,8 +118,8 @@ int vrms_take_run(struct vrms_repository *repository, const struct vrms_take_pla
 	    .rate_bytes = take->rate_bytes,
 	    .stop = take->stop,
 	    .confirm = confirm,
+	    .confirm_context = (void *)plan,
 	};
-	struct questions questions = {take, plan};
 	int rc = vrms_point_is_note(take->vm)
 		     ? pick_generation(repository, plan, &job.generation, error)
 		     : vrms_error_set(error, -EINVAL, "a VM's name is one line of UTF-8");
@@ -139,7 +133,6 @@ int vrms_take_run(struct vrms_repository *repository, const struct vrms_take_pla
 	if (rc < 0) {
 		return rc;
 	}
-	job.confirm_context = &questions;
 	name_bases(plan, &job);
 	return vrms_job_run(repository, &job, ret_point, error);
 }

@@ -54,8 +54,7 @@ const char *vrms_take_full_bitmap(const struct vrms_point_list *points, const ch
 
 struct vrms_take_plan {
 	const struct vrms_take *take;
-	const struct vrms_point_list *points;          /* of this VM */
-	const struct vrms_plan_choice *const *choices; /* one per disk */
+	const struct vrms_point_list *points; /* of this VM */
 	const struct vrms_job_disk *disks;
 	size_t disk_count;
 	const char *consistency;

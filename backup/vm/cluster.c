@@ -193,16 +193,9 @@ const char *vrms_cluster_managed(const struct vrms_cluster *cluster, const char 
 		   : vrms_cluster_own_managed(vrms_cib_resource(cluster->cib, found)->element);
 }
 
-int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, const char *resource,
-			char **ret_text, struct vrms_error *error)
-{
-	return vrms_cluster_config_save(cluster->cib, vm, resource, ret_text, error);
-}
-
 /* ---- telling Pacemaker */
 
-/* Sets the resource's is-managed, or deletes it when the value is NULL. */
-static int set_managed(const char *resource, const char *value, struct vrms_error *error)
+int vrms_cluster_set_managed(const char *resource, const char *value, struct vrms_error *error)
 {
 	if (value == NULL) {
 		return VRMS_CHILD_CHECK(CHANGE_MS, error, "crm_resource", "--resource", resource,
@@ -214,12 +207,7 @@ static int set_managed(const char *resource, const char *value, struct vrms_erro
 
 int vrms_cluster_hold(const char *resource, struct vrms_error *error)
 {
-	int rc = set_managed(resource, "false", error);
+	int rc = vrms_cluster_set_managed(resource, "false", error);
 
 	return rc < 0 ? rc : vrms_controller_wait_idle(60, CHANGE_MS / 1000, error);
-}
-
-int vrms_cluster_release(const char *resource, const char *managed, struct vrms_error *error)
-{
-	return set_managed(resource, managed, error);
 }

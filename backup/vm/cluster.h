@@ -59,9 +59,10 @@ VRMS_MUST_CHECK int vrms_cluster_config(const struct vrms_cluster *cluster, cons
 
 /* Tells Pacemaker to neither start nor stop the resource, and waits until it is idle. */
 VRMS_MUST_CHECK int vrms_cluster_hold(const char *resource, struct vrms_error *error);
-/* Takes that back. managed: what _managed() had said. */
-VRMS_MUST_CHECK int vrms_cluster_release(const char *resource, const char *managed,
-					 struct vrms_error *error);
+/* Sets the resource's is-managed; NULL deletes it.  With what _managed() had said, this ends a
+ * hold. */
+VRMS_MUST_CHECK int vrms_cluster_set_managed(const char *resource, const char *value,
+					     struct vrms_error *error);
 
 /* Writes what _config() gave into the CIB: what it names becomes as it was, what is new since
  * stays.  Anybody may have written the text: only the resource of a VM gets in, and constraints

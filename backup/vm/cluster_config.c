@@ -77,9 +77,10 @@ static xmlNode *copy_with_place(const xmlNode *primitive, xmlDoc *document)
 	return made;
 }
 
-int vrms_cluster_config_save(const struct vrms_cib *cib, const char *vm, const char *resource,
-			     char **ret_text, struct vrms_error *error)
+int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, const char *resource,
+			char **ret_text, struct vrms_error *error)
 {
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
 	int number = vrms_cib_find_resource(cib, resource);
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("vrms-cluster-config");
 	xmlNode *root = xmlDocGetRootElement(document);

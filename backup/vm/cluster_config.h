@@ -7,11 +7,6 @@
 
 #include "pacemaker/cib.h"
 
-/* See vrms_cluster_config(). */
-VRMS_MUST_CHECK int vrms_cluster_config_save(const struct vrms_cib *cib, const char *vm,
-					     const char *resource, char **ret_text,
-					     struct vrms_error *error);
-
 /* The is-managed that stands in the resource's own element; NULL: none does. */
 const char *vrms_cluster_own_managed(const xmlNode *primitive);
 

@@ -34,21 +34,25 @@ struct run {
 	struct vrms_point_list points;
 	struct disk *disks;
 	struct vrms_job_disk *job_disks;
-	const struct vrms_plan_choice **choices;
 	char bitmap[VRMS_TAKE_BITMAP_BYTES]; /* that begins now */
 };
+
+static void close_disk(struct disk *disk)
+{
+	vrms_source_close(&disk->source);
+	vrms_nbd_server_stop(disk->server);
+	disk->server = NULL;
+}
 
 static void run_done(struct run *run)
 {
 	for (size_t i = 0; run->disks != NULL && i < run->image_count; i++) {
-		vrms_source_close(&run->disks[i].source);
-		vrms_nbd_server_stop(run->disks[i].server);
+		close_disk(&run->disks[i]);
 		vrms_image_done(&run->disks[i].image);
 		free(run->disks[i].chain);
 	}
 	free(run->disks);
 	free(run->job_disks);
-	free(run->choices);
 	vrms_point_list_done(&run->points);
 }
 
@@ -91,7 +95,6 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 	plan.image = disk->chain;
 	vrms_plan_disk(run->points.points, run->points.count, vrms_take_mode(run->take), &plan,
 		       &disk->choice);
-	run->choices[i] = &disk->choice;
 	return 0;
 }
 
@@ -124,6 +127,7 @@ static int open_disk(struct run *run, size_t i, struct vrms_error *error)
 	job->reason = disk->choice.reason;
 	job->mode = disk->choice.mode;
 	job->base = disk->choice.base;
+	job->base_point = disk->choice.base_point;
 	job->source = &disk->source;
 	return rc;
 }
@@ -143,13 +147,6 @@ static int confirm(void *context, struct vrms_error *error)
 		}
 	}
 	return 0;
-}
-
-static void close_disk(struct disk *disk)
-{
-	vrms_source_close(&disk->source);
-	vrms_nbd_server_stop(disk->server);
-	disk->server = NULL;
 }
 
 /* Of our bitmaps only those stay that a committed point can be a base with: the
@@ -204,8 +201,7 @@ static int prepare(struct run *run, struct vrms_error *error)
 	}
 	run->disks = calloc(run->image_count + 1, sizeof(*run->disks));
 	run->job_disks = calloc(run->image_count + 1, sizeof(*run->job_disks));
-	run->choices = calloc(run->image_count + 1, sizeof(*run->choices));
-	if (rc == 0 && (run->disks == NULL || run->job_disks == NULL || run->choices == NULL)) {
+	if (rc == 0 && (run->disks == NULL || run->job_disks == NULL)) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	return rc;
@@ -239,7 +235,6 @@ int vrms_take_images(struct vrms_repository *repository, const struct vrms_take 
 		rc = open_disk(&run, i, error);
 	}
 	if (rc == 0) {
-		plan.choices = run.choices;
 		plan.disks = run.job_disks;
 		rc = vrms_take_run(repository, &plan, ret_point, error);
 	}

@@ -45,7 +45,6 @@ struct run {
 	struct disk *disks;
 	struct vrms_job_xml_disk *rows;
 	struct vrms_job_disk *job_disks;
-	const struct vrms_plan_choice **choices;
 	const char **scratches; /* paths, one per disk, ours to free */
 	const char *consistency;
 	char checkpoint[VRMS_TAKE_BITMAP_BYTES]; /* and bitmap, that begins now */
@@ -71,7 +70,6 @@ static void run_done(struct run *run)
 	free(run->disks);
 	free(run->rows);
 	free(run->job_disks);
-	free(run->choices);
 	vrms_closep(&run->note_fd);
 	vrms_point_list_done(&run->points);
 }
@@ -85,10 +83,9 @@ static int run_init(struct run *run, struct vrms_error *error)
 	run->disks = calloc(count, sizeof(*run->disks));
 	run->rows = calloc(count, sizeof(*run->rows));
 	run->job_disks = calloc(count, sizeof(*run->job_disks));
-	run->choices = calloc(count, sizeof(*run->choices));
 	run->scratches = calloc(count, sizeof(*run->scratches));
 	if (rc == 0 && (run->bases == NULL || run->disks == NULL || run->rows == NULL ||
-			run->job_disks == NULL || run->choices == NULL || run->scratches == NULL)) {
+			run->job_disks == NULL || run->scratches == NULL)) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	return rc < 0 ? rc : vrms_take_name_bitmap(run->repository, run->checkpoint, error);
@@ -139,7 +136,6 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 	}
 	vrms_plan_disk(run->points.points, run->points.count, vrms_take_mode(run->request->take),
 		       &plan, choice);
-	run->choices[i] = choice;
 	run->rows[i] = (struct vrms_job_xml_disk){
 	    .target = wanted->target,
 	    .is_taken = !wanted->is_readonly,
@@ -411,6 +407,7 @@ static int open_disk(struct run *run, size_t i, struct vrms_error *error)
 	job->reason = disk->choice.reason;
 	job->mode = disk->choice.mode;
 	job->base = disk->choice.base;
+	job->base_point = disk->choice.base_point;
 	job->source = &disk->source;
 	return rc < 0 ? vrms_error_wrap(error, rc, "disk '%s'", wanted->target) : 0;
 }
@@ -420,7 +417,6 @@ static int copy(struct run *run, struct vrms_point *ret_point, struct vrms_error
 	struct vrms_take_plan plan = {
 	    .take = run->request->take,
 	    .points = &run->points,
-	    .choices = run->choices,
 	    .disks = run->job_disks,
 	    .disk_count = run->vm->drive_count,
 	    .consistency = run->consistency,
