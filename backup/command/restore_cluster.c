@@ -148,8 +148,14 @@ static int choose_config_file(const struct vrms_restore_request *request, char *
 	char *path VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = try_merge(*config, error);
 
-	rc = rc < 0 ? rc : vrms_config_file_find(*config, &resource, &path, error);
-	rc = rc < 0 ? rc : check_resource(cluster, request->point->vm, resource, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_config_file_find(*config, &resource, &path, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_resource(cluster, request->point->vm, resource, error);
 	if (rc < 0 || path == NULL) {
 		return rc;
 	}
@@ -159,11 +165,28 @@ static int choose_config_file(const struct vrms_restore_request *request, char *
 	return rc < 0 ? rc : vrms_config_file_move(config, own != NULL ? own : path, error);
 }
 
+/* Turns the saved configuration, which it may extend, into the one that this cluster gets. */
+static int adapt_config(const struct vrms_restore_request *request,
+			struct vrms_repository *repository, char **saved, char **ret_config,
+			struct vrms_error *error)
+{
+	const struct vrms_cluster *cluster = request->restored_vm->cluster;
+	int rc = vrms_cluster_resource(cluster, request->point->vm) == NULL
+		     ? adopt_constraints(repository, request->point, saved, error)
+		     : 0;
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_sanitize_cluster_config(&request->restored_vm->sanitizer,
+					  vrms_cluster_cib(cluster), *saved, ret_config, error);
+	return rc < 0 ? rc : choose_config_file(request, ret_config, error);
+}
+
 int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 			      struct vrms_repository *repository, char **ret_config,
 			      struct vrms_error *error)
 {
-	const struct vrms_cluster *cluster = request->restored_vm->cluster;
 	char *saved VRMS_CLEANUP(vrms_freep) = NULL;
 	char *config VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = read_saved(repository, request->point, &saved, error);
@@ -171,18 +194,11 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 	if (rc < 0) {
 		return rc;
 	}
-	if (cluster == NULL) {
+	if (request->restored_vm->cluster == NULL) {
 		return vrms_error_set(error, -ENOTCONN,
 				      "--cluster-config: Pacemaker does not answer on this host");
 	}
-	if (vrms_cluster_resource(cluster, request->point->vm) == NULL) {
-		rc = adopt_constraints(repository, request->point, &saved, error);
-	}
-	if (rc == 0) {
-		rc = vrms_sanitize_cluster_config(&request->restored_vm->sanitizer,
-						  vrms_cluster_cib(cluster), saved, &config, error);
-	}
-	rc = rc < 0 ? rc : choose_config_file(request, &config, error);
+	rc = adapt_config(request, repository, &saved, &config, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "cluster configuration");
 	}
@@ -243,10 +259,17 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 		return rc;
 	}
 	rc = name_file(request, disks, path, error);
-	rc = rc < 0 ? rc : vrms_file_write(path, xml, strlen(xml), 0600, error);
-	rc = rc < 0 ? rc : vrms_config_file_move(config, path, error);
-	if (rc == 0) {
-		printf("the VM's resource starts from '%s', which each host needs\n", path);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	rc = vrms_file_write(path, xml, strlen(xml), 0600, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_config_file_move(config, path, error);
+	if (rc < 0) {
+		return rc;
+	}
+	printf("the VM's resource starts from '%s', which each host needs\n", path);
+	return 0;
 }

@@ -108,15 +108,18 @@ int vrms_restore_volume_prepare(const struct vrms_restore_request *request,
 {
 	int rc = check_volume(request, part, path, error);
 	char size[24];
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("vrms", "storage",
-							       rc > 0 ? "prepare" : "create", path,
-							       size),
-					     .timeout_ms = STORAGE_MS};
 
+	if (rc < 0) {
+		return rc;
+	}
 	snprintf(size, sizeof(size), "%" PRIu64, MAX(part->bytes, 1 << 20));
-	rc = rc < 0 ? rc : vrms_child_check(&spec, error);
-	rc = rc ?: vrms_lv_use_add(use, path, error);
-	return rc ?: vrms_lv_use_map(use, VRMS_LV_READY, error);
+	rc = VRMS_CHILD_CHECK(STORAGE_MS, error, "vrms", "storage", rc > 0 ? "prepare" : "create",
+			      path, size);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_lv_use_add(use, path, error);
+	return rc < 0 ? rc : vrms_lv_use_map(use, VRMS_LV_READY, error);
 }
 
 /* A VM whose disk was a qcow2 image in there would find a raw one. */

@@ -49,9 +49,10 @@ int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 				vrms_repository_master(repository), &fetched->rows, error);
 	if (rc == -ENOENT || vrms_store_is_damage(rc)) { /* the points know their origin too */
 		vrms_error_clear(error);
-		rc = 0;
+	} else if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0 && !json_is_object(fetched->rows)) {
+	if (!json_is_object(fetched->rows)) {
 		json_decref(fetched->rows);
 		fetched->rows = json_object();
 	}
@@ -67,10 +68,8 @@ int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 			json_object_del(fetched->rows, origin);
 		}
 	}
-	if (rc == 0) {
-		*ret_fetched = VRMS_TAKE(fetched);
-	}
-	return rc;
+	*ret_fetched = VRMS_TAKE(fetched);
+	return 0;
 }
 
 int vrms_fetched_write(const struct vrms_fetched *fetched, struct vrms_repository *repository,

@@ -44,12 +44,14 @@ static int create_in_place(const char *path, const char *text)
 {
 	int fd VRMS_CLEANUP(vrms_closep) =
 	    open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	int rc = fd < 0 ? -errno : vrms_io_write(fd, text, TEXT_BYTES, 0);
 
-	if (fd >= 0 && rc == 0 && fsync(fd) < 0) {
-		rc = -errno;
+	if (fd < 0) {
+		return -errno;
 	}
-	if (fd >= 0 && rc < 0) {
+	int rc = vrms_io_write(fd, text, TEXT_BYTES, 0);
+
+	if (rc < 0 || fsync(fd) < 0) {
+		rc = rc < 0 ? rc : -errno;
 		unlink(path);
 	}
 	return rc;
@@ -104,9 +106,10 @@ int vrms_lock_file_beat(int fd, const struct vrms_lock_holder *holder)
 	char text[TEXT_BYTES + 1];
 	int rc = fill(holder, text);
 
-	if (rc == 0) {
-		rc = vrms_io_write(fd, text, TEXT_BYTES, 0);
+	if (rc < 0) {
+		return rc;
 	}
+	rc = vrms_io_write(fd, text, TEXT_BYTES, 0);
 	return rc == 0 && fdatasync(fd) < 0 ? -errno : rc;
 }
 

@@ -64,10 +64,11 @@ int vrms_point_path(const char *vm, uint64_t sequence, char ret_path[VRMS_POINT_
 	char folder[VRMS_POINT_FOLDER_BYTES];
 	int rc = vrms_point_folder(vm, folder, error);
 
-	if (rc == 0) {
-		snprintf(ret_path, VRMS_POINT_PATH_BYTES, "%s/%010" PRIu64, folder, sequence);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	snprintf(ret_path, VRMS_POINT_PATH_BYTES, "%s/%010" PRIu64, folder, sequence);
+	return 0;
 }
 
 int vrms_point_name_parse(const char *name, char *ret_vm, uint64_t *ret_sequence,
@@ -76,7 +77,6 @@ int vrms_point_name_parse(const char *name, char *ret_vm, uint64_t *ret_sequence
 	const char *at = strrchr(name, '@');
 	size_t length = at != NULL ? (size_t)(at - name) : strlen(name);
 	int64_t sequence = 0;
-	int rc = 0;
 
 	if (length == 0 || length > VRMS_VM_BYTES_MAX) {
 		return vrms_error_set(error, -EINVAL, "'%.60s' names no point (VM@NUMBER, or VM)",
@@ -84,10 +84,8 @@ int vrms_point_name_parse(const char *name, char *ret_vm, uint64_t *ret_sequence
 	}
 	memcpy(ret_vm, name, length);
 	ret_vm[length] = '\0';
-	if (at != NULL && strcmp(at + 1, "latest") != 0) {
-		rc = vrms_int_parse(at + 1, 1, INT64_MAX, &sequence, NULL);
-	}
-	if (rc < 0) {
+	if (at != NULL && strcmp(at + 1, "latest") != 0 &&
+	    vrms_int_parse(at + 1, 1, INT64_MAX, &sequence, NULL) < 0) {
 		return vrms_error_set(error, -EINVAL,
 				      "'%.60s' names no point (VM@NUMBER, VM@latest, or VM)", name);
 	}

@@ -63,14 +63,15 @@ static int undo(struct work *work, struct vrms_error *error)
 {
 	int rc = vrms_live_end(work->live, work->note->socket, error);
 
-	if (rc == 0) {
-		rc = vrms_live_remove(work->live, work->note->checkpoint, true, error);
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0) {
-		vrms_live_resume(work->live);
-		rc = vrms_live_bases_forget(work->live, error);
+	rc = vrms_live_remove(work->live, work->note->checkpoint, true, error);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	vrms_live_resume(work->live);
+	return vrms_live_bases_forget(work->live, error);
 }
 
 /* 0: all is right. */

@@ -30,15 +30,16 @@ static int ask_libvirt(struct vrms_restored_vm *restored_vm, struct vrms_error *
 		vrms_error_clear(error);
 		return 0;
 	}
-	if (rc == 0) {
-		rc = vrms_live_is_active(live, &restored_vm->is_active, error);
+	if (rc < 0) {
+		return rc;
 	}
-	if (rc == 0) {
-		restored_vm->is_defined = true;
-		restored_vm->has_memory = vrms_live_has_memory(live);
-		rc = vrms_live_xml(live, true, &restored_vm->old_xml, error);
+	rc = vrms_live_is_active(live, &restored_vm->is_active, error);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	restored_vm->is_defined = true;
+	restored_vm->has_memory = vrms_live_has_memory(live);
+	return vrms_live_xml(live, true, &restored_vm->old_xml, error);
 }
 
 int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_error *error)
@@ -130,7 +131,7 @@ static int choose_uuid(struct vrms_restored_vm *restored_vm, const struct vrms_d
 
 /* The saved path decides nothing: it may name any file of this host. */
 static int choose_nvram(struct vrms_restored_vm *restored_vm, const struct vrms_point *point,
-			const struct vrms_domain_xml *saved)
+			const struct vrms_domain_xml *saved, struct vrms_error *error)
 {
 	bool is_saved = vrms_point_find_file(point, "nvram") != NULL;
 	int length;
@@ -148,7 +149,7 @@ static int choose_nvram(struct vrms_restored_vm *restored_vm, const struct vrms_
 	}
 	if (length < 0) {
 		restored_vm->nvram = NULL;
-		return -ENOMEM;
+		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	return 0;
 }
@@ -172,18 +173,17 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 	}
 	rc = vrms_domain_xml_parse(restored_vm->saved, strlen(restored_vm->saved),
 				   "the point's 'domain.xml'", &saved, error);
-	if (rc == 0 && !restored_vm->is_renamed && strcmp(saved->name, restored_vm->vm) != 0) {
-		rc = vrms_error_set(
+	if (rc < 0) {
+		return rc;
+	}
+	if (!restored_vm->is_renamed && strcmp(saved->name, restored_vm->vm) != 0) {
+		return vrms_error_set(
 		    error, -EINVAL,
 		    "the point's 'domain.xml' is that of another VM than '%s' (--name)",
 		    restored_vm->vm);
 	}
-	if (rc == 0) {
-		rc = choose_uuid(restored_vm, saved, error);
-	}
-	return rc == 0 && choose_nvram(restored_vm, point, saved) < 0
-		   ? vrms_error_set(error, -ENOMEM, "out of memory")
-		   : rc;
+	rc = choose_uuid(restored_vm, saved, error);
+	return rc < 0 ? rc : choose_nvram(restored_vm, point, saved, error);
 }
 
 /* Two VMs that write to one disk destroy it: vrms_definition_edit() leaves these out. */
@@ -229,8 +229,9 @@ int vrms_restored_vm_define(const struct vrms_restored_vm *restored_vm,
 	wanted.nvram = restored_vm->nvram;
 	report_omitted_disks(restored_vm, point);
 	rc = make_xml(restored_vm, &wanted, ret_xml, error);
-	if (rc == 0) {
-		rc = vrms_vm_state_put(repository, point, &state, error);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc == 0 ? vrms_live_define(restored_vm->connect, *ret_xml, error) : rc;
+	rc = vrms_vm_state_put(repository, point, &state, error);
+	return rc < 0 ? rc : vrms_live_define(restored_vm->connect, *ret_xml, error);
 }

@@ -150,7 +150,10 @@ int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer, const s
 	xmlNode *root = xmlDocGetRootElement(document);
 	struct context context = {sanitizer, cib, vrms_xml_get(root, "resource")};
 
-	rc = rc < 0 ? rc : check_shape(sanitizer, root, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_shape(sanitizer, root, error);
 	if (rc < 0) {
 		return rc;
 	}

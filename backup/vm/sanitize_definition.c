@@ -267,9 +267,10 @@ int vrms_sanitize_definition(const struct vrms_sanitizer *sanitizer,
 	xmlDoc *known VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_definition_read(domain->saved, &saved, error);
 
-	if (rc == 0 && domain->known != NULL) {
-		rc = vrms_definition_read(domain->known, &known, error);
+	if (rc < 0) {
+		return rc;
 	}
+	rc = domain->known != NULL ? vrms_definition_read(domain->known, &known, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
