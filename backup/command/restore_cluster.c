@@ -30,8 +30,9 @@ static int read_saved(struct vrms_repository *repository, const struct vrms_poin
 	return rc;
 }
 
-/* A constraint that was made after this point is only in the later points of the other VM, whose
- * restore had to leave it out. */
+/* Adds the constraints about this VM that the newest points of other VMs hold.  A constraint that
+ * was created after this point exists only in the later points of the other VM, and the restore of
+ * that VM had to leave it out while this one was missing. */
 static int adopt_constraints(struct vrms_repository *repository, const struct vrms_point *point,
 			     char **config, struct vrms_error *error)
 {
@@ -43,7 +44,7 @@ static int adopt_constraints(struct vrms_repository *repository, const struct vr
 		bool is_newest = i + 1 == list.count || strcmp(other->vm, other[1].vm) != 0;
 		char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
-		/* Another VM's damage is no reason not to restore this one. */
+		/* A damaged point of another VM must not prevent this restore, so it is skipped. */
 		if (is_newest && other->time_s >= point->time_s &&
 		    strcmp(other->vm, point->vm) != 0 &&
 		    read_saved(repository, other, &text, NULL) == 0) {
@@ -53,7 +54,7 @@ static int adopt_constraints(struct vrms_repository *repository, const struct vr
 	return rc;
 }
 
-/* The VM that a file describes; NULL: none.  The caller frees it. */
+/* Parses a file as a domain's XML.  Returns NULL when it is none.  The caller frees the result. */
 static struct vrms_domain_xml *read_file(const char *path)
 {
 	struct vrms_domain_xml *xml = NULL;
@@ -74,8 +75,8 @@ static bool is_of_another(const char *path, const char *vm)
 	return xml != NULL && strcmp(xml->name, vm) != 0;
 }
 
-/* Two resources for one VM would run it twice; another VM's resource is not this point's to change.
- */
+/* Checks the id of the saved resource against the cluster.  A second resource for the VM would run
+ * it twice, and a point must not change the resource of another VM. */
 static int check_resource(const struct vrms_cluster *cluster, const char *vm, const char *saved,
 			  struct vrms_error *error)
 {
@@ -96,8 +97,8 @@ static int check_resource(const struct vrms_cluster *cluster, const char *vm, co
 	return 0;
 }
 
-/* Without --define no file is written, and Pacemaker would start whatever the point's path holds.
- */
+/* Checks the definition file that only the point names.  Without --define the restore writes no
+ * such file, so Pacemaker would start whatever that path holds. */
 static int check_file(const struct vrms_restore_request *request, const char *path,
 		      struct vrms_error *error)
 {
@@ -126,7 +127,7 @@ static int check_file(const struct vrms_restore_request *request, const char *pa
 	return 0;
 }
 
-/* What Pacemaker would be told, without telling it. */
+/* Merges the configuration into a copy of the CIB, to find errors before anything is changed. */
 static int try_merge(const char *config, struct vrms_error *error)
 {
 	char *before VRMS_CLEANUP(vrms_freep) = NULL;
@@ -138,7 +139,8 @@ static int try_merge(const char *config, struct vrms_error *error)
 		      : vrms_cluster_config_merge(before, config, &after, &sets_managed, error);
 }
 
-/* The cluster's own word on the file goes before the point's. */
+/* Decides which definition file the resource will name.  The path that the cluster has now takes
+ * precedence over the path in the point. */
 static int choose_config_file(const struct vrms_restore_request *request, char **config,
 			      struct vrms_error *error)
 {
@@ -206,7 +208,7 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 	return 0;
 }
 
-/* Whether the file has the VM's disks where and as they are now. */
+/* Whether the definition file names every restored disk with its present path and format. */
 static bool is_current(const char *path, const struct vrms_definition *disks)
 {
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = read_file(path);
@@ -224,7 +226,8 @@ static bool is_current(const char *path, const struct vrms_definition *disks)
 	return found == disks->disk_count;
 }
 
-/* DIR/VM.xml beside the VM's images, which every host sees; ret_path: PATH_MAX bytes. */
+/* Chooses the path DIR/VM.xml and creates DIR.  Where possible DIR is the folder of the VM's
+ * images, because every host sees that.  ret_path has PATH_MAX bytes. */
 static int name_file(const struct vrms_restore_request *request,
 		     const struct vrms_definition *disks, char *ret_path, struct vrms_error *error)
 {

@@ -1,5 +1,8 @@
-/* restore_cluster.h - restore --cluster-config: what is written into the CIB, and the file from
- * which Pacemaker starts the VM.
+/* restore_cluster.h - prepares the Pacemaker resource for "restore --cluster-config".
+ *
+ * The saved resource cannot be written into the CIB as it is.  The point is not trusted, the
+ * cluster may have changed since, and the file from which Pacemaker starts the VM has to name the
+ * restored disks.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,17 +11,19 @@
 
 #include "backup/command/restore_target.h"
 
-/* The point's configuration as it may get into this cluster; asked before a disk is touched.
+/* Reads the point's cluster configuration, checks it and adapts it to this cluster.  Call this
+ * before any disk is written.  The caller frees *ret_config.
  *
- * The caller frees *ret_config.  Returns -ENOENT (the point has none), -ENOTCONN (no cluster), or
- * -EPERM: the resource runs no VM, or another one. */
+ * Returns -ENOENT when the point has no such configuration, -ENOTCONN without a cluster, or -EPERM
+ * when the resource runs no VM or another VM.
+ */
 VRMS_MUST_CHECK int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 					      struct vrms_repository *repository, char **ret_config,
 					      struct vrms_error *error);
 
-/* Sees to it that the resource's "config" names a file that describes the VM as it is defined now.
- *
- * xml: that definition.  disks: where its disks went.  config: replaced. */
+/* Makes sure that the resource's parameter "config" names a file that describes the VM as it is
+ * defined now.  If necessary, it writes such a file and replaces *config.  `xml` is the new
+ * definition, and `disks` says where the disks were restored to. */
 VRMS_MUST_CHECK int vrms_restore_cluster_file(const struct vrms_restore_request *request,
 					      const char *xml, const struct vrms_definition *disks,
 					      char **config, struct vrms_error *error);

@@ -122,7 +122,8 @@ int vrms_restore_volume_prepare(const struct vrms_restore_request *request,
 	return rc < 0 ? rc : vrms_lv_use_map(use, VRMS_LV_READY, error);
 }
 
-/* A VM whose disk was a qcow2 image in there would find a raw one. */
+/* Opens a target on the network, where only raw data is written.  Another format is refused,
+ * because a VM that had a qcow2 image there would find a raw disk. */
 static int open_network(const struct vrms_restore_request *request,
 			const struct vrms_point_part *part, const char *uri,
 			struct vrms_target *ret_target, struct vrms_error *error)
@@ -153,7 +154,8 @@ int vrms_restore_check_target(const struct vrms_restore_request *request,
 			      : drive->format[0] != '\0' ? drive->format
 							 : "raw";
 
-	/* Read as qcow2, the first bytes of a raw disk would name any file of the host. */
+	/* If QEMU read a raw disk as qcow2, the guest's first bytes could name any file of the host
+	 * as a backing file. */
 	if (!request->cli->define && request->cli->format == NULL && strcmp(format, read_as) != 0) {
 		return vrms_error_set(
 		    error, -EINVAL,
@@ -168,7 +170,7 @@ int vrms_restore_check_target(const struct vrms_restore_request *request,
 
 		return rc < 0 ? rc : 0;
 	}
-	if (vrms_image_is_written(path)) { /* by a VM on this or another host */
+	if (vrms_image_is_written(path)) { /* The writer may run on another host. */
 		return vrms_error_set(error, -EBUSY, "'%s': another process is using it", path);
 	}
 	return vrms_target_path_init(&target, path, request->cli->overwrite, error);
@@ -180,7 +182,9 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 {
 	const char *format = vrms_restore_format(request, part);
 	bool is_overwriting =
-	    request->cli->overwrite || vrms_lv_is(path); /* it may just have been made */
+	    /* A volume always exists at this point, because the restore may just have created it.
+	     */
+	    request->cli->overwrite || vrms_lv_is(path);
 
 	if (vrms_image_is_uri(path)) {
 		return open_network(request, part, path, ret_target, error);
@@ -189,8 +193,9 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 		struct vrms_qcow2 image = {path, part->bytes, is_overwriting, NULL};
 		struct stat status;
 
-		/* Only where the VM keeps its image on a volume: on any other a guest finds no
-		 * disk. */
+		/* A block device gets a qcow2 image only if it is one of our volumes, or if the VM
+		 * had such an image on a device before.  On any other device the guest would find
+		 * no disk. */
 		if (!vrms_lv_is(path) && stat(path, &status) == 0 && S_ISBLK(status.st_mode) &&
 		    (strcmp(part->format, "qcow2") != 0 ||
 		     strncmp(part->source, "/dev/", 5) != 0)) {
@@ -205,7 +210,7 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 	return vrms_error_set(error, -EINVAL, "cannot write format '%s' (qcow2, raw)", format);
 }
 
-/* Where it was, when the VM itself is put back. */
+/* Whether the VM itself is restored, so that its disks go back to their saved paths. */
 static bool is_in_place(const struct vrms_restore_request *request)
 {
 	return request->cli->define && request->cli->name == NULL && request->cli->output == NULL;
@@ -224,7 +229,8 @@ static char *default_path(const struct vrms_restore_request *request,
 				    part->name, ending);
 }
 
-/* Programs that act on whatever lies in a folder (cron, systemd, sudo, ssh) pass over these. */
+/* Whether the name ends like that of a disk image.  Programs that act on every file in a folder
+ * (cron, systemd, sudo, ssh) ignore such names. */
 static bool is_image_name(const char *path)
 {
 	static const char *const ends[] = {".qcow2", ".raw",  ".img", ".qcow", ".disk",

@@ -13,8 +13,9 @@
 #include "common/cleanup.h"
 #include "common/file.h"
 
-/* What a block device calls itself, on every host and after each boot.  Sources: Linux,
- * Documentation/ABI/testing/sysfs-block-dm, sysfs-block-loop and sysfs-class-scsi_device. */
+/* These files in sysfs give a block device a name that is the same on every host and after every
+ * boot.  Sources: Linux, Documentation/ABI/testing/sysfs-block-dm, sysfs-block-loop and
+ * sysfs-class-scsi_device. */
 static const char *const device_names[] = {"dm/uuid", "device/wwid", "wwid", "loop/backing_file"};
 
 static void name_device(const struct stat *status, char *ret_name, size_t size)
@@ -35,7 +36,8 @@ static void name_device(const struct stat *status, char *ret_name, size_t size)
 	}
 }
 
-/* PATH, what it is, and when it is below: what it held. */
+/* Returns one line of fields separated by tabs: the path, the inode or device name, and for a
+ * backing file also its modification time and size. */
 static char *describe(const char *path, bool is_below)
 {
 	char *real VRMS_CLEANUP(vrms_freep) = NULL;
@@ -92,7 +94,8 @@ static const char *skip_lines(const char *text, size_t count)
 	return text;
 }
 
-/* Path and inode: what a line of an image on top has, and one below begins with. */
+/* Returns the length of a line's first two fields.  They identify the image, whether it is the top
+ * image or a backing file. */
 static size_t identity_length(const char *line)
 {
 	size_t path = strcspn(line, "\t\n");
@@ -115,8 +118,8 @@ const char *vrms_chain_refuse(const char *then, const char *now, bool reads_whol
 	if (then[0] == '\0') {
 		return "the last point does not say of which image it is";
 	}
-	/* What was on top went into the one below (a commit), and its bitmap with it; or new images
-	 * are on top. */
+	/* A shorter chain means that the top image was committed into its backing file, together
+	 * with its bitmap.  A longer chain means that new images were put on top. */
 	if (then_count > now_count) {
 		then = skip_lines(then, then_count - now_count);
 	} else if (now_count > then_count && !reads_whole_chain) {

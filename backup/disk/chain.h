@@ -1,8 +1,9 @@
-/* chain.h - which images a disk's content came from: its own, and those below it.
+/* chain.h - records a disk's image and its backing files, and notices when they have been replaced.
  *
- * A bitmap tells what changed in its image since a point was taken of that image.  Attached under
- * another name, moved onto another template, an image is another disk to the guest, and its bitmap
- * knows nothing of it (QEMU, docs/interop/bitmaps.rst).
+ * A dirty bitmap shows only what was written to its own image since the last backup.  If an image
+ * is attached as another disk or rebased onto another template, the guest sees other data, but the
+ * bitmap shows no change (QEMU, docs/interop/bitmaps.rst).  An incremental backup is therefore safe
+ * only while the chain is the same.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,17 +12,21 @@
 
 #include <stdbool.h>
 
-/* Describes the images, one a line.  A file is known by its inode and path, a device by what it
- * calls itself; one that only lies below also by its size and the time of its last change.
+/* Describes the image and its backing files, one on each line.  A file is identified by its path
+ * and inode, and a device by its name in sysfs.  For a backing file the size and modification time
+ * count too.
  *
- * below: NULL-terminated; NULL: none.  The caller frees the text; NULL: out of memory. */
+ * `below` lists the backing files up to a NULL, and may be NULL itself.  The caller frees the text.
+ * NULL means a lack of memory.
+ */
 char *vrms_chain_describe(const char *image, const char *const *below);
 
-/* Why the bitmap that began in the images `then` cannot tell what changed until `now`; NULL: it
- * can.
+/* Returns the reason why a bitmap that was started in the chain `then` does not cover the changes
+ * up to the chain `now`, or NULL when it does.
  *
- * reads_whole_chain: who reads the bitmap reads those of all images in the chain, as libvirt does;
- * then images may have been put on top since. */
+ * reads_whole_chain says that the reader merges the bitmaps of all images in the chain, as libvirt
+ * does.  In that case images may have been put on top in between.
+ */
 const char *vrms_chain_refuse(const char *then, const char *now, bool reads_whole_chain);
 
 #endif

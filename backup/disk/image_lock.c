@@ -8,8 +8,8 @@
 
 #include "common/file.h"
 
-/* Who may write holds a lock on this byte.  Source: QEMU, block/file-posix.c, RAW_LOCK_PERM_BASE;
- * include/block/block-common.h, BLK_PERM_WRITE is bit 1. */
+/* A QEMU that may write to an image holds a lock on this byte.  Source: QEMU, block/file-posix.c,
+ * RAW_LOCK_PERM_BASE; include/block/block-common.h, where BLK_PERM_WRITE is bit 1. */
 enum { WRITE_BYTE = 100 + 1 };
 
 bool vrms_image_is_written(const char *path)
@@ -23,7 +23,8 @@ bool vrms_image_is_written(const char *path)
 	return fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-/* Opened anew: then a network file system asks its server (nfs(5), close-to-open). */
+/* The file is opened anew, because that makes a network file system ask its server for the
+ * attributes (nfs(5), close-to-open). */
 void vrms_image_mark(const char *path, struct vrms_image_mark *ret_mark)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);

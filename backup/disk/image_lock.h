@@ -1,6 +1,8 @@
-/* image_lock.h - whether somebody writes to an image, and whether somebody has.
+/* image_lock.h - detects that an image is open for writing, or was written to since an earlier
+ * moment.
  *
- * Nothing is held: a VM that is started meanwhile starts.
+ * The backup of a VM that is off takes no lock on its images, so that it never keeps the VM from
+ * starting.  It uses these functions to notice such a start and to give up.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,17 +12,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Whether a QEMU, on this host or another one with the same file system, may write to it now.
- * False for what cannot be asked. */
+/* Whether a QEMU, on this host or on another one with the same file system, may write to the image
+ * now.  The result is false when the image cannot be opened or its locks cannot be queried. */
 bool vrms_image_is_written(const char *path);
 
-/* What a file looks like that nobody has written to since. */
+/* These attributes of a file stay the same as long as nobody writes to it. */
 struct vrms_image_mark {
 	uint64_t inode;
 	int64_t size, changed_s, changed_ns;
 };
 
-/* All zeros for what has no such time: a device, a disk on the network. */
+/* Records the attributes.  They are all zero for a device or a disk on the network, which has no
+ * modification time. */
 void vrms_image_mark(const char *path, struct vrms_image_mark *ret_mark);
 bool vrms_image_is_marked(const char *path, const struct vrms_image_mark *mark);
 

@@ -24,7 +24,6 @@ static const struct vrms_line_slot *slot_of(const struct vrms_line *line, uint64
 	return &line->slots[piece % VRMS_LINE_SLOTS];
 }
 
-/* Wakes who can go on with the slot; a coder wakes the next one (take_read). */
 void vrms_line_set(struct vrms_line *line, struct vrms_line_slot *slot, enum vrms_line_state state)
 {
 	pthread_mutex_lock(&line->lock);

@@ -24,7 +24,8 @@ const char *const *vrms_san_key_command(const char *disk, const char *const *arg
 	buffer->argv[count++] = "env";
 	buffer->argv[count++] = buffer->preload;
 	buffer->argv[count++] =
-	    "VRMS_SAN_KEY_OPTIONAL=1"; /* the LUN may be none of the cluster's */
+	    /* The LUN may not belong to the cluster, and then it needs no key. */
+	    "VRMS_SAN_KEY_OPTIONAL=1";
 	do {
 		assert(count < VRMS_SAN_KEY_ARGUMENTS_MAX);
 		buffer->argv[count++] = *argv;

@@ -1,4 +1,7 @@
-/* san_key.h - QEMU's programs get a key for the LUNs that they write to, as a guest does.
+/* san_key.h - lets qemu-img and qemu-nbd write to an iSCSI LUN that has a persistent reservation.
+ *
+ * Such a LUN accepts writes only from a session that has registered a key.  These programs get
+ * their key in the same way as a guest's QEMU does, by preloading iscsi-guest.so (vrms_storage(7)).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,8 +17,9 @@ struct vrms_san_key_buffer {
 	char preload[PATH_MAX];
 };
 
-/* The command line to run in the place of argv, which writes to `disk`: for "iscsi://..." one that
- * preloads iscsi-guest.so (vrms_storage(7)), kept in *room; else argv itself. */
+/* Returns the command line to run in place of argv, a program that writes to `disk`.  For an
+ * "iscsi://" disk that is a command in *buffer that preloads the library.  For any other disk it is
+ * argv itself. */
 const char *const *vrms_san_key_command(const char *disk, const char *const *argv,
 					struct vrms_san_key_buffer *buffer);
 

@@ -8,7 +8,7 @@ int64_t vrms_zone_local(const struct vrms_zone *zone, int64_t time_s)
 	return time_s + zone->offset_s(time_s);
 }
 
-/* How far the clocks change within a day of this moment. */
+/* Returns by how many seconds the clocks change within a day before or after this moment. */
 static int64_t change_around(const struct vrms_zone *zone, int64_t time_s)
 {
 	int64_t change_s =
@@ -24,7 +24,8 @@ static bool elapses_at(const struct vrms_calendar *calendar, int64_t local_s)
 	return vrms_calendar_previous(calendar, local_s, &at_s) && at_s == local_s;
 }
 
-/* When a local time is: once, or twice when the clocks go back.  Returns how often it counts. */
+/* Converts a local time to UTC.  When the clocks go back, the local time occurs twice.  Returns how
+ * many of the moments in ret_times_s count as an elapse, which is 1 or 2. */
 static int find_moments(const struct vrms_zone *zone, const struct vrms_calendar *calendar,
 			int64_t local_s, int64_t ret_times_s[2])
 {
@@ -43,8 +44,8 @@ static int find_moments(const struct vrms_zone *zone, const struct vrms_calendar
 		   : 1;
 }
 
-/* Local times run with UTC, except near a change of the clocks: there all that it can move are
- * looked at. */
+/* Local time advances with UTC, except near a change of the clocks.  There the search goes through
+ * all local times that the change can move, and keeps the nearest moment. */
 bool vrms_zone_previous(const struct vrms_zone *zone, const struct vrms_calendar *calendar,
 			int64_t time_s, int64_t *ret_time_s)
 {

@@ -1,11 +1,11 @@
-/* zone.h - recurring times of a place whose clocks change.
+/* zone.h - finds when a calendar expression elapses in a time zone with daylight saving time.
  *
- * Pure: what a zone is, the caller says.  Moments are seconds since 1970, UTC; a calendar
- * (backup/policy/calendar.h) knows local time only.
+ * A calendar (backup/policy/calendar.h) knows only local time, but schedules compare seconds since
+ * 1970 in UTC.  The module is pure: the caller supplies the zone's offset as a function.
  *
- * In the hour that the clocks skip an elapse comes when its time would have been without the
- * change.  In the hour that comes twice it comes once, unless it comes in every hour, as cron(8)
- * has it.
+ * A time in the hour that the clocks skip elapses when it would have without the change.  A time in
+ * the hour that repeats elapses once, unless the expression matches every hour.  cron(8) does the
+ * same.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,16 +15,17 @@
 #include "backup/policy/calendar.h"
 
 struct vrms_zone {
-	int64_t (*offset_s)(int64_t time_s); /* local time is UTC plus this, at that moment */
+	/* Returns local time minus UTC at that moment. */
+	int64_t (*offset_s)(int64_t time_s);
 };
 
 int64_t vrms_zone_local(const struct vrms_zone *zone, int64_t time_s);
 
-/* The last elapse at time_s or before it; false when there is none. */
+/* Finds the last elapse at time_s or before it.  Returns false when there is none. */
 bool vrms_zone_previous(const struct vrms_zone *zone, const struct vrms_calendar *calendar,
 			int64_t time_s, int64_t *ret_time_s);
 
-/* The first elapse after time_s; false when there is none. */
+/* Finds the first elapse after time_s.  Returns false when there is none. */
 bool vrms_zone_next(const struct vrms_zone *zone, const struct vrms_calendar *calendar,
 		    int64_t time_s, int64_t *ret_time_s);
 

@@ -12,16 +12,18 @@
 #include "common/field.h"
 #include "common/utf8.h"
 
-/* A loss is told for a week; what the source has not had for a year is forgotten. */
+/* A loss is reported for a week.  A point that the source has not had for a year is forgotten. */
 enum { REPORT_LOSS_S = 7 * 86400, REMEMBER_S = 366 * 86400, SUSPICIOUS_LOSS_MIN = 3 };
 
 static const char path[] = "fetched";
 
 struct vrms_fetched {
-	/* Origin -> {from, place, vm, number: at the source, seen_s: when it was last there}. */
+	/* Maps each origin to an object with the members from (the source's id), place (its
+	 * folder), vm, number (the point's number at the source) and seen_s (when the source last
+	 * had the point). */
 	json_t *rows;
 	const char *place;
-	int64_t last_s; /* seen_s of the run before this one */
+	int64_t last_s; /* the seen_s that the previous copy wrote */
 };
 
 void vrms_fetched_free(struct vrms_fetched *fetched)
@@ -47,7 +49,8 @@ int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 	fetched->place = vrms_utf8_is(place) ? place : "?";
 	rc = vrms_document_read(vrms_repository_store(repository), path,
 				vrms_repository_master(repository), &fetched->rows, error);
-	if (rc == -ENOENT || vrms_store_is_damage(rc)) { /* the points know their origin too */
+	/* The document can be started anew, because each fetched point records its origin too. */
+	if (rc == -ENOENT || vrms_store_is_damage(rc)) {
 		vrms_error_clear(error);
 	} else if (rc < 0) {
 		return rc;
@@ -83,7 +86,8 @@ int vrms_fetched_write(const struct vrms_fetched *fetched, struct vrms_repositor
 					 vrms_repository_master(repository), fetched->rows, error);
 }
 
-/* Only of what no later program writes otherwise. */
+/* The hash covers only those fields that later versions of this program will write in the same way.
+ */
 int vrms_fetched_origin(const struct vrms_point *point, char *ret_origin, struct vrms_error *error)
 {
 	json_t *parts = json_array();
@@ -145,11 +149,11 @@ static bool is_from(const struct vrms_fetched *fetched, const json_t *row, const
 	return vrms_field_is(row, "from", source) || vrms_field_is(row, "place", fetched->place);
 }
 
-/* Of one VM at one source. */
+/* These numbers describe the points of one VM at one source. */
 struct point_counts {
-	int64_t here, newest_here; /* that it has */
-	int64_t gone, newest_gone; /* that it had within a week */
-	int64_t gone_since_last;   /* that it had at the last fetch */
+	int64_t here, newest_here; /* the source has these now */
+	int64_t gone, newest_gone; /* it lost these within the last week */
+	int64_t gone_since_last;   /* it lost these since the previous copy */
 };
 
 static struct point_counts count(const struct vrms_fetched *fetched, const char *source,
@@ -180,7 +184,8 @@ static struct point_counts count(const struct vrms_fetched *fetched, const char 
 	return point_counts;
 }
 
-/* A prune keeps the newest point and goes by days: it takes neither all nor most at once. */
+/* Describes a loss that pruning cannot explain, or returns false.  A prune keeps the newest point
+ * and goes by days, so it removes neither all points nor most of them at once. */
 static bool describe(const struct point_counts *point_counts, const char *vm, char *ret_text,
 		     size_t size)
 {

@@ -1,7 +1,8 @@
-/* fetched.h - what a repository has fetched from others, ever: the document "fetched".
+/* fetched.h - remembers, in the document "fetched", which points were copied into this repository.
  *
- * A point is known by its origin, a hash of what it was at its source.  So one that was dropped
- * here is not fetched again, and one that took another's number is told from it.
+ * Each fetched point is recorded by its origin, a hash of the point as it was in the source
+ * repository.  So a point that was pruned here is not fetched again, and a new point that reuses an
+ * old number is recognized as new.  The record also shows when a source has lost points.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,9 +13,12 @@
 
 struct vrms_fetched;
 
-/* The caller owns the result.  A repository that never fetched anything has an empty one.
- * place: the folder of this run's source; borrowed.  A repository that was made anew there has
- * another id, and has lost what the old one had. */
+/* Reads the record, which is empty in a repository that has never fetched a point.  The caller owns
+ * the result.
+ *
+ * `place` is the folder of this run's source, and is borrowed.  A repository that was created anew
+ * in that folder has another id, but counts as having lost the points of the old one.
+ */
 VRMS_MUST_CHECK int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 				      struct vrms_fetched **ret_fetched, struct vrms_error *error);
 void vrms_fetched_free(struct vrms_fetched *fetched); /* accepts NULL */
@@ -23,23 +27,24 @@ VRMS_MUST_CHECK int vrms_fetched_write(const struct vrms_fetched *fetched,
 				       struct vrms_repository *repository,
 				       struct vrms_error *error);
 
-/* The origin of a source's point; ret_origin has VRMS_ID_TEXT_BYTES. */
+/* Computes the origin of a point of the source.  ret_origin has VRMS_ID_TEXT_BYTES. */
 VRMS_MUST_CHECK int vrms_fetched_origin(const struct vrms_point *point, char *ret_origin,
 					struct vrms_error *error);
 
-/* The time of this run: later than that of every run before, whatever the clock says. */
+/* Returns the time stamp for this run.  It is later than that of every earlier run, even when the
+ * clock has been set back. */
 int64_t vrms_fetched_now(const struct vrms_fetched *fetched);
 
 bool vrms_fetched_has(const struct vrms_fetched *fetched, const char *origin);
 
-/* The source `from` has this point now. */
+/* Records that the source `from` has this point now. */
 VRMS_MUST_CHECK int vrms_fetched_note(struct vrms_fetched *fetched, const struct vrms_id *from,
 				      const char *origin, const struct vrms_point *point,
 				      int64_t now_s);
 
-/* Calls `seen` with a sentence for each VM of which the source has lost more than its own pruning
- * explains: all, the newest, or most of what it had at the last fetch.  To be asked after all that
- * the source has was noted with now_s.  Returns how many. */
+/* Calls the function with a message for each VM of which the source has lost more than pruning
+ * explains: all points, the newest one, or most of those that it had at the previous copy.  Every
+ * point of the source must have been noted with now_s before.  Returns the number of messages. */
 int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct vrms_id *from,
 			       int64_t now_s, void (*report)(const char *text));
 

@@ -1,4 +1,5 @@
-/* lock_break.c - locks that are removed because their holders are dead.
+/* lock_break.c - removes a repository's locks for "vrms-backup unlock": all of them, or those whose
+ * holders are dead.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -58,7 +59,9 @@ int vrms_lock_break_all(const char *root, struct vrms_error *error)
 struct search {
 	char *folder;
 	struct vrms_lock_watch watch;
-	int removed, alive, unsure; /* of those left: known to live, or not known yet */
+	/* The holder of a remaining lock is either known to be alive, or it has not been watched
+	 * long enough. */
+	int removed, alive, unsure;
 };
 
 static void check_lock(struct search *search, const char *name, struct vrms_error *error)

@@ -11,7 +11,9 @@
 #include "backup/repository/file_io.h"
 #include "common/file.h"
 
-enum { TEXT_BYTES = 2048 }; /* always as long, with blanks at the end: a beat changes no size */
+/* The text is padded with blanks to this length, so that renewing a lock never changes the file's
+ * size. */
+enum { TEXT_BYTES = 2048 };
 
 static char *path_of(const char *folder, const char *prefix, const char *name)
 {
@@ -38,8 +40,9 @@ static bool is_held_by(const char *path, const struct vrms_lock_holder *holder)
 	return vrms_lock_holder_read(path, &now) == 0 && strcmp(now.id, holder->id) == 0;
 }
 
-/* exFAT, SMB and others have no hard links: there the file is empty for a moment, which others
- * take for a lock that they cannot read yet. */
+/* Creates and fills the file.  Where there are no hard links (exFAT, SMB and others), this is done
+ * under the lock's own name.  The file is then empty for a moment, and other programs treat it as a
+ * lock that they cannot read yet. */
 static int create_in_place(const char *path, const char *text)
 {
 	int fd VRMS_CLEANUP(vrms_closep) =
@@ -83,15 +86,15 @@ int vrms_lock_file_make(const char *folder, const char *name, const struct vrms_
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "lock");
 	}
-	/* The file gets its content before its name: others never see half of it. */
+	/* The file is filled before it gets its name, so other programs never see half of it. */
 	rc = create_in_place(temporary, text);
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "%s", temporary);
 	}
 	rc = link(temporary, path) < 0 ? -errno : 0;
 	unlink(temporary);
-	/* Over NFS the answer may have been lost, and the repeated request found our own link:
-	 * link(2), BUGS. */
+	/* Over NFS the reply may have been lost, and the repeated request then fails on our own
+	 * link.  Source: link(2), BUGS. */
 	if (rc < 0 && is_held_by(path, holder)) {
 		return 0;
 	}
@@ -126,7 +129,9 @@ void vrms_lock_file_remove_stale(const char *folder, const char *name,
 	}
 	if (vrms_lock_holder_read(path, &moved) == 0 &&
 	    (strcmp(moved.id, dead->id) != 0 || moved.beat != dead->beat)) {
-		/* Without hard links nobody else can have made it in this instant but by O_EXCL. */
+		/* The holder is alive, so its lock is put back.  link(2) never replaces a lock that
+		 * was taken meanwhile.  Without hard links, the file is renamed back if its name is
+		 * still free. */
 		if (linkat(fd, aside, fd, name, 0) < 0 && errno != EEXIST &&
 		    faccessat(fd, name, F_OK, 0) < 0) {
 			(void)!renameat(fd, aside, fd, name);

@@ -11,7 +11,8 @@
 #include "backup/repository/format.h"
 #include "common/parse.h"
 
-enum { FOLDER_MAX = 255, PREFIX_MAX = 200, HASH_BYTES = 16 }; /* NAME_MAX of Linux's file systems */
+/* FOLDER_MAX is the NAME_MAX of Linux's file systems. */
+enum { FOLDER_MAX = 255, PREFIX_MAX = 200, HASH_BYTES = 16 };
 
 static void escape(const char *vm, char *to)
 {
@@ -48,8 +49,8 @@ int vrms_point_folder(const char *vm, char ret_path[VRMS_POINT_FOLDER_BYTES],
 	if (rc < 0) {
 		return rc;
 	}
-	while (escaped[prefix_length - 1] == '%' ||
-	       escaped[prefix_length - 2] == '%') { /* no half of a %XX */
+	/* The prefix must not end inside a %XX. */
+	while (escaped[prefix_length - 1] == '%' || escaped[prefix_length - 2] == '%') {
 		prefix_length--;
 	}
 	vrms_hex_print(digest, HASH_BYTES, hash);

@@ -15,8 +15,8 @@ enum { TRY_MS = 500, LIMIT_MS = 60000, SETTLE_MS = 2000 };
 struct work {
 	const struct vrms_job_note *note;
 	struct vrms_live *live;
-	int64_t idle_since_ms; /* the VM has had no job since then; 0: it has one */
-	int64_t ours_since_ms; /* the job has been ours since then; 0: it is not */
+	int64_t idle_since_ms; /* since when the VM has had no job; 0 while it has one */
+	int64_t ours_since_ms; /* since when our job has run; 0 while it does not */
 };
 
 /* Ends vrms_live_each() with 1 at the checkpoint whose name is the context. */
@@ -38,10 +38,13 @@ static bool has_settled(int64_t since_ms)
 	return since_ms != 0 && vrms_now_ms() - since_ms >= SETTLE_MS;
 }
 
-/* libvirt goes on with what a dead client has asked for.  While it begins the job, nothing of it
- * may be touched: deleting a checkpoint that is being made ends libvirt 9.0
- * (virDomainMomentDropParent).  One that is listed has been made: only then it has its place in the
- * list (qemu_checkpoint.c, qemuCheckpointCreateFinalize). */
+/* Whether libvirt has finished starting the job, so that it can be undone.
+ *
+ * libvirt completes a request even when its client has died.  Nothing may be touched while it
+ * starts the job, because deleting a checkpoint that is still being created crashes libvirt 9.0
+ * (virDomainMomentDropParent).  A checkpoint is added to the list only when it is complete
+ * (qemu_checkpoint.c, qemuCheckpointCreateFinalize).
+ */
 static bool is_settled(struct work *work)
 {
 	const struct vrms_job_note *note = work->note;
@@ -74,7 +77,7 @@ static int undo(struct work *work, struct vrms_error *error)
 	return vrms_live_bases_forget(work->live, error);
 }
 
-/* 0: all is right. */
+/* Makes one attempt, and returns 0 when nothing is left to undo. */
 static int try_cleanup(struct work *work, struct vrms_error *error)
 {
 	int rc = work->live != NULL
@@ -82,13 +85,15 @@ static int try_cleanup(struct work *work, struct vrms_error *error)
 		     : vrms_live_open(work->note->uri, work->note->vm, &work->live, error);
 
 	if (rc < 0) {
-		return rc == -ENOENT ? 0 : rc; /* the VM has moved or ended: so has its job */
+		/* If the VM has migrated or ended, its job has ended too. */
+		return rc == -ENOENT ? 0 : rc;
 	}
 	if (!is_settled(work)) {
 		return vrms_error_set(error, -EAGAIN, "libvirt is still beginning the backup");
 	}
 	rc = undo(work, error);
-	if (rc < 0) { /* libvirt may be restarting just now */
+	/* libvirt may be restarting, so the next attempt connects anew. */
+	if (rc < 0) {
 		vrms_live_close(work->live);
 		work->live = NULL;
 	}

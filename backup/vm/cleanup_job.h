@@ -1,5 +1,8 @@
-/* cleanup_job.h - undoes what a dead backup of a running VM left: a job, a checkpoint,
- * scratch files.
+/* cleanup_job.h - removes the job, the checkpoint and the scratch files of a backup that has died.
+ *
+ * libvirt keeps the backup job of a running VM going after its client has gone.  The guard process
+ * or the next backup ends it with these functions, by the note that the backup wrote
+ * (backup/vm/job_note.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,8 +11,8 @@
 
 #include "backup/vm/job_note.h"
 
-/* Tries until it is done, for at most a minute.  Another tool's job is left alone.
- * Returns the last failure; what is then left goes with the next try. */
+/* Tries until everything is removed, for at most a minute.  The job of another tool is left alone.
+ * Returns the last failure, and the next call then removes what is left. */
 VRMS_MUST_CHECK int vrms_cleanup_job(const struct vrms_job_note *note, struct vrms_error *error);
 
 /* Removes the socket and the scratch files. */

@@ -12,7 +12,9 @@
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
 
-enum { TRIES = 20 }; /* the status section of a busy cluster changes several times a second */
+/* A write of the CIB may need many attempts, because the status section of a busy cluster changes
+ * several times a second. */
+enum { TRIES = 20 };
 
 static const char *const constraints[] = {"rsc_location", "rsc_colocation", "rsc_order",
 					  "rsc_ticket"};
@@ -24,11 +26,12 @@ const char *vrms_cluster_own_managed(const xmlNode *primitive)
 			    "value");
 }
 
-/* ---- who is named */
+/* ---- The resources that a constraint names */
 
 typedef bool name_check(const void *context, const char *name);
 
-/* Of the resources that a constraint names: does the check hold for one, or for all? */
+/* Whether the check holds for at least one of the resources that the constraint names, or with
+ * is_all for all of them. */
 static bool check_resource_names(const xmlNode *constraint, name_check *check, const void *context,
 				 bool is_all)
 {
@@ -57,10 +60,10 @@ static bool is_same(const void *context, const char *name)
 	return strcmp(context, name) == 0;
 }
 
-/* ---- saving */
+/* ---- Saving */
 
-/* A copy of the primitive, in bare copies of the groups and clones around it up to the section, so
- * that it finds its place.  NULL: out of memory. */
+/* Copies the primitive, and wraps it in otherwise empty copies of the groups and clones that
+ * contain it, so that a restore can put it back into them.  Returns NULL for lack of memory. */
 static xmlNode *copy_with_place(const xmlNode *primitive, xmlDoc *document)
 {
 	xmlNode *made = xmlDocCopyNode((xmlNode *)primitive, document, 1);
@@ -107,9 +110,9 @@ int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, cons
 	return *ret_text != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
 }
 
-/* ---- writing back */
+/* ---- Writing back */
 
-/* The element of that name and id, anywhere in a section. */
+/* Returns the element of that name and id at any depth of the section, or NULL. */
 static xmlNode *find(const xmlNode *section, const char *name, const char *id)
 {
 	for (const xmlNode *at = section; at != NULL; at = vrms_xml_walk(section, at)) {
@@ -120,7 +123,7 @@ static xmlNode *find(const xmlNode *section, const char *name, const char *id)
 	return NULL;
 }
 
-/* What `from` says counts in `to`; what only `to` says stays. */
+/* Copies the attributes and children of `from` into `to`.  Those that only `to` has are kept. */
 static void merge(xmlNode *to, const xmlNode *from, bool *changed)
 {
 	for (const xmlAttr *at = from->properties; at != NULL; at = at->next) {
@@ -148,8 +151,8 @@ static void merge(xmlNode *to, const xmlNode *from, bool *changed)
 struct merging {
 	struct vrms_cib_edit edit;
 	const xmlNode *saved;     /* <vrms-cluster-config> */
-	const char *resource;     /* its id */
-	const xmlNode *primitive; /* of the saved text */
+	const char *resource;     /* the id of the saved resource */
+	const xmlNode *primitive; /* its element in `saved` */
 };
 
 static void merging_done(struct merging *merging)
@@ -157,7 +160,8 @@ static void merging_done(struct merging *merging)
 	vrms_cib_edit_done(&merging->edit);
 }
 
-/* Into the group that held it, when that is still there; else by itself. */
+/* Returns the group or clone that contained the primitive if it still exists, and otherwise the
+ * section. */
 static xmlNode *place_for(const struct merging *merging, xmlNode *resources)
 {
 	for (const xmlNode *at = merging->primitive->parent; at != merging->saved;
@@ -176,7 +180,7 @@ static void merge_template(struct merging *merging, xmlNode *resources)
 	const char *name = vrms_xml_get(merging->primitive, "template");
 	const xmlNode *saved = find(merging->saved, "template", name);
 
-	/* One that is there may be others' as well, and stays as it is. */
+	/* An existing template is not changed, because other resources may use it too. */
 	if (saved != NULL && find(resources, "template", name) == NULL) {
 		vrms_xml_add_copy(resources, saved);
 		merging->edit.changed = true;
@@ -202,7 +206,7 @@ static void merge_resource(struct merging *merging)
 	merging->edit.changed = true;
 }
 
-/* Does the cluster have it: a resource, a template or a tag? */
+/* Whether the configuration has a resource, a template, a tag or any other element with that id. */
 static bool has_id(const void *context, const char *name)
 {
 	return find(context, NULL, name) != NULL;
@@ -287,8 +291,8 @@ static void merge_constraints(struct merging *merging)
 	}
 }
 
-/* Pacemaker runs a resource's agent as root on every node.  may_be_absent: when it is not there
- * yet. */
+/* Checks that the resource uses one of the agents for VMs, because Pacemaker runs a resource's
+ * agent as root on every node.  may_be_absent accepts a resource that does not exist yet. */
 static int check_resource(const struct merging *merging, bool may_be_absent,
 			  struct vrms_error *error)
 {

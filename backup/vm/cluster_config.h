@@ -1,4 +1,9 @@
-/* cluster_config.h - a VM's part of the CIB, saved with its disks and written back.
+/* cluster_config.h - saves a VM's resource and constraints from the CIB, and merges them back into
+ * one.
+ *
+ * A restore point holds them as a <vrms-cluster-config> document, so that a VM can be restored into
+ * a cluster that has lost its resource.  backup/vm/cluster.h declares the two functions that
+ * commands use to save and to write it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -7,23 +12,24 @@
 
 #include "pacemaker/cib.h"
 
-/* The is-managed that stands in the resource's own element; NULL: none does. */
+/* Returns the is-managed that is set in the primitive itself, or NULL. */
 const char *vrms_cluster_own_managed(const xmlNode *primitive);
 
-/* See vrms_cluster_put_config(); from a CIB's text to the text that it becomes, to be freed, or
- * NULL when it says so already. */
+/* Merges a saved configuration into the text of a CIB, by the rules of vrms_cluster_put_config().
+ * The caller frees *ret_text, which is NULL when the CIB needs no change. */
 VRMS_MUST_CHECK int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_text,
 					      bool *ret_sets_managed, struct vrms_error *error);
 
 /* Whether the configuration has an element with this id. */
 bool vrms_cluster_config_has(const struct vrms_cib *cib, const char *id);
 
-/* What a constraint names, other than `own`, that the cluster does not have; NULL: nothing. */
+/* Returns a resource other than `own` that the constraint names and the cluster does not have, or
+ * NULL. */
 const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
 						 const xmlNode *constraint, const char *own);
 
-/* Adds to a saved configuration those constraints of another VM's that name its resource.
- * config: replaced.  Returns 0, -EINVAL (no XML) or -ENOMEM. */
+/* Replaces *config by a configuration that also has those constraints of `other`, the saved
+ * configuration of another VM, that name its resource.  After any failure *config is unchanged. */
 void vrms_cluster_config_adopt(char **config, const char *other);
 
 #endif

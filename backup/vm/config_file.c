@@ -8,7 +8,8 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 
-/* The next <nvpair name="config"> in a set of parameters, in the order of the document. */
+/* Returns the next <nvpair name="config"> of an <instance_attributes> in document order, or NULL.
+ */
 static xmlNode *next_pair(const xmlNode *root, const xmlNode *at)
 {
 	do {

@@ -55,7 +55,8 @@ void vrms_definition_place(xmlNode *disk, const struct vrms_definition_disk *pla
 	vrms_xml_add(disk, "source", is_block ? "dev" : "file", place->path, NULL);
 }
 
-/* A second VM must not empty the first one's logs, nor take its sockets and ports. */
+/* Changes a device of a renamed VM, which must neither truncate the original VM's logs nor take its
+ * sockets, ports and MAC addresses. */
 static void detach_from_original(xmlNode *node)
 {
 	bool is_character_device =
@@ -78,7 +79,7 @@ static void detach_from_original(xmlNode *node)
 	}
 }
 
-/* libvirt makes new addresses for what is missing. */
+/* libvirt generates a new UUID and new MAC addresses in place of those that are removed here. */
 static void rename_domain(xmlNode *root, const char *name)
 {
 	vrms_xml_set_text(vrms_xml_ensure(root, "name"), name);
@@ -88,7 +89,7 @@ static void rename_domain(xmlNode *root, const char *name)
 	}
 }
 
-/* Only where its variables lie is replaced: which template they were made from is kept. */
+/* Replaces the path of the UEFI variables, and keeps the template from which they were made. */
 static void place_nvram(xmlNode *root, const char *path)
 {
 	xmlNode *os = vrms_xml_child(root, "os");
@@ -111,7 +112,8 @@ static xmlNode *driver_of(xmlNode *disk)
 	return vrms_xml_child(disk, "driver") ?: vrms_xml_add(disk, "driver", "name", "qemu", NULL);
 }
 
-/* What was passed through as a SCSI device is an image now, or a device that is not its own. */
+/* Points a disk at its restored image.  A disk that was a passed-through SCSI device becomes an
+ * ordinary disk, unless it was restored to a block device. */
 static void move_disk(xmlNode *node, const struct vrms_definition_disk *place)
 {
 	vrms_xml_remove_all(node, "source");
@@ -127,7 +129,8 @@ static void move_disk(xmlNode *node, const struct vrms_definition_disk *place)
 	}
 }
 
-/* Two VMs that write to one disk destroy it; they may read the same CD. */
+/* Whether only one VM may use the disk.  Two VMs that write to one disk destroy it, but they may
+ * read the same CD. */
 static bool is_exclusive(const xmlNode *disk)
 {
 	return !vrms_xml_has(disk, "device", "cdrom") && !vrms_xml_has(disk, "device", "floppy") &&
@@ -151,7 +154,8 @@ static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 	}
 }
 
-/* libvirt would read both, and only the first is changed here. */
+/* A repeated element is refused, because libvirt would read both and only the first is edited here.
+ */
 static bool is_twice(const xmlNode *root, const char *name)
 {
 	return vrms_xml_next(vrms_xml_child(root, name), name) != NULL;

@@ -1,7 +1,9 @@
-/* definition.h - the definition of a VM that comes back, and that of a trial.
+/* definition.h - derives the domain XML for a restored VM, or for a test restore, from the saved
+ * XML.
  *
- * What was saved comes out of a repository that others may write to: it says what the machine
- * is, never which files of this host it gets.
+ * Others may be able to write to the repository.  The saved XML therefore describes only the
+ * virtual hardware, and the caller says which files of this host hold the disks and the UEFI
+ * variables.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,20 +15,22 @@
 
 #include "common/error.h"
 
-/* Where a disk is now, in plain. */
+/* The path and format of a restored disk, whose image is not encrypted. */
 struct vrms_definition_disk {
 	const char *target, *path, *format;
 };
 
 struct vrms_definition {
-	const char *name;  /* NULL: the same machine; else another: new addresses, and without disks
-			      that can be written and are not listed below */
-	const char *uuid;  /* NULL: as it was */
-	const char *nvram; /* where its UEFI variables are now; NULL: nowhere, it gets blank ones */
-	const struct vrms_definition_disk *disks; /* others stay where they were */
+	/* NULL keeps the name.  With a name the result is another VM: it gets new addresses, and
+	 * loses the writable disks that `disks` does not list. */
+	const char *name;
+	const char *uuid; /* NULL keeps the saved UUID */
+	/* The path of the UEFI variables.  With NULL the VM gets blank ones. */
+	const char *nvram;
+	const struct vrms_definition_disk *disks; /* other disks keep their paths */
 	size_t disk_count;
-	/* A read that fails pauses the VM instead of telling the guest: it stands on a server that
-	 * may be away for a while. */
+	/* An I/O error pauses the VM and is not reported to the guest.  This is for disks that are
+	 * read from a server which may be away for a while. */
 	bool pauses_on_error;
 };
 
@@ -34,10 +38,12 @@ struct vrms_definition {
 VRMS_MUST_CHECK int vrms_definition_edit(const char *saved, const struct vrms_definition *wanted,
 					 char **ret_text, struct vrms_error *error);
 
-/* Makes a new definition of a VM that is as much like the saved one as a boot needs, and has
- * nothing of the host: processors, memory, firmware, its disks, the agent's channel, a serial line
- * whose text goes to the file `console`.  wanted: name and disks, nvram when there is one.
- * The caller frees *ret_text. */
+/* Builds a new definition that resembles the saved one as far as booting needs, and gives the guest
+ * nothing else of the host.  It has the processors, the memory, the firmware, the disks, the guest
+ * agent's channel, and a serial port that writes to the file `console`.
+ *
+ * `wanted` gives the name, the disks, and nvram if there is one.  The caller frees *ret_text.
+ */
 VRMS_MUST_CHECK int vrms_definition_for_test(const char *saved,
 					     const struct vrms_definition *wanted,
 					     const char *console, char **ret_text,

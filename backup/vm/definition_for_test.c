@@ -1,6 +1,7 @@
-/* definition_for_test.c - the definition of a trial, made anew.
+/* definition_for_test.c - builds the domain XML for "test-restore" from an empty document.
  *
- * Nothing is copied that can name a file, a device, a network or an option of QEMU.
+ * Nothing is copied from the saved XML that could name a file, a device, a network or an option of
+ * QEMU.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -24,7 +25,8 @@ static void copy_attributes(const xmlNode *from, xmlNode *to, const char *const 
 	}
 }
 
-/* The element with those attributes and, where it has no children, its text. */
+/* Copies an element with only the named attributes.  Its text is copied when it has no child
+ * elements. */
 static xmlNode *copy_element(const xmlNode *from, xmlNode *parent, const char *const *names)
 {
 	if (from == NULL) {
@@ -38,15 +40,18 @@ static xmlNode *copy_element(const xmlNode *from, xmlNode *parent, const char *c
 	return node;
 }
 
-/* Of a processor and its features libvirt knows words and numbers only. */
+/* Copies an element with all that is inside it.  This is safe for the CPU and for features, where
+ * libvirt accepts only keywords and numbers. */
 static void copy_whole(const xmlNode *root, xmlNode *parent, const char *name)
 {
 	xmlNode *copy = vrms_xml_add_copy(parent, vrms_xml_child(root, name));
 
-	vrms_xml_remove(vrms_xml_child(copy, "numa")); /* counts memory devices */
+	/* The NUMA cells include memory devices, which are not copied. */
+	vrms_xml_remove(vrms_xml_child(copy, "numa"));
 }
 
-/* Firmware is a file that QEMU reads: only one that came with a package. */
+/* QEMU reads the firmware from a file of the host, so a path is kept only if it belongs to a
+ * package.  Otherwise libvirt chooses the firmware. */
 static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 {
 	static const char *const attributes[] = {"type", "secure", NULL};
@@ -58,7 +63,8 @@ static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 		vrms_xml_set(copy_element(loader, new_os, attributes), "readonly", "yes");
 	} else if (vrms_xml_has(os, "firmware", "efi") || vrms_xml_has(loader, "type", "pflash")) {
 		vrms_xml_set(new_os, "firmware", "efi");
-		copy_whole(os, new_os, "firmware"); /* features that choose it: Secure Boot */
+		/* libvirt chooses by these features, such as Secure Boot. */
+		copy_whole(os, new_os, "firmware");
 		if (vrms_xml_get(loader, "secure") != NULL) {
 			vrms_xml_add(new_os, "loader", "secure", vrms_xml_get(loader, "secure"),
 				     NULL);

@@ -1,4 +1,6 @@
-/* definition_xml.h - what editing a definition and making one share.
+/* definition_xml.h - parses and prints a domain's XML, and gives its disks their restored paths.
+ *
+ * The files that edit, rebuild and sanitize a saved definition share these functions.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,14 +12,15 @@
 
 VRMS_MUST_CHECK int vrms_definition_read(const char *text, xmlDoc **ret_document,
 					 struct vrms_error *error);
-/* The caller frees it; -ENOMEM. */
+/* Prints the document with indentation.  The caller frees *ret_text.  Returns 0 or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_definition_print(xmlDoc *document, char **ret_text,
 					  struct vrms_error *error);
 
-/* Where the disk of that target is now; NULL: it is not among them. */
+/* Returns the entry of wanted->disks that has the target of this <disk>, or NULL. */
 const struct vrms_definition_disk *vrms_definition_find(const struct vrms_definition *wanted,
 							const xmlNode *disk);
-/* Gives a <disk> without <source> its place: file or block device, as the path is. */
+/* Adds the <source> to a <disk> that has none, as a file or as a block device, whichever the path
+ * is. */
 void vrms_definition_place(xmlNode *disk, const struct vrms_definition_disk *place);
 
 #endif

@@ -6,9 +6,12 @@
 
 #include "common/word_list.h"
 
-/* Why a disk cannot be saved now; NULL: it can.  What a guest sends to a passed-through SCSI device
- * goes by QEMU's block layer, which a backup of a running VM stands on (QEMU, scsi-block).  Of a
- * read-only disk libvirt makes no backup: its image is read beside the VM. */
+/* Returns the reason why a disk cannot be backed up now, or NULL.
+ *
+ * The backup of a running VM relies on QEMU's block layer, and a guest's commands to a
+ * passed-through SCSI device bypass that layer (QEMU, scsi-block).  libvirt makes no backup of a
+ * read-only disk, so its image has to be read directly.
+ */
 static const char *find_obstacle(const struct vrms_domain_drive *drive, bool is_active)
 {
 	if (is_active && drive->device == VRMS_DRIVE_LUN) {

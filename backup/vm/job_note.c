@@ -100,7 +100,8 @@ int vrms_job_note_read(int fd, struct vrms_job_note *ret_note, struct vrms_error
 	if (size < 0) {
 		return vrms_error_errno(error, text != NULL ? -errno : -ENOMEM, "a note");
 	}
-	/* Its writer may have died before it cut off the end of a longer one. */
+	/* Text after the JSON is ignored, because the writer may have died before it truncated the
+	 * rest of a longer note. */
 	note.document = json_loadb(text, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
 	if (note.document == NULL || !decode(&note)) {
 		return 0; /* The file is empty or was cut short, so no job had begun yet. */

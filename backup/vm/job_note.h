@@ -1,8 +1,10 @@
-/* job_note.h - what a backup of a running VM leaves behind should it die: written down before it is
- * there, so that whoever lives puts it right.
+/* job_note.h - records the job, the checkpoint and the files that the backup of a running VM
+ * creates.
  *
- * A file per VM in a private folder of /run, locked by the backup and its guard.  Who gets the lock
- * and finds a note knows that both are dead.
+ * The note is written before any of them exists, so that another process can remove them if the
+ * backup dies (backup/vm/cleanup_job.h).  Each VM has one file in a private folder below /run.  The
+ * backup and its guard process both hold the lock on it, so a process that gets the lock and finds
+ * a note knows that both are dead.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -24,16 +26,15 @@ struct vrms_job_note {
 	const char *socket;
 	const char **scratches; /* the paths of the scratch files */
 	size_t scratch_count;
-	bool has_checkpoint; /* the job makes one */
-	bool has_begun;      /* libvirt has said so; else it may still be at it */
+	bool has_checkpoint; /* the job creates a checkpoint */
+	/* libvirt has confirmed the start of the job.  Until then it may still be starting it. */
+	bool has_begun;
 };
 
 void vrms_job_note_done(struct vrms_job_note *note); /* accepts a zeroed one */
 
-/* Opens and locks the VM's note, waiting for a backup of it that runs.
- * ret_fd: holds the lock, also in processes that inherit it.
- * ret_path: the caller's to free.
- * Returns -EBUSY after wait_ms. */
+/* Opens and locks the note of the VM with that UUID, and waits while another backup holds it.
+ * *ret_fd holds the lock, also in processes that inherit it.  Returns -EBUSY after wait_ms. */
 VRMS_MUST_CHECK int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd,
 				       struct vrms_error *error);
 
@@ -42,11 +43,11 @@ VRMS_MUST_CHECK int vrms_job_note_read(int fd, struct vrms_job_note *ret_note,
 				       struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_job_note_write(int fd, const struct vrms_job_note *note,
 					struct vrms_error *error);
-/* Nothing is left to be put right. */
+/* Empties the note, once nothing is left to clean up. */
 void vrms_job_note_clear(int fd);
 
-/* Makes or finds this user's folder for notes, sockets and logs, which nobody else can enter.
- * Returns -EPERM when somebody else has made it. */
+/* Creates or finds this user's folder for notes, sockets and logs, which nobody else can enter.
+ * Returns -EPERM when another user has created it. */
 VRMS_MUST_CHECK int vrms_private_folder(char *ret_path, size_t size, struct vrms_error *error);
 
 #endif

@@ -1,4 +1,6 @@
-/* job_xml.h - the XML of a backup job and of a checkpoint.
+/* job_xml.h - builds the XML with which libvirt starts a backup job and creates a checkpoint.
+ *
+ * The module makes no call to libvirt, so it can be tested without a VM.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,24 +14,29 @@
 /* One disk in a backup job or a checkpoint. */
 struct vrms_job_xml_disk {
 	const char *target;
-	bool is_taken;       /* is part of it */
-	bool has_bitmap;     /* gets, or has, the checkpoint's bitmap */
-	const char *base;    /* checkpoint of an incremental; NULL: all of the disk */
-	const char *scratch; /* path of the file for what the guest overwrites meanwhile */
+	bool is_taken;   /* the job exports this disk */
+	bool has_bitmap; /* the disk has or gets the checkpoint's bitmap */
+	/* The checkpoint on which an incremental backup builds.  With NULL the whole disk is read.
+	 */
+	const char *base;
+	/* The file in which QEMU keeps the old content of blocks that the guest overwrites during
+	 * the job. */
+	const char *scratch;
 };
 
-/* The context that tells the changes of a disk with a base. */
+/* The NBD server exports the changed blocks of a disk with a base under this bitmap name. */
 #define VRMS_JOB_XML_EXPORT_BITMAP "vrms-changed"
 
-/* <domainbackup> of a pull over a unix socket.  The caller frees it; NULL: out of memory.
- * Source: libvirt, formatbackup. */
+/* Returns the <domainbackup> for pull mode over a unix socket.  The caller frees it.  NULL means a
+ * lack of memory.  Source: libvirt, formatbackup. */
 char *vrms_job_xml_backup(const struct vrms_job_xml_disk *disks, size_t count, const char *socket);
 
-/* Whether a <domainbackup>, as libvirt tells it, is read through that socket. */
+/* Whether the <domainbackup> that libvirt reports for a job uses that socket. */
 bool vrms_job_xml_has_socket(const char *xml, const char *socket);
 
-/* <domaincheckpoint> with a bitmap of the same name on disks that have one; time_s 0: a new
- * one, otherwise one to be redefined.  Source: libvirt, formatcheckpoint. */
+/* Returns a <domaincheckpoint> whose bitmaps have the checkpoint's name.  time_s is 0 for a new
+ * checkpoint, and the creation time for one that is redefined.  Source: libvirt, formatcheckpoint.
+ */
 char *vrms_job_xml_checkpoint(const char *name, int64_t time_s,
 			      const struct vrms_job_xml_disk *disks, size_t count);
 

@@ -1,4 +1,8 @@
-/* live_list.h - the VMs that libvirt of this host knows.
+/* live_list.h - lists the VMs that this host can back up: those that libvirt knows, and those of
+ * the cluster that are off.
+ *
+ * The resource agents start VMs as transient domains, so libvirt does not know them while they are
+ * off.  The file that the resource's parameter "config" names describes them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -32,11 +36,13 @@ VRMS_MUST_CHECK int vrms_live_list_read(const char *uri, struct vrms_live_list *
 /* NULL when it is not there. */
 const struct vrms_live_vm *vrms_live_list_find(const struct vrms_live_list *list, const char *vm);
 
-/* The definition of a resource's VM, to be freed; NULL when this host cannot read it.
- * ret_name: VRMS_DOMAIN_NAME_BYTES; the VM's, or without a definition the resource's. */
+/* Returns the definition of a resource's VM, which the caller frees, or NULL when this host cannot
+ * read it.  ret_name has VRMS_DOMAIN_NAME_BYTES and receives the VM's name, or without a definition
+ * the resource's id. */
 char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_name);
 
-/* The definition of one.  The caller frees *ret_xml.  Returns -ENOENT when there is none. */
+/* Reads the definition of a VM of the cluster from its resource's file.  The caller frees *ret_xml.
+ * Returns -ENOENT when there is none. */
 VRMS_MUST_CHECK int vrms_stopped_read(const char *vm, char **ret_xml, struct vrms_error *error);
 
 #endif

@@ -17,12 +17,14 @@
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"
 
-/* A request that failed while the server was away may have to fail once more before QEMU's client
- * connects anew (QEMU, block/nbd.c, without reconnect-delay). */
+/* A VM is resumed up to TRIES times.  A request that failed while the server was away may have to
+ * fail once more before QEMU's NBD client reconnects (QEMU, block/nbd.c, without reconnect-delay).
+ */
 enum { LISTEN_MS = 30000, POLL_MS = 100, TRIES = 10, TRY_MS = 500 };
 enum { RULES_BYTES_MAX = 1 << 20 };
 
-/* libvirt tells it as the label of its DAC driver: "+64055:+104" (formatcaps, secmodel). */
+/* Finds the user and group as which libvirt runs QEMU.  The capabilities give them as the label of
+ * the DAC driver, such as "+64055:+104" (formatcaps, secmodel). */
 static bool find_user(virConnectPtr connection, unsigned int *ret_user, unsigned int *ret_group)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = virConnectGetCapabilities(connection);
@@ -39,7 +41,7 @@ static void own_socket(virConnectPtr connection, const char *socket)
 
 	if (geteuid() == 0 && find_user(connection, &user, &group) &&
 	    (chmod(socket, 0600) < 0 || chown(socket, user, group) < 0)) {
-		return; /* QEMU says what it cannot open */
+		return; /* QEMU reports a socket that it cannot open. */
 	}
 }
 
@@ -53,8 +55,9 @@ void vrms_qemu_own_socket(const char *uri, const char *socket)
 	}
 }
 
-/* Debian 12's kernel asks the profile when a socket is made, not when it is connected to.  Those
- * that do say so.  Source: Linux, security/apparmor/net.c. */
+/* Debian 12's kernel checks the AppArmor profile when a socket is created, but not on a connect.
+ * Kernels that check connects list that among their features.  Source: Linux,
+ * security/apparmor/net.c. */
 static bool apparmor_checks_connections(void)
 {
 	return access("/sys/kernel/security/apparmor/features/network/af_unix", F_OK) == 0 ||
@@ -85,8 +88,8 @@ int vrms_qemu_check_socket(const char *uri, const char *vm, const char *socket,
 	    slash == NULL || !apparmor_checks_connections() || !has_apparmor(uri)) {
 		return 0;
 	}
-	/* AppArmor's patterns are not judged here: a rule about the folder is taken to be the one.
-	 */
+	/* AppArmor's patterns are not evaluated here.  Any rule that names the socket's folder is
+	 * assumed to allow the socket. */
 	if (vrms_file_read(profile, RULES_BYTES_MAX, &rules, &size, NULL) == 0 &&
 	    memmem(rules, size, socket, (size_t)(slash - socket) + 1) != NULL) {
 		return 0;
@@ -113,7 +116,8 @@ bool vrms_qemu_uses_socket(const char *xml, const char *socket)
 	return false;
 }
 
-/* Whether it was paused, and may be again. */
+/* Resumes a VM that uses the socket and was paused by an I/O error.  Returns whether it did, in
+ * which case the VM may pause again. */
 static bool resume(virDomainPtr domain, const char *socket)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;

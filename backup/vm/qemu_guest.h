@@ -1,4 +1,7 @@
-/* qemu_guest.h - the QEMUs that read a served point: their user, and going on after a pause.
+/* qemu_guest.h - gives a VM's QEMU access to the NBD socket on which a restore point is served.
+ *
+ * QEMU runs as another user and under AppArmor, and either can keep it from the socket.  A VM that
+ * reads from the socket is paused while the server is away, and has to be resumed afterwards.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -9,24 +12,23 @@
 
 #include "common/error.h"
 
-/* libvirt's AppArmor profile of a VM, in Debian 12 and 13, allows what lies in a folder below
- * /run/libvirt and ends in this and the VM's name (virt-aa-helper.c). */
+/* In Debian 12 and 13, libvirt's AppArmor profile for a VM allows any path in a folder below
+ * /run/libvirt that ends in this text and the VM's name (virt-aa-helper.c). */
 #define VRMS_QEMU_SOCKET_MARK ".tunnelmigrate.dest."
 
-/* Returns -EACCES, with the line that helps, when AppArmor would keep the VM's QEMU from the
- * socket. uri: libvirt's; NULL: its default. */
+/* Returns -EACCES when AppArmor would keep the VM's QEMU from the socket.  The message gives the
+ * rule that is missing.  Here and below, `uri` is that of libvirt, or NULL for its default. */
 VRMS_MUST_CHECK int vrms_qemu_check_socket(const char *uri, const char *vm, const char *socket,
 					   struct vrms_error *error);
 
-/* Whether a VM, by its definition as it runs, has a disk over the server at that socket. */
+/* Whether the live XML of a VM has a disk whose backing file is served at that socket. */
 bool vrms_qemu_uses_socket(const char *xml, const char *socket);
 
-/* Gives a socket to the user as whom libvirt runs QEMU, and to nobody else.
- * uri: libvirt's; NULL: its default. */
+/* Makes the socket accessible only to the user as whom libvirt runs QEMU. */
 void vrms_qemu_own_socket(const char *uri, const char *socket);
 
-/* Waits until a server listens at the socket, gives it to QEMU's user, and resumes the VMs that
- * stand on it and were paused while it was away. */
+/* Waits until a server listens at the socket, and gives the socket to QEMU's user.  Then it resumes
+ * the VMs that use the socket and were paused while the server was away. */
 void vrms_qemu_resume_guests(const char *uri, const char *socket);
 
 #endif

@@ -46,7 +46,8 @@ int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_err
 {
 	int rc = ask_libvirt(restored_vm, error);
 
-	/* Agents start VMs as transient domains: libvirt knows none of those that is off. */
+	/* The resource agents start VMs as transient domains, so libvirt does not know a cluster's
+	 * VM while it is off. */
 	if (vrms_cluster_open(&restored_vm->cluster, NULL) == 0 && restored_vm->old_xml == NULL) {
 		(void)!vrms_stopped_read(restored_vm->vm, &restored_vm->old_xml, NULL);
 	}
@@ -90,8 +91,9 @@ static int make_uuid(char *ret_uuid, struct vrms_error *error)
 	return vrms_uuid_normalise(text, ret_uuid);
 }
 
-/* Who has the name keeps its UUID: libvirt defines no second VM of a name, and a VM that was made
- * anew is replaced like any other. */
+/* If a VM of that name exists, the restored VM takes its UUID, because libvirt refuses a second VM
+ * with the same name.  A VM that was created anew since the backup is thus replaced like any other.
+ */
 static int choose_uuid(struct vrms_restored_vm *restored_vm, const struct vrms_domain_xml *saved,
 		       struct vrms_error *error)
 {
@@ -129,7 +131,8 @@ static int choose_uuid(struct vrms_restored_vm *restored_vm, const struct vrms_d
 				       vrms_live_name(live));
 }
 
-/* The saved path decides nothing: it may name any file of this host. */
+/* Chooses the file for the UEFI variables.  The saved path is ignored, because it could name any
+ * file of this host. */
 static int choose_nvram(struct vrms_restored_vm *restored_vm, const struct vrms_point *point,
 			const struct vrms_domain_xml *saved, struct vrms_error *error)
 {
@@ -186,7 +189,8 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 	return rc < 0 ? rc : choose_nvram(restored_vm, point, saved, error);
 }
 
-/* Two VMs that write to one disk destroy it: vrms_definition_edit() leaves these out. */
+/* Names the disks that a renamed VM does not get, because the point does not hold them.
+ * vrms_definition_edit() leaves them out, since two VMs that write to one disk destroy it. */
 static void report_omitted_disks(const struct vrms_restored_vm *restored_vm,
 				 const struct vrms_point *point)
 {
@@ -197,7 +201,7 @@ static void report_omitted_disks(const struct vrms_restored_vm *restored_vm,
 	}
 }
 
-/* The saved definition as this host gets it. */
+/* Edits and sanitizes the saved definition for this host. */
 static int make_xml(const struct vrms_restored_vm *restored_vm,
 		    const struct vrms_definition *wanted, char **ret_xml, struct vrms_error *error)
 {

@@ -1,5 +1,8 @@
-/* restored_vm.h - a VM that comes back from a point: who has its name on this host now, and what of
- * the host it gets.
+/* restored_vm.h - defines a VM in libvirt from a restore point, for "restore --define" and "boot".
+ *
+ * The host may already have a VM with the same name or UUID.  The caller therefore probes for that
+ * VM first, then plans the UUID and the file for the UEFI variables, and defines the VM only when
+ * its disks are in place.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -16,41 +19,45 @@
 
 struct vrms_restored_vm {
 	const char *connect; /* libvirt's URI; NULL: its default */
-	const char *vm;      /* the name that it gets */
-	bool is_renamed;     /* it is to be another machine than the saved one */
-	const char *folder;  /* for its files, absolute; NULL: libvirt's own */
-	bool is_replacing;   /* another VM that has the name may go */
+	const char *vm;      /* the name of the restored VM */
+	bool is_renamed;     /* it becomes another VM than the saved one */
+	const char *folder;  /* absolute, for its files; NULL means libvirt's own */
+	bool is_replacing;   /* an existing VM of that name may be replaced */
 	struct vrms_sanitizer sanitizer;
 
-	/* Set by _look() and _plan(). */
-	struct vrms_cluster *cluster; /* NULL: none answers */
-	bool is_defined; /* libvirt knows the VM; else its resource's file may describe it */
-	char *saved;     /* its definition */
-	char *old_xml;   /* of the VM that has the name here now; NULL: none */
-	struct vrms_domain_xml *old;     /* the same */
-	bool is_active, has_memory;      /* that VM */
-	char uuid[VRMS_UUID_TEXT_BYTES]; /* that it gets */
-	char *nvram;                     /* where its UEFI variables go; NULL: it has none */
+	/* _probe() and _plan() set the members below.  "The old VM" is the one that has the name
+	 * now. */
+	struct vrms_cluster *cluster; /* NULL when no cluster answers */
+	/* libvirt knows the old VM.  Otherwise old_xml may come from the file that its resource
+	 * names. */
+	bool is_defined;
+	char *saved;                     /* the definition in the point */
+	char *old_xml;                   /* the old VM's definition, or NULL */
+	struct vrms_domain_xml *old;     /* old_xml, parsed */
+	bool is_active, has_memory;      /* the old VM runs, or has a managed save image */
+	char uuid[VRMS_UUID_TEXT_BYTES]; /* of the restored VM */
+	char *nvram; /* the path for its UEFI variables; NULL when it has none */
 };
 
 void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm); /* accepts a zeroed one */
 
-/* After _look(), before anything is changed.
- * Returns -EEXIST when another VM has its UUID or name, -ENOENT when the point has no definition.
- */
+/* Reads the saved definition, and chooses the UUID and the path for the UEFI variables.  Call it
+ * after _probe(); it changes nothing on the host.  Returns -EEXIST when another VM has the UUID or
+ * the name, or -ENOENT when the point has no definition. */
 VRMS_MUST_CHECK int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm,
 					  struct vrms_repository *repository,
 					  const struct vrms_point *point, struct vrms_error *error);
 
-/* Who has the name now, in libvirt or in the cluster. */
+/* Looks in libvirt and in the cluster for a VM that has the name now. */
 VRMS_MUST_CHECK int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm,
 					   struct vrms_error *error);
 
-/* The disk that this VM has here now at that path; NULL: none. */
+/* Returns the old VM's disk at that path, or NULL. */
 const struct vrms_domain_drive *vrms_restored_vm_drive(const struct vrms_restored_vm *restored_vm,
 						       const char *path);
 
-/* Puts its variables and TPM state in place and defines it. */
+/* Restores the UEFI variables and the TPM state, and defines the VM.  The caller frees *ret_xml,
+ * which is the new definition. */
 VRMS_MUST_CHECK int vrms_restored_vm_define(const struct vrms_restored_vm *restored_vm,
 					    struct vrms_repository *repository,
 					    const struct vrms_point *point,

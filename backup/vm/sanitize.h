@@ -1,8 +1,8 @@
-/* sanitize.h - what of a saved definition or cluster configuration may get into libvirt and
- * Pacemaker.
+/* sanitize.h - removes dangerous settings from a saved domain XML or cluster configuration.
  *
- * Both run as root what they are told, and others may have written the point.  What would run a
- * program or reach the host's own system is left out and named, unless the VM has it here already.
+ * libvirt and Pacemaker act as root on what they are given, and others may have written the restore
+ * point.  A setting that would run a program or reach the host's own system is therefore left out
+ * and reported, unless the VM has that setting on this host already.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,23 +15,25 @@
 #include "pacemaker/cib.h"
 
 struct vrms_sanitizer {
-	bool is_trusted;                /* the admin vouches for the point: nothing is left out */
-	void (*note)(const char *text); /* a sentence for the admin */
+	bool is_trusted; /* the administrator trusts the point, so nothing is left out */
+	void (*note)(const char *text); /* prints a message for the administrator */
 };
 
-/* Hands vet->note a sentence without control characters. */
+/* Formats a message, masks its control characters, and passes it to sanitizer->note. */
 void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *format, ...)
     VRMS_PRINTF(2, 3);
 
-/* Whether a path, or what its links lead to, lies in a folder of the host's own system: /etc, /usr,
- * /boot and their like.  So does every relative path: libvirt's folder is "/". */
+/* Whether a path, after symbolic links are resolved, lies in a system folder of the host such as
+ * /etc, /usr or /boot.  Every relative path counts as one, because libvirt works in "/". */
 bool vrms_sanitize_is_system_path(const char *path);
 
-/* A domain's XML without what may not get in; other files of the host that it opens are named.
+/* vrms_sanitize_definition() removes the dangerous elements from the domain XML `saved`, and
+ * reports the other files of the host that the VM opens.
  *
- * known: the definition that the VM has here now; NULL: none.
- * placed: targets of the disks that the restore places itself, NULL-terminated.
- * The caller frees *ret_text.  Returns -EINVAL when `saved` is no domain. */
+ * `known` is the VM's present definition on this host, or NULL.  `placed` lists, up to a NULL, the
+ * targets of the disks whose paths the restore has chosen itself.  The caller frees *ret_text.
+ * Returns -EINVAL when `saved` is no domain.
+ */
 struct vrms_sanitize_domain {
 	const char *saved, *known;
 	const char *const *placed;
@@ -40,10 +42,11 @@ VRMS_MUST_CHECK int vrms_sanitize_definition(const struct vrms_sanitizer *saniti
 					     const struct vrms_sanitize_domain *domain,
 					     char **ret_text, struct vrms_error *error);
 
-/* A <vrms-cluster-config> without the parameters that may not get in.  Constraints that must wait
- * for other resources are named, and so are those about hosts that the cluster does not have.
+/* Removes the dangerous parameters from a <vrms-cluster-config>.  It also reports the constraints
+ * that have to wait for other resources, and those that name hosts which the cluster does not have.
  *
- * The caller frees *ret_text.  Returns -EINVAL (no XML), or -EPERM for a VM in a clone or bundle.
+ * The caller frees *ret_text.  Returns -EINVAL when the text is no XML, or -EPERM for a VM in a
+ * clone or bundle.
  */
 VRMS_MUST_CHECK int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer,
 						 const struct vrms_cib *cib, const char *saved,

@@ -11,8 +11,8 @@
 
 #define SAFE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:%@+- "
 
-/* They run programs, or write, copy or resume files.  Sources: ocf:heartbeat:VirtualDomain;
- * ocf-shellfuncs (trace_); Pacemaker Explained, "Guest Nodes". */
+/* These parameters and meta attributes run programs, or write, copy or resume from files.  Sources:
+ * ocf:heartbeat:VirtualDomain; ocf-shellfuncs (trace_); Pacemaker Explained, "Guest Nodes". */
 static const char *const dangerous[] = {"monitor_scripts", "backingfile", "copyindirs",
 					"snapshot",        "xmfile",      "trace_ra",
 					"remote-node",     "container"};
@@ -21,8 +21,9 @@ static const char *const hypervisors[] = {"qemu:///system", "qemu+unix:///system
 static const char *const allowed_children[] = {"instance_attributes", "meta_attributes",
 					       "utilization", "operations"};
 
-/* VirtualDomain hands its parameters to a shell, and behind a '?' a URI of libvirt may name a
- * program (libvirt, uri.html, "command").  "config" is the restore's own to choose. */
+/* Values are limited to safe characters, because VirtualDomain hands its parameters to a shell, and
+ * a libvirt URI can name a program after a '?' (libvirt, uri.html, "command").  "config" is
+ * accepted here, because the restore checks or replaces it later. */
 static bool is_harmless(const xmlNode *set, const char *name, const char *value)
 {
 	bool is_uri = strcmp(name, "remoteuri") == 0 || strcmp(name, "migrateuri") == 0;
@@ -120,7 +121,8 @@ static void report_constraint(const struct context *context, const xmlNode *cons
 	}
 }
 
-/* A clone would run the VM on every host.  With name spaces one name could stand twice. */
+/* Refuses clones and bundles, which would run the VM on every host.  It also refuses XML
+ * namespaces, with which one name could occur twice in an element. */
 static int check_shape(const struct vrms_sanitizer *sanitizer, const xmlNode *root,
 		       struct vrms_error *error)
 {

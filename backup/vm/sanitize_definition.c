@@ -12,8 +12,8 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 
-/* Elements by which libvirt runs a program, runs QEMU as somebody else, or opens the host's files
- * to write beside the guest.  Source: libvirt, formatdomain. */
+/* These elements make libvirt run a program, run QEMU as another user, or open files of the host
+ * for writing.  Source: libvirt, formatdomain. */
 static const char *const dangerous[] = {"emulator", "bootloader", "init", "script",   "downscript",
 					"binary",   "filesystem", "log",  "baselabel"};
 
@@ -26,7 +26,8 @@ static const char *const system_folders[] = {"/bin/",          "/boot/",
 					     "/var/lib/dpkg/", "/var/lib/pacemaker/",
 					     "/var/spool/"};
 
-/* QEMU of Debian and of Red Hat; firmware and drivers' CDs; what is no file of anybody. */
+/* Three kinds of paths are accepted: QEMU as Debian and Red Hat install it, packaged firmware and
+ * driver CDs, and devices and sockets that hold nobody's data. */
 static const char *const emulators[] = {"/usr/bin/qemu-system-", "/usr/bin/kvm",
 					"/usr/libexec/qemu-kvm"};
 static const char *const packaged[] = {"/usr/share/", "/usr/lib/ipxe/"};
@@ -69,7 +70,8 @@ bool vrms_sanitize_is_system_path(const char *path)
 		return true;
 	}
 	strcpy(there, path);
-	while (realpath(there, real) == NULL) { /* as much of it as exists */
+	/* Only the part of the path that exists can be resolved. */
+	while (realpath(there, real) == NULL) {
 		char *slash = strrchr(there, '/');
 
 		if (slash == there) {
@@ -87,7 +89,8 @@ static const char *text_of(const xmlNode *node)
 	return node != NULL && node->type == XML_TEXT_NODE ? (const char *)node->content : "";
 }
 
-/* One text in place of several pieces, so that libvirt reads what is judged here. */
+/* Joins text that comments or CDATA sections have split, so that libvirt reads the same text that
+ * is checked here. */
 static void join_text(xmlNode *node)
 {
 	if (node->children != NULL && vrms_xml_child(node, NULL) == NULL) {
@@ -110,7 +113,7 @@ static bool is_dangerous(const xmlNode *node)
 		return vrms_xml_has(node, "type", "static") ||
 		       (vrms_xml_has(node, "type", "none") && !vrms_xml_has(node, "model", "none"));
 	}
-	return node->ns != NULL; /* <qemu:commandline> and its like */
+	return node->ns != NULL; /* such as <qemu:commandline> */
 }
 
 static bool is_path(const xmlAttr *attribute)
@@ -124,11 +127,12 @@ static bool is_path(const xmlAttr *attribute)
 
 struct context {
 	const struct vrms_sanitizer *sanitizer;
-	const xmlNode *known; /* NULL: none */
+	const xmlNode *known; /* the VM's present definition, or NULL */
 	const char *const *placed;
 };
 
-/* Whether `known` says all that `node` says; libvirt adds addresses and aliases by itself. */
+/* Whether `known` has the text and every attribute and child of `node`.  Addresses and aliases are
+ * ignored, because libvirt adds them by itself. */
 static bool is_subset_of(const xmlNode *node, const xmlNode *known)
 {
 	if (strcmp(text_of(node->children), text_of(known->children)) != 0) {
@@ -168,7 +172,8 @@ static bool is_known(const struct context *context, const xmlNode *node)
 	return false;
 }
 
-/* Is its path replaced by the restore, or no path of the host at all? */
+/* Whether the element's path was chosen by the restore, or is that of the emulator, which
+ * is_dangerous() checks. */
 static bool needs_no_path_check(const struct context *context, const xmlNode *node)
 {
 	const xmlNode *target = vrms_xml_child(node, "target");
@@ -191,7 +196,7 @@ static bool is_read_only(const xmlNode *device)
 						     : vrms_xml_is_named(device->parent, "os");
 }
 
-/* Whether the device may stay, whose element `at` names this path. */
+/* Checks a path in the element `at` of a device, and returns whether the device may stay. */
 static bool accept_path(const struct context *context, const xmlNode *device, const xmlNode *at,
 			const char *path)
 {
@@ -213,7 +218,8 @@ static bool accept_path(const struct context *context, const xmlNode *device, co
 	return true;
 }
 
-/* device: a child of <devices>, <os> or <sysinfo>.  Returns whether it stays. */
+/* Checks all paths in a child of <devices>, <os> or <sysinfo>, and returns whether that child may
+ * stay. */
 static bool accept_paths(const struct context *context, const xmlNode *device)
 {
 	for (const xmlNode *at = device; at != NULL; at = vrms_xml_walk(device, at)) {
@@ -238,7 +244,7 @@ static void sanitize_children(const struct context *context, xmlNode *parent)
 			   vrms_xml_is_named(parent, "os") || vrms_xml_is_named(parent, "sysinfo");
 
 	VRMS_XML_FOR_EACH (node, parent, NULL) {
-		if (vrms_xml_is_named(node, "metadata")) { /* libvirt keeps it unread */
+		if (vrms_xml_is_named(node, "metadata")) { /* libvirt does not interpret it */
 			continue;
 		}
 		join_text(node);

@@ -18,7 +18,8 @@
 static const char prefix[] = "vrms-trial.";
 static const char lock_name[] = ".lock";
 
-enum { UNLOCKED_S_MAX = 86400 }; /* older versions made no lock */
+/* Older versions created no lock, so a folder without one is removed by its age. */
+enum { UNLOCKED_S_MAX = 86400 };
 
 static void close_stream(DIR *stream)
 {
@@ -32,11 +33,12 @@ static void empty(int folder)
 
 	for (const struct dirent *row = stream != NULL ? readdir(stream) : NULL; row != NULL;
 	     row = readdir(stream)) {
-		unlinkat(folder, row->d_name, 0); /* not "." and "..": they are folders */
+		unlinkat(folder, row->d_name,
+			 0); /* This fails for "." and "..", which are folders. */
 	}
 }
 
-/* Nobody holds its lock: whoever made it is dead. */
+/* Whether the process that created the folder is dead, which shows in nobody holding its lock. */
 static bool is_abandoned(int folder)
 {
 	int lock VRMS_CLEANUP(vrms_closep) =
@@ -44,7 +46,9 @@ static bool is_abandoned(int folder)
 	struct stat status;
 
 	if (fstat(folder, &status) < 0 || status.st_uid != geteuid()) {
-		return false; /* the place may be one where everybody can write */
+		/* The parent folder may be writable for all, so folders of other users are left
+		 * alone. */
+		return false;
 	}
 	return lock >= 0 ? flock(lock, LOCK_EX | LOCK_NB) == 0
 			 : time(NULL) - status.st_mtime > UNLOCKED_S_MAX;

@@ -1,5 +1,7 @@
-/* test_folder.h - a private folder for a trial's disks, which no dead trial leaves behind for
- * long.
+/* test_folder.h - creates and removes the private folder that holds the disks of a test restore.
+ *
+ * The disks can be large, and a test that is killed cannot remove them.  Each folder is therefore
+ * locked while it is in use, and the next test removes the folders that are no longer locked.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,16 +13,16 @@
 #include "common/error.h"
 
 struct vrms_test_folder {
-	char path[200]; /* absolute; "": none */
-	int lock;       /* held as long as the trial lives */
+	char path[200]; /* absolute; "" when there is no folder */
+	int lock;       /* held as long as the test runs */
 };
 
-/* Removes what dead trials have left in `root`, and makes a new one there.  QEMU's user can reach
- * files in it whose names it knows. */
+/* Removes the folders of dead tests from `root`, and creates a new one there.  QEMU's user cannot
+ * list it, but can reach the files in it by name. */
 VRMS_MUST_CHECK int vrms_test_folder_make(const char *root, struct vrms_test_folder *ret_folder,
 					  struct vrms_error *error);
 
-/* Removes it with all in it.  Accepts one that was not made. */
+/* Removes the folder and its files.  It accepts a folder that was never created. */
 void vrms_test_folder_remove(struct vrms_test_folder *folder);
 
 #endif
