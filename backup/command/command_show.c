@@ -305,7 +305,7 @@ int vrms_command_diff(const struct vrms_cli *cli, struct vrms_error *error)
 }
 
 struct totals {
-	uint64_t packs, pack_bytes, points, disk_bytes, stored_bytes, vms;
+	uint64_t packs, pack_bytes, points, disk_bytes, vms;
 };
 
 static int add_up(struct vrms_repository *repository, struct totals *totals,
@@ -327,7 +327,6 @@ static int add_up(struct vrms_repository *repository, struct totals *totals,
 	for (size_t i = 0; i < list.count && rc == 0; i++) {
 		totals->points++;
 		totals->disk_bytes += vrms_point_disk_bytes(&list.points[i]);
-		totals->stored_bytes += list.points[i].stored_bytes;
 		totals->vms += i == 0 || strcmp(list.points[i].vm, list.points[i - 1].vm) != 0;
 	}
 	return rc;

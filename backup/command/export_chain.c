@@ -18,15 +18,9 @@ enum { THREADS = 4 };
 struct chain {
 	const struct vrms_cli *cli;
 	struct vrms_repository *repository;
-	struct vrms_point_list list;
-	const struct vrms_point *points; /* of the list: those wanted */
+	const struct vrms_point *points; /* those wanted */
 	size_t count;
 };
-
-static void chain_done(struct chain *chain)
-{
-	vrms_point_list_done(&chain->list);
-}
 
 static bool is_wanted(const struct vrms_cli *cli, const char *disk)
 {
@@ -120,16 +114,16 @@ static int export_all(const struct chain *chain, struct vrms_error *error)
 }
 
 /* From the last full, or what is left since then, up to the point. */
-static int find_points(struct chain *chain, struct vrms_error *error)
+static int find_points(struct chain *chain, struct vrms_point_list *list, struct vrms_error *error)
 {
 	struct vrms_point last VRMS_CLEANUP(vrms_point_done) = {0};
 	int rc = vrms_point_read(chain->repository, chain->cli->arguments[0], &last, error);
 
 	if (rc == 0) {
-		rc = vrms_points_read(chain->repository, last.vm, &chain->list, error);
+		rc = vrms_points_read(chain->repository, last.vm, list, error);
 	}
-	for (size_t i = 0; i < chain->list.count && rc == 0; i++) {
-		const struct vrms_point *point = &chain->list.points[i];
+	for (size_t i = 0; i < list->count && rc == 0; i++) {
+		const struct vrms_point *point = &list->points[i];
 
 		if (point->sequence < last.full_sequence || point->sequence > last.sequence) {
 			continue;
@@ -143,12 +137,13 @@ static int find_points(struct chain *chain, struct vrms_error *error)
 int vrms_export_chain(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct chain chain VRMS_CLEANUP(chain_done) = {.cli = cli};
+	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
+	struct chain chain = {.cli = cli};
 	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "an export", &open, error);
 
 	if (rc == 0) {
 		chain.repository = open.repository;
-		rc = find_points(&chain, error);
+		rc = find_points(&chain, &list, error);
 	}
 	if (rc == 0) {
 		rc = export_all(&chain, error);

@@ -5,11 +5,13 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "backup/repository/async_call.h"
 #include "backup/repository/part_reader.h"
 #include "common/progress.h"
 
-enum { THREADS_MAX = 16, RUN_BYTES = 1 << 20, READ_BYTES_MAX = 64 << 20 };
+enum { RUN_BYTES = 1 << 20, READ_BYTES_MAX = 64 << 20 };
 
 /* Threads take level 0 nodes of the map in turn: each node is read once. */
 struct work {
@@ -210,23 +212,12 @@ static void *work_thread(void *argument)
 
 static int run_threads(struct work *work)
 {
-	unsigned int wanted = work->restore->thread_count;
-	pthread_t threads[THREADS_MAX];
-	unsigned int started = 0;
+	unsigned int wanted = MIN(work->restore->thread_count, work->restore->target->lane_max);
 
-	wanted = wanted > THREADS_MAX ? THREADS_MAX : wanted;
-	wanted =
-	    wanted > work->restore->target->lane_max ? work->restore->target->lane_max : wanted;
-	wanted = wanted == 0 ? 1 : wanted;
-	while (started < wanted &&
-	       pthread_create(&threads[started], NULL, work_thread, work) == 0) {
-		started++;
+	if (vrms_async_run_threads(MAX(wanted, 1), work_thread, work) == 0) {
+		return vrms_error_set(&work->error, -EAGAIN, "no thread could be started");
 	}
-	for (unsigned int i = 0; i < started; i++) {
-		pthread_join(threads[i], NULL);
-	}
-	return started == 0 ? vrms_error_set(&work->error, -EAGAIN, "no thread could be started")
-			    : work->rc;
+	return work->rc;
 }
 
 int vrms_restore_run(const struct vrms_restore *restore, struct vrms_error *error)

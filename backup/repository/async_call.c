@@ -114,3 +114,18 @@ void vrms_async_reset(struct vrms_async *async)
 {
 	async->rc = 0;
 }
+
+unsigned int vrms_async_run_threads(unsigned int wanted, void *(*run)(void *), void *argument)
+{
+	pthread_t threads[16];
+	unsigned int started = 0;
+
+	while (started < wanted && started < VRMS_COUNT_OF(threads) &&
+	       pthread_create(&threads[started], NULL, run, argument) == 0) {
+		started++;
+	}
+	for (unsigned int i = 0; i < started; i++) {
+		pthread_join(threads[i], NULL);
+	}
+	return started;
+}

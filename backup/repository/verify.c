@@ -8,14 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/repository/async_call.h"
 #include "backup/repository/mirrored.h"
 #include "backup/repository/verify_state.h"
 #include "backup/repository/walk.h"
 #include "common/array.h"
 #include "common/progress.h"
 #include "common/random.h"
-
-enum { THREADS_MAX = 16 };
 
 /* Packs to read, taken in turn by the threads. */
 struct work {
@@ -341,25 +340,6 @@ static int pick_packs(struct work *work, struct vrms_error *error)
 	return 0;
 }
 
-static void run_threads(struct work *work)
-{
-	unsigned int wanted = work->verify->thread_count;
-	pthread_t threads[THREADS_MAX];
-	unsigned int started = 0;
-
-	wanted = wanted > THREADS_MAX ? THREADS_MAX : wanted;
-	while (started < wanted &&
-	       pthread_create(&threads[started], NULL, work_thread, work) == 0) {
-		started++;
-	}
-	if (started == 0) {
-		work_thread(work);
-	}
-	for (unsigned int i = 0; i < started; i++) {
-		pthread_join(threads[i], NULL);
-	}
-}
-
 /* Points: does every block have a copy that is not known as damaged? */
 struct census {
 	struct work *work;
@@ -483,7 +463,9 @@ int vrms_verify_run(const struct vrms_verify *verify, struct vrms_verify_result 
 		vrms_progress_expect(vrms_index_pack(work.index, work.rows[i]).pack_bytes);
 	}
 	if (rc == 0 && work.row_count > 0) {
-		run_threads(&work);
+		if (vrms_async_run_threads(verify->thread_count, work_thread, &work) == 0) {
+			work_thread(&work);
+		}
 		vrms_progress_clear();
 		rc = work.rc;
 		if (rc < 0) {

@@ -199,7 +199,7 @@ static void repair_done(struct repair *repair)
 
 /* Any good copy's bytes. Returns 1 with them, 0 without. */
 static int read_good(struct repair *repair, struct vrms_index *index, const struct vrms_name *name,
-		     struct vrms_location *ret_location, uint32_t *ret_bytes)
+		     uint32_t *ret_bytes)
 {
 	struct vrms_copies copies VRMS_CLEANUP(vrms_copies_done) = {.rows = NULL};
 	int rc = vrms_copies_find(index, name, &copies);
@@ -211,7 +211,6 @@ static int read_good(struct repair *repair, struct vrms_index *index, const stru
 						copies.rows[i].entry.offset) &&
 		    vrms_block_reader_check(repair->reader, &copies.rows[i], repair->data,
 					    ret_bytes, NULL) == 0) {
-			*ret_location = copies.rows[i];
 			return 1;
 		}
 	}
@@ -222,10 +221,9 @@ static int heal(struct repair *repair, struct vrms_index *index, const struct vr
 		struct vrms_error *error)
 {
 	struct vrms_session *session VRMS_CLEANUP(vrms_session_closep) = NULL;
-	struct vrms_location good;
 	uint32_t generation = 0, raw_bytes;
 	enum vrms_pack_kind kind = VRMS_PACK_DATA;
-	int rc = read_good(repair, index, &damage->name, &good, &raw_bytes);
+	int rc = read_good(repair, index, &damage->name, &raw_bytes);
 
 	if (rc <= 0) {
 		repair->result.lost_blocks += rc == 0;

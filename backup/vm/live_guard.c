@@ -30,21 +30,12 @@ enum {
 	LEFT_SHARE = 20,
 };
 
-struct vrms_live_guard {
-	pid_t pid;
-	int pipe;
-};
-
-int vrms_live_guard_start(int note, struct vrms_live_guard **ret_guard, struct vrms_error *error)
+int vrms_live_guard_start(int note, struct vrms_live_guard *guard, struct vrms_error *error)
 {
-	struct vrms_live_guard *guard VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*guard));
 	const char *const argv[] = {"vrms-backup", "guard", "--", "3", NULL};
 	int ends[2];
 
 	_Static_assert(VRMS_CHILD_KEPT_FD == 3, "the argument is the note's descriptor");
-	if (guard == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	if (pipe2(ends, O_CLOEXEC) < 0) {
 		return vrms_error_errno(error, -errno, "pipe");
 	}
@@ -61,10 +52,10 @@ int vrms_live_guard_start(int note, struct vrms_live_guard **ret_guard, struct v
 	close(ends[0]);
 	if (rc < 0) {
 		close(ends[1]);
+		guard->pid = 0;
 		return vrms_error_errno(error, rc, "fork");
 	}
 	guard->pipe = ends[1];
-	*ret_guard = VRMS_TAKE(guard);
 	return 0;
 }
 
@@ -72,21 +63,21 @@ void vrms_live_guard_tell(struct vrms_live_guard *guard, enum vrms_live_guard_wo
 {
 	char byte = (char)word;
 
-	if (guard != NULL && write(guard->pipe, &byte, 1) < 0) {
+	if (guard->pid > 0 && write(guard->pipe, &byte, 1) < 0) {
 		return; /* it is dead; the next run reads the note */
 	}
 }
 
 bool vrms_live_guard_end(struct vrms_live_guard *guard, bool is_right)
 {
-	if (guard == NULL) {
+	if (guard->pid == 0) {
 		return false;
 	}
 	close(guard->pipe);
 	/* A job that the guard is just ending cannot be ended once more; it is done in a moment. */
 	int exit_code = vrms_fork_wait(guard->pid, is_right ? VRMS_FORK_NO_LIMIT : END_MS);
 
-	free(guard);
+	guard->pid = 0;
 	return exit_code == VRMS_LIVE_GUARD_GAVE_UP;
 }
 

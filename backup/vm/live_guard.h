@@ -11,14 +11,18 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "common/error.h"
 
-struct vrms_live_guard;
+struct vrms_live_guard {
+	pid_t pid; /* 0: it was not started */
+	int pipe;
+};
 
 /* Starts it, as a run of our own program.  note: the job's, locked and written; the guard reads it
  * and holds the lock, too. */
-VRMS_MUST_CHECK int vrms_live_guard_start(int note, struct vrms_live_guard **ret_guard,
+VRMS_MUST_CHECK int vrms_live_guard_start(int note, struct vrms_live_guard *guard,
 					  struct vrms_error *error);
 
 enum { VRMS_FREEZE_WAIT_S = 10 }; /* for the agent's answer */
@@ -35,7 +39,7 @@ void vrms_live_guard_tell(struct vrms_live_guard *guard, enum vrms_live_guard_wo
 
 /* The backup has ended.  is_right: all was told; otherwise the guard puts right what it can, and
  * is waited for ten seconds.  Returns whether it gave the backup up for want of scratch space.
- * Accepts NULL. */
+ * Accepts a guard that was not started. */
 bool vrms_live_guard_end(struct vrms_live_guard *guard, bool is_right);
 
 /* What the guard's process runs; standard input is the pipe, its argument the note's descriptor. */

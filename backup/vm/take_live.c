@@ -52,7 +52,7 @@ struct run {
 	char socket[108];
 	int note_fd;               /* holds the lock on the VM's note */
 	struct vrms_job_note note; /* texts are borrowed */
-	struct vrms_live_guard *guard;
+	struct vrms_live_guard guard;
 	bool has_begun;
 };
 
@@ -330,13 +330,13 @@ static int freeze(struct run *run, struct vrms_error *why)
 		return rc;
 	}
 	wake_scratch(run);
-	vrms_live_guard_tell(run->guard, VRMS_GUARD_ASKING);
+	vrms_live_guard_tell(&run->guard, VRMS_GUARD_ASKING);
 	frozen = vrms_live_freeze(run->request->live, VRMS_FREEZE_WAIT_S, why);
 	/* The agent has just answered: when it fails now, it may have frozen and died, or be late.
 	 */
-	vrms_live_guard_tell(run->guard, frozen > 0   ? VRMS_GUARD_FROZEN
-					 : frozen < 0 ? VRMS_GUARD_UNHEARD
-						      : VRMS_GUARD_THAWED);
+	vrms_live_guard_tell(&run->guard, frozen > 0   ? VRMS_GUARD_FROZEN
+					  : frozen < 0 ? VRMS_GUARD_UNHEARD
+						       : VRMS_GUARD_THAWED);
 	return frozen;
 }
 
@@ -360,13 +360,13 @@ static int begin(struct run *run, struct vrms_error *error)
 	if (frozen > 0) {
 		/* 0: the guard was faster, and the job did not begin in time. */
 		thawed = vrms_live_thaw(live, &why);
-		vrms_live_guard_tell(run->guard,
+		vrms_live_guard_tell(&run->guard,
 				     thawed >= 0 ? VRMS_GUARD_THAWED : VRMS_GUARD_UNHEARD);
 	}
 	run->has_begun = rc == 0;
 	if (rc == 0) {
 		run->note.has_begun = true;
-		vrms_live_guard_tell(run->guard, VRMS_GUARD_BEGUN);
+		vrms_live_guard_tell(&run->guard, VRMS_GUARD_BEGUN);
 		rc = vrms_job_note_write(run->note_fd, &run->note, error);
 	}
 	run->consistency = frozen > 0 && thawed > 0 ? vrms_live_freeze_kind(live) : "crash";
@@ -496,12 +496,12 @@ static int end(struct run *run, int rc, const struct vrms_point *point, struct v
 	}
 	if (end_rc == 0 && run->socket[0] != '\0') {
 		vrms_cleanup_job_files(&run->note);
-		vrms_live_guard_tell(run->guard, VRMS_GUARD_ENDED);
+		vrms_live_guard_tell(&run->guard, VRMS_GUARD_ENDED);
 	}
 	if (run->folder[0] != '\0') {
 		rmdir(run->folder);
 	}
-	return vrms_live_guard_end(run->guard, end_rc == 0) && rc < 0
+	return vrms_live_guard_end(&run->guard, end_rc == 0) && rc < 0
 		   ? explain(run, rc, true, error)
 		   : rc;
 }
