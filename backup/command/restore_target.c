@@ -181,10 +181,8 @@ int vrms_restore_open(const struct vrms_restore_request *request,
 		      struct vrms_target *ret_target, struct vrms_error *error)
 {
 	const char *format = vrms_restore_format(request, part);
-	bool is_overwriting =
-	    /* A volume always exists at this point, because the restore may just have created it.
-	     */
-	    request->cli->overwrite || vrms_lv_is(path);
+	/* A volume always exists by now, because the restore may just have created it. */
+	bool is_overwriting = request->cli->overwrite || vrms_lv_is(path);
 
 	if (vrms_image_is_uri(path)) {
 		return open_network(request, part, path, ret_target, error);

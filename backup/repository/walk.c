@@ -132,7 +132,7 @@ static int read_names(struct descent *descent, const struct vrms_walk_step *step
 static int descend(struct descent *descent, const struct vrms_name *name, unsigned int level)
 {
 	struct vrms_name names[VRMS_TREE_FAN];
-	struct vrms_walk_step step = {*name, descent->generation, VRMS_PACK_NODES};
+	struct vrms_walk_step step = {*name, descent->generation};
 	struct met met = {*name, descent->generation};
 	bool is_lost;
 	int rc;
@@ -150,7 +150,7 @@ static int descend(struct descent *descent, const struct vrms_name *name, unsign
 	}
 	rc = descent->calls->seen(descent->calls->context, &step);
 	for (size_t i = 0; i < VRMS_TREE_FAN && rc == 0; i++) {
-		struct vrms_walk_step block = {names[i], descent->generation, VRMS_PACK_DATA};
+		struct vrms_walk_step block = {names[i], descent->generation};
 
 		if (level > 0) {
 			rc = descend(descent, &names[i], level - 1);

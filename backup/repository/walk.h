@@ -18,7 +18,6 @@ VRMS_DEFINE_CLEANUP(struct vrms_walk *, vrms_walk_free);
 struct vrms_walk_step {
 	struct vrms_name name;
 	uint32_t generation;
-	enum vrms_pack_kind kind;
 };
 
 /* Calls `seen` for each node and block of the point that is not zero.
