@@ -92,12 +92,22 @@ case_fenced() {
 
 waits() { in_node node1 cibadmin -Q -o status | grep 'name="vrms-storage" value="waiting"'; }
 is_back() { ! in_node node1 cibadmin -Q -o status | grep 'name="standby"\|name="vrms-storage"'; }
+# The key leaves the first LUN early in a fence.  The fence device switches the power off after the
+# last LUN, in the background, and would hit a node3 that has been switched on meanwhile.
+fence_is_over() {
+	local node
+	in_node node1 cibadmin --query --xpath "//node_state[@uname='node3'][@expected='down']" || return
+	for node in node1 node2; do
+		in_node "$node" sh -c '! pgrep -f "[f]ence_vrms_lab -o off"' || return
+	done
+}
 case_boot_without_storage() {
 	local host before
 	lab bmc node3 alive
 	lab power off node3
 	lab heal
 	wait_until 90 "node3 is fenced" key_is node3 OFF
+	wait_until 90 "its fence is over" fence_is_over
 	lab power on node3
 	lab unplug node3 san
 	wait_until 90 "node3 waits in standby" waits
