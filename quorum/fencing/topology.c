@@ -14,8 +14,6 @@
 #include "quorum/core/race.h"
 
 enum {
-	TIMEOUT_MS = 60000, /* Pacemaker's default */
-	GRACE_MS = 2000,    /* the second opinion's */
 	ORDER_SPARE_MS = 5000,
 	TIMEOUT_SPARE_MS = 10000,
 	WAIT_MS_MIN = 1000,
@@ -225,15 +223,11 @@ int64_t vrms_topology_delay_ms(const struct vrms_cib *cib, int device)
 	return longest_ms;
 }
 
-int64_t vrms_topology_timeout_ms(const struct vrms_cib *cib, int device, const char *name)
+static int64_t off_ms(const struct vrms_cib *cib, int device)
 {
-	return param_ms(cib, device, name,
-			vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"), TIMEOUT_MS));
-}
-
-int64_t vrms_topology_grace_ms(const struct vrms_cib *cib, int device)
-{
-	return param_ms(cib, device, "grace", GRACE_MS);
+	return param_ms(cib, device, "pcmk_off_timeout",
+			vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"),
+					 VRMS_TOPOLOGY_TIMEOUT_MS));
 }
 
 static int64_t level_ms(const struct vrms_cib *cib, const struct vrms_topology_level *level)
@@ -241,8 +235,8 @@ static int64_t level_ms(const struct vrms_cib *cib, const struct vrms_topology_l
 	int64_t sum_ms = 0;
 
 	for (int i = level->asks_first ? 1 : 0; i < level->device_count; i++) {
-		sum_ms += vrms_topology_timeout_ms(cib, level->devices[i], "pcmk_off_timeout") +
-			  vrms_topology_delay_ms(cib, level->devices[i]);
+		sum_ms +=
+		    off_ms(cib, level->devices[i]) + vrms_topology_delay_ms(cib, level->devices[i]);
 	}
 	return sum_ms;
 }
@@ -264,10 +258,9 @@ struct vrms_topology_times vrms_topology_times(const struct vrms_cib *cib)
 
 			sum_ms += level_ms(cib, &levels[i]);
 			if (levels[i].asks_first) {
-				grace_ms = MAX(grace_ms, vrms_topology_grace_ms(cib, first));
-				timeout_ms =
-				    MIN(timeout_ms,
-					vrms_topology_timeout_ms(cib, first, "pcmk_off_timeout"));
+				grace_ms = MAX(grace_ms, param_ms(cib, first, "grace",
+								  VRMS_TOPOLOGY_GRACE_MS));
+				timeout_ms = MIN(timeout_ms, off_ms(cib, first));
 			}
 		}
 		order_ms = MAX(order_ms, sum_ms);

@@ -52,11 +52,8 @@ bool vrms_topology_next_level(const struct vrms_cib *cib, const char *node, cons
 /* A duration of the CIB, 24 days at most; fallback_ms for NULL and what is none. */
 int64_t vrms_topology_ms(const char *text, int64_t fallback_ms);
 
-/* Returns a time-out of the device, such as "pcmk_off_timeout", or else stonith-timeout. */
-int64_t vrms_topology_timeout_ms(const struct vrms_cib *cib, int device, const char *name);
-
-/* Returns the grace period of a device of the type fence_vrms_verdict. */
-int64_t vrms_topology_grace_ms(const struct vrms_cib *cib, int device);
+/* These are the defaults of stonith-timeout and of the grace period of fence_vrms_verdict. */
+enum { VRMS_TOPOLOGY_TIMEOUT_MS = 60000, VRMS_TOPOLOGY_GRACE_MS = 2000 };
 
 /* The longest wait that pcmk_delay_base and pcmk_delay_max put before a device. */
 int64_t vrms_topology_delay_ms(const struct vrms_cib *cib, int device);

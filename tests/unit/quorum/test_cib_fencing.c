@@ -132,6 +132,58 @@ START_TEST(policy_and_time_out_count)
 }
 END_TEST
 
+#define ON_KVM2 \
+	"<rule id='r'><expression id='e' attribute='#uname' operation='eq' value='kvm2'/></rule>"
+#define SET(id, content) \
+	"<instance_attributes id='" id "' score='1'>" content "</instance_attributes>"
+#define DEVICE(sets) \
+	"<primitive id='v' class='stonith' type='fence_vrms_verdict'>" sets "</primitive>" POWER
+#define OTHER(sets) \
+	"<primitive id='other' class='stonith' type='fence_ipmilan'>" sets "</primitive>"
+#define USUAL "<instance_attributes id='usual'>" PAIR("grace", "9s") "</instance_attributes>"
+#define TEMPLATE(sets)                                                     \
+	"<template id='t' class='stonith' type='fence_vrms_verdict'>" sets \
+	"</template><primitive id='v' template='t'>" USUAL "</primitive>" POWER
+
+static const char one_level[] = "<fencing-level target='kvm1' index='1' devices='v,power'/>";
+
+START_TEST(a_parameter_for_another_host_counts)
+{
+	static const char shorter[] =
+	    DEVICE(SET("s", ON_KVM2 PAIR("grace", "1s") PAIR("pcmk_reboot_timeout", "5s")) USUAL);
+	static const char longer[] = DEVICE(SET("s", ON_KVM2 PAIR("grace", "20s")) USUAL);
+	static const char referred[] = DEVICE(USUAL "<instance_attributes id-ref='s'/>")
+	    OTHER(SET("s", ON_KVM2 PAIR("grace", "1s")));
+	static const char inherited[] = TEMPLATE(SET("s", ON_KVM2 PAIR("grace", "1s")));
+	static const char overridden[] =
+	    TEMPLATE("<instance_attributes id='s'>" PAIR("grace", "1s") "</instance_attributes>");
+
+	ck_assert_int_eq(read_levels(shorter, one_level).grace_ms, 1000);
+	ck_assert_int_eq(read_levels(shorter, one_level).timeout_ms, 5000);
+	ck_assert_int_eq(read_levels(longer, one_level).grace_ms, 9000);
+	ck_assert_int_eq(read_levels(referred, one_level).grace_ms, 1000);
+	ck_assert_int_eq(read_levels(inherited, one_level).grace_ms, 1000);
+	ck_assert_int_eq(read_levels(overridden, one_level).grace_ms, 9000);
+}
+END_TEST
+
+#define LATER_SET                                                            \
+	"</cluster_property_set><cluster_property_set id='later' score='1'>" \
+	"<rule id='r'><date_expression id='d' operation='gt' start='2999-01-01'/></rule>"
+
+START_TEST(a_property_for_a_later_date_counts)
+{
+	static const char properties[] =
+	    PAIR("no-quorum-policy", "freeze") LATER_SET PAIR("no-quorum-policy", "stop")
+		PAIR("stonith-enabled", "false") PAIR("stonith-timeout", "5s");
+	struct vrms_preconditions_cluster got =
+	    read_root(cib_of(properties, DEVICE(USUAL), one_level));
+
+	ck_assert(!got.freezes && !got.asks_first);
+	ck_assert_int_eq(got.timeout_ms, 5000);
+}
+END_TEST
+
 #define VM(operation)                                      \
 	"<primitive id='vm1' class='ocf' provider='vrms' " \
 	"type='VirtualMachine'><operations>" operation "</operations></primitive>"
@@ -159,4 +211,5 @@ END_TEST
 UNIT_MAIN("quorum_cib_fencing", a_first_device_that_is_no_resource_would_fence_without_asking,
 	  a_level_behind_nine_others_counts, patience_is_what_each_level_begins_with,
 	  levels_are_found_by_pattern_and_attribute, policy_and_time_out_count,
+	  a_parameter_for_another_host_counts, a_property_for_a_later_date_counts,
 	  the_monitor_says_what_a_failure_means)
