@@ -28,8 +28,8 @@ struct vrms_sim_result {
 	double vm_lost_s;
 };
 
-/* Runs it.  The scenario must be complete.  or what the scheduler has said; the result is
- * empty then. */
+/* Runs the scenario, which must be complete.  Returns 0, or the negative errno of the planner or of
+ * the scheduler.  The result is empty after an error. */
 VRMS_MUST_CHECK int vrms_sim_run(const struct vrms_sim_scenario *scenario,
 				 const struct vrms_sim_options *options,
 				 struct vrms_sim_result *ret_result, struct vrms_error *error);
