@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/vm/cluster_config.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "common/xml.h"
@@ -182,15 +181,6 @@ const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const cha
 	int host = found < 0 ? VRMS_CIB_NONE : vrms_cib_host(cluster->cib, found);
 
 	return host < 0 ? NULL : vrms_cib_node(cluster->cib, host)->name;
-}
-
-const char *vrms_cluster_managed(const struct vrms_cluster *cluster, const char *resource)
-{
-	int found = vrms_cib_find_resource(cluster->cib, resource);
-
-	return found < 0
-		   ? NULL
-		   : vrms_cluster_own_managed(vrms_cib_resource(cluster->cib, found)->element);
 }
 
 /* ---- telling Pacemaker */

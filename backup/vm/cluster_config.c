@@ -19,11 +19,20 @@ enum { TRIES = 20 };
 static const char *const constraints[] = {"rsc_location", "rsc_colocation", "rsc_order",
 					  "rsc_ticket"};
 
-const char *vrms_cluster_own_managed(const xmlNode *primitive)
+/* Returns the is-managed that is set in the primitive itself, or NULL. */
+static const char *own_managed(const xmlNode *primitive)
 {
 	return vrms_xml_get(vrms_cib_edit_find_pair((xmlNode *)primitive, "meta_attributes",
 						    "is-managed"),
 			    "value");
+}
+
+const char *vrms_cluster_managed(const struct vrms_cluster *cluster, const char *resource)
+{
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+	int found = vrms_cib_find_resource(cib, resource);
+
+	return found < 0 ? NULL : own_managed(vrms_cib_resource(cib, found)->element);
 }
 
 /* ---- The resources that a constraint names */
@@ -356,7 +365,7 @@ int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_te
 	if (rc < 0) {
 		return rc;
 	}
-	*ret_sets_managed = vrms_cluster_own_managed(merging.primitive) != NULL;
+	*ret_sets_managed = own_managed(merging.primitive) != NULL;
 	return 0;
 }
 

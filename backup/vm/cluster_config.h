@@ -12,9 +12,6 @@
 
 #include "pacemaker/cib.h"
 
-/* Returns the is-managed that is set in the primitive itself, or NULL. */
-const char *vrms_cluster_own_managed(const xmlNode *primitive);
-
 /* Merges a saved configuration into the text of a CIB, by the rules of vrms_cluster_put_config().
  * The caller frees *ret_text, which is NULL when the CIB needs no change. */
 VRMS_MUST_CHECK int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_text,
