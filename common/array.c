@@ -20,10 +20,11 @@ int vrms_array_reserve(void *array_pointer, size_t count, size_t size)
 	if (malloc_usable_size(array) >= capacity * size) {
 		return 0;
 	}
-	array = realloc(array, capacity * size);
-	if (array == NULL) {
+	void *larger = realloc(array, capacity * size);
+
+	if (larger == NULL) {
 		return -ENOMEM;
 	}
-	memcpy(array_pointer, &array, sizeof(array));
+	memcpy(array_pointer, &larger, sizeof(larger));
 	return 0;
 }

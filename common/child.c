@@ -14,6 +14,7 @@
 
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/array.h"
 
 enum {
 	CAPTURE_BYTES_MAX = 4 * 1024 * 1024,
@@ -288,12 +289,10 @@ static int take_output(struct stream *stream, size_t bytes_max)
 	}
 	size_t room = bytes_max - stream->size;
 	size_t keep = (size_t)got < room ? (size_t)got : room;
-	char *larger = realloc(stream->text, stream->size + keep + 1);
-	if (larger == NULL) {
+	if (VRMS_TRY_RESERVE(stream->text, stream->size + keep + 1) < 0) {
 		return -ENOMEM;
 	}
-	memcpy(larger + stream->size, block, keep);
-	stream->text = larger;
+	memcpy(stream->text + stream->size, block, keep);
 	stream->size += keep;
 	stream->text[stream->size] = '\0';
 	return 0;

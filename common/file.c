@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/array.h"
+
 void vrms_closep(int *fd)
 {
 	if (*fd >= 0) {
@@ -18,35 +20,20 @@ void vrms_closep(int *fd)
 	}
 }
 
-/* Makes *buffer hold at least `needed` bytes, by doubling. */
-static int grow(char **buffer, size_t *capacity, size_t needed)
-{
-	size_t larger = *capacity;
-
-	while (larger < needed) {
-		larger = larger == 0 ? 4096 : larger * 2;
-	}
-	if (larger > *capacity) {
-		char *moved = realloc(*buffer, larger);
-		if (moved == NULL) {
-			return -ENOMEM;
-		}
-		*buffer = moved;
-		*capacity = larger;
-	}
-	return 0;
-}
-
 /* Reads to the end; the size that fstat() reports is not asked, /proc says 0. */
 static int read_all(int fd, size_t size_max, char **ret_text, size_t *ret_size)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t capacity = 0;
 	size_t size = 0;
 
 	for (;;) {
-		/* Always room for one more byte and the NUL. */
-		int rc = grow(&text, &capacity, size + 2);
+		/* The reads get longer with the file.  One byte stays free for the NUL. */
+		size_t capacity = 4096;
+
+		while (capacity < size + 2) {
+			capacity *= 2;
+		}
+		int rc = VRMS_TRY_RESERVE(text, capacity);
 		if (rc < 0) {
 			return rc;
 		}
