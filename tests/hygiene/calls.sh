@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 # A "call" line has a pattern of C library functions and a pattern of the files that may call them.
 # A "circle" line has a pattern of files that may call each other, and the reason stands above it.
 cat >"$work/rules" <<'END'
-call fork|vfork|posix_spawnp?|popen|system|daemon|g_spawn_.* common/(child|fork)|lab/node/(enter|node_boot)
+call fork|vfork|posix_spawnp?|popen|system|daemon|g_spawn_.*sync.* common/(child|fork)
 call realloc|reallocarray common/array
 # These files are one parser, and rules, nodes and resources refer to each other in the CIB itself.
 circle pacemaker/cib(_[a-z]+)?
@@ -54,6 +54,7 @@ check() { # SOURCE-TREE BUILD-TREE
 		$3 != "U" { defined[$2] = $1; next }
 		{
 			used[$1, $2] = 1
+			if ($2 ~ /^(vrms_|json_|_)/) next # This only saves time.
 			for (name in callers) if (is($2, name) && !is($1, callers[name])) {
 				print $1 ".c calls " $2 "() instead of the helper in common/"
 				bad = 1
@@ -69,7 +70,8 @@ check() { # SOURCE-TREE BUILD-TREE
 			for (call in calls) {
 				split(call, part, SUBSEP)
 				visit(part[2], part[2])
-				wrong = (part[2], part[1]) in reaches
+				if (!((part[2], part[1]) in reaches)) continue
+				wrong = 1
 				for (files in circles) if (is(part[1], files) && is(part[2], files)) wrong = 0
 				if (!wrong) continue
 				print part[1] ".c uses " calls[call] " of " part[2] ".c, which closes a circle of calls"

@@ -17,8 +17,8 @@ trim() {
 }
 
 cflags="-D_GNU_SOURCE -std=gnu11 -O0 -w ${SANITIZE_CFLAGS:-} -I. -I$srcdir $(pkg-config --cflags libxml-2.0)"
-libs="quorum/libvrms-quorum-core.a pacemaker/libvrms-pacemaker.a common/libvrms-system.a common/libvrms-base.a
-	$(pkg-config --libs check libqb libxml-2.0) -lm"
+libs="quorum/libvrms-quorum-api.a quorum/libvrms-quorum-core.a pacemaker/libvrms-pacemaker.a
+	common/libvrms-system.a common/libvrms-base.a $(pkg-config --libs check libqb libxml-2.0) -lm"
 
 # Most of the time goes into linking, which gold does in a third of it.
 ! command -v ld.gold >/dev/null || libs="-fuse-ld=gold $libs"
