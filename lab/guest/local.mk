@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 # Pure: what logs and disks say.
-noinst_LIBRARIES += lab/libvrms-story.a
-lab_libvrms_story_a_SOURCES = \
+noinst_LIBRARIES += lab/libvrms-timeline.a
+lab_libvrms_timeline_a_SOURCES = \
 	lab/chaos/chaos_round.c lab/chaos/chaos_round.h \
 	lab/chaos/chaos_rules.c lab/chaos/chaos_rules.h \
 	lab/demo/figures.c lab/demo/figures.h \
 	lab/guest/guest.h lab/guest/guest_record.c \
 	lab/demo/timeline.c lab/demo/timeline.h
-PURE_ARCHIVES += lab/libvrms-story.a
+PURE_ARCHIVES += lab/libvrms-timeline.a
 
 noinst_LIBRARIES += lab/libvrms-vms.a
 lab_libvrms_vms_a_SOURCES = \
@@ -36,4 +36,4 @@ EXTRA_DIST += lab/chaos/chaos.sh lab/node/mapper.sh lab/guest/init lab/guest/bui
 lab/guest/libvrms_vms_a-files.$(OBJEXT) lab/guest/files.$(OBJEXT): \
 	lab/chaos/chaos.sh lab/node/mapper.sh lab/guest/init lab/guest/build-linux.sh
 
-LAB_VM_LIBS = lab/libvrms-vms.a lab/libvrms-story.a
+LAB_VM_LIBS = lab/libvrms-vms.a lab/libvrms-timeline.a
