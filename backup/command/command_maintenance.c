@@ -133,7 +133,7 @@ static void print_reasons(const struct vrms_point *point, uint32_t reasons)
 
 	printf("%-6s %s@%" PRIu64 "  %s ", reasons != 0 || point->is_kept ? "keep" : "remove",
 	       point->vm, point->sequence, vrms_time_print(point->time_s, time));
-	for (enum vrms_refresh_plan rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
+	for (enum vrms_keep rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
 		if ((reasons & 1U << rule) != 0) {
 			printf(" %s", vrms_keep_name(rule));
 		}
@@ -152,7 +152,7 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 	if (policies != NULL) {
 		return policy != NULL ? vrms_policy_retention(policy) : retention;
 	}
-	for (enum vrms_refresh_plan rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
+	for (enum vrms_keep rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
 		retention.keep[rule] = (uint32_t)cli->keep[rule];
 	}
 	return retention;

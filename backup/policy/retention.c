@@ -8,13 +8,13 @@ static const char *const names[VRMS_KEEP_COUNT] = {
     [VRMS_KEEP_WEEKLY] = "weekly", [VRMS_KEEP_MONTHLY] = "monthly", [VRMS_KEEP_YEARLY] = "yearly",
 };
 
-const char *vrms_keep_name(enum vrms_refresh_plan rule)
+const char *vrms_keep_name(enum vrms_keep rule)
 {
 	return names[rule];
 }
 
 /* A number that is the same for all times of one period. */
-static int64_t period_of(enum vrms_refresh_plan rule, int64_t local_s)
+static int64_t period_of(enum vrms_keep rule, int64_t local_s)
 {
 	int64_t days = vrms_civil_divide(local_s, VRMS_DAY_S);
 	struct vrms_civil_day day;
@@ -34,7 +34,7 @@ static int64_t period_of(enum vrms_refresh_plan rule, int64_t local_s)
 }
 
 /* In which of the rule's periods a point was fetched; the same for all that were taken here. */
-static int64_t batch_of(enum vrms_refresh_plan rule, const struct vrms_zone *zone,
+static int64_t batch_of(enum vrms_keep rule, const struct vrms_zone *zone,
 			const struct vrms_retention_point *point)
 {
 	if (point->fetched_s == 0) {
@@ -44,9 +44,8 @@ static int64_t batch_of(enum vrms_refresh_plan rule, const struct vrms_zone *zon
 				      : period_of(rule, vrms_zone_local(zone, point->fetched_s));
 }
 
-static void apply_to_batch(enum vrms_refresh_plan rule, uint32_t limit,
-			   const struct vrms_zone *zone, struct vrms_retention_point *points,
-			   size_t count, int64_t batch)
+static void apply_to_batch(enum vrms_keep rule, uint32_t limit, const struct vrms_zone *zone,
+			   struct vrms_retention_point *points, size_t count, int64_t batch)
 {
 	int64_t last_period = 0;
 	uint32_t kept = 0;
@@ -67,7 +66,7 @@ static void apply_to_batch(enum vrms_refresh_plan rule, uint32_t limit,
 }
 
 /* The newest batch before this one; INT64_MIN: none. */
-static int64_t next_batch(enum vrms_refresh_plan rule, const struct vrms_zone *zone,
+static int64_t next_batch(enum vrms_keep rule, const struct vrms_zone *zone,
 			  const struct vrms_retention_point *points, size_t count, int64_t before)
 {
 	int64_t newest = INT64_MIN;
@@ -80,7 +79,7 @@ static int64_t next_batch(enum vrms_refresh_plan rule, const struct vrms_zone *z
 	return newest;
 }
 
-static void apply_rule(enum vrms_refresh_plan rule, uint32_t limit, const struct vrms_zone *zone,
+static void apply_rule(enum vrms_keep rule, uint32_t limit, const struct vrms_zone *zone,
 		       struct vrms_retention_point *points, size_t count)
 {
 	int64_t batch = INT64_MAX;
@@ -103,7 +102,7 @@ void vrms_retention_apply(const struct vrms_retention *retention, const struct v
 	for (size_t i = 0; i < count; i++) {
 		points[i].reasons = 0;
 	}
-	for (enum vrms_refresh_plan rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
+	for (enum vrms_keep rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
 		have_rule |= retention->keep[rule] > 0;
 		apply_rule(rule, retention->keep[rule], zone, points, count);
 	}

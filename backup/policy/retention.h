@@ -14,7 +14,7 @@
 
 #include "backup/policy/zone.h"
 
-enum vrms_refresh_plan {
+enum vrms_keep {
 	VRMS_KEEP_LAST,
 	VRMS_KEEP_HOURLY,
 	VRMS_KEEP_DAILY,
@@ -35,7 +35,7 @@ struct vrms_retention_point {
 	uint32_t reasons;  /* out: bit i is set when rule i keeps it; 0: goes */
 };
 
-const char *vrms_keep_name(enum vrms_refresh_plan rule); /* "last", "hourly", ... */
+const char *vrms_keep_name(enum vrms_keep rule); /* "last", "hourly", ... */
 
 /* Sets the reasons of every point.  A period is kept by its newest point.  With no rule at all
  * everything is kept as VRMS_KEEP_LAST; the newest point is always kept.

@@ -16,7 +16,7 @@ enum {
 
 /* A run of "vrms answer", and the request that it answers. */
 struct child {
-	struct vrms_job job;
+	struct vrms_child_job job;
 	struct vrms_gather *core;
 	struct vrms_gather_ticket ticket;
 };
@@ -88,7 +88,7 @@ static int send_to_group(void *context, const char *message, struct vrms_error *
 	return vrms_gather_group_send(&daemon->gather->group, message, error);
 }
 
-static void on_answered(struct vrms_job *job, int status, char *output)
+static void on_answered(struct vrms_child_job *job, int status, char *output)
 {
 	const struct child *child = job->context;
 	json_auto_t *body = json_loads(output, 0, NULL);
@@ -109,13 +109,13 @@ static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_requ
 		       struct vrms_gather_ticket ticket, struct vrms_error *error)
 {
 	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request->arguments, JSON_COMPACT);
-	const struct vrms_job_spec spec = {"vrms answer",
-					   {VRMS_BINDIR "/vrms", "answer"},
-					   .input = input,
-					   .limit_ms = request->timeout_ms,
-					   .streams = VRMS_JOB_STDOUT,
-					   .output_max = OUTPUT_BYTES_MAX,
-					   .done = on_answered};
+	const struct vrms_child_job_spec spec = {"vrms answer",
+						 {VRMS_BINDIR "/vrms", "answer"},
+						 .input = input,
+						 .limit_ms = request->timeout_ms,
+						 .streams = VRMS_CHILD_JOB_STDOUT,
+						 .output_max = OUTPUT_BYTES_MAX,
+						 .done = on_answered};
 	size_t first = request->is_from_root ? 0 : CHILDREN_MAX - CHILDREN_OF_OTHERS_MAX;
 
 	for (size_t i = first; i < CHILDREN_MAX; i++) {
@@ -126,8 +126,8 @@ static int start_child(struct vrms_daemon *daemon, const struct vrms_gather_requ
 			child->job.context = child;
 			child->core = daemon->gather->core;
 			child->ticket = ticket;
-			return vrms_job_start(&child->job, &spec, request->name, vrms_now_ms(),
-					      error);
+			return vrms_child_job_start(&child->job, &spec, request->name,
+						    vrms_now_ms(), error);
 		}
 	}
 	return vrms_error_set(error, -EBUSY, "the host's vrmsd is busy with too many questions");
@@ -188,7 +188,7 @@ void vrms_daemon_gather_tick(struct vrms_daemon *daemon)
 	}
 	vrms_gather_tick(daemon->gather->core, now_ms);
 	for (size_t i = 0; i < CHILDREN_MAX; i++) {
-		vrms_job_tick(&daemon->gather->children[i].job, now_ms);
+		vrms_child_job_tick(&daemon->gather->children[i].job, now_ms);
 	}
 }
 
@@ -198,7 +198,7 @@ void vrms_daemon_gather_stop(struct vrms_daemon *daemon)
 		return;
 	}
 	for (size_t i = 0; i < CHILDREN_MAX; i++) {
-		vrms_job_stop(&daemon->gather->children[i].job, 0);
+		vrms_child_job_stop(&daemon->gather->children[i].job, 0);
 	}
 	vrms_gather_group_close(&daemon->gather->group);
 	vrms_gather_free(daemon->gather->core);

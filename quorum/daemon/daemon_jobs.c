@@ -38,7 +38,7 @@ static bool is_tidy_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle
 	return (*ret_argument != NULL || vrms_daemon_is_first_of_group(daemon)) && vrms_vg_is_any();
 }
 
-static void on_tidied(struct vrms_job *job, int status, char *output)
+static void on_tidied(struct vrms_child_job *job, int status, char *output)
 {
 	(void)job;
 	(void)output;
@@ -136,7 +136,7 @@ static bool is_compare_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_i
 	return true;
 }
 
-static void on_compared(struct vrms_job *job, int status, char *warning)
+static void on_compared(struct vrms_child_job *job, int status, char *warning)
 {
 	int64_t now_ms = vrms_now_ms();
 
@@ -161,7 +161,7 @@ static void on_compared(struct vrms_job *job, int status, char *warning)
 enum { TIDY, CHECKUP, COMPARE, JOB_COUNT };
 
 static const struct {
-	struct vrms_job_spec spec;
+	struct vrms_child_job_spec spec;
 	/* Is called at each tick.  It may return true only if is_idle, and the job then starts. */
 	bool (*is_due)(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
 		       const char **ret_argument);
@@ -188,14 +188,14 @@ static const struct {
 		  {VRMS_BINDIR "/vrms", "compare-definitions"},
 		  .limit_ms = 15 * MINUTE_MS,
 		  .resets_nice = true,
-		  .streams = VRMS_JOB_FD_3,
+		  .streams = VRMS_CHILD_JOB_FD_3,
 		  .output_max = WARNING_BYTES - 1,
 		  .done = on_compared},
 		 is_compare_due,
 		 "definitions of VMs are not spread: "},
 };
 
-static struct vrms_job jobs[JOB_COUNT];
+static struct vrms_child_job jobs[JOB_COUNT];
 
 bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
 {
@@ -206,9 +206,9 @@ bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
 
 		jobs[i].loop = daemon->loop;
 		jobs[i].context = daemon;
-		vrms_job_tick(&jobs[i], now_ms);
+		vrms_child_job_tick(&jobs[i], now_ms);
 		if (rows[i].is_due(daemon, now_ms, jobs[i].pid == 0, &argument) &&
-		    vrms_job_start(&jobs[i], &rows[i].spec, argument, now_ms, &error) < 0) {
+		    vrms_child_job_start(&jobs[i], &rows[i].spec, argument, now_ms, &error) < 0) {
 			vrms_log(LOG_WARNING, "%s%s", rows[i].failure, error.text);
 			compare.is_ready = compare.is_ready || i == COMPARE;
 		}
@@ -225,6 +225,6 @@ bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
 /* "vrms storage tidy" is left running, so that new settings of vrmsd do not interrupt a wipe. */
 void vrms_daemon_jobs_stop(void)
 {
-	vrms_job_stop(&jobs[CHECKUP], 0);
-	vrms_job_stop(&jobs[COMPARE], 0);
+	vrms_child_job_stop(&jobs[CHECKUP], 0);
+	vrms_child_job_stop(&jobs[COMPARE], 0);
 }

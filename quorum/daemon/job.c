@@ -22,7 +22,7 @@ enum {
 	SPARE_BYTES = 4 * 1024 * 1024,
 };
 
-static void release(struct vrms_job *job)
+static void release(struct vrms_child_job *job)
 {
 	if (job->pidfd >= 0) {
 		(void)qb_loop_poll_del(job->loop, job->pidfd);
@@ -34,7 +34,7 @@ static void release(struct vrms_job *job)
 
 /* A child that sleeps in the kernel outlives SIGKILL.  It keeps the job busy until it has ended, so
  * that such children do not pile up. */
-static void reap(struct vrms_job *job)
+static void reap(struct vrms_child_job *job)
 {
 	siginfo_t info = {0};
 	int status = 0;
@@ -72,13 +72,13 @@ static int32_t on_end(int32_t fd, int32_t revents, void *job)
 /* The output goes into a file in memory, so the child never waits for vrmsd to read it.  That
  * memory counts against the limit of vrmsd's unit, so the file has a fixed size, and writes beyond
  * it fail.  The part that was not written takes no memory and reads as NUL bytes. */
-static int spawn(struct vrms_job *job, const char *argument)
+static int spawn(struct vrms_child_job *job, const char *argument)
 {
-	const struct vrms_job_spec *spec = &job->spec;
-	const char *argv[VRMS_JOB_WORDS_MAX + 2] = {0};
+	const struct vrms_child_job_spec *spec = &job->spec;
+	const char *argv[VRMS_CHILD_JOB_WORDS_MAX + 2] = {0};
 	size_t count = 0;
 
-	for (; count < VRMS_JOB_WORDS_MAX && spec->argv[count] != NULL; count++) {
+	for (; count < VRMS_CHILD_JOB_WORDS_MAX && spec->argv[count] != NULL; count++) {
 		argv[count] = spec->argv[count];
 	}
 	argv[count] = argument;
@@ -91,9 +91,9 @@ static int spawn(struct vrms_job *job, const char *argument)
 	const struct vrms_child_spec child = {
 	    .argv = argv,
 	    .input = spec->input,
-	    .output_fd = (spec->streams & VRMS_JOB_STDOUT) != 0 ? job->output_fd : 0,
-	    .errors_fd = (spec->streams & VRMS_JOB_STDERR) != 0 ? job->output_fd : 0,
-	    .kept_fd = (spec->streams & VRMS_JOB_FD_3) != 0 ? job->output_fd : 0,
+	    .output_fd = (spec->streams & VRMS_CHILD_JOB_STDOUT) != 0 ? job->output_fd : 0,
+	    .errors_fd = (spec->streams & VRMS_CHILD_JOB_STDERR) != 0 ? job->output_fd : 0,
+	    .kept_fd = (spec->streams & VRMS_CHILD_JOB_FD_3) != 0 ? job->output_fd : 0,
 	    .closes_other_fds = true,
 	    .resets_nice = spec->resets_nice,
 	    .returns_before_exec = spec->resets_nice,
@@ -102,8 +102,8 @@ static int spawn(struct vrms_job *job, const char *argument)
 	return vrms_child_start(&child, &job->pid);
 }
 
-int vrms_job_start(struct vrms_job *job, const struct vrms_job_spec *spec, const char *argument,
-		   int64_t now_ms, struct vrms_error *error)
+int vrms_child_job_start(struct vrms_child_job *job, const struct vrms_child_job_spec *spec,
+			 const char *argument, int64_t now_ms, struct vrms_error *error)
 {
 	assert(job->pid == 0 && spec->limit_ms > 0);
 	job->spec = *spec;
@@ -125,15 +125,15 @@ int vrms_job_start(struct vrms_job *job, const struct vrms_job_spec *spec, const
 	return 0;
 }
 
-static void send_signal(struct vrms_job *job, int number, int64_t now_ms)
+static void send_signal(struct vrms_child_job *job, int number, int64_t now_ms)
 {
 	kill(-job->pid, number);
 	kill(-job->pid, SIGCONT); /* a stopped process would not act on SIGTERM */
 	job->is_cancelled = true;
-	job->until_ms = now_ms + (job->spec.grace_ms ?: VRMS_JOB_GRACE_MS);
+	job->until_ms = now_ms + (job->spec.grace_ms ?: VRMS_CHILD_JOB_GRACE_MS);
 }
 
-void vrms_job_tick(struct vrms_job *job, int64_t now_ms)
+void vrms_child_job_tick(struct vrms_child_job *job, int64_t now_ms)
 {
 	reap(job);
 	if (job->pid == 0 || now_ms <= job->until_ms) {
@@ -145,18 +145,18 @@ void vrms_job_tick(struct vrms_job *job, int64_t now_ms)
 	send_signal(job, job->is_cancelled ? SIGKILL : SIGTERM, now_ms);
 }
 
-void vrms_job_cancel(struct vrms_job *job, int64_t now_ms)
+void vrms_child_job_cancel(struct vrms_child_job *job, int64_t now_ms)
 {
 	if (job->pid > 0 && !job->is_cancelled) {
 		send_signal(job, SIGTERM, now_ms);
 	}
 }
 
-void vrms_job_stop(struct vrms_job *job, int64_t wait_ms)
+void vrms_child_job_stop(struct vrms_child_job *job, int64_t wait_ms)
 {
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
 
-	vrms_job_cancel(job, vrms_now_ms());
+	vrms_child_job_cancel(job, vrms_now_ms());
 	while (job->pid > 0 && vrms_deadline_pause(&deadline, STOP_PAUSE_MS)) {
 		reap(job);
 	}

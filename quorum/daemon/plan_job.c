@@ -13,7 +13,7 @@ enum { SETTLE_MS = 20000, STOP_MS = 3000 };
 
 struct vrms_plan_job {
 	struct vrms_keeper keeper;
-	struct vrms_job job;
+	struct vrms_child_job job;
 	json_t *found; /* by the last run */
 	int64_t found_ms;
 };
@@ -32,7 +32,7 @@ int vrms_plan_job_start(struct vrms_daemon *daemon, struct vrms_error *error)
 	if (daemon->plan == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	daemon->plan->job = (struct vrms_job){.loop = daemon->loop, .context = daemon};
+	daemon->plan->job = (struct vrms_child_job){.loop = daemon->loop, .context = daemon};
 	vrms_keeper_init(&daemon->plan->keeper, &config);
 	return 0;
 }
@@ -89,7 +89,7 @@ static void take(struct vrms_daemon *daemon, json_t *found)
 	plan->found_ms = vrms_now_ms();
 }
 
-static void on_done(struct vrms_job *job, int status, char *output)
+static void on_done(struct vrms_child_job *job, int status, char *output)
 {
 	struct vrms_daemon *daemon = job->context;
 
@@ -100,13 +100,13 @@ static void on_done(struct vrms_job *job, int status, char *output)
 	}
 }
 
-static const struct vrms_job_spec spec = {
+static const struct vrms_child_job_spec spec = {
     "vrms plan --keep",
     /* 39 reaches the lowest priority even from the -20 of a vrmsd without real-time priority. */
     {"nice", "-n", "39", VRMS_BINDIR "/vrms", "plan", "--keep", "--timeout", "5min"},
     .limit_ms = 1800000, /* migrations that make room take a long time */
     .grace_ms = 45000,   /* it has to take its moves out of the CIB again */
-    .streams = VRMS_JOB_STDOUT | VRMS_JOB_STDERR,
+    .streams = VRMS_CHILD_JOB_STDOUT | VRMS_CHILD_JOB_STDERR,
     .output_max = 4095,
     .done = on_done,
 };
@@ -121,18 +121,19 @@ void vrms_plan_job_tick(struct vrms_daemon *daemon, int64_t now_ms)
 	if (plan == NULL) {
 		return;
 	}
-	vrms_job_tick(&plan->job, now_ms);
+	vrms_child_job_tick(&plan->job, now_ms);
 	enum vrms_keeper_step step = vrms_keeper_step(&plan->keeper, &event);
-	int rc = step == VRMS_KEEPER_BEGIN
-		     ? vrms_job_start(&plan->job, &spec, writes ? NULL : "--dry-run", now_ms, NULL)
-		     : 0;
+	int rc =
+	    step == VRMS_KEEPER_BEGIN
+		? vrms_child_job_start(&plan->job, &spec, writes ? NULL : "--dry-run", now_ms, NULL)
+		: 0;
 
 	if (rc < 0) {
 		vrms_log_trouble(&daemon->troubles.plan, "plan: %s/vrms: %s", VRMS_BINDIR,
 				 strerrordesc_np(-rc));
 		vrms_keeper_ended(&plan->keeper);
 	} else if (step == VRMS_KEEPER_END) {
-		vrms_job_cancel(&plan->job, now_ms);
+		vrms_child_job_cancel(&plan->job, now_ms);
 	}
 }
 
@@ -142,7 +143,7 @@ void vrms_plan_job_stop(struct vrms_daemon *daemon)
 		return;
 	}
 	/* A planner that is still busy after that removes its moves itself, or they expire. */
-	vrms_job_stop(&daemon->plan->job, STOP_MS);
+	vrms_child_job_stop(&daemon->plan->job, STOP_MS);
 	json_decref(daemon->plan->found);
 	free(VRMS_TAKE(daemon->plan));
 }

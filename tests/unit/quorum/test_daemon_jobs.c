@@ -25,7 +25,7 @@ static int64_t now_ms = 1000;
 static bool is_first = true;
 static int start_rc, ready_count;
 static struct {
-	struct vrms_job *job;
+	struct vrms_child_job *job;
 	const char *argument;
 	int count;
 } runs[JOB_COUNT];
@@ -58,15 +58,15 @@ WRAP(const struct vrms_corosync_conf *, vrms_corosync_conf, (const struct vrms_c
 	return &conf;
 }
 
-WRAP(void, vrms_job_tick, (struct vrms_job * job, int64_t at_ms))
+WRAP(void, vrms_child_job_tick, (struct vrms_child_job * job, int64_t at_ms))
 {
 	(void)job;
 	(void)at_ms;
 }
 
-WRAP(int, vrms_job_start,
-     (struct vrms_job * job, const struct vrms_job_spec *spec, const char *argument, int64_t at_ms,
-      struct vrms_error *error))
+WRAP(int, vrms_child_job_start,
+     (struct vrms_child_job * job, const struct vrms_child_job_spec *spec, const char *argument,
+      int64_t at_ms, struct vrms_error *error))
 {
 	int which = strstr(spec->name, "tidy")      ? TIDY
 		    : strstr(spec->name, "checkup") ? CHECKUP
@@ -98,7 +98,7 @@ static int count_after(int which, int64_t for_ms)
 
 static void end(int which, int status)
 {
-	struct vrms_job *job = runs[which].job;
+	struct vrms_child_job *job = runs[which].job;
 
 	job->pid = 0;
 	if (job->spec.done != NULL) {

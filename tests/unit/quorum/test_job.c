@@ -21,11 +21,11 @@
 
 enum { BEGIN_MS = 20000, LIMIT_MS = 100000, GRACE_MS = 5000, QUIET_MS = 150 };
 
-static struct vrms_job job;
+static struct vrms_child_job job;
 static int done_count, last_status;
 static char last_output[256];
 
-static void on_done(struct vrms_job *ended, int status, char *output)
+static void on_done(struct vrms_child_job *ended, int status, char *output)
 {
 	ck_assert_int_eq(ended->pid, 0);
 	done_count++;
@@ -34,21 +34,21 @@ static void on_done(struct vrms_job *ended, int status, char *output)
 	qb_loop_stop(ended->loop);
 }
 
-static struct vrms_job_spec shell(void)
+static struct vrms_child_job_spec shell(void)
 {
 	job.loop = job.loop ?: qb_loop_create();
-	return (struct vrms_job_spec){"script",
-				      {"sh", "-c"},
-				      .limit_ms = LIMIT_MS,
-				      .grace_ms = GRACE_MS,
-				      .streams = VRMS_JOB_STDOUT,
-				      .output_max = sizeof(last_output) - 1,
-				      .done = on_done};
+	return (struct vrms_child_job_spec){"script",
+					    {"sh", "-c"},
+					    .limit_ms = LIMIT_MS,
+					    .grace_ms = GRACE_MS,
+					    .streams = VRMS_CHILD_JOB_STDOUT,
+					    .output_max = sizeof(last_output) - 1,
+					    .done = on_done};
 }
 
-static void start(struct vrms_job_spec spec, const char *script)
+static void start(struct vrms_child_job_spec spec, const char *script)
 {
-	ck_assert_int_eq(vrms_job_start(&job, &spec, script, BEGIN_MS, NULL), 0);
+	ck_assert_int_eq(vrms_child_job_start(&job, &spec, script, BEGIN_MS, NULL), 0);
 }
 
 /* Ticks with that time for wait_ms of real time, or until the job has ended. */
@@ -57,7 +57,7 @@ static bool ends_at(int64_t now_ms, int64_t wait_ms)
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
 
 	do {
-		vrms_job_tick(&job, now_ms);
+		vrms_child_job_tick(&job, now_ms);
 	} while (job.pid != 0 && vrms_deadline_pause(&deadline, 5));
 	return job.pid == 0;
 }
@@ -84,7 +84,7 @@ static bool dies(pid_t pid)
 
 START_TEST(the_main_loop_delivers_status_and_output_without_a_tick)
 {
-	struct vrms_job_spec spec = shell();
+	struct vrms_child_job_spec spec = shell();
 
 	spec.input = "question";
 	start(spec, "cat; exit 3");
@@ -97,9 +97,9 @@ END_TEST
 
 START_TEST(the_chosen_streams_are_captured_up_to_the_limit)
 {
-	struct vrms_job_spec spec = shell();
+	struct vrms_child_job_spec spec = shell();
 
-	spec.streams = VRMS_JOB_STDERR | VRMS_JOB_FD_3;
+	spec.streams = VRMS_CHILD_JOB_STDERR | VRMS_CHILD_JOB_FD_3;
 	spec.output_max = 4;
 	start(spec, "printf ab >&2; printf cd >&3; head -c 300000 /dev/zero >&3");
 	ck_assert(ends_at(BEGIN_MS, 10000));
@@ -151,7 +151,7 @@ START_TEST(a_job_over_its_time_is_ended_and_then_killed)
 	ck_assert(!ends_at(120001, 0));
 	ck_assert(job.is_cancelled);
 	ck_assert(!ends_at(125001, QUIET_MS));
-	vrms_job_tick(&job, 125002);
+	vrms_child_job_tick(&job, 125002);
 	/* A child that outlives SIGKILL would get it again after another grace period. */
 	ck_assert_int_eq(job.until_ms, 130002);
 	ck_assert(ends_at(125003, 2000));
@@ -166,7 +166,7 @@ START_TEST(a_stopped_job_can_clean_up_when_it_is_ended)
 	start(shell(), "trap 'exit 5' TERM; kill -STOP $$; exit 6");
 	ck_assert_int_eq(waitid(P_PID, (id_t)job.pid, &info, WSTOPPED | WNOWAIT), 0);
 	ck_assert(!ends_at(BEGIN_MS, 0));
-	vrms_job_stop(&job, 10000);
+	vrms_child_job_stop(&job, 10000);
 	ck_assert_int_eq(done_count, 1);
 	ck_assert_int_eq(WEXITSTATUS(last_status), 5);
 }
@@ -184,7 +184,7 @@ END_TEST
 
 START_TEST(a_job_inherits_no_descriptor_signal_setting_or_priority)
 {
-	struct vrms_job_spec spec = shell();
+	struct vrms_child_job_spec spec = shell();
 	sigset_t blocked;
 
 	ck_assert_int_eq(dup2(open("/dev/null", O_RDONLY), 9), 9);
@@ -209,14 +209,14 @@ END_TEST
 
 START_TEST(a_missing_program_is_an_error_and_the_job_stays_idle)
 {
-	struct vrms_job_spec spec = shell();
+	struct vrms_child_job_spec spec = shell();
 	struct vrms_error error;
 
 	spec.argv[0] = "/nonexistent/vrms";
-	ck_assert_int_eq(vrms_job_start(&job, &spec, NULL, BEGIN_MS, &error), -ENOENT);
+	ck_assert_int_eq(vrms_child_job_start(&job, &spec, NULL, BEGIN_MS, &error), -ENOENT);
 	ck_assert_str_eq(error.text, "/nonexistent/vrms: No such file or directory");
 	ck_assert(ends_at(BEGIN_MS + 2 * LIMIT_MS, 0));
-	vrms_job_stop(&job, 1000);
+	vrms_child_job_stop(&job, 1000);
 	ck_assert_int_eq(done_count, 0);
 }
 END_TEST
@@ -224,12 +224,12 @@ END_TEST
 START_TEST(the_end_of_vrmsd_waits_for_a_job_only_as_long_as_told)
 {
 	start(shell(), "exec sleep 60");
-	vrms_job_stop(&job, 10000);
+	vrms_child_job_stop(&job, 10000);
 	ck_assert_int_eq(done_count, 1);
 	start(shell(), "trap '' TERM; echo $$; exec sleep 60");
 	pid_t pid = printed_pid();
 
-	vrms_job_stop(&job, 0);
+	vrms_child_job_stop(&job, 0);
 	ck_assert_int_eq(job.pid, 0);
 	ck_assert_int_eq(done_count, 1);
 	kill(pid, SIGKILL);
@@ -240,7 +240,7 @@ END_TEST
 START_TEST(a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors)
 {
 	static const char script[] = "#!/bin/sh\nexit 7\n";
-	struct vrms_job_spec spec = shell();
+	struct vrms_child_job_spec spec = shell();
 	char program[64];
 	int ends[2], fd;
 	pid_t helper;
@@ -267,7 +267,7 @@ START_TEST(a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors)
 	ck_assert_int_eq(WEXITSTATUS(last_status), 7);
 	ck_assert_int_eq(vrms_fork_wait(helper, 10000), 7);
 	unlink(program);
-	ck_assert_int_eq(vrms_job_start(&job, &spec, NULL, BEGIN_MS, NULL), -ENOENT);
+	ck_assert_int_eq(vrms_child_job_start(&job, &spec, NULL, BEGIN_MS, NULL), -ENOENT);
 }
 END_TEST
 
