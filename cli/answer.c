@@ -12,7 +12,7 @@
 #include "cli/base/gather.h"
 #include "cli/doctor/checkup.h"
 #include "cli/domain/requests.h"
-#include "cli/maintenance/restart.h"
+#include "cli/maintenance/host_restart.h"
 #include "cli/setup/report.h"
 #include "cli/status/answers.h"
 #include "cli/volume/peers.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cli/planning/batch.h"
-#include "cli/maintenance/restart.h"
+#include "cli/maintenance/host_restart.h"
 #include "common/printable.h"
 #include "cli/status/rows.h"
 #include "cli/planning/proof.h"

@@ -9,7 +9,7 @@
 
 #include "cli/base/format.h"
 #include "cli/doctor/devices.h"
-#include "cli/maintenance/restart.h"
+#include "cli/maintenance/host_restart.h"
 #include "cli/doctor/print.h"
 #include "common/printable.h"
 #include "common/child.h"

@@ -3,6 +3,6 @@
 vrms_SOURCES += \
 	cli/maintenance/drain.c \
 	cli/maintenance/fence_test.c \
-	cli/maintenance/restart.c cli/maintenance/restart.h \
-	cli/maintenance/reboot.c \
+	cli/maintenance/host_restart.c cli/maintenance/host_restart.h \
+	cli/maintenance/drain_reboot.c \
 	cli/maintenance/table.c

@@ -1,4 +1,4 @@
-/* restart.h - takes a host out of service for a planned restart, and brings it back.
+/* host_restart.h - takes a host out of service for a planned restart, and brings it back.
  *
  * "vrms fence test" and "vrms drain --reboot" share these steps: check that the cluster can do
  * without the host, drain it, wait until it has booted again, and move VMs back.  They differ in
@@ -6,8 +6,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_MAINTENANCE_RESTART_H
-#define VRMS_CLI_MAINTENANCE_RESTART_H
+#ifndef VRMS_CLI_MAINTENANCE_HOST_RESTART_H
+#define VRMS_CLI_MAINTENANCE_HOST_RESTART_H
 
 #include "cli/base/command.h"
 #include "cli/doctor/facts.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/maintenance/restart.h"
+#include "cli/maintenance/host_restart.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "cli/planning/context.h"
-#include "cli/maintenance/restart.h"
+#include "cli/maintenance/host_restart.h"
 #include "cli/doctor/probe.h"
 #include "common/printable.h"
 #include "common/child.h"
