@@ -66,8 +66,8 @@ VRMS_MUST_CHECK int vrms_restart_sleep(int64_t ms, struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_restart_check_domains(const json_t *facts, bool of_cluster,
 					       struct vrms_error *error);
 
-/* reboot.c has "vrms drain --reboot", which takes the options of cli/planning/context.h, and the
- * answer to the request "reboot". */
+/* drain_reboot.c has "vrms drain --reboot", which takes the options of cli/planning/context.h, and
+ * the answer to the request "reboot". */
 vrms_command_run vrms_command_reboot;
 vrms_gather_answer_fn vrms_reboot_answer;
 

@@ -1,5 +1,5 @@
 /* daemon_reload.h - reopens vrmsd's journal, logs when events could not be written, and reloads
- * vrmsd.conf.
+ * vrmsd.conf.  vrmsd.c asks for this on SIGHUP.
  *
  * vrmsd runs for years and must go on detecting failures when its disk is full or its new settings
  * are wrong.  Such troubles are therefore remembered and reported, and never end the daemon.
