@@ -23,6 +23,23 @@ expect 1 "vrmsd does not run here" -- vrms status
 expect 3 "VRMS UNKNOWN" -- vrms status --nagios
 CIB_file=$work/cib.xml expect 0 "9 VMs run, survives" "vrmsd does not run here" "-数据 库" -- vrms status
 
+# Without vrmsd a child answers for this host.  It gets the caller's time limit, and it starts even
+# when an upgrade has removed the program's file.
+mkdir "$work/alone"
+sed "s/\"n1\"/\"$(uname -n)\"/g" "$work/cib.xml" >"$work/alone/cib.xml"
+alone() { # SCRIPT: what corosync-cmapctl does
+	printf '#!/bin/sh\n%s\n' "$1" >"$work/alone/corosync-cmapctl"
+	chmod +x "$work/alone/corosync-cmapctl"
+	cp "$(command -v vrms)" "$work/alone/vrms"
+	{
+		rm "$work/alone/vrms"
+		CIB_file=$work/alone/cib.xml PATH=$work/alone:$PATH /dev/fd/3 node show "$(uname -n)"
+	} 3<"$work/alone/vrms"
+}
+expect 0 "to n2: down" -- alone 'echo "stats.knet.node2.link0.connected (u8) = 0"'
+# shellcheck disable=SC2016
+expect 0 "not finished after 3000 ms" -- alone '[ "$2" != stats ] || kill -STOP $PPID'
+
 # Put together from its parts, the CIB says the same; all of it is not asked for.
 mkdir "$work/bin"
 printf '#!/bin/sh\n[ $# != 1 ] && CIB_file=%s exec %s "$@"\n' "$work/cib.xml" "$(command -v cibadmin)" >"$work/bin/cibadmin"
