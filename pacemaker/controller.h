@@ -21,7 +21,8 @@ enum { VRMS_CONTROLLER_ASK_MS = 3000 };
  *
  * node: the DC's name; "" during an election; NULL to look the name up first.
  * timeout_ms: for each call of crmadmin.
- * Returns 0, or an error when the program cannot be started. */
+ * Returns 0, or an error when crmadmin cannot be started.  A missing crmadmin is no error, and the
+ * DC then counts as not idle. */
 VRMS_MUST_CHECK int vrms_controller_is_idle(const char *node, int64_t timeout_ms, bool *ret_idle,
 					    struct vrms_error *error);
 

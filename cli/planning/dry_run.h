@@ -33,7 +33,8 @@ VRMS_MUST_CHECK int vrms_dry_run_query(const struct vrms_dry_run *cluster, char 
 /* Changes the CIB from `before` to `after`, unless Pacemaker would then stop a running resource.
  *
  * Returns 0, an error of vrms_cib_change() such as -ESTALE, or -ECANCELED when the scheduler would
- * stop a resource or does not answer in time.  Nothing is changed on an error.
+ * stop a resource or does not answer in time.  With -ECANCELED and -ESTALE nothing was
+ * changed.  After -ETIMEDOUT the change may have been made.
  */
 VRMS_MUST_CHECK int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before,
 					const char *after, struct vrms_error *error);

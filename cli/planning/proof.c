@@ -60,8 +60,8 @@ void vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_
 				   "Pacemaker's scheduler: this cluster is too large to ask it");
 		return;
 	}
-	if (simulate_loss(planning, options, &simulation, &error) <
-	    0) { /* the planner's result stands */
+	if (simulate_loss(planning, options, &simulation, &error) < 0) {
+		/* The planner's result stands. */
 		vrms_planning_note(planning, error.text);
 		vrms_planner_reset(planning->planner);
 		vrms_planner_fail(planning->planner, planning->indices, options->fail_count,
