@@ -31,6 +31,7 @@ alone() { # SCRIPT: what corosync-cmapctl does
 	printf '#!/bin/sh\n%s\n' "$1" >"$work/alone/corosync-cmapctl"
 	chmod +x "$work/alone/corosync-cmapctl"
 	cp "$(command -v vrms)" "$work/alone/vrms"
+	# shellcheck disable=SC2094
 	{
 		rm "$work/alone/vrms"
 		CIB_file=$work/alone/cib.xml PATH=$work/alone:$PATH /dev/fd/3 node show "$(uname -n)"
