@@ -185,6 +185,24 @@ START_TEST(only_a_vm_gets_into_the_cluster)
 }
 END_TEST
 
+/* libxml2 gives a CDATA section no name, so it must not be looked up like an element. */
+START_TEST(a_cdata_section_in_a_saved_resource_is_skipped)
+{
+	static const char cib[] =
+	    EMPTY("<primitive id='db' class='ocf' provider='vrms' type='VirtualMachine'>"
+		  "<meta_attributes id='m'/></primitive>");
+	static const char saved[] =
+	    "<vrms-cluster-config version='1' vm='db' resource='db'><resources>"
+	    "<primitive id='db' class='ocf' provider='vrms' type='VirtualMachine'>"
+	    "<![CDATA[text]]></primitive></resources></vrms-cluster-config>";
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	bool sets_managed;
+
+	ck_assert_int_eq(vrms_cluster_config_merge(cib, saved, &after, &sets_managed, NULL), 0);
+	ck_assert_ptr_null(after);
+}
+END_TEST
+
 START_TEST(other_texts_are_refused)
 {
 	struct vrms_cluster *made = NULL;
@@ -205,4 +223,5 @@ END_TEST
 UNIT_MAIN("backup_cluster", a_vm_is_found_by_its_configuration_file_then_by_its_name,
 	  where_it_is_active_is_known_also_within_groups, one_node_is_the_coordinator,
 	  what_is_saved_is_the_resource_and_what_names_it, what_was_saved_finds_its_place_again,
-	  only_a_vm_gets_into_the_cluster, other_texts_are_refused)
+	  only_a_vm_gets_into_the_cluster, a_cdata_section_in_a_saved_resource_is_skipped,
+	  other_texts_are_refused)
