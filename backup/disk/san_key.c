@@ -23,9 +23,8 @@ const char *const *vrms_san_key_command(const char *disk, const char *const *arg
 	}
 	buffer->argv[count++] = "env";
 	buffer->argv[count++] = buffer->preload;
-	buffer->argv[count++] =
-	    /* The LUN may not belong to the cluster, and then it needs no key. */
-	    "VRMS_SAN_KEY_OPTIONAL=1";
+	/* The LUN may not belong to the cluster, and then it needs no key. */
+	buffer->argv[count++] = "VRMS_SAN_KEY_OPTIONAL=1";
 	do {
 		assert(count < VRMS_SAN_KEY_ARGUMENTS_MAX);
 		buffer->argv[count++] = *argv;

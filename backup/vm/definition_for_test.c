@@ -1,7 +1,7 @@
 /* definition_for_test.c - builds the domain XML for "test-restore" from an empty document.
  *
  * Nothing is copied from the saved XML that could name a file, a device, a network or an option of
- * QEMU.
+ * QEMU.  The one exception is the path of firmware below /usr/share.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -169,7 +169,6 @@ static bool is_named(const struct vrms_point_list *points, const char *bitmap)
 
 /* One that libvirt still knows is left of a run that died: a point's is looked at
  * anew, the others began nothing. */
-
 static int clear_leftover(void *context, const char *name, struct vrms_error *error)
 {
 	const struct search *search = context;

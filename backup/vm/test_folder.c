@@ -33,8 +33,8 @@ static void empty(int folder)
 
 	for (const struct dirent *row = stream != NULL ? readdir(stream) : NULL; row != NULL;
 	     row = readdir(stream)) {
-		unlinkat(folder, row->d_name,
-			 0); /* This fails for "." and "..", which are folders. */
+		/* This fails for "." and "..", which are folders. */
+		unlinkat(folder, row->d_name, 0);
 	}
 }
 
