@@ -5,7 +5,10 @@
 #include <malloc.h>
 #include <stdint.h>
 
-int vrms_array_reserve(void *array_pointer, size_t count, size_t size)
+/* The array may use the whole block that malloc_usable_size() reports.  With link-time optimization
+ * and _FORTIFY_SOURCE=3, a caller that could see the size passed to realloc() would abort there, so
+ * this function must not be inlined. */
+__attribute__((noinline)) int vrms_array_reserve(void *array_pointer, size_t count, size_t size)
 {
 	size_t capacity = 1;
 	void *array;
