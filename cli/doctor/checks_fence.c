@@ -389,7 +389,7 @@ static void take_advice(void *context, const struct vrms_fence_advice *advice)
 	 * of those is left to the check quorum.wait-for-all. */
 	if (strncmp(advice->id, ctx->check->id, strlen(ctx->check->id)) == 0) {
 		vrms_check_report(ctx, strrchr(advice->id, '.') + 1, "%s", advice->text);
-		vrms_field_set_text(ctx->last, "mend", advice->mend);
+		vrms_field_set_text(ctx->last, "mend", advice->fix);
 		vrms_check_set_level(ctx, advice->is_error ? VRMS_ERROR : VRMS_WARNING);
 	}
 }

@@ -238,7 +238,7 @@ static void add_backups(json_t *found, const json_t *backups)
 
 static void add_advice(void *found, const struct vrms_fence_advice *advice)
 {
-	add(found, NULL, advice->id, advice->is_error ? "error" : "warning", advice->mend, "%s",
+	add(found, NULL, advice->id, advice->is_error ? "error" : "warning", advice->fix, "%s",
 	    advice->text);
 }
 

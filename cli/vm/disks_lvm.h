@@ -17,7 +17,7 @@ struct vrms_disk_request {
 
 /* Returns 1 when the text has that form, 0 when it has another one such as a path, or -EINVAL. */
 VRMS_MUST_CHECK int vrms_disks_parse_request(struct vrms_task *task, const char *text,
-					     struct vrms_disk_request *ret_wish);
+					     struct vrms_disk_request *ret_request);
 
 /* Makes a path for a new volume of the VM.  It has a random part, so that no earlier volume had the
  * same path.  `group` may be NULL when there is only one. */

@@ -1,6 +1,7 @@
 /* vm.h - the virtual machines of a lab: what one is, and its two XML forms.
  *
- * Pure but for the caller's memory; lab/cluster/vm_files.c and lab/vm.c do what touches the lab.
+ * Pure but for the caller's memory; lab/cluster/vm_files.c and lab/command/command_vm.c do what
+ * touches the lab.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -16,7 +16,7 @@
 struct vrms_fence_advice {
 	const char *id; /* its kind, such as "fence.cloned" */
 	bool is_error;  /* otherwise it is a warning */
-	const char *text, *mend;
+	const char *text, *fix;
 };
 
 typedef void vrms_fence_take_advice(void *context, const struct vrms_fence_advice *advice);

@@ -51,7 +51,7 @@ static const struct vrms_cib *cib_of(const struct cluster *cluster)
 
 static void take(void *ids, const struct vrms_fence_advice *advice)
 {
-	ck_assert_str_ne(advice->mend, "");
+	ck_assert_str_ne(advice->fix, "");
 	strcat(strcat(ids, advice->id + strlen("fence.")), " ");
 }
 

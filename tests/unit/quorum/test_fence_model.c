@@ -162,7 +162,7 @@ static bool has_given_up(const struct host *host)
 	return cluster.attempts_max != NEVER && host->attempts == cluster.attempts_max;
 }
 
-/* ---- the second opinion, as verdict_loop.c and fence_race.c put it together */
+/* ---- the second opinion, as verdict_loop.c and race_client.c put it together */
 
 static enum vrms_verdict_answer race(struct host *host, const struct host *other, int who,
 				     enum vrms_verdict_member member)
@@ -291,7 +291,7 @@ static bool set(bool *flag)
 	return !was_set;
 }
 
-/* test_duel.c has the race with a lost SAN and with failing devices, where its timers decide. */
+/* test_race.c has the race with a lost SAN and with failing devices, where its timers decide. */
 static bool inject_fault(struct world *world, int who, enum event event)
 {
 	struct host *host = &world->hosts[who];
