@@ -2,7 +2,6 @@
 #include "hypervisor/backup_job.h"
 
 #include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "hypervisor/libvirt_call.h"
-#include "hypervisor/libvirt_connect.h"
 
 /* The guest agent does not answer a request to shut down, so libvirt's call returns only when the
  * guest has ended, or after a minute.  The call therefore has its own thread and connection.

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/parse.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 

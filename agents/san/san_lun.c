@@ -14,7 +14,6 @@
 #include "agents/san/san_cluster.h"
 #include "agents/san/san_params.h"
 #include "agents/san/san_users.h"
-#include "common/child.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "common/parse.h"

@@ -14,8 +14,6 @@
  */
 #include <errno.h>
 #include <libvirt/libvirt.h>
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

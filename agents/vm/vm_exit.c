@@ -3,10 +3,7 @@
 
 #include <errno.h>
 #include <stdbool.h>
-#include <stddef.h>
 #include <string.h>
-
-#include "common/cleanup.h"
 
 /* When an action fails for a VM that may be running, Pacemaker is told only that the action has
  * failed.  It then stops the VM here and starts it where it can.

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "agents/vm/vm.h"
-#include "common/log.h"
 #include "common/parse.h"
 
 /* The agent keeps this time for itself, in case a script has to be ended at its deadline. */

@@ -2,7 +2,6 @@
 #include "backup/vm/cleanup_job.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

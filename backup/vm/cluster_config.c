@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "backup/vm/cluster.h"
-#include "backup/vm/definition_xml.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/repository/point.h"
 #include "backup/vm/definition_xml.h"
 #include "backup/vm/sanitize.h"
 #include "common/utf8.h"

@@ -8,7 +8,6 @@
 #include <net/if.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <unistd.h>
 
 #include "cli/volume/peers.h"
 #include "cli/domain/xml_edit.h"

@@ -2,7 +2,6 @@
 #include "cli/planning/dry_run.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "common/alloc.h"
 #include "pacemaker/cib_change.h"

@@ -11,7 +11,6 @@
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
 #include "placement/io/cib_write.h"
-#include "placement/io/import.h"
 #include "placement/core/keep.h"
 
 /* Old lists may lead to loads that are so much higher than new ones would. */

@@ -8,7 +8,6 @@
 
 #include "common/alloc.h"
 #include "common/clock.h"
-#include "common/file.h"
 #include "common/process.h"
 #include "common/thread.h"
 #include "lab/node/node.h"

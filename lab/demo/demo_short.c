@@ -12,7 +12,6 @@
 
 #include "common/alloc.h"
 #include "common/clock.h"
-#include "common/file.h"
 #include "lab/demo/demo_run.h"
 #include "lab/node/setup.h"
 

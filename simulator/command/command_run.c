@@ -7,7 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/alloc.h"
 #include "common/clock.h"
 #include "simulator/command/command.h"
 #include "simulator/command/crm.h"

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
-#include "common/file.h"
 #include "common/parse.h"
 #include "simulator/command/command.h"
 #include "simulator/world/detector.h"
