@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/fencing/cib_fencing.h"
 
+#include <string.h>
 #include <strings.h>
 #include <sys/param.h>
 
@@ -22,7 +23,8 @@ static const xmlNode *find(const xmlNode *root, const char *kind, const char *id
  *
  * Each host's fencer evaluates the rules of a device's parameters for its own host, and a rule with
  * a date changes its result while the CIB stays the same.  A short token must be safe in all these
- * cases, so the worst value counts, whether or not its rule holds here and now. */
+ * cases, so the worst value counts, whether or not its rule holds here and now.  That includes the
+ * value which applies when no rule holds. */
 
 static const xmlNode *resolve(const struct vrms_cib *cib, const xmlNode *element)
 {
@@ -33,44 +35,130 @@ static const xmlNode *resolve(const struct vrms_cib *cib, const xmlNode *element
 				 (const char *)element->name, id);
 }
 
-/* Returns the value of that name in the set, or NULL.  With `needs_rule`, a set without a rule has
- * no values. */
-static const char *value_in(const struct vrms_cib *cib, const xmlNode *set, const char *name,
-			    bool needs_rule)
-{
-	set = resolve(cib, set);
-	if (needs_rule && vrms_xml_child(set, "rule") == NULL) {
-		return NULL;
-	}
-	VRMS_XML_FOR_EACH (at, set, "nvpair") {
-		const xmlNode *pair = resolve(cib, at);
+/* Turns a value into a number, of which the lowest is the worst. */
+typedef int64_t rate_value(const char *text, int64_t fallback);
 
-		/* A reference may rename the pair. */
-		if (vrms_xml_has(vrms_xml_get(at, "name") != NULL ? at : pair, "name", name)) {
-			return vrms_xml_get(pair, "value");
-		}
+struct search {
+	const struct vrms_cib *cib;
+	const char *kind; /* of the sets, such as "instance_attributes" */
+	const char *name;
+	rate_value *rate;
+	int64_t fallback;
+	int64_t worst;
+	/* This is the highest rank of a set that always gives a value, or INT64_MIN. */
+	int64_t settled_rank;
+	/* In Pacemaker 2.1, "#default" even removes the value of a higher set (populate_hash()). */
+	bool has_reset;
+};
+
+/* Of two sets with equal scores, the resource's own wins over that of its template. */
+static int64_t rank_of(const xmlNode *set, bool is_template)
+{
+	int64_t score;
+
+	if (vrms_xml_is_named(set, "cluster_property_set") &&
+	    vrms_xml_has(set, "id", "cib-bootstrap-options")) {
+		return INT64_MAX;
 	}
-	return NULL;
+	if (vrms_cib_score_parse(vrms_xml_get(set, "score") ?: "0", &score, NULL) < 0) {
+		score = 0;
+	}
+	return 2 * score + (is_template ? 0 : 1);
 }
 
-/* Returns the shortest duration that a parameter of the device can have. */
+/* A value is left out only if an earlier set always overrides it. */
+static void search_set(struct search *search, const xmlNode *set, int64_t rank)
+{
+	VRMS_XML_FOR_EACH (at, set, "nvpair") {
+		const xmlNode *pair = resolve(search->cib, at);
+		const char *text = vrms_xml_get(pair, "value");
+
+		/* A reference may rename the pair. */
+		if (!vrms_xml_has(vrms_xml_get(at, "name") != NULL ? at : pair, "name",
+				  search->name)) {
+			continue;
+		}
+		search->has_reset |= text != NULL && strcasecmp(text, "#default") == 0;
+		if (rank < search->settled_rank) {
+			continue;
+		}
+		search->worst = MIN(search->worst, search->rate(text, search->fallback));
+		if (text != NULL && !search->has_reset && vrms_xml_child(set, "rule") == NULL) {
+			search->settled_rank = rank;
+		}
+	}
+}
+
+/* Returns true if the element or its template always gives a value, so that none is inherited. */
+static bool search_element(struct search *search, const xmlNode *element, const xmlNode *template)
+{
+	bool had_reset;
+
+	do {
+		had_reset = search->has_reset;
+		search->settled_rank = INT64_MIN;
+		for (int i = 0; i < 2; i++) {
+			VRMS_XML_FOR_EACH (at, i == 0 ? element : template, search->kind) {
+				const xmlNode *set = resolve(search->cib, at);
+
+				search_set(search, set, rank_of(set, i == 1));
+			}
+		}
+	} while (search->has_reset != had_reset);
+	return search->settled_rank != INT64_MIN;
+}
+
+/* Returns the shortest duration that a parameter of the device can have.  A device inherits the
+ * parameters of its group and its clone (get_rsc_attributes() of Pacemaker).  These can only
+ * shorten the result, because vrms setup and vrms doctor look at the device itself. */
 static int64_t shortest_ms(const struct vrms_cib *cib, int device, const char *name,
 			   int64_t default_ms)
 {
 	const struct vrms_cib_resource *resource = vrms_cib_resource(cib, device);
-	int64_t ms = vrms_topology_ms(vrms_cib_param(cib, device, VRMS_CIB_NONE, name), default_ms);
+	struct search search = {
+	    .cib = cib,
+	    .kind = "instance_attributes",
+	    .name = name,
+	    .rate = vrms_topology_ms,
+	    .fallback = default_ms,
+	    .worst = INT64_MAX,
+	};
+	struct search inherited = search;
 
-	VRMS_XML_FOR_EACH (set, resource->element, "instance_attributes") {
-		const char *text = value_in(cib, set, name, false);
-
-		ms = text == NULL ? ms : MIN(ms, vrms_topology_ms(text, default_ms));
+	for (int at = resource->parent; at >= 0; at = vrms_cib_resource(cib, at)->parent) {
+		search_element(&inherited, vrms_cib_resource(cib, at)->element, NULL);
 	}
-	VRMS_XML_FOR_EACH (set, resource->template, "instance_attributes") {
-		const char *text = value_in(cib, set, name, true);
-
-		ms = text == NULL ? ms : MIN(ms, vrms_topology_ms(text, default_ms));
+	search.has_reset = inherited.has_reset;
+	if (search_element(&search, resource->element, resource->template)) {
+		return search.worst;
 	}
-	return ms;
+	return MIN(MIN(search.worst, inherited.worst), default_ms);
+}
+
+static int64_t worst_property(const struct vrms_cib *cib, const char *name, rate_value *rate,
+			      int64_t fallback)
+{
+	struct search search = {
+	    .cib = cib,
+	    .kind = "cluster_property_set",
+	    .name = name,
+	    .rate = rate,
+	    .fallback = fallback,
+	    .worst = INT64_MAX,
+	};
+	bool is_always_set = search_element(&search, vrms_cib_section(cib, "crm_config"), NULL);
+
+	return is_always_set ? search.worst : MIN(search.worst, fallback);
+}
+
+static int64_t rate_policy(const char *text, int64_t fallback)
+{
+	return text == NULL ? fallback : strcmp(text, "freeze") == 0;
+}
+
+static int64_t rate_switch(const char *text, int64_t fallback)
+{
+	return vrms_cib_is_true(text, fallback != 0);
 }
 
 struct properties {
@@ -80,23 +168,12 @@ struct properties {
 
 static struct properties worst_properties(const struct vrms_cib *cib)
 {
-	struct properties worst = {
-	    .freezes = vrms_cib_no_quorum_policy(cib) == VRMS_CIB_NO_QUORUM_FREEZE,
-	    .is_fencing_on = vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true),
-	    .timeout_ms = vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"),
-					   VRMS_TOPOLOGY_TIMEOUT_MS),
+	return (struct properties){
+	    .freezes = worst_property(cib, "no-quorum-policy", rate_policy, false) != 0,
+	    .is_fencing_on = worst_property(cib, "stonith-enabled", rate_switch, true) != 0,
+	    .timeout_ms =
+		worst_property(cib, "stonith-timeout", vrms_topology_ms, VRMS_TOPOLOGY_TIMEOUT_MS),
 	};
-
-	VRMS_XML_FOR_EACH (set, vrms_cib_section(cib, "crm_config"), "cluster_property_set") {
-		const char *policy = value_in(cib, set, "no-quorum-policy", true);
-		const char *timeout = value_in(cib, set, "stonith-timeout", true);
-
-		worst.freezes &= policy == NULL || strcasecmp(policy, "freeze") == 0;
-		worst.is_fencing_on &=
-		    vrms_cib_is_true(value_in(cib, set, "stonith-enabled", true), true);
-		worst.timeout_ms = MIN(worst.timeout_ms, vrms_topology_ms(timeout, INT64_MAX));
-	}
-	return worst;
 }
 
 /* ---- fencing levels */

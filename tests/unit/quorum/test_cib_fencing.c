@@ -184,6 +184,52 @@ START_TEST(a_property_for_a_later_date_counts)
 }
 END_TEST
 
+#define UNTIL_LATER          "<rule id='r'><date_expression id='d' operation='lt' end='2999-01-01'/></rule>"
+#define NEXT_SET(attributes) "</cluster_property_set><cluster_property_set " attributes ">"
+
+static struct vrms_preconditions_cluster read_properties(const char *properties)
+{
+	return read_root(cib_of(properties, DEVICE(USUAL), one_level));
+}
+
+START_TEST(what_applies_after_a_rule_has_ended_counts)
+{
+	static const char hidden[] = PAIR("no-quorum-policy", "stop")
+	    PAIR("stonith-enabled", "false") PAIR("stonith-timeout", "5s")
+		NEXT_SET("id='now' score='1'") UNTIL_LATER PAIR("no-quorum-policy", "freeze")
+		    PAIR("stonith-enabled", "true") PAIR("stonith-timeout", "90s");
+	static const char for_now[] = DEVICE(SET("s", UNTIL_LATER PAIR("grace", "9s")));
+	struct vrms_preconditions_cluster got = read_properties(hidden);
+
+	ck_assert(!got.freezes && !got.asks_first);
+	ck_assert_int_eq(got.timeout_ms, 5000);
+	ck_assert(!read_properties(UNTIL_LATER PAIR("no-quorum-policy", "freeze")).freezes);
+	ck_assert_int_eq(read_levels(for_now, one_level).grace_ms, 2000);
+}
+END_TEST
+
+#define FREEZE_FIRST                           \
+	NEXT_SET("id='cib-bootstrap-options'") \
+	PAIR("no-quorum-policy", "freeze") NEXT_SET("id='low' score='9'")
+
+START_TEST(a_property_that_is_always_overridden_does_not_count)
+{
+	ck_assert(read_properties(FREEZE_FIRST PAIR("no-quorum-policy", "stop")).freezes);
+	ck_assert(!read_properties(FREEZE_FIRST PAIR("no-quorum-policy", "#default")).freezes);
+}
+END_TEST
+
+START_TEST(a_device_inherits_from_its_group)
+{
+	static const char group[] =
+	    "<group id='g'>" SET("s", PAIR("grace", "1s") PAIR("pcmk_off_timeout", "5s"))
+		DEVICE(USUAL) "</group>";
+
+	ck_assert_int_eq(read_levels(group, one_level).grace_ms, 9000);
+	ck_assert_int_eq(read_levels(group, one_level).timeout_ms, 5000);
+}
+END_TEST
+
 #define VM(operation)                                      \
 	"<primitive id='vm1' class='ocf' provider='vrms' " \
 	"type='VirtualMachine'><operations>" operation "</operations></primitive>"
@@ -212,4 +258,6 @@ UNIT_MAIN("quorum_cib_fencing", a_first_device_that_is_no_resource_would_fence_w
 	  a_level_behind_nine_others_counts, patience_is_what_each_level_begins_with,
 	  levels_are_found_by_pattern_and_attribute, policy_and_time_out_count,
 	  a_parameter_for_another_host_counts, a_property_for_a_later_date_counts,
+	  what_applies_after_a_rule_has_ended_counts,
+	  a_property_that_is_always_overridden_does_not_count, a_device_inherits_from_its_group,
 	  the_monitor_says_what_a_failure_means)
