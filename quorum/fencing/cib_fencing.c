@@ -185,6 +185,7 @@ struct vrms_preconditions_cluster vrms_cib_fencing_read(const struct vrms_cib *c
 	struct vrms_topology_level level;
 	const xmlNode *cursor = NULL;
 	int count = 0, guarded = 0;
+	bool is_level_sure = false;
 	int64_t grace_ms = INT64_MAX, timeout_ms = INT64_MAX;
 
 	for (; vrms_topology_next_level(cib, node, &cursor, &level); count++) {
@@ -199,13 +200,14 @@ struct vrms_preconditions_cluster vrms_cib_fencing_read(const struct vrms_cib *c
 		    shortest_ms(cib, device, "pcmk_reboot_timeout", properties.timeout_ms);
 
 		guarded++;
+		is_level_sure |= level.has_usual_index;
 		grace_ms = MIN(grace_ms, own_grace_ms);
 		timeout_ms = MIN(timeout_ms, MIN(off_ms, reboot_ms));
 	}
 	return (struct vrms_preconditions_cluster){
 	    .is_known = true,
 	    .freezes = properties.freezes,
-	    .asks_first = count > 0 && guarded == count && properties.is_fencing_on,
+	    .asks_first = is_level_sure && guarded == count && properties.is_fencing_on,
 	    .grace_ms = guarded > 0 ? grace_ms : 0,
 	    .timeout_ms = guarded > 0 ? timeout_ms : 0,
 	};

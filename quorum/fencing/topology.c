@@ -52,19 +52,22 @@ static bool has_attribute(const xmlNode *node, const char *name, const char *val
 	return false;
 }
 
+/* The schema allows other levels, but the fencer ignores them (fenced_register_level()). */
+static bool has_usual_index(const xmlNode *level)
+{
+	int64_t index;
+
+	return vrms_int_parse(vrms_xml_get(level, "index") ?: "", 1, VRMS_TOPOLOGY_LEVELS_MAX,
+			      &index, NULL) == 0;
+}
+
 static bool is_for_node(const struct look *look, const xmlNode *level)
 {
 	const char *name = vrms_xml_get(level, "target");
 	const char *pattern = vrms_xml_get(level, "target-pattern");
 	const char *attribute = vrms_xml_get(level, "target-attribute");
 	int node = vrms_cib_find_node(look->cib, look->node);
-	int64_t index;
 
-	/* The schema allows other levels, but the fencer ignores them (fenced_register_level()). */
-	if (vrms_int_parse(vrms_xml_get(level, "index") ?: "", 1, VRMS_TOPOLOGY_LEVELS_MAX, &index,
-			   NULL) < 0) {
-		return false;
-	}
 	if (name != NULL) {
 		return strcasecmp(name, look->node) == 0;
 	}
@@ -109,7 +112,7 @@ static int check_levels(const struct look *look, struct vrms_error *error)
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(look->cib, "fencing-topology"), "fencing-level") {
 		int opinions, fences;
 
-		if (!is_for_node(look, at)) {
+		if (!has_usual_index(at) || !is_for_node(look, at)) {
 			continue;
 		}
 		count(look, at, &opinions, &fences);
@@ -144,7 +147,10 @@ static struct vrms_topology_level read_level(const struct look *look, const xmlN
 	const char *devices = vrms_xml_get(element, "devices");
 	const char *index = vrms_xml_get(element, "index");
 	char *names VRMS_CLEANUP(vrms_freep) = devices == NULL ? NULL : strdup(devices);
-	struct vrms_topology_level level = {.index = index == NULL ? "?" : index};
+	struct vrms_topology_level level = {
+	    .index = index == NULL ? "?" : index,
+	    .has_usual_index = has_usual_index(element),
+	};
 
 	for (char *rest = names; rest != NULL && level.device_count < VRMS_TOPOLOGY_DEVICES_MAX;) {
 		const char *name = strsep(&rest, ", \t\n");
@@ -189,7 +195,7 @@ int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
 
 	while (found < VRMS_TOPOLOGY_LEVELS_MAX &&
 	       vrms_topology_next_level(cib, node, &cursor, &levels[found])) {
-		found++;
+		found += levels[found].has_usual_index;
 	}
 	return found;
 }

@@ -37,15 +37,18 @@ struct vrms_topology_level {
 	/* A name that is no resource precedes devices[0].  The fencer may know it all the same, as
 	 * it knows "watchdog" and the devices of "stonith_admin --register". */
 	bool begins_with_unknown;
+	/* The index is a plain number from 1 to 9.  The fencer ignores most other levels, but it
+	 * accepts blanks around the number. */
+	bool has_usual_index;
 };
 
 /* The levels for a node, in the order of the CIB; returns how many. */
 int vrms_topology_levels(const struct vrms_cib *cib, const char *node,
 			 struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX]);
 
-/* Steps through all levels for a node.  There can be more than VRMS_TOPOLOGY_LEVELS_MAX, because
- * its name, patterns and attributes each have their own.  *cursor is NULL at first.  Returns false
- * after the last level. */
+/* Steps through all levels for a node, whatever their index.  There can be more than
+ * VRMS_TOPOLOGY_LEVELS_MAX, because its name, patterns and attributes each have their own.  *cursor
+ * is NULL at first.  Returns false after the last level. */
 bool vrms_topology_next_level(const struct vrms_cib *cib, const char *node, const xmlNode **cursor,
 			      struct vrms_topology_level *ret_level);
 

@@ -102,6 +102,18 @@ START_TEST(a_first_device_that_is_no_resource_would_fence_without_asking)
 }
 END_TEST
 
+START_TEST(a_level_with_an_odd_index_counts_only_against_the_short_token)
+{
+	ck_assert(!read_levels(VERDICT("v", "") POWER,
+			       "<fencing-level target='kvm1' index=' 1' devices='power'/>"
+			       "<fencing-level target='kvm1' index='2' devices='v,power'/>")
+		       .asks_first);
+	ck_assert(!read_levels(VERDICT("v", "") POWER,
+			       "<fencing-level target='kvm1' index='10' devices='v,power'/>")
+		       .asks_first);
+}
+END_TEST
+
 #define BY_PATTERN(index) \
 	"<fencing-level target-pattern='kvm.*' index='" #index "' devices='v,power'/>"
 
@@ -255,6 +267,7 @@ START_TEST(the_monitor_says_what_a_failure_means)
 END_TEST
 
 UNIT_MAIN("quorum_cib_fencing", a_first_device_that_is_no_resource_would_fence_without_asking,
+	  a_level_with_an_odd_index_counts_only_against_the_short_token,
 	  a_level_behind_nine_others_counts, patience_is_what_each_level_begins_with,
 	  levels_are_found_by_pattern_and_attribute, policy_and_time_out_count,
 	  a_parameter_for_another_host_counts, a_property_for_a_later_date_counts,
