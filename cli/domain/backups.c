@@ -12,6 +12,7 @@
 #include "common/text.h"
 #include "quorum/api/gather.h"
 #include "common/alloc.h"
+#include "common/host.h"
 
 #define POLICIES VRMS_CONFDIR "/backup.conf"
 
@@ -167,8 +168,7 @@ static const char *double_dollars(const char *word, json_t *owned)
 int vrms_request_take(struct vrms_request_call *call)
 {
 	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
-	bool needs_unit =
-	    getenv("INVOCATION_ID") != NULL && access("/run/systemd/system", F_OK) == 0;
+	bool needs_unit = getenv("INVOCATION_ID") != NULL && vrms_host_has_systemd();
 	json_auto_t *owned = json_array();
 	json_t *point = NULL;
 

@@ -11,13 +11,14 @@
 #include "lvm/call.h"
 #include "lvm/group.h"
 #include "lvm/mapping.h"
+#include "common/host.h"
 
 enum { ASK_MS = 90000 };
 
 bool vrms_peers_is_confined(void)
 {
 	return prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN) == 0 && getenv("VRMS_UNCONFINED") == NULL &&
-	       access("/run/systemd/system", F_OK) == 0;
+	       vrms_host_has_systemd();
 }
 
 /* Maps the volumes in "paths". */
