@@ -27,6 +27,7 @@ lab_libvrms_lab_a_SOURCES = \
 	lab/node/node.c lab/node/node.h \
 	lab/node/node_boot.c \
 	lab/node/node_init.c \
+	lab/node/node_shutdown.c lab/node/node_shutdown.h \
 	lab/node/partition.c lab/node/partition.h \
 	lab/node/power.c lab/node/power.h \
 	lab/node/power_client.c lab/node/power_client.h \

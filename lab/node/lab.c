@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "lab/node/internal.h"
+#include "lab/node/node_shutdown.h"
 
 enum { STATE_BYTES_MAX = 65536, LOCK_POLL_MS = 20 };
 
@@ -217,7 +218,7 @@ int vrms_lab_check_open(const struct vrms_lab *lab, struct vrms_error *error)
 const char *const *vrms_lab_node_environment(void)
 {
 	static const char *const environment[] = {
-	    "PATH=" VRMS_LAB_PROGRAM_PATH,
+	    "PATH=" VRMS_LAB_STAND_INS ":" VRMS_LAB_PROGRAM_PATH,
 	    "HOME=/root",
 	    "USER=root",
 	    "LOGNAME=root",
@@ -233,7 +234,7 @@ const char *const *vrms_lab_node_environment(void)
 const char *const *vrms_lab_service_environment(void)
 {
 	static const char *const environment[] = {
-	    "PATH=" VRMS_LAB_PROGRAM_PATH,
+	    "PATH=" VRMS_LAB_STAND_INS ":" VRMS_LAB_PROGRAM_PATH,
 	    "HOME=/root",
 	    "LANG=C.UTF-8",
 	    /* There is no syslog in a node. */

@@ -16,6 +16,7 @@
 #include "lab/node/disk.h"
 #include "lab/node/internal.h"
 #include "lab/node/lvm.h"
+#include "lab/node/node_shutdown.h"
 
 struct filesystem {
 	const char *type;
@@ -205,6 +206,7 @@ int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *e
 	rc = rc < 0 ? rc : mount_filesystems(error);
 	rc = rc < 0 ? rc : cover_sysrq(error);
 	rc = rc < 0 ? rc : make_run_folders(error);
+	rc = rc < 0 ? rc : vrms_lab_shutdown_prepare(error);
 	rc = rc < 0 || !lab->setup.has_qemu_user ? rc : cover_kvm(error);
 	rc = rc < 0 ? rc : bind_disk(lab, index, error);
 	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_set_up_mounts(error);

@@ -22,6 +22,7 @@
 #include "lab/node/mounts.h"
 #include "lab/node/internal.h"
 #include "lab/node/lvm.h"
+#include "lab/node/node_shutdown.h"
 #include "lab/node/config_files.h"
 
 enum { SERVICE_TIMEOUT_MS = 60000, PROBE_TIMEOUT_MS = 5000, PROBE_POLL_MS = 50 };
@@ -250,13 +251,30 @@ static void restart_pacemaker(void)
 	}
 }
 
-/* What pid 1 is for: it takes in orphans and buries them, and never ends by itself. */
-static void reap_for_ever(const sigset_t *signals, pid_t boot_pid)
+/* A shutdown ends a boot that is still going on.  boot_pid is 0 if there is none. */
+static void begin_shutdown(const char *node, bool reboots, pid_t boot_pid)
 {
-	for (;;) {
-		siginfo_t child;
+	if (boot_pid > 0) {
+		kill(boot_pid, SIGKILL);
+	}
+	if (vrms_fork(VRMS_FORK_NEW_SESSION | VRMS_FORK_RESET_SIGNALS, NULL, NULL) == 0) {
+		vrms_lab_shutdown(node, reboots);
+		_exit(EXIT_SUCCESS);
+	}
+}
 
-		sigwaitinfo(signals, NULL);
+/* What pid 1 is for: it takes in orphans and buries them, and never ends by itself. */
+static void reap_for_ever(const sigset_t *signals, const char *node, pid_t boot_pid)
+{
+	for (bool shuts_down = false;;) {
+		siginfo_t child;
+		int signal = sigwaitinfo(signals, NULL);
+
+		if (!shuts_down &&
+		    (signal == VRMS_LAB_SIGNAL_REBOOT || signal == VRMS_LAB_SIGNAL_POWEROFF)) {
+			shuts_down = true;
+			begin_shutdown(node, signal == VRMS_LAB_SIGNAL_REBOOT, boot_pid);
+		}
 		while (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) == 0 &&
 		       child.si_pid > 0) {
 			if (child.si_code == CLD_KILLED && access(VRMS_SHUT_OUT_MARK, F_OK) == 0 &&
@@ -268,6 +286,7 @@ static void reap_for_ever(const sigset_t *signals, pid_t boot_pid)
 			if (child.si_pid == boot_pid && child.si_code != CLD_EXITED) {
 				tell("failed: the boot was killed");
 			}
+			boot_pid = child.si_pid == boot_pid ? 0 : boot_pid;
 		}
 	}
 }
@@ -307,7 +326,7 @@ static int run_init(const struct vrms_call *call, struct vrms_error *error)
 	if (boot_pid < 0) {
 		tell("failed: the boot could not be started");
 	}
-	reap_for_ever(&all, boot_pid);
+	reap_for_ever(&all, argv[1], boot_pid);
 	return VRMS_LAB_EXIT_FAILED;
 }
 

@@ -4,6 +4,8 @@
  * "ok\n<lines>" or "error <text>\n".  Verbs: ping, list, status, on, off, reboot.
  * list answers "<node> <on|off>" a line, status "on" or "off".
  *
+ * A node ends its own shutdown with halt or restart, which get no answer.
+ *
  * The verb shell stands in for ssh between the nodes.  After "ok\n" the client sends a command line
  * and the command's input, and gets "<exit status> <bytes of output>\n<output><errors>".
  *

@@ -150,6 +150,20 @@ static int do_reboot(const struct servant *servant, int index, struct vrms_error
 	return 0; /* it was answered */
 }
 
+/* The last step of a node's own shutdown.  The node does not live to hear an answer. */
+static int do_halt(const struct servant *servant, int index, struct vrms_error *error)
+{
+	return vrms_lab_power_off(servant->lab, index, NULL, error);
+}
+
+static int do_restart(const struct servant *servant, int index, struct vrms_error *error)
+{
+	struct timespec moment;
+	int rc = vrms_lab_power_off(servant->lab, index, &moment, error);
+
+	return rc < 0 ? rc : vrms_lab_power_on_later(servant->lab, index, &moment, error);
+}
+
 static int do_shell(const struct servant *servant, int index, struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("sh", "-c",
@@ -175,15 +189,21 @@ static int do_shell(const struct servant *servant, int index, struct vrms_error 
 struct verb {
 	const char *name;
 	bool needs_node;
-	bool is_noted; /* by itself, at the right moments */
+	bool needs_controller; /* the node's power controller, which may be dead */
+	bool is_noted;         /* by itself, at the right moments */
 	int (*run)(const struct servant *servant, int index, struct vrms_error *error);
 };
 
 static const struct verb verbs[] = {
-    {"ping", false, true, do_ping},    {"list", false, true, do_list},
-    {"status", true, true, do_status}, {"off", true, false, do_off},
-    {"on", true, false, do_on},        {"reboot", true, true, do_reboot},
-    {"shell", true, true, do_shell},
+    {"ping", false, false, true, do_ping},
+    {"list", false, false, true, do_list},
+    {"status", true, true, true, do_status},
+    {"off", true, true, false, do_off},
+    {"on", true, true, false, do_on},
+    {"reboot", true, true, true, do_reboot},
+    {"shell", true, false, true, do_shell},
+    {"halt", true, false, false, do_halt},
+    {"restart", true, false, false, do_restart},
 };
 
 static const struct verb *find_verb(const char *name)
@@ -228,7 +248,7 @@ static int obey(const struct servant *servant, char *request, struct vrms_error 
 	}
 	int rc = verb->needs_node ? vrms_lab_node_index(servant->lab, node, &index, error) : 0;
 	int64_t start_ms = vrms_now_ms();
-	if (rc == 0 && verb->needs_node && verb->run != do_shell &&
+	if (rc == 0 && verb->needs_controller &&
 	    access(dead_path(servant->lab, index).text, F_OK) == 0) {
 		rc = stay_silent(servant, error);
 	}

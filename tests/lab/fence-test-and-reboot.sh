@@ -30,20 +30,11 @@ then_a_backup_makes_it_healthy() {
 	show doctor
 }
 
-# A node has no systemd: the stand-in stops Pacemaker as a shutdown would, and this test is its BIOS.
+# A node has no systemd, but the lab's systemctl reboots it.
 a_host_reboots() {
 	contains "refused" "$(vrms drain node2 --reboot 2>&1)" "no systemd"
-	stand_in node2 systemctl '[ "$1" != reboot ] || touch /srv/reboot'
 	in_node node2 mkdir -p /run/systemd/system
-	(
-		wait_until 90 "the order has come" test -e "$SAN/reboot"
-		in_node node2 pacemakerd --shutdown
-		wait_until 60 "Pacemaker has ended" in_node node2 sh -c '! pgrep -x pacemakerd'
-		lab power off node2
-		lab power on node2
-	) &
 	vrms drain node2 --reboot --timeout 90s | tee "$SAN/said"
-	wait $!
 	contains "the next host" "$(cat "$SAN/said")" "next: vrms drain node3 --reboot"
 	same "boots of the guests" "1 1" "$(boots vm1) $(boots vm2)"
 }

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "lab/node/node_shutdown.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/array.h"
+#include "common/child.h"
+#include "common/file.h"
+#include "common/process.h"
+#include "lab/node/power_client.h"
+
+enum { POLL_MS = 50, ASK_MS = 60000 };
+
+int vrms_lab_shutdown_prepare(struct vrms_error *error)
+{
+	static const char script[] = "#!/bin/sh\n"
+				     "case $(cat /proc/1/comm):$* in\n"
+				     "vrms-lab-init:reboot) kill -s USR1 1 ;;\n"
+				     "vrms-lab-init:poweroff) kill -s USR2 1 ;;\n"
+				     "*:reboot | *:poweroff) exit 1 ;;\n"
+				     "*) exec /bin/systemctl \"$@\" ;;\n"
+				     "esac\n";
+	int rc = vrms_file_mkdir_all(VRMS_LAB_STAND_INS, 0755, error);
+
+	return rc < 0 ? rc
+		      : vrms_file_write(VRMS_LAB_STAND_INS "/systemctl", script, strlen(script),
+					0755, error);
+}
+
+/* Returns the first process of this name, which is older than the children that it has forked. */
+static pid_t find_daemon(const char *name)
+{
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+
+	while (vrms_process_next(&walk) > 0) {
+		if (vrms_process_is_named(walk.pid, name) && vrms_process_is_alive(walk.pid)) {
+			return walk.pid;
+		}
+	}
+	return 0;
+}
+
+void vrms_lab_shutdown(const char *node, bool reboots)
+{
+	/* The order, the limits and corosync's ExecStop are those of the daemons' systemd units. */
+	const struct {
+		const char *name;
+		int64_t limit_ms;
+		const char *const *stop;
+	} daemons[] = {
+	    {"pacemakerd", 1800000, NULL},
+	    {"vrmsd", 30000, NULL},
+	    {"corosync", 90000, VRMS_ARGV("corosync-cfgtool", "-H", "--force")},
+	    {"libvirtd", 90000, NULL},
+	};
+	char answer[VRMS_LAB_ANSWER_SIZE];
+	struct vrms_error error;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(daemons); i++) {
+		struct vrms_deadline deadline = vrms_deadline_in(NULL, daemons[i].limit_ms);
+		const struct vrms_child_spec stop = {.argv = daemons[i].stop, .timeout_ms = ASK_MS};
+		pid_t pid = find_daemon(daemons[i].name);
+
+		if (pid == 0) {
+			continue;
+		}
+		fprintf(stderr, "shutdown: stopping %s\n", daemons[i].name);
+		if (stop.argv == NULL || vrms_child_check(&stop, NULL) < 0) {
+			kill(pid, SIGTERM);
+		}
+		while (vrms_process_is_alive(pid) && vrms_deadline_pause(&deadline, POLL_MS)) {
+		}
+	}
+	if (vrms_lab_power_ask("/srv/" VRMS_LAB_POWER_SOCKET, reboots ? "restart" : "halt", node,
+			       ASK_MS, answer, &error) < 0) {
+		fprintf(stderr, "shutdown: %s\n", error.text);
+	}
+}
