@@ -25,6 +25,7 @@ vrms_command_rows vrms_doctor_rows;       /* doctor */
 vrms_command_rows vrms_fence_rows;        /* fence test */
 vrms_command_rows vrms_answer_rows;       /* answer, which vrmsd runs */
 
+vrms_command_rows vrms_cluster_rows;     /* cluster create */
 vrms_command_rows vrms_node_change_rows; /* node add, node remove */
 vrms_command_rows vrms_fence_add_rows;   /* fence add */
 

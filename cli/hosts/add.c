@@ -18,13 +18,9 @@
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
-#include "common/clock.h"
 #include "lvm/group.h"
 #include "quorum/api/ipc.h"
 #include "quorum/api/settings.h"
-#include "quorum/corosync/corosync_file.h"
-
-enum { ONLINE_MS = 300000, POLL_MS = 500 };
 
 /* ---- the steps */
 
@@ -51,23 +47,8 @@ static int start(struct vrms_change *change)
 	    vrms_member_ask(task, change->host,
 			    json_pack("{sssb}", "verb", "start", "vrmsd", change->daemon != NULL),
 			    NULL);
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, ONLINE_MS);
 
-	while (rc == 0 && (rc = vrms_task_refresh(task)) == 0) {
-		int node = vrms_cib_find_node(task->cib, change->host);
-
-		if (node >= 0 &&
-		    vrms_xml_has(vrms_cib_node(task->cib, node)->state, "join", "member")) {
-			break;
-		}
-		rc = vrms_deadline_has_passed(&deadline)
-			 ? vrms_error_set(task->error, -ETIMEDOUT,
-					  "%s has not joined: look at its firewall and at "
-					  "\"corosync-cfgtool -s\"",
-					  change->host)
-			 : vrms_task_sleep(task, POLL_MS);
-	}
-	return rc;
+	return rc < 0 ? rc : vrms_change_await_join(change, change->host);
 }
 
 static int admit(struct vrms_change *change)
@@ -100,20 +81,10 @@ static const char *next_id(struct vrms_change *change)
 	return vrms_task_text(change->task, "%" PRId64, last + 1);
 }
 
-static bool has_address(const json_t *entry, const char *address)
-{
-	for (int link = 0; link < VRMS_RING_LINKS_MAX; link++) {
-		if (vrms_value_is(vrms_ring_conf_address(entry, link), address)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static int add_address(struct vrms_change *change, json_t *entry, int link, const char *address)
 {
 	struct vrms_error *error = change->task->error;
-	bool is_taken = address != NULL && has_address(entry, address);
+	bool is_taken = address != NULL && vrms_ring_conf_has_address(entry, address);
 
 	if (address == NULL || fnmatch("+([a-zA-Z0-9._:-])", address, FNM_EXTMATCH) != 0) {
 		return vrms_error_set(error, -EINVAL,
@@ -122,7 +93,7 @@ static int add_address(struct vrms_change *change, json_t *entry, int link, cons
 				      change->host, link);
 	}
 	VRMS_EACH (other, json_object_get(change->conf, "nodes")) {
-		is_taken = is_taken || has_address(other, address);
+		is_taken = is_taken || vrms_ring_conf_has_address(other, address);
 	}
 	vrms_field_set_text(entry, vrms_format("ring%d_addr", link).text, address);
 	return is_taken ? vrms_error_set(error, -EEXIST,
@@ -169,7 +140,7 @@ static int make_entry(struct vrms_change *change, const json_t *look, json_t *en
 static int check_addresses_stay(struct vrms_change *change, const json_t *entry)
 {
 	for (size_t i = 0; i < change->settings->addresses.count; i++) {
-		if (!has_address(entry, change->settings->addresses.rows[i])) {
+		if (!vrms_ring_conf_has_address(entry, change->settings->addresses.rows[i])) {
 			return vrms_error_set(change->task->error, -EEXIST,
 					      "%s has other addresses in corosync.conf: run \"vrms "
 					      "node remove %s\" first",
@@ -224,27 +195,16 @@ static int look_at_host(struct vrms_change *change, json_t **ret_look)
 				json_pack("{ssso}", "verb", "look", "peers", peers), ret_look);
 }
 
-/* Debian's packages start a cluster of one node on the loopback address, which counts as none. */
 static int check_is_free(struct vrms_change *change, const json_t *look)
 {
-	const json_t *conf = vrms_change_conf_in(change, look);
-	const json_t *nodes = json_object_get(conf, "nodes");
-	bool is_alone =
-	    conf != NULL &&
-	    (json_array_size(nodes) == 0 ||
-	     (json_array_size(nodes) == 1 && has_address(json_array_get(nodes, 0), "127.0.0.1")));
-
-	if (!vrms_change_is_ours(change, look) &&
-	    (!is_alone || vrms_field_true(look, "has_resources"))) {
-		return vrms_error_set(change->task->error, -EEXIST,
-				      "%s belongs to another cluster: if that is over, delete its "
-				      "%s and %s",
-				      change->host, VRMS_COROSYNC_FILE, VRMS_SAVED_CIB);
-	}
 	int node = vrms_cib_find_node(change->task->cib, change->host);
-	int rc =
-	    node < 0 ? 0 : vrms_cib_hosts_check_down(change->task->cib, node, change->task->error);
+	int rc = vrms_change_is_ours(change, look)
+		     ? 0
+		     : vrms_change_check_bare(change, change->host, look);
 
+	if (rc == 0 && node >= 0) {
+		rc = vrms_cib_hosts_check_down(change->task->cib, node, change->task->error);
+	}
 	return rc < 0 ? rc : vrms_change_check_domains(change, look);
 }
 
@@ -299,7 +259,7 @@ static int collect_matches(struct vrms_change *change, const char *pattern)
 static int plan_blank_host(struct vrms_change *change, const json_t *look)
 {
 	const char *key = json_string_value(json_object_get(change->conf, "totem.keyfile"))
-			      ?: "/etc/corosync/authkey";
+			      ?: VRMS_MEMBER_RING_KEY;
 	json_auto_t *settings = NULL;
 	int rc = check_is_free(change, look);
 

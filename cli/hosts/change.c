@@ -2,25 +2,26 @@
 #include "cli/hosts/change.h"
 
 #include <assert.h>
-#include <fnmatch.h>
 #include <unistd.h>
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/devices.h"
 #include "cli/domain/hosts.h"
+#include "cli/hosts/arguments.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/maintenance/fence_luns.h"
 #include "cli/planning/scheduler.h"
 #include "cli/setup/ids.h"
 #include "common/alloc.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "pacemaker/cib_change.h"
 #include "placement/io/cib_write.h"
 #include "quorum/api/ipc.h"
 #include "quorum/corosync/corosync_file.h"
 
-enum { CONF_BYTES_MAX = 1 << 20, TRIES = 60, STALE_MS = 200 };
+enum { CONF_BYTES_MAX = 1 << 20, TRIES = 60, STALE_MS = 200, JOIN_MS = 300000, POLL_MS = 500 };
 
 /* ---- the run */
 
@@ -55,6 +56,9 @@ static int run_steps(struct vrms_change *change)
 					       i + 1);
 		}
 		vrms_task_print(task, "done", "Step %d is done.", i + 1);
+	}
+	if (change->closing != NULL) {
+		vrms_task_print(task, "notes", "%s", change->closing);
 	}
 	vrms_error_clear(task->error);
 	return 0;
@@ -144,15 +148,17 @@ void vrms_change_find_others(struct vrms_change *change)
 	}
 }
 
-static int name_host(struct vrms_change *change, const char *host)
+int vrms_change_name_host(struct vrms_change *change, const char *host)
 {
 	struct vrms_task *task = change->task;
 	const json_t *entry = vrms_ring_conf_find(change->conf, host);
 	int found = vrms_cib_find_node(task->cib, host);
 	const struct vrms_cib_node *node = found >= 0 ? vrms_cib_node(task->cib, found) : NULL;
 
-	if (strlen(host) > 63 || fnmatch("[a-zA-Z0-9]*([a-zA-Z0-9._-])", host, FNM_EXTMATCH) != 0) {
-		return vrms_error_set(task->error, -EINVAL, "'%s' is not a host name", host);
+	int rc = vrms_arguments_check_host(task, host);
+
+	if (rc < 0) {
+		return rc;
 	}
 	if (node != NULL && node->kind != VRMS_CIB_NODE_MEMBER) {
 		return vrms_error_set(task->error, -EINVAL,
@@ -187,7 +193,7 @@ int vrms_change_open(struct vrms_change *change, const char *host)
 	}
 	rc = read_conf(change);
 	if (rc == 0 && host != NULL) {
-		rc = name_host(change, host);
+		rc = vrms_change_name_host(change, host);
 	}
 	if (rc < 0) {
 		return rc;
@@ -225,6 +231,23 @@ const json_t *vrms_change_conf_in(struct vrms_change *change, const json_t *look
 
 	return vrms_ring_conf_parse(text, &conf, NULL) < 0 ? NULL
 							   : vrms_task_own(change->task, conf);
+}
+
+int vrms_change_check_bare(struct vrms_change *change, const char *host, const json_t *look)
+{
+	const json_t *conf = vrms_change_conf_in(change, look);
+	const json_t *nodes = json_object_get(conf, "nodes");
+	bool is_alone =
+	    conf != NULL && (json_array_size(nodes) == 0 ||
+			     (json_array_size(nodes) == 1 &&
+			      vrms_ring_conf_has_address(json_array_get(nodes, 0), "127.0.0.1")));
+
+	return is_alone && !vrms_field_true(look, "has_resources")
+		   ? 0
+		   : vrms_error_set(change->task->error, -EEXIST,
+				    "%s belongs to another cluster: if that is over, delete its "
+				    "%s and %s",
+				    host, VRMS_COROSYNC_FILE, VRMS_SAVED_CIB);
 }
 
 bool vrms_change_is_ours(struct vrms_change *change, const json_t *look)
@@ -418,19 +441,42 @@ json_t *vrms_change_conf_file(const struct vrms_change *change)
 				vrms_field_has(change->conf, "totem.key") ? 0600 : 0644);
 }
 
-int vrms_change_write_file(struct vrms_change *change, json_t *file)
+int vrms_change_ask_others(struct vrms_change *change, json_t *request)
 {
-	json_auto_t *request = json_pack("{sss[o]}", "verb", "write", "files", file);
+	int rc = 0;
 
 	VRMS_EACH (other, change->others) {
-		int rc = vrms_member_ask(change->task, json_string_value(other),
-					 json_incref(request), NULL);
-
-		if (rc < 0) {
-			return rc;
-		}
+		rc = rc < 0 ? rc
+			    : vrms_member_ask(change->task, json_string_value(other),
+					      json_incref(request), NULL);
 	}
-	return 0;
+	json_decref(request);
+	return rc;
+}
+
+/* This host's own Pacemaker may be starting too, and then does not answer at first. */
+int vrms_change_await_join(struct vrms_change *change, const char *host)
+{
+	struct vrms_task *task = change->task;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, JOIN_MS);
+	int rc = 0;
+
+	while (rc == 0) {
+		int node = vrms_task_refresh(task) < 0 ? VRMS_CIB_NONE
+						       : vrms_cib_find_node(task->cib, host);
+
+		if (node >= 0 &&
+		    vrms_xml_has(vrms_cib_node(task->cib, node)->state, "join", "member")) {
+			break;
+		}
+		rc = vrms_deadline_has_passed(&deadline)
+			 ? vrms_error_set(task->error, -ETIMEDOUT,
+					  "%s has not joined: look at its firewall and at "
+					  "\"corosync-cfgtool -s\"",
+					  host)
+			 : vrms_task_sleep(task, POLL_MS);
+	}
+	return rc;
 }
 
 json_t *vrms_change_name_offline(struct vrms_change *change)
@@ -446,7 +492,8 @@ json_t *vrms_change_name_offline(struct vrms_change *change)
 
 int vrms_change_write_ring(struct vrms_change *change)
 {
-	int rc = vrms_change_write_file(change, vrms_change_conf_file(change));
+	int rc = vrms_change_ask_others(change, json_pack("{sss[o]}", "verb", "write", "files",
+							  vrms_change_conf_file(change)));
 
 	return rc < 0 ? rc : vrms_task_call(change->task, VRMS_ARGV("corosync-cfgtool", "-R"));
 }

@@ -1,4 +1,4 @@
-/* change.h - what "vrms node add", "vrms node remove" and "vrms fence add" share.
+/* change.h - what "vrms cluster create", "vrms node add|remove" and "vrms fence add" share.
  *
  * A command first looks at the cluster and plans its steps, without changing anything.  Then it
  * shows the steps, asks, and runs them.  No step is undone.  Each one can be repeated, so the same
@@ -20,6 +20,17 @@ struct vrms_change_settings {
 	bool dry_run;
 };
 
+/* The options that each of the commands has. */
+#define VRMS_CHANGE_OPTIONS                                                         \
+	{"yes", VRMS_FLAG_IN(struct vrms_change_settings, task.yes), .option = 'y', \
+	 .shortdesc = "do not ask"},                                                \
+	    {"dry-run", VRMS_FLAG_IN(struct vrms_change_settings, dry_run),         \
+	     .shortdesc = "show what would be done, and change nothing"},           \
+	{                                                                           \
+		"json", VRMS_FLAG_IN(struct vrms_change_settings, task.json),       \
+		    .shortdesc = "print JSON"                                       \
+	}
+
 struct vrms_change;
 typedef int vrms_change_step(struct vrms_change *change);
 
@@ -35,6 +46,7 @@ struct vrms_change {
 	json_t *daemon;        /* the status of this host's vrmsd, or NULL */
 	json_t *files;         /* what a new host gets (member.h) */
 	bool has_exclusive_lists;
+	const char *closing; /* is printed after the last step, or NULL */
 
 	struct {
 		vrms_change_step *run;
@@ -50,6 +62,9 @@ int vrms_change_run(const struct vrms_call *call, vrms_change_step *plan, struct
 /* Reads the CIB and corosync.conf, and refuses a cluster without quorum or a bad name.  `host` may
  * be NULL. */
 VRMS_MUST_CHECK int vrms_change_open(struct vrms_change *change, const char *host);
+
+/* Sets `host` and `id`, with the name as the CIB spells it. */
+VRMS_MUST_CHECK int vrms_change_name_host(struct vrms_change *change, const char *host);
 
 /* Sets `others`, `offline` and `votes` again, after `host` has changed. */
 void vrms_change_find_others(struct vrms_change *change);
@@ -82,14 +97,22 @@ VRMS_MUST_CHECK int vrms_change_check_domains(struct vrms_change *change, const 
  * if it cannot be parsed. */
 const json_t *vrms_change_conf_in(struct vrms_change *change, const json_t *look);
 
+/* Returns -EEXIST if the answer shows that the host belongs to a cluster.  Debian's packages start
+ * a cluster of one node on the loopback address, which counts as none while it has no resources. */
+VRMS_MUST_CHECK int vrms_change_check_bare(struct vrms_change *change, const char *host,
+					   const json_t *look);
+
 /* Returns true if that corosync.conf is one of this cluster. */
 bool vrms_change_is_ours(struct vrms_change *change, const json_t *look);
 
 /* Returns conf_text as a new element of "files" (member.h). */
 json_t *vrms_change_conf_file(const struct vrms_change *change);
 
-/* Writes such a file on the other hosts that are online, and takes over its reference. */
-VRMS_MUST_CHECK int vrms_change_write_file(struct vrms_change *change, json_t *file);
+/* Sends a request to each of `others` in turn, and takes over its reference. */
+VRMS_MUST_CHECK int vrms_change_ask_others(struct vrms_change *change, json_t *request);
+
+/* Waits until the host's Pacemaker has joined that of this host. */
+VRMS_MUST_CHECK int vrms_change_await_join(struct vrms_change *change, const char *host);
 
 /* Returns the details of a step that leaves out the hosts that are offline. */
 json_t *vrms_change_name_offline(struct vrms_change *change);

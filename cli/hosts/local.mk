@@ -2,8 +2,10 @@
 
 vrms_SOURCES += \
 	cli/hosts/add.c \
+	cli/hosts/arguments.c cli/hosts/arguments.h \
 	cli/hosts/change.c cli/hosts/change.h \
 	cli/hosts/cib_hosts.c cli/hosts/cib_hosts.h \
+	cli/hosts/create.c \
 	cli/hosts/fence_add.c \
 	cli/hosts/member.c cli/hosts/member.h \
 	cli/hosts/remove.c \
@@ -11,4 +13,4 @@ vrms_SOURCES += \
 	cli/hosts/services.c cli/hosts/services.h \
 	cli/hosts/table.c
 
-dist_man_MANS += cli/hosts/vrms-fence-add.8 cli/hosts/vrms-node.8
+dist_man_MANS += cli/hosts/vrms-cluster.8 cli/hosts/vrms-fence-add.8 cli/hosts/vrms-node.8

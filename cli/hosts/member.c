@@ -18,7 +18,13 @@
 #define SSH   "ssh -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=10 -l root"
 #define ASIDE ".before-vrms"
 
-enum { FILE_BYTES_MAX = 1 << 20, CIB_BYTES_MAX = 1 << 28, RUN_MS = 900000, SSH_FAILED = 255 };
+enum {
+	FILE_BYTES_MAX = 1 << 20,
+	CIB_BYTES_MAX = 1 << 28,
+	CONNECT_MS = 60000,
+	RUN_MS = 900000,
+	SSH_FAILED = 255
+};
 
 /* ---- files */
 
@@ -109,7 +115,7 @@ static int remove_matches(const char *pattern, struct vrms_error *error)
 /* ---- the verbs */
 
 /* Connecting a datagram socket sends nothing, and makes the kernel choose the source address. */
-static json_t *address_towards(const char *peer)
+json_t *vrms_member_address_towards(const char *peer)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
 	struct addrinfo *found = NULL;
@@ -128,6 +134,21 @@ static json_t *address_towards(const char *peer)
 
 	freeaddrinfo(found);
 	return is_known ? json_string(text) : json_null();
+}
+
+static bool has_address(const char *address)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
+	struct addrinfo *found = NULL;
+
+	if (getaddrinfo(address, NULL, &hints, &found) != 0) {
+		return false;
+	}
+	int fd VRMS_CLEANUP(vrms_closep) = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool is_bound = fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) == 0;
+
+	freeaddrinfo(found);
+	return is_bound;
 }
 
 /* libvirt keeps a pid file for each running domain, which also serves while its daemon is down. */
@@ -155,6 +176,7 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 
 	json_object_set(answer, "conf", json_array_get(files, 0) ?: json_null());
 	json_object_set_new(answer, "name", vrms_json_message("%s", vrms_gather_own_name()));
+	json_object_set_new(answer, "hostname", vrms_json_message("%s", vrms_host_name()));
 	json_object_set_new(answer, "domains", list_domains());
 	json_object_set_new(answer, "has_resources",
 			    json_boolean(vrms_file_read(VRMS_SAVED_CIB, CIB_BYTES_MAX, &cib, NULL,
@@ -162,7 +184,49 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 					 strstr(cib, "<primitive") != NULL));
 	VRMS_EACH (peer, json_object_get(request, "peers")) {
 		json_array_append_new(vrms_field_need(answer, "addresses", json_array),
-				      address_towards(json_string_value(peer)));
+				      vrms_member_address_towards(json_string_value(peer)));
+	}
+	VRMS_EACH (address, json_object_get(request, "own")) {
+		if (!has_address(json_string_value(address))) {
+			json_object_set(answer, "lacks", address);
+		}
+	}
+	return rc;
+}
+
+/* virsh makes the connection, because libvirt's own calls have no time limit. */
+static int add_uuid(const char *uri, json_t *uuids, struct vrms_error *error)
+{
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("virsh", "--connect", uri,
+							       "capabilities"),
+					     .timeout_ms = CONNECT_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_child_run(&spec, &result, error);
+
+	if (rc == 0 && result.exit_code != 0) {
+		rc = vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
+	}
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s", uri);
+	}
+	/* The host's UUID is the first one in the capabilities. */
+	const char *uuid = strstr(result.output, "<uuid>");
+
+	if (uuid == NULL) {
+		return vrms_error_set(error, -EIO, "%s: libvirt reports no host UUID", uri);
+	}
+	json_array_append_new(uuids, vrms_json_message("%.36s", uuid + strlen("<uuid>")));
+	return 0;
+}
+
+static int reach_libvirt(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	int rc = 0;
+
+	VRMS_EACH (uri, json_object_get(request, "uris")) {
+		rc = rc < 0 ? rc
+			    : add_uuid(json_string_value(uri) ?: "",
+				       vrms_field_need(answer, "uuids", json_array), error);
 	}
 	return rc;
 }
@@ -203,7 +267,7 @@ static int leave(const json_t *request, json_t *answer, struct vrms_error *error
 	if (rc < 0) {
 		return rc;
 	}
-	rc = set_aside("/etc/corosync/authkey", error);
+	rc = set_aside(VRMS_MEMBER_RING_KEY, error);
 	return rc < 0 ? rc : set_aside(VRMS_COROSYNC_FILE, error);
 }
 
@@ -226,9 +290,18 @@ int vrms_member_run_vrms(const char *const *argv, struct vrms_error *error)
 
 static int setup(const json_t *request, json_t *answer, struct vrms_error *error)
 {
-	(void)request;
+	static const char *const options[] = {"--beats", "--backups", "--plan"};
+	const char *argv[4 + 2 * VRMS_COUNT_OF(options)] = {"vrms", "setup", "--yes"};
+	size_t count = 3;
+
 	(void)answer;
-	return vrms_member_run_vrms(VRMS_ARGV("vrms", "setup", "--yes"), error);
+	for (size_t i = 0; i < VRMS_COUNT_OF(options); i++) {
+		if (vrms_field_has(request, options[i] + 2)) {
+			argv[count++] = options[i];
+			argv[count++] = vrms_field_text(request, options[i] + 2);
+		}
+	}
+	return vrms_member_run_vrms(argv, error);
 }
 
 int vrms_member_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
@@ -236,8 +309,9 @@ int vrms_member_answer(const json_t *request, json_t **ret_answer, struct vrms_e
 	static const struct {
 		const char *name;
 		int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
-	} verbs[] = {{"look", look},   {"write", write_files}, {"reset", reset},
-		     {"start", start}, {"leave", leave},       {"setup", setup}};
+	} verbs[] = {
+	    {"look", look},   {"write", write_files}, {"reset", reset},          {"start", start},
+	    {"leave", leave}, {"setup", setup},       {"libvirt", reach_libvirt}};
 	json_auto_t *answer = json_object();
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {
@@ -277,7 +351,7 @@ static int ask_over_ssh(struct vrms_task *task, const char *host, const json_t *
 		return 0;
 	}
 	if (vrms_field_is(body, "error", VRMS_GATHER_UNKNOWN_QUESTION)) {
-		return vrms_error_set(task->error, -EIO, "its VRMS is too old: upgrade it first");
+		return vrms_error_set(task->error, -EIO, VRMS_MEMBER_TOO_OLD);
 	}
 	if (vrms_field_has(body, "error")) {
 		return vrms_error_set(task->error, -EIO, "%s", vrms_field_text(body, "error"));

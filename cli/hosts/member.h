@@ -13,19 +13,22 @@
 #include "cli/base/task.h"
 
 /* Each file in this directory has the password of one fence device. */
-#define VRMS_FENCE_SECRETS VRMS_CONFDIR "/fence"
+#define VRMS_FENCE_SECRETS   VRMS_CONFDIR "/fence"
+#define VRMS_MEMBER_RING_KEY "/etc/corosync/authkey"
+#define VRMS_MEMBER_TOO_OLD  "its VRMS is too old: upgrade it first"
 
 /* The member "verb" of a request says what the host does:
  *
  * look   Answers with its "name", "conf" (its corosync.conf as a file, or null), "has_resources"
  *        (in its CIB), "domains" (the names of its running VMs) and "addresses" (its own address
- *        towards each of the request's "peers", or null).
- * write  Writes the "files".
- * reset  Stops Pacemaker, vrmsd and corosync, and sets the saved CIB aside.
+ *        towards each of the request's "peers", or null).  "name" is Corosync's, and "hostname"
+ *        the kernel's.  "lacks" is one of the request's "own" addresses that the host does not
+ * have. libvirt  Connects to each of the "uris", and answers with the "uuids" of those hosts. write
+ * Writes the "files". reset  Stops Pacemaker, vrmsd and corosync, and sets the saved CIB aside.
  * start  Starts corosync, vrmsd (with "vrmsd": true) and Pacemaker, now and at each boot.
  * leave  Does a reset, disables the services, sets corosync.conf and its key aside, and deletes
  *        the passwords of fence devices and notifications.
- * setup  Runs "vrms setup --yes".
+ * setup  Runs "vrms setup --yes", with the options "beats", "backups" and "plan" if given.
  *
  * Each request can be repeated. */
 vrms_gather_answer_fn vrms_member_answer;
@@ -35,6 +38,9 @@ vrms_gather_answer_fn vrms_member_answer;
  * Errors: -EHOSTUNREACH when ssh does not get through, and -EIO when the host reports a failure. */
 VRMS_MUST_CHECK int vrms_member_ask(struct vrms_task *task, const char *host, json_t *request,
 				    json_t **ret_answer);
+
+/* Returns this host's address on the route to a numeric address, as a new string or as null. */
+json_t *vrms_member_address_towards(const char *peer);
 
 /* Returns a new element of "files".  The content may be binary. */
 json_t *vrms_member_file(const char *path, const char *content, size_t size, mode_t mode);

@@ -11,7 +11,8 @@
 #include "common/alloc.h"
 #include "common/utf8.h"
 
-#define NODE "nodelist.node"
+#define NODE    "nodelist.node"
+#define HEADING "# Written by \"vrms cluster create\".  See corosync.conf(5)."
 
 /* Besides the keys, the parsed object has "lines" with the text and "at" with the index of the line
  * that sets each key or ends each section.  Each node has the indexes "first" and "last". */
@@ -122,6 +123,16 @@ const json_t *vrms_ring_conf_find(const json_t *conf, const char *name)
 const char *vrms_ring_conf_address(const json_t *node, int link)
 {
 	return json_string_value(json_object_get(node, vrms_format("ring%d_addr", link).text));
+}
+
+bool vrms_ring_conf_has_address(const json_t *node, const char *address)
+{
+	for (int link = 0; link < VRMS_RING_LINKS_MAX; link++) {
+		if (vrms_value_is(vrms_ring_conf_address(node, link), address)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 int64_t vrms_ring_conf_votes(const json_t *node)
@@ -273,20 +284,52 @@ static char *finish(const json_t *conf, json_t *lines, const json_t *node, int s
 	return text;
 }
 
+/* The entry's braces are indented like the line `outer`, and its keys like `inner`. */
+static void append_node(char **text, const json_t *node, const char *outer, const char *inner)
+{
+	vrms_xappendf(text, "%.*snode {\n", indent_of(outer), outer);
+	VRMS_EACH_MEMBER (key, value, node) {
+		vrms_xappendf(text, "%.*s%s: %s\n", indent_of(inner), inner, key,
+			      json_string_value(value));
+	}
+	vrms_xappendf(text, "%.*s}\n", indent_of(outer), outer);
+}
+
+char *vrms_ring_conf_new(const char *name, int64_t token_ms, const json_t *nodes)
+{
+	char *text = vrms_xasprintf(HEADING "\ntotem {\n\tversion: 2\n\tcluster_name: %s\n"
+					    "\tcrypto_cipher: aes256\n\tcrypto_hash: sha256\n",
+				    name);
+
+	if (token_ms > 0) {
+		vrms_xappendf(&text, "\ttoken: %" PRId64 "\n", token_ms);
+	}
+	vrms_xappendf(&text,
+		      "}\n\nlogging {\n\tto_syslog: yes\n}\n\n"
+		      "quorum {\n\tprovider: corosync_votequorum\n%s}\n\nnodelist {\n",
+		      json_array_size(nodes) == 2 ? "\ttwo_node: 1\n" : "");
+	VRMS_EACH (node, nodes) {
+		append_node(&text, node, "\t", "\t\t");
+	}
+	vrms_xappendf(&text, "}\n");
+	return text;
+}
+
+bool vrms_ring_conf_is_generated(const json_t *conf)
+{
+	return vrms_value_is(line_at(conf, 0), HEADING);
+}
+
 char *vrms_ring_conf_add(const json_t *conf, const json_t *node)
 {
 	json_auto_t *lines = json_copy(json_object_get(conf, "lines"));
 	json_int_t first =
 	    vrms_field_int(json_array_get(json_object_get(conf, "nodes"), 0), "first");
-	const char *outer = line_at(conf, first), *inner = line_at(conf, first + 1);
 	int end = index_of(conf, "nodelist");
-	char *text = vrms_xasprintf("%.*snode {\n", indent_of(outer), outer);
+	char *text = NULL;
 
-	VRMS_EACH_MEMBER (key, value, node) {
-		vrms_xappendf(&text, "%.*s%s: %s\n", indent_of(inner), inner, key,
-			      json_string_value(value));
-	}
-	vrms_xappendf(&text, "%.*s}\n%s", indent_of(outer), outer, line_at(conf, end));
+	append_node(&text, node, line_at(conf, first), line_at(conf, first + 1));
+	vrms_xappendf(&text, "%s", line_at(conf, end));
 	replace(lines, end, text);
 	return finish(conf, lines, node, 1, true);
 }

@@ -1,4 +1,4 @@
-/* ring_conf.h - adds a host to the text of corosync.conf(5) or removes one, and counts its votes.
+/* ring_conf.h - makes the text of corosync.conf(5), adds or removes a host, and counts the votes.
  *
  * Only the lines that have to change are touched, so the administrator's comments and layout stay.
  * Nothing here does I/O.
@@ -25,6 +25,8 @@ const json_t *vrms_ring_conf_find(const json_t *conf, const char *name);
 /* Returns the node's address on that link, or NULL. */
 const char *vrms_ring_conf_address(const json_t *node, int link);
 
+bool vrms_ring_conf_has_address(const json_t *node, const char *address);
+
 int64_t vrms_ring_conf_votes(const json_t *node);
 
 /* Returns true if the hosts with so many votes keep the quorum that they have.  A quorum device is
@@ -37,6 +39,13 @@ bool vrms_ring_conf_starts_alone(const json_t *conf, const json_t *node);
 /* Returns -EINVAL if Corosync would not start with the text because of its number of votes.  A
  * reload only logs these errors, so they would show at the next boot. */
 VRMS_MUST_CHECK int vrms_ring_conf_check(const char *text, struct vrms_error *error);
+
+/* Returns the text for a new cluster with encryption, which the caller frees.  Each of the `nodes`
+ * has the keys of its entry.  A token_ms of 0 leaves Corosync's default. */
+char *vrms_ring_conf_new(const char *name, int64_t token_ms, const json_t *nodes);
+
+/* Returns true if the file began as a text of vrms_ring_conf_new(). */
+bool vrms_ring_conf_is_generated(const json_t *conf);
 
 /* These return the new text, which the caller frees.  They also adjust two_node, expected_votes and
  * config_version.  `node` has the keys of the new entry, or is a result of vrms_ring_conf_find().

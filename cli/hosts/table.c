@@ -5,11 +5,7 @@
 static const struct vrms_param options[] = {
     {"address", VRMS_LIST_IN(struct vrms_change_settings, addresses), .value = "ADDRESS",
      .shortdesc = "the host's address, once for each link (default: found from its routes)"},
-    {"yes", VRMS_FLAG_IN(struct vrms_change_settings, task.yes), .option = 'y',
-     .shortdesc = "do not ask"},
-    {"dry-run", VRMS_FLAG_IN(struct vrms_change_settings, dry_run),
-     .shortdesc = "show what would be done, and change nothing"},
-    {"json", VRMS_FLAG_IN(struct vrms_change_settings, task.json), .shortdesc = "print JSON"},
+    VRMS_CHANGE_OPTIONS,
 };
 
 #define OPTIONS(names)                                              \

@@ -13,6 +13,7 @@ LAB_TESTS += \
 	tests/lab/vm.sh \
 	tests/lab/doctor.sh \
 	tests/lab/node-add-remove.sh \
+	tests/lab/cluster-create.sh \
 	tests/lab/lvm.sh \
 	tests/lab/chaos.sh \
 	tests/lab/two-nodes.sh \

@@ -1,0 +1,454 @@
+/* "vrms cluster create" makes a cluster of hosts that belong to none.
+ *
+ * A cluster without resources has nothing to lose, so a repeated command does not find out how far
+ * the last one came.  It takes all steps again.
+ *
+ * The command leaves stonith-enabled at its default, so Pacemaker starts no VM before there is a
+ * fence device.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <fnmatch.h>
+#include <netdb.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "cli/base/format.h"
+#include "cli/doctor/value.h"
+#include "cli/domain/hosts.h"
+#include "cli/hosts/arguments.h"
+#include "cli/hosts/change.h"
+#include "cli/hosts/member.h"
+#include "cli/hosts/ring_conf.h"
+#include "cli/setup/setup.h"
+#include "common/host.h"
+
+enum {
+	LINKS = 2,
+	NAME_BYTES_MAX = 63, /* what the heartbeat area holds */
+	KEY_BYTES = 256,     /* as corosync-keygen(8) makes it */
+};
+
+struct settings {
+	struct vrms_change_settings change;
+	const char *links[LINKS], *beats, *backups;
+	int64_t token_ms;
+};
+
+static const struct settings *settings_of(const struct vrms_change *change)
+{
+	return (const struct settings *)change->settings;
+}
+
+/* ---- the steps */
+
+static int reset(struct vrms_change *change)
+{
+	return vrms_change_ask_others(change, VRMS_REQUEST("reset"));
+}
+
+static int write_files(struct vrms_change *change)
+{
+	char key[KEY_BYTES];
+
+	if (getrandom(key, sizeof(key), 0) != sizeof(key)) {
+		return vrms_error_errno(change->task->error, -errno, "getrandom");
+	}
+	return vrms_change_ask_others(change, json_pack("{sss[oo]}", "verb", "write", "files",
+							vrms_member_file(VRMS_MEMBER_RING_KEY, key,
+									 sizeof(key), 0400),
+							vrms_change_conf_file(change)));
+}
+
+static int start(struct vrms_change *change)
+{
+	int rc = vrms_change_ask_others(change, VRMS_REQUEST("start"));
+
+	VRMS_EACH (host, change->others) {
+		rc = rc < 0 ? rc : vrms_change_await_join(change, json_string_value(host));
+	}
+	return rc;
+}
+
+static int set_up(struct vrms_change *change)
+{
+	const struct settings *settings = settings_of(change);
+
+	return vrms_change_ask_others(change, json_pack("{ss ss ss* ss*}", "verb", "setup", "plan",
+							"keep", "beats", settings->beats, "backups",
+							settings->backups));
+}
+
+/* ---- the addresses */
+
+/* Returns the first address of a name that is not a loopback address, or NULL. */
+static const char *resolve(struct vrms_task *task, const char *name)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
+	struct addrinfo *found = NULL;
+	const char *address = NULL;
+	char text[NI_MAXHOST];
+
+	if (getaddrinfo(name, NULL, &hints, &found) != 0) {
+		return NULL;
+	}
+	for (const struct addrinfo *at = found; at != NULL && address == NULL; at = at->ai_next) {
+		if (getnameinfo(at->ai_addr, at->ai_addrlen, text, sizeof(text), NULL, 0,
+				NI_NUMERICHOST) == 0 &&
+		    fnmatch("@(127.*|0.0.0.0|::|::1|*%*)", text, FNM_EXTMATCH) != 0) {
+			address = vrms_task_text(task, "%s", text);
+		}
+	}
+	freeaddrinfo(found);
+	return address;
+}
+
+/* Debian's installer gives a host's own name the address 127.0.1.1.  This host then uses the
+ * address from which it reaches the host after it. */
+static const char *find_address(struct vrms_change *change, const json_t *names, size_t index)
+{
+	struct vrms_task *task = change->task;
+	const char *name = json_string_value(json_array_get(names, index));
+	const json_t *next = json_array_get(names, (index + 1) % json_array_size(names));
+
+	return resolve(task, name)
+		   ?: !vrms_value_is(name, task->here)
+		      ? NULL
+		      : json_string_value(
+			    vrms_task_own(task, vrms_member_address_towards(
+						    resolve(task, json_string_value(next)))));
+}
+
+static int add_link(struct vrms_change *change, json_t *nodes, int link)
+{
+	struct vrms_task *task = change->task;
+	const char *option = vrms_task_text(task, "--link%d", link);
+	json_t *names;
+	int rc = vrms_arguments_addresses(task, option, settings_of(change)->links[link] ?: "%h",
+					  change->others, &names);
+
+	for (size_t i = 0; rc == 0 && i < json_array_size(nodes); i++) {
+		const char *address = find_address(change, names, i);
+
+		if (address == NULL) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "'%s' has no address that other hosts can reach: add "
+					      "it to /etc/hosts, or give the addresses with %s",
+					      json_string_value(json_array_get(names, i)), option);
+		}
+		VRMS_EACH (node, nodes) {
+			if (vrms_ring_conf_has_address(node, address)) {
+				return vrms_error_set(task->error, -EEXIST,
+						      "%s: %s has the address %s already", option,
+						      vrms_field_text(node, "name"), address);
+			}
+		}
+		const char *first =
+		    vrms_ring_conf_address(json_array_get(nodes, 0), link) ?: address;
+
+		if ((strchr(first, ':') == NULL) != (strchr(address, ':') == NULL)) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "%s: one link cannot have both %s and %s", option,
+					      first, address);
+		}
+		vrms_field_set_text(json_array_get(nodes, i), vrms_format("ring%d_addr", link).text,
+				    address);
+	}
+	return rc;
+}
+
+static int make_conf(struct vrms_change *change)
+{
+	const struct settings *settings = settings_of(change);
+	struct vrms_task *task = change->task;
+	json_auto_t *nodes = json_array();
+	json_t *conf = NULL;
+
+	VRMS_EACH (host, change->others) {
+		json_array_append_new(nodes, json_pack("{sOso}", "name", host, "nodeid",
+						       json_sprintf("%zu", host_at + 1)));
+	}
+	int rc = add_link(change, nodes, 0);
+
+	if (rc == 0 && settings->links[1] != NULL) {
+		rc = add_link(change, nodes, 1);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	change->conf_text =
+	    vrms_task_adopt(task, vrms_ring_conf_new(task->args[0], settings->token_ms, nodes));
+	rc = vrms_ring_conf_parse(change->conf_text, &conf, task->error);
+	change->conf = vrms_task_own(task, conf);
+	return rc;
+}
+
+/* ---- the hosts */
+
+/* Compares two host names without their domains. */
+static bool is_same_host(const char *one, const char *other)
+{
+	size_t length = strcspn(one, ".");
+
+	return length == strcspn(other, ".") && strncasecmp(one, other, length) == 0;
+}
+
+/* Returns true if an earlier run has written the host's corosync.conf, for none but these hosts. */
+static bool is_from_earlier_run(struct vrms_change *change, const json_t *look)
+{
+	const json_t *conf = vrms_change_conf_in(change, look);
+
+	VRMS_EACH (node, json_object_get(conf, "nodes")) {
+		if (vrms_ring_conf_find(change->conf, vrms_field_text(node, "name")) == NULL) {
+			return false;
+		}
+	}
+	return vrms_ring_conf_is_generated(conf) &&
+	       vrms_field_is(conf, "totem.cluster_name", change->task->args[0]);
+}
+
+static int check_host(struct vrms_change *change, const json_t *node)
+{
+	struct vrms_task *task = change->task;
+	const char *host = vrms_field_text(node, "name");
+	json_t *look;
+
+	vrms_task_progress(task, "looking at %s", host);
+	int rc = vrms_member_ask(task, host,
+				 json_pack("{ss s[ss*]}", "verb", "look", "own",
+					   vrms_ring_conf_address(node, 0),
+					   vrms_ring_conf_address(node, 1)),
+				 &look);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_field_has(look, "hostname")) {
+		return vrms_error_set(task->error, -EIO, "%s: " VRMS_MEMBER_TOO_OLD, host);
+	}
+	if (!is_same_host(host, vrms_field_text(look, "hostname"))) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "ssh to %s reaches a machine with the host name %s", host,
+				      vrms_field_text(look, "hostname"));
+	}
+	if (!is_from_earlier_run(change, look)) {
+		rc = vrms_change_check_bare(change, host, look);
+	} else if (vrms_field_true(look, "has_resources")) {
+		rc = vrms_error_set(task->error, -EEXIST,
+				    "%s belongs to the cluster %s, which is in use already: "
+				    "\"vrms node add\" adds a host to it",
+				    host, task->args[0]);
+	}
+	return rc < 0 || !vrms_field_has(look, "lacks")
+		   ? rc
+		   : vrms_error_set(task->error, -EADDRNOTAVAIL, "%s does not have the address %s",
+				    host, vrms_field_text(look, "lacks"));
+}
+
+/* Has each host connect to the libvirt of each host.  *ret_uuids gets the hosts' UUIDs. */
+static int try_transport(struct vrms_change *change, const char *transport, json_t **ret_uuids)
+{
+	VRMS_EACH (from, change->others) {
+		json_t *uris = json_array(), *answer;
+
+		VRMS_EACH (to, change->others) {
+			json_array_append_new(uris,
+					      to == from
+						  ? json_string("qemu:///system")
+						  : json_sprintf("qemu+%s://%s/system?no_tty=1",
+								 transport, json_string_value(to)));
+		}
+		vrms_task_progress(change->task, "trying libvirt over %s from %s", transport,
+				   json_string_value(from));
+		int rc =
+		    vrms_member_ask(change->task, json_string_value(from),
+				    json_pack("{ssso}", "verb", "libvirt", "uris", uris), &answer);
+
+		if (rc < 0) {
+			return rc;
+		}
+		*ret_uuids = json_object_get(answer, "uuids");
+	}
+	return 0;
+}
+
+/* "vrms vm add" chooses among the same transports.  libvirt refuses a migration between hosts with
+ * the same UUID (qemuMigrationCookieXMLParse() in its qemu_migration_cookie.c). */
+static int check_libvirt(struct vrms_change *change)
+{
+	struct vrms_task *task = change->task;
+	const char *const *transport = VRMS_ARGV("tls", "tcp", "ssh");
+	json_t *uuids = NULL;
+	int rc;
+
+	while ((rc = try_transport(change, *transport, &uuids)) < 0 && transport[1] != NULL) {
+		transport++;
+	}
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc,
+				       "for migrations, root of each host has to reach the libvirt "
+				       "of all others without a question");
+	}
+	VRMS_EACH (uuid, uuids) {
+		for (size_t i = 0; i < uuid_at; i++) {
+			if (json_equal(uuid, json_array_get(uuids, i))) {
+				return vrms_error_set(
+				    task->error, -EEXIST,
+				    "%s and %s have the same UUID, so libvirt would not migrate: "
+				    "set host_uuid in libvirtd.conf or virtqemud.conf, and "
+				    "restart that daemon",
+				    task->args[i + 1], task->args[uuid_at + 1]);
+			}
+		}
+	}
+	vrms_task_print(task, "notes", "Each host reaches the libvirt of the others over %s.",
+			*transport);
+	return 0;
+}
+
+/* ---- the plan */
+
+static int check_arguments(struct vrms_change *change)
+{
+	const struct settings *settings = settings_of(change);
+	struct vrms_task *task = change->task;
+	const char *name = task->args[0], *paths[] = {settings->beats, settings->backups};
+
+	if (strlen(name) > NAME_BYTES_MAX ||
+	    fnmatch("[a-zA-Z0-9]*([a-zA-Z0-9_-])", name, FNM_EXTMATCH) != 0) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "'%s' is not a name for a cluster: use at most %d letters, "
+				      "digits, '-' and '_'",
+				      name, NAME_BYTES_MAX);
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(paths); i++) {
+		if (paths[i] != NULL && !vrms_setup_is_plain_path(paths[i])) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "'%s' " VRMS_SETUP_NO_PLAIN_PATH, paths[i]);
+		}
+	}
+	int rc = vrms_arguments_hosts(task, &change->others);
+
+	if (rc == 0 && json_array_size(change->others) < 2) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "give the cluster's name, and then at least two hosts");
+	}
+	return rc;
+}
+
+/* The CIB cannot tell which host this is, because Debian's own cluster calls each host node1. */
+static int find_this_host(struct vrms_change *change)
+{
+	struct vrms_task *task = change->task;
+
+	VRMS_EACH (host, change->others) {
+		if (is_same_host(json_string_value(host), vrms_host_name())) {
+			task->here = json_string_value(host);
+			return geteuid() == 0 ? 0
+					      : vrms_error_set(task->error, -EPERM,
+							       "only root can create a cluster");
+		}
+	}
+	return vrms_error_set(task->error, -EINVAL,
+			      "this is %s: run the command on one of the new cluster's hosts",
+			      vrms_host_name());
+}
+
+static void plan_steps(struct vrms_change *change)
+{
+	const struct settings *settings = settings_of(change);
+	struct vrms_task *task = change->task;
+	json_t *ring = vrms_task_own(task, json_array());
+	json_t *setup = vrms_task_own(task, json_array());
+
+	VRMS_EACH (node, json_object_get(change->conf, "nodes")) {
+		const char *second = vrms_ring_conf_address(node, 1);
+
+		VRMS_PROBLEM(ring, "%s: %s%s%s", vrms_field_text(node, "name"),
+			     vrms_ring_conf_address(node, 0), second != NULL ? " and " : "",
+			     second ?: "");
+	}
+	if (vrms_field_has(change->conf, "totem.token")) {
+		VRMS_PROBLEM(ring, "token: %s ms", vrms_field_text(change->conf, "totem.token"));
+	}
+	if (vrms_field_has(change->conf, "quorum.two_node")) {
+		VRMS_PROBLEM(ring, "two_node: one host keeps the quorum when the other is lost");
+	}
+	VRMS_PROBLEM(setup, "heartbeat area: %s",
+		     settings->beats ?: "none, and so no second opinion; see --beats");
+	VRMS_PROBLEM(setup, "repository for scheduled backups: %s",
+		     settings->backups ?: "none; see --backups");
+	vrms_change_plan(change, reset, NULL,
+			 "Stop any cluster services on %s, and set their empty CIBs aside.",
+			 vrms_format_list(change->others, 32).text);
+	vrms_change_plan(change, write_files, ring,
+			 "Write corosync.conf for the cluster %s, and a new key for encryption.",
+			 task->args[0]);
+	vrms_change_plan(change, start, NULL,
+			 "Start Corosync and Pacemaker on each host, now and at each boot.");
+	vrms_change_plan(change, set_up, setup, "Run \"vrms setup --plan keep\" on each host.");
+	change->closing =
+	    "The cluster runs. It starts no VM until you have run \"vrms fence add\".";
+}
+
+static int plan(struct vrms_change *change)
+{
+	int rc = check_arguments(change);
+
+	rc = rc < 0 ? rc : find_this_host(change);
+	rc = rc < 0 ? rc : make_conf(change);
+	VRMS_EACH (node, json_object_get(change->conf, "nodes")) {
+		rc = rc < 0 ? rc : check_host(change, node);
+	}
+	rc = rc < 0 ? rc : check_libvirt(change);
+	if (rc == 0) {
+		plan_steps(change);
+	}
+	return rc;
+}
+
+static int run(const struct vrms_call *call, struct vrms_error *error)
+{
+	return vrms_change_run(call, plan, error);
+}
+
+#define EXAMPLE "vrms cluster create vms node1 node2 node3 --link1 %h-b --beats /srv/beats"
+
+static const struct vrms_command *create_rows(void)
+{
+	static const struct vrms_param options[] = {
+	    {"link0", VRMS_STRING_IN(struct settings, links[0]), .value = "ADDRESSES",
+	     .shortdesc = "the hosts' addresses for Corosync (default: those of their names)"},
+	    {"link1", VRMS_STRING_IN(struct settings, links[1]), .value = "ADDRESSES",
+	     .shortdesc = "the hosts' addresses on a second network"},
+	    {"token", VRMS_DURATION_IN(struct settings, token_ms), .value = "TIME", .minimum = 1000,
+	     .maximum = 300000, .shortdesc = "Corosync's token time-out (default: Corosync's own)"},
+	    {"beats", VRMS_STRING_IN(struct settings, beats), .value = "DEVICE",
+	     .shortdesc =
+		 "create the heartbeat area on this empty shared LUN, or in this new file"},
+	    {"backups", VRMS_STRING_IN(struct settings, backups), .value = "DIR",
+	     .shortdesc = "start the timer for scheduled backups into this shared repository"},
+	    VRMS_CHANGE_OPTIONS,
+	};
+	static const struct vrms_command rows[] = {
+	    {"create", "NAME HOST...", "make a cluster of hosts that belong to none",
+	     .details = "ADDRESSES has one address or name for each host, with commas between "
+			"them,\nor is one name in which %h stands for each host.",
+	     .options = options, .option_count = VRMS_COUNT_OF(options),
+	     .settings_bytes = sizeof(struct settings), .example = EXAMPLE, .run = run},
+	    {NULL},
+	};
+
+	return rows;
+}
+
+const struct vrms_command *vrms_cluster_rows(void)
+{
+	static vrms_command_rows *const parts[] = {create_rows, NULL};
+	static const struct vrms_command rows[] = {
+	    {.name = "cluster", .summary = "create a cluster", .parts = parts, .example = EXAMPLE},
+	    {NULL},
+	};
+
+	return rows;
+}

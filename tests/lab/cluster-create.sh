@@ -1,0 +1,89 @@
+#!/bin/bash
+# cluster-create.sh - vrms cluster create and fence add lead from hosts as Debian leaves them to a protected VM.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+vrms() { in_node node1 vrms "$@"; }
+refused() { # TEXT WORDS...
+	local said
+	! said=$(vrms "${@:2}" 2>&1) || fail "not refused: vrms ${*:2}"
+	contains "vrms ${*:2}" "$said" "$1"
+}
+conf_of() { echo "$DIR/nodes/$1/etc/corosync/corosync.conf"; }
+CREATE=(cluster create vms node1 node2 --link1 %h-net1 --token 10s --beats /srv/beats --backups /srv/backups)
+
+# Debian's packages start a cluster in which every host is called node1.
+set_up() {
+	local node
+	for node in node1 node2; do
+		lab reinstall "$node"
+		cat >"$(conf_of "$node")" <<END
+totem {
+	version: 2
+	cluster_name: debian
+}
+quorum {
+	provider: corosync_votequorum
+}
+nodelist {
+	node {
+		name: node1
+		nodeid: 1
+		ring0_addr: 127.0.0.1
+	}
+}
+END
+		in_node "$node" sh -c 'echo "{\"verb\": \"start\"}" | vrms answer member'
+	done
+	wait_until 120 "node2 has a cluster of its own" in_node node2 cibadmin --query
+}
+
+bad_requests_change_nothing() {
+	local before
+	before=$(cat "$(conf_of node2)")
+	refused "ssh root@node9" cluster create vms node1 node9 --link0 10.77.0.1,10.77.0.9 --yes
+	refused "node1 does not have the address 10.77.1.2" cluster create vms node1 node2 --link1 10.77.1.2,10.77.1.1 --yes
+	refused "--yes" "${CREATE[@]}" </dev/null
+	contains "the plan on node2" "$(in_node node2 vrms "${CREATE[@]}" --dry-run)" "node2: 10.77.0.2 and 10.77.1.2"
+	same "corosync.conf" "$before" "$(cat "$(conf_of node2)")"
+}
+
+a_second_run_finishes_after_a_failure() {
+	in_node node2 mount --bind /bin/false /usr/sbin/corosync
+	refused "step 3 has failed" "${CREATE[@]}" --yes
+	in_node node2 umount /usr/sbin/corosync
+	vrms "${CREATE[@]}" --yes
+	contains "the votes" "$(in_node node2 corosync-quorumtool -s)" "2Node Quorate"
+	contains "the cipher" "$(in_node node2 corosync-cmapctl -g totem.crypto_cipher)" aes256
+	contains "the token" "$(in_node node2 corosync-cmapctl -g runtime.config.totem.token)" 10000
+	contains "the links" "$(in_node node2 corosync-cfgtool -s)" 10.77.1.2
+	same "the mode of the key" 400 "$(stat -c %a "$DIR/nodes/node2/etc/corosync/authkey")"
+	contains "the heartbeats" "$(vrms san show /srv/beats)" node2
+	contains "backup.conf" "$(cat "$DIR/nodes/node2/etc/vrms/backup.conf")" /srv/backups
+}
+
+a_vm_starts_only_with_fence_devices() {
+	local node domain="<domain type='test'><name>%s</name><memory>8192</memory><os><type>hvm</type></os></domain>"
+	local add=(vm add web1 --memory 64M --disk /srv/web1.qcow2 --yes)
+	qemu-img create -q -f qcow2 "$SAN/web1.qcow2" 1M
+	refused "no fence device" "${add[@]}"
+	echo "<node>${domain/\%s/node1}${domain/\%s/node2}</node>" >"$SAN/outer.xml"
+	vrms fence add libvirt node1 node2 --address test:///srv/outer.xml --yes
+	for node in node1 node2; do
+		contains "the levels" "$(in_node node1 cibadmin --query --scope fencing-topology)" \
+			"devices=\"vrms-setup-verdict1-fence-libvirt-$node,fence-libvirt-$node\""
+	done
+	vrms "${add[@]}"
+	wait_until 120 "the VM is protected" is_protected
+	refused "in use already" "${CREATE[@]}" --yes
+	refused "another cluster" cluster create other node1 node2 --yes
+}
+is_protected() { vrms status | matches '1 VM runs, survives the loss of'; }
+
+lab_up -n 2
+run_case set_up "two hosts run clusters of their own"
+run_case bad_requests_change_nothing "bad requests and a dry run change nothing"
+run_case a_second_run_finishes_after_a_failure "the cluster is created, by a second run after a failure"
+run_case a_vm_starts_only_with_fence_devices "a VM starts only when the hosts have fence devices, and is then protected"
+finish
