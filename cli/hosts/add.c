@@ -18,9 +18,13 @@
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
+#include "common/ini.h"
+#include "common/text.h"
 #include "lvm/group.h"
 #include "quorum/api/ipc.h"
 #include "quorum/api/settings.h"
+
+enum { CONF_BYTES_MAX = 1 << 20 };
 
 /* ---- the steps */
 
@@ -182,6 +186,17 @@ static int extend_conf(struct vrms_change *change, const json_t *look, json_t *d
 
 /* ---- the new host */
 
+/* Returns the units that the cluster relies on, and that the administrator has to set up. Pacemaker
+ * sets have-watchdog where sbd runs (Pacemaker Explained, "Cluster Options"). */
+static json_t *companion_units(const struct vrms_change *change)
+{
+	bool has_sbd =
+	    vrms_cib_is_true(vrms_cib_property(change->task->cib, "have-watchdog"), false);
+	bool has_qdevice = vrms_field_has(change->conf, "quorum.device.model");
+
+	return json_pack("[s*s*]", has_sbd ? "sbd" : NULL, has_qdevice ? "corosync-qdevice" : NULL);
+}
+
 static int look_at_host(struct vrms_change *change, json_t **ret_look)
 {
 	json_t *peers = json_array();
@@ -192,7 +207,9 @@ static int look_at_host(struct vrms_change *change, json_t **ret_look)
 					  ?: json_null());
 	}
 	return vrms_change_look(change, change->host,
-				json_pack("{ssso}", "verb", "look", "peers", peers), ret_look);
+				json_pack("{sssoso}", "verb", "look", "peers", peers, "units",
+					  companion_units(change)),
+				ret_look);
 }
 
 static int check_is_free(struct vrms_change *change, const json_t *look)
@@ -202,6 +219,13 @@ static int check_is_free(struct vrms_change *change, const json_t *look)
 		     ? 0
 		     : vrms_change_check_bare(change, change->host, look);
 
+	/* fence_sbd would report the fence of a host that does not read its slot. */
+	if (rc == 0 && vrms_field_has(look, "disabled")) {
+		return vrms_error_set(change->task->error, -ENODEV,
+				      "the cluster uses %s: configure it on %s as on the other "
+				      "hosts, and enable its unit",
+				      vrms_field_text(look, "disabled"), change->host);
+	}
 	if (rc == 0 && node >= 0) {
 		rc = vrms_cib_hosts_check_down(change->task->cib, node, change->task->error);
 	}
@@ -255,6 +279,34 @@ static int collect_matches(struct vrms_change *change, const char *pattern)
 	return rc;
 }
 
+/* Collects the files that backup.conf names in settings such as key_file. */
+static int collect_backup_keys(struct vrms_change *change)
+{
+	struct vrms_error *error = change->task->error;
+	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_text_read(VRMS_SETUP_BACKUP_CONF, CONF_BYTES_MAX, &text, NULL, error);
+
+	if (rc < 0) {
+		return rc == -ENOENT ? 0 : rc;
+	}
+	rc = vrms_ini_begin(&ini, VRMS_SETUP_BACKUP_CONF, text, error);
+	while (rc == 0 && vrms_ini_next(&ini)) {
+		const char *name;
+		char *value;
+
+		if (vrms_ini_setting(&ini, &name, &value, NULL) == 0 &&
+		    fnmatch("*_file", name, 0) == 0) {
+			const char *path = vrms_ini_unquote(value);
+
+			rc = path[0] != '/'
+				 ? 0
+				 : vrms_member_add_file(change->files, path, path, error);
+		}
+	}
+	return rc;
+}
+
 /* The VMs' definitions are not among the files, because vrmsd fetches them. */
 static int plan_blank_host(struct vrms_change *change, const json_t *look)
 {
@@ -275,6 +327,7 @@ static int plan_blank_host(struct vrms_change *change, const json_t *look)
 		rc = vrms_member_add_file(change->files, vrms_field_text(settings, "path"),
 					  VRMS_SETTINGS_PATH, change->task->error);
 	}
+	rc = rc < 0 ? rc : collect_backup_keys(change);
 	return rc < 0 ? rc
 		      : collect_matches(change,
 					"{" VRMS_SETUP_BACKUP_CONF "," VRMS_VG_FOLDER "/*.json}");

@@ -42,9 +42,12 @@ static const struct settings *settings_of(const struct vrms_change *change)
 
 /* ---- the steps */
 
+/* An earlier setup would otherwise keep its heartbeat area and its repository. */
 static int reset(struct vrms_change *change)
 {
-	return vrms_change_ask_others(change, VRMS_REQUEST("reset"));
+	int rc = vrms_change_ask_others(change, VRMS_REQUEST("reset"));
+
+	return rc < 0 ? rc : vrms_change_ask_others(change, VRMS_REQUEST("undo"));
 }
 
 static int write_files(struct vrms_change *change)
@@ -278,16 +281,17 @@ static int check_libvirt(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
 	const char *const *transport = VRMS_ARGV("tls", "tcp", "ssh");
+	json_auto_t *failures = json_array();
 	json_t *uuids = NULL;
-	int rc;
 
-	while ((rc = try_transport(change, *transport, &uuids)) < 0 && transport[1] != NULL) {
-		transport++;
+	for (; *transport != NULL && try_transport(change, *transport, &uuids) < 0; transport++) {
+		VRMS_PROBLEM(failures, "%s", task->error->text);
 	}
-	if (rc < 0) {
-		return vrms_error_wrap(task->error, rc,
-				       "for migrations, root of each host has to reach the libvirt "
-				       "of all others without a question");
+	if (*transport == NULL) {
+		vrms_task_print_all(task, "notes", failures);
+		return vrms_error_set(task->error, -EHOSTUNREACH,
+				      "for migrations, root of each host has to reach the libvirt "
+				      "of all others without a question, by tls, tcp or ssh");
 	}
 	VRMS_EACH (uuid, uuids) {
 		for (size_t i = 0; i < uuid_at; i++) {
@@ -344,9 +348,7 @@ static int find_this_host(struct vrms_change *change)
 	VRMS_EACH (host, change->others) {
 		if (is_same_host(json_string_value(host), vrms_host_name())) {
 			task->here = json_string_value(host);
-			return geteuid() == 0 ? 0
-					      : vrms_error_set(task->error, -EPERM,
-							       "only root can create a cluster");
+			return 0;
 		}
 	}
 	return vrms_error_set(task->error, -EINVAL,
@@ -379,7 +381,8 @@ static void plan_steps(struct vrms_change *change)
 	VRMS_PROBLEM(setup, "repository for scheduled backups: %s",
 		     settings->backups ?: "none; see --backups");
 	vrms_change_plan(change, reset, NULL,
-			 "Stop any cluster services on %s, and set their empty CIBs aside.",
+			 "Stop any cluster services on %s, set their empty CIBs aside, and undo "
+			 "any earlier setup.",
 			 vrms_format_list(change->others, 32).text);
 	vrms_change_plan(change, write_files, ring,
 			 "Write corosync.conf for the cluster %s, and a new key for encryption.",
@@ -397,6 +400,10 @@ static int plan(struct vrms_change *change)
 
 	rc = rc < 0 ? rc : find_this_host(change);
 	rc = rc < 0 ? rc : make_conf(change);
+	if (rc == 0 && geteuid() != 0) {
+		return vrms_error_set(change->task->error, -EPERM,
+				      "only root can create a cluster");
+	}
 	VRMS_EACH (node, json_object_get(change->conf, "nodes")) {
 		rc = rc < 0 ? rc : check_host(change, node);
 	}

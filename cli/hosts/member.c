@@ -191,6 +191,11 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 			json_object_set(answer, "lacks", address);
 		}
 	}
+	VRMS_EACH (unit, json_object_get(request, "units")) {
+		if (vrms_services_is_disabled(json_string_value(unit) ?: "")) {
+			json_object_set(answer, "disabled", unit);
+		}
+	}
 	return rc;
 }
 
@@ -304,14 +309,21 @@ static int setup(const json_t *request, json_t *answer, struct vrms_error *error
 	return vrms_member_run_vrms(argv, error);
 }
 
+static int undo(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	(void)request;
+	(void)answer;
+	return vrms_member_run_vrms(VRMS_ARGV("vrms", "setup", "--undo", "--yes"), error);
+}
+
 int vrms_member_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
 	static const struct {
 		const char *name;
 		int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
-	} verbs[] = {
-	    {"look", look},   {"write", write_files}, {"reset", reset},          {"start", start},
-	    {"leave", leave}, {"setup", setup},       {"libvirt", reach_libvirt}};
+	} verbs[] = {{"look", look},   {"write", write_files},    {"reset", reset},
+		     {"start", start}, {"leave", leave},          {"setup", setup},
+		     {"undo", undo},   {"libvirt", reach_libvirt}};
 	json_auto_t *answer = json_object();
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {

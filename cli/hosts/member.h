@@ -19,16 +19,19 @@
 
 /* The member "verb" of a request says what the host does:
  *
- * look   Answers with its "name", "conf" (its corosync.conf as a file, or null), "has_resources"
- *        (in its CIB), "domains" (the names of its running VMs) and "addresses" (its own address
- *        towards each of the request's "peers", or null).  "name" is Corosync's, and "hostname"
- *        the kernel's.  "lacks" is one of the request's "own" addresses that the host does not
- * have. libvirt  Connects to each of the "uris", and answers with the "uuids" of those hosts. write
- * Writes the "files". reset  Stops Pacemaker, vrmsd and corosync, and sets the saved CIB aside.
- * start  Starts corosync, vrmsd (with "vrmsd": true) and Pacemaker, now and at each boot.
- * leave  Does a reset, disables the services, sets corosync.conf and its key aside, and deletes
- *        the passwords of fence devices and notifications.
- * setup  Runs "vrms setup --yes", with the options "beats", "backups" and "plan" if given.
+ * look     Answers with its "name" in Corosync, its "hostname", "conf" (its corosync.conf as a
+ *          file, or null), "has_resources" (in its CIB), "domains" (the names of its running VMs)
+ *          and "addresses" (its own address towards each of the request's "peers", or null).
+ *          "lacks" is one of the request's "own" addresses that the host does not have, and
+ *          "disabled" is one of the request's "units" that systemd does not start.
+ * libvirt  Connects to each of the "uris", and answers with the "uuids" of those hosts.
+ * write    Writes the "files".
+ * reset    Stops Pacemaker, vrmsd and corosync, and sets the saved CIB aside.
+ * start    Starts corosync, vrmsd (with "vrmsd": true) and Pacemaker, now and at each boot.
+ * leave    Does a reset, disables the services, sets corosync.conf and its key aside, and deletes
+ *          the passwords of fence devices and notifications.
+ * setup    Runs "vrms setup --yes", with the options "beats", "backups" and "plan" if given.
+ * undo     Runs "vrms setup --undo --yes".
  *
  * Each request can be repeated. */
 vrms_gather_answer_fn vrms_member_answer;

@@ -122,3 +122,9 @@ int vrms_services_start(bool with_vrmsd, struct vrms_error *error)
 		   ? rc
 		   : start_daemon(VRMS_ARGV("pacemakerd", "-f"), error);
 }
+
+bool vrms_services_is_disabled(const char *unit)
+{
+	return vrms_host_has_systemd() &&
+	       VRMS_CHILD_CHECK(WAIT_MS, NULL, "systemctl", "is-enabled", unit) < 0;
+}

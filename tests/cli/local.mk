@@ -28,6 +28,7 @@ CLI_TESTS = \
 	tests/cli/leave.sh \
 	tests/cli/failover_report.sh \
 	tests/cli/failovers.sh \
+	tests/cli/cluster_create.sh \
 	tests/cli/fence_luns.sh \
 	tests/cli/metrics.sh \
 	tests/cli/notify.sh \

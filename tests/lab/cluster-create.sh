@@ -44,15 +44,22 @@ bad_requests_change_nothing() {
 	before=$(cat "$(conf_of node2)")
 	refused "ssh root@node9" cluster create vms node1 node9 --link0 10.77.0.1,10.77.0.9 --yes
 	refused "node1 does not have the address 10.77.1.2" cluster create vms node1 node2 --link1 10.77.1.2,10.77.1.1 --yes
+	contains "a name that leads to another host" "$(in_node node1 env VRMS_SSH='sh -c "vrms answer member"' \
+		vrms "${CREATE[@]}" --yes 2>&1)" "reaches a machine with the host name node1"
+	printf '#!/bin/sh\necho "<uuid>%s</uuid>"\n' 11111111-1111-1111-1111-111111111111 >"$SAN/virsh"
+	chmod +x "$SAN/virsh"
+	in_node node2 mount --bind /srv/virsh /usr/bin/virsh
+	refused "node1 and node2 have the same UUID" "${CREATE[@]}" --yes
+	in_node node2 mount --bind /bin/false /usr/bin/virsh
+	refused "node2: qemu+tcp://node1/system" "${CREATE[@]}" --yes
+	in_node node2 sh -c 'umount /usr/bin/virsh && umount /usr/bin/virsh'
 	refused "--yes" "${CREATE[@]}" </dev/null
 	contains "the plan on node2" "$(in_node node2 vrms "${CREATE[@]}" --dry-run)" "node2: 10.77.0.2 and 10.77.1.2"
 	same "corosync.conf" "$before" "$(cat "$(conf_of node2)")"
 }
 
 a_second_run_finishes_after_a_failure() {
-	in_node node2 mount --bind /bin/false /usr/sbin/corosync
-	refused "step 3 has failed" "${CREATE[@]}" --yes
-	in_node node2 umount /usr/sbin/corosync
+	refused "step 4 has failed" cluster create vms node1 node2 --beats /root/unshared --backups /root/backups --yes
 	vrms "${CREATE[@]}" --yes
 	contains "the votes" "$(in_node node2 corosync-quorumtool -s)" "2Node Quorate"
 	contains "the cipher" "$(in_node node2 corosync-cmapctl -g totem.crypto_cipher)" aes256

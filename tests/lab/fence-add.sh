@@ -56,6 +56,11 @@ bad_devices_are_not_created() {
 	refused "Pacemaker's log" "${IPMI[@]}" --password-file /srv/password --param password=x
 	refused "step 1 has failed" "${IPMI[@]}" --password-file /srv/wrong
 	refused "step 1 has failed" fence add libvirt node2 --address test:///default --yes
+	refused "one address for each host" fence add ipmi node1 node2 --address 127.0.0.1 --user admin
+	refused "127.0.0.1 twice" fence add ipmi node1 node2 --address 127.0.0.1,127.0.0.1 --user admin
+	refused "for one host" fence add libvirt node1 node2 --address test:///default --domain test
+	refused "fence-redfish-node1: fence_redfish" fence add redfish node2 node1 --address 127.0.0.1,127.0.0.2 --user admin \
+		--password-file /srv/password --param ipport=9443 --param ssl_insecure=1 --yes
 	refused "add-lun" fence add san /dev/null --yes
 	same "the configuration" "$before" "$(configuration)"
 	same "stored passwords" "" "$(ls "$DIR/nodes/node1/etc/vrms/fence")"

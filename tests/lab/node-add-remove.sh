@@ -81,16 +81,25 @@ a_running_host_is_removed() {
 	same "leftovers" "" "$(leftovers)"
 }
 
+# shellcheck disable=SC2016 # a script for the node
 a_blank_host_is_added_after_a_failure() {
 	lab reinstall node3
 	printf 'nodelist {\nnode {\nring0_addr: 192.0.2.1\n}\n}\n' >"$DIR/nodes/node3/etc/corosync/corosync.conf"
 	refused "another cluster" node add node3 --yes
 	rm "$DIR/nodes/node3/etc/corosync/corosync.conf"
+	in_node node1 crm_attribute --name have-watchdog --update true
+	in_node node3 mkdir -p /run/systemd/system
+	in_node node3 sh -c '! command -v systemctl || mount --bind /bin/false "$(command -v systemctl)"'
+	refused "the cluster uses sbd" node add node3 --yes
+	in_node node3 rmdir /run/systemd/system
+	in_node node1 crm_attribute --name have-watchdog --update false
+	in_node node1 sh -c 'umask 077; echo secret >"/root/backup key"; echo "key_file = \"/root/backup key\"" >/etc/vrms/backup.conf'
 	in_node node3 mount --bind /bin/false /usr/sbin/corosync
 	refused "has failed" node add node3 --yes
 	in_node node3 umount /usr/sbin/corosync
 	vrms node add node3 --yes
 	same "votes" "3 Quorate" "$(votes)"
+	same "the key of the backups" "600 7" "$(in_node node3 stat -c "%a %s" "/root/backup key")"
 	contains "the second link" "$(in_node node2 cat /etc/corosync/corosync.conf)" "ring1_addr: 10.77.1.3"
 	differs "keys of node3" 0 "$(keys_of 3)"
 	vrms vm migrate vm1 node3

@@ -26,9 +26,7 @@ has_more_fences() { [ "$(fence_count)" -gt "$1" ]; }
 
 first_cluster() {
 	at_rest
-	SAYS='with quorum' typed node1 first-cluster.md 'crm status'
-	in_node node1 cibadmin -Q >"$SAN/copy.xml"
-	COPY=/srv/copy.xml typed node1 first-cluster.md 'for target in'
+	typed node1 first-cluster.md 'vrms status'
 	SAYS=vrms typed node1 installing.md 'vrms --version'
 }
 

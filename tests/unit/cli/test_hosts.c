@@ -57,6 +57,26 @@ START_TEST(a_quorum_device_excludes_two_node_and_a_broken_file_is_refused)
 }
 END_TEST
 
+START_TEST(a_new_file_has_two_node_only_for_two_hosts_and_can_be_extended)
+{
+	json_auto_t *nodes = json_pack("[{ss}{ss}]", "name", "a", "name", "b");
+	char *pair VRMS_CLEANUP(vrms_freep) = vrms_ring_conf_new("vms", 0, nodes);
+	json_auto_t *two = parse(pair), *foreign = parse(CONF("1", "", TWO)), *empty = parse("");
+
+	ck_assert_str_eq(vrms_field_text(two, "quorum.two_node"), "1");
+	ck_assert_str_eq(vrms_field_text(two, "totem.crypto_cipher"), "aes256");
+	ck_assert(!vrms_field_has(two, "totem.token") && vrms_ring_conf_is_generated(two));
+	ck_assert(!vrms_ring_conf_is_generated(foreign) && !vrms_ring_conf_is_generated(empty));
+
+	json_array_append_new(nodes, json_pack("{ss}", "name", "c"));
+	char *three VRMS_CLEANUP(vrms_freep) = vrms_ring_conf_new("vms", 0, nodes);
+	char *extended VRMS_CLEANUP(vrms_freep) = vrms_ring_conf_add(two, json_array_get(nodes, 2));
+
+	ck_assert_ptr_null(strstr(three, "two_node"));
+	ck_assert_str_eq(extended, three);
+}
+END_TEST
+
 #define TIE           "auto_tie_breaker: 1\nlast_man_standing: 1\n"
 #define WAIT          "wait_for_all: 1\n"
 #define QDEVICE(keys) "device {\nmodel: net\n" keys "}\n"
@@ -248,6 +268,7 @@ END_TEST
 UNIT_MAIN("cli_hosts", only_a_host_that_is_expected_to_be_down_counts_as_down,
 	  votes_two_node_and_the_version_follow_the_node_list,
 	  a_quorum_device_excludes_two_node_and_a_broken_file_is_refused,
+	  a_new_file_has_two_node_only_for_two_hosts_and_can_be_extended,
 	  votes_with_which_corosync_does_not_start_are_refused,
 	  a_quorum_device_can_give_quorum_to_a_host_that_boots_alone,
 	  a_pair_needs_fence_devices_and_a_watchdog_is_none,
