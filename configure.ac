@@ -56,6 +56,7 @@ VRMS_PKG([ZSTD], [libzstd >= 1.4], [libzstd-dev])
 VRMS_PKG([CRYPTO], [libcrypto >= 3.0], [libssl-dev])
 VRMS_PKG([CURL], [libcurl >= 7.88], [libcurl4-gnutls-dev])
 VRMS_PKG([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
+VRMS_PKG([ARCHIVE], [libarchive >= 3.6], [libarchive-dev])
 
 AC_ARG_ENABLE([demo-only],
  [AS_HELP_STRING([--enable-demo-only], [ask only for the libraries that "make install-demo" needs])],
