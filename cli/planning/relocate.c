@@ -11,9 +11,9 @@
 #include "cli/planning/batch.h"
 #include "cli/planning/lists_write.h"
 #include "cli/planning/move_owner.h"
+#include "cli/planning/steering.h"
 #include "common/printable.h"
 #include "common/clock.h"
-#include "pacemaker/cib_change.h"
 #include "placement/io/import.h"
 
 enum {
@@ -130,50 +130,6 @@ static bool is_on_course(const struct course *course, const struct vrms_model *m
 	return course->count > 0;
 }
 
-static sigset_t stop_signals(void)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGHUP);
-	return set;
-}
-
-/* Sleeps; -EINTR when the admin wants us to stop. */
-static int pause_for(int64_t ms, struct vrms_error *error)
-{
-	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-	const sigset_t set = stop_signals();
-
-	return sigtimedwait(&set, NULL, &time) > 0 ? vrms_error_set(error, -EINTR, "interrupted")
-						   : 0;
-}
-
-/* Changes the CIB to say just this, whoever else changes it at the same time.  force: even if
- * Pacemaker would stop something; what was moved for a plan that has failed must not stay pinned.
- */
-static int settle(struct vrms_dry_run *cluster, const struct vrms_cib_moves *steering, bool force,
-		  struct vrms_error *error)
-{
-	struct vrms_cib_retry retry = {2 * VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS};
-	int rc;
-
-	do {
-		char *before VRMS_CLEANUP(vrms_freep) = NULL;
-		char *after VRMS_CLEANUP(vrms_freep) = NULL;
-
-		rc = vrms_dry_run_query(cluster, &before, error);
-		rc = rc < 0 ? rc : vrms_cib_write_moves(before, steering, &after, error);
-		if (rc == 0 && after != NULL) {
-			rc = force ? vrms_cib_change(before, after, error)
-				   : vrms_dry_run_change(cluster, before, after, error);
-		}
-	} while (vrms_cib_should_retry(&retry, rc));
-	return rc;
-}
-
 /* ---- waiting */
 
 static bool is_empty(const struct vrms_model *model, const char *name)
@@ -263,7 +219,7 @@ static int wait_for(const struct course *course, int64_t timeout_ms, struct vrms
 			return vrms_error_set(error, -ETIMEDOUT, "not done within %lld s",
 					      (long long)timeout_ms / 1000);
 		}
-		rc = pause_for(POLL_MS, error);
+		rc = vrms_steering_pause(POLL_MS, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -470,7 +426,7 @@ static int yield_to_failover(const struct vrms_relocation *steer, struct course 
 	forget(course);
 	course->has_lost_host = true;
 	if (course->until[0] != '\0') {
-		int rc = settle(course->cluster, &(struct vrms_cib_moves){0}, true, error);
+		int rc = vrms_steering_withdraw(steer->options->timeout_ms, error);
 
 		if (rc < 0) {
 			return rc;
@@ -489,14 +445,15 @@ static int do_moves(const struct vrms_relocation *steer, struct course *course,
 	/* A fail-over under way comes first. */
 	rc = done ? 0 : wait_for(course, steer->options->timeout_ms, error);
 	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
-		rc = pause_for(0, error); /* the last one may not have had to wait */
+		rc = vrms_steering_pause(0, error); /* the last one may not have had to wait */
+		rc = rc < 0 || steer->go_on == NULL ? rc : steer->go_on(steer->context, error);
 		rc = rc < 0 ? rc : go_round(steer, course, &done, error);
 		stale = rc == -ESTALE ? stale + 1 : 0;
 		if (rc == -ESTALE && stale <= VRMS_PLANNING_TRIES) {
 			if (steer->options->is_automatic) {
 				forget(course); /* the change may forbid the move */
 			}
-			rc = pause_for(VRMS_PLANNING_STALE_MS, error);
+			rc = vrms_steering_pause(VRMS_PLANNING_STALE_MS, error);
 		} else if (steer->options->is_automatic) {
 			continue;
 		} else if (rc == -EHOSTDOWN) {
@@ -533,7 +490,7 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 	rc = do_moves(steer, course, error);
 	if (rc == 0 &&
 	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
-		rc = settle(course->cluster, &end, false, error);
+		rc = vrms_steering_write(course->cluster, &end, error);
 		if (rc == 0) {
 			course->first = course->end; /* all have arrived before */
 			course->empty = steer->close;
@@ -545,7 +502,7 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 	if (rc < 0 && course->until[0] != '\0') {
 		undone = course->cluster->cib != NULL
 			     ? 0
-			     : settle(course->cluster, &(struct vrms_cib_moves){0}, true, &later);
+			     : vrms_steering_withdraw(steer->options->timeout_ms, &later);
 		if (undone < 0) {
 			fprintf(stderr, "the moves stay in the CIB until %s: %s\n", course->until,
 				later.text);
@@ -557,10 +514,11 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 int vrms_relocate_run(const struct vrms_relocation *steer, struct vrms_error *error)
 {
 	struct course course = {0};
-	const sigset_t set = stop_signals();
+	const sigset_t set = vrms_steering_signals();
 	int rc;
 
-	/* Signals wait until pause_for(), so that what is in the CIB is known at every moment. */
+	/* Signals wait until vrms_steering_pause(), so that what is in the CIB is known at every
+	 * moment. */
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	rc = carry_out(steer, &course, error);
 	course_done(&course);

@@ -15,6 +15,9 @@
 
 #include "cli/planning/context.h"
 
+/* Returns 0, or a negative errno with which the relocation ends. */
+typedef int vrms_relocate_go_on(void *context, struct vrms_error *error);
+
 struct vrms_relocation {
 	const struct vrms_planning_options *options; /* its scene is where all of it happens */
 	/* Decides what is to be done on the cluster of the planning context: planning->outcome.
@@ -27,6 +30,8 @@ struct vrms_relocation {
 	/* The moves make room for VMs that are down, at vrmsd's request: nothing is printed, and no
 	 * backup is waited for. */
 	bool is_recovery;
+	vrms_relocate_go_on *go_on; /* is asked before each batch, unless it is NULL */
+	void *context;
 };
 
 /* Does it, and brings lists that the CIB had up to date.
@@ -34,7 +39,7 @@ struct vrms_relocation {
  * Returns 0, -EINTR (a signal came), -EBUSY (somebody else is moving VMs), -ETIMEDOUT,
  * -ECANCELED (Pacemaker decided otherwise, or the moves are not possible any more), or
  * -EREMOTEIO (a migration has failed), or another negative errno; the constraints are out again in
- * each case.
+ * each case, unless a migration may still depend on them (cli/planning/steering.h).
  */
 VRMS_MUST_CHECK int vrms_relocate_run(const struct vrms_relocation *steer,
 				      struct vrms_error *error);

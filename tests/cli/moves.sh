@@ -22,6 +22,10 @@ cat >bin/cibadmin <<END
 #!/bin/sh
 [ "\$1" != --delete-all ] || CIB_file=cib.xml exec $(command -v cibadmin) "\$@"
 if [ "\$1" != --patch ]; then
+	if [ -s unreadable ]; then
+		sed -i 1d unreadable
+		exit 102
+	fi
 	cat cib.xml
 	[ ! -e later.xml ] || [ "\$(echo >>queries && wc -l <queries)" -lt 4 ] || mv later.xml cib.xml
 	exit 0
@@ -34,7 +38,7 @@ if grep -c 'rsc_location id="vrms-move-' cib.xml >>moves && [ -e event ]; then
 fi
 crm_simulate -x cib.xml -X >/dev/null
 END
-printf '#!/bin/sh\necho S_IDLE\n' >bin/crmadmin
+printf '#!/bin/sh\n[ -e busy ] || echo S_IDLE\n' >bin/crmadmin
 printf '#!/bin/sh\necho n1\n' >bin/crm_node
 printf '#!/bin/sh\nexit 1\n' >bin/attrd_updater
 chmod +x bin/*
@@ -129,6 +133,29 @@ make_cluster 10
 agent_fails
 expect 1 "has failed (no route)" "stays on n1" -- "$vrms" drain n1 --parallel 1
 hosts_are "n1 n1 n1 n3"
+
+# ---- The CIB cannot be read during a migration.  Its constraint stays until the migration has ended.
+migrates_unseen() { # READS: so many fail
+	cat >event <<END
+crm_simulate -x cib.xml -O later.xml -S >/dev/null
+sed -i '/<lrm_rsc_op id="c_last_0".*operation="start"/{s/"start"/"migrate_to"/; s/call-id="[0-9]*"/call-id="-1"/
+	s/rc-code="0"/rc-code="193"/; s/op-status="0"/op-status="-1"/}' cib.xml
+seq $1 >unreadable
+touch busy
+END
+}
+make_cluster 10
+migrates_unseen 2
+expect 1 -- "$vrms" drain n1 --parallel 1
+[ ! -e later.xml ] || fail "the constraint was removed during the migration"
+hosts_are "n1 n1 n2 n3"
+rm busy
+
+make_cluster 10
+migrates_unseen 100
+expect 1 "the moves stay in the CIB" -- "$vrms" drain n1 --parallel 1
+grep -q vrms-move-c cib.xml || fail "the constraint was removed unseen"
+rm busy unreadable later.xml
 
 # ---- n3 is lost before Pacemaker has begun the first move.
 lose_n3() { echo "sed -i '/<node_state.*uname=\"n3\"/s/in_ccm=\"true\"/in_ccm=\"false\"/' cib.xml" >event; }
