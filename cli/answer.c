@@ -14,6 +14,7 @@
 #include "cli/domain/requests.h"
 #include "cli/hosts/member.h"
 #include "cli/maintenance/host_restart.h"
+#include "cli/maintenance/roll_host.h"
 #include "cli/notify/records.h"
 #include "cli/notify/send.h"
 #include "cli/setup/report.h"
@@ -39,6 +40,7 @@ static const struct {
     {"checkup", vrms_checkup_answer},
     {"facts", vrms_facts_answer},
     {"reboot", vrms_reboot_answer},
+    {"roll", vrms_roll_answer},
 };
 
 /* Returns {"answer": ...} or {"error": ...}. */

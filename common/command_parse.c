@@ -298,15 +298,27 @@ static int make_settings(struct vrms_call *call, struct vrms_error *error)
 	return rc;
 }
 
+/* getopt would drop "--".  A usage such as "[HOST]... [-- COMMAND...]" needs it between its two
+ * lists, so getopt gets only the words before it. */
+static int count_own_words(const struct vrms_command *command, int argc, char **argv)
+{
+	for (int i = 1; strstr(command->arguments ?: "", "[-- ") != NULL && i < argc; i++) {
+		if (strcmp(argv[i], "--") == 0) {
+			return i;
+		}
+	}
+	return argc;
+}
+
 static int read_options(struct vrms_call *call, int argc, char **argv, const struct view *view,
 			enum vrms_command_wish *ret_wish, struct vrms_error *error)
 {
-	int found, rc = 0;
+	int own = count_own_words(call->command, argc, argv), found, rc = 0;
 
 	optind = 0; /* getopt starts anew */
 	opterr = 0;
 	while (rc == 0 &&
-	       (found = getopt_long(argc, argv, view->letters, view->longs, NULL)) != -1) {
+	       (found = getopt_long(own, argv, view->letters, view->longs, NULL)) != -1) {
 		const struct vrms_param *option = find_option(call->command, found);
 
 		if (option != NULL) {

@@ -8,6 +8,8 @@ function draw() {
 	drawVerdict(status);
 	byId("sections").hidden = !status;
 	byId("sections").classList.toggle("doubted", Boolean(page.doubt));
+	byId("roll").hidden = !status?.roll;
+	fill(byId("roll"), status?.roll && `Roll: ${status.roll.text}.`);
 	if (!status)
 		return;
 	document.title = `${status.cluster ?? status.node} \u2013 VRMS`;
@@ -27,6 +29,7 @@ function draw() {
 		make("div.head", make("h1", {id: "cluster"}, "VRMS cluster"), make("span.dim.small", {id: "seen"}),
 			make("span.small", {id: "live", role: "status"}), make("span.small", {id: "help"})),
 		make("p", {id: "verdict", role: "status"}),
+		make("p", {id: "roll", role: "status"}),
 		make("div", {id: "sections"}, section("tasks", "To do"), section("hosts", "Hosts"),
 			make("div.trio", section("detection", "Quorum and detection"), section("devices", "Fence devices"),
 				section("storage", "Storage")),

@@ -11,6 +11,7 @@
 #include "cli/planning/batch.h"
 #include "cli/planning/relocate.h"
 #include "cli/status/balancer.h"
+#include "cli/status/roll_record.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/units.h"
@@ -122,13 +123,25 @@ static void add_kept(const struct round *round)
 
 /* ---- reasons to wait */
 
-/* Returns "" unless the pause, a host or a VM keeps the balancer from moving anything now. */
+/* A move of the balancer could take a VM to a host that the roll still has to drain. */
+static bool is_rolling(const struct vrms_cib *cib)
+{
+	json_auto_t *roll = vrms_roll_read(cib);
+
+	return vrms_roll_is_open(roll);
+}
+
+/* Returns "" unless the pause, a roll, a host or a VM keeps the balancer from moving anything now.
+ */
 static struct vrms_format find_obstacle(const struct round *round)
 {
 	if (vrms_field_has(round->settings, "paused_until_s")) {
 		return vrms_format(
 		    "the balancer is paused until %s",
 		    vrms_format_date(vrms_field_int(round->settings, "paused_until_s")).text);
+	}
+	if (is_rolling(round->overview->cib)) {
+		return vrms_format("a roll is under way");
 	}
 	if (vrms_cib_is_true(vrms_cib_property(round->overview->cib, "maintenance-mode"), false)) {
 		return vrms_format("the cluster is in maintenance mode");
@@ -175,7 +188,7 @@ static bool is_still_wanted(const struct vrms_cib *cib, const struct vrms_planni
 	int resource = vrms_cib_find_resource(cib, options->names[0]);
 
 	return vrms_field_is(settings, "mode", options->mode) &&
-	       !vrms_field_has(settings, "paused_until_s") &&
+	       !vrms_field_has(settings, "paused_until_s") && !is_rolling(cib) &&
 	       vrms_cib_is_true(vrms_cib_meta(cib, resource, VRMS_BALANCE), true);
 }
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vrms drain, undrain, rebalance, place: on a file they plan, in the running cluster they do. */
+#include "cli/maintenance/drain.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -251,6 +253,7 @@ static int look_ahead(const struct vrms_planning_options *options, struct course
 	struct vrms_planning_options later = *options;
 
 	later.name_count = 0;
+	later.denied = NULL; /* Pacemaker knows nothing of them in a fail-over. */
 	later.next_only = true;
 	later.survive = 1;
 	if (ahead->cluster.cib == NULL) { /* the planner alone knows */
@@ -393,19 +396,95 @@ static int run(const struct vrms_call *call, const struct job *job, struct vrms_
 	return rc;
 }
 
+static const struct job drain_job = {.decide = drain,
+				     .decide_live = drain_live,
+				     .question = VRMS_REPORT_DRAIN,
+				     .closes = true};
+
+/* The planner also moves resources that are no VMs, and those may be restarted. */
+static int check_live(const struct vrms_planning *planning, struct vrms_error *error)
+{
+	const struct vrms_outcome *outcome = planning->outcome;
+	const struct vrms_cib *cib = planning->live;
+
+	if (outcome->stopped_count > 0) {
+		return vrms_error_set(error, -ECANCELED, "no other host can take %s",
+				      vrms_model_vm_name(planning->model, outcome->stopped[0]));
+	}
+	for (int i = 0; i < outcome->move_count; i++) {
+		const char *name = vrms_model_vm_name(planning->model, outcome->moves[i].vm);
+		int top = vrms_cib_find_resource(cib, name);
+
+		for (int r = 0; outcome->moves[i].cold && r < vrms_cib_resource_count(cib); r++) {
+			if (vrms_cib_resource(cib, r)->top == top && vrms_cib_is_vm(cib, r)) {
+				return vrms_error_set(error, -ECANCELED, "%s would be restarted",
+						      name);
+			}
+		}
+	}
+	return check_whole(planning, error);
+}
+
+static int drain_without_restart(struct vrms_planning *planning,
+				 const struct vrms_planning_options *options,
+				 struct vrms_error *error)
+{
+	int rc = drain(planning, options, error);
+
+	return rc < 0 ? rc : check_live(planning, error);
+}
+
+int vrms_drain_foresee(const struct vrms_planning_options *options,
+		       struct vrms_drain_forecast *forecast, struct vrms_error *error)
+{
+	struct vrms_planning *planning = &forecast->planning;
+	struct vrms_planning afterwards VRMS_CLEANUP(vrms_planning_close) = {0};
+	struct course_ahead ahead = {.holds = true};
+	struct vrms_report next;
+	int rc = vrms_planning_open(planning, options, error);
+
+	rc = rc < 0 ? rc : drain_without_restart(planning, options, error);
+	rc = rc < 0 ? rc : rehearse(planning, &drain_job, options, &ahead, error);
+	rc = rc < 0 ? rc : check_live(planning, error);
+	if (rc == 0 && !ahead.holds) {
+		rc = vrms_error_set(error, -ECANCELED, "%s", ahead.why.text);
+	}
+	rc = rc < 0 ? rc : look_ahead(options, &ahead, planning, &afterwards, &next, error);
+	forecast->cluster = ahead.cluster;
+	forecast->by_itself = ahead.by_itself;
+	forecast->survives = afterwards.survival.survives >= 1;
+	return rc;
+}
+
+void vrms_drain_forecast_done(struct vrms_drain_forecast *forecast)
+{
+	vrms_planning_close(&forecast->planning);
+	vrms_dry_run_done(&forecast->cluster);
+}
+
+int vrms_drain_carry_out(const struct vrms_planning_options *options,
+			 const struct vrms_drain_forecast *forecast, vrms_relocate_go_on *go_on,
+			 void *context, struct vrms_error *error)
+{
+	struct vrms_relocation steer = relocation_of(&drain_job, options);
+	int rc =
+	    forecast->by_itself ? vrms_batch_check_plan(&forecast->planning, options, error) : 0;
+
+	steer.decide = forecast->by_itself ? NULL : drain_without_restart;
+	steer.go_on = go_on;
+	steer.context = context;
+	return rc < 0 ? rc : vrms_relocate_run(&steer, error);
+}
+
 int vrms_command_drain(const struct vrms_call *call, struct vrms_error *error)
 {
-	static const struct job job = {.decide = drain,
-				       .decide_live = drain_live,
-				       .question = VRMS_REPORT_DRAIN,
-				       .closes = true};
 	const struct vrms_planning_options *options = call->settings;
 
 	if (options->reboot && options->force) {
 		return vrms_error_set(error, -EINVAL,
 				      "--force is not for --reboot: drain the host with it first");
 	}
-	return options->reboot ? vrms_command_reboot(call, error) : run(call, &job, error);
+	return options->reboot ? vrms_command_reboot(call, error) : run(call, &drain_job, error);
 }
 
 int vrms_command_rebalance(const struct vrms_call *call, struct vrms_error *error)

@@ -5,9 +5,19 @@ vrms_SOURCES += \
 	cli/maintenance/balance_input.c cli/maintenance/balance_input.h \
 	cli/maintenance/balance_once.c \
 	cli/maintenance/balance_store.c cli/maintenance/balance_store.h \
-	cli/maintenance/drain.c \
+	cli/maintenance/drain.c cli/maintenance/drain.h \
 	cli/maintenance/fence_luns.c cli/maintenance/fence_luns.h \
 	cli/maintenance/fence_test.c \
 	cli/maintenance/host_restart.c cli/maintenance/host_restart.h \
 	cli/maintenance/drain_reboot.c \
+	cli/maintenance/roll.c \
+	cli/maintenance/roll_check.c cli/maintenance/roll_check.h \
+	cli/maintenance/roll_host.c cli/maintenance/roll_host.h \
+	cli/maintenance/roll_job.c cli/maintenance/roll_job.h \
 	cli/maintenance/table.c
+
+noinst_LIBRARIES += cli/libvrms-roll-core.a
+PURE_ARCHIVES    += cli/libvrms-roll-core.a
+cli_libvrms_roll_core_a_SOURCES = cli/maintenance/roll_rule.c cli/maintenance/roll_rule.h
+vrms_LDADD += cli/libvrms-roll-core.a
+dist_man_MANS += cli/maintenance/vrms-roll.8

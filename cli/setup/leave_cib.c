@@ -251,6 +251,7 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 	} leftovers[] = {
 	    {"constraints", VRMS_CIB_MOVE_PREFIX, "remove the constraints of unfinished moves\n"},
 	    {"crm_config", "vrms-balance", "remove the balancer's settings\n"},
+	    {"crm_config", "vrms-roll", "remove the record of vrms roll\n"},
 	    {"crm_config", "vrms-doctor", "remove the doctor's mutes\n"},
 	    {"crm_config", VRMS_SETUP_CHANGE_OVER, "remove the record of the change-over\n"},
 	    {"crm_config", VRMS_SETUP_RECORD, "remove the record of vrms setup\n"},

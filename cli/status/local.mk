@@ -19,6 +19,7 @@ vrms_SOURCES += \
 	cli/status/node.c \
 	cli/status/problems.c \
 	cli/status/repository.c cli/status/repository.h \
+	cli/status/roll_record.c cli/status/roll_record.h \
 	cli/status/rows.h \
 	cli/status/rows_answers.c \
 	cli/status/rows_cib.c \

@@ -469,6 +469,17 @@ static void add_balancer(json_t *found, const json_t *balancer)
 	}
 }
 
+static void add_roll(json_t *found, const json_t *roll)
+{
+	bool is_on_purpose = vrms_field_is(roll, "state", "stopped");
+
+	if (json_is_object(roll) && !vrms_field_is(roll, "state", "running")) {
+		add(found, NULL, is_on_purpose ? "roll.stopped" : "roll.failed",
+		    is_on_purpose ? "warning" : "error", "vrms roll --continue",
+		    "the roll has stopped: %s", vrms_field_text(roll, "reason"));
+	}
+}
+
 json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview)
 {
 	static const char *const levels[] = {"error", "warning", "note"};
@@ -491,6 +502,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	add_doctor(found, status);
 	add_backups(found, status);
 	add_notifications(found, overview);
+	add_roll(found, json_object_get(status, "roll"));
 	add_balancer(found, json_object_get(status, "balancer"));
 	for (size_t i = 0; i < VRMS_COUNT_OF(levels); i++) {
 		VRMS_EACH_MEMBER (text, problem, found) {

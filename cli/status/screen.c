@@ -70,6 +70,10 @@ static void add_now(struct vrms_page *page, const json_t *status)
 	struct vrms_format now = by_state(json_object_get(status, "vms"), states);
 	const json_t *jobs = json_object_get(status, "jobs");
 
+	if (vrms_field_has(status, "roll")) {
+		vrms_page_fact(page, "roll", "%s",
+			       vrms_field_text(json_object_get(status, "roll"), "text"));
+	}
 	if (now.text[0] != '\0') {
 		vrms_page_fact(page, "now", "%s", now.text);
 	}

@@ -11,6 +11,7 @@
 #include "cli/status/health.h"
 #include "cli/status/losses.h"
 #include "cli/status/repository.h"
+#include "cli/status/roll_record.h"
 #include "cli/base/format.h"
 #include "cli/base/gather.h"
 #include "cli/domain/explain.h"
@@ -161,6 +162,7 @@ int vrms_snapshot_take(const json_t *before, json_t **ret_status, struct vrms_er
 	}
 	json_object_set_new(status, "balancer",
 			    vrms_balancer_status(&overview, time(NULL)) ?: json_null());
+	json_object_set_new(status, "roll", vrms_roll_status(overview.cib));
 	add_doctor(status, &overview);
 	add_reasons(&overview);
 	add_answers(status, &overview);

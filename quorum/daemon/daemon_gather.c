@@ -65,6 +65,7 @@ static const struct row rows[] = {
     {.name = "definitions", .needs_root = true, .is_ordered = true},
     {.name = "pulse", .answer = answer_pulse},
     {.name = "reboot", .needs_root = true},
+    {.name = "roll", .needs_root = true},
     {.name = "checkup"},
     {.name = "facts"},
     {.name = "host"},

@@ -237,9 +237,36 @@ static void on_notified(struct vrms_child_job *job, int status, char *output)
 	}
 }
 
+/* ---- vrms roll-step */
+
+enum { ROLL_SOON_MS = 2000, ROLL_STOPPED_MS = 5000, ROLL_AGAIN_STATUS = 2 };
+
+static int64_t roll_due_ms;
+
+/* The file is the host's order (cli/maintenance/roll_host.h), which the job deletes at the end. */
+static bool is_roll_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
+			const char **ret_argument)
+{
+	(void)ret_argument;
+	if (!is_idle || now_ms < roll_due_ms || daemon->cluster == NULL || daemon->is_leaving) {
+		return false;
+	}
+	roll_due_ms = now_ms + ROLL_SOON_MS;
+	return access(VRMS_STATEDIR "/roll.json", F_OK) == 0;
+}
+
+static void on_rolled(struct vrms_child_job *job, int status, char *output)
+{
+	bool goes_on = WIFEXITED(status) && WEXITSTATUS(status) == ROLL_AGAIN_STATUS;
+
+	(void)job;
+	(void)output;
+	roll_due_ms = vrms_now_ms() + (goes_on ? ROLL_SOON_MS : ROLL_STOPPED_MS);
+}
+
 /* ---- the table */
 
-enum { TIDY, CHECKUP, COMPARE, TAKE_UP, NOTIFY, JOB_COUNT };
+enum { TIDY, CHECKUP, COMPARE, TAKE_UP, NOTIFY, ROLL, JOB_COUNT };
 
 static const struct {
 	struct vrms_child_job_spec spec;
@@ -289,6 +316,14 @@ static const struct {
 		 .done = on_notified},
 		is_notify_due,
 		"notifications are not sent: "},
+    /* A run can be a whole drain, and the roll has a time limit of its own. */
+    [ROLL] = {{"vrms roll-step",
+	       {VRMS_BINDIR "/vrms", "roll-step"},
+	       .limit_ms = 7 * DAY_MS,
+	       .resets_nice = true,
+	       .done = on_rolled},
+	      is_roll_due,
+	      "the roll does not go on: "},
 };
 
 static struct vrms_child_job jobs[JOB_COUNT];
@@ -318,7 +353,8 @@ bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
 	return has_become_ready;
 }
 
-/* "vrms storage tidy" is left running, so that new settings of vrmsd do not interrupt a wipe. */
+/* "vrms storage tidy" is left running, so that new settings of vrmsd do not interrupt a wipe.
+ * So is "vrms roll-step", which SIGTERM would make abort its migrations. */
 void vrms_daemon_jobs_stop(void)
 {
 	vrms_child_job_stop(&jobs[CHECKUP], 0);

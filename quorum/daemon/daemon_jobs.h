@@ -17,6 +17,9 @@
  * "vrms notify run" sends notifications.  Each vrmsd whose host has the file of the targets runs it
  * once a minute, and five seconds after a change of the membership.
  *
+ * "vrms roll-step" carries a roll on.  Each vrmsd whose host has been told of a roll runs it every
+ * few seconds.
+ *
  * The job that refreshes the fail-over plan is in quorum/daemon/plan_job.h.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

@@ -112,6 +112,24 @@ decides '.state == "off"'
 cluster "$(property vrms-balance always); $(property vrms-balance-threshold 0)" .
 holds '.mode == "advise" and .threshold_pct == 90' rebalance --status
 
+# ---- A roll holds the balancer back until it has ended, and the status shows it.
+roll() { # STATE DONE
+	local pair
+	for pair in id=1 "state=$1" "done=$2" hosts="n1 n2" phase=reboot reason= {since,boot,timeout,attempt,risk}=1; do
+		property "vrms-roll-${pair%=*}" "${pair#*=}"
+	done
+}
+cluster "$(roll running 1)" .
+decides '.state == "waiting" and .reason == "a roll is under way"'
+holds '.roll.text == "1 of 2 hosts done; n2 is rebooting" and all(.problems[]; .id != "roll.failed")' status
+for count in 2 -1 many; do
+	cluster "$(roll running $count)" .
+	holds 'any(.problems[]; .id == "roll.failed" and (.text | test("damaged")))' status
+done
+cluster "$(roll finished 2)" .
+decides '.state == "advised"'
+holds '.roll == null' status
+
 # ---- The stand-in keeps the CIB of the decision, so these changes come between it and the move.
 for change in "--pause 1h" "--auto advise"; do
 	cluster "$ACT" .

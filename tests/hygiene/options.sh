@@ -82,7 +82,7 @@ commands_of() { # PROGRAM: two blanks, a word, its arguments, two blanks, what i
 }
 
 check vrms "$(commands_of vrms | grep -vx backup)" \
-	cli/vrms.8 cli/setup/vrms-setup.8 cli/status/vrms-status.8 cli/metrics/vrms-metrics.8 cli/vrms-plan.8 cli/vrms-drain.8 cli/vrms-balancer.8 cli/doctor/vrms-doctor.8
+	cli/vrms.8 cli/setup/vrms-setup.8 cli/status/vrms-status.8 cli/metrics/vrms-metrics.8 cli/vrms-plan.8 cli/vrms-drain.8 cli/vrms-balancer.8 cli/maintenance/vrms-roll.8 cli/doctor/vrms-doctor.8
 check vrms "$(./vrms --complete vm '' | sed 's/^/vm+/')" cli/vm/vrms-vm.8
 check vrms "$(./vrms --complete storage '' | sed 's/^/storage+/')" cli/storage/vrms-storage.8
 check vrms "$(./vrms --complete notify '' | sed 's/^/notify+/') notify+add+mail notify+add+webhook" cli/notify/vrms-notify.8
@@ -92,7 +92,7 @@ check vrms-lab "$(commands_of vrms-lab) vm+add vm+list vm+remove vm+order" lab/v
 check vrms-backup "$(commands_of vrms-backup)" backup/vrms-backup.8
 check vrms-sim "$(commands_of vrms-sim)" simulator/vrms-sim.1
 check vrmsd "" quorum/vrmsd.8
-synopsis vrms cli/vrms.8 cli/setup/vrms-setup.8 cli/status/vrms-status.8 cli/metrics/vrms-metrics.8 cli/vrms-plan.8 cli/vrms-drain.8 cli/vrms-balancer.8 cli/doctor/vrms-doctor.8
+synopsis vrms cli/vrms.8 cli/setup/vrms-setup.8 cli/status/vrms-status.8 cli/metrics/vrms-metrics.8 cli/vrms-plan.8 cli/vrms-drain.8 cli/vrms-balancer.8 cli/maintenance/vrms-roll.8 cli/doctor/vrms-doctor.8
 synopsis vrms-lab lab/vrms-lab.8
 synopsis vrms-backup backup/vrms-backup.8
 synopsis vrms-sim simulator/vrms-sim.1

@@ -30,6 +30,7 @@ LAB_TESTS += \
 	tests/lab/status.sh \
 	tests/lab/notify.sh \
 	tests/lab/balancer.sh \
+	tests/lab/roll.sh \
 	tests/lab/page.sh \
 	tests/lab/page-file.sh \
 	tests/lab/setup.sh \
@@ -86,6 +87,7 @@ LAB_MORE_TESTS = \
 	tests/lab/manual.sh \
 	tests/lab/tasks.sh \
 	tests/lab/rebalance.sh \
+	tests/lab/roll-all.sh \
 	tests/lab/start-order-all.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/load.sh
@@ -95,7 +97,7 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/helpers/backup-vm.sh tests/lab/helpers/
 	tests/lab/helpers/lvm-lib.sh \
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
-EXTRA_DIST += tests/lab/helpers/redfish.py
+EXTRA_DIST += tests/lab/helpers/redfish.py tests/lab/helpers/roll-lib.sh
 EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh
 
 # These run in CI by run_on_one_cluster (lib.sh).

@@ -169,9 +169,8 @@ hosts() {
 	move_to db1 node3
 	settle
 	SAYS=drained typed node1 hosts.md 'vrms drain'
-	in_node node3 pacemakerd --shutdown
-	wait_until 120 "node3 has left" in_node node3 sh -c '! pgrep -x pacemakerd'
-	lab power cycle node3
+	typed node3 hosts.md 'systemctl reboot'
+	wait_until 180 "node3 has rebooted" grep "node3 restart" "$DIR/log/powerd.log"
 	online 180
 	SAYS=node3 typed node1 hosts.md 'vrms undrain'
 	SAYS='is done' typed node1 hosts.md 'vrms rebalance'
@@ -182,6 +181,16 @@ hosts() {
 	same "the host of web1" "" "$(host_of web1 2>/dev/null)"
 	typed node1 hosts.md 'crm_attribute --name stop-all-resources --delete'
 	settle
+}
+
+roll() {
+	settle
+	ALSO=2 SAYS=--accept-risk typed node1 roll.md 'vrms roll --all'
+	KEYS=y SAYS='is finished' typed node1 roll.md 'vrms roll node2'
+	typed node2 roll.md 'vrms roll --wait'
+	typed node1 roll.md 'vrms rebalance'
+	settle
+	ALSO=2 SAYS=survives typed node1 roll.md 'vrms status'
 }
 
 monitoring() {
@@ -291,6 +300,7 @@ run_case backup_apart "a copy that no host can delete"
 run_case restore "restore a backup"
 run_case vm_down "a VM is down"
 run_case hosts "reboot a host, test its fence, stop the cluster"
+run_case roll "reboot all hosts in turn"
 run_case monitoring "monitoring and tuning"
 run_case simulator "the simulator"
 run_case host_died "a host has died"

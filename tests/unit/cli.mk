@@ -32,3 +32,8 @@ $(hosts_test): LDADD = $(hosts_test_libs) $(CHECK_LIBS)
 $(hosts_test): $(filter %.a,$(hosts_test_libs))
 tests_unit_cli_test_hosts_SOURCES = tests/unit/cli/test_hosts.c cli/hosts/cib_hosts.c cli/hosts/ring_conf.c \
 	cli/doctor/mentions.c cli/doctor/devices.c cli/base/format.c
+
+roll_test = tests/unit/cli/test_roll_rule
+UNIT_TESTS += $(roll_test)
+$(roll_test): LDADD = cli/libvrms-roll-core.a $(COMMON_LIBS) $(CHECK_LIBS)
+$(roll_test): cli/libvrms-roll-core.a $(filter %.a,$(COMMON_LIBS))

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/maintenance/roll_job.h"
+
+#include <errno.h>
+#include <time.h>
+
+#include "cli/doctor/probe.h"
+#include "cli/maintenance/host_restart.h"
+#include "cli/maintenance/roll_check.h"
+#include "cli/maintenance/roll_host.h"
+#include "cli/status/roll_record.h"
+#include "cli/status/snapshot.h"
+#include "common/child.h"
+#include "common/field.h"
+#include "common/file.h"
+#include "common/xml.h"
+#include "pacemaker/controller.h"
+
+struct job {
+	json_t *order, *record;
+	struct vrms_cib *cib;
+	int64_t boot;
+	struct vrms_roll_view view;
+	struct vrms_roll_turn turn;
+	struct vrms_error failure, obstacle;
+};
+
+static void job_done(struct job *job)
+{
+	vrms_roll_turn_done(&job->turn);
+	vrms_cib_free(job->cib);
+	json_decref(job->record);
+	json_decref(job->order);
+}
+
+/* ---- looking */
+
+int vrms_roll_read_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_facts_read_cib(NULL, &cib, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	int self = vrms_cib_find_node(cib, vrms_gather_own_name());
+
+	if (self < 0 || vrms_cib_controller(cib) < 0 || !vrms_cib_node(cib, self)->is_online ||
+	    !vrms_xml_has(vrms_cib_node(cib, self)->state, "join", "member") ||
+	    !vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false)) {
+		return vrms_error_set(error, -ENOTCONN,
+				      "this host is not in a partition with quorum");
+	}
+	*ret_cib = VRMS_TAKE(cib);
+	return 0;
+}
+
+const char *vrms_roll_find_absent(const struct vrms_cib *cib, const char *host)
+{
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+
+		if (node->kind == VRMS_CIB_NODE_MEMBER && strcasecmp(node->name, host) != 0 &&
+		    (!node->is_online || node->is_leaving)) {
+			return node->name;
+		}
+	}
+	return NULL;
+}
+
+/* Fills in all of the view but its obstacle. */
+static int look(struct job *job, struct vrms_error *error)
+{
+	const json_t *record = job->record;
+	const char *host = vrms_roll_host(record);
+	int node = vrms_cib_find_node(job->cib, host);
+	struct vrms_roll_view *view = &job->view;
+
+	*view = (struct vrms_roll_view){
+	    .host = host,
+	    .phase = vrms_field_is(record, "phase", "wait")      ? VRMS_ROLL_WAIT
+		     : vrms_field_is(record, "phase", "drain")   ? VRMS_ROLL_DRAIN
+		     : vrms_field_is(record, "phase", "command") ? VRMS_ROLL_COMMAND
+								 : VRMS_ROLL_REBOOT,
+	    .idle_s = time(NULL) - vrms_field_int(record, "since"),
+	    .timeout_s = vrms_field_int(record, "timeout"),
+	    .is_online = node >= 0 && vrms_cib_node(job->cib, node)->is_online &&
+			 !vrms_cib_node(job->cib, node)->is_leaving,
+	    .is_drained =
+		node >= 0 &&
+		vrms_cib_is_true(vrms_cib_node_attribute(job->cib, node, "standby"), false),
+	    .absent = vrms_roll_find_absent(job->cib, host),
+	    .last_obstacle = vrms_field_text(record, "reason"),
+	    .is_own_turn = strcasecmp(host, vrms_gather_own_name()) == 0,
+	    .is_ordered = vrms_field_true(job->order, "takes_part"),
+	    .stays_drained = vrms_roll_find(record, "drained", host) >= 0,
+	    .failure = job->failure.text};
+	if (!view->is_own_turn) {
+		return 0;
+	}
+	job->boot = vrms_restart_boot_id(host, error);
+	view->has_rebooted = job->boot != vrms_field_int(record, "boot");
+	view->command =
+	    vrms_roll_command_state(job->order, vrms_field_int(record, "attempt"), &job->failure);
+	return job->boot != 0 ? 0 : -EIO;
+}
+
+/* Asks this host's libvirt, which has to answer in any case. */
+static int check_domains(const struct job *job, bool must_be_empty, struct vrms_error *why)
+{
+	json_auto_t *facts = json_object();
+	const struct vrms_probe_call call = {.cib = job->cib,
+					     .node = vrms_cib_find_node(job->cib, job->view.host),
+					     .limit_ms = VRMS_ROLL_CALL_MS};
+
+	vrms_probes_run(&(struct vrms_probe){"libvirt", vrms_probe_domains}, 1, call, facts);
+	return vrms_restart_check_domains(facts, must_be_empty, why);
+}
+
+static int check_idle(const struct job *job, struct vrms_error *why)
+{
+	bool is_idle = false;
+	int rc =
+	    vrms_controller_is_idle(vrms_cib_node(job->cib, vrms_cib_controller(job->cib))->name,
+				    10 * VRMS_CONTROLLER_ASK_MS, &is_idle, why);
+
+	return rc < 0 || is_idle ? rc : vrms_error_set(why, -EINPROGRESS, "Pacemaker is busy");
+}
+
+/* Returns a negative errno if the action has to wait.  It leaves the drain's plan in the turn. */
+static int check_ready(struct job *job, enum vrms_roll_action action, struct vrms_error *why)
+{
+	bool goes_away = action == VRMS_ROLL_DO_COMMAND || action == VRMS_ROLL_DO_REBOOT;
+	json_auto_t *status = NULL;
+	int rc = check_idle(job, why);
+
+	rc = rc < 0 ? rc : vrms_snapshot_take(NULL, &status, why);
+	rc = rc < 0 ? rc : vrms_roll_check_health(status, why);
+	if (rc < 0) {
+		return rc;
+	}
+	if (goes_away || action == VRMS_ROLL_DO_DRAIN) {
+		rc = vrms_roll_turn_plan(&job->turn, job->record, status, why);
+	}
+	if (rc == 0 && job->turn.risk.text[0] != '\0' && vrms_field_int(job->record, "risk") == 0) {
+		return vrms_error_set(why, -EAGAIN, "%s", job->turn.risk.text);
+	}
+	return rc < 0 ? rc : check_domains(job, goes_away, why);
+}
+
+/* ---- acting */
+
+static int enter(struct job *job, const char *phase, struct vrms_error *error)
+{
+	return vrms_roll_change(&job->record,
+				json_pack("{s:s, s:I, s:I, s:s}", "phase", phase, "since",
+					  (json_int_t)time(NULL), "boot", (json_int_t)job->boot,
+					  "reason", ""),
+				error);
+}
+
+static int note_reason(struct job *job, const char *reason, struct vrms_error *error)
+{
+	return vrms_roll_change(&job->record,
+				json_pack("{s:s}", "reason", vrms_format("%s", reason).text),
+				error);
+}
+
+/* Is called between two batches of migrations.  The change fails if the roll has been stopped. */
+static int go_on_draining(void *context, struct vrms_error *error)
+{
+	struct job *job = context;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_roll_read_cib(&cib, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	const char *absent = vrms_roll_find_absent(cib, job->view.host);
+
+	if (absent != NULL) {
+		return vrms_error_set(error, -ECANCELED, "%s has left the cluster", absent);
+	}
+	return enter(job, "drain", error) < 0 ? -ECANCELED : 0;
+}
+
+static int drain(struct job *job, struct vrms_error *error)
+{
+	int rc =
+	    vrms_drain_carry_out(&job->turn.options, &job->turn.drain, go_on_draining, job, error);
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "%s is not drained", job->view.host)
+		      : enter(job, "command", error);
+}
+
+static int pass_on(struct job *job, struct vrms_error *error)
+{
+	json_int_t done = vrms_field_int(job->record, "done") + 1;
+	bool is_last = (size_t)done == json_array_size(json_object_get(job->record, "hosts"));
+
+	return vrms_roll_change(&job->record,
+				json_pack("{s:I, s:s, s:s, s:I, s:s}", "done", done, "state",
+					  is_last ? "finished" : "running", "phase", "wait",
+					  "since", (json_int_t)time(NULL), "reason", ""),
+				error);
+}
+
+/* The checks have taken a while, so each action first changes the record, which fails if the roll
+ * was stopped meanwhile.  Starting the command and ending the standby are repeated until they have
+ * worked, so they do not count as progress. */
+static int act(struct job *job, enum vrms_roll_action action, struct vrms_error *error)
+{
+	if (action == VRMS_ROLL_DO_NEXT_HOST) {
+		return pass_on(job, error);
+	}
+	int rc = action == VRMS_ROLL_DO_DRAIN    ? enter(job, "drain", error)
+		 : action == VRMS_ROLL_DO_REBOOT ? enter(job, "reboot", error)
+						 : note_reason(job, "", error);
+
+	if (rc < 0) {
+		return -EAGAIN;
+	}
+	switch (action) {
+	case VRMS_ROLL_DO_DRAIN:
+		return drain(job, error);
+	case VRMS_ROLL_DO_COMMAND:
+		return vrms_roll_command_start(vrms_field_int(job->record, "attempt"), error);
+	case VRMS_ROLL_DO_REBOOT:
+		return VRMS_CHILD_CHECK(VRMS_ROLL_CALL_MS, error, "systemctl", "reboot");
+	default:
+		return vrms_relocate_run(&(struct vrms_relocation){.options = &job->turn.options,
+								   .reopen = job->view.host},
+					 error);
+	}
+}
+
+static int fail(struct job *job, const char *reason, struct vrms_error *error)
+{
+	return vrms_roll_change(&job->record,
+				json_pack("{s:s, s:s}", "state", "failed", "reason",
+					  vrms_format("%s", reason).text),
+				error);
+}
+
+static int take_step(struct job *job, struct vrms_error *error)
+{
+	struct vrms_roll_step step = vrms_roll_decide(&job->view);
+
+	vrms_roll_turn_init(&job->turn, job->record, NULL);
+	int ready =
+	    vrms_roll_needs_health(step.action) ? check_ready(job, step.action, &job->obstacle) : 0;
+
+	if (ready < 0) {
+		job->view.obstacle = job->obstacle.text;
+		step = vrms_roll_decide(&job->view);
+	}
+	if (step.action == VRMS_ROLL_DO_NOTHING) {
+		return 0;
+	}
+	if (step.action == VRMS_ROLL_DO_FAIL) {
+		return fail(job, step.reason, error);
+	}
+	if (step.action == VRMS_ROLL_DO_WAIT) {
+		/* Recording a reason makes Pacemaker busy, which must not replace that reason. */
+		return ready == -EINPROGRESS && job->view.last_obstacle[0] != '\0'
+			   ? 0
+			   : note_reason(job, step.reason, error);
+	}
+	int rc = act(job, step.action, error);
+
+	/* The next run tries again if another command was moving VMs or changing the record. */
+	return rc == 0 || rc == -EBUSY || rc == -EAGAIN || rc == -ESTALE
+		   ? 0
+		   : fail(job, error->text, error);
+}
+
+int vrms_command_roll_step(const struct vrms_call *call, struct vrms_error *error)
+{
+	/* A run outlives a vrmsd that reads its settings anew. */
+	int lock VRMS_CLEANUP(vrms_closep) = vrms_roll_lock("roll-step", false, error);
+	struct job job VRMS_CLEANUP(job_done) = {.order = vrms_roll_order_read()};
+
+	(void)call;
+	if (lock < 0 && lock != -EWOULDBLOCK) {
+		return lock;
+	}
+	if (lock < 0 || vrms_roll_read_cib(&job.cib, error) < 0) {
+		vrms_error_clear(error);
+		return VRMS_EXIT_NOT_SO;
+	}
+	job.record = vrms_roll_read(job.cib);
+	if (!vrms_roll_is_open(job.record) ||
+	    !vrms_field_is(job.record, "id", vrms_field_text(job.order, "id"))) {
+		vrms_roll_order_drop(job.order);
+		return VRMS_EXIT_OK;
+	}
+	if (!vrms_field_is(job.record, "state", "running")) {
+		return VRMS_EXIT_OK;
+	}
+	if (look(&job, error) == 0 && take_step(&job, error) == 0) {
+		vrms_error_clear(error);
+	}
+	return VRMS_EXIT_NOT_SO;
+}
