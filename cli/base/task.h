@@ -42,6 +42,8 @@ struct vrms_task_options {
 	int64_t cpu_count, priority, timeout_ms, for_ms, stop_timeout_ms;
 	bool json, yes, all, failed, force, cold, no_wait, serial, vnc, show_cmd, running;
 	bool no_watchdog, no_agent, no_start, no_save, keep_disks, delete_disks, wipe, mappings;
+	bool virtio, no_virtio;
+	const char *ova;
 };
 
 struct vrms_task;

@@ -6,6 +6,7 @@
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
+#include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
 #include "cli/vm/fit.h"
 #include "cli/vm/resource.h"
@@ -108,6 +109,70 @@ static int apply_disk_options(struct vrms_task *task, struct revision *revision,
 	return rc;
 }
 
+/* Draws what libvirt would otherwise draw at each start.  A VM that runs keeps the UUID that it has
+ * now, and with it the state of its TPM. */
+static int complete(struct vrms_task *task, const struct vrms_managed_vm *vm,
+		    struct vrms_xml_edit *definition)
+{
+	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	char *before VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(definition->root, 0));
+	json_t *info = NULL;
+
+	vrms_domain_identity_complete(definition->root);
+	if (definition->domain->uuid[0] == '\0' && vm->host != NULL &&
+	    vrms_hosts_inspect(task, vm, vm->host, "live", &info, &live) == 0) {
+		vrms_xml_set_text(vrms_xml_child(definition->root, "uuid"), live.domain->uuid);
+	}
+	char *after VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(definition->root, 0));
+
+	/* The administrator's own layout stays unless something was added. */
+	return strcmp(before, after) == 0 ? 0 : vrms_xml_edit_serialize(definition, task->error);
+}
+
+static int use_virtio(struct vrms_task *task, struct revision *revision)
+{
+	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	const struct vrms_managed_vm *vm = revision->vm;
+	json_t *info = NULL;
+	int rc = complete(task, vm, &revision->new);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_hardware_lacks_addresses(&revision->new) && vm->host != NULL &&
+	    vrms_hosts_inspect(task, vm, vm->host, "live", &info, &live) == 0) {
+		vrms_hardware_copy_addresses(&revision->new, &live);
+	}
+	if (vrms_hardware_lacks_addresses(&revision->new)) {
+		return vrms_error_set(
+		    task->error, -ENOTSUP,
+		    "a network card of %s has no PCI address in the definition, so "
+		    "it would get another name: use --virtio while the VM runs",
+		    vm->name);
+	}
+	rc = vrms_hardware_use_virtio(&revision->new, task->error);
+	if (rc > 0) {
+		vrms_task_print(task, "notes",
+				"the guest needs the drivers for virtio-scsi and virtio-net; if it "
+				"does not boot, use \"vrms vm edit --no-virtio %s\"",
+				vrms_task_argument(task, vm->name));
+	}
+	return rc;
+}
+
+/* Returns the number of devices that --virtio or --no-virtio has changed. */
+static int change_models(struct vrms_task *task, struct revision *revision)
+{
+	if (task->options.virtio && task->options.no_virtio) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--virtio and --no-virtio exclude each other");
+	}
+	if (task->options.no_virtio) {
+		return vrms_hardware_undo_virtio(&revision->new, task->error);
+	}
+	return task->options.virtio ? use_virtio(task, revision) : 0;
+}
+
 static int apply_options(struct vrms_task *task, struct revision *revision, bool resizes)
 {
 	struct vrms_xml_edit *new = &revision->new;
@@ -121,8 +186,13 @@ static int apply_options(struct vrms_task *task, struct revision *revision, bool
 	if (rc < 0) {
 		return rc;
 	}
+	int changed = change_models(task, revision);
+
+	if (changed < 0) {
+		return changed;
+	}
 	rc = apply_disk_options(task, revision, false);
-	if (!resizes && json_object_size(revision->plan) == 0) {
+	if (!resizes && changed == 0 && json_object_size(revision->plan) == 0) {
 		vrms_xml_edit_done(new);
 		return rc;
 	}
@@ -134,7 +204,8 @@ static int revise(struct vrms_task *task, struct revision *revision)
 	const struct vrms_task_options *options = &task->options;
 	struct vrms_deltas requested VRMS_CLEANUP(vrms_deltas_done) = {0};
 	bool resizes = options->memory_bytes > 0 || options->cpu_count > 0;
-	bool has_options = resizes || options->disks.count > 0;
+	bool has_options =
+	    resizes || options->disks.count > 0 || options->virtio || options->no_virtio;
 
 	if (revision->vm->id != NULL) {
 		vrms_resource_change(task, revision->vm, NULL, &requested);
@@ -173,26 +244,6 @@ static int check_edited(struct vrms_task *task, struct revision *revision)
 	return rc < 0 ? rc
 		      : vrms_users_check_definition(task, revision->vm, revision->new.text,
 						    revision->old.text);
-}
-
-/* Draws what libvirt would otherwise draw at each start.  A VM that runs keeps the UUID that it has
- * now, and with it the state of its TPM. */
-static int complete(struct vrms_task *task, const struct vrms_managed_vm *vm,
-		    struct vrms_xml_edit *definition)
-{
-	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	char *before VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(definition->root, 0));
-	json_t *info = NULL;
-
-	vrms_domain_identity_complete(definition->root);
-	if (definition->domain->uuid[0] == '\0' && vm->host != NULL &&
-	    vrms_hosts_inspect(task, vm, vm->host, "live", &info, &live) == 0) {
-		vrms_xml_set_text(vrms_xml_child(definition->root, "uuid"), live.domain->uuid);
-	}
-	char *after VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(definition->root, 0));
-
-	/* The administrator's own layout stays unless something was added. */
-	return strcmp(before, after) == 0 ? 0 : vrms_xml_edit_serialize(definition, task->error);
 }
 
 static int check_definition(struct vrms_task *task, struct revision *revision)

@@ -5,6 +5,8 @@ noinst_LIBRARIES += cli/libvrms-vm-core.a
 cli_libvrms_vm_core_a_SOURCES = \
 	cli/domain/xml_edit.c cli/domain/xml_edit.h \
 	cli/domain/delta.c cli/domain/delta.h cli/domain/delta_print.c \
+	cli/domain/hardware.c cli/domain/hardware.h \
+	cli/domain/ovf_write.c cli/domain/ovf_write.h \
 	cli/domain/explain.c cli/domain/explain.h
 CLI_VM_LIBS = cli/libvrms-vm-core.a $(PLACEMENT_IO_LIBS) $(DOMAIN_XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 
@@ -19,6 +21,7 @@ vrms_SOURCES += \
 	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
 	cli/vm/disks_check.c \
 	cli/vm/edit.c \
+	cli/vm/export.c \
 	cli/vm/fit.c cli/vm/fit.h \
 	cli/domain/hosts.c cli/domain/hosts.h \
 	cli/vm/list.c \
@@ -39,6 +42,7 @@ vrms_SOURCES += \
 	cli/vm/users.c cli/vm/users.h \
 	cli/vm/commands.h
 vrms_LDADD += agents/libvrms-vm.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(BACKUP_LIBS) $(CLI_VM_LIBS)
+vrms_LDADD += $(ARCHIVE_LIBS) $(CRYPTO_LIBS)
 dist_man_MANS += cli/vm/vrms-vm.8
 
 zshcompletiondir = $(datadir)/zsh/vendor-completions

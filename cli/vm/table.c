@@ -76,6 +76,10 @@ static const struct vrms_param options[] = {
     {"config-folder", TEXT(config_folder, "DIR"),
      .shortdesc = "keep the definition in this shared directory, instead of letting vrmsd copy it "
 		  "to each host"},
+    {"virtio", FLAG(virtio),
+     .shortdesc = "change the disk controllers and network cards to virtio"},
+    {"no-virtio", FLAG(no_virtio), .shortdesc = "bring back the devices that --virtio replaced"},
+    {"ova", TEXT(ova, "FILE"), .shortdesc = "the archive to write, which must not exist"},
     {"keep-disks", FLAG(keep_disks), .shortdesc = "keep the VM's disks (default)"},
     {"delete-disks", FLAG(delete_disks),
      .shortdesc = "delete the VM's disks, after you have typed its name"},
@@ -179,7 +183,8 @@ static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_e
 	X(import, "VM", "config-folder" RESOURCE WAITS, \
 	  "take a VM of this host's libvirt into the cluster while it runs", OVERRULES, \
 	  "vrms vm import web1 --backup daily") \
-	X(edit, "VM", "memory cpus disk" RESOURCE ASKS, "change a VM's definition or its resource", \
+	X(edit, "VM", "memory cpus disk virtio no-virtio" RESOURCE ASKS, \
+	  "change a VM's definition or its resource", \
 	  "DISK is TARGET=SIZE, such as vda=80G. That disk grows, or is created as a volume. If " \
 	  "no option is given, the definition is opened in $EDITOR.\n" OVERRULES, \
 	  "vrms vm edit web1 --memory 8G --disk vda=80G") \
@@ -190,6 +195,8 @@ static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_e
 	  "create another VM with copies of a VM's disks", \
 	  "DISK is TARGET=FILE, such as vda=/srv/new.qcow2, and says where that copy goes.\n" \
 	  OVERRULES, "vrms vm clone web1 web2 --running") \
+	X(export, "VM", "ova", "write a stopped VM into an OVA file for other systems", NULL, \
+	  "vrms vm export web2 --ova /srv/web2.ova") \
 	X(remove, "VM", "keep-disks delete-disks wipe trash force" WAITS, \
 	  "stop a VM and remove it from the cluster", SWITCHES_OFF, \
 	  "vrms vm remove web2 --delete-disks") \
@@ -245,7 +252,7 @@ const struct vrms_command *vrms_vm_rows(void)
 	static const struct vrms_command_group groups[] = {
 	    {"Look at VMs", "list show log console"},
 	    {"Run VMs", "start stop restart migrate pause resume"},
-	    {"Create, change and remove VMs", "add import clone edit sync remove"},
+	    {"Create, change and remove VMs", "add import export clone edit sync remove"},
 	    {"Restore points", "points restore snapshot snapshots"},
 	    {NULL},
 	};

@@ -27,6 +27,7 @@ LAB_TESTS += \
 	tests/lab/start-order.sh \
 	tests/lab/vm-host.sh \
 	tests/lab/vm-inventory.sh \
+	tests/lab/vm-export.sh \
 	tests/lab/status.sh \
 	tests/lab/notify.sh \
 	tests/lab/balancer.sh \
@@ -98,6 +99,8 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/helpers/backup-vm.sh tests/lab/helpers/
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
 EXTRA_DIST += tests/lab/helpers/redfish.py tests/lab/helpers/roll-lib.sh
+EXTRA_DIST += tests/lab/helpers/redfish.py
+EXTRA_DIST += tests/lab/helpers/foreign-guest.sh tests/lab/helpers/foreign-init
 EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh
 
 # These run in CI by run_on_one_cluster (lib.sh).

@@ -12,6 +12,7 @@ tests_unit_cli_test_definitions_sync_SOURCES = tests/unit/cli/test_definitions_s
 
 cli_vm_tests = \
 	tests/unit/cli/test_xml_edit \
+	tests/unit/cli/test_hardware \
 	tests/unit/cli/test_delta
 UNIT_TESTS += $(cli_vm_tests)
 $(cli_vm_tests): LDADD = $(CLI_VM_LIBS) $(CHECK_LIBS)

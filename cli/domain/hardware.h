@@ -1,0 +1,54 @@
+/* hardware.h - tells which disk controllers and network cards the guest of a definition sees, and
+ * changes them to virtio and back.
+ *
+ * The change keeps what a guest and its backups name things by.  A card stays in its PCI slot.  A
+ * disk goes to virtio-scsi and not to virtio-blk, so it keeps its target, and Linux goes on calling
+ * it sdX.  The former models are recorded in the definition's <metadata>.  The module does no I/O.
+ *
+ * Source: libvirt's formatdomain.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_DOMAIN_HARDWARE_H
+#define VRMS_CLI_DOMAIN_HARDWARE_H
+
+#include "cli/domain/xml_edit.h"
+
+/* Returns false for a CD-ROM or floppy drive. */
+bool vrms_hardware_is_hard_disk(const xmlNode *disk);
+
+/* Returns the hard disk that follows `previous` in the order of booting, or the first one for NULL.
+ */
+xmlNode *vrms_hardware_next_disk(const xmlNode *devices, const xmlNode *previous);
+#define VRMS_EACH_HARD_DISK(disk, devices)                                         \
+	for (xmlNode *disk = vrms_hardware_next_disk(devices, NULL); disk != NULL; \
+	     disk = vrms_hardware_next_disk(devices, disk))
+
+/* Returns the disk's target, such as "vda", or "". */
+const char *vrms_hardware_target(const xmlNode *disk);
+xmlNode *vrms_hardware_find_disk(const xmlNode *devices, const char *target);
+
+/* Returns the model of the disk's SCSI controller, or else its bus, such as "sata". */
+const char *vrms_hardware_controller(const xmlNode *disk);
+
+bool vrms_hardware_is_uefi(const xmlNode *domain);
+bool vrms_hardware_has_secure_boot(const xmlNode *domain);
+
+/* Returns the model of an <interface>. */
+const char *vrms_hardware_card_model(const xmlNode *card);
+
+/* Returns whether a card would get another PCI address with virtio, because the definition leaves
+ * the address to libvirt.  vrms_hardware_copy_addresses() takes it from the running domain. */
+bool vrms_hardware_lacks_addresses(const struct vrms_xml_edit *definition);
+void vrms_hardware_copy_addresses(struct vrms_xml_edit *definition,
+				  const struct vrms_xml_edit *live);
+
+/* Both change the tree and return the number of devices that they have changed.  The first needs
+ * the cards' MAC addresses, and returns -ENOTSUP if the VM would boot from another disk.  The
+ * second returns -ENOENT if no former models are recorded. */
+VRMS_MUST_CHECK int vrms_hardware_use_virtio(struct vrms_xml_edit *definition,
+					     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_hardware_undo_virtio(struct vrms_xml_edit *definition,
+					      struct vrms_error *error);
+
+#endif
