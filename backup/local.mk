@@ -9,6 +9,7 @@ backup_libvrms_backup_core_a_SOURCES = \
 	backup/repository/format.c backup/repository/format.h \
 	backup/repository/lock_watch.c backup/repository/lock_watch.h \
 	backup/policy/policy.c backup/policy/policy.h \
+	backup/policy/policy_remote.c \
 	backup/policy/retention.c backup/policy/retention.h \
 	backup/policy/schedule.c backup/policy/schedule.h \
 	backup/policy/status.c backup/policy/status.h \
@@ -53,6 +54,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/repository/repository.c backup/repository/repository.h backup/repository/repository_struct.h \
 	backup/repository/repository_config.c backup/repository/repository_config.h \
 	backup/disk/restore.c backup/disk/restore.h backup/disk/restore_changes.c \
+	backup/disk/restore_distant.c \
 	backup/policy/schedule_facts.c backup/policy/schedule_facts.h \
 	backup/repository/session.c backup/repository/session.h \
 	backup/disk/source.h backup/disk/source_file.c backup/disk/source_nbd.c \
@@ -72,6 +74,23 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/repository/walk.c backup/repository/walk.h
 backup_libvrms_backup_a_CFLAGS = $(AM_CFLAGS) -fPIC
 backup_libvrms_backup_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
+
+# Locked copies in S3.
+noinst_LIBRARIES += backup/libvrms-backup-remote.a
+backup_libvrms_backup_remote_a_SOURCES = \
+	backup/remote/cache.c backup/remote/cache.h \
+	backup/remote/copies.c backup/remote/copies.h \
+	backup/remote/mirror.c backup/remote/mirror.h \
+	backup/remote/record.c backup/remote/record.h \
+	backup/remote/remote.c backup/remote/remote.h \
+	backup/remote/s3.c backup/remote/s3.h \
+	backup/remote/s3_request.c backup/remote/s3_request.h \
+	backup/remote/s3_sign.c backup/remote/s3_sign.h \
+	backup/remote/s3_text.c backup/remote/s3_text.h \
+	backup/remote/state.c backup/remote/state.h \
+	backup/remote/upload.c backup/remote/upload.h
+backup_libvrms_backup_remote_a_CFLAGS = $(AM_CFLAGS) -fPIC
+BACKUP_REMOTE_LIBS = backup/libvrms-backup-remote.a $(BACKUP_LIBS) $(CURL_LIBS) $(XML_LIBS)
 
 # Running VMs, through libvirt.
 noinst_LIBRARIES += backup/libvrms-backup-live.a
@@ -111,7 +130,7 @@ vrmslibexec_PROGRAMS += backup/nbdkit-vrms-backup-plugin.so
 backup_nbdkit_vrms_backup_plugin_so_SOURCES = backup/command/cli.c backup/command/cli.h backup/command/nbdkit_plugin.c
 backup_nbdkit_vrms_backup_plugin_so_CFLAGS = $(AM_CFLAGS) -fPIC
 backup_nbdkit_vrms_backup_plugin_so_LDFLAGS = $(AM_LDFLAGS) -shared -Wl,--exclude-libs,ALL
-backup_nbdkit_vrms_backup_plugin_so_LDADD = $(BACKUP_LIBS)
+backup_nbdkit_vrms_backup_plugin_so_LDADD = $(BACKUP_REMOTE_LIBS)
 
 BACKUP_LIBS   = backup/libvrms-backup.a backup/libvrms-backup-core.a $(COMMON_LIBS) $(QB_LIBS) \
 	$(NBD_LIBS) $(ZSTD_LIBS) $(CRYPTO_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS) -lpthread
@@ -125,6 +144,7 @@ vrms_backup_SOURCES = \
 	backup/command/command_copy.c \
 	backup/command/command_policy.c backup/command/command_policy.h \
 	backup/command/command_release.c \
+	backup/command/command_remote.c backup/command/command_remote.h \
 	backup/command/command_restore.c \
 	backup/command/command_schedule.c \
 	backup/command/command_show.c \
@@ -139,7 +159,8 @@ vrms_backup_SOURCES = \
 	backup/command/restore_place.c backup/command/restore_place.h \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/main.c
-vrms_backup_LDADD  = $(LVM_LIBS) $(BACKUP_LIVE_LIBS)
+vrms_backup_LDADD  = $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 
-dist_man_MANS += backup/vrms-backup.8 backup/vrms_backup.conf.5 backup/vrms_backup_repository.5
+dist_man_MANS += backup/vrms-backup.8 backup/vrms_backup.conf.5 backup/vrms_backup_repository.5 \
+	backup/vrms_backup_remote.7
 

@@ -11,8 +11,10 @@
 #include "common/child.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/local_time.h"
+#include "common/text.h"
 
-enum { KEY_BYTES_MAX = 1 << 20, KEY_COMMAND_MS = 60000 };
+enum { KEY_BYTES_MAX = 1 << 20, KEY_COMMAND_MS = 60000, CONFIG_BYTES_MAX = 1 << 20 };
 
 static int run_key_command(const char *command, char **ret_secret, size_t *ret_size,
 			   struct vrms_error *error)
@@ -49,7 +51,8 @@ static void warn_of_readers(const char *file)
  * still opens. */
 static int open_with(const struct vrms_cli *cli, struct vrms_open *open, struct vrms_error *error)
 {
-	const struct vrms_store *store = vrms_store_posix_port(open->posix);
+	const struct vrms_store *store = open->remote != NULL ? vrms_remote_port(open->remote)
+							      : vrms_store_posix_port(open->posix);
 	struct vrms_secret secret = {open->secret, open->secret_size};
 	int rc = vrms_repository_open(store, open->secret != NULL ? &secret : NULL,
 				      &open->repository, error);
@@ -102,6 +105,7 @@ void vrms_open_done(struct vrms_open *open)
 	vrms_repository_close(open->repository);
 	vrms_lock_release(open->lock);
 	vrms_store_posix_close(open->posix);
+	vrms_remote_close(open->remote);
 	if (open->secret != NULL) {
 		explicit_bzero(open->secret, open->secret_size);
 	}
@@ -114,9 +118,104 @@ static int ask_lock(const void *context, struct vrms_error *error)
 	return vrms_lock_check(context, error);
 }
 
+int vrms_cli_read_policies(const struct vrms_cli *cli, bool is_optional,
+			   struct vrms_policies **ret_policies, struct vrms_error *error)
+{
+	const char *path = cli->config != NULL ? cli->config : VRMS_POLICY_CONFIG;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	/* Who takes what is due by the file needs one that says something. */
+	int rc = is_optional ? vrms_text_read(path, CONFIG_BYTES_MAX, &text, NULL, error)
+			     : vrms_text_read_some(path, CONFIG_BYTES_MAX, &text, error);
+
+	if (rc == -ENOENT && is_optional && cli->config == NULL) {
+		vrms_error_clear(error);
+		rc = 0;
+	}
+	return rc < 0 ? rc
+		      : vrms_policies_parse(text != NULL ? text : "", path, ret_policies, error);
+}
+
+int vrms_cli_find_remote(const struct vrms_cli *cli, const char *name,
+			 struct vrms_policies **ret_policies,
+			 const struct vrms_policy_remote **ret_remote, struct vrms_error *error)
+{
+	struct stat status;
+
+	*ret_remote = NULL;
+	if (name == NULL || strchr(name, '/') != NULL) {
+		return 0;
+	}
+	int rc = vrms_cli_read_policies(cli, true, ret_policies, error);
+
+	if (rc == 0) {
+		*ret_remote = vrms_policies_remote(*ret_policies, name);
+	} else if (stat(name, &status) == 0) { /* A directory needs no usable backup.conf. */
+		vrms_error_clear(error);
+		rc = 0;
+	}
+	return rc;
+}
+
+int vrms_cli_refuse_remote(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
+	const struct vrms_policy_remote *remote;
+
+	if (vrms_cli_find_remote(cli, cli->repository, &policies, &remote, NULL) == 0 &&
+	    remote != NULL) {
+		return vrms_error_set(error, -EROFS,
+				      "'%s' is a remote, which only \"copy --to %s\" can change",
+				      remote->name, remote->name);
+	}
+	if (cli->as_of != NULL) {
+		return vrms_error_set(error, -EINVAL, "--as-of is only for reading a remote");
+	}
+	return 0;
+}
+
+static void warn_of_request(const char *text)
+{
+	fprintf(stderr, "vrms-backup: warning: %s\n", text);
+}
+
+/* A copy has the key of the repository in backup.conf, unless another one is given. */
+static int open_remote(const struct vrms_cli *cli, const struct vrms_policies *policies,
+		       const struct vrms_policy_remote *settings, struct vrms_open *open,
+		       struct vrms_error *error)
+{
+	struct vrms_remote_request request = {settings, INT64_MAX, cli->stop, warn_of_request};
+	struct vrms_cli keyed = *cli;
+	int rc =
+	    cli->as_of != NULL ? vrms_remote_date_parse(cli->as_of, &request.as_of_s, error) : 0;
+
+	if (cli->key_file == NULL && cli->key_command == NULL) {
+		keyed.key_file = policies->key_file[0] != '\0' ? policies->key_file : NULL;
+		keyed.key_command = policies->key_command[0] != '\0' ? policies->key_command : NULL;
+	}
+	if (rc == 0) {
+		rc = vrms_cli_secret(keyed.key_file, keyed.key_command, &open->secret,
+				     &open->secret_size, error);
+	}
+	if (rc == 0) {
+		rc = vrms_remote_open(&request, &open->remote, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	rc = open_with(&keyed, open, error);
+	if (rc == 0) {
+		rc = vrms_remote_authenticate(open->remote, open->repository, error);
+	}
+	return rc < 0 ? vrms_error_wrap(error, rc, "the copy of %s",
+					vrms_local_time(vrms_remote_time_s(open->remote)).text)
+		      : 0;
+}
+
 int vrms_open_unlocked(const struct vrms_cli *cli, struct vrms_open *ret_open,
 		       struct vrms_error *error)
 {
+	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
+	const struct vrms_policy_remote *remote;
 	int rc;
 
 	memset(ret_open, 0, sizeof(*ret_open));
@@ -124,7 +223,18 @@ int vrms_open_unlocked(const struct vrms_cli *cli, struct vrms_open *ret_open,
 		return vrms_error_set(error, -EINVAL,
 				      "which repository? (--repository or VRMS_BACKUP_REPOSITORY)");
 	}
-	rc = vrms_store_posix_open(cli->repository, &ret_open->posix, error);
+	rc = vrms_cli_find_remote(cli, cli->repository, &policies, &remote, error);
+	if (remote != NULL) {
+		rc = open_remote(cli, policies, remote, ret_open, error);
+		return rc < 0 ? vrms_error_wrap(error, rc, "remote '%s'", remote->name) : 0;
+	}
+	if (rc == 0 && cli->as_of != NULL) {
+		rc = vrms_error_set(error, -EINVAL, "--as-of needs a remote, and '%s' is none",
+				    cli->repository);
+	}
+	if (rc == 0) {
+		rc = vrms_store_posix_open(cli->repository, &ret_open->posix, error);
+	}
 	if (rc == 0) {
 		rc = vrms_cli_secret(cli->key_file, cli->key_command, &ret_open->secret,
 				     &ret_open->secret_size, error);
@@ -141,9 +251,12 @@ int vrms_open_repository(const struct vrms_cli *cli, enum vrms_lock_kind kind, c
 {
 	struct vrms_lock_request request = {cli->repository, kind, purpose, cli->lock_wait_ms,
 					    cli->stop};
-	int rc = vrms_open_unlocked(cli, ret_open, error);
+	int rc = kind != VRMS_LOCK_READER ? vrms_cli_refuse_remote(cli, error) : 0;
 
-	if (rc < 0) {
+	if (rc == 0) {
+		rc = vrms_open_unlocked(cli, ret_open, error);
+	}
+	if (rc < 0 || ret_open->remote != NULL) {
 		return rc;
 	}
 	rc = vrms_lock_take(&request, &ret_open->lock, error);
@@ -171,13 +284,15 @@ int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_kind kind, const
 	struct vrms_cli second = {
 	    .repository = cli->to,
 	    .key_file = cli->to_key_file,
+	    .config = cli->config,
 	    .lock_wait_ms = cli->lock_wait_ms,
 	    .stop = cli->stop,
 	};
 
 	memset(ret_open, 0, sizeof(*ret_open));
 	if (cli->to == NULL) {
-		return vrms_error_set(error, -EINVAL, "to which repository? (--to DIR)");
+		return vrms_error_set(error, -EINVAL,
+				      "to which repository? (--to DIR, or the name of a remote)");
 	}
 	return vrms_open_repository(&second, kind, purpose, ret_open, error);
 }

@@ -10,14 +10,17 @@
 #include "backup/repository/lock.h"
 #include "backup/repository/point.h"
 #include "backup/repository/repository.h"
-#include "backup/policy/retention.h"
+#include "backup/policy/policy.h"
+#include "backup/remote/remote.h"
 #include "common/param.h"
+
+#define VRMS_POLICY_CONFIG VRMS_CONFDIR "/backup.conf"
 
 enum { VRMS_CLI_LIST_MAX = VRMS_TEXTS_MAX };
 
 /* One field per option of the table in main.c. */
 struct vrms_cli {
-	const char *repository, *key_file, *key_command;
+	const char *repository, *key_file, *key_command, *as_of;
 	const char *new_key_file, *new_key_command;
 	const char *mode, *hash, *compression, *format, *name, *output, *to, *to_key_file;
 	const char *connect, *scratch, *config, *socket, *wait_for, *note;
@@ -27,14 +30,17 @@ struct vrms_cli {
 	bool encrypt, fast, self_contained, json, dry_run, overwrite, only_new, chain, force,
 	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage, is_kept, trust;
 	bool nagios, yes;
+	bool copies;
 	json_t *result; /* for --json, of the commands that only print their progress; or NULL */
 	char **arguments;
 	int argument_count;
 	const atomic_bool *stop;
 };
 
-/* The repository that --repository or VRMS_BACKUP_REPOSITORY names, open and locked. */
+/* The repository that --repository or VRMS_BACKUP_REPOSITORY names, open and locked.  A remote can
+ * only be read, and has neither `posix` nor `lock`. */
 struct vrms_open {
+	struct vrms_remote *remote; /* NULL for a directory */
 	struct vrms_store_posix *posix;
 	struct vrms_lock *lock;
 	struct vrms_repository *repository;
@@ -60,6 +66,21 @@ VRMS_MUST_CHECK int vrms_open_point(const struct vrms_cli *cli, const char *purp
 VRMS_MUST_CHECK int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_kind kind,
 				     const char *purpose, struct vrms_open *ret_open,
 				     struct vrms_error *error);
+
+/* Reads backup.conf, or the file of --config.  With is_optional the default file may be missing. */
+VRMS_MUST_CHECK int vrms_cli_read_policies(const struct vrms_cli *cli, bool is_optional,
+					   struct vrms_policies **ret_policies,
+					   struct vrms_error *error);
+
+/* Finds the remote that the value of --repository or --to names.  ret_remote is NULL if it names a
+ * directory, and otherwise points into the policies, which the caller frees. */
+VRMS_MUST_CHECK int vrms_cli_find_remote(const struct vrms_cli *cli, const char *name,
+					 struct vrms_policies **ret_policies,
+					 const struct vrms_policy_remote **ret_remote,
+					 struct vrms_error *error);
+
+/* Returns -EROFS if --repository names a remote. */
+VRMS_MUST_CHECK int vrms_cli_refuse_remote(const struct vrms_cli *cli, struct vrms_error *error);
 
 /* Reads a key; ret_secret stays NULL when neither is given. */
 VRMS_MUST_CHECK int vrms_cli_secret(const char *file, const char *command, char **ret_secret,

@@ -71,6 +71,8 @@ static struct vrms_serve serve_of(const struct vrms_cli *cli, const struct vrms_
 {
 	return (struct vrms_serve){
 	    .repository = cli->repository,
+	    .config = cli->config,
+	    .as_of = cli->as_of,
 	    .key_file = cli->key_file,
 	    .key_command = cli->key_command,
 	    .vm = point->vm,

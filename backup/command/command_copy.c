@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "backup/command/cli.h"
+#include "backup/command/command_remote.h"
 #include "backup/repository/copy.h"
 #include "common/progress.h"
 #include "common/units.h"
@@ -150,7 +150,7 @@ static int copy_twice(const struct vrms_cli *cli, struct vrms_copy *copy, struct
 	return copy_all(cli, copy, error);
 }
 
-int vrms_command_copy(const struct vrms_cli *cli, struct vrms_error *error)
+static int copy_to_directory(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open from VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_open to VRMS_CLEANUP(vrms_open_done) = {0};
@@ -193,4 +193,20 @@ int vrms_command_copy(const struct vrms_cli *cli, struct vrms_error *error)
 		vrms_cli_print_json(answer);
 	}
 	return rc < 0 ? rc : written < 0 ? written : rc > 0;
+}
+
+int vrms_command_copy(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
+	const struct vrms_policy_remote *remote;
+	int rc = vrms_cli_find_remote(cli, cli->to, &policies, &remote, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (remote == NULL && cli->rate_bytes > 0) {
+		return vrms_error_set(error, -EINVAL, "--rate is only for a copy to a remote");
+	}
+	return remote != NULL ? vrms_remote_copy(cli, remote, error)
+			      : copy_to_directory(cli, error);
 }

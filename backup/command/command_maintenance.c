@@ -68,22 +68,25 @@ static int verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_ppm
 	    .context = (void *)(uintptr_t)cli,
 	};
 	int64_t findings, oldest_s;
-	/* Findings are written down, so it is a writer. */
-	int rc = vrms_open_repository(cli, no_blocks ? VRMS_LOCK_READER : VRMS_LOCK_WRITER,
+	/* Findings are written down, so it is a writer.  A remote cannot take them. */
+	bool is_recording = !no_blocks && vrms_cli_refuse_remote(cli, NULL) == 0;
+	int rc = vrms_open_repository(cli, is_recording ? VRMS_LOCK_WRITER : VRMS_LOCK_READER,
 				      no_blocks ? "check" : "verify", &open, error);
 
+	if (rc == 0 && open.posix != NULL) {
+		vrms_store_posix_forget(open.posix);
+	}
 	if (rc == 0) {
 		verify.repository = open.repository;
-		vrms_store_posix_forget(open.posix);
 		rc = vrms_verify_run(&verify, &result, error);
 	}
-	if (rc == 0 && !no_blocks) {
+	if (rc == 0 && is_recording) {
 		rc = vrms_verify_record(open.repository, &result, &oldest_s, error);
 		rc = rc < 0 ? rc : vrms_status_note_read(open.repository, oldest_s, error);
 	}
 	findings = (int64_t)(result.damaged_blocks + result.damaged_packs + result.lost_blocks +
 			     result.damaged_points);
-	if (rc == 0 && !no_blocks) {
+	if (rc == 0 && is_recording) {
 		rc = vrms_status_note_care(open.repository,
 					   cli->budget_bytes > 0 ? VRMS_STATUS_SAMPLE
 								 : VRMS_STATUS_VERIFY,
@@ -421,6 +424,10 @@ int vrms_command_unlock(const struct vrms_cli *cli, struct vrms_error *error)
 
 	if (cli->repository == NULL) {
 		return vrms_error_set(error, -EINVAL, "which repository? (--repository)");
+	}
+	rc = vrms_cli_refuse_remote(cli, error);
+	if (rc < 0) {
+		return rc;
 	}
 	rc = cli->force ? vrms_lock_break_all(cli->repository, error)
 			: vrms_lock_break_dead(cli->repository, cli->stop, &alive, error);

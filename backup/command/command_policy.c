@@ -5,10 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/text.h"
-
-enum { CONFIG_BYTES_MAX = 1 << 20 };
-
 void vrms_policy_world_done(struct vrms_policy_world *world)
 {
 	vrms_policies_free(world->policies);
@@ -38,21 +34,9 @@ static void complete(struct vrms_cli *cli, const struct vrms_policies *policies)
 int vrms_policy_world_read(const struct vrms_cli *cli, bool is_optional,
 			   struct vrms_policy_world *ret_world, struct vrms_error *error)
 {
-	const char *path = cli->config != NULL ? cli->config : VRMS_POLICY_CONFIG;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	/* Who takes what is due by the file needs one that says something. */
-	int rc = is_optional ? vrms_text_read(path, CONFIG_BYTES_MAX, &text, NULL, error)
-			     : vrms_text_read_some(path, CONFIG_BYTES_MAX, &text, error);
-
 	memset(ret_world, 0, sizeof(*ret_world));
-	if (rc == -ENOENT && is_optional && cli->config == NULL) {
-		vrms_error_clear(error);
-		rc = 0;
-	}
-	if (rc == 0) {
-		rc = vrms_policies_parse(text != NULL ? text : "", path, &ret_world->policies,
-					 error);
-	}
+	int rc = vrms_cli_read_policies(cli, is_optional, &ret_world->policies, error);
+
 	if (rc < 0) {
 		return rc;
 	}

@@ -10,8 +10,6 @@
 #include "backup/vm/live_list.h"
 #include "backup/policy/policy.h"
 
-#define VRMS_POLICY_CONFIG VRMS_CONFDIR "/backup.conf"
-
 /* Whose a VM's backup is now. */
 enum vrms_place {
 	VRMS_PLACE_HERE,

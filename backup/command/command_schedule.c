@@ -11,6 +11,7 @@
 
 #include "backup/vm/announce.h"
 #include "backup/command/command_policy.h"
+#include "backup/command/command_remote.h"
 #include "backup/command/command_take.h"
 #include "backup/command/command_timers.h"
 #include "backup/vm/live.h"
@@ -294,6 +295,8 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 
 		rc = found < 0 ? found : rc | found;
 	}
+	failed +=
+	    vrms_policy_is_keeper(&world) ? vrms_remotes_run_due(&world.cli, world.policies) : 0;
 	if (rc >= 0 && is_stopped(cli)) {
 		rc = vrms_error_set(error, -ECANCELED, "cancelled");
 	}

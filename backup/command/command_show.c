@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/command/cli.h"
+#include "backup/command/command_remote.h"
 #include "backup/command/command_cluster.h"
 #include "backup/disk/restore.h"
 #include "common/columns.h"
@@ -112,7 +112,7 @@ void vrms_cli_tell_damaged(const struct vrms_point_list *list)
 	}
 }
 
-int vrms_command_list(const struct vrms_cli *cli, struct vrms_error *error)
+static int list_points(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
@@ -132,6 +132,11 @@ int vrms_command_list(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	vrms_cli_tell_damaged(&list);
 	return rc < 0 ? rc : list.damaged_count > 0;
+}
+
+int vrms_command_list(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	return cli->copies ? vrms_remote_list_copies(cli, error) : list_points(cli, error);
 }
 
 static void print_part(const struct vrms_point_part *part)

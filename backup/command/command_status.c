@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "backup/command/command_policy.h"
+#include "backup/command/command_remote.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/policy/status.h"
 #include "backup/repository/status_record.h"
@@ -30,6 +31,7 @@ struct report {
 	size_t alarm_count, row_count;
 	enum level level; /* with --nagios: of the first of the worst alarms */
 	char worst[400];
+	uint32_t copy_alarms; /* They concern every VM that has a restore point. */
 };
 
 /* One VM. */
@@ -141,7 +143,8 @@ static void fill_row(const struct report *report, struct row *row)
 	for (size_t i = 0; i < row->count; i++) {
 		row->stored_bytes += row->points[i].stored_bytes;
 	}
-	row->alarms = vrms_status_judge(row->policy, &row->facts);
+	row->alarms = vrms_status_judge(row->policy, &row->facts) |
+		      (row->count > 0 ? report->copy_alarms : 0);
 }
 
 /* "3 h", "2 d", "never" */
@@ -330,6 +333,10 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		rc = vrms_status_read(open.repository, &record, error);
+	}
+	if (rc == 0) {
+		rc = vrms_remotes_status(open.repository, world.policies,
+					 rows == NULL && !cli->nagios, &report.copy_alarms, error);
 	}
 	if (rc < 0) {
 		return rc;

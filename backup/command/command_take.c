@@ -77,6 +77,9 @@ int vrms_command_init(const struct vrms_cli *cli, struct vrms_error *error)
 		secret.data = text;
 	}
 	if (rc == 0) {
+		rc = vrms_cli_refuse_remote(cli, error);
+	}
+	if (rc == 0) {
 		rc = vrms_file_mkdir_all(cli->repository, 0700, error);
 	}
 	if (rc == 0) {

@@ -195,6 +195,8 @@ static int make_disks(struct run *run, struct vrms_error *error)
 {
 	struct vrms_serve serve = {
 	    .repository = run->cli->repository,
+	    .config = run->cli->config,
+	    .as_of = run->cli->as_of,
 	    .key_file = run->cli->key_file,
 	    .key_command = run->cli->key_command,
 	    .vm = run->point.vm,
@@ -271,6 +273,9 @@ static int record(const struct vrms_cli *cli, const struct vrms_point *point,
 	struct vrms_cli patient = *cli;
 	int rc;
 
+	if (vrms_cli_refuse_remote(cli, NULL) < 0) { /* A remote keeps no result. */
+		return 0;
+	}
 	if (patient.lock_wait_ms < RECORD_WAIT_MS) {
 		patient.lock_wait_ms = RECORD_WAIT_MS;
 	}

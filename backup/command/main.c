@@ -108,8 +108,9 @@ static const struct vrms_param options[] = {
      .shortdesc = "save this file in the restore point too"},
     {.name = "rate",
      SIZE(rate_bytes),
+     .later = true,
      .value = "SIZE",
-     .shortdesc = "read at most this much per second, such as 100M"},
+     .shortdesc = "read or send at most this much per second, such as 100M"},
     {.name = "socket",
      TEXT(socket),
      .value = "PATH",
@@ -133,7 +134,14 @@ static const struct vrms_param options[] = {
      .value = "TIME",
      .fallback = "3min",
      .shortdesc = "how long to wait for the guest"},
-    {.name = "to", TEXT(to), .value = "DIR", .shortdesc = "the other repository"},
+    {.name = "to",
+     TEXT(to),
+     .value = "DIR|REMOTE",
+     .shortdesc = "the other repository, or the name of a remote in backup.conf"},
+    {.name = "copies",
+     FLAG(copies),
+     .later = true,
+     .shortdesc = "list the times of a remote's copies, for --as-of"},
     {.name = "to-key-file",
      TEXT(to_key_file),
      .value = "FILE",
@@ -195,7 +203,9 @@ static const struct vrms_param options[] = {
     {.name = "keep-yearly", KEEP(YEARLY), .shortdesc = "keep one point of each of N years"},
     {.name = "config",
      TEXT(config),
+     .later = true,
      .value = "FILE",
+     .environment = "VRMS_BACKUP_CONFIG",
      .shortdesc = "the file with the policies, by default /etc/vrms/backup.conf"},
     {.name = "cluster-config",
      FLAG(cluster_config),
@@ -211,9 +221,14 @@ static const struct vrms_param options[] = {
     {.name = "repository",
      .option = 'r',
      TEXT(repository),
-     .value = "DIR",
+     .value = "DIR|REMOTE",
      .environment = "VRMS_BACKUP_REPOSITORY",
-     .shortdesc = "the repository, if it is not the one in backup.conf"},
+     .shortdesc = "the repository, if it is not the one in backup.conf, or the name of a remote"},
+    {.name = "as-of",
+     TEXT(as_of),
+     .later = true,
+     .value = "DATE",
+     .shortdesc = "read a remote as it was at this time, such as '2026-12-20 05:30'"},
     {.name = "key-file",
      TEXT(key_file),
      .value = "FILE",
@@ -237,9 +252,9 @@ static const struct vrms_param options[] = {
 };
 
 /* Every command takes the last ones of the table. */
-#define OPTIONS(names)                                                       \
-	.options = options, .option_count = VRMS_COUNT_OF(options),          \
-	.takes = "repository key-file key-command lock-wait threads " names, \
+#define OPTIONS(names)                                                                    \
+	.options = options, .option_count = VRMS_COUNT_OF(options),                       \
+	.takes = "repository config as-of key-file key-command lock-wait threads " names, \
 	.settings_bytes = sizeof(struct vrms_cli)
 
 static atomic_bool stop; /* set by signals, read by whatever takes long */
@@ -358,7 +373,7 @@ static const struct vrms_command commands[] = {
      OPTIONS("mode self-contained note keep exclude rate no-freeze scratch connect image file "
 	     "json"),
      EXAMPLE("take web1 --rate 100M")},
-    {"list", "[VM]", "list the restore points", .run = run_list, OPTIONS("json"),
+    {"list", "[VM]", "list the restore points", .run = run_list, OPTIONS("copies json"),
      EXAMPLE("list web1")},
     {"show", "POINT", "show one restore point in full", .run = run_show,
      OPTIONS("json cluster-config"), EXAMPLE("show web1@3")},
@@ -381,8 +396,8 @@ static const struct vrms_command commands[] = {
     {"export", "POINT", "write a restore point as plain qcow2 images", .run = run_export,
      OPTIONS("disk output overwrite force chain json"),
      EXAMPLE("export web1@3 --output /srv/export")},
-    {"copy", "[VM|POINT]...", "copy restore points to another repository", .run = run_copy,
-     OPTIONS("to to-key-file json"), EXAMPLE("copy --to /mnt/offsite")},
+    {"copy", "[VM|POINT]...", "copy restore points to another repository, or to a locked bucket",
+     .run = run_copy, OPTIONS("to to-key-file rate json"), EXAMPLE("copy --to /mnt/offsite")},
     {"verify", "", "read the stored blocks back and check them", .run = run_verify,
      OPTIONS("budget new json"), EXAMPLE("verify --budget 50G")},
     {"check", "", "check that no block is missing, without reading the blocks", .run = run_check,
@@ -399,9 +414,9 @@ static const struct vrms_command commands[] = {
      .run = run_release, OPTIONS("connect image json"), EXAMPLE("release web1")},
     {"schedule", "run|next|install-timers",
      "take the backups that are due, show the next ones, or set up the timer", .run = run_schedule,
-     OPTIONS("config connect scratch dry-run json output"), EXAMPLE("schedule next")},
+     OPTIONS("connect scratch dry-run json output"), EXAMPLE("schedule next")},
     {"status", "[VM]", "show the age, size and alarms of each VM's backups", .run = run_status,
-     OPTIONS("config connect json nagios"), EXAMPLE("status")},
+     OPTIONS("connect json nagios"), EXAMPLE("status")},
     {"stats", "", "show how much the repository holds and takes", .run = run_stats, OPTIONS("json"),
      EXAMPLE("stats")},
     {"rekey", "", "replace the key of an encrypted repository", .run = run_rekey,

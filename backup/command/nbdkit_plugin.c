@@ -20,9 +20,9 @@
 #include "backup/command/cli.h"
 #include "backup/repository/part_reader.h"
 
-#define THREAD_MODEL NBDKIT_THREAD_MODEL_SERIALIZE_REQUESTS
+#define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
-enum { EXTENTS_MAX = 4096 };
+enum { EXTENTS_MAX = 4096, READERS = 8 };
 
 /* nbdkit gives its callbacks no context until a client is there. */
 static struct {
@@ -42,6 +42,8 @@ static const struct {
 	const char **value;
 } settings[] = {
     {"repository", &served.cli.repository},
+    {"config", &served.cli.config},
+    {"as-of", &served.cli.as_of},
     {"key-file", &served.cli.key_file},
     {"key-command", &served.cli.key_command},
     {"point", &served.point_name},
@@ -70,6 +72,15 @@ static int served_config_complete(void)
 		return -1;
 	}
 	return 0;
+}
+
+/* A directory is read fastest in the order of the requests.  A guest whose disk is in a bucket
+ * would hardly boot if each request waited for the one before. */
+static int served_thread_model(void)
+{
+	return vrms_cli_refuse_remote(&served.cli, NULL) == -EROFS
+		   ? NBDKIT_THREAD_MODEL_PARALLEL
+		   : NBDKIT_THREAD_MODEL_SERIALIZE_REQUESTS;
 }
 
 /* Who started it may have been killed before there was a client, and nobody else ends it. */
@@ -201,8 +212,40 @@ static const char *served_default_export(int readonly, int is_tls)
 
 struct client {
 	const struct vrms_point_part *part;
-	struct vrms_part_reader *reader;
+	pthread_mutex_t lock; /* It protects the members below. */
+	pthread_cond_t returned;
+	struct vrms_part_reader *idle[READERS];
+	size_t idle_count, busy_count;
 };
+
+/* Each request that runs has a reader of its own. */
+static int take_reader(struct client *client, struct vrms_part_reader **ret_reader,
+		       struct vrms_error *error)
+{
+	int rc = 0;
+
+	pthread_mutex_lock(&client->lock);
+	while (client->busy_count == READERS) {
+		pthread_cond_wait(&client->returned, &client->lock);
+	}
+	if (client->idle_count > 0) {
+		*ret_reader = client->idle[--client->idle_count];
+	} else {
+		rc = vrms_part_reader_new(served.open.repository, client->part, ret_reader, error);
+	}
+	client->busy_count += rc == 0;
+	pthread_mutex_unlock(&client->lock);
+	return rc;
+}
+
+static void return_reader(struct client *client, struct vrms_part_reader *reader)
+{
+	pthread_mutex_lock(&client->lock);
+	client->idle[client->idle_count++] = reader;
+	client->busy_count--;
+	pthread_cond_signal(&client->returned);
+	pthread_mutex_unlock(&client->lock);
+}
 
 static int fail(int rc, const struct vrms_error *error)
 {
@@ -215,8 +258,6 @@ static void *served_open(int readonly)
 {
 	const char *name = nbdkit_export_name();
 	struct client *client = calloc(1, sizeof(*client));
-	struct vrms_error error = {0};
-	int rc;
 
 	(void)readonly;
 	atomic_store(&served.had_client, true);
@@ -230,12 +271,8 @@ static void *served_open(int readonly)
 		free(client);
 		return NULL;
 	}
-	rc = vrms_part_reader_new(served.open.repository, client->part, &client->reader, &error);
-	if (rc < 0) {
-		(void)fail(rc, &error);
-		free(client);
-		return NULL;
-	}
+	pthread_mutex_init(&client->lock, NULL);
+	pthread_cond_init(&client->returned, NULL);
 	return client;
 }
 
@@ -243,7 +280,9 @@ static void served_close(void *handle)
 {
 	struct client *client = handle;
 
-	vrms_part_reader_free(client->reader);
+	for (size_t i = 0; i < client->idle_count; i++) {
+		vrms_part_reader_free(client->idle[i]);
+	}
 	free(client);
 }
 
@@ -264,24 +303,28 @@ static int served_pread(void *handle, void *buffer, uint32_t count, uint64_t off
 {
 	struct client *client = handle;
 	struct vrms_error error = {0};
-	int rc = vrms_part_reader_read(client->reader, buffer, count, offset, &error);
+	struct vrms_part_reader *reader;
+	int rc = take_reader(client, &reader, &error);
 
 	(void)flags;
+	if (rc == 0) {
+		rc = vrms_part_reader_read(reader, buffer, count, offset, &error);
+		return_reader(client, reader);
+	}
 	return rc < 0 ? fail(rc, &error) : 0;
 }
 
-static int served_extents(void *handle, uint32_t count, uint64_t offset, uint32_t flags,
-			  struct nbdkit_extents *extents)
+static int add_extents(struct vrms_part_reader *reader, uint32_t count, uint64_t offset,
+		       uint32_t flags, struct nbdkit_extents *extents)
 {
-	struct client *client = handle;
 	uint64_t end = offset + count;
 	struct vrms_error error = {0};
 
 	for (int i = 0; i < EXTENTS_MAX && offset < end; i++) {
 		bool is_zero;
 		uint64_t bytes;
-		int rc = vrms_part_reader_extent(client->reader, offset, end - offset, &is_zero,
-						 &bytes, &error);
+		int rc =
+		    vrms_part_reader_extent(reader, offset, end - offset, &is_zero, &bytes, &error);
 
 		if (rc < 0) {
 			return fail(rc, &error);
@@ -298,11 +341,27 @@ static int served_extents(void *handle, uint32_t count, uint64_t offset, uint32_
 	return 0;
 }
 
+static int served_extents(void *handle, uint32_t count, uint64_t offset, uint32_t flags,
+			  struct nbdkit_extents *extents)
+{
+	struct vrms_error error = {0};
+	struct vrms_part_reader *reader;
+	int rc = take_reader(handle, &reader, &error);
+
+	if (rc < 0) {
+		return fail(rc, &error);
+	}
+	rc = add_extents(reader, count, offset, flags, extents);
+	return_reader(handle, reader);
+	return rc;
+}
+
 static struct nbdkit_plugin plugin = {
     .name = "vrmsbackup",
     .longname = "a point of a VRMS backup repository",
     .config = served_config,
     .config_complete = served_config_complete,
+    .thread_model = served_thread_model,
     .after_fork = served_after_fork,
     .cleanup = served_cleanup,
     .list_exports = served_list_exports,

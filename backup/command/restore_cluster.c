@@ -117,9 +117,10 @@ static int check_file(const struct vrms_restore_request *request, const char *pa
 	}
 	if (!S_ISREG(status.st_mode) || status.st_uid != geteuid() ||
 	    (status.st_mode & S_IWOTH) != 0 ||
-	    realpath(request->cli->repository, repository) == NULL ||
-	    (strncmp(real, repository, strlen(repository)) == 0 &&
-	     real[strlen(repository)] == '/') ||
+	    (vrms_cli_refuse_remote(request->cli, NULL) == 0 &&
+	     (realpath(request->cli->repository, repository) == NULL ||
+	      (strncmp(real, repository, strlen(repository)) == 0 &&
+	       real[strlen(repository)] == '/'))) ||
 	    is_of_another(real, request->point->vm)) {
 		return vrms_error_set(
 		    error, -EPERM,

@@ -245,7 +245,9 @@ int vrms_restore_run(const struct vrms_restore *restore, struct vrms_error *erro
 	}
 	pthread_mutex_init(&work.lock, NULL);
 	vrms_progress_expect(restore->part->bytes);
-	rc = run_threads(&work);
+	rc = vrms_repository_store(restore->repository)->is_distant
+		 ? vrms_restore_distant(restore, &work.error)
+		 : run_threads(&work);
 	vrms_progress_clear();
 	pthread_mutex_destroy(&work.lock);
 	if (rc < 0) {

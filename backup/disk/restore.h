@@ -78,6 +78,10 @@ struct vrms_restore {
 /* Writes the whole disk.  Every block's hash is checked before it is written. */
 VRMS_MUST_CHECK int vrms_restore_run(const struct vrms_restore *restore, struct vrms_error *error);
 
+/* The part of vrms_restore_run() that reads from a distant store.  It writes in any order. */
+VRMS_MUST_CHECK int vrms_restore_distant(const struct vrms_restore *restore,
+					 struct vrms_error *error);
+
 /* Reads and checks every block of the part, and writes nothing.  restore->target is not used. */
 VRMS_MUST_CHECK int vrms_restore_rehearse(const struct vrms_restore *restore,
 					  struct vrms_error *error);

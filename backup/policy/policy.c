@@ -15,8 +15,11 @@
 #include "common/utf8.h"
 
 #define VERIFY_ALL_MS (90 * 86400000LL)
+/* Nobody can shorten a lock, so a slip of the pen must not set one of a century. */
+#define LOCK_MS_MAX (3660 * 86400000LL)
 
-static vrms_param_reader read_text, read_command, read_times, read_window, read_consistency;
+static vrms_param_reader read_text, read_command, read_times, read_window, read_consistency,
+    read_url;
 
 #define OF(structure, field) \
 	offsetof(struct structure, field), .field_bytes = sizeof(((struct structure *)0)->field)
@@ -61,6 +64,26 @@ static const struct vrms_param policy_keys[] = {
     {.name = "alarm_test_age", DURATION(vrms_policy, test_age_ms)},
 };
 
+static const struct vrms_param remote_keys[] = {
+    {.name = "url", OWN(vrms_policy_remote, url, read_url)},
+    {.name = "region", OWN(vrms_policy_remote, region, read_text)},
+    {.name = "credentials_file", OWN(vrms_policy_remote, credentials_file, read_text)},
+    {.name = "ca_file", OWN(vrms_policy_remote, ca_file, read_text)},
+    {.name = "lock",
+     DURATION(vrms_policy_remote, lock_ms),
+     .minimum = 2000,
+     .maximum = LOCK_MS_MAX},
+    {.name = "copy", OWN(vrms_policy_remote, copy, read_times)},
+    {.name = "rate", SIZE(vrms_policy_remote, rate_bytes)},
+    {.name = "allow_unencrypted", FLAG(vrms_policy_remote, allows_unencrypted)},
+    {.name = "keep_last", COUNT(vrms_policy_remote, keep[VRMS_KEEP_LAST])},
+    {.name = "keep_hourly", COUNT(vrms_policy_remote, keep[VRMS_KEEP_HOURLY])},
+    {.name = "keep_daily", COUNT(vrms_policy_remote, keep[VRMS_KEEP_DAILY])},
+    {.name = "keep_weekly", COUNT(vrms_policy_remote, keep[VRMS_KEEP_WEEKLY])},
+    {.name = "keep_monthly", COUNT(vrms_policy_remote, keep[VRMS_KEEP_MONTHLY])},
+    {.name = "keep_yearly", COUNT(vrms_policy_remote, keep[VRMS_KEEP_YEARLY])},
+};
+
 _Static_assert(VRMS_COUNT_OF(policy_keys) <= 32, "is_set has 32 bits");
 
 static const char *const consistencies[] = {
@@ -96,6 +119,15 @@ static int read_command(const struct vrms_param *key, const char *text, void *fi
 			struct vrms_error *error)
 {
 	return set_text(text, field, key->field_bytes, error);
+}
+
+static int read_url(const struct vrms_param *key, const char *text, void *field,
+		    struct vrms_error *error)
+{
+	struct vrms_policy_url url;
+	int rc = vrms_policy_url_parse(text, &url, error);
+
+	return rc < 0 ? rc : set_text(text, field, key->field_bytes, error);
 }
 
 /* Adds a time to those that are there. */
@@ -154,7 +186,7 @@ static int read_consistency(const struct vrms_param *key, const char *text, void
 	return vrms_error_set(error, -EINVAL, "\"%s\" is none of crash, best, filesystem", text);
 }
 
-enum section { GLOBAL, DEFAULT, VMS };
+enum section { GLOBAL, DEFAULT, VMS, REMOTE };
 
 struct reader {
 	struct vrms_ini ini;
@@ -199,7 +231,7 @@ static int add_vm(struct reader *reader, const char *vm, struct vrms_error *erro
 	return 0;
 }
 
-/* "default", or "vm NAME..." */
+/* "default", "vm NAME..." or "remote NAME" */
 static int begin_section(struct reader *reader, char *text, struct vrms_error *error)
 {
 	char *rest = text;
@@ -216,9 +248,15 @@ static int begin_section(struct reader *reader, char *text, struct vrms_error *e
 		reader->defaults.line = (uint32_t)reader->ini.line;
 		return 0;
 	}
+	if (strcasecmp(word, "remote") == 0) {
+		reader->section = REMOTE;
+		return vrms_policies_add_remote(reader->policies, rest, (uint32_t)reader->ini.line,
+						error);
+	}
 	if (strcasecmp(word, "vm") != 0) {
-		return vrms_error_set(error, -EINVAL, "[%s] is neither [default] nor [vm NAME...]",
-				      word);
+		return vrms_error_set(
+		    error, -EINVAL, "[%s] is neither [default] nor [vm NAME...] nor [remote NAME]",
+		    word);
 	}
 	reader->section = VMS;
 	reader->first = reader->policies->count;
@@ -262,6 +300,28 @@ static int set_policy_key(struct reader *reader, const struct vrms_param *key, c
 	return rc;
 }
 
+static int set_remote_key(struct reader *reader, const char *name, char *value,
+			  struct vrms_error *error)
+{
+	struct vrms_policy_remote *remote =
+	    &reader->policies->remotes[reader->policies->remote_count - 1];
+	const struct vrms_param *key =
+	    vrms_param_find(remote_keys, VRMS_COUNT_OF(remote_keys), NULL, name);
+
+	if (key == NULL) {
+		return vrms_error_set(error, -EINVAL, "[remote] has no setting '%s'", name);
+	}
+	if (value[0] == '\0') {
+		return vrms_error_set(error, -EINVAL, "%s: no value", name);
+	}
+	vrms_ini_unquote(value);
+	if (key->type == VRMS_PARAM_DURATION_MS && value[strspn(value, "0123456789")] == '\0') {
+		/* It would count as seconds, where the admin has most likely meant days. */
+		return vrms_error_set(error, -EINVAL, "%s: give a unit, as in 30d", name);
+	}
+	return set_key(key, 1U << (key - remote_keys), value, remote, &remote->is_set, error);
+}
+
 static int take_setting(struct reader *reader, const char *name, char *value,
 			struct vrms_error *error)
 {
@@ -301,7 +361,11 @@ static int take_line(struct reader *reader, struct vrms_error *error)
 		return rc < 0 ? rc : begin_section(reader, text, error);
 	}
 	rc = vrms_ini_setting(&reader->ini, &name, &text, error);
-	return rc < 0 ? rc : take_setting(reader, name, text, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return (reader->section == REMOTE ? set_remote_key : take_setting)(reader, name, text,
+									   error);
 }
 
 /* What a VM does not say itself, [default] says. */
@@ -343,6 +407,15 @@ static int complete(struct reader *reader, struct vrms_error *error)
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "%s:%u", reader->ini.path,
 					       policies->rows[i].line);
+		}
+	}
+	for (size_t i = 0; i < policies->remote_count; i++) {
+		const struct vrms_policy_remote *remote = &policies->remotes[i];
+
+		if (remote->url[0] == '\0' || remote->credentials_file[0] == '\0') {
+			return vrms_error_set(error, -EINVAL,
+					      "%s:%u: [remote %s] needs url and credentials_file",
+					      reader->ini.path, remote->line, remote->name);
 		}
 	}
 	return 0;
@@ -425,6 +498,7 @@ void vrms_policies_free(struct vrms_policies *policies)
 {
 	if (policies != NULL) {
 		free(policies->rows);
+		free(policies->remotes);
 		free(policies);
 	}
 }
@@ -473,12 +547,22 @@ bool vrms_policy_excludes(const struct vrms_policy *policy, const char *disk)
 	return false;
 }
 
-struct vrms_retention vrms_policy_retention(const struct vrms_policy *policy)
+static struct vrms_retention retention_of(const int64_t *keep)
 {
 	struct vrms_retention retention;
 
 	for (int rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
-		retention.keep[rule] = (uint32_t)policy->keep[rule];
+		retention.keep[rule] = (uint32_t)keep[rule];
 	}
 	return retention;
+}
+
+struct vrms_retention vrms_policy_retention(const struct vrms_policy *policy)
+{
+	return retention_of(policy->keep);
+}
+
+struct vrms_retention vrms_policy_remote_retention(const struct vrms_policy_remote *remote)
+{
+	return retention_of(remote->keep);
 }

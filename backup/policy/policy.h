@@ -58,6 +58,31 @@ struct vrms_policy {
 	int64_t age_ms, verify_age_ms, test_age_ms;
 };
 
+/* A bucket that gets locked copies of the repository. */
+struct vrms_policy_remote {
+	char name[64];
+	uint32_t line;
+	uint32_t is_set; /* bit i: key i of the table was written */
+	char url[VRMS_POLICY_TEXT_BYTES], region[VRMS_POLICY_TEXT_BYTES],
+	    credentials_file[VRMS_POLICY_TEXT_BYTES], ca_file[VRMS_POLICY_TEXT_BYTES];
+	int64_t lock_ms;
+	struct vrms_policy_times copy;
+	uint64_t rate_bytes; /* per second; 0: no limit */
+	int64_t keep[VRMS_KEEP_COUNT];
+	bool allows_unencrypted;
+};
+
+struct vrms_policy_url {
+	bool is_tls;
+	char host[VRMS_POLICY_TEXT_BYTES]; /* It includes the port, if the URL has one. */
+	char bucket[VRMS_POLICY_TEXT_BYTES];
+	char prefix[VRMS_POLICY_TEXT_BYTES]; /* It is empty or ends with a slash. */
+};
+
+/* Parses "https://HOST/BUCKET/PREFIX".  Returns 0 or -EINVAL. */
+VRMS_MUST_CHECK int vrms_policy_url_parse(const char *text, struct vrms_policy_url *ret_url,
+					  struct vrms_error *error);
+
 struct vrms_policies {
 	char repository[VRMS_POLICY_TEXT_BYTES], key_file[VRMS_POLICY_TEXT_BYTES],
 	    key_command[VRMS_POLICY_TEXT_BYTES], connect[VRMS_POLICY_TEXT_BYTES],
@@ -68,6 +93,8 @@ struct vrms_policies {
 	struct vrms_policy defaults;
 	struct vrms_policy *rows;
 	size_t count;
+	struct vrms_policy_remote *remotes;
+	size_t remote_count;
 };
 
 void vrms_policies_free(struct vrms_policies *policies); /* accepts NULL */
@@ -92,10 +119,20 @@ VRMS_MUST_CHECK int vrms_policies_wish(struct vrms_policies *policies, const cha
 /* The policy of a VM; NULL when it has none, or is not to be backed up. */
 const struct vrms_policy *vrms_policies_find(const struct vrms_policies *policies, const char *vm);
 
+/* Adds a remote with the default settings.  `names` is what follows "remote" in the section's
+ * header. Returns -EINVAL unless that is one valid name, -EEXIST or -ENOMEM. */
+VRMS_MUST_CHECK int vrms_policies_add_remote(struct vrms_policies *policies, char *names,
+					     uint32_t line, struct vrms_error *error);
+
+/* Returns the section [remote NAME], or NULL. */
+const struct vrms_policy_remote *vrms_policies_remote(const struct vrms_policies *policies,
+						      const char *name);
+
 /* "full", "differential", "incremental". */
 const char *vrms_policy_job_name(enum vrms_policy_job job);
 bool vrms_policy_window_has(const struct vrms_policy_window *window, int64_t local_s);
 bool vrms_policy_excludes(const struct vrms_policy *policy, const char *disk);
 struct vrms_retention vrms_policy_retention(const struct vrms_policy *policy);
+struct vrms_retention vrms_policy_remote_retention(const struct vrms_policy_remote *remote);
 
 #endif

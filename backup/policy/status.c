@@ -27,7 +27,8 @@ bool vrms_status_is_critical(uint32_t alarms)
 {
 	const uint32_t warnings = 1U << VRMS_STATUS_PRUNE_LATE | 1U << VRMS_STATUS_FAILED |
 				  1U << VRMS_STATUS_CONSISTENCY | 1U << VRMS_STATUS_VERIFY_OLD |
-				  1U << VRMS_STATUS_TEST_OLD;
+				  1U << VRMS_STATUS_TEST_OLD | 1U << VRMS_STATUS_NO_COPY |
+				  1U << VRMS_STATUS_COPY_LATE | 1U << VRMS_STATUS_COPY_FAILED;
 
 	return (alarms & ~warnings) != 0;
 }
@@ -69,4 +70,19 @@ uint32_t vrms_status_judge(const struct vrms_policy *policy, const struct vrms_s
 		    VRMS_STATUS_VERIFY_OLD) |
 	       when(is_any && is_older(facts, facts->test_s, policy->test_age_ms),
 		    VRMS_STATUS_TEST_OLD);
+}
+
+uint32_t vrms_status_judge_copy(const struct vrms_policy_remote *remote,
+				const struct vrms_status_copy *facts)
+{
+	bool is_any = facts->until_s > 0;
+
+	/* A remote without a schedule may be there only to be read. */
+	return when(!is_any && remote->copy.count > 0, VRMS_STATUS_NO_COPY) |
+	       when(is_any && facts->due_since_s > 0 &&
+			facts->now_s - facts->due_since_s > VRMS_STATUS_LATE_S,
+		    VRMS_STATUS_COPY_LATE) |
+	       when(facts->failed_s > 0, VRMS_STATUS_COPY_FAILED) |
+	       when(is_any && facts->until_s - facts->now_s < remote->lock_ms / 2000,
+		    VRMS_STATUS_LOCK_ENDING);
 }

@@ -22,7 +22,11 @@
 	X(VERIFY_OLD, "verify-old", "the last verify is older than alarm_verify_age")  \
 	X(TEST_FAILED, "test-failed", "the last test-restore failed")                  \
 	X(TEST_OLD, "test-old", "the last test-restore is older than alarm_test_age")  \
-	X(INCOMPLETE, "incomplete", "the last backup is incomplete")
+	X(INCOMPLETE, "incomplete", "the last backup is incomplete")                   \
+	X(NO_COPY, "no-copy", "a remote has no complete copy")                         \
+	X(COPY_LATE, "copy-late", "the copy to a remote is a day late")                \
+	X(COPY_FAILED, "copy-failed", "the last copy to a remote failed")              \
+	X(LOCK_ENDING, "lock-ending", "more than half of a remote's lock has run out")
 
 enum vrms_status_alarm {
 #define ROW(name, word, text) VRMS_STATUS_##name,
@@ -51,6 +55,18 @@ struct vrms_status_facts {
 
 /* Bit i: alarm i.  policy: NULL for a VM without one, of which only damage is told. */
 uint32_t vrms_status_judge(const struct vrms_policy *policy, const struct vrms_status_facts *facts);
+
+/* What is known of the copies to a remote. */
+struct vrms_status_copy {
+	int64_t now_s;
+	int64_t until_s;     /* The last copy is locked until this time.  0: there is none. */
+	int64_t failed_s;    /* 0: the last attempt did not fail */
+	int64_t due_since_s; /* 0: no copy is due */
+};
+
+/* Returns the alarms that a remote adds to those of every VM. */
+uint32_t vrms_status_judge_copy(const struct vrms_policy_remote *remote,
+				const struct vrms_status_copy *facts);
 
 /* Does one of these alarms mean that a restore would fail, or bring back too old a state? */
 bool vrms_status_is_critical(uint32_t alarms);

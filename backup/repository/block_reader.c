@@ -235,3 +235,39 @@ int vrms_block_reader_get(struct vrms_block_reader *reader, const struct vrms_wa
 		   ? vrms_error_wrap(error, rc, "block %s: no good copy of %zu", text, copies.count)
 		   : vrms_error_wrap(error, rc, "block %s could not be read", text);
 }
+
+int vrms_block_reader_locate(struct vrms_block_reader *reader, const struct vrms_want *want,
+			     struct vrms_location *ret_location, struct vrms_error *error)
+{
+	struct vrms_copies copies VRMS_CLEANUP(vrms_copies_done) = {.rows = NULL};
+	char text[2 * VRMS_NAME_BYTES + 1];
+	int rc = vrms_copies_find(reader->index, &want->name, &copies);
+
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "index");
+	}
+	if (copies.count == 0) {
+		vrms_hex_print(want->name.bytes, VRMS_NAME_BYTES, text);
+		return vrms_error_set(error, -ENOENT, "block %s is not stored", text);
+	}
+	prefer(copies.rows, copies.count, want->generation);
+	*ret_location = copies.rows[0];
+	return 0;
+}
+
+int vrms_block_reader_prefetch(struct vrms_block_reader *reader, const struct vrms_location *first,
+			       uint64_t end, struct vrms_error *error)
+{
+	struct vrms_index_pack pack = vrms_index_pack(reader->index, first->pack);
+	char path[VRMS_PACK_PATH_BYTES];
+	struct vrms_handle *handle = NULL;
+	int rc = take_handle(reader->repository, &pack.pack, &handle, NULL);
+
+	if (rc == 0) {
+		rc =
+		    vrms_pack_window_fill(reader->window, handle->reader, first->entry.offset, end);
+		give_handle(reader->repository, handle);
+	}
+	vrms_pack_path(&pack.pack, path);
+	return rc == 0 || is_bad_copy(rc) ? 0 : vrms_error_errno(error, rc, "%s", path);
+}

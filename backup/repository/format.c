@@ -210,6 +210,14 @@ int vrms_pack_entry_compare(const void *a, const void *b)
 				 &((const struct vrms_pack_entry *)b)->name);
 }
 
+int vrms_pack_entry_compare_offsets(const void *a, const void *b)
+{
+	uint32_t first = ((const struct vrms_pack_entry *)a)->offset;
+	uint32_t second = ((const struct vrms_pack_entry *)b)->offset;
+
+	return (first > second) - (first < second);
+}
+
 void vrms_pack_entry_encode(const struct vrms_pack_entry *entry, uint8_t *ret_bytes)
 {
 	memcpy(ret_bytes, entry->name.bytes, VRMS_NAME_BYTES);

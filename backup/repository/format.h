@@ -122,6 +122,7 @@ struct vrms_pack_entry {
  *       36     4  bytes stored after the record header
  */
 int vrms_pack_entry_compare(const void *a, const void *b); /* by name, for qsort() */
+int vrms_pack_entry_compare_offsets(const void *a, const void *b);
 void vrms_pack_entry_encode(const struct vrms_pack_entry *entry, uint8_t *ret_bytes);
 void vrms_pack_entry_decode(const uint8_t *bytes, struct vrms_pack_entry *ret_entry);
 

@@ -172,3 +172,11 @@ int vrms_pack_window_get(struct vrms_pack_window *window, const struct vrms_pack
 	return rc < 0 ? vrms_error_errno(error, rc, "record at %u", entry->offset)
 		      : vrms_pack_reader_decode(pack, entry, record, ret_block, error);
 }
+
+int vrms_pack_window_fill(struct vrms_pack_window *window, const struct vrms_pack_reader *pack,
+			  uint64_t offset, uint64_t end)
+{
+	return offset < end && end <= vrms_pack_reader_bytes(pack)
+		   ? fill(&window->ahead, pack, offset, end, 0)
+		   : -EBADMSG;
+}

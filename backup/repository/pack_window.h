@@ -27,4 +27,10 @@ VRMS_MUST_CHECK int vrms_pack_window_get(struct vrms_pack_window *window,
 					 const struct vrms_pack_entry *entry,
 					 struct vrms_block *ret_block, struct vrms_error *error);
 
+/* Reads the bytes from `offset` to `end` at once, so that the records in them need no further read.
+ * Returns -EBADMSG when the pack ends before, or -errno of the read. */
+VRMS_MUST_CHECK int vrms_pack_window_fill(struct vrms_pack_window *window,
+					  const struct vrms_pack_reader *pack, uint64_t offset,
+					  uint64_t end);
+
 #endif

@@ -133,6 +133,18 @@ VRMS_MUST_CHECK int vrms_block_reader_get(struct vrms_block_reader *reader,
 					  const struct vrms_want *want, void *ret_data,
 					  struct vrms_error *error);
 
+/* Finds the copy that vrms_block_reader_get() tries first.  Returns -ENOENT if there is none. */
+VRMS_MUST_CHECK int vrms_block_reader_locate(struct vrms_block_reader *reader,
+					     const struct vrms_want *want,
+					     struct vrms_location *ret_location,
+					     struct vrms_error *error);
+
+/* Reads a pack from this record up to `end` at once, for the blocks that are wanted next.  Damage
+ * is no error here, because it shows when a block is read. */
+VRMS_MUST_CHECK int vrms_block_reader_prefetch(struct vrms_block_reader *reader,
+					       const struct vrms_location *first, uint64_t end,
+					       struct vrms_error *error);
+
 /* Reads and checks one copy, with -EBADMSG when it is damaged; data may be NULL. */
 VRMS_MUST_CHECK int vrms_block_reader_check(struct vrms_block_reader *reader,
 					    const struct vrms_location *location, void *ret_data,

@@ -1,8 +1,8 @@
 /* store.h - the port through which a repository touches its folder.
  *
- * Implementations: backup/repository/store_posix.c, tests/fakes/store_memory.c (which
- * forgets what was not synced, and fails at a chosen call).  Paths are relative
- * to the repository.
+ * Implementations: backup/repository/store_posix.c, backup/remote/remote.c and
+ * tests/fakes/store_memory.c (which forgets what was not synced, and fails at a chosen call). Paths
+ * are relative to the repository.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -37,6 +37,8 @@ void vrms_store_list_sort(struct vrms_store_list *list);
 
 struct vrms_store {
 	void *context;
+	/* Each read is a request over a network, so large reads are worth planning. */
+	bool is_distant;
 	/* A new empty file to write; -EEXIST when there is one. */
 	int (*create)(void *context, const char *path, void **ret_file, struct vrms_error *error);
 	/* An existing file to read; -ENOENT when there is none. */

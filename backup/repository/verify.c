@@ -120,14 +120,6 @@ static int lose_pack(struct work *work, uint32_t row, const char *text)
 	return vrms_index_each(work->index, row, add_lost, &lost);
 }
 
-static int compare_offsets(const void *a, const void *b)
-{
-	uint32_t first = ((const struct vrms_pack_entry *)a)->offset;
-	uint32_t second = ((const struct vrms_pack_entry *)b)->offset;
-
-	return (first > second) - (first < second);
-}
-
 /* lock held */
 static bool has_budget(const struct work *work)
 {
@@ -176,6 +168,44 @@ static int check_entries(struct work *work, struct vrms_block_reader *reader, ui
 	return rc < 0 ? rc : is_good && i == count;
 }
 
+struct entries {
+	struct vrms_pack_entry *rows;
+	size_t count;
+};
+
+static int add_entry(void *context, const struct vrms_pack_entry *entry)
+{
+	struct entries *entries = context;
+
+	if (VRMS_TRY_RESERVE(entries->rows, entries->count + 1) < 0) {
+		return -ENOMEM;
+	}
+	entries->rows[entries->count++] = *entry;
+	return 0;
+}
+
+/* A pack whose table cannot be read is scanned, and the scan ends at the first bad record.  The
+ * index still sends readers to the records behind that one, so they must be checked too. */
+static int add_unscanned(struct work *work, uint32_t row, struct vrms_pack_entry **rows,
+			 size_t *count)
+{
+	uint64_t bytes = VRMS_PACK_HEADER_BYTES + VRMS_PACK_TRAILER_BYTES;
+	struct entries known = {*rows, 0};
+
+	for (size_t i = 0; i < *count; i++) {
+		bytes += VRMS_RECORD_HEADER_BYTES + VRMS_PACK_ENTRY_BYTES +
+			 (uint64_t)(*rows)[i].stored_bytes;
+	}
+	if (bytes >= vrms_index_pack(work->index, row).pack_bytes) {
+		return 0;
+	}
+	int rc = vrms_index_each(work->index, row, add_entry, &known);
+
+	*rows = known.rows;
+	*count = known.count;
+	return rc;
+}
+
 static int check_pack(struct work *work, struct vrms_block_reader *reader, uint32_t row)
 {
 	struct vrms_repository *repository = work->verify->repository;
@@ -191,8 +221,11 @@ static int check_pack(struct work *work, struct vrms_block_reader *reader, uint3
 		rc = vrms_pack_reader_table(file, &entries, &count, &text);
 	}
 	if (rc == 0) {
+		rc = add_unscanned(work, row, &entries, &count);
+	}
+	if (rc == 0) {
 		if (count > 0) { /* a disk reads in order many times as fast */
-			qsort(entries, count, sizeof(*entries), compare_offsets);
+			qsort(entries, count, sizeof(*entries), vrms_pack_entry_compare_offsets);
 		}
 		rc = check_entries(work, reader, row, entries, count);
 	}
@@ -397,28 +430,30 @@ static int count_lost(void *context, const struct vrms_walk_step *step, const ch
 static int check_points(struct work *work, struct vrms_error *error)
 {
 	struct vrms_walk *walk VRMS_CLEANUP(vrms_walk_freep) = NULL;
-	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
-	int rc = vrms_points_read(work->verify->repository, NULL, &list, error);
+	struct vrms_point_list all VRMS_CLEANUP(vrms_point_list_done) = {0};
+	const struct vrms_point_list *list =
+	    work->verify->points != NULL ? work->verify->points : &all;
+	int rc = list == &all ? vrms_points_read(work->verify->repository, NULL, &all, error) : 0;
 
 	if (rc == 0) {
 		rc = vrms_walk_new(work->verify->repository, &walk, error);
 	}
-	for (size_t i = 0; i < list.damaged_count && rc == 0; i++) {
+	for (size_t i = 0; i < list->damaged_count && rc == 0; i++) {
 		work->result.damaged_points++;
-		tell(work, list.damaged[i]);
+		tell(work, list->damaged[i]);
 	}
-	vrms_walk_expect(list.points, list.count);
-	for (size_t i = 0; i < list.count && rc == 0; i++) {
-		struct census census = {.work = work, .point = &list.points[i]};
+	vrms_walk_expect(list->points, list->count);
+	for (size_t i = 0; i < list->count && rc == 0; i++) {
+		struct census census = {.work = work, .point = &list->points[i]};
 		struct vrms_walk_calls calls = {&census, count_copies, count_lost};
 		char line[200];
 
-		rc = vrms_walk_point(walk, &list.points[i], &calls, error);
+		rc = vrms_walk_point(walk, &list->points[i], &calls, error);
 		work->result.lost_blocks += census.lost;
 		work->result.damaged_points += census.lost > 0;
 		if (census.lost > 0) {
 			snprintf(line, sizeof(line), "%.100s@%" PRIu64 ": lost %" PRIu64 " blocks",
-				 list.points[i].vm, list.points[i].sequence, census.lost);
+				 list->points[i].vm, list->points[i].sequence, census.lost);
 			tell(work, line);
 		}
 	}

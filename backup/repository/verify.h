@@ -16,6 +16,7 @@ struct vrms_verify {
 	uint32_t again_ppm;    /* with only_new also so many millionths of the others, those first
 				  whose last reading is longest ago */
 	bool no_blocks;        /* see only whether the points are complete */
+	const struct vrms_point_list *points; /* NULL: those that the repository has by then */
 	uint64_t seed;
 	unsigned int thread_count;
 	const atomic_bool *stop; /* may be NULL */

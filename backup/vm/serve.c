@@ -22,11 +22,11 @@
 #include "common/fork.h"
 
 enum {
-	ARGUMENTS_MAX = 20,
+	ARGUMENTS_MAX = 22,
 	START_MS = 30000,
 	STOP_MS = 5000,
 	POLL_MS = 5,
-	SETTINGS = 8,
+	SETTINGS = 10,
 	EXIT_NO_PROGRAM = 127,
 	LOG_BYTES_MAX = 1 << 16
 };
@@ -173,6 +173,8 @@ static int build(const struct vrms_serve *serve, bool ends_with_last, struct com
 	add(command, serve->is_writable ? "--filter=cow" : "--readonly");
 	add(command, command->plugin);
 	if (add_setting(command, "repository", serve->repository) < 0 ||
+	    add_setting(command, "config", serve->config) < 0 ||
+	    add_setting(command, "as-of", serve->as_of) < 0 ||
 	    add_setting(command, "point", point) < 0 ||
 	    add_setting(command, "key-file", serve->key_file) < 0 ||
 	    add_setting(command, "key-command", serve->key_command) < 0 ||

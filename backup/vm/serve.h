@@ -16,6 +16,7 @@ enum { VRMS_SERVE_SOCKET_BYTES = 108 }; /* as in sockaddr_un */
 struct vrms_serve {
 	const char *repository;
 	const char *key_file, *key_command; /* NULL: none */
+	const char *config, *as_of;         /* for a remote; NULL: the default */
 	const char *vm;
 	uint64_t sequence;
 	const char *disk;   /* NULL: all, each under its name */

@@ -17,6 +17,7 @@ CLI_TESTS = \
 	tests/cli/backup_released_format.sh \
 	tests/cli/backup_policy.sh \
 	tests/cli/backup_refused.sh \
+	tests/cli/backup_s3.sh \
 	tests/cli/backup_serve.sh \
 	tests/cli/backup_tampering.sh \
 	tests/cli/backup_bitmaps.sh \
@@ -55,6 +56,8 @@ EXTRA_DIST += tests/cli/setup_property.py
 tests/cli/setup_property.log: tests/cli/setup_property.py
 EXTRA_DIST += tests/fakes/receivers.py
 tests/cli/notify.log: tests/fakes/receivers.py
+EXTRA_DIST += tests/cli/s3_lib.sh tests/fakes/s3_tool.py
+tests/cli/backup_s3.log: tests/cli/s3_lib.sh tests/fakes/s3_tool.py
 EXTRA_DIST += tests/cli/metrics_alerts.yml
 EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What strangers wrote, and what a libvirtd answers, by libFuzzer: all targets side by side for
+# What strangers wrote, and what libvirtd or an S3 server answers, by libFuzzer: all targets side by side for
 # $FUZZ_SECONDS (10), from seeds that our own programs wrote. They give way to other tests.
 # By hand for longer, in the build folder: srcdir=.. FUZZ_SECONDS=3600 ../tests/fuzz/run.sh;
 # FUZZ_ONLY=pack runs one. What ends a target lies in tests/fuzz/found in the build folder.
@@ -10,14 +10,14 @@ src=$(cd "${srcdir:-.}" && pwd)
 # shellcheck source=tests/cli/lib.sh
 . "$src/tests/cli/lib.sh"
 needs "clang xz python3" "clang xz-utils python3"
-work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt}
+work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt s3}
 mkdir -p $work/found
 echo 'int LLVMFuzzerTestOneInput(const char *data, unsigned long size) { return 0; }' |
 	clang -x c - -fsanitize=fuzzer -o $work/none 2>/dev/null || skip "clang has no libFuzzer"
 MAKEFLAGS='' make -s -j2 -f "$src/tests/fuzz/targets.mk" src="$src"
 
 rm -rf $seeds
-mkdir -p $seeds/{document,index,pack,libvirt,old}
+mkdir -p $seeds/{document,index,pack,libvirt,s3,old}
 tar xJf "$src/tests/cli/repositories.tar.xz" -C $seeds/old
 find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
 	case $file in
@@ -36,6 +36,17 @@ def reply(procedure, serial, payload):
 open(sys.argv[1], 'wb').write(reply(66, 1, struct.pack('>2I', 1, 0)) + reply(1, 2, b'') +
                               reply(212, 3, struct.pack('>2i', 1, 1)) + reply(2, 4, b''))
 P
+cat >$seeds/s3/listing <<'END'
+<ListVersionsResult><EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextKeyMarker>b</NextKeyMarker>
+<NextVersionIdMarker>2</NextVersionIdMarker><Version><Key>a%2F+</Key><VersionId>1</VersionId><Size>7</Size>
+<LastModified>2026-12-20T05:00:00.123Z</LastModified><ETag>"0102030405060708090a0b0c0d0e0f10"</ETag></Version>
+<DeleteMarker><Key>b</Key><VersionId>2</VersionId><LastModified>2026-12-20T05:00:01Z</LastModified></DeleteMarker>
+</ListVersionsResult>
+END
+echo '<R><Mode>COMPLIANCE</Mode><RetainUntilDate>2026-12-20T05:00:00Z</RetainUntilDate></R>' >$seeds/s3/retention
+echo '<Error><Code>SlowDown</Code><Message>Please wait.</Message></Error>' >$seeds/s3/refusal
+printf '%064d\n{"format":"vrms-backup-state","version":1,"files":[%s]}' 0 \
+	"$(printf '{"path":"a","version_id":"1","bytes":7,"md5":"%032d","head":"%0128d"}' 0 0)" >$seeds/s3/state
 
 declare -A pids
 trap 'kill "${pids[@]}"; exit 1' INT TERM

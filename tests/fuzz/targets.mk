@@ -7,15 +7,17 @@ parts = $(addprefix common/,array clock error file parse random utf8) hypervisor
 	$(addprefix backup/repository/,async_call coder crypto document format index_segment pack_read pack_window \
 		pack_write point point_name repository_config store)
 
-all: $(addprefix tests/fuzz/fuzz_,document index libvirt pack)
+all: $(addprefix tests/fuzz/fuzz_,document index libvirt pack s3)
+
+tests/fuzz/fuzz_s3: $(patsubst %,$(out)/%.o,backup/remote/s3_text backup/remote/state common/xml_read)
 
 tests/fuzz/fuzz_%: $(out)/tests/fuzz/fuzz_%.o $(parts:%=$(out)/%.o)
-	clang -fsanitize=fuzzer,address,undefined $^ -o $@ -ljansson -lcrypto -lzstd -lxxhash
+	clang -fsanitize=fuzzer,address,undefined $^ -o $@ -ljansson -lcrypto -lzstd -lxxhash -lxml2
 
 $(out)/%.o: $(src)/%.c
 	mkdir -p $(@D)
 	clang -gline-tables-only -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined \
-		-fno-sanitize-recover=undefined -I$(src) -I. -MMD -MP -c $< -o $@
+		-fno-sanitize-recover=undefined -I$(src) -I. $(shell pkg-config --cflags libxml-2.0) -MMD -MP -c $< -o $@
 
 .SUFFIXES:
 .SECONDARY:

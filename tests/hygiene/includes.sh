@@ -42,8 +42,9 @@ simulator/command: common placement/core quorum/core simulator/scenario simulato
 backup/repository: common
 backup/disk: common backup/repository
 backup/policy: common backup/repository
+backup/remote: common backup/repository backup/policy
 backup/vm: common hypervisor pacemaker backup/repository backup/disk backup/policy
-backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/policy backup/vm
+backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/policy backup/remote backup/vm
 lab/guest: common
 lab/node: common ocf lab/guest
 lab/cluster: common lab/guest lab/node

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/remote/mirror.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/remote/record.h"
+#include "backup/remote/upload.h"
+#include "backup/repository/mirrored.h"
+#include "backup/repository/session.h"
+#include "backup/repository/verify.h"
+#include "common/clock.h"
+#include "common/utf8.h"
+
+/* One PUT takes at most 5 GB.  A larger index file stays at home. */
+#define INDEX_BYTES_MAX (UINT64_C(4) << 30)
+
+struct run {
+	const struct vrms_mirror *mirror;
+	struct vrms_mirror_result result;
+	struct vrms_store_posix *notes;
+	struct vrms_lock *lock;
+	struct vrms_s3 *s3;
+	struct vrms_s3_versions versions;
+	struct vrms_point_list points;
+	struct vrms_s3_state state;
+	char key[80]; /* of the state */
+};
+
+static void run_done(struct run *run)
+{
+	vrms_s3_state_done(&run->state);
+	vrms_point_list_done(&run->points);
+	vrms_s3_versions_done(&run->versions);
+	vrms_s3_close(run->s3);
+	vrms_lock_release(run->lock);
+	vrms_store_posix_close(run->notes);
+}
+
+/* The directory remotes/NAME has a lock of its own, so backups go on during a copy. */
+static int open_notes(struct run *run, struct vrms_error *error)
+{
+	const struct vrms_mirror *mirror = run->mirror;
+	const struct vrms_store *store = vrms_repository_store(mirror->repository);
+	char path[sizeof(mirror->remote->name) + 32], root[PATH_MAX];
+	struct vrms_lock_request request = {root, VRMS_LOCK_WRITER, "a copy", mirror->lock_wait_ms,
+					    mirror->stop};
+
+	snprintf(path, sizeof(path), VRMS_REMOTES_PATH "/%s/tmp", mirror->remote->name);
+	snprintf(root, sizeof(root), "%s/" VRMS_REMOTES_PATH "/%s", mirror->root,
+		 mirror->remote->name);
+	int rc = store->folder(store->context, path, error);
+
+	if (rc == 0) {
+		rc = vrms_store_posix_open(root, &run->notes, error);
+	}
+	if (rc == 0) {
+		rc = vrms_lock_take(&request, &run->lock, error);
+	}
+	return rc < 0 ? rc : vrms_session_clear_leftovers(vrms_store_posix_port(run->notes), error);
+}
+
+static int add_file(struct run *run, const char *path, uint64_t bytes, struct vrms_error *error)
+{
+	return vrms_s3_state_add(&run->state, path, bytes) != NULL
+		   ? 0
+		   : vrms_error_set(error, -ENOMEM, "out of memory");
+}
+
+static bool is_document(const char *name)
+{
+	return strcmp(name, VRMS_REPOSITORY_PATH) == 0 ||
+	       strcmp(name, VRMS_REPOSITORY_PATH ".copy") == 0 || strcmp(name, "damaged") == 0;
+}
+
+static bool is_key(const char *name)
+{
+	return strcmp(name, "master") == 0 || strcmp(name, "master.copy") == 0;
+}
+
+static bool is_point(const char *name)
+{
+	size_t digits = strspn(name, "0123456789");
+
+	return digits > 0 && (name[digits] == '\0' || strcmp(name + digits, ".trial") == 0 ||
+			      strcmp(name + digits, ".removed") == 0);
+}
+
+static bool is_index(const char *name)
+{
+	struct vrms_id id;
+
+	return vrms_hex_parse(name, id.bytes, sizeof(id.bytes)) == 0;
+}
+
+static int add_directory(struct run *run, const char *directory,
+			 bool (*is_wanted)(const char *name), struct vrms_error *error)
+{
+	const struct vrms_store *store = vrms_repository_store(run->mirror->repository);
+	struct vrms_store_list list VRMS_CLEANUP(vrms_store_list_done) = {0};
+	int rc = store->list(store->context, directory, &list, error);
+
+	for (size_t i = 0; i < list.count && rc == 0; i++) {
+		char path[VRMS_S3_TEXT_BYTES];
+
+		snprintf(path, sizeof(path), "%s/%s", directory, list.rows[i].name);
+		if (is_wanted(list.rows[i].name) && list.rows[i].bytes <= INDEX_BYTES_MAX &&
+		    vrms_utf8_is(path)) {
+			rc = add_file(run, strcmp(directory, ".") == 0 ? list.rows[i].name : path,
+				      list.rows[i].bytes, error);
+		}
+	}
+	return rc;
+}
+
+static int add_points(struct run *run, struct vrms_error *error)
+{
+	const struct vrms_store *store = vrms_repository_store(run->mirror->repository);
+	struct vrms_store_list vms VRMS_CLEANUP(vrms_store_list_done) = {0};
+	int rc = store->list(store->context, "points", &vms, error);
+
+	for (size_t i = 0; i < vms.count && rc == 0; i++) {
+		char directory[VRMS_POINT_FOLDER_BYTES];
+
+		snprintf(directory, sizeof(directory), "points/%s", vms.rows[i].name);
+		rc = add_directory(run, directory, is_point, error);
+	}
+	return rc < 0 ? rc : vrms_points_read(run->mirror->repository, NULL, &run->points, error);
+}
+
+static int add_packs(struct run *run, struct vrms_error *error)
+{
+	struct vrms_index *index;
+	int rc = vrms_repository_index(run->mirror->repository, &index, error);
+
+	for (uint32_t row = 0; rc == 0 && row < vrms_index_pack_count(index); row++) {
+		struct vrms_index_pack pack = vrms_index_pack(index, row);
+		char path[VRMS_PACK_PATH_BYTES];
+
+		vrms_pack_path(&pack.pack, path);
+		if (!vrms_index_pack_is_missing(index, row)) {
+			rc = add_file(run, path, pack.pack_bytes, error);
+		}
+	}
+	return rc;
+}
+
+/* A backup may run meanwhile.  It publishes its packs before its point, so the points are listed
+ * first. */
+static int list_files(struct run *run, struct vrms_error *error)
+{
+	int rc = add_points(run, error);
+
+	if (rc == 0) {
+		rc = add_packs(run, error);
+	}
+	if (rc == 0) {
+		rc = add_directory(run, "index", is_index, error);
+	}
+	if (rc == 0) {
+		rc = add_directory(run, "keys", is_key, error);
+	}
+	if (rc == 0) {
+		rc = add_directory(run, ".", is_document, error);
+	}
+	vrms_s3_state_sort(&run->state);
+	return rc;
+}
+
+static int connect_remote(struct run *run, struct vrms_error *error)
+{
+	const struct vrms_mirror *mirror = run->mirror;
+	struct vrms_s3_state_owner owner = vrms_remote_owner(mirror->repository);
+
+	if (owner.master == NULL && !mirror->remote->allows_unencrypted) {
+		return vrms_error_set(
+		    error, -EPERM,
+		    "the repository is not encrypted, so the server could read every "
+		    "disk (\"allow_unencrypted = yes\" accepts that)");
+	}
+	int rc = vrms_s3_open(mirror->remote, mirror->stop, &run->s3, error);
+
+	if (rc == 0) {
+		rc = vrms_s3_list(run->s3, "", &run->versions, error);
+	}
+	if (rc == 0) {
+		rc = vrms_remote_check_owner(run->s3, &run->versions, &owner, error);
+	}
+	/* The test's lock must outlast the test, whatever the remote's own is. */
+	return rc < 0 ? rc : vrms_s3_test_lock(run->s3, vrms_s3_now_s(run->s3) + 3600, error);
+}
+
+static void note_finding(void *context, const char *text)
+{
+	struct run *run = context;
+
+	run->result.findings++;
+	run->mirror->found(text);
+}
+
+/* Checks that the packs hold every block that the points need. */
+static int check_points(struct run *run, struct vrms_error *error)
+{
+	struct vrms_verify_result result VRMS_CLEANUP(vrms_verify_result_done) = {0};
+	struct vrms_verify verify = {
+	    .repository = run->mirror->repository,
+	    .points = &run->points,
+	    .no_blocks = true,
+	    .stop = run->mirror->stop,
+	    .found = note_finding,
+	    .context = run,
+	};
+
+	return vrms_verify_run(&verify, &result, error);
+}
+
+static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
+{
+	struct vrms_s3_state_owner owner = vrms_remote_owner(run->mirror->repository);
+	char *text VRMS_CLEANUP(vrms_freep) = NULL, *id VRMS_CLEANUP(vrms_freep) = NULL;
+	char digits[VRMS_ID_TEXT_BYTES];
+	struct vrms_id unique;
+	int rc = vrms_random_fill(&unique, sizeof(unique), error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_id_print(&unique, digits);
+	snprintf(run->key, sizeof(run->key), VRMS_STATE_PREFIX "%s-%s",
+		 vrms_s3_time(vrms_s3_now_s(run->s3), true).text, digits);
+	rc = vrms_s3_state_encode(&run->state, run->key, &owner, &text, error);
+	if (rc == 0) {
+		rc = vrms_lock_check(run->lock, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
+	int64_t own_until_s = vrms_s3_now_s(run->s3) + run->mirror->remote->lock_ms / 1000;
+
+	rc = vrms_s3_put(run->s3, run->key, &body, own_until_s, &id, error);
+	run->result.until_s = rc == 0 ? until_s : 0;
+	return rc;
+}
+
+static int send_copy(struct run *run, struct vrms_error *error)
+{
+	const struct vrms_mirror *mirror = run->mirror;
+	struct vrms_upload upload = {
+	    .repository = mirror->repository,
+	    .s3 = run->s3,
+	    .notes = vrms_store_posix_port(run->notes),
+	    .versions = &run->versions,
+	    .state = &run->state,
+	    .thread_count = mirror->thread_count,
+	    .pause_at_ms = mirror->pause_after_ms > 0 ? vrms_now_ms() + mirror->pause_after_ms : 0,
+	    .found = note_finding,
+	    .context = run,
+	};
+	int rc = vrms_upload_files(&upload, error);
+
+	run->result.sent_files = upload.sent_files;
+	run->result.sent_bytes = upload.sent_bytes;
+	if (rc == 0) {
+		rc = check_points(run, error);
+	}
+	int64_t until_s = vrms_s3_now_s(run->s3) + mirror->remote->lock_ms / 1000;
+
+	if (rc == 0) {
+		rc = vrms_upload_extend(&upload, until_s, error);
+	}
+	run->result.extended_files = upload.extended_files;
+	run->result.points = run->points.count;
+	for (size_t i = 0; i < run->state.count; i++) {
+		run->result.files += run->state.files[i].id != NULL;
+		run->result.bytes += run->state.files[i].id != NULL ? run->state.files[i].bytes : 0;
+	}
+	return rc < 0 ? rc : commit(run, until_s, error);
+}
+
+static int copy_and_prune(struct run *run, struct vrms_error *error)
+{
+	struct vrms_s3_state_owner owner = vrms_remote_owner(run->mirror->repository);
+	struct vrms_remote_pruned pruned = {0};
+	int rc = connect_remote(run, error);
+
+	if (rc == 0) {
+		rc = list_files(run, error);
+	}
+	if (rc == 0) {
+		rc = send_copy(run, error);
+	}
+	if (rc < 0 || run->result.findings > 0) {
+		return rc;
+	}
+	rc = vrms_remote_prune(run->s3, &owner, run->key, &pruned, error);
+	run->result.removed_copies = pruned.copies;
+	run->result.freed_bytes = pruned.bytes;
+	return rc < 0 ? vrms_error_wrap(error, rc, "the copy is complete, but pruning failed") : 0;
+}
+
+int vrms_mirror_run(const struct vrms_mirror *mirror, struct vrms_mirror_result *ret_result,
+		    struct vrms_error *error)
+{
+	struct run run VRMS_CLEANUP(run_done) = {.mirror = mirror};
+	struct vrms_remote_record record;
+	int64_t start_s = vrms_clock_date_s();
+	int rc = open_notes(&run, error);
+
+	if (rc == 0) {
+		rc = vrms_remote_record_read(mirror->repository, mirror->remote, &record, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	rc = copy_and_prune(&run, error);
+	bool has_failed = rc < 0 && rc != -EINPROGRESS && rc != -ECANCELED;
+
+	record.copied_s = run.result.until_s > 0 ? start_s : record.copied_s;
+	record.until_s = run.result.until_s > 0 ? run.result.until_s : record.until_s;
+	record.failed_s = has_failed || run.result.findings > 0 ? vrms_clock_date_s() : 0;
+	snprintf(record.failure, sizeof(record.failure), "%s",
+		 has_failed            ? error->text
+		 : record.failed_s > 0 ? "the repository is damaged, and so is its copy"
+				       : "");
+	int noted = vrms_remote_record_write(vrms_store_posix_port(run.notes), mirror->remote,
+					     &record, rc < 0 ? NULL : error);
+
+	*ret_result = run.result;
+	return rc < 0 ? rc : noted;
+}

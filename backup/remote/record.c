@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/remote/record.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "backup/repository/document.h"
+#include "common/field.h"
+#include "common/utf8.h"
+
+int vrms_remote_record_read(struct vrms_repository *repository,
+			    const struct vrms_policy_remote *remote,
+			    struct vrms_remote_record *ret_record, struct vrms_error *error)
+{
+	json_auto_t *value = NULL;
+	struct vrms_error why;
+	char path[sizeof(remote->name) + 32];
+
+	snprintf(path, sizeof(path), VRMS_REMOTES_PATH "/%s/record", remote->name);
+	int rc = vrms_document_read(vrms_repository_store(repository), path, NULL, &value, &why);
+
+	if (rc < 0 && rc != -ENOENT && !vrms_store_is_damage(rc)) {
+		return vrms_error_set(error, rc, "%s", why.text);
+	}
+	const json_t *own = vrms_field_is(value, "url", remote->url) ? value : NULL;
+
+	*ret_record = (struct vrms_remote_record){
+	    .copied_s = vrms_field_int(own, "copied_s"),
+	    .until_s = vrms_field_int(own, "until_s"),
+	    .failed_s = vrms_field_int(own, "failed_s"),
+	};
+	snprintf(ret_record->failure, sizeof(ret_record->failure), "%s",
+		 vrms_field_text(own, "failure"));
+	vrms_utf8_mend(ret_record->failure);
+	vrms_utf8_mask_controls(ret_record->failure);
+	return 0;
+}
+
+int vrms_remote_record_write(const struct vrms_store *notes,
+			     const struct vrms_policy_remote *remote,
+			     const struct vrms_remote_record *record, struct vrms_error *error)
+{
+	struct vrms_remote_record mended = *record;
+
+	vrms_utf8_mend(mended.failure);
+	json_auto_t *value =
+	    json_pack("{s:s,s:I,s:I,s:I,s:s}", "url", remote->url, "copied_s",
+		      (json_int_t)record->copied_s, "until_s", (json_int_t)record->until_s,
+		      "failed_s", (json_int_t)record->failed_s, "failure", mended.failure);
+
+	return vrms_document_write(notes, "record", NULL, value, error);
+}

@@ -1,0 +1,37 @@
+/* record.h - the local repository's notes about a remote, in its directory remotes/NAME.
+ *
+ * "record" tells the schedule and the status how the last copy went, so that neither asks the
+ * server.  "files" lists the versions that are in the bucket, so that a copy resumes without
+ * believing what others may have written there.  No restore depends on either file.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_BACKUP_REMOTE_RECORD_H
+#define VRMS_BACKUP_REMOTE_RECORD_H
+
+#include "backup/policy/policy.h"
+#include "backup/repository/repository.h"
+
+#define VRMS_REMOTES_PATH "remotes"
+
+/* Times are in seconds since 1970, and 0 means never. */
+struct vrms_remote_record {
+	int64_t copied_s; /* The last complete copy began at this time. */
+	int64_t until_s;  /* All of that copy is locked until this time. */
+	int64_t failed_s; /* It is 0 unless the last attempt failed. */
+	char failure[512];
+};
+
+/* A record that is missing, is damaged or was made for another URL reads as all zeros. */
+VRMS_MUST_CHECK int vrms_remote_record_read(struct vrms_repository *repository,
+					    const struct vrms_policy_remote *remote,
+					    struct vrms_remote_record *ret_record,
+					    struct vrms_error *error);
+
+/* `notes` is the store of the directory remotes/NAME, whose write lock the caller holds. */
+VRMS_MUST_CHECK int vrms_remote_record_write(const struct vrms_store *notes,
+					     const struct vrms_policy_remote *remote,
+					     const struct vrms_remote_record *record,
+					     struct vrms_error *error);
+
+#endif

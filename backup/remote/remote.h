@@ -1,0 +1,46 @@
+/* remote.h - one copy in a bucket, as a store from which a repository is opened for reading.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_BACKUP_REMOTE_REMOTE_H
+#define VRMS_BACKUP_REMOTE_REMOTE_H
+
+#include <stdatomic.h>
+
+#include "backup/policy/policy.h"
+#include "backup/repository/repository.h"
+
+struct vrms_remote;
+
+struct vrms_remote_request {
+	const struct vrms_policy_remote *settings;
+	int64_t as_of_s; /* The last copy up to this second is read.  INT64_MAX: the newest. */
+	const atomic_bool *stop; /* It may be NULL. */
+	/* A store's read returns only a number, so this function gets the reason of a failure. */
+	void (*warn)(const char *text);
+};
+
+/* The caller owns the result.  Returns -ENOENT if the bucket had no copy at that time. */
+VRMS_MUST_CHECK int vrms_remote_open(const struct vrms_remote_request *request,
+				     struct vrms_remote **ret_remote, struct vrms_error *error);
+void vrms_remote_close(struct vrms_remote *remote); /* accepts NULL */
+VRMS_DEFINE_CLEANUP(struct vrms_remote *, vrms_remote_close);
+
+/* Whatever would change the store fails with -EROFS. */
+const struct vrms_store *vrms_remote_port(const struct vrms_remote *remote);
+
+/* The time at which the server stored the copy, in seconds since 1970. */
+int64_t vrms_remote_time_s(const struct vrms_remote *remote);
+
+/* Checks the copy's signature with the repository that was opened from it.  Returns -EBADMSG if
+ * the signature is wrong. */
+VRMS_MUST_CHECK int vrms_remote_authenticate(const struct vrms_remote *remote,
+					     const struct vrms_repository *repository,
+					     struct vrms_error *error);
+
+/* Parses "2026-12-20", "2026-12-20 05:00" or "2026-12-20 05:00:30" in local time.  A "T" may stand
+ * for the blank, and a final "Z" means UTC.  A day alone means its beginning. */
+VRMS_MUST_CHECK int vrms_remote_date_parse(const char *text, int64_t *ret_time_s,
+					   struct vrms_error *error);
+
+#endif

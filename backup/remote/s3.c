@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/remote/s3.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/utf8.h"
+
+enum { PAGE_BYTES_MAX = 16 << 20 };
+
+/* This header overrides a lock in governance mode, which therefore protects nothing here. */
+static const char bypass[] = "x-amz-bypass-governance-retention:true";
+
+struct query {
+	char text[3 * sizeof(struct vrms_s3_escaped) + 128];
+};
+
+static struct query query_of(const char *before, const char *id)
+{
+	struct query query;
+
+	snprintf(query.text, sizeof(query.text), "%sversionId=%s", before,
+		 vrms_s3_escape(id, false).text);
+	return query;
+}
+
+struct vrms_s3_body vrms_s3_body_of(const void *data, size_t size)
+{
+	struct vrms_s3_body body = {.data = data, .bytes = size};
+
+	/* After a failure the server refuses the digest of zeros. */
+	EVP_Digest(data, size, body.md5, NULL, EVP_md5(), NULL);
+	return body;
+}
+
+int vrms_s3_put(struct vrms_s3 *s3, const char *key, const struct vrms_s3_body *body,
+		int64_t until_s, char **ret_id, struct vrms_error *error)
+{
+	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
+	char until[80];
+	struct vrms_s3_request request = {
+	    "PUT", key, "", {"x-amz-object-lock-mode:COMPLIANCE", until}, body};
+
+	snprintf(until, sizeof(until), "x-amz-object-lock-retain-until-date:%s",
+		 vrms_s3_time(until_s, false).text);
+	int rc = vrms_s3_send(s3, &request, &answer, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (answer.version[0] == '\0' || strcmp(answer.version, "null") == 0 ||
+	    !vrms_utf8_is(answer.version)) {
+		return vrms_error_set(error, -ENOLCK,
+				      "the server does not lock objects: it keeps no versions");
+	}
+	*ret_id = strdup(answer.version);
+	return *ret_id != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+}
+
+int vrms_s3_get(struct vrms_s3 *s3, const char *key, const char *id, void *ret_data, size_t size,
+		uint64_t offset, struct vrms_error *error)
+{
+	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
+	struct query query = query_of("", id);
+	char range[64];
+	struct vrms_s3_request request = {"GET", key, query.text, {range}, NULL, size};
+
+	if (size == 0) {
+		return 0;
+	}
+	snprintf(range, sizeof(range), "range:bytes=%" PRIu64 "-%" PRIu64, offset,
+		 offset + size - 1);
+	int rc = vrms_s3_send(s3, &request, &answer, error);
+
+	if (rc < 0 && rc != -EFBIG) {
+		return rc;
+	}
+	/* A server may answer with 200 if the range is the whole object: RFC 9110, 14.2. */
+	if (rc < 0 || answer.size != size || (answer.status != 206 && offset > 0)) {
+		return vrms_error_set(error, -EPROTO, "%s: the server did not send the %s", key,
+				      range);
+	}
+	memcpy(ret_data, answer.data, size);
+	return 0;
+}
+
+static int list_page(struct vrms_s3 *s3, const char *prefix, struct vrms_s3_marker *marker,
+		     struct vrms_s3_versions *versions, struct vrms_error *error)
+{
+	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
+	struct query query;
+	struct vrms_s3_request request = {"GET", NULL, query.text, {NULL}, NULL, PAGE_BYTES_MAX};
+
+	snprintf(query.text, sizeof(query.text), "encoding-type=url%s%s&prefix=%s%s%s&versions=",
+		 marker->key[0] != '\0' ? "&key-marker=" : "",
+		 vrms_s3_escape(marker->key, false).text, vrms_s3_escape(prefix, false).text,
+		 marker->id[0] != '\0' ? "&version-id-marker=" : "",
+		 vrms_s3_escape(marker->id, false).text);
+	int rc = vrms_s3_send(s3, &request, &answer, error);
+
+	return rc < 0 ? rc : vrms_s3_page_parse(answer.data, answer.size, marker, versions, error);
+}
+
+int vrms_s3_list(struct vrms_s3 *s3, const char *below, struct vrms_s3_versions *ret_versions,
+		 struct vrms_error *error)
+{
+	struct vrms_s3_marker marker = {"", ""};
+	size_t skipped = strlen(vrms_s3_prefix(s3));
+	char prefix[VRMS_S3_TEXT_BYTES];
+	int rc;
+
+	snprintf(prefix, sizeof(prefix), "%s%s", vrms_s3_prefix(s3), below);
+	do {
+		rc = list_page(s3, prefix, &marker, ret_versions, error);
+	} while (rc > 0);
+	for (size_t i = 0; i < ret_versions->count && rc == 0; i++) {
+		char *key = ret_versions->rows[i].key;
+
+		if (strncmp(key, prefix, strlen(prefix)) != 0) {
+			return vrms_error_set(error, -EPROTO,
+					      "the server lists keys that do not begin with '%s'",
+					      prefix);
+		}
+		memmove(key, key + skipped, strlen(key + skipped) + 1);
+	}
+	if (rc == 0) {
+		vrms_s3_versions_sort(ret_versions);
+	}
+	return rc;
+}
+
+static int put_retention(struct vrms_s3 *s3, const char *key, const char *id, bool is_weak,
+			 int64_t until_s, struct vrms_error *error)
+{
+	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
+	struct query query = query_of("retention=&", id);
+	char xml[256];
+	int size =
+	    snprintf(xml, sizeof(xml),
+		     "<Retention xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><Mode>%s"
+		     "</Mode><RetainUntilDate>%s</RetainUntilDate></Retention>",
+		     is_weak ? "GOVERNANCE" : "COMPLIANCE", vrms_s3_time(until_s, false).text);
+	struct vrms_s3_body body = vrms_s3_body_of(xml, (size_t)size);
+	struct vrms_s3_request request = {"PUT", key, query.text, {is_weak ? bypass : NULL}, &body};
+
+	return vrms_s3_send(s3, &request, &answer, error);
+}
+
+/* GetObjectRetention.  Returns 1 if the version is locked at least until that time, else 0. */
+static int is_locked(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
+		     struct vrms_error *error)
+{
+	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
+	struct query query = query_of("retention=&", id);
+	struct vrms_s3_request request = {"GET", key, query.text};
+	int rc = vrms_s3_send(s3, &request, &answer, error);
+
+	return rc < 0 ? rc : vrms_s3_retention_parse(answer.data, answer.size) >= until_s;
+}
+
+int vrms_s3_extend(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
+		   struct vrms_error *error)
+{
+	int rc = put_retention(s3, key, id, false, until_s, error);
+
+	/* The server refuses to shorten a lock that is longer already. */
+	return rc == -EACCES && is_locked(s3, key, id, until_s, NULL) > 0 ? 0 : rc;
+}
+
+static int delete_version(struct vrms_s3 *s3, const char *key, const char *id, const char *header,
+			  struct vrms_error *error)
+{
+	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
+	struct query query = query_of("", id);
+	struct vrms_s3_request request = {"DELETE", key, query.text, {header}};
+	int rc = vrms_s3_send(s3, &request, &answer, error);
+
+	return rc == -ENOENT ? 0 : rc;
+}
+
+int vrms_s3_delete(struct vrms_s3 *s3, const char *key, const char *id, struct vrms_error *error)
+{
+	return delete_version(s3, key, id, NULL, error);
+}
+
+/* Tries what an intruder would.  Only the outcome counts, so a refusal is no error. */
+static int try_to_destroy(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
+			  struct vrms_error *error)
+{
+	int rc = put_retention(s3, key, id, true, until_s - 1, error);
+
+	if (rc == 0 || rc == -EACCES) {
+		rc = delete_version(s3, key, id, NULL, error);
+	}
+	if (rc == 0 || rc == -EACCES) {
+		rc = delete_version(s3, key, id, bypass, error);
+	}
+	return rc == -EACCES ? 0 : rc;
+}
+
+int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *error)
+{
+	static const char key[] = VRMS_S3_LOCK_TEST_KEY;
+	char text[] = "vrms-backup has tested the object lock with this object.\n";
+	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
+	char *id VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_s3_put(s3, key, &body, until_s, &id, error);
+
+	if (rc == -EACCES) {
+		return vrms_error_wrap(
+		    error, rc,
+		    "the bucket takes no locked object (was it created with object lock?)");
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	rc = try_to_destroy(s3, key, id, until_s, error);
+	if (rc == 0) {
+		rc = vrms_s3_get(s3, key, id, text, strlen(text), 0, error);
+	}
+	if (rc == -ENOENT) {
+		return vrms_error_set(
+		    error, -ENOLCK,
+		    "the server does not lock objects: it has deleted a locked one");
+	}
+	if (rc == 0) {
+		rc = is_locked(s3, key, id, until_s, error);
+	}
+	if (rc == 0) {
+		return vrms_error_set(
+		    error, -ENOLCK,
+		    "the server does not lock objects: it has shortened a lock, or "
+		    "has not kept it in compliance mode");
+	}
+	return rc < 0 ? vrms_error_wrap(error, rc, "the object lock cannot be tested") : 0;
+}

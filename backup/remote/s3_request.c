@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/remote/s3_request.h"
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <libxml/parser.h>
+#include <openssl/evp.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "backup/remote/s3_sign.h"
+#include "common/array.h"
+#include "common/clock.h"
+#include "common/word_list.h"
+#include "config.h"
+
+enum {
+	ATTEMPTS = 10,      /* Their pauses add up to about a minute. */
+	FIRST_ATTEMPTS = 3, /* A server that has never answered is more likely a wrong URL. */
+	PAUSE_MS_MIN = 200,
+	PAUSE_MS_MAX = 20000,
+	CONNECT_S = 20,
+	STALL_S = 60,
+	ANSWER_BYTES_MIN = 64 << 10,
+	SEND_BUFFER_BYTES = 512 << 10,
+	IDLE_MAX = 16,
+};
+
+/* The signed header Content-MD5 protects the body, so the body need not be hashed twice. */
+#define PAYLOAD_HASH "UNSIGNED-PAYLOAD"
+
+struct vrms_s3 {
+	struct vrms_policy_remote remote;
+	struct vrms_policy_url url;
+	struct vrms_s3_credentials credentials;
+	const atomic_bool *stop;
+	atomic_bool has_answered;
+	atomic_int_least64_t skew_s; /* The server's clock is so far ahead of the host's. */
+	pthread_mutex_t lock; /* It protects the idle handles, which keep connections open. */
+	CURL *idle[IDLE_MAX];
+	size_t idle_count;
+};
+
+/* One attempt at a request. */
+struct attempt {
+	struct vrms_s3 *s3;
+	const struct vrms_s3_request *request;
+	struct vrms_s3_answer *answer;
+	uint64_t sent_bytes;
+	int rc;          /* A callback has failed with this error. */
+	bool is_passing; /* Another attempt may succeed. */
+	char problem[CURL_ERROR_SIZE];
+};
+
+int vrms_s3_open(const struct vrms_policy_remote *remote, const atomic_bool *stop,
+		 struct vrms_s3 **ret_s3, struct vrms_error *error)
+{
+	struct vrms_s3 *s3 VRMS_CLEANUP(vrms_s3_closep) = calloc(1, sizeof(*s3));
+
+	if (s3 == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	s3->remote = *remote;
+	s3->stop = stop;
+	pthread_mutex_init(&s3->lock, NULL);
+	int rc = vrms_policy_url_parse(remote->url, &s3->url, error);
+
+	if (rc == 0) {
+		rc = vrms_s3_credentials_read(remote->credentials_file, &s3->credentials, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	/* Both libraries must be set up before several threads use them. */
+	xmlInitParser();
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+		return vrms_error_set(error, -ELIBBAD, "libcurl cannot be initialized");
+	}
+	*ret_s3 = VRMS_TAKE(s3);
+	return 0;
+}
+
+void vrms_s3_close(struct vrms_s3 *s3)
+{
+	if (s3 == NULL) {
+		return;
+	}
+	for (size_t i = 0; i < s3->idle_count; i++) {
+		curl_easy_cleanup(s3->idle[i]);
+	}
+	pthread_mutex_destroy(&s3->lock);
+	explicit_bzero(&s3->credentials, sizeof(s3->credentials));
+	free(s3);
+}
+
+const struct vrms_policy_remote *vrms_s3_remote(const struct vrms_s3 *s3)
+{
+	return &s3->remote;
+}
+
+const char *vrms_s3_prefix(const struct vrms_s3 *s3)
+{
+	return s3->url.prefix;
+}
+
+int64_t vrms_s3_now_s(const struct vrms_s3 *s3)
+{
+	return vrms_clock_date_s() + atomic_load(&s3->skew_s);
+}
+
+void vrms_s3_answer_done(struct vrms_s3_answer *answer)
+{
+	free(answer->data);
+	memset(answer, 0, sizeof(*answer));
+}
+
+static CURL *take_handle(struct vrms_s3 *s3)
+{
+	pthread_mutex_lock(&s3->lock);
+	CURL *curl = s3->idle_count > 0 ? s3->idle[--s3->idle_count] : curl_easy_init();
+
+	pthread_mutex_unlock(&s3->lock);
+	return curl;
+}
+
+static void give_handle(struct vrms_s3 *s3, CURL *curl)
+{
+	curl_easy_reset(curl);
+	pthread_mutex_lock(&s3->lock);
+	if (s3->idle_count < IDLE_MAX) {
+		s3->idle[s3->idle_count++] = curl;
+	} else {
+		curl_easy_cleanup(curl);
+	}
+	pthread_mutex_unlock(&s3->lock);
+}
+
+static bool is_stopped(const struct vrms_s3 *s3)
+{
+	return s3->stop != NULL && atomic_load(s3->stop);
+}
+
+static size_t on_data(char *data, size_t one, size_t size, void *context)
+{
+	struct attempt *attempt = context;
+	struct vrms_s3_answer *answer = attempt->answer;
+
+	(void)one;
+	attempt->rc =
+	    answer->size + size > MAX(attempt->request->answer_bytes_max, ANSWER_BYTES_MIN)
+		? -EFBIG
+		: VRMS_TRY_RESERVE(answer->data, answer->size + size + 1);
+	if (attempt->rc < 0) {
+		return 0;
+	}
+	memcpy(answer->data + answer->size, data, size);
+	answer->size += size;
+	return size;
+}
+
+static size_t on_send(char *buffer, size_t one, size_t room, void *context)
+{
+	struct attempt *attempt = context;
+	const struct vrms_s3_body *body = attempt->request->body;
+	size_t size = (size_t)MIN(room, body->bytes - attempt->sent_bytes);
+
+	(void)one;
+	if (body->data != NULL) {
+		memcpy(buffer, (const char *)body->data + attempt->sent_bytes, size);
+	} else if (size > 0) {
+		attempt->rc = body->read(body->context, buffer, size, attempt->sent_bytes);
+	}
+	attempt->sent_bytes += size;
+	return attempt->rc < 0 ? CURL_READFUNC_ABORT : size;
+}
+
+static int on_progress(void *context, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
+{
+	(void)a, (void)b, (void)c, (void)d;
+	return is_stopped(context);
+}
+
+static int compare_texts(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Returns the signed headers, or NULL for lack of memory. */
+static struct curl_slist *make_headers(const struct attempt *attempt, const char *path)
+{
+	const struct vrms_s3_request *request = attempt->request;
+	const struct vrms_s3 *s3 = attempt->s3;
+	char host[8 + sizeof(s3->url.host)], date[48], md5[48] = "content-md5:";
+	const char *headers[8] = {host, date, "x-amz-content-sha256:" PAYLOAD_HASH};
+	struct vrms_s3_signing signing = {
+	    &s3->credentials, s3->remote.region, vrms_s3_now_s(s3), request->method, path,
+	    request->query,   headers,           PAYLOAD_HASH};
+	size_t count = 3;
+
+	snprintf(host, sizeof(host), "host:%s", s3->url.host);
+	snprintf(date, sizeof(date), "x-amz-date:%s", vrms_s3_time(signing.time_s, true).text);
+	if (request->body != NULL) {
+		EVP_EncodeBlock((uint8_t *)md5 + strlen(md5), request->body->md5,
+				VRMS_S3_MD5_BYTES);
+		headers[count++] = md5;
+	}
+	for (size_t i = 0; request->headers[i] != NULL; i++) {
+		headers[count++] = request->headers[i];
+	}
+	qsort(headers, count, sizeof(*headers), compare_texts);
+	char *signature VRMS_CLEANUP(vrms_freep) = vrms_s3_sign(&signing);
+	struct curl_slist *list = signature != NULL ? curl_slist_append(NULL, signature) : NULL;
+
+	for (size_t i = 0; i < count && list != NULL; i++) {
+		if (curl_slist_append(list, headers[i]) == NULL) {
+			curl_slist_free_all(list);
+			return NULL;
+		}
+	}
+	return list;
+}
+
+/* By default libcurl verifies the certificate and its name, and follows no redirection:
+ * CURLOPT_SSL_VERIFYPEER(3), CURLOPT_SSL_VERIFYHOST(3), CURLOPT_FOLLOWLOCATION(3). */
+static void set_options(CURL *curl, struct attempt *attempt)
+{
+	const struct vrms_policy_remote *remote = &attempt->s3->remote;
+	const struct vrms_s3_body *body = attempt->request->body;
+
+	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, attempt->request->method);
+	curl_easy_setopt(curl, CURLOPT_USERAGENT, "vrms/" PACKAGE_VERSION);
+	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
+	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_S);
+	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)STALL_S);
+	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, attempt->problem);
+	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)SEND_BUFFER_BYTES);
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
+	curl_easy_setopt(curl, CURLOPT_WRITEDATA, attempt);
+	curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+	curl_easy_setopt(curl, CURLOPT_XFERINFODATA, attempt->s3);
+	curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+	if (remote->ca_file[0] != '\0') {
+		curl_easy_setopt(curl, CURLOPT_CAINFO, remote->ca_file);
+		curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+	}
+	if (body != NULL) {
+		curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
+		curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, (long)SEND_BUFFER_BYTES);
+		curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, (curl_off_t)body->bytes);
+		curl_easy_setopt(curl, CURLOPT_READFUNCTION, on_send);
+		curl_easy_setopt(curl, CURLOPT_READDATA, attempt);
+		curl_easy_setopt(curl, CURLOPT_MAX_SEND_SPEED_LARGE,
+				 (curl_off_t)remote->rate_bytes);
+	}
+}
+
+static const char *header_of(CURL *curl, const char *name)
+{
+	struct curl_header *header;
+
+	return curl_easy_header(curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK
+		   ? header->value
+		   : "";
+}
+
+static int judge_transport(struct attempt *attempt, CURLcode code, struct vrms_error *error)
+{
+	if (attempt->rc < 0) {
+		return vrms_error_set(error, attempt->rc, "%s", strerror(-attempt->rc));
+	}
+	if (code == CURLE_ABORTED_BY_CALLBACK) {
+		return vrms_error_set(error, -ECANCELED, "stopped");
+	}
+	attempt->is_passing = code != CURLE_PEER_FAILED_VERIFICATION &&
+			      code != CURLE_SSL_CACERT_BADFILE && code != CURLE_URL_MALFORMAT;
+	return vrms_error_set(error, code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -ECOMM, "%s",
+			      attempt->problem[0] != '\0' ? attempt->problem
+							  : curl_easy_strerror(code));
+}
+
+static int judge_answer(struct attempt *attempt, bool was_skewed, struct vrms_error *error)
+{
+	static const char *const passing[] = {"RequestTimeout", "RequestTimeTooSkewed", "BadDigest",
+					      "OperationAborted", "IncompleteBody"};
+	static const char *const absent[] = {"NoSuchKey", "NoSuchVersion"};
+	const struct vrms_s3_answer *answer = attempt->answer;
+	long status = answer->status;
+
+	if (status >= 200 && status < 300) {
+		return 0;
+	}
+	struct vrms_s3_reason reason = vrms_s3_reason_parse(answer->data, answer->size);
+
+	attempt->is_passing = status == 408 || status == 429 || (status >= 500 && status != 501) ||
+			      was_skewed || VRMS_WORD_LIST_HAS(passing, reason.code);
+	return vrms_error_set(error,
+			      attempt->is_passing                       ? -ECOMM
+			      : VRMS_WORD_LIST_HAS(absent, reason.code) ? -ENOENT
+									: -EACCES,
+			      "the server answers %ld%s%s%s%s", status,
+			      reason.code[0] != '\0' ? " " : "", reason.code,
+			      reason.message[0] != '\0' ? ": " : "", reason.message);
+}
+
+/* Follows the server's clock.  Returns true if the request was signed with a time that was off by
+ * more than a server tolerates, for which not every server has the same error code. */
+static bool follow_clock(struct vrms_s3 *s3, const char *date)
+{
+	time_t server_s = curl_getdate(date, NULL);
+
+	if (server_s <= 0) {
+		return false;
+	}
+	int64_t skew_s = (int64_t)server_s - vrms_clock_date_s();
+
+	return llabs(skew_s - atomic_exchange(&s3->skew_s, skew_s)) > 5 * 60;
+}
+
+static int perform(CURL *curl, struct attempt *attempt, struct vrms_error *error)
+{
+	struct vrms_s3_answer *answer = attempt->answer;
+	CURLcode code = curl_easy_perform(curl);
+
+	if (code != CURLE_OK) {
+		return judge_transport(attempt, code, error);
+	}
+	atomic_store(&attempt->s3->has_answered, true);
+	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
+	snprintf(answer->version, sizeof(answer->version), "%s",
+		 header_of(curl, "x-amz-version-id"));
+	/* The date of a long answer is old by the time that it has arrived. */
+	return judge_answer(attempt,
+			    answer->size < ANSWER_BYTES_MIN &&
+				follow_clock(attempt->s3, header_of(curl, "Date")),
+			    error);
+}
+
+static int try_once(struct attempt *attempt, const char *path, const char *url,
+		    struct vrms_error *error)
+{
+	struct curl_slist *headers = make_headers(attempt, path);
+	CURL *curl = headers != NULL ? take_handle(attempt->s3) : NULL;
+
+	if (curl == NULL) {
+		curl_slist_free_all(headers);
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	curl_easy_setopt(curl, CURLOPT_URL, url);
+	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
+	set_options(curl, attempt);
+	int rc = perform(curl, attempt, error);
+
+	give_handle(attempt->s3, curl);
+	curl_slist_free_all(headers);
+	return rc;
+}
+
+/* The pause doubles with each attempt.  Half of it is left to chance, so that threads which have
+ * failed together do not come back together. */
+static void pause_after(const struct vrms_s3 *s3, int attempts)
+{
+	int64_t half_ms = MIN(PAUSE_MS_MIN << (attempts - 1), PAUSE_MS_MAX) / 2;
+	struct vrms_deadline end = vrms_deadline_in(NULL, half_ms + vrms_now_us() % half_ms);
+
+	while (!is_stopped(s3) && vrms_deadline_pause(&end, PAUSE_MS_MIN / 4)) {
+	}
+}
+
+int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
+		 struct vrms_s3_answer *ret_answer, struct vrms_error *error)
+{
+	char name[2 * VRMS_S3_TEXT_BYTES], *url VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error why = {0};
+
+	snprintf(name, sizeof(name), "/%s%s%s%s", s3->url.bucket, request->key != NULL ? "/" : "",
+		 request->key != NULL ? s3->url.prefix : "",
+		 request->key != NULL ? request->key : "");
+	struct vrms_s3_escaped path = vrms_s3_escape(name, true);
+
+	if (asprintf(&url, "%s://%s%s%s%s", s3->url.is_tls ? "https" : "http", s3->url.host,
+		     path.text, request->query[0] != '\0' ? "?" : "", request->query) < 0) {
+		url = NULL;
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	for (int attempts = 1; !is_stopped(s3); attempts++) {
+		struct attempt attempt = {.s3 = s3, .request = request, .answer = ret_answer};
+
+		vrms_s3_answer_done(ret_answer);
+		int rc = try_once(&attempt, path.text, url, &why);
+
+		if (rc == 0) {
+			return 0;
+		}
+		if (!attempt.is_passing ||
+		    attempts >= (atomic_load(&s3->has_answered) ? ATTEMPTS : FIRST_ATTEMPTS)) {
+			return vrms_error_set(error, rc, "%s %s: %s", request->method, path.text,
+					      why.text);
+		}
+		pause_after(s3, attempts);
+	}
+	return vrms_error_set(error, -ECANCELED, "stopped");
+}
