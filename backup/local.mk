@@ -142,6 +142,7 @@ vrms_backup_SOURCES = \
 	backup/command/command_maintenance.c \
 	backup/command/command_cluster.c backup/command/command_cluster.h \
 	backup/command/command_copy.c \
+	backup/command/command_hook.c backup/command/command_hook.h \
 	backup/command/command_policy.c backup/command/command_policy.h \
 	backup/command/command_release.c \
 	backup/command/command_remote.c backup/command/command_remote.h \

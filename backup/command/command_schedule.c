@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "backup/vm/announce.h"
+#include "backup/command/command_hook.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
 #include "backup/command/command_take.h"
@@ -84,8 +85,7 @@ static int apply_policy(const struct vrms_policy *policy, const char *vm, struct
 }
 
 static int take(const struct vrms_cli *base, struct vrms_repository *repository,
-		const struct vrms_policy *policy, const struct vrms_take *take,
-		struct vrms_error *error)
+		struct vrms_hooked *hooked, const struct vrms_take *take, struct vrms_error *error)
 {
 	struct vrms_take_files files VRMS_CLEANUP(vrms_take_files_done) = {0};
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
@@ -93,8 +93,12 @@ static int take(const struct vrms_cli *base, struct vrms_repository *repository,
 	struct vrms_announce *announce VRMS_CLEANUP(vrms_announce_endp) = NULL;
 	struct vrms_cli cli = *base;
 	char what[80];
-	int rc = apply_policy(policy, take->vm, &cli, &disks, error);
+	int rc = vrms_hook_before(hooked, error);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = apply_policy(hooked->policy, take->vm, &cli, &disks, error);
 	/* Not before the lock is ours: that may take an hour. */
 	snprintf(what, sizeof(what), "backup of %.60s", take->vm);
 	announce = rc == 0 ? vrms_announce_begin(what) : NULL;
@@ -104,6 +108,22 @@ static int take(const struct vrms_cli *base, struct vrms_repository *repository,
 	}
 	if (rc == 0) {
 		vrms_take_print(&point);
+		hooked->sequence = point.sequence;
+	}
+	return rc;
+}
+
+/* Runs the after_command, and returns the first of the two failures. */
+static int finish(struct vrms_hooked *hooked, int rc, struct vrms_error *error)
+{
+	struct vrms_error why = {0};
+
+	if (rc == 0) {
+		return vrms_hook_after(hooked, error);
+	}
+	hooked->failure = error->text;
+	if (vrms_hook_after(hooked, &why) < 0) {
+		vrms_cli_note(why.text);
 	}
 	return rc;
 }
@@ -120,6 +140,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 	    .rate_bytes = policy->rate_bytes,
 	    .stop = cli->stop,
 	};
+	struct vrms_hooked hooked = {.policy = policy, .vm = vm, .repository = cli->repository};
 	char purpose[80];
 	int rc;
 
@@ -133,7 +154,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 	}
 	request.mode = mode_of(judged.decision.job);
 	request.is_self_contained = judged.decision.is_self_contained;
-	rc = take(cli, open.repository, policy, &request, error);
+	rc = take(cli, open.repository, &hooked, &request, error);
 	/* One that moved or ended meanwhile is no failure: whoever has it now takes it. */
 	if (rc != -ECANCELED && rc != -ENOENT && rc != -EREMOTE) {
 		struct vrms_error why = {0};
@@ -143,6 +164,8 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 			fprintf(stderr, "vrms-backup: note: %s\n", why.text);
 		}
 	}
+	vrms_open_done(&open); /* The after_command may use the repository. */
+	rc = finish(&hooked, rc, error);
 	return rc < 0 ? vrms_error_wrap(error, rc, "backup of '%s'", vm) : 0;
 }
 

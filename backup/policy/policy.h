@@ -53,6 +53,8 @@ struct vrms_policy {
 	enum vrms_policy_consistency consistency;
 	int64_t self_contained_every;         /* fulls; 0: never */
 	char exclude[VRMS_POLICY_TEXT_BYTES]; /* disks, between blanks */
+	char before_command[VRMS_POLICY_TEXT_BYTES], after_command[VRMS_POLICY_TEXT_BYTES];
+	int64_t command_timeout_ms; /* 0: the default */
 	int64_t keep[VRMS_KEEP_COUNT];
 	/* Ages in ms after which status raises an alarm; 0: never. */
 	int64_t age_ms, verify_age_ms, test_age_ms;
