@@ -59,6 +59,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/repository/session.c backup/repository/session.h \
 	backup/disk/source.h backup/disk/source_file.c backup/disk/source_nbd.c \
 	backup/repository/status_record.c backup/repository/status_record.h \
+	backup/disk/differences.c backup/disk/differences.h \
 	backup/repository/reserve.c backup/repository/reserve.h \
 	backup/disk/space.c backup/disk/space.h \
 	backup/repository/store.c backup/repository/store.h backup/repository/store_posix.c \
@@ -159,6 +160,7 @@ vrms_backup_SOURCES = \
 	backup/command/restore_amend.c backup/command/restore_amend.h \
 	backup/command/restore_place.c backup/command/restore_place.h \
 	backup/command/restore_target.c backup/command/restore_target.h \
+	backup/command/restore_update.c backup/command/restore_update.h \
 	backup/command/main.c
 vrms_backup_LDADD  = $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 

@@ -1,8 +1,9 @@
 /* command_restore.c - restore, export.
  *
  * A restore replaces nothing until it knows that it can finish.  It checks all places, writes the
- * new files beside the old ones, reads whatever has to be written in place, and has libvirt accept
- * the definition.  Only then does it write to devices and rename the files.
+ * new files beside the old ones, compares the disks that it can keep, reads whatever has to be
+ * written in place, and has libvirt accept the definition.  Only then does it write to the existing
+ * disks and rename the files.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -18,6 +19,7 @@
 #include "backup/command/command_cluster.h"
 #include "backup/command/restore_amend.h"
 #include "backup/command/restore_cluster.h"
+#include "backup/command/restore_update.h"
 #include "backup/disk/space.h"
 #include "backup/vm/live_list.h"
 #include "common/file.h"
@@ -102,6 +104,12 @@ static void note_loss(void *context, uint64_t offset, uint64_t bytes)
 	request->lost_bytes += bytes;
 }
 
+/* Whether the disk is kept, and gets only the blocks that differ. */
+static bool is_updated(const struct vrms_restore_place *place)
+{
+	return place->differences.bits != NULL;
+}
+
 static struct vrms_restore restore_of(struct request *request, struct vrms_restore_place *place)
 {
 	return (struct vrms_restore){
@@ -113,6 +121,7 @@ static struct vrms_restore restore_of(struct request *request, struct vrms_resto
 	    .stop = request->cli->stop,
 	    .lost = request->cli->salvage ? note_loss : NULL,
 	    .lost_context = request,
+	    .differences = is_updated(place) ? &place->differences : NULL,
 	};
 }
 
@@ -128,28 +137,76 @@ static int write_disk(struct request *request, struct vrms_restore_place *place,
 	return rc < 0 ? rc : vrms_restore_run(&restore, error);
 }
 
+/* A disk that cannot be compared is written whole, for which check_targets() has not looked for
+ * room. */
+static int compare(struct request *request, struct vrms_restore_place *place,
+		   struct vrms_error *error)
+{
+	struct vrms_restore restore = restore_of(request, place);
+	struct vrms_error why = {0};
+	int rc = vrms_lv_is(place->path) ? vrms_restore_volume_prepare(&request->target, place,
+								       &request->volumes, error)
+					 : 0;
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_restore_compare(&request->target, &restore, place, &why);
+	if (rc == 0 || rc == -ECANCELED) {
+		return rc == 0 ? 0 : vrms_error_set(error, rc, "%s", why.text);
+	}
+	printf("%s: is written whole: %s\n", place->part->name, why.text);
+	return request->cli->force || place->is_direct
+		   ? 0
+		   : vrms_space_check(request->repository,
+				      &(struct vrms_space_want){place->file, place->part}, 1,
+				      error);
+}
+
 /* Does all that is possible for a part without touching the old content. */
 static int stage(struct request *request, struct vrms_restore_place *place,
 		 struct vrms_error *error)
 {
+	bool is_compared = vrms_restore_may_update(&request->target, place);
+	int rc = is_compared ? compare(request, place, error) : 0;
 	struct vrms_restore restore = restore_of(request, place);
 
-	if (place->part->is_disk && !place->is_direct) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (place->part->is_disk && !place->is_direct && !is_updated(place)) {
 		return write_disk(request, place, error);
 	}
 	/* With --salvage, damage is no reason to stop. */
-	int rc = request->cli->salvage ? 0 : vrms_restore_rehearse(&restore, error);
-
-	if (rc < 0 || !place->part->is_disk || !vrms_lv_is(place->path)) {
+	rc = request->cli->salvage ? 0 : vrms_restore_rehearse(&restore, error);
+	if (rc < 0 || is_compared || !place->part->is_disk || !vrms_lv_is(place->path)) {
 		return rc;
 	}
 	return vrms_restore_volume_prepare(&request->target, place, &request->volumes, error);
 }
 
+static int update_disk(struct request *request, struct vrms_restore_place *place,
+		       struct vrms_error *error)
+{
+	struct vrms_restore restore = restore_of(request, place);
+	int rc = vrms_restore_run(&restore, error);
+
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc,
+				       "'%s' is only partly restored, so restore it again",
+				       place->path);
+	}
+	printf("%s: %s differed\n", place->part->name,
+	       vrms_units_size(place->differences.bytes).text);
+	return 0;
+}
+
 static int replace_disk(struct request *request, struct vrms_restore_place *place,
 			struct vrms_error *error)
 {
-	int rc = place->is_direct ? write_disk(request, place, error) : 0;
+	int rc = is_updated(place)  ? update_disk(request, place, error)
+		 : place->is_direct ? write_disk(request, place, error)
+				    : 0;
 
 	if (rc < 0) {
 		return rc;
@@ -235,7 +292,8 @@ static int check_targets(struct request *request, struct vrms_error *error)
 		if (rc < 0) {
 			return rc;
 		}
-		if (place->part->is_disk && !place->is_direct && count < VRMS_SPACE_WANTS_MAX) {
+		if (place->part->is_disk && !place->is_direct && count < VRMS_SPACE_WANTS_MAX &&
+		    !vrms_restore_may_update(&request->target, place)) {
 			wants[count++] = (struct vrms_space_want){place->file, place->part};
 		}
 	}
@@ -347,6 +405,23 @@ static int forget_memory(struct request *request, struct vrms_error *error)
 	return rc;
 }
 
+/* The files that are updated in place must not fill their file systems half way. */
+static int check_growth(const struct request *request, struct vrms_error *error)
+{
+	struct vrms_space_want wants[VRMS_SPACE_WANTS_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; i < request->place_count && count < VRMS_SPACE_WANTS_MAX; i++) {
+		const struct vrms_restore_place *place = &request->places[i];
+
+		if (is_updated(place) && !place->is_direct) {
+			wants[count++] = (struct vrms_space_want){place->file, place->part,
+								  &place->growth_bytes};
+		}
+	}
+	return request->cli->force ? 0 : vrms_space_check(request->repository, wants, count, error);
+}
+
 static int stage_all(struct request *request, struct vrms_error *error)
 {
 	int rc = 0;
@@ -356,9 +431,12 @@ static int stage_all(struct request *request, struct vrms_error *error)
 	}
 	/* That may have taken hours, in which somebody may have started a VM. */
 	for (size_t i = 0; i < request->place_count && rc == 0; i++) {
-		rc = request->places[i].part->is_disk
+		rc = request->places[i].part->is_disk && !is_updated(&request->places[i])
 			 ? vrms_restore_refuse_open(&request->places[i], error)
 			 : 0;
+	}
+	if (rc == 0) {
+		rc = check_growth(request, error);
 	}
 	return rc == 0 && request->cli->define ? define(request, error) : rc;
 }

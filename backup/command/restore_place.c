@@ -17,6 +17,7 @@
 void vrms_restore_place_done(struct vrms_restore_place *place)
 {
 	vrms_target_close(&place->target);
+	vrms_differences_done(&place->differences);
 	vrms_inventory_done(&place->inventory);
 	free(place->path);
 	free(place->file);

@@ -10,6 +10,7 @@
 #define VRMS_BACKUP_COMMAND_RESTORE_PLACE_H
 
 #include "backup/command/cli.h"
+#include "backup/disk/differences.h"
 #include "backup/disk/image.h"
 #include "backup/disk/restore.h"
 #include "backup/vm/restored_vm.h"
@@ -41,6 +42,10 @@ struct vrms_restore_place {
 	/* Writing destroys the old content at once.  Otherwise a new file is written beside it. */
 	bool is_direct;
 	struct vrms_target target;
+
+	/* restore_update.h sets these for a disk that is kept.  Otherwise the bits are NULL. */
+	struct vrms_differences differences;
+	uint64_t growth_bytes; /* by which its file grows at most */
 };
 
 /* Removes a new file that was not published.  Accepts a zeroed place. */

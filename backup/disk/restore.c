@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "backup/disk/differences.h"
 #include "backup/repository/async_call.h"
 #include "backup/repository/part_reader.h"
 #include "common/progress.h"
@@ -130,6 +131,18 @@ static size_t run_length(const struct vrms_name *names, size_t left, size_t max)
 	return length;
 }
 
+/* How many blocks from here all differ from the target's, or are all the same. */
+static size_t alike_length(const struct vrms_differences *differences, uint64_t block, size_t left)
+{
+	bool differs = vrms_differences_has(differences, block);
+	size_t length = 1;
+
+	while (length < left && vrms_differences_has(differences, block + length) == differs) {
+		length++;
+	}
+	return length;
+}
+
 static int restore_leaf(struct worker *worker, uint64_t leaf, struct vrms_error *error)
 {
 	const struct vrms_restore *restore = worker->work->restore;
@@ -148,6 +161,10 @@ static int restore_leaf(struct worker *worker, uint64_t leaf, struct vrms_error 
 		uint64_t offset = (first + i) * block_bytes;
 
 		length = run_length(names + i, count - i, RUN_BYTES / block_bytes);
+		length = alike_length(restore->differences, first + i, length);
+		if (!vrms_differences_has(restore->differences, first + i)) {
+			continue;
+		}
 		if (vrms_name_is_zero(&names[i])) {
 			rc = write_zeros(worker, offset, length * block_bytes);
 		} else {

@@ -10,6 +10,8 @@
 #include "backup/disk/target_path.h"
 #include "backup/repository/point.h"
 
+enum { VRMS_TARGET_HOLE = 1 };
+
 /* Where a disk goes.  Calls come from several threads, each with its own lane. */
 struct vrms_target {
 	void *context;
@@ -20,6 +22,10 @@ struct vrms_target {
 	int (*write)(void *context, unsigned int lane, const void *data, size_t size,
 		     uint64_t offset);
 	int (*zero)(void *context, unsigned int lane, uint64_t size, uint64_t offset);
+	/* NULL if the target cannot be read.  The buffer has room up to the next multiple of 64
+	 * KiB. Returns VRMS_TARGET_HOLE, and leaves the buffer alone, if all of it is known to be
+	 * zero. */
+	int (*read)(void *context, unsigned int lane, void *data, size_t size, uint64_t offset);
 	int (*flush)(void *context, struct vrms_error *error); /* durable on return */
 	void (*close)(void *context);
 	struct vrms_target_path *path; /* NULL for a disk on the network */
@@ -55,6 +61,12 @@ VRMS_MUST_CHECK int vrms_target_qcow2_open(const struct vrms_qcow2 *image,
 					   struct vrms_target *ret_target,
 					   struct vrms_error *error);
 
+/* An image or a device that exists, with its content, through qemu-nbd.  A file keeps its date
+ * unless something is written.  The caller has checked that the format is safe to believe. */
+VRMS_MUST_CHECK int vrms_target_existing_open(const char *path, const char *format, uint64_t bytes,
+					      struct vrms_target *ret_target,
+					      struct vrms_error *error);
+
 /* An NBD export that can be written: a network disk. -EROFS, -ENOSPC. */
 VRMS_MUST_CHECK int vrms_target_nbd_open(const char *uri, uint64_t bytes,
 					 struct vrms_target *ret_target, struct vrms_error *error);
@@ -73,6 +85,8 @@ struct vrms_restore {
 	 * rest goes on.  From several threads, one at a time.  NULL: damage ends the restore. */
 	void (*lost)(void *context, uint64_t offset, uint64_t bytes);
 	void *lost_context;
+	/* Only these blocks are read and written (backup/disk/differences.h); NULL: all. */
+	const struct vrms_differences *differences;
 };
 
 /* Writes the whole disk.  Every block's hash is checked before it is written. */

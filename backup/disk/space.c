@@ -118,7 +118,9 @@ static int sum_up(const struct survey *survey, size_t first, bool is_exact, uint
 		if (!goes_along(survey, first, i)) {
 			continue;
 		}
-		if (is_exact) {
+		if (survey->wants[i].growth_bytes != NULL) {
+			bytes = *survey->wants[i].growth_bytes;
+		} else if (is_exact) {
 			rc = count_data(survey->repository, survey->wants[i].part, &bytes, error);
 		}
 		bytes += bytes / OVERHEAD_SHARE;

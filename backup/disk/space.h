@@ -13,6 +13,7 @@ enum { VRMS_SPACE_WANTS_MAX = 64 };
 struct vrms_space_want {
 	const char *path; /* of a file that need not be there, in a folder that is; borrowed */
 	const struct vrms_point_part *part;
+	const uint64_t *growth_bytes; /* of a file that is updated in place; NULL: a new file */
 };
 
 /* Sees, before anything is written, whether every file system has room for what is not zero of the

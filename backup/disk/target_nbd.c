@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <libnbd.h>
@@ -25,6 +27,10 @@ struct nbd_target {
 	uint64_t bytes;
 	struct vrms_nbd_server *server; /* NULL: somebody else's */
 	struct vrms_target_path path;   /* of the qcow2 image behind our server; else zeroed */
+	/* The agent tells by an image's date whether saved memory still fits it, and QEMU changes
+	 * that date even when it only opens an image with bitmaps. */
+	atomic_bool keeps_date;
+	struct timespec date;
 };
 
 static int last_errno(void)
@@ -73,6 +79,7 @@ static int target_write(void *context, unsigned int lane, const void *data, size
 	struct nbd_handle *handle = target->handles[lane];
 	size_t tail = tail_of(handle, size), whole = size - tail;
 
+	target->keeps_date = false;
 	if (whole > 0 && nbd_pwrite(handle, data, whole, offset, 0) < 0) {
 		return last_errno();
 	}
@@ -88,6 +95,7 @@ static int target_zero(void *context, unsigned int lane, uint64_t size, uint64_t
 	bool can_zero = nbd_can_zero(handle) == 1;
 	size_t tail = tail_of(handle, size);
 
+	target->keeps_date = false;
 	size -= tail;
 	while (size > 0) {
 		uint64_t max = can_zero ? ZERO_BYTES_MAX : sizeof(zeros);
@@ -104,10 +112,40 @@ static int target_zero(void *context, unsigned int lane, uint64_t size, uint64_t
 	return tail > 0 ? write_tail(handle, zeros, tail, offset) : 0;
 }
 
-/* A file gets its name when it is whole; a device is written in place. */
+static int count_zeros(void *context, const char *name, uint64_t offset, uint32_t *entries,
+		       size_t count, int *error)
+{
+	uint64_t *zero_bytes = context;
+
+	(void)name;
+	(void)offset;
+	(void)error;
+	for (size_t i = 0; i + 1 < count && (entries[i + 1] & LIBNBD_STATE_ZERO) != 0; i += 2) {
+		*zero_bytes += entries[i];
+	}
+	return 0;
+}
+
+static int target_read(void *context, unsigned int lane, void *data, size_t size, uint64_t offset)
+{
+	struct nbd_target *target = context;
+	struct nbd_handle *handle = target->handles[lane];
+	size_t whole =
+	    roundup(size, (size_t)MAX(nbd_get_block_size(handle, LIBNBD_SIZE_MINIMUM), 1));
+	uint64_t zero_bytes = 0;
+	nbd_extent_callback counter = {.callback = count_zeros, .user_data = &zero_bytes};
+
+	/* A server without base:allocation fails here, and is read. */
+	if (nbd_block_status(handle, whole, offset, counter, 0) == 0 && zero_bytes >= size) {
+		return VRMS_TARGET_HOLE;
+	}
+	return nbd_pread(handle, data, whole, offset, 0) < 0 ? last_errno() : 0;
+}
+
+/* A new file gets its name when it is whole; all else is written in place. */
 static const char *written_path(const struct nbd_target *target)
 {
-	return target->path.is_device ? target->path.final : target->path.partial;
+	return target->path.partial != NULL ? target->path.partial : target->path.final;
 }
 
 static int sync_image(const char *path)
@@ -149,6 +187,11 @@ static void target_close(void *context)
 		nbd_close(target->handles[i]);
 	}
 	vrms_nbd_server_stop(target->server);
+	if (target->keeps_date) {
+		const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, target->date};
+
+		(void)utimensat(AT_FDCWD, target->path.final, times, 0);
+	}
 	vrms_target_path_done(&target->path);
 	free(target);
 }
@@ -157,7 +200,9 @@ static int connect_lane(struct nbd_target *target, unsigned int lane, const char
 			struct vrms_error *error)
 {
 	target->handles[lane] = nbd_create();
-	if (target->handles[lane] == NULL || nbd_connect_uri(target->handles[lane], uri) < 0) {
+	if (target->handles[lane] == NULL ||
+	    nbd_add_meta_context(target->handles[lane], LIBNBD_CONTEXT_BASE_ALLOCATION) < 0 ||
+	    nbd_connect_uri(target->handles[lane], uri) < 0) {
 		return fail(error, uri);
 	}
 	return 0;
@@ -211,6 +256,7 @@ static int finish_open(struct nbd_target *target, int rc, bool is_zeroed,
 	    .lane_max = target->lane_count,
 	    .write = target_write,
 	    .zero = target_zero,
+	    .read = target_read,
 	    .flush = target_flush,
 	    .close = target_close,
 	    .path = target->path.final != NULL ? &target->path : NULL,
@@ -268,14 +314,25 @@ static int create_image(const struct vrms_qcow2 *image, const char *path, struct
 	return vrms_child_check(&spec, error);
 }
 
-static int start_server(struct nbd_target *target, const char *cache, struct vrms_error *error)
+static int start_server(struct nbd_target *target, const char *format, const char *cache,
+			struct vrms_error *error)
 {
-	const char *const argv[] = {"qemu-nbd",           "--persistent",
-				    "--shared=8",         "--format=qcow2",
-				    "--discard=unmap",    cache,
-				    written_path(target), NULL};
+	return vrms_nbd_server_start(VRMS_ARGV("qemu-nbd", "--persistent", "--shared=8", "--format",
+					       format, "--discard=unmap", cache,
+					       written_path(target)),
+				     &target->server, error);
+}
 
-	return vrms_nbd_server_start(argv, &target->server, error);
+static int connect_image(struct nbd_target *target, const char *format, uint64_t bytes,
+			 struct vrms_error *error)
+{
+	int rc = start_server(target, format, "--cache=none", error);
+
+	if (rc == -EIO) { /* a file system that cannot write around the page cache */
+		rc = start_server(target, format, "--cache=writeback", error);
+	}
+	return rc < 0 ? rc
+		      : connect_lanes(target, vrms_nbd_server_uri(target->server), bytes, error);
 }
 
 /* Source: open(2), O_EXCL on a block device. */
@@ -306,14 +363,33 @@ int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *r
 		rc = create_image(image, written_path(target), error);
 	}
 	if (rc == 0) {
-		rc = start_server(target, "--cache=none", error);
-		if (rc == -EIO) { /* a file system that cannot write around the page cache */
-			rc = start_server(target, "--cache=writeback", error);
-		}
-	}
-	if (rc == 0) {
-		rc =
-		    connect_lanes(target, vrms_nbd_server_uri(target->server), image->bytes, error);
+		rc = connect_image(target, "qcow2", image->bytes, error);
 	}
 	return finish_open(target, rc, image->below == NULL && !image->records_zeros, ret_target);
+}
+
+int vrms_target_existing_open(const char *path, const char *format, uint64_t bytes,
+			      struct vrms_target *ret_target, struct vrms_error *error)
+{
+	struct nbd_target *target = calloc(1, sizeof(*target));
+	struct stat status;
+
+	if (target == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	int rc = vrms_target_path_init(&target->path, path, true, error);
+
+	if (rc == 0 && target->path.is_device) {
+		vrms_device_forget(path);
+		rc = refuse_mounted(path, error);
+	} else if (rc == 0 && stat(path, &status) == 0) {
+		unlink(target->path.partial); /* of a restore that was killed */
+		free(VRMS_TAKE(target->path.partial));
+		target->keeps_date = true;
+		target->date = status.st_mtim;
+	}
+	if (rc == 0) {
+		rc = connect_image(target, format, bytes, error);
+	}
+	return finish_open(target, rc, false, ret_target);
 }

@@ -92,6 +92,11 @@ int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *e
 	if (path->is_device) {
 		return 0;
 	}
+	if (path->partial == NULL) { /* written in place; only its owner can change the mode */
+		return chmod(path->final, path->mode) < 0 && errno != EPERM
+			   ? vrms_error_errno(error, -errno, "'%s'", path->final)
+			   : 0;
+	}
 	if (path->has_old && (chown(path->partial, path->owner, path->group) < 0 ||
 			      chmod(path->partial, path->mode) < 0)) {
 		return vrms_error_errno(error, -errno, "'%s'", path->partial);

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/command/restore_update.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/command/restore_target.h"
+#include "common/child.h"
+#include "common/device.h"
+#include "common/field.h"
+#include "common/file.h"
+#include "lvm/domain.h"
+#include "lvm/group.h"
+
+enum { SECTOR_BYTES = 512, CLUSTER_BYTES_DEFAULT = 64 << 10, QEMU_IMG_MS = 600000 };
+
+bool vrms_restore_may_update(const struct vrms_restore_request *request,
+			     const struct vrms_restore_place *place)
+{
+	const struct vrms_item *own = place->own_item;
+	bool is_raw = strcmp(place->format, "raw") == 0;
+	struct stat status;
+
+	/* QEMU rounds the size of an image up to whole sectors. */
+	if (!place->part->is_disk || request->cli->whole || request->cli->salvage ||
+	    place->records_zeros || place->part->bytes % SECTOR_BYTES != 0) {
+		return false;
+	}
+	/* A qcow2 header is read only where it is believed, as for place->layout. */
+	if (vrms_lv_is(place->path)) {
+		return own != NULL && strcmp(own->format, "qcow2") == 0;
+	}
+	if (!is_raw && place->layout.options == NULL) {
+		return false;
+	}
+	if (place->is_direct) {
+		return true;
+	}
+	/* Another hard link may be somebody's copy of the present state. */
+	return (own != NULL || vrms_image_is_same(place->file, place->part->source)) &&
+	       lstat(place->file, &status) == 0 && S_ISREG(status.st_mode) &&
+	       status.st_nlink == 1 && (!is_raw || (uint64_t)status.st_size == place->part->bytes);
+}
+
+/* Returns what a new image would not have, or NULL.  Source: ImageInfo of QEMU's QAPI. */
+static const char *find_obstacle(const json_t *info, uint64_t bytes)
+{
+	const json_t *data = json_object_get(json_object_get(info, "format-specific"), "data");
+
+	if ((uint64_t)vrms_field_int(info, "virtual-size") != bytes) {
+		return "the image has another size";
+	}
+	if (json_object_get(info, "backing-filename") != NULL ||
+	    json_object_get(data, "data-file") != NULL) {
+		return "the image has a backing file or a data file";
+	}
+	if (vrms_field_true(info, "encrypted")) {
+		return "the image is encrypted";
+	}
+	return json_array_size(json_object_get(info, "snapshots")) > 0
+		   ? "the image has internal snapshots"
+		   : NULL;
+}
+
+/* A device cannot grow, so it needs room for the image with all of its clusters. */
+static bool may_overflow(const struct vrms_restore_place *place, uint64_t cluster_bytes)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(place->file, O_RDONLY | O_CLOEXEC);
+
+	return cluster_bytes < CLUSTER_BYTES_DEFAULT ||
+	       lseek(fd, 0, SEEK_END) < (off_t)vrms_lv_bytes_for(place->part->bytes);
+}
+
+static int check_qcow2(const struct vrms_restore_place *place, uint64_t *ret_cluster_bytes,
+		       struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {
+	    .argv =
+		VRMS_ARGV("qemu-img", "info", "--output=json", "-f", "qcow2", "--", place->file),
+	    .timeout_ms = QEMU_IMG_MS,
+	};
+
+	vrms_device_forget(place->file);
+	int rc = vrms_child_run(&spec, &result, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *info = json_loads(result.output, 0, NULL);
+	const char *obstacle = info != NULL ? find_obstacle(info, place->part->bytes)
+					    : vrms_child_last_line(result.errors);
+
+	if (obstacle != NULL) {
+		return vrms_error_set(error, -EINVAL, "%s", obstacle);
+	}
+	*ret_cluster_bytes = (uint64_t)vrms_field_int(info, "cluster-size");
+	if (place->is_direct && may_overflow(place, *ret_cluster_bytes)) {
+		return vrms_error_set(error, -ENOSPC, "the image could outgrow its device");
+	}
+	/* Damaged metadata may be the very reason for the restore. */
+	return VRMS_CHILD_CHECK(QEMU_IMG_MS, NULL, "qemu-img", "check", "-q", "-f", "qcow2", "--",
+				place->file) < 0
+		   ? vrms_error_set(error, -EBADMSG, "the image does not pass \"qemu-img check\"")
+		   : 0;
+}
+
+static int open_existing(const struct vrms_restore_request *request,
+			 struct vrms_restore_place *place, uint64_t *ret_cluster_bytes,
+			 struct vrms_error *error)
+{
+	if (vrms_image_is_uri(place->path)) {
+		return vrms_restore_open(request, place, error);
+	}
+	int rc =
+	    strcmp(place->format, "qcow2") == 0 ? check_qcow2(place, ret_cluster_bytes, error) : 0;
+
+	return rc < 0 ? rc
+		      : vrms_target_existing_open(place->file, place->format, place->part->bytes,
+						  &place->target, error);
+}
+
+int vrms_restore_compare(const struct vrms_restore_request *request,
+			 const struct vrms_restore *restore, struct vrms_restore_place *place,
+			 struct vrms_error *error)
+{
+	uint64_t block_bytes = vrms_repository_config(request->repository)->block_bytes;
+	uint64_t cluster_bytes = 0;
+	int rc = open_existing(request, place, &cluster_bytes, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_differences_find(restore, &place->differences, error);
+	if (rc < 0) {
+		vrms_target_close(&place->target);
+		vrms_differences_done(&place->differences);
+		return rc;
+	}
+	place->growth_bytes = MIN(place->differences.data_blocks * MAX(block_bytes, cluster_bytes),
+				  place->part->bytes);
+	return 0;
+}

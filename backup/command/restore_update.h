@@ -1,0 +1,25 @@
+/* restore_update.h - decides whether a restore can keep an existing disk and write only the blocks
+ * that differ, and finds those blocks.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_BACKUP_COMMAND_RESTORE_UPDATE_H
+#define VRMS_BACKUP_COMMAND_RESTORE_UPDATE_H
+
+#include "backup/command/restore_place.h"
+
+/* Whether the place, which has passed vrms_restore_check_target(), is worth a comparison. */
+bool vrms_restore_may_update(const struct vrms_restore_request *request,
+			     const struct vrms_restore_place *place);
+
+/* Opens place->target, which is restore->target, without changing the disk's content, and fills
+ * place->differences.  The target stays open, so QEMU's locks keep a VM from changing the disk
+ * before it is written.
+ *
+ * After an error the target is closed, and the text says why the disk has to be written whole. */
+VRMS_MUST_CHECK int vrms_restore_compare(const struct vrms_restore_request *request,
+					 const struct vrms_restore *restore,
+					 struct vrms_restore_place *place,
+					 struct vrms_error *error);
+
+#endif
