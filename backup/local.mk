@@ -59,6 +59,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/repository/session.c backup/repository/session.h \
 	backup/disk/source.h backup/disk/source_file.c backup/disk/source_nbd.c \
 	backup/repository/status_record.c backup/repository/status_record.h \
+	backup/repository/recovery_key.c backup/repository/recovery_key.h \
 	backup/disk/differences.c backup/disk/differences.h \
 	backup/repository/reserve.c backup/repository/reserve.h \
 	backup/disk/space.c backup/disk/space.h \
@@ -126,6 +127,14 @@ backup_libvrms_backup_live_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrm
 BACKUP_LIVE_LIBS = backup/libvrms-backup-live.a $(DEFINITION_LIBS) pacemaker/libvrms-pacemaker.a \
 	hypervisor/libvrms-libvirt.a $(DOMAIN_XML_LIBS) $(BACKUP_LIBS) $(LIBVIRT_QEMU_LIBS) $(LIBVIRT_LIBS)
 
+# Single files out of a restore point.
+noinst_LIBRARIES += backup/libvrms-backup-files.a
+backup_libvrms_backup_files_a_SOURCES = \
+	backup/files/guest.c backup/files/guest.h \
+	backup/files/guestfish.c backup/files/guestfish.h \
+	backup/files/unpack.c backup/files/unpack.h
+BACKUP_FILES_LIBS = backup/libvrms-backup-files.a $(ARCHIVE_LIBS)
+
 # Loaded by nbdkit: position-independent, as is all it links.
 vrmslibexec_PROGRAMS += backup/nbdkit-vrms-backup-plugin.so
 backup_nbdkit_vrms_backup_plugin_so_SOURCES = backup/command/cli.c backup/command/cli.h backup/command/nbdkit_plugin.c
@@ -143,12 +152,14 @@ vrms_backup_SOURCES = \
 	backup/command/command_maintenance.c \
 	backup/command/command_cluster.c backup/command/command_cluster.h \
 	backup/command/command_copy.c \
+	backup/command/command_files.c \
 	backup/command/command_hook.c backup/command/command_hook.h \
 	backup/command/command_policy.c backup/command/command_policy.h \
 	backup/command/command_release.c \
 	backup/command/command_remote.c backup/command/command_remote.h \
 	backup/command/command_restore.c \
 	backup/command/command_schedule.c \
+	backup/command/command_sheet.c backup/command/command_sheet.h \
 	backup/command/command_show.c \
 	backup/command/command_status.c \
 	backup/command/command_take.c backup/command/command_take.h \
@@ -162,7 +173,7 @@ vrms_backup_SOURCES = \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/restore_update.c backup/command/restore_update.h \
 	backup/command/main.c
-vrms_backup_LDADD  = $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
+vrms_backup_LDADD  = $(BACKUP_FILES_LIBS) $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 
 dist_man_MANS += backup/vrms-backup.8 backup/vrms_backup.conf.5 backup/vrms_backup_repository.5 \
 	backup/vrms_backup_remote.7

@@ -12,6 +12,7 @@
 #include "backup/repository/repository.h"
 #include "backup/policy/policy.h"
 #include "backup/remote/remote.h"
+#include "backup/vm/serve.h"
 #include "common/param.h"
 
 #define VRMS_POLICY_CONFIG VRMS_CONFDIR "/backup.conf"
@@ -29,6 +30,7 @@ struct vrms_cli {
 	int64_t level, threads, lock_wait_ms, timeout_ms, keep[VRMS_KEEP_COUNT], live_pct;
 	bool encrypt, fast, self_contained, json, dry_run, overwrite, only_new, chain, force,
 	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage, is_kept, trust;
+	const char *copy_at, *filesystem, *tar;
 	bool nagios, yes;
 	bool copies;
 	json_t *result; /* for --json, of the commands that only print their progress; or NULL */
@@ -95,6 +97,9 @@ void vrms_cli_print_json(const json_t *value);
 /* Names the points that cannot be read, on standard error. */
 void vrms_cli_tell_damaged(const struct vrms_point_list *list);
 
+/* Describes a server for the point, with the repository and the key of the command line. */
+struct vrms_serve vrms_cli_serve(const struct vrms_cli *cli, const struct vrms_point *point);
+
 /* What a point does not hold, and why. */
 void vrms_cli_print_gaps(const struct vrms_point *point);
 
@@ -113,6 +118,9 @@ int vrms_command_list(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_show(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_diff(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_restore(const struct vrms_cli *cli, struct vrms_error *error);
+int vrms_command_files(const struct vrms_cli *cli, struct vrms_error *error);
+int vrms_command_extract(const struct vrms_cli *cli, struct vrms_error *error);
+int vrms_command_sheet(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_test_restore(const struct vrms_cli *cli, struct vrms_error *error);

@@ -67,7 +67,7 @@ static void print_exports(const struct vrms_point *point, const struct vrms_serv
 	fflush(stdout);
 }
 
-static struct vrms_serve serve_of(const struct vrms_cli *cli, const struct vrms_point *point)
+struct vrms_serve vrms_cli_serve(const struct vrms_cli *cli, const struct vrms_point *point)
 {
 	return (struct vrms_serve){
 	    .repository = cli->repository,
@@ -99,7 +99,7 @@ int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_serve_socket(point.vm, point.sequence, socket, error);
 	}
 	if (rc == 0) {
-		serve = serve_of(cli, &point);
+		serve = vrms_cli_serve(cli, &point);
 		serve.socket = cli->socket != NULL ? cli->socket : socket;
 		rc = vrms_serve_clear(serve.socket, error);
 	}
@@ -328,7 +328,7 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_space_check_folder(open.repository, &boot.point, boot.folder, error);
 	}
 	if (rc == 0) {
-		serve = serve_of(cli, &boot.point);
+		serve = vrms_cli_serve(cli, &boot.point);
 		place =
 		    (struct vrms_overlays_place){boot.folder, boot.name, boot.name, cli->connect};
 		rc = vrms_overlays_make(&boot.point, &serve, &place, &boot.overlays, error);

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "backup/command/command_remote.h"
+#include "backup/command/command_sheet.h"
 #include "backup/repository/copy.h"
 #include "common/progress.h"
 #include "common/units.h"
@@ -186,6 +187,9 @@ static int copy_to_directory(const struct vrms_cli *cli, struct vrms_error *erro
 		rc += vrms_fetched_report_losses(fetched,
 						 &vrms_repository_config(from.repository)->id,
 						 copy.now_s, print_loss);
+	}
+	if (rc == 0 && written == 0 && cli->argument_count == 0) {
+		vrms_sheet_note_copy(cli);
 	}
 	if (cli->json) {
 		json_auto_t *answer = json_pack("{s:O}", "points", points);

@@ -414,6 +414,7 @@ int vrms_command_rekey(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		printf("only the new key opens '%s' now\n", cli->repository);
+		vrms_cli_note("a recovery sheet that was printed before stays valid");
 	}
 	return rc;
 }

@@ -11,9 +11,11 @@
 
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
+#include "backup/command/command_sheet.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/policy/status.h"
 #include "backup/repository/status_record.h"
+#include "common/field.h"
 #include "common/style.h"
 #include "common/units.h"
 
@@ -356,7 +358,12 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc == 0 && cli->nagios) {
 		return print_worst(&report);
 	}
+	json_auto_t *warnings = rc == 0 ? vrms_sheet_warn(&world, open.repository, record) : NULL;
+
 	if (rc == 0 && rows != NULL) {
+		VRMS_EACH (row, rows) {
+			json_object_set(row, "warnings", warnings);
+		}
 		vrms_cli_print_json(rows);
 	}
 	return rc < 0 ? rc : report.alarm_count > 0 ? EXIT_ALARMS : 0;

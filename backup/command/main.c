@@ -291,7 +291,8 @@ typedef int command_fn(const struct vrms_cli *cli, struct vrms_error *error);
 static int run_completed(command_fn *command, const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
-	bool reads_file_itself = command == vrms_command_schedule || command == vrms_command_status;
+	bool reads_file_itself = command == vrms_command_schedule ||
+				 command == vrms_command_status || command == vrms_command_sheet;
 
 	if (cli->repository != NULL || reads_file_itself || command == vrms_command_guard) {
 		return command(cli, error);
@@ -356,6 +357,9 @@ COMMAND(list, run);
 COMMAND(show, run);
 COMMAND(diff, run);
 COMMAND(restore, run_reporting);
+COMMAND(files, run);
+COMMAND(extract, run);
+COMMAND(sheet, run);
 COMMAND(serve, run);
 COMMAND(boot, run);
 COMMAND(test_restore, run_reporting);
@@ -395,6 +399,11 @@ static const struct vrms_command commands[] = {
      OPTIONS("disk format output overwrite force salvage define name connect cluster-config trust "
 	     "whole json"),
      EXAMPLE("restore web1@3 --output /srv/vm --define --name web1-copy")},
+    {"files", "POINT [PATH]", "list a directory of the guest, or its file systems",
+     .run = run_files, OPTIONS("filesystem"), EXAMPLE("files web1@3 /etc/nginx")},
+    {"extract", "POINT PATH...", "copy files and directories of the guest out of a restore point",
+     .run = run_extract, OPTIONS("filesystem output tar"),
+     EXAMPLE("extract web1@3 /etc/nginx --output /root/got")},
     {"serve", "POINT", "serve a restore point's disks over NBD", .run = run_serve,
      OPTIONS("disk socket writable"), EXAMPLE("serve web1@3 --socket /run/web1.sock")},
     {"boot", "POINT", "start a VM from a restore point, and copy its disks meanwhile",
@@ -427,6 +436,8 @@ static const struct vrms_command commands[] = {
      OPTIONS("connect scratch dry-run json output"), EXAMPLE("schedule next")},
     {"status", "[VM]", "show the age, size and alarms of each VM's backups", .run = run_status,
      OPTIONS("connect json nagios"), EXAMPLE("status")},
+    {"sheet", "", "print one page with all that is needed after the loss of the site",
+     .run = run_sheet, OPTIONS("copy-at"), EXAMPLE("sheet")},
     {"stats", "", "show how much the repository holds and takes", .run = run_stats, OPTIONS("json"),
      EXAMPLE("stats")},
     {"rekey", "", "replace the key of an encrypted repository", .run = run_rekey,
@@ -508,9 +519,9 @@ int main(int argc, char **argv)
 	static vrms_command_rows *const parts[] = {rows, NULL};
 	static const struct vrms_command_group groups[] = {
 	    {"Every day", "status list show take schedule"},
-	    {"Restoring", "restore boot serve export test-restore diff"},
+	    {"Restoring", "restore files extract boot serve export test-restore diff"},
 	    {"Looking after the repository",
-	     "init prune remove copy verify check repair stats rekey unlock release"},
+	     "init prune remove copy verify check repair sheet stats rekey unlock release"},
 	    {NULL},
 	};
 	static const struct vrms_command command = {

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "backup/repository/mirrored.h"
+#include "backup/repository/recovery_key.h"
+#include "backup/repository/repository_config.h"
 
 static const char path[] = VRMS_KEYS_PATH;
 
@@ -76,8 +78,8 @@ static int unlock_key(const json_t *value, const struct vrms_secret *secret,
 	return rc;
 }
 
-int vrms_keys_read(const struct vrms_store *store, const struct vrms_secret *secret,
-		   struct vrms_key *ret_master, struct vrms_error *error)
+static int read_stored(const struct vrms_store *store, const struct vrms_secret *secret,
+		       struct vrms_key *ret_master, struct vrms_error *error)
 {
 	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
 	const char *text;
@@ -94,4 +96,32 @@ int vrms_keys_read(const struct vrms_store *store, const struct vrms_secret *sec
 		return vrms_error_set(error, -EBADMSG, "%s: damaged, or locked by a key", path);
 	}
 	return 0;
+}
+
+static int read_recovery_key(const struct vrms_store *store, const struct vrms_secret *secret,
+			     struct vrms_key *ret_master, struct vrms_error *error)
+{
+	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
+	struct vrms_repository_config config;
+	int rc = vrms_mirrored_read(store, VRMS_REPOSITORY_PATH, &value, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_repository_config_decode(value, &config, error);
+	return rc < 0 ? rc : vrms_recovery_key_parse(secret, &config.id, ret_master, error);
+}
+
+/* The stored key is tried first, because the text of a recovery key may have been given to "init"
+ * or "rekey" as an ordinary key. */
+int vrms_keys_read(const struct vrms_store *store, const struct vrms_secret *secret,
+		   struct vrms_key *ret_master, struct vrms_error *error)
+{
+	int rc = read_stored(store, secret, ret_master, error);
+
+	if (rc == 0 || secret == NULL || !vrms_recovery_key_is(secret)) {
+		return rc;
+	}
+	vrms_error_clear(error);
+	return read_recovery_key(store, secret, ret_master, error);
 }

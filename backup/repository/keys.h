@@ -15,7 +15,8 @@
 VRMS_MUST_CHECK int vrms_keys_write(const struct vrms_store *store, const struct vrms_key *master,
 				    const struct vrms_secret *secret, struct vrms_error *error);
 
-/* Returns -EKEYREJECTED when the secret does not open it. */
+/* The secret is the user's key or a recovery key (backup/repository/recovery_key.h).
+ * Returns -EKEYREJECTED when it does not open the repository. */
 VRMS_MUST_CHECK int vrms_keys_read(const struct vrms_store *store, const struct vrms_secret *secret,
 				   struct vrms_key *ret_master, struct vrms_error *error);
 

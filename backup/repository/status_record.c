@@ -73,6 +73,16 @@ struct vrms_status_attempt vrms_status_attempt(const json_t *record, const char 
 	};
 }
 
+int64_t vrms_status_sheet_s(const json_t *record)
+{
+	return vrms_field_int(record, "sheet_s");
+}
+
+json_t *vrms_status_copies(const json_t *record)
+{
+	return json_object_get(record, "copies");
+}
+
 static int write_record(struct vrms_repository *repository, json_t *record,
 			struct vrms_error *error)
 {
@@ -119,6 +129,26 @@ static json_t *need_object(json_t *parent, const char *key)
 		json_object_set_new(parent, key, json_object());
 	}
 	return json_object_get(parent, key);
+}
+
+int vrms_status_note_sheet(struct vrms_repository *repository, struct vrms_error *error)
+{
+	return note(repository, "sheet_s", json_integer(time(NULL)), error);
+}
+
+int vrms_status_note_copy(struct vrms_repository *repository, const char *place, int64_t time_s,
+			  struct vrms_error *error)
+{
+	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
+	int rc = vrms_status_read(repository, &record, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (json_object_set_new(need_object(record, "copies"), place, json_integer(time_s)) != 0) {
+		return vrms_error_set(error, -EILSEQ, "the place's name is not in UTF-8");
+	}
+	return write_record(repository, record, error);
 }
 
 int vrms_status_note_attempt(struct vrms_repository *repository, const char *vm,

@@ -37,12 +37,23 @@ int64_t vrms_status_read_s(const json_t *record);
 int64_t vrms_status_care(const json_t *record, enum vrms_status_care care, int64_t *ret_findings);
 struct vrms_status_attempt vrms_status_attempt(const json_t *record, const char *vm);
 
+/* Returns when a recovery sheet was last printed, in seconds since 1970, or 0. */
+int64_t vrms_status_sheet_s(const json_t *record);
+
+/* Returns a borrowed object with a member for the place of each known copy, or NULL.  The value is
+ * the time of the last complete copy, or 0 for a copy that is made by other means. */
+json_t *vrms_status_copies(const json_t *record);
+
 /* These write.  They need the write lock. */
 VRMS_MUST_CHECK int vrms_status_note_care(struct vrms_repository *repository,
 					  enum vrms_status_care care, int64_t findings,
 					  struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_status_note_read(struct vrms_repository *repository, int64_t read_s,
 					  struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_status_note_sheet(struct vrms_repository *repository,
+					   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_status_note_copy(struct vrms_repository *repository, const char *place,
+					  int64_t time_s, struct vrms_error *error);
 /* failure: NULL when it went well. */
 VRMS_MUST_CHECK int vrms_status_note_attempt(struct vrms_repository *repository, const char *vm,
 					     const char *failure, struct vrms_error *error);

@@ -14,6 +14,7 @@ CLI_TESTS = \
 	tests/cli/backup_alike.sh \
 	tests/cli/backup_in_place.sh \
 	tests/cli/backup_hooks.sh \
+	tests/cli/backup_sheet.sh \
 	tests/cli/backup_update.sh \
 	tests/cli/backup_kill.sh \
 	tests/cli/backup_released_format.sh \

@@ -44,7 +44,8 @@ backup/disk: common backup/repository
 backup/policy: common backup/repository
 backup/remote: common backup/repository backup/policy
 backup/vm: common hypervisor pacemaker backup/repository backup/disk backup/policy
-backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/policy backup/remote backup/vm
+backup/files: common
+backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/files backup/policy backup/remote backup/vm
 lab/guest: common
 lab/node: common ocf lab/guest
 lab/cluster: common lab/guest lab/node

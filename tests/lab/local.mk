@@ -21,6 +21,7 @@ LAB_TESTS += \
 	tests/lab/self-stop.sh \
 	tests/lab/one-copy.sh \
 	tests/lab/backup-policy.sh \
+	tests/lab/backup-files.sh \
 	tests/lab/backup-disks.sh \
 	tests/lab/backup-agent.sh \
 	tests/lab/backup-host.sh \

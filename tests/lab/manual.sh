@@ -82,7 +82,7 @@ backups() {
 	in_node "$node" virsh destroy web1-quick
 	echo 'repository = /srv/backup' | tee "$DIR"/nodes/node{1,2,3}/etc/vrms/backup.conf
 	THEN='until nbdinfo --list nbd+unix://?socket=/run/web1.nbd; do kill -0 $!; sleep 1; done; kill $!'
-	typed node1 vrms-backup.8 'vrms-backup serve' 1
+	typed node1 vrms-backup.8 'vrms-backup serve'
 }
 
 machines() {

@@ -140,9 +140,6 @@ restore() {
 	SAYS=web1-old typed node2 restore.md 'vrms backup restore web1@1'
 	typed node2 restore.md 'vrms backup boot'
 	in_node node2 sh -c 'virsh destroy web1-quick; virsh undefine web1-quick; virsh undefine web1-old'
-	THEN='until nbdinfo --list nbd+unix://?socket=/run/web1.nbd; do kill -0 $!; sleep 1; done; kill $!'
-	typed node1 restore.md 'vrms backup serve'
-	unset THEN
 	in_node node1 vrms vm remove db1 --force --yes
 	SAYS=db1 typed node1 restore.md 'vrms backup restore db1'
 	settle

@@ -16,13 +16,15 @@ backup_tests = \
 	tests/unit/backup/test_policy \
 	tests/unit/backup/test_record \
 	tests/unit/backup/test_remote \
+	tests/unit/backup/test_recovery_key \
 	tests/unit/backup/test_retention \
 	tests/unit/backup/test_schedule \
 	tests/unit/backup/test_status \
 	tests/unit/backup/test_tampering \
+	tests/unit/backup/test_unpack \
 	tests/unit/backup/test_zone
 UNIT_TESTS += $(backup_tests)
-backup_test_libs = tests/fakes/libbackup-fakes.a $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
+backup_test_libs = tests/fakes/libbackup-fakes.a $(BACKUP_FILES_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 $(backup_tests): LDADD = $(backup_test_libs) $(CHECK_LIBS)
 $(backup_tests): $(filter %.a,$(backup_test_libs))
 

@@ -1,0 +1,266 @@
+/* command_sheet.c - sheet: one page with all that is needed after the loss of the site.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "backup/command/command_sheet.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#include "backup/repository/recovery_key.h"
+#include "backup/repository/status_record.h"
+#include "common/host.h"
+#include "common/local_time.h"
+#include "common/printable.h"
+#include "config.h"
+
+enum { COLUMNS = 80, LIST_LINES_MAX = 4, MORE_COLUMNS = 16 };
+
+#define KEY_FILE "/etc/vrms/backup.key"
+
+struct sheet {
+	const struct vrms_policy_world *world;
+	struct vrms_repository *repository;
+	const struct vrms_point_list *points;
+	const json_t *record;
+};
+
+/* A list of names that is wrapped, and cut so that the sheet stays one page. */
+struct list {
+	const char *title;
+	int line, column;
+	size_t left_out;
+};
+
+static void list_add(struct list *list, const char *name, const char *remark)
+{
+	struct vrms_printable word = vrms_printable_cut(name, COLUMNS / 2);
+	int columns = 1 + word.columns + (int)strlen(remark);
+	bool is_last_line = list->line == LIST_LINES_MAX - 1;
+
+	if (list->column == 0) {
+		list->column = printf("%s:", list->title);
+	} else if (list->left_out == 0) {
+		list->column += printf(",");
+	}
+	if (list->left_out > 0 ||
+	    (is_last_line && list->column + columns >= COLUMNS - MORE_COLUMNS)) {
+		list->left_out++;
+		return;
+	}
+	if (list->column + columns >= COLUMNS) {
+		list->line++;
+		list->column = printf("\n ") - 1;
+	}
+	printf(" %s%s", word.text, remark);
+	list->column += columns;
+}
+
+static void list_end(const struct list *list)
+{
+	if (list->left_out > 0) {
+		printf(" and %zu more", list->left_out);
+	}
+	if (list->column > 0) {
+		putchar('\n');
+	}
+}
+
+static void print_indented(const char *text)
+{
+	while (*text != '\0') {
+		int length = (int)strcspn(text, "\n");
+
+		printf("    %.*s\n", length, text);
+		text += length + (text[length] == '\n');
+	}
+}
+
+static bool has_copy(const struct sheet *sheet)
+{
+	return json_object_size(vrms_status_copies(sheet->record)) > 0;
+}
+
+static void print_places(const struct sheet *sheet)
+{
+	char id[VRMS_ID_TEXT_BYTES];
+	const char *place;
+	json_t *time_s;
+
+	vrms_id_print(&vrms_repository_config(sheet->repository)->id, id);
+	printf("Repository: %s, id %s\n", vrms_printable(sheet->world->cli.repository).text, id);
+	json_object_foreach(vrms_status_copies(sheet->record), place, time_s)
+	{
+		printf("Copy: %s", vrms_printable(place).text);
+		if (json_integer_value(time_s) > 0) {
+			printf(", made %s, with a key of its own if it is encrypted",
+			       vrms_local_time(json_integer_value(time_s)).text);
+		}
+		putchar('\n');
+	}
+	if (!has_copy(sheet)) {
+		printf("NO COPY IS KNOWN. This sheet is of no use if the repository is lost.\n");
+	}
+}
+
+static void print_vms(const struct sheet *sheet)
+{
+	const struct vrms_point_list *points = sheet->points;
+	struct list vms = {"VMs"}, missing = {"Not in the repository"};
+
+	for (size_t i = 0, count; i < points->count; i += count) {
+		count = vrms_point_list_count_of_vm(points, i);
+		list_add(&vms, points->points[i].vm, "");
+	}
+	list_end(&vms);
+	list_end(&missing);
+}
+
+static int print_steps(const struct sheet *sheet, struct vrms_error *error)
+{
+	const struct vrms_key *master = vrms_repository_master(sheet->repository);
+	char key[VRMS_RECOVERY_KEY_TEXT_BYTES];
+
+	printf("\n1. Build a cluster with VRMS " PACKAGE_VERSION
+	       " or later, and run \"vrms setup\".\n"
+	       "\n2. On each host, run \"umask 077\", and make the files that follow.\n");
+	if (master != NULL) {
+		int rc =
+		    vrms_recovery_key_print(master, &vrms_repository_config(sheet->repository)->id,
+					    key, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		printf("Type the recovery key, whose lines have check digits, into " KEY_FILE
+		       ":\n");
+		print_indented(key);
+		printf("Type this into " VRMS_POLICY_CONFIG ":\n    key_file = " KEY_FILE "\n");
+	}
+	printf("\n3. Mount the repository or a copy, and put its directory in the place of DIR.\n"
+	       "    vrms-backup list --repository DIR\n");
+	return 0;
+}
+
+static int print_sheet(const struct sheet *sheet, struct vrms_error *error)
+{
+	printf("VRMS RECOVERY SHEET\n"
+	       "Printed %s on %s with VRMS " PACKAGE_VERSION ".\n"
+	       "Keep it locked up, away from the site. Whoever has it can read the backups.\n\n",
+	       vrms_local_time(time(NULL)).text, vrms_printable(vrms_host_name()).text);
+	print_places(sheet);
+	print_vms(sheet);
+	int rc = print_steps(sheet, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	return fflush(stdout) != 0 || ferror(stdout)
+		   ? vrms_error_set(error, -EIO, "the sheet could not be written")
+		   : 0;
+}
+
+/* The sheet is good without the note, so a repository that is read-only or busy is no error. */
+static void note_sheet(const struct vrms_cli *cli)
+{
+	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
+	struct vrms_error why = {0};
+
+	if (vrms_open_repository(cli, VRMS_LOCK_WRITER, "sheet", &open, &why) < 0 ||
+	    vrms_status_note_sheet(open.repository, &why) < 0) {
+		vrms_error_wrap(&why, 0, "\"status\" will not know of this sheet");
+		vrms_cli_note(why.text);
+	}
+}
+
+static int note_place(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
+
+	if (cli->copy_at[0] == '\0' || !vrms_point_is_note(cli->copy_at)) {
+		return vrms_error_set(error, -EINVAL,
+				      "--copy-at: give one line of UTF-8, of %d bytes at most",
+				      VRMS_NOTE_BYTES_MAX);
+	}
+	int rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, "sheet", &open, error);
+
+	return rc < 0 ? rc : vrms_status_note_copy(open.repository, cli->copy_at, 0, error);
+}
+
+int vrms_command_sheet(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
+	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
+	struct vrms_point_list points VRMS_CLEANUP(vrms_point_list_done) = {0};
+	json_auto_t *record = NULL;
+	int rc = vrms_policy_world_read(cli, true, &world, error);
+
+	if (rc == 0 && cli->copy_at != NULL) {
+		rc = note_place(&world.cli, error);
+	}
+	if (rc == 0) {
+		rc = vrms_open_repository(&world.cli, VRMS_LOCK_READER, "sheet", &open, error);
+	}
+	if (rc == 0) {
+		rc = vrms_points_read(open.repository, NULL, &points, error);
+	}
+	if (rc == 0) {
+		rc = vrms_status_read(open.repository, &record, error);
+	}
+	if (rc == 0) {
+		rc = print_sheet(&(struct sheet){&world, open.repository, &points, record}, error);
+	}
+	if (rc == 0) {
+		note_sheet(&world.cli);
+	}
+	return rc;
+}
+
+static void warn(json_t *names, const char *name, const char *text)
+{
+	fflush(stdout);
+	fprintf(stderr, "vrms-backup: warning: %s\n", text);
+	json_array_append_new(names, json_string(name));
+}
+
+json_t *vrms_sheet_warn(const struct vrms_policy_world *world, struct vrms_repository *repository,
+			const json_t *record)
+{
+	json_t *names = json_array();
+
+	if (vrms_repository_config(repository)->is_encrypted && vrms_status_sheet_s(record) == 0) {
+		warn(names, "key-on-hosts-alone",
+		     "the key may lie on the hosts alone: print \"vrms-backup sheet\", and keep it "
+		     "at another place");
+	}
+	if (!has_copy(&(struct sheet){world, repository, .record = record})) {
+		warn(names, "only-copy",
+		     "no copy of the repository is known: make one with \"vrms-backup copy\", or "
+		     "name one with \"vrms-backup sheet --copy-at\"");
+	}
+	return names;
+}
+
+void vrms_sheet_note_copy(const struct vrms_cli *cli)
+{
+	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
+	struct vrms_cli at_once = *cli;
+	struct stat from, to;
+	char place[PATH_MAX];
+
+	at_once.lock_wait_ms = 0;
+	if (stat(cli->repository, &from) == 0 && stat(cli->to, &to) == 0 &&
+	    from.st_dev != to.st_dev && realpath(cli->to, place) != NULL &&
+	    vrms_open_repository(&at_once, VRMS_LOCK_WRITER, "a copy", &open, NULL) == 0) {
+		struct vrms_error why = {0};
+
+		if (vrms_status_note_copy(open.repository, place, time(NULL), &why) < 0) {
+			vrms_cli_note(why.text);
+		}
+	}
+}

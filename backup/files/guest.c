@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/files/guest.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/child.h"
+#include "common/columns.h"
+#include "common/printable.h"
+
+enum { ROWS_MAX = 256 };
+
+/* guestfish prints a hash table as lines of the form "KEY: VALUE". */
+struct table {
+	char *text;
+	struct row {
+		const char *key, *value;
+	} rows[ROWS_MAX];
+	size_t count;
+};
+
+static void table_done(struct table *table)
+{
+	free(table->text);
+}
+
+static int ask_table(struct vrms_guestfish *fish, const char *const *words, struct table *table,
+		     struct vrms_error *error)
+{
+	int rc = vrms_guestfish_ask(fish, words, &table->text, error);
+
+	for (char *rest = table->text, *line; rc == 0 && (line = strsep(&rest, "\n")) != NULL;) {
+		char *colon = strstr(line, ": ");
+
+		if (colon != NULL && table->count == ROWS_MAX) {
+			return vrms_error_set(error, -E2BIG,
+					      "the guest has more than %d file systems", ROWS_MAX);
+		}
+		if (colon != NULL) {
+			*colon = '\0';
+			table->rows[table->count++] = (struct row){line, colon + 2};
+		}
+	}
+	return rc;
+}
+
+int vrms_guest_add_disk(struct vrms_guestfish *fish, const char *name, struct vrms_error *error)
+{
+	char server[128];
+
+	snprintf(server, sizeof(server), "server:unix:%s", vrms_guestfish_socket(fish));
+	return vrms_guestfish_ask(fish,
+				  VRMS_ARGV("add", name, "readonly:true", "format:raw",
+					    "protocol:nbd", server),
+				  NULL, error);
+}
+
+int vrms_guest_launch(struct vrms_guestfish *fish, struct vrms_error *error)
+{
+	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("launch"), NULL, error);
+
+	return rc == -EIO ? vrms_error_wrap(error, rc,
+					    "libguestfs does not start (it needs a kernel in /boot "
+					    "that every user can read; try libguestfs-test-tool)")
+			  : rc;
+}
+
+/* A parent's path is shorter than those below it. */
+static int compare_lengths(const void *a, const void *b)
+{
+	return (int)strlen(((const struct row *)a)->key) -
+	       (int)strlen(((const struct row *)b)->key);
+}
+
+/* Fills the table with mount points and their devices, in the order of mounting.  It stays empty
+ * unless the disks have exactly one operating system. */
+static int inspect(struct vrms_guestfish *fish, struct table *mounts, struct vrms_error *error)
+{
+	char *roots VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("-inspect-os"), &roots, error);
+
+	if (rc < 0 || roots[0] == '\0' || strchr(roots, '\n') != NULL) {
+		return rc;
+	}
+	rc = ask_table(fish, VRMS_ARGV("inspect-get-mountpoints", roots), mounts, error);
+	qsort(mounts->rows, mounts->count, sizeof(mounts->rows[0]), compare_lengths);
+	return rc;
+}
+
+int vrms_guest_print_filesystems(struct vrms_guestfish *fish, FILE *out, struct vrms_error *error)
+{
+	struct table all VRMS_CLEANUP(table_done) = {0}, mounts VRMS_CLEANUP(table_done) = {0};
+	struct vrms_columns columns VRMS_CLEANUP(vrms_columns_done) = {0};
+	int rc = inspect(fish, &mounts, error);
+
+	if (rc == 0) {
+		rc = ask_table(fish, VRMS_ARGV("list-filesystems"), &all, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_columns_add(&columns, "file system", "type", "mounted at");
+	for (size_t i = 0; i < all.count; i++) {
+		const char *place = "-";
+
+		for (size_t k = mounts.count; k-- > 0;) {
+			if (strcmp(mounts.rows[k].value, all.rows[i].key) == 0) {
+				place = mounts.rows[k].key;
+			}
+		}
+		vrms_columns_add(&columns, all.rows[i].key, all.rows[i].value, place);
+	}
+	vrms_columns_print(&columns, out);
+	return 0;
+}
+
+static int mount_root(struct vrms_guestfish *fish, const char *device, struct vrms_error *error)
+{
+	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("mount-ro", device, "/"), NULL, error);
+
+	return rc < 0
+		   ? vrms_error_wrap(error, rc, "file system '%.100s'", vrms_printable(device).text)
+		   : 0;
+}
+
+static int mount_only_one(struct vrms_guestfish *fish, struct vrms_error *error)
+{
+	struct table all VRMS_CLEANUP(table_done) = {0};
+	const char *device = NULL;
+	size_t count = 0;
+	int rc = ask_table(fish, VRMS_ARGV("list-filesystems"), &all, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	for (size_t i = 0; i < all.count; i++) {
+		if (strcmp(all.rows[i].value, "swap") != 0 &&
+		    strcmp(all.rows[i].value, "unknown") != 0) {
+			device = all.rows[i].key;
+			count++;
+		}
+	}
+	if (count == 0) {
+		return vrms_error_set(error, -ENOENT,
+				      "libguestfs finds no file system on the disks");
+	}
+	return count == 1 ? mount_root(fish, device, error)
+			  : vrms_error_set(error, -EINVAL,
+					   "the disks have %zu file systems and not exactly one "
+					   "operating system: choose with --filesystem among those "
+					   "that \"files\" lists without a path",
+					   count);
+}
+
+int vrms_guest_mount(struct vrms_guestfish *fish, const char *device,
+		     void (*note)(const char *text), struct vrms_error *error)
+{
+	struct table mounts VRMS_CLEANUP(table_done) = {0};
+
+	if (device != NULL) {
+		return mount_root(fish, device, error);
+	}
+	int rc = inspect(fish, &mounts, error);
+
+	if (rc < 0 || mounts.count == 0) {
+		return rc < 0 ? rc : mount_only_one(fish, error);
+	}
+	rc = mount_root(fish, mounts.rows[0].value, error);
+	for (size_t i = 1; i < mounts.count && rc == 0; i++) {
+		const struct row *row = &mounts.rows[i];
+		struct vrms_error why = {0};
+
+		rc = vrms_guestfish_ask(fish, VRMS_ARGV("-mount-ro", row->value, row->key), NULL,
+					error);
+		if (rc == 0 && vrms_guestfish_check(fish, &why) < 0) {
+			vrms_error_wrap(&why, 0, "the guest's '%.100s' is left out",
+					vrms_printable(row->key).text);
+			note(why.text);
+		}
+	}
+	return rc;
+}
+
+int vrms_guest_print_path(struct vrms_guestfish *fish, const char *path, FILE *out,
+			  struct vrms_error *error)
+{
+	static const char appliance_root[] = " /sysroot/";
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("ll", path), &text, error);
+
+	for (char *rest = text, *line; rc == 0 && (line = strsep(&rest, "\n")) != NULL;) {
+		char *root = strstr(line, appliance_root); /* in the line of a single file */
+
+		if (root != NULL) {
+			const char *name = root + strlen(appliance_root) - 1;
+
+			memmove(root + 1, name, strlen(name) + 1);
+		}
+		if (line[0] != '\0') {
+			fprintf(out, "%s\n", vrms_printable(line).text);
+		}
+	}
+	return rc;
+}
+
+static long long number_of(const struct table *table, const char *key)
+{
+	for (size_t i = 0; i < table->count; i++) {
+		if (strcmp(table->rows[i].key, key) == 0) {
+			return strtoll(table->rows[i].value, NULL, 10);
+		}
+	}
+	return 0;
+}
+
+static int read_status(struct vrms_guestfish *fish, const char *path, struct stat *ret_status,
+		       struct vrms_error *error)
+{
+	struct table table VRMS_CLEANUP(table_done) = {0};
+	int rc = ask_table(fish, VRMS_ARGV("statns", path), &table, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_status = (struct stat){
+	    .st_mode = (mode_t)number_of(&table, "st_mode"),
+	    .st_uid = (uid_t)number_of(&table, "st_uid"),
+	    .st_gid = (gid_t)number_of(&table, "st_gid"),
+	    .st_size = number_of(&table, "st_size"),
+	    .st_mtime = number_of(&table, "st_mtime_sec"),
+	};
+	return S_ISREG(ret_status->st_mode) || S_ISDIR(ret_status->st_mode)
+		   ? 0
+		   : vrms_error_set(error, -EINVAL, "'%.200s' is neither a file nor a directory",
+				    vrms_printable(path).text);
+}
+
+int vrms_guest_check_path(struct vrms_guestfish *fish, const char *path, struct vrms_error *error)
+{
+	struct stat status;
+
+	return read_status(fish, path, &status, error);
+}
+
+static ssize_t read_answer(void *fish, const void **ret_data, struct vrms_error *error)
+{
+	return vrms_guestfish_read(fish, ret_data, error);
+}
+
+int vrms_guest_copy(struct vrms_guestfish *fish, const char *path, struct vrms_unpack *unpack,
+		    struct vrms_error *error)
+{
+	const struct vrms_unpack_source source = {read_answer, fish};
+	char *real VRMS_CLEANUP(vrms_freep) = NULL;
+	struct stat status;
+	int rc = read_status(fish, path, &status, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (S_ISREG(status.st_mode)) {
+		rc = vrms_guestfish_send(fish, VRMS_ARGV("download", path, "-"), error);
+		return rc < 0 ? rc : vrms_unpack_add_file(unpack, path, &status, &source, error);
+	}
+	/* tar runs outside the guest's root, where an absolute link would lead into the appliance.
+	 */
+	rc = vrms_guestfish_ask(fish, VRMS_ARGV("realpath", path), &real, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_guestfish_send(fish, VRMS_ARGV("tar-out", real, "-", "numericowner:true"), error);
+	return rc < 0 ? rc : vrms_unpack_add_archive(unpack, path, &source, error);
+}

@@ -1,0 +1,360 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/files/unpack.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <jansson.h>
+
+#include "common/file.h"
+#include "common/printable.h"
+#include "common/progress.h"
+
+struct vrms_unpack {
+	struct archive *writer;
+	DIR *folder;            /* NULL for a tar file */
+	int tar_fd;             /* -1 for a directory and for standard output */
+	const char *unfinished; /* the tar file, until it is complete */
+	json_t *links;          /* has the name of each symbolic link as a key */
+	struct vrms_unpack_totals totals;
+};
+
+VRMS_DEFINE_CLEANUP(struct archive *, archive_read_free);
+VRMS_DEFINE_CLEANUP(struct archive_entry *, archive_entry_free);
+
+void vrms_unpack_free(struct vrms_unpack *unpack)
+{
+	if (unpack == NULL) {
+		return;
+	}
+	if (unpack->writer != NULL && unpack->folder == NULL) {
+		archive_write_fail(unpack->writer); /* An unfinished archive gets no end mark. */
+	}
+	archive_write_free(unpack->writer);
+	if (unpack->folder != NULL) {
+		closedir(unpack->folder);
+	}
+	if (unpack->unfinished != NULL) {
+		unlink(unpack->unfinished);
+	}
+	vrms_closep(&unpack->tar_fd);
+	json_decref(unpack->links);
+	free(unpack);
+}
+
+static struct vrms_unpack *unpack_new(struct archive *writer)
+{
+	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) = calloc(1, sizeof(*unpack));
+
+	if (unpack == NULL) {
+		archive_write_free(writer);
+		return NULL;
+	}
+	*unpack = (struct vrms_unpack){.writer = writer, .tar_fd = -1, .links = json_object()};
+	return writer != NULL && unpack->links != NULL ? VRMS_TAKE(unpack) : NULL;
+}
+
+/* libarchive's texts may quote the guest's names. */
+static int fail(struct archive *archive, struct vrms_error *error)
+{
+	struct vrms_printable text = vrms_printable(archive_error_string(archive) ?: "failed");
+	int number = archive_errno(archive);
+
+	return number > 0 && number != EILSEQ ? vrms_error_errno(error, -number, "%s", text.text)
+					      : vrms_error_set(error, -EIO, "%s", text.text);
+}
+
+static int claim_folder(DIR *folder, const char *path, struct vrms_error *error)
+{
+	struct stat status;
+
+	if (fstat(dirfd(folder), &status) < 0 || status.st_uid != geteuid()) {
+		return vrms_error_set(error, -EPERM, "the directory '%s' belongs to another user",
+				      path);
+	}
+	for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
+			return vrms_error_set(error, -ENOTEMPTY,
+					      "the directory '%s' is not empty: name a new one",
+					      path);
+		}
+	}
+	return fchmod(dirfd(folder), 0700) < 0 ? vrms_error_errno(error, -errno, "'%s'", path) : 0;
+}
+
+int vrms_unpack_to_folder(const char *path, struct vrms_unpack **ret_unpack,
+			  struct vrms_error *error)
+{
+	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) =
+	    unpack_new(archive_write_disk_new());
+	int rc = unpack != NULL ? vrms_file_mkdir_all(path, 0700, error)
+				: vrms_error_set(error, -ENOMEM, "out of memory");
+
+	if (rc < 0) {
+		return rc;
+	}
+	unpack->folder = opendir(path);
+	if (unpack->folder == NULL) {
+		return vrms_error_errno(error, -errno, "'%s'", path);
+	}
+	rc = claim_folder(unpack->folder, path, error);
+	if (rc < 0) {
+		return rc;
+	}
+	archive_write_disk_set_options(unpack->writer,
+				       ARCHIVE_EXTRACT_SECURE_SYMLINKS |
+					   ARCHIVE_EXTRACT_SECURE_NODOTDOT |
+					   ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS |
+					   ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
+					   ARCHIVE_EXTRACT_SPARSE |
+					   (geteuid() == 0 ? ARCHIVE_EXTRACT_OWNER : 0));
+	*ret_unpack = VRMS_TAKE(unpack);
+	return 0;
+}
+
+int vrms_unpack_to_tar(const char *path, struct vrms_unpack **ret_unpack, struct vrms_error *error)
+{
+	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) =
+	    unpack_new(archive_write_new());
+	bool is_file = strcmp(path, "-") != 0;
+
+	if (unpack == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	if (!is_file && isatty(STDOUT_FILENO)) {
+		return vrms_error_set(error, -EINVAL, "a tar file is not written to a terminal");
+	}
+	if (is_file) {
+		unpack->tar_fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		if (unpack->tar_fd < 0) {
+			return vrms_error_errno(error, -errno, "'%s'", path);
+		}
+		unpack->unfinished = path;
+	}
+	/* GNU's format keeps names as bytes, whatever their encoding. */
+	if (archive_write_set_format_gnutar(unpack->writer) != ARCHIVE_OK ||
+	    archive_write_open_fd(unpack->writer, is_file ? unpack->tar_fd : STDOUT_FILENO) !=
+		ARCHIVE_OK) {
+		return fail(unpack->writer, error);
+	}
+	*ret_unpack = VRMS_TAKE(unpack);
+	return 0;
+}
+
+/* Joins the two into a relative name without "." and empty components.  ret_name has PATH_MAX
+ * bytes. */
+static int make_name(const struct vrms_unpack *unpack, const char *path, const char *below,
+		     char *ret_name, struct vrms_error *error)
+{
+	char joined[PATH_MAX], *rest = joined, *end = ret_name;
+
+	if (snprintf(joined, sizeof(joined), "%s/%s", path, below) >= PATH_MAX) {
+		return vrms_error_set(error, -ENAMETOOLONG, "the name is too long");
+	}
+	*end = '\0';
+	for (const char *component; (component = strsep(&rest, "/")) != NULL;) {
+		if (component[0] == '\0' || strcmp(component, ".") == 0) {
+			continue;
+		}
+		if (strcmp(component, "..") == 0) {
+			return vrms_error_set(error, -EPERM, "a name with '..' is refused");
+		}
+		if (json_object_get(unpack->links, ret_name) != NULL) {
+			return vrms_error_set(error, -EPERM,
+					      "it lies behind the symbolic link '/%s'",
+					      vrms_printable(ret_name).text);
+		}
+		end = stpcpy(stpcpy(end, end > ret_name ? "/" : ""), component);
+	}
+	return 0;
+}
+
+/* Gives the entry its place below `path`, and takes from it what could give rights on the host.
+ * Returns 1 if it is to be written, and 0 if not. */
+static int make_safe(struct vrms_unpack *unpack, const char *path, struct archive_entry *entry,
+		     struct vrms_error *error)
+{
+	const char *hard_link = archive_entry_hardlink(entry);
+	mode_t type = archive_entry_filetype(entry);
+	char name[PATH_MAX], target[PATH_MAX] = "";
+	int rc = make_name(unpack, path, archive_entry_pathname(entry) ?: "", name, error);
+
+	if (rc == 0 && hard_link != NULL) {
+		rc = make_name(unpack, path, hard_link, target, error);
+	}
+	if (rc < 0 || name[0] == '\0') { /* The output directory keeps its owner and mode. */
+		return rc;
+	}
+	bool is_link = type == AE_IFLNK || json_object_get(unpack->links, target) != NULL;
+
+	if (!is_link && json_object_get(unpack->links, name) != NULL) {
+		return vrms_error_set(error, -EPERM, "it is a symbolic link in the output already");
+	}
+	if (hard_link == NULL && type != AE_IFREG && type != AE_IFDIR && type != AE_IFLNK) {
+		unpack->totals.left_out++;
+		return 0;
+	}
+	if (is_link && json_object_set_new_nocheck(unpack->links, name, json_true()) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	archive_entry_copy_pathname(entry, name);
+	if (hard_link != NULL) {
+		archive_entry_copy_hardlink(entry, target);
+	}
+	if (hard_link != NULL || type != AE_IFREG) {
+		archive_entry_set_size(entry, 0);
+	}
+	if (type != AE_IFDIR) {
+		archive_entry_set_perm(entry, archive_entry_perm(entry) & ACCESSPERMS);
+	}
+	return 1;
+}
+
+static int copy_data(struct vrms_unpack *unpack, int64_t bytes,
+		     const struct vrms_unpack_source *source, struct vrms_error *error)
+{
+	const void *data;
+	ssize_t size;
+
+	while ((size = source->read(source->context, &data, error)) > 0 && size <= bytes) {
+		if (archive_write_data(unpack->writer, data, (size_t)size) != size) {
+			return fail(unpack->writer, error);
+		}
+		bytes -= size;
+		unpack->totals.bytes += (uint64_t)size;
+		vrms_progress_add((uint64_t)size);
+	}
+	if (size < 0) {
+		return (int)size;
+	}
+	return size > 0 || bytes > 0
+		   ? vrms_error_set(error, -EIO, "the content does not have the file's size")
+		   : 0;
+}
+
+static int add_entry(struct vrms_unpack *unpack, const char *path, struct archive_entry *entry,
+		     const struct vrms_unpack_source *source, struct vrms_error *error)
+{
+	int rc = make_safe(unpack, path, entry, error);
+
+	if (rc <= 0) {
+		return rc;
+	}
+	/* libarchive writes below the working directory. */
+	if (unpack->folder != NULL && fchdir(dirfd(unpack->folder)) < 0) {
+		return vrms_error_errno(error, -errno, "the output directory");
+	}
+	if (archive_write_header(unpack->writer, entry) != ARCHIVE_OK) {
+		return fail(unpack->writer, error);
+	}
+	rc = copy_data(unpack, archive_entry_size(entry), source, error);
+	if (rc < 0) {
+		return rc;
+	}
+	unpack->totals.files += archive_entry_filetype(entry) != AE_IFDIR;
+	return archive_write_finish_entry(unpack->writer) != ARCHIVE_OK
+		   ? fail(unpack->writer, error)
+		   : 0;
+}
+
+int vrms_unpack_add_file(struct vrms_unpack *unpack, const char *path, const struct stat *status,
+			 const struct vrms_unpack_source *source, struct vrms_error *error)
+{
+	struct archive_entry *entry VRMS_CLEANUP(archive_entry_freep) = archive_entry_new();
+
+	if (entry == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	archive_entry_set_mode(entry, status->st_mode);
+	archive_entry_set_uid(entry, status->st_uid);
+	archive_entry_set_gid(entry, status->st_gid);
+	archive_entry_set_size(entry, status->st_size);
+	archive_entry_set_mtime(entry, status->st_mtime, 0);
+	return add_entry(unpack, path, entry, source, error);
+}
+
+/* An archive that is being read.  The source's own error says more than libarchive's. */
+struct input {
+	const struct vrms_unpack_source *source;
+	struct archive *reader;
+	int rc;
+	struct vrms_error error;
+	char data[1 << 16];
+};
+
+static la_ssize_t read_source(struct archive *reader, void *context, const void **ret_data)
+{
+	struct input *input = context;
+	ssize_t size = input->source->read(input->source->context, ret_data, &input->error);
+
+	(void)reader;
+	input->rc = size < 0 ? (int)size : input->rc;
+	return size < 0 ? ARCHIVE_FATAL : size;
+}
+
+static int fail_input(const struct input *input, struct vrms_error *error)
+{
+	return input->rc < 0 ? vrms_error_set(error, input->rc, "%s", input->error.text)
+			     : fail(input->reader, error);
+}
+
+static ssize_t read_content(void *context, const void **ret_data, struct vrms_error *error)
+{
+	struct input *input = context;
+	ssize_t size = archive_read_data(input->reader, input->data, sizeof(input->data));
+
+	*ret_data = input->data;
+	return size < 0 ? fail_input(input, error) : size;
+}
+
+int vrms_unpack_add_archive(struct vrms_unpack *unpack, const char *path,
+			    const struct vrms_unpack_source *source, struct vrms_error *error)
+{
+	struct archive *reader VRMS_CLEANUP(archive_read_freep) = archive_read_new();
+	struct input input = {.source = source, .reader = reader};
+	struct archive_entry *entry;
+
+	if (reader == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	archive_read_support_format_tar(reader);
+	int state = archive_read_open(reader, &input, NULL, read_source, NULL);
+
+	while (state == ARCHIVE_OK &&
+	       (state = archive_read_next_header(reader, &entry)) == ARCHIVE_OK) {
+		struct vrms_printable name = vrms_printable(archive_entry_pathname(entry) ?: "");
+		int rc = add_entry(unpack, path, entry,
+				   &(struct vrms_unpack_source){read_content, &input}, error);
+
+		if (rc < 0) {
+			return vrms_error_wrap(error, rc, "'%.200s'", name.text);
+		}
+	}
+	/* tar ends its archive properly even if it could not read a file; only the source knows. */
+	for (const void *rest; state == ARCHIVE_EOF && read_source(reader, &input, &rest) > 0;) {
+	}
+	return state == ARCHIVE_EOF && input.rc == 0 ? 0 : fail_input(&input, error);
+}
+
+int vrms_unpack_finish(struct vrms_unpack *unpack, struct vrms_unpack_totals *ret_totals,
+		       struct vrms_error *error)
+{
+	if (archive_write_close(unpack->writer) != ARCHIVE_OK) {
+		return fail(unpack->writer, error);
+	}
+	if (unpack->tar_fd >= 0 && fsync(unpack->tar_fd) < 0) {
+		return vrms_error_errno(error, -errno, "'%s'", unpack->unfinished);
+	}
+	unpack->unfinished = NULL;
+	*ret_totals = unpack->totals;
+	return 0;
+}

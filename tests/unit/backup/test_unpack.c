@@ -1,0 +1,194 @@
+/* A guest's archive cannot write outside the output directory, nor gain rights on the host.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <archive.h>
+#include <archive_entry.h>
+
+#include "backup/files/unpack.h"
+#include "common/child.h"
+#include "common/file.h"
+#include "tests/unit/unit.h"
+
+struct member {
+	const char *name;
+	mode_t mode;        /* 0: a hard link */
+	const char *target; /* of a link */
+};
+
+/* The guest's archive, and what reading returns after it. */
+struct input {
+	char data[1 << 16];
+	size_t size;
+	ssize_t end;
+};
+
+static char work[64];
+static struct vrms_error error;
+static struct vrms_unpack_totals totals;
+
+static void enter(void)
+{
+	strcpy(work, "/tmp/test-unpack.XXXXXX");
+	ck_assert(mkdtemp(work) != NULL && chdir(work) == 0 && mkdir("outside", 0755) == 0);
+	ck_assert_int_eq(vrms_file_write("outside/file", "host", 4, 0600, NULL), 0);
+}
+
+/* Runs a shell command in the test's directory, and compares its output. */
+static void check_prints(const char *command, const char *expected)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("sh", "-c", command),
+					     .timeout_ms = 60000};
+
+	ck_assert_int_eq(chdir(work), 0);
+	ck_assert_int_eq(vrms_child_run(&spec, &result, NULL), 0);
+	ck_assert_str_eq(result.output, expected);
+}
+
+static void leave(void)
+{
+	check_prints("stat -c '%n %a %h' outside outside/*; cat outside/file; rm -r \"$PWD\"",
+		     "outside 755 2\noutside/file 600 1\nhost");
+}
+
+static void pack(const struct member *members, struct input *input)
+{
+	struct archive *writer = archive_write_new();
+
+	archive_write_set_format_gnutar(writer);
+	archive_write_open_memory(writer, input->data, sizeof(input->data), &input->size);
+	for (const struct member *member = members; member->name != NULL; member++) {
+		struct archive_entry *entry = archive_entry_new();
+
+		archive_entry_set_pathname(entry, member->name);
+		archive_entry_set_mode(entry, member->mode);
+		archive_entry_set_size(entry, S_ISREG(member->mode) ? 5 : 0);
+		if (member->mode == 0) {
+			archive_entry_set_hardlink(entry, member->target);
+		} else if (S_ISLNK(member->mode)) {
+			archive_entry_set_symlink(entry, member->target);
+		}
+		ck_assert_int_eq(archive_write_header(writer, entry), ARCHIVE_OK);
+		archive_write_data(writer, "guest", 5);
+		archive_entry_free(entry);
+	}
+	archive_write_free(writer);
+}
+
+static ssize_t read_input(void *context, const void **ret_data, struct vrms_error *why)
+{
+	struct input *input = context;
+	ssize_t size = (ssize_t)input->size;
+
+	*ret_data = input->data;
+	input->size = 0;
+	if (size == 0 && input->end < 0) {
+		return vrms_error_set(why, (int)input->end, "the disk is damaged");
+	}
+	return size;
+}
+
+/* Unpacks the members as the guest's directory `path`, into "got" or "got.tar". */
+static int unpack_all(bool is_tar, const char *path, const struct member *members, ssize_t end)
+{
+	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) = NULL;
+	struct input input = {.end = end};
+
+	pack(members, &input);
+	ck_assert_int_eq(is_tar ? vrms_unpack_to_tar("got.tar", &unpack, &error)
+				: vrms_unpack_to_folder("got", &unpack, &error),
+			 0);
+	int rc = vrms_unpack_add_archive(unpack, path,
+					 &(struct vrms_unpack_source){read_input, &input}, &error);
+
+	return rc < 0 ? rc : vrms_unpack_finish(unpack, &totals, &error);
+}
+
+START_TEST(files_come_out_without_devices_and_set_id_bits)
+{
+	for (int i = 0; i < 2; i++) {
+		static const struct member members[] = {
+		    {"./", S_IFDIR | 0777},
+		    {"./d/", S_IFDIR | 0750},
+		    {"./d/\xe4", S_IFREG | 06755},
+		    {"/absolute", S_IFREG | 0640},
+		    {"./second", 0, "./absolute"},
+		    {"./link", S_IFLNK | 0777, "../outside"},
+		    {"./disk", S_IFBLK | 0666},
+		    {"./pipe", S_IFIFO | 0666},
+		    {NULL},
+		};
+
+		enter();
+		ck_assert_msg(unpack_all(i, "/", members, 0) == 0, "%s", error.text);
+		ck_assert(totals.files == 4 && totals.bytes == 10 && totals.left_out == 2);
+		check_prints(
+		    "[ -d got ] || { mkdir -m 700 got; tar -xpf got.tar -C got; }; cd got;"
+		    "find . -printf '%p %m %l\\n' | LC_ALL=C sort; cat second d/*",
+		    ". 700 \n./absolute 640 \n./d 750 \n./d/\xe4 755 \n./link 777 ../outside\n"
+		    "./second 640 \nguestguest");
+		leave();
+	}
+}
+END_TEST
+
+static const struct member escapes[][4] = {
+    {{"../../outside/file", S_IFREG | 0644}},
+    {{"a/../../../outside/new", S_IFDIR | 0755}},
+    {{"hard", 0, "../../outside/file"}},
+    {{"link", S_IFLNK | 0777, "../../outside"}, {"link/file", S_IFREG | 0644}},
+    {{"link", S_IFLNK | 0777, "../../outside"}, {".//link/", S_IFDIR | 0777}},
+    {{"link", S_IFLNK | 0777, "../../outside/file"}, {"link", S_IFREG | 0644}},
+    {{"link", S_IFLNK | 0777, "../../outside"}, {"hard", 0, "link/file"}},
+    {{"link", S_IFLNK | 0777, "../../outside"}, {"hard", 0, "link"}, {"hard/new", S_IFREG | 0644}},
+};
+
+START_TEST(every_way_out_is_refused_and_leaves_no_tar_file)
+{
+	for (size_t i = 0; i < 2 * VRMS_COUNT_OF(escapes); i++) {
+		enter();
+		ck_assert_int_eq(unpack_all(i % 2, "/etc", escapes[i / 2], 0), -EPERM);
+		check_prints("ls -d got*", i % 2 ? "" : "got\n");
+		leave();
+	}
+}
+END_TEST
+
+START_TEST(an_error_after_a_complete_archive_is_reported)
+{
+	enter();
+	ck_assert_int_eq(unpack_all(true, "/etc", (struct member[]){{"a", S_IFREG | 0644}, {NULL}},
+				    -EIO),
+			 -EIO);
+	ck_assert_str_eq(error.text, "the disk is damaged");
+	leave();
+}
+END_TEST
+
+START_TEST(a_file_has_exactly_its_size)
+{
+	for (int i = 4; i <= 6; i++) {
+		struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) = NULL;
+		struct input input = {.data = "guest", .size = 5};
+		const struct stat status = {.st_mode = S_IFREG | 0644, .st_size = i};
+
+		enter();
+		ck_assert_int_eq(vrms_unpack_to_folder("got", &unpack, &error), 0);
+		ck_assert_int_eq(
+		    vrms_unpack_add_file(unpack, "/etc/a", &status,
+					 &(struct vrms_unpack_source){read_input, &input}, &error),
+		    i == 5 ? 0 : -EIO);
+		leave();
+	}
+}
+END_TEST
+
+UNIT_MAIN("backup_unpack", files_come_out_without_devices_and_set_id_bits,
+	  every_way_out_is_refused_and_leaves_no_tar_file,
+	  an_error_after_a_complete_archive_is_reported, a_file_has_exactly_its_size)
