@@ -86,8 +86,10 @@ grep -q 'name="is-managed" value="true"' "$CIB_file" || fail "somebody's is-mana
 # It breaks off half way: nobody may start it.
 resources 64
 cp "$work/vda.raw" "$work/before.raw"
-refused "stays unmanaged" sh -c 'trap "" XFSZ; ulimit -f 2000; exec "$@"' sh \
+echo changed | dd of="$work/vda.raw" bs=64k seek=31 conv=notrunc status=none # data beyond the limit below
+refused "stays unmanaged" sh -c 'trap "" XFSZ; ulimit -f 1000; exec "$@"' sh \
 	"$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite --cluster-config
+grep -q "only partly restored" "$work/out" || fail "the state of the disk is not told"
 grep -q 'name="is-managed" value="false"' "$CIB_file" || fail "Pacemaker may start what is half restored"
 
 # It runs: refused, nothing is changed.
