@@ -405,23 +405,6 @@ static int forget_memory(struct request *request, struct vrms_error *error)
 	return rc;
 }
 
-/* The files that are updated in place must not fill their file systems half way. */
-static int check_growth(const struct request *request, struct vrms_error *error)
-{
-	struct vrms_space_want wants[VRMS_SPACE_WANTS_MAX];
-	size_t count = 0;
-
-	for (size_t i = 0; i < request->place_count && count < VRMS_SPACE_WANTS_MAX; i++) {
-		const struct vrms_restore_place *place = &request->places[i];
-
-		if (is_updated(place) && !place->is_direct) {
-			wants[count++] = (struct vrms_space_want){place->file, place->part,
-								  &place->growth_bytes};
-		}
-	}
-	return request->cli->force ? 0 : vrms_space_check(request->repository, wants, count, error);
-}
-
 static int stage_all(struct request *request, struct vrms_error *error)
 {
 	int rc = 0;
@@ -436,7 +419,8 @@ static int stage_all(struct request *request, struct vrms_error *error)
 			 : 0;
 	}
 	if (rc == 0) {
-		rc = check_growth(request, error);
+		rc = vrms_restore_check_growth(&request->target, request->places,
+					       request->place_count, error);
 	}
 	return rc == 0 && request->cli->define ? define(request, error) : rc;
 }

@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "backup/remote/record.h"
+#include "backup/remote/s3_sign.h"
 #include "backup/repository/recovery_key.h"
 #include "backup/repository/status_record.h"
 #include "common/host.h"
@@ -21,7 +23,8 @@
 
 enum { COLUMNS = 80, LIST_LINES_MAX = 4, MORE_COLUMNS = 16 };
 
-#define KEY_FILE "/etc/vrms/backup.key"
+#define KEY_FILE         VRMS_CONFDIR "/backup.key"
+#define CREDENTIALS_FILE VRMS_CONFDIR "/%s.s3"
 
 struct sheet {
 	const struct vrms_policy_world *world;
@@ -81,9 +84,38 @@ static void print_indented(const char *text)
 	}
 }
 
+/* Returns the time of the last complete copy to the remote, or 0. */
+static int64_t copied_s(const struct sheet *sheet, const struct vrms_policy_remote *remote)
+{
+	struct vrms_remote_record record;
+
+	return vrms_remote_record_read(sheet->repository, remote, &record, NULL) < 0
+		   ? 0
+		   : record.copied_s;
+}
+
+/* Returns the remote with the newest copy, or NULL if none has one. */
+static const struct vrms_policy_remote *best_remote(const struct sheet *sheet)
+{
+	const struct vrms_policies *policies = sheet->world->policies;
+	const struct vrms_policy_remote *best = NULL;
+	int64_t best_s = 0;
+
+	for (size_t i = 0; i < policies->remote_count; i++) {
+		int64_t time_s = copied_s(sheet, &policies->remotes[i]);
+
+		if (time_s > best_s) {
+			best = &policies->remotes[i];
+			best_s = time_s;
+		}
+	}
+	return best;
+}
+
 static bool has_copy(const struct sheet *sheet)
 {
-	return json_object_size(vrms_status_copies(sheet->record)) > 0;
+	return json_object_size(vrms_status_copies(sheet->record)) > 0 ||
+	       best_remote(sheet) != NULL;
 }
 
 static void print_places(const struct sheet *sheet)
@@ -94,11 +126,18 @@ static void print_places(const struct sheet *sheet)
 
 	vrms_id_print(&vrms_repository_config(sheet->repository)->id, id);
 	printf("Repository: %s, id %s\n", vrms_printable(sheet->world->cli.repository).text, id);
+	for (size_t i = 0; i < sheet->world->policies->remote_count; i++) {
+		const struct vrms_policy_remote *remote = &sheet->world->policies->remotes[i];
+		int64_t made_s = copied_s(sheet, remote);
+
+		printf("Copy: remote %s, made %s\n", remote->name,
+		       made_s > 0 ? vrms_local_time(made_s).text : "NEVER");
+	}
 	json_object_foreach(vrms_status_copies(sheet->record), place, time_s)
 	{
 		printf("Copy: %s", vrms_printable(place).text);
 		if (json_integer_value(time_s) > 0) {
-			printf(", made %s, with a key of its own if it is encrypted",
+			printf(", made %s (needs its own sheet if encrypted)",
 			       vrms_local_time(json_integer_value(time_s)).text);
 		}
 		putchar('\n');
@@ -121,30 +160,102 @@ static void print_vms(const struct sheet *sheet)
 	list_end(&missing);
 }
 
-static int print_steps(const struct sheet *sheet, struct vrms_error *error)
+static int print_key(const struct sheet *sheet, struct vrms_error *error)
 {
 	const struct vrms_key *master = vrms_repository_master(sheet->repository);
 	char key[VRMS_RECOVERY_KEY_TEXT_BYTES];
 
-	printf("\n1. Build a cluster with VRMS " PACKAGE_VERSION
-	       " or later, and run \"vrms setup\".\n"
-	       "\n2. On each host, run \"umask 077\", and make the files that follow.\n");
-	if (master != NULL) {
-		int rc =
-		    vrms_recovery_key_print(master, &vrms_repository_config(sheet->repository)->id,
-					    key, error);
+	if (master == NULL) {
+		return 0;
+	}
+	int rc = vrms_recovery_key_print(master, &vrms_repository_config(sheet->repository)->id,
+					 key, error);
 
-		if (rc < 0) {
-			return rc;
-		}
+	if (rc == 0) {
 		printf("Type the recovery key, whose lines have check digits, into " KEY_FILE
 		       ":\n");
 		print_indented(key);
-		printf("Type this into " VRMS_POLICY_CONFIG ":\n    key_file = " KEY_FILE "\n");
 	}
-	printf("\n3. Mount the repository or a copy, and put its directory in the place of DIR.\n"
-	       "    vrms-backup list --repository DIR\n");
-	return 0;
+	return rc;
+}
+
+/* A server does not say which character of a secret is wrong, or even that the secret is. */
+static int print_credentials(const struct vrms_policy_remote *remote, struct vrms_error *error)
+{
+	struct vrms_s3_credentials credentials;
+	char text[sizeof(credentials) + 64];
+	uint8_t digest[VRMS_DIGEST_BYTES];
+	int rc = vrms_s3_credentials_read(remote->credentials_file, &credentials, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	snprintf(text, sizeof(text), "aws_access_key_id = %s\naws_secret_access_key = %s\n",
+		 credentials.key_id, credentials.secret);
+	rc = vrms_digest(text, strlen(text), digest, error);
+	if (rc == 0) {
+		printf("Type the credentials into " CREDENTIALS_FILE ":\n", remote->name);
+		print_indented(text);
+		printf("If they are typed right, the file's sha256sum begins with %02x%02x%02x.\n",
+		       digest[0], digest[1], digest[2]);
+	}
+	return rc;
+}
+
+/* The sections lack their times, so that the new site does not copy into the old site's bucket. */
+static void print_settings(const struct sheet *sheet)
+{
+	const struct vrms_policies *policies = sheet->world->policies;
+	bool is_encrypted = vrms_repository_config(sheet->repository)->is_encrypted;
+
+	if (is_encrypted || policies->remote_count > 0) {
+		printf("Type the settings into " VRMS_POLICY_CONFIG ":\n%s",
+		       is_encrypted ? "    key_file = " KEY_FILE "\n" : "");
+	}
+	for (size_t i = 0; i < policies->remote_count; i++) {
+		const struct vrms_policy_remote *remote = &policies->remotes[i];
+
+		printf("    [remote %s]\n    url = %s\n    region = %s\n    credentials_file "
+		       "= " CREDENTIALS_FILE "\n",
+		       remote->name, remote->url, remote->region, remote->name);
+		if (remote->ca_file[0] != '\0') {
+			printf("    ca_file = %s\n", remote->ca_file);
+		}
+	}
+}
+
+static void print_commands(const struct sheet *sheet)
+{
+	const struct vrms_policy_remote *remote = best_remote(sheet);
+	const char *from = remote != NULL ? remote->name : "DIR";
+
+	printf("\n3. On one host, list the restore points, write a plan, edit it, and run it.\n%s",
+	       remote != NULL
+		   ? "After an intrusion, add --as-of with a date before it to each command.\n"
+		   : "DIR is the directory at which you have mounted the repository or a copy.\n");
+	printf("    vrms-backup list --repository %s\n"
+	       "    vrms-backup recover --repository %s --plan /root/plan\n"
+	       "    vrms-backup recover --repository %s /root/plan\n",
+	       from, from, from);
+}
+
+static int print_steps(const struct sheet *sheet, struct vrms_error *error)
+{
+	const struct vrms_policies *policies = sheet->world->policies;
+
+	printf("\n1. Build a cluster with VRMS " PACKAGE_VERSION
+	       " or later, and run \"vrms setup\".\n"
+	       "\n2. On each host, run \"umask 077\", and make the files that follow, if any.\n");
+	int rc = print_key(sheet, error);
+
+	for (size_t i = 0; i < policies->remote_count && rc == 0; i++) {
+		rc = print_credentials(&policies->remotes[i], error);
+	}
+	if (rc == 0) {
+		print_settings(sheet);
+		print_commands(sheet);
+	}
+	return rc;
 }
 
 static int print_sheet(const struct sheet *sheet, struct vrms_error *error)
@@ -200,6 +311,9 @@ int vrms_command_sheet(const struct vrms_cli *cli, struct vrms_error *error)
 	json_auto_t *record = NULL;
 	int rc = vrms_policy_world_read(cli, true, &world, error);
 
+	if (rc == 0) {
+		rc = vrms_cli_refuse_remote(&world.cli, error);
+	}
 	if (rc == 0 && cli->copy_at != NULL) {
 		rc = note_place(&world.cli, error);
 	}
@@ -229,16 +343,23 @@ static void warn(json_t *names, const char *name, const char *text)
 }
 
 json_t *vrms_sheet_warn(const struct vrms_policy_world *world, struct vrms_repository *repository,
-			const json_t *record)
+			const struct vrms_point_list *points, const json_t *record)
 {
 	json_t *names = json_array();
+	bool has_originals = false;
 
+	if (vrms_repository_store(repository)->is_distant) {
+		return names;
+	}
+	for (size_t i = 0; i < points->count; i++) {
+		has_originals = has_originals || points->points[i].fetched_s == 0;
+	}
 	if (vrms_repository_config(repository)->is_encrypted && vrms_status_sheet_s(record) == 0) {
 		warn(names, "key-on-hosts-alone",
 		     "the key may lie on the hosts alone: print \"vrms-backup sheet\", and keep it "
 		     "at another place");
 	}
-	if (!has_copy(&(struct sheet){world, repository, .record = record})) {
+	if (has_originals && !has_copy(&(struct sheet){world, repository, points, record})) {
 		warn(names, "only-copy",
 		     "no copy of the repository is known: make one with \"vrms-backup copy\", or "
 		     "name one with \"vrms-backup sheet --copy-at\"");

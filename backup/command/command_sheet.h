@@ -11,7 +11,7 @@
  * warnings' names as an array, which the caller owns.
  * record: the repository's status record. */
 json_t *vrms_sheet_warn(const struct vrms_policy_world *world, struct vrms_repository *repository,
-			const json_t *record);
+			const struct vrms_point_list *points, const json_t *record);
 
 /* Notes in the repository that cli->to has a complete copy of it.  Nothing is noted for a copy on
  * the same file system, or if the repository is read-only or busy. */

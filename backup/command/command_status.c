@@ -358,7 +358,8 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc == 0 && cli->nagios) {
 		return print_worst(&report);
 	}
-	json_auto_t *warnings = rc == 0 ? vrms_sheet_warn(&world, open.repository, record) : NULL;
+	json_auto_t *warnings =
+	    rc == 0 ? vrms_sheet_warn(&world, open.repository, &list, record) : NULL;
 
 	if (rc == 0 && rows != NULL) {
 		VRMS_EACH (row, rows) {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backup/command/restore_target.h"
+#include "backup/disk/space.h"
 #include "common/child.h"
 #include "common/device.h"
 #include "common/field.h"
@@ -144,4 +145,22 @@ int vrms_restore_compare(const struct vrms_restore_request *request,
 	place->growth_bytes = MIN(place->differences.data_blocks * MAX(block_bytes, cluster_bytes),
 				  place->part->bytes);
 	return 0;
+}
+
+int vrms_restore_check_growth(const struct vrms_restore_request *request,
+			      const struct vrms_restore_place *places, size_t place_count,
+			      struct vrms_error *error)
+{
+	struct vrms_space_want wants[VRMS_SPACE_WANTS_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; i < place_count && count < VRMS_SPACE_WANTS_MAX; i++) {
+		const struct vrms_restore_place *place = &places[i];
+
+		if (place->differences.bits != NULL && !place->is_direct) {
+			wants[count++] = (struct vrms_space_want){place->file, place->part,
+								  &place->growth_bytes};
+		}
+	}
+	return request->cli->force ? 0 : vrms_space_check(request->repository, wants, count, error);
 }

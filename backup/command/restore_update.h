@@ -22,4 +22,9 @@ VRMS_MUST_CHECK int vrms_restore_compare(const struct vrms_restore_request *requ
 					 struct vrms_restore_place *place,
 					 struct vrms_error *error);
 
+/* Returns -ENOSPC if the files that were compared could fill their file systems half way. */
+VRMS_MUST_CHECK int vrms_restore_check_growth(const struct vrms_restore_request *request,
+					      const struct vrms_restore_place *places,
+					      size_t place_count, struct vrms_error *error);
+
 #endif

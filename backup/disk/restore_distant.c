@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "backup/disk/restore.h"
+#include "backup/disk/differences.h"
 #include "backup/repository/async_call.h"
 #include "common/progress.h"
 
@@ -96,6 +96,12 @@ static int plan_leaf(struct plan *plan, struct vrms_block_reader *reader,
 	for (uint64_t at = start; at < start + bytes && rc == 0; at += plan->block_bytes, names++) {
 		struct vrms_want want = want_of(plan, names);
 
+		if (!vrms_differences_has(plan->restore->differences, at / plan->block_bytes)) {
+			rc = write_zeros(plan, zeros, at - zeros, error);
+			zeros = at + plan->block_bytes;
+			vrms_progress_add(cut(plan, at, plan->block_bytes));
+			continue;
+		}
 		if (vrms_name_is_zero(names)) {
 			continue;
 		}
