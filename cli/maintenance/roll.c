@@ -19,7 +19,7 @@
 #include "common/printable.h"
 #include "pacemaker/cib_change.h"
 
-enum { POLL_MS = 2000, TIMEOUT_S = 1800 };
+enum { POLL_MS = 2000, TIMEOUT_S = 1800, HEALTH_LOOKS = 4 };
 
 struct options {
 	int64_t timeout_ms; /* -1: not given */
@@ -340,6 +340,21 @@ static int launch(struct roll *roll, struct vrms_error *error)
 	return rc < 0 ? rc : set_running(roll, json_object(), error);
 }
 
+/* One late heartbeat on a busy host is no reason to refuse. */
+static int read_healthy_status(struct roll *roll, struct vrms_error *error)
+{
+	for (int looks = 1;; looks++) {
+		json_decref(VRMS_TAKE(roll->status));
+		int rc = vrms_snapshot_take(NULL, &roll->status, error);
+
+		rc = rc < 0 ? rc : vrms_roll_check_health(roll->status, error);
+		if (rc != -EAGAIN || looks == HEALTH_LOOKS) {
+			return rc;
+		}
+		vrms_sleep_ms(POLL_MS);
+	}
+}
+
 static int begin(struct roll *roll, char *const *words, struct vrms_error *error)
 {
 	const struct options *options = roll->options;
@@ -357,9 +372,8 @@ static int begin(struct roll *roll, char *const *words, struct vrms_error *error
 		      "since", (json_int_t)time(NULL), "timeout",
 		      (json_int_t)(options->timeout_ms < 0 ? TIMEOUT_S
 							   : options->timeout_ms / 1000));
-	int rc = vrms_snapshot_take(NULL, &roll->status, error);
+	int rc = read_healthy_status(roll, error);
 
-	rc = rc < 0 ? rc : vrms_roll_check_health(roll->status, error);
 	rc = rc < 0 ? rc : ask_hosts(roll, NULL, error);
 	rc = rc < 0 ? rc : read_arguments(roll, words, error);
 	if (rc < 0) {
@@ -523,10 +537,11 @@ const struct vrms_command *vrms_roll_rows(void)
 	    {"roll", "[HOST]... [-- COMMAND...]",
 	     "drain and reboot one host after the other, and run a command on each",
 	     .details = "Without names it takes the hosts that have a newer kernel installed, or "
-			"whose VMs run a deleted QEMU.",
+			"whose VMs run a deleted QEMU. COMMAND, such as an upgrade, runs as root "
+			"on each host before its reboot.",
 	     .options = options, .option_count = VRMS_COUNT_OF(options),
 	     .settings_bytes = sizeof(struct options), .run = run_roll,
-	     .example = "vrms roll --dry-run\nvrms roll --all -- apt-get -y dist-upgrade"},
+	     .example = "vrms roll --dry-run\nvrms roll kvm1 kvm2 --accept-risk"},
 	    {"roll-step", "", .run = vrms_command_roll_step},
 	    {"roll-command", "ATTEMPT", .run = vrms_command_roll_command},
 	    {NULL},

@@ -314,6 +314,7 @@ static void add_definitions(json_t *found, const struct vrms_cib *cib, const cha
 static void add_hosts(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
 	const char *self = vrms_field_text(status, "node");
+	const json_t *roll = json_object_get(status, "roll");
 	bool is_alone =
 	    json_object_size(overview->answers) < 2 || !vrms_field_true(status, "quorate");
 
@@ -322,6 +323,11 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 			add(found, vrms_field_text(host, "name"), "host.drained", "warning",
 			    "crm_attribute --lifetime reboot --name standby --delete --node ",
 			    "in standby until Pacemaker restarts");
+		} else if (vrms_field_is(host, "state", "drained") &&
+			   vrms_field_is(roll, "state", "running") &&
+			   vrms_field_is(roll, "host", vrms_field_text(host, "name"))) {
+			add(found, vrms_field_text(host, "name"), "host.drained", "warning",
+			    "vrms roll --wait", "drained for the roll");
 		} else {
 			add_state(found, status, "host.", host);
 		}

@@ -28,7 +28,7 @@ static const char *activity_of(const json_t *record)
 {
 	static const char *const phases[][2] = {{"wait", "is next"},
 						{"drain", "is being drained"},
-						{"command", "runs the command"},
+						{"command", "is empty and prepares its reboot"},
 						{"reboot", "is rebooting"}};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(phases); i++) {
@@ -172,7 +172,7 @@ const char *vrms_roll_host(const json_t *record)
 int vrms_roll_find(const json_t *record, const char *key, const char *host)
 {
 	VRMS_EACH (name, json_object_get(record, key)) {
-		if (strcasecmp(json_string_value(name), host) == 0) {
+		if (strcasecmp(json_string_value(name) ?: "", host) == 0) {
 			return (int)name_at;
 		}
 	}

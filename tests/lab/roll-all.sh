@@ -30,6 +30,8 @@ check_end() { # REBOOTS
 	none_restarted "$boots_before"
 }
 
+recover() { vrms roll --cancel; }
+
 set_up() {
 	add_vms
 	vrms plan --apply
@@ -46,7 +48,8 @@ all_hosts() {
 issuing_host_first() {
 	note_start
 	ASK=node2 roll any node2 node1 node4 node3 --accept-risk
-	roll 0 --wait
+	ASK=node3 roll any --wait
+	ASK=node2 roll 0 --wait
 	check_end "node2 node1 node4 node3"
 	same "fences" 0 "$(fence_count)"
 }

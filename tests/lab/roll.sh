@@ -17,6 +17,13 @@ is_checked_first() {
 	roll 2 --all --accept-risk
 	contains "the VM" "$said" "vm2 on $(vm_node vm2) cannot migrate"
 	in_node node3 crm_resource --resource vm2 --meta --set-parameter allow-migrate --parameter-value true
+	in_node node3 crm_attribute --name no-quorum-policy --update ignore
+	roll 0 node1 --dry-run
+	in_node node3 crm_resource --ban --resource "$(vms_on node1)" --node node2
+	roll 2 node1 --dry-run
+	contains "the risk" "$said" "the loss of another host would leave VMs down"
+	in_node node3 crm_resource --clear --resource "$(vms_on node1)"
+	in_node node3 crm_attribute --name no-quorum-policy --delete
 	roll 1 node1 node9
 	roll 1 --stop
 	status_is '.roll == null'
@@ -30,8 +37,13 @@ finds_hosts_that_need_it() {
 	roll 0
 	contains "the answer" "$said" "No host needs a reboot"
 	in_node node2 touch /boot/vmlinuz-999.0.0-1-amd64
+	in_node node1 bash -c 'cp /bin/sleep /tmp/qemu-old; /tmp/qemu-old 1h </dev/null >/dev/null 2>&1 &
+		echo $! >/run/libvirt/qemu/old.pid
+		until [ /proc/$!/exe -ef /tmp/qemu-old ]; do sleep 0.1; done
+		rm /tmp/qemu-old'
 	roll 0 --dry-run --accept-risk
-	same "the hosts" "1. node2" "$(grep -o '^[0-9]\. node[0-9]' <<<"$said")"
+	same "the hosts" $'1. node1\n2. node2' "$(grep -o '^[0-9]\. node[0-9]' <<<"$said")"
+	in_node node1 rm /run/libvirt/qemu/old.pid
 }
 
 # The command fails at first.  Then it restarts vrmsd, as an upgrade does.
@@ -64,6 +76,6 @@ END
 lab_up --vrmsd --boot-delay 1s
 run_case set_up "three VMs run"
 run_case is_checked_first "a risk and a VM that cannot migrate are named before the first step"
-run_case finds_hosts_that_need_it "without names it takes the host with a newer kernel"
+run_case finds_hosts_that_need_it "without names it takes the hosts with a newer kernel or a deleted QEMU"
 run_case outlasts_its_host "a failed command stops the roll, which then outlasts vrmsd and its host"
 finish

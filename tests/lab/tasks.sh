@@ -182,6 +182,7 @@ hosts() {
 
 roll() {
 	settle
+	typed node1 vrms-roll.8 'vrms roll --accept-risk'
 	ALSO=2 SAYS=--accept-risk typed node1 roll.md 'vrms roll --all'
 	KEYS=y SAYS='is finished' typed node1 roll.md 'vrms roll node2'
 	typed node2 roll.md 'vrms roll --wait'

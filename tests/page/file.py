@@ -101,6 +101,19 @@ def green_needs_the_doctors_word():
     same(browser.texts(".places dt, .places dd"), ["not started", "web3"])
 
 
+def a_roll_shows_its_progress_and_its_trouble():
+    def roll(state, reason):
+        record = dict(id=1, state=state, hosts="n1 n2", done=1, phase="drain", reason=reason, since=1, boot=1, timeout=1, attempt=1, risk=0)
+        pairs = "".join(f'<nvpair id="r-{key}" name="vrms-roll-{key}" value="{value}"/>' for key, value in record.items())
+        browser.open(scene("roll", 3, 3, edits=[('<nvpair id="p-cluster__name"', pairs + r"\g<0>")]))
+
+    roll("running", "")
+    browser.sees("#roll", "Roll: 1 of 2 hosts done; n2 is being drained.")
+    browser.photograph("roll")
+    roll("failed", "n3 has left the cluster")
+    browser.sees("#tasks", "the roll has stopped: n3 has left the cluster")
+
+
 def a_forecast_names_who_finds_no_room():
     browser.open(scene("tight", 3, 26, edits=[('(n[13]-hv_memory" name="hv_memory" value=)"\\d+', '\\1"12288')],
                        findings=[ERROR], late=["web4"], renamed={"-数据 库": "db1"}))
@@ -141,5 +154,6 @@ def a_thousand_vms_come_by_scrolling():
 
 run_cases(browser, a_sound_cluster_is_green, failures_share_one_scale, keys_do_what_the_mouse_does,
           each_part_of_a_fail_over_has_the_right_name, an_offline_host_says_since_when,
-          green_needs_the_doctors_word, a_forecast_names_who_finds_no_room, names_stay_text,
+          green_needs_the_doctors_word, a_roll_shows_its_progress_and_its_trouble,
+          a_forecast_names_who_finds_no_room, names_stay_text,
           a_thousand_vms_come_by_scrolling)
