@@ -20,6 +20,7 @@ include cli/planning/local.mk
 include cli/setup/local.mk
 include cli/status/local.mk
 include cli/vm/local.mk
+include cli/import/local.mk
 include cli/storage/local.mk
 
 # bash looks for a file with the program's name.

@@ -96,6 +96,32 @@ static void join_text(xmlNode *node)
 	}
 }
 
+/* "vrms vm import" gives network cards the PCI slots that they had under VMware, by settings of
+ * QEMU that open nothing (cli/import/domain.c).  A further attribute could be one of the same name
+ * in another namespace, which libvirt might read instead. */
+static bool keeps_pci_slot(const xmlNode *node)
+{
+	const xmlNode *first = vrms_xml_child(node, NULL), *second = vrms_xml_next(first, NULL);
+
+	if (vrms_xml_is_named(node, "commandline")) {
+		return vrms_xml_is_named(first, "arg") && vrms_xml_has(first, "value", "-global") &&
+		       vrms_xml_is_named(second, "arg") &&
+		       vrms_xml_has(second, "value",
+				    "ICH9-LPC.acpi-pci-hotplug-with-bridge-support=off") &&
+		       vrms_xml_next(second, NULL) == NULL && first->properties->next == NULL &&
+		       second->properties->next == NULL;
+	}
+	if (vrms_xml_is_named(node, "property")) {
+		return vrms_xml_has(node, "name", "slot") &&
+		       vrms_xml_has(node, "type", "unsigned") &&
+		       vrms_xml_get(node, "value") != NULL &&
+		       node->properties->next->next->next == NULL;
+	}
+	return vrms_xml_is_named(node, "override") || vrms_xml_is_named(node, "frontend") ||
+	       (vrms_xml_is_named(node, "device") && vrms_xml_is_named(node->parent, "override")) ||
+	       (vrms_xml_is_named(node, "arg") && vrms_xml_is_named(node->parent, "commandline"));
+}
+
 static bool is_dangerous(const xmlNode *node)
 {
 	if (vrms_xml_is_named(node, "emulator") &&
@@ -109,7 +135,7 @@ static bool is_dangerous(const xmlNode *node)
 		return vrms_xml_has(node, "type", "static") ||
 		       (vrms_xml_has(node, "type", "none") && !vrms_xml_has(node, "model", "none"));
 	}
-	return node->ns != NULL; /* such as <qemu:commandline> */
+	return node->ns != NULL && !keeps_pci_slot(node); /* such as <qemu:commandline> */
 }
 
 static bool is_path(const xmlAttr *attribute)

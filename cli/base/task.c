@@ -406,7 +406,7 @@ void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const c
 
 /* After one undo step has failed, the remaining ones are only printed.  Otherwise disks could be
  * deleted while their VM still runs. */
-static void undo_all(struct vrms_task *task)
+void vrms_task_undo_all(struct vrms_task *task)
 {
 	const struct vrms_error first = *task->error;
 	bool is_stuck = false;
@@ -477,7 +477,7 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 	int rc = check_and_work(&task, work);
 
 	if (rc < 0) {
-		undo_all(&task);
+		vrms_task_undo_all(&task);
 		json_object_set_new(task.report, "error", vrms_json_message("%s", error->text));
 		snprintf(error->text, sizeof(error->text), "%.511s",
 			 vrms_printable(error->text).text);

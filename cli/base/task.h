@@ -36,6 +36,9 @@ struct vrms_task_options {
 	const char *config_folder, *trash, *repository, *key_file, *balance;
 	struct vrms_texts disks, nets, params, apart, together;
 	struct vrms_texts after;
+	const char *to, *name, *firmware, *bus, *state_dir;
+	struct vrms_texts source_dirs;
+	bool base;
 	const char *ready;
 	int64_t ready_timeout_ms;
 	uint64_t memory_bytes;
@@ -162,6 +165,9 @@ void vrms_task_print_command(struct vrms_task *task, const char *const *argv);
  * not copied.  They must live as long as the task, because the steps run after the work. */
 void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const char *what,
 			 const char *old, const char *format, ...) VRMS_PRINTF(5, 6);
+
+/* Runs those steps, and keeps the task's error.  vrms_task_run() does this itself. */
+void vrms_task_undo_all(struct vrms_task *task);
 
 /* Returns a new JSON string with the formatted text.  Bytes that are not valid UTF-8 are replaced.
  */

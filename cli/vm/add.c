@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands "vrms vm add", "clone" and "import".  Each makes all checks first, and then creates
  * the disks, the definition and the resource. */
+#include "cli/vm/add.h"
 
 #include "cli/status/definitions.h"
 #include "common/printable.h"
@@ -18,23 +19,14 @@
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
 
-struct new_vm {
-	struct vrms_xml_edit definition;
-	/* The disks to be created (disks.h).  The task owns it, because the undo uses its keys. */
-	json_t *plan;
-	struct vrms_managed_vm *vm;
-	struct vrms_managed_vm *original; /* the VM that is cloned, or NULL */
-	struct vrms_managed_vm *imported;
-};
-
-static void new_vm_done(struct new_vm *new_vm)
+void vrms_new_vm_done(struct vrms_new_vm *new_vm)
 {
 	vrms_xml_edit_done(&new_vm->definition);
 }
 
 /* ---- checks */
 
-static int check_name(struct vrms_task *task, const char *name)
+int vrms_new_vm_check_name(struct vrms_task *task, const char *name)
 {
 	if (strlen(name) > NAME_BYTES_MAX || strchr(name, '/') != NULL || name[0] == '.' ||
 	    name[0] == ' ' || name[strlen(name) - 1] == ' ' ||
@@ -47,7 +39,7 @@ static int check_name(struct vrms_task *task, const char *name)
 	return 0;
 }
 
-static int check_unique(struct vrms_task *task, const struct new_vm *new_vm)
+static int check_unique(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 {
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 
@@ -68,7 +60,7 @@ static int check_unique(struct vrms_task *task, const struct new_vm *new_vm)
 	return 0;
 }
 
-static int register_vm(struct vrms_task *task, struct new_vm *new_vm)
+static int register_vm(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 	const char *folder = task->options.config_folder ?: VRMS_DEFINITIONS_FOLDER;
@@ -102,7 +94,7 @@ static int register_vm(struct vrms_task *task, struct new_vm *new_vm)
 	return rc;
 }
 
-static int check_inventory(struct vrms_task *task, struct new_vm *new_vm)
+static int check_inventory(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
 	struct vrms_xml_edit *definition = &new_vm->definition;
 	json_t *items = NULL;
@@ -125,7 +117,7 @@ static int check_inventory(struct vrms_task *task, struct new_vm *new_vm)
 		      : vrms_fit_check(task, new_vm->vm, definition, new_vm->plan, VRMS_FIT_NEW);
 }
 
-static int check_all(struct vrms_task *task, struct new_vm *new_vm)
+int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
 	struct vrms_xml_edit *definition = &new_vm->definition;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
@@ -136,7 +128,7 @@ static int check_all(struct vrms_task *task, struct new_vm *new_vm)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_name(task, definition->domain->name);
+	rc = vrms_new_vm_check_name(task, definition->domain->name);
 	if (rc < 0) {
 		return rc;
 	}
@@ -179,7 +171,7 @@ static int undo_create(struct vrms_task *task, const char *name, const char *old
 			      : vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
 }
 
-static void report_created(struct vrms_task *task, const struct new_vm *new_vm)
+static void report_created(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 {
 	const struct vrms_managed_vm *vm = new_vm->vm;
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
@@ -226,7 +218,7 @@ static int check_still_off(struct vrms_task *task, struct vrms_managed_vm *origi
 				    "%s was started while its disks were copied", original->name);
 }
 
-static int make_disks(struct vrms_task *task, struct new_vm *new_vm)
+int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
 	int rc = vrms_disks_make(task, new_vm->plan, new_vm->original);
 
@@ -238,7 +230,7 @@ static int make_disks(struct vrms_task *task, struct new_vm *new_vm)
 	return vrms_fit_check(task, new_vm->vm, &new_vm->definition, NULL, VRMS_FIT_AGAIN);
 }
 
-static int define_vm(struct vrms_task *task, const struct new_vm *new_vm)
+static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 {
 	const struct vrms_managed_vm *vm = new_vm->vm;
 	struct vrms_deltas deltas = {0};
@@ -264,19 +256,11 @@ static int define_vm(struct vrms_task *task, const struct new_vm *new_vm)
 	return vrms_preview_commit(task, &deltas);
 }
 
-static int create_vm(struct vrms_task *task, struct new_vm *new_vm)
+int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
-	int rc = check_all(task, new_vm);
 	struct vrms_managed_vm *vm = new_vm->vm;
+	int rc = define_vm(task, new_vm);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = make_disks(task, new_vm);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = define_vm(task, new_vm);
 	if (rc < 0) {
 		return rc;
 	}
@@ -290,50 +274,79 @@ static int create_vm(struct vrms_task *task, struct new_vm *new_vm)
 	return 0;
 }
 
+static int create_vm(struct vrms_task *task, struct vrms_new_vm *new_vm)
+{
+	int rc = vrms_new_vm_check(task, new_vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_new_vm_make_disks(task, new_vm);
+	return rc < 0 ? rc : vrms_new_vm_start(task, new_vm);
+}
+
 /* ---- add */
 
-static int read_definition(struct vrms_task *task, struct vrms_xml_edit *definition,
-			   bool is_windows)
+int vrms_new_vm_open(struct vrms_task *task, struct vrms_new_vm *new_vm, const char *name,
+		     bool is_windows)
 {
-	const char *word = task->args[0], *type = task->options.virt_type;
+	const char *type = task->options.virt_type;
 	json_t *model = NULL;
+	int rc = vrms_hosts_ask(task, NULL, NULL,
+				json_pack("{ss ss*}", "verb", "model", "type", type), &model);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (type == NULL && !vrms_field_is(model, "type", "kvm")) {
+		vrms_task_print(task, "notes", "this host has no KVM: %s is emulated, and slow",
+				name);
+	}
+	const struct vrms_xml_edit_model host = {name, vrms_field_text(model, "type"),
+						 vrms_field_text(model, "arch"),
+						 vrms_field_text(model, "machine"), is_windows};
+
+	return vrms_xml_edit_new_domain(&new_vm->definition, &host, task->error);
+}
+
+void vrms_new_vm_add_devices(struct vrms_task *task, struct vrms_new_vm *new_vm)
+{
+	if (!task->options.no_watchdog) {
+		/* In a cluster the agent sees the pause and reports a failure, and Pacemaker
+		 * restarts the VM. */
+		vrms_xml_edit_add_watchdog(&new_vm->definition,
+					   task->cib != NULL ? "pause" : "reset");
+	}
+	if (!task->options.no_agent) {
+		vrms_xml_edit_add_agent(&new_vm->definition);
+	}
+}
+
+static int read_definition(struct vrms_task *task, struct vrms_new_vm *new_vm, bool is_windows)
+{
+	const char *word = task->args[0];
 
 	if (strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0) {
-		return type != NULL ? vrms_error_set(task->error, -EINVAL,
-						     "--virt-type: %s has its own", word)
-				    : vrms_managed_vm_read_file(task, word, definition);
+		return task->options.virt_type != NULL
+			   ? vrms_error_set(task->error, -EINVAL, "--virt-type: %s has its own",
+					    word)
+			   : vrms_managed_vm_read_file(task, word, &new_vm->definition);
 	}
 	if (task->options.memory_bytes == 0) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "a new VM needs --memory; the name of a file has a '/' or ends in .xml");
 	}
-	int rc = check_name(task, word);
+	int rc = vrms_new_vm_check_name(task, word);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_hosts_ask(task, NULL, NULL, json_pack("{ss ss*}", "verb", "model", "type", type),
-			    &model);
-	if (rc < 0) {
-		return rc;
-	}
-	if (type == NULL && !vrms_field_is(model, "type", "kvm")) {
-		vrms_task_print(task, "notes", "this host has no KVM: %s is emulated, and slow",
-				word);
-	}
-	const struct vrms_xml_edit_model host = {word, vrms_field_text(model, "type"),
-						 vrms_field_text(model, "arch"),
-						 vrms_field_text(model, "machine"), is_windows};
-
-	return vrms_xml_edit_new_domain(definition, &host, task->error);
+	return rc < 0 ? rc : vrms_new_vm_open(task, new_vm, word, is_windows);
 }
 
 int vrms_work_add(struct vrms_task *task)
 {
 	const struct vrms_task_options *options = &task->options;
-	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
-							      vrms_task_own(task, json_object())};
+	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
+	    .plan = vrms_task_own(task, json_object())};
 	struct vrms_xml_edit *definition = &new_vm.definition;
 	bool is_windows = strncasecmp(options->os ?: "", "win", 3) == 0;
 	int rc = vrms_managed_vms_open(task);
@@ -341,7 +354,7 @@ int vrms_work_add(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = read_definition(task, definition, is_windows);
+	rc = read_definition(task, &new_vm, is_windows);
 	if (rc < 0) {
 		return rc;
 	}
@@ -363,14 +376,7 @@ int vrms_work_add(struct vrms_task *task)
 	for (size_t i = 0; i < options->nets.count; i++) {
 		vrms_xml_edit_add_net(definition, options->nets.rows[i], is_windows);
 	}
-	if (!options->no_watchdog) {
-		/* In a cluster the agent sees the pause and reports a failure, and Pacemaker
-		 * restarts the VM. */
-		vrms_xml_edit_add_watchdog(definition, task->cib != NULL ? "pause" : "reset");
-	}
-	if (!options->no_agent) {
-		vrms_xml_edit_add_agent(definition);
-	}
+	vrms_new_vm_add_devices(task, &new_vm);
 	return create_vm(task, &new_vm);
 }
 
@@ -392,10 +398,10 @@ static int check_original(struct vrms_task *task, const struct vrms_managed_vm *
 
 int vrms_work_clone(struct vrms_task *task)
 {
-	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
-							      vrms_task_own(task, json_object())};
+	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
+	    .plan = vrms_task_own(task, json_object())};
 	const char *name = task->args[1];
-	int rc = check_name(task, name);
+	int rc = vrms_new_vm_check_name(task, name);
 
 	if (rc < 0) {
 		return rc;
@@ -443,7 +449,7 @@ static int release_imported(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 /* The resource is held until Pacemaker has found the VM running and is known to leave it so.  This
  * step has no undo, because Pacemaker stops a resource that is deleted. */
-static int create_for_import(struct vrms_task *task, const struct new_vm *new_vm)
+static int create_for_import(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 {
 	struct vrms_managed_vm *vm = new_vm->vm;
 	struct vrms_deltas deltas = {0};
@@ -473,7 +479,7 @@ static int create_for_import(struct vrms_task *task, const struct new_vm *new_vm
 	return 0;
 }
 
-static int read_imported(struct vrms_task *task, struct new_vm *new_vm, json_t **ret_info)
+static int read_imported(struct vrms_task *task, struct vrms_new_vm *new_vm, json_t **ret_info)
 {
 	const struct vrms_managed_vm *old = new_vm->imported;
 
@@ -503,10 +509,10 @@ static int read_imported(struct vrms_task *task, struct new_vm *new_vm, json_t *
 				  old->name, task->error);
 }
 
-int vrms_work_import(struct vrms_task *task)
+int vrms_new_vm_adopt(struct vrms_task *task)
 {
-	struct new_vm new_vm VRMS_CLEANUP(new_vm_done) = {.plan =
-							      vrms_task_own(task, json_object())};
+	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
+	    .plan = vrms_task_own(task, json_object())};
 	json_t *info = NULL;
 	int rc = vrms_managed_vm_open(task, &new_vm.imported);
 
@@ -517,11 +523,11 @@ int vrms_work_import(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_all(task, &new_vm);
+	rc = vrms_new_vm_check(task, &new_vm);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = make_disks(task, &new_vm);
+	rc = vrms_new_vm_make_disks(task, &new_vm);
 	if (rc < 0) {
 		return rc;
 	}

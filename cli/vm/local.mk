@@ -11,7 +11,7 @@ cli_libvrms_vm_core_a_SOURCES = \
 CLI_VM_LIBS = cli/libvrms-vm-core.a $(PLACEMENT_IO_LIBS) $(DOMAIN_XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 
 vrms_SOURCES += \
-	cli/vm/add.c \
+	cli/vm/add.c cli/vm/add.h \
 	cli/domain/backups.c cli/domain/backups.h \
 	cli/domain/commit.c cli/domain/commit.h \
 	cli/vm/preview.c cli/vm/preview.h \

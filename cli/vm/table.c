@@ -17,6 +17,8 @@
 
 static const char *const dialects[] = {"crm", "pcs", NULL};
 static const char *const policies[] = {VRMS_BACKUPS_INTERVALS, NULL};
+static const char *const firmwares[] = {"bios", "uefi", NULL};
+static const char *const buses[] = {"sata", "virtio", "ide", NULL};
 static const char *const types[] = {"kvm", "qemu", NULL};
 
 static const struct vrms_param options[] = {
@@ -46,6 +48,19 @@ static const struct vrms_param options[] = {
     {"os", TEXT(os, "ID"),
      .shortdesc = "the guest's operating system; an ID that begins with win gets SATA, e1000e and "
 		  "local time, and any other gets virtio"},
+    {"to", TEXT(to, "DIR|GROUP"),
+     .shortdesc = "the directory or volume group for the disks, by default the only group"},
+    {"name", TEXT(name, "NAME"), .shortdesc = "the VM's name, by default the one that it had"},
+    {"source-dir", LIST(source_dirs, "[STORAGE=]DIR"),
+     .shortdesc = "a further directory from which the source's disks may be read"},
+    {"firmware", TEXT(firmware, "TYPE"), .choices = firmwares,
+     .shortdesc = "the firmware, by default the one that the VM had"},
+    {"bus", TEXT(bus, "BUS"), .choices = buses,
+     .shortdesc = "the bus of all disks, by default the one that each had"},
+    {"base", FLAG(base),
+     .shortdesc = "copy only the disks below the snapshot on which the VM still runs"},
+    {"state-dir", TEXT(state_dir, "DIR"), .fallback = VRMS_STATEDIR "/import",
+     .shortdesc = "the directory that remembers unfinished imports"},
     {"virt-type", TEXT(virt_type, "TYPE"), .choices = types,
      .shortdesc = "the hypervisor, by default kvm if this host has it"},
     {"no-watchdog", FLAG(no_watchdog), .shortdesc = "add no watchdog device"},
@@ -180,8 +195,14 @@ static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_e
 	  "DISK is PATH[,size=SIZE][,format=qcow2|raw], and a disk with a size is created. Or it " \
 	  "is [TARGET=][GROUP:]SIZE, such as vda=40G, for a new volume (see vrms storage).\n" \
 	  OVERRULES, "vrms vm add web1 --memory 4G --net br0 --disk /srv/vm/web1.qcow2,size=40G") \
-	X(import, "VM", "config-folder" RESOURCE WAITS, \
-	  "take a VM of this host's libvirt into the cluster while it runs", OVERRULES, \
+	X(import, "SOURCE...", "to net name memory cpus disk source-dir firmware bus os base " \
+	  "state-dir virt-type no-watchdog no-agent no-start config-folder" RESOURCE WAITS, \
+	  "bring VMs from VMware, Proxmox, Hyper-V or libvirt into the cluster", \
+	  "SOURCE is an .ova, .ovf or .vmx file, a .conf file of Proxmox, or a disk image. Or it " \
+	  "is a VM of this host's libvirt, which is taken while it runs. --net OLD=BRIDGE says " \
+	  "where the cards on the old network go. DISK is KEY=FILE, which says where a disk of " \
+	  "the source is, or KEY=none. --dry-run shows the networks and the keys.\n" OVERRULES, \
+	  "vrms vm import web1.ova --to /srv/vm --net 'VM Network=br0'\n" \
 	  "vrms vm import web1 --backup daily") \
 	X(edit, "VM", "memory cpus disk virtio no-virtio" RESOURCE ASKS, \
 	  "change a VM's definition or its resource", \

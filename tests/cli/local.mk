@@ -53,6 +53,7 @@ CLI_TESTS = \
 	tests/cli/status.sh \
 	tests/cli/verdict.sh \
 	tests/cli/vm.sh \
+	tests/cli/import.sh \
 	tests/cli/vrmsd.sh
 
 EXTRA_DIST += tests/cli/setup_property.py
@@ -67,3 +68,5 @@ EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py
 TESTS      += $(CLI_TESTS)
 EXTRA_DIST += $(CLI_TESTS) tests/cli/command_line.options tests/cli/lib.sh tests/cli/backup_format.py \
 	tests/cli/repositories.tar.xz
+EXTRA_DIST += tests/cli/import_lib.sh
+tests/cli/import.log: tests/cli/import_lib.sh

@@ -54,7 +54,7 @@ lab/demo: common lab/guest lab/node lab/cluster
 lab/chaos: common lab/guest lab/node lab/cluster
 END
 # Each of these may include every folder that stands before it.
-for top in cli/base cli/volume cli/domain cli/planning cli/doctor cli/status cli/vm cli/setup cli/maintenance \
+for top in cli/base cli/volume cli/domain cli/planning cli/doctor cli/status cli/vm cli/import cli/setup cli/maintenance \
 	cli/hosts cli/metrics cli/notify cli/storage cli tests/fakes tests/fuzz tests/unit tests/bench tests/scenario; do
 	below=$(sed 's/:.*//' "$work/rules" | tr '\n' ' ')
 	case $top in

@@ -27,6 +27,7 @@ LAB_TESTS += \
 	tests/lab/backup-host.sh \
 	tests/lab/start-order.sh \
 	tests/lab/vm-host.sh \
+	tests/lab/vm-import-files.sh \
 	tests/lab/vm-inventory.sh \
 	tests/lab/vm-export.sh \
 	tests/lab/status.sh \

@@ -19,6 +19,11 @@ $(cli_vm_tests): LDADD = $(CLI_VM_LIBS) $(CHECK_LIBS)
 $(cli_vm_tests): $(filter %.a,$(CLI_VM_LIBS))
 tests_unit_cli_test_delta_SOURCES = tests/unit/cli/test_delta.c cli/base/format.c
 
+import_test = tests/unit/cli/test_import
+UNIT_TESTS += $(import_test)
+$(import_test): LDADD = $(CLI_IMPORT_LIBS) $(CHECK_LIBS)
+$(import_test): $(filter %.a,$(CLI_IMPORT_LIBS))
+
 notify_tests = tests/unit/cli/test_notify_ledger
 UNIT_TESTS += $(notify_tests)
 $(notify_tests): LDADD = $(COMMON_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)

@@ -6,6 +6,7 @@
 #include "backup/vm/definition.h"
 #include "backup/vm/drives.h"
 #include "backup/vm/job_xml.h"
+#include "backup/vm/sanitize.h"
 #include "common/cleanup.h"
 #include "hypervisor/domain_xml.h"
 #include "tests/unit/unit.h"
@@ -277,10 +278,38 @@ START_TEST(a_trial_is_made_from_what_it_needs)
 }
 END_TEST
 
-UNIT_MAIN("backup_definition", every_disk_is_taken_or_named,
-	  an_encrypted_image_is_restored_in_plain, what_is_no_domain_is_refused,
-	  each_disk_of_a_job_has_its_own_base, a_renamed_domain_is_another_machine,
-	  a_restored_domain_stays_itself, a_renamed_domain_leaves_the_hosts_devices_to_the_original,
+static void ignore_note(const char *text)
+{
+	(void)text;
+}
+
+#define SLOTS(argument, property)                                                          \
+	"<domain xmlns:q='urn:qemu'><name>a</name><q:commandline><q:arg value='-global'/>" \
+	"<q:arg value='ICH9-LPC.acpi-pci-hotplug-with-bridge-support=off'/>" argument      \
+	"</q:commandline><q:override><q:device alias='ua-nic1'><q:frontend>"               \
+	"<q:property name='slot' type='unsigned' value='192'/>" property                   \
+	"</q:frontend></q:device></q:override></domain>"
+
+START_TEST(of_qemus_own_settings_only_the_slots_of_an_import_are_restored)
+{
+	const struct vrms_sanitizer sanitizer = {.note = ignore_note};
+	struct vrms_sanitize_domain saved = {SLOTS("", ""), .placed = (const char *const[]){NULL}};
+	char *kept VRMS_CLEANUP(vrms_freep) = NULL, *cut VRMS_CLEANUP(vrms_freep) = NULL;
+
+	ck_assert_int_eq(vrms_sanitize_definition(&sanitizer, &saved, &kept, NULL), 0);
+	ck_assert(strstr(kept, "ICH9-LPC") != NULL && strstr(kept, "192") != NULL);
+	saved.saved = SLOTS("<q:arg value='-foreign'/>",
+			    "<q:property name='romfile' type='string' value='foreign'/>");
+	ck_assert_int_eq(vrms_sanitize_definition(&sanitizer, &saved, &cut, NULL), 0);
+	ck_assert_ptr_null(strstr(cut, "foreign"));
+}
+END_TEST
+
+UNIT_MAIN("backup_definition", of_qemus_own_settings_only_the_slots_of_an_import_are_restored,
+	  every_disk_is_taken_or_named, an_encrypted_image_is_restored_in_plain,
+	  what_is_no_domain_is_refused, each_disk_of_a_job_has_its_own_base,
+	  a_renamed_domain_is_another_machine, a_restored_domain_stays_itself,
+	  a_renamed_domain_leaves_the_hosts_devices_to_the_original,
 	  a_restored_domain_gets_a_new_generation_and_this_hosts_places,
 	  a_definition_that_fits_its_restored_disks_is_left_alone,
 	  a_trial_is_made_from_what_it_needs)

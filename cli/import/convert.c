@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/import/convert.h"
+
+#include <fcntl.h>
+#include <linux/landlock.h>
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "cli/import/source.h"
+#include "common/alloc.h"
+#include "common/file.h"
+#include "common/progress.h"
+
+enum { POLL_MS = 200, END_MS = 2000, OUTPUT_BYTES = 1 << 16, ERRORS_BYTES = 400 };
+
+struct run {
+	const char *const *argv;
+	const json_t *chain;
+	const char *target;  /* the file that qemu-img may write to, or NULL */
+	int64_t total_bytes; /* what 100 % of its progress stands for, or 0 */
+	int64_t done_bytes;
+	char output[OUTPUT_BYTES]; /* the beginning of its standard output */
+	size_t output_bytes;
+};
+
+/* ---- the source, as options of QEMU's block drivers (qapi/block-core.json) */
+
+static json_t *describe_file(const char *path)
+{
+	return json_pack("{ss ss}", "driver", vrms_import_is_device(path) ? "host_device" : "file",
+			 "filename", path);
+}
+
+static json_t *describe_layers(const json_t *chain, size_t count)
+{
+	json_t *node = json_null();
+
+	for (size_t i = 0; i < count; i++) {
+		const json_t *layer = json_array_get(chain, i);
+		const char *format = vrms_field_text(layer, "format");
+		json_auto_t *backing = node;
+		json_t *file = describe_file(vrms_field_text(layer, "path"));
+
+		if (vrms_field_has(layer, "offset")) {
+			file = json_pack("{ss so}", "driver", "raw", "file", file);
+			vrms_field_copy(file, layer, "offset");
+			vrms_field_copy(file, layer, "size");
+		}
+		node = json_pack("{ss so}", "driver", format, "file", file);
+		if (format[0] == 'q' || strcmp(format, "vmdk") == 0) {
+			json_object_set(node, "backing", backing);
+		}
+		if (vrms_field_has(layer, "data_file")) {
+			json_object_set_new(node, "data-file",
+					    describe_file(vrms_field_text(layer, "data_file")));
+		}
+	}
+	return node;
+}
+
+static const char *name_of(struct vrms_task *task, json_t *node)
+{
+	char *text = json_dumps(vrms_task_own(task, node), JSON_COMPACT);
+
+	return vrms_task_text(task, "json:%s", (char *)vrms_task_adopt(task, VRMS_ALLOCATED(text)));
+}
+
+/* ---- the child */
+
+static void allow(int rules, const char *path, uint64_t access)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_PATH | O_CLOEXEC);
+	const struct landlock_path_beneath_attr rule = {.allowed_access = access, .parent_fd = fd};
+
+	/* A rule that cannot be added only leaves a file closed. */
+	syscall(SYS_landlock_add_rule, rules, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
+}
+
+/* Source: landlock(7).  Returns false only if the kernel has Landlock and it fails. */
+static bool confine_self(const struct run *run)
+{
+	const uint64_t reads = LANDLOCK_ACCESS_FS_READ_FILE;
+	const struct landlock_ruleset_attr handled = {.handled_access_fs =
+							  reads | LANDLOCK_ACCESS_FS_WRITE_FILE};
+	int rules = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof(handled), 0);
+	char *paths = vrms_xasprintf("/usr:/lib:/lib64:/etc/ld.so.cache:/dev/urandom:/sys:%s",
+				     getenv("PATH") ?: "");
+
+	if (rules < 0) {
+		return true;
+	}
+	for (const char *path; (path = strsep(&paths, ":")) != NULL;) {
+		if (path[0] == '/') {
+			allow(rules, path, reads);
+		}
+	}
+	VRMS_EACH (layer, run->chain) {
+		VRMS_EACH_MEMBER (path, mark, json_object_get(layer, "files")) {
+			allow(rules, path, reads);
+		}
+	}
+	allow(rules, "/dev/null", handled.handled_access_fs);
+	allow(rules, run->target ?: "/dev/null", handled.handled_access_fs);
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+	       syscall(SYS_landlock_restrict_self, rules, 0) == 0;
+}
+
+/* "qemu-img convert -p" prints "    (12.34/100%)\r" for each step. */
+static void take_output(struct run *run, const char *text, size_t size)
+{
+	const char *last = strrchr(text, '(');
+	int64_t done =
+	    last == NULL ? 0 : (int64_t)(atof(last + 1) / 100 * (double)run->total_bytes);
+
+	if (done > run->done_bytes) {
+		vrms_progress_add((uint64_t)(done - run->done_bytes));
+		run->done_bytes = done;
+	}
+	if (size < sizeof(run->output) - run->output_bytes) {
+		memcpy(run->output + run->output_bytes, text, size);
+		run->output_bytes += size;
+	}
+}
+
+static int follow(struct vrms_task *task, struct run *run, int fd)
+{
+	for (;;) {
+		char text[4096];
+		int rc = vrms_task_sleep(task, 0);
+
+		if (rc < 0) {
+			return rc;
+		}
+		if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, POLL_MS) <= 0) {
+			vrms_progress_add(0);
+			continue;
+		}
+		ssize_t size = read(fd, text, sizeof(text) - 1);
+
+		if (size <= 0) {
+			return 0;
+		}
+		text[size] = '\0';
+		take_output(run, text, (size_t)size);
+	}
+}
+
+static int run_qemu_img(struct vrms_task *task, struct run *run)
+{
+	int errors_fd VRMS_CLEANUP(vrms_closep) = memfd_create("errors", MFD_CLOEXEC);
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
+	char errors[ERRORS_BYTES] = "";
+	pid_t pid =
+	    vrms_fork(VRMS_FORK_PIPE_FROM_CHILD | VRMS_FORK_NULL_INPUT | VRMS_FORK_NEW_GROUP |
+			  VRMS_FORK_RESET_SIGNALS | VRMS_FORK_DIE_WITH_PARENT,
+		      &fd, task->error);
+
+	if (pid < 0) {
+		return pid;
+	}
+	if (pid == 0) {
+		if (dup2(fd, STDOUT_FILENO) >= 0 && dup2(errors_fd, STDERR_FILENO) >= 0 &&
+		    confine_self(run)) {
+			execvp(run->argv[0], (char **)run->argv);
+		}
+		perror(run->argv[0]);
+		_exit(127);
+	}
+	int rc = follow(task, run, fd);
+
+	if (rc < 0) {
+		vrms_fork_end(pid, END_MS, VRMS_FORK_NO_LIMIT);
+		return rc;
+	}
+	int status = vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
+	off_t size = lseek(errors_fd, 0, SEEK_END);
+
+	if (status == 0) {
+		return 0;
+	}
+	if (pread(errors_fd, errors, sizeof(errors) - 1,
+		  size >= ERRORS_BYTES ? size - ERRORS_BYTES + 1 : 0) <= 0) {
+		return vrms_error_set(task->error, -EIO, "qemu-img has ended with status %d",
+				      status);
+	}
+	/* The message repeats the long name of the source before the reason. */
+	const char *line = vrms_child_last_line(errors), *end = strstr(line, "}': ");
+
+	return vrms_error_set(task->error, -EIO, "%s%s", end != NULL ? "qemu-img: " : "",
+			      end != NULL ? end + strlen("}': ") : line);
+}
+
+/* ---- the commands */
+
+static int ask(struct vrms_task *task, const json_t *chain, const char *const *argv,
+	       const char *key, int64_t *ret_number)
+{
+	struct run run = {.argv = argv, .chain = chain};
+	int rc = run_qemu_img(task, &run);
+	json_auto_t *answer = json_loadb(run.output, run.output_bytes, 0, NULL);
+
+	*ret_number = vrms_field_int(answer, key);
+	return rc < 0 || *ret_number > 0
+		   ? rc
+		   : vrms_error_set(task->error, -EINVAL, "qemu-img finds no size of the disk");
+}
+
+int vrms_import_measure(struct vrms_task *task, const json_t *chain, int64_t *ret_bytes,
+			int64_t *ret_needed_bytes)
+{
+	const json_t *top = json_array_get(chain, json_array_size(chain) - 1);
+	json_t *node = describe_layers(chain, json_array_size(chain));
+	/* Below the raw driver, "info" does not list the extents and snapshots. */
+	const char *plain = name_of(task, json_pack("{ss sO}", "driver", "raw", "file", node));
+	const char *name = name_of(task, node);
+	int rc = ask(task, chain, VRMS_ARGV("qemu-img", "info", "--output=json", plain),
+		     "virtual-size", ret_bytes);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_field_has(top, "bytes") && vrms_field_int(top, "bytes") != *ret_bytes) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "qemu-img reads another size than the extents of %s have",
+				      vrms_field_text(top, "path"));
+	}
+	if (*ret_bytes > VRMS_IMPORT_DISK_BYTES_MAX) {
+		return vrms_error_set(task->error, -EFBIG, "the disk is larger than %d TiB",
+				      (int)(VRMS_IMPORT_DISK_BYTES_MAX >> 40));
+	}
+	return ask(task, chain,
+		   VRMS_ARGV("qemu-img", "measure", "--output=json", "-O", "qcow2", name),
+		   "required", ret_needed_bytes);
+}
+
+static const char *name_beginning(struct vrms_task *task, const json_t *chain, int64_t bytes)
+{
+	return name_of(task, json_pack("{ss sI so}", "driver", "raw", "size", (json_int_t)bytes,
+				       "file", describe_layers(chain, json_array_size(chain))));
+}
+
+/* The GUIDs are those of the UEFI specification, 5.3.3, and of GRUB's manual.  The table lies in
+ * the first 34 sectors. */
+int vrms_import_needs_uefi(struct vrms_task *task, const json_t *chain, bool *ret_needs)
+{
+	static const char system[] =
+	    "\x28\x73\x2a\xc1\x1f\xf8\xd2\x11\xba\x4b\x00\xa0\xc9\x3e\xc9\x3b";
+	uint8_t table[34 * 512] = {0};
+	int fd VRMS_CLEANUP(vrms_closep) = memfd_create("table", 0); /* The child inherits it. */
+	const char *path = vrms_task_text(task, "/proc/self/fd/%d", fd);
+	struct run run = {.argv = VRMS_ARGV("qemu-img", "convert", "-O", "raw",
+					    name_beginning(task, chain, sizeof(table)), path),
+			  .chain = chain};
+	int rc = run_qemu_img(task, &run);
+
+	if (rc == 0 && pread(fd, table, sizeof(table), 0) < 0) {
+		return vrms_error_errno(task->error, -errno, "the partition table");
+	}
+	*ret_needs = memmem(table, sizeof(table), system, 16) != NULL &&
+		     memmem(table, sizeof(table), "Hah!IdontNeedEFI", 16) == NULL;
+	return rc;
+}
+
+/* "qemu-img convert" flushes its output only if it is given a cache mode, and another host may
+ * start the VM.  This host's cache of a device may be older than what another host has written.
+ * With -B it copies only what the top image has, and with -n it does not use that name (QEMU's
+ * iotest 122). */
+static int copy(struct vrms_task *task, const json_t *chain, const char *name,
+		const struct vrms_import_target *target)
+{
+	const char *top =
+	    vrms_field_text(json_array_get(chain, json_array_size(chain) - 1), "path");
+	bool is_new = target->kept_count == 0;
+	struct run run = {
+	    .argv = VRMS_ARGV("qemu-img", "convert", "-p", "-n", "-T",
+			      vrms_import_is_device(top) ? "none" : "writeback", "-t",
+			      vrms_import_is_device(target->path) ? "none" : "writeback", "-O",
+			      target->format, name, target->path,
+			      is_new ? "--target-is-zero" : "-Bbase", is_new ? NULL : "-Fqcow2"),
+	    .chain = chain,
+	    .target = target->path,
+	    .total_bytes = target->bytes,
+	};
+
+	if (task->options.dry_run != NULL) {
+		vrms_task_print_command(task, run.argv);
+		return 0;
+	}
+	vrms_progress_begin(strrchr(target->path, '/') + 1);
+	vrms_progress_expect((uint64_t)target->bytes);
+	int rc = run_qemu_img(task, &run);
+
+	vrms_progress_end();
+	return rc;
+}
+
+int vrms_import_convert(struct vrms_task *task, const json_t *chain,
+			const struct vrms_import_target *target)
+{
+	size_t count = json_array_size(chain);
+	int rc = 0;
+
+	/* A raw target takes UEFI variables, whose volume may be larger than they are. */
+	if (strcmp(target->format, "raw") == 0) {
+		return copy(task, chain, name_beginning(task, chain, target->bytes), target);
+	}
+	for (size_t top = target->kept_count == 0 ? count : target->kept_count + 1;
+	     rc == 0 && top <= count; top++) {
+		rc = copy(task, chain, name_of(task, describe_layers(chain, top)), target);
+	}
+	return rc;
+}

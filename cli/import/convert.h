@@ -1,0 +1,33 @@
+/* convert.h - runs qemu-img on a chain that source.h has checked.
+ *
+ * Where the kernel has Landlock, qemu-img can open only the chain's files, its target and the
+ * system's programs.  That also holds if somebody changes an image after the check.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_IMPORT_CONVERT_H
+#define VRMS_CLI_IMPORT_CONVERT_H
+
+#include "cli/base/task.h"
+
+/* Gives the size that the guest sees, and the space that a qcow2 file with its data takes. */
+VRMS_MUST_CHECK int vrms_import_measure(struct vrms_task *task, const json_t *chain,
+					int64_t *ret_bytes, int64_t *ret_needed_bytes);
+
+/* Tells whether the disk has an EFI system partition and no BIOS boot partition. */
+VRMS_MUST_CHECK int vrms_import_needs_uefi(struct vrms_task *task, const json_t *chain,
+					   bool *ret_needs);
+
+struct vrms_import_target {
+	const char *path, *format; /* an image that exists */
+	int64_t bytes;
+	/* The target has the data of so many layers already.  With 0 it is new. */
+	size_t kept_count;
+};
+
+/* Copies the chain into the target and shows the progress.  With --dry-run it prints the commands.
+ */
+VRMS_MUST_CHECK int vrms_import_convert(struct vrms_task *task, const json_t *chain,
+					const struct vrms_import_target *target);
+
+#endif

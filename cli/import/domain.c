@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/import/domain.h"
+
+#include <stdio.h>
+
+#define QEMU_NAMESPACE "http://libvirt.org/schemas/domain/qemu/1.0"
+
+enum { PROXMOX_BUS = 6, PROXMOX_SCSI_SLOT = 5, SLOT_COUNT = 32, SATA_PORTS = 6 };
+
+struct builder {
+	struct vrms_xml_edit *definition;
+	const struct vrms_import_description *vm;
+	bool is_taken[SLOT_COUNT]; /* the slots of the bus on which the devices are placed */
+};
+
+struct number {
+	char text[24];
+};
+
+static struct number number(int64_t value)
+{
+	struct number result;
+
+	snprintf(result.text, sizeof(result.text), "%lld", (long long)value);
+	return result;
+}
+
+/* ---- buses */
+
+static bool had_i440fx(const struct vrms_import_description *vm)
+{
+	return vm->board == VRMS_IMPORT_BOARD_I440FX || vm->board == VRMS_IMPORT_BOARD_VIRTUALBOX;
+}
+
+bool vrms_import_is_i440fx(const struct vrms_import_description *vm)
+{
+	return !vm->has_secure_boot &&
+	       (had_i440fx(vm) || (vm->board != VRMS_IMPORT_BOARD_PROXMOX_Q35 &&
+				   vm->disks[0].bus == VRMS_IMPORT_IDE));
+}
+
+/* QEMU has no LSI 53C1030 and no BusLogic, and cannot migrate NVMe.  OVMF has no driver for the
+ * other controllers of VMware, LSI and MegaRAID, so a VM with UEFI could not boot from them. */
+enum vrms_import_bus vrms_import_new_bus(const struct vrms_import_description *vm,
+					 const struct vrms_import_disk *disk)
+{
+	switch (disk->bus) {
+	case VRMS_IMPORT_LSILOGIC:
+	case VRMS_IMPORT_BUSLOGIC:
+	case VRMS_IMPORT_NVME:
+		return VRMS_IMPORT_SATA;
+	case VRMS_IMPORT_IDE:
+		return vrms_import_is_i440fx(vm) ? disk->bus : VRMS_IMPORT_SATA;
+	case VRMS_IMPORT_PVSCSI:
+	case VRMS_IMPORT_LSISAS:
+	case VRMS_IMPORT_LSI53C895A:
+	case VRMS_IMPORT_MEGASAS:
+		return vm->is_uefi && disk->bus == vm->disks[0].bus ? VRMS_IMPORT_SATA : disk->bus;
+	default:
+		return disk->bus;
+	}
+}
+
+static const char *bus_word(enum vrms_import_bus bus)
+{
+	return bus <= VRMS_IMPORT_VIRTIO_SCSI ? "scsi" : vrms_import_bus_name(bus);
+}
+
+static char target_letter(const struct vrms_import_description *vm, size_t index)
+{
+	enum vrms_import_bus bus = vrms_import_new_bus(vm, &vm->disks[index]);
+
+	return bus == VRMS_IMPORT_VIRTIO ? 'v' : bus == VRMS_IMPORT_IDE ? 'h' : 's';
+}
+
+static bool is_before(const struct vrms_import_description *vm, size_t a, size_t b)
+{
+	int order = vrms_import_compare_addresses(&vm->disks[a], &vm->disks[b]);
+
+	return order < 0 || (order == 0 && a < b);
+}
+
+struct vrms_import_target_name vrms_import_target_of(const struct vrms_import_description *vm,
+						     size_t index)
+{
+	struct vrms_import_target_name name = {{target_letter(vm, index), 'd'}};
+	int rank = 0;
+
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		rank += target_letter(vm, i) == name.text[0] && is_before(vm, i, index);
+	}
+	if (rank >= 26) {
+		name.text[2] = (char)('a' + rank / 26 - 1);
+	}
+	name.text[rank >= 26 ? 3 : 2] = (char)('a' + rank % 26);
+	return name;
+}
+
+/* ---- PCI addresses */
+
+static xmlNode *add_pci_address(xmlNode *device, int bus, int slot, int function)
+{
+	return vrms_xml_add(device, "address", "type", "pci", "domain", "0", "bus",
+			    number(bus).text, "slot", number(slot).text, "function",
+			    number(function).text, NULL);
+}
+
+/* Puts a device into its slot.  On Proxmox's q35 a device without one gets a free slot, because
+ * libvirt would add root ports for it, which change the numbers of the buses. */
+static void place(struct builder *builder, xmlNode *device, int slot)
+{
+	bool is_q35 = builder->vm->board == VRMS_IMPORT_BOARD_PROXMOX_Q35;
+
+	for (int free = SLOT_COUNT - 1; is_q35 && slot == 0 && free > 0; free--) {
+		if (!builder->is_taken[free]) {
+			builder->is_taken[free] = true;
+			slot = free;
+		}
+	}
+	if (slot > 0 && slot < SLOT_COUNT &&
+	    (is_q35 || (had_i440fx(builder->vm) && vrms_import_is_i440fx(builder->vm)))) {
+		add_pci_address(device, is_q35 ? PROXMOX_BUS : 0, slot, 0);
+	}
+}
+
+static xmlNode *add_bridge(struct builder *builder, const char *model, int index)
+{
+	return vrms_xml_add(builder->definition->devices, "controller", "type", "pci", "index",
+			    number(index).text, "model", model, NULL);
+}
+
+/* Proxmox's q35 has four root ports and then a bridge to the bus with its devices, so that the
+ * first card is enp6s18 (pve-q35-4.0.cfg of qemu-server). */
+static void add_proxmox_buses(struct builder *builder)
+{
+	const struct vrms_import_description *vm = builder->vm;
+
+	for (int function = 0; function < 4; function++) {
+		xmlNode *address =
+		    add_pci_address(add_bridge(builder, "pcie-root-port", function + 1), 0, 0x1c,
+				    function);
+
+		vrms_xml_set(address, "multifunction", function == 0 ? "on" : NULL);
+	}
+	add_pci_address(add_bridge(builder, "dmi-to-pci-bridge", PROXMOX_BUS - 1), 0, 0x1e, 0);
+	add_pci_address(add_bridge(builder, "pci-bridge", PROXMOX_BUS), PROXMOX_BUS - 1, 1, 0);
+	for (size_t i = 0; i < vm->card_count; i++) {
+		builder->is_taken[vm->cards[i].pci_slot % SLOT_COUNT] = true;
+	}
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		builder->is_taken[vm->disks[i].pci_slot % SLOT_COUNT] = true;
+	}
+	builder->is_taken[PROXMOX_SCSI_SLOT] = true;
+}
+
+static xmlNode *add_qemu_element(xmlNode *root, const char *name)
+{
+	xmlNode *element = vrms_xml_add(root, name, NULL);
+
+	xmlSetNs(element, root->nsDef ?: xmlNewNs(root, BAD_CAST QEMU_NAMESPACE, BAD_CAST "qemu"));
+	return element;
+}
+
+/* Linux names a card ensN after the number of its hot-plug slot (systemd.net-naming-scheme(7)).
+ * libvirt cannot set that number, and the guest sees it only if ACPI does not manage the slot. */
+static void place_in_vmware_slot(struct builder *builder, xmlNode *card, int index, int slot)
+{
+	xmlNode *root = builder->definition->root, *override = vrms_xml_child(root, "override");
+	char alias[24];
+
+	if (override == NULL) {
+		xmlNode *line = add_qemu_element(root, "commandline");
+
+		vrms_xml_add(line, "arg", "value", "-global", NULL);
+		vrms_xml_add(line, "arg", "value",
+			     "ICH9-LPC.acpi-pci-hotplug-with-bridge-support=off", NULL);
+		override = add_qemu_element(root, "override");
+	}
+	snprintf(alias, sizeof(alias), "ua-nic%d", index);
+	vrms_xml_add(add_bridge(builder, "pcie-root-port", index), "alias", "name", alias, NULL);
+	vrms_xml_add(vrms_xml_add(vrms_xml_add(override, "device", "alias", alias, NULL),
+				  "frontend", NULL),
+		     "property", "name", "slot", "type", "unsigned", "value", number(slot).text,
+		     NULL);
+	add_pci_address(card, index, 0, 0);
+}
+
+/* ---- disks */
+
+/* These controllers have few ports, so their disks close up, and the rest gets a further one. */
+static int ports_of(enum vrms_import_bus bus)
+{
+	return bus == VRMS_IMPORT_SATA                                      ? SATA_PORTS
+	       : bus == VRMS_IMPORT_LSISAS || bus == VRMS_IMPORT_LSI53C895A ? 7
+									    : 64;
+}
+
+/* Counts the disks before this one that share its controller. */
+static int rank_of(const struct vrms_import_description *vm, size_t index)
+{
+	const struct vrms_import_disk *disk = &vm->disks[index];
+	enum vrms_import_bus bus = vrms_import_new_bus(vm, disk);
+	int rank = 0;
+
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		rank +=
+		    vrms_import_new_bus(vm, &vm->disks[i]) == bus && is_before(vm, i, index) &&
+		    (bus > VRMS_IMPORT_VIRTIO_SCSI || vm->disks[i].controller == disk->controller);
+	}
+	return rank;
+}
+
+/* Returns the index of the disk's SCSI controller, and adds that for its first disk. */
+static int ensure_controller(struct builder *builder, size_t index)
+{
+	static const char *const models[] = {
+	    [VRMS_IMPORT_LSISAS] = "lsisas1068",       [VRMS_IMPORT_PVSCSI] = "vmpvscsi",
+	    [VRMS_IMPORT_LSI53C895A] = "lsilogic",     [VRMS_IMPORT_MEGASAS] = "lsisas1078",
+	    [VRMS_IMPORT_VIRTIO_SCSI] = "virtio-scsi",
+	};
+	const struct vrms_import_description *vm = builder->vm;
+	enum vrms_import_bus bus = vrms_import_new_bus(vm, &vm->disks[index]);
+	bool is_first = rank_of(vm, index) % ports_of(bus) == 0;
+	int count = is_first;
+
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		enum vrms_import_bus other = vrms_import_new_bus(vm, &vm->disks[i]);
+
+		count += other <= VRMS_IMPORT_VIRTIO_SCSI && is_before(vm, i, index) &&
+			 rank_of(vm, i) % ports_of(other) == 0;
+	}
+	if (is_first) {
+		xmlNode *controller =
+		    vrms_xml_add(builder->definition->devices, "controller", "type", "scsi",
+				 "index", number(count - 1).text, "model", models[bus], NULL);
+
+		place(builder, controller, count == 1 ? PROXMOX_SCSI_SLOT : 0);
+	}
+	return count - 1;
+}
+
+/* libvirt takes the SCSI ID of its "lsilogic" from the unit.  The disks of virtio-scsi are LUNs. */
+static void add_disk(struct builder *builder, size_t index, const struct vrms_xml_edit_disk *image)
+{
+	const struct vrms_import_disk *disk = &builder->vm->disks[index];
+	enum vrms_import_bus bus = vrms_import_new_bus(builder->vm, disk);
+	const struct vrms_import_target_name name = vrms_import_target_of(builder->vm, index);
+	int rank = rank_of(builder->vm, index), port = rank % ports_of(bus);
+	int controller = bus <= VRMS_IMPORT_VIRTIO_SCSI ? ensure_controller(builder, index)
+							: rank / ports_of(bus);
+	bool is_target = bus <= VRMS_IMPORT_MEGASAS && bus != VRMS_IMPORT_LSI53C895A;
+	bool is_ide = bus == VRMS_IMPORT_IDE;
+
+	if (image->path == NULL) {
+		return;
+	}
+	if (bus == disk->bus && !is_ide && disk->unit < ports_of(bus) && ports_of(bus) > 7) {
+		port = disk->unit;
+	}
+	xmlNode *element =
+	    vrms_xml_add(builder->definition->devices, "disk", "device", "disk", NULL);
+
+	vrms_xml_add(element, "driver", "name", "qemu", "cache", "none", "error_policy", "stop",
+		     "rerror_policy", "stop", NULL);
+	vrms_xml_add(element, "target", "dev", name.text, "bus", bus_word(bus), NULL);
+	vrms_xml_add(element, "boot", "order", number((int64_t)index + 1).text, NULL);
+	if (disk->serial[0] != '\0') {
+		vrms_xml_add_text(element, "serial", disk->serial);
+	}
+	if (bus == VRMS_IMPORT_VIRTIO) {
+		place(builder, element, disk->pci_slot);
+	} else {
+		vrms_xml_add(element, "address", "type", "drive", "controller",
+			     number(controller).text, "bus", number(is_ide ? port / 2 : 0).text,
+			     "target", number(is_target ? port : 0).text, "unit",
+			     number(is_ide      ? port % 2
+				    : is_target ? 0
+						: port)
+				 .text,
+			     NULL);
+	}
+	vrms_xml_edit_move_disk(builder->definition, name.text, image);
+}
+
+/* ---- the VM */
+
+static void add_card(struct builder *builder, const struct vrms_import_card *card, const char *net,
+		     int index)
+{
+	vrms_xml_edit_add_net(builder->definition, net, false);
+	xmlNode *element = xmlLastElementChild(builder->definition->devices);
+
+	vrms_xml_set(vrms_xml_child(element, "model"), "type", card->model);
+	if (card->mac[0] != '\0') {
+		vrms_xml_add(element, "mac", "address", card->mac, NULL);
+	}
+	if (card->is_down) {
+		vrms_xml_add(element, "link", "state", "down", NULL);
+	}
+	if (builder->vm->board == VRMS_IMPORT_BOARD_VMWARE && !vrms_import_is_i440fx(builder->vm)) {
+		place_in_vmware_slot(builder, element, index, card->pci_slot);
+	} else {
+		place(builder, element, card->pci_slot);
+	}
+}
+
+static void set_board(struct vrms_xml_edit *definition, const struct vrms_import_description *vm)
+{
+	xmlNode *os = vrms_xml_child(definition->root, "os");
+	const char *secure = vm->has_secure_boot ? "yes" : "no";
+
+	vrms_xml_remove_all(os, "boot");
+	if (vrms_import_is_i440fx(vm)) {
+		vrms_xml_set(vrms_xml_child(os, "type"), "machine", "pc");
+	}
+	if (vm->is_uefi) {
+		xmlNode *firmware = vrms_xml_add(os, "firmware", NULL);
+
+		vrms_xml_set(os, "firmware", "efi");
+		vrms_xml_add(firmware, "feature", "enabled", secure, "name", "enrolled-keys", NULL);
+		vrms_xml_add(firmware, "feature", "enabled", secure, "name", "secure-boot", NULL);
+	}
+	if (vm->has_tpm) {
+		vrms_xml_add(vrms_xml_add(definition->devices, "tpm", "model", "tpm-crb", NULL),
+			     "backend", "type", "emulator", "version", "2.0", "persistent_state",
+			     "yes", NULL);
+	}
+}
+
+/* The editions of Windows for desktops use only two sockets.  Other guests get no topology, which
+ * would keep "vrms vm edit --cpus" from changing the number. */
+static void set_sizes(struct vrms_xml_edit *definition, const struct vrms_import_description *vm)
+{
+	xmlNode *root = definition->root;
+	int64_t cores = vm->cores_per_socket;
+
+	vrms_xml_set_text(vrms_xml_child(root, "memory"), number(vm->memory_mib).text);
+	vrms_xml_set_text(vrms_xml_child(root, "vcpu"), number(vm->cpu_count).text);
+	if (vm->is_windows && cores > 1 && vm->cpu_count % cores == 0) {
+		vrms_xml_add(vrms_xml_ensure(root, "cpu"), "topology", "sockets",
+			     number(vm->cpu_count / cores).text, "cores", number(cores).text,
+			     "threads", "1", NULL);
+	}
+}
+
+void vrms_import_build_domain(struct vrms_xml_edit *definition,
+			      const struct vrms_import_description *vm,
+			      const struct vrms_xml_edit_disk *disks, const char *const *nets)
+{
+	struct builder builder = {definition, vm};
+	int card_count = 0;
+
+	if (vm->uuid[0] != '\0') {
+		vrms_xml_add_text(definition->root, "uuid", vm->uuid);
+	}
+	set_sizes(definition, vm);
+	set_board(definition, vm);
+	if (vm->board == VRMS_IMPORT_BOARD_PROXMOX_Q35) {
+		add_proxmox_buses(&builder);
+	}
+	/* VirtualBox has no hot-plug slots, so its guests say enp0s3 where QEMU's would say ens3.
+	 */
+	if (vm->board == VRMS_IMPORT_BOARD_VIRTUALBOX && vrms_import_is_i440fx(vm)) {
+		vrms_xml_add(add_bridge(&builder, "pci-root", 0), "target", "hotplug", "off", NULL);
+	}
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		add_disk(&builder, i, &disks[i]);
+	}
+	for (size_t i = 0; i < vm->card_count; i++) {
+		if (strcmp(nets[i], "none") != 0) {
+			add_card(&builder, &vm->cards[i], nets[i], ++card_count);
+		}
+	}
+}

@@ -1,0 +1,545 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/import/files.h"
+
+#include <fnmatch.h>
+#include <unistd.h>
+
+#include "cli/import/convert.h"
+#include "cli/import/domain.h"
+#include "cli/import/image.h"
+#include "cli/import/record.h"
+#include "cli/import/source.h"
+#include "cli/vm/disks.h"
+#include "common/clock.h"
+#include "common/file.h"
+#include "lvm/domain.h"
+#include "lvm/group.h"
+
+enum { NVRAM_BYTES = 540672 }; /* the size of OVMF_VARS_4M.fd */
+
+struct import {
+	struct vrms_import_job *job;
+	struct vrms_task *task;
+	struct vrms_import_source source;
+	struct vrms_import_record record;
+	bool is_image; /* The source is a disk image without a description. */
+	size_t count; /* of the copies: the disks, and then the UEFI variables if they are copied */
+};
+
+static const struct kind {
+	const char *pattern;
+	vrms_import_reader *read;
+	const char *advice; /* for what cannot be read */
+} kinds[] = {
+    {"*.ova", vrms_import_read_ovf},
+    {"*.ovf", vrms_import_read_ovf},
+    {"*.vmx", vrms_import_read_vmx},
+    {"*.vmtx", vrms_import_read_vmx},
+    {"*.conf", vrms_import_read_proxmox},
+    {"*.vma?(.zst|.gz|.lzo)",
+     .advice = "a backup of Proxmox; unpack it there with \"vma extract\", and import its "
+	       "qemu-server.conf with --disk KEY=FILE for each disk"},
+    {"*.xva", .advice = "an export of XenServer or XCP-ng; unpack it with tar, join each disk with "
+			"\"xva-img -p disk-export\", and import the image"},
+    {"*.vmcx", .advice = "Hyper-V's binary description; import the VM's .vhdx instead"},
+};
+
+static void import_done(struct import *import)
+{
+	vrms_import_record_done(&import->record);
+}
+
+static struct vrms_import_disk *disk_of(const struct import *import, size_t index)
+{
+	struct vrms_import_description *vm = &import->job->vm;
+
+	return index < vm->disk_count ? &vm->disks[index] : &vm->nvram;
+}
+
+/* ---- the description */
+
+static const struct kind *find_kind(const char *word)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
+		if (fnmatch(kinds[i].pattern, word, FNM_CASEFOLD | FNM_EXTMATCH) == 0) {
+			return &kinds[i];
+		}
+	}
+	return NULL;
+}
+
+bool vrms_import_has_suffix(const char *word)
+{
+	return find_kind(word) != NULL || vrms_import_image_suffix(word) != NULL;
+}
+
+/* An image from another hypervisor is unlikely to have virtio's drivers. */
+static int describe_image(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+	const struct vrms_task_options *options = &import->task->options;
+	struct vrms_import_description *vm = &job->vm;
+	const char *format = vrms_import_image_suffix(job->source) ?: "raw";
+	struct vrms_error *error = import->task->error;
+	bool is_foreign = format[0] == 'v' || fnmatch("win*", options->os ?: "", FNM_CASEFOLD) == 0;
+
+	import->is_image = true;
+	vm->cpu_count = vm->disk_count = 1;
+	vm->disks[0] =
+	    (struct vrms_import_disk){.key = "disk1",
+				      .bus = is_foreign ? VRMS_IMPORT_SATA : VRMS_IMPORT_VIRTIO};
+	if (VRMS_IMPORT_COPY(vm->disks[0].file, job->source, error) < 0) {
+		return -EINVAL;
+	}
+	for (size_t i = 0; i < options->nets.count; i++) {
+		if (!vrms_import_is_plain_net(options->nets.rows[i])) {
+			continue;
+		}
+		struct vrms_import_card *card = vrms_import_add_card(vm, error);
+
+		if (card == NULL) {
+			return -EINVAL;
+		}
+		*card = (struct vrms_import_card){"new", .model = is_foreign ? "e1000e" : "virtio"};
+		job->nets[vm->card_count - 1] = options->nets.rows[i];
+	}
+	if (options->memory_bytes == 0) {
+		vrms_import_note_problem(job,
+					 vrms_error_set(error, -EINVAL,
+							"a disk image needs --memory for its VM"));
+	}
+	return vrms_import_finish(vm, job->source, error);
+}
+
+static int describe(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+	const struct kind *kind = find_kind(job->source);
+	char *own VRMS_CLEANUP(vrms_freep) = NULL;
+	const char *text = NULL;
+	size_t size = 0;
+
+	if (kind == NULL) {
+
+		return describe_image(import);
+	}
+	if (kind->advice != NULL) {
+		return vrms_error_set(import->task->error, -ENOTSUP, "%s is %s", job->source,
+				      kind->advice);
+	}
+	int rc = strcmp(kind->pattern, "*.ova") == 0
+		     ? vrms_import_source_read_ova(&import->source, &text, &size)
+		     : vrms_file_read(job->source, VRMS_IMPORT_TEXT_BYTES_MAX, &own, &size,
+				      import->task->error);
+
+	return rc < 0 ? rc
+		      : kind->read(text ?: own, size, job->source, &job->vm, import->task->error);
+}
+
+static void apply_hardware_options(struct import *import)
+{
+	const struct vrms_task_options *options = &import->task->options;
+	struct vrms_import_description *vm = &import->job->vm;
+
+	if (options->os != NULL) {
+		vm->is_windows = fnmatch("win*", options->os, FNM_CASEFOLD) == 0;
+	}
+	if (options->firmware != NULL) {
+		vm->is_uefi = strcmp(options->firmware, "uefi") == 0;
+		vm->has_secure_boot = false;
+	}
+	for (size_t i = 0; options->bus != NULL && i < vm->disk_count; i++) {
+		vm->disks[i].bus = strcmp(options->bus, "virtio") == 0 ? VRMS_IMPORT_VIRTIO
+				   : strcmp(options->bus, "ide") == 0  ? VRMS_IMPORT_IDE
+								       : VRMS_IMPORT_SATA;
+	}
+	import->count = vm->disk_count + (vm->is_uefi && vm->nvram.file[0] != '\0' &&
+					  vrms_import_directory(import->task) != NULL);
+}
+
+/* ---- the disks */
+
+/* Returns the FILE of --disk KEY=FILE, or NULL. */
+static const char *find_named(const struct vrms_task *task, const char *key)
+{
+	const struct vrms_texts *texts = &task->options.disks;
+
+	for (size_t i = 0; i < texts->count; i++) {
+		if (strncmp(texts->rows[i], key, strlen(key)) == 0 &&
+		    texts->rows[i][strlen(key)] == '=') {
+			return texts->rows[i] + strlen(key) + 1;
+		}
+	}
+	return NULL;
+}
+
+static int check_named(const struct import *import)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i <= import->job->vm.disk_count; i++) {
+		count += find_named(import->task, disk_of(import, i)->key) != NULL;
+	}
+	return count == import->task->options.disks.count
+		   ? 0
+		   : vrms_error_set(import->task->error, -EINVAL,
+				    "each --disk must be KEY=FILE or KEY=none for another disk of "
+				    "the VM, such as %s=FILE",
+				    import->job->vm.disks[0].key);
+}
+
+static int examine_disk(struct import *import, struct vrms_import_disk *disk,
+			struct vrms_import_copy *copy)
+{
+	struct vrms_task *task = import->task;
+	const char *named = import->is_image ? import->job->source : find_named(task, disk->key);
+
+	copy->is_left_out = strcmp(named ?: "", "none") == 0;
+	if (copy->is_left_out || (named == NULL && disk->file[0] == '\0')) {
+		copy->needed_bytes = 1;
+		return 0;
+	}
+	copy->chain = vrms_task_own(task, json_array());
+	int rc = disk->is_lun && named == NULL
+		     ? 0
+		     : vrms_import_source_chain(&import->source, disk, named, copy->chain);
+	size_t count = json_array_size(copy->chain);
+	const json_t *top = json_array_get(copy->chain, count - 1);
+
+	disk->bytes = vrms_field_int(top, "bytes") ?: disk->bytes;
+	disk->is_lun = (disk->is_lun && named == NULL) || vrms_field_true(top, "lun");
+	import->job->vm.left[VRMS_IMPORT_LEFT_SNAPSHOTS] |= count > 1;
+	if (disk->is_lun) {
+		return vrms_error_set(
+		    task->error, -ENOTSUP,
+		    "it is a LUN of the old host; --disk %s=DEVICE copies it, and "
+		    "--disk %s=none leaves it out",
+		    disk->key, disk->key);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	/* The running VM writes to the top of each chain. */
+	if (task->options.base) {
+		json_array_remove(copy->chain, count - 1);
+		if (count == 1) {
+			return 0;
+		}
+	}
+	rc = vrms_import_source_check(&import->source, copy->chain);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_import_source_check_still(task, copy->chain);
+	return rc < 0 ? rc
+		      : vrms_import_measure(task, copy->chain, &disk->bytes, &copy->needed_bytes);
+}
+
+static void examine(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+	struct vrms_task *task = import->task;
+	bool has_base = false;
+
+	vrms_import_note_problem(job, check_named(import));
+	if (!task->options.base) {
+		vrms_import_note_problem(job, vrms_import_source_check_off(&import->source));
+	}
+	for (size_t i = 0; i < import->count; i++) {
+		struct vrms_import_disk *disk = disk_of(import, i);
+
+		if (examine_disk(import, disk, &job->copies[i]) < 0) {
+			vrms_import_note_problem(job, vrms_error_wrap(task->error, -EINVAL,
+								      "the disk %s", disk->key));
+		}
+		has_base |= json_array_size(job->copies[i].chain) > 0;
+	}
+	job->vm.nvram.bytes = NVRAM_BYTES;
+	if (json_array_size(job->problems) > 0) {
+		return;
+	}
+	if (task->options.base && !has_base) {
+		vrms_import_note_problem(
+		    job, vrms_error_set(task->error, -EINVAL,
+					"--base needs a snapshot of the VM, and no disk has one"));
+	} else if (import->is_image && task->options.firmware == NULL &&
+		   job->vm.disks[0].bytes >= 1 << 20) {
+		vrms_import_note_problem(job, vrms_import_needs_uefi(task, job->copies[0].chain,
+								     &job->vm.is_uefi));
+	}
+}
+
+static const char *format_of(const struct import *import, size_t index)
+{
+	return index < import->job->vm.disk_count ? "qcow2" : "raw";
+}
+
+static int place_disk(struct import *import, size_t index)
+{
+	struct vrms_import_job *job = import->job;
+	struct vrms_import_copy *copy = &job->copies[index];
+	const struct vrms_import_disk *disk = disk_of(import, index);
+	enum vrms_import_bus bus = vrms_import_new_bus(&job->vm, disk);
+
+	if (index == job->vm.disk_count) {
+		copy->to = vrms_task_text(import->task, "%s/%s-nvram.raw",
+					  vrms_import_directory(import->task), job->vm.name);
+		return 0;
+	}
+	if (job->new_vm.definition.root != NULL) {
+		return vrms_import_place(job, disk->key, &copy->to);
+	}
+	copy->bus = bus == disk->bus ? NULL : vrms_import_bus_name(bus);
+	return vrms_import_place(job, vrms_import_target_of(&job->vm, index).text, &copy->to);
+}
+
+static void place_disks(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+
+	for (size_t i = 0; i < import->count; i++) {
+		vrms_import_note_problem(job,
+					 job->copies[i].is_left_out ? 0 : place_disk(import, i));
+	}
+	if (json_array_size(job->problems) == 0) {
+		vrms_import_note_problem(job, vrms_import_record_open(&import->record, import->task,
+								      job->vm.name));
+	}
+	for (size_t i = 0; json_array_size(job->problems) == 0 && i < job->vm.disk_count; i++) {
+		if (!job->copies[i].is_left_out) {
+			vrms_import_record_resume(&import->record, &job->vm.disks[i],
+						  &job->copies[i]);
+		}
+	}
+}
+
+/* A dry run has not deleted the disks of an earlier run. */
+static int plan_disks(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+	bool had_record = json_object_size(import->record.disks) > 0;
+	int rc = vrms_import_record_sweep(&import->record, job->copies, import->count);
+
+	for (size_t i = 0; rc == 0 && i < import->count; i++) {
+		const struct vrms_import_copy *copy = &job->copies[i];
+
+		if (copy->is_left_out || copy->kept_count > 0) {
+			continue;
+		}
+		if (access(copy->to, F_OK) == 0 &&
+		    !(had_record && import->task->options.dry_run != NULL)) {
+			return vrms_error_set(import->task->error, -EEXIST,
+					      "the new disk %s exists already", copy->to);
+		}
+		json_object_set_new(job->new_vm.plan, copy->to,
+				    json_pack("{ss sI}", "format", format_of(import, i), "bytes",
+					      (json_int_t)disk_of(import, i)->bytes));
+	}
+	return rc;
+}
+
+/* ---- the definition */
+
+static void print_notes(struct import *import)
+{
+	const struct vrms_import_job *job = import->job;
+	const struct vrms_import_description *vm = &job->vm;
+	struct vrms_task *task = import->task;
+
+	if (job->copies[0].bus != NULL) {
+		vrms_task_print(
+		    task, "notes",
+		    "QEMU cannot boot this VM from %s, so the guest needs the driver for "
+		    "SATA (ahci) when it boots",
+		    vrms_import_bus_name(vm->disks[0].bus));
+	}
+	if (vm->board == VRMS_IMPORT_BOARD_VMWARE && vrms_import_is_i440fx(vm) &&
+	    vm->card_count > 0) {
+		vrms_task_print(task, "notes",
+				"the machine type with IDE lacks VMware's slots, so the network "
+				"cards get new names; --bus sata keeps their names instead");
+	}
+	if (vm->is_uefi && import->count == vm->disk_count) {
+		vrms_task_print(task, "notes",
+				"the UEFI variables start blank, so the guest boots from "
+				"\\EFI\\BOOT\\BOOTX64.EFI");
+	}
+	if (vm->has_tpm) {
+		vrms_task_print(task, "notes",
+				"the TPM starts empty, so BitLocker will ask for its recovery key");
+	}
+}
+
+static int make_definition(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+	struct vrms_xml_edit *definition = &job->new_vm.definition;
+	int rc = definition->root != NULL ? vrms_import_adapt_definition(job)
+					  : vrms_import_build_definition(job);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (import->count > job->vm.disk_count && !job->copies[job->vm.disk_count].is_left_out) {
+		vrms_xml_edit_move_nvram(definition, job->copies[job->vm.disk_count].to);
+	}
+	return vrms_new_vm_check(import->task, &job->new_vm);
+}
+
+/* ---- the copy */
+
+/* Neither QEMU's locks nor a time of change show that another host writes to a device. */
+static int confirm_devices(const struct import *import)
+{
+	for (size_t i = 0; i < import->count; i++) {
+		VRMS_EACH (layer, import->job->copies[i].chain) {
+			const char *path = vrms_field_text(layer, "path");
+
+			if (vrms_import_is_device(path)) {
+				return vrms_task_confirm(
+				    import->task,
+				    "%s is a device, so VRMS cannot see whether the VM still runs "
+				    "on another host",
+				    path);
+			}
+		}
+	}
+	return 0;
+}
+
+static int delete_kept(struct vrms_task *task, const char *path, const char *unused)
+{
+	json_auto_t *paths = json_pack("[s]", path);
+
+	(void)unused;
+	return vrms_disks_delete(task, paths);
+}
+
+/* With --base only the disks that have a snapshot are created. */
+static int make_disks(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+	struct vrms_task *task = import->task;
+
+	vrms_task_push_undo(task, vrms_import_record_remove, import->record.path, NULL, "rm %s",
+			    vrms_task_quote(task, import->record.path));
+	for (size_t i = 0; i < import->count; i++) {
+		struct vrms_import_copy *copy = &job->copies[i];
+
+		if (task->options.base && json_array_size(copy->chain) == 0) {
+			json_object_del(job->new_vm.plan, copy->to ?: "");
+			copy->is_left_out = true;
+		} else if (copy->kept_count > 0) {
+			vrms_task_push_undo(task, delete_kept, copy->to, NULL, "%s %s",
+					    vrms_lv_is(copy->to) ? "vrms storage delete" : "rm",
+					    vrms_task_quote(task, copy->to));
+		}
+	}
+	int rc = task->options.base ? vrms_disks_make(task, job->new_vm.plan, NULL)
+				    : vrms_new_vm_make_disks(task, &job->new_vm);
+
+	for (size_t i = 0; rc == 0 && i < import->count; i++) {
+		if (!job->copies[i].is_left_out) {
+			rc = vrms_import_record_put(&import->record, disk_of(import, i),
+						    &job->copies[i], false);
+		}
+	}
+	return rc;
+}
+
+static int copy_disk(struct import *import, size_t index)
+{
+	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
+	struct vrms_task *task = import->task;
+	const struct vrms_import_copy *copy = &import->job->copies[index];
+	const struct vrms_import_disk *disk = disk_of(import, index);
+	const struct vrms_import_target target = {copy->to, format_of(import, index), disk->bytes,
+						  copy->kept_count};
+	int rc = task->options.dry_run != NULL
+		     ? 0
+		     : vrms_lv_use_image(&use, copy->to, target.format, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (copy->kept_count > 0) {
+		vrms_task_print(task, "notes",
+				"%s: %zu of %zu images were copied earlier, and have not changed",
+				disk->key, copy->kept_count, json_array_size(copy->chain));
+	}
+	rc = vrms_import_convert(task, copy->chain, &target);
+	return rc < 0 ? vrms_error_wrap(task->error, rc, "the copy of the disk %s", disk->key)
+		      : vrms_import_record_put(&import->record, disk, copy, true);
+}
+
+/* The VM may have been started while the disks were copied. */
+static int copy_disks(struct import *import)
+{
+	const struct vrms_import_copy *copies = import->job->copies;
+	int rc = make_disks(import);
+
+	for (size_t i = 0; rc == 0 && i < import->count; i++) {
+		rc = json_array_size(copies[i].chain) == 0 ? 0 : copy_disk(import, i);
+	}
+	for (size_t i = 0; rc == 0 && i < import->count; i++) {
+		rc = vrms_import_source_check_still(import->task, copies[i].chain);
+	}
+	return rc < 0 || import->task->options.base ? rc
+						    : vrms_import_source_check_off(&import->source);
+}
+
+static int prepare(struct import *import)
+{
+	struct vrms_import_job *job = import->job;
+	int rc = vrms_import_source_open(&import->source, job->task, job->source);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = job->new_vm.definition.root != NULL ? 0 : describe(import);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_import_apply_options(job);
+	apply_hardware_options(import);
+	examine(import);
+	vrms_import_map_networks(job);
+	place_disks(import);
+	rc = vrms_import_show(job);
+	if (rc < 0) {
+		return rc;
+	}
+	print_notes(import);
+	rc = confirm_devices(import);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = plan_disks(import);
+	return rc < 0 ? rc : make_definition(import);
+}
+
+int vrms_import_files(struct vrms_import_job *job)
+{
+	struct import import VRMS_CLEANUP(import_done) = {job, job->task};
+	struct vrms_task *task = job->task;
+	int rc = prepare(&import);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = copy_disks(&import);
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->options.base) {
+		vrms_task_print(task, "results",
+				"%s: the disks below the snapshot %s copied; shut the VM down, and "
+				"repeat this command here without --base",
+				job->vm.name, task->options.dry_run != NULL ? "would be" : "are");
+		return 0;
+	}
+	/* --timeout is for the start, however long the copy has taken. */
+	task->began_ms = vrms_now_ms();
+	rc = vrms_import_record_remove(task, import.record.path, NULL);
+	return rc < 0 ? rc : vrms_new_vm_start(task, &job->new_vm);
+}

@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/import/image.h"
+
+#include <errno.h>
+
+#include "cli/import/pairs.h"
+#include "common/alloc.h"
+#include "common/bytes.h"
+#include "common/parse.h"
+#include "common/utf8.h"
+
+#define ENCRYPTED "the disk is encrypted; decrypt it on the old system first"
+#define DIFFERENCING                                                                      \
+	"the disk has only the differences from a parent disk; merge its checkpoints or " \
+	"snapshots on the old system first"
+
+enum { SECTOR = 512, DESCRIPTOR_BYTES_MAX = (1 << 20) - 1, EMBEDDED_BYTES = 20 * SECTOR };
+
+static bool has_bytes(const struct vrms_import_image *image, uint64_t offset, uint64_t size)
+{
+	return offset <= image->head_bytes && size <= image->head_bytes - offset;
+}
+
+static bool has_magic(const struct vrms_import_image *image, size_t offset, const char *magic)
+{
+	return has_bytes(image, offset, strlen(magic)) &&
+	       memcmp(image->head + offset, magic, strlen(magic)) == 0;
+}
+
+static int set_name(json_t *object, const char *key, const char *text, struct vrms_error *error)
+{
+	char name[VRMS_IMPORT_PATH_BYTES];
+	int rc = VRMS_IMPORT_COPY(name, text, error);
+
+	if (rc == 0) {
+		vrms_field_set_text(object, key, name);
+	}
+	return rc;
+}
+
+static int take_name(const struct vrms_import_image *image, uint64_t offset, uint64_t size,
+		     json_t *layer, const char *key, struct vrms_error *error)
+{
+	if (size == 0 || !has_bytes(image, offset, size)) {
+		return vrms_error_set(error, -EINVAL, "the header is damaged");
+	}
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(strndup((const char *)image->head + offset, size));
+
+	return set_name(layer, key, text, error);
+}
+
+/* ---- VMDK */
+
+/* QEMU takes any line that begins with RW for an extent, even if that goes on in the next line, and
+ * silently skips extents of other kinds.  So a line has to be a whole extent that QEMU knows. */
+static int read_extent(const char *line, json_t *layer, struct vrms_error *error)
+{
+	char count[20], type[12], name[512], start[20] = "0";
+	int64_t sectors, offset;
+	int end = 0;
+
+	if (sscanf(line, "RW %19[0-9] %11[A-Z] \"%511[^\"]\"%n %19[0-9]%n", count, type, name, &end,
+		   start, &end) < 3 ||
+	    line[end] != '\0' ||
+	    vrms_int_parse(count, 1, VRMS_IMPORT_DISK_BYTES_MAX / SECTOR, &sectors, NULL) < 0 ||
+	    vrms_int_parse(start, 0, VRMS_IMPORT_DISK_BYTES_MAX / SECTOR, &offset, NULL) < 0) {
+		return vrms_error_set(error, -EINVAL, "'%.80s' is no extent that can be read",
+				      line);
+	}
+	bool is_flat = strcmp(type, "FLAT") == 0 || strcmp(type, "VMFS") == 0;
+	bool is_sparse = strcmp(type, "SPARSE") == 0 || strcmp(type, "VMFSSPARSE") == 0;
+	json_t *extents = vrms_field_need(layer, "extents", json_array);
+
+	vrms_field_add(layer, "bytes", sectors * SECTOR);
+	if (strcmp(type, "VMFSRDM") == 0 || strcmp(type, "VMFSRAW") == 0) {
+		json_object_set_new(layer, "lun", json_true());
+	} else if (!is_flat && !is_sparse && strcmp(type, "SESPARSE") != 0) {
+		return vrms_error_set(error, -ENOTSUP, "an extent of the type %s cannot be read",
+				      type);
+	}
+	if (json_array_size(extents) == VRMS_IMPORT_EXTENTS_MAX) {
+		return vrms_error_set(error, -EINVAL, "the disk has more than %d extents",
+				      VRMS_IMPORT_EXTENTS_MAX);
+	}
+	json_t *extent = json_pack("{sb sI}", "sparse", is_sparse, "file_bytes",
+				   (json_int_t)(is_flat ? (offset + sectors) * SECTOR : 0));
+
+	json_array_append_new(extents, extent);
+	return set_name(extent, "name", name, error);
+}
+
+static int read_setting(char *line, json_t *layer, struct vrms_error *error)
+{
+	char *key, *value;
+
+	if (!vrms_import_pairs_split(line, '=', &key, &value)) {
+		return vrms_error_set(error, -EINVAL,
+				      "the line is neither a setting nor an extent");
+	}
+	value += value[0] == '"';
+	value[strcspn(value, "\"")] = '\0';
+	if (strncmp(key, "encryption.", strlen("encryption.")) == 0) {
+		return vrms_error_set(error, -ENOTSUP, ENCRYPTED);
+	}
+	if (strcmp(key, "cid") == 0 || strcmp(key, "parentcid") == 0) {
+		vrms_field_set_int(layer, key[0] == 'c' ? "cid" : "parent_cid",
+				   (uint32_t)strtoul(value, NULL, 16));
+	}
+	return strcmp(key, "parentfilenamehint") == 0 && value[0] != '\0'
+		   ? set_name(layer, "parent", value, error)
+		   : 0;
+}
+
+/* The extent that a sparse file's own descriptor names is that file, under whatever name. */
+static int read_descriptor(const uint8_t *bytes, size_t size, bool is_embedded, json_t *layer,
+			   struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(strndup((const char *)bytes, size));
+	char *rest = text;
+
+	for (int number = 1; rest != NULL; number++) {
+		char *line = vrms_utf8_trim(strsep(&rest, "\n"));
+		size_t first = strcspn(line, " \t\v\f\r");
+		bool is_extent = (first == 2 && strncmp(line, "RW", first) == 0) ||
+				 strncmp(line, "RDONLY", strlen("RDONLY")) == 0;
+		int rc = line[0] == '\0' || line[0] == '#' || (is_extent && is_embedded) ? 0
+			 : is_extent ? read_extent(line, layer, error)
+				     : read_setting(line, layer, error);
+
+		if (rc < 0) {
+			return vrms_error_wrap(error, rc, "line %d of the descriptor", number);
+		}
+	}
+	if (!is_embedded && !vrms_field_has(layer, "extents")) {
+		return vrms_error_set(error, -EINVAL,
+				      "the file is no VMDK descriptor; a -flat or -delta file is "
+				      "imported through the small .vmdk beside it");
+	}
+	if (vrms_field_has(layer, "parent")) {
+		vrms_field_set_text(layer, "parent_format", "vmdk");
+	} else if (vrms_field_has(layer, "parent_cid") &&
+		   vrms_field_int(layer, "parent_cid") != UINT32_MAX) {
+		return vrms_error_set(error, -ENOTSUP,
+				      "the disk has a parent, and does not name it");
+	}
+	return 0;
+}
+
+/* QEMU follows the descriptor inside a sparse file if the header's capacity is 0. */
+int vrms_import_image_check_extent(const struct vrms_import_image *image, struct vrms_error *error)
+{
+	return has_magic(image, 0, "COWD") ||
+		       (has_magic(image, 0, "KDMV") && has_bytes(image, 0, SECTOR) &&
+			vrms_le64_get(image->head + 12) != 0)
+		   ? 0
+		   : vrms_error_set(error, -EINVAL, "the file is no sparse extent of a VMDK");
+}
+
+static int read_vmdk(const struct vrms_import_image *image, json_t *layer, struct vrms_error *error)
+{
+	if (!has_magic(image, 0, "KDMV") && !has_magic(image, 0, "COWD")) {
+		return read_descriptor(image->head,
+				       image->head_bytes < DESCRIPTOR_BYTES_MAX ? image->head_bytes
+										: 0,
+				       false, layer, error);
+	}
+	int rc = vrms_import_image_check_extent(image, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	uint64_t start = has_magic(image, 0, "KDMV") ? vrms_le64_get(image->head + 28) : 0;
+
+	if (start == 0 || start > INT32_MAX || !has_bytes(image, start * SECTOR, 1) ||
+	    image->head[start * SECTOR] == '\0') {
+		return vrms_error_set(error, -EINVAL,
+				      "the file is only one extent of a VMDK; name its descriptor");
+	}
+	size_t size = image->head_bytes - start * SECTOR;
+
+	return read_descriptor(image->head + start * SECTOR,
+			       size < EMBEDDED_BYTES ? size : EMBEDDED_BYTES, true, layer, error);
+}
+
+/* ---- QEMU's formats */
+
+static int read_qcow2_extensions(const struct vrms_import_image *image, json_t *layer,
+				 struct vrms_error *error)
+{
+	const uint32_t backing_format = 0xe2792aca, data_file = 0x44415441;
+	bool is_v3 = vrms_be_get(image->head + 4, 4) >= 3;
+	bool has_data_file = is_v3 && (image->head[79] & 4) != 0;
+	uint64_t at = is_v3 ? vrms_be_get(image->head + 100, 4) : 72;
+
+	while (has_bytes(image, at, 8) && vrms_be_get(image->head + at, 4) != 0) {
+		uint64_t type = vrms_be_get(image->head + at, 4);
+		uint64_t size = vrms_be_get(image->head + at + 4, 4);
+		const char *key = type == backing_format               ? "parent_format"
+				  : type == data_file && has_data_file ? "data_file"
+								       : NULL;
+
+		if (key != NULL && take_name(image, at + 8, size, layer, key, error) < 0) {
+			return -EINVAL;
+		}
+		at += 8 + (size + 7) / 8 * 8;
+	}
+	return has_data_file && !vrms_field_has(layer, "data_file")
+		   ? vrms_error_set(error, -EINVAL, "the image does not name its data file")
+		   : 0;
+}
+
+static int read_qcow(const struct vrms_import_image *image, json_t *layer, struct vrms_error *error)
+{
+	bool is_first = vrms_field_is(layer, "format", "qcow");
+	uint64_t name = vrms_be_get(image->head + 8, 8), size = vrms_be_get(image->head + 16, 4);
+
+	if (vrms_be_get(image->head + (is_first ? 36 : 32), 4) != 0) {
+		return vrms_error_set(error, -ENOTSUP, ENCRYPTED);
+	}
+	if (name != 0 && size != 0 && take_name(image, name, size, layer, "parent", error) < 0) {
+		return -EINVAL;
+	}
+	return is_first ? 0 : read_qcow2_extensions(image, layer, error);
+}
+
+static int read_qed(const struct vrms_import_image *image, json_t *layer, struct vrms_error *error)
+{
+	enum { HAS_BACKING = 1, BACKING_IS_RAW = 4 };
+
+	if ((image->head[16] & BACKING_IS_RAW) != 0) {
+		vrms_field_set_text(layer, "parent_format", "raw");
+	}
+	return (image->head[16] & HAS_BACKING) == 0
+		   ? 0
+		   : take_name(image, vrms_le32_get(image->head + 56),
+			       vrms_le32_get(image->head + 60), layer, "parent", error);
+}
+
+/* ---- Microsoft's and VirtualBox's formats */
+
+/* QEMU would read a differencing VHD as if its parent had only zeros. */
+static bool is_differencing(const struct vrms_import_image *image, const char *format)
+{
+	static const char parent_locator[] = "\x2d\x5f\xd3\xa8\x0b\xb3\x4d\x45\xab\xf7\xd3\xd8\x48"
+					     "\x34\xab\x0c";
+	enum { DIFFERENCING_TYPE = 4, MIB = 1 << 20, TABLE_BYTES = 64 << 10 };
+
+	if (strcmp(format, "vpc") == 0) {
+		const uint8_t *footer = has_magic(image, 0, "conectix") ? image->head : image->tail;
+
+		return vrms_be_get(footer + 60, 4) == DIFFERENCING_TYPE;
+	}
+	if (strcmp(format, "vdi") == 0) {
+		return vrms_le32_get(image->head + 76) == DIFFERENCING_TYPE;
+	}
+	for (size_t at = MIB; strcmp(format, "vhdx") == 0 && has_bytes(image, at, TABLE_BYTES);
+	     at += MIB) {
+		if (has_magic(image, at, "metadata") &&
+		    memmem(image->head + at, TABLE_BYTES, parent_locator, 16) != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- the format */
+
+const char *vrms_import_image_suffix(const char *name)
+{
+	static const char *const suffixes[][2] = {
+	    {".vmdk", "vmdk"},     {".qcow2", "qcow2"}, {".qcow", "qcow"}, {".qed", "qed"},
+	    {".vhdx", "vhdx"},     {".avhdx", "vhdx"},  {".vhd", "vpc"},   {".avhd", "vpc"},
+	    {".vdi", "vdi"},       {".dmg", "dmg"},     {".raw", "raw"},   {".img", "raw"},
+	    {".hds", "parallels"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(suffixes); i++) {
+		if (strcasecmp(strrchr(name, '.') ?: "", suffixes[i][0]) == 0) {
+			return suffixes[i][1];
+		}
+	}
+	return NULL;
+}
+
+static const char *recognize(const struct vrms_import_image *image)
+{
+	static const struct {
+		const char *format, *magic;
+		size_t offset;
+	} magics[] = {
+	    {"vmdk", "KDMV"},
+	    {"vmdk", "COWD"},
+	    {"vmdk", "# Disk DescriptorFile"},
+	    {"qcow2", "QFI\xfb"},
+	    {"qed", "QED"},
+	    {"vhdx", "vhdxfile"},
+	    {"vpc", "conectix"},
+	    {"vdi", "\x7f\x10\xda\xbe", 64},
+	    {"parallels", "WithoutFreeSpace"},
+	    {"parallels", "WithouFreSpacExt"},
+	    {"bochs", "Bochs Virtual HD Image"},
+	    {"cloop", "#!/bin/sh\n#V2.0 Format"},
+	    {"luks", "LUKS\xba\xbe"},
+	    {"gzip", "\x1f\x8b\x08"},
+	    {"xz", "\xfd\x37zXZ"},
+	    {"zstd", "\x28\xb5\x2f\xfd"},
+	    {"bzip2", "1AY&SY", 4},
+	    {"zip", "PK\x03\x04"},
+	    {"tar", "ustar", 257},
+	};
+
+	if (has_magic(image, 0, "QFI\xfb") && has_magic(image, 7, "\x01")) {
+		return "qcow";
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(magics); i++) {
+		if (has_magic(image, magics[i].offset, magics[i].magic)) {
+			return magics[i].format;
+		}
+	}
+	return memcmp(image->tail, "conectix", strlen("conectix")) == 0 ? "vpc"
+	       : memcmp(image->tail, "koly", strlen("koly")) == 0       ? "dmg"
+									: NULL;
+}
+
+/* A guest can write any header into a raw disk, so the content does not count if the description or
+ * the suffix .raw says that the disk is raw. */
+static int find_format(const struct vrms_import_image *image, const char **ret_format,
+		       struct vrms_error *error)
+{
+	const char *found = recognize(image);
+	const char *format = image->format ?: found ?: vrms_import_image_suffix(image->name) ?: "raw";
+
+	if (image->format == NULL && strcasecmp(strrchr(image->name, '.') ?: "", ".raw") == 0) {
+		format = "raw";
+	}
+	bool needs_magic = strcmp(format, "raw") != 0 && strcmp(format, "vmdk") != 0;
+
+	if (needs_magic && strcmp(format, found ?: "") != 0) {
+		return vrms_error_set(error, -EINVAL, "the file does not have the format %s",
+				      format);
+	}
+	if (strcmp(format, "luks") == 0) {
+		return vrms_error_set(error, -ENOTSUP, ENCRYPTED);
+	}
+	if (strstr("gzip xz zstd bzip2 tar", format) != NULL) {
+		return vrms_error_set(error, -ENOTSUP,
+				      "the file is packed with %s; unpack it first", format);
+	}
+	if (strcmp(format, "vmdk") != 0 && !has_bytes(image, 0, 104)) {
+		return vrms_error_set(error, -EINVAL, "the file is too short for a disk");
+	}
+	if (image->format == NULL && found == NULL &&
+	    vrms_import_image_suffix(image->name) == NULL &&
+	    memchr(image->head, '\0', image->head_bytes) == NULL) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "the file is a text, and its suffix is not that of a description");
+	}
+	*ret_format = format;
+	return 0;
+}
+
+int vrms_import_image_read(const struct vrms_import_image *image, json_t *layer,
+			   struct vrms_error *error)
+{
+	const char *format = "";
+	int rc = find_format(image, &format, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_field_set_text(layer, "format", format);
+	if (strcmp(format, "vmdk") == 0) {
+		return read_vmdk(image, layer, error);
+	}
+	if (strcmp(format, "qcow2") == 0 || strcmp(format, "qcow") == 0) {
+		return read_qcow(image, layer, error);
+	}
+	if (strcmp(format, "qed") == 0) {
+		return read_qed(image, layer, error);
+	}
+	return is_differencing(image, format) ? vrms_error_set(error, -ENOTSUP, DIFFERENCING) : 0;
+}

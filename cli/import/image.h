@@ -1,0 +1,41 @@
+/* image.h - reads from a stranger's disk image everything that makes QEMU open another file.
+ *
+ * Unlike hypervisor/image_header.h, which lists the files of the cluster's own VMs, this module
+ * refuses whatever it does not understand, and whatever QEMU would read wrongly without an error.
+ * It does no I/O.
+ *
+ * Sources: QEMU's docs/interop/qcow2.txt and qed_spec.txt, and block/vmdk.c, vpc.c, vdi.c, vhdx.c.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_IMPORT_IMAGE_H
+#define VRMS_CLI_IMPORT_IMAGE_H
+
+#include "cli/import/description.h"
+#include "common/field.h"
+
+enum { VRMS_IMPORT_HEAD_BYTES = 4 << 20, VRMS_IMPORT_EXTENTS_MAX = 32768 };
+
+struct vrms_import_image {
+	const char *name;    /* Its suffix helps to find the format. */
+	const char *format;  /* QEMU's name, or NULL if the content has to tell */
+	const uint8_t *head; /* the first VRMS_IMPORT_HEAD_BYTES, or all of a smaller image */
+	size_t head_bytes;
+	uint8_t tail[512]; /* the last bytes, or zeros */
+};
+
+/* Sets these members of `layer`, as far as the image has them:
+ *   format, parent, parent_format, data_file
+ *   for VMDK: cid, parent_cid, bytes, lun, and extents, an array of {name, sparse, file_bytes}
+ * Returns -EINVAL for a damaged image, and -ENOTSUP for one that cannot be imported. */
+VRMS_MUST_CHECK int vrms_import_image_read(const struct vrms_import_image *image, json_t *layer,
+					   struct vrms_error *error);
+
+/* Returns -EINVAL unless the image is a sparse extent of a VMDK that names no further extents. */
+VRMS_MUST_CHECK int vrms_import_image_check_extent(const struct vrms_import_image *image,
+						   struct vrms_error *error);
+
+/* Returns the format that the suffix of a file's name stands for, or NULL. */
+const char *vrms_import_image_suffix(const char *name);
+
+#endif

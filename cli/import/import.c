@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The command "vrms vm import", which runs its sources one after the other. */
+
+#include <sys/stat.h>
+
+#include "cli/import/files.h"
+#include "cli/vm/commands.h"
+#include "common/alloc.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+/* A VM of this host's libvirt goes before a file of the same name. */
+static bool names_vm(const struct vrms_task *task, const char *word)
+{
+	struct vrms_task scratch VRMS_CLEANUP(vrms_task_done) = {0};
+	struct vrms_managed_vm *vm = NULL;
+	struct vrms_error ignored;
+	struct stat status;
+
+	if (strchr(word, '/') != NULL) {
+		return false;
+	}
+	if (!vrms_import_has_suffix(word) &&
+	    (stat(word, &status) < 0 || !S_ISREG(status.st_mode))) {
+		return true;
+	}
+	vrms_task_init(&scratch, &task->options, task->out, &ignored);
+	return vrms_managed_vms_open(&scratch) == 0 &&
+	       vrms_managed_vm_find(&scratch, word, &vm) == 0;
+}
+
+static int adopt(struct vrms_task *task)
+{
+	const struct vrms_task_options *options = &task->options;
+
+	if (options->name != NULL || options->memory_bytes > 0 || options->cpu_count > 0 ||
+	    options->to != NULL || options->nets.count > 0 || options->disks.count > 0 ||
+	    options->firmware != NULL || options->bus != NULL || options->base ||
+	    options->no_start) {
+		return vrms_error_set(
+		    task->error, -EINVAL,
+		    "%s is no file, and a VM of this host's libvirt is taken as it "
+		    "is, without options for its name, hardware or disks",
+		    task->args[0]);
+	}
+	return vrms_new_vm_adopt(task);
+}
+
+static vrms_import_work *choose_work(const char *source)
+{
+	(void)source;
+	return vrms_import_files;
+}
+
+static int import_one(struct vrms_task *task, json_t *answers)
+{
+	if (names_vm(task, task->args[0])) {
+		return adopt(task);
+	}
+	struct vrms_import_job *job = vrms_task_adopt(task, vrms_xcalloc(1, sizeof(*job)));
+	int rc = vrms_managed_vms_open(task);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->cib == NULL && task->vms != NULL &&
+	    vrms_task_confirm(task, "Pacemaker does not answer on this host, so the VM would be "
+				    "libvirt's alone") < 0) {
+		return -ECANCELED;
+	}
+	job->task = task;
+	job->source = task->args[0];
+	job->answers = answers;
+	job->problems = vrms_task_own(task, json_array());
+	job->new_vm.plan = vrms_task_own(task, json_object());
+	rc = choose_work(job->source)(job);
+	vrms_new_vm_done(&job->new_vm);
+	return rc;
+}
+
+/* Runs one source in a task of its own, and appends that task's report to "sources". */
+static int run_source(struct vrms_task *command, int index, json_t *answers)
+{
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+
+	vrms_task_init(&task, &command->options, command->out, command->error);
+	task.args = &command->args[index];
+	task.arg_count = 1;
+	vrms_field_set_text(task.report, "source", task.args[0]);
+	int64_t began_ms = task.began_ms;
+	int rc = import_one(&task, answers);
+
+	if (rc < 0) {
+		vrms_task_undo_all(&task);
+		json_object_set_new(task.report, "error",
+				    vrms_json_message("%s", task.error->text));
+	}
+	json_object_set_new(task.report, "holds", json_boolean(rc == 0));
+	vrms_field_set_int(task.report, "took_ms", vrms_now_ms() - began_ms);
+	vrms_task_report(command, "sources", json_incref(task.report));
+	return rc;
+}
+
+static void print_summary(struct vrms_task *task)
+{
+	const char *success = task->options.dry_run != NULL ? "can be imported"
+			      : task->options.base          ? "base copied"
+							    : "imported";
+
+	VRMS_EACH (report, json_object_get(task->report, "sources")) {
+		const char *source = vrms_field_text(report, "source");
+
+		if (vrms_field_true(report, "holds")) {
+			vrms_task_print(task, "results", "%s: %s (%s)", source, success,
+					vrms_units_span(vrms_field_int(report, "took_ms")).text);
+		} else {
+			vrms_task_print(task, "results", "%s: not imported: %s", source,
+					vrms_field_text(report, "error"));
+		}
+	}
+}
+
+int vrms_work_import(struct vrms_task *task)
+{
+	json_t *answers = vrms_task_own(task, json_object());
+	int done_count = 0, rc = 0;
+
+	if (task->arg_count == 1) {
+		return names_vm(task, task->args[0]) ? adopt(task) : run_source(task, 0, answers);
+	}
+	if (task->options.name != NULL || task->options.disks.count > 0) {
+		return vrms_error_set(task->error, -EINVAL, "--name and --disk are for one source");
+	}
+	for (int i = 0; i < task->arg_count && (rc = vrms_task_sleep(task, 0)) == 0; i++) {
+		done_count += run_source(task, i, answers) == 0;
+	}
+	print_summary(task);
+	return done_count == task->arg_count
+		   ? 0
+		   : vrms_error_set(task->error, rc < 0 ? rc : -EIO, "%d of %d sources %s imported",
+				    task->arg_count - done_count, task->arg_count,
+				    task->options.dry_run != NULL ? "cannot be" : "were not");
+}

@@ -1,0 +1,367 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/import/job.h"
+
+#include <fnmatch.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "cli/import/domain.h"
+#include "cli/vm/disks_lvm.h"
+#include "common/units.h"
+#include "lvm/group.h"
+
+void vrms_import_note_problem(struct vrms_import_job *job, int rc)
+{
+	json_auto_t *problem = vrms_json_message("%s", job->task->error->text);
+
+	VRMS_EACH (known, job->problems) {
+		if (json_equal(known, problem)) {
+			return;
+		}
+	}
+	if (rc < 0) {
+		json_array_append(job->problems, problem);
+	}
+}
+
+void vrms_import_apply_options(struct vrms_import_job *job)
+{
+	const struct vrms_task_options *options = &job->task->options;
+	struct vrms_import_description *vm = &job->vm;
+
+	if (options->name != NULL) {
+		snprintf(vm->name, sizeof(vm->name), "%s", options->name);
+	}
+	vm->memory_mib = (int64_t)(options->memory_bytes >> 20) ?: vm->memory_mib;
+	vm->cpu_count = options->cpu_count ?: vm->cpu_count;
+	if (vrms_new_vm_check_name(job->task, vm->name) < 0) {
+		vrms_import_note_problem(job, vrms_error_wrap(job->task->error, -EINVAL,
+							      "--name has to give another name"));
+	}
+}
+
+/* ---- networks */
+
+/* libvirt cannot tag a port of a Linux bridge, so each VLAN counts as a network of its own. */
+static const char *network_of(struct vrms_task *task, const struct vrms_import_card *card)
+{
+	return card->vlan == 0 ? card->network
+			       : vrms_task_text(task, "%s.%d", card->network, card->vlan);
+}
+
+static bool has_one_network(const struct vrms_import_description *vm)
+{
+	for (size_t i = 1; i < vm->card_count; i++) {
+		if (strcmp(vm->cards[i].network, vm->cards[0].network) != 0 ||
+		    vm->cards[i].vlan != vm->cards[0].vlan) {
+			return false;
+		}
+	}
+	return true;
+}
+
+bool vrms_import_is_plain_net(const char *text)
+{
+	return strchr(text, '=') == NULL || (strncmp(text, "network=", strlen("network=")) == 0 &&
+					     strchr(text, '=') == strrchr(text, '='));
+}
+
+static const char *find_mapping(const struct vrms_import_job *job, const char *network)
+{
+	const struct vrms_texts *nets = &job->task->options.nets;
+	size_t length = strlen(network);
+
+	for (size_t i = 0; i < nets->count; i++) {
+		if (strncmp(nets->rows[i], network, length) == 0 && nets->rows[i][length] == '=') {
+			return nets->rows[i] + length + 1;
+		}
+	}
+	if (nets->count == 1 && vrms_import_is_plain_net(nets->rows[0]) &&
+	    has_one_network(&job->vm)) {
+		return nets->rows[0];
+	}
+	return json_string_value(json_object_get(job->answers, network));
+}
+
+void vrms_import_map_networks(struct vrms_import_job *job)
+{
+	struct vrms_task *task = job->task;
+	bool may_ask = isatty(STDIN_FILENO) && !task->options.json && !task->options.yes &&
+		       task->options.dry_run == NULL && json_array_size(job->problems) == 0;
+
+	for (size_t i = 0; i < job->vm.card_count; i++) {
+		const char *network = network_of(task, &job->vm.cards[i]);
+		const char *net = job->nets[i] ?: find_mapping(job, network);
+
+		if (net == NULL && may_ask) {
+			net = vrms_task_prompt(
+			    task,
+			    vrms_task_text(task,
+					   "Which bridge is the network '%s' of %s here? [BRIDGE, "
+					   "network=NAME or none]",
+					   network, job->vm.name));
+			vrms_field_set_text(job->answers, network, net);
+		}
+		job->nets[i] = net != NULL && net[0] != '\0' ? net : NULL;
+		if (job->nets[i] == NULL) {
+			const char *option = vrms_task_text(task, "%s=BRIDGE", network);
+
+			vrms_import_note_problem(
+			    job,
+			    vrms_error_set(task->error, -EINVAL,
+					   "which bridge is the network '%s' here? Say --net %s",
+					   network, vrms_task_quote(task, option)));
+		}
+	}
+}
+
+/* ---- the place of the disks */
+
+const char *vrms_import_directory(struct vrms_task *task)
+{
+	const char *to = task->options.to ?: "";
+
+	return strchr(to, '/') == NULL && to[0] != '.'
+		   ? NULL
+		   : vrms_task_adopt(task, realpath(to, NULL)) ?: vrms_task_path(task, to);
+}
+
+int vrms_import_place(struct vrms_import_job *job, const char *target, const char **ret_path)
+{
+	struct vrms_task *task = job->task;
+	const char *directory = vrms_import_directory(task);
+	json_auto_t *groups = vrms_vg_names();
+
+	if (directory != NULL && fnmatch("/dev/!(shm*)", directory, FNM_EXTMATCH) == 0) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--to %s: a volume group is written without /dev/",
+				      directory);
+	}
+	if (directory != NULL) {
+		*ret_path = vrms_task_text(task, "%s/%s-%s.qcow2", directory, job->vm.name, target);
+		return access(vrms_task_text(task, "%s/.", directory), F_OK) == 0
+			   ? 0
+			   : vrms_error_errno(task->error, -errno, "--to %s", directory);
+	}
+	if (task->options.to == NULL && json_array_size(groups) != 1) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "where shall the disks go? Say --to /DIRECTORY%s",
+				      json_array_size(groups) > 1 ? " or --to GROUP" : "");
+	}
+	return vrms_disks_name_volume(task, task->options.to, job->vm.name, ret_path);
+}
+
+/* ---- the definition */
+
+static void point_interfaces(struct vrms_import_job *job)
+{
+	size_t index = 0;
+
+	VRMS_XML_FOR_EACH (card, job->new_vm.definition.devices, "interface") {
+		const char *net = index < job->vm.card_count ? job->nets[index++] : "none";
+		bool is_network = fnmatch("network=*", net, 0) == 0;
+		const char *type = is_network ? "network" : "bridge";
+
+		vrms_xml_remove_all(card, "source");
+		vrms_xml_set(card, "type", type);
+		vrms_xml_add(card, "source", type, is_network ? strchr(net, '=') + 1 : net, NULL);
+		if (strcmp(net, "none") == 0) {
+			vrms_xml_remove(card);
+		}
+	}
+}
+
+static void point_disks(struct vrms_import_job *job, const struct vrms_xml_edit_disk *images)
+{
+	VRMS_XML_FOR_EACH (element, job->new_vm.definition.devices, "disk") {
+		for (size_t i = 0; i < job->vm.disk_count; i++) {
+			const char *key = job->vm.disks[i].key;
+
+			if (!vrms_xml_has(vrms_xml_child(element, "target"), "dev", key)) {
+				continue;
+			}
+			if (images[i].path == NULL) {
+				vrms_xml_remove(element);
+			} else {
+				vrms_xml_edit_move_disk(&job->new_vm.definition, key, &images[i]);
+			}
+			break;
+		}
+	}
+}
+
+static void list_images(const struct vrms_import_job *job, struct vrms_xml_edit_disk *images)
+{
+	for (size_t i = 0; i < job->vm.disk_count; i++) {
+		const char *to = job->copies[i].to;
+
+		images[i] = (struct vrms_xml_edit_disk){to, "qcow2", to != NULL && vrms_lv_is(to)};
+	}
+}
+
+int vrms_import_adapt_definition(struct vrms_import_job *job)
+{
+	const struct vrms_task_options *options = &job->task->options;
+	struct vrms_xml_edit *definition = &job->new_vm.definition;
+	struct vrms_xml_edit_disk images[VRMS_IMPORT_DISKS_MAX];
+
+	list_images(job, images);
+	point_disks(job, images);
+	point_interfaces(job);
+	vrms_xml_set_text(vrms_xml_ensure(definition->root, "name"), job->vm.name);
+	if (options->virt_type != NULL) {
+		vrms_xml_set(definition->root, "type", options->virt_type);
+	}
+	int rc = vrms_xml_edit_resize(definition, options->memory_bytes >> 20, options->cpu_count,
+				      job->task->error);
+
+	return rc < 0 ? rc : vrms_xml_edit_serialize(definition, job->task->error);
+}
+
+int vrms_import_build_definition(struct vrms_import_job *job)
+{
+	struct vrms_xml_edit_disk images[VRMS_IMPORT_DISKS_MAX];
+	int rc = vrms_new_vm_open(job->task, &job->new_vm, job->vm.name, job->vm.is_windows);
+
+	if (rc < 0) {
+		return rc;
+	}
+	list_images(job, images);
+	vrms_import_build_domain(&job->new_vm.definition, &job->vm, images, job->nets);
+	vrms_new_vm_add_devices(job->task, &job->new_vm);
+	return 0;
+}
+
+/* ---- the report */
+
+static void show_disk(struct vrms_import_job *job, const struct vrms_import_disk *disk,
+		      const struct vrms_import_copy *copy)
+{
+	struct vrms_task *task = job->task;
+	size_t count = json_array_size(copy->chain);
+	const char *bus = vrms_import_bus_name(disk->bus);
+	const char *from = disk->file[0] == '\0' ? "empty"
+			   : count > 1
+			       ? vrms_task_text(task, "%s, a chain of %zu", disk->file, count)
+			       : disk->file;
+
+	vrms_task_print(task, "plan", "  disk %s (%s; %s on %s%s%s) -> %s", disk->key, from,
+			disk->bytes == 0 ? "unknown size" : vrms_units_capacity(disk->bytes).text, bus,
+			copy->bus != NULL ? ", here on " : "", copy->bus ?: "",
+			copy->is_left_out ? "left out" : copy->to ?: "?");
+	vrms_task_report(task, "disks",
+			 json_pack("{ss ss ss ss so? sI sb sb ss?}", "key", disk->key, "file",
+				   disk->file, "bus", bus, "new_bus", copy->bus ?: bus, "size",
+				   disk->bytes == 0 ? NULL : json_integer(disk->bytes), "chain",
+				   (json_int_t)count, "empty", disk->file[0] == '\0', "lun",
+				   disk->is_lun, "to", copy->to));
+}
+
+static void show_card(struct vrms_import_job *job, const struct vrms_import_card *card,
+		      const char *net)
+{
+	struct vrms_task *task = job->task;
+	const char *slot = card->pci_slot == 0
+			       ? ""
+			       : vrms_task_text(task, " in slot %d%s", card->pci_slot,
+						card->is_slot_assumed ? ", which is assumed" : "");
+
+	vrms_task_print(task, "plan", "  network %s (%s%s; %s%s%s) -> %s", network_of(task, card),
+			card->model ?: "a card", slot,
+			card->mac[0] != '\0' ? card->mac : "a new MAC address",
+			card->is_trunk ? "; needs a trunk of VLANs" : "",
+			card->is_down ? "; link down" : "", net ?: "?");
+	vrms_task_report(task, "networks",
+			 json_pack("{ss ss? ss? so* so* ss* sb ss?}", "source", card->network,
+				   "mac", card->mac[0] != '\0' ? card->mac : NULL, "model",
+				   card->model, "vlan",
+				   card->vlan == 0 ? NULL : json_integer(card->vlan), "slot",
+				   card->pci_slot == 0 ? NULL : json_integer(card->pci_slot),
+				   "link", card->is_down ? "down" : NULL, "trunk", card->is_trunk,
+				   "to", net));
+}
+
+static void show_left(struct vrms_import_job *job)
+{
+	struct vrms_task *task = job->task;
+	json_t *names = vrms_field_need(task->report, "stays_behind", json_array);
+	const char *list = "";
+
+	for (int i = 0; i < VRMS_IMPORT_LEFT_COUNT; i++) {
+		if (job->vm.left[i]) {
+			json_array_append_new(names, json_string(vrms_import_left_name(i)));
+			list = vrms_task_text(task, "%s, %s", list, vrms_import_left_name(i));
+		}
+	}
+	if (list[0] != '\0') {
+		vrms_task_print(task, "plan", "  stays behind: %s", list + strlen(", "));
+	}
+}
+
+/* The need of a file is an upper limit, because zeros in a flat image take no space in the copy. */
+static int show_space(struct vrms_import_job *job)
+{
+	struct vrms_task *task = job->task;
+	const char *directory = vrms_import_directory(task);
+	uint64_t needed = 0, available = UINT64_MAX;
+	struct statvfs status;
+
+	for (size_t i = 0; i < job->vm.disk_count; i++) {
+		const struct vrms_import_copy *copy = &job->copies[i];
+		uint64_t bytes = (uint64_t)job->vm.disks[i].bytes;
+
+		if (!copy->is_left_out && copy->kept_count == 0) {
+			needed += directory == NULL ? vrms_lv_bytes_for(bytes)
+						    : (uint64_t)copy->needed_bytes ?: bytes;
+		}
+	}
+	if (directory != NULL && statvfs(directory, &status) == 0) {
+		available = (uint64_t)status.f_bavail * status.f_frsize;
+	}
+	vrms_field_set_int(task->report, "needed_bytes", (json_int_t)needed);
+	vrms_task_print(task, "plan", "  space needed: up to %s", vrms_units_size(needed).text);
+	if (needed <= available || json_array_size(job->problems) > 0) {
+		return 0;
+	}
+	vrms_task_print(task, "notes", "%s has only %s free", directory,
+			vrms_units_size(available).text);
+	return vrms_task_confirm(task, "the disks of %s may not fit", job->vm.name);
+}
+
+int vrms_import_show(struct vrms_import_job *job)
+{
+	struct vrms_task *task = job->task;
+	const struct vrms_import_description *vm = &job->vm;
+	size_t count = json_array_size(job->problems);
+
+	json_object_update_new(task->report,
+			       json_pack("{ss sI sI ss sb sb}", "name", vm->name, "memory_mib",
+					 (json_int_t)vm->memory_mib, "vcpus",
+					 (json_int_t)vm->cpu_count, "firmware",
+					 vm->is_uefi ? "uefi" : "bios", "secure_boot",
+					 vm->has_secure_boot, "tpm", vm->has_tpm));
+	vrms_task_print(task, "plan", "%s: %s of memory, %d processor%s, %s%s%s", vm->name,
+			vrms_units_capacity(vm->memory_mib << 20).text, (int)vm->cpu_count,
+			vm->cpu_count == 1 ? "" : "s", vm->is_uefi ? "UEFI" : "BIOS",
+			vm->has_secure_boot ? " with Secure Boot" : "",
+			vm->has_tpm ? ", a TPM" : "");
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		show_disk(job, &vm->disks[i], &job->copies[i]);
+	}
+	for (size_t i = 0; i < vm->card_count; i++) {
+		show_card(job, &vm->cards[i], job->nets[i]);
+	}
+	show_left(job);
+	int rc = show_space(job);
+
+	if (count == 0) {
+		return rc;
+	}
+	if (count == 1) {
+		return vrms_error_set(task->error, -EINVAL, "%s",
+				      json_string_value(json_array_get(job->problems, 0)));
+	}
+	vrms_task_print_all(task, "reasons", job->problems);
+	return vrms_error_set(task->error, -EINVAL, "%s cannot be imported, for these %zu reasons",
+			      vm->name, count);
+}

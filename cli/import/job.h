@@ -1,0 +1,71 @@
+/* job.h - the import of one source, and the steps that all kinds of sources share.
+ *
+ * "vrms vm import" runs each source in a task of its own, so that a failure undoes only the steps
+ * of that source.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_IMPORT_JOB_H
+#define VRMS_CLI_IMPORT_JOB_H
+
+#include "cli/import/description.h"
+#include "cli/vm/add.h"
+
+/* What the import has found out and decided about one disk of the description. */
+struct vrms_import_copy {
+	const char *to;       /* the new file or volume, or NULL while there is none */
+	json_t *chain;        /* the images that make up the disk (source.h), or NULL */
+	size_t kept_count;    /* so many layers of the chain are in `to` from an earlier run */
+	int64_t needed_bytes; /* the space that a file would take, or 0 if that is not known */
+	const char *bus;      /* the bus that the disk gets, if that is not the one it had */
+	bool is_left_out;
+};
+
+struct vrms_import_job {
+	struct vrms_task *task;
+	const char *source; /* as it was typed */
+	struct vrms_import_description vm;
+	struct vrms_import_copy copies[VRMS_IMPORT_DISKS_MAX + 1]; /* and the UEFI variables */
+	/* For each card a bridge, "network=NAME" or "none", or NULL while it is not mapped. */
+	const char *nets[VRMS_IMPORT_CARDS_MAX];
+	struct vrms_new_vm new_vm;
+	json_t *problems;
+	json_t *answers; /* {network: where it goes}, as answered for this or an earlier source */
+};
+
+/* Imports job->source.  The task has already read the cluster's VMs. */
+typedef int vrms_import_work(struct vrms_import_job *job);
+
+/* Records the task's error as a reason against the import if rc is negative.  The import goes on to
+ * look for more reasons, so that the administrator learns all of them at once. */
+void vrms_import_note_problem(struct vrms_import_job *job, int rc);
+
+/* Applies --name, --memory and --cpus to the description. */
+void vrms_import_apply_options(struct vrms_import_job *job);
+
+/* Returns whether a text of --net has only a bridge or "network=NAME", and no old network. */
+bool vrms_import_is_plain_net(const char *text);
+
+/* Fills job->nets from --net, and asks at a terminal for the rest.  A network that stays without an
+ * answer is a problem. */
+void vrms_import_map_networks(struct vrms_import_job *job);
+
+/* Returns the directory of --to, or NULL if the disks become volumes. */
+const char *vrms_import_directory(struct vrms_task *task);
+
+/* Chooses by --to where the disk with this target, such as "sda", goes.  The new disk is qcow2. */
+VRMS_MUST_CHECK int vrms_import_place(struct vrms_import_job *job, const char *target,
+				      const char **ret_path);
+
+/* Gives a definition that the caller has opened the name of job->vm, the values of --memory, --cpus
+ * and --virt-type, and the places of its disks and cards. */
+VRMS_MUST_CHECK int vrms_import_adapt_definition(struct vrms_import_job *job);
+
+/* Opens a new definition with the hardware of job->vm instead. */
+VRMS_MUST_CHECK int vrms_import_build_definition(struct vrms_import_job *job);
+
+/* Prints and reports the VM, its disks and networks, what stays behind and the space needed.
+ * Returns -EINVAL if there are problems, and asks if the disks may not fit into their directory. */
+VRMS_MUST_CHECK int vrms_import_show(struct vrms_import_job *job);
+
+#endif

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+# The readers and the builder of definitions, which do no I/O.
+noinst_LIBRARIES += cli/libvrms-import-core.a
+cli_libvrms_import_core_a_SOURCES = \
+	cli/import/description.c cli/import/description.h \
+	cli/import/domain.c cli/import/domain.h \
+	cli/import/image.c cli/import/image.h \
+	cli/import/ovf.c \
+	cli/import/pairs.c cli/import/pairs.h \
+	cli/import/proxmox.c \
+	cli/import/vmx.c
+CLI_IMPORT_LIBS = cli/libvrms-import-core.a $(CLI_VM_LIBS)
+
+vrms_SOURCES += \
+	cli/import/convert.c cli/import/convert.h \
+	cli/import/files.c cli/import/files.h \
+	cli/import/import.c \
+	cli/import/job.c cli/import/job.h \
+	cli/import/record.c cli/import/record.h \
+	cli/import/source.c cli/import/source.h
+vrms_LDADD += $(CLI_IMPORT_LIBS) $(ARCHIVE_LIBS)

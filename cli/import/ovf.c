@@ -1,0 +1,486 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The reader of OVF descriptors, with the dialects of VMware, VirtualBox and oVirt.  Sources:
+ * DMTF's DSP0243, and CIM_ResourceAllocationSettingData for the types of resources. */
+
+#include <ctype.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdio.h>
+
+#include "cli/import/description.h"
+#include "common/alloc.h"
+#include "common/parse.h"
+#include "common/utf8.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+
+enum {
+	TYPE_CPU = 3,
+	TYPE_MEMORY = 4,
+	TYPE_IDE = 5,
+	TYPE_SCSI = 6,
+	TYPE_ETHERNET = 10,
+	TYPE_DISK = 17,
+	TYPE_LOGICAL_DISK = 31,
+	ADDRESS_MAX = 1 << 16,
+};
+
+struct reader {
+	const xmlNode *root, *system, *hardware;
+	const xmlNode *virtualbox; /* VirtualBox's own description of the hardware, or NULL */
+	const xmlNode *adapter;    /* its next network adapter */
+	const char *configuration; /* the deployment option that is taken, or NULL */
+	struct vrms_import_description *vm;
+	struct vrms_error *error;
+};
+
+/* ---- elements and values */
+
+static bool has_word(const char *text, const char *word)
+{
+	return text != NULL && strcasestr(text, word) != NULL;
+}
+
+/* Drafts of the standard and oVirt write <Section xsi:type="ovf:DiskSection_Type">. */
+static bool is_kind(const xmlNode *element, const char *kind)
+{
+	const char *type = vrms_xml_get(element, "type") ?: "";
+
+	type = strchr(type, ':') != NULL ? strchr(type, ':') + 1 : type;
+	return vrms_xml_is_named(element, kind) || (strncmp(type, kind, strlen(kind)) == 0 &&
+						    strcmp(type + strlen(kind), "_Type") == 0);
+}
+
+static const xmlNode *find_section(const xmlNode *parent, const char *kind)
+{
+	VRMS_XML_FOR_EACH (child, parent, NULL) {
+		if (is_kind(child, kind)) {
+			return child;
+		}
+	}
+	return NULL;
+}
+
+/* Returns the trimmed text of a child, or NULL if it has none.  The tree is changed for that. */
+static const char *get_text(const xmlNode *parent, const char *name)
+{
+	xmlNode *child = vrms_xml_child(parent, name);
+
+	if (child == NULL) {
+		return NULL;
+	}
+	char *content VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_content(child));
+	const char *trimmed = vrms_utf8_trim(content);
+
+	if (strcmp(trimmed, vrms_xml_text(child) ?: "") != 0) {
+		vrms_xml_set_text(child, trimmed);
+	}
+	return trimmed[0] == '\0' ? NULL : vrms_xml_text(child);
+}
+
+/* Returns a number that only gives an order or a kind, or `fallback`. */
+static int get_small(const char *text, int fallback)
+{
+	int64_t number = fallback;
+
+	return text != NULL && vrms_int_parse(text, 0, ADDRESS_MAX, &number, NULL) == 0
+		   ? (int)number
+		   : fallback;
+}
+
+/* Returns the value of one of VMware's settings, or "". */
+static const char *get_config(const xmlNode *parent, const char *key)
+{
+	return vrms_xml_get(vrms_xml_find(parent, NULL, "key", key), "value") ?: "";
+}
+
+/* Reads an amount in a unit such as "byte * 2^20" or "MegaBytes". */
+static int read_bytes(const char *amount, const char *unit, int64_t *ret_bytes,
+		      struct vrms_error *error)
+{
+	static const char *const units[][3] = {{"byte", "bytes", "byte*2^0"},
+					       {"kb", "kilobytes", "byte*2^10"},
+					       {"mb", "megabytes", "byte*2^20"},
+					       {"gb", "gigabytes", "byte*2^30"},
+					       {"tb", "terabytes", "byte*2^40"}};
+	char plain[32] = "";
+	int64_t count;
+
+	for (size_t i = 0, length = 0; unit[i] != '\0' && length + 1 < sizeof(plain); i++) {
+		if (unit[i] != ' ') {
+			plain[length++] = (char)tolower((unsigned char)unit[i]);
+		}
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(units) * 3; i++) {
+		size_t shift = i / 3 * 10;
+
+		if (strcmp(plain, units[i / 3][i % 3]) != 0) {
+			continue;
+		}
+		if (vrms_int_parse(amount ?: "", 1, VRMS_IMPORT_DISK_BYTES_MAX >> shift, &count,
+				   error) < 0) {
+			return -EINVAL;
+		}
+		*ret_bytes = count << shift;
+		return 0;
+	}
+	return vrms_error_set(error, -EINVAL, "the unit '%.40s' is unknown", unit);
+}
+
+/* ---- disks */
+
+static int read_file(const struct reader *reader, const char *id, struct vrms_import_disk *disk)
+{
+	const xmlNode *files = vrms_xml_child(reader->root, "References");
+	const xmlNode *file =
+	    vrms_xml_find(files, "File", "id", id) ?: vrms_xml_find(files, "File", "href", id);
+	const char *href = vrms_xml_get(file, "href") ?: "";
+
+	if (href[0] == '\0') {
+		return vrms_error_set(reader->error, -EINVAL, "<References> has no file '%.80s'",
+				      id);
+	}
+	if (vrms_xml_get(file, "chunkSize") != NULL) {
+		return vrms_error_set(reader->error, -ENOTSUP,
+				      "%.200s is split into chunks; join them with cat, and remove "
+				      "ovf:chunkSize",
+				      href);
+	}
+	char *name VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(href);
+	char *to = name;
+
+	for (const char *at = href; *at != '\0'; at++) {
+		int code =
+		    at[0] == '%' && isxdigit((unsigned char)at[1]) && isxdigit((unsigned char)at[2])
+			? (int)strtol((char[]){at[1], at[2], '\0'}, NULL, 16)
+			: 0;
+
+		*to++ = code != 0 ? (char)code : *at;
+		at += code != 0 ? 2 : 0;
+	}
+	*to = '\0';
+	return VRMS_IMPORT_COPY(disk->file, name, reader->error);
+}
+
+static const xmlNode *find_controller(const struct reader *reader, const xmlNode *item)
+{
+	const char *parent = get_text(item, "Parent");
+
+	VRMS_XML_FOR_EACH (other, parent == NULL ? NULL : reader->hardware, NULL) {
+		if (strcmp(get_text(other, "InstanceID") ?: get_text(other, "InstanceId") ?: "",
+			   parent) == 0) {
+			return other;
+		}
+	}
+	return NULL;
+}
+
+/* oVirt names the bus at the disk, and has no controllers. */
+static enum vrms_import_bus find_bus(const xmlNode *controller, const xmlNode *element)
+{
+	static const struct {
+		const char *word;
+		enum vrms_import_bus bus;
+	} buses[] = {
+	    {"virtualscsi", VRMS_IMPORT_PVSCSI},
+	    {"lsilogicsas", VRMS_IMPORT_LSISAS},
+	    {"buslogic", VRMS_IMPORT_BUSLOGIC},
+	    {"nvme", VRMS_IMPORT_NVME},
+	    {"ide", VRMS_IMPORT_IDE},
+	};
+	const char *model =
+	    get_text(controller, "ResourceSubType") ?: vrms_xml_get(element, "disk-interface");
+	int type = get_small(get_text(controller, "ResourceType"), 0);
+
+	if (has_word(model, "virtio")) {
+		return has_word(model, "scsi") || type == TYPE_SCSI ? VRMS_IMPORT_VIRTIO_SCSI
+								    : VRMS_IMPORT_VIRTIO;
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(buses); i++) {
+		if (has_word(model, buses[i].word)) {
+			return buses[i].bus;
+		}
+	}
+	return type == TYPE_SCSI  ? VRMS_IMPORT_LSILOGIC
+	       : type == TYPE_IDE ? VRMS_IMPORT_IDE
+				  : VRMS_IMPORT_SATA;
+}
+
+static int read_disk_element(const struct reader *reader, const xmlNode *element,
+			     struct vrms_import_disk *disk)
+{
+	const char *file = vrms_xml_get(element, "fileRef") ?: "",
+		   *capacity = vrms_xml_get(element, "capacity"),
+		   *format = vrms_xml_get(element, "volume-format");
+	const char *unit = capacity == NULL
+			       ? "GB"
+			       : vrms_xml_get(element, "capacityAllocationUnits") ?: "byte";
+
+	/* oVirt's snapshots have a parent too, but their images name it. */
+	if (format == NULL && (vrms_xml_get(element, "parentRef") ?: "")[0] != '\0') {
+		return vrms_error_set(reader->error, -ENOTSUP,
+				      "the disk has only the differences from a parent disk");
+	}
+	if (format != NULL) {
+		disk->format = has_word(format, "cow") ? "qcow2" : "raw";
+	}
+	disk->boot_order = vrms_xml_has(element, "boot", "true");
+	int rc = read_bytes(capacity ?: vrms_xml_get(element, "size"), unit, &disk->bytes,
+			    reader->error);
+
+	/* A capacity may be a property such as ${size}.  The image tells the size in any case. */
+	return file[0] == '\0' ? rc : read_file(reader, file, disk);
+}
+
+static int read_disk(const struct reader *reader, const xmlNode *item)
+{
+	const char *resource = get_text(item, "HostResource") ?: "";
+	const char *id = strrchr(resource, '/') != NULL ? strrchr(resource, '/') + 1 : resource;
+	const xmlNode *controller = find_controller(reader, item);
+	const xmlNode *element =
+	    vrms_xml_find(find_section(reader->root, "DiskSection"), "Disk", "diskId", id);
+	struct vrms_import_disk *disk = vrms_import_add_disk(reader->vm, reader->error);
+
+	if (disk == NULL) {
+		return -EINVAL;
+	}
+	snprintf(disk->key, sizeof(disk->key), "%zu", reader->vm->disk_count); /* for the order */
+	disk->bus = find_bus(controller, element);
+	disk->controller = get_small(get_text(controller, "Address"), 0);
+	disk->unit = get_small(get_text(item, "AddressOnParent"), (int)reader->vm->disk_count - 1);
+	if (element != NULL) {
+		return read_disk_element(reader, element, disk);
+	}
+	if (has_word(resource, "/file/")) {
+		return read_file(reader, id, disk);
+	}
+	return resource[0] == '\0' && get_text(item, "VirtualQuantity") != NULL
+		   ? read_bytes(get_text(item, "VirtualQuantity"),
+				get_text(item, "AllocationUnits") ?: "byte", &disk->bytes,
+				reader->error)
+		   : vrms_error_set(reader->error, -EINVAL, "<DiskSection> has no disk '%.80s'",
+				    id);
+}
+
+/* ---- network cards */
+
+/* The numbers are oVirt's, and "Am79C" begins VirtualBox's names of the PCnet cards. */
+static const char *find_model(const char *name)
+{
+	static const char *const models[][2] = {
+	    {"vmxnet3*", "vmxnet3"}, {"e1000e", "e1000e"}, {"*virtio*", "virtio"},
+	    {"pcnet*", "pcnet"},     {"am79c*", "pcnet"},  {"vmxnet*", "pcnet"},
+	    {"rtl8139", "rtl8139"},  {"1", "rtl8139"},     {"3", "virtio"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(models); i++) {
+		if (fnmatch(models[i][0], name ?: "", FNM_CASEFOLD) == 0) {
+			return models[i][1];
+		}
+	}
+	return "e1000";
+}
+
+static const xmlNode *take_adapter(struct reader *reader)
+{
+	const xmlNode *adapter = reader->adapter;
+
+	while (adapter != NULL && !vrms_xml_has(adapter, "enabled", "true")) {
+		adapter = vrms_xml_next(adapter, "Adapter");
+	}
+	reader->adapter = vrms_xml_next(adapter, "Adapter");
+	return adapter;
+}
+
+static int read_card(struct reader *reader, const xmlNode *item)
+{
+	struct vrms_import_card *card = vrms_import_add_card(reader->vm, reader->error);
+	const xmlNode *adapter = take_adapter(reader);
+
+	if (card == NULL) {
+		return -EINVAL;
+	}
+	card->model =
+	    find_model(vrms_xml_get(adapter, "type") ?: get_text(item, "ResourceSubType"));
+	card->is_down =
+	    has_word(get_text(item, "Linked") ?: get_text(item, "AutomaticAllocation"), "false");
+	card->pci_slot =
+	    vrms_import_vmware_slot(get_small(get_config(item, "slotInfo.pciSlotNumber"), 0));
+	/* VirtualBox has its first card in slot 3 and the next ones from slot 8 on (its source file
+	 * BusAssignmentManager.cpp). */
+	int number = get_small(vrms_xml_get(adapter, "slot"), ADDRESS_MAX);
+
+	if (number < 4) {
+		card->pci_slot = number == 0 ? 3 : 7 + number;
+	}
+	int rc = VRMS_IMPORT_COPY(card->network, get_text(item, "Connection") ?: "unnamed",
+				  reader->error);
+
+	return rc < 0 ? rc
+		      : vrms_import_set_mac(card,
+					    vrms_xml_get(adapter, "MACAddress")
+						?: get_text(item, "MACAddress")
+						?: get_text(item, "Address"),
+					    reader->error);
+}
+
+/* ---- the VM */
+
+static int read_cpus(const struct reader *reader, const xmlNode *item)
+{
+	struct vrms_import_description *vm = reader->vm;
+	const char *count = get_text(item, "VirtualQuantity");
+
+	vm->cores_per_socket =
+	    get_small(get_text(item, "CoresPerSocket") ?: get_text(item, "cpu_per_socket"), 1);
+	vm->cpu_count = get_small(get_text(item, "num_of_sockets"), 0) * vm->cores_per_socket *
+			get_small(get_text(item, "threads_per_cpu"), 1);
+	return count == NULL || vrms_int_parse(count, 1, VRMS_IMPORT_CPUS_MAX, &vm->cpu_count,
+					       reader->error) == 0
+		   ? 0
+		   : -EINVAL;
+}
+
+static void read_other(struct vrms_import_description *vm, const xmlNode *item, int type)
+{
+	const char *model = get_text(item, "ResourceSubType");
+
+	vm->has_tpm |= has_word(model ?: get_text(item, "Type"), "tpm");
+	vm->left[VRMS_IMPORT_LEFT_FLOPPY] |= type == 14;
+	vm->left[VRMS_IMPORT_LEFT_CDROM] |= type == 15 || type == 16;
+	vm->left[VRMS_IMPORT_LEFT_SERIAL] |= type == 21;
+	vm->left[VRMS_IMPORT_LEFT_PARALLEL] |= type == 22;
+	vm->left[VRMS_IMPORT_LEFT_SOUND] |= type == 35 || has_word(model, "soundcard");
+	vm->left[VRMS_IMPORT_LEFT_PCI] |= has_word(model, "pcipassthrough");
+}
+
+static int read_item(struct reader *reader, const xmlNode *item)
+{
+	int type = get_small(get_text(item, "ResourceType"), 0), rc;
+	int64_t bytes = 0;
+
+	switch (type) {
+	case TYPE_CPU:
+		return read_cpus(reader, item);
+	case TYPE_MEMORY:
+		rc = read_bytes(get_text(item, "VirtualQuantity"),
+				get_text(item, "AllocationUnits") ?: "MB", &bytes, reader->error);
+		reader->vm->memory_mib = (bytes + (1 << 20) - 1) >> 20;
+		return rc;
+	case TYPE_ETHERNET:
+		return read_card(reader, item);
+	case TYPE_DISK:
+	case TYPE_LOGICAL_DISK:
+		return read_disk(reader, item);
+	default:
+		read_other(reader->vm, item, type);
+		return 0;
+	}
+}
+
+/* An item may belong to some deployment options only, or give a limit instead of a value. */
+static bool is_in_force(const struct reader *reader, const xmlNode *item)
+{
+	const char *rest = vrms_xml_get(item, "configuration");
+	char word[VRMS_IMPORT_NAME_BYTES];
+	bool is_chosen = rest == NULL || reader->configuration == NULL;
+
+	while (!is_chosen && vrms_next_word(&rest, word, sizeof(word))) {
+		is_chosen = strcmp(word, reader->configuration) == 0;
+	}
+	return is_chosen && !vrms_xml_has(item, "bound", "min") &&
+	       !vrms_xml_has(item, "bound", "max");
+}
+
+/* oVirt's BiosType is 2 for UEFI, and higher with Secure Boot. */
+static void read_board(const struct reader *reader)
+{
+	struct vrms_import_description *vm = reader->vm;
+	const xmlNode *os = find_section(reader->system, "OperatingSystemSection");
+	const char *os_name = vrms_xml_get(os, "osType") ?: get_text(os, "Description") ?: "";
+	const char *type =
+	    get_text(vrms_xml_child(reader->hardware, "System"), "VirtualSystemType");
+	const xmlNode *tpm = vrms_xml_child(reader->virtualbox, "TrustedPlatformModule");
+	int bios = get_small(get_text(reader->system, "BiosType"), 0);
+
+	vm->board = reader->virtualbox != NULL ? VRMS_IMPORT_BOARD_VIRTUALBOX
+		    : has_word(type, "vmx")    ? VRMS_IMPORT_BOARD_VMWARE
+					       : VRMS_IMPORT_BOARD_ANY;
+	vm->is_uefi =
+	    bios >= 2 || has_word(get_config(reader->hardware, "firmware"), "efi") ||
+	    has_word(vrms_xml_get(vrms_xml_child(reader->virtualbox, "Firmware"), "type"), "efi");
+	vm->has_secure_boot =
+	    vm->is_uefi &&
+	    (bios >= 3 ||
+	     has_word(get_config(reader->hardware, "uefi.secureBoot.enabled"), "true") ||
+	     has_word(get_config(reader->hardware, "bootOptions.efiSecureBootEnabled"), "true"));
+	vm->has_tpm = tpm != NULL && !vrms_xml_has(tpm, "type", "None");
+	vm->is_windows =
+	    fnmatch("win*", os_name, FNM_CASEFOLD) == 0 || has_word(os_name, "windows");
+	vm->left[VRMS_IMPORT_LEFT_PROPERTIES] =
+	    vrms_xml_child(find_section(reader->system, "ProductSection"), "Property") != NULL;
+}
+
+static int find_system(struct reader *reader)
+{
+	const xmlNode *root = reader->root,
+		      *options = find_section(root, "DeploymentOptionSection");
+	size_t count = 0;
+
+	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		if (is_kind(at, "VirtualSystem")) {
+			reader->system = at;
+			count++;
+		}
+	}
+	reader->hardware = find_section(reader->system, "VirtualHardwareSection");
+	if (count > 1) {
+		return vrms_error_set(reader->error, -ENOTSUP,
+				      "the file describes %zu VMs; export them one by one", count);
+	}
+	if (!vrms_xml_is_named(root, "Envelope") || reader->hardware == NULL) {
+		return vrms_error_set(reader->error, -EINVAL,
+				      "the file is no OVF envelope with the hardware of a VM");
+	}
+	reader->virtualbox = vrms_xml_child(vrms_xml_child(reader->system, "Machine"), "Hardware");
+	reader->adapter = vrms_xml_child(vrms_xml_child(reader->virtualbox, "Network"), "Adapter");
+	reader->configuration =
+	    vrms_xml_get(vrms_xml_find(options, "Configuration", "default", "true")
+			     ?: vrms_xml_child(options, "Configuration"),
+			 "id");
+	return VRMS_IMPORT_COPY(reader->vm->name,
+				get_text(reader->system, "Name")
+				    ?: vrms_xml_get(reader->system, "id") ?: "",
+				reader->error);
+}
+
+int vrms_import_read_ovf(const char *text, size_t size, const char *origin,
+			 struct vrms_import_description *vm, struct vrms_error *error)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+
+	if (vrms_xml_read(text, size, origin, &document, error) < 0) {
+		return -EINVAL;
+	}
+	struct reader reader = {.root = xmlDocGetRootElement(document), .vm = vm, .error = error};
+	int rc = find_system(&reader);
+
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s", origin);
+	}
+	read_board(&reader);
+	VRMS_XML_FOR_EACH (item, reader.hardware, NULL) {
+		rc = is_in_force(&reader, item) ? read_item(&reader, item) : 0;
+		if (rc < 0) {
+			return vrms_error_wrap(error, rc, "%s:%d", origin, vrms_xml_line(item));
+		}
+	}
+	if (vm->memory_mib == 0) {
+		return vrms_error_set(error, -EINVAL, "%s: the VM has no memory", origin);
+	}
+	rc = vrms_import_finish(vm, origin, error);
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		snprintf(vm->disks[i].key, sizeof(vm->disks[i].key), "disk%zu", i + 1);
+	}
+	return rc;
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/import/pairs.h"
+
+#include <ctype.h>
+#include <errno.h>
+
+#include "common/alloc.h"
+#include "common/parse.h"
+#include "common/text.h"
+#include "common/utf8.h"
+
+void vrms_import_pairs_done(struct vrms_import_pairs *pairs)
+{
+	json_decref(VRMS_TAKE(pairs->rows));
+}
+
+int vrms_import_pairs_text(const struct vrms_import_pairs *pairs, const char *bytes, size_t size,
+			   char **ret_text)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = memcpy(vrms_xcalloc(size + 1, 1), bytes, size);
+
+	if (vrms_text_clean(&text, &size, pairs->origin, pairs->error) < 0) {
+		return -EINVAL;
+	}
+	*ret_text = VRMS_TAKE(text);
+	return 0;
+}
+
+bool vrms_import_pairs_split(char *line, char separator, char **ret_key, char **ret_value)
+{
+	char *middle = strchr(line, separator);
+
+	if (middle == NULL) {
+		return false;
+	}
+	*middle = '\0';
+	char *key = vrms_utf8_trim(line);
+
+	for (char *at = key; *at != '\0'; at++) {
+		if (*at <= ' ' || *at > '~') {
+			return false;
+		}
+		*at = (char)tolower(*at);
+	}
+	*ret_key = key;
+	*ret_value = vrms_utf8_trim(middle + 1);
+	return key[0] != '\0';
+}
+
+int vrms_import_pairs_add(struct vrms_import_pairs *pairs, const char *key, const char *value,
+			  int line)
+{
+	const char *earlier = vrms_import_pairs_get(pairs, "%s", key);
+
+	if (earlier != NULL && strcmp(earlier, value) != 0) {
+		vrms_error_set(pairs->error, -EINVAL, "line %d gives it another value", line);
+		return vrms_import_pairs_blame(pairs, key, -EINVAL);
+	}
+	json_object_set_new(pairs->rows, key, json_pack("[oi]", json_string_nocheck(value), line));
+	return 0;
+}
+
+const char *vrms_import_pairs_get(const struct vrms_import_pairs *pairs, const char *format, ...)
+{
+	char key[256];
+	va_list values;
+
+	va_start(values, format);
+	vsnprintf(key, sizeof(key), format, values);
+	va_end(values);
+	return json_string_value(json_array_get(json_object_get(pairs->rows, key), 0));
+}
+
+int vrms_import_pairs_count(const struct vrms_import_pairs *pairs, const char *key, int64_t maximum,
+			    int64_t *value)
+{
+	const char *text = vrms_import_pairs_get(pairs, "%s", key);
+
+	return text == NULL || vrms_int_parse(text, 1, maximum, value, pairs->error) == 0
+		   ? 0
+		   : vrms_import_pairs_blame(pairs, key, -EINVAL);
+}
+
+int vrms_import_pairs_blame(const struct vrms_import_pairs *pairs, const char *key, int rc)
+{
+	const json_t *line = json_array_get(json_object_get(pairs->rows, key), 1);
+
+	if (rc >= 0) {
+		return rc;
+	}
+	return line == NULL ? vrms_error_wrap(pairs->error, rc, "%s: %s", pairs->origin, key)
+			    : vrms_error_wrap(pairs->error, rc, "%s:%lld: %s", pairs->origin,
+					      json_integer_value(line), key);
+}

@@ -1,0 +1,41 @@
+/* add.h - the steps that create a VM, which "vrms vm add", "clone" and "import" share.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_VM_ADD_H
+#define VRMS_CLI_VM_ADD_H
+
+#include "cli/domain/lookup.h"
+
+struct vrms_new_vm {
+	struct vrms_xml_edit definition;
+	/* The disks to be created (disks.h).  The task owns it, because the undo uses its keys. */
+	json_t *plan;
+	struct vrms_managed_vm *vm;
+	struct vrms_managed_vm *original; /* the VM that is cloned, or NULL */
+	struct vrms_managed_vm *imported; /* the VM of this host's libvirt that is taken, or NULL */
+};
+
+void vrms_new_vm_done(struct vrms_new_vm *new_vm);
+
+/* Returns -EINVAL for a name that a VM cannot have. */
+VRMS_MUST_CHECK int vrms_new_vm_check_name(struct vrms_task *task, const char *name);
+
+/* Opens a definition without disks and networks that suits this host's libvirt and --virt-type. */
+VRMS_MUST_CHECK int vrms_new_vm_open(struct vrms_task *task, struct vrms_new_vm *new_vm,
+				     const char *name, bool is_windows);
+
+/* Adds the watchdog and the guest agent's channel, unless the options say otherwise. */
+void vrms_new_vm_add_devices(struct vrms_task *task, struct vrms_new_vm *new_vm);
+
+/* These are the three steps in their order.  The first makes all checks, changes nothing and sets
+ * new_vm->vm.  The second creates the planned disks.  The third stores the definition, creates the
+ * resource and starts the VM.  The last two register their undos. */
+VRMS_MUST_CHECK int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm);
+VRMS_MUST_CHECK int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm);
+VRMS_MUST_CHECK int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm);
+
+/* Takes the VM of this host's libvirt that the task's first argument names into the cluster. */
+vrms_task_work vrms_new_vm_adopt;
+
+#endif

@@ -1,0 +1,117 @@
+#!/bin/sh
+# vrms vm import refuses sources that name files elsewhere, still run, are encrypted or incomplete.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+. "${srcdir:-.}/tests/cli/lib.sh"
+. "${srcdir:-.}/tests/cli/import_lib.sh"
+
+needs "qemu-img python3" "qemu-utils python3"
+vrms=$PWD/vrms
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir "$work/bin" "$work/source" "$work/other" "$work/to"
+cd "$work/source"
+exec </dev/null
+printf '#!/bin/sh\nexit 102\n' >../bin/cibadmin
+chmod +x ../bin/cibadmin
+export PATH="$work/bin:$PATH" VRMS_CIB="$work/none" LIBVIRT_DEFAULT_URI=test:///default LC_ALL=C.UTF-8
+
+# A network stays unmapped or the memory is missing, so no run gets as far as libvirt.
+import() { "$vrms" vm import --to ../to --state-dir ../state "$@"; }
+create() { qemu-img create -q "$@"; }
+descriptor() { printf '# Disk DescriptorFile\nCID=1\nparentCID=ffffffff\ncreateType="vmfs"\n%b\n' "$1" >d.vmdk; }
+OUTSIDE="outside the source"
+truncate -s 8M ../other/secret.vmdk notes.txt d-flat.vmdk
+
+# ---- a dry run describes the VM, and asks for what it cannot know
+create -f vmdk base.vmdk 8M
+create -f vmdk -b base.vmdk -F vmdk base-000001.vmdk
+write_vmx web base-000001.vmdk
+expect 1 "web: 64 MiB of memory, 2 processors, BIOS" "a chain of 2; 8 MiB on scsi-pvscsi) -> $work/to/web-sda.qcow2" \
+	"vmxnet3 in slot 192" "stays behind: snapshots" "space needed" "--net 'VM Network=BRIDGE'" -- import web.vmx --dry-run
+write_conf shop local:100/vm-100-disk-0.raw
+expect 1 "--source-dir local=DIR" "--net vmbr0.7=BRIDGE" "these 2 reasons" -- import shop.conf --net vmbr0=br0
+expect 1 "web.vmx: not imported: which bridge" "shop.conf: not imported" "2 of 2 sources" -- import web.vmx shop.conf
+expect 1 "where shall the disks go" -- "$vrms" vm import web.vmx --dry-run
+expect 1 "such as scsi0:0=FILE" -- import web.vmx --disk sda=none
+touch a.vma.zst a.xva
+expect 1 "vma extract" "xva-img" -- import a.vma.zst a.xva
+expect 1 "absent.ova: No such file" -- import absent.ova
+cp web.vmx web.bak
+expect 1 "the file is a text" -- import web.bak
+
+# ---- files outside the source
+write_vmx bad d.vmdk
+ln -s ../other/secret.vmdk link.vmdk
+for name in "$work/other/secret.vmdk" ../other/secret.vmdk link.vmdk /dev/zero; do
+	descriptor "RW 16384 VMFS \"$name\""
+	expect 1 "$OUTSIDE" -- import bad.vmx
+	write_vmx direct "$name"
+	expect 1 "$OUTSIDE" -- import direct.vmx
+	create -f qcow2 -u -b "$name" -F raw top.qcow2 8M
+	expect 1 "lacks its parent disk" "$OUTSIDE" -- import top.qcow2
+done
+expect 1 "link.vmdk is a link to" -- import link.vmdk
+descriptor 'RW 16384 VMFS "d-flat.vmdk"\nRW 16384 VMFS"d-flat.vmdk"'
+expect 1 "another size than the extents" -- import bad.vmx
+descriptor 'RW 16384 VMFS "../other/secret.vmdk"'
+expect 1 "vrms vm import: which bridge" -- import bad.vmx --source-dir ../other
+descriptor 'RW 16384 VMFS "notes.txt"'
+expect 1 "not named like a disk image" -- import bad.vmx
+descriptor 'RW 16384 VMFS "d-flat.vmdk"\nRW\n16384 VMFS "../other/secret.vmdk"'
+expect 1 "line 6 of the descriptor" -- import bad.vmx
+# QEMU reads the descriptor inside a sparse extent whose capacity is 0.
+create -f vmdk nested.vmdk 8M
+dd if=/dev/zero of=nested.vmdk bs=1 seek=12 count=8 conv=notrunc status=none
+descriptor 'RW 16384 SPARSE "nested.vmdk"'
+expect 1 "no sparse extent" -- import bad.vmx
+create -f qcow2 -o "data_file=$work/other/data.raw" data.qcow2 8M
+expect 1 "$OUTSIDE" -- import data.qcow2
+create -f qcow2 -u -b 'json:{"driver":"null-co"}' -F raw top.qcow2 8M
+expect 1 "lacks its parent disk" -- import top.qcow2
+write_conf bad "$work/other/secret.vmdk"
+expect 1 "$OUTSIDE" -- import bad.conf
+write_conf bad local:../other/secret.vmdk
+expect 1 "$OUTSIDE" -- import bad.conf --source-dir local=.
+write_ovf bad %2e%2e/other/secret.vmdk
+expect 1 "$OUTSIDE" -- import bad.ovf
+sed -i '1a <!DOCTYPE Envelope [<!ENTITY x SYSTEM "../other/secret.vmdk">]>' bad.ovf
+expect 1 "bad.ovf:2:" -- import bad.ovf
+write_ovf bad link.vmdk
+tar cf bad.ova bad.ovf link.vmdk
+expect 1 "the OVA has no file link.vmdk" -- import bad.ova
+write_ovf bad d.vmdk
+descriptor 'RW 16384 VMFS "d-flat.vmdk"'
+tar cf bad.ova bad.ovf d.vmdk
+expect 1 "names further files" -- import bad.ova
+
+# ---- incomplete, encrypted or running
+tar cf whole.ova bad.ovf d-flat.vmdk
+head -c 100000 whole.ova >cut.ova
+expect 1 "not a whole, uncompressed tar archive" -- import cut.ova
+descriptor 'RW 16385 VMFS "d-flat.vmdk"'
+expect 1 "shorter than its descriptor says" -- import bad.vmx
+descriptor 'RW 16384 VMFSRDM "d-rdm.vmdk"'
+expect 1 "--disk scsi0:0=none leaves it out" -- import bad.vmx
+descriptor 'encryption.keySafe="x"\nRW 16384 VMFS "d-flat.vmdk"'
+expect 1 "is encrypted" -- import bad.vmx
+create -f qcow2 crypt.qcow2 8M
+printf '\2' | dd of=crypt.qcow2 bs=1 seek=35 conv=notrunc status=none
+expect 1 "is encrypted" -- import crypt.qcow2
+create -f vpc child.vhd 8M
+printf '\4' | dd of=child.vhd bs=1 seek=63 conv=notrunc status=none
+expect 1 "only the differences from a parent disk" -- import child.vhd
+create -f qcow2 -u -b loop.qcow2 -F qcow2 first.qcow2 8M
+mv first.qcow2 loop.qcow2
+expect 1 "more than 64 images" -- import loop.qcow2
+expect 1 "base-000001.vmdk has newer writes" -- import base.vmdk
+mkdir web.vmx.lck
+expect 1 "still runs" -- import web.vmx
+rmdir web.vmx.lck
+qemu-io -c 'write 0 512' base.vmdk >/dev/null
+expect 1 "was changed after its snapshot" -- import web.vmx
+rm base.vmdk
+expect 1 "lacks its parent disk" -- import web.vmx
+
+[ -z "$(ls ../to)" ] || fail "a refused import has left a disk"
+[ $failures = 0 ]
