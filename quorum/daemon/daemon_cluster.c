@@ -162,6 +162,12 @@ static void on_report(struct vrms_daemon *daemon, uint32_t sender,
 				 (struct vrms_members_event){.kind = VRMS_MEMBERS_HELLO,
 							     .node = sender,
 							     .boot = (uint64_t)message->values[3]});
+	/* A report takes an earlier goodbye back, but a vrmsd also reports while it stops. */
+	if (report.reason == VRMS_REASON_AGREE_LEAVING) {
+		vrms_daemon_feed_members(daemon,
+					 (struct vrms_members_event){.kind = VRMS_MEMBERS_BYE,
+								     .node = sender});
+	}
 	vrms_daemon_feed_agree(daemon, (struct vrms_agree_event){.kind = VRMS_AGREE_REPORT,
 								 .report = report});
 }
