@@ -15,6 +15,7 @@
 #include "cli/hosts/member.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/maintenance/roll_host.h"
+#include "cli/maintenance/site_host.h"
 #include "cli/notify/records.h"
 #include "cli/notify/send.h"
 #include "cli/setup/report.h"
@@ -34,6 +35,7 @@ static const struct {
     {"notify-records", vrms_notify_records_answer},
     {"notify-send", vrms_notify_send_answer},
     {"member", vrms_member_answer},
+    {"site", vrms_site_answer},
     {"storage", vrms_peers_answer},
     {"trial", vrms_setup_report_answer},
     {"vm", vrms_requests_answer},

@@ -136,16 +136,21 @@ static int visit(void *context, int resource)
 	return 0;
 }
 
+bool *vrms_cib_earlier(const struct vrms_cib *cib, int resource)
+{
+	bool *is_seen = calloc((size_t)vrms_cib_resource_count(cib), sizeof(bool));
+
+	if (is_seen != NULL) {
+		visit_earlier(&(struct search){cib, is_seen}, resource);
+	}
+	return is_seen;
+}
+
 int vrms_cib_starts_after(const struct vrms_cib *cib, int resource, int first)
 {
-	bool *is_seen VRMS_CLEANUP(vrms_freep) =
-	    calloc((size_t)vrms_cib_resource_count(cib), sizeof(bool));
+	bool *is_earlier VRMS_CLEANUP(vrms_freep) = vrms_cib_earlier(cib, resource);
 
-	if (is_seen == NULL) {
-		return -ENOMEM;
-	}
-	visit_earlier(&(struct search){cib, is_seen}, resource);
-	return is_seen[first];
+	return is_earlier == NULL ? -ENOMEM : is_earlier[first];
 }
 
 int vrms_cib_start_order(const struct vrms_cib *cib, int **ret_vms)

@@ -18,6 +18,10 @@ const char *vrms_cib_after(const struct vrms_cib *cib, int resource);
  * end.  Words that name no VM of the cluster are skipped. */
 int vrms_cib_next_awaited(const struct vrms_cib *cib, const char **rest);
 
+/* Returns an array that says for each resource whether this one starts after it, directly or
+ * through other resources, or NULL for lack of memory.  The caller frees it. */
+bool *vrms_cib_earlier(const struct vrms_cib *cib, int resource);
+
 /* Returns 1 when the resource starts after `first`, directly or through other resources, 0 when it
  * does not, or -ENOMEM.  A resource starts after itself only in a circle. */
 int vrms_cib_starts_after(const struct vrms_cib *cib, int resource, int first);

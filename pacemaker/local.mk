@@ -17,6 +17,7 @@ pacemaker_libvrms_pacemaker_a_SOURCES = \
 	pacemaker/cib_resources.c \
 	pacemaker/cib_rules.c \
 	pacemaker/cib_runs.c \
+	pacemaker/cib_site.c pacemaker/cib_site.h \
 	pacemaker/cib_start_order.c pacemaker/cib_start_order.h \
 	pacemaker/cib_versions.c pacemaker/cib_versions.h \
 	pacemaker/controller.c pacemaker/controller.h

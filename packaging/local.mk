@@ -5,7 +5,7 @@ EXTRA_DIST += packaging/debian packaging/debian.packages packaging/deb.sh packag
 
 # Not installed where configure was given no folder for them.
 systemdsystemunit_DATA = quorum/vrmsd.service backup/vrms-backup.service backup/vrms-backup.timer \
-	cli/metrics/vrms-metrics.service cli/metrics/vrms-metrics.timer
+	cli/metrics/vrms-metrics.service cli/metrics/vrms-metrics.timer cli/maintenance/vrms-site.service
 EXTRA_DIST += $(systemdsystemunit_DATA:=.in)
 CLEANFILES += $(systemdsystemunit_DATA)
 $(systemdsystemunit_DATA): %: %.in Makefile
@@ -13,11 +13,21 @@ $(systemdsystemunit_DATA): %: %.in Makefile
 		-e 's|@vrmsconfdir[@]|$(vrmsconfdir)|g' -e 's|@localstatedir[@]|$(localstatedir)|g' $< >$@.tmp && mv $@.tmp $@
 
 nodist_example_DATA = quorum/vrmsd.conf.example
-dist_example_DATA   = backup/backup.conf.example
+dist_example_DATA   = backup/backup.conf.example cli/maintenance/nut.conf.example
 
-install-data-local: install-confdir install-manual
+install-data-local: install-confdir install-manual install-site-link
 install-confdir:
 	$(MKDIR_P) "$(DESTDIR)$(vrmsconfdir)"
+
+# Every start of Pacemaker pulls in vrms-site.service, which does nothing unless the site was off.
+SITE_LINK_DIR = $(DESTDIR)$(systemdsystemunitdir)/pacemaker.service.wants
+.PHONY: install-site-link uninstall-site-link
+install-site-link:
+	test -z "$(systemdsystemunitdir)" || \
+		{ $(MKDIR_P) "$(SITE_LINK_DIR)" && ln -sf ../vrms-site.service "$(SITE_LINK_DIR)/"; }
+uninstall-local: uninstall-site-link
+uninstall-site-link:
+	rm -f "$(SITE_LINK_DIR)/vrms-site.service"
 
 # All from the tarball, so that a file which it lacks is noticed.
 DEBIAN = 13

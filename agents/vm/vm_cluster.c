@@ -10,16 +10,19 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/cib_site.h"
 
 enum { QUERY_MS = 3000, XPATH_BYTES = 2048 };
 
 #define REMOTE_FAILURE "_last_failure_0"
 
 /* The answer lists these elements without their children, in the order of the CIB, so a shutdown
- * attribute follows its <node_state> (cib_process_xpath() in Pacemaker's lib/cib/cib_ops.c). */
+ * attribute follows its <node_state> (cib_process_xpath() in Pacemaker's lib/cib/cib_ops.c).
+ * The standby of "vrms site off" counts as such an attribute. */
 #define XPATH                                                                                    \
 	"/cib | /cib/status/node_state"                                                          \
 	" | /cib/status/node_state/transient_attributes/*/nvpair[@name='shutdown'][@value!='0']" \
+	" | " VRMS_CIB_SITE_XPATH "/nvpair"                                                      \
 	" | /cib/status/node_state/lrm/*/lrm_resource[@type='remote']"                           \
 	"[@id=/cib/configuration/resources//primitive/@id]"                                      \
 	"/lrm_rsc_op[@id=concat(../@id,'" REMOTE_FAILURE "')]"                                   \

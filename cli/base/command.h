@@ -31,6 +31,7 @@ vrms_command_rows vrms_fence_add_rows;   /* fence add */
 
 vrms_command_rows vrms_metrics_rows; /* metrics */
 vrms_command_rows vrms_storage_rows; /* storage */
+vrms_command_rows vrms_site_rows;    /* site */
 
 vrms_command_rows vrms_vm_rows;   /* vm */
 vrms_command_offer vrms_vm_offer; /* names of VMs and nodes */

@@ -8,6 +8,7 @@
 #include "common/xml.h"
 #include "pacemaker/cib_hold.h"
 #include "common/field.h"
+#include "pacemaker/cib_site.h"
 
 bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
 				const char *operation, const char *attribute, const char *value)
@@ -191,12 +192,13 @@ static json_t *find_obstacle(const struct vrms_cib *cib, int resource, int node)
 {
 	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 	const char *standby = vrms_cib_node_attribute(cib, node, "standby");
-	const char *state = host->kind == VRMS_CIB_NODE_GUEST  ? "a guest itself"
-			    : !host->is_online                 ? "offline"
-			    : host->is_leaving                 ? "shutting down"
-			    : vrms_cib_is_true(standby, false) ? "in standby (vrms undrain)"
-			    : host->is_standby                 ? "not ready for VMs yet"
-			    : host->is_maintenance             ? "in maintenance"
+	const char *state = host->kind == VRMS_CIB_NODE_GUEST      ? "a guest itself"
+			    : !host->is_online                     ? "offline"
+			    : host->is_leaving                     ? "shutting down"
+			    : vrms_cib_site_has_standby(cib, node) ? "in standby (vrms site on)"
+			    : vrms_cib_is_true(standby, false)     ? "in standby (vrms undrain)"
+			    : host->is_standby                     ? "not ready for VMs yet"
+			    : host->is_maintenance                 ? "in maintenance"
 			    : host->is_unhealthy ? "not healthy (node-health-strategy)"
 						 : NULL;
 

@@ -14,10 +14,12 @@ vrms_SOURCES += \
 	cli/maintenance/roll_check.c cli/maintenance/roll_check.h \
 	cli/maintenance/roll_host.c cli/maintenance/roll_host.h \
 	cli/maintenance/roll_job.c cli/maintenance/roll_job.h \
+	cli/maintenance/site.c \
+	cli/maintenance/site_host.c cli/maintenance/site_host.h \
 	cli/maintenance/table.c
 
 noinst_LIBRARIES += cli/libvrms-roll-core.a
 PURE_ARCHIVES    += cli/libvrms-roll-core.a
 cli_libvrms_roll_core_a_SOURCES = cli/maintenance/roll_rule.c cli/maintenance/roll_rule.h
 vrms_LDADD += cli/libvrms-roll-core.a
-dist_man_MANS += cli/maintenance/vrms-roll.8
+dist_man_MANS += cli/maintenance/vrms-roll.8 cli/maintenance/vrms-site.8

@@ -102,6 +102,8 @@ static bool is_hidden(const json_t *status, const json_t *entry)
 		return !vrms_field_has(json_object_get(status, "backups"), "vms");
 	}
 	if (find_problem(status, "pacemaker.silent") != NULL ||
+	    find_problem(status, "site.off") != NULL ||
+	    find_problem(status, "site.waiting") != NULL ||
 	    find_problem(status, "vrmsd.silent") != NULL) {
 		return true;
 	}

@@ -131,10 +131,14 @@ static int run_ledger(struct vrms_notify_records *records, const char *key, cons
 }
 
 /* Hosts without quorum report only that, because other hosts may have quorum and report the rest.
- */
+ * After "vrms site off" they report instead for which hosts they wait. */
 static json_t *keep_only_quorum(const json_t *status)
 {
 	json_t *none = vrms_field_find(json_object_get(status, "problems"), "id", "quorum.none");
+
+	if (!vrms_field_true(status, "quorate") && none == NULL) {
+		none = vrms_field_find(json_object_get(status, "problems"), "id", "site.waiting");
+	}
 	json_t *kept = json_pack("{s:[O*]}", "problems", none);
 
 	vrms_field_copy(kept, status, "at_s");

@@ -10,6 +10,7 @@
 #include "cli/planning/barred.h"
 #include "cli/planning/relocate.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/cib_site.h"
 #include "pacemaker/controller.h"
 #include "placement/io/cib_write.h"
 #include "placement/core/keep.h"
@@ -30,7 +31,9 @@ static int is_frozen(const struct vrms_planning *planning, struct finding *findi
 	bool idle = false;
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS, &idle,
 					 error);
+	bool is_going_off = planning->live != NULL && vrms_cib_site_is_going_off(planning->live);
 	const char *why = !planning->facts.has_quorum               ? "no quorum"
+			  : is_going_off                            ? "the site is going off"
 			  : vrms_relocate_is_busy(&planning->facts) ? "VMs are being moved"
 			  : !idle                                   ? "the cluster is not idle"
 								    : NULL;

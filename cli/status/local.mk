@@ -27,6 +27,7 @@ vrms_SOURCES += \
 	cli/status/screen.c cli/status/screen.h \
 	cli/status/screen_tables.c \
 	cli/status/definitions_sync.c cli/status/definitions_sync.h \
+	cli/status/site_state.c cli/status/site_state.h \
 	cli/status/status.c \
 	cli/status/definitions_store.c cli/status/definitions_store.h \
 	cli/status/table.c \

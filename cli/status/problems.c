@@ -5,6 +5,7 @@
 #include "backup/policy/status.h"
 #include "cli/status/definitions.h"
 #include "cli/status/health.h"
+#include "cli/status/site_state.h"
 #include "cli/base/format.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/checkup.h"
@@ -16,6 +17,7 @@
 #include "common/utf8.h"
 #include "common/xml.h"
 #include "pacemaker/cib_definition.h"
+#include "pacemaker/cib_site.h"
 #include "quorum/api/ipc.h"
 #include "quorum/fencing/fence_advice.h"
 
@@ -115,6 +117,14 @@ static bool has_transient_standby(const struct vrms_cib *cib, const json_t *host
 		}
 	}
 	return false;
+}
+
+static bool has_site_standby(const struct vrms_cib *cib, const json_t *host)
+{
+	int node =
+	    cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(cib, vrms_field_text(host, "name"));
+
+	return node >= 0 && vrms_field_true(host, "online") && vrms_cib_site_has_standby(cib, node);
 }
 
 /* A host that is offline has its own problem.  A quorum device, or a host that only votes, is not
@@ -319,7 +329,10 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 	    json_object_size(overview->answers) < 2 || !vrms_field_true(status, "quorate");
 
 	VRMS_EACH (host, overview->hosts) {
-		if (has_transient_standby(overview->cib, host)) {
+		if (has_site_standby(overview->cib, host)) {
+			add(found, vrms_field_text(host, "name"), "site.standby", "warning",
+			    "vrms site on", "still in the standby of \"vrms site off\"");
+		} else if (has_transient_standby(overview->cib, host)) {
 			add(found, vrms_field_text(host, "name"), "host.drained", "warning",
 			    "crm_attribute --lifetime reboot --name standby --delete --node ",
 			    "in standby until Pacemaker restarts");
@@ -486,6 +499,24 @@ static void add_roll(json_t *found, const json_t *roll)
 	}
 }
 
+/* While the site goes off or returns, one problem takes the place of all that follow from it. */
+static void add_site(json_t *found, const struct vrms_overview *overview)
+{
+	struct vrms_format text;
+	const char *id = vrms_site_problem(overview, &text);
+	json_auto_t *all = json_copy(found);
+
+	if (id == NULL) {
+		return;
+	}
+	VRMS_EACH_MEMBER (key, problem, all) {
+		if (vrms_site_explains(vrms_field_text(problem, "id"))) {
+			json_object_del(found, key);
+		}
+	}
+	add(found, NULL, id, "warning", "vrms site on", "%s", text.text);
+}
+
 json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview)
 {
 	static const char *const levels[] = {"error", "warning", "note"};
@@ -510,6 +541,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	add_notifications(found, overview);
 	add_roll(found, json_object_get(status, "roll"));
 	add_balancer(found, json_object_get(status, "balancer"));
+	add_site(found, overview);
 	for (size_t i = 0; i < VRMS_COUNT_OF(levels); i++) {
 		VRMS_EACH_MEMBER (text, problem, found) {
 			const json_t *names = json_object_get(problem, "names");

@@ -73,6 +73,7 @@ static const struct row rows[] = {
     {.name = "losses"},
     {.name = "notify-records", .needs_root = true},
     {.name = "notify-send", .needs_root = true},
+    {.name = "site", .needs_root = true},
     {.name = "storage", .needs_root = true},
     {.name = "trial"},
     {.name = "vm", .needs_root = true},

@@ -85,6 +85,7 @@ check vrms "$(commands_of vrms | grep -vx backup)" \
 	cli/vrms.8 cli/setup/vrms-setup.8 cli/status/vrms-status.8 cli/metrics/vrms-metrics.8 cli/vrms-plan.8 cli/vrms-drain.8 cli/vrms-balancer.8 cli/maintenance/vrms-roll.8 cli/doctor/vrms-doctor.8
 check vrms "$(./vrms --complete vm '' | sed 's/^/vm+/')" cli/vm/vrms-vm.8
 check vrms "$(./vrms --complete storage '' | sed 's/^/storage+/')" cli/storage/vrms-storage.8
+check vrms "site+off site+on" cli/maintenance/vrms-site.8
 check vrms "$(./vrms --complete notify '' | sed 's/^/notify+/') notify+add+mail notify+add+webhook" cli/notify/vrms-notify.8
 check vrms "node+add node+remove" cli/hosts/vrms-node.8
 check vrms "fence+add" cli/hosts/vrms-fence-add.8

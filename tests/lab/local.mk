@@ -26,6 +26,7 @@ LAB_TESTS += \
 	tests/lab/backup-agent.sh \
 	tests/lab/backup-host.sh \
 	tests/lab/start-order.sh \
+	tests/lab/site.sh \
 	tests/lab/vm-host.sh \
 	tests/lab/vm-import-files.sh \
 	tests/lab/vm-inventory.sh \
@@ -92,6 +93,7 @@ LAB_MORE_TESTS = \
 	tests/lab/rebalance.sh \
 	tests/lab/roll-all.sh \
 	tests/lab/start-order-all.sh \
+	tests/lab/site-all.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/load.sh
 

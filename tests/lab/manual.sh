@@ -62,6 +62,7 @@ daily_work() {
 	typed node1 vrmsd.8 'vrms tune status'
 	typed node1 vrms-drain.8 'vrms drain'
 	typed node1 vrms-drain.8 'vrms undrain'
+	typed node1 vrms-site.8 'vrms site off --dry-run'
 }
 
 change_over() {

@@ -174,9 +174,24 @@ hosts() {
 	settle
 	SAYS=survives typed node1 hosts.md 'vrms status'
 	KEYS=y SAYS=node2 typed node1 hosts.md 'vrms fence test'
-	typed node1 hosts.md 'crm_attribute --name stop-all-resources --update'
-	same "the host of web1" "" "$(host_of web1 2>/dev/null)"
-	typed node1 hosts.md 'crm_attribute --name stop-all-resources --delete'
+	settle
+}
+
+is_off() { lab power status "$1" | matches -w off; }
+waits_for_node3() { in_node node1 vrms status --json | jq -e '.quorate and (.problems[0].text | endswith("for node3"))'; }
+site() {
+	local node
+	SAYS='The site needs' typed node1 site.md 'vrms site off --dry-run'
+	SAYS='The hosts are powering off' typed node1 site.md 'vrms site off --yes'
+	for node in node1 node2 node3; do
+		wait_until 180 "$node is off" is_off "$node"
+	done
+	lab power on node1 node2
+	wait_until 120 "the hosts wait for node3" waits_for_node3
+	ALSO=12 SAYS='the site is coming back' typed node1 site.md 'vrms status'
+	SAYS='Pacemaker starts now' typed node1 site.md 'vrms site on'
+	lab power on node3
+	online 180
 	settle
 }
 
@@ -297,13 +312,14 @@ run_case backups "schedule and test backups"
 run_case backup_apart "a copy that no host can delete"
 run_case restore "restore a backup"
 run_case vm_down "a VM is down"
-run_case hosts "reboot a host, test its fence, stop the cluster"
+run_case hosts "reboot a host, and test its fence"
 run_case roll "reboot all hosts in turn"
 run_case monitoring "monitoring and tuning"
 run_case simulator "the simulator"
 run_case host_died "a host has died"
 run_case vms_stay_down "a failed fence, and no quorum"
 run_case start_order "start one VM after another"
+run_case site "the whole site off and on"
 run_case leaving "remove VRMS"
 run_case storage "disks on volumes"
 finish

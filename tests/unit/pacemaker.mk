@@ -5,6 +5,7 @@ pacemaker_tests = \
 	tests/unit/pacemaker/test_cib_allowed \
 	tests/unit/pacemaker/test_cib_change \
 	tests/unit/pacemaker/test_cib_definition \
+	tests/unit/pacemaker/test_cib_site \
 	tests/unit/pacemaker/test_cib_start_order \
 	tests/unit/pacemaker/test_cib_users
 UNIT_TESTS += $(pacemaker_tests)

@@ -1,0 +1,411 @@
+/* The commands "vrms site off" and "vrms site on".  The hosts do the work (site_host.h).
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "cli/base/cib_query.h"
+#include "cli/base/command.h"
+#include "cli/base/format.h"
+#include "cli/maintenance/site_host.h"
+#include "cli/status/site_state.h"
+#include "common/clock.h"
+#include "common/confirm.h"
+#include "common/field.h"
+#include "common/printable.h"
+#include "pacemaker/cib_change.h"
+#include "pacemaker/cib_site.h"
+
+enum { POLL_MS = 500, PULSE_MS = 5000, NAMES_SHOWN = 12 };
+
+struct options {
+	int64_t boot_wait_ms;
+	bool yes, dry_run;
+};
+
+/* Prints a line that has names from the cluster in it. */
+static void say(struct vrms_format line)
+{
+	puts(vrms_printable(line.text).text);
+	fflush(stdout);
+}
+
+/* Returns the member of the answers that belongs to this host, or NULL. */
+static const json_t *own_body(const json_t *hosts)
+{
+	VRMS_EACH_MEMBER (name, body, hosts) {
+		if (vrms_field_true(body, "self")) {
+			return body;
+		}
+	}
+	return NULL;
+}
+
+/* ---- vrms site off */
+
+/* Returns the names of the hosts that are in Corosync's ring or online in Pacemaker. */
+static json_t *list_hosts(const struct vrms_cib *cib)
+{
+	json_auto_t *ring = NULL;
+	json_t *names = json_array();
+
+	if (vrms_gather("pulse", NULL, NULL, PULSE_MS, &ring, NULL) < 0) {
+		ring = json_pack("{s:n}", vrms_gather_own_name());
+	}
+	VRMS_EACH_MEMBER (name, body, ring) {
+		if (cib == NULL || vrms_cib_find_node(cib, name) < 0 ||
+		    !vrms_cib_node(cib, vrms_cib_find_node(cib, name))->is_online) {
+			json_array_append_new(names, json_string(name));
+		}
+	}
+	for (int node = 0; cib != NULL && node < vrms_cib_node_count(cib); node++) {
+		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+		if (host->kind == VRMS_CIB_NODE_MEMBER && host->is_online) {
+			json_array_append_new(names, json_string(host->name));
+		}
+	}
+	return names;
+}
+
+/* Returns the VMs that Pacemaker still has to stop, as {id: host}. */
+static json_t *list_vms(const struct vrms_cib *cib)
+{
+	json_t *vms = json_object();
+
+	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
+		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_site_pending_host(cib, i) : -1;
+
+		if (host >= 0) {
+			vrms_field_set_text(vms, vrms_cib_resource(cib, i)->id,
+					    vrms_cib_node(cib, host)->name);
+		}
+	}
+	return vms;
+}
+
+static void print_exceptions(const struct vrms_cib *cib)
+{
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+		if (host->kind == VRMS_CIB_NODE_MEMBER && !host->is_online) {
+			say(vrms_format("%s is offline. If it is still missing when the power "
+					"returns, it is fenced before any VM starts.",
+					host->name));
+		} else if (host->kind == VRMS_CIB_NODE_REMOTE && host->is_online) {
+			say(vrms_format("%s is a Pacemaker Remote node and is not powered off.",
+					host->name));
+		}
+	}
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_host(cib, i) : -1;
+
+		if (host >= 0 && !vrms_cib_is_managed(cib, i, host)) {
+			say(vrms_format("%s is unmanaged, so Pacemaker does not shut it down "
+					"before %s powers off.",
+					vrms_cib_resource(cib, i)->id,
+					vrms_cib_node(cib, host)->name));
+		}
+	}
+}
+
+static int print_plan(const struct vrms_cib *cib, const json_t *hosts, const json_t *vms,
+		      struct vrms_error *error)
+{
+	struct vrms_format names = vrms_format_list(hosts, NAMES_SHOWN);
+
+	if (cib == NULL) {
+		say(vrms_format("These hosts power off: %s. Pacemaker does not answer here, so the "
+				"time for the VMs is not known.",
+				names.text));
+		return 0;
+	}
+	int64_t vms_ms = vrms_cib_site_stop_ms(cib, (int)sysconf(_SC_NPROCESSORS_ONLN));
+
+	if (vms_ms < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	int64_t vms_s = (vms_ms + 999) / 1000;
+
+	say(vrms_format("Pacemaker shuts down %s, and then these hosts power off: %s.",
+			vrms_format_vm_count((int64_t)json_object_size(vms)).text, names.text));
+	print_exceptions(cib);
+	say(vrms_format("The site needs up to %" PRId64 " s to go off: %" PRId64
+			" s if every VM uses up its stop time-out, and %d s for the hosts.",
+			vms_s + VRMS_SITE_HOSTS_MS / 1000, vms_s, VRMS_SITE_HOSTS_MS / 1000));
+	return 0;
+}
+
+/* Sends the request to all hosts.  If vrmsd has not delivered it to this host, this process answers
+ * it, so that the VMs stop in any case.
+ *
+ * ret_is_direct: this host's detached process descends from the command, not from vrmsd. */
+static int send_off(const json_t *record, json_t **ret_answers, bool *ret_is_direct,
+		    struct vrms_error *error)
+{
+	json_auto_t *arguments = json_pack("{s:s, s:O}", "action", "off", "record", record);
+	json_t *answer = NULL;
+	struct vrms_error why;
+
+	if (vrms_gather("site", arguments, NULL, VRMS_SITE_CALL_MS, ret_answers, &why) < 0) {
+		fprintf(stderr, "%s\n", vrms_printable(why.text).text);
+		*ret_answers = json_object();
+	}
+	const json_t *own = own_body(*ret_answers);
+
+	*ret_is_direct = vrms_site_answered_state(own) == 0 || vrms_field_has(own, "alone");
+	if (vrms_site_answered_state(own) != 0) {
+		return 0;
+	}
+	int rc = vrms_site_answer(arguments, &answer, error);
+
+	json_object_set_new(*ret_answers, vrms_gather_own_name(),
+			    json_pack("{s:o*}", "answer", answer));
+	return rc;
+}
+
+/* Returns whether all hosts have taken the request. */
+static bool print_answers(const json_t *hosts, const json_t *answers)
+{
+	bool have_all = true;
+
+	VRMS_EACH (host, hosts) {
+		const char *name = json_string_value(host);
+		const json_t *body = json_object_get(answers, name);
+		const json_t *answer = json_object_get(body, "answer");
+
+		if (answer == NULL) {
+			have_all = false;
+			say(vrms_format("%s has not answered (%s). If it stays on, power it off "
+					"when the VMs are off.",
+					name,
+					json_string_value(json_object_get(body, "error"))
+					    ?: "vrmsd does not reach it"));
+		} else if (!vrms_field_is(answer, "warning", "")) {
+			say(vrms_format("%s will not wait for the other hosts when it boots: %s",
+					name, vrms_field_text(answer, "warning")));
+		}
+	}
+	return have_all;
+}
+
+/* Prints each VM of `vms` when it is off, until this host leaves the state "stopping". */
+static void watch_vms(json_t *vms)
+{
+	int64_t began_ms = vrms_now_ms();
+
+	for (bool is_last = false; !is_last; vrms_sleep_ms(is_last ? 0 : POLL_MS)) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+		is_last = vrms_site_state() != VRMS_SITE_STOPPING || !vrms_site_is_at_work();
+		if (json_object_size(vms) == 0 || vrms_cib_query_for_display(&cib, NULL) < 0) {
+			continue;
+		}
+		json_auto_t *before = json_copy(vms);
+
+		VRMS_EACH_MEMBER (id, host, before) {
+			int vm = vrms_cib_find_resource(cib, id);
+
+			if (vm < 0 || vrms_cib_host(cib, vm) < 0) {
+				say(vrms_format("%6.1f s  %s is off on %s",
+						(double)(vrms_now_ms() - began_ms) / 1000, id,
+						json_string_value(host)));
+				json_object_del(vms, id);
+			}
+		}
+	}
+}
+
+static int go_off(const json_t *record, json_t *vms, struct vrms_error *error)
+{
+	json_auto_t *answers = NULL;
+	bool is_direct = false;
+	int rc = send_off(record, &answers, &is_direct, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	bool have_all = print_answers(json_object_get(record, "hosts"), answers);
+
+	say(vrms_format("The site goes off even if this command ends. While VMs still run, \"vrms "
+			"site on\" takes that back."));
+	watch_vms(vms);
+	if (vrms_site_state() != VRMS_SITE_POWERING_OFF) {
+		say(vrms_format("%s",
+				vrms_site_state() != VRMS_SITE_STOPPING
+				    ? "\"vrms site on\" has taken the command back."
+				    : "This host has not begun to power off. Repeat the command."));
+		return VRMS_EXIT_NOT_SO;
+	}
+	say(vrms_format("The hosts are powering off."));
+	/* systemd would kill the detached process when upsmon, which called this command, ends. */
+	rc = is_direct ? vrms_site_join(error) : 0;
+	return rc < 0 ? rc : have_all ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
+}
+
+static int run_off(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct options *options = call->settings;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_cib_query_for_display(&cib, error);
+
+	if (rc < 0 && options->dry_run) {
+		return rc;
+	}
+	vrms_error_clear(error);
+	if (!options->dry_run && geteuid() != 0) {
+		return vrms_error_set(error, -EPERM, "only root may switch the site off");
+	}
+	json_auto_t *hosts = list_hosts(cib), *vms = list_vms(cib);
+
+	signal(SIGPIPE, SIG_IGN); /* A reader that has gone must not stop the request. */
+	rc = print_plan(cib, hosts, vms, error);
+	if (rc < 0 || options->dry_run) {
+		return rc;
+	}
+	rc = vrms_confirm("Switch the site off?", options->yes, error);
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *record =
+	    json_pack("{s:i, s:O, s:I, s:b}", "version", 1, "hosts", hosts, "boot_wait_ms",
+		      (json_int_t)options->boot_wait_ms, "needs_quorum",
+		      cib == NULL || vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE);
+
+	return go_off(record, vms, error);
+}
+
+/* ---- vrms site on */
+
+/* Returns whether any host is in one of the two states. */
+static bool is_any(const json_t *answers, int one, int other)
+{
+	VRMS_EACH_MEMBER (name, body, answers) {
+		int state = vrms_site_answered_state(body);
+
+		if (state == one || state == other) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Sends the request, and fails if a host is powering off. */
+static int ask_unless_late(const char *action, json_t **ret_answers, struct vrms_error *error)
+{
+	int rc = vrms_site_ask(action, VRMS_SITE_CALL_MS, ret_answers, error);
+
+	if (rc == 0 && is_any(*ret_answers, VRMS_SITE_POWERING_OFF, VRMS_SITE_POWERING_OFF)) {
+		return vrms_error_set(error, -EALREADY,
+				      "hosts are powering off already; switch them on again, and "
+				      "repeat this command if any host has stayed on");
+	}
+	return rc;
+}
+
+/* Returns 1 if hosts were in the standby of "vrms site off", 0 if not, or a negative errno. */
+static int end_standby(struct vrms_error *error)
+{
+	int rc = vrms_cibadmin_has(VRMS_SITE_CALL_MS, "%s", VRMS_CIB_SITE_XPATH);
+
+	if (rc <= 0) {
+		return rc == 0 || rc == -ENOTCONN
+			   ? 0
+			   : vrms_error_errno(error, rc, "Pacemaker does not answer");
+	}
+	rc = VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "cibadmin", "--delete-all", "--force",
+			      "--xpath", VRMS_CIB_SITE_XPATH);
+	return rc < 0 ? rc : 1;
+}
+
+static int run_on(const struct vrms_call *call, struct vrms_error *error)
+{
+	json_auto_t *before = NULL, *after = NULL;
+	int status = VRMS_EXIT_OK, rc = ask_unless_late("state", &before, error);
+
+	(void)call;
+	if (rc < 0) {
+		return rc;
+	}
+	rc = ask_unless_late("on", &after, error);
+	if (rc < 0) {
+		return rc;
+	}
+	VRMS_EACH_MEMBER (name, body, after) {
+		if (vrms_site_answered_state(body) == 0) {
+			status = VRMS_EXIT_NOT_SO;
+			say(vrms_format("%s has not answered (%s). Run this command there too.",
+					name, vrms_field_text(body, "error")));
+		}
+	}
+	rc = end_standby(error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (rc > 0 || is_any(before, VRMS_SITE_STOPPING, VRMS_SITE_STOPPING)) {
+		puts("The site stays on, and Pacemaker starts the VMs again.");
+	} else if (is_any(before, VRMS_SITE_WAITING, VRMS_SITE_BOOTING)) {
+		puts("Pacemaker starts now. It fences the missing hosts and then starts the VMs.");
+	} else {
+		puts("The site is on already.");
+	}
+	return status;
+}
+
+static int run_wait(const struct vrms_call *call, struct vrms_error *error)
+{
+	(void)call;
+	return vrms_site_wait_for_hosts(error);
+}
+
+/* ---- the table */
+
+static const struct vrms_command *site_rows(void)
+{
+	static const struct vrms_param options[] = {
+	    {.name = "boot-wait",
+	     VRMS_DURATION_IN(struct options, boot_wait_ms),
+	     .value = "TIME",
+	     .fallback = "10min",
+	     .maximum = VRMS_SITE_BOOT_WAIT_MS_MAX,
+	     .shortdesc = "when the power returns, wait this long for a host that is missing"},
+	    {.name = "yes",
+	     VRMS_FLAG_IN(struct options, yes),
+	     .option = 'y',
+	     .shortdesc = "do not ask for confirmation"},
+	    {.name = "dry-run",
+	     VRMS_FLAG_IN(struct options, dry_run),
+	     .shortdesc = "only print how long the site needs to go off"},
+	};
+	static const struct vrms_command rows[] = {
+	    {"off", "", "shut down all VMs where they are, and then power off all hosts",
+	     "When the hosts are switched on again, the same VMs start without any command.",
+	     .run = run_off, .options = options, .option_count = VRMS_COUNT_OF(options),
+	     .settings_bytes = sizeof(struct options),
+	     .example = "vrms site off --dry-run\nvrms site off --yes"},
+	    {"on", "", "take \"site off\" back, or stop waiting for a missing host", .run = run_on,
+	     .example = "vrms site on"},
+	    {"wait", "", .run = run_wait},
+	    {NULL},
+	};
+
+	return rows;
+}
+
+const struct vrms_command *vrms_site_rows(void)
+{
+	static vrms_command_rows *const parts[] = {site_rows, NULL};
+	static const struct vrms_command rows[] = {
+	    {.name = "site",
+	     .summary = "switch all VMs and hosts off, and on again",
+	     .parts = parts,
+	     .example = "vrms site off --dry-run"},
+	    {NULL},
+	};
+
+	return rows;
+}

@@ -1,0 +1,432 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/maintenance/site_host.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "cli/base/cib_query.h"
+#include "cli/base/format.h"
+#include "cli/status/site_state.h"
+#include "common/clock.h"
+#include "common/field.h"
+#include "common/file.h"
+#include "common/log.h"
+#include "common/printable.h"
+#include "common/process.h"
+#include "pacemaker/cib_change.h"
+#include "pacemaker/cib_site.h"
+
+/* The detached process holds the lock of this file. */
+#define LOCK VRMS_IPC_FOLDER "/site.lock"
+
+enum {
+	POLL_MS = 1000,
+	MARK_POLL_MS = 100,
+	GOODBYE_MS = 2000, /* lets the command end before its ssh session does */
+	SLACK_MS = 600000, /* for resources other than VMs, a fence, or a slow Pacemaker */
+	FLAG_MS =
+	    45000, /* upsmon's defaults for POLLFREQ, HOSTSYNC and FINALDELAY add up to 25 s */
+	STATE_MS = 30000,
+	ASK_MS_PER_HOST = 500, /* every host asks every other one while they boot */
+	HOSTS_SHOWN = 8,
+};
+
+static int remove_file(const char *path, struct vrms_error *error)
+{
+	return unlink(path) < 0 && errno != ENOENT ? vrms_error_errno(error, -errno, "%s", path)
+						   : 0;
+}
+
+static int set_mark(const char *path, struct vrms_error *error)
+{
+	int rc = vrms_file_mkdir_all(VRMS_IPC_FOLDER, 0755, error);
+
+	return rc < 0 ? rc : vrms_file_write(path, "", 0, 0644, error);
+}
+
+/* Returns a descriptor or a negative errno, which is -EWOULDBLOCK if LOCK_NB finds the lock taken.
+ */
+static int take_lock(int flags, struct vrms_error *error)
+{
+	int rc = vrms_file_mkdir_all(VRMS_IPC_FOLDER, 0755, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	int fd = open(LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0 || flock(fd, LOCK_EX | flags) < 0) {
+		rc = vrms_error_errno(error, -errno, LOCK);
+		vrms_closep(&fd);
+		return rc;
+	}
+	return fd;
+}
+
+bool vrms_site_is_at_work(void)
+{
+	int lock VRMS_CLEANUP(vrms_closep) = take_lock(LOCK_NB, NULL);
+
+	return lock == -EWOULDBLOCK;
+}
+
+int vrms_site_join(struct vrms_error *error)
+{
+	int lock VRMS_CLEANUP(vrms_closep) = take_lock(0, error);
+
+	return MIN(lock, 0);
+}
+
+int vrms_site_ask(const char *action, int64_t timeout_ms, json_t **ret_hosts,
+		  struct vrms_error *error)
+{
+	json_auto_t *arguments = json_pack("{s:s}", "action", action);
+
+	return vrms_gather("site", arguments, NULL, timeout_ms, ret_hosts, error);
+}
+
+int vrms_site_answered_state(const json_t *body)
+{
+	return (int)vrms_field_int(json_object_get(body, "answer"), "state");
+}
+
+/* ---- going off */
+
+static int set_standby(const struct vrms_cib *cib, struct vrms_error *error)
+{
+	int node = vrms_cib_site_find_override(cib);
+
+	if (node >= 0) {
+		return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "crm_attribute", "--lifetime",
+					"reboot", "--name", "standby", "--delete", "--node",
+					vrms_cib_node(cib, node)->name);
+	}
+	char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib);
+
+	if (xml == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "cibadmin", "--modify", "--scope",
+				"status", "--xml-text", xml);
+}
+
+/* Returns whether nothing is left to stop.  A host that has joined since the last call gets its
+ * standby too. */
+static bool stop_resources(const struct vrms_cib *cib)
+{
+	struct vrms_error error;
+
+	if (!vrms_cib_site_is_going_off(cib)) {
+		if (set_standby(cib, &error) < 0) {
+			vrms_log(LOG_WARNING, "the hosts are not in standby yet: %s", error.text);
+		}
+		return false;
+	}
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_cib_site_pending_host(cib, i) >= 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* The time limit endangers no VM, because the host's shutdown waits for Pacemaker as well. */
+static void wait_for_resources(void)
+{
+	int64_t began_ms = vrms_now_ms(), vms_ms = -1;
+
+	for (; vrms_site_state() == VRMS_SITE_STOPPING; vrms_sleep_ms(POLL_MS)) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+		if (vrms_cib_query_for_display(&cib, NULL) < 0) {
+			if (vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib") == -ENOTCONN) {
+				return; /* Pacemaker does not run on this host. */
+			}
+		} else if (stop_resources(cib)) {
+			return;
+		} else if (vms_ms < 0) {
+			vms_ms = vrms_cib_site_stop_ms(cib, (int)sysconf(_SC_NPROCESSORS_ONLN));
+		}
+		if (vrms_now_ms() - began_ms > vms_ms + SLACK_MS) {
+			vrms_log(LOG_WARNING, "not all resources have stopped in time");
+			return;
+		}
+	}
+}
+
+static bool runs_upsd(void)
+{
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+
+	while (vrms_process_next(&walk) > 0) {
+		if (vrms_process_is_named(walk.pid, "upsd")) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_alone(void)
+{
+	json_auto_t *hosts = NULL;
+
+	return vrms_gather("pulse", NULL, NULL, STATE_MS, &hosts, NULL) == 0 &&
+	       json_object_size(hosts) <= 1;
+}
+
+/* The host with the UPS's cable has the UPS cut the power at the end of its shutdown, so it lets
+ * the other hosts go first.  It does so only if its upsmon has set the power-down flag, which a
+ * primary does after the secondaries have begun their shutdown (upsmon(8)).  Without the cut the
+ * hosts would stay off when the mains has returned.  Pacemaker stops first, because sbd may reset
+ * a host whose Pacemaker sees the loss of quorum. */
+static void let_others_go_first(const struct vrms_deadline *for_flag)
+{
+	struct vrms_deadline for_hosts = vrms_deadline_in(NULL, VRMS_SITE_HOSTS_MS);
+	struct vrms_error error;
+
+	vrms_log(LOG_NOTICE, "this host runs upsd and powers off last");
+	if (VRMS_CHILD_CHECK(VRMS_SITE_HOSTS_MS, &error, "pacemakerd", "--shutdown") < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
+	}
+	while (!is_alone() && vrms_deadline_pause(&for_hosts, POLL_MS)) {
+	}
+	while (VRMS_CHILD_CHECK(STATE_MS, NULL, "upsmon", "-K") < 0 &&
+	       vrms_deadline_pause(for_flag, POLL_MS)) {
+	}
+}
+
+/* This process renames the mark, and the action "on" removes it, so only one of them succeeds. */
+static void go_off(void)
+{
+	struct vrms_deadline for_flag = vrms_deadline_in(NULL, FLAG_MS);
+	struct vrms_error error;
+
+	vrms_log_open("vrms-site", false);
+	vrms_log(LOG_NOTICE, "the site goes off");
+	wait_for_resources();
+	if (rename(VRMS_SITE_STOPPING_MARK, VRMS_SITE_POWERING_OFF_MARK) < 0) {
+		vrms_log(LOG_NOTICE, "the site stays on");
+		return;
+	}
+	vrms_sleep_ms(GOODBYE_MS);
+	if (runs_upsd()) {
+		let_others_go_first(&for_flag);
+	}
+	if (VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, &error, "systemctl", "poweroff") < 0) {
+		vrms_log(LOG_ERR, "this host does not power off: %s", error.text);
+		(void)remove_file(VRMS_SITE_POWERING_OFF_MARK, NULL);
+	}
+}
+
+/* A host that still has a record has not started Pacemaker since, and keeps waiting for the same
+ * hosts. */
+static int write_record(const json_t *record, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(record, JSON_COMPACT);
+
+	if (vrms_site_state() == VRMS_SITE_WAITING) {
+		return 0;
+	}
+	if (text == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	int rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, error);
+
+	return rc < 0 ? rc : vrms_file_write(VRMS_SITE_RECORD, text, strlen(text), 0644, error);
+}
+
+/* A full disk must not keep a host running on a battery, so the host goes off without its record
+ * if it has to, and `warning` then says why. */
+static int begin_going_off(const json_t *record, struct vrms_error *warning,
+			   struct vrms_error *error)
+{
+	if (!json_is_array(json_object_get(record, "hosts"))) {
+		return vrms_error_set(error, -EINVAL, "the request does not list the hosts");
+	}
+	int lock VRMS_CLEANUP(vrms_closep) = take_lock(LOCK_NB, error);
+
+	if (lock == -EWOULDBLOCK || vrms_site_state() == VRMS_SITE_POWERING_OFF) {
+		return 0;
+	}
+	if (lock < 0) {
+		return lock;
+	}
+	(void)write_record(record, warning);
+	int rc = set_mark(VRMS_SITE_STOPPING_MARK, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	pid_t pid = vrms_fork(VRMS_FORK_DETACH | VRMS_FORK_NEW_SESSION | VRMS_FORK_CLOSE_FDS |
+				  VRMS_FORK_NULL_STDIO | VRMS_FORK_RESET_SIGNALS,
+			      &lock, error);
+
+	if (pid == 0) {
+		go_off();
+		vrms_log_close();
+		_exit(0);
+	}
+	return MIN(pid, 0);
+}
+
+/* ---- staying on */
+
+static int release(struct vrms_error *error)
+{
+	enum vrms_site_state state = vrms_site_state();
+
+	return state == VRMS_SITE_BOOTING || state == VRMS_SITE_WAITING
+		   ? remove_file(VRMS_SITE_RECORD, error)
+		   : 0;
+}
+
+/* The detached process has to be gone before the standby ends, or it would set it again. */
+static int stay_on(struct vrms_error *error)
+{
+	int rc = remove_file(VRMS_SITE_STOPPING_MARK, error);
+
+	if (rc < 0 || vrms_site_state() == VRMS_SITE_POWERING_OFF) {
+		return rc;
+	}
+	rc = vrms_site_join(error);
+	return rc < 0 ? rc : release(error);
+}
+
+int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
+{
+	struct vrms_error warning = {""};
+	int rc = 0;
+
+	if (vrms_field_is(arguments, "action", "off")) {
+		rc = begin_going_off(json_object_get(arguments, "record"), &warning, error);
+	} else if (vrms_field_is(arguments, "action", "on")) {
+		rc = stay_on(error);
+	} else if (vrms_field_is(arguments, "action", "release")) {
+		rc = release(error);
+	} else if (!vrms_field_is(arguments, "action", "state")) {
+		rc = vrms_error_set(error, -EINVAL, "the request has no known action");
+	}
+	if (rc == 0) {
+		*ret_answer = json_pack("{s:i, s:s}", "state", vrms_site_state(), "warning",
+					vrms_format("%s", warning.text).text);
+	}
+	return rc;
+}
+
+/* ---- the return */
+
+/* Returns the hosts of the record that Pacemaker has to wait for.  There are none once a host runs
+ * Pacemaker, because it has then decided about those that are missing.  A host with an older
+ * release does not wait, and counts as ready when its vrmsd answers. */
+static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
+{
+	json_auto_t *answers = NULL;
+	json_t *awaited = json_array();
+	bool has_started = false;
+
+	if (vrms_site_ask("state", STATE_MS, &answers, NULL) < 0) {
+		answers = json_object();
+	}
+	VRMS_EACH (name, json_object_get(record, "hosts")) {
+		const json_t *body = json_object_get(answers, json_string_value(name) ?: "");
+		int state = vrms_site_answered_state(body);
+
+		has_started = has_started || state == VRMS_SITE_ON;
+		*ret_is_one_going_off |=
+		    state == VRMS_SITE_STOPPING || state == VRMS_SITE_POWERING_OFF;
+		if (state != VRMS_SITE_WAITING && !vrms_field_true(body, "self") &&
+		    strstr(vrms_field_text(body, "error"), "knows no question") == NULL) {
+			json_array_append(awaited, name);
+		}
+	}
+	if (has_started && !*ret_is_one_going_off) {
+		json_array_clear(awaited);
+	}
+	return awaited;
+}
+
+/* The program exits with 0 only if the partition has quorum (corosync-quorumtool(8)). */
+static bool has_quorum(void)
+{
+	return VRMS_CHILD_CHECK(STATE_MS, NULL, "corosync-quorumtool", "-s", "-i") == 0;
+}
+
+/* Returns false as soon as the record has been removed. */
+static bool pause_while_recorded(int64_t ms)
+{
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, ms);
+
+	while (vrms_site_state() != VRMS_SITE_ON) {
+		if (!vrms_deadline_pause(&deadline, MARK_POLL_MS)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Time counts only while Pacemaker could start VMs.  Otherwise a host that boots long before the
+ * others would have used it up, and would fence the third host as soon as the second is there. */
+static void await_hosts(const json_t *record)
+{
+	int64_t wait_ms =
+	    MIN(MAX(vrms_field_int(record, "boot_wait_ms"), 0), VRMS_SITE_BOOT_WAIT_MS_MAX);
+	int64_t ask_ms =
+	    ASK_MS_PER_HOST * (int64_t)json_array_size(json_object_get(record, "hosts"));
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
+	json_auto_t *told = NULL;
+
+	do {
+		bool is_held = false;
+		json_auto_t *awaited = list_awaited(record, &is_held);
+		struct vrms_printable names =
+		    vrms_printable(vrms_format_list(awaited, HOSTS_SHOWN).text);
+
+		if (json_array_size(awaited) == 0 && !is_held) {
+			return;
+		}
+		if (is_held || (vrms_field_true(record, "needs_quorum") && !has_quorum())) {
+			deadline = vrms_deadline_in(NULL, wait_ms);
+		} else if (vrms_deadline_has_passed(&deadline)) {
+			printf("Pacemaker starts without %s.\n", names.text);
+			return;
+		}
+		if (!json_equal(awaited, told)) {
+			printf("Pacemaker waits for %s; \"vrms site on\" ends the wait.\n",
+			       names.text);
+			fflush(stdout);
+			json_decref(told);
+			told = json_incref(awaited);
+		}
+	} while (pause_while_recorded(ask_ms));
+}
+
+/* All hosts are released at the same moment, so that the VMs do not crowd onto the first ones. */
+int vrms_site_wait_for_hosts(struct vrms_error *error)
+{
+	json_auto_t *record = vrms_site_record(), *answers = NULL;
+
+	if (vrms_site_state() == VRMS_SITE_ON) {
+		return 0;
+	}
+	if (record == NULL) {
+		(void)release(NULL);
+		return vrms_error_set(error, -EINVAL,
+				      VRMS_SITE_RECORD " is damaged, so no host is waited for");
+	}
+	int rc = set_mark(VRMS_SITE_WAITING_MARK, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	await_hosts(record);
+	if (vrms_site_state() == VRMS_SITE_WAITING &&
+	    vrms_site_ask("release", STATE_MS, &answers, error) < 0) {
+		fprintf(stderr, "the other hosts have not been told: %s\n", error->text);
+		vrms_error_clear(error);
+	}
+	rc = release(error);
+	return rc < 0 ? rc : remove_file(VRMS_SITE_WAITING_MARK, error);
+}

@@ -1,0 +1,46 @@
+/* site_host.h - one host's part of "vrms site off" and of the return from it.
+ *
+ * The command only sends one request to all hosts.  Each host then goes on by itself in a detached
+ * process, which puts all hosts into standby (pacemaker/cib_site.h), waits until the resources have
+ * stopped, and powers its own host off.  So the command may be killed at any moment, any host may
+ * die, and a second request changes nothing.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_MAINTENANCE_SITE_HOST_H
+#define VRMS_CLI_MAINTENANCE_SITE_HOST_H
+
+#include "cli/base/gather.h"
+
+enum {
+	VRMS_SITE_HOSTS_MS = 120000, /* the time that is allowed for the hosts' own shutdown */
+	VRMS_SITE_CALL_MS = 120000,  /* the limit for a request or a program */
+	VRMS_SITE_BOOT_WAIT_MS_MAX = 86400000,
+};
+
+/* Answers the request "site" with {"state": enum vrms_site_state}.  Its "action" is one of:
+ *
+ *   state    changes nothing
+ *   off      begins to go off; the argument "record" is described in cli/status/site_state.h
+ *   release  lets Pacemaker start on a host that has booted
+ *   on       does the same, and stops a host from going off unless it is powering off already
+ */
+vrms_gather_answer_fn vrms_site_answer;
+
+/* Sends that request without further arguments to all hosts, as vrms_gather() does. */
+VRMS_MUST_CHECK int vrms_site_ask(const char *action, int64_t timeout_ms, json_t **ret_hosts,
+				  struct vrms_error *error);
+
+/* Returns the state in one host's member of the answers, or 0 if the host has not told it. */
+int vrms_site_answered_state(const json_t *body);
+
+/* Returns whether this host's detached process runs. */
+bool vrms_site_is_at_work(void);
+
+/* Waits until this host's detached process has ended. */
+VRMS_MUST_CHECK int vrms_site_join(struct vrms_error *error);
+
+/* Returns when Pacemaker may start on this host; vrms-site.service runs it before Pacemaker. */
+VRMS_MUST_CHECK int vrms_site_wait_for_hosts(struct vrms_error *error);
+
+#endif

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/status/site_state.h"
+
+#include <unistd.h>
+
+#include "common/array.h"
+#include "common/field.h"
+#include "pacemaker/cib_site.h"
+
+enum { HOSTS_SHOWN = 3 };
+
+/* The first mark is renamed to the second, so they are looked for in that order. */
+enum vrms_site_state vrms_site_state(void)
+{
+	if (access(VRMS_SITE_STOPPING_MARK, F_OK) == 0) {
+		return VRMS_SITE_STOPPING;
+	}
+	if (access(VRMS_SITE_POWERING_OFF_MARK, F_OK) == 0) {
+		return VRMS_SITE_POWERING_OFF;
+	}
+	if (access(VRMS_SITE_RECORD, F_OK) < 0) {
+		return VRMS_SITE_ON;
+	}
+	return access(VRMS_SITE_WAITING_MARK, F_OK) == 0 ? VRMS_SITE_WAITING : VRMS_SITE_BOOTING;
+}
+
+json_t *vrms_site_record(void)
+{
+	json_auto_t *record = json_load_file(VRMS_SITE_RECORD, 0, NULL);
+
+	return json_is_array(json_object_get(record, "hosts")) ? json_incref(record) : NULL;
+}
+
+static struct vrms_format describe_wait(const struct vrms_overview *overview)
+{
+	json_auto_t *record = vrms_site_record(), *missing = json_array();
+
+	VRMS_EACH (name, json_object_get(record, "hosts")) {
+		if (!vrms_field_has(overview->answers, json_string_value(name) ?: "")) {
+			json_array_append(missing, name);
+		}
+	}
+	return vrms_format("the site is coming back, and Pacemaker waits for %s",
+			   json_array_size(missing) > 0
+			       ? vrms_format_list(missing, HOSTS_SHOWN).text
+			       : "all hosts to finish booting");
+}
+
+const char *vrms_site_problem(const struct vrms_overview *overview, struct vrms_format *ret_text)
+{
+	enum vrms_site_state state = vrms_site_state();
+
+	if (state == VRMS_SITE_STOPPING || state == VRMS_SITE_POWERING_OFF ||
+	    (overview->cib != NULL && vrms_cib_site_is_going_off(overview->cib))) {
+		*ret_text = vrms_format("the site is going off");
+		return "site.off";
+	}
+	if (state != VRMS_SITE_ON && overview->cib == NULL) {
+		*ret_text = describe_wait(overview);
+		return "site.waiting";
+	}
+	return NULL;
+}
+
+bool vrms_site_explains(const char *id)
+{
+	/* These are faults at any time. */
+	static const char *const kept[] = {"host.lost", "vm.lost",         "vm.failed",
+					   "vm.stray",  "resource.failed", "notify.failed"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(kept); i++) {
+		if (strcmp(id, kept[i]) == 0) {
+			return false;
+		}
+	}
+	return true;
+}

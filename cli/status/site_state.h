@@ -1,0 +1,48 @@
+/* site_state.h - how far this host has got with "vrms site off" and with the return from it.
+ *
+ * The record is the only thing that outlives the power cut:
+ *
+ *	{"version": 1, "hosts": [NAME...], "boot_wait_ms": N, "needs_quorum": BOOLEAN}
+ *
+ * It is written when the site begins to go off, and removed when Pacemaker may start again.  The
+ * other files are empty and vanish with the next boot.  cli/maintenance/site_host.c writes them
+ *all.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_STATUS_SITE_STATE_H
+#define VRMS_CLI_STATUS_SITE_STATE_H
+
+#include <jansson.h>
+
+#include "cli/base/format.h"
+#include "cli/status/overview.h"
+#include "quorum/api/ipc.h"
+
+#define VRMS_SITE_RECORD            VRMS_STATEDIR "/site-off.json"
+#define VRMS_SITE_STOPPING_MARK     VRMS_IPC_FOLDER "/site-stopping"
+#define VRMS_SITE_POWERING_OFF_MARK VRMS_IPC_FOLDER "/site-powering-off"
+#define VRMS_SITE_WAITING_MARK      VRMS_IPC_FOLDER "/site-waiting"
+
+/* The hosts exchange these numbers. */
+enum vrms_site_state {
+	VRMS_SITE_ON = 1,
+	VRMS_SITE_STOPPING,     /* the host waits until all resources have stopped */
+	VRMS_SITE_POWERING_OFF, /* "vrms site on" comes too late */
+	VRMS_SITE_BOOTING,      /* the host has the record and is not ready for Pacemaker yet */
+	VRMS_SITE_WAITING,      /* its Pacemaker waits only for the other hosts */
+};
+
+enum vrms_site_state vrms_site_state(void);
+
+/* Returns a new reference to the record, or NULL if it is missing or damaged. */
+json_t *vrms_site_record(void);
+
+/* Returns the id of the status's problem, "site.off" or "site.waiting", and sets its text.  Returns
+ * NULL while the site is on. */
+const char *vrms_site_problem(const struct vrms_overview *overview, struct vrms_format *ret_text);
+
+/* Returns whether a problem with this id is to be expected beside that one. */
+bool vrms_site_explains(const char *id);
+
+#endif

@@ -1,0 +1,276 @@
+#!/bin/bash
+# The whole site off and on: no fence, no migration, and the same VMs in their order.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # for jq, and for shells in nodes
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+NODES="node1 node2 node3"
+EXAMPLE=$(dirname "$0")/../../cli/maintenance/nut.conf.example
+RUNNING="app db other"
+
+show() { "$@" | sed 's/^/# /'; }
+says() { in_node "$1" vrms "$2" --json | jq -e "$3"; } # NODE COMMAND FILTER
+has_problem() { says "$1" status "[.problems[].id] == [\"$2\"]"; } # NODE ID: and no other one
+is_idle() { in_node node1 crm_resource --wait --timeout 120s; }
+logs() { cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log; }
+logged() { logs | grep -c "$1" || [ $? = 1 ]; }
+fences() { logged 'Requesting fencing'; }
+migrations() { logged 'Initiating migrate_to'; }
+halts() { grep -c ' halt, asked by' "$DIR/log/powerd.log" || [ $? = 1 ]; }
+is_off() { lab power status "$1" | matches -w off; }
+running() { lab vm list --json | jq -r '[.[] | select(.state != "Stopped").name] | sort | join(" ")'; }
+runs() { [ "$(running)" = "$1" ]; }
+counts_on() { wait_until 60 "$1 still runs" counts "$1" $(($(ticks "$1") + 1)); }
+make_deaf() { lab vm order "$1" deaf && counts_on "$1"; } # A guest reads its order once a tick.
+lacks_pacemaker() { ! in_node "$1" pgrep -x pacemakerd; }
+
+set_up() {
+	local name
+	# No command of this test may reach the machine's own systemctl.
+	in_node node1 sh -c 'grep -q vrms-lab-init "$(command -v systemctl)"'
+	lab vm add db
+	lab vm add app --deadline 10min
+	lab vm add other --deadline 60s
+	lab vm add unused --param force_stop=true
+	for name in $RUNNING unused; do
+		wait_until 120 "$name runs" booted_beyond "$name" 0
+	done
+	in_node node1 vrms vm stop --yes unused
+	in_node node1 vrms vm edit db --ready 3s
+	in_node node1 vrms vm edit app --after db
+	is_idle
+}
+
+# remember, and later check_return [FENCES], enclose one round.
+remember() {
+	before_fences=$(fences) before_migrations=$(migrations)
+	before_app=$(boots app) before_db=$(boots db) before_other=$(boots other)
+	before_waits=$(logged 'app: boots after [0-9]* s$')
+}
+check_return() {
+	wait_until 240 "app runs again" booted_beyond app "$before_app"
+	wait_until 120 "other runs again" booted_beyond other "$before_other"
+	is_idle
+	same "running VMs" "$RUNNING" "$(running)"
+	same "boots" "$((before_app + 1)) $((before_db + 1)) $((before_other + 1))" \
+		"$(boots app) $(boots db) $(boots other)"
+	same "app's waits for db" $((before_waits + 1)) "$(logged 'app: boots after [0-9]* s$')"
+	same fences $((before_fences + ${1:-0})) "$(fences)"
+	same migrations "$before_migrations" "$(migrations)"
+}
+all_go_off() { # [NODES]
+	local node
+	for node in ${1:-$NODES}; do
+		wait_until 240 "$node is off" is_off "$node"
+	done
+}
+has_no_failovers() {
+	says node1 failovers '.failovers == []' ||
+		fail "$(in_node node1 vrms failovers; tail -n 80 "$DIR"/nodes/*/var/log/vrms/journal.jsonl)"
+}
+
+# The guest of app ignores the power button until this case lets it obey, which holds the site.
+off_and_on() {
+	local node
+	remember
+	show in_node node2 vrms site off --dry-run
+	contains "without a terminal" "$(in_node node2 vrms site off 2>&1 </dev/null || echo refused)" refused
+	make_deaf app
+	in_node node2 sh -c 'echo $$ >/run/command.pid; exec vrms site off --yes' >"$DIR/killed" &
+	wait_until 120 "other is off, and app and db are not" runs "app db"
+	in_node node2 sh -c 'kill -KILL "$(cat /run/command.pid)"'
+	wait $! || say "the command was killed"
+	show in_node node3 vrms status || [ $? -le 2 ]
+	wait_until 60 "the status has one problem" has_problem node3 site.off
+	counts_on db
+	lab vm order app obey
+	all_go_off
+
+	lab power on node3 node1
+	wait_until 120 "the status names the host that is awaited" says node1 status \
+		'[.problems[].text] == ["the site is coming back, and Pacemaker waits for node2"] and .quorate'
+	show in_node node1 vrms status || [ $? -le 2 ]
+	lacks_pacemaker node1
+	lacks_pacemaker node3
+	lab power on node2
+	check_return
+	has_no_failovers
+	same "vrms site on" "The site is on already." "$(in_node node1 vrms site on)"
+}
+
+taken_back() {
+	local halts rc=0
+	halts=$(halts)
+	remember
+	# An admin's attribute must not keep one host open for migrations.
+	in_node node1 crm_attribute --lifetime reboot --node node3 --name standby --update off
+	make_deaf app
+	in_node node1 vrms site off --yes >"$DIR/output" &
+	wait_until 120 "other is off" runs "app db"
+	show in_node node3 vrms site on
+	wait $! || rc=$?
+	show cat "$DIR/output"
+	same "exit status of site off" 2 "$rc"
+	contains "its output" "$(cat "$DIR/output")" "has taken the command back"
+	lab vm order app obey
+	wait_until 180 "other runs again" booted_beyond other "$before_other"
+	wait_until 180 "app runs again" booted_beyond app "$before_app"
+	is_idle
+	same "running VMs" "$RUNNING" "$(running)"
+	same "boots of db, halts and migrations" "$before_db $halts $before_migrations" "$(boots db) $(halts) $(migrations)"
+	same "records" "" "$(find "$DIR"/nodes/*/var/lib/vrms -name site-off.json)"
+}
+
+# One command runs on each host at once, and a guest never obeys.
+host_stays_away() {
+	local node
+	remember
+	make_deaf other
+	for node in $NODES; do
+		in_node "$node" vrms site off --yes --boot-wait 10s >"$DIR/output.$node" &
+	done
+	all_go_off
+	wait
+	show cat "$DIR/output.node1"
+	lab vm order other obey
+	lab power on node1 node2
+	check_return 1
+	online 180
+}
+
+host_is_dead() {
+	lab bmc node3 dead
+	lab power off node3
+	wait_until 120 "node3 is lost" says node1 status 'any(.hosts[]; .state == "lost")'
+	show in_node node1 vrms site off --yes
+	all_go_off "node1 node2"
+	lab bmc node3 alive
+	remember
+	lab power on node1 node2
+	check_return 1
+	online 180
+}
+
+wait_is_ended() {
+	remember
+	show in_node node1 vrms site off --yes --boot-wait 1h
+	all_go_off
+	lab power on node1 node3
+	wait_until 120 "the hosts wait" says node3 status '.quorate and .problems[0].id == "site.waiting"'
+	show in_node node3 vrms site on
+	check_return 1
+	online 180
+}
+
+migration_is_aborted() {
+	local node
+	for node in $NODES; do
+		in_node "$node" nft -f - <<-END
+			table inet slow {
+				chain in {
+					type filter hook input priority 0
+					tcp dport 49152-49215 limit rate over 1 kbytes/second burst 16 kbytes drop
+				}
+			}
+		END
+	done
+	local begun
+	begun=$(logged 'app: live migration to node')
+	in_node node1 vrms vm migrate --yes --no-wait app "$(node_of_others "$(vm_node app)")"
+	has_begun() { [ "$(logged 'app: live migration to node')" -gt "$begun" ]; }
+	wait_until 120 "the migration has begun" has_begun
+	remember
+	show in_node node1 timeout 200 vrms site off --yes
+	all_go_off
+	# shellcheck disable=SC2086 # several nodes
+	lab power on $NODES
+	check_return
+}
+
+# The first and the last host boot 60 s apart in the first round, and at random in the others.
+ten_rounds() {
+	local round node delay delays
+	for round in $(seq 10); do
+		remember
+		show in_node "node$((RANDOM % 3 + 1))" vrms site off --yes
+		all_go_off
+		delays=(0 $((RANDOM % 61)) $((round == 1 ? 60 : RANDOM % 61)))
+		for node in $(shuf -e node1 node2 node3); do
+			delay=${delays[0]} delays=("${delays[@]:1}")
+			say "round $round: $node boots after $delay s"
+			{ sleep "$delay" && lab power on "$node"; } &
+		done
+		wait
+		check_return
+	done
+	has_no_failovers
+}
+
+# node1 has the UPS's cable.  Each node gets a /etc/nut of its own, with the shipped lines in it.
+start_nut() { # NODE primary|secondary
+	in_node "$1" sh -ec 'mount -t tmpfs -o mode=755 nut /etc/nut; mkdir -m 700 /run/nut
+		echo MODE=netserver >/etc/nut/nut.conf; cat >/etc/nut/upsmon.conf' <<-END
+		RUN_AS_USER root
+		MONITOR ups@10.77.0.1 1 monitor secret $2
+		POWERDOWNFLAG /run/killpower
+		$(grep '^SHUTDOWNCMD' "$EXAMPLE")
+	END
+	if [ "$2" = primary ]; then
+		in_node "$1" sh -ec 'cd /etc/nut; cat >ups.conf
+			echo "LISTEN 10.77.0.1" >upsd.conf
+			printf "[monitor]\npassword = secret\nupsmon primary\n" >upsd.users
+			cp /srv/ups.dev .
+			/lib/nut/dummy-ups -u root -a ups && /lib/nut/upsd -u root' >>"$DIR/nut.log" 2>&1 <<-END
+			[ups]
+			driver = dummy-ups
+			port = ups.dev
+			mode = dummy-loop
+			$(grep '^ignorelb\|^override' "$EXAMPLE")
+		END
+	fi
+	in_node "$1" /lib/nut/upsmon </dev/null >>"$DIR/nut.log" 2>&1
+}
+ups_reports() { printf 'ups.status: %s\nbattery.charge: 90\nbattery.runtime: %s\n' "$@" >"$SAN/ups.dev"; }
+ups_changes() { ups_reports "$@" && in_node node1 cp /srv/ups.dev /etc/nut/; }
+ups_is() { [ "$(in_node node1 upsc ups@10.77.0.1 ups.status)" = "$1" ]; }
+all_monitor() { [ "$(in_node node1 upsc -c ups@10.77.0.1 | wc -l)" = 3 ]; }
+
+through_nut() {
+	[ -x /lib/nut/dummy-ups ] || { say "no NUT (Debian package: nut-server)"; exit 77; }
+	remember
+	ups_reports OL 1200
+	start_nut node1 primary
+	start_nut node2 secondary
+	start_nut node3 secondary
+	wait_until 120 "all hosts watch the UPS" all_monitor
+	ups_changes OB 900
+	wait_until 120 "the UPS is on battery" ups_is OB
+	counts_on app
+	# The flag is a link to the shared directory, where it outlives the host.
+	in_node node1 ln -s /srv/killpower /run/killpower
+	ups_changes OB 470
+	all_go_off
+	test -s "$SAN/killpower"
+	show tail -n 3 "$DIR/log/powerd.log"
+	contains "the last host to go off" "$(grep ' halt, ' "$DIR/log/powerd.log" | tail -n 1)" "node1 halt"
+	# shellcheck disable=SC2086 # several nodes
+	lab power on $NODES
+	check_return
+}
+
+recover() { finish; } # The later cases need a cluster that is on.
+
+lab_up --nodes 3 --vrmsd
+run_case set_up "app starts after db, and one VM is stopped"
+run_case off_and_on "the site goes off without its command, and waits for a slow host"
+if [ -n "${WITH_ALL_CASES:-}" ]; then
+	run_case ten_rounds "ten times off and on, with hosts that boot up to 60 s apart"
+	run_case taken_back "site on takes site off back"
+	run_case through_nut "NUT switches the site off before the battery is low, and its own host last"
+	run_case migration_is_aborted "the site does not wait for a migration"
+	run_case host_stays_away "a missing host is fenced after the boot wait"
+	run_case wait_is_ended "site on ends the wait for a missing host"
+	run_case host_is_dead "a dead host that cannot be fenced holds nobody up"
+fi
+finish

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdio.h>
+#include <string.h>
+
+#include "pacemaker/cib_site.h"
+#include "tests/unit/unit.h"
+
+#define VM(id, after, stop, meta)                                                         \
+	"<primitive id='" id "' class='ocf' provider='vrms' type='VirtualMachine'>"       \
+	"<instance_attributes><nvpair name='config' value='/x'/><nvpair name='after' "    \
+	"value='" after "'/></instance_attributes><meta_attributes>" meta                 \
+	"</meta_attributes><operations><op name='stop' interval='0' timeout='" stop "'/>" \
+	"</operations></primitive>"
+#define RUNS(id)                                                                      \
+	"<lrm_resource id='" id "'><lrm_rsc_op id='" id "_last_0' operation='start' " \
+	"call-id='1' rc-code='0' op-status='0' interval='0'/></lrm_resource>"
+#define HOST(id, crmd, sets, runs)                                                             \
+	"<node_state id='" id "' uname='h" id "' in_ccm='true' crmd='" crmd "' join='member'>" \
+	"<transient_attributes>" sets "</transient_attributes><lrm><lrm_resources>" runs       \
+	"</lrm_resources></lrm></node_state>"
+#define STANDBY(id, value)                                                      \
+	"<instance_attributes id='" id "'><nvpair name='standby' value='" value \
+	"'/></instance_attributes>"
+#define OURS     STANDBY("vrms-site-off-1", "on")
+#define SEPARATE VM("a", "", "10s", "") VM("b", "", "20s", "") VM("c", "", "40s", "")
+#define CHAIN    VM("a", "", "10s", "") VM("b", "a", "20s", "") VM("c", "b", "40s", "")
+#define SPREAD   HOST("1", "online", "", RUNS("a") RUNS("b")) HOST("2", "online", "", RUNS("c"))
+
+static struct vrms_cib *read_cib(const char *properties, const char *resources, const char *status)
+{
+	struct vrms_cib *cib = NULL;
+	char text[8192];
+
+	snprintf(text, sizeof(text),
+		 "<cib><configuration><crm_config><cluster_property_set>%s</cluster_property_set>"
+		 "</crm_config><nodes><node id='1' uname='h1'/><node id='2' uname='h2'/></nodes>"
+		 "<resources>%s</resources></configuration><status>%s</status></cib>",
+		 properties, resources, status);
+	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
+	return cib;
+}
+
+START_TEST(the_time_follows_the_start_order_and_the_limit_of_actions)
+{
+	static const struct {
+		const char *properties, *resources, *status;
+		int64_t ms;
+	} rows[] = {
+	    {"", "", HOST("1", "online", "", ""), 0},
+	    {"", SEPARATE, SPREAD, 40000},
+	    {"", CHAIN, SPREAD, 70000},
+	    {"", CHAIN, HOST("1", "online", "", RUNS("a") RUNS("b")), 30000},
+	    {"", CHAIN, HOST("1", "online", "", RUNS("a")) HOST("2", "offline", "", RUNS("b")),
+	     10000},
+	    {"", VM("a", "", "10s", "") VM("b", "a", "20s", "") VM("c", "a", "40s", ""), SPREAD,
+	     50000},
+	    {"",
+	     VM("a", "", "10s", "") VM("c", "", "40s", "<nvpair name='is-managed' value='false'/>"),
+	     SPREAD, 10000},
+	    {"", VM("a", "", "10s", "") VM("b", "", "10s", "") VM("c", "", "10s", ""),
+	     HOST("1", "online", "", RUNS("a") RUNS("b") RUNS("c")), 20000},
+	    {"<nvpair name='node-action-limit' value='1'/>", SEPARATE,
+	     HOST("1", "online", "", RUNS("a") RUNS("b") RUNS("c")), 70000},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib(rows[i].properties, rows[i].resources, rows[i].status);
+
+		ck_assert_msg(vrms_cib_site_stop_ms(cib, 1) == rows[i].ms, "row %zu", i);
+	}
+}
+END_TEST
+
+START_TEST(the_site_goes_off_only_when_every_online_host_has_this_standby)
+{
+	static const struct {
+		const char *status;
+		bool is_going_off;
+		int override;
+	} rows[] = {
+	    {"", false, VRMS_CIB_NONE},
+	    {HOST("1", "online", OURS, "") HOST("2", "online", OURS, ""), true, VRMS_CIB_NONE},
+	    {HOST("1", "online", OURS, "") HOST("2", "offline", STANDBY("status-2", "off"), ""),
+	     true, VRMS_CIB_NONE},
+	    {HOST("1", "online", OURS, "") HOST("2", "online", STANDBY("status-2", "on"), ""),
+	     false, VRMS_CIB_NONE},
+	    {HOST("1", "online", "", "") HOST("2", "online", STANDBY("status-2", "off"), ""), false,
+	     1},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib("", "", rows[i].status);
+
+		ck_assert_msg(vrms_cib_site_is_going_off(cib) == rows[i].is_going_off, "row %zu",
+			      i);
+		ck_assert_int_eq(vrms_cib_site_find_override(cib), rows[i].override);
+	}
+}
+END_TEST
+
+START_TEST(an_offline_host_gets_no_standby)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+	    read_cib("", "", HOST("1", "offline", "", "") HOST("2", "online", "", ""));
+	char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib);
+
+	ck_assert_str_eq(xml,
+			 "<status><node_state id=\"2\"><transient_attributes id=\"2\">"
+			 "<instance_attributes id=\"vrms-site-off-2\">"
+			 "<nvpair id=\"vrms-site-off-2-standby\" name=\"standby\" value=\"on\"/>"
+			 "</instance_attributes></transient_attributes></node_state></status>");
+}
+END_TEST
+
+UNIT_MAIN("cib_site", the_time_follows_the_start_order_and_the_limit_of_actions,
+	  the_site_goes_off_only_when_every_online_host_has_this_standby,
+	  an_offline_host_gets_no_standby)
