@@ -160,6 +160,7 @@ static int target_flush(void *context, struct vrms_error *error)
 	struct nbd_target *target = context;
 	int rc;
 
+	target->keeps_date = false;
 	for (unsigned int i = 0; i < target->lane_count; i++) {
 		if (nbd_can_flush(target->handles[i]) == 1 &&
 		    nbd_flush(target->handles[i], 0) < 0) {

@@ -92,8 +92,11 @@ int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *e
 	if (path->is_device) {
 		return 0;
 	}
-	if (path->partial == NULL) { /* written in place; only its owner can change the mode */
-		return chmod(path->final, path->mode) < 0 && errno != EPERM
+	/* A file that was kept gets a new date even if no block differed, because the agent then
+	 * discards the VM's saved memory.  Only its owner can change the mode. */
+	if (path->partial == NULL) {
+		return utimensat(AT_FDCWD, path->final, NULL, 0) < 0 ||
+			       (chmod(path->final, path->mode) < 0 && errno != EPERM)
 			   ? vrms_error_errno(error, -errno, "'%s'", path->final)
 			   : 0;
 	}

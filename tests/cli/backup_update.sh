@@ -38,7 +38,9 @@ for format in raw qcow2; do
 	expect 0 "vda: 193.0 KiB differed" -- restore $format
 	is_restored $format disk.$format
 	[ "$(stat -c '%i %a' disk.$format)" = "$inode 600" ] || fail "the file was replaced, or all can read it"
+	touch -d 2020-02-02 disk.$format
 	expect 0 "vda: 0 B differed" -- restore $format
+	[ "$(date -r disk.$format +%F)" != 2020-02-02 ] || fail "the agent would resume memory from before the restore"
 done
 
 echo "the image's bitmap has recorded the restore"

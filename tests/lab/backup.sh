@@ -130,8 +130,8 @@ put_back() {
 	backup restore bk@2 --define --overwrite --trust | sed 's/^/# /'
 	cp --sparse=always "$SAN/state.2" "$SAN/expected"
 	change_off "write -P 60 180M 1M"
-	take auto # of a VM that is off
-	taken_as "full (the disk has no good bitmap"
+	take auto # of a VM that is off, whose bitmap has recorded the restore
+	taken_as "incremental, read"
 	contains "consistency" "$words" "consistency: offline"
 	vm_exec virsh -q start bk
 	change "write -P 61 190M 1M"
