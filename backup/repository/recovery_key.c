@@ -82,7 +82,8 @@ struct cursor {
 	const char *at, *end;
 };
 
-/* Returns the next character that counts, in upper case, or -1 at the end. */
+/* Returns the next character that counts, in upper case, or -1 at the end.  To skip zeros and bytes
+ * outside ASCII also reads a file with a byte order mark, in UTF-16, or with no-break spaces. */
 static int next_character(struct cursor *cursor)
 {
 	static const char ignored[] = " \t\r\n-";
@@ -90,7 +91,7 @@ static int next_character(struct cursor *cursor)
 	while (cursor->at < cursor->end) {
 		unsigned char c = (unsigned char)*cursor->at++;
 
-		if (memchr(ignored, c, strlen(ignored)) == NULL) {
+		if (c != 0 && c < 0x80 && memchr(ignored, c, strlen(ignored)) == NULL) {
 			return c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c;
 		}
 	}

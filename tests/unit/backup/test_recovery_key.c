@@ -55,7 +55,7 @@ END_TEST
 
 START_TEST(case_blanks_and_letters_like_digits_do_not_matter)
 {
-	char text[3 * sizeof(printed)] = "", *end = text;
+	char text[3 * sizeof(printed)] = "\xef\xbb\xbf", *end = text + strlen(text);
 
 	for (const char *at = printed; *at != '\0'; at++) {
 		char c = *at == '0' ? 'O' : *at == '1' ? 'L' : *at;
