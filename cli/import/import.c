@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "cli/import/files.h"
+#include "cli/import/libvirt.h"
 #include "cli/vm/commands.h"
 #include "common/alloc.h"
 #include "common/clock.h"
@@ -48,8 +49,11 @@ static int adopt(struct vrms_task *task)
 
 static vrms_import_work *choose_work(const char *source)
 {
-	(void)source;
-	return vrms_import_files;
+	if (strstr(source, "://") != NULL) {
+		return vrms_import_libvirt_host;
+	}
+	return strcasecmp(strrchr(source, '.') ?: "", ".xml") == 0 ? vrms_import_libvirt_file
+								   : vrms_import_files;
 }
 
 static int import_one(struct vrms_task *task, json_t *answers)

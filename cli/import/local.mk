@@ -6,6 +6,7 @@ cli_libvrms_import_core_a_SOURCES = \
 	cli/import/description.c cli/import/description.h \
 	cli/import/domain.c cli/import/domain.h \
 	cli/import/image.c cli/import/image.h \
+	cli/import/libvirt_xml.c cli/import/libvirt_xml.h \
 	cli/import/ovf.c \
 	cli/import/pairs.c cli/import/pairs.h \
 	cli/import/proxmox.c \
@@ -17,6 +18,9 @@ vrms_SOURCES += \
 	cli/import/files.c cli/import/files.h \
 	cli/import/import.c \
 	cli/import/job.c cli/import/job.h \
+	cli/import/libvirt.c cli/import/libvirt.h \
+	cli/import/libvirt_handover.c cli/import/libvirt_handover.h \
+	cli/import/libvirt_migration.c cli/import/libvirt_migration.h \
 	cli/import/record.c cli/import/record.h \
 	cli/import/source.c cli/import/source.h
 vrms_LDADD += $(CLI_IMPORT_LIBS) $(ARCHIVE_LIBS)

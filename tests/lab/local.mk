@@ -31,6 +31,7 @@ LAB_TESTS += \
 	tests/lab/vm-import-files.sh \
 	tests/lab/vm-inventory.sh \
 	tests/lab/vm-export.sh \
+	tests/lab/import-guest.sh \
 	tests/lab/status.sh \
 	tests/lab/notify.sh \
 	tests/lab/balancer.sh \
@@ -83,6 +84,8 @@ LAB_MORE_TESTS = \
 	tests/lab/admin-vm.sh \
 	tests/lab/fence-add.sh \
 	tests/lab/node-dead.sh \
+	tests/lab/import-libvirt.sh \
+	tests/lab/import-guest-all.sh \
 	tests/lab/fence-test-and-reboot.sh \
 	tests/lab/lvm-storm.sh \
 	tests/lab/calibrate.sh \
@@ -103,8 +106,7 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/helpers/backup-vm.sh tests/lab/helpers/
 	$(LAB_TESTS) $(LAB_MORE_TESTS)
 
 EXTRA_DIST += tests/lab/helpers/redfish.py tests/lab/helpers/roll-lib.sh
-EXTRA_DIST += tests/lab/helpers/redfish.py
-EXTRA_DIST += tests/lab/helpers/foreign-guest.sh tests/lab/helpers/foreign-init
+EXTRA_DIST += tests/lab/helpers/foreign-guest.sh tests/lab/helpers/foreign-init tests/lab/helpers/old-host.sh
 EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh
 
 # These run in CI by run_on_one_cluster (lib.sh).

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/helpers/old-host.sh
+. "$(dirname "$0")/helpers/old-host.sh"
 
 vrms() { in_node node1 vrms "$@"; }
 refused() { # TEXT WORDS...
@@ -143,6 +145,7 @@ run_case set_up "a VM runs on node3"
 run_case bad_requests_change_nothing "bad requests and a dry run change nothing"
 run_case a_removal_that_endangers_a_vm_is_refused "a removal that would restart or double a VM, or cost the quorum, is refused"
 run_case a_running_host_is_removed "a running host is removed, and nothing is left of it"
+run_case a_running_vm_comes_from_a_single_host "a running VM is imported from the removed host without a reboot"
 run_case a_blank_host_is_added_after_a_failure "a blank host is added, by a second run after a failure"
 if [ -n "${WITH_DEAD_HOSTS:-}" ]; then
 	run_case a_dead_host_is_replaced_only_after_its_fence "a dead host is replaced, but only after its fence"

@@ -43,3 +43,6 @@ roll_test = tests/unit/cli/test_roll_rule
 UNIT_TESTS += $(roll_test)
 $(roll_test): LDADD = cli/libvrms-roll-core.a $(COMMON_LIBS) $(CHECK_LIBS)
 $(roll_test): cli/libvrms-roll-core.a $(filter %.a,$(COMMON_LIBS))
+
+UNIT_TESTS += tests/unit/cli/test_import_libvirt
+tests_unit_cli_test_import_libvirt_LDADD = $(CLI_IMPORT_LIBS) $(CHECK_LIBS)
