@@ -1,6 +1,7 @@
 #!/bin/bash
 # vm-export.sh - "vrms vm export" writes an OVA as the specification orders it, and "vrms vm edit
 # --virtio" gives a real libvirt a definition in which the network card has stayed in its place.
+# The OVA and the domain's XML are imported again.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/helpers/lone-host.sh
 . "$(dirname "$0")/helpers/lone-host.sh"
@@ -19,12 +20,12 @@ qemu-img create -q -f qcow2 base 8M
 qemu-io -c "write -q -P 1 0 2M" base
 qemu-img create -q -f qcow2 -b base -F qcow2 system
 qemu-io -c "write -q -P 2 1M 2M" system
-head -c 3M /dev/urandom >data
-truncate -s 1M old
+head -c 3M /dev/urandom >data.raw
+truncate -s 1M old.raw
 cat >vm.xml <<END
 <domain type='qemu'><name>${name/&/\&amp;}</name><memory unit='MiB'>32</memory><vcpu>2</vcpu>
 <os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features><devices>
-$(disk data raw sda sata) $(disk old raw hda ide) $(disk system qcow2 sdb scsi "<boot order='1'/><address type='drive' target='1'/>")
+$(disk data.raw raw sda sata) $(disk old.raw raw hda ide) $(disk system qcow2 sdb scsi "<boot order='1'/><address type='drive' target='1'/>")
 <controller type='scsi' model='vmpvscsi'/>
 <interface type='user'><mac address='00:50:56:00:00:07'/><model type='vmxnet3'/></interface>
 </devices></domain>
@@ -44,10 +45,17 @@ mkdir out
 tar xf vm.ova -C out
 (cd out && sed 's/^SHA256(\(.*\))= \(.*\)/\2  \1/' ./*.mf | sha256sum --check --strict)
 qemu-img compare -F vmdk -f qcow2 system out/*1.vmdk
-qemu-img compare -F vmdk -f raw data out/*2.vmdk
+qemu-img compare -F vmdk -f raw data.raw out/*2.vmdk
 same "the file's size" "$(stat -c %s out/*2.vmdk)" "$(query "//*[local-name()='File'][2]/@*[local-name()='size']" <out/*.ovf)"
 same "the hardware" "2 32 VirtualSCSI VmxNet3 00:50:56:00:00:07" \
 	"$(field 3 VirtualQuantity) $(field 4 VirtualQuantity) $(field 6 ResourceSubType) $(field 10 ResourceSubType) $(field 10 Address)"
+
+echo "our own import reads it back"
+mkdir new
+expect 0 "32 MiB of memory, 2 processors, BIOS" "00:50:56:00:00:07" -- \
+	vrms vm import vm.ova --name back --to new/ --net none --no-start --backup no --yes
+qemu-img compare -f qcow2 -F qcow2 system new/back-sda.qcow2
+qemu-img compare -f raw -F qcow2 data.raw new/back-sdb.qcow2
 
 echo "a full disk leaves nothing behind"
 mkdir small
@@ -71,4 +79,15 @@ same "disks on SCSI, and other SCSI controllers" "3 0" "$(virsh dumpxml "$name" 
 expect 0 -- vrms vm stop --force "$name"
 expect 0 -- vrms vm edit "$name" --no-virtio
 same "the lines of the definition" "$(sort <<<"$before")" "$(virsh dumpxml "$name" | grep . | sort)"
+
+echo "a domain's XML is imported with the disks beside it, and with none from elsewhere"
+virsh dumpxml "$name" >old.xml
+expect 0 -- vrms vm remove "$name" --trash trash --yes
+cp old.xml out
+expect 1 "out/system: No such file" -- vrms vm import out/old.xml --to new/ --net none --yes
+ip link add br0 type bridge
+expect 0 -- vrms vm import old.xml --name again --to new/ --net user=br0 --no-start --backup no --yes
+qemu-img compare -f qcow2 -F qcow2 system new/again-sdb.qcow2
+name=again
+same "the card" "vmxnet3 $slot" "$(card)"
 [ "$failures" = 0 ]
