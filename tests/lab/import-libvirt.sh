@@ -43,7 +43,7 @@ a_running_vm_goes_to_a_volume_under_another_name() {
 	import_old db --name db2
 	wait_until 120 "db2 runs" vm_is db2 node1 Started
 	vrms vm migrate db2 node2
-	wait_until 120 "it counts on" ticks_beyond "$(ticks_in node3 $IMAGES/db.qcow2)" node2 "$(disk_of db2)"
+	wait_until 120 "it counts on" ticks_beyond "$(ticks_in node3 "$IMAGES"/db.qcow2)" node2 "$(disk_of db2)"
 	same "its boots" 1 "$(count_in node2 "$(disk_of db2)" | cut -d' ' -f1)"
 	same "the old host's log file in the definition" "" "$(in_node node1 grep db.serial /etc/vrms/vm/db2.xml)"
 	vrms vm remove db2 --force --yes
@@ -118,20 +118,20 @@ a_vm_that_is_off_comes_with_its_variables_and_its_tpm() {
 		"<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>
 		<hostdev mode='subsystem' type='usb'><source><vendor id='0x1234'/><product id='0x1'/></source></hostdev>"
 	uuid=$(old_virsh domuuid office)
-	in_node node3 cp /usr/share/OVMF/OVMF_VARS_4M.ms.fd $variables
-	before=$(in_node node3 cksum $IMAGES/office.{raw,qcow2})
+	in_node node3 cp /usr/share/OVMF/OVMF_VARS_4M.ms.fd "$variables"
+	before=$(in_node node3 cksum "$IMAGES"/office.{raw,qcow2})
 	kill_after_write office 3
 	states_are office "paused, absent"
 	import_old office --to /srv/disk
 	states_are office "absent, absent"
-	same "the old disks" "$before" "$(in_node node3 cksum $IMAGES/office.{raw,qcow2})"
-	in_node node3 qemu-img compare $IMAGES/office.qcow2 /srv/disk/office-vda.qcow2
+	same "the old disks" "$before" "$(in_node node3 cksum "$IMAGES"/office.{raw,qcow2})"
+	in_node node3 qemu-img compare "$IMAGES"/office.qcow2 /srv/disk/office-vda.qcow2
 	cmp /usr/share/OVMF/OVMF_VARS_4M.ms.fd "$SAN/disk/office-nvram.raw"
 	in_node node1 test -s "/var/lib/libvirt/swtpm/$uuid/tpm2/tpm2-00.permall"
 	vrms vm start office
 	say "the way back"
 	vrms vm remove office --force --yes
-	in_node node1 virsh -q -c $OLD define /var/lib/vrms/import/office/old.xml
+	in_node node1 virsh -q -c "$OLD" define /var/lib/vrms/import/office/old.xml
 	states_are office "shut off, absent"
 }
 
