@@ -161,6 +161,8 @@ static int read_os(const struct reading *reading, xmlNode *root, const xmlNode *
 		}
 	}
 	VRMS_XML_FOR_EACH (loader, os, "loader") {
+		/* libvirt would read the text of an inner element as a part of the path. */
+		vrms_xml_remove_all(loader, NULL);
 		if (vrms_xml_text(loader) != NULL &&
 		    (!is_packaged_firmware(vrms_xml_text(loader)) ||
 		     vrms_xml_has(loader, "readonly", "no"))) {
@@ -431,6 +433,10 @@ static int describe(const struct vrms_xml_edit *definition, const char *origin,
 	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s", origin);
+	}
+	if (definition->memory_mib > VRMS_IMPORT_MEMORY_MIB_MAX) {
+		return vrms_error_set(error, -EINVAL, "%s: a VM may have at most %d TiB of memory",
+				      origin, VRMS_IMPORT_MEMORY_MIB_MAX >> 20);
 	}
 	vrms_import_set_uuid(vm, definition->domain->uuid);
 	vm->memory_mib = (int64_t)definition->memory_mib;

@@ -76,6 +76,29 @@ an_interrupted_copy_leaves_the_old_vm_alone() {
 	has_arrived mail
 }
 
+# Ctrl-C reaches ssh too, so the command has to connect again.  The lab has no sshd, so nc stands in.
+an_interrupted_ssh_is_replaced() {
+	local OLD='qemu+ssh://node3/system?command=/srv/ssh'
+	install /dev/stdin "$SAN/ssh" <<'END'
+#!/bin/sh
+echo $$ >/run/ssh.pid
+exec busybox nc node3 16509
+END
+	old_vm news
+	start_old news
+	old_virsh migrate-setspeed news 1
+	begin_import news
+	wait_until 120 "the copy runs" is_copying news
+	# shellcheck disable=SC2016 # a script for the node
+	in_node node1 sh -c 'kill -INT $(cat /run/import.pid) && kill -KILL $(cat /run/ssh.pid)'
+	import_fails
+	states_are news "running, absent"
+	in_node node1 test ! -e /var/lib/vrms/import/news
+	old_virsh migrate-setspeed news 1000
+	import_old news --to /srv/disk
+	has_arrived news
+}
+
 # The old host's hook stops the last step of the migration after its QEMU has ended.
 kill_while_the_old_qemu_ends() { # NAME
 	rm -f "$SAN/ended" "$SAN/go-on"
@@ -166,6 +189,7 @@ run_case set_up "node3 is a single libvirt host"
 run_case a_running_vm_comes_from_a_single_host "a running VM comes over without a reboot"
 run_case a_running_vm_goes_to_a_volume_under_another_name "its disk can go to a volume, and a dry run changes nothing"
 run_case an_interrupted_copy_leaves_the_old_vm_alone "after a signal the old VM runs on, and the next run starts anew"
+run_case an_interrupted_ssh_is_replaced "over ssh, Ctrl-C leaves nothing behind"
 run_case a_killed_handover_is_finished_by_the_next_run "a run that is killed after the old QEMU has ended is finished"
 run_case a_copy_is_dropped_when_the_old_vm_has_run_since "a copy that the old VM has overtaken never runs"
 run_case a_vm_that_is_off_comes_with_its_variables_and_its_tpm "a VM that is off comes over and stays off"

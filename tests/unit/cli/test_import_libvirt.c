@@ -63,7 +63,7 @@ START_TEST(nothing_that_names_a_thing_of_a_host_is_kept)
 		"<sysinfo type='fwcfg'><entry name='opt/a' file='/EVIL'/></sysinfo>"
 		"<seclabel type='static'><label>EVIL</label></seclabel>"
 		"<metadata><q:resource>EVIL</q:resource></metadata>",
-		"<nvram template='/EVIL'>/EVIL/a</nvram>",
+		"<loader><a>/EVIL</a></loader><nvram template='/EVIL'>/EVIL/a</nvram>",
 		"<emulator>/EVIL</emulator>"
 		"<disk type='file' device='cdrom'><source file='/EVIL'/><target dev='hdc'/></disk>"
 		"<interface type='ethernet'><script path='/EVIL'/><target dev='EVIL'/>"
