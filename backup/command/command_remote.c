@@ -15,12 +15,7 @@
 #include "common/progress.h"
 #include "common/units.h"
 
-enum {
-	THREADS = 4,
-	/* A first copy may take days, and the host's backups must not wait for its end. */
-	PAUSE_AFTER_MS = 30 * 60 * 1000,
-	RETRY_S = 15 * 60,
-};
+enum { THREADS = 4, RETRY_S = 15 * 60 };
 
 static void print_damage(const char *text)
 {
@@ -48,8 +43,8 @@ static void print_result(const char *name, const struct vrms_mirror_result *resu
 	printf("%s: sent %" PRIu64 " files (%s) and extended %" PRIu64 " locks\n", name,
 	       result->sent_files, vrms_units_size(result->sent_bytes).text,
 	       result->extended_files);
-	printf("%s: the copy has %" PRIu64 " restore points (%s) and is locked until %s\n", name,
-	       result->points, vrms_units_size(result->bytes).text,
+	printf("%s: the copy has %" PRIu64 " restore point%s (%s) and is locked until %s\n", name,
+	       result->points, result->points == 1 ? "" : "s", vrms_units_size(result->bytes).text,
 	       vrms_local_time(result->until_s).text);
 	if (result->freed_bytes > 0) {
 		printf("%s: removed %" PRIu64 " old copies and freed %s\n", name,
@@ -58,7 +53,7 @@ static void print_result(const char *name, const struct vrms_mirror_result *resu
 }
 
 static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *remote,
-		int64_t pause_after_ms, struct vrms_error *error)
+		bool is_scheduled, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_mirror_result result;
@@ -75,8 +70,9 @@ static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *rem
 	    .root = cli->repository,
 	    .remote = remote,
 	    .thread_count = cli->threads > 0 ? (unsigned int)cli->threads : THREADS,
-	    .lock_wait_ms = pause_after_ms > 0 ? 0 : cli->lock_wait_ms,
-	    .pause_after_ms = pause_after_ms,
+	    .lock_wait_ms = is_scheduled ? 0 : cli->lock_wait_ms,
+	    /* A first copy may take days, and the host's backups must not wait for its end. */
+	    .pause_after_ms = is_scheduled ? remote->pause_after_ms : 0,
 	    .stop = cli->stop,
 	    .found = print_damage,
 	};
@@ -109,7 +105,7 @@ int vrms_remote_copy(const struct vrms_cli *cli, const struct vrms_policy_remote
 				      "neither a VM nor --to-key-file can be given");
 	}
 	own.rate_bytes = cli->rate_bytes > 0 ? cli->rate_bytes : own.rate_bytes;
-	return copy(cli, &own, 0, error);
+	return copy(cli, &own, false, error);
 }
 
 static int64_t due_since(const struct vrms_policy_remote *remote,
@@ -151,7 +147,7 @@ int vrms_remotes_run_due(const struct vrms_cli *cli, const struct vrms_policies 
 		if (rc > 0) {
 			printf("the copy to %s is due\n", remote->name);
 			fflush(stdout);
-			rc = cli->dry_run ? 0 : copy(cli, remote, PAUSE_AFTER_MS, &error);
+			rc = cli->dry_run ? 0 : copy(cli, remote, true, &error);
 		}
 		if (rc < 0) {
 			fprintf(stderr, "vrms-backup: %s\n", error.text);

@@ -77,6 +77,7 @@ static const struct vrms_param remote_keys[] = {
      .minimum = 2000,
      .maximum = LOCK_MS_MAX},
     {.name = "copy", OWN(vrms_policy_remote, copy, read_times)},
+    {.name = "pause_after", DURATION(vrms_policy_remote, pause_after_ms)},
     {.name = "rate", SIZE(vrms_policy_remote, rate_bytes)},
     {.name = "allow_unencrypted", FLAG(vrms_policy_remote, allows_unencrypted)},
     {.name = "keep_last", COUNT(vrms_policy_remote, keep[VRMS_KEEP_LAST])},
@@ -318,7 +319,7 @@ static int set_remote_key(struct reader *reader, const char *name, char *value,
 		return vrms_error_set(error, -EINVAL, "%s: no value", name);
 	}
 	vrms_ini_unquote(value);
-	if (key->type == VRMS_PARAM_DURATION_MS && value[strspn(value, "0123456789")] == '\0') {
+	if (strcmp(key->name, "lock") == 0 && value[strspn(value, "0123456789")] == '\0') {
 		/* It would count as seconds, where the admin has most likely meant days. */
 		return vrms_error_set(error, -EINVAL, "%s: give a unit, as in 30d", name);
 	}

@@ -69,7 +69,8 @@ struct vrms_policy_remote {
 	    credentials_file[VRMS_POLICY_TEXT_BYTES], ca_file[VRMS_POLICY_TEXT_BYTES];
 	int64_t lock_ms;
 	struct vrms_policy_times copy;
-	uint64_t rate_bytes; /* per second; 0: no limit */
+	int64_t pause_after_ms; /* of a scheduled copy; 0: never */
+	uint64_t rate_bytes;    /* per second; 0: no limit */
 	int64_t keep[VRMS_KEEP_COUNT];
 	bool allows_unencrypted;
 };

@@ -10,7 +10,8 @@
 #include "common/array.h"
 #include "common/ini.h"
 
-#define LOCK_MS (30 * 86400000LL)
+#define LOCK_MS        (30 * 86400000LL)
+#define PAUSE_AFTER_MS (30 * 60000LL)
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
 
@@ -81,6 +82,7 @@ int vrms_policies_add_remote(struct vrms_policies *policies, char *names, uint32
 	}
 	remote->line = line;
 	remote->lock_ms = LOCK_MS;
+	remote->pause_after_ms = PAUSE_AFTER_MS;
 	strcpy(remote->name, name);
 	strcpy(remote->region, "us-east-1");
 	return 0;

@@ -208,7 +208,7 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 	char text[] = "vrms-backup has tested the object lock with this object.\n";
 	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
 	char *id VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_s3_put(s3, key, &body, until_s, &id, error);
+	int rc = vrms_s3_put(s3, key, &body, until_s - 60, &id, error);
 
 	if (rc == -EACCES) {
 		return vrms_error_wrap(
@@ -218,7 +218,10 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 	if (rc < 0) {
 		return rc;
 	}
-	rc = try_to_destroy(s3, key, id, until_s, error);
+	rc = vrms_s3_extend(s3, key, id, until_s, error);
+	if (rc == 0) {
+		rc = try_to_destroy(s3, key, id, until_s, error);
+	}
 	if (rc == 0) {
 		rc = vrms_s3_get(s3, key, id, text, strlen(text), 0, error);
 	}
@@ -231,10 +234,9 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 		rc = is_locked(s3, key, id, until_s, error);
 	}
 	if (rc == 0) {
-		return vrms_error_set(
-		    error, -ENOLCK,
-		    "the server does not lock objects: it has shortened a lock, or "
-		    "has not kept it in compliance mode");
+		return vrms_error_set(error, -ENOLCK,
+				      "the server does not lock objects: a lock was not extended, "
+				      "was shortened, or is not in compliance mode");
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "the object lock cannot be tested") : 0;
 }

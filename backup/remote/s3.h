@@ -41,8 +41,8 @@ VRMS_MUST_CHECK int vrms_s3_delete(struct vrms_s3 *s3, const char *key, const ch
 
 #define VRMS_S3_LOCK_TEST_KEY "lock-test"
 
-/* Stores a small locked object, and tries to shorten its lock and to delete it.  Returns -ENOLCK
- * unless the object survives that with its lock. */
+/* Stores a small locked object, extends its lock, and tries to shorten that and to delete it.
+ * Returns -ENOLCK unless the object survives that with its lock. */
 VRMS_MUST_CHECK int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s,
 				      struct vrms_error *error);
 

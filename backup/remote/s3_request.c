@@ -26,6 +26,7 @@ enum {
 	ANSWER_BYTES_MIN = 64 << 10,
 	SEND_BUFFER_BYTES = 512 << 10,
 	IDLE_MAX = 16,
+	RATE_CREDIT_US = 100000, /* A sender that was so late may catch up. */
 };
 
 /* The signed header Content-MD5 protects the body, so the body need not be hashed twice. */
@@ -37,9 +38,10 @@ struct vrms_s3 {
 	struct vrms_s3_credentials credentials;
 	const atomic_bool *stop;
 	atomic_bool has_answered;
+	int64_t paid_us; /* The bytes that were sent have used up the rate until this time. */
 	atomic_int_least64_t skew_s; /* The server's clock is so far ahead of the host's. */
-	pthread_mutex_t lock; /* It protects the idle handles, which keep connections open. */
-	CURL *idle[IDLE_MAX];
+	pthread_mutex_t lock;        /* It protects paid_us and the idle handles. */
+	CURL *idle[IDLE_MAX];        /* They keep their connections open. */
 	size_t idle_count;
 };
 
@@ -160,11 +162,32 @@ static size_t on_data(char *data, size_t one, size_t size, void *context)
 	return size;
 }
 
+/* Waits until the rate allows the next bytes, and returns how many those are.  They are few, so
+ * that no connection seems stalled.  libcurl's own limit would hold for each connection alone. */
+static size_t keep_to_rate(struct vrms_s3 *s3, size_t size)
+{
+	uint64_t rate_bytes = s3->remote.rate_bytes;
+
+	if (rate_bytes == 0) {
+		return size;
+	}
+	size = MIN(size, rate_bytes / 10 + 1);
+	pthread_mutex_lock(&s3->lock);
+	int64_t now_us = vrms_now_us();
+	int64_t end_us =
+	    MAX(s3->paid_us, now_us - RATE_CREDIT_US) + (int64_t)(size * 1000000 / rate_bytes);
+
+	s3->paid_us = end_us;
+	pthread_mutex_unlock(&s3->lock);
+	vrms_sleep_ms((end_us - now_us) / 1000);
+	return size;
+}
+
 static size_t on_send(char *buffer, size_t one, size_t room, void *context)
 {
 	struct attempt *attempt = context;
 	const struct vrms_s3_body *body = attempt->request->body;
-	size_t size = (size_t)MIN(room, body->bytes - attempt->sent_bytes);
+	size_t size = keep_to_rate(attempt->s3, MIN(room, body->bytes - attempt->sent_bytes));
 
 	(void)one;
 	if (body->data != NULL) {
@@ -254,8 +277,6 @@ static void set_options(CURL *curl, struct attempt *attempt)
 		curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, (curl_off_t)body->bytes);
 		curl_easy_setopt(curl, CURLOPT_READFUNCTION, on_send);
 		curl_easy_setopt(curl, CURLOPT_READDATA, attempt);
-		curl_easy_setopt(curl, CURLOPT_MAX_SEND_SPEED_LARGE,
-				 (curl_off_t)remote->rate_bytes);
 	}
 }
 

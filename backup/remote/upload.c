@@ -337,10 +337,10 @@ static void *work_thread(void *argument)
 	return NULL;
 }
 
-static int run(struct work *work, unsigned int thread_count, struct vrms_error *error)
+static int run(struct work *work, struct vrms_error *error)
 {
 	work->noted_ms = vrms_now_ms();
-	if (vrms_async_run_threads(thread_count, work_thread, work) == 0) {
+	if (vrms_async_run_threads(work->upload->thread_count, work_thread, work) == 0) {
 		work_thread(work);
 	}
 	vrms_progress_clear();
@@ -370,9 +370,7 @@ int vrms_upload_files(struct vrms_upload *upload, struct vrms_error *error)
 		}
 		vrms_progress_expect(is_settled(file) ? 0 : file->bytes);
 	}
-	/* libcurl limits the rate of each connection. */
-	return run(&work, vrms_s3_remote(upload->s3)->rate_bytes > 0 ? 1 : upload->thread_count,
-		   error);
+	return run(&work, error);
 }
 
 int vrms_upload_extend(struct vrms_upload *upload, int64_t until_s, struct vrms_error *error)
@@ -380,7 +378,7 @@ int vrms_upload_extend(struct vrms_upload *upload, int64_t until_s, struct vrms_
 	struct work work = {upload, extend_file, until_s, PTHREAD_MUTEX_INITIALIZER};
 
 	vrms_progress_doing("extending the locks");
-	int rc = run(&work, upload->thread_count, error);
+	int rc = run(&work, error);
 
 	vrms_progress_doing(NULL);
 	return rc;

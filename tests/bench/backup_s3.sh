@@ -1,8 +1,9 @@
 #!/bin/bash
 # backup_s3.sh - a copy to S3 and a restore from there, beside rclone and restic on the same server.
 #
-# The disk has 1 GiB of random data, and 30 incrementals have each changed 1 % of it.  Each step is timed against the server
-# itself, and is repeated through a proxy that counts its requests.  Environment: ROUNDS (3), VRMS_S3_SERVER.
+# The disk has 1 GiB of random data, and 30 incrementals have each changed 1 % of it.  restic gets only the last content,
+# which favours it.  Each step is timed against the server itself, and is repeated through a proxy that counts its requests.
+# Environment: ROUNDS (3), VRMS_S3_SERVER.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 srcdir=$(dirname "$0")/../..
@@ -23,13 +24,9 @@ printf '%s\n' "repository = $work/ours" "key_file = $work/key" | tee "$work/glob
 restic init -q -r "$work/theirs"
 mkdir "$work/raw"
 
-back_up() {
-	"$backup" take vm --image "vda=qcow2:$work/image"
-	qemu-img convert -n -f raw -O raw --target-is-zero "$work/image.changes" "$work/raw/disk"
-	(cd "$work/raw" && restic backup -q --no-cache -r "$work/theirs" disk)
-}
-truncate -s 1G "$work/raw/disk"
-s3_aged_disk "$work/image" back_up
+s3_aged_disk "$work/image" "$backup" take vm --image "vda=qcow2:$work/image"
+qemu-img convert -f qcow2 -O raw "$work/image" "$work/raw/disk"
+(cd "$work/raw" && restic backup -q --no-cache -r "$work/theirs" disk)
 
 # Every client gets the endpoint and the credentials, so that none looks for them elsewhere.
 with_rclone() {
@@ -63,10 +60,9 @@ pass() {
 	for step in copy restore; do
 		: >"$work/s3/proxy.requests"
 		sync -f "$work"
-		start=$EPOCHREALTIME
-		"${step}_$1" >/dev/null
+		{ time "${step}_$1" >/dev/null 2>&3; } 3>&2 2>"$work/time"
 		case $2 in
-		seconds) awk "BEGIN { print $EPOCHREALTIME - $start }" ;;
+		seconds) awk '{ print $1, $2 + $3 }' "$work/time" ;;
 		requests) wc -l <"$work/s3/proxy.requests" ;;
 		esac >>"$work/$step.$1.$2"
 	done
@@ -75,17 +71,16 @@ pass() {
 	rm -rf "$work/s3" "$work/back" "$work/ours/remotes"
 }
 
-tools="vrms rclone restic"
+TIMEFORMAT='%R %U %S'
 for measure in $(yes seconds | head -n "$rounds") requests; do
-	for tool in $tools; do
+	for tool in vrms rclone restic; do
 		pass "$tool" "$measure"
 	done
 done
 
-median() { sort -g "$work/$1.seconds" | sed -n "$(((rounds + 1) / 2))p"; }
+median() { cut -d' ' -f"$2" "$work/$1.seconds" | sort -g | sed -n "$(((rounds + 1) / 2))p"; }
 echo "$s3_server; the repository has $(du -sm "$work/ours/packs" | cut -f1) MiB, and restic's has $(du -sm "$work/theirs" | cut -f1) MiB"
-printf '%-8s %8s %9s %11s %9s\n' tool 'copy, s' requests 'restore, s' requests
-for tool in $tools; do
-	printf '%-8s %8.1f %9d %11.1f %9d\n' "$tool" "$(median "copy.$tool")" "$(cat "$work/copy.$tool.requests")" \
-		"$(median "restore.$tool")" "$(cat "$work/restore.$tool.requests")"
+printf '%-16s %11s %13s %9s\n' '' 'elapsed, s' 'processor, s' requests
+for row in {copy,restore}.{vrms,rclone,restic}; do
+	printf '%-16s %11.1f %13.1f %9d\n' "$row" "$(median "$row" 1)" "$(median "$row" 2)" "$(cat "$work/$row.requests")"
 done

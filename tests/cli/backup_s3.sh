@@ -62,7 +62,7 @@ case_reading() {
 	begin reading "copy = $(date -d '-6 hours' +%H:%M)"
 	[ "$(alarms)" = no-copy ] || fail "alarms before the first copy: $(alarms)"
 	refused "holds no complete copy" "$backup" list -r offsite
-	expect 0 "the copy to offsite is due" "the copy has 1 restore points" -- "$backup" schedule run "${offline[@]}"
+	expect 0 "the copy to offsite is due" "the copy has 1 restore point (" -- "$backup" schedule run "${offline[@]}"
 	"$backup" schedule run "${offline[@]}" >"$work/out"
 	[ ! -s "$work/out" ] || fail "the schedule copies again: $(cat "$work/out")"
 	[ -z "$(alarms)" ] || fail "alarms after the copy: $(alarms)"
@@ -179,6 +179,8 @@ case_refusals() {
 	refused "does not lock objects: it has deleted a locked one" "$backup" copy --to proxy
 	fault governance
 	refused "does not lock objects" "$backup" copy --to proxy
+	fault no_extensions
+	refused "does not lock objects: a lock was not extended" "$backup" copy --to proxy
 	fault no_versions
 	refused "does not lock objects: it keeps no versions" "$backup" copy --to proxy
 	[ -z "$(s3_tool list refusals/packs/)" ] || fail "packs went to a server that does not lock"
@@ -202,7 +204,9 @@ case_refusals() {
 	s3_remote tls "https://$S3_PROXY/backup/refusals" >>"$VRMS_BACKUP_CONFIG"
 	refused "certificate" "$backup" copy --to tls
 	echo "ca_file = $work/tls.crt" >>"$VRMS_BACKUP_CONFIG"
-	"$backup" copy --to tls >/dev/null
+	start=$(date +%s%3N)
+	"$backup" copy --to tls --rate 1M >/dev/null
+	[ $(($(date +%s%3N) - start)) -ge 2000 ] || fail "2.4 MiB went up faster than the rate allows"
 	restores "$work/disk" -r tls
 }
 
@@ -225,6 +229,18 @@ case_network() {
 	fault lose "$pack"
 	expect 1 "damaged: " -- "$backup" verify -r proxy
 	expect 1 "zeros" -- restore -r proxy --salvage
+}
+
+case_pauses() {
+	begin pauses "copy = daily" "pause_after = 1ms"
+	sed -i '/^.remote proxy/,$d' "$VRMS_BACKUP_CONFIG"
+	expect 0 "the next run of the schedule goes on" -- "$backup" schedule run --threads 1 "${offline[@]}"
+	[ "$(alarms)" = no-copy ] || fail "alarms during a pause: $(alarms)"
+	for _ in "$work"/pauses/packs/*/* last; do
+		"$backup" schedule run "${offline[@]}"
+	done
+	restores "$work/disk" -r offsite
+	[ -z "$(s3_tool list pauses/packs/ | cut -d' ' -f1 | uniq -d)" ] || fail "a pack was sent twice"
 }
 
 case_damage() {
@@ -258,7 +274,7 @@ case_expiry() {
 	restores "$work/disk" -r offsite
 }
 
-for name in ${VRMS_CASES:-reading intruder refusals network damage expiry kills requests}; do
+for name in ${VRMS_CASES:-reading intruder refusals network pauses damage expiry kills requests}; do
 	"case_$name"
 done
 [ "$failures" = 0 ]

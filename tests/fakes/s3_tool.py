@@ -179,12 +179,16 @@ class Proxy(http.server.BaseHTTPRequestHandler):
             return 200, {}, b""
         return self.resend(lambda headers: {name: value for name, value in headers.items() if "lock" not in name})
 
+    def mode_no_extensions(self):
+        return (200, {}, b"") if self.command == "PUT" and "retention" in self.path else self.mode_plain()
+
     def mode_no_versions(self):
         status, headers, body = self.mode_plain()
         return status, {name: value for name, value in headers.items() if name != "x-amz-version-id"}, body
 
     def mode_governance(self):
         """The server locks in the mode that a header overrides."""
+        self.body = self.body.replace(b"COMPLIANCE", b"GOVERNANCE")
         return self.resend(lambda headers: {name: value.replace("COMPLIANCE", "GOVERNANCE")
                                             for name, value in headers.items()})
 

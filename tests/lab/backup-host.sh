@@ -2,6 +2,7 @@
 # backup-host.sh - backups on a host as Debian sets it up, with QEMU as a user of its own, of disks and
 # VMs as people have them.
 # SPDX-License-Identifier: GPL-2.0-or-later
+srcdir=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=tests/lab/helpers/lone-host.sh
 . "$(dirname "$0")/helpers/lone-host.sh"
 [ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || skip "no OVMF (Debian package: ovmf)"
@@ -153,4 +154,19 @@ for name in 'R&D' 'Windows Server 2019' 'Сервер бухгалтерии и 
 	virsh -q destroy "$name"
 	holds "$name" vda "booted/$name-vda.qcow2"
 done
+
+echo "a VM starts straight from a bucket, without a local repository"
+# shellcheck source=tests/cli/s3_lib.sh
+. "$srcdir/tests/cli/s3_lib.sh"
+ip link set lo up
+s3_start $work/s3
+{ s3_remote offsite && echo "allow_unencrypted = yes"; } >remote.conf
+expect 0 "is locked until" -- vrms-backup copy --config remote.conf --to offsite
+rm -r repository
+bucket=(--config remote.conf --repository offsite --as-of "$(date -d '+1 minute' '+%F %T')")
+expect 1 "did not appear" -- vrms-backup test-restore 'R&D' "${bucket[@]}" --scratch $work --wait-for up --timeout 1ms
+expect 0 "vda: copied" -- vrms-backup boot 'R&D' "${bucket[@]}" --output distant
+virsh -q destroy 'R&D'
+qemu-img compare -q a 'distant/R&D-vda.qcow2' || fail "the disk from the bucket differs"
+s3_stop
 [ $failures = 0 ]
