@@ -135,6 +135,22 @@ backup_libvrms_backup_files_a_SOURCES = \
 	backup/files/unpack.c backup/files/unpack.h
 BACKUP_FILES_LIBS = backup/libvrms-backup-files.a $(ARCHIVE_LIBS)
 
+# Saving a site, and recovering it.
+noinst_LIBRARIES += backup/libvrms-backup-site.a
+backup_libvrms_backup_site_a_SOURCES = \
+	backup/site/fit.c backup/site/fit.h \
+	backup/site/guest.c backup/site/guest.h \
+	backup/site/plan.c backup/site/plan.h \
+	backup/site/recover.c backup/site/recover.h \
+	backup/site/recovery.c backup/site/recovery.h \
+	backup/site/rehearse.c backup/site/rehearse.h \
+	backup/site/resolve.c backup/site/resolve.h \
+	backup/site/resource.c backup/site/resource.h \
+	backup/site/site.c backup/site/site.h \
+	backup/site/workspace.c backup/site/workspace.h \
+	backup/site/site_save.c
+BACKUP_SITE_LIBS = backup/libvrms-backup-site.a agents/libvrms-vmport.a agents/libvrms-vmtable.a
+
 # Loaded by nbdkit: position-independent, as is all it links.
 vrmslibexec_PROGRAMS += backup/nbdkit-vrms-backup-plugin.so
 backup_nbdkit_vrms_backup_plugin_so_SOURCES = backup/command/cli.c backup/command/cli.h backup/command/nbdkit_plugin.c
@@ -155,6 +171,7 @@ vrms_backup_SOURCES = \
 	backup/command/command_files.c \
 	backup/command/command_hook.c backup/command/command_hook.h \
 	backup/command/command_policy.c backup/command/command_policy.h \
+	backup/command/command_recover.c backup/command/command_recover.h \
 	backup/command/command_release.c \
 	backup/command/command_remote.c backup/command/command_remote.h \
 	backup/command/command_restore.c \
@@ -173,7 +190,7 @@ vrms_backup_SOURCES = \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/restore_update.c backup/command/restore_update.h \
 	backup/command/main.c
-vrms_backup_LDADD  = $(BACKUP_FILES_LIBS) $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
+vrms_backup_LDADD  = $(BACKUP_SITE_LIBS) $(BACKUP_FILES_LIBS) $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 
 dist_man_MANS += backup/vrms-backup.8 backup/vrms_backup.conf.5 backup/vrms_backup_repository.5 \
 	backup/vrms_backup_remote.7

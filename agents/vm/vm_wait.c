@@ -3,15 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "agents/vm/vm_order.h"
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/vm_port.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "hypervisor/vm_state.h"
@@ -22,42 +19,10 @@ enum {
 	/* The pause is this many times as long as the questions to Pacemaker took, so that many
 	 * waiters do not slow down a cluster that is busy with a fail-over. */
 	PAUSE_FACTOR = 10,
-	CONNECT_MS = 1000,
 	AGENT_MS = 4000,
 	HUNG_MS = 3 * VRMS_VM_WAIT_STEP_MS,
 	TAKE_OVER_PERCENT = 50, /* of the time that the monitor has left */
 };
-
-static bool accepts_connection(const struct addrinfo *address)
-{
-	int fd VRMS_CLEANUP(vrms_closep) =
-	    socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int failure = 0;
-
-	if (fd < 0 ||
-	    (connect(fd, address->ai_addr, address->ai_addrlen) < 0 && errno != EINPROGRESS)) {
-		return false;
-	}
-	return poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, CONNECT_MS) == 1 &&
-	       getsockopt(fd, SOL_SOCKET, SO_ERROR, &failure, &(socklen_t){sizeof(failure)}) == 0 &&
-	       failure == 0;
-}
-
-static bool is_port_open(const struct vrms_ready *ready)
-{
-	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-	struct addrinfo *addresses;
-	bool is_open = false;
-
-	if (getaddrinfo(ready->address, ready->port, &hints, &addresses) != 0) {
-		return false;
-	}
-	for (const struct addrinfo *at = addresses; at != NULL && !is_open; at = at->ai_next) {
-		is_open = accepts_connection(at);
-	}
-	freeaddrinfo(addresses);
-	return is_open;
-}
 
 /* A test that cannot be read never passes, so the time-out decides. */
 static bool passes_test(struct vrms_vm *vm, const struct vrms_domain_view *domain, int64_t ran_ms)
@@ -71,7 +36,7 @@ static bool passes_test(struct vrms_vm *vm, const struct vrms_domain_view *domai
 		vm->hypervisor->deadline_ms = vrms_vm_now_ms(vm) + AGENT_MS;
 		return vm->hypervisor->ops->ping_agent(vm->hypervisor, domain->id.uuid, NULL) == 0;
 	}
-	return ready.kind == VRMS_READY_TCP ? is_port_open(&ready) : ran_ms >= ready.delay_ms;
+	return ready.kind == VRMS_READY_TCP ? vrms_port_is_open(&ready) : ran_ms >= ready.delay_ms;
 }
 
 /* Returns whether libvirt has answered.  *ret_mark is filled only for a domain that is active. */

@@ -11,6 +11,7 @@
 #include "backup/command/command_remote.h"
 #include "backup/command/command_sheet.h"
 #include "backup/repository/copy.h"
+#include "backup/site/site.h"
 #include "common/progress.h"
 #include "common/units.h"
 
@@ -78,6 +79,12 @@ static void print_loss(const char *text)
 	fprintf(stderr, "vrms-backup: warning: %s\n", text);
 }
 
+/* The site's secrets go only into an encrypted repository. */
+static bool is_withheld(const struct vrms_copy *copy, const char *vm)
+{
+	return vrms_site_is_secret(vm) && !vrms_repository_config(copy->to)->is_encrypted;
+}
+
 /* Each VM's points on their own.  Returns how many were left out. */
 static int copy_list(const struct vrms_copy *copy, const struct vrms_point_list *list,
 		     struct vrms_error *error)
@@ -86,7 +93,9 @@ static int copy_list(const struct vrms_copy *copy, const struct vrms_point_list 
 
 	for (size_t i = 0, count; i < list->count && rc >= 0; i += count) {
 		count = vrms_point_list_count_of_vm(list, i);
-		rc = vrms_copy_points(copy, &list->points[i], count, error);
+		rc = is_withheld(copy, list->points[i].vm)
+			 ? 0
+			 : vrms_copy_points(copy, &list->points[i], count, error);
 		failed += rc > 0 ? rc : 0;
 	}
 	return rc < 0 ? rc : failed + (int)list->damaged_count;
@@ -104,6 +113,10 @@ static int copy_named(const struct vrms_copy *copy, const char *name, struct vrm
 	if (name != NULL && strchr(name, '@') != NULL) {
 		asked.is_asked = true;
 		rc = vrms_point_read(copy->from, name, &point, error);
+		if (rc == 0 && is_withheld(copy, point.vm)) {
+			return vrms_error_set(error, -EPERM, "'%s' needs an encrypted repository",
+					      name);
+		}
 		return rc < 0 ? rc : vrms_copy_points(&asked, &point, 1, error);
 	}
 	rc = vrms_points_read(copy->from, name, &list, error);

@@ -17,6 +17,7 @@
 #include "backup/repository/status_record.h"
 #include "backup/repository/sweep.h"
 #include "backup/repository/verify.h"
+#include "backup/site/site.h"
 #include "common/confirm.h"
 #include "common/local_time.h"
 #include "common/printable.h"
@@ -171,6 +172,13 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 	const struct vrms_policy *policy =
 	    policies != NULL ? vrms_policies_find(policies, vm) : NULL;
 
+	/* The site is saved only when it changes, so the rules for VMs do not suit it. */
+	if (policies != NULL && vrms_site_is_point(vm)) {
+		return (struct vrms_retention){{[VRMS_KEEP_LAST] = 10,
+						[VRMS_KEEP_DAILY] = 31,
+						[VRMS_KEEP_MONTHLY] = 24,
+						[VRMS_KEEP_YEARLY] = 10}};
+	}
 	if (policies != NULL) {
 		return policy != NULL ? vrms_policy_retention(policy) : retention;
 	}

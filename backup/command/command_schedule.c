@@ -13,6 +13,7 @@
 #include "backup/command/command_hook.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
+#include "backup/command/command_recover.h"
 #include "backup/command/command_take.h"
 #include "backup/command/command_timers.h"
 #include "backup/vm/live.h"
@@ -291,6 +292,19 @@ static int run_care(const struct vrms_policy_world *world, enum vrms_status_care
 	return vrms_care_verify(&cli, share_of(last_s, world->policies->verify_all_ms), error);
 }
 
+/* The site's jobs do not keep the others from being done.  Returns 1 when the job has failed. */
+static int run_for_site(int (*job)(const struct vrms_policy_world *, struct vrms_error *),
+			const struct vrms_policy_world *world)
+{
+	struct vrms_error error = {0};
+	int rc = job(world, &error);
+
+	if (rc < 0) {
+		fprintf(stderr, "vrms-backup: %s\n", error.text);
+	}
+	return rc != 0;
+}
+
 static int run(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
@@ -308,7 +322,8 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 	if (world.cli.lock_wait_ms == 0) {
 		world.cli.lock_wait_ms = LOCK_WAIT_MS;
 	}
-	failed = run_vms(&world);
+	failed = run_for_site(vrms_care_save_site, &world);
+	failed += run_vms(&world);
 	rc = run_care(&world, VRMS_STATUS_PRUNE, &world.policies->prune, error);
 	if (rc >= 0) {
 		int found = run_care(&world,
@@ -320,6 +335,7 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	failed +=
 	    vrms_policy_is_keeper(&world) ? vrms_remotes_run_due(&world.cli, world.policies) : 0;
+	failed += run_for_site(vrms_care_rehearse, &world);
 	if (rc >= 0 && is_stopped(cli)) {
 		rc = vrms_error_set(error, -ECANCELED, "cancelled");
 	}

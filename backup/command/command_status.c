@@ -10,12 +10,15 @@
 #include <time.h>
 
 #include "backup/command/command_policy.h"
+#include "backup/command/command_recover.h"
 #include "backup/command/command_remote.h"
 #include "backup/command/command_sheet.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/policy/status.h"
 #include "backup/repository/status_record.h"
+#include "backup/site/site.h"
 #include "common/field.h"
+#include "common/printable.h"
 #include "common/style.h"
 #include "common/units.h"
 
@@ -266,7 +269,8 @@ static int report_vm(struct report *report, const char *vm, const struct vrms_po
 	const struct vrms_cli *cli = &report->world->cli;
 	struct row row = {.vm = vm, .points = points, .count = count};
 
-	if (cli->argument_count > 0 && strcmp(cli->arguments[0], vm) != 0) {
+	if (vrms_site_is_point(vm) ||
+	    (cli->argument_count > 0 && strcmp(cli->arguments[0], vm) != 0)) {
 		return 0;
 	}
 	fill_row(report, &row);
@@ -314,6 +318,26 @@ static int report_all(struct report *report, struct vrms_error *error)
 	return rc;
 }
 
+/* With --json the alarm goes to standard error, because the rows are those of VMs. */
+static void report_rehearsal(struct report *report)
+{
+	const struct vrms_cli *cli = &report->world->cli;
+	const char *summary = vrms_care_failed_rehearsal(report->list);
+
+	if (summary == NULL || cli->argument_count > 0) {
+		return;
+	}
+	report->alarm_count++;
+	if (!cli->nagios) {
+		fprintf(cli->json ? stderr : stdout,
+			"ALARM: the last rehearsal %s (\"vrms-backup recover --report\")\n",
+			vrms_printable(summary).text);
+	} else if (report->level == LEVEL_OK) {
+		report->level = LEVEL_WARNING;
+		snprintf(report->worst, sizeof(report->worst), "the last rehearsal %s", summary);
+	}
+}
+
 static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
@@ -353,6 +377,7 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_error_set(error, -ENOENT, "no backup and no policy of VM '%s'",
 				    cli->arguments[0]);
 	}
+	report_rehearsal(&report);
 	vrms_cli_tell_damaged(&list);
 	report.alarm_count += list.damaged_count;
 	if (rc == 0 && cli->nagios) {

@@ -51,6 +51,7 @@ static void fill(struct drop_in *drop_in, const struct vrms_policies *policies)
 	}
 	add_times(drop_in, &policies->prune);
 	add_times(drop_in, &policies->verify);
+	add_times(drop_in, &policies->rehearse);
 }
 
 static int switch_on(struct vrms_error *error)

@@ -10,6 +10,7 @@
 
 #include "backup/command/cli.h"
 #include "backup/command/command_policy.h"
+#include "backup/command/command_recover.h"
 #include "common/command.h"
 #include "common/divert.h"
 #include "common/printable.h"
@@ -152,6 +153,29 @@ static const struct vrms_param options[] = {
      FLAG(copies),
      .later = true,
      .shortdesc = "list the times of a remote's copies, for --as-of"},
+    {.name = "plan",
+     TEXT(plan),
+     .later = true,
+     .value = "FILE",
+     .shortdesc = "write a plan for the recovery to this file, and change nothing else"},
+    {.name = "site",
+     TEXT(site),
+     .later = true,
+     .value = "POINT",
+     .shortdesc = "the restore point of the site, by default the newest one with VMs"},
+    {.name = "rehearse",
+     FLAG(rehearse),
+     .later = true,
+     .shortdesc = "boot the VMs on isolated networks with throw-away disks, and keep a report"},
+    {.name = "memory",
+     SIZE(memory_bytes),
+     .later = true,
+     .value = "SIZE",
+     .shortdesc = "the memory for a rehearsal's guests, by default half of what is free"},
+    {.name = "report",
+     FLAG(report),
+     .later = true,
+     .shortdesc = "show the report of the last rehearsal"},
     {.name = "to-key-file",
      TEXT(to_key_file),
      .value = "FILE",
@@ -363,6 +387,7 @@ COMMAND(sheet, run);
 COMMAND(serve, run);
 COMMAND(boot, run);
 COMMAND(test_restore, run_reporting);
+COMMAND(recover, run_reporting);
 COMMAND(copy, run);
 COMMAND(export, run_reporting);
 COMMAND(verify, run);
@@ -412,6 +437,11 @@ static const struct vrms_command commands[] = {
     {"test-restore", "POINT", "check that a restore point boots, in an isolated VM",
      .run = run_test_restore, OPTIONS("wait-for timeout scratch whole force connect json"),
      EXAMPLE("test-restore web1 --wait-for login:")},
+    {"recover", "[FILE]", "bring all VMs of a lost site back in a new cluster, by a plan",
+     .run = run_recover,
+     OPTIONS("plan site overwrite dry-run yes force trust rehearse wait-for timeout memory scratch "
+	     "whole report connect json"),
+     EXAMPLE("recover --plan /root/plan")},
     {"export", "POINT", "write a restore point as plain qcow2 images", .run = run_export,
      OPTIONS("disk output overwrite force chain json"),
      EXAMPLE("export web1@3 --output /srv/export")},
@@ -519,7 +549,7 @@ int main(int argc, char **argv)
 	static vrms_command_rows *const parts[] = {rows, NULL};
 	static const struct vrms_command_group groups[] = {
 	    {"Every day", "status list show take schedule"},
-	    {"Restoring", "restore files extract boot serve export test-restore diff"},
+	    {"Restoring", "restore files extract boot serve export test-restore diff recover"},
 	    {"Looking after the repository",
 	     "init prune remove copy verify check repair sheet stats rekey unlock release"},
 	    {NULL},

@@ -41,6 +41,9 @@ static const struct vrms_param global_keys[] = {
     {.name = "verify", OWN(vrms_policies, verify, read_times)},
     {.name = "verify_budget", SIZE(vrms_policies, verify_bytes)},
     {.name = "verify_all", DURATION(vrms_policies, verify_all_ms)},
+    {.name = "rehearse", OWN(vrms_policies, rehearse, read_times)},
+    {.name = "rehearse_plan", OWN(vrms_policies, rehearse_plan, read_text)},
+    {.name = "rehearse_memory", SIZE(vrms_policies, rehearse_bytes)},
 };
 
 static const struct vrms_param policy_keys[] = {

@@ -93,6 +93,9 @@ struct vrms_policies {
 	struct vrms_policy_times prune, verify;
 	int64_t verify_bytes;  /* of a sample; 0: all that no verify has read yet, and some more */
 	int64_t verify_all_ms; /* in which all that was read once is read again; 0: never */
+	struct vrms_policy_times rehearse;
+	char rehearse_plan[VRMS_POLICY_TEXT_BYTES];
+	int64_t rehearse_bytes; /* of memory; 0: not said */
 	struct vrms_policy defaults;
 	struct vrms_policy *rows;
 	size_t count;

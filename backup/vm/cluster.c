@@ -79,6 +79,11 @@ void vrms_cluster_close(struct vrms_cluster *cluster)
 	}
 }
 
+const char *vrms_cluster_node(const struct vrms_cluster *cluster)
+{
+	return cluster->node;
+}
+
 /* ---- the partition */
 
 static bool has_quorum(const struct vrms_cluster *cluster)

@@ -36,6 +36,9 @@ bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster);
  * configuration file names this one, or that has its name.  NULL: none.  Borrowed. */
 const char *vrms_cluster_resource(const struct vrms_cluster *cluster, const char *vm);
 
+/* This host's name in the cluster.  Borrowed. */
+const char *vrms_cluster_node(const struct vrms_cluster *cluster);
+
 const struct vrms_cib *vrms_cluster_cib(const struct vrms_cluster *cluster);
 
 /* A parameter of a VM's resource; NULL: no cluster, no resource, or not set.  Borrowed. */

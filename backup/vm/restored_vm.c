@@ -194,9 +194,10 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 			  const struct vrms_point *point, struct vrms_error *error)
 {
 	const struct vrms_point_part *part = vrms_point_find_file(point, "domain.xml");
-	uint8_t *text = NULL;
-	int rc = part != NULL ? vrms_restore_read(repository, part, &text, error)
-			      : vrms_error_set(error, -ENOENT, "the point has no 'domain.xml'");
+	uint8_t *text = (uint8_t *)restored_vm->saved;
+	int rc = text != NULL   ? 0
+		 : part != NULL ? vrms_restore_read(repository, part, &text, error)
+				: vrms_error_set(error, -ENOENT, "the point has no 'domain.xml'");
 
 	if (rc < 0) {
 		return rc;
@@ -337,10 +338,10 @@ static struct vrms_vm_state state_of(const struct vrms_restored_vm *restored_vm)
 				      restored_vm->tpm_folder, restored_vm->old_state};
 }
 
-int vrms_restored_vm_define(struct vrms_restored_vm *restored_vm,
-			    struct vrms_repository *repository, const struct vrms_point *point,
-			    const struct vrms_definition *disks, char **ret_xml,
-			    struct vrms_error *error)
+int vrms_restored_vm_describe(struct vrms_restored_vm *restored_vm,
+			      struct vrms_repository *repository, const struct vrms_point *point,
+			      const struct vrms_definition *disks, char **ret_xml,
+			      struct vrms_error *error)
 {
 	struct vrms_definition wanted = *disks;
 	struct vrms_vm_state state = state_of(restored_vm);
@@ -363,7 +364,16 @@ int vrms_restored_vm_define(struct vrms_restored_vm *restored_vm,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = refuse_conflicts(restored_vm, &wanted, *ret_xml, error);
+	return refuse_conflicts(restored_vm, &wanted, *ret_xml, error);
+}
+
+int vrms_restored_vm_define(struct vrms_restored_vm *restored_vm,
+			    struct vrms_repository *repository, const struct vrms_point *point,
+			    const struct vrms_definition *disks, char **ret_xml,
+			    struct vrms_error *error)
+{
+	int rc = vrms_restored_vm_describe(restored_vm, repository, point, disks, ret_xml, error);
+
 	return rc < 0 ? rc : vrms_live_define(restored_vm->connect, *ret_xml, error);
 }
 

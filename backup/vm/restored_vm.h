@@ -35,7 +35,7 @@ struct vrms_restored_vm {
 	/* libvirt knows the old VM.  Otherwise old_xml may come from the file that its resource
 	 * names. */
 	bool is_defined;
-	char *saved; /* the definition in the point */
+	char *saved; /* the definition in the point, unless the caller has set another */
 	struct vrms_domain_xml *saved_parsed;
 	char *old_xml;                   /* the old VM's definition, or NULL */
 	struct vrms_domain_xml *old;     /* old_xml, parsed */
@@ -67,6 +67,13 @@ VRMS_MUST_CHECK int vrms_restored_vm_define(struct vrms_restored_vm *restored_vm
 					    const struct vrms_point *point,
 					    const struct vrms_definition *disks, char **ret_xml,
 					    struct vrms_error *error);
+
+/* Does the same, but does not give the definition to libvirt. */
+VRMS_MUST_CHECK int vrms_restored_vm_describe(struct vrms_restored_vm *restored_vm,
+					      struct vrms_repository *repository,
+					      const struct vrms_point *point,
+					      const struct vrms_definition *disks, char **ret_xml,
+					      struct vrms_error *error);
 
 /* Restores the UEFI variables and the TPM state. */
 VRMS_MUST_CHECK int vrms_restored_vm_put_state(const struct vrms_restored_vm *restored_vm,

@@ -149,7 +149,7 @@ int vrms_lab_cluster_view(const struct vrms_lab *lab, struct vrms_lab_view *ret_
 	const char *argv[] = {"crm_mon", "--one-shot", "--output-as=xml", NULL};
 	int rc = vrms_lab_cluster_run(lab, argv, NULL, &output, error);
 
-	return rc < 0 ? rc : vrms_lab_view_parse(output, ret_view, error);
+	return rc < 0 ? rc : vrms_lab_view_parse(output, vrms_lab_prefix(lab), ret_view, error);
 }
 
 static void add_settings(xmlNode *parent, const char *set, const char *prefix,

@@ -30,7 +30,8 @@ static void print_nodelist(const struct vrms_lab_setup *setup, char **text)
 {
 	vrms_xappendf(text, "nodelist {\n");
 	for (int id = 1; id <= setup->node_count; id++) {
-		vrms_xappendf(text, "\tnode {\n\t\tname: node%d\n\t\tnodeid: %d\n", id, id);
+		vrms_xappendf(text, "\tnode {\n\t\tname: %s%d\n\t\tnodeid: %d\n",
+			      vrms_lab_setup_prefix(setup), id, id);
 		for (int network = 0; network < VRMS_LAB_NETWORKS; network++) {
 			vrms_xappendf(text, "\t\tring%d_addr: 10.77.%d.%d\n", network, network, id);
 		}
@@ -99,20 +100,20 @@ char *vrms_lab_render_vrmsd(const struct vrms_lab_setup *setup, int index)
 
 char *vrms_lab_render_hosts(const struct vrms_lab_setup *setup, int index)
 {
+	const char *prefix = vrms_lab_setup_prefix(setup);
 	char *text = vrms_xstrdup("127.0.0.1\tlocalhost\n");
 
 	(void)index;
 	for (int id = 1; id <= setup->node_count; id++) {
-		vrms_xappendf(&text, "10.77.0.%d\tnode%d node%d-net0\n10.77.1.%d\tnode%d-net1\n",
-			      id, id, id, id, id);
+		vrms_xappendf(&text, "10.77.0.%d\t%s%d %s%d-net0\n10.77.1.%d\t%s%d-net1\n", id,
+			      prefix, id, prefix, id, id, prefix, id);
 	}
 	return text;
 }
 
 char *vrms_lab_render_hostname(const struct vrms_lab_setup *setup, int index)
 {
-	(void)setup;
-	return vrms_xasprintf("node%d\n", index + 1);
+	return vrms_xasprintf("%s%d\n", vrms_lab_setup_prefix(setup), index + 1);
 }
 
 char *vrms_lab_render_machine_id(const struct vrms_lab_setup *setup, int index)
@@ -150,9 +151,10 @@ char *vrms_lab_render_qemu(const struct vrms_lab_setup *setup, int index)
 			      "stdio_handler = \"file\"\n"
 			      "max_core = 0\n"
 			      "migration_address = \"10.77.0.%d\"\n"
-			      "migration_host = \"node%d\"\n"
+			      "migration_host = \"%s%d\"\n"
 			      "%s",
-			      setup->has_qemu_user ? "" : as_root, index + 1, index + 1,
+			      setup->has_qemu_user ? "" : as_root, index + 1,
+			      vrms_lab_setup_prefix(setup), index + 1,
 			      setup->has_locks ? "lock_manager = \"lockd\"\n" : "");
 }
 

@@ -50,7 +50,7 @@ struct vrms_lab *vrms_lab_new(const struct vrms_lab_setup *setup, const char *di
 	snprintf(lab->dir, sizeof(lab->dir), "%s", dir);
 	lab->san = vrms_lab_path(lab, "san");
 	for (int i = 0; i < setup->node_count; i++) {
-		vrms_lab_node_name_print(i, lab->node_names[i]);
+		vrms_lab_node_name_print(vrms_lab_prefix(lab), i, lab->node_names[i]);
 		for (int k = 0; k < VRMS_LAB_LOGS; k++) {
 			lab->logs[i][k] =
 			    vrms_lab_path(lab, "nodes/%s/%s", lab->node_names[i], logs[k].path);
@@ -155,6 +155,11 @@ int vrms_lab_node_count(const struct vrms_lab *lab)
 	return lab->setup.node_count;
 }
 
+const char *vrms_lab_prefix(const struct vrms_lab *lab)
+{
+	return vrms_lab_setup_prefix(&lab->setup);
+}
+
 const char *vrms_lab_node_name(const struct vrms_lab *lab, int index)
 {
 	assert(index >= 0 && index < lab->setup.node_count);
@@ -164,7 +169,8 @@ const char *vrms_lab_node_name(const struct vrms_lab *lab, int index)
 int vrms_lab_node_index(const struct vrms_lab *lab, const char *name, int *ret_index,
 			struct vrms_error *error)
 {
-	return vrms_lab_node_name_parse(name, lab->setup.node_count, ret_index, error);
+	return vrms_lab_node_name_parse(vrms_lab_prefix(lab), name, lab->setup.node_count,
+					ret_index, error);
 }
 
 const char *vrms_lab_node_log_path(const struct vrms_lab *lab, int index, const char *log)

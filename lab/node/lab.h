@@ -42,12 +42,13 @@ struct vrms_lab_options {
 	bool without_libvirt;  /* nodes run corosync and pacemaker only */
 	bool with_lvm;         /* lab/node/lvm.h; brings vrmsd along */
 	bool with_iscsi;       /* a target outside the nodes; SAN fencing before power */
-	bool with_qemu_user;   /* QEMU without root */
-	bool with_locks;       /* VMs under libvirt's lock manager */
-	bool with_vrmsd;       /* and vrmsd, with a beat area in the shared folder */
-	bool is_shared;        /* other labs run beside it: no real-time priority */
-	bool without_sizes;    /* nodes declare none, as on hosts where nobody has */
-	bool without_wait;     /* return once the nodes have booted, not once all are online */
+	const char *host_prefix; /* NULL: "node" */
+	bool with_qemu_user;     /* QEMU without root */
+	bool with_locks;         /* VMs under libvirt's lock manager */
+	bool with_vrmsd;         /* and vrmsd, with a beat area in the shared folder */
+	bool is_shared;          /* other labs run beside it: no real-time priority */
+	bool without_sizes;      /* nodes declare none, as on hosts where nobody has */
+	bool without_wait;       /* return once the nodes have booted, not once all are online */
 	/* Set by a signal handler: up gives up and takes down what it started.  NULL: never. */
 	const volatile sig_atomic_t *interrupted;
 	/* One line of progress; NULL: none. */
@@ -102,6 +103,7 @@ int vrms_lab_node_count(const struct vrms_lab *lab);
 
 /* "node1" for index 0.  Borrowed from the lab. */
 const char *vrms_lab_node_name(const struct vrms_lab *lab, int index);
+const char *vrms_lab_prefix(const struct vrms_lab *lab); /* of those names */
 
 /* The index of a node; -EINVAL names the nodes there are. */
 VRMS_MUST_CHECK int vrms_lab_node_index(const struct vrms_lab *lab, const char *name,

@@ -28,7 +28,7 @@ static int parse_group(char *text, int node_count, uint32_t *seen_bits, uint32_t
 	for (char *name = strtok_r(text, ", \t\n", &rest); name != NULL;
 	     name = strtok_r(NULL, ", \t\n", &rest)) {
 		int index = 0;
-		int rc = vrms_lab_node_name_parse(name, node_count, &index, error);
+		int rc = vrms_lab_node_name_parse(VRMS_LAB_PREFIX, name, node_count, &index, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -87,7 +87,7 @@ static void print_group(char **text, uint32_t bits, int network)
 			continue;
 		}
 		if (network < 0) {
-			vrms_lab_node_name_print(i, name);
+			vrms_lab_node_name_print(VRMS_LAB_PREFIX, i, name);
 			vrms_xappendf(text, "%s%s", separator, name);
 		} else {
 			vrms_lab_port_print(i, network, name);

@@ -49,26 +49,44 @@ int vrms_lab_dir_check(const char *dir, const char *what, struct vrms_error *err
 	return 0;
 }
 
-void vrms_lab_node_name_print(int index, char name[VRMS_LAB_NODE_NAME_SIZE])
+const char *vrms_lab_setup_prefix(const struct vrms_lab_setup *setup)
 {
-	snprintf(name, VRMS_LAB_NODE_NAME_SIZE, "node%d", index + 1);
+	return setup->host_prefix[0] != '\0' ? setup->host_prefix : VRMS_LAB_PREFIX;
 }
 
-int vrms_lab_node_name_parse(const char *name, int node_count, int *ret_index,
+int vrms_lab_setup_set_prefix(struct vrms_lab_setup *setup, const char *prefix,
+			      struct vrms_error *error)
+{
+	if (strlen(prefix) > VRMS_LAB_PREFIX_MAX ||
+	    prefix[strspn(prefix, "abcdefghijklmnopqrstuvwxyz")] != '\0') {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "the host prefix \"%.64s\" is not at most %d lower case letters", prefix,
+		    VRMS_LAB_PREFIX_MAX);
+	}
+	strcpy(setup->host_prefix, prefix);
+	return 0;
+}
+
+void vrms_lab_node_name_print(const char *prefix, int index, char name[VRMS_LAB_NODE_NAME_SIZE])
+{
+	snprintf(name, VRMS_LAB_NODE_NAME_SIZE, "%s%d", prefix, index + 1);
+}
+
+int vrms_lab_node_name_parse(const char *prefix, const char *name, int node_count, int *ret_index,
 			     struct vrms_error *error)
 {
 	for (int i = 0; i < node_count; i++) {
 		char known[VRMS_LAB_NODE_NAME_SIZE];
 
-		vrms_lab_node_name_print(i, known);
+		vrms_lab_node_name_print(prefix, i, known);
 		if (strcmp(name, known) == 0) {
 			*ret_index = i;
 			return 0;
 		}
 	}
-	return vrms_error_set(error, -EINVAL,
-			      "no node \"%.64s\" in this lab: it has node1 to node%d", name,
-			      node_count);
+	return vrms_error_set(error, -EINVAL, "no node \"%.64s\" in this lab: it has %s1 to %s%d",
+			      name, prefix, prefix, node_count);
 }
 
 static json_t *stages_json(const struct vrms_lab_setup *setup)
@@ -110,6 +128,7 @@ char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 	    setup->is_shared, "no_sizes", setup->without_sizes, "stage_of", stages_json(setup),
 	    "lvm", setup->has_lvm, "qemu_user", setup->has_qemu_user);
 
+	json_object_set_new(json, "host_prefix", json_string(setup->host_prefix));
 	return json_dumps(json, JSON_INDENT(2));
 }
 
@@ -203,6 +222,12 @@ int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 	setup.without_sizes = without_sizes != 0;
 	int rc = check_texts(&texts, error);
 	rc = rc < 0 ? rc : check_numbers(&setup, error);
+	rc = rc < 0
+		 ? rc
+		 : vrms_lab_setup_set_prefix(&setup,
+					     json_string_value(json_object_get(json, "host_prefix"))
+						 ?: "",
+					     error);
 	rc = rc < 0 ? rc : read_stages(json_object_get(json, "stage_of"), &setup, error);
 	if (rc < 0) {
 		return rc;

@@ -12,7 +12,10 @@
 
 #include "lab/node/lab.h"
 
+#define VRMS_LAB_PREFIX "node"
+
 enum {
+	VRMS_LAB_PREFIX_MAX = 4, /* The names of network devices contain those of the hosts. */
 	VRMS_LAB_ID_SIZE = 17,   /* 16 hexadecimal digits and the NUL */
 	VRMS_LAB_DIR_SIZE = 256, /* with the NUL */
 	VRMS_LAB_TOKEN_MS_MIN = 100,
@@ -24,6 +27,7 @@ struct vrms_lab_setup {
 	char id[VRMS_LAB_ID_SIZE];     /* random; tells this lab's processes from another's */
 	char stage[VRMS_LAB_DIR_SIZE]; /* "": none */
 	char stage_of[VRMS_LAB_NODES_MAX][VRMS_LAB_DIR_SIZE]; /* "": the lab's */
+	char host_prefix[VRMS_LAB_PREFIX_MAX + 1];            /* "": VRMS_LAB_PREFIX */
 	int node_count;
 	int64_t token_ms; /* 0: corosync's default */
 	int64_t boot_delay_ms;
@@ -47,12 +51,18 @@ VRMS_MUST_CHECK int vrms_lab_name_check(const char *name, struct vrms_error *err
  */
 VRMS_MUST_CHECK int vrms_lab_dir_check(const char *dir, const char *what, struct vrms_error *error);
 
-/* Writes "node<index + 1>". */
-void vrms_lab_node_name_print(int index, char name[VRMS_LAB_NODE_NAME_SIZE]);
+/* Returns the letters with which the names of the lab's hosts begin. */
+const char *vrms_lab_setup_prefix(const struct vrms_lab_setup *setup);
+
+VRMS_MUST_CHECK int vrms_lab_setup_set_prefix(struct vrms_lab_setup *setup, const char *prefix,
+					      struct vrms_error *error);
+
+/* Writes "<prefix><index + 1>". */
+void vrms_lab_node_name_print(const char *prefix, int index, char name[VRMS_LAB_NODE_NAME_SIZE]);
 
 /* Reads a node's name; -EINVAL when the lab has no such node. */
-VRMS_MUST_CHECK int vrms_lab_node_name_parse(const char *name, int node_count, int *ret_index,
-					     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_lab_node_name_parse(const char *prefix, const char *name, int node_count,
+					     int *ret_index, struct vrms_error *error);
 
 /* JSON text of a configuration; NULL only when out of memory.  The caller frees it. */
 char *vrms_lab_setup_print(const struct vrms_lab_setup *setup);

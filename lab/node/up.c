@@ -71,7 +71,8 @@ static int take_stage_of(const char *text, struct vrms_lab_setup *setup, struct 
 		return vrms_error_set(error, -EINVAL, "--stage-of \"%s\" is not HOST=DIR", text);
 	}
 	snprintf(node, sizeof(node), "%.*s", (int)(equals - text), text);
-	int rc = vrms_lab_node_name_parse(node, setup->node_count, &index, error);
+	int rc = vrms_lab_node_name_parse(vrms_lab_setup_prefix(setup), node, setup->node_count,
+					  &index, error);
 
 	rc = rc < 0 ? rc : check_stage(equals + 1, error);
 	if (rc < 0) {
@@ -101,6 +102,9 @@ static int make_setup(const struct vrms_lab_options *options, const char *name,
 	const char *stage = options->place.stage;
 	int rc = make_id(setup.id, error);
 
+	if (rc == 0) {
+		rc = vrms_lab_setup_set_prefix(&setup, options->host_prefix ?: "", error);
+	}
 	if (rc == 0 && stage != NULL && stage[0] != '\0') {
 		rc = check_stage(stage, error);
 		snprintf(setup.stage, sizeof(setup.stage), "%s", stage);

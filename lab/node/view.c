@@ -36,12 +36,12 @@ static void read_resource(const xmlNode *element, struct vrms_lab_resource *reso
 }
 
 /* Nodes of other names are left out. */
-static void read_member(const xmlNode *node, struct vrms_lab_member *members)
+static void read_member(const xmlNode *node, const char *prefix, struct vrms_lab_member *members)
 {
 	int index = 0;
 
-	if (vrms_lab_node_name_parse(vrms_xml_get(node, "name") ?: "", VRMS_LAB_NODES_MAX, &index,
-				     NULL) == 0) {
+	if (vrms_lab_node_name_parse(prefix, vrms_xml_get(node, "name") ?: "", VRMS_LAB_NODES_MAX,
+				     &index, NULL) == 0) {
 		members[index] = (struct vrms_lab_member){
 		    .is_known = true,
 		    .is_online = vrms_xml_has(node, "online", "true"),
@@ -53,7 +53,8 @@ static void read_member(const xmlNode *node, struct vrms_lab_member *members)
 	}
 }
 
-int vrms_lab_view_parse(const char *text, struct vrms_lab_view *ret_view, struct vrms_error *error)
+int vrms_lab_view_parse(const char *text, const char *prefix, struct vrms_lab_view *ret_view,
+			struct vrms_error *error)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 	const xmlNode *root = xmlDocGetRootElement(document);
@@ -67,7 +68,7 @@ int vrms_lab_view_parse(const char *text, struct vrms_lab_view *ret_view, struct
 	}
 	*ret_view = (struct vrms_lab_view){.has_members = vrms_xml_child(root, "nodes") != NULL};
 	VRMS_XML_FOR_EACH (node, vrms_xml_child(root, "nodes"), "node") {
-		read_member(node, ret_view->members);
+		read_member(node, prefix, ret_view->members);
 	}
 	VRMS_XML_FOR_EACH (element, vrms_xml_child(root, "resources"), "resource") {
 		read_resource(element, VRMS_APPEND(ret_view->resources, ret_view->count));
@@ -119,7 +120,8 @@ int vrms_lab_members_read(const struct vrms_lab *lab, int index,
 		return rc;
 	}
 	/* While Pacemaker starts, crm_mon succeeds with an answer that has no nodes in it. */
-	if (result.exit_code != 0 || vrms_lab_view_parse(result.output, &view, NULL) < 0 ||
+	if (result.exit_code != 0 ||
+	    vrms_lab_view_parse(result.output, vrms_lab_prefix(lab), &view, NULL) < 0 ||
 	    !view.has_members) {
 		return vrms_error_set(error, -ENOTCONN, "pacemaker does not answer on %s",
 				      vrms_lab_node_name(lab, index));

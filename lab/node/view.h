@@ -43,8 +43,8 @@ struct vrms_lab_view {
  *
  * Returns 0 or -EINVAL (not such a text); *ret_view must be released by _done().
  */
-VRMS_MUST_CHECK int vrms_lab_view_parse(const char *text, struct vrms_lab_view *ret_view,
-					struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_lab_view_parse(const char *text, const char *prefix,
+					struct vrms_lab_view *ret_view, struct vrms_error *error);
 void vrms_lab_view_done(struct vrms_lab_view *view); /* accepts a zeroed one */
 
 /* NULL when there is no such resource. */

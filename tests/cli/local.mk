@@ -22,6 +22,7 @@ CLI_TESTS = \
 	tests/cli/backup_refused.sh \
 	tests/cli/backup_s3.sh \
 	tests/cli/backup_serve.sh \
+	tests/cli/backup_site.sh \
 	tests/cli/backup_tampering.sh \
 	tests/cli/backup_bitmaps.sh \
 	tests/cli/backup_readme.sh \

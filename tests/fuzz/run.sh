@@ -10,14 +10,14 @@ src=$(cd "${srcdir:-.}" && pwd)
 # shellcheck source=tests/cli/lib.sh
 . "$src/tests/cli/lib.sh"
 needs "clang xz python3" "clang xz-utils python3"
-work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt s3}
+work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt s3 plan}
 mkdir -p $work/found
 echo 'int LLVMFuzzerTestOneInput(const char *data, unsigned long size) { return 0; }' |
 	clang -x c - -fsanitize=fuzzer -o $work/none 2>/dev/null || skip "clang has no libFuzzer"
 MAKEFLAGS='' make -s -j2 -f "$src/tests/fuzz/targets.mk" src="$src"
 
 rm -rf $seeds
-mkdir -p $seeds/{document,index,pack,libvirt,s3,old}
+mkdir -p $seeds/{document,index,pack,libvirt,s3,plan,old}
 tar xJf "$src/tests/cli/repositories.tar.xz" -C $seeds/old
 find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
 	case $file in
@@ -27,6 +27,8 @@ find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
 	esac
 done
 rm -r $seeds/old
+printf '%s\n' '[recovery]' 'directory = /srv' '[storage "/old disks/"]' 'to = /dev/vms # a group' '[vm web1]' 'start = no' \
+	'wait_for = "a \"b\""' >$seeds/plan/plan
 # Four good answers: no log-in, open, state, close.
 python3 - "$seeds/libvirt/answers" <<'P'
 import struct, sys

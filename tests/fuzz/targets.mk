@@ -7,8 +7,9 @@ parts = $(addprefix common/,array clock error file parse random utf8) hypervisor
 	$(addprefix backup/repository/,async_call coder crypto document format index_segment pack_read pack_window \
 		pack_write point point_name repository_config store)
 
-all: $(addprefix tests/fuzz/fuzz_,document index libvirt pack s3)
+all: $(addprefix tests/fuzz/fuzz_,document index libvirt pack s3 plan)
 
+tests/fuzz/fuzz_plan: $(patsubst %,$(out)/%.o,backup/site/plan common/alloc common/ini)
 tests/fuzz/fuzz_s3: $(patsubst %,$(out)/%.o,backup/remote/s3_text backup/remote/state common/xml_read)
 
 tests/fuzz/fuzz_%: $(out)/tests/fuzz/fuzz_%.o $(parts:%=$(out)/%.o)

@@ -45,7 +45,8 @@ backup/policy: common backup/repository
 backup/remote: common backup/repository backup/policy
 backup/vm: common hypervisor pacemaker backup/repository backup/disk backup/policy
 backup/files: common
-backup/command: common lvm hypervisor pacemaker backup/repository backup/disk backup/files backup/policy backup/remote backup/vm
+backup/site: common lvm hypervisor pacemaker agents/vm backup/repository backup/disk backup/vm
+backup/command: common backup/site lvm hypervisor pacemaker backup/repository backup/disk backup/files backup/policy backup/remote backup/vm
 lab/guest: common
 lab/node: common ocf lab/guest
 lab/cluster: common lab/guest lab/node

@@ -22,6 +22,7 @@ LAB_TESTS += \
 	tests/lab/one-copy.sh \
 	tests/lab/backup-policy.sh \
 	tests/lab/backup-files.sh \
+	tests/lab/recover.sh \
 	tests/lab/backup-disks.sh \
 	tests/lab/backup-agent.sh \
 	tests/lab/backup-host.sh \
@@ -94,6 +95,7 @@ LAB_MORE_TESTS = \
 	tests/lab/manual.sh \
 	tests/lab/tasks.sh \
 	tests/lab/rebalance.sh \
+	tests/lab/recover-site.sh \
 	tests/lab/roll-all.sh \
 	tests/lab/start-order-all.sh \
 	tests/lab/site-all.sh \
@@ -108,6 +110,7 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/helpers/backup-vm.sh tests/lab/helpers/
 EXTRA_DIST += tests/lab/helpers/redfish.py tests/lab/helpers/roll-lib.sh
 EXTRA_DIST += tests/lab/helpers/foreign-guest.sh tests/lab/helpers/foreign-init tests/lab/helpers/old-host.sh
 EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh
+EXTRA_DIST += tests/lab/helpers/recover-lib.sh tests/lab/helpers/relay.py
 
 # These run in CI by run_on_one_cluster (lib.sh).
 EXTRA_DIST += tests/lab/fence.sh tests/lab/drbd.sh tests/lab/fence-libvirt.sh tests/lab/health.sh

@@ -20,7 +20,7 @@ START_TEST(members_are_read)
 {
 	struct vrms_lab_view view;
 
-	ck_assert_int_eq(vrms_lab_view_parse(three, &view, NULL), 0);
+	ck_assert_int_eq(vrms_lab_view_parse(three, "node", &view, NULL), 0);
 	ck_assert(view.members[0].is_online && view.members[0].is_dc &&
 		  !view.members[0].is_pending);
 	ck_assert_str_eq(vrms_lab_member_name(&view.members[0]), "online");
@@ -33,7 +33,7 @@ START_TEST(a_node_that_pacemaker_has_not_heard_of_is_unknown)
 {
 	struct vrms_lab_view view;
 
-	ck_assert_int_eq(vrms_lab_view_parse(three, &view, NULL), 0);
+	ck_assert_int_eq(vrms_lab_view_parse(three, "node", &view, NULL), 0);
 	ck_assert(!view.members[3].is_known && !view.members[3].is_online);
 	ck_assert_str_eq(vrms_lab_member_name(&view.members[3]), "unknown");
 }
@@ -50,10 +50,10 @@ START_TEST(an_answer_without_nodes_is_none)
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(answers); i++) {
-		ck_assert_int_eq(vrms_lab_view_parse(answers[i], &view, NULL), -EINVAL);
+		ck_assert_int_eq(vrms_lab_view_parse(answers[i], "node", &view, NULL), -EINVAL);
 	}
 	ck_assert_int_eq(vrms_lab_view_parse("<pacemaker-result><summary/></pacemaker-result>",
-					     &view, NULL),
+					     "node", &view, NULL),
 			 0);
 	ck_assert(!view.has_members);
 }

@@ -73,14 +73,14 @@ START_TEST(only_nodes_of_the_lab_are_known)
 	struct vrms_error error = {.text = ""};
 	int index = -1;
 
-	ck_assert_int_eq(vrms_lab_node_name_parse("node3", 3, &index, NULL), 0);
+	ck_assert_int_eq(vrms_lab_node_name_parse("node", "node3", 3, &index, NULL), 0);
 	ck_assert_int_eq(index, 2);
-	ck_assert_int_eq(vrms_lab_node_name_parse("node4", 3, &index, &error), -EINVAL);
+	ck_assert_int_eq(vrms_lab_node_name_parse("node", "node4", 3, &index, &error), -EINVAL);
 	ck_assert_int_eq(index, 2);
 	ck_assert_str_eq(error.text, "no node \"node4\" in this lab: it has node1 to node3");
-	ck_assert_int_eq(vrms_lab_node_name_parse("node0", 3, &index, NULL), -EINVAL);
-	ck_assert_int_eq(vrms_lab_node_name_parse("node01", 3, &index, NULL), -EINVAL);
-	ck_assert_int_eq(vrms_lab_node_name_parse("node1 ", 3, &index, NULL), -EINVAL);
+	ck_assert_int_eq(vrms_lab_node_name_parse("node", "node0", 3, &index, NULL), -EINVAL);
+	ck_assert_int_eq(vrms_lab_node_name_parse("node", "node01", 3, &index, NULL), -EINVAL);
+	ck_assert_int_eq(vrms_lab_node_name_parse("node", "node1 ", 3, &index, NULL), -EINVAL);
 }
 END_TEST
 

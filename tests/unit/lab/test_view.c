@@ -35,7 +35,7 @@ static struct vrms_lab_view parse(void)
 	struct vrms_lab_view view;
 	struct vrms_error error = {.text = ""};
 
-	ck_assert_int_eq(vrms_lab_view_parse(ANSWER, &view, &error), 0);
+	ck_assert_int_eq(vrms_lab_view_parse(ANSWER, "node", &view, &error), 0);
 	return view;
 }
 
@@ -94,10 +94,12 @@ START_TEST(anything_else_is_refused)
 	struct vrms_lab_view view;
 	struct vrms_error error = {.text = ""};
 
-	ck_assert_int_eq(vrms_lab_view_parse("", &view, &error), -EINVAL);
-	ck_assert_int_eq(vrms_lab_view_parse("<html/>", &view, &error), -EINVAL);
-	ck_assert_int_eq(vrms_lab_view_parse("<pacemaker-result/>", &view, &error), -EINVAL);
-	ck_assert_int_eq(vrms_lab_view_parse("crm_mon: not connected", &view, &error), -EINVAL);
+	ck_assert_int_eq(vrms_lab_view_parse("", "node", &view, &error), -EINVAL);
+	ck_assert_int_eq(vrms_lab_view_parse("<html/>", "node", &view, &error), -EINVAL);
+	ck_assert_int_eq(vrms_lab_view_parse("<pacemaker-result/>", "node", &view, &error),
+			 -EINVAL);
+	ck_assert_int_eq(vrms_lab_view_parse("crm_mon: not connected", "node", &view, &error),
+			 -EINVAL);
 }
 END_TEST
 

@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/site/fit.h"
+
+#include <errno.h>
+#include <net/if.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <libvirt/virterror.h>
+
+#include "backup/disk/space.h"
+#include "backup/site/resource.h"
+#include "backup/vm/cluster_config.h"
+#include "backup/vm/live.h"
+#include "common/array.h"
+#include "common/field.h"
+#include "common/units.h"
+#include "common/xml_read.h"
+#include "hypervisor/inventory.h"
+#include "lvm/call.h"
+#include "lvm/group.h"
+#include "pacemaker/cib_change.h"
+
+enum { SIMULATE_MS = 300000 };
+
+/* ---- What a definition needs of the host */
+
+static bool has_network(virConnectPtr libvirt, const char *name)
+{
+	virNetworkPtr network = virNetworkLookupByName(libvirt, name);
+	bool is_active = network != NULL && virNetworkIsActive(network) == 1;
+
+	if (network != NULL) {
+		virNetworkFree(network);
+	}
+	return is_active;
+}
+
+static bool is_lacking(virConnectPtr libvirt, const struct vrms_recovery_vm *vm,
+		       const struct vrms_item *item)
+{
+	if (item->is_optional || item->is_created ||
+	    vrms_point_find(&vm->point, item->target) != NULL) {
+		return false;
+	}
+	if (item->kind == VRMS_ITEM_INTERFACE) {
+		return item->use != VRMS_USE_WRITE && if_nametoindex(item->name) == 0;
+	}
+	return item->kind == VRMS_ITEM_NETWORK ? !has_network(libvirt, item->name)
+					       : item->error < 0;
+}
+
+/* The old disks are left out, because their server may be gone, and would be waited for. */
+static void check_items(struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm)
+{
+	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+	xmlDoc *copy VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(xmlCopyDoc(vm->domain, 1));
+	xmlNode *root = xmlDocGetRootElement(copy);
+	struct vrms_error why;
+
+	VRMS_XML_FOR_EACH (disk, vrms_xml_child(root, "devices"), "disk") {
+		if (vrms_point_find(&vm->point,
+				    vrms_xml_get(vrms_xml_child(disk, "target"), "dev") ?: "")) {
+			vrms_xml_remove(disk);
+		}
+	}
+	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(root, 0));
+
+	if (vrms_inventory_read(&inventory, xml, "domain.xml", &vrms_inventory_here, &why) < 0) {
+		vrms_recovery_find(recovery, true, "%s: %s", vm->name, why.text);
+	}
+	VRMS_EACH_ITEM (item, &inventory) {
+		if (is_lacking(recovery->libvirt, vm, item)) {
+			vrms_recovery_find(recovery, true, "%s: this host lacks the %s '%s'",
+					   vm->name, item->what, item->name);
+		}
+	}
+}
+
+static void check_machine(struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm)
+{
+	const xmlNode *root = xmlDocGetRootElement(vm->domain), *cpu = vrms_xml_child(root, "cpu");
+	const xmlNode *os = vrms_xml_child(vrms_xml_child(root, "os"), "type");
+	const char *arch = vrms_xml_get(os, "arch"), *machine = vrms_xml_get(os, "machine");
+	char *capabilities VRMS_CLEANUP(vrms_freep) =
+	    virConnectGetDomainCapabilities(recovery->libvirt, NULL, arch, machine,
+					    vrms_xml_get(root, "type"), 0);
+	struct vrms_error why;
+
+	if (capabilities != NULL && vrms_xml_has(root, "type", "kvm") &&
+	    vrms_xml_child(cpu, "model") != NULL && !vrms_xml_has(cpu, "mode", "host-model")) {
+		char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(cpu, 0));
+
+		if (virConnectCompareHypervisorCPU(recovery->libvirt, NULL, arch, machine, "kvm",
+						   text, 0) == VIR_CPU_COMPARE_INCOMPATIBLE) {
+			vrms_recovery_find(recovery, true, "%s: this host lacks the CPU model '%s'",
+					   vm->name,
+					   vrms_xml_text(vrms_xml_child(cpu, "model")) ?: "");
+		}
+	}
+	if (capabilities == NULL && virGetLastErrorCode() != VIR_ERR_NO_SUPPORT) {
+		vrms_live_error(-EIO, &why);
+		vrms_recovery_find(recovery, true, "%s: %s", vm->name, why.text);
+	}
+}
+
+/* ---- What all VMs need together */
+
+static void check_group(struct vrms_recovery *recovery, const char *group, int64_t bytes)
+{
+	json_auto_t *devices = json_array();
+	json_auto_t *rows = NULL;
+	struct vrms_error why;
+
+	if (vrms_vg_devices(group, devices, &why) < 0 ||
+	    vrms_lvm_report(devices, "vgs", "vg_free", group, &rows, &why) < 0) {
+		vrms_recovery_find(recovery, true, "%s", why.text);
+	} else if (vrms_lvm_number(json_array_get(rows, 0), "vg_free") < bytes) {
+		vrms_recovery_find(recovery, true, "the volume group '%s' has less than %s free",
+				   group, vrms_units_size((uint64_t)bytes).text);
+	}
+}
+
+static void check_space(struct vrms_recovery *recovery, struct vrms_recovery_vm *const *vms,
+			size_t vm_count)
+{
+	struct vrms_space_want wants[VRMS_SPACE_WANTS_MAX];
+	json_auto_t *groups = json_object();
+	size_t count = 0;
+	struct vrms_error why;
+	const char *group;
+	json_t *bytes;
+
+	for (size_t i = 0; i < vm_count; i++) {
+		for (size_t k = 0; k < vms[i]->disk_count; k++) {
+			const char *path = vms[i]->disks[k].path;
+			const struct vrms_point_part *part =
+			    vrms_point_find(&vms[i]->point, vms[i]->disks[k].target);
+			struct vrms_lv lv;
+
+			if (vrms_lv_is(path) && vrms_lv_parse(path, &lv)) {
+				json_int_t sum =
+				    json_integer_value(json_object_get(groups, lv.group));
+
+				sum += (json_int_t)vrms_lv_bytes_for(part->bytes);
+				json_object_set_new(groups, lv.group, json_integer(sum));
+			} else if (count < VRMS_SPACE_WANTS_MAX) {
+				wants[count++] = (struct vrms_space_want){path, part};
+			}
+		}
+	}
+	if (vrms_space_check(recovery->repository, wants, count, &why) < 0) {
+		vrms_recovery_find(recovery, true, "%s", why.text);
+	}
+	json_object_foreach(groups, group, bytes)
+	{
+		check_group(recovery, group, json_integer_value(bytes));
+	}
+}
+
+static void check_memory(struct vrms_recovery *recovery, struct vrms_recovery_vm *const *vms,
+			 size_t count)
+{
+	uint64_t bytes = 0, free_bytes = vrms_recovery_free_memory();
+
+	for (size_t i = 0; i < count; i++) {
+		if (vms[i]->section->is_started && vrms_recovery_is_here(recovery, vms[i])) {
+			bytes += vms[i]->memory_bytes;
+		}
+	}
+	if (bytes > free_bytes) {
+		vrms_recovery_find(recovery, true,
+				   "the VMs of %s need %s of memory, and %s are free",
+				   recovery->here, vrms_units_size(bytes).text,
+				   vrms_units_size(free_bytes).text);
+	}
+}
+
+/* ---- The cluster */
+
+static void check_host_names(struct vrms_recovery *recovery, const struct vrms_cib *cib)
+{
+	for (size_t i = 0; i < recovery->plan.count; i++) {
+		const struct vrms_recovery_section *section = recovery->plan.sections[i];
+		const char *host =
+		    section->kind == VRMS_RECOVERY_HOST ? section->to : section->host;
+
+		if (host != NULL && host[0] != '\0' && vrms_cib_find_node(cib, host) < 0) {
+			vrms_recovery_find(recovery, true, "%s: the cluster has no host '%s'",
+					   section->name, host);
+		}
+	}
+}
+
+static void note_left_out(struct vrms_recovery *recovery, const char *text)
+{
+	const struct vrms_cib *old = vrms_cluster_cib(recovery->site.cluster);
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (vrms_cib_read(text, strlen(text), "CIB", &cib, NULL) < 0) {
+		return;
+	}
+	for (int i = 0; i < vrms_cib_resource_count(old); i++) {
+		const struct vrms_cib_resource *resource = vrms_cib_resource(old, i);
+
+		if (resource->kind == VRMS_CIB_PRIMITIVE && !vrms_cib_is_vm(old, i) &&
+		    vrms_cib_find_resource(cib, resource->id) < 0) {
+			vrms_recovery_find(recovery, false,
+					   "the resource '%s' (%s) is no VM, and is not recovered",
+					   resource->id, resource->type ?: "");
+		}
+	}
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(old, "constraints"), NULL) {
+		const char *id = vrms_xml_get(at, "id");
+
+		if (id != NULL && !vrms_cluster_config_has(cib, id)) {
+			vrms_recovery_find(recovery, false, "the constraint '%s' is left out", id);
+		}
+	}
+}
+
+static bool would_run(const xmlNode *status, const char *resource)
+{
+	for (const xmlNode *at = status; at != NULL; at = vrms_xml_walk(status, at)) {
+		if (vrms_xml_is_named(at, "resource") && vrms_xml_has(at, "id", resource)) {
+			return vrms_xml_has(at, "active", "true");
+		}
+	}
+	return false;
+}
+
+/* Pacemaker stops a running VM for which the constraints or the hosts' sizes leave no place. */
+static int simulate(struct vrms_recovery *recovery, struct vrms_recovery_vm *const *vms,
+		    size_t count, const char *cib, struct vrms_error *error)
+{
+	const struct vrms_child_spec spec = {
+	    .argv = VRMS_ARGV("crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml"),
+	    .input = cib,
+	    .timeout_ms = SIMULATE_MS,
+	    .output_max = 256 << 20,
+	};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_child_run(&spec, &result, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(result.output);
+	const xmlNode *status =
+	    vrms_xml_child(xmlDocGetRootElement(document), "revised_cluster_status");
+
+	if (status == NULL) {
+		return vrms_error_set(error, -EINVAL, "crm_simulate ended with %d: %s",
+				      result.exit_code, vrms_child_last_line(result.errors));
+	}
+	for (size_t i = 0; i < count; i++) {
+		if (vms[i]->section->is_started && !would_run(status, vms[i]->resource)) {
+			vrms_recovery_find(
+			    recovery, true,
+			    "%s: Pacemaker would stop it: check its constraints, the "
+			    "hosts' sizes and the fencing",
+			    vms[i]->name);
+		}
+	}
+	return 0;
+}
+
+static int check_cluster(struct vrms_recovery *recovery, struct vrms_recovery_vm *const *vms,
+			 size_t count, struct vrms_error *error)
+{
+	const struct vrms_cib *now = vrms_cluster_cib(recovery->cluster);
+	char *cib VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(vrms_cib_root(now), 0));
+	int rc = vrms_resource_edit(recovery, VRMS_RESOURCE_ADD, vms, count, &cib, error);
+
+	check_host_names(recovery, now);
+	if (rc == 0) {
+		rc = vrms_resource_edit(recovery, VRMS_RESOURCE_FINISH, vms, count, &cib, error);
+	}
+	if (rc < 0 || count == 0) {
+		return rc;
+	}
+	note_left_out(recovery, cib);
+	return simulate(recovery, vms, count, cib, error);
+}
+
+void vrms_fit_check(struct vrms_recovery *recovery)
+{
+	const struct vrms_cib *cib =
+	    recovery->cluster != NULL ? vrms_cluster_cib(recovery->cluster) : NULL;
+	struct vrms_recovery_vm **missing VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_recovery_vm **fresh VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t missing_count = 0, fresh_count = 0;
+	struct vrms_error why;
+
+	for (size_t i = 0; i < recovery->vm_count; i++) {
+		struct vrms_recovery_vm *vm = &recovery->vms[i];
+
+		if (vm->domain == NULL) {
+			continue;
+		}
+		bool is_missing =
+		    cib == NULL || (!vrms_resource_exists(cib, vm) &&
+				    !vrms_cluster_resource(recovery->cluster, vm->name));
+
+		if (recovery->is_rehearsal || (is_missing && vrms_recovery_is_here(recovery, vm))) {
+			check_items(recovery, vm);
+			check_machine(recovery, vm);
+		}
+		if (is_missing && vm->is_usable) {
+			*VRMS_APPEND(missing, missing_count) = vm;
+		}
+		/* A VM whose recovery has begun has taken its memory and its space already. */
+		if (is_missing && (cib == NULL || vrms_resource_claimant(cib, vm) == NULL)) {
+			*VRMS_APPEND(fresh, fresh_count) = vm;
+		}
+	}
+	check_memory(recovery, fresh, fresh_count);
+	check_space(recovery, fresh, fresh_count);
+	if (cib == NULL) {
+		vrms_recovery_find(recovery, !recovery->is_rehearsal,
+				   "Pacemaker does not answer on this host");
+	} else if (check_cluster(recovery, missing, missing_count, &why) < 0) {
+		vrms_recovery_find(recovery, true, "the cluster's configuration: %s", why.text);
+	}
+}

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/disk/take.h"
+#include "backup/site/site.h"
+#include "backup/vm/live_list.h"
+#include "common/array.h"
+#include "common/file.h"
+#include "common/word_list.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+
+#define LEFT_OUT "(secret)"
+
+enum { FILE_BYTES_MAX = 4 << 20 };
+
+enum secrecy {
+	OPEN,
+	SETTINGS, /* Some of its lines may be secret. */
+	SECRET,
+};
+
+/* The repository's key and the credentials of its remotes are on the sheet, and are not saved. */
+static const struct {
+	const char *pattern;
+	enum secrecy secrecy;
+} saved_files[] = {
+    {"/etc/corosync/corosync.conf", SETTINGS},
+    {"/etc/corosync/authkey", SECRET},
+    {"/etc/corosync/vrmsd.conf", SETTINGS},
+    {"/etc/pacemaker/authkey", SECRET},
+    {"/etc/default/pacemaker", SETTINGS},
+    {"/etc/default/sbd", SETTINGS},
+    {"/etc/drbd.d/*", SECRET},
+    {"/etc/multipath.conf", OPEN},
+    {"/etc/network/interfaces", SECRET},
+    {"/etc/network/interfaces.d/*", SECRET},
+    {VRMS_CONFDIR "/vrmsd.conf", SETTINGS},
+    {VRMS_CONFDIR "/backup.conf", SETTINGS},
+    {VRMS_CONFDIR "/storage/*", OPEN},
+    {VRMS_CONFDIR "/fence/*", SECRET},
+    {VRMS_STATEDIR "/notify.json", SECRET},
+    {"/etc/libvirt/qemu/networks/*.xml", OPEN},
+    {"/etc/libvirt/storage/*.xml", OPEN},
+    {"/etc/libvirt/secrets/*", SECRET},
+};
+
+void vrms_site_files_done(struct vrms_site_files *files)
+{
+	for (size_t i = 0; i < files->count; i++) {
+		free((void *)(uintptr_t)files->rows[i].name);
+		free((void *)(uintptr_t)files->rows[i].data);
+	}
+	free(files->rows);
+}
+
+/* Takes the data over. */
+static void add(struct vrms_site_files *files, const char *name, char *data, size_t size)
+{
+	*VRMS_APPEND(files->rows, files->count) =
+	    (struct vrms_job_file){vrms_xstrdup(name), data, size};
+}
+
+void vrms_site_files_add(struct vrms_site_files *files, const char *name, const char *text)
+{
+	add(files, name, vrms_xstrdup(text), strlen(text));
+}
+
+/* The original is saved as a secret only if the open text lacks something of it. */
+static void add_both(struct vrms_site_files *open, struct vrms_site_files *secret, const char *name,
+		     const char *open_text, const char *original)
+{
+	vrms_site_files_add(open, name, open_text);
+	if (strcmp(open_text, original) != 0) {
+		vrms_site_files_add(secret, name, original);
+	}
+}
+
+static bool sounds_secret(const char *name)
+{
+	return strcasestr(name, "passw") != NULL || strcasestr(name, "secret") != NULL;
+}
+
+/* Leaves out the comments and the values that may hold a password: commands for the shell, and the
+ * "key" of corosync.conf(5). */
+static char *redact_settings(const char *text)
+{
+	static const char *const names[] = {"key", "key_command", "before_command",
+					    "after_command"};
+	char *result = vrms_xstrdup("");
+
+	while (*text != '\0') {
+		int length = (int)strcspn(text, "\n");
+		const char *word = text + strspn(text, " \t");
+		char *name VRMS_CLEANUP(vrms_freep) =
+		    vrms_xasprintf("%.*s", (int)strcspn(word, " \t:=\n"), word);
+
+		if (VRMS_WORD_LIST_HAS(names, name) || sounds_secret(name)) {
+			vrms_xappendf(&result, "# %s " LEFT_OUT "\n", name);
+		} else if (name[0] != '#' && name[0] != ';') {
+			vrms_xappendf(&result, "%.*s\n", length, text);
+		}
+		text += length + (text[length] == '\n');
+	}
+	return result;
+}
+
+static int add_file(const char *path, const char *name, enum secrecy secrecy,
+		    struct vrms_site_files *open, struct vrms_site_files *secret,
+		    struct vrms_error *error)
+{
+	char *data VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+	int rc = vrms_file_read(path, FILE_BYTES_MAX, &data, &size, error);
+
+	if (rc < 0) {
+		return rc == -ENOENT || rc == -EISDIR ? 0 : rc;
+	}
+	if (secrecy == SETTINGS) {
+		char *redacted VRMS_CLEANUP(vrms_freep) = redact_settings(data);
+
+		add_both(open, secret, name, redacted, data);
+	} else {
+		add(secrecy == OPEN ? open : secret, name, VRMS_TAKE(data), size);
+	}
+	return 0;
+}
+
+static int add_settings(const char *root, struct vrms_site_files *open,
+			struct vrms_site_files *secret, struct vrms_error *error)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(saved_files) && rc == 0; i++) {
+		char *pattern VRMS_CLEANUP(vrms_freep) =
+		    vrms_xasprintf("%s%s", root, saved_files[i].pattern);
+		glob_t found VRMS_CLEANUP(globfree) = {0};
+
+		if (glob(pattern, 0, NULL, &found) == GLOB_NOSPACE) {
+			vrms_out_of_memory();
+		}
+		for (size_t k = 0; k < found.gl_pathc && rc == 0; k++) {
+			rc = add_file(found.gl_pathv[k], found.gl_pathv[k] + strlen(root) + 1,
+				      saved_files[i].secrecy, open, secret, error);
+		}
+	}
+	return rc;
+}
+
+/* Any parameter of a fence device, an alert or a foreign agent may be a password.  Only those of
+ * VMs and nodes, and the names that are known to be harmless, are therefore open. */
+static bool is_open_pair(const struct vrms_cib *cib, const xmlNode *pair)
+{
+	static const char *const harmless[] = {"ip",      "ipaddr",    "ipport", "port",
+					       "plug",    "device",    "nic",    "cidr_netmask",
+					       "devices", "directory", "fstype"};
+	const char *name = vrms_xml_get(pair, "name") ?: "";
+	const xmlNode *owner = pair->parent->parent;
+	int resource = vrms_cib_find_resource(cib, vrms_xml_get(owner, "id"));
+
+	return !sounds_secret(name) &&
+	       (!vrms_xml_is_named(pair->parent, "instance_attributes") ||
+		vrms_xml_is_named(owner, "node") || strncmp(name, "pcmk_", 5) == 0 ||
+		VRMS_WORD_LIST_HAS(harmless, name) ||
+		(resource >= 0 && vrms_cib_is_vm(cib, resource)) ||
+		strncmp(vrms_xml_get(owner, "type") ?: "", "Virtual", 7) == 0);
+}
+
+/* The status and the epoch are left out, because they change all the time. */
+static void add_cib(const struct vrms_cib *cib, struct vrms_site_files *open,
+		    struct vrms_site_files *secret)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("cib");
+	xmlNode *root = xmlDocGetRootElement(document);
+
+	vrms_xml_set(root, "validate-with", vrms_xml_get(vrms_cib_root(cib), "validate-with"));
+	vrms_xml_add_copy(root, vrms_xml_child(vrms_cib_root(cib), "configuration"));
+	char *whole VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(vrms_xml_print(root, VRMS_XML_INDENT));
+
+	for (xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		if (vrms_xml_is_named(at, "recipient") ||
+		    (vrms_xml_is_named(at, "nvpair") && !is_open_pair(cib, at))) {
+			vrms_xml_set(at, "value", LEFT_OUT);
+		}
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(root, VRMS_XML_INDENT));
+
+	add_both(open, secret, "cib.xml", text, whole);
+}
+
+/* A definition may hold the password of the VM's screen (libvirt, formatdomain, "passwd"). */
+static void add_definition(const char *resource, const char *xml, struct vrms_site_files *open,
+			   struct vrms_site_files *secret)
+{
+	char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("vm/%s.xml", resource);
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_parse(xml));
+	xmlNode *root = xmlDocGetRootElement(document);
+	char *redacted VRMS_CLEANUP(vrms_freep) = NULL;
+
+	VRMS_XML_FOR_EACH (graphics, vrms_xml_child(root, "devices"), "graphics") {
+		if (vrms_xml_get(graphics, "passwd") != NULL) {
+			vrms_xml_set(graphics, "passwd", NULL);
+			free(redacted);
+			redacted = VRMS_ALLOCATED(vrms_xml_print(root, 0));
+		}
+	}
+	add_both(open, secret, name, redacted ?: xml, xml);
+}
+
+int vrms_site_collect(const struct vrms_cib *cib, const char *root, struct vrms_site_files *open,
+		      struct vrms_site_files *secret, struct vrms_error *error)
+{
+	add_cib(cib, open, secret);
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		char name[VRMS_DOMAIN_NAME_BYTES];
+		char *xml VRMS_CLEANUP(vrms_freep) =
+		    vrms_cib_is_vm(cib, i) ? vrms_stopped_describe(cib, i, name) : NULL;
+
+		if (xml != NULL) {
+			add_definition(vrms_cib_resource(cib, i)->id, xml, open, secret);
+		}
+	}
+	return add_settings(root, open, secret, error);
+}
+
+bool vrms_site_is_saved(struct vrms_repository *repository, const char *name,
+			const struct vrms_site_files *files)
+{
+	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
+
+	if (vrms_point_read(repository, name, &point, NULL) < 0 ||
+	    point.part_count != files->count) {
+		return false;
+	}
+	for (size_t i = 0; i < files->count; i++) {
+		const struct vrms_job_file *file = &files->rows[i];
+		char *saved VRMS_CLEANUP(vrms_freep) = NULL;
+
+		if (vrms_site_read_file(repository, &point, file->name, &saved, NULL) < 0 ||
+		    vrms_point_find(&point, file->name)->bytes != file->size ||
+		    memcmp(saved, file->data, file->size) != 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+int vrms_site_write(struct vrms_repository *repository, const char *name,
+		    const struct vrms_site_files *files, const char *note, struct vrms_error *error)
+{
+	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
+	/* Without earlier points the newest generation is taken, so that the site keeps no old
+	 * generation alive. */
+	const struct vrms_point_list none = {0};
+	const struct vrms_take take = {.vm = name,
+				       .mode = VRMS_MODE_FULL,
+				       .note = note,
+				       .files = files->rows,
+				       .file_count = files->count,
+				       .thread_count = 1};
+	const struct vrms_take_plan plan = {.take = &take,
+					    .points = &none,
+					    .consistency = "offline",
+					    .checkpoint = ""};
+
+	if (vrms_site_is_secret(name) && !vrms_repository_config(repository)->is_encrypted) {
+		return vrms_error_set(error, -EPERM, "'%s' needs an encrypted repository", name);
+	}
+	return vrms_take_run(repository, &plan, &point, error);
+}

@@ -1,0 +1,160 @@
+#!/bin/sh
+# The schedule saves the site without leaking its secrets, and "recover --plan" reads it back.  Pacemaker's
+# own programs work on a CIB in a file.
+#
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+# shellcheck source=tests/cli/lib.sh
+. "${srcdir:-.}/tests/cli/lib.sh"
+
+backup=$(readlink -f "${VRMS_BACKUP:-./vrms-backup}")
+needs "cibadmin crm_simulate qemu-img jq" "pacemaker-cli-utils qemu-utils jq"
+work=$(mktemp -d "${TMPDIR:-/tmp}/backup-site.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+export LIBVIRT_DEFAULT_URI=test:///default CIB_file="$work/cib.xml" VRMS_SITE_ROOT="$work/root" VRMS_STATEDIR="$work/state"
+mkdir -p "$work/bin" "$work/old" "$work/new" "$work/root/etc/corosync" "$work/root/etc/libvirt/storage"
+PATH=$work/bin:$PATH
+same() { [ "$2" = "$3" ] || fail "$1: expected '$2', got '$3'"; }
+
+cluster() { # RESOURCES CONSTRAINTS HOST...: this host is the first
+	printf '#!/bin/sh\necho %s\n' "$3" >"$work/bin/crm_node"
+	chmod +x "$work/bin/crm_node"
+	resources=$1 constraints=$2 nodes='' states='' id=0
+	shift 2
+	for host; do
+		id=$((id + 1))
+		nodes="$nodes<node id='$id' uname='$host'/>"
+		states="$states<node_state id='$id' uname='$host' in_ccm='true' crmd='online' join='member' expected='member'/>"
+	done
+	cat >"$CIB_file" <<-END
+		<cib validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration>
+		<crm_config><cluster_property_set id="o"><nvpair id="o-s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+		<nodes>$nodes</nodes><resources>$resources</resources><constraints>$constraints</constraints>
+		</configuration><status>$states</status></cib>
+	END
+}
+vm() { # NAME META VALUE [AFTER]: prints its resource
+	cat >"$work/old/$1.xml" <<-END
+		<domain type='test'><name>$1</name><memory>8192</memory><os><type>hvm</type></os><devices>
+		<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='$work/old/$1.raw'/><target dev='vda'/></disk>
+		<interface type='bridge'><source bridge='oldbr'/></interface><graphics type='vnc' passwd='hidden1'/></devices></domain>
+	END
+	truncate -s 1M "$work/old/$1.raw"
+	echo "<primitive id='r-$1' class='ocf' provider='vrms' type='VirtualMachine'><instance_attributes id='$1-i'>
+		<nvpair id='$1-c' name='config' value='$work/old/$1.xml'/><nvpair id='$1-a' name='after' value='${4:-}'/></instance_attributes>
+		<meta_attributes id='$1-m'><nvpair id='$1-m1' name='$2' value='$3'/></meta_attributes></primitive>"
+}
+old_cluster() {
+	cluster "$(vm a target-role Stopped)$(vm b priority 1)$(vm c priority 0)$(vm d priority 9 r-c)$(vm never priority 0)
+		<primitive id='ipmi' class='stonith' type='fence_ipmilan'><instance_attributes id='ipmi-i'>
+		<nvpair id='ipmi-ip' name='ip' value='192.0.2.1'/><nvpair id='ipmi-p' name='community' value='hidden2'/></instance_attributes></primitive>" \
+		"<rsc_colocation id='apart' rsc='r-b' with-rsc='r-c' score='-INFINITY'/>
+		<rsc_location id='likes' rsc='r-b' node='n2' score='5'/><rsc_location id='only' rsc='r-d' node='n3' score='INFINITY'/>
+		<rsc_location id='vrms-plan-1' rsc='r-b' node='n1' score='80'/>" n1 n2 n3
+}
+save() { "$backup" schedule run --config "$work/backup.conf" "$@"; }
+sites() { "$backup" list site/ --json "$@" | jq -r '[.[] | "\(.vm)@\(.sequence)"] | join(" ")'; }
+holds() { # POINT OPTION...: prints all its files
+	rm -rf "$work/files"
+	"$backup" restore "$@" --output "$work/files" >/dev/null
+	cat "$work/files"/*
+}
+
+echo "the site is saved when it changes, and its secrets only into an encrypted repository"
+old_cluster
+printf 'totem {\n\tcluster_name: site\n\tkey: hidden3\n}\n' >"$work/root/etc/corosync/corosync.conf"
+echo hidden4 >"$work/root/etc/corosync/authkey"
+echo '<pool type="dir"/>' >"$work/root/etc/libvirt/storage/images.xml"
+printf 'prune = daily\n[vm other]\nfull = daily\n' >"$work/backup.conf"
+export VRMS_BACKUP_REPOSITORY="$work/plain"
+"$backup" init >/dev/null
+save
+save
+same "the site's points" site/n1@1 "$(sites)"
+same "the VMs' points" 0 "$("$backup" list --json | jq length)"
+holds site/n1 >"$work/text"
+for part in 'cluster_name: site' 192.0.2.1 '<name>never</name>' '<pool ' 'id="apart"'; do
+	grep -qF "$part" "$work/text" || fail "the site lacks $part"
+done
+! grep hidden "$work/text" || fail "a secret is in an open repository"
+cibadmin --create --scope nodes --xml-text '<node id="4" uname="n4"/>'
+save
+same "after a change" "site/n1@1 site/n1@2" "$(sites)"
+old_cluster
+save
+
+(umask 077 && echo key >"$work/key")
+set -- --repository "$work/locked" --key-file "$work/key"
+"$backup" init --encrypt "$@" >/dev/null
+save "$@"
+same "the secrets" "hidden1 hidden2 hidden3 hidden4" "$(holds site/n1/secrets "$@" | grep -o 'hidden[0-9]' | sort -u | xargs)"
+"$backup" init --repository "$work/copy" >/dev/null
+"$backup" copy --to "$work/copy" "$@"
+same "an open copy" site/n1@1 "$(sites --repository "$work/copy")"
+refused "needs an encrypted repository" "$backup" copy site/n1/secrets@1 --to "$work/copy" "$@"
+
+echo "the plan has the VMs in their order, and names what does not fit"
+for name in a b c d; do
+	"$backup" take $name --image "vda=$work/old/$name.raw" --file "domain.xml=$work/old/$name.xml" >/dev/null
+done
+rm -r "$work/old"
+cluster "" "" k1 k2
+save
+plan=$work/plan
+"$backup" recover --plan "$plan"
+cat "$plan"
+setting() { sed -n "\\,^\\[$1\\],,\$s/^$2 = *//p" "$plan" | head -n 1; } # SECTION NAME
+same "the site, although the new cluster has saved itself" site/n1@3 "$(setting recovery point)"
+same "the order" "c d b a" "$(sed -n 's/^\[vm \(.*\)\]/\1/p' "$plan" | xargs)"
+same "the stopped VM" "no yes" "$(setting 'vm a' start) $(setting 'vm b' start)"
+same "the hosts" "k1,k2," "$(setting 'host n1' to),$(setting 'host n2' to),$(setting 'host n3' to)"
+for part in "never cannot be recovered" "\[storage $work/old\] has no new place" "lacks the bridge 'oldbr'"; do
+	grep -q "^# .*$part" "$plan" || fail "the plan does not say: $part"
+done
+! grep vrms-plan "$plan" || fail "the plan has a fail-over list"
+refused "exists; --overwrite" "$backup" recover --plan "$plan"
+
+sed -i -e "/^\[storage/,/^to/s,^to.*,to = $work/new/," -e 's/^to = oldbr/to = lo/' -e "s,^directory.*,directory = $work," "$plan"
+"$backup" recover --dry-run "$plan" >"$work/text"
+cat "$work/text"
+same "what is left out" "ipmi only" "$(sed -n "s/^note: the [a-z]* '\([^']*\)'.*/\1/p" "$work/text" | xargs)"
+
+changed() { # PART SED: the changed plan is refused
+	sed "$2" "$plan" >"$work/changed"
+	refused "$1" "$backup" recover --dry-run "$work/changed"
+}
+changed "the cluster has no host 'k9'" 's/^to = k2/to = k9/'
+changed "'c@1' is a point of another VM" 's/^point = b@1/point = c@1/'
+changed "directory of the system" "s,^to = $work/new.*,to = /etc,"
+changed "changed:[0-9]*: .vm. has no setting 'strat'" 's/^start/strat/'
+changed "changed:[0-9]*: this section is in line" 's/^\[vm b\]/[vm c]/'
+changed "'images' is not an absolute path" 's/^directory.*/directory = images/'
+changed "has no .vm." "/^\[vm/,\$d"
+ln -s nowhere "$work/new/b.raw"
+refused "'$work/new/b.raw' exists" "$backup" recover --dry-run --force "$plan"
+rm "$work/new/b.raw"
+
+echo "a cluster that would not probe a running guest is refused"
+cluster "" "<rsc_location id='blind' rsc-pattern='r-.*' node='k1' score='0' resource-discovery='never'/>" k1 k2
+refused "Pacemaker would not look for 'c' on k1" "$backup" recover --dry-run "$plan"
+
+echo "two VMs that are kept apart do not fit on one host, unless the plan drops their constraint"
+cluster "" "" k1
+sed -i 's/^to = k2/to =/' "$plan"
+refused "Pacemaker would stop it" "$backup" recover --dry-run "$plan"
+sed -i '/^\[constraint apart/,/^recover/s/yes/no/' "$plan"
+"$backup" recover --dry-run "$plan"
+
+echo "a repository without the site is recovered from the resources in the VMs' points"
+mkdir "$work/old"
+export VRMS_BACKUP_REPOSITORY="$work/released"
+"$backup" init >/dev/null
+for name in a b; do
+	echo "<vrms-cluster-config resource='r-$name'><resources>$(vm $name priority 0)</resources><constraints>
+		<rsc_order id='order' first='r-b' then='r-a'/></constraints></vrms-cluster-config>" >"$work/cluster.xml"
+	"$backup" take $name --image "vda=$work/old/$name.raw" --file "domain.xml=$work/old/$name.xml" \
+		--file "cluster.xml=$work/cluster.xml" >/dev/null
+done
+"$backup" recover --plan "$plan" --overwrite
+same "the order" "b a" "$(sed -n 's/^\[vm \(.*\)\]/\1/p' "$plan" | xargs)"
+grep -q "'$work/old/a.xml' exists" "$plan" || fail "an existing definition would be overwritten"
