@@ -16,6 +16,7 @@
 #include "backup/remote/s3_sign.h"
 #include "backup/repository/recovery_key.h"
 #include "backup/repository/status_record.h"
+#include "backup/site/site.h"
 #include "common/host.h"
 #include "common/local_time.h"
 #include "common/printable.h"
@@ -29,7 +30,6 @@ enum { COLUMNS = 80, LIST_LINES_MAX = 4, MORE_COLUMNS = 16 };
 struct sheet {
 	const struct vrms_policy_world *world;
 	struct vrms_repository *repository;
-	const struct vrms_point_list *points;
 	const json_t *record;
 };
 
@@ -147,16 +147,47 @@ static void print_places(const struct sheet *sheet)
 	}
 }
 
-static void print_vms(const struct sheet *sheet)
+static void print_vms(const struct vrms_site *site)
 {
-	const struct vrms_point_list *points = sheet->points;
-	struct list vms = {"VMs"}, missing = {"Not in the repository"};
+	struct list vms = {"VMs in start order"};
 
-	for (size_t i = 0, count; i < points->count; i += count) {
-		count = vrms_point_list_count_of_vm(points, i);
-		list_add(&vms, points->points[i].vm, "");
+	for (size_t i = 0; i < site->vm_count; i++) {
+		const struct vrms_site_vm *vm = &site->vms[i];
+
+		if (vm->point != NULL) {
+			list_add(&vms, vm->name,
+				 site->point != NULL && !vm->is_in_cluster ? " (not in the cluster)"
+				 : vm->is_stopped                          ? " (stopped)"
+									   : "");
+		}
 	}
 	list_end(&vms);
+}
+
+static void print_missing(const struct sheet *sheet, const struct vrms_site *site)
+{
+	const struct vrms_policies *policies = sheet->world->policies;
+	struct list missing = {"Not in the repository"};
+
+	list_add(&missing, "the hosts' operating systems", "");
+	if (site->point == NULL) {
+		list_add(&missing, "the cluster's settings", "");
+	} else if (!vrms_repository_config(sheet->repository)->is_encrypted) {
+		list_add(&missing, "passwords and keys", "");
+	}
+	for (size_t i = 0; i < policies->remote_count; i++) {
+		if (policies->remotes[i].ca_file[0] != '\0') {
+			list_add(&missing, policies->remotes[i].name, "'s ca_file");
+		}
+	}
+	for (size_t i = 0; i < site->vm_count; i++) {
+		const struct vrms_site_vm *vm = &site->vms[i];
+
+		if (vm->point == NULL || vm->point->gaps.count > 0) {
+			list_add(&missing, vm->name,
+				 vm->point == NULL ? " (no backup)" : " (in part)");
+		}
+	}
 	list_end(&missing);
 }
 
@@ -260,14 +291,20 @@ static int print_steps(const struct sheet *sheet, struct vrms_error *error)
 
 static int print_sheet(const struct sheet *sheet, struct vrms_error *error)
 {
+	struct vrms_site site VRMS_CLEANUP(vrms_site_done) = {0};
+	int rc = vrms_site_read(sheet->repository, NULL, &site, error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	printf("VRMS RECOVERY SHEET\n"
 	       "Printed %s on %s with VRMS " PACKAGE_VERSION ".\n"
 	       "Keep it locked up, away from the site. Whoever has it can read the backups.\n\n",
 	       vrms_local_time(time(NULL)).text, vrms_printable(vrms_host_name()).text);
 	print_places(sheet);
-	print_vms(sheet);
-	int rc = print_steps(sheet, error);
-
+	print_vms(&site);
+	print_missing(sheet, &site);
+	rc = print_steps(sheet, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -307,7 +344,6 @@ int vrms_command_sheet(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct vrms_point_list points VRMS_CLEANUP(vrms_point_list_done) = {0};
 	json_auto_t *record = NULL;
 	int rc = vrms_policy_world_read(cli, true, &world, error);
 
@@ -321,13 +357,10 @@ int vrms_command_sheet(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_open_repository(&world.cli, VRMS_LOCK_READER, "sheet", &open, error);
 	}
 	if (rc == 0) {
-		rc = vrms_points_read(open.repository, NULL, &points, error);
-	}
-	if (rc == 0) {
 		rc = vrms_status_read(open.repository, &record, error);
 	}
 	if (rc == 0) {
-		rc = print_sheet(&(struct sheet){&world, open.repository, &points, record}, error);
+		rc = print_sheet(&(struct sheet){&world, open.repository, record}, error);
 	}
 	if (rc == 0) {
 		note_sheet(&world.cli);
@@ -359,7 +392,7 @@ json_t *vrms_sheet_warn(const struct vrms_policy_world *world, struct vrms_repos
 		     "the key may lie on the hosts alone: print \"vrms-backup sheet\", and keep it "
 		     "at another place");
 	}
-	if (has_originals && !has_copy(&(struct sheet){world, repository, points, record})) {
+	if (has_originals && !has_copy(&(struct sheet){world, repository, record})) {
 		warn(names, "only-copy",
 		     "no copy of the repository is known: make one with \"vrms-backup copy\", or "
 		     "name one with \"vrms-backup sheet --copy-at\"");

@@ -39,6 +39,8 @@ warns "key-on-hosts-alone only-copy"
 warns "key-on-hosts-alone only-copy"
 "$backup" sheet | tee sheet
 grep -q "NO COPY IS KNOWN" sheet || fail "the sheet does not say that there is no copy"
+grep -q "^VMs in start order: web1" sheet || fail "the VM is not on the sheet"
+grep -q "^Not in the repository: .*the cluster's settings" sheet || fail "the sheet does not say that the site is not saved"
 warns only-copy
 
 echo "only a complete copy on another file system ends the warning"
@@ -100,7 +102,7 @@ for i in $(seq 10 25); do
 done
 warns only-copy
 "$backup" sheet | tee sheet
-grep -q "name-1[0-9], and [0-9]* more$" sheet || fail "the list is not cut"
+grep -q "name-1[0-9].*, and [0-9]* more$" sheet || fail "the list is not cut"
 [ "$(wc -l <sheet)" -le 60 ] || fail "the sheet has more than one page"
 [ -z "$(typed backup.key)" ] || fail "a repository without encryption has a key"
 [ "$failures" = 0 ]
