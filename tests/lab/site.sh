@@ -15,6 +15,7 @@ has_problem() { says "$1" status "[.problems[].id] == [\"$2\"]"; } # NODE ID: an
 is_idle() { in_node node1 crm_resource --wait --timeout 120s; }
 logs() { cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log; }
 logged() { logs | grep -c "$1" || [ $? = 1 ]; }
+last_ms() { logs | grep "$1" | cut -c 1-19 | date -f - +%s%3N | sort -n | tail -n 1; } # PATTERN
 fences() { logged 'Requesting fencing'; }
 migrations() { logged 'Initiating migrate_to'; }
 halts() { grep -c ' halt, asked by' "$DIR/log/powerd.log" || [ $? = 1 ]; }
@@ -37,7 +38,7 @@ set_up() {
 		wait_until 120 "$name runs" booted_beyond "$name" 0
 	done
 	in_node node1 vrms vm stop --yes unused
-	in_node node1 vrms vm edit db --ready 3s
+	in_node node1 vrms vm edit db --ready 10s
 	in_node node1 vrms vm edit app --after db
 	is_idle
 }
@@ -46,16 +47,17 @@ set_up() {
 remember() {
 	before_fences=$(fences) before_migrations=$(migrations)
 	before_app=$(boots app) before_db=$(boots db) before_other=$(boots other)
-	before_waits=$(logged 'app: boots after [0-9]* s$')
 }
 check_return() {
+	local lead_ms
 	wait_until 240 "app runs again" booted_beyond app "$before_app"
 	wait_until 120 "other runs again" booted_beyond other "$before_other"
 	is_idle
 	same "running VMs" "$RUNNING" "$(running)"
 	same "boots" "$((before_app + 1)) $((before_db + 1)) $((before_other + 1))" \
 		"$(boots app) $(boots db) $(boots other)"
-	same "app's waits for db" $((before_waits + 1)) "$(logged 'app: boots after [0-9]* s$')"
+	lead_ms=$(($(last_ms 'app: boots after\|Result of start operation for app') - $(last_ms 'execution of start operation for db')))
+	[ "$lead_ms" -ge 10000 ] || fail "app ran $lead_ms ms after the start of db, which needs 10 s"
 	same fences $((before_fences + ${1:-0})) "$(fences)"
 	same migrations "$before_migrations" "$(migrations)"
 }
@@ -164,7 +166,7 @@ wait_is_ended() {
 }
 
 migration_is_aborted() {
-	local node
+	local node begun
 	for node in $NODES; do
 		in_node "$node" nft -f - <<-END
 			table inet slow {
@@ -175,9 +177,8 @@ migration_is_aborted() {
 			}
 		END
 	done
-	local begun
 	begun=$(logged 'app: live migration to node')
-	in_node node1 vrms vm migrate --yes --no-wait app "$(node_of_others "$(vm_node app)")"
+	in_node node1 vrms vm migrate --yes app "$(node_of_others "$(vm_node app)")" &
 	has_begun() { [ "$(logged 'app: live migration to node')" -gt "$begun" ]; }
 	wait_until 120 "the migration has begun" has_begun
 	remember
