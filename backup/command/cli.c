@@ -183,19 +183,16 @@ static int open_remote(const struct vrms_cli *cli, const struct vrms_policies *p
 		       const struct vrms_policy_remote *settings, struct vrms_open *open,
 		       struct vrms_error *error)
 {
-	struct vrms_remote_request request = {settings, INT64_MAX, cli->stop, warn_of_request};
+	struct vrms_remote_request request = {settings, cli->as_of, cli->stop, warn_of_request};
 	struct vrms_cli keyed = *cli;
-	int rc =
-	    cli->as_of != NULL ? vrms_remote_date_parse(cli->as_of, &request.as_of_s, error) : 0;
 
 	if (cli->key_file == NULL && cli->key_command == NULL) {
 		keyed.key_file = policies->key_file[0] != '\0' ? policies->key_file : NULL;
 		keyed.key_command = policies->key_command[0] != '\0' ? policies->key_command : NULL;
 	}
-	if (rc == 0) {
-		rc = vrms_cli_secret(keyed.key_file, keyed.key_command, &open->secret,
-				     &open->secret_size, error);
-	}
+	int rc = vrms_cli_secret(keyed.key_file, keyed.key_command, &open->secret,
+				 &open->secret_size, error);
+
 	if (rc == 0) {
 		rc = vrms_remote_open(&request, &open->remote, error);
 	}

@@ -224,11 +224,12 @@ int vrms_remote_list_copies(const struct vrms_cli *cli, struct vrms_error *error
 		rc = vrms_remote_copies_find(&versions, &copies, error);
 	}
 	for (size_t i = 0; i < copies.count; i++) {
-		int64_t time_s = copies.rows[i]->time_ms / 1000;
+		int64_t time_s = copies.rows[i].time_ms / 1000;
 
 		if (cli->json) {
 			json_array_append_new(rows,
-					      json_pack("{s:I}", "time_s", (json_int_t)time_s));
+					      json_pack("{s:I,s:s}", "time_s", (json_int_t)time_s,
+							"name", copies.rows[i].versions->key));
 		} else {
 			puts(vrms_local_time(time_s).text);
 		}

@@ -3,10 +3,16 @@
 
 #include <errno.h>
 #include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include "backup/policy/schedule_facts.h"
 #include "common/array.h"
+
+/* The time in a name is an estimate of the server's, and may be so far ahead of it. */
+enum { NAME_AHEAD_S = 2 };
 
 void vrms_remote_copies_done(struct vrms_remote_copies *copies)
 {
@@ -19,51 +25,96 @@ static bool is_state(const char *key)
 	return fnmatch(VRMS_STATE_PREFIX "*", key, FNM_PATHNAME) == 0;
 }
 
+struct vrms_state_key vrms_remote_state_key(const char *name, const char *text, size_t size)
+{
+	struct vrms_state_key key = {""};
+	uint8_t digest[VRMS_DIGEST_BYTES];
+	char digits[VRMS_ID_TEXT_BYTES];
+
+	if (vrms_digest(text, size, digest, NULL) == 0) {
+		vrms_hex_print(digest, VRMS_ID_BYTES, digits);
+		snprintf(key.text, sizeof(key.text), "%.*s-%s", VRMS_STATE_NAME_BYTES - 1, name,
+			 digits);
+	}
+	return key;
+}
+
 static int compare_times(const void *a, const void *b)
 {
-	const struct vrms_s3_version *first = *(const struct vrms_s3_version *const *)a;
-	const struct vrms_s3_version *second = *(const struct vrms_s3_version *const *)b;
+	const struct vrms_remote_copy *first = a, *second = b;
 
-	return first->time_ms != second->time_ms ? (first->time_ms > second->time_ms ? 1 : -1)
-						 : strcmp(first->key, second->key);
+	return first->time_ms != second->time_ms
+		   ? (first->time_ms > second->time_ms ? 1 : -1)
+		   : strcmp(first->versions->key, second->versions->key);
+}
+
+/* Returns false if the key has only delete markers, or no state's name. */
+static bool describe_copy(struct vrms_remote_copy *copy)
+{
+	struct tm parts = {0};
+
+	snprintf(copy->name, sizeof(copy->name), "%.*s", VRMS_STATE_NAME_BYTES - 1,
+		 copy->versions->key);
+	if (!is_state(copy->versions->key) ||
+	    strptime(copy->name, VRMS_STATE_PREFIX "%Y%m%dT%H%M%SZ", &parts) == NULL) {
+		return false;
+	}
+	for (size_t i = 0; i < copy->version_count; i++) {
+		if (!copy->versions[i].is_marker) {
+			copy->time_ms = MAX(copy->versions[i].time_ms,
+					    ((int64_t)timegm(&parts) - NAME_AHEAD_S) * 1000);
+			return true;
+		}
+	}
+	return false;
 }
 
 int vrms_remote_copies_find(const struct vrms_s3_versions *versions,
 			    struct vrms_remote_copies *ret_copies, struct vrms_error *error)
 {
-	const struct vrms_s3_version **rows = calloc(versions->count + 1, sizeof(void *));
+	struct vrms_remote_copy *rows = calloc(versions->count + 1, sizeof(*rows));
 	size_t count = 0;
 
 	if (rows == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	for (size_t i = 0; i < versions->count; i++) {
-		const struct vrms_s3_version *version = &versions->rows[i];
+	for (size_t i = 0; i < versions->count;) {
+		struct vrms_remote_copy *copy = &rows[count];
 
-		if (is_state(version->key) && !version->is_marker &&
-		    (count == 0 || strcmp(rows[count - 1]->key, version->key) != 0)) {
-			rows[count++] = version;
-		}
+		copy->versions =
+		    vrms_s3_versions_of(versions, versions->rows[i].key, &copy->version_count);
+		i += copy->version_count;
+		count += describe_copy(copy);
 	}
-	qsort(rows, count, sizeof(void *), compare_times);
+	qsort(rows, count, sizeof(*rows), compare_times);
 	*ret_copies = (struct vrms_remote_copies){rows, count};
 	return 0;
 }
 
-int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_s3_version *copy,
+int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *copy,
 			    struct vrms_s3_state *ret_state, struct vrms_error *error)
 {
-	if (copy->bytes > VRMS_STATE_BYTES_MAX) {
-		return vrms_error_set(error, -EBADMSG, "its list of files is too large");
-	}
-	char *text VRMS_CLEANUP(vrms_freep) = malloc(copy->bytes + 1);
+	for (size_t i = 0; i < copy->version_count; i++) {
+		const struct vrms_s3_version *version = &copy->versions[i];
 
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	int rc = vrms_s3_get(s3, copy->key, copy->id, text, copy->bytes, 0, error);
+		if (version->is_marker || version->bytes > VRMS_STATE_BYTES_MAX) {
+			continue;
+		}
+		char *text VRMS_CLEANUP(vrms_freep) = malloc(version->bytes + 1);
+		int rc = text == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
+				      : vrms_s3_get(s3, version->key, version->id, text,
+						    version->bytes, 0, error);
 
-	return rc < 0 ? rc : vrms_s3_state_decode(text, copy->bytes, ret_state, error);
+		if (rc < 0) {
+			return rc;
+		}
+		if (strcmp(vrms_remote_state_key(copy->name, text, version->bytes).text,
+			   version->key) == 0) {
+			rc = vrms_s3_state_decode(text, version->bytes, ret_state, error);
+			return rc < 0 ? rc : (int)i;
+		}
+	}
+	return vrms_error_set(error, -EBADMSG, "its list of files is damaged");
 }
 
 struct vrms_s3_state_owner vrms_remote_owner(const struct vrms_repository *repository)
@@ -82,12 +133,12 @@ int vrms_remote_check_owner(struct vrms_s3 *s3, const struct vrms_s3_versions *v
 	for (size_t i = copies.count; i-- > 0 && rc == 0;) {
 		struct vrms_s3_state state VRMS_CLEANUP(vrms_s3_state_done) = {0};
 
-		rc = vrms_remote_state_fetch(s3, copies.rows[i], &state, error);
-		if (rc == 0 && vrms_s3_state_is_signed(&state, copies.rows[i]->key, owner)) {
+		rc = vrms_remote_state_fetch(s3, &copies.rows[i], &state, error);
+		if (rc >= 0 && vrms_s3_state_is_signed(&state, copies.rows[i].name, owner)) {
 			return 0;
 		}
-		has_others |= rc == 0;
-		rc = rc == -EBADMSG ? 0 : rc;
+		has_others |= rc >= 0;
+		rc = rc >= 0 || rc == -EBADMSG ? 0 : rc;
 	}
 	if (rc == 0 && has_others) {
 		return vrms_error_set(error, -EEXIST,
@@ -171,7 +222,7 @@ static int prune_copies(struct prune *prune, struct vrms_error *error)
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	for (size_t i = count; i-- > 0;) {
-		const struct vrms_s3_version *copy = prune->copies.rows[i];
+		const struct vrms_remote_copy *copy = &prune->copies.rows[i];
 		struct vrms_s3_state state VRMS_CLEANUP(vrms_s3_state_done) = {0};
 		int rc = vrms_remote_state_fetch(prune->s3, copy, &state, error);
 
@@ -179,11 +230,17 @@ static int prune_copies(struct prune *prune, struct vrms_error *error)
 		    -EBADMSG) { /* Such a version is deleted like any other that is not needed. */
 			continue;
 		}
-		if (rc == 0 && vrms_s3_state_is_signed(&state, copy->key, prune->owner)) {
+		if (rc < 0) {
+			return rc;
+		}
+		const struct vrms_s3_version *version = &copy->versions[rc];
+
+		rc = 0;
+		if (vrms_s3_state_is_signed(&state, copy->name, prune->owner)) {
 			own[--first] = (struct vrms_retention_point){i, copy->time_ms / 1000};
 			rc = is_kept(prune, own + first, count - first)
 				 ? 0
-				 : delete_version(prune, copy, error);
+				 : delete_version(prune, version, error);
 		}
 		if (rc < 0) {
 			return rc;
@@ -192,7 +249,7 @@ static int prune_copies(struct prune *prune, struct vrms_error *error)
 			keep_files(prune, &state);
 		}
 		prune->pruned.copies += (uint64_t)rc;
-		*stays(prune, copy) = true; /* It is not deleted a second time. */
+		*stays(prune, version) = true; /* It is not deleted a second time. */
 	}
 	return 0;
 }

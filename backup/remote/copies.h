@@ -9,20 +9,39 @@
 #include "backup/remote/state.h"
 #include "backup/repository/repository.h"
 
-/* The states of a listing, from old to new by the server's time, which no client can choose.  Only
- * the oldest version of a key counts, because anybody with the credentials can add later ones. */
+enum { VRMS_STATE_NAME_BYTES = sizeof(VRMS_STATE_PREFIX "20261220T050000Z") };
+
+/* The key of a state is its name, "-" and the hash of its content.  Anybody with the credentials
+ * can add versions to a key, and MinIO even lets a client choose their times (the header
+ * X-Minio-Source-Mtime).  The hash tells the true version from those. */
+struct vrms_remote_copy {
+	const struct vrms_s3_version *versions; /* They point into the listing. */
+	size_t version_count;
+	char name[VRMS_STATE_NAME_BYTES]; /* The state is signed with this name. */
+	int64_t time_ms; /* This is the server's time of the oldest version, or a later time in the
+			    name. */
+};
+
 struct vrms_remote_copies {
-	const struct vrms_s3_version **rows; /* The rows point into the listing. */
+	struct vrms_remote_copy *rows; /* The rows are sorted from old to new. */
 	size_t count;
 };
+
+struct vrms_state_key {
+	char text[VRMS_STATE_NAME_BYTES + VRMS_ID_TEXT_BYTES];
+};
+
+/* Returns the key for a state's name and content, or "" for lack of memory. */
+struct vrms_state_key vrms_remote_state_key(const char *name, const char *text, size_t size);
 
 void vrms_remote_copies_done(struct vrms_remote_copies *copies); /* accepts a zeroed one */
 VRMS_MUST_CHECK int vrms_remote_copies_find(const struct vrms_s3_versions *versions,
 					    struct vrms_remote_copies *ret_copies,
 					    struct vrms_error *error);
 
-/* Fetches and decodes a state.  Its signature is not checked. */
-VRMS_MUST_CHECK int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_s3_version *copy,
+/* Fetches and decodes a state.  Its signature is not checked.  Returns the number of the true
+ * version, or -EBADMSG if there is none. */
+VRMS_MUST_CHECK int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *copy,
 					    struct vrms_s3_state *ret_state,
 					    struct vrms_error *error);
 

@@ -27,7 +27,7 @@ struct run {
 	struct vrms_s3_versions versions;
 	struct vrms_point_list points;
 	struct vrms_s3_state state;
-	char key[80]; /* of the state */
+	struct vrms_state_key key; /* of the state */
 };
 
 static void run_done(struct run *run)
@@ -221,17 +221,12 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 {
 	struct vrms_s3_state_owner owner = vrms_remote_owner(run->mirror->repository);
 	char *text VRMS_CLEANUP(vrms_freep) = NULL, *id VRMS_CLEANUP(vrms_freep) = NULL;
-	char digits[VRMS_ID_TEXT_BYTES];
-	struct vrms_id unique;
-	int rc = vrms_random_fill(&unique, sizeof(unique), error);
+	char name[sizeof(VRMS_STATE_PREFIX) + sizeof(struct vrms_s3_time)];
 
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_id_print(&unique, digits);
-	snprintf(run->key, sizeof(run->key), VRMS_STATE_PREFIX "%s-%s",
-		 vrms_s3_time(vrms_s3_now_s(run->s3), true).text, digits);
-	rc = vrms_s3_state_encode(&run->state, run->key, &owner, &text, error);
+	snprintf(name, sizeof(name), VRMS_STATE_PREFIX "%s",
+		 vrms_s3_time(vrms_s3_now_s(run->s3), true).text);
+	int rc = vrms_s3_state_encode(&run->state, name, &owner, &text, error);
+
 	if (rc == 0) {
 		rc = vrms_lock_check(run->lock, error);
 	}
@@ -241,7 +236,10 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
 	int64_t own_until_s = vrms_s3_now_s(run->s3) + run->mirror->remote->lock_ms / 1000;
 
-	rc = vrms_s3_put(run->s3, run->key, &body, own_until_s, &id, error);
+	run->key = vrms_remote_state_key(name, text, strlen(text));
+	rc = run->key.text[0] == '\0'
+		 ? vrms_error_set(error, -ENOMEM, "out of memory")
+		 : vrms_s3_put(run->s3, run->key.text, &body, own_until_s, &id, error);
 	run->result.until_s = rc == 0 ? until_s : 0;
 	return rc;
 }
@@ -296,7 +294,7 @@ static int copy_and_prune(struct run *run, struct vrms_error *error)
 	if (rc < 0 || run->result.findings > 0) {
 		return rc;
 	}
-	rc = vrms_remote_prune(run->s3, &owner, run->key, &pruned, error);
+	rc = vrms_remote_prune(run->s3, &owner, run->key.text, &pruned, error);
 	run->result.removed_copies = pruned.copies;
 	run->result.freed_bytes = pruned.bytes;
 	return rc < 0 ? vrms_error_wrap(error, rc, "the copy is complete, but pruning failed") : 0;

@@ -29,7 +29,7 @@ struct vrms_remote {
 	struct vrms_s3 *s3;
 	void (*warn)(const char *text);
 	struct vrms_s3_state state;
-	char key[VRMS_S3_TEXT_BYTES]; /* of the state */
+	char name[VRMS_STATE_NAME_BYTES]; /* of the state */
 	int64_t time_s;
 	struct file *files; /* There is one for each file of the state. */
 	/* The disks' blocks have a cache of their own, so that they do not push the index out. */
@@ -158,12 +158,18 @@ static int make_caches(struct vrms_remote *remote, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_cache_new(metadata_chunks, &remote->metadata, error);
 }
 
-static int pick_copy(struct vrms_remote *remote, int64_t as_of_s, struct vrms_error *error)
+static int pick_copy(struct vrms_remote *remote, const char *as_of, struct vrms_error *error)
 {
+	bool is_key =
+	    as_of != NULL && strncmp(as_of, VRMS_STATE_PREFIX, strlen(VRMS_STATE_PREFIX)) == 0;
+	int64_t as_of_s = INT64_MAX;
 	struct vrms_s3_versions versions VRMS_CLEANUP(vrms_s3_versions_done) = {0};
 	struct vrms_remote_copies copies VRMS_CLEANUP(vrms_remote_copies_done) = {0};
-	int rc = vrms_s3_list(remote->s3, VRMS_STATE_PREFIX, &versions, error);
+	int rc = as_of != NULL && !is_key ? vrms_remote_date_parse(as_of, &as_of_s, error) : 0;
 
+	if (rc == 0) {
+		rc = vrms_s3_list(remote->s3, is_key ? as_of : VRMS_STATE_PREFIX, &versions, error);
+	}
 	if (rc == 0) {
 		rc = vrms_remote_copies_find(&versions, &copies, error);
 	}
@@ -171,16 +177,17 @@ static int pick_copy(struct vrms_remote *remote, int64_t as_of_s, struct vrms_er
 		return rc;
 	}
 	if (copies.count == 0) {
-		return vrms_error_set(error, -ENOENT, "%s holds no complete copy",
-				      vrms_s3_remote(remote->s3)->url);
+		return vrms_error_set(error, -ENOENT, "%s holds no complete copy%s",
+				      vrms_s3_remote(remote->s3)->url,
+				      is_key ? " of that name" : "");
 	}
 	for (size_t i = copies.count; i-- > 0;) {
-		remote->time_s = copies.rows[i]->time_ms / 1000;
+		remote->time_s = copies.rows[i].time_ms / 1000;
 		if (remote->time_s > as_of_s) {
 			continue;
 		}
-		strcpy(remote->key, copies.rows[i]->key);
-		rc = vrms_remote_state_fetch(remote->s3, copies.rows[i], &remote->state, error);
+		strcpy(remote->name, copies.rows[i].name);
+		rc = vrms_remote_state_fetch(remote->s3, &copies.rows[i], &remote->state, error);
 		return rc < 0 ? vrms_error_wrap(error, rc,
 						"the copy of %s cannot be read (--as-of selects an "
 						"earlier one)",
@@ -215,7 +222,7 @@ int vrms_remote_open(const struct vrms_remote_request *request, struct vrms_remo
 	int rc = vrms_s3_open(request->settings, request->stop, &remote->s3, error);
 
 	if (rc == 0) {
-		rc = pick_copy(remote, request->as_of_s, error);
+		rc = pick_copy(remote, request->as_of, error);
 	}
 	if (rc == 0) {
 		rc = make_caches(remote, error);
@@ -254,7 +261,7 @@ int vrms_remote_authenticate(const struct vrms_remote *remote,
 {
 	struct vrms_s3_state_owner owner = vrms_remote_owner(repository);
 
-	if (!vrms_s3_state_is_signed(&remote->state, remote->key, &owner)) {
+	if (!vrms_s3_state_is_signed(&remote->state, remote->name, &owner)) {
 		return vrms_error_set(error, -EBADMSG,
 				      "its list of files was not signed with the repository's key "
 				      "(--as-of selects an earlier copy)");

@@ -14,7 +14,9 @@ struct vrms_remote;
 
 struct vrms_remote_request {
 	const struct vrms_policy_remote *settings;
-	int64_t as_of_s; /* The last copy up to this second is read.  INT64_MAX: the newest. */
+	/* A date selects the last copy up to that second, and a state's key selects that copy. NULL
+	 * selects the newest one. */
+	const char *as_of;
 	const atomic_bool *stop; /* It may be NULL. */
 	/* A store's read returns only a number, so this function gets the reason of a failure. */
 	void (*warn)(const char *text);

@@ -1,6 +1,6 @@
 /* state.h - the list of the object versions that make up one copy of a repository.
  *
- * A copy exists exactly when its state is in the bucket, as "state-TIME-ID".  The state is
+ * A copy exists exactly when its state is in the bucket, as "state-TIME-HASH".  The state is
  * readable, because it names the version of the key file.  A signature with the repository's key
  * shows that it was written for this repository and under this name.  vrms_backup_remote(7) has the
  * format.

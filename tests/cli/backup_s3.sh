@@ -103,7 +103,7 @@ case_intruder() {
 	"$backup" copy --to offsite >/dev/null
 	cp "$work/disk" "$work/before"
 	before=$("$backup" list -r offsite --copies)
-	soon is_past "$(date -d "$before" +%s)"
+	soon is_past $(($(date -d "$before" +%s) + 3))
 
 	# The intruder has the host with its key, and copies a ruined VM and a replayed state first.
 	state=$(s3_tool list intruder/state- | cut -d' ' -f1)
@@ -113,7 +113,7 @@ case_intruder() {
 	"$backup" prune --keep-last 1 >/dev/null
 	"$backup" copy --to offsite >/dev/null
 	s3_tool get "$state" >"$work/state"
-	s3_tool put intruder/state-20010101T000000Z-replayed "$work/state"
+	s3_tool put "intruder/state-20010101T000000Z-${state##*-}" "$work/state"
 	refused "was not signed" "$backup" list -r offsite
 	s3_tool destroy intruder/ | tee "$work/out"
 	grep -q ' 1 deleted, 0 visible' "$work/out" || fail "more than the replayed state was deleted"
@@ -121,8 +121,10 @@ case_intruder() {
 		s3_tool put "$key" "$work/state"
 	done
 	rm -r "$work/intruder"
+	s3_tool put "intruder/state-$(date -u -d '+1 day' +%Y%m%dT%H%M%SZ)-junk" "$work/state"
 	refused "cannot be read (--as-of" "$backup" list -r offsite
 	restores "$work/before" -r offsite --as-of "$before"
+	restores "$work/before" -r offsite --as-of "${state#*/}"
 	fault small_pages
 	restores "$work/before" -r proxy --as-of "$(date -u -d "$before" +%FT%TZ)"
 	expect 0 "0 damaged" "0 blocks lost" -- "$backup" verify -r offsite --as-of "$before"
@@ -252,20 +254,20 @@ case_damage() {
 }
 
 case_expiry() {
-	begin expiry "lock = 6s" "keep_last = 1"
+	begin expiry "lock = 10s" "keep_last = 1"
 	"$backup" copy --to offsite >/dev/null
 	echo other >"$work/other"
 	s3_tool put expiry/inner/repository "$work/other"
 	head -c 1M /dev/urandom | dd of="$work/disk" conv=notrunc status=none
 	take
 	"$backup" prune --keep-last 1 --min-live 0 >/dev/null
-	soon is_past "$(s3_tool list expiry/packs/ | cut -d' ' -f2 | sort -n | tail -n 1)"
+	soon is_past $(($(s3_tool list expiry/ | grep -v lock-test | cut -d' ' -f2 | sort -n | tail -n 1) + 2))
 	[ "$(alarms)" = lock-ending ] || fail "alarms after the end of the lock: $(alarms)"
 	expect 2 CRITICAL -- "$backup" status "${offline[@]}" --nagios
 
 	configure expiry "lock = 1h" "keep_last = 1"
 	"$backup" copy --to offsite --json | jq -e '.extended_locks > 0 and .removed_copies == 0' >/dev/null
-	configure expiry "lock = 6s" "keep_last = 1"
+	configure expiry "lock = 10s" "keep_last = 1"
 	"$backup" copy --to offsite --json | jq -e '.removed_copies == 1 and .freed_bytes > 900000' >/dev/null
 	s3_tool list expiry/packs/ | awk -v end=$(($(date +%s) + 3000)) '$2 > end { print $1 }' | sort >"$work/versions"
 	(cd "$work" && find expiry/packs -type f | sort) | diff - "$work/versions"

@@ -120,6 +120,7 @@ def destroy(prefix):
     rows, deleted = versions(prefix), 0
     for key, version in rows:
         must(send("PUT", "/backup/" + key, body=b"overwritten"))
+        must(send("PUT", "/backup/" + key, headers={"x-minio-source-mtime": "2020-01-01T00:00:00Z"}, body=b"older"))
         must(send("DELETE", "/backup/" + key))
         send("PUT", "/backup/" + key, {"retention": "", "versionId": version}, bypass, weak)
         deleted += send("DELETE", "/backup/" + key, {"versionId": version}, bypass)[0] < 300
