@@ -182,6 +182,7 @@ static int write_plan(const struct vrms_cli *cli, struct vrms_error *error)
 static int tell_result(const struct vrms_cli *cli, const struct vrms_recover_result *result,
 		       struct vrms_error *error)
 {
+	vrms_progress_clear();
 	vrms_cli_report(cli, json_pack("{s:I, s:I, s:I, s:I}", "recovered",
 				       (json_int_t)result->recovered_count, "failed",
 				       (json_int_t)result->failed_count, "running_ms",

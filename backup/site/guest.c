@@ -311,6 +311,7 @@ static int wait_copied(const struct vrms_workspace *workspace, virDomainPtr doma
 			return rc;
 		}
 	}
+	vrms_progress_add(shown.end - shown.cur);
 	return stage;
 }
 

@@ -13,6 +13,7 @@
 losetup --find >/dev/null || skip_all "this machine has no loop devices"
 trap 'take_down; s3_stop; rm -rf "$AWAY"' EXIT
 DATA_MIB=64 # of random bytes behind each guest's sectors
+MARK_AT=262400 # in the unused event log of OVMF_VARS_4M.fd, which the firmware never rewrites
 
 # The hosts find the server at the port that it has on this machine.
 connect_bucket() { # HOST...
@@ -36,7 +37,7 @@ volume_counts() { [ "$(volume_ticks)" -gt 0 ]; }
 
 add_uefi_vm() {
 	cp /usr/share/OVMF/OVMF_VARS_4M.fd "$SAN/disk/win1.vars"
-	printf MARK | dd of="$SAN/disk/win1.vars" bs=1 seek=100000 conv=notrunc status=none
+	printf MARK | dd of="$SAN/disk/win1.vars" bs=1 seek="$MARK_AT" conv=notrunc status=none
 	cat >"$SAN/win1.xml" <<-END
 		<domain type='qemu'><name>win1</name><memory unit='MiB'>128</memory>
 		<os><type arch='x86_64' machine='q35'>hvm</type><nvram>/srv/disk/win1.vars</nvram>
@@ -128,7 +129,7 @@ all_is_as_it_was() {
 	wait_until 120 "dns1 has booted once more" has_booted dns1 2
 	wait_until 120 "dns2 has booted once more, although one of the two has migrated" has_booted dns2 2
 	wait_until 120 "mail1 has booted once more" volume_has_booted
-	same "the UEFI variables" MARK "$(dd if="$SAN/images/win1-nvram" bs=1 skip=100000 count=4 status=none)"
+	same "the UEFI variables" MARK "$(dd if="$SAN/images/win1-nvram" bs=1 skip="$MARK_AT" count=4 status=none)"
 	wait_until 300 "the firmware of win1 runs" grep -q BdsDxe "$SAN/images/win1.console"
 	nothing_is_left
 }
