@@ -9,6 +9,7 @@
 #include "cli/import/image.h"
 #include "cli/import/record.h"
 #include "cli/import/source.h"
+#include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -383,7 +384,8 @@ static int make_definition(struct import *import)
 	if (import->count > job->vm.disk_count && !job->copies[job->vm.disk_count].is_left_out) {
 		vrms_xml_edit_move_nvram(definition, job->copies[job->vm.disk_count].to);
 	}
-	return vrms_new_vm_check(import->task, &job->new_vm);
+	rc = vrms_new_vm_check(import->task, &job->new_vm);
+	return rc < 0 ? rc : vrms_config_check_new(import->task, job->new_vm.vm);
 }
 
 /* ---- the copy */

@@ -2,6 +2,7 @@
 #include "cli/import/job.h"
 
 #include <fnmatch.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -309,10 +310,14 @@ static int show_space(struct vrms_import_job *job)
 	for (size_t i = 0; i < job->vm.disk_count; i++) {
 		const struct vrms_import_copy *copy = &job->copies[i];
 		uint64_t bytes = (uint64_t)job->vm.disks[i].bytes;
+		uint64_t whole = directory == NULL ? vrms_lv_bytes_for(bytes) : (uint64_t)copy->needed_bytes ?: bytes;
+		struct stat kept;
 
-		if (!copy->is_left_out && copy->kept_count == 0) {
-			needed += directory == NULL ? vrms_lv_bytes_for(bytes)
-						    : (uint64_t)copy->needed_bytes ?: bytes;
+		if (copy->kept_count == 0) {
+			needed += copy->is_left_out ? 0 : whole;
+		} else if (directory != NULL && stat(copy->to, &kept) == 0 &&
+			   (uint64_t)kept.st_size < whole) {
+			needed += whole - (uint64_t)kept.st_size;
 		}
 	}
 	if (directory != NULL && statvfs(directory, &status) == 0) {

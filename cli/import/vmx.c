@@ -144,6 +144,21 @@ static int read_drive(const struct vrms_import_pairs *pairs, const char *device,
 	return rc < 0 ? rc : copy_name(pairs, disk->file, sizeof(disk->file), file);
 }
 
+static const char *find_network(const struct vrms_import_pairs *pairs, int number)
+{
+	static const char *const keys[] = {"networkname", "dvs.portgroupid", "opaquenetwork.id",
+					   "vnet", "connectiontype"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
+		const char *name = GET("ethernet%d.%s", number, keys[i]) ?: "";
+
+		if (name[0] != '\0') {
+			return name;
+		}
+	}
+	return "bridged";
+}
+
 /* QEMU's pcnet is AMD's Lance, as which VMware's oldest cards appear. */
 static int read_card(const struct vrms_import_pairs *pairs, int number,
 		     struct vrms_import_description *vm)
@@ -152,11 +167,6 @@ static int read_card(const struct vrms_import_pairs *pairs, int number,
 	const char *model = GET("ethernet%d.virtualdev", number),
 		   *fixed = GET("ethernet%d.address", number),
 		   *generated = GET("ethernet%d.generatedaddress", number);
-	const char *network = GET("ethernet%d.networkname", number)
-				  ?: GET("ethernet%d.dvs.portgroupid", number)
-				  ?: GET("ethernet%d.opaquenetwork.id", number)
-				  ?: GET("ethernet%d.vnet", number)
-				  ?: GET("ethernet%d.connectiontype", number);
 	int64_t slot;
 
 	if (card == NULL) {
@@ -169,7 +179,8 @@ static int read_card(const struct vrms_import_pairs *pairs, int number,
 	card->is_down = is(GET("ethernet%d.startconnected", number), "false");
 	if (vrms_int_parse(GET("ethernet%d.pcislotnumber", number) ?: "-1", -1, INT32_MAX, &slot,
 			   pairs->error) < 0 ||
-	    copy_name(pairs, card->network, sizeof(card->network), network ?: "bridged") < 0) {
+	    copy_name(pairs, card->network, sizeof(card->network), find_network(pairs, number)) <
+		0) {
 		return -EINVAL;
 	}
 	card->pci_slot = vrms_import_vmware_slot(slot);

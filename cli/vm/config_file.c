@@ -208,6 +208,39 @@ static int print_put(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 	return 0;
 }
 
+static int explain_new(struct vrms_task *task, int rc)
+{
+	return rc != -ECONNREFUSED
+		   ? rc
+		   : vrms_error_wrap(task->error, rc,
+				     "name a shared directory by --config-folder, for nothing "
+				     "spreads the definition");
+}
+
+int vrms_config_check_new(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	if (vm->id == NULL || task->options.dry_run != NULL) {
+		return 0;
+	}
+	const struct vrms_definition_name name = vrms_definitions_name(vm->config);
+	struct vrms_shared_definition definition VRMS_CLEANUP(vrms_shared_definition_done) = {
+	    .name = name.text};
+
+	if (access(vm->config, F_OK) == 0) {
+		return check_unchanged(task, vm->config, "", NULL);
+	}
+	if (is_synchronized(vm->config)) {
+		return explain_new(task,
+				   vrms_definitions_settle(task->cib, &definition, task->error));
+	}
+	const char *directory =
+	    vrms_task_text(task, "%.*s/", (int)(strrchr(vm->config, '/') - vm->config), vm->config);
+
+	return access(directory, W_OK) == 0
+		   ? 0
+		   : vrms_error_errno(task->error, -errno, "%s", directory);
+}
+
 int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *xml,
 		    const char *old)
 {
@@ -230,13 +263,8 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 				      json_pack("{ss ss}", "verb", "define", "xml", xml), NULL);
 	}
 	rc = replace(task, path, xml, old);
-	if (rc == -ECONNREFUSED && old == NULL) {
-		return vrms_error_wrap(task->error, rc,
-				       "name a shared directory by --config-folder, for nothing "
-				       "spreads the definition");
-	}
 	if (rc < 0) {
-		return rc;
+		return old == NULL ? explain_new(task, rc) : rc;
 	}
 	vrms_task_push_undo(task, undo_put, vrms_task_text(task, "%s%c%s", path, '\0', xml), old,
 			    old != NULL             ? "vrms vm edit %s # back to what it was"

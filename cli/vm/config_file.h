@@ -17,6 +17,9 @@
 VRMS_MUST_CHECK int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				    const char *xml, const char *old);
 
+/* Finds out before a long copy whether vrms_config_put() would refuse the file of a new VM. */
+VRMS_MUST_CHECK int vrms_config_check_new(struct vrms_task *task, const struct vrms_managed_vm *vm);
+
 /* Returns whether a resource in the task's CIB has that file as its definition. */
 bool vrms_config_is_used(const struct vrms_task *task, const char *path);
 

@@ -9,15 +9,17 @@ set -eu
 src=$(cd "${srcdir:-.}" && pwd)
 # shellcheck source=tests/cli/lib.sh
 . "$src/tests/cli/lib.sh"
-needs "clang xz python3" "clang xz-utils python3"
-work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt s3 plan}
+# shellcheck source=tests/cli/import_lib.sh
+. "$src/tests/cli/import_lib.sh"
+needs "clang xz python3 qemu-img" "clang xz-utils python3 qemu-utils"
+work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt s3 plan image ovf proxmox vmx}
 mkdir -p $work/found
 echo 'int LLVMFuzzerTestOneInput(const char *data, unsigned long size) { return 0; }' |
 	clang -x c - -fsanitize=fuzzer -o $work/none 2>/dev/null || skip "clang has no libFuzzer"
 MAKEFLAGS='' make -s -j2 -f "$src/tests/fuzz/targets.mk" src="$src"
 
 rm -rf $seeds
-mkdir -p $seeds/{document,index,pack,libvirt,s3,plan,old}
+mkdir -p $seeds/{document,index,pack,libvirt,s3,plan,old,image,ovf,proxmox,vmx}
 tar xJf "$src/tests/cli/repositories.tar.xz" -C $seeds/old
 find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
 	case $file in
@@ -29,6 +31,15 @@ done
 rm -r $seeds/old
 printf '%s\n' '[recovery]' 'directory = /srv' '[storage "/old disks/"]' 'to = /dev/vms # a group' '[vm web1]' 'start = no' \
 	'wait_for = "a \"b\""' >$seeds/plan/plan
+write_ovf $seeds/ovf/a a.vmdk
+write_conf $seeds/proxmox/a local:1/vm-1-disk-0.raw
+write_vmx $seeds/vmx/a a.vmdk
+for format in vmdk qcow2 qed vpc vdi; do
+	qemu-img create -q -f $format $seeds/image/$format 1M
+done
+qemu-img create -q -f qcow2 -u -b a -F raw -o data_file=$seeds/image/data $seeds/image/overlay 1M
+qemu-img create -q -f vmdk -o subformat=monolithicFlat $seeds/image/flat 1M
+truncate -s '<2K' $seeds/image/*
 # Four good answers: no log-in, open, state, close.
 python3 - "$seeds/libvirt/answers" <<'P'
 import struct, sys

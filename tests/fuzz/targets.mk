@@ -7,7 +7,18 @@ parts = $(addprefix common/,array clock error file parse random utf8) hypervisor
 	$(addprefix backup/repository/,async_call coder crypto document format index_segment pack_read pack_window \
 		pack_write point point_name repository_config store)
 
-all: $(addprefix tests/fuzz/fuzz_,document index libvirt pack s3 plan)
+readers = $(addprefix tests/fuzz/fuzz_,ovf proxmox vmx)
+compile = clang -gline-tables-only -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined \
+	-fno-sanitize-recover=undefined -I$(src) -I. $(shell pkg-config --cflags libxml-2.0) -MMD -MP
+
+all: $(addprefix tests/fuzz/fuzz_,document image index libvirt pack s3 plan) $(readers)
+
+$(readers) tests/fuzz/fuzz_image: $(patsubst %,$(out)/%.o,$(addprefix common/,alloc text xml xml_read) \
+	$(addprefix cli/import/,description image ovf pairs proxmox vmx))
+
+$(readers:%=$(out)/%.o): $(out)/tests/fuzz/fuzz_%.o: $(src)/tests/fuzz/fuzz_description.c
+	mkdir -p $(@D)
+	$(compile) -DREADER=vrms_import_read_$* -c $< -o $@
 
 tests/fuzz/fuzz_plan: $(patsubst %,$(out)/%.o,backup/site/plan common/alloc common/ini)
 tests/fuzz/fuzz_s3: $(patsubst %,$(out)/%.o,backup/remote/s3_text backup/remote/state common/xml_read)
@@ -17,8 +28,7 @@ tests/fuzz/fuzz_%: $(out)/tests/fuzz/fuzz_%.o $(parts:%=$(out)/%.o)
 
 $(out)/%.o: $(src)/%.c
 	mkdir -p $(@D)
-	clang -gline-tables-only -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined \
-		-fno-sanitize-recover=undefined -I$(src) -I. $(shell pkg-config --cflags libxml-2.0) -MMD -MP -c $< -o $@
+	$(compile) -c $< -o $@
 
 .SUFFIXES:
 .SECONDARY:

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/helpers/lvm-lib.sh
 . "$(dirname "$0")/helpers/lvm-lib.sh"
+# shellcheck source=tests/cli/import_lib.sh
+. "$(dirname "$0")/../cli/import_lib.sh"
 
 set_up() {
 	make_repository node1 node2 node3
@@ -340,6 +342,25 @@ absent_holder() {
 	is_freed early
 }
 
+imported() {
+	local disk import=(vm import /srv/old.vmx --yes --net none --virt-type qemu --param migration_transport=tcp)
+	(
+		cd "$SAN"
+		qemu-img create -q -f vmdk old.vmdk 64M
+		qemu-io -c 'write -q -P 1 1M 2M' old.vmdk
+		qemu-img create -q -f vmdk -b old.vmdk -F vmdk old-000001.vmdk
+		write_vmx old old-000001.vmdk
+	)
+	refused "/srv/absent/: No such" "${import[@]}" --base --config-folder /srv/absent
+	vrms "${import[@]}" --base
+	qemu-io -c 'write -q -P 2 2M 2M' "$SAN/old-000001.vmdk"
+	contains "the second step" "$(vrms "${import[@]}" --no-start)" "1 of 2 images were copied earlier"
+	disk=$(disk_of old)
+	ASK=node2 holds "$disk" "0 0 1M" "1 1M 1M" "2 2M 2M" "0 4M 60M"
+	vrms vm remove --yes old
+	vrms storage delete --yes "$disk"
+}
+
 lab_up --san lvm
 run_case set_up "a repository"
 run_case groups "only blank LUNs that all hosts share become a group"
@@ -351,6 +372,7 @@ run_case hung_refresh "a refresh that hangs holds up no other volume"
 run_case killed_writer "the lock outlives its command and vrmsd, and ends with lvm"
 run_case old_data "a new disk shows no old data, and wiping removes it"
 run_case life "a VM is added, grown, migrated, backed up, cloned and restored"
+run_case imported "a VM is imported into a volume in two steps"
 run_case wrong_disks "no guest gets a LUN of the group or a raw volume"
 run_case chains "volumes below overlays are mapped, and every host knows of a snapshot"
 run_case dead_host "a host dies with the lock and a VM"

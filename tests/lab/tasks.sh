@@ -1,9 +1,11 @@
 #!/bin/bash
 # The commands of the README and of the task pages in doc/ work as they stand there.
-# "make record-manual" writes their output into the pages.  The case vms needs setup; backup_apart and restore need backups.
+# "make record-manual" writes their output into the pages.  The cases vms and import_vms need setup; backup_apart and restore need backups.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/helpers/manual-lib.sh disable=SC2317,SC2016 # cases are called by name; lines for the nodes
 . "$(dirname "$0")/helpers/manual-lib.sh"
+# shellcheck source=tests/cli/import_lib.sh
+. "$(dirname "$0")/../cli/import_lib.sh"
 
 diagnose() { in_node "$ASK" vrms status; }
 # The exit status 2 means that there is no quorum.
@@ -23,6 +25,29 @@ settle() {
 }
 
 has_more_fences() { [ "$(fence_count)" -gt "$1" ]; }
+
+import_vms() {
+	local vm
+	mkdir -p "$SAN/old/shop"
+	(
+		cd "$SAN/old/shop"
+		qemu-img convert -f raw -O vmdk "$SAN/seed" shop.vmdk
+		qemu-img create -q -f vmdk -b shop.vmdk -F vmdk shop-000001.vmdk
+		write_vmx shop shop-000001.vmdk
+		cd ..
+		qemu-img convert -f raw -O vmdk -o subformat=streamOptimized "$SAN/seed" wiki-disk1.vmdk
+		write_ovf wiki wiki-disk1.vmdk
+		tar cf wiki.ova wiki.ovf wiki-disk1.vmdk
+	)
+	SAYS=pvscsi typed node1 import.md "vrms vm import /srv/old/shop/shop.vmx --to /srv/disk --net 'VM Network=guests' --dry-run"
+	SAYS=lsisas typed node1 import.md 'vrms vm import /srv/old/wiki.ova'
+	SAYS=copied typed node1 import.md "vrms vm import /srv/old/shop/shop.vmx --to /srv/disk --net 'VM Network=guests' --base"
+	SAYS=earlier typed node1 import.md 'vrms vm import /srv/old/shop/shop.vmx --net'
+	THEN='vrms vm show shop | grep running' typed node1 import.md 'vrms vm list'
+	for vm in shop wiki; do
+		in_node node1 vrms vm remove --force --yes $vm
+	done
+}
 
 first_cluster() {
 	at_rest
@@ -306,6 +331,7 @@ run_case first_cluster "a first cluster"
 run_case existing_cluster "a trial, and the change-over from VirtualDomain"
 run_case setup "the setup and the README's first VM"
 run_case vms "protect, move and change a VM"
+run_case import_vms "bring VMs from other systems"
 run_case set_up "a cluster with two VMs"
 run_case planning "plan for fail-overs"
 run_case backups "schedule and test backups"

@@ -76,8 +76,10 @@ START_TEST(a_vmx_keeps_its_controllers_order_and_slots)
 		  "ethernet1.pciSlotNumber = \"1184\"\nethernet0.present = \"TRUE\"\n"
 		  "ethernet0.virtualDev = \"e1000\"\nethernet0.pciSlotNumber = \"33\"\n"
 		  "ethernet0.addressType = \"static\"\nethernet0.address = \"00:50:56:0A:00:01\"\n"
+		  "ethernet1.networkName = \"\"\nethernet1.dvs.portgroupId = \"dvportgroup-7\"\n"
 		  "ethernet0.generatedAddress = \"00:0c:29:00:00:02\"\n");
 	ck_assert_str_eq(vm.name, "Grüß \"x\"");
+	ck_assert_str_eq(vm.cards[1].network, "dvportgroup-7");
 	MUST_HAVE(
 	    "count(//disk) = 4", "//controller[@index=0][@model='vmpvscsi']",
 	    "//disk[source/@file='boot.vmdk'][boot/@order=1]/target[@bus='sata']",
