@@ -11,6 +11,7 @@
 
 #include "cli/import/source.h"
 #include "common/alloc.h"
+#include "common/clock.h"
 #include "common/file.h"
 #include "common/progress.h"
 
@@ -20,8 +21,8 @@ struct run {
 	const char *const *argv;
 	const json_t *chain;
 	const char *target;  /* the file that qemu-img may write to, or NULL */
-	int64_t total_bytes; /* what 100 % of its progress stands for, or 0 */
-	int64_t done_bytes;
+	int64_t total_bytes; /* what 100 % of its progress stands for; 0 shows none */
+	double percent;
 	char output[OUTPUT_BYTES]; /* the beginning of its standard output */
 	size_t output_bytes;
 };
@@ -112,12 +113,10 @@ static bool confine_self(const struct run *run)
 static void take_output(struct run *run, const char *text, size_t size)
 {
 	const char *last = strrchr(text, '(');
-	int64_t done =
-	    last == NULL ? 0 : (int64_t)(atof(last + 1) / 100 * (double)run->total_bytes);
+	double percent = last == NULL ? 0 : atof(last + 1);
 
-	if (done > run->done_bytes) {
-		vrms_progress_add((uint64_t)(done - run->done_bytes));
-		run->done_bytes = done;
+	if (percent > run->percent && percent <= 100) {
+		run->percent = percent;
 	}
 	if (size < sizeof(run->output) - run->output_bytes) {
 		memcpy(run->output + run->output_bytes, text, size);
@@ -125,17 +124,31 @@ static void take_output(struct run *run, const char *text, size_t size)
 	}
 }
 
+static void show_progress(struct vrms_task *task, const struct run *run, int64_t took_ms)
+{
+	static const char bar[] = "####################";
+	const int width = (int)strlen(bar);
+	char text[80];
+
+	vrms_progress_print((uint64_t)(run->percent / 100 * (double)run->total_bytes),
+			    (uint64_t)run->total_bytes, took_ms, text);
+	vrms_task_progress(task, "%s [%-*.*s] %s", strrchr(run->target, '/') + 1, width,
+			   (int)(run->percent / 100 * width), bar, text);
+}
+
 static int follow(struct vrms_task *task, struct run *run, int fd)
 {
-	for (;;) {
+	for (int64_t began_ms = vrms_now_ms();;) {
 		char text[4096];
 		int rc = vrms_task_sleep(task, 0);
 
 		if (rc < 0) {
 			return rc;
 		}
+		if (run->total_bytes > 0) {
+			show_progress(task, run, vrms_now_ms() - began_ms);
+		}
 		if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, POLL_MS) <= 0) {
-			vrms_progress_add(0);
 			continue;
 		}
 		ssize_t size = read(fd, text, sizeof(text) - 1);
@@ -289,12 +302,7 @@ static int copy(struct vrms_task *task, const json_t *chain, const char *name,
 		vrms_task_print_command(task, run.argv);
 		return 0;
 	}
-	vrms_progress_begin(strrchr(target->path, '/') + 1);
-	vrms_progress_expect((uint64_t)target->bytes);
-	int rc = run_qemu_img(task, &run);
-
-	vrms_progress_end();
-	return rc;
+	return run_qemu_img(task, &run);
 }
 
 int vrms_import_convert(struct vrms_task *task, const json_t *chain,

@@ -109,6 +109,12 @@ boots image
 expect 1 "is being written to" -- import ../to/image-hda.qcow2 --memory 64M
 remove image
 
+# A terminal shows the progress.
+expect 0 "disk-vda.qcow2 [####################] 100 %" -- \
+	script -qec "vrms vm import ${OPTIONS[*]} disk.raw --memory 64M --no-start" /dev/null
+virsh -q undefine disk
+rm ../to/disk-vda.qcow2
+
 # ---- failures.  This qemu-img runs $HOOK before it copies.
 cat >../bin/qemu-img <<END
 #!/bin/sh
