@@ -45,7 +45,7 @@ import_vms() {
 	SAYS=earlier typed node1 import.md 'vrms vm import /srv/old/shop/shop.vmx --net'
 	THEN='vrms vm show shop | grep running' typed node1 import.md 'vrms vm list'
 	for vm in shop wiki; do
-		in_node node1 vrms vm remove --force --yes $vm
+		in_node node1 vrms vm remove --force --yes "$vm"
 	done
 }
 
