@@ -12,14 +12,14 @@ src=$(cd "${srcdir:-.}" && pwd)
 # shellcheck source=tests/cli/import_lib.sh
 . "$src/tests/cli/import_lib.sh"
 needs "clang xz python3 qemu-img" "clang xz-utils python3 qemu-utils"
-work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document index pack libvirt s3 plan image ovf proxmox vmx}
+work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document domain index pack libvirt s3 plan image ovf proxmox vmx}
 mkdir -p $work/found
 echo 'int LLVMFuzzerTestOneInput(const char *data, unsigned long size) { return 0; }' |
 	clang -x c - -fsanitize=fuzzer -o $work/none 2>/dev/null || skip "clang has no libFuzzer"
 MAKEFLAGS='' make -s -j2 -f "$src/tests/fuzz/targets.mk" src="$src"
 
 rm -rf $seeds
-mkdir -p $seeds/{document,index,pack,libvirt,s3,plan,old,image,ovf,proxmox,vmx}
+mkdir -p $seeds/{document,domain,index,pack,libvirt,s3,plan,old,image,ovf,proxmox,vmx}
 tar xJf "$src/tests/cli/repositories.tar.xz" -C $seeds/old
 find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
 	case $file in
@@ -49,6 +49,14 @@ def reply(procedure, serial, payload):
 open(sys.argv[1], 'wb').write(reply(66, 1, struct.pack('>2I', 1, 0)) + reply(1, 2, b'') +
                               reply(212, 3, struct.pack('>2i', 1, 1)) + reply(2, 4, b''))
 P
+cat >$seeds/domain/a <<'END'
+<domain type='kvm'><name>a</name><memory unit='G'>1</memory><vcpu>2</vcpu><cputune/>
+<os><type>hvm</type><loader type='pflash'>/usr/share/a</loader><nvram template='/usr/share/b'>/a</nvram></os><devices>
+<disk type='file'><driver type='qcow2'/><source file='/a/b'/><target dev='sda' bus='scsi'/><boot order='1'/></disk>
+<disk device='cdrom'><target dev='hdc'/></disk><controller type='scsi' index='0' model='vmpvscsi'/>
+<interface type='bridge'><mac address='52:54:00:00:00:01'/><source bridge='a'/><vlan><tag id='4'/></vlan></interface>
+<serial type='file'/><graphics type='vnc'/><rng/><tpm/><hostdev type='usb'/></devices></domain>
+END
 cat >$seeds/s3/listing <<'END'
 <ListVersionsResult><EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextKeyMarker>b</NextKeyMarker>
 <NextVersionIdMarker>2</NextVersionIdMarker><Version><Key>a%2F+</Key><VersionId>1</VersionId><Size>7</Size>

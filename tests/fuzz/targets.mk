@@ -11,7 +11,7 @@ readers = $(addprefix tests/fuzz/fuzz_,ovf proxmox vmx)
 compile = clang -gline-tables-only -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=undefined -I$(src) -I. $(shell pkg-config --cflags libxml-2.0) -MMD -MP
 
-all: $(addprefix tests/fuzz/fuzz_,document image index libvirt pack s3 plan) $(readers)
+all: $(addprefix tests/fuzz/fuzz_,document domain image index libvirt pack s3 plan) $(readers)
 
 $(readers) tests/fuzz/fuzz_image: $(patsubst %,$(out)/%.o,$(addprefix common/,alloc text xml xml_read) \
 	$(addprefix cli/import/,description image ovf pairs proxmox vmx))
@@ -21,6 +21,10 @@ $(readers:%=$(out)/%.o): $(out)/tests/fuzz/fuzz_%.o: $(src)/tests/fuzz/fuzz_desc
 	$(compile) -DREADER=vrms_import_read_$* -c $< -o $@
 
 tests/fuzz/fuzz_plan: $(patsubst %,$(out)/%.o,backup/site/plan common/alloc common/ini)
+tests/fuzz/fuzz_domain: $(patsubst %,$(out)/%.o,$(addprefix common/,alloc device text xml xml_read) \
+	cli/domain/hardware cli/domain/xml_edit cli/import/description cli/import/libvirt_xml \
+	$(addprefix hypervisor/,domain_drive domain_xml image_header inventory inventory_elements inventory_storage))
+
 tests/fuzz/fuzz_s3: $(patsubst %,$(out)/%.o,backup/remote/s3_text backup/remote/state common/xml_read)
 
 tests/fuzz/fuzz_%: $(out)/tests/fuzz/fuzz_%.o $(parts:%=$(out)/%.o)
