@@ -46,16 +46,18 @@ finds_hosts_that_need_it() {
 	in_node node1 rm /run/libvirt/qemu/old.pid
 }
 
-# The command fails at first.  Then it restarts vrmsd, as an upgrade does.
+# The command fails at first.  Then it restarts vrmsd, as an upgrade does, and on node2 Corosync and Pacemaker too.
 outlasts_its_host() {
 	local before
 	before=$(all_boots)
 	cat >"$SAN/upgrade" <<'END'
 [ -e /srv/may-upgrade ] || exit 7
 echo "$(hostname) $(virsh -q list --name | grep -c .) $1" >>/srv/upgraded
-pkill -TERM -o -x vrmsd
-while pgrep -x vrmsd; do sleep 0.2; done
+stop() { pkill -TERM -o -x "$1"; while pgrep -x "$1"; do sleep 0.2; done; }
+[ "$(hostname)" = node1 ] || { stop pacemakerd; stop vrmsd; stop corosync; corosync; }
+stop vrmsd
 setsid --fork vrmsd -c /etc/corosync/vrmsd.conf
+[ "$(hostname)" = node1 ] || PCMK_logfile=/var/log/pacemaker/pacemaker.log setsid --fork pacemakerd -f
 END
 	ASK=node1 roll 2 node1 node2 --accept-risk -- sh /srv/upgrade 'a $ecret'
 	status_is '.problems[] | select(.id == "roll.failed" and .level == "error") | .text | contains("status 7 on node1")'
