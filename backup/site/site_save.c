@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <ctype.h>
 #include <errno.h>
 #include <glob.h>
 #include <stdlib.h>
@@ -85,24 +86,40 @@ static bool sounds_secret(const char *name)
 	return strcasestr(name, "passw") != NULL || strcasestr(name, "secret") != NULL;
 }
 
-/* Leaves out the comments and the values that may hold a password: commands for the shell, and the
- * "key" of corosync.conf(5). */
+/* A comment begins with a '#' at the start of the line or after a blank. */
+static int length_before_comment(const char *line)
+{
+	int length = 0;
+
+	while (
+	    line[length] != '\0' && line[length] != '\n' &&
+	    !(line[length] == '#' && (length == 0 || isblank((unsigned char)line[length - 1])))) {
+		length++;
+	}
+	return length;
+}
+
+/* Leaves out the comments and the lines that may hold a password: commands for the shell, and the
+ * "key" of corosync.conf(5).  The whole line is searched, because a name may be written in capitals
+ * or follow "export". */
 static char *redact_settings(const char *text)
 {
-	static const char *const names[] = {"key", "key_command", "before_command",
-					    "after_command"};
 	char *result = vrms_xstrdup("");
 
 	while (*text != '\0') {
-		int length = (int)strcspn(text, "\n");
-		const char *word = text + strspn(text, " \t");
-		char *name VRMS_CLEANUP(vrms_freep) =
-		    vrms_xasprintf("%.*s", (int)strcspn(word, " \t:=\n"), word);
+		size_t length = strcspn(text, "\n");
+		char *line VRMS_CLEANUP(vrms_freep) =
+		    vrms_xasprintf("%.*s", length_before_comment(text), text);
+		const char *word = line + strspn(line, " \t");
+		int name_length = (int)strcspn(word, " \t:=");
+		bool is_comment = word[0] == ';' || (word[0] == '\0' && strlen(line) < length);
+		bool is_secret = sounds_secret(line) || strcasestr(line, "_command") != NULL ||
+				 (name_length == 3 && strncasecmp(word, "key", 3) == 0);
 
-		if (VRMS_WORD_LIST_HAS(names, name) || sounds_secret(name)) {
-			vrms_xappendf(&result, "# %s " LEFT_OUT "\n", name);
-		} else if (name[0] != '#' && name[0] != ';') {
-			vrms_xappendf(&result, "%.*s\n", length, text);
+		if (!is_comment && is_secret) {
+			vrms_xappendf(&result, "# %.*s " LEFT_OUT "\n", name_length, word);
+		} else if (!is_comment) {
+			vrms_xappendf(&result, "%s\n", line);
 		}
 		text += length + (text[length] == '\n');
 	}
@@ -157,7 +174,7 @@ static bool is_open_pair(const struct vrms_cib *cib, const xmlNode *pair)
 {
 	static const char *const harmless[] = {"ip",      "ipaddr",    "ipport", "port",
 					       "plug",    "device",    "nic",    "cidr_netmask",
-					       "devices", "directory", "fstype"};
+					       "devices", "directory", "fstype", "OCF_CHECK_LEVEL"};
 	const char *name = vrms_xml_get(pair, "name") ?: "";
 	const xmlNode *owner = pair->parent->parent;
 	int resource = vrms_cib_find_resource(cib, vrms_xml_get(owner, "id"));
