@@ -169,7 +169,10 @@ static int settle(const struct vrms_workspace *workspace, virDomainPtr domain,
 		}
 		left += stage != ON_TARGET;
 	}
-	return is_switching && virDomainResume(domain) < 0 ? vrms_live_error(-EIO, error) : left;
+	/* A full overlay may have paused the guest, and nothing resumes it once that is gone. */
+	bool is_held = is_switching || vrms_recovery_is_paused(domain, VIR_DOMAIN_PAUSED_IOERROR);
+
+	return is_held && virDomainResume(domain) < 0 ? vrms_live_error(-EIO, error) : left;
 }
 
 static int go_on(struct vrms_workspace *workspace, virDomainPtr domain, struct vrms_error *error)
