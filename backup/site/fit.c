@@ -5,6 +5,7 @@
 #include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <libvirt/virterror.h>
 
@@ -17,6 +18,7 @@
 #include "common/units.h"
 #include "common/xml_read.h"
 #include "hypervisor/inventory.h"
+#include "hypervisor/local_path.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
@@ -50,8 +52,26 @@ static bool is_lacking(virConnectPtr libvirt, const struct vrms_recovery_vm *vm,
 					       : item->error < 0;
 }
 
-/* The old disks are left out, because their server may be gone, and would be waited for. */
-static void check_items(struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm)
+/* Whether the guest would write to a disk, a device or a file that this host has already.  On other
+ * hardware, the same name may mean something else: /dev/sdb may be the host's own disk. */
+static bool is_overwritten(const struct vrms_item *item)
+{
+	struct stat status;
+
+	if (item->use == VRMS_USE_READ || item->name[0] != '/' || stat(item->name, &status) < 0) {
+		return false;
+	}
+	if (item->kind == VRMS_ITEM_FILE || item->kind == VRMS_ITEM_ENDPOINT) {
+		return S_ISBLK(status.st_mode) || (S_ISREG(status.st_mode) && status.st_size > 0);
+	}
+	return item->kind == VRMS_ITEM_DISK ||
+	       (item->kind == VRMS_ITEM_DEVICE && item->use == VRMS_USE_WRITE);
+}
+
+/* The old disks are left out, because their server may be gone, and would be waited for.
+ * `is_fresh` says that the VM's recovery has not begun. */
+static void check_items(struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm,
+			bool is_fresh)
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 	xmlDoc *copy VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(xmlCopyDoc(vm->domain, 1));
@@ -72,6 +92,12 @@ static void check_items(struct vrms_recovery *recovery, const struct vrms_recove
 	VRMS_EACH_ITEM (item, &inventory) {
 		if (is_lacking(recovery->libvirt, vm, item)) {
 			vrms_recovery_find(recovery, true, "%s: this host lacks the %s '%s'",
+					   vm->name, item->what, item->name);
+		} else if (is_fresh && !recovery->is_rehearsal && vm->section->definition == NULL &&
+			   is_overwritten(item)) {
+			vrms_recovery_find(recovery, true,
+					   "%s would write to the %s '%s' of this host, which is "
+					   "not from the backup",
 					   vm->name, item->what, item->name);
 		}
 	}
@@ -192,6 +218,24 @@ static void check_host_names(struct vrms_recovery *recovery, const struct vrms_c
 	}
 }
 
+/* This is only a note, because a host may export its own directory to the others. */
+static void note_local_places(struct vrms_recovery *recovery)
+{
+	for (size_t i = 0; i < recovery->plan.count; i++) {
+		const struct vrms_recovery_section *section = recovery->plan.sections[i];
+		const char *place =
+		    section->kind == VRMS_RECOVERY_STORAGE ? section->to : section->directory;
+
+		if (place != NULL && strcmp(place, VRMS_RECOVERY_DEFINITIONS) != 0 &&
+		    vrms_path_is_local(place)) {
+			vrms_recovery_find(recovery, false,
+					   "'%s' is on a local file system: make sure that all "
+					   "hosts see it",
+					   place);
+		}
+	}
+}
+
 static void note_left_out(struct vrms_recovery *recovery, const char *text)
 {
 	const struct vrms_cib *old = vrms_cluster_cib(recovery->site.cluster);
@@ -280,6 +324,9 @@ static int check_cluster(struct vrms_recovery *recovery, struct vrms_recovery_vm
 		return rc;
 	}
 	note_left_out(recovery, cib);
+	if (vrms_cib_node_count(now) > 1) {
+		note_local_places(recovery);
+	}
 	return simulate(recovery, vms, count, cib, error);
 }
 
@@ -301,16 +348,18 @@ void vrms_fit_check(struct vrms_recovery *recovery)
 		bool is_missing =
 		    cib == NULL || (!vrms_resource_exists(cib, vm) &&
 				    !vrms_cluster_resource(recovery->cluster, vm->name));
+		bool is_fresh =
+		    is_missing && (cib == NULL || vrms_resource_claimant(cib, vm) == NULL);
 
 		if (recovery->is_rehearsal || (is_missing && vrms_recovery_is_here(recovery, vm))) {
-			check_items(recovery, vm);
+			check_items(recovery, vm, is_fresh);
 			check_machine(recovery, vm);
 		}
 		if (is_missing && vm->is_usable) {
 			*VRMS_APPEND(missing, missing_count) = vm;
 		}
 		/* A VM whose recovery has begun has taken its memory and its space already. */
-		if (is_missing && (cib == NULL || vrms_resource_claimant(cib, vm) == NULL)) {
+		if (is_fresh) {
 			*VRMS_APPEND(fresh, fresh_count) = vm;
 		}
 	}

@@ -17,6 +17,7 @@
 #include "common/local_time.h"
 #include "common/text.h"
 #include "common/units.h"
+#include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
 #include "lvm/group.h"
 
@@ -90,6 +91,15 @@ static int map_directory(struct vrms_recovery *recovery, const char *path, const
 		   : rc;
 }
 
+/* The repository chooses the name and the content of the file.  Without the suffix of an image, it
+ * could be one that the host reads, such as authorized_keys or another VM's definition. */
+static bool is_image_name(const char *name)
+{
+	static const char *const suffixes[] = {".img", ".qcow", ".qcow2", ".raw"};
+
+	return name[0] != '.' && VRMS_WORD_LIST_HAS(suffixes, strrchr(name, '.') ?: "");
+}
+
 /* An image keeps its name and format where it can. */
 static int place_disk(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm,
 		      const struct vrms_point_part *part, struct vrms_error *error)
@@ -112,9 +122,11 @@ static int place_disk(struct vrms_recovery *recovery, struct vrms_recovery_vm *v
 			   ? vrms_xasprintf("%s/%s", place, lv.name)
 			   : vrms_xasprintf("%s/%s-%s", place, stem, part->name);
 		is_raw = false;
-	} else if (name[0] != '\0' && name[0] != '.' && !is_device(part->source) &&
-		   (is_raw || strcmp(part->format, "qcow2") == 0)) {
-		path = vrms_xasprintf("%s/%s", place, name);
+	} else if (!is_device(part->source) && (is_raw || strcmp(part->format, "qcow2") == 0)) {
+		path = is_image_name(name)
+			   ? vrms_xasprintf("%s/%s", place, name)
+			   : VRMS_ALLOCATED(vrms_point_part_path(place, vm->name, part->name,
+								 is_raw ? ".raw" : ".qcow2"));
 	} else {
 		path = VRMS_ALLOCATED(vrms_point_part_path(place, vm->name, part->name, ".qcow2"));
 		is_raw = false;

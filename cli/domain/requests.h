@@ -45,13 +45,9 @@ int vrms_request_fit(struct vrms_request_call *call);
 /* Undefines a domain, and keeps its UEFI variables and its TPM's state.  Returns 0 or -1. */
 int vrms_request_undefine(virDomainPtr domain);
 
-/* Returns whether the path, or the directory in which it would be created, lies on a file system
- * that is not shared between hosts. */
-bool vrms_request_is_local(const char *path);
-
 /* Answers with the "items" of the domain in "xml".  Each has the "kind", "use", "name", "what",
  * "target", "depth" and "format" of struct vrms_item, and says whether it is "missing", "local" by
- * vrms_request_is_local(), or "misread" because it does not have its stated format.  A disk has the
+ * vrms_path_is_local(), or "misread" because it does not have its stated format.  A disk has the
  * format that its content suggests in "found". */
 int vrms_request_inventory(struct vrms_request_call *call);
 

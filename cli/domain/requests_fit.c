@@ -3,11 +3,9 @@
  * inventory, its machine type and its CPU. */
 #include <libvirt/virterror.h>
 #include <limits.h>
-#include <linux/magic.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 
 #include "cli/volume/peers.h"
 #include "cli/domain/xml_edit.h"
@@ -15,6 +13,7 @@
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/xml_read.h"
+#include "hypervisor/local_path.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -22,43 +21,10 @@
 
 #define PROBLEM(call, kind, ...) add_problem(call, kind, vrms_json_message(__VA_ARGS__))
 
-enum { ZFS_MAGIC = 0x2fc12fc1 };
-
 static void add_problem(struct vrms_request_call *call, const char *kind, json_t *message)
 {
 	json_object_set(vrms_field_need(call->answer, "lacks", json_object), kind, message);
 	json_array_append_new(json_object_get(call->answer, "problems"), message);
-}
-
-/* Gives the path itself if it exists, and otherwise the nearest directory above it that does. */
-static void find_existing(const char *path, char ret_path[PATH_MAX], struct stat *ret_status)
-{
-	snprintf(ret_path, PATH_MAX, "%s", path);
-	for (char *slash; stat(ret_path, ret_status) < 0 &&
-			  (slash = strrchr(ret_path, '/')) != NULL && strcmp(ret_path, "/") != 0;) {
-		slash[slash == ret_path] = '\0';
-	}
-}
-
-bool vrms_request_is_local(const char *path)
-{
-	static const uint32_t kinds[] = {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC,       BTRFS_SUPER_MAGIC,
-					 TMPFS_MAGIC,      OVERLAYFS_SUPER_MAGIC, ZFS_MAGIC};
-	struct statfs system;
-	struct stat status = {0};
-	char there[PATH_MAX];
-
-	find_existing(path, there, &status);
-	bool is_known = path[0] == '/' && strncmp(path, "/dev/", strlen("/dev/")) != 0 &&
-			(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) &&
-			statfs(there, &system) == 0;
-
-	for (size_t i = 0; is_known && i < VRMS_COUNT_OF(kinds); i++) {
-		if ((uint32_t)system.f_type == kinds[i]) {
-			return true;
-		}
-	}
-	return false;
 }
 
 /* A volume has a device node only where its VM runs, so LVM's metadata is checked instead.  Each
@@ -96,10 +62,10 @@ static void note_if_local(struct vrms_request_call *call, const struct vrms_item
 	char there[PATH_MAX], boot[VRMS_BOOT_ID_BYTES] = "";
 	struct stat status = {0};
 
-	if (item->use != VRMS_USE_WRITE || !vrms_request_is_local(item->name)) {
+	if (item->use != VRMS_USE_WRITE || !vrms_path_is_local(item->name)) {
 		return;
 	}
-	find_existing(item->name, there, &status);
+	vrms_path_find_existing(item->name, there, &status);
 	unsigned int salt = vrms_host_boot_id(boot, NULL) < 0 ? arc4random() : 0;
 	json_auto_t *identity =
 	    vrms_json_message("%.36s %x %jx %jx", boot, salt, (uintmax_t)status.st_dev,

@@ -6,6 +6,7 @@
 #include "common/alloc.h"
 #include "common/text.h"
 #include "hypervisor/domain_xml.h"
+#include "hypervisor/local_path.h"
 #include "lvm/domain.h"
 
 /* An answer has a size limit, and nobody reads more conflicts than these. */
@@ -46,7 +47,7 @@ int vrms_request_inventory(struct vrms_request_call *call)
 		json_object_update_new(row, json_pack("{ss sb sb sb}", "format", item->format,
 						      "missing", item->error < 0, "misread",
 						      item->header_error == -EILSEQ, "local",
-						      vrms_request_is_local(item->name)));
+						      vrms_path_is_local(item->name)));
 		json_array_append_new(rows, row);
 	}
 	return rc;

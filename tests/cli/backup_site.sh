@@ -63,6 +63,9 @@ holds() { # POINT OPTION...: prints all its files
 echo "the site is saved when it changes, and its secrets only into an encrypted repository"
 old_cluster
 printf 'totem {\n\tcluster_name: site\n\tkey: hidden3\n}\n' >"$work/root/etc/corosync/corosync.conf"
+mkdir "$work/root/etc/default" "$work/root/etc/vrms"
+printf 'export SBD_PASSWORD=hidden1\nSBD_PACEMAKER=yes # hidden1\n' >"$work/root/etc/default/sbd"
+echo 'Key_Command = echo hidden1' >"$work/root/etc/vrms/backup.conf"
 echo hidden4 >"$work/root/etc/corosync/authkey"
 echo '<pool type="dir"/>' >"$work/root/etc/libvirt/storage/images.xml"
 printf 'prune = daily\n[vm other]\nfull = daily\n' >"$work/backup.conf"
@@ -73,7 +76,7 @@ save
 same "the site's points" site/n1@1 "$(sites)"
 same "the VMs' points" 0 "$("$backup" list --json | jq length)"
 holds site/n1 >"$work/text"
-for part in 'cluster_name: site' 192.0.2.1 '<name>never</name>' '<pool ' 'id="apart"'; do
+for part in 'cluster_name: site' 192.0.2.1 '<name>never</name>' '<pool ' 'id="apart"' SBD_PACEMAKER=yes; do
 	grep -qF "$part" "$work/text" || fail "the site lacks $part"
 done
 ! grep hidden "$work/text" || fail "a secret is in an open repository"
@@ -118,6 +121,7 @@ sed -i -e "/^\[storage/,/^to/s,^to.*,to = $work/new/," -e 's/^to = oldbr/to = lo
 "$backup" recover --dry-run "$plan" >"$work/text"
 cat "$work/text"
 same "what is left out" "ipmi only" "$(sed -n "s/^note: the [a-z]* '\([^']*\)'.*/\1/p" "$work/text" | xargs)"
+grep -qF "'$work/new' is on a local file system" "$work/text" || fail "a local directory has no note"
 
 changed() { # PART SED: the changed plan is refused
 	sed "$2" "$plan" >"$work/changed"
@@ -158,3 +162,20 @@ done
 "$backup" recover --plan "$plan" --overwrite
 same "the order" "b a" "$(sed -n 's/^\[vm \(.*\)\]/\1/p' "$plan" | xargs)"
 grep -q "'$work/old/a.xml' exists" "$plan" || fail "an existing definition would be overwritten"
+
+echo "a point chooses no name that the host would read, and its guest gets nothing that the host has"
+export VRMS_BACKUP_REPOSITORY="$work/tampered"
+"$backup" init >/dev/null
+echo "<vrms-cluster-config resource='r-e'><resources>$(vm e priority 0)</resources></vrms-cluster-config>" >"$work/cluster.xml"
+mv "$work/old/e.raw" "$work/old/authorized_keys"
+echo data | tee "$work/new/disk" >"$work/new/log"
+sed -e "s,</devices>,<disk type='file' device='disk'><source file='$work/new/disk'/><target dev='vdb'/></disk>&," \
+	-e "s,</devices>,<serial type='file'><source path='$work/new/log'/></serial>&," "$work/old/e.xml" >"$work/e.xml"
+"$backup" take e --image "vda=$work/old/authorized_keys" --file "domain.xml=$work/e.xml" \
+	--file "cluster.xml=$work/cluster.xml" >/dev/null
+rm "$work/old/e.xml"
+touch "$work/old/e-vda.raw"
+"$backup" recover --plan "$plan" --overwrite
+for part in "'$work/old/e-vda.raw' exists" "write to the disk '$work/new/disk'" "write to the output file '$work/new/log'"; do
+	grep -q "^# does not fit: .*$part" "$plan" || fail "the plan does not say: $part"
+done
