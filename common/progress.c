@@ -118,6 +118,8 @@ void vrms_progress_begin(const char *what)
 	if (isatty(STDERR_FILENO) == 1 && !line.has_thread) {
 		line.what = what;
 		line.is_ending = false;
+		atomic_store(&line.total_bytes, 0);
+		atomic_store(&line.done_bytes, 0);
 		line.has_thread = pthread_create(&line.thread, NULL, show, NULL) == 0;
 	}
 }
