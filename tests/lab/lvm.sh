@@ -359,7 +359,23 @@ imported() {
 	disk=$(disk_of old)
 	ASK=node2 holds "$disk" "0 0 1M" "1 1M 1M" "2 2M 2M" "0 4M 60M"
 	vrms vm remove --yes old
+	imported_from_device "$disk"
 	vrms storage delete --yes "$disk"
+}
+
+# Proxmox's volume is raw, although this one begins with the header of a qcow2 image.
+imported_from_device() { # VOLUME
+	local import=(vm import /srv/pve.conf --source-dir local-lvm=/dev/pve --to /srv --net none --virt-type qemu --no-start
+		--param migration_transport=tcp)
+	(cd "$SAN" && write_conf pve local-lvm:vm-100-disk-0)
+	vrms storage activate "$1"
+	in_node "$ASK" sh -c "mkdir /dev/pve && ln -s $1 /dev/pve/vm-100-disk-0"
+	refused "cannot see whether the VM still runs" "${import[@]}"
+	vrms "${import[@]}" --yes
+	in_node "$ASK" qemu-img compare -f raw -F qcow2 "$1" /srv/pve-sda.qcow2
+	vrms vm remove --yes pve
+	in_node "$ASK" rm -r /dev/pve /srv/pve-sda.qcow2
+	vrms storage deactivate "$1"
 }
 
 lab_up --san lvm
@@ -373,7 +389,7 @@ run_case hung_refresh "a refresh that hangs holds up no other volume"
 run_case killed_writer "the lock outlives its command and vrmsd, and ends with lvm"
 run_case old_data "a new disk shows no old data, and wiping removes it"
 run_case life "a VM is added, grown, migrated, backed up, cloned and restored"
-run_case imported "a VM is imported into a volume in two steps"
+run_case imported "a VM is imported into a volume in two steps, and from a volume"
 run_case wrong_disks "no guest gets a LUN of the group or a raw volume"
 run_case chains "volumes below overlays are mapped, and every host knows of a snapshot"
 run_case dead_host "a host dies with the lock and a VM"
