@@ -23,6 +23,7 @@ struct run {
 	const char *target;  /* the file that qemu-img may write to, or NULL */
 	int64_t total_bytes; /* what 100 % of its progress stands for; 0 shows none */
 	double percent;
+	int status;                /* its exit status */
 	char output[OUTPUT_BYTES]; /* the beginning of its standard output */
 	size_t output_bytes;
 };
@@ -48,7 +49,9 @@ static json_t *describe_layers(const json_t *chain, size_t count)
 		if (vrms_field_has(layer, "offset")) {
 			file = json_pack("{ss so}", "driver", "raw", "file", file);
 			vrms_field_copy(file, layer, "offset");
-			vrms_field_copy(file, layer, "size");
+			/* The driver takes only whole sectors, and tar pads a member to those. */
+			vrms_field_set_int(file, "size",
+					   (vrms_field_int(layer, "size") + 511) / 512 * 512);
 		}
 		node = json_pack("{ss so}", "driver", format, "file", file);
 		if (format[0] == 'q' || strcmp(format, "vmdk") == 0) {
@@ -188,16 +191,16 @@ static int run_qemu_img(struct vrms_task *task, struct run *run)
 		vrms_fork_end(pid, END_MS, VRMS_FORK_NO_LIMIT);
 		return rc;
 	}
-	int status = vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
+	run->status = vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
 	off_t size = lseek(errors_fd, 0, SEEK_END);
 
-	if (status == 0) {
+	if (run->status == 0) {
 		return 0;
 	}
 	if (pread(errors_fd, errors, sizeof(errors) - 1,
 		  size >= ERRORS_BYTES ? size - ERRORS_BYTES + 1 : 0) <= 0) {
 		return vrms_error_set(task->error, -EIO, "qemu-img has ended with status %d",
-				      status);
+				      run->status);
 	}
 	/* The message repeats the long name of the source before the reason. */
 	const char *line = vrms_child_last_line(errors), *end = strstr(line, "}': ");
@@ -219,6 +222,36 @@ static int ask(struct vrms_task *task, const json_t *chain, const char *const *a
 	return rc < 0 || *ret_number > 0
 		   ? rc
 		   : vrms_error_set(task->error, -EINVAL, "qemu-img finds no size of the disk");
+}
+
+/* QEMU reads zeros where the tables of a qcow2 image or a VMDK point beyond the end of the file, so
+ * an image that was cut short would be copied without an error.  Source of the exit statuses:
+ * qemu-img(1). */
+static int check_layers(struct vrms_task *task, const json_t *chain)
+{
+	enum { FAILED = 1, CORRUPT = 2, ONLY_LEAKS = 3 };
+
+	VRMS_EACH (layer, chain) {
+		if (!vrms_field_is(layer, "format", "qcow2") &&
+		    !vrms_field_is(layer, "format", "vmdk")) {
+			continue;
+		}
+		const char *name = name_of(task, describe_layers(chain, layer_at + 1));
+		struct run run = {.argv = VRMS_ARGV("qemu-img", "check", "-q", name),
+				  .chain = chain};
+		int rc = run_qemu_img(task, &run);
+
+		if (run.status == FAILED || run.status == CORRUPT) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "an image is cut short or damaged, as \"qemu-img "
+					      "check\" shows (%s)",
+					      vrms_field_text(layer, "path"));
+		}
+		if (rc < 0 && run.status != ONLY_LEAKS) {
+			return rc;
+		}
+	}
+	return 0;
 }
 
 int vrms_import_measure(struct vrms_task *task, const json_t *chain, int64_t *ret_bytes,
@@ -244,9 +277,11 @@ int vrms_import_measure(struct vrms_task *task, const json_t *chain, int64_t *re
 		return vrms_error_set(task->error, -EFBIG, "the disk is larger than %d TiB",
 				      (int)(VRMS_IMPORT_DISK_BYTES_MAX >> 40));
 	}
-	return ask(task, chain,
-		   VRMS_ARGV("qemu-img", "measure", "--output=json", "-O", "qcow2", name),
-		   "required", ret_needed_bytes);
+	rc = check_layers(task, chain);
+	return rc < 0 ? rc
+		      : ask(task, chain,
+			    VRMS_ARGV("qemu-img", "measure", "--output=json", "-O", "qcow2", name),
+			    "required", ret_needed_bytes);
 }
 
 static const char *name_beginning(struct vrms_task *task, const json_t *chain, int64_t bytes)

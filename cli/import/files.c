@@ -7,6 +7,7 @@
 #include "cli/import/convert.h"
 #include "cli/import/domain.h"
 #include "cli/import/image.h"
+#include "cli/import/manifest.h"
 #include "cli/import/record.h"
 #include "cli/import/source.h"
 #include "cli/vm/config_file.h"
@@ -14,7 +15,6 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "lvm/domain.h"
-#include "lvm/group.h"
 
 enum { NVRAM_BYTES = 540672 }; /* the size of OVMF_VARS_4M.fd */
 
@@ -23,7 +23,9 @@ struct import {
 	struct vrms_task *task;
 	struct vrms_import_source source;
 	struct vrms_import_record record;
+	json_t *sums;  /* of the manifest */
 	bool is_image; /* The source is a disk image without a description. */
+	bool has_kept; /* The import goes on with a disk of an earlier run. */
 	size_t count; /* of the copies: the disks, and then the UEFI variables if they are copied */
 };
 
@@ -121,7 +123,6 @@ static int describe(struct import *import)
 	size_t size = 0;
 
 	if (kind == NULL) {
-
 		return describe_image(import);
 	}
 	if (kind->advice != NULL) {
@@ -133,6 +134,10 @@ static int describe(struct import *import)
 		     : vrms_file_read(job->source, VRMS_IMPORT_TEXT_BYTES_MAX, &own, &size,
 				      import->task->error);
 
+	if (rc == 0 && kind->read == vrms_import_read_ovf) {
+		import->sums = vrms_task_own(import->task, json_object());
+		rc = vrms_import_manifest_read(&import->source, import->sums);
+	}
 	return rc < 0 ? rc
 		      : kind->read(text ?: own, size, job->source, &job->vm, import->task->error);
 }
@@ -409,44 +414,56 @@ static int confirm_devices(const struct import *import)
 	return 0;
 }
 
-static int delete_kept(struct vrms_task *task, const char *path, const char *unused)
-{
-	json_auto_t *paths = json_pack("[s]", path);
-
-	(void)unused;
-	return vrms_disks_delete(task, paths);
-}
-
-/* With --base only the disks that have a snapshot are created. */
+/* With --base only the disks that have a snapshot are created.  The disks of an earlier run and
+ * their record outlast a failure of the copy. */
 static int make_disks(struct import *import)
 {
 	struct vrms_import_job *job = import->job;
 	struct vrms_task *task = import->task;
 
-	vrms_task_push_undo(task, vrms_import_record_remove, import->record.path, NULL, "rm %s",
-			    vrms_task_quote(task, import->record.path));
+	import->has_kept = json_object_size(import->record.disks) > 0;
+	if (!import->has_kept) {
+		vrms_task_push_undo(task, vrms_import_record_remove, import->record.path, NULL,
+				    "rm %s", vrms_task_quote(task, import->record.path));
+	}
 	for (size_t i = 0; i < import->count; i++) {
 		struct vrms_import_copy *copy = &job->copies[i];
 
 		if (task->options.base && json_array_size(copy->chain) == 0) {
 			json_object_del(job->new_vm.plan, copy->to ?: "");
 			copy->is_left_out = true;
-		} else if (copy->kept_count > 0) {
-			vrms_task_push_undo(task, delete_kept, copy->to, NULL, "%s %s",
-					    vrms_lv_is(copy->to) ? "vrms storage delete" : "rm",
-					    vrms_task_quote(task, copy->to));
 		}
 	}
 	int rc = task->options.base ? vrms_disks_make(task, job->new_vm.plan, NULL)
 				    : vrms_new_vm_make_disks(task, &job->new_vm);
 
 	for (size_t i = 0; rc == 0 && i < import->count; i++) {
-		if (!job->copies[i].is_left_out) {
+		if (!job->copies[i].is_left_out && job->copies[i].kept_count == 0) {
 			rc = vrms_import_record_put(&import->record, disk_of(import, i),
 						    &job->copies[i], false);
 		}
 	}
 	return rc;
+}
+
+/* The manifest does not apply to a file of --disk. */
+static int convert_and_check(struct import *import, const struct vrms_import_disk *disk,
+			     const json_t *chain, const struct vrms_import_target *target)
+{
+	struct vrms_import_check check VRMS_CLEANUP(vrms_import_check_done) = {0};
+	struct vrms_task *task = import->task;
+	int rc = task->options.dry_run != NULL || task->options.base ||
+			 find_named(task, disk->key) != NULL
+		     ? 0
+		     : vrms_import_check_begin(&check, import->sums, disk->file,
+					       json_array_get(chain, json_array_size(chain) - 1),
+					       task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_import_convert(task, chain, target);
+	return rc < 0 ? rc : vrms_import_check_finish(&check, task);
 }
 
 static int copy_disk(struct import *import, size_t index)
@@ -468,8 +485,11 @@ static int copy_disk(struct import *import, size_t index)
 		vrms_task_print(task, "notes",
 				"%s: %zu of %zu images were copied earlier, and have not changed",
 				disk->key, copy->kept_count, json_array_size(copy->chain));
+		rc = vrms_import_record_put(&import->record, disk, copy, false);
 	}
-	rc = vrms_import_convert(task, copy->chain, &target);
+	if (rc == 0) {
+		rc = convert_and_check(import, disk, copy->chain, &target);
+	}
 	return rc < 0 ? vrms_error_wrap(task->error, rc, "the copy of the disk %s", disk->key)
 		      : vrms_import_record_put(&import->record, disk, copy, true);
 }
@@ -488,6 +508,30 @@ static int copy_disks(struct import *import)
 	}
 	return rc < 0 || import->task->options.base ? rc
 						    : vrms_import_source_check_off(&import->source);
+}
+
+/* No record may name a disk that the guest has used. */
+static int start(struct import *import)
+{
+	struct vrms_task *task = import->task;
+
+	for (size_t i = 0; i < import->count; i++) {
+		if (import->job->copies[i].kept_count > 0) {
+			vrms_import_record_watch(task, import->job->copies[i].to);
+		}
+	}
+	/* --timeout is for the start, however long the copy has taken. */
+	task->began_ms = vrms_now_ms();
+	int rc = vrms_import_record_remove(task, import->record.path, NULL);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_new_vm_start(task, &import->job->new_vm);
+	if (rc < 0 && import->has_kept && vrms_import_directory(task) != NULL) {
+		vrms_import_record_store(&import->record);
+	}
+	return rc;
 }
 
 static int prepare(struct import *import)
@@ -540,8 +584,5 @@ int vrms_import_files(struct vrms_import_job *job)
 				job->vm.name, task->options.dry_run != NULL ? "would be" : "are");
 		return 0;
 	}
-	/* --timeout is for the start, however long the copy has taken. */
-	task->began_ms = vrms_now_ms();
-	rc = vrms_import_record_remove(task, import.record.path, NULL);
-	return rc < 0 ? rc : vrms_new_vm_start(task, &job->new_vm);
+	return start(&import);
 }

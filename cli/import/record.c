@@ -92,7 +92,7 @@ static bool is_ours(struct vrms_task *task, const json_t *entry)
 	if (vrms_lv_is(path)) {
 		return vrms_lv_use_image(&use, path, "qcow2", task->error) == 0;
 	}
-	return vrms_field_has(entry, "files")
+	return vrms_field_has(entry, "files") && !vrms_field_has(entry, "whole")
 		   ? json_equal(mark, now)
 		   : vrms_field_int(mark, "inode") == vrms_field_int(now, "inode") &&
 			 vrms_field_int(entry, "birth_ns") == birth_ns(path);
@@ -128,11 +128,12 @@ void vrms_import_record_resume(struct vrms_import_record *record,
 	    are_neighbours(copy->to, path) && is_ours(record->task, entry) &&
 	    vrms_disks_check_unowned(record->task, path) == 0) {
 		copy->to = vrms_task_text(record->task, "%s", path);
-		copy->kept_count = json_array_size(layers);
+		copy->kept_count =
+		    (size_t)vrms_field_int(entry, "whole") ?: json_array_size(layers);
 	}
 }
 
-static int store(struct vrms_import_record *record)
+int vrms_import_record_store(struct vrms_import_record *record)
 {
 	json_auto_t *stored = json_pack("{si sO}", "version", VERSION, "disks", record->disks);
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(stored, JSON_INDENT(1)));
@@ -178,7 +179,7 @@ int vrms_import_record_sweep(struct vrms_import_record *record,
 	}
 	record->disks = kept;
 	return json_object_size(kept) > 0
-		   ? store(record)
+		   ? vrms_import_record_store(record)
 		   : vrms_import_record_remove(record->task, record->path, NULL);
 }
 
@@ -189,12 +190,15 @@ int vrms_import_record_put(struct vrms_import_record *record, const struct vrms_
 	    json_pack("{ss sI sI so}", "to", copy->to, "birth_ns", birth_ns(copy->to), "bytes",
 		      (json_int_t)disk->bytes, "mark", vrms_import_mark(copy->to));
 
-	VRMS_EACH (layer, is_complete ? copy->chain : NULL) {
+	if (!is_complete && copy->kept_count > 0) {
+		vrms_field_set_int(entry, "whole", (json_int_t)copy->kept_count);
+	}
+	VRMS_EACH (layer, is_complete || copy->kept_count > 0 ? copy->chain : NULL) {
 		json_array_append(vrms_field_need(entry, "files", json_array),
 				  json_object_get(layer, "files"));
 	}
 	json_object_set_new(record->disks, disk->key, entry);
-	return store(record);
+	return vrms_import_record_store(record);
 }
 
 int vrms_import_record_remove(struct vrms_task *task, const char *path, const char *unused)
@@ -211,4 +215,24 @@ int vrms_import_record_remove(struct vrms_task *task, const char *path, const ch
 		rmdir(vrms_task_text(task, "%.*s", (int)(strrchr(path, '/') - path), path));
 	}
 	return 0;
+}
+
+/* The guest may have written to the disk, and a volume does not show whether it has. */
+static int delete_if_written(struct vrms_task *task, const char *path, const char *mark)
+{
+	json_auto_t *paths = json_pack("[s]", path);
+	json_auto_t *before = json_loads(mark, 0, NULL);
+	json_auto_t *now = vrms_import_mark(path);
+
+	return !vrms_lv_is(path) && json_equal(before, now) ? 0 : vrms_disks_delete(task, paths);
+}
+
+void vrms_import_record_watch(struct vrms_task *task, const char *path)
+{
+	json_auto_t *mark = vrms_import_mark(path);
+	const char *text = vrms_task_adopt(task, VRMS_ALLOCATED(json_dumps(mark, 0)));
+
+	vrms_task_push_undo(task, delete_if_written, path, text, "%s %s",
+			    vrms_lv_is(path) ? "vrms storage delete" : "rm",
+			    vrms_task_quote(task, path));
 }

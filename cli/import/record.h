@@ -4,10 +4,12 @@
  * disks that the next run has to delete.  The record is STATE-DIR/VM/record.json on the host that
  * runs the command:
  *
- *	{"version": 1, "disks": {KEY: {"to", "birth_ns", "bytes", "mark", "files"}}}
+ *	{"version": 1, "disks": {KEY: {"to", "birth_ns", "bytes", "mark", "files", "whole"}}}
  *
  * `files` has the files (source.h) of each layer that the disk holds completely, and `mark` is
- * vrms_import_mark() of the disk itself.
+ * vrms_import_mark() of the disk itself.  While further layers are copied onto a disk, `files` has
+ * those too, and `whole` counts the complete ones.  The same layers can be copied onto it again,
+ *but others would leave parts of these behind.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -37,10 +39,16 @@ void vrms_import_record_resume(struct vrms_import_record *record,
 VRMS_MUST_CHECK int vrms_import_record_sweep(struct vrms_import_record *record,
 					     const struct vrms_import_copy *copies, size_t count);
 
-/* Stores that the disk holds its whole chain, or that it holds nothing of use. */
+/* Stores that the disk holds its whole chain, or only its first copy->kept_count layers. */
 VRMS_MUST_CHECK int vrms_import_record_put(struct vrms_import_record *record,
 					   const struct vrms_import_disk *disk,
 					   const struct vrms_import_copy *copy, bool is_complete);
+
+/* Adds an undo step that deletes a disk of an earlier run, unless it is sure to be unchanged. */
+void vrms_import_record_watch(struct vrms_task *task, const char *path);
+
+/* Writes the record again after vrms_import_record_remove(). */
+int vrms_import_record_store(struct vrms_import_record *record);
 
 /* Removes the record with this path.  It is also an undo step. */
 vrms_task_undo_fn vrms_import_record_remove;

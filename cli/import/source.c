@@ -216,7 +216,8 @@ static int read_member(struct vrms_import_source *source, struct archive *archiv
 				      name);
 	}
 	json_object_set_new_nocheck(source->members, name,
-				    json_pack("[II]", (json_int_t)offset, (json_int_t)size));
+				    json_pack("{ss sI sI}", "path", source->path, "offset",
+					      (json_int_t)offset, "size", (json_int_t)size));
 	if (*ret_text != NULL || fnmatch("*.ovf", name, FNM_CASEFOLD) != 0) {
 		return 0;
 	}
@@ -268,6 +269,27 @@ int vrms_import_source_read_ova(struct vrms_import_source *source, const char **
 	return text != NULL ? 0 : vrms_error_set(error, -EINVAL, "%s has no .ovf", source->path);
 }
 
+int vrms_import_source_place(const struct vrms_import_source *source, const char *name,
+			     json_t **ret_place)
+{
+	struct vrms_task *task = source->task;
+	const char *path = NULL;
+
+	if (source->members != NULL) {
+		*ret_place = json_object_get(source->members, name);
+		return *ret_place != NULL
+			   ? 0
+			   : vrms_error_set(task->error, -ENOENT, "the OVA has no file %s", name);
+	}
+	int rc = confine(source, source->directory, name, &path);
+
+	if (rc == 0) {
+		*ret_place = vrms_task_own(task, vrms_import_mark(path));
+		vrms_field_set_text(*ret_place, "path", path);
+	}
+	return rc;
+}
+
 /* ---- chains */
 
 /* Reads the beginning and the end of an image.  `layer` has its place, and `head` takes `limit`
@@ -313,15 +335,15 @@ static int add_member(const struct vrms_import_source *source, const struct vrms
 		      json_t *chain)
 {
 	struct vrms_task *task = source->task;
-	const json_t *place = json_object_get(source->members, disk->file);
+	json_t *place = NULL;
+	int rc = vrms_import_source_place(source, disk->file, &place);
 
-	if (place == NULL) {
-		return vrms_error_set(task->error, -ENOENT, "the OVA has no file %s", disk->file);
+	if (rc < 0) {
+		return rc;
 	}
-	json_t *layer = json_pack("{ss sO sO}", "path", source->path, "offset",
-				  json_array_get(place, 0), "size", json_array_get(place, 1));
-	int rc = add_layer(task, layer, disk->file, disk->format, chain);
+	json_t *layer = json_copy(place);
 
+	rc = add_layer(task, layer, disk->file, disk->format, chain);
 	if (rc == 0 && (vrms_field_has(layer, "parent") || vrms_field_has(layer, "extents") ||
 			vrms_field_has(layer, "data_file"))) {
 		return vrms_error_set(task->error, -EPERM,

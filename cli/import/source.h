@@ -24,7 +24,7 @@ struct vrms_import_source {
 	struct vrms_task *task;
 	const char *path;      /* the file that the administrator has named, as a real path */
 	const char *directory; /* the directory of that file */
-	json_t *members;       /* {name: [offset, size]} of an OVA, or NULL */
+	json_t *members;       /* {name: {path, offset, size}} of an OVA, or NULL */
 };
 
 VRMS_MUST_CHECK int vrms_import_source_open(struct vrms_import_source *source,
@@ -33,6 +33,11 @@ VRMS_MUST_CHECK int vrms_import_source_open(struct vrms_import_source *source,
 /* Lists the members of an OVA, and returns the text of its OVF.  Nothing is unpacked. */
 VRMS_MUST_CHECK int vrms_import_source_read_ova(struct vrms_import_source *source,
 						const char **ret_text, size_t *ret_size);
+
+/* Gives the path, offset and size of a member of the OVA, or of a file beside another source.  The
+ * task owns the object. */
+VRMS_MUST_CHECK int vrms_import_source_place(const struct vrms_import_source *source,
+					     const char *name, json_t **ret_place);
 
 /* Fills `chain` with the layers of a disk, as far as they can be read.  `named` is the file or
  * device that the administrator has given for the disk, which may be anywhere, or NULL. */

@@ -89,6 +89,24 @@ expect 1 "names further files" -- import bad.ova
 tar cf whole.ova bad.ovf d-flat.vmdk
 head -c 100000 whole.ova >cut.ova
 expect 1 "not a whole, uncompressed tar archive" -- import cut.ova
+for format in qcow2 vmdk; do
+	create -f $format cut.$format 8M
+	qemu-io -c 'write -q 0 2M' cut.$format
+	truncate -s -1M cut.$format
+	create -f qcow2 -b cut.$format -F $format top.qcow2
+	expect 1 "cut short or damaged" "/cut.$format" -- import top.qcow2
+done
+write_ovf summed base.vmdk
+printf 'SHA1 (summed.ovf) = %s\r\n' "$(sha1sum <summed.ovf | cut -c-40)" >summed.mf
+expect 1 "vrms vm import: which bridge" -- import summed.ovf
+echo >>summed.ovf
+expect 1 "summed.ovf does not have the checksum" -- import summed.ovf
+tar cf summed.ova summed.ovf summed.mf base.vmdk
+expect 1 "summed.ovf does not have the checksum" -- import summed.ova
+echo 'SHA0(base.vmdk)= 00' >>summed.mf
+expect 1 "summed.mf:2: the line is not" -- import summed.ovf
+ln -sf ../other/secret.vmdk summed.mf
+expect 1 "$OUTSIDE" -- import summed.ovf
 descriptor 'RW 16385 VMFS "d-flat.vmdk"'
 expect 1 "shorter than its descriptor says" -- import bad.vmx
 descriptor 'RW 16384 VMFSRDM "d-rdm.vmdk"'

@@ -61,7 +61,8 @@ is_clean "an import in two steps"
 # ---- an OVA, Proxmox's two machine types and a missing source, with one report
 qemu-img convert -O vmdk -o subformat=streamOptimized disk.raw 'a b.vmdk'
 write_ovf box a%20b.vmdk
-tar cf box.ova box.ovf 'a b.vmdk'
+sha256sum --tag box.ovf 'a b.vmdk' >box.mf
+tar cf box.ova box.ovf box.mf 'a b.vmdk'
 mkdir -p ../storage/images/100
 cp disk.raw ../storage/images/100/vm-100-disk-0.raw
 write_conf shop local:100/vm-100-disk-0.raw
@@ -125,6 +126,32 @@ chmod +x ../bin/qemu-img
 PATH=$work/bin:$PATH
 HOOK='echo No space left >&2; exit 1' expect 1 "the disk disk1: No space left" -- import box.ova --net br0
 is_clean "a failed copy"
+echo >>'a b.vmdk'
+tar cf changed.ova box.ovf 'a b.vmdk' box.mf
+for file in changed.ova box.ovf; do
+	expect 1 "a b.vmdk does not have the checksum" -- import $file --net br0
+done
+is_clean "a disk with a wrong checksum"
+
+# The base outlasts a failed copy and a failed start, but not a part of a snapshot that was dropped.
+qemu-img create -q -f vmdk -b web.vmdk -F vmdk web-000001.vmdk
+write web-000001.vmdk 4 4M
+FAILS_LATE="$(type -ap qemu-img | tail -n 1) \"\$@\"; exit 1"
+expect 0 -- import web.vmx --net br0 --base
+HOOK=$FAILS_LATE expect 1 "1 of 2 images were copied earlier" -- import web.vmx --net br0
+ip link add br1 type bridge
+HOOK='ip link delete br1' expect 1 "1 of 2 images were copied earlier" "web is not added" -- import web.vmx --net br1
+expect 0 "2 of 2 images were copied earlier" -- import web.vmx --net br0
+same_data web-000001.vmdk web-sda
+remove web
+expect 0 -- import web.vmx --net br0 --base
+HOOK=$FAILS_LATE expect 1 -- import web.vmx --net br0
+qemu-img create -q -f vmdk -b web.vmdk -F vmdk web-000001.vmdk
+expect 0 "cannot be used any more" -- import web.vmx --net br0
+same_data web.vmdk web-sda
+remove web
+is_clean "a second step that was repeated"
+
 HOOK='touch -c disk.raw' expect 1 "is being written to" -- import disk.raw --memory 64M
 is_clean "a source that changed"
 if python3 -c 'import ctypes; exit(ctypes.CDLL(None).syscall(444, 0, 0, 1) < 1)'; then
