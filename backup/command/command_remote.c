@@ -17,6 +17,9 @@
 
 enum { THREADS = 4, RETRY_S = 15 * 60 };
 
+static const char weak_locks[] = "the server lets an intruder end the locks and delete the copy: "
+				 "upgrade the server (see vrms_backup_remote(7))";
+
 static void print_damage(const char *text)
 {
 	vrms_progress_clear();
@@ -87,6 +90,10 @@ static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *rem
 		return vrms_error_wrap(error, rc, "remote '%s'", remote->name);
 	}
 	(cli->json ? print_json : print_result)(remote->name, &result);
+	if (result.has_weak_locks) {
+		fprintf(stderr, "vrms-backup: warning: remote '%s': %s\n", remote->name,
+			weak_locks);
+	}
 	if (result.findings > 0) {
 		fprintf(stderr, "vrms-backup: the copy has the damage of the repository: run "
 				"\"verify\" and \"repair\", and copy again\n");
@@ -165,6 +172,9 @@ static void print_record(const char *name, const struct vrms_remote_record *reco
 		printf("remote %s: the copy of %s is locked until %s\n", name,
 		       vrms_local_time(record->copied_s).text,
 		       vrms_local_time(record->until_s).text);
+	}
+	if (record->has_weak_locks) {
+		printf("    %s\n", weak_locks);
 	}
 	if (record->failed_s > 0) {
 		printf("    the attempt of %s failed: %s\n", vrms_local_time(record->failed_s).text,

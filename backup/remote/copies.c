@@ -94,6 +94,9 @@ int vrms_remote_copies_find(const struct vrms_s3_versions *versions,
 int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *copy,
 			    struct vrms_s3_state *ret_state, struct vrms_error *error)
 {
+	struct vrms_error why;
+	int refused = 0;
+
 	for (size_t i = 0; i < copy->version_count; i++) {
 		const struct vrms_s3_version *version = &copy->versions[i];
 
@@ -101,12 +104,17 @@ int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *c
 			continue;
 		}
 		char *text VRMS_CLEANUP(vrms_freep) = malloc(version->bytes + 1);
-		int rc = text == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
+		int rc = text == NULL ? vrms_error_set(&why, -ENOMEM, "out of memory")
 				      : vrms_s3_get(s3, version->key, version->id, text,
-						    version->bytes, 0, error);
+						    version->bytes, 0, &why);
 
+		/* An intruder's version may be unreadable, as with a key of its own (SSE-C). */
+		if (rc == -EACCES || rc == -ENOENT || rc == -EPROTO) {
+			refused = rc;
+			continue;
+		}
 		if (rc < 0) {
-			return rc;
+			return vrms_error_set(error, rc, "%s", why.text);
 		}
 		if (strcmp(vrms_remote_state_key(copy->name, text, version->bytes).text,
 			   version->key) == 0) {
@@ -114,7 +122,8 @@ int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *c
 			return rc < 0 ? rc : (int)i;
 		}
 	}
-	return vrms_error_set(error, -EBADMSG, "its list of files is damaged");
+	return refused < 0 ? vrms_error_set(error, refused, "%s", why.text)
+			   : vrms_error_set(error, -EBADMSG, "its list of files is damaged");
 }
 
 struct vrms_s3_state_owner vrms_remote_owner(const struct vrms_repository *repository)

@@ -189,8 +189,14 @@ static int connect_remote(struct run *run, struct vrms_error *error)
 	if (rc == 0) {
 		rc = vrms_remote_check_owner(run->s3, &run->versions, &owner, error);
 	}
-	/* The test's lock must outlast the test, whatever the remote's own is. */
-	return rc < 0 ? rc : vrms_s3_test_lock(run->s3, vrms_s3_now_s(run->s3) + 3600, error);
+	if (rc == 0) { /* The test's lock must outlast the test, whatever the remote's own is. */
+		rc = vrms_s3_test_lock(run->s3, vrms_s3_now_s(run->s3) + 3600, error);
+	}
+	if (rc == 0) {
+		rc = vrms_s3_test_overflow(run->s3, &run->versions, error);
+	}
+	run->result.has_weak_locks = rc > 0;
+	return rc < 0 ? rc : 0;
 }
 
 static void note_finding(void *context, const char *text)
@@ -319,6 +325,8 @@ int vrms_mirror_run(const struct vrms_mirror *mirror, struct vrms_mirror_result 
 
 	record.copied_s = run.result.until_s > 0 ? start_s : record.copied_s;
 	record.until_s = run.result.until_s > 0 ? run.result.until_s : record.until_s;
+	record.has_weak_locks =
+	    run.result.until_s > 0 ? run.result.has_weak_locks : record.has_weak_locks;
 	record.failed_s = has_failed || run.result.findings > 0 ? vrms_clock_date_s() : 0;
 	snprintf(record.failure, sizeof(record.failure), "%s",
 		 has_failed            ? error->text

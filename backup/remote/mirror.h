@@ -28,7 +28,8 @@ struct vrms_mirror_result {
 	uint64_t points, files, bytes; /* The copy consists of these. */
 	uint64_t sent_files, sent_bytes, extended_files, removed_copies, freed_bytes;
 	uint64_t findings;
-	int64_t until_s; /* All of the copy is locked until this time. */
+	int64_t until_s;     /* All of the copy is locked until this time. */
+	bool has_weak_locks; /* See vrms_s3_test_overflow(). */
 };
 
 /* Makes the copy, prunes the bucket, and records the outcome (backup/remote/record.h).  A damaged

@@ -28,6 +28,7 @@ int vrms_remote_record_read(struct vrms_repository *repository,
 	    .copied_s = vrms_field_int(own, "copied_s"),
 	    .until_s = vrms_field_int(own, "until_s"),
 	    .failed_s = vrms_field_int(own, "failed_s"),
+	    .has_weak_locks = vrms_field_true(own, "weak_locks"),
 	};
 	snprintf(ret_record->failure, sizeof(ret_record->failure), "%s",
 		 vrms_field_text(own, "failure"));
@@ -44,9 +45,10 @@ int vrms_remote_record_write(const struct vrms_store *notes,
 
 	vrms_utf8_mend(mended.failure);
 	json_auto_t *value =
-	    json_pack("{s:s,s:I,s:I,s:I,s:s}", "url", remote->url, "copied_s",
+	    json_pack("{s:s,s:I,s:I,s:I,s:s,s:b}", "url", remote->url, "copied_s",
 		      (json_int_t)record->copied_s, "until_s", (json_int_t)record->until_s,
-		      "failed_s", (json_int_t)record->failed_s, "failure", mended.failure);
+		      "failed_s", (json_int_t)record->failed_s, "failure", mended.failure,
+		      "weak_locks", record->has_weak_locks);
 
 	return vrms_document_write(notes, "record", NULL, value, error);
 }

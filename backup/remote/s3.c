@@ -37,13 +37,14 @@ struct vrms_s3_body vrms_s3_body_of(const void *data, size_t size)
 	return body;
 }
 
-int vrms_s3_put(struct vrms_s3 *s3, const char *key, const struct vrms_s3_body *body,
-		int64_t until_s, char **ret_id, struct vrms_error *error)
+static int put(struct vrms_s3 *s3, const char *key, const struct vrms_s3_body *body, bool is_weak,
+	       int64_t until_s, char **ret_id, struct vrms_error *error)
 {
 	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
 	char until[80];
-	struct vrms_s3_request request = {
-	    "PUT", key, "", {"x-amz-object-lock-mode:COMPLIANCE", until}, body};
+	const char *mode =
+	    is_weak ? "x-amz-object-lock-mode:GOVERNANCE" : "x-amz-object-lock-mode:COMPLIANCE";
+	struct vrms_s3_request request = {"PUT", key, "", {mode, until}, body};
 
 	snprintf(until, sizeof(until), "x-amz-object-lock-retain-until-date:%s",
 		 vrms_s3_time(until_s, false).text);
@@ -59,6 +60,12 @@ int vrms_s3_put(struct vrms_s3 *s3, const char *key, const struct vrms_s3_body *
 	}
 	*ret_id = strdup(answer.version);
 	return *ret_id != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+}
+
+int vrms_s3_put(struct vrms_s3 *s3, const char *key, const struct vrms_s3_body *body,
+		int64_t until_s, char **ret_id, struct vrms_error *error)
+{
+	return put(s3, key, body, false, until_s, ret_id, error);
 }
 
 int vrms_s3_get(struct vrms_s3 *s3, const char *key, const char *id, void *ret_data, size_t size,
@@ -187,12 +194,16 @@ int vrms_s3_delete(struct vrms_s3 *s3, const char *key, const char *id, struct v
 	return delete_version(s3, key, id, NULL, error);
 }
 
-/* Tries what an intruder would.  Only the outcome counts, so a refusal is no error. */
+/* Tries what an intruder would.  Only the outcome counts, so a refusal is no error.  The time and
+ * the mode are changed apart, because some servers guard only one of them (Ceph's issue 52037). */
 static int try_to_destroy(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
 			  struct vrms_error *error)
 {
-	int rc = put_retention(s3, key, id, true, until_s - 1, error);
+	int rc = put_retention(s3, key, id, false, until_s - 1, error);
 
+	if (rc == 0 || rc == -EACCES) {
+		rc = put_retention(s3, key, id, true, until_s, error);
+	}
 	if (rc == 0 || rc == -EACCES) {
 		rc = delete_version(s3, key, id, NULL, error);
 	}
@@ -239,4 +250,29 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 				      "was shortened, or is not in compliance mode");
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "the object lock cannot be tested") : 0;
+}
+
+int vrms_s3_test_overflow(struct vrms_s3 *s3, const struct vrms_s3_versions *versions,
+			  struct vrms_error *error)
+{
+	static const char key[] = VRMS_S3_LOCK_TEST_KEY "-2106";
+	char text[] = "vrms-backup has tested a lock that ends in 2106 with this object.\n";
+	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
+	size_t count;
+	const struct vrms_s3_version *left = vrms_s3_versions_of(versions, key, &count);
+	char *new_id VRMS_CLEANUP(vrms_freep) = NULL;
+	bool is_left = count > 0 && !left->is_marker;
+	/* The mode is governance, so that the bucket's owner can delete the object. */
+	int rc = is_left ? 0 : put(s3, key, &body, true, (INT64_C(1) << 32) + 1, &new_id, error);
+	const char *id = is_left ? left->id : new_id;
+
+	if (rc == 0) {
+		rc = delete_version(s3, key, id, NULL, error);
+		if (rc == -EACCES) {
+			rc = delete_version(s3, key, id, bypass, error);
+		} else if (rc == 0) {
+			return 1;
+		}
+	}
+	return rc == -EACCES ? 0 : rc;
 }

@@ -46,4 +46,12 @@ VRMS_MUST_CHECK int vrms_s3_delete(struct vrms_s3 *s3, const char *key, const ch
 VRMS_MUST_CHECK int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s,
 				      struct vrms_error *error);
 
+/* Returns 1 if the server deletes an object whose lock ends in 2106, or else 0.  Such a server
+ * keeps 32 bits of the time, so extending a lock that far ends it (Ceph's issue 63537).  The object
+ * stays unless the credentials may bypass governance mode, and is used again if `versions` has it.
+ */
+VRMS_MUST_CHECK int vrms_s3_test_overflow(struct vrms_s3 *s3,
+					  const struct vrms_s3_versions *versions,
+					  struct vrms_error *error);
+
 #endif

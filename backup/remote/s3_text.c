@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "backup/repository/format.h"
@@ -44,7 +46,8 @@ struct vrms_s3_time vrms_s3_time(int64_t time_s, bool is_basic)
 	return printed;
 }
 
-/* Returns the milliseconds of "2026-12-20T05:00:00.123Z", or 0 for another text. */
+/* Returns the milliseconds of "2026-12-20T05:00:00.123Z", or 0 for another text.  A valid time
+ * yields at least 1, because on MinIO a client can date a version to the beginning of 1970. */
 static int64_t parse_time(const char *text)
 {
 	struct tm parts = {0};
@@ -59,7 +62,7 @@ static int64_t parse_time(const char *text)
 			ms += (*rest - '0') * weight;
 		}
 	}
-	return strcmp(rest, "Z") == 0 ? (int64_t)timegm(&parts) * 1000 + ms : 0;
+	return strcmp(rest, "Z") == 0 ? MAX((int64_t)timegm(&parts) * 1000 + ms, 1) : 0;
 }
 
 static const char *text_of(const xmlNode *parent, const char *name)
@@ -221,11 +224,38 @@ static int read_page(const xmlNode *root, struct vrms_s3_marker *marker,
 	return 1;
 }
 
+static void blank_element(char *xml, size_t size, const char *tag)
+{
+	char *at = memmem(xml, size, tag, strlen(tag));
+
+	for (at = at != NULL ? at + strlen(tag) : xml + size; at < xml + size && *at != '<'; at++) {
+		*at = ' ';
+	}
+}
+
+/* radosgw 16.2 does not encode the markers, so a key with a control character at the border of a
+ * page makes that page invalid XML.  Such a page is read without its markers. */
+static int read_xml(const char *xml, size_t size, xmlDoc **ret_document)
+{
+	if (vrms_xml_read(xml, size, "answer", ret_document, NULL) == 0) {
+		return 0;
+	}
+	char *copy VRMS_CLEANUP(vrms_freep) = size > 0 ? malloc(size) : NULL;
+
+	if (copy == NULL) {
+		return -EPROTO;
+	}
+	memcpy(copy, xml, size);
+	blank_element(copy, size, "<KeyMarker>");
+	blank_element(copy, size, "<NextKeyMarker>");
+	return vrms_xml_read(copy, size, "answer", ret_document, NULL);
+}
+
 int vrms_s3_page_parse(const char *xml, size_t size, struct vrms_s3_marker *marker,
 		       struct vrms_s3_versions *versions, struct vrms_error *error)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	int rc = vrms_xml_read(xml, size, "answer", &document, NULL) < 0
+	int rc = read_xml(xml, size, &document) < 0
 		     ? -EPROTO
 		     : read_page(xmlDocGetRootElement(document), marker, versions);
 

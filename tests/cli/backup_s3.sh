@@ -125,6 +125,11 @@ case_intruder() {
 	refused "cannot be read (--as-of" "$backup" list -r offsite
 	restores "$work/before" -r offsite --as-of "$before"
 	restores "$work/before" -r offsite --as-of "${state#*/}"
+	fault unreadable_first
+	restores "$work/before" -r proxy --as-of "${state#*/}"
+	for key in 1 2 3 4 5 6; do # radosgw puts such a key into its XML as it is, at the border of a page.
+		s3_tool put "intruder/state-"$'\001'"$key" "$work/state"
+	done
 	fault small_pages
 	restores "$work/before" -r proxy --as-of "$(date -u -d "$before" +%FT%TZ)"
 	expect 0 "0 damaged" "0 blocks lost" -- "$backup" verify -r offsite --as-of "$before"
@@ -183,6 +188,10 @@ case_refusals() {
 	refused "does not lock objects" "$backup" copy --to proxy
 	fault no_extensions
 	refused "does not lock objects: a lock was not extended" "$backup" copy --to proxy
+	for what in time mode; do
+		fault weakens "$what"
+		refused "does not lock objects: a lock was not extended, was shortened" "$backup" copy --to proxy
+	done
 	fault no_versions
 	refused "does not lock objects: it keeps no versions" "$backup" copy --to proxy
 	[ -z "$(s3_tool list refusals/packs/)" ] || fail "packs went to a server that does not lock"
@@ -210,6 +219,13 @@ case_refusals() {
 	"$backup" copy --to tls --rate 1M >/dev/null
 	[ $(($(date +%s%3N) - start)) -ge 2000 ] || fail "2.4 MiB went up faster than the rate allows"
 	restores "$work/disk" -r tls
+
+	fault overflow
+	expect 0 "warning: remote 'proxy': the server lets an intruder end the locks" -- "$backup" copy --to proxy
+	expect 0 "the server lets an intruder end the locks" -- sh -c '"$@" || [ $? = 3 ]' - "$backup" status "${offline[@]}"
+	fault 2106 2099
+	"$backup" copy --to proxy >"$work/out" 2>&1
+	! grep warning "$work/out" || fail "a sound server gets a warning"
 }
 
 case_network() {

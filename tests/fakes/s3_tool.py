@@ -21,6 +21,7 @@ import http.client
 import http.server
 import os
 import random
+import re
 import signal
 import socket
 import ssl
@@ -31,6 +32,7 @@ import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
 SKEW_S = 7200
+EPOCH = "1970-01-01T00:00:00.000001Z"
 
 
 def quote(text, safe=""):
@@ -120,7 +122,7 @@ def destroy(prefix):
     rows, deleted = versions(prefix), 0
     for key, version in rows:
         must(send("PUT", "/backup/" + key, body=b"overwritten"))
-        must(send("PUT", "/backup/" + key, headers={"x-minio-source-mtime": "2020-01-01T00:00:00Z"}, body=b"older"))
+        must(send("PUT", "/backup/" + key, headers={"x-minio-source-mtime": EPOCH}, body=b"older"))
         must(send("DELETE", "/backup/" + key))
         send("PUT", "/backup/" + key, {"retention": "", "versionId": version}, bypass, weak)
         deleted += send("DELETE", "/backup/" + key, {"versionId": version}, bypass)[0] < 300
@@ -193,6 +195,43 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         return self.resend(lambda headers: {name: value.replace("COMPLIANCE", "GOVERNANCE")
                                             for name, value in headers.items()})
 
+    def mode_weakens(self, what):
+        """The server lets a client shorten a lock or change its mode, but not both at once."""
+        if "retention" not in self.path:
+            return self.mode_plain()
+        status, headers, body = self.mode_plain()
+        if self.command == "GET":
+            return (200, {}, self.server.retention) if self.server.retention else (status, headers, body)
+        is_weak = b"GOVERNANCE" in self.body
+        is_same_time = self.body.replace(b"GOVERNANCE", b"COMPLIANCE") == self.server.accepted
+        if status < 300:
+            self.server.accepted, self.server.retention = self.body, None
+        elif (is_weak, is_same_time) == (what == "mode", what == "mode"):
+            self.server.retention = self.body
+            return 200, {}, b""
+        return status, headers, body
+
+    def mode_2106(self, year):
+        """The server takes the year 2106 for another one."""
+        return self.resend(lambda headers: {name: value.replace("2106-", year + "-") for name, value in headers.items()})
+
+    def mode_overflow(self):
+        """A lock that ends in 2106 protects nothing."""
+        return self.mode_no_locks() if "-2106" in self.path else self.mode_plain()
+
+    def mode_unreadable_first(self):
+        """Each state has an older version that the server refuses to send."""
+        if "versionId=unreadable" in self.path:
+            return refusal(400, "InvalidRequest")
+        status, headers, body = self.mode_plain()
+        if "versions" in self.path:
+            older = (b"<Version>\\1<VersionId>unreadable</VersionId><Size>1</Size><LastModified>" + EPOCH.encode() +
+                     b"</LastModified></Version>")
+            rows = b"".join(row.expand(older) for row in re.finditer(b"(<Key>[^<]*state-[^<]*</Key>)", body))
+            body = body.replace(b"</ListVersionsResult>", rows + b"</ListVersionsResult>")
+            headers["content-length"] = len(body)
+        return status, headers, body
+
     def mode_small_pages(self):
         return self.resend(**({"max-keys": "3"} if "versions" in self.path else {}))
 
@@ -240,6 +279,7 @@ class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 64
     seen = frozenset()
     faults = 0
+    accepted = retention = None
 
     def handle_error(self, request, client_address):
         if not isinstance(sys.exc_info()[1], OSError):  # Clients are killed on purpose.
