@@ -24,7 +24,7 @@ printf '%s\n' "repository = $work/ours" "key_file = $work/key" | tee "$work/glob
 restic init -q -r "$work/theirs"
 mkdir "$work/raw"
 
-s3_aged_disk "$work/image" "$backup" take vm --image "vda=qcow2:$work/image"
+s3_aged_disk "$work/image" 1024 "$backup" take vm --image "vda=qcow2:$work/image"
 qemu-img convert -f qcow2 -O raw "$work/image" "$work/raw/disk"
 (cd "$work/raw" && restic backup -q --no-cache -r "$work/theirs" disk)
 

@@ -166,17 +166,19 @@ case_kills() {
 	awk -v end=$(($(date +%s) + 29 * 86400)) '$2 < end { exit 1 }' "$work/versions" || fail "a pack is not locked"
 }
 
+# The limit is 300 requests for each GiB.  A smaller disk has it harder, because each incremental costs a request.
 case_requests() {
+	mib=384
 	echo "--- requests"
 	configure requests
 	"$backup" init --encrypt >/dev/null
-	s3_aged_disk "$work/image" "$backup" take "$vm" --image "vda=qcow2:$work/image"
+	s3_aged_disk "$work/image" "$mib" "$backup" take "$vm" --image "vda=qcow2:$work/image"
 	"$backup" copy --to offsite
 	: >"$requests"
 	restore -r proxy --format raw >/dev/null
 	qemu-img compare -f qcow2 -F raw "$work/image" "$work/back"
-	echo "the restore of 1 GiB after 30 incrementals took $(wc -l <"$requests") requests"
-	[ "$(wc -l <"$requests")" -le 300 ] || fail "more than 300 requests"
+	echo "the restore of $mib MiB after 30 incrementals took $(wc -l <"$requests") requests"
+	[ "$(wc -l <"$requests")" -le $((300 * mib / 1024)) ] || fail "more than 300 requests for each GiB"
 	rm -r "$work/requests" "$work/image" "$work/back"
 }
 

@@ -111,19 +111,20 @@ s3_remote() {
 	printf '[remote %s]\nurl = %s\ncredentials_file = %s\n' "$1" "${2:-http://$S3_HOST/backup/$1}" "$s3_dir/credentials"
 }
 
-# s3_aged_disk IMAGE COMMAND...: makes a qcow2 image with 1 GiB of random data, and runs the command 31 times.  Before
-# each run but the first, 1 % of the blocks change.
+# s3_aged_disk IMAGE MIB COMMAND...: makes a qcow2 image with so much random data, and runs the command 31 times.
+# Before each run but the first, 1 % of the blocks change.
 s3_aged_disk() {
-	s3_image=$1
-	shift
-	qemu-img create -q -f qcow2 "$s3_image" 1G
+	s3_image=$1 s3_mib=$2
+	shift 2
+	qemu-img create -q -f qcow2 "$s3_image" "${s3_mib}M"
 	for s3_round in $(seq 0 30); do
 		python3 -c 'import os, random, ssl, sys
 random.seed(sys.argv[2])
+count = int(sys.argv[3]) * 16
 with open(sys.argv[1], "wb") as changes:
-    changes.truncate(1 << 30)
-    for block in range(16384) if sys.argv[2] == "0" else random.sample(range(16384), 164):
-        os.pwrite(changes.fileno(), ssl.RAND_bytes(65536), block * 65536)' "$s3_image.changes" "$s3_round"
+    changes.truncate(count * 65536)
+    for block in range(count) if sys.argv[2] == "0" else random.sample(range(count), round(count / 100)):
+        os.pwrite(changes.fileno(), ssl.RAND_bytes(65536), block * 65536)' "$s3_image.changes" "$s3_round" "$s3_mib"
 		qemu-img convert -n --target-is-zero -f raw -O qcow2 "$s3_image.changes" "$s3_image"
 		"$@" >/dev/null
 	done

@@ -168,6 +168,7 @@ class Proxy(http.server.BaseHTTPRequestHandler):
             return refusal(*[(503, "SlowDown"), (500, "InternalError"), (400, "RequestTimeout")][way])
         status, headers, body = self.mode_plain()
         self.close_connection = True
+        headers["content-length"] = len(body)  # radosgw sends a listing in chunks, without this header.
         return (status, headers, body[:len(body) // 2]) if way == 3 and body else None
 
     def mode_deny(self, part):
@@ -213,7 +214,7 @@ class Proxy(http.server.BaseHTTPRequestHandler):
 
     def mode_2106(self, year):
         """The server takes the year 2106 for another one."""
-        return self.resend(lambda headers: {name: value.replace("2106-", year + "-") for name, value in headers.items()})
+        return self.resend(lambda headers: {name: text.replace("2106-", year + "-") for name, text in headers.items()})
 
     def mode_overflow(self):
         """A lock that ends in 2106 protects nothing."""
