@@ -168,7 +168,14 @@ int vrms_cluster_pause_end(struct vrms_cluster_pause *pause, const char *config,
 	}
 	if (rc == 0 && pause->is_held) {
 		pause->is_held = false;
-		printf("resource '%s' is Pacemaker's again\n", pause->resource);
+		/* A restore that broke off may have left it so. */
+		if (!sets_managed && strcmp(pause->managed ?: "", "false") == 0) {
+			printf("resource '%s' was unmanaged before, and stays so (crm_resource "
+			       "--resource %s --meta --delete-parameter is-managed)\n",
+			       pause->resource, pause->resource);
+		} else {
+			printf("resource '%s' is Pacemaker's again\n", pause->resource);
+		}
 	}
 	return rc;
 }

@@ -185,28 +185,10 @@ static int stage(struct request *request, struct vrms_restore_place *place,
 	return vrms_restore_volume_prepare(&request->target, place, &request->volumes, error);
 }
 
-static int update_disk(struct request *request, struct vrms_restore_place *place,
-		       struct vrms_error *error)
-{
-	struct vrms_restore restore = restore_of(request, place);
-	int rc = vrms_restore_run(&restore, error);
-
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc,
-				       "'%s' is only partly restored, so restore it again",
-				       place->path);
-	}
-	printf("%s: %s differed\n", place->part->name,
-	       vrms_units_size(place->differences.bytes).text);
-	return 0;
-}
-
 static int replace_disk(struct request *request, struct vrms_restore_place *place,
 			struct vrms_error *error)
 {
-	int rc = is_updated(place)  ? update_disk(request, place, error)
-		 : place->is_direct ? write_disk(request, place, error)
-				    : 0;
+	int rc = place->is_direct && !is_updated(place) ? write_disk(request, place, error) : 0;
 
 	if (rc < 0) {
 		return rc;
@@ -430,6 +412,13 @@ static int replace_all(struct request *request, struct vrms_error *error)
 	int rc = changes_disks(request) ? forget_memory(request, error) : 0;
 
 	request->has_begun = true;
+	/* No file gets its name back before the last update, because the disks belong together. */
+	for (size_t i = 0; i < request->place_count && rc == 0; i++) {
+		struct vrms_restore_place *place = &request->places[i];
+		struct vrms_restore restore = restore_of(request, place);
+
+		rc = is_updated(place) ? vrms_restore_update(&restore, place, error) : 0;
+	}
 	for (size_t i = 0; i < request->place_count && rc == 0; i++) {
 		struct vrms_restore_place *place = &request->places[i];
 
@@ -481,6 +470,7 @@ static int restore_in_cluster(struct request *request, struct vrms_error *error)
 		rc = vrms_cluster_pause_end(&request->pause, request->config, error);
 	}
 	if (rc < 0) {
+		vrms_restore_note_set_aside(request->places, request->place_count);
 		vrms_cluster_pause_fail(&request->pause, !request->has_begun);
 	}
 	return rc;

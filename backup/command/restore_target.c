@@ -171,6 +171,7 @@ static int check_path(const struct vrms_restore_request *request,
 	struct vrms_target_path target VRMS_CLEANUP(vrms_target_path_done) = {0};
 	int rc = vrms_target_path_init(&target, want->path, request->cli->overwrite, error);
 
+	free(VRMS_TAKE(target.partial)); /* A check removes nothing that an earlier restore left. */
 	if (rc < 0 || !target.is_device) {
 		return rc;
 	}

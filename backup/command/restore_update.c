@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -10,10 +11,12 @@
 
 #include "backup/command/restore_target.h"
 #include "backup/disk/space.h"
+#include "backup/disk/target_path.h"
 #include "common/child.h"
 #include "common/device.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/units.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
 
@@ -163,4 +166,38 @@ int vrms_restore_check_growth(const struct vrms_restore_request *request,
 		}
 	}
 	return request->cli->force ? 0 : vrms_space_check(request->repository, wants, count, error);
+}
+
+int vrms_restore_update(const struct vrms_restore *restore, struct vrms_restore_place *place,
+			struct vrms_error *error)
+{
+	struct vrms_target_path *path = place->target.path;
+	int rc = path != NULL ? vrms_target_path_set_aside(path, error) : 0;
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_restore_run(restore, error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc,
+				       "'%s' is only partly restored, so restore it again",
+				       place->path);
+	}
+	printf("%s: %s differed\n", place->part->name,
+	       vrms_units_size(place->differences.bytes).text);
+	return 0;
+}
+
+void vrms_restore_note_set_aside(const struct vrms_restore_place *places, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct vrms_target *target = &places[i].target;
+
+		if (target->close != NULL && target->path != NULL && target->path->is_set_aside) {
+			fprintf(stderr,
+				"vrms-backup: note: the image is left as '%s', so that no VM "
+				"starts from it\n",
+				target->path->partial);
+		}
+	}
 }

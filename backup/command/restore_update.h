@@ -27,4 +27,11 @@ VRMS_MUST_CHECK int vrms_restore_check_growth(const struct vrms_restore_request 
 					      const struct vrms_restore_place *places,
 					      size_t place_count, struct vrms_error *error);
 
+/* Writes the blocks that differ.  A file has its partial name from now until it is published. */
+VRMS_MUST_CHECK int vrms_restore_update(const struct vrms_restore *restore,
+					struct vrms_restore_place *place, struct vrms_error *error);
+
+/* After a failure, names the files that have not got their names back. */
+void vrms_restore_note_set_aside(const struct vrms_restore_place *places, size_t count);
+
 #endif

@@ -62,7 +62,8 @@ VRMS_MUST_CHECK int vrms_target_qcow2_open(const struct vrms_qcow2 *image,
 					   struct vrms_error *error);
 
 /* An image or a device that exists, with its content, through qemu-nbd.  A file keeps its date
- * unless it is written or flushed.  The caller has checked that the format is safe to believe. */
+ * unless it is written or flushed, before which the caller uses vrms_target_path_set_aside().  The
+ * caller has checked that the format is safe to believe. */
 VRMS_MUST_CHECK int vrms_target_existing_open(const char *path, const char *format, uint64_t bytes,
 					      struct vrms_target *ret_target,
 					      struct vrms_error *error);

@@ -142,7 +142,7 @@ static int target_read(void *context, unsigned int lane, void *data, size_t size
 	return nbd_pread(handle, data, whole, offset, 0) < 0 ? last_errno() : 0;
 }
 
-/* A new file gets its name when it is whole; all else is written in place. */
+/* A file has its partial name while it is written, and a device has only one name. */
 static const char *written_path(const struct nbd_target *target)
 {
 	return target->path.partial != NULL ? target->path.partial : target->path.final;
@@ -315,22 +315,21 @@ static int create_image(const struct vrms_qcow2 *image, const char *path, struct
 	return vrms_child_check(&spec, error);
 }
 
-static int start_server(struct nbd_target *target, const char *format, const char *cache,
-			struct vrms_error *error)
+static int start_server(struct nbd_target *target, const char *path, const char *format,
+			const char *cache, struct vrms_error *error)
 {
 	return vrms_nbd_server_start(VRMS_ARGV("qemu-nbd", "--persistent", "--shared=8", "--format",
-					       format, "--discard=unmap", cache,
-					       written_path(target)),
+					       format, "--discard=unmap", cache, path),
 				     &target->server, error);
 }
 
-static int connect_image(struct nbd_target *target, const char *format, uint64_t bytes,
-			 struct vrms_error *error)
+static int connect_image(struct nbd_target *target, const char *path, const char *format,
+			 uint64_t bytes, struct vrms_error *error)
 {
-	int rc = start_server(target, format, "--cache=none", error);
+	int rc = start_server(target, path, format, "--cache=none", error);
 
 	if (rc == -EIO) { /* a file system that cannot write around the page cache */
-		rc = start_server(target, format, "--cache=writeback", error);
+		rc = start_server(target, path, format, "--cache=writeback", error);
 	}
 	return rc < 0 ? rc
 		      : connect_lanes(target, vrms_nbd_server_uri(target->server), bytes, error);
@@ -364,7 +363,7 @@ int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *r
 		rc = create_image(image, written_path(target), error);
 	}
 	if (rc == 0) {
-		rc = connect_image(target, "qcow2", image->bytes, error);
+		rc = connect_image(target, written_path(target), "qcow2", image->bytes, error);
 	}
 	return finish_open(target, rc, image->below == NULL && !image->records_zeros, ret_target);
 }
@@ -385,12 +384,11 @@ int vrms_target_existing_open(const char *path, const char *format, uint64_t byt
 		rc = refuse_mounted(path, error);
 	} else if (rc == 0 && stat(path, &status) == 0) {
 		unlink(target->path.partial); /* of a restore that was killed */
-		free(VRMS_TAKE(target->path.partial));
 		target->keeps_date = true;
 		target->date = status.st_mtim;
 	}
 	if (rc == 0) {
-		rc = connect_image(target, format, bytes, error);
+		rc = connect_image(target, path, format, bytes, error);
 	}
 	return finish_open(target, rc, false, ret_target);
 }

@@ -85,6 +85,38 @@ int vrms_target_create_private(const char *path, struct vrms_error *error)
 	return 0;
 }
 
+int vrms_target_path_set_aside(struct vrms_target_path *path, struct vrms_error *error)
+{
+	if (path->is_device) {
+		return 0;
+	}
+	int rc = vrms_io_rename(AT_FDCWD, path->final, AT_FDCWD, path->partial);
+
+	if (rc == 0) {
+		path->is_set_aside = true;
+		rc = vrms_io_sync_parent(AT_FDCWD, path->final);
+	}
+	return rc < 0 ? vrms_error_errno(error, rc, "renaming '%s'", path->final) : 0;
+}
+
+/* Returns 0, or -1 with errno set. */
+static int set_attributes(const struct vrms_target_path *path)
+{
+	/* A file that was kept gets a new date even if no block differed, because the agent then
+	 * discards the VM's saved memory.  Only its owner can change the mode. */
+	if (path->is_set_aside) {
+		return chmod(path->partial, path->mode) < 0 && errno != EPERM
+			   ? -1
+			   : utimensat(AT_FDCWD, path->partial, NULL, 0);
+	}
+	if (!path->has_old) {
+		return 0;
+	}
+	return chown(path->partial, path->owner, path->group) < 0
+		   ? -1
+		   : chmod(path->partial, path->mode);
+}
+
 int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *error)
 {
 	int rc;
@@ -92,16 +124,7 @@ int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *e
 	if (path->is_device) {
 		return 0;
 	}
-	/* A file that was kept gets a new date even if no block differed, because the agent then
-	 * discards the VM's saved memory.  Only its owner can change the mode. */
-	if (path->partial == NULL) {
-		return utimensat(AT_FDCWD, path->final, NULL, 0) < 0 ||
-			       (chmod(path->final, path->mode) < 0 && errno != EPERM)
-			   ? vrms_error_errno(error, -errno, "'%s'", path->final)
-			   : 0;
-	}
-	if (path->has_old && (chown(path->partial, path->owner, path->group) < 0 ||
-			      chmod(path->partial, path->mode) < 0)) {
+	if (set_attributes(path) < 0) {
 		return vrms_error_errno(error, -errno, "'%s'", path->partial);
 	}
 	rc = vrms_io_rename(AT_FDCWD, path->partial, AT_FDCWD, path->final);
@@ -115,7 +138,7 @@ int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *e
 
 void vrms_target_path_done(struct vrms_target_path *path)
 {
-	if (path->partial != NULL && !path->is_published) {
+	if (path->partial != NULL && !path->is_set_aside && !path->is_published) {
 		unlink(path->partial);
 	}
 	free(path->final);

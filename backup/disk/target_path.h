@@ -20,6 +20,7 @@ struct vrms_target_path {
 	mode_t mode;
 	uid_t owner;
 	gid_t group;
+	bool is_set_aside; /* The partial file is the old image, and is never removed. */
 	bool is_published;
 };
 
@@ -34,6 +35,11 @@ char *vrms_target_path_resolve(const char *path);
 /* Makes an empty file that only its owner can read, for a program that keeps the mode of what it
  * overwrites: an image holds all that the VM holds.  One that is there goes. */
 VRMS_MUST_CHECK int vrms_target_create_private(const char *path, struct vrms_error *error);
+
+/* Durably gives the partial name to an image that is about to be changed in place, so that nobody
+ * can start or back up a mixture of two states.  A device keeps its name. */
+VRMS_MUST_CHECK int vrms_target_path_set_aside(struct vrms_target_path *path,
+					       struct vrms_error *error);
 
 /* Gives a synced file its name, durably. */
 VRMS_MUST_CHECK int vrms_target_path_publish(struct vrms_target_path *path,

@@ -91,6 +91,9 @@ refused "stays unmanaged" sh -c 'trap "" XFSZ; ulimit -f 1000; exec "$@"' sh \
 	"$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite --cluster-config
 grep -q "only partly restored" "$work/out" || fail "the state of the disk is not told"
 grep -q 'name="is-managed" value="false"' "$CIB_file" || fail "Pacemaker may start what is half restored"
+[ ! -e "$work/vda.raw" ] || fail "libvirt could start what is half restored"
+"$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >"$work/out"
+grep -q "was unmanaged before, and stays so" "$work/out" || fail "the resource seems to be managed again"
 
 # It runs: refused, nothing is changed.
 resources 64

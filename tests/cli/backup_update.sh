@@ -63,6 +63,24 @@ writes=$(sed -nE 's/.* (Write|Zero) id=[0-9]+ offset=(\w+) count=(\w+).*/\1:\2+\
 [ "$writes" = "Write:0x10000+0x10000 Write:0x1400000+0x400 Write:0x200000+0x10000 Zero:0xc00000+0x10000" ] ||
 	fail "the server saw: $writes"
 
+echo "after a restore that breaks off, no image has its name, not even the one that is complete"
+"$backup" take pair --image "vda=$work/disk.qcow2" --image "vdb=$work/disk.raw" >/dev/null
+change qcow2 disk.qcow2
+change raw far
+kill "$server"
+nbdkit --foreground --exit-with-parent --unix failing --pidfile fails --filter=error file far error-pwrite-rate=1 2>/dev/null &
+server=$!
+soon test -s fails
+expect 1 "only partly restored" "left as '$work/disk.qcow2.vrms-partial'" -- \
+	"$backup" restore pair --overwrite --disk "vda=$work/disk.qcow2" --disk "vdb=nbd+unix:///?socket=$work/failing"
+[ ! -e disk.qcow2 ] || fail "a VM could start with disks of two states"
+expect 1 "exists; --overwrite" -- "$backup" restore pair --disk "vda=$work/disk.qcow2" --disk "vdb=$work/disk.raw"
+is_restored qcow2 disk.qcow2.vrms-partial
+expect 1 "disk.qcow2" -- "$backup" take qcow2 --image "vda=$work/disk.qcow2"
+expect 0 -- restore qcow2
+is_restored qcow2 disk.qcow2
+[ ! -e disk.qcow2.vrms-partial ] || fail "the repeated restore has left the old image"
+
 is_replaced() { # WORDS [OPTION]: by a new image
 	inode=$(stat -c %i disk.qcow2)
 	expect 0 "$1" -- restore qcow2 "${@:2}"
