@@ -32,7 +32,7 @@ seconds_of() {
 	cut -d' ' -f2 "$scratch/answer"
 }
 
-# lives NAME NUMBER BOOTS DEVICES: the guest is on node1 for the migration to node2, which then dies.
+# lives NAME NUMBER BOOTS DEVICES: the guest answers, migrates live, and survives the death of node2.
 lives() {
 	wait_until 600 "$1 answers with $4" answers "${@:2}"
 	[ "$(vm_node "$1")" = node2 ] || vrms vm migrate "$1" node2
@@ -52,30 +52,34 @@ set_up() {
 	mkdir "$SAN/old"
 }
 
-# Only the snapshot's delta has the right address.
-from_a_vmx_with_a_snapshot() {
-	set_address raw "$scratch/vmware.raw" ens192 99
-	qemu-img convert -O vmdk -o subformat=monolithicFlat "$scratch/vmware.raw" "$SAN/old/app.vmdk"
-	qemu-img create -q -f vmdk -b app.vmdk -F vmdk "$SAN/old/app-000001.vmdk"
-	set_address vmdk "$SAN/old/app-000001.vmdk" ens192 11
-	cat >"$SAN/old/app.vmx" <<'END'
+write_vmx() { # NAME DISK NUMBER SLOT
+	cat >"$SAN/old/$1.vmx" <<END
 .encoding = "UTF-8"
 virtualHW.version = "19"
-displayName = "app"
+displayName = "$1"
 guestOS = "debian11-64"
 memSize = "192"
 scsi0.present = "TRUE"
 scsi0.virtualDev = "pvscsi"
 scsi0.pciSlotNumber = "160"
 scsi0:0.present = "TRUE"
-scsi0:0.fileName = "app-000001.vmdk"
+scsi0:0.fileName = "$2"
 ethernet0.present = "TRUE"
 ethernet0.virtualDev = "vmxnet3"
 ethernet0.networkName = "VM Network"
 ethernet0.addressType = "static"
-ethernet0.address = "00:50:56:00:00:11"
-ethernet0.pciSlotNumber = "192"
+ethernet0.address = "00:50:56:00:00:$3"
+ethernet0.pciSlotNumber = "$4"
 END
+}
+
+# Only the snapshot's delta has the right address.
+from_a_vmx_with_a_snapshot() {
+	set_address raw "$scratch/vmware.raw" ens192 99
+	qemu-img convert -O vmdk -o subformat=monolithicFlat "$scratch/vmware.raw" "$SAN/old/app.vmdk"
+	qemu-img create -q -f vmdk -b app.vmdk -F vmdk "$SAN/old/app-000001.vmdk"
+	set_address vmdk "$SAN/old/app-000001.vmdk" ens192 11
+	write_vmx app app-000001.vmdk 11 192
 	import_vm /srv/old/app.vmx --net "VM Network=guests"
 	lives app 11 1 "ens192 vmxnet3 vmw_pvscsi"
 }
@@ -110,7 +114,7 @@ to_virtio_and_back() {
 	make_guest both vmw_pvscsi vmxnet3 virtio_pci virtio_scsi virtio_net
 	set_address raw "$scratch/both.raw" ens224 13
 	qemu-img convert -O vmdk "$scratch/both.raw" "$SAN/old/both.vmdk"
-	sed 's/app-000001/both/; s/"app"/"both"/; s/:11"/:13"/; /SlotNumber/s/192/224/' "$SAN/old/app.vmx" >"$SAN/old/both.vmx"
+	write_vmx both both.vmdk 13 224
 	import_vm /srv/old/both.vmx --net "VM Network=guests" --no-start
 	vrms vm edit both --virtio
 	vrms vm start both
