@@ -193,14 +193,31 @@ check_help() { # PROGRAM WORD...
 		[ "$1 $part" = "vrms backup" ] || check_help "$@" "$part"
 	done
 }
+# An example must never be carried out, so it runs only if the completion says that --help is still
+# an option behind it.  xargs removes the quotes and, unlike eval, executes nothing in the line.
+explain_example() ( # LINE
+	set -f
+	IFS='
+'
+	# shellcheck disable=SC2046 # words
+	set -- $(printf '%s\n' "$1" | xargs printf '%s\n')
+	program=$1
+	shift
+	[ "$(env PATH="$programs:$PATH" "$program" --complete "$@" --help)" = --help ] ||
+		fail "--help would not keep this example from running: $program $*"
+	run "$program" "$@" --help
+)
 if [ -z "${PROGRAMS:-}" ]; then
+	for line in 'vrms-sim run -- missing' 'vrms-sim run missing --set' 'vrms-lab --lab missing exec node1 true'; do
+		expect 1 'would not keep' -- explain_example "$line"
+	done
 	for name in vrms vrms-backup vrms-lab vrms-sim; do
 		check_help "$name"
 	done
-	# These two would take --help for a word of their own.  Redirections and pipes are cut off.
-	grep -v -e 'vrms announce ' -e 'vrms-lab exec ' "$work/examples" | sed 's/ [<>|;&].*//' >"$work/lines.typed"
+	# These two would take --help for a word of their own.  Redirections, pipes and what follows "--" are cut off.
+	grep -v -e 'vrms announce ' -e 'vrms-lab exec ' "$work/examples" | sed 's/ [<>|;&].*//; s/ -- .*//' >"$work/lines.typed"
 	while read -r line; do
-		eval "expect 0 Usage: -- run $line --help"
+		expect 0 Usage: -- explain_example "$line"
 	done <"$work/lines.typed"
 fi
 
