@@ -12,13 +12,14 @@
 
 int vrms_roll_check_health(const json_t *status, struct vrms_error *error)
 {
-	/* The ids of cli/status/problems.c. */
+	/* The ids of cli/status/problems.c.  There "site.off" takes the place of most others. */
 	static const char *const troubles[] = {
 	    "vrmsd.silent",   "vrmsd.detached",  "pacemaker.silent", "quorum.none",
 	    "quorum.missing", "host.lost",       "host.offline",     "host.waiting",
 	    "host.joining",   "host.leaving",    "host.maintenance", "host.ill",
 	    "vm.down",        "vm.lost",         "vm.failed",        "vm.stray",
 	    "beats.failed",   "beats.contested", "plan.failed",      "definitions.outdated",
+	    "site.off",       "site.waiting",    "site.standby",
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(troubles); i++) {

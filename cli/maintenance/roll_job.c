@@ -9,6 +9,7 @@
 #include "cli/maintenance/roll_check.h"
 #include "cli/maintenance/roll_host.h"
 #include "cli/status/roll_record.h"
+#include "cli/status/site_state.h"
 #include "cli/status/snapshot.h"
 #include "common/child.h"
 #include "common/field.h"
@@ -75,6 +76,7 @@ static int look(struct job *job, struct vrms_error *error)
 	const char *host = vrms_roll_host(record);
 	int node = vrms_cib_find_node(job->cib, host);
 	struct vrms_roll_view *view = &job->view;
+	enum vrms_site_state site = vrms_site_state();
 
 	*view = (struct vrms_roll_view){
 	    .host = host,
@@ -89,6 +91,7 @@ static int look(struct job *job, struct vrms_error *error)
 	    .is_drained =
 		node >= 0 &&
 		vrms_cib_is_true(vrms_cib_node_attribute(job->cib, node, "standby"), false),
+	    .is_site_going_off = site == VRMS_SITE_STOPPING || site == VRMS_SITE_POWERING_OFF,
 	    .absent = vrms_roll_find_absent(job->cib, host),
 	    .last_obstacle = vrms_field_text(record, "reason"),
 	    .is_own_turn = strcasecmp(host, vrms_gather_own_name()) == 0,

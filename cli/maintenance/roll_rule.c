@@ -72,6 +72,9 @@ bool vrms_roll_needs_health(enum vrms_roll_action action)
 
 struct vrms_roll_step vrms_roll_decide(const struct vrms_roll_view *view)
 {
+	if (view->is_site_going_off) {
+		return step_of(VRMS_ROLL_DO_FAIL, "\"vrms site off\" has interrupted it", "");
+	}
 	/* The command may restart Pacemaker or Corosync, so the host may be away from then on. */
 	if (view->absent != NULL || (!view->is_online && view->phase < VRMS_ROLL_COMMAND)) {
 		return step_of(VRMS_ROLL_DO_FAIL, view->absent ?: view->host,

@@ -26,6 +26,7 @@ struct vrms_roll_view {
 	int64_t idle_s,
 	    timeout_s; /* for how long the roll has made no progress, and may make none */
 	bool is_online, is_drained;
+	bool is_site_going_off;    /* "vrms site off" has reached this host */
 	const char *absent;        /* another host that is offline or shutting down, or NULL */
 	const char *last_obstacle; /* the recorded reason for which the roll waits, or "" */
 

@@ -3,7 +3,7 @@
 #include "cli/maintenance/roll_rule.h"
 #include "tests/unit/unit.h"
 
-enum { VIEWS = 1 << 13 };
+enum { VIEWS = 1 << 14 };
 
 static struct vrms_roll_view own_turn(void)
 {
@@ -32,6 +32,7 @@ static struct vrms_roll_view view_number(int n)
 	view.has_rebooted = n >> 10 & 1;
 	view.stays_drained = n >> 11 & 1;
 	view.obstacle = n >> 12 & 1 ? "a VM is down" : NULL;
+	view.is_site_going_off = n >> 13 & 1;
 	return view;
 }
 
@@ -98,6 +99,8 @@ START_TEST(each_trouble_stops_the_roll_with_its_reason)
 		     "kvm1 has not come back from its reboot within 60 s, because a VM is down");
 	view.absent = "kvm2";
 	assert_fails(&view, "kvm2 has left the cluster");
+	view.is_site_going_off = true;
+	assert_fails(&view, "\"vrms site off\" has interrupted it");
 }
 END_TEST
 
@@ -107,7 +110,7 @@ START_TEST(no_view_leads_to_an_unsafe_step)
 		struct vrms_roll_view view = view_number(n);
 		enum vrms_roll_action action = vrms_roll_decide(&view).action;
 
-		if (view.absent != NULL || view.idle_s > view.timeout_s) {
+		if (view.is_site_going_off || view.absent != NULL || view.idle_s > view.timeout_s) {
 			ck_assert_int_eq(action, VRMS_ROLL_DO_FAIL);
 		}
 		if (vrms_roll_needs_health(action)) {
