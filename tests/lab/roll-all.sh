@@ -74,14 +74,13 @@ host_never_returns() {
 
 # After the command, libvirt on node4 refuses incoming migrations.
 migration_fails() {
-	local stay
 	note_start
-	stay=$(vms_on node2)
 	printf '#!/bin/sh\n[ "$2" != migrate ] || [ ! -e /srv/refuse ]\n' >"$SAN/hook"
 	touch "$SAN/refuse"
 	ASK=node1 roll 2 node4 node2 node3 node1 --accept-risk -- install -D /srv/hook /etc/libvirt/hooks/qemu
 	contains "the reason" "$said" "node2 is not drained: the migration to node4 has failed"
-	same "the VMs of node2" "$stay" "$(vms_on node2)"
+	same "the VMs of node4" "" "$(vms_on node4)"
+	status_is '.hosts[] | select(.name == "node2") | .state == "online"'
 	same "reboots" "node4" "$(new_reboots)"
 	none_restarted "$boots_before"
 	rm "$SAN/refuse"
