@@ -36,7 +36,7 @@ check() {
 	done
 	# Pages also name options of other programs.
 	comm -13 "$work/helped" "$work/paged" | grep -vxF -e --help -e --version -e --patch -e --delete \
-		-e --ro -e --name -e --update -e --nodes -e --cuts -e --vms |
+		-e --ro -e --name -e --update -e --nodes -e --cuts -e --vms -e --force-confold |
 		sed "s|^|$program: not in its --help: |" >>"$work/found" || :
 	cat "$work/found"
 	[ ! -s "$work/found" ] || bad=1
