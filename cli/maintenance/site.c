@@ -93,8 +93,8 @@ static void print_exceptions(const struct vrms_cib *cib)
 		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER && !host->is_online) {
-			say(vrms_format("%s is offline. If it is still missing when the power "
-					"returns, it is fenced before any VM starts.",
+			say(vrms_format("%s is offline. Switch it on only after the others. If it "
+					"is missing then, it is fenced before any VM starts.",
 					host->name));
 		} else if (host->kind == VRMS_CIB_NODE_REMOTE && host->is_online) {
 			say(vrms_format("%s is a Pacemaker Remote node and is not powered off.",

@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "common/log.h"
 #include "common/printable.h"
 #include "common/process.h"
@@ -30,6 +31,7 @@ enum {
 	FLAG_MS =
 	    45000, /* upsmon's defaults for POLLFREQ, HOSTSYNC and FINALDELAY add up to 25 s */
 	STATE_MS = 30000,
+	SCOPE_MS = 5000,
 	ASK_MS_PER_HOST = 500, /* every host asks every other one while they boot */
 	HOSTS_SHOWN = 8,
 };
@@ -157,12 +159,12 @@ static void wait_for_resources(void)
 	}
 }
 
-static bool runs_upsd(void)
+static bool runs(const char *program)
 {
 	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
 
 	while (vrms_process_next(&walk) > 0) {
-		if (vrms_process_is_named(walk.pid, "upsd")) {
+		if (vrms_process_is_named(walk.pid, program)) {
 			return true;
 		}
 	}
@@ -198,6 +200,34 @@ static void let_others_go_first(const struct vrms_deadline *for_flag)
 	}
 }
 
+/* systemd kills all processes of vrmsd.service when that restarts (systemd.kill(5)), so this one
+ * moves into a scope of its own (StartTransientUnit() in org.freedesktop.systemd1(5)). */
+static void leave_service(void)
+{
+	struct vrms_error error;
+
+	if (vrms_host_has_systemd() &&
+	    VRMS_CHILD_CHECK(SCOPE_MS, &error, "busctl", "call", "org.freedesktop.systemd1",
+			     "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
+			     "StartTransientUnit", "ssa(sv)a(sa(sv))",
+			     vrms_format("vrms-site-off-%d.scope", getpid()).text, "fail", "1",
+			     "PIDs", "au", "1", vrms_format("%d", getpid()).text, "0") < 0) {
+		vrms_log(LOG_WARNING, "a restart of vrmsd would keep this host on: %s", error.text);
+	}
+}
+
+/* Since systemd 257, logind refuses even root while a program holds an inhibitor lock.  A battery
+ * does not wait for that, so the second call is the equivalent without logind (systemctl(1)). */
+static int power_off(struct vrms_error *error)
+{
+	if (VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "systemctl", "poweroff") >= 0) {
+		return 0;
+	}
+	vrms_log(LOG_WARNING, "%s", error->text);
+	return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "systemctl", "start", "poweroff.target",
+				"--job-mode=replace-irreversibly", "--no-block");
+}
+
 /* This process renames the mark, and the action "on" removes it, so only one of them succeeds. */
 static void go_off(void)
 {
@@ -206,16 +236,17 @@ static void go_off(void)
 
 	vrms_log_open("vrms-site", false);
 	vrms_log(LOG_NOTICE, "the site goes off");
+	leave_service();
 	wait_for_resources();
 	if (rename(VRMS_SITE_STOPPING_MARK, VRMS_SITE_POWERING_OFF_MARK) < 0) {
 		vrms_log(LOG_NOTICE, "the site stays on");
 		return;
 	}
 	vrms_sleep_ms(GOODBYE_MS);
-	if (runs_upsd()) {
+	if (runs("upsd")) {
 		let_others_go_first(&for_flag);
 	}
-	if (VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, &error, "systemctl", "poweroff") < 0) {
+	if (power_off(&error) < 0) {
 		vrms_log(LOG_ERR, "this host does not power off: %s", error.text);
 		(void)remove_file(VRMS_SITE_POWERING_OFF_MARK, NULL);
 	}
@@ -310,8 +341,9 @@ int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 		rc = vrms_error_set(error, -EINVAL, "the request has no known action");
 	}
 	if (rc == 0) {
-		*ret_answer = json_pack("{s:i, s:s}", "state", vrms_site_state(), "warning",
-					vrms_format("%s", warning.text).text);
+		*ret_answer =
+		    json_pack("{s:i, s:b, s:s}", "state", vrms_site_state(), "runs_pacemaker",
+			      runs("pacemakerd"), "warning", vrms_format("%s", warning.text).text);
 	}
 	return rc;
 }
@@ -319,8 +351,9 @@ int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 /* ---- the return */
 
 /* Returns the hosts of the record that Pacemaker has to wait for.  There are none once a host runs
- * Pacemaker, because it has then decided about those that are missing.  A host with an older
- * release does not wait, and counts as ready when its vrmsd answers. */
+ * Pacemaker, because it has then decided about those that are missing.  That may be a host
+ * that was down before and is not in the record, and it must not run the VMs alone from its old
+ * CIB.  A host with an older release does not wait, and counts as ready when its vrmsd answers. */
 static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
 {
 	json_auto_t *answers = NULL;
@@ -329,6 +362,10 @@ static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
 
 	if (vrms_site_ask("state", STATE_MS, &answers, NULL) < 0) {
 		answers = json_object();
+	}
+	VRMS_EACH_MEMBER (name, body, answers) {
+		has_started |= vrms_site_answered_state(body) == VRMS_SITE_ON &&
+			       vrms_field_true(json_object_get(body, "answer"), "runs_pacemaker");
 	}
 	VRMS_EACH (name, json_object_get(record, "hosts")) {
 		const json_t *body = json_object_get(answers, json_string_value(name) ?: "");

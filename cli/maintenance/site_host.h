@@ -18,7 +18,8 @@ enum {
 	VRMS_SITE_BOOT_WAIT_MS_MAX = 86400000,
 };
 
-/* Answers the request "site" with {"state": enum vrms_site_state}.  Its "action" is one of:
+/* Answers the request "site" with {"state": enum vrms_site_state, "runs_pacemaker": BOOLEAN,
+ * "warning": TEXT}.  Its "action" is one of:
  *
  *   state    changes nothing
  *   off      begins to go off; the argument "record" is described in cli/status/site_state.h

@@ -72,6 +72,16 @@ has_no_failovers() {
 		fail "$(in_node node1 vrms failovers; tail -n 80 "$DIR"/nodes/*/var/log/vrms/journal.jsonl)"
 }
 
+# Until its next boot, the host has a logind that refuses, and a busctl that notes its arguments.
+imitate_systemd() { # NODE
+	in_node "$1" sh -ec 'cd /run/vrms-lab/bin; mkdir -p /run/systemd/system
+		sed -i "2i [ \"\$*\" != poweroff ] || exit 1" systemctl
+		cat >busctl; chmod +x busctl' <<-'END'
+		#!/bin/sh
+		echo "$*" | sed "s/\b$PPID\b/CALLER/g" >/srv/busctl
+	END
+}
+
 # The guest of app ignores the power button until this case lets it obey, which holds the site.
 off_and_on() {
 	local node
@@ -79,6 +89,7 @@ off_and_on() {
 	show in_node node2 vrms site off --dry-run
 	contains "without a terminal" "$(in_node node2 vrms site off 2>&1 </dev/null || echo refused)" refused
 	make_deaf app
+	imitate_systemd node1
 	in_node node2 sh -c 'echo $$ >/run/command.pid; exec vrms site off --yes' >"$DIR/killed" &
 	wait_until 120 "other is off, and app and db are not" runs "app db"
 	in_node node2 sh -c 'kill -KILL "$(cat /run/command.pid)"'
@@ -88,6 +99,7 @@ off_and_on() {
 	counts_on db
 	lab vm order app obey
 	all_go_off
+	contains "the request for a scope" "$(cat "$SAN/busctl")" "vrms-site-off-CALLER.scope fail 1 PIDs au 1 CALLER 0"
 
 	lab power on node3 node1
 	wait_until 120 "the status names the host that is awaited" says node1 status \
@@ -141,17 +153,33 @@ host_stays_away() {
 	online 180
 }
 
-host_is_dead() {
+go_off_without_node3() {
 	lab bmc node3 dead
 	lab power off node3
 	wait_until 120 "node3 is lost" says node1 status 'any(.hosts[]; .state == "lost")'
 	show in_node node1 vrms site off --yes
 	all_go_off "node1 node2"
 	lab bmc node3 alive
+}
+
+host_is_dead() {
+	go_off_without_node3
 	remember
 	lab power on node1 node2
 	check_return 1
 	online 180
+}
+
+# node3 has no record.  Its fence cannot bring node2 back, which would end the wait too.
+dead_host_returns_first() {
+	go_off_without_node3
+	lab bmc node2 dead
+	lab power on node3 node1
+	wait_until 120 "node1 starts Pacemaker" in_node node1 pgrep -x pacemakerd
+	lab power on node2
+	lab bmc node2 alive
+	online 180
+	wait_until 240 "the VMs run" runs "$RUNNING"
 }
 
 wait_is_ended() {
@@ -273,5 +301,6 @@ if [ -n "${WITH_ALL_CASES:-}" ]; then
 	run_case host_stays_away "a missing host is fenced after the boot wait"
 	run_case wait_is_ended "site on ends the wait for a missing host"
 	run_case host_is_dead "a dead host that cannot be fenced holds nobody up"
+	run_case dead_host_returns_first "nobody waits while a host that was dead runs Pacemaker"
 fi
 finish
