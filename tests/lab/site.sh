@@ -67,6 +67,7 @@ all_go_off() { # [NODES]
 		wait_until 240 "$node is off" is_off "$node"
 	done
 }
+bring_back() { lab power on "$1" && online 180 && is_idle; } # NODE: a fence leaves it off.
 has_no_failovers() {
 	says node1 failovers '.failovers == []' ||
 		fail "$(in_node node1 vrms failovers; tail -n 80 "$DIR"/nodes/*/var/log/vrms/journal.jsonl)"
@@ -150,7 +151,7 @@ host_stays_away() {
 	lab vm order other obey
 	lab power on node1 node2
 	check_return 1
-	online 180
+	bring_back node3
 }
 
 go_off_without_node3() {
@@ -167,19 +168,17 @@ host_is_dead() {
 	remember
 	lab power on node1 node2
 	check_return 1
-	online 180
+	bring_back node3
 }
 
-# node3 has no record.  Its fence cannot bring node2 back, which would end the wait too.
+# node3 has no record, and node1 would wait ten minutes for node2.
 dead_host_returns_first() {
 	go_off_without_node3
-	lab bmc node2 dead
+	remember
 	lab power on node3 node1
 	wait_until 120 "node1 starts Pacemaker" in_node node1 pgrep -x pacemakerd
-	lab power on node2
-	lab bmc node2 alive
-	online 180
-	wait_until 240 "the VMs run" runs "$RUNNING"
+	wait_until 240 "app runs again" booted_beyond app "$before_app"
+	bring_back node2
 }
 
 wait_is_ended() {
@@ -190,7 +189,7 @@ wait_is_ended() {
 	wait_until 120 "the hosts wait" says node3 status '.quorate and .problems[0].id == "site.waiting"'
 	show in_node node3 vrms site on
 	check_return 1
-	online 180
+	bring_back node2
 }
 
 migration_is_aborted() {
