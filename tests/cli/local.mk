@@ -53,6 +53,7 @@ CLI_TESTS = \
 	tests/cli/vrmsd_reload.sh \
 	tests/cli/status.sh \
 	tests/cli/verdict.sh \
+	tests/cli/unit_capabilities.sh \
 	tests/cli/vm.sh \
 	tests/cli/import.sh \
 	tests/cli/vrmsd.sh
