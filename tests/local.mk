@@ -8,6 +8,7 @@ include tests/unit/local.mk
 include tests/scenario/local.mk
 include tests/drbd/local.mk
 include tests/san/local.mk
+include tests/hosts/local.mk
 include tests/lab/local.mk
 include tests/bench/local.mk
 

@@ -11,7 +11,8 @@ trap 'rm -rf "$work"' EXIT
 check() { # DIRECTORY
 	"$srcdir/tests/hygiene/links.py" "$1"
 	# shellcheck disable=SC2046 # no blanks
-	"$srcdir/tests/lab/manual.py" check $(grep -l 'helpers/manual-lib.sh' "$srcdir"/tests/lab/*.sh) >"$work/commands" 2>&1 ||
+	"$srcdir/tests/lab/manual.py" check $(grep -l 'helpers/manual-lib.sh' "$srcdir"/tests/lab/*.sh) \
+		"$srcdir/tests/hosts/steps.sh" >"$work/commands" 2>&1 ||
 		cat "$work/commands"
 }
 

@@ -3,6 +3,7 @@
 """Finds the commands in README.md, in doc/*.md and in the man pages.
 
 manual.py show PAGE BEGINNING [COUNT]   prints the command that begins so, and the rest of its block
+manual.py whole PAGE                    prints all commands of the page, each followed by a null character
 manual.py output PAGE BEGINNING         prints the output that the page shows behind that block
 manual.py record PAGE BEGINNING         makes standard input that output
 manual.py check SCRIPT...               fails unless each command is in a "typed" line or in manual.unrun
@@ -76,6 +77,12 @@ def show(page, beginning, count=999):
     return find(page, beginning)[2][:int(count)]
 
 
+def whole(name):
+    for _, block in blocks(find(name, "")[0]):
+        sys.stdout.write("".join(f"{command}\0" for command in block))
+    return []
+
+
 def output(page, beginning):
     path, offset, _ = find(page, beginning)
     example = EXAMPLE.match(path.read_text(), offset)
@@ -118,6 +125,8 @@ def check(*scripts):
             unrun |= commands(page, beginning.removesuffix(" ..."), 999 if beginning.endswith(" ...") else 1)
     every = {(page, offset if path.suffix == ".md" else 0, command)
              for page, path in pages().items() for offset, block in blocks(path) for command in block}
+    whole_pages = re.findall(r"(?m)^\s*typed_page (\S+)", "".join(Path(script).read_text() for script in scripts))
+    typed |= {command for command in every if command[0] in whole_pages}
     faults = [f"{page}: neither typed nor in manual.unrun: {command}" for page, _, command in every - typed - unrun]
     faults += [f"{page}: an indented block needs a fence that says what it holds"
                for page, path in pages().items() if path.suffix == ".md" and has_indented_block(path)]
@@ -126,7 +135,7 @@ def check(*scripts):
     return [f"{len(typed)} commands are typed, and {len(unrun)} are in manual.unrun"]
 
 
-VERBS = {verb.__name__: verb for verb in (show, output, record, check)}
+VERBS = {verb.__name__: verb for verb in (show, whole, output, record, check)}
 if len(sys.argv) < 3 or sys.argv[1] not in VERBS:
     sys.exit(__doc__)
 for printed in VERBS[sys.argv[1]](*sys.argv[2:]):

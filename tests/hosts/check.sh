@@ -1,0 +1,44 @@
+#!/bin/bash
+# check.sh IMAGES LOGS - takes three bare Debian machines through the life of a cluster ("make check-hosts").
+# IMAGES is the directory of build.sh.  LOGS gets the consoles, and after a failure the hosts' system logs.
+# The steps are in steps.sh.  They need root, 10 GiB of memory, and some hours.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -euo pipefail
+[ $# = 2 ] || { echo "usage: check.sh IMAGES LOGS" >&2; exit 2; }
+images=$(realpath "$1") logs=$(realpath "$2")
+work=$images/work
+
+for program in qemu-system-x86_64 ganesha.nfsd tgtd ipmi_sim faketime ssh debugfs; do
+	command -v $program >/dev/null ||
+		{ echo "SKIP: $program is missing; packaging/debian.packages names what \"hosts\" needs"; exit 77; }
+done
+# As process 1 of a namespace, this script takes all machines and servers with it when it ends.
+[ $$ = 1 ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0" "$@"
+
+rm -rf "$work" "$logs"/node?.{console,journal}
+mkdir -p "$work" "$logs"
+# shellcheck source=tests/hosts/site.sh
+. "$(dirname "$0")/site.sh"
+# shellcheck source=tests/hosts/lib.sh
+. "$here/lib.sh"
+# shellcheck source=tests/hosts/steps.sh
+. "$here/steps.sh"
+
+finish() {
+	local status=$?
+	set +e
+	[ $status = 0 ] || save_journals "$logs"
+	cp "$work"/node?.console "$logs"
+	rm -rf --one-file-system "$work"
+	exit $status
+}
+trap finish EXIT
+trap 'exit 130' HUP INT TERM
+
+make_site
+for step in "${STEPS[@]}"; do
+	say "== ${step//_/ }"
+	"$step"
+	nothing_has_failed
+done
+say "passed"
