@@ -83,6 +83,7 @@ static const struct vrms_param remote_keys[] = {
     {.name = "pause_after", DURATION(vrms_policy_remote, pause_after_ms)},
     {.name = "rate", SIZE(vrms_policy_remote, rate_bytes)},
     {.name = "allow_unencrypted", FLAG(vrms_policy_remote, allows_unencrypted)},
+    {.name = "allow_weak_locks", FLAG(vrms_policy_remote, allows_weak_locks)},
     {.name = "keep_last", COUNT(vrms_policy_remote, keep[VRMS_KEEP_LAST])},
     {.name = "keep_hourly", COUNT(vrms_policy_remote, keep[VRMS_KEEP_HOURLY])},
     {.name = "keep_daily", COUNT(vrms_policy_remote, keep[VRMS_KEEP_DAILY])},

@@ -72,7 +72,7 @@ struct vrms_policy_remote {
 	int64_t pause_after_ms; /* of a scheduled copy; 0: never */
 	uint64_t rate_bytes;    /* per second; 0: no limit */
 	int64_t keep[VRMS_KEEP_COUNT];
-	bool allows_unencrypted;
+	bool allows_unencrypted, allows_weak_locks;
 };
 
 struct vrms_policy_url {

@@ -195,6 +195,13 @@ static int connect_remote(struct run *run, struct vrms_error *error)
 	if (rc == 0) {
 		rc = vrms_s3_test_overflow(run->s3, &run->versions, error);
 	}
+	if (rc > 0 && !mirror->remote->allows_weak_locks) {
+		return vrms_error_set(
+		    error, -ENOLCK,
+		    "the server lets an intruder end the locks and delete the copy: upgrade the "
+		    "server, or accept that with \"allow_weak_locks = yes\" (see "
+		    "vrms_backup_remote(7))");
+	}
 	run->result.has_weak_locks = rc > 0;
 	return rc < 0 ? rc : 0;
 }

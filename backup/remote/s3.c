@@ -252,6 +252,21 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 	return rc < 0 ? vrms_error_wrap(error, rc, "the object lock cannot be tested") : 0;
 }
 
+/* Returns 1 if the lock has not protected the version, or else 0. */
+static int is_deleted_at_once(struct vrms_s3 *s3, const char *key, const char *id,
+			      struct vrms_error *error)
+{
+	int rc = delete_version(s3, key, id, NULL, error);
+
+	if (rc == 0) {
+		return 1;
+	}
+	if (rc == -EACCES) {
+		rc = delete_version(s3, key, id, bypass, error);
+	}
+	return rc == -EACCES ? 0 : rc;
+}
+
 int vrms_s3_test_overflow(struct vrms_s3 *s3, const struct vrms_s3_versions *versions,
 			  struct vrms_error *error)
 {
@@ -260,19 +275,17 @@ int vrms_s3_test_overflow(struct vrms_s3 *s3, const struct vrms_s3_versions *ver
 	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
 	size_t count;
 	const struct vrms_s3_version *left = vrms_s3_versions_of(versions, key, &count);
-	char *new_id VRMS_CLEANUP(vrms_freep) = NULL;
-	bool is_left = count > 0 && !left->is_marker;
-	/* The mode is governance, so that the bucket's owner can delete the object. */
-	int rc = is_left ? 0 : put(s3, key, &body, true, (INT64_C(1) << 32) + 1, &new_id, error);
-	const char *id = is_left ? left->id : new_id;
+	char *id VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = count > 0 && !left->is_marker ? is_deleted_at_once(s3, key, left->id, error) : 1;
 
-	if (rc == 0) {
-		rc = delete_version(s3, key, id, NULL, error);
-		if (rc == -EACCES) {
-			rc = delete_version(s3, key, id, bypass, error);
-		} else if (rc == 0) {
-			return 1;
-		}
+	if (rc <= 0) {
+		return rc;
 	}
-	return rc == -EACCES ? 0 : rc;
+	/* A version that was there may have had no lock, so only a new one proves the fault.  Its
+	 * mode is governance, so that the bucket's owner can delete it. */
+	rc = put(s3, key, &body, true, (INT64_C(1) << 32) + 1, &id, error);
+	if (rc < 0) {
+		return rc == -EACCES ? 0 : rc;
+	}
+	return is_deleted_at_once(s3, key, id, error);
 }

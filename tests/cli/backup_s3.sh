@@ -222,11 +222,20 @@ case_refusals() {
 	[ $(($(date +%s%3N) - start)) -ge 2000 ] || fail "2.4 MiB went up faster than the rate allows"
 	restores "$work/disk" -r tls
 
+	configure refusals
+	sed -i /allow_weak_locks/d "$VRMS_BACKUP_CONFIG"
+	cp "$VRMS_BACKUP_CONFIG" "$work/strict.conf"
+	echo "allow_weak_locks = yes" >>"$VRMS_BACKUP_CONFIG"
 	fault overflow
+	: >"$requests"
+	refused 'accept that with "allow_weak_locks = yes"' "$backup" copy --to proxy --config "$work/strict.conf"
+	! grep 'PUT.*/\(packs/\|state-\)' "$requests" || fail "a server with weak locks got a copy"
+	restores "$work/disk" -r proxy --config "$work/strict.conf"
 	expect 0 "warning: remote 'proxy': the server lets an intruder end the locks" -- "$backup" copy --to proxy
 	expect 0 "the server lets an intruder end the locks" -- sh -c '"$@" || [ $? = 3 ]' - "$backup" status "${offline[@]}"
 	fault 2106 2099
-	"$backup" copy --to proxy >"$work/out" 2>&1
+	s3_tool put refusals/lock-test-2106 "$work/key" # An object without a lock says nothing about the server.
+	"$backup" copy --to proxy --config "$work/strict.conf" >"$work/out" 2>&1
 	! grep warning "$work/out" || fail "a sound server gets a warning"
 }
 

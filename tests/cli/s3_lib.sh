@@ -106,9 +106,15 @@ s3_start_proxy() {
 	S3_PROXY=127.0.0.1:$(head -n 1 "$s3_dir/$1.port")
 }
 
+# Prints the settings that the server needs.  Debian 12's radosgw is refused by default; see vrms_backup_remote(7).
+s3_server_settings() {
+	[ "$s3_server" != radosgw ] || echo "allow_weak_locks = yes"
+}
+
 # s3_remote NAME [URL]: prints a section for backup.conf, to which settings may be appended.
 s3_remote() {
 	printf '[remote %s]\nurl = %s\ncredentials_file = %s\n' "$1" "${2:-http://$S3_HOST/backup/$1}" "$s3_dir/credentials"
+	s3_server_settings
 }
 
 # s3_aged_disk IMAGE MIB COMMAND...: makes a qcow2 image with so much random data, and runs the command 31 times.

@@ -75,7 +75,8 @@ site_is_saved() {
 		put "$host" /etc/vrms/offsite.s3 <"$AWAY/s3/credentials"
 		echo "the hosts' own key" | put "$host" /etc/vrms/backup.key
 		printf '%s\n' 'repository = /srv/backup' 'key_file = /etc/vrms/backup.key' '[vm *]' 'full = yearly' \
-			'[remote offsite]' "url = http://$S3_HOST/backup/site" 'credentials_file = /etc/vrms/offsite.s3' |
+			'[remote offsite]' "url = http://$S3_HOST/backup/site" 'credentials_file = /etc/vrms/offsite.s3' \
+			"$(s3_server_settings)" |
 			put "$host" /etc/vrms/backup.conf
 	done
 	backup init --encrypt
