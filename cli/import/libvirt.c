@@ -226,6 +226,38 @@ static int find_nvram(struct move *move)
 				    move->job->vm.name);
 }
 
+/* Pacemaker and oVirt start transient domains from a definition of their own, which outlasts the
+ * migration. */
+static int confirm_transient(const struct move *move)
+{
+	return virDomainIsPersistent(move->source) == 1
+		   ? 0
+		   : vrms_task_confirm(
+			 move->task,
+			 "%s is a transient domain, so a cluster manager may start it "
+			 "again on the old disks unless it was told to let the VM go",
+			 move->handover.old_name);
+}
+
+/* The administrator deletes the old disks after the import. */
+static void report_pending_disks(const struct move *move)
+{
+	xmlDoc *old VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(move->old_xml);
+
+	VRMS_XML_FOR_EACH (disk, vrms_xml_child(xmlDocGetRootElement(old), "devices"), "disk") {
+		const char *target = vrms_hardware_target(disk);
+
+		if (vrms_hardware_is_hard_disk(disk) &&
+		    vrms_hardware_find_disk(move->domain.foreign.devices, target) == NULL) {
+			vrms_task_print(
+			    move->task, "notes",
+			    "the disk %s stays behind, because the VM would get it only "
+			    "at its next start",
+			    target);
+		}
+	}
+}
+
 static int plan(struct move *move)
 {
 	struct vrms_import_job *job = move->job;
@@ -236,6 +268,7 @@ static int plan(struct move *move)
 	vrms_import_note_problem(job, check_options(move));
 	vrms_import_note_problem(job, plan_disks(move));
 	report_dropped(task, &move->domain);
+	report_pending_disks(move);
 	int rc = vrms_import_show(job);
 
 	if (rc < 0) {
@@ -531,6 +564,10 @@ int vrms_import_libvirt_host(struct vrms_import_job *job)
 		return rc;
 	}
 	rc = plan(&move);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = confirm_transient(&move);
 	if (rc < 0) {
 		return rc;
 	}
