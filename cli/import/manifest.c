@@ -6,11 +6,10 @@
 #include <openssl/evp.h>
 #include <unistd.h>
 
+#include "cli/import/pairs.h"
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/fork.h"
-#include "common/text.h"
-#include "common/utf8.h"
 
 enum { PIECE_BYTES = 1 << 17, POLL_MS = 20, END_MS = 2000 };
 enum { SAME, DIFFERENT, UNREADABLE }; /* the exit statuses of the child */
@@ -105,26 +104,6 @@ void vrms_import_check_done(struct vrms_import_check *check)
 
 /* ---- the manifest */
 
-/* A line is "SHA256(NAME)= SUM", and some writers put spaces around the parentheses. */
-static bool read_line(char *line, json_t *sums)
-{
-	char *first = strchr(line, '('), *last = strrchr(line, ')');
-	char sum[2 * EVP_MAX_MD_SIZE + 1], rest;
-
-	if (first == NULL || last == NULL || last < first ||
-	    sscanf(last, ") = %128[0-9a-fA-F]%c", sum, &rest) != 1) {
-		return false;
-	}
-	*first = *last = '\0';
-	const char *algorithm = vrms_utf8_trim(line);
-	const char *name = first + (strncmp(first + 1, "./", 2) == 0 ? 3 : 1);
-
-	return EVP_get_digestbyname(algorithm) != NULL &&
-	       json_object_set_new_nocheck(sums, name,
-					   json_pack("{ss ss}", "algorithm", algorithm, "sum",
-						     sum)) == 0;
-}
-
 static int read_lines(const json_t *place, const char *name, json_t *sums, struct vrms_error *error)
 {
 	size_t size = (size_t)vrms_field_int(place, "size");
@@ -140,20 +119,8 @@ static int read_lines(const json_t *place, const char *name, json_t *sums, struc
 	if (fd < 0 || pread(fd, text, size, vrms_field_int(place, "offset")) != (ssize_t)size) {
 		return vrms_error_set(error, -EIO, "%.200s cannot be read", name);
 	}
-	int rc = vrms_text_clean(&text, &size, name, error);
-	char *rest = text;
-
-	for (int number = 1; rc == 0 && rest != NULL; number++) {
-		char *line = vrms_utf8_trim(strsep(&rest, "\n"));
-
-		if (line[0] != '\0' && !read_line(line, sums)) {
-			rc = vrms_error_set(
-			    error, -EINVAL,
-			    "%.200s:%d: the line is not of the form SHA256(FILE)= SUM", name,
-			    number);
-		}
-	}
-	return rc;
+	return vrms_import_pairs_read_sums(&(struct vrms_import_pairs){sums, name, error}, text,
+					   size);
 }
 
 static const char *find_member(const struct vrms_import_source *source, const char *pattern)

@@ -92,3 +92,59 @@ int vrms_import_pairs_blame(const struct vrms_import_pairs *pairs, const char *k
 			    : vrms_error_wrap(pairs->error, rc, "%s:%lld: %s", pairs->origin,
 					      json_integer_value(line), key);
 }
+
+/* Returns OpenSSL's name of a manifest's algorithm, or NULL. */
+static const char *find_algorithm(const char *name)
+{
+	static const char *const names[] = {"MD5", "SHA1", "SHA224", "SHA256", "SHA384", "SHA512"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (strcasecmp(name, names[i]) == 0) {
+			return names[i];
+		}
+	}
+	/* This is what "openssl sha256" prints from version 3 on. */
+	return strcmp(name, "SHA2-256") == 0   ? "SHA256"
+	       : strcmp(name, "SHA2-512") == 0 ? "SHA512"
+					       : NULL;
+}
+
+/* Some writers put spaces around the parentheses. */
+static bool read_sum(char *line, json_t *sums)
+{
+	char *first = strchr(line, '('), *last = strrchr(line, ')');
+	char sum[129], rest;
+
+	if (first == NULL || last == NULL || last < first ||
+	    sscanf(last, ") = %128[0-9a-fA-F]%c", sum, &rest) != 1) {
+		return false;
+	}
+	*first = *last = '\0';
+	const char *algorithm = find_algorithm(vrms_utf8_trim(line));
+	const char *name = first + (strncmp(first + 1, "./", 2) == 0 ? 3 : 1);
+
+	return algorithm != NULL &&
+	       json_object_set_new_nocheck(sums, name,
+					   json_pack("{ss ss}", "algorithm", algorithm, "sum",
+						     sum)) == 0;
+}
+
+int vrms_import_pairs_read_sums(const struct vrms_import_pairs *pairs, const char *bytes,
+				size_t size)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_import_pairs_text(pairs, bytes, size, &text);
+	char *rest = text;
+
+	for (int number = 1; rc == 0 && rest != NULL; number++) {
+		char *line = vrms_utf8_trim(strsep(&rest, "\n"));
+
+		if (line[0] != '\0' && !read_sum(line, pairs->rows)) {
+			rc = vrms_error_set(
+			    pairs->error, -EINVAL,
+			    "%.200s:%d: the line is not of the form SHA256(FILE)= SUM",
+			    pairs->origin, number);
+		}
+	}
+	return rc;
+}

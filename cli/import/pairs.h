@@ -1,4 +1,5 @@
-/* pairs.h - reads the lines "key = value" of a .vmx file and "key: value" of a Proxmox file.
+/* pairs.h - reads the lines "key = value" of a .vmx file, "key: value" of a Proxmox file, and the
+ * checksums of an OVF's manifest.
  *
  * The module does no I/O.  Its functions return 0 or -EINVAL with a message that names the line.
  *
@@ -40,5 +41,9 @@ VRMS_MUST_CHECK int vrms_import_pairs_count(const struct vrms_import_pairs *pair
 
 /* Puts the file, the line and the key before the message if rc is negative.  Returns rc. */
 int vrms_import_pairs_blame(const struct vrms_import_pairs *pairs, const char *key, int rc);
+
+/* Reads the lines "SHA256(FILE)= SUM" of a manifest.  The rows become {file: {algorithm, sum}}. */
+VRMS_MUST_CHECK int vrms_import_pairs_read_sums(const struct vrms_import_pairs *pairs,
+						const char *bytes, size_t size);
 
 #endif

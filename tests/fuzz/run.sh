@@ -12,14 +12,14 @@ src=$(cd "${srcdir:-.}" && pwd)
 # shellcheck source=tests/cli/import_lib.sh
 . "$src/tests/cli/import_lib.sh"
 needs "clang xz python3 qemu-img" "clang xz-utils python3 qemu-utils"
-work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document domain index pack libvirt s3 plan image ovf proxmox vmx}
+work=tests/fuzz seeds=tests/fuzz/seeds targets=${FUZZ_ONLY:-document domain index pack libvirt s3 plan image manifest ovf proxmox vmx}
 mkdir -p $work/found
 echo 'int LLVMFuzzerTestOneInput(const char *data, unsigned long size) { return 0; }' |
 	clang -x c - -fsanitize=fuzzer -o $work/none 2>/dev/null || skip "clang has no libFuzzer"
 MAKEFLAGS='' make -s -j2 -f "$src/tests/fuzz/targets.mk" src="$src"
 
 rm -rf $seeds
-mkdir -p $seeds/{document,domain,index,pack,libvirt,s3,plan,old,image,ovf,proxmox,vmx}
+mkdir -p $seeds/{document,domain,index,pack,libvirt,s3,plan,old,image,manifest,ovf,proxmox,vmx}
 tar xJf "$src/tests/cli/repositories.tar.xz" -C $seeds/old
 find $seeds/old/{plain,bare} -type f | cat -n | while read -r number file; do
 	case $file in
@@ -32,6 +32,7 @@ rm -r $seeds/old
 printf '%s\n' '[recovery]' 'directory = /srv' '[storage "/old disks/"]' 'to = /dev/vms # a group' '[vm web1]' 'start = no' \
 	'wait_for = "a \"b\""' >$seeds/plan/plan
 write_ovf $seeds/ovf/a a.vmdk
+printf 'SHA256(a.ovf)= 0aF1\r\nSHA1 (./a (1).vmdk) = 00\n' >$seeds/manifest/a
 write_conf $seeds/proxmox/a local:1/vm-1-disk-0.raw
 write_vmx $seeds/vmx/a a.vmdk
 for format in vmdk qcow2 qed vpc vdi; do

@@ -11,9 +11,9 @@ readers = $(addprefix tests/fuzz/fuzz_,ovf proxmox vmx)
 compile = clang -gline-tables-only -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=undefined -I$(src) -I. $(shell pkg-config --cflags libxml-2.0) -MMD -MP
 
-all: $(addprefix tests/fuzz/fuzz_,document domain image index libvirt pack s3 plan) $(readers)
+all: $(addprefix tests/fuzz/fuzz_,document domain image index libvirt manifest pack s3 plan) $(readers)
 
-$(readers) tests/fuzz/fuzz_image: $(patsubst %,$(out)/%.o,$(addprefix common/,alloc text xml xml_read) \
+$(readers) tests/fuzz/fuzz_image tests/fuzz/fuzz_manifest: $(patsubst %,$(out)/%.o,$(addprefix common/,alloc text xml xml_read) \
 	$(addprefix cli/import/,description image ovf pairs proxmox vmx))
 
 $(readers:%=$(out)/%.o): $(out)/tests/fuzz/fuzz_%.o: $(src)/tests/fuzz/fuzz_description.c
