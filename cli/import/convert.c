@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/progress.h"
+#include "common/units.h"
 
 enum { POLL_MS = 200, END_MS = 2000, OUTPUT_BYTES = 1 << 16, ERRORS_BYTES = 400 };
 
@@ -224,16 +225,18 @@ static int ask(struct vrms_task *task, const json_t *chain, const char *const *a
 		   : vrms_error_set(task->error, -EINVAL, "qemu-img finds no size of the disk");
 }
 
-/* QEMU reads zeros where the tables of a qcow2 image or a VMDK point beyond the end of the file, so
- * an image that was cut short would be copied without an error.  Source of the exit statuses:
- * qemu-img(1). */
+/* QEMU reads zeros where the tables of these formats point beyond the end of the file, so an image
+ * that was cut short would be copied without an error.  It does not open such a VHD or VHDX, and
+ * image.c checks a VDI.  Source of the exit statuses: qemu-img(1). */
 static int check_layers(struct vrms_task *task, const json_t *chain)
 {
 	enum { FAILED = 1, CORRUPT = 2, ONLY_LEAKS = 3 };
 
 	VRMS_EACH (layer, chain) {
 		if (!vrms_field_is(layer, "format", "qcow2") &&
-		    !vrms_field_is(layer, "format", "vmdk")) {
+		    !vrms_field_is(layer, "format", "vmdk") &&
+		    !vrms_field_is(layer, "format", "qed") &&
+		    !vrms_field_is(layer, "format", "parallels")) {
 			continue;
 		}
 		const char *name = name_of(task, describe_layers(chain, layer_at + 1));
@@ -262,6 +265,7 @@ int vrms_import_measure(struct vrms_task *task, const json_t *chain, int64_t *re
 	/* Below the raw driver, "info" does not list the extents and snapshots. */
 	const char *plain = name_of(task, json_pack("{ss sO}", "driver", "raw", "file", node));
 	const char *name = name_of(task, node);
+	int64_t stated = *ret_bytes;
 	int rc = ask(task, chain, VRMS_ARGV("qemu-img", "info", "--output=json", plain),
 		     "virtual-size", ret_bytes);
 
@@ -276,6 +280,13 @@ int vrms_import_measure(struct vrms_task *task, const json_t *chain, int64_t *re
 	if (*ret_bytes > VRMS_IMPORT_DISK_BYTES_MAX) {
 		return vrms_error_set(task->error, -EFBIG, "the disk is larger than %d TiB",
 				      (int)(VRMS_IMPORT_DISK_BYTES_MAX >> 40));
+	}
+	/* A raw image has no header, and the size in a description may be outdated. */
+	if (*ret_bytes < stated && vrms_field_is(top, "format", "raw")) {
+		vrms_task_print(task, "notes",
+				"%s is smaller than the %s that the description states, so it may "
+				"have been cut short",
+				vrms_field_text(top, "path"), vrms_units_capacity(stated).text);
 	}
 	rc = check_layers(task, chain);
 	return rc < 0 ? rc

@@ -11,7 +11,7 @@
 #include "cli/base/task.h"
 
 /* Gives the size that the guest sees, and the space that a qcow2 file with its data takes.  It
- * refuses a qcow2 image or a VMDK that is damaged. */
+ * refuses an image that is damaged.  *ret_bytes comes in as the size in the description, or 0. */
 VRMS_MUST_CHECK int vrms_import_measure(struct vrms_task *task, const json_t *chain,
 					int64_t *ret_bytes, int64_t *ret_needed_bytes);
 

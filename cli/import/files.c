@@ -225,6 +225,11 @@ static int examine_disk(struct import *import, struct vrms_import_disk *disk,
 	if (rc < 0) {
 		return rc;
 	}
+	copy->top = vrms_task_text(task, "%s", vrms_field_text(top, "path"));
+	if (import->source.members == NULL &&
+	    vrms_import_check_own_file(import->job, disk, copy) < 0) {
+		return -EINVAL;
+	}
 	/* The running VM writes to the top of each chain. */
 	if (task->options.base) {
 		json_array_remove(copy->chain, count - 1);
@@ -247,6 +252,7 @@ static void examine(struct import *import)
 	struct vrms_task *task = import->task;
 	bool has_base = false;
 
+	job->vm.nvram.bytes = 0; /* Proxmox may state a larger size than the file has. */
 	vrms_import_note_problem(job, check_named(import));
 	if (!task->options.base) {
 		vrms_import_note_problem(job, vrms_import_source_check_off(&import->source));

@@ -264,6 +264,22 @@ static bool is_differencing(const struct vrms_import_image *image, const char *f
 	return false;
 }
 
+/* QEMU would read zeros for the blocks that lie beyond the end of the file. */
+static bool is_short_vdi(const struct vrms_import_image *image)
+{
+	enum { DATA_OFFSET = 344, DISK_SIZE = 368, BLOCK_BYTES = 376, BLOCKS_ALLOCATED = 388 };
+
+	if (!has_bytes(image, 0, SECTOR)) {
+		return true;
+	}
+	uint64_t disk = vrms_le64_get(image->head + DISK_SIZE);
+	uint64_t data = (uint64_t)vrms_le32_get(image->head + BLOCKS_ALLOCATED) *
+			vrms_le32_get(image->head + BLOCK_BYTES);
+
+	return image->bytes <
+	       vrms_le32_get(image->head + DATA_OFFSET) + (data < disk ? data : disk);
+}
+
 /* ---- the format */
 
 const char *vrms_import_image_suffix(const char *name)
@@ -379,6 +395,11 @@ int vrms_import_image_read(const struct vrms_import_image *image, json_t *layer,
 	}
 	if (strcmp(format, "qed") == 0) {
 		return read_qed(image, layer, error);
+	}
+	if (strcmp(format, "vdi") == 0 && is_short_vdi(image)) {
+		return vrms_error_set(error, -EINVAL,
+				      "the image is cut short or damaged: its header counts more "
+				      "blocks than the file has");
 	}
 	return is_differencing(image, format) ? vrms_error_set(error, -ENOTSUP, DIFFERENCING) : 0;
 }

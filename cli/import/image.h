@@ -21,6 +21,7 @@ struct vrms_import_image {
 	const char *format;  /* QEMU's name, or NULL if the content has to tell */
 	const uint8_t *head; /* the first VRMS_IMPORT_HEAD_BYTES, or all of a smaller image */
 	size_t head_bytes;
+	uint64_t bytes;    /* the length of the whole file */
 	uint8_t tail[512]; /* the last bytes, or zeros */
 };
 

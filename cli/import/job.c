@@ -41,6 +41,28 @@ void vrms_import_apply_options(struct vrms_import_job *job)
 	}
 }
 
+/* Files are also looked up by the last part of their names, and that is often the same for disks in
+ * two storages.  Of a domain's XML the description has only that last part. */
+int vrms_import_check_own_file(const struct vrms_import_job *job,
+			       const struct vrms_import_disk *disk,
+			       const struct vrms_import_copy *copy)
+{
+	for (size_t i = 0; &job->copies[i] != copy; i++) {
+		const struct vrms_import_disk *other = &job->vm.disks[i];
+		bool has_same_name = job->new_vm.definition.root == NULL &&
+				     strcmp(disk->file, other->file) == 0 &&
+				     strcmp(disk->storage, other->storage) == 0;
+
+		if (!has_same_name && strcmp(job->copies[i].top ?: "", copy->top) == 0) {
+			return vrms_error_set(job->task->error, -EINVAL,
+					      "%s is already the file of the disk %s; --disk "
+					      "KEY=FILE says which file each disk has",
+					      copy->top, other->key);
+		}
+	}
+	return 0;
+}
+
 /* ---- networks */
 
 /* libvirt cannot tag a port of a Linux bridge, so each VLAN counts as a network of its own. */

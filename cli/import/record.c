@@ -156,11 +156,35 @@ static int delete_disk(struct vrms_task *task, const char *path)
 	return vrms_disks_delete(task, paths);
 }
 
+/* A base has taken hours to copy, and another --to may be only a slip. */
+static int confirm_other_place(const struct vrms_import_record *record,
+			       const struct vrms_import_copy *copies, size_t count)
+{
+	VRMS_EACH_MEMBER (key, entry, record->disks) {
+		const char *path = vrms_field_text(entry, "to");
+		bool is_elsewhere = vrms_field_has(entry, "files");
+
+		for (size_t i = 0; i < count; i++) {
+			is_elsewhere &= copies[i].to == NULL || !are_neighbours(copies[i].to, path);
+		}
+		if (is_elsewhere && is_ours(record->task, entry)) {
+			return vrms_task_confirm(record->task,
+						 "an earlier import has copied %s, which would be "
+						 "deleted because --to names another place now",
+						 path);
+		}
+	}
+	return 0;
+}
+
 int vrms_import_record_sweep(struct vrms_import_record *record,
 			     const struct vrms_import_copy *copies, size_t count)
 {
 	json_t *kept = vrms_task_own(record->task, json_object());
 
+	if (confirm_other_place(record, copies, count) < 0) {
+		return -ECANCELED;
+	}
 	VRMS_EACH_MEMBER (key, entry, record->disks) {
 		const char *path = vrms_field_text(entry, "to");
 

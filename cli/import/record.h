@@ -35,7 +35,8 @@ void vrms_import_record_done(struct vrms_import_record *record); /* accepts a ze
 void vrms_import_record_resume(struct vrms_import_record *record,
 			       const struct vrms_import_disk *disk, struct vrms_import_copy *copy);
 
-/* Deletes the recorded disks that none of the copies goes on with. */
+/* Deletes the recorded disks that none of the copies goes on with.  It asks first if a copied disk
+ * lies in another place than the new ones. */
 VRMS_MUST_CHECK int vrms_import_record_sweep(struct vrms_import_record *record,
 					     const struct vrms_import_copy *copies, size_t count);
 

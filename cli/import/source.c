@@ -307,6 +307,7 @@ static int load(const json_t *layer, uint8_t *head, size_t limit, struct vrms_im
 		return vrms_error_errno(error, -errno, "open");
 	}
 	image->head = head;
+	image->bytes = (uint64_t)size;
 	image->head_bytes = size < (off_t)limit ? (size_t)size : limit;
 	if (size > end - start ||
 	    pread(fd, head, image->head_bytes, start) != (ssize_t)image->head_bytes ||

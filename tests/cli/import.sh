@@ -89,13 +89,32 @@ expect 1 "names further files" -- import bad.ova
 tar cf whole.ova bad.ovf d-flat.vmdk
 head -c 100000 whole.ova >cut.ova
 expect 1 "not a whole, uncompressed tar archive" -- import cut.ova
-for format in qcow2 vmdk; do
+for format in qcow2 vmdk qed vdi parallels; do
 	create -f $format cut.$format 8M
 	qemu-io -c 'write -q 0 2M' cut.$format
-	truncate -s -1M cut.$format
+	expect 1 "import: a disk image needs --memory" -- import cut.$format
+	truncate -s -1025K cut.$format
 	create -f qcow2 -b cut.$format -F $format top.qcow2
 	expect 1 "cut short or damaged" "/cut.$format" -- import top.qcow2
 done
+truncate -s 7M vm-100-disk-0.raw
+expect 1 "vm-100-disk-0.raw is smaller than the 8 MiB" -- import shop.conf
+
+# Two disks whose files have one name in two places must not both get the content of one.
+write_conf two fast:100/vm-100-disk-0.raw
+echo 'scsi1: slow:100/vm-100-disk-0.raw,size=8M' >>two.conf
+expect 1 "the disk scsi1:" "already the file of the disk scsi0" -- import two.conf
+truncate -s 8M ../other/vm-100-disk-0.raw
+expect 1 "import: which bridge" -- import two.conf --source-dir slow=../other
+cat >two.xml <<'END'
+<domain type='kvm'><name>two</name><memory unit='M'>64</memory><os><type>hvm</type></os><devices>
+<disk type='file'><source file='/fast/vm-100-disk-0.raw'/><target dev='vda'/></disk>
+<disk type='file'><source file='/slow/vm-100-disk-0.raw'/><target dev='vdb'/></disk>
+<interface type='bridge'><source bridge='a'/></interface></devices></domain>
+END
+expect 1 "already the file of the disk vda" -- import two.xml
+expect 1 "import: which bridge" -- import two.xml --disk vdb=../other/vm-100-disk-0.raw
+
 write_ovf summed base.vmdk
 printf 'SHA1 (summed.ovf) = %s\r\n' "$(sha1sum <summed.ovf | cut -c-40)" >summed.mf
 expect 1 "vrms vm import: which bridge" -- import summed.ovf
@@ -130,6 +149,19 @@ qemu-io -c 'write 0 512' base.vmdk >/dev/null
 expect 1 "was changed after its snapshot" -- import web.vmx
 rm base.vmdk
 expect 1 "lacks its parent disk" -- import web.vmx
+
+# ---- the copy of a base is not deleted without a question when --to has changed
+mkdir -p ../first ../state/moved
+touch ../first/moved-vda.qcow2
+python3 - "$(cd ../first && pwd -P)/moved-vda.qcow2" >../state/moved/record.json <<'END'
+import json, os, sys
+status = os.stat(sys.argv[1])
+mark = {'inode': status.st_ino, 'size': 0, 'changed_s': status.st_mtime_ns // 10**9,
+        'changed_ns': status.st_mtime_ns % 10**9}
+print(json.dumps({'version': 1, 'disks': {'disk1': {'to': sys.argv[1], 'mark': mark, 'files': [{}]}}}))
+END
+expect 1 "--to names another place now" -- import vm-100-disk-0.raw --name moved --memory 64M
+[ -e ../first/moved-vda.qcow2 ] || fail "the base was deleted"
 
 [ -z "$(ls ../to)" ] || fail "a refused import has left a disk"
 [ $failures = 0 ]

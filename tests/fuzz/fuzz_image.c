@@ -10,7 +10,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct vrms_import_image image = {"fuzz.vmdk", .head = data, .head_bytes = size};
+	struct vrms_import_image image = {"fuzz.vmdk", .head = data, .head_bytes = size,
+					  .bytes = size};
 	json_auto_t *layer = json_object();
 	struct vrms_error error;
 
