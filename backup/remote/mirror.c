@@ -334,11 +334,15 @@ int vrms_mirror_run(const struct vrms_mirror *mirror, struct vrms_mirror_result 
 	record.until_s = run.result.until_s > 0 ? run.result.until_s : record.until_s;
 	record.has_weak_locks =
 	    run.result.until_s > 0 ? run.result.has_weak_locks : record.has_weak_locks;
-	record.failed_s = has_failed || run.result.findings > 0 ? vrms_clock_date_s() : 0;
-	snprintf(record.failure, sizeof(record.failure), "%s",
-		 has_failed            ? error->text
-		 : record.failed_s > 0 ? "the repository is damaged, and so is its copy"
-				       : "");
+	if (has_failed || run.result.findings > 0) {
+		record.failed_s = vrms_clock_date_s();
+		snprintf(record.failure, sizeof(record.failure), "%s",
+			 has_failed ? error->text
+				    : "the repository is damaged, and so is its copy");
+	} else if (rc == 0) { /* An unfinished copy does not show that the fault is gone. */
+		record.failed_s = 0;
+		record.failure[0] = '\0';
+	}
 	int noted = vrms_remote_record_write(vrms_store_posix_port(run.notes), mirror->remote,
 					     &record, rc < 0 ? NULL : error);
 

@@ -18,7 +18,7 @@
 struct vrms_remote_record {
 	int64_t copied_s;    /* The last complete copy began at this time. */
 	int64_t until_s;     /* All of that copy is locked until this time. */
-	int64_t failed_s;    /* It is 0 unless the last attempt failed. */
+	int64_t failed_s;    /* An attempt failed then, and no copy has succeeded since. */
 	bool has_weak_locks; /* The server lets the credentials end the locks of that copy. */
 	char failure[512];
 };

@@ -270,6 +270,18 @@ case_pauses() {
 	done
 	restores "$work/disk" -r offsite
 	[ -z "$(s3_tool list pauses/packs/ | cut -d' ' -f1 | uniq -d)" ] || fail "a pack was sent twice"
+
+	configure pauses
+	fault deny state-
+	refused "AccessDenied" "$backup" copy --to proxy
+	status=0
+	sh -c 'echo "stop $$" >"$1"; exec "$2" copy --to proxy' - "$work/s3/proxy.mode" "$backup" || status=$?
+	[ "$status" != 0 ] || fail "the copy was not interrupted"
+	expect 3 "copy-failed" -- "$backup" status "${offline[@]}" --json
+	expect 3 "AccessDenied" -- "$backup" status "${offline[@]}"
+	fault plain
+	"$backup" copy --to proxy >/dev/null
+	[ -z "$(alarms)" ] || fail "alarms after a good copy: $(alarms)"
 }
 
 case_damage() {

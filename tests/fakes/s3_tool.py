@@ -252,6 +252,12 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         os.kill(int(pid), signal.SIGKILL)
         return None
 
+    def mode_stop(self, pid):
+        """Asks the test's client to stop at its first request."""
+        if self.number == 1:
+            os.kill(int(pid), signal.SIGTERM)
+        return self.mode_plain()
+
     def handle_request(self):
         length = int(self.headers["content-length"] or 0)
         self.body = self.rfile.read(length)
