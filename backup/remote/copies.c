@@ -165,6 +165,7 @@ struct prune {
 	struct vrms_remote_copies copies;
 	bool *stays; /* There is one flag for each version. */
 	struct vrms_remote_pruned pruned;
+	struct vrms_error refusal; /* It says why a copy stays although its lock has ended. */
 };
 
 static void prune_done(struct prune *prune)
@@ -199,7 +200,7 @@ static void keep_files(struct prune *prune, const struct vrms_s3_state *state)
 	}
 }
 
-/* Returns 1 if the version is gone, and 0 if it is still locked. */
+/* Returns 1 if the version is gone, and 0 if it is young or the server refuses. */
 static int delete_version(struct prune *prune, const struct vrms_s3_version *version,
 			  struct vrms_error *error)
 {
@@ -209,6 +210,25 @@ static int delete_version(struct prune *prune, const struct vrms_s3_version *ver
 
 	prune->pruned.bytes += rc == 0 ? version->bytes : 0;
 	return rc == -EACCES ? 0 : rc < 0 ? rc : 1;
+}
+
+/* Deletes the state of a copy, and returns as delete_version() does.  A lock and a missing
+ * permission give the same refusal, so the server is asked for the lock. */
+static int delete_copy(struct prune *prune, const struct vrms_s3_version *state,
+		       struct vrms_error *error)
+{
+	int64_t before_s = vrms_s3_now_s(prune->s3) - 1; /* The estimate may be a second ahead. */
+	struct vrms_error why = {0};
+
+	if (is_young(prune, state)) {
+		return 0;
+	}
+	int rc = delete_version(prune, state, &why);
+
+	if (rc == 0 && vrms_s3_is_locked(prune->s3, state->key, state->id, before_s, NULL) == 0) {
+		prune->refusal = why;
+	}
+	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : rc;
 }
 
 /* The rules are applied to the owner's copies alone, so forged states cannot push them out.  Every
@@ -249,7 +269,7 @@ static int prune_copies(struct prune *prune, struct vrms_error *error)
 			own[--first] = (struct vrms_retention_point){i, copy->time_ms / 1000};
 			rc = is_kept(prune, own + first, count - first)
 				 ? 0
-				 : delete_version(prune, version, error);
+				 : delete_copy(prune, version, error);
 		}
 		if (rc < 0) {
 			return rc;
@@ -335,5 +355,11 @@ int vrms_remote_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owne
 		}
 	}
 	*ret_pruned = prune.pruned;
+	if (rc >= 0 && prune.refusal.text[0] != '\0') {
+		return vrms_error_set(error, -EACCES,
+				      "a copy whose lock has ended cannot be deleted (do the "
+				      "credentials have s3:DeleteObjectVersion?): %s",
+				      prune.refusal.text);
+	}
 	return rc < 0 ? rc : 0;
 }

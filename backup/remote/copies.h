@@ -60,7 +60,7 @@ struct vrms_remote_pruned {
 /* Deletes the copies that the remote's rules do not keep and whose lock has ended, and then the
  * versions that no remaining copy needs.  A version that the server refuses to delete stays until a
  * later call.  Without rules nothing is deleted.  `newest_key` is the state that has just been
- * written. */
+ * written.  Returns -EACCES at the end if the server has refused to delete an unlocked copy. */
 VRMS_MUST_CHECK int vrms_remote_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owner,
 				      const char *newest_key, struct vrms_remote_pruned *ret_pruned,
 				      struct vrms_error *error);

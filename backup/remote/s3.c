@@ -157,9 +157,8 @@ static int put_retention(struct vrms_s3 *s3, const char *key, const char *id, bo
 	return vrms_s3_send(s3, &request, &answer, error);
 }
 
-/* GetObjectRetention.  Returns 1 if the version is locked at least until that time, else 0. */
-static int is_locked(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
-		     struct vrms_error *error)
+int vrms_s3_is_locked(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
+		      struct vrms_error *error)
 {
 	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
 	struct query query = query_of("retention=&", id);
@@ -175,7 +174,7 @@ int vrms_s3_extend(struct vrms_s3 *s3, const char *key, const char *id, int64_t 
 	int rc = put_retention(s3, key, id, false, until_s, error);
 
 	/* The server refuses to shorten a lock that is longer already. */
-	return rc == -EACCES && is_locked(s3, key, id, until_s, NULL) > 0 ? 0 : rc;
+	return rc == -EACCES && vrms_s3_is_locked(s3, key, id, until_s, NULL) > 0 ? 0 : rc;
 }
 
 static int delete_version(struct vrms_s3 *s3, const char *key, const char *id, const char *header,
@@ -242,7 +241,7 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 		    "the server does not lock objects: it has deleted a locked one");
 	}
 	if (rc == 0) {
-		rc = is_locked(s3, key, id, until_s, error);
+		rc = vrms_s3_is_locked(s3, key, id, until_s, error);
 	}
 	if (rc == 0) {
 		return vrms_error_set(error, -ENOLCK,

@@ -31,6 +31,11 @@ VRMS_MUST_CHECK int vrms_s3_get(struct vrms_s3 *s3, const char *key, const char 
 VRMS_MUST_CHECK int vrms_s3_list(struct vrms_s3 *s3, const char *below,
 				 struct vrms_s3_versions *ret_versions, struct vrms_error *error);
 
+/* GetObjectRetention.  Returns 1 if the version is locked in compliance mode at least until that
+ * time, or else 0. */
+VRMS_MUST_CHECK int vrms_s3_is_locked(struct vrms_s3 *s3, const char *key, const char *id,
+				      int64_t until_s, struct vrms_error *error);
+
 /* PutObjectRetention: makes sure that the version is locked at least until that time. */
 VRMS_MUST_CHECK int vrms_s3_extend(struct vrms_s3 *s3, const char *key, const char *id,
 				   int64_t until_s, struct vrms_error *error);

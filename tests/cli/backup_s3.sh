@@ -303,11 +303,13 @@ case_expiry() {
 	soon is_past $(($(s3_tool list expiry/ | grep -v lock-test | cut -d' ' -f2 | sort -n | tail -n 1) + 2))
 	[ "$(alarms)" = lock-ending ] || fail "alarms after the end of the lock: $(alarms)"
 	expect 2 CRITICAL -- "$backup" status "${offline[@]}" --nagios
+	fault no_deletes
+	refused "pruning failed: a copy whose lock has ended cannot be deleted.*AccessDenied" "$backup" copy --to proxy
 
 	configure expiry "lock = 1h" "keep_last = 1"
 	"$backup" copy --to offsite --json | jq -e '.extended_locks > 0 and .removed_copies == 0' >/dev/null
 	configure expiry "lock = 10s" "keep_last = 1"
-	"$backup" copy --to offsite --json | jq -e '.removed_copies == 1 and .freed_bytes > 900000' >/dev/null
+	"$backup" copy --to offsite --json | jq -e '.removed_copies >= 1 and .freed_bytes > 900000' >/dev/null
 	s3_tool list expiry/packs/ | awk -v end=$(($(date +%s) + 3000)) '$2 > end { print $1 }' | sort >"$work/versions"
 	(cd "$work" && find expiry/packs -type f | sort) | diff - "$work/versions"
 	[ "$(s3_tool list expiry/packs/ | wc -l)" = "$(wc -l <"$work/versions")" ] || fail "unused packs remain"

@@ -174,6 +174,9 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     def mode_deny(self, part):
         return refusal(403, "AccessDenied") if part in self.path else self.mode_plain()
 
+    def mode_no_deletes(self):
+        return refusal(403, "AccessDenied") if self.command == "DELETE" else self.mode_plain()
+
     def mode_lose(self, part):
         return refusal(404, "NoSuchVersion") if part in self.path else self.mode_plain()
 
