@@ -36,7 +36,7 @@ static int run_key_command(const char *command, char **ret_secret, size_t *ret_s
 	return 0;
 }
 
-static void warn_of_readers(const char *file)
+void vrms_cli_warn_of_readers(const char *file)
 {
 	struct stat status;
 
@@ -84,7 +84,7 @@ int vrms_cli_secret(const char *file, const char *command, char **ret_secret, si
 		rc = run_key_command(command, ret_secret, ret_size, error);
 	} else if (file != NULL) {
 		rc = vrms_file_read(file, KEY_BYTES_MAX, ret_secret, ret_size, error);
-		warn_of_readers(file);
+		vrms_cli_warn_of_readers(file);
 	}
 	/* An editor's final newline is not part of the key. */
 	if (rc == 0 && *ret_size > 0 && (*ret_secret)[*ret_size - 1] == '\n') {

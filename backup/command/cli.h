@@ -87,6 +87,9 @@ VRMS_MUST_CHECK int vrms_cli_find_remote(const struct vrms_cli *cli, const char 
 /* Returns -EROFS if --repository names a remote. */
 VRMS_MUST_CHECK int vrms_cli_refuse_remote(const struct vrms_cli *cli, struct vrms_error *error);
 
+/* Prints a warning if every user can read the file, which holds a key. */
+void vrms_cli_warn_of_readers(const char *file);
+
 /* Reads a key; ret_secret stays NULL when neither is given. */
 VRMS_MUST_CHECK int vrms_cli_secret(const char *file, const char *command, char **ret_secret,
 				    size_t *ret_size, struct vrms_error *error);

@@ -80,6 +80,7 @@ static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *rem
 	    .found = print_damage,
 	};
 
+	vrms_cli_warn_of_readers(remote->credentials_file);
 	rc = vrms_mirror_run(&mirror, &result, error);
 	if (rc == -EINPROGRESS) {
 		printf("%s: sent %s; the next run of the schedule goes on with the copy\n",

@@ -206,7 +206,8 @@ case_refusals() {
 	refused "NoSuchBucket" "$backup" copy --to absent
 	sed 's/test.secret/wrong/' "$work/s3/credentials" >"$work/wrong"
 	s3_remote wrong | sed "s|$work/s3/credentials|$work/wrong|" >>"$VRMS_BACKUP_CONFIG"
-	refused "SignatureDoesNotMatch" "$backup" copy --to wrong
+	chmod 644 "$work/wrong"
+	expect 1 "SignatureDoesNotMatch" "every user can read the key in '$work/wrong'" -- "$backup" copy --to wrong
 	"$backup" init -r "$work/open" >/dev/null
 	refused "is not encrypted" "$backup" copy -r "$work/open" --to offsite
 

@@ -88,6 +88,7 @@ s3_start() {
 	S3_HOST=${S3_ADDRESS:-127.0.0.1}:$(s3_tool port)
 	export S3_HOST S3_KEY=test-key S3_SECRET='test/secret+key' no_proxy='*' NO_PROXY='*'
 	printf 'aws_access_key_id = %s\naws_secret_access_key = %s\n' "$S3_KEY" "$S3_SECRET" >"$s3_dir/credentials"
+	chmod 600 "$s3_dir/credentials"
 	if ! "s3_start_$s3_server" || ! s3_tool bucket backup; then
 		tail -n 30 "$s3_dir/log"
 		echo "FAILED: $s3_server did not start"
