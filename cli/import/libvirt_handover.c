@@ -18,7 +18,7 @@
 #define RECORD  "unfinished.json"
 #define OLD_XML "old.xml"
 
-enum { RECORD_VERSION = 1, RECORD_BYTES_MAX = 16 << 20 };
+enum { RECORD_VERSION = 1, RECORD_BYTES_MAX = 16 << 20, ABORT_POLL_MS = 500 };
 
 static const char *path_of(const struct vrms_handover *handover, const char *name)
 {
@@ -163,6 +163,33 @@ static int discard_copy(struct vrms_handover *handover, bool is_of_earlier_run)
 	return rc < 0 ? rc : delete_disks(handover, is_of_earlier_run);
 }
 
+static bool is_migrating(virDomainPtr domain)
+{
+	virTypedParameterPtr stats = NULL;
+	int type, count = 0, operation = 0;
+
+	if (domain != NULL && virDomainGetJobStats(domain, &type, &stats, &count, 0) == 0) {
+		virTypedParamsGetInt(stats, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+		virTypedParamsFree(stats, count);
+	}
+	return operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT;
+}
+
+/* The old host notices the end of a killed run only when it next writes to the copy, and until then
+ * it refuses another migration. */
+static int end_old_migration(struct vrms_handover *handover)
+{
+	struct side old VRMS_CLEANUP(side_done) = {0};
+	int rc = find_old(handover, &old);
+
+	while (rc == 0 && is_migrating(old.domain)) {
+		vrms_task_progress(handover->task, "ending the earlier migration");
+		(void)virDomainAbortJob(old.domain);
+		rc = vrms_task_sleep(handover->task, ABORT_POLL_MS);
+	}
+	return rc;
+}
+
 static int restore_old(const struct vrms_handover *handover, const struct side *old)
 {
 	if (old->state == VIR_DOMAIN_SHUTOFF) {
@@ -250,6 +277,10 @@ static int decide(struct vrms_handover *handover, bool is_of_earlier_run)
 	/* An incomplete copy is of no use, even if the old host does not answer. */
 	int rc = is_copied ? 0 : discard_copy(handover, is_of_earlier_run);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = is_of_earlier_run && !is_copied ? end_old_migration(handover) : 0;
 	if (rc < 0) {
 		return rc;
 	}
