@@ -60,7 +60,7 @@ all_hosts_are_rebooted_in_turn() {
 	# The reboot of node1 ends the command, and the roll goes on.
 	until_shutdown node1 'vrms roll --accept-risk node1 node2 node3 -- touch /root/rolled'
 	await "node1 has booted again" has_booted node1 "${ids%%$'\n'*}"
-	await "Pacemaker answers on node1" ask node1 'crm_mon -1'
+	await "node1 has quorum" ask node1 'grep "partition with quorum" <(crm_mon -1)'
 	on node1 'vrms roll --wait'
 	same "the hosts that were not rebooted" "" "$(comm -12 <(sort <<<"$ids") <(boot_ids | sort))"
 	on_each 'rm /root/rolled'
