@@ -10,10 +10,10 @@ setpriv --bounding-set -all true 2>/dev/null || skip "only root can limit capabi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-printf '#!/bin/sh\necho "ssh has started" >&2\nexit 1\n' >"$work/ssh"
+printf '#!/bin/sh\ntouch "%s/started"\n' "$work" >"$work/ssh"
 chmod +x "$work/ssh"
 capabilities=$(sed -n 's/^CapabilityBoundingSet=//p' "${srcdir:-.}/quorum/vrmsd.service.in" | xargs |
 	sed 's/CAP_/+/g; s/ /,/g' | tr '[:upper:]' '[:lower:]')
 ! setpriv --no-new-privs --bounding-set "-all,$capabilities" \
 	virsh -c "qemu+ssh://host.invalid/system?command=$work/ssh" hostname >"$work/said" 2>&1 || fail "virsh has connected"
-grep -q "ssh has started" "$work/said" || fail "libvirt has not started ssh: $(cat "$work/said")"
+[ -e "$work/started" ] || fail "libvirt has not started ssh: $(cat "$work/said")"
