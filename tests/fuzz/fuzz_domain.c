@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct vrms_import_description *vm = vrms_xcalloc(1, sizeof(*vm));
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	struct vrms_import_domain domain = {0};
-	struct vrms_error error;
+	struct vrms_error error = {0};
 
 	if (vrms_import_read_domain(text, "fuzz.xml", &domain, vm, &definition, &error) == 0) {
 		for (size_t i = 0; i < definition.domain->drive_count; i++) {
