@@ -131,9 +131,15 @@ nothing_has_failed() {
 			"$(ask "$host" 'journalctl --quiet --grep "apparmor=\"DENIED\"|: Failed with result" || [ $? = 1 ]' || echo unknown)"
 	done
 	if ask node1 'test -e /usr/sbin/vrmsd && systemctl is-enabled --quiet vrmsd'; then
-		# With --nagios, 1 means that there are only warnings.
-		on node1 'vrms doctor --nagios || [ $? = 1 ] || { vrms doctor; false; }'
+		# On busy machines the doctor's logins to the other hosts can take too long, so it gets more than one try.
+		PATIENCE_S=900 await "the doctor finds no error" doctor_is_content
 	fi
+}
+# The doctor has to see all facts, too: a child of vrmsd lacks them if the unit withholds a capability.
+doctor_is_content() {
+	ask node1 'vrms doctor' >"$work/doctor" || [ $? != 255 ] || return
+	cat "$work/doctor"
+	grep -q 'other checks' "$work/doctor" && ! grep -qE '^error| host\.unseen ' "$work/doctor"
 }
 save_journals() { # DIRECTORY
 	local host
