@@ -175,7 +175,8 @@ static int stage(struct request *request, struct vrms_restore_place *place,
 		return rc;
 	}
 	if (place->part->is_disk && !place->is_direct && !is_updated(place)) {
-		return write_disk(request, place, error);
+		rc = request->cli->salvage ? 0 : vrms_restore_spare_partial(&restore, place, error);
+		return rc < 0 ? rc : write_disk(request, place, error);
 	}
 	/* With --salvage, damage is no reason to stop. */
 	rc = request->cli->salvage ? 0 : vrms_restore_rehearse(&restore, error);

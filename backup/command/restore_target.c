@@ -11,6 +11,7 @@
 
 #include "backup/disk/image_lock.h"
 #include "backup/disk/space.h"
+#include "backup/disk/target_path.h"
 #include "common/child.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
@@ -277,8 +278,10 @@ static int check_disk(const struct vrms_restore_request *request, struct vrms_re
 
 int vrms_restore_refuse_open(const struct vrms_restore_place *place, struct vrms_error *error)
 {
-	const char *const paths[] = {place->file, place->layout.data_file};
+	char partial[PATH_MAX]; /* which another restore may still be writing */
+	const char *const paths[] = {place->file, place->layout.data_file, partial};
 
+	snprintf(partial, sizeof(partial), "%s" VRMS_TARGET_PARTIAL, place->file);
 	for (size_t i = 0; i < VRMS_COUNT_OF(paths); i++) {
 		if (paths[i] != NULL && vrms_image_is_open(paths[i])) {
 			return vrms_error_set(error, -EBUSY, "'%s': another process is using it",

@@ -188,6 +188,20 @@ int vrms_restore_update(const struct vrms_restore *restore, struct vrms_restore_
 	return 0;
 }
 
+int vrms_restore_spare_partial(const struct vrms_restore *restore,
+			       const struct vrms_restore_place *place, struct vrms_error *error)
+{
+	char partial[PATH_MAX];
+
+	snprintf(partial, sizeof(partial), "%s" VRMS_TARGET_PARTIAL, place->file);
+	if (access(place->file, F_OK) == 0 || access(partial, F_OK) < 0) {
+		return 0;
+	}
+	int rc = vrms_restore_rehearse(restore, error);
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "'%s' is kept", partial) : 0;
+}
+
 void vrms_restore_note_set_aside(const struct vrms_restore_place *places, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {

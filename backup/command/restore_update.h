@@ -31,6 +31,13 @@ VRMS_MUST_CHECK int vrms_restore_check_growth(const struct vrms_restore_request 
 VRMS_MUST_CHECK int vrms_restore_update(const struct vrms_restore *restore,
 					struct vrms_restore_place *place, struct vrms_error *error);
 
+/* A new image takes the place of one that an earlier restore has set aside, which may hold the only
+ * good copy of a block.  If there is such a file, this fails unless the whole disk can be read from
+ * the repository. */
+VRMS_MUST_CHECK int vrms_restore_spare_partial(const struct vrms_restore *restore,
+					       const struct vrms_restore_place *place,
+					       struct vrms_error *error);
+
 /* After a failure, names the files that have not got their names back. */
 void vrms_restore_note_set_aside(const struct vrms_restore_place *places, size_t count);
 

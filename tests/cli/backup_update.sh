@@ -110,4 +110,15 @@ touch -d 2020-02-02 disk.qcow2
 expect 1 "no good copy" -- restore qcow2
 [ "$(date -r disk.qcow2 +%F)" = 2020-02-02 ] || fail "a refused restore has changed the image's date"
 qemu-io -r -f qcow2 -c "read -q -P 9 0 4M" disk.qcow2 || fail "a refused restore has written"
+
+echo "an image that is set aside stays if the repository cannot replace it, or if it is being written"
+mv disk.qcow2 disk.qcow2.vrms-partial
+expect 1 "no good copy" "is kept" -- restore qcow2
+qemu-io -r -f qcow2 -c "read -q -P 9 0 4M" disk.qcow2.vrms-partial || fail "the only copy of the disk is gone"
+kill "$server"
+mv disk.raw disk.raw.vrms-partial
+qemu-nbd --format raw --socket "$work/writer" --pid-file "$work/writes" disk.raw.vrms-partial &
+server=$!
+soon test -s writes
+expect 1 "another process is using it" -- restore raw
 [ "$failures" = 0 ]
