@@ -58,6 +58,11 @@ static json_t *describe_layers(const json_t *chain, size_t count)
 		if (format[0] == 'q' || strcmp(format, "vmdk") == 0) {
 			json_object_set(node, "backing", backing);
 		}
+		/* QEMU may otherwise end a VHD where its geometry ends, which is before the end of
+		 * the disk.  Source: vpc_open() in QEMU's block/vpc.c. */
+		if (strcmp(format, "vpc") == 0) {
+			vrms_field_set_text(node, "force_size_calc", "current_size");
+		}
 		if (vrms_field_has(layer, "data_file")) {
 			json_object_set_new(node, "data-file",
 					    describe_file(vrms_field_text(layer, "data_file")));

@@ -395,6 +395,15 @@ static int add_parent(const struct vrms_import_source *source, json_t *chain)
 	return rc;
 }
 
+/* A file of --disk may have been converted, so its suffix counts more than the description.  Images
+ * of any format are named .img. */
+static const char *format_of(const struct vrms_import_disk *disk, const char *named)
+{
+	return named == NULL || disk->format == NULL || fnmatch("*.img", named, FNM_CASEFOLD) == 0
+		   ? disk->format
+		   : vrms_import_image_suffix(named) ?: disk->format;
+}
+
 int vrms_import_source_chain(const struct vrms_import_source *source,
 			     const struct vrms_import_disk *disk, const char *named, json_t *chain)
 {
@@ -419,9 +428,9 @@ int vrms_import_source_chain(const struct vrms_import_source *source,
 	/* A device in the place of VMware's raw device mapping is no VMDK. */
 	bool is_device = vrms_import_is_device(path);
 	bool is_vmdk = strcmp(disk->format ?: "", "vmdk") == 0;
+	const char *format = !is_device ? format_of(disk, named) : is_vmdk ? "raw" : disk->format;
 
-	rc =
-	    add_file(&own, path, is_device && is_vmdk ? "raw" : disk->format, named != NULL, chain);
+	rc = add_file(&own, path, format, named != NULL, chain);
 	while (rc == 0 && vrms_field_has(json_array_get(chain, 0), "parent")) {
 		rc = add_parent(&own, chain);
 	}

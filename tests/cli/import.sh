@@ -100,6 +100,24 @@ done
 truncate -s 7M vm-100-disk-0.raw
 expect 1 "vm-100-disk-0.raw is smaller than the 8 MiB" -- import shop.conf
 
+# The geometry in a VHD of Azure describes less than the whole disk.
+create -f vpc -o subformat=fixed,force_size=on azure.vhd 64M
+python3 - <<'END'
+with open('azure.vhd', 'r+b') as file:
+    file.seek(-512, 2)
+    footer = bytearray(file.read())
+    footer[28:32], footer[56:60], footer[64:68] = b'wa\0\0', b'\3\0\10\21', bytes(4)
+    footer[64:68] = (~sum(footer) & 0xffffffff).to_bytes(4, 'big')
+    file.seek(-512, 2)
+    file.write(footer)
+END
+expect 1 "64 MiB on sata" -- import azure.vhd
+
+# A file of --disk may have another format than the disk had.
+create -f qcow2 converted.qcow2 24M
+expect 1 "24 MiB on scsi-virtio" -- import shop.conf --disk scsi0=converted.qcow2
+expect 1 "7 MiB on scsi-pvscsi" -- import web.vmx --disk scsi0:0=vm-100-disk-0.raw
+
 # Two disks whose files have one name in two places must not both get the content of one.
 write_conf two fast:100/vm-100-disk-0.raw
 echo 'scsi1: slow:100/vm-100-disk-0.raw,size=8M' >>two.conf
