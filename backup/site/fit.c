@@ -38,11 +38,17 @@ static bool has_network(virConnectPtr libvirt, const char *name)
 	return is_active;
 }
 
+static bool is_saved_disk(const struct vrms_recovery_vm *vm, const char *target)
+{
+	const struct vrms_point_part *part = vrms_point_find(&vm->point, target ?: "");
+
+	return part != NULL && part->is_disk;
+}
+
 static bool is_lacking(virConnectPtr libvirt, const struct vrms_recovery_vm *vm,
 		       const struct vrms_item *item)
 {
-	if (item->is_optional || item->is_created ||
-	    vrms_point_find(&vm->point, item->target) != NULL) {
+	if (item->is_optional || item->is_created || is_saved_disk(vm, item->target)) {
 		return false;
 	}
 	if (item->kind == VRMS_ITEM_INTERFACE) {
@@ -69,9 +75,9 @@ static bool is_overwritten(const struct vrms_item *item)
 }
 
 /* The old disks are left out, because their server may be gone, and would be waited for.
- * `is_fresh` says that the VM's recovery has not begun. */
-static void check_items(struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm,
-			bool is_fresh)
+ * `is_fresh` says that the VM's recovery has not begun; later, a file may be the guest's own log.
+ * A disk is refused in every run, and in spite of the --force that a takeover needs. */
+static void check_items(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm, bool is_fresh)
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 	xmlDoc *copy VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(xmlCopyDoc(vm->domain, 1));
@@ -79,8 +85,7 @@ static void check_items(struct vrms_recovery *recovery, const struct vrms_recove
 	struct vrms_error why;
 
 	VRMS_XML_FOR_EACH (disk, vrms_xml_child(root, "devices"), "disk") {
-		if (vrms_point_find(&vm->point,
-				    vrms_xml_get(vrms_xml_child(disk, "target"), "dev") ?: "")) {
+		if (is_saved_disk(vm, vrms_xml_get(vrms_xml_child(disk, "target"), "dev"))) {
 			vrms_xml_remove(disk);
 		}
 	}
@@ -90,15 +95,20 @@ static void check_items(struct vrms_recovery *recovery, const struct vrms_recove
 		vrms_recovery_find(recovery, true, "%s: %s", vm->name, why.text);
 	}
 	VRMS_EACH_ITEM (item, &inventory) {
+		bool is_disk = item->kind == VRMS_ITEM_DISK;
+
 		if (is_lacking(recovery->libvirt, vm, item)) {
 			vrms_recovery_find(recovery, true, "%s: this host lacks the %s '%s'",
 					   vm->name, item->what, item->name);
-		} else if (is_fresh && !recovery->is_rehearsal && vm->section->definition == NULL &&
-			   is_overwritten(item)) {
+		} else if ((is_fresh || is_disk) && !recovery->is_rehearsal &&
+			   vm->section->definition == NULL && is_overwritten(item)) {
+			vm->takes_disk |= is_disk;
 			vrms_recovery_find(recovery, true,
 					   "%s would write to the %s '%s' of this host, which is "
-					   "not from the backup",
-					   vm->name, item->what, item->name);
+					   "not from the backup%s",
+					   vm->name, item->what, item->name,
+					   is_disk ? ": give the VM a \"definition\" in the plan"
+						   : "");
 		}
 	}
 }

@@ -179,3 +179,15 @@ touch "$work/old/e-vda.raw"
 for part in "'$work/old/e-vda.raw' exists" "write to the disk '$work/new/disk'" "write to the output file '$work/new/log'"; do
 	grep -q "^# does not fit: .*$part" "$plan" || fail "the plan does not say: $part"
 done
+
+echo "--force gives the guest no disk of the host, not in a takeover, nor if a file of the point has the disk's name"
+rm "$work/old/e-vda.raw"
+"$backup" take e --image "vda=$work/old/authorized_keys" --file "domain.xml=$work/e.xml" \
+	--file "cluster.xml=$work/cluster.xml" --file "vdb=$work/e.xml" >/dev/null
+"$backup" recover --plan "$plan" --overwrite
+refused "write to the disk '$work/new/disk'" "$backup" recover --dry-run --force "$plan"
+cibadmin --create --scope crm_config --xml-text \
+	'<cluster_property_set id="vrms-recover"><nvpair id="claim" name="vrms-recover-r-e" value="dead"/></cluster_property_set>'
+refused "write to the disk '$work/new/disk'" "$backup" recover --dry-run --force "$plan"
+echo "definition = $work/e.xml" >>"$plan"
+"$backup" recover --dry-run --force "$plan"
