@@ -9,6 +9,7 @@
 #include "common/parse.h"
 #include "common/xml.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_start_order.h"
 
 enum { ID_BYTES = 512 };
@@ -83,13 +84,22 @@ char *vrms_cib_site_standby_xml(const struct vrms_cib *cib)
 	return vrms_xml_print(status, 0);
 }
 
+bool vrms_cib_site_is_left_running(const struct vrms_cib *cib, int resource, int node)
+{
+	char stale[VRMS_CIB_HOLD_XPATH_BYTES];
+
+	return !vrms_cib_is_managed(cib, resource, node) &&
+	       (!vrms_cib_hold_find(cib, resource, stale) || stale[0] != '\0');
+}
+
 int vrms_cib_site_pending_host(const struct vrms_cib *cib, int resource)
 {
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		struct vrms_cib_run run = vrms_cib_run(cib, resource, node);
 
 		if ((run.is_busy || (run.is_running && !run.is_stuck)) &&
-		    is_online_host(cib, node) && vrms_cib_is_managed(cib, resource, node)) {
+		    is_online_host(cib, node) &&
+		    !vrms_cib_site_is_left_running(cib, resource, node)) {
 			return node;
 		}
 	}

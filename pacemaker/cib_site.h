@@ -32,8 +32,12 @@ int vrms_cib_site_find_override(const struct vrms_cib *cib);
  * NULL for lack of memory.  The caller frees it. */
 char *vrms_cib_site_standby_xml(const struct vrms_cib *cib);
 
+/* Returns whether Pacemaker will not stop the resource on the node because it is unmanaged.  A hold
+ * (cib_hold.h) ends by itself, so it only delays the stop. */
+bool vrms_cib_site_is_left_running(const struct vrms_cib *cib, int resource, int node);
+
 /* Returns an online host on which Pacemaker still has to stop the resource, or VRMS_CIB_NONE.  It
- * does not stop a resource that is unmanaged, and does not repeat a stop that has failed. */
+ * does not repeat a stop that has failed. */
 int vrms_cib_site_pending_host(const struct vrms_cib *cib, int resource);
 
 /* Returns how long the running VMs need to stop in reverse start order if each of them uses up its

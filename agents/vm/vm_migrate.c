@@ -224,7 +224,8 @@ static bool runs_here(const struct vrms_journey *journey, const struct vrms_vm_l
 
 /* Pacemaker tries a forgotten migration again, so the failure is hidden only where the same failure
  * will not simply repeat: a lost node was its cause, or the hold deletes the constraint that asked
- * for the migration. */
+ * for the migration.  While all hosts shut down, the VM has to stop anyway, and Pacemaker would not
+ * stop a VM in maintenance. */
 static void prevent_restart(struct vrms_journey *journey, const char *reason)
 {
 	struct vrms_vm_cluster *cluster = &journey->cluster;
@@ -236,8 +237,9 @@ static void prevent_restart(struct vrms_journey *journey, const char *reason)
 	if (journey->lost_node[0] != '\0') { /* the node may be back already */
 		memcpy(cluster->lost_node, journey->lost_node, sizeof(cluster->lost_node));
 	}
-	if (cluster->lost_node[0] != '\0' || cluster->has_move_constraint ||
-	    cluster->hold_end[0] != '\0') {
+	if (!cluster->is_everybody_leaving &&
+	    (cluster->lost_node[0] != '\0' || cluster->has_move_constraint ||
+	     cluster->hold_end[0] != '\0')) {
 		vrms_vm_hold(journey->vm, cluster, reason);
 	}
 }

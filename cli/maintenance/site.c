@@ -104,7 +104,7 @@ static void print_exceptions(const struct vrms_cib *cib)
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_host(cib, i) : -1;
 
-		if (host >= 0 && !vrms_cib_is_managed(cib, i, host)) {
+		if (host >= 0 && vrms_cib_site_is_left_running(cib, i, host)) {
 			say(vrms_format("%s is unmanaged, so Pacemaker does not shut it down "
 					"before %s powers off.",
 					vrms_cib_resource(cib, i)->id,

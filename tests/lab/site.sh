@@ -192,8 +192,9 @@ wait_is_ended() {
 	bring_back node2
 }
 
+# No constraint names this VM, so the agent could hide the failure by putting it into maintenance.
 migration_is_aborted() {
-	local node begun
+	local node begun stops source
 	for node in $NODES; do
 		in_node "$node" nft -f - <<-END
 			table inet slow {
@@ -204,13 +205,16 @@ migration_is_aborted() {
 			}
 		END
 	done
-	begun=$(logged 'app: live migration to node')
-	in_node node1 vrms vm migrate --yes app "$(node_of_others "$(vm_node app)")" &
-	has_begun() { [ "$(logged 'app: live migration to node')" -gt "$begun" ]; }
+	source=$(vm_node other) begun=$(logged 'other: live migration to node')
+	stops=$(logged "Result of stop operation for other on $source: ok")
+	in_node node1 vrms vm migrate --yes other "$(node_of_others "$source")" &
+	has_begun() { [ "$(logged 'other: live migration to node')" -gt "$begun" ]; }
 	wait_until 120 "the migration has begun" has_begun
 	remember
 	show in_node node1 timeout 200 vrms site off --yes
 	all_go_off
+	same "holds" 0 "$(logged 'other: runs on here, in maintenance')"
+	same "stops of the VM" $((stops + 1)) "$(logged "Result of stop operation for other on $source: ok")"
 	# shellcheck disable=SC2086 # several nodes
 	lab power on $NODES
 	check_return

@@ -272,6 +272,20 @@ START_TEST(failure_is_hidden_only_with_the_move_constraint_deleted)
 }
 END_TEST
 
+START_TEST(machine_is_not_held_while_the_site_goes_off)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	ck_assert_int_eq(migrate_while(world, WITH(MOVE),
+				       ANSWER("1", UP("node1") PAIR("standby", "on") UP("node2")
+						       PAIR("standby", "on") MOVE)),
+			 VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "all hosts are shutting down");
+	ck_assert_ptr_null(strstr(world->programs, "maintenance"));
+}
+END_TEST
+
 START_TEST(only_a_move_of_the_balancer_spares_a_backup)
 {
 	static const struct {
@@ -359,6 +373,6 @@ UNIT_MAIN("vm_hold", only_a_node_that_is_lost_meanwhile_aborts_a_migration,
 	  lost_node_aborts_a_paused_guest_only_before_the_switch_over,
 	  migration_that_wins_against_the_abort_is_a_success,
 	  failure_is_hidden_only_with_the_move_constraint_deleted,
-	  only_a_move_of_the_balancer_spares_a_backup, move_of_the_balancer_stays_abortable,
-	  failure_is_not_hidden_while_the_target_runs_too, hold_in_force_refuses_a_second_migration,
-	  expired_hold_is_deleted)
+	  machine_is_not_held_while_the_site_goes_off, only_a_move_of_the_balancer_spares_a_backup,
+	  move_of_the_balancer_stays_abortable, failure_is_not_hidden_while_the_target_runs_too,
+	  hold_in_force_refuses_a_second_migration, expired_hold_is_deleted)

@@ -32,7 +32,9 @@ static struct vrms_cib *read_cib(const char *properties, const char *resources, 
 	char text[8192];
 
 	snprintf(text, sizeof(text),
-		 "<cib><configuration><crm_config><cluster_property_set>%s</cluster_property_set>"
+		 "<cib "
+		 "have-quorum='1'><configuration><crm_config><cluster_property_set>%s</"
+		 "cluster_property_set>"
 		 "</crm_config><nodes><node id='1' uname='h1'/><node id='2' uname='h2'/></nodes>"
 		 "<resources>%s</resources></configuration><status>%s</status></cib>",
 		 properties, resources, status);
@@ -100,6 +102,33 @@ START_TEST(the_site_goes_off_only_when_every_online_host_has_this_standby)
 }
 END_TEST
 
+#define HELD(end, pairs)                                                                 \
+	"<primitive id='a'><meta_attributes id='vrms-hold-a'><rule><date_expression "    \
+	"operation='lt' end='" end "'/></rule><nvpair name='maintenance' value='true'/>" \
+	"</meta_attributes><meta_attributes>" pairs "</meta_attributes></primitive>"
+#define UNMANAGED "<nvpair name='is-managed' value='false'/>"
+
+START_TEST(a_vm_in_a_hold_is_waited_for_and_an_unmanaged_one_is_not)
+{
+	static const struct {
+		const char *resources;
+		int host;
+	} rows[] = {
+	    {HELD("2999-01-01 00:00:00Z", ""), 0},
+	    {HELD("2001-01-01 00:00:00Z", ""), 0},
+	    {HELD("2001-01-01 00:00:00Z", UNMANAGED), VRMS_CIB_NONE},
+	    {VM("a", "", "10s", UNMANAGED), VRMS_CIB_NONE},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib("", rows[i].resources, HOST("1", "online", "", RUNS("a")));
+
+		ck_assert_msg(vrms_cib_site_pending_host(cib, 0) == rows[i].host, "row %zu", i);
+	}
+}
+END_TEST
+
 START_TEST(an_offline_host_gets_no_standby)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
@@ -116,4 +145,4 @@ END_TEST
 
 UNIT_MAIN("cib_site", the_time_follows_the_start_order_and_the_limit_of_actions,
 	  the_site_goes_off_only_when_every_online_host_has_this_standby,
-	  an_offline_host_gets_no_standby)
+	  a_vm_in_a_hold_is_waited_for_and_an_unmanaged_one_is_not, an_offline_host_gets_no_standby)
