@@ -36,6 +36,8 @@ static const struct {
     {"/etc/pacemaker/authkey", SECRET},
     {"/etc/default/pacemaker", SETTINGS},
     {"/etc/default/sbd", SETTINGS},
+    {"/etc/sysconfig/pacemaker", SETTINGS},
+    {"/etc/sysconfig/sbd", SETTINGS},
     {"/etc/drbd.d/*", SECRET},
     {"/etc/multipath.conf", OPEN},
     {"/etc/network/interfaces", SECRET},

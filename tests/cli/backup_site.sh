@@ -63,8 +63,9 @@ holds() { # POINT OPTION...: prints all its files
 echo "the site is saved when it changes, and its secrets only into an encrypted repository"
 old_cluster
 printf 'totem {\n\tcluster_name: site\n\tkey: hidden3\n}\n' >"$work/root/etc/corosync/corosync.conf"
-mkdir "$work/root/etc/default" "$work/root/etc/vrms"
+mkdir "$work/root/etc/default" "$work/root/etc/sysconfig" "$work/root/etc/vrms"
 printf 'export SBD_PASSWORD=hidden1\nSBD_PACEMAKER=yes # hidden1\n' >"$work/root/etc/default/sbd"
+echo PCMK_debug=no >"$work/root/etc/sysconfig/pacemaker"
 echo 'Key_Command = echo hidden1' >"$work/root/etc/vrms/backup.conf"
 echo hidden4 >"$work/root/etc/corosync/authkey"
 echo '<pool type="dir"/>' >"$work/root/etc/libvirt/storage/images.xml"
@@ -76,7 +77,7 @@ save
 same "the site's points" site/n1@1 "$(sites)"
 same "the VMs' points" 0 "$("$backup" list --json | jq length)"
 holds site/n1 >"$work/text"
-for part in 'cluster_name: site' 192.0.2.1 '<name>never</name>' '<pool ' 'id="apart"' SBD_PACEMAKER=yes; do
+for part in 'cluster_name: site' 192.0.2.1 '<name>never</name>' '<pool ' 'id="apart"' SBD_PACEMAKER=yes PCMK_debug; do
 	grep -qF "$part" "$work/text" || fail "the site lacks $part"
 done
 ! grep hidden "$work/text" || fail "a secret is in an open repository"
