@@ -16,6 +16,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/hosts/change.h"
 #include "cli/hosts/member.h"
+#include "cli/hosts/migration.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
 #include "common/ini.h"
@@ -57,11 +58,23 @@ static int start(struct vrms_change *change)
 
 static int admit(struct vrms_change *change)
 {
-	int rc = vrms_change_commit(change, vrms_cib_hosts_admit);
+	struct vrms_task *task = change->task;
+	int rc = vrms_task_refresh(task);
 
-	return rc != -EBUSY ? rc
-			    : vrms_error_wrap(change->task->error, VRMS_TASK_NOT_SO,
-					      "%s has joined, but stays in standby", change->host);
+	if (rc < 0) {
+		return rc;
+	}
+	int node = vrms_cib_find_node(task->cib, change->host);
+
+	if (node < 0 || !vrms_cib_node(task->cib, node)->is_standby ||
+	    vrms_migration_check_host(change) == 0) {
+		rc = vrms_change_commit(change, vrms_cib_hosts_admit);
+		if (rc != -EBUSY) {
+			return rc;
+		}
+	}
+	return vrms_error_wrap(task->error, VRMS_TASK_NOT_SO, "%s has joined, but stays in standby",
+			       change->host);
 }
 
 /* ---- the entry in corosync.conf */
@@ -232,6 +245,16 @@ static int check_is_free(struct vrms_change *change, const json_t *look)
 	return rc < 0 ? rc : vrms_change_check_domains(change, look);
 }
 
+/* A node name need not be the host name, because Corosync also finds its entry by the addresses. */
+static int check_entry(struct vrms_change *change)
+{
+	json_auto_t *conf = NULL;
+	json_t *look;
+	int rc = vrms_ring_conf_parse(change->conf_text, &conf, change->task->error);
+
+	return rc < 0 ? rc : vrms_change_check_entry(change, conf, change->host, false, &look);
+}
+
 static bool sets_two_node(const struct vrms_change *change)
 {
 	json_auto_t *conf = NULL;
@@ -315,6 +338,7 @@ static int plan_blank_host(struct vrms_change *change, const json_t *look)
 	json_auto_t *settings = NULL;
 	int rc = check_is_free(change, look);
 
+	rc = rc < 0 ? rc : check_entry(change);
 	if (rc < 0) {
 		return rc;
 	}

@@ -233,6 +233,42 @@ const json_t *vrms_change_conf_in(struct vrms_change *change, const json_t *look
 							   : vrms_task_own(change->task, conf);
 }
 
+int vrms_change_check_entry(struct vrms_change *change, const json_t *conf, const char *host,
+			    bool needs_name, json_t **ret_look)
+{
+	struct vrms_task *task = change->task;
+	const json_t *entry = vrms_ring_conf_find(conf, host);
+	json_t *own = json_array();
+
+	for (int link = 0; link < VRMS_RING_LINKS_MAX; link++) {
+		json_array_append_new(own, json_string(vrms_ring_conf_address(entry, link)));
+	}
+	int rc =
+	    vrms_member_ask(task, host, json_pack("{ssso}", "verb", "look", "own", own), ret_look);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_field_has(*ret_look, "hostname")) {
+		return vrms_error_set(task->error, -EIO, "%s: " VRMS_MEMBER_TOO_OLD, host);
+	}
+	const char *name = vrms_field_text(*ret_look, "hostname");
+	const json_t *taken = vrms_ring_conf_find_local(json_object_get(conf, "nodes"), name);
+
+	if (taken != entry && (taken != NULL || needs_name)) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "ssh to %s reaches a machine with the host name %s%s%s", host,
+				      name, taken != NULL ? ", which Corosync would take for " : "",
+				      vrms_field_text(taken, "name"));
+	}
+	return !vrms_field_has(*ret_look, "lacks")
+		   ? 0
+		   : vrms_error_set(task->error, -EADDRNOTAVAIL,
+				    "%s does not have the address %s: look at its interfaces and "
+				    "its /etc/hosts",
+				    host, vrms_field_text(*ret_look, "lacks"));
+}
+
 int vrms_change_check_bare(struct vrms_change *change, const char *host, const json_t *look)
 {
 	const json_t *conf = vrms_change_conf_in(change, look);
@@ -242,12 +278,19 @@ int vrms_change_check_bare(struct vrms_change *change, const char *host, const j
 			     (json_array_size(nodes) == 1 &&
 			      vrms_ring_conf_has_address(json_array_get(nodes, 0), "127.0.0.1")));
 
+	if (vrms_field_true(look, "is_remote")) {
+		return vrms_error_set(change->task->error, -EEXIST,
+				      "%s runs pacemaker_remote, and so belongs to a cluster: if "
+				      "that is over, stop and disable that service",
+				      host);
+	}
 	return is_alone && !vrms_field_true(look, "has_resources")
 		   ? 0
-		   : vrms_error_set(change->task->error, -EEXIST,
-				    "%s belongs to another cluster: if that is over, delete its "
-				    "%s and %s",
-				    host, VRMS_COROSYNC_FILE, VRMS_SAVED_CIB);
+		   : vrms_error_set(
+			 change->task->error, -EEXIST,
+			 "%s belongs to another cluster: if that is over, stop Pacemaker "
+			 "and Corosync there, and delete its %s and %s",
+			 host, VRMS_COROSYNC_FILE, VRMS_SAVED_CIB);
 }
 
 bool vrms_change_is_ours(struct vrms_change *change, const json_t *look)

@@ -90,6 +90,11 @@ VRMS_MUST_CHECK int vrms_change_commit(struct vrms_change *change, vrms_host_edi
 VRMS_MUST_CHECK int vrms_change_look(struct vrms_change *change, const char *host, json_t *request,
 				     json_t **ret_look);
 
+/* Looks at a host, and checks that it has the addresses of its entry in `conf` and that its host
+ * name is that of no other entry.  With needs_name, it has to be that of its own entry. */
+VRMS_MUST_CHECK int vrms_change_check_entry(struct vrms_change *change, const json_t *conf,
+					    const char *host, bool needs_name, json_t **ret_look);
+
 /* Returns -EBUSY if the host's answer to "look" names a running VM of the cluster. */
 VRMS_MUST_CHECK int vrms_change_check_domains(struct vrms_change *change, const json_t *look);
 

@@ -9,7 +9,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <fnmatch.h>
-#include <netdb.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 #include "cli/hosts/arguments.h"
 #include "cli/hosts/change.h"
 #include "cli/hosts/member.h"
+#include "cli/hosts/migration.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
 #include "common/host.h"
@@ -84,26 +84,9 @@ static int set_up(struct vrms_change *change)
 
 /* ---- the addresses */
 
-/* Returns the first address of a name that is not a loopback address, or NULL. */
 static const char *resolve(struct vrms_task *task, const char *name)
 {
-	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
-	struct addrinfo *found = NULL;
-	const char *address = NULL;
-	char text[NI_MAXHOST];
-
-	if (getaddrinfo(name, NULL, &hints, &found) != 0) {
-		return NULL;
-	}
-	for (const struct addrinfo *at = found; at != NULL && address == NULL; at = at->ai_next) {
-		if (getnameinfo(at->ai_addr, at->ai_addrlen, text, sizeof(text), NULL, 0,
-				NI_NUMERICHOST) == 0 &&
-		    fnmatch("@(127.*|0.0.0.0|::|::1|*%*)", text, FNM_EXTMATCH) != 0) {
-			address = vrms_task_text(task, "%s", text);
-		}
-	}
-	freeaddrinfo(found);
-	return address;
+	return vrms_task_adopt(task, vrms_member_resolve(name));
 }
 
 /* Debian's installer gives a host's own name the address 127.0.1.1.  This host then uses the
@@ -160,6 +143,20 @@ static int add_link(struct vrms_change *change, json_t *nodes, int link)
 	return rc;
 }
 
+/* The CIB cannot tell which host this is, because Debian's own cluster calls each host node1. */
+static int find_this_host(struct vrms_task *task, const json_t *nodes)
+{
+	const json_t *own = vrms_ring_conf_find_local(nodes, vrms_host_name());
+
+	task->here = own == NULL ? NULL : vrms_task_text(task, "%s", vrms_field_text(own, "name"));
+	return own != NULL
+		   ? 0
+		   : vrms_error_set(task->error, -EINVAL,
+				    "this is %s: run the command on one of the new cluster's "
+				    "hosts, and give them by their host names",
+				    vrms_host_name());
+}
+
 static int make_conf(struct vrms_change *change)
 {
 	const struct settings *settings = settings_of(change);
@@ -171,8 +168,9 @@ static int make_conf(struct vrms_change *change)
 		json_array_append_new(nodes, json_pack("{sOso}", "name", host, "nodeid",
 						       json_sprintf("%zu", host_at + 1)));
 	}
-	int rc = add_link(change, nodes, 0);
+	int rc = find_this_host(task, nodes);
 
+	rc = rc < 0 ? rc : add_link(change, nodes, 0);
 	if (rc == 0 && settings->links[1] != NULL) {
 		rc = add_link(change, nodes, 1);
 	}
@@ -187,14 +185,6 @@ static int make_conf(struct vrms_change *change)
 }
 
 /* ---- the hosts */
-
-/* Compares two host names without their domains. */
-static bool is_same_host(const char *one, const char *other)
-{
-	size_t length = strcspn(one, ".");
-
-	return length == strcspn(other, ".") && strncasecmp(one, other, length) == 0;
-}
 
 /* Returns true if an earlier run has written the host's corosync.conf, for none but these hosts. */
 static bool is_from_earlier_run(struct vrms_change *change, const json_t *look)
@@ -217,97 +207,26 @@ static int check_host(struct vrms_change *change, const json_t *node)
 	json_t *look;
 
 	vrms_task_progress(task, "looking at %s", host);
-	int rc = vrms_member_ask(task, host,
-				 json_pack("{ss s[ss*]}", "verb", "look", "own",
-					   vrms_ring_conf_address(node, 0),
-					   vrms_ring_conf_address(node, 1)),
-				 &look);
+	int rc = vrms_change_check_entry(change, change->conf, host, true, &look);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (!vrms_field_has(look, "hostname")) {
-		return vrms_error_set(task->error, -EIO, "%s: " VRMS_MEMBER_TOO_OLD, host);
-	}
-	if (!is_same_host(host, vrms_field_text(look, "hostname"))) {
-		return vrms_error_set(task->error, -EINVAL,
-				      "ssh to %s reaches a machine with the host name %s", host,
-				      vrms_field_text(look, "hostname"));
+	if (json_array_size(json_object_get(look, "domains")) > 0) {
+		vrms_task_print(task, "notes",
+				"%s runs %s. The cluster does not protect VMs that you have not "
+				"added, and a fence of the host ends them.",
+				host, vrms_format_list(json_object_get(look, "domains"), 8).text);
 	}
 	if (!is_from_earlier_run(change, look)) {
-		rc = vrms_change_check_bare(change, host, look);
-	} else if (vrms_field_true(look, "has_resources")) {
-		rc = vrms_error_set(task->error, -EEXIST,
+		return vrms_change_check_bare(change, host, look);
+	}
+	return !vrms_field_true(look, "has_resources")
+		   ? 0
+		   : vrms_error_set(task->error, -EEXIST,
 				    "%s belongs to the cluster %s, which is in use already: "
 				    "\"vrms node add\" adds a host to it",
 				    host, task->args[0]);
-	}
-	return rc < 0 || !vrms_field_has(look, "lacks")
-		   ? rc
-		   : vrms_error_set(task->error, -EADDRNOTAVAIL, "%s does not have the address %s",
-				    host, vrms_field_text(look, "lacks"));
-}
-
-/* Has each host connect to the libvirt of each host.  *ret_uuids gets the hosts' UUIDs. */
-static int try_transport(struct vrms_change *change, const char *transport, json_t **ret_uuids)
-{
-	VRMS_EACH (from, change->others) {
-		json_t *uris = json_array(), *answer;
-
-		VRMS_EACH (to, change->others) {
-			json_array_append_new(uris,
-					      to == from
-						  ? json_string("qemu:///system")
-						  : json_sprintf("qemu+%s://%s/system?no_tty=1",
-								 transport, json_string_value(to)));
-		}
-		vrms_task_progress(change->task, "trying libvirt over %s from %s", transport,
-				   json_string_value(from));
-		int rc =
-		    vrms_member_ask(change->task, json_string_value(from),
-				    json_pack("{ssso}", "verb", "libvirt", "uris", uris), &answer);
-
-		if (rc < 0) {
-			return rc;
-		}
-		*ret_uuids = json_object_get(answer, "uuids");
-	}
-	return 0;
-}
-
-/* "vrms vm add" chooses among the same transports.  libvirt refuses a migration between hosts with
- * the same UUID (qemuMigrationCookieXMLParse() in its qemu_migration_cookie.c). */
-static int check_libvirt(struct vrms_change *change)
-{
-	struct vrms_task *task = change->task;
-	const char *const *transport = VRMS_ARGV("tls", "tcp", "ssh");
-	json_auto_t *failures = json_array();
-	json_t *uuids = NULL;
-
-	for (; *transport != NULL && try_transport(change, *transport, &uuids) < 0; transport++) {
-		VRMS_PROBLEM(failures, "%s", task->error->text);
-	}
-	if (*transport == NULL) {
-		vrms_task_print_all(task, "notes", failures);
-		return vrms_error_set(task->error, -EHOSTUNREACH,
-				      "for migrations, root of each host has to reach the libvirt "
-				      "of all others without a question, by tls, tcp or ssh");
-	}
-	VRMS_EACH (uuid, uuids) {
-		for (size_t i = 0; i < uuid_at; i++) {
-			if (json_equal(uuid, json_array_get(uuids, i))) {
-				return vrms_error_set(
-				    task->error, -EEXIST,
-				    "%s and %s have the same UUID, so libvirt would not migrate: "
-				    "set host_uuid in libvirtd.conf or virtqemud.conf, and "
-				    "restart that daemon",
-				    task->args[i + 1], task->args[uuid_at + 1]);
-			}
-		}
-	}
-	vrms_task_print(task, "notes", "Each host reaches the libvirt of the others over %s.",
-			*transport);
-	return 0;
 }
 
 /* ---- the plan */
@@ -338,22 +257,6 @@ static int check_arguments(struct vrms_change *change)
 				      "give the cluster's name, and then at least two hosts");
 	}
 	return rc;
-}
-
-/* The CIB cannot tell which host this is, because Debian's own cluster calls each host node1. */
-static int find_this_host(struct vrms_change *change)
-{
-	struct vrms_task *task = change->task;
-
-	VRMS_EACH (host, change->others) {
-		if (is_same_host(json_string_value(host), vrms_host_name())) {
-			task->here = json_string_value(host);
-			return 0;
-		}
-	}
-	return vrms_error_set(task->error, -EINVAL,
-			      "this is %s: run the command on one of the new cluster's hosts",
-			      vrms_host_name());
 }
 
 static void plan_steps(struct vrms_change *change)
@@ -391,14 +294,14 @@ static void plan_steps(struct vrms_change *change)
 			 "Start Corosync and Pacemaker on each host, now and at each boot.");
 	vrms_change_plan(change, set_up, setup, "Run \"vrms setup --plan keep\" on each host.");
 	change->closing =
-	    "The cluster runs. It starts no VM until you have run \"vrms fence add\".";
+	    "The cluster runs. It starts no VM until you have run \"vrms fence add\". "
+	    "After that, \"vrms doctor\" shows what is left to you.";
 }
 
 static int plan(struct vrms_change *change)
 {
 	int rc = check_arguments(change);
 
-	rc = rc < 0 ? rc : find_this_host(change);
 	rc = rc < 0 ? rc : make_conf(change);
 	if (rc == 0 && geteuid() != 0) {
 		return vrms_error_set(change->task->error, -EPERM,
@@ -407,7 +310,7 @@ static int plan(struct vrms_change *change)
 	VRMS_EACH (node, json_object_get(change->conf, "nodes")) {
 		rc = rc < 0 ? rc : check_host(change, node);
 	}
-	rc = rc < 0 ? rc : check_libvirt(change);
+	rc = rc < 0 ? rc : vrms_migration_check_cluster(change);
 	if (rc == 0) {
 		plan_steps(change);
 	}

@@ -8,6 +8,7 @@ vrms_SOURCES += \
 	cli/hosts/create.c \
 	cli/hosts/fence_add.c \
 	cli/hosts/member.c cli/hosts/member.h \
+	cli/hosts/migration.c cli/hosts/migration.h \
 	cli/hosts/remove.c \
 	cli/hosts/ring_conf.c cli/hosts/ring_conf.h \
 	cli/hosts/services.c cli/hosts/services.h \

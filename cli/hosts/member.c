@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/hosts/member.h"
 
+#include <fnmatch.h>
 #include <glob.h>
 #include <libgen.h>
 #include <netdb.h>
@@ -136,22 +137,51 @@ json_t *vrms_member_address_towards(const char *peer)
 	return is_known ? json_string(text) : json_null();
 }
 
-static bool has_address(const char *address)
+/* Returns false for an address that no other host could reach. */
+static bool print_address(const struct addrinfo *address, char ret_text[NI_MAXHOST])
 {
-	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
-	struct addrinfo *found = NULL;
+	return getnameinfo(address->ai_addr, address->ai_addrlen, ret_text, NI_MAXHOST, NULL, 0,
+			   NI_NUMERICHOST) == 0 &&
+	       fnmatch("@(127.*|0.0.0.0|::|::1|*%*)", ret_text, FNM_EXTMATCH) != 0;
+}
 
-	if (getaddrinfo(address, NULL, &hints, &found) != 0) {
+char *vrms_member_resolve(const char *name)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
+	struct addrinfo *found = NULL;
+	char text[NI_MAXHOST], *address = NULL;
+
+	if (getaddrinfo(name, NULL, &hints, &found) != 0) {
+		return NULL;
+	}
+	for (const struct addrinfo *at = found; at != NULL && address == NULL; at = at->ai_next) {
+		address = print_address(at, text) ? vrms_xstrdup(text) : NULL;
+	}
+	freeaddrinfo(found);
+	return address;
+}
+
+/* The ring may have names as addresses.  Corosync uses the first address of a name (totemip_parse()
+ * in its totemip.c), even the 127.0.1.1 that Debian's installer gives to a host's own name. */
+static bool has_address(const char *name)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
+	struct addrinfo *found = NULL;
+	char text[NI_MAXHOST];
+
+	if (getaddrinfo(name, NULL, &hints, &found) != 0) {
 		return false;
 	}
 	int fd VRMS_CLEANUP(vrms_closep) = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool is_bound = fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) == 0;
+	bool is_bound = fd >= 0 && print_address(found, text) &&
+			bind(fd, found->ai_addr, found->ai_addrlen) == 0;
 
 	freeaddrinfo(found);
 	return is_bound;
 }
 
-/* libvirt keeps a pid file for each running domain, which also serves while its daemon is down. */
+/* libvirt keeps a pid file for each running domain, which also serves while its daemon is down.
+ * driver.pid is that of the daemon (qemuStateInitialize() in its qemu_driver.c). */
 static json_t *list_domains(void)
 {
 	json_t *names = json_array();
@@ -161,8 +191,11 @@ static json_t *list_domains(void)
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		const char *name = strrchr(found.gl_pathv[i], '/') + 1;
 
-		json_array_append_new(names,
-				      vrms_json_message("%.*s", (int)(strlen(name) - 4), name));
+		if (strcmp(name, "driver.pid") != 0) {
+			json_array_append_new(names,
+					      vrms_json_message("%.*s", (int)(strlen(name) - 4),
+								name));
+		}
 	}
 	globfree(&found);
 	return names;
@@ -177,6 +210,7 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 	json_object_set(answer, "conf", json_array_get(files, 0) ?: json_null());
 	json_object_set_new(answer, "name", vrms_json_message("%s", vrms_gather_own_name()));
 	json_object_set_new(answer, "hostname", vrms_json_message("%s", vrms_host_name()));
+	json_object_set_new(answer, "is_remote", json_boolean(vrms_services_runs_remote()));
 	json_object_set_new(answer, "domains", list_domains());
 	json_object_set_new(answer, "has_resources",
 			    json_boolean(vrms_file_read(VRMS_SAVED_CIB, CIB_BYTES_MAX, &cib, NULL,
@@ -187,7 +221,7 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 				      vrms_member_address_towards(json_string_value(peer)));
 	}
 	VRMS_EACH (address, json_object_get(request, "own")) {
-		if (!has_address(json_string_value(address))) {
+		if (!has_address(json_string_value(address) ?: "")) {
 			json_object_set(answer, "lacks", address);
 		}
 	}
@@ -199,39 +233,60 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 	return rc;
 }
 
-/* virsh makes the connection, because libvirt's own calls have no time limit. */
-static int add_uuid(const char *uri, json_t *uuids, struct vrms_error *error)
+/* virsh makes the connection, because libvirt's own calls have no time limit.  It must not use the
+ * administrator's ssh-agent, which Pacemaker's agents do not have. */
+static int reach(const char *uri, const char *host, json_t *reached, struct vrms_error *error)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("virsh", "--connect", uri,
-							       "capabilities"),
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("env", "-u", "SSH_AUTH_SOCK",
+							       "virsh", "--connect", uri,
+							       "capabilities; hostname"),
 					     .timeout_ms = CONNECT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_child_run(&spec, &result, error);
 
-	if (rc == 0 && result.exit_code != 0) {
-		rc = vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
-	}
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "%s", uri);
+	if (vrms_child_run(&spec, &result, error) < 0) {
+		return vrms_error_wrap(error, -EIO, "%s", uri);
 	}
 	/* The host's UUID is the first one in the capabilities. */
 	const char *uuid = strstr(result.output, "<uuid>");
 
-	if (uuid == NULL) {
-		return vrms_error_set(error, -EIO, "%s: libvirt reports no host UUID", uri);
+	if (result.exit_code != 0 || uuid == NULL) {
+		return vrms_error_set(error, -EIO, "%s: %s", uri,
+				      result.exit_code != 0 ? vrms_child_last_line(result.errors)
+							    : "libvirt reports no host UUID");
 	}
-	json_array_append_new(uuids, vrms_json_message("%.36s", uuid + strlen("<uuid>")));
+	const char *name = vrms_child_last_line(result.output);
+	char *address VRMS_CLEANUP(vrms_freep) = vrms_member_resolve(name);
+
+	json_object_set_new(reached, host,
+			    json_pack("{sososb}", "uuid",
+				      vrms_json_message("%.36s", uuid + strlen("<uuid>")), "name",
+				      vrms_json_message("%s", name), "resolves", address != NULL));
 	return 0;
+}
+
+static bool has_migration_host(void)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_file_read("/etc/libvirt/qemu.conf", FILE_BYTES_MAX, &text, NULL, NULL) < 0) {
+		return false;
+	}
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		if (fnmatch("*([ \t])migration_host[ \t=]*", line, FNM_EXTMATCH) == 0) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static int reach_libvirt(const json_t *request, json_t *answer, struct vrms_error *error)
 {
+	json_t *reached = vrms_field_need(answer, "reached", json_object);
 	int rc = 0;
 
-	VRMS_EACH (uri, json_object_get(request, "uris")) {
-		rc = rc < 0 ? rc
-			    : add_uuid(json_string_value(uri) ?: "",
-				       vrms_field_need(answer, "uuids", json_array), error);
+	json_object_set_new(answer, "has_migration_host", json_boolean(has_migration_host()));
+	VRMS_EACH_MEMBER (uri, host, json_object_get(request, "uris")) {
+		rc = rc < 0 ? rc : reach(uri, json_string_value(host) ?: "", reached, error);
 	}
 	return rc;
 }

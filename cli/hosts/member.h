@@ -23,8 +23,11 @@
  *          file, or null), "has_resources" (in its CIB), "domains" (the names of its running VMs)
  *          and "addresses" (its own address towards each of the request's "peers", or null).
  *          "lacks" is one of the request's "own" addresses that the host does not have, and
- *          "disabled" is one of the request's "units" that systemd does not start.
- * libvirt  Connects to each of the "uris", and answers with the "uuids" of those hosts.
+ *          "disabled" is one of the request's "units" that systemd does not start.  "is_remote"
+ *          says that the host runs pacemaker-remoted.
+ * libvirt  Connects to the keys of "uris", whose values are hosts.  For each of these, "reached"
+ *          has its "uuid", its "name" in libvirt, and whether this host "resolves" that name.
+ *          "has_migration_host" says that this host's qemu.conf has that setting.
  * write    Writes the "files".
  * reset    Stops Pacemaker, vrmsd and corosync, and sets the saved CIB aside.
  * start    Starts corosync, vrmsd (with "vrmsd": true) and Pacemaker, now and at each boot.
@@ -41,6 +44,9 @@ vrms_gather_answer_fn vrms_member_answer;
  * Errors: -EHOSTUNREACH when ssh does not get through, and -EIO when the host reports a failure. */
 VRMS_MUST_CHECK int vrms_member_ask(struct vrms_task *task, const char *host, json_t *request,
 				    json_t **ret_answer);
+
+/* Returns a new copy of the first address of a name that other hosts could reach, or NULL. */
+char *vrms_member_resolve(const char *name);
 
 /* Returns this host's address on the route to a numeric address, as a new string or as null. */
 json_t *vrms_member_address_towards(const char *peer);

@@ -120,6 +120,30 @@ const json_t *vrms_ring_conf_find(const json_t *conf, const char *name)
 	return NULL;
 }
 
+/* find_local_node() in corosync's totemconfig.c shortens the host name label by label, and at last
+ * compares the first labels. */
+const json_t *vrms_ring_conf_find_local(const json_t *nodes, const char *host_name)
+{
+	size_t first = strcspn(host_name, "."), best_length = 0;
+	const json_t *best = NULL;
+
+	VRMS_EACH (node, nodes) {
+		const char *name = vrms_field_text(node, "name");
+		size_t length = strlen(name);
+		bool is_prefix = strncasecmp(host_name, name, length) == 0 &&
+				 (host_name[length] == '\0' || host_name[length] == '.');
+
+		if (is_prefix && length > best_length) {
+			best = node;
+			best_length = length;
+		} else if (best == NULL && strcspn(name, ".") == first &&
+			   strncasecmp(host_name, name, first) == 0) {
+			best = node;
+		}
+	}
+	return best;
+}
+
 const char *vrms_ring_conf_address(const json_t *node, int link)
 {
 	return json_string_value(json_object_get(node, vrms_format("ring%d_addr", link).text));

@@ -23,6 +23,10 @@ VRMS_MUST_CHECK int vrms_ring_conf_parse(const char *text, json_t **ret_conf,
 /* Returns the node of that name, in any case, or NULL. */
 const json_t *vrms_ring_conf_find(const json_t *conf, const char *name);
 
+/* Returns the one of these `nodes` that Corosync takes for its own on a machine with that host
+ * name. With NULL, Corosync goes on to look for the machine's addresses. */
+const json_t *vrms_ring_conf_find_local(const json_t *nodes, const char *host_name);
+
 /* Returns the node's address on that link, or NULL. */
 const char *vrms_ring_conf_address(const json_t *node, int link);
 

@@ -123,6 +123,12 @@ int vrms_services_start(bool with_vrmsd, struct vrms_error *error)
 		   : start_daemon(VRMS_ARGV("pacemakerd", "-f"), error);
 }
 
+/* Linux keeps 15 bytes of a program's name, and this program has two names. */
+bool vrms_services_runs_remote(void)
+{
+	return find_daemon("pacemaker-remot") != 0 || find_daemon("pacemaker_remot") != 0;
+}
+
 bool vrms_services_is_disabled(const char *unit)
 {
 	return vrms_host_has_systemd() &&

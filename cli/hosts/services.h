@@ -18,6 +18,9 @@ VRMS_MUST_CHECK int vrms_services_start(bool with_vrmsd, struct vrms_error *erro
 /* Stops the services and returns when they have ended. */
 VRMS_MUST_CHECK int vrms_services_stop(bool disables, struct vrms_error *error);
 
+/* Returns true if pacemaker-remoted runs, through which a cluster uses a host outside its ring. */
+bool vrms_services_runs_remote(void);
+
 /* Returns true if the host has systemd, and the unit is missing or not enabled. */
 bool vrms_services_is_disabled(const char *unit);
 

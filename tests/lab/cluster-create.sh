@@ -11,6 +11,7 @@ refused() { # TEXT WORDS...
 	contains "vrms ${*:2}" "$said" "$1"
 }
 conf_of() { echo "$DIR/nodes/$1/etc/corosync/corosync.conf"; }
+fake_virsh() { printf '#!/bin/sh\n%s\n' "$1" >"$SAN/virsh" && chmod +x "$SAN/virsh"; }
 CREATE=(cluster create vms node1 node2 --link1 %h-net1 --token 10s --beats /srv/beats --backups /srv/backups)
 
 # Debian's packages start a cluster in which every host is called node1.
@@ -39,6 +40,7 @@ END
 	wait_until 120 "node2 has a cluster of its own" in_node node2 cibadmin --query
 }
 
+# shellcheck disable=SC2016 # scripts for the node
 bad_requests_change_nothing() {
 	local before
 	before=$(cat "$(conf_of node2)")
@@ -46,13 +48,25 @@ bad_requests_change_nothing() {
 	refused "node1 does not have the address 10.77.1.2" cluster create vms node1 node2 --link1 10.77.1.2,10.77.1.1 --yes
 	contains "a name that leads to another host" "$(in_node node1 env VRMS_SSH='sh -c "vrms answer member"' \
 		vrms "${CREATE[@]}" --yes 2>&1)" "reaches a machine with the host name node1"
-	printf '#!/bin/sh\necho "<uuid>%s</uuid>"\n' 11111111-1111-1111-1111-111111111111 >"$SAN/virsh"
-	chmod +x "$SAN/virsh"
+	fake_virsh 'echo "<uuid>11111111-1111-1111-1111-111111111111</uuid>"; echo node1'
 	in_node node2 mount --bind /srv/virsh /usr/bin/virsh
-	refused "node1 and node2 have the same UUID" "${CREATE[@]}" --yes
+	refused "node2 and node1 have the same UUID" "${CREATE[@]}" --yes
+	fake_virsh '[ -n "$SSH_AUTH_SOCK" ] && echo "<uuid>$2</uuid>" && echo node1'
+	contains "a login that needs ssh-agent" "$(in_node node2 env SSH_AUTH_SOCK=/run/agent \
+		vrms "${CREATE[@]}" --dry-run 2>&1)" "without ssh-agent"
+	fake_virsh 'echo "<uuid>$2</uuid>"; echo localhost'
+	vrms "${CREATE[@]}" --dry-run
+	sed -i 's/^migration_host/#&/' "$DIR/nodes/node1/etc/libvirt/qemu.conf"
+	refused "'localhost', for which node2 finds no address" "${CREATE[@]}" --yes
 	in_node node2 mount --bind /bin/false /usr/bin/virsh
 	refused "node2: qemu+tcp://node1/system" "${CREATE[@]}" --yes
 	in_node node2 sh -c 'umount /usr/bin/virsh && umount /usr/bin/virsh'
+	cp /bin/sleep "$SAN/pacemaker-remoted"
+	in_node node2 sh -c '/srv/pacemaker-remoted 600 >/dev/null 2>&1 & echo $! >/run/remote.pid'
+	refused "node2 runs pacemaker_remote" "${CREATE[@]}" --yes
+	in_node node2 sh -c 'kill "$(cat /run/remote.pid)"; touch /run/libvirt/qemu/old.pid'
+	contains "a VM outside the cluster" "$(vrms "${CREATE[@]}" --dry-run)" "node2 runs old. "
+	in_node node2 rm /run/libvirt/qemu/old.pid
 	refused "--yes" "${CREATE[@]}" </dev/null
 	contains "the plan on node2" "$(in_node node2 vrms "${CREATE[@]}" --dry-run)" "node2: 10.77.0.2 and 10.77.1.2"
 	same "corosync.conf" "$before" "$(cat "$(conf_of node2)")"

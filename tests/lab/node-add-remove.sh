@@ -89,6 +89,11 @@ a_blank_host_is_added_after_a_failure() {
 	printf 'nodelist {\nnode {\nring0_addr: 192.0.2.1\n}\n}\n' >"$DIR/nodes/node3/etc/corosync/corosync.conf"
 	refused "another cluster" node add node3 --yes
 	rm "$DIR/nodes/node3/etc/corosync/corosync.conf"
+	refused "node3 does not have the address 10.77.1.9" node add node3 --address 10.77.0.3 --address 10.77.1.9 --yes
+	refused "node3 does not have the address localhost" node add node3 --address 10.77.0.3 --address localhost --yes
+	in_node node3 hostname node2
+	refused "which Corosync would take for node2" node add node3 --yes
+	in_node node3 hostname node3
 	in_node node1 crm_attribute --name have-watchdog --update true
 	in_node node3 mkdir -p /run/systemd/system
 	in_node node3 sh -c '! command -v systemctl || mount --bind /bin/false "$(command -v systemctl)"'
@@ -99,6 +104,9 @@ a_blank_host_is_added_after_a_failure() {
 	in_node node3 mount --bind /bin/false /usr/sbin/corosync
 	refused "has failed" node add node3 --yes
 	in_node node3 umount /usr/sbin/corosync
+	in_node node2 mount --bind /bin/false /usr/bin/virsh
+	refused "node3 has joined, but stays in standby: node2: qemu" node add node3 --yes
+	in_node node2 umount /usr/bin/virsh
 	vrms node add node3 --yes
 	same "votes" "3 Quorate" "$(votes)"
 	same "the key of the backups" "600 7" "$(in_node node3 stat -c "%a %s" "/root/backup key")"

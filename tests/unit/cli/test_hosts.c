@@ -265,7 +265,26 @@ START_TEST(a_pair_needs_fence_devices_and_a_watchdog_is_none)
 }
 END_TEST
 
-UNIT_MAIN("cli_hosts", only_a_host_that_is_expected_to_be_down_counts_as_down,
+START_TEST(a_host_name_selects_the_entry_that_corosync_would_take)
+{
+	static const char *const rows[][2] = {
+	    {"kvm.west", "kvm.west"}, {"kvm.west.example", "kvm.west"}, {"kvm", "kvm.east"},
+	    {"a.example", "a"},       {"a.b.example", "a.b"},           {"ab", ""}};
+	json_auto_t *conf = parse(CONF("1", "",
+				       NODE("kvm.east", "1") NODE("kvm.west", "2") NODE("a.b", "3")
+					   NODE("a", "4")));
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		const json_t *node =
+		    vrms_ring_conf_find_local(json_object_get(conf, "nodes"), rows[i][0]);
+
+		ck_assert_str_eq(vrms_field_text(node, "name"), rows[i][1]);
+	}
+}
+END_TEST
+
+UNIT_MAIN("cli_hosts", a_host_name_selects_the_entry_that_corosync_would_take,
+	  only_a_host_that_is_expected_to_be_down_counts_as_down,
 	  votes_two_node_and_the_version_follow_the_node_list,
 	  a_quorum_device_excludes_two_node_and_a_broken_file_is_refused,
 	  a_new_file_has_two_node_only_for_two_hosts_and_can_be_extended,
