@@ -543,7 +543,16 @@ int vrms_change_write_ring(struct vrms_change *change)
 
 static int set_up_there(struct vrms_change *change)
 {
-	return vrms_member_ask(change->task, change->host, VRMS_REQUEST("setup"), NULL);
+	json_t *answer;
+	int rc = vrms_member_ask(change->task, change->host, VRMS_REQUEST("setup"), &answer);
+
+	if (rc == 0 && vrms_field_true(answer, "is_incomplete")) {
+		vrms_task_print(
+		    change->task, "notes",
+		    "Setup has left something to you: run \"vrms setup\" on %s to see it.",
+		    change->host);
+	}
+	return rc;
 }
 
 static int set_up_here(struct vrms_change *change)

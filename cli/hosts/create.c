@@ -22,6 +22,7 @@
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
 #include "common/host.h"
+#include "quorum/corosync/corosync_file.h"
 
 enum {
 	LINKS = 2,
@@ -186,18 +187,29 @@ static int make_conf(struct vrms_change *change)
 
 /* ---- the hosts */
 
-/* Returns true if an earlier run has written the host's corosync.conf, for none but these hosts. */
-static bool is_from_earlier_run(struct vrms_change *change, const json_t *look)
+/* A host that is left out may use the cluster already, and would then fence the others. */
+static int check_earlier_run(struct vrms_change *change, const char *host, const json_t *look)
 {
-	const json_t *conf = vrms_change_conf_in(change, look);
+	struct vrms_task *task = change->task;
 
-	VRMS_EACH (node, json_object_get(conf, "nodes")) {
-		if (vrms_ring_conf_find(change->conf, vrms_field_text(node, "name")) == NULL) {
-			return false;
+	if (vrms_field_true(look, "has_resources")) {
+		return vrms_error_set(task->error, -EEXIST,
+				      "%s belongs to the cluster %s, which is in use already: "
+				      "\"vrms node add\" adds a host to it",
+				      host, task->args[0]);
+	}
+	VRMS_EACH (node, json_object_get(vrms_change_conf_in(change, look), "nodes")) {
+		const char *name = vrms_field_text(node, "name");
+
+		if (vrms_ring_conf_find(change->conf, name) == NULL) {
+			return vrms_error_set(
+			    task->error, -EEXIST,
+			    "an earlier run has put %s into a cluster with %s: give "
+			    "that host too, or switch it off and delete %s on %s",
+			    host, name, VRMS_COROSYNC_FILE, host);
 		}
 	}
-	return vrms_ring_conf_is_generated(conf) &&
-	       vrms_field_is(conf, "totem.cluster_name", change->task->args[0]);
+	return 0;
 }
 
 static int check_host(struct vrms_change *change, const json_t *node)
@@ -218,15 +230,12 @@ static int check_host(struct vrms_change *change, const json_t *node)
 				"added, and a fence of the host ends them.",
 				host, vrms_format_list(json_object_get(look, "domains"), 8).text);
 	}
-	if (!is_from_earlier_run(change, look)) {
-		return vrms_change_check_bare(change, host, look);
-	}
-	return !vrms_field_true(look, "has_resources")
-		   ? 0
-		   : vrms_error_set(task->error, -EEXIST,
-				    "%s belongs to the cluster %s, which is in use already: "
-				    "\"vrms node add\" adds a host to it",
-				    host, task->args[0]);
+	const json_t *conf = vrms_change_conf_in(change, look);
+
+	return vrms_ring_conf_is_generated(conf) &&
+		       vrms_field_is(conf, "totem.cluster_name", task->args[0])
+		   ? check_earlier_run(change, host, look)
+		   : vrms_change_check_bare(change, host, look);
 }
 
 /* ---- the plan */

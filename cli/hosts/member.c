@@ -337,15 +337,26 @@ static int start(const json_t *request, json_t *answer, struct vrms_error *error
 	return vrms_services_start(vrms_field_true(request, "vrmsd"), error);
 }
 
-int vrms_member_run_vrms(const char *const *argv, struct vrms_error *error)
+/* Returns the exit status 0 or 2, or a negative errno. */
+static int run_vrms(const char *const *argv, struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = RUN_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int rc = vrms_child_run(&spec, &result, error);
 
-	return rc < 0 || result.exit_code == VRMS_EXIT_OK || result.exit_code == VRMS_EXIT_NOT_SO
-		   ? rc
+	if (rc < 0) {
+		return rc;
+	}
+	return result.exit_code == VRMS_EXIT_OK || result.exit_code == VRMS_EXIT_NOT_SO
+		   ? result.exit_code
 		   : vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
+}
+
+int vrms_member_run_vrms(const char *const *argv, struct vrms_error *error)
+{
+	int rc = run_vrms(argv, error);
+
+	return rc < 0 ? rc : 0;
 }
 
 static int setup(const json_t *request, json_t *answer, struct vrms_error *error)
@@ -354,14 +365,16 @@ static int setup(const json_t *request, json_t *answer, struct vrms_error *error
 	const char *argv[4 + 2 * VRMS_COUNT_OF(options)] = {"vrms", "setup", "--yes"};
 	size_t count = 3;
 
-	(void)answer;
 	for (size_t i = 0; i < VRMS_COUNT_OF(options); i++) {
 		if (vrms_field_has(request, options[i] + 2)) {
 			argv[count++] = options[i];
 			argv[count++] = vrms_field_text(request, options[i] + 2);
 		}
 	}
-	return vrms_member_run_vrms(argv, error);
+	int rc = run_vrms(argv, error);
+
+	json_object_set_new(answer, "is_incomplete", json_boolean(rc == VRMS_EXIT_NOT_SO));
+	return rc < 0 ? rc : 0;
 }
 
 static int undo(const json_t *request, json_t *answer, struct vrms_error *error)

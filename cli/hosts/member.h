@@ -34,6 +34,7 @@
  * leave    Does a reset, disables the services, sets corosync.conf and its key aside, and deletes
  *          the passwords of fence devices and notifications.
  * setup    Runs "vrms setup --yes", with the options "beats", "backups" and "plan" if given.
+ *          "is_incomplete" says that it has left something to the administrator.
  * undo     Runs "vrms setup --undo --yes".
  *
  * Each request can be repeated. */

@@ -74,6 +74,7 @@ bad_requests_change_nothing() {
 
 a_second_run_finishes_after_a_failure() {
 	refused "step 4 has failed" cluster create vms node1 node2 --beats /root/unshared --backups /root/backups --yes
+	refused "has put node1 into a cluster with node2" cluster create vms node1 node9 --link0 10.77.0.1,10.77.0.9 --yes
 	vrms "${CREATE[@]}" --yes
 	contains "the votes" "$(in_node node2 corosync-quorumtool -s)" "2Node Quorate"
 	contains "the cipher" "$(in_node node2 corosync-cmapctl -g totem.crypto_cipher)" aes256

@@ -105,7 +105,12 @@ a_blank_host_is_added_after_a_failure() {
 	refused "has failed" node add node3 --yes
 	in_node node3 umount /usr/sbin/corosync
 	in_node node2 mount --bind /bin/false /usr/bin/virsh
-	refused "node3 has joined, but stays in standby: node2: qemu" node add node3 --yes
+	in_node node1 crm_attribute --name vrms-backups --update /srv/missing
+	local said
+	! said=$(vrms node add node3 --yes 2>&1) || fail "node3 is admitted without a path for migrations"
+	contains "a dead path" "$said" "node3 has joined, but stays in standby: node2: qemu"
+	contains "a missing repository" "$said" "Setup has left something to you"
+	in_node node1 crm_attribute --name vrms-backups --delete
 	in_node node2 umount /usr/bin/virsh
 	vrms node add node3 --yes
 	same "votes" "3 Quorate" "$(votes)"
