@@ -19,7 +19,7 @@ install-data-local: install-confdir install-manual install-site-link
 install-confdir:
 	$(MKDIR_P) "$(DESTDIR)$(vrmsconfdir)"
 
-# Every start of Pacemaker pulls in vrms-site.service, which does nothing unless the site was off.
+# Every start of Pacemaker pulls in vrms-site.service, which holds it back if the site was off.
 SITE_LINK_DIR = $(DESTDIR)$(systemdsystemunitdir)/pacemaker.service.wants
 .PHONY: install-site-link uninstall-site-link
 install-site-link:

@@ -166,6 +166,13 @@ enum vrms_roll_command vrms_roll_command_state(const json_t *order, json_int_t a
 				    : read_result(order, attempt, failure);
 }
 
+bool vrms_roll_command_is_running(void)
+{
+	int lock VRMS_CLEANUP(vrms_closep) = vrms_roll_lock("roll-command", false, NULL);
+
+	return lock == -EWOULDBLOCK;
+}
+
 int vrms_roll_command_start(json_int_t attempt, struct vrms_error *error)
 {
 	struct vrms_format number = vrms_format("%lld", attempt);

@@ -35,6 +35,9 @@ void vrms_roll_order_drop(const json_t *order);
 enum vrms_roll_command vrms_roll_command_state(const json_t *order, json_int_t attempt,
 					       struct vrms_error *failure);
 
+/* Returns whether the command of any roll runs on this host. */
+bool vrms_roll_command_is_running(void);
+
 /* Starts the command outside vrmsd's systemd unit, so that it is free of that unit's restrictions
  * and outlasts a restart of vrmsd. */
 VRMS_MUST_CHECK int vrms_roll_command_start(json_int_t attempt, struct vrms_error *error);

@@ -93,9 +93,10 @@ static void print_exceptions(const struct vrms_cib *cib)
 		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER && !host->is_online) {
-			say(vrms_format("%s is offline. Switch it on only after the others. If it "
-					"is missing then, it is fenced before any VM starts.",
-					host->name));
+			say(vrms_format(
+			    "%s is offline. Do not switch it on before the others. If it "
+			    "is missing then, it is fenced before any VM starts.",
+			    host->name));
 		} else if (host->kind == VRMS_CIB_NODE_REMOTE && host->is_online) {
 			say(vrms_format("%s is a Pacemaker Remote node and is not powered off.",
 					host->name));
@@ -188,6 +189,11 @@ static bool print_answers(const json_t *hosts, const json_t *answers)
 		} else if (!vrms_field_is(answer, "warning", "")) {
 			say(vrms_format("%s will not wait for the other hosts when it boots: %s",
 					name, vrms_field_text(answer, "warning")));
+		}
+		if (vrms_field_true(answer, "runs_command")) {
+			say(vrms_format("%s runs the command of a roll, and waits up to %d minutes "
+					"for its end before it powers off.",
+					name, VRMS_SITE_COMMAND_MS / 60000));
 		}
 	}
 	return have_all;

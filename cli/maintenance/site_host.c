@@ -9,6 +9,10 @@
 
 #include "cli/base/cib_query.h"
 #include "cli/base/format.h"
+#include "cli/doctor/facts.h"
+#include "cli/doctor/probe.h"
+#include "cli/domain/lookup.h"
+#include "cli/maintenance/roll_host.h"
 #include "cli/status/site_state.h"
 #include "common/clock.h"
 #include "common/field.h"
@@ -22,6 +26,8 @@
 
 /* The detached process holds the lock of this file. */
 #define LOCK VRMS_IPC_FOLDER "/site.lock"
+/* Unlike pacemakerd, which also prints the version, this program runs only as a daemon. */
+#define PACEMAKER "pacemaker-based"
 
 enum {
 	POLL_MS = 1000,
@@ -32,6 +38,8 @@ enum {
 	    45000, /* upsmon's defaults for POLLFREQ, HOSTSYNC and FINALDELAY add up to 25 s */
 	STATE_MS = 30000,
 	SCOPE_MS = 5000,
+	QUORUM_MS = 120000,    /* how long a booting host without a record waits for quorum */
+	SILENT_MS = 15000,     /* and how long for the vrmsd of a host that is in the ring */
 	ASK_MS_PER_HOST = 500, /* every host asks every other one while they boot */
 	HOSTS_SHOWN = 8,
 };
@@ -93,6 +101,11 @@ int vrms_site_ask(const char *action, int64_t timeout_ms, json_t **ret_hosts,
 int vrms_site_answered_state(const json_t *body)
 {
 	return (int)vrms_field_int(json_object_get(body, "answer"), "state");
+}
+
+static bool is_going_off(int state)
+{
+	return state == VRMS_SITE_STOPPING || state == VRMS_SITE_POWERING_OFF;
 }
 
 /* ---- going off */
@@ -171,29 +184,61 @@ static bool runs(const char *program)
 	return false;
 }
 
-static bool is_alone(void)
+/* Hosts that have a UPS each must not wait for each other. */
+static bool have_others_gone(void)
 {
 	json_auto_t *hosts = NULL;
 
-	return vrms_gather("pulse", NULL, NULL, STATE_MS, &hosts, NULL) == 0 &&
-	       json_object_size(hosts) <= 1;
+	if (vrms_site_ask("state", STATE_MS, &hosts, NULL) < 0) {
+		return false;
+	}
+	VRMS_EACH_MEMBER (name, body, hosts) {
+		if (!vrms_field_true(body, "self") &&
+		    !vrms_field_true(json_object_get(body, "answer"), "runs_upsd")) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* A host that outstays the others does this first, because sbd may reset a host whose Pacemaker
+ * sees the loss of quorum. */
+static void stop_pacemaker(void)
+{
+	struct vrms_error error;
+
+	if (runs(PACEMAKER) &&
+	    VRMS_CHILD_CHECK(VRMS_SITE_HOSTS_MS, &error, "pacemakerd", "--shutdown") < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
+	}
+}
+
+/* An upgrade that is killed halfway can leave a host that does not boot. */
+static void let_command_end(void)
+{
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_SITE_COMMAND_MS);
+
+	vrms_log(LOG_NOTICE, "this host powers off when the command of the roll has ended");
+	stop_pacemaker();
+	while (vrms_roll_command_is_running()) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
+			vrms_log(LOG_WARNING, "the command of the roll has not ended in time");
+			return;
+		}
+	}
 }
 
 /* The host with the UPS's cable has the UPS cut the power at the end of its shutdown, so it lets
  * the other hosts go first.  It does so only if its upsmon has set the power-down flag, which a
  * primary does after the secondaries have begun their shutdown (upsmon(8)).  Without the cut the
- * hosts would stay off when the mains has returned.  Pacemaker stops first, because sbd may reset
- * a host whose Pacemaker sees the loss of quorum. */
+ * hosts would stay off when the mains has returned. */
 static void let_others_go_first(const struct vrms_deadline *for_flag)
 {
 	struct vrms_deadline for_hosts = vrms_deadline_in(NULL, VRMS_SITE_HOSTS_MS);
-	struct vrms_error error;
 
 	vrms_log(LOG_NOTICE, "this host runs upsd and powers off last");
-	if (VRMS_CHILD_CHECK(VRMS_SITE_HOSTS_MS, &error, "pacemakerd", "--shutdown") < 0) {
-		vrms_log(LOG_WARNING, "%s", error.text);
-	}
-	while (!is_alone() && vrms_deadline_pause(&for_hosts, POLL_MS)) {
+	stop_pacemaker();
+	while (!have_others_gone() && vrms_deadline_pause(&for_hosts, POLL_MS)) {
 	}
 	while (VRMS_CHILD_CHECK(STATE_MS, NULL, "upsmon", "-K") < 0 &&
 	       vrms_deadline_pause(for_flag, POLL_MS)) {
@@ -243,6 +288,9 @@ static void go_off(void)
 		return;
 	}
 	vrms_sleep_ms(GOODBYE_MS);
+	if (vrms_roll_command_is_running()) {
+		let_command_end();
+	}
 	if (runs("upsd")) {
 		let_others_go_first(&for_flag);
 	}
@@ -252,13 +300,12 @@ static void go_off(void)
 	}
 }
 
-/* A host that still has a record has not started Pacemaker since, and keeps waiting for the same
- * hosts. */
+/* A host that has not started Pacemaker since its last record keeps waiting for the same hosts. */
 static int write_record(const json_t *record, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(record, JSON_COMPACT);
 
-	if (vrms_site_state() == VRMS_SITE_WAITING) {
+	if (vrms_site_state() != VRMS_SITE_ON && !runs(PACEMAKER)) {
 		return 0;
 	}
 	if (text == NULL) {
@@ -342,45 +389,59 @@ int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	}
 	if (rc == 0) {
 		*ret_answer =
-		    json_pack("{s:i, s:b, s:s}", "state", vrms_site_state(), "runs_pacemaker",
-			      runs("pacemakerd"), "warning", vrms_format("%s", warning.text).text);
+		    json_pack("{s:i, s:b, s:b, s:b, s:s, s:o*}", "state", vrms_site_state(),
+			      "runs_pacemaker", runs(PACEMAKER), "runs_upsd", runs("upsd"),
+			      "runs_command", vrms_roll_command_is_running(), "warning",
+			      vrms_format("%s", warning.text).text, "record", vrms_site_record());
 	}
 	return rc;
 }
 
 /* ---- the return */
 
+/* A host with an older release neither goes off nor waits. */
+static bool is_too_old(const json_t *body)
+{
+	return strstr(vrms_field_text(body, "error"), "knows no question") != NULL;
+}
+
+/* Returns whether a host runs Pacemaker and is not going off. */
+static bool has_one_started(const json_t *answers)
+{
+	VRMS_EACH_MEMBER (name, body, answers) {
+		if (vrms_field_true(json_object_get(body, "answer"), "runs_pacemaker") &&
+		    !is_going_off(vrms_site_answered_state(body))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns the hosts of the record that Pacemaker has to wait for.  There are none once a host runs
  * Pacemaker, because it has then decided about those that are missing.  That may be a host
  * that was down before and is not in the record, and it must not run the VMs alone from its old
- * CIB.  A host with an older release does not wait, and counts as ready when its vrmsd answers. */
+ * CIB.  A host with an older release counts as ready when its vrmsd answers. */
 static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
 {
 	json_auto_t *answers = NULL;
 	json_t *awaited = json_array();
-	bool has_started = false;
 
 	if (vrms_site_ask("state", STATE_MS, &answers, NULL) < 0) {
 		answers = json_object();
 	}
 	VRMS_EACH_MEMBER (name, body, answers) {
-		has_started |= vrms_site_answered_state(body) == VRMS_SITE_ON &&
-			       vrms_field_true(json_object_get(body, "answer"), "runs_pacemaker");
+		*ret_is_one_going_off |= is_going_off(vrms_site_answered_state(body));
+	}
+	if (has_one_started(answers) && !*ret_is_one_going_off) {
+		return awaited;
 	}
 	VRMS_EACH (name, json_object_get(record, "hosts")) {
 		const json_t *body = json_object_get(answers, json_string_value(name) ?: "");
-		int state = vrms_site_answered_state(body);
 
-		has_started = has_started || state == VRMS_SITE_ON;
-		*ret_is_one_going_off |=
-		    state == VRMS_SITE_STOPPING || state == VRMS_SITE_POWERING_OFF;
-		if (state != VRMS_SITE_WAITING && !vrms_field_true(body, "self") &&
-		    strstr(vrms_field_text(body, "error"), "knows no question") == NULL) {
+		if (vrms_site_answered_state(body) != VRMS_SITE_WAITING &&
+		    !vrms_field_true(body, "self") && !is_too_old(body)) {
 			json_array_append(awaited, name);
 		}
-	}
-	if (has_started && !*ret_is_one_going_off) {
-		json_array_clear(awaited);
 	}
 	return awaited;
 }
@@ -440,14 +501,63 @@ static void await_hosts(const json_t *record)
 	} while (pause_while_recorded(ask_ms));
 }
 
+/* Returns whether the host is booting and its Pacemaker could start nothing without quorum.  The
+ * state is "starting" until the jobs of the boot are done (is-system-running in systemctl(1)). */
+static bool may_wait_for_quorum(void)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	char *state VRMS_CLEANUP(vrms_freep) = NULL;
+
+	return vrms_host_has_systemd() &&
+	       vrms_probe_output(&(struct vrms_probe_call){.limit_ms = STATE_MS},
+				 VRMS_ARGV("systemctl", "is-system-running"), 1, &state) == 0 &&
+	       strcmp(state, "starting\n") == 0 &&
+	       vrms_facts_read_cib(VRMS_SAVED_CIB, &cib, NULL) == 0 &&
+	       vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE;
+}
+
+/* Returns a new reference to the record of another host, or NULL if the site is on.
+ *
+ * A host that was down when the site went off has no record.  Its Pacemaker would get quorum from
+ * the hosts that wait, and fence those that still boot.  Only the others can tell it of the
+ * record, so at a boot it waits until enough of them are there for quorum. */
+static json_t *fetch_record(void)
+{
+	struct vrms_deadline deadline =
+	    vrms_deadline_in(NULL, may_wait_for_quorum() ? QUORUM_MS : 0);
+	struct vrms_deadline for_silent = vrms_deadline_in(NULL, SILENT_MS);
+
+	do {
+		bool is_quorate = has_quorum();
+		json_auto_t *answers = NULL;
+		bool have_all = vrms_site_ask("state", SILENT_MS, &answers, NULL) == 0;
+
+		if (has_one_started(answers)) {
+			return NULL;
+		}
+		VRMS_EACH_MEMBER (name, body, answers) {
+			json_t *record = json_object_get(json_object_get(body, "answer"), "record");
+
+			if (json_is_array(json_object_get(record, "hosts"))) {
+				return json_incref(record);
+			}
+			have_all = have_all && !vrms_field_has(body, "alone") &&
+				   (vrms_field_has(body, "answer") || is_too_old(body));
+		}
+		if (!is_quorate) {
+			for_silent = vrms_deadline_in(NULL, SILENT_MS);
+		} else if (have_all || vrms_deadline_has_passed(&for_silent)) {
+			return NULL;
+		}
+	} while (vrms_deadline_pause(&deadline, POLL_MS));
+	return NULL;
+}
+
 /* All hosts are released at the same moment, so that the VMs do not crowd onto the first ones. */
-int vrms_site_wait_for_hosts(struct vrms_error *error)
+static int wait_and_release(struct vrms_error *error)
 {
 	json_auto_t *record = vrms_site_record(), *answers = NULL;
 
-	if (vrms_site_state() == VRMS_SITE_ON) {
-		return 0;
-	}
 	if (record == NULL) {
 		(void)release(NULL);
 		return vrms_error_set(error, -EINVAL,
@@ -466,4 +576,18 @@ int vrms_site_wait_for_hosts(struct vrms_error *error)
 	}
 	rc = release(error);
 	return rc < 0 ? rc : remove_file(VRMS_SITE_WAITING_MARK, error);
+}
+
+int vrms_site_wait_for_hosts(struct vrms_error *error)
+{
+	/* An upgrade that starts Pacemaker would wait for this unit, while the host waits for the
+	 * upgrade.  The stop replaces the queued start (--job-mode in systemctl(1)). */
+	if (is_going_off((int)vrms_site_state()) && vrms_roll_command_is_running()) {
+		return VRMS_CHILD_CHECK(STATE_MS, error, "systemctl", "stop", "--no-block",
+					"pacemaker.service");
+	}
+	json_auto_t *fetched = vrms_site_state() == VRMS_SITE_ON ? fetch_record() : NULL;
+	int rc = fetched != NULL ? write_record(fetched, error) : 0;
+
+	return rc < 0 || vrms_site_state() == VRMS_SITE_ON ? rc : wait_and_release(error);
 }

@@ -13,13 +13,15 @@
 #include "cli/base/gather.h"
 
 enum {
-	VRMS_SITE_HOSTS_MS = 120000, /* the time that is allowed for the hosts' own shutdown */
-	VRMS_SITE_CALL_MS = 120000,  /* the limit for a request or a program */
+	VRMS_SITE_HOSTS_MS = 120000,   /* the time that is allowed for the hosts' own shutdown */
+	VRMS_SITE_CALL_MS = 120000,    /* the limit for a request or a program */
+	VRMS_SITE_COMMAND_MS = 600000, /* the longest wait for the command of a roll */
 	VRMS_SITE_BOOT_WAIT_MS_MAX = 86400000,
 };
 
 /* Answers the request "site" with {"state": enum vrms_site_state, "runs_pacemaker": BOOLEAN,
- * "warning": TEXT}.  Its "action" is one of:
+ * "runs_upsd": BOOLEAN, "runs_command": BOOLEAN, "warning": TEXT}, and with "record" if the host
+ * has one.  The command is that of a roll.  The request's "action" is one of:
  *
  *   state    changes nothing
  *   off      begins to go off; the argument "record" is described in cli/status/site_state.h

@@ -4,9 +4,9 @@
  *
  *	{"version": 1, "hosts": [NAME...], "boot_wait_ms": N, "needs_quorum": BOOLEAN}
  *
- * It is written when the site begins to go off, and removed when Pacemaker may start again.  The
- * other files are empty and vanish with the next boot.  cli/maintenance/site_host.c writes all
- * of them.
+ * It is written when the site begins to go off, and removed when Pacemaker may start again.  A
+ * host that was down copies it from another one.  The other files are empty and vanish with the
+ * next boot.  cli/maintenance/site_host.c writes all of them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -205,8 +205,9 @@ static int start_services(const struct order *order, struct vrms_error *error)
 		services[3].argv = plain;
 		rc = start_vrmsd(order, &services[3], error);
 	}
-	if (access(VRMS_STATEDIR "/site-off.json", F_OK) == 0) {
-		/* In place of vrms-site.service, which has the same condition. */
+	if (access(VRMS_STATEDIR "/site-off.json", F_OK) == 0 ||
+	    access("/run/vrms/vrmsd.sock", F_OK) == 0) {
+		/* In place of vrms-site.service, which has the same conditions. */
 		static const char *const after_wait[] = {"sh", "-c",
 							 "vrms site wait; exec pacemakerd -f",
 							 NULL};

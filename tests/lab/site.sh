@@ -171,11 +171,34 @@ host_is_dead() {
 	bring_back node3
 }
 
-# node3 has no record, and node1 would wait ten minutes for node2.
+# The lab's boot does not wait for quorum, so node3 repeats its end with a systemd that is starting.
+dead_host_waits_too() {
+	go_off_without_node3
+	remember
+	lab power on node3
+	wait_until 120 "node3 runs Pacemaker" in_node node3 cibadmin --query
+	in_node node3 pacemakerd --shutdown
+	wait_until 120 "node3 has stopped Pacemaker" lacks_pacemaker node3
+	in_node node3 sh -ec 'mkdir -p /run/systemd/system
+		sed -i "2i [ \"\$*\" != is-system-running ] || { echo starting; exit 1; }" /run/vrms-lab/bin/systemctl
+		export PCMK_logfile=/var/log/pacemaker/pacemaker.log
+		setsid --fork sh -c "vrms site wait; rmdir /run/systemd/system; exec pacemakerd -f"' </dev/null >/dev/null 2>&1
+	lab power on node1
+	wait_until 120 "node3 waits for node2" says node3 status \
+		'[.problems[].text] == ["the site is coming back, and Pacemaker waits for node2"] and .quorate'
+	lacks_pacemaker node1
+	lacks_pacemaker node3
+	lab power on node2
+	check_return
+}
+
+# node3 has given up waiting for quorum, and node1 would wait ten minutes for node2.
 dead_host_returns_first() {
 	go_off_without_node3
 	remember
-	lab power on node3 node1
+	lab power on node3
+	wait_until 120 "node3 runs Pacemaker" in_node node3 cibadmin --query
+	lab power on node1
 	wait_until 120 "node1 starts Pacemaker" in_node node1 pgrep -x pacemakerd
 	wait_until 240 "app runs again" booted_beyond app "$before_app"
 	bring_back node2
@@ -215,6 +238,51 @@ migration_is_aborted() {
 	all_go_off
 	same "holds" 0 "$(logged 'other: runs on here, in maintenance')"
 	same "stops of the VM" $((stops + 1)) "$(logged "Result of stop operation for other on $source: ok")"
+	# shellcheck disable=SC2086 # several nodes
+	lab power on $NODES
+	check_return
+}
+
+# The command starts Pacemaker while the site goes off, as an upgrade does.  systemd would run
+# "vrms site wait" for that.
+roll_command_ends_first() {
+	cat >"$SAN/upgrade" <<-'END'
+		sed -i '2i [ "$1" != stop ] || { echo "$*" >/srv/cancelled; exit; }' /run/vrms-lab/bin/systemctl
+		touch /srv/begun
+		until [ -e /srv/go-on ]; do sleep 0.2; done
+		vrms site wait && touch /srv/ended
+	END
+	in_node node1 vrms roll node3 --accept-risk --yes -- sh /srv/upgrade </dev/null >"$DIR/roll" 2>&1 &
+	wait_until 300 "the command has begun" test -e "$SAN/begun"
+	remember
+	contains "the output" "$(in_node node1 vrms site off --yes)" "node3 runs the command of a roll"
+	all_go_off "node1 node2"
+	wait_until 120 "node3 has stopped Pacemaker" lacks_pacemaker node3
+	touch "$SAN/go-on"
+	all_go_off node3
+	test -e "$SAN/ended"
+	same "the start of Pacemaker" "stop --no-block pacemaker.service" "$(cat "$SAN/cancelled")"
+	# shellcheck disable=SC2086 # several nodes
+	lab power on $NODES
+	check_return
+	in_node node1 vrms roll --cancel
+	in_node node1 vrms undrain node3
+	is_idle
+}
+
+# Each of the two would wait two minutes for the other.  Their upsmon has set the power-down flag.
+two_hosts_have_a_ups() {
+	local node
+	remember
+	for node in node1 node2; do
+		in_node "$node" sh -ec 'cp /bin/sleep /run/vrms-lab/bin/upsd; cd /run/vrms-lab/bin
+			ln -s /bin/true upsmon
+			setsid --fork ./upsd 1h' </dev/null >/dev/null 2>&1
+	done
+	show in_node node1 vrms site off --yes
+	all_go_off node3
+	wait_until 100 "node1 is off" is_off node1
+	all_go_off
 	# shellcheck disable=SC2086 # several nodes
 	lab power on $NODES
 	check_return
@@ -304,6 +372,9 @@ if [ -n "${WITH_ALL_CASES:-}" ]; then
 	run_case host_stays_away "a missing host is fenced after the boot wait"
 	run_case wait_is_ended "site on ends the wait for a missing host"
 	run_case host_is_dead "a dead host that cannot be fenced holds nobody up"
+	run_case roll_command_ends_first "a host powers off only when the command of a roll has ended"
+	run_case two_hosts_have_a_ups "hosts that have a UPS each do not wait for each other"
+	run_case dead_host_waits_too "a host that was dead and boots first waits for a slow host"
 	run_case dead_host_returns_first "nobody waits while a host that was dead runs Pacemaker"
 fi
 finish
