@@ -30,7 +30,12 @@ static int reboot_if_empty(const char *host, struct vrms_error *why)
 	}
 	vrms_probes_run(&(struct vrms_probe){"libvirt", vrms_probe_domains}, 1, call, facts);
 	rc = vrms_restart_check_domains(facts, true, why);
-	return rc < 0 ? rc : VRMS_CHILD_CHECK(VRMS_PROBE_MS, why, "systemctl", "reboot");
+	if (rc < 0) {
+		return rc;
+	}
+	rc = VRMS_CHILD_CHECK(VRMS_PROBE_MS, why, "systemctl", "reboot");
+	/* Some versions of logind give only "Access denied" as their reason. */
+	return rc < 0 && vrms_restart_check_inhibitors(why) < 0 ? -EBUSY : rc;
 }
 
 /* The host checks the request itself.  It reboots only if the request names it, and if it is

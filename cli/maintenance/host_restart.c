@@ -11,6 +11,7 @@
 #include "common/printable.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "pacemaker/controller.h"
 
 enum { PULSE_MS = 5000, POLL_MS = 500 };
@@ -93,6 +94,29 @@ int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms
 					      "the host runs %s, which the cluster does not move",
 					      vrms_printable(name).text);
 		}
+	}
+	return 0;
+}
+
+/* The property lists what is blocked, such as "shutdown:sleep" (org.freedesktop.login1(5)).  A host
+ * without logind has no locks. */
+int vrms_restart_check_inhibitors(struct vrms_error *error)
+{
+	static const char *const argv[] = {"busctl",
+					   "get-property",
+					   "org.freedesktop.login1",
+					   "/org/freedesktop/login1",
+					   "org.freedesktop.login1.Manager",
+					   "BlockInhibited",
+					   NULL};
+	const struct vrms_probe_call call = {.limit_ms = VRMS_PROBE_MS};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_host_has_systemd() && vrms_probe_output(&call, argv, 0, &text) == 0 &&
+	    strstr(text, "shutdown") != NULL) {
+		return vrms_error_set(error, -EBUSY,
+				      "a program blocks the reboot with an inhibitor lock, which "
+				      "\"systemd-inhibit --list\" shows on that host");
 	}
 	return 0;
 }

@@ -66,6 +66,10 @@ VRMS_MUST_CHECK int vrms_restart_sleep(int64_t ms, struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_restart_check_domains(const json_t *facts, bool of_cluster,
 					       struct vrms_error *error);
 
+/* Returns -EBUSY while a program on this host blocks a reboot with an inhibitor lock, as apt does
+ * while it installs.  Since systemd 257, logind then refuses even root. */
+VRMS_MUST_CHECK int vrms_restart_check_inhibitors(struct vrms_error *error);
+
 /* drain_reboot.c has "vrms drain --reboot", which takes the options of cli/planning/context.h, and
  * the answer to the request "reboot". */
 vrms_command_run vrms_command_reboot;

@@ -148,6 +148,9 @@ static int check_ready(struct job *job, enum vrms_roll_action action, struct vrm
 	if (rc == 0 && job->turn.risk.text[0] != '\0' && vrms_field_int(job->record, "risk") == 0) {
 		return vrms_error_set(why, -EAGAIN, "%s", job->turn.risk.text);
 	}
+	if (rc == 0 && goes_away) {
+		rc = vrms_restart_check_inhibitors(why);
+	}
 	return rc < 0 ? rc : check_domains(job, goes_away, why);
 }
 

@@ -113,6 +113,24 @@ power_cut_elsewhere() {
 	check_end "node1 node2 node4"
 }
 
+# The command leaves a lock behind, and until that is gone logind refuses, as that of systemd 257 does.
+inhibitor_is_waited_for() {
+	note_start
+	in_node node4 sh -ec 'cd /run/vrms-lab/bin; mkdir -p /run/systemd/system
+		sed -i "2i [ ! -e /srv/lock ] || exit 1" systemctl
+		cat >busctl; chmod +x busctl' <<-'END'
+		#!/bin/sh
+		echo "s \"$(cat /srv/lock)\""
+	END
+	roll any node4 --accept-risk -- sh -c 'echo shutdown:sleep >/srv/lock' &
+	wait_until 600 "the roll waits for the lock" status_is '.roll | tostring | contains("inhibitor lock")'
+	contains "the refusal" "$(vrms drain node4 --reboot 2>&1)" "node4 does not reboot: a program blocks"
+	rm "$SAN/lock"
+	wait $!
+	roll 0 --wait
+	same "reboots" node4 "$(new_reboots)"
+}
+
 stop_and_cancel() {
 	note_start
 	roll 2 node4 --accept-risk -- sh -c 'touch /srv/begun; until [ -e /srv/end ]; do sleep 1; done' &
@@ -134,5 +152,6 @@ run_case issuing_host_first "the same when the host where it was typed comes fir
 run_case host_never_returns "a host that does not return stops the roll, and a notification says so"
 run_case migration_fails "a failed migration stops the roll before the host reboots"
 run_case power_cut_elsewhere "another host's power cut stops the roll, and only its VMs restart"
+run_case inhibitor_is_waited_for "the reboot waits for the end of an inhibitor lock"
 run_case stop_and_cancel "a stopped roll reboots nothing more"
 finish
