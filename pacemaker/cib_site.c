@@ -26,14 +26,29 @@ static const xmlNode *transient_attributes(const struct vrms_cib *cib, int node)
 	return vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
 }
 
-bool vrms_cib_site_has_standby(const struct vrms_cib *cib, int node)
+/* Pacemaker has not fenced such a host yet (determine_online_status_fencing()). */
+static bool is_lost_host(const struct vrms_cib *cib, int node)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+	return host->kind == VRMS_CIB_NODE_MEMBER && !host->is_online &&
+	       vrms_xml_has(host->state, "expected", "member");
+}
+
+static bool has_attribute(const struct vrms_cib *cib, int node, const char *name)
 {
 	VRMS_XML_FOR_EACH (set, transient_attributes(cib, node), "instance_attributes") {
-		if (vrms_cib_edit_begins(set, VRMS_CIB_SITE_PREFIX)) {
+		if (vrms_cib_edit_begins(set, VRMS_CIB_SITE_PREFIX) &&
+		    vrms_cib_nvpair(set, name) != NULL) {
 			return true;
 		}
 	}
 	return false;
+}
+
+bool vrms_cib_site_has_standby(const struct vrms_cib *cib, int node)
+{
+	return has_attribute(cib, node, "standby");
 }
 
 bool vrms_cib_site_is_going_off(const struct vrms_cib *cib)
@@ -45,6 +60,16 @@ bool vrms_cib_site_is_going_off(const struct vrms_cib *cib)
 		in_standby += is_online_host(cib, node) && vrms_cib_site_has_standby(cib, node);
 	}
 	return online > 0 && in_standby == online;
+}
+
+bool vrms_cib_site_is_written(const struct vrms_cib *cib)
+{
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		if (is_lost_host(cib, node) && !has_attribute(cib, node, "maintenance")) {
+			return false;
+		}
+	}
+	return vrms_cib_site_is_going_off(cib);
 }
 
 int vrms_cib_site_find_override(const struct vrms_cib *cib)
@@ -68,18 +93,21 @@ char *vrms_cib_site_standby_xml(const struct vrms_cib *cib)
 
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		const char *id = vrms_xml_get(vrms_cib_node(cib, node)->state, "id");
-		char set_id[ID_BYTES];
+		bool is_lost = is_lost_host(cib, node);
+		char set_id[ID_BYTES], pair_id[ID_BYTES];
 
-		if (id == NULL || !is_online_host(cib, node)) {
+		if (id == NULL || (!is_lost && !is_online_host(cib, node))) {
 			continue;
 		}
 		xmlNode *state = vrms_xml_add(status, "node_state", "id", id, NULL);
 		xmlNode *sets = vrms_xml_add(state, "transient_attributes", "id", id, NULL);
 
 		(void)snprintf(set_id, sizeof(set_id), VRMS_CIB_SITE_PREFIX "%s", id);
-		(void)vrms_cib_set_nvpair(vrms_xml_add(sets, "instance_attributes", "id", set_id,
-						       NULL),
-					  NULL, "standby", "on");
+		/* Both attributes have this id, so that each replaces the other. */
+		(void)snprintf(pair_id, sizeof(pair_id), VRMS_CIB_SITE_PREFIX "%s-standby", id);
+		(void)vrms_xml_add(vrms_xml_add(sets, "instance_attributes", "id", set_id, NULL),
+				   "nvpair", "id", pair_id, "name",
+				   is_lost ? "maintenance" : "standby", "value", "on", NULL);
 	}
 	return vrms_xml_print(status, 0);
 }

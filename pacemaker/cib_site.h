@@ -7,6 +7,10 @@
  * migrate VMs to the hosts that come last.  The scheduler reads every set of a <node_state>
  * (unpack_transient_attributes() in lib/pengine/unpack.c).
  *
+ * A host that is lost gets "maintenance" instead.  Pacemaker still tries to fence it, but no longer
+ * plans to stop its VMs, for which the VMs before them in the start order would wait as long as the
+ * fence fails (native_add_running() in lib/pengine/native.c).  A fence erases the attribute.
+ *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_PACEMAKER_CIB_SITE_H
@@ -24,11 +28,14 @@ bool vrms_cib_site_has_standby(const struct vrms_cib *cib, int node);
 /* Returns whether there are online hosts, and all of them have this standby. */
 bool vrms_cib_site_is_going_off(const struct vrms_cib *cib);
 
+/* Returns whether, beyond that, every lost host has its maintenance. */
+bool vrms_cib_site_is_written(const struct vrms_cib *cib);
+
 /* Returns an online host with a transient "standby" that is false, which may override the one of
  * this module, or VRMS_CIB_NONE. */
 int vrms_cib_site_find_override(const struct vrms_cib *cib);
 
-/* Returns the <status> with which "cibadmin --modify" puts all online hosts into this standby, or
+/* Returns the <status> with which "cibadmin --modify" sets these attributes of all hosts, or
  * NULL for lack of memory.  The caller frees it. */
 char *vrms_cib_site_standby_xml(const struct vrms_cib *cib);
 

@@ -134,7 +134,7 @@ static bool stop_resources(const struct vrms_cib *cib)
 {
 	struct vrms_error error;
 
-	if (!vrms_cib_site_is_going_off(cib)) {
+	if (!vrms_cib_site_is_written(cib)) {
 		if (set_standby(cib, &error) < 0) {
 			vrms_log(LOG_WARNING, "the hosts are not in standby yet: %s", error.text);
 		}

@@ -154,11 +154,15 @@ host_stays_away() {
 	bring_back node3
 }
 
+# db is to stop after app, which Pacemaker cannot stop on a host that it cannot fence.
 go_off_without_node3() {
+	[ "$(vm_node db)" != node3 ] || in_node node1 vrms vm migrate --yes db node1
+	[ "$(vm_node app)" = node3 ] || in_node node1 vrms vm migrate --yes app node3
+	is_idle
 	lab bmc node3 dead
 	lab power off node3
 	wait_until 120 "node3 is lost" says node1 status 'any(.hosts[]; .state == "lost")'
-	show in_node node1 vrms site off --yes
+	show in_node node1 timeout 200 vrms site off --yes
 	all_go_off "node1 node2"
 	lab bmc node3 alive
 }

@@ -143,6 +143,40 @@ START_TEST(an_offline_host_gets_no_standby)
 }
 END_TEST
 
+#define LOST(sets)                                                                 \
+	"<node_state id='1' uname='h1' in_ccm='false' crmd='offline' join='down' " \
+	"expected='member'><transient_attributes>" sets "</transient_attributes></node_state>"
+#define MAINTENANCE                                                                         \
+	"<instance_attributes id='vrms-site-off-1'><nvpair name='maintenance' value='on'/>" \
+	"</instance_attributes>"
+
+START_TEST(a_lost_host_is_in_maintenance_until_it_returns)
+{
+	static const struct {
+		const char *status, *attribute;
+		bool is_written;
+	} rows[] = {
+	    {LOST("") HOST("2", "online", OURS, ""), "maintenance", false},
+	    {LOST(OURS) HOST("2", "online", OURS, ""), "maintenance", false},
+	    {LOST(MAINTENANCE) HOST("2", "online", OURS, ""), "maintenance", true},
+	    {HOST("1", "online", MAINTENANCE, "") HOST("2", "online", OURS, ""), "standby", false},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib("", "", rows[i].status);
+		char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib);
+		char pair[128];
+
+		snprintf(pair, sizeof(pair), "id=\"vrms-site-off-1-standby\" name=\"%s\"",
+			 rows[i].attribute);
+		ck_assert_msg(strstr(xml, pair) != NULL, "row %zu: %s", i, xml);
+		ck_assert_msg(vrms_cib_site_is_written(cib) == rows[i].is_written, "row %zu", i);
+	}
+}
+END_TEST
+
 UNIT_MAIN("cib_site", the_time_follows_the_start_order_and_the_limit_of_actions,
 	  the_site_goes_off_only_when_every_online_host_has_this_standby,
-	  a_vm_in_a_hold_is_waited_for_and_an_unmanaged_one_is_not, an_offline_host_gets_no_standby)
+	  a_vm_in_a_hold_is_waited_for_and_an_unmanaged_one_is_not, an_offline_host_gets_no_standby,
+	  a_lost_host_is_in_maintenance_until_it_returns)
