@@ -186,15 +186,22 @@ static int stage(struct request *request, struct vrms_restore_place *place,
 	return vrms_restore_volume_prepare(&request->target, place, &request->volumes, error);
 }
 
+static int write_in_place(struct request *request, struct vrms_restore_place *place,
+			  struct vrms_error *error)
+{
+	struct vrms_restore restore = restore_of(request, place);
+
+	if (is_updated(place)) {
+		return vrms_restore_update(&restore, place, error);
+	}
+	return place->is_direct ? write_disk(request, place, error) : 0;
+}
+
 static int replace_disk(struct request *request, struct vrms_restore_place *place,
 			struct vrms_error *error)
 {
-	int rc = place->is_direct && !is_updated(place) ? write_disk(request, place, error) : 0;
+	int rc = vrms_target_publish(&place->target, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_target_publish(&place->target, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -413,12 +420,11 @@ static int replace_all(struct request *request, struct vrms_error *error)
 	int rc = changes_disks(request) ? forget_memory(request, error) : 0;
 
 	request->has_begun = true;
-	/* No file gets its name back before the last update, because the disks belong together. */
+	if (rc == 0) {
+		rc = vrms_restore_set_aside(request->places, request->place_count, error);
+	}
 	for (size_t i = 0; i < request->place_count && rc == 0; i++) {
-		struct vrms_restore_place *place = &request->places[i];
-		struct vrms_restore restore = restore_of(request, place);
-
-		rc = is_updated(place) ? vrms_restore_update(&restore, place, error) : 0;
+		rc = write_in_place(request, &request->places[i], error);
 	}
 	for (size_t i = 0; i < request->place_count && rc == 0; i++) {
 		struct vrms_restore_place *place = &request->places[i];

@@ -168,16 +168,29 @@ int vrms_restore_check_growth(const struct vrms_restore_request *request,
 	return request->cli->force ? 0 : vrms_space_check(request->repository, wants, count, error);
 }
 
+int vrms_restore_set_aside(struct vrms_restore_place *places, size_t count,
+			   struct vrms_error *error)
+{
+	bool is_any_in_place = false;
+	int rc = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		is_any_in_place |= places[i].is_direct || places[i].differences.bits != NULL;
+	}
+	for (size_t i = 0; is_any_in_place && i < count && rc == 0; i++) {
+		if (places[i].target.path != NULL) {
+			rc = vrms_target_path_set_aside(places[i].target.path,
+							places[i].differences.bits == NULL, error);
+		}
+	}
+	return rc;
+}
+
 int vrms_restore_update(const struct vrms_restore *restore, struct vrms_restore_place *place,
 			struct vrms_error *error)
 {
-	struct vrms_target_path *path = place->target.path;
-	int rc = path != NULL ? vrms_target_path_set_aside(path, error) : 0;
+	int rc = vrms_restore_run(restore, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_restore_run(restore, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc,
 				       "'%s' is only partly restored, so restore it again",

@@ -27,7 +27,12 @@ VRMS_MUST_CHECK int vrms_restore_check_growth(const struct vrms_restore_request 
 					      const struct vrms_restore_place *places,
 					      size_t place_count, struct vrms_error *error);
 
-/* Writes the blocks that differ.  A file has its partial name from now until it is published. */
+/* If any disk is going to be written in place, leaves all image files with only their partial names
+ * until they are published, because the disks belong together. */
+VRMS_MUST_CHECK int vrms_restore_set_aside(struct vrms_restore_place *places, size_t count,
+					   struct vrms_error *error);
+
+/* Writes the blocks that differ. */
 VRMS_MUST_CHECK int vrms_restore_update(const struct vrms_restore *restore,
 					struct vrms_restore_place *place, struct vrms_error *error);
 

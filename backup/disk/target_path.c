@@ -41,12 +41,14 @@ int vrms_target_path_init(struct vrms_target_path *path, const char *final, bool
 		path->partial = NULL;
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	path->has_old = is_there;
+	/* A restore that broke off has left the old image under the partial name. */
+	path->has_old = is_there || (is_overwriting && lstat(path->partial, &status) == 0 &&
+				     S_ISREG(status.st_mode));
 	/* A group that the admin has let in stays in; an image that all could read does not stay
 	 * so. */
-	path->mode = is_there && (status.st_mode & 007) == 0 ? status.st_mode & 0660 : 0600;
-	path->owner = is_there ? status.st_uid : 0;
-	path->group = is_there ? status.st_gid : 0;
+	path->mode = path->has_old && (status.st_mode & 007) == 0 ? status.st_mode & 0660 : 0600;
+	path->owner = path->has_old ? status.st_uid : 0;
+	path->group = path->has_old ? status.st_gid : 0;
 	return 0;
 }
 
@@ -85,20 +87,6 @@ int vrms_target_create_private(const char *path, struct vrms_error *error)
 	return 0;
 }
 
-int vrms_target_path_set_aside(struct vrms_target_path *path, struct vrms_error *error)
-{
-	if (path->is_device) {
-		return 0;
-	}
-	int rc = vrms_io_rename(AT_FDCWD, path->final, AT_FDCWD, path->partial);
-
-	if (rc == 0) {
-		path->is_set_aside = true;
-		rc = vrms_io_sync_parent(AT_FDCWD, path->final);
-	}
-	return rc < 0 ? vrms_error_errno(error, rc, "renaming '%s'", path->final) : 0;
-}
-
 /* Returns 0, or -1 with errno set. */
 static int set_attributes(const struct vrms_target_path *path)
 {
@@ -115,6 +103,23 @@ static int set_attributes(const struct vrms_target_path *path)
 	return chown(path->partial, path->owner, path->group) < 0
 		   ? -1
 		   : chmod(path->partial, path->mode);
+}
+
+int vrms_target_path_set_aside(struct vrms_target_path *path, bool is_new, struct vrms_error *error)
+{
+	if (path->is_device) {
+		return 0;
+	}
+	if (is_new && (set_attributes(path) < 0 || (unlink(path->final) < 0 && errno != ENOENT))) {
+		return vrms_error_errno(error, -errno, "replacing '%s'", path->final);
+	}
+	int rc = is_new ? 0 : vrms_io_rename(AT_FDCWD, path->final, AT_FDCWD, path->partial);
+
+	if (rc == 0) {
+		path->is_set_aside = true;
+		rc = vrms_io_sync_parent(AT_FDCWD, path->final);
+	}
+	return rc < 0 ? vrms_error_errno(error, rc, "renaming '%s'", path->final) : 0;
 }
 
 int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *error)

@@ -20,7 +20,7 @@ struct vrms_target_path {
 	mode_t mode;
 	uid_t owner;
 	gid_t group;
-	bool is_set_aside; /* The partial file is the old image, and is never removed. */
+	bool is_set_aside; /* The partial file is the only image, and is never removed. */
 	bool is_published;
 };
 
@@ -36,9 +36,10 @@ char *vrms_target_path_resolve(const char *path);
  * overwrites: an image holds all that the VM holds.  One that is there goes. */
 VRMS_MUST_CHECK int vrms_target_create_private(const char *path, struct vrms_error *error);
 
-/* Durably gives the partial name to an image that is about to be changed in place, so that nobody
- * can start or back up a mixture of two states.  A device keeps its name. */
-VRMS_MUST_CHECK int vrms_target_path_set_aside(struct vrms_target_path *path,
+/* Durably leaves an image with only its partial name, so that nobody can start or back up a mixture
+ * of two states.  The old file is renamed, or removed if a new one (is_new) is complete.  A device
+ * keeps its name. */
+VRMS_MUST_CHECK int vrms_target_path_set_aside(struct vrms_target_path *path, bool is_new,
 					       struct vrms_error *error);
 
 /* Gives a synced file its name, durably. */

@@ -354,7 +354,8 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 	if (rc < 0) {
 		return vrms_error_wrap(
 		    task->error, rc,
-		    "%s stays stopped, because its disks may be half restored; restore it again",
+		    "%s stays stopped, because its disks may be half restored; restore it again "
+		    "with --no-save",
 		    vm->name);
 	}
 	rc = vm->id == NULL ? 0 : vrms_task_refresh(task);

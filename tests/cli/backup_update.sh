@@ -77,9 +77,25 @@ expect 1 "only partly restored" "left as '$work/disk.qcow2.vrms-partial'" -- \
 expect 1 "exists; --overwrite" -- "$backup" restore pair --disk "vda=$work/disk.qcow2" --disk "vdb=$work/disk.raw"
 is_restored qcow2 disk.qcow2.vrms-partial
 expect 1 "disk.qcow2" -- "$backup" take qcow2 --image "vda=$work/disk.qcow2"
-expect 0 -- restore qcow2
-is_restored qcow2 disk.qcow2
-[ ! -e disk.qcow2.vrms-partial ] || fail "the repeated restore has left the old image"
+[ "$(id -u)" != 0 ] || chown 12345:12345 disk.qcow2.vrms-partial
+chmod 660 disk.qcow2.vrms-partial
+access=$(stat -c '%u %g %a' disk.qcow2.vrms-partial)
+is_repeated() {
+	expect 0 -- restore qcow2
+	is_restored qcow2 disk.qcow2
+	[ ! -e disk.qcow2.vrms-partial ] || fail "the repeated restore has left the old image"
+	[ "$(stat -c '%u %g %a' disk.qcow2)" = "$access" ] || fail "the image has lost its owner or mode"
+}
+is_repeated
+
+echo "nor has it if the disk that fails comes first, or if all are written whole"
+"$backup" take riap --image "vda=$work/disk.raw" --image "vdb=$work/disk.qcow2" >/dev/null
+for option in --overwrite --whole; do
+	expect 1 "left as '$work/disk.qcow2.vrms-partial'" -- "$backup" restore riap --overwrite $option \
+		--disk "vda=nbd+unix:///?socket=$work/failing" --disk "vdb=$work/disk.qcow2"
+	[ ! -e disk.qcow2 ] || fail "a VM could start with disks of two states"
+	is_repeated
+done
 
 is_replaced() { # WORDS [OPTION]: by a new image
 	inode=$(stat -c %i disk.qcow2)
