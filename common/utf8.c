@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "common/utf8.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Characters that look like a blank, like nothing or like another one, and stop a parser. */
@@ -88,6 +89,13 @@ void vrms_utf8_mask_controls(char *text)
 	for (; *text != '\0'; text++) {
 		memset(text, '?', control_bytes(text));
 	}
+}
+
+void vrms_utf8_format(char *ret_text, size_t size, const char *format, va_list arguments)
+{
+	vsnprintf(ret_text, size, format, arguments);
+	vrms_utf8_mend(ret_text);
+	vrms_utf8_mask_controls(ret_text);
 }
 
 bool vrms_utf8_is(const char *text)

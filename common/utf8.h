@@ -7,6 +7,7 @@
 #ifndef VRMS_COMMON_UTF8_H
 #define VRMS_COMMON_UTF8_H
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -24,6 +25,11 @@ bool vrms_utf8_is(const char *text);
  * The first function finds one; the second replaces each of their bytes by a question mark. */
 bool vrms_utf8_has_control(const char *text);
 void vrms_utf8_mask_controls(char *text);
+
+/* Formats a message that quotes such texts, as vsnprintf() does.  The result has only whole
+ * characters and no control characters, so it is fit for terminals and JSON. */
+void vrms_utf8_format(char *ret_text, size_t size, const char *format, va_list arguments)
+    VRMS_PRINTF(3, 0);
 
 /* Bytes of the blank at this place: a space, a tab, a CR, a no-break space and the other spaces of
  * Unicode, or a character that takes no room; 0: there is none. */

@@ -53,10 +53,8 @@ void vrms_recovery_find(struct vrms_recovery *recovery, bool is_problem, const c
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	vrms_utf8_format(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	vrms_utf8_mend(text);
-	vrms_utf8_mask_controls(text);
 	for (size_t i = 0; i < recovery->finding_count; i++) {
 		if (strcmp(recovery->findings[i].text, text) == 0) {
 			return;
@@ -75,9 +73,8 @@ void vrms_recovery_say(const struct vrms_recovery *recovery, const char *format,
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text + length, sizeof(text) - (size_t)length, format, arguments);
+	vrms_utf8_format(text + length, sizeof(text) - (size_t)length, format, arguments);
 	va_end(arguments);
-	vrms_utf8_mask_controls(text);
 	recovery->say(text);
 }
 

@@ -40,9 +40,8 @@ void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *form
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	vrms_utf8_format(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	vrms_utf8_mask_controls(text);
 	sanitizer->note(text);
 }
 

@@ -3,7 +3,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/array.h"
@@ -16,12 +15,8 @@ void vrms_sim_scenario_note(struct vrms_sim_scenario *scenario, const char *form
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	vrms_utf8_format(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	/* A note quotes the input and is printed to terminals, scenario files and JSON, so it must
-	 * be valid UTF-8 without control characters. */
-	vrms_utf8_mend(text);
-	vrms_utf8_mask_controls(text);
 	for (int i = 0; i < scenario->note_count; i++) {
 		if (strcmp(scenario->note[i], text) == 0) {
 			return;
