@@ -33,7 +33,7 @@ struct vrms_cli {
 	const char *copy_at, *filesystem, *tar;
 	bool nagios, yes;
 	bool copies;
-	const char *plan, *site;
+	const char *plan, *site, *take_over;
 	uint64_t memory_bytes;
 	bool rehearse, report;
 	json_t *result; /* for --json, of the commands that only print their progress; or NULL */

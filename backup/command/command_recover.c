@@ -100,7 +100,7 @@ static int open_session(const struct vrms_cli *cli, struct session *session,
 	recovery->stop = cli->stop;
 	recovery->say = say;
 	recovery->sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};
-	recovery->is_forced = cli->force;
+	recovery->dead_host = cli->take_over;
 	recovery->is_rehearsal = cli->rehearse;
 	if (cli->site != NULL) {
 		struct vrms_recovery_section *site =

@@ -47,17 +47,18 @@ static int check_claimed(const struct vrms_workspace *workspace, const char *hos
 		return vrms_error_set(error, -EBUSY, "%s has begun its recovery: go on there",
 				      host);
 	}
-	if (is_other && !recovery->is_forced) {
+	if (is_other && strcasecmp(recovery->dead_host ?: "", host) != 0) {
 		return vrms_error_set(error, -EBUSY,
 				      "%s has begun its recovery: make sure that this host is "
-				      "switched off, and add --force",
-				      host);
+				      "switched off, and add --take-over %s",
+				      host, host);
 	}
-	if (access(workspace->path, F_OK) < 0 && !recovery->is_forced) {
-		return vrms_error_set(error, -ENOENT,
-				      "'%s' is missing, which holds what the guest has written; "
-				      "--force begins again from the restore point",
-				      workspace->path);
+	if (access(workspace->path, F_OK) < 0) {
+		return vrms_error_set(
+		    error, -ENOENT,
+		    "'%s' is missing, which holds what the guest has written; "
+		    "to begin again from the restore point, create that directory",
+		    workspace->path);
 	}
 	return 0;
 }

@@ -52,7 +52,7 @@ struct vrms_recovery {
 	const atomic_bool *stop;
 	void (*say)(const char *text); /* prints a line of progress */
 	struct vrms_sanitizer sanitizer;
-	bool is_forced;
+	const char *dead_host; /* whose claims may be taken over, or NULL */
 	bool is_rehearsal;
 	struct vrms_recovery_plan plan;
 

@@ -189,6 +189,13 @@ rm "$work/old/e-vda.raw"
 refused "write to the disk '$work/new/disk'" "$backup" recover --dry-run --force "$plan"
 cibadmin --create --scope crm_config --xml-text \
 	'<cluster_property_set id="vrms-recover"><nvpair id="claim" name="vrms-recover-r-e" value="dead"/></cluster_property_set>'
-refused "write to the disk '$work/new/disk'" "$backup" recover --dry-run --force "$plan"
+refused "write to the disk '$work/new/disk'" "$backup" recover --dry-run --force --take-over dead "$plan"
 echo "definition = $work/e.xml" >>"$plan"
-"$backup" recover --dry-run --force "$plan"
+
+echo "a takeover, the loss of a guest's writes, and what does not fit are each accepted on their own"
+refused "add --take-over dead" "$backup" recover --dry-run --force "$plan"
+refused "add --take-over dead" "$backup" recover --dry-run --force --take-over other "$plan"
+refused "e.recovering' is missing" "$backup" recover --dry-run --force --take-over dead "$plan"
+mkdir "$work/old/e.recovering"
+refused "lacks the bridge" "$backup" recover --dry-run --take-over dead "$plan"
+"$backup" recover --dry-run --force --take-over dead "$plan"

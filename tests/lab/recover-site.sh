@@ -147,7 +147,7 @@ another_host_takes_over() {
 	wait_until 180 "kvm1 is fenced, and kvm2 runs its VMs" \
 		in_node kvm2 sh -c 'crm_resource --wait && stonith_admin --history kvm1 | grep successful'
 	refused "make sure that this host is switched off" recover --repository offsite /srv/plan
-	backup recover --repository offsite /srv/plan --force
+	backup recover --repository offsite /srv/plan --take-over kvm1
 	wait_until 120 "dns2 has booted with what it wrote on kvm1" has_booted dns2 3
 	nothing_is_left
 }

@@ -78,7 +78,7 @@ guests_boot_once() {
 	wait_until 120 "web has booted from the repository" overlay_has_booted web 2
 	sed 's/^host = kvm1/host = kvm2/' "$SAN/plan" >"$SAN/plan2"
 	ASK=kvm2 configure
-	ASK=kvm2 refused "kvm1 has begun its recovery" recover /srv/plan2 --yes --force
+	ASK=kvm2 refused "kvm1 has begun its recovery" recover /srv/plan2 --yes --take-over kvm1
 }
 
 # The guest of db is lost, as in a power cut.  That of web loses its server.
