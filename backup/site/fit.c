@@ -2,6 +2,7 @@
 #include "backup/site/fit.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,57 +59,101 @@ static bool is_lacking(virConnectPtr libvirt, const struct vrms_recovery_vm *vm,
 					       : item->error < 0;
 }
 
-/* Whether the guest would write to a disk, a device or a file that this host has already.  On other
+static bool has_name(const struct vrms_item *item, const char *pattern)
+{
+	return fnmatch(pattern, item->name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+/* Whether the guest would write to a disk or a device that this host has already.  On other
  * hardware, the same name may mean something else: /dev/sdb may be the host's own disk. */
-static bool is_overwritten(const struct vrms_item *item)
+static bool is_overwritten(const struct vrms_item *item, const struct stat *status)
+{
+	return item->use != VRMS_USE_READ &&
+	       (item->kind == VRMS_ITEM_DISK || S_ISBLK(status->st_mode) ||
+		(item->kind == VRMS_ITEM_DEVICE && item->use == VRMS_USE_WRITE));
+}
+
+/* Whether a forged definition could use the item to read or change the host.  A guest chooses the
+ * content of its log, so the name must not be one that a program reads, such as authorized_keys.
+ * After the recovery has begun (!is_fresh), the log may be there.  `status` is NULL if it is not.
+ */
+static bool needs_trust(const struct vrms_item *item, const struct stat *status, bool is_fresh)
+{
+	bool is_file = status != NULL && S_ISREG(status->st_mode);
+
+	if (item->is_created) {
+		return !has_name(item, "*.@(log|console|out|txt|sock)") ||
+		       (is_fresh && status != NULL && (!is_file || status->st_size > 0));
+	}
+	return status != NULL &&
+	       !has_name(item, "/sys/devices/system/@(cpu/cpu|node/node)+([0-9])") &&
+	       !(is_file && item->use == VRMS_USE_READ && item->kind == VRMS_ITEM_DISK &&
+		 has_name(item, "*.iso"));
+}
+
+/* The restore chooses the places of the UEFI variables and the TPM state itself. */
+static void check_reach(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm,
+			const struct vrms_item *item, bool is_fresh)
 {
 	struct stat status;
 
-	if (item->use == VRMS_USE_READ || item->name[0] != '/' || stat(item->name, &status) < 0) {
-		return false;
+	if (item->name[0] != '/' || item->kind == VRMS_ITEM_NVRAM ||
+	    item->kind == VRMS_ITEM_TPM_STATE ||
+	    vrms_sanitize_is_harmless_path(item->name, item->use == VRMS_USE_READ)) {
+		return;
 	}
-	if (item->kind == VRMS_ITEM_FILE || item->kind == VRMS_ITEM_ENDPOINT) {
-		return S_ISBLK(status.st_mode) || (S_ISREG(status.st_mode) && status.st_size > 0);
+	bool is_there = stat(item->name, &status) == 0 || lstat(item->name, &status) == 0;
+	bool is_taken = is_there && is_overwritten(item, &status);
+
+	if (is_taken || (!recovery->sanitizer.is_trusted &&
+			 needs_trust(item, is_there ? &status : NULL, is_fresh))) {
+		vm->reaches_host = true;
+		vrms_recovery_find(recovery, true,
+				   "%s would %s the %s '%s' of this host, which is not from the "
+				   "backup: %sgive the VM a \"definition\" in the plan",
+				   vm->name, item->use == VRMS_USE_READ ? "open" : "write to",
+				   item->what, item->name, is_taken ? "" : "add --trust, or ");
 	}
-	return item->kind == VRMS_ITEM_DISK ||
-	       (item->kind == VRMS_ITEM_DEVICE && item->use == VRMS_USE_WRITE);
 }
 
-/* The old disks are left out, because their server may be gone, and would be waited for.
- * `is_fresh` says that the VM's recovery has not begun; later, a file may be the guest's own log.
- * A disk is refused in every run, and in spite of the --force that a takeover needs. */
-static void check_items(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm, bool is_fresh)
+/* Lists what the sanitized definition needs.  The old disks are left out, because their server may
+ * be gone, and would be waited for. */
+static int list_items(const struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm,
+		      struct vrms_inventory *inventory, struct vrms_error *error)
 {
-	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+	const struct vrms_sanitizer silent = {recovery->sanitizer.is_trusted};
 	xmlDoc *copy VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(xmlCopyDoc(vm->domain, 1));
 	xmlNode *root = xmlDocGetRootElement(copy);
-	struct vrms_error why;
 
 	VRMS_XML_FOR_EACH (disk, vrms_xml_child(root, "devices"), "disk") {
 		if (is_saved_disk(vm, vrms_xml_get(vrms_xml_child(disk, "target"), "dev"))) {
 			vrms_xml_remove(disk);
 		}
 	}
-	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(root, 0));
+	char *saved VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(root, 0));
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	const struct vrms_sanitize_domain domain = {saved, NULL, (const char *const[]){NULL}};
+	int rc = vrms_sanitize_definition(&silent, &domain, &xml, error);
 
-	if (vrms_inventory_read(&inventory, xml, "domain.xml", &vrms_inventory_here, &why) < 0) {
+	return rc < 0
+		   ? rc
+		   : vrms_inventory_read(inventory, xml, "domain.xml", &vrms_inventory_here, error);
+}
+
+static void check_items(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm, bool is_fresh)
+{
+	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+	struct vrms_error why;
+
+	if (list_items(recovery, vm, &inventory, &why) < 0) {
 		vrms_recovery_find(recovery, true, "%s: %s", vm->name, why.text);
 	}
 	VRMS_EACH_ITEM (item, &inventory) {
-		bool is_disk = item->kind == VRMS_ITEM_DISK;
-
 		if (is_lacking(recovery->libvirt, vm, item)) {
 			vrms_recovery_find(recovery, true, "%s: this host lacks the %s '%s'",
 					   vm->name, item->what, item->name);
-		} else if ((is_fresh || is_disk) && !recovery->is_rehearsal &&
-			   vm->section->definition == NULL && is_overwritten(item)) {
-			vm->takes_disk |= is_disk;
-			vrms_recovery_find(recovery, true,
-					   "%s would write to the %s '%s' of this host, which is "
-					   "not from the backup%s",
-					   vm->name, item->what, item->name,
-					   is_disk ? ": give the VM a \"definition\" in the plan"
-						   : "");
+		} else if (!recovery->is_rehearsal && vm->section->definition == NULL) {
+			check_reach(recovery, vm, item, is_fresh);
 		}
 	}
 }

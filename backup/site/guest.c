@@ -22,11 +22,6 @@ enum { COPY_TRIES = 3 };
 
 VRMS_DEFINE_CLEANUP(virDomainPtr, virDomainFree);
 
-static void ignore_note(const char *text)
-{
-	(void)text;
-}
-
 /* ---- The definition */
 
 static int plan_vm(const struct vrms_workspace *workspace, struct vrms_restored_vm *restored,
@@ -54,7 +49,7 @@ int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first,
 	struct vrms_restored_vm restored VRMS_CLEANUP(vrms_restored_vm_done) = {
 	    .old_state = is_first ? VRMS_VM_STATE_REFUSE : VRMS_VM_STATE_KEEP,
 	    .sanitizer = {workspace->recovery->sanitizer.is_trusted,
-			  sanitizer != NULL ? sanitizer->note : ignore_note},
+			  sanitizer != NULL ? sanitizer->note : NULL},
 	};
 	int rc = plan_vm(workspace, &restored, error);
 
@@ -250,7 +245,7 @@ int vrms_guest_boot(struct vrms_workspace *workspace, struct vrms_error *error)
 {
 	struct vrms_restored_vm restored VRMS_CLEANUP(vrms_restored_vm_done) = {
 	    .old_state = VRMS_VM_STATE_KEEP,
-	    .sanitizer = {workspace->recovery->sanitizer.is_trusted, ignore_note},
+	    .sanitizer = {workspace->recovery->sanitizer.is_trusted},
 	};
 	virDomainPtr domain VRMS_CLEANUP(virDomainFreep) = NULL;
 	int rc = find_domain(workspace, &domain, error);

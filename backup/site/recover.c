@@ -138,7 +138,7 @@ size_t vrms_recover_check(struct vrms_recovery *recovery, size_t *ret_new_count)
 		const struct vrms_recovery_vm *vm = &recovery->vms[i];
 		struct vrms_error why;
 
-		count += vm->takes_disk;
+		count += vm->reaches_host;
 		if (!vm->is_usable) {
 			count++;
 		} else if (!vrms_recovery_is_here(recovery, vm)) {

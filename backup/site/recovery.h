@@ -36,7 +36,7 @@ struct vrms_recovery_vm {
 	char *config;        /* the resource as a <vrms-cluster-config> without constraints */
 	xmlDoc *constraints; /* those of the resource and of its group, with the new hosts */
 	bool is_usable;      /* All of the above is known. */
-	bool takes_disk;     /* It would write to a disk that this host has already. */
+	bool reaches_host;   /* It would get something of this host that nobody has allowed. */
 };
 
 struct vrms_recovery_finding {

@@ -16,7 +16,7 @@
 
 struct vrms_sanitizer {
 	bool is_trusted; /* the administrator trusts the point, so nothing is left out */
-	void (*note)(const char *text); /* prints a message for the administrator */
+	void (*note)(const char *text); /* prints a message for the administrator; may be NULL */
 };
 
 /* Formats a message, masks its control characters, and passes it to sanitizer->note. */
@@ -26,6 +26,9 @@ void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *form
 /* Whether a path, after symbolic links are resolved, lies in a system folder of the host such as
  * /etc, /usr or /boot.  Every relative path counts as one, because libvirt works in "/". */
 bool vrms_sanitize_is_system_path(const char *path);
+
+/* Whether a path holds nobody's data, such as /dev/urandom, or packaged firmware that is read. */
+bool vrms_sanitize_is_harmless_path(const char *path, bool is_read);
 
 /* vrms_sanitize_definition() removes the dangerous elements from the domain XML `saved`, and
  * reports the other files of the host that the VM opens.

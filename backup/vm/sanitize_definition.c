@@ -42,7 +42,9 @@ void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *form
 	va_start(arguments, format);
 	vrms_utf8_format(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	sanitizer->note(text);
+	if (sanitizer->note != NULL) {
+		sanitizer->note(text);
+	}
 }
 
 static bool begins_with(const char *path, const char *const *prefixes, size_t count)
@@ -55,6 +57,11 @@ static bool begins_with(const char *path, const char *const *prefixes, size_t co
 	return false;
 }
 #define BEGINS_WITH(path, prefixes) begins_with(path, prefixes, VRMS_COUNT_OF(prefixes))
+
+bool vrms_sanitize_is_harmless_path(const char *path, bool is_read)
+{
+	return BEGINS_WITH(path, harmless_paths) || (is_read && BEGINS_WITH(path, packaged));
+}
 
 bool vrms_sanitize_is_system_path(const char *path)
 {
@@ -223,8 +230,7 @@ static bool accept_path(const struct context *context, const xmlNode *device, co
 {
 	bool is_read = is_read_only(device) || vrms_xml_is_named(at, "rom");
 
-	if (BEGINS_WITH(path, harmless_paths) || (is_read && BEGINS_WITH(path, packaged)) ||
-	    is_known(context, at)) {
+	if (vrms_sanitize_is_harmless_path(path, is_read) || is_known(context, at)) {
 		return true;
 	}
 	if (vrms_sanitize_is_system_path(path)) {

@@ -199,3 +199,28 @@ refused "e.recovering' is missing" "$backup" recover --dry-run --force --take-ov
 mkdir "$work/old/e.recovering"
 refused "lacks the bridge" "$backup" recover --dry-run --take-over dead "$plan"
 "$backup" recover --dry-run --force --take-over dead "$plan"
+
+echo "only --trust lets a guest read the host's files, or name its log as it likes"
+cluster "" "" k1
+with_device() { # XML: writes a plan for the VM with that device
+	sed -e "s,<disk[^>]*><source file='$work/new/disk'.*</devices>,$1</devices>," -e s/oldbr/lo/ "$work/e.xml" >"$work/with.xml"
+	"$backup" take e --image "vda=$work/old/authorized_keys" --file "domain.xml=$work/with.xml" \
+		--file "cluster.xml=$work/cluster.xml" >/dev/null
+	"$backup" recover --plan "$plan" --overwrite >/dev/null
+}
+needs_trust() { # PART XML
+	with_device "$2"
+	refused "$1.*add --trust" "$backup" recover --dry-run --force "$plan"
+	"$backup" recover --dry-run --trust "$plan"
+}
+cd_of() { echo "<disk type='file' device='cdrom'><source file='$1'/><target dev='hdc'/><readonly/></disk>"; }
+serial_of() { echo "<serial type='$1'><source path='$2'/></serial>"; }
+echo data | tee "$work/new/other.log" >"$work/new/drivers.iso"
+needs_trust "open the [A-Za-z -]* '$work/new/disk'" "$(cd_of "$work/new/disk")"
+needs_trust "open the source of entropy" "<rng model='virtio'><backend model='random'>$work/new/disk</backend></rng>"
+needs_trust "open the [a-z]* '$work/new/disk'" "$(serial_of pipe "$work/new/disk")"
+needs_trust "write to the output file" "$(serial_of file "$work/new/authorized_keys")"
+needs_trust "write to the output file" "$(serial_of file "$work/new/other.log")"
+with_device "$(cd_of "$work/new/drivers.iso")$(serial_of file "$work/new/e.log")$(serial_of file /etc/passwd)\
+<rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>"
+"$backup" recover --dry-run "$plan"
