@@ -84,31 +84,40 @@ static int read_plan(const char *path, struct vrms_recovery_plan *plan, struct v
 	return rc < 0 ? rc : vrms_error_set(error, -EINVAL, "%s: the plan has no [vm]", path);
 }
 
-/* `session` may have a plan already. */
+static void override(char **setting, const char *option)
+{
+	if (option != NULL) {
+		free(*setting);
+		*setting = vrms_xstrdup(option);
+	}
+}
+
+/* `session` may have a plan already.  The plan keeps --as-of, because a later copy may hold an
+ * intruder's points under the same names. */
 static int open_session(const struct vrms_cli *cli, struct session *session,
 			struct vrms_error *error)
 {
 	struct vrms_recovery *recovery = &session->recovery;
-	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "recover", &session->open, error);
+	struct vrms_recovery_section *site =
+	    vrms_recovery_plan_need(&recovery->plan, VRMS_RECOVERY_SITE, "");
+	struct vrms_cli dated = *cli;
+
+	override(&site->point, cli->site);
+	override(&site->as_of, cli->as_of);
+	dated.as_of = site->as_of;
+	int rc = vrms_open_repository(&dated, VRMS_LOCK_READER, "recover", &session->open, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	recovery->repository = session->open.repository;
-	recovery->serve = vrms_cli_serve(cli, &(struct vrms_point){0});
+	recovery->serve = vrms_cli_serve(&dated, &(struct vrms_point){0});
 	recovery->connect = cli->connect;
 	recovery->stop = cli->stop;
 	recovery->say = say;
 	recovery->sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};
 	recovery->dead_host = cli->take_over;
 	recovery->is_rehearsal = cli->rehearse;
-	if (cli->site != NULL) {
-		struct vrms_recovery_section *site =
-		    vrms_recovery_plan_need(&recovery->plan, VRMS_RECOVERY_SITE, "");
-
-		free(site->point);
-		site->point = vrms_xstrdup(cli->site);
-	}
 	rc = vrms_recovery_resolve(recovery, error);
 	if (rc == 0 && recovery->site.vm_count == 0) {
 		return vrms_error_set(error, -ENOENT, "the repository holds no VM");
@@ -310,6 +319,7 @@ static int run_rehearsal(const struct vrms_cli *cli, const char *path, bool take
 	}
 	for (size_t i = 0; takes_newest && i < plan->count; i++) {
 		free(VRMS_TAKE(plan->sections[i]->point));
+		free(VRMS_TAKE(plan->sections[i]->as_of));
 	}
 	int lock VRMS_CLEANUP(vrms_closep) = lock_host(error);
 

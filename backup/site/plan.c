@@ -34,6 +34,7 @@ static const struct key {
     {"recover", KIND(VM) | KIND(CONSTRAINT), AT(is_recovered), true},
     {"point", KIND(VM) | KIND(SITE), AT(point)},
     {"directory", KIND(SITE), AT(directory)},
+    {"as_of", KIND(SITE), AT(as_of)},
     {"start", KIND(VM), AT(is_started), true},
     {"host", KIND(VM), AT(host)},
     {"definition", KIND(VM), AT(definition)},

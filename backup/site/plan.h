@@ -26,11 +26,11 @@ enum vrms_recovery_kind {
 struct vrms_recovery_section {
 	enum vrms_recovery_kind kind;
 	char *name;
-	int line;        /* 0 for a section that the file does not have */
-	char *comment;   /* is printed below the header */
-	char *to;        /* of a host, a network or a storage; "" when it has no successor */
-	char *point;     /* of a VM or of the site */
-	char *directory; /* of the site */
+	int line;      /* 0 for a section that the file does not have */
+	char *comment; /* is printed below the header */
+	char *to;      /* of a host, a network or a storage; "" when it has no successor */
+	char *point;   /* of a VM or of the site */
+	char *directory, *as_of; /* of the site */
 	char *host, *definition, *wait_for;
 	bool is_recovered, is_started;
 };

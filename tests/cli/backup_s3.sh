@@ -124,6 +124,9 @@ case_intruder() {
 	s3_tool put "intruder/state-$(date -u -d '+1 day' +%Y%m%dT%H%M%SZ)-junk" "$work/state"
 	refused "cannot be read (--as-of" "$backup" list -r offsite
 	restores "$work/before" -r offsite --as-of "$before"
+	CIB_file=$work/no-cluster "$backup" recover -r offsite --as-of "$before" --plan "$work/plan" "${offline[@]}"
+	grep -qF "point = \"$vm@2\"" "$work/plan" || fail "the plan is not of the earlier copy: $(cat "$work/plan")"
+	refused "needs a cluster" env CIB_file="$work/no-cluster" "$backup" recover -r offsite --dry-run "$work/plan" "${offline[@]}"
 	restores "$work/before" -r offsite --as-of "${state#*/}"
 	fault unreadable_first
 	restores "$work/before" -r proxy --as-of "${state#*/}"

@@ -135,10 +135,16 @@ all_is_as_it_was() {
 	nothing_is_left
 }
 
+# An intruder has spoilt the newest copy, so only the date in the plan leads to the guest's disk.
 another_host_takes_over() {
+	local before
 	vrms vm remove dns2 --yes --force
 	rm -f "$SAN/images/dns2.raw"
-	cp "$DIR/nodes/kvm1/root/plan" "$SAN/plan"
+	before=$(backup list --repository offsite --copies)
+	s3_tool put "site/state-$(date -u -d '+1 day' +%Y%m%dT%H%M%SZ)-junk" "$AWAY/sheet"
+	refused "cannot be read" recover --repository offsite --dry-run /root/plan
+	backup recover --repository offsite --as-of "$before" --plan /srv/plan
+	edit_plan "$SAN/plan"
 	killed_after qemu-img "raw /srv/images/dns2.raw" --repository offsite
 	wait_until 120 "dns2 has booted from the bucket" overlay_has_booted dns2 2
 	sed -i -e 's/^host = kvm1/host = kvm2/' -e '/^\[constraint/,/^recover/s/yes/no/' "$SAN/plan"
@@ -162,7 +168,7 @@ new_lab_up -n 2 --san lvm --boot-delay 1h
 connect_bucket kvm1 kvm2
 run_case site_is_recovered "two other hosts recover the site from the bucket and the sheet"
 run_case all_is_as_it_was "the disks, the UEFI variables and the constraints are as they were"
-run_case another_host_takes_over "another host goes on with the recovery of a host that has died"
+run_case another_host_takes_over "another host goes on with the recovery from an earlier copy after the first one has died"
 s3_stop
 rm -rf "$AWAY"
 finish
