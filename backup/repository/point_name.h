@@ -13,6 +13,10 @@
 
 #include "common/error.h"
 
+/* The note of the snapshot in which "vrms vm restore" saves the state that it replaces begins so.
+ */
+#define VRMS_POINT_BEFORE_RESTORE "before-revert-"
+
 enum {
 	VRMS_VM_BYTES_MAX = 255,
 	VRMS_POINT_FOLDER_BYTES = 7 + 255 + 1,

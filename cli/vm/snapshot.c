@@ -5,6 +5,7 @@
 #include <unistd.h>
 #include <time.h>
 
+#include "backup/repository/point_name.h"
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/sync.h"
@@ -48,8 +49,6 @@ static const json_t *find_point(struct vrms_task *task, const json_t *points, co
 	return NULL;
 }
 
-#define BEFORE_RESTORE "before-revert-"
-
 /* Finds a point by its number, or the newest one for "latest".  That is never the snapshot of a
  * restore, because it holds the state which the admin wanted to be rid of. */
 static const json_t *find_numbered(struct vrms_task *task, const json_t *points, const char *number)
@@ -60,7 +59,8 @@ static const json_t *find_numbered(struct vrms_task *task, const json_t *points,
 	for (size_t i = json_array_size(points); i-- > 0;) {
 		const char *note = vrms_field_text(json_array_get(points, i), "note");
 
-		if (strncmp(note, BEFORE_RESTORE, strlen(BEFORE_RESTORE)) != 0) {
+		if (strncmp(note, VRMS_POINT_BEFORE_RESTORE, strlen(VRMS_POINT_BEFORE_RESTORE)) !=
+		    0) {
 			return json_array_get(points, i);
 		}
 	}
@@ -328,7 +328,7 @@ static int save_state(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
 		  json_t *targets)
 {
-	const char *before = name_by_time(task, BEFORE_RESTORE);
+	const char *before = name_by_time(task, VRMS_POINT_BEFORE_RESTORE);
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
 	int rc = vrms_power_off(task, vm, task->options.force);
 

@@ -101,6 +101,7 @@ echo "the plan has the VMs in their order, and names what does not fit"
 for name in a b c d; do
 	"$backup" take $name --image "vda=$work/old/$name.raw" --file "domain.xml=$work/old/$name.xml" >/dev/null
 done
+"$backup" take a --image "vda=$work/old/a.raw" --note before-revert-20261220-053000 >/dev/null
 rm -r "$work/old"
 cluster "" "" k1 k2
 save
@@ -110,6 +111,7 @@ cat "$plan"
 setting() { sed -n "\\,^\\[$1\\],,\$s/^$2 = *//p" "$plan" | head -n 1; } # SECTION NAME
 same "the site, although the new cluster has saved itself" site/n1@3 "$(setting recovery point)"
 same "the order" "c d b a" "$(sed -n 's/^\[vm \(.*\)\]/\1/p' "$plan" | xargs)"
+same "the point of a VM that was restored" a@1 "$(setting 'vm a' point)"
 same "the stopped VM" "no yes" "$(setting 'vm a' start) $(setting 'vm b' start)"
 same "the hosts" "k1,k2," "$(setting 'host n1' to),$(setting 'host n2' to),$(setting 'host n3' to)"
 for part in "never cannot be recovered" "\[storage $work/old\] has no new place" "lacks the bridge 'oldbr'"; do
