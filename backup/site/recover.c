@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agents/vm/vm_port.h"
+#include "backup/disk/image.h"
 #include "backup/site/guest.h"
 #include "backup/site/resource.h"
 #include "backup/vm/live.h"
@@ -84,13 +85,23 @@ static int check_unclaimed(const struct vrms_workspace *workspace, struct vrms_e
 	return vrms_guest_describe(workspace, true, &recovery->sanitizer, &xml, error);
 }
 
+/* The files do not exist yet, and a link or a second mount may give their directory two names. */
+static bool is_same_target(const char *a, const char *b)
+{
+	const char *name_a = strrchr(a, '/') + 1, *name_b = strrchr(b, '/') + 1;
+	char *directory_a VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%.*s", (int)(name_a - a), a);
+	char *directory_b VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%.*s", (int)(name_b - b), b);
+
+	return strcmp(name_a, name_b) == 0 && vrms_image_is_same(directory_a, directory_b);
+}
+
 static int refuse_shared_target(const struct vrms_recovery *recovery,
 				const struct vrms_recovery_vm *vm, struct vrms_error *error)
 {
 	for (const struct vrms_recovery_vm *other = recovery->vms; other <= vm; other++) {
 		for (size_t i = 0; i < vm->disk_count; i++) {
 			for (size_t k = 0; k < (other == vm ? i : other->disk_count); k++) {
-				if (strcmp(vm->disks[i].path, other->disks[k].path) == 0) {
+				if (is_same_target(vm->disks[i].path, other->disks[k].path)) {
 					return vrms_error_set(error, -EEXIST,
 							      "'%s' is also for %s of %s",
 							      vm->disks[i].path,

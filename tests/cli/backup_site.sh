@@ -226,3 +226,13 @@ needs_trust "write to the output file" "$(serial_of file "$work/new/other.log")"
 with_device "$(cd_of "$work/new/drivers.iso")$(serial_of file "$work/new/e.log")$(serial_of file /etc/passwd)\
 <rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>"
 "$backup" recover --dry-run "$plan"
+
+echo "two disks do not become one file under two names of its directory"
+mkdir "$work/old/1" "$work/old/2"
+truncate -s 1M "$work/old/1/disk.raw" "$work/old/2/disk.raw"
+"$backup" take e --image "vda=$work/old/1/disk.raw" --image "vdb=$work/old/2/disk.raw" \
+	--file "domain.xml=$work/with.xml" --file "cluster.xml=$work/cluster.xml" >/dev/null
+rm -r "$work/old/1/disk.raw" "$work/old/2"
+ln -s 1 "$work/old/2"
+"$backup" recover --plan "$plan" --overwrite >/dev/null
+refused "'$work/old/2/disk.raw' is also for vda" "$backup" recover --dry-run --force "$plan"
