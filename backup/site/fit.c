@@ -82,7 +82,7 @@ static bool needs_trust(const struct vrms_item *item, const struct stat *status,
 	bool is_file = status != NULL && S_ISREG(status->st_mode);
 
 	if (item->is_created) {
-		return !has_name(item, "*.@(log|console|out|txt|sock)") ||
+		return !has_name(item, "*.@(log|console|serial|out|txt|sock)") ||
 		       (is_fresh && status != NULL && (!is_file || status->st_size > 0));
 	}
 	return status != NULL &&
