@@ -298,7 +298,14 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 	for (size_t i = 0; rc == 0 && i < definition->domain->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &definition->domain->drives[i];
 
-		if (vrms_xml_edit_owns_disk(definition, drive)) {
+		if (!vrms_xml_edit_owns_disk(definition, drive)) {
+			continue;
+		}
+		/* The disks of a VM that runs are read through its QEMU. */
+		rc = vrms_managed_vm_is(original, "stopped")
+			 ? vrms_disks_check_chain(task, items, drive)
+			 : 0;
+		if (rc == 0) {
 			rc = plan_copy(task, definition, drive, vrms_disks_path(items, drive), stem,
 				       requested, plan);
 		}

@@ -52,6 +52,11 @@ VRMS_MUST_CHECK int vrms_disks_plan_nvram(struct vrms_task *task, struct vrms_xm
 /* Returns the path or URI by which QEMU's tools open the drive, or "" if there is none. */
 const char *vrms_disks_path(const json_t *items, const struct vrms_domain_drive *drive);
 
+/* Returns -ENOTSUP when the definition gives the drive a backing file that its images do not name,
+ * because qemu-img would copy the disk without that file. */
+VRMS_MUST_CHECK int vrms_disks_check_chain(struct vrms_task *task, const json_t *items,
+					   const struct vrms_domain_drive *drive);
+
 /* Returns whether the item is a disk, a data file or the UEFI variables that only this VM writes.
  */
 bool vrms_disks_is_own(const struct vrms_xml_edit *definition, const json_t *item);

@@ -4,6 +4,7 @@
 
 #include "cli/vm/disks.h"
 #include "cli/vm/users.h"
+#include "common/alloc.h"
 #include "lvm/group.h"
 
 static bool had_disk(const json_t *old_items, const json_t *disk)
@@ -79,6 +80,46 @@ const char *vrms_disks_path(const json_t *items, const struct vrms_domain_drive 
 	    vrms_field_text(vrms_users_find_item(items, VRMS_ITEM_DISK, drive->target), "name");
 
 	return drive->volume[0] != '\0' && name[0] == '/' ? name : drive->path;
+}
+
+/* Nothing is known about what lies below an image that this host cannot read now. */
+static bool lacks_backing(const struct vrms_inventory *named, const json_t *backing)
+{
+	struct vrms_inventory wanted VRMS_CLEANUP(vrms_inventory_done) = {0};
+
+	if (vrms_inventory_read_image(&wanted, vrms_field_text(backing, "name"), "raw") < 0) {
+		vrms_out_of_memory();
+	}
+	VRMS_EACH_ITEM (item, named) {
+		if (item->error < 0 || item->header_error < 0 ||
+		    (wanted.count > 0 && vrms_item_is_same(item, wanted.items))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+int vrms_disks_check_chain(struct vrms_task *task, const json_t *items,
+			   const struct vrms_domain_drive *drive)
+{
+	struct vrms_inventory named VRMS_CLEANUP(vrms_inventory_done) = {0};
+	const char *path = vrms_disks_path(items, drive);
+
+	if (vrms_inventory_read_image(&named, path, vrms_disks_format(drive)) < 0) {
+		vrms_out_of_memory();
+	}
+	VRMS_EACH (item, path[0] == '/' ? items : NULL) {
+		if (vrms_field_int(item, "kind") == VRMS_ITEM_BACKING &&
+		    vrms_field_is(item, "target", drive->target) && lacks_backing(&named, item)) {
+			return vrms_error_set(
+			    task->error, -ENOTSUP,
+			    "only the definition names %s as a backing file of the disk %s, so the "
+			    "copy would lack it; \"qemu-img rebase -u\" writes the name into the "
+			    "image above it",
+			    vrms_field_text(item, "name"), drive->target);
+		}
+	}
+	return 0;
 }
 
 bool vrms_disks_is_own(const struct vrms_xml_edit *definition, const json_t *item)

@@ -96,7 +96,7 @@ static int plan_disk(struct export_job *job, const xmlNode *element, const json_
 	job->disks[i].element = element;
 	job->disks[i].file = vrms_task_text(task, "%s-disk%zu.vmdk", job->stem, i + 1);
 	job->disk_count++;
-	return 0;
+	return vrms_disks_check_chain(task, items, drive);
 }
 
 static int plan(struct export_job *job)

@@ -57,6 +57,18 @@ expect 0 "32 MiB of memory, 2 processors, BIOS" "00:50:56:00:00:07" -- \
 qemu-img compare -f qcow2 -F qcow2 system new/back-sda.qcow2
 qemu-img compare -f raw -F qcow2 data.raw new/back-sdb.qcow2
 
+echo "a backing file that only the definition names is not left out"
+cp base bottom
+qemu-img create -q -f qcow2 nameless 8M
+store="<backingStore type='file'><format type='qcow2'/><source file='$work/bottom'/></backingStore>"
+echo "<domain type='qemu'><name>thin</name><memory unit='MiB'>32</memory><os><type>hvm</type></os>
+	<devices>$(disk nameless qcow2 vda virtio "$store")</devices></domain>" >thin.xml
+expect 0 -- vrms vm add thin.xml --backup no --no-start
+expect 1 "only the definition names $work/bottom" -- vrms vm export thin --ova thin.ova
+expect 1 "only the definition names $work/bottom" -- vrms vm clone thin thick --no-start
+qemu-img rebase -u -b bottom -F qcow2 nameless
+expect 0 -- vrms vm export thin --ova thin.ova
+
 echo "a full disk leaves nothing behind"
 mkdir small
 for size in 1m 5m; do # The first is full during the conversion, the second while the archive is packed.
