@@ -2,7 +2,9 @@
 #include "cli/import/convert.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <linux/landlock.h>
+#include <linux/openat2.h>
 #include <poll.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -80,9 +82,12 @@ static const char *name_of(struct vrms_task *task, json_t *node)
 
 /* ---- the child */
 
-static void allow(int rules, const char *path, uint64_t access)
+static void allow(int rules, const char *path, uint64_t access, bool follows_links)
 {
-	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_PATH | O_CLOEXEC);
+	const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
+				     .resolve = follows_links ? 0 : RESOLVE_NO_SYMLINKS};
+	int fd VRMS_CLEANUP(vrms_closep) =
+	    (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
 	const struct landlock_path_beneath_attr rule = {.allowed_access = access, .parent_fd = fd};
 
 	/* A rule that cannot be added only leaves a file closed. */
@@ -104,16 +109,18 @@ static bool confine_self(const struct run *run)
 	}
 	for (const char *path; (path = strsep(&paths, ":")) != NULL;) {
 		if (path[0] == '/') {
-			allow(rules, path, reads);
+			allow(rules, path, reads, true);
 		}
 	}
+	/* The check has resolved all links but those of devices, so a link was put there since. */
 	VRMS_EACH (layer, run->chain) {
 		VRMS_EACH_MEMBER (path, mark, json_object_get(layer, "files")) {
-			allow(rules, path, reads);
+			allow(rules, path, reads,
+			      fnmatch("/dev/!(shm/*)", path, FNM_EXTMATCH) == 0);
 		}
 	}
-	allow(rules, "/dev/null", handled.handled_access_fs);
-	allow(rules, run->target ?: "/dev/null", handled.handled_access_fs);
+	allow(rules, "/dev/null", handled.handled_access_fs, true);
+	allow(rules, run->target ?: "/dev/null", handled.handled_access_fs, true);
 	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
 	       syscall(SYS_landlock_restrict_self, rules, 0) == 0;
 }

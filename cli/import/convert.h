@@ -1,7 +1,8 @@
 /* convert.h - runs qemu-img on a chain that source.h has checked.
  *
  * Where the kernel has Landlock, qemu-img can open only the chain's files, its target and the
- * system's programs.  That also holds if somebody changes an image after the check.
+ * system's programs.  That also holds if somebody changes an image after the check, or replaces it
+ * with a symbolic link.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

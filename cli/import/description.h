@@ -79,10 +79,12 @@ struct vrms_import_disk {
 	char serial[40];
 	enum vrms_import_bus bus;
 	int controller, unit;
-	int boot_order; /* from 1, or 0 */
-	int pci_slot;   /* of a virtio disk, or 0 */
-	int64_t bytes;  /* 0 if the description does not tell */
-	bool is_lun;    /* It is a device of the old host. */
+	int boot_order;     /* from 1, or 0 */
+	int pci_slot;       /* of a virtio disk, or 0 */
+	int64_t bytes;      /* 0 if the description does not tell */
+	size_t image_count; /* of its chain, or 0 if the description does not tell */
+	bool is_shared;     /* Other VMs write to it too. */
+	bool is_lun;        /* It is a device of the old host. */
 };
 
 struct vrms_import_card {

@@ -9,6 +9,7 @@
 #include "cli/import/image.h"
 #include "cli/import/manifest.h"
 #include "cli/import/record.h"
+#include "cli/import/signs.h"
 #include "cli/import/source.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
@@ -230,6 +231,10 @@ static int examine_disk(struct import *import, struct vrms_import_disk *disk,
 	    vrms_import_check_own_file(import->job, disk, copy) < 0) {
 		return -EINVAL;
 	}
+	rc = vrms_import_check_chain(import->job, disk, copy, named != NULL);
+	if (rc < 0) {
+		return rc;
+	}
 	/* The running VM writes to the top of each chain. */
 	if (task->options.base) {
 		json_array_remove(copy->chain, count - 1);
@@ -241,7 +246,7 @@ static int examine_disk(struct import *import, struct vrms_import_disk *disk,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_import_source_check_still(task, copy->chain);
+	rc = vrms_import_check_still(task, copy->chain);
 	return rc < 0 ? rc
 		      : vrms_import_measure(task, copy->chain, &disk->bytes, &copy->needed_bytes);
 }
@@ -255,7 +260,7 @@ static void examine(struct import *import)
 	job->vm.nvram.bytes = 0; /* Proxmox may state a larger size than the file has. */
 	vrms_import_note_problem(job, check_named(import));
 	if (!task->options.base) {
-		vrms_import_note_problem(job, vrms_import_source_check_off(&import->source));
+		vrms_import_note_problem(job, vrms_import_check_off(task, import->source.path));
 	}
 	for (size_t i = 0; i < import->count; i++) {
 		struct vrms_import_disk *disk = disk_of(import, i);
@@ -401,25 +406,6 @@ static int make_definition(struct import *import)
 
 /* ---- the copy */
 
-/* Neither QEMU's locks nor a time of change show that another host writes to a device. */
-static int confirm_devices(const struct import *import)
-{
-	for (size_t i = 0; i < import->count; i++) {
-		VRMS_EACH (layer, import->job->copies[i].chain) {
-			const char *path = vrms_field_text(layer, "path");
-
-			if (vrms_import_is_device(path)) {
-				return vrms_task_confirm(
-				    import->task,
-				    "%s is a device, so VRMS cannot see whether the VM still runs "
-				    "on another host",
-				    path);
-			}
-		}
-	}
-	return 0;
-}
-
 /* With --base only the disks that have a snapshot are created.  The disks of an earlier run and
  * their record outlast a failure of the copy. */
 static int make_disks(struct import *import)
@@ -510,10 +496,11 @@ static int copy_disks(struct import *import)
 		rc = json_array_size(copies[i].chain) == 0 ? 0 : copy_disk(import, i);
 	}
 	for (size_t i = 0; rc == 0 && i < import->count; i++) {
-		rc = vrms_import_source_check_still(import->task, copies[i].chain);
+		rc = vrms_import_check_after_copy(import->task, &copies[i]);
 	}
-	return rc < 0 || import->task->options.base ? rc
-						    : vrms_import_source_check_off(&import->source);
+	return rc < 0 || import->task->options.base
+		   ? rc
+		   : vrms_import_check_off(import->task, import->source.path);
 }
 
 /* No record may name a disk that the guest has used. */
@@ -562,7 +549,7 @@ static int prepare(struct import *import)
 		return rc;
 	}
 	print_notes(import);
-	rc = confirm_devices(import);
+	rc = vrms_import_confirm_disks(job);
 	if (rc < 0) {
 		return rc;
 	}

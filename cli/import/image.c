@@ -10,6 +10,8 @@
 #include "common/utf8.h"
 
 #define ENCRYPTED "the disk is encrypted; decrypt it on the old system first"
+#define CUT_SHORT \
+	"the image is cut short or damaged: its header counts more blocks than the file has"
 #define DIFFERENCING                                                                      \
 	"the disk has only the differences from a parent disk; merge its checkpoints or " \
 	"snapshots on the old system first"
@@ -48,6 +50,14 @@ static int take_name(const struct vrms_import_image *image, uint64_t offset, uin
 	    VRMS_ALLOCATED(strndup((const char *)image->head + offset, size));
 
 	return set_name(layer, key, text, error);
+}
+
+/* VirtualBox links a snapshot to its parent only by a UUID, which is all zeros if there is none. */
+static void set_uuid(json_t *layer, const char *key, const char *text)
+{
+	if (text[strspn(text, "0-")] != '\0' && vrms_utf8_is(text)) {
+		vrms_field_set_text(layer, key, text);
+	}
 }
 
 /* ---- VMDK */
@@ -107,6 +117,9 @@ static int read_setting(char *line, json_t *layer, struct vrms_error *error)
 		vrms_field_set_int(layer, key[0] == 'c' ? "cid" : "parent_cid",
 				   (uint32_t)strtoul(value, NULL, 16));
 	}
+	if (strcmp(key, "ddb.uuid.image") == 0 || strcmp(key, "ddb.uuid.parent") == 0) {
+		set_uuid(layer, strcmp(key, "ddb.uuid.image") == 0 ? "uuid" : "parent_uuid", value);
+	}
 	return strcmp(key, "parentfilenamehint") == 0 && value[0] != '\0'
 		   ? set_name(layer, "parent", value, error)
 		   : 0;
@@ -139,6 +152,8 @@ static int read_descriptor(const uint8_t *bytes, size_t size, bool is_embedded, 
 	}
 	if (vrms_field_has(layer, "parent")) {
 		vrms_field_set_text(layer, "parent_format", "vmdk");
+	} else if (vrms_field_has(layer, "parent_uuid")) {
+		return vrms_error_set(error, -ENOTSUP, DIFFERENCING);
 	} else if (vrms_field_has(layer, "parent_cid") &&
 		   vrms_field_int(layer, "parent_cid") != UINT32_MAX) {
 		return vrms_error_set(error, -ENOTSUP,
@@ -147,9 +162,18 @@ static int read_descriptor(const uint8_t *bytes, size_t size, bool is_embedded, 
 	return 0;
 }
 
-/* QEMU follows the descriptor inside a sparse file if the header's capacity is 0. */
+/* QEMU follows the descriptor inside a sparse file if the header's capacity is 0.  ESXi's COWD
+ * has its tables between the data, and QEMU takes a table beyond the end of the file for an empty
+ * one.  Source of the header: COWDisk_Header in VMware's "Virtual Disk Format 5.0". */
 int vrms_import_image_check_extent(const struct vrms_import_image *image, struct vrms_error *error)
 {
+	enum { FREE_SECTOR = 28 };
+
+	if (has_magic(image, 0, "COWD") &&
+	    (!has_bytes(image, 0, SECTOR) ||
+	     image->bytes < (uint64_t)vrms_le32_get(image->head + FREE_SECTOR) * SECTOR)) {
+		return vrms_error_set(error, -EINVAL, CUT_SHORT);
+	}
 	return has_magic(image, 0, "COWD") ||
 		       (has_magic(image, 0, "KDMV") && has_bytes(image, 0, SECTOR) &&
 			vrms_le64_get(image->head + 12) != 0)
@@ -262,6 +286,19 @@ static bool is_differencing(const struct vrms_import_image *image, const char *f
 		}
 	}
 	return false;
+}
+
+static void read_vdi_uuids(const struct vrms_import_image *image, json_t *layer)
+{
+	enum { UUID_IMAGE = 392, UUID_LINK = 424, UUID_BYTES = 16 };
+	char own[2 * UUID_BYTES + 1] = "", link[2 * UUID_BYTES + 1] = "";
+
+	for (size_t i = 0; i < UUID_BYTES && has_bytes(image, 0, SECTOR); i++) {
+		snprintf(own + 2 * i, 3, "%02x", image->head[UUID_IMAGE + i]);
+		snprintf(link + 2 * i, 3, "%02x", image->head[UUID_LINK + i]);
+	}
+	set_uuid(layer, "uuid", own);
+	set_uuid(layer, "parent_uuid", link);
 }
 
 /* QEMU would read zeros for the blocks that lie beyond the end of the file. */
@@ -396,10 +433,11 @@ int vrms_import_image_read(const struct vrms_import_image *image, json_t *layer,
 	if (strcmp(format, "qed") == 0) {
 		return read_qed(image, layer, error);
 	}
+	if (strcmp(format, "vdi") == 0) {
+		read_vdi_uuids(image, layer);
+	}
 	if (strcmp(format, "vdi") == 0 && is_short_vdi(image)) {
-		return vrms_error_set(error, -EINVAL,
-				      "the image is cut short or damaged: its header counts more "
-				      "blocks than the file has");
+		return vrms_error_set(error, -EINVAL, CUT_SHORT);
 	}
 	return is_differencing(image, format) ? vrms_error_set(error, -ENOTSUP, DIFFERENCING) : 0;
 }

@@ -27,12 +27,14 @@ struct vrms_import_image {
 
 /* Sets these members of `layer`, as far as the image has them:
  *   format, parent, parent_format, data_file
+ *   for VirtualBox's images: uuid, parent_uuid
  *   for VMDK: cid, parent_cid, bytes, lun, and extents, an array of {name, sparse, file_bytes}
  * Returns -EINVAL for a damaged image, and -ENOTSUP for one that cannot be imported. */
 VRMS_MUST_CHECK int vrms_import_image_read(const struct vrms_import_image *image, json_t *layer,
 					   struct vrms_error *error);
 
-/* Returns -EINVAL unless the image is a sparse extent of a VMDK that names no further extents. */
+/* Returns -EINVAL unless the image is a whole sparse extent of a VMDK that names no further
+ * extents. */
 VRMS_MUST_CHECK int vrms_import_image_check_extent(const struct vrms_import_image *image,
 						   struct vrms_error *error);
 

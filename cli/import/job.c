@@ -25,6 +25,14 @@ void vrms_import_note_problem(struct vrms_import_job *job, int rc)
 	}
 }
 
+int vrms_import_warn(struct vrms_task *task, const char *danger)
+{
+	if (task->options.yes || task->options.dry_run != NULL) {
+		vrms_task_print(task, "notes", "%s", danger);
+	}
+	return vrms_task_confirm(task, "%s", danger);
+}
+
 void vrms_import_apply_options(struct vrms_import_job *job)
 {
 	const struct vrms_task_options *options = &job->task->options;

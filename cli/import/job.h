@@ -16,6 +16,7 @@ struct vrms_import_copy {
 	const char *to;       /* the new file or volume, or NULL while there is none */
 	json_t *chain;        /* the images that make up the disk (source.h), or NULL */
 	const char *top;      /* the path of the image to which the VM writes, or NULL */
+	const char *newer;    /* a snapshot on top of that image that was found, or NULL */
 	size_t kept_count;    /* so many layers of the chain are in `to` from an earlier run */
 	int64_t needed_bytes; /* the space that a file would take, or 0 if that is not known */
 	const char *bus;      /* the bus that the disk gets, if that is not the one it had */
@@ -40,6 +41,10 @@ typedef int vrms_import_work(struct vrms_import_job *job);
 /* Records the task's error as a reason against the import if rc is negative.  The import goes on to
  * look for more reasons, so that the administrator learns all of them at once. */
 void vrms_import_note_problem(struct vrms_import_job *job, int rc);
+
+/* Asks whether the import shall go on in spite of a danger.  With --yes or --dry-run it prints the
+ * danger as a note instead. */
+VRMS_MUST_CHECK int vrms_import_warn(struct vrms_task *task, const char *danger);
 
 /* Fails if the name of this disk has led to the same file as the other name of an earlier disk. */
 VRMS_MUST_CHECK int vrms_import_check_own_file(const struct vrms_import_job *job,

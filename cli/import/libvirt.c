@@ -28,7 +28,7 @@ struct move {
 	struct vrms_handover handover;
 	virDomainPtr source;
 	struct vrms_import_domain domain;
-	bool runs;
+	bool runs, has_migrated;
 	const char *old_xml; /* the definition for the next start on the old host */
 	const char *nvram;   /* the path of the UEFI variables on this host, or NULL */
 	/* The domain that arrives here: the VM as it runs, or the carrier. */
@@ -55,13 +55,14 @@ static void report_dropped(struct vrms_task *task, const struct vrms_import_doma
 
 static int check_state(struct move *move)
 {
-	int state = VIR_DOMAIN_NOSTATE;
+	int state = VIR_DOMAIN_NOSTATE, cause = 0;
 	const char *reason = NULL;
 
-	if (virDomainGetState(move->source, &state, NULL, 0) < 0) {
+	if (virDomainGetState(move->source, &state, &cause, 0) < 0) {
 		return vrms_import_libvirt_error(move->task, move->handover.uri);
 	}
 	move->runs = state == VIR_DOMAIN_RUNNING;
+	move->has_migrated = state == VIR_DOMAIN_SHUTOFF && cause == VIR_DOMAIN_SHUTOFF_MIGRATED;
 	if (!move->runs && state != VIR_DOMAIN_SHUTOFF) {
 		reason = "neither runs nor is off: resume it, or shut it down";
 	} else if (!move->runs && virDomainHasManagedSaveImage(move->source, 0) == 1) {
@@ -227,16 +228,35 @@ static int find_nvram(struct move *move)
 }
 
 /* Pacemaker and oVirt start transient domains from a definition of their own, which outlasts the
- * migration. */
-static int confirm_transient(const struct move *move)
+ * migration.  A domain that is off may run on another host, because "virsh migrate" leaves it
+ * defined.  QEMU's locks show that only for a file that both hosts share. */
+static const char *find_danger(const struct move *move)
 {
-	return virDomainIsPersistent(move->source) == 1
+	if (virDomainIsPersistent(move->source) != 1) {
+		return "is a transient domain, so a cluster manager may start it again on the old "
+		       "disks unless it was told to let the VM go";
+	}
+	if (move->has_migrated) {
+		return "was migrated away from the old host, so it may run on another one, and "
+		       "these disks may be outdated";
+	}
+	VRMS_EACH_HARD_DISK (disk, move->domain.foreign.devices) {
+		if (!move->runs && !vrms_xml_has(disk, "type", "file")) {
+			return "has a disk that is not a file, so VRMS cannot see whether the VM "
+			       "runs on another host";
+		}
+	}
+	return NULL;
+}
+
+static int confirm(const struct move *move)
+{
+	const char *danger = find_danger(move);
+
+	return danger == NULL
 		   ? 0
-		   : vrms_task_confirm(
-			 move->task,
-			 "%s is a transient domain, so a cluster manager may start it "
-			 "again on the old disks unless it was told to let the VM go",
-			 move->handover.old_name);
+		   : vrms_import_warn(move->task, vrms_task_text(move->task, "%s %s",
+								 move->handover.old_name, danger));
 }
 
 /* The administrator deletes the old disks after the import. */
@@ -284,40 +304,6 @@ static int plan(struct move *move)
 }
 
 /* ---- the carrier */
-
-static const xmlNode *find_x86(const xmlDoc *capabilities)
-{
-	VRMS_XML_FOR_EACH (guest, xmlDocGetRootElement(capabilities), "guest") {
-		if (vrms_xml_find(guest, "arch", "name", "x86_64") != NULL) {
-			return vrms_xml_child(guest, "arch");
-		}
-	}
-	return NULL;
-}
-
-/* Returns the newest version of the PC that the QEMUs of both hosts have, or NULL. */
-static const char *find_common_machine(const struct move *move)
-{
-	struct vrms_task *task = move->task;
-	xmlDoc *ours VRMS_CLEANUP(xmlFreeDocp) =
-	    vrms_xml_parse(vrms_task_adopt(task, virConnectGetCapabilities(move->handover.here)));
-	xmlDoc *theirs VRMS_CLEANUP(xmlFreeDocp) =
-	    vrms_xml_parse(vrms_task_adopt(task, virConnectGetCapabilities(move->handover.old)));
-	const char *best = NULL;
-
-	VRMS_XML_FOR_EACH (our, find_x86(ours), "machine") {
-		const char *name = vrms_xml_text(our) ?: "";
-
-		VRMS_XML_FOR_EACH (their, find_x86(theirs), "machine") {
-			if (strncmp(name, "pc-i440fx-", strlen("pc-i440fx-")) == 0 &&
-			    strcmp(name, vrms_xml_text(their) ?: "") == 0 &&
-			    strverscmp(name, best ?: "") > 0) {
-				best = vrms_task_text(task, "%s", name);
-			}
-		}
-	}
-	return best;
-}
 
 static const char *carrier_target(struct vrms_task *task, size_t index)
 {
@@ -404,7 +390,8 @@ static int start_carrier_with(struct move *move, const char *machine, const char
 
 static int start_carrier(struct move *move)
 {
-	const char *machine = find_common_machine(move);
+	const char *machine =
+	    vrms_import_common_machine(move->task, move->handover.here, move->handover.old);
 	const char *nvram =
 	    vrms_xml_text(vrms_xml_child(vrms_xml_child(move->domain.foreign.root, "os"), "nvram"));
 
@@ -567,7 +554,7 @@ int vrms_import_libvirt_host(struct vrms_import_job *job)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = confirm_transient(&move);
+	rc = confirm(&move);
 	if (rc < 0) {
 		return rc;
 	}

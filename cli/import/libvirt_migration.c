@@ -12,6 +12,8 @@
 #include "common/file.h"
 #include "common/progress.h"
 #include "common/thread.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
 #include "hypervisor/libvirt_connect.h"
 
 enum {
@@ -135,6 +137,39 @@ static const char *find_own_address(struct vrms_task *task, const char *source_u
 	return is_known && strncmp(text, "127.", strlen("127.")) != 0
 		   ? vrms_task_text(task, "%s", text)
 		   : NULL;
+}
+
+static const xmlNode *find_x86(const xmlDoc *capabilities)
+{
+	VRMS_XML_FOR_EACH (guest, xmlDocGetRootElement(capabilities), "guest") {
+		if (vrms_xml_find(guest, "arch", "name", "x86_64") != NULL) {
+			return vrms_xml_child(guest, "arch");
+		}
+	}
+	return NULL;
+}
+
+const char *vrms_import_common_machine(struct vrms_task *task, virConnectPtr here,
+				       virConnectPtr old)
+{
+	xmlDoc *ours VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_xml_parse(vrms_task_adopt(task, virConnectGetCapabilities(here)));
+	xmlDoc *theirs VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_xml_parse(vrms_task_adopt(task, virConnectGetCapabilities(old)));
+	const char *best = NULL;
+
+	VRMS_XML_FOR_EACH (our, find_x86(ours), "machine") {
+		const char *name = vrms_xml_text(our) ?: "";
+
+		VRMS_XML_FOR_EACH (their, find_x86(theirs), "machine") {
+			if (strncmp(name, "pc-i440fx-", strlen("pc-i440fx-")) == 0 &&
+			    strcmp(name, vrms_xml_text(their) ?: "") == 0 &&
+			    strverscmp(name, best ?: "") > 0) {
+				best = vrms_task_text(task, "%s", name);
+			}
+		}
+	}
+	return best;
 }
 
 /* ---- the five calls.  Each passes a cookie on to the next one. */

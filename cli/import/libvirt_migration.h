@@ -37,6 +37,10 @@ VRMS_MUST_CHECK int vrms_import_connect(struct vrms_task *task, const char *uri,
 /* Sets the task's error to `what` and libvirt's last message, and returns -EIO. */
 int vrms_import_libvirt_error(struct vrms_task *task, const char *what);
 
+/* Returns the newest version of the PC that the QEMUs of both hosts have, or NULL. */
+const char *vrms_import_common_machine(struct vrms_task *task, virConnectPtr here,
+				       virConnectPtr old);
+
 /* Copies the disks and the memory.  After a success the domain is paused on both hosts.  A signal
  * or --timeout cancels the migration. */
 VRMS_MUST_CHECK int vrms_import_migrate(struct vrms_task *task,

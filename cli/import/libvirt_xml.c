@@ -222,8 +222,11 @@ static int read_disk(const struct reading *reading, const xmlNode *element)
 		return refuse(reading, element, "has no target of its own, such as vda");
 	}
 	disk->boot_order = (int)reading->vm->disk_count;
-	reading->vm->left[VRMS_IMPORT_LEFT_SNAPSHOTS] |=
-	    vrms_xml_child(vrms_xml_child(element, "backingStore"), "source") != NULL;
+	for (const xmlNode *at = element; vrms_xml_child(at, "source") != NULL;
+	     at = vrms_xml_child(at, "backingStore")) {
+		disk->image_count++;
+	}
+	reading->vm->left[VRMS_IMPORT_LEFT_SNAPSHOTS] |= disk->image_count > 1;
 	const char *path = vrms_xml_get(source, "file") ?: vrms_xml_get(source, "dev");
 	const char *name = vrms_xml_get(source, "volume") ?: vrms_xml_get(source, "name");
 	const char *file = last_part(path ?: name);

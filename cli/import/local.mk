@@ -23,5 +23,6 @@ vrms_SOURCES += \
 	cli/import/libvirt_migration.c cli/import/libvirt_migration.h \
 	cli/import/manifest.c cli/import/manifest.h \
 	cli/import/record.c cli/import/record.h \
+	cli/import/signs.c cli/import/signs.h \
 	cli/import/source.c cli/import/source.h
 vrms_LDADD += $(CLI_IMPORT_LIBS) $(ARCHIVE_LIBS)

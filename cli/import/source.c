@@ -3,7 +3,6 @@
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
@@ -18,7 +17,6 @@
 #define DATASTORES "/vmfs/volumes/"
 
 VRMS_DEFINE_CLEANUP(struct archive *, archive_read_free);
-VRMS_DEFINE_CLEANUP(DIR *, closedir);
 
 /* ---- paths */
 
@@ -317,12 +315,30 @@ static int load(const json_t *layer, uint8_t *head, size_t limit, struct vrms_im
 	return 0;
 }
 
-/* The layer is put before the others, also if it cannot be read. */
+json_t *vrms_import_peek(const char *path)
+{
+	uint8_t head[1 << 16];
+	struct vrms_import_image image = {.name = path};
+	struct vrms_error ignored;
+	json_t *layer = json_pack("{ss}", "path", path);
+
+	if (load(layer, head, sizeof(head), &image, &ignored) < 0 ||
+	    vrms_import_image_read(&image, layer, &ignored) < 0) {
+		json_object_del(layer, "format");
+	}
+	return layer;
+}
+
+/* The layer is put before the others, also if it cannot be read.  The file is marked before its
+ * header is read, so that every later change shows. */
 static int add_layer(struct vrms_task *task, json_t *layer, const char *name, const char *format,
 		     json_t *chain)
 {
 	void *head VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(VRMS_IMPORT_HEAD_BYTES, 1);
 	struct vrms_import_image image = {.name = name, .format = format};
+	const char *path = vrms_field_text(layer, "path");
+
+	json_object_set_new(layer, "files", json_pack("{so}", path, vrms_import_mark(path)));
 	int rc = load(layer, head, VRMS_IMPORT_HEAD_BYTES, &image, task->error);
 
 	json_array_insert_new(chain, 0, layer);
@@ -484,8 +500,6 @@ int vrms_import_source_check(const struct vrms_import_source *source, json_t *ch
 		const struct vrms_import_source beside = {source->task, path,
 							  directory_of(source->task, path)};
 
-		json_object_set_new(layer, "files",
-				    json_pack("{so}", path, vrms_import_mark(path)));
 		VRMS_EACH (extent, json_object_get(layer, "extents")) {
 			int rc = check_part(&beside, vrms_field_text(extent, "name"), extent, layer,
 					    &part);
@@ -502,74 +516,6 @@ int vrms_import_source_check(const struct vrms_import_source *source, json_t *ch
 				return rc;
 			}
 			vrms_field_set_text(layer, "data_file", part);
-		}
-	}
-	return 0;
-}
-
-/* ---- signs of a running VM */
-
-/* Returns the first file beside the source whose name is `stem` followed by the pattern. */
-static const char *find_beside(const struct vrms_import_source *source, const char *stem,
-			       const char *pattern)
-{
-	DIR *directory VRMS_CLEANUP(closedirp) =
-	    opendir(vrms_task_text(source->task, "%s/", source->directory));
-
-	for (struct dirent *entry; directory != NULL && (entry = readdir(directory)) != NULL;) {
-		if (strncmp(entry->d_name, stem, strlen(stem)) == 0 &&
-		    fnmatch(pattern, entry->d_name + strlen(stem), FNM_CASEFOLD) == 0) {
-			return vrms_task_text(source->task, "%s/%s", source->directory,
-					      entry->d_name);
-		}
-	}
-	return NULL;
-}
-
-/* VMware Workstation keeps FILE.lck while a VM runs.  ESXi keeps a swap file, and on NFS a file
- * .lck-ID for each open file (VMware's knowledge base, article 10051). */
-int vrms_import_source_check_off(const struct vrms_import_source *source)
-{
-	struct vrms_task *task = source->task;
-	const char *name = strrchr(source->path, '/') + 1, *suffix = strrchr(name, '.') ?: "";
-	const char *stem = vrms_task_text(task, "%.*s", (int)(strlen(name) - strlen(suffix)), name);
-	const char *sign = find_beside(source, name, ".lck"), *newer = NULL;
-
-	if (sign == NULL && (strcasecmp(suffix, ".vmx") == 0 || strcasecmp(suffix, ".vmdk") == 0)) {
-		sign = find_beside(source, "", "*.vswp") ?: find_beside(source, "", "*.vmdk.lck") ?: find_beside(source, ".lck-", "*");
-	}
-	if (sign != NULL) {
-		return vrms_error_set(
-		    task->error, -EBUSY,
-		    "the VM still runs, as %s shows; shut it down, or delete that "
-		    "file if a crash has left it.  --base copies the disks below "
-		    "a snapshot while the VM runs",
-		    sign);
-	}
-	if (strcasecmp(suffix, ".vmdk") == 0) {
-		newer = find_beside(source, stem, "-[0-9][0-9][0-9][0-9][0-9][0-9].vmdk");
-	} else if (fnmatch(".vhd*", suffix, FNM_CASEFOLD) == 0) {
-		newer = find_beside(source, stem, "_*-*-*.avhd*");
-	}
-	return newer == NULL
-		   ? 0
-		   : vrms_error_set(task->error, -EBUSY,
-				    "%s has newer writes to this disk; import the .vmx or "
-				    "the newest snapshot, or merge Hyper-V's checkpoints",
-				    newer);
-}
-
-int vrms_import_source_check_still(struct vrms_task *task, const json_t *chain)
-{
-	VRMS_EACH (layer, chain) {
-		VRMS_EACH_MEMBER (path, mark, json_object_get(layer, "files")) {
-			json_auto_t *now = vrms_import_mark(path);
-
-			if (vrms_image_is_written(path) || !json_equal(mark, now)) {
-				return vrms_error_set(
-				    task->error, -EBUSY,
-				    "%s is being written to; shut the VM down first", path);
-			}
 		}
 	}
 	return 0;

@@ -45,20 +45,17 @@ VRMS_MUST_CHECK int vrms_import_source_chain(const struct vrms_import_source *so
 					     const struct vrms_import_disk *disk, const char *named,
 					     json_t *chain);
 
+/* Returns a new layer with whatever the beginning of a file tells.  It lacks the format if the
+ * file cannot be imported. */
+json_t *vrms_import_peek(const char *path);
+
 bool vrms_import_is_device(const char *path);
 
 /* Returns a new object with the inode, size and time of change of a file, or zeros for a device. */
 json_t *vrms_import_mark(const char *path);
 
-/* Checks the extents and data files of all layers, and fills their `files`. */
+/* Checks the extents and data files of all layers, and adds them to their `files`. */
 VRMS_MUST_CHECK int vrms_import_source_check(const struct vrms_import_source *source,
 					     json_t *chain);
-
-/* Returns -EBUSY if there is a sign that VMware runs the VM, or that a disk that was named alone
- * has a newer snapshot beside it. */
-VRMS_MUST_CHECK int vrms_import_source_check_off(const struct vrms_import_source *source);
-
-/* Returns -EBUSY if a QEMU writes to a file of the chain, or if one has changed since the check. */
-VRMS_MUST_CHECK int vrms_import_source_check_still(struct vrms_task *task, const json_t *chain);
 
 #endif

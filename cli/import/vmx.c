@@ -135,6 +135,8 @@ static int read_drive(const struct vrms_import_pairs *pairs, const char *device,
 	disk->unit = unit;
 	disk->format = "vmdk";
 	disk->is_lun = is(type, "scsi-passthru");
+	disk->is_shared = is(GET("%s.sharing", device), "multi-writer") ||
+			  !is(GET("%s%d.sharedbus", kind, controller) ?: "none", "none");
 	const char *order = GET("bios.hddorder") ?: "";
 
 	disk->boot_order = strcspn(order, ", ") == strlen(device) &&

@@ -159,7 +159,15 @@ expect 1 "only the differences from a parent disk" -- import child.vhd
 create -f qcow2 -u -b loop.qcow2 -F qcow2 first.qcow2 8M
 mv first.qcow2 loop.qcow2
 expect 1 "more than 64 images" -- import loop.qcow2
-expect 1 "base-000001.vmdk has newer writes" -- import base.vmdk
+write_vmx far ../other/secret.vmdk
+create -f vmdk ../other/secret.vmdk 8M
+touch ../other/.lck-0100000000000000
+expect 1 "still runs, as $work/other/.lck-" -- import far.vmx --source-dir ../other
+expect 1 "still runs" -- import web.vmx --disk scsi0:0=../other/secret.vmdk
+rm ../other/.lck-*
+cp web.vmx shared.vmx
+echo 'scsi0:0.sharing = "multi-writer"' >>shared.vmx
+expect 1 "scsi0:0 is shared with other VMs" -- import shared.vmx --net none
 mkdir web.vmx.lck
 expect 1 "still runs" -- import web.vmx
 rmdir web.vmx.lck
@@ -167,6 +175,75 @@ qemu-io -c 'write 0 512' base.vmdk >/dev/null
 expect 1 "was changed after its snapshot" -- import web.vmx
 rm base.vmdk
 expect 1 "lacks its parent disk" -- import web.vmx
+
+# ---- an old state of a disk, or only a part of its chain
+create -f vmdk app.vmdk 8M
+create -f vmdk -b app.vmdk -F vmdk app-000002.vmdk
+create -f vmdk -b app-000002.vmdk -F vmdk app-000001.vmdk
+expect 1 "app-000002.vmdk has newer writes" -- import app.vmdk
+expect 1 "app-000001.vmdk has newer writes" -- import app-000002.vmdk
+expect 1 "app-000001.vmdk has newer writes" -- import web.vmx --disk scsi0:0=app-000002.vmdk
+expect 1 "import: which bridge" -- import web.vmx --disk scsi0:0=app-000001.vmdk
+write_vmx app app-000002.vmdk
+expect 1 "app-000001.vmdk is a snapshot on top of" "--yes goes on" -- import app.vmx --net none
+create -f vhdx win.vhdx 8M
+touch win_0A-1B-2C.avhdx
+expect 1 "win_0A-1B-2C.avhdx has newer writes" -- import web.vmx --disk scsi0:0=win.vhdx
+create -f qcow2 db.qcow2 8M
+create -f qcow2 -u -b /old/images/db.qcow2 -F qcow2 db.monday 8M
+expect 1 "db.monday is a snapshot on top of" "--yes goes on" -- import db.qcow2 --memory 64M
+
+# libvirt does not need the name of the backing file in the image.
+create -f qcow2 db.tuesday 8M
+cat >db.xml <<'END'
+<domain type='kvm'><name>db</name><memory unit='M'>64</memory><os><type>hvm</type></os><devices>
+<disk type='file'><driver type='qcow2'/><source file='/old/images/db.tuesday'/><target dev='vda'/>
+<backingStore type='file'><format type='qcow2'/><source file='/old/images/db.qcow2'/><backingStore/></backingStore></disk>
+<interface type='bridge'><source bridge='a'/></interface></devices></domain>
+END
+expect 1 "db.tuesday does not name the backing file" -- import db.xml
+qemu-img rebase -u -b db.qcow2 -F qcow2 db.tuesday
+expect 1 "import: which bridge" -- import db.xml
+
+# VirtualBox's snapshots know their parents only by a UUID.
+mkdir Snapshots
+create -f vdi box.vdi 8M
+create -f vdi 'Snapshots/{1}.vdi' 8M
+expect 1 "import: a disk image needs --memory" -- import box.vdi
+dd if=box.vdi of='Snapshots/{1}.vdi' bs=1 skip=392 seek=424 count=16 conv=notrunc status=none
+expect 1 "Snapshots/{1}.vdi has newer writes" -- import box.vdi
+descriptor 'RW 16384 VMFS "d-flat.vmdk"\nddb.uuid.image="5b-2"\nddb.uuid.parent="5a-1"'
+expect 1 "only the differences from a parent disk" -- import d.vmdk
+mv d.vmdk 'Snapshots/{2}.vmdk'
+descriptor 'RW 16384 VMFS "d-flat.vmdk"\nddb.uuid.image="5a-1"\nddb.uuid.parent="00-0"'
+expect 1 "Snapshots/{2}.vmdk has newer writes" -- import d.vmdk
+
+# ESXi's delta file has one table with one sector, and is then cut before the table.
+python3 - >d-delta.vmdk <<'END'
+import struct, sys
+header = struct.pack('<4s7I', b'COWD', 1, 3, 16384, 1, 4, 4, 38).ljust(2048, b'\0')
+directory, table = struct.pack('<I', 5).ljust(512, b'\0'), struct.pack('<I', 37).ljust(16384, b'\0')
+sys.stdout.buffer.write(header + directory + table + b'x' * 512)
+END
+descriptor 'RW 16384 VMFSSPARSE "d-delta.vmdk"'
+expect 1 "import: which bridge" -- import bad.vmx
+truncate -s 2560 d-delta.vmdk
+expect 1 "d-delta.vmdk: the image is cut short" -- import bad.vmx
+
+# ---- a file that is replaced with a link after its check
+if python3 -c 'import ctypes; exit(ctypes.CDLL(None).syscall(444, 0, 0, 1) < 1)'; then
+	truncate -s 8M swapped.raw
+	cat >../bin/qemu-img <<END
+#!/bin/sh
+$(command -v qemu-img) "\$@" || exit
+[ "\$1" != info ] || ln -sf ../other/secret.vmdk swapped.raw
+END
+	chmod +x ../bin/qemu-img
+	expect 1 "swapped.raw': Permission denied" -- import swapped.raw
+	rm ../bin/qemu-img
+else
+	echo "not checked: this kernel has no Landlock"
+fi
 
 # ---- the copy of a base is not deleted without a question when --to has changed
 mkdir -p ../first ../state/moved

@@ -158,6 +158,19 @@ a_vm_that_is_off_comes_with_its_variables_and_its_tpm() {
 	states_are office "shut off, absent"
 }
 
+a_vm_that_may_run_elsewhere_is_a_question() {
+	old_vm gone
+	start_old gone
+	qemu-img create -q -f qcow2 "$SAN/disk/gone.qcow2" 24M
+	old_virsh dumpxml --migratable gone | sed "s|$IMAGES/gone.qcow2|/srv/disk/gone.qcow2|; /<backingStore/,/<.backingStore/d" >"$SAN/gone.xml"
+	old_virsh migrate --live --copy-storage-all --xml /srv/gone.xml gone qemu+tcp://node2/system
+	in_node node2 virsh -q destroy gone
+	refused "was migrated away from the old host" vm import "$OLD#gone" --net guests=guests --to /srv/disk
+
+	old_vm lun "" "<disk type='block'><source dev='/dev/mapper/lun'/><target dev='vdb'/></disk>"
+	contains "the dry run" "$(import_old lun --to /srv/disk --dry-run 2>&1)" "whether the VM runs on another host"
+}
+
 # A relay in front of the old host's libvirtd changes the new disk's path in all of its answers.
 the_old_host_cannot_choose_a_file_here() {
 	old_vm evil
@@ -193,5 +206,6 @@ run_case an_interrupted_ssh_is_replaced "over ssh, Ctrl-C leaves nothing behind"
 run_case a_killed_handover_is_finished_by_the_next_run "a run that is killed after the old QEMU has ended is finished"
 run_case a_copy_is_dropped_when_the_old_vm_has_run_since "a copy that the old VM has overtaken never runs"
 run_case a_vm_that_is_off_comes_with_its_variables_and_its_tpm "a VM that is off comes over and stays off"
+run_case a_vm_that_may_run_elsewhere_is_a_question "a VM that is off, but may run on a third host, is a question"
 run_case the_old_host_cannot_choose_a_file_here "the old host's answers name no file on this host"
 finish

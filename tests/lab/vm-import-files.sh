@@ -52,6 +52,7 @@ remove web
 # A base that has changed is copied again.
 expect 0 -- import web.vmx --net br0 --base
 qemu-img commit -q web-000002.vmdk
+rm web-000002.vmdk
 write_vmx web web-000001.vmdk
 expect 0 "cannot be used any more" -- import web.vmx --net br0
 same_data web-000001.vmdk web-sda
@@ -153,6 +154,9 @@ remove web
 is_clean "a second step that was repeated"
 
 HOOK='touch -c disk.raw' expect 1 "is being written to" -- import disk.raw --memory 64M
+qemu-img create -q -f vmdk -b web-000001.vmdk -F vmdk later
+HOOK='mv later web-000003.vmdk' expect 1 "web-000003.vmdk was made during the copy" -- import web.vmx --net br0
+expect 0 "web-000003.vmdk is a snapshot on top of" -- import web.vmx --net br0 --dry-run
 is_clean "a source that changed"
 if python3 -c 'import ctypes; exit(ctypes.CDLL(None).syscall(444, 0, 0, 1) < 1)'; then
 	HOOK='cat web.vmx || exit' expect 1 "web.vmx: Permission denied" -- import box.ova --net br0
