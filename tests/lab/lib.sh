@@ -119,6 +119,9 @@ lab_up() {
 diagnose() {
 	local log
 	lab status || :
+	for log in "$DIR"/nodes/*/var/log/corosync/corosync.log; do
+		grep -E 'new membership|Token has not|link: 0 is' "$log" | tail -n 8 | sed 's/^/# /'
+	done
 	for log in "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log; do
 		echo "# --- ${log#"$DIR"/}"
 		grep -E 'warning|error|VirtualMachine|Requesting|Operation|Result' "$log" | grep -v cib_perform_op | tail -n 25 | sed 's/^/# /'

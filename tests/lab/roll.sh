@@ -23,7 +23,7 @@ is_checked_first() {
 	roll 2 node1 --dry-run
 	contains "the risk" "$said" "the loss of another host would leave VMs down"
 	in_node node3 crm_resource --clear --resource "$(vms_on node1)"
-	in_node node3 crm_attribute --name no-quorum-policy --delete
+	in_node node3 crm_attribute --name no-quorum-policy --update freeze
 	roll 1 node1 node9
 	roll 1 --stop
 	status_is '.roll == null'
