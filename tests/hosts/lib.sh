@@ -108,9 +108,8 @@ guest_counts() {
 vm_hosts() {
 	local host
 	for host in "${HOSTS[@]}"; do
-		if has_power "$host" && ask "$host" "pgrep -f 'gues[t]=web1,'" >/dev/null; then
-			echo "$host"
-		fi
+		# A host that does not answer may run the VM, too.
+		! has_power "$host" || ask "$host" "! pgrep -f 'gues[t]=web1,' >/dev/null" || echo "$host"
 	done
 }
 vm_runs() { # BOOTS: it runs once, has booted so often, and its disk has refused no write

@@ -33,9 +33,11 @@ make_vm_disk() {
 
 start_storage() {
 	mkdir -p /run/ganesha "$work/ganesha"
+	# With NFS 4.2, Linux 6.6 and later read with READ_PLUS, and get zeros from nfs-ganesha before 6.2
+	# (github.com/nfs-ganesha/nfs-ganesha/issues/1188).
 	cat >"$work/ganesha.conf" <<-END
 		NFS_CORE_PARAM { Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }
-		NFSV4 { Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = "$work/ganesha"; }
+		NFSV4 { Minor_Versions = 1; Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = "$work/ganesha"; }
 		EXPORT {
 		Export_Id = 1; Path = "$work/export"; Pseudo = /export/vms; Access_Type = RW; Squash = None;
 		Attr_Expiration_Time = 0; FSAL { Name = VFS; }
