@@ -422,9 +422,9 @@ const struct vrms_check vrms_checks_host[] = {
      "its address, as a migration does.",
      .host = loopback_name},
     {"host.migration-path", VRMS_ERROR, "cib dead_paths",
-     "The other host's libvirt does not answer within 5 s at the URI that the VMs' resources use, "
-     "so a drain stops and starts VMs instead of moving them. Look at keys, certificates and TCP "
-     "22, 16509 or 16514. The ports for the memory itself, 49152 to 49215, are not tried. Two "
+     "The other host's libvirt does not answer within 20 s at the URI that the VMs' resources "
+     "use, so a drain stops and starts VMs instead of moving them. Look at keys, certificates and "
+     "TCP 22, 16509 or 16514. The ports for the memory itself, 49152 to 49215, are not tried. Two "
      "hosts need no path if no VM may run on both. While one of them is in standby this is a "
      "warning.",
      .host = migration_path},

@@ -54,7 +54,7 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	    {"mappings", vrms_probe_mappings}, {"lvm.conf", vrms_probe_lvm_settings},
 	};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct vrms_probe_call call = {.node = VRMS_CIB_NONE, .limit_ms = VRMS_PROBE_MS};
+	struct vrms_probe_call call = {.node = VRMS_CIB_NONE, .limit_ms = VRMS_PROBE_HOST_MS};
 	struct vrms_error why;
 	json_t *ring = NULL;
 
