@@ -58,6 +58,8 @@ struct vrms_hypervisor_ops {
 	/* The connection's URI, "qemu:///system". */
 	int (*get_uri)(struct vrms_hypervisor *hypervisor, char *buffer, size_t buffer_bytes,
 		       struct vrms_error *error);
+	/* A sign of life from libvirt's daemon.  Unlike find, it waits for no domain's lock. */
+	int (*ping)(struct vrms_hypervisor *hypervisor, struct vrms_error *error);
 	/* By name: a host has one domain of a name, and its UUID may differ from host to host.
 	 * Not known is present == false, no error. */
 	int (*find)(struct vrms_hypervisor *hypervisor, const char *name,

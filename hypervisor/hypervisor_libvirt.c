@@ -38,6 +38,21 @@ static int get_uri(struct vrms_hypervisor *hypervisor, char *buffer, size_t buff
 	return 0;
 }
 
+static int on_get_version(struct vrms_libvirt_call *call, virConnectPtr connection)
+{
+	unsigned long version;
+
+	(void)call;
+	return virConnectGetLibVersion(connection, &version);
+}
+
+static int ping(struct vrms_hypervisor *hypervisor, struct vrms_error *error)
+{
+	struct vrms_libvirt_call call = {.on_connection = on_get_version};
+
+	return vrms_libvirt_run(hypervisor, NULL, &call, error);
+}
+
 /* QEMU is asked only while its monitor is free: the question would wait for it. */
 static bool has_kvm_failed(virDomainPtr domain)
 {
@@ -246,6 +261,7 @@ static int ping_agent(struct vrms_hypervisor *hypervisor, const char *uuid,
 
 static const struct vrms_hypervisor_ops ops = {
     .get_uri = get_uri,
+    .ping = ping,
     .find = find,
     .get_size = get_size,
     .get_xml = get_xml,

@@ -183,10 +183,14 @@ static bool is_target_silent(struct vrms_journey *journey,
 		return false;
 	}
 	vrms_journey_limit_call(journey->vm, journey->target);
-	int rc = journey->target->ops->find(journey->target, journey->id->name, &domain, &ignored);
+	/* A question about the domain would wait while the target prepares it, because libvirt
+	 * labels the disks under the domain's lock (qemuMigrationDstPrepareActive()). */
+	int rc = journey->target->ops->ping(journey->target, &ignored);
 	bool is_away = rc == -ETIMEDOUT || rc == -ENOTCONN;
 	/* Back without the VM: the host has booted, and libvirt waits for its answer for ever. */
 	bool has_forgotten = journey->was_target_away && rc == 0 &&
+			     journey->target->ops->find(journey->target, journey->id->name, &domain,
+							&ignored) == 0 &&
 			     (!domain.present || domain.state == VIR_DOMAIN_SHUTOFF);
 
 	journey->was_target_away = is_away || has_forgotten;

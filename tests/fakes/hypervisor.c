@@ -233,8 +233,14 @@ static int ping_agent(struct vrms_hypervisor *port, const char *uuid, struct vrm
 	return enter_domain(port, "ping_agent", uuid, &domain, error);
 }
 
+static int ping(struct vrms_hypervisor *port, struct vrms_error *error)
+{
+	return enter(port, "ping", error);
+}
+
 static const struct vrms_hypervisor_ops ops = {
     .get_uri = get_uri,
+    .ping = ping,
     .find = find,
     .get_size = get_size,
     .get_xml = get_xml,

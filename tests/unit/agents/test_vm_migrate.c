@@ -62,6 +62,19 @@ START_TEST(target_that_is_back_without_the_machine_is_not_waited_for)
 }
 END_TEST
 
+START_TEST(target_that_holds_the_lock_of_the_domain_is_waited_for)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	world->migration_ms = 60000;
+	world->target.faults[0] =
+	    (struct fake_fault){.operation = "find", .rc = -ETIMEDOUT, .text = "it waits"};
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "abort"));
+}
+END_TEST
+
 START_TEST(site_that_shuts_down_is_not_held_up)
 {
 	WORLD;
@@ -542,6 +555,7 @@ END_TEST
 UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_outlives_it,
 	  libvirt_is_not_left_to_undefine_what_may_be_config, machine_leaves_for_the_target,
 	  dead_target_is_not_waited_for, target_that_is_back_without_the_machine_is_not_waited_for,
+	  target_that_holds_the_lock_of_the_domain_is_waited_for,
 	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
 	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,
