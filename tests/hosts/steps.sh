@@ -7,8 +7,8 @@ STEPS=(
 	the_manual_leads_to_a_protected_vm
 	the_vm_migrates
 	all_hosts_are_rebooted_in_turn
-	the_site_goes_off_and_on
 	the_timer_takes_a_backup_that_is_restored
+	the_site_goes_off_and_on
 	a_host_is_rebooted
 	a_host_loses_its_power
 	all_hosts_lose_their_power
@@ -98,6 +98,7 @@ a_host_is_rebooted() {
 }
 
 has_point() { ask node1 'vrms-backup list web1' | grep web1@; }
+# This step comes before the guest's second boot, so that the point is one of its current boot.
 the_timer_takes_a_backup_that_is_restored() {
 	local boots
 	await "the timer has taken a backup" has_point
