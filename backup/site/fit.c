@@ -73,9 +73,9 @@ static bool is_overwritten(const struct vrms_item *item, const struct stat *stat
 		(item->kind == VRMS_ITEM_DEVICE && item->use == VRMS_USE_WRITE));
 }
 
-/* Whether a forged definition could use the item to read or change the host.  A guest chooses the
- * content of its log, so the name must not be one that a program reads, such as authorized_keys.
- * After the recovery has begun (!is_fresh), the log may be there.  `status` is NULL if it is not.
+/* Whether a forged definition could use the item to read or change the host.  `status` is NULL if
+ * the item does not exist.  A guest chooses the content of its log, so the name must not be one
+ * that a program reads, such as authorized_keys.  Once the recovery has begun, the log may exist.
  */
 static bool needs_trust(const struct vrms_item *item, const struct stat *status, bool is_fresh)
 {
@@ -85,10 +85,13 @@ static bool needs_trust(const struct vrms_item *item, const struct stat *status,
 		return !has_name(item, "*.@(log|console|serial|out|txt|sock)") ||
 		       (is_fresh && status != NULL && (!is_file || status->st_size > 0));
 	}
-	return status != NULL &&
+	if (status == NULL || item->use != VRMS_USE_READ) {
+		return status != NULL;
+	}
+	/* Of the paths in /usr, the sanitizer has left only packaged firmware and driver CDs. */
+	return !has_name(item, "@(/usr/*|/dev/?(u)random)") &&
 	       !has_name(item, "/sys/devices/system/@(cpu/cpu|node/node)+([0-9])") &&
-	       !(is_file && item->use == VRMS_USE_READ && item->kind == VRMS_ITEM_DISK &&
-		 has_name(item, "*.iso"));
+	       !(is_file && item->kind == VRMS_ITEM_DISK && has_name(item, "*.iso"));
 }
 
 /* The restore chooses the places of the UEFI variables and the TPM state itself. */
@@ -98,8 +101,7 @@ static void check_reach(struct vrms_recovery *recovery, struct vrms_recovery_vm 
 	struct stat status;
 
 	if (item->name[0] != '/' || item->kind == VRMS_ITEM_NVRAM ||
-	    item->kind == VRMS_ITEM_TPM_STATE ||
-	    vrms_sanitize_is_harmless_path(item->name, item->use == VRMS_USE_READ)) {
+	    item->kind == VRMS_ITEM_TPM_STATE) {
 		return;
 	}
 	bool is_there = stat(item->name, &status) == 0 || lstat(item->name, &status) == 0;

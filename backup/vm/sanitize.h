@@ -27,9 +27,6 @@ void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *form
  * /etc, /usr or /boot.  Every relative path counts as one, because libvirt works in "/". */
 bool vrms_sanitize_is_system_path(const char *path);
 
-/* Whether a path holds nobody's data, such as /dev/urandom, or packaged firmware that is read. */
-bool vrms_sanitize_is_harmless_path(const char *path, bool is_read);
-
 /* vrms_sanitize_definition() removes the dangerous elements from the domain XML `saved`, and
  * reports the other files of the host that the VM opens.
  *

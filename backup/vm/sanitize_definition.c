@@ -58,11 +58,6 @@ static bool begins_with(const char *path, const char *const *prefixes, size_t co
 }
 #define BEGINS_WITH(path, prefixes) begins_with(path, prefixes, VRMS_COUNT_OF(prefixes))
 
-bool vrms_sanitize_is_harmless_path(const char *path, bool is_read)
-{
-	return BEGINS_WITH(path, harmless_paths) || (is_read && BEGINS_WITH(path, packaged));
-}
-
 bool vrms_sanitize_is_system_path(const char *path)
 {
 	char there[PATH_MAX], real[PATH_MAX], whole[2 * PATH_MAX + 1];
@@ -230,7 +225,8 @@ static bool accept_path(const struct context *context, const xmlNode *device, co
 {
 	bool is_read = is_read_only(device) || vrms_xml_is_named(at, "rom");
 
-	if (vrms_sanitize_is_harmless_path(path, is_read) || is_known(context, at)) {
+	if (BEGINS_WITH(path, harmless_paths) || (is_read && BEGINS_WITH(path, packaged)) ||
+	    is_known(context, at)) {
 		return true;
 	}
 	if (vrms_sanitize_is_system_path(path)) {

@@ -223,7 +223,7 @@ needs_trust "open the source of entropy" "<rng model='virtio'><backend model='ra
 needs_trust "open the [a-z]* '$work/new/disk'" "$(serial_of pipe "$work/new/disk")"
 needs_trust "write to the output file" "$(serial_of file "$work/new/authorized_keys")"
 needs_trust "write to the output file" "$(serial_of file "$work/new/other.log")"
-with_device "$(cd_of "$work/new/drivers.iso")$(serial_of file "$work/new/e.log")$(serial_of file /etc/passwd)\
+with_device "$(cd_of "$work/new/drivers.iso")$(serial_of file "$work/new/e.log")$(serial_of file /etc/no-such-directory/log)\
 <rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>"
 "$backup" recover --dry-run "$plan"
 
