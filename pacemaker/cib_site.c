@@ -120,6 +120,27 @@ bool vrms_cib_site_is_left_running(const struct vrms_cib *cib, int resource, int
 	       (!vrms_cib_hold_find(cib, resource, stale) || stale[0] != '\0');
 }
 
+/* A resource that needs no fence, such as a fence device, starts on another host while its history
+ * still has it on the lost one.  The maintenance of the lost host then makes it unmanaged on both.
+ * The instances of a clone are resources of their own. */
+static bool is_on_lost_host(const struct vrms_cib *cib, int resource)
+{
+	enum vrms_cib_resource_kind top =
+	    vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->kind;
+
+	if (top == VRMS_CIB_CLONE ||
+	    !vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true)) {
+		return false;
+	}
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		if (is_lost_host(cib, node) && has_attribute(cib, node, "maintenance") &&
+		    vrms_cib_run(cib, resource, node).is_running) {
+			return true;
+		}
+	}
+	return false;
+}
+
 int vrms_cib_site_pending_host(const struct vrms_cib *cib, int resource)
 {
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
@@ -127,7 +148,8 @@ int vrms_cib_site_pending_host(const struct vrms_cib *cib, int resource)
 
 		if ((run.is_busy || (run.is_running && !run.is_stuck)) &&
 		    is_online_host(cib, node) &&
-		    !vrms_cib_site_is_left_running(cib, resource, node)) {
+		    !vrms_cib_site_is_left_running(cib, resource, node) &&
+		    !is_on_lost_host(cib, resource)) {
 			return node;
 		}
 	}

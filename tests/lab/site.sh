@@ -24,6 +24,7 @@ running() { lab vm list --json | jq -r '[.[] | select(.state != "Stopped").name]
 runs() { [ "$(running)" = "$1" ]; }
 counts_on() { wait_until 60 "$1 still runs" counts "$1" $(($(ticks "$1") + 1)); }
 make_deaf() { lab vm order "$1" deaf && counts_on "$1"; } # A guest reads its order once a tick.
+device_hosts() { in_node node1 crm_resource --resource fence --locate --quiet; }
 lacks_pacemaker() { ! in_node "$1" pgrep -x pacemakerd; }
 
 set_up() {
@@ -154,14 +155,19 @@ host_stays_away() {
 	bring_back node3
 }
 
-# db is to stop after app, which Pacemaker cannot stop on a host that it cannot fence.
+# db is to stop after app, which Pacemaker cannot stop on a host that it cannot fence.  The fence
+# device starts on another host without a fence, and then counts as running on both.
 go_off_without_node3() {
+	in_node node1 crm_resource --resource fence --move --node node3 || [ "$(device_hosts)" = node3 ]
 	[ "$(vm_node db)" != node3 ] || in_node node1 vrms vm migrate --yes db node1
 	[ "$(vm_node app)" = node3 ] || in_node node1 vrms vm migrate --yes app node3
 	is_idle
 	lab bmc node3 dead
 	lab power off node3
 	wait_until 120 "node3 is lost" says node1 status 'any(.hosts[]; .state == "lost")'
+	in_node node1 crm_resource --resource fence --clear
+	has_device_left() { device_hosts | matches 'node[12]'; }
+	wait_until 120 "the fence device runs on another host" has_device_left
 	show in_node node1 timeout 200 vrms site off --yes
 	all_go_off "node1 node2"
 	lab bmc node3 alive

@@ -143,9 +143,11 @@ START_TEST(an_offline_host_gets_no_standby)
 }
 END_TEST
 
-#define LOST(sets)                                                                 \
+#define LOST_WITH(sets, runs)                                                      \
 	"<node_state id='1' uname='h1' in_ccm='false' crmd='offline' join='down' " \
-	"expected='member'><transient_attributes>" sets "</transient_attributes></node_state>"
+	"expected='member'><transient_attributes>" sets                            \
+	"</transient_attributes><lrm><lrm_resources>" runs "</lrm_resources></lrm></node_state>"
+#define LOST(sets) LOST_WITH(sets, "")
 #define MAINTENANCE                                                                         \
 	"<instance_attributes id='vrms-site-off-1'><nvpair name='maintenance' value='on'/>" \
 	"</instance_attributes>"
@@ -176,7 +178,39 @@ START_TEST(a_lost_host_is_in_maintenance_until_it_returns)
 }
 END_TEST
 
+#define DEVICE "<primitive id='f' class='stonith' type='fence_ipmilan'/>"
+
+START_TEST(a_resource_that_has_left_a_lost_host_is_not_waited_for)
+{
+	static const struct {
+		const char *properties, *resources, *lost;
+		int host;
+	} rows[] = {
+	    {"", DEVICE, LOST_WITH(MAINTENANCE, RUNS("f")), VRMS_CIB_NONE},
+	    {"", DEVICE, LOST(MAINTENANCE), 1},
+	    {"", DEVICE, LOST_WITH("", RUNS("f")), 1},
+	    {"", "<clone id='c'>" DEVICE "</clone>", LOST_WITH(MAINTENANCE, RUNS("f")), 1},
+	    {"<nvpair name='stonith-enabled' value='false'/>", DEVICE,
+	     LOST_WITH(MAINTENANCE, RUNS("f")), 1},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		char status[2048];
+
+		snprintf(status, sizeof(status), "%s" HOST("2", "online", OURS, RUNS("f")),
+			 rows[i].lost);
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib(rows[i].properties, rows[i].resources, status);
+
+		ck_assert_msg(vrms_cib_site_pending_host(cib, vrms_cib_find_resource(cib, "f")) ==
+				  rows[i].host,
+			      "row %zu", i);
+	}
+}
+END_TEST
+
 UNIT_MAIN("cib_site", the_time_follows_the_start_order_and_the_limit_of_actions,
 	  the_site_goes_off_only_when_every_online_host_has_this_standby,
 	  a_vm_in_a_hold_is_waited_for_and_an_unmanaged_one_is_not, an_offline_host_gets_no_standby,
-	  a_lost_host_is_in_maintenance_until_it_returns)
+	  a_lost_host_is_in_maintenance_until_it_returns,
+	  a_resource_that_has_left_a_lost_host_is_not_waited_for)
