@@ -328,12 +328,33 @@ static int end_standby(struct vrms_error *error)
 	return rc < 0 ? rc : 1;
 }
 
+/* The standby can be ended only through a running Pacemaker.  A host that has booted meanwhile has
+ * none, and would get all VMs if it started Pacemaker while the others stay in standby. */
+static int check_own_pacemaker(const json_t *answers, struct vrms_error *error)
+{
+	if (!json_is_false(
+		json_object_get(json_object_get(own_body(answers), "answer"), "runs_pacemaker"))) {
+		return 0;
+	}
+	VRMS_EACH_MEMBER (name, body, answers) {
+		if (vrms_site_answered_state(body) == VRMS_SITE_STOPPING &&
+		    vrms_field_true(json_object_get(body, "answer"), "runs_pacemaker")) {
+			return vrms_error_set(error, -ENOTCONN,
+					      "Pacemaker does not run on this host; run this "
+					      "command on %s",
+					      vrms_printable(name).text);
+		}
+	}
+	return 0;
+}
+
 static int run_on(const struct vrms_call *call, struct vrms_error *error)
 {
 	json_auto_t *before = NULL, *after = NULL;
 	int status = VRMS_EXIT_OK, rc = ask_unless_late("state", &before, error);
 
 	(void)call;
+	rc = rc < 0 ? rc : check_own_pacemaker(before, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -283,7 +283,8 @@ static void go_off(void)
 	vrms_log(LOG_NOTICE, "the site goes off");
 	leave_service();
 	wait_for_resources();
-	if (rename(VRMS_SITE_STOPPING_MARK, VRMS_SITE_POWERING_OFF_MARK) < 0) {
+	if (vrms_site_state() != VRMS_SITE_POWERING_OFF &&
+	    rename(VRMS_SITE_STOPPING_MARK, VRMS_SITE_POWERING_OFF_MARK) < 0) {
 		vrms_log(LOG_NOTICE, "the site stays on");
 		return;
 	}
@@ -325,18 +326,14 @@ static int begin_going_off(const json_t *record, struct vrms_error *warning,
 		return vrms_error_set(error, -EINVAL, "the request does not list the hosts");
 	}
 	int lock VRMS_CLEANUP(vrms_closep) = take_lock(LOCK_NB, error);
+	int rc = MIN(lock, 0);
 
-	if (lock == -EWOULDBLOCK || vrms_site_state() == VRMS_SITE_POWERING_OFF) {
-		return 0;
+	if (rc == 0 && vrms_site_state() != VRMS_SITE_POWERING_OFF) {
+		(void)write_record(record, warning);
+		rc = set_mark(VRMS_SITE_STOPPING_MARK, error);
 	}
-	if (lock < 0) {
-		return lock;
-	}
-	(void)write_record(record, warning);
-	int rc = set_mark(VRMS_SITE_STOPPING_MARK, error);
-
 	if (rc < 0) {
-		return rc;
+		return lock == -EWOULDBLOCK ? 0 : rc;
 	}
 	pid_t pid = vrms_fork(VRMS_FORK_DETACH | VRMS_FORK_NEW_SESSION | VRMS_FORK_CLOSE_FDS |
 				  VRMS_FORK_NULL_STDIO | VRMS_FORK_RESET_SIGNALS,
@@ -466,8 +463,10 @@ static bool pause_while_recorded(int64_t ms)
 }
 
 /* Time counts only while Pacemaker could start VMs.  Otherwise a host that boots long before the
- * others would have used it up, and would fence the third host as soon as the second is there. */
-static void await_hosts(const json_t *record)
+ * others would have used it up, and would fence the third host as soon as the second is there.
+ * A host that boots while the site goes off may keep quorum alone, as with two_node.  If it has
+ * only a copy of the record, it leaves the time limit to the hosts that have gone off. */
+static void await_hosts(const json_t *record, bool is_copy)
 {
 	int64_t wait_ms =
 	    MIN(MAX(vrms_field_int(record, "boot_wait_ms"), 0), VRMS_SITE_BOOT_WAIT_MS_MAX);
@@ -475,6 +474,7 @@ static void await_hosts(const json_t *record)
 	    ASK_MS_PER_HOST * (int64_t)json_array_size(json_object_get(record, "hosts"));
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
 	json_auto_t *told = NULL;
+	bool has_limit = true;
 
 	do {
 		bool is_held = false;
@@ -485,9 +485,10 @@ static void await_hosts(const json_t *record)
 		if (json_array_size(awaited) == 0 && !is_held) {
 			return;
 		}
-		if (is_held || (vrms_field_true(record, "needs_quorum") && !has_quorum())) {
+		if ((vrms_field_true(record, "needs_quorum") && !has_quorum()) || is_held) {
+			has_limit = has_limit && !(is_held && is_copy);
 			deadline = vrms_deadline_in(NULL, wait_ms);
-		} else if (vrms_deadline_has_passed(&deadline)) {
+		} else if (has_limit && vrms_deadline_has_passed(&deadline)) {
 			printf("Pacemaker starts without %s.\n", names.text);
 			return;
 		}
@@ -554,7 +555,7 @@ static json_t *fetch_record(void)
 }
 
 /* All hosts are released at the same moment, so that the VMs do not crowd onto the first ones. */
-static int wait_and_release(struct vrms_error *error)
+static int wait_and_release(bool is_copy, struct vrms_error *error)
 {
 	json_auto_t *record = vrms_site_record(), *answers = NULL;
 
@@ -568,7 +569,7 @@ static int wait_and_release(struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	await_hosts(record);
+	await_hosts(record, is_copy);
 	if (vrms_site_state() == VRMS_SITE_WAITING &&
 	    vrms_site_ask("release", STATE_MS, &answers, error) < 0) {
 		fprintf(stderr, "the other hosts have not been told: %s\n", error->text);
@@ -580,6 +581,10 @@ static int wait_and_release(struct vrms_error *error)
 
 int vrms_site_wait_for_hosts(struct vrms_error *error)
 {
+	/* systemd also runs the unit when it restarts a pacemakerd whose daemons still run. */
+	if (runs(PACEMAKER)) {
+		return release(error);
+	}
 	/* An upgrade that starts Pacemaker would wait for this unit, while the host waits for the
 	 * upgrade.  The stop replaces the queued start (--job-mode in systemctl(1)). */
 	if (is_going_off((int)vrms_site_state()) && vrms_roll_command_is_running()) {
@@ -589,5 +594,7 @@ int vrms_site_wait_for_hosts(struct vrms_error *error)
 	json_auto_t *fetched = vrms_site_state() == VRMS_SITE_ON ? fetch_record() : NULL;
 	int rc = fetched != NULL ? write_record(fetched, error) : 0;
 
-	return rc < 0 || vrms_site_state() == VRMS_SITE_ON ? rc : wait_and_release(error);
+	return rc < 0 || vrms_site_state() == VRMS_SITE_ON
+		   ? rc
+		   : wait_and_release(fetched != NULL, error);
 }

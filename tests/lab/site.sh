@@ -214,6 +214,44 @@ dead_host_returns_first() {
 	bring_back node2
 }
 
+# node3 comes back from a reboot while the site goes off.  It seems to keep quorum, as one of two
+# hosts would, and its copy of the record gives it no time to wait.  The process that powers node2
+# off is killed at its last step.
+host_boots_meanwhile() {
+	local node asked
+	in_node node3 systemctl poweroff
+	all_go_off node3
+	is_idle
+	remember
+	make_deaf app
+	in_node node2 sh -ec 'sed -i "2i [ \"\$*\" != poweroff ] || ! mkdir /srv/killed || exec kill -KILL \$PPID" /run/vrms-lab/bin/systemctl'
+	in_node node1 vrms site off --yes --boot-wait 1s >"$DIR/output" &
+	wait_until 120 "other is off" runs "app db"
+	in_node node1 timeout 60 vrms site wait # as before a restart of pacemakerd
+	lab power on node3
+	wait_until 120 "node3 waits" in_node node3 test -e /run/vrms/site-waiting
+	contains "site on" "$(in_node node3 vrms site on 2>&1 || echo "status $?")" "run this command on node"
+	in_node node3 sh -ec 'cd /run/vrms-lab/bin; echo "#!/bin/sh
+		echo >>/srv/asked" >corosync-quorumtool; chmod +x corosync-quorumtool'
+	for node in node1 node2; do
+		in_node "$node" sed -i 's/"boot_wait_ms":1000/&000/' /var/lib/vrms/site-off.json
+	done
+	lab vm order app obey
+	wait $!
+	all_go_off node1
+	wait_until 120 "node2 has lost its process" test -d "$SAN/killed"
+	in_node node2 flock /run/vrms/site.lock true
+	in_node node2 vrms answer site <<<'{"action": "off", "record": {"hosts": []}}'
+	all_go_off node2
+	asked=$(wc -l <"$SAN/asked")
+	has_waited() { [ "$(wc -l <"$SAN/asked")" -gt $((asked + 5)) ]; }
+	wait_until 120 "node3 goes on waiting" has_waited
+	lacks_pacemaker node3
+	in_node node3 rm /run/vrms-lab/bin/corosync-quorumtool
+	lab power on node1 node2
+	check_return
+}
+
 wait_is_ended() {
 	remember
 	show in_node node1 vrms site off --yes --boot-wait 1h
@@ -381,6 +419,7 @@ if [ -n "${WITH_ALL_CASES:-}" ]; then
 	run_case migration_is_aborted "the site does not wait for a migration"
 	run_case host_stays_away "a missing host is fenced after the boot wait"
 	run_case wait_is_ended "site on ends the wait for a missing host"
+	run_case host_boots_meanwhile "a host that boots while the site goes off does not start it again"
 	run_case host_is_dead "a dead host that cannot be fenced holds nobody up"
 	run_case roll_command_ends_first "a host powers off only when the command of a roll has ended"
 	run_case two_hosts_have_a_ups "hosts that have a UPS each do not wait for each other"
