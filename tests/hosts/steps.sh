@@ -162,7 +162,7 @@ the_last_release_is_installed() {
 	local host boots
 	boots=$(guest_boots)
 	on_each 'apt-get install -qy ./old-packages/vrms{,-agents,d,-backup,-sim}_*.deb'
-	on node1 'vrms setup --yes --beats /dev/mapper/beats --plan keep --backups /srv/backup'
+	on node1 'vrms setup --yes --beats /dev/mapper/beats'
 	for host in node2 node3; do
 		on $host 'vrms setup --yes'
 	done
