@@ -305,7 +305,7 @@ static int run_for_site(int (*job)(const struct vrms_policy_world *, struct vrms
 	return rc != 0;
 }
 
-static int run(const struct vrms_cli *cli, struct vrms_error *error)
+static int run_due(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
 	int failed, rc = vrms_policy_world_read(cli, false, &world, error);
@@ -340,6 +340,21 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_error_set(error, -ECANCELED, "cancelled");
 	}
 	return rc < 0 ? rc : failed > 0 || rc > 0;
+}
+
+/* systemd sets INVOCATION_ID (systemd.exec(5)), and would keep a unit that it has stopped as
+ * failed. The next run takes what is still due, and "vrms-backup status" reports a backup that is
+ * late. */
+static int run(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	int rc = run_due(cli, error);
+
+	if (rc == 0 || !is_stopped(cli) || getenv("INVOCATION_ID") == NULL) {
+		return rc;
+	}
+	fprintf(stderr, "vrms-backup: the run was cancelled%s%s\n", rc < 0 ? ": " : "",
+		rc < 0 ? error->text : "");
+	return 0;
 }
 
 static const char *place_text(enum vrms_place place, const char *node)

@@ -55,6 +55,14 @@ expect 3 "there is no backup" "before_command ended with status 7" -- "$backup" 
 begin 'before_command = sleep 600' 'command_timeout = 1s' 'after_command = true'
 expect 1 "before_command was ended after command_timeout" -- run
 
+echo "a run that systemd stops does not leave its unit failed"
+stopped_run() { # INVOCATION-ID: empty outside systemd
+	begin "before_command = kill -TERM \$(cat '$work/pid'); sleep 1"
+	env -u INVOCATION_ID ${1:+"INVOCATION_ID=$1"} sh -c 'echo $$ >pid; exec "$@"' - "$backup" schedule run --config backup.conf
+}
+expect 1 cancelled -- stopped_run ""
+expect 0 "the run was cancelled" -- stopped_run 1
+
 echo "after_command learns of a failed backup"
 begin 'before_command = rm disk'
 expect 1 -- run
