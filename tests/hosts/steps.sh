@@ -158,15 +158,27 @@ vrms_is_removed() {
 	vm_runs "$boots"
 }
 
+# These are the commands in the README of the last release.
+change_the_agent() {
+	on node1 'crm configure property maintenance-mode=true
+		cibadmin --query --scope resources | sed "/type=\"VirtualDomain\"/ { s/heartbeat/vrms/; s/VirtualDomain/VirtualMachine/ }" |
+			cibadmin --replace --scope resources --xml-pipe
+		crm_resource --refresh
+		crm_resource --wait
+		crm configure property maintenance-mode=false'
+	await_cluster
+}
+
 the_last_release_is_installed() {
 	local host boots
 	boots=$(guest_boots)
 	on_each 'apt-get install -qy ./old-packages/vrms{,-agents,d,-backup,-sim}_*.deb'
-	on node1 'vrms setup --yes --beats /dev/mapper/beats'
+	# Status 2 means "done, with a finding": that release waits only 5 s for a login to another host.
+	on node1 'vrms setup --yes --beats /dev/mapper/beats || [ $? = 2 ]'
 	for host in node2 node3; do
-		on $host 'vrms setup --yes'
+		on $host 'vrms setup --yes || [ $? = 2 ]'
 	done
-	await_cluster
+	change_the_agent
 	on node1 "crm_mon -1 | grep 'web1.*VirtualMachine.*Started'"
 	vm_runs "$boots"
 }
