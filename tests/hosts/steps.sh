@@ -158,14 +158,14 @@ vrms_is_removed() {
 	vm_runs "$boots"
 }
 
-# These are the commands in the README of the last release.
+# The README of the last release gives these steps.
 change_the_agent() {
-	on node1 'crm configure property maintenance-mode=true
+	on node1 'crm_attribute --name maintenance-mode --update true
 		cibadmin --query --scope resources | sed "/type=\"VirtualDomain\"/ { s/heartbeat/vrms/; s/VirtualDomain/VirtualMachine/ }" |
 			cibadmin --replace --scope resources --xml-pipe
 		crm_resource --refresh
 		crm_resource --wait
-		crm configure property maintenance-mode=false'
+		crm_attribute --name maintenance-mode --update false'
 	await_cluster
 }
 
