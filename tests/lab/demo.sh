@@ -102,6 +102,7 @@ without_real_time() { # OPTIONS...: of a lab
 	[ -e /proc/self/autogroup ] || exit 77
 	lab up --no-libvirt --vrmsd --no-wait "$@" >/dev/null
 	for node in node1 node2; do
+		QUIET=1 wait_until 180 "$node runs Pacemaker" in_node "$node" pgrep -x pacemakerd
 		same "$node: threads with real-time priority" 0 "$(in_node "$node" ps -eLo cls= | grep -c RR || :)"
 		same "$node: corosync's session" -20 "$(session_nice "$node" corosync)"
 		same "$node: vrmsd's session" -20 "$(session_nice "$node" vrmsd)"
