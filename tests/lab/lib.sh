@@ -316,6 +316,7 @@ console_shows_more() { [ "$(console_ticks "$1")" -gt "$2" ]; }
 libvirtd_pid() { in_node "$1" pgrep -x libvirtd; }
 libvirtd_answers() { in_node "$1" timeout 5 virsh -q list; }
 start_libvirtd() {
-	in_node "$1" libvirtd --daemon --listen
+	# A libvirtd that has just been killed may still hold its pid file.
+	QUIET=1 wait_until 60 "libvirtd of $1 starts" in_node "$1" libvirtd --daemon --listen
 	wait_until 30 "libvirtd of $1 answers" libvirtd_answers "$1"
 }
