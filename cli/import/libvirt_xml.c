@@ -141,13 +141,6 @@ static bool is_packaged_firmware(const char *path)
 	       strstr(path, "..") == NULL;
 }
 
-static const char *last_part(const char *path)
-{
-	const char *slash = path == NULL ? NULL : strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path ?: "";
-}
-
 static int read_os(const struct reading *reading, xmlNode *root, const xmlNode *foreign)
 {
 	xmlNode *os = copy(root, foreign, " type boot bootmenu bios smbios firmware loader ");
@@ -180,7 +173,7 @@ static int read_os(const struct reading *reading, xmlNode *root, const xmlNode *
 	reading->vm->has_secure_boot = vrms_hardware_has_secure_boot(root);
 	reading->vm->nvram.format = format ?: "raw";
 	strcpy(reading->vm->nvram.key, "nvram");
-	return VRMS_IMPORT_COPY(reading->vm->nvram.file, last_part(vrms_xml_text(nvram)),
+	return VRMS_IMPORT_COPY(reading->vm->nvram.file, basename(vrms_xml_text(nvram) ?: ""),
 				reading->error);
 }
 
@@ -229,7 +222,7 @@ static int read_disk(const struct reading *reading, const xmlNode *element)
 	reading->vm->left[VRMS_IMPORT_LEFT_SNAPSHOTS] |= disk->image_count > 1;
 	const char *path = vrms_xml_get(source, "file") ?: vrms_xml_get(source, "dev");
 	const char *name = vrms_xml_get(source, "volume") ?: vrms_xml_get(source, "name");
-	const char *file = last_part(path ?: name);
+	const char *file = basename(path ?: name ?: "");
 	int rc = VRMS_IMPORT_COPY(disk->key, target, reading->error);
 
 	return rc < 0

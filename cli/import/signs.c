@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fnmatch.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "backup/disk/image_lock.h"
@@ -18,14 +19,9 @@ struct parts {
 	const char *directory, *name, *stem, *suffix;
 };
 
-static const char *last_part(const char *path)
-{
-	return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-}
-
 static struct parts split(struct vrms_task *task, const char *path)
 {
-	const char *name = last_part(path), *suffix = strrchr(name, '.') ?: strchr(name, '\0');
+	const char *name = basename(path), *suffix = strrchr(name, '.') ?: strchr(name, '\0');
 
 	return (struct parts){vrms_task_text(task, "%.*s", (int)(name - path), path), name,
 			      vrms_task_text(task, "%.*s", (int)(suffix - name), name), suffix};
@@ -99,7 +95,7 @@ static bool is_child(const char *path, const json_t *top)
 	}
 	json_auto_t *layer = vrms_import_peek(path);
 
-	return strcmp(last_part(vrms_field_text(layer, "parent")), last_part(parent)) == 0 ||
+	return strcmp(basename(vrms_field_text(layer, "parent")), basename(parent)) == 0 ||
 	       json_equal(json_object_get(layer, "parent_uuid"), json_object_get(top, "uuid"));
 }
 
