@@ -231,7 +231,7 @@ truncate -s 2560 d-delta.vmdk
 expect 1 "d-delta.vmdk: the image is cut short" -- import bad.vmx
 
 # ---- a file that is replaced with a link after its check
-if python3 -c 'import ctypes; exit(ctypes.CDLL(None).syscall(444, 0, 0, 1) < 1)'; then
+if has_landlock; then
 	truncate -s 8M swapped.raw
 	cat >../bin/qemu-img <<END
 #!/bin/sh

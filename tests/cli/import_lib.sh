@@ -2,6 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=sh
 
+# System call 444 is landlock_create_ruleset(2), which here returns the version of the interface.
+has_landlock() { python3 -c 'import ctypes; exit(ctypes.CDLL(None).syscall(444, 0, 0, 1) < 1)'; }
+
 write_vmx() { # NAME DISK [CONTROLLER]
 	cat >"$1.vmx" <<END
 .encoding = "UTF-8"

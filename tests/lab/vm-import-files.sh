@@ -158,7 +158,7 @@ qemu-img create -q -f vmdk -b web-000001.vmdk -F vmdk later
 HOOK='mv later web-000003.vmdk' expect 1 "web-000003.vmdk was made during the copy" -- import web.vmx --net br0
 expect 0 "web-000003.vmdk is a snapshot on top of" -- import web.vmx --net br0 --dry-run
 is_clean "a source that changed"
-if python3 -c 'import ctypes; exit(ctypes.CDLL(None).syscall(444, 0, 0, 1) < 1)'; then
+if has_landlock; then
 	HOOK='cat web.vmx || exit' expect 1 "web.vmx: Permission denied" -- import box.ova --net br0
 else
 	echo "not checked: this kernel has no Landlock"
