@@ -129,11 +129,9 @@ nothing_has_failed() {
 		same "what AppArmor has denied on $host, and units that have failed there before" "" \
 			"$(ask "$host" 'journalctl --quiet --grep "apparmor=\"DENIED\"|: Failed with result" || [ $? = 1 ]' || echo unknown)"
 	done
-	if ask node1 'test -e /usr/sbin/vrmsd && systemctl is-enabled --quiet vrmsd'; then
-		# On busy machines the doctor's logins to the other hosts can take too long, so it gets more than one try.
-		PATIENCE_S=900 await "the doctor finds no error" doctor_is_content
-	fi
 }
+# On busy machines the doctor's logins to the other hosts can take too long, so it gets more than one try.
+ask_the_doctor() { PATIENCE_S=900 await "the doctor finds no error" doctor_is_content; }
 # The doctor has to see all facts, too: a child of vrmsd lacks them if the unit withholds a capability.
 doctor_is_content() {
 	ask node1 'vrms doctor' >"$work/doctor" || [ $? != 255 ] || return

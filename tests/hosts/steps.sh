@@ -7,12 +7,12 @@ STEPS=(
 	the_manual_leads_to_a_protected_vm
 	the_vm_migrates
 	all_hosts_are_rebooted_in_turn
-	the_timer_takes_a_backup_that_is_restored
 	the_site_goes_off_and_on
 	a_host_is_rebooted
 	a_host_loses_its_power
 	all_hosts_lose_their_power
 	libvirt_and_corosync_are_upgraded
+	the_timer_takes_a_backup_that_is_restored
 	vrms_is_removed
 	the_last_release_is_installed
 	the_packages_are_upgraded_host_by_host
@@ -37,6 +37,7 @@ the_manual_leads_to_a_protected_vm() {
 	on node1 'crm_attribute --name load-threshold --update 10000%'
 	await_cluster
 	vm_runs 1
+	ask_the_doctor
 }
 
 vm_host() { vm_hosts | head -n 1; }
@@ -97,19 +98,6 @@ a_host_is_rebooted() {
 	same "the number of fences" 0 "$(fences)"
 }
 
-has_point() { ask node1 'vrms-backup list web1' | grep web1@; }
-# This step comes before the guest's second boot, so that the point is one of its current boot.
-the_timer_takes_a_backup_that_is_restored() {
-	local boots
-	await "the timer has taken a backup" has_point
-	boots=$(guest_boots)
-	on node1 'vrms vm stop --timeout 20min web1 && vrms vm start --timeout 20min web1'
-	vm_runs $((boots + 1))
-	on node1 'vrms vm restore --timeout 20min web1 web1@1'
-	# The restored disk has forgotten the boot after the backup.
-	vm_runs $((boots + 1))
-}
-
 a_host_loses_its_power() {
 	local host boots
 	on node1 'vrms vm migrate --timeout 20min web1 node3'
@@ -145,6 +133,22 @@ libvirt_and_corosync_are_upgraded() {
 	done
 	same "the hosts' boots" "$ids" "$(boot_ids)"
 	on "$host" 'systemctl is-active vrmsd'
+}
+
+has_point() { ask node1 'vrms-backup list web1' | grep web1@; }
+# This step comes late, because the timer fires only every 40 minutes by the real clock.
+the_timer_takes_a_backup_that_is_restored() {
+	local boots
+	await "the timer has taken a backup" has_point
+	boots=$(guest_boots)
+	on node1 'vrms vm stop --timeout 20min web1 && vrms vm start --timeout 20min web1'
+	vm_runs $((boots + 1))
+	on node1 'vrms vm restore --timeout 20min web1 web1@1'
+	await "the guest counts" guest_counts
+	[ "$(guest_boots)" -le $((boots + 1)) ] || fail "the restored disk remembers a boot that came after the backup"
+	[ "$(guest_boots)" -gt 1 ] || fail "the restored disk has forgotten a boot that came before the backup"
+	vm_runs "$(guest_boots)"
+	ask_the_doctor
 }
 
 vrms_is_removed() {
@@ -195,6 +199,7 @@ the_packages_are_upgraded_host_by_host() {
 	on_each 'test "$(dpkg-query -W -f "\${Version}" vrmsd)" = "$(dpkg-deb -f packages/vrmsd_*.deb Version)"'
 	on node1 'vrms setup --yes'
 	vm_runs "$boots"
+	ask_the_doctor
 }
 
 a_host_is_replaced() {
@@ -212,4 +217,5 @@ a_host_is_replaced() {
 	await_cluster
 	on node1 'vrms vm migrate --timeout 20min web1 node3'
 	vm_runs "$boots"
+	ask_the_doctor
 }
