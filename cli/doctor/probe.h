@@ -13,9 +13,9 @@
 #include "pacemaker/cib.h"
 
 enum { VRMS_PROBE_MS = 10000, VRMS_PROBE_LONG_MS = 120000 };
-/* All probes of a host run at once, and one of them logs in to the other hosts.  A login waits 5 s
- * for each question to a name server that is down (resolv.conf(5)), and still succeeds. */
-enum { VRMS_PROBE_HOST_MS = 22000, VRMS_PROBE_LOGIN_MS = 20000 };
+/* All probes of a host run at once, and one of them logs in to the other hosts.  So this limit is
+ * above VRMS_LOGIN_MS. */
+enum { VRMS_PROBE_HOST_MS = 22000 };
 
 struct vrms_probe_call {
 	const struct vrms_cib *cib; /* or NULL */

@@ -433,8 +433,7 @@ int vrms_probe_paths(const struct vrms_probe_call *call)
 	}
 	json_t *dead = vrms_field_need(call->facts, "dead_paths", json_array);
 
-	vrms_probes_run(probes, count, (struct vrms_probe_call){.limit_ms = VRMS_PROBE_LOGIN_MS},
-			tried);
+	vrms_probes_run(probes, count, (struct vrms_probe_call){.limit_ms = VRMS_LOGIN_MS}, tried);
 	VRMS_EACH (gap, json_object_get(tried, "unseen")) {
 		const char *uri = vrms_field_text(gap, "what");
 

@@ -2,8 +2,9 @@
 /* The part of move.h that checks a VM and its hosts before the VM is moved. */
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
+#include "cli/domain/requests.h"
 
-enum { CONNECT_MS = 20000, JOB_POLL_MS = 1000 };
+enum { JOB_POLL_MS = 1000 };
 
 /* ---- jobs of libvirt */
 
@@ -130,8 +131,8 @@ static int check_connection(struct vrms_task *task, const struct vrms_vm_move *m
 	if (rc < 0) {
 		return rc;
 	}
-	json_t *request =
-	    json_pack("{ss ss si}", "verb", "connect", "uri", *ret_uri, "timeout_ms", CONNECT_MS);
+	json_t *request = json_pack("{ss ss si}", "verb", "connect", "uri", *ret_uri, "timeout_ms",
+				    VRMS_LOGIN_MS);
 
 	return vrms_hosts_ask(task, move->vm, move->from, request, NULL);
 }

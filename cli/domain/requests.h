@@ -16,6 +16,10 @@
 #include "cli/base/task.h"
 #include "hypervisor/inventory.h"
 
+/* The time limit for a connection to another host's libvirt.  A login waits 5 s for each question
+ * to a name server that is down (resolv.conf(5)), and still succeeds. */
+enum { VRMS_LOGIN_MS = 20000 };
+
 struct vrms_request_call {
 	const json_t *request;
 	json_t *answer;

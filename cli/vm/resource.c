@@ -5,6 +5,7 @@
 #include "agents/vm/vm_table.h"
 #include "cli/domain/backups.h"
 #include "cli/domain/hosts.h"
+#include "cli/domain/requests.h"
 #include "cli/status/balancer.h"
 #include "cli/vm/start_order.h"
 #include "pacemaker/cib_edit.h"
@@ -15,7 +16,7 @@
 #define PREFER_SCORE "90"
 #define STICKINESS   "1000" /* as "vrms plan --apply" sets it */
 
-enum { PROBE_MS = 5000, MIGRATE_S_MIN = 120, MIGRATE_MIB_PER_S = 100 };
+enum { MIGRATE_S_MIN = 120, MIGRATE_MIB_PER_S = 100 };
 
 static int check_param(struct vrms_task *task, const char *pair)
 {
@@ -147,7 +148,7 @@ void vrms_resource_choose_params(struct vrms_task *task, struct vrms_managed_vm 
 		    vrms_hosts_ask(task, NULL, NULL,
 				   json_pack("{ss ss+ si}", "verb", "connect", "uri", uri,
 					     strchr(uri, '?') != NULL ? "&no_tty=1" : "?no_tty=1",
-					     "timeout_ms", PROBE_MS),
+					     "timeout_ms", VRMS_LOGIN_MS),
 				   NULL) == 0) {
 			return;
 		}
