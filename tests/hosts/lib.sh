@@ -46,7 +46,7 @@ await() { # WHAT COMMAND...
 	local deadline=$((SECONDS + PATIENCE_S))
 	until "${@:2}" >"$work/await.log" 2>&1; do
 		[ $SECONDS -lt $deadline ] || fail "waited in vain until $1: $(cat "$work/await.log")"
-		sleep 10
+		sleep 4
 	done
 	say "$1"
 }

@@ -56,15 +56,16 @@ the_vm_migrates() {
 }
 
 all_hosts_are_rebooted_in_turn() {
-	local boots ids
-	boots=$(guest_boots) ids=$(boot_ids)
-	# The reboot of node1 ends the command, and the roll goes on.
-	until_shutdown node1 'vrms roll --accept-risk node1 node2 node3 -- touch /root/rolled'
+	local boots ids host
+	boots=$(guest_boots) ids=$(boot_ids) host=$(vm_host)
+	# The reboot of node1 ends the command, and the roll goes on with the VM's host.
+	until_shutdown node1 "vrms roll --accept-risk node1 $host -- touch /root/rolled"
 	await "node1 has booted again" has_booted node1 "${ids%%$'\n'*}"
 	await "node1 has quorum" ask node1 'grep "partition with quorum" <(crm_mon -1)'
 	on node1 'vrms roll --wait'
-	same "the hosts that were not rebooted" "" "$(comm -12 <(sort <<<"$ids") <(boot_ids | sort))"
-	on_each 'rm /root/rolled'
+	same "the number of hosts that were not rebooted" 1 "$(comm -12 <(sort <<<"$ids") <(boot_ids | sort) | wc -l)"
+	on node1 'rm /root/rolled'
+	on "$host" 'rm /root/rolled'
 	await_cluster
 	vm_runs "$boots"
 	same "the number of fences" 0 "$(fences)"
@@ -99,14 +100,14 @@ a_host_is_rebooted() {
 }
 
 a_host_loses_its_power() {
-	local host boots
-	on node1 'vrms vm migrate --timeout 20min web1 node3'
+	local boots
+	[ "$(vm_host)" = node3 ] || on node1 'vrms vm migrate --timeout 20min web1 node3'
 	boots=$(guest_boots)
 	cut_power node3
 	await "the fence has switched node3 on again" has_power node3
-	vm_runs $((boots + 1))
 	await "node3 has booted" has_booted node3
 	await_cluster
+	vm_runs $((boots + 1))
 	on node1 'vrms failovers | tee /dev/stderr | grep -c fenced'
 }
 
