@@ -6,7 +6,7 @@ STEPS=(
 	three_bare_hosts_boot
 	the_manual_leads_to_a_protected_vm
 	the_vm_migrates
-	all_hosts_are_rebooted_in_turn
+	two_hosts_are_rebooted_in_turn
 	the_site_goes_off_and_on
 	a_host_is_rebooted
 	a_host_loses_its_power
@@ -55,7 +55,7 @@ the_vm_migrates() {
 	same "the port of the VM's card" "$target-2" "$(bridge fdb show br switch2 | awk -v card="$card" '$1 == card { print $3 }')"
 }
 
-all_hosts_are_rebooted_in_turn() {
+two_hosts_are_rebooted_in_turn() {
 	local boots ids host
 	boots=$(guest_boots) ids=$(boot_ids) host=$(vm_host)
 	# The reboot of node1 ends the command, and the roll goes on with the VM's host.
@@ -101,7 +101,7 @@ a_host_is_rebooted() {
 
 a_host_loses_its_power() {
 	local boots
-	[ "$(vm_host)" = node3 ] || on node1 'vrms vm migrate --timeout 20min web1 node3'
+	on node1 'vrms vm migrate --timeout 20min web1 node3'
 	boots=$(guest_boots)
 	cut_power node3
 	await "the fence has switched node3 on again" has_power node3
@@ -147,7 +147,7 @@ the_timer_takes_a_backup_that_is_restored() {
 	on node1 'vrms vm restore --timeout 20min web1 web1@1'
 	await "the guest counts" guest_counts
 	[ "$(guest_boots)" -le $((boots + 1)) ] || fail "the restored disk remembers a boot that came after the backup"
-	[ "$(guest_boots)" -gt 1 ] || fail "the restored disk has forgotten a boot that came before the backup"
+	[ "$(guest_boots)" -gt 1 ] || fail "the guest has not booted from the restored disk"
 	vm_runs "$(guest_boots)"
 	ask_the_doctor
 }
