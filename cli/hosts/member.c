@@ -11,6 +11,7 @@
 #include "cli/base/format.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/services.h"
+#include "cli/status/site_state.h"
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/host.h"
@@ -303,7 +304,8 @@ static int write_files(const json_t *request, json_t *answer, struct vrms_error 
 }
 
 /* A saved CIB with a higher epoch would replace the cluster's.  Without cib.xml, Pacemaker falls
- * back on its older copies (readCibXmlFile() in daemons/based/based_io.c), so they go too. */
+ * back on its older copies (readCibXmlFile() in daemons/based/based_io.c), so they go too.
+ * The record of "vrms site off" would make Pacemaker wait for the hosts of the old cluster. */
 static int reset(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	int rc = vrms_services_stop(vrms_field_is(request, "verb", "leave"), error);
@@ -312,7 +314,8 @@ static int reset(const json_t *request, json_t *answer, struct vrms_error *error
 	if (rc < 0) {
 		return rc;
 	}
-	rc = remove_matches("/var/lib/pacemaker/cib/cib{-*,.last,.xml.sig}", error);
+	rc = remove_matches("{/var/lib/pacemaker/cib/cib{-*,.last,.xml.sig}," VRMS_SITE_RECORD "}",
+			    error);
 	return rc < 0 ? rc : set_aside(VRMS_SAVED_CIB, error);
 }
 

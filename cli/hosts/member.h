@@ -29,7 +29,8 @@
  *          has its "uuid", its "name" in libvirt, and whether this host "resolves" that name.
  *          "has_migration_host" says that this host's qemu.conf has that setting.
  * write    Writes the "files".
- * reset    Stops Pacemaker, vrmsd and corosync, and sets the saved CIB aside.
+ * reset    Stops Pacemaker, vrmsd and corosync, sets the saved CIB aside, and deletes the record
+ *          of "vrms site off".
  * start    Starts corosync, vrmsd (with "vrmsd": true) and Pacemaker, now and at each boot.
  * leave    Does a reset, disables the services, sets corosync.conf and its key aside, and deletes
  *          the passwords of fence devices and notifications.
