@@ -156,6 +156,22 @@ int vrms_cib_site_pending_host(const struct vrms_cib *cib, int resource)
 	return VRMS_CIB_NONE;
 }
 
+int vrms_cib_site_held_by_fence(const struct vrms_cib *cib)
+{
+	int online = 0, lost = 0;
+
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_cib_site_pending_host(cib, i) >= 0) {
+			return 0;
+		}
+	}
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		online += is_online_host(cib, node);
+		lost += is_lost_host(cib, node);
+	}
+	return lost > 0 ? online : 0;
+}
+
 /* Returns the element of `free_ms` that is smallest. */
 static int64_t *earliest(int64_t *free_ms, int64_t count)
 {

@@ -47,6 +47,10 @@ bool vrms_cib_site_is_left_running(const struct vrms_cib *cib, int resource, int
  * does not repeat a stop that has failed. */
 int vrms_cib_site_pending_host(const struct vrms_cib *cib, int resource);
 
+/* Returns the number of online hosts if all resources have stopped there and a lost host has not
+ * been fenced yet, and otherwise 0. */
+int vrms_cib_site_held_by_fence(const struct vrms_cib *cib);
+
 /* Returns how long the running VMs need to stop in reverse start order if each of them uses up its
  * stop time-out, or -ENOMEM.
  *

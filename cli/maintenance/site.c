@@ -10,12 +10,15 @@
 #include "cli/base/cib_query.h"
 #include "cli/base/command.h"
 #include "cli/base/format.h"
+#include "cli/doctor/facts.h"
+#include "cli/domain/lookup.h"
 #include "cli/maintenance/site_host.h"
 #include "cli/status/site_state.h"
 #include "common/clock.h"
 #include "common/confirm.h"
 #include "common/field.h"
 #include "common/printable.h"
+#include "common/xml.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_site.h"
 
@@ -69,6 +72,28 @@ static json_t *list_hosts(const struct vrms_cib *cib)
 		}
 	}
 	return names;
+}
+
+/* Returns the hosts to wait for at the return.  A host that is cut off from the majority, or whose
+ * Corosync is stopped, does not know which hosts are up, so it takes all.  It would otherwise miss
+ * nobody at its boot, and end the wait of the others. */
+static json_t *list_awaited(const struct vrms_cib *live, json_t *hosts)
+{
+	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	json_auto_t *all = json_array();
+
+	if (live != NULL ? vrms_cib_is_true(vrms_xml_get(vrms_cib_root(live), "have-quorum"), false)
+			 : vrms_facts_read_cib(VRMS_SAVED_CIB, &saved, NULL) < 0) {
+		return json_incref(hosts);
+	}
+	const struct vrms_cib *cib = live ?: saved;
+
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		if (vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_MEMBER) {
+			json_array_append_new(all, json_string(vrms_cib_node(cib, node)->name));
+		}
+	}
+	return json_incref(2 * json_array_size(hosts) > json_array_size(all) ? hosts : all);
 }
 
 /* Returns the VMs that Pacemaker still has to stop, as {id: host}. */
@@ -226,7 +251,7 @@ static void watch_vms(json_t *vms)
 	}
 }
 
-static int go_off(const json_t *record, json_t *vms, struct vrms_error *error)
+static int go_off(const json_t *record, const json_t *hosts, json_t *vms, struct vrms_error *error)
 {
 	json_auto_t *answers = NULL;
 	bool is_direct = false;
@@ -235,7 +260,7 @@ static int go_off(const json_t *record, json_t *vms, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	bool have_all = print_answers(json_object_get(record, "hosts"), answers);
+	bool have_all = print_answers(hosts, answers);
 
 	say(vrms_format("The site goes off even if this command ends. While VMs still run, \"vrms "
 			"site on\" takes that back."));
@@ -278,11 +303,11 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 		return rc;
 	}
 	json_auto_t *record =
-	    json_pack("{s:i, s:O, s:I, s:b}", "version", 1, "hosts", hosts, "boot_wait_ms",
-		      (json_int_t)options->boot_wait_ms, "needs_quorum",
+	    json_pack("{s:i, s:o, s:I, s:b}", "version", 1, "hosts", list_awaited(cib, hosts),
+		      "boot_wait_ms", (json_int_t)options->boot_wait_ms, "needs_quorum",
 		      cib == NULL || vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE);
 
-	return go_off(record, vms, error);
+	return go_off(record, hosts, vms, error);
 }
 
 /* ---- vrms site on */
@@ -386,6 +411,7 @@ static int run_on(const struct vrms_call *call, struct vrms_error *error)
 static int run_wait(const struct vrms_call *call, struct vrms_error *error)
 {
 	(void)call;
+	setlinebuf(stdout); /* The log has to show each line during the wait. */
 	return vrms_site_wait_for_hosts(error);
 }
 

@@ -34,8 +34,7 @@ enum {
 	MARK_POLL_MS = 100,
 	GOODBYE_MS = 2000, /* lets the command end before its ssh session does */
 	SLACK_MS = 600000, /* for resources other than VMs, a fence, or a slow Pacemaker */
-	FLAG_MS =
-	    45000, /* upsmon's defaults for POLLFREQ, HOSTSYNC and FINALDELAY add up to 25 s */
+	FLAG_MS = 45000,   /* upsmon's default POLLFREQ, HOSTSYNC and FINALDELAY add up to 25 s */
 	STATE_MS = 30000,
 	SCOPE_MS = 5000,
 	QUORUM_MS = 120000,    /* how long a booting host without a record waits for quorum */
@@ -57,8 +56,7 @@ static int set_mark(const char *path, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_file_write(path, "", 0, 0644, error);
 }
 
-/* Returns a descriptor or a negative errno, which is -EWOULDBLOCK if LOCK_NB finds the lock taken.
- */
+/* Returns a descriptor or a negative errno, which is -EWOULDBLOCK if LOCK_NB finds it taken. */
 static int take_lock(int flags, struct vrms_error *error)
 {
 	int rc = vrms_file_mkdir_all(VRMS_IPC_FOLDER, 0755, error);
@@ -128,8 +126,7 @@ static int set_standby(const struct vrms_cib *cib, struct vrms_error *error)
 				"status", "--xml-text", xml);
 }
 
-/* Returns whether nothing is left to stop.  A host that has joined since the last call gets its
- * standby too. */
+/* Returns whether nothing is left to stop.  A host that has joined meanwhile gets its standby. */
 static bool stop_resources(const struct vrms_cib *cib)
 {
 	struct vrms_error error;
@@ -157,8 +154,9 @@ static void wait_for_resources(void)
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 		if (vrms_cib_query_for_display(&cib, NULL) < 0) {
-			if (vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib") == -ENOTCONN) {
-				return; /* Pacemaker does not run on this host. */
+			if (vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib") == -ENOTCONN &&
+			    !vrms_site_may_others_run_vms()) {
+				return;
 			}
 		} else if (stop_resources(cib)) {
 			return;
@@ -193,8 +191,9 @@ static bool have_others_gone(void)
 		return false;
 	}
 	VRMS_EACH_MEMBER (name, body, hosts) {
-		if (!vrms_field_true(body, "self") &&
-		    !vrms_field_true(json_object_get(body, "answer"), "runs_upsd")) {
+		if (vrms_field_has(body, "alone") ||
+		    (!vrms_field_true(body, "self") &&
+		     !vrms_field_true(json_object_get(body, "answer"), "runs_upsd"))) {
 			return false;
 		}
 	}
@@ -289,6 +288,7 @@ static void go_off(void)
 		return;
 	}
 	vrms_sleep_ms(GOODBYE_MS);
+	vrms_site_abandon_fence();
 	if (vrms_roll_command_is_running()) {
 		let_command_end();
 	}
@@ -454,12 +454,9 @@ static bool pause_while_recorded(int64_t ms)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, ms);
 
-	while (vrms_site_state() != VRMS_SITE_ON) {
-		if (!vrms_deadline_pause(&deadline, MARK_POLL_MS)) {
-			return true;
-		}
+	while (vrms_site_state() != VRMS_SITE_ON && vrms_deadline_pause(&deadline, MARK_POLL_MS)) {
 	}
-	return false;
+	return vrms_site_state() != VRMS_SITE_ON;
 }
 
 /* Time counts only while Pacemaker could start VMs.  Otherwise a host that boots long before the
@@ -495,7 +492,6 @@ static void await_hosts(const json_t *record, bool is_copy)
 		if (!json_equal(awaited, told)) {
 			printf("Pacemaker waits for %s; \"vrms site on\" ends the wait.\n",
 			       names.text);
-			fflush(stdout);
 			json_decref(told);
 			told = json_incref(awaited);
 		}
@@ -524,10 +520,13 @@ static bool may_wait_for_quorum(void)
  * record, so at a boot it waits until enough of them are there for quorum. */
 static json_t *fetch_record(void)
 {
-	struct vrms_deadline deadline =
-	    vrms_deadline_in(NULL, may_wait_for_quorum() ? QUORUM_MS : 0);
+	bool may_wait = may_wait_for_quorum();
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, may_wait ? QUORUM_MS : 0);
 	struct vrms_deadline for_silent = vrms_deadline_in(NULL, SILENT_MS);
 
+	if (may_wait && !has_quorum()) {
+		puts("Pacemaker waits up to two minutes for quorum, to learn if the site was off.");
+	}
 	do {
 		bool is_quorate = has_quorum();
 		json_auto_t *answers = NULL;

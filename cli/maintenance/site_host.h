@@ -43,6 +43,13 @@ bool vrms_site_is_at_work(void);
 /* Waits until this host's detached process has ended. */
 VRMS_MUST_CHECK int vrms_site_join(struct vrms_error *error);
 
+/* Returns whether another host runs Pacemaker and has not finished stopping its resources.  A host
+ * without Pacemaker stays on meanwhile, because it has a vote and may have the UPS's cable. */
+bool vrms_site_may_others_run_vms(void);
+
+/* Stops this host's Pacemaker if nothing but the fence of a lost host is left for it to do. */
+void vrms_site_abandon_fence(void);
+
 /* Returns when Pacemaker may start on this host; vrms-site.service runs it before Pacemaker. */
 VRMS_MUST_CHECK int vrms_site_wait_for_hosts(struct vrms_error *error);
 

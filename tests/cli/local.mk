@@ -43,6 +43,7 @@ CLI_TESTS = \
 	tests/cli/san_reload.sh \
 	tests/cli/setup.sh \
 	tests/cli/setup_property.sh \
+	tests/cli/site.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_balance.sh \
 	tests/cli/sim_fuzz.sh \

@@ -99,6 +99,7 @@ LAB_MORE_TESTS = \
 	tests/lab/roll-all.sh \
 	tests/lab/start-order-all.sh \
 	tests/lab/site-all.sh \
+	tests/lab/site-pair.sh \
 	tests/lab/lifetime.sh \
 	tests/lab/load.sh
 

@@ -209,8 +209,29 @@ START_TEST(a_resource_that_has_left_a_lost_host_is_not_waited_for)
 }
 END_TEST
 
+START_TEST(a_fence_holds_the_hosts_only_when_all_resources_have_stopped)
+{
+	static const struct {
+		const char *status;
+		int hosts;
+	} rows[] = {
+	    {LOST_WITH(MAINTENANCE, RUNS("a")) HOST("2", "online", OURS, ""), 1},
+	    {LOST(MAINTENANCE) HOST("2", "online", OURS, RUNS("a")), 0},
+	    {HOST("1", "offline", "", "") HOST("2", "online", OURS, ""), 0},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib("", SEPARATE, rows[i].status);
+
+		ck_assert_msg(vrms_cib_site_held_by_fence(cib) == rows[i].hosts, "row %zu", i);
+	}
+}
+END_TEST
+
 UNIT_MAIN("cib_site", the_time_follows_the_start_order_and_the_limit_of_actions,
 	  the_site_goes_off_only_when_every_online_host_has_this_standby,
 	  a_vm_in_a_hold_is_waited_for_and_an_unmanaged_one_is_not, an_offline_host_gets_no_standby,
 	  a_lost_host_is_in_maintenance_until_it_returns,
-	  a_resource_that_has_left_a_lost_host_is_not_waited_for)
+	  a_resource_that_has_left_a_lost_host_is_not_waited_for,
+	  a_fence_holds_the_hosts_only_when_all_resources_have_stopped)
