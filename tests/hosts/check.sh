@@ -1,7 +1,8 @@
 #!/bin/bash
 # check.sh IMAGES LOGS - takes three bare Debian machines through the life of a cluster ("make check-hosts").
 # IMAGES is the directory of build.sh.  LOGS gets the consoles, and after a failure the hosts' system logs.
-# The steps are in steps.sh.  They need root, 10 GiB of memory, and some hours.
+# The steps are in steps.sh.  They need root, 10 GiB of memory, and two hours.
+# With VRMS_HOSTS_KEEP=1 the machines stay up after a failure, until this script gets SIGTERM.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -euo pipefail
 [ $# = 2 ] || { echo "usage: check.sh IMAGES LOGS" >&2; exit 2; }
@@ -29,6 +30,12 @@ finish() {
 	set +e
 	[ $status = 0 ] || save_journals "$logs"
 	cp "$work"/node?.console "$logs"
+	if [ $status != 0 ] && [ -n "${VRMS_HOSTS_KEEP:-}" ]; then
+		say "failed; nsenter --all reaches the machines' network through any of their processes"
+		trap : HUP INT TERM
+		sleep infinity &
+		wait $!
+	fi
 	rm -rf --one-file-system "$work"
 	exit $status
 }
