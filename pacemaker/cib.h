@@ -80,6 +80,7 @@ struct vrms_cib_node {
 	int line;
 	int resource;        /* GUEST: the VM that it is; REMOTE: its connection; or NONE */
 	bool is_online;      /* in a CIB without a status, all are */
+	bool is_unclean;     /* offline, but neither fenced nor shut down: it may still run VMs */
 	bool is_standby;     /* runs nothing: told so, or not ready yet */
 	bool is_maintenance; /* nothing on it is managed, or nothing at all is */
 	bool is_leaving;     /* its Pacemaker has been told to stop: runs nothing new */
@@ -87,6 +88,7 @@ struct vrms_cib_node {
 };
 
 int vrms_cib_node_count(const struct vrms_cib *cib);
+int vrms_cib_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kind);
 const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node);
 int vrms_cib_find_node(const struct vrms_cib *cib, const char *name); /* or NONE; takes NULL */
 
@@ -96,6 +98,19 @@ int vrms_cib_controller(const struct vrms_cib *cib);
 /* A node attribute: one until the next restart counts before a permanent one; "#uname", "#id" and
  * "#kind" too.  NULL: not set. */
 const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const char *name);
+
+/* The connection of a remote host.  The host is online while the connection runs and has not
+ * failed.  So it is also offline and unclean from the fence of its holder until another member has
+ * connected to it, although Pacemaker does not fence it then. */
+struct vrms_cib_connection {
+	int holder;          /* the member on which it runs, starts or stops; or NONE */
+	const char *address; /* by default the host's name */
+	int port;
+	bool has_failed; /* a failure is on record, which delays the next start or forbids it */
+	bool is_fenced;  /* the host has been fenced since it was last connected */
+};
+/* The node has to be of the kind REMOTE. */
+struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int node);
 
 /* These two read a bare <node_state>, such as one from the answer to an XPath query.  A member is
  * online while it is in the ring and its controller runs.  A remote node has no controller, and
@@ -130,6 +145,9 @@ int vrms_cib_find_resource(const struct vrms_cib *cib, const char *id); /* or NO
 
 /* Does a primitive run a virtual machine?  By its agent: VirtualMachine, VirtualDomain or Xen. */
 bool vrms_cib_is_vm(const struct vrms_cib *cib, int resource);
+
+/* Is it the connection of a remote host, a primitive of the agent ocf:pacemaker:remote? */
+bool vrms_cib_is_connection(const struct vrms_cib *cib, int resource);
 
 /* Does a clone have one instance, or some, in another role than the others? */
 bool vrms_cib_is_promotable(const struct vrms_cib *cib, int resource);

@@ -2,6 +2,7 @@
 /* Lists the cluster's nodes and reads their states.  Sources: lib/pengine/unpack.c of Pacemaker
  * 2.1, from unpack_nodes() to determine_online_status(), and create_node_state_update() since
  * 2.1.7. */
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
@@ -15,6 +16,8 @@
 /* Nodes are searched linearly, so their number is limited, to several times that of any real
  * cluster. */
 enum { NODES_MAX = 16384 };
+
+enum { REMOTE_PORT = 3121 }; /* the default of ocf:pacemaker:remote */
 
 static int add_node(struct vrms_cib *cib, const struct vrms_cib_node *node)
 {
@@ -48,11 +51,13 @@ static int bundle_of(const struct vrms_cib *cib, const char *name)
 	return VRMS_CIB_NONE;
 }
 
-static bool is_connection(const struct vrms_cib_resource *resource)
+bool vrms_cib_is_connection(const struct vrms_cib *cib, int resource)
 {
-	return resource->kind == VRMS_CIB_PRIMITIVE && resource->type != NULL &&
-	       strcmp(resource->type, "remote") == 0 && resource->provider != NULL &&
-	       strcmp(resource->provider, "pacemaker") == 0;
+	const struct vrms_cib_resource *of = &cib->resource[resource];
+
+	return of->kind == VRMS_CIB_PRIMITIVE && of->type != NULL &&
+	       strcmp(of->type, "remote") == 0 && of->provider != NULL &&
+	       strcmp(of->provider, "pacemaker") == 0;
 }
 
 /* Returns the name of the remote or guest node that the resource provides, or NULL. */
@@ -63,7 +68,7 @@ static const char *remote_node_of(const struct vrms_cib *cib, int resource)
 	if (of->kind != VRMS_CIB_PRIMITIVE) {
 		return NULL;
 	}
-	return is_connection(of)
+	return vrms_cib_is_connection(cib, resource)
 		   ? of->id
 		   : vrms_cib_value(cib, of->element, "meta_attributes", "remote-node");
 }
@@ -73,8 +78,8 @@ static int add_remote_node(struct vrms_cib *cib, int resource, const char *name)
 	struct vrms_cib_node node = {
 	    .name = name,
 	    .id = name,
-	    .kind = is_connection(&cib->resource[resource]) ? VRMS_CIB_NODE_REMOTE
-							    : VRMS_CIB_NODE_GUEST,
+	    .kind =
+		vrms_cib_is_connection(cib, resource) ? VRMS_CIB_NODE_REMOTE : VRMS_CIB_NODE_GUEST,
 	    .resource = resource,
 	    .line = cib->resource[resource].line,
 	};
@@ -162,6 +167,16 @@ int vrms_cib_add_nodes(struct vrms_cib *cib, struct vrms_error *error)
 int vrms_cib_node_count(const struct vrms_cib *cib)
 {
 	return cib->node_count;
+}
+
+int vrms_cib_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kind)
+{
+	int count = 0;
+
+	for (int i = 0; i < cib->node_count; i++) {
+		count += cib->node[i].kind == kind;
+	}
+	return count;
 }
 
 int vrms_cib_find_node(const struct vrms_cib *cib, const char *name)
@@ -254,20 +269,63 @@ static void read_member(const struct vrms_cib *cib, struct vrms_cib_node *node)
 	}
 	node->is_online =
 	    (in_ring == NULL || is_up(in_ring)) && is_up(vrms_xml_get(node->state, "crmd"));
+	/* Both a fence and a clean stop set "expected" to "down". */
+	node->is_unclean = !node->is_online && has_word(node->state, "expected", "member");
 	/* A node that is up but has not finished joining cannot run resources yet. */
 	node->is_standby = has_word(node->state, "join", "pending") ||
 			   has_word(node->state, "join", "down") ||
 			   has_word(node->state, "expected", "down");
 }
 
-/* A remote or guest node is online while the resource that provides it runs. */
-static void read_remote(const struct vrms_cib *cib, struct vrms_cib_node *node)
+/* A guest node is online while the resource that provides it runs. */
+static void read_guest(const struct vrms_cib *cib, struct vrms_cib_node *node)
 {
 	node->is_online = first_state(cib) == NULL || vrms_cib_host(cib, node->resource) >= 0 ||
 			  (cib->resource[node->resource].kind == VRMS_CIB_BUNDLE &&
 			   is_up(vrms_xml_get(node->state, "in_ccm")));
-	node->is_maintenance = node->kind == VRMS_CIB_NODE_REMOTE &&
-			       !vrms_cib_is_managed(cib, node->resource, VRMS_CIB_NONE);
+}
+
+/* "node_fenced" holds the time of the fence, and the next connection sets it to 0.  Source:
+ * send_stonith_update() and remote_node_up() in daemons/controld. */
+static bool is_fenced(const xmlNode *state)
+{
+	return is_up(vrms_xml_get(state, "node_fenced"));
+}
+
+/* A failed monitor leaves the record of its earlier success, which has the same call number. */
+static bool is_connected(const struct vrms_cib *cib, int connection)
+{
+	int holder = vrms_cib_host(cib, connection);
+
+	if (holder < 0) {
+		return false;
+	}
+	struct vrms_cib_run run = vrms_cib_run(cib, connection, holder);
+
+	return (run.is_running || run.is_leaving || run.is_moving) &&
+	       (run.call < 0 || vrms_cib_failed_call(cib, connection, holder) < run.call);
+}
+
+static bool runs_anything(const struct vrms_cib *cib, int node)
+{
+	for (int i = 0; i < cib->resource_count; i++) {
+		if (vrms_cib_run(cib, i, node).is_running) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Source: determine_remote_online_status() and process_rsc_state().  "in_ccm" stays true until the
+ * connection is stopped, and the history until the host is fenced or connected again. */
+static void read_remote(const struct vrms_cib *cib, int number, struct vrms_cib_node *node)
+{
+	node->is_online = first_state(cib) == NULL || is_connected(cib, node->resource);
+	node->is_unclean =
+	    !node->is_online && !is_fenced(node->state) &&
+	    (is_up(vrms_xml_get(node->state, "in_ccm")) || runs_anything(cib, number));
+	node->is_maintenance = !vrms_cib_is_managed(cib, node->resource, VRMS_CIB_NONE);
+	node->is_leaving = node->is_online && vrms_cib_is_stopped(cib, node->resource);
 }
 
 static void read_node(struct vrms_cib *cib, int number)
@@ -279,8 +337,10 @@ static void read_node(struct vrms_cib *cib, int number)
 	node->state = find_state(cib, node);
 	if (node->kind == VRMS_CIB_NODE_MEMBER) {
 		read_member(cib, node);
+	} else if (node->kind == VRMS_CIB_NODE_REMOTE) {
+		read_remote(cib, number, node);
 	} else {
-		read_remote(cib, node);
+		read_guest(cib, node);
 	}
 	/* "standby" may also hold a lifetime such as "reboot", so every value that is not false
 	 * counts. */
@@ -290,7 +350,7 @@ static void read_node(struct vrms_cib *cib, int number)
 	    node->is_maintenance || cib->is_maintenance ||
 	    vrms_cib_is_true(vrms_cib_node_attribute(cib, number, "maintenance"), false);
 	leaving = vrms_cib_node_attribute(cib, number, "shutdown");
-	node->is_leaving = leaving != NULL && strcmp(leaving, "0") != 0;
+	node->is_leaving = node->is_leaving || (leaving != NULL && strcmp(leaving, "0") != 0);
 	node->is_unhealthy = vrms_cib_is_unhealthy(cib, number);
 }
 
@@ -300,6 +360,33 @@ const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node)
 		read_node((struct vrms_cib *)cib, node);
 	}
 	return &cib->node[node];
+}
+
+/* Source of the parameters: handle_remote_ra_start() in daemons/controld/controld_remote_ra.c. */
+struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int node)
+{
+	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
+
+	assert(of->kind == VRMS_CIB_NODE_REMOTE);
+	int holder = vrms_cib_host(cib, of->resource);
+	const char *server = vrms_cib_param(cib, of->resource, holder, "server");
+	const char *port = vrms_cib_param(cib, of->resource, holder, "port");
+	struct vrms_cib_connection connection = {
+	    .holder = holder,
+	    .address = server ?: vrms_cib_param(cib, of->resource, holder, "addr") ?: of->name,
+	    .port = REMOTE_PORT,
+	    .is_fenced = is_fenced(of->state),
+	};
+	int64_t number;
+
+	if (port != NULL && vrms_int_parse(port, 1, UINT16_MAX, &number, NULL) == 0) {
+		connection.port = (int)number;
+	}
+	for (int i = 0; i < cib->node_count && !connection.has_failed; i++) {
+		connection.has_failed = cib->node[i].kind == VRMS_CIB_NODE_MEMBER &&
+					vrms_cib_failed_call(cib, of->resource, i) >= 0;
+	}
+	return connection;
 }
 
 const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const char *name)

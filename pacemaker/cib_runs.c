@@ -178,9 +178,14 @@ int vrms_cib_host(const struct vrms_cib *cib, int resource)
 		}
 		resource++;
 	}
-	/* A resource cannot run on the remote or guest node that it provides itself. */
+	bool is_connection = vrms_cib_is_connection(cib, resource);
+
+	/* A resource cannot run on the guest node that it provides itself, and only members hold
+	 * connections (pcmk__primitive_internal_constraints()). */
 	for (int node = 0; node < cib->node_count; node++) {
-		int found = cib->node[node].resource == resource ? 0 : rank(cib, resource, node);
+		bool is_possible = is_connection ? cib->node[node].kind == VRMS_CIB_NODE_MEMBER
+						 : cib->node[node].resource != resource;
+		int found = is_possible ? rank(cib, resource, node) : 0;
 
 		if (found > best) {
 			best = found;
@@ -191,6 +196,18 @@ int vrms_cib_host(const struct vrms_cib *cib, int resource)
 }
 
 /* ---- where a resource has failed */
+
+/* A probe that finds the resource running is recorded as a failure too, but with the result 0. */
+long vrms_cib_failed_call(const struct vrms_cib *cib, int resource, int node)
+{
+	VRMS_XML_FOR_EACH (at, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
+		if (strstr(vrms_xml_get(at, "id") ?: "", "_last_failure_0") != NULL &&
+		    number_of(at, "rc-code", OCF_ERROR) != OCF_SUCCESS) {
+			return number_of(at, "call-id", -1);
+		}
+	}
+	return -1;
+}
 
 /* Returns whether the attribute is a fail count of the resource.  Its name has the form
  * "fail-count-web#start_0" or "fail-count-web:1#...", and before Pacemaker 1.1.17 "fail-count-web".

@@ -266,16 +266,6 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 
 /* ---- reading */
 
-int vrms_check_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kind)
-{
-	int count = 0;
-
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		count += vrms_cib_node(cib, node)->kind == kind;
-	}
-	return count;
-}
-
 int vrms_check_count_vms(const struct vrms_cib *cib)
 {
 	int count = 0;

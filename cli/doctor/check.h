@@ -98,7 +98,6 @@ const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element);
 /* Formats a duration for Pacemaker, rounded up to whole seconds. */
 const char *vrms_check_seconds(struct vrms_check_ctx *ctx, int64_t ms);
 
-int vrms_check_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kind);
 int vrms_check_count_vms(const struct vrms_cib *cib);
 bool vrms_check_may_migrate(const struct vrms_cib *cib, int vm); /* allow-migrate */
 /* Returns true if the host must already have everything that the VM needs.  It need not if the VM

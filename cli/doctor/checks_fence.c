@@ -17,12 +17,10 @@ static const json_t *history_of(const struct vrms_check_ctx *ctx, const char *na
 	return json_object_get(json_object_get(ctx->cluster, "fences"), name);
 }
 
-/* Returns true if the node is lost and not yet known to be off.  Both a fence and a clean stop set
- * "expected" to "down". */
+/* Returns true if the node is lost and not yet known to be off. */
 static bool is_unclean(const struct vrms_cib_node *node)
 {
-	return !node->is_online && vrms_xml_has(node->state, "expected", "member") &&
-	       !vrms_xml_has(node->state, "join", "pending");
+	return node->is_unclean && !vrms_xml_has(node->state, "join", "pending");
 }
 
 static void failed(struct vrms_check_ctx *ctx, int node, const char *name)
@@ -206,7 +204,7 @@ static bool has_delay(const struct vrms_check_ctx *ctx)
 
 static void race(struct vrms_check_ctx *ctx)
 {
-	if (vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) != 2 ||
+	if (vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) != 2 ||
 	    !vrms_devices_exist(ctx->cib) || has_delay(ctx) ||
 	    vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0 ||
 	    vrms_field_has(ctx->ring, "quorum.device.model") ||
@@ -223,7 +221,7 @@ static void one_by_one(struct vrms_check_ctx *ctx)
 	const char *version = vrms_cib_property(ctx->cib, "dc-version");
 	bool by_default = version != NULL && strverscmp(version, "3") >= 0;
 	int hosts =
-	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
+	    vrms_cib_node_count(ctx->cib) - vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
 
 	if (hosts >= 4 &&
 	    !vrms_cib_is_true(vrms_cib_property(ctx->cib, "concurrent-fencing"), by_default)) {
@@ -297,7 +295,7 @@ static void watchdog_pair(struct vrms_check_ctx *ctx)
 static void action_limit(struct vrms_check_ctx *ctx, int device, const char *id)
 {
 	const char *limit = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
-	int others = vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) - 1;
+	int others = vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) - 1;
 
 	if (is_pair(ctx)) {
 		if (limit != NULL && !vrms_value_is(limit, "1")) {

@@ -360,7 +360,7 @@ static void throttle(struct vrms_check_ctx *ctx)
 {
 	const char *threshold = vrms_cib_property(ctx->cib, "load-threshold");
 	int hosts =
-	    vrms_cib_node_count(ctx->cib) - vrms_check_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
+	    vrms_cib_node_count(ctx->cib) - vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
 
 	if ((threshold == NULL || vrms_value_is(threshold, "80%")) &&
 	    vrms_check_count_vms(ctx->cib) > THROTTLED_VMS * hosts) {

@@ -226,8 +226,8 @@ int vrms_setup_plan_fixes(struct vrms_editor *editor)
 		editor->why =
 		    "Pacemaker may otherwise sleep for a second between a loss and the fence.";
 		vrms_editor_property(editor, "transition-delay",
-				     vrms_check_count_nodes(editor->setup->facts.cib,
-							    VRMS_CIB_NODE_MEMBER) > QUICK_RING_HOSTS
+				     vrms_cib_count_nodes(editor->setup->facts.cib,
+							  VRMS_CIB_NODE_MEMBER) > QUICK_RING_HOSTS
 					 ? "300ms"
 					 : "50ms");
 	}

@@ -7,8 +7,6 @@
 #include "common/field.h"
 #include "common/xml.h"
 
-/* A host is "lost" if it is offline and still expected to be a member.
- * Source: determine_online_status_fencing() of Pacemaker. */
 static const char *state_of_host(const struct vrms_cib *cib, int number)
 {
 	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
@@ -16,10 +14,7 @@ static const char *state_of_host(const struct vrms_cib *cib, int number)
 	if (!node->is_online) {
 		bool fences = vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
 
-		return fences && !node->is_leaving &&
-			       vrms_xml_has(node->state, "expected", "member")
-			   ? "lost"
-			   : "offline";
+		return fences && !node->is_leaving && node->is_unclean ? "lost" : "offline";
 	}
 	if (node->is_maintenance) {
 		return "maintenance";

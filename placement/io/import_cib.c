@@ -224,7 +224,7 @@ static int read_vms(const struct vrms_cib_import *import)
 		const struct vrms_cib_resource *resource = vrms_cib_resource(import->cib, i);
 
 		import->vm[i] = resource->top == i ? -1 : import->vm[resource->top];
-		if (resource->top == i &&
+		if (resource->top == i && !vrms_cib_is_connection(import->cib, i) &&
 		    (resource->kind == VRMS_CIB_PRIMITIVE || resource->kind == VRMS_CIB_GROUP)) {
 			rc = read_vm(import, i);
 		}

@@ -325,6 +325,81 @@ START_TEST(only_a_lone_finished_probe_that_found_nothing_is_empty)
 }
 END_TEST
 
+#define CONNECTION(inside) \
+	"<primitive id='r1' class='ocf' provider='pacemaker' type='remote'>" inside "</primitive>"
+#define DONE(id, operation, interval, call, rc)                                                    \
+	"<lrm_rsc_op id='" id "' operation='" operation "' interval='" interval "' call-id='" call \
+	"' rc-code='" rc "' op-status='0'/>"
+#define HISTORY(id, operations)                                     \
+	"<lrm><lrm_resources><lrm_resource id='" id "'>" operations \
+	"</lrm_resource></lrm_resources></lrm>"
+#define HOLDER(operations)                                                  \
+	"<node_state uname='n2' in_ccm='true' crmd='online'>" HISTORY("r1", \
+								      operations) "</node_state>"
+#define REMOTE(state, inside) \
+	"<node_state uname='r1' remote_node='true' " state ">" inside "</node_state>"
+#define CONNECTED \
+	DONE("r1_last_0", "start", "0", "4", "0") DONE("r1_monitor_10", "monitor", "10", "5", "0")
+#define BROKEN  DONE("r1_last_failure_0", "monitor", "10", "5", "1")
+#define CLOSED  DONE("r1_last_0", "stop", "0", "6", "0")
+#define RUNS_VM HISTORY("a", DONE("a_last_0", "start", "0", "9", "0"))
+
+START_TEST(a_remote_host_is_what_its_connection_says)
+{
+	static const struct {
+		const char *status, *expected;
+	} rows[] = {
+	    {HOLDER(CONNECTED) REMOTE("in_ccm='true' node_fenced='0'", ""), "online held"},
+	    {HOLDER(CONNECTED) REMOTE("in_ccm='1700'", ""), "online held"},
+	    {HOLDER("<lrm_rsc_op id='r1_last_0' operation='start' call-id='-1' op-status='-1'/>"),
+	     " held"},
+	    {HOLDER(DONE("r1_last_0", "migrate_to", "0", "6", "0")), "online held"},
+	    {HOLDER(CONNECTED BROKEN) REMOTE("in_ccm='true' node_fenced='0'", ""),
+	     "unclean held failed"},
+	    {HOLDER(CONNECTED BROKEN) REMOTE("in_ccm='false' node_fenced='1700'", ""),
+	     " held failed fenced"},
+	    {HOLDER(CLOSED BROKEN) REMOTE("in_ccm='0' node_fenced='0'", RUNS_VM), "unclean failed"},
+	    {HOLDER(CLOSED) REMOTE("in_ccm='false' node_fenced='0'", ""), ""},
+	    {HOLDER(BROKEN DONE("r1_last_0", "start", "0", "7", "0")), "online held failed"},
+	    /* Its holder has been fenced. */
+	    {HOLDER("") REMOTE("in_ccm='true' node_fenced='0'", RUNS_VM), "unclean"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib("", CONNECTION("") VM("a", ""), "", rows[i].status);
+		int node = vrms_cib_find_node(cib, "r1");
+		struct vrms_cib_connection connection = vrms_cib_connection(cib, node);
+		char found[100];
+
+		snprintf(found, sizeof(found), "%s%s%s%s%s",
+			 vrms_cib_node(cib, node)->is_online ? "online" : "",
+			 vrms_cib_node(cib, node)->is_unclean ? "unclean" : "",
+			 connection.holder == 1 ? " held" : "",
+			 connection.has_failed ? " failed" : "",
+			 connection.is_fenced ? " fenced" : "");
+		ck_assert_msg(strcmp(found, rows[i].expected) == 0, "row %zu: '%s'", i, found);
+	}
+}
+END_TEST
+
+START_TEST(a_connection_goes_to_the_name_and_port_3121_by_default)
+{
+	struct vrms_cib *plain VRMS_CLEANUP(vrms_cib_freep) = read_cib("", CONNECTION(""), "", "");
+	struct vrms_cib *other VRMS_CLEANUP(vrms_cib_freep) =
+	    read_cib("",
+		     CONNECTION("<instance_attributes><nvpair name='server' value='192.0.2.7'/>"
+				"<nvpair name='port' value='4000'/></instance_attributes>"),
+		     "", "");
+
+	ck_assert_int_eq(vrms_cib_count_nodes(plain, VRMS_CIB_NODE_MEMBER), 2);
+	ck_assert_str_eq(vrms_cib_connection(plain, 2).address, "r1");
+	ck_assert_int_eq(vrms_cib_connection(plain, 2).port, 3121);
+	ck_assert_str_eq(vrms_cib_connection(other, 2).address, "192.0.2.7");
+	ck_assert_int_eq(vrms_cib_connection(other, 2).port, 4000);
+}
+END_TEST
+
 START_TEST(an_nvpair_is_added_once_and_then_changed)
 {
 	xmlNode *set = xmlNewNode(NULL, BAD_CAST "meta_attributes");
@@ -343,7 +418,8 @@ START_TEST(an_nvpair_is_added_once_and_then_changed)
 END_TEST
 
 UNIT_MAIN("pacemaker_cib", no_quorum_policy_is_read_in_any_case_and_by_both_names,
-	  a_bare_node_state_is_read_in_both_forms,
+	  a_bare_node_state_is_read_in_both_forms, a_remote_host_is_what_its_connection_says,
+	  a_connection_goes_to_the_name_and_port_3121_by_default,
 	  only_a_lone_finished_probe_that_found_nothing_is_empty,
 	  an_nvpair_is_added_once_and_then_changed, of_several_sets_the_right_one_counts,
 	  dates_hold_when_the_cib_was_saved, a_host_is_what_its_state_says,
