@@ -47,6 +47,21 @@ static const struct setting policy = {"no-quorum-policy", "freeze"};
 /* Pacemaker counts each refusal of the second opinion as a failed fence: vrms_failures(7). */
 static const struct setting attempts = {"stonith-max-attempts", "1000"};
 
+/* Before Pacemaker 3.0, one fence waits for the other by default. */
+static const struct setting concurrent = {"concurrent-fencing", "true"};
+
+/* The times of the connection to a remote host, the resource ocf:pacemaker:remote. */
+struct connection {
+	const char *monitor_interval, *monitor_timeout, *start_timeout, *reconnect_interval;
+};
+
+/* These are the settings of OpenStack's TripleO, with Pacemaker's default time-outs. */
+static const struct connection usual_connection = {"20s", "20s", "60s", "60s"};
+/* vrmsd notices a loss first, and has Pacemaker connect again as soon as the host is back. */
+static const struct connection vrmsd_connection = {"10s", "3s", "4s", "10min"};
+/* Beside other labs, a living host may need more than three seconds to answer. */
+static const struct connection shared_connection = {"10s", "15s", "20s", "10min"};
+
 /* Of each node, under the names that the VM agents' autoset_utilization_* use: a resource with a
  * utilization that its node does not declare cannot run there. */
 static const struct setting capacity[] = {
@@ -97,7 +112,7 @@ static int run_anywhere(const struct vrms_lab *lab, const char *const *argv, con
 	    .timeout_ms = ASK_TIMEOUT_MS,
 	};
 
-	for (int index = 0; index < vrms_lab_node_count(lab); index++) {
+	for (int index = 0; index < vrms_lab_ring_count(lab); index++) {
 		int rc = is_frozen(lab, index) ? -EHOSTDOWN
 					       : run_on(lab, index, &spec, ret_output, error);
 
@@ -168,7 +183,7 @@ static void add_settings(xmlNode *parent, const char *set, const char *prefix,
 
 static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
 {
-	struct setting all[VRMS_COUNT_OF(properties) + 3];
+	struct setting all[VRMS_COUNT_OF(properties) + 4];
 	bool is_crowded = vrms_lab_is_crowded(&lab->setup);
 	size_t count = VRMS_COUNT_OF(properties);
 
@@ -182,6 +197,9 @@ static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
 	if (vrms_lab_has_vrmsd(lab)) {
 		all[count++] = policy;
 		all[count++] = attempts;
+	}
+	if (vrms_lab_remote_count(lab) > 0) {
+		all[count++] = concurrent;
 	}
 	add_settings(parent, "cluster_property_set", "cib-bootstrap-options", all, count);
 }
@@ -202,7 +220,7 @@ static void list_hosts(const struct vrms_lab *lab, char hosts[HOSTS_SIZE])
 /* Two hosts wait for multiples of the time that a fence may take: vrms_failures(7). */
 static bool has_claims(const struct vrms_lab *lab)
 {
-	return vrms_lab_has_vrmsd(lab) && vrms_lab_node_count(lab) == 2;
+	return vrms_lab_has_vrmsd(lab) && vrms_lab_ring_count(lab) == 2;
 }
 
 static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
@@ -210,13 +228,19 @@ static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
 	char hosts[HOSTS_SIZE];
 
 	list_hosts(lab, hosts);
-	const struct setting params[] = {{"pcmk_host_list", hosts}, {"pcmk_off_timeout", "20s"}};
+	struct setting params[3] = {{"pcmk_host_list", hosts}};
+	size_t count = 1;
 
+	if (vrms_lab_has_vrmsd(lab)) {
+		params[count++] = (struct setting){"pcmk_off_timeout", "20s"};
+	}
+	if (vrms_lab_remote_count(lab) > 0) {
+		params[count++] = (struct setting){"pcmk_action_limit", "-1"};
+	}
 	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", "fence", "class", "stonith",
 					  "type", "fence_vrms_lab", NULL);
 
-	add_settings(primitive, "instance_attributes", "fence-params", params,
-		     vrms_lab_has_vrmsd(lab) ? 2 : 1);
+	add_settings(primitive, "instance_attributes", "fence-params", params, count);
 	xmlNode *operations = vrms_xml_add(primitive, "operations", NULL);
 
 	vrms_xml_add(operations, "op", "id", "fence-monitor", "name", "monitor", "interval", "60s",
@@ -227,7 +251,7 @@ static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
  * (corosync.conf(5)). */
 static int detection_s(const struct vrms_lab *lab)
 {
-	int64_t more = vrms_lab_node_count(lab) > 2 ? vrms_lab_node_count(lab) - 2 : 0;
+	int64_t more = vrms_lab_ring_count(lab) > 2 ? vrms_lab_ring_count(lab) - 2 : 0;
 	int64_t token_ms = lab->setup.token_ms > 0 ? lab->setup.token_ms : 3000 + 650 * more;
 
 	return (int)((token_ms * 22 / 10 + 999) / 1000);
@@ -329,9 +353,13 @@ static void add_nodes(xmlNode *parent, const struct vrms_lab *lab)
 
 		snprintf(id, sizeof(id), "%d", i + 1);
 		snprintf(prefix, sizeof(prefix), "%s-capacity", vrms_lab_node_name(lab, i));
-		xmlNode *node = vrms_xml_add(nodes, "node", "id", id, "uname",
-					     vrms_lab_node_name(lab, i), NULL);
+		const char *name = vrms_lab_node_name(lab, i);
+		xmlNode *node = vrms_xml_add(nodes, "node", "id", id, "uname", name, NULL);
 
+		if (i >= vrms_lab_ring_count(lab)) {
+			vrms_xml_set(node, "id", name);
+			vrms_xml_set(node, "type", "remote");
+		}
 		if (!lab->setup.without_sizes) {
 			add_settings(node, "utilization", prefix, capacity,
 				     VRMS_COUNT_OF(capacity));
@@ -339,7 +367,33 @@ static void add_nodes(xmlNode *parent, const struct vrms_lab *lab)
 	}
 }
 
-static void add_devices(xmlNode *parent, const struct vrms_lab *lab)
+/* The resource has the name of its host, so fence devices and heartbeats need no map. */
+static void add_connection(xmlNode *parent, const struct vrms_lab *lab, int index)
+{
+	const struct connection *times = !vrms_lab_has_vrmsd(lab) ? &usual_connection
+					 : lab->setup.is_shared   ? &shared_connection
+								  : &vrmsd_connection;
+	const char *name = vrms_lab_node_name(lab, index);
+	char id[64], address[32];
+	const struct setting params[] = {{"server", address},
+					 {"reconnect_interval", times->reconnect_interval}};
+	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", name, "class", "ocf",
+					  "provider", "pacemaker", "type", "remote", NULL);
+
+	snprintf(address, sizeof(address), "10.77.0.%d", index + 1);
+	snprintf(id, sizeof(id), "%s-params", name);
+	add_settings(primitive, "instance_attributes", id, params, VRMS_COUNT_OF(params));
+	xmlNode *operations = vrms_xml_add(primitive, "operations", NULL);
+
+	snprintf(id, sizeof(id), "%s-monitor", name);
+	vrms_xml_add(operations, "op", "id", id, "name", "monitor", "interval",
+		     times->monitor_interval, "timeout", times->monitor_timeout, NULL);
+	snprintf(id, sizeof(id), "%s-start", name);
+	vrms_xml_add(operations, "op", "id", id, "name", "start", "interval", "0", "timeout",
+		     times->start_timeout, NULL);
+}
+
+static void add_resources(xmlNode *parent, const struct vrms_lab *lab)
 {
 	xmlNode *resources = vrms_xml_add(parent, "resources", NULL);
 
@@ -349,6 +403,9 @@ static void add_devices(xmlNode *parent, const struct vrms_lab *lab)
 	}
 	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
 		add_verdict(resources, lab, verdict_of(level));
+	}
+	for (int i = vrms_lab_ring_count(lab); i < vrms_lab_node_count(lab); i++) {
+		add_connection(resources, lab, i);
 	}
 }
 
@@ -380,7 +437,7 @@ static char *configuration_xml(const struct vrms_lab *lab)
 
 	add_properties(vrms_xml_add(configuration, "crm_config", NULL), lab);
 	add_nodes(configuration, lab);
-	add_devices(configuration, lab);
+	add_resources(configuration, lab);
 	add_ties(configuration, lab);
 	add_topology(configuration, lab);
 	add_settings(vrms_xml_add(configuration, "rsc_defaults", NULL), "meta_attributes",

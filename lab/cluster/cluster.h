@@ -23,7 +23,7 @@ VRMS_MUST_CHECK int vrms_lab_cluster_run(const struct vrms_lab *lab, const char 
  *
  * Fencing by fence_vrms_lab, with off (a node that is back before its fencing is
  * announced shuts itself down for good); VMs spread by memory; no throttling by
- * the load of the machine, which all nodes share.
+ * the load of the machine, which all nodes share; a connection to each remote host.
  */
 VRMS_MUST_CHECK int vrms_lab_cluster_configure(const struct vrms_lab *lab,
 					       struct vrms_error *error);

@@ -160,10 +160,31 @@ int vrms_lab_vm_complete(const struct vrms_lab *lab, const char *name, struct vr
 				      vrms_guest_kind_text(vm->guest),
 				      vrms_guest_memory_mib_min(vm->guest));
 	}
+	for (size_t i = 0; i < vm->host_count; i++) {
+		int index = 0;
+
+		rc = vrms_lab_node_index(lab, vm->hosts[i], &index, error);
+		if (rc < 0) {
+			return vrms_error_wrap(error, rc, "--on");
+		}
+	}
 	if (access(vrms_lab_vm_xml_path(lab, name).text, F_OK) == 0) {
 		return vrms_error_set(error, -EEXIST, "there is a VM \"%s\" already", name);
 	}
 	return read_uuid(vm->uuid, error);
+}
+
+/* The constraints come in the same change as the resource, or Pacemaker would probe it everywhere.
+ * The bump has the change written to disk. */
+static int add_located(const struct vrms_lab *lab, const struct vrms_lab_vm *vm,
+		       struct vrms_error *error)
+{
+	char *xml VRMS_CLEANUP(vrms_freep) = vrms_lab_vm_located_xml(vm);
+	int rc = vrms_lab_cluster_modify(lab, "configuration", xml, error);
+
+	return rc < 0
+		   ? rc
+		   : vrms_lab_cluster_run(lab, VRMS_ARGV("cibadmin", "--bump"), NULL, NULL, error);
 }
 
 int vrms_lab_vm_add(const struct vrms_lab *lab, const struct vrms_lab_vm *vm,
@@ -180,6 +201,9 @@ int vrms_lab_vm_add(const struct vrms_lab *lab, const struct vrms_lab_vm *vm,
 	}
 	if (rc == 0 && vm->has_template) {
 		rc = vrms_lab_cluster_run(lab, create, template, NULL, error);
+	}
+	if (rc == 0 && vm->host_count > 0) {
+		return add_located(lab, vm, error);
 	}
 	return rc < 0 ? rc : vrms_lab_cluster_run(lab, create, xml, NULL, error);
 }

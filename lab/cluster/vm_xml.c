@@ -294,10 +294,8 @@ char *vrms_lab_vm_template_xml(const struct vrms_lab_vm *vm)
 	return VRMS_ALLOCATED(vrms_xml_print(template, VRMS_XML_INDENT));
 }
 
-char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm)
+static void fill_primitive(xmlNode *primitive, const struct vrms_lab_vm *vm)
 {
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_new("primitive"));
-	xmlNode *primitive = xmlDocGetRootElement(document);
 	char id[VRMS_LAB_VM_NAME_MAX + 32], memory[16];
 
 	vrms_xml_set(primitive, "id", vm->name);
@@ -316,5 +314,35 @@ char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm)
 
 	add_pair(utilization, id, "cpu", "1");
 	add_pair(utilization, id, "hv_memory", memory);
+}
+
+char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_new("primitive"));
+	xmlNode *primitive = xmlDocGetRootElement(document);
+
+	fill_primitive(primitive, vm);
 	return VRMS_ALLOCATED(vrms_xml_print(primitive, VRMS_XML_INDENT));
+}
+
+char *vrms_lab_vm_located_xml(const struct vrms_lab_vm *vm)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_new("configuration"));
+	xmlNode *configuration = xmlDocGetRootElement(document);
+
+	fill_primitive(vrms_xml_add(vrms_xml_add(configuration, "resources", NULL), "primitive",
+				    NULL),
+		       vm);
+	xmlNode *constraints = vrms_xml_add(configuration, "constraints", NULL);
+
+	/* The scores stay below the lab's resource-stickiness, so a VM does not move back. */
+	for (size_t i = 0; i < vm->host_count; i++) {
+		char id[VRMS_LAB_VM_NAME_MAX + 32], score[24];
+
+		snprintf(id, sizeof(id), "%s-on-%s", vm->name, vm->hosts[i]);
+		snprintf(score, sizeof(score), "%zu", vm->host_count - i);
+		vrms_xml_add(constraints, "rsc_location", "id", id, "rsc", vm->name, "node",
+			     vm->hosts[i], "score", score, "resource-discovery", "exclusive", NULL);
+	}
+	return VRMS_ALLOCATED(vrms_xml_print(configuration, VRMS_XML_INDENT));
 }

@@ -2,6 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,7 +18,7 @@ enum { TIMEOUT_MS_MAX = 3600000 };
 
 struct up_settings {
 	struct vrms_lab_options options;
-	int64_t node_count;
+	int64_t ring_count, remote_count;
 	int san; /* index into `sans` */
 	struct vrms_texts stages_of;
 };
@@ -27,11 +28,17 @@ static const char *const sans[] = {"folder", "iscsi", "lvm", NULL};
 static const struct vrms_param up_options[] = {
     {.name = "nodes",
      .option = 'n',
-     VRMS_INTEGER_IN(struct up_settings, node_count),
+     VRMS_INTEGER_IN(struct up_settings, ring_count),
      .value = "N",
      .minimum = 1,
      .maximum = VRMS_LAB_NODES_MAX,
-     .shortdesc = "the number of hosts (default: 3)"},
+     .shortdesc = "the number of hosts in the ring (default: 3)"},
+    {.name = "remotes",
+     VRMS_INTEGER_IN(struct up_settings, remote_count),
+     .later = true,
+     .value = "N",
+     .maximum = VRMS_LAB_NODES_MAX - 1,
+     .shortdesc = "add this many remote hosts, which run pacemaker-remoted and no Corosync"},
     {.name = "token",
      VRMS_INTEGER_IN(struct up_settings, options.token_ms),
      .value = "MS",
@@ -110,6 +117,22 @@ static int give_up(struct vrms_lab *lab, struct vrms_error *error)
 	return VRMS_LAB_EXIT_FAILED;
 }
 
+/* The ring is online.  Remote hosts follow when the cluster has their connections. */
+static int complete(struct vrms_lab *lab, const struct vrms_lab_options *options, int64_t start_ms,
+		    struct vrms_error *error)
+{
+	const struct vrms_lab_wait wait = {
+	    .deadline = vrms_deadline_in(NULL, start_ms + options->timeout_ms - vrms_now_ms()),
+	    .interrupted = options->interrupted,
+	};
+	int rc = vrms_lab_cluster_configure(lab, error);
+
+	if (rc == 0 && options->remote_count > 0) {
+		rc = vrms_lab_wait_members(lab, options->node_count, &wait, error);
+	}
+	return rc == 0 && options->with_lvm ? vrms_lab_lvm_make_group(lab, error) : rc;
+}
+
 static int run_up(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
@@ -121,7 +144,15 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 
 	vrms_lab_options_init(&defaults);
 	options.place = context->place;
-	options.node_count = up->node_count > 0 ? (int)up->node_count : defaults.node_count;
+	options.remote_count = (int)up->remote_count;
+	options.node_count =
+	    (up->ring_count > 0 ? (int)up->ring_count : defaults.node_count) + options.remote_count;
+	if (options.node_count > VRMS_LAB_NODES_MAX) {
+		vrms_error_set(error, -ERANGE,
+			       "--nodes and --remotes make %d hosts, but a lab has at most %d",
+			       options.node_count, VRMS_LAB_NODES_MAX);
+		return VRMS_LAB_EXIT_USAGE;
+	}
 	options.stages_of = up->stages_of.rows;
 	options.stage_of_count = up->stages_of.count;
 	options.boot_delay_ms =
@@ -139,9 +170,7 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	if (rc < 0) {
 		return VRMS_LAB_EXIT_FAILED;
 	}
-	if (!options.without_wait &&
-	    (vrms_lab_cluster_configure(lab, error) < 0 ||
-	     (options.with_lvm && vrms_lab_lvm_make_group(lab, error) < 0))) {
+	if (!options.without_wait && complete(lab, &options, start_ms, error) < 0) {
 		return give_up(lab, error);
 	}
 	printf("lab %s: %d node%s %s after %.1f s\n", vrms_lab_name(lab), options.node_count,
@@ -194,7 +223,12 @@ static int run_wait(const struct vrms_call *call, struct vrms_error *error)
 	int rc = vrms_lab_open_as_root(call, &lab, error);
 
 	rc = rc < 0 ? rc : vrms_lab_wait_booted(lab, &wait, error);
-	return rc < 0 ? rc : vrms_lab_wait_members(lab, &wait, error);
+	if (rc == 0 && vrms_lab_remote_count(lab) > 0) {
+		/* After "up --no-wait" the cluster has no connections to them yet. */
+		rc = vrms_lab_wait_members(lab, vrms_lab_ring_count(lab), &wait, error);
+		rc = rc < 0 ? rc : vrms_lab_cluster_configure(lab, error);
+	}
+	return rc < 0 ? rc : vrms_lab_wait_members(lab, vrms_lab_node_count(lab), &wait, error);
 }
 
 const struct vrms_command *vrms_lab_lab_rows(void)

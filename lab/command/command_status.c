@@ -16,10 +16,11 @@
 #include "lab/node/powerd.h"
 #include "lab/node/view.h"
 
-enum { SERVICES = 3, PARTITION_BYTES_MAX = 4096 };
+enum { SERVICES = 4, PARTITION_BYTES_MAX = 4096 };
 
-/* By the kernel's name of the process. */
-static const char *const services[SERVICES] = {"corosync", "pacemakerd", "libvirtd"};
+/* The kernel's name of a process is the first 15 bytes of these. */
+static const char *const services[SERVICES] = {"corosync", "pacemakerd", "pacemaker-remoted",
+					       "libvirtd"};
 
 struct node_view {
 	enum vrms_lab_node_state state;
@@ -61,7 +62,10 @@ static int look_at_node(const struct vrms_lab *lab, int index, struct node_view 
 		bool is_inside = vrms_lab_process_pid_ns(walk.pid) == node->init.pid_ns;
 
 		for (int i = 0; is_inside && i < SERVICES; i++) {
-			node->is_service_running[i] |= vrms_process_is_named(walk.pid, services[i]);
+			char name[16];
+
+			snprintf(name, sizeof(name), "%.15s", services[i]);
+			node->is_service_running[i] |= vrms_process_is_named(walk.pid, name);
 		}
 	}
 	return rc;
@@ -144,13 +148,14 @@ static json_t *describe_node(const struct view *view, int index)
 	for (int i = 0; i < VRMS_LAB_NETWORKS; i++) {
 		snprintf(addresses[i], sizeof(addresses[i]), "10.77.%d.%d", i, index + 1);
 	}
-	return json_pack("{s:s, s:s, s:i, s:[s,s], s:s, s:b, s:b, s:o}", "name",
+	return json_pack("{s:s, s:s, s:i, s:[s,s], s:s, s:b, s:b, s:b, s:o}", "name",
 			 vrms_lab_node_name(view->lab, index), "power",
 			 vrms_lab_node_state_name(node->state), "pid",
 			 node->state != VRMS_LAB_NODE_OFF ? (int)node->init.pid : 0, "addresses",
 			 addresses[0], addresses[1], "cluster", vrms_lab_member_name(&node->member),
 			 "online", node->member.is_online && !node->member.is_pending, "dc",
-			 node->member.is_dc, "running", running);
+			 node->member.is_dc, "remote", index >= vrms_lab_ring_count(view->lab),
+			 "running", running);
 }
 
 static void print_json(const struct view *view)

@@ -21,7 +21,7 @@ enum { STOP_WAIT_MS = 150000 };
 struct add_settings {
 	int64_t memory_mib; /* 0: not given */
 	const char *agent, *guest, *monitor, *deadline, *disk;
-	struct vrms_texts params;
+	struct vrms_texts params, hosts;
 	bool files_only, has_template;
 };
 
@@ -65,6 +65,8 @@ static int describe(const struct add_settings *settings, struct vrms_lab_vm *vm,
 	vm->memory_mib = (int)settings->memory_mib;
 	vm->monitor = settings->monitor;
 	vm->deadline = settings->deadline;
+	vm->hosts = settings->hosts.rows;
+	vm->host_count = settings->hosts.count;
 	vm->disk = settings->disk;
 	vm->has_template = settings->has_template;
 	return rc;
@@ -194,6 +196,19 @@ static int delete_template(const struct vrms_lab *lab, const char *name, struct 
 	return vrms_lab_cluster_run(lab, argv, xml, NULL, error);
 }
 
+/* Deletes the constraints of "vm add --on", which would keep the resource from being deleted. */
+static int delete_locations(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
+{
+	char xpath[2 * VRMS_LAB_VM_NAME_MAX + 64];
+
+	snprintf(xpath, sizeof(xpath), "//rsc_location[@rsc='%s' and starts-with(@id, '%s-on-')]",
+		 name, name);
+	return vrms_lab_cluster_run(lab,
+				    VRMS_ARGV("cibadmin", "--delete-all", "--force", "--xpath",
+					      xpath),
+				    NULL, NULL, error);
+}
+
 static int delete_resource(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
 {
 	const char *stop[] = {"crm_resource",      "--resource",  name,
@@ -210,6 +225,7 @@ static int delete_resource(const struct vrms_lab *lab, const char *name, struct 
 			rc = vrms_error_set(error, -ETIMEDOUT, "%s does not stop", name);
 		}
 	}
+	rc = rc < 0 ? rc : delete_locations(lab, name, error);
 	rc = rc < 0 ? rc : vrms_lab_cluster_run(lab, delete, NULL, NULL, error);
 	return rc < 0 ? rc : delete_template(lab, name, error);
 }
@@ -305,6 +321,11 @@ static const struct vrms_param add_options[] = {
      VRMS_STRING_IN(struct add_settings, disk),
      .value = "PATH",
      .shortdesc = "the disk's path on the hosts (default: /srv/disk/NAME.raw)"},
+    {.name = "on",
+     VRMS_LIST_IN(struct add_settings, hosts),
+     .later = true,
+     .value = "HOST",
+     .shortdesc = "let it run only on the hosts so named, and prefer them in this order"},
     {.name = "template",
      VRMS_FLAG_IN(struct add_settings, has_template),
      .shortdesc = "take the agent, parameters and operations from a resource template"},

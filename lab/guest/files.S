@@ -19,4 +19,8 @@ vrms_lab_chaos_script:
 vrms_lab_mapper_script:
 	.incbin "lab/node/mapper.sh"
 	.byte 0
+	.globl vrms_lab_remoted_script
+vrms_lab_remoted_script:
+	.incbin "lab/node/fetch-remoted.sh"
+	.byte 0
 	.section .note.GNU-stack, "", @progbits

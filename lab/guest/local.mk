@@ -32,8 +32,10 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/command/command_vm.c \
 	lab/cluster/vm_files.c lab/cluster/vm_files.h
 lab_libvrms_vms_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
-EXTRA_DIST += lab/chaos/chaos.sh lab/node/mapper.sh lab/guest/init lab/guest/build-linux.sh
+EXTRA_DIST += lab/chaos/chaos.sh lab/node/mapper.sh lab/guest/init lab/guest/build-linux.sh \
+	lab/node/fetch-remoted.sh
 lab/guest/libvrms_vms_a-files.$(OBJEXT) lab/guest/files.$(OBJEXT): \
-	lab/chaos/chaos.sh lab/node/mapper.sh lab/guest/init lab/guest/build-linux.sh
+	lab/chaos/chaos.sh lab/node/mapper.sh lab/guest/init lab/guest/build-linux.sh \
+	lab/node/fetch-remoted.sh
 
 LAB_VM_LIBS = lab/libvrms-vms.a lab/libvrms-timeline.a

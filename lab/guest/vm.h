@@ -49,6 +49,9 @@ struct vrms_lab_vm {
 	/* "name=value" for the agent, borrowed; they win over the lab's own. */
 	const char *params[VRMS_LAB_VM_PARAMS_MAX];
 	size_t param_count;
+	/* The only hosts on which it may run, the preferred one first; borrowed.  None: all. */
+	const char *const *hosts;
+	size_t host_count;
 };
 
 /* A letter or digit, then letters, digits, '-', '_' and '.'. */
@@ -72,5 +75,10 @@ char *vrms_lab_vm_template_xml(const struct vrms_lab_vm *vm);
  * utilization; the caller frees it.
  */
 char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm);
+
+/* Returns a <configuration> with that primitive and a location constraint for each of the VM's
+ * hosts; the caller frees it.  Pacemaker neither probes nor starts the VM on other hosts.
+ * Source: Pacemaker Explained, "Deciding Which Nodes a Resource Can Run On", resource-discovery. */
+char *vrms_lab_vm_located_xml(const struct vrms_lab_vm *vm);
 
 #endif

@@ -29,7 +29,7 @@ static void print_totem(const struct vrms_lab_setup *setup, char **text)
 static void print_nodelist(const struct vrms_lab_setup *setup, char **text)
 {
 	vrms_xappendf(text, "nodelist {\n");
-	for (int id = 1; id <= setup->node_count; id++) {
+	for (int id = 1; id <= vrms_lab_setup_ring_count(setup); id++) {
 		vrms_xappendf(text, "\tnode {\n\t\tname: %s%d\n\t\tnodeid: %d\n",
 			      vrms_lab_setup_prefix(setup), id, id);
 		for (int network = 0; network < VRMS_LAB_NETWORKS; network++) {
@@ -42,7 +42,7 @@ static void print_nodelist(const struct vrms_lab_setup *setup, char **text)
 
 bool vrms_lab_is_crowded(const struct vrms_lab_setup *setup)
 {
-	return setup->is_shared || setup->node_count > VRMS_LAB_REALTIME_NODES_MAX;
+	return setup->is_shared || vrms_lab_setup_ring_count(setup) > VRMS_LAB_REALTIME_NODES_MAX;
 }
 
 char *vrms_lab_render_authkey(const struct vrms_lab_setup *setup, int index)
@@ -75,7 +75,7 @@ char *vrms_lab_render_corosync(const struct vrms_lab_setup *setup, int index)
 		      "\ttimestamp: hires\n"
 		      "\tdebug: off\n"
 		      "}\n",
-		      setup->node_count == 2 ? "\ttwo_node: 1\n" : "",
+		      vrms_lab_setup_ring_count(setup) == 2 ? "\ttwo_node: 1\n" : "",
 		      vrms_lab_is_crowded(setup) ? "\tsched_rr: no\n\tpriority: max\n"
 						 : "\tsched_rr: yes\n");
 	return text;

@@ -26,7 +26,8 @@ typedef char *vrms_lab_render(const struct vrms_lab_setup *setup, int index);
 /* /etc/corosync/corosync.conf: two knet links, encrypted; token_coefficient 0 when the
  * token was given, so that the value means what it says.  Source: corosync.conf(5). */
 vrms_lab_render vrms_lab_render_corosync;
-/* The ring's key, as long as corosync-keygen's.  No secret: only the lab reaches its networks. */
+/* The key of the ring, and of remote hosts; as long as corosync-keygen's.
+ * No secret: only the lab reaches its networks. */
 vrms_lab_render vrms_lab_render_authkey;
 /* vrmsd.conf, of vrms-lab up --vrmsd. */
 vrms_lab_render vrms_lab_render_vrmsd;

@@ -52,26 +52,34 @@ static const struct folder folders[] = {
     {"var/log/libvirt/qemu", 0755, ROOT},
 };
 
+enum hosts {
+	ALL,
+	RING,
+	WITH_REMOTES, /* all hosts of a lab that has remote hosts */
+};
+
 struct file {
 	const char *path;
 	mode_t mode;
 	enum owner owner;
+	enum hosts hosts;
 	bool is_once; /* the node's own from then on */
 	vrms_lab_render *render;
 };
 
 static const struct file files[] = {
-    {"etc/corosync/corosync.conf", 0644, ROOT, false, vrms_lab_render_corosync},
-    {"etc/corosync/authkey", 0400, ROOT, false, vrms_lab_render_authkey},
-    {"etc/corosync/vrmsd.conf", 0644, ROOT, false, vrms_lab_render_vrmsd},
-    {"etc/hosts", 0644, ROOT, false, vrms_lab_render_hosts},
-    {"etc/hostname", 0644, ROOT, false, vrms_lab_render_hostname},
-    {"etc/machine-id", 0444, ROOT, false, vrms_lab_render_machine_id},
-    {"etc/libvirt/libvirtd.conf", 0644, ROOT, false, vrms_lab_render_libvirtd},
-    {"etc/libvirt/qemu.conf", 0600, ROOT, false, vrms_lab_render_qemu},
-    {"etc/libvirt/qemu-lockd.conf", 0644, ROOT, false, vrms_lab_render_lockd},
+    {"etc/corosync/corosync.conf", 0644, ROOT, RING, false, vrms_lab_render_corosync},
+    {"etc/corosync/authkey", 0400, ROOT, RING, false, vrms_lab_render_authkey},
+    {"etc/pacemaker/authkey", 0640, CLUSTER, WITH_REMOTES, false, vrms_lab_render_authkey},
+    {"etc/corosync/vrmsd.conf", 0644, ROOT, ALL, false, vrms_lab_render_vrmsd},
+    {"etc/hosts", 0644, ROOT, ALL, false, vrms_lab_render_hosts},
+    {"etc/hostname", 0644, ROOT, ALL, false, vrms_lab_render_hostname},
+    {"etc/machine-id", 0444, ROOT, ALL, false, vrms_lab_render_machine_id},
+    {"etc/libvirt/libvirtd.conf", 0644, ROOT, ALL, false, vrms_lab_render_libvirtd},
+    {"etc/libvirt/qemu.conf", 0600, ROOT, ALL, false, vrms_lab_render_qemu},
+    {"etc/libvirt/qemu-lockd.conf", 0644, ROOT, ALL, false, vrms_lab_render_lockd},
     /* No signature beside it: Pacemaker takes it as it is. */
-    {"var/lib/pacemaker/cib/cib.xml", 0600, CLUSTER, true, vrms_lab_render_cib},
+    {"var/lib/pacemaker/cib/cib.xml", 0600, CLUSTER, RING, true, vrms_lab_render_cib},
 };
 
 static const struct vrms_lab_disk_mount mounts[] = {
@@ -122,6 +130,10 @@ static int lay_file(const struct vrms_lab *lab, int index, const struct file *fi
 	struct vrms_lab_path path =
 	    vrms_lab_path(lab, "nodes/%s/%s", vrms_lab_node_name(lab, index), file->path);
 
+	if ((file->hosts == RING && index >= vrms_lab_ring_count(lab)) ||
+	    (file->hosts == WITH_REMOTES && vrms_lab_remote_count(lab) == 0)) {
+		return 0;
+	}
 	if (file->is_once && access(path.text, F_OK) == 0) {
 		return 0;
 	}
@@ -146,7 +158,7 @@ int vrms_lab_disk_lay(const struct vrms_lab *lab, int index, struct vrms_error *
 int vrms_lab_disk_lay_blank(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
 	static const char *const of_cluster[] = {"etc/corosync/corosync.conf",
-						 "etc/corosync/authkey",
+						 "etc/corosync/authkey", "etc/pacemaker/authkey",
 						 "var/lib/pacemaker/cib/cib.xml"};
 	const char *name = vrms_lab_node_name(lab, index);
 	int rc = vrms_lab_disk_lay(lab, index, error);

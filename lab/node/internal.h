@@ -51,6 +51,9 @@ VRMS_MUST_CHECK int vrms_lab_check_open(const struct vrms_lab *lab, struct vrms_
 /* PATH with the folders of root's programs, for programs started outside the nodes too. */
 #define VRMS_LAB_PROGRAM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
+/* The lab keeps pacemaker-remoted here, because Debian cannot install it beside pacemaker. */
+#define VRMS_LAB_REMOTED_DIR "/var/cache/vrms-lab/remoted"
+
 /* The environment of what an admin runs in a node, and that of the node's own services. */
 const char *const *vrms_lab_node_environment(void);
 const char *const *vrms_lab_service_environment(void);

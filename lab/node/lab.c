@@ -155,6 +155,16 @@ int vrms_lab_node_count(const struct vrms_lab *lab)
 	return lab->setup.node_count;
 }
 
+int vrms_lab_ring_count(const struct vrms_lab *lab)
+{
+	return vrms_lab_setup_ring_count(&lab->setup);
+}
+
+int vrms_lab_remote_count(const struct vrms_lab *lab)
+{
+	return lab->setup.remote_count;
+}
+
 const char *vrms_lab_prefix(const struct vrms_lab *lab)
 {
 	return vrms_lab_setup_prefix(&lab->setup);
@@ -224,7 +234,7 @@ int vrms_lab_check_open(const struct vrms_lab *lab, struct vrms_error *error)
 const char *const *vrms_lab_node_environment(void)
 {
 	static const char *const environment[] = {
-	    "PATH=" VRMS_LAB_STAND_INS ":" VRMS_LAB_PROGRAM_PATH,
+	    "PATH=" VRMS_LAB_STAND_INS ":" VRMS_LAB_PROGRAM_PATH ":" VRMS_LAB_REMOTED_DIR,
 	    "HOME=/root",
 	    "USER=root",
 	    "LOGNAME=root",
@@ -240,7 +250,7 @@ const char *const *vrms_lab_node_environment(void)
 const char *const *vrms_lab_service_environment(void)
 {
 	static const char *const environment[] = {
-	    "PATH=" VRMS_LAB_STAND_INS ":" VRMS_LAB_PROGRAM_PATH,
+	    "PATH=" VRMS_LAB_STAND_INS ":" VRMS_LAB_PROGRAM_PATH ":" VRMS_LAB_REMOTED_DIR,
 	    "HOME=/root",
 	    "LANG=C.UTF-8",
 	    /* There is no syslog in a node. */

@@ -36,6 +36,7 @@ struct vrms_lab_options {
 	const char *const *stages_of; /* "NODE=DIR": a stage in place of the lab's */
 	size_t stage_of_count;
 	int node_count;        /* 1..VRMS_LAB_NODES_MAX */
+	int remote_count;      /* So many of them, the last ones, are remote hosts. */
 	int64_t token_ms;      /* 0: corosync's default; else token, with token_coefficient 0 */
 	int64_t boot_delay_ms; /* between the two halves of a power cycle, as a real machine has */
 	int64_t timeout_ms;    /* for all of it; > 0 */
@@ -63,6 +64,7 @@ void vrms_lab_options_init(struct vrms_lab_options *options);
 
 /* Brings a lab up: folders, switch, power switch, nodes; and waits for it, bounded.
  *
+ * Remote hosts are booted, but they come online only with vrms_lab_cluster_configure().
  * The folder of a lab taken down with `keep` is used again with the disks it has.
  * On failure everything that was started is taken down again.
  * Errors: -EPERM (not root, no namespaces), -ENOENT (a needed program; the text
@@ -100,6 +102,10 @@ bool vrms_lab_has_locks(const struct vrms_lab *lab);
 /* Where the nodes see the beat area. */
 #define VRMS_LAB_BEAT_AREA "/srv/beat/area"
 int vrms_lab_node_count(const struct vrms_lab *lab);
+
+/* Returns how many hosts run Corosync.  They come first, and the others are remote hosts. */
+int vrms_lab_ring_count(const struct vrms_lab *lab);
+int vrms_lab_remote_count(const struct vrms_lab *lab);
 
 /* "node1" for index 0.  Borrowed from the lab. */
 const char *vrms_lab_node_name(const struct vrms_lab *lab, int index);

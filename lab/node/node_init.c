@@ -168,6 +168,7 @@ static int start_services(const struct order *order, struct vrms_error *error)
 	static const char *const vrmsd[] = {"vrmsd", "-c", VRMS_LAB_VRMSD_SETTINGS, NULL};
 	static const char *const virtlockd[] = {"virtlockd", NULL};
 	static const char *const pacemakerd[] = {"pacemakerd", "-f", NULL};
+	static const char *const remoted[] = {"pacemaker-remoted", NULL};
 	/* Two start side by side; Pacemaker needs both. */
 	struct service services[] = {
 	    {"corosync", corosync, is_corosync_ready, VRMS_LAB_SHARE_RING, -20, 0},
@@ -177,9 +178,11 @@ static int start_services(const struct order *order, struct vrms_error *error)
 	    {"vrmsd", vrmsd, NULL, VRMS_LAB_SHARE_RING, -20, 0},
 	    {"virtlockd", virtlockd, is_virtlockd_ready, VRMS_LAB_SHARE_ALL, -10, 0},
 	};
-	/* A blank node runs only libvirt, until "vrms node add" starts the rest. */
-	bool is_blank = access("/etc/corosync/corosync.conf", F_OK) < 0;
-	int rc = is_blank ? 0 : start(order, &services[0], error);
+	/* The disk says what a node is.  A blank one runs only libvirt, until "vrms node add"
+	 * starts the rest. */
+	bool is_in_ring = access("/etc/corosync/corosync.conf", F_OK) == 0;
+	bool is_blank = !is_in_ring && access("/etc/pacemaker/authkey", F_OK) < 0;
+	int rc = is_in_ring ? start(order, &services[0], error) : 0;
 
 	if (rc == 0 && with_libvirt && order->with_locks) {
 		rc = start(order, &services[4], error);
@@ -188,14 +191,14 @@ static int start_services(const struct order *order, struct vrms_error *error)
 	if (rc == 0 && with_libvirt) {
 		rc = start(order, &services[1], error);
 	}
-	rc = rc < 0 || is_blank ? rc : wait_ready(&services[0], error);
+	rc = rc < 0 || !is_in_ring ? rc : wait_ready(&services[0], error);
 	if (rc == 0 && with_libvirt) {
 		rc = wait_ready(&services[1], error);
 	}
 	if (is_blank) {
 		return rc;
 	}
-	if (rc == 0 && order->with_vrmsd) {
+	if (rc == 0 && order->with_vrmsd && is_in_ring) {
 		rc = prepare_vrmsd(order->index, error);
 		rc = rc < 0 ? rc : start_vrmsd(order, &services[3], error);
 	} else if (rc == 0 && access(VRMS_STATEDIR "/setup.json", F_OK) == 0) {
@@ -205,8 +208,11 @@ static int start_services(const struct order *order, struct vrms_error *error)
 		services[3].argv = plain;
 		rc = start_vrmsd(order, &services[3], error);
 	}
-	if (access(VRMS_STATEDIR "/site-off.json", F_OK) == 0 ||
-	    access("/run/vrms/vrmsd.sock", F_OK) == 0) {
+	if (!is_in_ring) {
+		services[2].name = remoted[0];
+		services[2].argv = remoted;
+	} else if (access(VRMS_STATEDIR "/site-off.json", F_OK) == 0 ||
+		   access("/run/vrms/vrmsd.sock", F_OK) == 0) {
 		/* In place of vrms-site.service, which has the same conditions. */
 		static const char *const after_wait[] = {"sh", "-c",
 							 "vrms site wait; exec pacemakerd -f",

@@ -50,6 +50,7 @@ void vrms_lab_shutdown(const char *node, bool reboots)
 		const char *const *stop;
 	} daemons[] = {
 	    {"pacemakerd", 1800000, NULL},
+	    {"pacemaker-remot", 1800000, NULL}, /* The kernel keeps 15 bytes of a name. */
 	    {"vrmsd", 30000, NULL},
 	    {"corosync", 90000, VRMS_ARGV("corosync-cfgtool", "-H", "--force")},
 	    {"libvirtd", 90000, NULL},

@@ -11,6 +11,10 @@
 #include "lab/node/internal.h"
 #include "lab/node/node.h"
 
+enum { FETCH_TIMEOUT_MS = 300000 };
+
+extern const char vrms_lab_remoted_script[]; /* lab/guest/files.S */
+
 enum need { ALWAYS, LIBVIRT, ISCSI, LVM, LOCKS };
 
 struct program {
@@ -76,6 +80,18 @@ static int check_programs(const struct vrms_lab_setup *setup, struct vrms_error 
 	return missing != NULL ? vrms_error_set(error, -ENOENT, "a lab needs %s", missing) : 0;
 }
 
+static int provide_remoted(struct vrms_error *error)
+{
+	const struct vrms_child_spec spec = {
+	    .argv = VRMS_ARGV("sh", "-s", VRMS_LAB_REMOTED_DIR),
+	    .input = vrms_lab_remoted_script,
+	    .timeout_ms = FETCH_TIMEOUT_MS,
+	};
+	int rc = is_installed("pacemaker-remoted") ? 0 : vrms_child_check(&spec, error);
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "remote hosts need pacemaker-remoted") : 0;
+}
+
 /* Tried in a child: what a container forbids cannot be read off anything. */
 static int check_namespaces(struct vrms_error *error)
 {
@@ -112,5 +128,6 @@ int vrms_lab_requirements_check(const struct vrms_lab_setup *setup, struct vrms_
 	int rc = vrms_lab_requirements_root(error);
 
 	rc = rc < 0 ? rc : check_programs(setup, error);
+	rc = rc < 0 || setup->remote_count == 0 ? rc : provide_remoted(error);
 	return rc < 0 ? rc : check_namespaces(error);
 }

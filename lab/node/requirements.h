@@ -8,7 +8,8 @@
 #include "common/error.h"
 #include "lab/node/setup.h"
 
-/* -EPERM without root or namespaces; -ENOENT names every program that is missing. */
+/* -EPERM without root or namespaces; -ENOENT names every program that is missing.
+ * For remote hosts it downloads pacemaker-remoted, unless the machine has that. */
 VRMS_MUST_CHECK int vrms_lab_requirements_check(const struct vrms_lab_setup *setup,
 						struct vrms_error *error);
 

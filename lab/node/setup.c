@@ -49,6 +49,11 @@ int vrms_lab_dir_check(const char *dir, const char *what, struct vrms_error *err
 	return 0;
 }
 
+int vrms_lab_setup_ring_count(const struct vrms_lab_setup *setup)
+{
+	return setup->node_count - setup->remote_count;
+}
+
 const char *vrms_lab_setup_prefix(const struct vrms_lab_setup *setup)
 {
 	return setup->host_prefix[0] != '\0' ? setup->host_prefix : VRMS_LAB_PREFIX;
@@ -129,6 +134,7 @@ char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 	    "lvm", setup->has_lvm, "qemu_user", setup->has_qemu_user);
 
 	json_object_set_new(json, "host_prefix", json_string(setup->host_prefix));
+	json_object_set_new(json, "remotes", json_integer(setup->remote_count));
 	return json_dumps(json, JSON_INDENT(2));
 }
 
@@ -145,6 +151,10 @@ static int check_numbers(const struct vrms_lab_setup *setup, struct vrms_error *
 	if (setup->node_count < 1 || setup->node_count > VRMS_LAB_NODES_MAX) {
 		return vrms_error_set(error, -ERANGE, "nodes: %d is not within 1..%d",
 				      setup->node_count, VRMS_LAB_NODES_MAX);
+	}
+	if (setup->remote_count < 0 || setup->remote_count >= setup->node_count) {
+		return vrms_error_set(error, -ERANGE, "remotes: %d is not within 0..%d",
+				      setup->remote_count, setup->node_count - 1);
 	}
 	if (setup->token_ms != 0 &&
 	    (setup->token_ms < VRMS_LAB_TOKEN_MS_MIN || setup->token_ms > VRMS_LAB_TOKEN_MS_MAX)) {
@@ -198,12 +208,13 @@ int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 
 	if (json == NULL ||
 	    json_unpack_ex(json, &why, 0,
-			   "{s:i, s:s, s:s, s:s, s:i, s:I, s:I, s:b, s?b, s?b, s?b, s?b, s?b}",
+			   "{s:i, s:s, s:s, s:s, s:i, s:I, s:I, s:b, s?b, s?b, s?b, s?b, s?b, s?i}",
 			   "format", &format, "name", &texts.name, "id", &texts.id, "stage",
 			   &texts.stage, "nodes", &setup.node_count, "token_ms", &token_ms,
 			   "boot_delay_ms", &boot_delay_ms, "libvirt", &has_libvirt, "vrmsd",
 			   &has_vrmsd, "iscsi", &has_iscsi, "locks", &has_locks, "shared",
-			   &is_shared, "no_sizes", &without_sizes) < 0) {
+			   &is_shared, "no_sizes", &without_sizes, "remotes",
+			   &setup.remote_count) < 0) {
 		return vrms_error_set(error, -EINVAL, "line %d: %s", why.line, why.text);
 	}
 	if (format != FORMAT) {

@@ -29,6 +29,7 @@ struct vrms_lab_setup {
 	char stage_of[VRMS_LAB_NODES_MAX][VRMS_LAB_DIR_SIZE]; /* "": the lab's */
 	char host_prefix[VRMS_LAB_PREFIX_MAX + 1];            /* "": VRMS_LAB_PREFIX */
 	int node_count;
+	int remote_count; /* So many of them, the last ones, are remote hosts. */
 	int64_t token_ms; /* 0: corosync's default */
 	int64_t boot_delay_ms;
 	bool has_libvirt;
@@ -50,6 +51,8 @@ VRMS_MUST_CHECK int vrms_lab_name_check(const char *name, struct vrms_error *err
  * path ends.  what: how the text calls it.
  */
 VRMS_MUST_CHECK int vrms_lab_dir_check(const char *dir, const char *what, struct vrms_error *error);
+
+int vrms_lab_setup_ring_count(const struct vrms_lab_setup *setup);
 
 /* Returns the letters with which the names of the lab's hosts begin. */
 const char *vrms_lab_setup_prefix(const struct vrms_lab_setup *setup);

@@ -88,6 +88,7 @@ static int make_setup(const struct vrms_lab_options *options, const char *name,
 {
 	struct vrms_lab_setup setup = {
 	    .node_count = options->node_count,
+	    .remote_count = options->remote_count,
 	    .token_ms = options->token_ms,
 	    .boot_delay_ms = options->boot_delay_ms,
 	    .has_libvirt = !options->without_libvirt,
@@ -174,6 +175,13 @@ static int adopt_kept(const struct vrms_lab_place *place, struct vrms_lab_setup 
 				      "\"vrms-lab down\" first",
 				      vrms_lab_name(before));
 	}
+	if (before->setup.remote_count + setup->remote_count > 0 &&
+	    vrms_lab_ring_count(before) != vrms_lab_setup_ring_count(setup)) {
+		return vrms_error_set(error, -EEXIST,
+				      "the kept lab \"%s\" has a ring of %d hosts, which cannot "
+				      "change while there are remote hosts",
+				      vrms_lab_name(before), vrms_lab_ring_count(before));
+	}
 	memcpy(setup->id, before->setup.id, sizeof(setup->id));
 	return 0;
 }
@@ -234,7 +242,7 @@ static int start(const struct vrms_lab *lab, const struct vrms_lab_options *opti
 	rc = rc < 0 ? rc : start_nodes(lab, &wait, error);
 	rc = rc < 0 ? rc : vrms_lab_wait_booted(lab, &wait, error);
 	if (rc == 0 && !options->without_wait) {
-		rc = vrms_lab_wait_members(lab, &wait, error);
+		rc = vrms_lab_wait_members(lab, vrms_lab_ring_count(lab), &wait, error);
 	}
 	return rc;
 }

@@ -110,7 +110,7 @@ static int check_power(const struct vrms_lab *lab, struct vrms_error *error)
 }
 
 /* Names of the nodes that are not online for the witness; all while it does not answer. */
-static int list_absent(const struct vrms_lab *lab, int witness, char names[NAMES_SIZE],
+static int list_absent(const struct vrms_lab *lab, int count, int witness, char names[NAMES_SIZE],
 		       struct vrms_error *error)
 {
 	struct vrms_lab_member members[VRMS_LAB_NODES_MAX] = {{.is_known = false}};
@@ -121,7 +121,7 @@ static int list_absent(const struct vrms_lab *lab, int witness, char names[NAMES
 	}
 	vrms_error_clear(error);
 	names[0] = '\0';
-	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
+	for (int i = 0; i < count; i++) {
 		if (!members[i].is_online || members[i].is_pending) {
 			add_name(names, vrms_lab_node_name(lab, i));
 		}
@@ -129,17 +129,17 @@ static int list_absent(const struct vrms_lab *lab, int witness, char names[NAMES
 	return 0;
 }
 
-int vrms_lab_wait_members(const struct vrms_lab *lab, const struct vrms_lab_wait *wait,
+int vrms_lab_wait_members(const struct vrms_lab *lab, int count, const struct vrms_lab_wait *wait,
 			  struct vrms_error *error)
 {
 	char names[NAMES_SIZE];
 
 	/* Every node is asked: one that was quick to come back is still online for the
 	 * others, who have not noticed yet that it was gone. */
-	for (int witness = 0; witness < vrms_lab_node_count(lab);) {
+	for (int witness = 0; witness < count;) {
 		int rc = check_power(lab, error);
 
-		rc = rc < 0 ? rc : list_absent(lab, witness, names, error);
+		rc = rc < 0 ? rc : list_absent(lab, count, witness, names, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -161,5 +161,5 @@ int vrms_lab_wait_online(struct vrms_lab *lab, int64_t timeout_ms, struct vrms_e
 	const struct vrms_lab_wait wait = {.deadline = vrms_deadline_in(NULL, timeout_ms)};
 	int rc = vrms_lab_wait_booted(lab, &wait, error);
 
-	return rc < 0 ? rc : vrms_lab_wait_members(lab, &wait, error);
+	return rc < 0 ? rc : vrms_lab_wait_members(lab, vrms_lab_node_count(lab), &wait, error);
 }

@@ -20,8 +20,8 @@ VRMS_MUST_CHECK int vrms_lab_wait_booted(const struct vrms_lab *lab,
 					 const struct vrms_lab_wait *wait,
 					 struct vrms_error *error);
 
-/* Until Pacemaker has every node online; as vrms_lab_wait_online(). */
-VRMS_MUST_CHECK int vrms_lab_wait_members(const struct vrms_lab *lab,
+/* Until Pacemaker has the first `count` nodes online; as vrms_lab_wait_online(). */
+VRMS_MUST_CHECK int vrms_lab_wait_members(const struct vrms_lab *lab, int count,
 					  const struct vrms_lab_wait *wait,
 					  struct vrms_error *error);
 

@@ -110,7 +110,7 @@ EXTRA_DIST += tests/lab/lib.sh tests/lab/helpers/backup-vm.sh tests/lab/helpers/
 
 EXTRA_DIST += tests/lab/helpers/redfish.py tests/lab/helpers/roll-lib.sh
 EXTRA_DIST += tests/lab/helpers/foreign-guest.sh tests/lab/helpers/foreign-init tests/lab/helpers/old-host.sh
-EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh
+EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh tests/lab/helpers/remote-lib.sh
 EXTRA_DIST += tests/lab/helpers/recover-lib.sh tests/lab/helpers/relay.py
 
 # These run in CI by run_on_one_cluster (lib.sh).

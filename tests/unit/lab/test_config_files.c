@@ -40,6 +40,21 @@ START_TEST(each_node_has_two_links)
 }
 END_TEST
 
+START_TEST(remote_hosts_have_names_but_are_no_part_of_the_ring)
+{
+	struct vrms_lab_setup setup = setup_of(26, 0);
+
+	setup.remote_count = 24;
+	char *corosync VRMS_CLEANUP(vrms_freep) = vrms_lab_render_corosync(&setup, 0);
+	char *hosts VRMS_CLEANUP(vrms_freep) = vrms_lab_render_hosts(&setup, 0);
+
+	ck_assert_int_eq(count(corosync, "name: node"), 2);
+	ck_assert_ptr_nonnull(strstr(corosync, "two_node: 1\n"));
+	ck_assert_ptr_nonnull(strstr(corosync, "sched_rr: yes\n"));
+	ck_assert_ptr_nonnull(strstr(hosts, "10.77.0.26\tnode26 "));
+}
+END_TEST
+
 START_TEST(a_given_token_is_not_stretched_by_the_number_of_nodes)
 {
 	struct vrms_lab_setup setup = setup_of(8, 1000);
@@ -191,6 +206,7 @@ START_TEST(the_first_cib_does_not_wait_for_a_dc)
 END_TEST
 
 UNIT_MAIN("lab_config_files", each_node_has_two_links,
+	  remote_hosts_have_names_but_are_no_part_of_the_ring,
 	  a_given_token_is_not_stretched_by_the_number_of_nodes,
 	  without_a_token_corosync_has_its_default, only_two_nodes_are_told_so,
 	  many_nodes_share_the_processors_fairly, labs_side_by_side_share_the_processors_fairly,

@@ -12,6 +12,7 @@ static const struct vrms_lab_setup three_nodes = {
     .id = "0123456789abcdef",
     .stage = "/tmp/stage",
     .node_count = 3,
+    .remote_count = 2,
     .token_ms = 1000,
     .boot_delay_ms = 5000,
     .has_libvirt = true,
@@ -95,6 +96,7 @@ START_TEST(what_is_printed_is_read_again)
 	ck_assert_str_eq(read.id, three_nodes.id);
 	ck_assert_str_eq(read.stage, "/tmp/stage");
 	ck_assert_int_eq(read.node_count, 3);
+	ck_assert_int_eq(read.remote_count, 2);
 	ck_assert_int_eq(read.token_ms, 1000);
 	ck_assert_int_eq(read.boot_delay_ms, 5000);
 	ck_assert(read.has_libvirt);
@@ -124,6 +126,9 @@ START_TEST(values_out_of_range_are_refused)
 	expect_refused(&setup, -ERANGE, "nodes");
 	setup.node_count = VRMS_LAB_NODES_MAX + 1;
 	expect_refused(&setup, -ERANGE, "nodes");
+	setup = three_nodes;
+	setup.remote_count = 3;
+	expect_refused(&setup, -ERANGE, "remotes");
 	setup = three_nodes;
 	setup.token_ms = 5;
 	expect_refused(&setup, -ERANGE, "token_ms");

@@ -157,7 +157,23 @@ START_TEST(names_that_no_xml_id_can_have_are_refused)
 }
 END_TEST
 
-UNIT_MAIN("vm_xml", a_disk_on_a_lun_is_connected_by_qemu_with_the_key_of_the_nodes_guests,
+START_TEST(a_vm_prefers_its_first_host_and_is_probed_only_on_its_hosts)
+{
+	struct vrms_lab_vm vm = small_vm();
+	char got[128];
+
+	vm.hosts = (const char *const[]){"node5", "node4"};
+	vm.host_count = 2;
+	ask(vrms_lab_vm_located_xml(&vm),
+	    "concat(//primitive/@id, ' ', count(//*[@resource-discovery='exclusive']), ' ', "
+	    "//*[@node='node5']/@score > //*[@node='node4']/@score)",
+	    got);
+	ck_assert_str_eq(got, "vm1 2 true");
+}
+END_TEST
+
+UNIT_MAIN("vm_xml", a_vm_prefers_its_first_host_and_is_probed_only_on_its_hosts,
+	  a_disk_on_a_lun_is_connected_by_qemu_with_the_key_of_the_nodes_guests,
 	  a_lease_is_named_after_the_machine, a_failing_disk_stops_the_guest,
 	  a_linux_guest_has_a_kernel_and_a_disk_may_be_elsewhere,
 	  the_two_agents_differ_in_their_name_only, the_user_s_parameters_win_and_the_last_of_them,

@@ -1,0 +1,42 @@
+# remote-lib.sh - what the tests and the benchmark of remote hosts share.  Source it after lib.sh.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+
+remote_hosts() { lab status --json | jq -r '.nodes[] | select(.remote) | .name'; }
+dc() { lab status --json | jq -r '.nodes[] | select(.dc) | .name'; }
+holder_of() { # HOST: the ring host on which its connection runs
+	in_node "$ASK" crm_resource --locate --quiet --resource "$1"
+}
+host_is() { # HOST STATE: online, offline or unclean, as Pacemaker says
+	lab status --json | jq -e --arg n "$1" --arg s "$2" '.nodes[] | select(.name == $n and .cluster == $s)'
+}
+is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
+at_rest() { in_node "$ASK" crm_resource --wait --timeout 180s; }
+
+# reconnect HOST...: has Pacemaker connect to fenced hosts at once, in a lab where no vrmsd does that.
+reconnect() {
+	local host
+	for host; do
+		wait_until 60 "$host listens" in_node "$host" sh -c 'ss -Hltn sport = 3121 | grep .'
+		in_node "$ASK" crm_resource --cleanup --resource "$host" >/dev/null
+	done
+}
+
+# pause_heartbeats HOST...: until resume_heartbeats, each read and write of the heartbeat area by the
+# vrmsd of these hosts hangs, as it does on a paused SAN.  The area is a file, so strace holds the calls.
+pause_heartbeats() {
+	local init pid daemons=()
+	for init in $(lab status --json | jq -r '.nodes[] | select(.name | IN($ARGS.positional[])) | .pid' --args "$@"); do
+		daemons+=("$(pgrep --oldest --exact --ns "$init" --nslist pid vrmsd)")
+	done
+	strace -qq -f -o /dev/null -P /srv/beat/area -e trace=pread64,pwrite64 \
+		-e inject=pread64,pwrite64:delay_enter=600s "${daemons[@]/#/-p}" &
+	heartbeat_pauser=$!
+	for pid in "${daemons[@]}"; do
+		QUIET=yes wait_until 30 "strace holds vrmsd" grep -Ex "TracerPid:.$heartbeat_pauser" "/proc/$pid/status"
+	done
+}
+resume_heartbeats() {
+	kill -KILL "$heartbeat_pauser"
+	wait "$heartbeat_pauser" 2>/dev/null || [ $? = 137 ]
+}
