@@ -1,26 +1,68 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms san init, show, free: the area that the nodes beat in. */
+/* vrms san init, show, free, upgrade, assign: the area that the nodes beat in. */
 #include <corosync/cmap.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "cli/base/command.h"
+#include "cli/base/format.h"
 #include "cli/base/task.h"
 #include "cli/base/text_page.h"
+#include "cli/hosts/arguments.h"
+#include "cli/volume/writer.h"
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/divert.h"
 #include "common/nodelist.h"
-#include "quorum/beat/beat_area.h"
+#include "common/printable.h"
+#include "quorum/beat/beat_readers.h"
+#include "quorum/beat/beat_remote.h"
 
 enum { SILENT_INTERVALS = 10 }; /* before a slot is freed */
+enum { ALL_SLOTS = VRMS_BEAT_SLOTS + VRMS_BEAT_REMOTE_SLOTS };
 
 struct settings {
 	const char *cluster;
 	bool force, json;
 };
+
+/* All slots of an area, by their numbers. */
+struct slots {
+	struct vrms_beat_area_view ring;
+	struct vrms_beat_remotes remotes;
+};
+
+static int read_slots(struct vrms_beat_area *san, struct slots *slots, struct vrms_error *error)
+{
+	int rc = vrms_beat_area_read(san, &slots->ring, error);
+
+	return rc < 0 ? rc : vrms_beat_area_read_remotes(san, &slots->remotes, error);
+}
+
+static enum vrms_slot_state state_of(const struct slots *slots, unsigned slot)
+{
+	return slot < VRMS_BEAT_SLOTS ? slots->ring.states[slot]
+	       : slot - VRMS_BEAT_SLOTS < slots->remotes.count
+		   ? slots->remotes.states[slot - VRMS_BEAT_SLOTS]
+		   : VRMS_SLOT_FREE;
+}
+
+static const struct vrms_beat *beat_of(const struct slots *slots, unsigned slot)
+{
+	return slot < VRMS_BEAT_SLOTS ? &slots->ring.beats[slot]
+				      : &slots->remotes.beats[slot - VRMS_BEAT_SLOTS];
+}
+
+static const char *word_of(const struct vrms_beat *beat)
+{
+	return beat->state == VRMS_BEAT_ASSIGNED  ? "assigned"
+	       : beat->state == VRMS_BEAT_STOPPED ? "stopped"
+						  : "beating";
+}
 
 /* totem.cluster_name; NULL: corosync does not run, or has none.  The caller frees it. */
 static char *find_cluster_name(void)
@@ -55,11 +97,11 @@ static int init(const char *device, const char *cluster, bool force, struct vrms
 	return rc;
 }
 
-static void print_slot(const struct vrms_beat_area_view *view, unsigned slot)
+static void print_slot(const struct slots *slots, unsigned slot)
 {
-	const struct vrms_beat *beat = &view->beats[slot];
+	const struct vrms_beat *beat = beat_of(slots, slot);
 
-	switch (view->states[slot]) {
+	switch (state_of(slots, slot)) {
 	case VRMS_SLOT_FREE:
 		break;
 	case VRMS_SLOT_FOREIGN:
@@ -69,40 +111,46 @@ static void print_slot(const struct vrms_beat_area_view *view, unsigned slot)
 		printf("%4u  broken\n", slot);
 		break;
 	case VRMS_SLOT_VALID:
-		printf("%4u  node %" PRIu32 " \"%s\": %s, heartbeat %" PRIu64 ", every %" PRId64
-		       " ms, last write %.1f ms\n",
-		       slot, beat->node_id, beat->name,
-		       beat->state == VRMS_BEAT_STOPPED ? "stopped" : "beating", beat->sequence,
-		       (int64_t)beat->interval_ms, (double)beat->last_us / 1000);
+		printf("%4u  %s \"%s\": %s", slot,
+		       beat->is_remote ? "remote host"
+				       : vrms_format("node %" PRIu32, beat->node_id).text,
+		       vrms_printable(beat->name).text, word_of(beat));
+		if (beat->state != VRMS_BEAT_ASSIGNED) {
+			printf(", heartbeat %" PRIu64 ", every %" PRId64 " ms, last write %.1f ms",
+			       beat->sequence, (int64_t)beat->interval_ms,
+			       (double)beat->last_us / 1000);
+		}
+		putchar('\n');
 		break;
 	}
 }
 
-static json_t *encode_slot(const struct vrms_beat_area_view *view, unsigned slot)
+static json_t *encode_slot(const struct slots *slots, unsigned slot)
 {
-	const struct vrms_beat *beat = &view->beats[slot];
+	const struct vrms_beat *beat = beat_of(slots, slot);
 
-	if (view->states[slot] != VRMS_SLOT_VALID) {
+	if (state_of(slots, slot) != VRMS_SLOT_VALID) {
 		return json_pack("{s:i, s:s}", "slot", slot, "state",
-				 view->states[slot] == VRMS_SLOT_FOREIGN ? "foreign" : "broken");
+				 state_of(slots, slot) == VRMS_SLOT_FOREIGN ? "foreign" : "broken");
 	}
-	return json_pack("{s:i, s:s, s:I, s:o, s:I, s:I, s:I}", "slot", slot, "state",
-			 beat->state == VRMS_BEAT_STOPPED ? "stopped" : "beating", "id",
-			 (json_int_t)beat->node_id, "name", vrms_json_message("%s", beat->name),
-			 "sequence", (json_int_t)beat->sequence, "interval_ms",
-			 (json_int_t)beat->interval_ms, "write_us", (json_int_t)beat->last_us);
+	return json_pack("{s:i, s:s, s:I, s:o, s:I, s:I, s:I, s:b}", "slot", slot, "state",
+			 word_of(beat), "id", (json_int_t)beat->node_id, "name",
+			 vrms_json_message("%s", beat->name), "sequence",
+			 (json_int_t)beat->sequence, "interval_ms", (json_int_t)beat->interval_ms,
+			 "write_us", (json_int_t)beat->last_us, "remote", beat->is_remote);
 }
 
-static void print_json(const char *cluster, const struct vrms_beat_area_view *view)
+static void print_json(const struct vrms_beat_header *header, const struct slots *slots)
 {
 	json_auto_t *area =
-	    json_pack("{s:o, s:I, s:[]}", "cluster", vrms_json_message("%s", cluster), "read_us",
-		      (json_int_t)view->latency_us, "slots");
+	    json_pack("{s:o, s:i, s:I, s:[]}", "cluster", vrms_json_message("%s", header->cluster),
+		      "version", (int)header->version, "read_us",
+		      (json_int_t)slots->ring.latency_us, "slots");
 
-	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
-		if (view->states[slot] != VRMS_SLOT_FREE) {
+	for (unsigned slot = 0; slot < ALL_SLOTS; slot++) {
+		if (state_of(slots, slot) != VRMS_SLOT_FREE) {
 			json_array_append_new(json_object_get(area, "slots"),
-					      encode_slot(view, slot));
+					      encode_slot(slots, slot));
 		}
 	}
 	vrms_page_print_json(area, false);
@@ -111,53 +159,67 @@ static void print_json(const char *cluster, const struct vrms_beat_area_view *vi
 static int show(const char *device, bool as_json, struct vrms_error *error)
 {
 	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
-	struct vrms_beat_area_view *view VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*view));
+	struct slots *slots VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*slots));
 	int rc = vrms_beat_area_open(device, NULL, false, &san, error);
 
-	rc = rc < 0 ? rc : vrms_beat_area_read(san, view, error);
+	rc = rc < 0 ? rc : read_slots(san, slots, error);
 	if (rc < 0) {
 		return rc;
 	}
+	const struct vrms_beat_header *header = vrms_beat_area_header(san);
+
 	if (as_json) {
-		print_json(vrms_beat_area_header(san)->cluster, view);
+		print_json(header, slots);
 		return 0;
 	}
-	printf("%s: heartbeat area of the cluster \"%s\", read in %.1f ms\n", device,
-	       vrms_beat_area_header(san)->cluster, (double)view->latency_us / 1000);
-	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
-		print_slot(view, slot);
+	printf("%s: heartbeat area of the cluster \"%s\", version %" PRIu32 ", read in %.1f ms\n",
+	       device, header->cluster, header->version, (double)slots->ring.latency_us / 1000);
+	for (unsigned slot = 0; slot < ALL_SLOTS; slot++) {
+		print_slot(slots, slot);
 	}
 	return 0;
 }
 
-/* Does the corosync of this host have the node in its nodelist?  Source: cmap_keys(7). */
-static bool is_configured(uint32_t node_id)
+/* Fills in the node ids of this host's corosync, with 0 for a gap.  Returns false if corosync does
+ * not run.  Source: cmap_keys(7). */
+static bool read_node_list(uint32_t ids[VRMS_BEAT_SLOTS])
 {
 	cmap_handle_t cmap;
-	bool is_there = false;
 
 	if (cmap_initialize(&cmap) != CS_OK) {
 		return false;
 	}
-	for (unsigned i = 0; i < VRMS_BEAT_SLOTS && !is_there; i++) {
-		is_there = node_id != 0 && vrms_nodelist_id(cmap, i) == node_id;
+	for (unsigned i = 0; i < VRMS_BEAT_SLOTS; i++) {
+		ids[i] = vrms_nodelist_id(cmap, i);
 	}
 	cmap_finalize(cmap);
+	return true;
+}
+
+static bool is_configured(uint32_t node_id)
+{
+	uint32_t ids[VRMS_BEAT_SLOTS] = {0};
+	bool is_there = false;
+
+	read_node_list(ids);
+	for (unsigned i = 0; i < VRMS_BEAT_SLOTS && !is_there; i++) {
+		is_there = node_id != 0 && ids[i] == node_id;
+	}
 	return is_there;
 }
 
 /* The slot of a node, by its name or id; or a negative errno. */
-static int find_node(const struct vrms_beat_area_view *view, const char *node,
-		     struct vrms_error *error)
+static int find_node(const struct slots *slots, const char *node, struct vrms_error *error)
 {
 	int found = -ENOENT;
 
-	for (int slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
-		char id[16];
+	for (unsigned slot = 0; slot < ALL_SLOTS; slot++) {
+		const struct vrms_beat *beat = beat_of(slots, slot);
 
-		snprintf(id, sizeof(id), "%" PRIu32, view->beats[slot].node_id);
-		if (view->states[slot] != VRMS_SLOT_VALID ||
-		    (strcasecmp(view->beats[slot].name, node) != 0 && strcmp(id, node) != 0)) {
+		if (state_of(slots, slot) != VRMS_SLOT_VALID ||
+		    (strcasecmp(beat->name, node) != 0 &&
+		     (beat->is_remote ||
+		      strcmp(vrms_format("%" PRIu32, beat->node_id).text, node) != 0))) {
 			continue;
 		}
 		if (found >= 0) {
@@ -165,26 +227,25 @@ static int find_node(const struct vrms_beat_area_view *view, const char *node,
 					      "'%s' has more than one slot: give the node id",
 					      node);
 		}
-		found = slot;
+		found = (int)slot;
 	}
 	return found >= 0 ? found : vrms_error_set(error, found, "'%s' has no slot", node);
 }
 
-static int free_slot(const char *device, const char *node, bool force, struct vrms_error *error)
+static int free_slot(struct vrms_beat_area *san, struct slots *slots, const struct vrms_call *call,
+		     struct vrms_error *error)
 {
-	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
-	struct vrms_beat_area_view view = {0};
-	int rc = vrms_beat_area_open(device, NULL, true, &san, error);
+	const struct settings *settings = call->settings;
+	const char *node = call->argv[2];
+	int found = find_node(slots, node, error);
 
-	rc = rc < 0 ? rc : vrms_beat_area_read(san, &view, error);
-	int slot = rc < 0 ? rc : find_node(&view, node, error);
-
-	if (slot < 0) {
-		return slot;
+	if (found < 0) {
+		return found;
 	}
-	const struct vrms_beat before = view.beats[slot];
+	unsigned slot = (unsigned)found;
+	const struct vrms_beat before = *beat_of(slots, slot);
 
-	if (!force && is_configured(before.node_id)) {
+	if (!settings->force && is_configured(before.node_id)) {
 		return vrms_error_set(
 		    error, -EBUSY,
 		    "'%s' is still in corosync's nodelist; --force frees its slot "
@@ -192,38 +253,165 @@ static int free_slot(const char *device, const char *node, bool force, struct vr
 		    node);
 	}
 	vrms_sleep_ms(SILENT_INTERVALS * before.interval_ms);
-	rc = vrms_beat_area_read(san, &view, error);
-	if (rc == 0 && (view.states[slot] != VRMS_SLOT_VALID ||
-			view.beats[slot].sequence != before.sequence)) {
+	int rc = read_slots(san, slots, error);
+
+	if (rc == 0 && (state_of(slots, slot) != VRMS_SLOT_VALID ||
+			beat_of(slots, slot)->sequence != before.sequence)) {
 		return vrms_error_set(error, -EBUSY,
 				      "'%s' still writes heartbeats: stop its vrmsd first", node);
 	}
-	rc = rc < 0 ? rc : vrms_beat_area_clear(san, (unsigned)slot, error);
+	rc = rc < 0 ? rc : vrms_beat_area_clear(san, slot, error);
 	if (rc == 0) {
-		printf("%s: slot %d of node %" PRIu32 " is free\n", device, slot, before.node_id);
+		printf("%s: slot %u of %s is free\n", call->argv[1], slot,
+		       before.is_remote ? node : vrms_format("node %" PRIu32, before.node_id).text);
 	}
 	return rc;
+}
+
+static bool is_unused(const struct vrms_beat_area_view *ring)
+{
+	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
+		if (ring->states[slot] != VRMS_SLOT_FREE) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* The lock keeps two hosts from changing the header at once.  An area in which no host of the ring
+ * has written yet is being prepared, and needs no running cluster. */
+static int lock_area(const struct slots *slots, struct vrms_task *task, struct vrms_writer *writer)
+{
+	int rc = is_unused(&slots->ring) ? 0 : vrms_writer_begin(writer, task);
+
+	return rc != -ECONNREFUSED
+		   ? rc
+		   : vrms_error_set(
+			 task->error, rc,
+			 "vrmsd does not run here: run this on a running host of the ring");
+}
+
+/* Watches the ring's slots until every host has shown that it reads version 2. */
+static int await_readers(struct vrms_beat_area *san, const struct slots *first, bool force,
+			 struct vrms_error *error)
+{
+	struct vrms_beat_area_view now;
+	struct vrms_beat_readers readers = {.first = &first->ring,
+					    .now = &now,
+					    .tolerates_absent = force};
+	int64_t interval_ms = 1;
+	int rc = -EAGAIN;
+
+	if (!read_node_list(readers.ids) && !is_unused(&first->ring)) {
+		return vrms_error_set(
+		    error, -ENOTCONN,
+		    "corosync does not run here: run this on a running host of the ring");
+	}
+	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
+		interval_ms = MAX(interval_ms, first->ring.beats[slot].interval_ms);
+	}
+	for (int tries = 0; rc == -EAGAIN && tries < SILENT_INTERVALS; tries++) {
+		vrms_sleep_ms(3 * interval_ms);
+		rc = vrms_beat_area_read(san, &now, error);
+		rc = rc < 0 ? rc : vrms_beat_check_readers(&readers, error);
+	}
+	return rc;
+}
+
+static int upgrade(struct vrms_beat_area *san, struct slots *slots, const struct vrms_call *call,
+		   struct vrms_error *error)
+{
+	const struct settings *settings = call->settings;
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	int rc = 0;
+
+	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, error);
+	if (vrms_beat_area_header(san)->version < VRMS_BEAT_VERSION) {
+		rc = lock_area(slots, &task, &writer);
+		rc = rc < 0 ? rc : read_slots(san, slots, error);
+		rc = rc < 0 ? rc : await_readers(san, slots, settings->force, error);
+		rc = rc < 0 ? rc : vrms_beat_area_upgrade(san, error);
+	}
+	if (rc == 0) {
+		printf("%s: the heartbeat area has version %d\n", call->argv[1], VRMS_BEAT_VERSION);
+	}
+	return rc;
+}
+
+static int assign(struct vrms_beat_area *san, struct slots *slots, const struct vrms_call *call,
+		  struct vrms_error *error)
+{
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
+	int rc = 0;
+
+	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, error);
+	for (int i = 2; rc == 0 && i < call->argc; i++) {
+		int slot = find_node(slots, call->argv[i], NULL);
+
+		rc = slot >= 0 && slot < VRMS_BEAT_SLOTS
+			 ? vrms_error_set(error, -EEXIST, "'%s' has slot %d as a host of the ring",
+					  call->argv[i], slot)
+			 : vrms_arguments_check_host(&task, call->argv[i]);
+	}
+	rc = rc < 0 ? rc : lock_area(slots, &task, &writer);
+	for (int i = 2; rc == 0 && i < call->argc; i++) {
+		unsigned slot;
+
+		rc = vrms_beat_area_assign(san, call->argv[i], &slot, error);
+		if (rc == 0) {
+			printf("%s: %s has slot %u\n", call->argv[1], call->argv[i], slot);
+		}
+	}
+	return rc;
+}
+
+/* Runs any verb but "show". */
+static int change(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct settings *settings = call->settings;
+	const char *verb = call->argv[0];
+
+	if (strcmp(verb, "init") == 0) {
+		return init(call->argv[1], settings->cluster, settings->force, error);
+	}
+	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
+	struct slots *slots VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*slots));
+	bool frees = strcmp(verb, "free") == 0;
+	/* The lock and the node list are those of this host's cluster. */
+	char *cluster VRMS_CLEANUP(vrms_freep) = frees ? NULL : find_cluster_name();
+	int rc = vrms_beat_area_open(call->argv[1], cluster, true, &san, error);
+
+	rc = rc < 0 ? rc : read_slots(san, slots, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return (frees                         ? free_slot
+		: strcmp(verb, "assign") == 0 ? assign
+					      : upgrade)(san, slots, call, error);
 }
 
 static int run_san(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct settings *settings = call->settings;
-	bool frees = strcmp(call->argv[0], "free") == 0;
+	const char *verb = call->argv[0];
 
-	if (frees != (call->argc == 3)) {
+	if (fnmatch("@(init|show|free|upgrade|assign)", verb, FNM_EXTMATCH) != 0) {
 		return vrms_error_set(error, -EINVAL,
-				      "free takes DEVICE HOST; init and show take DEVICE");
+				      "'%s' is not init, show, free, upgrade or assign", verb);
 	}
-	if (strcmp(call->argv[0], "show") == 0) {
+	if (strcmp(verb, "assign") == 0 ? call->argc < 3
+					: call->argc != (strcmp(verb, "free") == 0 ? 3 : 2)) {
+		return vrms_error_set(error, -EINVAL,
+				      "free takes DEVICE HOST; assign takes DEVICE HOST...; init, "
+				      "show and upgrade take DEVICE");
+	}
+	if (strcmp(verb, "show") == 0) {
 		return show(call->argv[1], settings->json, error);
 	}
-	if (!frees && strcmp(call->argv[0], "init") != 0) {
-		return vrms_error_set(error, -EINVAL, "'%s' is not init, show or free",
-				      call->argv[0]);
-	}
 	int saved = vrms_divert_begin(settings->json);
-	int rc = frees ? free_slot(call->argv[1], call->argv[2], settings->force, error)
-		       : init(call->argv[1], settings->cluster, settings->force, error);
+	int rc = change(call, error);
 
 	vrms_divert_end(saved);
 	return rc == 0 && settings->json ? show(call->argv[1], true, error) : rc;
@@ -239,14 +427,15 @@ const struct vrms_command *vrms_san_rows(void)
 	    {.name = "force",
 	     VRMS_FLAG_IN(struct settings, force),
 	     .shortdesc = "with init, overwrite the present content; with free, free the slot of a "
-			  "host that is still in corosync.conf"},
+			  "host that is still in corosync.conf; with upgrade, go on although a "
+			  "host writes no heartbeat"},
 	    {.name = "json",
 	     VRMS_FLAG_IN(struct settings, json),
 	     .shortdesc = "print the area as JSON"},
 	};
 	static const struct vrms_command rows[] = {
-	    {"san", "init|show|free DEVICE [HOST]",
-	     "create or show the heartbeat area, or free a host's slot in it", .run = run_san,
+	    {"san", "init|show|free|upgrade|assign DEVICE [HOST...]",
+	     "manage the heartbeat area and its slots", .run = run_san,
 	     .example = "vrms san show /dev/mapper/heartbeats", .options = options,
 	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings)},
 	    {NULL},

@@ -31,6 +31,8 @@ quorum_libvrms_quorum_beat_a_SOURCES = \
 	quorum/beat/beat.c quorum/beat/beat.h \
 	quorum/beat/beat_area.c quorum/beat/beat_area.h \
 	quorum/beat/beat_cache.c quorum/beat/beat_cache.h \
+	quorum/beat/beat_readers.c quorum/beat/beat_readers.h \
+	quorum/beat/beat_remote.c quorum/beat/beat_remote.h quorum/beat/beat_handle.h \
 	quorum/beat/beat_thread.c quorum/beat/beat_thread.h
 QUORUM_BEAT_LIBS = quorum/libvrms-quorum-beat.a $(COMMON_LIBS) $(ZLIB_LIBS)
 

@@ -15,6 +15,7 @@ enum {
 
 	AT_BLOCK_BYTES = 12,
 	AT_SLOT_COUNT = 16,
+	AT_REMOTE_COUNT = 20,
 	AT_HEADER_AREA_ID = 24,
 	AT_CREATED = 40,
 	AT_CLUSTER = 48,
@@ -41,6 +42,7 @@ enum {
 	AT_FENCE_RING = 192,
 	AT_FENCE_BOOT = 200,
 	AT_FENCE_TARGET_BOOT = 208,
+	AT_READS_VERSION = 216,
 
 	MAGIC_BYTES = 8,
 	INTERVAL_MS_MAX = 60000,
@@ -55,11 +57,11 @@ static uint32_t checksum_of(const uint8_t *record)
 	return (uint32_t)crc32(crc32(0, NULL, 0), record, AT_CHECKSUM);
 }
 
-static void begin(uint8_t *record, const char *magic)
+static void begin(uint8_t *record, const char *magic, uint32_t version)
 {
 	memset(record, 0, VRMS_BEAT_RECORD_BYTES);
 	memcpy(record + AT_MAGIC, magic, MAGIC_BYTES);
-	vrms_le32_put(record + AT_VERSION, VRMS_BEAT_VERSION);
+	vrms_le32_put(record + AT_VERSION, version);
 }
 
 static void finish(uint8_t *record)
@@ -92,10 +94,12 @@ static int open_record(const uint8_t *record, const char *magic, const char *wha
 	if (memcmp(record + AT_MAGIC, magic, MAGIC_BYTES) != 0) {
 		return vrms_error_set(error, -EMEDIUMTYPE, "%s: not of a heartbeat area", what);
 	}
-	if (vrms_le32_get(record + AT_VERSION) != VRMS_BEAT_VERSION) {
+	uint32_t version = vrms_le32_get(record + AT_VERSION);
+
+	if (version < 1 || version > VRMS_BEAT_VERSION) {
 		return vrms_error_set(error, -EPROTONOSUPPORT,
-				      "%s: version %u, this program knows version %d", what,
-				      vrms_le32_get(record + AT_VERSION), VRMS_BEAT_VERSION);
+				      "%s: version %u, this program knows versions 1 to %d", what,
+				      version, VRMS_BEAT_VERSION);
 	}
 	if (vrms_le32_get(record + AT_CHECKSUM) != checksum_of(record)) {
 		return vrms_error_set(error, -EBADMSG, "%s: wrong checksum", what);
@@ -108,6 +112,10 @@ static int check_header(const struct vrms_beat_header *header, int rc, struct vr
 	if (header->block_bytes != 512 && header->block_bytes != 4096) {
 		return vrms_error_set(error, rc, "header: blocks of %u bytes, not 512 or 4096",
 				      header->block_bytes);
+	}
+	if (header->remote_count > (header->version > 1 ? VRMS_BEAT_REMOTE_SLOTS : 0)) {
+		return vrms_error_set(error, rc, "header: %u remote slots in version %u",
+				      header->remote_count, header->version);
 	}
 	if (!is_name(header->cluster)) {
 		return vrms_error_set(error, rc, "header: a cluster name has 1 to %d characters",
@@ -124,7 +132,8 @@ int vrms_beat_header_encode(const struct vrms_beat_header *header,
 	if (rc < 0) {
 		return rc;
 	}
-	begin(record, "VRMSAREA");
+	begin(record, "VRMSAREA", header->version);
+	vrms_le32_put(record + AT_REMOTE_COUNT, header->remote_count);
 	vrms_le32_put(record + AT_BLOCK_BYTES, header->block_bytes);
 	vrms_le32_put(record + AT_SLOT_COUNT, VRMS_BEAT_SLOTS);
 	memcpy(record + AT_HEADER_AREA_ID, header->area_id, VRMS_BEAT_ID_BYTES);
@@ -143,6 +152,8 @@ int vrms_beat_header_decode(const uint8_t record[VRMS_BEAT_RECORD_BYTES],
 	if (rc < 0) {
 		return rc;
 	}
+	header.version = vrms_le32_get(record + AT_VERSION);
+	header.remote_count = vrms_le32_get(record + AT_REMOTE_COUNT);
 	header.block_bytes = vrms_le32_get(record + AT_BLOCK_BYTES);
 	memcpy(header.area_id, record + AT_HEADER_AREA_ID, VRMS_BEAT_ID_BYTES);
 	header.created_ms = (int64_t)vrms_le64_get(record + AT_CREATED);
@@ -161,10 +172,11 @@ int vrms_beat_header_decode(const uint8_t record[VRMS_BEAT_RECORD_BYTES],
 
 static int check_beat(const struct vrms_beat *beat, int rc, struct vrms_error *error)
 {
-	if (beat->node_id == 0) {
-		return vrms_error_set(error, rc, "slot: node id 0");
+	if ((beat->node_id == 0) != beat->is_remote) {
+		return vrms_error_set(error, rc, "slot: node id %u", beat->node_id);
 	}
-	if (beat->state != VRMS_BEAT_BEATING && beat->state != VRMS_BEAT_STOPPED) {
+	if (beat->state != VRMS_BEAT_BEATING && beat->state != VRMS_BEAT_STOPPED &&
+	    (beat->state != VRMS_BEAT_ASSIGNED || !beat->is_remote)) {
 		return vrms_error_set(error, rc, "slot of node %u: unknown state %d", beat->node_id,
 				      (int)beat->state);
 	}
@@ -214,7 +226,8 @@ int vrms_beat_encode(const struct vrms_beat *beat, uint8_t record[VRMS_BEAT_RECO
 	if (rc < 0) {
 		return rc;
 	}
-	begin(record, "VRMSBEAT");
+	begin(record, "VRMSBEAT", beat->is_remote ? 2 : 1);
+	vrms_le32_put(record + AT_READS_VERSION, beat->reads_version);
 	vrms_le32_put(record + AT_NODE_ID, beat->node_id);
 	memcpy(record + AT_AREA_ID, beat->area_id, VRMS_BEAT_ID_BYTES);
 	memcpy(record + AT_BOOT_ID, beat->boot_id, VRMS_BEAT_ID_BYTES);
@@ -241,6 +254,8 @@ int vrms_beat_decode(const uint8_t record[VRMS_BEAT_RECORD_BYTES], struct vrms_b
 	if (rc < 0) {
 		return rc;
 	}
+	beat.is_remote = vrms_le32_get(record + AT_VERSION) == 2;
+	beat.reads_version = vrms_le32_get(record + AT_READS_VERSION);
 	beat.node_id = vrms_le32_get(record + AT_NODE_ID);
 	memcpy(beat.area_id, record + AT_AREA_ID, VRMS_BEAT_ID_BYTES);
 	memcpy(beat.boot_id, record + AT_BOOT_ID, VRMS_BEAT_ID_BYTES);

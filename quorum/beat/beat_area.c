@@ -14,16 +14,9 @@
 #include "common/clock.h"
 #include "common/device.h"
 #include "common/file.h"
+#include "quorum/beat/beat_handle.h"
 
 enum { BUFFER_ALIGN = 4096, BLOCK_BYTES_MAX = 4096, PROBE_BYTES = 1 << 20 };
-
-struct vrms_beat_area {
-	int fd;
-	char *path;
-	struct vrms_beat_header header;
-	uint8_t *buffer; /* header and all slots */
-	uint8_t *block;  /* one slot, to write */
-};
 
 uint64_t vrms_beat_area_bytes(uint32_t block_bytes)
 {
@@ -194,7 +187,7 @@ static int fill_header(struct vrms_beat_header *header, const char *cluster,
 
 int vrms_beat_area_init(const char *path, const char *cluster, bool force, struct vrms_error *error)
 {
-	struct vrms_beat_header header = {0};
+	struct vrms_beat_header header = {.version = 1};
 	int fd VRMS_CLEANUP(vrms_closep) = -1;
 	uint64_t bytes;
 	int rc = fill_header(&header, cluster, error);
@@ -252,6 +245,42 @@ void vrms_beat_area_free(struct vrms_beat_area *san)
 	free(san);
 }
 
+/* Reads from the start of the area, and decodes the header.  A read may overlap the write with
+ * which another host changes the header, so a wrong checksum is believed only if it stays. */
+static int read_start(struct vrms_beat_area *san, size_t bytes, struct vrms_beat_header *header,
+		      struct vrms_error *error)
+{
+	for (int tries = 1;; tries++) {
+		int rc = read_all(san->fd, san->path, (struct piece){san->buffer, bytes, 0}, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		rc = vrms_beat_header_decode(san->buffer, header,
+					     tries == VRMS_BEAT_TORN_TRIES ? error : NULL);
+		if (rc == 0 || tries == VRMS_BEAT_TORN_TRIES) {
+			return rc < 0 ? vrms_error_wrap(error, rc, "%s", san->path) : 0;
+		}
+		vrms_sleep_ms(VRMS_BEAT_TORN_PAUSE_MS);
+	}
+}
+
+int vrms_beat_handle_read_start(struct vrms_beat_area *san, size_t bytes, struct vrms_error *error)
+{
+	struct vrms_beat_header header;
+	int rc = read_start(san, bytes, &header, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (memcmp(header.area_id, san->header.area_id, VRMS_BEAT_ID_BYTES) != 0) {
+		return vrms_error_set(error, -ESTALE, "%s: the heartbeat area was made anew",
+				      san->path);
+	}
+	san->header = header;
+	return 0;
+}
+
 /* The header decides how long a block is, so it is read before the rest, in the largest unit. */
 static int read_header(struct vrms_beat_area *san, const char *cluster, struct vrms_error *error)
 {
@@ -266,13 +295,9 @@ static int read_header(struct vrms_beat_area *san, const char *cluster, struct v
 		return vrms_error_set(error, -ENOSPC, "%s: too small for a heartbeat area",
 				      san->path);
 	}
-	rc = read_all(san->fd, san->path, (struct piece){san->buffer, BLOCK_BYTES_MAX, 0}, error);
+	rc = read_start(san, BLOCK_BYTES_MAX, &san->header, error);
 	if (rc < 0) {
 		return rc;
-	}
-	rc = vrms_beat_header_decode(san->buffer, &san->header, error);
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "%s", san->path);
 	}
 	if (cluster != NULL && strcmp(cluster, san->header.cluster) != 0) {
 		return vrms_error_set(error, -ENXIO,
@@ -300,7 +325,7 @@ int vrms_beat_area_open(const char *path, const char *cluster, bool for_writing,
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
 	san->path = strdup(path);
-	san->buffer = new_buffer(vrms_beat_area_bytes(BLOCK_BYTES_MAX));
+	san->buffer = aligned_alloc(BUFFER_ALIGN, (size_t)BLOCK_BYTES_MAX * VRMS_BEAT_REMOTE_SLOTS);
 	san->block = new_buffer(BLOCK_BYTES_MAX);
 	if (san->path == NULL || san->buffer == NULL || san->block == NULL) {
 		return vrms_error_set(error, -ENOMEM, "%s: out of memory", path);
@@ -319,15 +344,16 @@ const struct vrms_beat_header *vrms_beat_area_header(const struct vrms_beat_area
 	return &san->header;
 }
 
-static enum vrms_slot_state decode_slot(const struct vrms_beat_area *san, const uint8_t *record,
-					struct vrms_beat *beat)
+enum vrms_slot_state vrms_beat_handle_decode(const struct vrms_beat_area *san,
+					     const uint8_t *record, bool is_remote,
+					     struct vrms_beat *beat)
 {
 	int rc = vrms_beat_decode(record, beat, NULL);
 
 	if (rc == -ENODATA) {
 		return VRMS_SLOT_FREE;
 	}
-	if (rc < 0) {
+	if (rc < 0 || beat->is_remote != is_remote) {
 		return VRMS_SLOT_BROKEN;
 	}
 	return memcmp(beat->area_id, san->header.area_id, VRMS_BEAT_ID_BYTES) == 0
@@ -339,27 +365,18 @@ int vrms_beat_area_read(struct vrms_beat_area *san, struct vrms_beat_area_view *
 			struct vrms_error *error)
 {
 	uint32_t block_bytes = san->header.block_bytes;
-	struct vrms_beat_header header;
 	int64_t begin_us = vrms_now_us();
-	int rc = read_all(san->fd, san->path,
-			  (struct piece){san->buffer, vrms_beat_area_bytes(block_bytes), 0}, error);
+	int rc = vrms_beat_handle_read_start(san, vrms_beat_area_bytes(block_bytes), error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	view->latency_us = vrms_now_us() - begin_us;
-	rc = vrms_beat_header_decode(san->buffer, &header, error);
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "%s", san->path);
-	}
-	if (memcmp(header.area_id, san->header.area_id, VRMS_BEAT_ID_BYTES) != 0) {
-		return vrms_error_set(error, -ESTALE, "%s: the heartbeat area was made anew",
-				      san->path);
-	}
 	for (unsigned slot = 0; slot < VRMS_BEAT_SLOTS; slot++) {
 		const uint8_t *record = san->buffer + (size_t)block_bytes * (1 + slot);
 
-		view->states[slot] = decode_slot(san, record, &view->beats[slot]);
+		view->states[slot] =
+		    vrms_beat_handle_decode(san, record, false, &view->beats[slot]);
 	}
 	return 0;
 }
@@ -420,4 +437,29 @@ int vrms_beat_area_clear(struct vrms_beat_area *san, unsigned slot, struct vrms_
 	return write_all(san->fd, san->path,
 			 (struct piece){san->block, bytes, (off_t)bytes * (1 + (off_t)slot)},
 			 error);
+}
+
+int vrms_beat_handle_read_slots(struct vrms_beat_area *san, unsigned first, unsigned count,
+				struct vrms_error *error)
+{
+	size_t bytes = san->header.block_bytes;
+
+	return read_all(san->fd, san->path,
+			(struct piece){san->buffer, bytes * count, (off_t)(bytes * (1 + first))},
+			error);
+}
+
+/* All fields are in the first sector, which a device writes either whole or not at all. */
+int vrms_beat_handle_write_header(struct vrms_beat_area *san, struct vrms_beat_header header,
+				  struct vrms_error *error)
+{
+	int rc = vrms_beat_header_encode(&header, san->block, error);
+
+	rc = rc < 0 ? rc
+		    : write_all(san->fd, san->path,
+				(struct piece){san->block, header.block_bytes, 0}, error);
+	if (rc == 0) {
+		san->header = header;
+	}
+	return rc;
 }

@@ -22,7 +22,7 @@ struct vrms_beat_area; /* opaque */
 /* How big the area is on a device with such blocks: header and 64 slots. */
 uint64_t vrms_beat_area_bytes(uint32_t block_bytes);
 
-/* Makes an empty area.
+/* Makes an empty area of version 1, which every release reads.
  *
  * path:    a block device, or a file (made when absent).
  * cluster: name of the cluster that it is for.
@@ -59,8 +59,8 @@ struct vrms_beat_area_view {
 	int64_t latency_us;
 };
 
-/* Reads header and all slots in one I/O.  The header must be the one of _open(): -ESTALE when the
- * area was made anew meanwhile.
+/* Reads header and the ring's slots in one I/O.  The header must be the one of _open(): -ESTALE
+ * when the area was made anew meanwhile.
  */
 VRMS_MUST_CHECK int vrms_beat_area_read(struct vrms_beat_area *san,
 					struct vrms_beat_area_view *view, struct vrms_error *error);

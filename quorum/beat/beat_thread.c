@@ -17,8 +17,13 @@
 #include "common/thread.h"
 #include "quorum/beat/beat_area.h"
 #include "quorum/beat/beat_cache.h"
+#include "quorum/beat/beat_remote.h"
 
 enum { REOPEN_MS = 2000, SLOW_WINDOW_MS = 60000, STACK_BYTES = 256 * 1024 };
+
+/* A remote host checks its slot at this interval, and after a pause of so many heartbeats.  That is
+ * less than "vrms san free" waits. */
+enum { REMOTE_CHECK_MS = 5000, REMOTE_PAUSE_INTERVALS = 8 };
 
 struct vrms_beater {
 	struct vrms_beater_config config;
@@ -39,6 +44,11 @@ struct vrms_beater {
 	uint32_t slowest_us;
 	int64_t slowest_ms, read_ms;
 	int seen_fd;
+	uint32_t version;
+	struct vrms_beat_remotes remote_view;
+	struct vrms_beater_remote remotes[VRMS_BEAT_REMOTE_SLOTS];
+	int64_t remotes_read_ms, checked_ms;
+	struct vrms_error remotes_error;
 };
 
 static int read_boot_id(uint8_t boot_id[VRMS_BEAT_ID_BYTES], struct vrms_error *error)
@@ -194,15 +204,100 @@ static int write_beat(struct vrms_beater *beater, enum vrms_beat_state state,
 	return 0;
 }
 
-static int do_round(struct vrms_beater *beater, struct vrms_error *error)
+/* Hosts in containers share the kernel's boot id, and only fence.boot tells their boots apart. */
+static void compare_remote(struct vrms_beater_remote *row, const struct vrms_beat *beat,
+			   int64_t at_ms)
 {
+	uint64_t boot =
+	    beat->state == VRMS_BEAT_ASSIGNED ? 0 : (vrms_beat_boot_digest(beat->boot_id) + beat->fence.boot) ?: 1;
+	bool is_same_boot = row->boot == boot && strcasecmp(row->name, beat->name) == 0;
+
+	if (!is_same_boot || row->sequence != beat->sequence) {
+		row->changed_ms = at_ms;
+		row->was_seen_changing = is_same_boot;
+	}
+	row->boot = boot;
+	row->state = beat->state;
+	row->sequence = beat->sequence;
+	row->interval_ms = beat->interval_ms;
+	row->last_us = beat->last_us;
+	row->slowest_us = beat->slowest_us;
+	memcpy(row->name, beat->name, sizeof(row->name));
+}
+
+/* A failure here does not stop this host's own heartbeat. */
+static void watch_remotes(struct vrms_beater *beater)
+{
+	const struct vrms_beat_remotes *view = &beater->remote_view;
+	int64_t began_ms = vrms_now_ms();
+
+	vrms_error_clear(&beater->remotes_error);
+	if (vrms_beat_area_read_remotes(beater->san, &beater->remote_view, &beater->remotes_error) <
+	    0) {
+		return;
+	}
+	int64_t ended_ms = vrms_now_ms();
+
+	beater->remotes_read_ms = began_ms;
+	for (unsigned i = 0; i < VRMS_BEAT_REMOTE_SLOTS; i++) {
+		enum vrms_slot_state state = i < view->count ? view->states[i] : VRMS_SLOT_FREE;
+
+		if (state == VRMS_SLOT_VALID) {
+			compare_remote(&beater->remotes[i], &view->beats[i], ended_ms);
+		} else if (state == VRMS_SLOT_BROKEN) {
+			beater->remotes[i].changed_ms = ended_ms;
+		} else {
+			beater->remotes[i] = (struct vrms_beater_remote){0};
+		}
+	}
+}
+
+static int find_assigned_slot(struct vrms_beater *beater, struct vrms_error *error)
+{
+	const struct vrms_beater_config *config = &beater->config;
+	int rc = vrms_beat_area_read_remotes(beater->san, &beater->remote_view, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	int index = vrms_beat_remotes_find(&beater->remote_view, config->node_name);
+
+	if (index < 0) {
+		return vrms_error_set(error, index,
+				      "%s has no slot for %s: run \"vrms node add --remote %s\" on "
+				      "a host of the ring",
+				      config->device, config->node_name, config->node_name);
+	}
+	beater->slot = VRMS_BEAT_SLOTS + (unsigned)index;
+	beater->has_slot = true;
+	beater->beat.sequence = beater->remote_view.beats[index].sequence;
+	return 0;
+}
+
+static int do_remote_round(struct vrms_beater *beater, struct vrms_error *error)
+{
+	int64_t at_ms = vrms_now_ms();
+	struct vrms_beat there;
 	int rc = 0;
 
-	if (beater->san == NULL) {
-		rc = vrms_beat_area_open(beater->config.device, beater->config.cluster, true,
-					 &beater->san, error);
+	if (!beater->has_slot) {
+		beater->checked_ms = at_ms;
+		rc = find_assigned_slot(beater, error);
+	} else if (at_ms - beater->checked_ms >= REMOTE_CHECK_MS ||
+		   at_ms - beater->beat.age_ms >=
+		       REMOTE_PAUSE_INTERVALS * beater->config.interval_ms) {
+		beater->checked_ms = at_ms;
+		rc = vrms_beat_area_read_own(beater->san, beater->slot, beater->config.node_name,
+					     &there, error);
+		beater->is_contested = rc == 0 && there.claim != beater->beat.claim;
 	}
-	rc = rc < 0 ? rc : vrms_beat_area_read(beater->san, &beater->view, error);
+	return rc < 0 ? rc : write_beat(beater, VRMS_BEAT_BEATING, error);
+}
+
+static int do_ring_round(struct vrms_beater *beater, struct vrms_error *error)
+{
+	int rc = vrms_beat_area_read(beater->san, &beater->view, error);
+
 	if (rc < 0) {
 		return rc;
 	}
@@ -210,7 +305,27 @@ static int do_round(struct vrms_beater *beater, struct vrms_error *error)
 	publish_seen(beater);
 	check_slot(beater);
 	rc = take_slot(beater, error);
-	return rc < 0 ? rc : write_beat(beater, VRMS_BEAT_BEATING, error);
+	rc = rc < 0 ? rc : write_beat(beater, VRMS_BEAT_BEATING, error);
+	if (rc == 0) {
+		watch_remotes(beater);
+	}
+	return rc;
+}
+
+static int do_round(struct vrms_beater *beater, struct vrms_error *error)
+{
+	int rc = beater->san != NULL
+		     ? 0
+		     : vrms_beat_area_open(beater->config.device, beater->config.cluster, true,
+					   &beater->san, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = beater->config.is_remote ? do_remote_round(beater, error)
+				      : do_ring_round(beater, error);
+	beater->version = vrms_beat_area_header(beater->san)->version;
+	return rc;
 }
 
 static void publish_state(struct vrms_beater *beater, int rc, const struct vrms_error *error)
@@ -229,6 +344,11 @@ static void publish_state(struct vrms_beater *beater, int rc, const struct vrms_
 	state->is_contested = beater->is_contested;
 	state->error = *error;
 	memcpy(state->rows, beater->rows, sizeof(state->rows));
+	state->version = beater->version;
+	state->remotes_read_ms = beater->remotes_read_ms;
+	state->remote_count = beater->remote_view.count;
+	state->remotes_error = beater->remotes_error;
+	memcpy(state->remotes, beater->remotes, sizeof(state->remotes));
 }
 
 /* Waits with the mutex held until the time has come, or the end. */
@@ -299,6 +419,9 @@ static int copy_config(struct vrms_beater *beater, const struct vrms_beater_conf
 
 	beater->config = *config;
 	for (unsigned i = 0; i < VRMS_COUNT_OF(texts); i++) {
+		if (*texts[i] == NULL) {
+			continue;
+		}
 		beater->strings[i] = strdup(*texts[i]);
 		if (beater->strings[i] == NULL) {
 			return -ENOMEM;
@@ -312,7 +435,9 @@ static int fill_beat(struct vrms_beater *beater, struct vrms_error *error)
 {
 	struct vrms_beat *beat = &beater->beat;
 
-	beat->node_id = beater->config.node_id;
+	beat->is_remote = beater->config.is_remote;
+	beat->reads_version = VRMS_BEAT_VERSION;
+	beat->node_id = beat->is_remote ? 0 : beater->config.node_id;
 	beat->interval_ms = beater->config.interval_ms;
 	snprintf(beat->name, sizeof(beat->name), "%s", beater->config.node_name);
 	if (getrandom(&beat->claim, sizeof(beat->claim), 0) != (ssize_t)sizeof(beat->claim)) {
@@ -379,4 +504,15 @@ void vrms_beater_state(struct vrms_beater *beater, struct vrms_beater_state *ret
 	pthread_mutex_lock(&beater->mutex);
 	*ret_state = beater->state;
 	pthread_mutex_unlock(&beater->mutex);
+}
+
+const struct vrms_beater_remote *vrms_beater_find_remote(const struct vrms_beater_state *state,
+							 const char *name)
+{
+	for (unsigned i = 0; name[0] != '\0' && i < state->remote_count; i++) {
+		if (strcasecmp(state->remotes[i].name, name) == 0) {
+			return &state->remotes[i];
+		}
+	}
+	return NULL;
 }

@@ -1,4 +1,5 @@
 /* beat_thread.h - the thread that beats: writes this node's slot, reads all others, over and over.
+ * On a remote host it only writes.
  *
  * All of its I/O may hang with the storage; the main loop only takes snapshots, and
  * sees from their age that the storage does not answer.
@@ -16,10 +17,11 @@
 
 struct vrms_beater_config {
 	const char *device;
-	const char *cluster;
-	const char *seen_path;
+	const char *cluster;   /* NULL: any */
+	const char *seen_path; /* NULL on a remote host */
 	const char *node_name;
 	uint32_t node_id;
+	bool is_remote; /* The host writes to the slot that has its name, and node_id is ignored. */
 	int64_t interval_ms;
 	int64_t silent_count;    /* intervals without a change that count as silence */
 	struct vrms_claim fence; /* of the first beats */
@@ -37,6 +39,19 @@ struct vrms_beater_row {
 	uint64_t fresh_bits;
 };
 
+/* What a host of the ring knows of a remote host's slot.  The host has been silent for at least
+ * remotes_read_ms - changed_ms.  A slot that cannot be decoded counts as one that has changed. */
+struct vrms_beater_remote {
+	char name[VRMS_BEAT_NAME_BYTES]; /* empty in a free slot */
+	enum vrms_beat_state state;
+	uint64_t boot; /* a digest of the boot id; 0 before the host's first write */
+	uint64_t sequence;
+	int64_t changed_ms; /* the end of the read that first showed this sequence */
+	int64_t interval_ms;
+	bool was_seen_changing; /* by this thread, in this boot of the host */
+	uint32_t last_us, slowest_us;
+};
+
 struct vrms_beater_state {
 	bool is_open;     /* the area is open and the last round succeeded */
 	int64_t round_ms; /* when the last round ended; 0: never */
@@ -47,7 +62,12 @@ struct vrms_beater_state {
 	bool has_slot;
 	bool is_contested; /* another daemon beats under this node's id */
 	struct vrms_beater_row rows[VRMS_BEAT_SLOTS];
-	struct vrms_error error; /* why the last round failed; "" */
+	uint32_t version;        /* of the area; 0 before it was read */
+	int64_t remotes_read_ms; /* when the last successful read of `remotes` began; 0: never */
+	unsigned remote_count;
+	struct vrms_beater_remote remotes[VRMS_BEAT_REMOTE_SLOTS];
+	struct vrms_error remotes_error; /* why they could not be read in the last round; "" */
+	struct vrms_error error;         /* why the last round failed; "" */
 };
 
 struct vrms_beater; /* opaque */
@@ -67,5 +87,9 @@ void vrms_beater_set_fence(struct vrms_beater *beater, const struct vrms_claim *
 
 /* Copies the present state; never waits for I/O. */
 void vrms_beater_state(struct vrms_beater *beater, struct vrms_beater_state *ret_state);
+
+/* Returns NULL if the remote host has no slot. */
+const struct vrms_beater_remote *vrms_beater_find_remote(const struct vrms_beater_state *state,
+							 const char *name);
 
 #endif

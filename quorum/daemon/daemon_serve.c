@@ -53,6 +53,32 @@ static json_t *describe_members(const struct vrms_daemon *daemon)
 	return list;
 }
 
+static json_t *describe_remote_beats(const struct vrms_daemon *daemon)
+{
+	const struct vrms_beater_state *beats = &daemon->beats;
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < beats->remote_count; i++) {
+		const struct vrms_beater_remote *row = &beats->remotes[i];
+		bool is_silent = beats->remotes_read_ms - row->changed_ms >=
+				 row->interval_ms * daemon->settings->silent_intervals;
+
+		if (row->name[0] != '\0') {
+			json_array_append_new(
+			    list, json_pack("{s:i, s:s, s:s, s:I, s:I, s:I}", "slot",
+					    VRMS_BEAT_SLOTS + (int)i, "name", row->name, "state",
+					    row->state == VRMS_BEAT_ASSIGNED  ? "assigned"
+					    : row->state == VRMS_BEAT_STOPPED ? "stopped"
+					    : is_silent                       ? "silent"
+									      : "fresh",
+					    "age_ms", (json_int_t)(vrms_now_ms() - row->changed_ms),
+					    "write_us", (json_int_t)row->last_us, "slowest_us",
+					    (json_int_t)row->slowest_us));
+		}
+	}
+	return list;
+}
+
 static json_t *describe_beats(const struct vrms_daemon *daemon)
 {
 	json_t *list = json_array();
@@ -74,10 +100,13 @@ static json_t *describe_beats(const struct vrms_daemon *daemon)
 				      (json_int_t)row->slowest_us));
 		}
 	}
-	return json_pack("{s:b, s:b, s:b, s:s, s:i, s:i, s:o}", "open", daemon->beats.is_open,
-			 "contested", daemon->beats.is_contested, "late", daemon->beats_are_late,
-			 "text", daemon->beats.error.text, "read_us", (int)daemon->beats.read_us,
-			 "write_us", (int)daemon->beats.write_us, "slots", list);
+	return json_pack("{s:b, s:b, s:b, s:s, s:i, s:i, s:o, s:i, s:o, s:s}", "open",
+			 daemon->beats.is_open, "contested", daemon->beats.is_contested, "late",
+			 daemon->beats_are_late, "text", daemon->beats.error.text, "read_us",
+			 (int)daemon->beats.read_us, "write_us", (int)daemon->beats.write_us,
+			 "slots", list, "version", (int)daemon->beats.version, "remotes",
+			 describe_remote_beats(daemon), "remotes_text",
+			 daemon->beats.remotes_error.text);
 }
 
 static json_t *describe_fit(const struct vrms_tail_fit *fit)

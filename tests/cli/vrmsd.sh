@@ -109,6 +109,13 @@ unchanged "the area of a cluster"
 "$vrms" san show "$work/disk" | grep -q '"other"' || fail "the forced area is not another cluster's"
 "$vrms" san SHOW "$work/disk" --json | jq -e '.cluster == "other" and .slots == []' >/dev/null ||
 	fail "the JSON is not that of an empty area"
+refused 1 "vrms san upgrade" "$vrms" san assign "$work/disk" node4
+"$vrms" san upgrade "$work/disk" >"$work/out" || fail "an empty area is not upgraded" "$work/out"
+refused 1 "not a host name" "$vrms" san assign "$work/disk" node9 'a b'
+"$vrms" san assign "$work/disk" node4 node5 NODE4 >"$work/out" || fail "no slots are assigned" "$work/out"
+"$vrms" san free "$work/disk" node4 --json >"$work/out" 2>/dev/null
+jq -e '.version == 2 and (.slots | map([.slot, .name, .state])) == [[65, "node5", "assigned"]]' "$work/out" >/dev/null ||
+	fail "the remote slots are wrong" "$work/out"
 
 # ---- nothing to connect to
 if [ "$(id -u)" = 0 ] && unshare --net --mount true 2>/dev/null; then

@@ -3,6 +3,7 @@
 quorum_tests = \
 	tests/unit/quorum/test_agree \
 	tests/unit/quorum/test_beat \
+	tests/unit/quorum/test_beat_remote \
 	tests/unit/quorum/test_cib_fencing \
 	tests/unit/quorum/test_self_stop \
 	tests/unit/quorum/test_daemon \

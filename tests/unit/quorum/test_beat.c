@@ -12,7 +12,8 @@
 #include "common/file.h"
 #include "tests/unit/unit.h"
 
-static const struct vrms_beat_header header = {.block_bytes = 4096,
+static const struct vrms_beat_header header = {.version = 1,
+					       .block_bytes = 4096,
 					       .area_id = {1, 2, 3},
 					       .created_ms = 1700000000000,
 					       .cluster = "lab"};
@@ -104,9 +105,9 @@ START_TEST(what_is_wrong_is_said)
 	ck_assert_int_eq(vrms_beat_encode(&beat, record, NULL), 0);
 	ck_assert_int_eq(vrms_beat_header_decode(record, &(struct vrms_beat_header){0}, &error),
 			 -EMEDIUMTYPE);
-	record[8] = 2;
+	record[8] = 3;
 	ck_assert_int_eq(vrms_beat_decode(record, &beat, &error), -EPROTONOSUPPORT);
-	ck_assert_ptr_nonnull(strstr(error.text, "version 2"));
+	ck_assert_ptr_nonnull(strstr(error.text, "version 3"));
 	record[8] = 1;
 	record[50] = 1;
 	ck_assert_int_eq(vrms_beat_decode(record, &beat, &error), -EBADMSG);
@@ -232,7 +233,7 @@ START_TEST(an_area_of_another_version_is_refused_and_stays_as_it_is)
 	char path[64];
 	struct vrms_error error;
 	struct vrms_beat_area *san = NULL;
-	uint8_t version = 2;
+	uint8_t version = 3;
 
 	path_of(path, sizeof(path), "version");
 	ck_assert_int_eq(vrms_beat_area_init(path, "lab", false, &error), 0);
@@ -240,12 +241,12 @@ START_TEST(an_area_of_another_version_is_refused_and_stays_as_it_is)
 
 	ck_assert_int_eq(pwrite(fd, &version, 1, 8), 1);
 	ck_assert_int_eq(vrms_beat_area_open(path, "lab", true, &san, &error), -EPROTONOSUPPORT);
-	ck_assert_ptr_nonnull(strstr(error.text, "version 2"));
+	ck_assert_ptr_nonnull(strstr(error.text, "version 3"));
 	ck_assert_ptr_null(san);
 	ck_assert_int_eq(vrms_beat_area_init(path, "lab", false, &error), -EEXIST);
 	version = 0;
 	ck_assert_int_eq(pread(fd, &version, 1, 8), 1);
-	ck_assert_uint_eq(version, 2);
+	ck_assert_uint_eq(version, 3);
 	unlink(path);
 }
 END_TEST
