@@ -265,17 +265,15 @@ static void keep_logs(const struct chaos *chaos)
 
 static int prepare(struct chaos *chaos, struct vrms_error *error)
 {
-	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
-	int rc = vrms_lab_cluster_view(chaos->lab, &view, error);
+	if (vrms_lab_remote_count(chaos->lab) > 0) {
+		return vrms_error_set(error, -ENOTSUP,
+				      "lab \"%s\" has remote hosts, which chaos cannot repair",
+				      vrms_lab_name(chaos->lab));
+	}
+	int rc = vrms_lab_observed_read(chaos->lab, &chaos->vms, error);
 
 	if (rc < 0) {
 		return rc;
-	}
-	for (size_t i = 0; i < view.count && chaos->vms.count < VRMS_LAB_OBSERVED_MAX; i++) {
-		if (vrms_lab_resource_is_vm(&view.resources[i])) {
-			memcpy(chaos->vms.names[chaos->vms.count++], view.resources[i].name,
-			       VRMS_LAB_VIEW_NAME_SIZE);
-		}
 	}
 	chaos->generator = (struct vrms_chaos_generator){
 	    .has = (vrms_lab_has_vrmsd(chaos->lab) ? VRMS_CHAOS_VRMSD : 0U) |

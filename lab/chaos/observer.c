@@ -11,6 +11,7 @@
 #include "common/process.h"
 #include "common/thread.h"
 #include "lab/node/node.h"
+#include "lab/cluster/cluster.h"
 #include "lab/cluster/vm_files.h"
 
 enum { POLL_MS = 200, STALLED_MS = 3000, COPIES_MAX = 4 };
@@ -192,6 +193,24 @@ static void *run(void *context)
 		vrms_sleep_ms(POLL_MS);
 	}
 	return NULL;
+}
+
+int vrms_lab_observed_read(const struct vrms_lab *lab, struct vrms_lab_observed *vms,
+			   struct vrms_error *error)
+{
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
+	int rc = vrms_lab_cluster_view(lab, &view, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	for (size_t i = 0; i < view.count && vms->count < VRMS_LAB_OBSERVED_MAX; i++) {
+		if (vrms_lab_resource_is_vm(&view.resources[i])) {
+			memcpy(vms->names[vms->count++], view.resources[i].name,
+			       VRMS_LAB_VIEW_NAME_SIZE);
+		}
+	}
+	return 0;
 }
 
 int vrms_lab_observer_start(const struct vrms_lab *lab, const struct vrms_lab_observed *vms,

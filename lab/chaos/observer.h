@@ -20,6 +20,10 @@ struct vrms_lab_observed {
 	char names[VRMS_LAB_OBSERVED_MAX][VRMS_LAB_VIEW_NAME_SIZE];
 };
 
+/* Asks the cluster for the names of its VMs, and takes the first VRMS_LAB_OBSERVED_MAX. */
+VRMS_MUST_CHECK int vrms_lab_observed_read(const struct vrms_lab *lab,
+					   struct vrms_lab_observed *vms, struct vrms_error *error);
+
 struct vrms_lab_observation {
 	uint64_t poll_count;
 	uint64_t start_count; /* restarts of guests, by the boot counts on their disks */

@@ -22,23 +22,12 @@ int main(int argc, char **argv)
 {
 	/* In the order of --help. */
 	static vrms_command_rows *const parts[] = {
-	    vrms_lab_lab_rows,
-	    vrms_lab_status_rows,
-	    vrms_lab_node_rows,
-	    vrms_lab_blank_rows,
-	    vrms_lab_network_rows,
-	    vrms_lab_logs_rows,
-	    vrms_lab_vm_rows,
-	    vrms_lab_demo_rows,
-	    vrms_lab_san_rows,
-	    vrms_lab_array_rows,
-	    vrms_lab_demo_san_rows,
-	    vrms_lab_demo_outages_rows,
-	    vrms_lab_chaos_rows,
-	    vrms_lab_powerd_rows,
-	    vrms_lab_init_rows,
-	    vrms_lab_lvm_rows,
-	    NULL,
+	    vrms_lab_lab_rows,   vrms_lab_status_rows,   vrms_lab_node_rows,
+	    vrms_lab_blank_rows, vrms_lab_network_rows,  vrms_lab_logs_rows,
+	    vrms_lab_vm_rows,    vrms_lab_demo_rows,     vrms_lab_san_rows,
+	    vrms_lab_array_rows, vrms_lab_demo_san_rows, vrms_lab_demo_outages_rows,
+	    vrms_lab_chaos_rows, vrms_lab_observe_rows,  vrms_lab_powerd_rows,
+	    vrms_lab_init_rows,  vrms_lab_lvm_rows,      NULL,
 	};
 	static const struct vrms_command command = {
 	    .name = "vrms-lab",

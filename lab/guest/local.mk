@@ -12,7 +12,7 @@ PURE_ARCHIVES += lab/libvrms-timeline.a
 
 noinst_LIBRARIES += lab/libvrms-vms.a
 lab_libvrms_vms_a_SOURCES = \
-	lab/chaos/chaos.c \
+	lab/chaos/chaos.c lab/chaos/observe.c \
 	lab/cluster/cluster.c lab/cluster/cluster.h \
 	lab/demo/demo.c lab/demo/demo.h \
 	lab/demo/demo_run.c lab/demo/demo_run.h \

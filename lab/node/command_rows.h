@@ -45,7 +45,7 @@ vrms_command_rows vrms_lab_san_rows;     /* unplug, plug, slow, bmc */
 vrms_command_rows vrms_lab_array_rows;
 vrms_command_rows vrms_lab_demo_san_rows;
 vrms_command_rows vrms_lab_demo_outages_rows;
-vrms_command_rows vrms_lab_chaos_rows;
+vrms_command_rows vrms_lab_chaos_rows, vrms_lab_observe_rows;
 
 /* The lab's own processes. */
 vrms_command_rows vrms_lab_powerd_rows, vrms_lab_init_rows, vrms_lab_lvm_rows;

@@ -30,6 +30,10 @@ VRMS_MUST_CHECK int vrms_lab_network_plug(const struct vrms_lab *lab, int index,
 VRMS_MUST_CHECK int vrms_lab_network_cut(const struct vrms_lab *lab, int index,
 					 struct vrms_error *error);
 
+/* Makes the switch drop or forward the packets of a node, whose links stay up. */
+VRMS_MUST_CHECK int vrms_lab_network_mute(const struct vrms_lab *lab, int index, bool is_muted,
+					  struct vrms_error *error);
+
 /* Removes both cables.  Missing ones are fine. */
 VRMS_MUST_CHECK int vrms_lab_network_unplug(const struct vrms_lab *lab, int index,
 					    struct vrms_error *error);

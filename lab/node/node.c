@@ -241,12 +241,27 @@ static int signal_all(const struct vrms_lab *lab, int index, int signal, struct 
 	return vrms_error_set(error, -EBUSY, "%s: its processes keep changing state", name);
 }
 
+/* The kernel of a frozen machine answers no packet, but the lab's kernel would answer for the host.
+ * That matters for a remote host, because vrmsd takes an answer of its kernel for a sign of life.
+ */
+static int mute_if_remote(const struct vrms_lab *lab, int index, bool is_muted,
+			  struct vrms_error *error)
+{
+	return index < vrms_lab_ring_count(lab)
+		   ? 0
+		   : vrms_lab_network_mute(lab, index, is_muted, error);
+}
+
 int vrms_lab_freeze(struct vrms_lab *lab, int index, struct vrms_error *error)
 {
-	return signal_all(lab, index, SIGSTOP, error);
+	int rc = signal_all(lab, index, SIGSTOP, error);
+
+	return rc < 0 ? rc : mute_if_remote(lab, index, true, error);
 }
 
 int vrms_lab_thaw(struct vrms_lab *lab, int index, struct vrms_error *error)
 {
-	return signal_all(lab, index, SIGCONT, error);
+	int rc = mute_if_remote(lab, index, false, error);
+
+	return rc < 0 ? rc : signal_all(lab, index, SIGCONT, error);
 }

@@ -13,6 +13,32 @@ host_is() { # HOST STATE: online, offline or unclean, as Pacemaker says
 is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
 at_rest() { in_node "$ASK" crm_resource --wait --timeout 180s; }
 
+hosts_off() { lab status --json | jq -r '[.nodes[] | select(.power == "off") | .name] | join(" ")'; }
+
+# all_watched: the vrmsd of each ring host that has power sees the heartbeat of every remote host that has.
+all_watched() {
+	local status host
+	status=$(lab status --json)
+	for host in $(jq -r '.nodes[] | select(.power == "on" and (.remote | not)) | .name' <<<"$status"); do
+		in_node "$host" vrms tune --json | jq -e --argjson lab "$status" '
+			[$lab.nodes[] | select(.remote and .power == "on") | .name] -
+			[.remotes.hosts[] | select(.reason == "REMOTE_WATCHED") | .name] == []' || return
+	done
+}
+
+# freeze_for HOST MILLISECONDS: leaves in $frozen_ms the longest that the host can have been frozen, which
+# is more on a busy machine.  The host may be off afterwards.
+# shellcheck disable=SC2034 # for the caller
+freeze_for() {
+	local start left
+	start=$(now_ms)
+	lab freeze "$1"
+	left=$((start + $2 - $(now_ms)))
+	[ "$left" -le 0 ] || sleep "${left}e-3"
+	lab thaw "$1" 2>/dev/null || is_off "$1"
+	frozen_ms=$(($(now_ms) - start))
+}
+
 # reconnect HOST...: has Pacemaker connect to fenced hosts at once, in a lab where no vrmsd does that.
 reconnect() {
 	local host
@@ -39,4 +65,5 @@ pause_heartbeats() {
 resume_heartbeats() {
 	kill -KILL "$heartbeat_pauser"
 	wait "$heartbeat_pauser" 2>/dev/null || [ $? = 137 ]
+	heartbeat_pauser=
 }
