@@ -40,9 +40,14 @@ static int do_cut(struct vrms_demo_run *run, enum vrms_figures_setting setting, 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_demo_show_heading(&run->style, "%s, token %lld ms: power cut %d of %d",
-			       vrms_figures_setting_text(setting), (long long)token_ms, number,
-			       count);
+	if (figures->remote_count > 0) {
+		vrms_demo_show_heading(&run->style, "%s: power cut %d of %d",
+				       vrms_figures_heading(figures, setting), number, count);
+	} else {
+		vrms_demo_show_heading(&run->style, "%s, token %lld ms: power cut %d of %d",
+				       vrms_figures_heading(figures, setting), (long long)token_ms,
+				       number, count);
+	}
 	if (count > DETAILS_CUTS_MAX) {
 		run->style.out = NULL; /* one line a cut is enough */
 	}
@@ -83,7 +88,8 @@ static int do_setting(struct vrms_demo_run *run, enum vrms_figures_setting setti
 			return rc;
 		}
 		*all_recovered = *all_recovered && run->demo.recovered;
-		bool is_last = number == count && setting == VRMS_FIGURES_TUNED;
+		bool is_last =
+		    number == count && (setting == VRMS_FIGURES_TUNED || run->without_vrmsd);
 
 		rc = is_last ? 0 : vrms_demo_rejoin(run, error);
 		if (rc < 0) {
@@ -98,13 +104,22 @@ static int do_size(struct vrms_demo_run *run, size_t size, struct vrms_figures *
 {
 	const struct vrms_demo_settings *settings = run->settings;
 	int count = (int)cuts_of(settings, size);
+	int ring_count = (int)settings->node_counts[size];
+	int rc = 0;
 
-	figures->node_count = (int)settings->node_counts[size];
+	figures->remote_count = (int)settings->remote_count;
+	figures->node_count = ring_count + figures->remote_count;
 	figures->vm_count = size == 0 ? (int)settings->vm_count : 0;
-	int rc = vrms_demo_bring_up(run, figures->node_count, figures->vm_count, error);
-
 	for (int setting = 0; rc == 0 && setting < VRMS_FIGURES_SETTING_COUNT; setting++) {
-		rc = do_setting(run, setting, count, figures, all_recovered, error);
+		/* Pacemaker's own detection of a remote host is measured in a lab without vrmsd. */
+		run->without_vrmsd = figures->remote_count > 0 && setting == VRMS_FIGURES_DEFAULTS;
+		if (run->lab == NULL) {
+			rc = vrms_demo_bring_up(run, ring_count, figures->vm_count, error);
+		}
+		rc = rc < 0 ? rc : do_setting(run, setting, count, figures, all_recovered, error);
+		if (run->without_vrmsd) {
+			rc = vrms_demo_take_down(run, rc, error);
+		}
 	}
 	return vrms_demo_take_down(run, rc, error);
 }
@@ -183,7 +198,7 @@ static void set_full(struct vrms_demo_settings *settings)
 struct given {
 	const char *nodes, *cuts, *agent;
 	int64_t vm_count; /* -1: not given */
-	int64_t token_ms;
+	int64_t token_ms, remote_count;
 	bool full, json, keep, is_shared;
 };
 
@@ -191,8 +206,8 @@ struct given {
 static bool is_short(const struct given *given)
 {
 	return given->nodes == NULL && given->cuts == NULL && given->vm_count < 0 &&
-	       given->token_ms == 0 && strcmp(given->agent, "vrms") == 0 && !given->full &&
-	       !given->json && !given->keep;
+	       given->token_ms == 0 && given->remote_count == 0 &&
+	       strcmp(given->agent, "vrms") == 0 && !given->full && !given->json && !given->keep;
 }
 
 static int read_settings(const struct given *given, struct vrms_demo_settings *settings,
@@ -204,6 +219,7 @@ static int read_settings(const struct given *given, struct vrms_demo_settings *s
 	settings->cut_counts[settings->cut_count_count++] = CUTS_DEFAULT;
 	settings->vm_count = given->vm_count >= 0 ? given->vm_count : VMS_DEFAULT;
 	settings->token_ms = given->token_ms;
+	settings->remote_count = given->remote_count;
 	settings->json = given->json;
 	settings->keep = given->keep;
 	settings->is_shared = given->is_shared;
@@ -219,6 +235,14 @@ static int read_settings(const struct given *given, struct vrms_demo_settings *s
 		rc = read_list(given->cuts, 1, VRMS_FIGURES_CUTS_MAX, settings->cut_counts,
 			       &settings->cut_count_count, error);
 		rc = rc < 0 ? vrms_error_wrap(error, rc, "--cuts") : 0;
+	}
+	for (size_t size = 0; rc == 0 && size < settings->size_count; size++) {
+		if (settings->node_counts[size] + settings->remote_count > VRMS_LAB_NODES_MAX) {
+			return vrms_error_set(
+			    error, -ERANGE,
+			    "--nodes and --remotes make more than the %d hosts that a lab can have",
+			    VRMS_LAB_NODES_MAX);
+		}
 	}
 	return rc;
 }
@@ -275,6 +299,13 @@ static const struct vrms_param options[] = {
      VRMS_STRING_IN(struct given, nodes),
      .value = "COUNT[,COUNT...]",
      .shortdesc = "the number of hosts in each cluster, 2 to 16 (default: 3)"},
+    {.name = "remotes",
+     VRMS_INTEGER_IN(struct given, remote_count),
+     .later = true,
+     .value = "COUNT",
+     .minimum = 2,
+     .maximum = VRMS_LAB_NODES_MAX - 2,
+     .shortdesc = "add this many remote hosts, run the VMs there, and cut one of them"},
     {.name = "cuts",
      VRMS_STRING_IN(struct given, cuts),
      .value = "COUNT[,COUNT...]",

@@ -28,6 +28,7 @@ struct vrms_demo {
 	struct vrms_demo_vm vms[VRMS_DEMO_VMS_MAX];
 	int vm_count;
 	int node_count;
+	int remote_count;         /* So many of them, the last ones, are remote hosts. */
 	const char *const *nodes; /* their names, borrowed */
 	int victim;               /* index of the node that is cut */
 	bool is_dc;               /* it is the DC: Pacemaker elects another one first */
@@ -41,6 +42,8 @@ int vrms_demo_load_mib(const struct vrms_demo *demo, int node, bool after);
 /* The node to cut: the first with most VMs; without VMs each in its turn.  In these turns the DC is
  * cut as often as any other node.  Left to itself the next in turn would be the DC nearly every
  * time: of equals Pacemaker elects the one whose controller has run longest.
+ *
+ * Where there are remote hosts, only they are cut.
  *
  * dc:     its index; -1: not known.
  * number: of the cut in its setting, from 1.

@@ -23,6 +23,7 @@ enum {
 	HOLD_BACK_MS = 400,
 	UP_TIMEOUT_MS = 300000,
 	SILENCE_MS = 4500,
+	HOSTS_OF_VM_MAX = 4,
 };
 
 static const char *const followed_logs[] = {"corosync", "pacemaker"};
@@ -76,9 +77,10 @@ static int start_lab(struct vrms_demo_run *run, int node_count, int vm_count,
 
 	vrms_lab_options_init(&options);
 	options.place = run->context->place;
-	options.node_count = node_count;
+	options.remote_count = (int)run->settings->remote_count;
+	options.node_count = node_count + options.remote_count;
 	options.without_libvirt = vm_count == 0;
-	options.with_vrmsd = true;
+	options.with_vrmsd = !run->without_vrmsd;
 	options.token_ms = run->settings->token_ms;
 	options.is_shared = run->settings->is_shared;
 	options.timeout_ms = UP_TIMEOUT_MS;
@@ -90,11 +92,24 @@ static int start_lab(struct vrms_demo_run *run, int node_count, int vm_count,
 		return rc;
 	}
 	run->demo.node_count = vrms_lab_node_count(run->lab);
+	run->demo.remote_count = options.remote_count;
 	for (int i = 0; i < run->demo.node_count; i++) {
 		run->node_names[i] = vrms_lab_node_name(run->lab, i);
 	}
 	run->demo.nodes = run->node_names;
 	return 0;
+}
+
+/* Each VM begins on another remote host and may go to the next ones.  Returns their number. */
+static size_t list_remote_hosts(const struct vrms_demo *demo, int vm,
+				const char *hosts[HOSTS_OF_VM_MAX])
+{
+	int first = demo->node_count - demo->remote_count, count = 0;
+
+	for (; count < HOSTS_OF_VM_MAX && count < demo->remote_count; count++) {
+		hosts[count] = demo->nodes[first + (vm + count) % demo->remote_count];
+	}
+	return (size_t)count;
 }
 
 static int add_vms(struct vrms_demo_run *run, int count, struct vrms_error *error)
@@ -105,7 +120,9 @@ static int add_vms(struct vrms_demo_run *run, int count, struct vrms_error *erro
 
 	for (int i = 0; rc == 0 && i < count; i++) {
 		struct vrms_demo_vm *shown = &run->demo.vms[run->demo.vm_count++];
-		struct vrms_lab_vm vm = {0};
+		const char *hosts[HOSTS_OF_VM_MAX];
+		struct vrms_lab_vm vm = {.hosts = hosts,
+					 .host_count = list_remote_hosts(&run->demo, i, hosts)};
 
 		snprintf(shown->name, sizeof(shown->name), "vm%d", i + 1);
 		shown->memory_mib = sizes_mib[i * (int)VRMS_COUNT_OF(sizes_mib) / count];
@@ -199,7 +216,7 @@ int vrms_demo_begin_timeline(struct vrms_demo_run *run, struct vrms_error *error
 	struct tm local;
 
 	close_logs(run);
-	for (int node = 0; node < run->demo.node_count; node++) {
+	for (int node = 0; node < vrms_lab_ring_count(run->lab); node++) {
 		for (size_t i = 0; node != run->demo.victim && i < VRMS_COUNT_OF(followed_logs);
 		     i++) {
 			const char *path = vrms_lab_node_log_path(run->lab, node, followed_logs[i]);
@@ -278,6 +295,9 @@ static bool has_failed_everywhere(const struct vrms_demo *demo, const struct vrm
 
 		failures +=
 		    event->kind == VRMS_TIMELINE_VM_FAILED && strcmp(event->subject, vm->name) == 0;
+	}
+	if (demo->remote_count > 0) {
+		return failures >= demo->remote_count - 1 || failures >= HOSTS_OF_VM_MAX - 1;
 	}
 	return failures >= demo->node_count - 1;
 }
@@ -358,8 +378,13 @@ static int judge(struct vrms_demo_run *run, struct vrms_error *error)
 int vrms_demo_bring_up(struct vrms_demo_run *run, int node_count, int vm_count,
 		       struct vrms_error *error)
 {
-
-	if (run->waiting.subject == NULL) {
+	if (run->settings->remote_count > 0) {
+		vrms_demo_show_heading(
+		    &run->style, "A ring of %d hosts and %d remote hosts %s vrmsd, and %d VMs (%s)",
+		    node_count, (int)run->settings->remote_count,
+		    run->without_vrmsd ? "without" : "with", vm_count,
+		    vrms_lab_agent_resource(run->settings->agent));
+	} else if (run->waiting.subject == NULL) {
 		vrms_demo_show_heading(&run->style,
 				       "A cluster of %d nodes with vrmsd and %d VMs (%s)",
 				       node_count, vm_count,
@@ -371,6 +396,10 @@ int vrms_demo_bring_up(struct vrms_demo_run *run, int node_count, int vm_count,
 		return rc;
 	}
 	rc = vrms_lab_cluster_configure(run->lab, error);
+	if (rc == 0 && run->demo.remote_count > 0) {
+		/* A VM would stay on the first of its hosts that comes online. */
+		rc = vrms_lab_wait_online(run->lab, UP_TIMEOUT_MS, error);
+	}
 	return rc < 0 ? rc : add_vms(run, vm_count, error);
 }
 
@@ -419,6 +448,13 @@ int vrms_demo_rejoin(struct vrms_demo_run *run, struct vrms_error *error)
 {
 	int rc = vrms_lab_power(run->lab, run->demo.victim, VRMS_LAB_POWER_ON, NULL, error);
 
+	if (rc == 0 && !vrms_lab_has_vrmsd(run->lab)) {
+		/* Pacemaker would connect to the remote host only after its reconnect_interval. */
+		rc = vrms_lab_cluster_run(run->lab,
+					  VRMS_ARGV("crm_resource", "--cleanup", "--resource",
+						    run->demo.nodes[run->demo.victim]),
+					  NULL, NULL, error);
+	}
 	return rc < 0 ? rc : vrms_demo_settle(run, error);
 }
 
@@ -428,7 +464,7 @@ int vrms_demo_take_down(struct vrms_demo_run *run, int rc, struct vrms_error *er
 	int down = 0;
 
 	forget_cut(run);
-	if (run->lab != NULL && !run->settings->keep) {
+	if (run->lab != NULL && (!run->settings->keep || !vrms_lab_has_vrmsd(run->lab))) {
 		down = vrms_lab_down(run->lab, false, &down_error);
 	}
 	if (down < 0 && rc == 0) {

@@ -21,6 +21,7 @@ struct vrms_demo_settings {
 	int64_t node_counts[VRMS_DEMO_SIZES_MAX];
 	int64_t cut_counts[VRMS_DEMO_SIZES_MAX]; /* in each setting */
 	size_t size_count, cut_count_count;
+	int64_t remote_count; /* beside the ring of each cluster */
 	int64_t vm_count, token_ms;
 	enum vrms_lab_agent agent;
 	bool json, keep;
@@ -41,6 +42,7 @@ struct vrms_demo_run {
 	const struct vrms_demo_settings *settings;
 	struct vrms_demo_style style;
 	struct vrms_lab *lab;
+	bool without_vrmsd;    /* for the next lab that is brought up */
 	struct vrms_demo demo; /* the present cut */
 	const char *node_names[VRMS_LAB_NODES_MAX];
 	struct vrms_lab_tail tails[2 * VRMS_LAB_NODES_MAX];
@@ -86,7 +88,7 @@ void vrms_demo_read_logs(struct vrms_demo_run *run);
 /* The victim has power again and is back. */
 VRMS_MUST_CHECK int vrms_demo_rejoin(struct vrms_demo_run *run, struct vrms_error *error);
 
-/* Nothing of the lab stays. */
+/* Nothing of the lab stays, unless the settings keep it and it has vrmsd. */
 VRMS_MUST_CHECK int vrms_demo_take_down(struct vrms_demo_run *run, int rc,
 					struct vrms_error *error);
 
@@ -94,6 +96,7 @@ VRMS_MUST_CHECK int vrms_demo_take_down(struct vrms_demo_run *run, int rc,
  *
  * Off: until the configured token is in force everywhere.  On: until one shorter is, and has stayed
  * for some seconds; after a time limit it goes on with what there is.
+ * With remote hosts it switches nothing, and waits only until vrmsd watches all of them.
  */
 VRMS_MUST_CHECK int vrms_demo_tune(struct vrms_demo_run *run, enum vrms_figures_setting setting,
 				   int64_t *ret_token_ms, struct vrms_error *error);

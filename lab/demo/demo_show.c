@@ -156,8 +156,11 @@ void vrms_demo_show_load(const struct vrms_demo_style *style, const struct vrms_
 	fflush(style->out);
 }
 
-static void print_sentence(FILE *out, const char *victim, const struct vrms_timeline_event *event)
+static void print_sentence(FILE *out, const struct vrms_demo *demo,
+			   const struct vrms_timeline_event *event)
 {
+	const char *victim = demo->timeline.victim;
+
 	switch (event->kind) {
 	case VRMS_TIMELINE_CUT:
 		fprintf(out, "%s loses its power.", victim);
@@ -169,7 +172,10 @@ static void print_sentence(FILE *out, const char *victim, const struct vrms_time
 		fprintf(out, "The other hosts agree that %s is gone.", victim);
 		break;
 	case VRMS_TIMELINE_FENCE_ASKED:
-		fprintf(out, "Pacemaker asks the power switch to fence %s.", victim);
+		fprintf(out,
+			demo->remote_count > 0 ? "Pacemaker's fencer is asked to fence %s."
+					       : "Pacemaker asks the power switch to fence %s.",
+			victim);
 		break;
 	case VRMS_TIMELINE_FENCED:
 		fprintf(out, "%s is fenced, so its VMs may start elsewhere.", victim);
@@ -194,7 +200,7 @@ static void show_event(const struct vrms_demo_style *style, const struct vrms_de
 	fprintf(style->out, "%s  %5.2f s  ", event->kind == VRMS_TIMELINE_CUT ? "\n" : "",
 		(double)event->after_ms / 1000.0);
 	ink(style, kind_inks[event->kind]);
-	print_sentence(style->out, demo->timeline.victim, event);
+	print_sentence(style->out, demo, event);
 	ink(style, INK_NONE);
 	fputc('\n', style->out);
 }

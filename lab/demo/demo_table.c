@@ -21,9 +21,11 @@ void vrms_demo_show_cut(const struct vrms_demo_style *style, const struct vrms_f
 	if (style->out == NULL) {
 		return;
 	}
-	fprintf(style->out, "  token %lld ms:", (long long)cut->token_ms);
+	if (figures->remote_count == 0) {
+		fprintf(style->out, "  token %lld ms:", (long long)cut->token_ms);
+	}
 	for (int step = 0; step < VRMS_FIGURES_STEP_COUNT; step++) {
-		if (step == VRMS_FIGURES_RUNNING && figures->vm_count == 0) {
+		if (!vrms_figures_has_step(figures, step)) {
 			continue;
 		}
 		/* "cut to fenced" reads "fenced" here. */
@@ -73,6 +75,16 @@ static void print_row(FILE *out, const struct vrms_figures *figures, int step)
 	fputc('\n', out);
 }
 
+static void print_tokens(FILE *out, const struct vrms_figures *figures)
+{
+	fprintf(out, "  %-28s", "token");
+	for (int setting = 0; setting < VRMS_FIGURES_SETTING_COUNT; setting++) {
+		fprintf(out, "%17lld ms",
+			(long long)vrms_figures_median_token_ms(figures, setting));
+	}
+	fputc('\n', out);
+}
+
 void vrms_demo_show_figures(const struct vrms_demo_style *style, const struct vrms_figures *figures)
 {
 	FILE *out = style->out;
@@ -80,7 +92,12 @@ void vrms_demo_show_figures(const struct vrms_demo_style *style, const struct vr
 	if (out == NULL) {
 		return;
 	}
-	fprintf(out, "  %d nodes, ", figures->node_count);
+	if (figures->remote_count > 0) {
+		fprintf(out, "  %d hosts in the ring, %d remote hosts, ",
+			figures->node_count - figures->remote_count, figures->remote_count);
+	} else {
+		fprintf(out, "  %d nodes, ", figures->node_count);
+	}
 	if (figures->vm_count > 0) {
 		fprintf(out, "%d VMs; ", figures->vm_count);
 	} else {
@@ -90,16 +107,14 @@ void vrms_demo_show_figures(const struct vrms_demo_style *style, const struct vr
 		figures->cut_count[VRMS_FIGURES_TUNED]);
 	fprintf(out, "  %-28s", "");
 	for (int setting = 0; setting < VRMS_FIGURES_SETTING_COUNT; setting++) {
-		fprintf(out, "%20s", vrms_figures_setting_text(setting));
+		fprintf(out, "%20s", vrms_figures_heading(figures, setting));
 	}
-	fprintf(out, "%9s  goal for vrmsd\n  %-28s", "sooner", "token");
-	for (int setting = 0; setting < VRMS_FIGURES_SETTING_COUNT; setting++) {
-		fprintf(out, "%17lld ms",
-			(long long)vrms_figures_median_token_ms(figures, setting));
+	fprintf(out, "%9s  goal for vrmsd\n", "sooner");
+	if (figures->remote_count == 0) {
+		print_tokens(out, figures);
 	}
-	fputc('\n', out);
 	for (int step = 0; step < VRMS_FIGURES_STEP_COUNT; step++) {
-		if (step != VRMS_FIGURES_RUNNING || figures->vm_count > 0) {
+		if (vrms_figures_has_step(figures, step)) {
 			print_row(out, figures, step);
 		}
 	}

@@ -140,12 +140,57 @@ static int wait_token(struct vrms_demo_run *run, enum vrms_figures_setting setti
 	}
 }
 
+/* Does this host's vrmsd see the heartbeat of every remote host? */
+static bool watches_all(const struct vrms_demo_run *run, int node)
+{
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("vrms", "tune", "--json"),
+					     .timeout_ms = ASK_TIMEOUT_MS};
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int count = 0;
+
+	if (vrms_lab_node_run(run->lab, node, &spec, &result, NULL) < 0) {
+		return false;
+	}
+	for (const char *at = result.output; (at = strstr(at, "\"REMOTE_WATCHED\"")) != NULL;
+	     at++) {
+		count++;
+	}
+	return count >= run->demo.remote_count;
+}
+
+static int wait_watched(struct vrms_demo_run *run, struct vrms_error *error)
+{
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, SWITCH_TIMEOUT_MS);
+	int rc = 0;
+
+	for (int node = 0; rc == 0 && node < vrms_lab_ring_count(run->lab);) {
+		if (watches_all(run, node)) {
+			node++;
+		} else if (vrms_deadline_has_passed(&deadline)) {
+			return vrms_error_set(error, -ETIMEDOUT,
+					      "%s: vrmsd does not watch all remote hosts",
+					      run->demo.nodes[node]);
+		} else {
+			rc = vrms_demo_pause(run, POLL_MS, error);
+		}
+	}
+	return rc;
+}
+
 int vrms_demo_tune(struct vrms_demo_run *run, enum vrms_figures_setting setting,
 		   int64_t *ret_token_ms, struct vrms_error *error)
 {
 	bool is_on = setting == VRMS_FIGURES_TUNED;
 	int rc = 0;
 
+	if (run->demo.remote_count > 0) {
+		rc = is_on ? wait_watched(run, error) : 0;
+		if (rc == 0 && ask_token(run, 0, ret_token_ms) < 0) {
+			return vrms_error_set(error, -EIO, "%s: Corosync does not answer",
+					      run->demo.nodes[0]);
+		}
+		return rc;
+	}
 	vrms_demo_progress(run, is_on ? "vrmsd measures, and shortens the token"
 				      : "vrmsd's tuning is off");
 	for (int node = 0; rc == 0 && node < run->demo.node_count; node++) {

@@ -34,6 +34,9 @@ int vrms_demo_choose_victim(const struct vrms_demo *demo, int dc, int number)
 	if (demo->vm_count > 0) {
 		return with_most_vms(demo);
 	}
+	if (demo->remote_count > 0) {
+		return demo->node_count - demo->remote_count + (number - 1) % demo->remote_count;
+	}
 	if (dc >= 0 && share_of_dc(demo, number) > share_of_dc(demo, number - 1)) {
 		return dc;
 	}

@@ -20,9 +20,10 @@ static const enum vrms_timeline_kind kinds[VRMS_FIGURES_STEP_COUNT] = {
 };
 
 static const struct vrms_figures_goal all_goals[] = {
-    {VRMS_FIGURES_MEMBERSHIP, 0, 800, 0}, {VRMS_FIGURES_MEMBERSHIP, 3, 0, 8},
-    {VRMS_FIGURES_MEMBERSHIP, 8, 0, 15},  {VRMS_FIGURES_FENCED, 0, 1500, 0},
-    {VRMS_FIGURES_RUNNING, 0, 3500, 0},
+    {VRMS_FIGURES_MEMBERSHIP, 0, 800, 0, false}, {VRMS_FIGURES_MEMBERSHIP, 3, 0, 8, false},
+    {VRMS_FIGURES_MEMBERSHIP, 8, 0, 15, false},  {VRMS_FIGURES_FENCED, 0, 1500, 0, false},
+    {VRMS_FIGURES_RUNNING, 0, 3500, 0, false},   {VRMS_FIGURES_FENCED, 0, 1000, 0, true},
+    {VRMS_FIGURES_RUNNING, 0, 3500, 0, true},
 };
 
 const char *vrms_figures_setting_word(enum vrms_figures_setting setting)
@@ -43,6 +44,22 @@ const char *vrms_figures_step_word(enum vrms_figures_step step)
 const char *vrms_figures_step_text(enum vrms_figures_step step)
 {
 	return step_texts[step];
+}
+
+const char *vrms_figures_heading(const struct vrms_figures *figures,
+				 enum vrms_figures_setting setting)
+{
+	return figures->remote_count > 0 && setting == VRMS_FIGURES_DEFAULTS
+		   ? "Pacemaker alone"
+		   : setting_texts[setting];
+}
+
+bool vrms_figures_has_step(const struct vrms_figures *figures, enum vrms_figures_step step)
+{
+	if (step == VRMS_FIGURES_TOKEN_LOST || step == VRMS_FIGURES_MEMBERSHIP) {
+		return figures->remote_count == 0;
+	}
+	return step != VRMS_FIGURES_RUNNING || figures->vm_count > 0;
 }
 
 void vrms_figures_cut_read(struct vrms_figures_cut *cut, const struct vrms_timeline *timeline,
@@ -135,9 +152,9 @@ int vrms_figures_goals(const struct vrms_figures *figures,
 	for (size_t i = 0; i < sizeof(all_goals) / sizeof(all_goals[0]); i++) {
 		const struct vrms_figures_goal *goal = &all_goals[i];
 		bool is_for_size = goal->node_count == 0 || goal->node_count == figures->node_count;
-		bool is_about_vms = goal->step == VRMS_FIGURES_RUNNING;
 
-		if (is_for_size && (figures->vm_count > 0 || !is_about_vms)) {
+		if (is_for_size && goal->is_remote == (figures->remote_count > 0) &&
+		    vrms_figures_has_step(figures, goal->step)) {
 			goals[count++] = *goal;
 		}
 	}

@@ -52,9 +52,17 @@ struct vrms_figures_cut {
 /* All cuts of one cluster. */
 struct vrms_figures {
 	int node_count, vm_count;
+	int remote_count; /* So many of the nodes are remote hosts, and only they are cut. */
 	int cut_count[VRMS_FIGURES_SETTING_COUNT];
 	struct vrms_figures_cut cuts[VRMS_FIGURES_SETTING_COUNT][VRMS_FIGURES_CUTS_MAX];
 };
+
+/* Returns the heading of a setting in this cluster. */
+const char *vrms_figures_heading(const struct vrms_figures *figures,
+				 enum vrms_figures_setting setting);
+
+/* Is this step a part of a fail-over in this cluster? */
+bool vrms_figures_has_step(const struct vrms_figures *figures, enum vrms_figures_step step);
 
 /* What a timeline says.  With no VM in it, RUNNING has not happened. */
 void vrms_figures_cut_read(struct vrms_figures_cut *cut, const struct vrms_timeline *timeline,
@@ -79,6 +87,7 @@ struct vrms_figures_goal {
 	int node_count;     /* of clusters of this size; 0: of all */
 	int64_t at_most_ms; /* 0: no such goal */
 	double ratio_least; /* 0: no such goal */
+	bool is_remote;     /* for the loss of a remote host, and not of one in the ring */
 };
 
 /* The goals for clusters of this size; returns how many.

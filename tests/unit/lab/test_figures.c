@@ -118,6 +118,19 @@ START_TEST(each_size_has_its_own_goals)
 }
 END_TEST
 
+START_TEST(the_loss_of_a_remote_host_has_no_goal_for_a_membership)
+{
+	struct vrms_figures figures = {.node_count = 8, .remote_count = 5, .vm_count = 6};
+	struct vrms_figures_goal goals[VRMS_FIGURES_GOALS_MAX];
+
+	ck_assert(!vrms_figures_has_step(&figures, VRMS_FIGURES_MEMBERSHIP));
+	ck_assert_int_eq(vrms_figures_goals(&figures, goals), 2);
+	ck_assert_int_eq(goals[0].step, VRMS_FIGURES_FENCED);
+	ck_assert_int_eq(goals[0].at_most_ms, 1000);
+	ck_assert_int_eq(goals[1].step, VRMS_FIGURES_RUNNING);
+}
+END_TEST
+
 START_TEST(no_more_cuts_are_kept_than_there_is_room_for)
 {
 	struct vrms_figures figures = {.node_count = 3};
@@ -133,4 +146,5 @@ UNIT_MAIN("lab_figures", a_timeline_gives_the_first_of_each_step_and_the_last_gu
 	  the_median_is_the_middle_one_or_the_mean_of_two,
 	  what_never_happened_counts_as_the_longest,
 	  goals_are_reached_at_the_limit_and_not_beyond_it, each_size_has_its_own_goals,
+	  the_loss_of_a_remote_host_has_no_goal_for_a_membership,
 	  no_more_cuts_are_kept_than_there_is_room_for)

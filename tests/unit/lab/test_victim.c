@@ -50,6 +50,16 @@ START_TEST(every_node_has_its_turn)
 }
 END_TEST
 
+START_TEST(remote_hosts_are_cut_in_turn_and_the_ring_never)
+{
+	struct vrms_demo demo = {.node_count = 5, .remote_count = 2};
+
+	ck_assert_int_eq(vrms_demo_choose_victim(&demo, 0, 1), 3);
+	ck_assert_int_eq(vrms_demo_choose_victim(&demo, 0, 2), 4);
+	ck_assert_int_eq(vrms_demo_choose_victim(&demo, 0, 3), 3);
+}
+END_TEST
+
 START_TEST(without_a_known_dc_it_goes_round)
 {
 	struct vrms_demo demo = {.node_count = 3, .victim = 2};
@@ -70,4 +80,5 @@ START_TEST(with_machines_the_fullest_node_goes)
 END_TEST
 
 UNIT_MAIN("lab_victim", the_dc_is_cut_as_often_as_any_node, every_node_has_its_turn,
-	  without_a_known_dc_it_goes_round, with_machines_the_fullest_node_goes)
+	  remote_hosts_are_cut_in_turn_and_the_ring_never, without_a_known_dc_it_goes_round,
+	  with_machines_the_fullest_node_goes)
