@@ -85,17 +85,21 @@ char *vrms_lab_render_corosync(const struct vrms_lab_setup *setup, int index)
  * of one machine, which stall as no host of its own would. */
 char *vrms_lab_render_vrmsd(const struct vrms_lab_setup *setup, int index)
 {
+	char *text = vrms_xasprintf("beat_device = " VRMS_LAB_BEAT_AREA "\n"
+				    "second_opinion = yes\n"
+				    "false_loss_every_guarded = 24h\n"
+				    "false_loss_every = 24h\n"
+				    "false_loss_start = 1h\n"
+				    "disturbance_every = 10min\n"
+				    "shorten_after = 5s\n"
+				    "realtime = %s\n",
+				    vrms_lab_is_crowded(setup) ? "no" : "yes");
 
-	(void)index;
-	return vrms_xasprintf("beat_device = " VRMS_LAB_BEAT_AREA "\n"
-			      "second_opinion = yes\n"
-			      "false_loss_every_guarded = 24h\n"
-			      "false_loss_every = 24h\n"
-			      "false_loss_start = 1h\n"
-			      "disturbance_every = 10min\n"
-			      "shorten_after = 5s\n"
-			      "realtime = %s\n",
-			      vrms_lab_is_crowded(setup) ? "no" : "yes");
+	if (index >= vrms_lab_setup_ring_count(setup)) {
+		vrms_xappendf(&text, "remote_name = %s%d\ncluster_name = %s\n",
+			      vrms_lab_setup_prefix(setup), index + 1, setup->name);
+	}
+	return text;
 }
 
 char *vrms_lab_render_hosts(const struct vrms_lab_setup *setup, int index)

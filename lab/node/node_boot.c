@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "lab/node/mounts.h"
@@ -66,6 +67,11 @@ static void become_init(const struct vrms_lab *lab, int index, const struct birt
 		complain_and_exit(birth, error.text);
 	}
 	snprintf(number, sizeof(number), "%d", index + 1);
+	char *remote_hosts = vrms_xstrdup("");
+
+	for (int i = vrms_lab_ring_count(lab); i < vrms_lab_node_count(lab); i++) {
+		vrms_xappendf(&remote_hosts, "%s ", vrms_lab_node_name(lab, i));
+	}
 	const char *const argv[] = {
 	    "vrms-lab",
 	    "node-init",
@@ -79,6 +85,7 @@ static void become_init(const struct vrms_lab *lab, int index, const struct birt
 				 : "-",
 	    lab->setup.has_locks ? "locks" : "-",
 	    vrms_lab_is_crowded(&lab->setup) ? "crowded" : "-",
+	    remote_hosts,
 	    NULL,
 	};
 	if (chdir("/") == 0) {

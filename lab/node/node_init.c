@@ -30,7 +30,8 @@ enum { SERVICE_TIMEOUT_MS = 60000, PROBE_TIMEOUT_MS = 5000, PROBE_POLL_MS = 50 }
 struct order {
 	int index;
 	bool with_libvirt, with_vrmsd, with_san, with_lvm, with_locks;
-	bool is_crowded; /* lab/node/config_files.h */
+	const char *remote_hosts; /* their names, separated by blanks */
+	bool is_crowded;          /* lab/node/config_files.h */
 };
 
 struct service {
@@ -123,12 +124,19 @@ static int wait_ready(const struct service *service, struct vrms_error *error)
 }
 
 /* The first node makes the beat area; the others' daemons find it as soon as it is there. */
-static int prepare_vrmsd(int index, struct vrms_error *error)
+static int prepare_vrmsd(const struct order *order, struct vrms_error *error)
 {
-	static const char *const argv[] = {"vrms", "san", "init", VRMS_LAB_BEAT_AREA, NULL};
+	/* The area gets its name last, because no vrmsd may write to it before the upgrade.
+	 * No host has yet shown that it reads the new version, so the upgrade needs --force. */
+	static const char script[] =
+	    "set -e; rm -f $0.new; vrms san init $0.new\n"
+	    "[ -z \"$1\" ] || { vrms san upgrade --force $0.new; vrms san assign $0.new $1; }\n"
+	    "mv $0.new $0";
+	const char *const argv[] = {"sh", "-c", script, VRMS_LAB_BEAT_AREA, order->remote_hosts,
+				    NULL};
 	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = SERVICE_TIMEOUT_MS};
 
-	if (index != 0 || access(VRMS_LAB_BEAT_AREA, F_OK) == 0) {
+	if (order->index != 0 || access(VRMS_LAB_BEAT_AREA, F_OK) == 0) {
 		return 0;
 	}
 	int rc = vrms_file_mkdir_all("/srv/beat", 0755, error);
@@ -198,8 +206,8 @@ static int start_services(const struct order *order, struct vrms_error *error)
 	if (is_blank) {
 		return rc;
 	}
-	if (rc == 0 && order->with_vrmsd && is_in_ring) {
-		rc = prepare_vrmsd(order->index, error);
+	if (rc == 0 && order->with_vrmsd) {
+		rc = prepare_vrmsd(order, error);
 		rc = rc < 0 ? rc : start_vrmsd(order, &services[3], error);
 	} else if (rc == 0 && access(VRMS_STATEDIR "/setup.json", F_OK) == 0) {
 		/* In place of the unit that "vrms setup" enables on a host. */
@@ -334,6 +342,7 @@ static int run_init(const struct vrms_call *call, struct vrms_error *error)
 		    .with_lvm = call->argc > 5 && strcmp(argv[5], "lvm") == 0,
 		    .with_locks = call->argc > 6 && strcmp(argv[6], "locks") == 0,
 		    .is_crowded = call->argc > 7 && strcmp(argv[7], "crowded") == 0,
+		    .remote_hosts = call->argc > 8 ? argv[8] : "",
 		};
 
 		_exit(boot(&order));
@@ -350,8 +359,8 @@ const struct vrms_command *vrms_lab_init_rows(void)
 	static const struct vrms_command rows[] = {
 	    {
 		.name = "node-init",
-		.arguments =
-		    "LAB-ID NODE NUMBER [libvirt|- [vrmsd|- [san|lvm|- [locks|- [crowded|-]]]]]",
+		.arguments = "LAB-ID NODE NUMBER [libvirt|- [vrmsd|- [san|lvm|- [locks|- "
+			     "[crowded|- [REMOTES]]]]]]",
 		.run = run_init,
 		.ends_at_argument = true,
 	    },
