@@ -193,12 +193,13 @@ int vrms_lab_network_cut(const struct vrms_lab *lab, int index, struct vrms_erro
 	return each_cable(lab, index, "link set", " down", error);
 }
 
-/* The states of a bridge's port are 0 for disabled and 3 for forwarding (ip-link(8)). */
+/* The states of a bridge's port are 1 for listening and 3 for forwarding (ip-link(8)).  A disabled
+ * port would be enabled again at once (br_port_carrier_check() in Linux). */
 int vrms_lab_network_mute(const struct vrms_lab *lab, int index, bool is_muted,
 			  struct vrms_error *error)
 {
 	return each_cable(lab, index, "link set",
-			  is_muted ? " type bridge_slave state 0" : " type bridge_slave state 3",
+			  is_muted ? " type bridge_slave state 1" : " type bridge_slave state 3",
 			  error);
 }
 
