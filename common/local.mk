@@ -47,6 +47,7 @@ common_libvrms_system_a_SOURCES = \
 	common/printable.c common/printable.h \
 	common/process.c common/process.h \
 	common/progress.c common/progress.h \
+	common/remote_hosts.c common/remote_hosts.h \
 	common/shut_out_marks.h \
 	common/socket_peer.c common/socket_peer.h \
 	common/style.c common/style.h \

@@ -68,13 +68,14 @@ quorum_libvrms_quorum_api_a_SOURCES = \
 	quorum/api/gather.c quorum/api/gather.h \
 	quorum/api/ipc.c quorum/api/ipc.h \
 	quorum/api/ipc_client.c \
+	quorum/api/relay.c quorum/api/relay.h \
 	quorum/api/settings.c quorum/api/settings.h \
 	quorum/api/settings_print.c \
 	quorum/api/verdict_socket.c quorum/api/verdict_socket.h \
 	quorum/api/vm_message.h \
 	quorum/api/vm_socket.c quorum/api/vm_socket.h
 QUORUM_API_LIBS = quorum/libvrms-quorum-api.a $(QUORUM_FENCING_LIBS) $(QUORUM_BEAT_LIBS) \
-	$(OCF_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
+	$(OCF_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(GNUTLS_LIBS)
 
 # fence_vrms_verdict, the second opinion before a fence.
 noinst_LIBRARIES += quorum/libvrms-quorum-verdict.a
@@ -110,7 +111,11 @@ quorum_libvrms_quorum_watch_a_SOURCES = \
 	quorum/watch/load_watch.c quorum/watch/load_watch.h \
 	quorum/watch/pacemaker.c quorum/watch/pacemaker.h \
 	quorum/watch/pacemaker_versions.h \
+	quorum/watch/remote_views.c quorum/watch/remote_views.h \
+	quorum/watch/remote_watch.c quorum/watch/remote_watch.h \
+	quorum/watch/resources.c quorum/watch/resources.h \
 	quorum/watch/vm_fail_count.c quorum/watch/vm_fail_count.h \
+	quorum/watch/vm_reports.c quorum/watch/vm_reports.h \
 	quorum/watch/vm_watch.c quorum/watch/vm_watch.h
 QUORUM_WATCH_LIBS = quorum/libvrms-quorum-watch.a $(LVM_LIBS) $(HOST_LIBS) $(QUORUM_API_LIBS) \
 	$(DOMAIN_XML_LIBS)

@@ -3,12 +3,14 @@
 
 #include <errno.h>
 
+#include "cli/base/gather_relay.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/host.h"
 #include "common/nodelist.h"
+#include "common/remote_hosts.h"
 #include "common/utf8.h"
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
@@ -22,6 +24,9 @@ const char *vrms_gather_own_name(void)
 	cmap_handle_t map;
 	uint32_t position;
 
+	if (vrms_remote_is_this_host()) {
+		return vrms_remote_own_name();
+	}
 	if (cmap_initialize(&map) == CS_OK) {
 		if (cmap_get_uint32(map, "nodelist.local_node_pos", &position) == CS_OK) {
 			name = vrms_nodelist_name(map, position);
@@ -97,11 +102,9 @@ static json_t *gather_alone(const char *question, const json_t *arguments, const
 
 /* Polls vrmsd for the answers to a request; vrmsd enforces the time limit.  Each pause is a quarter
  * of the wait so far, which costs little time and little processor. */
-static int collect(json_t *id, json_t **ret_hosts, struct vrms_error *error)
+static int collect(json_t *id, json_t *hosts, struct vrms_error *error)
 {
-
 	int64_t began_ms = vrms_now_ms();
-	json_auto_t *hosts = json_object();
 
 	for (;;) {
 		json_auto_t *reply = NULL;
@@ -117,7 +120,6 @@ static int collect(json_t *id, json_t **ret_hosts, struct vrms_error *error)
 		}
 		json_object_update(hosts, json_object_get(reply, "hosts"));
 		if (!json_is_false(json_object_get(reply, "done"))) {
-			*ret_hosts = VRMS_TAKE(hosts);
 			return 0;
 		}
 		if (json_object_size(json_object_get(reply, "hosts")) == 0) {
@@ -126,11 +128,43 @@ static int collect(json_t *id, json_t **ret_hosts, struct vrms_error *error)
 	}
 }
 
-int vrms_gather(const char *question, const json_t *arguments, const char *host, int64_t timeout_ms,
-		json_t **ret_hosts, struct vrms_error *error)
+/* Has vrmsd send the request to its group, which is the ring, or on a remote host that host alone.
+ * Returns 0 with the id, 1 with the reason why vrmsd does not carry it, or a negative errno. */
+static int begin(json_t *request, json_t **ret_id, struct vrms_error *why)
+{
+	json_auto_t *reply = NULL;
+	int rc = vrms_ipc_ask(json_incref(request), &reply, why);
+
+	if (rc == -EREMOTEIO && strcmp(why->text, "no such command") == 0) {
+		vrms_error_set(why, rc, "this host's vrmsd is older than this command");
+		return 1;
+	}
+	if (rc < 0) {
+		return rc == -ECONNREFUSED ? 1 : rc;
+	}
+	if (vrms_field_has(reply, "alone")) {
+		vrms_error_set(why, -ENOTCONN, "%s", vrms_field_text(reply, "alone"));
+		return 1;
+	}
+	*ret_id = json_incref(json_object_get(reply, "id"));
+	return 0;
+}
+
+static bool asks_own_group(const json_t *hosts, const char *host, bool asks_remotes)
+{
+	if (vrms_remote_is_this_host()) {
+		return host == NULL ? asks_remotes : strcasecmp(host, vrms_remote_own_name()) == 0;
+	}
+	return host == NULL || !vrms_field_true(vrms_remote_find(hosts, host), "remote");
+}
+
+static int gather(const char *question, const json_t *arguments, const char *host,
+		  bool asks_remotes, int64_t timeout_ms, json_t **ret_hosts,
+		  struct vrms_error *error)
 {
 	json_auto_t *given = arguments != NULL ? json_incref((json_t *)arguments) : json_object();
-	json_auto_t *reply = NULL;
+	json_auto_t *hosts = vrms_remote_hosts(), *id = NULL;
+	json_auto_t *answers = json_object();
 	struct vrms_error why = {""};
 
 	if (json_dumpb(given, NULL, 0, JSON_COMPACT) > VRMS_GATHER_BYTES_MAX) {
@@ -140,23 +174,57 @@ int vrms_gather(const char *question, const json_t *arguments, const char *host,
 	if (host != NULL && !vrms_utf8_is(host)) {
 		return vrms_error_set(error, -EINVAL, "the host's name is not UTF-8");
 	}
-	int rc = vrms_ipc_ask(json_pack("{s:s, s:s, s:O, s:s*, s:I}", "command", "gather",
-					"question", question, "arguments", given, "host", host,
-					"timeout_ms", (json_int_t)timeout_ms),
-			      &reply, &why);
-	const char *alone = json_string_value(json_object_get(reply, "alone"));
+	json_auto_t *request =
+	    json_pack("{s:s, s:s, s:O, s:s*, s:I}", "command", "gather", "question", question,
+		      "arguments", given, "host", host, "timeout_ms", (json_int_t)timeout_ms);
+	int rc = asks_own_group(hosts, host, asks_remotes) ? begin(request, &id, &why) : 0;
 
-	if (rc == -ECONNREFUSED) {
-		alone = why.text;
-	} else if (rc == -EREMOTEIO && strcmp(why.text, "no such command") == 0) {
-		alone = "this host's vrmsd is older than this command";
-	} else if (rc < 0) {
+	if (rc < 0) {
 		return vrms_error_set(error, rc, "%s", why.text);
 	}
-	if (alone == NULL) {
-		return collect(json_object_get(reply, "id"), ret_hosts, error);
+	if (rc == 1) {
+		*ret_hosts =
+		    VRMS_ALLOCATED(gather_alone(question, given, host, timeout_ms, why.text));
+		return 0;
 	}
-	*ret_hosts = VRMS_ALLOCATED(gather_alone(question, given, host, timeout_ms, alone));
+	struct vrms_gather_calls *calls =
+	    host != NULL && id != NULL ? NULL
+				       : vrms_gather_calls_begin(hosts, request, asks_remotes);
+
+	rc = id == NULL ? 0 : collect(id, answers, error);
+	vrms_gather_calls_end(calls, answers);
+	if (rc == 0) {
+		*ret_hosts = VRMS_TAKE(answers);
+	}
+	return rc;
+}
+
+int vrms_gather(const char *question, const json_t *arguments, const char *host, int64_t timeout_ms,
+		json_t **ret_hosts, struct vrms_error *error)
+{
+	return gather(question, arguments, host, true, timeout_ms, ret_hosts, error);
+}
+
+int vrms_gather_ring(const char *question, const json_t *arguments, int64_t timeout_ms,
+		     json_t **ret_hosts, struct vrms_error *error)
+{
+	return gather(question, arguments, NULL, false, timeout_ms, ret_hosts, error);
+}
+
+int vrms_gather_for_relay(const json_t *request, json_t **ret_hosts, struct vrms_error *error)
+{
+	json_auto_t *id = NULL, *answers = json_object();
+	int rc = begin((json_t *)request, &id, error);
+
+	if (rc != 0) {
+		return rc < 0 ? rc : -ENOTCONN;
+	}
+	/* A refusal would make the client send the request again, to another host of the ring. */
+	if (collect(id, answers, error) < 0) {
+		json_object_set_new(answers, vrms_gather_own_name(),
+				    json_pack("{s:s}", "error", error->text));
+	}
+	*ret_hosts = VRMS_TAKE(answers);
 	return 0;
 }
 

@@ -1,5 +1,6 @@
 /* gather.h - sends a named request, a "question", to one host or to all hosts and collects the
- * answers.  vrmsd carries the request, so the commands need no ssh between the hosts.
+ * answers.  vrmsd carries the request, so the commands need no ssh between the hosts.  Where
+ * Corosync does not reach, to and from remote hosts, it travels as in cli/base/gather_relay.h.
  *
  * Every question has a row in quorum/daemon/daemon_gather.c.  A question that vrmsd does not
  * answer from its own memory has a second row in cli/answer.c, and vrmsd runs "vrms answer
@@ -35,7 +36,8 @@ const char *vrms_gather_own_name(void);
  * most) is over.
  *
  * arguments: a borrowed object, or NULL.
- * host:      a name in corosync's node list, or NULL for all members of the ring.
+ * host:      a name in corosync's node list or that of a remote host, or NULL for all members of
+ *            the ring and all remote hosts that are online or answer.
  * ret_hosts: {HOST: {"answer": OBJECT} or {"error": TEXT}}.  The entry of this host has
  *            "self": true.  When no vrmsd carried the question, a child of this process has
  *            answered for this host only, and the entry has the reason as "alone": TEXT.  The
@@ -45,6 +47,16 @@ const char *vrms_gather_own_name(void);
  */
 VRMS_MUST_CHECK int vrms_gather(const char *question, const json_t *arguments, const char *host,
 				int64_t timeout_ms, json_t **ret_hosts, struct vrms_error *error);
+
+/* Does the same for the members of the ring alone, which get all requests in the same order. */
+VRMS_MUST_CHECK int vrms_gather_ring(const char *question, const json_t *arguments,
+				     int64_t timeout_ms, json_t **ret_hosts,
+				     struct vrms_error *error);
+
+/* Hands another host's command "gather" (quorum/api/relay.h) to this host's vrmsd, and collects the
+ * answers.  After an error no host has been asked. */
+VRMS_MUST_CHECK int vrms_gather_for_relay(const json_t *request, json_t **ret_hosts,
+					  struct vrms_error *error);
 
 /* Returns the answer of one host.  An error on that host is -EREMOTEIO. */
 VRMS_MUST_CHECK int vrms_gather_one(const char *question, const json_t *arguments, const char *host,

@@ -61,6 +61,7 @@ static const struct wording {
     {"cib", "the CIB {text}"},
     {"action", "Pacemaker runs {operation} of {resource} on {on}, after the loss of {name}"},
     {"displaced", "{resource} ran on {name}, which is lost"},
+    {"remote-vm", "{name} reports that {resource} has failed: {text}"},
     {"balance", "{text}"},
     {"plan", "the fail-over lists were checked ({state}): {text}"},
     {"plan", "the fail-over lists were checked ({state})"},

@@ -11,6 +11,7 @@
 #include "cli/base/cib_query.h"
 #include "common/field.h"
 #include "common/host.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
 #include "quorum/api/ipc.h"
@@ -18,10 +19,20 @@
 
 enum { ANSWER_MS = 20000, COMPARE_S = 600, RECORD_TRIES = 60, RECORD_PAUSE_MS = 100 };
 
+/* Only the ring gets changes in one order, so it alone decides on them.  A remote host compares its
+ * copies only with the ring, or all remote hosts would ask each other when a site starts. */
+static bool is_for_ring(const json_t *arguments)
+{
+	return vrms_field_true(arguments, "change") ||
+	       (vrms_field_has(arguments, "sums") && vrms_remote_is_this_host());
+}
+
 static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
 	       struct vrms_error *error)
 {
-	int rc = vrms_gather("definitions", arguments, host, ANSWER_MS, ret_hosts, error);
+	int rc = host == NULL && is_for_ring(arguments)
+		     ? vrms_gather_ring("definitions", arguments, ANSWER_MS, ret_hosts, error)
+		     : vrms_gather("definitions", arguments, host, ANSWER_MS, ret_hosts, error);
 	const json_t *first = rc < 0 ? NULL : json_object_iter_value(json_object_iter(*ret_hosts));
 
 	if (vrms_field_has(first, "alone")) {
@@ -31,9 +42,22 @@ static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
 	return rc;
 }
 
+/* The ring keeps the version that it has.  A host that misses this gets the version at the next
+ * comparison, and until then the CIB keeps it from starting the VM. */
+static void pass_on(const json_t *change)
+{
+	json_auto_t *hosts = vrms_remote_hosts(), *answers = NULL;
+
+	if (hosts != NULL) {
+		(void)!vrms_gather("definitions", change, NULL, ANSWER_MS, &answers, NULL);
+	}
+}
+
 static const struct vrms_sync *peers(void)
 {
-	static struct vrms_sync sync = {.folder = VRMS_DEFINITIONS_FOLDER, .ask = ask};
+	static struct vrms_sync sync = {.folder = VRMS_DEFINITIONS_FOLDER,
+					.ask = ask,
+					.pass_on = pass_on};
 
 	sync.host = vrms_host_name();
 	return &sync;
@@ -254,6 +278,9 @@ int vrms_command_compare_definitions(const struct vrms_call *call, struct vrms_e
 	int rc = is_quorate ? take_up_and_record(edited, &why_not_taken) : 0;
 	int64_t confirmed_s = vrms_store_confirmed_s(VRMS_DEFINITIONS_FOLDER);
 
+	if (others == 0 && vrms_remote_is_this_host()) {
+		others = vrms_error_set(&why, -EHOSTUNREACH, "no host of the ring has answered");
+	}
 	if (others < 0) {
 		dprintf(VRMS_VM_SOCKET_FD, "not compared with all hosts: %s", why.text);
 		return VRMS_EXIT_ERROR;

@@ -199,14 +199,17 @@ static int send_change(const struct vrms_sync *peers, struct vrms_shared_definit
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_sync_ask(peers,
-			   json_pack("{s:[O], s:b, s:O*}", "records", record, "change", 1,
-				     "edited_on", edited_on),
-			   NULL, &hosts, error);
+	json_auto_t *change =
+	    json_pack("{s:[O], s:b, s:O*}", "records", record, "change", 1, "edited_on", edited_on);
+
+	rc = vrms_sync_ask(peers, json_incref(change), NULL, &hosts, error);
 	if (rc < 0) {
 		return rc;
 	}
 	rc = count_answers(peers, record, definition->record, hosts, error);
+	if (rc == 0 && peers->pass_on != NULL) {
+		peers->pass_on(change);
+	}
 	if (rc == 0) {
 		json_decref(definition->record);
 		definition->record = VRMS_TAKE(record);

@@ -28,6 +28,9 @@ struct vrms_sync {
 	 */
 	int (*ask)(const json_t *arguments, const char *host, json_t **ret_hosts,
 		   struct vrms_error *error);
+	/* If ask() sends changes only to some hosts, this sends one that they have taken to the
+	 * others.  It may be NULL. */
+	void (*pass_on)(const json_t *change);
 };
 
 /* Answers a request from this host's store. */

@@ -211,6 +211,24 @@ static const struct vrms_param table[] = {
 	    "priority, vrmsd mistakes load on the host for delays of the ring.",
     },
     {
+	.name = "remote_name",
+	.type = VRMS_PARAM_STRING,
+	.offset = FIELD(remote_name, const char *),
+	.shortdesc = "Name of this host, if it runs under pacemaker_remote",
+	.longdesc =
+	    "This is the id of the host's resource ocf:pacemaker:remote. vrmsd then runs without "
+	    "Corosync, and the settings about the token, the fail-over plan and the doctor have no "
+	    "effect. vrms node add --remote writes this setting and the next.",
+    },
+    {
+	.name = "cluster_name",
+	.type = VRMS_PARAM_STRING,
+	.offset = FIELD(cluster_name, const char *),
+	.shortdesc = "Name of the cluster, on a remote host",
+	.longdesc = "This is the cluster_name in the corosync.conf of the ring. The heartbeat area "
+		    "and the keys of SCSI reservations depend on it.",
+    },
+    {
 	.name = "beat_device",
 	.type = VRMS_PARAM_STRING,
 	.offset = FIELD(beat_device, const char *),
@@ -292,7 +310,8 @@ static const struct vrms_param table[] = {
 	.fallback = "yes",
 	.shortdesc = "Watch VMs",
 	.longdesc = "With yes, vrmsd reports the failure of a VM to Pacemaker as soon as it "
-		    "happens. With no, only the VM's monitor operation finds it.",
+		    "happens. With no, only the VM's monitor operation finds it. In a cluster with "
+		    "remote hosts, all hosts need yes.",
     },
     {
 	.name = "hypervisor",
@@ -441,6 +460,19 @@ static void free_lines(struct lines *lines)
 }
 VRMS_DEFINE_CLEANUP(struct lines *, free_lines);
 
+static int check_remote(const struct vrms_settings *settings, struct vrms_error *error)
+{
+	if ((settings->remote_name == NULL) != (settings->cluster_name == NULL)) {
+		return vrms_error_set(error, -EINVAL,
+				      "a remote host needs both remote_name and cluster_name, and "
+				      "a host of the ring has neither");
+	}
+	if (settings->remote_name != NULL && !settings->vm_watch) {
+		return vrms_error_set(error, -EINVAL, "a remote host needs vm_watch = yes");
+	}
+	return 0;
+}
+
 int vrms_settings_load(const char *path, struct vrms_settings *settings, struct vrms_error *error)
 {
 	struct lines *lines VRMS_CLEANUP(free_linesp) = calloc(1, sizeof(*lines));
@@ -465,6 +497,7 @@ int vrms_settings_load(const char *path, struct vrms_settings *settings, struct 
 	rc = rc < 0
 		 ? rc
 		 : vrms_params_read(table, VRMS_COUNT_OF(table), look_up, lines, settings, error);
+	rc = rc < 0 ? rc : check_remote(settings, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s", path);
 	}

@@ -46,7 +46,8 @@ struct vrms_settings {
 	int64_t disturbance_every_ms;
 	int64_t probe_interval_ms;
 	bool realtime;
-	const char *beat_device; /* NULL: no beats */
+	const char *remote_name, *cluster_name; /* NULL: this host is in the ring */
+	const char *beat_device;                /* NULL: no beats */
 	int64_t beat_interval_ms;
 	int64_t silent_intervals;
 	const char *guest_interfaces, *guest_addresses; /* quorum/fencing/guest_nets.h; or NULL */

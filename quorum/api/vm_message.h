@@ -34,7 +34,7 @@ enum vrms_vm_message_kind {
 	VRMS_VM_MESSAGE_FENCED,   /* node `domain` was fenced; yes: with success; text */
 	VRMS_VM_MESSAGE_HOST_POLICY, /* standing: when it has changed */
 	/* to Pacemaker */
-	VRMS_VM_MESSAGE_FAIL, /* the resource that runs `domain` has failed */
+	VRMS_VM_MESSAGE_FAIL, /* `resource`, which runs `domain`, has failed */
 	/* from Pacemaker: node `domain` is offline, and ran `resource`, if that has an id */
 	VRMS_VM_MESSAGE_DISPLACED,
 	/* the CIB has changed; `resource`, if that has an id, has begun to run on node `domain` */
@@ -44,6 +44,10 @@ enum vrms_vm_message_kind {
 	VRMS_VM_MESSAGE_ACTION_ENDED,
 	/* Pacemaker has a member with the name `text`; `resource.id` is its node id */
 	VRMS_VM_MESSAGE_NODE_NAME,
+	/* to Pacemaker: the remote host `domain` says that this run of `resource` has failed */
+	VRMS_VM_MESSAGE_REMOTE_FAIL,
+	/* from Pacemaker: the same report was passed on (yes) or dropped (no), as `text` says */
+	VRMS_VM_MESSAGE_REMOTE_REPORTED,
 };
 
 enum vrms_vm_io_policy {
@@ -51,7 +55,12 @@ enum vrms_vm_io_policy {
 	VRMS_VM_IO_AGENT, /* the agent resumes or ignores it: on_io_error=resume, ignore */
 };
 
-enum { VRMS_VM_RESOURCE_MAX = 128, VRMS_VM_AGENT_MAX = 32, VRMS_VM_TEXT_MAX = 160 };
+enum {
+	VRMS_VM_RESOURCE_MAX = 128,
+	VRMS_VM_AGENT_MAX = 32,
+	VRMS_VM_RUN_MAX = 96,
+	VRMS_VM_TEXT_MAX = 160
+};
 
 /* A resource that runs a domain, as the CIB has it for this node. */
 struct vrms_vm_resource {
@@ -62,6 +71,8 @@ struct vrms_vm_resource {
 	bool is_busy;                     /* an operation is under way here */
 	bool is_moving;                   /* and it is a live migration */
 	enum vrms_vm_io_policy io_policy;
+	/* Identifies the operation that has started it here, or has found it running. */
+	char run[VRMS_VM_RUN_MAX];
 };
 
 struct vrms_vm_message {
@@ -75,6 +86,7 @@ struct vrms_vm_message {
 	struct vrms_host_policy host_policy;
 	bool is_unfencing; /* of FENCED */
 	unsigned incident; /* of FAIL: its number, the same when it is said again */
+	int64_t sent_ms;   /* of REMOTE_FAIL, on this host's monotonic clock */
 	char text[VRMS_VM_TEXT_MAX];
 };
 

@@ -85,6 +85,7 @@ static void terminate_texts(struct vrms_vm_message *word)
 	vrms_utf8_mend(word->text); /* cut to length, perhaps within a character */
 	word->resource.id[sizeof(word->resource.id) - 1] = '\0';
 	word->resource.provider[sizeof(word->resource.provider) - 1] = '\0';
+	word->resource.run[sizeof(word->resource.run) - 1] = '\0';
 	word->resource.type[sizeof(word->resource.type) - 1] = '\0';
 }
 

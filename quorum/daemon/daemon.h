@@ -105,6 +105,19 @@ static inline bool vrms_daemon_is_trial(const struct vrms_daemon *daemon)
 	return daemon->settings != NULL && daemon->settings->trial;
 }
 
+/* Does this host run under pacemaker_remote?  `cluster` is then always NULL, and `quorate` says
+ * whether a host of the ring that has quorum answers. */
+static inline bool vrms_daemon_is_remote(const struct vrms_daemon *daemon)
+{
+	return daemon->settings != NULL && daemon->settings->remote_name != NULL;
+}
+
+/* Is this host connected to its corosync or, if it is remote, to the ring? */
+static inline bool vrms_daemon_is_attached(const struct vrms_daemon *daemon)
+{
+	return vrms_daemon_is_remote(daemon) ? daemon->quorate : daemon->cluster != NULL;
+}
+
 /* In a trial, records a delay that a short token could notice.  what: "host" or "ring". */
 void vrms_daemon_record_stall(struct vrms_daemon *daemon, const char *what, int64_t ended_ms,
 			      uint32_t us);

@@ -405,7 +405,8 @@ void vrms_daemon_connect(struct vrms_daemon *daemon)
 	};
 	struct vrms_error error;
 
-	if (daemon->cluster != NULL || vrms_now_ms() < daemon->connect_after_ms) {
+	if (daemon->cluster != NULL || vrms_daemon_is_remote(daemon) ||
+	    vrms_now_ms() < daemon->connect_after_ms) {
 		return;
 	}
 	int rc = vrms_corosync_open(daemon->loop, &events, &daemon->cluster, &error);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/field.h"
 #include "common/utf8.h"
 #include "quorum/daemon/gather_group.h"
 #include "quorum/daemon/job.h"
@@ -12,6 +13,7 @@ enum {
 	CHILDREN_MAX = 16,
 	CHILDREN_OF_OTHERS_MAX = 4,
 	WAITING_MAX = 64,
+	REMOTE_NODE = 1, /* the id of a remote host in its group of one */
 	OUTPUT_BYTES_MAX = VRMS_GATHER_BYTES_MAX + 64
 };
 
@@ -102,6 +104,11 @@ static int send_to_group(void *context, const char *message, struct vrms_error *
 {
 	struct vrms_daemon *daemon = context;
 
+	if (vrms_daemon_is_remote(daemon)) {
+		vrms_gather_take_message(daemon->gather->core, REMOTE_NODE, message,
+					 strlen(message));
+		return 0;
+	}
 	return vrms_gather_group_send(&daemon->gather->group, message, error);
 }
 
@@ -219,6 +226,9 @@ static struct vrms_daemon_gather *make(struct vrms_daemon *daemon)
 	gather->core = vrms_gather_new(&port, (int64_t)(daemon->boot >> 2) + vrms_now_ms() * 1000);
 	gather->group = (struct vrms_gather_group){daemon->loop, "vrmsd-gather", gather->core,
 						   on_group, on_message};
+	if (gather->core != NULL && vrms_daemon_is_remote(daemon)) {
+		vrms_gather_take_group(gather->core, REMOTE_NODE, &(uint32_t){REMOTE_NODE}, 1);
+	}
 	return gather->core != NULL ? VRMS_TAKE(gather) : NULL;
 }
 
@@ -263,6 +273,10 @@ static int ask_members(struct vrms_daemon *daemon, const struct vrms_gather_requ
 	struct vrms_gather_host hosts[VRMS_MEMBERS_MAX];
 	size_t count = 0;
 
+	if (vrms_daemon_is_remote(daemon) &&
+	    strcasecmp(host ?: daemon->node_name, daemon->node_name) == 0) {
+		hosts[count++] = (struct vrms_gather_host){REMOTE_NODE, host ?: daemon->node_name};
+	}
 	for (unsigned i = 0; i < daemon->ring_count; i++) {
 		vrms_corosync_node_name(daemon->cluster, daemon->ring_nodes[i], names[i]);
 		if (host == NULL || (count == 0 && strcasecmp(host, names[i]) == 0)) {
@@ -293,19 +307,23 @@ json_t *vrms_daemon_gather_begin(struct vrms_daemon *daemon, const json_t *comma
 	json_t *arguments;
 	json_int_t uid, timeout_ms;
 	int64_t id = 0;
+	/* The relay runs as root, and says so when the user on the other host is not. */
+	bool is_root =
+	    vrms_field_int(command, "uid") == 0 && !json_is_false(json_object_get(command, "root"));
 
 	if (json_unpack((json_t *)command, "{s:s, s:o, s?s, s:I, s:I}", "question", &name,
 			"arguments", &arguments, "host", &host, "timeout_ms", &timeout_ms, "uid",
 			&uid) < 0 ||
 	    !json_is_object(arguments) || timeout_ms <= 0 ||
-	    timeout_ms > VRMS_GATHER_TIMEOUT_MS_MAX || find_row(name, uid == 0, &row, &error) < 0) {
+	    timeout_ms > VRMS_GATHER_TIMEOUT_MS_MAX || find_row(name, is_root, &row, &error) < 0) {
 		return refusal(&error);
 	}
-	if (daemon->cluster == NULL || daemon->gather == NULL ||
-	    !daemon->gather->group.has_joined) {
+	if (daemon->gather == NULL ||
+	    (!vrms_daemon_is_remote(daemon) &&
+	     (daemon->cluster == NULL || !daemon->gather->group.has_joined))) {
 		return json_pack("{s:b, s:s}", "ok", 1, "alone", "vrmsd is in no ring");
 	}
-	const struct vrms_gather_request request = {name, arguments, uid == 0, timeout_ms};
+	const struct vrms_gather_request request = {name, arguments, is_root, timeout_ms};
 
 	if (ask_members(daemon, &request, uid, host, &id, &error) < 0) {
 		return refusal(&error);

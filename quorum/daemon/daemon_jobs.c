@@ -6,6 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/child.h"
+#include "common/remote_hosts.h"
 #include "common/utf8.h"
 #include "lvm/group.h"
 #include "quorum/daemon/folder_watch.h"
@@ -26,8 +28,9 @@ static struct {
 static bool is_tidy_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
 			const char **ret_argument)
 {
-	if (daemon->cluster == NULL || daemon->is_leaving ||
-	    daemon->group_count < vrms_corosync_conf(daemon->cluster)->host_count) {
+	if (!vrms_daemon_is_attached(daemon) || daemon->is_leaving ||
+	    (daemon->cluster != NULL &&
+	     daemon->group_count < vrms_corosync_conf(daemon->cluster)->host_count)) {
 		tidy.due_ms = now_ms + TIDY_SOON_MS;
 		tidy.pause_ms = TIDY_SOON_MS;
 		return false;
@@ -138,13 +141,14 @@ static bool is_compare_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_i
 			   const char **ret_argument)
 {
 	(void)ret_argument;
-	if (daemon->cluster == NULL) {
+	if (!vrms_daemon_is_attached(daemon)) {
+		compare.was_quorate = compare.was_quorate && daemon->quorate;
 		return false;
 	}
 	bool is_first = daemon->group_count > 1 && vrms_daemon_is_first_of_group(daemon);
 	/* One of two hosts can have quorum before it has heard from the other. */
-	bool has_peers =
-	    daemon->ring_count > 1 || vrms_corosync_conf(daemon->cluster)->host_count <= 1;
+	bool has_peers = vrms_daemon_is_remote(daemon) || daemon->ring_count > 1 ||
+			 vrms_corosync_conf(daemon->cluster)->host_count <= 1;
 
 	if (daemon->quorate && !compare.was_quorate) {
 		compare.due_ms = now_ms;
@@ -197,7 +201,7 @@ static bool is_take_up_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_i
 
 	(void)now_ms;
 	(void)ret_argument;
-	return is_idle && compare.is_ready && daemon->cluster != NULL && daemon->quorate &&
+	return is_idle && compare.is_ready && vrms_daemon_is_attached(daemon) && daemon->quorate &&
 	       !daemon->is_leaving && vrms_folder_watch_poll(&definitions);
 }
 
@@ -248,7 +252,8 @@ static bool is_roll_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle
 			const char **ret_argument)
 {
 	(void)ret_argument;
-	if (!is_idle || now_ms < roll_due_ms || daemon->cluster == NULL || daemon->is_leaving) {
+	if (!is_idle || now_ms < roll_due_ms || !vrms_daemon_is_attached(daemon) ||
+	    daemon->is_leaving) {
 		return false;
 	}
 	roll_due_ms = now_ms + ROLL_SOON_MS;
@@ -264,9 +269,39 @@ static void on_rolled(struct vrms_child_job *job, int status, char *output)
 	roll_due_ms = vrms_now_ms() + (goes_on ? ROLL_SOON_MS : ROLL_STOPPED_MS);
 }
 
+/* ---- vrms relay */
+
+enum { RELAY_AGAIN_MS = 2000, RELAY_STOP_MS = 1000 };
+
+static int64_t relay_due_ms;
+
+/* A cluster that has never had a remote host opens no port. */
+static bool is_relay_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
+			 const char **ret_argument)
+{
+	if (!is_idle || now_ms < relay_due_ms || daemon->is_leaving ||
+	    (!vrms_daemon_is_remote(daemon) && access(VRMS_REMOTE_HOSTS_PATH, F_OK) < 0)) {
+		return false;
+	}
+	*ret_argument = daemon->settings->remote_name;
+	relay_due_ms = now_ms + RELAY_AGAIN_MS;
+	return true;
+}
+
+static void on_relay_ended(struct vrms_child_job *job, int status, char *output)
+{
+	static struct vrms_log_trouble trouble;
+
+	(void)job;
+	if (WIFEXITED(status)) {
+		vrms_log_trouble(&trouble, "requests of other hosts are not answered: %s",
+				 vrms_child_last_line(output));
+	}
+}
+
 /* ---- the table */
 
-enum { TIDY, CHECKUP, COMPARE, TAKE_UP, NOTIFY, ROLL, JOB_COUNT };
+enum { TIDY, CHECKUP, COMPARE, TAKE_UP, NOTIFY, ROLL, RELAY, JOB_COUNT };
 
 static const struct {
 	struct vrms_child_job_spec spec;
@@ -324,6 +359,16 @@ static const struct {
 	       .done = on_rolled},
 	      is_roll_due,
 	      "the roll does not go on: "},
+    /* It runs as long as vrmsd does. */
+    [RELAY] = {{"vrms relay",
+		{VRMS_BINDIR "/vrms", "relay"},
+		.limit_ms = INT64_MAX / 2,
+		.resets_nice = true,
+		.streams = VRMS_CHILD_JOB_STDERR,
+		.output_max = WARNING_BYTES,
+		.done = on_relay_ended},
+	       is_relay_due,
+	       "requests of other hosts are not answered: "},
 };
 
 static struct vrms_child_job jobs[JOB_COUNT];
@@ -344,7 +389,9 @@ bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
 			compare.is_ready = compare.is_ready || i == COMPARE;
 		}
 	}
-	if (now_ms - compare.first_tick_ms >= (daemon->cluster == NULL ? COROSYNC_MS : READY_MS)) {
+	if (now_ms - compare.first_tick_ms >= (vrms_daemon_is_attached(daemon) ? READY_MS
+					       : vrms_daemon_is_remote(daemon) ? ALONE_MS
+									       : COROSYNC_MS)) {
 		compare.is_ready = true;
 	}
 	bool has_become_ready = compare.is_ready && !compare.was_ready;
@@ -361,4 +408,5 @@ void vrms_daemon_jobs_stop(void)
 	vrms_child_job_stop(&jobs[COMPARE], 0);
 	vrms_child_job_stop(&jobs[TAKE_UP], 0);
 	vrms_child_job_stop(&jobs[NOTIFY], 0);
+	vrms_child_job_stop(&jobs[RELAY], RELAY_STOP_MS);
 }

@@ -135,6 +135,9 @@ static void find_span(const struct vrms_daemon *daemon, int64_t *ret_low_ms, int
 
 bool vrms_daemon_is_first_of_group(const struct vrms_daemon *daemon)
 {
+	if (vrms_daemon_is_remote(daemon)) {
+		return false;
+	}
 	uint32_t self = vrms_corosync_self(daemon->cluster);
 
 	for (unsigned i = 0; i < daemon->group_count; i++) {

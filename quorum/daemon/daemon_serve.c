@@ -174,17 +174,17 @@ static json_t *describe_tuning(const struct vrms_daemon *daemon)
 static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 {
 	(void)request;
-	return json_pack("{s:b, s:s, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o}",
-			 "ok", 1, "node", daemon->node_name, "attached", daemon->cluster != NULL,
-			 "quorate", daemon->quorate, "ring", (json_int_t)daemon->ring.sequence,
-			 "ring_age_ms", (json_int_t)(vrms_now_ms() - daemon->ring_ms), "tuning",
-			 describe_tuning(daemon), "members",
-			 daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
-			 daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
-			 vrms_vms_status(daemon), "plan", vrms_plan_job_describe(daemon),
-			 "balancer", vrms_balance_job_describe(daemon), "problems",
-			 vrms_daemon_add_problems(&daemon->troubles,
-						  vrms_self_stop_problems(daemon)));
+	return json_pack(
+	    "{s:b, s:s, s:b, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o}", "ok", 1,
+	    "node", daemon->node_name, "remote", vrms_daemon_is_remote(daemon), "attached",
+	    vrms_daemon_is_attached(daemon), "quorate", daemon->quorate, "ring",
+	    (json_int_t)daemon->ring.sequence, "ring_age_ms",
+	    (json_int_t)(vrms_now_ms() - daemon->ring_ms), "tuning", describe_tuning(daemon),
+	    "members", daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
+	    daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
+	    vrms_vms_status(daemon), "plan", vrms_plan_job_describe(daemon), "balancer",
+	    vrms_balance_job_describe(daemon), "problems",
+	    vrms_daemon_add_problems(&daemon->troubles, vrms_self_stop_problems(daemon)));
 }
 
 /* Where this daemon looks, which "-c FILE" may have changed. */
@@ -251,6 +251,7 @@ static const struct {
     {"settings", answer_settings},
     {"tune", answer_tune},
     {"announce", answer_announce},
+    {"vm-failed", vrms_vms_take_remote_failure},
     {"checkup", vrms_daemon_jobs_request_checkup},
 };
 

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/field.h"
 #include "common/log.h"
 #include "quorum/daemon/daemon_claim.h"
 #include "quorum/daemon/daemon_lock.h"
@@ -75,6 +76,12 @@ static void record_resource(const struct vrms_vm_row *vm)
 
 static void take_resource(struct vrms_vm_row *vm, const struct vrms_vm_message *word)
 {
+	/* A remote host may learn of an operation only afterwards.  What has failed before it must
+	 * not be reported about the new run. */
+	if (!vm->was_busy && strcmp(vm->resource.run, word->resource.run) != 0) {
+		vm->is_agent_busy = true;
+		vrms_vm_row_tell_busy(vm);
+	}
 	vm->resource = word->resource;
 	if (!vm->resource.is_busy) {
 		vm->is_agent_busy = false; /* what it had begun is over */
@@ -204,6 +211,41 @@ static void take_fence(struct vrms_daemon *daemon, const struct vrms_vm_message 
 				     word->yes ? "fenced" : "failed", "text", word->text));
 }
 
+static void set_pacemaker(struct vrms_daemon *daemon, bool is_connected)
+{
+	daemon->vms->has_pacemaker = is_connected;
+	if (vrms_daemon_is_remote(daemon)) {
+		daemon->quorate = is_connected;
+	}
+}
+
+static void record_remote_report(struct vrms_daemon *daemon, const struct vrms_vm_message *word)
+{
+	vrms_daemon_record(daemon, "remote-vm",
+			   json_pack("{s:s, s:s, s:s, s:s}", "name", word->domain, "resource",
+				     word->resource.id, "state", word->yes ? "reported" : "dropped",
+				     "text", word->text));
+}
+
+json_t *vrms_vms_take_remote_failure(struct vrms_daemon *daemon, const json_t *request)
+{
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_REMOTE_FAIL,
+				       .sent_ms = vrms_now_ms()};
+
+	snprintf(word.domain, sizeof(word.domain), "%s", vrms_field_text(request, "host"));
+	snprintf(word.resource.id, sizeof(word.resource.id), "%s",
+		 vrms_field_text(request, "resource"));
+	snprintf(word.resource.run, sizeof(word.resource.run), "%s",
+		 vrms_field_text(request, "run"));
+	if (vrms_field_int(request, "uid") != 0 || daemon->cluster == NULL || !daemon->quorate ||
+	    vrms_daemon_is_trial(daemon) || daemon->vms == NULL || !daemon->vms->has_pacemaker ||
+	    vrms_vm_socket_send(daemon->vms->fd, &word) < 0) {
+		return json_pack("{s:b, s:s}", "ok", 0, "error",
+				 "this host cannot report the failure to Pacemaker");
+	}
+	return json_pack("{s:b}", "ok", 1);
+}
+
 void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word)
 {
 	struct vrms_vms *vms = daemon->vms;
@@ -229,7 +271,7 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word
 		break;
 	case VRMS_VM_MESSAGE_CLUSTER:
 		say_connected(daemon, "pacemaker", word);
-		vms->has_pacemaker = word->yes;
+		set_pacemaker(daemon, word->yes);
 		break;
 	case VRMS_VM_MESSAGE_FENCING:
 		daemon->fencing = word->fencing;
@@ -251,6 +293,9 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word
 		break;
 	case VRMS_VM_MESSAGE_HOST_POLICY:
 		daemon->host_policy = word->host_policy;
+		break;
+	case VRMS_VM_MESSAGE_REMOTE_REPORTED:
+		record_remote_report(daemon, word);
 		break;
 	case VRMS_VM_MESSAGE_FENCED:
 		take_fence(daemon, word);
@@ -278,7 +323,8 @@ static void end_helper(struct vrms_daemon *daemon)
 		kill(vms->helper, SIGKILL);
 		vms->fd = -1;
 	}
-	vms->has_libvirt = vms->has_pacemaker = vms->was_libvirt_missed = false;
+	vms->has_libvirt = vms->was_libvirt_missed = false;
+	set_pacemaker(daemon, false);
 }
 
 /* One that hangs in the kernel (its VM's configuration lies on a dead file server) is not waited

@@ -20,6 +20,9 @@ void vrms_vms_stop(struct vrms_daemon *daemon);
 /* Takes in what vm-watch has said; owns the word's descriptor from then on. */
 void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word);
 
+/* Handles the client command "vm-failed" (quorum/api/relay.h), which only root may send. */
+json_t *vrms_vms_take_remote_failure(struct vrms_daemon *daemon, const json_t *request);
+
 /* Reports that are owed are repeated.  A few times a second. */
 void vrms_vms_tick(struct vrms_daemon *daemon);
 

@@ -16,9 +16,12 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/host.h"
+#include "common/ini.h"
 #include "common/log.h"
 #include "common/process.h"
+#include "common/remote_hosts.h"
 #include "config.h"
 #include "quorum/daemon/balance_job.h"
 #include "quorum/daemon/self_stop.h"
@@ -78,10 +81,11 @@ static void start_beater(struct vrms_daemon *daemon)
 {
 	const struct vrms_beater_config config = {
 	    .device = daemon->settings->beat_device,
-	    .cluster = vrms_corosync_name(daemon->cluster),
+	    .cluster = daemon->settings->cluster_name ?: vrms_corosync_name(daemon->cluster),
 	    .seen_path = VRMS_SEEN_PATH,
 	    .node_name = daemon->node_name,
-	    .node_id = vrms_corosync_self(daemon->cluster),
+	    .is_remote = vrms_daemon_is_remote(daemon),
+	    .node_id = vrms_daemon_is_remote(daemon) ? 0 : vrms_corosync_self(daemon->cluster),
 	    .interval_ms = daemon->settings->beat_interval_ms,
 	    .silent_count = daemon->settings->silent_intervals,
 	    .fence = daemon->claim_record.claim,
@@ -118,7 +122,7 @@ static void on_tick(void *context)
 	vrms_daemon_check_journal(daemon, now_ms);
 	vrms_daemon_connect(daemon);
 	vrms_daemon_check_token(daemon);
-	if (daemon->beater == NULL && daemon->cluster != NULL &&
+	if (daemon->beater == NULL && (daemon->cluster != NULL || vrms_daemon_is_remote(daemon)) &&
 	    daemon->settings->beat_device != NULL) {
 		start_beater(daemon);
 	}
@@ -249,29 +253,26 @@ static int read_boot(struct vrms_daemon *daemon, struct vrms_error *error)
 	return 0;
 }
 
-static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
+/* For the commands and agents of this host; see common/remote_hosts.h. */
+static int publish_identity(const struct vrms_settings *settings, struct vrms_error *error)
 {
-	qb_loop_signal_handle handle;
-	int rc = read_boot(daemon, error);
+	char name[VRMS_COROSYNC_NAME_BYTES * 2], cluster[sizeof(name)], text[3 * sizeof(name)];
 
-	snprintf(daemon->node_name, sizeof(daemon->node_name), "%s", vrms_host_name());
-	if (rc < 0) {
-		return rc;
+	if (settings->remote_name == NULL) {
+		(void)unlink(VRMS_REMOTE_IDENTITY_PATH);
+		return 0;
 	}
-	daemon->loop = qb_loop_create();
-	daemon->members = vrms_members_new();
-	if (daemon->loop == NULL || daemon->members == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = vrms_ipc_serve(vrms_daemon_answer, daemon, &daemon->server, error);
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_daemon_open_claim(daemon);
-	vrms_daemon_hear_verdicts(daemon, VRMS_VERDICT_SOCKET_PATH);
-	vrms_daemon_hear_lvm(daemon);
+	snprintf(text, sizeof(text), "remote_name = %s\ncluster_name = %s\n",
+		 vrms_ini_quote(settings->remote_name, name, sizeof(name)),
+		 vrms_ini_quote(settings->cluster_name, cluster, sizeof(cluster)));
+	return vrms_file_write(VRMS_REMOTE_IDENTITY_PATH, text, strlen(text), 0644, error);
+}
+
+static int measure_for_token(struct vrms_daemon *daemon, struct vrms_error *error)
+{
 	daemon->stall_is_realtime = daemon->settings->realtime;
-	rc = vrms_stall_start(&daemon->stall, &daemon->stall_is_realtime, error);
+	int rc = vrms_stall_start(&daemon->stall, &daemon->stall_is_realtime, error);
+
 	if (rc < 0) {
 		return rc;
 	}
@@ -284,9 +285,37 @@ static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
 	}
 	rc = qb_loop_poll_add(daemon->loop, QB_LOOP_MED, vrms_stall_fd(daemon->stall), POLLIN,
 			      daemon, on_stall);
-	rc = rc < 0 ? rc
-		    : qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGTERM, daemon, on_signal,
-					 &handle);
+	return rc < 0 ? vrms_error_errno(error, rc, "main loop") : 0;
+}
+
+static int prepare(struct vrms_daemon *daemon, struct vrms_error *error)
+{
+	qb_loop_signal_handle handle;
+	int rc = read_boot(daemon, error);
+
+	snprintf(daemon->node_name, sizeof(daemon->node_name), "%s",
+		 daemon->settings->remote_name ?: vrms_host_name());
+	if (rc < 0) {
+		return rc;
+	}
+	daemon->loop = qb_loop_create();
+	daemon->members = vrms_members_new();
+	if (daemon->loop == NULL || daemon->members == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	rc = vrms_ipc_serve(vrms_daemon_answer, daemon, &daemon->server, error);
+	rc = rc < 0 ? rc : publish_identity(daemon->settings, error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_daemon_open_claim(daemon);
+	vrms_daemon_hear_verdicts(daemon, VRMS_VERDICT_SOCKET_PATH);
+	vrms_daemon_hear_lvm(daemon);
+	rc = vrms_daemon_is_remote(daemon) ? 0 : measure_for_token(daemon, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGTERM, daemon, on_signal, &handle);
 	rc = rc < 0 ? rc
 		    : qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGINT, daemon, on_signal,
 					 &handle);
@@ -328,7 +357,7 @@ static int run(const struct vrms_settings *settings)
 {
 	struct vrms_error error;
 	int guardian_fd = -1;
-	int rc = vrms_guardian_start(&guardian_fd, &error);
+	int rc = settings->remote_name != NULL ? 0 : vrms_guardian_start(&guardian_fd, &error);
 
 	daemon_.settings = settings;
 	daemon_.mode = vrms_settings_tuning(settings);
@@ -363,7 +392,7 @@ static int run(const struct vrms_settings *settings)
 	bool is_clean = daemon_.cluster == NULL || daemon_.applied_ms == daemon_.configured_ms;
 
 	finish(&daemon_);
-	if (is_clean) {
+	if (is_clean && guardian_fd >= 0) {
 		vrms_guardian_dismiss(guardian_fd);
 	}
 	return EXIT_SUCCESS;

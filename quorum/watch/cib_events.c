@@ -68,6 +68,16 @@ static void send_ended_actions(struct vrms_cib_events *events, const struct vrms
 	}
 }
 
+/* A remote host is offline from the fence of its holder to the next connection, but runs on. */
+static bool changes_holder(const struct vrms_cib *cib, int node)
+{
+	if (vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_REMOTE ||
+	    !vrms_cib_node(cib, node)->is_unclean) {
+		return false;
+	}
+	return !vrms_cib_connection(cib, node).has_failed;
+}
+
 void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vrms_cib *cib)
 {
 	if (json_array_size(events->waits) > 0) {
@@ -77,6 +87,9 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 		const struct vrms_cib_node *node = vrms_cib_node(cib, n);
 		bool is_lost = vrms_field_true(events->online, node->name) && !node->is_online;
 
+		if (is_lost && changes_holder(cib, n)) {
+			continue;
+		}
 		if (node->kind == VRMS_CIB_NODE_MEMBER && node->id != NULL &&
 		    !vrms_field_has(events->online, node->name)) {
 			send_event(events, VRMS_VM_MESSAGE_NODE_NAME, "", node->id, node->name);

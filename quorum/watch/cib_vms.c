@@ -2,7 +2,10 @@
 #include "quorum/watch/cib_vms.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+#include "common/xml.h"
 
 static void copy(char *to, size_t bytes, const char *text)
 {
@@ -14,6 +17,24 @@ static bool is_ours(const char *type)
 {
 	return type != NULL &&
 	       (strcmp(type, "VirtualMachine") == 0 || strcmp(type, "VirtualDomain") == 0);
+}
+
+/* Call numbers begin again with each executor, but the key of an operation names its controller
+ * and its transition.  A recurring monitor does not begin a new run. */
+static void identify_run(const xmlNode *history, char ret_run[VRMS_VM_RUN_MAX])
+{
+	long latest = -1;
+
+	VRMS_XML_FOR_EACH (op, history, "lrm_rsc_op") {
+		long call = strtol(vrms_xml_get(op, "call-id") ?: "-1", NULL, 10);
+
+		if (call > latest && vrms_xml_has(op, "interval", "0") &&
+		    strstr(vrms_xml_get(op, "id") ?: "", "_last_failure_0") == NULL) {
+			latest = call;
+			snprintf(ret_run, VRMS_VM_RUN_MAX, "%ld %s", call,
+				 vrms_xml_get(op, "transition-key") ?: "");
+		}
+	}
 }
 
 static struct vrms_cib_vm read_vm(const struct vrms_cib *cib, int resource, int node)
@@ -31,6 +52,7 @@ static struct vrms_cib_vm read_vm(const struct vrms_cib *cib, int resource, int 
 	if (node >= 0) {
 		struct vrms_cib_run run = vrms_cib_run(cib, resource, node);
 
+		identify_run(vrms_cib_history(cib, resource, node), vm.resource.run);
 		vm.call = run.call;
 		vm.resource.is_busy = run.is_busy;
 		vm.resource.is_moving = run.is_moving;
@@ -42,18 +64,28 @@ static struct vrms_cib_vm read_vm(const struct vrms_cib *cib, int resource, int 
 	return vm;
 }
 
+bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
+		       struct vrms_cib_vm *ret_vm)
+{
+	const struct vrms_cib_resource *from =
+	    resource < 0 ? NULL : vrms_cib_resource(cib, resource);
+
+	if (from == NULL || from->kind != VRMS_CIB_PRIMITIVE || !is_ours(from->type) ||
+	    strlen(from->id) >= sizeof(ret_vm->resource.id)) {
+		return false;
+	}
+	*ret_vm = read_vm(cib, resource, node);
+	return true;
+}
+
 void vrms_cib_vms_each(const struct vrms_cib *cib, const char *node,
 		       void (*take)(void *context, const struct vrms_cib_vm *vm), void *context)
 {
 	int here = vrms_cib_find_node(cib, node);
+	struct vrms_cib_vm vm;
 
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
-
-		if (resource->kind == VRMS_CIB_PRIMITIVE && is_ours(resource->type) &&
-		    strlen(resource->id) < sizeof(((struct vrms_cib_vm *)NULL)->resource.id)) {
-			struct vrms_cib_vm vm = read_vm(cib, i, here);
-
+		if (vrms_cib_vms_read(cib, i, here, &vm)) {
 			take(context, &vm);
 		}
 	}

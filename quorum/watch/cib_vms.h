@@ -24,6 +24,10 @@ struct vrms_cib_vm {
 	long call;                        /* number of the last finished operation */
 };
 
+/* Reads one resource.  Returns false if it is NONE or has another agent. */
+bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
+		       struct vrms_cib_vm *ret_vm);
+
 /* Calls take() for each resource of these agents, in the order of the CIB, rows being borrowed.
  *
  * node: its name.

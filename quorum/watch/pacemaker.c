@@ -10,34 +10,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hypervisor/domain_xml.h"
-#include "common/file.h"
-#include "lvm/group.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/cib.h"
 #include "quorum/watch/cib_events.h"
 #include "quorum/fencing/cib_fencing.h"
 #include "quorum/watch/cib_vms.h"
 #include "quorum/watch/hold_watch.h"
 #include "quorum/watch/pacemaker_versions.h"
-#include "quorum/watch/vm_fail_count.h"
+#include "quorum/watch/remote_views.h"
+#include "quorum/watch/resources.h"
+#include "quorum/watch/vm_reports.h"
+#include "quorum/api/relay.h"
 #include "quorum/api/vm_socket.h"
 
 enum { RETRY_MS = 500, NEWS_MS = 300, HOLDS_MS = 1000 };
 
 /* Where a notification holds the change (source: libcib of Pacemaker 2.1). */
 static const char PATCH_FIELD[] = "cib_update_result";
-
-struct row {
-	struct vrms_cib_vm vm;
-	char domain[VRMS_FAULT_NAME_MAX]; /* "": not known */
-	bool is_told;                     /* the main loop knows `vm` and `domain` */
-	bool is_there;
-	bool has_volumes;               /* a full one is no failure, and only the agent can tell */
-	unsigned incident;              /* the last one that the controller was told of */
-	bool is_reported;               /* and it has not been started here since */
-	struct vrms_fail_counts counts; /* before that report */
-	long corrected;                 /* the count that it was last lowered to; -1: none */
-};
 
 struct vrms_pacemaker {
 	int fd;
@@ -48,9 +37,9 @@ struct vrms_pacemaker {
 	char node[VRMS_VM_RESOURCE_MAX]; /* this one's name; "": not known yet */
 	bool is_retrying;
 	struct vrms_preconditions_cluster fencing; /* as vrmsd was told */
-	struct vrms_host_policy host_policy;       /* likewise */
-	GArray *rows;                              /* of struct row */
-	guint next;                                /* where the next resource is likely to be */
+	struct vrms_resources resources;
+	struct vrms_vm_reports reports;
+	struct vrms_remote_views views;
 	struct vrms_cib_events events;
 	bool has_news;
 	bool is_watching_holds;
@@ -61,149 +50,12 @@ static struct vrms_pacemaker *listener;
 
 static gboolean on_connect_time(void *context);
 
-static void put(struct vrms_pacemaker *pacemaker, const struct row *row,
-		enum vrms_vm_message_kind kind, bool yes, const char *text)
+static void tell_connected(struct vrms_pacemaker *pacemaker, bool yes, const char *text)
 {
-	struct vrms_vm_message word = {.kind = kind, .yes = yes};
-
-	if (row != NULL) {
-		memcpy(word.domain, row->domain, sizeof(word.domain));
-		word.resource = row->vm.resource;
-		if (row->has_volumes && strcmp(word.resource.provider, "vrms") == 0) {
-			word.resource.io_policy = VRMS_VM_IO_AGENT;
-		}
-	}
-	snprintf(word.text, sizeof(word.text), "%s", text);
-	/* Fails only when vrmsd is gone, and then this process ends. */
-	(void)vrms_vm_socket_send(pacemaker->fd, &word);
+	vrms_resources_send(&pacemaker->resources, NULL, VRMS_VM_MESSAGE_CLUSTER, yes, text);
 }
 
-/* ---- resources */
-
-static int read_domain(const char *config, char *name, size_t bytes, bool *ret_has_volumes,
-		       struct vrms_error *error)
-{
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
-	size_t text_bytes = 0;
-	int rc = vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &text_bytes, error);
-
-	rc = rc < 0 ? rc : vrms_domain_xml_parse(text, text_bytes, config, &xml, error);
-	if (rc < 0) {
-		return rc;
-	}
-	if (strlen(xml->name) >= bytes) {
-		return vrms_error_set(error, -ENAMETOOLONG, "%s: its name is too long", config);
-	}
-	memcpy(name, xml->name, strlen(xml->name) + 1);
-	*ret_has_volumes = false;
-	for (size_t i = 0; i < xml->drive_count; i++) {
-		*ret_has_volumes = *ret_has_volumes || vrms_lv_is(xml->drives[i].path);
-	}
-	return 0;
-}
-
-/* Read when the resource becomes active, not before: the agent has just read it here, too. */
-static void find_domain(struct vrms_pacemaker *pacemaker, struct row *row)
-{
-	struct vrms_error error;
-	char domain[VRMS_FAULT_NAME_MAX];
-
-	if (read_domain(row->vm.config, domain, sizeof(domain), &row->has_volumes, &error) < 0) {
-		put(pacemaker, row, VRMS_VM_MESSAGE_NOTE, false, error.text);
-		return;
-	}
-	if (strcmp(domain, row->domain) != 0) {
-		memcpy(row->domain, domain, sizeof(domain));
-		row->is_told = false;
-	}
-}
-
-static struct row *row_at(const struct vrms_pacemaker *pacemaker, guint index)
-{
-	return &g_array_index(pacemaker->rows, struct row, index);
-}
-
-/* Resources come in the order of the last time, nearly always. */
-static struct row *row_of(struct vrms_pacemaker *pacemaker, const char *id)
-{
-	guint count = pacemaker->rows->len;
-
-	for (guint i = 0; i < count; i++) {
-		guint at = (pacemaker->next + i) % count;
-
-		if (strcmp(row_at(pacemaker, at)->vm.resource.id, id) == 0) {
-			pacemaker->next = at + 1;
-			return row_at(pacemaker, at);
-		}
-	}
-	const struct row empty = {.vm = {.call = -1}};
-
-	g_array_append_val(pacemaker->rows, empty);
-	return row_at(pacemaker, count);
-}
-
-static void tell(struct vrms_pacemaker *pacemaker, struct row *row)
-{
-	if (!row->is_told && row->domain[0] != '\0') {
-		put(pacemaker, row, VRMS_VM_MESSAGE_RESOURCE, true, "");
-		row->is_told = true;
-	}
-}
-
-static bool is_same(const struct vrms_vm_resource *one, const struct vrms_vm_resource *other)
-{
-	return strcmp(one->id, other->id) == 0 && strcmp(one->provider, other->provider) == 0 &&
-	       strcmp(one->type, other->type) == 0 && one->is_meant == other->is_meant &&
-	       one->is_busy == other->is_busy && one->is_moving == other->is_moving &&
-	       one->io_policy == other->io_policy;
-}
-
-/* See vm_fail_count.h.  Pacemaker has no public interface to its attribute manager. */
-static void correct_fail_count(const struct vrms_pacemaker *pacemaker, struct row *row)
-{
-	const char *id = row->vm.resource.id;
-	struct vrms_fail_counts now = vrms_fail_counts_read(pacemaker->tree, pacemaker->node, id);
-	long due = now.reports - vrms_fail_counts_excess(row->counts, now);
-
-	if (due == now.reports || due == row->corrected) {
-		return;
-	}
-	g_autofree char *name = g_strdup_printf("--name=" VRMS_FAIL_COUNT_FORMAT, id);
-	g_autofree char *value = g_strdup_printf("--update=%ld", due);
-	const char *const argv[] = {"attrd_updater", name, value, NULL};
-	const struct vrms_child_spec spec = {.argv = argv,
-					     .closes_other_fds = true,
-					     .is_detached = true};
-
-	if (vrms_child_start(&spec, NULL) == 0) {
-		row->corrected = due;
-	}
-}
-
-static void take_resource(void *context, const struct vrms_cib_vm *vm)
-{
-	struct vrms_pacemaker *pacemaker = context;
-	struct row *row = row_of(pacemaker, vm->resource.id);
-	bool is_new_config = strcmp(row->vm.config, vm->config) != 0;
-	bool is_new_run = !row->vm.resource.is_meant && row->vm.call != vm->call;
-	/* A fence at the storage may come before its end (quorum/daemon/self_stop.h). */
-	bool is_first_start = pacemaker->host_policy.storage_hash != 0 && row->domain[0] == '\0' &&
-			      vm->resource.is_busy && !row->vm.resource.is_busy;
-
-	row->is_there = true;
-	row->is_told = row->is_told && is_same(&row->vm.resource, &vm->resource);
-	row->vm = *vm;
-	if (row->is_reported) {
-		correct_fail_count(pacemaker, row);
-	}
-	row->is_reported = row->is_reported && !(vm->resource.is_meant && is_new_run);
-	/* Never when it has just failed: its storage may hang, and others wait to be reported. */
-	if (is_first_start || (vm->resource.is_meant && (is_new_run || is_new_config))) {
-		find_domain(pacemaker, row);
-	}
-	tell(pacemaker, row);
-}
+/* ---- changes of the CIB */
 
 /* `cib` is NULL if it cannot be read.  vrmsd must then not keep a short token on outdated facts. */
 static void tell_fencing(struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
@@ -233,6 +85,7 @@ static gboolean on_news_time(void *context)
 	    vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) == 0) {
 		vrms_cib_events_send_changes(&pacemaker->events, cib);
 	}
+	vrms_remote_views_write(&pacemaker->views, pacemaker->is_retrying ? NULL : cib);
 	return G_SOURCE_REMOVE;
 }
 
@@ -251,36 +104,17 @@ static gboolean on_holds_time(void *context)
 	return pacemaker->is_watching_holds;
 }
 
-static uint32_t keep_storage(const struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
-{
-	uint32_t old = pacemaker->host_policy.storage_hash;
-
-	if (pacemaker->node[0] == '\0') {
-		return old;
-	}
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_host_policy_storage_input(cib, pacemaker->node);
-	uint32_t hash = text == NULL ? 0 : g_str_hash(text) | 1U << 31;
-
-	if (text != NULL && hash != old &&
-	    vrms_file_write(VRMS_HOST_POLICY_STORAGE_PATH, text, strlen(text), 0600, NULL) < 0) {
-		return old; /* again at the next change */
-	}
-	return hash;
-}
-
 static void send_host_policy(struct vrms_pacemaker *pacemaker, const struct vrms_cib *cib)
 {
-	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_HOST_POLICY};
-	struct vrms_host_policy *old = &pacemaker->host_policy, *now = &word.host_policy;
+	struct vrms_resources *resources = &pacemaker->resources;
+	struct vrms_host_policy policy = vrms_host_policy_read(cib, pacemaker->node);
+	char *storage VRMS_CLEANUP(vrms_freep) =
+	    vrms_host_policy_storage_input(cib, pacemaker->node);
 
-	*now = vrms_host_policy_read(cib, pacemaker->node);
-	now->storage_hash = keep_storage(pacemaker, cib);
-	if (old->priority != now->priority || old->vm_count != now->vm_count ||
-	    old->watchdog_ms != now->watchdog_ms || old->resets_at_once != now->resets_at_once ||
-	    old->storage_hash != now->storage_hash) {
-		*old = *now;
-		(void)vrms_vm_socket_send(pacemaker->fd, &word);
-	}
+	policy.storage_hash = pacemaker->node[0] == '\0'
+				  ? resources->host_policy.storage_hash
+				  : vrms_resources_keep_storage(resources, storage);
+	vrms_resources_send_policy(resources, policy);
 }
 
 static void look_again(struct vrms_pacemaker *pacemaker)
@@ -305,21 +139,10 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 	tell_fencing(pacemaker, cib);
 	vrms_cib_events_send_losses(&pacemaker->events, cib);
 	send_host_policy(pacemaker, cib);
-	for (guint i = 0; i < pacemaker->rows->len; i++) {
-		row_at(pacemaker, i)->is_there = false;
-	}
-	pacemaker->next = 0;
-	vrms_cib_vms_each(cib, pacemaker->node, take_resource, pacemaker);
-	for (guint i = pacemaker->rows->len; i-- > 0;) {
-		struct row *row = row_at(pacemaker, i);
-
-		if (!row->is_there) { /* it was deleted from the CIB */
-			row->vm.resource.is_meant = row->vm.resource.is_busy = false;
-			row->is_told = false;
-			tell(pacemaker, row);
-			g_array_remove_index(pacemaker->rows, i);
-		}
-	}
+	vrms_resources_begin(&pacemaker->resources);
+	vrms_cib_vms_each(cib, pacemaker->node, vrms_resources_take, &pacemaker->resources);
+	vrms_resources_end(&pacemaker->resources);
+	vrms_vm_reports_follow(&pacemaker->reports, cib);
 }
 
 /* ---- connections */
@@ -352,7 +175,8 @@ static void lose(struct vrms_pacemaker *pacemaker, const char *what)
 		return;
 	}
 	pacemaker->is_retrying = true;
-	put(pacemaker, NULL, VRMS_VM_MESSAGE_CLUSTER, false, what);
+	vrms_remote_views_write(&pacemaker->views, NULL);
+	tell_connected(pacemaker, false, what);
 	g_timeout_add(RETRY_MS, on_connect_time, pacemaker);
 }
 
@@ -407,7 +231,7 @@ static void on_controller(pcmk_ipc_api_t *api, enum pcmk_ipc_event event, crm_ex
 		   reply->data.node_info.uname != NULL && pacemaker->node[0] == '\0') {
 		snprintf(pacemaker->node, sizeof(pacemaker->node), "%s",
 			 reply->data.node_info.uname);
-		put(pacemaker, NULL, VRMS_VM_MESSAGE_CLUSTER, true, pacemaker->node);
+		tell_connected(pacemaker, true, pacemaker->node);
 		look_again(pacemaker);
 	}
 }
@@ -474,7 +298,7 @@ static gboolean on_connect_time(void *context)
 	}
 	disconnect(pacemaker);
 	if (!pacemaker->is_retrying) {
-		put(pacemaker, NULL, VRMS_VM_MESSAGE_CLUSTER, false, trouble);
+		tell_connected(pacemaker, false, trouble);
 		pacemaker->is_retrying = true;
 		g_timeout_add(RETRY_MS, on_connect_time, pacemaker);
 		return G_SOURCE_REMOVE;
@@ -486,80 +310,68 @@ static gboolean on_connect_time(void *context)
 
 struct report {
 	struct vrms_pacemaker *pacemaker;
-	char domain[VRMS_FAULT_NAME_MAX];
-	unsigned incident;
+	struct vrms_vm_message message;
 };
-
-static struct row *find_row(const struct vrms_pacemaker *pacemaker, const char *domain)
-{
-	for (guint i = 0; i < pacemaker->rows->len; i++) {
-		struct row *row = row_at(pacemaker, i);
-
-		if (strcmp(row->domain, domain) == 0 && row->vm.resource.is_meant) {
-			return row;
-		}
-	}
-	return NULL;
-}
-
-/* Pacemaker's return code. */
-static int fail(const struct vrms_pacemaker *pacemaker, const struct vrms_vm_resource *resource)
-{
-	if (pacemaker->controller == NULL || pacemaker->node[0] == '\0') {
-		return ENOTCONN;
-	}
-	return pcmk_controld_api_fail(pacemaker->controller, pacemaker->node, NULL, resource->id,
-				      NULL, "ocf", resource->provider, resource->type);
-}
 
 static gboolean on_report(void *context)
 {
 	const struct report *report = context;
 	struct vrms_pacemaker *pacemaker = report->pacemaker;
-	struct row *row = find_row(pacemaker, report->domain);
+	struct vrms_resource_row *row =
+	    vrms_resources_find(&pacemaker->resources, report->message.domain);
+	struct vrms_error why = {""};
 
 	if (row == NULL || row->vm.resource.is_busy) {
 		return G_SOURCE_REMOVE; /* the word about that is on its way */
 	}
-	/* What the controller is told of is a failure of no operation of the CIB's, for which
-	 * on-fail does not count: it would restart (fail_lrm_resource() of Pacemaker 2.1 and 3.0).
-	 */
-	const char *on_fail = pacemaker->tree == NULL
-				  ? "restart"
-				  : vrms_cib_fencing_on_fail(pacemaker->tree, row->vm.resource.id);
-
-	if (strcmp(on_fail, "restart") != 0) {
-		char text[VRMS_VM_TEXT_MAX];
-
-		snprintf(text, sizeof(text), "left to its monitor, which has on-fail=%s", on_fail);
-		row->incident = report->incident;
-		put(pacemaker, row, VRMS_VM_MESSAGE_REPORTED, true, text);
-		return G_SOURCE_REMOVE;
+	if (row->incident != report->message.incident &&
+	    vrms_vm_reports_send(&pacemaker->reports, pacemaker->controller, pacemaker->tree,
+				 pacemaker->node, NULL, &row->vm, &why) >= 0) {
+		row->incident = report->message.incident;
 	}
-	int rc = row->incident == report->incident ? 0 : fail(pacemaker, &row->vm.resource);
-
-	if (rc == 0 && row->incident != report->incident) {
-		row->incident = report->incident;
-		row->is_reported = pacemaker->tree != NULL;
-		row->corrected = -1;
-		if (row->is_reported) {
-			row->counts = vrms_fail_counts_read(pacemaker->tree, pacemaker->node,
-							    row->vm.resource.id);
-		}
-	}
-	put(pacemaker, row, VRMS_VM_MESSAGE_REPORTED, rc == 0, rc == 0 ? "" : pcmk_rc_str(rc));
+	vrms_resources_send(&pacemaker->resources, row, VRMS_VM_MESSAGE_REPORTED,
+			    row->incident == report->message.incident, why.text);
 	return G_SOURCE_REMOVE;
+}
+
+static gboolean on_remote_report(void *context)
+{
+	struct report *report = context;
+	struct vrms_pacemaker *pacemaker = report->pacemaker;
+	struct vrms_vm_message *message = &report->message;
+	struct vrms_error why = {"Pacemaker has been told"};
+
+	message->yes =
+	    vrms_vm_reports_send_remote(&pacemaker->reports, pacemaker->controller,
+					vrms_pacemaker_cib(pacemaker), message, &why) == 0;
+	message->kind = VRMS_VM_MESSAGE_REMOTE_REPORTED;
+	g_strlcpy(message->text, why.text, sizeof(message->text));
+	(void)vrms_vm_socket_send(pacemaker->fd, message);
+	return G_SOURCE_REMOVE;
+}
+
+/* Behind what the CIB has to say already: that may be the beginning of a stop. */
+static void queue_report(struct vrms_pacemaker *pacemaker, const struct vrms_vm_message *message,
+			 GSourceFunc send)
+{
+	struct report *report = g_new0(struct report, 1);
+
+	*report = (struct report){pacemaker, *message};
+	g_idle_add_full(G_PRIORITY_DEFAULT, send, report, g_free);
 }
 
 void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const char *domain, unsigned incident)
 {
-	struct report *report = g_new0(struct report, 1);
+	struct vrms_vm_message message = {.incident = incident};
 
-	report->pacemaker = pacemaker;
-	report->incident = incident;
-	snprintf(report->domain, sizeof(report->domain), "%s", domain);
-	/* Behind what the CIB has to say already: that may be the beginning of a stop. */
-	g_idle_add_full(G_PRIORITY_DEFAULT, on_report, report, g_free);
+	g_strlcpy(message.domain, domain, sizeof(message.domain));
+	queue_report(pacemaker, &message, on_report);
+}
+
+void vrms_pacemaker_fail_remote(struct vrms_pacemaker *pacemaker,
+				const struct vrms_vm_message *message)
+{
+	queue_report(pacemaker, message, on_remote_report);
 }
 
 int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct vrms_error *error)
@@ -573,7 +385,10 @@ int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct v
 	crm_xml_init();
 	pacemaker->fd = fd;
 	pacemaker->events = (struct vrms_cib_events){fd, json_object(), json_array()};
-	pacemaker->rows = g_array_new(FALSE, TRUE, sizeof(struct row));
+	pacemaker->resources.fd = fd;
+	pacemaker->views =
+	    (struct vrms_remote_views){VRMS_RELAY_VIEWS_FOLDER, VRMS_REMOTE_HOSTS_PATH};
+	vrms_remote_views_write(&pacemaker->views, NULL);
 	listener = pacemaker;
 	g_idle_add(on_connect_time, pacemaker);
 	*ret_pacemaker = pacemaker;

@@ -33,6 +33,10 @@ VRMS_MUST_CHECK int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pac
  */
 void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const char *domain, unsigned incident);
 
+/* Handles a message REMOTE_FAIL as vm_reports.h says, and answers with REMOTE_REPORTED. */
+void vrms_pacemaker_fail_remote(struct vrms_pacemaker *pacemaker,
+				const struct vrms_vm_message *message);
+
 /* The CIB as it is now, borrowed until the main loop goes on; NULL: not connected. */
 xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker);
 

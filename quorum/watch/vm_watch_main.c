@@ -13,25 +13,46 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/remote_hosts.h"
 #include "quorum/watch/cib_copy.h"
 #include "quorum/watch/fence_events.h"
 #include "quorum/watch/load_watch.h"
 #include "quorum/watch/pacemaker.h"
+#include "quorum/watch/remote_watch.h"
 #include "quorum/api/vm_socket.h"
 #include "quorum/watch/vm_watch.h"
 
-static gboolean on_word(gint fd, GIOCondition condition, gpointer context)
+static struct vrms_vm_message receive(int fd)
 {
-	struct vrms_pacemaker *pacemaker = context;
 	struct vrms_vm_message word;
 
-	(void)condition;
 	if (vrms_vm_socket_receive(fd, &word) < 0) {
 		/* vrmsd has ended.  No goodbyes: a thread may be waiting for a hung libvirtd. */
 		_exit(EXIT_SUCCESS);
 	}
+	return word;
+}
+
+static gboolean on_word(gint fd, GIOCondition condition, gpointer pacemaker)
+{
+	const struct vrms_vm_message word = receive(fd);
+
+	(void)condition;
 	if (word.kind == VRMS_VM_MESSAGE_FAIL) {
 		vrms_pacemaker_fail(pacemaker, word.domain, word.incident);
+	} else if (word.kind == VRMS_VM_MESSAGE_REMOTE_FAIL) {
+		vrms_pacemaker_fail_remote(pacemaker, &word);
+	}
+	return G_SOURCE_CONTINUE;
+}
+
+static gboolean on_word_when_remote(gint fd, GIOCondition condition, gpointer watch)
+{
+	const struct vrms_vm_message word = receive(fd);
+
+	(void)condition;
+	if (word.kind == VRMS_VM_MESSAGE_FAIL) {
+		vrms_remote_watch_fail(watch, &word);
 	}
 	return G_SOURCE_CONTINUE;
 }
@@ -54,8 +75,8 @@ static gboolean on_copy_wanted(gint fd, GIOCondition condition, gpointer pacemak
 	return G_SOURCE_CONTINUE;
 }
 
-/* What only "vrms status" and its like need: failures are reported without it. */
-static void start_for_people(const char *uri, struct vrms_pacemaker *pacemaker)
+/* Only "vrms status" and its like need the copies: failures are reported without them. */
+static void hand_out_copies(struct vrms_pacemaker *pacemaker)
 {
 	struct vrms_error error;
 	int fd = vrms_cib_copy_listen(&error);
@@ -65,21 +86,34 @@ static void start_for_people(const char *uri, struct vrms_pacemaker *pacemaker)
 	} else { /* behind the changes of the CIB that have come already */
 		g_unix_fd_add_full(G_PRIORITY_LOW, fd, G_IO_IN, on_copy_wanted, pacemaker, NULL);
 	}
-	if (vrms_load_watch_start(uri, &error) < 0) {
-		vrms_log(LOG_WARNING, "the load of VMs is not measured: %s", error.text);
+}
+
+static int follow_cluster(struct vrms_error *error)
+{
+	struct vrms_pacemaker *pacemaker;
+
+	if (vrms_remote_is_this_host()) {
+		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word_when_remote,
+			      vrms_remote_watch_start(VRMS_VM_SOCKET_FD, vrms_remote_own_name()));
+		return 0;
 	}
+	int rc = vrms_pacemaker_start(VRMS_VM_SOCKET_FD, &pacemaker, error);
+
+	if (rc == 0) {
+		vrms_fencer_start(VRMS_VM_SOCKET_FD);
+		hand_out_copies(pacemaker);
+		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
+	}
+	return rc;
 }
 
 static int start(const char *uri, struct vrms_error *error)
 {
-	struct vrms_pacemaker *pacemaker;
 	int rc = vrms_vm_watch_start(uri, VRMS_VM_SOCKET_FD, error);
 
-	rc = rc < 0 ? rc : vrms_pacemaker_start(VRMS_VM_SOCKET_FD, &pacemaker, error);
-	if (rc == 0) {
-		vrms_fencer_start(VRMS_VM_SOCKET_FD);
-		start_for_people(uri, pacemaker);
-		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
+	rc = rc < 0 ? rc : follow_cluster(error);
+	if (rc == 0 && vrms_load_watch_start(uri, error) < 0) {
+		vrms_log(LOG_WARNING, "the load of VMs is not measured: %s", error->text);
 	}
 	return rc;
 }

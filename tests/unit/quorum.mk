@@ -22,6 +22,8 @@ quorum_tests = \
 	tests/unit/quorum/test_members \
 	tests/unit/quorum/test_pacemaker \
 	tests/unit/quorum/test_plan_job \
+	tests/unit/quorum/test_relay \
+	tests/unit/quorum/test_remote_views \
 	tests/unit/quorum/test_tuner_series \
 	tests/unit/quorum/test_stall_model \
 	tests/unit/quorum/test_verdict_events \

@@ -146,6 +146,28 @@ START_TEST(a_dead_machine_is_reported_once)
 }
 END_TEST
 
+/* A remote host sees the cluster late, and may miss a whole restart.  Its report is still owed. */
+START_TEST(a_report_is_not_repeated_about_a_later_run)
+{
+	struct vrms_fault_status status;
+
+	begin();
+	say_resource(true, false);
+	say(VRMS_VM_MESSAGE_EVIDENCE);
+	struct vrms_vm_row *vm = vrmsd.vms->vms[0];
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_RESOURCE,
+				       .domain = "vm1",
+				       .resource = vm->resource};
+
+	vrms_vms_take_word(&vrmsd, &word);
+	ck_assert(vrms_vm_row_status(vm, &status) && status.is_failed);
+	strcpy(word.resource.run, "15 8:2:0:a");
+	vrms_vms_take_word(&vrmsd, &word);
+	ck_assert(vrms_vm_row_status(vm, &status) && !status.is_failed && !status.is_busy);
+	vrms_vms_stop(&vrmsd);
+}
+END_TEST
+
 START_TEST(a_machine_that_is_stopped_or_moved_is_no_failure)
 {
 	begin();
@@ -240,7 +262,8 @@ START_TEST(a_machine_that_goes_back_to_a_snapshot_has_not_failed)
 END_TEST
 
 UNIT_MAIN("quorum_vm_rows", a_machine_that_goes_back_to_a_snapshot_has_not_failed,
-	  a_dead_machine_is_reported_once, a_machine_that_is_stopped_or_moved_is_no_failure,
+	  a_dead_machine_is_reported_once, a_report_is_not_repeated_about_a_later_run,
+	  a_machine_that_is_stopped_or_moved_is_no_failure,
 	  a_migration_that_libvirtd_gave_up_while_it_was_away_is_over,
 	  a_migration_that_goes_on_while_libvirtd_comes_back_is_one,
 	  a_migration_ends_with_the_machine_that_it_kills)

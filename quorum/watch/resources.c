@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/watch/resources.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/file.h"
+#include "hypervisor/domain_xml.h"
+#include "lvm/group.h"
+#include "quorum/api/vm_socket.h"
+
+void vrms_resources_send(const struct vrms_resources *resources,
+			 const struct vrms_resource_row *row, enum vrms_vm_message_kind kind,
+			 bool yes, const char *text)
+{
+	struct vrms_vm_message word = {.kind = kind, .yes = yes};
+
+	if (row != NULL) {
+		memcpy(word.domain, row->domain, sizeof(word.domain));
+		word.resource = row->vm.resource;
+		if (row->has_volumes && strcmp(word.resource.provider, "vrms") == 0) {
+			word.resource.io_policy = VRMS_VM_IO_AGENT;
+		}
+	}
+	snprintf(word.text, sizeof(word.text), "%s", text);
+	/* Fails only when vrmsd is gone, and then this process ends. */
+	(void)vrms_vm_socket_send(resources->fd, &word);
+}
+
+static int read_domain(const char *config, char *name, size_t bytes, bool *ret_has_volumes,
+		       struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	size_t text_bytes = 0;
+	int rc = vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &text_bytes, error);
+
+	rc = rc < 0 ? rc : vrms_domain_xml_parse(text, text_bytes, config, &xml, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (strlen(xml->name) >= bytes) {
+		return vrms_error_set(error, -ENAMETOOLONG, "%s: its name is too long", config);
+	}
+	memcpy(name, xml->name, strlen(xml->name) + 1);
+	*ret_has_volumes = false;
+	for (size_t i = 0; i < xml->drive_count; i++) {
+		*ret_has_volumes = *ret_has_volumes || vrms_lv_is(xml->drives[i].path);
+	}
+	return 0;
+}
+
+/* Read when the resource becomes active, not before: the agent has just read it here, too. */
+static void find_domain(struct vrms_resources *resources, struct vrms_resource_row *row)
+{
+	struct vrms_error error;
+	char domain[VRMS_FAULT_NAME_MAX];
+
+	if (read_domain(row->vm.config, domain, sizeof(domain), &row->has_volumes, &error) < 0) {
+		vrms_resources_send(resources, row, VRMS_VM_MESSAGE_NOTE, false, error.text);
+		return;
+	}
+	if (strcmp(domain, row->domain) != 0) {
+		memcpy(row->domain, domain, sizeof(domain));
+		row->is_told = false;
+	}
+}
+
+static struct vrms_resource_row *row_at(const struct vrms_resources *resources, guint index)
+{
+	return &g_array_index(resources->rows, struct vrms_resource_row, index);
+}
+
+/* Resources come in the order of the last time, nearly always. */
+static struct vrms_resource_row *row_of(struct vrms_resources *resources, const char *id)
+{
+	guint count = resources->rows->len;
+
+	for (guint i = 0; i < count; i++) {
+		guint at = (resources->next + i) % count;
+
+		if (strcmp(row_at(resources, at)->vm.resource.id, id) == 0) {
+			resources->next = at + 1;
+			return row_at(resources, at);
+		}
+	}
+	const struct vrms_resource_row empty = {.vm = {.call = -1}};
+
+	g_array_append_val(resources->rows, empty);
+	return row_at(resources, count);
+}
+
+static void tell(struct vrms_resources *resources, struct vrms_resource_row *row)
+{
+	if (!row->is_told && row->domain[0] != '\0') {
+		vrms_resources_send(resources, row, VRMS_VM_MESSAGE_RESOURCE, true, "");
+		row->is_told = true;
+	}
+}
+
+static bool is_same(const struct vrms_vm_resource *one, const struct vrms_vm_resource *other)
+{
+	return strcmp(one->id, other->id) == 0 && strcmp(one->provider, other->provider) == 0 &&
+	       strcmp(one->type, other->type) == 0 && one->is_meant == other->is_meant &&
+	       one->is_busy == other->is_busy && one->is_moving == other->is_moving &&
+	       one->io_policy == other->io_policy && strcmp(one->run, other->run) == 0;
+}
+
+void vrms_resources_take(void *context, const struct vrms_cib_vm *vm)
+{
+	struct vrms_resources *resources = context;
+	struct vrms_resource_row *row = row_of(resources, vm->resource.id);
+	bool is_new_config = strcmp(row->vm.config, vm->config) != 0;
+	bool is_new_run = !row->vm.resource.is_meant && row->vm.call != vm->call;
+	/* A fence at the storage may come before its end (quorum/daemon/self_stop.h). */
+	bool is_first_start = resources->host_policy.storage_hash != 0 && row->domain[0] == '\0' &&
+			      vm->resource.is_busy && !row->vm.resource.is_busy;
+
+	row->is_there = true;
+	row->is_told = row->is_told && is_same(&row->vm.resource, &vm->resource);
+	row->vm = *vm;
+	/* Never when it has just failed: its storage may hang, and others wait to be reported. */
+	if (is_first_start || (vm->resource.is_meant && (is_new_run || is_new_config))) {
+		find_domain(resources, row);
+	}
+	tell(resources, row);
+}
+
+void vrms_resources_begin(struct vrms_resources *resources)
+{
+	if (resources->rows == NULL) {
+		resources->rows = g_array_new(FALSE, TRUE, sizeof(struct vrms_resource_row));
+	}
+	for (guint i = 0; i < resources->rows->len; i++) {
+		row_at(resources, i)->is_there = false;
+	}
+	resources->next = 0;
+}
+
+void vrms_resources_end(struct vrms_resources *resources)
+{
+	for (guint i = resources->rows->len; i-- > 0;) {
+		struct vrms_resource_row *row = row_at(resources, i);
+
+		if (!row->is_there) { /* it was deleted from the CIB */
+			row->vm.resource.is_meant = row->vm.resource.is_busy = false;
+			row->is_told = false;
+			tell(resources, row);
+			g_array_remove_index(resources->rows, i);
+		}
+	}
+}
+
+struct vrms_resource_row *vrms_resources_find(const struct vrms_resources *resources,
+					      const char *domain)
+{
+	for (guint i = 0; resources->rows != NULL && i < resources->rows->len; i++) {
+		struct vrms_resource_row *row = row_at(resources, i);
+
+		if (strcmp(row->domain, domain) == 0 && row->vm.resource.is_meant) {
+			return row;
+		}
+	}
+	return NULL;
+}
+
+uint32_t vrms_resources_keep_storage(const struct vrms_resources *resources, const char *text)
+{
+	uint32_t old = resources->host_policy.storage_hash;
+	uint32_t hash = text == NULL ? 0 : g_str_hash(text) | 1U << 31;
+
+	if (text != NULL && hash != old &&
+	    vrms_file_write(VRMS_HOST_POLICY_STORAGE_PATH, text, strlen(text), 0600, NULL) < 0) {
+		return old;
+	}
+	return hash;
+}
+
+void vrms_resources_send_policy(struct vrms_resources *resources, struct vrms_host_policy policy)
+{
+	const struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_HOST_POLICY,
+					     .host_policy = policy};
+	const struct vrms_host_policy *old = &resources->host_policy;
+
+	if (old->priority != policy.priority || old->vm_count != policy.vm_count ||
+	    old->watchdog_ms != policy.watchdog_ms ||
+	    old->resets_at_once != policy.resets_at_once ||
+	    old->storage_hash != policy.storage_hash) {
+		resources->host_policy = policy;
+		(void)vrms_vm_socket_send(resources->fd, &word);
+	}
+}
