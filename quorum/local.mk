@@ -15,6 +15,7 @@ quorum_libvrms_quorum_core_a_SOURCES = \
 	quorum/core/quantiles.c quorum/core/quantiles.h \
 	quorum/core/race.c quorum/core/race.h \
 	quorum/core/reason.c quorum/core/reason.h \
+	quorum/core/remote.c quorum/core/remote.h \
 	quorum/core/stall_model.c quorum/core/stall_model.h \
 	quorum/core/totem_lines.c quorum/core/totem_lines.h \
 	quorum/core/tuner.c quorum/core/tuner.h \
@@ -58,7 +59,9 @@ quorum_libvrms_quorum_fencing_a_SOURCES = \
 	quorum/fencing/fence_ring.c quorum/fencing/fence_ring.h \
 	quorum/fencing/guest_nets.c quorum/fencing/guest_nets.h \
 	quorum/fencing/host_policy.c quorum/fencing/host_policy.h \
+	quorum/fencing/remote_facts.c quorum/fencing/remote_facts.h \
 	quorum/fencing/sbd_conf.c quorum/fencing/sbd_conf.h \
+	quorum/fencing/storage_route.c quorum/fencing/storage_route.h \
 	quorum/fencing/topology.c quorum/fencing/topology.h
 QUORUM_FENCING_LIBS = quorum/libvrms-quorum-fencing.a $(PACEMAKER_CIB_LIBS) $(CMAP_LIBS)
 
@@ -148,6 +151,8 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon/notify.c quorum/daemon/notify.h \
 	quorum/daemon/pauses.c quorum/daemon/pauses.h \
 	quorum/daemon/plan_job.c quorum/daemon/plan_job.h \
+	quorum/daemon/port_probe.c quorum/daemon/port_probe.h \
+	quorum/daemon/remote_fencing.c quorum/daemon/remote_fencing.h \
 	quorum/daemon/self_stop.c quorum/daemon/self_stop.h \
 	quorum/daemon/stall.c quorum/daemon/stall.h \
 	quorum/daemon/vm_row.c quorum/daemon/vm_row.h \

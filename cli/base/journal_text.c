@@ -45,6 +45,8 @@ static const struct wording {
     {"verdict", "second opinion on {target}: the fence is refused, because {text}", "state",
      "refused"},
     {"verdict", "second opinion on {target}: {text}"},
+    {"remote", "the remote host {name} {text}"},
+    {"remote-signs", "{text}"},
     {"claim", "{text} (the other host is {target})"},
     {"claim", "{text}"},
     {"fence", "{target} was fenced: {text}", "state", "fenced"},

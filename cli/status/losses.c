@@ -91,7 +91,7 @@ static void add_recovery(json_t *observation, const json_t *line)
 	}
 }
 
-static void open_observation(struct reader *reader, const json_t *line)
+static json_t *open_observation(struct reader *reader, const json_t *line)
 {
 	const char *host = vrms_field_text(line, "name");
 	json_t *observation =
@@ -120,6 +120,7 @@ static void open_observation(struct reader *reader, const json_t *line)
 	json_object_del(reader->early, host);
 	json_object_set(reader->open, host, observation);
 	json_array_append_new(reader->all, observation);
+	return observation;
 }
 
 static void take_member(struct reader *reader, json_t *line)
@@ -142,6 +143,63 @@ static void take_member(struct reader *reader, json_t *line)
 			if (reader->now_ms - vrms_field_int(lost, "mono_ms") < QUORUM_MS) {
 				json_object_set_new(lost, "quorate", json_false());
 			}
+		}
+	}
+}
+
+/* A remote host is in no ring, so the time stands for the ring's number.  Only the DC's journal has
+ * the loss, and so there is nothing to merge. */
+static void open_remote(struct reader *reader, const json_t *line)
+{
+	json_t *observation = open_observation(reader, line);
+	json_int_t unchanged_ms = vrms_field_int(line, "unchanged_ms");
+	bool is_asked = vrms_field_is(line, "reason", "REMOTE_ASKED");
+	bool was_silent = is_asked || !vrms_field_is(line, "was", "REMOTE_WATCHED");
+
+	json_object_update_new(observation,
+			       json_pack("{s:b, s:[i, I], s:i}", "remote", true, "ring", 0,
+					 vrms_losses_wall_ms(line), "members", 1));
+	add_step(observation, is_asked ? "requested" : "fenced", reader->now_ms, NULL);
+	if (was_silent && unchanged_ms > 0 && unchanged_ms < GUESS_MS) {
+		add_step(observation, "silent", reader->now_ms - unchanged_ms, NULL);
+	}
+}
+
+/* A remote host is lost when vrmsd asks for its fence, or when it is fenced for another reason. */
+static void take_remote(struct reader *reader, json_t *line)
+{
+	json_t *observation = json_object_get(reader->open, vrms_field_text(line, "name"));
+	bool is_open = observation != NULL && step_of(observation, "back") == NULL;
+	bool is_loss =
+	    vrms_field_is(line, "reason", "REMOTE_ASKED") ||
+	    (vrms_field_is(line, "reason", "REMOTE_FENCED") && !vrms_field_is(line, "was", "NONE"));
+
+	if (is_loss && !is_open && vrms_field_true(line, "dc")) {
+		open_remote(reader, line);
+	} else if (is_open && vrms_field_is(line, "reason", "REMOTE_FENCED")) {
+		add_step(observation, "fenced", reader->now_ms, NULL);
+	} else if (is_open && (vrms_field_is(line, "reason", "REMOTE_WATCHED") ||
+			       vrms_field_is(line, "reason", "REMOTE_UNWATCHED"))) {
+		add_step(observation, "back", reader->now_ms, NULL);
+	}
+}
+
+/* The VMs of a remote host start on hosts whose journals know nothing of the loss, so their starts
+ * are taken from the CIB. */
+static void take_cib(struct reader *reader, json_t *line)
+{
+	const char *resource = vrms_field_text(line, "started");
+
+	VRMS_EACH_MEMBER (host, observation, reader->open) {
+		json_int_t after_ms = reader->now_ms - vrms_field_int(observation, "mono_ms");
+
+		if (vrms_field_has(json_object_get(observation, "had"), resource) &&
+		    after_ms < STARTS_MS && vrms_field_true(observation, "remote")) {
+			json_object_update_missing_new(json_object_get(observation, "started"),
+						       json_pack("{s:{s:s, s:I, s:s}}", resource,
+								 "vm", resource, "after_ms",
+								 after_ms, "on",
+								 vrms_field_text(line, "on")));
 		}
 	}
 }
@@ -315,8 +373,8 @@ static const struct {
     {"member\"", take_member},    {"beat\"", take_beat},          {"verdict\"", take_recovery},
     {"fence\"", take_recovery},   {"displaced\"", take_recovery}, {"vm\"", take_vm},
     {"ring\"", take_ring},        {"token\"", take_token},        {"attached\"", take_token},
-    {"configured\"", take_token}, {"start\"", take_start},        {"cib\"", NULL},
-    {"pacemaker\"", NULL},        {"action\"", take_action},
+    {"configured\"", take_token}, {"start\"", take_start},        {"cib\"", take_cib},
+    {"pacemaker\"", NULL},        {"action\"", take_action},      {"remote\"", take_remote},
 };
 
 /* Most lines are irrelevant, so the event's name is checked before the JSON is parsed.  Returns
@@ -337,6 +395,8 @@ static bool take_line(struct reader *reader, const char *text)
 	}
 	if (at == VRMS_COUNT_OF(events) ||
 	    (events[at].take == NULL && json_object_size(reader->down) == 0) ||
+	    (events[at].take == take_cib && json_object_size(reader->down) == 0 &&
+	     strstr(text, "\"started\"") == NULL) ||
 	    (events[at].take == take_vm && !is_about_start(text))) {
 		return true;
 	}

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Merges the members' observations of each loss into one timeline. */
 #include "cli/status/losses.h"
+
+#include <sys/param.h>
+
 #include "cli/base/format.h"
 #include "common/field.h"
 #include "common/parse.h"
@@ -106,6 +109,11 @@ static bool kept_beating(const json_t *loss)
 
 static const char *find_why(const json_t *loss)
 {
+	if (vrms_field_true(loss, "remote")) {
+		return step_of(loss, "requested") != NULL ? "fell silent on network and SAN"
+		       : step_of(loss, "silent") != NULL  ? "fell silent on the SAN"
+							  : "was fenced by Pacemaker or an admin";
+	}
 	if (vrms_field_int(step_of(loss, "fenced"), "after_ms") < 0 ||
 	    vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_MEMBER")) {
 		return "was fenced while it was a member";
@@ -128,18 +136,31 @@ static void add_step(json_t *timeline, const char *name, json_int_t after_ms, co
 		  "after_ms");
 }
 
-/* Adds the steps, and returns the time when the host fell silent, counted from the new ring.
+/* Adds the first steps of a remote host's loss, and returns the time of the first one. */
+static json_int_t add_remote_silence(json_t *timeline, const json_t *loss)
+{
+	json_int_t zero_ms = 0;
+
+	VRMS_EACH_MEMBER (name, step, json_object_get(loss, "steps")) {
+		zero_ms = MIN(zero_ms, vrms_field_int(step, "after_ms"));
+	}
+	if (step_of(loss, "silent") != NULL) {
+		add_step(timeline, "silent",
+			 vrms_field_int(step_of(loss, "silent"), "after_ms") - zero_ms,
+			 "last heartbeat on the SAN");
+	}
+	if (step_of(loss, "requested") != NULL) {
+		add_step(timeline, "noticed", -zero_ms,
+			 "silent on the network too; vrmsd asks the fencer");
+	}
+	return zero_ms;
+}
+
+/* Adds the first steps, and returns the time when the host fell silent, counted from the new ring.
  * Without a last beat that time is estimated: the ring forms after token plus consensus, which are
  * 2.2 tokens by default (corosync.conf(5)). */
-static json_int_t add_steps(json_t *timeline, const json_t *loss)
+static json_int_t add_silence(json_t *timeline, const json_t *loss)
 {
-	static const char *const descriptions[][2] = {
-	    {"asked", "a second opinion is asked for"},
-	    {"verdict", "second opinion"},
-	    {"fence-failed", "fencing failed"},
-	    {"fenced", "fenced"},
-	    {"back", "back"},
-	};
 	const json_t *beat = step_of(loss, "silent");
 	bool is_seen = beat != NULL && !kept_beating(loss);
 	json_int_t zero_ms = is_seen ? vrms_field_int(beat, "after_ms")
@@ -155,6 +176,22 @@ static json_int_t add_steps(json_t *timeline, const json_t *loss)
 		add_step(timeline, "last-beat", vrms_field_int(beat, "after_ms") - zero_ms,
 			 "last heartbeat on the SAN");
 	}
+	return zero_ms;
+}
+
+/* Adds the steps, and returns the time from which they count. */
+static json_int_t add_steps(json_t *timeline, const json_t *loss)
+{
+	static const char *const descriptions[][2] = {
+	    {"asked", "a second opinion is asked for"},
+	    {"verdict", "second opinion"},
+	    {"fence-failed", "fencing failed"},
+	    {"fenced", "fenced"},
+	    {"back", "back"},
+	};
+	json_int_t zero_ms = vrms_field_true(loss, "remote") ? add_remote_silence(timeline, loss)
+							     : add_silence(timeline, loss);
+
 	for (size_t i = 0; i < VRMS_COUNT_OF(descriptions); i++) {
 		const json_t *step = step_of(loss, descriptions[i][0]);
 		const char *text = i == 0 ? "" : vrms_field_text(step, "text");
@@ -246,7 +283,10 @@ static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 			insert_by(vms,
 				  json_pack("{s:s, s:s, s:s?, s:s, s:I, s:o*}", "name",
 					    vrms_field_text(row, "vm"), "resource", resource,
-					    "from", from, "to", vrms_field_text(row, "witness"),
+					    "from", from, "to",
+					    vrms_field_text(row, vrms_field_has(row, "on")
+								     ? "on"
+								     : "witness"),
 					    "down_ms", vrms_field_int(row, "after_ms") - zero_ms,
 					    "waited_for", list_awaited(row)),
 				  "down_ms");

@@ -266,7 +266,7 @@ static void add_daemon(json_t *found, const json_t *status, const json_t *daemon
 {
 	add_detection(found, status, daemon, host);
 	VRMS_EACH (problem, json_object_get(daemon, "problems")) {
-		add(found, host,
+		add(found, json_string_value(json_object_get(problem, "name")) ?: host,
 		    json_string_value(json_object_get(problem, "id")) ?: "vrmsd.problem",
 		    vrms_field_text(problem, "level"),
 		    on_host(status, host, vrms_field_text(problem, "mend")).text, "%s",

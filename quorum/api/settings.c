@@ -18,6 +18,7 @@ enum { FILE_BYTES_MAX = 65536 };
 static const char *const tuning_words[] = {"no",    "yes",  "always", "observe", "off", "on",
 					   "false", "true", "0",      "1",       NULL};
 static const char *const plan_words[] = {"off", "advise", "keep", NULL};
+static const char *const switches_words[] = {"auto", "yes", "no", NULL};
 
 static const struct vrms_param table[] = {
     {
@@ -255,6 +256,29 @@ static const struct vrms_param table[] = {
 	.maximum = 100,
 	.shortdesc = "Number of missed heartbeats after which a host counts as silent",
 	.longdesc = "This has the same meaning as the parameter of fence_vrms_verdict.",
+    },
+    {
+	.name = "ask_fencer",
+	.type = VRMS_PARAM_BOOLEAN,
+	.offset = FIELD(ask_fencer, bool),
+	.fallback = "yes",
+	.reloadable = true,
+	.shortdesc = "Ask for the fence of a remote host that is silent",
+	.longdesc = "The DC asks when a remote host is silent on both the storage and the network. "
+		    "With no, only the monitor of the connection notices the loss of such a host.",
+    },
+    {
+	.name = "shared_switches",
+	.type = VRMS_PARAM_CHOICE,
+	.offset = FIELD(shared_switches, int),
+	.choices = switches_words,
+	.fallback = "auto",
+	.reloadable = true,
+	.shortdesc = "Whether storage and network share their switches: auto, yes or no",
+	.longdesc =
+	    "With shared switches, one fault can silence a living remote host in both ways, "
+	    "and vrmsd says so. With auto, it says so if this host reaches the heartbeat "
+	    "area and a remote host through the same network interface.",
     },
     {
 	.name = "guest_interfaces",

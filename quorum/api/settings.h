@@ -30,6 +30,13 @@ enum vrms_settings_plan {
 	VRMS_SETTINGS_PLAN_KEEP,
 };
 
+/* Whether storage and network share their switches; in the order of the setting's words. */
+enum vrms_settings_switches {
+	VRMS_SETTINGS_SWITCHES_AUTO,
+	VRMS_SETTINGS_SWITCHES_SHARED,
+	VRMS_SETTINGS_SWITCHES_SEPARATE,
+};
+
 struct vrms_settings {
 	int tuning; /* see vrms_settings_tuning() */
 	bool trial; /* only watches */
@@ -50,6 +57,8 @@ struct vrms_settings {
 	const char *beat_device;                /* NULL: no beats */
 	int64_t beat_interval_ms;
 	int64_t silent_intervals;
+	bool ask_fencer;
+	int shared_switches;                            /* enum vrms_settings_switches */
 	const char *guest_interfaces, *guest_addresses; /* quorum/fencing/guest_nets.h; or NULL */
 	const char *journal;
 	int64_t journal_mib;

@@ -10,6 +10,7 @@
 #include "hypervisor/qemu_process.h"
 #include "quorum/core/preconditions.h"
 #include "quorum/fencing/host_policy.h"
+#include "quorum/fencing/remote_facts.h"
 #include "quorum/core/vm_failure.h"
 
 enum vrms_vm_message_kind {
@@ -48,6 +49,9 @@ enum vrms_vm_message_kind {
 	VRMS_VM_MESSAGE_REMOTE_FAIL,
 	/* from Pacemaker: the same report was passed on (yes) or dropped (no), as `text` says */
 	VRMS_VM_MESSAGE_REMOTE_REPORTED,
+	/* The list of remote hosts is sent whole when it changes: each host, and then its end. */
+	VRMS_VM_MESSAGE_REMOTE_HOST, /* remote_host */
+	VRMS_VM_MESSAGE_REMOTE_END,  /* remote_policy */
 };
 
 enum vrms_vm_io_policy {
@@ -84,6 +88,8 @@ struct vrms_vm_message {
 	struct vrms_vm_resource resource;
 	struct vrms_preconditions_cluster fencing;
 	struct vrms_host_policy host_policy;
+	struct vrms_remote_host_facts remote_host;
+	struct vrms_remote_policy remote_policy;
 	bool is_unfencing; /* of FENCED */
 	unsigned incident; /* of FAIL: its number, the same when it is said again */
 	int64_t sent_ms;   /* of REMOTE_FAIL, on this host's monotonic clock */

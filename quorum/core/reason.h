@@ -101,7 +101,30 @@
 	X(VERDICT_NO_QUORUM, "this host has lost its quorum")                                     \
 	X(VERDICT_OTHER_CLIENT, "this host has no quorum, but the request may be an admin's")     \
 	X(VERDICT_OWN_FENCE,                                                                      \
-	  "this host is fencing itself, and the fencer would skip the real device")
+	  "this host is fencing itself, and the fencer would skip the real device")               \
+	X(VERDICT_REMOTE, "the target is a remote host, which cannot rejoin by itself")           \
+	/* remote hosts: the text follows the host's name */                                      \
+	X(REMOTE_OFFLINE, "is offline and runs nothing")                                          \
+	X(REMOTE_UNWATCHED,                                                                       \
+	  "is left to Pacemaker's monitor until its heartbeat and its port work")                 \
+	X(REMOTE_UNREACHABLE, "is left to Pacemaker's monitor, because its port does not answer") \
+	X(REMOTE_WATCHED, "writes its heartbeat and is watched")                                  \
+	X(REMOTE_ANSWERS, "writes no heartbeat, but answers on the network and is not fenced")    \
+	X(REMOTE_NO_QUORUM, "writes no heartbeat; a host without quorum asks for no fence")       \
+	X(REMOTE_NOT_DC, "writes no heartbeat; only the DC may ask for its fence")                \
+	X(REMOTE_NO_FENCING, "writes no heartbeat; stonith-enabled or ask_fencer is off")         \
+	X(REMOTE_EXEMPT, "writes no heartbeat; it is in maintenance, is stopping or is not "      \
+			 "monitored, so vrmsd asks for no fence")                                 \
+	X(REMOTE_TOO_MANY, "writes no heartbeat; with so many silent hosts something else is "    \
+			   "broken, and vrmsd asks for no fence")                                 \
+	X(REMOTE_OWN_NETWORK, "is silent, but the DC reaches no other remote host either, and "   \
+			      "asks for no fence")                                                \
+	X(REMOTE_TRIAL, "is silent on the storage and the network; after the trial, vrmsd would " \
+			"ask for its fence")                                                      \
+	X(REMOTE_ASKED, "is silent on the storage and the network, so vrmsd asks for its fence")  \
+	X(REMOTE_REFUSED, "is silent on the storage and the network, but its fence has failed")   \
+	X(REMOTE_FENCED, "is confirmed as fenced by Pacemaker")                                   \
+	X(REMOTE_REBOOTED, "is up again, so Pacemaker is asked to connect to it")
 
 #define VRMS_REASON_ENUM(name, text) VRMS_REASON_##name,
 enum vrms_reason { VRMS_REASONS(VRMS_REASON_ENUM) VRMS_REASON_COUNT };

@@ -64,7 +64,7 @@ static enum vrms_verdict_answer decide_by_pacemaker(const struct vrms_verdict *v
 	if (client != VRMS_VERDICT_CLIENT_CONTROLLER) {
 		return client == VRMS_VERDICT_CLIENT_OTHER ? VRMS_VERDICT_DONE : VRMS_VERDICT_WAIT;
 	}
-	if (look->member == VRMS_VERDICT_MEMBER_OUT) {
+	if (look->member != VRMS_VERDICT_MEMBER_IN) {
 		return refuse(VRMS_REASON_VERDICT_NO_QUORUM, ret_reason);
 	}
 	/* The CIB does not show this cause: the controller adds "no-quorum-panic" only to the copy
@@ -87,11 +87,16 @@ enum vrms_verdict_answer vrms_verdict_step(struct vrms_verdict *verdict,
 					   enum vrms_reason *ret_reason)
 {
 	bool is_member = look->member == VRMS_VERDICT_MEMBER_IN;
-	bool lacks_quorum = look->member == VRMS_VERDICT_MEMBER_OUT && !look->is_quorate &&
+	bool is_remote = look->member == VRMS_VERDICT_MEMBER_REMOTE;
+	bool lacks_quorum = (look->member == VRMS_VERDICT_MEMBER_OUT || is_remote) &&
+			    !look->is_quorate &&
 			    verdict->config.policy != VRMS_VERDICT_POLICY_IGNORE;
 
 	if (look->beat == VRMS_BEAT_READ && verdict->first_boot == 0) {
 		verdict->first_boot = look->boot;
+	}
+	if (is_remote && !lacks_quorum) {
+		return done(VRMS_REASON_VERDICT_REMOTE, ret_reason);
 	}
 	if (!is_member && !lacks_quorum) {
 		verdict->unsure_ms = -1;

@@ -10,10 +10,17 @@
  *   a member                 the scheduler would not fence it            REFUSE
  *   a member                 the scheduler would fence it, online        DONE
  *   a member                 the CIB does not have it online             DONE after the settle time
+ *   a remote host            this host may fence                         DONE
+ *   a remote host            this host has no quorum                     REFUSE
  *
- * Only a request of Pacemaker's controller is ever refused.  When Pacemaker cannot be asked for the
- * settle time, the fence goes on.  A wrong refusal costs one run of the scheduler, because the
- * controller asks again while it has a reason.
+ * Only a request of Pacemaker's controller or of vrmsd is ever refused.  When Pacemaker cannot be
+ * asked for the settle time, the fence goes on.  A wrong refusal costs one run of the scheduler,
+ * because the controller asks again while it has a reason.
+ *
+ * A remote host gets no grace period.  Pacemaker insists on the fence once the connection has
+ * failed, and vrmsd asks only after its own checks (quorum/core/remote.h).  Before Pacemaker 3.0.1,
+ * a host without quorum fences the remote hosts whose connections it held (pe_can_fence()),
+ * although the others have taken them over.  The refusal prevents that.
  *
  * A target outside the membership has the grace period to return, but only while its beat shows
  * that it lives.  DONE means that the real device may act; only that device says that a node is
@@ -45,7 +52,7 @@ enum vrms_verdict_policy {
 /* The client of the fencer that waits for the fence. */
 enum vrms_verdict_client {
 	VRMS_VERDICT_CLIENT_UNKNOWN,
-	VRMS_VERDICT_CLIENT_CONTROLLER, /* and no other client */
+	VRMS_VERDICT_CLIENT_CONTROLLER, /* or vrmsd, and no other client */
 	VRMS_VERDICT_CLIENT_OTHER,      /* such as an admin or DLM */
 };
 
@@ -79,10 +86,11 @@ enum vrms_verdict_beat {
 };
 
 enum vrms_verdict_member {
-	VRMS_VERDICT_MEMBER_UNKNOWN, /* corosync cannot be asked, or the target is a remote node */
+	VRMS_VERDICT_MEMBER_UNKNOWN, /* corosync cannot be asked, or the CIB lacks the target */
 	VRMS_VERDICT_MEMBER_OUT,
 	VRMS_VERDICT_MEMBER_IN,
 	VRMS_VERDICT_MEMBER_PENDING, /* corosync has not answered yet, as while a ring forms */
+	VRMS_VERDICT_MEMBER_REMOTE,  /* the target is a remote host, and corosync has answered */
 };
 
 /* One look at the world. */
@@ -94,7 +102,7 @@ struct vrms_verdict_look {
 	bool is_stopped;
 	int64_t unchanged_ms; /* the sequence has been the same for at least this long */
 	enum vrms_verdict_member member;
-	bool is_quorate; /* valid with OUT and IN */
+	bool is_quorate; /* valid with OUT, IN and REMOTE */
 };
 
 enum vrms_verdict_answer { VRMS_VERDICT_WAIT, VRMS_VERDICT_DONE, VRMS_VERDICT_REFUSE };

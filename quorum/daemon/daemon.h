@@ -90,6 +90,7 @@ struct vrms_daemon {
 	bool is_virtual;                      /* this host */
 	struct vrms_vms *vms;                 /* NULL: not watching machines */
 	struct vrms_plan_job *plan;           /* NULL: not looking at plans */
+	struct vrms_remote_fencing *remotes;  /* NULL: the CIB has had no remote host */
 	int verdict_fd; /* fence_vrms_verdict tells what it sees; -1: it cannot */
 	bool is_leaving;
 	int64_t leave_by_ms;

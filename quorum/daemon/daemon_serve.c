@@ -14,6 +14,7 @@
 #include "quorum/daemon/daemon_jobs.h"
 #include "quorum/daemon/daemon_lock.h"
 #include "quorum/daemon/plan_job.h"
+#include "quorum/daemon/remote_fencing.h"
 #include "quorum/daemon/vms.h"
 
 enum { LOAD_MS_MAX = 24 * 3600000 };
@@ -173,18 +174,21 @@ static json_t *describe_tuning(const struct vrms_daemon *daemon)
 
 static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 {
+	json_t *problems = vrms_self_stop_problems(daemon);
+
 	(void)request;
+	vrms_remote_fencing_add_problems(daemon, problems);
 	return json_pack(
-	    "{s:b, s:s, s:b, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o}", "ok", 1,
-	    "node", daemon->node_name, "remote", vrms_daemon_is_remote(daemon), "attached",
+	    "{s:b, s:s, s:b, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o}",
+	    "ok", 1, "node", daemon->node_name, "remote", vrms_daemon_is_remote(daemon), "attached",
 	    vrms_daemon_is_attached(daemon), "quorate", daemon->quorate, "ring",
 	    (json_int_t)daemon->ring.sequence, "ring_age_ms",
 	    (json_int_t)(vrms_now_ms() - daemon->ring_ms), "tuning", describe_tuning(daemon),
 	    "members", daemon->cluster != NULL ? describe_members(daemon) : json_array(), "beats",
 	    daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
 	    vrms_vms_status(daemon), "plan", vrms_plan_job_describe(daemon), "balancer",
-	    vrms_balance_job_describe(daemon), "problems",
-	    vrms_daemon_add_problems(&daemon->troubles, vrms_self_stop_problems(daemon)));
+	    vrms_balance_job_describe(daemon), "remotes", vrms_remote_fencing_describe(daemon),
+	    "problems", vrms_daemon_add_problems(&daemon->troubles, problems));
 }
 
 /* Where this daemon looks, which "-c FILE" may have changed. */

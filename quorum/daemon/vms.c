@@ -13,6 +13,7 @@
 #include "quorum/daemon/daemon_claim.h"
 #include "quorum/daemon/daemon_lock.h"
 #include "quorum/api/vm_socket.h"
+#include "quorum/daemon/remote_fencing.h"
 #include "quorum/daemon/vm_row.h"
 
 enum {
@@ -202,6 +203,7 @@ static void take_fence(struct vrms_daemon *daemon, const struct vrms_vm_message 
 	}
 	if (word->yes && !word->is_unfencing) {
 		vrms_daemon_lock_take_fence(daemon, word->domain);
+		vrms_remote_fencing_take_fence(daemon, word->domain);
 	}
 	if (word->yes) {
 		vrms_daemon_take_fence(daemon, word->domain);
@@ -297,6 +299,12 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word
 	case VRMS_VM_MESSAGE_REMOTE_REPORTED:
 		record_remote_report(daemon, word);
 		break;
+	case VRMS_VM_MESSAGE_REMOTE_HOST:
+		vrms_remote_fencing_take_host(daemon, &word->remote_host);
+		break;
+	case VRMS_VM_MESSAGE_REMOTE_END:
+		vrms_remote_fencing_take_end(daemon, &word->remote_policy);
+		break;
 	case VRMS_VM_MESSAGE_FENCED:
 		take_fence(daemon, word);
 		break;
@@ -325,6 +333,7 @@ static void end_helper(struct vrms_daemon *daemon)
 	}
 	vms->has_libvirt = vms->was_libvirt_missed = false;
 	set_pacemaker(daemon, false);
+	vrms_remote_fencing_lose_cib(daemon);
 }
 
 /* One that hangs in the kernel (its VM's configuration lies on a dead file server) is not waited

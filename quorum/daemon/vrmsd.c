@@ -34,6 +34,7 @@
 #include "quorum/fencing/guest_nets.h"
 #include "quorum/daemon/notify.h"
 #include "quorum/daemon/plan_job.h"
+#include "quorum/daemon/remote_fencing.h"
 #include "quorum/beat/beat_cache.h"
 #include "quorum/corosync/totem.h"
 #include "quorum/api/verdict_socket.h"
@@ -332,6 +333,7 @@ static void finish(struct vrms_daemon *daemon)
 	vrms_daemon_lock_stop(daemon);
 	vrms_self_stop_stop(daemon);
 	vrms_vms_stop(daemon);
+	vrms_remote_fencing_stop(daemon);
 	vrms_plan_job_stop(daemon);
 	vrms_balance_job_stop();
 	vrms_daemon_jobs_stop();

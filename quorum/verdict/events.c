@@ -24,6 +24,7 @@ static const struct {
     [VRMS_VERDICT_MEMBER_OUT] = {"out", "it is no member"},
     [VRMS_VERDICT_MEMBER_IN] = {"in", "it is a member"},
     [VRMS_VERDICT_MEMBER_PENDING] = {"unknown", "corosync has not answered yet"},
+    [VRMS_VERDICT_MEMBER_REMOTE] = {"remote", "it is a remote host"},
 };
 
 static json_t *new_object(const struct vrms_verdict_events *events, const char *state,
@@ -83,7 +84,9 @@ void vrms_verdict_events_observe(struct vrms_verdict_events *events,
 		 : events->is_moving          ? "it still writes heartbeats"
 					      : beats[look->beat].text,
 		 members[look->member].text);
-	json_t *object = new_object(events, "seen", look->now_ms, text);
+	bool is_remote = look->member == VRMS_VERDICT_MEMBER_REMOTE; /* its slot is not read */
+	json_t *object =
+	    new_object(events, "seen", look->now_ms, is_remote ? members[look->member].text : text);
 
 	if (object != NULL) {
 		json_object_set_new(object, "beat", json_string(beat));

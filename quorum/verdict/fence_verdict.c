@@ -129,13 +129,14 @@ static const struct vrms_param params[] = {
     },
 };
 
-static int start_sensors(const struct verdict_config *config, uint32_t target,
+static int start_sensors(const struct verdict_config *config, uint32_t target, bool is_remote,
 			 struct vrms_sensors **ret_sensors, struct vrms_error *error)
 {
 	const struct vrms_sensors_config sensors = {.device = config->device,
 						    .cluster = config->cluster,
 						    .seen_path = config->seen,
-						    .target = target};
+						    .target = target,
+						    .is_remote = is_remote};
 
 	return vrms_sensors_start(&sensors, ret_sensors, error);
 }
@@ -187,6 +188,13 @@ static bool is_own_fence(const struct vrms_fence_query *query, uint32_t target, 
 	return self != 0 ? self == target : strcasecmp(vrms_host_name(), query->target) == 0;
 }
 
+static bool is_remote_host(const struct vrms_cib *cib, const char *name)
+{
+	int node = vrms_cib_find_node(cib, name);
+
+	return node >= 0 && vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_REMOTE;
+}
+
 /* Logs the answer and returns the agent's exit status. */
 static int report(struct vrms_verdict_events *journal, enum vrms_verdict_answer answer,
 		  enum vrms_reason reason, const char *detail, struct vrms_error *error)
@@ -222,7 +230,7 @@ static int decide(const struct vrms_fence_call *call, const void *config_, struc
 	uint32_t target = vrms_fence_query_node_id(cib, call->plug);
 
 	/* A host that cannot start the sensors must not keep a fence from going on. */
-	if (start_sensors(config, target, &sensors, error) < 0) {
+	if (start_sensors(config, target, is_remote_host(cib, call->plug), &sensors, error) < 0) {
 		return VRMS_FENCE_OK;
 	}
 	struct vrms_fence_query query = {.target = call->plug};
@@ -278,7 +286,7 @@ static int monitor(const struct vrms_fence_call *call, const void *config_,
 	const struct verdict_config *config = config_;
 	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = NULL;
 
-	if (start_sensors(config, 0, &sensors, error) < 0) {
+	if (start_sensors(config, 0, false, &sensors, error) < 0) {
 		return VRMS_FENCE_OK;
 	}
 	const struct vrms_beats_observation *beats =
@@ -323,6 +331,8 @@ static const struct vrms_fence_agent agent = {
 	"A member is fenced if Pacemaker's scheduler would fence it now, for example after a "
 	"failed stop. A fence that an admin has requested proceeds. vrms_failures(7) has the "
 	"details and the limits.\n\n"
+	"A remote host is fenced at once, unless this host has no quorum. That keeps a host that "
+	"is cut off from resetting the living remote hosts whose connections it held.\n\n"
 	"With two_node, both hosts keep quorum after a network partition, and each tries to fence "
 	"the other. The agent then succeeds only on the host that has claimed the fence in the "
 	"heartbeat area. A host without vrmsd, or without access to the area, waits first. "

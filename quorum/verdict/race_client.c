@@ -85,7 +85,10 @@ static uint32_t find_racer(const struct vrms_race_client *race, const struct vrm
 	uint32_t self = 0;
 	int count = 0;
 
-	if (ring->self != 0 || race->target == 0) {
+	if (race->target == 0) {
+		return 0;
+	}
+	if (ring->self != 0) {
 		return ring->is_pair && ring->self != race->target ? ring->self : 0;
 	}
 	for (int i = 0; i < vrms_cib_node_count(race->cib); i++) {

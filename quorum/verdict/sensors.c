@@ -120,7 +120,8 @@ static void on_quorum(quorum_handle_t handle, uint32_t is_quorate, uint64_t ring
 	struct vrms_sensors *sensors = (struct vrms_sensors *)context;
 	struct vrms_corosync_observation *observation = &sensors->observation.corosync;
 
-	observation->member = VRMS_VERDICT_MEMBER_OUT;
+	observation->member =
+	    sensors->config.is_remote ? VRMS_VERDICT_MEMBER_REMOTE : VRMS_VERDICT_MEMBER_OUT;
 	observation->is_quorate = is_quorate != 0;
 	observation->at_ms = vrms_now_ms();
 	for (uint32_t i = 0; i < count; i++) {
@@ -218,19 +219,21 @@ int vrms_sensors_start(const struct vrms_sensors_config *config, struct vrms_sen
 	if (sensors == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
+	bool asks_corosync = config->target != 0 || config->is_remote;
+
 	*sensors = (struct vrms_sensors){
 	    .config = *config,
 	    .fds = {-1, -1},
 	    .observation.beats.state = VRMS_BEAT_PENDING,
 	    .observation.corosync.member =
-		config->target == 0 ? VRMS_VERDICT_MEMBER_UNKNOWN : VRMS_VERDICT_MEMBER_PENDING,
+		asks_corosync ? VRMS_VERDICT_MEMBER_PENDING : VRMS_VERDICT_MEMBER_UNKNOWN,
 	};
-	int rc = start_child(sensors, BEATS, error);
+	int rc = config->is_remote ? 0 : start_child(sensors, BEATS, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = config->target != 0 ? start_child(sensors, COROSYNC, error) : 0;
+	rc = asks_corosync ? start_child(sensors, COROSYNC, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}

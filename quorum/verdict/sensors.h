@@ -21,6 +21,7 @@ struct vrms_sensors_config {
 	const char *cluster;   /* NULL: any */
 	const char *seen_path; /* the cache of beats that this node's vrmsd keeps */
 	uint32_t target;       /* corosync's id of the target; 0: it has none */
+	bool is_remote;        /* the target is a remote host, so only the quorum is polled */
 };
 
 struct vrms_observed_slot {

@@ -2,6 +2,8 @@
 #include "quorum/watch/cib_events.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/field.h"
 #include "common/xml.h"
@@ -68,14 +70,16 @@ static void send_ended_actions(struct vrms_cib_events *events, const struct vrms
 	}
 }
 
-/* A remote host is offline from the fence of its holder to the next connection, but runs on. */
-static bool changes_holder(const struct vrms_cib *cib, int node)
+/* A remote host whose connection is down is not lost before its fence, because another member may
+ * connect to it.  The CIB shows the fence just before it erases the host's history. */
+static bool is_present(const struct vrms_cib *cib, int index)
 {
-	if (vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_REMOTE ||
-	    !vrms_cib_node(cib, node)->is_unclean) {
-		return false;
+	const struct vrms_cib_node *node = vrms_cib_node(cib, index);
+
+	if (node->kind != VRMS_CIB_NODE_REMOTE) {
+		return node->is_online;
 	}
-	return !vrms_cib_connection(cib, node).has_failed;
+	return (node->is_online || node->is_unclean) && !vrms_cib_connection(cib, index).is_fenced;
 }
 
 void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vrms_cib *cib)
@@ -85,17 +89,15 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 	}
 	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, n);
-		bool is_lost = vrms_field_true(events->online, node->name) && !node->is_online;
+		bool is_online = is_present(cib, n);
+		bool is_lost = vrms_field_true(events->online, node->name) && !is_online;
 
-		if (is_lost && changes_holder(cib, n)) {
-			continue;
-		}
 		if (node->kind == VRMS_CIB_NODE_MEMBER && node->id != NULL &&
 		    !vrms_field_has(events->online, node->name)) {
 			send_event(events, VRMS_VM_MESSAGE_NODE_NAME, "", node->id, node->name);
 		}
 		json_object_set_new(events->online, node->name,
-				    json_boolean(node->is_online && node->state != NULL));
+				    json_boolean(is_online && node->state != NULL));
 		if (!is_lost || node->kind == VRMS_CIB_NODE_GUEST) {
 			continue;
 		}
@@ -111,6 +113,37 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 			}
 		}
 	}
+}
+
+/* ---- remote hosts */
+
+void vrms_cib_events_send_remotes(struct vrms_cib_events *events, const struct vrms_cib *cib,
+				  const char *node)
+{
+	struct vrms_remote_facts *facts VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*facts));
+	struct vrms_vm_message message = {.kind = VRMS_VM_MESSAGE_REMOTE_HOST};
+
+	if (facts == NULL || (cib == NULL && events->remotes == NULL)) {
+		return;
+	}
+	if (cib != NULL) {
+		vrms_remote_facts_read(cib, node, facts);
+	} else {
+		memcpy(facts, events->remotes, sizeof(*facts));
+		facts->policy.is_dc = false;
+	}
+	if (events->remotes != NULL && memcmp(facts, events->remotes, sizeof(*facts)) == 0) {
+		return;
+	}
+	for (int i = 0; i < facts->count; i++) {
+		message.remote_host = facts->hosts[i];
+		(void)vrms_vm_socket_send(events->fd, &message);
+	}
+	message.kind = VRMS_VM_MESSAGE_REMOTE_END;
+	message.remote_policy = facts->policy;
+	(void)vrms_vm_socket_send(events->fd, &message);
+	free(events->remotes);
+	events->remotes = VRMS_TAKE(facts);
 }
 
 /* ---- other changes */

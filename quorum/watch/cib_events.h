@@ -18,6 +18,7 @@
 #include <jansson.h>
 
 #include "pacemaker/cib.h"
+#include "quorum/fencing/remote_facts.h"
 
 /* The caller sets the first three members, and leaves the others NULL. */
 struct vrms_cib_events {
@@ -26,6 +27,7 @@ struct vrms_cib_events {
 	json_t *waits;  /* an array of the actions that delay a fence; empty at first */
 	json_t *states; /* the states of the configuration, the hosts and the VMs */
 	json_t *places; /* the host of each running VM */
+	struct vrms_remote_facts *remotes; /* as vrmsd was told */
 };
 
 /* Sends the end of each action that a fence has waited for.  Then it sends each host that has gone
@@ -36,5 +38,11 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 /* Sends each VM that has begun to run on a host since the last call.  If there is none, it sends
  * one event without names if anything else has changed that "vrms status" would show. */
 void vrms_cib_events_send_changes(struct vrms_cib_events *events, const struct vrms_cib *cib);
+
+/* Sends the list of remote hosts if it has changed.  `node` is this host's name.  `cib` is NULL
+ * when it cannot be read, and then the hosts stay listed, but this host does not count as the DC.
+ */
+void vrms_cib_events_send_remotes(struct vrms_cib_events *events, const struct vrms_cib *cib,
+				  const char *node);
 
 #endif

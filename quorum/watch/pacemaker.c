@@ -134,10 +134,12 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 	}
 	if (vrms_cib_from_tree(pacemaker->tree, "CIB", &cib, NULL) < 0) {
 		tell_fencing(pacemaker, NULL);
+		vrms_cib_events_send_remotes(&pacemaker->events, NULL, pacemaker->node);
 		return; /* what is known of the VMs stays until it can be read */
 	}
 	tell_fencing(pacemaker, cib);
 	vrms_cib_events_send_losses(&pacemaker->events, cib);
+	vrms_cib_events_send_remotes(&pacemaker->events, cib, pacemaker->node);
 	send_host_policy(pacemaker, cib);
 	vrms_resources_begin(&pacemaker->resources);
 	vrms_cib_vms_each(cib, pacemaker->node, vrms_resources_take, &pacemaker->resources);
@@ -177,6 +179,7 @@ static void lose(struct vrms_pacemaker *pacemaker, const char *what)
 	pacemaker->is_retrying = true;
 	vrms_remote_views_write(&pacemaker->views, NULL);
 	tell_connected(pacemaker, false, what);
+	vrms_cib_events_send_remotes(&pacemaker->events, NULL, pacemaker->node);
 	g_timeout_add(RETRY_MS, on_connect_time, pacemaker);
 }
 

@@ -123,6 +123,27 @@ had 9000
 lose LEFT
 expect 0 "no loss" -- failovers
 
+# A remote host is in no ring.  Only the DC's journal tells of its loss, and of starts on other hosts.
+remote() { # MS REASON WAS UNCHANGED_MS
+	line 1 "$1" remote "\"name\":\"n3\",\"reason\":\"REMOTE_$2\",\"was\":\"$3\",\"dc\":true,\"unchanged_ms\":$4"
+	line 2 "$1" remote "\"name\":\"n3\",\"reason\":\"REMOTE_$2\",\"was\":\"$3\",\"dc\":false,\"unchanged_ms\":$4"
+}
+begin
+remote 1000 FENCED NONE 0
+remote 2000 WATCHED REMOTE_FENCED 0
+remote 10000 ASKED REMOTE_WATCHED 600
+fence 10300
+remote 10310 FENCED REMOTE_ASKED 910
+had 10320 a
+both 10900 cib '"started":"a","on":"n7"'
+remote 20000 WATCHED REMOTE_REBOOTED 0
+fence 40000
+remote 40010 FENCED REMOTE_WATCHED 100
+expect 0 "n3 fell silent on network and SAN; 1 VM ran again after 1.5 s" "0.60 s  silent on the network too" \
+	"0.90 s  fenced: off by n1" "n3 -> n7" "10.60 s  back" "n3 was fenced by Pacemaker or an admin" -- failovers
+lacks 'membership\|without the journal'
+[ "$(failovers --json | grep -c '"why"')" = 2 ] || fail "the remote host was not lost exactly twice"
+
 sed -i '2s/Z"/+05:30"/' "$work/1"
 expect 1 "$work/1:2: " "no time in UTC" -- failovers
 expect 1 "$work/none: No such file" -- ./vrms failovers --file "$work/none"

@@ -10,6 +10,8 @@ quorum_tests = \
 	tests/unit/quorum/test_daemon_jobs \
 	tests/unit/quorum/test_gather \
 	tests/unit/quorum/test_race \
+	tests/unit/quorum/test_remote \
+	tests/unit/quorum/test_remote_fencing \
 	tests/unit/quorum/test_fence_advice \
 	tests/unit/quorum/test_fence_model \
 	tests/unit/quorum/test_fence_query \
@@ -50,3 +52,6 @@ tests_unit_quorum_test_daemon_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_m
 # Without libvirt: it is in the test.
 tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quorum/watch/vm_watch.c \
 	hypervisor/libvirt_connect.c
+# The test replaces the clock, the heartbeat thread and the children, and can make a host silent.
+tests_unit_quorum_test_remote_fencing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_ms \
+	-Wl,--wrap=vrms_beater_state,--wrap=vrms_child_job_start,--wrap=connect

@@ -11,6 +11,9 @@
  *   - With two_node, the hosts never switch each other off.
  *   - When the faults end, every host that needs a fence gets it, and no request is left.
  *
+ * In a third kind of cluster, B is a remote host whose connection A holds.  It asks for no fence.
+ * test_remote.c goes through the orders of events around vrmsd's own requests for such a host.
+ *
  * The model assumes that a CIB follows the facts within VRMS_VERDICT_SETTLE_MS.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -25,7 +28,7 @@ enum { GRACE_MS = 1000, SILENT_MS = 600, ORDER_MS = 25000, RACE_NOW_MS = 10000, 
 enum { STATES_MAX = 1 << 20, NOBODY = 2, NEVER = 0 };
 
 struct cluster {
-	bool is_pair;
+	bool is_pair, has_remote;
 	enum vrms_verdict_policy policy;
 	unsigned attempts_max; /* stonith-max-attempts, or NEVER */
 	unsigned faults_max;
@@ -110,6 +113,12 @@ static bool has_cause(struct facts facts)
 		return facts.is_quorate || cluster.policy == VRMS_VERDICT_POLICY_IGNORE;
 	}
 	return !facts.has_controller || facts.has_failed_stop;
+}
+
+/* Before Pacemaker 3.0.1, the holder of a connection asks for the fence without quorum too. */
+static bool is_scheduled(struct facts facts)
+{
+	return (has_cause(facts) || (cluster.has_remote && !facts.is_member)) && !facts.is_fenced;
 }
 
 static bool is_cib_current(const struct world *world, int who)
@@ -200,9 +209,10 @@ static void look(struct world *world, int who, bool is_in_sync)
 	    .beat = host->lacks_san ? VRMS_BEAT_UNREADABLE : VRMS_BEAT_READ,
 	    .sequence = (uint64_t)host->now_ms,
 	    .unchanged_ms = beats ? 0 : SILENT_MS,
-	    .member = is_in_sync        ? VRMS_VERDICT_MEMBER_PENDING
-		      : facts.is_member ? VRMS_VERDICT_MEMBER_IN
-					: VRMS_VERDICT_MEMBER_OUT,
+	    .member = is_in_sync           ? VRMS_VERDICT_MEMBER_PENDING
+		      : cluster.has_remote ? VRMS_VERDICT_MEMBER_REMOTE
+		      : facts.is_member    ? VRMS_VERDICT_MEMBER_IN
+					   : VRMS_VERDICT_MEMBER_OUT,
 	    .is_quorate = facts.is_quorate,
 	};
 	enum vrms_reason reason;
@@ -225,7 +235,10 @@ static void look(struct world *world, int who, bool is_in_sync)
 		return;
 	}
 	host->stage = SWITCHING;
-	if (!host->is_admin && !host->is_mute && !has_cause(facts)) {
+	/* The failure of a connection stands, also when the remote host is reachable again. */
+	bool is_due = cluster.has_remote ? facts.is_quorate : has_cause(facts);
+
+	if (!host->is_admin && !host->is_mute && !is_due) {
 		violation =
 		    facts.is_member ? "a healthy member is fenced" : "a host without quorum fences";
 	}
@@ -263,11 +276,10 @@ static bool step_cluster(struct world *world, int who, enum event event)
 
 	if (event == UPDATE_CIB && !is_cib_current(world, who)) {
 		host->cib = facts_of(world, who);
-		if (is_idle && has_given_up(host) && has_cause(host->cib) && !host->cib.is_fenced) {
+		if (is_idle && has_given_up(host) && is_scheduled(host->cib)) {
 			request(host, false);
 		}
-	} else if (event == REQUEST && is_idle && !has_given_up(host) && has_cause(host->cib) &&
-		   !host->cib.is_fenced) {
+	} else if (event == REQUEST && is_idle && !has_given_up(host) && is_scheduled(host->cib)) {
 		request(host, false);
 	} else if (event == START_AGENT && host->stage == WAITING) {
 		host->stage = DECIDING;
@@ -344,6 +356,9 @@ static bool step(struct world *world, int who, enum event event)
 	if (host->is_dead) {
 		return false;
 	}
+	if (cluster.has_remote && who == 1 && (event < SPLIT || event > FAIL_STOP)) {
+		return false;
+	}
 	if (event < SPLIT) {
 		return step_cluster(world, who, event);
 	}
@@ -354,12 +369,16 @@ static bool step(struct world *world, int who, enum event event)
 
 static bool is_settled(const struct world *world)
 {
-	for (int who = 0; who < 2; who++) {
+	for (int who = 0; who < (cluster.has_remote ? 1 : 2); who++) {
 		const struct host *host = &world->hosts[who];
 		struct facts facts = facts_of(world, who);
 		bool needs_fence = has_cause(facts) && !facts.is_fenced && !host->lacks_controller;
 
-		if (!host->is_dead && (needs_fence || host->stage != IDLE)) {
+		/* A holder without quorum asks again after each refusal, for as long as it is cut
+		 * off. */
+		bool is_refused = is_scheduled(facts) && !has_cause(facts) && !host->is_admin;
+
+		if (!host->is_dead && (needs_fence || (host->stage != IDLE && !is_refused))) {
 			return false;
 		}
 	}
@@ -517,6 +536,12 @@ START_TEST(of_two_hosts_only_one_fences_and_only_when_needed)
 }
 END_TEST
 
+START_TEST(a_host_without_quorum_fences_no_remote_host)
+{
+	ck_assert_str_eq(search((struct cluster){.has_remote = true, .faults_max = 5}), "");
+}
+END_TEST
+
 /* This is why "vrms setup" raises stonith-max-attempts. */
 START_TEST(refusals_use_up_a_small_limit_of_attempts)
 {
@@ -528,4 +553,4 @@ END_TEST
 UNIT_MAIN("quorum_fence_model", with_three_votes_only_needed_fences_go_on,
 	  with_quorum_ignored_only_needed_fences_go_on,
 	  of_two_hosts_only_one_fences_and_only_when_needed,
-	  refusals_use_up_a_small_limit_of_attempts)
+	  a_host_without_quorum_fences_no_remote_host, refusals_use_up_a_small_limit_of_attempts)

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/fencing/remote_facts.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/xml.h"
+#include "pacemaker/cib.h"
+#include "quorum/fencing/topology.h"
+
+/* Returns whether the admin has asked for something else than a fence at the loss of this host. */
+static bool is_exempt(const struct vrms_cib *cib, const struct vrms_cib_node *node)
+{
+	const xmlNode *monitor = vrms_cib_op(cib, node->resource, "monitor").element;
+
+	return node->is_maintenance || node->is_leaving ||
+	       vrms_cib_is_stopped(cib, node->resource) || monitor == NULL ||
+	       vrms_xml_has(monitor, "on-fail", "ignore") ||
+	       vrms_xml_has(monitor, "on-fail", "block");
+}
+
+static void read_host(const struct vrms_cib *cib, int index, struct vrms_remote_host_facts *host)
+{
+	const struct vrms_cib_node *node = vrms_cib_node(cib, index);
+	const struct vrms_cib_connection connection = vrms_cib_connection(cib, index);
+
+	snprintf(host->name, sizeof(host->name), "%s", node->name);
+	snprintf(host->server, sizeof(host->server), "%s", connection.address);
+	host->port = (uint16_t)connection.port;
+	host->is_exempt = is_exempt(cib, node);
+	if (connection.is_fenced) {
+		host->standing = connection.holder >= 0 ? VRMS_REMOTE_FENCED : VRMS_REMOTE_RELEASED;
+	} else if (node->is_online || node->is_unclean) {
+		host->standing = VRMS_REMOTE_ONLINE;
+	} else {
+		host->standing = connection.has_failed && connection.holder < 0
+				     ? VRMS_REMOTE_WAITING
+				     : VRMS_REMOTE_OFFLINE;
+	}
+}
+
+void vrms_remote_facts_read(const struct vrms_cib *cib, const char *node,
+			    struct vrms_remote_facts *facts)
+{
+	struct vrms_remote_policy *policy = &facts->policy;
+	int here = vrms_cib_find_node(cib, node);
+
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *other = vrms_cib_node(cib, i);
+
+		if (other->kind == VRMS_CIB_NODE_REMOTE &&
+		    strlen(other->name) < VRMS_REMOTE_FACTS_NAME_BYTES &&
+		    facts->count < VRMS_REMOTE_FACTS_HOSTS_MAX) {
+			read_host(cib, i, &facts->hosts[facts->count++]);
+		}
+	}
+	if (facts->count == 0) {
+		return;
+	}
+	const char *action = vrms_cib_property(cib, "stonith-action") ?: "reboot";
+
+	policy->is_dc = here >= 0 && vrms_cib_controller(cib) == here;
+	policy->fences = vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
+	policy->reboots = strcasecmp(action, "off") != 0 && strcasecmp(action, "poweroff") != 0;
+	policy->timeout_ms =
+	    vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"), VRMS_TOPOLOGY_TIMEOUT_MS);
+}

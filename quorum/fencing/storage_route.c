@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "quorum/fencing/storage_route.h"
+
+#include <glob.h>
+#include <ifaddrs.h>
+#include <limits.h>
+#include <mntent.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/file.h"
+
+enum { LAYERS_MAX = 8, LINE_BYTES = 4096 };
+
+struct search {
+	const char *root;
+	char interface[IF_NAMESIZE]; /* towards the other host */
+	int same_count, other_count; /* of the storage's servers */
+};
+
+/* The caller frees the result with globfree(). */
+static glob_t find(const char *root, const char *pattern)
+{
+	char path[PATH_MAX];
+	glob_t found = {0};
+
+	snprintf(path, sizeof(path), "%s%s", root, pattern);
+	(void)glob(path, 0, NULL, &found);
+	return found;
+}
+
+/* Linux links an interface to those below it (Documentation/ABI/testing/sysfs-class-net).  A bridge
+ * has its guests' ports below it too, which are no devices and have nothing below them. */
+static bool step_down(const char *root, char name[IF_NAMESIZE])
+{
+	static const char *const kinds[] = {"lower_*", "device"};
+	bool is_found = false;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(kinds) && !is_found; i++) {
+		char pattern[PATH_MAX];
+
+		snprintf(pattern, sizeof(pattern), "/sys/class/net/%s/lower_*/%s", name, kinds[i]);
+		glob_t found = find(root, pattern);
+
+		is_found = found.gl_pathc > 0;
+		if (is_found) {
+			char *path = found.gl_pathv[0];
+
+			*strrchr(path, '/') = '\0';
+			snprintf(name, IF_NAMESIZE, "%s", strrchr(path, '/') + strlen("/lower_"));
+		}
+		globfree(&found);
+	}
+	return is_found;
+}
+
+/* Connecting a datagram socket chooses the route and sends nothing. */
+static bool find_source(const char *address, char source[NI_MAXHOST])
+{
+	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+	struct sockaddr_storage own;
+	socklen_t size = sizeof(own);
+	struct addrinfo *target;
+
+	if (getaddrinfo(address, "9", &hints, &target) != 0) {
+		return false;
+	}
+	int fd VRMS_CLEANUP(vrms_closep) = socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool is_routed = fd >= 0 && connect(fd, target->ai_addr, target->ai_addrlen) == 0 &&
+			 getsockname(fd, (struct sockaddr *)&own, &size) == 0;
+
+	freeaddrinfo(target);
+	return is_routed && getnameinfo((struct sockaddr *)&own, size, source, NI_MAXHOST, NULL, 0,
+					NI_NUMERICHOST) == 0;
+}
+
+static bool find_interface(const char *root, const char *address, char name[IF_NAMESIZE])
+{
+	char source[NI_MAXHOST], text[NI_MAXHOST];
+	struct ifaddrs *all;
+
+	name[0] = '\0';
+	if (!find_source(address, source) || getifaddrs(&all) < 0) {
+		return false;
+	}
+	for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next) {
+		if (at->ifa_addr != NULL &&
+		    getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof(text), NULL,
+				0, NI_NUMERICHOST) == 0 &&
+		    strcmp(text, source) == 0) {
+			/* An address can have a label such as "eth0:1". */
+			snprintf(name, IF_NAMESIZE, "%.*s", (int)strcspn(at->ifa_name, ":"),
+				 at->ifa_name);
+		}
+	}
+	freeifaddrs(all);
+	for (int i = 0; i < LAYERS_MAX && step_down(root, name); i++) {
+	}
+	return name[0] != '\0';
+}
+
+/* `text` begins with the address, which a comma or the end of the line ends. */
+static void count_server(struct search *search, const char *text)
+{
+	char address[NI_MAXHOST], name[IF_NAMESIZE];
+
+	snprintf(address, sizeof(address), "%.*s", (int)strcspn(text, ",\n"), text);
+	if (find_interface(search->root, address, name)) {
+		bool is_same = strcmp(name, search->interface) == 0;
+
+		search->same_count += is_same;
+		search->other_count += !is_same;
+	}
+}
+
+/* Counts the server in each of the files that begins with `prefix`. */
+static void count_servers(struct search *search, const char *pattern, const char *prefix)
+{
+	glob_t found = find(search->root, pattern);
+
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		size_t bytes;
+
+		if (vrms_file_read(found.gl_pathv[i], LINE_BYTES, &text, &bytes, NULL) == 0 &&
+		    strncmp(text, prefix, strlen(prefix)) == 0) {
+			count_server(search, text + strlen(prefix));
+		}
+	}
+	globfree(&found);
+}
+
+static void count_block_servers(struct search *search)
+{
+	glob_t adapters = find(search->root, "/sys/class/fc_remote_ports/*");
+
+	search->other_count += (int)adapters.gl_pathc;
+	globfree(&adapters);
+	count_servers(search, "/sys/class/iscsi_connection/*/persistent_address", "");
+	count_servers(search, "/sys/class/nvme/*/address", "traddr=");
+}
+
+/* The kernel lists the server of an NFS mount as its option "addr". */
+static void count_file_server(struct search *search, const char *file)
+{
+	char path[PATH_MAX], line[LINE_BYTES], server[NI_MAXHOST] = "";
+	struct mntent mount;
+	size_t longest = 0;
+
+	snprintf(path, sizeof(path), "%s/proc/self/mounts", search->root);
+	FILE *mounts = setmntent(path, "re");
+
+	if (mounts == NULL) {
+		return;
+	}
+	while (getmntent_r(mounts, &mount, line, sizeof(line)) != NULL) {
+		size_t length = strlen(mount.mnt_dir);
+
+		if (length >= longest && strncmp(file, mount.mnt_dir, length) == 0 &&
+		    file[length] == '/') {
+			const char *option = strstr(mount.mnt_opts, ",addr=") ?: ",addr=";
+
+			snprintf(server, sizeof(server), "%s", option + strlen(",addr="));
+			longest = length;
+		}
+	}
+	endmntent(mounts);
+	count_server(search, server);
+}
+
+bool vrms_storage_route_is_shared(const char *root, const char *device, const char *address,
+				  char ret_interface[IF_NAMESIZE])
+{
+	struct search search = {.root = root};
+
+	if (!find_interface(root, address, search.interface)) {
+		return false;
+	}
+	if (strncmp(device, "/dev/", strlen("/dev/")) == 0) {
+		count_block_servers(&search);
+	} else {
+		count_file_server(&search, device);
+	}
+	if (search.same_count == 0 || search.other_count > 0) {
+		return false;
+	}
+	memcpy(ret_interface, search.interface, IF_NAMESIZE);
+	return true;
+}

@@ -1,0 +1,488 @@
+/* Checks when vrmsd asks for the fence of a remote host, in single stories and in every order of
+ * three events.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "common/cleanup.h"
+#include "quorum/core/remote.h"
+#include "tests/unit/unit.h"
+
+enum { HOSTS_MAX = 12, TICK_MS = 25, INTERVAL_MS = 150, BEGIN_MS = 150000, SILENT_COUNT = 4 };
+
+/* A remote host as it really is. */
+struct machine {
+	bool lacks_san, lacks_network, is_stopped, is_listening;
+	int64_t frozen_until_ms, write_ms, written_ms, seen_ms, answered_ms, unanswered_ms;
+	uint64_t boot;
+	bool is_probed, is_fenced;
+	int probe_count, fence_count, reconnect_count;
+	int64_t asked_ms;
+};
+
+static struct world {
+	struct machine machines[HOSTS_MAX];
+	struct vrms_remote_host hosts[HOSTS_MAX];
+	struct vrms_remote_rule rule;
+	struct vrms_remote_ring ring;
+	bool lacks_san, lacks_network; /* the host of the ring */
+	int64_t frozen_until_ms;
+} world;
+
+static struct machine *const machines = world.machines;
+static struct vrms_remote_host *const hosts = world.hosts;
+
+static void probe(void *context, int host)
+{
+	(void)context;
+	machines[host].is_probed = true;
+	machines[host].probe_count++;
+}
+
+/* These are the promises of the rule, in terms of what really happens. */
+static void fence(void *context, int host)
+{
+	struct machine *machine = &machines[host];
+	const struct vrms_remote_ring *ring = &world.ring;
+
+	(void)context;
+	ck_assert(ring->is_dc && ring->is_quorate && ring->may_fence && !ring->is_trial);
+	ck_assert(hosts[host].standing == VRMS_REMOTE_ONLINE && !hosts[host].is_exempt);
+	ck_assert_int_ge(ring->now_ms - machine->seen_ms, 3 * INTERVAL_MS);
+	ck_assert_int_ge(ring->now_ms - machine->answered_ms, 3 * VRMS_REMOTE_PROBE_MS);
+	ck_assert_int_le(ring->now_ms - machine->unanswered_ms, 2 * VRMS_REMOTE_PROBE_MS);
+	machine->fence_count++;
+	machine->asked_ms = ring->now_ms;
+}
+
+static void reconnect(void *context, int host)
+{
+	(void)context;
+	ck_assert(world.ring.is_dc && hosts[host].standing != VRMS_REMOTE_ONLINE);
+	machines[host].reconnect_count++;
+}
+
+static void note(void *context, int host, enum vrms_reason old_state)
+{
+	(void)context;
+	if (hosts[host].state == old_state) {
+		ck_abort_msg("a state is noted twice");
+	}
+}
+
+static void run_machine(int index, bool is_read)
+{
+	struct machine *machine = &machines[index];
+	int64_t now_ms = world.ring.now_ms;
+	bool runs = now_ms >= machine->frozen_until_ms;
+
+	if (runs && !machine->lacks_san && !machine->is_stopped && now_ms >= machine->write_ms) {
+		machine->written_ms = now_ms;
+		machine->write_ms = now_ms + INTERVAL_MS;
+	}
+	if (is_read && machine->seen_ms != machine->written_ms) {
+		machine->seen_ms = machine->written_ms;
+		hosts[index].beat =
+		    (struct vrms_remote_beat){true, machine->boot, now_ms, INTERVAL_MS};
+	}
+	hosts[index].beat.is_beating &= !(is_read && machine->is_stopped);
+	if (machine->is_probed && runs && !machine->lacks_network && !world.lacks_network) {
+		machine->answered_ms = now_ms;
+		vrms_remote_take_answer(&world.rule, index, machine->is_listening, now_ms);
+	} else if (machine->is_probed) {
+		machine->unanswered_ms = now_ms;
+	}
+	machine->is_probed = false;
+}
+
+static void pass(int64_t ms)
+{
+	struct vrms_remote_ring *ring = &world.ring;
+
+	for (int64_t end_ms = ring->now_ms + ms; ring->now_ms < end_ms;) {
+		ring->now_ms += TICK_MS;
+		bool runs = ring->now_ms >= world.frozen_until_ms;
+		bool is_read = runs && !world.lacks_san && ring->now_ms % INTERVAL_MS == 0;
+
+		ring->read_ms = is_read ? ring->now_ms : ring->read_ms;
+		for (int i = 0; i < world.rule.host_count; i++) {
+			run_machine(i, is_read);
+		}
+		if (runs) {
+			(void)vrms_remote_step(&world.rule, ring);
+		}
+	}
+}
+
+static void begin(int count)
+{
+	world = (struct world){
+	    .rule = {hosts, count, {NULL, probe, fence, reconnect, note}},
+	    .ring = {BEGIN_MS, 0, INTERVAL_MS, SILENT_COUNT, true, true, true},
+	};
+	for (int i = 0; i < count; i++) {
+		hosts[i].standing = VRMS_REMOTE_ONLINE;
+		machines[i] = (struct machine){.boot = 1,
+					       .is_listening = true,
+					       .write_ms = BEGIN_MS + i % 6 * TICK_MS};
+	}
+}
+
+static void begin_watched(int count)
+{
+	begin(count);
+	pass(900);
+	ck_assert_int_eq(hosts[count - 1].state, VRMS_REASON_REMOTE_WATCHED);
+}
+
+static void cut(int first, int count)
+{
+	for (int i = first; i < first + count; i++) {
+		machines[i].lacks_san = machines[i].lacks_network = true;
+	}
+}
+
+static void boot(int host)
+{
+	machines[host].lacks_san = machines[host].lacks_network = false;
+	machines[host].boot++;
+}
+
+static int count_fences(void)
+{
+	int count = 0;
+
+	for (int i = 0; i < HOSTS_MAX; i++) {
+		count += machines[i].fence_count;
+	}
+	return count;
+}
+
+#define ASSERT_STATE(host, name) \
+	ck_assert_str_eq(vrms_reason_name(hosts[host].state), "REMOTE_" name)
+
+START_TEST(the_limit_is_four_or_a_quarter_but_at_most_half_and_at_least_one)
+{
+	static const int limits[][2] = {{1, 1}, {2, 1},  {3, 1},  {4, 2},  {7, 3},
+					{8, 4}, {19, 4}, {20, 5}, {24, 6}, {250, 62}};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(limits); i++) {
+		ck_assert_int_eq(vrms_remote_limit(limits[i][0]), limits[i][1]);
+	}
+}
+END_TEST
+
+START_TEST(a_dead_host_is_asked_for_once_within_800_ms_and_a_freeze_of_400_ms_never)
+{
+	for (int phase_ms = 0; phase_ms < INTERVAL_MS; phase_ms += TICK_MS) {
+		for (int host = 0; host < 6; host++) {
+			begin_watched(6);
+			pass(phase_ms);
+			machines[host].frozen_until_ms = world.ring.now_ms + TICK_MS + 400;
+			pass(3000);
+			ck_assert_int_eq(count_fences(), 0);
+			int64_t cut_ms = world.ring.now_ms;
+
+			cut(host, 1);
+			pass(30000);
+			ck_assert_int_eq(count_fences(), 1);
+			ck_assert_int_le(machines[host].asked_ms - cut_ms, 800);
+			ASSERT_STATE(host, "ASKED");
+		}
+	}
+}
+END_TEST
+
+START_TEST(one_sign_alone_is_no_reason)
+{
+	begin_watched(4);
+	machines[0].lacks_san = machines[1].lacks_network = true;
+	pass(60000);
+	ASSERT_STATE(0, "ANSWERS");
+	ASSERT_STATE(1, "WATCHED");
+	ck_assert_int_lt(machines[0].probe_count, 25);
+	for (int i = 0; i < 100; i++) {
+		machines[0].frozen_until_ms = world.ring.now_ms + 900;
+		pass(1025);
+	}
+	ck_assert_int_eq(count_fences(), 0);
+	cut(0, 1);
+	pass(7000);
+	ck_assert_int_eq(machines[0].fence_count, 1);
+}
+END_TEST
+
+START_TEST(more_silent_hosts_than_the_limit_stop_all_requests_until_some_are_off)
+{
+	begin_watched(12);
+	cut(0, 3);
+	pass(200);
+	cut(3, 2);
+	pass(10000);
+	ck_assert_int_eq(count_fences(), 0);
+	ASSERT_STATE(0, "TOO_MANY");
+	vrms_remote_take_fence(&hosts[0], world.ring.now_ms);
+	pass(400);
+	ck_assert_int_eq(count_fences(), 4);
+	ck_assert_int_eq(machines[0].fence_count, 0);
+	cut(5, 1);
+	pass(2000);
+	ASSERT_STATE(5, "TOO_MANY");
+}
+END_TEST
+
+START_TEST(a_single_remote_host_is_asked_for)
+{
+	begin_watched(1);
+	cut(0, 1);
+	pass(800);
+	ck_assert_int_eq(count_fences(), 1);
+}
+END_TEST
+
+START_TEST(each_obstacle_is_named_and_delays_the_request_until_it_is_gone)
+{
+	const struct {
+		bool *flag;
+		const char *state;
+	} obstacles[] = {
+	    {&world.ring.is_dc, "REMOTE_NOT_DC"},
+	    {&world.ring.is_quorate, "REMOTE_NO_QUORUM"},
+	    {&world.ring.may_fence, "REMOTE_NO_FENCING"},
+	    {&world.ring.is_trial, "REMOTE_TRIAL"},
+	    {&hosts[0].is_exempt, "REMOTE_EXEMPT"},
+	    {&world.lacks_network, "REMOTE_OWN_NETWORK"},
+	    {&world.lacks_san, "REMOTE_WATCHED"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(obstacles); i++) {
+		begin_watched(4);
+		*obstacles[i].flag = !*obstacles[i].flag;
+		cut(0, 1);
+		pass(30000);
+		ck_assert_str_eq(vrms_reason_name(hosts[0].state), obstacles[i].state);
+		ck_assert_int_eq(count_fences(), 0);
+		*obstacles[i].flag = !*obstacles[i].flag;
+		pass(VRMS_REMOTE_RETRY_MS + 1000);
+		ck_assert_int_eq(count_fences(), 1);
+	}
+}
+END_TEST
+
+START_TEST(a_host_that_has_stopped_cleanly_or_was_never_reached_is_left_to_pacemaker)
+{
+	begin(8);
+	machines[0].lacks_network = true;
+	machines[1].is_listening = false;
+	pass(6000);
+	machines[2].is_stopped = true;
+	hosts[3].standing = VRMS_REMOTE_OFFLINE;
+	cut(0, 4);
+	pass(3000);
+	hosts[3].standing = VRMS_REMOTE_ONLINE;
+	machines[3].lacks_network = false;
+	pass(3000);
+	machines[3].lacks_network = true;
+	pass(30000);
+	ck_assert_int_eq(count_fences(), 0);
+	ASSERT_STATE(0, "UNREACHABLE");
+	ASSERT_STATE(1, "UNREACHABLE");
+	ASSERT_STATE(2, "UNWATCHED");
+	ASSERT_STATE(3, "UNWATCHED");
+}
+END_TEST
+
+START_TEST(the_time_in_which_this_host_did_not_read_is_no_silence)
+{
+	begin_watched(1);
+	world.lacks_san = machines[0].lacks_san = true;
+	pass(5000);
+	world.lacks_san = false;
+	machines[0].frozen_until_ms = world.ring.now_ms + 550;
+	machines[0].lacks_san = false;
+	pass(3000);
+	ck_assert_int_eq(count_fences(), 0);
+}
+END_TEST
+
+START_TEST(a_failed_fence_is_repeated_later_unless_the_host_is_back)
+{
+	begin_watched(4);
+	cut(0, 2);
+	pass(1000);
+	vrms_remote_take_result(&hosts[0], false, world.ring.now_ms);
+	vrms_remote_take_result(&hosts[1], false, world.ring.now_ms);
+	pass(VRMS_REMOTE_RETRY_MS - 1000);
+	ASSERT_STATE(0, "REFUSED");
+	ck_assert_int_eq(count_fences(), 2);
+	machines[1].lacks_san = machines[1].lacks_network = false;
+	pass(2000);
+	ck_assert_int_eq(machines[0].fence_count, 2);
+	ck_assert_int_eq(machines[1].fence_count, 1);
+	ASSERT_STATE(1, "WATCHED");
+}
+END_TEST
+
+START_TEST(a_fenced_host_is_reconnected_once_when_it_has_booted_and_listens)
+{
+	begin_watched(2);
+	vrms_remote_take_fence(&hosts[0], world.ring.now_ms);
+	cut(0, 1);
+	pass(3000); /* The CIB is late. */
+	hosts[0].standing = VRMS_REMOTE_RELEASED;
+	pass(3000);
+	ASSERT_STATE(0, "FENCED");
+	machines[0].is_listening = false;
+	boot(0);
+	pass(3000);
+	ck_assert_int_eq(machines[0].reconnect_count, 0);
+	machines[0].is_listening = true;
+	pass(400);
+	ck_assert_int_eq(machines[0].reconnect_count, 1);
+	pass(60000);
+	ck_assert_int_eq(machines[0].reconnect_count, 1);
+	ck_assert_int_eq(count_fences(), 0);
+	hosts[0].standing = VRMS_REMOTE_ONLINE;
+	pass(400);
+	cut(0, 1);
+	pass(800);
+	ck_assert_int_eq(count_fences(), 1);
+}
+END_TEST
+
+START_TEST(a_host_that_lives_on_after_a_fence_at_the_storage_is_not_reconnected)
+{
+	begin_watched(2);
+	hosts[0].standing = VRMS_REMOTE_RELEASED;
+	pass(60000);
+	ck_assert_int_eq(machines[0].reconnect_count, 0);
+	ASSERT_STATE(0, "FENCED");
+}
+END_TEST
+
+START_TEST(a_connection_that_has_failed_during_a_shutdown_is_cleaned_up_once)
+{
+	begin_watched(2);
+	for (int count = 1; count <= 2; count++) {
+		machines[0].is_listening = false;
+		hosts[0].standing = VRMS_REMOTE_WAITING;
+		pass(3000);
+		ASSERT_STATE(0, "OFFLINE");
+		machines[0].is_listening = true;
+		pass(60000);
+		ck_assert_int_eq(machines[0].reconnect_count, count);
+		hosts[0].standing = VRMS_REMOTE_ONLINE;
+		pass(400);
+		ASSERT_STATE(0, "WATCHED");
+	}
+}
+END_TEST
+
+/* ---- every order of events */
+
+enum event {
+	SAN,
+	NETWORK,
+	POWER,
+	FREEZE,
+	OWN_SAN,
+	OWN_NETWORK,
+	OWN_FREEZE,
+	DC,
+	QUORUM,
+	REFUSE,
+	CONFIRM,
+	UPDATE_CIB,
+	EVENT_COUNT
+};
+
+/* The events befall host 0 or the host of the ring.  Returns false if one cannot happen now. */
+static bool happen(enum event event)
+{
+	bool *const flags[EVENT_COUNT] = {
+	    [SAN] = &machines[0].lacks_san, [NETWORK] = &machines[0].lacks_network,
+	    [OWN_SAN] = &world.lacks_san,   [OWN_NETWORK] = &world.lacks_network,
+	    [DC] = &world.ring.is_dc,       [QUORUM] = &world.ring.is_quorate};
+	bool is_off = machines[0].is_fenced;
+
+	if (flags[event] != NULL) {
+		*flags[event] = !*flags[event];
+		return !is_off || event > NETWORK;
+	}
+	if (event == FREEZE || event == OWN_FREEZE) {
+		*(event == FREEZE ? &machines[0].frozen_until_ms : &world.frozen_until_ms) =
+		    world.ring.now_ms + 400;
+	} else if (event == UPDATE_CIB) {
+		hosts[0].standing = VRMS_REMOTE_RELEASED;
+		return is_off;
+	} else if (event == REFUSE) {
+		bool was_asked = hosts[0].is_asked;
+
+		vrms_remote_take_result(&hosts[0], false, world.ring.now_ms);
+		return was_asked;
+	} else {
+		cut(0, 1);
+	}
+	if (event == CONFIRM) {
+		machines[0].is_fenced = true;
+		vrms_remote_take_fence(&hosts[0], world.ring.now_ms);
+	}
+	return true;
+}
+
+/* When the ring is well again, a host that is dead and not fenced has a request open. */
+static void check_end(void)
+{
+	bool is_dead = machines[0].lacks_san && machines[0].lacks_network;
+
+	world.lacks_san = world.lacks_network = false;
+	world.ring.is_dc = world.ring.is_quorate = true;
+	if (is_dead && !machines[0].is_fenced && !hosts[0].is_asked) {
+		pass(VRMS_REMOTE_RETRY_MS + 1500);
+		ck_assert(hosts[0].is_asked);
+	}
+}
+
+static int search(int depth)
+{
+	static const int64_t gaps_ms[] = {TICK_MS, 325, 1100};
+	const struct world before = world;
+	int count = 1;
+
+	check_end();
+	for (int i = 0; depth > 0 && i < EVENT_COUNT * 3; i++) {
+		world = before;
+		if (happen(i / 3)) {
+			bool is_settled = machines[0].is_fenced || hosts[0].is_asked;
+
+			pass(gaps_ms[i % 3]);
+			if (machines[1].fence_count > 0 || machines[0].reconnect_count > 0 ||
+			    (is_settled &&
+			     machines[0].fence_count > before.machines[0].fence_count)) {
+				ck_abort_msg("a needless request follows event %d", i / 3);
+			}
+			count += search(depth - 1);
+		}
+	}
+	return count;
+}
+
+START_TEST(in_every_order_of_events_only_needed_requests_are_made_and_none_is_missed)
+{
+	begin_watched(2);
+	ck_assert_int_gt(search(3), 20000);
+}
+END_TEST
+
+UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_at_least_one,
+	  a_dead_host_is_asked_for_once_within_800_ms_and_a_freeze_of_400_ms_never,
+	  one_sign_alone_is_no_reason,
+	  more_silent_hosts_than_the_limit_stop_all_requests_until_some_are_off,
+	  a_single_remote_host_is_asked_for,
+	  each_obstacle_is_named_and_delays_the_request_until_it_is_gone,
+	  a_host_that_has_stopped_cleanly_or_was_never_reached_is_left_to_pacemaker,
+	  the_time_in_which_this_host_did_not_read_is_no_silence,
+	  a_failed_fence_is_repeated_later_unless_the_host_is_back,
+	  a_fenced_host_is_reconnected_once_when_it_has_booted_and_listens,
+	  a_host_that_lives_on_after_a_fence_at_the_storage_is_not_reconnected,
+	  a_connection_that_has_failed_during_a_shutdown_is_cleaned_up_once,
+	  in_every_order_of_events_only_needed_requests_are_made_and_none_is_missed)
