@@ -7,6 +7,7 @@
 
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
+#include "pacemaker/cib_edit.h"
 
 enum {
 	PATTERN_BYTES_MAX = 512,
@@ -144,7 +145,7 @@ static int64_t sum_scores(struct subject subject, int node, bool ignores_dates)
 	int64_t sum = 0;
 
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
-		if (!is_located_by(subject, at)) {
+		if (vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX) || !is_located_by(subject, at)) {
 			continue;
 		}
 		const char *text = score_on(cib, at, scope);
@@ -195,6 +196,18 @@ bool vrms_cib_is_discovered(const struct vrms_cib *cib, int resource, int node)
 	       (cib->node[node].kind == VRMS_CIB_NODE_MEMBER ||
 		vrms_cib_is_true(vrms_cib_node_attribute(cib, node, "resource-discovery-enabled"),
 				 true));
+}
+
+bool vrms_cib_is_confined(const struct vrms_cib *cib, int resource)
+{
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
+		if (vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX) &&
+		    vrms_xml_has(at, "resource-discovery", "exclusive") &&
+		    is_located_by((struct subject){cib, resource, false}, at)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---- colocations */

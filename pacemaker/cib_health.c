@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "common/xml.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_data.h"
 
 struct scores {
@@ -60,17 +61,16 @@ static int64_t sum(const xmlNode *element, const struct scores *scores)
 	return total;
 }
 
-bool vrms_cib_is_unhealthy(const struct vrms_cib *cib, int node)
+int64_t vrms_cib_health_score(const struct vrms_cib *cib, int node)
 {
 	const char *strategy = vrms_cib_property(cib, "node-health-strategy");
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
 	struct scores scores;
 
 	if (strategy == NULL || strcasecmp(strategy, "none") == 0) {
-		return false;
+		return 0;
 	}
 	scores = scores_of(cib, strategy);
 	return scores.base + sum(of->element, &scores) +
-		   sum(vrms_xml_child(of->state, "transient_attributes"), &scores) <
-	       0;
+	       sum(vrms_xml_child(of->state, "transient_attributes"), &scores);
 }

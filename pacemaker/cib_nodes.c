@@ -11,6 +11,7 @@
 #include "common/array.h"
 #include "common/parse.h"
 #include "common/xml.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_data.h"
 
 /* Nodes are searched linearly, so their number is limited, to several times that of any real
@@ -351,7 +352,7 @@ static void read_node(struct vrms_cib *cib, int number)
 	    vrms_cib_is_true(vrms_cib_node_attribute(cib, number, "maintenance"), false);
 	leaving = vrms_cib_node_attribute(cib, number, "shutdown");
 	node->is_leaving = node->is_leaving || (leaving != NULL && strcmp(leaving, "0") != 0);
-	node->is_unhealthy = vrms_cib_is_unhealthy(cib, number);
+	node->is_unhealthy = vrms_cib_health_score(cib, number) < 0;
 }
 
 const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node)

@@ -32,6 +32,7 @@ placement_libvrms_placement_a_SOURCES = \
 	placement/core/shift.c \
 	placement/core/solver.c placement/core/solver.h \
 	placement/core/sort.c placement/core/sort.h \
+	placement/core/spread.c \
 	placement/core/state.c placement/core/state.h \
 	placement/core/survive.c placement/core/survive.h \
 	placement/core/trim.c \
@@ -42,6 +43,7 @@ PURE_ARCHIVES += placement/libvrms-placement.a
 noinst_LIBRARIES += placement/libvrms-placement-io.a
 placement_libvrms_placement_io_a_SOURCES = \
 	placement/io/cib_colocations.c \
+	placement/io/cib_exclusive.c placement/io/cib_exclusive.h \
 	placement/io/cib_import.h \
 	placement/io/cib_lists.c \
 	placement/io/cib_locations.c \

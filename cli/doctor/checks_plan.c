@@ -7,6 +7,7 @@
 #include "cli/doctor/beat_place.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/devices.h"
+#include "placement/io/cib_write.h"
 
 static void one_loss(struct vrms_check_ctx *ctx)
 {
@@ -66,7 +67,14 @@ static void ignored(struct vrms_check_ctx *ctx)
 	if ((strategy == NULL || vrms_value_is(strategy, "default")) &&
 	    vrms_check_count_vms(ctx->cib) > 0) {
 		vrms_check_report(ctx, "", "Pacemaker counts no sizes and may overfill a host");
-		vrms_check_advise(ctx, "vrms plan --apply");
+		if (vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) > 0 &&
+		    vrms_cib_is_too_large_for_sizes(vrms_cib_node_count(ctx->cib),
+						    vrms_check_count_vms(ctx->cib))) {
+			vrms_check_advise(ctx, "man vrms-plan   # LARGE CLUSTERS says why");
+			vrms_check_set_level(ctx, VRMS_NOTE);
+		} else {
+			vrms_check_advise(ctx, "vrms plan --apply");
+		}
 	}
 }
 

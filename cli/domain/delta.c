@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <assert.h>
 
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_start_order.h"
@@ -317,8 +318,22 @@ static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrm
 	}
 }
 
+/* A new constraint may ask for a host outside the VM's exclusive fail-over list, which would stop
+ * the VM.  So the VM leaves these lists, and gets a new one where it runs afterwards. */
+static void leave_exclusive_lists(struct vrms_cib_edit *edit, const char *resource)
+{
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(edit->configuration, "constraints"), "rsc_location") {
+		if (vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX) &&
+		    vrms_xml_has(at, "resource-discovery", "exclusive")) {
+			drop(edit, vrms_xml_find(vrms_xml_child(at, "resource_set"), "resource_ref",
+						 "id", resource));
+		}
+	}
+}
+
 static void restrict_nodes(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
+	leave_exclusive_lists(edit, delta->resource);
 	xmlNode *rule = add_rule(edit, constrain(edit, delta), "-INFINITY", NULL);
 
 	for (const char *at = delta->name; *at != '\0'; at += strspn(at, ",")) {
@@ -338,6 +353,7 @@ static void add_preference(struct vrms_cib_edit *edit, const struct vrms_delta *
 		add_node_test(edit, add_rule(edit, constraint, delta->value, NULL), "defined");
 		return;
 	}
+	leave_exclusive_lists(edit, delta->resource);
 	set(edit, constraint, delta->kind == VRMS_DELTA_WITH ? "with-rsc" : "node", delta->name);
 	set(edit, constraint, "score", delta->value);
 }

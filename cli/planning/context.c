@@ -12,7 +12,14 @@
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 
-enum { CIB_BYTES_MAX = 1 << 30 };
+enum { CIB_BYTES_MAX = 1 << 30, RING_HOSTS_MAX = 32 };
+
+/* Beyond the size of a ring, Pacemaker cannot probe every VM on every host in good time. */
+static bool has_many_hosts(const struct vrms_planning *planning)
+{
+	return planning->notes.has_remote_hosts &&
+	       vrms_model_node_count(planning->model) > RING_HOSTS_MAX;
+}
 
 void vrms_planning_options_init(struct vrms_planning_options *options, const struct vrms_call *call)
 {
@@ -94,6 +101,12 @@ int vrms_planning_open(struct vrms_planning *planning, const struct vrms_plannin
 	}
 	count = (size_t)options->fail_count + (size_t)options->name_count +
 		(size_t)vrms_model_vm_count(planning->model) + 1;
+	planning->is_exclusive = options->exclusive || has_many_hosts(planning) ||
+				 (options->keep && planning->facts.has_exclusive);
+	planning->ignores_sizes =
+	    has_many_hosts(planning) &&
+	    vrms_cib_is_too_large_for_sizes(vrms_model_node_count(planning->model),
+					    vrms_model_vm_count(planning->model));
 	planning->planner = vrms_planner_new(planning->model);
 	planning->outcome = vrms_outcome_new(planning->model);
 	planning->trim = vrms_outcome_new(planning->model);
@@ -123,12 +136,41 @@ int vrms_planning_find(struct vrms_planning *planning, const char *what, const c
 	return 0;
 }
 
+/* Pacemaker probes a VM on each host that is new in its list, and thousands of probes would keep it
+ * busy for minutes.  So a large cluster keeps its lists as far as it can.  Returns NULL for others.
+ */
+static int *read_earlier_lists(const struct vrms_planning *planning)
+{
+	if (!has_many_hosts(planning)) {
+		return NULL;
+	}
+	int *lists VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model) + 1,
+			 VRMS_LIST_MAX * sizeof(int));
+
+	return vrms_cib_read_lists(planning->cib, planning->model, lists, NULL) < 0
+		   ? NULL
+		   : VRMS_TAKE(lists);
+}
+
 int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only)
 {
+	int *earlier VRMS_CLEANUP(vrms_freep) = read_earlier_lists(planning);
 	struct vrms_failover_config config;
 
 	vrms_failover_config_default(&config, planning->model);
 	config.losses = k >= 2 ? 2 : next_only ? 1 : config.losses;
+	/* A confined VM still has a host when as many are lost as vrmsd always has fenced at once.
+	 */
+	config.list_length = has_many_hosts(planning) ? VRMS_SPREAD_LOSSES : config.list_length;
+	config.earlier = earlier;
+	config.spreads = planning->ignores_sizes;
+	if (planning->is_exclusive) { /* A VM that is down needs a host with room among its own. */
+		struct vrms_outcome *scratch VRMS_CLEANUP(vrms_outcome_freep) =
+		    vrms_outcome_new(planning->model);
+
+		vrms_planner_fail(planning->planner, NULL, 0, scratch);
+	}
 	vrms_failover_free(planning->lists);
 	planning->lists = vrms_planner_lists(planning->planner, &config);
 	return config.losses;

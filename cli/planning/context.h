@@ -56,6 +56,8 @@ struct vrms_planning {
 	struct vrms_planner *planner;
 	struct vrms_outcome *outcome, *trim;
 	struct vrms_failover *lists;
+	bool is_exclusive;     /* the lists confine the VMs (placement/io/cib_exclusive.h) */
+	bool ignores_sizes;    /* the cluster is too large to have Pacemaker count them */
 	char *after;           /* the CIB with the lists in it; NULL: it has them already */
 	bool *unlisted;        /* [vm] a list would have moved it, so it has none */
 	struct vrms_error why; /* nothing could be written */

@@ -139,12 +139,11 @@ static int try_to_write(struct vrms_planning *planning, struct comparison *compa
 			      "a higher resource-stickiness keeps them where they are");
 }
 
-int vrms_lists_write(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		     struct vrms_error *error)
+int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
 {
 	struct vrms_cib_write_config config = {
-	    .exclusive = options->exclusive || (options->keep && planning->facts.has_exclusive),
-	    .count_nothing = planning->notes.unlimited[0] != '\0',
+	    .exclusive = planning->is_exclusive,
+	    .count_nothing = planning->notes.unlimited[0] != '\0' || planning->ignores_sizes,
 	};
 	int vms = vrms_model_vm_count(planning->model);
 	int *was VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(*was));
@@ -183,7 +182,7 @@ static int refresh_once(const struct vrms_planning_options *options, struct vrms
 	if (vrms_lists_count(&planning) == 0) {
 		return 0;
 	}
-	rc = vrms_lists_write(&planning, options, error);
+	rc = vrms_lists_write(&planning, error);
 	return rc < 0 || planning.after == NULL
 		   ? rc
 		   : vrms_cib_change(planning.text, planning.after, error);

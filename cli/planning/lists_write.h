@@ -20,9 +20,7 @@
  * Returns 0, -ECANCELED when Pacemaker would move or stop a VM whatever is written, -EINVAL when
  * some hosts lack a size that others declare, or an error of vrms_scheduler_settle().
  */
-VRMS_MUST_CHECK int vrms_lists_write(struct vrms_planning *planning,
-				     const struct vrms_planning_options *options,
-				     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error);
 
 /* Returns the number of VMs that have a list in planning->lists. */
 int vrms_lists_count(const struct vrms_planning *planning);

@@ -39,8 +39,7 @@ static int simulate_loss(struct vrms_planning *planning,
 
 	vrms_planner_reset(planning->planner);
 	vrms_planning_list(planning, 1, false);
-	bool has_lists =
-	    vrms_lists_write(planning, options, &ignored) == 0 && planning->after != NULL;
+	bool has_lists = vrms_lists_write(planning, &ignored) == 0 && planning->after != NULL;
 	int rc =
 	    vrms_scheduler_prepare(has_lists ? planning->after : planning->cib, &prepared, error);
 
@@ -234,7 +233,7 @@ static int verify_lists(struct vrms_planning *planning, const struct vrms_planni
 	    !writes && simulation_cost_ms(planning->model) > SHOW_ONLY_MS
 		? vrms_error_set(&planning->why, -ETIMEDOUT,
 				 "Pacemaker's scheduler: a cluster of this size takes it too long")
-		: vrms_lists_write(planning, options, writes ? error : &planning->why);
+		: vrms_lists_write(planning, writes ? error : &planning->why);
 
 	if (rc < 0 && writes) {
 		return rc;

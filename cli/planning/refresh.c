@@ -96,6 +96,24 @@ static bool helps(struct vrms_planning *planning, const struct vrms_planning_opt
 				       options->fixed) > 0;
 }
 
+/* Returns why exclusive lists have to be written although their order is good, or NULL. */
+static const char *find_confinement_flaw(const struct vrms_planning *planning)
+{
+	const struct vrms_model *model = planning->model;
+
+	if (!planning->is_exclusive || planning->after == NULL) {
+		return NULL;
+	}
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		if (vrms_model_vm_host(model, vm) < 0 &&
+		    vrms_planner_where(planning->planner, vm) >= 0) {
+			return "a VM is down although a host outside its list has room";
+		}
+	}
+	return planning->facts.has_exclusive ? NULL
+					     : "a cluster of this size needs exclusive lists";
+}
+
 static int look(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		struct finding *finding, struct vrms_error *error)
 {
@@ -135,8 +153,15 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 	finding->survives = planning->survival.survives;
 	vrms_keep_text(&verdict, finding->text, sizeof(finding->text));
 	finding->state = "good";
-	return verdict.reason == VRMS_KEEP_GOOD ? 0
-						: write_lists(planning, options, finding, error);
+	if (verdict.reason == VRMS_KEEP_GOOD) {
+		const char *flaw = find_confinement_flaw(planning);
+
+		if (flaw == NULL) {
+			return 0;
+		}
+		snprintf(finding->text, sizeof(finding->text), "%s", flaw);
+	}
+	return write_lists(planning, options, finding, error);
 }
 
 static int tell(const struct finding *finding, struct vrms_error *error)

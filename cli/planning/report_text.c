@@ -13,6 +13,7 @@ enum {
 	BAR_WIDTH = 20,
 	FAILURES_SHOWN = 24, /* pairs of nodes that need more than lists, beyond single nodes */
 	NAMES_SHOWN = 12,
+	HOSTS_LISTED = 48, /* of more hosts, only those with something to tell get a line */
 	COLUMN_MAX = 40,
 	LINE_COLUMNS = 80, /* sentences and lists of names are wrapped here */
 	LOAD_COLUMNS = 18, /* of "100 % host_memory" */
@@ -126,10 +127,18 @@ static void print_hosts(const struct vrms_report *report)
 
 		printf("\nReserved %s%s:\n", vrms_printable(name).text, explain_dimension(name));
 		printf("  %-*s %-29s  %s\n", columns, "host", "before", "after");
-		for (int n = 0; n < vrms_model_node_count(report->model); n++) {
+		int nodes = vrms_model_node_count(report->model), unchanged = 0;
+
+		for (int n = 0; n < nodes; n++) {
 			double capacity = (double)vrms_model_limit(report->model, n, d);
 			double one = capacity > 0 ? 1.0 / capacity : 0;
 
+			if (nodes > HOSTS_LISTED && vrms_planner_is_alive(report->planner, n) &&
+			    after[n * dims + d] == report->outcome->before[n * dims + d] &&
+			    (double)after[n * dims + d] <= capacity) {
+				unchanged++;
+				continue;
+			}
 			printf("  ");
 			vrms_printable_pad(vrms_model_node_name(report->model, n), columns);
 			printf(" ");
@@ -141,6 +150,10 @@ static void print_hosts(const struct vrms_report *report)
 				printf("lost");
 			}
 			printf("\n");
+		}
+		if (unchanged > 0) {
+			printf("  %d host%s unchanged and within capacity\n", unchanged,
+			       plural(unchanged));
 		}
 	}
 }
@@ -276,13 +289,18 @@ static void print_failures(const struct vrms_report *report)
 {
 	int nodes = vrms_model_node_count(report->model);
 	int width = MIN(2 * widest(vrms_model_node_name, report->model, nodes, 4) + 3, 24);
-	int shown = 0, hidden = 0;
+	int shown = 0, hidden = 0, plain = 0;
 
 	printf("\n%-*s  %-*s  its VMs\n", width + 2, "Loss of", LOAD_COLUMNS, "fullest host");
 	for (int i = 0; i < vrms_failover_case_count(report->lists); i++) {
 		const struct vrms_case *found = vrms_failover_case(report->lists, i);
 		bool pair = found->node[1] >= 0;
 
+		if (!pair && nodes > HOSTS_LISTED && found->by_list && !found->is_open &&
+		    !is_barred(report, i)) {
+			plain++;
+			continue;
+		}
 		if (pair &&
 		    ((found->by_list && !is_barred(report, i)) || shown >= FAILURES_SHOWN)) {
 			hidden++;
@@ -290,6 +308,9 @@ static void print_failures(const struct vrms_report *report)
 		}
 		shown += pair;
 		print_failure(report, i, width);
+	}
+	if (plain > 0) {
+		printf("  any of %d host%s: the VMs start by list\n", plain, plural(plain));
 	}
 	if (hidden > 0) {
 		printf("  and %d pair%s of hosts%s\n", hidden, plural(hidden),

@@ -24,9 +24,25 @@ enum {
 	NAMES_SHOWN = 5,
 	MEMBERS_MAX = 8, /* resources in a group or clone, on average */
 	UNSEEN = -2,
+	BYTES_PER_LIMIT = 1 << 18,
+	MANY_PAIRS = 10000, /* of a resource and a host */
 };
 
 /* ---- preparing a CIB */
+
+/* Gives the resource a meta attribute that takes precedence.  A second call changes nothing. */
+static void override_meta(const struct vrms_cib_resource *resource, const char *name,
+			  const char *value)
+{
+	char id[512];
+
+	snprintf(id, sizeof(id), "vrms-question-%s-%s", name, resource->id);
+	xmlNode *set = vrms_xml_find(resource->element, "meta_attributes", "id", id)
+			   ?: vrms_xml_add((xmlNode *)resource->element, "meta_attributes", "id",
+					   id, "score", "INFINITY", NULL);
+
+	vrms_cib_set_nvpair(set, NULL, name, value);
+}
 
 static void drop_probes(xmlNode *status)
 {
@@ -51,6 +67,36 @@ static void disable_probes(xmlNode *config)
 			    "vrms-question-probes", name, "false");
 }
 
+static bool has_failed_anywhere(const struct vrms_cib *cib, int resource)
+{
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		if (vrms_cib_failures(cib, resource, node) > 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The scheduler compiles two regular expressions for each resource on each host to find its fail
+ * counts, unless migration-threshold is 0 (pcmk__threshold_reached()).  In a large cluster that is
+ * most of its time.  Nothing fails in a simulation, so only resources that have failed need it. */
+static void disable_thresholds(const xmlNode *root)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (vrms_cib_from_tree(root, "CIB", &cib, NULL) < 0 ||
+	    (int64_t)vrms_cib_resource_count(cib) * vrms_cib_node_count(cib) < MANY_PAIRS) {
+		return;
+	}
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const struct vrms_cib_resource *at = vrms_cib_resource(cib, i);
+
+		if (at->kind == VRMS_CIB_PRIMITIVE && !has_failed_anywhere(cib, i)) {
+			override_meta(at, "migration-threshold", "0");
+		}
+	}
+}
+
 int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
@@ -62,6 +108,7 @@ int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_err
 	 * set.  crm_simulate still validates it against its schema. */
 	vrms_xml_set(edit.root, "crm_feature_set", "3.0.14");
 	drop_probes(vrms_xml_child(edit.root, "status"));
+	disable_thresholds(edit.root);
 	disable_probes(vrms_cib_edit_section(&edit, "crm_config", "nodes"));
 	*ret_prepared = VRMS_ALLOCATED(vrms_xml_print_document(edit.document, 0));
 	return 0;
@@ -102,6 +149,62 @@ char *vrms_scheduler_end_maintenance(const char *cib)
 		}
 	}
 	return has_changed ? VRMS_ALLOCATED(vrms_xml_print_document(document, 0)) : NULL;
+}
+
+static xmlNode *histories_of(const struct vrms_cib_node *node)
+{
+	return vrms_xml_child(vrms_xml_child(node->state, "lrm"), "lrm_resources");
+}
+
+/* Leaves a remote host as its fence does (send_stonith_update() in controld_fencing.c), with a
+ * connection that stays stopped.  A host in maintenance is not fenced, and keeps its history. */
+static void lose_remote_host(const struct vrms_cib *cib, int number)
+{
+	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
+	const struct vrms_cib_resource *connection = vrms_cib_resource(cib, node->resource);
+
+	if (node->is_maintenance) {
+		return;
+	}
+	override_meta(connection, "target-role", "Stopped");
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		VRMS_XML_FOR_EACH (at, histories_of(vrms_cib_node(cib, i)), "lrm_resource") {
+			if (i == number || vrms_xml_has(at, "id", connection->id)) {
+				vrms_xml_remove(at);
+			}
+		}
+	}
+	if (node->state != NULL) {
+		vrms_xml_set((xmlNode *)node->state, "in_ccm", "false");
+	}
+}
+
+/* crm_simulate's --node-fail has no effect on a remote host, whose state is that of its connection.
+ * So this returns a copy of the CIB in which those of the lost hosts are gone, or NULL if none is
+ * remote.  The other hosts remain in `lost`. */
+static char *lose_remote_hosts(const char *text, const char **lost, int *count)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int kept = 0, all = *count;
+
+	if (all == 0 || vrms_cib_read(text, strlen(text), "CIB", &cib, NULL) < 0) {
+		return NULL;
+	}
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		(void)vrms_cib_node(cib,
+				    node); /* The reader is lazy, and the histories will change. */
+	}
+	for (int i = 0; i < all; i++) {
+		int node = vrms_cib_find_node(cib, lost[i]);
+
+		if (node >= 0 && vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_REMOTE) {
+			lose_remote_host(cib, node);
+		} else {
+			lost[kept++] = lost[i];
+		}
+	}
+	*count = kept;
+	return kept == all ? NULL : VRMS_ALLOCATED(vrms_xml_print(vrms_cib_root(cib), 0));
 }
 
 /* ---- running crm_simulate */
@@ -202,7 +305,11 @@ static int run_transitions(const char *prepared, const char *const *lost, int co
 			   int64_t limit_ms, struct vrms_simulation *simulation,
 			   struct vrms_error *error)
 {
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, limit_ms);
+	/* crm_simulate copies the CIB for each action, and a ring host's drain moves a hundred
+	 * connections. */
+	bool has_remote = strstr(prepared, " remote_node=") != NULL;
+	int64_t factor = has_remote ? 1 + (int64_t)strlen(prepared) / BYTES_PER_LIMIT : 1;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, factor * limit_ms);
 
 	*simulation = (struct vrms_simulation){0};
 	for (int i = 0; i < most && !simulation->is_stable; i++) {
@@ -230,7 +337,16 @@ int vrms_scheduler_settle(const char *prepared, const char *const *lost, int cou
 			  int64_t limit_ms, struct vrms_simulation *simulation,
 			  struct vrms_error *error)
 {
-	return run_transitions(prepared, lost, count, TRANSITIONS_MAX, limit_ms, simulation, error);
+	const char **members VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc((size_t)count + 1, sizeof(*members));
+
+	for (int i = 0; i < count; i++) {
+		members[i] = lost[i];
+	}
+	char *reduced VRMS_CLEANUP(vrms_freep) = lose_remote_hosts(prepared, members, &count);
+
+	return run_transitions(reduced ?: prepared, members, count, TRANSITIONS_MAX, limit_ms,
+			       simulation, error);
 }
 
 int vrms_scheduler_simulate(const char *cib, struct vrms_simulation *simulation,

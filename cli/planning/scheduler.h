@@ -13,7 +13,8 @@
 
 #include "placement/core/model.h"
 
-/* Nothing is written when the scheduler has not answered after this time. */
+/* Nothing is written when the scheduler has not answered after this time.  A CIB with remote hosts
+ * gets as much again for each 256 KiB. */
 enum { VRMS_SCHEDULER_MS = 60000 };
 
 /* Makes a copy of the CIB for simulations, which the caller frees.  The probes that found nothing

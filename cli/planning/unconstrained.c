@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/xml.h"
-#include "pacemaker/cib.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_edit.h"
 #include "placement/io/cib_write.h"
 
@@ -41,16 +41,19 @@ static void mark_named(struct finder *finder, const xmlNode *constraint)
 	}
 }
 
-/* Recognizes a permanent ban from one node, which the planner and Pacemaker treat alike. */
+/* Recognizes a permanent ban from one node or by #kind, which the planner and Pacemaker treat
+ * alike. */
 static bool is_ban(const xmlNode *constraint)
 {
-	const char *discovery = vrms_xml_get(constraint, "resource-discovery");
+	const xmlNode *rule = vrms_xml_child(constraint, "rule");
+	bool is_by_kind = xmlChildElementCount((xmlNode *)rule) == 1 &&
+			  vrms_xml_next(rule, "rule") == NULL &&
+			  vrms_xml_has(vrms_xml_child(rule, "expression"), "attribute", "#kind");
 
 	return vrms_xml_is_named(constraint, "rsc_location") &&
-	       vrms_xml_get(constraint, "node") != NULL &&
-	       vrms_xml_has(constraint, "score", "-INFINITY") &&
-	       vrms_xml_child(constraint, "rule") == NULL &&
-	       (discovery == NULL || strcmp(discovery, "always") == 0);
+	       (rule == NULL ? vrms_xml_get(constraint, "node") != NULL : is_by_kind) &&
+	       vrms_xml_has(rule ?: constraint, "score", "-INFINITY") &&
+	       !vrms_xml_has(constraint, "resource-discovery", "exclusive");
 }
 
 static void read_constraints(struct finder *finder)
@@ -87,22 +90,38 @@ static void read_resources(struct finder *finder)
 	}
 }
 
+/* In a large cluster something has always failed once.  That affects the other VMs only if the
+ * resource is barred from the host, and never if it is a connection or a fence device. */
+static void read_failures(struct finder *finder, int node)
+{
+	for (int i = 0; i < vrms_cib_resource_count(finder->cib); i++) {
+		if (vrms_cib_failures(finder->cib, i, node) == 0 ||
+		    vrms_cib_is_connection(finder->cib, i) ||
+		    strcmp(vrms_cib_resource(finder->cib, i)->class ?: "", "stonith") == 0) {
+			continue;
+		}
+		mark(finder, i);
+		finder->all = finder->all || !vrms_cib_is_vm(finder->cib, i) ||
+			      vrms_cib_is_barred(finder->cib, i, node);
+	}
+}
+
 int vrms_find_constrained_vms(const char *text, const struct vrms_model *model,
 			      bool *is_constrained, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct finder finder = {.model = model, .is_constrained = is_constrained};
-	const char *health;
 	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	finder.cib = cib;
-	health = vrms_cib_property(cib, "node-health-strategy");
-	finder.all = (health != NULL && strcmp(health, "none") != 0) ||
-		     !vrms_cib_is_true(vrms_cib_property(cib, "symmetric-cluster"), true) ||
-		     strstr(text, "\"fail-count-") != NULL;
+	finder.all = !vrms_cib_is_true(vrms_cib_property(cib, "symmetric-cluster"), true);
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		finder.all = finder.all || vrms_cib_health_score(cib, node) != 0;
+		read_failures(&finder, node);
+	}
 	read_resources(&finder);
 	read_constraints(&finder);
 	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {

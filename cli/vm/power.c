@@ -8,6 +8,7 @@
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "cli/domain/explain.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_start_order.h"
 
@@ -68,6 +69,16 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (rc < 0 || vrms_preview_host(task, cib, vm->id)[0] != '\0') {
 		return rc;
 	}
+	int resource = vrms_managed_vm_resource(task, vm);
+	const char *top =
+	    vrms_cib_resource(task->cib, vrms_cib_resource(task->cib, resource)->top)->id;
+
+	/* A host outside the VM's exclusive fail-over list may have room. */
+	if (vrms_cib_is_confined(task->cib, resource) && !is_barred(task, vm) &&
+	    !vrms_explain_lacks_capacity(task->cib, resource) &&
+	    vrms_task_spawn(task, VRMS_ARGV(program_invocation_name, "place", top)) == 0) {
+		return 0;
+	}
 	vrms_preview_explain(task, cib, vm->id);
 	if (is_barred(task, vm)) {
 		vrms_task_print(
@@ -77,10 +88,6 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return vrms_task_call(task,
 				      VRMS_ARGV("crm_resource", "--cleanup", "--resource", vm->id));
 	}
-	int resource = vrms_managed_vm_resource(task, vm);
-	const char *top =
-	    vrms_cib_resource(task->cib, vrms_cib_resource(task->cib, resource)->top)->id;
-
 	if (!vrms_explain_lacks_capacity(task->cib, resource)) {
 		return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
 				      "%s is meant to run, and Pacemaker can start it nowhere",

@@ -92,6 +92,9 @@ static void solve_single(struct vrms_failover *failover, int node)
 	solver->start = (node + 1) % failover->model->node_count;
 	vrms_solver_begin(solver, failover->state, displaced);
 	vrms_solver_solve(solver, &effort);
+	if (failover->config.spreads) {
+		vrms_spread_firsts(failover, displaced);
+	}
 	vrms_failover_record(failover, found, true);
 	for (int i = 0; i < displaced; i++) {
 		int u = failover->displaced[i], to = failover->state->where[u];
@@ -184,6 +187,11 @@ const int *vrms_failover_list(const struct vrms_failover *failover, int vm, int 
 		(*ret_count)++;
 	}
 	return list;
+}
+
+int vrms_failover_host(const struct vrms_failover *failover, int vm)
+{
+	return failover->host[failover->model->vm[vm].unit];
 }
 
 int vrms_failover_case_count(const struct vrms_failover *failover)

@@ -13,7 +13,7 @@
 
 #include "placement/core/model.h"
 
-enum { VRMS_LIST_MAX = 8 };
+enum { VRMS_LIST_MAX = 8, VRMS_SPREAD_LOSSES = 4 };
 
 struct vrms_failover_config {
 	int losses;      /* plan for the loss of 1 node, or of 1 and of any 2 */
@@ -21,6 +21,12 @@ struct vrms_failover_config {
 	int shifts_max;  /* at most so many live migrations to make room after a failure */
 	int64_t steps;   /* search effort per failure; 0: no making room */
 	int details;     /* room for so many moves and stopped VMs over all failures */
+	bool
+	    spreads; /* first hosts keep room for VRMS_SPREAD_LOSSES at once, where there is some */
+	/* NULL, or earlier lists with VRMS_LIST_MAX nodes for each VM.  Their hosts are preferred
+	 * wherever they still have room, except as first hosts without `spreads`.  It is read only
+	 * while the new lists are made. */
+	const int *earlier;
 };
 
 /* Good values: losses 2 up to 100 nodes and else 1, lists of 3, 32 shifts, 40000 steps. */
@@ -75,6 +81,9 @@ void vrms_failover_forget(struct vrms_failover *failover, int vm);
 
 /* The VM's hosts, best first; *ret_count may be 0 (pinned, or no other host may run it). */
 const int *vrms_failover_list(const struct vrms_failover *failover, int vm, int *ret_count);
+
+/* The host for whose loss the VM's list was made, or VRMS_NODE_NONE. */
+int vrms_failover_host(const struct vrms_failover *failover, int vm);
 
 /* All cases: single losses in order of nodes, then pairs. */
 int vrms_failover_case_count(const struct vrms_failover *failover);

@@ -4,6 +4,19 @@
 
 #include "placement/core/failover_data.h"
 
+int vrms_failover_earlier_rank(const struct vrms_failover *failover, int unit, int node)
+{
+	const struct vrms_model *model = failover->model;
+	size_t row = (size_t)model->unit_vm[model->unit[unit].vm_first] * VRMS_LIST_MAX;
+
+	for (int rank = 0; failover->config.earlier != NULL && rank < VRMS_LIST_MAX; rank++) {
+		if (failover->config.earlier[row + (size_t)rank] == node) {
+			return rank;
+		}
+	}
+	return VRMS_LIST_MAX;
+}
+
 void vrms_failover_arrive(struct vrms_failover *failover, int unit, int node, int sign)
 {
 	const struct vrms_model *model = failover->model;

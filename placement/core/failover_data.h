@@ -42,6 +42,9 @@ static inline int *vrms_list_of(const struct vrms_failover *failover, int unit)
 	return &failover->list[(size_t)unit * failover->config.list_length];
 }
 
+/* Returns the node's rank in the unit's earlier list, or VRMS_LIST_MAX if it is not there. */
+int vrms_failover_earlier_rank(const struct vrms_failover *failover, int unit, int node);
+
 /* Adds (sign 1) or removes (-1) the unit among the arrivals on a node after its host failed. */
 void vrms_failover_arrive(struct vrms_failover *failover, int unit, int node, int sign);
 
@@ -58,6 +61,8 @@ int vrms_failover_fail(struct vrms_failover *failover, int first, int second);
 /* Takes the solver's shifts back, the units up and puts them where they were. */
 void vrms_failover_restore(struct vrms_failover *failover, int first, int second, int displaced);
 
+/* spread.c: gives the units that the solver has just placed other hosts; see config.spreads. */
+void vrms_spread_firsts(struct vrms_failover *failover, int displaced);
 /* pairs.c: adjusts the first hosts for the loss of two nodes. */
 void vrms_pairs_adjust(struct vrms_failover *failover);
 /* pairs.c: solves every pair; fills in second hosts. */

@@ -72,11 +72,12 @@ static bool is_listed(const struct ranking *ranking, int n)
 	return false;
 }
 
-/* Lower is better: first whether rules and room allow it, then preferences, then load. */
+/* Lower is better: first whether rules and room allow it, then preferences, then the earlier
+ * list, then load. */
 static int best_next(const struct ranking *ranking)
 {
 	const struct vrms_model *model = ranking->model;
-	int best = VRMS_NODE_NONE, best_flaw = 0;
+	int best = VRMS_NODE_NONE, best_flaw = 0, best_rank = 0;
 	int64_t best_dislike = 0;
 	double best_level = 0;
 
@@ -95,10 +96,14 @@ static int best_next(const struct ranking *ranking)
 		dislike = model->unit[ranking->unit].like_count > 0
 			      ? vrms_state_dislike(ranking->failover->state, ranking->unit, n)
 			      : 0;
+		int rank = vrms_failover_earlier_rank(ranking->failover, ranking->unit, n);
+		bool wins_tie = rank < best_rank || (rank == best_rank && level < best_level);
+
 		if (best < 0 || flaw < best_flaw ||
 		    (flaw == best_flaw &&
-		     (dislike < best_dislike || (dislike == best_dislike && level < best_level)))) {
+		     (dislike < best_dislike || (dislike == best_dislike && wins_tie)))) {
 			best = n;
+			best_rank = rank;
 			best_flaw = flaw;
 			best_dislike = dislike;
 			best_level = level;

@@ -8,6 +8,7 @@
 #include "common/alloc.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_edit.h"
+#include "placement/io/cib_exclusive.h"
 #include "placement/io/cib_write.h"
 
 /* The rule of a move that is vouched for has the id PREFIX NUMBER-NODE. */
@@ -53,28 +54,47 @@ static void close_node(struct vrms_cib_edit *edit, xmlNode *node)
 	edit->changed = vrms_cib_set_nvpair(set, NULL, "standby", "on") || edit->changed;
 }
 
+/* A remote host may also have a ban of its connection left from a reboot. */
 static void reopen_node(struct vrms_cib_edit *edit, xmlNode *node)
 {
+	char id[512];
 	xmlNode *pair;
 
+	snprintf(id, sizeof(id), VRMS_CIB_OFF_PREFIX "%s", vrms_xml_get(node, "uname"));
+	xmlNode *ban = vrms_xml_find(vrms_xml_child(edit->configuration, "constraints"),
+				     "rsc_location", "id", id);
+
+	if (ban != NULL && vrms_xml_has(node, "type", "remote")) {
+		vrms_xml_remove(ban);
+		edit->changed = true;
+	}
 	while ((pair = vrms_cib_edit_find_pair(node, "instance_attributes", "standby")) != NULL) {
 		vrms_xml_remove(pair);
 		edit->changed = true;
 	}
 }
 
+/* A remote host has no <node> until it gets its first attribute. */
 static int write_node(struct vrms_cib_edit *edit, const char *uname,
 		      void (*change)(struct vrms_cib_edit *, xmlNode *), struct vrms_error *error)
 {
-	xmlNode *node =
-	    vrms_xml_find(vrms_xml_child(edit->configuration, "nodes"), "node", "uname", uname);
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = uname == NULL ? 0 : vrms_cib_from_tree(edit->root, "the CIB", &cib, error);
 
-	if (uname != NULL && node == NULL) {
+	if (rc < 0 || uname == NULL) {
+		return rc;
+	}
+	int number = vrms_cib_find_node(cib, uname);
+
+	if (number < 0) {
 		return vrms_error_set(error, -ENOENT, "unknown node '%s'", uname);
 	}
-	if (node != NULL) {
-		change(edit, node);
-	}
+	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
+
+	change(edit,
+	       (xmlNode *)node->element
+		   ?: vrms_xml_add(vrms_cib_edit_section(edit, "nodes", "resources"), "node", "id",
+				   node->name, "uname", node->name, "type", "remote", NULL));
 	return 0;
 }
 
@@ -86,7 +106,10 @@ static void write_moves(struct vrms_cib_edit *edit, const struct vrms_cib_moves 
 
 	vrms_cib_edit_remove(constraints, VRMS_CIB_MOVE_PREFIX);
 	for (int i = 0; i < steering->move_count; i++) {
-		write_move(constraints, &steering->moves[i], steering);
+		const struct vrms_cib_move *move = &steering->moves[i];
+
+		edit->changed = vrms_cib_admit(constraints, move->vm, move->node) || edit->changed;
+		write_move(constraints, move, steering);
 	}
 	char *after VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(vrms_cib_edit_text_of(constraints, VRMS_CIB_MOVE_PREFIX));

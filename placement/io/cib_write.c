@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/field.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_edit.h"
+#include "placement/io/cib_exclusive.h"
 
 #define STICKINESS "1000"
 #define PROPERTIES VRMS_CIB_PREFIX "properties"
@@ -18,37 +20,18 @@ struct writer {
 	const struct vrms_model *model;
 	const struct vrms_failover *lists;
 	const struct vrms_cib_write_config *config;
+	json_t *extra; /* from vrms_cib_extra_hosts(), for exclusive lists */
 	struct vrms_error *error;
 };
-
-/* Rank of the node in the VM's list, 0 = first; -1 when it is not there. */
-static int rank_of(const struct writer *writer, int vm, int node, int *ret_count)
-{
-	const int *list = vrms_failover_list(writer->lists, vm, ret_count);
-
-	for (int i = 0; i < *ret_count; i++) {
-		if (list[i] == node) {
-			return i;
-		}
-	}
-	return -1;
-}
 
 /* Pacemaker adds a VM's scores to those of the VM that it follows by a colocation (Red Hat's
  * manual, "Colocating cluster resources").  A leader that is stopped could then start on a host of
  * the follower's list, and pull the follower there.  So `leaders` gets each such VM, with the host
  * of its first follower. */
-static int find_stopped_leaders(const struct writer *writer, xmlNode *constraints, json_t *leaders)
+static void find_stopped_leaders(const struct writer *writer, const struct vrms_cib *cib,
+				 json_t *leaders)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	xmlNode *at = vrms_xml_child(constraints, "rsc_colocation");
-
-	if (at == NULL || writer->config->exclusive) { /* that would be the leader's only host */
-		return 0;
-	}
-	int rc = vrms_cib_from_tree(xmlDocGetRootElement(at->doc), "the CIB", &cib, writer->error);
-
-	for (; rc == 0 && at != NULL; at = vrms_xml_next(at, "rsc_colocation")) {
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
 		const char *name = vrms_xml_get(at, "with-rsc");
 		int leader = vrms_cib_find_resource(cib, name);
 		int follower = vrms_model_find_vm(writer->model, vrms_xml_get(at, "rsc") ?: "");
@@ -65,67 +48,73 @@ static int find_stopped_leaders(const struct writer *writer, xmlNode *constraint
 			json_object_set_new(leaders, name, json_integer(host));
 		}
 	}
-	return rc;
 }
 
-/* Returns the constraint's set, still empty. */
-static xmlNode *add_location(const struct writer *writer, xmlNode *constraints, int node, int rank)
+/* The ids of the resources of each constraint, as arrays at [node][1 + rank]. */
+static json_t **members_of(json_t **members, int node, int rank)
 {
-	const char *name = vrms_model_node_name(writer->model, node);
-	const char *kind = rank < 0 ? "host" : "rank";
-	char id[256], score[16];
-
-	snprintf(id, sizeof(id), "%s%s-%s%d", VRMS_CIB_PREFIX, name, kind, rank + 1);
-	snprintf(score, sizeof(score), "%d",
-		 rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank));
-	xmlNode *location = vrms_xml_add(constraints, "rsc_location", "id", id, "node", name,
-					 "score", score, "resource-discovery",
-					 writer->config->exclusive ? "exclusive" : NULL, NULL);
-
-	snprintf(id, sizeof(id), "%s%s-%s%d-vms", VRMS_CIB_PREFIX, name, kind, rank + 1);
-	return vrms_xml_add(location, "resource_set", "id", id, NULL);
+	return &members[(size_t)node * (VRMS_LIST_MAX + 1) + (size_t)(rank + 1)];
 }
 
-/* One constraint: all VMs that have the node at this rank (rank -1: that run there now). */
-static void write_location(struct writer *writer, xmlNode *constraints, int node, int rank,
-			   json_t *leaders)
+static void add_member(json_t **members, int node, int rank, const char *id)
 {
-	xmlNode *members = NULL;
-	const char *leader;
-	json_t *host;
+	json_t **ids = members_of(members, node, rank);
 
+	*ids = *ids ?: json_array();
+	json_array_append_new(*ids, json_string(id));
+}
+
+static void add_members(const struct writer *writer, json_t *leaders, json_t **members)
+{
 	for (int vm = 0; vm < vrms_model_vm_count(writer->model); vm++) {
-		int count, found = rank_of(writer, vm, node, &count);
-		bool here = vrms_model_vm_host(writer->model, vm) == node;
+		const char *name = vrms_model_vm_name(writer->model, vm);
+		int count;
+		const int *list = vrms_failover_list(writer->lists, vm, &count);
 
-		if (count == 0 || (rank < 0 ? !here : found != rank)) {
+		if (writer->config->exclusive && !vrms_field_has(writer->extra, name)) {
 			continue;
 		}
-		members = members ?: add_location(writer, constraints, node, rank);
-		vrms_xml_add(members, "resource_ref", "id", vrms_model_vm_name(writer->model, vm),
-			     NULL);
+		for (int rank = 0; rank < count; rank++) {
+			add_member(members, list[rank], rank, name);
+		}
 	}
-	json_object_foreach(leaders, leader, host)
-	{
-		if (rank == 0 && json_integer_value(host) == node) {
-			members = members ?: add_location(writer, constraints, node, rank);
-			vrms_xml_add(members, "resource_ref", "id", leader, NULL);
+	VRMS_EACH_MEMBER (leader, host, leaders) {
+		add_member(members, (int)json_integer_value(host), 0, leader);
+	}
+	VRMS_EACH_MEMBER (id, hosts, writer->extra) {
+		VRMS_EACH_MEMBER (host, value, hosts) {
+			int node = vrms_model_find_node(writer->model, host);
+
+			if (node >= 0) {
+				add_member(members, node, -1, id);
+			}
 		}
 	}
 }
 
-static int write_locations(struct writer *writer, xmlNode *constraints)
+static void write_locations(const struct writer *writer, xmlNode *constraints, json_t *leaders)
 {
-	json_auto_t *leaders = json_object();
-	int rc = find_stopped_leaders(writer, constraints, leaders);
+	int nodes = vrms_model_node_count(writer->model);
+	json_t **members VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc((size_t)nodes + 1, (VRMS_LIST_MAX + 1) * sizeof(json_t *));
 
-	for (int n = 0; rc == 0 && n < vrms_model_node_count(writer->model); n++) {
-		/* In exclusive mode the host itself has to be named too. */
-		for (int rank = writer->config->exclusive ? -1 : 0; rank < VRMS_LIST_MAX; rank++) {
-			write_location(writer, constraints, n, rank, leaders);
+	add_members(writer, leaders, members);
+	for (int node = 0; node < nodes; node++) {
+		for (int rank = -1; rank < VRMS_LIST_MAX; rank++) {
+			json_auto_t *ids = *members_of(members, node, rank);
+			xmlNode *set =
+			    ids == NULL
+				? NULL
+				: vrms_cib_add_rank(constraints,
+						    vrms_model_node_name(writer->model, node), rank,
+						    writer->config->exclusive);
+
+			VRMS_EACH (id, ids) {
+				vrms_xml_add(set, "resource_ref", "id", json_string_value(id),
+					     NULL);
+			}
 		}
 	}
-	return rc;
 }
 
 static void write_tag(struct writer *writer, xmlNode *constraints)
@@ -144,6 +133,20 @@ static void write_tag(struct writer *writer, xmlNode *constraints)
 	}
 }
 
+/* Reads what the new lists depend on, while the old ones are still there. */
+static int read_cib(struct writer *writer, json_t *leaders)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_cib_from_tree(writer->edit.root, "the CIB", &cib, writer->error);
+
+	if (rc == 0 && writer->config->exclusive) {
+		writer->extra = vrms_cib_extra_hosts(cib, writer->model, writer->lists);
+	} else if (rc == 0) {
+		find_stopped_leaders(writer, cib, leaders);
+	}
+	return rc;
+}
+
 /* Replaces our constraints and tag when they are not what they should be. */
 static int write_lists(struct writer *writer)
 {
@@ -151,21 +154,25 @@ static int write_lists(struct writer *writer)
 	    vrms_cib_edit_section(&writer->edit, "constraints", "fencing-topology");
 	char *before VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(vrms_cib_edit_text_of(constraints, VRMS_CIB_PREFIX));
+	json_auto_t *leaders = json_object();
+	int rc = writer->config->clear ? 0 : read_cib(writer, leaders);
 
+	if (rc < 0) {
+		return rc;
+	}
 	vrms_cib_edit_remove(constraints, VRMS_CIB_PREFIX);
 	vrms_cib_edit_remove(vrms_xml_child(writer->edit.configuration, "tags"), VRMS_CIB_PREFIX);
 	if (!writer->config->clear) {
-		int rc = write_locations(writer, constraints);
-
-		if (rc < 0) {
-			return rc;
-		}
+		write_locations(writer, constraints, leaders);
 		write_tag(writer, constraints);
 	}
 	char *after VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(vrms_cib_edit_text_of(constraints, VRMS_CIB_PREFIX));
 
-	writer->edit.changed = writer->edit.changed || strcmp(before, after) != 0;
+	if (strcmp(before, after) != 0) {
+		vrms_cib_forget_probes(writer->edit.root);
+		writer->edit.changed = true;
+	}
 	return 0;
 }
 
@@ -267,5 +274,6 @@ int vrms_cib_write(const char *cib_text, const struct vrms_model *model,
 	rc = rc < 0 ? rc : write_all(&writer);
 	rc = rc < 0 ? rc : vrms_cib_edit_text(&writer.edit, ret_text, error);
 	vrms_cib_edit_done(&writer.edit);
+	json_decref(writer.extra);
 	return rc;
 }

@@ -12,23 +12,32 @@
 
 #include <libxml/tree.h>
 
+#include "pacemaker/cib_allowed.h"
 #include "placement/core/planner.h"
 
 /* Everything that this program writes into a CIB has an id that begins like this. */
-#define VRMS_CIB_PREFIX "vrms-plan-"
+#define VRMS_CIB_PREFIX VRMS_CIB_LIST_PREFIX
 
 enum { VRMS_CIB_SCORE_STEP = 10 }; /* between ranks */
 
 struct vrms_cib_write_config {
 	/* VMs are probed and may run on their host and the hosts of their list only: the
 	 * scheduler's time and the size of the CIB grow with VMs times hosts that are looked
-	 * at (resource-discovery="exclusive").
+	 * at (resource-discovery="exclusive"); see cib_exclusive.h.
 	 */
 	bool exclusive;
 	bool clear;         /* only take out what was written before */
 	bool count_nothing; /* leave placement-strategy as it is: Pacemaker does not count sizes */
 	bool keep_sticky;   /* with clear: the default of resource-stickiness stays */
 };
+
+/* Returns whether counting sizes would cost Pacemaker's scheduler more time than all else.  It
+ * orders the start of each VM after a step on each host, even a banned one, and searches a list of
+ * all VMs each time (pcmk__create_utilization_constraints() and order_actions() in 2.1.5). */
+static inline bool vrms_cib_is_too_large_for_sizes(int64_t hosts, int64_t vms)
+{
+	return hosts * vms * vms > 64000000;
+}
 
 /* Makes the CIB say what the lists say; what is there already and right stays untouched.
  *

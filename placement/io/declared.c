@@ -53,22 +53,24 @@ void vrms_draft_check_declared(struct vrms_draft *draft)
 		}
 	}
 	for (int d = 0; d < draft->dim_count; d++) {
-		int lacking = 0, shown = 0;
+		int lacking = 0, declaring = 0, shown = 0;
 
 		for (int n = 0; n < draft->node_count; n++) {
-			lacking += draft->node[n].capacity[d] == 0;
+			lacking += draft->node[n].capacity[d] == 0 && !draft->node[n].only_votes;
+			declaring += draft->node[n].capacity[d] != 0;
 		}
 		if (lacking == 0 || !is_needed(draft, d)) {
 			continue;
 		}
-		if (lacking == draft->node_count) {
+		if (declaring == 0) {
 			add_word(unlimited, ", ", draft->dim_name[d]);
 			lift_limit(draft, d);
 			continue;
 		}
 		add_word(undeclared, "; ", draft->dim_name[d]);
 		for (int n = 0; n < draft->node_count; n++) {
-			if (draft->node[n].capacity[d] == 0 && shown++ < 8) {
+			if (draft->node[n].capacity[d] == 0 && !draft->node[n].only_votes &&
+			    shown++ < 8) {
 				add_word(undeclared, shown == 1 ? " on " : ", ",
 					 draft->node[n].name);
 			}

@@ -18,6 +18,7 @@ struct vrms_draft_node {
 	int64_t capacity[VRMS_DIM_MAX], other[VRMS_DIM_MAX];
 	int64_t permille[VRMS_DIM_MAX]; /* its own overcommit; 0: that of the dimension */
 	enum vrms_node_state state;
+	bool only_votes; /* no VM may run there, so it needs no sizes */
 	const char *kind[VRMS_DOMAIN_MAX], *value[VRMS_DOMAIN_MAX];
 	int domain_count;
 	const char *tags; /* Ganeti's, separated by commas */

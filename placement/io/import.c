@@ -60,15 +60,18 @@ static void add_denials(struct vrms_draft *draft, const json_t *denied)
 {
 	for (int v = 0; v < draft->vm_count; v++) {
 		const json_t *nodes = json_object_get(denied, draft->vm[v].name);
+		struct vrms_draft_rule *rule = NULL;
 
 		for (int n = 0; nodes != NULL && n < draft->node_count; n++) {
-			if (json_object_get(nodes, draft->node[n].name) != NULL) {
-				struct vrms_draft_rule *rule =
-				    vrms_draft_add_rule(draft, "a refused move", 0, VRMS_RULE_DENY);
-
-				vrms_draft_list_add(&rule->vms, draft->vm[v].name);
-				vrms_draft_list_add(&rule->nodes, draft->node[n].name);
+			if (json_object_get(nodes, draft->node[n].name) == NULL) {
+				continue;
 			}
+			if (rule == NULL) {
+				rule =
+				    vrms_draft_add_rule(draft, "a refused move", 0, VRMS_RULE_DENY);
+				vrms_draft_list_add(&rule->vms, draft->vm[v].name);
+			}
+			vrms_draft_list_add(&rule->nodes, draft->node[n].name);
 		}
 	}
 }

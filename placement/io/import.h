@@ -19,6 +19,7 @@ enum { VRMS_IMPORT_NOTES_MAX = 16, VRMS_IMPORT_SIZES_BYTES = 256 };
 struct vrms_import_notes {
 	char text[VRMS_IMPORT_NOTES_MAX][160];
 	int count;
+	bool has_remote_hosts;
 	/* sizes that VMs need and no host declares: they have no limit */
 	char unlimited[VRMS_IMPORT_SIZES_BYTES];
 	/* sizes that some hosts declare, with the hosts that do not */

@@ -256,6 +256,63 @@ static int read_clones(const struct vrms_cib_import *import)
 	return rc;
 }
 
+/* ---- hosts that only vote */
+
+static bool has_any_vm(const struct vrms_draft *draft, const struct vrms_draft_node *node)
+{
+	for (int v = 0; v < draft->vm_count; v++) {
+		if (draft->vm[v].host == node->name) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Where remote hosts run the VMs, the ring often consists of small hosts without libvirt.  So a
+ * ring host that has neither sizes nor VMs gets no VMs, if remote hosts declare their sizes. */
+static void spare_ring(const struct vrms_cib_import *import)
+{
+	struct vrms_draft *draft = import->draft;
+	int nodes = vrms_cib_node_count(import->cib);
+	bool is_declared = false;
+
+	for (int n = 0; n < nodes; n++) {
+		is_declared |= vrms_cib_node(import->cib, n)->kind == VRMS_CIB_NODE_REMOTE &&
+			       is_needed(draft->node[import->node_index[n]].capacity);
+	}
+	for (int n = 0; is_declared && n < nodes; n++) {
+		int index = import->node_index[n];
+
+		if (vrms_cib_node(import->cib, n)->kind != VRMS_CIB_NODE_MEMBER ||
+		    is_needed(draft->node[index].capacity) ||
+		    has_any_vm(draft, &draft->node[index])) {
+			continue;
+		}
+		struct vrms_draft_rule *rule =
+		    vrms_draft_add_rule(draft, "a ring host without sizes", draft->node[index].line,
+					VRMS_RULE_DENY);
+
+		vrms_draft_list_add(&rule->nodes, draft->node[index].name);
+		for (int i = 0; i < vrms_cib_resource_count(import->cib); i++) {
+			if (import->vm[i] >= 0 && vrms_cib_resource(import->cib, i)->top == i) {
+				vrms_draft_list_add(&rule->vms, draft->vm[import->vm[i]].name);
+				*vrms_cib_flags(import, i, index) |= VRMS_LOCATION_BANNED;
+			}
+		}
+	}
+}
+
+static bool bans_all_vms(const struct vrms_cib_import *import, int index)
+{
+	for (int i = 0; i < vrms_cib_resource_count(import->cib); i++) {
+		if (import->vm[i] >= 0 &&
+		    (*vrms_cib_flags(import, i, index) & VRMS_LOCATION_BANNED) == 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
 /* ---- all */
 
 static int read_all(struct vrms_cib_import *import)
@@ -273,7 +330,11 @@ static int read_all(struct vrms_cib_import *import)
 		return rc;
 	}
 	import->flags = vrms_xcalloc(resources, (size_t)import->draft->node_count + 1);
+	spare_ring(import);
 	rc = vrms_cib_read_locations(import);
+	for (int n = 0; n < import->draft->node_count; n++) {
+		import->draft->node[n].only_votes = bans_all_vms(import, n);
+	}
 	rc = rc < 0 ? rc : vrms_cib_read_colocations(import);
 	rc = rc < 0 ? rc : vrms_cib_read_dependencies(import);
 	return rc < 0 ? rc : read_clones(import);
@@ -324,6 +385,7 @@ int vrms_draft_add_cib(struct vrms_draft *draft, const struct vrms_cib *cib,
 	struct vrms_cib_import import = {.cib = cib, .draft = draft, .error = error};
 	int rc = read_all(&import);
 
+	draft->notes.has_remote_hosts = vrms_cib_count_nodes(cib, VRMS_CIB_NODE_REMOTE) > 0;
 	rc = rc < 0 ? rc : read_overcommit(&import);
 	free(import.node_index);
 	free(import.vm);

@@ -39,6 +39,7 @@ CLI_TESTS = \
 	tests/cli/notify.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
+	tests/cli/plan_remote.sh \
 	tests/cli/moves.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/setup.sh \

@@ -4,6 +4,7 @@
 #include "cli/domain/delta.h"
 #include "cli/domain/explain.h"
 #include "common/xml.h"
+#include "pacemaker/cib_allowed.h"
 #include "tests/unit/unit.h"
 
 static const char cluster[] =
@@ -23,7 +24,9 @@ static const char cluster[] =
     "<rsc_location id='alone' node='n1' score='1'><resource_set id='s1'>"
     "<resource_ref id='web'/></resource_set></rsc_location>"
     "<rsc_location id='both' node='n2' score='1'><resource_set id='s2'>"
-    "<resource_ref id='web'/><resource_ref id='db'/></resource_set></rsc_location></constraints>"
+    "<resource_ref id='web'/><resource_ref id='db'/></resource_set></rsc_location>"
+    "<rsc_location id='vrms-plan-n1-host0' node='n1' score='0' resource-discovery='exclusive'>"
+    "<resource_set id='s3'><resource_ref id='heir'/></resource_set></rsc_location></constraints>"
     "<tags><tag id='t'><obj_ref id='alone'/><obj_ref id='both'/></tag></tags>"
     "</configuration></cib>";
 
@@ -49,6 +52,17 @@ START_TEST(nothing_names_a_deleted_resource_and_the_rest_stays)
 	ck_assert_ptr_null(strstr(text, "\"alone\""));
 	ck_assert_ptr_nonnull(strstr(text, "<resource_ref id=\"db\"/>"));
 	ck_assert_ptr_nonnull(strstr(text, "<obj_ref id=\"both\"/>"));
+}
+END_TEST
+
+START_TEST(an_exclusive_list_keeps_no_vm_from_the_host_that_it_is_given)
+{
+	apply((struct vrms_delta){VRMS_DELTA_ONLY, "heir", "n2"});
+	ck_assert(vrms_cib_is_discovered(cib, vrms_cib_find_resource(cib, "heir"), 1));
+	ck_assert(!vrms_cib_is_confined(cib, vrms_cib_find_resource(cib, "heir")));
+	apply((struct vrms_delta){VRMS_DELTA_MOVE, "heir", "n2", .until = "2001-01-01T00:00:00Z"});
+	ck_assert(vrms_cib_is_discovered(cib, vrms_cib_find_resource(cib, "heir"), 1));
+	ck_assert(vrms_cib_is_confined(cib, vrms_cib_find_resource(cib, "heir")));
 }
 END_TEST
 
@@ -152,6 +166,7 @@ START_TEST(printed_values_stay_text_in_a_shell)
 END_TEST
 
 UNIT_MAIN("cli_delta", nothing_names_a_deleted_resource_and_the_rest_stays, no_id_is_given_twice,
+	  an_exclusive_list_keeps_no_vm_from_the_host_that_it_is_given,
 	  a_new_timeout_keeps_the_other_settings_of_the_template,
 	  no_timeout_is_set_where_the_operations_are_a_reference,
 	  a_hold_outweighs_the_admins_attribute_until_its_end, bans_are_reasons_while_they_hold,

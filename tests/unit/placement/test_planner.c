@@ -251,9 +251,46 @@ START_TEST(new_vms_get_hosts_and_others_stay)
 }
 END_TEST
 
-UNIT_MAIN("placement_planner", displaced_vms_go_where_the_load_stays_level,
-	  survivors_move_only_when_they_must, a_vm_that_cannot_migrate_makes_no_room,
-	  the_least_important_stay_down, a_running_vm_stops_for_a_more_important_one,
+/* Returns the highest load if all VMs came to their first hosts.  The last host is empty. */
+static int highest_load(bool spreads)
+{
+	struct desk desk;
+	struct vrms_failover_config config;
+	int count, highest = 0;
+
+	cluster_plain(&desk.cluster, 9, 100, (int64_t[]){40, 40, 40, 40, 40, 40, 40, 40},
+		      (int[]){0, 1, 2, 3, 4, 5, 6, 7}, 8);
+	open_desk(&desk);
+	vrms_failover_config_default(&config, desk.cluster.model);
+	config.losses = 1;
+	config.spreads = spreads;
+	struct vrms_failover *lists = vrms_planner_lists(desk.planner, &config);
+	int firsts[9] = {0};
+
+	for (int vm = 0; vm < 8; vm++) {
+		firsts[vrms_failover_list(lists, vm, &count)[0]] += 40;
+	}
+	for (int node = 0; node < 9; node++) {
+		int load = firsts[node] + (node < 8 ? 40 : 0);
+
+		highest = load > highest ? load : highest;
+	}
+	vrms_failover_free(lists);
+	close_desk(&desk);
+	return highest;
+}
+
+START_TEST(spread_lists_overfill_no_host_when_several_are_lost)
+{
+	ck_assert_int_gt(highest_load(false), 100);
+	ck_assert_int_le(highest_load(true), 100);
+}
+END_TEST
+
+UNIT_MAIN("placement_planner", spread_lists_overfill_no_host_when_several_are_lost,
+	  displaced_vms_go_where_the_load_stays_level, survivors_move_only_when_they_must,
+	  a_vm_that_cannot_migrate_makes_no_room, the_least_important_stay_down,
+	  a_running_vm_stops_for_a_more_important_one,
 	  a_second_host_is_chosen_for_the_loss_of_the_first, looking_up_equals_planning,
 	  rebalance_levels_and_then_rests, a_returning_node_fills_up,
 	  drain_empties_a_node_in_batches, new_vms_get_hosts_and_others_stay)

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "placement/io/cib_exclusive.h"
+
+#include <stdio.h>
+
+#include "common/field.h"
+#include "pacemaker/cib_edit.h"
+#include "placement/io/cib_write.h"
+
+enum {
+	ID_BYTES = 512,
+	FORGET_MAX = 5000, /* keeps the patch below the size of one message of Pacemaker */
+};
+
+static void name_rank(const char *host, int rank, const char *suffix, char id[ID_BYTES])
+{
+	snprintf(id, ID_BYTES, VRMS_CIB_PREFIX "%s-%s%d%s", host, rank < 0 ? "host" : "rank",
+		 rank + 1, suffix);
+}
+
+xmlNode *vrms_cib_add_rank(xmlNode *constraints, const char *host, int rank, bool is_exclusive)
+{
+	char id[ID_BYTES], score[16];
+
+	name_rank(host, rank, "", id);
+	snprintf(score, sizeof(score), "%d",
+		 rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank));
+	xmlNode *location =
+	    vrms_xml_add(constraints, "rsc_location", "id", id, "node", host, "score", score,
+			 "resource-discovery", is_exclusive ? "exclusive" : NULL, NULL);
+
+	name_rank(host, rank, "-vms", id);
+	return vrms_xml_add(location, "resource_set", "id", id, NULL);
+}
+
+/* Returns {resource: {host: true}} for all resources that the lists confine. */
+static json_t *read_confined(const xmlNode *constraints)
+{
+	json_t *confined = json_object();
+
+	VRMS_XML_FOR_EACH (at, constraints, "rsc_location") {
+		if (!vrms_cib_edit_begins(at, VRMS_CIB_PREFIX) ||
+		    !vrms_xml_has(at, "resource-discovery", "exclusive")) {
+			continue;
+		}
+		VRMS_XML_FOR_EACH (ref, vrms_xml_child(at, "resource_set"), "resource_ref") {
+			json_object_set_new(vrms_field_need(confined, vrms_xml_get(ref, "id") ?: "",
+							    json_object),
+					    vrms_xml_get(at, "node") ?: "", json_true());
+		}
+	}
+	return confined;
+}
+
+static bool is_kept_from(const json_t *confined, const char *vm, const char *host)
+{
+	return vrms_field_has(confined, vm) && !vrms_field_has(json_object_get(confined, vm), host);
+}
+
+bool vrms_cib_admit(xmlNode *constraints, const char *vm, const char *host)
+{
+	json_auto_t *confined = read_confined(constraints);
+	char id[ID_BYTES];
+
+	if (!is_kept_from(confined, vm, host)) {
+		return false;
+	}
+	name_rank(host, -1, "", id);
+	xmlNode *set =
+	    vrms_xml_child(vrms_xml_find(constraints, "rsc_location", "id", id), "resource_set");
+
+	vrms_xml_add(set ?: vrms_cib_add_rank(constraints, host, -1, true), "resource_ref", "id",
+		     vm, NULL);
+	return true;
+}
+
+/* ---- the hosts besides a new list */
+
+/* Adds each host on which the resource, or a member of its group, is or may be active. */
+static void add_active(const struct vrms_cib *cib, int top, json_t *hosts)
+{
+	int count = vrms_cib_resource_count(cib);
+
+	for (int i = top; i < count && vrms_cib_resource(cib, i)->top == top; i++) {
+		for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+			struct vrms_cib_run run = vrms_cib_run(cib, i, node);
+
+			if (run.is_running || run.is_busy || run.is_leaving) {
+				json_object_set_new(hosts, vrms_cib_node(cib, node)->name,
+						    json_true());
+			}
+		}
+	}
+}
+
+/* A group's members run in one place, but a member that is down may hide on any of its hosts. */
+static bool runs_online(const struct vrms_cib *cib, int top)
+{
+	int count = vrms_cib_resource_count(cib);
+
+	for (int i = top; i < count && vrms_cib_resource(cib, i)->top == top; i++) {
+		int host = vrms_cib_host(cib, i);
+
+		if (host < 0 || !vrms_cib_node(cib, host)->is_online ||
+		    vrms_cib_run(cib, i, host).is_leaving) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* Returns a new object with the extra hosts of one resource, or NULL if it stays free. */
+static json_t *find_extra(const struct vrms_cib *cib, int top, json_t *old,
+			  const struct vrms_model *model, const struct vrms_failover *lists)
+{
+	int vm = vrms_model_find_vm(model, vrms_cib_resource(cib, top)->id), count = 0;
+	const int *list = vm < 0 ? NULL : vrms_failover_list(lists, vm, &count);
+	int planned = vm < 0 ? VRMS_NODE_NONE : vrms_failover_host(lists, vm);
+	json_t *hosts = count > 0 && runs_online(cib, top) ? json_object() : json_copy(old);
+
+	if (hosts == NULL) {
+		return NULL;
+	}
+	add_active(cib, top, hosts);
+	if (planned >= 0) {
+		json_object_set_new(hosts, vrms_model_node_name(model, planned), json_true());
+	}
+	for (int i = 0; i < count; i++) {
+		json_object_del(hosts, vrms_model_node_name(model, list[i]));
+	}
+	return hosts;
+}
+
+json_t *vrms_cib_extra_hosts(const struct vrms_cib *cib, const struct vrms_model *model,
+			     const struct vrms_failover *lists)
+{
+	json_auto_t *confined = read_confined(vrms_cib_section(cib, "constraints"));
+	json_t *extra = json_object();
+
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const struct vrms_cib_resource *at = vrms_cib_resource(cib, i);
+
+		if (at->top == i) {
+			json_object_set_new(extra, at->id,
+					    find_extra(cib, i, json_object_get(confined, at->id),
+						       model, lists));
+		}
+	}
+	return extra;
+}
+
+/* ---- old probes */
+
+/* The controller of a ring host would send its history again, so that is left alone. */
+void vrms_cib_forget_probes(xmlNode *root)
+{
+	json_auto_t *confined =
+	    read_confined(vrms_xml_child(vrms_xml_child(root, "configuration"), "constraints"));
+	int left = FORGET_MAX;
+
+	VRMS_XML_FOR_EACH (state, vrms_xml_child(root, "status"), "node_state") {
+		xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
+
+		VRMS_XML_FOR_EACH (at, vrms_cib_state_is_remote(state) ? list : NULL,
+				   "lrm_resource") {
+			if (vrms_cib_is_empty_probe(at) &&
+			    is_kept_from(confined, vrms_xml_get(at, "id") ?: "",
+					 vrms_xml_get(state, "uname") ?: "") &&
+			    left-- > 0) {
+				vrms_xml_remove(at);
+			}
+		}
+	}
+}
