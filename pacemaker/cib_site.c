@@ -26,15 +26,6 @@ static const xmlNode *transient_attributes(const struct vrms_cib *cib, int node)
 	return vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
 }
 
-/* Pacemaker has not fenced such a host yet (determine_online_status_fencing()). */
-static bool is_lost_host(const struct vrms_cib *cib, int node)
-{
-	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
-
-	return host->kind == VRMS_CIB_NODE_MEMBER && !host->is_online &&
-	       vrms_xml_has(host->state, "expected", "member");
-}
-
 static bool has_attribute(const struct vrms_cib *cib, int node, const char *name)
 {
 	VRMS_XML_FOR_EACH (set, transient_attributes(cib, node), "instance_attributes") {
@@ -65,7 +56,8 @@ bool vrms_cib_site_is_going_off(const struct vrms_cib *cib)
 bool vrms_cib_site_is_written(const struct vrms_cib *cib)
 {
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		if (is_lost_host(cib, node) && !has_attribute(cib, node, "maintenance")) {
+		if (vrms_cib_node(cib, node)->is_unclean &&
+		    !has_attribute(cib, node, "maintenance")) {
 			return false;
 		}
 	}
@@ -93,7 +85,7 @@ char *vrms_cib_site_standby_xml(const struct vrms_cib *cib)
 
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		const char *id = vrms_xml_get(vrms_cib_node(cib, node)->state, "id");
-		bool is_lost = is_lost_host(cib, node);
+		bool is_lost = vrms_cib_node(cib, node)->is_unclean;
 		char set_id[ID_BYTES], pair_id[ID_BYTES];
 
 		if (id == NULL || (!is_lost && !is_online_host(cib, node))) {
@@ -133,7 +125,8 @@ static bool is_on_lost_host(const struct vrms_cib *cib, int resource)
 		return false;
 	}
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		if (is_lost_host(cib, node) && has_attribute(cib, node, "maintenance") &&
+		if (vrms_cib_node(cib, node)->is_unclean &&
+		    has_attribute(cib, node, "maintenance") &&
 		    vrms_cib_run(cib, resource, node).is_running) {
 			return true;
 		}
@@ -167,7 +160,7 @@ int vrms_cib_site_held_by_fence(const struct vrms_cib *cib)
 	}
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		online += is_online_host(cib, node);
-		lost += is_lost_host(cib, node);
+		lost += vrms_cib_node(cib, node)->is_unclean;
 	}
 	return lost > 0 ? online : 0;
 }

@@ -3,17 +3,19 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
+#include <sys/param.h>
 
 #include "cli/planning/context.h"
 #include "cli/maintenance/host_restart.h"
+#include "cli/maintenance/remote_host.h"
 #include "cli/doctor/probe.h"
 #include "common/printable.h"
 #include "common/child.h"
 #include "common/host.h"
 
-enum { REQUEST_MS = 60000 };
+enum { REQUEST_MS = 60000, AWAY_S_MAX = 86400 };
 
-static int reboot_if_empty(const char *host, struct vrms_error *why)
+static int reboot_if_empty(const char *host, int64_t away_s, struct vrms_error *why)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	json_auto_t *facts = json_object();
@@ -30,6 +32,7 @@ static int reboot_if_empty(const char *host, struct vrms_error *why)
 	}
 	vrms_probes_run(&(struct vrms_probe){"libvirt", vrms_probe_domains}, 1, call, facts);
 	rc = vrms_restart_check_domains(facts, true, why);
+	rc = rc < 0 ? rc : vrms_remote_host_disconnect(cib, node, away_s, why);
 	if (rc < 0) {
 		return rc;
 	}
@@ -55,7 +58,8 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 	}
 	*ret_answer = json_object();
 	if (vrms_field_true(arguments, "now") &&
-	    reboot_if_empty(json_string_value(own), &why) < 0) {
+	    reboot_if_empty(json_string_value(own),
+			    MIN(vrms_field_int(arguments, "away_s"), AWAY_S_MAX), &why) < 0) {
 		vrms_field_set_text(*ret_answer, "refused", vrms_printable(why.text).text);
 	}
 	return 0;
@@ -63,7 +67,8 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 
 static int request_reboot(const struct vrms_restart *restart, bool now, struct vrms_error *error)
 {
-	json_auto_t *arguments = json_pack("{s:s, s:b}", "host", restart->host, "now", now);
+	json_auto_t *arguments = json_pack("{s:s, s:b, s:I}", "host", restart->host, "now", now,
+					   "away_s", (json_int_t)(restart->timeout_ms / 1000));
 	json_auto_t *answer = NULL;
 	int rc = vrms_gather_one("reboot", arguments, restart->host, REQUEST_MS, &answer, error);
 
@@ -104,7 +109,7 @@ static void print_next_host(const struct vrms_restart *restart)
 	for (int i = 0; i < vrms_cib_node_count(restart->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(restart->cib, i);
 
-		if (node->kind == VRMS_CIB_NODE_MEMBER && node->is_online &&
+		if (node->kind != VRMS_CIB_NODE_GUEST && node->is_online &&
 		    strverscmp(node->name, restart->host) > 0 &&
 		    (next == NULL || strverscmp(node->name, next) < 0)) {
 			next = node->name;

@@ -102,10 +102,11 @@ static bool is_beating(const char *host)
 		return false;
 	}
 	const json_t *area = json_object_get(status, "beats");
+	const json_t *slot = vrms_field_find(json_object_get(area, "slots"), "name", host)
+				 ?: vrms_field_find(json_object_get(area, "remotes"), "name", host);
 
 	return vrms_field_true(area, "open") && !vrms_field_true(area, "late") &&
-	       vrms_field_is(vrms_field_find(json_object_get(area, "slots"), "name", host), "state",
-			     "fresh");
+	       vrms_field_is(slot, "state", "fresh");
 }
 
 /* Checks that the host has stopped answering and writing beats.  It is not enough that it has left

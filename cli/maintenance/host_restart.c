@@ -7,8 +7,11 @@
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
+#include "cli/maintenance/remote_host.h"
+#include "cli/planning/votes.h"
 #include "common/divert.h"
 #include "common/printable.h"
+#include "common/remote_hosts.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/host.h"
@@ -52,7 +55,7 @@ int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error)
 /* Checks that the other hosts keep their quorum, without relying on a tie breaker.
  * corosync-quorumtool prints the lines "Total votes: N" and "Quorum: N", and "ID VOTES ..." for
  * each member. */
-static int check_votes(const struct vrms_cib_node *node, struct vrms_error *error)
+static int check_ring_votes(const struct vrms_cib_node *node, struct vrms_error *error)
 {
 	static const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
 	const struct vrms_probe_call call = {.limit_ms = VRMS_PROBE_MS, .error = error};
@@ -76,6 +79,22 @@ static int check_votes(const struct vrms_cib_node *node, struct vrms_error *erro
 				      total - own, quorum);
 	}
 	return rc;
+}
+
+/* A remote host has no vote, and no Corosync that it could ask about the votes of others. */
+static int check_votes(const struct vrms_cib *cib, int node, struct vrms_error *error)
+{
+	if (vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
+		return 0;
+	}
+	if (!vrms_remote_is_this_host()) {
+		return check_ring_votes(vrms_cib_node(cib, node), error);
+	}
+	json_auto_t *votes = vrms_votes_count(cib);
+
+	return vrms_votes_outlast(votes, cib, &node, 1)
+		   ? 0
+		   : vrms_error_set(error, -EPERM, "the other ring hosts would have no quorum");
 }
 
 int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms_error *error)
@@ -132,7 +151,7 @@ static int find_obstacle(const struct vrms_restart *restart, const struct vrms_c
 		 : of->is_maintenance ? vrms_error_set(error, -EPERM, "the host is in maintenance")
 		 : restart->is_drained && !of->is_standby
 		     ? vrms_error_set(error, -EPERM, "somebody has ended its standby")
-		     : check_votes(of, error);
+		     : check_votes(cib, node, error);
 
 	if (rc < 0) {
 		return rc;
@@ -297,6 +316,9 @@ int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 		    restart->boot != 0 ? boot != 0 && boot != restart->boot : was_away;
 
 		was_away = was_away || !of->is_online;
+		if (has_booted && vrms_remote_host_reconnect(cib, node, error) < 0) {
+			return -EIO;
+		}
 		if (has_booted && of->is_online &&
 		    (of->kind != VRMS_CIB_NODE_MEMBER ||
 		     vrms_xml_has(of->state, "join", "member"))) {

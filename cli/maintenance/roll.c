@@ -21,6 +21,9 @@
 
 enum { POLL_MS = 2000, TIMEOUT_S = 1800, HEALTH_LOOKS = 4 };
 
+/* With more hosts than a ring can have, the simulation of one turn takes up to a minute. */
+enum { RING_HOSTS_MAX = 32, TURNS_OF_MANY = 3 };
+
 struct options {
 	int64_t timeout_ms; /* -1: not given */
 	bool all, accept_risk, dry_run, stop, resume, cancel, wait, yes;
@@ -190,7 +193,7 @@ static int add_unnamed_hosts(struct roll *roll, struct vrms_error *error)
 		const struct vrms_cib_node *node = vrms_cib_node(roll->cib, (self + i) % count);
 		const json_t *answer = NULL;
 
-		if (node->kind != VRMS_CIB_NODE_MEMBER) {
+		if (node->kind == VRMS_CIB_NODE_GUEST) {
 			continue;
 		}
 		rc = find_answer(roll, node->name, &answer, error);
@@ -298,6 +301,11 @@ static int rehearse(const struct roll *roll, struct vrms_error *error)
 	bool has_risk = false;
 
 	for (; vrms_roll_host(record)[0] != '\0'; vrms_field_add(record, "done", 1)) {
+		if (vrms_field_int(record, "done") == TURNS_OF_MANY &&
+		    vrms_cib_count_nodes(roll->cib, VRMS_CIB_NODE_REMOTE) > RING_HOSTS_MAX) {
+			say(vrms_format("Each further host is checked when its turn comes."));
+			break;
+		}
 		int rc = rehearse_turn(roll, record, &cluster, error);
 
 		if (rc < 0) {

@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <time.h>
 
+#include "cli/base/cib_query.h"
 #include "cli/doctor/probe.h"
 #include "cli/maintenance/host_restart.h"
+#include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/roll_check.h"
 #include "cli/maintenance/roll_host.h"
 #include "cli/status/roll_record.h"
@@ -14,6 +16,7 @@
 #include "common/child.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/remote_hosts.h"
 #include "common/xml.h"
 #include "pacemaker/controller.h"
 
@@ -47,7 +50,8 @@ int vrms_roll_read_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
 	int self = vrms_cib_find_node(cib, vrms_gather_own_name());
 
 	if (self < 0 || vrms_cib_controller(cib) < 0 || !vrms_cib_node(cib, self)->is_online ||
-	    !vrms_xml_has(vrms_cib_node(cib, self)->state, "join", "member") ||
+	    (vrms_cib_node(cib, self)->kind == VRMS_CIB_NODE_MEMBER &&
+	     !vrms_xml_has(vrms_cib_node(cib, self)->state, "join", "member")) ||
 	    !vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false)) {
 		return vrms_error_set(error, -ENOTCONN,
 				      "this host is not in a partition with quorum");
@@ -61,7 +65,7 @@ const char *vrms_roll_find_absent(const struct vrms_cib *cib, const char *host)
 	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
 
-		if (node->kind == VRMS_CIB_NODE_MEMBER && strcasecmp(node->name, host) != 0 &&
+		if (node->kind != VRMS_CIB_NODE_GUEST && strcasecmp(node->name, host) != 0 &&
 		    (!node->is_online || node->is_leaving)) {
 			return node->name;
 		}
@@ -232,7 +236,11 @@ static int act(struct job *job, enum vrms_roll_action action, struct vrms_error 
 	case VRMS_ROLL_DO_COMMAND:
 		return vrms_roll_command_start(vrms_field_int(job->record, "attempt"), error);
 	case VRMS_ROLL_DO_REBOOT:
-		return VRMS_CHILD_CHECK(VRMS_ROLL_CALL_MS, error, "systemctl", "reboot");
+		rc = vrms_remote_host_disconnect(job->cib,
+						 vrms_cib_find_node(job->cib, job->view.host),
+						 job->view.timeout_s, error);
+		return rc < 0 ? rc
+			      : VRMS_CHILD_CHECK(VRMS_ROLL_CALL_MS, error, "systemctl", "reboot");
 	default:
 		return vrms_relocate_run(&(struct vrms_relocation){.options = &job->turn.options,
 								   .reopen = job->view.host},
@@ -280,6 +288,40 @@ static int take_step(struct job *job, struct vrms_error *error)
 		   : fail(job, error->text, error);
 }
 
+/* The ring watches the roll.  Remote hosts read vrmsd's copy of the CIB until their turn comes,
+ * because hundreds of them would otherwise fetch the CIB from the ring every few seconds. */
+static bool is_remote_bystander(const json_t *order)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (!vrms_remote_is_this_host() || vrms_cib_query_for_display(&cib, NULL) < 0) {
+		return false;
+	}
+	json_auto_t *record = vrms_roll_read(cib);
+
+	return vrms_roll_is_open(record) &&
+	       vrms_field_is(record, "id", vrms_field_text(order, "id")) &&
+	       strcasecmp(vrms_roll_host(record), vrms_gather_own_name()) != 0;
+}
+
+/* A remote host that has rebooted cannot go on before the ring has connected to it again.  A
+ * failure is tried again by the next run. */
+static void connect_rebooted(const struct job *job)
+{
+	const char *host = vrms_roll_host(job->record);
+	int node = vrms_cib_find_node(job->cib, host);
+
+	if (node < 0 || vrms_cib_node(job->cib, node)->kind != VRMS_CIB_NODE_REMOTE ||
+	    !vrms_field_is(job->record, "phase", "reboot")) {
+		return;
+	}
+	int64_t boot = vrms_restart_boot_id(host, NULL);
+
+	if (boot != 0 && boot != vrms_field_int(job->record, "boot")) {
+		(void)!vrms_remote_host_reconnect(job->cib, node, NULL);
+	}
+}
+
 int vrms_command_roll_step(const struct vrms_call *call, struct vrms_error *error)
 {
 	/* A run outlives a vrmsd that reads its settings anew. */
@@ -289,6 +331,9 @@ int vrms_command_roll_step(const struct vrms_call *call, struct vrms_error *erro
 	(void)call;
 	if (lock < 0 && lock != -EWOULDBLOCK) {
 		return lock;
+	}
+	if (is_remote_bystander(job.order)) {
+		return VRMS_EXIT_OK;
 	}
 	if (lock < 0 || vrms_roll_read_cib(&job.cib, error) < 0) {
 		vrms_error_clear(error);
@@ -300,6 +345,7 @@ int vrms_command_roll_step(const struct vrms_call *call, struct vrms_error *erro
 		vrms_roll_order_drop(job.order);
 		return VRMS_EXIT_OK;
 	}
+	connect_rebooted(&job);
 	if (!vrms_field_is(job.record, "state", "running")) {
 		return VRMS_EXIT_OK;
 	}

@@ -12,6 +12,7 @@
 #include "cli/base/format.h"
 #include "cli/doctor/facts.h"
 #include "cli/domain/lookup.h"
+#include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/site_host.h"
 #include "cli/status/site_state.h"
 #include "common/clock.h"
@@ -55,7 +56,7 @@ static json_t *list_hosts(const struct vrms_cib *cib)
 	json_auto_t *ring = NULL;
 	json_t *names = json_array();
 
-	if (vrms_gather("pulse", NULL, NULL, PULSE_MS, &ring, NULL) < 0) {
+	if (vrms_gather_ring("pulse", NULL, PULSE_MS, &ring, NULL) < 0) {
 		ring = json_pack("{s:n}", vrms_gather_own_name());
 	}
 	VRMS_EACH_MEMBER (name, body, ring) {
@@ -96,6 +97,17 @@ static json_t *list_awaited(const struct vrms_cib *live, json_t *hosts)
 	return json_incref(2 * json_array_size(hosts) > json_array_size(all) ? hosts : all);
 }
 
+/* Returns a new array with the names of the ring hosts and of the remote hosts. */
+static json_t *with_remotes(json_t *hosts, const json_t *remotes)
+{
+	json_t *names = json_copy(hosts);
+
+	VRMS_EACH (remote, remotes) {
+		json_array_append(names, json_object_get(remote, "name"));
+	}
+	return names;
+}
+
 /* Returns the VMs that Pacemaker still has to stop, as {id: host}. */
 static json_t *list_vms(const struct vrms_cib *cib)
 {
@@ -122,8 +134,8 @@ static void print_exceptions(const struct vrms_cib *cib)
 			    "%s is offline. Do not switch it on before the others. If it "
 			    "is missing then, it is fenced before any VM starts.",
 			    host->name));
-		} else if (host->kind == VRMS_CIB_NODE_REMOTE && host->is_online) {
-			say(vrms_format("%s is a Pacemaker Remote node and is not powered off.",
+		} else if (host->kind == VRMS_CIB_NODE_REMOTE && !host->is_online) {
+			say(vrms_format("%s is offline, and is not waited for at the return.",
 					host->name));
 		}
 	}
@@ -292,9 +304,10 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 		return vrms_error_set(error, -EPERM, "only root may switch the site off");
 	}
 	json_auto_t *hosts = list_hosts(cib), *vms = list_vms(cib);
+	json_auto_t *remotes = vrms_remote_host_list(cib), *all = with_remotes(hosts, remotes);
 
 	signal(SIGPIPE, SIG_IGN); /* A reader that has gone must not stop the request. */
-	rc = print_plan(cib, hosts, vms, error);
+	rc = print_plan(cib, all, vms, error);
 	if (rc < 0 || options->dry_run) {
 		return rc;
 	}
@@ -307,7 +320,8 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 		      "boot_wait_ms", (json_int_t)options->boot_wait_ms, "needs_quorum",
 		      cib == NULL || vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE);
 
-	return go_off(record, hosts, vms, error);
+	json_object_set(record, "remotes", remotes);
+	return go_off(record, all, vms, error);
 }
 
 /* ---- vrms site on */

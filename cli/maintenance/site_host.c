@@ -12,6 +12,7 @@
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
 #include "cli/domain/lookup.h"
+#include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/roll_host.h"
 #include "cli/status/site_state.h"
 #include "common/clock.h"
@@ -21,6 +22,7 @@
 #include "common/log.h"
 #include "common/printable.h"
 #include "common/process.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_site.h"
 
@@ -132,7 +134,7 @@ static bool stop_resources(const struct vrms_cib *cib)
 	struct vrms_error error;
 
 	if (!vrms_cib_site_is_written(cib)) {
-		if (set_standby(cib, &error) < 0) {
+		if (!vrms_remote_is_this_host() && set_standby(cib, &error) < 0) {
 			vrms_log(LOG_WARNING, "the hosts are not in standby yet: %s", error.text);
 		}
 		return false;
@@ -329,7 +331,9 @@ static int begin_going_off(const json_t *record, struct vrms_error *warning,
 	int rc = MIN(lock, 0);
 
 	if (rc == 0 && vrms_site_state() != VRMS_SITE_POWERING_OFF) {
-		(void)write_record(record, warning);
+		if (!vrms_remote_is_this_host()) { /* Only the ring waits at the return. */
+			(void)write_record(record, warning);
+		}
 		rc = set_mark(VRMS_SITE_STOPPING_MARK, error);
 	}
 	if (rc < 0) {
@@ -440,6 +444,7 @@ static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
 			json_array_append(awaited, name);
 		}
 	}
+	vrms_remote_host_find_silent(json_object_get(record, "remotes"), HOSTS_SHOWN, awaited);
 	return awaited;
 }
 

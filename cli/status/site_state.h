@@ -2,8 +2,10 @@
  *
  * The record is the only thing that outlives the power cut:
  *
- *	{"version": 1, "hosts": [NAME...], "boot_wait_ms": N, "needs_quorum": BOOLEAN}
+ *	{"version": 1, "hosts": [NAME...], "boot_wait_ms": N, "needs_quorum": BOOLEAN,
+ *	 "remotes": [{"name": NAME, "address": TEXT, "port": N}...]}
  *
+ * "hosts" are those of the ring, and only they keep the record.  "remotes" may be missing.
  * It is written when the site begins to go off, and removed when Pacemaker may start again.  A
  * host that was down copies it from another one.  The other files are empty and vanish with the
  * next boot.  cli/maintenance/site_host.c writes all of them.

@@ -96,6 +96,7 @@ LAB_MORE_TESTS = \
 	tests/lab/tasks.sh \
 	tests/lab/rebalance.sh \
 	tests/lab/recover-site.sh \
+	tests/lab/remote-maintenance.sh \
 	tests/lab/roll-all.sh \
 	tests/lab/start-order-all.sh \
 	tests/lab/site-all.sh \

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/maintenance/remote_host.h"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <time.h>
+
+#include "cli/base/format.h"
+#include "common/alloc.h"
+#include "common/child.h"
+#include "common/field.h"
+#include "common/file.h"
+#include "common/xml.h"
+#include "pacemaker/cib_hold.h"
+
+enum { CALL_MS = 120000 };
+
+/* SO_SNDTIMEO limits connect(2) too; see socket(7). */
+static bool listens(const char *address, json_int_t port)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	const struct timeval limit = {.tv_sec = 1};
+	struct addrinfo *found = NULL;
+	bool has_accepted = false;
+
+	if (getaddrinfo(address, vrms_format("%lld", port).text, &hints, &found) != 0) {
+		return false;
+	}
+	for (const struct addrinfo *at = found; at != NULL && !has_accepted; at = at->ai_next) {
+		int fd VRMS_CLEANUP(vrms_closep) =
+		    socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+		has_accepted =
+		    fd >= 0 &&
+		    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) == 0 &&
+		    connect(fd, at->ai_addr, at->ai_addrlen) == 0;
+	}
+	freeaddrinfo(found);
+	return has_accepted;
+}
+
+/* A patch would be refused whenever another host reports a result, so this uses --modify. */
+int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t for_s,
+				struct vrms_error *error)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+	if (host->kind != VRMS_CIB_NODE_REMOTE) {
+		return 0;
+	}
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("constraints");
+	struct vrms_format id = vrms_format(VRMS_CIB_OFF_PREFIX "%s", host->name);
+	time_t end_s = time(NULL) + (time_t)for_s;
+	struct tm parts;
+	char end[32];
+
+	strftime(end, sizeof(end), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&end_s, &parts));
+	xmlNode *ban = vrms_xml_add(xmlDocGetRootElement(document), "rsc_location", "id", id.text,
+				    "rsc", vrms_cib_resource(cib, host->resource)->id, NULL);
+	xmlNode *rule = vrms_xml_add(ban, "rule", "id", vrms_format("%s-rule", id.text).text,
+				     "score", "-INFINITY", NULL);
+
+	vrms_xml_add(rule, "date_expression", "id", vrms_format("%s-end", id.text).text,
+		     "operation", "lt", "end", end, NULL);
+	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(ban->parent, 0));
+
+	return VRMS_CHILD_CHECK(CALL_MS, error, "cibadmin", "--modify", "--scope", "constraints",
+				"--xml-text", xml);
+}
+
+int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms_error *error)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+	if (host->kind != VRMS_CIB_NODE_REMOTE) {
+		return 0;
+	}
+	struct vrms_cib_connection connection = vrms_cib_connection(cib, node);
+	struct vrms_format id = vrms_format(VRMS_CIB_OFF_PREFIX "%s", host->name);
+	bool is_banned = vrms_xml_find(vrms_cib_section(cib, "constraints"), "rsc_location", "id",
+				       id.text) != NULL;
+	/* The failure of an unclean host has to stay, because it calls for the fence. */
+	bool is_delayed = connection.has_failed && !host->is_online && !host->is_unclean;
+
+	if ((!is_banned && !is_delayed) || !listens(connection.address, connection.port)) {
+		return 0;
+	}
+	int rc = !is_delayed
+		     ? 0
+		     : VRMS_CHILD_CHECK(CALL_MS, error, "crm_resource", "--cleanup", "--resource",
+					vrms_cib_resource(cib, host->resource)->id);
+
+	if (rc < 0 || !is_banned) {
+		return rc;
+	}
+	return VRMS_CHILD_CHECK(CALL_MS, error,
+				VRMS_CIB_HOLD_DELETE(
+				    vrms_format("//rsc_location[@id='%s']", id.text).text));
+}
+
+json_t *vrms_remote_host_list(const struct vrms_cib *cib)
+{
+	json_t *hosts = json_array();
+
+	for (int node = 0; cib != NULL && node < vrms_cib_node_count(cib); node++) {
+		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+		if (host->kind == VRMS_CIB_NODE_REMOTE && host->is_online) {
+			struct vrms_cib_connection connection = vrms_cib_connection(cib, node);
+
+			json_array_append_new(hosts,
+					      json_pack("{s:s, s:s, s:i}", "name", host->name,
+							"address", connection.address, "port",
+							connection.port));
+		}
+	}
+	return hosts;
+}
+
+void vrms_remote_host_find_silent(const json_t *hosts, size_t most, json_t *names)
+{
+	VRMS_EACH (host, hosts) {
+		if (json_array_size(names) < most &&
+		    !listens(vrms_field_text(host, "address"), vrms_field_int(host, "port"))) {
+			json_array_append(names, json_object_get(host, "name"));
+		}
+	}
+}

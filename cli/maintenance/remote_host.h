@@ -1,0 +1,35 @@
+/* remote_host.h - keeps Pacemaker from a remote host while it boots, and connects it afterwards.
+ *
+ * Pacemaker connects to a remote host again as soon as that has shut down.  When the start of the
+ * connection has failed on every ring host, it fences the host (get_remote_node_state() in
+ * pcmk_sched_remote.c), which is within seconds.  So a planned reboot bans the connection.  The ban
+ * has an end date, and "vrms undrain" lifts it too.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_MAINTENANCE_REMOTE_HOST_H
+#define VRMS_CLI_MAINTENANCE_REMOTE_HOST_H
+
+#include <jansson.h>
+
+#include "pacemaker/cib.h"
+
+/* Bans the host's connection for this time.  It does nothing for a ring host.  A remote host that
+ * calls this for itself cannot reach the CIB afterwards. */
+VRMS_MUST_CHECK int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t for_s,
+						struct vrms_error *error);
+
+/* If pacemaker-remoted listens on the host, this lifts the ban and clears the failures for which
+ * reconnect_interval delays the connection.  It does nothing for a ring host. */
+VRMS_MUST_CHECK int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node,
+					       struct vrms_error *error);
+
+/* Returns a new array [{name, address, port}] of the remote hosts that are online.  The CIB may be
+ * NULL. */
+json_t *vrms_remote_host_list(const struct vrms_cib *cib);
+
+/* Appends the names of the hosts of such an array on which pacemaker-remoted does not listen.  Each
+ * costs up to a second, so it stops when `names` has `most` elements. */
+void vrms_remote_host_find_silent(const json_t *hosts, size_t most, json_t *names);
+
+#endif

@@ -1,0 +1,94 @@
+#!/bin/bash
+# Drain, roll, a test of the fence and the site's switch with remote hosts and exclusive lists.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # for jq
+# shellcheck source=tests/lab/helpers/roll-lib.sh
+. "$(dirname "$0")/helpers/roll-lib.sh"
+# shellcheck source=tests/lab/helpers/remote-lib.sh
+. "$(dirname "$0")/helpers/remote-lib.sh"
+
+VMS=2
+ASK=node3
+
+show() { "$@" 2>&1 | sed 's/^/# /'; }
+connections_of() { vrms status --json | jq -r --arg host "$1" '.hosts[] | select(.holder == $host).name'; }
+all_online() { status_is 'all(.hosts[]; .state == "online")'; }
+cib_count() { in_node "$ASK" cibadmin --query | xmllint --xpath "count($1)" -; }
+move_to() { [ "$(vm_node "$1")" = "$2" ] || show vrms vm migrate "$1" "$2"; }
+
+set_up() {
+	add_vms
+	show vrms plan --apply --exclusive
+	move_to vm1 node4
+	move_to vm2 node5
+	settle
+	all_boots >"$SAN/guests"
+	ASK=node4 show vrms status
+	ASK=node4 status_is '.votes.expected == 3 and .survives == 1 and ([.hosts[] | select(.remote)] | length) == 2'
+	same "probes on hosts outside the lists" 0 "$(cib_count "//node_state[@uname='node4']//lrm_resource[@id='vm2']
+		[not(//rsc_location[@node='node4']//resource_ref/@id='vm2')]")"
+}
+
+hosts_are_drained() {
+	local holder
+	show vrms drain node4
+	same "VMs on node4" "" "$(vms_on node4)"
+	show vrms undrain node4
+	move_to vm1 node4
+	holder=$(holder_of node4)
+	ASK=node5 show vrms drain "$holder"
+	same "connections of $holder" "" "$(connections_of "$holder")"
+	same "host of vm1" node4 "$(vm_node vm1)"
+	show vrms undrain "$holder"
+	none_restarted "$(cat "$SAN/guests")"
+	same "fences" 0 "$(fence_count)"
+}
+
+# The boot takes longer than the starts of the connection on all ring hosts would.
+hosts_are_rolled() {
+	local holder
+	in_node "$ASK" cibadmin --modify --xml-text "<op id='$(in_node "$ASK" cibadmin --query |
+		xmllint --xpath "string(//primitive[@id='node4']//op[@name='start']/@id)" -)' timeout='4s'/>"
+	holder=$(holder_of node5)
+	ASK=node5 roll 0 node4 "$holder" --accept-risk
+	same "reboots" "node4 $holder" "$(reboots)"
+	wait_until 120 "all hosts are online" all_online
+	same "bans" 0 "$(cib_count "//rsc_location[starts-with(@id, 'vrms-off-')]")"
+	none_restarted "$(cat "$SAN/guests")"
+	same "fences" 0 "$(fence_count)"
+}
+
+a_host_reboots_and_is_fenced() {
+	in_node node5 mkdir -p /run/systemd/system
+	show vrms drain node5 --reboot --timeout 5min
+	same "fences" 0 "$(fence_count)"
+	show vrms fence test node5 --yes --timeout 5min
+	same "fences" 1 "$(fence_count)"
+	none_restarted "$(cat "$SAN/guests")"
+}
+
+the_site_goes_off_and_on() {
+	local host fences boots
+	move_to vm1 node4
+	fences=$(fence_count) boots=$(boots vm1)
+	show vrms site off --yes
+	for host in node1 node2 node3 node4 node5; do
+		wait_until 180 "$host is off" is_off "$host"
+	done
+	for host in node1 node2 node3 node4; do
+		lab power on "$host"
+	done
+	wait_until 180 "the ring waits for node5" grep -rh 'Pacemaker waits for node5;' "$DIR/log" "$DIR/nodes/node3/var/log"
+	lab power on node5
+	wait_until 300 "vm1 runs again" booted_beyond vm1 "$boots"
+	wait_until 120 "all hosts are online" all_online
+	same "fences" "$fences" "$(fence_count)"
+}
+
+lab_up -n 3 --remotes 2 --vrmsd --boot-delay 15s
+run_case set_up "two VMs run on remote hosts, and a remote host shows the status"
+run_case hosts_are_drained "a remote host is drained, and a ring host hands its connections over"
+run_case hosts_are_rolled "a roll reboots a remote host and a holder without a fence"
+run_case a_host_reboots_and_is_fenced "drain --reboot and fence test connect to a remote host again at once"
+run_case the_site_goes_off_and_on "remote hosts power off with the site, and the ring waits for them"
+finish
