@@ -15,7 +15,7 @@ function tellToken({token_ms, configured_ms, reason}) {
 
 function tellHeartbeats(beats) {
 	const states = [["silent", "warning", "silent"], ["stopped", "off", "stopped"], ["fresh", "ok", "arriving"]];
-	const slots = groupBy(beats?.slots ?? [], slot => slot.state);
+	const slots = groupBy([...beats?.slots ?? [], ...beats?.remotes ?? []], slot => slot.state);
 
 	if (!beats?.open)
 		return beats?.text ? marked("warning", beats.text) : "No heartbeat area is set up.";
@@ -24,7 +24,8 @@ function tellHeartbeats(beats) {
 }
 
 function detectionOf(status) {
-	return make("dl.facts", fact("Quorum", tellQuorum(status)), status.attached ?
+	return make("dl.facts", fact("Quorum", tellQuorum(status)), status.remote ?
+		fact("Token time-out", "Only the hosts of the ring know it, and the heartbeats.") : status.attached ?
 		[fact("Token time-out", tellToken(status.tuning)), fact("Heartbeats", tellHeartbeats(status.beats))] :
 		fact("Token time-out", status.no_vrmsd ? "Not known without vrmsd." : "Not known without Corosync."));
 }

@@ -4,6 +4,7 @@
 
 let victimName = null;
 const hostPanels = new Map();
+const HOSTS_ALL = 48, HOSTS_OF_MANY = 24; /* Of more hosts than the first, the second are shown at first. */
 
 /* {host, arrivals: Map of a host's name to VMs, down, unprotected}; null: nobody is chosen. */
 function deathOf(status) {
@@ -47,7 +48,7 @@ const tellAbsence = host => host.offline_since_s ?
 const gauge = (title, share, more) => typeof share === "number" && [make("span.dim", title),
 	bar(["used", share], ["coming", more]), make(more > 0 ? "em" : "span", percent(share + more))];
 
-function hostTile(host, death) {
+function hostTile(host, death, hasRemote) {
 	const coming = death?.arrivals.get(host.name) ?? [];
 	const added = key => coming.reduce((sum, vm) => sum + (vm[key] ?? 0), 0);
 	const isAway = ["lost", "offline"].includes(host.state);
@@ -57,7 +58,7 @@ function hostTile(host, death) {
 		{type: "button", "data-key": host.name, "aria-expanded": death?.host === host, onclick: () => chooseVictim(host.name)},
 		make("span.apart", make("strong", named(host.name)), " ",
 			make("span.count", counted(host.vms, "VM"), coming.length > 0 && make("em", ` +${coming.length}`))), " ",
-		make("span.small.state", tellHost(host)), " ",
+		make("span.small.state", tellHost(host), hasRemote && !host.remote && make("span.dim", ", in the ring")), " ",
 		isAway ? make("span.small", tellAbsence(host)) : make("span.gauges.small",
 			gauge("Memory", host.memory, added("memory_bytes") / host.memory_bytes),
 			gauge("CPU", host.cpu, added("load") / host.cpus)));
@@ -96,13 +97,23 @@ function deathPanel(death) {
 	return panel;
 }
 
+/* Returns the hosts to draw, and the button for the others.  Among many hosts, those in trouble come first. */
+function chooseHosts(hosts) {
+	const sorted = [...hosts].sort((one, other) => inOrder(one.name, other.name));
+	const rank = host => !host.online ? 0 : host.state !== "online" ? 1 : host.if_lost?.survived === false ? 2 : host.remote ? 4 : 3;
+
+	return hosts.length <= HOSTS_ALL ? [sorted, false] :
+		shortened("all-hosts", sorted.sort((one, other) => rank(one) - rank(other)), HOSTS_OF_MANY);
+}
+
 function drawHosts(status) {
-	const death = deathOf(status);
+	const death = deathOf(status), hasRemote = status.hosts.some(host => host.remote);
+	const [hosts, more] = chooseHosts(status.hosts);
 
 	byId("hosts").style.setProperty("--count", status.hosts.length || 1);
 	byId("hosts").classList.toggle("few", status.hosts.length <= 4);
-	fill(byId("hosts-note"), `Choose a host to ${page.tools ? "drain it, or to " : ""}see what would happen if it failed.`);
-	fill(byId("hosts"), [...status.hosts].sort((one, other) => inOrder(one.name, other.name))
-		.map(host => [hostTile(host, death), death?.host === host && deathPanel(death)]));
+	fill(byId("hosts-note"), `Choose a host to ${page.tools ? "drain it, or to " : ""}see what would happen if it failed.`,
+		more && [` ${figure(status.hosts.filter(host => host.online).length)} of ${figure(status.hosts.length)} are online. `, more]);
+	fill(byId("hosts"), hosts.map(host => [hostTile(host, death, hasRemote), death?.host === host && deathPanel(death)]));
 	fill(byId("spoken"), death && tellDeath(death));
 }

@@ -10,13 +10,14 @@ static double seconds(const json_t *object, const char *key_ms)
 	return vrms_field_real(object, key_ms) / 1000;
 }
 
-static void add_beats(json_t *sheet, const json_t *daemon)
+static void add_beats(json_t *sheet, const json_t *daemon, const char *kind)
 {
-	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), "slots")) {
+	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), kind)) {
 		const char *node = vrms_field_text(slot, "name");
 
 		/* A node that has stopped beating in an orderly way has no age. */
-		if (!vrms_field_is(slot, "state", "stopped")) {
+		if (!vrms_field_is(slot, "state", "stopped") &&
+		    !vrms_field_is(slot, "state", "assigned")) {
 			VRMS_SHEET_SET(sheet, beat_age_seconds, seconds(slot, "age_ms"), node);
 		}
 		if (vrms_field_is(daemon, "node", node)) {
@@ -34,9 +35,13 @@ void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon)
 	bool is_attached = vrms_field_true(daemon, "attached");
 
 	VRMS_SHEET_SET(sheet, quorate, is_attached && vrms_field_true(daemon, "quorate"));
+	if (vrms_field_true(daemon, "remote")) { /* It has no ring, and reads no heartbeats. */
+		return;
+	}
 	VRMS_SHEET_SET(sheet, members, json_array_size(json_object_get(daemon, "members")));
 	VRMS_SHEET_SET(sheet, tuning_on, vrms_field_true(tuning, "on"));
-	add_beats(sheet, daemon);
+	add_beats(sheet, daemon, "slots");
+	add_beats(sheet, daemon, "remotes");
 	if (!is_attached) {
 		return;
 	}
@@ -155,13 +160,14 @@ void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
 {
 	json_auto_t *last = json_object();
 
-	/* Each member exports its own VMs, so only those that are on no online member are added
-	 * here. */
+	/* Each host exports its own VMs.  Those on no online host are added here, and those of a
+	 * remote host without vrmsd, whose load is not known. */
 	VRMS_EACH (vm, json_object_get(status, "vms")) {
 		const json_t *host = vrms_field_find(json_object_get(status, "hosts"), "name",
 						     vrms_field_text(vm, "host"));
 
-		if (!vrms_field_true(host, "online") || vrms_field_true(host, "remote")) {
+		if (!vrms_field_true(host, "online") ||
+		    (vrms_field_true(host, "remote") && !vrms_field_has(host, "cpu"))) {
 			vrms_samples_of_vm(sheet, vm);
 		}
 	}

@@ -150,6 +150,7 @@ static void add_daemon(json_t *answer, json_t *status)
 	json_object_set_new(vms, "vms", limited);
 	json_object_del(status, "members");
 	json_object_del(json_object_get(status, "beats"), "slots");
+	json_object_del(json_object_get(status, "beats"), "remotes");
 	json_object_del(json_object_get(status, "tuning"), "measured");
 	json_object_set(answer, "daemon", status);
 }

@@ -102,6 +102,9 @@ static void print_host(const json_t *status, const json_t *host)
 		      vrms_field_true(host, "remote") ? ", under pacemaker_remote" : "");
 	add_problems(&page, status, host);
 	add_load(&page, host);
+	if (vrms_field_has(host, "holder")) {
+		vrms_page_fact(&page, "connection", "held by %s", vrms_field_text(host, "holder"));
+	}
 	if (vrms_field_has(host, "need_ms")) {
 		vrms_page_fact(&page, "token", "needs %lld ms: %s", vrms_field_int(host, "need_ms"),
 			       vrms_field_text(host, "need_reason"));

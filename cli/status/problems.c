@@ -161,6 +161,9 @@ static void add_cluster(json_t *found, const json_t *status, const struct vrms_o
 		    access(VRMS_IPC_PATH, F_OK) < 0 ? start : "systemctl status vrmsd",
 		    "%s: load, token and other hosts' libvirt not known",
 		    vrms_field_text(status, "no_vrmsd"));
+	} else if (!vrms_field_true(status, "attached") && vrms_field_true(status, "remote")) {
+		add(found, NULL, "vrmsd.detached", "error", "systemctl status pacemaker_remote",
+		    "no ring host is connected to this remote host");
 	} else if (!vrms_field_true(status, "attached")) {
 		add(found, NULL, "vrmsd.detached", "error", "systemctl status corosync",
 		    "vrmsd is not connected to corosync");
@@ -188,6 +191,10 @@ static void add_failures(json_t *found, const struct vrms_cib *cib, int resource
 	json_auto_t *hosts = json_array(), *last = NULL;
 	bool is_vm = vrms_cib_is_vm(cib, resource);
 
+	/* The cleanup of a connection would get a host fenced that is still booting. */
+	if (vrms_cib_is_connection(cib, resource) && vrms_cib_host(cib, resource) < 0) {
+		return;
+	}
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		if (is_vm ? vrms_cib_is_barred(cib, resource, node)
 			  : vrms_cib_failures(cib, resource, node) > 0) {

@@ -152,6 +152,12 @@ void vrms_rows_of_cib(struct vrms_overview *overview)
 			      "remote", node->kind == VRMS_CIB_NODE_REMOTE, "controller",
 			      vrms_cib_controller(cib) == i, "vms", 0);
 
+		if (node->kind == VRMS_CIB_NODE_REMOTE) {
+			int holder = vrms_cib_connection(cib, i).holder;
+
+			vrms_field_set_text(host, "holder",
+					    holder < 0 ? NULL : vrms_cib_node(cib, holder)->name);
+		}
 		(void)!vrms_cib_node_sizes(cib, i, take_size, host);
 		json_array_append_new(overview->hosts, host);
 	}

@@ -102,8 +102,12 @@ static void add_detection(struct vrms_page *page, const json_t *status)
 {
 	static const char *const states[] = {"fresh", "silent", "stopped", NULL};
 	const json_t *tuning = json_object_get(status, "tuning");
-	struct vrms_format beats =
-	    by_state(json_object_get(json_object_get(status, "beats"), "slots"), states);
+	const json_t *area = json_object_get(status, "beats");
+	json_auto_t *slots = json_array();
+
+	json_array_extend(slots, json_object_get(area, "slots"));
+	json_array_extend(slots, json_object_get(area, "remotes"));
+	struct vrms_format beats = by_state(slots, states);
 	json_int_t token_ms = vrms_field_int(tuning, "token_ms");
 	json_int_t pause_ms = vrms_field_int(json_object_get(tuning, "patience"), "borne_pause_ms");
 	struct vrms_format token =
@@ -145,7 +149,8 @@ void vrms_screen_status(struct vrms_page *page, const json_t *status)
 
 	foot.lines = json_array();
 	add_now(&foot, status);
-	if (vrms_field_true(status, "attached")) {
+	/* A remote host has no token, and reads no heartbeats. */
+	if (vrms_field_true(status, "attached") && !vrms_field_true(status, "remote")) {
 		add_detection(&foot, status);
 	}
 	add_checkup(&foot, status);

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The page in Chromium at 3 hosts, and at 40 hosts with 1,000 VMs.
+# The page in Chromium at 3 hosts, and at 40 hosts with 1,000 VMs; with --many-hosts, at 250 remote hosts.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 command -v chromium >/dev/null || { echo "not measured: no chromium" >&2; exit 0; }

@@ -216,4 +216,13 @@ terminal send-keys s '?'
 shows '^any key goes back'
 terminal kill-server
 
+# Remote hosts have no votes, and one whose connection has failed is lost until it is fenced.
+"$srcdir/tests/fakes/cluster.py" 4 8 "$work" 3
+cluster '' '.status.beats = {open: true, slots: [], remotes: [{name: "n2", state: "silent"}]}'
+expect 0 'quorum 3 of 3, 8 VMs run, survives the loss of any 1 host' 'n2 silent' -- vrms status
+expect 0 'held by n6' -- vrms node show n1
+cluster '/id="n1_last_0".*"start"/s|/>|&<lrm_rsc_op id="n1_last_failure_0" operation="monitor" call-id="9" rc-code="1"/>|' '.status.remote = true'
+expect 0 'quorum 3 of 3, 6 of 8 VMs run' 'n1: lost, and not fenced yet' -- vrms status
+! grep token "$work/output" || fail "a remote host shows a token"
+
 [ "$failures" = 0 ]

@@ -34,8 +34,8 @@ def measure(url):
 
 browser = Browser(f"{WORK}/browser")
 browser.call("Performance.enable", timeDomain="threadTicks")
-for hosts, vms in (3, 26), (40, 1000):
-    page = scene(f"bench{hosts}", hosts, vms)
+for hosts, vms, ring in [(250, 1000, ["3"])] if "--many-hosts" in sys.argv else [(3, 26, []), (40, 1000, [])]:
+    page = scene(f"bench{hosts}", hosts, vms, ring=ring)
     for rounds in zip(*(list(measure(f"{page}?{number}")) for number in range(5))):
         what, limit, times, busy = zip(*rounds)
         result = {"what": f"{hosts} hosts, {vms} VMs: {what[0]}", "median_ms": round(median(times)),

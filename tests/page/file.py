@@ -152,8 +152,16 @@ def a_thousand_vms_come_by_scrolling():
     same(browser.texts("tr.vm th, #vms-note"), ["1 of 1,000", "web1000"])
 
 
+def of_many_hosts_those_in_trouble_come_first():
+    browser.open(scene("many", 250, 250, edits=[('(n170-standby" name="standby" value=)"off', '\\1"on')], ring=["3"]))
+    same((len(browser.texts(".tile")), browser.texts(".tile strong")[:5]), (24, ["n170", "n251", "n252", "n253", "n1"]))
+    browser.photograph("many", 1280, "light")
+    browser.click("#hosts-note button", "Show all 253")
+    same(len(browser.texts(".tile")), 253)
+
+
 run_cases(browser, a_sound_cluster_is_green, failures_share_one_scale, keys_do_what_the_mouse_does,
           each_part_of_a_fail_over_has_the_right_name, an_offline_host_says_since_when,
           green_needs_the_doctors_word, a_roll_shows_its_progress_and_its_trouble,
           a_forecast_names_who_finds_no_room, names_stay_text,
-          a_thousand_vms_come_by_scrolling)
+          a_thousand_vms_come_by_scrolling, of_many_hosts_those_in_trouble_come_first)

@@ -27,10 +27,10 @@ def write_backups(names, late):
     (WORK / "backups.json").write_text(json.dumps(rows))
 
 
-def scene(name, hosts, vms, edits=(), renamed=None, findings=(), late=(), told_first=None):
+def scene(name, hosts, vms, edits=(), renamed=None, findings=(), late=(), told_first=None, ring=()):
     """edits: (pattern, replacement) for the CIB.  findings: of the doctor; None: it has not run.
-    told_first: members for the answer of the first host."""
-    subprocess.run([Path(__file__).parent / "../fakes/cluster.py", str(hosts), str(vms), WORK], check=True)
+    told_first: members for the answer of the first host.  ring: further arguments of cluster.py."""
+    subprocess.run([Path(__file__).parent / "../fakes/cluster.py", str(hosts), str(vms), WORK, *ring], check=True)
     cib, text = (WORK / "cib.xml").read_text(), (WORK / "answers.json").read_text()
     for pattern, replacement in edits:
         cib = re.sub(pattern, replacement, cib)
