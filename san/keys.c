@@ -123,6 +123,12 @@ static int derive(enum vrms_san_key_format format, struct vrms_san_cluster *clus
 	for (size_t i = 0; i < cluster->node_count; i++) {
 		struct vrms_san_node *node = &cluster->nodes[i];
 
+		if (node->is_remote && format == VRMS_SAN_KEYS_FENCE_SCSI) {
+			return vrms_error_set(
+			    error, -EINVAL,
+			    "%s is a remote host, which has no key in the format of fence_scsi",
+			    node->name);
+		}
 		node->key = format == VRMS_SAN_KEYS_FENCE_SCSI
 				? fence_scsi_key(md5, node->place)
 				: hash | (uint64_t)KIND_NODE << KIND_SHIFT | node->id;

@@ -37,6 +37,7 @@ struct vrms_san_node {
 	char uname[VRMS_SAN_NAME_BYTES];
 	uint32_t id;    /* corosync's */
 	uint32_t place; /* in corosync's nodelist */
+	bool is_remote; /* it has no place, and its id is that of vrms_remote_id() */
 	uint64_t key;   /* set by vrms_san_keys_make() */
 	uint64_t guests_key, marker_key, fencer_key;
 };

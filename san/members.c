@@ -6,6 +6,7 @@
 
 #include "common/host.h"
 #include "common/nodelist.h"
+#include "common/remote_hosts.h"
 
 /* The name of one place in the nodelist: "name", or the address in old configurations. */
 static int read_node(cmap_handle_t handle, uint32_t place, struct vrms_san_node *node)
@@ -52,10 +53,27 @@ static int read_all(cmap_handle_t handle, struct vrms_san_cluster *cluster,
 	return 0;
 }
 
+void vrms_san_members_add_remote(struct vrms_san_cluster *cluster, const char *name)
+{
+	if (cluster->node_count < VRMS_SAN_NODES_MAX) {
+		struct vrms_san_node *node = &cluster->nodes[cluster->node_count++];
+
+		*node = (struct vrms_san_node){.id = vrms_remote_id(name), .is_remote = true};
+		snprintf(node->name, sizeof(node->name), "%s", name);
+	}
+}
+
 int vrms_san_members_read(struct vrms_san_cluster *cluster, struct vrms_error *error)
 {
 	cmap_handle_t handle;
 
+	if (vrms_remote_is_this_host()) {
+		snprintf(cluster->name, sizeof(cluster->name), "%s", vrms_remote_cluster_name());
+		cluster->own_id = vrms_remote_id(vrms_remote_own_name());
+		cluster->node_count = 0;
+		vrms_san_members_add_remote(cluster, vrms_remote_own_name());
+		return 0;
+	}
 	if (cmap_initialize(&handle) != CS_OK) {
 		return vrms_error_set(error, -ENOTCONN,
 				      "corosync does not run here: give cluster and nodes");

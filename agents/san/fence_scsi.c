@@ -13,6 +13,8 @@
 #include "agents/san/san_params.h"
 #include "agents/san/san_unames.h"
 #include "agents/san/san_watch.h"
+#include "common/field.h"
+#include "common/remote_hosts.h"
 #include "common/log.h"
 #include "common/shut_out_marks.h"
 #include "config.h"
@@ -163,8 +165,13 @@ static int run_release(const struct vrms_fence_call *call, const void *settings,
 {
 	struct vrms_san san VRMS_CLEANUP(vrms_san_done);
 	struct vrms_san_cluster ring = {.node_count = 0};
+	json_auto_t *hosts = vrms_remote_hosts();
 	int rc = make(call, settings, &san, error);
 
+	if (rc == 0 && vrms_field_true(vrms_remote_find(hosts, san.node->name), "remote")) {
+		return vrms_error_set(error, -EBUSY, "%s is still a remote host in the CIB",
+				      call->plug);
+	}
 	if (rc == 0 && vrms_san_members_read(&ring, NULL) == 0 &&
 	    vrms_san_node_find(&ring, san.node->name) != NULL) {
 		return vrms_error_set(error, -EBUSY, "%s is still in corosync's nodelist",
@@ -376,6 +383,23 @@ static int run_monitor(const struct vrms_fence_call *call, const void *settings,
 	return rc < 0 ? rc : VRMS_FENCE_OK;
 }
 
+/* Pacemaker asks for this list unless the device has a pcmk_host_list. */
+static void list_remote_hosts(const struct vrms_san_settings *settings, const struct vrms_san *san)
+{
+	json_auto_t *hosts = vrms_remote_hosts();
+
+	VRMS_EACH (host, hosts) {
+		const char *name = vrms_field_text(host, "name");
+		struct vrms_san other VRMS_CLEANUP(vrms_san_done) = {0};
+
+		if (vrms_field_true(host, "remote") && settings->nodes == NULL &&
+		    vrms_san_node_find(&san->cluster, name) == NULL &&
+		    vrms_san_make(settings, name, &other, NULL) == 0) {
+			printf("%s,0x%016" PRIx64 "\n", name, other.node->key);
+		}
+	}
+}
+
 static int run_list(const struct vrms_fence_call *call, const void *settings,
 		    struct vrms_error *error)
 {
@@ -394,6 +418,7 @@ static int run_list(const struct vrms_fence_call *call, const void *settings,
 			printf("%s,0x%016" PRIx64 "\n", node->uname, node->key);
 		}
 	}
+	list_remote_hosts(settings, &san);
 	return VRMS_FENCE_OK;
 }
 
@@ -446,6 +471,8 @@ static const struct vrms_fence_agent agent = {
 	"Write Exclusive, All Registrants. The agent then proves a fence by reading back that the "
 	"key is gone and the reservation exists. \"on\" also refuses while a volume from before "
 	"the fence cannot be deactivated, or while a write from before the fence may be queued.\n\n"
+	"Pacemaker runs fence agents only in the ring, so it cannot unfence a remote host. Such a "
+	"host registers its key when ocf:vrms:SanLun starts there; see vrms_luns(7).\n\n"
 	"VMs whose QEMU connects to the LUNs itself register through iscsi-guest.so; see "
 	"vrms_luns(7).",
     .vendor_url = "",

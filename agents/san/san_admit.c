@@ -230,6 +230,8 @@ int vrms_san_repair_paths(const struct vrms_san *san, size_t index, const struct
 	    vrms_san_mark_read(san, index).mark == VRMS_SAN_MARK_OUT) {
 		return 0;
 	}
+	/* A remote host does not know the other hosts' keys. */
+	job.without_reserve = san->node->is_remote && !is_overdue;
 	for (size_t i = 0; i < san->cluster.node_count && !is_overdue; i++) {
 		job.without_reserve =
 		    job.without_reserve || !vrms_pr_view_has(view, san->cluster.nodes[i].key);

@@ -83,6 +83,12 @@ static bool is_ours(const struct vrms_san *san, const struct vrms_pr_view *view)
 		    is_ours || view->holder == san->cluster.known[i] ||
 		    (view->type == VRMS_PR_WEAR && vrms_pr_view_has(view, san->cluster.known[i]));
 	}
+	/* A remote host knows no key but its own, which a fence has just removed. */
+	for (size_t i = 0; san->node->is_remote && i < view->key_count; i++) {
+		is_ours = is_ours || (view->type == VRMS_PR_WEAR &&
+				      (view->keys[i] & san->cluster.families[0].mask) ==
+					  san->cluster.families[0].value);
+	}
 	return is_ours && vrms_pr_view_shuts_out(view);
 }
 

@@ -8,9 +8,11 @@
 #include <unistd.h>
 
 #include "agents/san/san_unames.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "common/host.h"
 #include "common/log.h"
+#include "common/remote_hosts.h"
 #include "san/members.h"
 #include "san/wait.h"
 
@@ -70,8 +72,18 @@ static int fill_template(const char *text, const char *node, const char *cluster
 	return 0;
 }
 
-static int read_cluster(const struct vrms_san_settings *settings, struct vrms_san *san,
-			struct vrms_error *error)
+static void add_if_remote(struct vrms_san_cluster *cluster, const char *name)
+{
+	json_auto_t *hosts = name == NULL ? NULL : vrms_remote_hosts();
+
+	if (hosts != NULL && vrms_san_node_find(cluster, name) == NULL &&
+	    vrms_field_true(vrms_field_find(hosts, "name", name), "remote")) {
+		vrms_san_members_add_remote(cluster, name);
+	}
+}
+
+static int read_cluster(const struct vrms_san_settings *settings, const char *node_name,
+			struct vrms_san *san, struct vrms_error *error)
 {
 	struct vrms_san_cluster *cluster = &san->cluster;
 	bool needs_ring = settings->cluster == NULL || settings->nodes == NULL;
@@ -87,6 +99,9 @@ static int read_cluster(const struct vrms_san_settings *settings, struct vrms_sa
 	}
 	if (rc == 0 && settings->nodes != NULL) {
 		rc = vrms_san_nodes_parse(settings->nodes, cluster, error);
+	}
+	if (settings->nodes == NULL) {
+		add_if_remote(cluster, node_name);
 	}
 	san->self = find_self(cluster, in_ring.name);
 	return rc < 0 ? rc
@@ -173,7 +188,7 @@ int vrms_san_make(const struct vrms_san_settings *settings, const char *node_nam
 	ret_san->shares_keys = settings->keys != NULL || settings->key_format != VRMS_SAN_KEYS_OWN;
 	int rc = vrms_san_luns_parse(settings->luns, &ret_san->luns, error);
 
-	rc = rc < 0 ? rc : read_cluster(settings, ret_san, error);
+	rc = rc < 0 ? rc : read_cluster(settings, node_name, ret_san, error);
 	rc = rc < 0 ? rc : find_node(node_name, ret_san, error);
 	rc = rc < 0 ? rc : read_password(settings, &ret_san->password, error);
 	return rc < 0 ? rc : fill_access(settings, ret_san, error);

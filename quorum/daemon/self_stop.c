@@ -186,6 +186,9 @@ static void set_mark(const char *path, bool is_set)
 
 static bool is_apart(const struct vrms_daemon *daemon)
 {
+	if (vrms_daemon_is_remote(daemon)) {
+		return !daemon->quorate;
+	}
 	return daemon->cluster == NULL || !daemon->quorate ||
 	       (daemon->ring_count == 1 && vrms_corosync_conf(daemon->cluster)->host_count == 2 &&
 		!vrms_corosync_conf(daemon->cluster)->lines.has_quorum_device);
@@ -326,7 +329,8 @@ void vrms_self_stop_tick(struct vrms_daemon *daemon)
 	if (stop->fd < 0 && stop->child > 0 && vrms_fork_wait(stop->child, 0) != -ETIMEDOUT) {
 		stop->child = 0;
 	}
-	if (stop->child == 0 && daemon->host_policy.storage_hash != 0 && daemon->cluster != NULL &&
+	if (stop->child == 0 && daemon->host_policy.storage_hash != 0 &&
+	    (daemon->cluster != NULL || vrms_daemon_is_remote(daemon)) &&
 	    vrms_now_ms() - stop->started_ms >= RESTART_MS) {
 		start_child(daemon);
 	}
